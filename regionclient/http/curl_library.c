@@ -1,10 +1,10 @@
 /*
  * curl_library.c
- *		The library htable_http: requests by libcurl's multi interface, on the client's one wait.
+ *		The library htable_http: runs requests through libcurl's multi interface, within the client's event loop.
  *
- * libcurl's sockets are in an epoll set of their own, which is a member of the client's.  It is told the
- * address of every host, so it starts no thread to resolve one.  It follows no redirect, and takes no
- * proxy or credentials from the environment.
+ * libcurl's sockets are in their own epoll set, which is a member of the client's set.  libcurl is given the address
+ * of every host, so it starts no resolver thread.  It follows no redirect, and takes no proxy or credentials from the
+ * environment.
  */
 #include "regionclient/storage/http_library.h"
 
@@ -13,24 +13,25 @@
 #include <sys/epoll.h>
 #include <unistd.h>
 
-/* So many connections stay open without a request. */
-#define IDLE_CONNECTIONS	8
+/* Maximum number of idle connections kept open. */
+#define MAX_IDLE_CONNECTIONS	8
 
 /*
- * The epoll set takes one descriptor, and libcurl a pair for curl_multi_wakeup.  libcurl does not report the closing of
- * a socket that has never connected.  So sockets are not counted one by one: each call counts as one, beside the idle ones.
+ * Descriptors reserved regardless of requests: one for the epoll set, two for curl_multi_wakeup, and the idle
+ * connections.  Each request reserves one more.  Sockets cannot be counted individually, because libcurl does not
+ * report closing a socket that never connected.
  */
-#define OWN_DESCRIPTORS		(3 + IDLE_CONNECTIONS)
+#define RESERVED_DESCRIPTORS		(3 + MAX_IDLE_CONNECTIONS)
 
-/* A proxy's URL without a port has that of HTTP, and not libcurl's default. */
+/* Port of a proxy whose URL has none: HTTP's, instead of libcurl's default. */
 #define DEFAULT_PROXY_PORT	80
 
-/* So many bytes are taken from a socket at a time, at most. */
+/* Maximum bytes read from a socket at a time. */
 #define RECEIVE_SIZE		(256 * 1024)
 
-/* One drive looks at the sockets so many times, so that a fast server does not keep it going. */
-#define MOST_ROUNDS			8
-#define EVENTS_AT_ONCE		32
+/* Maximum polls of the sockets in one call of drive, so that a fast server cannot keep it running. */
+#define MAX_POLL_ROUNDS		8
+#define MAX_EVENTS_PER_POLL	32
 
 struct rc_http
 {
@@ -38,8 +39,8 @@ struct rc_http
 	rc_client  *client;
 	const rc_storage_config *config;
 	CURLM	   *multi;
-	int			descriptors;	/* So many of OWN_DESCRIPTORS have been acquired. */
-	int64_t		timer;			/* libcurl wants to be called at this time. */
+	int			descriptors;	/* how many of RESERVED_DESCRIPTORS are acquired */
+	int64_t		timer;			/* time at which libcurl must be called, or INT64_MAX */
 };
 
 struct rc_http_call
@@ -53,7 +54,7 @@ struct rc_http_call
 	char		reason[CURL_ERROR_SIZE];
 };
 
-/* ----- what libcurl calls ----- */
+/* ----- libcurl's callbacks ----- */
 
 static curl_socket_t
 open_socket(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
@@ -67,7 +68,9 @@ static int
 watch_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *of_socket)
 {
 	const rc_http *http = arg;
-	struct epoll_event event = {.events = (what & CURL_POLL_IN ? EPOLLIN : 0) | (what & CURL_POLL_OUT ? EPOLLOUT : 0),.data.fd = fd};
+	struct epoll_event event = {
+		.events = (what & CURL_POLL_IN ? EPOLLIN : 0) | (what & CURL_POLL_OUT ? EPOLLOUT : 0),.data.fd = fd
+	};
 
 	(void) easy;
 	(void) of_socket;
@@ -85,13 +88,16 @@ set_timer(CURLM *multi, long ms, void *arg)
 	rc_http    *http = arg;
 
 	(void) multi;
-	/* The client's clock drops the fraction of a millisecond, and libcurl does not ask again if it is called too early. */
+
+	/*
+	 * The client's clock drops the fraction of a millisecond, and libcurl does not ask again if it is called too early.
+	 */
 	http->timer = ms < 0 ? INT64_MAX : rc_client_now(http->client) + ms + (ms > 0);
 	return 0;
 }
 
 static size_t
-take_header(char *data, size_t size, size_t n, void *arg)
+on_header(char *data, size_t size, size_t n, void *arg)
 {
 	const rc_http_call *call = arg;
 
@@ -99,7 +105,7 @@ take_header(char *data, size_t size, size_t n, void *arg)
 }
 
 static size_t
-take_body(char *data, size_t size, size_t n, void *arg)
+on_body(char *data, size_t size, size_t n, void *arg)
 {
 	const rc_http_call *call = arg;
 
@@ -107,7 +113,7 @@ take_body(char *data, size_t size, size_t n, void *arg)
 }
 
 static size_t
-give_body(char *to, size_t size, size_t n, void *arg)
+on_upload(char *to, size_t size, size_t n, void *arg)
 {
 	const rc_http_call *call = arg;
 	size_t		len = size * n;
@@ -130,17 +136,18 @@ append(struct curl_slist **list, const char *line)
 static bool
 make_lists(rc_http_call *call, const rc_http_request *request)
 {
-	/* This takes out the header that would make an upload wait for "100 Continue". */
-	bool		good = append(&call->headers, "Expect:") && (request->addresses == NULL || append(&call->addresses, request->addresses));
+	/* An empty "Expect:" removes the header that makes an upload wait for "100 Continue". */
+	bool		good = append(&call->headers, "Expect:") &&
+		(request->addresses == NULL || append(&call->addresses, request->addresses));
 
 	for (size_t at = 0; at < request->headers.len && good; at += strlen((const char *) request->headers.data + at) + 1)
 		good = append(&call->headers, (const char *) request->headers.data + at);
 	return good;
 }
 
-/* Options that copy a string can fail, and none of them may be missing. */
+/* Sets the string options.  libcurl copies them, which can fail, and the request must not run without them. */
 static bool
-set_strings(rc_http_call *call, const rc_http_request *request)
+set_string_options(rc_http_call *call, const rc_http_request *request)
 {
 	const rc_storage_config *config = call->http->config;
 	const struct
@@ -157,14 +164,14 @@ set_strings(rc_http_call *call, const rc_http_request *request)
 	for (size_t i = 0; i < sizeof(strings) / sizeof(strings[0]); i++)
 		if (strings[i].value != NULL && curl_easy_setopt(call->easy, strings[i].option, strings[i].value) != CURLE_OK)
 			return false;
-	/* The authorities of the file replace those of the system's directory. */
+	/* Trust only the CA file, not the system's CA directory. */
 	if (config->tls_ca != NULL)
 		curl_easy_setopt(call->easy, CURLOPT_CAPATH, NULL);
 	return true;
 }
 
 static void
-set_others(rc_http_call *call, const rc_http_request *request)
+set_other_options(rc_http_call *call, const rc_http_request *request)
 {
 	CURL	   *easy = call->easy;
 
@@ -180,14 +187,15 @@ set_others(rc_http_call *call, const rc_http_request *request)
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, call->headers);
 	curl_easy_setopt(easy, CURLOPT_RESOLVE, call->addresses);
 	curl_easy_setopt(easy, CURLOPT_OPENSOCKETFUNCTION, open_socket);
-	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, take_header);
+	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
 	curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
-	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, take_body);
+	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
-	curl_easy_setopt(easy, CURLOPT_READFUNCTION, give_body);
+	curl_easy_setopt(easy, CURLOPT_READFUNCTION, on_upload);
 	curl_easy_setopt(easy, CURLOPT_READDATA, call);
 	if (request->expected > CURL_MAX_WRITE_SIZE)
-		curl_easy_setopt(easy, CURLOPT_BUFFERSIZE, (long) (request->expected < RECEIVE_SIZE ? request->expected : RECEIVE_SIZE));
+		curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
+						 (long) (request->expected < RECEIVE_SIZE ? request->expected : RECEIVE_SIZE));
 	if (request->has_body)
 	{
 		curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
@@ -222,9 +230,9 @@ begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, r
 		return rc_error_set(err, RC_NO_DESCRIPTORS, "too many open files");
 	}
 	*new = (rc_http_call) {.http = http,.easy = curl_easy_init(),.callbacks = request->callbacks,.ctx = request->ctx};
-	if (new->easy != NULL && make_lists(new, request) && set_strings(new, request))
+	if (new->easy != NULL && make_lists(new, request) && set_string_options(new, request))
 	{
-		set_others(new, request);
+		set_other_options(new, request);
 		if (curl_multi_add_handle(http->multi, new->easy) == CURLM_OK)
 		{
 			*call = new;
@@ -277,25 +285,26 @@ report_finished(rc_http *http)
 
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private);
 		call = (rc_http_call *) private;
-		call->callbacks->done(call->ctx, status_of(code), call->reason[0] != '\0' ? call->reason : curl_easy_strerror(code));
+		call->callbacks->done(call->ctx, status_of(code),
+							  call->reason[0] != '\0' ? call->reason : curl_easy_strerror(code));
 	}
 }
 
 static void
 drive(rc_http *http)
 {
-	struct epoll_event events[EVENTS_AT_ONCE];
+	struct epoll_event events[MAX_EVENTS_PER_POLL];
 	int			running;
 	int			n = 1;
 
-	for (int round = 0; round < MOST_ROUNDS && n > 0; round++)
+	for (int round = 0; round < MAX_POLL_ROUNDS && n > 0; round++)
 	{
 		if (http->timer <= rc_client_now(http->client))
 		{
 			http->timer = INT64_MAX;
 			curl_multi_socket_action(http->multi, CURL_SOCKET_TIMEOUT, 0, &running);
 		}
-		n = epoll_wait(http->source.fd, events, EVENTS_AT_ONCE, 0);
+		n = epoll_wait(http->source.fd, events, MAX_EVENTS_PER_POLL, 0);
 		for (int i = 0; i < n; i++)
 			curl_multi_socket_action(http->multi, events[i].data.fd, 0, &running);
 	}
@@ -310,9 +319,9 @@ next_tick(const rc_http *http)
 
 /* ----- the connections ----- */
 
-/* The client's tick drives the calls after every wait. */
+/* Event callback that does nothing, because the client's tick calls drive after every wait. */
 static void
-is_ready(rc_source *source, uint32_t events)
+ignore_events(rc_source *source, uint32_t events)
 {
 	(void) source;
 	(void) events;
@@ -343,10 +352,10 @@ open_http(rc_client *client, const rc_storage_config *config, rc_http **http, rc
 	initialized = true;
 	if ((new = rc_client_alloc(client, sizeof(rc_http))) == NULL)
 		return rc_no_memory(err);
-	*new = (rc_http) {.source = {-1, is_ready},.client = client,.config = config,.timer = INT64_MAX};
-	while (new->descriptors < OWN_DESCRIPTORS && rc_client_fd_acquire(client, false))
+	*new = (rc_http) {.source = {-1, ignore_events},.client = client,.config = config,.timer = INT64_MAX};
+	while (new->descriptors < RESERVED_DESCRIPTORS && rc_client_fd_acquire(client, false))
 		new->descriptors++;
-	if (new->descriptors < OWN_DESCRIPTORS || (new->source.fd = epoll_create1(EPOLL_CLOEXEC)) < 0 ||
+	if (new->descriptors < RESERVED_DESCRIPTORS || (new->source.fd = epoll_create1(EPOLL_CLOEXEC)) < 0 ||
 		!rc_client_watch(client, &new->source, EPOLLIN) || (new->multi = curl_multi_init()) == NULL)
 	{
 		close_http(new);
@@ -356,7 +365,7 @@ open_http(rc_client *client, const rc_storage_config *config, rc_http **http, rc
 	curl_multi_setopt(new->multi, CURLMOPT_SOCKETDATA, new);
 	curl_multi_setopt(new->multi, CURLMOPT_TIMERFUNCTION, set_timer);
 	curl_multi_setopt(new->multi, CURLMOPT_TIMERDATA, new);
-	curl_multi_setopt(new->multi, CURLMOPT_MAXCONNECTS, (long) IDLE_CONNECTIONS);
+	curl_multi_setopt(new->multi, CURLMOPT_MAXCONNECTS, (long) MAX_IDLE_CONNECTIONS);
 	*http = new;
 	return RC_OK;
 }

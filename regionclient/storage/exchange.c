@@ -1,9 +1,9 @@
 /*
  * exchange.c
- *		Sends one HTTP request of a transfer, and takes in its response.
+ *		Sends one HTTP request of a transfer, and receives its response.
  *
- * The bytes of a file go straight to the reader, so they are accepted only after the headers have been checked,
- * and never beyond what was asked for.  URLs may contain a token, so messages name only the server.
+ * File content goes straight into the reader's buffer, so it is accepted only after the headers have been checked, and
+ * never beyond the requested length.  URLs may contain a token, so messages name only the server.
  */
 #include "storage_parts.h"
 
@@ -14,17 +14,20 @@
 #include "regionclient/link/address.h"
 #include "regionclient/wire/markup.h"
 
-/* A page of a listing has 1000 entries, whose names have up to 1024 bytes in S3 and may be percent-encoded. */
-#define MOST_BODY		((size_t) 16 * 1024 * 1024)
+/*
+ * Maximum size of a buffered response body.  A listing page has 1000 entries, whose names in S3 have up to 1024 bytes
+ * and may be percent-encoded.
+ */
+#define MAX_BODY_BYTES		((size_t) 16 * 1024 * 1024)
 
-/* The addresses of a host are used for so many ms, as Java's resolver does. */
-#define RESOLVED_FOR	30000
+/* How long resolved addresses are cached; the same as in Java's resolver. */
+#define DNS_CACHE_MS	30000
 
 /* ----- the response ----- */
 
 /* Ends the request with a failure, and returns false for the callback. */
 static bool
-refuse(rc_exchange *exchange, rc_status status, const char *reason)
+abort_request(rc_exchange *exchange, rc_status status, const char *reason)
 {
 	exchange->outcome = status;
 	snprintf(exchange->reason, sizeof(exchange->reason), "%.200s", reason);
@@ -32,12 +35,12 @@ refuse(rc_exchange *exchange, rc_status status, const char *reason)
 }
 
 static void
-hear(rc_transfer *transfer)
+record_activity(rc_transfer *transfer)
 {
 	transfer->heard_at = rc_client_now(transfer->file->storage->client);
 }
 
-/* If the line is this header, *value is its value without the blanks around it. */
+/* Returns whether the line is the header `name`, and if so sets *value to its trimmed value. */
 static bool
 is_header(rc_bytes line, const char *name, rc_bytes *value)
 {
@@ -53,9 +56,9 @@ is_header(rc_bytes line, const char *name, rc_bytes *value)
 	return true;
 }
 
-/* Reads the number that ends at a sign or at the end, and moves behind that. */
+/* Consumes a number and the `sign` after it, if any.  Returns RC_SIZE_UNKNOWN if the text is not a number. */
 static uint64_t
-take_number(rc_bytes *text, char sign)
+consume_number(rc_bytes *text, char sign)
 {
 	const uint8_t *end = memchr(text->data, sign, text->len);
 	size_t		len = end != NULL ? (size_t) (end - text->data) : text->len;
@@ -68,17 +71,17 @@ take_number(rc_bytes *text, char sign)
 	return number;
 }
 
-/* The value is "bytes FIRST-LAST/TOTAL", with an asterisk in place of what is unknown. */
+/* Parses Content-Range: "bytes FIRST-LAST/TOTAL", with an asterisk for an unknown part. */
 static void
-take_range(rc_exchange *exchange, rc_bytes value)
+parse_content_range(rc_exchange *exchange, rc_bytes value)
 {
 	rc_bytes	first;
 
-	take_number(&value, ' ');
+	consume_number(&value, ' ');
 	first = value;
-	exchange->range_start = take_number(&first, '-');
-	take_number(&value, '/');
-	exchange->range_total = take_number(&value, '\0');
+	exchange->range_start = consume_number(&first, '-');
+	consume_number(&value, '/');
+	exchange->range_total = consume_number(&value, '\0');
 }
 
 static bool
@@ -89,36 +92,37 @@ end_headers(rc_transfer *transfer)
 
 	if (exchange->code / 100 != 2 || (transfer->operation != RC_FILE_READ && transfer->operation != RC_FILE_STAT))
 		return true;
-	if (transfer->file->storage->backend->admit(transfer, &err) != RC_OK)
-		return refuse(exchange, err.status, err.message);
-	exchange->has_bytes = transfer->operation == RC_FILE_READ;
-	if (exchange->has_bytes && exchange->length != RC_SIZE_UNKNOWN && exchange->length > transfer->len - transfer->received)
-		return refuse(exchange, RC_STORAGE_PROTOCOL, "the server sends more bytes than were requested");
+	if (transfer->file->storage->backend->check_headers(transfer, &err) != RC_OK)
+		return abort_request(exchange, err.status, err.message);
+	exchange->body_is_content = transfer->operation == RC_FILE_READ;
+	if (exchange->body_is_content && exchange->length != RC_SIZE_UNKNOWN &&
+		exchange->length > transfer->len - transfer->received)
+		return abort_request(exchange, RC_STORAGE_PROTOCOL, "the server sends more bytes than were requested");
 	return true;
 }
 
 static bool
-take_header(void *ctx, rc_bytes line)
+on_header(void *ctx, rc_bytes line)
 {
 	rc_transfer *transfer = ctx;
 	rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	value = line;
 
-	hear(transfer);
-	transfer->file->storage->seen = true;
-	/* What follows the body of a chunked response changes nothing. */
-	if (exchange->has_bytes || exchange->body.len > 0)
+	record_activity(transfer);
+	transfer->file->storage->server_responded = true;
+	/* Ignore trailer fields, which follow the body of a chunked response. */
+	if (exchange->body_is_content || exchange->body.len > 0)
 		return true;
 	if (line.len > 5 && memcmp(line.data, "HTTP/", 5) == 0)
 	{
-		take_number(&value, ' ');
+		consume_number(&value, ' ');
 		value.len = value.len < 3 ? value.len : 3;
-		exchange->code = (int) (take_number(&value, ' ') % 1000);
+		exchange->code = (int) (consume_number(&value, ' ') % 1000);
 	}
 	else if (is_header(line, "Content-Length", &value))
-		exchange->length = take_number(&value, '\0');
+		exchange->length = consume_number(&value, '\0');
 	else if (is_header(line, "Content-Range", &value))
-		take_range(exchange, value);
+		parse_content_range(exchange, value);
 	else if (is_header(line, "Location", &value) && exchange->location.len == 0)
 		rc_text_append_bytes(&exchange->location, value);
 	else if (is_header(line, "ETag", &value))
@@ -131,25 +135,25 @@ take_header(void *ctx, rc_bytes line)
 }
 
 static bool
-take_body(void *ctx, rc_bytes data)
+on_body(void *ctx, rc_bytes data)
 {
 	rc_transfer *transfer = ctx;
 	rc_exchange *exchange = &transfer->exchange;
 
-	hear(transfer);
-	if (transfer->file->traffic != NULL && (exchange->has_bytes || transfer->operation == RC_FILE_LIST))
+	record_activity(transfer);
+	if (transfer->file->traffic != NULL && (exchange->body_is_content || transfer->operation == RC_FILE_LIST))
 		transfer->file->traffic->bytes += data.len;
-	if (!exchange->has_bytes)
+	if (!exchange->body_is_content)
 	{
 		rc_text_append_bytes(&exchange->body, data);
 		if (exchange->body.failed)
-			return refuse(exchange, RC_NO_MEMORY, "out of memory");
-		return exchange->body.len <= MOST_BODY ||
+			return abort_request(exchange, RC_NO_MEMORY, "out of memory");
+		return exchange->body.len <= MAX_BODY_BYTES ||
 			(transfer->unpaged && exchange->body.len <= transfer->file->storage->client->config.max_response_size) ||
-			refuse(exchange, RC_STORAGE_PROTOCOL, "the response is too large");
+			abort_request(exchange, RC_STORAGE_PROTOCOL, "the response is too large");
 	}
 	if (data.len > transfer->len - transfer->received)
-		return refuse(exchange, RC_STORAGE_PROTOCOL, "the server sends more bytes than were requested");
+		return abort_request(exchange, RC_STORAGE_PROTOCOL, "the server sends more bytes than were requested");
 	if (data.len > 0)
 	{
 		memcpy(transfer->to + transfer->received, data.data, data.len);
@@ -160,7 +164,7 @@ take_body(void *ctx, rc_bytes data)
 }
 
 static bool
-give_body(void *ctx, uint8_t *to, size_t *len)
+on_upload(void *ctx, uint8_t *to, size_t *len)
 {
 	rc_transfer *transfer = ctx;
 	rc_exchange *exchange = &transfer->exchange;
@@ -172,13 +176,13 @@ give_body(void *ctx, uint8_t *to, size_t *len)
 	if (exchange->text.len > 0)
 		memcpy(to, exchange->text.data + exchange->sent, *len);
 	else if (!transfer->source(transfer->source_ctx, exchange->body_offset + exchange->sent, to, *len))
-		return refuse(exchange, RC_FILE_UNREADABLE, "its content could not be read");
+		return abort_request(exchange, RC_FILE_UNREADABLE, "its content could not be read");
 	exchange->sent += *len;
-	hear(transfer);
-	/* A long upload must not time out, but bytes that are sent again are no progress. */
-	if (exchange->text.len == 0 && exchange->body_offset + exchange->sent > transfer->furthest)
+	record_activity(transfer);
+	/* New bytes count as progress, so that a long upload does not time out; resent bytes do not. */
+	if (exchange->text.len == 0 && exchange->body_offset + exchange->sent > transfer->max_sent)
 	{
-		transfer->furthest = exchange->body_offset + exchange->sent;
+		transfer->max_sent = exchange->body_offset + exchange->sent;
 		transfer->progress_at = transfer->heard_at;
 	}
 	return true;
@@ -192,21 +196,24 @@ end_response(void *ctx, rc_status status, const char *reason)
 	char		text[120];
 
 	exchange->done = true;
-	/* A server may refuse an upload, and close the connection before it has all of it. */
-	if (status == RC_OK || exchange->outcome != RC_OK || (status == RC_DISCONNECTED && exchange->code >= 400 && exchange->has_body))
+	/* A server may refuse an upload, and close the connection before the whole body is sent. */
+	if (status == RC_OK || exchange->outcome != RC_OK ||
+		(status == RC_DISCONNECTED && exchange->code >= 400 && exchange->has_body))
 		return;
-	exchange->outcome = status == RC_CONNECT_FAILED ? RC_STORAGE_UNREACHABLE : status == RC_DISCONNECTED ? RC_STORAGE_FAILED :
+	exchange->outcome = status == RC_CONNECT_FAILED ? RC_STORAGE_UNREACHABLE :
+		status == RC_DISCONNECTED ? RC_STORAGE_FAILED :
 		status == RC_PROTOCOL ? RC_STORAGE_PROTOCOL : status == RC_BAD_CERTIFICATE ? RC_STORAGE_UNTRUSTED : status;
 	rc_text_copy(text, sizeof(text), rc_bytes_cstr(reason));
-	snprintf(exchange->reason, sizeof(exchange->reason), "%.120s:%u: %s", exchange->origin.host, exchange->origin.port, text);
+	snprintf(exchange->reason, sizeof(exchange->reason), "%.120s:%u: %s",
+			 exchange->origin.host, exchange->origin.port, text);
 }
 
-static const rc_http_callbacks callbacks = {take_header, take_body, give_body, end_response};
+static const rc_http_callbacks callbacks = {on_header, on_body, on_upload, end_response};
 
 /* ----- addresses ----- */
 
 static rc_status
-resolve(rc_client *client, rc_resolved *entry, rc_error *err)
+resolve(rc_client *client, rc_dns_entry *entry, rc_error *err)
 {
 	rc_addresses found;
 	size_t		len = 0;
@@ -217,33 +224,34 @@ resolve(rc_client *client, rc_resolved *entry, rc_error *err)
 	{
 		char		text[INET6_ADDRSTRLEN];
 
-		if (getnameinfo((const struct sockaddr *) &found.address[i].sa, found.address[i].len, text, sizeof(text), NULL, 0, NI_NUMERICHOST) == 0)
-			len += (size_t) snprintf(entry->addresses + len, sizeof(entry->addresses) - len, strchr(text, ':') != NULL ? "%s[%s]" : "%s%s",
-									 len > 0 ? "," : "", text);
+		if (getnameinfo((const struct sockaddr *) &found.address[i].sa, found.address[i].len, text, sizeof(text),
+						NULL, 0, NI_NUMERICHOST) == 0)
+			len += (size_t) snprintf(entry->addresses + len, sizeof(entry->addresses) - len,
+									 strchr(text, ':') != NULL ? "%s[%s]" : "%s%s", len > 0 ? "," : "", text);
 	}
 	if (len == 0)
 		return rc_error_set(err, RC_STORAGE_UNREACHABLE, "host \"%s\" has no address", entry->origin.host);
-	entry->until = rc_client_now(client) + RESOLVED_FOR;
+	entry->until = rc_client_now(client) + DNS_CACHE_MS;
 	return RC_OK;
 }
 
-/* Appends "host:port:address,..." of the server that is connected to, unless its name is an IPv6 address. */
+/* Appends "host:port:address,..." for the server, or the proxy if there is one, unless its name is an IPv6 address. */
 static rc_status
 append_addresses(rc_storage *storage, rc_origin origin, rc_buf *out, rc_error *err)
 {
-	rc_resolved *entry = &storage->resolved[0];
+	rc_dns_entry *entry = &storage->resolved[0];
 	const char *rest;
 
 	if (storage->config.proxy != NULL)
 		rc_url_parse_origin(storage->config.proxy, &origin, &rest);
 	if (strchr(origin.host, ':') != NULL)
 		return RC_OK;
-	for (size_t i = 1; i < RC_RESOLVED_HOSTS && strcmp(entry->origin.host, origin.host) != 0; i++)
+	for (size_t i = 1; i < RC_DNS_CACHE_ENTRIES && strcmp(entry->origin.host, origin.host) != 0; i++)
 		if (storage->resolved[i].until < entry->until || strcmp(storage->resolved[i].origin.host, origin.host) == 0)
 			entry = &storage->resolved[i];
 	if (strcmp(entry->origin.host, origin.host) != 0 || entry->until <= rc_client_now(storage->client))
 	{
-		*entry = (rc_resolved) {.origin = origin};
+		*entry = (rc_dns_entry) {.origin = origin};
 		if (resolve(storage->client, entry, err) != RC_OK)
 			return err->status;
 	}
@@ -254,11 +262,12 @@ append_addresses(rc_storage *storage, rc_origin origin, rc_buf *out, rc_error *e
 const char *
 rc_exchange_address(const rc_transfer *transfer, size_t *len)
 {
-	const rc_resolved *resolved = transfer->file->storage->resolved;
+	const rc_dns_entry *resolved = transfer->file->storage->resolved;
 	const char *address = transfer->exchange.origin.host;
 
-	for (size_t i = 0; i < RC_RESOLVED_HOSTS; i++)
-		if (resolved[i].until != 0 && resolved[i].addresses[0] != '[' && strcmp(resolved[i].origin.host, transfer->exchange.origin.host) == 0)
+	for (size_t i = 0; i < RC_DNS_CACHE_ENTRIES; i++)
+		if (resolved[i].until != 0 && resolved[i].addresses[0] != '[' &&
+			strcmp(resolved[i].origin.host, transfer->exchange.origin.host) == 0)
 			address = resolved[i].addresses;
 	*len = strcspn(address, ",");
 	return address;
@@ -287,14 +296,14 @@ rc_exchange_add_header(rc_exchange *exchange, const char *name, const char *valu
 }
 
 static void
-forget_response(rc_transfer *transfer)
+reset_response(rc_transfer *transfer)
 {
 	rc_exchange *exchange = &transfer->exchange;
 
 	rc_buf_reset(&exchange->body);
 	rc_buf_reset(&exchange->location);
 	exchange->sent = 0;
-	exchange->done = exchange->has_bytes = false;
+	exchange->done = exchange->body_is_content = false;
 	exchange->outcome = RC_OK;
 	exchange->code = 0;
 	exchange->bytes_before = transfer->received;
@@ -313,11 +322,13 @@ begin_call(rc_transfer *transfer, const rc_buf *url, const rc_buf *addresses, rc
 		.expected = transfer->len - transfer->received,.callbacks = &callbacks,.ctx = transfer
 	};
 
-	if (url->failed || addresses->failed || exchange->target.failed || exchange->headers.failed || exchange->text.failed)
+	if (url->failed || addresses->failed || exchange->target.failed || exchange->headers.failed ||
+		exchange->text.failed)
 		return rc_no_memory(err);
-	if (storage->http == NULL && storage->config.http->open(storage->client, &storage->config, &storage->http, err) != RC_OK)
+	if (storage->http == NULL &&
+		storage->config.http->open(storage->client, &storage->config, &storage->http, err) != RC_OK)
 		return err->status;
-	/* The request counts already, so that the connections are not closed for idle in order to get its descriptor. */
+	/* Count the request first, or the connections might be closed as idle to free a descriptor for it. */
 	storage->requests++;
 	if (storage->config.http->begin(storage->http, &request, &exchange->call, err) != RC_OK)
 	{
@@ -337,8 +348,8 @@ rc_exchange_send(rc_transfer *transfer, rc_error *err)
 	rc_buf		addresses = url;
 	rc_status	status = append_addresses(transfer->file->storage, exchange->origin, &addresses, err);
 
-	forget_response(transfer);
-	hear(transfer);
+	reset_response(transfer);
+	record_activity(transfer);
 	rc_text_append(&url, "%s://", exchange->origin.tls ? "https" : "http");
 	rc_url_append_authority(&url, &exchange->origin);
 	rc_text_append_bytes(&url, rc_buf_bytes(&exchange->target));
@@ -376,9 +387,9 @@ rc_exchange_free(rc_transfer *transfer)
 
 /* ----- failures ----- */
 
-/* Overwrites each word that contains the text, from the text on.  Secrets may be percent-encoded behind their first bytes. */
+/* Masks each occurrence of `text` up to the end of its word, since the rest of a secret may be percent-encoded. */
 static void
-scrub(rc_buf *words, rc_bytes text)
+mask_secret(rc_buf *words, rc_bytes text)
 {
 	for (size_t at = 0; text.len > 0 && at + text.len <= words->len; at++)
 	{
@@ -397,16 +408,18 @@ rc_exchange_error(const rc_transfer *transfer, rc_status status, rc_buf *words, 
 	const uint8_t *line_end = words->len > 0 ? memchr(words->data, '\n', words->len) : NULL;
 	char		text[220];
 
-	scrub(words, rc_buf_bytes(&storage->hdfs.token));
-	scrub(words, rc_buf_bytes(&storage->keys.secret));
-	scrub(words, rc_buf_bytes(&storage->keys.session));
-	scrub(words, rc_bytes_cstr("delegation="));
-	scrub(words, rc_bytes_cstr("Signature="));
-	rc_text_copy(text, sizeof(text), rc_bytes_of(words->data, line_end != NULL ? (size_t) (line_end - words->data) : words->len));
+	mask_secret(words, rc_buf_bytes(&storage->hdfs.token));
+	mask_secret(words, rc_buf_bytes(&storage->keys.secret));
+	mask_secret(words, rc_buf_bytes(&storage->keys.session));
+	mask_secret(words, rc_bytes_cstr("delegation="));
+	mask_secret(words, rc_bytes_cstr("Signature="));
+	rc_text_copy(text, sizeof(text),
+				 rc_bytes_of(words->data, line_end != NULL ? (size_t) (line_end - words->data) : words->len));
 	rc_buf_free(words);
 	if (text[0] != '\0')
 		return rc_error_set(err, status, "%s (HTTP %d)", text, exchange->code);
-	return rc_error_set(err, status, "%s:%u responded with HTTP %d", exchange->origin.host, exchange->origin.port, exchange->code);
+	return rc_error_set(err, status, "%s:%u responded with HTTP %d", exchange->origin.host, exchange->origin.port,
+						exchange->code);
 }
 
 rc_status

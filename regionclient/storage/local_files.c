@@ -1,9 +1,9 @@
 /*
  * local_files.c
- *		Runs the operations on files of this machine.
+ *		Runs the operations on local files.
  *
- * Files are read, never mapped: a mapped file that is cut short would end the process.  A file that is
- * read stays open by the host's hooks.  All other descriptors are closed before the call returns.
+ * Files are read, never mapped: truncating a mapped file would kill the process.  A file being read stays open through
+ * the host's hooks.  All other descriptors are closed before the call returns.
  */
 #include "storage_parts.h"
 
@@ -18,14 +18,14 @@
 /* Opening a pipe without O_NONBLOCK would wait for ever. */
 #define READ_FLAGS		(O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
 
-/* A write gives the host control after so many bytes. */
-#define WRITE_AT_A_TIME	((size_t) 1024 * 1024)
+/* Bytes written before control returns to the host. */
+#define WRITE_CHUNK_BYTES	((size_t) 1024 * 1024)
 
-/* File systems take their timestamps from a clock that ticks at least every so many ms. */
-#define CLOCK_TICK		20
+/* Upper bound on the granularity of file system timestamps. */
+#define FILE_CLOCK_TICK_MS		20
 
 static rc_status
-failure(rc_error *err)
+errno_error(rc_error *err)
 {
 	rc_status	status = errno == ENOENT || errno == ENOTDIR || errno == ESTALE ? RC_FILE_MISSING :
 		errno == EACCES ? RC_FILE_FORBIDDEN : RC_FILE_UNREADABLE;
@@ -41,9 +41,12 @@ milliseconds(struct timespec time)
 
 /* ----- reading ----- */
 
-/* A file that has just been changed may change again within the same tick, so it gets a version that none will equal. */
+/*
+ * Sets file->status from stat().  A file changed within the last clock tick could change again with the same
+ * timestamp, so it gets a random version that matches no other.
+ */
 static void
-take_status(rc_file *file, const struct stat *about)
+set_file_status(rc_file *file, const struct stat *about)
 {
 	struct timespec now;
 	int64_t		age;
@@ -52,9 +55,10 @@ take_status(rc_file *file, const struct stat *about)
 	age = milliseconds(now) - milliseconds(about->st_ctim);
 	file->status.size = (uint64_t) about->st_size;
 	file->status.modified = milliseconds(about->st_mtim);
-	snprintf(file->status.version, sizeof(file->status.version), "%llu %lld %lld.%ld %u", (unsigned long long) about->st_ino,
+	snprintf(file->status.version, sizeof(file->status.version), "%llu %lld %lld.%ld %u",
+			 (unsigned long long) about->st_ino,
 			 (long long) about->st_size, (long long) about->st_ctim.tv_sec, about->st_ctim.tv_nsec,
-			 age >= 0 && age < CLOCK_TICK ? rc_client_random(file->storage->client) | 1 : 0);
+			 age >= 0 && age < FILE_CLOCK_TICK_MS ? rc_client_random(file->storage->client) | 1 : 0);
 }
 
 void
@@ -77,15 +81,16 @@ open_file(rc_file *file, rc_error *err)
 	int			fd;
 
 	rc_local_close(file);
-	file->handle = host->file_open != NULL ? host->file_open(host->ctx, file->name, READ_FLAGS, &fd) : (fd = open(file->name, READ_FLAGS));
+	file->handle = host->file_open != NULL ? host->file_open(host->ctx, file->name, READ_FLAGS, &fd) :
+		(fd = open(file->name, READ_FLAGS));
 	if (file->handle < 0)
-		return failure(err);
+		return errno_error(err);
 	if (fstat(fd, &about) != 0 || !S_ISREG(about.st_mode))
 	{
 		rc_local_close(file);
 		return rc_error_set(err, RC_FILE_DAMAGED, "it is no regular file");
 	}
-	take_status(file, &about);
+	set_file_status(file, &about);
 	return RC_OK;
 }
 
@@ -102,12 +107,13 @@ read_file(rc_transfer *transfer, rc_error *err)
 		uint8_t    *to = transfer->to + transfer->received;
 		size_t		len = transfer->len - transfer->received;
 		uint64_t	offset = transfer->offset + transfer->received;
-		ssize_t		n = host->file_read != NULL ? host->file_read(host->ctx, file->handle, to, len, offset) : pread(file->handle, to, len, (off_t) offset);
+		ssize_t		n = host->file_read != NULL ? host->file_read(host->ctx, file->handle, to, len, offset) :
+			pread(file->handle, to, len, (off_t) offset);
 
 		if (n == 0)
 			return transfer->may_be_short ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
 		if (n < 0 && errno != EINTR)
-			return failure(err);
+			return errno_error(err);
 		transfer->received += n > 0 ? (size_t) n : 0;
 	}
 	return RC_OK;
@@ -115,7 +121,7 @@ read_file(rc_transfer *transfer, rc_error *err)
 
 /* ----- listing ----- */
 
-/* An entry that has vanished, or is neither a file nor a directory, is left out. */
+/* Adds a directory entry to the listing, unless it has vanished or is neither a file nor a directory. */
 static rc_status
 list_entry(rc_listing *listing, DIR *directory, const char *name, rc_error *err)
 {
@@ -124,9 +130,11 @@ list_entry(rc_listing *listing, DIR *directory, const char *name, rc_error *err)
 	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
 		return RC_OK;
 	if (fstatat(dirfd(directory), name, &about, 0) != 0)
-		return errno == ENOENT || errno == ELOOP ? RC_OK : failure(err);
+		return errno == ENOENT || errno == ELOOP ? RC_OK : errno_error(err);
 	if (S_ISREG(about.st_mode) || S_ISDIR(about.st_mode))
-		rc_listing_add(listing, rc_bytes_cstr(name), (rc_file_entry) {NULL, S_ISDIR(about.st_mode), (uint64_t) about.st_size, milliseconds(about.st_mtim)});
+		rc_listing_add(listing, rc_bytes_cstr(name),
+					   (rc_file_entry) {NULL, S_ISDIR(about.st_mode), (uint64_t) about.st_size,
+										milliseconds(about.st_mtim)});
 	return RC_OK;
 }
 
@@ -138,18 +146,18 @@ list_directory(rc_transfer *transfer, rc_error *err)
 	rc_status	status = RC_OK;
 
 	if (directory == NULL)
-		return failure(err);
+		return errno_error(err);
 	for (errno = 0; status == RC_OK && (entry = readdir(directory)) != NULL; errno = 0)
 		status = list_entry(&transfer->listing, directory, entry->d_name, err);
 	if (status == RC_OK && errno != 0)
-		status = failure(err);
+		status = errno_error(err);
 	closedir(directory);
 	return status;
 }
 
 /* ----- writing ----- */
 
-/* A directory that cannot be made shows when the file is opened. */
+/* Creates the parent directories of a path.  Errors are ignored here, since opening the file reports them. */
 static void
 make_directories(char *path)
 {
@@ -164,7 +172,8 @@ static rc_status
 write_some(rc_transfer *transfer, int fd, rc_error *err)
 {
 	rc_buf	   *bytes = &transfer->parts;
-	size_t		len = transfer->size - transfer->written < WRITE_AT_A_TIME ? transfer->size - transfer->written : WRITE_AT_A_TIME;
+	size_t		len = transfer->size - transfer->written < WRITE_CHUNK_BYTES ? transfer->size - transfer->written :
+		WRITE_CHUNK_BYTES;
 	ssize_t		n;
 
 	if (rc_buf_reserve(bytes, len + 1) == NULL)
@@ -172,11 +181,11 @@ write_some(rc_transfer *transfer, int fd, rc_error *err)
 	if (len > 0 && !transfer->source(transfer->source_ctx, transfer->written, bytes->data, len))
 		return rc_error_set(err, RC_FILE_UNREADABLE, "its content could not be read");
 	if ((n = pwrite(fd, bytes->data, len, (off_t) transfer->written)) < 0 && errno != EINTR)
-		return failure(err);
+		return errno_error(err);
 	transfer->written += n > 0 ? (uint64_t) n : 0;
 	if (transfer->written < transfer->size)
 		return RC_INTERRUPTED;
-	return fsync(fd) == 0 ? RC_OK : failure(err);
+	return fsync(fd) == 0 ? RC_OK : errno_error(err);
 }
 
 static rc_status
@@ -194,16 +203,17 @@ write_file(rc_transfer *transfer, rc_error *err)
 		return rc_no_memory(err);
 	temporary = (const char *) transfer->cursor.data;
 	if (transfer->phase == RC_WRITE_CLEANS_UP)
-		return unlink(temporary) == 0 || errno == ENOENT ? RC_OK : failure(err);
+		return unlink(temporary) == 0 || errno == ENOENT ? RC_OK : errno_error(err);
 	if (begins)
 		make_directories((char *) transfer->cursor.data);
 	if ((fd = open(temporary, O_WRONLY | O_CLOEXEC | (begins ? O_CREAT | O_EXCL : 0), 0666)) < 0)
-		return failure(err);
-	status = begins && file->mode != 0 && fchmod(fd, file->mode) != 0 ? failure(err) : write_some(transfer, fd, err);
+		return errno_error(err);
+	status = begins && file->mode != 0 && fchmod(fd, file->mode) != 0 ? errno_error(err) :
+		write_some(transfer, fd, err);
 	if (close(fd) != 0 && (status == RC_OK || status == RC_INTERRUPTED))
-		return failure(err);
+		return errno_error(err);
 	rc_local_close(file);
-	return status != RC_OK || rename(temporary, file->name) == 0 ? status : failure(err);
+	return status != RC_OK || rename(temporary, file->name) == 0 ? status : errno_error(err);
 }
 
 rc_status
@@ -220,9 +230,10 @@ rc_local_run(rc_transfer *transfer, rc_error *err)
 		case RC_FILE_WRITE:
 			return write_file(transfer, err);
 		case RC_FILE_MAKE_DIRECTORY:
-			return mkdir(transfer->file->name, 0700) == 0 && chmod(transfer->file->name, transfer->file->mode) == 0 ? RC_OK : failure(err);
+			return mkdir(transfer->file->name, 0700) == 0 && chmod(transfer->file->name, transfer->file->mode) == 0 ?
+				RC_OK : errno_error(err);
 		default:
 			rc_local_close(transfer->file);
-			return remove(transfer->file->name) == 0 || errno == ENOENT ? RC_OK : failure(err);
+			return remove(transfer->file->name) == 0 || errno == ENOENT ? RC_OK : errno_error(err);
 	}
 }

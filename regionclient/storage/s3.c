@@ -1,6 +1,6 @@
 /*
  * s3.c
- *		The requests of S3 for each operation, and what its responses mean.
+ *		Builds the S3 requests for each file operation, and interprets the responses.
  *
  * The parameters of a request are written in the order and encoding that its signature needs.  No redirect
  * is followed.  All reads of an open file must be of the same version of the object.
@@ -16,9 +16,12 @@
 
 #define DEFAULT_REGION	"us-east-1"
 
-/* A larger file is uploaded in parts of this size, unless they would be too many. */
-#define PART_SIZE		((uint64_t) 16 * 1024 * 1024)
-#define MOST_PARTS		10000
+/*
+ * A file larger than PART_SIZE is uploaded in parts of that size, or in larger parts if needed to stay within
+ * MAX_PARTS.
+ */
+#define PART_SIZE	((uint64_t) 16 * 1024 * 1024)
+#define MAX_PARTS	10000
 
 static const char *
 region_of(const rc_storage *storage)
@@ -29,10 +32,10 @@ region_of(const rc_storage *storage)
 static uint64_t
 part_size(const rc_transfer *transfer)
 {
-	return transfer->size / MOST_PARTS < PART_SIZE ? PART_SIZE : transfer->size / MOST_PARTS + 1;
+	return transfer->size / MAX_PARTS < PART_SIZE ? PART_SIZE : transfer->size / MAX_PARTS + 1;
 }
 
-/* Appends what the keys in a directory begin with. */
+/* Appends the key prefix of the objects in a directory. */
 static void
 append_prefix(rc_buf *out, const rc_file *directory)
 {
@@ -41,7 +44,10 @@ append_prefix(rc_buf *out, const rc_file *directory)
 
 /* ----- requests ----- */
 
-/* Amazon's certificates cover a bucket's host name only if the name of the bucket has no dot. */
+/*
+ * Sets the request's host and path.  Amazon's certificates cover a bucket's host name only if the bucket's name has no
+ * dot.
+ */
 static void
 address_object(rc_transfer *transfer, const char *path)
 {
@@ -59,20 +65,22 @@ address_object(rc_transfer *transfer, const char *path)
 		rc_url_parse_origin(storage->config.endpoint, &endpoint, &rest);
 		exchange->origin = endpoint;
 		if (in_host)
-			snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s.%.250s", RC_TEXT(bucket), endpoint.host);
+			snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s.%.250s",
+					 RC_TEXT(bucket), endpoint.host);
 	}
 	else
 	{
 		exchange->origin = (rc_origin) {.port = 443,.tls = true};
-		snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s%ss3.%s.amazonaws.com%s", in_host ? (int) bucket.len : 0,
-				 (const char *) bucket.data, in_host ? "." : "", region_of(storage), strncmp(region_of(storage), "cn-", 3) == 0 ? ".cn" : "");
+		snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s%ss3.%s.amazonaws.com%s",
+				 in_host ? (int) bucket.len : 0, (const char *) bucket.data, in_host ? "." : "", region_of(storage),
+				 strncmp(region_of(storage), "cn-", 3) == 0 ? ".cn" : "");
 	}
 	if (!in_host)
 		rc_text_append(&exchange->target, "/%.*s", RC_TEXT(bucket));
 	rc_url_append_encoded(&exchange->target, rc_bytes_cstr(in_host && path[0] == '\0' ? "/" : path), true);
 }
 
-/* HEAD would do for the status of an object, but its failures have no body that tells the reason. */
+/* Adds the Range header.  A stat reads the first byte, because a failed HEAD has no body that gives the reason. */
 static void
 request_range(rc_transfer *transfer)
 {
@@ -110,7 +118,8 @@ request_write(rc_transfer *transfer)
 	uint64_t	left = transfer->size - transfer->written;
 
 	exchange->has_body = transfer->phase != RC_WRITE_CLEANS_UP;
-	exchange->method = !exchange->has_body ? "DELETE" : transfer->size <= PART_SIZE || transfer->phase == RC_WRITE_SENDS ? "PUT" : "POST";
+	exchange->method = !exchange->has_body ? "DELETE" :
+		transfer->size <= PART_SIZE || transfer->phase == RC_WRITE_SENDS ? "PUT" : "POST";
 	if (strcmp(exchange->method, "PUT") == 0)
 	{
 		exchange->body_offset = transfer->written;
@@ -122,13 +131,15 @@ request_write(rc_transfer *transfer)
 		return;
 	}
 	if (transfer->phase == RC_WRITE_SENDS)
-		rc_text_append(&exchange->target, "?partNumber=%" PRIu64 "&uploadId=", transfer->written / part_size(transfer) + 1);
+		rc_text_append(&exchange->target, "?partNumber=%" PRIu64 "&uploadId=",
+					   transfer->written / part_size(transfer) + 1);
 	else
 		rc_text_append(&exchange->target, "?uploadId=");
 	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->cursor), false);
 	if (transfer->phase == RC_WRITE_PUBLISHES)
 	{
-		rc_text_append(&exchange->text, "<CompleteMultipartUpload>%.*s</CompleteMultipartUpload>", RC_TEXT(transfer->parts));
+		rc_text_append(&exchange->text, "<CompleteMultipartUpload>%.*s</CompleteMultipartUpload>",
+					   RC_TEXT(transfer->parts));
 		exchange->body_size = exchange->text.len;
 	}
 }
@@ -151,7 +162,8 @@ prepare(rc_transfer *transfer, rc_error *err)
 	else
 		request_range(transfer);
 	if (storage->config.headers != NULL)
-		rc_s3_add_headers(exchange, storage->config.headers, transfer->operation == RC_FILE_WRITE && transfer->phase == RC_WRITE_BEGINS);
+		rc_s3_add_headers(exchange, storage->config.headers,
+						  transfer->operation == RC_FILE_WRITE && transfer->phase == RC_WRITE_BEGINS);
 	if (transfer->parts.failed || transfer->cursor.failed || exchange->target.failed)
 		return rc_no_memory(err);
 	if (storage->config.credentials_file == NULL)
@@ -168,27 +180,28 @@ prepare(rc_transfer *transfer, rc_error *err)
 /* ----- responses ----- */
 
 static rc_status
-malformed(rc_error *err)
+malformed_response_error(rc_error *err)
 {
 	return rc_error_set(err, RC_STORAGE_PROTOCOL, "the response is not one of S3");
 }
 
-/* Notes the size and version of the object.  A read must find the version that earlier transfers have seen. */
+/* Records the object's size and version.  A read fails if they differ from those that earlier transfers saw. */
 static rc_status
-take_status(rc_transfer *transfer, uint64_t size, rc_error *err)
+record_object_status(rc_transfer *transfer, uint64_t size, rc_error *err)
 {
 	rc_file_status *known = &transfer->file->status;
 	rc_file_status status = {.size = size,.modified = rc_listing_http_time(transfer->exchange.modified)};
 
 	snprintf(status.version, sizeof(status.version), "%s %s", transfer->exchange.etag, transfer->exchange.modified);
-	if (transfer->operation == RC_FILE_READ && known->version[0] != '\0' && (known->size != size || strcmp(known->version, status.version) != 0))
+	if (transfer->operation == RC_FILE_READ && known->version[0] != '\0' &&
+		(known->size != size || strcmp(known->version, status.version) != 0))
 		return rc_error_set(err, RC_FILE_CHANGED, "it was replaced while it was read");
 	*known = status;
 	return RC_OK;
 }
 
 static rc_status
-admit(rc_transfer *transfer, rc_error *err)
+check_headers(rc_transfer *transfer, rc_error *err)
 {
 	const rc_exchange *exchange = &transfer->exchange;
 	bool		whole = exchange->code != 206;
@@ -198,22 +211,23 @@ admit(rc_transfer *transfer, rc_error *err)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server sends other bytes than were requested");
 	if (size == RC_SIZE_UNKNOWN)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server does not tell the size of the object");
-	return take_status(transfer, size, err);
+	return record_object_status(transfer, size, err);
 }
 
 static rc_status
-take_bytes(rc_transfer *transfer, rc_error *err)
+handle_read_response(rc_transfer *transfer, rc_error *err)
 {
 	if (transfer->received == transfer->len)
 		return RC_OK;
 	if (transfer->offset + transfer->received >= transfer->file->status.size)
 		return transfer->may_be_short ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
-	return transfer->received > transfer->exchange.bytes_before ? RC_AGAIN : rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
+	return transfer->received > transfer->exchange.bytes_before ? RC_AGAIN :
+		rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
 }
 
-/* The range begins at or behind the end of the object.  If that is its first byte, the object is empty. */
+/* Handles HTTP 416: the range starts at or after the object's end.  If it starts at 0, the object is empty. */
 static rc_status
-take_empty_range(rc_transfer *transfer, rc_error *err)
+handle_empty_range(rc_transfer *transfer, rc_error *err)
 {
 	if (transfer->offset + transfer->received > 0 || (transfer->operation == RC_FILE_READ && !transfer->may_be_short))
 		return rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
@@ -229,10 +243,12 @@ status_of_error(rc_bytes name, int code)
 		const char *name;
 		rc_status	status;
 	}			known[] = {
-		{"InvalidAccessKeyId", RC_STORAGE_LOGIN}, {"SignatureDoesNotMatch", RC_STORAGE_LOGIN}, {"ExpiredToken", RC_STORAGE_LOGIN},
-		{"InvalidToken", RC_STORAGE_LOGIN}, {"RequestTimeTooSkewed", RC_STORAGE_LOGIN}, {"AuthorizationHeaderMalformed", RC_STORAGE_LOGIN},
+		{"InvalidAccessKeyId", RC_STORAGE_LOGIN}, {"SignatureDoesNotMatch", RC_STORAGE_LOGIN},
+		{"ExpiredToken", RC_STORAGE_LOGIN}, {"InvalidToken", RC_STORAGE_LOGIN},
+		{"RequestTimeTooSkewed", RC_STORAGE_LOGIN}, {"AuthorizationHeaderMalformed", RC_STORAGE_LOGIN},
 		{"SlowDown", RC_STORAGE_BUSY}, {"RequestTimeout", RC_STORAGE_FAILED}, {"InternalError", RC_STORAGE_FAILED},
-		{"TokenRefreshRequired", RC_STORAGE_LOGIN}, {"KMS.ThrottlingException", RC_STORAGE_BUSY}, {"OperationAborted", RC_STORAGE_FAILED},
+		{"TokenRefreshRequired", RC_STORAGE_LOGIN}, {"KMS.ThrottlingException", RC_STORAGE_BUSY},
+		{"OperationAborted", RC_STORAGE_FAILED},
 		{"IncompleteBody", RC_STORAGE_FAILED}, {"AccessDenied", RC_FILE_FORBIDDEN},
 		{"InvalidObjectState", RC_FILE_UNREADABLE}, {"PermanentRedirect", RC_FILE_UNREADABLE}
 	};
@@ -243,9 +259,12 @@ status_of_error(rc_bytes name, int code)
 	return code / 100 == 2 ? RC_STORAGE_FAILED : rc_exchange_status(code);
 }
 
-/* A statement may outlast its keys, and the file or the program may have new ones by now. */
+/*
+ * Forces the keys to be reloaded after a refused login, and returns whether to retry.  A statement may outlast its
+ * keys, and the file or the program may have new ones by now.
+ */
 static bool
-renews_keys(rc_transfer *transfer, rc_bytes error)
+retry_with_new_keys(rc_transfer *transfer, rc_bytes error)
 {
 	rc_storage *storage = transfer->file->storage;
 	bool		outdated = rc_bytes_contain(error, "ExpiredToken") || rc_bytes_contain(error, "TokenRefreshRequired") ||
@@ -257,21 +276,24 @@ renews_keys(rc_transfer *transfer, rc_bytes error)
 	return outdated && transfer->refused_logins++ == 0;
 }
 
-/* S3 forgets an upload that it has completed, so a completion whose response was lost may not be repeatable. */
+/*
+ * Restarts a multipart upload, once, if its completion gets NoSuchUpload.  S3 forgets a completed upload, so a
+ * completion whose response was lost may not be repeatable.
+ */
 static bool
-restarts_upload(rc_transfer *transfer, rc_bytes error)
+retry_lost_upload(rc_transfer *transfer, rc_bytes error)
 {
 	if (transfer->phase != RC_WRITE_PUBLISHES || transfer->restarted || !rc_bytes_contain(error, "NoSuchUpload"))
 		return false;
 	transfer->restarted = true;
 	transfer->phase = RC_WRITE_BEGINS;
-	transfer->written = transfer->furthest = transfer->parts.len = transfer->cursor.len = 0;
+	transfer->written = transfer->max_sent = transfer->parts.len = transfer->cursor.len = 0;
 	return true;
 }
 
-/* The other elements of an error repeat the request, with its credentials. */
+/* Converts an S3 error response.  Only Code and Message are used: other elements echo the request's credentials. */
 static rc_status
-take_error(rc_transfer *transfer, rc_error *err)
+handle_error_response(rc_transfer *transfer, rc_error *err)
 {
 	const rc_exchange *exchange = &transfer->exchange;
 	rc_buf		words = {.host = exchange->body.host};
@@ -290,13 +312,13 @@ take_error(rc_transfer *transfer, rc_error *err)
 		rc_xml_text(message, &words);
 	}
 	status = status_of_error(name, exchange->code);
-	if (status == RC_STORAGE_LOGIN ? renews_keys(transfer, name) : restarts_upload(transfer, name))
+	if (status == RC_STORAGE_LOGIN ? retry_with_new_keys(transfer, name) : retry_lost_upload(transfer, name))
 		status = RC_STORAGE_FAILED;
 	return rc_exchange_error(transfer, status, &words, err);
 }
 
 static rc_status
-take_write(rc_transfer *transfer, rc_error *err)
+handle_write_response(rc_transfer *transfer, rc_error *err)
 {
 	const rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	body = rc_buf_bytes(&exchange->body);
@@ -305,15 +327,15 @@ take_write(rc_transfer *transfer, rc_error *err)
 		return RC_OK;
 	/* The completion of an upload can fail after the server has sent the code 200. */
 	if (transfer->phase == RC_WRITE_PUBLISHES)
-		return rc_xml_find(body, "CompleteMultipartUploadResult", &body) ? RC_OK : take_error(transfer, err);
+		return rc_xml_find(body, "CompleteMultipartUploadResult", &body) ? RC_OK : handle_error_response(transfer, err);
 	if (transfer->phase == RC_WRITE_BEGINS)
 	{
-		if (!rc_xml_find(body, "InitiateMultipartUploadResult", &body) || !rc_xml_find(body, "UploadId", &body) || body.len == 0 ||
-			!rc_xml_text(body, &transfer->cursor))
-			return malformed(err);
+		if (!rc_xml_find(body, "InitiateMultipartUploadResult", &body) || !rc_xml_find(body, "UploadId", &body) ||
+			body.len == 0 || !rc_xml_text(body, &transfer->cursor))
+			return malformed_response_error(err);
 	}
 	else if (exchange->etag[0] == '\0' || strpbrk(exchange->etag, "<&") != NULL)
-		return malformed(err);
+		return malformed_response_error(err);
 	else
 	{
 		rc_text_append(&transfer->parts, "<Part><PartNumber>%" PRIu64 "</PartNumber><ETag>%s</ETag></Part>",
@@ -326,29 +348,30 @@ take_write(rc_transfer *transfer, rc_error *err)
 }
 
 static rc_status
-conclude(rc_transfer *transfer, rc_error *err)
+interpret_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	body = rc_buf_bytes(&exchange->body);
 	rc_bytes	error;
 
 	if (exchange->code == 416 && (transfer->operation == RC_FILE_STAT || transfer->operation == RC_FILE_READ))
-		return take_empty_range(transfer, err);
+		return handle_empty_range(transfer, err);
 	if (exchange->code == 404 && strcmp(exchange->method, "DELETE") == 0)
 		return RC_OK;
 	if (exchange->code / 100 != 2 || (transfer->operation == RC_FILE_WRITE && rc_xml_find(body, "Error", &error)))
-		return take_error(transfer, err);
+		return handle_error_response(transfer, err);
 	switch (transfer->operation)
 	{
 		case RC_FILE_READ:
-			return take_bytes(transfer, err);
+			return handle_read_response(transfer, err);
 		case RC_FILE_LIST:
-			return rc_transfer_take_page(transfer, rc_listing_s3(&transfer->listing, body, rc_buf_bytes(&transfer->parts), &exchange->text), err);
+			return rc_transfer_take_page(transfer, rc_listing_s3(&transfer->listing, body,
+																 rc_buf_bytes(&transfer->parts), &exchange->text), err);
 		case RC_FILE_WRITE:
-			return take_write(transfer, err);
+			return handle_write_response(transfer, err);
 		default:
 			return RC_OK;
 	}
 }
 
-const rc_backend rc_s3 = {prepare, admit, conclude, NULL};
+const rc_backend rc_s3 = {prepare, check_headers, interpret_response, NULL};

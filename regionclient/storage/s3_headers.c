@@ -1,6 +1,6 @@
 /*
  * s3_headers.c
- *		Reads the list of further headers for S3, and adds those to a request that it may have.
+ *		Parses the user's list of additional S3 headers, and adds the applicable ones to each request.
  *
  * S3 refuses a property of an object in any request but the one that creates it.  Headers that carry a secret or change
  * the meaning of a request, such as a customer's key or the source of a copy, are not allowed.
@@ -30,7 +30,7 @@ static const struct
 #define BLANKS		" \t\r\n"
 
 bool
-rc_s3_is_word(rc_bytes text)
+rc_s3_is_header_safe(rc_bytes text)
 {
 	for (size_t i = 0; i < text.len; i++)
 		if (text.data[i] <= ' ' || text.data[i] >= 0x7F)
@@ -38,9 +38,9 @@ rc_s3_is_word(rc_bytes text)
 	return true;
 }
 
-/* Moves behind a word and the blanks around it. */
+/* Consumes and returns the word up to any character of `ends`, skipping the blanks around it. */
 static rc_bytes
-take_word(const char **at, const char *ends)
+consume_word(const char **at, const char *ends)
 {
 	const char *word = *at + strspn(*at, BLANKS);
 	size_t		len = strcspn(word, ends);
@@ -54,20 +54,21 @@ parse_headers(const char *at, rc_bytes values[NALLOWED])
 {
 	do
 	{
-		rc_bytes	name = take_word(&at, ":," BLANKS);
+		rc_bytes	name = consume_word(&at, ":," BLANKS);
 		size_t		i = 0;
 
 		if (*at++ != ':')
 			return "A header has no colon.";
-		while (i < NALLOWED && (strlen(allowed[i].name) != name.len || strncasecmp(allowed[i].name, (const char *) name.data, name.len) != 0))
+		while (i < NALLOWED && (strlen(allowed[i].name) != name.len ||
+								strncasecmp(allowed[i].name, (const char *) name.data, name.len) != 0))
 			i++;
 		if (i == NALLOWED)
-			return "Only the x-amz- headers for server-side-encryption without a customer's key, acl, storage-class, tagging, "
-				"request-payer and expected-bucket-owner are allowed.";
+			return "Only the x-amz- headers for server-side-encryption without a customer's key, acl, "
+				"storage-class, tagging, request-payer and expected-bucket-owner are allowed.";
 		if (values[i].len > 0)
 			return "A header is given twice.";
-		values[i] = take_word(&at, "," BLANKS);
-		if (values[i].len == 0 || !rc_s3_is_word(values[i]) || (*at != ',' && *at != '\0'))
+		values[i] = consume_word(&at, "," BLANKS);
+		if (values[i].len == 0 || !rc_s3_is_header_safe(values[i]) || (*at != ',' && *at != '\0'))
 			return "A value must be printable ASCII without blanks.";
 	} while (*at++ == ',');
 	return NULL;

@@ -13,8 +13,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define DEFAULT_PROFILE	"default"
-#define MOST_FILE_SIZE	((size_t) 1024 * 1024)
+#define DEFAULT_PROFILE				"default"
+#define MAX_CREDENTIALS_FILE_BYTES	((size_t) 1024 * 1024)
 
 static rc_bytes
 trim(const uint8_t *from, const uint8_t *to)
@@ -27,24 +27,28 @@ trim(const uint8_t *from, const uint8_t *to)
 }
 
 static bool
-is_name(rc_bytes text, const char *name)
+equals_ignoring_case(rc_bytes text, const char *name)
 {
 	return text.len == strlen(name) && strncasecmp((const char *) text.data, name, text.len) == 0;
 }
 
-/* The keys go into headers, so they must be printable and have no blank.  A comment may follow them. */
+/*
+ * Parses a "name = value" line.  Keys go into headers, so they must be printable and without blanks; a comment may
+ * follow.
+ */
 static bool
-take_setting(rc_s3_keys *keys, rc_bytes line)
+parse_setting(rc_s3_keys *keys, rc_bytes line)
 {
 	const uint8_t *sign = memchr(line.data, '=', line.len);
 	rc_bytes	name = trim(line.data, sign != NULL ? sign : line.data);
-	rc_buf	   *key = is_name(name, "aws_access_key_id") ? &keys->id : is_name(name, "aws_secret_access_key") ? &keys->secret :
-		is_name(name, "aws_session_token") ? &keys->session : NULL;
+	rc_buf	   *key = equals_ignoring_case(name, "aws_access_key_id") ? &keys->id :
+		equals_ignoring_case(name, "aws_secret_access_key") ? &keys->secret :
+		equals_ignoring_case(name, "aws_session_token") ? &keys->session : NULL;
 	rc_bytes	value;
 	rc_bytes	rest;
 	size_t		len = 0;
 
-	if (is_name(name, "credential_process"))
+	if (equals_ignoring_case(name, "credential_process"))
 	{
 		keys->command.len = 0;
 		rc_text_append_bytes(&keys->command, trim(sign + 1, line.data + line.len));
@@ -60,14 +64,18 @@ take_setting(rc_s3_keys *keys, rc_bytes line)
 	return rest.len == 0 || rest.data[0] == '#' || rest.data[0] == ';';
 }
 
-/* AWS's config file, where credential_process usually is, has sections of the form "profile NAME". */
+/*
+ * Returns whether a section title names the profile.  AWS's config file, the usual home of credential_process, writes
+ * "profile NAME".
+ */
 static bool
 is_section(rc_bytes title, const char *profile)
 {
 	rc_reader	r;
 
 	rc_reader_init(&r, title);
-	return rc_bytes_equal(title, rc_bytes_cstr(profile)) || (rc_reader_take(&r, "profile ") && rc_bytes_equal(trim(r.at, r.end), rc_bytes_cstr(profile)));
+	return rc_bytes_equal(title, rc_bytes_cstr(profile)) ||
+		(rc_reader_take(&r, "profile ") && rc_bytes_equal(trim(r.at, r.end), rc_bytes_cstr(profile)));
 }
 
 bool
@@ -86,7 +94,7 @@ rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile)
 
 		if (bracket != NULL)
 			inside = is_section(trim(line.data + 1, bracket), profile);
-		else if (inside && !take_setting(keys, line))
+		else if (inside && !parse_setting(keys, line))
 			return false;
 		at = line_end != NULL ? line_end + 1 : end;
 	}
@@ -97,7 +105,7 @@ rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile)
 }
 
 static void
-erase(rc_buf *secret)
+wipe_and_free(rc_buf *secret)
 {
 	if (secret->data != NULL)
 		explicit_bzero(secret->data, secret->cap);
@@ -107,15 +115,15 @@ erase(rc_buf *secret)
 void
 rc_s3_keys_free(rc_s3_keys *keys)
 {
-	erase(&keys->id);
-	erase(&keys->secret);
-	erase(&keys->session);
-	erase(&keys->command);
+	wipe_and_free(&keys->id);
+	wipe_and_free(&keys->secret);
+	wipe_and_free(&keys->session);
+	wipe_and_free(&keys->command);
 	keys->renew_at = 0;
 	keys->current = false;
 }
 
-/* Returns why the file cannot be read, or NULL.  It is protected if only root and this user can change it. */
+/* Reads a file.  Returns NULL, or the reason for failure.  *is_protected: only root and this user can change it. */
 static const char *
 read_text(int fd, rc_buf *text, bool *is_protected)
 {
@@ -125,16 +133,17 @@ read_text(int fd, rc_buf *text, bool *is_protected)
 	if (fd < 0 || fstat(fd, &about) != 0)
 		return strerror(errno);
 	*is_protected = (about.st_uid == 0 || about.st_uid == geteuid()) && (about.st_mode & (S_IWGRP | S_IWOTH)) == 0;
-	if (!S_ISREG(about.st_mode) || (size_t) about.st_size > MOST_FILE_SIZE)
+	if (!S_ISREG(about.st_mode) || (size_t) about.st_size > MAX_CREDENTIALS_FILE_BYTES)
 		return "it is not a regular file of at most 1 MB";
 	if (rc_buf_reserve(text, (size_t) about.st_size + 1) == NULL)
 		return "out of memory";
-	while (text->len < (size_t) about.st_size && (n = read(fd, text->data + text->len, (size_t) about.st_size - text->len)) > 0)
+	while (text->len < (size_t) about.st_size &&
+		   (n = read(fd, text->data + text->len, (size_t) about.st_size - text->len)) > 0)
 		text->len += (size_t) n;
 	return n < 0 ? strerror(errno) : NULL;
 }
 
-/* The keys of a program stay while its command is the same.  *read is left with what is no longer needed. */
+/* Installs newly read keys, but keeps a program's keys if its command is unchanged.  Leaves the unused set in *read. */
 static void
 adopt_keys(rc_storage *storage, rc_s3_keys *read)
 {
@@ -169,13 +178,15 @@ rc_s3_keys_load(rc_storage *storage, rc_error *err)
 	if (reason != NULL)
 		rc_error_set(err, RC_STORAGE_LOGIN, "could not read credentials file \"%s\": %s", path, reason);
 	else if (!rc_s3_keys_parse(&keys, rc_buf_bytes(&text), profile))
-		rc_error_set(err, RC_STORAGE_LOGIN, "credentials file \"%s\" has no valid aws_access_key_id and aws_secret_access_key, "
+		rc_error_set(err, RC_STORAGE_LOGIN,
+					 "credentials file \"%s\" has no valid aws_access_key_id and aws_secret_access_key, "
 					 "or credential_process, in profile \"%s\"", path, profile);
 	else if (keys.command.len > 0 && !is_protected)
-		rc_error_set(err, RC_STORAGE_LOGIN, "credentials file \"%s\" has a credential_process, so only root or the server's user may own and write it", path);
+		rc_error_set(err, RC_STORAGE_LOGIN, "credentials file \"%s\" has a credential_process, "
+					 "so only root or the server's user may own and write it", path);
 	else
 		adopt_keys(storage, &keys);
-	erase(&text);
+	wipe_and_free(&text);
 	rc_s3_keys_free(&keys);
 	return storage->keys.current ? RC_OK : RC_STORAGE_LOGIN;
 }

@@ -14,13 +14,13 @@
 
 #include "regionclient/wire/markup.h"
 
-/* A session token has a few kB. */
-#define MOST_OUTPUT		((size_t) 64 * 1024)
+/* Limit on the program's output.  A session token has only a few kB. */
+#define MAX_OUTPUT_BYTES		((size_t) 64 * 1024)
 
-/* Keys are replaced so many seconds before they expire, or after half of a shorter life. */
-#define RENEWAL_MARGIN	300
+/* Keys are renewed this long before they expire, or after half their lifetime if that is later. */
+#define RENEWAL_MARGIN_SECS	300
 
-/* The shell adds the exit code, and the line that ends a helper's answer. */
+/* The wrapper script appends the exit code, and the line "end" that terminates a helper program's output. */
 #define SHELL			"/bin/sh"
 #define SCRIPT			SHELL " -c \"$0\"; printf '\\n%03d\\nend\\n' $?"
 #define TRAILER_SIZE	(sizeof("\n000\nend\n") - 1)
@@ -31,9 +31,12 @@ find_member(rc_bytes answer, const char *name, rc_bytes *value)
 	return rc_json_find(answer, name, value) && !rc_bytes_equal(*value, rc_bytes_cstr("null"));
 }
 
-/* An absent key stays empty. */
+/*
+ * Copies a string member of the JSON output into *key, which stays empty if it is absent.  Returns false if it is
+ * invalid.
+ */
 static bool
-take_key(rc_bytes answer, const char *name, rc_buf *key)
+parse_key(rc_bytes answer, const char *name, rc_buf *key)
 {
 	rc_bytes	value;
 
@@ -41,7 +44,7 @@ take_key(rc_bytes answer, const char *name, rc_buf *key)
 	if (find_member(answer, name, &value) && !rc_json_string(value, key))
 		return false;
 	rc_text_append_bytes(key, rc_bytes_cstr(""));
-	return !key->failed && rc_s3_is_word(rc_buf_bytes(key));
+	return !key->failed && rc_s3_is_header_safe(rc_buf_bytes(key));
 }
 
 const char *
@@ -52,15 +55,16 @@ rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now)
 
 	if (!find_member(answer, "Version", &value) || !rc_bytes_equal(value, rc_bytes_cstr("1")))
 		return "no JSON object with \"Version\": 1";
-	if (!take_key(answer, "AccessKeyId", &keys->id) || !take_key(answer, "SecretAccessKey", &keys->secret) ||
-		!take_key(answer, "SessionToken", &keys->session) || keys->id.len == 0 || keys->secret.len == 0)
+	if (!parse_key(answer, "AccessKeyId", &keys->id) || !parse_key(answer, "SecretAccessKey", &keys->secret) ||
+		!parse_key(answer, "SessionToken", &keys->session) || keys->id.len == 0 || keys->secret.len == 0)
 		return "no valid AccessKeyId, SecretAccessKey or SessionToken";
-	if (find_member(answer, "Expiration", &value) && (value.len < 2 || !rc_listing_iso_time(rc_bytes_of(value.data + 1, value.len - 2), &expires)))
+	if (find_member(answer, "Expiration", &value) &&
+		(value.len < 2 || !rc_listing_iso_time(rc_bytes_of(value.data + 1, value.len - 2), &expires)))
 		return "an Expiration that is not a time of RFC 3339";
 	expires /= 1000;
 	if (expires <= now)
 		return "keys that have expired";
-	keys->renew_at = expires - (int64_t) rc_min(RENEWAL_MARGIN, (uint64_t) (expires - now) / 2);
+	keys->renew_at = expires - (int64_t) rc_min(RENEWAL_MARGIN_SECS, (uint64_t) (expires - now) / 2);
 	return NULL;
 }
 
@@ -70,17 +74,21 @@ start_program(rc_storage *storage, rc_error *err)
 	const rc_config *config = &storage->client->config;
 	char	   *argv[] = {"sh", "-c", SCRIPT, (char *) storage->keys.command.data, NULL};
 	rc_helper_run run = {
-		.program = SHELL,.argv = argv,.timeout = (int64_t) rc_min(config->rpc_timeout, config->operation_timeout),.max_output = MOST_OUTPUT
+		.program = SHELL,.argv = argv,.timeout = (int64_t) rc_min(config->rpc_timeout, config->operation_timeout),
+		.max_output = MAX_OUTPUT_BYTES
 	};
 
-	/* Its orphans must not go to process 1.  In a container that is the postmaster, which takes a killed child for a crash. */
+	/*
+	 * The program's orphans must not be reparented to process 1.  In a container that is the postmaster, which treats
+	 * a killed child as a crash.
+	 */
 	prctl(PR_SET_CHILD_SUBREAPER, 1L);
 	storage->program_started = rc_helper_begin(&storage->program, &run, err) == RC_OK;
 	return storage->program_started ? RC_OK : err->status;
 }
 
 static rc_status
-take_answer(rc_storage *storage, const char *output, rc_error *err)
+handle_program_output(rc_storage *storage, const char *output, rc_error *err)
 {
 	size_t		len = strlen(output) - rc_min(strlen(output), TRAILER_SIZE);
 	long		code = output[len] == '\n' ? strtol(output + len, NULL, 10) : 0;
@@ -112,7 +120,7 @@ rc_s3_program_need(rc_transfer *transfer, rc_error *err)
 	if (status == RC_AGAIN)
 		return status;
 	if (status == RC_OK)
-		status = take_answer(storage, output, err);
+		status = handle_program_output(storage, output, err);
 	else if (status != RC_NO_MEMORY)
 		status = err->status = RC_STORAGE_LOGIN;
 	rc_s3_program_stop(storage);

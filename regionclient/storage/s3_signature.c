@@ -24,7 +24,7 @@ sha256(rc_bytes first, rc_bytes second, uint8_t *digest)
 	SHA256Final(digest, &sha);
 }
 
-/* The digest may be in the place of the key. */
+/* Computes HMAC-SHA256.  `digest` may overlap the key. */
 static void
 hmac(rc_bytes key, rc_bytes message, uint8_t *digest)
 {
@@ -60,23 +60,23 @@ hex_hash(rc_bytes bytes, char *text)
 	return to_hex(digest, text);
 }
 
-/* These are the parts of a signature. */
-typedef struct signing
+/* Intermediate values of a signature. */
+typedef struct signature_parts
 {
-	char		time[20];		/* It has the form 20261231T235959Z. */
+	char		time[20];		/* in the form 20261231T235959Z */
 	char		scope[128];
-	rc_buf		names;			/* These headers are signed. */
-	const char *content;		/* This is the hash of the body. */
-} signing;
+	rc_buf		names;			/* names of the signed headers */
+	const char *content;		/* hash of the body, or "UNSIGNED-PAYLOAD" */
+} signature_parts;
 
 /* Orders headers of the form "name: value" by their names. */
 static bool
-is_before(const char *a, const char *b)
+header_precedes(const char *a, const char *b)
 {
 	return rc_bytes_compare(rc_bytes_of(a, strcspn(a, ":")), rc_bytes_of(b, strcspn(b, ":"))) < 0;
 }
 
-/* Returns the x-amz- header that follows another in that order, or NULL. */
+/* Returns the x-amz- header that follows `previous` in the order of names, or NULL. */
 static const char *
 next_signed(const rc_buf *headers, const char *previous)
 {
@@ -86,19 +86,21 @@ next_signed(const rc_buf *headers, const char *previous)
 	for (size_t at = 0; !headers->failed && at < headers->len; at += strlen(line) + 1)
 	{
 		line = (const char *) headers->data + at;
-		if (strncmp(line, "x-amz-", strlen("x-amz-")) == 0 && is_before(previous, line) && (next == NULL || is_before(line, next)))
+		if (strncmp(line, "x-amz-", strlen("x-amz-")) == 0 && header_precedes(previous, line) &&
+			(next == NULL || header_precedes(line, next)))
 			next = line;
 	}
 	return next;
 }
 
 static void
-append_canonical_request(rc_buf *out, const rc_exchange *exchange, signing *s)
+append_canonical_request(rc_buf *out, const rc_exchange *exchange, signature_parts *s)
 {
 	const char *target = (const char *) exchange->target.data;
 	size_t		path_len = strcspn(target, "?");
 
-	rc_text_append(out, "%s\n%.*s\n%s\nhost:", exchange->method, (int) path_len, target, target + path_len + (target[path_len] != '\0'));
+	rc_text_append(out, "%s\n%.*s\n%s\nhost:", exchange->method, (int) path_len, target,
+				   target + path_len + (target[path_len] != '\0'));
 	rc_url_append_authority(out, &exchange->origin);
 	rc_text_append(&s->names, "host");
 	for (const char *line = ""; (line = next_signed(&exchange->headers, line)) != NULL;)
@@ -111,7 +113,7 @@ append_canonical_request(rc_buf *out, const rc_exchange *exchange, signing *s)
 	rc_text_append(out, "\n\n%.*s\n%s", RC_TEXT(s->names), s->content);
 }
 
-/* The key for signing is derived from the secret by each part of the scope in turn.  `text` is only a buffer. */
+/* Derives the signing key from the secret, by an HMAC with each part of the scope in turn.  `text` is scratch space. */
 static void
 derive_key(const rc_s3_keys *keys, const char *scope, rc_buf *text, uint8_t *digest)
 {
@@ -133,7 +135,7 @@ derive_key(const rc_s3_keys *keys, const char *scope, rc_buf *text, uint8_t *dig
 void
 rc_s3_sign(rc_exchange *exchange, const rc_s3_keys *keys, const char *region, int64_t time)
 {
-	signing		s = {.names.host = exchange->headers.host};
+	signature_parts		s = {.names.host = exchange->headers.host};
 	rc_buf		text = {.host = exchange->headers.host};
 	char		content[SHA256_DIGEST_STRING_LENGTH];
 	char		hex[SHA256_DIGEST_STRING_LENGTH];
@@ -143,7 +145,8 @@ rc_s3_sign(rc_exchange *exchange, const rc_s3_keys *keys, const char *region, in
 
 	strftime(s.time, sizeof(s.time), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &parts));
 	snprintf(s.scope, sizeof(s.scope), "%.8s/%s/s3/aws4_request", s.time, region);
-	s.content = exchange->body_size > exchange->text.len ? "UNSIGNED-PAYLOAD" : hex_hash(rc_buf_bytes(&exchange->text), content);
+	s.content = exchange->body_size > exchange->text.len ? "UNSIGNED-PAYLOAD" :
+		hex_hash(rc_buf_bytes(&exchange->text), content);
 	rc_exchange_add_header(exchange, "x-amz-content-sha256", s.content);
 	rc_exchange_add_header(exchange, "x-amz-date", s.time);
 	if (keys->session.len > 0)
@@ -153,7 +156,8 @@ rc_s3_sign(rc_exchange *exchange, const rc_s3_keys *keys, const char *region, in
 	derive_key(keys, s.scope, &text, digest);
 	rc_text_append(&text, ALGORITHM "\n%s\n%s\n%s", s.time, s.scope, hex);
 	hmac(rc_bytes_of(digest, sizeof(digest)), rc_buf_bytes(&text), digest);
-	rc_text_append(&exchange->headers, "Authorization: " ALGORITHM " Credential=%.*s/%s, SignedHeaders=%.*s, Signature=%s",
+	rc_text_append(&exchange->headers,
+				   "Authorization: " ALGORITHM " Credential=%.*s/%s, SignedHeaders=%.*s, Signature=%s",
 				   RC_TEXT(keys->id), s.scope, RC_TEXT(s.names), to_hex(digest, hex));
 	rc_buf_put_u8(&exchange->headers, '\0');
 	exchange->headers.failed |= text.failed || s.names.failed;

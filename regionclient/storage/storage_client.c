@@ -1,6 +1,6 @@
 /*
  * storage_client.c
- *		The storage of a client, its connections while they are idle, and the names of its files.
+ *		Creates and destroys a client's storage, closes its idle connections, and opens file handles.
  */
 #include "storage_parts.h"
 
@@ -18,7 +18,8 @@ rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *
 		return rc_no_memory(err);
 	storage->client = client;
 	storage->config = *config;
-	storage->hdfs.token = storage->keys.id = storage->keys.secret = storage->keys.session = storage->keys.command = empty;
+	storage->hdfs.token = storage->keys.id = storage->keys.secret = storage->keys.session =
+		storage->keys.command = empty;
 	rc_helper_init(&storage->program, client, "credential_process");
 	reason = rc_url_parse_storage(config->url, &storage->url);
 	if (reason == NULL && config->endpoint != NULL)
@@ -85,8 +86,9 @@ rc_storage_idle_since(const rc_client *client)
 {
 	const rc_storage *storage = client->storage;
 
-	/* The events that are being handled may point to the connections. */
-	return storage != NULL && storage->http != NULL && storage->requests == 0 && !client->pumping ? storage->idle_since : INT64_MAX;
+	/* While the client handles events, these may point to the connections, which must then stay open. */
+	return storage != NULL && storage->http != NULL && storage->requests == 0 && !client->pumping ?
+		storage->idle_since : INT64_MAX;
 }
 
 bool
@@ -108,13 +110,16 @@ rc_file_open(rc_client *client, const char *path, rc_traffic *traffic)
 {
 	rc_storage *storage = client->storage;
 	const char *url = storage->config.url;
-	size_t		before = storage->url.kind == RC_STORAGE_LOCAL ? 0 : (size_t) ((const char *) storage->url.path.data - url);
+	size_t		before = storage->url.kind == RC_STORAGE_LOCAL ?
+		0 : (size_t) ((const char *) storage->url.path.data - url);
 	size_t		size = before + storage->url.path.len + strlen(path) + 2;
 	rc_file    *file = client->host.alloc(client->host.ctx, sizeof(rc_file) + size);
 
 	if (file == NULL)
 		return NULL;
-	*file = (rc_file) {.storage = storage,.traffic = traffic,.status.size = RC_SIZE_UNKNOWN,.handle = -1,.path = file->name + before};
+	*file = (rc_file) {
+		.storage = storage,.traffic = traffic,.status.size = RC_SIZE_UNKNOWN,.handle = -1,.path = file->name + before
+	};
 	snprintf(file->name, size, "%.*s%.*s%s%s", (int) before, url, RC_TEXT(storage->url.path),
 			 path[0] != '\0' || storage->url.path.len == 0 ? "/" : "", path);
 	return file;

@@ -1,10 +1,10 @@
 /*
  * storage_parts.h
- *		Files of this machine, of HDFS and of S3 behind one interface, which is regionclient/storage.h.
+ *		Internals of regionclient/storage.h, the common interface to local files, HDFS and S3.
  *
- * transfer.c drives the operations: read it first.  local_files.c runs those on local files.  For remote
- * ones, webhdfs.c or s3.c says which HTTP request comes next and what its response means, and exchange.c
- * sends it.  Storage servers are trusted no more than HBase's.
+ * transfer.c drives the operations: read it first.  local_files.c runs the operations on local files.  For remote
+ * files, webhdfs.c or s3.c builds each HTTP request and interprets its response, and exchange.c sends it.  The
+ * responses of storage servers are untrusted input, like those of HBase.
  */
 #ifndef RC_STORAGE_PARTS_H
 #define RC_STORAGE_PARTS_H
@@ -15,10 +15,10 @@
 
 /* ----- storage_url.c ----- */
 
-/* HDFS allows five NameNodes, and a federation may have more routers. */
-#define RC_MOST_ORIGINS		8
+/* Maximum number of NameNodes in a URL.  HDFS allows five, and a federation may have more routers. */
+#define RC_MAX_NAMENODES		8
 
-/* An HTTP server has this scheme, host and port.  An IPv6 address has no brackets. */
+/* Scheme, host and port of an HTTP server.  An IPv6 address is stored without brackets. */
 typedef struct rc_origin
 {
 	char		host[256];
@@ -29,21 +29,21 @@ typedef struct rc_origin
 typedef struct rc_storage_url
 {
 	rc_storage_kind kind;
-	rc_origin	origins[RC_MOST_ORIGINS];	/* These are the NameNodes. */
+	rc_origin	origins[RC_MAX_NAMENODES];	/* the NameNodes, for HDFS */
 	size_t		norigins;
 	rc_bytes	bucket;
-	rc_bytes	path;			/* It is empty, or begins with a slash and ends without one. */
+	rc_bytes	path;			/* empty, or with a leading slash and no trailing slash */
 } rc_storage_url;
 
-/* These return a sentence that says why the text is malformed, or NULL.  *rest follows the port. */
+/* The URL parsers return NULL, or a sentence that says why the text is malformed.  *rest is the text after the port. */
 extern const char *rc_url_parse_storage(const char *text, rc_storage_url *url);
 extern const char *rc_url_parse_origin(const char *text, rc_origin *origin, const char **rest);
 
-/* These append text, and leave a zero byte behind it that the length does not count. */
+/* Append text to a buffer, followed by a zero byte that is not counted in out->len. */
 extern void rc_text_append(rc_buf *out, const char *format,...) __attribute__((format(printf, 2, 3)));
 extern void rc_text_append_bytes(rc_buf *out, rc_bytes bytes);
 
-/* Appends bytes in which all but the unreserved characters, and optionally slashes, are percent-encoded. */
+/* Appends bytes in percent-encoding.  Unreserved characters, and slashes if keep_slashes, stay as they are. */
 extern void rc_url_append_encoded(rc_buf *out, rc_bytes bytes, bool keep_slashes);
 
 /* Appends "host:port", or only the host if the port is the scheme's default. */
@@ -58,12 +58,12 @@ typedef enum rc_operation
 	RC_FILE_LIST,
 	RC_FILE_WRITE,
 	RC_FILE_DELETE,
-	RC_FILE_MAKE_DIRECTORY,		/* It gets the mode of the rc_file.  S3 has no directories. */
-	RC_FILE_GET_TOKEN,			/* This and the next concern a delegation token of HDFS. */
+	RC_FILE_MAKE_DIRECTORY,		/* uses rc_file.mode; S3 has no directories */
+	RC_FILE_GET_TOKEN,			/* gets an HDFS delegation token; the next cancels it */
 	RC_FILE_CANCEL_TOKEN
 } rc_operation;
 
-/* A write goes through these phases. */
+/* The phases of writing a file. */
 typedef enum rc_write_phase
 {
 	RC_WRITE_BEGINS,
@@ -72,34 +72,35 @@ typedef enum rc_write_phase
 	RC_WRITE_CLEANS_UP
 } rc_write_phase;
 
-/* A host name has been resolved to these addresses. */
-typedef struct rc_resolved
+/* A cached result of host name resolution. */
+typedef struct rc_dns_entry
 {
 	rc_origin	origin;
-	int64_t		until;
+	int64_t		until;			/* expiry time in ms */
 	char		addresses[400];
-} rc_resolved;
+} rc_dns_entry;
 
-#define RC_RESOLVED_HOSTS	16
+/* Size of a storage's cache of resolved host names. */
+#define RC_DNS_CACHE_ENTRIES	16
 
 typedef struct rc_s3_keys
 {
-	bool		current;		/* The file has been read since rc_storage_renew. */
+	bool		current;		/* the credentials file was read since the last rc_storage_renew */
 	rc_buf		id;
 	rc_buf		secret;
 	rc_buf		session;
 	rc_buf		command;		/* credential_process; empty if the file has keys */
-	int64_t		renew_at;		/* The command's keys are used until then, in seconds since 1970. */
+	int64_t		renew_at;		/* when to rerun the command, in seconds since 1970 */
 } rc_s3_keys;
 
 typedef struct rc_hdfs_state
 {
-	size_t		namenode;		/* This one of the origins is taken for the active NameNode. */
+	size_t		namenode;		/* index in url.origins of the presumably active NameNode */
 	rc_buf		token;
-	uint64_t	token_number;	/* So many tokens have been issued. */
+	uint64_t	token_number;	/* number of delegation tokens obtained so far */
 	struct rc_transfer *token_transfer;
-	rc_file    *root;			/* The transfers of tokens belong to this. */
-	bool		lacks_pages;	/* The server has refused LISTSTATUS_BATCH. */
+	rc_file    *root;			/* root directory, which owns the transfers for tokens */
+	bool		lacks_pages;	/* the server has refused LISTSTATUS_BATCH */
 } rc_hdfs_state;
 
 typedef struct rc_storage
@@ -107,17 +108,17 @@ typedef struct rc_storage
 	rc_client  *client;
 	rc_storage_config config;
 	rc_storage_url url;
-	const struct rc_backend *backend;	/* It is NULL for local files. */
-	struct rc_transfer *running;	/* These remote transfers have not ended; the oldest is first. */
-	int			requests;		/* So many are in flight. */
-	bool		seen;			/* A server has answered once. */
+	const struct rc_backend *backend;	/* WebHDFS or S3; NULL for local files */
+	struct rc_transfer *running;	/* unfinished remote transfers, oldest first */
+	int			requests;		/* number of HTTP requests in flight */
+	bool		server_responded;	/* a server has responded at least once */
 	int64_t		idle_since;
-	rc_http    *http;			/* It is NULL until a request needs it. */
-	rc_resolved resolved[RC_RESOLVED_HOSTS];
+	rc_http    *http;			/* NULL until the first request */
+	rc_dns_entry resolved[RC_DNS_CACHE_ENTRIES];
 	rc_hdfs_state hdfs;
 	rc_s3_keys	keys;
 	rc_helper	program;		/* runs keys.command */
-	bool		program_started;	/* Its answer has not been taken yet. */
+	bool		program_started;	/* the program was started, and its output is not yet read */
 	uint64_t	program_answers;
 } rc_storage;
 
@@ -126,42 +127,42 @@ struct rc_file
 	rc_storage *storage;
 	rc_traffic *traffic;
 	rc_file_status status;
-	int			handle;			/* A local file is open if this is not negative. */
-	mode_t		mode;			/* Unless it is 0, a write gives the file this mode, whatever the umask is.  S3 has no modes. */
-	const char *path;			/* This is the end of the name, from the root of the file system or bucket on. */
+	int			handle;			/* handle of an open local file, or -1 */
+	mode_t		mode;			/* If not 0, the mode of a written file, regardless of the umask.  Ignored by S3. */
+	const char *path;			/* suffix of `name`: the path in the file system or bucket */
 	char		name[];
 };
 
-/* This is one HTTP request and its response. */
+/* One HTTP request and its response. */
 typedef struct rc_exchange
 {
-	/* The backend fills these in. */
+	/* The request, filled in by the backend */
 	const char *method;
 	rc_origin	origin;
-	rc_buf		target;			/* This is the path and the query. */
+	rc_buf		target;			/* path and query */
 	rc_buf		headers;
-	rc_buf		text;			/* This is the request's body unless it comes from the transfer's source. */
+	rc_buf		text;			/* request body, unless the transfer's source supplies it */
 	bool		has_body;
 	uint64_t	body_offset;
 	uint64_t	body_size;
 	bool		redirected;
 
-	rc_http_call *call;			/* It is NULL unless the request is in flight. */
+	rc_http_call *call;			/* NULL unless the request is in flight */
 	uint64_t	sent;
 	bool		done;
 	rc_status	outcome;
 	char		reason[256];
 
-	/* The response has these. */
+	/* The response */
 	int			code;
-	bool		has_bytes;		/* Its body is a part of the file, and goes to the reader's memory. */
-	size_t		bytes_before;	/* The transfer had received so many before this request. */
-	rc_buf		body;			/* Otherwise it goes here. */
+	bool		body_is_content;	/* the body is file content, and goes to transfer->to */
+	size_t		bytes_before;	/* transfer->received at the start of this request */
+	rc_buf		body;			/* the response body, if it is not file content */
 	rc_buf		location;
 	char		etag[128];
 	char		modified[48];
 	char		bucket_region[48];
-	uint64_t	length;			/* This and the next two may be RC_SIZE_UNKNOWN. */
+	uint64_t	length;			/* Content-Length and Content-Range; each may be RC_SIZE_UNKNOWN */
 	uint64_t	range_start;
 	uint64_t	range_total;
 } rc_exchange;
@@ -171,63 +172,63 @@ struct rc_transfer
 	struct rc_transfer *next;
 	rc_file    *file;
 	rc_operation operation;
-	rc_status	status;			/* It is RC_AGAIN until the transfer has ended. */
-	rc_error	error;			/* This is the last failure. */
+	rc_status	status;			/* RC_AGAIN until the transfer has ended */
+	rc_error	error;			/* the most recent failure */
 
-	/* A read has these. */
+	/* State of a read */
 	uint64_t	offset;
 	size_t		len;
 	uint8_t    *to;
 	size_t		received;
 	bool		may_be_short;
 
-	/* A write has these. */
+	/* State of a write */
 	uint64_t	size;
 	uint64_t	written;
-	uint64_t	furthest;		/* So many bytes have been sent at least once. */
+	uint64_t	max_sent;		/* bytes of the file that were sent at least once */
 	rc_file_source source;
 	void	   *source_ctx;
 	rc_write_phase phase;
-	bool		restarted;		/* An upload in parts has been begun again. */
-	rc_buf		parts;			/* This is the XML of the parts that S3 has taken, or a buffer. */
+	bool		restarted;		/* the multipart upload has been restarted */
+	rc_buf		parts;			/* XML list of the parts that S3 has accepted; else scratch space */
 
 	rc_listing	listing;
-	const char *after;			/* A flat listing begins behind this path, which the caller owns. */
-	bool		unpaged;		/* The request was LISTSTATUS. */
-	size_t		listed;			/* The earlier pages had so many entries. */
-	rc_buf		cursor;			/* This is the key of the next page, the id of an upload, or the path being written. */
+	const char *after;			/* path after which a flat listing starts; owned by the caller */
+	bool		unpaged;		/* the request was LISTSTATUS, which has no pages */
+	size_t		listed;			/* number of entries on earlier pages */
+	rc_buf		cursor;			/* token of the next page, upload ID, or path being written */
 
-	/* Remote transfers are retried. */
+	/* Retry state of a remote transfer */
 	bool		awaited;
-	int64_t		progress_at;	/* Since this time it has been awaited without progress. */
-	int64_t		heard_at;		/* Since this time it has been awaited without a byte of the server's. */
-	int64_t		wake;			/* There is no new attempt before this time. */
-	int			failures;		/* This counts them since the last progress. */
-	int			grave_failures;
+	int64_t		progress_at;	/* time of the last progress, or of the start of the wait */
+	int64_t		heard_at;		/* time of the last traffic, or of the start of the wait */
+	int64_t		retry_at;		/* earliest time of the next attempt */
+	int			failures;		/* failed attempts since the last progress */
+	int			server_failures;	/* those of them with RC_STORAGE_FAILED */
 	int			refused_logins;
 	size_t		namenode;
-	char		excluded[256];	/* The NameNode is asked not to choose the DataNode at this address. */
+	char		excluded[256];	/* address of a DataNode that the NameNode is asked to avoid */
 	unsigned	ticket_run;
-	uint64_t	token_number;	/* The last request had this token, or this answer of the program. */
+	uint64_t	token_number;	/* Value of hdfs.token_number or program_answers when the last request was made. */
 	rc_exchange exchange;
 };
 
 /*
- * Failures with the status RC_STORAGE_UNREACHABLE and RC_STORAGE_BUSY are retried until a timeout, and those with
- * RC_STORAGE_FAILED a few times.  Their messages are only the reason.
+ * The protocol of a remote storage.  RC_STORAGE_UNREACHABLE and RC_STORAGE_BUSY are retried until a timeout,
+ * RC_STORAGE_FAILED only a few times.  Error messages give only the reason, without the file name.
  */
 typedef struct rc_backend
 {
-	/* Fills in the next request.  RC_AGAIN means that this must wait. */
+	/* Builds the next request.  Returns RC_AGAIN if the request cannot be made yet. */
 	rc_status	(*prepare) (rc_transfer *transfer, rc_error *err);
 
-	/* Checks the headers of a successful response before its bytes are taken for the file's. */
-	rc_status	(*admit) (rc_transfer *transfer, rc_error *err);
+	/* Checks the headers of a successful response, before its body is accepted as file content. */
+	rc_status	(*check_headers) (rc_transfer *transfer, rc_error *err);
 
-	/* Interprets a whole response.  RC_AGAIN means that another request follows. */
-	rc_status	(*conclude) (rc_transfer *transfer, rc_error *err);
+	/* Interprets a complete response.  Returns RC_AGAIN if another request must follow. */
+	rc_status	(*interpret_response) (rc_transfer *transfer, rc_error *err);
 
-	/* Learns that an attempt has failed and will be retried.  It may be NULL. */
+	/* Called when an attempt has failed and will be retried.  May be NULL. */
 	void		(*failed) (rc_transfer *transfer);
 } rc_backend;
 
@@ -237,31 +238,31 @@ extern const rc_backend rc_webhdfs, rc_s3;
 
 extern rc_status rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *err);
 
-/* The files must have been closed.  These four do nothing for a client without storage. */
+/* Destroying requires that all files are closed.  The four functions do nothing for a client without storage. */
 extern void rc_storage_destroy(rc_client *client);
 extern int64_t rc_storage_next_tick(const rc_client *client);
 extern int64_t rc_storage_idle_since(const rc_client *client);
 extern bool rc_storage_close_idle(rc_client *client);
 
-/* Stops asking for a token or for keys if no transfer waits for them. */
+/* Cancels the fetching of a delegation token or of S3 keys, unless a transfer is being awaited. */
 extern void rc_storage_relax(rc_storage *storage);
 
 /* ----- transfer.c ----- */
 
 extern rc_transfer *rc_transfer_begin(rc_file *file, const rc_transfer *model);
 
-/* Starts the clocks of a transfer that somebody now waits for. */
+/* Marks a transfer as awaited, which starts its timeouts. */
 extern void rc_transfer_mark_awaited(rc_transfer *transfer);
 
-/* Notes that the transfer has got further, so that its earlier failures no longer count. */
+/* Records that the transfer has made progress, which resets its timeouts and failure counts. */
 extern void rc_transfer_progress(rc_transfer *transfer);
 
-/* Goes on after a page of a listing, whose parser has left the key of the next page in exchange.text. */
+/* Finishes a page of a listing.  The page's parser must have left the token of the next page in exchange.text. */
 extern rc_status rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err);
 
 /* ----- local_files.c ----- */
 
-/* The message of a failure is only the reason.  After RC_INTERRUPTED it may be called again. */
+/* Runs a transfer of a local file; call again after RC_INTERRUPTED.  Error messages give only the reason. */
 extern rc_status rc_local_run(rc_transfer *transfer, rc_error *err);
 extern void rc_local_close(rc_file *file);
 
@@ -272,22 +273,22 @@ extern void rc_exchange_reset(rc_transfer *transfer);
 extern void rc_exchange_add_header(rc_exchange *exchange, const char *name, const char *value);
 extern rc_status rc_exchange_send(rc_transfer *transfer, rc_error *err);
 
-/* Returns the IPv4 address of the request's server if it is known, and otherwise its name.  The text has *len bytes. */
+/* Returns the IPv4 address of the request's server if it is known, else its name.  *len is the length of the text. */
 extern const char *rc_exchange_address(const rc_transfer *transfer, size_t *len);
 
-/* Ends a request that is in flight or done.  The response remains. */
+/* Ends a request, whether in flight or done.  The response stays available. */
 extern void rc_exchange_end(rc_transfer *transfer);
 extern void rc_exchange_free(rc_transfer *transfer);
 
-/* Fills in an error with the server's words, from which secrets are removed. */
+/* Sets an error from the server's message in `words`, with secrets masked, and frees `words`. */
 extern rc_status rc_exchange_error(const rc_transfer *transfer, rc_status status, rc_buf *words, rc_error *err);
 
-/* Returns the status that an HTTP code means where the body says nothing better. */
+/* Maps an HTTP status code to an rc_status, for responses whose body gives no better reason. */
 extern rc_status rc_exchange_status(int code);
 
 /* ----- hdfs_token.c ----- */
 
-/* Returns RC_OK once the storage has a delegation token.  If it gets none, transfer->status is that failure. */
+/* Returns RC_OK once the storage has a delegation token.  If that fails, transfer->status is set to the failure. */
 extern rc_status rc_hdfs_token_need(rc_transfer *transfer, rc_error *err);
 
 /* Adds the header that authenticates a request by Kerberos. */
@@ -298,10 +299,13 @@ extern void rc_hdfs_token_stop(rc_storage *storage);
 
 /* ----- s3_headers.c ----- */
 
-/* Returns whether the text can be a signed header's value as it is. */
-extern bool rc_s3_is_word(rc_bytes text);
+/* Returns whether the text is printable ASCII without blanks, and thus usable as a signed header's value. */
+extern bool rc_s3_is_header_safe(rc_bytes text);
 
-/* The text has passed rc_storage_check_headers. */
+/*
+ * Adds the configured headers, which rc_storage_check_headers must have accepted.  `creates`: the request creates an
+ * object.
+ */
 extern void rc_s3_add_headers(rc_exchange *exchange, const char *text, bool creates);
 
 /* ----- s3_program.c ----- */
@@ -310,12 +314,15 @@ extern void rc_s3_add_headers(rc_exchange *exchange, const char *text, bool crea
 extern rc_status rc_s3_program_need(rc_transfer *transfer, rc_error *err);
 extern void rc_s3_program_stop(rc_storage *storage);
 
-/* Returns what is wrong with a program's output, or NULL.  The time is in seconds since 1970. */
+/*
+ * Parses the program's output into *keys.  Returns NULL, or a description of the fault.  `now` is in seconds since
+ * 1970.
+ */
 extern const char *rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now);
 
 /* ----- s3_keys.c, s3_signature.c ----- */
 
-/* Reads a profile of a credentials file from its text.  It returns false if that has neither keys nor a command, or is malformed. */
+/* Parses one profile of a credentials file.  Returns false if it is malformed, or has neither keys nor a command. */
 extern bool rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile);
 extern rc_status rc_s3_keys_load(rc_storage *storage, rc_error *err);
 extern void rc_s3_keys_free(rc_s3_keys *keys);

@@ -11,7 +11,7 @@
 
 #include "regionclient/wire/markup.h"
 
-/* These are the defaults of dfs.namenode.http-address and dfs.namenode.https-address since Hadoop 3. */
+/* Defaults of dfs.namenode.http-address and dfs.namenode.https-address since Hadoop 3. */
 #define WEBHDFS_PORT		9870
 #define SWEBHDFS_PORT		9871
 
@@ -31,7 +31,7 @@ skip_prefix(const char **text, const char *prefix)
 	return true;
 }
 
-/* Reads "host[:port]".  The origin has its default port already. */
+/* Parses "host[:port]" into an origin that already has its default port.  Returns NULL, or why it is malformed. */
 static const char *
 parse_authority(const char **text, rc_origin *origin)
 {
@@ -41,7 +41,8 @@ parse_authority(const char **text, rc_origin *origin)
 
 	if (memchr(*text, '@', strcspn(*text, "/")) != NULL)
 		return "A URL must not contain a user name or password.";
-	if (len == 0 || len >= sizeof(origin->host) || (in_brackets && ((*text)[len] != ']' || memchr(*text, ':', len) == NULL)))
+	if (len == 0 || len >= sizeof(origin->host) ||
+		(in_brackets && ((*text)[len] != ']' || memchr(*text, ':', len) == NULL)))
 		return "A host name is missing or malformed.";
 	memcpy(origin->host, *text, len);
 	origin->host[len] = '\0';
@@ -78,7 +79,7 @@ parse_namenodes(const char **text, bool tls, rc_storage_url *url)
 	url->kind = RC_STORAGE_HDFS;
 	do
 	{
-		if (url->norigins == RC_MOST_ORIGINS)
+		if (url->norigins == RC_MAX_NAMENODES)
 			return "At most 8 NameNodes can be listed.";
 		url->origins[url->norigins] = (rc_origin) {.port = tls ? SWEBHDFS_PORT : WEBHDFS_PORT,.tls = tls};
 		reason = parse_authority(text, &url->origins[url->norigins++]);
@@ -96,12 +97,13 @@ parse_bucket(const char **text, rc_storage_url *url)
 	*text += len;
 	if (memchr(url->bucket.data, '@', len) != NULL)
 		return "A URL must not contain a user name or password.";
-	if (len == 0 || len > 63 || url->bucket.data[0] == '.' || strspn((const char *) url->bucket.data, LETTERS_AND_DIGITS ".-_") < len)
+	if (len == 0 || len > 63 || url->bucket.data[0] == '.' ||
+		strspn((const char *) url->bucket.data, LETTERS_AND_DIGITS ".-_") < len)
 		return "The name of the bucket is missing or malformed.";
 	return NULL;
 }
 
-/* Servers and proxies resolve such parts of a path in different ways. */
+/* Rejects empty, "." and ".." path components, which servers and proxies resolve in different ways. */
 static const char *
 check_remote_path(rc_bytes path)
 {

@@ -2,20 +2,20 @@
  * transfer.c
  *		Drives the operations on files, and retries the remote ones.
  *
- * A cursor may rest for minutes with reads in flight, and a read ahead may never be needed.  Therefore the
- * timeouts of a transfer count only while somebody waits for it, and only then is it retried more than once.
+ * A cursor may pause for minutes with reads in flight, and read-ahead may never be needed.  So a transfer's timeouts
+ * run only while a caller waits for it, and only then is it retried more than once.
  */
 #include "storage_parts.h"
 
-/* So many requests are in flight, apart from those that are awaited. */
-#define MOST_REQUESTS		16
+/* Maximum requests in flight.  Awaited transfers may exceed it. */
+#define MAX_REQUESTS_IN_FLIGHT		16
 
-/* A failure that promises little is retried so many times without progress. */
-#define MOST_GRAVE_FAILURES	8
+/* Maximum attempts that fail with RC_STORAGE_FAILED without progress in between. */
+#define MAX_SERVER_FAILURES	8
 
-/* The pause before a retry doubles from the first number of ms to the second. */
-#define FIRST_PAUSE			50
-#define LONGEST_PAUSE		1000
+/* The delay before a retry doubles from the minimum to the maximum. */
+#define MIN_RETRY_DELAY_MS	50
+#define MAX_RETRY_DELAY_MS	1000
 
 static int64_t
 earlier(int64_t a, int64_t b)
@@ -49,24 +49,26 @@ static void
 describe_failure(const rc_transfer *transfer, rc_error *err)
 {
 	static const char *const attempts[] = {
-		[RC_FILE_STAT] = "read file",[RC_FILE_READ] = "read file",[RC_FILE_LIST] = "list directory",[RC_FILE_WRITE] = "write file",
-		[RC_FILE_MAKE_DIRECTORY] = "create directory",
-		[RC_FILE_DELETE] = "delete file",[RC_FILE_GET_TOKEN] = "get a delegation token for",[RC_FILE_CANCEL_TOKEN] = "cancel the delegation token for"
+		[RC_FILE_STAT] = "read file",[RC_FILE_READ] = "read file",[RC_FILE_LIST] = "list directory",
+		[RC_FILE_WRITE] = "write file", [RC_FILE_MAKE_DIRECTORY] = "create directory",
+		[RC_FILE_DELETE] = "delete file",[RC_FILE_GET_TOKEN] = "get a delegation token for",
+		[RC_FILE_CANCEL_TOKEN] = "cancel the delegation token for"
 	};
 	const char *name = transfer->file->name;
 	size_t		len = strlen(name);
 	const char *cut = len > sizeof(err->message) / 2 ? "..." : "";
 
-	/* The end of a long name tells most, and the reason must fit behind it. */
+	/* Keep the end of a long name, which is the most informative part, and leave space for the reason. */
 	name += cut[0] != '\0' ? len - sizeof(err->message) / 2 : 0;
 	if (err->status == RC_FILE_DAMAGED)
 		rc_error_set(err, err->status, "file \"%s%s\" is damaged: %s", cut, name, err->message);
 	else if (err->status >= RC_FILE_MISSING && err->status <= RC_STORAGE_LOGIN)
-		rc_error_set(err, err->status, "could not %s \"%s%s\": %s", attempts[transfer->operation], cut, name, err->message);
+		rc_error_set(err, err->status, "could not %s \"%s%s\": %s", attempts[transfer->operation], cut,
+					 name, err->message);
 }
 
 static void
-finish(rc_transfer *transfer, rc_status status)
+finish_transfer(rc_transfer *transfer, rc_status status)
 {
 	rc_error   *err = &transfer->error;
 
@@ -94,12 +96,12 @@ void
 rc_transfer_progress(rc_transfer *transfer)
 {
 	transfer->progress_at = transfer->heard_at = rc_client_now(storage_of(transfer)->client);
-	transfer->failures = transfer->grave_failures = transfer->refused_logins = 0;
+	transfer->failures = transfer->server_failures = transfer->refused_logins = 0;
 }
 
-/* Each NameNode is tried once without a pause, and a single server twice. */
+/* Returns the number of attempts made without delay: one for each NameNode, and at least two. */
 static int
-free_attempts(const rc_storage *storage)
+immediate_attempts(const rc_storage *storage)
 {
 	return storage->url.norigins > 2 ? (int) storage->url.norigins : 2;
 }
@@ -110,43 +112,50 @@ deadline_of(const rc_transfer *transfer)
 	return rc_client_deadline(storage_of(transfer)->client, transfer->progress_at);
 }
 
-/* A server that has never answered probably has a wrong address, so it is given up earlier. */
+/*
+ * Returns whether to stop retrying.  A server that has never responded probably has a wrong address, so it gets only
+ * connect_timeout.
+ */
 static bool
-is_hopeless(const rc_transfer *transfer, int64_t now)
+should_stop_retrying(const rc_transfer *transfer, int64_t now)
 {
 	const rc_storage *storage = storage_of(transfer);
 
-	if (transfer->grave_failures >= MOST_GRAVE_FAILURES)
+	if (transfer->server_failures >= MAX_SERVER_FAILURES)
 		return true;
-	return transfer->awaited && !storage->seen && transfer->error.status == RC_STORAGE_UNREACHABLE &&
-		transfer->failures >= free_attempts(storage) && now - transfer->progress_at >= storage->client->config.connect_timeout;
+	return transfer->awaited && !storage->server_responded && transfer->error.status == RC_STORAGE_UNREACHABLE &&
+		transfer->failures >= immediate_attempts(storage) &&
+		now - transfer->progress_at >= storage->client->config.connect_timeout;
 }
 
-/* Decides what follows the failure in transfer->error. */
+/* Handles the failure in transfer->error: schedules a retry, or ends the transfer. */
 static void
-fail(rc_transfer *transfer, int64_t now)
+retry_or_fail(rc_transfer *transfer, int64_t now)
 {
 	rc_storage *storage = storage_of(transfer);
 	rc_status	status = transfer->error.status;
-	bool		passes = status == RC_STORAGE_UNREACHABLE || status == RC_STORAGE_BUSY || status == RC_STORAGE_FAILED;
-	int			pauses = ++transfer->failures - free_attempts(storage);
-	int64_t		pause = pauses < 0 ? 0 : pauses > 5 ? LONGEST_PAUSE : earlier(FIRST_PAUSE << pauses, LONGEST_PAUSE);
+	bool		is_transient = status == RC_STORAGE_UNREACHABLE || status == RC_STORAGE_BUSY ||
+		status == RC_STORAGE_FAILED;
+	int			pauses = ++transfer->failures - immediate_attempts(storage);
+	int64_t		pause = pauses < 0 ? 0 :
+		pauses > 5 ? MAX_RETRY_DELAY_MS : earlier(MIN_RETRY_DELAY_MS << pauses, MAX_RETRY_DELAY_MS);
 
-	transfer->grave_failures += status == RC_STORAGE_FAILED;
-	if (!(passes || (status == RC_NO_DESCRIPTORS && !transfer->awaited)) || is_hopeless(transfer, now))
+	transfer->server_failures += status == RC_STORAGE_FAILED;
+	if (!(is_transient || (status == RC_NO_DESCRIPTORS && !transfer->awaited)) || should_stop_retrying(transfer, now))
 	{
-		finish(transfer, status);
+		finish_transfer(transfer, status);
 		return;
 	}
 	if (storage->backend->failed != NULL)
 		storage->backend->failed(transfer);
 	transfer->exchange.redirected = false;
-	transfer->wake = now + pause + rc_client_random(storage->client) % (uint32_t) (pause / 4 + 1);
-	rc_client_log(storage->client, RC_LOG_DEBUG, "attempt %d at \"%s\" failed: %s", transfer->failures, transfer->file->name, transfer->error.message);
+	transfer->retry_at = now + pause + rc_client_random(storage->client) % (uint32_t) (pause / 4 + 1);
+	rc_client_log(storage->client, RC_LOG_DEBUG, "attempt %d at \"%s\" failed: %s",
+				  transfer->failures, transfer->file->name, transfer->error.message);
 }
 
 static void
-give_up(rc_transfer *transfer, int64_t now)
+fail_with_timeout(rc_transfer *transfer, int64_t now)
 {
 	rc_error   *err = &transfer->error;
 	long long	waited = now - transfer->progress_at;
@@ -157,23 +166,24 @@ give_up(rc_transfer *transfer, int64_t now)
 		rc_error_set(err, RC_STORAGE_BUSY, "no response in %lld ms", waited);
 	else
 		rc_error_set(err, err->status, "%s (retried for %lld ms)", err->message, waited);
-	finish(transfer, err->status);
+	finish_transfer(transfer, err->status);
 }
 
 /* ----- remote transfers ----- */
 
 static rc_status
-take_response(rc_transfer *transfer, rc_error *err)
+handle_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	bool		done = exchange->done;
 
 	rc_exchange_end(transfer);
 	if (!done)
-		return rc_error_set(err, RC_STORAGE_BUSY, "%s:%u did not respond in time", exchange->origin.host, exchange->origin.port);
+		return rc_error_set(err, RC_STORAGE_BUSY, "%s:%u did not respond in time",
+							exchange->origin.host, exchange->origin.port);
 	if (exchange->outcome != RC_OK)
 		return rc_error_set(err, exchange->outcome, "%s", exchange->reason);
-	return storage_of(transfer)->backend->conclude(transfer, err);
+	return storage_of(transfer)->backend->interpret_response(transfer, err);
 }
 
 rc_status
@@ -188,7 +198,7 @@ rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server sends a malformed listing");
 	if (transfer->listing.bytes > storage_of(transfer)->client->config.max_response_size)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "it has too many entries");
-	/* A server that sends empty pages without an end must time out. */
+	/* Empty pages are no progress, so that an endless series of them times out. */
 	if (entries > transfer->listed)
 		rc_transfer_progress(transfer);
 	transfer->listed = entries;
@@ -202,48 +212,53 @@ may_send(const rc_transfer *transfer, int64_t now)
 {
 	const rc_storage *storage = storage_of(transfer);
 
-	return now >= transfer->wake && (transfer->awaited || (storage->requests < MOST_REQUESTS && transfer->failures < free_attempts(storage)));
+	return now >= transfer->retry_at &&
+		(transfer->awaited ||
+		 (storage->requests < MAX_REQUESTS_IN_FLIGHT && transfer->failures < immediate_attempts(storage)));
 }
 
 static int64_t
-silence_limit(const rc_transfer *transfer)
+response_deadline(const rc_transfer *transfer)
 {
 	return transfer->awaited ? transfer->heard_at + storage_of(transfer)->client->config.rpc_timeout : INT64_MAX;
 }
 
 static void
-step(rc_transfer *transfer, int64_t now)
+advance_transfer(rc_transfer *transfer, int64_t now)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	rc_status	status = RC_AGAIN;
 
-	if (exchange->call != NULL && (exchange->done || now >= silence_limit(transfer)))
-		status = take_response(transfer, &transfer->error);
+	if (exchange->call != NULL && (exchange->done || now >= response_deadline(transfer)))
+		status = handle_response(transfer, &transfer->error);
 	if (status == RC_OK)
-		finish(transfer, status);
+		finish_transfer(transfer, status);
 	else if (status != RC_AGAIN)
-		fail(transfer, now);
+		retry_or_fail(transfer, now);
 	if (transfer->status == RC_AGAIN && transfer->awaited && now >= deadline_of(transfer))
-		give_up(transfer, now);
+		fail_with_timeout(transfer, now);
 	while (transfer->status == RC_AGAIN && exchange->call == NULL && may_send(transfer, now))
 	{
-		transfer->wake = 0;
+		transfer->retry_at = 0;
 		status = storage_of(transfer)->backend->prepare(transfer, &transfer->error);
 		if (status == RC_OK)
 			status = rc_exchange_send(transfer, &transfer->error);
 		if (status == RC_AGAIN || status == RC_OK)
 			break;
-		/* The transfer of the token has described and retried its failure. */
+		/* The request for a delegation token has failed, and was already retried and described. */
 		if (transfer->status == status)
 			stop_running(transfer);
 		else
-			fail(transfer, now);
+			retry_or_fail(transfer, now);
 	}
 }
 
-/* A step may begin the transfer of a token, or close one that has ended, but changes no other member of the list. */
+/*
+ * Advances all running transfers.  A step may start a token transfer or close a finished one, but changes no other
+ * member of the list.
+ */
 static void
-step_all(rc_storage *storage)
+advance_all_transfers(rc_storage *storage)
 {
 	int64_t		now = rc_client_now(storage->client);
 
@@ -251,7 +266,7 @@ step_all(rc_storage *storage)
 	{
 		rc_transfer *transfer = *link;
 
-		step(transfer, now);
+		advance_transfer(transfer, now);
 		if (*link == transfer)
 			link = &transfer->next;
 	}
@@ -267,17 +282,17 @@ rc_storage_poll(rc_client *client)
 	{
 		if (storage->http != NULL)
 			storage->config.http->drive(storage->http);
-		step_all(storage);
+		advance_all_transfers(storage);
 	}
 }
 
-/* Returns when an awaited transfer needs a step even if nothing arrives. */
+/* Returns the next time at which an awaited transfer must be advanced even if nothing arrives. */
 static int64_t
-next_step(const rc_storage *storage)
+next_wakeup_time(const rc_storage *storage)
 {
 	int64_t		until = INT64_MAX;
 
-	/* The transfers that wait for a token may have had their step before it arrived. */
+	/* A token has arrived, perhaps after the transfers that wait for it were last advanced. */
 	if (storage->hdfs.token_transfer != NULL && storage->hdfs.token_transfer->status != RC_AGAIN)
 		return rc_client_now(storage->client);
 	for (const rc_transfer *transfer = storage->running; transfer != NULL; transfer = transfer->next)
@@ -286,9 +301,9 @@ next_step(const rc_storage *storage)
 			continue;
 		until = earlier(until, deadline_of(transfer));
 		if (transfer->exchange.call != NULL)
-			until = earlier(until, silence_limit(transfer));
-		else if (transfer->wake > 0)
-			until = earlier(until, transfer->wake);
+			until = earlier(until, response_deadline(transfer));
+		else if (transfer->retry_at > 0)
+			until = earlier(until, transfer->retry_at);
 	}
 	return until;
 }
@@ -308,7 +323,7 @@ await_remote(rc_transfer *transfer, size_t bytes, int64_t until, rc_error *err)
 			status = rc_error_set(err, RC_OPERATION_TIMEOUT, "no response in time");
 			break;
 		}
-		rc_client_want(client, earlier(until, next_step(storage)), RC_WAIT_STORAGE);
+		rc_client_want(client, earlier(until, next_wakeup_time(storage)), RC_WAIT_STORAGE);
 		if (client->wait(client, err) != RC_OK)
 			return err->status;
 	}
@@ -332,7 +347,7 @@ rc_transfer_await_bytes(rc_transfer *transfer, size_t bytes, int64_t until, rc_e
 		status = rc_local_run(transfer, &transfer->error);
 		if (status == RC_INTERRUPTED)
 			return rc_error_set(err, status, "interrupted");
-		finish(transfer, status);
+		finish_transfer(transfer, status);
 		status = RC_OK;
 	}
 	if (status != RC_OK || transfer->status == RC_AGAIN || transfer->status == RC_OK || transfer->received >= bytes)
@@ -394,7 +409,8 @@ rc_file_read(rc_file *file, uint64_t offset, size_t len, uint8_t *to)
 rc_transfer *
 rc_file_read_at_most(rc_file *file, uint64_t offset, size_t len, uint8_t *to)
 {
-	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_READ,.offset = offset,.len = len,.to = to,.may_be_short = true});
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_READ,.offset = offset,.len = len,
+												   .to = to,.may_be_short = true});
 }
 
 rc_transfer *
@@ -406,7 +422,8 @@ rc_file_list(rc_file *directory)
 rc_transfer *
 rc_file_list_flat(rc_file *directory, const char *after)
 {
-	return rc_transfer_begin(directory, &(rc_transfer) {.operation = RC_FILE_LIST,.listing.is_flat = true,.after = after});
+	return rc_transfer_begin(directory,
+							 &(rc_transfer) {.operation = RC_FILE_LIST,.listing.is_flat = true,.after = after});
 }
 
 bool
@@ -424,7 +441,8 @@ rc_transfer *
 rc_file_write(rc_file *file, uint64_t size, rc_file_source source, void *ctx)
 {
 	file->status = (rc_file_status) {.size = RC_SIZE_UNKNOWN};
-	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_WRITE,.size = size,.source = source,.source_ctx = ctx});
+	return rc_transfer_begin(file, &(rc_transfer) {.operation = RC_FILE_WRITE,.size = size,.source = source,
+												   .source_ctx = ctx});
 }
 
 rc_transfer *
@@ -456,7 +474,8 @@ rc_transfer_entries(const rc_transfer *transfer, size_t *n)
 void
 rc_transfer_abandon(rc_transfer *transfer)
 {
-	bool		has_leftovers = transfer->operation == RC_FILE_WRITE && transfer->status != RC_OK && transfer->cursor.len > 0;
+	bool		has_leftovers = transfer->operation == RC_FILE_WRITE && transfer->status != RC_OK &&
+		transfer->cursor.len > 0;
 
 	stop_running(transfer);
 	transfer->status = RC_OK;
@@ -464,7 +483,7 @@ rc_transfer_abandon(rc_transfer *transfer)
 		return;
 	transfer->phase = RC_WRITE_CLEANS_UP;
 	transfer->awaited = transfer->exchange.redirected = false;
-	transfer->wake = transfer->failures = transfer->grave_failures = transfer->refused_logins = 0;
+	transfer->retry_at = transfer->failures = transfer->server_failures = transfer->refused_logins = 0;
 	start_running(transfer);
 }
 

@@ -1,9 +1,9 @@
 /*
  * webhdfs.c
- *		The requests of WebHDFS for each operation, and what its responses mean.
+ *		Builds the WebHDFS requests for each file operation, and interprets the responses.
  *
- * A NameNode redirects reads and uploads to a DataNode; HttpFS answers them itself.  Each request can be repeated
- * if its response is lost.  RENAME could not, so a file is written under its own name.
+ * A NameNode redirects reads and uploads to a DataNode; HttpFS serves them itself.  Every request used here can be
+ * repeated if its response is lost.  RENAME cannot, so a file is written directly under its final name.
  * Upstream: the WebHDFS REST API of Apache Hadoop; NamenodeWebHdfsMethods, ExceptionHandler.
  */
 #include "storage_parts.h"
@@ -15,13 +15,13 @@
 #include "regionclient/wire/markup.h"
 
 static bool
-is_of_token(const rc_transfer *transfer)
+is_token_request(const rc_transfer *transfer)
 {
 	return transfer->operation == RC_FILE_GET_TOKEN || transfer->operation == RC_FILE_CANCEL_TOKEN;
 }
 
 static bool
-uploads(const rc_transfer *transfer)
+is_upload(const rc_transfer *transfer)
 {
 	return transfer->operation == RC_FILE_WRITE && transfer->phase <= RC_WRITE_SENDS;
 }
@@ -39,7 +39,7 @@ static void
 begin_request(rc_transfer *transfer, const char *method, const char *operation)
 {
 	rc_exchange *exchange = &transfer->exchange;
-	rc_bytes	path = rc_bytes_cstr(is_of_token(transfer) ? "/" : transfer->file->path);
+	rc_bytes	path = rc_bytes_cstr(is_token_request(transfer) ? "/" : transfer->file->path);
 
 	exchange->method = method;
 	exchange->has_body = strcmp(method, "PUT") == 0;
@@ -75,7 +75,8 @@ request_operation(rc_transfer *transfer)
 			break;
 		case RC_FILE_READ:
 			begin_request(transfer, "GET", "OPEN");
-			rc_text_append(&exchange->target, "&offset=%" PRIu64 "&length=%zu", transfer->offset + transfer->received, transfer->len - transfer->received);
+			rc_text_append(&exchange->target, "&offset=%" PRIu64 "&length=%zu",
+						   transfer->offset + transfer->received, transfer->len - transfer->received);
 			break;
 		case RC_FILE_LIST:
 			transfer->unpaged = transfer->file->storage->hdfs.lacks_pages && transfer->cursor.len == 0;
@@ -103,7 +104,10 @@ request_operation(rc_transfer *transfer)
 	}
 }
 
-/* Only the requests for a token are authenticated by Kerberos, because each other one would make the NameNode issue a token. */
+/*
+ * Adds the user or the credentials to a request.  Only token requests use Kerberos, because any other request with it
+ * would make the NameNode issue a new token.
+ */
 static rc_status
 authenticate(rc_transfer *transfer, rc_error *err)
 {
@@ -113,7 +117,7 @@ authenticate(rc_transfer *transfer, rc_error *err)
 
 	if (!rc_login_by_kerberos(storage->client))
 		add_parameter(&transfer->exchange, "user.name", user);
-	else if (is_of_token(transfer))
+	else if (is_token_request(transfer))
 	{
 		if (user.len > 0)
 			add_parameter(&transfer->exchange, "doas", user);
@@ -144,7 +148,10 @@ prepare(rc_transfer *transfer, rc_error *err)
 	return transfer->cursor.failed ? rc_no_memory(err) : authenticate(transfer, err);
 }
 
-/* A DataNode that has failed is avoided for one attempt, since it may be the only one with the block.  A NameNode knows it by its address. */
+/*
+ * Prepares a retry: switches to the next NameNode, or excludes the failed DataNode by its address.  The exclusion
+ * lasts one attempt, since the DataNode may have the only replica.
+ */
 static void
 failed(rc_transfer *transfer)
 {
@@ -161,7 +168,7 @@ failed(rc_transfer *transfer)
 /* ----- responses ----- */
 
 static rc_status
-malformed(rc_error *err)
+malformed_response_error(rc_error *err)
 {
 	return rc_error_set(err, RC_STORAGE_PROTOCOL, "the response is not one of WebHDFS");
 }
@@ -175,18 +182,22 @@ follow_redirect(rc_transfer *transfer, rc_error *err)
 
 	if (exchange->location.failed)
 		return rc_no_memory(err);
-	if (exchange->redirected || (transfer->operation != RC_FILE_READ && !uploads(transfer)))
-		return rc_error_set(err, RC_STORAGE_PROTOCOL, "%s:%u sends an unexpected redirect", exchange->origin.host, exchange->origin.port);
-	if (exchange->location.len == 0 || rc_url_parse_origin((const char *) exchange->location.data, &origin, &rest) != NULL)
-		return rc_error_set(err, RC_STORAGE_PROTOCOL, "%s:%u redirects to a malformed URL", exchange->origin.host, exchange->origin.port);
+	if (exchange->redirected || (transfer->operation != RC_FILE_READ && !is_upload(transfer)))
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "%s:%u sends an unexpected redirect",
+							exchange->origin.host, exchange->origin.port);
+	if (exchange->location.len == 0 ||
+		rc_url_parse_origin((const char *) exchange->location.data, &origin, &rest) != NULL)
+		return rc_error_set(err, RC_STORAGE_PROTOCOL, "%s:%u redirects to a malformed URL",
+							exchange->origin.host, exchange->origin.port);
 	if (exchange->origin.tls && !origin.tls)
-		return rc_error_set(err, RC_STORAGE_UNTRUSTED, "%s:%u redirects from TLS to plain HTTP", exchange->origin.host, exchange->origin.port);
+		return rc_error_set(err, RC_STORAGE_UNTRUSTED, "%s:%u redirects from TLS to plain HTTP",
+							exchange->origin.host, exchange->origin.port);
 	rc_buf_reset(&exchange->target);
 	rc_buf_reset(&exchange->headers);
 	rc_text_append(&exchange->target, "%s", rest);
 	exchange->origin = origin;
 	exchange->redirected = true;
-	if (uploads(transfer))
+	if (is_upload(transfer))
 	{
 		rc_exchange_add_header(exchange, "Content-Type", "application/octet-stream");
 		exchange->body_size = transfer->size;
@@ -194,7 +205,7 @@ follow_redirect(rc_transfer *transfer, rc_error *err)
 	return RC_AGAIN;
 }
 
-/* HTTP's code says little, as 403 stands for almost every IOException. */
+/* Maps a RemoteException to a status.  The HTTP code says little: almost every IOException gives 403. */
 static rc_status
 status_of_exception(rc_bytes name, rc_bytes message, int code)
 {
@@ -203,14 +214,17 @@ status_of_exception(rc_bytes name, rc_bytes message, int code)
 		const char *name;
 		rc_status	status;
 	}			known[] = {
-		{"StandbyException", RC_STORAGE_BUSY}, {"RetriableException", RC_STORAGE_BUSY}, {"SafeModeException", RC_STORAGE_BUSY},
+		{"StandbyException", RC_STORAGE_BUSY}, {"RetriableException", RC_STORAGE_BUSY},
+		{"SafeModeException", RC_STORAGE_BUSY},
 		{"ObserverRetryOnActiveException", RC_STORAGE_BUSY}, {"FileNotFoundException", RC_FILE_MISSING},
 		{"ParentNotDirectoryException", RC_FILE_MISSING}, {"AccessControlException", RC_FILE_FORBIDDEN},
-		{"AuthorizationException", RC_FILE_FORBIDDEN}, {"EOFException", RC_FILE_DAMAGED}, {"InvalidToken", RC_STORAGE_LOGIN}
+		{"AuthorizationException", RC_FILE_FORBIDDEN}, {"EOFException", RC_FILE_DAMAGED},
+		{"InvalidToken", RC_STORAGE_LOGIN}
 	};
 
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-		if (rc_bytes_contain(name, known[i].name) || (rc_bytes_contain(name, "SecurityException") && rc_bytes_contain(message, known[i].name)))
+		if (rc_bytes_contain(name, known[i].name) ||
+			(rc_bytes_contain(name, "SecurityException") && rc_bytes_contain(message, known[i].name)))
 			return known[i].status;
 	if (rc_bytes_contain(name, "SecurityException"))
 		return RC_STORAGE_LOGIN;
@@ -218,12 +232,13 @@ status_of_exception(rc_bytes name, rc_bytes message, int code)
 		return RC_FILE_DAMAGED;
 	if (code == 403 && name.len > 0)
 		return rc_bytes_equal(name, rc_bytes_cstr("\"IOException\"")) || rc_bytes_contain(name, "BlockMissing") ||
-			rc_bytes_contain(name, "Connect") || rc_bytes_contain(name, "Socket") ? RC_STORAGE_FAILED : RC_FILE_UNREADABLE;
+			rc_bytes_contain(name, "Connect") || rc_bytes_contain(name, "Socket") ?
+			RC_STORAGE_FAILED : RC_FILE_UNREADABLE;
 	return rc_exchange_status(code);
 }
 
 static rc_status
-take_exception(rc_transfer *transfer, rc_error *err)
+handle_exception(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	rc_bytes	body = rc_buf_bytes(&transfer->exchange.body);
@@ -232,16 +247,18 @@ take_exception(rc_transfer *transfer, rc_error *err)
 	rc_bytes	message;
 	rc_status	status;
 
-	if (rc_json_find(body, "RemoteException.exception", &name) && rc_json_find(body, "RemoteException.message", &message))
+	if (rc_json_find(body, "RemoteException.exception", &name) &&
+		rc_json_find(body, "RemoteException.message", &message))
 		rc_json_string(message, &words);
 	status = status_of_exception(name, rc_buf_bytes(&words), transfer->exchange.code);
-	/* The principal may not impersonate the user. */
-	if (status == RC_FILE_FORBIDDEN && is_of_token(transfer))
+	/* A forbidden token request means that the principal is not allowed to impersonate the user. */
+	if (status == RC_FILE_FORBIDDEN && is_token_request(transfer))
 		status = RC_STORAGE_LOGIN;
 	if (status == RC_STORAGE_LOGIN && transfer->exchange.code == 401 && !rc_login_by_kerberos(storage->client))
 		rc_text_append(&words, "%sthe server requires authentication", words.len > 0 ? ": " : "");
 	rc_exchange_error(transfer, status, &words, err);
-	if (status != RC_STORAGE_LOGIN || !rc_login_by_kerberos(storage->client) || is_of_token(transfer) || transfer->refused_logins++ >= 2)
+	if (status != RC_STORAGE_LOGIN || !rc_login_by_kerberos(storage->client) || is_token_request(transfer) ||
+		transfer->refused_logins++ >= 2)
 		return status;
 	/* The token may have expired, or may not have reached a NameNode that has just become active. */
 	if (transfer->token_number == storage->hdfs.token_number)
@@ -250,69 +267,74 @@ take_exception(rc_transfer *transfer, rc_error *err)
 }
 
 static rc_status
-take_status(rc_transfer *transfer, rc_error *err)
+handle_status_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_file_status *status = &transfer->file->status;
 	rc_file_entry entry;
 	rc_bytes	object;
 	rc_bytes	id;
 
-	if (!rc_json_find(rc_buf_bytes(&transfer->exchange.body), "FileStatus", &object) || !rc_listing_webhdfs_status(object, &entry))
-		return malformed(err);
+	if (!rc_json_find(rc_buf_bytes(&transfer->exchange.body), "FileStatus", &object) ||
+		!rc_listing_webhdfs_status(object, &entry))
+		return malformed_response_error(err);
 	if (entry.is_directory)
 		return rc_error_set(err, RC_FILE_DAMAGED, "it is no regular file");
 	if (!rc_json_find(object, "fileId", &id) || id.len > 20)
 		id = rc_bytes_cstr("");
 	status->size = entry.size;
 	status->modified = entry.modified;
-	snprintf(status->version, sizeof(status->version), "%.*s %" PRIu64 " %" PRId64, RC_TEXT(id), entry.size, entry.modified);
+	snprintf(status->version, sizeof(status->version), "%.*s %" PRIu64 " %" PRId64, RC_TEXT(id), entry.size,
+			 entry.modified);
 	return RC_OK;
 }
 
-/* If the file is shorter than the read, the request for the rest says so. */
+/* Finishes a read, or returns RC_AGAIN for the rest.  If the file is too short, the next request reports that. */
 static rc_status
-take_bytes(rc_transfer *transfer, rc_error *err)
+handle_read_response(rc_transfer *transfer, rc_error *err)
 {
 	if (transfer->received == transfer->len || transfer->may_be_short)
 		return RC_OK;
-	return transfer->received > transfer->exchange.bytes_before ? RC_AGAIN : rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
+	return transfer->received > transfer->exchange.bytes_before ? RC_AGAIN :
+		rc_error_set(err, RC_STORAGE_FAILED, "the server sends none of the requested bytes");
 }
 
 static rc_status
-take_write(rc_transfer *transfer, bool redirected, rc_error *err)
+handle_write_response(rc_transfer *transfer, bool redirected, rc_error *err)
 {
-	if (uploads(transfer) && !redirected)
+	if (is_upload(transfer) && !redirected)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server does not say where to send the content");
 	return RC_OK;
 }
 
 static rc_status
-take_boolean(rc_transfer *transfer, rc_error *err)
+handle_boolean_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_bytes	done;
 
 	if (!rc_json_find(rc_buf_bytes(&transfer->exchange.body), "boolean", &done))
-		return malformed(err);
-	return rc_bytes_equal(done, rc_bytes_cstr("true")) ? RC_OK : rc_error_set(err, RC_FILE_UNREADABLE, "the server refuses without a reason");
+		return malformed_response_error(err);
+	return rc_bytes_equal(done, rc_bytes_cstr("true")) ? RC_OK :
+		rc_error_set(err, RC_FILE_UNREADABLE, "the server refuses without a reason");
 }
 
 static rc_status
-take_token(rc_transfer *transfer, rc_error *err)
+handle_token_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_hdfs_state *hdfs = &transfer->file->storage->hdfs;
 	rc_bytes	token;
 
 	rc_buf_reset(&hdfs->token);
 	hdfs->token_number++;
-	if (rc_json_find(rc_buf_bytes(&transfer->exchange.body), "Token.urlString", &token) && rc_json_string(token, &hdfs->token) &&
-		!hdfs->token.failed && hdfs->token.len > 0)
+	if (rc_json_find(rc_buf_bytes(&transfer->exchange.body), "Token.urlString", &token) &&
+		rc_json_string(token, &hdfs->token) && !hdfs->token.failed && hdfs->token.len > 0)
 		return RC_OK;
 	hdfs->token.len = 0;
-	return hdfs->token.failed ? rc_no_memory(err) : rc_error_set(err, RC_STORAGE_LOGIN, "the server issues none, so it has no Kerberos");
+	return hdfs->token.failed ? rc_no_memory(err) :
+		rc_error_set(err, RC_STORAGE_LOGIN, "the server issues none, so it has no Kerberos");
 }
 
 static rc_status
-conclude(rc_transfer *transfer, rc_error *err)
+interpret_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	bool		redirected = exchange->redirected;
@@ -322,38 +344,41 @@ conclude(rc_transfer *transfer, rc_error *err)
 	if (exchange->code == 404 && strcmp(exchange->method, "DELETE") == 0)
 		return RC_OK;
 	/* The routers of a federation, and Hadoop before 2.8, have only LISTSTATUS. */
-	if (exchange->code == 400 && transfer->operation == RC_FILE_LIST && !transfer->unpaged && transfer->cursor.len == 0 &&
-		(rc_bytes_contain(rc_buf_bytes(&exchange->body), "LISTSTATUS_BATCH") || rc_bytes_contain(rc_buf_bytes(&exchange->body), "UnsupportedOperation")))
+	if (exchange->code == 400 && transfer->operation == RC_FILE_LIST && !transfer->unpaged &&
+		transfer->cursor.len == 0 &&
+		(rc_bytes_contain(rc_buf_bytes(&exchange->body), "LISTSTATUS_BATCH") ||
+		 rc_bytes_contain(rc_buf_bytes(&exchange->body), "UnsupportedOperation")))
 	{
 		transfer->file->storage->hdfs.lacks_pages = true;
 		return RC_AGAIN;
 	}
 	if (exchange->code / 100 != 2)
-		return take_exception(transfer, err);
+		return handle_exception(transfer, err);
 	exchange->redirected = false;
 	transfer->excluded[0] = '\0';
 	switch (transfer->operation)
 	{
 		case RC_FILE_STAT:
-			return take_status(transfer, err);
+			return handle_status_response(transfer, err);
 		case RC_FILE_READ:
-			return take_bytes(transfer, err);
+			return handle_read_response(transfer, err);
 		case RC_FILE_LIST:
-			return rc_transfer_take_page(transfer, rc_listing_webhdfs(&transfer->listing, rc_buf_bytes(&exchange->body), &exchange->text), err);
+			return rc_transfer_take_page(transfer, rc_listing_webhdfs(&transfer->listing, rc_buf_bytes(&exchange->body),
+																	  &exchange->text), err);
 		case RC_FILE_WRITE:
-			return take_write(transfer, redirected, err);
+			return handle_write_response(transfer, redirected, err);
 		case RC_FILE_MAKE_DIRECTORY:
-			return take_boolean(transfer, err);
+			return handle_boolean_response(transfer, err);
 		case RC_FILE_GET_TOKEN:
-			return take_token(transfer, err);
+			return handle_token_response(transfer, err);
 		default:
 			return RC_OK;
 	}
 }
 
-/* WebHDFS does not say which bytes it sends.  A server that marks a range must mark the right one. */
+/* Checks Content-Range if the response has it.  WebHDFS itself does not say which bytes it sends. */
 static rc_status
-admit(rc_transfer *transfer, rc_error *err)
+check_headers(rc_transfer *transfer, rc_error *err)
 {
 	uint64_t	start = transfer->exchange.range_start;
 
@@ -362,4 +387,4 @@ admit(rc_transfer *transfer, rc_error *err)
 	return RC_OK;
 }
 
-const rc_backend rc_webhdfs = {prepare, admit, conclude, failed};
+const rc_backend rc_webhdfs = {prepare, check_headers, interpret_response, failed};
