@@ -1,6 +1,6 @@
 /*
  * address.h
- *		Host names to socket addresses.
+ *		Resolves host names to socket addresses.
  */
 #ifndef RC_ADDRESS_H
 #define RC_ADDRESS_H
@@ -9,7 +9,7 @@
 
 #include "regionclient/regionclient.h"
 
-/* More addresses of one name than this are not tried. */
+/* Maximum number of addresses tried for one host name. */
 #define RC_MAX_ADDRESSES	8
 
 typedef struct rc_address

@@ -1,6 +1,6 @@
 /*
  * link_end.c
- *		How calls end, and connections, which end all their calls.
+ *		Completes calls, and closes connections together with their calls.
  */
 #include "link.h"
 
@@ -12,22 +12,23 @@
 #include "regionclient/base/status.h"
 #include "trouble.h"
 
-/* Connections closed without a word after the header, in a row, until that is the answer. */
+/* After this number of consecutive connections closed without a response, the server is taken to refuse them. */
 #define MAX_EARLY_ENDS	3
 
-/* A call that ends unanswered after so many ms of silence casts doubt on its server. */
-#define SILENCE			100
+/* Minimum silence before a call that ends without a response makes its server suspect (rc_server_doubt). */
+#define SUSPECT_SILENCE_MS			100
 
 /*
- * A call that is cancelled counts like one that times out.  Otherwise sessions whose statement_timeout
- * is below rpc_timeout would never learn that the regions of a silent server have moved.
+ * Marks the server as suspect if it was silent during the call.  A canceled call counts like a timed-out one;
+ * otherwise sessions whose statement_timeout is below rpc_timeout would never learn that a silent server's regions
+ * have moved.
  */
 static void
-note_silence(rc_link *link, const rc_call *call)
+doubt_server_if_silent(rc_link *link, const rc_call *call)
 {
 	int64_t		since = call->sent > link->heard_at ? call->sent : link->heard_at;
 
-	if (link->doubted || link->address_at == 0 || link->client->active_at - since < SILENCE)
+	if (link->doubted || link->address_at == 0 || link->client->active_at - since < SUSPECT_SILENCE_MS)
 		return;
 	link->doubted = true;
 	rc_server_doubt(link->server);
@@ -73,7 +74,7 @@ rc_link_finish_call(rc_link *link, rc_call *call, rc_status status)
 void
 rc_link_fail_call(rc_link *link, rc_call *call, const rc_error *err)
 {
-	note_silence(link, call);
+	doubt_server_if_silent(link, call);
 	call->error = *err;
 	call->undelivered = link->state == LINK_DEAD && !rc_link_has_sent(link, call);
 	if (call->error.server[0] == '\0')
@@ -136,7 +137,7 @@ rc_call_abandon(rc_call *call, void (*orphan) (rc_link *link, rc_call *call))
 	if (call->done)
 		rc_call_free(call);
 	else
-		note_silence(call->link, call);
+		doubt_server_if_silent(call->link, call);
 }
 
 void

@@ -1,16 +1,15 @@
 /*
  * link_pool.c
- *		The connections of a client: which are busy, which are idle, and which get a descriptor.
+ *		Keeps a client's connections in a busy and an idle list, and assigns file descriptors to them.
  *
  * Each connection is in one of two lists.  Waits and time-outs look only at the busy list, so
  * they cost the same however many connections are idle.  A connection joins the busy list at
  * once when it gets a call or ends.  It leaves that list only in rc_link_reap, so the list can
  * be walked while calls end.  The idle list is in the order in which connections became idle.
  *
- * A connection that gets no descriptor is queued, as long as another one of the client has a
- * call whose end will free one.  Queued connections are served in rc_link_resume, just before a
- * wait.  By then every operation has had its turn, so no connection is closed between the probe
- * of its server and the write that needed the probe.
+ * A connection that gets no descriptor is queued, provided that another connection of the client has a call whose end
+ * will free one.  Queued connections are started in rc_link_resume, just before a wait.  By then every operation has
+ * run, so no connection is closed between the probe of its server and the write that needed the probe.
  */
 #include "link_parts.h"
 
@@ -97,7 +96,7 @@ link_free(rc_link *link)
 	rc_client_free(link->client, link);
 }
 
-/* A connection that was never begun is idle too. */
+/* Returns whether a connection has no calls, and is either established or not yet started. */
 static bool
 is_idle(const rc_link *link)
 {
@@ -125,7 +124,7 @@ rc_link_reap(rc_client *client)
 
 /* ----- descriptors ----- */
 
-/* Will the client free a descriptor if it only waits? */
+/* Returns whether a busy connection has a socket, so that waiting will eventually free a descriptor. */
 static bool
 has_busy_socket(const rc_client *client)
 {
@@ -190,7 +189,7 @@ rc_link_close_idle(rc_client *client)
 	if (oldest == NULL)
 		return false;
 	rc_link_fail_with(oldest, RC_DISCONNECTED, "closed because it is idle");
-	/* The events that are being handled may point to it. */
+	/* Events that are being handled may point to the connection; rc_link_reap frees it later. */
 	if (!client->pumping)
 		link_free(oldest);
 	return true;
@@ -205,10 +204,10 @@ rc_link_close_if_idle(rc_client *client, const rc_server_name *server, const cha
 		rc_link_fail_with(link, RC_DISCONNECTED, "no longer needed");
 }
 
-/* ----- memory, and the end ----- */
+/* ----- freeing memory ----- */
 
 static void
-trim(rc_link *link)
+trim_buffers(rc_link *link)
 {
 	rc_outbox_trim(&link->out);
 	link->transport->ops->trim(link->transport);
@@ -218,10 +217,10 @@ void
 rc_link_trim(rc_client *client)
 {
 	for (rc_link *link = client->busy.first; link != NULL; link = link->next)
-		trim(link);
+		trim_buffers(link);
 	for (rc_link *link = client->idle.last; link != NULL && !link->trimmed; link = link->before)
 	{
-		trim(link);
+		trim_buffers(link);
 		link->trimmed = true;
 	}
 }

@@ -1,11 +1,11 @@
 /*
  * login.c
- *		What happens on a connection before requests may pass: TLS, then Kerberos.
+ *		The handshake that precedes requests on a connection: TLS, then Kerberos.
  *
- * The server's name is the one that HBase publishes, never the address from `hosts`
- * and never one of DNS: who answers a reverse look-up would choose whom we trust.
+ * A server is authenticated by the name that HBase publishes, never by the address from `hosts` or by a name from DNS:
+ * whoever answers a reverse lookup could otherwise choose whom the client trusts.
  *
- * Nothing weaker is ever tried instead: whoever sits between could ask for it.
+ * There is no fallback to weaker security, since a man in the middle could force it.
  */
 #include "login.h"
 
@@ -20,22 +20,22 @@
 /* HBase's own placeholder in names of principals (SecurityUtil.HOSTNAME_PATTERN). */
 #define HOST_PATTERN	"_HOST"
 
-/* A unit holds an answer with its headers. */
-#define UNIT_SLACK		((size_t) 128 * 1024)
+/* Bytes by which a wrapped SASL message may exceed max_response_size, for the headers. */
+#define SASL_HEADER_ALLOWANCE		((size_t) 128 * 1024)
 
-/* A service's name, a host's, and a realm. */
-#define MAX_PRINCIPAL	800
+/* Buffer size for a principal: service name, host name and realm. */
+#define PRINCIPAL_BUFFER_SIZE	800
 
 struct rc_login
 {
-	rc_security security;		/* its strings are ours */
+	rc_security security;		/* a copy, with strings owned by this struct */
 	rc_tickets *tickets;		/* NULL without Kerberos */
 	rc_tls	   *tls;			/* NULL without TLS */
 };
 
-/* ----- the client's ----- */
+/* ----- the login state of a client ----- */
 
-/* All strings of a configuration, to be copied or freed. */
+/* Collects pointers to all string fields of an rc_security, for copying or freeing. */
 static void
 strings_of(rc_security *security, const char **strings[8])
 {
@@ -125,18 +125,18 @@ rc_login_next_tick(const rc_client *client)
 	return rc_login_by_kerberos(client) ? rc_tickets_next_tick(client->login->tickets) : INT64_MAX;
 }
 
-/* ----- a connection's ----- */
+/* ----- the login of a connection ----- */
 
-/* Do masters offer this service? */
+/* Returns whether an RPC service is one of the master's. */
 static bool
-is_masters(const char *service)
+is_master_service(const char *service)
 {
 	return strcmp(service, "MasterService") == 0 || strcmp(service, "ClientMetaService") == 0;
 }
 
-/* The principal of a server: "_HOST" in the pattern is its name, in lower case. */
+/* Builds a server's principal by replacing "_HOST" in the pattern with its lowercased host name. */
 static void
-name_principal(const char *pattern, const char *host, char *principal, size_t size)
+expand_principal(const char *pattern, const char *host, char *principal, size_t size)
 {
 	const char *at = strstr(pattern, HOST_PATTERN);
 	int			before = at != NULL ? (int) (at - pattern) : (int) strlen(pattern);
@@ -148,23 +148,23 @@ name_principal(const char *pattern, const char *host, char *principal, size_t si
 }
 
 static void
-service_of(const rc_client *client, const char *host, const char *service, char *principal, size_t size)
+server_principal(const rc_client *client, const char *host, const char *service, char *principal, size_t size)
 {
 	const rc_security *security = &client->login->security;
 	const char *pattern = security->service_principal ? security->service_principal : "hbase/" HOST_PATTERN;
 
-	if (is_masters(service) && security->master_principal != NULL)
+	if (is_master_service(service) && security->master_principal != NULL)
 		pattern = security->master_principal;
-	name_principal(pattern, host, principal, size);
+	expand_principal(pattern, host, principal, size);
 }
 
-/* Servers that are known will be connected to soon: one question to the KDC for all. */
+/* Notes a known server's principal, so that one run of htable_ticket fetches the tickets for all servers. */
 static void
 expect_host(rc_client *client, const char *host, const char *service)
 {
-	char		principal[MAX_PRINCIPAL];
+	char		principal[PRINCIPAL_BUFFER_SIZE];
 
-	service_of(client, host, service, principal, sizeof(principal));
+	server_principal(client, host, service, principal, sizeof(principal));
 	rc_tickets_expect(client->login->tickets, principal);
 }
 
@@ -172,24 +172,25 @@ static rc_status
 get_ticket(rc_link *link, rc_ticket *ticket, rc_error *err)
 {
 	rc_client  *client = link->client;
-	char		principal[MAX_PRINCIPAL];
+	char		principal[PRINCIPAL_BUFFER_SIZE];
 
 	if (link->ticket_run == 0 && client->each_host != NULL)
 		client->each_host(client, expect_host);
-	service_of(client, link->server->name.host, link->service, principal, sizeof(principal));
+	server_principal(client, link->server->name.host, link->service, principal, sizeof(principal));
 	return rc_tickets_get(client->login->tickets, principal, &link->ticket_run, ticket, err);
 }
 
 rc_status
 rc_login_negotiate(rc_client *client, const char *host, unsigned *run, rc_buf *token, rc_error *err)
 {
-	char		principal[MAX_PRINCIPAL];
+	char		principal[PRINCIPAL_BUFFER_SIZE];
 	rc_ticket	ticket;
 	rc_status	status;
 
-	service_of(client, host, "HTTP", principal, sizeof(principal));
+	server_principal(client, host, "HTTP", principal, sizeof(principal));
 	status = rc_tickets_get(client->login->tickets, principal, run, &ticket, err);
-	return status == RC_OK ? client->login->security.library->negotiate(ticket.credential, ticket.principal, token, err) : status;
+	return status == RC_OK ?
+		client->login->security.library->negotiate(ticket.credential, ticket.principal, token, err) : status;
 }
 
 void
@@ -210,7 +211,8 @@ begin_tls(rc_link *link, rc_error *err)
 	link->login_at = LOGIN_TLS;
 	if (!login->security.tls)
 		return RC_OK;
-	return login->security.library->tls_begin(login->tls, link->transport, link->server->name.host, &link->transport, err);
+	return login->security.library->tls_begin(login->tls, link->transport, link->server->name.host,
+											  &link->transport, err);
 }
 
 static rc_status
@@ -220,7 +222,7 @@ begin_sasl(rc_link *link, rc_error *err)
 	const rc_security *security = &client->login->security;
 	rc_sasl_login sasl = {
 		.protection = security->protection,
-		.max_unit = client->config.max_response_size + UNIT_SLACK
+		.max_unit = client->config.max_response_size + SASL_HEADER_ALLOWANCE
 	};
 	rc_ticket	ticket;
 	rc_status	status = get_ticket(link, &ticket, err);
@@ -234,9 +236,9 @@ begin_sasl(rc_link *link, rc_error *err)
 	return security->library->sasl_begin(&client->host, link->transport, &sasl, &link->transport, err);
 }
 
-/* The server says only that it refuses; a clock that is off shows in the KDC's answer. */
+/* Appends any clock skew, as seen in the KDC's reply, to the error.  The server gives no reason for a refused login. */
 static void
-blame_clock(const rc_login *login, rc_error *err)
+append_clock_skew(const rc_login *login, rc_error *err)
 {
 	int			skew = rc_tickets_skew(login->tickets);
 	size_t		len = strlen(err->message);
@@ -264,7 +266,7 @@ rc_login_step(rc_link *link, rc_error *err)
 	if (status == RC_OK && link->login_at == LOGIN_SASL)
 		status = link->transport->ops->step(link->transport, err);
 	if (status == RC_LOGIN_REFUSED)
-		blame_clock(link->client->login, err);
+		append_clock_skew(link->client->login, err);
 	return status;
 }
 
@@ -294,11 +296,11 @@ rc_login_late(const rc_link *link, rc_error *err)
 bool
 rc_login_again(rc_link *link, rc_status status)
 {
-	char		principal[MAX_PRINCIPAL];
+	char		principal[PRINCIPAL_BUFFER_SIZE];
 
 	if ((status != RC_LOGIN_REFUSED && status != RC_NO_TICKET) || link->login_again)
 		return false;
-	service_of(link->client, link->server->name.host, link->service, principal, sizeof(principal));
+	server_principal(link->client, link->server->name.host, link->service, principal, sizeof(principal));
 	link->login_again = rc_tickets_refused(link->client->login->tickets, principal);
 	link->ticket_run = 0;
 	return link->login_again;
@@ -312,9 +314,9 @@ rc_login_end(rc_link *link)
 	link->login_at = LOGIN_BEGINS;
 }
 
-/* Returns the *n-th connection of the list that is up, or NULL.  *n goes down by those that were passed. */
+/* Returns the *n-th established connection of the list, or NULL.  *n is reduced by the number skipped. */
 static const rc_link *
-nth_up(const rc_link_list *list, int *n)
+nth_established_link(const rc_link_list *list, int *n)
 {
 	const rc_link *link = list->last;
 
@@ -326,10 +328,10 @@ nth_up(const rc_link_list *list, int *n)
 bool
 rc_client_describe_link(const rc_client *client, int n, rc_security_state *state)
 {
-	const rc_link *link = nth_up(&client->busy, &n);
+	const rc_link *link = nth_established_link(&client->busy, &n);
 
 	if (link == NULL)
-		link = nth_up(&client->idle, &n);
+		link = nth_established_link(&client->idle, &n);
 	memset(state, 0, sizeof(*state));
 	if (link == NULL)
 		return false;

@@ -1,7 +1,7 @@
 /*
  * secure_library.h
- *		What the library htable_secure offers: transports over TLS and Kerberos, and
- *		the credentials for them.  Its code is in regionclient/secure/.
+ *		The interface of the library htable_secure: TLS and Kerberos transports, and their credentials.  The code is in
+ *		regionclient/secure/.
  */
 #ifndef RC_SECURE_LIBRARY_H
 #define RC_SECURE_LIBRARY_H
@@ -12,18 +12,18 @@
 typedef struct rc_credential rc_credential;
 typedef struct rc_tls rc_tls;
 
-/* What a connection that logs in by Kerberos is made of. */
+/* Parameters of a connection's Kerberos login. */
 typedef struct rc_sasl_login
 {
-	rc_credential *credential;	/* held until the login is over */
+	rc_credential *credential;	/* referenced until the login has ended */
 	const char *principal;		/* the server's, with its realm */
-	rc_protection protection;	/* the least that is accepted */
-	size_t		max_unit;		/* bytes of a unit that the server sends */
+	rc_protection protection;	/* weakest acceptable protection */
+	size_t		max_unit;		/* maximum bytes of a wrapped SASL message from the server */
 } rc_sasl_login;
 
 typedef struct rc_secure_library
 {
-	/* Takes tickets as htable_ticket gives them out. */
+	/* Imports a credential in the form that htable_ticket exports. */
 	rc_status	(*credential_open) (const rc_host *host, rc_bytes exported,
 									rc_credential **credential, rc_error *err);
 	void		(*credential_release) (rc_credential *credential);
@@ -31,13 +31,13 @@ typedef struct rc_secure_library
 	/* Appends the token by which an HTTP request is authenticated to a principal. */
 	rc_status	(*negotiate) (rc_credential *credential, const char *principal, rc_buf *token, rc_error *err);
 
-	/* What all TLS connections of a client share. */
+	/* Creates the TLS context that all connections of a client share. */
 	rc_status	(*tls_open) (const rc_host *host, const rc_security *security, rc_tls **tls, rc_error *err);
 	void		(*tls_close) (rc_tls *tls);
 
 	/*
-	 * Transports on top of `below`, which they then own.  host: the name that the
-	 * server's certificate must have; NULL: this is the server.  On failure `below` is as it was.
+	 * Create a transport on top of `below`, which it then owns; on failure `below` is unchanged.  For TLS, `host` is
+	 * the name that the server's certificate must match, or NULL to act as the server.
 	 */
 	rc_status	(*tls_begin) (rc_tls *tls, rc_transport *below, const char *host,
 							  rc_transport **transport, rc_error *err);

@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-/* A server is skipped for so many ms, which is longer than an ANALYZE takes. */
-#define SKIP_TIME		30000
+/* How long a silent server is skipped; longer than an ANALYZE takes. */
+#define SERVER_SKIP_MS		30000
 
-/* This is FNV-1a. */
+/* Hashes host and port with FNV-1a. */
 uint32_t
 rc_server_hash(const char *host, uint16_t port)
 {
@@ -78,11 +78,12 @@ void
 rc_server_skip(rc_server *server, int64_t waited)
 {
 	server->skipped_after = waited;
-	server->skipped_until = rc_client_now(server->client) + SKIP_TIME;
+	server->skipped_until = rc_client_now(server->client) + SERVER_SKIP_MS;
 }
 
 bool
-rc_server_is_skipped(const rc_server *server, int patience)
+rc_server_is_skipped(const rc_server *server, int timeout_ms)
 {
-	return patience > 0 && patience <= server->skipped_after && rc_client_now(server->client) < server->skipped_until;
+	return timeout_ms > 0 && timeout_ms <= server->skipped_after &&
+		rc_client_now(server->client) < server->skipped_until;
 }

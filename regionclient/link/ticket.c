@@ -1,15 +1,14 @@
 /*
  * ticket.c
- *		The program htable_ticket: logs in at a KDC, gets tickets for servers of HBase,
- *		prints them, ends.
+ *		The program htable_ticket: logs in at a KDC, gets tickets for HBase servers, prints them, and exits.
  *
  *		htable_ticket KEYTAB PRINCIPAL TIMEOUT_MS
  *
  * Reads lines, the last of which is "end":
  *
- *		login					at once, though the next line may take its time
+ *		login					log in now, without waiting for the next line
  *		service <principal of a server, the realm may be left out>
- *		credential <hex>		what it has printed before: saves the login
+ *		credential <hex>		from an earlier run; avoids a new login
  *
  * Prints:
  *
@@ -22,12 +21,12 @@
  *		error <kind> <text>
  *		end
  *
- * Times are seconds since 1970.  Kinds: kdc (it does not answer), keytab (none, or
- * not with this key), clock, service (the KDC does not know it), failed.
+ * Times are seconds since 1970.  Error kinds: kdc (no reply from the KDC), keytab (missing, or
+ * wrong key), clock (skew), service (principal unknown to the KDC), failed (other).
  *
- * This is a program of its own because libkrb5 waits in a loop of its own, half a
- * minute for a KDC that is silent, and no cancel reaches it there.  It ends with
- * its parent, or by an alarm.  Neither keys nor passwords are among its arguments.
+ * This is a separate program because libkrb5 blocks in its own loop, for half a minute if the KDC is silent, and
+ * cannot be canceled there.  The program exits with its parent, or on an alarm.  Its arguments contain neither keys
+ * nor passwords.
  */
 #include <errno.h>
 #include <gssapi/gssapi.h>
@@ -46,9 +45,9 @@
 
 static krb5_context context;
 
-/* What the caller does about a failure depends on this alone. */
+/* Classifies a Kerberos error.  The caller's reaction to a failure depends only on this class. */
 static const char *
-kind_of(krb5_error_code code)
+error_class(krb5_error_code code)
 {
 	switch (code)
 	{
@@ -83,7 +82,7 @@ print_reason(krb5_error_code code)
 {
 	const char *text = krb5_get_error_message(context, code);
 
-	printf("%s ", kind_of(code));
+	printf("%s ", error_class(code));
 	for (const char *c = text; *c != '\0'; c++)
 		putchar(*c == '\n' ? ' ' : *c);
 	putchar('\n');
@@ -91,7 +90,7 @@ print_reason(krb5_error_code code)
 }
 
 static void
-finish(void)
+end_output_and_exit(void)
 {
 	printf("end\n");
 	fflush(stdout);
@@ -99,24 +98,24 @@ finish(void)
 }
 
 static void
-check(krb5_error_code code)
+exit_on_error(krb5_error_code code)
 {
 	if (code == 0)
 		return;
 	printf("error ");
 	print_reason(code);
-	finish();
+	end_output_and_exit();
 }
 
 static void
-check_gss(OM_uint32 major, OM_uint32 minor)
+exit_on_gss_error(OM_uint32 major, OM_uint32 minor)
 {
 	if (major == GSS_S_COMPLETE)
 		return;
 	if (minor != 0)
-		check((krb5_error_code) minor);
+		exit_on_error((krb5_error_code) minor);
 	printf("error failed GSSAPI failed with status %u\n", (unsigned) major);
-	finish();
+	end_output_and_exit();
 }
 
 /* ----- the login ----- */
@@ -126,8 +125,8 @@ new_cache(krb5_principal client)
 {
 	krb5_ccache cache;
 
-	check(krb5_cc_new_unique(context, "MEMORY", NULL, &cache));
-	check(krb5_cc_initialize(context, cache, client));
+	exit_on_error(krb5_cc_new_unique(context, "MEMORY", NULL, &cache));
+	exit_on_error(krb5_cc_initialize(context, cache, client));
 	return cache;
 }
 
@@ -141,23 +140,23 @@ login(const char *keytab_path, krb5_principal client)
 	char		name[1100];
 
 	snprintf(name, sizeof(name), "FILE:%s", keytab_path);
-	check(krb5_kt_resolve(context, name, &keytab));
-	/* says more than the login would */
-	check(krb5_kt_have_content(context, keytab));
-	check(krb5_get_init_creds_opt_alloc(context, &options));
+	exit_on_error(krb5_kt_resolve(context, name, &keytab));
+	/* This check gives a more specific error than the login would. */
+	exit_on_error(krb5_kt_have_content(context, keytab));
+	exit_on_error(krb5_get_init_creds_opt_alloc(context, &options));
 	krb5_get_init_creds_opt_set_forwardable(options, 0);
 	krb5_get_init_creds_opt_set_proxiable(options, 0);
-	check(krb5_get_init_creds_keytab(context, &creds, client, keytab, 0, NULL, options));
+	exit_on_error(krb5_get_init_creds_keytab(context, &creds, client, keytab, 0, NULL, options));
 	cache = new_cache(client);
-	check(krb5_cc_store_cred(context, cache, &creds));
+	exit_on_error(krb5_cc_store_cred(context, cache, &creds));
 	return cache;
 }
 
 /* ----- tickets ----- */
 
 /*
- * The principal of a server.  Without a realm it is in that of its host, as
- * krb5.conf has it, else in that of who logs in; never where DNS says.
+ * Parses a server's principal.  A missing realm is that of the host according to krb5.conf, or else the client's; it
+ * is never taken from DNS.
  */
 static krb5_error_code
 parse_service(const char *name, krb5_principal client, krb5_principal *service)
@@ -206,7 +205,7 @@ get_ticket(krb5_ccache cache, krb5_principal client, const char *name)
 	return 0;
 }
 
-/* When the login was and ends: the times of the ticket that the KDC gave for itself. */
+/* Prints the start and end time of the login, taken from the ticket-granting ticket. */
 static void
 print_login(krb5_ccache cache, krb5_principal client)
 {
@@ -215,9 +214,9 @@ print_login(krb5_ccache cache, krb5_principal client)
 
 	memset(&wanted, 0, sizeof(wanted));
 	wanted.client = client;
-	check(krb5_build_principal(context, &wanted.server, client->realm.length, client->realm.data,
-							   "krbtgt", client->realm.data, (char *) NULL));
-	check(krb5_cc_retrieve_cred(context, cache, 0, &wanted, &found));
+	exit_on_error(krb5_build_principal(context, &wanted.server, client->realm.length, client->realm.data,
+									   "krbtgt", client->realm.data, (char *) NULL));
+	exit_on_error(krb5_cc_retrieve_cred(context, cache, 0, &wanted, &found));
 	printf("login %lld %lld\n", (long long) (uint32_t) found.times.authtime,
 		   (long long) (uint32_t) found.times.endtime);
 }
@@ -230,9 +229,9 @@ print_credential(krb5_ccache cache)
 	OM_uint32	minor;
 	OM_uint32	major = gss_krb5_import_cred(&minor, cache, NULL, NULL, &cred);
 
-	check_gss(major, minor);
+	exit_on_gss_error(major, minor);
 	major = gss_export_cred(&minor, cred, &token);
-	check_gss(major, minor);
+	exit_on_gss_error(major, minor);
 	printf("credential ");
 	for (size_t i = 0; i < token.length; i++)
 		printf("%02x", ((unsigned char *) token.value)[i]);
@@ -249,9 +248,9 @@ hex_digit(char c)
 	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
 }
 
-/* The cache of tickets that were handed out before. */
+/* Returns a credential cache with the tickets that an earlier run printed in hex. */
 static krb5_ccache
-take_credential(char *hex, krb5_principal client)
+import_credential(char *hex, krb5_principal client)
 {
 	gss_buffer_desc token = {0, hex};
 	gss_cred_id_t cred;
@@ -262,20 +261,20 @@ take_credential(char *hex, krb5_principal client)
 	for (; hex_digit(hex[0]) >= 0 && hex_digit(hex[1]) >= 0; hex += 2)
 		((char *) token.value)[token.length++] = (char) (hex_digit(hex[0]) << 4 | hex_digit(hex[1]));
 	major = gss_import_cred(&minor, &token, &cred);
-	check_gss(major, minor);
+	exit_on_gss_error(major, minor);
 	major = gss_krb5_copy_ccache(&minor, cred, cache);
-	check_gss(major, minor);
+	exit_on_gss_error(major, minor);
 	return cache;
 }
 
-/* Bounds how long this runs, and what is left of it. */
+/* Limits the program's lifetime, and disables core dumps. */
 static void
 set_limits(long timeout)
 {
 	struct rlimit core = {0, 0};
 
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	/* keys and tickets are in this memory */
+	/* The process's memory contains keys and tickets. */
 	setrlimit(RLIMIT_CORE, &core);
 	prctl(PR_SET_DUMPABLE, 0);
 	/* the default action of SIGALRM ends the program */
@@ -297,13 +296,13 @@ main(int argc, char **argv)
 		return 2;
 	}
 	set_limits(timeout);
-	check(krb5_init_context(&context));
-	check(krb5_parse_name(context, argv[2], &client));
+	exit_on_error(krb5_init_context(&context));
+	exit_on_error(krb5_parse_name(context, argv[2], &client));
 	while (getline(&line, &size, stdin) > 0 && strcmp(line, "end\n") != 0)
 	{
 		line[strcspn(line, "\n")] = '\0';
 		if (strncmp(line, "credential ", 11) == 0)
-			cache = take_credential(line + 11, client);
+			cache = import_credential(line + 11, client);
 		else if (strcmp(line, "login") == 0 && cache == NULL)
 			cache = login(argv[1], client);
 		else if (strncmp(line, "service ", 8) == 0)
@@ -313,9 +312,9 @@ main(int argc, char **argv)
 			if (cache == NULL)
 				cache = login(argv[1], client);
 			code = get_ticket(cache, client, line + 8);
-			/* it would not answer the other questions either */
-			if (strcmp(kind_of(code), "kdc") == 0)
-				check(code);
+			/* An unreachable KDC would not answer the remaining requests either, so stop. */
+			if (strcmp(error_class(code), "kdc") == 0)
+				exit_on_error(code);
 			if (code != 0)
 			{
 				printf("missing %s ", line + 8);
@@ -327,5 +326,5 @@ main(int argc, char **argv)
 		cache = login(argv[1], client);
 	print_login(cache, client);
 	print_credential(cache);
-	finish();
+	end_output_and_exit();
 }

@@ -2,19 +2,18 @@
  * ticket_run.c
  *		Runs htable_ticket (ticket.c), and keeps the tickets that it gets.
  *
- * One credential has all tickets of a client.  It is renewed when a tenth of its
- * life is left, while the old one serves on; so a KDC may be away for a while.  A
- * ticket for one more server costs no new login: the program gets back what it has
- * given out.
+ * One credential contains all tickets of a client.  It is renewed when a tenth of its lifetime is left, while the old
+ * one stays in use, so a short outage of the KDC does no harm.  A ticket for a further server needs no new login,
+ * because the program is given the credential that it printed before.
  *
- * The first login begins while it is still looked up where the servers are.  The
- * program is told of them when they are known.
+ * The first login starts while the servers are still being located.  The program receives their principals once they
+ * are known.
  *
- * Clients with the same keytab and principal share what the program prints, if their host
- * lets them: of many that begin at once one logs in, and the others wait for it.
+ * Clients with the same keytab and principal share the program's output, if their host supports that: when many start
+ * at once, one logs in and the others wait for it.
  *
- * Invariant: rc_tickets_get says RC_OK only for a ticket that is in the credential
- * and has not ended.  Otherwise libkrb5 would ask the KDC in this process, and wait.
+ * Invariant: rc_tickets_get returns RC_OK only for an unexpired ticket that is in the credential.  Otherwise libkrb5
+ * would contact the KDC from this process, and block.
  */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE				/* explicit_bzero */
@@ -28,91 +27,91 @@
 
 #include "regionclient/base/helper.h"
 
-/* All the output there can be: some 3 kB of hex for a ticket. */
-#define MAX_OUTPUT		((size_t) 16 * 1024 * 1024)
+/* Limit on the program's output.  A ticket takes about 3 kB of hex. */
+#define MAX_OUTPUT_BYTES		((size_t) 16 * 1024 * 1024)
 
-/* Time (ms) beyond its own time-out until the program counts as stuck. */
-#define GRACE			1000
+/* Time after the program's own timeout at which it is considered stuck. */
+#define PROGRAM_GRACE_MS			1000
 
-/* A ticket with so little time left (s) may end before the server sees it. */
-#define LAST_SECONDS	2
+/* A ticket with no more time left than this may expire before the server sees it. */
+#define EXPIRY_MARGIN_SECS	2
 
-/* A program that has waited longer (ms) for the servers may end before it has all tickets. */
-#define MAX_WAITED		1000
+/* A program that has waited longer for the server names is replaced, as it might time out before it has all tickets. */
+#define MAX_EARLY_START_MS		1000
 
-/* Servers that tickets are fetched for unasked, at most. */
-#define MAX_EXPECTED	1000
+/* Maximum number of servers for which tickets are prefetched. */
+#define MAX_PREFETCHED_TICKETS	1000
 
-/* A ticket that was refused so soon (ms) after it came would be refused again. */
-#define FRESH			5000
+/* A ticket that is refused at a lower age is not fetched again, since a new one would be refused, too. */
+#define MIN_REFETCH_AGE_MS			5000
 
-/* How often to look whether another client has got tickets (ms). */
-#define SHARED_POLL		20
+/* Interval for checking whether another client has obtained tickets. */
+#define SHARED_POLL_MS		20
 
-/* Clocks may differ by so much (s): Kerberos' own tolerance. */
-#define MAX_SKEW		300
+/* Kerberos' own tolerance for clock skew. */
+#define MAX_CLOCK_SKEW_SECS		300
 
-/* A server, and what the KDC said of it last. */
-typedef struct entry
+/* A server's principal, with the KDC's last reply for it. */
+typedef struct ticket_entry
 {
-	struct entry *next;
-	char	   *service;		/* as asked for */
-	char	   *principal;		/* with its realm; NULL: there is no ticket */
+	struct ticket_entry *next;
+	char	   *service;		/* the principal as requested */
+	char	   *principal;		/* with its realm; NULL if there is no ticket */
 	int64_t		end;
-	int64_t		since;			/* ms of the client's clock when the ticket came */
-	bool		wanted;			/* somebody waits for it, or may soon */
-	unsigned	run;			/* the last one that asked for it */
-	rc_status	status;			/* RC_OK, or why there is none */
+	int64_t		since;			/* when the ticket arrived, in ms of the client's clock */
+	bool		wanted;			/* a ticket is needed, or expected to be needed soon */
+	unsigned	run;			/* number of the last program run that requested it */
+	rc_status	status;			/* RC_OK, or why there is no ticket */
 	char		reason[300];
-} entry;
+} ticket_entry;
 
 struct rc_tickets
 {
 	rc_client  *client;
 	const rc_security *security;
 	rc_helper	helper;
-	entry	   *entries;
+	ticket_entry	   *entries;
 	int			nentries;
 
-	rc_credential *credential;	/* NULL: none */
-	rc_bytes	exported;		/* the same as bytes, for the program */
-	int64_t		begin;			/* of the login, s since 1970 */
+	rc_credential *credential;	/* NULL before the first login */
+	rc_bytes	exported;		/* the credential in exported form, as input for the program */
+	int64_t		begin;			/* start and end of the login, in seconds since 1970 */
 	int64_t		end;
 	int			skew;
 
-	unsigned	runs;			/* of the program, so far */
-	bool		asking;			/* its answer is not taken in yet */
-	bool		early;			/* it does not know the servers yet */
+	unsigned	runs;			/* number of program runs so far */
+	bool		asking;			/* the program was started, and its output is not yet read */
+	bool		early;			/* the program runs, but has not been given the servers yet */
 	int64_t		began;
-	rc_status	status;			/* of the last one */
+	rc_status	status;			/* result of the last run */
 	rc_error	error;
 
-	uint64_t	generation;		/* of the last answer that was shared; 0: none */
-	bool		claimed;		/* others wait for this client's */
-	int64_t		patience;		/* until when it waits for others; 0: it does not */
+	uint64_t	generation;		/* generation of the last shared output, or 0 */
+	bool		claimed;		/* other clients are waiting for this client's output */
+	int64_t		shared_deadline;	/* deadline for waiting for another client; 0 if not waiting */
 };
 
 /* ----- entries ----- */
 
-static entry *
-find(rc_tickets *tickets, const char *service)
+static ticket_entry *
+find_entry(rc_tickets *tickets, const char *service)
 {
-	entry	   *e = tickets->entries;
+	ticket_entry	   *e = tickets->entries;
 
 	while (e != NULL && strcmp(e->service, service) != 0)
 		e = e->next;
 	return e;
 }
 
-static entry *
-find_or_make(rc_tickets *tickets, const char *service)
+static ticket_entry *
+find_or_add_entry(rc_tickets *tickets, const char *service)
 {
 	rc_client  *client = tickets->client;
-	entry	   *e = find(tickets, service);
+	ticket_entry	   *e = find_entry(tickets, service);
 
 	if (e != NULL)
 		return e;
-	e = rc_client_alloc(client, sizeof(entry));
+	e = rc_client_alloc(client, sizeof(ticket_entry));
 	if (e == NULL)
 		return NULL;
 	e->service = rc_client_copy_string(client, service);
@@ -128,7 +127,7 @@ find_or_make(rc_tickets *tickets, const char *service)
 }
 
 static void
-forget_ticket(rc_tickets *tickets, entry *e)
+forget_ticket(rc_tickets *tickets, ticket_entry *e)
 {
 	rc_client_free(tickets->client, e->principal);
 	e->principal = NULL;
@@ -144,7 +143,7 @@ forget_credential(rc_tickets *tickets)
 		explicit_bzero((void *) tickets->exported.data, tickets->exported.len);
 	rc_client_free(tickets->client, (void *) tickets->exported.data);
 	tickets->exported = rc_bytes_of(NULL, 0);
-	for (entry *e = tickets->entries; e != NULL; e = e->next)
+	for (ticket_entry *e = tickets->entries; e != NULL; e = e->next)
 	{
 		e->wanted |= e->principal != NULL;
 		forget_ticket(tickets, e);
@@ -173,7 +172,7 @@ status_of_kind(const char *kind)
 	return RC_NO_TICKET;
 }
 
-/* The next word of a line, or "". */
+/* Consumes and returns the next word of a line, or "" at its end. */
 static char *
 next_word(char **line)
 {
@@ -186,9 +185,9 @@ next_word(char **line)
 }
 
 static rc_status
-take_ticket(rc_tickets *tickets, char *line, rc_error *err)
+parse_ticket_line(rc_tickets *tickets, char *line, rc_error *err)
 {
-	entry	   *e = find_or_make(tickets, next_word(&line));
+	ticket_entry	   *e = find_or_add_entry(tickets, next_word(&line));
 	char	   *principal = e != NULL ? rc_client_copy_string(tickets->client, next_word(&line)) : NULL;
 
 	if (principal == NULL)
@@ -204,9 +203,9 @@ take_ticket(rc_tickets *tickets, char *line, rc_error *err)
 }
 
 static void
-take_missing(rc_tickets *tickets, char *line)
+parse_missing_line(rc_tickets *tickets, char *line)
 {
-	entry	   *e = find(tickets, next_word(&line));
+	ticket_entry	   *e = find_entry(tickets, next_word(&line));
 
 	if (e == NULL)
 		return;
@@ -216,7 +215,7 @@ take_missing(rc_tickets *tickets, char *line)
 }
 
 static rc_status
-take_credential(rc_tickets *tickets, char *hex, rc_error *err)
+parse_credential_line(rc_tickets *tickets, char *hex, rc_error *err)
 {
 	ssize_t		len = rc_helper_unhex(hex);
 	rc_status	status;
@@ -231,14 +230,14 @@ take_credential(rc_tickets *tickets, char *hex, rc_error *err)
 }
 
 static void
-take_login(rc_tickets *tickets, char *line)
+parse_login_line(rc_tickets *tickets, char *line)
 {
 	int64_t		begin = strtoll(next_word(&line), NULL, 10);
 	int64_t		skew = begin - (int64_t) time(NULL);
 
-	/* the time of another login than before was the KDC's time just now */
+	/* A new login's start time is the KDC's current time, which reveals the skew. */
 	if (begin != tickets->begin)
-		tickets->skew = skew > MAX_SKEW || skew < -MAX_SKEW ? (int) skew : 0;
+		tickets->skew = skew > MAX_CLOCK_SKEW_SECS || skew < -MAX_CLOCK_SKEW_SECS ? (int) skew : 0;
 	tickets->begin = begin;
 	tickets->end = strtoll(next_word(&line), NULL, 10);
 }
@@ -249,7 +248,7 @@ rc_tickets_take(rc_tickets *tickets, char *output, rc_error *err)
 	char	   *save = NULL;
 	rc_status	status = RC_OK;
 
-	/* a renewed login leaves none of the old tickets; an answer that fails changes nothing */
+	/* New output replaces all old tickets, but an error leaves them in place. */
 	if (strncmp(output, "error ", 6) != 0)
 		forget_credential(tickets);
 	for (char *line = strtok_r(output, "\n", &save); line != NULL && status == RC_OK;
@@ -263,13 +262,13 @@ rc_tickets_take(rc_tickets *tickets, char *output, rc_error *err)
 			rc_error_set(err, status, "%s", line);
 		}
 		else if (strcmp(what, "ticket") == 0)
-			status = take_ticket(tickets, line, err);
+			status = parse_ticket_line(tickets, line, err);
 		else if (strcmp(what, "missing") == 0)
-			take_missing(tickets, line);
+			parse_missing_line(tickets, line);
 		else if (strcmp(what, "login") == 0)
-			take_login(tickets, line);
+			parse_login_line(tickets, line);
 		else if (strcmp(what, "credential") == 0)
-			status = take_credential(tickets, line, err);
+			status = parse_credential_line(tickets, line, err);
 	}
 	if (status == RC_OK && tickets->credential == NULL)
 		status = rc_error_set(err, RC_HELPER_FAILED, "htable_ticket gave no tickets");
@@ -280,9 +279,9 @@ rc_tickets_take(rc_tickets *tickets, char *output, rc_error *err)
 
 /* ----- other clients ----- */
 
-/* Tells them what the program printed; NULL: nothing, and those who wait for it may try. */
+/* Shares the program's output with other clients.  NULL reports a failure, so that a waiting client tries itself. */
 static void
-publish(rc_tickets *tickets, const char *output)
+publish_output(rc_tickets *tickets, const char *output)
 {
 	const rc_host *host = &tickets->client->host;
 
@@ -291,9 +290,9 @@ publish(rc_tickets *tickets, const char *output)
 	tickets->claimed = false;
 }
 
-/* Takes an answer that is new to this client.  RC_SHARED_UNKNOWN: it is to ask. */
+/* Adopts output that another client has shared, if it is new.  RC_SHARED_UNKNOWN: this client must ask the KDC. */
 static rc_shared
-look_at_others(rc_tickets *tickets)
+adopt_shared_output(rc_tickets *tickets)
 {
 	const rc_host *host = &tickets->client->host;
 	rc_shared	shared = RC_SHARED_UNKNOWN;
@@ -312,34 +311,34 @@ look_at_others(rc_tickets *tickets)
 	rc_tickets_take(tickets, text, &ignored);
 	explicit_bzero(text, len);
 	host->free(host->ctx, text);
-	/* it may be as old as it likes: a server that refuses it is believed */
-	for (entry *e = tickets->entries; e != NULL; e = e->next)
-		e->since -= FRESH;
+	/* Shared tickets may be of any age, so a server's refusal must lead to new ones. */
+	for (ticket_entry *e = tickets->entries; e != NULL; e = e->next)
+		e->since -= MIN_REFETCH_AGE_MS;
 	return shared;
 }
 
 /* ----- the program ----- */
 
-/* Is a tenth of the login's life left, or less? */
+/* Returns whether at most a tenth of the login's lifetime is left. */
 static bool
-ends_soon(const rc_tickets *tickets)
+login_expires_soon(const rc_tickets *tickets)
 {
 	return (int64_t) time(NULL) + tickets->skew >= tickets->end - (tickets->end - tickets->begin) / 10;
 }
 
 static bool
-has_ended(const rc_tickets *tickets, int64_t end)
+has_expired(const rc_tickets *tickets, int64_t end)
 {
-	return (int64_t) time(NULL) + tickets->skew >= end - LAST_SECONDS;
+	return (int64_t) time(NULL) + tickets->skew >= end - EXPIRY_MARGIN_SECS;
 }
 
-/* The program's input: all servers that have been of interest. */
+/* Builds the program's input: the credential unless it expires soon, and all principals in use or wanted. */
 static void
 put_input(rc_tickets *tickets, rc_buf *input)
 {
 	static const char digits[] = "0123456789abcdef";
 
-	if (tickets->exported.len > 0 && !ends_soon(tickets))
+	if (tickets->exported.len > 0 && !login_expires_soon(tickets))
 	{
 		rc_buf_put(input, "credential ", 11);
 		for (size_t i = 0; i < tickets->exported.len; i++)
@@ -349,8 +348,8 @@ put_input(rc_tickets *tickets, rc_buf *input)
 		}
 		rc_buf_put_u8(input, '\n');
 	}
-	/* those that have a ticket already have it in the credential: the KDC is not asked again */
-	for (entry *e = tickets->entries; e != NULL; e = e->next)
+	/* Tickets that are already in the credential cause no further request to the KDC. */
+	for (ticket_entry *e = tickets->entries; e != NULL; e = e->next)
 		if (e->wanted || e->principal != NULL)
 		{
 			rc_buf_put(input, "service ", 8);
@@ -361,12 +360,12 @@ put_input(rc_tickets *tickets, rc_buf *input)
 	rc_buf_put(input, "end\n", 4);
 }
 
-/* Starts the program; with `early` its input is to follow. */
+/* Starts the program.  With `early`, more input follows later. */
 static rc_status
-start(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
+start_program(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
 {
 	const rc_security *security = tickets->security;
-	int			patience = tickets->client->config.connect_timeout;
+	int			timeout_ms = tickets->client->config.connect_timeout;
 	char		timeout[16];
 	char	   *argv[] = {"htable_ticket", (char *) security->keytab, (char *) security->principal, timeout, NULL};
 	rc_helper_run run = {
@@ -374,12 +373,12 @@ start(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
 		.argv = argv,
 		.input = input,
 		.more_input = early,
-		.timeout = (int64_t) patience + GRACE,
-		.max_output = MAX_OUTPUT
+		.timeout = (int64_t) timeout_ms + PROGRAM_GRACE_MS,
+		.max_output = MAX_OUTPUT_BYTES
 	};
 	rc_status	status;
 
-	snprintf(timeout, sizeof(timeout), "%d", patience);
+	snprintf(timeout, sizeof(timeout), "%d", timeout_ms);
 	status = rc_helper_begin(&tickets->helper, &run, err);
 	tickets->asking = status == RC_OK;
 	tickets->early = tickets->asking && early;
@@ -387,11 +386,11 @@ start(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
 	return status;
 }
 
-/* Asks for all servers that are wanted: the program that has logged in, or a new one. */
+/* Requests all wanted tickets, from the program that was started early or from a new run. */
 static rc_status
-begin(rc_tickets *tickets, rc_error *err)
+request_tickets(rc_tickets *tickets, rc_error *err)
 {
-	bool		waits = tickets->early && rc_client_now(tickets->client) - tickets->began < MAX_WAITED;
+	bool		waits = tickets->early && rc_client_now(tickets->client) - tickets->began < MAX_EARLY_START_MS;
 	rc_status	status = RC_OK;
 	rc_buf		input;
 
@@ -404,13 +403,13 @@ begin(rc_tickets *tickets, rc_error *err)
 	else if (!waits || !rc_helper_say(&tickets->helper, rc_bytes_of(input.data, input.len)))
 	{
 		rc_helper_stop(&tickets->helper);
-		status = start(tickets, rc_bytes_of(input.data, input.len), false, err);
+		status = start_program(tickets, rc_bytes_of(input.data, input.len), false, err);
 	}
 	if (input.data != NULL)
 		explicit_bzero(input.data, input.cap);
 	rc_buf_free(&input);
 	if (status != RC_OK)
-		publish(tickets, NULL);
+		publish_output(tickets, NULL);
 	return status;
 }
 
@@ -419,9 +418,9 @@ rc_tickets_begin(rc_tickets *tickets)
 {
 	rc_error	ignored;
 
-	if (tickets->credential == NULL && !tickets->asking && look_at_others(tickets) == RC_SHARED_UNKNOWN &&
-		start(tickets, rc_bytes_of("login\n", 6), true, &ignored) != RC_OK)
-		publish(tickets, NULL);
+	if (tickets->credential == NULL && !tickets->asking && adopt_shared_output(tickets) == RC_SHARED_UNKNOWN &&
+		start_program(tickets, rc_bytes_of("login\n", 6), true, &ignored) != RC_OK)
+		publish_output(tickets, NULL);
 }
 
 void
@@ -432,12 +431,12 @@ rc_tickets_relax(rc_tickets *tickets)
 	rc_helper_stop(&tickets->helper);
 	rc_helper_forget(&tickets->helper);
 	tickets->early = tickets->asking = false;
-	publish(tickets, NULL);
+	publish_output(tickets, NULL);
 }
 
-/* Takes the program's answer in when it is there; false: it runs. */
+/* Processes the program's output if it is complete.  Returns false while the output is still awaited. */
 static bool
-collect(rc_tickets *tickets)
+collect_output(rc_tickets *tickets)
 {
 	char	   *output;
 	rc_status	status;
@@ -447,8 +446,8 @@ collect(rc_tickets *tickets)
 	status = rc_helper_poll(&tickets->helper, RC_WAIT_TICKET, &output, &tickets->error);
 	if (status == RC_AGAIN)
 		return false;
-	/* before it is taken apart */
-	publish(tickets, status == RC_OK && strncmp(output, "error ", 6) != 0 ? output : NULL);
+	/* Publish first, since parsing modifies the output. */
+	publish_output(tickets, status == RC_OK && strncmp(output, "error ", 6) != 0 ? output : NULL);
 	if (status == RC_OK)
 		status = rc_tickets_take(tickets, output, &tickets->error);
 	else if (status == RC_RPC_TIMEOUT)
@@ -462,14 +461,14 @@ collect(rc_tickets *tickets)
 /* ----- for connections ----- */
 
 static bool
-is_good(const rc_tickets *tickets, const entry *e)
+has_valid_ticket(const rc_tickets *tickets, const ticket_entry *e)
 {
-	return tickets->credential != NULL && e->principal != NULL && !has_ended(tickets, e->end);
+	return tickets->credential != NULL && e->principal != NULL && !has_expired(tickets, e->end);
 }
 
-/* The program was asked for this ticket, and there is none. */
+/* Sets the error that explains why the program returned no ticket for this entry. */
 static rc_status
-explain(const rc_tickets *tickets, const entry *e, rc_error *err)
+missing_ticket_error(const rc_tickets *tickets, const ticket_entry *e, rc_error *err)
 {
 	if (tickets->status != RC_OK)
 	{
@@ -482,35 +481,36 @@ explain(const rc_tickets *tickets, const entry *e, rc_error *err)
 }
 
 /*
- * Looks until there is the ticket, or nothing new.  RC_SHARED_PENDING: another client asks,
- * and there is time.  Half of it is left for a question of this client's.
+ * Adopts shared output until it has the ticket or nothing new is left.  Returns RC_SHARED_PENDING while another client
+ * is asking the KDC, but only for half the timeout, which leaves time for a request of this client's own.
  */
 static rc_shared
-await_others(rc_tickets *tickets, const entry *e)
+await_others(rc_tickets *tickets, const ticket_entry *e)
 {
 	const rc_config *config = &tickets->client->config;
-	int64_t		patience = config->connect_timeout < config->rpc_timeout ? config->connect_timeout : config->rpc_timeout;
+	int64_t		timeout_ms = config->connect_timeout < config->rpc_timeout ? config->connect_timeout :
+		config->rpc_timeout;
 	int64_t		now = rc_client_now(tickets->client);
 	rc_shared	shared;
 
 	do
-		shared = look_at_others(tickets);
-	while (shared == RC_SHARED_KNOWN && !is_good(tickets, e));
-	if (shared == RC_SHARED_PENDING && tickets->patience == 0)
-		tickets->patience = now + patience / 2;
-	if (shared == RC_SHARED_PENDING && now < tickets->patience)
+		shared = adopt_shared_output(tickets);
+	while (shared == RC_SHARED_KNOWN && !has_valid_ticket(tickets, e));
+	if (shared == RC_SHARED_PENDING && tickets->shared_deadline == 0)
+		tickets->shared_deadline = now + timeout_ms / 2;
+	if (shared == RC_SHARED_PENDING && now < tickets->shared_deadline)
 	{
-		rc_client_want(tickets->client, now + SHARED_POLL, RC_WAIT_SHARED);
+		rc_client_want(tickets->client, now + SHARED_POLL_MS, RC_WAIT_SHARED);
 		return shared;
 	}
-	tickets->patience = 0;
+	tickets->shared_deadline = 0;
 	return RC_SHARED_UNKNOWN;
 }
 
 rc_status
 rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticket *ticket, rc_error *err)
 {
-	entry	   *e = find_or_make(tickets, service);
+	ticket_entry	   *e = find_or_add_entry(tickets, service);
 	rc_shared	shared = RC_SHARED_UNKNOWN;
 	rc_error	ignored;
 	rc_status	status;
@@ -518,13 +518,14 @@ rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticke
 
 	if (e == NULL)
 		return rc_no_memory(err);
-	done = collect(tickets);
-	/* the next one comes while nobody waits for it; a KDC that is away does no harm yet */
-	if (done && is_good(tickets, e) && ends_soon(tickets) && look_at_others(tickets) == RC_SHARED_UNKNOWN)
-		begin(tickets, &ignored);
-	else if (done && !is_good(tickets, e) && (*run == 0 || e->run < *run))
+	done = collect_output(tickets);
+	/* Renew in the background while the ticket is still valid; an unreachable KDC does no harm yet. */
+	if (done && has_valid_ticket(tickets, e) && login_expires_soon(tickets) &&
+		adopt_shared_output(tickets) == RC_SHARED_UNKNOWN)
+		request_tickets(tickets, &ignored);
+	else if (done && !has_valid_ticket(tickets, e) && (*run == 0 || e->run < *run))
 		shared = await_others(tickets, e);
-	if (is_good(tickets, e))
+	if (has_valid_ticket(tickets, e))
 	{
 		ticket->principal = e->principal;
 		ticket->end = e->end;
@@ -535,7 +536,7 @@ rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticke
 		return RC_AGAIN;
 	if (!done)
 	{
-		/* of no use to who was not asked for: the next run is */
+		/* If the current run did not request this ticket, wait for the next run. */
 		if (*run == 0)
 			*run = e->run == tickets->runs ? tickets->runs : tickets->runs + 1;
 		e->wanted = true;
@@ -544,21 +545,21 @@ rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticke
 	if (*run != 0 && e->run >= *run)
 	{
 		e->wanted = false;
-		return explain(tickets, e, err);
+		return missing_ticket_error(tickets, e, err);
 	}
 	e->wanted = true;
-	status = begin(tickets, err);
+	status = request_tickets(tickets, err);
 	if (status != RC_OK)
 		return status;
 	*run = tickets->runs;
-	collect(tickets);			/* says what is waited for */
+	collect_output(tickets);	/* registers the wait with the client */
 	return RC_AGAIN;
 }
 
 void
 rc_tickets_expect(rc_tickets *tickets, const char *service)
 {
-	entry	   *e = tickets->nentries < MAX_EXPECTED ? find_or_make(tickets, service) : NULL;
+	ticket_entry	   *e = tickets->nentries < MAX_PREFETCHED_TICKETS ? find_or_add_entry(tickets, service) : NULL;
 
 	if (e != NULL && e->principal == NULL)
 		e->wanted = true;
@@ -567,10 +568,10 @@ rc_tickets_expect(rc_tickets *tickets, const char *service)
 bool
 rc_tickets_refused(rc_tickets *tickets, const char *service)
 {
-	const entry *e = find(tickets, service);
+	const ticket_entry *e = find_entry(tickets, service);
 	int64_t		age = e != NULL ? rc_client_now(tickets->client) - e->since : 0;
 
-	if (age < FRESH || tickets->asking)
+	if (age < MIN_REFETCH_AGE_MS || tickets->asking)
 		return false;
 	forget_credential(tickets);
 	return true;
@@ -585,7 +586,7 @@ rc_tickets_skew(const rc_tickets *tickets)
 bool
 rc_tickets_await_others(const rc_tickets *tickets)
 {
-	return tickets->patience != 0;
+	return tickets->shared_deadline != 0;
 }
 
 void
@@ -621,12 +622,12 @@ rc_tickets_destroy(rc_tickets *tickets)
 	if (tickets == NULL)
 		return;
 	client = tickets->client;
-	publish(tickets, NULL);
+	publish_output(tickets, NULL);
 	rc_helper_free(&tickets->helper);
 	forget_credential(tickets);
 	while (tickets->entries != NULL)
 	{
-		entry	   *e = tickets->entries;
+		ticket_entry	   *e = tickets->entries;
 
 		tickets->entries = e->next;
 		rc_client_free(client, e->service);

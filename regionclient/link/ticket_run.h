@@ -1,6 +1,6 @@
 /*
  * ticket_run.h
- *		The Kerberos tickets of a client, got by the program htable_ticket.
+ *		The Kerberos tickets of a client, which the program htable_ticket obtains.
  */
 #ifndef RC_TICKET_RUN_H
 #define RC_TICKET_RUN_H
@@ -14,48 +14,47 @@ typedef struct rc_tickets rc_tickets;
 typedef struct rc_ticket
 {
 	const char *principal;		/* the server's, with its realm */
-	int64_t		end;			/* seconds since 1970 */
-	rc_credential *credential;	/* of the client; valid until tickets are asked for again */
+	int64_t		end;			/* expiry, in seconds since 1970 */
+	rc_credential *credential;	/* the client's; valid until the next request for tickets */
 } rc_ticket;
 
 extern rc_tickets *rc_tickets_create(rc_client *client, const rc_security *security);
 extern void rc_tickets_destroy(rc_tickets *tickets);
 
 /*
- * A ticket for the principal of a server, whose realm may be left out.  RC_AGAIN:
- * it is being fetched.  Else why there is none.  *run is the caller's, 0 at first:
- * who gave up and asks again with 0 begins another try.
+ * Gets a ticket for a server's principal, whose realm may be omitted.  Returns RC_AGAIN while it is being fetched.
+ * *run is the caller's state for one attempt: pass 0 to start a new attempt.
  */
 extern rc_status rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run,
 								rc_ticket *ticket, rc_error *err);
 
-/* The same servers may be asked for soon: fetched along with the next ticket. */
+/* Notes that a ticket for this principal may be needed soon, so that it is fetched along with the next ticket. */
 extern void rc_tickets_expect(rc_tickets *tickets, const char *service);
 
 /*
- * Some server will be asked for soon, it is not known yet which: logs in at the KDC.
- * rc_tickets_relax: not so soon after all.
+ * rc_tickets_begin starts the login at the KDC before the first server is known.  rc_tickets_relax cancels it if no
+ * server has been named yet.
  */
 extern void rc_tickets_begin(rc_tickets *tickets);
 extern void rc_tickets_relax(rc_tickets *tickets);
 
 /*
- * A server did not take its ticket, which may be older than the server's key:
- * others are fetched.  False: it was fetched just now, another would be no better.
+ * Discards the tickets after a server refused one, which may predate the server's key.  Returns false, and keeps them,
+ * if the ticket was fetched just now, since a new one would be no better.
  */
 extern bool rc_tickets_refused(rc_tickets *tickets, const char *service);
 
-/* Seconds by which this clock seems to be behind the KDC's; negative: ahead.  0: no more than tolerated. */
+/* Returns the seconds by which the local clock is behind the KDC's (negative if ahead), or 0 if within tolerance. */
 extern int	rc_tickets_skew(const rc_tickets *tickets);
 
-/* Is another client asking the KDC, and this one waiting for it? */
+/* Returns whether this client is waiting for another client's request to the KDC. */
 extern bool rc_tickets_await_others(const rc_tickets *tickets);
 
-/* While htable_ticket runs: its time-out. */
+/* Enforce the timeout of a running htable_ticket, and return when it is due. */
 extern void rc_tickets_tick(rc_tickets *tickets, int64_t now);
 extern int64_t rc_tickets_next_tick(const rc_tickets *tickets);
 
-/* Reads an answer of htable_ticket, a string that is changed on the way.  For tests. */
+/* Parses the output of htable_ticket, modifying the string.  Exported for tests. */
 extern rc_status rc_tickets_take(rc_tickets *tickets, char *output, rc_error *err);
 
 #endif							/* RC_TICKET_RUN_H */

@@ -1,6 +1,6 @@
 /*
  * transport.c
- *		The lowest transport: bytes go through the socket as they are.
+ *		The bottom transport, which passes bytes through the socket unchanged.
  */
 #include "transport.h"
 
@@ -18,9 +18,9 @@ plain_step(rc_transport *transport, rc_error *err)
 	return RC_OK;
 }
 
-/* What a call on the socket that failed means. */
+/* Converts errno after a failed socket call to RC_AGAIN or an error. */
 static rc_status
-failure(rc_error *err)
+socket_error(rc_error *err)
 {
 	if (errno == EAGAIN || errno == EWOULDBLOCK)
 		return RC_AGAIN;
@@ -36,23 +36,23 @@ plain_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 		n = send(((rc_plain *) transport)->fd, bytes.data, bytes.len, MSG_NOSIGNAL);
 	while (n < 0 && errno == EINTR);
 	if (n < 0)
-		return failure(err);
+		return socket_error(err);
 	*sent = (size_t) n;
 	return RC_OK;
 }
 
 static rc_status
-plain_recv(rc_transport *transport, uint8_t *to, size_t room, size_t *got, bool *drained, rc_error *err)
+plain_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bool *drained, rc_error *err)
 {
 	ssize_t		n;
 
 	do
-		n = recv(((rc_plain *) transport)->fd, to, room, 0);
+		n = recv(((rc_plain *) transport)->fd, to, capacity, 0);
 	while (n < 0 && errno == EINTR);
 	if (n < 0)
-		return failure(err);
+		return socket_error(err);
 	*got = (size_t) n;
-	*drained = *got < room;
+	*drained = *got < capacity;
 	return RC_OK;
 }
 

@@ -1,10 +1,9 @@
 /*
  * transport.h
- *		How the bytes of a connection travel: as they are, over TLS, in the units of
- *		SASL, or in those over TLS.
+ *		The byte stream of a connection: a plain socket, TLS, SASL wrapping, or SASL over TLS.
  *
- * Transports lie on each other; the lowest is the socket.  What lies above sees
- * plain bytes in order.  No transport waits: what cannot go on gives RC_AGAIN.
+ * Transports form a stack with the socket at the bottom.  Each presents an ordered stream of plaintext to the layer
+ * above.  No transport blocks: it returns RC_AGAIN instead.
  */
 #ifndef RC_TRANSPORT_H
 #define RC_TRANSPORT_H
@@ -15,36 +14,32 @@ typedef struct rc_transport rc_transport;
 
 typedef struct rc_transport_ops
 {
-	/*
-	 * Goes on with what has to be said before bytes can pass: RC_OK: nothing is
-	 * left to say.
-	 */
+	/* Advances the transport's handshake.  Returns RC_OK once that is complete. */
 	rc_status	(*step) (rc_transport *transport, rc_error *err);
 
 	/*
-	 * Sends some of the bytes.  *sent counts those that have left with all that
-	 * is needed to read them: who is not told of a byte offers it again, at the
-	 * head of the next call.
+	 * Sends a prefix of `bytes`.  *sent counts only bytes that the peer can fully decode from what was written; the
+	 * caller must pass the remaining bytes again, at the start of the next call.
 	 */
 	rc_status	(*send) (rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err);
 
 	/*
-	 * Receives up to `room` bytes; RC_OK with *got == 0: the peer has ended the
-	 * connection.  *drained: another call now would find nothing.
+	 * Receives up to `capacity` bytes.  RC_OK with *got == 0 means that the peer has closed the connection.  *drained
+	 * is set if another call now would return nothing.
 	 */
-	rc_status	(*recv) (rc_transport *transport, uint8_t *to, size_t room,
+	rc_status	(*recv) (rc_transport *transport, uint8_t *to, size_t capacity,
 						 size_t *got, bool *drained, rc_error *err);
 
-	/* Is something left to be sent, apart from what send was offered? */
+	/* Returns whether the transport has output of its own waiting, apart from the caller's unsent bytes. */
 	bool		(*wants_out) (const rc_transport *transport);
 
-	/* Gives back memory of big messages, unless there is something in it. */
+	/* Frees buffers that large messages have grown, if they are empty. */
 	void		(*trim) (rc_transport *transport);
 
-	/* Adds what it knows to a description. */
+	/* Fills in this transport's fields of *state. */
 	void		(*describe) (const rc_transport *transport, rc_security_state *state);
 
-	/* Ends it and what it lies on; the socket stays open.  Says nothing to the peer. */
+	/* Frees this transport and those below it, without notifying the peer.  The socket stays open. */
 	void		(*free) (rc_transport *transport);
 } rc_transport_ops;
 
@@ -53,7 +48,7 @@ struct rc_transport
 	const rc_transport_ops *ops;
 };
 
-/* The socket itself. */
+/* The transport of a bare socket. */
 typedef struct rc_plain
 {
 	rc_transport transport;

@@ -1,10 +1,9 @@
 /*
  * credential.c
- *		Tickets that htable_ticket has got, taken into this process.
+ *		Imports the tickets that htable_ticket has obtained into this process.
  *
- * They lie in memory of the Kerberos library, under a name of their own: nothing
- * else in the process finds them, and the default cache and keytab of the process
- * are never looked at.
+ * The tickets are kept in the Kerberos library's memory under a private name, so no other code in the process finds
+ * them.  The process's default credential cache and keytab are never used.
  */
 #include "secure.h"
 
@@ -19,10 +18,10 @@ rc_gss_error(rc_error *err, rc_status status, const char *what, OM_uint32 major,
 	OM_uint32	ignored;
 	OM_uint32	more = 0;
 
-	/* no errors to GSSAPI, and no words in it */
+	/* GSSAPI reports duplicate or out-of-order tokens only as supplementary status, without a message. */
 	if (!GSS_ERROR(major) && GSS_SUPPLEMENTARY_INFO(major) != 0)
 		return rc_error_set(err, status, "%s: it comes twice, or out of order", what);
-	/* what Kerberos says is to the point, GSSAPI's own words are for programs */
+	/* Prefer Kerberos' message, which is more specific than GSSAPI's. */
 	if (minor != 0)
 		gss_display_status(&ignored, minor, GSS_C_MECH_CODE, (gss_OID) gss_mech_krb5, &more, &text);
 	if (text.length == 0 || strncmp(text.value, "Success", text.length) == 0)
@@ -69,7 +68,7 @@ rc_credential_release(rc_credential *credential)
 	credential->host->free(credential->host->ctx, credential);
 }
 
-/* Hadoop takes a plain token of Kerberos in place of one of SPNEGO. */
+/* Creates the token for an HTTP request.  Hadoop accepts a plain Kerberos token instead of a SPNEGO token. */
 rc_status
 rc_credential_negotiate(rc_credential *credential, const char *principal, rc_buf *token, rc_error *err)
 {

@@ -1,6 +1,6 @@
 /*
  * library.c
- *		The table of what the library htable_secure offers.
+ *		The table of the functions that the library htable_secure exports.
  */
 #include "secure.h"
 

@@ -1,10 +1,10 @@
 /*
  * sasl_accept.c
- *		A server's side of a login by Kerberos, for htable_sink.
+ *		The server side of a Kerberos login, for htable_sink.
  *
- * The client sends three tokens: its ticket, nothing, and its choice among the protections
- * that were offered.  Whoever has a ticket is let in: the login is there so that region
- * servers know to whom they send.  No KDC is asked.
+ * The client sends three tokens: its ticket, an empty token, and its choice among the offered protections.  Any client
+ * with a valid ticket is accepted: the login serves to authenticate the sink to the region servers.  The KDC is never
+ * contacted.
  * Upstream: HBaseSaslRpcServer, RFC 4752.
  */
 #include "secure.h"
@@ -14,13 +14,13 @@
 
 #include "regionclient/wire/sasl.h"
 
-/* The longest unit of an offer.  HBase says the same, and heeds it no more than we do. */
-#define OFFERED_UNIT	65536
+/* Maximum message size that the offer announces.  HBase announces the same value, and neither side enforces it. */
+#define OFFERED_MAX_MESSAGE_BYTES	65536
 
 rc_status
 rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error *err)
 {
-	/* who replays a ticket cannot wrap a choice, so no file of used tickets is needed */
+	/* No replay cache is needed: a client that replays a ticket cannot wrap its choice of protection. */
 	gss_key_value_element_desc elements[] = {{"keytab", config->keytab}, {"rcache", "none:"}};
 	gss_key_value_set_desc store = {2, elements};
 	gss_buffer_desc text = {strlen(config->principal), (void *) config->principal};
@@ -34,23 +34,24 @@ rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error 
 		major = gss_acquire_cred_from(&minor, name, GSS_C_INDEFINITE, (gss_OID_set) gss_mech_set_krb5, GSS_C_ACCEPT,
 									  &store, &acceptor->cred, NULL, NULL);
 	gss_release_name(&ignored, &name);
-	return major == GSS_S_COMPLETE ? RC_OK : rc_gss_error(err, RC_BAD_KEYTAB, "could not read the principal's key", major, minor);
+	return major == GSS_S_COMPLETE ? RC_OK :
+		rc_gss_error(err, RC_BAD_KEYTAB, "could not read the principal's key", major, minor);
 }
 
 static OM_uint32
-offer(const rc_acceptor *acceptor, gss_buffer_t wrapped, OM_uint32 *minor)
+wrap_protection_offer(const rc_acceptor *acceptor, gss_buffer_t wrapped, OM_uint32 *minor)
 {
 	uint8_t		layers[4];
 	gss_buffer_desc plain = {sizeof(layers), layers};
 
-	rc_store_u32(layers, OFFERED_UNIT);
+	rc_store_u32(layers, OFFERED_MAX_MESSAGE_BYTES);
 	for (int p = acceptor->protection; p <= RC_PROTECTION_PRIVACY; p++)
 		layers[0] |= (uint8_t) (RC_SASL_LAYER_AUTH << p);
 	return gss_wrap(minor, acceptor->context, 0, GSS_C_QOP_DEFAULT, &plain, NULL, wrapped);
 }
 
 static rc_status
-take_choice(rc_acceptor *acceptor, rc_bytes choice, rc_error *err)
+accept_protection_choice(rc_acceptor *acceptor, rc_bytes choice, rc_error *err)
 {
 	for (int p = acceptor->protection; p <= RC_PROTECTION_PRIVACY && choice.len >= 4; p++)
 		if (choice.data[0] == RC_SASL_LAYER_AUTH << p)
@@ -58,7 +59,8 @@ take_choice(rc_acceptor *acceptor, rc_bytes choice, rc_error *err)
 			acceptor->protection = (rc_protection) p;
 			return RC_OK;
 		}
-	return rc_error_set(err, RC_NO_PROTECTION, "the client does not take the protection \"%s\"", rc_protection_name(acceptor->protection));
+	return rc_error_set(err, RC_NO_PROTECTION, "the client does not take the protection \"%s\"",
+						rc_protection_name(acceptor->protection));
 }
 
 rc_status
@@ -75,13 +77,13 @@ rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *e
 		major = gss_accept_sec_context(&minor, &acceptor->context, acceptor->cred, &theirs, GSS_C_NO_CHANNEL_BINDINGS,
 									   NULL, NULL, &made, NULL, NULL, NULL);
 	else if (number == 2)
-		major = offer(acceptor, &made, &minor);
+		major = wrap_protection_offer(acceptor, &made, &minor);
 	else
 		major = gss_unwrap(&minor, acceptor->context, &theirs, &made, NULL, NULL);
 	if (major != GSS_S_COMPLETE)
 		status = rc_gss_error(err, RC_LOGIN_REFUSED, "the login by Kerberos failed", major, minor);
 	else if (number > 2)
-		status = take_choice(acceptor, rc_bytes_of(made.value, made.length), err);
+		status = accept_protection_choice(acceptor, rc_bytes_of(made.value, made.length), err);
 	else
 	{
 		rc_buf_put_u32(out, 0); /* SaslStatus.SUCCESS */
@@ -93,7 +95,8 @@ rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *e
 }
 
 rc_status
-rc_acceptor_protect(rc_acceptor *acceptor, const rc_host *host, size_t max_unit, rc_transport **transport, rc_error *err)
+rc_acceptor_protect(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
+					rc_transport **transport, rc_error *err)
 {
 	rc_transport *above = rc_sasl_adopt(host, *transport, acceptor->context, acceptor->protection, max_unit);
 

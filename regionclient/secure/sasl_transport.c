@@ -1,15 +1,13 @@
 /*
  * sasl_transport.c
- *		Logs in by Kerberos, and afterwards signs or encrypts the bytes if that was
- *		agreed upon.
+ *		Logs in with Kerberos, and then signs or encrypts the byte stream if that was negotiated.
  *
- * Protected bytes travel in units of [4-byte length][what gss_wrap made of them].
- * Bytes of one unit count as sent when all of it has left: a cut one is of no use
- * to the server.
+ * Protected bytes travel in "units": a 4-byte length followed by the output of gss_wrap.  A unit's bytes count as sent
+ * only once the whole unit is written, since the server cannot use a partial one.
  *
- * Invariants: a unit is taken only if it comes in its order, whole, once, and as
- * protected as agreed upon; memory grows with what has arrived, never with what a
- * length announces.  Nothing here asks a KDC: the tickets are there (credential.c).
+ * Invariants: a unit is accepted only if it is complete, not a duplicate, protected as negotiated, and in order (see
+ * unwrap for the exception).  Memory grows with the bytes received, never with an announced length.  Nothing here
+ * contacts a KDC, because the tickets were fetched beforehand (credential.c).
  * Upstream: org.apache.hadoop.hbase.security.NettyHBaseSaslRpcClientHandler and
  * HBaseSaslRpcServer, RFC 4752.
  */
@@ -21,19 +19,19 @@
 
 #include "regionclient/wire/sasl.h"
 
-/* The longest unit that is sent: what servers offer to take. */
+/* Maximum bytes of a wrapped message sent; the size that servers offer to accept. */
 #define MAX_SENT_UNIT	((size_t) 64 * 1024)
 
-/* Received at a time while it is not known how much comes. */
+/* Bytes read at a time while the size of the next message is unknown. */
 #define READ_SIZE		((size_t) 16 * 1024)
 
-/* Memory that a connection at rest may keep. */
-#define RESTING			((size_t) 64 * 1024)
+/* Largest buffer that an idle connection keeps. */
+#define MAX_IDLE_BUFFER_BYTES			((size_t) 64 * 1024)
 
 typedef enum sasl_phase
 {
-	SASL_GREETING,				/* tokens go back and forth */
-	SASL_OFFER,					/* the server says what it can do */
+	SASL_GREETING,				/* exchanging GSSAPI context tokens */
+	SASL_OFFER,					/* waiting for the server's offer of protections */
 	SASL_UP
 } sasl_phase;
 
@@ -42,31 +40,31 @@ typedef struct sasl
 	rc_transport transport;		/* first member */
 	const rc_host *host;
 	rc_transport *below;
-	rc_credential *credential;	/* until the login is over */
-	gss_name_t	server;			/* likewise */
+	rc_credential *credential;	/* released after the login */
+	gss_name_t	server;			/* the server's name; released after the login */
 	gss_ctx_id_t context;
 	sasl_phase	phase;
-	rc_protection least;
+	rc_protection min_protection;
 	rc_protection protection;
 	size_t		max_received;
-	OM_uint32	max_plain;		/* bytes that fit a unit to be sent */
+	OM_uint32	max_plain;		/* maximum plaintext bytes in one outgoing unit */
 
-	rc_buf		out;			/* on its way as it is */
+	rc_buf		out;			/* tokens or a wrapped unit, waiting to be written */
 	size_t		out_at;
-	size_t		unit;			/* plain bytes that it holds */
+	size_t		unit;			/* plaintext bytes of the unit in `out` */
 
-	rc_buf		in;				/* received: what is unread begins at in_at */
+	rc_buf		in;				/* received bytes; the unread ones start at in_at */
 	size_t		in_at;
-	bool		dry;			/* the transport below had no more */
-	rc_bytes	plain;			/* unwrapped in `in`, not handed out yet */
-	uint64_t	next_number;	/* This follows the highest sequence number so far; 0 means unknown. */
-	bool		had_part;		/* A unit has held something else than one whole frame. */
-	bool		had_disorder;	/* A unit has come out of order. */
+	bool		below_drained;	/* the transport below is drained */
+	rc_bytes	plain;			/* plaintext in `in` that the caller has not received yet */
+	uint64_t	next_number;	/* highest sequence number received, plus 1; 0 if unknown */
+	bool		had_partial_frame;	/* some unit was not exactly one RPC frame */
+	bool		had_disorder;	/* some unit arrived out of order */
 } sasl;
 
-/* ----- bytes below ----- */
+/* ----- I/O on the transport below ----- */
 
-/* Sends what waits to go out as it is; RC_AGAIN: not all of it has left. */
+/* Writes s->out to the transport below.  Returns RC_AGAIN if some of it is left. */
 static rc_status
 flush(sasl *s, rc_error *err)
 {
@@ -92,11 +90,11 @@ unread(const sasl *s)
 }
 
 /*
- * How much to ask for, where `need` bytes are to be there in all: as much as there
- * is memory for already, or as has come so far.
+ * Returns the size of the next read when `need` bytes are wanted in total.  It is limited to the buffer's free
+ * capacity or to the bytes received so far, whichever is more, but the limit is never below READ_SIZE.
  */
 static size_t
-room_for(const sasl *s, size_t need)
+next_read_size(const sasl *s, size_t need)
 {
 	size_t		most = s->in.cap - s->in.len;
 
@@ -107,12 +105,12 @@ room_for(const sasl *s, size_t need)
 	return need - s->in.len < most ? need - s->in.len : most;
 }
 
-/* Receives some of `need` bytes.  *ended: there will be none. */
+/* Reads once toward a total of `need` buffered bytes.  Sets *ended at end of file. */
 static rc_status
 receive(sasl *s, size_t need, bool *ended, rc_error *err)
 {
 	rc_bytes	have = unread(s);
-	size_t		room;
+	size_t		capacity;
 	size_t		got;
 	uint8_t    *to;
 	rc_status	status;
@@ -123,11 +121,11 @@ receive(sasl *s, size_t need, bool *ended, rc_error *err)
 		s->in.len = have.len;
 		s->in_at = 0;
 	}
-	room = room_for(s, need);
-	to = rc_buf_reserve(&s->in, room);
+	capacity = next_read_size(s, need);
+	to = rc_buf_reserve(&s->in, capacity);
 	if (to == NULL)
 		return rc_no_memory(err);
-	status = s->below->ops->recv(s->below, to, room, &got, &s->dry, err);
+	status = s->below->ops->recv(s->below, to, capacity, &got, &s->below_drained, err);
 	if (status != RC_OK)
 		return status;
 	s->in.len += got;
@@ -145,9 +143,9 @@ put_token(sasl *s, const void *token, size_t len, rc_error *err)
 	return s->out.failed ? rc_no_memory(err) : RC_OK;
 }
 
-/* Takes the server's token (none at first) and answers it. */
+/* Processes the server's context token, which is empty in the first call, and queues the reply. */
 static rc_status
-greet(sasl *s, rc_bytes token, rc_error *err)
+exchange_context_token(sasl *s, rc_bytes token, rc_error *err)
 {
 	gss_buffer_desc theirs = {token.len, (void *) token.data};
 	gss_buffer_desc ours = GSS_C_EMPTY_BUFFER;
@@ -169,7 +167,7 @@ greet(sasl *s, rc_bytes token, rc_error *err)
 			rc_gss_error(err, RC_NO_TICKET, "could not log in by Kerberos", major, minor) :
 			rc_gss_error(err, RC_PROTOCOL, "the server did not prove who it is", major, minor);
 	}
-	/* also when it is empty: the server waits for it */
+	/* Send the token even if it is empty, because the server waits for it. */
 	status = put_token(s, ours.value, ours.length, err);
 	gss_release_buffer(&ignored, &ours);
 	if (status == RC_OK && major == GSS_S_COMPLETE)
@@ -181,23 +179,23 @@ greet(sasl *s, rc_bytes token, rc_error *err)
 	return status;
 }
 
-/* The weakest that is offered and accepted: a stronger one costs, and nobody asked for it. */
+/* Chooses the weakest protection that is both offered and acceptable, since stronger ones cost more. */
 static rc_status
-choose(sasl *s, const rc_sasl_layers *offer, rc_error *err)
+choose_protection(sasl *s, const rc_sasl_layers *offer, rc_error *err)
 {
-	for (int p = s->least; p <= RC_PROTECTION_PRIVACY; p++)
+	for (int p = s->min_protection; p <= RC_PROTECTION_PRIVACY; p++)
 		if (offer->layers & (RC_SASL_LAYER_AUTH << p))
 		{
 			s->protection = (rc_protection) p;
 			return RC_OK;
 		}
 	return rc_error_set(err, RC_NO_PROTECTION, "the server does not offer the protection \"%s\"",
-						rc_protection_name(s->least));
+						rc_protection_name(s->min_protection));
 }
 
-/* The server's offer: chooses from it, and says so. */
+/* Processes the server's offer of protections, and queues the client's choice. */
 static rc_status
-agree(sasl *s, rc_bytes token, rc_error *err)
+answer_protection_offer(sasl *s, rc_bytes token, rc_error *err)
 {
 	gss_buffer_desc theirs = {token.len, (void *) token.data};
 	gss_buffer_desc plain = GSS_C_EMPTY_BUFFER;
@@ -218,11 +216,11 @@ agree(sasl *s, rc_bytes token, rc_error *err)
 	status = rc_sasl_parse_layers(rc_bytes_of(plain.value, plain.length), &offer, err);
 	gss_release_buffer(&ignored, &plain);
 	if (status == RC_OK)
-		status = choose(s, &offer, err);
+		status = choose_protection(s, &offer, err);
 	if (status != RC_OK)
 		return status;
 
-	/* without protection there are no units, whose length would mean something */
+	/* The maximum message size has no meaning without protection, and stays 0. */
 	if (s->protection != RC_PROTECTION_AUTHENTICATION)
 		rc_store_u32(choice, (uint32_t) MAX_SENT_UNIT);
 	choice[0] = (uint8_t) (RC_SASL_LAYER_AUTH << s->protection);
@@ -243,7 +241,7 @@ agree(sasl *s, rc_bytes token, rc_error *err)
 }
 
 static void
-login_over(sasl *s)
+release_login_state(sasl *s)
 {
 	OM_uint32	minor;
 
@@ -265,14 +263,14 @@ sasl_step(rc_transport *transport, rc_error *err)
 		rc_sasl_answer answer;
 		bool		ended = false;
 
-		/* a server that refuses says why before it closes */
+		/* After a failed write, read on: a server that refuses the login sends the reason before it closes. */
 		if (status != RC_OK && status != RC_AGAIN)
 			unsent = *err;
 		else if (status != RC_OK)
 			return status;
 		else if (s->phase == SASL_UP)
 		{
-			login_over(s);
+			release_login_state(s);
 			return unread(s).len == 0 ? RC_OK :
 				rc_error_set(err, RC_PROTOCOL, "the server speaks before it is asked");
 		}
@@ -289,16 +287,17 @@ sasl_step(rc_transport *transport, rc_error *err)
 			}
 		}
 		if (status == RC_OK)
-			status = s->phase == SASL_GREETING ? greet(s, answer.token, err) : agree(s, answer.token, err);
+			status = s->phase == SASL_GREETING ? exchange_context_token(s, answer.token, err) :
+				answer_protection_offer(s, answer.token, err);
 		if (status != RC_OK)
 			return status;
 		s->in_at += answer.size;
 	}
 }
 
-/* ----- bytes above ----- */
+/* ----- the protected byte stream ----- */
 
-/* Makes a unit of the first of the bytes. */
+/* Wraps up to max_plain of the bytes into one unit in s->out. */
 static rc_status
 wrap(sasl *s, rc_bytes bytes, rc_error *err)
 {
@@ -348,7 +347,7 @@ is_whole_frame(rc_bytes plain)
 
 /* Returns the sequence number of a Wrap token (RFC 4121, section 4.2.6.2), or 0 for the older formats. */
 static uint64_t
-number_of(rc_bytes unit)
+sequence_number(rc_bytes unit)
 {
 	return unit.len >= 16 && rc_load_u16(unit.data) == 0x0504 ? rc_load_u64(unit.data + 8) : 0;
 }
@@ -366,7 +365,10 @@ unwrap_in_place(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint
 	return major;
 }
 
-/* Only this call gives the contents of a unit that is out of order.  They are shorter than the unit. */
+/*
+ * Unwraps a unit with gss_unwrap, the only call that returns the contents of an out-of-order unit.  The plaintext is
+ * shorter than the unit, and is copied over it.
+ */
 static OM_uint32
 unwrap_by_copy(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint32 *minor)
 {
@@ -383,28 +385,28 @@ unwrap_by_copy(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint3
 }
 
 /*
- * Unwraps a unit where it lies.  Before HBase 2.5 each handler thread wraps its own response, so
- * units overtake each other (ServerCall.setResponse).  That is harmless as long as every unit is one
- * whole frame: a frame names its call, and no call takes a second response.
+ * Unwraps a unit inside the receive buffer.  Before HBase 2.5 each handler thread wraps its own response, so units can
+ * overtake each other (ServerCall.setResponse).  That is harmless as long as every unit is one whole frame: a frame
+ * names its call, and no call accepts a second response.
  */
 static rc_status
 unwrap(sasl *s, rc_bytes unit, rc_error *err)
 {
-	uint64_t	number = number_of(unit);
+	uint64_t	number = sequence_number(unit);
 	int			encrypted = 0;
 	rc_bytes	plain;
 	OM_uint32	minor;
 	OM_uint32	major = number != 0 && number == s->next_number ? unwrap_in_place(s, unit, &plain, &encrypted, &minor) :
 		unwrap_by_copy(s, unit, &plain, &encrypted, &minor);
 
-	/* a gap or a repeated unit is no error to GSSAPI, only a remark */
+	/* GSSAPI reports a gap or a duplicate only as supplementary status, not as an error. */
 	if (GSS_ERROR(major) || (major & GSS_S_DUPLICATE_TOKEN) != 0)
 		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", major, minor);
 	if (number >= s->next_number)
 		s->next_number = number + 1;
-	s->had_part = s->had_part || !is_whole_frame(plain);
+	s->had_partial_frame = s->had_partial_frame || !is_whole_frame(plain);
 	s->had_disorder = s->had_disorder || major != GSS_S_COMPLETE;
-	if (s->had_part && s->had_disorder)
+	if (s->had_partial_frame && s->had_disorder)
 		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", GSS_S_UNSEQ_TOKEN, 0);
 	if (s->protection == RC_PROTECTION_PRIVACY && !encrypted)
 		return rc_error_set(err, RC_PROTOCOL, "a unit is not encrypted");
@@ -412,7 +414,7 @@ unwrap(sasl *s, rc_bytes unit, rc_error *err)
 	return RC_OK;
 }
 
-/* Is a whole unit there? */
+/* Finds the next complete unit in the buffer, or returns RC_AGAIN.  *need is the number of bytes it requires. */
 static rc_status
 find_unit(const sasl *s, rc_bytes *unit, size_t *need, rc_error *err)
 {
@@ -427,7 +429,7 @@ find_unit(const sasl *s, rc_bytes *unit, size_t *need, rc_error *err)
 	return RC_OK;
 }
 
-/* Receives until a unit is there, and unwraps it. */
+/* Reads until a complete unit is buffered, and unwraps it. */
 static rc_status
 next_unit(sasl *s, bool *ended, rc_error *err)
 {
@@ -448,7 +450,7 @@ next_unit(sasl *s, bool *ended, rc_error *err)
 }
 
 static rc_status
-sasl_recv(rc_transport *transport, uint8_t *to, size_t room, size_t *got, bool *drained, rc_error *err)
+sasl_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bool *drained, rc_error *err)
 {
 	sasl	   *s = (sasl *) transport;
 	rc_bytes	ignored;
@@ -456,7 +458,7 @@ sasl_recv(rc_transport *transport, uint8_t *to, size_t room, size_t *got, bool *
 
 	*got = 0;
 	if (s->protection == RC_PROTECTION_AUTHENTICATION)
-		return s->below->ops->recv(s->below, to, room, got, drained, err);
+		return s->below->ops->recv(s->below, to, capacity, got, drained, err);
 	while (s->plain.len == 0)
 	{
 		bool		ended = false;
@@ -465,10 +467,10 @@ sasl_recv(rc_transport *transport, uint8_t *to, size_t room, size_t *got, bool *
 		if (status != RC_OK || ended)
 			return status;
 	}
-	*got = s->plain.len < room ? s->plain.len : room;
+	*got = s->plain.len < capacity ? s->plain.len : capacity;
 	memcpy(to, s->plain.data, *got);
 	s->plain = rc_bytes_of(s->plain.data + *got, s->plain.len - *got);
-	*drained = s->dry && s->plain.len == 0 && find_unit(s, &ignored, &need, err) == RC_AGAIN;
+	*drained = s->below_drained && s->plain.len == 0 && find_unit(s, &ignored, &need, err) == RC_AGAIN;
 	return RC_OK;
 }
 
@@ -485,12 +487,12 @@ sasl_trim(rc_transport *transport)
 {
 	sasl	   *s = (sasl *) transport;
 
-	if (s->plain.len == 0 && unread(s).len == 0 && s->in.cap > RESTING)
+	if (s->plain.len == 0 && unread(s).len == 0 && s->in.cap > MAX_IDLE_BUFFER_BYTES)
 	{
 		rc_buf_free(&s->in);
 		s->in_at = 0;
 	}
-	if (s->out.len == 0 && s->out.cap > RESTING)
+	if (s->out.len == 0 && s->out.cap > MAX_IDLE_BUFFER_BYTES)
 		rc_buf_free(&s->out);
 	s->below->ops->trim(s->below);
 }
@@ -511,7 +513,7 @@ sasl_free(rc_transport *transport)
 	sasl	   *s = (sasl *) transport;
 	OM_uint32	minor;
 
-	login_over(s);
+	release_login_state(s);
 	if (s->context != GSS_C_NO_CONTEXT)
 		gss_delete_sec_context(&minor, &s->context, GSS_C_NO_BUFFER);
 	rc_buf_free(&s->out);
@@ -532,7 +534,7 @@ static const rc_transport_ops sasl_ops = {
 };
 
 static rc_status
-name_server(sasl *s, const char *principal, rc_error *err)
+import_server_name(sasl *s, const char *principal, rc_error *err)
 {
 	gss_buffer_desc name = {strlen(principal), (void *) principal};
 	OM_uint32	minor;
@@ -583,11 +585,11 @@ rc_sasl_begin(const rc_host *host, rc_transport *below, const rc_sasl_login *log
 		return rc_no_memory(err);
 	s->credential = login->credential;
 	s->credential->references++;
-	s->least = login->protection;
+	s->min_protection = login->protection;
 	rc_buf_put(&s->out, RC_SASL_PREAMBLE, RC_SASL_PREAMBLE_LEN);
-	status = name_server(s, login->principal, err);
+	status = import_server_name(s, login->principal, err);
 	if (status == RC_OK)
-		status = greet(s, rc_bytes_of(NULL, 0), err);
+		status = exchange_context_token(s, rc_bytes_of(NULL, 0), err);
 	if (status != RC_OK)
 	{
 		sasl_free(&s->transport);

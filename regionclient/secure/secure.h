@@ -2,9 +2,8 @@
  * secure.h
  *		Kerberos and TLS: the library htable_secure.
  *
- * In comes a transport, out comes another on top of it.  This room alone uses the
- * libraries of Kerberos and OpenSSL.  library.c is the table of what it offers; read
- * sasl_transport.c or tls_transport.c next.
+ * Kerberos and TLS are each a transport stacked on another transport.  Only this directory uses the Kerberos and
+ * OpenSSL libraries.  library.c is the table of exported functions; read sasl_transport.c or tls_transport.c next.
  */
 #ifndef RC_SECURE_H
 #define RC_SECURE_H
@@ -26,9 +25,10 @@ struct rc_credential
 extern rc_status rc_credential_open(const rc_host *host, rc_bytes exported,
 									rc_credential **credential, rc_error *err);
 extern void rc_credential_release(rc_credential *credential);
-extern rc_status rc_credential_negotiate(rc_credential *credential, const char *principal, rc_buf *token, rc_error *err);
+extern rc_status rc_credential_negotiate(rc_credential *credential, const char *principal,
+										 rc_buf *token, rc_error *err);
 
-/* Why a call of GSSAPI failed, in the words of Kerberos, behind `what`. */
+/* Sets an error whose message is `what`, followed by the Kerberos or GSSAPI text for a failed call. */
 extern rc_status rc_gss_error(rc_error *err, rc_status status, const char *what, OM_uint32 major, OM_uint32 minor);
 
 /* ----- sasl_transport.c ----- */
@@ -36,7 +36,7 @@ extern rc_status rc_gss_error(rc_error *err, rc_status status, const char *what,
 extern rc_status rc_sasl_begin(const rc_host *host, rc_transport *below, const rc_sasl_login *login,
 							   rc_transport **transport, rc_error *err);
 
-/* The same after a login that is over; it owns the context.  NULL: out of memory. */
+/* Creates a SASL transport for a completed login, taking ownership of `context`.  Returns NULL if out of memory. */
 extern rc_transport *rc_sasl_adopt(const rc_host *host, rc_transport *below, gss_ctx_id_t context,
 								   rc_protection protection, size_t max_unit);
 
@@ -46,17 +46,17 @@ typedef struct rc_acceptor
 {
 	gss_cred_id_t cred;
 	gss_ctx_id_t context;
-	rc_protection protection;	/* the least that is accepted; at the end the client's choice */
-	int			tokens;			/* taken so far */
+	rc_protection protection;	/* weakest acceptable; after the login, the client's choice */
+	int			tokens;			/* number of tokens received */
 } rc_acceptor;
 
-/* Reads the principal's key.  It is to be ended whatever is returned. */
+/* Reads the principal's key from the keytab.  Call rc_acceptor_end even if this fails. */
 extern rc_status rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error *err);
 
-/* Takes a token of the client.  RC_AGAIN: send `out`, and bring the next.  RC_OK: it has logged in. */
+/* Processes a token from the client.  RC_AGAIN: send `out`, and pass the next token.  RC_OK: the login is complete. */
 extern rc_status rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *err);
 
-/* After the login: puts its transport on top of *transport. */
+/* Stacks the SASL transport of the completed login on *transport. */
 extern rc_status rc_acceptor_protect(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
 									 rc_transport **transport, rc_error *err);
 extern void rc_acceptor_end(rc_acceptor *acceptor);

@@ -1,6 +1,6 @@
 /*
  * tls.h
- *		What tls_context.c and tls_transport.c share.
+ *		Declarations shared by tls_context.c and tls_transport.c.
  */
 #ifndef RC_TLS_H
 #define RC_TLS_H
@@ -10,13 +10,13 @@
 #include "secure.h"
 
 /*
- * The settings of a client's TLS connections, made anew when one of the files has
- * changed; NULL and *err where they cannot be read.
+ * Returns the SSL_CTX for a client's connections, rebuilt if a certificate or key file has changed.  Returns NULL and
+ * sets *err if the files cannot be loaded.
  */
 extern SSL_CTX *rc_tls_context(rc_tls *tls, rc_error *err);
 extern const rc_host *rc_tls_host(const rc_tls *tls);
 
-/* The first error that OpenSSL has noted, behind `what`; none is left behind. */
+/* Sets an error from `what` and the first entry of OpenSSL's error queue, and clears the queue. */
 extern rc_status rc_tls_error(rc_error *err, rc_status status, const char *what);
 
 #endif							/* RC_TLS_H */

@@ -1,9 +1,8 @@
 /*
  * tls_context.c
- *		Whom TLS connections trust, and who they say they are: certificates and keys
- *		from files.
+ *		Loads the trusted CAs, the certificate and the private key for TLS connections from files.
  *
- * Files that were replaced hold for the next connection; those that stand go on.
+ * Replaced files take effect for the next connection; established connections are unaffected.
  * Upstream: org.apache.hadoop.hbase.io.crypto.tls.X509Util.
  */
 #include "tls.h"
@@ -14,16 +13,16 @@
 #include <string.h>
 #include <sys/stat.h>
 
-/* The files, by their places in rc_tls. */
+/* Indexes into rc_tls.paths and rc_tls.stamps. */
 enum
 {
 	FILE_CA,
 	FILE_CERT,
 	FILE_KEY,
-	FILES
+	NUM_TLS_FILES
 };
 
-/* What shows that a file has been replaced. */
+/* The attributes of a file by which a replacement is detected. */
 typedef struct file_stamp
 {
 	ino_t		inode;
@@ -34,8 +33,8 @@ typedef struct file_stamp
 struct rc_tls
 {
 	const rc_host *host;
-	char	   *paths[FILES];	/* NULL: not given */
-	file_stamp	stamps[FILES];
+	char	   *paths[NUM_TLS_FILES];	/* NULL if not configured */
+	file_stamp	stamps[NUM_TLS_FILES];
 	SSL_CTX    *context;
 };
 
@@ -57,13 +56,13 @@ rc_tls_error(rc_error *err, rc_status status, const char *what)
 	return rc_error_set(err, status, "%s: %s", what, reason ? reason : "no reason given");
 }
 
-/* Looks at the files; true: one is another than before. */
+/* Updates the files' stamps, and returns whether any has changed. */
 static bool
 files_changed(rc_tls *tls)
 {
 	bool		changed = false;
 
-	for (int i = 0; i < FILES; i++)
+	for (int i = 0; i < NUM_TLS_FILES; i++)
 	{
 		file_stamp	stamp;
 		struct stat st;
@@ -92,20 +91,20 @@ file_error(rc_error *err, const char *what, const char *path)
 }
 
 static rc_status
-load(rc_tls *tls, SSL_CTX *context, rc_error *err)
+configure_context(rc_tls *tls, SSL_CTX *context, rc_error *err)
 {
 	const char *ca = tls->paths[FILE_CA];
 	const char *cert = tls->paths[FILE_CERT];
 	const char *key = tls->paths[FILE_KEY];
 
-	/* every server since HBase 2.6 has it */
+	/* Every server since HBase 2.6 supports TLS 1.2. */
 	SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
 	SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
 	SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-	/* what waits to be sent may have moved when it is offered again */
+	/* The send buffer may have moved when a write is retried. */
 	SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
 					 SSL_MODE_RELEASE_BUFFERS);
-	/* several records with one call of the kernel; more would be mapped anew each time */
+	/* Read several records per system call.  A larger buffer would be mmap'ed anew each time. */
 	SSL_CTX_set_read_ahead(context, 1);
 	SSL_CTX_set_default_read_buffer_len(context, 64 * 1024);
 	if (ca == NULL ? SSL_CTX_set_default_verify_paths(context) != 1 :
@@ -146,10 +145,10 @@ rc_tls_context(rc_tls *tls, rc_error *err)
 		return NULL;
 	}
 	SSL_CTX_set_default_passwd_cb(context, no_passphrase);
-	if (load(tls, context, err) != RC_OK)
+	if (configure_context(tls, context, err) != RC_OK)
 	{
 		SSL_CTX_free(context);
-		/* so that the files are read again next time */
+		/* Invalidate the stamps, so that the files are read again next time. */
 		memset(tls->stamps, 0xFF, sizeof(tls->stamps));
 		return NULL;
 	}
@@ -196,7 +195,7 @@ rc_tls_close(rc_tls *tls)
 	if (tls == NULL)
 		return;
 	SSL_CTX_free(tls->context);
-	for (int i = 0; i < FILES; i++)
+	for (int i = 0; i < NUM_TLS_FILES; i++)
 		tls->host->free(tls->host->ctx, tls->paths[i]);
 	tls->host->free(tls->host->ctx, tls);
 }

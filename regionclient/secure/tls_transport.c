@@ -2,11 +2,11 @@
  * tls_transport.c
  *		TLS on top of another transport.
  *
- * The server's certificate must have the name under which HBase publishes the
- * server, whichever address it is reached at.  Nothing switches that off.
+ * The server's certificate must match the name under which HBase publishes the server, whichever address it is reached
+ * at.  This check cannot be disabled.
  *
- * OpenSSL notes its errors in a list that belongs to the thread and that PostgreSQL's
- * own TLS reads too: it is emptied before each call, and nothing is left behind.
+ * OpenSSL's error queue is per thread, and PostgreSQL's own TLS code reads it, too.  So the queue is cleared before
+ * each call, and left empty afterward.
  * Upstream: NettyRpcConnection (SslHandler), HBaseHostnameVerifier.
  */
 #include "tls.h"
@@ -24,12 +24,12 @@ typedef struct tls_link
 	rc_transport *below;
 	SSL		   *ssl;
 	bool		up;
-	bool		dry;			/* the transport below had no more */
-	bool		ended;			/* ... and will have none */
-	rc_error	error;			/* of the transport below; RC_OK: none */
+	bool		below_drained;	/* the transport below is drained */
+	bool		ended;			/* the transport below has reached end of file */
+	rc_error	error;			/* error of the transport below; status RC_OK if none */
 } tls_link;
 
-/* ----- OpenSSL's way to the transport below ----- */
+/* ----- a BIO that connects OpenSSL to the transport below ----- */
 
 static int
 below_write(BIO *bio, const char *data, int len)
@@ -51,7 +51,8 @@ below_read(BIO *bio, char *data, int len)
 {
 	tls_link   *t = BIO_get_data(bio);
 	size_t		got;
-	rc_status	status = t->below->ops->recv(t->below, (uint8_t *) data, (size_t) len, &got, &t->dry, &t->error);
+	rc_status	status = t->below->ops->recv(t->below, (uint8_t *) data, (size_t) len, &got,
+											 &t->below_drained, &t->error);
 
 	BIO_clear_retry_flags(bio);
 	if (status == RC_OK)
@@ -59,7 +60,7 @@ below_read(BIO *bio, char *data, int len)
 		t->ended = got == 0;
 		return (int) got;
 	}
-	t->dry = true;
+	t->below_drained = true;
 	if (status == RC_AGAIN)
 		BIO_set_retry_read(bio);
 	return -1;
@@ -97,9 +98,9 @@ open_bio(tls_link *t)
 
 /* ----- errors ----- */
 
-/* What a call that gave `result` means. */
+/* Converts the `result` of a failed OpenSSL call to RC_AGAIN or an error. */
 static rc_status
-failure(tls_link *t, int result, rc_error *err)
+ssl_call_error(tls_link *t, int result, rc_error *err)
 {
 	int			code = SSL_get_error(t->ssl, result);
 	unsigned long first = ERR_peek_error();
@@ -145,7 +146,7 @@ tls_step(rc_transport *transport, rc_error *err)
 	ERR_clear_error();
 	result = SSL_do_handshake(t->ssl);
 	if (result != 1)
-		return failure(t, result, err);
+		return ssl_call_error(t, result, err);
 	t->up = true;
 	return RC_OK;
 }
@@ -158,29 +159,29 @@ tls_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 
 	ERR_clear_error();
 	result = SSL_write_ex(t->ssl, bytes.data, bytes.len, sent);
-	return result == 1 ? RC_OK : failure(t, result, err);
+	return result == 1 ? RC_OK : ssl_call_error(t, result, err);
 }
 
 static rc_status
-tls_recv(rc_transport *transport, uint8_t *to, size_t room, size_t *got, bool *drained, rc_error *err)
+tls_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bool *drained, rc_error *err)
 {
 	tls_link   *t = (tls_link *) transport;
 	int			result;
 
 	*got = 0;
 	ERR_clear_error();
-	result = SSL_read_ex(t->ssl, to, room, got);
+	result = SSL_read_ex(t->ssl, to, capacity, got);
 	if (result != 1)
 	{
-		/* a goodbye, or the end without one: frames have lengths, so nothing can be cut off unseen */
+		/* Accept end of file with or without close_notify: frames have lengths, so truncation is detected anyway. */
 		if (SSL_get_error(t->ssl, result) == SSL_ERROR_ZERO_RETURN || (t->ended && t->error.status == RC_OK))
 		{
 			ERR_clear_error();
 			return RC_OK;
 		}
-		return failure(t, result, err);
+		return ssl_call_error(t, result, err);
 	}
-	*drained = t->dry && !SSL_has_pending(t->ssl);
+	*drained = t->below_drained && !SSL_has_pending(t->ssl);
 	return RC_OK;
 }
 
@@ -192,7 +193,7 @@ tls_wants_out(const rc_transport *transport)
 	return SSL_want_write(t->ssl) || t->below->ops->wants_out(t->below);
 }
 
-/* OpenSSL does so by itself (SSL_MODE_RELEASE_BUFFERS). */
+/* Trims only the transport below; OpenSSL frees its own buffers (SSL_MODE_RELEASE_BUFFERS). */
 static void
 tls_trim(rc_transport *transport)
 {
@@ -232,9 +233,12 @@ static const rc_transport_ops tls_ops = {
 	.free = tls_free,
 };
 
-/* The certificate must be for this name or address.  NULL: we are the server, and want none. */
+/*
+ * Requires the peer's certificate to match `host`, a name or address.  If `host` is NULL, acts as a server that asks
+ * for no certificate.
+ */
 static bool
-expect(SSL *ssl, const char *host)
+set_expected_peer(SSL *ssl, const char *host)
 {
 	struct in6_addr ignored;
 
@@ -271,7 +275,7 @@ rc_tls_begin(rc_tls *tls, rc_transport *below, const char *host, rc_transport **
 	bio = t->ssl != NULL ? open_bio(t) : NULL;
 	if (bio != NULL)
 		SSL_set_bio(t->ssl, bio, bio);
-	if (bio == NULL || !expect(t->ssl, host))
+	if (bio == NULL || !set_expected_peer(t->ssl, host))
 	{
 		tls_free(&t->transport);
 		return rc_tls_error(err, RC_NO_MEMORY, "could not begin with TLS");

@@ -2,9 +2,8 @@
  * sink.c
  *		The program htable_sink: listens, and gives each connection a thread.
  *
- * The threads take turns on the line to the host.  A region server that gets no answer
- * waits for minutes, one whose connection ends tries again at once.  So the program ends
- * when its host does not answer.
+ * The threads share the socket to the parent process under a mutex.  A region server waits for minutes if it gets no
+ * response, but retries at once if its connection is closed.  So the program exits when its parent does not answer.
  */
 #include "sink.h"
 
@@ -21,34 +20,37 @@
 
 #include "regionclient/link/address.h"
 
-/* Bytes of heap and stacks.  A call that finds no memory is sent again. */
+/* Limit on heap and stacks, in bytes.  HBase resends a call that fails for lack of memory. */
 #define MEMORY_LIMIT	((rlim_t) 2048 * 1024 * 1024)
 #define STACK_SIZE		((size_t) 256 * 1024)
 
-/* A region server has up to two connections, and as many for each dead server whose WAL it sends. */
+/*
+ * Limit on open files.  A region server has up to two connections, and as many for each dead server whose WAL it
+ * ships.
+ */
 #define MAX_DESCRIPTORS 4096
 
-/* ms before the next try where there are no descriptors. */
-#define ACCEPT_PAUSE	100
+/* Delay after accept() fails, as it does when descriptors run out. */
+#define ACCEPT_RETRY_MS	100
 
-typedef struct caller
+typedef struct connection
 {
 	int			fd;
 	char		host[64];
-} caller;
+} connection;
 
-static pthread_mutex_t line_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t parent_lock = PTHREAD_MUTEX_INITIALIZER;
 
-/* ----- the line to the host ----- */
+/* ----- the socket to the parent process ----- */
 
-/* Its answer, where there is one. */
+/* Sends a message to the parent.  For RC_SINK_CHANGES, waits for the reply and returns whether they were stored. */
 static bool
-tell(rc_sink_says says, rc_bytes what)
+send_to_parent(rc_sink_says says, rc_bytes what)
 {
 	uint32_t	len = (uint32_t) what.len;
 	int			answer = 0;
 
-	pthread_mutex_lock(&line_lock);
+	pthread_mutex_lock(&parent_lock);
 	alarm(RC_SINK_PATIENCE);
 	putchar(says);
 	fwrite(&len, sizeof(len), 1, stdout);
@@ -56,28 +58,28 @@ tell(rc_sink_says says, rc_bytes what)
 	if (fflush(stdout) != 0 || (says == RC_SINK_CHANGES && (answer = getchar()) == EOF))
 		_exit(1);
 	alarm(0);
-	pthread_mutex_unlock(&line_lock);
+	pthread_mutex_unlock(&parent_lock);
 	return answer == 1;
 }
 
 static bool
-keep(rc_bytes changes)
+store_changes(rc_bytes changes)
 {
-	return tell(RC_SINK_CHANGES, changes);
+	return send_to_parent(RC_SINK_CHANGES, changes);
 }
 
 /* ----- connections ----- */
 
 static void *
-serve(void *arg)
+serve_connection(void *arg)
 {
-	caller	   *c = arg;
+	connection	   *c = arg;
 	rc_error	err;
 
-	if (rc_sink_talk(c->fd, keep, &err) != RC_OK)
+	if (rc_sink_talk(c->fd, store_changes, &err) != RC_OK)
 	{
 		rc_error_set(&err, err.status, "connection from %s: %s", c->host, err.message);
-		tell(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
+		send_to_parent(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
 	}
 	close(c->fd);
 	free(c);
@@ -85,32 +87,32 @@ serve(void *arg)
 }
 
 static void
-let_in(int listener, const pthread_attr_t *attributes)
+accept_connection(int listener, const pthread_attr_t *attributes)
 {
 	rc_address	from = {.len = sizeof(from.sa)};
 	int			fd = accept(listener, (struct sockaddr *) &from.sa, &from.len);
 	pthread_t	thread;
-	caller	   *c;
+	connection	   *c;
 
 	if (fd < 0)
 	{
-		poll(NULL, 0, ACCEPT_PAUSE);
+		poll(NULL, 0, ACCEPT_RETRY_MS);
 		return;
 	}
-	c = calloc(1, sizeof(caller));
+	c = calloc(1, sizeof(connection));
 	if (c != NULL)
 	{
 		c->fd = fd;
 		getnameinfo((struct sockaddr *) &from.sa, from.len, c->host, sizeof(c->host), NULL, 0, NI_NUMERICHOST);
 	}
-	if (c == NULL || pthread_create(&thread, attributes, serve, c) != 0)
+	if (c == NULL || pthread_create(&thread, attributes, serve_connection, c) != 0)
 	{
 		close(fd);
 		free(c);
 	}
 }
 
-/* At all addresses of the name that this machine has. */
+/* Listens on every address of the host name that belongs to this machine. */
 static rc_status
 listen_at(const rc_server_name *name, struct pollfd *listeners, nfds_t *n, rc_error *err)
 {
@@ -131,13 +133,14 @@ listen_at(const rc_server_name *name, struct pollfd *listeners, nfds_t *n, rc_er
 		else
 			error = errno;
 	}
-	return *n > 0 ? RC_OK : rc_error_set(err, RC_CONNECT_FAILED, "could not listen at %s:%u: %s", name->host, name->port, strerror(error));
+	return *n > 0 ? RC_OK :
+		rc_error_set(err, RC_CONNECT_FAILED, "could not listen at %s:%u: %s", name->host, name->port, strerror(error));
 }
 
 /* ----- the program ----- */
 
 static const char *
-given(const char *argument)
+null_if_empty(const char *argument)
 {
 	return argument[0] != '\0' ? argument : NULL;
 }
@@ -154,23 +157,24 @@ read_arguments(char *const *argv, rc_sink_config *config)
 {
 	read_address(argv[RC_SINK_HOST], argv[RC_SINK_PORT], &config->listen);
 	read_address(argv[RC_SINK_ANNOUNCED_HOST], argv[RC_SINK_ANNOUNCED_PORT], &config->address);
-	config->principal = given(argv[RC_SINK_PRINCIPAL]);
+	config->principal = null_if_empty(argv[RC_SINK_PRINCIPAL]);
 	config->keytab = argv[RC_SINK_KEYTAB];
-	while (config->protection < RC_PROTECTION_PRIVACY && strcmp(rc_protection_name(config->protection), argv[RC_SINK_PROTECTION]) != 0)
+	while (config->protection < RC_PROTECTION_PRIVACY &&
+		   strcmp(rc_protection_name(config->protection), argv[RC_SINK_PROTECTION]) != 0)
 		config->protection++;
-	config->tls_cert = given(argv[RC_SINK_CERT]);
-	config->tls_key = given(argv[RC_SINK_KEY]);
+	config->tls_cert = null_if_empty(argv[RC_SINK_CERT]);
+	config->tls_key = null_if_empty(argv[RC_SINK_KEY]);
 	config->identity = argv[RC_SINK_IDENTITY];
 }
 
 static void
-set_limit(int resource, rlim_t most)
+set_limit(int resource, rlim_t max_value)
 {
 	struct rlimit limit;
 
 	if (getrlimit(resource, &limit) != 0)
 		return;
-	limit.rlim_cur = most < limit.rlim_max ? most : limit.rlim_max;
+	limit.rlim_cur = max_value < limit.rlim_max ? max_value : limit.rlim_max;
 	setrlimit(resource, &limit);
 }
 
@@ -185,7 +189,8 @@ main(int argc, char **argv)
 
 	if (argc != RC_SINK_ARGUMENTS && argc != RC_SINK_IDENTITY)
 	{
-		fprintf(stderr, "usage: htable_sink HOST PORT PRINCIPAL KEYTAB PROTECTION CERTIFICATE KEY ANNOUNCED_HOST ANNOUNCED_PORT [IDENTITY]\n");
+		fprintf(stderr, "usage: htable_sink HOST PORT PRINCIPAL KEYTAB PROTECTION CERTIFICATE KEY ANNOUNCED_HOST "
+				"ANNOUNCED_PORT [IDENTITY]\n");
 		return 2;
 	}
 	read_arguments(argv, &config);
@@ -195,17 +200,17 @@ main(int argc, char **argv)
 	set_limit(RLIMIT_CORE, 0);
 	if (rc_sink_prepare(&config, &err) != RC_OK || listen_at(&config.listen, &watched[1], &listeners, &err) != RC_OK)
 	{
-		tell(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
+		send_to_parent(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
 		return 1;
 	}
 	pthread_attr_init(&attributes);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
 	pthread_attr_setstacksize(&attributes, STACK_SIZE);
-	tell(RC_SINK_LISTENS, rc_bytes_cstr(""));
-	/* until the host hangs up */
+	send_to_parent(RC_SINK_LISTENS, rc_bytes_cstr(""));
+	/* Accept connections until the parent closes its socket. */
 	while (poll(watched, 1 + listeners, -1) > 0 && watched[0].revents == 0)
 		for (nfds_t i = 1; i <= listeners; i++)
 			if (watched[i].revents != 0)
-				let_in(watched[i].fd, &attributes);
+				accept_connection(watched[i].fd, &attributes);
 	_exit(0);
 }

@@ -1,12 +1,11 @@
 /*
  * sink.h
- *		The program htable_sink, to which region servers send their logs.
+ *		The program htable_sink, to which region servers replicate their WAL entries.
  *
- * In come calls from the network; out go the keys of changed rows, to the process that has
- * started it (sink_start.c, the only file of this room that the library has).  It is a
- * program of its own since anybody may speak to it: a fault here restarts no database.
- * It also answers as the master of its peer cluster, which HBase 3.0.0 asks first.
- * Read sink.c first, then sink_talk.c.
+ * It receives replication RPCs, and passes the keys of changed rows to the process that started it (see sink_start.c,
+ * the only file of this directory that is in the library).  It is a separate program because anybody on the network
+ * can connect to it: a crash here does not restart the database.  It also acts as the master of its peer cluster,
+ * which HBase 3.0.0 contacts first.  Read sink.c first, then sink_talk.c.
  */
 #ifndef RC_SINK_H
 #define RC_SINK_H
@@ -26,18 +25,18 @@ typedef enum rc_sink_argument
 	RC_SINK_KEY,
 	RC_SINK_ANNOUNCED_HOST,
 	RC_SINK_ANNOUNCED_PORT,
-	RC_SINK_IDENTITY,			/* A receiver of release 1.3 omits it. */
+	RC_SINK_IDENTITY,			/* omitted by a parent process of release 1.3 */
 	RC_SINK_ARGUMENTS
 } rc_sink_argument;
 
 /* ----- sink_talk.c: one connection ----- */
 
-/* Before the first: reads keys and certificates.  The configuration must stay. */
+/* Loads keys and certificates; call it before the first connection.  *config must remain valid. */
 extern rc_status rc_sink_prepare(const rc_sink_config *config, rc_error *err);
 
 /*
- * Serves a blocking socket until it ends; RC_OK: as it should.  `keep` gets the changes of
- * each call, and says whether they are safe.
+ * Serves a blocking socket until the connection ends; returns RC_OK for a normal end.  `keep` receives the changes of
+ * each call, and returns whether they are safely stored.
  */
 extern rc_status rc_sink_talk(int fd, bool (*keep) (rc_bytes changes), rc_error *err);
 

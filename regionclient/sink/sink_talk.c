@@ -1,11 +1,10 @@
 /*
  * sink_talk.c
- *		One connection of a region server: TLS, the login, then call after call.
+ *		Serves one connection from a region server: TLS, the login, then its calls in sequence.
  *
- * The socket blocks, so RC_AGAIN of a transport means that its time is up.  Memory grows
- * with what has arrived.  A call that cannot be read ends the connection and is never
- * confirmed, so HBase keeps it.
- * A connection is either for the WAL or for questions to the master; its header says which.
+ * The socket is blocking, so RC_AGAIN from a transport means a timeout.  Memory grows only with the bytes received.  A
+ * call that cannot be parsed closes the connection and is never acknowledged, so HBase keeps its entries.  The
+ * connection header says whether a connection is for replication or for calls to the master.
  * Upstream: NettyRpcConnection, ServerRpcConnection.
  */
 #include "sink.h"
@@ -21,51 +20,54 @@
 #include "regionclient/wire/replication.h"
 #include "regionclient/wire/sasl.h"
 
-/* Seconds of silence while somebody logs in, and afterwards; HBase hangs up after two idle minutes. */
-#define LOGIN_TIMEOUT	20
-#define IDLE_TIMEOUT	300
+/* Socket timeouts during the login and after it.  HBase itself closes a connection after two idle minutes. */
+#define LOGIN_TIMEOUT_SECS	20
+#define IDLE_TIMEOUT_SECS	300
 
-/* An entry is never cut.  It holds a client's request of up to 256 MB, with the row key in each cell. */
-#define MAX_CALL		((size_t) 512 * 1024 * 1024)
+/*
+ * Maximum size of a replication call.  HBase never splits a WAL entry, which contains a client's request of up to 256
+ * MB, with the row key repeated in each cell.
+ */
+#define MAX_CALL_BYTES		((size_t) 512 * 1024 * 1024)
 
-/* Calls to the master have some 50 bytes.  The rest is room for tracing and attributes. */
-#define MAX_MASTER_CALL ((size_t) 64 * 1024)
+/* Maximum size of a call to the master.  These have about 50 bytes; the rest allows for tracing and attributes. */
+#define MAX_MASTER_CALL_BYTES ((size_t) 64 * 1024)
 
 #define READ_SIZE		((size_t) 256 * 1024)
 
 /* As RC_SASL_PREAMBLE, with AuthMethod.SIMPLE. */
-#define OPEN_PREAMBLE	"HBas\0\x50"
+#define SIMPLE_AUTH_PREAMBLE	"HBas\0\x50"
 
-typedef struct talk
+typedef struct sink_connection
 {
 	rc_transport *transport;
 	rc_buf		in;
 	rc_buf		out;
 	bool		wants_master;
-} talk;
+} sink_connection;
 
 static const rc_sink_config *config;
-static rc_tls *tls;				/* NULL: none is spoken */
+static rc_tls *tls;				/* NULL if TLS is not configured */
 static pthread_mutex_t tls_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* ----- bytes ----- */
 
-/* Just so many, in place of those before. */
+/* Reads exactly `len` bytes into t->in, replacing its contents. */
 static rc_status
-receive(talk *t, size_t len, rc_error *err)
+receive(sink_connection *t, size_t len, rc_error *err)
 {
 	rc_buf_free(&t->in);
 	while (t->in.len < len)
 	{
-		size_t		room = len - t->in.len < READ_SIZE ? len - t->in.len : READ_SIZE;
-		uint8_t    *to = rc_buf_reserve(&t->in, room);
+		size_t		read_size = len - t->in.len < READ_SIZE ? len - t->in.len : READ_SIZE;
+		uint8_t    *to = rc_buf_reserve(&t->in, read_size);
 		size_t		got;
 		bool		drained;
 		rc_status	status;
 
 		if (to == NULL)
 			return rc_no_memory(err);
-		status = t->transport->ops->recv(t->transport, to, room, &got, &drained, err);
+		status = t->transport->ops->recv(t->transport, to, read_size, &got, &drained, err);
 		if (status != RC_OK || got == 0)
 			return status != RC_OK ? status : RC_DISCONNECTED;
 		t->in.len += got;
@@ -73,9 +75,9 @@ receive(talk *t, size_t len, rc_error *err)
 	return RC_OK;
 }
 
-/* A length, and so many bytes. */
+/* Reads a length-prefixed frame of at most max_size bytes into t->in. */
 static rc_status
-receive_frame(talk *t, size_t most, rc_error *err)
+receive_frame(sink_connection *t, size_t max_size, rc_error *err)
 {
 	rc_status	status = receive(t, 4, err);
 	size_t		len;
@@ -83,11 +85,12 @@ receive_frame(talk *t, size_t most, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	len = rc_load_u32(t->in.data);
-	return len <= most ? receive(t, len, err) : rc_error_set(err, RC_TOO_LARGE, "a message of %zu bytes is too large", len);
+	return len <= max_size ? receive(t, len, err) :
+		rc_error_set(err, RC_TOO_LARGE, "a message of %zu bytes is too large", len);
 }
 
 static rc_status
-send_out(talk *t, rc_error *err)
+send_out(sink_connection *t, rc_error *err)
 {
 	rc_status	status = t->out.failed ? rc_no_memory(err) : RC_OK;
 
@@ -106,11 +109,14 @@ set_timeout(int fd, int seconds)
 	setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
 }
 
-/* ----- the beginning ----- */
+/* ----- the handshake ----- */
 
-/* Waits for the first byte.  A caller that ends its output without one is told whose sink this is. */
+/*
+ * Waits for the first byte, and returns whether one came.  A peer that shuts down its output without sending any
+ * receives the sink's identity.
+ */
 static bool
-caller_speaks(int fd)
+await_first_byte(int fd)
 {
 	char		first;
 	ssize_t		n;
@@ -134,7 +140,7 @@ begin_tls(rc_transport **transport, rc_error *err)
 }
 
 static rc_status
-log_in(talk *t, rc_error *err)
+log_in(sink_connection *t, rc_error *err)
 {
 	rc_acceptor acceptor;
 	rc_status	status = rc_acceptor_begin(&acceptor, config, err);
@@ -143,13 +149,13 @@ log_in(talk *t, rc_error *err)
 		   (status = rc_acceptor_step(&acceptor, rc_buf_bytes(&t->in), &t->out, err)) == RC_AGAIN)
 		status = send_out(t, err);
 	if (status == RC_OK)
-		status = rc_acceptor_protect(&acceptor, &rc_host_standalone, MAX_CALL, &t->transport, err);
+		status = rc_acceptor_protect(&acceptor, &rc_host_standalone, MAX_CALL_BYTES, &t->transport, err);
 	rc_acceptor_end(&acceptor);
 	return status;
 }
 
 static rc_status
-greet(talk *t, rc_error *err)
+run_handshake(sink_connection *t, rc_error *err)
 {
 	bool		kerberos = config->principal != NULL;
 	rc_status	status = tls != NULL ? begin_tls(&t->transport, err) : RC_OK;
@@ -160,8 +166,10 @@ greet(talk *t, rc_error *err)
 		status = receive(t, RC_SASL_PREAMBLE_LEN, err);
 	if (status != RC_OK)
 		return status;
-	if (!rc_bytes_equal(rc_buf_bytes(&t->in), rc_bytes_of(kerberos ? RC_SASL_PREAMBLE : OPEN_PREAMBLE, RC_SASL_PREAMBLE_LEN)))
-		return rc_error_set(err, RC_PROTOCOL, "it does not speak HBase's RPC %s Kerberos", kerberos ? "with" : "without");
+	if (!rc_bytes_equal(rc_buf_bytes(&t->in),
+						rc_bytes_of(kerberos ? RC_SASL_PREAMBLE : SIMPLE_AUTH_PREAMBLE, RC_SASL_PREAMBLE_LEN)))
+		return rc_error_set(err, RC_PROTOCOL, "it does not speak HBase's RPC %s Kerberos",
+							kerberos ? "with" : "without");
 	if (kerberos)
 		status = log_in(t, err);
 	if (status == RC_OK)
@@ -200,9 +208,9 @@ rc_sink_prepare(const rc_sink_config *given, rc_error *err)
 /* ----- calls ----- */
 
 static rc_status
-answer_call(talk *t, bool (*keep) (rc_bytes changes), rc_error *err)
+answer_call(sink_connection *t, bool (*keep) (rc_bytes changes), rc_error *err)
 {
-	rc_status	status = receive_frame(t, MAX_CALL, err);
+	rc_status	status = receive_frame(t, MAX_CALL_BYTES, err);
 	uint32_t	id = 0;
 	bool		kept;
 
@@ -219,9 +227,9 @@ answer_call(talk *t, bool (*keep) (rc_bytes changes), rc_error *err)
 }
 
 static rc_status
-answer_as_master(talk *t, rc_error *err)
+answer_as_master(sink_connection *t, rc_error *err)
 {
-	rc_status	status = receive_frame(t, MAX_MASTER_CALL, err);
+	rc_status	status = receive_frame(t, MAX_MASTER_CALL_BYTES, err);
 
 	if (status == RC_OK)
 		status = rc_peer_master_answer(rc_buf_bytes(&t->in), &config->address, &t->out, err);
@@ -233,16 +241,16 @@ rc_sink_talk(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
 {
 	static const int on = 1;
 	rc_plain	plain;
-	talk		t = {.transport = &plain.transport};
+	sink_connection		t = {.transport = &plain.transport};
 	rc_status	status;
 
 	rc_plain_init(&plain, fd);
 	rc_buf_init(&t.in, &rc_host_standalone);
 	rc_buf_init(&t.out, &rc_host_standalone);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-	set_timeout(fd, LOGIN_TIMEOUT);
-	status = caller_speaks(fd) ? greet(&t, err) : RC_DISCONNECTED;
-	set_timeout(fd, IDLE_TIMEOUT);
+	set_timeout(fd, LOGIN_TIMEOUT_SECS);
+	status = await_first_byte(fd) ? run_handshake(&t, err) : RC_DISCONNECTED;
+	set_timeout(fd, IDLE_TIMEOUT_SECS);
 	while (status == RC_OK)
 		status = t.wants_master ? answer_as_master(&t, err) : answer_call(&t, keep, err);
 	t.transport->ops->free(t.transport);
