@@ -1,7 +1,7 @@
 /*
  * bulkload.h
- *		Stages HFiles where region servers can read them, and hands them over.  Public; comes with regionclient.h,
- *		which says the rules.
+ *		Stages HFiles where region servers can read them, and has the servers load them.  Public; see regionclient.h
+ *		for the general rules.
  */
 #ifndef REGIONCLIENT_BULKLOAD_H
 #define REGIONCLIENT_BULKLOAD_H
@@ -11,9 +11,10 @@
 typedef struct rc_bulkload rc_bulkload;
 
 /*
- * Makes a load of one table, without I/O.  `storage` is a client with files, and both clients must outlive the load.
- * If `url` is NULL, the files go into HBase's own staging directory, which must lie below the storage.  Otherwise they
- * go into a new directory of the storage, and `url` is the storage's URL as region servers spell it.
+ * Creates a bulk load for one table, without I/O.  `storage` is a client opened with rc_config.storage; both clients
+ * must outlive the load.  If `url` is NULL, the files go into HBase's own staging directory, which must be under the
+ * storage's URL.  Otherwise they go into a new directory of the storage, and `url` is the storage's URL as region
+ * servers see it.
  */
 extern rc_status rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const char *url,
 								  rc_bulkload **load, rc_error *err);
@@ -28,10 +29,12 @@ extern rc_status rc_bulkload_prepare(rc_bulkload *load, rc_error *err);
 extern const char *rc_bulkload_directory(const rc_bulkload *load);
 
 /*
- * Uploads a file under a new name, for which *number then stands.  The source must be usable until the upload ends.
- * After RC_INTERRUPTED the same call goes on.  After other failures only cleaning and closing may follow.
+ * Uploads a file under a new name, and sets *number to its identifier.  `source` must stay usable until the upload
+ * ends.  Repeat the call after RC_INTERRUPTED.  After other failures, only rc_bulkload_clean and rc_bulkload_close are
+ * allowed.
  */
-extern rc_status rc_bulkload_upload(rc_bulkload *load, uint64_t size, rc_file_source source, void *ctx, uint64_t *number, rc_error *err);
+extern rc_status rc_bulkload_upload(rc_bulkload *load, uint64_t size, rc_file_source source, void *ctx,
+									uint64_t *number, rc_error *err);
 
 typedef struct rc_bulk_file
 {
@@ -41,13 +44,13 @@ typedef struct rc_bulk_file
 
 typedef enum rc_bulk_state
 {
-	RC_BULK_STAGED,				/* The files have not been loaded, and no call that could load them is unanswered. */
-	RC_BULK_SENT,				/* A call has no answer yet. */
+	RC_BULK_STAGED,				/* not loaded, and no load request is awaiting a response */
+	RC_BULK_SENT,				/* a load request is awaiting its response */
 	RC_BULK_LOADED,
-	RC_BULK_RESTAGE				/* These files cannot be used: the region was split, or a call may have moved them. */
+	RC_BULK_RESTAGE				/* must be staged again: the region split, or a request may have moved the files */
 } rc_bulk_state;
 
-/* These are files that were cut for one region, at most one for each family, and are loaded together. */
+/* The files for one region, at most one for each family, which are loaded together. */
 typedef struct rc_bulk_piece
 {
 	rc_bytes	first_row;
@@ -55,26 +58,27 @@ typedef struct rc_bulk_piece
 	const rc_bulk_file *files;
 	size_t		nfiles;
 	rc_bulk_state state;
-	bool		may_be_loaded;	/* An answer was lost, or a failed call may have loaded some families. */
+	bool		may_be_loaded;	/* a response was lost, or a failed request may have loaded some families */
 } rc_bulk_piece;
 
 /*
- * Hands over the pieces that are staged, several at a time, wherever their regions go.  RC_OK means that each is now
- * loaded or to be staged again, and that the client has dropped outdated borders of the latter's regions.  The states
- * are current whatever it returns.  After RC_INTERRUPTED the same call goes on.  After other failures no call that
- * could still be answered is in flight.  RC_LOAD_REFUSED means that a region did not take files that fit it.  It also
- * fails if answers are lost in several calls in a row that load nothing.
+ * Asks the region servers to load the staged pieces, several at a time, following regions that move.  RC_OK means that
+ * each piece is now RC_BULK_LOADED or RC_BULK_RESTAGE, and that the client has dropped the stale region boundaries of
+ * the latter.  The pieces' states are up to date whatever the result.  Repeat the call after RC_INTERRUPTED.  After
+ * other failures, no request that could still be answered is in flight.  RC_LOAD_REFUSED means that a region rejected
+ * files that fit its range.  The function also fails if several consecutive requests lose their responses and load
+ * nothing.
  */
 extern rc_status rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err);
 
 /*
- * Gives up whatever is in progress, and removes the staged files and directories within so many ms, whatever
- * interrupts come.  Calls in flight get half of that time to end, but the pieces are not touched.  Only
- * rc_bulkload_close may follow.
+ * Abandons any work in progress, and removes the staged files and directories within timeout_ms, ignoring interrupts.
+ * Requests in flight get half of that time to finish; the pieces' states are not updated.  Only rc_bulkload_close may
+ * follow.
  */
-extern rc_status rc_bulkload_clean(rc_bulkload *load, int patience, rc_error *err);
+extern rc_status rc_bulkload_clean(rc_bulkload *load, int timeout_ms, rc_error *err);
 
-/* Frees it without waiting.  NULL is allowed. */
+/* Frees the load without waiting.  NULL is allowed. */
 extern void rc_bulkload_close(rc_bulkload *load);
 
 #endif							/* REGIONCLIENT_BULKLOAD_H */

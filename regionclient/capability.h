@@ -1,8 +1,8 @@
 /*
  * capability.h
- *		What a server of HBase can do that release 2.0 or 1.x could not.  Public.
+ *		Features of HBase servers that release 2.0 or 1.x lacks.  Public.
  *
- * Comes with regionclient.h, which says the rules.
+ * See regionclient.h for the general rules.
  *
  * Protobuf drops the fields that a server does not know, so an old server would apply a write
  * without its condition.  Capabilities therefore belong to a connection, which leads to one
@@ -17,20 +17,21 @@ typedef enum rc_capability
 {
 	RC_CAN_HBASE_2,				/* The server is not of release 1.x. */
 
-	/* A probe detects these capabilities of a region server. */
+	/* Capabilities of a region server, detected by a probe request */
 	RC_CAN_FILTER_CONDITIONS,	/* The condition of a write may be a filter. */
 	RC_CAN_BATCH_CONDITIONS,	/* Each action of a Multi may have a condition, and may be an Increment. */
-	RC_CAN_ATOMIC_NONCES,		/* It recognizes such an Increment when it is sent again. */
+	RC_CAN_ATOMIC_NONCES,		/* An Increment in such an action is deduplicated by its nonce when it is resent. */
 	RC_CAN_ENDPOINT_CONDITIONS, /* MultiRowMutationEndpoint tests conditions. */
 
-	/* The master's version, or its refusal of a call, tells these. */
-	RC_CAN_PEER_PROCEDURES,		/* It changes replication peers by procedures, whose end can be awaited. */
+	/* Capabilities of the master, detected by its version or its refusal of a call */
+	RC_CAN_PEER_PROCEDURES,		/* Replication peers are changed by procedures, whose completion can be awaited. */
 	RC_CAN_STOP_STARTING_PEERS, /* A region server survives the change of a peer that it is still starting. */
-	RC_CAN_TELL_PERMISSIONS,	/* It has the call HasUserPermissions. */
+	RC_CAN_TELL_PERMISSIONS,	/* The RPC HasUserPermissions exists. */
 	RC_CAN_SNAPSHOT_TTL,
-	RC_CAN_REGISTRY_CLASS,		/* It has the class ZKConnectionRegistry. */
+	RC_CAN_REGISTRY_CLASS,		/* The class ZKConnectionRegistry exists. */
 	RC_CAN_SNAPSHOT_NONCES,
-	RC_CAN_CLAIM_IN_PROCEDURE	/* The procedure for a dead region server ends only when another has taken over its WAL. */
+	/* The procedure for a dead region server ends only when another has taken over its WAL. */
+	RC_CAN_CLAIM_IN_PROCEDURE
 } rc_capability;
 
 /* Returns the first release of Apache HBase with the capability, as "2.3". */
@@ -51,9 +52,9 @@ extern rc_status rc_capability_query_open(rc_client *client, rc_bytes table, rc_
 										  rc_capability_query **query, rc_error *err);
 
 /*
- * Sets present[i] for the server that holds keys[i] now.  Servers are probed at the same time, and
- * only where the connection does not know yet.  After RC_INTERRUPTED it may be called again.
- * RC_TOO_OLD means that a server is of release 1.x.
+ * Sets present[i] for the server that currently hosts keys[i].  Servers are probed concurrently, and only if the
+ * connection has no result yet.  Repeat the call after RC_INTERRUPTED.  RC_TOO_OLD means that a server runs release
+ * 1.x.
  */
 extern rc_status rc_capability_query_run(rc_capability_query *query, rc_error *err);
 

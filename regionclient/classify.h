@@ -1,6 +1,6 @@
 /*
  * classify.h
- *		Infers from the values of a column how they were written.  Public.
+ *		Infers the type and encoding of a column from sample values.  Public.
  */
 #ifndef REGIONCLIENT_CLASSIFY_H
 #define REGIONCLIENT_CLASSIFY_H
@@ -18,7 +18,7 @@ typedef enum rc_value_type
 	RC_VALUE_DOUBLE,
 	RC_VALUE_DECIMAL,
 	RC_VALUE_UUID,
-	RC_VALUE_JSON,				/* by its brackets only; the caller must parse it */
+	RC_VALUE_JSON,				/* judged by its brackets only; the caller must parse it */
 	RC_VALUE_DATE,
 	RC_VALUE_LOCAL_TIME,
 	RC_VALUE_INSTANT
@@ -37,12 +37,15 @@ typedef struct rc_value_class
 	rc_value_type type;
 	rc_value_form form;
 	bool		is_epoch;		/* The instants are stored as 64-bit integers of milliseconds. */
-	char		format[48];		/* the only spelling of text, as the option "format" names it; or "" */
+	char		format[48];		/* value for the option "format" if all text values share one, else "" */
 	const char *null;			/* the string that stands for NULL among values of a known type, or NULL */
-	const char *doubt;			/* what else the values may be, in words without data; or NULL */
+	const char *doubt;			/* other possible interpretation, as text that quotes no data; or NULL */
 } rc_value_class;
 
-/* Classifies n values, and overwrites the array.  The column's name, which may be empty, decides between readings that all fit. */
+/*
+ * Classifies n values, overwriting the array.  The column's name, which may be empty, breaks ties between types that
+ * all fit.
+ */
 extern rc_value_class rc_classify(rc_bytes *values, size_t n, rc_bytes name);
 
 /* Returns the name of the type in SQL. */

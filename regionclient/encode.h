@@ -1,9 +1,9 @@
 /*
  * encode.h
- *		Values as HBase's Bytes and OrderedBytes write them, and with
- *		encode_phoenix.h as Phoenix does.  Public.
+ *		Encodes and decodes values in the formats of HBase's Bytes and OrderedBytes.  Phoenix's formats are in
+ *		encode_phoenix.h.  Public.
  *
- * Comes with regionclient.h, which says the rules.
+ * See regionclient.h for the general rules.
  */
 #ifndef REGIONCLIENT_ENCODE_H
 #define REGIONCLIENT_ENCODE_H
@@ -26,21 +26,19 @@ extern bool rc_binary_get_float(rc_bytes in, float *value);
 extern bool rc_binary_get_double(rc_bytes in, double *value);
 
 /*
- * BigDecimal: 4-byte scale, then the unscaled value in two's complement, the
- * shortest form.  The decimal text is [-]digits[.digits]; with a negative
- * scale the zeros are written out.  Memory of *text / *out is the host's.
- * RC_INVALID: too short to be one, a scale beyond +-16383 (no PostgreSQL
- * numeric has more), or text that is no plain decimal number.
+ * Convert between BigDecimal (a 4-byte scale, then the unscaled value in minimal two's complement) and text of the
+ * form [-]digits[.digits].  With a negative scale the zeros are written out.  *text and *out are allocated by the
+ * host.  RC_INVALID means that the input is too short, the scale exceeds +-16383 (the limit of PostgreSQL's numeric),
+ * or the text is not a plain decimal number.
  */
 extern rc_status rc_binary_decimal_to_text(const rc_host *host, rc_bytes in, char **text);
 extern rc_status rc_binary_decimal_from_text(const rc_host *host, const char *text,
 											 rc_bytes *out);
 
 /*
- * OrderedBytes (encoding "ordered"): a header byte, then a body that ends
- * itself, all but blob copies.  Readers take just what OrderedBytes writes in
- * ascending order and return false for anything else: another header, too few
- * bytes, bytes after the end, a second form of the same value.
+ * OrderedBytes (encoding "ordered"): a header byte, then a body that is self-delimiting except in BlobCopy.  The
+ * readers accept only what OrderedBytes writes in ascending order.  They return false for another header, too few
+ * bytes, trailing bytes, or a non-canonical form of a value.
  */
 #define RC_ORDERED_NULL			0x05	/* the whole value is this one byte */
 #define RC_ORDERED_INT8			0x29
@@ -53,23 +51,21 @@ extern rc_status rc_binary_decimal_from_text(const rc_host *host, const char *te
 #define RC_ORDERED_BLOB_VAR		0x37
 #define RC_ORDERED_BLOB_COPY	0x38
 
-/* Numerics have a header for each class of size, between these. */
+/* Range of the header bytes of numerics, which have one for each class of magnitude. */
 #define RC_ORDERED_NUMERIC_FIRST	0x07
 #define RC_ORDERED_NUMERIC_LAST		0x26
 
-/* What a header announces, as "int32", and in which order; NULL when nothing. */
+/*
+ * Returns the type name for a header byte, such as "int32", and sets *descending.  Returns NULL for an unknown header.
+ */
 extern const char *rc_ordered_name(uint8_t header, bool *descending);
 
-/*
- * Descending order is the complement of every byte, header included: turns
- * either into the other, in place.
- */
+/* Converts between ascending and descending order in place, by complementing every byte including the header. */
 extern void rc_ordered_flip(uint8_t *data, size_t len);
 
 /*
- * Where the value at the beginning of `in` ends, whatever follows it: its
- * length, which says nothing about the rest of its form.  0: it has no end
- * there, as an ascending blob copy never has.
+ * Returns the length of the first value in `in`, without validating it.  Returns 0 if the value has no end within
+ * `in`, which is always the case for an ascending BlobCopy.
  */
 extern size_t rc_ordered_length(rc_bytes in, bool descending);
 
@@ -85,35 +81,32 @@ extern bool rc_ordered_get_float(rc_bytes in, float *value);
 extern bool rc_ordered_get_double(rc_bytes in, double *value);
 
 /*
- * Strings: out has room for len + 2 bytes.  False: the text holds a zero byte,
- * which cannot be written.  *text is a view into `in`; UTF-8 is not looked at.
+ * Strings.  `out` needs text.len + 2 bytes; writing fails if the text contains a zero byte.  On reading, *text points
+ * into `in`, and is not validated as UTF-8.
  */
 extern bool rc_ordered_put_string(uint8_t *out, rc_bytes text);
 extern bool rc_ordered_get_string(rc_bytes in, rc_bytes *text);
 
 /*
- * Blobs of 7 bits a byte ("BlobVar").  out has room for rc_ordered_blob_size
- * bytes, and the reader's for in.len; both return bytes written, the reader in
- * *len.
+ * BlobVar, which stores 7 bits per byte.  The writer needs rc_ordered_blob_size bytes in `out`, and returns the bytes
+ * written.  The reader needs in.len bytes, and sets *len.
  */
 extern size_t rc_ordered_blob_size(size_t len);
 extern size_t rc_ordered_put_blob(uint8_t *out, rc_bytes blob);
 extern bool rc_ordered_get_blob(rc_bytes in, uint8_t *out, size_t *len);
 
 /*
- * Blobs as they are ("BlobCopy"), to the end of the value; a descending one
- * (flipped already) ends in a zero byte and holds no other.  *blob is a view.
+ * Reads a BlobCopy: raw bytes up to the end of the value.  A descending one, which the caller has already flipped,
+ * ends in a zero byte and contains no other.  *blob points into `in`.
  */
 extern bool rc_ordered_get_blob_copy(rc_bytes in, bool descending, rc_bytes *blob);
 
 /*
- * Numerics <-> [-]digits[.digits], "NaN", "Infinity" or "-Infinity".  At most
- * max_digits significant digits are written, half rounded up: HBase writes
- * RC_ORDERED_DIGITS; 0 writes them all, which gives bounds that part stored
- * values exactly.  No zeros at the end come back.  Memory of *text / *out is
- * the host's.  RC_INVALID: not what OrderedBytes writes, or text that is no
- * plain decimal number.  RC_TOO_LARGE: more digits before or behind the point
- * than a PostgreSQL numeric has.
+ * Convert between OrderedBytes numerics and [-]digits[.digits], "NaN", "Infinity" or "-Infinity".  At most max_digits
+ * significant digits are written, rounding half up.  HBase writes RC_ORDERED_DIGITS; 0 writes all digits, which gives
+ * exact bounds for comparing with stored values.  Decoding drops trailing zeros.  *text and *out are allocated by the
+ * host.  RC_INVALID means malformed bytes, or text that is not a plain decimal number.  RC_TOO_LARGE means more digits
+ * before or after the point than PostgreSQL's numeric allows.
  */
 #define RC_ORDERED_DIGITS	31
 extern rc_status rc_ordered_numeric_to_text(const rc_host *host, rc_bytes in, char **text);

@@ -1,6 +1,6 @@
 /*
  * hfile_writer.h
- *		Writes the HFiles of bulk loads.  Public; comes with regionclient.h, which says the rules.
+ *		Writes the HFiles of bulk loads.  Public; see regionclient.h for the general rules.
  *
  * The writer does no I/O.  It takes the cells of one column family in order, and gives the bytes of the file in order.
  */
@@ -19,15 +19,18 @@ extern rc_status rc_hfile_writer_open(const rc_host *host, const rc_family_desc 
 									  rc_hfile_writer **writer, rc_error *err);
 
 /*
- * Appends a Put or a delete marker.  Its row is given apart, and its family is the writer's.  RC_INVALID means that
- * the cell does not come after the one before in HBase's order, or that HBase takes no such row or timestamp.
+ * Appends a Put or a delete marker; cell->row and cell->family are ignored.  RC_INVALID means that the cell does not
+ * sort after the previous one in HBase's order, or that HBase would reject its row key or timestamp.
  */
 extern rc_status rc_hfile_writer_add(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, rc_error *err);
 
 /* Appends the indexes and the trailer.  The file must have a cell. */
 extern rc_status rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err);
 
-/* Returns the bytes that have become ready since the last call, if any.  They are valid until the next call on the writer. */
+/*
+ * Returns the bytes that have become ready since the last call, if any.  They are valid until the next call
+ * on the writer.
+ */
 extern rc_bytes rc_hfile_writer_take(rc_hfile_writer *writer);
 extern void rc_hfile_writer_close(rc_hfile_writer *writer);	/* NULL is allowed. */
 

@@ -1,6 +1,6 @@
 /*
  * journal_format.h
- *		The bytes of a commit journal's entry, which records changes of rows before they are sent.  Public.
+ *		The on-disk format of a commit journal entry, which records row changes before they are sent.  Public.
  *
  * An entry is a header, a body of items, and a trailer, each with a CRC-32.  Only the trailer changes
  * once the entry is written.  Numbers are big-endian.  Every later release must read version 1.
@@ -14,17 +14,20 @@
 
 #define RC_JOURNAL_HEADER_SIZE	57
 
-/* What the writer knows of an item.  The values are stored. */
+/* Whether an item has been written to HBase, as far as its writer knows.  The values are stored on disk. */
 typedef enum rc_journal_progress
 {
 	RC_JOURNAL_NOT_WRITTEN = 0,
 	RC_JOURNAL_UNKNOWN = 1,
 	RC_JOURNAL_WRITTEN = 2,
-	RC_JOURNAL_SUPERSEDED = 3,	/* Its table has been emptied since, which leaves no delete markers. */
-	RC_JOURNAL_LOCKED = 4		/* The row has only conditions. */
+	RC_JOURNAL_SUPERSEDED = 3,	/* the table was emptied since, which leaves no delete markers */
+	RC_JOURNAL_LOCKED = 4		/* the item has only conditions, and nothing to write */
 } rc_journal_progress;
 
-/* Whether the host has looked the unknown items up after their writer's end.  The values are stored; release 1.4 has only the first. */
+/*
+ * Whether the host has looked up the items of unknown progress after their writer ended.  The values are stored on
+ * disk; release 1.4 has only RC_JOURNAL_LOOKUP_NONE.
+ */
 typedef enum rc_journal_lookup
 {
 	RC_JOURNAL_LOOKUP_NONE = 0,
@@ -35,7 +38,7 @@ typedef enum rc_journal_lookup
 /* The change of one row, or a range of changed rows. */
 typedef struct rc_journal_item
 {
-	/* The host's identifiers of where and as whom it is written. */
+	/* The host's identifiers of the write's destination and user. */
 	uint32_t	server;
 	uint32_t	cluster;
 	uint32_t	user;
@@ -44,27 +47,28 @@ typedef struct rc_journal_item
 	rc_durability durability;
 	rc_bytes	table;
 	rc_bytes	key;
-	rc_bytes	last_key;		/* End of a range, inclusive; empty for a row, which has the fields below. */
+	rc_bytes	last_key;		/* inclusive end of a range; empty for a single row, which uses the fields below */
 	rc_bytes	change;			/* A packed rc_netrow. */
-	rc_bytes	replaced;		/* A packed rc_netrow with the names and timestamps of the cells that the change replaces. */
-	int64_t		newest_marker;	/* Of the row before the change, or -1. */
+	/* A packed rc_netrow with the names and timestamps of the cells that the change replaces. */
+	rc_bytes	replaced;
+	int64_t		newest_marker;	/* timestamp of the row's newest delete marker before the change, or -1 */
 } rc_journal_item;
 
 typedef struct rc_journal_entry
 {
-	uint8_t    *data;			/* All three parts. */
+	uint8_t    *data;			/* header, body and trailer */
 	uint32_t	body_size;
 	uint32_t	nitems;
 	int64_t		time;			/* In ms since 1970. */
 
-	/* Fields whose meaning is the host's. */
+	/* Fields that only the host interprets. */
 	uint32_t	database;
 	uint32_t	role;
 	uint64_t	origin;
 	uint64_t	xid;
 	bool		xid_is_durable;
-	bool		rolled_back;	/* Stored in the trailer, like the next three. */
-	bool		finishes_itself;	/* Release 1.4 never sets it. */
+	bool		rolled_back;	/* this field and the next three are stored in the trailer */
+	bool		finishes_itself;	/* the commit is resumed automatically; never set by release 1.4 */
 	rc_journal_lookup lookup;
 	int64_t		ended_at;		/* A time by which its writer had stopped, or 0. */
 } rc_journal_entry;
@@ -96,17 +100,17 @@ rc_journal_body(const rc_journal_entry *entry)
 	return (rc_bytes) {entry->data + RC_JOURNAL_HEADER_SIZE, entry->body_size};
 }
 
-/* Makes the bytes of an item, which the caller appends to the body.  Returns false without memory. */
+/* Serializes an item, which the caller appends to the body.  Returns false if out of memory. */
 extern bool rc_journal_pack_item(const rc_host *host, const rc_journal_item *item, rc_bytes *packed);
 
-/* Takes the first item off the rest of a body, into which the item points.  Returns false if there is none. */
+/* Consumes the next item from *body, into which the item points.  Returns false if none is left. */
 extern bool rc_journal_next_item(rc_bytes *body, rc_journal_item *item);
 
-/* These store the entry's fields and checksums in its data.  The header comes first, once the body is complete. */
+/* Write the entry's fields and checksums into entry->data.  Seal the header first, once the body is complete. */
 extern void rc_journal_seal_header(const rc_journal_entry *entry);
 extern void rc_journal_seal_trailer(const rc_journal_entry *entry);
 
-/* Parses an entry, which other bytes may follow.  A torn trailer is replaced in `data` by one that knows nothing. */
+/* Parses an entry, which other bytes may follow.  A torn trailer is replaced in `data` by one with unknown progress. */
 extern rc_journal_status rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry);
 
 #endif							/* REGIONCLIENT_JOURNAL_FORMAT_H */

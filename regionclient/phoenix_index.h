@@ -9,28 +9,28 @@
 
 #include "encode_phoenix.h"
 
-/* A row key of a table or index has at most so many parts here, with its salt. */
+/* Maximum number of parts in the row key of a table or index, including the salt. */
 #define RC_PHOENIX_MOST_PARTS	64
 
-/* A column of the indexed table.  It is no array, and has no default. */
+/* A column of the indexed table.  Arrays and columns with a default are not supported. */
 typedef struct rc_phoenix_column
 {
 	rc_phoenix_type type;
-	int			length;			/* Or -1. */
-	int			scale;			/* Or -1. */
+	int			length;			/* declared length, or -1 */
+	int			scale;			/* declared scale, or -1 */
 	bool		nullable;
-	bool		descending;		/* In the row key that it is listed for. */
-	int			key_part;		/* Its place in the table's key from 1, with the tenant; 0 for a cell. */
+	bool		descending;		/* DESC in the row key whose `key` array lists this column */
+	int			key_part;		/* position in the table's key from 1, counting the tenant; 0 if not in the key */
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	rc_bytes	index_family;	/* The cell of a covered column in the index. */
+	rc_bytes	index_family;	/* family and qualifier of a covered column in the index */
 	rc_bytes	index_qualifier;
 } rc_phoenix_column;
 
-/* A table or an index, with one cell for each column. */
+/* The layout of a table or index that stores each column in its own cell. */
 typedef struct rc_phoenix_layout
 {
-	rc_bytes	name;			/* As Phoenix calls it. */
+	rc_bytes	name;			/* the name in Phoenix */
 	rc_bytes	hbase_name;
 	rc_bytes	marker_family;
 	int			salt_buckets;
@@ -40,18 +40,18 @@ typedef struct rc_phoenix_layout
 	bool		multi_tenant;
 	bool		wal_disabled;
 	bool		uncovered;
-	const rc_phoenix_column *key;	/* With the tenant, but without the salt. */
+	const rc_phoenix_column *key;	/* the key columns, including the tenant but not the salt */
 	size_t		nkey;
 	const rc_phoenix_column *covered;
 	size_t		ncovered;
 } rc_phoenix_layout;
 
-/* Makes Phoenix's description of these indexes in the host's memory.  Returns false if there is none. */
-extern bool rc_phoenix_index_metadata(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
-									  size_t nindexes, rc_bytes *made);
+/* Builds Phoenix's serialized metadata for these indexes, allocated by the host.  Returns false if out of memory. */
+extern bool rc_phoenix_index_metadata(const rc_host *host, const rc_phoenix_layout *table,
+									  const rc_phoenix_layout *indexes, size_t nindexes, rc_bytes *made);
 
-/* Likewise makes the attributes for rc_write_gate, which contain it. */
-extern bool rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
-										size_t nindexes, rc_bytes *attributes);
+/* Builds the mutation attributes for rc_write_gate, which contain that metadata.  Returns false if out of memory. */
+extern bool rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table,
+										const rc_phoenix_layout *indexes, size_t nindexes, rc_bytes *attributes);
 
 #endif							/* REGIONCLIENT_PHOENIX_INDEX_H */

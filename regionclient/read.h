@@ -1,8 +1,8 @@
 /*
  * read.h
- *		Reading rows: what to read, scanners, many short reads at a time, filters.  Public.
+ *		Reading rows: read specifications, scanners, batches of short reads, and filters.  Public.
  *
- * Comes with regionclient.h, which says the rules.
+ * See regionclient.h for the general rules.
  */
 #ifndef REGIONCLIENT_READ_H
 #define REGIONCLIENT_READ_H
@@ -10,8 +10,8 @@
 #include "host.h"
 
 /*
- * One cell.  The views stay valid as long as the row they came in.  Of what was
- * read, family and qualifier lie side by side: they can be compared at once.
+ * One cell.  Its byte strings are valid as long as its row.  In a cell that was read, the qualifier directly follows
+ * the family in memory, so both can be compared at once.
  */
 typedef struct rc_cell
 {
@@ -37,7 +37,7 @@ typedef struct rc_row
 	size_t		ncells;			/* at least 1 */
 } rc_row;
 
-/* A column wanted in the answer; a whole family when any_qualifier. */
+/* A column to read, or its whole family if any_qualifier is set. */
 typedef struct rc_column
 {
 	rc_bytes	family;
@@ -64,7 +64,7 @@ typedef struct rc_range
 typedef struct rc_read
 {
 	rc_bytes	table;			/* "table" or "namespace:table" */
-	const rc_column *columns;	/* none: every family */
+	const rc_column *columns;	/* ncolumns 0 selects all families */
 	size_t		ncolumns;
 	rc_bytes	filter;			/* an encoded filter (rc_filter_encode), or empty */
 	int64_t		time_from;		/* cells with time_from <= timestamp < time_to */
@@ -72,22 +72,19 @@ typedef struct rc_read
 	int32_t		max_versions;	/* per column, newest first; at least 1 */
 
 	/*
-	 * Delete markers too, and what they and newer versions hide but no
-	 * compaction has dropped yet.  HBase then takes whole families only.
+	 * Raw scan: also return delete markers, and deleted or excess versions that no compaction has dropped yet.  HBase
+	 * then accepts only whole families as columns.
 	 */
 	bool		raw;
 
 	/*
-	 * In place of long values that a MOB family keeps in files of their own, what
-	 * stands for them in its store files, and is all that filters see of them.
+	 * Return MOB references instead of the values in MOB files.  The references are also all that filters see of these
+	 * values.
 	 */
 	bool		references;
-	bool		cache_blocks;	/* keep what is read in the server's block cache */
+	bool		cache_blocks;	/* cache the blocks read in the server's block cache */
 
-	/*
-	 * Where many ranges lie in one region, they may be read by one scan, with a
-	 * MultiRowRangeFilter that jumps from one to the next.
-	 */
+	/* Allow many ranges within one region to be read by a single scan with a MultiRowRangeFilter. */
 	bool		filter_ranges;
 
 	/*
@@ -97,83 +94,82 @@ typedef struct rc_read
 	const rc_range *ranges;
 	size_t		nranges;
 
-	bool		as_listed;		/* ... or single keys in any order, in which their rows come */
+	bool		as_listed;		/* `ranges` are single keys in any order; rows come in that order */
 
 	/*
-	 * Not 0: each row key begins with a salt byte, rc_phoenix_salt of the rest.
-	 * The ranges are of the rest, and rows come in the order of the rest, merged
-	 * from so many buckets.  A row with another salt comes where a range, not a
-	 * key, brings it in.
+	 * If not 0, each row key begins with a salt byte, rc_phoenix_salt of the rest of the key.  The ranges then exclude
+	 * the salt, and rows are merged from all buckets in the order of their unsalted keys.  A row with a wrong salt is
+	 * found by a range, but not by a single key.
 	 */
 	int			salt_buckets;
 
 	/*
-	 * Where more ranges come from when those are used up, in the same order
-	 * (from last to first when reversed); NULL: nowhere.  False: there are no
-	 * more.  It may be asked before the rows of earlier ranges are out, and must
-	 * not wait.  The keys of a range must live as long as the scanner.
+	 * Optional callback that supplies further ranges after `ranges`, continuing their order (descending if reversed),
+	 * and returns false at the end.  It may be called before the rows of earlier ranges are returned, and must not
+	 * wait.  The keys must outlive the scanner.
 	 */
 	bool		(*more_ranges) (void *ctx, rc_range *range);
 	void	   *more_ctx;
 	bool		reversed;		/* ranges, and rows in them, from last to first */
 	uint64_t	limit;			/* rows to deliver in all, 0 = no limit */
-	uint32_t	store_limit;	/* A server may omit a row's cells beyond so many of each family; 0 = no limit. */
-	uint64_t	most_cells;		/* of files, for samples: it ends after so many, seen or not; 0 = no limit */
+	uint32_t	store_limit;	/* cells per row and family beyond which a server may omit cells; 0 = no limit */
+
+	/* for sampling a snapshot: stop after reading this many cells, visible or not; 0 = no limit */
+	uint64_t	most_cells;
 
 	/*
-	 * What the filter lets pass besides what is wanted: rows for which this is
-	 * false are passed over, and are not counted by the limit.  It must neither
-	 * wait nor raise.  NULL: all are wanted.
+	 * Optional client-side filter for rows that the server's filter cannot exclude.  Rows for which it returns false
+	 * are skipped, and do not count toward the limit.  It must neither wait nor raise.
 	 */
 	bool		(*accept) (void *ctx, const rc_row *row);
 	void	   *accept_ctx;
 
-	/* If this returns false for a cell, a snapshot gives its reference in place of a value in a MOB file.  It may be NULL. */
+	/* Optional, for snapshots: if it returns false for a MOB cell, the reference is returned instead of the value. */
 	bool		(*uses_value) (const void *ctx, const rc_cell *cell);
 	const void *uses_value_ctx;
 
 	/*
-	 * Several regions are read at a time, at most scan_concurrency (at least 1)
-	 * on a server, while fewer than scan_window bytes of rows wait for their
-	 * turn or are on their way; 0: one region after the other.
+	 * Regions are read concurrently while fewer than scan_window bytes of rows are buffered or requested, at most
+	 * scan_concurrency (at least 1) on each server.  With 0, regions are read one at a time.
 	 */
 	size_t		scan_window;
-	size_t		fetch_bytes;	/* wanted in one answer if it is less than the client's setting; 0: that setting */
+	size_t		fetch_bytes;	/* target size of a response, if below the client's setting; 0: that setting */
 	int			scan_concurrency;
-	bool		whole;			/* all rows will be taken: no need to begin with a few */
+	bool		whole;			/* all rows will be consumed, so do not start with small batches */
 
 	/*
-	 * Where regions are on many servers, answers are made smaller so that more of them fit into the window.
-	 * If this is not 0, they are not made smaller for more than so many regions at a time.
+	 * When regions are on many servers, responses are made smaller so that more fit into scan_window.  If not 0,
+	 * scan_width caps the number of concurrent regions for which they are shrunk.
 	 */
 	size_t		scan_width;
-	bool		small_rows;		/* Rows come without values, so many keys may be asked for before their size is known. */
+	bool		small_rows;		/* rows have no values, so many keys may be requested before their size is known */
 
 	/*
-	 * Neither the filter nor columns nor times leave out rows, but few: servers
-	 * that answer quickly are spared looking at the clock for each row.
+	 * The filter, columns and time range exclude few rows or none.  Servers that respond quickly are then spared
+	 * checking the clock for each row.
 	 */
 	bool		dense;
 
 	/*
-	 * Rows of different ranges and regions may come in any order, and do once
-	 * scan_window is full; in each region they are in the order of keys.
+	 * Rows of different ranges and regions may be returned in any order, which happens once scan_window is full.
+	 * Within a region they stay in key order.
 	 */
 	bool		any_order;
 
-	/* If not 0, the read fails once a region has not answered for so many ms, in place of operation_timeout. */
+	/* If not 0, replaces operation_timeout: the read fails once a region has not responded for this number of ms. */
 	int			patience;
 
-	/* Then rc_probes does not fail, but ends that range and counts it as skipped. */
+	/* With rc_probes, a range whose region exceeds that timeout is ended and counted as skipped instead of failing. */
 	bool		skips_silent;
 
 	/*
-	 * Empty, or rc_phoenix_index_metadata of one index.  Phoenix's coprocessor then writes the entries for the
-	 * history of the rows, and returns counts in their place.  No range may be a point.  It is not copied.
+	 * Empty, or the rc_phoenix_index_metadata of one index.  Phoenix's coprocessor then writes the index entries for
+	 * all versions of the rows, and returns counts instead of rows.  No range may be a point.  The bytes are not
+	 * copied.
 	 */
 	rc_bytes	rebuilds_index;
 
-	/* The scan names a client version, without which Phoenix logs a warning for each read of its catalog. */
+	/* Send a Phoenix client version, without which Phoenix logs a warning for each read of its catalog. */
 	bool		of_phoenix_catalog;
 } rc_read;
 
@@ -187,17 +183,17 @@ typedef struct rc_scanner rc_scanner;
 typedef struct rc_scanner_stats
 {
 	uint64_t	regions;		/* region scanners opened, or regions asked by Get */
-	uint64_t	rpcs;			/* calls sent for it, without look-ups */
+	uint64_t	rpcs;			/* RPCs sent, excluding region lookups */
 	uint64_t	rows;			/* rows received */
 	uint64_t	cells;			/* cells received */
-	uint64_t	bytes;			/* bytes of its answers */
+	uint64_t	bytes;			/* bytes of responses */
 	uint64_t	retries;		/* calls that had to be made again */
-	uint64_t	timeouts;		/* ... because no answer came in rpc_timeout */
+	uint64_t	timeouts;		/* retries caused by rpc_timeout */
 	uint64_t	skipped;		/* ranges that were given up (see skips_silent) */
-	uint64_t	filtered_ranges;	/* ranges asked for by filters (see filter_ranges) */
-	uint64_t	files;			/* of a snapshot; cells and bytes are then those read from them */
+	uint64_t	filtered_ranges;	/* ranges read through a filter (see filter_ranges) */
+	uint64_t	files;			/* snapshot files opened; `cells` and `bytes` then count file reads */
 	uint64_t	blocks;
-	uint64_t	storage_requests;	/* This and the next are left to the host, which has rc_snapshot_traffic. */
+	uint64_t	storage_requests;	/* this field and the next are set by the host, from rc_snapshot_traffic */
 	uint64_t	storage_bytes;
 } rc_scanner_stats;
 
@@ -213,12 +209,10 @@ extern rc_status rc_scanner_open(rc_client *client, const rc_read *read,
 extern rc_status rc_scanner_next(rc_scanner *scanner, const rc_row **row, rc_error *err);
 
 /*
- * For hosts that wait for several things at once: the same without waiting;
- * RC_AGAIN: nothing to hand out yet.  Then, and before each wait of the host,
- * rc_scanner_watch gives the descriptor that becomes readable when the scanner
- * may get further: by bytes that came, by time, or at once because another
- * scanner's poll has let in what this one waits for.  It is one descriptor for
- * all scanners of a client, and the host does not close it.
+ * For hosts that wait for several things at once.  rc_scanner_poll is rc_scanner_next without waiting, and returns
+ * RC_AGAIN if no row is ready.  Then, and before each wait, call rc_scanner_watch for the descriptor that becomes
+ * readable when the scanner can progress: because bytes arrived, a timer expired, or another scanner's poll has
+ * already received its response.  All scanners of a client share that descriptor, and the host must not close it.
  */
 extern rc_status rc_scanner_poll(rc_scanner *scanner, const rc_row **row, rc_error *err);
 extern rc_status rc_scanner_watch(rc_scanner *scanner, int *fd, rc_error *err);
@@ -233,21 +227,19 @@ extern void rc_scanner_get_stats(const rc_scanner *scanner, rc_scanner_stats *st
 extern void rc_scanner_close(rc_scanner *scanner, bool cancelled);
 
 /*
- * Many short reads of one table at a time: the first rows of each range of a
- * read (read->limit of them, 0: all; the last rows where it is reversed), with
- * several calls in flight.  Up to 100 rows of a range in one region are one
- * call.  The ranges must not be empty.
+ * A batch of short reads of one table, with several RPCs in flight.  Returns the first read->limit rows of each range
+ * (all if 0; the last rows if reversed).  Up to 100 rows of a range in one region take one RPC.  The ranges must not
+ * be empty.
  */
 typedef struct rc_probes rc_probes;
 
-/* Makes them; no I/O.  in_flight: ranges that are read at a time. */
+/* Creates the batch, without I/O.  in_flight is the number of ranges read concurrently. */
 extern rc_status rc_probes_open(rc_client *client, const rc_read *read, int in_flight,
 								rc_probes **probes, rc_error *err);
 
 /*
- * The next row, and in which range it is (by its place in read->ranges), in the
- * order of the read; *row = NULL at the end.  Row and errors as those of
- * rc_scanner_next.
+ * Gets the next row, in the order of the read, and the index of its range in read->ranges.  *row is NULL at the end.
+ * Row lifetime and errors are as in rc_scanner_next.
  */
 extern rc_status rc_probes_next(rc_probes *probes, size_t *range, const rc_row **row,
 								rc_error *err);
@@ -257,16 +249,16 @@ extern void rc_probes_get_stats(const rc_probes *probes, rc_scanner_stats *stats
 extern void rc_probes_close(rc_probes *probes, bool cancelled);
 
 /*
- * A number that region servers compute of the rows of a read, by HBase's own endpoint
- * AggregateService, which tables may lack: RC_NO_SUCH_SERVICE.  Each range of the read
- * is asked for by itself, several at a time, region by region; salted keys and ranges
- * without end are the caller's to make.  No column of the read may have an empty name.
+ * An aggregate that region servers compute over the rows of a read, with HBase's coprocessor endpoint
+ * AggregateService.  A table without it gives RC_NO_SUCH_SERVICE.  Each range is requested separately, region by
+ * region, several at a time.  The caller must expand salted keys and unbounded ranges itself.  No column of the read
+ * may have an empty name.
  */
 typedef enum rc_aggregate_kind
 {
-	RC_AGGREGATE_ROWS,			/* how many rows have cells of the read */
+	RC_AGGREGATE_ROWS,			/* number of rows that have a cell selected by the read */
 
-	/* of the cells of the read's only column that have eight bytes, as signed numbers */
+	/* Aggregates of the 8-byte cells of the read's only column, as signed integers */
 	RC_AGGREGATE_MIN,
 	RC_AGGREGATE_MAX,
 	RC_AGGREGATE_SUM			/* in each region modulo 2^64 */
@@ -275,14 +267,14 @@ typedef enum rc_aggregate_kind
 typedef struct rc_aggregate rc_aggregate;
 
 /*
- * Makes it; no I/O.  `take` gets the number of each part of the rows that has some, in
- * any order; it must neither wait nor raise.
+ * Creates the aggregate, without I/O.  `take` receives the partial result for each non-empty part of the rows, in any
+ * order; it must neither wait nor raise.
  */
 extern rc_status rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind,
 								   void (*take) (void *ctx, int64_t value), void *ctx,
 								   rc_aggregate **aggregate, rc_error *err);
 
-/* Runs to its end.  After an error other than RC_INTERRUPTED only closing may follow. */
+/* Runs the aggregate to completion.  After an error other than RC_INTERRUPTED, only rc_aggregate_close may follow. */
 extern rc_status rc_aggregate_run(rc_aggregate *aggregate, rc_error *err);
 extern void rc_aggregate_get_stats(const rc_aggregate *aggregate, rc_scanner_stats *stats);
 
@@ -312,25 +304,23 @@ extern rc_filter *rc_filter_family(const rc_host *host, rc_compare op, rc_bytes 
 extern rc_filter *rc_filter_qualifier(const rc_host *host, rc_compare op, rc_bytes qualifier);
 
 /*
- * Whole rows, by the newest version of one column, which must be among the
- * columns of the read: "cell op value", whether its cell begins with a prefix,
- * whether it stands for a long value that a MOB family keeps in a file of its
- * own or not, or whether the row has such a cell.  Rows without the cell pass
- * unless filter_if_missing; none begins with a prefix, or is one or the other.  In a list they come
- * before all filters that drop cells.
+ * The rc_filter_column_* filters select whole rows by the newest version of one column, which must be among the read's
+ * columns.  They test "cell op value", whether the cell begins with a prefix, whether it is a MOB reference, or
+ * whether it exists.  A row without the cell passes the comparison unless filter_if_missing, and fails the prefix test
+ * and both MOB tests.  In a list, these filters must precede all filters that drop cells.
  */
 extern rc_filter *rc_filter_column_value(const rc_host *host, rc_bytes family,
 										 rc_bytes qualifier, rc_compare op, rc_bytes value,
 										 bool filter_if_missing);
 extern rc_filter *rc_filter_column_prefix(const rc_host *host, rc_bytes family,
 										  rc_bytes qualifier, rc_bytes prefix);
-/* The value or a prefix, as one filter: a list costs servers more than both. */
+/* Matches a cell that equals `value` or begins with `prefix`.  One filter costs servers less than a list of two. */
 extern rc_filter *rc_filter_column_either(const rc_host *host, rc_bytes family, rc_bytes qualifier,
 										  rc_bytes value, rc_bytes prefix);
 
 /*
- * Whether a cell, or the row's key, has a place that a pattern of java.util.regex
- * describes, to which each byte is a character.
+ * Test whether a cell's value, or the row key, contains a match of a java.util.regex pattern.  Each byte counts as one
+ * character.
  */
 extern rc_filter *rc_filter_column_pattern(const rc_host *host, rc_bytes family, rc_bytes qualifier,
 										   const char *pattern, bool matches);
@@ -341,29 +331,27 @@ extern rc_filter *rc_filter_column_exists(const rc_host *host, rc_bytes family,
 										  rc_bytes qualifier, bool exists);
 
 /*
- * Rows whose newest cells in n columns, ascending by family and qualifier, have
- * these values: families, qualifiers and values of the cells are looked at.
- * Drops most cells of the row, so in a list it comes last.  A list of n filters
- * says the same, but the server tests each cell by all of them; here by some
- * times log n.
+ * Selects rows whose newest cells in n columns have the given values.  `cells` must be sorted by family and qualifier;
+ * only these two and the value are used.  The filter drops most cells of the row, so it must be last in a list.  A
+ * list of n filters would be equivalent, but costs the server n tests for each cell instead of O(log n).
  */
 extern rc_filter *rc_filter_has_cells(const rc_host *host, const rc_cell *cells, size_t n);
 
 /*
- * Of a row with this column the cells that have its time, and so the column itself.  In a
- * list with others it is what is left of the row.
+ * DependentColumnFilter: of a row that has this column, keeps the cells with the column's timestamp, including the
+ * column itself.  In a list, this determines which cells of the row remain.
  */
 extern rc_filter *rc_filter_of_one_time(const rc_host *host, rc_bytes family, rc_bytes qualifier);
 
-/* Of each column the newest version that is read, without so many columns that come to it first. */
+/* ColumnPaginationFilter: keeps the newest version read of each column, skipping the first `before` columns it sees. */
 extern rc_filter *rc_filter_columns_after(const rc_host *host, int32_t before);
 
 /* Cells that have one of these timestamps. */
 extern rc_filter *rc_filter_timestamps(const rc_host *host, const int64_t *times, size_t n);
 
 /*
- * Rows in which every cell passes the test, of which it takes ownership as a list does.  It sees
- * older versions too, unless rc_filter_columns_after follows it in a list.
+ * SkipFilter: selects rows in which every cell passes `test`, of which it takes ownership.  It tests older versions
+ * too, unless rc_filter_columns_after follows it in a list.
  */
 extern rc_filter *rc_filter_every_cell(const rc_host *host, rc_filter *test);
 
@@ -371,10 +359,10 @@ extern rc_filter *rc_filter_every_cell(const rc_host *host, rc_filter *test);
 extern rc_filter *rc_filter_list(const rc_host *host, bool must_pass_all,
 								 rc_filter **children, size_t nchildren);
 
-/* *encoded is memory of the host's alloc, to be freed by the caller. */
+/* Serializes a filter.  *encoded is allocated by the host, and the caller frees it. */
 extern rc_status rc_filter_encode(const rc_filter *filter, rc_bytes *encoded);
 
-/* The same for a class without arguments. */
+/* Serializes a filter of a Java class that takes no arguments, like rc_filter_encode. */
 extern rc_status rc_filter_encode_class(const rc_host *host, const char *java_class, rc_bytes *encoded);
 extern void rc_filter_free(rc_filter *filter);
 

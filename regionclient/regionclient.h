@@ -1,10 +1,9 @@
 /*
  * regionclient.h
- *		The public header of regionclient, a client for Apache HBase in C.  It
- *		takes in host.h (errors, the embedding program, the client), security.h (Kerberos,
- *		TLS), read.h (rows), write.h (mutations), manage.h (tables and servers), peer.h
- *		and changes.h (replication), capability.h (older releases), storage.h (files),
- *		snapshot.h (their rows), avro.h (Avro files) and encode.h (values).
+ *		The public header of regionclient, a client for Apache HBase in C.  It includes host.h (errors, the embedding
+ *		program, the client), security.h (Kerberos, TLS), read.h (rows), write.h (mutations), manage.h (tables and
+ *		servers), peer.h and changes.h (replication), capability.h (older releases), storage.h (files), snapshot.h
+ *		(rows of snapshots), avro.h (Avro files) and encode.h (values).
  *
  * regionclient finds regions through ZooKeeper and hbase:meta, speaks HBase's
  * RPC (protobuf frames and KeyValue cell blocks) over TCP, and hands out rows

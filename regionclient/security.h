@@ -1,28 +1,28 @@
 /*
  * security.h
- *		Connections to secured clusters: what is wanted of them, and how they are.
- *		Public; comes with regionclient.h.
+ *		The security settings of a client, and the security state of its connections.  Public; see regionclient.h for
+ *		the general rules.
  *
- * Kerberos and TLS are in a library of their own, htable_secure, so that a process
- * that uses neither has neither loaded.  The host loads it and hands it over here.
+ * Kerberos and TLS are in a separate library, htable_secure, so that a process that uses neither does not load them.
+ * The host loads that library, and passes it in rc_security.library.
  */
 #ifndef REGIONCLIENT_SECURITY_H
 #define REGIONCLIENT_SECURITY_H
 
 #include "host.h"
 
-/* htable_secure's contents, for what links it. */
+/* The function table of htable_secure, for programs that link it directly. */
 extern const struct rc_secure_library rc_secure;
 
-/* What Kerberos does for the bytes of a connection: hbase.rpc.protection. */
+/* SASL quality of protection, as in hbase.rpc.protection. */
 typedef enum rc_protection
 {
-	RC_PROTECTION_AUTHENTICATION,	/* nothing: it only says who is there */
-	RC_PROTECTION_INTEGRITY,	/* they are signed */
-	RC_PROTECTION_PRIVACY		/* and encrypted */
+	RC_PROTECTION_AUTHENTICATION,	/* authentication only */
+	RC_PROTECTION_INTEGRITY,	/* messages are signed */
+	RC_PROTECTION_PRIVACY		/* messages are signed and encrypted */
 } rc_protection;
 
-/* "authentication", "integrity" or "privacy" */
+/* Returns "authentication", "integrity" or "privacy". */
 extern const char *rc_protection_name(rc_protection protection);
 
 /* Part of rc_config; strings are copied, NULL where not given. */
@@ -32,14 +32,14 @@ typedef struct rc_security
 
 	bool		kerberos;
 	const char *keytab;			/* path */
-	const char *principal;		/* whose key is in it, and who logs in */
-	const char *service_principal;	/* of HBase's servers, as "hbase/_HOST@REALM" */
-	const char *master_principal;	/* of its masters, where that differs */
+	const char *principal;		/* client principal, whose key is in the keytab */
+	const char *service_principal;	/* principal of HBase's servers, e.g. "hbase/_HOST@REALM" */
+	const char *master_principal;	/* principal of the masters, if it differs */
 	const char *ticket_program; /* absolute path of htable_ticket */
-	rc_protection protection;	/* the least that is accepted */
+	rc_protection protection;	/* weakest acceptable protection */
 
 	bool		tls;
-	const char *tls_ca;			/* paths; NULL: the authorities that the system trusts */
+	const char *tls_ca;			/* path of the CA file; NULL means the system's CAs */
 	const char *tls_cert;
 	const char *tls_key;
 } rc_security;
@@ -56,7 +56,7 @@ typedef struct rc_security_state
 	char		tls_cipher[64];
 } rc_security_state;
 
-/* The state of a client's nth connection that is in use; false: it has fewer. */
+/* Describes the client's nth established connection.  Returns false if it has fewer. */
 extern bool rc_client_describe_link(const rc_client *client, int n, rc_security_state *state);
 
 #endif							/* REGIONCLIENT_SECURITY_H */

@@ -1,12 +1,12 @@
 /*
  * snapshot.h
- *		Reading a snapshot from its files, without any server.  Public; comes with
- *		regionclient.h, which says the rules.
+ *		Reads a snapshot directly from its files, without any server.  Public; see regionclient.h for the general
+ *		rules.
  *
- * A client with rc_config.snapshot has one table, that of the snapshot.  Once it is loaded, scanners, walks over
- * regions, rc_admin_describe_table, rc_admin_describe_families and what is declared here work on it; nothing
- * else may be used.  Its reads take no filter and are not reversed.  It waits by the client of its storage, and
- * RC_INTERRUPTED also comes every few blocks.
+ * A client with rc_config.snapshot has one table, that of the snapshot.  Once it is loaded, it supports scanners,
+ * region walks, rc_admin_describe_table, rc_admin_describe_families and the functions declared here, and nothing else.
+ * Reads cannot be filtered or reversed.  The client waits through its storage's client, and also returns
+ * RC_INTERRUPTED every few blocks.
  */
 #ifndef REGIONCLIENT_SNAPSHOT_H
 #define REGIONCLIENT_SNAPSHOT_H
@@ -17,39 +17,41 @@
 /* The storage and the name must live as long as the client. */
 typedef struct rc_snapshot_config
 {
-	rc_client  *storage;		/* Its URL is the directory that has .hbase-snapshot. */
+	rc_client  *storage;		/* client whose URL is the directory that contains .hbase-snapshot */
 	const char *name;
-	int64_t		now;			/* ms since 1970, by which cells expire */
+	int64_t		now;			/* current time for TTLs, in ms since 1970 */
 	uint32_t	(*crc32c) (const void *data, size_t len);
-	bool		uses_cache;		/* The storage's client keeps the manifest and the indexes for later snapshots. */
+	bool		uses_cache;		/* cache the manifest and indexes in the storage's client */
 	bool		uses_bloom_filters;
-	bool		rows_expire;	/* The host lets whole rows expire, so a table of Apache Phoenix is read as Phoenix has HBase read it. */
+
+	/* The host expires whole rows itself, so a Phoenix table is read without TTL and VERSIONS, as Phoenix reads it. */
+	bool		rows_expire;
 } rc_snapshot_config;
 
 typedef struct rc_snapshot rc_snapshot;
 
-/* NULL: the client speaks to servers. */
+/* Returns the client's snapshot, or NULL if the client is connected to a cluster. */
 extern rc_snapshot *rc_client_snapshot(const rc_client *client);
 
-/* Reads the manifest, or takes it from the cache.  It must succeed once before anything else is done. */
+/* Reads the manifest, or takes it from the cache.  It must succeed once before the snapshot is used. */
 extern rc_status rc_snapshot_load(rc_snapshot *snapshot, rc_error *err);
 
-/* Returns what the snapshot has asked of a remote storage. */
+/* Returns the counts of the snapshot's requests to a remote storage. */
 extern const rc_traffic *rc_snapshot_traffic(const rc_snapshot *snapshot);
 
 /*
- * Makes the snapshot fit for estimates only.  From then on it looks into the largest few files of each family, and
- * passes over what it cannot read, or does not get within so many ms from now.
+ * Restricts the snapshot to estimates.  From then on it opens only the few largest files of each family, and ignores
+ * files that it cannot read, or does not receive within timeout_ms from now.
  */
-extern void rc_snapshot_skim(rc_snapshot *snapshot, int patience);
+extern void rc_snapshot_skim(rc_snapshot *snapshot, int timeout_ms);
 
-/* Returns a number that stays the same while the cache has the manifest.  It is 0 once something was passed over. */
+/* Returns a number that identifies the cached manifest, or 0 if it is not cached or a failure was ignored. */
 extern uint64_t rc_snapshot_serial(const rc_snapshot *snapshot);
 
-/* Returns what a column family has that only HBase reads, or NULL. */
+/* Returns the name of an attribute that makes the family readable only by HBase, or NULL. */
 extern const char *rc_snapshot_obstacle(const rc_family_desc *family);
 
-/* From now on, reads and descriptors leave such families out. */
+/* Makes later reads and descriptors omit the families that rc_snapshot_obstacle rejects. */
 extern void rc_snapshot_omit_refused(rc_snapshot *snapshot);
 
 typedef struct rc_snapshot_info
@@ -61,7 +63,9 @@ typedef struct rc_snapshot_info
 
 extern const rc_snapshot_info *rc_snapshot_about(const rc_snapshot *snapshot);
 
-/* Regions are numbered in the order of their keys, and leave no gap. */
+/*
+ * Return a region's key range, and the index of the region that contains a key.  Regions are sorted and leave no gap.
+ */
 extern const rc_range *rc_snapshot_region(const rc_snapshot *snapshot, size_t region);
 extern size_t rc_snapshot_find(const rc_snapshot *snapshot, rc_bytes key);
 
@@ -69,25 +73,26 @@ extern size_t rc_snapshot_find(const rc_snapshot *snapshot, rc_bytes key);
 extern rc_status rc_snapshot_describe(const rc_snapshot *snapshot, const rc_host *host, rc_table_desc **desc,
 									  rc_error *err);
 
-/* What files hold by their own counts: with old versions and delete markers, in whole blocks. */
+/* A size estimate from the files' metadata.  It includes old versions and delete markers, and counts whole blocks. */
 typedef struct rc_weight
 {
 	double		cells;
 	double		bytes;			/* as if neither encoded nor compressed */
-	bool		partial;		/* Some files were only taken to be like the others. */
+	bool		partial;		/* some files were extrapolated instead of opened */
 } rc_weight;
 
-/* Requests what weighing the read will need of a remote storage, so that several regions arrive side by side. */
+/* Prefetches the remote metadata that rc_snapshot_weigh needs, so that several regions are fetched concurrently. */
 extern void rc_snapshot_expect(rc_snapshot *snapshot, const rc_read *read);
 
-/* Of the families of a read and its one range, which lies inside a region.  Reads only indexes. */
+/* Estimates the size of a read's families in its only range, which must be within one region.  Reads only indexes. */
 extern rc_status rc_snapshot_weigh(rc_snapshot *snapshot, const rc_read *read, rc_weight *weight, rc_error *err);
 
 /*
- * Where the block begins that has the cell with this number, of those that were weighed; for
- * a greater number the last row.  The key may lie outside the range, and need be no row's.
- * Valid until the next call.
+ * Gets the start key of the block that contains cell number `cell` of those that rc_snapshot_weigh counts, or the last
+ * row key if the number is higher.  The key may lie outside the range, and may not belong to any row.  It is valid
+ * until the next call.
  */
-extern rc_status rc_snapshot_place(rc_snapshot *snapshot, const rc_read *read, double cell, rc_bytes *key, rc_error *err);
+extern rc_status rc_snapshot_place(rc_snapshot *snapshot, const rc_read *read, double cell,
+								   rc_bytes *key, rc_error *err);
 
 #endif							/* REGIONCLIENT_SNAPSHOT_H */

@@ -1,8 +1,8 @@
 /*
  * write.h
- *		Writing: mutations of rows, some under conditions, many at a time.  Public.
+ *		Writing rows: batches of mutations, with or without conditions.  Public.
  *
- * Comes with regionclient.h, which says the rules.
+ * See regionclient.h for the general rules.
  */
 #ifndef REGIONCLIENT_WRITE_H
 #define REGIONCLIENT_WRITE_H
@@ -21,12 +21,10 @@ typedef enum rc_mutation_kind
 } rc_mutation_kind;
 
 /*
- * A change of one row: at least one cell.  Of a cell its row is not looked at;
- * its type is looked at in an RC_DELETE only, where it is one of the four of
- * delete markers.  A marker RC_CELL_DELETE must have a timestamp, since without
- * one the server reads before it writes; of a family's marker the qualifier is
- * empty; markers have no values.  The values of an RC_INCREMENT are amounts,
- * 8 bytes as rc_binary_put_int64 writes them, and its timestamps are
+ * A change of one row, with at least one cell.  The cells' `row` is ignored.  Their `type` matters only in an
+ * RC_DELETE, where it is one of the four delete marker types.  Markers have no value, and family markers have an empty
+ * qualifier.  An RC_CELL_DELETE marker needs a timestamp, since the server would otherwise read before it writes.  In
+ * an RC_INCREMENT the values are 8-byte amounts as from rc_binary_put_int64, and the timestamps are
  * RC_TIMESTAMP_LATEST.
  */
 typedef struct rc_mutation
@@ -34,7 +32,7 @@ typedef struct rc_mutation
 	rc_mutation_kind kind;
 	const rc_cell *cells;
 	size_t		ncells;
-	int64_t		ttl;			/* RC_PUT, RC_INCREMENT: ms from the cells' timestamps; 0: none */
+	int64_t		ttl;			/* RC_PUT, RC_INCREMENT: cell TTL in ms; 0 for none */
 } rc_mutation;
 
 typedef enum rc_condition_kind
@@ -43,14 +41,14 @@ typedef enum rc_condition_kind
 	RC_CONDITION_ABSENT,		/* the column has no cell, or its newest one is empty */
 	RC_CONDITION_PRESENT,		/* the column's newest cell has a value that is not empty */
 	RC_CONDITION_EMPTY,			/* The column has a cell, and its newest one is empty. */
-	RC_CONDITION_COMPARE,		/* "newest cell op value"; a missing cell passes no op */
+	RC_CONDITION_COMPARE,		/* "newest cell op value"; false if the cell is missing */
 	RC_CONDITION_FILTER			/* the row has a cell and passes the filter */
 } rc_condition_kind;
 
 /*
- * What must hold of the row, at the moment it is changed and under its lock.
- * HBase does not tell an empty value from none, so `value` must not be empty.
- * A server that cannot test it is never sent the action: that fails with RC_TOO_OLD.
+ * A condition that the row must satisfy, tested under its lock when it is changed.  HBase does not distinguish an
+ * empty value from a missing one, so `value` must not be empty.  An action whose condition the server cannot test is
+ * not sent, and fails with RC_TOO_OLD.
  */
 typedef struct rc_condition
 {
@@ -60,14 +58,15 @@ typedef struct rc_condition
 	rc_compare	op;				/* COMPARE */
 	rc_bytes	value;
 	rc_bytes	filter;			/* FILTER: encoded by rc_filter_encode */
-	int64_t		time_from;		/* cells with time_from <= timestamp < time_to count; */
-	int64_t		time_to;		/* ... both 0: all */
+	int64_t		time_from;		/* only cells with time_from <= timestamp < time_to count */
+	int64_t		time_to;		/* time_from and time_to both 0: all cells count */
 } rc_condition;
 
 /*
- * Whether an action goes with others of its region into one call of HBase's MultiRowMutationEndpoint, which applies all
- * or none.  Such an action has no Increment and no group.  Unlike checkAndMutate, the endpoint does not raise the time
- * of a Put to that of a tested cell.  Without the endpoint, or if it would ignore conditions, each action goes alone.
+ * Whether an action is sent with others of its region in one call of HBase's MultiRowMutationEndpoint, which applies
+ * all or none.  Such an action has no Increment and no group.  Unlike checkAndMutate, the endpoint does not raise a
+ * Put's timestamp to that of a tested cell.  If the endpoint is missing or would ignore conditions, each action is
+ * sent alone.
  */
 typedef enum rc_joining
 {
@@ -75,13 +74,14 @@ typedef enum rc_joining
 	RC_JOIN_FOR_SPEED,			/* If the call is refused, each action is sent again alone. */
 
 	/*
-	 * The actions of a region share their outcome, up to the limits below, and the first RC_FAILED halts the writer.
-	 * Between two flushes all actions must be of this kind, with ascending keys.  They may lack mutations; such a one
-	 * counts as applied, untested, unless it shares a call with a mutation.
+	 * The actions of a region share one outcome, up to RC_JOINT_ROWS and RC_JOINT_BYTES, and the first RC_FAILED halts
+	 * the writer.  Between two flushes all actions must be of this kind, with ascending keys.  An action may have no
+	 * mutations; it then counts as applied without a test, unless it shares a call with a mutation.
 	 */
 	RC_JOIN_ATOMICALLY
 } rc_joining;
 
+/* Maximum rows and bytes in one call of MultiRowMutationEndpoint. */
 #define RC_JOINT_ROWS	5000
 #define RC_JOINT_BYTES	((size_t) 8 * 1024 * 1024)
 
@@ -93,9 +93,8 @@ typedef enum rc_endpoint_state
 } rc_endpoint_state;
 
 /*
- * What is done to one row, as a whole or not at all.  Several mutations are
- * applied in their order at one moment (RowMutations), so that a Put survives
- * the marker before it.
+ * An atomic change of one row.  Several mutations are applied in order at one instant (RowMutations), so that a Put
+ * survives a delete marker that precedes it.
  */
 typedef struct rc_action
 {
@@ -105,36 +104,32 @@ typedef struct rc_action
 	rc_condition condition;
 
 	/*
-	 * It may be applied twice with no other effect than once (explicit
-	 * timestamps, no Increment): then it is sent again after a connection was
-	 * cut or a call got no answer.  A condition is tested again, too, and says
-	 * nothing when it is false then: RC_UNKNOWN.  An Increment alone in its
-	 * action is sent again whatever this says, as long as its region was not
-	 * opened anew: the server knows it by its nonce.  Under a condition that
-	 * needs RC_CAN_ATOMIC_NONCES.
+	 * The action is idempotent (explicit timestamps, no Increment), so it is resent after a lost connection or a
+	 * timeout.  Its condition is then tested again, and if it is false the outcome is RC_UNKNOWN.  An action that is a
+	 * single Increment is resent regardless of this flag, unless its region was reopened, because the server
+	 * recognizes its nonce; with a condition, that requires RC_CAN_ATOMIC_NONCES.
 	 */
 	bool		resend;
 
 	/*
-	 * Actions on one row that follow each other and have the same group need no
-	 * order: none writes a cell that another writes, or that another's condition
-	 * looks at.  0: it needs its place.
+	 * Consecutive actions on one row with the same nonzero group may be applied in any order: none writes a cell that
+	 * another writes or tests.  With 0, the action keeps its order.
 	 */
 	uint64_t	group;
 	rc_joining	joining;
-	uint32_t	rows;			/* how many it counts for in rc_writer_stats; 0: one */
-	bool		want_result;	/* rc_writer_next gives its result also when it was applied */
-	uint64_t	tag;			/* the caller's, comes back with the result */
+	uint32_t	rows;			/* number of rows it counts as in rc_writer_stats; 0 means 1 */
+	bool		want_result;	/* return a result from rc_writer_next even if it is applied */
+	uint64_t	tag;			/* chosen by the caller, and returned in the result */
 } rc_action;
 
-/* Each action added has just one of these in the end. */
+/* The final outcome of an action; each action gets exactly one. */
 typedef enum rc_outcome
 {
 	RC_APPLIED,
-	RC_REFUSED,					/* its condition did not hold: not applied */
-	RC_FAILED,					/* an error; surely not applied */
-	RC_UNKNOWN,					/* an error; applied or not, nobody knows */
-	RC_NOT_SENT					/* rc_writer_halt came before; surely not applied */
+	RC_REFUSED,					/* not applied, because its condition was false */
+	RC_FAILED,					/* not applied, because of an error */
+	RC_UNKNOWN,					/* an error occurred, and the action may have been applied */
+	RC_NOT_SENT					/* not applied, because rc_writer_halt came first */
 } rc_outcome;
 
 typedef struct rc_result
@@ -142,62 +137,63 @@ typedef struct rc_result
 	uint64_t	tag;
 	rc_bytes	row;
 	rc_outcome	outcome;
-	const rc_error *error;		/* of RC_FAILED and RC_UNKNOWN, else NULL */
-	const rc_cell *cells;		/* what an Increment made of its cells, when RC_APPLIED */
+	const rc_error *error;		/* set for RC_FAILED and RC_UNKNOWN, else NULL */
+	const rc_cell *cells;		/* new values of an applied Increment */
 	size_t		ncells;
 	uint64_t	joint_call;		/* Number of the endpoint's call that last carried the action, or 0. */
-	bool		was_wanted;		/* The action has had want_result. */
-	bool		too_old;		/* It has failed because a server of HBase 2 lacks what it needs. */
+	bool		was_wanted;		/* the action's want_result */
+	bool		too_old;		/* failed because an HBase 2 server lacks a required capability */
 } rc_result;
 
 typedef enum rc_durability		/* values as on the wire */
 {
-	RC_DURABILITY_USE_DEFAULT = 0,	/* the table's */
+	RC_DURABILITY_USE_DEFAULT = 0,	/* the table's setting */
 	RC_DURABILITY_SKIP_WAL = 1,
 	RC_DURABILITY_ASYNC_WAL = 2,
 	RC_DURABILITY_SYNC_WAL = 3,
 	RC_DURABILITY_FSYNC_WAL = 4
 } rc_durability;
 
-/* The host's last word on each call that writes, also on a repeated one.  It must outlive its users. */
+/* The host's hook for approving each write RPC, including retries.  It must outlive the writers that use it. */
 typedef struct rc_write_gate
 {
-	/* If this holds the call back, the host must interrupt the next wait. */
+	/* Returns whether the RPC may be sent now.  After returning false, the host must interrupt the next wait. */
 	bool		(*may_send) (void *ctx);
 	void	   *ctx;
-	const rc_bytes *attributes; /* Encoded attributes, which all mutations of the call get as they are then. */
+	const rc_bytes *attributes; /* encoded attributes for all mutations, read when the RPC is sent */
 } rc_write_gate;
 
-/* How a writer sends; 0 stands for the default of each number. */
+/* The settings of a writer.  0 selects the default of a number. */
 typedef struct rc_writer_config
 {
 	rc_durability durability;
-	size_t		batch_bytes;	/* of one Multi; 512 KiB */
-	size_t		batch_actions;	/* of one Multi; 4000 (servers warn from 5000 on) */
-	int			in_flight;		/* Multis at a time on one server; 4 */
-	size_t		window_bytes;	/* actions without an outcome; 8 MiB */
-	size_t		max_cell_size;	/* bytes of a whole cell; 10 MiB, as servers have it */
+	size_t		batch_bytes;	/* bytes per Multi; default 512 KiB */
+	size_t		batch_actions;	/* actions per Multi; default 4000 (servers warn from 5000 on) */
+	int			in_flight;		/* concurrent Multis per server; default 4 */
+	size_t		window_bytes;	/* bytes of actions without an outcome; default 8 MiB */
+	size_t		max_cell_size;	/* bytes of a whole cell; default 10 MiB, as on servers */
 	bool		all_results;	/* rc_writer_next gives the results of all actions, wanted or not. */
-	const rc_write_gate *gate;	/* NULL means that there is none. */
-	rc_endpoint_state endpoint; /* What the host knows of the table.  The writer asks when it first could join actions. */
+	const rc_write_gate *gate;	/* may be NULL */
+
+	/*
+	 * Whether the table has MultiRowMutationEndpoint.  If unknown, the writer checks when it could first join actions.
+	 */
+	rc_endpoint_state endpoint;
 } rc_writer_config;
 
 /*
- * A writer takes actions on one table, sends them as Multis to the servers of
- * their rows, several at a time, and tells what became of each.  Actions on
- * one row take effect in the order they were added, the next when the one
- * before has its outcome, whatever that is; those on different rows, and those
- * of one group, in any order.  Failures that pass (regions that move, servers
- * that are busy) are tried again within operation_timeout, as long as it is sure
- * that nothing was applied, or as rc_action.resend allows.  A region that is
- * busy, or closes, may have applied some of several plain actions when it refuses
- * them: they are sent again, too, and unknown, not failed, when that does not help.
+ * A writer accepts actions on one table, sends them to their region servers in concurrent Multis, and reports each
+ * outcome.  Actions on one row take effect in the order added, each after the previous one has an outcome of any kind;
+ * actions on different rows, or of one group, in any order.  Transient failures (moving regions, busy servers) are
+ * retried within operation_timeout if certainly nothing was applied, or if rc_action.resend allows it.  A busy or
+ * closing region may have applied some of several unconditional actions when it rejects them.  These are resent too,
+ * and end as RC_UNKNOWN rather than RC_FAILED if that does not succeed.
  */
 typedef struct rc_writer rc_writer;
 
 /*
- * Actions, by the rows that they count for, and always added = applied + refused
- * + failed + unknown + not_sent + in_flight + waiting.
+ * Counters of a writer.  Actions are weighted by rc_action.rows.  At all times, added = applied + refused + failed +
+ * unknown + not_sent + in_flight + waiting.
  */
 typedef struct rc_writer_stats
 {
@@ -207,26 +203,25 @@ typedef struct rc_writer_stats
 	uint64_t	failed;
 	uint64_t	unknown;
 	uint64_t	not_sent;
-	uint64_t	in_flight;		/* sent, no outcome yet: unknown, were it to end now */
+	uint64_t	in_flight;		/* sent, without an outcome; unknown if the writer stopped now */
 	uint64_t	waiting;		/* no outcome yet, and surely not applied */
 
-	uint64_t	mutations;		/* of the actions applied */
-	uint64_t	cells;			/* of the actions applied */
+	uint64_t	mutations;		/* mutations in applied actions */
+	uint64_t	cells;			/* cells in applied actions */
 	uint64_t	rpcs;			/* Multis sent */
 	uint64_t	retries;		/* Multis some of whose actions had to be sent again */
-	uint64_t	bytes;			/* of requests */
+	uint64_t	bytes;			/* bytes of requests */
 } rc_writer_stats;
 
-/* Makes the writer; no I/O.  Copies what it is given. */
+/* Creates a writer, without I/O.  The arguments are copied. */
 extern rc_status rc_writer_open(rc_client *client, rc_bytes table, const rc_writer_config *config,
 								rc_writer **writer, rc_error *err);
 
 /*
- * Takes an action, copying it, and sends what is due.  Waits while the window
- * is full.  RC_OK: it was added, and what becomes of it is told by its result.
- * Anything else: it was not added.  RC_INTERRUPTED: call again with the same.
- * RC_INVALID, RC_TOO_LARGE: HBase takes no such row, cell or condition.
- * RC_NO_MEMORY.  The writer lives on after each of them.
+ * Adds a copy of an action, and sends batches that are due.  Waits while the window is full.  RC_OK means that the
+ * action was added, and its result will give the outcome.  Otherwise it was not added, and the writer remains usable:
+ * repeat the call after RC_INTERRUPTED; RC_INVALID or RC_TOO_LARGE means that HBase would reject the row, a cell or
+ * the condition; RC_NO_MEMORY is possible, too.
  */
 extern rc_status rc_writer_add(rc_writer *writer, const rc_action *action, rc_error *err);
 
@@ -234,34 +229,31 @@ extern rc_status rc_writer_add(rc_writer *writer, const rc_action *action, rc_er
 extern rc_status rc_writer_check(const rc_writer *writer, const rc_action *action, rc_error *err);
 
 /*
- * The next result that is there, without waiting; NULL: none now.  Valid until
- * the next call on the writer.  Given are all results but those of actions
- * that were applied and did not want one.  They are kept until they are taken.
+ * Returns the next available result without waiting, or NULL.  It is valid until the next call on the writer.  Results
+ * are kept until fetched; applied actions without want_result have none.
  */
 extern const rc_result *rc_writer_next(rc_writer *writer);
 
 /*
- * Sends all that was added, and waits until each action has its outcome.
- * RC_OK, also when actions failed; RC_INTERRUPTED: call again to go on.
+ * Sends all added actions, and waits until each has an outcome.  Returns RC_OK even if actions failed.  Repeat the
+ * call after RC_INTERRUPTED.
  */
 extern rc_status rc_writer_flush(rc_writer *writer, rc_error *err);
 
-/* Returns what is known of the table's endpoint by now. */
+/* Returns whether the table has MultiRowMutationEndpoint, as far as the writer knows. */
 extern rc_endpoint_state rc_writer_endpoint(const rc_writer *writer);
 
 /*
- * Nothing is sent any more: actions that wait are RC_NOT_SENT, or RC_UNKNOWN
- * when they were sent before; those in flight get their outcomes by a flush.
- * Only rc_writer_next, _flush, _get_stats and _close may follow.
+ * Stops sending.  Queued actions end as RC_NOT_SENT, or RC_UNKNOWN if they were sent before; a flush collects the
+ * outcomes of those in flight.  Only rc_writer_next, _flush, _get_stats and _close may follow.
  */
 extern void rc_writer_halt(rc_writer *writer);
 
 extern void rc_writer_get_stats(const rc_writer *writer, rc_writer_stats *stats);
 
 /*
- * Frees the writer without waiting.  What waits is never sent; answers in
- * flight are thrown away, and when `cancelled` their connections are dropped.
- * NULL is allowed.
+ * Frees the writer without waiting.  Queued actions are never sent, and responses in flight are discarded; if
+ * `cancelled`, their connections are closed.  NULL is allowed.
  */
 extern void rc_writer_close(rc_writer *writer, bool cancelled);
 
