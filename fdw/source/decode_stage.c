@@ -9,8 +9,9 @@
 typedef struct DecodeStage
 {
 	HtableSource source;
-	bool		reports;		/* In a parallel scan, the leader warns of the bad values of all processes. */
-	bool		is_distinct;	/* The input asks for HtableSourceRow.has_passed. */
+	/* False in a parallel scan, whose leader warns of the bad values of all processes. */
+	bool		warns_of_bad_data;
+	bool		is_distinct;	/* The input stage needs HtableSourceRow.has_passed, for DISTINCT. */
 } DecodeStage;
 
 static bool
@@ -19,7 +20,7 @@ decode_open(HtableSource *source, HtableRequest *request)
 	HtableDecoder *decoder = source->desc->decoder;
 
 	htable_request_resolve(source->desc, request);
-	((DecodeStage *) source)->reports = request->feed == NULL;
+	((DecodeStage *) source)->warns_of_bad_data = request->feed == NULL;
 	((DecodeStage *) source)->is_distinct = htable_plan_distinct_parts(source->desc) > 0;
 	decoder->as_of = request->as_of;
 	decoder->cell_test = request->test;
@@ -28,7 +29,7 @@ decode_open(HtableSource *source, HtableRequest *request)
 }
 
 static bool
-passes(ForeignScanState *node, ExprState *quals)
+slot_passes_quals(ForeignScanState *node, ExprState *quals)
 {
 	node->ss.ps.ps_ExprContext->ecxt_scantuple = node->ss.ss_ScanTupleSlot;
 	return ExecQual(quals, node->ss.ps.ps_ExprContext);
@@ -48,14 +49,15 @@ decode_next(HtableSource *source, HtableSourceRow *row)
 				break;
 			htable_decoder_load(decoder, row->cells);
 		}
-		if (htable_decoder_next(decoder, node->ss.ss_ScanTupleSlot) && (likely(!row->recheck) || passes(node, node->fdw_recheck_quals)))
+		if (htable_decoder_next(decoder, node->ss.ss_ScanTupleSlot) &&
+			(likely(!row->recheck) || slot_passes_quals(node, node->fdw_recheck_quals)))
 		{
 			if (unlikely(((DecodeStage *) source)->is_distinct))
-				row->has_passed = row->has_passed || passes(node, node->ss.ps.qual);
+				row->has_passed = row->has_passed || slot_passes_quals(node, node->ss.ps.qual);
 			return true;
 		}
 	}
-	if (row->awaited == NULL && ((DecodeStage *) source)->reports)
+	if (row->awaited == NULL && ((DecodeStage *) source)->warns_of_bad_data)
 		htable_decoder_report(decoder);
 	return false;
 }

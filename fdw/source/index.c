@@ -2,9 +2,9 @@
  * index.c
  *		Finds the secondary indexes of a foreign table, and decides whether one can be read.
  *
- * Phoenix's come from its catalog, and others from the option `indexes`.  Its names are resolved at each use, so
- * the order of a restore does not matter.  As with a local index, a reader needs no privilege on it in PostgreSQL;
- * it must therefore have the table's owner, or another role could hide rows.
+ * Phoenix's indexes come from its catalog, and others from the option `indexes`.  The option's names are resolved at
+ * each use, so the order of a restore does not matter.  As with a local index, a reader needs no privilege on the index
+ * in PostgreSQL; the index must therefore have the table's owner, or another role could hide rows.
  */
 #include "index.h"
 
@@ -14,42 +14,45 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-/* In ms: how long plans avoid an index that HBase has refused, and how long its permissions are trusted, as in rights.c. */
-#define AVOIDANCE			10000
-#define PERMISSION_LIFETIME	(5 * 60 * 1000)
+/* How long plans avoid an index that HBase has refused to read. */
+#define AVOID_INDEX_MS	10000
+
+/* How long a successful check of an index's permissions is trusted, as in rights.c. */
+#define PERMISSION_LIFETIME_MS	(5 * 60 * 1000)
 
 #define OPTION_HINT			"Correct the index, or remove it from the option \"indexes\" of the foreign table."
 
-/* What a connection knows of an index's HBase table.  The times are by htable_session_now(). */
-typedef struct Access
+/* A connection's cached state of an index's HBase table.  The times are in ms of htable_session_now(). */
+typedef struct IndexAccess
 {
 	char	   *table_name;
-	uint64		identity;		/* Of the index that the other fields are about. */
+	uint64		identity;		/* OID or fingerprint of the index that the other fields describe. */
 	int64		avoided_until;
 	int64		permitted_until;
-} Access;
+} IndexAccess;
 
-static Access *
-access_of(HtableConnection *connection, const HtableIndex *index)
+static IndexAccess *
+get_index_access(HtableConnection *connection, const HtableIndex *index)
 {
-	Access	   *access = htable_cache_enter(connection, HTABLE_CACHE_INDEXES, index->entries->table_name, sizeof(Access));
+	IndexAccess *access = htable_cache_enter(connection, HTABLE_CACHE_INDEXES, index->entries->table_name,
+											 sizeof(IndexAccess));
 	uint64		identity = OidIsValid(index->relid) ? index->relid : index->fingerprint;
 
 	if (access->identity != identity)
-		*access = (Access) {access->table_name, identity};
+		*access = (IndexAccess) {access->table_name, identity};
 	return access;
 }
 
 /* ---- the option ---- */
 
-/* One name of the option.  At most one of the last three fields is set. */
-typedef struct Named
+/* The index that one name in the option "indexes" refers to.  At most one of the last three fields is set. */
+typedef struct ResolvedIndex
 {
 	Oid			relid;
 	const HtablePhoenixIndex *of_phoenix;
 	HtableIndex *of_application;
 	const char *obstacle;
-} Named;
+} ResolvedIndex;
 
 static Oid
 owner_of(Oid relid)
@@ -67,7 +70,8 @@ owner_of(Oid relid)
 static bool
 shows_live_rows(const HtableMapping *mapping)
 {
-	return mapping->options->can->has_servers && mapping->options->shape == HTABLE_SHAPE_ROW && mapping->as_of_option < 0 && mapping->nkeys > 0;
+	return mapping->options->can->has_servers && mapping->options->shape == HTABLE_SHAPE_ROW &&
+		mapping->as_of_option < 0 && mapping->nkeys > 0;
 }
 
 static const char *
@@ -80,25 +84,25 @@ relation_obstacle(const HtableMapping *table, Oid relid)
 	return GetForeignServerIdByRelId(relid) != table->serverid ? "It has another foreign server than the table." : NULL;
 }
 
-/* The definition is the table's, or NULL. */
-static Named
+/* Resolves one name of the option "indexes".  `definition` is the table's Phoenix definition, or NULL. */
+static ResolvedIndex
 resolve_name(const HtableMapping *table, const char *name, const HtablePhoenixDefinition *definition)
 {
-	Named		named = {get_relname_relid(name, get_rel_namespace(table->relid))};
+	ResolvedIndex resolved = {get_relname_relid(name, get_rel_namespace(table->relid))};
 	HtableMapping *entries;
 	ListCell   *lc;
 
 	/* Nobody may lock another role's relation by naming it. */
-	if ((named.obstacle = relation_obstacle(table, named.relid)) != NULL)
-		return named;
-	LockRelationOid(named.relid, AccessShareLock);
-	if ((named.obstacle = relation_obstacle(table, named.relid)) != NULL)
-		return named;
-	entries = htable_mapping_try(named.relid);
+	if ((resolved.obstacle = relation_obstacle(table, resolved.relid)) != NULL)
+		return resolved;
+	LockRelationOid(resolved.relid, AccessShareLock);
+	if ((resolved.obstacle = relation_obstacle(table, resolved.relid)) != NULL)
+		return resolved;
+	entries = htable_mapping_try(resolved.relid);
 	if (entries == NULL || !shows_live_rows(entries))
 	{
-		named.obstacle = "It is no valid declaration of current rows with their key.";
-		return named;
+		resolved.obstacle = "It is no valid declaration of current rows with their key.";
+		return resolved;
 	}
 	foreach(lc, definition != NULL ? definition->indexes : NIL)
 	{
@@ -106,16 +110,16 @@ resolve_name(const HtableMapping *table, const char *name, const HtablePhoenixDe
 
 		if (index->table->hbase_name != NULL && strcmp(index->table->hbase_name, entries->options->table_name) == 0 &&
 			strcmp(entries->table_name, table->table_name) != 0)
-			named.of_phoenix = index;
+			resolved.of_phoenix = index;
 	}
-	if (named.of_phoenix == NULL)
-		named.of_application = htable_index_of_application(table, entries, &named.obstacle);
-	return named;
+	if (resolved.of_phoenix == NULL)
+		resolved.of_application = htable_index_of_application(table, entries, &resolved.obstacle);
+	return resolved;
 }
 
-/* A second column or a map may show the same cell. */
+/* May writing the `written` columns change `column`?  Another column or a map may be mapped to the same cell. */
 static bool
-may_change(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
+may_change_column(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
 {
 	for (int i = 0; i < table->natts && column->kind == HTABLE_COLUMN_CELL; i++)
 	{
@@ -123,7 +127,8 @@ may_change(const HtableMapping *table, const HtableColumn *column, const Bitmaps
 
 		if (other != NULL && rc_bytes_equal(other->family, column->family) &&
 			(other->kind == HTABLE_COLUMN_MAP ? htable_map_has(other, column->qualifier) :
-			 rc_bytes_equal(other->qualifier, column->qualifier) && (other->element == column->element || other->element * column->element == 0)))
+			 rc_bytes_equal(other->qualifier, column->qualifier) &&
+			 (other->element == column->element || other->element * column->element == 0)))
 			return true;
 	}
 	return bms_is_member(column->attnum, written);
@@ -148,14 +153,15 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 	foreach(lc, htable_option_key_names(table->options->indexes))
 	{
 		const char *name = lfirst(lc);
-		Named		named = resolve_name(table, name, definition);
-		const char *reason = named.obstacle;
+		ResolvedIndex resolved = resolve_name(table, name, definition);
+		const char *reason = resolved.obstacle;
 
-		if (named.of_application != NULL && operation == CMD_INSERT)
+		if (resolved.of_application != NULL && operation == CMD_INSERT)
 			reason = "The statement inserts rows.";
-		for (int i = 0; named.of_application != NULL && i < table->natts && reason == NULL; i++)
+		for (int i = 0; resolved.of_application != NULL && i < table->natts && reason == NULL; i++)
 		{
-			if (named.of_application->entries->columns[i] != NULL && may_change(table, table->columns[i], written))
+			if (resolved.of_application->entries->columns[i] != NULL &&
+				may_change_column(table, table->columns[i], written))
 				reason = psprintf("The statement or a trigger may change column \"%s\".", table->columns[i]->name);
 		}
 		if (reason != NULL)
@@ -163,8 +169,9 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot maintain index \"%s\" of foreign table \"%s\"", name, table->relname),
 					 errdetail_internal("%s", reason),
-					 named.obstacle != NULL ? errhint(OPTION_HINT) :
-					 errhint("Write the entries first, and then the rows through a foreign table without the option \"indexes\".")));
+					 resolved.obstacle != NULL ? errhint(OPTION_HINT) :
+					 errhint("Write the entries first, "
+							 "and then the rows through a foreign table without the option \"indexes\".")));
 	}
 }
 
@@ -173,13 +180,14 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 static List *
 add_index(List *indexes, HtableConnection *connection, HtableIndex *index)
 {
-	return htable_session_now(connection) < access_of(connection, index)->avoided_until ? indexes : lappend(indexes, index);
+	return htable_session_now(connection) < get_index_access(connection, index)->avoided_until ?
+		indexes : lappend(indexes, index);
 }
 
 /* `alias` is the name under which the option lists the index, or NULL. */
 static List *
-add_of_phoenix(List *indexes, HtableConnection *connection, const HtableMapping *table, const HtablePhoenixDefinition *definition,
-			   const HtablePhoenixIndex *index, const char *alias)
+add_phoenix_index(List *indexes, HtableConnection *connection, const HtableMapping *table,
+				  const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index, const char *alias)
 {
 	List	   *layout = NIL;
 
@@ -187,7 +195,8 @@ add_of_phoenix(List *indexes, HtableConnection *connection, const HtableMapping 
 		layout = htable_index_phoenix_layout(table, definition, index);
 	if (layout == NIL)
 		return indexes;
-	return add_index(indexes, connection, htable_index_of_phoenix(table, alias != NULL ? alias : index->name, index->fingerprint, layout));
+	return add_index(indexes, connection,
+					 htable_index_of_phoenix(table, alias != NULL ? alias : index->name, index->fingerprint, layout));
 }
 
 static List *
@@ -202,25 +211,25 @@ find_indexes(HtableConnection *connection, const HtableMapping *table, List **re
 	foreach(lc, htable_option_key_names(table->options->indexes))
 	{
 		const char *name = lfirst(lc);
-		Named		named = resolve_name(table, name, definition);
+		ResolvedIndex resolved = resolve_name(table, name, definition);
 
-		if (OidIsValid(named.relid))
-			*relids = lappend_oid(*relids, named.relid);
-		if (named.of_application != NULL)
-			indexes = add_index(indexes, connection, named.of_application);
-		else if (named.of_phoenix != NULL)
+		if (OidIsValid(resolved.relid))
+			*relids = lappend_oid(*relids, resolved.relid);
+		if (resolved.of_application != NULL)
+			indexes = add_index(indexes, connection, resolved.of_application);
+		else if (resolved.of_phoenix != NULL)
 		{
-			indexes = add_of_phoenix(indexes, connection, table, definition, named.of_phoenix, name);
-			unnamed = list_delete_ptr(unnamed, (void *) named.of_phoenix);
+			indexes = add_phoenix_index(indexes, connection, table, definition, resolved.of_phoenix, name);
+			unnamed = list_delete_ptr(unnamed, (void *) resolved.of_phoenix);
 		}
 		else
 			ereport(WARNING,
 					(errmsg("index \"%s\" of foreign table \"%s\" is not used", name, table->relname),
-					 errdetail_internal("%s", named.obstacle),
+					 errdetail_internal("%s", resolved.obstacle),
 					 errhint(OPTION_HINT)));
 	}
 	foreach(lc, unnamed)
-		indexes = add_of_phoenix(indexes, connection, table, definition, lfirst(lc), NULL);
+		indexes = add_phoenix_index(indexes, connection, table, definition, lfirst(lc), NULL);
 	return indexes;
 }
 
@@ -251,37 +260,44 @@ htable_index_restore(const HtableMapping *table, const List *planned)
 	HtableIndex *index;
 
 	if (!OidIsValid((Oid) linitial_int(identity)))
-		return htable_index_of_phoenix(table, name, (uint64) (uint32) lsecond_int(identity) << 32 | (uint32) lthird_int(identity), layout);
+		return htable_index_of_phoenix(table, name, (uint64) (uint32) lsecond_int(identity) << 32 |
+									   (uint32) lthird_int(identity), layout);
 	/* A cached plan has not locked the index, so it may have missed an invalidation. */
 	index = resolve_name(table, name, NULL).of_application;
 	return index != NULL && equal(index->layout, layout) ? index : NULL;
 }
 
-/* HBase's ACLs may leave entries out silently.  As in rights.c, that is checked only with Kerberos. */
+/*
+ * Checks the read permission, since HBase's ACLs may omit entries silently.  As in rights.c, this applies only with
+ * Kerberos.
+ */
 static bool
-may_read_all(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
+may_read_whole_index(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
 	const HtableMapping *entries = index->entries;
-	Access	   *access = access_of(connection, index);
+	IndexAccess *access = get_index_access(connection, index);
 
-	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS || table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW ||
+	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
+		table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW ||
 		htable_session_now(connection) < access->permitted_until || !htable_rights_exist(connection, 0))
 		return true;
 	for (int i = 0; i < Max(entries->nfamilies, 1); i++)
 	{
-		rc_column	column = {.family = entries->nfamilies > 0 ? entries->families[i] : (rc_bytes) {NULL, 0},.any_qualifier = true};
+		rc_column	column = {
+			.family = entries->nfamilies > 0 ? entries->families[i] : (rc_bytes) {NULL, 0},.any_qualifier = true
+		};
 		bool		allowed;
 		rc_error	ignored;
 
 		if (!htable_master_may(connection, entries->table_name, false, &column, 1, &allowed, &ignored) || !allowed)
 			return false;
 	}
-	access->permitted_until = htable_session_now(connection) + PERMISSION_LIFETIME;
+	access->permitted_until = htable_session_now(connection) + PERMISSION_LIFETIME_MS;
 	return true;
 }
 
 static bool
-is_active(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
+is_active_in_phoenix(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
 	const HtablePhoenixDefinition *definition = htable_phoenix_check(connection, table, false);
 	ListCell   *lc;
@@ -290,14 +306,18 @@ is_active(HtableConnection *connection, const HtableMapping *table, const Htable
 	{
 		const HtablePhoenixIndex *now = lfirst(lc);
 
-		/* A plan has opted in if it has the index under the name of a foreign table. */
+		/* The user has opted in to the index if the plan knows it by a name in the option "indexes". */
 		if (now->fingerprint == index->fingerprint)
-			return now->read_obstacle == NULL || (now->is_opt_in && htable_option_key_place(table->options->indexes, index->name) >= 0);
+			return now->read_obstacle == NULL ||
+				(now->is_opt_in && htable_option_key_place(table->options->indexes, index->name) >= 0);
 	}
 	return false;
 }
 
-/* DROP INDEX may leave the HBase table behind, which the option must not turn into an application's index. */
+/*
+ * Is this a leftover of Phoenix's DROP INDEX?  Its HBase table may remain, and must not be used as an application's
+ * index.
+ */
 static bool
 is_left_by_phoenix(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
@@ -314,9 +334,9 @@ htable_index_obstacle(HtableConnection *connection, const HtableMapping *table, 
 {
 	bool		is_left = OidIsValid(index->relid) && is_left_by_phoenix(connection, table, index);
 
-	if (!OidIsValid(index->relid) && !is_active(connection, table, index))
+	if (!OidIsValid(index->relid) && !is_active_in_phoenix(connection, table, index))
 		return "Apache Phoenix has dropped or disabled the index.";
-	if (!is_left && may_read_all(connection, table, index))
+	if (!is_left && may_read_whole_index(connection, table, index))
 		return NULL;
 	htable_index_avoid(connection, table, index);
 	return is_left ? "Phoenix's catalog lacks the index." : "HBase does not show the user all of the index.";
@@ -325,6 +345,6 @@ htable_index_obstacle(HtableConnection *connection, const HtableMapping *table, 
 void
 htable_index_avoid(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
-	access_of(connection, index)->avoided_until = htable_session_now(connection) + AVOIDANCE;
+	get_index_access(connection, index)->avoided_until = htable_session_now(connection) + AVOID_INDEX_MS;
 	htable_phoenix_forget(connection, table->table_name);
 }

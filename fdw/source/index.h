@@ -1,6 +1,7 @@
 /*
  * index.h
- *		Secondary indexes: HBase tables whose row keys hold values of another table's rows, and their row keys.
+ *		Secondary indexes: HBase tables whose row keys (entries) contain column values and the row key of another
+ *		table's rows.
  *
  * An entry is only a candidate, whose row is fetched and tested.  So surplus entries are harmless, and missing ones
  * are not.  index.c finds the indexes of a table, index_layout.c matches their keys with its columns, and
@@ -12,70 +13,100 @@
 #include "source.h"
 #include "fdw/phoenix/phoenix.h"
 
-/* A candidate takes about so many bytes of work_mem besides its row key. */
+/* Approximate bytes of work_mem for each row key that an index lists, not counting the key's own bytes. */
 #define HTABLE_CANDIDATE_BYTES	(sizeof(rc_range) + 16)
 
 typedef struct HtableIndex
 {
 	const char *name;
 	Oid			relid;			/* The foreign table of an application's index; InvalidOid for Phoenix's. */
-	uint64		fingerprint;	/* Phoenix's only. */
-	List	   *layout;			/* Plain nodes for all that a plan relies on. */
-	HtableMapping *entries;		/* The index's row key, under the attribute numbers of the table. */
-	int		   *parts;			/* For each part of the table's key, its place in the index's. */
-	bool		is_lost;		/* All further runs of this scan read the table. */
+	uint64		fingerprint;	/* Identifies the definition of a Phoenix index; 0 for an application's index. */
+	List	   *layout;			/* All properties of the index that a plan relies on, as copyable nodes. */
+	/* Mapping of the index's row key; its columns have the attribute numbers of the indexed table. */
+	HtableMapping *entries;
+	int		   *parts;			/* For each part of the table's row key, its position in the index's row key. */
+	bool		is_lost;		/* The index has become unusable, so all further runs of this scan read the table. */
 } HtableIndex;
 
+/* Items of the List HTABLE_PRIVATE_INDEX. */
 typedef enum HtableIndexPrivate
 {
-	HTABLE_INDEX_NAME,			/* String. */
+	HTABLE_INDEX_NAME,			/* String: the name of the index. */
 	HTABLE_INDEX_IDENTITY,		/* IntList: relid, and the upper and lower half of the fingerprint. */
-	HTABLE_INDEX_LAYOUT,
+	HTABLE_INDEX_LAYOUT,		/* List: HtableIndex.layout at plan time. */
 	HTABLE_INDEX_CONDS,			/* Conditions on the index's key. */
-	HTABLE_INDEX_FIRST_EXPR,	/* Integer: the place in fdw_exprs from which these count their right sides. */
-	HTABLE_INDEX_IS_FIXED		/* Boolean: each indexed cell has one value, so a matching row has one possible entry. */
+	/* Integer: the position in fdw_exprs at which the operands of the index's conditions begin. */
+	HTABLE_INDEX_FIRST_EXPR,
+	/* Boolean: each indexed cell has one value, so a matching row has one possible entry. */
+	HTABLE_INDEX_IS_FIXED
 } HtableIndexPrivate;
 
 /* ---- index_layout.c ---- */
 
-/* Returns the layout of an index of Phoenix, or NIL if the table's row keys cannot be made of its entries. */
-extern List *htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index);
+/*
+ * Returns HtableIndex.layout for a Phoenix index, or NIL if the table's row keys cannot be rebuilt from the index's
+ * entries.
+ */
+extern List *htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefinition *definition,
+										 const HtablePhoenixIndex *index);
 
-/* Needs no catalog, so a plan keeps its key ranges after the index is dropped. */
-extern HtableIndex *htable_index_of_phoenix(const HtableMapping *table, const char *name, uint64 fingerprint, List *layout);
+/*
+ * Builds a Phoenix index from its layout.  Needs no catalog, so a plan keeps its key ranges after the index is dropped.
+ */
+extern HtableIndex *htable_index_of_phoenix(const HtableMapping *table, const char *name,
+											uint64 fingerprint, List *layout);
 
-/* Takes over the declaration of an application's index.  If that does not fit, it returns NULL and a sentence. */
-extern HtableIndex *htable_index_of_application(const HtableMapping *table, HtableMapping *entries, const char **obstacle);
+/*
+ * Builds an application's index from the mapping `entries`, which it takes over.  If that mapping does not match the
+ * table, returns NULL and sets *obstacle to the reason.
+ */
+extern HtableIndex *htable_index_of_application(const HtableMapping *table, HtableMapping *entries,
+												const char **obstacle);
 
-/* Replaces *key by the row key that an entry stands for.  Returns false for a malformed entry.  It leaves garbage. */
+/*
+ * Sets *key to the table's row key that an index entry refers to.  Returns false for a malformed entry.  Leaks into the
+ * current memory context.
+ */
 extern bool htable_index_row_key(const HtableIndex *index, const HtableMapping *table, rc_bytes entry, StringInfo key);
 
 /* ---- index.c ---- */
 
-/* Returns the HtableIndexes that a plan may use, and appends the relations that this depends on.  It warns of unfit ones. */
+/*
+ * Returns the HtableIndexes that a plan may use, and appends the OIDs of their foreign tables to *relids.  Warns of
+ * invalid indexes in the option "indexes".
+ */
 extern List *htable_indexes_find(const HtableMapping *table, Oid userid, List **relids);
 
-/* Returns the index of HTABLE_PRIVATE_INDEX, or NULL if its foreign table has changed since. */
+/*
+ * Rebuilds the index that HTABLE_PRIVATE_INDEX describes.  Returns NULL if its foreign table has changed since
+ * planning.
+ */
 extern HtableIndex *htable_index_restore(const HtableMapping *table, const List *planned);
 
 /* Returns why the index cannot be read now, or NULL. */
-extern const char *htable_index_obstacle(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index);
+extern const char *htable_index_obstacle(HtableConnection *connection, const HtableMapping *table,
+										 const HtableIndex *index);
 
 /* Notes that HBase has refused to read the index, so that plans avoid it for a while. */
 extern void htable_index_avoid(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index);
 
-/* Raises 0A000 if an INSERT, or an UPDATE of these columns, could leave a row without its entry in an application's index. */
-extern void htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType operation, const Bitmapset *written);
+/*
+ * Raises 0A000 if an INSERT, or an UPDATE of these columns, could leave a row without its entry in an
+ * application's index.
+ */
+extern void htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType operation,
+									   const Bitmapset *written);
 
 /* ---- index_stage.c: for scans whose desc->index is set ---- */
 
 /* Returns the ranges of the index's keys, without their salt, for these values of fdw_exprs. */
 extern HtableRangeSet *htable_index_ranges(const HtableScanDesc *desc, const HtableValues *values);
 
-/* Returns them for equality of these leading parts with the slot's values. */
-extern HtableRangeSet *htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table, const Bitmapset *used, const TupleTableSlot *slot);
+/* Returns the ranges of index keys whose leading parts, given by `used`, equal the slot's values. */
+extern HtableRangeSet *htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table,
+												  const Bitmapset *used, const TupleTableSlot *slot);
 
-/* Does a scan read the table instead, if reading the index fails so? */
+/* Does this failure to read an index make the scan fall back to the table, rather than raise an error? */
 static inline bool
 htable_index_is_unreadable(rc_status status)
 {
@@ -83,7 +114,10 @@ htable_index_is_unreadable(rc_status status)
 		status == RC_FAMILY_MISSING || status == RC_ACCESS_DENIED;
 }
 
-/* Finds a string that lies in these ranges for all values that the slot's row matches.  False: it matches none. */
+/*
+ * Sets *position to an index key that lies in the result of htable_index_ranges for all operand values that the slot's
+ * row matches.  Returns false if the row can match none.
+ */
 extern bool htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position);
 
 #endif							/* HTABLE_INDEX_H */

@@ -11,17 +11,20 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-/* The layout of a Phoenix index is its HBase table, its salt buckets, and for each key part an IntList of these. */
+/*
+ * The layout of a Phoenix index is a List of its HBase table's name, its number of salt buckets, and one IntList for
+ * each key part.  This enum names the items of such an IntList.
+ */
 enum
 {
-	PART_ATTNUM,				/* 0 if no predicate can use the part. */
+	PART_ATTNUM,				/* Column of the table; 0 if no predicate can use the key part. */
 	PART_TYPE,
 	PART_WIDTH,
 	PART_DESCENDING,
 	PART_NOT_NULL
 };
 
-#define FIRST_PART	2
+#define LAYOUT_FIRST_PART	2
 
 /* Gives a column a codec in encoding "phoenix".  A NULL type is the default for the SQL type. */
 static void
@@ -35,12 +38,13 @@ set_codec(HtableColumn *column, Oid typid, const char *type, int length, bool de
 	column->codec = htable_codec_make(&options, typid, -1, column->name);
 }
 
-/* Lets a part that is a DECIMAL or VARCHAR stand for a column of fixed width. */
+/* Sets up an index key part of type DECIMAL or VARCHAR to represent a fixed-width column of the table. */
 static void
-widen(HtableKeyPart *part, const HtableColumn *of_table)
+widen_key_part(HtableKeyPart *part, const HtableColumn *of_table)
 {
 	const HtableCodec *codec = of_table->codec;
-	const char *type = codec->encoding == HTABLE_ENCODING_PHOENIX ? rc_phoenix_info_of(codec->phoenix_type)->name : NULL;
+	const char *type = codec->encoding == HTABLE_ENCODING_PHOENIX ?
+		rc_phoenix_info_of(codec->phoenix_type)->name : NULL;
 	Oid			base = getBaseType(of_table->typid);
 
 	part->narrow = palloc(sizeof(HtableColumn));
@@ -51,7 +55,10 @@ widen(HtableKeyPart *part, const HtableColumn *of_table)
 	part->column->codec->canonical &= part->narrow->codec->canonical;
 }
 
-/* Floats would need the decimal digits that Java chooses. */
+/*
+ * Can an index key part of type `wide` represent this column?  Floats cannot: that would need Java's choice of decimal
+ * digits.
+ */
 static bool
 can_widen(const HtableColumn *of_table, rc_phoenix_type wide)
 {
@@ -61,10 +68,14 @@ can_widen(const HtableColumn *of_table, rc_phoenix_type wide)
 		return false;
 	if (wide == RC_PHOENIX_VARCHAR)
 		return codec->key_order == HTABLE_KEY_BLANKS;
-	return wide == RC_PHOENIX_DECIMAL && (codec->key_order == HTABLE_KEY_ORDERED_INTEGER || getBaseType(of_table->typid) == BOOLOID);
+	return wide == RC_PHOENIX_DECIMAL &&
+		(codec->key_order == HTABLE_KEY_ORDERED_INTEGER || getBaseType(of_table->typid) == BOOLOID);
 }
 
-/* The key columns of `entries` must have the table's attribute numbers, or 0.  Parts that it lacks are -1. */
+/*
+ * Builds an HtableIndex.  The key columns of `entries` must have the table's attribute numbers, or 0.  Key parts of the
+ * table that the index lacks get the position -1.
+ */
 static HtableIndex *
 make_index(const HtableMapping *table, HtableMapping *entries, List *layout)
 {
@@ -90,18 +101,20 @@ make_index(const HtableMapping *table, HtableMapping *entries, List *layout)
 
 /* ---- Phoenix's indexes ---- */
 
-/* Returns the first column that shows exactly the values that a part of this type indexes, or NULL. */
+/* Returns the first column of the table whose values are exactly those of an index key part of this type, or NULL. */
 static const HtableColumn *
-find_indexed(const HtableMapping *table, const HtablePhoenixDefinition *definition, const HtablePhoenixColumn *theirs, rc_phoenix_type type)
+find_indexed_column(const HtableMapping *table, const HtablePhoenixDefinition *definition,
+					const HtablePhoenixColumn *phoenix_column, rc_phoenix_type type)
 {
 	for (int i = 0; i < table->natts; i++)
 	{
 		const HtableColumn *column = table->columns[i];
 
 		if (column == NULL || column->codec == NULL || column->missing.data != NULL ||
-			(theirs->family != NULL && column->element == 0 && !rc_bytes_equal(column->qualifier, theirs->qualifier)))
+			(phoenix_column->family != NULL && column->element == 0 &&
+			 !rc_bytes_equal(column->qualifier, phoenix_column->qualifier)))
 			continue;
-		if (htable_phoenix_column_of(definition, table, column) == theirs &&
+		if (htable_phoenix_column_of(definition, table, column) == phoenix_column &&
 			(column->codec->phoenix_type == type || (column->kind == HTABLE_COLUMN_CELL && can_widen(column, type))))
 			return column;
 	}
@@ -109,9 +122,11 @@ find_indexed(const HtableMapping *table, const HtablePhoenixDefinition *definiti
 }
 
 List *
-htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
+htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefinition *definition,
+							const HtablePhoenixIndex *index)
 {
-	List	   *layout = list_make2(makeString((char *) htable_mapping_name(index->table->hbase_name).data), makeInteger(index->table->salt_buckets));
+	List	   *layout = list_make2(makeString((char *) htable_mapping_name(index->table->hbase_name).data),
+									makeInteger(index->table->salt_buckets));
 	int			nkeys = 0;
 	ListCell   *lc;
 
@@ -120,7 +135,7 @@ htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefin
 		const HtablePhoenixIndexColumn *part = lfirst(lc);
 		bool		is_array;
 		const rc_phoenix_info *info = htable_phoenix_type_of(part->own, &is_array);
-		const HtableColumn *column = find_indexed(table, definition, part->of_table, info->type);
+		const HtableColumn *column = find_indexed_column(table, definition, part->of_table, info->type);
 		bool		is_sized = info->type == RC_PHOENIX_CHAR || info->type == RC_PHOENIX_BINARY;
 
 		/* An entry loses the trailing zero bytes of a VARBINARY, and a descending BOOLEAN has two forms. */
@@ -129,16 +144,17 @@ htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefin
 			(part->of_table->family == NULL && column == NULL))
 			return NIL;
 		nkeys += part->of_table->family == NULL;
-		layout = lappend(layout, list_make5_int(column != NULL ? column->attnum : 0, info->type, is_sized ? part->own->size : info->width,
+		layout = lappend(layout, list_make5_int(column != NULL ? column->attnum : 0, info->type,
+												is_sized ? part->own->size : info->width,
 												part->own->descending, part->own->not_null));
 	}
 	return nkeys == table->nkeys ? layout : NIL;
 }
 
 static void
-make_phoenix_part(const HtableMapping *table, HtableMapping *entries, int place, const List *described)
+make_phoenix_part(const HtableMapping *table, HtableMapping *entries, int position, const List *described)
 {
-	HtableKeyPart *part = &entries->keys[place];
+	HtableKeyPart *part = &entries->keys[position];
 	AttrNumber	attnum = list_nth_int(described, PART_ATTNUM);
 	rc_phoenix_type type = list_nth_int(described, PART_TYPE);
 	int			width = list_nth_int(described, PART_WIDTH);
@@ -146,7 +162,7 @@ make_phoenix_part(const HtableMapping *table, HtableMapping *entries, int place,
 	bool		is_widened = of_table != NULL && of_table->codec->phoenix_type != type;
 	Oid			typid;
 
-	/* Of an unused part only the end matters. */
+	/* A key part that no predicate can use needs only a type that finds its end. */
 	if (of_table == NULL)
 		type = width > 0 ? RC_PHOENIX_BINARY : RC_PHOENIX_VARCHAR;
 	if (of_table != NULL && !is_widened)
@@ -155,14 +171,15 @@ make_phoenix_part(const HtableMapping *table, HtableMapping *entries, int place,
 		typid = type == RC_PHOENIX_BINARY ? BYTEAOID : type == RC_PHOENIX_DECIMAL ? NUMERICOID : TEXTOID;
 	part->column = palloc(sizeof(HtableColumn));
 	*part->column = (HtableColumn) {
-		.attnum = attnum,.name = of_table != NULL ? of_table->name : "",.kind = HTABLE_COLUMN_KEY,.typid = typid,.typmod = -1,
-		.not_null = list_nth_int(described, PART_NOT_NULL),.part = place
+		.attnum = attnum,.name = of_table != NULL ? of_table->name : "",.kind = HTABLE_COLUMN_KEY,.typid = typid,
+		.typmod = -1,.not_null = list_nth_int(described, PART_NOT_NULL),.part = position
 	};
-	set_codec(part->column, typid, rc_phoenix_info_of(type)->name, width, list_nth_int(described, PART_DESCENDING), true);
-	htable_keypart_init(part, entries, &(HtableColumnOptions) {0}, place == entries->nkeys - 1);
+	set_codec(part->column, typid, rc_phoenix_info_of(type)->name, width,
+			  list_nth_int(described, PART_DESCENDING), true);
+	htable_keypart_init(part, entries, &(HtableColumnOptions) {0}, position == entries->nkeys - 1);
 	part->cuts = part->last || (part[1].cuts && part[1].may_be_empty);
 	if (is_widened)
-		widen(part, of_table);
+		widen_key_part(part, of_table);
 }
 
 HtableIndex *
@@ -177,10 +194,10 @@ htable_index_of_phoenix(const HtableMapping *table, const char *name, uint64 fin
 	*entries->options = *table->options;
 	entries->options->salt_buckets = intVal(lsecond(layout));
 	entries->key_prefix = htable_text_bytes("");
-	entries->nkeys = list_length(layout) - FIRST_PART;
+	entries->nkeys = list_length(layout) - LAYOUT_FIRST_PART;
 	entries->keys = palloc0(sizeof(HtableKeyPart) * entries->nkeys);
 	for (int i = entries->nkeys - 1; i >= 0; i--)
-		make_phoenix_part(table, entries, i, list_nth(layout, FIRST_PART + i));
+		make_phoenix_part(table, entries, i, list_nth(layout, LAYOUT_FIRST_PART + i));
 	index = make_index(table, entries, layout);
 	index->fingerprint = fingerprint;
 	return index;
@@ -202,15 +219,19 @@ compared_type(const HtableColumn *column)
 	return base == VARCHAROID ? TEXTOID : base;
 }
 
-/* Do two codecs of one type write the same bytes, which Phoenix may have inverted? */
+/* Do two codecs of one type write the same bytes, apart from Phoenix's inversion for descending order? */
 static bool
 have_same_bytes(const HtableCodec *a, const HtableCodec *b)
 {
-	return a->encoding == b->encoding && a->phoenix_type == b->phoenix_type && a->width == b->width && a->is_unsigned == b->is_unsigned &&
-		a->is_offset == b->is_offset && htable_same_format(a, b) && (a->descending == b->descending || a->encoding == HTABLE_ENCODING_PHOENIX);
+	return a->encoding == b->encoding && a->phoenix_type == b->phoenix_type && a->width == b->width &&
+		a->is_unsigned == b->is_unsigned && a->is_offset == b->is_offset && htable_same_format(a, b) &&
+		(a->descending == b->descending || a->encoding == HTABLE_ENCODING_PHOENIX);
 }
 
-/* Gives the part the attribute number of its namesake.  Returns why it cannot, or NULL. */
+/*
+ * Gives an index key part the attribute number of the table's column of the same name.  Returns NULL, or the reason for
+ * a mismatch.
+ */
 static const char *
 match_part(const HtableMapping *table, HtableKeyPart *part)
 {
@@ -227,19 +248,22 @@ match_part(const HtableMapping *table, HtableKeyPart *part)
 	column->attnum = attnum;
 	table_type = compared_type(of_table);
 	if (own_type == table_type)
-		return of_table->kind == HTABLE_COLUMN_CELL || of_table->codec->canonical || have_same_bytes(column->codec, of_table->codec) ? NULL :
-			psprintf("Column \"%s\" has another encoding than in the table, where one value may be several row keys.", column->name);
+		return of_table->kind == HTABLE_COLUMN_CELL || of_table->codec->canonical ||
+			have_same_bytes(column->codec, of_table->codec) ? NULL :
+			psprintf("Column \"%s\" has another encoding than in the table, where one value may be several row keys.",
+					 column->name);
 	if (of_table->kind == HTABLE_COLUMN_CELL && is_integer(own_type) && is_integer(table_type))
 		return NULL;
 	if (of_table->kind == HTABLE_COLUMN_CELL &&
 		((own_type == NUMERICOID && is_integer(table_type) && !column->codec->equality_only) ||
-		 ((own_type == NUMERICOID || own_type == TEXTOID) && part->end == HTABLE_PART_PHOENIX && can_widen(of_table, column->codec->phoenix_type))))
+		 ((own_type == NUMERICOID || own_type == TEXTOID) && part->end == HTABLE_PART_PHOENIX &&
+		  can_widen(of_table, column->codec->phoenix_type))))
 	{
-		widen(part, of_table);
+		widen_key_part(part, of_table);
 		return NULL;
 	}
-	return psprintf("Column \"%s\" is of type %s, but of type %s in the table.", column->name, format_type_be(column->typid),
-					format_type_be(of_table->typid));
+	return psprintf("Column \"%s\" is of type %s, but of type %s in the table.",
+					column->name, format_type_be(column->typid), format_type_be(of_table->typid));
 }
 
 HtableIndex *
@@ -254,7 +278,8 @@ htable_index_of_application(const HtableMapping *table, HtableMapping *entries, 
 
 		if ((*obstacle = match_part(table, part)) != NULL)
 			return NULL;
-		layout = list_concat(layout, list_make4_int(part->column->attnum, (int) codec->typid, codec->encoding, codec->key_order));
+		layout = list_concat(layout, list_make4_int(part->column->attnum, (int) codec->typid, codec->encoding,
+													codec->key_order));
 		layout = list_concat(layout, list_make4_int(codec->equality_only, codec->canonical, part->end, part->nullable));
 	}
 	index = make_index(table, entries, layout);
@@ -270,7 +295,10 @@ htable_index_of_application(const HtableMapping *table, HtableMapping *entries, 
 
 /* ---- entries ---- */
 
-/* Bytes are copied where possible, since a Datum may lose nanoseconds or a spelling. */
+/*
+ * Appends one part of an index entry to the table's row key.  Copies the bytes where possible, since conversion to a
+ * Datum may lose nanoseconds or the original encoded form.
+ */
 static bool
 append_part(const HtableKeyPart *from, rc_bytes bytes, const HtableKeyPart *to, StringInfo key, int *kept)
 {
@@ -282,8 +310,10 @@ append_part(const HtableKeyPart *from, rc_bytes bytes, const HtableKeyPart *to, 
 	if (htable_codec_is_null(codec, bytes))
 		return htable_keypart_put(to, (Datum) 0, true, NULL, key, kept);
 	if (!have_same_bytes(codec, to->column->codec))
-		return htable_codec_decode_key(codec, bytes, &value, &bad) && htable_keypart_put(to, value, false, NULL, key, kept);
-	if ((to->end == HTABLE_PART_WIDTH && bytes.len != to->length) || (to->end == HTABLE_PART_PADDED && bytes.len > to->length))
+		return htable_codec_decode_key(codec, bytes, &value, &bad) &&
+			htable_keypart_put(to, value, false, NULL, key, kept);
+	if ((to->end == HTABLE_PART_WIDTH && bytes.len != to->length) ||
+		(to->end == HTABLE_PART_PADDED && bytes.len > to->length))
 		return false;
 	appendBinaryStringInfo(key, (const char *) bytes.data, bytes.len);
 	if (codec->descending != to->column->codec->descending)

@@ -17,15 +17,18 @@
 #include "utils/memutils.h"
 #include "utils/plancache.h"
 
-/* In ms.  It covers HBase's tolerance for clocks (hbase.master.maxclockskew), and a write that is slow to delete its old entry. */
-#define RECENTLY	60000
+/*
+ * Index entries deleted within this time still count as candidates.  It covers HBase's tolerance for clock skew
+ * (hbase.master.maxclockskew), and a write that is slow to delete its old entry.
+ */
+#define RECENT_DELETE_MS	60000
 
 typedef struct IndexStage
 {
 	HtableSource source;
 	const char *fallback;		/* Why a run has scanned the table, or NULL. */
 
-	/* These belong to a run. */
+	/* State of the current run. */
 	HtableFetch fetch;
 	bool		input_is_open;
 	rc_range   *keys;
@@ -34,18 +37,19 @@ typedef struct IndexStage
 	Size		bytes;
 } IndexStage;
 
-static const char too_many[] = "The row keys exceed work_mem.";
+static const char too_many_keys[] = "The row keys exceed work_mem.";
 
 static void *
-planned(const HtableScanDesc *desc, HtableIndexPrivate place)
+index_plan_item(const HtableScanDesc *desc, HtableIndexPrivate item)
 {
-	return list_nth(htable_plan_item(desc, HTABLE_PRIVATE_INDEX), place);
+	return list_nth(htable_plan_item(desc, HTABLE_PRIVATE_INDEX), item);
 }
 
 static void
 index_stage_begin(HtableSource *source)
 {
-	source->desc->index = htable_index_restore(source->desc->mapping, htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX));
+	source->desc->index = htable_index_restore(source->desc->mapping,
+											   htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX));
 }
 
 /* ---- ranges of entries ---- */
@@ -53,14 +57,15 @@ index_stage_begin(HtableSource *source)
 HtableRangeSet *
 htable_index_ranges(const HtableScanDesc *desc, const HtableValues *values)
 {
-	int			first = intVal(planned(desc, HTABLE_INDEX_FIRST_EXPR));
+	int			first = intVal(index_plan_item(desc, HTABLE_INDEX_FIRST_EXPR));
 	HtableValues own = {values->n - first, values->values + first, values->nulls + first, values->types + first};
 
-	return htable_pushdown_ranges(planned(desc, HTABLE_INDEX_CONDS), desc->index->entries, &own);
+	return htable_pushdown_ranges(index_plan_item(desc, HTABLE_INDEX_CONDS), desc->index->entries, &own);
 }
 
 HtableRangeSet *
-htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table, const Bitmapset *used, const TupleTableSlot *slot)
+htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table, const Bitmapset *used,
+						   const TupleTableSlot *slot)
 {
 	const HtableMapping *entries = index->entries;
 	HtableValues values = {entries->natts, slot->tts_values, slot->tts_isnull, palloc_array(Oid, entries->natts)};
@@ -68,21 +73,22 @@ htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table,
 
 	for (int i = 0; bms_is_member(i, used); i++)
 	{
-		int			place = entries->keys[i].column->attnum - 1;
-		List	   *cond = values.nulls[place] && entries->keys[i].nullable ? list_make1(makeInteger(HTABLE_COND_NULL)) :
-			list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ), makeInteger(place));
+		int			column = entries->keys[i].column->attnum - 1;
+		List	   *cond = values.nulls[column] && entries->keys[i].nullable ?
+			list_make1(makeInteger(HTABLE_COND_NULL)) :
+			list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ), makeInteger(column));
 
-		values.types[place] = getBaseType(table->columns[place]->typid);
+		values.types[column] = getBaseType(table->columns[column]->typid);
 		conds = lappend(conds, list_make3(makeInteger(HTABLE_COND_PART), makeInteger(i), cond));
 	}
 	return htable_pushdown_ranges(conds, entries, &values);
 }
 
-/* The position is where a search for the row's own values would begin. */
+/* The position is the index key at which a search for the row's own values would begin. */
 bool
 htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position)
 {
-	Bitmapset  *used = htable_pushdown_parts(planned(desc, HTABLE_INDEX_CONDS));
+	Bitmapset  *used = htable_pushdown_parts(index_plan_item(desc, HTABLE_INDEX_CONDS));
 	const HtableRangeSet *set = htable_index_ranges_of_row(desc->index, desc->mapping, used, slot);
 
 	if (set->nranges == 0)
@@ -101,19 +107,22 @@ open_entries(IndexStage *stage, const HtableRequest *request, const HtableRangeS
 	HtableScanDesc *desc = stage->source.desc;
 	const HtableMapping *entries = desc->index->entries;
 	rc_read		read = {
-		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),.nranges = ranges->nranges,
-		.raw = request->entries != NULL || !boolVal(planned(desc, HTABLE_INDEX_IS_FIXED)),.time_to = PG_INT64_MAX,.max_versions = 1,
-		.cache_blocks = true,.filter_ranges = request->read.filter_ranges,.whole = true,.any_order = true,.small_rows = true,
-		.scan_window = request->read.scan_window,.scan_concurrency = request->read.scan_concurrency,.fetch_bytes = request->read.fetch_bytes
+		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),
+		.nranges = ranges->nranges,
+		.raw = request->entries != NULL || !boolVal(index_plan_item(desc, HTABLE_INDEX_IS_FIXED)),
+		.time_to = PG_INT64_MAX,.max_versions = 1,.cache_blocks = true,.filter_ranges = request->read.filter_ranges,
+		.whole = true,.any_order = true,.small_rows = true,.scan_window = request->read.scan_window,
+		.scan_concurrency = request->read.scan_concurrency,.fetch_bytes = request->read.fetch_bytes
 	};
 
 	htable_columnset_families(&read, entries);
-	read.filter = read.raw ? htable_fetch_no_values_filter(desc->connection) : htable_fetch_key_filter(desc->connection);
+	read.filter = read.raw ? htable_fetch_no_values_filter(desc->connection) :
+		htable_fetch_key_filter(desc->connection);
 	stage->fetch = (HtableFetch) {desc->connection, entries->table_name, &desc->counters.stats};
 	htable_fetch_open(&stage->fetch, &read);
 }
 
-/* Do markers from before this time hide all cells of the entry?  A family's markers precede its cells. */
+/* Do delete markers older than `time` hide all cells of the index entry?  A family's markers precede its cells. */
 static bool
 was_deleted_before(const rc_row *entry, int64 time)
 {
@@ -130,7 +139,7 @@ was_deleted_before(const rc_row *entry, int64 time)
 	return true;
 }
 
-/* Returns false if work_mem is used up. */
+/* Adds a candidate row key.  Returns false if the candidates now exceed work_mem. */
 static bool
 add_key(IndexStage *stage, rc_bytes key)
 {
@@ -145,9 +154,12 @@ add_key(IndexStage *stage, rc_bytes key)
 	return stage->bytes <= Min((Size) work_mem * 1024, MaxAllocSize);
 }
 
-/* `replans` discards cached plans, which may now scan the table many times, or could use another index. */
+/*
+ * Stops this scan from using the index, and returns `reason`.  `replans` discards cached plans, which might now scan
+ * the table many times, or could use another index.
+ */
 static const char *
-lose_index(IndexStage *stage, const char *reason, bool replans)
+abandon_index(IndexStage *stage, const char *reason, bool replans)
 {
 	if (stage->source.desc->index != NULL)
 		stage->source.desc->index->is_lost = true;
@@ -157,24 +169,27 @@ lose_index(IndexStage *stage, const char *reason, bool replans)
 }
 
 static const char *
-after_failure(IndexStage *stage, const rc_error *err)
+handle_read_failure(IndexStage *stage, const rc_error *err)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 
 	if (!htable_index_is_unreadable(err->status))
 		htable_raise(desc->connection, desc->index->entries->table_name, err);
 	htable_index_avoid(desc->connection, desc->mapping, desc->index);
-	return lose_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
-					  "The index is missing or disabled in HBase.", true);
+	return abandon_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
+						 "The index is missing or disabled in HBase.", true);
 }
 
-/* Adds the row keys of the open scanner's entries.  Returns why they are not all, or NULL. */
+/*
+ * Adds the row keys of the open scanner's index entries to stage->keys.  Returns NULL, or the reason why the list is
+ * incomplete.
+ */
 static const char *
-take_entries(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext scratch)
+collect_row_keys(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext scratch)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 	/* An application's delete marker may have the timestamp of the cells that it hides. */
-	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - RECENTLY;
+	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - RECENT_DELETE_MS;
 	const rc_row *entry;
 	StringInfoData buffer;
 	rc_error	err;
@@ -200,9 +215,9 @@ take_entries(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext scra
 		if (!is_valid)
 			return "An entry of the index is malformed.";
 		if (htable_ranges_contain(wanted, htable_salt_skip(desc->mapping, key)) && !add_key(stage, key))
-			return too_many;
+			return too_many_keys;
 	}
-	return after_failure(stage, &err);
+	return handle_read_failure(stage, &err);
 }
 
 /* Returns why the table must be scanned, or NULL. */
@@ -214,8 +229,9 @@ check_index(IndexStage *stage)
 
 	if (desc->index != NULL && desc->index->is_lost)
 		return stage->fallback;
-	obstacle = desc->index == NULL ? "The index has changed." : htable_index_obstacle(desc->connection, desc->mapping, desc->index);
-	return obstacle != NULL ? lose_index(stage, obstacle, true) : NULL;
+	obstacle = desc->index == NULL ? "The index has changed." :
+		htable_index_obstacle(desc->connection, desc->mapping, desc->index);
+	return obstacle != NULL ? abandon_index(stage, obstacle, true) : NULL;
 }
 
 /* Fills stage->keys, or returns why the table must be scanned. */
@@ -229,19 +245,22 @@ find_keys(IndexStage *stage, const HtableRequest *request)
 	if (request->takes_all)
 		return "One scan has read the rows for all executions.";
 	if (!htable_enable_index)
-		return lose_index(stage, "\"htable_fdw.enable_index\" is off.", false);
+		return abandon_index(stage, "\"htable_fdw.enable_index\" is off.", false);
 	if (request->as_of.time_to != PG_INT64_MAX)
-		return lose_index(stage, "The table is read as of a moment.", false);
+		return abandon_index(stage, "The table is read as of a moment.", false);
 	if ((obstacle = check_index(stage)) != NULL)
 		return obstacle;
-	ranges = htable_salt_ranges(desc->index->entries, request->entries != NULL ? request->entries : htable_index_ranges(desc, &request->values));
+	ranges = htable_salt_ranges(desc->index->entries, request->entries != NULL ? request->entries :
+								htable_index_ranges(desc, &request->values));
 	stage->nkeys = stage->bytes = 0;
 	stage->capacity = 16;
 	stage->keys = palloc_array(rc_range, stage->capacity);
 	if (ranges->nranges == 0)
 		return NULL;
 	open_entries(stage, request, ranges);
-	obstacle = take_entries(stage, request->ranges, AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry", ALLOCSET_SMALL_SIZES));
+	obstacle = collect_row_keys(stage, request->ranges,
+								AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry",
+													  ALLOCSET_SMALL_SIZES));
 	htable_fetch_close(&stage->fetch, false);
 	/* A rebuild may have emptied the index meanwhile. */
 	return obstacle != NULL ? obstacle : check_index(stage);
@@ -249,12 +268,15 @@ find_keys(IndexStage *stage, const HtableRequest *request)
 
 /* ---- the stage ---- */
 
-/* It returns true also without candidates, since the overlay may have rows. */
+/*
+ * Opens the input for the candidate keys.  Returns true even without candidates, since the overlay stage may add rows.
+ */
 static bool
 index_stage_open(HtableSource *source, HtableRequest *request)
 {
 	IndexStage *stage = (IndexStage *) source;
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates",
+												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	const char *obstacle = find_keys(stage, request);
 	rc_read    *read = &request->read;
@@ -263,7 +285,7 @@ index_stage_open(HtableSource *source, HtableRequest *request)
 	if (obstacle != NULL)
 	{
 		MemoryContextDelete(context);
-		request->has_too_many = obstacle == too_many && request->entries != NULL;
+		request->has_too_many = obstacle == too_many_keys && request->entries != NULL;
 		if (request->has_too_many)
 			return false;
 		stage->fallback = obstacle;
@@ -300,7 +322,8 @@ index_stage_explain(HtableSource *source, HtableExplainPart part, const HtableCo
 
 	if (part != HTABLE_EXPLAIN_QUALS)
 		return;
-	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key", strVal(planned(source->desc, HTABLE_INDEX_NAME))), es);
+	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key",
+											   strVal(index_plan_item(source->desc, HTABLE_INDEX_NAME))), es);
 	if (fallback != NULL)
 		ExplainPropertyText("Index Not Used", fallback, es);
 }

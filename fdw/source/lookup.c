@@ -2,15 +2,14 @@
  * lookup.c
  *		The stage that reads the rows for many outer rows of a join at once.
  *
- * Of each outer row the conditions make ranges of keys, as they do when the scan reads
- * for it alone.  What the union of these ranges has is decoded and kept, sorted by
- * key, and each outer row gets the rows in its ranges.
+ * For each outer row the conditions yield key ranges, as in a scan for that row alone.  The rows in the union of these
+ * ranges are decoded and cached in key order, and each outer row gets the rows in its own ranges.
  *
- * With a secondary index the ranges are the index's, and a row's values say where it belongs among them.
- * So that also works for uncommitted rows, and if the table is scanned after all.
+ * With a secondary index the ranges are those of the index, and a row's position among them is computed from its
+ * values.  This also works for uncommitted rows, and after a fallback to a table scan.
  *
- * When that would not fit into the memory of a hash table, fewer outer rows are taken; the rows of one
- * are not kept at all, but read as they are wanted.
+ * If the rows exceed the memory limit of a hash table, the batch is retried with fewer outer rows.  The matches of a
+ * single outer row are not cached, but read on demand.
  */
 #include "lookup.h"
 #include "index.h"
@@ -21,52 +20,52 @@
 #include "utils/datum.h"
 #include "utils/memutils.h"
 
-/* So often (rows) memory is looked at. */
-#define ROWS_BETWEEN_LOOKS	64
+/* Number of rows between checks of the memory limit. */
+#define MEMORY_CHECK_ROWS	64
 
-/* A row that was read; its values are those of the wanted columns. */
+/* A cached inner row, with the values of the decoded columns. */
 typedef struct BatchRow
 {
-	rc_bytes	key;			/* without the salt */
-	int			place;			/* among those that came: one row of HBase may make several */
-	ItemPointerData tid;		/* of rows that the statement changes */
+	rc_bytes	key;			/* Row key without salt, or the row's position in the index. */
+	int			sequence;		/* Order of arrival, since one HBase row may yield several SQL rows. */
+	ItemPointerData tid;		/* Set for rows that the statement changes. */
 	Datum	   *values;
 	bool	   *nulls;
 } BatchRow;
 
-typedef struct Lookup
+typedef struct LookupStage
 {
 	HtableSource source;
 	HtableAhead *ahead;
-	int			first;
-	List	   *places;
+	int			first;			/* See HTABLE_LOOKUP_FIRST. */
+	List	   *expr_indexes;	/* See HTABLE_LOOKUP_PLACES. */
 
-	int		   *columns;		/* wanted ones, from 0 */
+	int		   *columns;		/* The decoded columns, as attnum - 1. */
 	int			ncolumns;
 
-	/* the outer rows whose rows are here */
+	/* The matches of the outer rows [from, to) of this batch are cached. */
 	uint64		batch;
 	int			from;
 	int			to;
-	int			most;			/* of them to take at a time */
-	HtableRangeSet **ranges;	/* by outer row */
+	int			max_outer_rows;	/* Maximum number of outer rows for one read. */
+	HtableRangeSet **ranges;	/* Key ranges of each outer row, starting at `from`. */
 
-	MemoryContext context;		/* all that is kept */
-	MemoryContext row_context;	/* a row that is being read */
+	MemoryContext context;		/* Memory of the cached rows and ranges. */
+	MemoryContext row_context;	/* Memory for the row that is being read. */
 	BatchRow   *rows;
 	int			nrows;
 	int			max_rows;
 
-	/* where the current outer row is */
-	const HtableRangeSet *current;	/* These are its ranges, or NULL if the input reads for it alone. */
+	/* Position among the matches of the current outer row. */
+	const HtableRangeSet *current;	/* Key ranges of the outer row; NULL if its matches are not cached. */
 	int			range;
-	int			next;			/* -1: to be found */
-} Lookup;
+	int			next;			/* Index of the next match in `rows`; -1 if it has yet to be searched. */
+} LookupStage;
 
 static void
 lookup_begin(HtableSource *source)
 {
-	Lookup	   *lookup = (Lookup *) source;
+	LookupStage *lookup = (LookupStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
 	List	   *planned = htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP);
@@ -76,21 +75,21 @@ lookup_begin(HtableSource *source)
 	lookup->ahead = (HtableAhead *) DatumGetPointer(estate->es_param_exec_vals[param].value);
 	lookup->ahead->scans = lappend(lookup->ahead->scans, desc->node);
 	lookup->first = intVal(list_nth(planned, HTABLE_LOOKUP_FIRST));
-	lookup->places = (List *) list_nth(planned, HTABLE_LOOKUP_PLACES);
+	lookup->expr_indexes = (List *) list_nth(planned, HTABLE_LOOKUP_PLACES);
 	lookup->columns = palloc(sizeof(int) * Max(desc->mapping->natts, 1));
 	while ((member = bms_next_member(desc->decoder->attnos, member)) >= 0)
 		lookup->columns[lookup->ncolumns++] = member - 1;
-	lookup->most = INT_MAX;
+	lookup->max_outer_rows = INT_MAX;
 	lookup->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw looked up rows", ALLOCSET_DEFAULT_SIZES);
 	lookup->row_context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw looked up row",
 												ALLOCSET_DEFAULT_SIZES);
 }
 
-/* ---- reading for many ---- */
+/* ---- reading for a batch of outer rows ---- */
 
-/* A copy in one piece, since there are many. */
+/* Copies a range set into a single allocation, since a batch has many sets. */
 static HtableRangeSet *
-keep_ranges(const HtableRangeSet *set)
+copy_ranges(const HtableRangeSet *set)
 {
 	Size		size = sizeof(HtableRangeSet) + sizeof(HtableRange) * set->nranges;
 	HtableRangeSet *copy;
@@ -121,9 +120,9 @@ keep_ranges(const HtableRangeSet *set)
 	return copy;
 }
 
-/* Returns the union of the table's or the index's ranges of the outer rows that are read for.  It overwrites their values. */
+/* Returns the union of the table's or the index's key ranges for the outer rows [from, to).  Overwrites *values. */
 static HtableRangeSet *
-batch_ranges(Lookup *lookup, const HtableValues *values, bool of_index, bool *gave_up)
+batch_ranges(LookupStage *lookup, const HtableValues *values, bool of_index, bool *gave_up)
 {
 	HtableScanDesc *desc = lookup->source.desc;
 	const HtableAhead *ahead = lookup->ahead;
@@ -138,7 +137,7 @@ batch_ranges(Lookup *lookup, const HtableValues *values, bool of_index, bool *ga
 		const HtableRangeSet *set;
 		ListCell   *lc;
 
-		foreach(lc, lookup->places)
+		foreach(lc, lookup->expr_indexes)
 		{
 			values->values[lfirst_int(lc)] = ahead->values[first];
 			values->nulls[lfirst_int(lc)] = ahead->nulls[first++];
@@ -147,7 +146,7 @@ batch_ranges(Lookup *lookup, const HtableValues *values, bool of_index, bool *ga
 		set = of_index ? htable_index_ranges(desc, values) :
 			htable_skip_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), gave_up);
 		MemoryContextSwitchTo(lookup->context);
-		lookup->ranges[row - lookup->from] = keep_ranges(set);
+		lookup->ranges[row - lookup->from] = copy_ranges(set);
 		MemoryContextReset(lookup->row_context);
 	}
 	MemoryContextSwitchTo(caller);
@@ -156,9 +155,9 @@ batch_ranges(Lookup *lookup, const HtableValues *values, bool of_index, bool *ga
 	return htable_ranges_union(sets);
 }
 
-/* Copies the row that is in the slot, in one piece too. */
+/* Caches a copy of the slot's row, in a single allocation. */
 static void
-keep_row(Lookup *lookup, rc_bytes key, const TupleTableSlot *slot)
+keep_row(LookupStage *lookup, rc_bytes key, const TupleTableSlot *slot)
 {
 	TupleDesc	desc = slot->tts_tupleDescriptor;
 	Size		size = (sizeof(Datum) + sizeof(bool)) * lookup->ncolumns + key.len;
@@ -180,7 +179,7 @@ keep_row(Lookup *lookup, rc_bytes key, const TupleTableSlot *slot)
 			size += MAXALIGN(datumGetSize(slot->tts_values[column], false, att->attlen));
 	}
 	row = &lookup->rows[lookup->nrows];
-	row->place = lookup->nrows++;
+	row->sequence = lookup->nrows++;
 	row->tid = slot->tts_tid;
 	row->values = palloc_extended(Max(size, 1), MCXT_ALLOC_HUGE);
 	to = (char *) (row->values + lookup->ncolumns);
@@ -213,28 +212,35 @@ compare_rows(const void *a, const void *b)
 	const BatchRow *y = b;
 	int			cmp = htable_bytes_compare(x->key, y->key);
 
-	return cmp != 0 ? cmp : x->place - y->place;
+	return cmp != 0 ? cmp : x->sequence - y->sequence;
 }
 
 static bool
-is_too_much(const Lookup *lookup)
+exceeds_hash_memory(const LookupStage *lookup)
 {
-	return lookup->nrows % ROWS_BETWEEN_LOOKS == 0 && lookup->to - lookup->from > 1 &&
+	return lookup->nrows % MEMORY_CHECK_ROWS == 0 && lookup->to - lookup->from > 1 &&
 		MemoryContextMemAllocated(lookup->context, true) > get_hash_memory_limit();
 }
 
-/* Finds where the row in the slot lies among the ranges of the outer rows; false: in none of them. */
+/*
+ * Sets *key to the position of the slot's row among the ranges of the outer rows.  Returns false if it lies in none of
+ * them.
+ */
 static bool
 find_position(const HtableScanDesc *desc, const HtableRequest *request, const rc_row *row, rc_bytes *key)
 {
 	*key = htable_salt_skip(desc->mapping, row->key);
 	return desc->index == NULL ||
-		(htable_index_position(desc, desc->node->ss.ss_ScanTupleSlot, key) && htable_ranges_contain(request->entries, *key));
+		(htable_index_position(desc, desc->node->ss.ss_ScanTupleSlot, key) &&
+		 htable_ranges_contain(request->entries, *key));
 }
 
-/* Reads for so many outer rows from the current one on; false: there is too much of it. */
+/*
+ * Reads and caches the matches of n outer rows, from the current one on.  Returns false if they exceed the memory
+ * limit.
+ */
 static bool
-read_for(Lookup *lookup, int n)
+read_outer_batch(LookupStage *lookup, int n)
 {
 	HtableScanDesc *desc = lookup->source.desc;
 	HtableRequest request = {.values = htable_request_values(desc)};
@@ -263,7 +269,7 @@ read_for(Lookup *lookup, int n)
 		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(lookup->row_context);
-		fits = !more || !is_too_much(lookup);
+		fits = !more || !exceeds_hash_memory(lookup);
 	}
 	htable_source_each(lookup->source.input, close, HTABLE_CLOSE_RUN);
 	if (!fits || request.has_too_many)
@@ -278,27 +284,30 @@ read_for(Lookup *lookup, int n)
 	return true;
 }
 
-/* Are the rows of the current outer row here, perhaps because they are read now? */
+/*
+ * Caches the matches of the current outer row, if necessary and possible.  Returns false if they must be read for that
+ * row alone.
+ */
 static bool
-has_rows(Lookup *lookup)
+ensure_rows_read(LookupStage *lookup)
 {
 	HtableAhead *ahead = lookup->ahead;
 
 	if (lookup->batch == ahead->batch && ahead->current >= lookup->from && ahead->current < lookup->to)
 		return true;
-	for (int n = Min(ahead->nrows - ahead->current, lookup->most); n > 1; n /= 4)
+	for (int n = Min(ahead->nrows - ahead->current, lookup->max_outer_rows); n > 1; n /= 4)
 	{
-		if (read_for(lookup, n))
+		if (read_outer_batch(lookup, n))
 		{
-			lookup->most = n > INT_MAX / 2 ? INT_MAX : Max(lookup->most, n * 2);
+			lookup->max_outer_rows = n > INT_MAX / 2 ? INT_MAX : Max(lookup->max_outer_rows, n * 2);
 			return true;
 		}
-		lookup->most = Max(n / 4, 1);
+		lookup->max_outer_rows = Max(n / 4, 1);
 	}
 	ahead->keys++;
 	ahead->reads++;
-	/* those of the next ones may be fewer */
-	lookup->most = Max(lookup->most, 2);
+	/* Later outer rows may have fewer matches, so try a batch again. */
+	lookup->max_outer_rows = Max(lookup->max_outer_rows, 2);
 	return false;
 }
 
@@ -307,16 +316,16 @@ has_rows(Lookup *lookup)
 static bool
 lookup_open(HtableSource *source, HtableRequest *request)
 {
-	Lookup	   *lookup = (Lookup *) source;
+	LookupStage *lookup = (LookupStage *) source;
 
-	lookup->current = has_rows(lookup) ? lookup->ranges[lookup->ahead->current - lookup->from] : NULL;
+	lookup->current = ensure_rows_read(lookup) ? lookup->ranges[lookup->ahead->current - lookup->from] : NULL;
 	lookup->range = 0;
 	lookup->next = -1;
 	return lookup->current != NULL || htable_source_open(source->input, request);
 }
 
 static bool
-is_behind(rc_bytes key, const HtableRange *range)
+is_above_range(rc_bytes key, const HtableRange *range)
 {
 	int			cmp = range->has_upper ? htable_bytes_compare(key, range->upper) : -1;
 
@@ -324,13 +333,13 @@ is_behind(rc_bytes key, const HtableRange *range)
 }
 
 static int
-first_of(const Lookup *lookup, const HtableRange *range)
+first_row_in_range(const LookupStage *lookup, const HtableRange *range)
 {
 	return HTABLE_COUNT_BELOW(lookup->rows, lookup->nrows, BatchRow, key, range->lower, !range->lower_inclusive);
 }
 
 static void
-show_row(const Lookup *lookup, const BatchRow *row, TupleTableSlot *slot)
+store_row_in_slot(const LookupStage *lookup, const BatchRow *row, TupleTableSlot *slot)
 {
 	ExecClearTuple(slot);
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
@@ -346,7 +355,7 @@ show_row(const Lookup *lookup, const BatchRow *row, TupleTableSlot *slot)
 static bool
 lookup_next(HtableSource *source, HtableSourceRow *row)
 {
-	Lookup	   *lookup = (Lookup *) source;
+	LookupStage *lookup = (LookupStage *) source;
 	const HtableRangeSet *ranges = lookup->current;
 
 	if (ranges == NULL)
@@ -356,14 +365,16 @@ lookup_next(HtableSource *source, HtableSourceRow *row)
 		const HtableRange *range = &ranges->ranges[lookup->range];
 
 		if (lookup->next < 0)
-			lookup->next = first_of(lookup, range);
-		if (lookup->next < lookup->nrows && !is_behind(lookup->rows[lookup->next].key, range))
+			lookup->next = first_row_in_range(lookup, range);
+		if (lookup->next < lookup->nrows && !is_above_range(lookup->rows[lookup->next].key, range))
 		{
-			show_row(lookup, &lookup->rows[lookup->next++], source->desc->node->ss.ss_ScanTupleSlot);
+			store_row_in_slot(lookup, &lookup->rows[lookup->next++], source->desc->node->ss.ss_ScanTupleSlot);
 			return true;
 		}
 	}
 	return false;
 }
 
-const HtableSourceOps htable_lookup_stage = {sizeof(Lookup),.begin = lookup_begin,.open = lookup_open,.next = lookup_next};
+const HtableSourceOps htable_lookup_stage = {
+	sizeof(LookupStage),.begin = lookup_begin,.open = lookup_open,.next = lookup_next
+};

@@ -1,39 +1,38 @@
 /*
  * lookup.h
- *		The two sides of a lookup join meet here.
+ *		State that the outer and inner side of a batched lookup join share.
  *
- * A nested loop gives the scan one outer row after the other.  A node on its outer
- * side (fdw/join) has read more of them, and shows here what the scan's conditions
- * are compared with in each.  So the scan reads the rows for all of them at once, and
- * hands out those of the row that the join is at.
+ * A nested loop passes one outer row at a time to the inner scan.  A node on its outer side (fdw/join) reads ahead, and
+ * publishes the operands of the scan's conditions for a whole batch of outer rows.  The scan reads the matches of the
+ * batch at once, and returns those of the join's current outer row.
  */
 #ifndef HTABLE_LOOKUP_H
 #define HTABLE_LOOKUP_H
 
 #include "source.h"
 
-/* A parameter of the executor points to this batch of outer rows. */
+/* A batch of outer rows of a lookup join, read ahead.  An executor parameter points to it. */
 typedef struct HtableAhead
 {
-	uint64		batch;			/* This counts the batches; it is 0 before the first. */
+	uint64		batch;			/* Sequence number of this batch; 0 before the first. */
 	int			nrows;
-	int			current;		/* The join is at this row. */
-	int			nvalues;		/* Each row has so many values. */
-	Datum	   *values;			/* They are stored row by row. */
+	int			current;		/* Index of the outer row that the join is processing. */
+	int			nvalues;		/* Number of operand values for each outer row. */
+	Datum	   *values;			/* Operand values of all outer rows, row by row. */
 	bool	   *nulls;
 
-	/* EXPLAIN needs these. */
-	List	   *scans;			/* This has the ForeignScanState of each scan that looks here. */
-	int64		keys;			/* So many outer rows were looked up. */
-	int64		reads;			/* That took so many reads. */
+	/* Statistics for EXPLAIN. */
+	List	   *scans;			/* ForeignScanStates of the scans that use this batch. */
+	int64		keys;			/* Number of outer rows that were looked up. */
+	int64		reads;			/* Number of reads that the lookups took. */
 } HtableAhead;
 
-/* These are the items of HTABLE_PRIVATE_LOOKUP. */
+/* Items of the List HTABLE_PRIVATE_LOOKUP. */
 typedef enum HtableLookupPrivate
 {
-	HTABLE_LOOKUP_PARAM,		/* An Integer has the parameter. */
-	HTABLE_LOOKUP_FIRST,		/* An Integer says where the scan's values begin among a row's. */
-	HTABLE_LOOKUP_PLACES		/* An IntList says which of fdw_exprs they are. */
+	HTABLE_LOOKUP_PARAM,		/* Integer: ID of the executor parameter that points to the batch. */
+	HTABLE_LOOKUP_FIRST,		/* Integer: index of this scan's first value among an outer row's values. */
+	HTABLE_LOOKUP_PLACES		/* IntList: for each of this scan's values, its position in fdw_exprs. */
 } HtableLookupPrivate;
 
 #endif							/* HTABLE_LOOKUP_H */

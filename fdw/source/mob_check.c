@@ -1,26 +1,25 @@
 /*
  * mob_check.c
- *		Long scans ask whether filters see all values of the columns they compare.
+ *		Checks for long scans whether filters see all values of the columns that they compare.
  *
- * Filters that let the stand-ins of MOB families pass (filterplan.c) cost region
- * servers up to a third more.  A scan that goes on for long enough therefore asks
- * the master for the families as they are.  The answer holds when it is given: who
- * makes a family a MOB family later, and has it flushed, hides values from the rest
- * of the scan.  So the scan asks once more when it ends, and fails if that happened.
+ * Filters that also pass the reference cells of MOB families (filterplan.c) cost region servers up to a third more.  A
+ * long enough scan therefore asks the master for the current families.  The answer may become stale: if a family is
+ * later made a MOB family and flushed, its values are hidden from the rest of the scan.  So the scan asks again when it
+ * ends, and fails if that has happened.
  *
- * Scans that write go without: they cannot be run again as if nothing had been.
+ * Scans that write skip this optimization, because their statements cannot safely be repeated.
  */
 #include "source.h"
 #include "fdw/decode/target.h"
 
 /*
- * Of a scan that is worth two questions, of some 0.3 ms each: it tests 5 000 rows
- * or so, as far as the planner knows.
+ * Minimum planner cost of a scan that justifies two requests to the master, of about 0.3 ms each.  Such a scan tests
+ * roughly 5 000 rows.
  */
-#define LEAST_COST		100.0
+#define MOB_CHECK_MIN_COST	100.0
 
-/* ms for the first answer: there is another way. */
-#define PATIENCE		200
+/* Timeout of the first request to the master.  It is short, since the scan also works without an answer. */
+#define MOB_CHECK_TIMEOUT_MS	200
 
 static const HtableFamily *
 family_of(const HtableFamilies *families, const HtableColumn *column)
@@ -39,10 +38,11 @@ htable_mob_check_begin(const HtableScanDesc *desc, Cost cost)
 	bool		marked = false;
 	rc_error	err;
 
-	if (cost < LEAST_COST || !htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE) || (target != NULL && target->operation != CMD_SELECT) ||
+	if (cost < MOB_CHECK_MIN_COST || !htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE) ||
+		(target != NULL && target->operation != CMD_SELECT) ||
 		mapping->options->shape == HTABLE_SHAPE_CELLS || htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS) == NULL)
 		return false;
-	families = htable_families_now(desc->connection, mapping->table_name, PATIENCE, &err);
+	families = htable_families_now(desc->connection, mapping->table_name, MOB_CHECK_TIMEOUT_MS, &err);
 	for (int i = 0; families != NULL && i < mapping->natts + mapping->nmembers; i++)
 	{
 		const HtableFamily *family = family_of(families, mapping->columns[i]);

@@ -1,34 +1,34 @@
 /*
  * open_scans.c
- *		The stage that lists the scans that are open in this session.  The list tells whether a scan may
- *		still come to a row that another statement inserts, and how many scans share a statement's memory.
+ *		The stage that registers the session's open scans.  The list tells whether a scan may still reach a row that
+ *		another statement inserts, and how many scans share a statement's memory.
  *
- * HBase has no snapshot of a table: a region that a scan has not come to is
- * read as it is by then.  So a loop that inserts while it reads may be fed by
- * its own rows.
+ * HBase has no snapshot isolation for a table: a scan sees each region as it is when the scan reaches it.  So a loop
+ * that inserts while it reads may read its own rows.
  */
 #include "open_scans.h"
 
 #include "lib/ilist.h"
 
-/* Answers of scans that share their memory have at least so many bytes: one block of HBase's files. */
-#define LEAST_SHARED_ANSWER	(64 * 1024)
+/* Minimum response size for scans that share their memory: one HFile block. */
+#define MIN_FETCH_BYTES	(64 * 1024)
 
 typedef struct OpenScan
 {
 	HtableSource source;
 	dlist_node	link;
-	const HtableRangeSet *ranges;	/* It is NULL unless the scan is in the list. */
-	const HtableRangeSet *later;	/* As in HtableRequest. */
-	const rc_row *row;			/* The scan has come to this row; NULL means that it has not given one. */
-	bool		told_of_insert;
+	const HtableRangeSet *ranges;	/* Key ranges of the scan; NULL unless the scan is in open_scans. */
+	const HtableRangeSet *later;	/* See HtableRequest.later. */
+	const rc_row *row;			/* The row that the scan returned last, or NULL. */
+	bool		insert_reported;
 } OpenScan;
 
 static dlist_head open_scans = DLIST_STATIC_INIT(open_scans);
 
 /*
- * A Merge Append keeps the scans of all partitions open.  So each scan beyond those of an asynchronous
- * Append gets a smaller share, and all of them together take about as much memory again.
+ * Reduces the read's buffers if the statement has many open scans, as a Merge Append over partitions does.  Each scan
+ * beyond HTABLE_ASYNC_SCANS gets a smaller share, so that all these further scans together take about as much memory as
+ * the first HTABLE_ASYNC_SCANS.
  */
 static void
 share_memory(const HtableScanDesc *desc, rc_read *read)
@@ -43,7 +43,8 @@ share_memory(const HtableScanDesc *desc, rc_read *read)
 		return;
 	ratio = (double) HTABLE_ASYNC_SCANS / n;
 	read->scan_window = (size_t) (read->scan_window * ratio * ratio);
-	read->fetch_bytes = (size_t) Max(htable_session_options(desc->connection)->fetch_bytes * ratio * ratio, LEAST_SHARED_ANSWER);
+	read->fetch_bytes = (size_t) Max(htable_session_options(desc->connection)->fetch_bytes * ratio * ratio,
+									 MIN_FETCH_BYTES);
 }
 
 static bool
@@ -82,14 +83,16 @@ open_scan_close(HtableSource *source, HtableClose how)
 	scan->ranges = NULL;
 }
 
-const HtableSourceOps htable_open_scan_stage = {sizeof(OpenScan),.open = open_scan_open,.next = open_scan_next,.close = open_scan_close};
+const HtableSourceOps htable_open_scan_stage = {
+	sizeof(OpenScan),.open = open_scan_open,.next = open_scan_next,.close = open_scan_close
+};
 
 /*
- * Would the scan read the key in a region that it opens from here on?  One that
- * gives rows in any order may have given this row, unless the row is new.
+ * Would the scan read this key in a region that it opens from now on?  An unordered scan may already have returned the
+ * row, unless the row is new.
  */
 static bool
-lies_ahead(const OpenScan *scan, rc_bytes key, bool is_new)
+key_lies_ahead(const OpenScan *scan, rc_bytes key, bool is_new)
 {
 	const HtableScanDesc *desc = scan->source.desc;
 	rc_bytes	unsalted = htable_salt_skip(desc->mapping, key);
@@ -125,12 +128,12 @@ htable_open_scans_meet(const EState *writes, const HtableMapping *mapping, rc_by
 		OpenScan   *scan = dlist_container(OpenScan, link, iter.cur);
 		const HtableScanDesc *desc = scan->source.desc;
 
-		if (desc->node->ss.ps.state == writes || scan->told_of_insert ||
+		if (desc->node->ss.ps.state == writes || scan->insert_reported ||
 			desc->mapping->serverid != mapping->serverid ||
 			strcmp(desc->mapping->table_name, mapping->table_name) != 0 ||
-			!lies_ahead(scan, key, is_new))
+			!key_lies_ahead(scan, key, is_new))
 			continue;
-		scan->told_of_insert = true;
+		scan->insert_reported = true;
 		return desc->mapping->relname;
 	}
 	return NULL;

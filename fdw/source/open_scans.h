@@ -1,6 +1,6 @@
 /*
  * open_scans.h
- *		Rows that other statements insert while a scan is open.
+ *		Detects that an open scan may return a row that another statement inserts.
  */
 #ifndef HTABLE_OPEN_SCANS_H
 #define HTABLE_OPEN_SCANS_H
@@ -8,9 +8,11 @@
 #include "source.h"
 
 /*
- * Returns the name of a foreign table whose scan by another statement may still come to this row, once
- * for each scan, or NULL.  A row that is_new cannot have been read.  It leaves garbage in the current memory context.
+ * Returns the name of a foreign table whose open scan, in a statement other than `writes`, may still reach this row
+ * key; otherwise NULL.  Each scan is reported only once.  `is_new` means that the row did not exist, so no scan has
+ * returned it yet.  Leaks into the current memory context.
  */
-extern const char *htable_open_scans_meet(const EState *writes, const HtableMapping *mapping, rc_bytes key, bool is_new);
+extern const char *htable_open_scans_meet(const EState *writes, const HtableMapping *mapping,
+										  rc_bytes key, bool is_new);
 
 #endif							/* HTABLE_OPEN_SCANS_H */

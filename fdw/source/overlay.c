@@ -1,11 +1,10 @@
 /*
  * overlay.c
- *		The stage that puts the changes that wait for COMMIT into the rows of a scan.
+ *		The stage that merges the transaction's uncommitted changes into the rows of a scan.
  *
- * HBase's stream runs as planned, with its filter, and loses the rows that the
- * transaction has changed.  Those are read whole by their keys, some at a time, and
- * come with their changes where they belong in the order of keys.  HBase has not
- * tested what they have by now, so the pushed-down quals are checked on them.
+ * The read from HBase runs as planned, with its filter, and the rows that the transaction has changed are dropped from
+ * it.  The changed rows are read whole by their keys, in batches, and merged in key order with their changes applied.
+ * HBase has not tested their new values, so the pushed-down quals are rechecked on them.
  *
  * A row that the transaction has inserted, or replaced, is not read at all.
  */
@@ -13,41 +12,42 @@
 
 #include "utils/memutils.h"
 
-/* Changed rows that are read at a time: few at first, since a LIMIT may need no more. */
-#define FIRST_BATCH		16
-#define LAST_BATCH		512
+/* Changed rows are read in growing batches.  The first is small, since a LIMIT may need no more. */
+#define FIRST_BATCH_ROWS	16
+#define MAX_BATCH_ROWS		512
 
 typedef struct Overlay
 {
 	HtableSource source;
 	HtablePending *pending;
-	CommandId	before;			/* the scan sees changes of commands before this one */
+	CommandId	before;			/* The scan sees the changes of commands before this command ID. */
 
-	/* of a (re)scan */
+	/* State of the current run. */
 	MemoryContext context;
-	const rc_range *ranges;		/* of the read */
+	const rc_range *ranges;		/* Key ranges of the read. */
 	int			nranges;
-	int			range;			/* the one under way */
-	rc_bytes	from;			/* changed rows of it are wanted from here on */
+	int			range;			/* Index of the current range. */
+	rc_bytes	from;			/* Forward scans: the search for changed rows continues at this key. */
 	bool		inclusive;
-	rc_bytes	to;				/* likewise reversed: before this key; empty: to its end */
-	rc_bytes   *keys;			/* where buckets are merged: all keys, in the order of the scan */
+	/* Reversed scans: the search continues below this key; empty at the start of a range. */
+	rc_bytes	to;
+	rc_bytes   *keys;			/* If salt buckets are merged: all changed keys in scan order; else NULL. */
 	int			nkeys;
 	int			next_key;
-	int			salt;			/* bytes of keys that the order does not look at */
+	int			salt_len;		/* Number of leading key bytes that the sort order ignores. */
 	bool		any_order;
 	bool		reversed;
-	bool		past;			/* HBase's rows as they are: the past, and raw cells, have no changes that wait */
-	int64		time_from;		/* shapes versions and cells: of the cells that are read */
+	bool		is_bypassed;	/* Reads with as_of and raw reads show no uncommitted changes. */
+	int64		time_from;		/* Lower bound on cell timestamps, for the shapes versions and cells. */
 
-	/* changed rows that have been read */
+	/* The current batch of changed rows. */
 	MemoryContext batch_context;
 	rc_row	   *batch;
 	int			nbatch;
 	int			next;
-	int			wanted;
+	int			batch_limit;
 
-	const rc_row *stored;		/* HBase's next row; NULL: not asked for, or there is none */
+	const rc_row *stored;		/* Next unchanged row from HBase; NULL if not yet fetched, or at the end. */
 	bool		ended;
 } Overlay;
 
@@ -88,20 +88,20 @@ is_above_start(const rc_range *range, rc_bytes key)
 }
 
 static rc_bytes
-ordered_part(const Overlay *overlay, rc_bytes key)
+sort_key_of(const Overlay *overlay, rc_bytes key)
 {
-	size_t		salt = Min((size_t) overlay->salt, key.len);
+	size_t		salt_len = Min((size_t) overlay->salt_len, key.len);
 
-	return (rc_bytes) {key.data + salt, key.len - salt};
+	return (rc_bytes) {key.data + salt_len, key.len - salt_len};
 }
 
 static int
 compare_keys(const void *a, const void *b, void *arg)
 {
-	return htable_bytes_compare(ordered_part(arg, *(const rc_bytes *) a), ordered_part(arg, *(const rc_bytes *) b));
+	return htable_bytes_compare(sort_key_of(arg, *(const rc_bytes *) a), sort_key_of(arg, *(const rc_bytes *) b));
 }
 
-/* Begins with a range of the read, of which there may be none. */
+/* Makes a range of the read the current one.  An index out of bounds means that no range is left. */
 static void
 begin_range(Overlay *overlay, int range)
 {
@@ -113,24 +113,25 @@ begin_range(Overlay *overlay, int range)
 	overlay->inclusive = overlay->ranges[range].start_inclusive;
 }
 
-/* Buckets are merged: finds the keys whose part behind the salt is in a range. */
+/* For a scan that merges salt buckets: collects in scan order the changed keys whose unsalted part lies in a range. */
 static void
-find_behind_salt(Overlay *overlay)
+collect_salted_keys(Overlay *overlay)
 {
-	HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * LAST_BATCH);
+	HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * MAX_BATCH_ROWS);
 	rc_bytes	from = {(const uint8_t *) "", 0};
 	int			n;
 
 	overlay->keys = palloc_extended(sizeof(rc_bytes) * Max(htable_pending_count(overlay->pending), 1), MCXT_ALLOC_HUGE);
-	while ((n = htable_pending_walk(overlay->pending, from, from.len == 0, overlay->before, LAST_BATCH, seen)) > 0)
+	while ((n = htable_pending_walk(overlay->pending, from, from.len == 0, overlay->before, MAX_BATCH_ROWS, seen)) > 0)
 	{
 		for (int i = 0; i < n; i++)
 		{
-			rc_bytes	key = ordered_part(overlay, seen[i].key);
+			rc_bytes	key = sort_key_of(overlay, seen[i].key);
 			int			low = HTABLE_COUNT_BELOW(overlay->ranges, overlay->nranges, rc_range, start, key, true);
 
-			/* the last range that begins at the key or before */
-			if (low > 0 && is_above_start(&overlay->ranges[low - 1], key) && is_below_stop(&overlay->ranges[low - 1], key))
+			/* ranges[low - 1] is the last range that begins at or before the key. */
+			if (low > 0 && is_above_start(&overlay->ranges[low - 1], key) &&
+				is_below_stop(&overlay->ranges[low - 1], key))
 				overlay->keys[overlay->nkeys++] = seen[i].key;
 		}
 		from = seen[n - 1].key;
@@ -152,50 +153,51 @@ overlay_open(HtableSource *source, HtableRequest *request)
 	rc_read    *read = &request->read;
 	MemoryContext caller;
 
-	overlay->past = read->time_to != PG_INT64_MAX || read->raw;
+	overlay->is_bypassed = read->time_to != PG_INT64_MAX || read->raw;
 	overlay->time_from = read->time_from;
-	if (overlay->past)
+	if (overlay->is_bypassed)
 		return htable_source_open(source->input, request);
 	MemoryContextReset(overlay->context);
-	/* rows of HBase are looked up among the changes, which is quick in their order */
-	read->any_order = read->any_order && htable_pending_count(overlay->pending) < LAST_BATCH;
+	/* Each row from HBase is looked up among the changes, which is fast in key order. */
+	read->any_order = read->any_order && htable_pending_count(overlay->pending) < MAX_BATCH_ROWS;
 	overlay->ranges = read->ranges;
 	overlay->nranges = (int) read->nranges;
 	overlay->keys = NULL;
 	overlay->nkeys = overlay->next_key = 0;
-	overlay->salt = read->salt_buckets > 0 || (read->as_listed && source->desc->mapping->options->salt_buckets > 0) ? 1 : 0;
+	overlay->salt_len =
+		read->salt_buckets > 0 || (read->as_listed && source->desc->mapping->options->salt_buckets > 0) ? 1 : 0;
 	overlay->any_order = read->any_order;
 	overlay->reversed = read->reversed;
 	overlay->batch = NULL;
 	overlay->nbatch = overlay->next = 0;
-	overlay->wanted = FIRST_BATCH;
+	overlay->batch_limit = FIRST_BATCH_ROWS;
 	overlay->stored = NULL;
 	overlay->ended = false;
 	begin_range(overlay, read->reversed ? overlay->nranges - 1 : 0);
 	if (read->salt_buckets > 0)
 	{
 		caller = MemoryContextSwitchTo(overlay->context);
-		find_behind_salt(overlay);
+		collect_salted_keys(overlay);
 		MemoryContextSwitchTo(caller);
 	}
-	/* those that HBase sends in vain */
+	/* HBase may send every changed row, only for it to be dropped here. */
 	if (read->limit > 0)
 		read->limit += (uint64) htable_pending_count(overlay->pending);
 	return htable_source_open(source->input, request);
 }
 
-/* ---- some of them at a time ---- */
+/* ---- batches of changed rows ---- */
 
-/* The changed rows in the current memory context, in the order of the scan. */
-typedef struct Gathered
+/* A growing array of changed rows in scan order, in the current memory context. */
+typedef struct ChangeList
 {
 	HtablePendingSeen *seen;
 	int			n;
 	int			max;
-} Gathered;
+} ChangeList;
 
 static HtablePendingSeen *
-room_for(Gathered *gathered, int more)
+reserve_changes(ChangeList *gathered, int more)
 {
 	if (gathered->n + more > gathered->max)
 	{
@@ -207,22 +209,23 @@ room_for(Gathered *gathered, int more)
 }
 
 static void
-gather_key(const Overlay *overlay, rc_bytes key, Gathered *gathered)
+gather_key(const Overlay *overlay, rc_bytes key, ChangeList *gathered)
 {
-	HtablePendingSeen *seen = room_for(gathered, 1);
+	HtablePendingSeen *seen = reserve_changes(gathered, 1);
 
 	seen->key = key;
 	if (htable_pending_get(overlay->pending, key, overlay->before, &seen->net))
 		gathered->n++;
 }
 
-/* Goes on in a range; false: it has no more. */
+/* Gathers further changed rows of a range, in ascending order.  Returns false if the range is exhausted. */
 static bool
-gather_forward(Overlay *overlay, const rc_range *range, Gathered *gathered)
+gather_forward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 {
-	int			most = overlay->wanted - gathered->n;
-	HtablePendingSeen *seen = room_for(gathered, most);
-	int			n = htable_pending_walk(overlay->pending, overlay->from, overlay->inclusive, overlay->before, most, seen);
+	int			most = overlay->batch_limit - gathered->n;
+	HtablePendingSeen *seen = reserve_changes(gathered, most);
+	int			n = htable_pending_walk(overlay->pending, overlay->from, overlay->inclusive,
+										overlay->before, most, seen);
 	int			kept = 0;
 	MemoryContext caller;
 
@@ -238,9 +241,12 @@ gather_forward(Overlay *overlay, const rc_range *range, Gathered *gathered)
 	return true;
 }
 
-/* Likewise from its end: all rows from a bound on, which is the next end. */
+/*
+ * Gathers further changed rows of a range in descending order, down to a bound at which the next call continues.
+ * Returns false if the range is exhausted.
+ */
 static bool
-gather_backward(Overlay *overlay, const rc_range *range, Gathered *gathered)
+gather_backward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 {
 	rc_bytes	end = overlay->to.len > 0 ? overlay->to : range->stop;
 	MemoryContext caller = MemoryContextSwitchTo(overlay->context);
@@ -254,8 +260,8 @@ gather_backward(Overlay *overlay, const rc_range *range, Gathered *gathered)
 	MemoryContextSwitchTo(caller);
 	while (!reached)
 	{
-		HtablePendingSeen *seen = room_for(gathered, LAST_BATCH);
-		int			n = htable_pending_walk(overlay->pending, from, inclusive, overlay->before, LAST_BATCH, seen);
+		HtablePendingSeen *seen = reserve_changes(gathered, MAX_BATCH_ROWS);
+		int			n = htable_pending_walk(overlay->pending, from, inclusive, overlay->before, MAX_BATCH_ROWS, seen);
 
 		int			kept = 0;
 
@@ -263,7 +269,7 @@ gather_backward(Overlay *overlay, const rc_range *range, Gathered *gathered)
 			   (overlay->to.len == 0 || htable_bytes_compare(seen[kept].key, overlay->to) < 0))
 			kept++;
 		gathered->n += kept;
-		reached = kept < LAST_BATCH;
+		reached = kept < MAX_BATCH_ROWS;
 		if (!reached)
 			from = gathered->seen[gathered->n - 1].key;
 		inclusive = false;
@@ -280,11 +286,12 @@ gather_backward(Overlay *overlay, const rc_range *range, Gathered *gathered)
 }
 
 static void
-gather(Overlay *overlay, Gathered *gathered)
+gather_changes(Overlay *overlay, ChangeList *gathered)
 {
-	while (overlay->next_key < overlay->nkeys && gathered->n < overlay->wanted)
+	while (overlay->next_key < overlay->nkeys && gathered->n < overlay->batch_limit)
 		gather_key(overlay, overlay->keys[overlay->next_key++], gathered);
-	while (overlay->keys == NULL && gathered->n < overlay->wanted && overlay->range >= 0 && overlay->range < overlay->nranges)
+	while (overlay->keys == NULL && gathered->n < overlay->batch_limit && overlay->range >= 0 &&
+		   overlay->range < overlay->nranges)
 	{
 		const rc_range *range = &overlay->ranges[overlay->range];
 		bool		more = false;
@@ -292,25 +299,26 @@ gather(Overlay *overlay, Gathered *gathered)
 		if (is_point(range))
 			gather_key(overlay, range->start, gathered);
 		else
-			more = overlay->reversed ? gather_backward(overlay, range, gathered) : gather_forward(overlay, range, gathered);
+			more = overlay->reversed ? gather_backward(overlay, range, gathered) :
+				gather_forward(overlay, range, gathered);
 		if (!more)
 			begin_range(overlay, overlay->range + (overlay->reversed ? -1 : 1));
 	}
 }
 
-/* Reads the next changed rows; false: there are no more. */
+/* Reads the next batch of changed rows.  Returns false if there are no more. */
 static bool
 read_batch(Overlay *overlay)
 {
 	HtableScanDesc *desc = overlay->source.desc;
-	Gathered	gathered = {NULL};
+	ChangeList	gathered = {NULL};
 	MemoryContext caller;
 	rc_bytes   *keys;
 	rc_netrow **nets;
 
 	MemoryContextReset(overlay->batch_context);
 	caller = MemoryContextSwitchTo(overlay->batch_context);
-	gather(overlay, &gathered);
+	gather_changes(overlay, &gathered);
 	keys = palloc(sizeof(rc_bytes) * Max(gathered.n, 1));
 	nets = palloc(sizeof(rc_netrow *) * Max(gathered.n, 1));
 	for (int i = 0; i < gathered.n; i++)
@@ -322,12 +330,12 @@ read_batch(Overlay *overlay)
 										 &desc->counters.stats);
 	overlay->nbatch = gathered.n;
 	overlay->next = 0;
-	overlay->wanted = Min(overlay->wanted * 4, LAST_BATCH);
+	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_BATCH_ROWS);
 	MemoryContextSwitchTo(caller);
 	return gathered.n > 0;
 }
 
-/* The next changed row that is there, which stays the next until it is taken. */
+/* Returns the next changed row that is not deleted, without consuming it; NULL at the end. */
 static const rc_row *
 next_changed(Overlay *overlay)
 {
@@ -349,7 +357,7 @@ overlay_next(HtableSource *source, HtableSourceRow *row)
 	const rc_row *changed;
 	int			cmp;
 
-	if (overlay->past)
+	if (overlay->is_bypassed)
 		return htable_source_next(source->input, row);
 	while (overlay->stored == NULL && !overlay->ended)
 	{
@@ -361,7 +369,8 @@ overlay_next(HtableSource *source, HtableSourceRow *row)
 			return false;
 	}
 	changed = overlay->stored != NULL && overlay->any_order ? NULL : next_changed(overlay);
-	cmp = changed == NULL ? -1 : overlay->stored == NULL ? 1 : compare_keys(&overlay->stored->key, &changed->key, overlay);
+	cmp = changed == NULL ? -1 :
+		overlay->stored == NULL ? 1 : compare_keys(&overlay->stored->key, &changed->key, overlay);
 	if (overlay->reversed && overlay->stored != NULL && changed != NULL)
 		cmp = -cmp;
 	row->recheck = cmp > 0;
@@ -373,4 +382,6 @@ overlay_next(HtableSource *source, HtableSourceRow *row)
 	return row->cells != NULL;
 }
 
-const HtableSourceOps htable_overlay_stage = {sizeof(Overlay),.begin = overlay_begin,.open = overlay_open,.next = overlay_next};
+const HtableSourceOps htable_overlay_stage = {
+	sizeof(Overlay),.begin = overlay_begin,.open = overlay_open,.next = overlay_next
+};

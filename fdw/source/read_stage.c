@@ -1,6 +1,6 @@
 /*
  * read_stage.c
- *		The stage that turns a resolved request into a read of the client.
+ *		The stage that turns a resolved request into an rc_read for regionclient.
  */
 #include "source.h"
 
@@ -10,7 +10,10 @@ typedef struct ReadStage
 	bool		checks_mob;		/* The filter of this run relies on mob_check.c. */
 } ReadStage;
 
-/* Where salted keys are wanted in order, their buckets are merged; of single keys the order is known. */
+/*
+ * Sets the read's key ranges.  For sorted output salt buckets are merged, except that single keys are simply listed in
+ * order.
+ */
 static void
 fill_ranges(const HtableScanDesc *desc, HtableRequest *request)
 {
@@ -35,9 +38,9 @@ fill_ranges(const HtableScanDesc *desc, HtableRequest *request)
 	read->nranges = set->nranges;
 }
 
-/* Are the rows few, together with those of the runs before? */
+/* Is this run expected to stay within HTABLE_SHORT_READ rows, including those of earlier runs? */
 static bool
-is_short(const HtableScanDesc *desc, const HtableRequest *request)
+is_short_read(const HtableScanDesc *desc, const HtableRequest *request)
 {
 	if (desc->counters.stats.rows + request->read.nranges > HTABLE_SHORT_READ)
 		return false;
@@ -52,11 +55,13 @@ limit_cells(const HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableTableOptions *options = desc->mapping->options;
 
-	if (options->shape != HTABLE_SHAPE_CELLS || !options->can->has_servers || htable_plan_item(desc, HTABLE_PRIVATE_LIMIT) == NULL ||
-		request->limit == 0 || request->limit > PG_INT32_MAX || list_length(request->sent_conds) < list_length(request->conds))
+	if (options->shape != HTABLE_SHAPE_CELLS || !options->can->has_servers ||
+		htable_plan_item(desc, HTABLE_PRIVATE_LIMIT) == NULL || request->limit == 0 || request->limit > PG_INT32_MAX ||
+		list_length(request->sent_conds) < list_length(request->conds))
 		return;
 	/* Older servers may send cells that fail the test (htable_filterplan_keeps_cell). */
-	if (request->test == NULL || htable_releases_filter_exactly(desc->connection, desc->mapping->table_name, &request->read))
+	if (request->test == NULL ||
+		htable_releases_filter_exactly(desc->connection, desc->mapping->table_name, &request->read))
 		request->read.store_limit = (uint32) request->limit;
 }
 
@@ -73,7 +78,7 @@ read_open(HtableSource *source, HtableRequest *request)
 	fill_ranges(desc, request);
 	htable_releases_fit_read(desc->connection, desc->mapping->table_name, &request->read);
 	limit_cells(desc, request);
-	request->read.cache_blocks = request->read.cache_blocks || is_short(desc, request);
+	request->read.cache_blocks = request->read.cache_blocks || is_short_read(desc, request);
 	return htable_source_open(source->input, request);
 }
 

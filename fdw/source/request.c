@@ -1,7 +1,6 @@
 /*
  * request.c
- *		Works out what one run of a scan asks for: the plan's conditions, with the values that their
- *		right sides have this time.
+ *		Builds the request for one run of a scan from the plan's conditions and the current values of their operands.
  */
 #include "unplanned.h"
 #include "fdw/phoenix/phoenix.h"
@@ -48,25 +47,25 @@ htable_request_computed(const HtableScanDesc *desc)
 
 /* Returns LIMIT + OFFSET in rows, 0 if there is no limit, or -1 if no row is wanted. */
 static int64
-limit_of(const HtableScanDesc *desc, const HtableValues *values)
+evaluate_limit(const HtableScanDesc *desc, const HtableValues *values)
 {
-	List	   *places = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
+	List	   *positions = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
 	int64		sum = 0;
 
-	if (places == NIL)
+	if (positions == NIL)
 		return 0;
 	for (int i = 0; i < 2; i++)
 	{
-		int			place = list_nth_int(places, i);
+		int			position = list_nth_int(positions, i);
 		int64		value;
 
-		if (place < 0 || (i == 1 && values->nulls[place]))
+		if (position < 0 || (i == 1 && values->nulls[position]))
 			continue;
-		if (values->nulls[place])
+		if (values->nulls[position])
 			return 0;
-		value = DatumGetInt64(values->values[place]);
+		value = DatumGetInt64(values->values[position]);
 		if (value < 0 || sum > PG_INT64_MAX - value)
-			return 0;			/* the Limit node raises its error, or never ends */
+			return 0;			/* The Limit node raises an error, or the limit is never reached. */
 		if (i == 0 && value == 0)
 			return -1;
 		sum += value;
@@ -89,13 +88,13 @@ unused_key_qual(const HtableScanDesc *desc)
 		pull_varattnos(lfirst(qual), plan->scanrelid, &columns);
 		if (bms_is_member(desc->mapping->keys[0].column->attnum - FirstLowInvalidHeapAttributeNumber, columns) &&
 			strncmp(strVal(lfirst(reason)), HTABLE_REASON_LOCAL, strlen(HTABLE_REASON_LOCAL)) == 0)
-			return strstr(strVal(lfirst(reason)), HTABLE_REASON_NO_COLUMN) != NULL ? "the column is inside an expression" :
-				strVal(lfirst(reason)) + strlen(HTABLE_REASON_LOCAL);
+			return strstr(strVal(lfirst(reason)), HTABLE_REASON_NO_COLUMN) != NULL ?
+				"the column is inside an expression" : strVal(lfirst(reason)) + strlen(HTABLE_REASON_LOCAL);
 	}
 	return NULL;
 }
 
-/* A limit ends a scan early unless a filter leaves rows out. */
+/* A scan with a LIMIT is no full scan, unless a filter may skip any number of rows. */
 void
 htable_request_guard(HtableScanDesc *desc, const HtableRequest *request)
 {
@@ -113,13 +112,15 @@ htable_request_guard(HtableScanDesc *desc, const HtableRequest *request)
 			 errmsg(refuse ? "full scan of HBase table \"%s\" is not allowed"
 					: "full scan of HBase table \"%s\"", mapping->table_name),
 			 mapping->nkeys == 0 ? 0
-			 : reason != NULL ? errhint("The condition on key column \"%s\" of foreign table \"%s\" gives no key range: %s. Change it, or the option \"full_scan\".",
-										mapping->keys[0].column->name, mapping->relname, reason)
+			 : reason != NULL ?
+			 errhint("The condition on key column \"%s\" of foreign table \"%s\" gives no key range: %s. "
+					 "Change it, or the option \"full_scan\".",
+					 mapping->keys[0].column->name, mapping->relname, reason)
 			 : errhint("Restrict key column \"%s\" of foreign table \"%s\", or change the option \"full_scan\".",
 					   mapping->keys[0].column->name, mapping->relname)));
 }
 
-/* Raises or warns if the read is not allowed, or may give less than it seems to. */
+/* Raises an error or warns if the read is not allowed, or may return incomplete results. */
 static void
 check_read(HtableScanDesc *desc, const HtableRequest *request)
 {
@@ -135,14 +136,17 @@ check_read(HtableScanDesc *desc, const HtableRequest *request)
 	if (past && (target != NULL || htable_plan_item(desc, HTABLE_PRIVATE_DIRECT) != NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg(target != NULL && target->operation == CMD_SELECT ? "rows read with as_of from foreign table \"%s\" cannot be locked"
+				 errmsg(target != NULL && target->operation == CMD_SELECT ?
+						"rows read with as_of from foreign table \"%s\" cannot be locked"
 						: "rows read with as_of from foreign table \"%s\" cannot be changed", mapping->relname),
 				 errdetail("The statement reads the table as of a moment.")));
 	/* Phoenix's catalog has been checked before the key ranges were built. */
 	htable_check_read(desc->connection, mapping, &request->as_of, HTABLE_WAIVE_PHOENIX);
 }
 
-/* Tight bounds cost too much if rescans or lists multiply their ranges. */
+/*
+ * Returns the ranges of the key conditions.  Tight bounds are not used if rescans or lists would multiply their ranges.
+ */
 static HtableRangeSet *
 ranges_of_conditions(HtableScanDesc *desc, HtableValues values)
 {
@@ -153,7 +157,10 @@ ranges_of_conditions(HtableScanDesc *desc, HtableValues values)
 	return htable_pushdown_ranges(conds, desc->mapping, &values);
 }
 
-/* In a parallel scan, the leader has resolved the ranges and checked the read for all processes. */
+/*
+ * Computes the request's key ranges and checks the read.  In a parallel scan, the leader has done both for all
+ * processes.
+ */
 static void
 resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 {
@@ -168,11 +175,13 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 		return;
 	}
 	/* An outdated type can make a request look empty. */
-	htable_phoenix_check_read(desc->connection, mapping, request->as_of.time_to > 0 ? request->as_of.time_to : PG_INT64_MAX);
+	htable_phoenix_check_read(desc->connection, mapping,
+							  request->as_of.time_to > 0 ? request->as_of.time_to : PG_INT64_MAX);
 	if (!is_given)
 		request->ranges = ranges_of_conditions(desc, request->values);
-	/* Probes that have found nothing were reads, too. */
-	if (!request->is_empty && (request->ranges->nranges > 0 || (is_given && htable_plan_item(desc, HTABLE_PRIVATE_SKIP) != NULL)))
+	/* A skip scan's probes have read the table even if they found no ranges, so check the read then, too. */
+	if (!request->is_empty &&
+		(request->ranges->nranges > 0 || (is_given && htable_plan_item(desc, HTABLE_PRIVATE_SKIP) != NULL)))
 	{
 		check_read(desc, request);
 		if (!is_given)
@@ -182,7 +191,7 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 	}
 	request->is_empty = request->is_empty || request->ranges->nranges == 0;
 	request->nranges = request->is_empty ? request->ranges->nranges : htable_salt_count(mapping, request->ranges);
-	/* Single keys need not be found by time, since the node tests their rows. */
+	/* Single keys need no search by time range, since the scan node tests their rows. */
 	request->by_time = mapping->options->shape == HTABLE_SHAPE_ROW && request->time_from > 0 && !by_index &&
 		!htable_ranges_are_points(request->ranges);
 }
@@ -196,14 +205,16 @@ htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
 
 	if (request->values.values == NULL)
 		request->values = htable_request_values(desc);
-	request->limit = limit_of(desc, values);
+	request->limit = evaluate_limit(desc, values);
 	request->conds = request->sent_conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
 	if (unsent != NIL)
 		request->sent_conds = list_copy_head(request->conds, list_length(request->conds) - linitial_int(unsent));
 	request->test = htable_filterplan_make(request->conds, mapping, values, &request->is_empty);
 	request->is_empty = request->is_empty || request->limit < 0 ||
-		!htable_pushdown_times(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS), mapping->timestamp, values, &request->time_from) ||
-		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), mapping, desc->as_of_setting, values, &request->as_of) ||
+		!htable_pushdown_times(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS), mapping->timestamp,
+							   values, &request->time_from) ||
+		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), mapping, desc->as_of_setting,
+							 values, &request->as_of) ||
 		request->time_from >= request->as_of.time_to;
 	resolve_ranges(desc, request);
 }
@@ -213,7 +224,8 @@ htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request
 {
 	if (request->is_empty)
 		return htable_ranges_none();
-	return htable_plan_flag(desc, HTABLE_PRIVATE_MERGED) ? request->ranges : htable_salt_ranges(desc->mapping, request->ranges);
+	return htable_plan_flag(desc, HTABLE_PRIVATE_MERGED) ? request->ranges :
+		htable_salt_ranges(desc->mapping, request->ranges);
 }
 
 static void
@@ -221,12 +233,14 @@ fill_columns(const HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
 	HtableHost *host = htable_session_host(desc->connection);
-	/* The quals are tested on changed rows, which needs columns that the plan does not read. */
-	HtableMarkerRule rule = desc->pending != NULL ? HTABLE_MARKER_FAMILIES : intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
+	/* The quals are rechecked on uncommitted rows, which needs columns that the plan does not read. */
+	HtableMarkerRule rule = desc->pending != NULL ? HTABLE_MARKER_FAMILIES :
+		intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
 	bool		by_cells = mapping->options->shape == HTABLE_SHAPE_CELLS;
 
 	if (by_cells)
-		request->names_families = htable_columnset_fill_cells(&request->read, mapping, desc->decoder->attnos, request->sent, true, host);
+		request->names_families = htable_columnset_fill_cells(&request->read, mapping, desc->decoder->attnos,
+															  request->sent, true, host);
 	else
 		htable_columnset_fill(&request->read, mapping, rule, desc->decoder->attnos,
 							  intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER_ATTNO)), request->sent, host);
@@ -245,7 +259,7 @@ htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, boo
 	request->sent = !checks_mob && list_length(request->sent_conds) == list_length(request->conds) ? request->test :
 		htable_filterplan_make(request->sent_conds, desc->mapping, &request->values, &is_empty);
 	read->table = htable_text_bytes(desc->mapping->table_name);
-	/* A time range over cells would leave out older ones of the same row. */
+	/* In shape row, a time range would omit the older cells of a matching row. */
 	read->time_from = options->shape != HTABLE_SHAPE_ROW || request->by_time ? request->time_from : 0;
 	read->time_to = request->as_of.time_to;
 	read->max_versions = desc->mapping->max_versions;

@@ -1,6 +1,6 @@
 /*
  * reruns.c
- *		How often the plan of a statement expects to run one of its scans.
+ *		Estimates from a statement's plan how often one of its scans will run.
  *
  * A scan runs once for each row of the node that evaluates its sub-select, or of the outer side
  * of its nested loop.  The number here errs on the low side: the rows of a node are those that
@@ -14,7 +14,7 @@
 
 /* ---- rows ---- */
 
-/* Do some rows of an input come from neither analyzed tables nor constants?  A walker, whose context is the parent. */
+/* Plan tree walker: does the node's row estimate depend on anything but analyzed tables and constants? */
 static bool
 lacks_statistics(PlanState *node, PlanState *parent)
 {
@@ -41,13 +41,14 @@ lacks_statistics(PlanState *node, PlanState *parent)
 		case T_SubqueryScan:
 			break;
 		default:
-			if (outerPlanState(node) == NULL && !(IsA(node, CustomScanState) && ((CustomScanState *) node)->custom_ps != NIL))
+			if (outerPlanState(node) == NULL &&
+				!(IsA(node, CustomScanState) && ((CustomScanState *) node)->custom_ps != NIL))
 				return true;
 	}
 	return planstate_tree_walker(node, lacks_statistics, node);
 }
 
-/* The part of its children's rows that a node takes if this part of its own rows is wanted. */
+/* Returns the fraction of its children's rows that a node fetches to produce `fraction` of its own rows. */
 static double
 fraction_below(const Plan *plan, double fraction)
 {
@@ -61,11 +62,11 @@ fraction_below(const Plan *plan, double fraction)
 /* ---- loops ---- */
 
 /*
- * Multiplies the runs by the rows of a loop that sets these parameters.  If one of them is among `fixed`,
- * each round makes the scan read other rows, so neither this loop nor those around it count.
+ * Multiplies `runs` by the rows of a loop that sets `params`.  If one of these parameters is in `fixed`, each iteration
+ * makes the scan read different rows, so neither this loop nor the enclosing ones count.
  */
 static double
-repeat(double runs, PlanState *loop, double fraction, const List *params, const Bitmapset *fixed)
+multiply_runs(double runs, PlanState *loop, double fraction, const List *params, const Bitmapset *fixed)
 {
 	ListCell   *lc;
 
@@ -82,7 +83,7 @@ htable_reruns_planned(const ForeignScanState *node, const Bitmapset *fixed)
 {
 	List	   *lineage = htable_plan_lineage(&node->ss.ps);
 	double		runs = 1;
-	double		fraction = 1;	/* the part of the parent's rows that is wanted */
+	double		fraction = 1;	/* Fraction of the parent's rows that will be fetched. */
 
 	for (int i = list_length(lineage) - 1; i > 0; i--)
 	{
@@ -91,9 +92,10 @@ htable_reruns_planned(const ForeignScanState *node, const Bitmapset *fixed)
 		const SubPlan *sub = htable_plan_subselect(parent, child);
 
 		if (sub != NULL && sub->parParam != NIL)
-			runs = repeat(runs, parent, fraction, sub->parParam, fixed);
+			runs = multiply_runs(runs, parent, fraction, sub->parParam, fixed);
 		else if (IsA(parent, NestLoopState) && child == innerPlanState(parent))
-			runs = repeat(runs, outerPlanState(parent), fraction, ((const NestLoop *) parent->plan)->nestParams, fixed);
+			runs = multiply_runs(runs, outerPlanState(parent), fraction,
+								 ((const NestLoop *) parent->plan)->nestParams, fixed);
 		if (sub == NULL)
 			fraction = fraction_below(parent->plan, fraction);
 		else

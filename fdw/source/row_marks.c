@@ -1,13 +1,12 @@
 /*
  * row_marks.c
- *		The stage for rows that must stay as they are read: those that a statement changes, or that
- *		SELECT ... FOR UPDATE, SHARE and so on return.
+ *		The stage that locks the rows that a statement changes, or that SELECT ... FOR UPDATE, FOR SHARE and so on
+ *		return.
  *
- * Rows that are found by their keys are reserved before they are read, until the statement
- * ends.  PostgreSQL knows which rows come out, and asks for these once more: they are locked
- * then, and read again unless they were reserved.  What was read is
- * besides a condition of COMMIT, which programs outside meet, too.  So what an application
- * reads, computes and saves is exact.
+ * Rows that are found by their keys are reserved before they are read, until the statement ends.  PostgreSQL refetches
+ * the rows that a locking SELECT returns: they are locked then, and read again unless they were reserved.  The values
+ * read also become a condition of COMMIT, which detects writers outside PostgreSQL.  So an application's
+ * read-modify-write cycle loses no update.
  */
 #include "row_marks.h"
 #include "fdw/decode/target.h"
@@ -22,18 +21,18 @@ typedef struct RowMarks
 	const HtableMapping *mapping;
 	const EState *estate;
 	Oid			userid;
-	ExecRowMark *mark;			/* It is NULL for UPDATE and DELETE. */
-	HtableDecoder *decoder;		/* It decodes the locked rows, and leaves the scan's own where it is. */
-	bool		reserves;		/* Rows that are found by their keys are reserved before they are read. */
-	bool		all_reserved;	/* All rows so far were. */
-	uint64		reservation;	/* The first of them belongs to this reservation. */
+	ExecRowMark *mark;			/* Row mark of the locking clause; NULL for UPDATE and DELETE. */
+	HtableDecoder *decoder;		/* Decodes locked rows without disturbing the scan's own decoder. */
+	bool		reserves_early;		/* Rows that are found by their keys are reserved before they are read. */
+	bool		all_reserved;	/* All rows read so far were reserved beforehand. */
+	uint64		reservation;	/* ID of the reservation that covers the first row read. */
 } RowMarks;
 
 /* ---- reservations ---- */
 
 /*
- * The address that owns the reservation of FOR UPDATE and the like.  That of UPDATE and
- * DELETE belongs to the EState.
+ * Returns the address that identifies the reservation of a statement's locking clauses.  The reservation of UPDATE and
+ * DELETE is identified by the EState itself.
  */
 static const void *
 marks_owner(const EState *estate)
@@ -49,9 +48,9 @@ htable_row_marks_release(const EState *estate)
 }
 
 /*
- * FOR UPDATE and the like may reserve rows in order to read them only once.  Statements with
- * NOWAIT or SKIP LOCKED do not, or workers that share a queue would skip each other's candidates.
- * The timestamp of a row is that of all its cells, which the first read does not keep.
+ * Returns why a locking clause cannot reserve its rows early and so read them only once, or NULL.  With NOWAIT or SKIP
+ * LOCKED, workers that share a queue would skip each other's candidates.  A row's timestamp depends on all its cells,
+ * which the first read does not keep.
  */
 static const char *
 early_lock_obstacle(const HtableMapping *mapping, const ExecRowMark *mark)
@@ -84,7 +83,7 @@ row_marks_begin(HtableSource *source)
 	const HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
 	bool		locked = htable_plan_flag(desc, HTABLE_PRIVATE_LOCKED);
-	bool		waits = htable_writes_by_commit(desc->mapping, estate, compat_scan_user(desc->node)) &&
+	bool		writes_at_commit = htable_writes_by_commit(desc->mapping, estate, compat_scan_user(desc->node)) &&
 		desc->mapping->options->shape == HTABLE_SHAPE_ROW;
 
 	marks->mapping = desc->mapping;
@@ -96,13 +95,14 @@ row_marks_begin(HtableSource *source)
 				 errmsg("cannot lock rows of foreign table \"%s\"", marks->mapping->relname),
 				 errdetail_internal("%s", desc->mapping->options->can->why_read_only),
 				 errhint("Name the tables to lock, as in FOR UPDATE OF local_table.")));
-	if (locked && !waits)
+	if (locked && !writes_at_commit)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot lock rows of foreign table \"%s\"", marks->mapping->relname),
 				 errdetail("HBase has no row locks that last longer than one call."),
-				 errhint("Set the option \"write_mode\" to \"transaction\", or name the tables to lock, as in FOR UPDATE OF local_table.")));
-	/* what EvalPlanQual runs beside it has the same marks */
+				 errhint("Set the option \"write_mode\" to \"transaction\", or name the tables to lock, "
+						 "as in FOR UPDATE OF local_table.")));
+	/* EvalPlanQual's copy of this scan shares the row marks, and must not take them over. */
 	if (locked && estate->es_epq_active == NULL)
 		marks->mark = ExecFindRowMark(estate, ((ForeignScan *) desc->node->ss.ps.plan)->scan.scanrelid, true);
 	if (marks->mark != NULL)
@@ -110,14 +110,16 @@ row_marks_begin(HtableSource *source)
 		marks->mark->ermExtra = marks;
 		marks->decoder = htable_decoder_make(desc->mapping, htable_plan_item(desc, HTABLE_PRIVATE_ATTNOS), NIL);
 	}
-	marks->reserves = marks->all_reserved = waits && (!locked || (marks->mark != NULL && early_lock_obstacle(desc->mapping, marks->mark) == NULL));
+	marks->reserves_early = marks->all_reserved = writes_at_commit &&
+		(!locked || (marks->mark != NULL && early_lock_obstacle(desc->mapping, marks->mark) == NULL));
 }
 
 static int
 lock_mode(const RowMarks *marks)
 {
 	if (marks->mark == NULL)
-		return marks->source.desc->decoder->target->operation == CMD_DELETE ? HTABLE_LOCK_UPDATE : HTABLE_LOCK_NO_KEY_UPDATE;
+		return marks->source.desc->decoder->target->operation == CMD_DELETE ? HTABLE_LOCK_UPDATE :
+			HTABLE_LOCK_NO_KEY_UPDATE;
 	switch (marks->mark->markType)
 	{
 		case ROW_MARK_KEYSHARE:
@@ -138,8 +140,8 @@ row_id(const RowMarks *marks, rc_bytes key)
 }
 
 /*
- * UPDATE and DELETE wait here, since they do not read a row again.  FOR UPDATE and the like
- * wait only for rows that come out.
+ * Reserves the rows of a read that lists single keys.  Returns false unless all are reserved.  UPDATE and DELETE wait
+ * here, since they do not read a row again; locking clauses wait later, and only for the rows that they return.
  */
 static bool
 reserve_keys(const RowMarks *marks, const rc_read *read)
@@ -168,9 +170,9 @@ row_marks_open(HtableSource *source, HtableRequest *request)
 
 	if (marks->decoder != NULL)
 		marks->decoder->as_of = request->as_of;
-	if (marks->reserves)
+	if (marks->reserves_early)
 		marks->all_reserved = reserve_keys(marks, &request->read) && marks->all_reserved;
-	if (marks->reserves && marks->mark != NULL && marks->reservation == 0)
+	if (marks->reserves_early && marks->mark != NULL && marks->reservation == 0)
 		marks->reservation = htable_rowlock_reservation(marks_owner(marks->estate));
 	return htable_source_open(source->input, request);
 }
@@ -182,21 +184,27 @@ row_marks_close(HtableSource *source, HtableClose how)
 		htable_row_marks_release(((RowMarks *) source)->estate);
 }
 
-const HtableSourceOps htable_row_mark_stage = {sizeof(RowMarks),.begin = row_marks_begin,.open = row_marks_open,.close = row_marks_close};
+const HtableSourceOps htable_row_mark_stage = {
+	sizeof(RowMarks),.begin = row_marks_begin,.open = row_marks_open,.close = row_marks_close
+};
 
 /* Has the row been reserved ever since it was read? */
 static bool
 is_reserved(const RowMarks *marks, HtableRowId row)
 {
 	return marks->all_reserved && marks->reservation != 0 &&
-		marks->reservation == htable_rowlock_reservation(marks_owner(marks->estate)) && htable_rowlock_is_held(row, lock_mode(marks));
+		marks->reservation == htable_rowlock_reservation(marks_owner(marks->estate)) &&
+		htable_rowlock_is_held(row, lock_mode(marks));
 }
 
 /* ---- the conditions of COMMIT ---- */
 
-/* The declared columns and the members of maps, each once, as the row has them; how many. */
+/*
+ * Sets *found to the row's values of the decoded columns and map members, sorted and without duplicates.  Returns their
+ * number.
+ */
 static size_t
-columns_of(const RowMarks *marks, const rc_row *row, int64 since, rc_net_compared **found)
+collect_compared_columns(const RowMarks *marks, const rc_row *row, int64 since, rc_net_compared **found)
 {
 	rc_net_compared *columns = palloc0(sizeof(rc_net_compared) * (marks->decoder->nwanted + row->ncells + 1));
 	size_t		n = 0;
@@ -233,7 +241,8 @@ columns_of(const RowMarks *marks, const rc_row *row, int64 since, rc_net_compare
 			if (rc_bytes_equal(row->cells[j].qualifier, columns[i].qualifier) &&
 				rc_bytes_equal(row->cells[j].family, columns[i].family))
 			{
-				columns[kept].value = row->cells[j].value.len > 0 ? row->cells[j].value : htable_bytes_copy(row->cells[j].value);
+				columns[kept].value = row->cells[j].value.len > 0 ? row->cells[j].value :
+					htable_bytes_copy(row->cells[j].value);
 				columns[kept].timestamp = row->cells[j].timestamp;
 			}
 		}
@@ -244,7 +253,7 @@ columns_of(const RowMarks *marks, const rc_row *row, int64 since, rc_net_compare
 }
 
 static bool
-are_same(const rc_net_compared *a, size_t na, const rc_net_compared *b, size_t nb)
+compared_columns_equal(const rc_net_compared *a, size_t na, const rc_net_compared *b, size_t nb)
 {
 	if (na != nb)
 		return false;
@@ -271,7 +280,7 @@ htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int6
 	return scope;
 }
 
-/* KEY SHARE keeps the row, and not what it has. */
+/* Makes the row's existence and values a condition of COMMIT.  FOR KEY SHARE requires only its existence. */
 static void
 add_conditions(const RowMarks *marks, const rc_row *row, int64 since, const rc_net_compared *columns, size_t n)
 {
@@ -286,13 +295,14 @@ add_conditions(const RowMarks *marks, const rc_row *row, int64 since, const rc_n
 	{
 		change.ncompared = n;
 		for (int i = 0; i < marks->decoder->nmaps; i++)
-			scopes[change.nscopes++] = htable_map_scope(marks->decoder->maps[i].column, row->cells, (int) row->ncells, since);
+			scopes[change.nscopes++] = htable_map_scope(marks->decoder->maps[i].column, row->cells,
+														(int) row->ncells, since);
 	}
 	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_pending_command(marks->estate), row->key,
 					   &change, 0);
 }
 
-/* ---- rows that come out ---- */
+/* ---- refetching the rows that a locking clause returns ---- */
 
 RowMarkType
 htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength)
@@ -313,8 +323,8 @@ htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength)
 }
 
 /*
- * Reserves a row that is to be read again, and may turn out to be gone.  False: somebody has it,
- * and the statement is to go on without it.
+ * Reserves a row that is to be read again, and may turn out to be deleted.  Returns false if the row is locked by
+ * another transaction, and the statement must skip it.
  */
 static bool
 reserve_row(const RowMarks *marks, HtableRowId row)
@@ -334,19 +344,21 @@ reserve_row(const RowMarks *marks, HtableRowId row)
 	return false;
 }
 
-/* Makes the row, as it is now, the decoder's current one.  Without cells it is gone. */
+/* Reads the current version of the row into the decoder.  A row without cells has been deleted. */
 static void
 read_again(RowMarks *marks, rc_bytes key)
 {
 	HtableScanDesc *desc = marks->source.desc;
 
 	htable_decoder_load(marks->decoder, htable_rows_seen(desc->connection, desc->mapping,
-														 htable_pending_find(desc->mapping->serverid, desc->mapping->table_name),
-														 marks->estate->es_snapshot->curcid, &key, 1, &desc->counters.stats));
+														 htable_pending_find(desc->mapping->serverid,
+																			 desc->mapping->table_name),
+														 marks->estate->es_snapshot->curcid, &key, 1,
+														 &desc->counters.stats));
 }
 
 static void
-show_row(RowMarks *marks, TupleTableSlot *slot)
+store_row_in_slot(RowMarks *marks, TupleTableSlot *slot)
 {
 	TupleTableSlot *values = MakeSingleTupleTableSlot(slot->tts_tupleDescriptor, &TTSOpsVirtual);
 
@@ -356,7 +368,7 @@ show_row(RowMarks *marks, TupleTableSlot *slot)
 	slot->tts_tableOid = marks->mapping->relid;
 }
 
-/* PostgreSQL passes over a row that its own transaction has changed since the statement began. */
+/* Has this transaction changed the row since the statement began?  PostgreSQL skips such rows. */
 static bool
 is_self_modified(const RowMarks *marks, rc_bytes key)
 {
@@ -365,7 +377,7 @@ is_self_modified(const RowMarks *marks, rc_bytes key)
 	return pending != NULL && htable_pending_changed_since(pending, key, marks->estate->es_snapshot->curcid);
 }
 
-/* Locks the row, and shows it as it is now; an empty slot: it is to be left out. */
+/* Locks the row and stores its current version in the slot.  Leaves the slot empty if the row must be skipped. */
 static void
 refetch(RowMarks *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bool *updated)
 {
@@ -375,7 +387,7 @@ refetch(RowMarks *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bo
 	int64		since = stored->since;
 	bool		reserved = is_reserved(marks, id);
 	rc_net_compared *columns;
-	size_t		n = columns_of(marks, row, since, &columns);
+	size_t		n = collect_compared_columns(marks, row, since, &columns);
 
 	if (is_self_modified(marks, stored->key) || (!reserved && !reserve_row(marks, id)))
 		return;
@@ -389,8 +401,8 @@ refetch(RowMarks *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bo
 		read_again(marks, stored->key);
 		row = marks->decoder->row;
 		since = marks->decoder->live_since;
-		n = columns_of(marks, row, since, &columns);
-		*updated = row->ncells == 0 || !are_same(old, nold, columns, n);
+		n = collect_compared_columns(marks, row, since, &columns);
+		*updated = row->ncells == 0 || !compared_columns_equal(old, nold, columns, n);
 		if (*updated && IsolationUsesXactSnapshot() && (row->ncells == 0 || marks->mark->markType != ROW_MARK_KEYSHARE))
 			ereport(ERROR,
 					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
@@ -400,16 +412,18 @@ refetch(RowMarks *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bo
 	}
 	htable_rowlock_acquire(id, lock_mode(marks));
 	add_conditions(marks, row, since, columns, n);
-	show_row(marks, slot);
+	store_row_in_slot(marks, slot);
 }
 
 void
-htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum place, TupleTableSlot *slot, bool *updated)
+htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum rowid, TupleTableSlot *slot, bool *updated)
 {
 	RowMarks   *marks = erm->ermExtra;
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw locked row", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw locked row",
+												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableStoredRow stored = htable_rowstore_get(marks->source.desc->decoder->store, (ItemPointer) DatumGetPointer(place));
+	HtableStoredRow stored = htable_rowstore_get(marks->source.desc->decoder->store,
+												 (ItemPointer) DatumGetPointer(rowid));
 
 	ExecClearTuple(slot);
 	refetch(marks, &stored, slot, updated);

@@ -1,6 +1,6 @@
 /*
  * row_marks.h
- *		Rows that must stay as they are read until COMMIT.
+ *		Row marks: locks that keep rows unchanged from their read until COMMIT.
  */
 #ifndef HTABLE_ROW_MARKS_H
 #define HTABLE_ROW_MARKS_H
@@ -10,13 +10,16 @@
 /* Releases the rows that a statement has reserved, but has neither changed nor returned. */
 extern void htable_row_marks_release(const EState *estate);
 
-/* Returns the condition that a map has no members besides these cells, which must live as long as the result. */
+/*
+ * Returns the COMMIT condition that a map column has no members besides the given cells.  The result points into the
+ * cells.
+ */
 extern rc_net_scope htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since);
 
 extern RowMarkType htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength);
-extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum place, TupleTableSlot *slot, bool *updated);
+extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum rowid, TupleTableSlot *slot, bool *updated);
 
-/* Shows why FOR UPDATE and the like read their rows twice. */
+/* Adds to EXPLAIN why SELECT ... FOR UPDATE or FOR SHARE cannot lock its rows early, and so reads them twice. */
 extern void htable_row_marks_explain(const HtableScanDesc *desc, ExplainState *es);
 
 #endif							/* HTABLE_ROW_MARKS_H */

@@ -4,7 +4,10 @@
  */
 #include "source.h"
 
-/* A raw read cannot name columns, so a filter chooses them.  The markers of a family have no qualifier. */
+/*
+ * Builds a filter that passes the requested qualifiers without their values, since a raw read cannot name columns.  The
+ * empty qualifier passes the delete markers of families.
+ */
 static rc_bytes
 filter_columns(const HtableGet *get)
 {
@@ -22,7 +25,10 @@ filter_columns(const HtableGet *get)
 	return encoded;
 }
 
-/* A list transforms a cell only by the arms that accept it. */
+/*
+ * Builds a filter that strips the values of all other qualifiers.  An OR FilterList transforms a cell only by the
+ * filters that accept it.
+ */
 static rc_bytes
 filter_other_values(rc_bytes qualifier)
 {
@@ -70,9 +76,9 @@ fill_read(const HtableGet *get, rc_read *read)
 	htable_releases_fit_read(get->connection, get->table_name, read);
 }
 
-/* Rows come in the order of keys; one that does not come is missing. */
+/* Passes each fetched row to get->take.  Rows arrive in key order, and keys without a row are skipped. */
 static void
-take_rows(const HtableGet *get, HtableFetch *fetch)
+deliver_rows(const HtableGet *get, HtableFetch *fetch)
 {
 	const rc_row *row;
 	int			at = 0;
@@ -98,7 +104,7 @@ htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 	PG_TRY();
 	{
 		htable_fetch_open(&fetch, &read);
-		take_rows(get, &fetch);
+		deliver_rows(get, &fetch);
 	}
 	PG_FINALLY();
 	{
@@ -109,14 +115,14 @@ htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 
 /* ---- rows with their changes ---- */
 
-/* A row that is read. */
-typedef struct AskedRow
+/* A row key to read from HBase, and the destination of its cells. */
+typedef struct RequestedRow
 {
 	rc_bytes	key;
 	rc_row	   *row;
-} AskedRow;
+} RequestedRow;
 
-/* A copy whose cells' names lie side by side, as those of rows that are read. */
+/* The copy has each cell's family and qualifier adjacent in memory, as in rows from a scanner. */
 void
 htable_row_copy_cells(rc_row *copy, const rc_row *row)
 {
@@ -143,12 +149,15 @@ htable_row_copy_cells(rc_row *copy, const rc_row *row)
 }
 
 static void
-copy_row(void *ctx, int place, const rc_row *row)
+copy_row(void *ctx, int key_index, const rc_row *row)
 {
-	htable_row_copy_cells(((AskedRow *) ctx)[place].row, row);
+	htable_row_copy_cells(((RequestedRow *) ctx)[key_index].row, row);
 }
 
-/* Without single versions a net change needs no more than the shape shows.  The option row_ttl needs those of the marker. */
+/*
+ * Returns the number of versions to read.  Changes of individual versions need all of them, and so does the option
+ * row_ttl for the row marker.  Otherwise the versions that the table shows suffice.
+ */
 static int
 versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
 {
@@ -161,11 +170,12 @@ versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
 }
 
 static void
-show(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored, const rc_net_families *families,
-	 int64 time_from, rc_row *shown)
+apply_net_change(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored,
+				 const rc_net_families *families, int64 time_from, rc_row *shown)
 {
 	if (mapping->row_ttl > 0)
-		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0, PG_INT64_MAX, shown));
+		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0,
+												   PG_INT64_MAX, shown));
 	else if (mapping->options->shape == HTABLE_SHAPE_ROW)
 		htable_arena_check(rc_netrow_show(&htable_arena, net, stored, families, shown));
 	else
@@ -173,14 +183,14 @@ show(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored, c
 												   time_from, PG_INT64_MAX, shown));
 }
 
-/* A row whose change says all is not read. */
+/* Rows that their uncommitted change determines completely are not read from HBase. */
 rc_row *
 htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
 					rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total)
 {
 	rc_net_families families = htable_declared_families(mapping);
 	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
-	AskedRow   *asked = palloc(sizeof(AskedRow) * Max(n, 1));
+	RequestedRow *asked = palloc(sizeof(RequestedRow) * Max(n, 1));
 	rc_bytes   *asked_keys = palloc(sizeof(rc_bytes) * Max(n, 1));
 	HtableGet	get = {
 		.connection = connection,
@@ -199,9 +209,9 @@ htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, 
 	{
 		rows[i].key = keys[i];
 		if (nets[i] == NULL || !rc_netrow_covers(nets[i], &families))
-			asked[get.nkeys++] = (AskedRow) {keys[i], &rows[i]};
+			asked[get.nkeys++] = (RequestedRow) {keys[i], &rows[i]};
 	}
-	qsort(asked, get.nkeys, sizeof(AskedRow), htable_bytes_order);
+	qsort(asked, get.nkeys, sizeof(RequestedRow), htable_bytes_order);
 	for (int i = 0; i < get.nkeys; i++)
 		asked_keys[i] = asked[i].key;
 	htable_rows_get(&get, total);
@@ -210,7 +220,7 @@ htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, 
 		rc_row		stored = rows[i];
 
 		if (nets[i] != NULL)
-			show(mapping, nets[i], stored.ncells > 0 ? &stored : NULL, &families, time_from, &rows[i]);
+			apply_net_change(mapping, nets[i], stored.ncells > 0 ? &stored : NULL, &families, time_from, &rows[i]);
 		if (mapping->row_ttl == 0)
 			continue;
 		htable_row_keep_marker_versions(mapping, &rows[i]);

@@ -1,10 +1,9 @@
 /*
  * rowindex.c
- *		Rows of HBase by a hash value, in memory and temporary files.
+ *		Stores HBase rows by a hash value, in memory and temporary files.
  *
- * Each row becomes a record that begins with its value and its number.  PostgreSQL sorts
- * the records as bytes, and they go into a log.  A directory knows where the values with
- * the same first bits begin, so the rows of one value take one seek.
+ * Each row becomes a record that begins with its hash value and sequence number.  The records are sorted as bytea and
+ * appended to a log.  A directory has the log offset for each prefix of hash bits, so a lookup takes one seek.
  */
 #include "rowindex.h"
 #include "fdw/pending/temp_file.h"
@@ -15,54 +14,54 @@
 #include "port/pg_bswap.h"
 #include "utils/typcache.h"
 
-/* The directory is one allocation. */
-#define MOST_BITS	26
+/* Maximum hash bits that index the directory, which must fit into one allocation. */
+#define MAX_DIRECTORY_BITS	26
 
-/* It has no padding, whose bytes would be sorted too. */
-typedef struct RowHead
+/* Header of a row's record.  It must have no padding, since records are sorted as bytes. */
+typedef struct RowHeader
 {
-	uint32		hash;			/* big-endian, as is the next */
-	uint8		number[8];
-	uint32		len;			/* of the whole record */
+	uint32		hash;			/* Hash value, big-endian. */
+	uint8		number[8];		/* Sequence number of the row, big-endian. */
+	uint32		len;			/* Bytes of the whole record. */
 	uint32		key_len;
 	uint32		ncells;
-} RowHead;
+} RowHeader;
 
-/* Family, qualifier and value follow. */
-typedef struct CellHead
+/* Header of a cell in a record, followed by the family, qualifier and value. */
+typedef struct CellHeader
 {
 	uint64		timestamp;
 	uint32		value_len;
 	uint32		qualifier_len;
 	uint8		family_len;
 	uint8		type;
-} CellHead;
+} CellHeader;
 
-#define CELL_HEAD_BYTES		(offsetof(CellHead, type) + sizeof(uint8))
+#define CELL_HEADER_BYTES	(offsetof(CellHeader, type) + sizeof(uint8))
 
-/* At the next row of a value. */
+/* Position in the log of the next row with a given hash value. */
 typedef struct Cursor
 {
 	uint32		hash;
-	uint64		place;
+	uint64		offset;
 	bool		has_row;
-	RowHead		head;
+	RowHeader	head;
 } Cursor;
 
 struct HtableRowIndex
 {
-	Tuplesortstate *sort;		/* NULL when all rows are in the log */
+	Tuplesortstate *sort;		/* NULL once all rows have been moved to the log. */
 	uint64		nrows;
 	uint64		bytes;
-	size_t		most_cells;		/* of a row */
+	size_t		max_row_cells;	/* Number of cells of the largest row. */
 	HtableTempFile *log;
 	int			bits;
 	uint64	   *directory;
 
-	Cursor		first_of_any;
-	Cursor		any;
-	Cursor		found;
-	StringInfoData record;		/* as large as the largest */
+	Cursor		first_of_any;	/* First row with the hash value HTABLE_HASH_ANY. */
+	Cursor		any;			/* The lookup's next row with HTABLE_HASH_ANY. */
+	Cursor		found;			/* The lookup's next row with the requested hash value. */
+	StringInfoData record;		/* Buffer for one record, as large as the largest. */
 	rc_cell    *cells;
 	rc_row		row;
 };
@@ -75,16 +74,16 @@ bucket_of(const HtableRowIndex *index, uint32 hash)
 	return (uint64) hash >> (32 - index->bits);
 }
 
-/* The first row of the value from a place on. */
+/* Returns a cursor at the first row with this hash value at or after a log offset. */
 static Cursor
-cursor_at(HtableRowIndex *index, uint32 hash, uint64 place)
+cursor_at(HtableRowIndex *index, uint32 hash, uint64 offset)
 {
-	Cursor		cursor = {hash, place, false};
+	Cursor		cursor = {hash, offset, false};
 
-	for (; cursor.place < index->bytes; cursor.place += cursor.head.len)
+	for (; cursor.offset < index->bytes; cursor.offset += cursor.head.len)
 	{
 		CHECK_FOR_INTERRUPTS();
-		htable_temp_read(index->log, cursor.place, &cursor.head, sizeof(RowHead));
+		htable_temp_read(index->log, cursor.offset, &cursor.head, sizeof(RowHeader));
 		cursor.has_row = pg_ntoh32(cursor.head.hash) == hash;
 		if (pg_ntoh32(cursor.head.hash) >= hash)
 			break;
@@ -106,17 +105,18 @@ read_row(HtableRowIndex *index, const Cursor *cursor)
 {
 	const uint8_t *at = (const uint8_t *) index->record.data;
 
-	htable_temp_read(index->log, cursor->place + sizeof(RowHead), index->record.data, cursor->head.len - sizeof(RowHead));
+	htable_temp_read(index->log, cursor->offset + sizeof(RowHeader), index->record.data,
+					 cursor->head.len - sizeof(RowHeader));
 	index->row = (rc_row) {{at, cursor->head.key_len}, index->cells, cursor->head.ncells};
 	at += cursor->head.key_len;
 	for (size_t i = 0; i < index->row.ncells; i++)
 	{
 		rc_cell    *cell = &index->cells[i];
-		CellHead	head;
+		CellHeader	head;
 
-		memcpy(&head, at, CELL_HEAD_BYTES);
+		memcpy(&head, at, CELL_HEADER_BYTES);
 		cell->row = index->row.key;
-		cell->family = (rc_bytes) {at + CELL_HEAD_BYTES, head.family_len};
+		cell->family = (rc_bytes) {at + CELL_HEADER_BYTES, head.family_len};
 		cell->qualifier = (rc_bytes) {cell->family.data + head.family_len, head.qualifier_len};
 		cell->value = (rc_bytes) {cell->qualifier.data + head.qualifier_len, head.value_len};
 		cell->timestamp = head.timestamp;
@@ -136,7 +136,7 @@ htable_rowindex_next(HtableRowIndex *index)
 	if (!cursor->has_row)
 		return NULL;
 	read_row(index, cursor);
-	*cursor = cursor_at(index, cursor->hash, cursor->place + cursor->head.len);
+	*cursor = cursor_at(index, cursor->hash, cursor->offset + cursor->head.len);
 	return &index->row;
 }
 
@@ -155,7 +155,7 @@ htable_rowindex_make(void)
 }
 
 static void
-append(StringInfo record, const void *data, size_t len)
+append_bytes(StringInfo record, const void *data, size_t len)
 {
 	if (len > 0)
 		appendBinaryStringInfoNT(record, data, (int) len);
@@ -165,28 +165,28 @@ uint64
 htable_rowindex_add(HtableRowIndex *index, uint32 hash, const rc_row *row)
 {
 	StringInfo	record = &index->record;
-	RowHead		head = {.hash = pg_hton32(hash),.key_len = row->key.len,.ncells = row->ncells};
+	RowHeader	head = {.hash = pg_hton32(hash),.key_len = row->key.len,.ncells = row->ncells};
 	uint64		number = pg_hton64(index->nrows);
 
 	resetStringInfo(record);
 	appendStringInfoSpaces(record, VARHDRSZ + sizeof(head));
-	append(record, row->key.data, row->key.len);
+	append_bytes(record, row->key.data, row->key.len);
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
-		CellHead	cell_head = {cell->timestamp, cell->value.len, cell->qualifier.len, cell->family.len, cell->type};
+		CellHeader	cell_head = {cell->timestamp, cell->value.len, cell->qualifier.len, cell->family.len, cell->type};
 
-		append(record, &cell_head, CELL_HEAD_BYTES);
-		append(record, cell->family.data, cell->family.len);
-		append(record, cell->qualifier.data, cell->qualifier.len);
-		append(record, cell->value.data, cell->value.len);
+		append_bytes(record, &cell_head, CELL_HEADER_BYTES);
+		append_bytes(record, cell->family.data, cell->family.len);
+		append_bytes(record, cell->qualifier.data, cell->qualifier.len);
+		append_bytes(record, cell->value.data, cell->value.len);
 	}
 	head.len = record->len - VARHDRSZ;
 	memcpy(head.number, &number, sizeof(number));
 	SET_VARSIZE(record->data, record->len);
 	memcpy(VARDATA(record->data), &head, sizeof(head));
 	tuplesort_putdatum(index->sort, PointerGetDatum(record->data), false);
-	index->most_cells = Max(index->most_cells, row->ncells);
+	index->max_row_cells = Max(index->max_row_cells, row->ncells);
 	index->nrows++;
 	index->bytes += head.len;
 	return index->bytes;
@@ -199,13 +199,13 @@ htable_rowindex_finish(HtableRowIndex *index)
 	uint64		bucket = 0;
 	Datum		sorted;
 
-	index->bits = Min(pg_leftmost_one_pos64(most), MOST_BITS);
+	index->bits = Min(pg_leftmost_one_pos64(most), MAX_DIRECTORY_BITS);
 	index->directory = MemoryContextAlloc(GetMemoryChunkContext(index), sizeof(uint64) << index->bits);
-	index->cells = MemoryContextAllocHuge(GetMemoryChunkContext(index), sizeof(rc_cell) * index->most_cells);
+	index->cells = MemoryContextAllocHuge(GetMemoryChunkContext(index), sizeof(rc_cell) * index->max_row_cells);
 	tuplesort_performsort(index->sort);
 	while (compat_sorted_datum(index->sort, &sorted))
 	{
-		RowHead    *head = (RowHead *) VARDATA(DatumGetPointer(sorted));
+		RowHeader  *head = (RowHeader *) VARDATA(DatumGetPointer(sorted));
 
 		CHECK_FOR_INTERRUPTS();
 		while (bucket <= bucket_of(index, pg_ntoh32(head->hash)))

@@ -17,20 +17,21 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/* While no row of a group passes, each read takes twice as many rows, up to this number. */
-#define MOST_BATCH		8192
+/* Maximum rows of one read for DISTINCT.  The limit doubles with each read in which no row passes the quals. */
+#define MAX_BATCH_ROWS	8192
 
-/* A probe reads at most so many rows, and no more than fit into work_mem. */
-#define MOST_PROBED		1000
+/* Maximum rows that a probe reads; work_mem limits them, too. */
+#define MAX_PROBED_ROWS	1000
 
-/* The input asks HBase for one more row for each uncommitted change.  So many rows take as long as a read. */
+/* Number of rows that take as long as one more read.  Each read fetches one extra row for each uncommitted change. */
 #define ROWS_PER_READ	100
 
 /* An interval of keys that is still to be read, as far as the request's ranges cover it. */
 typedef struct Piece
 {
 	HtableRangeSet *keys;		/* One range, or none. */
-	int			level;			/* Number of signed parts whose head and sign are the same in all these keys. */
+	/* Number of signed key parts for which all these keys have the same sign and leading parts. */
+	int			level;
 } Piece;
 
 typedef struct ProbedRow
@@ -40,51 +41,54 @@ typedef struct ProbedRow
 	bool		recheck;
 } ProbedRow;
 
-typedef struct Seek
+typedef struct SeekStage
 {
 	HtableSource source;
 	HtableRequest request;
 	bool		reversed;
 	const List *signed_parts;
-	int			levels;			/* Number of signed parts that are put in order. */
-	int			group_parts;	/* HTABLE_SEEK_DISTINCT; 0 after the stage has given up. */
-	int64		budget;			/* Remaining reads. */
+	int			levels;			/* Number of signed key parts that the stage returns in value order. */
+	int			group_parts;	/* Key parts of a DISTINCT group (HTABLE_SEEK_DISTINCT); 0 after giving up. */
+	int64		budget;			/* Reads that remain before the stage gives up skipping DISTINCT groups. */
 
-	MemoryContext contexts[2];	/* The first has the pieces and the current read.  They swap before each read. */
-	Piece	   *pieces;			/* A stack, whose top is read next. */
+	MemoryContext contexts[2];	/* [0] contains the pieces and the current read; swapped before each read. */
+	Piece	   *pieces;			/* Stack of key intervals to read; the top one is read next. */
 	int			npieces;
 
-	ProbedRow  *probed;			/* Rows that come before all pieces, in ascending order. */
+	ProbedRow  *probed;			/* Rows from a probe, in ascending order, to return before any piece. */
 	int			nprobed;
 
-	bool		is_open;		/* The input reads the top piece. */
-	int64		batch;			/* For DISTINCT: the limit of a read. */
-	int64		given;			/* Rows of this read for DISTINCT; otherwise rows of the run that count for its limit. */
+	bool		is_open;		/* The input stage is reading the top piece. */
+	int64		batch;			/* For DISTINCT: the row limit of a read. */
+	/* With DISTINCT, rows of the current read; otherwise rows of the run that count toward its limit. */
+	int64		rows_returned;
 	HtableBytes last;			/* Key of the row that was returned last, without its salt. */
-} Seek;
+} SeekStage;
 
 /* ---- pieces ---- */
 
 static Piece *
-top(const Seek *seek)
+top_piece(const SeekStage *seek)
 {
 	return &seek->pieces[seek->npieces - 1];
 }
 
-/* Returns those of the keys that follow a range in the direction of the scan. */
+/* Returns the subset of `keys` that follows `range` in the direction of the scan. */
 static HtableRangeSet *
-beyond(const Seek *seek, const HtableRangeSet *keys, const HtableRange *range)
+keys_after(const SeekStage *seek, const HtableRangeSet *keys, const HtableRange *range)
 {
 	if (seek->reversed)
-		return htable_ranges_intersect(keys, htable_ranges_compare(range->lower_inclusive ? HTABLE_LT : HTABLE_LE, range->lower));
+		return htable_ranges_intersect(keys, htable_ranges_compare(range->lower_inclusive ? HTABLE_LT : HTABLE_LE,
+																   range->lower));
 	if (!range->has_upper)
 		return htable_ranges_none();
-	return htable_ranges_intersect(keys, htable_ranges_compare(range->upper_inclusive ? HTABLE_GT : HTABLE_GE, range->upper));
+	return htable_ranges_intersect(keys,
+								   htable_ranges_compare(range->upper_inclusive ? HTABLE_GT : HTABLE_GE, range->upper));
 }
 
 /* Frees all memory of earlier reads, and switches to the context for the next. */
 static void
-renew_memory(Seek *seek)
+swap_contexts(SeekStage *seek)
 {
 	MemoryContext old = seek->contexts[0];
 
@@ -105,7 +109,7 @@ renew_memory(Seek *seek)
 }
 
 static bool
-open_input(Seek *seek, HtableRangeSet *ranges, int64 limit)
+open_input(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
 {
 	HtableRequest request = seek->request;
 	List	   *later = NIL;
@@ -120,9 +124,12 @@ open_input(Seek *seek, HtableRangeSet *ranges, int64 limit)
 
 /* ---- the order of signed parts ---- */
 
-/* The place of a bad key does not matter, since it is never returned. */
+/*
+ * Returns a copy of the key with the sign bits of its signed parts inverted.  Where a malformed key sorts does not
+ * matter, since it is never returned.
+ */
 static HtableBytes
-sort_key_of(const Seek *seek, HtableBytes key)
+sort_key_of(const SeekStage *seek, HtableBytes key)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
 	HtableBytes copy = htable_bytes_copy(key);
@@ -139,15 +146,15 @@ sort_key_of(const Seek *seek, HtableBytes key)
 }
 
 /*
- * Reads the first rows of the ranges, and keeps those of complete heads.  Returns false if it has read all rows.
- * Otherwise *key is the last key, whose head is still to be read.
+ * Reads the first rows of the ranges, and keeps those whose head (first nparts key parts) was read completely.  Returns
+ * false if it has read all rows.  Otherwise *key is the last key read, whose head remains to be read.
  */
 static bool
-probe(Seek *seek, HtableRangeSet *ranges, int nparts, HtableBytes *key)
+probe(SeekStage *seek, HtableRangeSet *ranges, int nparts, HtableBytes *key)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
-	int64		wanted = seek->request.limit > 0 ? Max(seek->request.limit - seek->given, 1) : MOST_PROBED;
-	int			most = seek->group_parts > 0 ? 1 : (int) Min(wanted, MOST_PROBED);
+	int64		wanted = seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : MAX_PROBED_ROWS;
+	int			most = seek->group_parts > 0 ? 1 : (int) Min(wanted, MAX_PROBED_ROWS);
 	HtableSourceRow row = {0};
 	bool		has_more = open_input(seek, ranges, most);
 	const HtableRangeSet *head;
@@ -176,9 +183,12 @@ probe(Seek *seek, HtableRangeSet *ranges, int nparts, HtableBytes *key)
 	return has_more;
 }
 
-/* Returns the head of all keys in the range that is read first, or NULL if they may have several. */
+/*
+ * Returns the range of the head (first nparts key parts) that all keys of the scan's first range share, or NULL if they
+ * may differ.
+ */
 static HtableRangeSet *
-known_head(const Seek *seek, const HtableRangeSet *ranges, int nparts)
+known_head(const SeekStage *seek, const HtableRangeSet *ranges, int nparts)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
 	HtableRangeSet first = {1, &ranges->ranges[seek->reversed ? ranges->nranges - 1 : 0]};
@@ -190,15 +200,19 @@ known_head(const Seek *seek, const HtableRangeSet *ranges, int nparts)
 	return head != NULL && htable_ranges_same(htable_ranges_intersect(&first, head), &first) ? head : NULL;
 }
 
-/* Takes the first head out of the top piece, whose ranges are given, and pushes its two halves. */
+/*
+ * Removes the first head from the top piece, whose ranges are given, and pushes its negative and non-negative keys as
+ * two pieces.
+ */
 static void
-split(Seek *seek, HtableRangeSet *ranges)
+split_top_piece(SeekStage *seek, HtableRangeSet *ranges)
 {
 	static const uint8_t sign_bit[] = {0x80};
-	Piece		whole = *top(seek);
+	Piece		whole = *top_piece(seek);
 	int			nparts = list_nth_int(seek->signed_parts, whole.level);
-	/* A long list of small heads is read faster by probes. */
-	HtableRangeSet *head = nparts == 0 || seek->group_parts > 0 || ranges->nranges <= 2 ? known_head(seek, ranges, nparts) : NULL;
+	/* For a long list of ranges, probes are faster than separate reads for each small head. */
+	HtableRangeSet *head = nparts == 0 || seek->group_parts > 0 || ranges->nranges <= 2 ?
+		known_head(seek, ranges, nparts) : NULL;
 	HtableBytes key = {NULL, 0};
 	HtableBytes least_negative;
 
@@ -209,17 +223,18 @@ split(Seek *seek, HtableRangeSet *ranges)
 	}
 	if (head == NULL && (head = htable_pushdown_head(seek->source.desc->mapping, key, nparts)) == NULL)
 	{
-		/* The decoder reports or skips this key. */
-		top(seek)->keys = beyond(seek, whole.keys, htable_ranges_point(key)->ranges);
+		/* The key is malformed; the decoder will report or skip it. */
+		top_piece(seek)->keys = keys_after(seek, whole.keys, htable_ranges_point(key)->ranges);
 		seek->pieces[seek->npieces++] = (Piece) {htable_ranges_point(key), seek->levels};
 		return;
 	}
-	top(seek)->keys = beyond(seek, whole.keys, head->ranges);
+	top_piece(seek)->keys = keys_after(seek, whole.keys, head->ranges);
 	whole.keys = htable_ranges_intersect(whole.keys, head);
 	least_negative = htable_bytes_join(head->ranges->lower, (HtableBytes) {sign_bit, sizeof(sign_bit)});
 	for (int is_first = 0; is_first < 2; is_first++)
 	{
-		HtableRangeSet *half = htable_ranges_compare(is_first != seek->reversed ? HTABLE_GE : HTABLE_LT, least_negative);
+		HtableRangeSet *half = htable_ranges_compare(is_first != seek->reversed ? HTABLE_GE : HTABLE_LT,
+													 least_negative);
 
 		seek->pieces[seek->npieces++] = (Piece) {htable_ranges_intersect(whole.keys, half), whole.level + 1};
 	}
@@ -228,30 +243,34 @@ split(Seek *seek, HtableRangeSet *ranges)
 /* ---- DISTINCT ---- */
 
 static void
-give_up(Seek *seek)
+give_up_distinct(SeekStage *seek)
 {
 	seek->group_parts = 0;
 	seek->levels = intVal(list_nth(htable_plan_item(seek->source.desc, HTABLE_PRIVATE_SEEK), HTABLE_SEEK_PROMISED));
 }
 
-/* Ends the current read, and drops the keys up to its last row.  If that has passed, its whole group is dropped. */
+/*
+ * Ends the current read, and drops the keys up to its last row.  If that row has passed the quals, drops its whole
+ * DISTINCT group.
+ */
 static void
-end_batch(Seek *seek, bool has_passed)
+end_batch(SeekStage *seek, bool has_passed)
 {
 	MemoryContext caller = MemoryContextSwitchTo(seek->contexts[0]);
 	HtableBytes last = htable_bytes_copy(seek->last);
-	const HtableRangeSet *group = has_passed ? htable_pushdown_head(seek->source.desc->mapping, last, seek->group_parts) : NULL;
+	const HtableRangeSet *group = has_passed ?
+		htable_pushdown_head(seek->source.desc->mapping, last, seek->group_parts) : NULL;
 
 	htable_source_each(seek->source.input, close, HTABLE_CLOSE_RUN);
 	seek->is_open = false;
-	top(seek)->keys = beyond(seek, top(seek)->keys, htable_ranges_point(last)->ranges);
+	top_piece(seek)->keys = keys_after(seek, top_piece(seek)->keys, htable_ranges_point(last)->ranges);
 	for (int i = 0; group != NULL && i < seek->npieces; i++)
 	{
 		if (htable_ranges_intersect(seek->pieces[i].keys, group)->nranges > 0)
-			seek->pieces[i].keys = beyond(seek, seek->pieces[i].keys, group->ranges);
+			seek->pieces[i].keys = keys_after(seek, seek->pieces[i].keys, group->ranges);
 	}
-	/* Groups tend to be alike, so the next begins with half as many rows as this one's last read took. */
-	seek->batch = has_passed ? Max(seek->batch / 2, 1) : Min(seek->batch * 2, MOST_BATCH);
+	/* Groups tend to be alike, so the next group starts with half the limit of this group's last read. */
+	seek->batch = has_passed ? Max(seek->batch / 2, 1) : Min(seek->batch * 2, MAX_BATCH_ROWS);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -259,7 +278,7 @@ end_batch(Seek *seek, bool has_passed)
 
 /* Opens the input for the next piece.  Returns false if none is left, or if probed rows come first. */
 static bool
-open_piece(Seek *seek)
+open_piece(SeekStage *seek)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
@@ -268,19 +287,20 @@ open_piece(Seek *seek)
 		HtableRangeSet *ranges;
 
 		CHECK_FOR_INTERRUPTS();
-		renew_memory(seek);
-		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top(seek)->keys));
+		swap_contexts(seek);
+		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top_piece(seek)->keys));
 		if (ranges->nranges > 0 && seek->group_parts > 0 && seek->budget-- <= 0)
-			give_up(seek);
-		if (ranges->nranges > 0 && top(seek)->level < seek->levels)
+			give_up_distinct(seek);
+		if (ranges->nranges > 0 && top_piece(seek)->level < seek->levels)
 		{
-			split(seek, ranges);
+			split_top_piece(seek, ranges);
 			continue;
 		}
 		if (seek->group_parts > 0)
-			seek->given = 0;
+			seek->rows_returned = 0;
 		seek->is_open = ranges->nranges > 0 &&
-			open_input(seek, ranges, seek->group_parts > 0 ? seek->batch : seek->request.limit > 0 ? Max(seek->request.limit - seek->given, 1) : 0);
+			open_input(seek, ranges, seek->group_parts > 0 ? seek->batch :
+					   seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : 0);
 		seek->npieces -= !seek->is_open;
 	}
 	MemoryContextSwitchTo(caller);
@@ -290,27 +310,31 @@ open_piece(Seek *seek)
 static bool
 seek_open(HtableSource *source, HtableRequest *request)
 {
-	Seek	   *seek = (Seek *) source;
+	SeekStage  *seek = (SeekStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	const List *planned = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
 
 	if (request->is_empty)
 		return false;
-	*seek = (Seek) {*source, *request, htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED), list_nth(planned, HTABLE_SEEK_SIGNED),.batch = 1};
+	*seek = (SeekStage) {
+		*source, *request, htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED),
+		list_nth(planned, HTABLE_SEEK_SIGNED),.batch = 1
+	};
 	seek->levels = list_length(seek->signed_parts);
 	seek->group_parts = htable_plan_distinct_parts(desc);
 	seek->budget = intVal(list_nth(planned, HTABLE_SEEK_BUDGET));
 	if (desc->pending != NULL)
 		seek->budget /= 1 + htable_pending_count(desc->pending) / ROWS_PER_READ;
 	for (int i = 0; i < 2; i++)
-		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan", ALLOCSET_DEFAULT_SIZES);
+		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan",
+												  ALLOCSET_DEFAULT_SIZES);
 	seek->pieces = palloc_array(Piece, 1 + 2 * seek->levels);
 	seek->pieces[seek->npieces++] = (Piece) {htable_ranges_all(), 0};
 	return true;
 }
 
 static bool
-next_probed(Seek *seek, HtableSourceRow *row)
+next_probed(SeekStage *seek, HtableSourceRow *row)
 {
 	const ProbedRow *probed;
 
@@ -320,16 +344,16 @@ next_probed(Seek *seek, HtableSourceRow *row)
 	probed = seek->reversed ? &seek->probed[seek->nprobed] : seek->probed++;
 	row->cells = &probed->row;
 	row->recheck = probed->recheck;
-	seek->given += !row->recheck;
+	seek->rows_returned += !row->recheck;
 	return true;
 }
 
 static bool
 seek_next(HtableSource *source, HtableSourceRow *row)
 {
-	Seek	   *seek = (Seek *) source;
+	SeekStage  *seek = (SeekStage *) source;
 
-	if (seek->is_open && seek->group_parts > 0 && (row->has_passed || seek->given == seek->batch))
+	if (seek->is_open && seek->group_parts > 0 && (row->has_passed || seek->rows_returned == seek->batch))
 		end_batch(seek, row->has_passed);
 	row->has_passed = false;
 	while (seek->is_open || open_piece(seek))
@@ -337,7 +361,7 @@ seek_next(HtableSource *source, HtableSourceRow *row)
 		if (htable_source_next(source->input, row))
 		{
 			seek->last = htable_salt_skip(source->desc->mapping, row->cells->key);
-			seek->given += seek->group_parts > 0 || !row->recheck;
+			seek->rows_returned += seek->group_parts > 0 || !row->recheck;
 			return true;
 		}
 		if (row->awaited != NULL)
@@ -349,4 +373,4 @@ seek_next(HtableSource *source, HtableSourceRow *row)
 	return next_probed(seek, row);
 }
 
-const HtableSourceOps htable_seek_stage = {sizeof(Seek),.open = seek_open,.next = seek_next};
+const HtableSourceOps htable_seek_stage = {sizeof(SeekStage),.open = seek_open,.next = seek_next};

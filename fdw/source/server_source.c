@@ -4,8 +4,8 @@
  */
 #include "source.h"
 
-/* EXPLAIN waits so many ms for the master to describe a table's families. */
-#define FAMILIES_PATIENCE	1000
+/* How long EXPLAIN waits for the master to describe a table's column families. */
+#define DESCRIBE_TIMEOUT_MS	1000
 
 static HtableConnection *
 server_connect(const HtableMapping *mapping, Oid userid)
@@ -25,7 +25,7 @@ server_watch(HtableSource *source)
 	return fd;
 }
 
-/* Returns the families of the table, or NULL if HBase does not tell in time. */
+/* Returns the column families of the table, or NULL if the master does not describe them in time. */
 static const HtableFamilies *
 learn_families(const HtableScanDesc *desc)
 {
@@ -38,12 +38,12 @@ learn_families(const HtableScanDesc *desc)
 		return NULL;
 	connection = htable_session_acquire(desc->mapping->serverid, user);
 	htable_session_own(connection);
-	families = htable_families_learn(connection, desc->mapping->table_name, FAMILIES_PATIENCE, &err);
+	families = htable_families_learn(connection, desc->mapping->table_name, DESCRIBE_TIMEOUT_MS, &err);
 	htable_session_release_owned(connection);
 	return families;
 }
 
-/* Shows the columns of MOB families, of which filters test only the short values. */
+/* Adds to EXPLAIN the filtered columns that are in MOB families, where filters can test only short values. */
 static void
 explain_mob(const HtableScanDesc *desc, ExplainState *es)
 {

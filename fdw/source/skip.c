@@ -2,12 +2,12 @@
  * skip.c
  *		Makes the key ranges of a skip scan.
  *
- * A probe reads the first key in some ranges.  Its leading parts are a head, behind which the conditions on
- * later parts make ranges; the next probe begins after all keys with that head.  The scan then reads these
- * ranges as it would any others.  A row that exists all the while is found, since its head is.
+ * A probe reads the first key in some ranges.  That key's leading parts are called a head.  The conditions on later
+ * parts yield ranges within the head, and the next probe begins after all keys with that head.  The scan then reads
+ * these ranges as usual.  A row that exists throughout the scan is found, because a probe finds its head.
  *
- * The clauses are checked again, so more rows may be read at any time.  The search gives up, and leaves
- * the remaining ranges whole, at a key that does not fit the declaration and when its budget is spent.
+ * The clauses are rechecked locally, so reading extra rows is harmless.  The search gives up, and keeps the remaining
+ * ranges whole, at a key that does not fit the declaration or when its budget is spent.
  */
 #include "source.h"
 
@@ -16,40 +16,40 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 
-/* The results of probes are forgotten when they take so many bytes. */
-#define MEMORY_LIMIT	(1024 * 1024)
+/* Size at which the cache of probe results is emptied. */
+#define PROBE_CACHE_MAX_BYTES	(1024 * 1024)
 
-/* The rescans of a join repeat the same probes, so a scan remembers their results. */
+/* A scan's cache of probe results, since the rescans of a join repeat the same probes. */
 typedef struct HtableProbes
 {
 	MemoryContext context;
-	HTAB	   *results;		/* Probe */
+	HTAB	   *results;		/* Hash table of Probe entries. */
 } HtableProbes;
 
 typedef struct Probe
 {
-	HtableBytes question;		/* This has the bounds of the ranges and the time. */
-	HtableBytes key;			/* It is empty if there is no row. */
+	HtableBytes cache_key;		/* The read's upper time bound and range bounds, serialized. */
+	HtableBytes key;			/* First row key in the ranges; empty if they contain no row. */
 } Probe;
 
-typedef struct Search
+typedef struct SkipSearch
 {
 	HtableScanDesc *desc;
 	const HtableValues *values;
-	List	   *conds;			/* These are all conditions on the key. */
-	List	   *levels;			/* A head ends with each of these parts. */
+	List	   *conds;			/* All conditions on the row key. */
+	List	   *levels;			/* For each level of probes, the last key part of its prefix. */
 	int64		time_to;
-	int			budget;			/* So many more probes may be made. */
+	int			budget;			/* Number of probes that may still be made. */
 	int			nranges;
 	bool		gave_up;
-	List	   *sets;			/* The scan reads the union of these ranges. */
-} Search;
+	List	   *sets;			/* Result: HtableRangeSets whose union the scan reads. */
+} SkipSearch;
 
 /* ---- probes ---- */
 
-/* Returns the first row key in the ranges without its salt, or no bytes. */
+/* Returns the first row key in the ranges without its salt, or an empty key if there is no row. */
 static HtableBytes
-read_first_key(Search *search, const HtableRangeSet *set)
+read_first_key(SkipSearch *search, const HtableRangeSet *set)
 {
 	HtableScanDesc *desc = search->desc;
 	const HtableMapping *mapping = desc->mapping;
@@ -88,15 +88,15 @@ read_first_key(Search *search, const HtableRangeSet *set)
 }
 
 static uint32
-hash_question(const void *question, Size size)
+hash_cache_key(const void *cache_key, Size size)
 {
-	const HtableBytes *bytes = question;
+	const HtableBytes *bytes = cache_key;
 
 	return hash_bytes(bytes->data, (int) bytes->len);
 }
 
 static int
-compare_questions(const void *a, const void *b, Size size)
+compare_cache_keys(const void *a, const void *b, Size size)
 {
 	return htable_bytes_order(a, b);
 }
@@ -112,7 +112,7 @@ append_bound(StringInfo out, HtableBytes bound, int32 flags)
 }
 
 static HtableBytes
-question_of(const Search *search, const HtableRangeSet *set)
+make_cache_key(const SkipSearch *search, const HtableRangeSet *set)
 {
 	StringInfoData out;
 
@@ -128,28 +128,32 @@ question_of(const Search *search, const HtableRangeSet *set)
 }
 
 static HtableProbes *
-probes_of(HtableScanDesc *desc)
+get_probe_cache(HtableScanDesc *desc)
 {
-	HASHCTL		control = {.keysize = sizeof(HtableBytes),.entrysize = sizeof(Probe),.hash = hash_question,.match = compare_questions};
+	HASHCTL		control = {
+		.keysize = sizeof(HtableBytes),.entrysize = sizeof(Probe),.hash = hash_cache_key,.match = compare_cache_keys
+	};
 
-	if (desc->probes != NULL && MemoryContextMemAllocated(desc->probes->context, true) < MEMORY_LIMIT)
+	if (desc->probes != NULL && MemoryContextMemAllocated(desc->probes->context, true) < PROBE_CACHE_MAX_BYTES)
 		return desc->probes;
 	if (desc->probes != NULL)
 		MemoryContextDelete(desc->probes->context);
 	desc->probes = NULL;
-	control.hcxt = AllocSetContextCreate(desc->node->ss.ps.state->es_query_cxt, "htable_fdw skip scan", ALLOCSET_SMALL_SIZES);
+	control.hcxt = AllocSetContextCreate(desc->node->ss.ps.state->es_query_cxt, "htable_fdw skip scan",
+										 ALLOCSET_SMALL_SIZES);
 	desc->probes = MemoryContextAlloc(control.hcxt, sizeof(HtableProbes));
 	desc->probes->context = control.hcxt;
-	desc->probes->results = hash_create("htable_fdw probes", 16, &control, HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
+	desc->probes->results = hash_create("htable_fdw probes", 16, &control,
+										HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
 	return desc->probes;
 }
 
 static HtableBytes
-first_key(Search *search, const HtableRangeSet *set)
+cached_first_key(SkipSearch *search, const HtableRangeSet *set)
 {
-	const HtableProbes *probes = probes_of(search->desc);
-	HtableBytes question = question_of(search, set);
-	Probe	   *probe = hash_search(probes->results, &question, HASH_FIND, NULL);
+	const HtableProbes *probes = get_probe_cache(search->desc);
+	HtableBytes cache_key = make_cache_key(search, set);
+	Probe	   *probe = hash_search(probes->results, &cache_key, HASH_FIND, NULL);
 	HtableBytes key;
 	HtableBytes kept;
 	MemoryContext caller;
@@ -160,10 +164,10 @@ first_key(Search *search, const HtableRangeSet *set)
 	if (search->gave_up)
 		return key;
 	caller = MemoryContextSwitchTo(probes->context);
-	question = htable_bytes_copy(question);
+	cache_key = htable_bytes_copy(cache_key);
 	kept = htable_bytes_copy(key);
 	MemoryContextSwitchTo(caller);
-	probe = hash_search(probes->results, &question, HASH_ENTER, NULL);
+	probe = hash_search(probes->results, &cache_key, HASH_ENTER, NULL);
 	probe->key = kept;
 	return key;
 }
@@ -171,21 +175,21 @@ first_key(Search *search, const HtableRangeSet *set)
 /* ---- the search ---- */
 
 static void
-keep(Search *search, HtableRangeSet *set)
+keep_ranges(SkipSearch *search, HtableRangeSet *set)
 {
 	search->sets = lappend(search->sets, set);
 	search->nranges += set->nranges;
 }
 
-/* Keeps those of the keys that may match, by each head that they have at this level. */
+/* Adds to the result the subranges of `keys` that may match, by probing for each distinct key prefix at this level. */
 static void
-narrow(Search *search, HtableRangeSet *keys, int level)
+narrow_ranges(SkipSearch *search, HtableRangeSet *keys, int level)
 {
 	int			nparts;
 
 	if (level == list_length(search->levels))
 	{
-		keep(search, keys);
+		keep_ranges(search, keys);
 		return;
 	}
 	nparts = list_nth_int(search->levels, level) + 1;
@@ -197,7 +201,7 @@ narrow(Search *search, HtableRangeSet *keys, int level)
 
 		CHECK_FOR_INTERRUPTS();
 		search->gave_up = search->budget-- < 0 || search->nranges > HTABLE_KEY_RANGES_MAX;
-		key = search->gave_up ? (HtableBytes) {NULL, 0} : first_key(search, keys);
+		key = search->gave_up ? (HtableBytes) {NULL, 0} : cached_first_key(search, keys);
 		if (key.len == 0)
 			break;
 		same = htable_pushdown_head(search->desc->mapping, key, nparts);
@@ -206,32 +210,37 @@ narrow(Search *search, HtableRangeSet *keys, int level)
 			break;
 		head = same->ranges;
 		if (search->desc->pending != NULL)
-			keep(search, htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_LT, head->lower)));
-		narrow(search, htable_ranges_intersect(keys, htable_pushdown_ranges_behind(search->conds, search->desc->mapping, search->values, key, nparts)),
-			   level + 1);
-		keys = head->has_upper ? htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_GE, head->upper)) : htable_ranges_none();
+			keep_ranges(search, htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_LT, head->lower)));
+		narrow_ranges(search,
+					  htable_ranges_intersect(keys, htable_pushdown_ranges_behind(search->conds, search->desc->mapping,
+																				  search->values, key, nparts)),
+					  level + 1);
+		keys = head->has_upper ? htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_GE, head->upper)) :
+			htable_ranges_none();
 	}
-	/* Between and after the heads that HBase has, the transaction may have inserted rows. */
+	/* The transaction may have inserted rows between and after the key prefixes that HBase has. */
 	if (search->gave_up || search->desc->pending != NULL)
-		keep(search, keys);
+		keep_ranges(search, keys);
 }
 
 HtableRangeSet *
 htable_skip_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRangeSet *keys, bool *gave_up)
 {
 	List	   *planned = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
-	Search		search = {desc, values};
+	SkipSearch	search = {desc, values};
 	HtableAsOf	as_of;
 
 	if (planned == NIL ||
-		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), desc->mapping, desc->as_of_setting, values, &as_of))
+		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), desc->mapping, desc->as_of_setting,
+							 values, &as_of))
 		return keys;
-	search.conds = list_concat_copy(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS), list_nth(planned, HTABLE_SKIP_CONDS));
+	search.conds = list_concat_copy(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS),
+									list_nth(planned, HTABLE_SKIP_CONDS));
 	search.levels = list_nth(planned, HTABLE_SKIP_LEVELS);
 	search.budget = intVal(list_nth(planned, HTABLE_SKIP_BUDGET));
 	search.time_to = as_of.time_to;
 	keys = htable_ranges_intersect(keys, htable_pushdown_ranges(search.conds, desc->mapping, values));
-	narrow(&search, keys, 0);
+	narrow_ranges(&search, keys, 0);
 	*gave_up = *gave_up || (search.gave_up && htable_pushdown_is_all(keys, desc->mapping));
 	return htable_ranges_union(search.sets);
 }

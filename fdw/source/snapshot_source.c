@@ -2,7 +2,7 @@
  * snapshot_source.c
  *		The source that reads the files of a snapshot.
  *
- * The counts and indexes of the files tell how much a key range has, and where, so no row is read for that.
+ * Estimates of the size and key distribution of a range come from the files' counts and indexes, without reading rows.
  */
 #include "source.h"
 
@@ -93,7 +93,8 @@ htable_snapshot_connect(Oid serverid, Oid userid, const char *name, bool rows_ex
 static HtableConnection *
 snapshot_connect(const HtableMapping *mapping, Oid userid)
 {
-	HtableConnection *connection = htable_snapshot_connect(mapping->serverid, userid, mapping->options->snapshot, mapping->row_ttl > 0);
+	HtableConnection *connection = htable_snapshot_connect(mapping->serverid, userid, mapping->options->snapshot,
+														   mapping->row_ttl > 0);
 	rc_bytes	table = rc_snapshot_about(snapshot_of(connection))->table;
 	char	   *other;
 
@@ -103,7 +104,8 @@ snapshot_connect(const HtableMapping *mapping, Oid userid)
 	htable_session_release(connection);
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_TABLE_NOT_FOUND),
-			 errmsg("snapshot \"%s\" is of HBase table \"%s\", not \"%s\"", mapping->options->snapshot, other, mapping->options->table_name),
+			 errmsg("snapshot \"%s\" is of HBase table \"%s\", not \"%s\"",
+					mapping->options->snapshot, other, mapping->options->table_name),
 			 errhint("Set the option \"table_name\" of foreign table \"%s\".", mapping->relname)));
 }
 
@@ -111,7 +113,8 @@ snapshot_connect(const HtableMapping *mapping, Oid userid)
 static int64
 snapshot_identify(const HtableScanDesc *desc, int64 expected)
 {
-	HtableConnection *connection = desc->connection != NULL ? desc->connection : snapshot_connect(desc->mapping, compat_scan_user(desc->node));
+	HtableConnection *connection = desc->connection != NULL ? desc->connection :
+		snapshot_connect(desc->mapping, compat_scan_user(desc->node));
 	int64		taken = rc_snapshot_about(snapshot_of(connection))->taken;
 
 	if (desc->connection == NULL)
@@ -125,25 +128,27 @@ snapshot_identify(const HtableScanDesc *desc, int64 expected)
 
 /* ---- the indexes ---- */
 
-/* The files of so many regions are requested side by side. */
-#define EXPECTED_REGIONS	8
+/* Number of regions whose files are requested concurrently for an estimate. */
+#define PREFETCH_REGIONS	8
 
-/* A region has this part of the range. */
-typedef struct Share
+/* The intersection of one region with the range to estimate, and its size. */
+typedef struct RegionShare
 {
 	rc_range	range;
 	rc_weight	weight;
-} Share;
+} RegionShare;
 
 static HtableBytes
-within(const rc_range *range, HtableBytes key)
+clamp_to_range(const rc_range *range, HtableBytes key)
 {
 	if (htable_bytes_compare(key, range->start) < 0)
 		return range->start;
 	return range->stop.len > 0 && htable_bytes_compare(key, range->stop) > 0 ? range->stop : key;
 }
 
-/* Returns true if the call is to be made again. */
+/*
+ * Returns true if the call that returned `status` was interrupted and must be repeated.  Raises an error for a failure.
+ */
 static bool
 is_interrupted(rc_status status, const rc_error *err, HtableConnection *connection, const HtableMapping *mapping)
 {
@@ -153,49 +158,57 @@ is_interrupted(rc_status status, const rc_error *err, HtableConnection *connecti
 	return status == RC_INTERRUPTED;
 }
 
-/* Chooses regions at equal distances, with the first and the last.  *all is the number of those that have a share. */
-static Share *
+/*
+ * Chooses at most `most` evenly spaced regions of the range, including the first and last.  Sets *n to their number,
+ * and *all to the number of regions that overlap the range.
+ */
+static RegionShare *
 choose_shares(const rc_snapshot *snapshot, const HtableRange *range, int most, size_t *n, size_t *all)
 {
 	size_t		first = rc_snapshot_find(snapshot, range->lower);
-	size_t		last = range->has_upper ? rc_snapshot_find(snapshot, range->upper) : rc_snapshot_about(snapshot)->nregions - 1;
-	Share	   *shares;
+	size_t		last = range->has_upper ? rc_snapshot_find(snapshot, range->upper) :
+		rc_snapshot_about(snapshot)->nregions - 1;
+	RegionShare *shares;
 
 	if (last > first && range->has_upper && rc_bytes_equal(rc_snapshot_region(snapshot, last)->start, range->upper))
 		last--;
 	*all = last - first + 1;
 	*n = Min(*all, (size_t) most);
-	shares = palloc(sizeof(Share) * *n);
+	shares = palloc(sizeof(RegionShare) * *n);
 	for (size_t i = 0; i < *n; i++)
 	{
 		rc_range	region = *rc_snapshot_region(snapshot, first + (last - first) * i / Max(*n - 1, 1));
 
-		shares[i].range = (rc_range) {within(&region, range->lower), range->has_upper ? within(&region, range->upper) : region.stop, true, false};
+		shares[i].range = (rc_range) {
+			clamp_to_range(&region, range->lower),
+			range->has_upper ? clamp_to_range(&region, range->upper) : region.stop, true, false
+		};
 	}
 	return shares;
 }
 
 static HtableRangeEstimate
-snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range, int most_regions, int parts)
+snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range,
+				  int most_regions, int parts)
 {
 	rc_snapshot *snapshot = snapshot_of(connection);
 	HtableRangeEstimate estimate = {.keys = palloc(sizeof(HtableBytes) * (parts + 1))};
 	rc_read		read = {.time_to = PG_INT64_MAX,.raw = mapping->options->raw,.nranges = 1};
 	size_t		n;
 	size_t		all;
-	Share	   *share = choose_shares(snapshot, range, most_regions, &n, &all);
-	const Share *last = NULL;	/* This is the last one with cells. */
-	size_t		expected = 1;
+	RegionShare *share = choose_shares(snapshot, range, most_regions, &n, &all);
+	const RegionShare *last = NULL; /* The last sampled region that has cells. */
+	size_t		next_prefetch = 1;
 	double		before = 0;
 	rc_error	err;
 
 	htable_columnset_families(&read, mapping);
 	for (size_t i = 0; i < n; i++)
 	{
-		/* The first region shows in which directory the files are. */
-		for (; i > 0 && expected < Min(i + EXPECTED_REGIONS, n); expected++)
+		/* Prefetching starts after the first region, which reveals the directory of the files. */
+		for (; i > 0 && next_prefetch < Min(i + PREFETCH_REGIONS, n); next_prefetch++)
 		{
-			read.ranges = &share[expected].range;
+			read.ranges = &share[next_prefetch].range;
 			rc_snapshot_expect(snapshot, &read);
 		}
 		read.ranges = &share[i].range;
@@ -209,7 +222,8 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 	}
 	for (; last != NULL && parts > 0 && estimate.nkeys <= parts; estimate.nkeys++)
 	{
-		double		cell = estimate.nkeys < parts ? estimate.weight.cells * estimate.nkeys / parts : get_float8_infinity();
+		double		cell = estimate.nkeys < parts ? estimate.weight.cells * estimate.nkeys / parts :
+			get_float8_infinity();
 		rc_bytes	key;
 
 		for (; share < last && cell >= before + share->weight.cells; share++)
@@ -217,7 +231,7 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 		read.ranges = &share->range;
 		while (is_interrupted(rc_snapshot_place(snapshot, &read, cell - before, &key, &err), &err, connection, mapping))
 			;
-		estimate.keys[estimate.nkeys] = htable_bytes_copy(within(&share->range, key));
+		estimate.keys[estimate.nkeys] = htable_bytes_copy(clamp_to_range(&share->range, key));
 	}
 	qsort(estimate.keys, estimate.nkeys, sizeof(HtableBytes), htable_bytes_order);
 	estimate.weight.cells *= (double) all / (double) n;
@@ -226,9 +240,9 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 }
 
 static void
-snapshot_skim(HtableConnection *connection, int patience)
+snapshot_skim(HtableConnection *connection, int timeout_ms)
 {
-	rc_snapshot_skim(snapshot_of(connection), patience);
+	rc_snapshot_skim(snapshot_of(connection), timeout_ms);
 }
 
 static uint64
@@ -252,7 +266,10 @@ decodes_value(const void *arg, const rc_cell *cell)
 	return false;
 }
 
-/* A value in a MOB file is spared where only the scan's own decoder sees the cells, and does not decode that one. */
+/*
+ * Opens the read.  Values in MOB files are skipped if only the scan's own decoder sees the cells, and it does not
+ * decode those values.
+ */
 static bool
 snapshot_open(HtableSource *source, HtableRequest *request)
 {
@@ -274,8 +291,10 @@ snapshot_count(HtableSource *source, rc_scanner_stats *stats)
 	if (source->desc->connection == NULL)
 		return;
 	/* A scan may have several sources, which share its connection. */
-	stats->storage_requests = source->desc->counters.stats.storage_requests + rc_snapshot_traffic(snapshot_of(source->desc->connection))->requests;
-	stats->storage_bytes = source->desc->counters.stats.storage_bytes + rc_snapshot_traffic(snapshot_of(source->desc->connection))->bytes;
+	stats->storage_requests = source->desc->counters.stats.storage_requests +
+		rc_snapshot_traffic(snapshot_of(source->desc->connection))->requests;
+	stats->storage_bytes = source->desc->counters.stats.storage_bytes +
+		rc_snapshot_traffic(snapshot_of(source->desc->connection))->bytes;
 }
 
 static void
@@ -286,7 +305,8 @@ snapshot_explain(HtableSource *source, HtableExplainPart part, const HtableCount
 		Datum		taken = htable_instant_show(TIMESTAMPTZOID, snapshot_identify(source->desc, 0));
 
 		ExplainPropertyText("HBase Snapshot", psprintf("%s, taken %s", source->desc->mapping->options->snapshot,
-													   DatumGetCString(DirectFunctionCall1(timestamptz_out, taken))), es);
+													   DatumGetCString(DirectFunctionCall1(timestamptz_out, taken))),
+							es);
 	}
 	if (part != HTABLE_EXPLAIN_COUNTERS)
 		return;

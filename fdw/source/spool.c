@@ -1,21 +1,19 @@
 /*
  * spool.c
- *		The stage by which a scan that runs again and again over the same keys reads HBase once more,
- *		and keeps the rows.
+ *		The stage that caches rows for a scan that runs repeatedly over the same keys.
  *
- * A sub-select with `cell = outer.x` would have the region servers read the table for each
- * outer row.  PostgreSQL tells a rescan which parameters have changed.  If the keys and times
- * depend on none of them, the rows are read without the conditions that do, and kept by the
- * columns that must equal something that changes.
+ * A sub-select with `cell = outer.x` would make the region servers read the table for each outer row.  PostgreSQL tells
+ * a rescan which parameters have changed.  If the key ranges and time bounds depend on none of them, the rows are read
+ * once without the conditions that do, and hashed by the columns that are compared for equality with changing values.
  *
- * Rows are kept as HBase sent them, and go through the tests of the filter before they are
- * decoded.  So the plan stays as it is: what is exact in it, the order of rows, and that a bad
- * value is no error in a row that does not pass.
+ * Rows are cached as HBase sent them, and pass the filter's tests before they are decoded.  So the plan's assumptions
+ * remain valid: exactly evaluated quals, the order of rows, and that a bad value is no error in a row that does not
+ * pass.
  *
- * The rows are read when the runs that remain are expected to cost more than that.  The plan
- * may tell how many remain (reruns.c); otherwise as many are expected as have run.  Runs that
- * end early, as below a LIMIT, may cost next to nothing.  For them all rows are read only
- * after they have taken the time for it, and for no longer than that.
+ * The cache is filled when the remaining runs are expected to cost more than filling it.  The plan may tell how many
+ * runs remain (reruns.c); otherwise as many are expected as have run.  Runs that end early, as below a LIMIT, may cost
+ * next to nothing.  For such runs the cache is filled only after they have taken longer than a full read would, and the
+ * attempt is limited to the time that they have taken.
  */
 #include "spool.h"
 #include "index.h"
@@ -33,19 +31,19 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
-/* Scans that end early take so many times as long as all rows are thought to, before these are read. */
-#define PATIENCE		3
+/* Runs that end early fill the cache only after they have taken this multiple of the estimated time for filling it. */
+#define CACHE_TIME_FACTOR	3
 
 /* Costs within this factor count as equal, as in the planner's add_path. */
 #define COST_FUZZ		1.01
 
-/* The part of temp_file_limit that rows may have: they are in files twice while they are sorted. */
-#define FILES_SHARE		0.25
+/* Fraction of temp_file_limit for cached rows, which are on disk twice while they are sorted. */
+#define TEMP_FILE_FRACTION	0.25
 
-/* A column that must equal something that changes. */
+/* A hash key of the cache: a column that is compared for equality with an expression that changes between runs. */
 typedef struct SpoolKey
 {
-	int			index;			/* attnum - 1 */
+	int			index;			/* The column's attnum - 1. */
 	ExprState  *other;
 	FmgrInfo	hash_column;
 	FmgrInfo	hash_other;
@@ -56,34 +54,34 @@ typedef struct Spool
 {
 	HtableSource source;
 	bool		has_rerun;		/* Until a rescan follows a run, the stage only passes rows on. */
-	Bitmapset  *fixed;			/* parameters on which keys and times depend */
-	Bitmapset  *changing;		/* others that have changed */
-	bool		never;			/* rows cannot be kept */
-	bool		too_large;		/* they would exceed a limit of size */
-	double		planned_runs;	/* of the same keys; 0 until it is needed */
-	double		runs;			/* that scans of these keys have had */
-	double		complete_runs;	/* those of them that came to the end */
-	double		spent;			/* us that they have taken */
-	double		expected;		/* us for all rows */
-	bool		by_time;		/* the rows are read because of that time, and for no longer */
+	Bitmapset  *fixed;			/* Parameters on which the key ranges and time bounds depend. */
+	Bitmapset  *changing;		/* Other parameters that have changed in rescans. */
+	bool		is_uncacheable;	/* The key ranges or time bounds depend on a sub-select. */
+	bool		too_large;		/* The cached rows would exceed a size limit. */
+	double		planned_runs;	/* Runs that the plan expects over the same keys; 0 until first needed. */
+	double		runs;			/* Runs so far over the current keys. */
+	double		complete_runs;	/* Number of those runs that fetched all their rows. */
+	double		spent_us;		/* Total time that those runs have waited for rows. */
+	double		expected_us;	/* Estimated time for filling the cache. */
+	bool		by_time;		/* The cache is filled because of spent_us, and for at most that time. */
 
-	MemoryContext context;		/* of all that follows; NULL: no rows are kept */
+	MemoryContext context;		/* Memory of the cache's fields below; NULL if no rows are cached. */
 	HtableRowIndex *index;
-	uint64		bytes;			/* of the rows in it */
-	List	   *keys;			/* SpoolKey * */
-	bool		recheck;		/* Some of the rows need HtableSourceRow.recheck, so all get it. */
+	uint64		bytes;			/* Size of the cached rows. */
+	List	   *keys;			/* Hash keys of the cache, as SpoolKey pointers. */
+	bool		recheck;		/* Some cached rows need HtableSourceRow.recheck, so all get it. */
 
-	/* These belong to a run. */
+	/* State of the current run. */
 	bool		opened;
 	bool		ended;
-	TimestampTz waits_since;	/* The input was asked for its next row at this time, or it is 0. */
-	rc_read		read;			/* Only its `accept` counts. */
+	TimestampTz waits_since;	/* When the input was asked for the row that is awaited, or 0. */
+	rc_read		read;			/* Only its `accept` callback is used, to filter cached rows. */
 } Spool;
 
-/* Bytes of the rows that all scans of this process keep. */
-static uint64 all_bytes = 0;
+/* Bytes of the rows that all scans of this process have cached. */
+static uint64 total_cached_bytes = 0;
 
-/* ---- what changes ---- */
+/* ---- changing parameters ---- */
 
 static const ForeignScan *
 plan_of(const Spool *spool)
@@ -91,9 +89,12 @@ plan_of(const Spool *spool)
 	return (const ForeignScan *) spool->source.desc->node->ss.ps.plan;
 }
 
-/* Without estimates the rows are few, and keeping them costs as much as one run. */
+/*
+ * Returns one of the planner's estimates.  If the plan has none, the rows are few, and caching them costs as much as
+ * one run.
+ */
 static double
-estimate(const Spool *spool, HtableSpoolEstimate what)
+plan_estimate(const Spool *spool, HtableSpoolEstimate what)
 {
 	List	   *estimates = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_SPOOL);
 	const HtableIndex *index = spool->source.desc->index;
@@ -103,7 +104,10 @@ estimate(const Spool *spool, HtableSpoolEstimate what)
 	return DatumGetFloat8(list_nth_node(Const, estimates, what)->constvalue);
 }
 
-/* Adds the parameters of the executor.  True: there is a sub-select, which may give anything. */
+/*
+ * Adds the expression's PARAM_EXEC parameters to *params.  Returns true if it contains a sub-select, whose result is
+ * unpredictable.
+ */
 static bool
 find_params(Node *node, Bitmapset **params)
 {
@@ -115,28 +119,28 @@ find_params(Node *node, Bitmapset **params)
 }
 
 static bool
-changes(const Spool *spool, Node *expr)
+expr_may_change(const Spool *spool, Node *expr)
 {
 	Bitmapset  *params = NULL;
 
 	return find_params(expr, &params) || bms_overlap(params, spool->changing);
 }
 
-/* Returns those of the conditions on cells that are the same in each run. */
+/* Returns the conditions on cells whose operands are the same in every run. */
 static List *
-steady_conds(const Spool *spool, List *conds)
+invariant_conds(const Spool *spool, List *conds)
 {
 	List	   *steady = NIL;
 	ListCell   *lc;
 
 	foreach(lc, conds)
 	{
-		Bitmapset  *places = htable_filterplan_places(list_make1(lfirst(lc)));
-		int			place = bms_next_member(places, -1);
+		Bitmapset  *positions = htable_filterplan_places(list_make1(lfirst(lc)));
+		int			position = bms_next_member(positions, -1);
 
-		while (place >= 0 && !changes(spool, list_nth(plan_of(spool)->fdw_exprs, place)))
-			place = bms_next_member(places, place);
-		if (place < 0)
+		while (position >= 0 && !expr_may_change(spool, list_nth(plan_of(spool)->fdw_exprs, position)))
+			position = bms_next_member(positions, position);
+		if (position < 0)
 			steady = lappend(steady, lfirst(lc));
 	}
 	return steady;
@@ -149,18 +153,19 @@ find_fixed_params(Spool *spool)
 	List	   *limit = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
 	Bitmapset  *tested = NULL;
 	List	   *index = htable_plan_item(desc, HTABLE_PRIVATE_INDEX);
-	/* The right sides of a secondary index come last, and the kept rows are read without it. */
-	int			nexprs = index != NIL ? intVal(list_nth(index, HTABLE_INDEX_FIRST_EXPR)) : list_length(plan_of(spool)->fdw_exprs);
+	/* The operands for a secondary index come last in fdw_exprs, and the cache is filled without the index. */
+	int			nexprs = index != NIL ? intVal(list_nth(index, HTABLE_INDEX_FIRST_EXPR)) :
+		list_length(plan_of(spool)->fdw_exprs);
 
-	spool->expected = estimate(spool, HTABLE_SPOOL_COPY_COST) * HTABLE_COST_US;
-	/* in shape cells such conditions choose cells, not rows */
+	spool->expected_us = plan_estimate(spool, HTABLE_SPOOL_COPY_COST) * HTABLE_COST_US;
+	/* In shape cells, conditions on cells select cells rather than rows. */
 	if (desc->mapping->options->shape == HTABLE_SHAPE_ROW)
 		tested = htable_filterplan_places(htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS));
 	for (int i = 0; i < nexprs; i++)
 	{
 		if (!bms_is_member(i, tested) && !list_member_int(limit, i) &&
 			find_params(list_nth(plan_of(spool)->fdw_exprs, i), &spool->fixed))
-			spool->never = true;
+			spool->is_uncacheable = true;
 	}
 }
 
@@ -175,12 +180,12 @@ drop_rows(Spool *spool)
 }
 
 static void
-note_changes(Spool *spool, const Bitmapset *changed)
+note_changed_params(Spool *spool, const Bitmapset *changed)
 {
 	if (bms_overlap(changed, spool->fixed))
 	{
 		drop_rows(spool);
-		spool->runs = spool->complete_runs = spool->spent = 0;
+		spool->runs = spool->complete_runs = spool->spent_us = 0;
 		return;
 	}
 	spool->runs += spool->opened;
@@ -201,25 +206,25 @@ spool_rescan(HtableSource *source, const Bitmapset *changed)
 		find_fixed_params(spool);
 	spool->has_rerun = spool->has_rerun || spool->opened;
 	if (spool->has_rerun)
-		note_changes(spool, changed);
+		note_changed_params(spool, changed);
 	spool->opened = spool->ended = false;
 	spool->waits_since = 0;
 	MemoryContextSwitchTo(caller);
 }
 
-/* ---- when rows are kept ---- */
+/* ---- when to fill the cache ---- */
 
-/* Would so many more bytes of kept rows exceed a limit? */
+/* Would the cached rows of this process exceed a size limit if they grew by `bytes`? */
 static bool
 exceeds_limit(double bytes)
 {
-	double		kb = (all_bytes + bytes) / 1024;
+	double		kb = (total_cached_bytes + bytes) / 1024;
 
 	return (htable_keep_rows_limit >= 0 && kb > htable_keep_rows_limit) ||
-		(temp_file_limit >= 0 && kb > FILES_SHARE * Max(temp_file_limit, work_mem));
+		(temp_file_limit >= 0 && kb > TEMP_FILE_FRACTION * Max(temp_file_limit, work_mem));
 }
 
-/* Are the runs that remain, with this one, expected to cost as much as reading the rows for all? */
+/* Are the remaining runs, including this one, expected to cost at least as much as filling the cache? */
 static bool
 copy_is_cheaper(Spool *spool)
 {
@@ -230,28 +235,32 @@ copy_is_cheaper(Spool *spool)
 	if (spool->planned_runs == 0)
 		spool->planned_runs = htable_reruns_planned(spool->source.desc->node, spool->fixed);
 	remaining = spool->runs < spool->planned_runs ? spool->planned_runs - spool->runs : spool->runs;
-	return remaining * spool->complete_runs / spool->runs * estimate(spool, HTABLE_SPOOL_RUN_COST) * COST_FUZZ >
-		estimate(spool, HTABLE_SPOOL_COPY_COST);
+	return remaining * spool->complete_runs / spool->runs * plan_estimate(spool, HTABLE_SPOOL_RUN_COST) * COST_FUZZ >
+		plan_estimate(spool, HTABLE_SPOOL_COPY_COST);
 }
 
-/* Should this run read the rows for all? */
+/* Decides whether the current run fills the cache. */
 static bool
-is_due(Spool *spool)
+should_fill_cache(Spool *spool)
 {
-	if (!spool->has_rerun || spool->context != NULL || spool->never || spool->too_large)
+	if (!spool->has_rerun || spool->context != NULL || spool->is_uncacheable || spool->too_large)
 		return false;
 	spool->by_time = !copy_is_cheaper(spool);
-	if (spool->by_time && (spool->complete_runs == spool->runs || spool->spent <= PATIENCE * spool->expected))
+	if (spool->by_time &&
+		(spool->complete_runs == spool->runs || spool->spent_us <= CACHE_TIME_FACTOR * spool->expected_us))
 		return false;
-	spool->too_large = exceeds_limit(estimate(spool, HTABLE_SPOOL_BYTES));
+	spool->too_large = exceeds_limit(plan_estimate(spool, HTABLE_SPOOL_BYTES));
 	return !spool->too_large;
 }
 
-/* ---- the columns by which rows are kept ---- */
+/* ---- hash keys of the cache ---- */
 
-/* The column that a side of a comparison is, if its bad values can be told without an error. */
+/*
+ * Returns the cell or key column that an operand refers to, if its bad values can be detected without an error;
+ * otherwise NULL.
+ */
 static HtableColumn *
-column_of(const HtableMapping *mapping, Node *side)
+hashable_column(const HtableMapping *mapping, Node *side)
 {
 	HtableColumn *column;
 
@@ -287,9 +296,12 @@ hashes_as_compared(Oid type, Oid collation)
 	return !type_is_rowtype(type);
 }
 
-/* Of a clause with the column on this side; NULL: it is no such clause. */
+/*
+ * Returns the hash key for an equality clause whose argument number `side` is a column, or NULL if the clause is
+ * unsuitable.
+ */
 static SpoolKey *
-key_of(const Spool *spool, const OpExpr *op, int side)
+make_spool_key(const Spool *spool, const OpExpr *op, int side)
 {
 	const HtableColumn *column;
 	Node	   *other;
@@ -298,17 +310,18 @@ key_of(const Spool *spool, const OpExpr *op, int side)
 
 	if (!IsA(op, OpExpr) || list_length(op->args) != 2)
 		return NULL;
-	column = column_of(spool->source.desc->mapping, list_nth(op->args, side));
+	column = hashable_column(spool->source.desc->mapping, list_nth(op->args, side));
 	other = list_nth(op->args, 1 - side);
 	if (column == NULL || contain_var_clause(other) || contain_subplans(other) || contain_volatile_functions(other) ||
-		!changes(spool, other) || !op_strict(op->opno) || !op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
+		!expr_may_change(spool, other) || !op_strict(op->opno) ||
+		!op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
 		!get_op_hash_functions(op->opno, &hashes[0], &hashes[1]) ||
 		!hashes_as_compared(exprType(linitial(op->args)), op->inputcollid) ||
 		!hashes_as_compared(exprType(lsecond(op->args)), op->inputcollid))
 		return NULL;
 	key = palloc(sizeof(SpoolKey));
 	key->index = column->attnum - 1;
-	/* with a parent JIT would compile it anew whenever rows are read */
+	/* Use no parent node, or JIT would compile the expression again whenever the cache is filled. */
 	key->other = ExecInitExprWithParams((Expr *) other, spool->source.desc->node->ss.ps.state->es_param_list_info);
 	key->collation = op->inputcollid;
 	fmgr_info(hashes[side], &key->hash_column);
@@ -328,7 +341,7 @@ find_keys(const Spool *spool)
 	{
 		for (int side = 0; side < 2; side++)
 		{
-			SpoolKey   *key = key_of(spool, lfirst(lc), side);
+			SpoolKey   *key = make_spool_key(spool, lfirst(lc), side);
 
 			if (key != NULL)
 				keys = lappend(keys, key);
@@ -337,7 +350,7 @@ find_keys(const Spool *spool)
 	return keys;
 }
 
-/* Returns a decoder of just these columns, which counts what is bad. */
+/* Returns a decoder of only the hash key columns, which counts bad values instead of raising errors. */
 static HtableDecoder *
 make_decoder(const Spool *spool)
 {
@@ -358,14 +371,17 @@ make_decoder(const Spool *spool)
 	return decoder;
 }
 
-/* With one value more; never HTABLE_HASH_ANY. */
+/* Combines `hash` with the hash of another value.  The result is never HTABLE_HASH_ANY. */
 static uint32
 add_hash(uint32 hash, FmgrInfo *function, Oid collation, Datum value)
 {
 	return murmurhash32(hash_combine(hash, DatumGetUInt32(FunctionCall1Coll(function, collation, value)))) | 1;
 }
 
-/* False: the row equals nothing.  What becomes of a bad value is for each (re)scan to say. */
+/*
+ * Computes the row's hash value.  Returns false if a key column is NULL, so that the row matches nothing.  A row with a
+ * bad value gets HTABLE_HASH_ANY, so that each run decides how to treat it.
+ */
 static bool
 hash_row(const Spool *spool, HtableDecoder *decoder, TupleTableSlot *slot, const rc_row *row, uint32 *hash)
 {
@@ -386,9 +402,9 @@ hash_row(const Spool *spool, HtableDecoder *decoder, TupleTableSlot *slot, const
 	return true;
 }
 
-/* ---- keeping ---- */
+/* ---- filling the cache ---- */
 
-/* The row without cells that only came along, in the current memory context. */
+/* Returns the row without the cells that the decoder does not need, in the current memory context. */
 static rc_row
 used_cells(const HtableDecoder *decoder, const rc_row *row)
 {
@@ -407,15 +423,19 @@ used_cells(const HtableDecoder *decoder, const rc_row *row)
 	return (rc_row) {row->key, cells, n};
 }
 
-/* False: they are too many.  It ends in a child of the current memory context. */
+/*
+ * Adds all rows of the input to the cache.  Returns false if they exceed the size or time limit.  Leaves a child of the
+ * caller's memory context current.
+ */
 static bool
-take_rows(Spool *spool)
+cache_input_rows(Spool *spool)
 {
 	HtableScanDesc *desc = spool->source.desc;
 	HtableDecoder *decoder = make_decoder(spool);
 	TupleTableSlot *slot = spool->source.desc->node->ss.ss_ScanTupleSlot;
-	MemoryContext of_row = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw row to keep", ALLOCSET_DEFAULT_SIZES);
-	TimestampTz until = GetCurrentTimestamp() + (int64) spool->spent;
+	MemoryContext of_row = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw row to keep",
+												 ALLOCSET_DEFAULT_SIZES);
+	TimestampTz until = GetCurrentTimestamp() + (int64) spool->spent_us;
 	uint64		nrows = 0;
 	HtableSourceRow row = {0};
 
@@ -432,7 +452,7 @@ take_rows(Spool *spool)
 
 			nrows++;
 			spool->recheck = spool->recheck || row.recheck;
-			all_bytes += bytes - spool->bytes;
+			total_cached_bytes += bytes - spool->bytes;
 			spool->bytes = bytes;
 			spool->too_large = exceeds_limit(0);
 		}
@@ -445,28 +465,32 @@ take_rows(Spool *spool)
 	return true;
 }
 
-/* This runs also when an error ends the query. */
+/* Subtracts the cache's size from the process total.  As a memory context callback, it also runs after an error. */
 static void
 release_bytes(void *arg)
 {
 	Spool	   *spool = arg;
 
-	all_bytes -= spool->bytes;
+	total_cached_bytes -= spool->bytes;
 	spool->bytes = 0;
 }
 
-/* Reads for this run and all that follow, without the conditions that change.  It may give up. */
+/*
+ * Reads the rows for this and all later runs, without the conditions that change.  Leaves no cache if a limit is
+ * exceeded.
+ */
 static void
-fill(Spool *spool, HtableRequest request)
+fill_cache(Spool *spool, HtableRequest request)
 {
 	MemoryContext caller;
 	bool		all;
 
 	request.limit = 0;
 	request.takes_all = true;
-	request.conds = steady_conds(spool, request.conds);
-	request.sent_conds = steady_conds(spool, request.sent_conds);
-	request.test = htable_filterplan_make(request.conds, spool->source.desc->mapping, &request.values, &request.is_empty);
+	request.conds = invariant_conds(spool, request.conds);
+	request.sent_conds = invariant_conds(spool, request.sent_conds);
+	request.test = htable_filterplan_make(request.conds, spool->source.desc->mapping, &request.values,
+										  &request.is_empty);
 	if (!htable_source_open(spool->source.input, &request))
 		return;
 	spool->context = AllocSetContextCreate(spool->source.desc->node->ss.ps.state->es_query_cxt, "htable_fdw kept rows",
@@ -476,12 +500,12 @@ fill(Spool *spool, HtableRequest request)
 	spool->index = htable_rowindex_make();
 	spool->keys = find_keys(spool);
 	spool->recheck = false;
-	all = take_rows(spool);
+	all = cache_input_rows(spool);
 	MemoryContextSwitchTo(caller);
 	htable_source_each(spool->source.input, close, HTABLE_CLOSE_RUN);
 	if (all)
 		return;
-	spool->expected = spool->spent;
+	spool->expected_us = spool->spent_us;
 	drop_rows(spool);
 }
 
@@ -496,8 +520,8 @@ spool_open(HtableSource *source, HtableRequest *request)
 
 	spool->opened = true;
 	/* A read of just the first rows is no full scan, and must not become one. */
-	if (!request->is_empty && is_due(spool) && (request->limit == 0 || request->test != NULL))
-		fill(spool, *request);
+	if (!request->is_empty && should_fill_cache(spool) && (request->limit == 0 || request->test != NULL))
+		fill_cache(spool, *request);
 	if (request->is_empty || spool->context == NULL)
 		return htable_source_open(source->input, request);
 	foreach(lc, spool->keys)
@@ -519,7 +543,10 @@ spool_open(HtableSource *source, HtableRequest *request)
 	return true;
 }
 
-/* A run that reads HBase again is timed. */
+/*
+ * Returns the next row of a rescan, from the cache if there is one.  Otherwise measures the time spent waiting for the
+ * input.
+ */
 static pg_noinline bool
 next_of_rerun(Spool *spool, HtableSourceRow *row)
 {
@@ -529,7 +556,8 @@ next_of_rerun(Spool *spool, HtableSourceRow *row)
 	{
 		do
 			row->cells = htable_rowindex_next(spool->index);
-		while (row->cells != NULL && spool->read.accept != NULL && !spool->read.accept(spool->read.accept_ctx, row->cells));
+		while (row->cells != NULL && spool->read.accept != NULL &&
+			   !spool->read.accept(spool->read.accept_ctx, row->cells));
 		row->recheck = spool->recheck;
 		return row->cells != NULL;
 	}
@@ -538,7 +566,7 @@ next_of_rerun(Spool *spool, HtableSourceRow *row)
 	found = htable_source_next(spool->source.input, row);
 	if (row->awaited == NULL)
 	{
-		spool->spent += GetCurrentTimestamp() - spool->waits_since;
+		spool->spent_us += GetCurrentTimestamp() - spool->waits_since;
 		spool->waits_since = 0;
 	}
 	return found;
@@ -572,5 +600,6 @@ spool_explain(HtableSource *source, HtableExplainPart part, const HtableCounters
 }
 
 const HtableSourceOps htable_spool_stage = {
-	sizeof(Spool),.open = spool_open,.next = spool_next,.close = spool_close,.rescan = spool_rescan,.explain = spool_explain
+	sizeof(Spool),.open = spool_open,.next = spool_next,.close = spool_close,.rescan = spool_rescan,
+	.explain = spool_explain
 };

@@ -1,6 +1,6 @@
 /*
  * spool.h
- *		What the spool needs to know of the plan.
+ *		Estimates from the plan for the stage that caches rows for rescans (spool.c).
  */
 #ifndef HTABLE_SPOOL_H
 #define HTABLE_SPOOL_H

@@ -9,7 +9,7 @@
  * An UPDATE or DELETE must read its rows whole, since the times of all their cells count.  Where
  * PostgreSQL has to check quals, the first read brings only the cells for these.
  *
- * A row that changes between the two reads is the newer row, and the node checks its quals again.
+ * If a row changes between the two reads, its newer version is returned, and the scan node checks the quals again.
  */
 #include "source.h"
 
@@ -17,26 +17,26 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/* So many rows are read whole at a time.  The first batches are small, since a LIMIT may need no more. */
-#define FIRST_BATCH		32
-#define LAST_BATCH		1024
+/* The second read fetches rows in growing batches.  The first is small, since a LIMIT may need no more. */
+#define FIRST_BATCH_ROWS	32
+#define MAX_BATCH_ROWS		1024
 
 typedef struct TwoStep
 {
-	HtableSource source;		/* Its input runs the first read. */
-	HtableSource *second;		/* This source of the same kind runs the second. */
+	HtableSource source;		/* source.input runs the first read. */
+	HtableSource *second;		/* Another source of the same kind, which runs the second read. */
 
-	/* These prefilter the rows of the first read by the node's quals; otherwise they are NULL. */
+	/* State for testing the scan node's quals on the rows of the first read; NULL if they are not prefiltered. */
 	HtableDecoder *decoder;
 	ExprContext *econtext;
 
-	/* These belong to a run. */
-	bool		is_used;		/* Otherwise the input's rows are passed on. */
+	/* State of the current run. */
+	bool		is_used;		/* This run has two steps; if false, the input's rows are passed through. */
 	bool		second_is_open;
-	HtableRequest whole;		/* This is the second read. */
+	HtableRequest whole;		/* Request for the second read, which fetches whole rows. */
 	rc_range   *keys;
 	MemoryContext keys_context;
-	int			batch;			/* So many keys are found before their rows are read. */
+	int			batch;			/* Number of keys to collect for the next second read. */
 	int			nfound;
 } TwoStep;
 
@@ -51,10 +51,11 @@ two_step_begin(HtableSource *source)
 	step->second = htable_source_make(source->input->ops, desc, NULL);
 	if (prefilter == NIL)
 		return;
-	step->decoder = htable_decoder_make(desc->mapping, lsecond(prefilter), htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS));
+	step->decoder = htable_decoder_make(desc->mapping, lsecond(prefilter),
+										htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS));
 	step->econtext = CreateExprContext(estate);
-	step->econtext->ecxt_scantuple = ExecInitExtraTupleSlot(estate, desc->node->ss.ss_ScanTupleSlot->tts_tupleDescriptor,
-															&TTSOpsVirtual);
+	step->econtext->ecxt_scantuple =
+		ExecInitExtraTupleSlot(estate, desc->node->ss.ss_ScanTupleSlot->tts_tupleDescriptor, &TTSOpsVirtual);
 	step->econtext->ecxt_scantuple->tts_tableOid = desc->mapping->relid;
 }
 
@@ -69,7 +70,8 @@ narrow_read(TwoStep *step, HtableRequest *request)
 	if (step->decoder != NULL)
 	{
 		step->decoder->as_of = request->as_of;
-		htable_columnset_fill(read, desc->mapping, intVal(linitial((List *) htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER))),
+		htable_columnset_fill(read, desc->mapping,
+							  intVal(linitial((List *) htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER))),
 							  step->decoder->attnos, 0, request->sent, htable_session_host(desc->connection));
 		read->accept_ctx = step->whole.read.accept_ctx;
 		return;
@@ -93,13 +95,13 @@ two_step_open(HtableSource *source, HtableRequest *request)
 	*whole = request->read;
 	whole->time_from = 0;
 	whole->more_ranges = NULL;
-	/* The keys are found in the order of what is behind their salt. */
+	/* The first read finds the keys in their unsalted order, which the second must keep. */
 	whole->as_listed = whole->salt_buckets > 0;
 	whole->salt_buckets = 0;
 	step->second_is_open = false;
-	step->batch = FIRST_BATCH;
+	step->batch = FIRST_BATCH_ROWS;
 	step->nfound = 0;
-	step->keys = palloc(sizeof(rc_range) * LAST_BATCH);
+	step->keys = palloc(sizeof(rc_range) * MAX_BATCH_ROWS);
 	step->keys_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw found keys", ALLOCSET_DEFAULT_SIZES);
 	narrow_read(step, request);
 	return htable_source_open(source->input, request);
@@ -143,18 +145,18 @@ open_batch(TwoStep *step, HtableSourceRow *row)
 		caller = MemoryContextSwitchTo(step->keys_context);
 		key = htable_bytes_copy(row->cells->key);
 		MemoryContextSwitchTo(caller);
-		/* A read takes its keys in ascending order, also if it is reversed. */
-		step->keys[whole->reversed ? LAST_BATCH - ++n : n++] = (rc_range) {key, key, true, true};
+		/* rc_read needs its keys in ascending order, even for a reversed read. */
+		step->keys[whole->reversed ? MAX_BATCH_ROWS - ++n : n++] = (rc_range) {key, key, true, true};
 	}
 	step->nfound = row->awaited != NULL ? n : 0;
 	if (n == 0 || row->awaited != NULL)
 		return false;
-	/* The first read may have gone from one region to another and back. */
+	/* An unordered first read may interleave the keys of several regions. */
 	if (whole->any_order)
 		qsort(step->keys, n, sizeof(rc_range), htable_bytes_order);
-	whole->ranges = whole->reversed ? &step->keys[LAST_BATCH - n] : step->keys;
+	whole->ranges = whole->reversed ? &step->keys[MAX_BATCH_ROWS - n] : step->keys;
 	whole->nranges = n;
-	step->batch = Min(step->batch * 4, LAST_BATCH);
+	step->batch = Min(step->batch * 4, MAX_BATCH_ROWS);
 	return htable_source_open(step->second, &step->whole);
 }
 
@@ -192,7 +194,8 @@ two_step_explain(HtableSource *source, HtableExplainPart part, const HtableCount
 {
 	if (part == HTABLE_EXPLAIN_SEARCH)
 		ExplainPropertyText("Row Search", ((TwoStep *) source)->decoder != NULL ?
-							"found by the columns of the conditions, then read by key" : "found by time range, then read by key", es);
+							"found by the columns of the conditions, then read by key" :
+							"found by time range, then read by key", es);
 }
 
 const HtableSourceOps htable_two_step_stage = {

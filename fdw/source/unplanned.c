@@ -1,6 +1,6 @@
 /*
  * unplanned.c
- *		Opens reads of a foreign table without a plan, and holds the checks that precede every read.
+ *		Opens reads of a foreign table without a plan, and runs the checks that precede every read.
  */
 #include "unplanned.h"
 #include "fdw/phoenix/phoenix.h"

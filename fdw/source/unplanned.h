@@ -12,11 +12,11 @@
 #define HTABLE_WAIVE_PHOENIX	0x02	/* The declaration matches Phoenix's catalog (55000). */
 #define HTABLE_WAIVE_RETENTION	0x04	/* HBase still has the versions that as_of needs (option past_reads). */
 
-/* An open read.  The caller may change `read` before it fetches rows. */
+/* An open read of a foreign table without a plan.  The caller may change `read` before it fetches rows. */
 typedef struct HtableUnplanned
 {
 	MemoryContext context;		/* Owns the connection and the scanner, and releases them when it is deleted. */
-	MemoryContext row_context;	/* For the caller's values of one row. */
+	MemoryContext row_context;	/* Memory for the caller's values of one row. */
 	HtableDecoder *decoder;
 	const HtableMapping *mapping;
 	HtableConnection *connection;
@@ -48,7 +48,7 @@ extern void htable_unplanned_close(HtableUnplanned *table);
 /* Opens the scanner of table->fetch, with the table's options for long scans. */
 extern void htable_unplanned_scan(HtableUnplanned *table);
 
-/* Finishes the interrupted COMMITs of a table before it is read.  It belongs to fdw/commit, a later layer. */
+/* Hook that finishes the interrupted COMMITs of a table before it is read.  fdw/commit, a higher layer, provides it. */
 extern void (*htable_before_unplanned_read) (const HtableMapping *mapping);
 
 #endif							/* HTABLE_UNPLANNED_H */
