@@ -21,7 +21,10 @@
 
 /* ---- the assumptions ---- */
 
-/* Only the tables of Phoenix and moved tables are known to have no writer that omits the marker.  row_ttl needs it anyway. */
+/*
+ * Only Phoenix's tables and moved tables are known to have no writer that omits the row marker.  The option row_ttl
+ * depends on the marker in any case.
+ */
 bool
 htable_marker_is_trusted(const HtableMapping *mapping)
 {
@@ -59,15 +62,19 @@ add_constraint(HtableAudit *audit, HtableConstraint *constraint, const char *hin
 	return assumption;
 }
 
-/* The decoder checks a domain only where there is a cell.  The cast of NULL raises an error if the domain forbids it. */
+/*
+ * Adds the assumption that a column is NULL only if its domain allows that; the decoder checks a domain only where
+ * there is a cell.  The cast of NULL raises an error if the domain forbids it.
+ */
 static void
 add_domain(HtableAudit *audit, const HtableColumn *column, Var *var)
 {
 	int32		typmod = column->typmod;
 	Oid			base = getBaseTypeAndTypmod(column->typid, &typmod);
-	Node	   *cast = coerce_to_domain((Node *) makeNullConst(base, typmod, column->collation), base, typmod, column->typid,
-										COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1, false);
-	Expr	   *allowed = make_orclause(list_make2(htable_null_test(var, IS_NOT_NULL), htable_null_test(cast, IS_NULL)));
+	Node	   *cast = coerce_to_domain((Node *) makeNullConst(base, typmod, column->collation), base,
+										typmod, column->typid, COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1, false);
+	Expr	   *allowed = make_orclause(list_make2(htable_null_test(var, IS_NOT_NULL),
+												   htable_null_test(cast, IS_NULL)));
 	char	   *subject = psprintf("the not-null constraint of domain %s in column \"%s\"",
 								   format_type_be(column->typid), column->name);
 
@@ -84,8 +91,8 @@ add_generated_part(HtableAudit *audit, const HtableColumn *column, Var *var)
 
 	if (!OidIsValid(equals))
 		return;
-	differs = make_opclause(equals, BOOLOID, false, (Expr *) var, (Expr *) build_column_default(audit->rel, column->attnum),
-							InvalidOid, column->collation);
+	differs = make_opclause(equals, BOOLOID, false, (Expr *) var,
+							(Expr *) build_column_default(audit->rel, column->attnum), InvalidOid, column->collation);
 	NodeSetTag(differs, T_DistinctExpr);
 	set_column(add_constraint(audit, htable_constraint_make(audit->rel, make_notclause(differs), subject),
 							  "Correct the expression, or remove it with ALTER COLUMN ... DROP EXPRESSION."), column);
@@ -113,8 +120,10 @@ add_column(HtableAudit *audit, Form_pg_attribute att)
 	if (column->generated)
 		add_generated_part(audit, column, var);
 	if (!column->codec->canonical)
-		set_column(htable_audit_add(audit, HTABLE_ASSUME_SPELLING, psprintf("the spelling of key column \"%s\"", column->name),
-									"Declare the stored spelling with the option \"format\", or use a type that keeps it, such as text or bytea."), column);
+		set_column(htable_audit_add(audit, HTABLE_ASSUME_SPELLING,
+									psprintf("the spelling of key column \"%s\"", column->name),
+									"Declare the stored spelling with the option \"format\", "
+									"or use a type that keeps it, such as text or bytea."), column);
 }
 
 HtableAudit *
@@ -126,10 +135,13 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 	ListCell   *lc;
 
 	*audit = (HtableAudit) {.rel = rel,.mapping = mapping,.estate = CreateExecutorState()};
-	audit->batch_context = AllocSetContextCreate(audit->estate->es_query_cxt, "htable_fdw expected entries", ALLOCSET_DEFAULT_SIZES);
-	if (htable_marker_is_trusted(mapping) && (mapping->row_ttl > 0 || htable_mapping_reads_family(mapping, mapping->marker_family)))
+	audit->batch_context = AllocSetContextCreate(audit->estate->es_query_cxt, "htable_fdw expected entries",
+												 ALLOCSET_DEFAULT_SIZES);
+	if (htable_marker_is_trusted(mapping) &&
+		(mapping->row_ttl > 0 || htable_mapping_reads_family(mapping, mapping->marker_family)))
 		htable_audit_add(audit, HTABLE_ASSUME_MARKER, "the option \"row_marker\"",
-						 psprintf("Drop the option, or write the cell \"%s\" into these rows.", mapping->options->row_marker));
+						 psprintf("Drop the option, or write the cell \"%s\" into these rows.",
+								  mapping->options->row_marker));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped)
@@ -147,22 +159,26 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 
 /* ---- one row ---- */
 
-typedef struct Trial
+/* Arguments and result of testing one assumption on one row. */
+typedef struct RowCheck
 {
 	HtableAudit *audit;
 	HtableAssumption *assumption;
 	TupleTableSlot *slot;
 	bool		holds;
 	StringInfoData bytes;
-} Trial;
+} RowCheck;
 
-/* It runs in a subtransaction, whose abort restores the user and the settings. */
+/*
+ * Evaluates the constraint as the table's owner.  Runs in a subtransaction, whose abort restores the user and the
+ * settings.
+ */
 static void *
-evaluate(void *arg)
+evaluate_as_owner(void *arg)
 {
-	Trial	   *trial = arg;
-	List	   *constraints = list_make1(trial->assumption->constraint);
-	Oid			owner = trial->audit->rel->rd_rel->relowner;
+	RowCheck   *check = arg;
+	List	   *constraints = list_make1(check->assumption->constraint);
+	Oid			owner = check->audit->rel->rd_rel->relowner;
 	int			level = NewGUCNestLevel();
 	Oid			user;
 	int			security;
@@ -170,72 +186,77 @@ evaluate(void *arg)
 	GetUserIdAndSecContext(&user, &security);
 	SetUserIdAndSecContext(owner, security | SECURITY_RESTRICTED_OPERATION);
 	if (user != owner)
-		set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
-	if (trial->assumption->constraint->state == NULL)
-		htable_constraints_prepare(constraints, trial->audit->estate);
-	trial->holds = htable_constraints_test(constraints, trial->audit->estate, trial->slot) == NULL;
+		set_config_option("search_path", "pg_catalog, pg_temp", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+						  true, 0, false);
+	if (check->assumption->constraint->state == NULL)
+		htable_constraints_prepare(constraints, check->audit->estate);
+	check->holds = htable_constraints_test(constraints, check->audit->estate, check->slot) == NULL;
 	AtEOXact_GUC(false, level);
 	SetUserIdAndSecContext(user, security);
-	return trial;
+	return check;
 }
 
-/* An error about the value is a violation, since INSERT would refuse the row. */
+/* Tests a constraint.  An error about the value counts as a violation, since INSERT would refuse the row. */
 static bool
-condition_holds(Trial *trial)
+condition_holds(RowCheck *check)
 {
 	char		rejected;
-	void	   *outcome = htable_attempt_value(evaluate, trial, false, &rejected);
+	void	   *outcome = htable_attempt_value(evaluate_as_owner, check, false, &rejected);
 
-	trial->assumption->is_abandoned = outcome != trial;
-	return outcome == NULL || trial->holds;
+	check->assumption->is_abandoned = outcome != check;
+	return outcome == NULL || check->holds;
 }
 
 static void *
 encode_part(void *arg)
 {
-	Trial	   *trial = arg;
-	const HtableColumn *column = trial->assumption->column;
+	RowCheck   *check = arg;
+	const HtableColumn *column = check->assumption->column;
 
-	initStringInfo(&trial->bytes);
-	column->codec->encode(column->codec, trial->slot->tts_values[column->attnum - 1], &trial->bytes);
-	return trial;
+	initStringInfo(&check->bytes);
+	column->codec->encode(column->codec, check->slot->tts_values[column->attnum - 1], &check->bytes);
+	return check;
 }
 
-/* A value that cannot be written gets no second row key. */
+/*
+ * Is the key part stored as INSERT would encode its value?  A value that cannot be encoded passes, since INSERT cannot
+ * create a duplicate of it.
+ */
 static bool
-spelling_holds(Trial *trial, rc_bytes key)
+spelling_holds(RowCheck *check, rc_bytes key)
 {
-	HtableAssumption *assumption = trial->assumption;
-	rc_bytes	stored = htable_key_parts(trial->audit->mapping, key)[assumption->column->part];
+	HtableAssumption *assumption = check->assumption;
+	rc_bytes	stored = htable_key_parts(check->audit->mapping, key)[assumption->column->part];
 
-	if (trial->slot->tts_isnull[assumption->column->attnum - 1] || htable_attempt_value(encode_part, trial, false, NULL) == NULL ||
-		rc_bytes_equal(stored, (rc_bytes) {(const uint8_t *) trial->bytes.data, trial->bytes.len}))
+	if (check->slot->tts_isnull[assumption->column->attnum - 1] ||
+		htable_attempt_value(encode_part, check, false, NULL) == NULL ||
+		rc_bytes_equal(stored, (rc_bytes) {(const uint8_t *) check->bytes.data, check->bytes.len}))
 		return true;
 	if (assumption->example == NULL)
-		assumption->example = MemoryContextStrdup(trial->audit->estate->es_query_cxt,
+		assumption->example = MemoryContextStrdup(check->audit->estate->es_query_cxt,
 												  psprintf("\"%s\" is valid, but an INSERT of its value writes \"%s\"",
 														   htable_show_bytes((const char *) stored.data, stored.len),
-														   htable_show_bytes(trial->bytes.data, trial->bytes.len)));
+														   htable_show_bytes(check->bytes.data, check->bytes.len)));
 	return false;
 }
 
 static bool
-holds(Trial *trial, const rc_row *row)
+assumption_holds(RowCheck *check, const rc_row *row)
 {
-	const HtableMapping *mapping = trial->audit->mapping;
+	const HtableMapping *mapping = check->audit->mapping;
 
-	switch (trial->assumption->kind)
+	switch (check->assumption->kind)
 	{
 		case HTABLE_ASSUME_MARKER:
 			return rc_net_find_stored(row, mapping->marker_family, mapping->marker_qualifier) != NULL;
 		case HTABLE_ASSUME_NOT_NULL:
-			return !trial->slot->tts_isnull[trial->assumption->column->attnum - 1];
+			return !check->slot->tts_isnull[check->assumption->column->attnum - 1];
 		case HTABLE_ASSUME_CONDITION:
-			return condition_holds(trial);
+			return condition_holds(check);
 		case HTABLE_ASSUME_SPELLING:
-			return spelling_holds(trial, row->key);
+			return spelling_holds(check, row->key);
 		case HTABLE_ASSUME_INDEX:
-			htable_audit_expect_entry(trial->audit, trial->assumption, row->key, trial->slot);
+			htable_audit_expect_entry(check->audit, check->assumption, row->key, check->slot);
 			return true;
 	}
 	pg_unreachable();
@@ -261,21 +282,24 @@ htable_audit_row(HtableAudit *audit, const rc_row *row, TupleTableSlot *slot, co
 	foreach(lc, audit->assumptions)
 	{
 		HtableAssumption *assumption = lfirst(lc);
-		Trial		trial = {audit, assumption, slot};
+		RowCheck	check = {audit, assumption, slot};
 
 		if (assumption->is_abandoned || bms_overlap(assumption->attnos, unknown))
 			continue;
 		assumption->tested++;
-		if (!holds(&trial, row))
+		if (!assumption_holds(&check, row))
 			htable_audit_note_violation(audit, assumption, row->key);
 	}
 }
 
 /* ---- the report ---- */
 
-/* ANALYZE runs as the owner, also for a caller who may not read the table.  So these messages show no key. */
+/*
+ * Reports a violated assumption.  The message shows no row key, since ANALYZE runs as the owner even for a caller who
+ * may not read the table.
+ */
 static void
-report(const HtableAudit *audit, const HtableAssumption *assumption, int elevel)
+report_violation(const HtableAudit *audit, const HtableAssumption *assumption, int elevel)
 {
 	ereport(elevel,
 			(errcode(elevel < ERROR ? ERRCODE_WARNING :
@@ -283,7 +307,8 @@ report(const HtableAudit *audit, const HtableAssumption *assumption, int elevel)
 					 ERRCODE_NOT_NULL_VIOLATION : ERRCODE_CHECK_VIOLATION),
 			 errmsg("rows of foreign table \"%s\" contradict %s", audit->mapping->relname, assumption->subject),
 			 errdetail("%s %s", assumption->kind == HTABLE_ASSUME_SPELLING ?
-					   "INSERT and ON CONFLICT do not find such rows, and add a second row with an equal key." : "Queries can miss such rows.",
+					   "INSERT and ON CONFLICT do not find such rows, and add a second row with an equal key." :
+					   "Queries can miss such rows.",
 					   elevel < ERROR ? "htable_check_table() shows the key of one." :
 					   "ALTER FOREIGN TABLE skips this verification; htable_check_table() then shows the key of one."),
 			 errhint("%s", assumption->hint),
@@ -301,13 +326,14 @@ htable_audit_end(HtableAudit *audit, int elevel)
 
 		if (assumption->violations == 0 && assumption->is_abandoned)
 			ereport(WARNING,
-					(errmsg("could not verify %s of foreign table \"%s\"", assumption->subject, audit->mapping->relname),
+					(errmsg("could not verify %s of foreign table \"%s\"",
+							assumption->subject, audit->mapping->relname),
 					 assumption->index != NULL ? errdetail("The index cannot be read.") :
 					 errdetail("Its expression raised an error. A function may need its own search_path.")));
 		else if (assumption->violations > 0 && assumption->kind != HTABLE_ASSUME_SPELLING)
-			report(audit, assumption, elevel);
+			report_violation(audit, assumption, elevel);
 		else if (assumption->violations > 0 && audit->mapping->options->updatable)
-			report(audit, assumption, WARNING);
+			report_violation(audit, assumption, WARNING);
 	}
 	FreeExecutorState(audit->estate);
 }

@@ -15,29 +15,30 @@
 
 typedef enum HtableAssumptionKind
 {
-	HTABLE_ASSUME_MARKER,		/* Each row has the cell of row_marker. */
+	HTABLE_ASSUME_MARKER,		/* Each row has the cell that the option row_marker names. */
 	HTABLE_ASSUME_NOT_NULL,
-	HTABLE_ASSUME_CONDITION,	/* A CHECK constraint, a domain's test of NULL, a partition bound or a generated key part. */
-	HTABLE_ASSUME_SPELLING,		/* A key part has the bytes that INSERT writes for its value. */
-	HTABLE_ASSUME_INDEX			/* Each row has its entry. */
+	/* A CHECK constraint, a domain's test of NULL, a partition bound or a generated key part. */
+	HTABLE_ASSUME_CONDITION,
+	HTABLE_ASSUME_SPELLING,		/* A key part is encoded exactly as INSERT would encode its value. */
+	HTABLE_ASSUME_INDEX			/* Each row has an entry in a secondary index. */
 } HtableAssumptionKind;
 
 typedef struct HtableAssumption
 {
 	HtableAssumptionKind kind;
-	const char *subject;		/* A noun phrase for messages. */
+	const char *subject;		/* Names the assumption in messages, as a noun phrase. */
 	const char *hint;
-	Bitmapset  *attnos;			/* The columns that it depends on. */
-	const HtableColumn *column; /* The column that it is about, or NULL. */
+	Bitmapset  *attnos;			/* The columns that the assumption depends on. */
+	const HtableColumn *column;	/* The column that the assumption is about, or NULL. */
 	HtableConstraint *constraint;
 	HtableIndex *index;
-	List	   *unconfirmed;	/* Rows whose entries are yet to be looked up. */
+	List	   *unconfirmed;	/* Rows whose index entries are yet to be looked up. */
 	bool		is_abandoned;	/* The condition has raised an error, or the index cannot be read. */
 
 	int64		tested;
 	int64		violations;
 	rc_bytes	key;			/* The row key of the first violation. */
-	const char *example;		/* Its two spellings, or NULL. */
+	const char *example;		/* Text that shows the stored and the expected encoding of a key part, or NULL. */
 } HtableAssumption;
 
 typedef struct HtableAudit
@@ -45,35 +46,47 @@ typedef struct HtableAudit
 	Relation	rel;
 	const HtableMapping *mapping;
 	HtableConnection *connection;
-	List	   *assumptions;	/* The caller may remove some before the first row. */
-	EState	   *estate;			/* Its memory holds the results. */
-	MemoryContext batch_context;	/* Holds the unconfirmed rows. */
+	List	   *assumptions;	/* HtableAssumptions to test; the caller may remove some before the first row. */
+	EState	   *estate;			/* Evaluates the conditions; its memory context contains the results. */
+	MemoryContext batch_context;	/* Memory of the rows in HtableAssumption.unconfirmed. */
 	int			batch_size;
-	bool		has_failed;		/* A row violates something other than a spelling. */
+	bool		has_failed;		/* A row has violated an assumption other than HTABLE_ASSUME_SPELLING. */
 } HtableAudit;
 
 /* ---- audit.c ---- */
 
-/* Lists the assumptions, except indexes, without asking HBase. */
+/* Starts an audit with all assumptions except those about indexes.  Does not contact HBase. */
 extern HtableAudit *htable_audit_begin(Relation rel, const HtableMapping *mapping);
 
-extern HtableAssumption *htable_audit_add(HtableAudit *audit, HtableAssumptionKind kind, const char *subject, const char *hint);
+extern HtableAssumption *htable_audit_add(HtableAudit *audit, HtableAssumptionKind kind, const char *subject,
+										  const char *hint);
 extern void htable_audit_note_violation(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key);
 
-/* Tests an SQL row of an HBase row.  The `unknown` columns did not decode.  It leaves garbage in the current context. */
+/*
+ * Tests the assumptions on the SQL row in the slot, which was decoded from `row`.  The `unknown` columns did not
+ * decode.  Leaks into the current memory context.
+ */
 extern void htable_audit_row(HtableAudit *audit, const rc_row *row, TupleTableSlot *slot, const Bitmapset *unknown);
 
-/* Reports each violated assumption, a spelling at most as a warning, and frees the audit's results.  Errors: 23502, 23514. */
+/*
+ * Reports each violated assumption at `elevel` (23502, 23514), and frees the audit's results.  HTABLE_ASSUME_SPELLING
+ * gives at most a warning.
+ */
 extern void htable_audit_end(HtableAudit *audit, int elevel);
 
 /* ---- audit_index.c ---- */
 
-/* Adds the indexes that the option names, or with `all` also those of Phoenix.  The connection must last until the final flush. */
+/*
+ * Adds assumptions for the indexes in the option "indexes", and with `all` also for Phoenix's.  The connection must
+ * last until the final htable_audit_flush.
+ */
 extern void htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid userid, bool all);
 
-extern void htable_audit_expect_entry(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key, const TupleTableSlot *slot);
+/* Queues a row for the lookup of its index entry, and flushes the queue when it is full. */
+extern void htable_audit_expect_entry(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key,
+									  const TupleTableSlot *slot);
 
-/* Looks up the expected entries.  It must follow the last row. */
+/* Looks up the index entries of the queued rows.  Must be called after the last row. */
 extern void htable_audit_flush(HtableAudit *audit);
 
 #endif							/* HTABLE_AUDIT_H */

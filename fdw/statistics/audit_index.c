@@ -10,15 +10,15 @@
 #include "miscadmin.h"
 #include "utils/lsyscache.h"
 
-/* So many rows share one read of the index, as in a batch of a lookup join. */
+/* Number of rows whose entries are looked up by one read of the index, as in a batch of a lookup join. */
 #define BATCH_ROWS	10000
 
-typedef struct Expected
+typedef struct ExpectedEntry
 {
 	rc_bytes	key;
-	HtableRangeSet *ranges;		/* The entry lies in these, without its salt. */
+	HtableRangeSet *ranges;		/* Unsalted key ranges of the index in which the row's entry must lie. */
 	bool		is_found;
-} Expected;
+} ExpectedEntry;
 
 void
 htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid userid, bool all)
@@ -39,7 +39,8 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 			continue;
 		assumption = htable_audit_add(audit, HTABLE_ASSUME_INDEX, psprintf("index \"%s\"", index->name),
 									  !OidIsValid(index->relid) ? "Rebuild the index in Apache Phoenix." :
-									  "Write and commit the missing entries, or remove the index from the option \"indexes\".");
+									  "Write and commit the missing entries, "
+									  "or remove the index from the option \"indexes\".");
 		assumption->index = index;
 		assumption->is_abandoned = htable_index_obstacle(connection, table, index) != NULL;
 		for (int i = 0; i < index->entries->nkeys; i++)
@@ -47,7 +48,10 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 	}
 }
 
-/* Returns the leading parts that equality narrows.  There are none if the row needs no entry, or no query would search it. */
+/*
+ * Returns the leading index key parts that a search by equality would use.  Returns NULL if the row needs no entry, or
+ * no query would search for it.
+ */
 static Bitmapset *
 searched_parts(const HtableMapping *table, const HtableMapping *entries, const TupleTableSlot *slot)
 {
@@ -60,7 +64,8 @@ searched_parts(const HtableMapping *table, const HtableMapping *entries, const T
 
 		if (slot->tts_isnull[column->attnum - 1] && table->columns[column->attnum - 1]->kind != HTABLE_COLUMN_KEY)
 			return NULL;
-		narrows = narrows && column->codec->key_order != HTABLE_KEY_OPAQUE && column->codec->key_order != HTABLE_KEY_BOOL;
+		narrows = narrows && column->codec->key_order != HTABLE_KEY_OPAQUE &&
+			column->codec->key_order != HTABLE_KEY_BOOL;
 		if (narrows)
 			parts = bms_add_member(parts, i);
 		narrows = narrows && htable_keypart_equality_fixes(&entries->keys[i]);
@@ -75,14 +80,16 @@ htable_audit_expect_entry(HtableAudit *audit, HtableAssumption *assumption, rc_b
 	const HtablePending *pending = htable_pending_find(table->serverid, table->table_name);
 	Bitmapset  *parts = searched_parts(table, assumption->index->entries, slot);
 	MemoryContext caller;
-	Expected   *expected;
+	ExpectedEntry *expected;
 
-	/* The entry of an uncommitted row is not due yet. */
+	/* An uncommitted row need not have its index entry yet. */
 	if (parts == NULL || (pending != NULL && htable_pending_has(pending, key, HTABLE_NEWEST)))
 		return;
 	caller = MemoryContextSwitchTo(audit->batch_context);
-	expected = palloc(sizeof(Expected));
-	*expected = (Expected) {htable_bytes_copy(key), htable_index_ranges_of_row(assumption->index, table, parts, slot)};
+	expected = palloc(sizeof(ExpectedEntry));
+	*expected = (ExpectedEntry) {
+		htable_bytes_copy(key), htable_index_ranges_of_row(assumption->index, table, parts, slot)
+	};
 	assumption->unconfirmed = lappend(assumption->unconfirmed, expected);
 	MemoryContextSwitchTo(caller);
 	if (++audit->batch_size >= BATCH_ROWS)
@@ -92,12 +99,15 @@ htable_audit_expect_entry(HtableAudit *audit, HtableAssumption *assumption, rc_b
 static int
 compare_expected(const ListCell *a, const ListCell *b)
 {
-	return htable_bytes_compare(((const Expected *) lfirst(a))->key, ((const Expected *) lfirst(b))->key);
+	return htable_bytes_compare(((const ExpectedEntry *) lfirst(a))->key, ((const ExpectedEntry *) lfirst(b))->key);
 }
 
-/* The rows are sorted.  A sample may contain one of them twice. */
+/*
+ * Marks the rows with this key whose expected ranges contain `entry`.  `rows` is sorted by key; a sample may contain a
+ * row twice.
+ */
 static void
-confirm(List *rows, rc_bytes key, rc_bytes entry)
+mark_entry_found(List *rows, rc_bytes key, rc_bytes entry)
 {
 	int			low = 0;
 
@@ -105,14 +115,14 @@ confirm(List *rows, rc_bytes key, rc_bytes entry)
 	{
 		int			middle = (low + high) / 2;
 
-		if (htable_bytes_compare(((const Expected *) list_nth(rows, middle))->key, key) < 0)
+		if (htable_bytes_compare(((const ExpectedEntry *) list_nth(rows, middle))->key, key) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
 	for (; low < list_length(rows); low++)
 	{
-		Expected   *expected = list_nth(rows, low);
+		ExpectedEntry *expected = list_nth(rows, low);
 
 		if (!rc_bytes_equal(expected->key, key))
 			break;
@@ -121,7 +131,7 @@ confirm(List *rows, rc_bytes key, rc_bytes entry)
 }
 
 static void
-take_entries(const HtableAudit *audit, HtableAssumption *assumption, HtableFetch *fetch)
+confirm_entries(const HtableAudit *audit, HtableAssumption *assumption, HtableFetch *fetch)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch = AllocSetContextCreate(caller, "htable_fdw audited entry", ALLOCSET_DEFAULT_SIZES);
@@ -137,7 +147,8 @@ take_entries(const HtableAudit *audit, HtableAssumption *assumption, HtableFetch
 			return;
 		MemoryContextSwitchTo(scratch);
 		if (htable_index_row_key(assumption->index, audit->mapping, entry->key, &key))
-			confirm(assumption->unconfirmed, (rc_bytes) {(const uint8_t *) key.data, key.len}, htable_salt_skip(assumption->index->entries, entry->key));
+			mark_entry_found(assumption->unconfirmed, (rc_bytes) {(const uint8_t *) key.data, key.len},
+							 htable_salt_skip(assumption->index->entries, entry->key));
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(scratch);
 	}
@@ -153,9 +164,10 @@ read_entries(const HtableAudit *audit, HtableAssumption *assumption, const Htabl
 	rc_scanner_stats ignored = {0};
 	HtableFetch fetch = {audit->connection, entries->table_name, &ignored};
 	rc_read		read = {
-		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),.nranges = ranges->nranges,
-		.time_to = PG_INT64_MAX,.max_versions = 1,.filter_ranges = true,.whole = true,.any_order = true,.small_rows = true,
-		.scan_window = audit->mapping->options->scan_window,.scan_concurrency = audit->mapping->options->scan_concurrency
+		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),
+		.nranges = ranges->nranges,.time_to = PG_INT64_MAX,.max_versions = 1,.filter_ranges = true,
+		.whole = true,.any_order = true,.small_rows = true,.scan_window = audit->mapping->options->scan_window,
+		.scan_concurrency = audit->mapping->options->scan_concurrency
 	};
 
 	htable_columnset_families(&read, entries);
@@ -163,7 +175,7 @@ read_entries(const HtableAudit *audit, HtableAssumption *assumption, const Htabl
 	htable_fetch_open(&fetch, &read);
 	PG_TRY();
 	{
-		take_entries(audit, assumption, &fetch);
+		confirm_entries(audit, assumption, &fetch);
 	}
 	PG_FINALLY();
 	{
@@ -173,7 +185,7 @@ read_entries(const HtableAudit *audit, HtableAssumption *assumption, const Htabl
 }
 
 static void
-look_up(HtableAudit *audit, HtableAssumption *assumption)
+look_up_entries(HtableAudit *audit, HtableAssumption *assumption)
 {
 	List	   *sets = NIL;
 	const HtableRangeSet *ranges;
@@ -181,13 +193,13 @@ look_up(HtableAudit *audit, HtableAssumption *assumption)
 
 	list_sort(assumption->unconfirmed, compare_expected);
 	foreach(lc, assumption->unconfirmed)
-		sets = lappend(sets, ((Expected *) lfirst(lc))->ranges);
+		sets = lappend(sets, ((ExpectedEntry *) lfirst(lc))->ranges);
 	ranges = htable_salt_ranges(assumption->index->entries, htable_ranges_union(sets));
 	if (ranges->nranges > 0)
 		read_entries(audit, assumption, ranges);
 	foreach(lc, assumption->unconfirmed)
 	{
-		const Expected *expected = lfirst(lc);
+		const ExpectedEntry *expected = lfirst(lc);
 
 		if (!expected->is_found && !assumption->is_abandoned)
 			htable_audit_note_violation(audit, assumption, expected->key);
@@ -204,7 +216,7 @@ htable_audit_flush(HtableAudit *audit)
 	foreach(lc, audit->assumptions)
 	{
 		if (((HtableAssumption *) lfirst(lc))->unconfirmed != NIL)
-			look_up(audit, lfirst(lc));
+			look_up_entries(audit, lfirst(lc));
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(audit->batch_context);

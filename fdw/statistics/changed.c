@@ -1,6 +1,6 @@
 /*
  * changed.c
- *		What the changes that wait for COMMIT mean for statistics.
+ *		Accounts for the transaction's uncommitted changes in statistics.
  *
  * ANALYZE counts the rows of its own transaction, as it does in a local table.  The planner adds
  * only the rows that were inserted or deleted since.
@@ -13,12 +13,13 @@
 #include "utils/memutils.h"
 
 /* Changed rows are fetched in batches of this size, as in scans. */
-#define BATCH		512
+#define BATCH_ROWS		512
 
 HtablePending *
 htable_changed_find(const HtableMapping *mapping)
 {
-	if (!mapping->options->can->writes || mapping->options->raw || htable_asof_declared(mapping).time_to != PG_INT64_MAX)
+	if (!mapping->options->can->writes || mapping->options->raw ||
+		htable_asof_declared(mapping).time_to != PG_INT64_MAX)
 		return NULL;
 	return htable_pending_find(mapping->serverid, mapping->table_name);
 }
@@ -26,21 +27,24 @@ htable_changed_find(const HtableMapping *mapping)
 /* ---- the changed rows ---- */
 
 /*
- * Finds the next keys of the foreign table behind `last`, which becomes the last of them.
- * Returns their number.
+ * Stores in `keys` the next batch of the foreign table's changed keys after `last`, and advances `last`.  Returns their
+ * number.
  */
 static int
 next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last, rc_bytes *keys)
 {
-	HtablePendingSeen *seen = palloc_array(HtablePendingSeen, BATCH);
+	HtablePendingSeen *seen = palloc_array(HtablePendingSeen, BATCH_ROWS);
 	rc_bytes	prefix = mapping->key_prefix;
 	rc_bytes	from = {(const uint8_t *) last->data, last->len};
 	bool		first = last->len == 0;
-	int			found = htable_pending_walk(pending, first && prefix.len > 0 ? prefix : from, first, HTABLE_NEWEST, BATCH, seen);
+	int			found = htable_pending_walk(pending, first && prefix.len > 0 ? prefix : from, first,
+											HTABLE_NEWEST, BATCH_ROWS, seen);
 	int			n = 0;
 
 	CHECK_FOR_INTERRUPTS();
-	for (; n < found && (prefix.len == 0 || (seen[n].key.len >= prefix.len && memcmp(seen[n].key.data, prefix.data, prefix.len) == 0)); n++)
+	for (; n < found &&
+		 (prefix.len == 0 || (seen[n].key.len >= prefix.len && memcmp(seen[n].key.data, prefix.data, prefix.len) == 0));
+		 n++)
 		keys[n] = htable_bytes_copy(seen[n].key);
 	resetStringInfo(last);
 	if (n > 0)
@@ -51,7 +55,8 @@ next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last,
 double
 htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chance, HtableChangedRow take, void *arg)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed rows", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed rows",
+												  ALLOCSET_DEFAULT_SIZES);
 	StringInfo	last = makeStringInfo();
 	double		chosen = 0;
 	bool		goes_on = true;
@@ -59,7 +64,7 @@ htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chanc
 	while (goes_on)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(context);
-		rc_bytes   *keys = palloc_array(rc_bytes, BATCH);
+		rc_bytes   *keys = palloc_array(rc_bytes, BATCH_ROWS);
 		int			n = next_keys(table->mapping, pending, last, keys);
 		int			nchosen = 0;
 		const rc_row *rows;
@@ -85,13 +90,14 @@ htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chanc
 double
 htable_changed_count(const HtableMapping *mapping, HtablePending *pending)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed keys", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw changed keys",
+												  ALLOCSET_DEFAULT_SIZES);
 	StringInfo	last = makeStringInfo();
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	double		count = 0;
 	int			n;
 
-	while ((n = next_keys(mapping, pending, last, palloc_array(rc_bytes, BATCH))) > 0)
+	while ((n = next_keys(mapping, pending, last, palloc_array(rc_bytes, BATCH_ROWS))) > 0)
 	{
 		count += n;
 		MemoryContextReset(context);
@@ -117,5 +123,6 @@ htable_changed_bytes(const HtableMapping *mapping)
 	const HtablePending *pending = htable_changed_find(mapping);
 	double		rows = pending != NULL ? htable_pending_rows(pending, mapping->relid, -1) : 0;
 
-	return rows > 0 ? rows * (get_relation_data_width(mapping->relid, NULL) + mapping->natts * HTABLE_CELL_OVERHEAD_BYTES) : 0;
+	return rows > 0 ?
+		rows * (get_relation_data_width(mapping->relid, NULL) + mapping->natts * HTABLE_CELL_OVERHEAD_BYTES) : 0;
 }

@@ -12,12 +12,12 @@
 
 #include "executor/executor.h"
 
-/* A condition for which no row may be false. */
+/* A constraint, as a condition that must not be false for any row. */
 typedef struct HtableConstraint
 {
-	Expr	   *condition;		/* Its virtual generated columns are expanded. */
+	Expr	   *condition;		/* The expression, with virtual generated columns expanded. */
 	Bitmapset  *attnos;			/* The columns that the condition reads. */
-	const char *subject;		/* A noun phrase for messages. */
+	const char *subject;		/* Names the constraint in messages, as a noun phrase. */
 	const char *name;			/* The name of a CHECK constraint, or NULL. */
 	AttrNumber	attnum;			/* The column of a NOT NULL constraint, or 0. */
 	ExprState  *state;

@@ -1,32 +1,38 @@
 /*
  * filestats.c
- *		Sizes and samples of sources that have an index.
+ *		Sizes and samples of sources whose files have indexes.
  *
- * Files count their cells, with old versions and delete markers.  A few blocks at equal
- * distances show how many rows so many cells make.
+ * The files record their numbers of cells, including old versions and delete markers.  A few evenly spaced blocks give
+ * the ratio of rows to cells.
  */
 #include "statistics.h"
 
 #include "common/hashfn.h"
 #include "utils/memutils.h"
 
-/* Regions that are looked into, and places from which rows are read, for a plan. */
+/* Maximum number of regions that are examined for the planner's estimate. */
 #define PLAN_REGIONS	8
-#define PLAN_PLACES		8
-#define PLAN_CELLS		256		/* at each */
 
-/* An estimate waits so many ms for a storage. */
-#define PLAN_PATIENCE	2000
+/* Number of sample points at which rows are read for the planner's estimate. */
+#define PLAN_SAMPLE_POINTS	8
 
-/* If no row could be read, a row is taken to have so many cells. */
-#define USUAL_CELLS		4
+/* Approximate number of cells that are read at each sample point. */
+#define PLAN_CELLS_PER_POINT	256
 
-/* The session keeps the estimates of so many foreign tables. */
-#define KEPT_SIZES		1024
+/* How long the planner's estimate waits for the storage. */
+#define PLAN_TIMEOUT_MS	2000
 
-/* The same for ANALYZE, which reads about a block at each place. */
+/* Assumed number of cells in a row if no row could be read. */
+#define DEFAULT_CELLS_PER_ROW	4
+
+/* Number of foreign tables whose estimates the session can cache. */
+#define SIZE_CACHE_SLOTS	1024
+
+/* Maximum number of regions that ANALYZE examines. */
 #define SAMPLE_REGIONS	1000
-#define SAMPLE_BYTES	(64 * 1024)
+
+/* Bytes that ANALYZE reads at each sample point: about one block. */
+#define SAMPLE_POINT_BYTES	(64 * 1024)
 
 typedef struct Sampler
 {
@@ -35,12 +41,13 @@ typedef struct Sampler
 	int			(*take) (void *arg, const rc_row *row);
 	void	   *arg;
 	rc_scanner_stats *stats;
-	double		rows;			/* of SQL, in this part */
+	double		rows;			/* SQL rows counted in the current part of the table. */
 } Sampler;
 
-/* After an error the scanner goes with the connection. */
+/* After an error, the scanner is freed together with the connection. */
 void
-htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg, rc_scanner_stats *stats)
+htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
+				  rc_scanner_stats *stats)
 {
 	HtableFetch fetch = {connection, (const char *) read->table.data, stats};
 	rc_read		one = *read;
@@ -73,7 +80,9 @@ htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg)
 static HtableRangeEstimate
 estimate_table(HtableConnection *connection, const HtableMapping *mapping, int most_regions, int parts)
 {
-	return htable_source_methods(mapping)->estimate(connection, mapping, htable_ranges_prefix(mapping->key_prefix)->ranges, most_regions, parts);
+	return htable_source_methods(mapping)->estimate(connection, mapping,
+													htable_ranges_prefix(mapping->key_prefix)->ranges,
+													most_regions, parts);
 }
 
 double
@@ -91,7 +100,10 @@ take_row(void *arg, size_t range, const rc_row *row)
 	return true;
 }
 
-/* Reads about so many cells of each part, or only of the first; the rows of SQL that all parts have. */
+/*
+ * Reads about `cells` cells of each part of the table, or only of the first part.  Returns the estimated SQL rows of
+ * all parts.
+ */
 static double
 read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, bool only_first)
 {
@@ -101,7 +113,7 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 	rc_read		read = {.ranges = &range,.nranges = 1};
 	bool		whole = !index->weight.partial;
 	double		counted = 0;
-	double		density = 0;	/* rows of a cell, added up over the parts that were seen */
+	double		density = 0;	/* SQL rows per cell, summed over the parts that were read. */
 	int			seen = 0;
 
 	htable_unplanned_fill(sampler->connection, sampler->decoder, &read);
@@ -110,7 +122,7 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 		uint64		before = sampler->stats->cells;
 		double		passed;
 
-		/* parts that begin in the same block are one */
+		/* Parts that begin in the same block are read as one. */
 		for (next = i + 1; next < parts && rc_bytes_equal(index->keys[next], index->keys[i]);)
 			next++;
 		if (only_first && seen > 0)
@@ -118,7 +130,9 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 			whole = false;
 			break;
 		}
-		range = (rc_range) {i > 0 ? index->keys[i] : all->start, next < parts ? index->keys[next] : all->stop, true, false};
+		range = (rc_range) {
+			i > 0 ? index->keys[i] : all->start, next < parts ? index->keys[next] : all->stop, true, false
+		};
 		read.most_cells = (uint64) (cells * (next - i)) + 1;
 		sampler->rows = 0;
 		htable_files_rows(sampler->connection, &read, take_row, sampler, sampler->stats);
@@ -131,17 +145,19 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 			seen += next - i;
 		}
 	}
-	return whole ? counted : Max(counted, index->weight.cells * (seen > 0 ? density / seen : 1.0 / USUAL_CELLS));
+	return whole ? counted :
+		Max(counted, index->weight.cells * (seen > 0 ? density / seen : 1.0 / DEFAULT_CELLS_PER_ROW));
 }
 
 double
 htable_files_sample(HtableUnplanned *table, double budget, int (*take) (void *arg, const rc_row *row), void *arg)
 {
-	int			parts = (int) Max(budget / SAMPLE_BYTES, 1);
+	int			parts = (int) Max(budget / SAMPLE_POINT_BYTES, 1);
 	HtableRangeEstimate index = estimate_table(table->connection, table->mapping, SAMPLE_REGIONS, parts);
 	Sampler		sampler = {table->connection, table->decoder, take, arg, &table->stats};
 
-	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget : budget / index.weight.bytes * index.weight.cells / parts, false);
+	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget :
+					  budget / index.weight.bytes * index.weight.cells / parts, false);
 }
 
 /* ---- plans ---- */
@@ -152,16 +168,16 @@ count_row(void *mapping, const rc_row *row)
 	return htable_probe_sql_rows(mapping, row);
 }
 
-/* The files of a foreign table have been found to be so.  The keys follow it in the same memory. */
-typedef struct KeptSize
+/* Cached size estimate of a foreign table.  The bytes of the keys follow the struct in the same allocation. */
+typedef struct CachedSize
 {
-	uint64		serial;			/* This identifies the files, and the next how the foreign table shows them. */
-	uint64		declaration;
+	uint64		serial;			/* Identifies the files that were measured. */
+	uint64		declaration;	/* Hash of the options that affect the estimate. */
 	double		rows;
 	double		bytes;
 	int			nkeys;
-	HtableBytes keys[PLAN_PLACES + 1];
-} KeptSize;
+	HtableBytes keys[PLAN_SAMPLE_POINTS + 1];
+} CachedSize;
 
 static uint64
 hash_declaration(const HtableMapping *mapping)
@@ -175,51 +191,57 @@ hash_declaration(const HtableMapping *mapping)
 	return hash;
 }
 
-static KeptSize *
-measure(HtableConnection *connection, const HtableMapping *mapping)
+static CachedSize *
+measure_table(HtableConnection *connection, const HtableMapping *mapping)
 {
 	HtableDecoder *decoder = htable_unplanned_decoder(unconstify(HtableMapping *, mapping), NIL);
-	HtableRangeEstimate index = estimate_table(connection, mapping, PLAN_REGIONS, PLAN_PLACES);
+	HtableRangeEstimate index = estimate_table(connection, mapping, PLAN_REGIONS, PLAN_SAMPLE_POINTS);
 	rc_scanner_stats stats = {0};
 	Sampler		sampler = {connection, decoder, count_row, decoder->mapping, &stats};
-	double		rows = read_parts(&sampler, &index, PLAN_CELLS, mapping->options->can->seeks_slowly);
-	Size		size = sizeof(KeptSize);
-	KeptSize   *kept;
+	double		rows = read_parts(&sampler, &index, PLAN_CELLS_PER_POINT, mapping->options->can->seeks_slowly);
+	Size		size = sizeof(CachedSize);
+	CachedSize *kept;
 	uint8	   *bytes;
 
 	for (int i = 0; i < index.nkeys; i++)
 		size += index.keys[i].len;
 	kept = MemoryContextAlloc(TopMemoryContext, size);
-	*kept = (KeptSize) {htable_source_methods(mapping)->serial(connection), hash_declaration(mapping), rows, index.weight.bytes, index.nkeys};
+	*kept = (CachedSize) {
+		htable_source_methods(mapping)->serial(connection), hash_declaration(mapping), rows,
+		index.weight.bytes, index.nkeys
+	};
 	bytes = (uint8 *) (kept + 1);
 	for (int i = 0; i < index.nkeys; bytes += index.keys[i++].len)
 		kept->keys[i] = (HtableBytes) {memcpy(bytes, index.keys[i].data, index.keys[i].len), index.keys[i].len};
 	return kept;
 }
 
-/* Each foreign table has one place in the cache, which others may take from it. */
+/*
+ * Returns the foreign table's size, and measures it if it is not cached.  The cache is direct-mapped, so tables may
+ * evict each other.
+ */
 static HtableTableSize *
-size_of(HtableConnection *connection, const HtableMapping *mapping)
+get_cached_size(HtableConnection *connection, const HtableMapping *mapping)
 {
-	static KeptSize *cache[KEPT_SIZES];
-	KeptSize  **place = &cache[murmurhash32(mapping->relid) % KEPT_SIZES];
+	static CachedSize *cache[SIZE_CACHE_SLOTS];
+	CachedSize **slot = &cache[murmurhash32(mapping->relid) % SIZE_CACHE_SLOTS];
 	uint64		serial = htable_source_methods(mapping)->serial(connection);
-	HtableBytes keys[PLAN_PLACES + 1];
+	HtableBytes keys[PLAN_SAMPLE_POINTS + 1];
 	HtableTableSize *size;
 
-	if (*place == NULL || serial == 0 || (*place)->serial != serial || (*place)->declaration != hash_declaration(mapping))
+	if (*slot == NULL || serial == 0 || (*slot)->serial != serial || (*slot)->declaration != hash_declaration(mapping))
 	{
-		KeptSize   *kept = measure(connection, mapping);
+		CachedSize *kept = measure_table(connection, mapping);
 
-		if (*place != NULL)
-			pfree(*place);
-		*place = kept;
+		if (*slot != NULL)
+			pfree(*slot);
+		*slot = kept;
 	}
-	for (int i = 0; i < (*place)->nkeys; i++)
-		keys[i] = htable_bytes_copy((*place)->keys[i]);
-	size = htable_tablesize_of_keys(keys, (*place)->nkeys, (*place)->rows);
-	size->bytes = (*place)->bytes / Max((*place)->rows, 1);
-	/* no row lies before the first key, however many parts begin there */
+	for (int i = 0; i < (*slot)->nkeys; i++)
+		keys[i] = htable_bytes_copy((*slot)->keys[i]);
+	size = htable_tablesize_of_keys(keys, (*slot)->nkeys, (*slot)->rows);
+	size->bytes = (*slot)->bytes / Max((*slot)->rows, 1);
+	/* No row lies before the first key, however many parts begin there. */
 	if (size->nlandmarks >= 2)
 		size->landmarks[0].rows = 0;
 	else
@@ -227,7 +249,7 @@ size_of(HtableConnection *connection, const HtableMapping *mapping)
 	return size;
 }
 
-/* The query may not need the files that the estimate looks into, so their failures are passed over. */
+/* Failures to read files are ignored, since the query may not need the files that the estimate examines. */
 HtableTableSize *
 htable_files_size(const HtableMapping *mapping, Oid userid)
 {
@@ -235,8 +257,8 @@ htable_files_size(const HtableMapping *mapping, Oid userid)
 	HtableTableSize *size = NULL;
 
 	htable_session_own(connection);
-	htable_source_methods(mapping)->skim(connection, PLAN_PATIENCE);
-	size = size_of(connection, mapping);
+	htable_source_methods(mapping)->skim(connection, PLAN_TIMEOUT_MS);
+	size = get_cached_size(connection, mapping);
 	htable_session_release_owned(connection);
 	return size;
 }

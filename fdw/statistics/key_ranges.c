@@ -22,8 +22,8 @@
 #include "utils/tuplestore.h"
 #include "utils/typcache.h"
 
-/* A range with more than so many times its share is not of similar size. */
-#define MOST_SHARES		1.5
+/* Ratio to the average size from which an indivisible range causes a warning. */
+#define MAX_RANGE_SKEW	1.5
 
 PG_FUNCTION_INFO_V1(htable_key_ranges);
 
@@ -39,21 +39,22 @@ static const char *const output_settings[][2] = {
 typedef struct RangePart
 {
 	AttrNumber	attnum;
-	TypeCacheEntry *type;		/* Base type. */
-	const char *operand;		/* Column in SQL, with a collation if it needs one. */
-	bool		by_pattern_ops; /* It is compared by ~<~ and its kin. */
+	TypeCacheEntry *type;		/* Type cache entry of the column's base type. */
+	const char *operand;		/* SQL text for the column, with COLLATE if it needs that. */
+	bool		by_pattern_ops;	/* The column is compared by the operators of text_pattern_ops, such as ~<~. */
 	bool		nullable;
 } RangePart;
 
 typedef struct Division
 {
 	TupleDesc	desc;
-	RangePart  *parts;			/* Leading parts of the key. */
+	RangePart  *parts;			/* The leading key parts that predicates can compare. */
 	int			nparts;
-	const char *obstacle;		/* Sentence that says why the others are unusable; NULL if there are none. */
+	/* Sentence that says why the remaining key parts are unusable; NULL if all are usable. */
+	const char *obstacle;
 } Division;
 
-/* A range begins at these values of the leading parts.  The last of them is never NULL. */
+/* A boundary between two ranges: the values of the first nparts key parts of `row`.  The last value is never NULL. */
 typedef struct Cut
 {
 	HeapTuple	row;			/* NULL at either end of the table. */
@@ -72,14 +73,18 @@ part_obstacle(const HtableMapping *mapping, int i)
 	if (i > 0 && !htable_keypart_equality_fixes(&mapping->keys[i - 1]))
 		return psprintf("Key column \"%s\" follows a column whose values have several encoded forms.", column->name);
 	if (mapping->keys[i].end == HTABLE_PART_PREFIXED)
-		return psprintf("Key column \"%s\" begins with its length, so its bytes do not sort as its values do.", column->name);
-	if (order == HTABLE_KEY_OPAQUE || order == HTABLE_KEY_BOOL || order == HTABLE_KEY_ORDERED_BLOB || column->codec->equality_only)
-		return psprintf("The bytes of key column \"%s\", of type %s in encoding \"%s\", do not sort as its values do.", column->name,
-						format_type_with_typemod(column->typid, column->typmod), htable_encoding_name(column->codec->encoding));
+		return psprintf("Key column \"%s\" begins with its length, so its bytes do not sort as its values do.",
+						column->name);
+	if (order == HTABLE_KEY_OPAQUE || order == HTABLE_KEY_BOOL || order == HTABLE_KEY_ORDERED_BLOB ||
+		column->codec->equality_only)
+		return psprintf("The bytes of key column \"%s\", of type %s in encoding \"%s\", do not sort as its values do.",
+						column->name, format_type_with_typemod(column->typid, column->typmod),
+						htable_encoding_name(column->codec->encoding));
 	if (OidIsValid(column->collation) && GetDatabaseEncoding() != PG_UTF8)
 		return psprintf("Ranges of key column \"%s\" need the database encoding UTF8.", column->name);
 	if (htable_is_session_type(getBaseType(column->typid)))
-		return psprintf("Constants for key column \"%s\", of type %s, depend on the session's settings.", column->name, format_type_be(column->typid));
+		return psprintf("Constants for key column \"%s\", of type %s, depend on the session's settings.",
+						column->name, format_type_be(column->typid));
 	return NULL;
 }
 
@@ -118,7 +123,8 @@ begin_division(Relation relation, const HtableMapping *mapping)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for the row key of foreign table \"%s\"", mapping->relname),
-				 errdetail("Key ranges show row keys, so they need SELECT on all key columns, without row-level security.")));
+				 errdetail("Key ranges show row keys, so they need "
+						   "SELECT on all key columns, without row-level security.")));
 	for (int i = 0; i < mapping->nkeys && (division.obstacle = part_obstacle(mapping, i)) == NULL; i++)
 		division.parts[division.nparts++] = make_part(&mapping->keys[i], relation->rd_rel->relhassubclass);
 	if (division.nparts == 0)
@@ -126,7 +132,8 @@ begin_division(Relation relation, const HtableMapping *mapping)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot divide foreign table \"%s\" into key ranges", mapping->relname),
 				 errdetail_internal("%s", mapping->nkeys > 0 ? division.obstacle : "It has no key column."),
-				 errhint("Divide a foreign table that declares the whole row key as one column of type bytea in encoding \"binary\".")));
+				 errhint("Divide a foreign table that declares the whole row key as one column of type "
+						 "bytea in encoding \"binary\".")));
 	return division;
 }
 
@@ -153,7 +160,7 @@ quote_portably(const char *string)
 }
 
 static char *
-comparison(const RangePart *part, const char *operator, Datum value)
+make_comparison(const RangePart *part, const char *operator, Datum value)
 {
 	Oid			output;
 	bool		is_varlena;
@@ -165,7 +172,10 @@ comparison(const RangePart *part, const char *operator, Datum value)
 					format_type_with_typemod(part->type->type_id, -1));
 }
 
-/* Returns the condition that the parts from the i-th on are below the cut, or that they are not.  An OR is in parentheses. */
+/*
+ * Returns an SQL condition that the key parts from the i-th on sort below the cut, or its negation if `below` is false.
+ * A top-level OR is parenthesized.
+ */
 static char *
 side_of_cut(const Division *division, Cut cut, int i, bool below)
 {
@@ -181,11 +191,11 @@ side_of_cut(const Division *division, Cut cut, int i, bool below)
 		condition = psprintf("%s IS NULL AND %s", part->operand, rest);
 		return below ? condition : psprintf("(%s IS NOT NULL OR %s)", part->operand, condition);
 	}
-	condition = comparison(part, below ? "<" : rest != NULL ? ">" : ">=", value);
+	condition = make_comparison(part, below ? "<" : rest != NULL ? ">" : ">=", value);
 	if (takes_nulls)
 		condition = psprintf("%s IS NULL OR %s", part->operand, condition);
 	if (rest != NULL)
-		condition = psprintf("%s OR %s AND %s", condition, comparison(part, "=", value), rest);
+		condition = psprintf("%s OR %s AND %s", condition, make_comparison(part, "=", value), rest);
 	return takes_nulls || rest != NULL ? psprintf("(%s)", condition) : condition;
 }
 
@@ -229,7 +239,7 @@ compare_rows(const void *a, const void *b, void *arg)
 	return 0;
 }
 
-/* Returns a sorted sample of rows, in which the usable parts are set. */
+/* Returns a sorted sample of rows, in which only the usable key parts are set. */
 static HeapTuple *
 sample_rows(Division *division, HtableMapping *mapping, int n, int *nrows)
 {
@@ -287,7 +297,7 @@ put_ranges(Division *division, HeapTuple *rows, int nrows, int n, ReturnSetInfo 
 }
 
 static void
-divide(Relation relation, int n, ReturnSetInfo *result)
+divide_table(Relation relation, int n, ReturnSetInfo *result)
 {
 	HtableMapping *mapping = htable_mapping_make(RelationGetRelid(relation));
 	Division	division = begin_division(relation, mapping);
@@ -297,10 +307,11 @@ divide(Relation relation, int n, ReturnSetInfo *result)
 	int			longest;
 
 	for (size_t i = 0; i < lengthof(output_settings); i++)
-		set_config_option(output_settings[i][0], output_settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+		set_config_option(output_settings[i][0], output_settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+						  true, 0, false);
 	longest = put_ranges(&division, rows, nrows, n, result);
 	AtEOXact_GUC(true, level);
-	if (division.obstacle != NULL && longest > 1 && longest >= MOST_SHARES * nrows / n)
+	if (division.obstacle != NULL && longest > 1 && longest >= MAX_RANGE_SKEW * nrows / n)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
 				 errmsg("about %.0f%% of the rows of foreign table \"%s\" cannot be divided further",
@@ -324,7 +335,7 @@ htable_key_ranges(PG_FUNCTION_ARGS)
 				 errmsg("\"%s\" must be greater than 0", "n")));
 	relation = htable_open_relation(PG_GETARG_OID(0));
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
-	divide(relation, PG_GETARG_INT32(1), (ReturnSetInfo *) fcinfo->resultinfo);
+	divide_table(relation, PG_GETARG_INT32(1), (ReturnSetInfo *) fcinfo->resultinfo);
 	relation_close(relation, NoLock);
 	return (Datum) 0;
 }

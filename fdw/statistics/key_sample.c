@@ -2,7 +2,7 @@
  * key_sample.c
  *		Finds row keys with equal amounts of data between them, however the keys are distributed.
  *
- * ANALYZE guesses keys, and so misses a crowd of rows behind one prefix, such as those of a large tenant.
+ * ANALYZE guesses keys, and so misses many rows that share one prefix, such as those of a large tenant.
  * Here nothing is guessed: the sizes come from the index of a snapshot, from the regions if they are
  * small enough, or else from a scan of the keys.
  */
@@ -10,41 +10,52 @@
 
 #include "miscadmin.h"
 
-/* Room for keys, which bounds the memory.  These numbers are even, so that a full sample can be halved. */
-#define KEYS_PER_RANGE		64
-#define LEAST_KEYS			4096
-#define MOST_KEYS			65536
+/*
+ * Capacity of the sample for each requested range, and its bounds, which limit the memory.  All three are even, so that
+ * a full sample can be halved.
+ */
+#define KEYS_PER_RANGE	64
+#define MIN_SAMPLE_KEYS	4096
+#define MAX_SAMPLE_KEYS	65536
 
-/* Without a scan, so many places are read for each range and salt bucket. */
-#define PLACES_PER_RANGE	16
+/* Sample points for each range and salt bucket, if the table is not scanned. */
+#define POINTS_PER_RANGE	16
 
-/* Bytes of a place in a snapshot (HConstants.DEFAULT_BLOCKSIZE), and the places that make 1 GB. */
+/* Bytes read at each sample point of a snapshot (HConstants.DEFAULT_BLOCKSIZE). */
 #define BLOCK_BYTES			65536.0
-#define MOST_BLOCKS			16384
 
-/* Sizes of regions include deleted cells, so a table of up to so many times analyze_size is scanned. */
-#define SCANNED_SIZES		128
+/* Maximum number of sample points in a snapshot, which amounts to 1 GB. */
+#define MAX_SAMPLE_BLOCKS	16384
 
-/* Whole regions will do if each range gets at least so many of each bucket.  None then exceeds 1.5 shares. */
-#define REGIONS_PER_RANGE	2
+/*
+ * Tables up to this multiple of analyze_size are scanned.  The factor allows for deleted cells, which region sizes
+ * include.
+ */
+#define MAX_SCAN_SIZE_FACTOR	128
 
-/* At most so many servers are asked for the sizes of a batch of regions; the others' count as average. */
+/*
+ * Region boundaries suffice if each range gets at least this many regions of each salt bucket.  No range then exceeds
+ * 1.5 times the average size.
+ */
+#define MIN_REGIONS_PER_RANGE	2
+
+/* Maximum number of servers that are asked for the sizes of a batch of regions.  Other regions count as average. */
 #define SIZING_SERVERS		256
 
 typedef struct KeySample
 {
 	HtableUnplanned *table;
-	double	   *run_bytes;		/* Size of each range of the read, if these are runs of regions. */
+	double	   *run_bytes;		/* Size of each range of the read, if the ranges are runs of adjacent regions. */
 
-	rc_bytes   *keys;			/* The i-th has the weight i * stride before it. */
+	rc_bytes   *keys;			/* keys[i] is preceded by a total weight of i * stride. */
 	int			nkeys;
-	int			room;
+	int			capacity;
 	double		stride;
-	double		weight;			/* Sum over all keys that were offered. */
+	double		weight;			/* Total weight of all keys seen so far. */
 } KeySample;
 
 static void
-halve(KeySample *sample)
+halve_sample(KeySample *sample)
 {
 	sample->nkeys /= 2;
 	sample->stride *= 2;
@@ -56,26 +67,26 @@ halve(KeySample *sample)
 }
 
 static void
-offer(KeySample *sample, rc_bytes key, double weight)
+add_weighted_key(KeySample *sample, rc_bytes key, double weight)
 {
 	CHECK_FOR_INTERRUPTS();
 	sample->weight += weight;
 	while (sample->nkeys * sample->stride < sample->weight)
 	{
-		if (sample->nkeys == sample->room)
-			halve(sample);
+		if (sample->nkeys == sample->capacity)
+			halve_sample(sample);
 		sample->keys[sample->nkeys++] = htable_bytes_copy(key);
 	}
 }
 
-/* Returns the row's weight, which in shapes versions and cells is the number of its cells. */
+/* Adds a row's key to the sample, and returns its weight: 1 in shape row, otherwise its number of cells. */
 static int
-offer_row(void *arg, const rc_row *row)
+add_sampled_row(void *arg, const rc_row *row)
 {
 	KeySample  *sample = arg;
 	int			weight = sample->table->mapping->options->shape == HTABLE_SHAPE_ROW ? 1 : (int) row->ncells;
 
-	offer(sample, row->key, weight);
+	add_weighted_key(sample, row->key, weight);
 	return weight;
 }
 
@@ -85,7 +96,9 @@ offer_row(void *arg, const rc_row *row)
 static List *
 list_regions(const KeySample *sample)
 {
-	rc_sizing_request request = {sample->table->read.table,.servers = SIZING_SERVERS,.patience = HTABLE_ANALYZE_PATIENCE};
+	rc_sizing_request request = {
+		sample->table->read.table,.servers = SIZING_SERVERS,.patience = HTABLE_ANALYZE_PATIENCE
+	};
 	List	   *regions = NIL;
 
 	htable_probe_own_keys(sample->table->mapping, &request);
@@ -98,8 +111,11 @@ list_regions(const KeySample *sample)
 		htable_session_set_deadline(sample->table->connection);
 		if (htable_probe_regions(sample->table->connection, &request, &batch, &err) != RC_OK || batch.listed == 0)
 			return NIL;
-		/* What follows the listed regions is only a sample, so the next batch begins with the last of them. */
-		is_last = batch.listed == batch.n || htable_bytes_compare(batch.regions[batch.listed - 1].start, request.start) <= 0;
+		/*
+		 * The entries after the listed regions are only a sample, so the next batch begins with the last listed region.
+		 */
+		is_last = batch.listed == batch.n ||
+			htable_bytes_compare(batch.regions[batch.listed - 1].start, request.start) <= 0;
 		for (int i = 0; i < (is_last ? batch.n : batch.listed - 1); i++)
 			regions = lappend(regions, &batch.regions[i]);
 		if (is_last)
@@ -109,17 +125,19 @@ list_regions(const KeySample *sample)
 }
 
 static bool
-offer_run(void *arg, size_t range, const rc_row *row)
+add_first_key_of_run(void *arg, size_t range, const rc_row *row)
 {
 	KeySample  *sample = arg;
 
-	offer(sample, row->key, sample->run_bytes[range]);
+	add_weighted_key(sample, row->key, sample->run_bytes[range]);
 	return true;
 }
 
-/* Joins the regions to runs of at least so many bytes, and lets the first key of each stand for it. */
+/*
+ * Groups adjacent regions into runs of at least min_bytes, and adds each run's first key with the run's size as weight.
+ */
 static void
-sample_runs(KeySample *sample, List *regions, double least_bytes)
+sample_region_runs(KeySample *sample, List *regions, double min_bytes)
 {
 	rc_range   *ranges = palloc_array(rc_range, list_length(regions));
 	HtableRegion run = {0};
@@ -133,7 +151,7 @@ sample_runs(KeySample *sample, List *regions, double least_bytes)
 
 		run.end = region->end;
 		run.bytes += region->bytes;
-		if (run.bytes < least_bytes && lnext(regions, lc) != NULL)
+		if (run.bytes < min_bytes && lnext(regions, lc) != NULL)
 			continue;
 		if (htable_probe_range(sample->table->mapping, &run, &ranges[sample->table->read.nranges]))
 			sample->run_bytes[sample->table->read.nranges++] = run.bytes;
@@ -141,21 +159,28 @@ sample_runs(KeySample *sample, List *regions, double least_bytes)
 	}
 	sample->table->read.ranges = ranges;
 	sample->table->read.limit = 1;
-	htable_probe_table(sample->table, offer_run, sample);
+	htable_probe_table(sample->table, add_first_key_of_run, sample);
 }
 
-/* This is assumed for a user to whom the master does not describe the table, since a scan could take hours. */
+/*
+ * Does the foreign table declare all column families?  Assumes so if the master does not describe the table to this
+ * user, since a scan could take hours.
+ */
 static bool
 declares_all_families(const KeySample *sample)
 {
 	rc_net_families declared = htable_declared_families(sample->table->mapping);
 	rc_error	err;
-	const HtableFamilies *families = htable_families_now(sample->table->connection, sample->table->mapping->table_name, HTABLE_ANALYZE_PATIENCE, &err);
+	const HtableFamilies *families = htable_families_now(sample->table->connection, sample->table->mapping->table_name,
+														 HTABLE_ANALYZE_PATIENCE, &err);
 
 	return declared.all || families == NULL || (size_t) families->n == declared.n;
 }
 
-/* Returns false if the table is small, its regions are too large for so many pieces, or their sizes include other families. */
+/*
+ * Samples keys by region sizes.  Returns false if the table is small, its regions are too large for this number of
+ * pieces, or their sizes include undeclared families.
+ */
 static bool
 sample_regions(KeySample *sample, double pieces)
 {
@@ -171,10 +196,10 @@ sample_regions(KeySample *sample, double pieces)
 		total += region->least;
 		largest = Max(largest, region->most);
 	}
-	if (total <= (double) SCANNED_SIZES * sample->table->mapping->options->analyze_size || largest * REGIONS_PER_RANGE > total / pieces ||
-		!declares_all_families(sample))
+	if (total <= (double) MAX_SCAN_SIZE_FACTOR * sample->table->mapping->options->analyze_size ||
+		largest * MIN_REGIONS_PER_RANGE > total / pieces || !declares_all_families(sample))
 		return false;
-	sample_runs(sample, regions, total / pieces / PLACES_PER_RANGE);
+	sample_region_runs(sample, regions, total / pieces / POINTS_PER_RANGE);
 	return true;
 }
 
@@ -195,7 +220,7 @@ sample_servers(KeySample *sample, double pieces)
 	table->read.cache_blocks = false;
 	htable_unplanned_scan(table);
 	for (const rc_row *row; (row = htable_fetch_next(&table->fetch)) != NULL;)
-		offer_row(sample, row);
+		add_sampled_row(sample, row);
 }
 
 rc_bytes *
@@ -203,14 +228,17 @@ htable_key_sample(HtableDecoder *decoder, int n, int *nkeys)
 {
 	const HtableMapping *mapping = decoder->mapping;
 	double		pieces = (double) n * Max(mapping->options->salt_buckets, 1);
-	double		file_bytes = Max(Min(pieces * PLACES_PER_RANGE, MOST_BLOCKS) * BLOCK_BYTES, mapping->options->analyze_size);
-	KeySample	sample = {.stride = 1,.room = (int) Min(Max((int64) n * KEYS_PER_RANGE, LEAST_KEYS), MOST_KEYS)};
+	double		file_bytes = Max(Min(pieces * POINTS_PER_RANGE, MAX_SAMPLE_BLOCKS) * BLOCK_BYTES,
+								 mapping->options->analyze_size);
+	KeySample	sample = {
+		.stride = 1,.capacity = (int) Min(Max((int64) n * KEYS_PER_RANGE, MIN_SAMPLE_KEYS), MAX_SAMPLE_KEYS)
+	};
 
-	/* The ranges cover all keys whatever the sample is, so rows that it lacks only make them less even. */
+	/* The ranges cover all keys whatever the sample is, so rows missing from the sample only make them less even. */
 	sample.table = htable_unplanned_open(decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS | HTABLE_WAIVE_RETENTION);
-	sample.keys = palloc_array(rc_bytes, sample.room);
+	sample.keys = palloc_array(rc_bytes, sample.capacity);
 	if (mapping->options->can->has_index)
-		htable_files_sample(sample.table, file_bytes, offer_row, &sample);
+		htable_files_sample(sample.table, file_bytes, add_sampled_row, &sample);
 	else
 		sample_servers(&sample, pieces);
 	htable_unplanned_close(sample.table);

@@ -16,9 +16,9 @@ htable_sampled_free(HtableSampledRow *row)
 	pfree((void *) row->key.data);
 }
 
-/* Moves so many of the rows, each with the same chance, to `kept`, which may be `rows`. */
+/* Moves `wanted` rows, chosen uniformly at random, to `kept`, which may be `rows`.  Frees the others. */
 static void
-choose(HtableSampledRow *rows, int n, int wanted, HtableSampledRow *kept)
+keep_random_rows(HtableSampledRow *rows, int n, int wanted, HtableSampledRow *kept)
 {
 	for (int i = 0; i < n; i++)
 	{
@@ -36,7 +36,7 @@ int
 htable_sampled_merge(HtableSampledRow *rows, int n, double total, HtableSampledRow *others, int nothers,
 					 double other_total, int target)
 {
-	/* Both parts get the sampling rate of the one that has the lower. */
+	/* Both parts are reduced to the lower of their sampling rates. */
 	double		rate = Min(target / Max(total + other_total, 1), 1);
 	int			wanted;
 	int			others_wanted;
@@ -47,8 +47,8 @@ htable_sampled_merge(HtableSampledRow *rows, int n, double total, HtableSampledR
 		rate = Min(rate, nothers / Max(other_total, 1));
 	wanted = (int) Min(rint(rate * total), n);
 	others_wanted = (int) Min(rint(rate * other_total), Min(nothers, target - wanted));
-	choose(rows, n, wanted, rows);
-	choose(others, nothers, others_wanted, rows + wanted);
+	keep_random_rows(rows, n, wanted, rows);
+	keep_random_rows(others, nothers, others_wanted, rows + wanted);
 	return wanted + others_wanted;
 }
 

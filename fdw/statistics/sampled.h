@@ -9,15 +9,15 @@
 
 typedef struct HtableSampledRow
 {
-	rc_bytes	key;			/* first, for htable_bytes_order */
+	rc_bytes	key;			/* Must be the first field, for sorting by htable_bytes_order. */
 	HeapTuple	tuple;
 } HtableSampledRow;
 
 extern void htable_sampled_free(HtableSampledRow *row);
 
 /*
- * Makes one sample of those of two parts of a table, which have `total` and `other_total` rows.
- * It has at most `target` rows, which are put into `rows`.  Returns their number.
+ * Merges the samples of two parts of a table, which have `total` and `other_total` rows.  Stores at most `target` rows
+ * in `rows`, and returns their number.
  */
 extern int	htable_sampled_merge(HtableSampledRow *rows, int n, double total, HtableSampledRow *others, int nothers,
 								 double other_total, int target);

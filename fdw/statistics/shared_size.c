@@ -2,12 +2,11 @@
  * shared_size.c
  *		Shares the sizes of large tables that were never analyzed between sessions.
  *
- * One session asks HBase, and the others take its answer for as long as it would keep that itself.  They
- * wait while it asks.  Small tables cost few calls and change quickly, so for them only that fact is
- * shared, and each session asks by itself.
+ * One session asks HBase while the others wait, and they use its answer until it expires.  Small tables cost few calls
+ * and change quickly, so only the fact that a table is small is shared, and each session asks by itself.
  *
- * A size comes of rows that an HBase user was allowed to read.  So it goes only to sessions that are the
- * same user with the same login, unless the cluster has neither logins nor permissions.
+ * A size is derived from rows that an HBase user was allowed to read.  So it is shared only with sessions of the same
+ * user and login, unless the cluster has neither authentication nor permissions.
  */
 #include "statistics.h"
 
@@ -17,49 +16,53 @@
 #include "fdw/session/shared.h"
 #include "miscadmin.h"
 
-/* A session that waits for another looks again after so many ms. */
-#define POLL			10
+/* Polling interval of a session that waits for another session's answer. */
+#define POLL_INTERVAL_MS	10
 
-/* A write drops a size if it changes so many rows, and that part of all.  Smaller ones do not take the lock. */
-#define NOTABLE_ROWS	100
-#define NOTABLE_PART	0.1
+/* Minimum number of rows that a write must change to drop a shared size.  Smaller writes do not take the lock. */
+#define INVALIDATE_MIN_ROWS	100
 
+/* Fraction of the table's rows that a write must exceed to drop a shared size. */
+#define INVALIDATE_MIN_FRACTION	0.1
+
+/* Which sessions may use a shared size. */
 typedef enum Audience
 {
 	FOR_NOBODY,					/* Each session asks by itself. */
 	FOR_USER,					/* Each user has an entry under a key of its own. */
-	FOR_READERS					/* The size is here, for all who know this entry's key. */
+	FOR_READERS					/* This entry contains the size, for all sessions that know its key. */
 } Audience;
 
-/* Each landmark follows as its rows, the length of its key, and the key. */
-typedef struct Answer
+/* An HtableTableSize in shared memory.  Each landmark is serialized as its rows, the length of its key, and the key. */
+typedef struct SizeAnswer
 {
 	Audience	audience;
-	int64		until;			/* This is by the clock of connections, which all processes share. */
+	int64		until;			/* Expiry time, in ms of the connections' clock, which all processes share. */
 	double		keys;
 	double		sql_rows;
 	double		bytes;
 	uint32		seen[HTABLE_KEYSPACE_DEPTH][8];
 	int			nlandmarks;
 	char		landmarks[FLEXIBLE_ARRAY_MEMBER];
-} Answer;
+} SizeAnswer;
 
-#define LANDMARK_HEAD	(sizeof(double) + sizeof(uint32))
+#define LANDMARK_HEADER_BYTES	(sizeof(double) + sizeof(uint32))
 
 /* ---- keys ---- */
 
-/* Writes the beginning of all keys of an HBase table.  It returns false if nothing is shared. */
+/* Writes to `key` the prefix of all shared-memory keys for an HBase table.  Returns false if nothing can be shared. */
 static bool
 table_key(HtableConnection *connection, const char *table_name, char *key)
 {
 	uint64		cluster = htable_host_cluster_number(htable_session_host(connection));
 
-	return cluster != 0 && snprintf(key, HTABLE_SHARED_KEY, UINT64_FORMAT "|%s|", cluster, table_name) < HTABLE_SHARED_KEY;
+	return cluster != 0 &&
+		snprintf(key, HTABLE_SHARED_KEY, UINT64_FORMAT "|%s|", cluster, table_name) < HTABLE_SHARED_KEY;
 }
 
-/* Returns NULL if the key would be too long. */
+/* Returns the key, or NULL if it is too long for shared memory. */
 static char *
-checked(char *key)
+key_if_fits(char *key)
 {
 	return strlen(key) < HTABLE_SHARED_KEY ? key : NULL;
 }
@@ -71,8 +74,9 @@ common_key(HtableConnection *connection, const HtableMapping *mapping, Oid relid
 
 	if (!htable_enable_shared_cache || !table_key(connection, mapping->table_name, table))
 		return NULL;
-	return checked(psprintf("%s%u|%u|%d|%d|%u", table, MyDatabaseId, relid, mapping->options->shape, mapping->options->salt_buckets,
-							hash_bytes(mapping->key_prefix.data, (int) mapping->key_prefix.len)));
+	return key_if_fits(psprintf("%s%u|%u|%d|%d|%u", table, MyDatabaseId, relid, mapping->options->shape,
+								mapping->options->salt_buckets,
+								hash_bytes(mapping->key_prefix.data, (int) mapping->key_prefix.len)));
 }
 
 static char *
@@ -86,23 +90,23 @@ user_key(HtableConnection *connection, const char *common)
 	appendStringInfoString(&key, common);
 	for (int i = 0; i < lengthof(parts); i++)
 		appendStringInfo(&key, "|%zu:%s", parts[i] != NULL ? strlen(parts[i]) : 0, parts[i] != NULL ? parts[i] : "");
-	return checked(key.data);
+	return key_if_fits(key.data);
 }
 
 /* ---- answers ---- */
 
-/* The first and the last landmark are always kept. */
+/* Is the i-th landmark kept when only every step-th is?  The first and the last always are. */
 static bool
-is_kept(const HtableTableSize *size, int i, int step)
+is_landmark_kept(const HtableTableSize *size, int i, int step)
 {
 	return i % step == 0 || i == size->nlandmarks - 1;
 }
 
 /* Writes every step-th landmark, and returns the length of the answer, or 0 if they do not fit. */
 static Size
-put_landmarks(Answer *answer, const HtableTableSize *size, int step)
+put_landmarks(SizeAnswer *answer, const HtableTableSize *size, int step)
 {
-	Size		len = offsetof(Answer, landmarks);
+	Size		len = offsetof(SizeAnswer, landmarks);
 
 	answer->nlandmarks = 0;
 	for (int i = 0; i < size->nlandmarks; i++)
@@ -111,22 +115,25 @@ put_landmarks(Answer *answer, const HtableTableSize *size, int step)
 		uint32		key_len = (uint32) landmark->key.len;
 		char	   *at = (char *) answer + len;
 
-		if (!is_kept(size, i, step))
+		if (!is_landmark_kept(size, i, step))
 			continue;
-		len += LANDMARK_HEAD + key_len;
+		len += LANDMARK_HEADER_BYTES + key_len;
 		if (len > HTABLE_SHARED_SIZE_BYTES)
 			return 0;
 		memcpy(at, &landmark->rows, sizeof(double));
 		memcpy(at + sizeof(double), &key_len, sizeof(uint32));
-		memcpy(at + LANDMARK_HEAD, landmark->key.data, key_len);
+		memcpy(at + LANDMARK_HEADER_BYTES, landmark->key.data, key_len);
 		answer->nlandmarks++;
 	}
 	return len;
 }
 
-/* Returns the length of the answer, or 0 if not even two landmarks fit. */
+/*
+ * Serializes a size into `answer`, with as many landmarks as fit.  Returns its length in bytes, or 0 if not even two
+ * fit.
+ */
 static Size
-put_size(Answer *answer, const HtableTableSize *size)
+put_size(SizeAnswer *answer, const HtableTableSize *size)
 {
 	Size		len = 0;
 
@@ -140,7 +147,7 @@ put_size(Answer *answer, const HtableTableSize *size)
 }
 
 static HtableTableSize *
-get_size(const Answer *answer)
+get_size(const SizeAnswer *answer)
 {
 	HtableTableSize *size = palloc(sizeof(HtableTableSize));
 	const char *at = answer->landmarks;
@@ -154,17 +161,21 @@ get_size(const Answer *answer)
 
 		memcpy(&size->landmarks[i].rows, at, sizeof(double));
 		memcpy(&key_len, at + sizeof(double), sizeof(uint32));
-		size->landmarks[i].key = htable_bytes_copy((HtableBytes) {(const uint8_t *) at + LANDMARK_HEAD, key_len});
-		at += LANDMARK_HEAD + key_len;
+		size->landmarks[i].key = htable_bytes_copy((HtableBytes) {(const uint8_t *) at + LANDMARK_HEADER_BYTES,
+																  key_len});
+		at += LANDMARK_HEADER_BYTES + key_len;
 	}
 	return size;
 }
 
 /* ---- taking and giving ---- */
 
-/* Looks for a valid answer.  It waits for another session up to a time, and returns RC_SHARED_PENDING then. */
+/*
+ * Looks up an unexpired answer.  If another session is asking HBase, waits until the deadline, and then returns
+ * RC_SHARED_PENDING.
+ */
 static rc_shared
-look(HtableConnection *connection, const char *key, Answer *answer, int64 latest)
+wait_for_answer(HtableConnection *connection, const char *key, SizeAnswer *answer, int64 deadline)
 {
 	uint64		outdated = 0;
 
@@ -176,33 +187,33 @@ look(HtableConnection *connection, const char *key, Answer *answer, int64 latest
 
 		if (shared == RC_SHARED_KNOWN && now >= answer->until)
 			outdated = generation;
-		else if (shared != RC_SHARED_PENDING || now >= latest)
+		else if (shared != RC_SHARED_PENDING || now >= deadline)
 			return shared;
 		else
-			htable_host_pause(htable_session_host(connection), now + POLL);
+			htable_host_pause(htable_session_host(connection), now + POLL_INTERVAL_MS);
 	}
 }
 
 HtableTableSize *
-htable_shared_size_take(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid, int patience, int64 *until)
+htable_shared_size_take(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid, int timeout_ms, int64 *until)
 {
 	HtableConnection *connection = shared->connection;
-	int64		latest = htable_session_now(connection) + patience;
+	int64		deadline = htable_session_now(connection) + timeout_ms;
 	char	   *key = common_key(connection, mapping, relid);
 	HtableTableSize *size = NULL;
-	Answer	   *answer;
+	SizeAnswer *answer;
 	rc_shared	found;
 
 	if (key == NULL)
 		return NULL;
 	answer = palloc(HTABLE_SHARED_SIZE_BYTES);
 	shared->user_key = user_key(connection, key);
-	found = look(connection, key, answer, latest);
+	found = wait_for_answer(connection, key, answer, deadline);
 	if (found == RC_SHARED_UNKNOWN)
 		shared->common_key = key;
 	if (found == RC_SHARED_KNOWN && answer->audience == FOR_USER && shared->user_key != NULL)
 	{
-		found = look(connection, shared->user_key, answer, latest);
+		found = wait_for_answer(connection, shared->user_key, answer, deadline);
 		shared->claims_user_key = found == RC_SHARED_UNKNOWN;
 	}
 	if (found == RC_SHARED_KNOWN && answer->audience == FOR_READERS)
@@ -215,27 +226,28 @@ htable_shared_size_take(HtableSharedSize *shared, const HtableMapping *mapping, 
 }
 
 static bool
-has_no_secrets(HtableConnection *connection, int patience)
+cluster_is_public(HtableConnection *connection, int timeout_ms)
 {
 	const HtableServerOptions *options = htable_session_options(connection);
 
-	return options->auth == HTABLE_AUTH_SIMPLE && options->tls_cert == NULL && patience > 0 &&
-		!htable_rights_exist(connection, patience);
+	return options->auth == HTABLE_AUTH_SIMPLE && options->tls_cert == NULL && timeout_ms > 0 &&
+		!htable_rights_exist(connection, timeout_ms);
 }
 
 static void
-publish(const char *key, Answer *answer, Audience audience, Size len)
+publish(const char *key, SizeAnswer *answer, Audience audience, Size len)
 {
 	uint64		generation;
 
 	answer->audience = audience;
-	htable_shared_publish(&htable_shared_sizes, key, answer, audience == FOR_READERS ? len : offsetof(Answer, keys), &generation);
+	htable_shared_publish(&htable_shared_sizes, key, answer, audience == FOR_READERS ? len : offsetof(SizeAnswer, keys),
+						  &generation);
 }
 
 HtableTableSize *
-htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is_large, int patience, int64 until)
+htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is_large, int timeout_ms, int64 until)
 {
-	Answer	   *answer;
+	SizeAnswer *answer;
 	Size		len;
 	Audience	audience;
 
@@ -244,7 +256,7 @@ htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is
 	answer = palloc(HTABLE_SHARED_SIZE_BYTES);
 	answer->until = until;
 	len = is_large && size != NULL ? put_size(answer, size) : 0;
-	if (len > 0 && shared->common_key != NULL && has_no_secrets(shared->connection, patience))
+	if (len > 0 && shared->common_key != NULL && cluster_is_public(shared->connection, timeout_ms))
 		audience = FOR_READERS;
 	else
 		audience = is_large || size == NULL ? FOR_USER : FOR_NOBODY;
@@ -272,9 +284,9 @@ htable_shared_size_give_up(HtableSharedSize *shared)
 static bool
 is_outdated(const void *answer, double changed_rows)
 {
-	const Answer *known = answer;
+	const SizeAnswer *known = answer;
 
-	return known->audience == FOR_READERS ? changed_rows > known->keys * NOTABLE_PART : isinf(changed_rows);
+	return known->audience == FOR_READERS ? changed_rows > known->keys * INVALIDATE_MIN_FRACTION : isinf(changed_rows);
 }
 
 void
@@ -282,6 +294,6 @@ htable_shared_size_change(HtableConnection *connection, const char *table_name, 
 {
 	char		key[HTABLE_SHARED_KEY];
 
-	if (fabs(rows) >= NOTABLE_ROWS && table_key(connection, table_name, key))
+	if (fabs(rows) >= INVALIDATE_MIN_ROWS && table_key(connection, table_name, key))
 		htable_shared_forget(&htable_shared_sizes, key, is_outdated, fabs(rows));
 }

@@ -1,16 +1,14 @@
 /*
  * sizes.c
- *		What a session remembers of the sizes of tables that were never analyzed.
+ *		The session's cache of size estimates for tables that were never analyzed.
  *
- * Region servers are asked once a minute at most, and what cannot be found out
- * is remembered, too.  A statement may be about many foreign tables of one HBase
- * table, as partitions are: its regions are asked for once, the first few of the
- * foreign tables are looked into by themselves, and the others have their part
- * of what is known of the whole.  Rows that the session writes meanwhile are
- * added up, without asking.  Of large tables, one session asks for all (shared_size.c).
+ * Region servers are asked at most once a minute, and failures are cached, too.  A statement may involve many foreign
+ * tables of one HBase table, such as partitions.  The regions are then fetched once, the first few foreign tables get
+ * estimates of their own, and the others get their share of the estimate for the whole HBase table.  Rows that the
+ * session writes meanwhile are added without asking HBase.  For large tables, one session asks on behalf of all
+ * (shared_size.c).
  *
- * The planning of one statement waits for answers for PATIENCE ms at most, and
- * only a cancel raises an error here.
+ * Planning one statement waits at most PLANNING_BUDGET_MS for answers, and only a query cancel raises an error here.
  */
 #include "statistics.h"
 
@@ -18,62 +16,67 @@
 #include "utils/float.h"
 #include "utils/memutils.h"
 
-/* ms that the planning of one statement may take for it. */
-#define PATIENCE		1000
+/* Total time that planning one statement may spend on size estimates. */
+#define PLANNING_BUDGET_MS	1000
 
-/* A server that the estimate can do without has so many of them.  So has another session that is asking. */
-#define SERVER_PATIENCE	300
-#define SHARED_PATIENCE	500
+/* How long to wait for a region server that the estimate can do without. */
+#define SERVER_TIMEOUT_MS	300
 
-/* So many servers are asked for sizes. */
-#define SERVERS			8
+/* How long to wait for another session that is asking HBase for the same size. */
+#define SHARED_WAIT_MS	500
 
-/* The size of a table is shared if it has more regions than this, or several servers. */
-#define FEW_REGIONS		64
+/* Maximum number of region servers that are asked for region sizes. */
+#define MAX_SIZING_SERVERS	8
 
-/* ms for which an answer is good enough, and after which a failed question is asked again. */
-#define LIFETIME		60000
-#define FAILURE_LIFETIME	30000
+/* A table's size is shared between sessions if it has more regions than this, or several servers. */
+#define MAX_UNSHARED_REGIONS	64
 
-/* Foreign tables of one HBase table that are looked into by themselves. */
-#define MOST_ALONE		8
+/* How long a size estimate is cached. */
+#define SIZE_LIFETIME_MS	60000
 
-/* What is remembered of a foreign table. */
+/* How long a failure to get a size is cached. */
+#define FAILURE_LIFETIME_MS	30000
+
+/* Maximum number of foreign tables of one HBase table that are estimated individually. */
+#define MAX_OWN_ESTIMATES	8
+
+/* Cached size of a foreign table. */
 typedef struct SizeEntry
 {
-	Oid			relid;			/* InvalidOid: of all rows of the HBase table */
+	Oid			relid;			/* InvalidOid for the entry that covers the whole HBase table. */
 	HtableShape shape;
-	MemoryContext context;		/* of the size */
-	int64		until;			/* ms of the connection's clock */
-	HtableTableSize *size;		/* NULL: could not be found out */
-	double		asked;			/* its rows when it was asked for */
+	MemoryContext context;		/* Memory of `size`. */
+	int64		until;			/* Expiry time, in ms of the connection's clock. */
+	HtableTableSize *size;		/* NULL if no estimate could be made. */
+	double		measured_rows;	/* size->keys when it was estimated, before this session's later writes. */
 } SizeEntry;
 
-/* ... and of an HBase table. */
+/* Cached regions of an HBase table, and the sizes of its foreign tables. */
 typedef struct TableEntry
 {
-	char	   *name;			/* first, for htable_cache_enter */
-	List	   *sizes;			/* SizeEntry * */
-	MemoryContext context;		/* of the regions */
-	int64		until;
+	char	   *name;			/* Must be the first field, for htable_cache_enter. */
+	List	   *sizes;			/* List of SizeEntry pointers. */
+	MemoryContext context;		/* Memory of `regions`. */
+	int64		until;			/* Expiry time of `regions`, in ms of the connection's clock. */
 	HtableRegionSizes regions;
 } TableEntry;
 
-typedef struct HtableTableSizes
+/* A connection's state for size estimates that is common to all tables. */
+typedef struct SizingState
 {
-	char	   *name;			/* first, for htable_cache_enter */
-	MemoryContext outdated;		/* what the statement may still look at */
-	int64		unreachable_until;	/* the cluster gave no answer */
-	TimestampTz statement;		/* start of the one that asked last */
-	int64		spent;			/* ms that its planning has taken for it */
-} HtableTableSizes;
+	char	   *name;			/* Must be the first field, for htable_cache_enter. */
+	MemoryContext outdated;		/* Parent of replaced estimates, which the statement may still reference. */
+	int64		unreachable_until;	/* The cluster did not answer, and is not asked again before this time. */
+	TimestampTz statement;		/* Start time of the statement that asked last. */
+	int64		spent_ms;		/* Time that this statement's planning has spent on estimates. */
+} SizingState;
 
 /* ---- entries ---- */
 
-static HtableTableSizes *
-sizes_of(HtableConnection *connection)
+static SizingState *
+get_sizing_state(HtableConnection *connection)
 {
-	HtableTableSizes *sizes = htable_cache_enter(connection, HTABLE_CACHE_SIZING, "", sizeof(HtableTableSizes));
+	SizingState *sizes = htable_cache_enter(connection, HTABLE_CACHE_SIZING, "", sizeof(SizingState));
 
 	if (sizes->outdated == NULL)
 		sizes->outdated = AllocSetContextCreate(htable_session_context(connection), "htable_fdw outdated table sizes",
@@ -81,7 +84,7 @@ sizes_of(HtableConnection *connection)
 	return sizes;
 }
 
-/* The entry of a foreign table (InvalidOid: of the whole HBase table), which is new where there is none. */
+/* Returns the entry of a foreign table, or for InvalidOid of the whole HBase table.  Creates it if necessary. */
 static SizeEntry *
 entry_of(HtableConnection *connection, TableEntry *table, Oid relid, HtableShape shape)
 {
@@ -105,11 +108,10 @@ entry_of(HtableConnection *connection, TableEntry *table, Oid relid, HtableShape
 }
 
 /*
- * Is the foreign table one of the few that are looked into by themselves?  It
- * takes the place of one that is outdated.
+ * Is the foreign table one of the few that are estimated individually?  It may take over the entry of an expired one.
  */
 static bool
-stands_alone(TableEntry *table, const HtableMapping *mapping, int64 now)
+gets_own_estimate(TableEntry *table, const HtableMapping *mapping, int64 now)
 {
 	SizeEntry  *outdated = NULL;
 	int			alone = 0;
@@ -127,7 +129,7 @@ stands_alone(TableEntry *table, const HtableMapping *mapping, int64 now)
 		if (now >= entry->until)
 			outdated = entry;
 	}
-	if (alone < MOST_ALONE)
+	if (alone < MAX_OWN_ESTIMATES)
 		return true;
 	if (outdated == NULL)
 		return false;
@@ -137,21 +139,26 @@ stands_alone(TableEntry *table, const HtableMapping *mapping, int64 now)
 	return true;
 }
 
-/* Takes `context` over in place of *old, at which the statement may still look. */
+/*
+ * Replaces *old by `context`.  The old context is kept until a later statement, since this one may still reference it.
+ */
 static void
 replace_context(HtableConnection *connection, MemoryContext *old, MemoryContext context)
 {
 	if (*old != NULL)
-		MemoryContextSetParent(*old, sizes_of(connection)->outdated);
+		MemoryContextSetParent(*old, get_sizing_state(connection)->outdated);
 	MemoryContextSetParent(context, htable_session_context(connection));
 	*old = context;
 }
 
 /* ---- questions ---- */
 
-/* Is the cluster the reason, so that asking of other tables would take as long? */
+/*
+ * Does the failure concern only this table?  Otherwise the cluster is at fault, and requests for other tables would
+ * take as long.
+ */
 static bool
-is_about_table(rc_status status)
+is_table_error(rc_status status)
 {
 	return status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED ||
 		status == RC_ACCESS_DENIED || status == RC_FAMILY_MISSING || status == RC_TOO_LARGE;
@@ -167,7 +174,9 @@ make_context(void)
 static rc_sizing_request
 request_for(const char *table_name)
 {
-	return (rc_sizing_request) {htable_text_bytes(table_name),.servers = SERVERS,.patience = SERVER_PATIENCE};
+	return (rc_sizing_request) {
+		htable_text_bytes(table_name),.servers = MAX_SIZING_SERVERS,.patience = SERVER_TIMEOUT_MS
+	};
 }
 
 static rc_status
@@ -187,30 +196,30 @@ ask_regions(HtableConnection *connection, TableEntry *table, rc_error *err)
 	MemoryContextSwitchTo(caller);
 	if (status != RC_OK)
 	{
-		if (regions.listed == 0 && !is_about_table(status))
-			sizes_of(connection)->unreachable_until = htable_session_now(connection) + FAILURE_LIFETIME;
+		if (regions.listed == 0 && !is_table_error(status))
+			get_sizing_state(connection)->unreachable_until = htable_session_now(connection) + FAILURE_LIFETIME_MS;
 		MemoryContextDelete(context);
 		return status;
 	}
 	replace_context(connection, &table->context, context);
 	table->regions = regions;
-	table->until = htable_session_now(connection) + LIFETIME;
+	table->until = htable_session_now(connection) + SIZE_LIFETIME_MS;
 	return RC_OK;
 }
 
-/* Returns NULL if there is no answer in so many ms. */
+/* Estimates the size by probing HBase.  Returns NULL after a failure, or if there is no answer within timeout_ms. */
 static HtableTableSize *
-ask_hbase(HtableConnection *connection, TableEntry *table, const HtableMapping *mapping, int patience)
+ask_hbase(HtableConnection *connection, TableEntry *table, const HtableMapping *mapping, int timeout_ms)
 {
 	HtableTableSize *size = NULL;
 	HtableRegionSizes regions;
 	rc_error	err;
 	rc_status	status;
 
-	htable_session_hurry(connection, patience);
+	htable_session_hurry(connection, timeout_ms);
 	status = ask_regions(connection, table, &err);
 	regions = table->regions;
-	/* A sample may have no region of a key prefix. */
+	/* A sample of the regions may include none with the foreign table's key prefix. */
 	if (status == RC_OK && regions.n > regions.listed && mapping->key_prefix.len > 0)
 	{
 		rc_sizing_request request = request_for(table->name);
@@ -219,37 +228,39 @@ ask_hbase(HtableConnection *connection, TableEntry *table, const HtableMapping *
 		status = htable_probe_regions(connection, &request, &regions, &err);
 	}
 	if (status == RC_OK)
-		status = htable_tablesize_ask(connection, mapping, &regions, SERVER_PATIENCE, &size, &err);
+		status = htable_tablesize_ask(connection, mapping, &regions, SERVER_TIMEOUT_MS, &size, &err);
 	htable_session_set_deadline(connection);
 	if (status == RC_OK)
 		return size;
 	ereport(DEBUG1,
-			(errmsg_internal("htable_fdw: no size of HBase table \"%s\": %s", mapping->table_name, htable_host_text(err.message))));
+			(errmsg_internal("htable_fdw: no size of HBase table \"%s\": %s",
+							 mapping->table_name, htable_host_text(err.message))));
 	return NULL;
 }
 
 static HtableTableSize *
-ask_or_take(HtableSharedSize *shared, TableEntry *table, const HtableMapping *mapping, Oid relid, int64 latest, int64 *until)
+ask_or_take(HtableSharedSize *shared, TableEntry *table, const HtableMapping *mapping, Oid relid,
+			int64 deadline, int64 *until)
 {
 	HtableConnection *connection = shared->connection;
-	int64		left = latest - htable_session_now(connection);
-	HtableTableSize *size = htable_shared_size_take(shared, mapping, relid, (int) Min(left / 2, SHARED_PATIENCE), until);
+	int64		left = deadline - htable_session_now(connection);
+	HtableTableSize *size = htable_shared_size_take(shared, mapping, relid, (int) Min(left / 2, SHARED_WAIT_MS), until);
 	int64		now;
 
 	if (size != NULL)
 		return size;
-	size = ask_hbase(connection, table, mapping, (int) (latest - htable_session_now(connection)));
+	size = ask_hbase(connection, table, mapping, (int) (deadline - htable_session_now(connection)));
 	now = htable_session_now(connection);
-	*until = now + (size != NULL ? LIFETIME : FAILURE_LIFETIME);
-	return htable_shared_size_give(shared, size, table->regions.n > FEW_REGIONS || table->regions.servers > 1,
-								   (int) Min(latest - now, SERVER_PATIENCE), *until);
+	*until = now + (size != NULL ? SIZE_LIFETIME_MS : FAILURE_LIFETIME_MS);
+	return htable_shared_size_give(shared, size, table->regions.n > MAX_UNSHARED_REGIONS || table->regions.servers > 1,
+								   (int) Min(deadline - now, SERVER_TIMEOUT_MS), *until);
 }
 
 static void
-ask(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
-	const HtableMapping *mapping)
+refresh_entry(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
+			  const HtableMapping *mapping)
 {
-	HtableTableSizes *sizes = sizes_of(connection);
+	SizingState *sizes = get_sizing_state(connection);
 	int64		began = htable_session_now(connection);
 	MemoryContext context = make_context();
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -260,41 +271,41 @@ ask(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
 	shared->connection = connection;
 	PG_TRY();
 	{
-		size = ask_or_take(shared, table, mapping, entry->relid, began + PATIENCE - sizes->spent, &until);
+		size = ask_or_take(shared, table, mapping, entry->relid, began + PLANNING_BUDGET_MS - sizes->spent_ms, &until);
 	}
 	PG_FINALLY();
 	{
 		htable_shared_size_give_up(shared);
 	}
 	PG_END_TRY();
-	sizes->spent += htable_session_now(connection) - began;
+	sizes->spent_ms += htable_session_now(connection) - began;
 	MemoryContextSwitchTo(caller);
 	replace_context(connection, &entry->context, context);
 	entry->size = size;
-	entry->asked = size != NULL ? size->keys : 0;
+	entry->measured_rows = size != NULL ? size->keys : 0;
 	entry->until = until;
 }
 
-/* A statement may be about many tables. */
+/* Has the statement time left for estimates?  The budget covers all its tables, and is reset for a new statement. */
 static bool
-has_time(HtableTableSizes *sizes)
+has_planning_time(SizingState *sizes)
 {
 	if (sizes->statement != GetCurrentStatementStartTimestamp())
 	{
 		sizes->statement = GetCurrentStatementStartTimestamp();
-		sizes->spent = 0;
+		sizes->spent_ms = 0;
 		MemoryContextReset(sizes->outdated);
 	}
-	return sizes->spent < PATIENCE;
+	return sizes->spent_ms < PLANNING_BUDGET_MS;
 }
 
 static HtableTableSize *
-find_out(HtableConnection *connection, const HtableMapping *mapping)
+get_table_size(HtableConnection *connection, const HtableMapping *mapping)
 {
-	HtableTableSizes *sizes = sizes_of(connection);
+	SizingState *sizes = get_sizing_state(connection);
 	TableEntry *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, mapping->table_name, sizeof(TableEntry));
 	int64		now = htable_session_now(connection);
-	bool		alone = stands_alone(table, mapping, now);
+	bool		alone = gets_own_estimate(table, mapping, now);
 	SizeEntry  *entry = entry_of(connection, table, alone ? mapping->relid : InvalidOid,
 								 mapping->options->shape);
 	HtableMapping whole = *mapping;
@@ -303,9 +314,9 @@ find_out(HtableConnection *connection, const HtableMapping *mapping)
 		whole.key_prefix.len = 0;
 	if (now >= entry->until)
 	{
-		if (now < sizes->unreachable_until || !has_time(sizes))
+		if (now < sizes->unreachable_until || !has_planning_time(sizes))
 			return NULL;
-		ask(connection, table, entry, &whole);
+		refresh_entry(connection, table, entry, &whole);
 	}
 	return alone || entry->size == NULL ? entry->size
 		: htable_tablesize_below(entry->size, mapping->key_prefix);
@@ -323,7 +334,7 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 		return NULL;
 	connection = htable_session_acquire(mapping->serverid, userid);
 	htable_session_own(connection);
-	size = find_out(connection, mapping);
+	size = get_table_size(connection, mapping);
 	htable_session_release_owned(connection);
 	return size;
 }
@@ -339,7 +350,7 @@ htable_sizes_of_region(HtableConnection *connection, const char *table_name, con
 
 	request.start = ranges->ranges[0].lower;
 	request.stop = htable_ranges_end(ranges);
-	htable_session_hurry(connection, PATIENCE);
+	htable_session_hurry(connection, PLANNING_BUDGET_MS);
 	if (htable_session_now(connection) < table->until || (request.start.len == 0 && request.stop.len == 0))
 	{
 		status = ask_regions(connection, table, &err);
@@ -373,16 +384,15 @@ htable_sizes_forget(HtableConnection *connection, const char *table_name)
 }
 
 /*
- * Where the rows are among the others is not known.  When they are most of all,
- * what is known of the others says nothing of them: then a size is a number
- * only, and that of the whole HBase table, of which others want their part, is
- * asked for again.
+ * Adjusts a cached size by written rows, whose keys are unknown.  Once they are the majority, the old key distribution
+ * is meaningless and is dropped.  The estimate for the whole HBase table then expires, since foreign tables need its
+ * distribution to compute their shares.
  */
 static void
 add_rows(SizeEntry *entry, double rows)
 {
 	entry->size->keys = Max(entry->size->keys + rows, 0);
-	if (entry->size->keys <= 2 * entry->asked)
+	if (entry->size->keys <= 2 * entry->measured_rows)
 		return;
 	entry->size->nlandmarks = 0;
 	if (!OidIsValid(entry->relid))

@@ -1,6 +1,6 @@
 /*
  * spread.h
- *		Chooses the places at which ANALYZE reads rows.
+ *		Chooses the sample points: the row keys at which ANALYZE reads rows.
  */
 #ifndef HTABLE_SPREAD_H
 #define HTABLE_SPREAD_H
@@ -9,26 +9,28 @@
 
 #include "common/pg_prng.h"
 
-/* This is a region, or a run of regions. */
+/* The key range of a region, or of several adjacent regions. */
 typedef struct HtableSpan
 {
 	rc_range	range;
 	double		bytes;
-	HtableBytes first;			/* This and the next are keys that exist. */
-	HtableBytes last;
+	HtableBytes first;			/* First existing row key in the span. */
+	HtableBytes last;			/* Last existing row key in the span. */
 } HtableSpan;
 
-/* This reaches from one place that was looked at to the next in the same span. */
+/* The keys from one sample point to the next in the same span. */
 typedef struct HtableSegment
 {
 	int			span;
-	HtableBytes lower;			/* This is the place. */
-	int			n;				/* So many rows were read there; fewer than a cluster are all of the segment. */
+	HtableBytes lower;			/* The sample point at which the segment begins. */
+	/* Rows read at `lower`; if fewer than HtableSpread.cluster, the segment has no others. */
+	int			n;
 	HtableBytes first;
 	HtableBytes last;
 	double		weight;
 } HtableSegment;
 
+/* A sample point, and the index of the segment that contains it. */
 typedef struct HtablePlace
 {
 	HtableBytes key;
@@ -37,30 +39,30 @@ typedef struct HtablePlace
 
 typedef struct HtableSpread
 {
-	/* The owner sets these. */
+	/* Fields set by the caller. */
 	HtableConnection *connection;
 	const char *table_name;
-	const rc_read *read;		/* It asks for all that is wanted, without ranges and limit. */
+	const rc_read *read;		/* Template for all reads, without ranges and limit. */
 	rc_scanner_stats *stats;
-	double		budget;			/* So many bytes may be read. */
-	pg_prng_state *random;		/* NULL for the session's generator */
+	double		budget;			/* Maximum number of bytes to read. */
+	pg_prng_state *random;		/* Random number generator; NULL for the session's. */
 
-	/* htable_spread_look finds these. */
+	/* Results of htable_spread_look. */
 	bool		crowded;		/* Rows are closer to each other than to random keys. */
-	double		rows;			/* There seem to be so many. */
-	double		missing;		/* This part of the spans is left out, because their servers were skipped. */
+	double		rows;			/* Estimated number of rows. */
+	double		missing;		/* Fraction of the spans that is left out, because their servers were skipped. */
 	double		sampled_rows;
 	double		sampled_bytes;
 
-	/* These belong to spread.c. */
-	int			cluster;
+	/* Fields private to spread.c. */
+	int			cluster;		/* Number of consecutive rows that are read at each sample point. */
 	HtableKeySpace *space;
 	HtableSpan *spans;
 	int			nspans;
 	HtableSegment *segments;
 	int			nsegments;
-	double		weight;			/* This is the sum over all segments. */
-	HtableSegment *found;		/* These are of the current round. */
+	double		weight;			/* Sum of the weights of all segments. */
+	HtableSegment *found;		/* The new segments of the current round of probes. */
 } HtableSpread;
 
 extern void htable_spread_look(HtableSpread *spread, const HtableMapping *mapping,
@@ -69,10 +71,10 @@ extern rc_range *htable_spread_ranges(HtableSpread *spread, int wanted, int *n);
 
 /* ---- composite_sample.c ---- */
 
-/* Replaces ranges of htable_spread_ranges by at most as many single keys near their beginnings, in order. */
+/* Replaces *n ranges from htable_spread_ranges by at most *n single keys near their beginnings, in key order. */
 extern rc_range *htable_composite_sample_keys(const HtableSpread *spread, rc_range *ranges, int *n);
 
-/* Returns the bytes that this reads for each range. */
+/* Returns the bytes that htable_composite_sample_keys reads for each range. */
 extern double htable_composite_sample_bytes(const HtableSpread *spread);
 
 #endif							/* HTABLE_SPREAD_H */

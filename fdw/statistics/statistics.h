@@ -2,8 +2,8 @@
  * statistics.h
  *		Learns the sizes of tables and the distribution of their keys, and runs ANALYZE.
  *
- * As few questions to region servers as will do give numbers for the planner, and samples for PostgreSQL.
- * sizes.c remembers what tablesize.c finds out.  Read these two first, then analyze.c.
+ * Estimates for the planner and samples for ANALYZE take as few requests to region servers as possible.  sizes.c caches
+ * the estimates that tablesize.c makes.  Read these two first, then analyze.c.
  */
 #ifndef HTABLE_STATISTICS_H
 #define HTABLE_STATISTICS_H
@@ -12,74 +12,79 @@
 #include "fdw/scan/scan.h"
 #include "fdw/source/unplanned.h"
 
-/* HBase stores about so many bytes with each value, for lengths, family, qualifier and timestamp. */
+/* Approximate bytes that HBase stores with each value, for lengths, family, qualifier and timestamp. */
 #define HTABLE_CELL_OVERHEAD_BYTES 40
 
 /* ---- probe.c: sizes of regions, and a few rows of many ranges ---- */
 
-/* A region's size is told by its server, or guessed from the other regions.  In a sample it stands for several. */
+/*
+ * A region and its size, as reported by its server or guessed from other regions.  In a sample of regions, one entry
+ * represents several.
+ */
 typedef struct HtableRegion
 {
-	HtableBytes start;			/* It is inclusive, and empty in the first region. */
-	HtableBytes end;			/* It is exclusive, and empty in the last. */
-	double		least;			/* Its bytes lie between this and the next. */
-	double		most;
-	double		bytes;			/* This is the guess in between. */
+	HtableBytes start;			/* Inclusive start key; empty in the first region. */
+	HtableBytes end;			/* Exclusive end key; empty in the last region. */
+	double		least;			/* Lower bound of the size in bytes. */
+	double		most;			/* Upper bound of the size in bytes. */
+	double		bytes;			/* Estimated size, between the bounds. */
 } HtableRegion;
 
 typedef struct HtableRegionSizes
 {
-	HtableRegion *regions;		/* They are in key order, without a gap. */
+	HtableRegion *regions;		/* Regions in key order, without gaps. */
 	int			n;
-	int			listed;			/* So many of the first are single regions. */
-	double		largest;		/* A single region has at most so many bytes. */
-	double		servers;		/* They are on about so many. */
+	int			listed;			/* Number of leading entries that are single regions; the rest are a sample. */
+	double		largest;		/* Upper bound of the size of a single region, in bytes. */
+	double		servers;		/* Estimated number of region servers that host the regions. */
 } HtableRegionSizes;
 
-/* ANALYZE may do without a server that does not answer if a table is on at least so many. */
+/* Minimum number of a table's region servers at which ANALYZE may skip an unresponsive one. */
 #define HTABLE_MANY_SERVERS		4
 
-/* Finds the regions that a request names, palloc'd.  After an error, `listed` is 0 if hbase:meta has named none. */
+/*
+ * Finds the regions that a request names, and their sizes; the array is palloc'd.  After an error, `listed` is 0 if
+ * hbase:meta has returned no region.
+ */
 extern rc_status htable_probe_regions(HtableConnection *connection, const rc_sizing_request *request,
 									  HtableRegionSizes *regions, rc_error *err);
 
 /* Restricts a request to the keys of a foreign table. */
 extern void htable_probe_own_keys(const HtableMapping *mapping, rc_sizing_request *request);
 
-/*
- * Finds the regions for ANALYZE, which waits so many ms for a server that it can do without.  Without an answer
- * the result is one region of no size.  It raises for a missing or disabled table.
- */
+/* How long ANALYZE waits for a server that it can do without, in ms. */
 #define HTABLE_ANALYZE_PATIENCE	3000
 
+/*
+ * Finds the regions for ANALYZE.  Without an answer the result is one region of size 0.  Raises an error for a missing
+ * or disabled table.
+ */
 extern HtableRegionSizes htable_probe_regions_or_all(HtableConnection *connection, const HtableMapping *mapping);
 
-/* Takes a row of the range at this place in read->ranges.  It returns false if no more rows are wanted. */
+/* Callback for a row of read->ranges[range].  Returns false if no more rows are wanted. */
 typedef bool (*HtableProbeRow) (void *arg, size_t range, const rc_row *row);
 
-/*
- * Reads the first (or last) rows of each range, as rc_probes does, and adds to
- * *stats.
- */
+/* Passes the first (or last) rows of each range to `take`, as rc_probes reads them, and adds to *stats. */
 extern rc_status htable_probe_rows(HtableConnection *connection, const rc_read *read,
 								   HtableProbeRow take, void *arg, rc_scanner_stats *stats,
 								   rc_error *err);
 
 /* These return a row's bytes as HBase stores them, and its SQL rows in the mapping's shape. */
 extern double htable_probe_bytes(const rc_row *row);
+/* Returns the number of SQL rows that an HBase row yields in the mapping's shape. */
 extern int	htable_probe_sql_rows(const HtableMapping *mapping, const rc_row *row);
 
-/* Finds the keys of the foreign table inside a region.  It returns false if there are none. */
+/* Sets *range to the foreign table's key range within a region.  Returns false if it is empty. */
 extern bool htable_probe_range(const HtableMapping *mapping, const HtableRegion *region,
 							   rc_range *range);
 
-/* Cuts regions where buckets of salted keys begin, if they do not begin there themselves. */
+/* Splits the *n regions at the boundaries of salt buckets that lie inside them. */
 extern HtableRegion *htable_probe_cut_buckets(const HtableMapping *mapping,
 											  const HtableRegion *regions, int *n);
 
 /* ---- tablesize.c: sizes of tables that were never analyzed ---- */
 
-/* So many rows of HBase have keys below this one. */
+/* A point of a table's key distribution: `rows` HBase rows have keys below `key`. */
 typedef struct HtableLandmark
 {
 	HtableBytes key;
@@ -88,78 +93,88 @@ typedef struct HtableLandmark
 
 typedef struct HtableTableSize
 {
-	double		keys;			/* The table has so many HBase rows. */
-	double		sql_rows;		/* Each of them gives so many SQL rows. */
-	double		bytes;			/* Each has so many bytes. */
-	int			nlandmarks;		/* There are at least 2, or none if there are no rows or their keys are unknown. */
-	HtableLandmark *landmarks;	/* They are in key order, from the first key to the last. */
+	double		keys;			/* Number of HBase rows in the table. */
+	double		sql_rows;		/* Average number of SQL rows for each HBase row. */
+	double		bytes;			/* Average size of an HBase row. */
+	int			nlandmarks;		/* At least 2; 0 if there are no rows or their keys are unknown. */
+	HtableLandmark *landmarks;	/* The key distribution, in order from the first key to the last. */
 	HtableKeySpace *space;
 } HtableTableSize;
 
 /*
- * Asks HBase for the size of a foreign table; `regions` are those of its HBase
- * table.  A server that it can do without is waited for so many ms.  *size is made in the current memory context.
+ * Estimates the size of a foreign table by probing HBase; `regions` are those of its HBase table.  Waits timeout_ms for
+ * a server that the estimate can do without.  *size is allocated in the current memory context.
  */
 extern rc_status htable_tablesize_ask(HtableConnection *connection, const HtableMapping *mapping,
-									  const HtableRegionSizes *regions, int patience,
+									  const HtableRegionSizes *regions, int timeout_ms,
 									  HtableTableSize **size, rc_error *err);
 
-/* Returns the size of the rows whose keys have the prefix.  It shares memory with the other. */
+/* Returns the size of the rows whose keys have the prefix.  The result shares memory with `size`. */
 extern HtableTableSize *htable_tablesize_below(const HtableTableSize *size, HtableBytes prefix);
 
-/* Makes a size of keys, in any order, that have the same number of rows between them. */
+/* Builds a size estimate from n unsorted keys that have equal numbers of rows between them. */
 extern HtableTableSize *htable_tablesize_of_keys(HtableBytes *keys, int n, double rows);
 
-/* Returns the part of the table's `total` rows whose keys are in the ranges, from 0 to 1. */
+/* Returns the fraction of the table's `total` rows whose keys are in the ranges, from 0 to 1. */
 extern double htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges, double total);
 
 /* ---- shared_size.c: sizes that sessions share ---- */
 
-/* This is one question for a size.  It begins with the connection, and zeros. */
+/* State of one lookup of a shared table size.  The caller sets `connection`, and zeroes the rest. */
 typedef struct HtableSharedSize
 {
 	HtableConnection *connection;
-	char	   *common_key;		/* Other sessions wait for this one to publish under it, unless it is NULL. */
-	char	   *user_key;
-	bool		claims_user_key;
+	char	   *common_key;		/* Key of the entry for all users if this session has claimed it; else NULL. */
+	char	   *user_key;		/* Key of the entry for this session's HBase user and login, or NULL. */
+	bool		claims_user_key;	/* Other sessions wait for this one to publish under user_key. */
 } HtableSharedSize;
 
 /*
- * Returns the size that another session has found and the time until which it is valid, after waiting at
- * most so many ms.  After NULL the caller asks HBase, and then calls one of the next two.  The relid is invalid for
- * the whole HBase table.
+ * Returns the size that another session has published, and its expiry time in *until, after waiting at most timeout_ms.
+ * If the result is NULL, the caller must ask HBase and then call htable_shared_size_give or htable_shared_size_give_up.
+ * `relid` is InvalidOid for the whole HBase table.
  */
 extern HtableTableSize *htable_shared_size_take(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid,
-												int patience, int64 *until);
+												int timeout_ms, int64 *until);
 
-/* Publishes a size, or NULL if there is none, and returns it as the others will see it.  It may ask the master. */
+/* Publishes a size, or NULL if none was found, and returns it as other sessions will see it.  May ask the master. */
 extern HtableTableSize *htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is_large,
-												int patience, int64 until);
-
-/* Lets another session ask, unless a size was published.  It raises nothing. */
-extern void htable_shared_size_give_up(HtableSharedSize *shared);
-
-/* Drops the shared sizes of an HBase table that so many rows more or fewer make wrong, with infinity all.  It raises nothing. */
-extern void htable_shared_size_change(HtableConnection *connection, const char *table_name, double rows);
-
-/* ---- sizes.c: what a session remembers of them ---- */
+												int timeout_ms, int64 until);
 
 /*
- * Returns the size of a foreign table, for which HBase is asked at most once a minute, or NULL if it does not
- * tell in time.  The result lives as long as the statement.
+ * Releases this session's claims, if it has not published a size, so that another session can ask HBase.  Raises no
+ * error.
+ */
+extern void htable_shared_size_give_up(HtableSharedSize *shared);
+
+/*
+ * Drops the shared sizes of an HBase table that a change by `rows` rows makes outdated; infinity drops all.  Raises no
+ * error.
+ */
+extern void htable_shared_size_change(HtableConnection *connection, const char *table_name, double rows);
+
+/* ---- sizes.c: the session's cache of table sizes ---- */
+
+/*
+ * Returns the size of a foreign table, or NULL if HBase does not answer in time.  HBase is asked at most once a minute.
+ * The result lives as long as the statement.
  */
 extern HtableTableSize *htable_sizes_get(const HtableMapping *mapping, Oid userid);
 
-/* Returns likewise the most bytes that a region of these ranges of an HBase table has, or 0.  There must be a range. */
-extern double htable_sizes_of_region(HtableConnection *connection, const char *table_name, const HtableRangeSet *ranges);
+/*
+ * Returns the size in bytes of the largest region in these ranges of an HBase table, or 0 if it is unknown.  `ranges`
+ * must not be empty.
+ */
+extern double htable_sizes_of_region(HtableConnection *connection, const char *table_name,
+									 const HtableRangeSet *ranges);
 
-/* Notes that the size of this HBase table is no longer what is known of it.  It raises nothing. */
+/* Invalidates the cached and shared sizes of an HBase table.  Raises no error. */
 extern void htable_sizes_forget(HtableConnection *connection, const char *table_name);
 
-/* Notes that the foreign table has so many rows more, or less. */
+/* Adds `rows`, which may be negative, to the cached row count of a foreign table. */
 extern void htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid, double rows);
 
-/* ---- filestats.c: sources with an index, whose errors are raised ---- */
+/* ---- filestats.c: sources with file indexes; these functions raise their errors ---- */
 
 /* Works as htable_probe_rows does, but on one range at a time. */
 extern void htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
@@ -170,11 +185,12 @@ extern void htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void
 
 /* These return what htable_sizes_get does, in the current memory context, and the bytes of a foreign table. */
 extern HtableTableSize *htable_files_size(const HtableMapping *mapping, Oid userid);
+/* Returns the estimated size of a foreign table in bytes. */
 extern double htable_files_bytes(HtableConnection *connection, const HtableMapping *mapping);
 
 /*
- * Gives rows of about so many bytes to `take`, which returns the number of SQL rows of each.  They are all
- * rows, or blocks at equal distances.  It returns how many SQL rows the foreign table has.
+ * Passes about `budget` bytes of rows to `take`, which returns the number of SQL rows of each.  The sample is the whole
+ * table or evenly spaced blocks.  Returns the estimated number of SQL rows of the foreign table.
  */
 extern double htable_files_sample(HtableUnplanned *table, double budget, int (*take) (void *arg, const rc_row *row),
 								  void *arg);
@@ -184,12 +200,12 @@ extern double htable_files_sample(HtableUnplanned *table, double budget, int (*t
 /* Returns the changes that a scan of the foreign table would see, or NULL if there are none. */
 extern HtablePending *htable_changed_find(const HtableMapping *mapping);
 
-/* Takes a row.  It returns false if no more are wanted. */
+/* Callback for a changed row.  Returns false if no more rows are wanted. */
 typedef bool (*HtableChangedRow) (void *arg, const rc_row *row);
 
 /*
- * Chooses each changed row of the foreign table with a chance, and gives it to `take` as the transaction sees
- * it, unless it is deleted.  Returns the number of rows that were chosen.
+ * Chooses each changed row of the foreign table with probability `chance`, and passes it to `take` as the transaction
+ * sees it, unless it is deleted.  Returns the number of rows chosen.
  */
 extern double htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chance, HtableChangedRow take,
 								  void *arg);
@@ -200,12 +216,12 @@ extern double htable_changed_count(const HtableMapping *mapping, HtablePending *
 /* Returns about how many bytes the inserted rows will take in HBase. */
 extern double htable_changed_bytes(const HtableMapping *mapping);
 
-/* Returns the rows that the transaction has inserted, less those that it has deleted or that reltuples includes. */
+/* Returns the transaction's net number of inserted rows, without those that reltuples already includes. */
 extern double htable_changed_rows(const HtableMapping *mapping, double reltuples);
 
 /* ---- audit.c and check.c ---- */
 
-/* May a query rely on each row having the cell of row_marker? */
+/* May a query rely on each row having the cell that the option row_marker names? */
 extern bool htable_marker_is_trusted(const HtableMapping *mapping);
 
 /* Opens the argument of an SQL function, which must be a foreign table over HBase.  Errors: 42P01, 42809. */
