@@ -1,6 +1,7 @@
 /*
  * decoder.c
- *		Chooses the columns to decode, hands each row to its shape, and says where a value was bad.
+ *		Chooses the columns to decode, passes each row to the code for its shape, and adds context to errors about bad
+ *		values.
  */
 #include "shape_row.h"
 
@@ -18,8 +19,8 @@ compare_wanted(const void *a, const void *b)
 }
 
 /*
- * No condition holds for a part that does not decode, so these must be looked
- * at; and a bad key is left out whether or not the query looks at it.
+ * Key parts with conditions must be decoded, since no condition is true of a malformed part.  If on_bad_key skips rows,
+ * all parts must be, since a bad key is skipped whether or not the query uses it.
  */
 Bitmapset *
 htable_decoder_checked_parts(const HtableMapping *mapping, List *key_conds)
@@ -30,7 +31,7 @@ htable_decoder_checked_parts(const HtableMapping *mapping, List *key_conds)
 }
 
 static void
-want_cell(HtableDecoder *decoder, HtableColumn *column, int index)
+add_wanted_cell(HtableDecoder *decoder, HtableColumn *column, int index)
 {
 	HtableWanted *wanted = &decoder->wanted[decoder->nwanted++];
 	size_t		family = column->family.len;
@@ -48,9 +49,8 @@ want_cell(HtableDecoder *decoder, HtableColumn *column, int index)
 }
 
 /*
- * The cells to decode.  Shape versions looks for every declared cell, since a
- * timestamp counts whichever of them has it; those the query does not want are
- * found but not decoded (index -1).
+ * Shape versions looks for every declared cell, since a timestamp in any of them yields a row.  Cells that the query
+ * does not use are located but not decoded (index -1).
  */
 HtableDecoder *
 htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
@@ -88,12 +88,13 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 				decoder->maps[decoder->nmaps++] = (HtableWanted) {.column = column, .index = i};
 		}
 		else if (wanted || mapping->options->shape == HTABLE_SHAPE_VERSIONS)
-			want_cell(decoder, column, wanted ? i : -1);
+			add_wanted_cell(decoder, column, wanted ? i : -1);
 	}
 	if (mapping->options->shape != HTABLE_SHAPE_CELLS)
 		qsort(decoder->wanted, decoder->nwanted, sizeof(HtableWanted), compare_wanted);
 	for (int i = 0; i < decoder->nwanted; i++)
-		decoder->wanted[i].is_shared = i + 1 < decoder->nwanted && compare_wanted(&decoder->wanted[i], &decoder->wanted[i + 1]) == 0;
+		decoder->wanted[i].is_shared = i + 1 < decoder->nwanted &&
+			compare_wanted(&decoder->wanted[i], &decoder->wanted[i + 1]) == 0;
 	decoder->unreadable = htable_unreadable_columns(mapping);
 	decoder->withholds_key = decoder->unreadable != NULL && !htable_may_read_key(mapping);
 	return decoder;
@@ -124,7 +125,7 @@ htable_decoder_report(HtableDecoder *decoder)
 
 /* Adds the CONTEXT to errors that are raised while a row is decoded. */
 static void
-decode_context(void *arg)
+decode_error_context(void *arg)
 {
 	HtableDecoder *decoder = arg;
 	StringInfoData key;
@@ -145,7 +146,8 @@ decode_context(void *arg)
 		errcontext("column \"%s\" of foreign table \"%s\", row key \"%s\"%s",
 				   decoder->decoding->name, decoder->mapping->relname, key.data, htable_key_literal(bytes));
 	else
-		errcontext("foreign table \"%s\", row key \"%s\"%s", decoder->mapping->relname, key.data, htable_key_literal(bytes));
+		errcontext("foreign table \"%s\", row key \"%s\"%s", decoder->mapping->relname, key.data,
+				   htable_key_literal(bytes));
 	htable_hint_at_declaration(decoder);
 }
 
@@ -172,7 +174,7 @@ withhold_value(const HtableDecoder *decoder)
 }
 
 static inline bool
-decode(HtableDecoder *decoder, TupleTableSlot *slot)
+decode_by_shape(HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	if (unlikely(decoder->row == &decoder->key_only))
 	{
@@ -194,7 +196,7 @@ decode_unreadable(HtableDecoder *decoder, TupleTableSlot *slot)
 
 	PG_TRY();
 	{
-		found = decode(decoder, slot);
+		found = decode_by_shape(decoder, slot);
 	}
 	PG_CATCH();
 	{
@@ -209,7 +211,7 @@ decode_unreadable(HtableDecoder *decoder, TupleTableSlot *slot)
 bool
 htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
 {
-	ErrorContextCallback callback = {error_context_stack, decode_context, decoder};
+	ErrorContextCallback callback = {error_context_stack, decode_error_context, decoder};
 	bool		found;
 
 	if (!decoder->has_more)
@@ -217,14 +219,16 @@ htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
 	decoder->has_more = false;
 	ExecClearTuple(slot);
 	error_context_stack = &callback;
-	found = likely(decoder->unreadable == NULL) ? decode(decoder, slot) : decode_unreadable(decoder, slot);
+	found = likely(decoder->unreadable == NULL) ? decode_by_shape(decoder, slot) : decode_unreadable(decoder, slot);
 	error_context_stack = callback.previous;
 	if (found)
 		ExecStoreVirtualTuple(slot);
 	return found;
 }
 
-/* Returns the row without the cells of earlier rows that have expired by the option row_ttl. */
+/*
+ * Returns the row without the cells left over from an earlier row with this key that has expired by the option row_ttl.
+ */
 static pg_noinline const rc_row *
 live_row(HtableDecoder *decoder, const rc_row *row)
 {
@@ -245,7 +249,7 @@ live_row(HtableDecoder *decoder, const rc_row *row)
 		const rc_cell *cell = &row->cells[i];
 		const rc_cell *last = live->ncells > 0 ? &decoder->live_cells[live->ncells - 1] : NULL;
 
-		/* of overwritten versions only those of the marker have come */
+		/* Keep only the newest version of each column; older ones were read only for the row marker. */
 		if ((int64) cell->timestamp >= decoder->live_since &&
 			(last == NULL || !rc_bytes_equal(cell->qualifier, last->qualifier) ||
 			 !rc_bytes_equal(cell->family, last->family)))
@@ -257,7 +261,8 @@ live_row(HtableDecoder *decoder, const rc_row *row)
 void
 htable_decoder_load(HtableDecoder *decoder, const rc_row *row)
 {
-	htable_decoder_load_live(decoder, likely(decoder->mapping->row_ttl == 0) || row->ncells == 0 ? row : live_row(decoder, row));
+	htable_decoder_load_live(decoder,
+							 likely(decoder->mapping->row_ttl == 0) || row->ncells == 0 ? row : live_row(decoder, row));
 }
 
 void

@@ -10,48 +10,56 @@
 #include "storage/itemptr.h"
 
 /*
- * An UPDATE or DELETE must know more of a row than SQL shows: its key as it is in HBase, and the timestamps
- * and bytes of some cells.  The scan puts these here, and the row carries its place in the junk column ctid.
- * What exceeds work_mem goes to a temporary file.  The end of the scan closes it, since core ends the writing
- * node before that.
+ * An UPDATE or DELETE must know more of a row than SQL shows: its row key in HBase, and the timestamps and bytes of
+ * some cells.  The scan saves them in a row store, and the junk column ctid carries the row's offset in that store.
+ * Data beyond work_mem goes to a temporary file.  The end of the scan closes the file, since PostgreSQL ends the
+ * writing node before the scan.
  */
 typedef struct HtableRowStore HtableRowStore;
 
+/* Exclusive upper bound of the offsets in a row store, which must fit into a ctid. */
 #define HTABLE_PLACES	(UINT64CONST(1) << 47)
 
 typedef struct HtableStoredRow
 {
 	rc_bytes	key;
-	int64		others;			/* This is the newest time of the cells that the statement does not write, or -1. */
-	int64		since;			/* Older cells belong to an expired row; 0 means that there are none. */
-	rc_cell    *cells;			/* One of type RC_CELL_DELETE_FAMILY stands for a time of a family's cells. */
+	int64		others;			/* Newest timestamp of the cells that the statement does not write, or -1. */
+	int64		since;			/* Cells before this timestamp belong to an expired row; 0 if there are none. */
+	/* A cell of type RC_CELL_DELETE_FAMILY only records a timestamp of its family's cells. */
+	rc_cell    *cells;
 	int			ncells;
-	int			nputs;			/* So many cells of HBase come first, in its order. */
+	int			nputs;			/* Number of leading entries of `cells` that are real cells, in HBase's order. */
 } HtableStoredRow;
 
-/* Returns the store of a range table entry in the query that `owner` belongs to.  Without `make` it may be NULL. */
+/*
+ * Returns the store of a range table entry in the query that `owner` belongs to.  If there is none, creates it with
+ * `make`, and otherwise returns NULL.
+ */
 extern HtableRowStore *htable_rowstore_find(MemoryContext owner, Index rti, bool make);
 
-/* Closes the file of a store, which may be NULL.  Nothing may be asked of it afterwards. */
+/* Closes the file of a store, which may be NULL.  The store must not be used afterwards. */
 extern void htable_rowstore_end(HtableRowStore *store);
 
-/* Says that no place so far is needed any more, so that later rows take their memory. */
+/* Declares that the rows stored so far are no longer needed, so that later rows can reuse their memory. */
 extern void htable_rowstore_reuse(HtableRowStore *store);
 
-/* These begin a row, add its cells, and return its place.  A value whose data is NULL is not stored. */
+/*
+ * To store a row, call begin, add for each cell, and finish, which returns the row's ctid.  A value whose data is NULL
+ * is not stored.
+ */
 extern void htable_rowstore_begin(HtableRowStore *store, rc_bytes key);
 extern void htable_rowstore_add(HtableRowStore *store, rc_bytes family, rc_bytes qualifier,
 								uint64 timestamp, uint8 type, rc_bytes value);
 extern ItemPointerData htable_rowstore_finish(HtableRowStore *store, int64 others, int64 since);
 
-/* Returns the row at a place, in the current memory context. */
-extern HtableStoredRow htable_rowstore_get(HtableRowStore *store, const ItemPointerData *place);
+/* Returns the stored row with this ctid, in the current memory context. */
+extern HtableStoredRow htable_rowstore_get(HtableRowStore *store, const ItemPointerData *tid);
 
 /*
- * Did the row come before, from whichever place?  If not, it has come now.  With `by_key` one key is one row;
- * otherwise several parts of a row have the same key.
+ * Marks the row as seen, and returns true if it was seen before, under any ctid.  With `by_key`, the row key identifies
+ * a row; otherwise several SQL rows may have the same row key.
  */
-extern bool htable_rowstore_came_before(HtableRowStore *store, const ItemPointerData *place,
+extern bool htable_rowstore_came_before(HtableRowStore *store, const ItemPointerData *tid,
 										bool by_key);
 
 /* Returns the stored cell of a column, or NULL. */

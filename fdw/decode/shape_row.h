@@ -1,13 +1,17 @@
 /*
  * shape_row.h
- *		The three shapes, which make SQL rows of the decoder's current row, and what they share.
+ *		The three shapes (row, versions, cells), which turn the decoder's current row into SQL rows, and their shared
+ *		helpers.
  */
 #ifndef HTABLE_SHAPE_ROW_H
 #define HTABLE_SHAPE_ROW_H
 
 #include "decoder.h"
 
-/* These fill the slot's values.  They return false if there is no further SQL row, or if on_bad_key leaves it out. */
+/*
+ * Fill the slot's values, one function for each shape.  They return false if there is no further SQL row, or if
+ * on_bad_key skips the row.
+ */
 extern bool htable_shape_row_store(HtableDecoder *decoder, TupleTableSlot *slot);
 extern bool htable_shape_versions_store(HtableDecoder *decoder, TupleTableSlot *slot);
 extern bool htable_shape_cells_store(HtableDecoder *decoder, TupleTableSlot *slot);
@@ -37,7 +41,10 @@ htable_cell_is(const rc_cell *cell, const HtableWanted *wanted)
 	return cell->family.len == wanted->family_len && rc_bytes_equal(name, wanted->name);
 }
 
-/* Returns the first place in decoder->wanted whose column has the cell, or -1.  It tries `guess` first. */
+/*
+ * Returns the first index in decoder->wanted of a column that is mapped to the cell, or -1.  Tries the index `guess`
+ * first.
+ */
 static inline int
 htable_shape_find(const HtableDecoder *decoder, const rc_cell *cell, int guess)
 {

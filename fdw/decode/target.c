@@ -1,7 +1,7 @@
 /*
  * target.c
- *		What is kept of the rows that an UPDATE or DELETE changes, cell by cell: those
- *		that are compared when the row is changed, and those that are written.
+ *		Lists the cells to save for each row that an UPDATE or DELETE changes: those that the write's condition
+ *		compares, and those that it writes.
  */
 #include "target.h"
 
@@ -14,9 +14,9 @@ compare_cells(const void *a, const void *b)
 	return htable_name_compare(x->family, x->qualifier, y->family, y->qualifier);
 }
 
-/* Columns that show one cell become one. */
+/* Sorts the target's cells, and merges the entries of columns that are mapped to the same cell. */
 static void
-join_cells(HtableTargetRel *target)
+merge_duplicate_cells(HtableTargetRel *target)
 {
 	int			kept = 0;
 
@@ -38,9 +38,12 @@ join_cells(HtableTargetRel *target)
 	target->ncells = kept;
 }
 
-/* Members of a map that are compared like columns of their own. */
+/*
+ * Adds the members of a map that are compared individually, instead of the whole map.  `use` lists the map's attnum and
+ * their names.
+ */
 static void
-add_members(HtableTargetRel *target, const HtableMapping *mapping, List *use)
+add_map_members(HtableTargetRel *target, const HtableMapping *mapping, List *use)
 {
 	HtableColumn *map = mapping->columns[intVal(linitial(use)) - 1];
 
@@ -63,7 +66,8 @@ add_column(HtableTargetRel *target, const HtableColumn *column)
 
 	if (!cell.compared && !cell.written)
 		return;
-	cell.keeps_spelling = cell.written && column->kind == HTABLE_COLUMN_CELL && (!column->codec->canonical || column->codec->null_form.len > 0);
+	cell.keeps_spelling = cell.written && column->kind == HTABLE_COLUMN_CELL &&
+		(!column->codec->canonical || column->codec->null_form.len > 0);
 	if (column->kind == HTABLE_COLUMN_CELL)
 		target->cells[target->ncells++] = cell;
 	else if (column->kind == HTABLE_COLUMN_MAP)
@@ -77,7 +81,7 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 {
 	HtableTargetRel *target = palloc0(sizeof(HtableTargetRel));
 	List	   *members = lfourth(planned);
-	int			most = mapping->natts + 1;
+	int			capacity = mapping->natts + 1;
 	ListCell   *lc;
 
 	target->operation = intVal(linitial(planned));
@@ -86,11 +90,11 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 	foreach(lc, (List *) lthird(planned))
 		target->written = bms_add_member(target->written, lfirst_int(lc));
 	foreach(lc, members)
-		most += list_length(lfirst(lc));
-	target->cells = palloc(sizeof(HtableTargetCell) * most);
+		capacity += list_length(lfirst(lc));
+	target->cells = palloc(sizeof(HtableTargetCell) * capacity);
 	target->maps = palloc(sizeof(HtableTargetCell) * (mapping->natts + 1));
 	foreach(lc, members)
-		add_members(target, mapping, lfirst(lc));
+		add_map_members(target, mapping, lfirst(lc));
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		if (mapping->columns[i] != NULL)
@@ -101,6 +105,6 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 		{
 			mapping->marker_family, mapping->marker_qualifier, NULL, false, true
 		};
-	join_cells(target);
+	merge_duplicate_cells(target);
 	return target;
 }

@@ -1,6 +1,6 @@
 /*
  * target.h
- *		Says what a statement must know of each row that it changes, and stores that during the scan.
+ *		Describes the cells that a statement needs of each row that it changes, and stores them during the scan.
  */
 #ifndef HTABLE_TARGET_H
 #define HTABLE_TARGET_H
@@ -9,36 +9,37 @@
 
 /* ---- target.c: what an UPDATE or DELETE needs of its rows ---- */
 
-/* Something is stored of this cell. */
+/* A cell whose value or timestamp is saved for each row that the statement changes. */
 typedef struct HtableTargetCell
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	const HtableColumn *column; /* It is NULL for the row marker. */
-	bool		compared;		/* Its bytes must be as they were read. */
-	bool		written;		/* Its timestamp decides on that of the new cell. */
-	bool		keeps_spelling; /* Its bytes stay if the same value is written, which could be encoded differently. */
+	const HtableColumn *column;	/* The mapped column; NULL for the row marker. */
+	bool		compared;		/* The write is conditional on the cell's value being unchanged. */
+	bool		written;		/* The statement may write the cell; the new timestamp depends on the old one. */
+	bool		keeps_spelling;	/* Writing an equal value keeps the stored bytes, which a new encoding could change. */
 } HtableTargetCell;
 
 typedef struct HtableTargetRel
 {
 	CmdType		operation;
-	Bitmapset  *compared;		/* Both sets have attribute numbers. */
-	Bitmapset  *written;		/* An UPDATE may write these columns. */
-	HtableTargetCell *cells;	/* They are sorted by family and qualifier, and each comes once. */
+	Bitmapset  *compared;		/* Attribute numbers of the columns that the write's condition compares. */
+	Bitmapset  *written;		/* Attribute numbers of the columns that an UPDATE may write. */
+	HtableTargetCell *cells;	/* Sorted by family and qualifier, without duplicates. */
 	int			ncells;
 	HtableTargetCell *maps;
 	int			nmaps;
 	bool		values;			/* In shape cells, the values are compared. */
 } HtableTargetRel;
 
-/* Makes it of the result of htable_target_plan, in the current memory context. */
+/* Builds an HtableTargetRel from the result of htable_target_plan, in the current memory context. */
 extern HtableTargetRel *htable_target_make(const HtableMapping *mapping, List *planned);
 
-/* ---- target_feed.c: rows of the scan into the store ---- */
+/* ---- target_feed.c: saves the rows of a scan in the row store ---- */
 
-/* The first stores the current row in shape row.  The others store what a slot shows of it in the other shapes. */
+/* Saves the decoder's current row in the row store, in shape row. */
 extern void htable_feed_row(const HtableDecoder *decoder, TupleTableSlot *slot);
+/* In the other shapes, begin, cell and finish save the cells that make up one SQL row. */
 extern void htable_feed_begin(const HtableDecoder *decoder);
 extern void htable_feed_cell(const HtableDecoder *decoder, const rc_cell *cell);
 extern void htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot);

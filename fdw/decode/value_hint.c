@@ -16,11 +16,16 @@ hint_at_type(const HtableColumn *column, rc_bytes value)
 	rc_bytes	scratch = value;
 	rc_value_class found = rc_classify(&scratch, 1, htable_text_bytes(column->name));
 
-	/* Nobody chooses the other encodings by mistake, and their errors say more. */
-	if (is_binary ? !has_wrong_length && !is_string : codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_HIVE)
+	/*
+	 * Hint only for binary and text encodings: nobody chooses the others by mistake, and their errors are more
+	 * specific.
+	 */
+	if (is_binary ? !has_wrong_length && !is_string :
+		codec->encoding != HTABLE_ENCODING_TEXT && codec->encoding != HTABLE_ENCODING_HIVE)
 		return;
 	if (column->kind != HTABLE_COLUMN_KEY && (value.len == 0 || rc_bytes_equal(value, htable_text_bytes("null"))))
-		errhint("If such a cell means NULL, add the option null '%s' to the column or table.", value.len == 0 ? "" : "null");
+		errhint("If such a cell means NULL, add the option null '%s' to the column or table.",
+				value.len == 0 ? "" : "null");
 	else if (found.form == RC_FORM_TEXT)
 	{
 		if (is_binary && !is_string)
@@ -28,7 +33,8 @@ hint_at_type(const HtableColumn *column, rc_bytes value)
 	}
 	else if (found.type != RC_VALUE_UNKNOWN)
 		errhint("The bytes look like type %s with encoding '%s'%s.", rc_class_sql_type(&found),
-				found.form == RC_FORM_BINARY ? "binary" : "ordered", found.form == RC_FORM_ORDERED_DESCENDING ? " and \"order\" 'desc'" : "");
+				found.form == RC_FORM_BINARY ? "binary" : "ordered",
+				found.form == RC_FORM_ORDERED_DESCENDING ? " and \"order\" 'desc'" : "");
 	else if (!is_binary && found.doubt != NULL)
 		errhint("The bytes are not text, and may need encoding 'binary'. htable_describe() suggests a type.");
 	else
@@ -40,13 +46,17 @@ htable_hint_at_declaration(const HtableDecoder *decoder)
 {
 	const HtableColumn *column = decoder->decoding;
 
-	/* A role that must not see the value learns nothing about it. */
+	/* Give no hint to a role that must not see the value. */
 	if (column == NULL || ERRCODE_TO_CATEGORY(geterrcode()) != ERRCODE_DATA_EXCEPTION ||
-		(column->kind == HTABLE_COLUMN_KEY ? decoder->withholds_key : bms_is_member(column->attnum, decoder->unreadable)))
+		(column->kind == HTABLE_COLUMN_KEY ? decoder->withholds_key :
+		 bms_is_member(column->attnum, decoder->unreadable)))
 		return;
 	if (column->kind == HTABLE_COLUMN_MAP)
-		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. Qualifiers that are not text need shape 'cells'.");
-	else if (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE || column->kind == HTABLE_COLUMN_QUALIFIER ||
-			 (column->kind == HTABLE_COLUMN_KEY && column == decoder->mapping->keys[decoder->mapping->nkeys - 1].column))
+		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. "
+				"Qualifiers that are not text need shape 'cells'.");
+	else if (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_VALUE ||
+			 column->kind == HTABLE_COLUMN_QUALIFIER ||
+			 (column->kind == HTABLE_COLUMN_KEY &&
+			  column == decoder->mapping->keys[decoder->mapping->nkeys - 1].column))
 		hint_at_type(column, decoder->decoded);
 }

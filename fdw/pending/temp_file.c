@@ -2,7 +2,7 @@
  * temp_file.c
  *		A temporary file that is appended to, and created only when its buffer overflows.
  *
- * Unlike a BufFile it stays usable after a failed write, can be cut in an abort, and can be read and closed
+ * Unlike a BufFile it stays usable after a failed write, can be truncated during an abort, and can be read and closed
  * without an ERROR.
  */
 #include "temp_file.h"
@@ -59,7 +59,7 @@ create_file(HtableTempFile *file)
 }
 
 static void
-store(HtableTempFile *file, const char *data, Size len)
+write_to_file(HtableTempFile *file, const char *data, Size len)
 {
 	if (file->file < 0)
 		create_file(file);
@@ -78,9 +78,9 @@ store(HtableTempFile *file, const char *data, Size len)
 }
 
 static void
-store_buffer(HtableTempFile *file)
+flush_buffer(HtableTempFile *file)
 {
-	store(file, file->buffer.data, file->buffer.len);
+	write_to_file(file, file->buffer.data, file->buffer.len);
 	resetStringInfo(&file->buffer);
 }
 
@@ -88,16 +88,16 @@ void
 htable_temp_spill(HtableTempFile *file)
 {
 	if ((Size) file->buffer.len >= file->buffer_size)
-		store_buffer(file);
+		flush_buffer(file);
 }
 
 void
 htable_temp_append(HtableTempFile *file, const void *data, Size len)
 {
 	if (unlikely(file->buffer.len + len >= file->buffer_size))
-		store_buffer(file);
+		flush_buffer(file);
 	if (len >= file->buffer_size)
-		store(file, data, len);
+		write_to_file(file, data, len);
 	else if (len > 0)
 		appendBinaryStringInfoNT(&file->buffer, data, (int) len);
 }
@@ -109,12 +109,14 @@ htable_temp_cut(HtableTempFile *file, uint64 length)
 	file->stored = Min(file->stored, length);
 	file->buffer.len = (int) (length - file->stored);
 	file->block_len = 0;
-	/* If this fails, the space only stays in use. */
+	/* If truncation fails, the only effect is that the disk space stays in use. */
 	if (file->file >= 0)
 		(void) FileTruncate(file->file, (off_t) file->stored, WAIT_EVENT_BUFFILE_TRUNCATE);
 }
 
-/* Reads some of the stored bytes from an offset on.  Returns their number, which is not positive after a failure. */
+/*
+ * Reads up to `len` bytes from the part that is on disk.  Returns their number, which is not positive after a failure.
+ */
 static int
 read_stored(HtableTempFile *file, uint64 offset, char *to, Size len)
 {
@@ -122,7 +124,8 @@ read_stored(HtableTempFile *file, uint64 offset, char *to, Size len)
 	int			n;
 
 	if (len >= BLCKSZ)
-		return FileRead(file->file, to, (int) Min(Min(len, left), MaxAllocSize), (off_t) offset, WAIT_EVENT_BUFFILE_READ);
+		return FileRead(file->file, to, (int) Min(Min(len, left), MaxAllocSize), (off_t) offset,
+						WAIT_EVENT_BUFFILE_READ);
 	if (offset < file->block_offset || offset >= file->block_offset + file->block_len)
 	{
 		n = FileRead(file->file, file->block, (int) Min(BLCKSZ, left), (off_t) offset, WAIT_EVENT_BUFFILE_READ);

@@ -14,7 +14,7 @@
 typedef struct HtableTempFile
 {
 	ResourceOwner owner;
-	File		file;			/* -1 until the buffer has been full once. */
+	File		file;			/* The temporary file; -1 until the buffer first overflows. */
 	uint64		stored;			/* Number of bytes in the file. */
 	StringInfoData buffer;		/* The bytes that follow those of the file. */
 	Size		buffer_size;	/* The buffer is written out before it reaches this number of bytes. */
@@ -29,26 +29,32 @@ typedef struct HtableTempFile
 /* Buffer size for the rows of a statement: work_mem, but well below the limit of a StringInfo. */
 #define HTABLE_TEMP_WORK_MEM	Min((Size) work_mem * 1024, (Size) 256 * 1024 * 1024)
 
-/* The struct lives in the current memory context.  The file is removed when it is closed, or when its owner aborts. */
+/*
+ * Creates an empty temporary file, with its struct in the current memory context.  The file is removed when it is
+ * closed, or when its resource owner aborts.
+ */
 extern HtableTempFile *htable_temp_open(ResourceOwner owner, Size buffer_size);
 extern void htable_temp_close(HtableTempFile *file);
 
-/* Removes the file, but leaves the memory to its context.  It may be called repeatedly. */
+/* Removes the file from disk, but does not free its memory.  May be called repeatedly. */
 extern void htable_temp_remove(HtableTempFile *file);
 
-/* After an error the bytes before these are intact. */
+/* Appends bytes.  If that raises an error, the earlier contents remain intact. */
 extern void htable_temp_append(HtableTempFile *file, const void *data, Size len);
 
 /* Writes the buffer out if it is full.  A caller that builds a record in the buffer itself calls this afterwards. */
 extern void htable_temp_spill(HtableTempFile *file);
 
-/* Removes the bytes behind a length.  This and the next raise no error. */
+/* Truncates the contents to `length` bytes.  Raises no error. */
 extern void htable_temp_cut(HtableTempFile *file, uint64 length);
 
-/* Returns false if the bytes cannot be read.  This is an rc_file_source, whose context is the file. */
+/*
+ * Reads bytes at an offset, and returns false instead of raising an error.  Usable as an rc_file_source, with the file
+ * as context.
+ */
 extern bool htable_temp_try_read(void *file, uint64_t offset, uint8_t *to, size_t len);
 
-/* Reads the bytes, or raises an error. */
+/* Reads `len` bytes at an offset, or raises an error. */
 extern void htable_temp_read(HtableTempFile *file, uint64 offset, void *to, Size len);
 
 static inline uint64
