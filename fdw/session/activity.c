@@ -1,11 +1,10 @@
 /*
  * activity.c
- *		What sessions do with each region server: calls, rows, bytes, waits, errors.
+ *		Statistics of the calls to each region server: calls, rows, bytes, waits, errors.
  *
- * The counters are in shared memory where there is some, else each session has its own.
- * A session finds a server's counters once and then adds to them without a lock.  The
- * hooks below come from within the client, so they must not raise: all that may is done
- * when a connection is made.
+ * The counters are in shared memory where that is available; otherwise each session has its own.  A session looks up a
+ * server's counters once, and then adds to them without a lock.  The hooks below are called from within the client, so
+ * they must not raise errors; everything that can fail is done when a connection is made.
  */
 #include "session.h"
 
@@ -21,24 +20,26 @@
 #include "utils/timestamp.h"
 #include "utils/tuplestore.h"
 
-/* Servers that are remembered: of all sessions, and of a session alone. */
-#define MAX_SHARED		2048
-#define MAX_OWN			100
+/* Maximum number of servers with statistics in shared memory. */
+#define MAX_SHARED_SERVERS	2048
 
-/* A session finds its servers in a hash table, which is at most half full. */
-#define KNOWN_SLOTS		(2 * MAX_SHARED)
+/* Maximum number of servers with statistics in a session that has no shared memory. */
+#define MAX_LOCAL_SERVERS	100
 
-/* After it has found no place for a server, a session does not look for one for so many ms. */
-#define FULL_TIME		10000
+/* Size of the session's hash table of servers, which is thus at most half full. */
+#define KNOWN_SLOTS		(2 * MAX_SHARED_SERVERS)
+
+/* After a session has found the statistics table full, it does not search for a free entry for this time. */
+#define FULL_RETRY_MS	10000
 
 #define LOCK_NAME		"htable_fdw"
 
-/* The encoded name of a region: what HBase's logs and pages call it. */
-#define ENCODED_LENGTH	32
+/* Length of a region's encoded name, which HBase's logs and web pages show. */
+#define ENCODED_NAME_LENGTH	32
 
 typedef enum Counter
 {
-	CONNECTIONS,				/* open now */
+	CONNECTIONS,				/* Number of connections that are currently open. */
 	CONNECTS,
 	CALLS,
 	RETRIES,
@@ -55,40 +56,40 @@ typedef enum Counter
 	COUNTERS
 } Counter;
 
-typedef struct Counted
+typedef struct ServerStats
 {
-	Oid			database;		/* invalid: nobody's yet */
+	Oid			database;		/* InvalidOid if the entry is unused. */
 	Oid			serverid;
 	rc_server_name server;
-	int			sessions;		/* that add to it */
-	uint64		found;			/* the greatest was looked for last */
+	int			sessions;		/* Number of sessions that update this entry. */
+	uint64		last_lookup;	/* Activity.last_lookup when a session last looked it up, for LRU eviction. */
 	pg_atomic_uint64 counters[COUNTERS];
-	TimestampTz error_at;		/* 0: none */
+	TimestampTz error_at;		/* Time of the last error, or 0. */
 	char		error[512];
-} Counted;
+} ServerStats;
 
 typedef struct Activity
 {
-	LWLock		lock;			/* for all but the counters */
+	LWLock		lock;			/* Protects everything except the atomic counters. */
 	int			n;
-	uint64		found;
-	Counted		counted[FLEXIBLE_ARRAY_MEMBER];
+	uint64		last_lookup;	/* Logical clock, incremented by each lookup of an entry. */
+	ServerStats stats[FLEXIBLE_ARRAY_MEMBER];
 } Activity;
 
-#define SIZE_OF(n)		(offsetof(Activity, counted) + sizeof(Counted) * (n))
+#define ACTIVITY_SIZE(n)		(offsetof(Activity, stats) + sizeof(ServerStats) * (n))
 
-/* What this session adds to. */
-typedef struct Known
+/* A server whose statistics this session updates. */
+typedef struct SessionServer
 {
-	Counted    *counted;
-	int			connections;	/* its own open ones */
-} Known;
+	ServerStats *stats;
+	int			connections;	/* This session's open connections to the server. */
+} SessionServer;
 
-static Activity *activity;		/* NULL: not yet, or the session ends */
+static Activity *activity;		/* NULL before attaching, and after the session has begun to exit. */
 static bool is_shared;
-static Known known[MAX_SHARED];
+static SessionServer known[MAX_SHARED_SERVERS];
 static int	nknown;
-static uint16 slots[KNOWN_SLOTS];	/* Each is a place in `known` plus 1, or 0. */
+static uint16 slots[KNOWN_SLOTS];	/* Hash table: each slot is an index into `known` plus 1, or 0. */
 static TimestampTz full_until = 0;
 
 PG_FUNCTION_INFO_V1(htable_stat_servers);
@@ -97,40 +98,40 @@ PG_FUNCTION_INFO_V1(htable_stat_reset);
 /* ---- the memory ---- */
 
 static void
-clear(Counted *counted)
+clear_stats(ServerStats *stats)
 {
-	memset(counted, 0, sizeof(Counted));
+	memset(stats, 0, sizeof(ServerStats));
 	for (int i = 0; i < COUNTERS; i++)
-		pg_atomic_init_u64(&counted->counters[i], 0);
+		pg_atomic_init_u64(&stats->counters[i], 0);
 }
 
 static void
-init(Activity *new, int n)
+init_activity(Activity *new, int n)
 {
 	compat_lwlock_init(&new->lock, LOCK_NAME);
 	new->n = n;
-	new->found = 0;
+	new->last_lookup = 0;
 	for (int i = 0; i < n; i++)
-		clear(&new->counted[i]);
+		clear_stats(&new->stats[i]);
 }
 
 static void
 init_shared(void *new)
 {
-	init(new, MAX_SHARED);
+	init_activity(new, MAX_SHARED_SERVERS);
 }
 
-/* What this session holds open closes with it. */
+/* Exit callback: subtracts this session's open connections from the statistics, and releases its entries. */
 static void
-leave(int code, Datum arg)
+detach_activity(int code, Datum arg)
 {
 	if (activity == NULL)
 		return;
 	LWLockAcquire(&activity->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < nknown; i++)
 	{
-		pg_atomic_fetch_sub_u64(&known[i].counted->counters[CONNECTIONS], known[i].connections);
-		known[i].counted->sessions--;
+		pg_atomic_fetch_sub_u64(&known[i].stats->counters[CONNECTIONS], known[i].connections);
+		known[i].stats->sessions--;
 	}
 	LWLockRelease(&activity->lock);
 	activity = NULL;
@@ -141,68 +142,74 @@ leave(int code, Datum arg)
 void
 htable_activity_attach(void)
 {
-	static bool leaves = false;
+	static bool exit_hook_set = false;
 	Activity   *found = NULL;
 
 	if (activity != NULL || !htable_track_calls)
 		return;
 	if (IsUnderPostmaster)
-		found = compat_shared_segment("htable_fdw activity 2", SIZE_OF(MAX_SHARED), init_shared);
+		found = compat_shared_segment("htable_fdw activity 2", ACTIVITY_SIZE(MAX_SHARED_SERVERS), init_shared);
 	is_shared = found != NULL;
 	if (!is_shared)
 	{
-		found = MemoryContextAlloc(TopMemoryContext, SIZE_OF(MAX_OWN));
-		init(found, MAX_OWN);
+		found = MemoryContextAlloc(TopMemoryContext, ACTIVITY_SIZE(MAX_LOCAL_SERVERS));
+		init_activity(found, MAX_LOCAL_SERVERS);
 	}
 	compat_lwlock_attach(&found->lock, LOCK_NAME);
-	if (!leaves)
-		before_shmem_exit(leave, (Datum) 0);
-	leaves = true;
+	if (!exit_hook_set)
+		before_shmem_exit(detach_activity, (Datum) 0);
+	exit_hook_set = true;
 	activity = found;
 }
 
 static bool
-is_of(const Counted *counted, Oid serverid, const rc_server_name *server)
+is_for_server(const ServerStats *stats, Oid serverid, const rc_server_name *server)
 {
-	return counted->serverid == serverid && counted->database == MyDatabaseId &&
-		counted->server.port == server->port && strcmp(counted->server.host, server->host) == 0;
+	return stats->serverid == serverid && stats->database == MyDatabaseId &&
+		stats->server.port == server->port && strcmp(stats->server.host, server->host) == 0;
 }
 
-/* The server's counters, else those of the one that was looked for longest ago; NULL: all are in use. */
-static Counted *
-find_place(Oid serverid, const rc_server_name *server)
+/*
+ * Returns the server's entry.  If it has none, assigns a free or the least recently used entry; returns NULL if all are
+ * in use.
+ */
+static ServerStats *
+find_or_assign_stats(Oid serverid, const rc_server_name *server)
 {
-	Counted    *oldest = NULL;
+	ServerStats *oldest = NULL;
 
 	for (int i = 0; i < activity->n; i++)
 	{
-		Counted    *counted = &activity->counted[i];
+		ServerStats *stats = &activity->stats[i];
 
-		if (is_of(counted, serverid, server))
-			return counted;
-		/* Places are taken in their order, so none behind an unused one is used. */
-		if (counted->found == 0)
+		if (is_for_server(stats, serverid, server))
+			return stats;
+		/* Entries are assigned in order, so all entries after an unused one are unused. */
+		if (stats->last_lookup == 0)
 		{
-			oldest = counted;
+			oldest = stats;
 			break;
 		}
-		if (counted->sessions == 0 && (oldest == NULL || counted->found < oldest->found))
-			oldest = counted;
+		if (stats->sessions == 0 && (oldest == NULL || stats->last_lookup < oldest->last_lookup))
+			oldest = stats;
 	}
 	if (oldest == NULL)
 		return NULL;
-	clear(oldest);
+	clear_stats(oldest);
 	oldest->database = MyDatabaseId;
 	oldest->serverid = serverid;
 	oldest->server = *server;
 	return oldest;
 }
 
-/* NULL: it is not counted. */
-static Known *
-find(Oid serverid, const rc_server_name *server)
+/*
+ * Returns the session's entry for a server, and creates it if necessary.  Returns NULL if the server's calls are not
+ * counted.
+ */
+static SessionServer *
+find_session_server(Oid serverid, const rc_server_name *server)
 {
-	Counted    *counted;
+	ServerStats *stats;
 	uint32		slot;
 
 	if (activity == NULL || !htable_track_calls)
@@ -211,26 +218,26 @@ find(Oid serverid, const rc_server_name *server)
 						murmurhash32(serverid ^ server->port)) % KNOWN_SLOTS;
 	for (; slots[slot] != 0; slot = (slot + 1) % KNOWN_SLOTS)
 	{
-		if (is_of(known[slots[slot] - 1].counted, serverid, server))
+		if (is_for_server(known[slots[slot] - 1].stats, serverid, server))
 			return &known[slots[slot] - 1];
 	}
 	if (full_until != 0 && GetCurrentTimestamp() < full_until)
 		return NULL;
 	LWLockAcquire(&activity->lock, LW_EXCLUSIVE);
-	counted = find_place(serverid, server);
-	if (counted != NULL)
+	stats = find_or_assign_stats(serverid, server);
+	if (stats != NULL)
 	{
-		counted->sessions++;
-		counted->found = ++activity->found;
-		known[nknown++] = (Known) {counted, 0};
+		stats->sessions++;
+		stats->last_lookup = ++activity->last_lookup;
+		known[nknown++] = (SessionServer) {stats, 0};
 		slots[slot] = (uint16) nknown;
 	}
 	LWLockRelease(&activity->lock);
-	full_until = counted == NULL ? TimestampTzPlusMilliseconds(GetCurrentTimestamp(), FULL_TIME) : 0;
-	return counted == NULL ? NULL : &known[nknown - 1];
+	full_until = stats == NULL ? TimestampTzPlusMilliseconds(GetCurrentTimestamp(), FULL_RETRY_MS) : 0;
+	return stats == NULL ? NULL : &known[nknown - 1];
 }
 
-/* ---- what the client tells ---- */
+/* ---- reports from the client ---- */
 
 static Counter
 wait_counter(rc_wait_kind kind)
@@ -250,33 +257,36 @@ wait_counter(rc_wait_kind kind)
 }
 
 static void
-add(Known *to, Counter counter, uint64 n)
+add_to_counter(SessionServer *to, Counter counter, uint64 n)
 {
 	if (n > 0)
-		pg_atomic_fetch_add_u64(&to->counted->counters[counter], n);
+		pg_atomic_fetch_add_u64(&to->stats->counters[counter], n);
 }
 
 static void
-keep_error(Counted *counted, const rc_error *error)
+record_error(ServerStats *stats, const rc_error *error)
 {
 	LWLockAcquire(&activity->lock, LW_EXCLUSIVE);
-	counted->error_at = GetCurrentTimestamp();
-	strlcpy(counted->error, error->message, sizeof(counted->error));
+	stats->error_at = GetCurrentTimestamp();
+	strlcpy(stats->error, error->message, sizeof(stats->error));
 	LWLockRelease(&activity->lock);
 }
 
-/* "table,start key,time.encoded name.": the parts that hold none of the data. */
+/*
+ * Describes a region for the log.  Of its name, "table,start key,time.encoded name.", only the parts without user data
+ * are shown.
+ */
 static void
-name_region(rc_bytes region, char *text, size_t size)
+describe_region(rc_bytes region, char *text, size_t size)
 {
 	const char *name = (const char *) region.data;
 	const char *comma = region.len > 0 ? memchr(name, ',', region.len) : NULL;
 
 	if (comma == NULL)
 		text[0] = '\0';
-	else if (region.len > ENCODED_LENGTH + 1 && name[region.len - 1] == '.')
-		snprintf(text, size, ", region %.*s of table \"%.*s\"", ENCODED_LENGTH,
-				 name + region.len - 1 - ENCODED_LENGTH, (int) (comma - name), name);
+	else if (region.len > ENCODED_NAME_LENGTH + 1 && name[region.len - 1] == '.')
+		snprintf(text, size, ", region %.*s of table \"%.*s\"", ENCODED_NAME_LENGTH,
+				 name + region.len - 1 - ENCODED_NAME_LENGTH, (int) (comma - name), name);
 	else
 		snprintf(text, size, ", table \"%.*s\"", (int) (comma - name), name);
 }
@@ -288,16 +298,17 @@ log_call(const rc_call_report *report)
 	char		message[HTABLE_LOG_LINE];
 	char		detail[HTABLE_LOG_LINE];
 
-	name_region(report->region, region, sizeof(region));
-	snprintf(message, sizeof(message), "HBase server \"%s:%u\" took %lld ms for %s", report->server->host, report->server->port,
-			 (long long) report->waited, report->method);
-	snprintf(detail, sizeof(detail), "%llu rows, %zu bytes sent, %zu bytes received%s%s%s.", (unsigned long long) report->rows,
+	describe_region(report->region, region, sizeof(region));
+	snprintf(message, sizeof(message), "HBase server \"%s:%u\" took %lld ms for %s",
+			 report->server->host, report->server->port, (long long) report->waited, report->method);
+	snprintf(detail, sizeof(detail), "%llu rows, %zu bytes sent, %zu bytes received%s%s%s.",
+			 (unsigned long long) report->rows,
 			 report->sent, report->received, region, report->error != NULL ? "; it failed: " : "",
 			 report->error != NULL ? report->error->message : "");
 	htable_host_log(LOG, 0, message, detail);
 }
 
-/* The failure for which the read that is under way has another way; RC_OK if there is none. */
+/* Status of a failure for which the current read has a fallback; RC_OK if there is none. */
 static rc_status expected_failure = RC_OK;
 
 void
@@ -307,8 +318,8 @@ htable_activity_expect(rc_status failure)
 }
 
 /*
- * Is the exception the answer to a probe, which says nothing of the server's health?  Every user
- * of an endpoint can do without it, and scans can do without descriptors and sizes.
+ * Is the exception an expected answer to a probe, which says nothing of the server's health?  Every caller of a
+ * coprocessor endpoint has a fallback, and scans work without table descriptors and sizes.
  */
 static bool
 answers_probe(const rc_call_report *report)
@@ -316,25 +327,26 @@ answers_probe(const rc_call_report *report)
 	rc_status	status = report->error->status;
 
 	return status == expected_failure || status == RC_NO_SUCH_SERVICE ||
-		(status == RC_ACCESS_DENIED && (report->kind == RC_WAIT_SIZES || strcmp(report->method, "GetTableDescriptors") == 0));
+		(status == RC_ACCESS_DENIED &&
+		 (report->kind == RC_WAIT_SIZES || strcmp(report->method, "GetTableDescriptors") == 0));
 }
 
 void
 htable_activity_call(Oid serverid, const rc_call_report *report)
 {
-	Known	   *of = find(serverid, report->server);
+	SessionServer *entry = find_session_server(serverid, report->server);
 
-	if (of != NULL)
+	if (entry != NULL)
 	{
-		add(of, CALLS, 1);
-		add(of, report->kind == RC_WAIT_WRITE ? ROWS_WRITTEN : ROWS_READ, report->rows);
-		add(of, BYTES_SENT, report->sent);
-		add(of, BYTES_RECEIVED, report->received);
-		add(of, wait_counter(report->kind), report->waited);
+		add_to_counter(entry, CALLS, 1);
+		add_to_counter(entry, report->kind == RC_WAIT_WRITE ? ROWS_WRITTEN : ROWS_READ, report->rows);
+		add_to_counter(entry, BYTES_SENT, report->sent);
+		add_to_counter(entry, BYTES_RECEIVED, report->received);
+		add_to_counter(entry, wait_counter(report->kind), report->waited);
 		if (report->error != NULL && !answers_probe(report))
 		{
-			add(of, report->again ? RETRIES : ERRORS, 1);
-			keep_error(of->counted, report->error);
+			add_to_counter(entry, report->again ? RETRIES : ERRORS, 1);
+			record_error(entry->stats, report->error);
 		}
 	}
 	if (htable_log_min_duration >= 0 && report->waited >= htable_log_min_duration)
@@ -344,27 +356,27 @@ htable_activity_call(Oid serverid, const rc_call_report *report)
 void
 htable_activity_link(Oid serverid, const rc_server_name *server, bool up, int64 waited)
 {
-	Known	   *of = find(serverid, server);
+	SessionServer *entry = find_session_server(serverid, server);
 
-	if (of == NULL || (!up && of->connections == 0))
+	if (entry == NULL || (!up && entry->connections == 0))
 		return;
 	if (up)
 	{
-		add(of, CONNECTS, 1);
-		add(of, CONNECT_MS, waited);
-		add(of, CONNECTIONS, 1);
-		of->connections++;
+		add_to_counter(entry, CONNECTS, 1);
+		add_to_counter(entry, CONNECT_MS, waited);
+		add_to_counter(entry, CONNECTIONS, 1);
+		entry->connections++;
 	}
 	else
 	{
-		pg_atomic_fetch_sub_u64(&of->counted->counters[CONNECTIONS], 1);
-		of->connections--;
+		pg_atomic_fetch_sub_u64(&entry->stats->counters[CONNECTIONS], 1);
+		entry->connections--;
 	}
 }
 
 /* ---- SQL functions ---- */
 
-/* Messages of HBase may have row keys in them, and other users' too. */
+/* May the current role see the last errors?  HBase's messages may contain row keys, including those of other users. */
 static bool
 may_see_errors(void)
 {
@@ -372,32 +384,35 @@ may_see_errors(void)
 }
 
 static void
-show(ReturnSetInfo *rsinfo, const Counted *counted, const char *server_name)
+put_stats_row(ReturnSetInfo *rsinfo, const ServerStats *stats, const char *server_name)
 {
 	Datum		values[3 + COUNTERS + 2];
 	bool		nulls[3 + COUNTERS + 2] = {false};
 	int			n = 0;
 
 	values[n++] = CStringGetTextDatum(server_name);
-	values[n++] = CStringGetTextDatum(htable_host_text(counted->server.host));
-	values[n++] = Int32GetDatum(counted->server.port);
+	values[n++] = CStringGetTextDatum(htable_host_text(stats->server.host));
+	values[n++] = Int32GetDatum(stats->server.port);
 	for (int i = 0; i < COUNTERS; i++)
-		values[n++] = Int64GetDatum((int64) pg_atomic_read_u64((pg_atomic_uint64 *) &counted->counters[i]));
-	nulls[n] = nulls[n + 1] = counted->error_at == 0 || !may_see_errors();
+		values[n++] = Int64GetDatum((int64) pg_atomic_read_u64((pg_atomic_uint64 *) &stats->counters[i]));
+	nulls[n] = nulls[n + 1] = stats->error_at == 0 || !may_see_errors();
 	if (!nulls[n])
 	{
-		values[n] = CStringGetTextDatum(htable_host_text(counted->error));
-		values[n + 1] = TimestampTzGetDatum(counted->error_at);
+		values[n] = CStringGetTextDatum(htable_host_text(stats->error));
+		values[n + 1] = TimestampTzGetDatum(stats->error_at);
 	}
 	tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);
 }
 
-/* The servers that this database's sessions have asked, of foreign servers that the caller may use. */
+/*
+ * SQL function: returns the statistics of this database's region servers, for the foreign servers that the caller may
+ * use.
+ */
 Datum
 htable_stat_servers(PG_FUNCTION_ARGS)
 {
 	ReturnSetInfo *rsinfo = (ReturnSetInfo *) fcinfo->resultinfo;
-	Counted    *copy;
+	ServerStats *copy;
 	int			n;
 
 	InitMaterializedSRF(fcinfo, 0);
@@ -405,9 +420,9 @@ htable_stat_servers(PG_FUNCTION_ARGS)
 	if (activity == NULL)
 		return (Datum) 0;
 	n = activity->n;
-	copy = palloc(sizeof(Counted) * n);
+	copy = palloc(sizeof(ServerStats) * n);
 	LWLockAcquire(&activity->lock, LW_SHARED);
-	memcpy(copy, activity->counted, sizeof(Counted) * n);
+	memcpy(copy, activity->stats, sizeof(ServerStats) * n);
 	LWLockRelease(&activity->lock);
 	for (int i = 0; i < n; i++)
 	{
@@ -415,12 +430,12 @@ htable_stat_servers(PG_FUNCTION_ARGS)
 			GetForeignServerExtended(copy[i].serverid, FSV_MISSING_OK);
 
 		if (server != NULL && compat_foreign_server_aclcheck(server->serverid, GetUserId(), ACL_USAGE) == ACLCHECK_OK)
-			show(rsinfo, &copy[i], server->servername);
+			put_stats_row(rsinfo, &copy[i], server->servername);
 	}
 	return (Datum) 0;
 }
 
-/* Begins to count anew, for all servers of this database. */
+/* SQL function: resets the statistics of all servers for this database. */
 Datum
 htable_stat_reset(PG_FUNCTION_ARGS)
 {
@@ -430,13 +445,13 @@ htable_stat_reset(PG_FUNCTION_ARGS)
 	LWLockAcquire(&activity->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < activity->n; i++)
 	{
-		Counted    *counted = &activity->counted[i];
+		ServerStats *stats = &activity->stats[i];
 
-		if (counted->database != MyDatabaseId)
+		if (stats->database != MyDatabaseId)
 			continue;
 		for (int j = CONNECTIONS + 1; j < COUNTERS; j++)
-			pg_atomic_write_u64(&counted->counters[j], 0);
-		counted->error_at = 0;
+			pg_atomic_write_u64(&stats->counters[j], 0);
+		stats->error_at = 0;
 	}
 	LWLockRelease(&activity->lock);
 	PG_RETURN_VOID();

@@ -11,11 +11,11 @@
 
 #include "storage/fd.h"
 
-/* So many descriptors are left to others, or half of those for extensions if that is fewer. */
-#define RESERVE			32
+/* Number of file descriptors left to PostgreSQL and other extensions; at most half of the external descriptors. */
+#define RESERVED_FDS	32
 
-/* A connection is closed after so many ms without a call, as hbase.ipc.client.connection.minIdleTimeBeforeClose has it. */
-#define IDLE_TIME		120000
+/* Time without a call after which a connection is closed, as hbase.ipc.client.connection.minIdleTimeBeforeClose. */
+#define IDLE_TIMEOUT_MS	120000
 
 static dlist_head holders = DLIST_STATIC_INIT(holders);
 
@@ -34,11 +34,14 @@ htable_descriptors_leave(HtableDescriptorHolder *holder)
 	holder->client = NULL;
 }
 
-/* PostgreSQL does not tell how many descriptors are left, so they are taken and given back. */
+/*
+ * Is a descriptor free beyond the reserve?  PostgreSQL does not tell how many are left, so they are acquired and
+ * released.
+ */
 static bool
 has_reserve(void)
 {
-	int			wanted = Min(RESERVE, max_safe_fds / 3 / 2) + 1;
+	int			wanted = Min(RESERVED_FDS, max_safe_fds / 3 / 2) + 1;
 	int			taken = 0;
 
 	while (taken < wanted && AcquireExternalFD())
@@ -48,7 +51,7 @@ has_reserve(void)
 	return taken == wanted;
 }
 
-/* Returns the client with the connection that has been idle longest, if that was so before this time. */
+/* Returns the client with the longest-idle connection, or NULL if no connection became idle before this time. */
 static rc_client *
 longest_idle(int64 before)
 {
@@ -76,7 +79,10 @@ close_longest_idle(int64 before)
 	return client != NULL && rc_client_close_idle(client);
 }
 
-/* The connections of a cursor that is at rest stay busy until somebody reads their answers. */
+/*
+ * Reads the outstanding responses of the other clients.  The connections of a paused cursor stay busy until that is
+ * done.
+ */
 static void
 drain_others(const HtableDescriptorHolder *asker)
 {
@@ -110,6 +116,6 @@ htable_descriptors_acquire(const HtableDescriptorHolder *asker, bool can_wait)
 void
 htable_descriptors_close_unused(int64 now)
 {
-	while (close_longest_idle(now - IDLE_TIME))
+	while (close_longest_idle(now - IDLE_TIMEOUT_MS))
 		;
 }

@@ -1,26 +1,26 @@
 /*
  * endpoints.c
- *		Which of HBase's own coprocessor endpoints a table has, and whether it accepts
- *		writes, as far as a connection has found out.
+ *		Caches for each connection which of HBase's own coprocessor endpoints a table has, and whether it accepts
+ *		writes.
  *
- * Nothing tells of one that comes or goes, so it is asked for again after a while.
+ * HBase does not announce that an endpoint is added or removed, so cached answers expire.
  */
 #include "session.h"
 
 #include "miscadmin.h"
 
-/* ms for which an answer holds. */
-#define LASTING			60000
+/* How long the presence or absence of an endpoint is cached. */
+#define ENDPOINT_LIFETIME_MS	60000
 
 struct HtableEndpoint
 {
 	bool		there;
-	int64		until;			/* ms of the connection's clock */
+	int64		until;			/* Expiry time, in ms of the connection's clock. */
 };
 
 typedef struct EndpointsEntry
 {
-	char	   *table_name;		/* first, for htable_cache_enter */
+	char	   *table_name;		/* Must be the first field, for htable_cache_enter. */
 	struct HtableEndpoint endpoints[HTABLE_ENDPOINT_KINDS];
 } EndpointsEntry;
 
@@ -47,7 +47,7 @@ htable_endpoint_learn(HtableConnection *connection, const char *table_name, Htab
 	struct HtableEndpoint *endpoint = find_endpoint(connection, table_name, kind);
 
 	endpoint->there = there;
-	endpoint->until = htable_session_now(connection) + LASTING;
+	endpoint->until = htable_session_now(connection) + ENDPOINT_LIFETIME_MS;
 }
 
 void
@@ -56,9 +56,13 @@ htable_endpoint_forget(HtableConnection *connection, const char *table_name, Hta
 	find_endpoint(connection, table_name, kind)->until = 0;
 }
 
-/* Sends actions that change nothing, and sets *failure to the error of one that fails.  Returns what is known of the endpoint. */
+/*
+ * Sends actions that change nothing, and sets *failure to the error of one that fails.
+ * Returns what is known of the endpoint.
+ */
 static rc_endpoint_state
-probe(HtableConnection *connection, const char *table_name, const rc_action *actions, int n, rc_error *failure)
+probe_by_actions(HtableConnection *connection, const char *table_name, const rc_action *actions, int n,
+				 rc_error *failure)
 {
 	volatile rc_endpoint_state endpoint = RC_ENDPOINT_UNKNOWN;
 	const rc_result *result;
@@ -66,7 +70,8 @@ probe(HtableConnection *connection, const char *table_name, const rc_action *act
 	rc_error	err;
 
 	htable_session_set_deadline(connection);
-	if (rc_writer_open(htable_session_client(connection), htable_text_bytes(table_name), &(rc_writer_config) {0}, &writer, &err) != RC_OK)
+	if (rc_writer_open(htable_session_client(connection), htable_text_bytes(table_name), &(rc_writer_config) {0},
+					   &writer, &err) != RC_OK)
 		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
@@ -86,20 +91,26 @@ probe(HtableConnection *connection, const char *table_name, const rc_action *act
 	return endpoint;
 }
 
-/* For two neighboring actions without mutations, a writer sends only its own probe. */
+/* Given two adjacent actions without mutations to join atomically, the writer sends only its probe for the endpoint. */
 bool
 htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
 {
 	const uint8_t *zeros = (const uint8_t *) "\0";
-	const rc_action actions[] = {{{zeros, 1},.joining = RC_JOIN_ATOMICALLY}, {{zeros, 2},.joining = RC_JOIN_ATOMICALLY}};
+	const rc_action actions[] = {
+		{{zeros, 1},.joining = RC_JOIN_ATOMICALLY}, {{zeros, 2},.joining = RC_JOIN_ATOMICALLY}
+	};
 	rc_error	ignored;
 
-	return probe(connection, table_name, actions, lengthof(actions), &ignored) == RC_ENDPOINT_ABSENT;
+	return probe_by_actions(connection, table_name, actions, lengthof(actions), &ignored) == RC_ENDPOINT_ABSENT;
 }
 
-/* HRegion.checkAndMutate tests READONLY and the permissions before the condition, which no cell fulfills. */
+/*
+ * Sends a Delete whose condition no cell fulfills.  HRegion.checkAndMutate tests READONLY and the permissions before
+ * the condition.
+ */
 bool
-htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column, rc_error *why)
+htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
+						rc_column column, rc_error *why)
 {
 	rc_cell		marker = {.family = column.family,.qualifier = column.qualifier,.type = RC_CELL_DELETE};
 	rc_action	action = {key, &(rc_mutation) {RC_DELETE, &marker, 1}, 1};
@@ -109,6 +120,6 @@ htable_write_is_refused(HtableConnection *connection, const char *table_name, rc
 		.value = htable_text_bytes("may this be written?"),.time_from = PG_INT64_MAX - 1,.time_to = PG_INT64_MAX
 	};
 	why->status = RC_OK;
-	(void) probe(connection, table_name, &action, 1, why);
+	(void) probe_by_actions(connection, table_name, &action, 1, why);
 	return why->status != RC_OK;
 }

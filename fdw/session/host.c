@@ -1,17 +1,14 @@
 /*
  * host.c
- *		What regionclient gets from PostgreSQL: memory, waiting, the clock, descriptors.
+ *		The hooks that regionclient needs from PostgreSQL: memory, waiting, the clock, file descriptors.
  *
- * The hooks never raise: memory is asked for without an error on failure, and
- * a set latch only makes the wait return RC_INTERRUPTED, so that
- * CHECK_FOR_INTERRUPTS runs in the caller's clean frame.
+ * The hooks never raise errors: a failed allocation returns NULL, and a set latch only makes the wait return
+ * RC_INTERRUPTED, so that CHECK_FOR_INTERRUPTS runs in the caller, outside the client's code.
  *
- * All memory of a client is in a context that lives as long as its connection, so
- * an ERROR elsewhere leaves the client whole.  All sockets and pipes of a client
- * are behind one epoll descriptor, which is waited for here beside the latch.
- * Only two waits are elsewhere or for something else: an asynchronous Append
- * waits in PostgreSQL (async.c), and writes may wait for a millisecond to pass
- * (sender.c).
+ * All memory of a client is in a context that lives as long as its connection, so an ERROR elsewhere leaves the client
+ * intact.  All sockets and pipes of a client are behind one epoll descriptor, which is waited for here together with
+ * the latch.  There are only two other waits: an asynchronous Append waits in PostgreSQL (async.c), and writes may wait
+ * for a millisecond to pass (sender.c).
  */
 #include "session.h"
 
@@ -24,18 +21,18 @@
 
 struct HtableHost
 {
-	MemoryContext context;		/* session-long; all of the client's memory */
+	MemoryContext context;		/* All memory of the client; lives as long as the connection. */
 	rc_host		hooks;
-	WaitEventSet *set;			/* latch, death of the postmaster, the client's epoll fd */
-	int			set_fd;			/* the fd in it */
+	WaitEventSet *set;			/* Waits for the latch, postmaster death, and the client's epoll descriptor. */
+	int			set_fd;			/* The epoll descriptor that `set` contains, or -1. */
 	Oid			serverid;
-	const char *shared_key;		/* of the cluster; NULL: nothing is shared */
+	const char *shared_key;		/* Key of the cluster's location in shared memory; NULL if it is not shared. */
 	uint64		cluster_number; /* See htable_host_cluster_number. */
 	HtableDescriptorHolder descriptors;
-	const char *login_key;		/* of the tickets, likewise */
-	bool		has_cluster;	/* ... but where it is was found, or told by another process */
+	const char *login_key;		/* Key of the Kerberos tickets in shared memory; NULL if they are not shared. */
+	bool		has_cluster;	/* Without shared_key: `cluster` was located here, or received from another process. */
 	rc_cluster	cluster;
-	uint64		generation;		/* of this knowledge */
+	uint64		generation;		/* Incremented whenever `cluster` is set. */
 };
 
 static uint32 wait_events[RC_WAIT_KINDS];
@@ -132,7 +129,7 @@ host_fd_release(void *ctx)
 	ReleaseExternalFD();
 }
 
-/* PostgreSQL closes a virtual descriptor when it needs room, and opens the file again by its name. */
+/* Opens a virtual file descriptor, which PostgreSQL may close when descriptors run short, and reopens by name. */
 static int
 host_file_open(void *ctx, const char *path, int flags, int *fd)
 {
@@ -154,7 +151,7 @@ host_file_close(void *ctx, int handle)
 	FileClose(handle);
 }
 
-/* The one place where the backend waits for HBase. */
+/* Waits for the client's descriptor, the latch or the time `until`.  The client does all its waiting for HBase here. */
 static rc_status
 host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 {
@@ -188,14 +185,18 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 		if (events[i].events & WL_LATCH_SET)
 		{
 			ResetLatch(MyLatch);
-			/* A scan of files must seek its row again after an interrupt, and parallel queries set the latch all the time. */
+
+			/*
+			 * A scan of files must seek its row again after an interrupt, and parallel queries set the
+			 * latch all the time.
+			 */
 			return kind != RC_WAIT_STORAGE || InterruptPending ? RC_INTERRUPTED : RC_OK;
 		}
 	}
 	return RC_OK;
 }
 
-/* Waits until a time of the hooks' clock.  Errors: those of interrupts. */
+/* Sleeps until a time in ms of host_now.  Only interrupts raise errors. */
 void
 htable_host_pause(HtableHost *host, int64 until)
 {
@@ -408,7 +409,7 @@ htable_host_free(HtableHost *host)
 	pfree(host);
 }
 
-/* The filter's bytes in the current context; frees the filter. */
+/* Returns the encoded filter in the current memory context, and frees the filter. */
 rc_bytes
 htable_host_filter_encode(rc_filter *filter, HtableHost *host)
 {

@@ -2,7 +2,7 @@
  * releases.c
  *		Finds out what the servers of older HBase releases lack, and tells the user.
  *
- * The connections of regionclient remember the answers, so nothing is kept here.
+ * regionclient's connections cache the capabilities, so this file has no cache.
  */
 #include "session.h"
 
@@ -20,7 +20,8 @@ htable_servers_can(HtableConnection *connection, const char *table_name, rc_capa
 	if (n == 0)
 		return present;
 	htable_session_set_deadline(connection);
-	if (rc_capability_query_open(htable_session_client(connection), table, capability, keys, present, n, &query, &err) != RC_OK)
+	if (rc_capability_query_open(htable_session_client(connection), table, capability, keys, present,
+								 n, &query, &err) != RC_OK)
 		htable_raise(connection, table_name, &err);
 	PG_TRY();
 	{
@@ -39,7 +40,7 @@ htable_servers_can(HtableConnection *connection, const char *table_name, rc_capa
 	return present;
 }
 
-/* A range without a lower bound begins with the least row key. */
+/* Returns the start key of each range.  A range without a lower bound begins with the smallest possible row key. */
 static rc_bytes *
 first_keys(const rc_range *ranges, size_t n)
 {
@@ -55,7 +56,8 @@ htable_releases_filter_exactly(HtableConnection *connection, const char *table_n
 {
 	int			n = Max((int) read->nranges, 1);
 
-	return memchr(htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS, first_keys(read->ranges, read->nranges), n), false, n) == NULL;
+	return memchr(htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS,
+									 first_keys(read->ranges, read->nranges), n), false, n) == NULL;
 }
 
 /*
@@ -65,7 +67,8 @@ htable_releases_filter_exactly(HtableConnection *connection, const char *table_n
 void
 htable_releases_fit_read(HtableConnection *connection, const char *table_name, rc_read *read)
 {
-	if (!read->raw || read->max_versions == 1 || (read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)) ||
+	if (!read->raw || read->max_versions == 1 ||
+		(read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)) ||
 		htable_releases_filter_exactly(connection, table_name, read))
 		return;
 	read->filter = (rc_bytes) {NULL, 0};
@@ -105,10 +108,13 @@ htable_releases_report(HtableConnection *connection, const char *table_name, con
 
 	report_regions(connection, table_name, RC_CAN_FILTER_CONDITIONS, keys, n,
 				   htable_session_options(connection)->weak_write_check ?
-				   "They test one cell for each write. By the option \"weak_write_check\", an UPDATE or DELETE that compares several cells or a NULL can overwrite concurrent changes." :
-				   "They test one cell for each write. An UPDATE or DELETE that compares several cells or a NULL is refused, unless the server option \"weak_write_check\" is on.");
+				   "They test one cell for each write. By the option \"weak_write_check\", "
+				   "an UPDATE or DELETE that compares several cells or a NULL can overwrite concurrent changes." :
+				   "They test one cell for each write. An UPDATE or DELETE that compares several cells "
+				   "or a NULL is refused, unless the server option \"weak_write_check\" is on.");
 	report_regions(connection, table_name, RC_CAN_BATCH_CONDITIONS, keys, n,
-				   "Each row with a condition takes a call of its own, counters are read before they are written, and COMMIT cannot write the rows of a region atomically.");
+				   "Each row with a condition takes a call of its own, counters are read before they are written, "
+				   "and COMMIT cannot write the rows of a region atomically.");
 	/* Tables are read and written without the master, so the check does not wait long for it. */
 	if (htable_master_ask(connection, ask_snapshot_ttl, NULL, htable_session_connect_timeout(connection), &present,
 						  &ignored) == RC_OK && !present)

@@ -1,72 +1,71 @@
 /*
  * rights.c
- *		May the user read all that a foreign table shows?
+ *		Checks that the user may read everything that a foreign table maps.
  *
- * HBase's ACLs refuse a scan only if the user may read nothing of it.  Else they
- * leave cells out, and rows that have no others, without a word.  So the master is
- * asked before a table is read: once for each connection and table, and again after
- * some minutes, since nothing tells of a right that was taken away.  Option
- * partial_reads says what a read gets that would be short.
+ * HBase's ACLs refuse a scan only if the user may read nothing of it.  Otherwise they silently omit cells, and rows
+ * that have no other cells.  So the master is asked before a table is read: once for each connection and table, and
+ * again after some minutes, since HBase does not announce revoked permissions.  The option partial_reads says how to
+ * treat a read that would be incomplete.
  *
- * Who may read some columns of a family sees no row that has only others.  That does
- * no harm where each row has a cell that he may read, the row_marker.
+ * A user who may read only some columns of a family does not see rows that have only other columns.  That is harmless
+ * if each row has a readable cell, the row_marker.
  *
- * Only with Kerberos: without it nobody can be sure who he is to HBase.  Many clusters
- * with Kerberos check no permissions; their master says so, once for each connection.
+ * The check applies only with Kerberos, without which the HBase user's identity is uncertain.  Many clusters with
+ * Kerberos check no permissions; their master says so, once for each connection.
  */
 #include "session.h"
 
 #include "access/xact.h"
 
-/* ms after which the master is asked again, though all could be read. */
-#define LASTING		(5 * 60 * 1000)
+/* How long the master's answer is cached if it showed no missing permission. */
+#define PERMISSION_LIFETIME_MS	(5 * 60 * 1000)
 
-/* ... and after which one that did not answer is, by who can do without. */
-#define PATIENCE	30000
+/* Time after which an unresponsive master is asked again, by callers that can do without an answer. */
+#define MASTER_RETRY_MS	30000
 
-/* What a connection remembers of a foreign table, or of the cluster. */
+/* A connection's cached HBase permissions for one foreign table, or for the cluster. */
 struct HtableRights
 {
 	struct HtableRights *next;
-	Oid			relid;			/* InvalidOid: of the cluster */
-	bool		exist;			/* of the cluster: it may hide cells */
-	char	   *hidden;			/* words for what may not be read; NULL: nothing */
-	bool		unknown;		/* the master did not answer */
-	int64		asked;			/* ms of the connection's clock */
-	TimestampTz statement;		/* the one that asked */
+	Oid			relid;			/* The foreign table; InvalidOid in the entry for the cluster. */
+	bool		may_hide_cells;	/* Only in the cluster's entry: HBase may hide cells from users. */
+	char	   *hidden;			/* Text that names the unreadable families; NULL if all are readable. */
+	bool		unknown;		/* The master did not answer. */
+	int64		asked_at;		/* Time of the last request, in ms of the connection's clock. */
+	TimestampTz statement;		/* Start time of the statement that asked; 0 if the entry is invalid. */
 };
 
-/* What is asked of a table: its families, or columns of one of them. */
-typedef struct Question
+/* A request for the read permissions on a table's column families, or on the columns of one family. */
+typedef struct PermissionQuery
 {
 	HtableConnection *connection;
 	const HtableMapping *mapping;
 	rc_column  *columns;
-	bool	   *may;
+	bool	   *permitted;
 	int			n;
-	bool		unknown;		/* there was no answer: *may is what is hoped for */
-} Question;
+	bool		unknown;		/* The master did not answer, so `permitted` is assumed to be all true. */
+} PermissionQuery;
 
 static void
-question_begin(Question *q, HtableConnection *connection, const HtableMapping *mapping)
+init_query(PermissionQuery *q, HtableConnection *connection, const HtableMapping *mapping)
 {
-	int			most = Max(mapping->natts, mapping->nfamilies) + 2;
+	int			capacity = Max(mapping->natts, mapping->nfamilies) + 2;
 
 	q->connection = connection;
 	q->mapping = mapping;
-	q->columns = palloc0(sizeof(rc_column) * most);
-	q->may = palloc0(sizeof(bool) * most);
+	q->columns = palloc0(sizeof(rc_column) * capacity);
+	q->permitted = palloc0(sizeof(bool) * capacity);
 	q->n = 0;
 	q->unknown = false;
 }
 
-/* Who would read what is left gets a warning where the master does not answer, else it is an error. */
+/* Asks the master for the permissions.  No answer is an error if partial_reads is "error", and otherwise a warning. */
 static void
-question_ask(Question *q)
+run_query(PermissionQuery *q)
 {
 	rc_error	err;
 
-	if (htable_master_may(q->connection, q->mapping->table_name, false, q->columns, q->n, q->may, &err))
+	if (htable_master_may(q->connection, q->mapping->table_name, false, q->columns, q->n, q->permitted, &err))
 		return;
 	if (q->mapping->options->partial_reads == HTABLE_PARTIAL_READS_ERROR)
 		htable_raise(q->connection, q->mapping->table_name, &err);
@@ -74,19 +73,19 @@ question_ask(Question *q)
 			(errcode(ERRCODE_WARNING),
 			 errmsg("it is not known whether HBase shows the user all of table \"%s\"", q->mapping->table_name),
 			 errdetail_internal("%s", htable_host_text(err.message))));
-	memset(q->may, true, sizeof(bool) * q->n);
+	memset(q->permitted, true, sizeof(bool) * q->n);
 	q->unknown = true;
 }
 
-/* May all columns of the family be read that the table declares, and one that every row has? */
+/* May the user read all declared columns of the family, and the row marker, which every row has? */
 static bool
 columns_suffice(HtableConnection *connection, const HtableMapping *mapping, rc_bytes family, bool *unknown)
 {
-	Question	q;
+	PermissionQuery q;
 
 	if (!mapping->has_marker || mapping->options->shape != HTABLE_SHAPE_ROW)
 		return false;
-	question_begin(&q, connection, mapping);
+	init_query(&q, connection, mapping);
 	q.columns[q.n++] = (rc_column) {.family = mapping->marker_family,.qualifier = mapping->marker_qualifier};
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -99,36 +98,36 @@ columns_suffice(HtableConnection *connection, const HtableMapping *mapping, rc_b
 		if (column->kind == HTABLE_COLUMN_CELL)
 			q.columns[q.n++] = (rc_column) {.family = family,.qualifier = column->qualifier};
 	}
-	question_ask(&q);
+	run_query(&q);
 	*unknown |= q.unknown;
 	for (int i = 0; i < q.n; i++)
 	{
-		if (!q.may[i])
+		if (!q.permitted[i])
 			return false;
 	}
 	return true;
 }
 
-/* Finds out what of the table may not be read. */
+/* Asks the master which of the table's families the user may not read, and caches the answer in *rights. */
 static void
-learn(struct HtableRights *rights, HtableConnection *connection, const HtableMapping *mapping)
+fetch_permissions(struct HtableRights *rights, HtableConnection *connection, const HtableMapping *mapping)
 {
 	StringInfoData words;
-	Question	q;
+	PermissionQuery q;
 
-	question_begin(&q, connection, mapping);
+	init_query(&q, connection, mapping);
 	for (int i = 0; i < mapping->nfamilies; i++)
 		q.columns[q.n++] = (rc_column) {.family = mapping->families[i],.any_qualifier = true};
-	/* a table that declares no family shows all of them */
+	/* A foreign table that declares no column family shows all of them. */
 	if (q.n == 0)
 		q.columns[q.n++] = (rc_column) {.any_qualifier = true};
-	question_ask(&q);
+	run_query(&q);
 	initStringInfo(&words);
 	for (int i = 0; i < q.n; i++)
 	{
 		rc_bytes	family = q.columns[i].family;
 
-		if (q.may[i] || (family.len > 0 && columns_suffice(connection, mapping, family, &q.unknown)))
+		if (q.permitted[i] || (family.len > 0 && columns_suffice(connection, mapping, family, &q.unknown)))
 			continue;
 		if (words.len > 0)
 			appendStringInfoString(&words, ", ");
@@ -141,7 +140,7 @@ learn(struct HtableRights *rights, HtableConnection *connection, const HtableMap
 		pfree(rights->hidden);
 	rights->hidden = words.len > 0 ? MemoryContextStrdup(htable_session_context(connection), words.data) : NULL;
 	rights->unknown = q.unknown;
-	rights->asked = htable_session_now(connection);
+	rights->asked_at = htable_session_now(connection);
 	rights->statement = GetCurrentStatementStartTimestamp();
 }
 
@@ -170,11 +169,14 @@ htable_rights_forget(struct HtableRights *rights, Oid relid)
 			rights->statement = 0;
 }
 
-/* Rights that were missing may have been granted since: the next statement asks. */
+/*
+ * Can the cached answer be used?  A denial is valid for only one statement, since the permission may have been granted
+ * since.
+ */
 static bool
-is_known(const struct HtableRights *rights, HtableConnection *connection)
+is_cache_valid(const struct HtableRights *rights, HtableConnection *connection)
 {
-	if (rights->statement == 0 || htable_session_now(connection) - rights->asked > LASTING)
+	if (rights->statement == 0 || htable_session_now(connection) - rights->asked_at > PERMISSION_LIFETIME_MS)
 		return false;
 	return rights->statement == GetCurrentStatementStartTimestamp() || (rights->hidden == NULL && !rights->unknown);
 }
@@ -183,18 +185,19 @@ bool
 htable_rights_exist(HtableConnection *connection, int timeout)
 {
 	struct HtableRights *cluster = get_rights(connection, InvalidOid);
-	int64		age = htable_session_now(connection) - cluster->asked;
+	int64		age = htable_session_now(connection) - cluster->asked_at;
 	rc_error	ignored;
 
 	if (cluster->statement != 0 &&
-		(cluster->unknown ? cluster->statement == GetCurrentStatementStartTimestamp() || (timeout > 0 && age <= PATIENCE) :
-		 age <= LASTING))
-		return cluster->exist;
-	cluster->exist = true;
-	cluster->unknown = !htable_master_hides_cells(connection, timeout, &cluster->exist, &ignored);
-	cluster->asked = htable_session_now(connection);
+		(cluster->unknown ? cluster->statement == GetCurrentStatementStartTimestamp() ||
+		 (timeout > 0 && age <= MASTER_RETRY_MS) :
+		 age <= PERMISSION_LIFETIME_MS))
+		return cluster->may_hide_cells;
+	cluster->may_hide_cells = true;
+	cluster->unknown = !htable_master_hides_cells(connection, timeout, &cluster->may_hide_cells, &ignored);
+	cluster->asked_at = htable_session_now(connection);
 	cluster->statement = GetCurrentStatementStartTimestamp();
-	return cluster->exist;
+	return cluster->may_hide_cells;
 }
 
 void
@@ -204,23 +207,27 @@ htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, 
 	struct HtableRights *rights;
 	bool		known;
 
-	/* A storage hides nothing of a file that it lets the user read. */
-	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS || htable_session_options(connection)->storage != NULL ||
-		(mapping->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW && !decides) || !htable_rights_exist(connection, 0))
+	/* File storage has no cell-level permissions: a readable file is visible in full. */
+	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
+		htable_session_options(connection)->storage != NULL ||
+		(mapping->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW && !decides) ||
+		!htable_rights_exist(connection, 0))
 		return;
 	rights = get_rights(connection, mapping->relid);
-	known = is_known(rights, connection);
+	known = is_cache_valid(rights, connection);
 	if (!known)
-		learn(rights, connection, mapping);
-	/* a join may begin to read the table once for each row: one WARNING will do */
+		fetch_permissions(rights, connection, mapping);
+	/* A join may rescan the table for each outer row, but one WARNING is enough. */
 	if (rights->hidden == NULL || (known && !refuse))
 		return;
 	ereport(refuse ? ERROR : WARNING,
 			(errcode(refuse ? ERRCODE_INSUFFICIENT_PRIVILEGE : ERRCODE_WARNING),
 			 errmsg("HBase does not show the user all of table \"%s\"", mapping->table_name),
 			 errdetail("There is no permission to read %s.", rights->hidden),
-			 decides ? errhint("Grant the read permission in HBase. Without it, cells that the user cannot see would be overwritten.") :
-			 errhint("Grant the permission in HBase. Set the option \"partial_reads\" to \"allow\" to read only the visible cells, or if Apache Ranger manages the permissions, which HBase does not report.")));
+			 decides ? errhint("Grant the read permission in HBase. "
+							   "Without it, cells that the user cannot see would be overwritten.") :
+			 errhint("Grant the permission in HBase. Set the option \"partial_reads\" to \"allow\" to read only "
+					 "the visible cells, or if Apache Ranger manages the permissions, which HBase does not report.")));
 }
 
 void
@@ -239,7 +246,9 @@ htable_rights_check_write(HtableConnection *connection, const char *table_name, 
 			ereport(ERROR,
 					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					 errmsg("HBase does not let the user write column family \"%s\" of table \"%s\"",
-							htable_show_bytes((const char *) columns[i].family.data, columns[i].family.len), table_name),
-					 errdetail("Another HBase user has changed the same row in this transaction, and would write it.")));
+							htable_show_bytes((const char *) columns[i].family.data, columns[i].family.len),
+							table_name),
+					 errdetail("Another HBase user has changed the same row in this transaction, "
+							   "and would write it.")));
 	}
 }

@@ -1,13 +1,13 @@
 /*
  * secure.c
- *		Kerberos and TLS: from options to connections, and what EXPLAIN says of them.
+ *		Turns the options for Kerberos and TLS into the client's configuration, and describes it for EXPLAIN.
  *
- * Both are in a library of their own, which is loaded when a server's options want
- * it: other sessions have no OpenSSL and no Kerberos from us.
+ * Both are in a separate library, which is loaded when a server's options need it.  So this extension loads neither
+ * OpenSSL nor Kerberos into other sessions.
  */
 #include "session.h"
 
-/* Errors: 58P01 when the file is not there. */
+/* Loads the library htable_secure on first use.  Raises 58P01 if its file is missing. */
 static const struct rc_secure_library *
 load_library(void)
 {
@@ -48,7 +48,7 @@ htable_secure_config(const HtableServerOptions *options, rc_security *security)
 	return true;
 }
 
-/* Who the connection is to HBase. */
+/* Appends the connection's HBase user and Kerberos principal. */
 static void
 show_user(StringInfo out, const HtableServerOptions *options)
 {
@@ -68,7 +68,7 @@ htable_secure_show(const HtableServerOptions *options, const rc_client *client)
 		return NULL;
 	initStringInfo(&out);
 	show_user(&out, options);
-	/* all connections of a client are alike, but for their tickets */
+	/* The first connection represents all of the client's, which differ only in their tickets. */
 	if (!rc_client_describe_link(client, 0, &state))
 		return out.data;
 	if (state.kerberos)

@@ -2,8 +2,8 @@
  * session.h
  *		Keeps this backend's connections to HBase, and raises their errors.
  *
- * There is a connection for each foreign server and role.  host.c lends regionclient memory, a clock and the
- * one place that waits; raise.c turns its statuses into SQLSTATEs.  Read session.c first, then host.c.
+ * There is a connection for each foreign server and role.  host.c provides regionclient with memory, a clock and its
+ * only wait function; raise.c turns its statuses into SQLSTATEs.  Read session.c first, then host.c.
  */
 #ifndef HTABLE_SESSION_H
 #define HTABLE_SESSION_H
@@ -14,14 +14,17 @@
 
 /* ---- shared_cluster.c: what the sessions of this server share ---- */
 
-/* These return the palloc'd keys under which sessions share a cluster's location and Kerberos tickets, or NULL. */
+/* Returns the palloc'd key under which sessions share a cluster's location, or NULL if it cannot be shared. */
 extern char *htable_shared_cluster_key(const HtableServerOptions *options);
+/* Returns the palloc'd key under which sessions share Kerberos tickets, or NULL if they cannot be shared. */
 extern char *htable_shared_login_key(const HtableServerOptions *options);
 
-/* Returns the number that stands for a cluster's key in other shared memory, or 0. */
+/* Returns the number that identifies a cluster in other shared memory segments, or 0 if nothing is shared. */
 extern uint64 htable_shared_cluster_number(const char *key);
 
-/* These are hooks of rc_host, so they neither raise nor wait. */
+/*
+ * Look up and publish cluster locations and Kerberos tickets.  As hooks of rc_host, they neither raise errors nor wait.
+ */
 extern rc_shared htable_shared_cluster_look(const char *key, uint64 stale, rc_cluster *cluster,
 											uint64 *generation);
 extern void htable_shared_cluster_publish(const char *key, const rc_cluster *cluster, uint64 *generation);
@@ -31,10 +34,13 @@ extern void htable_shared_login_publish(const char *key, const char *text, uint6
 
 /* ---- shared_regions.c: the locations of regions that sessions share ---- */
 
-/* Returns the cluster's number, or 0 if nothing can be shared.  The key may be NULL. */
+/*
+ * Attaches the shared cache of region locations.  Returns the cluster's number, or 0 if nothing can be shared.  The key
+ * may be NULL.
+ */
 extern uint64 htable_shared_regions_attach(const char *cluster_key);
 
-/* These work as rc_host.cache_lock and cache_unlock. */
+/* Lock and unlock the shared cache of region locations, as rc_host.cache_lock and cache_unlock. */
 extern void *htable_shared_regions_lock(bool exclusive);
 extern void htable_shared_regions_unlock(void);
 
@@ -43,29 +49,36 @@ extern void htable_shared_regions_unlock(void);
 typedef struct HtableDescriptorHolder
 {
 	dlist_node	node;
-	rc_client  *client;			/* It is NULL unless the holder has joined. */
+	rc_client  *client;			/* NULL unless the holder is registered by htable_descriptors_join. */
 } HtableDescriptorHolder;
 
-/* In between, the client's idle connections may be closed for others.  Nothing here raises or waits. */
+/*
+ * Register and unregister a client, whose idle connections may meanwhile be closed to free descriptors for other
+ * clients.  These functions neither raise errors nor wait.
+ */
 extern void htable_descriptors_join(HtableDescriptorHolder *holder, rc_client *client);
 extern void htable_descriptors_leave(HtableDescriptorHolder *holder);
 
-/* Works as rc_host.fd_acquire, for a holder or for NULL.  ReleaseExternalFD gives the descriptor back. */
+/*
+ * Reserves a file descriptor, as rc_host.fd_acquire.  `asker` may be NULL.  ReleaseExternalFD releases the descriptor.
+ */
 extern bool htable_descriptors_acquire(const HtableDescriptorHolder *asker, bool can_wait);
 
-/* Closes the connections that have been idle for long.  The time is that of the hooks' clock. */
+/* Closes the connections that have been idle for too long.  `now` is in ms of the clock rc_host.now. */
 extern void htable_descriptors_close_unused(int64 now);
 
-/* ---- activity.c: what sessions do with each region server ---- */
+/* ---- activity.c: statistics of the calls to each region server ---- */
 
-/* Call this before anything is counted.  It may raise for lack of memory. */
+/* Sets up the statistics; must precede any counting.  May raise an out-of-memory error. */
 extern void htable_activity_attach(void);
 
-/* These are hooks of rc_host, so they neither raise nor wait. */
+/*
+ * Count a finished call, and an opened or closed connection.  As hooks of rc_host, they neither raise errors nor wait.
+ */
 extern void htable_activity_call(Oid serverid, const rc_call_report *report);
 extern void htable_activity_link(Oid serverid, const rc_server_name *server, bool up, int64 waited);
 
-/* Calls that fail with this status are probes and not errors, until RC_OK is given. */
+/* Stops counting calls that fail with this status as errors, until it is called again with RC_OK. */
 extern void htable_activity_expect(rc_status failure);
 
 /* ---- host.c: hooks for regionclient ---- */
@@ -77,23 +90,26 @@ extern HtableHost *htable_host_make(MemoryContext context, Oid serverid, const H
 extern const rc_host *htable_host_hooks(HtableHost *host);
 extern void htable_host_free(HtableHost *host);
 
-/* Tells the host which client it serves, or with NULL that this is about to be closed. */
+/* Tells the host which client it serves.  NULL means that the client is about to be closed. */
 extern void htable_host_set_client(HtableHost *host, rc_client *client);
 
 /* Returns the number that stands for the cluster in shared memory, or 0 if nothing is shared. */
 extern uint64 htable_host_cluster_number(const HtableHost *host);
 
-/* These get the next row or region, or all of an aggregate.  Their waits let interrupts in, which may raise. */
+/*
+ * Wait for the next row, the next region, or the result of an aggregate.  They process interrupts, which may raise
+ * errors.
+ */
 extern rc_status htable_host_next_row(rc_scanner *scanner, const rc_row **row, rc_error *err);
 extern rc_status htable_host_next_region(rc_regionwalk *walk, const rc_bytes **start, rc_error *err);
 extern rc_status htable_host_run_aggregate(rc_aggregate *aggregate, rc_error *err);
 
-/* Waits until a time of the hooks' clock.  Interrupts may raise. */
+/* Sleeps until a time in ms of the clock rc_host.now.  Processes interrupts, which may raise errors. */
 extern void htable_host_pause(HtableHost *host, int64 until);
 
 /*
- * Where sessions share nothing (before PostgreSQL 17), the leader tells a parallel worker where the cluster
- * is.  The second function returns false if this process has not asked itself, or shares what it knows.
+ * Pass a cluster's location from the leader to a parallel worker, where sessions share no memory (before PostgreSQL
+ * 17).  htable_host_get_cluster returns false if this process has not located the cluster, or shares the location.
  */
 extern void htable_host_set_cluster(HtableHost *host, const rc_cluster *cluster);
 extern bool htable_host_get_cluster(const HtableHost *host, rc_cluster *cluster);
@@ -118,18 +134,21 @@ extern rc_bytes htable_host_filter_encode(rc_filter *filter, HtableHost *host);
 		RESUME_INTERRUPTS(); \
 	} while (0)
 
-/* Room for a region's name and a server's error message. */
+/* Buffer size for a log message, enough for a region's name and a server's error message. */
 #define HTABLE_LOG_LINE		2048
 
-/* Likewise for any text, whose other bytes it replaces in place.  The client logs by it.  `sqlstate` may be 0, `detail` NULL. */
+/*
+ * Logs arbitrary text like htable_report_in_cleanup, after replacing its non-ASCII bytes in place.  Used for the
+ * client's log.  `sqlstate` may be 0, and `detail` NULL.
+ */
 extern void htable_host_log(int elevel, int sqlstate, char *message, char *detail);
 
 /* ---- raise.c: rc_error -> ereport ---- */
 
-/* Returns a palloc'd copy of a server's text, in which bytes that are no text here are replaced. */
+/* Returns a palloc'd copy of a server's text, in which bytes that are not valid text in this database are replaced. */
 extern char *htable_host_text(const char *text);
 
-/* Describes for messages a table, or a namespace, which is given as "name:". */
+/* Returns the words for a table in messages, or for a namespace, which is given as "name:". */
 extern char *htable_host_subject(const char *name);
 
 /* Raises err as an ERROR with the SQLSTATE and words of docs/problems.md. */
@@ -138,7 +157,7 @@ extern void htable_host_raise(const rc_error *err, const char *server_name,
 
 /* ---- session.c: connections of this backend ---- */
 
-/* A batch has at least so many rows by default. */
+/* Minimum default number of rows in a batch. */
 #define HTABLE_LEAST_BATCH	1000
 
 typedef struct HtableConnection HtableConnection;
@@ -150,19 +169,22 @@ typedef struct HtableConnection HtableConnection;
 extern HtableConnection *htable_session_acquire(Oid serverid, Oid userid);
 
 /*
- * These make a connection that the session does not keep, and that ends when it is released.  Between the two
- * calls the current memory context is the connection's.  The options complete `config`, and errors name the subject.
+ * Begin and open a connection that the session does not cache, and that is closed when it is released.  Between the two
+ * calls the current memory context is the connection's.  `options` complete `config`, and errors name `subject`.
  */
 extern HtableConnection *htable_session_begin(Oid userid);
-extern HtableConnection *htable_session_open(HtableConnection *connection, HtableServerOptions *options, rc_config config,
-											 const char *subject);
+extern HtableConnection *htable_session_open(HtableConnection *connection, HtableServerOptions *options,
+											 rc_config config, const char *subject);
 
 /* Works as htable_session_acquire, for a server with storage. */
 extern HtableConnection *htable_session_acquire_storage(Oid serverid, Oid userid);
 
-/* Works as htable_session_open, for a connection that reads the files of another one and keeps that open. */
-extern HtableConnection *htable_session_open_within(HtableConnection *connection, HtableConnection *storage, rc_config config,
-													const char *subject);
+/*
+ * Like htable_session_open, for a connection that reads files through the connection `storage`, and keeps that one
+ * open.
+ */
+extern HtableConnection *htable_session_open_within(HtableConnection *connection, HtableConnection *storage,
+													rc_config config, const char *subject);
 
 /* Would htable_session_acquire work?  It needs a user mapping, and a server that names a cluster. */
 extern bool htable_session_can_connect(Oid serverid, Oid userid);
@@ -175,23 +197,30 @@ extern void htable_session_release(HtableConnection *connection);
 extern void htable_session_own(HtableConnection *connection);
 extern void htable_session_release_owned(HtableConnection *connection);
 
-/* Returns an acquired connection, which is now released when the current memory context ends. */
+/* Arranges for an acquired connection to be released when the current memory context ends, and returns it. */
 extern HtableConnection *htable_session_hold(HtableConnection *connection);
 
-/* Returns the foreign server that a function names.  It raises 42704, or 42501 without USAGE. */
+/*
+ * Returns the OID of the foreign server that an SQL function's argument names.  Raises 42704, or 42501 without USAGE.
+ */
 extern Oid	htable_server_for_use(const char *server_name);
 
-/* Returns the session's next connection to the same server's cluster, or NULL.  With `after` NULL it returns the first. */
+/*
+ * Iterates over the session's connections to the same cluster as `of`.  Returns the one after `after`, the first if
+ * that is NULL, and NULL at the end.
+ */
 extern HtableConnection *htable_session_sibling(const HtableConnection *of, HtableConnection *after);
 extern const HtableServerOptions *htable_session_options(const HtableConnection *connection);
 
-/* Returns the HBase user of its role, or "". */
+/* Returns the HBase user of the connection's role, or "". */
 extern const char *htable_session_user(const HtableConnection *connection);
 extern rc_client *htable_session_client(HtableConnection *connection);
 extern HtableHost *htable_session_host(HtableConnection *connection);
 extern const char *htable_session_server_name(HtableConnection *connection);
 extern Oid	htable_session_server(const HtableConnection *connection);
-extern int	htable_session_connect_timeout(const HtableConnection *connection);	/* This is in ms. */
+/* Returns the connection timeout in ms. */
+extern int	htable_session_connect_timeout(const HtableConnection *connection);
+/* Sets the client's deadline to shortly after statement_timeout expires. */
 extern void htable_session_set_deadline(HtableConnection *connection);
 
 /* Calls htable_host_raise with the connection's foreign server. */
@@ -204,10 +233,10 @@ extern int	htable_session_batch_rows(const HtableConnection *connection);
 /* Returns the connection's clock in ms. */
 extern int64 htable_session_now(HtableConnection *connection);
 
-/* What begins now takes so many ms at most, until the next htable_session_set_deadline. */
-extern void htable_session_hurry(HtableConnection *connection, int timeout);
+/* Limits the operations that begin from now on to timeout_ms, until the next htable_session_set_deadline. */
+extern void htable_session_hurry(HtableConnection *connection, int timeout_ms);
 
-/* What a connection caches for each HBase table.  The file that is named defines the entry and its expiry. */
+/* Kinds of entries that a connection caches for each HBase table.  The named file defines the entry and its expiry. */
 typedef enum HtableCacheKind
 {
 	HTABLE_CACHE_FAMILIES,		/* tablefamilies.c */
@@ -220,60 +249,71 @@ typedef enum HtableCacheKind
 } HtableCacheKind;
 
 /*
- * These return a table's entry, a struct that begins with `char *table_name` and lives as long as the connection.
- * If there is none, the first returns NULL and raises nothing; the second makes one whose other fields are zero.
+ * Return a table's cache entry, a struct that begins with `char *table_name` and lives as long as the connection.  If
+ * there is none, htable_cache_find returns NULL and raises no error; htable_cache_enter creates one whose other fields
+ * are zero.
  */
 extern void *htable_cache_find(HtableConnection *connection, HtableCacheKind kind, const char *table_name);
 extern void *htable_cache_enter(HtableConnection *connection, HtableCacheKind kind, const char *table_name, Size size);
 
-/* These return the cache of privileges, and the memory that lives as long as the connection. */
+/* Returns the head of the connection's list of cached HBase permissions. */
 extern struct HtableRights **htable_session_rights(HtableConnection *connection);
+/* Returns a memory context that lives as long as the connection. */
 extern MemoryContext htable_session_context(const HtableConnection *connection);
 extern void htable_session_init(void);
 
-/* May the current role see what another one does? */
+/* May the current role see the activity of `role`? */
 extern bool htable_session_may_see(Oid role);
 
-/* Notes that this transaction has changed HBase for good, so that it cannot be prepared. */
+/* Notes that this transaction has made irrevocable changes in HBase, so that it cannot be prepared. */
 extern void htable_session_has_written(void);
 extern bool htable_session_transaction_has_written(void);
 
-/* Notes that a statement has written rows, so that a ROLLBACK tells that they stay. */
+/* Notes that a statement has written rows, so that a ROLLBACK reports that they remain in HBase. */
 extern void htable_session_leaves_rows(void);
 
-/* These tell whether that was noted, and take the note back. */
+/* Test and clear the flag that htable_session_leaves_rows sets. */
 extern bool htable_session_has_left_rows(void);
 extern void htable_session_forget_left_rows(void);
 
-/* Before COMMIT or PREPARE: finds the connections that end with the transaction, and cancels their delegation tokens. */
+/*
+ * Before COMMIT or PREPARE: finds the connections that end with the transaction, and cancels their delegation tokens.
+ */
 extern void htable_session_before_end(void);
 
-/* Closes the connections that no scan holds and the session does not keep.  Raises nothing. */
+/* Closes the connections that no scan uses and that the session does not cache.  Raises no error. */
 extern void htable_session_at_end(void);
 
-/* Notes that the time that the statement has left has changed. */
+/* Notes that the statement's remaining time has changed, so that deadlines must be computed again. */
 extern void htable_session_renew_deadlines(void);
 
 /* ---- endpoints.c: which of HBase's own coprocessor endpoints a table has ---- */
 
 typedef enum HtableEndpointKind
 {
-	HTABLE_ENDPOINT_ROWS,		/* This is MultiRowMutationService. */
-	HTABLE_ENDPOINT_AGGREGATE,	/* This is AggregateService. */
-	HTABLE_ENDPOINT_WRITES,		/* This is HBase's own service for mutations, which a table may refuse. */
+	HTABLE_ENDPOINT_ROWS,		/* HBase's MultiRowMutationService. */
+	HTABLE_ENDPOINT_AGGREGATE,	/* HBase's AggregateService. */
+	HTABLE_ENDPOINT_WRITES,		/* HBase's built-in service for mutations, which a table may refuse. */
 	HTABLE_ENDPOINT_KINDS
 } HtableEndpointKind;
 
 #define HTABLE_ROWS_CLASS		"org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint"
 #define HTABLE_AGGREGATE_CLASS	"org.apache.hadoop.hbase.coprocessor.AggregateImplementation"
 
-/* Asks the table's first region.  Returns true only if the user surely cannot call HTABLE_ENDPOINT_ROWS there. */
+/* Probes the table's first region.  Returns true only if the user certainly cannot call HTABLE_ENDPOINT_ROWS there. */
 extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name);
 
-/* Asks a row's region, without changing it.  Returns true if it refuses conditional writes of the column. */
-extern bool htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key, rc_column column, rc_error *why);
+/*
+ * Probes a row's region, without changing the row.  Returns true and sets *why if it refuses conditional writes of the
+ * column.
+ */
+extern bool htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
+									rc_column column, rc_error *why);
 
-/* Has somebody found out lately?  Otherwise *there is what was so before. */
+/*
+ * Returns true if the connection has recently learned whether the table has the endpoint.  Sets *there to the last
+ * known answer in either case.
+ */
 extern bool htable_endpoint_is_known(HtableConnection *connection, const char *table_name, HtableEndpointKind kind,
 									 bool *there);
 extern void htable_endpoint_learn(HtableConnection *connection, const char *table_name, HtableEndpointKind kind,
@@ -283,8 +323,8 @@ extern void htable_endpoint_forget(HtableConnection *connection, const char *tab
 /* ---- releases.c: what the servers of older HBase releases lack ---- */
 
 /*
- * Returns an array that tells for each row key whether its region server has the capability.  It
- * takes no call where the connections know.  Errors: those of HBase, 0A000 for HBase 1.x.
+ * Returns an array that tells for each row key whether its region server has the capability.  Needs no RPC for servers
+ * whose capabilities are cached.  Errors: those of HBase, 0A000 for HBase 1.x.
  */
 extern bool *htable_servers_can(HtableConnection *connection, const char *table_name, rc_capability capability,
 								const rc_bytes *keys, int n);
@@ -298,15 +338,15 @@ extern void htable_releases_fit_read(HtableConnection *connection, const char *t
 /* Do the ranges of a read begin on servers of HBase 2.3 or later, whose filters have no known faults? */
 extern bool htable_releases_filter_exactly(HtableConnection *connection, const char *table_name, const rc_read *read);
 
-/* Tells in NOTICEs what the master lacks, and the region servers where these ranges begin. */
+/* Reports in NOTICEs which capabilities the master lacks, and the region servers on which these ranges begin. */
 extern void htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n);
 
-/* ---- master.c: questions to the active master ---- */
+/* ---- master.c: requests to the active master ---- */
 
-/* Makes one try to get an answer, which ends with RC_INTERRUPTED when the backend has an interrupt. */
+/* Makes one attempt at a request to the master.  Returns RC_INTERRUPTED if the backend has a pending interrupt. */
 typedef rc_status (*HtableQuestion) (rc_admin *admin, rc_bytes name, void *answer, rc_error *err);
 
-/* Asks until there is an answer or an error.  The timeout is in ms; 0 means the operation's. */
+/* Repeats the request `q` until it succeeds or fails.  The timeout is in ms; 0 means operation_timeout. */
 extern rc_status htable_master_ask(HtableConnection *connection, HtableQuestion q, const char *name, int timeout,
 								   void *answer, rc_error *err);
 
@@ -319,12 +359,15 @@ extern rc_table_desc *htable_master_try_describe(HtableConnection *connection,
 												 const char *table_name, int timeout,
 												 rc_error *err);
 
-/* Does the same in half the time; `enabled` says nothing, and a missing table is RC_ACCESS_DENIED. */
+/*
+ * Like htable_master_try_describe in half the time, but `enabled` is meaningless, and a missing table gives
+ * RC_ACCESS_DENIED.
+ */
 extern rc_table_desc *htable_master_try_families(HtableConnection *connection,
 												 const char *table_name, int timeout,
 												 rc_error *err);
 
-/* Does the same, but returns NULL only if HBase's ACLs hide the descriptor.  Other failures are raised. */
+/* Returns the descriptor of a table, or NULL if HBase's ACLs hide it.  Raises an error for other failures. */
 extern rc_table_desc *htable_master_describe_if_allowed(HtableConnection *connection,
 														const char *table_name);
 
@@ -335,56 +378,69 @@ extern rc_table_desc *htable_master_describe_if_allowed(HtableConnection *connec
 extern rc_table_list *htable_master_tables(HtableConnection *connection, const char *name_space, bool missing_ok);
 
 /*
- * Asks which of the columns may be read or written, as rc_admin_may does.  It returns false and *err without
- * an answer.
+ * Asks the master which of the columns may be read or written, as rc_admin_may does.  Returns false and sets *err if
+ * there is no answer.
  */
 extern bool htable_master_may(HtableConnection *connection, const char *table_name, bool write,
 							  const rc_column *columns, int ncolumns, bool *allowed, rc_error *err);
 
-/* Asks likewise whether the cluster hides cells from anybody.  The timeout is as in htable_master_ask. */
+/*
+ * Asks the master whether the cluster may hide cells from any user.  Returns false and sets *err if there is no answer.
+ * The timeout is as in htable_master_ask.
+ */
 extern bool htable_master_hides_cells(HtableConnection *connection, int timeout, bool *hides, rc_error *err);
 
 /* Lists the servers of the cluster. */
 extern rc_server_list *htable_master_servers(HtableConnection *connection);
 
 /*
- * This describes a change of a table by the master.  `run` makes one try, as HtableQuestion does.  An error at
- * a stage comes with a WARNING of how HBase may have the table now, unless `remains` is NULL there.
+ * A change of a table that the master carries out.  `run` makes one attempt, as an HtableQuestion does.  An error comes
+ * with the WARNING remains[stage], unless that is NULL, which describes the state in which the table may be left.
  */
 typedef struct HtableTableChange
 {
 	rc_status	(*run) (rc_admin *admin, rc_bytes table, void *what, rc_stage *stage, rc_error *err);
 	const char *remains[RC_STAGE_DONE + 1];
 	bool		removes_rows;
-	rc_bytes	family;			/* If it is not empty, only the cells of this family are removed. */
+	rc_bytes	family;			/* If not empty, only the cells of this column family are removed. */
 } HtableTableChange;
 
-/* Errors are about the table, or the namespace "name:", and come with the WARNING. */
+/*
+ * Carries out a change.  Errors name the table, or the namespace if it is given as "name:", and come with the change's
+ * WARNING.
+ */
 extern void htable_master_change(HtableConnection *connection, const char *table_name,
 								 const HtableTableChange *change, void *what);
 
-/* Empties a table, which keeps its regions. */
+/* The change that truncates a table and preserves its regions. */
 extern const HtableTableChange htable_truncation;
 
 /* ---- secure.c: Kerberos and TLS ---- */
 
-/* Fills in the security that the options want, and loads its library (58P01).  It returns false if they want none. */
+/*
+ * Fills in *security from the options, and loads the library htable_secure (58P01).  Returns false if the options ask
+ * for neither Kerberos nor TLS.
+ */
 extern bool htable_secure_config(const HtableServerOptions *options, rc_security *security);
 
-/* Describes for EXPLAIN who a client is to HBase and how its bytes are protected, or returns NULL. */
+/*
+ * Returns a text for EXPLAIN with the client's HBase user and transport protection, or NULL without Kerberos and TLS.
+ */
 extern char *htable_secure_show(const HtableServerOptions *options, const rc_client *client);
 
 /* ---- storage_config.c: HDFS and S3 ---- */
 
-/* Returns the client's configuration for a server with storage, and loads the library for HTTP if it is needed (58P01). */
+/*
+ * Returns the client's configuration for a server with storage, and loads the library for HTTP if it is needed (58P01).
+ */
 extern rc_storage_config *htable_storage_config(const HtableServerOptions *options);
 
-/* ---- rights.c: what HBase shows the user ---- */
+/* ---- rights.c: the user's permissions in HBase ---- */
 
 /*
- * Raises or warns, as option partial_reads says, when HBase would leave out a part
- * of the table; always raises if what is read decides on what is written.
- * Errors: 42501, and what becomes of asking the master.
+ * Raises an error or warns, as the option partial_reads says, if HBase would hide part of the table from the user.
+ * Always raises an error if `decides`, which means that a write depends on the read.  Errors: 42501, and failures of
+ * the request to the master.
  */
 extern void htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, bool decides);
 
@@ -392,10 +448,13 @@ extern void htable_rights_check(HtableConnection *connection, const HtableMappin
 extern void htable_rights_check_write(HtableConnection *connection, const char *table_name,
 									  const rc_column *columns, int ncolumns);
 
-/* May HBase hide cells from anybody?  That is assumed if the master does not answer in so many ms. */
+/* May HBase hide cells from any user?  Assumes so if the master does not answer within `timeout` ms. */
 extern bool htable_rights_exist(HtableConnection *connection, int timeout);
 
-/* Notes that the declaration of a foreign table has changed, or with InvalidOid that of any.  It raises nothing. */
+/*
+ * Invalidates the cached permissions for a foreign table whose declaration has changed, or for all with InvalidOid.
+ * Raises no error.
+ */
 extern void htable_rights_forget(struct HtableRights *rights, Oid relid);
 
 /* ---- tablefamilies.c: the column families of tables, known to a connection ---- */
@@ -409,23 +468,23 @@ typedef struct HtableFamilies
 } HtableFamilies;
 
 /*
- * Returns the families of a table, which are valid as long as the connection.  If that does not know them, the
- * master is asked for at most `timeout` ms.  Without an answer the result is NULL and *err, which is
- * remembered for a while.  A timeout of 0 is the operation's, and asks in any case.  Only a cancel raises.
+ * Returns the column families of a table, cached for the life of the connection.  On a cache miss, waits at most
+ * `timeout` ms for the master.  Without an answer, returns NULL and sets *err; the failure is cached for a while.  A
+ * timeout of 0 means operation_timeout, and ignores a cached failure.  Only a query cancel raises an error.
  */
 extern const HtableFamilies *htable_families_learn(HtableConnection *connection,
 												   const char *table_name, int timeout,
 												   rc_error *err);
 
-/* Returns them as they are at this moment, in the current memory context. */
+/* Like htable_families_learn, but does not use the cached families.  The result is in the current memory context. */
 extern const HtableFamilies *htable_families_now(HtableConnection *connection,
 												 const char *table_name, int timeout,
 												 rc_error *err);
 
-/* Returns NULL if the table has no such family. */
+/* Returns the column family with this name, or NULL if the table has none. */
 extern const HtableFamily *htable_families_find(const HtableFamilies *families, rc_bytes name);
 
-/* What is known of the table's families is no longer so. */
+/* Invalidates the cached column families of a table. */
 extern void htable_families_forget(HtableConnection *connection, const char *table_name);
 
 #endif							/* HTABLE_SESSION_H */

@@ -1,14 +1,13 @@
 /*
  * shared.c
- *		Answers that one session has got, and that the others of this server take over.
+ *		Caches in shared memory, through which one session passes answers from HBase on to the others.
  *
- * A claim ends with the answer, the end of the session, or after CLAIM_MS; that of a question
- * for a cluster also with a cancel.  Who claims a question and does not come back delays
- * others by no more than that, nor by more than their own connect_timeout.  Entries are few and of fixed size; the least recently
- * used one makes room, which costs its users one question.
+ * A session that finds no answer claims the entry.  The claim ends when the answer is published, the session ends, or
+ * CLAIM_TIMEOUT_MS have passed; a claim for a cluster's location also ends with a query cancel.  So a stuck session
+ * delays the others by at most that time, and at most their own connect_timeout.  Entries are few and of fixed size;
+ * the least recently used one is evicted, which costs its users one request.
  *
- * The lock is held for copying only: nothing here raises an error or waits for anything
- * else under it.
+ * The lock is held only for copying: nothing here raises an error or waits while holding it.
  */
 #include "shared.h"
 
@@ -18,32 +17,33 @@
 #include "storage/lwlock.h"
 #include "utils/timestamp.h"
 
-/* How long others wait for a session that asks. */
-#define CLAIM_MS		10000
+/* Maximum time that other sessions wait for the session that has claimed an entry. */
+#define CLAIM_TIMEOUT_MS	10000
 
 typedef struct SharedEntry
 {
-	char		key[HTABLE_SHARED_KEY]; /* "" when free */
-	uint64		number;			/* It is random, since other memory outlives this if that is made anew. */
-	Size		len;			/* of the answer; 0: none */
-	uint64		generation;		/* of the answer; unique, never 0 */
-	int			claimer;		/* process that asks, or 0 */
+	char		key[HTABLE_SHARED_KEY]; /* Empty string if the entry is free. */
+	/* ID of the key; random, since other segments that store it may outlive this segment. */
+	uint64		number;
+	Size		len;			/* Bytes in `answer`; 0 if there is none. */
+	uint64		generation;		/* Version of the answer; unique, and never 0. */
+	int			claimer_pid;	/* Process that is fetching the answer, or 0. */
 	TimestampTz claimed_until;
-	uint64		used;			/* grows with each look */
-	char		answer[FLEXIBLE_ARRAY_MEMBER];	/* It is aligned as the field before it. */
+	uint64		last_used;		/* SharedState.clock at the last use, for LRU eviction. */
+	char		answer[FLEXIBLE_ARRAY_MEMBER];	/* Is 8-byte aligned, because it follows a uint64. */
 } SharedEntry;
 
 typedef struct SharedState
 {
 	LWLock		lock;
-	uint64		generation;		/* last one given out */
-	uint64		clock;			/* of SharedEntry.used */
+	uint64		generation;		/* The last generation that was assigned to an answer. */
+	uint64		clock;			/* Logical clock for SharedEntry.last_used. */
 	char		entries[FLEXIBLE_ARRAY_MEMBER];
 } SharedState;
 
-#define ENTRIES_AT		MAXALIGN(offsetof(SharedState, entries))
+#define ENTRIES_OFFSET	MAXALIGN(offsetof(SharedState, entries))
 
-/* Whose memory is being made. */
+/* The cache whose segment is being attached; serves as an argument of state_init. */
 static const HtableShared *attaching;
 
 static Size
@@ -53,15 +53,15 @@ size_of_entry(const HtableShared *shared)
 }
 
 static Size
-size_of(const HtableShared *shared)
+segment_size(const HtableShared *shared)
 {
-	return ENTRIES_AT + shared->nentries * size_of_entry(shared);
+	return ENTRIES_OFFSET + shared->nentries * size_of_entry(shared);
 }
 
 static SharedEntry *
 entry_at(const HtableShared *shared, int i)
 {
-	return (SharedEntry *) ((char *) shared->state + ENTRIES_AT + i * size_of_entry(shared));
+	return (SharedEntry *) ((char *) shared->state + ENTRIES_OFFSET + i * size_of_entry(shared));
 }
 
 static void
@@ -69,11 +69,11 @@ state_init(void *ptr)
 {
 	SharedState *new = ptr;
 
-	memset(new, 0, size_of(attaching));
+	memset(new, 0, segment_size(attaching));
 	compat_lwlock_init(&new->lock, "htable_fdw");
 }
 
-/* The memory goes away before connections are closed: gives back what this session claimed. */
+/* Exit callback: releases this session's claims, since shared memory is detached before connections are closed. */
 static void
 detach(int code, Datum arg)
 {
@@ -84,8 +84,8 @@ detach(int code, Datum arg)
 	LWLockAcquire(&shared->state->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < shared->nentries; i++)
 	{
-		if (entry_at(shared, i)->claimer == MyProcPid)
-			entry_at(shared, i)->claimer = 0;
+		if (entry_at(shared, i)->claimer_pid == MyProcPid)
+			entry_at(shared, i)->claimer_pid = 0;
 	}
 	LWLockRelease(&shared->state->lock);
 	shared->state = NULL;
@@ -97,7 +97,7 @@ htable_shared_attach(HtableShared *shared)
 	if (!IsUnderPostmaster || shared->state != NULL)
 		return shared->state != NULL;
 	attaching = shared;
-	shared->state = compat_shared_segment(shared->name, size_of(shared), state_init);
+	shared->state = compat_shared_segment(shared->name, segment_size(shared), state_init);
 	if (shared->state == NULL)
 		return false;
 	compat_lwlock_attach(&shared->state->lock, "htable_fdw");
@@ -105,9 +105,9 @@ htable_shared_attach(HtableShared *shared)
 	return true;
 }
 
-/* The entry of a key, NULL when there is none.  The lock is held. */
+/* Returns the entry with this key, or NULL.  The caller must hold the lock. */
 static SharedEntry *
-find(const HtableShared *shared, const char *key)
+find_entry(const HtableShared *shared, const char *key)
 {
 	for (int i = 0; i < shared->nentries; i++)
 	{
@@ -117,18 +117,18 @@ find(const HtableShared *shared, const char *key)
 	return NULL;
 }
 
-/* The same, made if need be in place of the one used longest ago. */
+/* Returns the entry with this key, and evicts the least recently used entry to create it if necessary. */
 static SharedEntry *
-find_or_make(const HtableShared *shared, const char *key)
+find_or_make_entry(const HtableShared *shared, const char *key)
 {
-	SharedEntry *entry = find(shared, key);
+	SharedEntry *entry = find_entry(shared, key);
 
 	if (entry != NULL)
 		return entry;
 	entry = entry_at(shared, 0);
 	for (int i = 1; i < shared->nentries; i++)
 	{
-		if (entry_at(shared, i)->used < entry->used)
+		if (entry_at(shared, i)->last_used < entry->last_used)
 			entry = entry_at(shared, i);
 	}
 	memset(entry, 0, size_of_entry(shared));
@@ -148,20 +148,20 @@ htable_shared_look(HtableShared *shared, const char *key, uint64 stale, void *an
 	if (state == NULL)
 		return RC_SHARED_UNKNOWN;
 	LWLockAcquire(&state->lock, LW_EXCLUSIVE);
-	entry = find_or_make(shared, key);
-	entry->used = ++state->clock;
+	entry = find_or_make_entry(shared, key);
+	entry->last_used = ++state->clock;
 	if (entry->len > 0 && entry->generation != stale)
 	{
 		memcpy(answer, entry->answer, entry->len);
 		*generation = entry->generation;
 		result = RC_SHARED_KNOWN;
 	}
-	else if (entry->claimer != 0 && entry->claimer != MyProcPid && now < entry->claimed_until)
+	else if (entry->claimer_pid != 0 && entry->claimer_pid != MyProcPid && now < entry->claimed_until)
 		result = RC_SHARED_PENDING;
 	else
 	{
-		entry->claimer = MyProcPid;
-		entry->claimed_until = TimestampTzPlusMilliseconds(now, CLAIM_MS);
+		entry->claimer_pid = MyProcPid;
+		entry->claimed_until = TimestampTzPlusMilliseconds(now, CLAIM_TIMEOUT_MS);
 		result = RC_SHARED_UNKNOWN;
 	}
 	LWLockRelease(&state->lock);
@@ -177,16 +177,16 @@ htable_shared_publish(HtableShared *shared, const char *key, const void *answer,
 	if (state == NULL)
 		return;
 	LWLockAcquire(&state->lock, LW_EXCLUSIVE);
-	entry = answer != NULL ? find_or_make(shared, key) : find(shared, key);
-	if (entry != NULL && entry->claimer == MyProcPid)
-		entry->claimer = 0;
+	entry = answer != NULL ? find_or_make_entry(shared, key) : find_entry(shared, key);
+	if (entry != NULL && entry->claimer_pid == MyProcPid)
+		entry->claimer_pid = 0;
 	if (answer != NULL)
 	{
-		/* of what was there nothing is left: it may have been a secret */
+		/* Erase the old answer completely, since it may be a secret. */
 		memset(entry->answer, 0, entry->len);
 		memcpy(entry->answer, answer, len);
 		entry->len = len;
-		entry->used = ++state->clock;
+		entry->last_used = ++state->clock;
 		*generation = entry->generation = ++state->generation;
 	}
 	LWLockRelease(&state->lock);
@@ -201,15 +201,16 @@ htable_shared_number(HtableShared *shared, const char *key)
 	if (shared->state == NULL)
 		return 0;
 	LWLockAcquire(&shared->state->lock, LW_EXCLUSIVE);
-	entry = find_or_make(shared, key);
-	entry->used = ++shared->state->clock;
+	entry = find_or_make_entry(shared, key);
+	entry->last_used = ++shared->state->clock;
 	number = entry->number;
 	LWLockRelease(&shared->state->lock);
 	return number;
 }
 
 void
-htable_shared_forget(HtableShared *shared, const char *prefix, bool (*is_outdated) (const void *answer, double arg), double arg)
+htable_shared_forget(HtableShared *shared, const char *prefix, bool (*is_outdated) (const void *answer, double arg),
+					 double arg)
 {
 	if (shared->state == NULL)
 		return;

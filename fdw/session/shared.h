@@ -1,48 +1,57 @@
 /*
  * shared.h
- *		Answers that one session has got, and that the others of this server take over.
+ *		Caches in shared memory, through which one session passes answers from HBase on to the others.
  *
- * Each kind of answers has a few entries in shared memory, by keys.  Who finds none is to
- * find out; the others wait for that.
+ * Each kind of answer has a small table of entries with string keys.  A session that finds no answer claims the entry
+ * and asks HBase; the other sessions wait for it.
  */
 #ifndef HTABLE_SHARED_H
 #define HTABLE_SHARED_H
 
 #include "session.h"
 
-/* Longer keys are not shared. */
+/* Buffer size of a key, including the terminating zero.  Answers with longer keys are not shared. */
 #define HTABLE_SHARED_KEY	1024
 
 typedef struct HtableShared
 {
-	const char *name;			/* of the memory: another one for another layout */
+	const char *name;			/* Name of the shared memory segment; must change if the layout does. */
 	int			nentries;
-	Size		size;			/* of the longest answer */
-	struct SharedState *state;	/* NULL: not attached, or nothing can be shared */
+	Size		size;			/* Maximum size of an answer in bytes. */
+	struct SharedState *state;	/* NULL if the segment is not attached, or nothing can be shared. */
 } HtableShared;
 
-/* The sizes of tables (statistics/shared_size.c) are attached with the clusters, so that an abort can drop them. */
+/*
+ * Maximum size of a shared table size (statistics/shared_size.c).  That cache is attached together with the clusters',
+ * so that an abort can drop entries.
+ */
 #define HTABLE_SHARED_SIZE_BYTES	(32 * 1024)
 
 extern HtableShared htable_shared_sizes;
 
-/* Finds the memory, or makes it.  False: there is none. */
+/* Attaches the shared memory segment, and creates it if necessary.  Returns false if none is available. */
 extern bool htable_shared_attach(HtableShared *shared);
 
 /*
- * As rc_host.shared_look and shared_publish: raise nothing, wait for nothing.  `answer` has
- * room for the longest one.
+ * Look up and publish an answer, as rc_host.shared_look and shared_publish do; they neither raise errors nor wait.  The
+ * buffer for a lookup must have shared->size bytes.
  */
 extern rc_shared htable_shared_look(HtableShared *shared, const char *key, uint64 stale, void *answer,
 									uint64 *generation);
 extern void htable_shared_publish(HtableShared *shared, const char *key, const void *answer, Size len,
 								  uint64 *generation);
 
-/* Returns a number that stands for the key as long as it has an entry, and never for another.  0 means that nothing is shared. */
+/*
+ * Returns a number that stands for the key as long as it has an entry, and never for another.
+ * 0 means that nothing is shared.
+ */
 extern uint64 htable_shared_number(HtableShared *shared, const char *key);
 
-/* Drops the answers whose keys begin so, and that the function calls outdated.  Neither may raise. */
-extern void htable_shared_forget(HtableShared *shared, const char *prefix, bool (*is_outdated) (const void *answer, double arg),
-								 double arg);
+/*
+ * Drops the answers whose keys begin with `prefix` and for which is_outdated returns true.  Neither function may raise
+ * an error.
+ */
+extern void htable_shared_forget(HtableShared *shared, const char *prefix,
+								 bool (*is_outdated) (const void *answer, double arg), double arg);
 
 #endif							/* HTABLE_SHARED_H */

@@ -14,22 +14,25 @@
 #include "storage/ipc.h"
 #include "storage/lwlock.h"
 
-/* This holds about 140 000 regions with keys of 12 bytes. */
+/* Size of the shared cache, enough for about 140 000 regions with keys of 12 bytes. */
 #define CACHE_BYTES		((Size) 16 * 1024 * 1024)
 
 #define LOCK_NAME		"htable_fdw regions"
-#define CACHE_AT		MAXALIGN(sizeof(LWLock))
+#define CACHE_OFFSET	MAXALIGN(sizeof(LWLock))
 
-static LWLock *lock = NULL;		/* The cache lies behind it.  It is NULL unless the memory is attached. */
+static LWLock *lock = NULL;		/* Start of the segment, followed by the cache; NULL unless attached. */
 
 static void
-init(void *memory)
+init_segment(void *memory)
 {
 	compat_lwlock_init(memory, LOCK_NAME);
-	rc_shared_cache_init((char *) memory + CACHE_AT, CACHE_BYTES - CACHE_AT);
+	rc_shared_cache_init((char *) memory + CACHE_OFFSET, CACHE_BYTES - CACHE_OFFSET);
 }
 
-/* This runs after the abort of a session that is terminated, whose calls may still cast doubt on a server. */
+/*
+ * Exit callback.  Runs after the abort of a terminated session, whose calls may still mark a server as suspect in the
+ * cache.
+ */
 static void
 detach(int code, Datum arg)
 {
@@ -43,7 +46,7 @@ htable_shared_regions_attach(const char *cluster_key)
 		return 0;
 	if (lock == NULL)
 	{
-		lock = compat_shared_segment("htable_fdw_regions", CACHE_BYTES, init);
+		lock = compat_shared_segment("htable_fdw_regions", CACHE_BYTES, init_segment);
 		if (lock == NULL)
 			return 0;
 		compat_lwlock_attach(lock, LOCK_NAME);
@@ -58,7 +61,7 @@ htable_shared_regions_lock(bool exclusive)
 	if (lock == NULL || !htable_enable_shared_cache)
 		return NULL;
 	LWLockAcquire(lock, exclusive ? LW_EXCLUSIVE : LW_SHARED);
-	return (char *) lock + CACHE_AT;
+	return (char *) lock + CACHE_OFFSET;
 }
 
 void

@@ -8,7 +8,7 @@
 
 #include "mb/pg_wchar.h"
 
-/* Raises 58P01 if the file is not there. */
+/* Loads the library htable_http on first use.  Raises 58P01 if its file is missing. */
 static const struct rc_http_library *
 load_library(void)
 {
@@ -17,7 +17,8 @@ load_library(void)
 	if (library == NULL)
 	{
 		const struct rc_http_library *(*get) (void) =
-			(const struct rc_http_library *(*) (void)) load_external_function(htable_install_path("htable_http"), "htable_http", true, NULL);
+			(const struct rc_http_library *(*) (void)) load_external_function(htable_install_path("htable_http"),
+																			  "htable_http", true, NULL);
 
 		library = get();
 	}

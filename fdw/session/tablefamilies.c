@@ -1,47 +1,45 @@
 /*
  * tablefamilies.c
- *		What is known of the column families of HBase's tables: how long they keep
- *		cells, how many versions, and in what form.
+ *		Caches the column families of HBase tables: how long they keep cells, how many versions, and in what form.
  *
- * The master is asked when a statement needs it first, once for each connection
- * and table.  What this session alters is forgotten, and asked for again.  That
- * somebody else has altered a family shows in nothing that servers answer, so
- * what is known may be outdated: who relies on it must stay right then, say so, or
- * ask for what holds at the moment.
- * HBase tells only those who may alter the table, and masters may be away: callers
- * must know what they do without an answer.
+ * The master is asked when a statement first needs the families, once for each connection and table.  This session's
+ * own alterations invalidate the cache.  No response of a server reveals alterations by others, so the cache may be
+ * stale.  Callers must remain correct in that case, say so, or fetch the current families.
+ *
+ * HBase describes a table only to users who may alter it, and the master may be down, so callers must handle the lack
+ * of an answer.
  */
 #include "session.h"
 
-/* ms after which a master that did not answer is asked again by who can do without. */
-#define PATIENCE	30000
+/* Time after which an unresponsive master is asked again, by callers that can do without an answer. */
+#define MASTER_RETRY_MS	30000
 
-/* What a connection remembers of a table. */
+/* A connection's cached column families of one table. */
 typedef struct FamiliesEntry
 {
-	char	   *table_name;		/* first, for htable_cache_enter */
-	const HtableFamilies *families; /* NULL: not told */
-	rc_error	err;			/* why not; RC_OK: never asked */
-	int64		asked;			/* ms of the connection's clock */
-	bool		told;			/* HBase has told of them */
+	char	   *table_name;		/* Must be the first field, for htable_cache_enter. */
+	const HtableFamilies *families; /* NULL if the families are not cached. */
+	rc_error	err;			/* Error of the last request; RC_OK if none was made. */
+	int64		asked_at;		/* Time of the last request, in ms of the connection's clock. */
+	bool		was_described;	/* The last request to the master succeeded. */
 } FamiliesEntry;
 
-/* The answer in a memory context; NULL: there is none, but entry->err. */
+/* Fetches the families from the master into `context`.  On failure returns NULL and sets entry->err. */
 static const HtableFamilies *
-ask(HtableConnection *connection, FamiliesEntry *entry, int timeout, MemoryContext context)
+fetch_families(HtableConnection *connection, FamiliesEntry *entry, int timeout, MemoryContext context)
 {
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	rc_table_desc *desc = NULL;
 	HtableFamilies *families;
 
-	if (entry->told)
+	if (entry->was_described)
 		desc = htable_master_try_families(connection, entry->table_name, timeout, &entry->err);
-	/* what went missing looks like a refusal */
-	if (!entry->told || (desc == NULL && entry->err.status == RC_ACCESS_DENIED))
+	/* The faster request reports a missing table as RC_ACCESS_DENIED, so confirm a denial by the full one. */
+	if (!entry->was_described || (desc == NULL && entry->err.status == RC_ACCESS_DENIED))
 		desc = htable_master_try_describe(connection, entry->table_name, timeout, &entry->err);
 	MemoryContextSwitchTo(caller);
-	entry->asked = htable_session_now(connection);
-	entry->told = desc != NULL;
+	entry->asked_at = htable_session_now(connection);
+	entry->was_described = desc != NULL;
 	if (desc == NULL)
 		return NULL;
 	families = MemoryContextAlloc(context, sizeof(HtableFamilies));
@@ -49,7 +47,10 @@ ask(HtableConnection *connection, FamiliesEntry *entry, int timeout, MemoryConte
 	return families;
 }
 
-/* A refusal is an answer; a table that was missing may be there the next moment. */
+/*
+ * Should the master be asked, given the last error?  A denial is final, but a missing table may be created at any
+ * moment.
+ */
 static bool
 worth_asking(HtableConnection *connection, const FamiliesEntry *entry)
 {
@@ -61,7 +62,7 @@ worth_asking(HtableConnection *connection, const FamiliesEntry *entry)
 		case RC_ACCESS_DENIED:
 			return false;
 		default:
-			return htable_session_now(connection) >= entry->asked + PATIENCE;
+			return htable_session_now(connection) >= entry->asked_at + MASTER_RETRY_MS;
 	}
 }
 
@@ -72,7 +73,7 @@ htable_families_learn(HtableConnection *connection, const char *table_name, int 
 	FamiliesEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name, sizeof(FamiliesEntry));
 
 	if (entry->families == NULL && (timeout == 0 || worth_asking(connection, entry)))
-		entry->families = ask(connection, entry, timeout, htable_session_context(connection));
+		entry->families = fetch_families(connection, entry, timeout, htable_session_context(connection));
 	if (entry->families == NULL)
 		*err = entry->err;
 	return entry->families;
@@ -86,7 +87,7 @@ htable_families_now(HtableConnection *connection, const char *table_name, int ti
 	const HtableFamilies *families = NULL;
 
 	if (timeout == 0 || worth_asking(connection, entry))
-		families = ask(connection, entry, timeout, CurrentMemoryContext);
+		families = fetch_families(connection, entry, timeout, CurrentMemoryContext);
 	if (families == NULL)
 		*err = entry->err;
 	return families;
@@ -108,7 +109,7 @@ htable_families_forget(HtableConnection *connection, const char *table_name)
 {
 	FamiliesEntry *entry = htable_cache_find(connection, HTABLE_CACHE_FAMILIES, table_name);
 
-	/* they are small, and changed tables few: the memory goes with the connection */
+	/* The old families are freed only with the connection; they are small, and few tables are altered. */
 	if (entry != NULL)
 	{
 		entry->families = NULL;
