@@ -1,11 +1,11 @@
 /*
  * migrate.c
- *		The event triggers: which foreign tables a statement has affected, and in which order
- *		their changes are completed.
+ *		Event triggers that find the foreign tables affected by a DDL statement, and run the
+ *		steps of their migration in order.
  *
  * Only USING is handled before the statement.  All else runs after it, under its locks.
- * A sub-command is passed over only if it is known to be harmless.  After any other the table
- * is compared with its earlier state, so it does not matter which sub-command has made a
+ * A sub-command is skipped only if it is known to be harmless.  After any other sub-command the
+ * table is compared with its earlier state, so it does not matter which sub-command has made a
  * constraint valid.
  */
 #include "migrate.h"
@@ -25,14 +25,14 @@ PG_FUNCTION_INFO_V1(htable_keep_cells);
 
 /* Runs a query on the catalog or on a function for event triggers; the rows are in SPI_tuptable. */
 static void
-ask_postgres(const char *query)
+run_catalog_query(const char *query)
 {
 	if (SPI_execute(query, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "could not see what the command did");
 }
 
 static Datum
-answer(uint64 row, int column)
+get_result_value(uint64 row, int column)
 {
 	bool		is_null;
 
@@ -49,36 +49,39 @@ relations_affected_by(Oid relid)
 
 	if (get_rel_relkind(relid) != RELKIND_COMPOSITE_TYPE)
 		return found;
-	ask_postgres(psprintf("SELECT oid FROM pg_catalog.pg_class WHERE reloftype OPERATOR(pg_catalog.=) %u::pg_catalog.oid", get_rel_type_id(relid)));
+	run_catalog_query(psprintf("SELECT oid FROM pg_catalog.pg_class "
+							   "WHERE reloftype OPERATOR(pg_catalog.=) %u::pg_catalog.oid", get_rel_type_id(relid)));
 	for (uint64 i = 0; i < SPI_processed; i++)
-		typed = lappend_oid(typed, DatumGetObjectId(answer(i, 1)));
+		typed = lappend_oid(typed, DatumGetObjectId(get_result_value(i, 1)));
 	foreach(lc, typed)
 		found = list_concat_unique_oid(found, find_all_inheritors(lfirst_oid(lc), NoLock, NULL));
 	return found;
 }
 
-/* Returns what the statement has done, as a list of CollectedCommand. */
+/* Returns the DDL commands that the statement has executed, as a list of CollectedCommand. */
 static List *
 collected_commands(void)
 {
 	List	   *commands = NIL;
 
-	ask_postgres("SELECT command FROM pg_catalog.pg_event_trigger_ddl_commands()");
+	run_catalog_query("SELECT command FROM pg_catalog.pg_event_trigger_ddl_commands()");
 	for (uint64 i = 0; i < SPI_processed; i++)
-		commands = lappend(commands, DatumGetPointer(answer(i, 1)));
+		commands = lappend(commands, DatumGetPointer(get_result_value(i, 1)));
 	return commands;
 }
 
 /* ---- RENAME ---- */
 
-/* ALTER FOREIGN TABLE makes a column show the cell or field of its new name, unless an option says what it shows. */
+/* Warns that a column renamed by ALTER FOREIGN TABLE now maps to another cell or field, unless an option names it. */
 static void
-warn_of_other_cell(const RenameStmt *stmt, Oid relid, AttrNumber attnum)
+warn_of_remapped_column(const RenameStmt *stmt, Oid relid, AttrNumber attnum)
 {
-	if (htable_migrate_option(relid, attnum, "column") == NULL && htable_option_key_place(htable_migrate_option(relid, 0, "key"), stmt->newname) < 0)
+	if (htable_migrate_option(relid, attnum, "column") == NULL &&
+		htable_option_key_place(htable_migrate_option(relid, 0, "key"), stmt->newname) < 0)
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" no longer shows the %s \"%s\"",
-						stmt->newname, get_rel_name(relid), htable_is_file_table(relid) ? "field" : "cell", stmt->subname),
+						stmt->newname, get_rel_name(relid), htable_is_file_table(relid) ? "field" : "cell",
+						stmt->subname),
 				 errhint("To keep its values, rename it back, and then rename it with ALTER TABLE.")));
 }
 
@@ -94,13 +97,13 @@ rename_column(const RenameStmt *stmt, Oid renamed)
 
 		if (attnum <= 0 || !htable_migrate_is_of_wrapper(relid))
 			continue;
-		htable_migrate_key_name(relid, stmt->subname, stmt->newname);
+		htable_migrate_rename_in_key(relid, stmt->subname, stmt->newname);
 
 		/* A virtual column has no cell. */
 		if (get_attgenerated(relid, attnum) != '\0' && get_attgenerated(relid, attnum) != ATTRIBUTE_GENERATED_STORED)
 			continue;
 		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE && !htable_migrate_is_moved(relid))
-			warn_of_other_cell(stmt, relid, attnum);
+			warn_of_remapped_column(stmt, relid, attnum);
 		else if (htable_is_file_table(relid))
 			htable_migrate_renamed_field(relid, attnum, stmt->subname);
 		else
@@ -115,7 +118,8 @@ rename_table(const RenameStmt *stmt, Oid relid)
 		htable_migrate_renamed_table(relid, stmt->relation->relname);
 	else if (htable_migrate_option(relid, 0, "table_name") == NULL)
 		ereport(WARNING,
-				(errmsg("foreign table \"%s\" no longer shows the HBase table \"%s\"", stmt->newname, stmt->relation->relname),
+				(errmsg("foreign table \"%s\" no longer shows the HBase table \"%s\"",
+						stmt->newname, stmt->relation->relname),
 				 errhint("To keep its rows, set its option \"table_name\".")));
 }
 
@@ -132,7 +136,8 @@ after_rename(const RenameStmt *stmt)
 		/* PostgreSQL lets ALTER VIEW rename a column, and ALTER INDEX a table. */
 		if ((stmt->renameType == OBJECT_COLUMN || stmt->renameType == OBJECT_ATTRIBUTE) && OidIsValid(renamed))
 			rename_column(stmt, renamed);
-		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX || stmt->renameType == OBJECT_FOREIGN_TABLE) &&
+		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX ||
+				  stmt->renameType == OBJECT_FOREIGN_TABLE) &&
 				 htable_migrate_is_our_table(renamed))
 			rename_table(stmt, renamed);
 	}
@@ -140,9 +145,9 @@ after_rename(const RenameStmt *stmt)
 
 /* ---- ALTER TABLE ---- */
 
-/* Does the sub-command leave the existing rows and their validity as they are? */
+/* Does the ALTER TABLE sub-command affect neither the existing rows nor the constraints that they must satisfy? */
 static bool
-is_harmless(const AlterTableCmd *command)
+subcommand_is_harmless(const AlterTableCmd *command)
 {
 	switch (command->subtype)
 	{
@@ -195,23 +200,23 @@ is_harmless(const AlterTableCmd *command)
 	}
 }
 
-/* What an ALTER TABLE statement has done. */
-typedef struct Alteration
+/* Summary of an executed ALTER TABLE statement. */
+typedef struct AlterTableSummary
 {
 	const AlterTableStmt *stmt;
-	CommandId	start;
-	Oid			relid;			/* The statement names this table. */
+	CommandId	start;			/* Command ID at the start of the statement. */
+	Oid			relid;			/* The table that the statement names. */
 	Oid			attached;		/* The partition of ATTACH PARTITION, or InvalidOid. */
 	bool		recurses;		/* The descendants of the table may be affected. */
 	List	   *added;			/* The ColumnDefs of new columns, after parse analysis. */
-} Alteration;
+} AlterTableSummary;
 
 static void
-note_subcommands(Alteration *alteration, const CollectedCommand *command)
+collect_subcommands(AlterTableSummary *summary, const CollectedCommand *command)
 {
 	ListCell   *lc;
 
-	alteration->relid = command->d.alterTable.objectId;
+	summary->relid = command->d.alterTable.objectId;
 	foreach(lc, command->d.alterTable.subcmds)
 	{
 		const CollectedATSubcmd *collected = lfirst(lc);
@@ -222,12 +227,12 @@ note_subcommands(Alteration *alteration, const CollectedCommand *command)
 
 		/* ADD COLUMN IF NOT EXISTS has no address if the column exists, and ATTACH has none in PostgreSQL 15. */
 		if (compat_adds_column(subcommand) && OidIsValid(collected->address.objectId))
-			alteration->added = lappend(alteration->added, subcommand->def);
+			summary->added = lappend(summary->added, subcommand->def);
 		else if (subcommand->subtype == AT_AttachPartition)
-			alteration->attached = RangeVarGetRelid(castNode(PartitionCmd, subcommand->def)->name, NoLock, false);
+			summary->attached = RangeVarGetRelid(castNode(PartitionCmd, subcommand->def)->name, NoLock, false);
 
 		/* ALTER CONSTRAINT ... INHERIT reaches the children in spite of ONLY. */
-		alteration->recurses = alteration->recurses || subcommand->subtype == AT_AlterConstraint;
+		summary->recurses = summary->recurses || subcommand->subtype == AT_AlterConstraint;
 	}
 }
 
@@ -238,7 +243,7 @@ altered_column(const HtableMigration *migration, const AlterTableCmd *command)
 	return get_attnum(RelationGetRelid(migration->rel), command->name);
 }
 
-/* Returns 0 if the table had the column before its parent got it. */
+/* Returns the number of an added column, or 0 if the table already had the column before its parent got it. */
 static AttrNumber
 added_column(const HtableMigration *migration, const ColumnDef *definition)
 {
@@ -247,23 +252,28 @@ added_column(const HtableMigration *migration, const ColumnDef *definition)
 	return attnum > 0 && !OidIsValid(migration->before[attnum - 1].typid) ? attnum : 0;
 }
 
-/* No other program defines the bytes of a moved table, and tools such as pgAdmin always write ALTER FOREIGN TABLE. */
+/*
+ * Determines whether the statement only redeclares stored bytes, and for which columns.  On a moved table, ALTER
+ * FOREIGN TABLE alone does not count as such: no other program defines that table's bytes, and tools such as pgAdmin
+ * always write ALTER FOREIGN TABLE.
+ */
 static void
-find_redeclared(HtableMigration *migration, const Alteration *alteration)
+find_redeclared(HtableMigration *migration, const AlterTableSummary *summary)
 {
-	bool		is_moved = htable_migrate_is_moved(alteration->relid) || htable_migrate_is_moved(RelationGetRelid(migration->rel));
+	bool		is_moved = htable_migrate_is_moved(summary->relid) ||
+		htable_migrate_is_moved(RelationGetRelid(migration->rel));
 	ListCell   *lc;
 
-	migration->may_leave_rows = alteration->stmt->objtype == OBJECT_FOREIGN_TABLE;
-	migration->redeclares = migration->may_leave_rows && (!is_moved || htable_migrate_sets_options(alteration->stmt));
-	foreach(lc, alteration->stmt->cmds)
+	migration->may_skip_backfill = summary->stmt->objtype == OBJECT_FOREIGN_TABLE;
+	migration->redeclares = migration->may_skip_backfill && (!is_moved || htable_migrate_sets_options(summary->stmt));
+	foreach(lc, summary->stmt->cmds)
 	{
 		const AlterTableCmd *command = lfirst(lc);
 
 		if (command->subtype == AT_AlterColumnGenericOptions)
 			migration->redeclared = bms_add_member(migration->redeclared, altered_column(migration, command));
 	}
-	foreach(lc, alteration->added)
+	foreach(lc, summary->added)
 	{
 		if (lfirst_node(ColumnDef, lc)->fdwoptions != NIL)
 			migration->redeclared = bms_add_member(migration->redeclared, added_column(migration, lfirst(lc)));
@@ -271,34 +281,35 @@ find_redeclared(HtableMigration *migration, const Alteration *alteration)
 	migration->redeclared = bms_del_member(migration->redeclared, 0);
 }
 
-/* Returns true if the statement has added a column that is not taken on trust. */
+/* Assigns cells to the added columns.  Returns true if some added column is more than a redeclaration. */
 static bool
-place_added_columns(HtableMigration *migration, const Alteration *alteration)
+assign_added_cells(HtableMigration *migration, const AlterTableSummary *summary)
 {
 	bool		any = false;
 	ListCell   *lc;
 
-	foreach(lc, alteration->added)
+	foreach(lc, summary->added)
 	{
 		AttrNumber	attnum = added_column(migration, lfirst(lc));
 
-		if (attnum > 0 && htable_migration_trusts(migration, attnum))
-			htable_migrate_declared_column(migration, attnum);
+		if (attnum > 0 && htable_migration_is_redeclared(migration, attnum))
+			htable_migrate_check_shared_cell(migration, attnum);
 		else if (attnum > 0)
 		{
-			htable_migrate_place_column(migration, attnum);
+			htable_migrate_assign_cell(migration, attnum);
 			any = true;
 		}
 	}
 	return any;
 }
 
+/* Checks the cells of the added columns, and gives existing rows the columns' defaults. */
 static void
-fill_added_columns(HtableMigration *migration, const Alteration *alteration)
+fill_added_columns(HtableMigration *migration, const AlterTableSummary *summary)
 {
 	ListCell   *lc;
 
-	foreach(lc, alteration->added)
+	foreach(lc, summary->added)
 	{
 		AttrNumber	attnum = added_column(migration, lfirst(lc));
 
@@ -306,41 +317,42 @@ fill_added_columns(HtableMigration *migration, const Alteration *alteration)
 			continue;
 		if (bms_is_member(attnum, migration->redeclared))
 		{
-			htable_migrate_declared_default(migration, attnum, lfirst(lc));
+			htable_migrate_warn_of_default(migration, attnum, lfirst(lc));
 			continue;
 		}
 		if (!migration->redeclares)
 		{
-			htable_migrate_check_unused(migration, attnum);
+			htable_migrate_check_cell_unused(migration, attnum);
 			htable_migrate_check_same_rows(migration, attnum);
 		}
-		htable_migrate_default(migration, attnum, lfirst(lc));
+		htable_migrate_apply_default(migration, attnum, lfirst(lc));
 	}
 }
 
+/* Checks the columns affected by ALTER COLUMN TYPE or SET EXPRESSION. */
 static void
-check_altered_columns(HtableMigration *migration, const Alteration *alteration)
+check_altered_columns(HtableMigration *migration, const AlterTableSummary *summary)
 {
 	List	   *retyped = NIL;
 	List	   *recomputed = NIL;
 	ListCell   *lc;
 
-	foreach(lc, alteration->stmt->cmds)
+	foreach(lc, summary->stmt->cmds)
 	{
 		const AlterTableCmd *command = lfirst(lc);
 		bool		sets_type = command->subtype == AT_AlterColumnType;
 		AttrNumber	attnum = sets_type || compat_sets_expression(command) ? altered_column(migration, command) : 0;
 
-		if (attnum == 0 || htable_migration_trusts(migration, attnum))
+		if (attnum == 0 || htable_migration_is_redeclared(migration, attnum))
 			continue;
 		if (sets_type)
 			retyped = list_append_unique_int(retyped, attnum);
 		else
 			recomputed = lappend_int(recomputed, attnum);
 	}
-	htable_migrate_types(migration, retyped);
+	htable_migrate_verify_types(migration, retyped);
 	foreach(lc, recomputed)
-		htable_migrate_expression(migration, lfirst_int(lc));
+		htable_migrate_set_expression(migration, lfirst_int(lc));
 }
 
 static void
@@ -367,30 +379,30 @@ warn_of_new_references(const HtableMigration *migration)
 	}
 }
 
-/* The declaration is completed first, because the later steps read rows with it. */
+/* Migrates one foreign table after ALTER TABLE.  Options are set first, because later steps read rows with them. */
 static void
-migrate_table(Oid relid, const Alteration *alteration)
+migrate_table(Oid relid, const AlterTableSummary *summary)
 {
-	HtableMigration *migration = htable_migration_begin(relid, alteration->start);
+	HtableMigration *migration = htable_migration_begin(relid, summary->start);
 
 	if (htable_migrate_is_moved(relid))
 		lock_new_types(migration);
-	find_redeclared(migration, alteration);
+	find_redeclared(migration, summary);
 	htable_migrate_dropped_columns(migration);
 
-	/* A new column must not make a valid declaration invalid; reading it raises the reason. */
-	if (place_added_columns(migration, alteration) && migration->redeclared == NULL &&
+	/* A new column must not invalidate a valid declaration; htable_mapping_make raises the error if it does. */
+	if (assign_added_cells(migration, summary) && migration->redeclared == NULL &&
 		htable_mapping_try_as(relid, migration->before) != NULL)
 		htable_mapping_make(relid);
-	check_altered_columns(migration, alteration);
-	fill_added_columns(migration, alteration);
+	check_altered_columns(migration, summary);
+	fill_added_columns(migration, summary);
 	htable_migrate_nullable_columns(migration);
-	htable_migrate_constraints(migration);
+	htable_migrate_verify_constraints(migration);
 	/* Children do not inherit a change of options. */
-	if (relid == alteration->relid)
-		htable_migrate_options(migration, alteration->stmt);
-	if (relid == alteration->relid || !htable_migrate_sets_options(alteration->stmt))
-		htable_migrate_tell_of_changes(migration, alteration->stmt);
+	if (relid == summary->relid)
+		htable_migrate_verify_options(migration, summary->stmt);
+	if (relid == summary->relid || !htable_migrate_sets_options(summary->stmt))
+		htable_migrate_notice_changes(migration, summary->stmt);
 	if (htable_migrate_is_moved(relid))
 		warn_of_new_references(migration);
 	htable_migration_end(migration);
@@ -399,7 +411,9 @@ migrate_table(Oid relid, const Alteration *alteration)
 static void
 after_alter(const AlterTableStmt *stmt, CommandId start)
 {
-	Alteration	alteration = {.stmt = stmt,.start = start,.recurses = stmt->relation->inh || stmt->objtype == OBJECT_TYPE};
+	AlterTableSummary summary = {
+		.stmt = stmt,.start = start,.recurses = stmt->relation->inh || stmt->objtype == OBJECT_TYPE
+	};
 	ListCell   *lc;
 
 	foreach(lc, collected_commands())
@@ -407,24 +421,24 @@ after_alter(const AlterTableStmt *stmt, CommandId start)
 		const CollectedCommand *command = lfirst(lc);
 
 		if (command->type == SCT_AlterTable && get_rel_relkind(command->d.alterTable.objectId) != RELKIND_SEQUENCE)
-			note_subcommands(&alteration, command);
+			collect_subcommands(&summary, command);
 	}
-	if (OidIsValid(alteration.attached))
-		htable_migrate_partition(alteration.relid, alteration.attached);
-	else if (OidIsValid(alteration.relid))
+	if (OidIsValid(summary.attached))
+		htable_migrate_verify_partition(summary.relid, summary.attached);
+	else if (OidIsValid(summary.relid))
 	{
-		foreach(lc, alteration.recurses ? relations_affected_by(alteration.relid) : list_make1_oid(alteration.relid))
+		foreach(lc, summary.recurses ? relations_affected_by(summary.relid) : list_make1_oid(summary.relid))
 		{
-			htable_migrate_row_type(lfirst_oid(lc), start);
+			htable_migrate_check_row_type(lfirst_oid(lc), start);
 			if (htable_migrate_is_our_table(lfirst_oid(lc)))
-				migrate_table(lfirst_oid(lc), &alteration);
+				migrate_table(lfirst_oid(lc), &summary);
 		}
 	}
 }
 
 /* ---- enums, domains and views ---- */
 
-/* Can the statement change what the stored values of a type mean? */
+/* Can the statement change the meaning of a type's stored values? */
 static bool
 changes_type(const Node *stmt)
 {
@@ -448,16 +462,16 @@ after_type_change(const Node *stmt, CommandId start)
 		const CollectedCommand *command = lfirst(lc);
 
 		if (command->type == SCT_Simple && IsA(stmt, ViewStmt))
-			htable_migrate_row_type(command->d.simple.address.objectId, start);
+			htable_migrate_check_row_type(command->d.simple.address.objectId, start);
 		else if (command->type == SCT_Simple)
-			htable_migrate_stored_type(command->d.simple.address.objectId, label);
+			htable_migrate_check_altered_type(command->d.simple.address.objectId, label);
 	}
 }
 
 /* ---- CREATE ---- */
 
 static bool
-is_creation(const Node *stmt)
+creates_table_or_server(const Node *stmt)
 {
 	return IsA(stmt, CreateForeignTableStmt) || IsA(stmt, CreateForeignServerStmt);
 }
@@ -473,32 +487,33 @@ after_create(void)
 		Oid			created = command->type == SCT_Simple ? command->d.simple.address.objectId : InvalidOid;
 
 		if (OidIsValid(created) && IsA(command->parsetree, CreateForeignServerStmt))
-			htable_migrate_tell_of_new_server(created);
-		else if (OidIsValid(created) && IsA(command->parsetree, CreateForeignTableStmt) && htable_migrate_is_our_table(created))
-			htable_migrate_tell_of_new_table(created);
+			htable_migrate_notice_new_server(created);
+		else if (OidIsValid(created) && IsA(command->parsetree, CreateForeignTableStmt) &&
+				 htable_migrate_is_our_table(created))
+			htable_migrate_notice_new_table(created);
 	}
 }
 
 /* ---- DROP ... CASCADE ---- */
 
-/* A column is dropped with its type, its collation, or a function that computes it. */
+/* Records the columns that a DROP has removed along with their type, collation or generating function. */
 static void
 after_drop(CommandId start)
 {
 	List	   *tables = NIL;
 	ListCell   *lc;
 
-	ask_postgres("SELECT classid, objid, objsubid FROM pg_catalog.pg_event_trigger_dropped_objects()");
+	run_catalog_query("SELECT classid, objid, objsubid FROM pg_catalog.pg_event_trigger_dropped_objects()");
 	for (uint64 i = 0; i < SPI_processed; i++)
 	{
-		if (DatumGetObjectId(answer(i, 1)) == RelationRelationId && DatumGetInt32(answer(i, 3)) > 0)
-			tables = list_append_unique_oid(tables, DatumGetObjectId(answer(i, 2)));
+		if (DatumGetObjectId(get_result_value(i, 1)) == RelationRelationId && DatumGetInt32(get_result_value(i, 3)) > 0)
+			tables = list_append_unique_oid(tables, DatumGetObjectId(get_result_value(i, 2)));
 	}
 	foreach(lc, tables)
 	{
 		HtableMigration *migration;
 
-		htable_migrate_row_type(lfirst_oid(lc), start);
+		htable_migrate_check_row_type(lfirst_oid(lc), start);
 		if (!htable_migrate_is_our_table(lfirst_oid(lc)))
 			continue;
 		migration = htable_migration_begin(lfirst_oid(lc), start);
@@ -509,20 +524,21 @@ after_drop(CommandId start)
 
 /* ---- the triggers ---- */
 
-/* Can the event concern the rows of a foreign table?  Only the parse tree is consulted. */
+/* Can the DDL event affect the rows of a foreign table?  Only the parse tree is consulted. */
 static bool
-may_matter(const EventTriggerData *event, bool is_drop)
+event_may_affect_tables(const EventTriggerData *event, bool is_drop)
 {
 	ListCell   *lc;
 
-	/* pg_upgrade recreates dropped columns, which are recorded already. */
+	/* pg_upgrade recreates and drops columns that the option former_columns already records. */
 	if (IsBinaryUpgrade)
 		return false;
 	if (is_drop && IsA(event->parsetree, DropStmt))
 		return ((const DropStmt *) event->parsetree)->behavior == DROP_CASCADE;
 	if (is_drop)
-		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE && event->tag != CMDTAG_ALTER_TYPE;
-	if (is_creation(event->parsetree))
+		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE &&
+			event->tag != CMDTAG_ALTER_TYPE;
+	if (creates_table_or_server(event->parsetree))
 		return htable_migrate_gives_notices();
 	if (!IsA(event->parsetree, AlterTableStmt))
 		return IsA(event->parsetree, RenameStmt) || changes_type(event->parsetree);
@@ -530,7 +546,7 @@ may_matter(const EventTriggerData *event, bool is_drop)
 		return false;
 	foreach(lc, ((const AlterTableStmt *) event->parsetree)->cmds)
 	{
-		if (!is_harmless(lfirst(lc)))
+		if (!subcommand_is_harmless(lfirst(lc)))
 			return true;
 	}
 	return false;
@@ -551,11 +567,11 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 	if (strcmp(event->event, "ddl_command_start") == 0)
 	{
 		if (IsA(event->parsetree, AlterTableStmt))
-			htable_migrate_using((AlterTableStmt *) event->parsetree);
+			htable_migrate_remove_using((AlterTableStmt *) event->parsetree);
 		PG_RETURN_NULL();
 	}
 	is_drop = strcmp(event->event, "sql_drop") == 0;
-	if (!may_matter(event, is_drop) || !ActiveSnapshotSet())
+	if (!event_may_affect_tables(event, is_drop) || !ActiveSnapshotSet())
 		PG_RETURN_NULL();
 
 	/* The active snapshot is still the one with which the statement began. */
@@ -563,7 +579,7 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 	SPI_connect();
 	if (is_drop)
 		after_drop(start);
-	else if (is_creation(event->parsetree))
+	else if (creates_table_or_server(event->parsetree))
 		after_create();
 	else if (IsA(event->parsetree, RenameStmt))
 		after_rename((const RenameStmt *) event->parsetree);

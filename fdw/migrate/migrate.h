@@ -17,7 +17,7 @@
 
 #include "nodes/parsenodes.h"
 
-/* A column that the statement has dropped. */
+/* Name and options that a column had before the statement dropped it. */
 typedef struct HtableDroppedColumn
 {
 	char	   *name;
@@ -25,23 +25,30 @@ typedef struct HtableDroppedColumn
 	bool		is_virtual;
 } HtableDroppedColumn;
 
-/* One foreign table after a statement, and what it was before. */
+/* A foreign table that a DDL statement has changed, with its columns and constraints from before the statement. */
 typedef struct HtableMigration
 {
 	Relation	rel;
-	bool		redeclares;		/* ALTER FOREIGN TABLE; for a moved table, only if it sets options. */
-	bool		may_leave_rows; /* ALTER FOREIGN TABLE: existing rows need not get the values of columns. */
-	Bitmapset  *redeclared;		/* The statement sets the options of these columns. */
 
-	HtableColumnType *before;	/* Indexed by attnum - 1; added and dropped columns have no type. */
-	Oid		   *collations;		/* The earlier collations, likewise. */
-	List	   *dropped;		/* HtableDroppedColumn */
-	List	   *valid_checks;	/* The OIDs of the CHECK constraints that were valid before. */
+	/*
+	 * The statement only redeclares the bytes in HBase, so rows are not verified.  True for ALTER FOREIGN TABLE; on a
+	 * table made by htable_move, only if the statement sets options.
+	 */
+	bool		redeclares;
+	/* True for ALTER FOREIGN TABLE, which may leave existing rows without a column's default or generated value. */
+	bool		may_skip_backfill;
+	Bitmapset  *redeclared;		/* Numbers of the columns whose options the statement sets. */
+
+	/* Column types before the statement, indexed by attnum - 1; InvalidOid for added and dropped columns. */
+	HtableColumnType *before;
+	Oid		   *collations;		/* Column collations before the statement, indexed by attnum - 1. */
+	List	   *dropped;		/* An HtableDroppedColumn for each column that the statement has dropped. */
+	List	   *valid_checks;	/* OIDs of the CHECK constraints that were valid before the statement. */
 } HtableMigration;
 
-/* Is the column only a new declaration of the same bytes, which is taken on trust? */
+/* Does the statement only redeclare the column's stored bytes, so that existing rows are not checked against it? */
 static inline bool
-htable_migration_trusts(const HtableMigration *migration, AttrNumber attnum)
+htable_migration_is_redeclared(const HtableMigration *migration, AttrNumber attnum)
 {
 	return migration->redeclares || bms_is_member(attnum, migration->redeclared);
 }
@@ -54,14 +61,16 @@ htable_migration_attribute(const HtableMigration *migration, AttrNumber attnum)
 
 /* ---- migrate_catalog.c ---- */
 
-/* Returns the OIDs of our foreign tables among a relation and its descendants. */
-extern List *htable_migrate_tables_below(Oid relid);
+/* Returns the OIDs of the foreign tables on HBase among a relation and its descendants. */
+extern List *htable_migrate_tables_in_tree(Oid relid);
 
-/* Is the relation a foreign table of this wrapper?  Unlike htable_has_relation, it accepts a wrapper without handler. */
+/* Is the relation a foreign table of htable_fdw?  Unlike htable_has_relation, tolerates a wrapper without handler. */
 extern bool htable_migrate_is_of_wrapper(Oid relid);
 
-/* Is the relation a foreign table on an HBase table or snapshot?  Has htable_move made it? */
+/* Is the relation a foreign table on an HBase table or snapshot? */
 extern bool htable_migrate_is_our_table(Oid relid);
+
+/* Is the relation a foreign table that htable_move has made from a local table? */
 extern bool htable_migrate_is_moved(Oid relid);
 
 /* Does the statement set options of a foreign table or its columns? */
@@ -75,15 +84,17 @@ extern bool htable_migrate_is_restoring(void);
 /* Returns the way around a refused migration: the given hint, or that for a moved table. */
 extern const char *htable_migrate_hint(Oid relid, const char *unless_moved);
 
-/* Opens the table and reads what it was before the command with this ID. */
+/* Opens the table, and reads its columns and constraints as they were before the command ID `start`. */
 extern HtableMigration *htable_migration_begin(Oid relid, CommandId start);
 extern void htable_migration_end(HtableMigration *migration);
 
 /* Returns the value of an option in a list, or NULL. */
-extern const char *htable_migrate_value(List *options, const char *name);
+extern const char *htable_migrate_option_value(List *options, const char *name);
 
-/* These get and set an option of a column, or of the table if attnum is 0.  NULL means no option. */
+/* Returns the value of a column's option, or of the table's if attnum is 0; NULL if the option is not set. */
 extern const char *htable_migrate_option(Oid relid, AttrNumber attnum, const char *name);
+
+/* Sets a column's option in the catalog, or the table's if attnum is 0.  A NULL value removes the option. */
 extern void htable_migrate_set_option(Oid relid, AttrNumber attnum, const char *name, const char *value);
 
 /* ---- migrate_rows.c ---- */
@@ -92,19 +103,22 @@ extern void htable_migrate_set_option(Oid relid, AttrNumber attnum, const char *
 typedef struct HtableRowSearch
 {
 	HtableMapping *mapping;
-	HtableMapping *earlier;		/* If it is not NULL, each row is also decoded with it. */
-	List	   *attnos;			/* Only these columns are decoded. */
+	HtableMapping *earlier;		/* Second mapping with which each row is also decoded, or NULL. */
+	List	   *attnos;			/* Numbers of the columns to decode. */
 
-	/* A slot is NULL if its mapping skips the row.  Without this function every row matches. */
+	/*
+	 * Tests a row, decoded by each mapping; a slot is NULL if its mapping skips the row.  If this callback is NULL,
+	 * every row matches.
+	 */
 	bool		(*matches) (void *arg, TupleTableSlot *slot, TupleTableSlot *earlier);
 	void	   *arg;
-	HtableAudit *audit;			/* If it is not NULL, a row matches once the audit has failed. */
+	HtableAudit *audit;			/* If not NULL, replaces `matches`: a row matches once this audit has failed. */
 } HtableRowSearch;
 
-/* Does a row match?  Raises the errors of a scan. */
+/* Scans the table, and returns true if some row matches the search.  Raises the errors of a scan. */
 extern bool htable_migrate_find_row(Relation rel, const HtableRowSearch *search);
 
-/* Returns the new declaration without its new NOT NULL constraints.  Raises an error if it is invalid. */
+/* Returns the altered table's mapping without its new NOT NULL constraints.  Raises an error if it is invalid. */
 extern HtableMapping *htable_migration_mapping(const HtableMigration *migration);
 
 extern bool htable_migration_has_rows(const HtableMigration *migration);
@@ -115,6 +129,7 @@ extern bool htable_migration_lacks_cell(const HtableMigration *migration, AttrNu
 /* Does some row have the column's cell? */
 extern bool htable_migration_has_cell(const HtableMigration *migration, AttrNumber attnum);
 
+/* Returns the role whose user mapping is used to read the table's rows. */
 extern Oid	htable_migrate_reading_user(Relation rel, Oid serverid);
 
 /* Returns the connection with which a migration reads the table, or NULL if no user mapping allows one. */
@@ -122,38 +137,39 @@ extern HtableConnection *htable_migrate_try_connect(Relation rel);
 
 /* ---- migrate_cells.c ---- */
 
+/* After a rename, these set options so that the table or column keeps its HBase table, file field or cell. */
 extern void htable_migrate_renamed_table(Oid relid, const char *old_name);
-extern void htable_migrate_renamed_field(Oid relid, AttrNumber attnum, const char *old_name);	/* This is for a table of files. */
+extern void htable_migrate_renamed_field(Oid relid, AttrNumber attnum, const char *old_name);
 extern void htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name);
 
 /* Renames a column in the option `key`, or removes it from there if the new name is NULL. */
-extern void htable_migrate_key_name(Oid relid, const char *old_name, const char *new_name);
+extern void htable_migrate_rename_in_key(Oid relid, const char *old_name, const char *new_name);
 
-/* Records the cells of the dropped columns.  Errors: 0A000. */
+/* Records the cells of the dropped columns in the option `former_columns`.  Errors: 0A000. */
 extern void htable_migrate_dropped_columns(HtableMigration *migration);
 
 /* Chooses the cell and the encoding of an added column.  Errors: 0A000. */
-extern void htable_migrate_place_column(HtableMigration *migration, AttrNumber attnum);
+extern void htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum);
 
-/* Handles an added column that is taken on trust, if by its name it shows the cell of another column. */
-extern void htable_migrate_declared_column(HtableMigration *migration, AttrNumber attnum);
+/* For a column added without verification: warns, or picks another cell, if its name maps to another column's cell. */
+extern void htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum);
 
 /* Refuses an added column that would give the table more rows (0A000). */
 extern void htable_migrate_check_same_rows(HtableMigration *migration, AttrNumber attnum);
 
 /* Refuses an added column whose cell may hold the values of an unrecorded dropped column (55000). */
-extern void htable_migrate_check_unused(HtableMigration *migration, AttrNumber attnum);
+extern void htable_migrate_check_cell_unused(HtableMigration *migration, AttrNumber attnum);
 
 /* ---- migrate_values.c ---- */
 
 /* Gives the existing rows the default of an added column.  Errors: 0A000, and those of the default. */
-extern void htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
+extern void htable_migrate_apply_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
 
-/* Warns if the rows that lack the cell of a column with options of its own do not get its default. */
-extern void htable_migrate_declared_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
+/* Warns if a NOT NULL column was added with options and a default, which rows that lack its cell do not get. */
+extern void htable_migrate_warn_of_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
 
-/* Handles SET EXPRESSION.  Errors: 0A000. */
-extern void htable_migrate_expression(HtableMigration *migration, AttrNumber attnum);
+/* Handles ALTER COLUMN ... SET EXPRESSION, which cannot recompute the stored values.  Errors: 0A000. */
+extern void htable_migrate_set_expression(HtableMigration *migration, AttrNumber attnum);
 
 /* Removes the option `missing` from columns that have become nullable.  Errors: 55000. */
 extern void htable_migrate_nullable_columns(HtableMigration *migration);
@@ -163,23 +179,34 @@ extern bool htable_migrate_set_missing(Oid relid, const HtableColumn *column, Da
 
 /* ---- migrate_types.c ---- */
 
-/* Verifies that the stored bytes of these columns mean the cast values.  Errors: 0A000, 42804, those of the casts. */
-extern void htable_migrate_types(HtableMigration *migration, List *attnos);
+/*
+ * Verifies for ALTER COLUMN TYPE that the stored bytes of these columns, read as the new types, equal the casts of
+ * the old values.  Errors: 0A000, 42804, and those of the casts.
+ */
+extern void htable_migrate_verify_types(HtableMigration *migration, List *attnos);
 
 /* ---- migrate_using.c ---- */
 
-/* Removes the USING clauses that only cast a foreign column, before the statement runs.  Errors: 42809 for all others. */
-extern void htable_migrate_using(AlterTableStmt *stmt);
+/*
+ * Removes the USING clauses that only cast a foreign column, before the statement runs.  Errors: 42809 for all others.
+ */
+extern void htable_migrate_remove_using(AlterTableStmt *stmt);
 
 /* ---- migrate_stored_types.c ---- */
 
-/* Checks the columns that contain an altered type.  `label` is the one that an enum has lost.  Errors: 0A000, 23502, 23514. */
-extern void htable_migrate_stored_type(Oid typid, const char *label);
+/*
+ * Checks the foreign columns that contain an altered type.  `label` is the old name of a renamed enum label, or NULL.
+ * Errors: 0A000, 23502, 23514.
+ */
+extern void htable_migrate_check_altered_type(Oid typid, const char *label);
 
-/* The same for the row type of any relation, if its fields have changed since the command with this ID. */
-extern void htable_migrate_row_type(Oid relid, CommandId start);
+/* Checks the foreign columns that contain a relation's row type, if its fields changed since command ID `start`. */
+extern void htable_migrate_check_row_type(Oid relid, CommandId start);
 
-/* Makes changes of a type and its parts wait for this transaction, whose new use of them they cannot see yet. */
+/*
+ * Locks a type and the types nested in it.  Concurrent changes of them then wait for this transaction, whose new
+ * dependency on them they cannot see yet.
+ */
 extern void htable_migrate_lock_type(Oid typid);
 
 /* Does the partition of a value of this type depend on OIDs, which a restore changes? */
@@ -192,29 +219,29 @@ extern void htable_migrate_warn_of_references(Oid relid, AttrNumber attnum);
 
 /* A subquery for the encoding and the default collation of the database.  It needs a safe search_path. */
 #define HTABLE_DATABASE_LOCALE \
-	"(SELECT concat_ws(' ', getdatabaseencoding(), datcollate, to_jsonb(db)->>'daticulocale', to_jsonb(db)->>'datlocale') " \
-	"FROM pg_database db WHERE datname = current_database())"
+	"(SELECT concat_ws(' ', getdatabaseencoding(), datcollate, to_jsonb(db)->>'daticulocale', " \
+	"to_jsonb(db)->>'datlocale') FROM pg_database db WHERE datname = current_database())"
 
 /* Returns an ancestor of a partition that has a key column of which `test` holds, or InvalidOid. */
 extern Oid	htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strategy));
 
 /* Verifies the NOT NULL and CHECK constraints that have become valid.  Errors: 23502, 23514. */
-extern void htable_migrate_constraints(HtableMigration *migration);
+extern void htable_migrate_verify_constraints(HtableMigration *migration);
 
 /* Verifies the bounds of an attached partition and of the default partition.  Errors: 23514. */
-extern void htable_migrate_partition(Oid parent, Oid attached);
+extern void htable_migrate_verify_partition(Oid parent, Oid attached);
 
 /* ---- migrate_options.c ---- */
 
 /* Verifies the rows against the options that the statement has changed.  Errors: 23502, 23514, those of decoding. */
-extern void htable_migrate_options(HtableMigration *migration, const AlterTableStmt *stmt);
+extern void htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *stmt);
 
 /* ---- migrate_notices.c ---- */
 
 extern void htable_migrate_init(void);
 extern bool htable_migrate_gives_notices(void);
 
-/* Returns NULL for an invalid declaration, whatever its error: a later statement may complete it. */
+/* Returns the table's mapping, or NULL on any error in its declaration, which a later statement may complete. */
 extern HtableMapping *htable_migrate_valid_mapping(Oid relid);
 
 extern void htable_migrate_tell_unverified(Relation rel, const char *what);

@@ -1,6 +1,6 @@
 /*
  * migrate_catalog.c
- *		Recognizes the foreign tables of a migration, reads what they were before a statement, and changes their options.
+ *		Recognizes our foreign tables, reads their catalog state from before a statement, and changes their options.
  *
  * The earlier state is still in the catalog: a snapshot with the command ID of the
  * statement's start sees the row versions that the statement has replaced.  The snapshot is
@@ -65,11 +65,12 @@ const char *
 htable_migrate_hint(Oid relid, const char *unless_moved)
 {
 	return !htable_migrate_is_moved(relid) ? unless_moved :
-		"For any change, you can call htable_move_back(), commit, repeat the statement, drop the HBase table, and call htable_move().";
+		"For any change, you can call htable_move_back(), commit, repeat the statement, drop the HBase table, "
+		"and call htable_move().";
 }
 
 List *
-htable_migrate_tables_below(Oid relid)
+htable_migrate_tables_in_tree(Oid relid)
 {
 	List	   *found = NIL;
 	ListCell   *lc;
@@ -130,7 +131,7 @@ htable_migrate_is_restoring(void)
 
 /* ---- the earlier state ---- */
 
-/* Visits the rows of a catalog whose column, the first of the index, is the table's OID. */
+/* Calls `visit` for each row of a catalog whose `column`, the first column of `index`, equals the table's OID. */
 static void
 scan_catalog(HtableMigration *migration, Oid catalog, Oid index, AttrNumber column, Snapshot snapshot,
 			 void (*visit) (HtableMigration *, HeapTuple))
@@ -149,7 +150,7 @@ scan_catalog(HtableMigration *migration, Oid catalog, Oid index, AttrNumber colu
 }
 
 static void
-note_attribute(HtableMigration *migration, HeapTuple tuple)
+record_old_attribute(HtableMigration *migration, HeapTuple tuple)
 {
 	Form_pg_attribute att = (Form_pg_attribute) GETSTRUCT(tuple);
 	HtableDroppedColumn *dropped;
@@ -173,7 +174,7 @@ note_attribute(HtableMigration *migration, HeapTuple tuple)
 }
 
 static void
-note_constraint(HtableMigration *migration, HeapTuple tuple)
+record_old_constraint(HtableMigration *migration, HeapTuple tuple)
 {
 	Form_pg_constraint constraint = (Form_pg_constraint) GETSTRUCT(tuple);
 
@@ -182,7 +183,8 @@ note_constraint(HtableMigration *migration, HeapTuple tuple)
 	else if (constraint->contype == NOT_NULL_CONSTRAINT && !constraint->convalidated)
 	{
 		bool		is_null;
-		ArrayType  *columns = DatumGetArrayTypeP(SysCacheGetAttr(CONSTROID, tuple, Anum_pg_constraint_conkey, &is_null));
+		ArrayType  *columns = DatumGetArrayTypeP(SysCacheGetAttr(CONSTROID, tuple,
+																 Anum_pg_constraint_conkey, &is_null));
 
 		migration->before[*(const int16 *) ARR_DATA_PTR(columns) - 1].not_null = false;
 	}
@@ -201,9 +203,9 @@ htable_migration_begin(Oid relid, CommandId start)
 	before = GetActiveSnapshot();
 	before->curcid = start;
 	scan_catalog(migration, AttributeRelationId, AttributeRelidNumIndexId, Anum_pg_attribute_attrelid,
-				 before, note_attribute);
+				 before, record_old_attribute);
 	scan_catalog(migration, ConstraintRelationId, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid,
-				 before, note_constraint);
+				 before, record_old_constraint);
 	PopActiveSnapshot();
 	return migration;
 }
@@ -223,7 +225,7 @@ options_of(Oid relid, AttrNumber attnum)
 }
 
 const char *
-htable_migrate_value(List *options, const char *name)
+htable_migrate_option_value(List *options, const char *name)
 {
 	DefElem    *option = htable_option_given(options, name);
 
@@ -233,16 +235,17 @@ htable_migrate_value(List *options, const char *name)
 const char *
 htable_migrate_option(Oid relid, AttrNumber attnum, const char *name)
 {
-	return htable_migrate_value(options_of(relid, attnum), name);
+	return htable_migrate_option_value(options_of(relid, attnum), name);
 }
 
 static ArrayBuildState *
 append_option(ArrayBuildState *array, const char *name, const char *value)
 {
-	return accumArrayResult(array, CStringGetTextDatum(psprintf("%s=%s", name, value)), false, TEXTOID, CurrentMemoryContext);
+	return accumArrayResult(array, CStringGetTextDatum(psprintf("%s=%s", name, value)), false, TEXTOID,
+							CurrentMemoryContext);
 }
 
-/* Returns the options with one of them replaced, as the catalog stores them, or NULL if none is left. */
+/* Returns the options as the catalog's text array, with `name` replaced or removed; NULL if no option is left. */
 static ArrayBuildState *
 replace_option(List *options, const char *name, const char *value)
 {

@@ -1,15 +1,17 @@
 /*
  * migrate_cells.c
- *		Which cell a column shows after RENAME, DROP COLUMN and ADD COLUMN.
+ *		Keeps columns mapped to the right cells after RENAME, DROP COLUMN and ADD COLUMN.
  *
- * By default a column shows the cell of its name, and a table the HBase table of its name.
- * So a rename first writes the old name into an option.  A dropped column leaves its cells in
- * HBase, so a later column must not get them.  The table's option `former_columns` remembers
- * them, also through pg_dump.  Its entries have the syntax of the option `column`:
+ * By default a column maps to the cell of its name, and a table to the HBase table of its name.
+ * So a rename writes the old name into an option.  A dropped column leaves its cells in
+ * HBase, so a later column must not get them.  The table's option `former_columns` records
+ * them, and survives pg_dump.  Its entries have the syntax of the option `column`:
  *
  *	- Each dropped column has exactly one entry with a colon.  If the catalog has more dropped
  *	  columns than that, some were dropped without a record, for example by version 1.2.
- *	- An entry without a colon is the former name of a column that showed another cell.
+ *	- An entry without a colon is the former name of a column that was mapped to another cell.
+ *
+ * A "cell spec" in this file is a value in that syntax, such as "family:qualifier" or ":key".
  */
 #include "migrate.h"
 
@@ -18,20 +20,20 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-/* The master has so many milliseconds to say that a family does not exist. */
-#define FAMILIES_PATIENCE	2000
+/* Timeout for asking the HBase master whether a column family exists. */
+#define FAMILY_LOOKUP_TIMEOUT_MS	2000
 
-/* The cells that a value of the option `column` names. */
-typedef struct Place
+/* A parsed value of the option `column`: one cell, or the cells of a map column. */
+typedef struct CellSpec
 {
-	rc_bytes	family;			/* It is empty for words such as ":key". */
-	rc_bytes	qualifier;		/* For a map this is the prefix. */
+	rc_bytes	family;			/* Column family; empty for special values such as ":key". */
+	rc_bytes	qualifier;		/* Column qualifier; for a map, the prefix of its qualifiers. */
 	bool		is_map;
-} Place;
+} CellSpec;
 
-/* ---- places ---- */
+/* ---- cell specs ---- */
 
-/* Returns a column's name as a qualifier in the syntax of options, without a colon. */
+/* Returns a column's name as a qualifier in the syntax of the option `column`, with colons escaped. */
 static char *
 escaped_name(const char *name)
 {
@@ -57,19 +59,19 @@ with_family(Oid relid, const char *column)
 	return strchr(column, ':') != NULL ? column : psprintf("%s:%s", family != NULL ? family : "", column);
 }
 
-static Place
-parse_place(const char *column)
+static CellSpec
+parse_cell_spec(const char *column)
 {
 	const char *colon = strchr(column, ':');
 	bool		has_prefix = colon[strlen(colon) - 1] == '*';
-	Place		place = {
+	CellSpec	spec = {
 		.family = htable_option_bytes(pnstrdup(column, colon - column)),
 		.qualifier = htable_option_bytes(colon + 1),
 		.is_map = has_prefix || colon[1] == '\0'
 	};
 
-	place.qualifier.len -= has_prefix ? 1 : 0;
-	return place;
+	spec.qualifier.len -= has_prefix ? 1 : 0;
+	return spec;
 }
 
 static bool
@@ -78,11 +80,11 @@ is_in_key(Oid relid, const char *name)
 	return htable_option_key_place(htable_migrate_option(relid, 0, "key"), name) >= 0;
 }
 
-/* Returns what a column with this name and these options shows, with a colon. */
+/* Returns the cell spec ("family:qualifier", ":key" or the like) of a column with this name and these options. */
 static const char *
-shown_by(Oid relid, const char *name, List *options)
+cell_spec_of_column(Oid relid, const char *name, List *options)
 {
-	const char *column = htable_migrate_value(options, "column");
+	const char *column = htable_migrate_option_value(options, "column");
 
 	if (column == NULL && is_in_key(relid, name))
 		return ":key";
@@ -93,35 +95,37 @@ shown_by(Oid relid, const char *name, List *options)
 	return with_family(relid, column != NULL ? column : escaped_name(name));
 }
 
+/* Does the spec name this cell, or a map that includes it? */
 static bool
-covers(Place place, Place cell)
+spec_covers(CellSpec spec, CellSpec cell)
 {
-	if (place.is_map)
-		cell.qualifier.len = Min(cell.qualifier.len, place.qualifier.len);
-	return rc_bytes_equal(place.family, cell.family) && rc_bytes_equal(place.qualifier, cell.qualifier);
+	if (spec.is_map)
+		cell.qualifier.len = Min(cell.qualifier.len, spec.qualifier.len);
+	return rc_bytes_equal(spec.family, cell.family) && rc_bytes_equal(spec.qualifier, cell.qualifier);
 }
 
-/* Returns the places of the stored columns, except for one, as strings. */
+/* Returns the cell specs of all stored columns but the column `except`, as strings. */
 static List *
-places_in_use(const HtableMigration *migration, AttrNumber except)
+cell_specs_in_use(const HtableMigration *migration, AttrNumber except)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
-	List	   *places = NIL;
+	List	   *specs = NIL;
 
 	for (int attnum = 1; attnum <= RelationGetNumberOfAttributes(migration->rel); attnum++)
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
 		if (attnum != except && !att->attisdropped && !compat_attribute_is_virtual(att))
-			places = lappend(places, pstrdup(shown_by(relid, NameStr(att->attname), GetForeignColumnOptions(relid, attnum))));
+			specs = lappend(specs, pstrdup(cell_spec_of_column(relid, NameStr(att->attname),
+															   GetForeignColumnOptions(relid, attnum))));
 	}
-	return places;
+	return specs;
 }
 
 /* ---- lists in options ---- */
 
 static List *
-entries_of(Oid relid, const char *option)
+option_entries(Oid relid, const char *option)
 {
 	return htable_option_entries(htable_migrate_option(relid, 0, option));
 }
@@ -145,34 +149,34 @@ append_entry(Oid relid, const char *option, const char *entry)
 	htable_migrate_set_option(relid, 0, option, list.data);
 }
 
-/* Does one of the entries or places cover the cell? */
+/* Does one of the cell specs in this list of strings cover the cell? */
 static bool
-any_covers(Oid relid, List *places, Place cell)
+any_spec_covers(Oid relid, List *specs, CellSpec cell)
 {
 	ListCell   *lc;
 
-	foreach(lc, places)
+	foreach(lc, specs)
 	{
-		if (covers(parse_place(with_family(relid, lfirst(lc))), cell))
+		if (spec_covers(parse_cell_spec(with_family(relid, lfirst(lc))), cell))
 			return true;
 	}
 	return false;
 }
 
-/* Records a name that a column has given up, unless the name's cell is the one that the column shows or is recorded. */
+/* Adds a column's old name to former_columns, unless `cell_spec` or an existing entry covers that name's cell. */
 static void
-remember_name(Oid relid, const char *name, const char *shown)
+record_former_name(Oid relid, const char *name, const char *cell_spec)
 {
-	Place		cell = parse_place(shown_by(relid, name, NIL));
+	CellSpec	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
 
-	if (!any_covers(relid, lappend(entries_of(relid, "former_columns"), pstrdup(shown)), cell))
+	if (!any_spec_covers(relid, lappend(option_entries(relid, "former_columns"), pstrdup(cell_spec)), cell))
 		append_entry(relid, "former_columns", escaped_name(name));
 }
 
 /* ---- RENAME ---- */
 
 void
-htable_migrate_key_name(Oid relid, const char *old_name, const char *new_name)
+htable_migrate_rename_in_key(Oid relid, const char *old_name, const char *new_name)
 {
 	StringInfoData key;
 	ListCell   *lc;
@@ -207,13 +211,14 @@ htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name
 	const char *cell = htable_declare_qualifier(htable_mapping_name(old_name));
 
 	if (is_in_key(relid, get_attname(relid, attnum, false)))
-		remember_name(relid, old_name, ":key");
-	else if (htable_migrate_value(options, "column") != NULL)
-		remember_name(relid, old_name, shown_by(relid, old_name, options));
+		record_former_name(relid, old_name, ":key");
+	else if (htable_migrate_option_value(options, "column") != NULL)
+		record_former_name(relid, old_name, cell_spec_of_column(relid, old_name, options));
 	else if (strchr(cell, ':') == NULL)
 		htable_migrate_set_option(relid, attnum, "column", cell);
 	else
-		htable_migrate_set_option(relid, attnum, "column", family != NULL ? psprintf("%s:%s", family, cell) : escaped_name(old_name));
+		htable_migrate_set_option(relid, attnum, "column",
+								  family != NULL ? psprintf("%s:%s", family, cell) : escaped_name(old_name));
 }
 
 void
@@ -233,22 +238,25 @@ has_shape(Oid relid, const char *shape)
 	return pg_strcasecmp(given != NULL ? given : "row", shape) == 0;
 }
 
+/* Refuses to drop a row key column, or a column with a cell in shape "versions" (0A000). */
 static void
-check_droppable(const HtableMigration *migration, const char *name, const char *shown)
+check_droppable(const HtableMigration *migration, const char *name, const char *cell_spec)
 {
-	bool		is_key = strcmp(shown, ":key") == 0;
+	bool		is_key = strcmp(cell_spec, ":key") == 0;
 
-	if (is_key || (shown[0] != ':' && has_shape(RelationGetRelid(migration->rel), "versions")))
+	if (is_key || (cell_spec[0] != ':' && has_shape(RelationGetRelid(migration->rel), "versions")))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot drop column \"%s\" of foreign table \"%s\"", name, RelationGetRelationName(migration->rel)),
+				 errmsg("cannot drop column \"%s\" of foreign table \"%s\"",
+						name, RelationGetRelationName(migration->rel)),
 				 is_key ? errdetail("The column is part of the row key, which HBase cannot change.") :
 				 errdetail("In shape \"versions\" the rows that have only this column's cell would disappear."),
 				 errhint("Copy the rows into a new table with INSERT ... SELECT. %s",
-						 htable_migrate_hint(RelationGetRelid(migration->rel), "To declare the same bytes without the column, use ALTER FOREIGN TABLE."))));
+						 htable_migrate_hint(RelationGetRelid(migration->rel), "To declare the same "
+											 "bytes without the column, use ALTER FOREIGN TABLE."))));
 }
 
-/* Does HBase say that the table lacks the family?  A column of such a family is dropped to repair the declaration. */
+/* Does HBase confirm that the table lacks the family?  Users drop a column of such a family to fix the declaration. */
 static bool
 lacks_family(const HtableMigration *migration, rc_bytes family)
 {
@@ -260,7 +268,7 @@ lacks_family(const HtableMigration *migration, rc_bytes family)
 	if (connection == NULL)
 		return false;
 	htable_session_own(connection);
-	families = htable_families_now(connection, mapping->table_name, FAMILIES_PATIENCE, &ignored);
+	families = htable_families_now(connection, mapping->table_name, FAMILY_LOOKUP_TIMEOUT_MS, &ignored);
 	htable_session_release_owned(connection);
 	return families != NULL && htable_families_find(families, family) == NULL;
 }
@@ -270,27 +278,27 @@ lacks_family(const HtableMigration *migration, rc_bytes family)
  * would disappear, and DELETE would leave cells behind.
  */
 static void
-keep_family(const HtableMigration *migration, const char *shown)
+keep_family(const HtableMigration *migration, const char *cell_spec)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
-	char	   *name = pnstrdup(shown, strcspn(shown, ":"));
-	const char *usual = htable_migrate_option(relid, 0, "family");
+	char	   *name = pnstrdup(cell_spec, strcspn(cell_spec, ":"));
+	const char *default_family = htable_migrate_option(relid, 0, "family");
 	rc_bytes	family = htable_option_bytes(name);
 	ListCell   *lc;
 
 	if (family.len == 0 || !has_shape(relid, "row"))
 		return;
-	foreach(lc, places_in_use(migration, 0))
+	foreach(lc, cell_specs_in_use(migration, 0))
 	{
-		if (rc_bytes_equal(parse_place(lfirst(lc)).family, family))
+		if (rc_bytes_equal(parse_cell_spec(lfirst(lc)).family, family))
 			return;
 	}
-	foreach(lc, entries_of(relid, "extra_families"))
+	foreach(lc, option_entries(relid, "extra_families"))
 	{
 		if (rc_bytes_equal(htable_option_bytes(lfirst(lc)), family))
 			return;
 	}
-	if ((usual != NULL && strcmp(usual, name) == 0) || !lacks_family(migration, family))
+	if ((default_family != NULL && strcmp(default_family, name) == 0) || !lacks_family(migration, family))
 		append_entry(relid, "extra_families", name);
 }
 
@@ -303,33 +311,33 @@ htable_migrate_dropped_columns(HtableMigration *migration)
 	foreach(lc, migration->dropped)
 	{
 		const HtableDroppedColumn *column = lfirst(lc);
-		const char *shown = shown_by(relid, column->name, column->options);
+		const char *cell_spec = cell_spec_of_column(relid, column->name, column->options);
 
 		if (!migration->redeclares && !column->is_virtual)
 		{
-			check_droppable(migration, column->name, shown);
-			keep_family(migration, shown);
+			check_droppable(migration, column->name, cell_spec);
+			keep_family(migration, cell_spec);
 		}
-		htable_migrate_key_name(relid, column->name, NULL);
-		append_entry(relid, "former_columns", shown);
-		remember_name(relid, column->name, shown);
+		htable_migrate_rename_in_key(relid, column->name, NULL);
+		append_entry(relid, "former_columns", cell_spec);
+		record_former_name(relid, column->name, cell_spec);
 	}
 }
 
 /* ---- ADD COLUMN ---- */
 
-/* A table whose columns all name their family gets the first of these families as its default. */
+/* If the table has no option `family`, sets it to the first family that its columns or extra_families name. */
 static void
-choose_family(Oid relid, List *places)
+choose_default_family(Oid relid, List *specs)
 {
 	ListCell   *lc;
 
-	foreach(lc, list_concat_copy(places, entries_of(relid, "extra_families")))
+	foreach(lc, list_concat_copy(specs, option_entries(relid, "extra_families")))
 	{
-		const char *place = lfirst(lc);
+		const char *spec = lfirst(lc);
 
-		if (place[0] != ':' && htable_migrate_option(relid, 0, "family") == NULL)
-			htable_migrate_set_option(relid, 0, "family", pnstrdup(place, strcspn(place, ":")));
+		if (spec[0] != ':' && htable_migrate_option(relid, 0, "family") == NULL)
+			htable_migrate_set_option(relid, 0, "family", pnstrdup(spec, strcspn(spec, ":")));
 	}
 }
 
@@ -347,25 +355,28 @@ unused_qualifier(const char *name)
 	return psprintf("%s_%08x", escaped_name(name), suffix);
 }
 
+/* Refuses a new column whose cell lies within a map column (0A000). */
 static void
-check_outside_maps(const HtableMigration *migration, const char *name, List *places, Place cell)
+check_outside_maps(const HtableMigration *migration, const char *name, List *specs, CellSpec cell)
 {
 	ListCell   *lc;
 
-	foreach(lc, places)
+	foreach(lc, specs)
 	{
-		Place		place = parse_place(lfirst(lc));
+		CellSpec	spec = parse_cell_spec(lfirst(lc));
 
-		if (place.is_map && covers(place, cell))
+		if (spec.is_map && spec_covers(spec, cell))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-					 errmsg("column \"%s\" of foreign table \"%s\" would share its cell with a map", name, RelationGetRelationName(migration->rel)),
+					 errmsg("column \"%s\" of foreign table \"%s\" would share its cell with a map",
+							name, RelationGetRelationName(migration->rel)),
 					 errdetail("Another column shows all cells of \"%s\".", (const char *) lfirst(lc)),
-					 errhint("Name a cell with OPTIONS (column 'family:qualifier'), or set the option \"family\" of the foreign table to another family.")));
+					 errhint("Name a cell with OPTIONS (column 'family:qualifier'), "
+							 "or set the option \"family\" of the foreign table to another family.")));
 	}
 }
 
-/* Encoding "text" takes over for a type that the table's encoding does not define. */
+/* Gives an added column the encoding "text" if the table's encoding does not support its type. */
 static void
 choose_encoding(const HtableMigration *migration, AttrNumber attnum)
 {
@@ -380,56 +391,60 @@ choose_encoding(const HtableMigration *migration, AttrNumber attnum)
 }
 
 void
-htable_migrate_place_column(HtableMigration *migration, AttrNumber attnum)
+htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *name = pstrdup(NameStr(att->attname));
 	const char *marker = htable_migrate_option(relid, 0, "row_marker");
-	List	   *places;
-	Place		cell;
+	List	   *specs;
+	CellSpec	cell;
 
 	if (compat_attribute_is_virtual(att) || has_shape(relid, "cells") || is_in_key(relid, name))
 		return;
-	choose_family(relid, places_in_use(migration, attnum));
-	places = places_in_use(migration, attnum);
-	cell = parse_place(shown_by(relid, name, NIL));
-	if (any_covers(relid, places, cell) || any_covers(relid, entries_of(relid, "former_columns"), cell) ||
-		(marker != NULL && any_covers(relid, list_make1(pstrdup(marker)), cell)))
+	choose_default_family(relid, cell_specs_in_use(migration, attnum));
+	specs = cell_specs_in_use(migration, attnum);
+	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
+	if (any_spec_covers(relid, specs, cell) || any_spec_covers(relid, option_entries(relid, "former_columns"), cell) ||
+		(marker != NULL && any_spec_covers(relid, list_make1(pstrdup(marker)), cell)))
 	{
 		char	   *qualifier = unused_qualifier(name);
 
-		check_outside_maps(migration, name, places, parse_place(with_family(relid, qualifier)));
+		check_outside_maps(migration, name, specs, parse_cell_spec(with_family(relid, qualifier)));
 		htable_migrate_set_option(relid, attnum, "column", qualifier);
 	}
 	choose_encoding(migration, attnum);
 }
 
-/* A stored generated column is written without being named, so it gets a cell of its own unless a map has them all. */
+/* Every INSERT writes a stored generated column, so it gets a cell of its own, unless a map covers that cell too. */
 void
-htable_migrate_declared_column(HtableMigration *migration, AttrNumber attnum)
+htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *name = pstrdup(NameStr(att->attname));
-	Place		cell = parse_place(shown_by(relid, name, NIL));
-	List	   *places = places_in_use(migration, attnum);
-	bool		is_shared = any_covers(relid, places, cell);
-	const char *own;
+	CellSpec	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
+	List	   *specs = cell_specs_in_use(migration, attnum);
+	bool		is_shared = any_spec_covers(relid, specs, cell);
+	const char *own_qualifier;
 
-	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL || is_in_key(relid, name))
+	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL ||
+		is_in_key(relid, name))
 		return;
-	own = unused_qualifier(name);
-	if (is_shared && att->attgenerated != '\0' && !any_covers(relid, places, parse_place(with_family(relid, own))))
-		htable_migrate_set_option(relid, attnum, "column", own);
+	own_qualifier = unused_qualifier(name);
+	if (is_shared && att->attgenerated != '\0' &&
+		!any_spec_covers(relid, specs, parse_cell_spec(with_family(relid, own_qualifier))))
+		htable_migrate_set_option(relid, attnum, "column", own_qualifier);
 	else if (is_shared)
 		ereport(WARNING,
-				(errmsg("column \"%s\" of foreign table \"%s\" shows the same cell as another column", name, RelationGetRelationName(migration->rel)),
+				(errmsg("column \"%s\" of foreign table \"%s\" shows the same cell as another column",
+						name, RelationGetRelationName(migration->rel)),
 				 errdetail("A write to one of them changes both."),
-				 errhint("Name a cell with the option \"column\", or add the column with ALTER TABLE and without options.")));
+				 errhint("Name a cell with the option \"column\", "
+						 "or add the column with ALTER TABLE and without options.")));
 }
 
-/* Are there rows in the column's family, if the table did not declare it before? */
+/* Is the added column's family new to the foreign table, and does HBase have rows in that family? */
 static bool
 family_adds_rows(const HtableMigration *migration, HtableMapping *mapping, HtableColumn *column)
 {
@@ -458,7 +473,8 @@ htable_migrate_check_same_rows(HtableMigration *migration, AttrNumber attnum)
 				 of_versions ? errdetail("HBase has versions of its cell, and each timestamp is a row.") :
 				 errdetail("Its column family \"%s\" has rows, and no other column uses it.",
 						   htable_show_bytes((const char *) column->family.data, column->family.len)),
-				 errhint("Name a cell with OPTIONS (column 'family:qualifier'), or use ALTER FOREIGN TABLE to show these cells.")));
+				 errhint("Name a cell with OPTIONS (column 'family:qualifier'), "
+						 "or use ALTER FOREIGN TABLE to show these cells.")));
 }
 
 static bool
@@ -469,23 +485,26 @@ has_unrecorded_drops(const HtableMigration *migration)
 
 	for (int attnum = 1; attnum <= RelationGetNumberOfAttributes(migration->rel); attnum++)
 		unrecorded += htable_migration_attribute(migration, attnum)->attisdropped ? 1 : 0;
-	foreach(lc, entries_of(RelationGetRelid(migration->rel), "former_columns"))
+	foreach(lc, option_entries(RelationGetRelid(migration->rel), "former_columns"))
 		unrecorded -= strchr(lfirst(lc), ':') != NULL ? 1 : 0;
 	return unrecorded > 0;
 }
 
 void
-htable_migrate_check_unused(HtableMigration *migration, AttrNumber attnum)
+htable_migrate_check_cell_unused(HtableMigration *migration, AttrNumber attnum)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
-	/* Columns that were dropped before a move have no cells. */
-	if (!compat_attribute_is_virtual(att) && !htable_migrate_is_moved(att->attrelid) && has_unrecorded_drops(migration) &&
+	/* Columns that were dropped before htable_move have no cells in HBase. */
+	if (!compat_attribute_is_virtual(att) && !htable_migrate_is_moved(att->attrelid) &&
+		has_unrecorded_drops(migration) &&
 		htable_migrate_option(att->attrelid, attnum, "column") == NULL && htable_migration_has_cell(migration, attnum))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("column \"%s\" of foreign table \"%s\" may show the values of a dropped column",
 						NameStr(att->attname), RelationGetRelationName(migration->rel)),
-				 errdetail("Some rows have a cell of this name, and the table has dropped columns whose cells are not recorded."),
-				 errhint("List the cell of each dropped column as family:qualifier in the option \"former_columns\" of the foreign table.")));
+				 errdetail("Some rows have a cell of this name, "
+						   "and the table has dropped columns whose cells are not recorded."),
+				 errhint("List the cell of each dropped column as family:qualifier in the option \"former_columns\" "
+						 "of the foreign table.")));
 }

@@ -21,33 +21,34 @@
 #include "utils/partcache.h"
 #include "utils/syscache.h"
 
-typedef struct Verification
+/* State of a scan that tests rows against constraints. */
+typedef struct ConstraintScan
 {
 	List	   *constraints;
 	EState	   *estate;
 	const HtableConstraint *violated;
-} Verification;
+} ConstraintScan;
 
 static bool
-violates(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
+row_violates_constraint(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
-	Verification *verification = arg;
+	ConstraintScan *scan = arg;
 
-	verification->violated = htable_constraints_test(verification->constraints, verification->estate, slot);
-	return verification->violated != NULL;
+	scan->violated = htable_constraints_test(scan->constraints, scan->estate, slot);
+	return scan->violated != NULL;
 }
 
 /* Returns a constraint that some row violates, or NULL.  One scan tests them all. */
 static const HtableConstraint *
 find_violation(Relation rel, HtableMapping *mapping, List *constraints)
 {
-	Verification verification = {constraints, CreateExecutorState()};
-	HtableRowSearch search = {.mapping = mapping,.matches = violates,.arg = &verification};
+	ConstraintScan scan = {constraints, CreateExecutorState()};
+	HtableRowSearch search = {.mapping = mapping,.matches = row_violates_constraint,.arg = &scan};
 
-	search.attnos = htable_constraints_prepare(constraints, verification.estate);
+	search.attnos = htable_constraints_prepare(constraints, scan.estate);
 	htable_migrate_find_row(rel, &search);
-	FreeExecutorState(verification.estate);
-	return verification.violated;
+	FreeExecutorState(scan.estate);
+	return scan.violated;
 }
 
 /* ---- NOT NULL and CHECK ---- */
@@ -70,7 +71,7 @@ needs_verification(const HtableMigration *migration, const HtableConstraint *con
 }
 
 void
-htable_migrate_constraints(HtableMigration *migration)
+htable_migrate_verify_constraints(HtableMigration *migration)
 {
 	Relation	rel = migration->rel;
 	List	   *constraints = NIL;
@@ -88,8 +89,8 @@ htable_migrate_constraints(HtableMigration *migration)
 		return;
 	if (migration->redeclares)
 	{
-		htable_migrate_tell_unverified(rel, ((HtableConstraint *) linitial(constraints))->name != NULL ?
-									   "its new check constraint" : "its new NOT NULL constraint");
+		htable_migrate_notice_unverified(rel, ((HtableConstraint *) linitial(constraints))->name != NULL ?
+										 "its new check constraint" : "its new NOT NULL constraint");
 		return;
 	}
 	violated = find_violation(rel, htable_migration_mapping(migration), constraints);
@@ -103,13 +104,14 @@ htable_migrate_constraints(HtableMigration *migration)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),
 				 errmsg("column \"%s\" of relation \"%s\" contains null values",
-						NameStr(htable_migration_attribute(migration, violated->attnum)->attname), RelationGetRelationName(rel)),
+						NameStr(htable_migration_attribute(migration, violated->attnum)->attname),
+						RelationGetRelationName(rel)),
 				 errtablecol(rel, violated->attnum)));
 }
 
 /* ---- partition bounds ---- */
 
-/* Verifies the foreign tables against a bound that refers to the columns of their ancestor. */
+/* Verifies the rows of the foreign tables against a partition bound that refers to the columns of `ancestor`. */
 static void
 verify_bound(List *tables, List *bound, Relation ancestor, bool is_default)
 {
@@ -131,7 +133,8 @@ verify_bound(List *tables, List *bound, Relation ancestor, bool is_default)
 					 is_default ?
 					 errmsg("updated partition constraint for default partition \"%s\" would be violated by some row",
 							RelationGetRelationName(rel)) :
-					 errmsg("partition constraint of relation \"%s\" is violated by some row", RelationGetRelationName(rel)),
+					 errmsg("partition constraint of relation \"%s\" is violated by some row",
+							RelationGetRelationName(rel)),
 					 errtable(rel)));
 		table_close(rel, NoLock);
 	}
@@ -169,48 +172,57 @@ htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strat
 	return found;
 }
 
+/* Can the partition of a value of this type depend on the database's encoding or collation? */
 static bool
 routes_by_locale(Oid typid, char strategy)
 {
 	return strategy != PARTITION_STRATEGY_LIST && htable_contains_type(typid, type_is_collatable);
 }
 
-/* Has the table been moved in a database with another encoding or collation?  The search_path must be that of a restore. */
+/* Did htable_move run in a database with another encoding or collation?  Needs a restore's empty search_path. */
 static bool
 was_moved_in_other_locale(Oid relid)
 {
 	const char *definition = htable_migrate_option(relid, 0, "local_definition");
 
 	return definition != NULL &&
-		SPI_execute(psprintf("SELECT WHERE substring(%s, '\"locale\": \"([^\"]*)') <> " HTABLE_DATABASE_LOCALE, quote_literal_cstr(definition)),
+		SPI_execute(psprintf("SELECT WHERE substring(%s, '\"locale\": \"([^\"]*)') <> " HTABLE_DATABASE_LOCALE,
+							 quote_literal_cstr(definition)),
 					true, 0) == SPI_OK_SELECT && SPI_processed > 0;
 }
 
-/* A restore routes or verifies local rows again, but the rows in HBase stay in their partition. */
+/*
+ * Reports a partition bound that depends on OIDs or on the locale, which a restore may change.  A restore routes or
+ * verifies local rows again, but the rows in HBase stay in their partition.
+ */
 static void
 check_bound_is_portable(Oid relid)
 {
 	bool		by_oid = OidIsValid(htable_migrate_find_partition_key(relid, htable_migrate_routes_by_oid));
 
 	if (htable_migrate_is_restoring() &&
-		(by_oid || (OidIsValid(htable_migrate_find_partition_key(relid, routes_by_locale)) && was_moved_in_other_locale(relid))))
+		(by_oid ||
+		 (OidIsValid(htable_migrate_find_partition_key(relid, routes_by_locale)) && was_moved_in_other_locale(relid))))
 		ereport(WARNING,
-				(errmsg("rows of foreign table \"%s\" may violate its partition bound in this database", get_rel_name(relid)),
-				 errdetail("The bound depends on %s, which the restore has changed. Queries miss such rows.", by_oid ? "OIDs" : "the encoding or collation"),
+				(errmsg("rows of foreign table \"%s\" may violate its partition bound in this database",
+						get_rel_name(relid)),
+				 errdetail("The bound depends on %s, which the restore has changed. Queries miss such rows.",
+						   by_oid ? "OIDs" : "the encoding or collation"),
 				 errhint("Detach the partition and attach it again, which verifies its rows.")));
 	else if (by_oid)
 		ereport(htable_migrate_is_moved(relid) ? ERROR : WARNING,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("the partition bound of foreign table \"%s\" would not hold after a restore", get_rel_name(relid)),
+				 errmsg("the partition bound of foreign table \"%s\" would not hold after a restore",
+						get_rel_name(relid)),
 				 errdetail("It depends on the OIDs of enum labels or other objects."),
 				 errhint("Partition by list instead.")));
 }
 
 void
-htable_migrate_partition(Oid parent, Oid attached)
+htable_migrate_verify_partition(Oid parent, Oid attached)
 {
-	Oid			fallback = get_default_partition_oid(parent);
-	List	   *tables = htable_migrate_tables_below(attached);
+	Oid			default_partition = get_default_partition_oid(parent);
+	List	   *tables = htable_migrate_tables_in_tree(attached);
 	Relation	rel;
 	ListCell   *lc;
 
@@ -224,11 +236,13 @@ htable_migrate_partition(Oid parent, Oid attached)
 		verify_bound(tables, RelationGetPartitionQual(rel), rel, false);
 		table_close(rel, NoLock);
 	}
-	tables = OidIsValid(fallback) && fallback != attached ? htable_migrate_tables_below(fallback) : NIL;
+	tables = OidIsValid(default_partition) && default_partition != attached ?
+		htable_migrate_tables_in_tree(default_partition) : NIL;
 	if (tables != NIL)
 	{
 		rel = table_open(parent, NoLock);
-		verify_bound(tables, get_proposed_default_constraint(get_qual_from_partbound(rel, bound_of(attached))), rel, true);
+		verify_bound(tables, get_proposed_default_constraint(get_qual_from_partbound(rel, bound_of(attached))),
+					 rel, true);
 		table_close(rel, NoLock);
 	}
 }

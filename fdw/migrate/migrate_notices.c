@@ -2,7 +2,8 @@
  * migrate_notices.c
  *		Notices for declarations that are valid, but probably not what their author wants.
  *
- * They need only the catalog, so CREATE works without HBase.  Each concerns what the statement itself declares.
+ * The notices need only the catalog, so CREATE works without HBase.  Each concerns only the objects and columns that
+ * the current statement declares.
  */
 #include "migrate.h"
 
@@ -18,7 +19,8 @@ static bool ddl_notices = true;
 void
 htable_migrate_init(void)
 {
-	DefineCustomBoolVariable("htable_fdw.ddl_notices", "Gives advice on the declarations of foreign servers and tables.",
+	DefineCustomBoolVariable("htable_fdw.ddl_notices",
+							 "Gives advice on the declarations of foreign servers and tables.",
 							 NULL, &ddl_notices, true, PGC_USERSET, 0, NULL, NULL, NULL);
 }
 
@@ -42,6 +44,7 @@ htable_migrate_valid_mapping(Oid relid)
 
 /* ---- row keys ---- */
 
+/* Can predicates on a key column with this codec narrow a scan? */
 static bool
 is_searchable(const HtableCodec *codec)
 {
@@ -59,32 +62,36 @@ make_canonical_codec(void *arg)
 }
 
 static void
-tell_of_opaque_part(const HtableMapping *mapping, HtableColumn *column)
+notice_unsearchable_key(const HtableMapping *mapping, HtableColumn *column)
 {
 	const HtableCodec *canonical = htable_attempt_value(make_canonical_codec, column, false, NULL);
 
 	ereport(NOTICE,
 			(errmsg("key column \"%s\" of foreign table \"%s\" cannot be looked up", column->name, mapping->relname),
-			 errdetail("A value of type %s has several spellings in encoding \"%s\", so predicates on the column do not narrow a scan.",
+			 errdetail("A value of type %s has several spellings in encoding \"%s\", "
+					   "so predicates on the column do not narrow a scan.",
 					   format_type_be(column->typid), htable_encoding_name(column->codec->encoding)),
 			 canonical != NULL && is_searchable(canonical) ?
-			 errhint("Give the column the option format 'canonical', or the format of the existing keys, such as '00000' or 'YYYYMMDD'. Keys made by Bytes.toBytes() of a number need encoding 'binary'.") :
+			 errhint("Give the column the option format 'canonical', or the format of the existing keys, such "
+					 "as '00000' or 'YYYYMMDD'. Keys made by Bytes.toBytes() of a number need encoding 'binary'.") :
 			 errhint("Declare existing keys as text or bytea. In a new table, use encoding 'postgres'.")));
 }
 
 static void
-tell_of_key_part(const HtableMapping *mapping, HtableColumn *column)
+notice_key_column(const HtableMapping *mapping, HtableColumn *column)
 {
 	bool		is_deterministic = !OidIsValid(column->collation) || get_collation_isdeterministic(column->collation);
 
 	if (!is_searchable(column->codec))
-		tell_of_opaque_part(mapping, column);
+		notice_unsearchable_key(mapping, column);
 	else if (!is_deterministic ||
 			 (OidIsValid(column->collation) && !column->generated && !column->codec->equality_only &&
 			  GetDatabaseEncoding() == PG_UTF8 && !htable_collation_is_bytewise(column->collation)))
 		ereport(NOTICE,
-				(errmsg("HBase does not sort key column \"%s\" of foreign table \"%s\" as its collation does", column->name, mapping->relname),
-				 is_deterministic ? errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key.") :
+				(errmsg("HBase does not sort key column \"%s\" of foreign table \"%s\" as its collation does",
+						column->name, mapping->relname),
+				 is_deterministic ?
+				 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key.") :
 				 errdetail("With a nondeterministic collation, not even equality can use the row key."),
 				 errhint("If byte order is acceptable, declare the column COLLATE \"C\".")));
 }
@@ -92,7 +99,7 @@ tell_of_key_part(const HtableMapping *mapping, HtableColumn *column)
 /* ---- the notation of hbase.columns.mapping ---- */
 
 static void
-tell_of_hive_notation(Oid relid, AttrNumber attnum)
+notice_hive_notation(Oid relid, AttrNumber attnum)
 {
 	const char *name = get_attname(relid, attnum, false);
 	const char *option = htable_migrate_option(relid, attnum, "column");
@@ -100,26 +107,29 @@ tell_of_hive_notation(Oid relid, AttrNumber attnum)
 
 	if (declaration != NULL)
 		ereport(NOTICE,
-				(errmsg("column \"%s\" of foreign table \"%s\" seems to use Hive's notation \"%s\"", name, get_rel_name(relid), option != NULL ? option : name),
-				 errdetail("Here \"#\" and \".\" are characters of the qualifier, so the column does not show Hive's cells."),
+				(errmsg("column \"%s\" of foreign table \"%s\" seems to use Hive's notation \"%s\"",
+						name, get_rel_name(relid), option != NULL ? option : name),
+				 errdetail("Here \"#\" and \".\" are characters of the qualifier, "
+						   "so the column does not show Hive's cells."),
 				 errhint("Declare the column %s.", declaration)));
 }
 
 /* ---- statements ---- */
 
+/* Gives the notices for these columns, and with `whole_key` for all parts of the row key. */
 static void
-tell_of_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
+notice_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
 {
 	const HtableMapping *mapping = htable_migrate_valid_mapping(relid);
 
 	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
-		tell_of_hive_notation(relid, attnum);
+		notice_hive_notation(relid, attnum);
 	if (mapping == NULL)
 		return;
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		if (whole_key || bms_is_member(mapping->keys[i].column->attnum, attnos))
-			tell_of_key_part(mapping, mapping->keys[i].column);
+			notice_key_column(mapping, mapping->keys[i].column);
 	}
 	if (whole_key && mapping->nkeys == 0)
 		ereport(NOTICE,
@@ -129,17 +139,17 @@ tell_of_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
 }
 
 void
-htable_migrate_tell_of_new_table(Oid relid)
+htable_migrate_notice_new_table(Oid relid)
 {
 	Bitmapset  *attnos = NULL;
 
 	for (AttrNumber attnum = 1; get_attname(relid, attnum, true) != NULL; attnum++)
 		attnos = bms_add_member(attnos, attnum);
-	tell_of_columns(relid, attnos, true);
+	notice_columns(relid, attnos, true);
 }
 
 void
-htable_migrate_tell_of_changes(const HtableMigration *migration, const AlterTableStmt *stmt)
+htable_migrate_notice_changes(const HtableMigration *migration, const AlterTableStmt *stmt)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	Bitmapset  *attnos = bms_copy(migration->redeclared);
@@ -149,20 +159,22 @@ htable_migrate_tell_of_changes(const HtableMigration *migration, const AlterTabl
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
 
-		if (!att->attisdropped && (att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i]))
+		if (!att->attisdropped &&
+			(att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i]))
 			attnos = bms_add_member(attnos, i + 1);
 	}
 	if (htable_migrate_gives_notices() && (whole_key || !bms_is_empty(attnos)))
-		tell_of_columns(relid, attnos, whole_key);
+		notice_columns(relid, attnos, whole_key);
 }
 
 void
-htable_migrate_tell_of_new_server(Oid serverid)
+htable_migrate_notice_new_server(Oid serverid)
 {
 	const ForeignServer *server = GetForeignServer(serverid);
 	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
-	const char *updatable = htable_migrate_value(server->options, "updatable");
-	bool		names_cluster = htable_option_given(server->options, "quorum") != NULL || htable_option_given(server->options, "bootstrap") != NULL;
+	const char *updatable = htable_migrate_option_value(server->options, "updatable");
+	bool		names_cluster = htable_option_given(server->options, "quorum") != NULL ||
+		htable_option_given(server->options, "bootstrap") != NULL;
 	bool		writes = true;
 
 	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)) || !names_cluster ||
@@ -172,7 +184,8 @@ htable_migrate_tell_of_new_server(Oid serverid)
 		ereport(NOTICE,
 				(errmsg("ROLLBACK will not undo writes to foreign server \"%s\"", server->servername),
 				 errdetail("In the default write_mode \"through\", each statement changes HBase at once."),
-				 errhint("ALTER SERVER %s OPTIONS (ADD write_mode 'transaction');", quote_identifier(server->servername))));
+				 errhint("ALTER SERVER %s OPTIONS (ADD write_mode 'transaction');",
+						 quote_identifier(server->servername))));
 	htable_tell_of_preloading();
 }
 

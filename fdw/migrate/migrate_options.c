@@ -1,6 +1,6 @@
 /*
  * migrate_options.c
- *		Verifies the rows after a change of options, or says that ALTER FOREIGN TABLE has not.
+ *		Verifies the rows after a change of options, or gives notice that they were not verified.
  *
  * Only what the statement touches is verified, so that a declaration can be corrected column by column.
  */
@@ -9,13 +9,13 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-/* The parts of a declaration that a statement has touched. */
-typedef struct Scope
+/* The parts of a table's declaration that a statement has changed, and that need verification. */
+typedef struct VerificationScope
 {
-	Bitmapset  *attnos;
-	bool		marker;
-	bool		indexes;
-} Scope;
+	Bitmapset  *attnos;			/* Numbers of the columns to verify. */
+	bool		marker;			/* Verify the option row_marker. */
+	bool		indexes;		/* Verify the option indexes. */
+} VerificationScope;
 
 /* Has a family none but redeclared columns?  It may be new, and add rows. */
 static bool
@@ -36,24 +36,30 @@ may_have_new_family(const HtableMigration *migration, const HtableMapping *mappi
 	return false;
 }
 
-/* The other options of a table change neither which rows it has nor their values. */
-static Scope
+/* Returns the parts to verify.  Table options not listed here change neither the set of rows nor their values. */
+static VerificationScope
 find_scope(const HtableMigration *migration, const HtableMapping *mapping, const AlterTableStmt *stmt)
 {
-	bool		all = htable_migrate_sets_option(stmt, "table_name, snapshot, family, extra_families, key_prefix, shape, max_versions, as_of, raw, "
+	bool		all = htable_migrate_sets_option(stmt, "table_name, snapshot, family, extra_families, "
+												 "key_prefix, shape, max_versions, as_of, raw, "
 												 "row_ttl, encoding, map_encoding, null, on_bad_value, key");
 	bool		key = htable_migrate_sets_option(stmt, "salt_buckets, on_bad_key");
 	bool		adds_rows = may_have_new_family(migration, mapping);
-	Scope		scope = {NULL, all || adds_rows || htable_migrate_sets_option(stmt, "row_marker, local_definition"), htable_migrate_sets_option(stmt, "indexes")};
+	VerificationScope scope = {
+		NULL, all || adds_rows || htable_migrate_sets_option(stmt, "row_marker, local_definition"),
+		htable_migrate_sets_option(stmt, "indexes")
+	};
 
 	for (int i = 0; i < mapping->nkeys; i++)
 		key |= bms_is_member(mapping->keys[i].column->attnum, migration->redeclared);
 	for (int i = 0; i < mapping->natts; i++)
 	{
-		/* The rows get the cell of an added column only afterwards; migrate_values.c warns of that. */
-		bool		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->redeclared)) && OidIsValid(migration->before[i].typid);
+		/* Added columns are skipped: rows get their cells only later, and migrate_values.c warns of that. */
+		bool		is_redeclared = (adds_rows || bms_is_member(i + 1, migration->redeclared)) &&
+			OidIsValid(migration->before[i].typid);
 
-		if (mapping->columns[i] != NULL && (all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))
+		if (mapping->columns[i] != NULL &&
+			(all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))
 			scope.attnos = bms_add_member(scope.attnos, i + 1);
 	}
 	scope.marker = scope.marker && htable_marker_is_trusted(mapping);
@@ -61,9 +67,9 @@ find_scope(const HtableMigration *migration, const HtableMapping *mapping, const
 	return scope;
 }
 
-/* Drops the assumptions outside the scope, and returns the columns to decode. */
+/* Removes the audit's assumptions that lie outside the scope, and returns the columns to decode. */
 static List *
-narrow_audit(HtableAudit *audit, const Scope *scope)
+narrow_audit(HtableAudit *audit, const VerificationScope *scope)
 {
 	Bitmapset  *attnos = scope->attnos;
 	ListCell   *lc;
@@ -72,7 +78,8 @@ narrow_audit(HtableAudit *audit, const Scope *scope)
 	{
 		const HtableAssumption *assumption = lfirst(lc);
 
-		if (bms_overlap(assumption->attnos, scope->attnos) || (assumption->kind == HTABLE_ASSUME_MARKER && scope->marker) ||
+		if (bms_overlap(assumption->attnos, scope->attnos) ||
+			(assumption->kind == HTABLE_ASSUME_MARKER && scope->marker) ||
 			(assumption->kind == HTABLE_ASSUME_INDEX && scope->indexes))
 			attnos = bms_union(attnos, assumption->attnos);
 		else
@@ -81,9 +88,9 @@ narrow_audit(HtableAudit *audit, const Scope *scope)
 	return htable_columns_list(attnos);
 }
 
-/* Returns false if no user mapping allows a connection. */
+/* Verifies all rows, and raises an error on a violation.  Returns false if no user mapping allows a connection. */
 static bool
-verify(Relation rel, HtableMapping *mapping, const Scope *scope)
+verify_rows(Relation rel, HtableMapping *mapping, const VerificationScope *scope)
 {
 	Oid			userid = htable_migrate_reading_user(rel, mapping->serverid);
 	HtableRowSearch search = {.mapping = mapping};
@@ -107,20 +114,20 @@ void
 htable_migrate_options(HtableMigration *migration, const AlterTableStmt *stmt)
 {
 	HtableMapping *mapping;
-	Scope		scope;
+	VerificationScope scope;
 
 	if (htable_migrate_is_restoring() || !htable_migrate_sets_options(stmt))
 		return;
 	mapping = htable_migrate_valid_mapping(RelationGetRelid(migration->rel));
 	if (mapping == NULL)
 	{
-		htable_migrate_tell_unverified(migration->rel, "its new options, since the declaration is not valid yet");
+		htable_migrate_notice_unverified(migration->rel, "its new options, since the declaration is not valid yet");
 		return;
 	}
 	scope = find_scope(migration, mapping, stmt);
 	if (scope.attnos == NULL && !scope.marker && !scope.indexes)
 		return;
-	if (migration->redeclares || !verify(migration->rel, mapping, &scope))
-		htable_migrate_tell_unverified(migration->rel, scope.attnos != NULL ? "its new options" :
-									   scope.marker ? "the option \"row_marker\"" : "the option \"indexes\"");
+	if (migration->redeclares || !verify_rows(migration->rel, mapping, &scope))
+		htable_migrate_notice_unverified(migration->rel, scope.attnos != NULL ? "its new options" :
+										 scope.marker ? "the option \"row_marker\"" : "the option \"indexes\"");
 }

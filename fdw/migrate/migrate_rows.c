@@ -11,17 +11,18 @@
 
 #include "catalog/pg_type.h"
 
-typedef struct Reader
+/* State of one scan by htable_migrate_find_row. */
+typedef struct RowReader
 {
 	Relation	rel;
 	const HtableRowSearch *search;
 	HtableUnplanned *table;
 	TupleTableSlot *slot;
-	HtableDecoder *earlier_decoder;	/* It is NULL unless the search has an earlier mapping. */
+	HtableDecoder *earlier_decoder;	/* NULL unless the search has an earlier mapping. */
 	TupleTableSlot *earlier_slot;
-	HtablePending *pending;		/* It is NULL if no changes wait. */
-	bool		found;			/* A row matches. */
-} Reader;
+	HtablePending *pending;		/* The transaction's uncommitted changes of the table; NULL if there are none. */
+	bool		found;			/* A matching row has been found. */
+} RowReader;
 
 /* ---- the connection ---- */
 
@@ -31,7 +32,8 @@ htable_migrate_reading_user(Relation rel, Oid serverid)
 {
 	Oid			owner = rel->rd_rel->relowner;
 
-	return !htable_has_user_mapping(serverid, GetUserId()) && htable_has_user_mapping(serverid, owner) ? owner : GetUserId();
+	return !htable_has_user_mapping(serverid, GetUserId()) && htable_has_user_mapping(serverid, owner) ?
+		owner : GetUserId();
 }
 
 HtableConnection *
@@ -45,9 +47,9 @@ htable_migrate_try_connect(Relation rel)
 
 /* ---- one row ---- */
 
-/* Returns the slot with the next SQL row of the HBase row, or NULL. */
+/* Decodes the next SQL row of the current HBase row into the slot.  Returns the slot, or NULL if no row is left. */
 static TupleTableSlot *
-next_slot(const Reader *reader, HtableDecoder *decoder, TupleTableSlot *slot)
+next_slot(const RowReader *reader, HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	if (decoder == NULL || !htable_decoder_next(decoder, slot))
 		return NULL;
@@ -56,7 +58,7 @@ next_slot(const Reader *reader, HtableDecoder *decoder, TupleTableSlot *slot)
 }
 
 static bool
-row_matches(const Reader *reader, const rc_row *row)
+row_matches(const RowReader *reader, const rc_row *row)
 {
 	const HtableRowSearch *search = reader->search;
 	MemoryContext caller = MemoryContextSwitchTo(reader->table->row_context);
@@ -75,7 +77,8 @@ row_matches(const Reader *reader, const rc_row *row)
 			break;
 		if (search->audit != NULL)
 			htable_audit_row(search->audit, row, slot, NULL);
-		found = search->audit != NULL ? search->audit->has_failed : search->matches == NULL || search->matches(search->arg, slot, earlier);
+		found = search->audit != NULL ? search->audit->has_failed :
+			search->matches == NULL || search->matches(search->arg, slot, earlier);
 	} while (!found);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(reader->table->row_context);
@@ -117,8 +120,9 @@ needs_few_cells(const HtableDecoder *decoder)
 		mapping->row_ttl == 0 && decoder->nmaps == 0 && !decoder->want_timestamp;
 }
 
+/* Does a row in HBase match?  Skips the rows that this transaction has changed. */
 static bool
-find_stored_row(Reader *reader)
+find_stored_row(RowReader *reader)
 {
 	HtableUnplanned *table = reader->table;
 
@@ -128,7 +132,8 @@ find_stored_row(Reader *reader)
 							  htable_session_host(table->connection));
 	for (const rc_row *row = first_row(table); row != NULL; row = htable_fetch_next(&table->fetch))
 	{
-		bool		is_changed = reader->pending != NULL && htable_pending_has(reader->pending, row->key, HTABLE_NEWEST);
+		bool		is_changed = reader->pending != NULL &&
+			htable_pending_has(reader->pending, row->key, HTABLE_NEWEST);
 
 		if (!is_changed && row_matches(reader, row))
 			return true;
@@ -136,16 +141,17 @@ find_stored_row(Reader *reader)
 	return false;
 }
 
+/* Callback for htable_changed_walk: tests a row that this transaction has changed, and stops at a match. */
 static bool
-take_changed_row(void *arg, const rc_row *row)
+test_changed_row(void *arg, const rc_row *row)
 {
-	Reader	   *reader = arg;
+	RowReader  *reader = arg;
 
 	reader->found = row_matches(reader, row);
 	return !reader->found;
 }
 
-/* Unlike htable_unplanned_decoder, this ignores the setting htable_fdw.as_of. */
+/* Makes a decoder for these columns.  Unlike htable_unplanned_decoder, ignores the setting htable_fdw.as_of. */
 static HtableDecoder *
 make_decoder(HtableMapping *mapping, List *attnos)
 {
@@ -156,23 +162,23 @@ make_decoder(HtableMapping *mapping, List *attnos)
 }
 
 static void
-search_context(void *relname)
+search_error_context(void *relname)
 {
 	errcontext("verifying the rows of foreign table \"%s\"", (const char *) relname);
 }
 
 /*
- * ALTER TABLE is how a user corrects a declaration that differs from Phoenix's catalog, and how the option as_of is
- * set, so both checks are left to queries.
+ * The checks against Phoenix's catalog and of the retention for as_of are left to queries, because ALTER TABLE is how a
+ * user corrects a declaration that differs from that catalog, and how the option as_of is set.
  */
 bool
 htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
 {
 	HtableMapping *mapping = search->mapping;
-	ErrorContextCallback callback = {error_context_stack, search_context, mapping->relname};
+	ErrorContextCallback callback = {error_context_stack, search_error_context, mapping->relname};
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(caller, "htable_fdw verification", ALLOCSET_DEFAULT_SIZES);
-	Reader		reader = {.rel = rel,.search = search};
+	RowReader	reader = {.rel = rel,.search = search};
 
 	MemoryContextSwitchTo(context);
 	error_context_stack = &callback;
@@ -186,7 +192,7 @@ htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
 		reader.pending = htable_pending_find(mapping->serverid, mapping->table_name);
 	reader.found = find_stored_row(&reader);
 	if (!reader.found && reader.pending != NULL)
-		htable_changed_walk(reader.table, reader.pending, 1, take_changed_row, &reader);
+		htable_changed_walk(reader.table, reader.pending, 1, test_changed_row, &reader);
 	error_context_stack = callback.previous;
 	ExecDropSingleTupleTableSlot(reader.slot);
 	ExecDropSingleTupleTableSlot(reader.earlier_slot);
@@ -243,7 +249,7 @@ cell_matches(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 	return slot->tts_isnull[wanted->attnum - 1] != wanted->present;
 }
 
-/* The cell is read as raw bytes, so that it counts whether or not it decodes. */
+/* Does some row have (`present`) or lack the column's cell?  Reads raw bytes, so an undecodable cell counts too. */
 static bool
 find_cell(const HtableMigration *migration, AttrNumber attnum, bool present)
 {

@@ -2,9 +2,10 @@
  * migrate_stored_types.c
  *		Changes of enums, row types and domains whose values are stored in HBase.
  *
- * Cells and row keys hold labels and composite values as text, and reading a domain checks its constraints.  So a change
- * of such a type can hide stored values, shift their fields, or make them unreadable.  It is refused if a moved table has
- * such a value.  Other tables get a warning, since their types may have to follow what another program writes.
+ * Cells and row keys hold labels and composite values as text, and reading a domain checks its constraints.  So a
+ * change of such a type can hide stored values, shift their fields, or make them unreadable.  It is refused if a moved
+ * table has such a value.  Other tables get a warning, since their types may have to match the data that another
+ * program writes.
  *
  * The role that alters a type need not trust the owners of the tables.  So the rows are read as text and base types,
  * which runs no constraint of other domains.
@@ -23,16 +24,17 @@
 #include "utils/syscache.h"
 
 /* The characters that can surround a label in the text of an array, a range or a composite value. */
-#define DELIMITERS	"{}()[],\"\\"
+#define LABEL_DELIMITERS	"{}()[],\"\\"
 
 /* A foreign column that contains the altered type. */
-typedef struct Use
+typedef struct DependentColumn
 {
 	Oid			relid;
 	AttrNumber	attnum;
 	bool		is_nested;		/* The type is inside an array, a range or a composite value. */
-} Use;
+} DependentColumn;
 
+/* An altered enum, domain or row type, and the state of the search for stored values that the change affects. */
 typedef struct TypeChange
 {
 	Oid			typid;
@@ -40,8 +42,8 @@ typedef struct TypeChange
 	bool		is_domain;
 
 	/* The state of the search in one column. */
-	const Use  *use;
-	Oid			read_as;
+	const DependentColumn *dependent;
+	Oid			read_as;		/* Built-in type as which the column is decoded. */
 	bool		is_in_missing;	/* The option "missing" has an affected value. */
 	FmgrInfo	domain_input;
 	void	   *domain_cache;
@@ -59,8 +61,9 @@ scan_dependents(Relation catalog, Oid typid)
 	return systable_beginscan(catalog, DependReferenceIndexId, true, NULL, lengthof(keys), keys);
 }
 
+/* Appends the foreign columns that contain the type, directly or through other types, to the list. */
 static List *
-add_uses(List *uses, Oid typid, bool is_nested)
+add_dependent_columns(List *columns, Oid typid, bool is_nested)
 {
 	Relation	catalog = table_open(DependRelationId, AccessShareLock);
 	SysScanDesc scan = scan_dependents(catalog, typid);
@@ -69,33 +72,33 @@ add_uses(List *uses, Oid typid, bool is_nested)
 	check_stack_depth();
 	while ((tuple = systable_getnext(scan)) != NULL)
 	{
-		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
+		Form_pg_depend depend = (Form_pg_depend) GETSTRUCT(tuple);
 
-		if (user->classid == TypeRelationId && get_typtype(user->objid) != TYPTYPE_DOMAIN)
-			uses = add_uses(uses, user->objid, true);
+		if (depend->classid == TypeRelationId && get_typtype(depend->objid) != TYPTYPE_DOMAIN)
+			columns = add_dependent_columns(columns, depend->objid, true);
 		/* A domain also depends on the types in its default. */
-		else if (user->classid == TypeRelationId && getBaseType(user->objid) == getBaseType(typid))
-			uses = add_uses(uses, user->objid, is_nested);
-		if (user->classid != RelationRelationId || get_atttype(user->objid, user->objsubid) != typid)
+		else if (depend->classid == TypeRelationId && getBaseType(depend->objid) == getBaseType(typid))
+			columns = add_dependent_columns(columns, depend->objid, is_nested);
+		if (depend->classid != RelationRelationId || get_atttype(depend->objid, depend->objsubid) != typid)
 			continue;
-		if (htable_migrate_is_our_table(user->objid))
+		if (htable_migrate_is_our_table(depend->objid))
 		{
-			Use		   *use = palloc(sizeof(Use));
+			DependentColumn *dependent = palloc(sizeof(DependentColumn));
 
-			*use = (Use) {user->objid, user->objsubid, is_nested};
-			uses = lappend(uses, use);
+			*dependent = (DependentColumn) {depend->objid, depend->objsubid, is_nested};
+			columns = lappend(columns, dependent);
 		}
-		if (OidIsValid(get_rel_type_id(user->objid)))
-			uses = add_uses(uses, get_rel_type_id(user->objid), true);
+		if (OidIsValid(get_rel_type_id(depend->objid)))
+			columns = add_dependent_columns(columns, get_rel_type_id(depend->objid), true);
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
-	return uses;
+	return columns;
 }
 
-/* Returns a type that reads the same bytes, and contains no enum, row type or domain of a user. */
+/* Returns a built-in type that can read the same bytes: the base type, or else text or text[]. */
 static HtableColumnType
-plain_type(Oid typid, int32 typmod, bool not_null)
+builtin_type_for(Oid typid, int32 typmod, bool not_null)
 {
 	Oid			base = getBaseTypeAndTypmod(typid, &typmod);
 
@@ -104,9 +107,9 @@ plain_type(Oid typid, int32 typmod, bool not_null)
 	return (HtableColumnType) {type_is_array(base) ? TEXTARRAYOID : TEXTOID, -1, not_null};
 }
 
-/* Returns the declaration with plain types, or NULL if that is invalid. */
+/* Returns the table's mapping with built-in types in place of user-defined ones, or NULL if that is invalid. */
 static HtableMapping *
-plain_mapping(Relation rel)
+mapping_with_builtin_types(Relation rel)
 {
 	TupleDesc	desc = RelationGetDescr(rel);
 	HtableColumnType *types = palloc0(sizeof(HtableColumnType) * desc->natts);
@@ -116,14 +119,17 @@ plain_mapping(Relation rel)
 		Form_pg_attribute att = TupleDescAttr(desc, i);
 
 		if (!att->attisdropped)
-			types[i] = plain_type(att->atttypid, att->atttypmod, compat_attribute_not_null(desc, i));
+			types[i] = builtin_type_for(att->atttypid, att->atttypmod, compat_attribute_not_null(desc, i));
 	}
 	return htable_mapping_try_as(RelationGetRelid(rel), types);
 }
 
 /* ---- the values ---- */
 
-/* A string field that equals the label counts too.  So does any value, if the label would be escaped in it. */
+/*
+ * Can the text of an array, range or composite value contain the enum label?  Errs towards true: for a string field
+ * that equals the label, and for any value if the label would need escaping.
+ */
 static bool
 may_contain_label(const char *text, const char *label)
 {
@@ -131,14 +137,15 @@ may_contain_label(const char *text, const char *label)
 		return true;
 	for (const char *at = strstr(text, label); at != NULL; at = strstr(at + 1, label))
 	{
-		if (at > text && strchr(DELIMITERS, at[-1]) != NULL && strchr(DELIMITERS, at[strlen(label)]) != NULL)
+		if (at > text && strchr(LABEL_DELIMITERS, at[-1]) != NULL &&
+			strchr(LABEL_DELIMITERS, at[strlen(label)]) != NULL)
 			return true;
 	}
 	return false;
 }
 
 static char *
-text_of(const TypeChange *change, Datum value)
+value_to_text(const TypeChange *change, Datum value)
 {
 	Oid			output;
 	bool		is_varlena;
@@ -147,21 +154,25 @@ text_of(const TypeChange *change, Datum value)
 	return OidOutputFunctionCall(output, value);
 }
 
-/* A value that violates a domain raises the domain's own error.  Like PostgreSQL, this does not look for a nested domain. */
+/*
+ * Does the type change affect this stored value?  A value that violates the altered domain raises the domain's own
+ * error.  As in PostgreSQL, the constraints of a nested domain are not tested: any non-null value counts as affected.
+ */
 static bool
 value_is_affected(TypeChange *change, Datum value, bool is_null)
 {
-	if (change->is_domain && !change->use->is_nested)
+	if (change->is_domain && !change->dependent->is_nested)
 	{
 		if (change->read_as == getBaseType(change->typid))
 			domain_check(value, is_null, change->typid, &change->domain_cache, change->domain_input.fn_mcxt);
 		else
-			InputFunctionCall(&change->domain_input, is_null ? NULL : text_of(change, value), change->typid, -1);
+			InputFunctionCall(&change->domain_input, is_null ? NULL : value_to_text(change, value), change->typid, -1);
 		return false;
 	}
 	if (is_null || change->label == NULL)
 		return !is_null;
-	return change->use->is_nested ? may_contain_label(text_of(change, value), change->label) : strcmp(text_of(change, value), change->label) == 0;
+	return change->dependent->is_nested ? may_contain_label(value_to_text(change, value), change->label) :
+		strcmp(value_to_text(change, value), change->label) == 0;
 }
 
 static bool
@@ -169,21 +180,25 @@ row_is_affected(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
 	TypeChange *change = arg;
 
-	return value_is_affected(change, slot->tts_values[change->use->attnum - 1], slot->tts_isnull[change->use->attnum - 1]);
+	return value_is_affected(change, slot->tts_values[change->dependent->attnum - 1],
+							 slot->tts_isnull[change->dependent->attnum - 1]);
 }
 
 static bool
 column_is_affected(TypeChange *change, Relation rel)
 {
-	HtableRowSearch search = {plain_mapping(rel), NULL, list_make1_int(change->use->attnum), row_is_affected, change};
-	const HtableColumn *column = search.mapping != NULL ? search.mapping->columns[change->use->attnum - 1] : NULL;
+	HtableRowSearch search = {
+		mapping_with_builtin_types(rel), NULL, list_make1_int(change->dependent->attnum), row_is_affected, change
+	};
+	const HtableColumn *column = search.mapping != NULL ? search.mapping->columns[change->dependent->attnum - 1] : NULL;
 	Datum		missing;
 
 	if (column == NULL)
 		return search.mapping == NULL;
 	change->read_as = column->typid;
 	change->is_in_missing = column->missing.data != NULL && !htable_codec_is_null(column->codec, column->missing) &&
-		column->codec->decode(column->codec, (const char *) column->missing.data, column->missing.len, &missing, NULL) &&
+		column->codec->decode(column->codec, (const char *) column->missing.data, column->missing.len,
+							  &missing, NULL) &&
 		value_is_affected(change, missing, false);
 	return change->is_in_missing || htable_migrate_find_row(rel, &search);
 }
@@ -209,68 +224,72 @@ htable_migrate_lock_type(Oid typid)
 }
 
 static const char *
-remedy(const TypeChange *change)
+type_change_hint(const TypeChange *change)
 {
 	if (change->label == NULL)
 		return "Copy the values into a column of a new type.";
 	if (change->is_in_missing)
-		return "Add the new label with ADD VALUE, and UPDATE all rows. Then DROP NOT NULL removes the column's option \"missing\", and you can SET NOT NULL again.";
+		return "Add the new label with ADD VALUE, and UPDATE all rows. "
+			"Then DROP NOT NULL removes the column's option \"missing\", and you can SET NOT NULL again.";
 	return "Add the new label with ADD VALUE, and UPDATE the rows.";
 }
 
 static const char *
-consequence(const TypeChange *change)
+type_change_detail(const TypeChange *change)
 {
 	if (change->label != NULL)
-		return psprintf("Its rows and its option \"missing\" keep the label \"%s\", which can no longer be found or read.", change->label);
+		return psprintf("Its rows and its option \"missing\" keep the label \"%s\", "
+						"which can no longer be found or read.", change->label);
 	return change->is_domain ? "Values that violate the domain's constraints can no longer be read." :
 		"HBase keeps the former fields of composite values, which are then unreadable or shifted.";
 }
 
+/* Refuses the type change if it affects a stored value of a moved table; for other foreign tables, only warns. */
 static void
-check_use(TypeChange *change, const Use *use)
+check_dependent_column(TypeChange *change, const DependentColumn *dependent)
 {
 	/* The lock waits for transactions that have encoded values with the former type. */
-	Relation	rel = try_table_open(use->relid, htable_migrate_is_moved(use->relid) ? ShareLock : AccessShareLock);
+	Relation	rel = try_table_open(dependent->relid,
+									 htable_migrate_is_moved(dependent->relid) ? ShareLock : AccessShareLock);
 	const char *column;
 
 	if (rel == NULL)
 		return;
-	column = get_attname(use->relid, use->attnum, false);
-	change->use = use;
-	if (htable_migrate_is_our_table(use->relid) && !htable_migrate_is_moved(use->relid))
+	column = get_attname(dependent->relid, dependent->attnum, false);
+	change->dependent = dependent;
+	if (htable_migrate_is_our_table(dependent->relid) && !htable_migrate_is_moved(dependent->relid))
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" may have values that no longer fit type %s",
 						column, RelationGetRelationName(rel), format_type_be(change->typid)),
-				 errdetail_internal("%s", consequence(change)),
+				 errdetail_internal("%s", type_change_detail(change)),
 				 errhint("Find them with htable_check_table(), or undo the change.")));
-	else if (htable_migrate_is_moved(use->relid) && column_is_affected(change, rel))
+	else if (htable_migrate_is_moved(dependent->relid) && column_is_affected(change, rel))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot alter type %s because column \"%s\" of foreign table \"%s\" stores its values",
 						format_type_be(change->typid), column, RelationGetRelationName(rel)),
-				 errdetail_internal("%s", consequence(change)),
-				 errhint("%s %s", remedy(change), htable_migrate_hint(use->relid, ""))));
-	/* A row type may have new fields. */
-	if (htable_migrate_is_moved(use->relid) && get_typtype(change->typid) == TYPTYPE_COMPOSITE)
+				 errdetail_internal("%s", type_change_detail(change)),
+				 errhint("%s %s", type_change_hint(change), htable_migrate_hint(dependent->relid, ""))));
+	/* The altered row type may have new fields, whose types must be locked too. */
+	if (htable_migrate_is_moved(dependent->relid) && get_typtype(change->typid) == TYPTYPE_COMPOSITE)
 		htable_migrate_lock_type(change->typid);
 	table_close(rel, NoLock);
 }
 
 void
-htable_migrate_stored_type(Oid typid, const char *label)
+htable_migrate_check_altered_type(Oid typid, const char *label)
 {
 	TypeChange	change = {typid, label, get_typtype(typid) == TYPTYPE_DOMAIN};
 	ListCell   *lc;
 
-	/* This waits for the callers of htable_migrate_lock_type. */
+	/* Wait for the transactions that have called htable_migrate_lock_type on this type. */
 	LockDatabaseObject(TypeRelationId, typid, 0, RowExclusiveLock);
 	fmgr_info(F_DOMAIN_IN, &change.domain_input);
-	foreach(lc, add_uses(NIL, typid, false))
-		check_use(&change, lfirst(lc));
+	foreach(lc, add_dependent_columns(NIL, typid, false))
+		check_dependent_column(&change, lfirst(lc));
 }
 
-/* Is the row type, or its array, the type of anything? */
+/* Does any object depend on the row type, or on its array type? */
 static bool
 has_dependents(Oid typid)
 {
@@ -281,18 +300,19 @@ has_dependents(Oid typid)
 
 	while (!found && (tuple = systable_getnext(scan)) != NULL)
 	{
-		Form_pg_depend user = (Form_pg_depend) GETSTRUCT(tuple);
+		Form_pg_depend depend = (Form_pg_depend) GETSTRUCT(tuple);
 
-		found = user->deptype == DEPENDENCY_NORMAL || (user->classid == TypeRelationId && has_dependents(user->objid));
+		found = depend->deptype == DEPENDENCY_NORMAL ||
+			(depend->classid == TypeRelationId && has_dependents(depend->objid));
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	return found;
 }
 
-/* The names of fields are not stored, so only their number and types matter. */
+/* HBase does not store the field names of composite values, so only the number and types of fields matter. */
 void
-htable_migrate_row_type(Oid relid, CommandId start)
+htable_migrate_check_row_type(Oid relid, CommandId start)
 {
 	Oid			typid = get_rel_type_id(relid);
 	HtableMigration *migration;
@@ -300,7 +320,7 @@ htable_migrate_row_type(Oid relid, CommandId start)
 
 	if (!OidIsValid(typid))
 		return;
-	/* The first dependent may not be committed yet. */
+	/* Lock before looking for dependents: another transaction may not have committed the first one yet. */
 	LockDatabaseObject(TypeRelationId, typid, 0, RowExclusiveLock);
 	if (!has_dependents(typid))
 		return;
@@ -310,18 +330,20 @@ htable_migrate_row_type(Oid relid, CommandId start)
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
 
-		differs |= !att->attisdropped && (att->atttypid != migration->before[i].typid || att->atttypmod != migration->before[i].typmod ||
-										  att->attcollation != migration->collations[i]);
+		differs |= !att->attisdropped &&
+			(att->atttypid != migration->before[i].typid || att->atttypmod != migration->before[i].typmod ||
+			 att->attcollation != migration->collations[i]);
 	}
 	htable_migration_end(migration);
 	if (differs)
-		htable_migrate_stored_type(typid, NULL);
+		htable_migrate_check_altered_type(typid, NULL);
 }
 
 /* ---- values that refer to the database ---- */
 
+/* Is it a type such as regclass, whose text is the name of a database object? */
 static bool
-is_object_name(Oid typid)
+is_oid_alias_type(Oid typid)
 {
 	return typid != MONEYOID && htable_is_session_type(typid);
 }
@@ -329,13 +351,14 @@ is_object_name(Oid typid)
 static bool
 is_hashed_by_oid(Oid typid)
 {
-	return type_is_enum(typid) || is_object_name(typid);
+	return type_is_enum(typid) || is_oid_alias_type(typid);
 }
 
 bool
 htable_migrate_routes_by_oid(Oid typid, char strategy)
 {
-	return strategy != PARTITION_STRATEGY_LIST && htable_contains_type(typid, strategy == PARTITION_STRATEGY_HASH ? is_hashed_by_oid : is_object_name);
+	return strategy != PARTITION_STRATEGY_LIST &&
+		htable_contains_type(typid, strategy == PARTITION_STRATEGY_HASH ? is_hashed_by_oid : is_oid_alias_type);
 }
 
 void
@@ -345,10 +368,12 @@ htable_migrate_warn_of_references(Oid relid, AttrNumber attnum)
 
 	if (getBaseType(typid) == OIDOID)
 		ereport(WARNING,
-				(errmsg("column \"%s\" of foreign table \"%s\" must not refer to large objects", get_attname(relid, attnum, false), get_rel_name(relid)),
+				(errmsg("column \"%s\" of foreign table \"%s\" must not refer to large objects",
+						get_attname(relid, attnum, false), get_rel_name(relid)),
 				 errdetail("vacuumlo does not read foreign tables, and would delete these objects.")));
-	else if (htable_contains_type(typid, is_object_name))
+	else if (htable_contains_type(typid, is_oid_alias_type))
 		ereport(WARNING,
-				(errmsg("column \"%s\" of foreign table \"%s\" stores objects by name", get_attname(relid, attnum, false), get_rel_name(relid)),
+				(errmsg("column \"%s\" of foreign table \"%s\" stores objects by name",
+						get_attname(relid, attnum, false), get_rel_name(relid)),
 				 errdetail("A value cannot be read after its object has been renamed or dropped.")));
 }

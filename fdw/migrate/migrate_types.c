@@ -2,8 +2,8 @@
  * migrate_types.c
  *		ALTER COLUMN TYPE: accepted if the stored bytes mean the same, refused otherwise.
  *
- * A local table would cast each value.  The cells are not rewritten, so reading them as the
- * new type must give exactly the cast of what they gave as the old type.  A few changes are
+ * A local table would cast each value.  The cells are not rewritten, so reading a cell as the
+ * new type must give exactly the cast of its value as the old type.  A few type changes are
  * known to do so for all values.  For any other change every row is decoded with both types
  * and compared, which needs no knowledge of the encodings.  A row key must also be written
  * as before, or a later INSERT could store an equal key a second time.
@@ -23,32 +23,35 @@
 
 #define REDECLARE_HINT	"To read the same bytes as the new type, use ALTER FOREIGN TABLE."
 
-typedef struct Change
+/* One column before and after ALTER COLUMN TYPE. */
+typedef struct ColumnTypeChange
 {
 	const HtableColumn *before;
 	const HtableColumn *after;
-	ExprState  *cast;			/* It takes the old value as the operand of a CASE would. */
-} Change;
+	ExprState  *cast;			/* Cast from the old type to the new; its input is a CaseTestExpr. */
+} ColumnTypeChange;
 
-typedef struct Comparison
+/* State of the scan that compares each row as decoded with the old and with the new column types. */
+typedef struct TypeComparison
 {
 	const HtableMigration *migration;
 	HtableMapping *before;
 	HtableMapping *after;
-	List	   *changes;
-	const Change *key_change;	/* One of the changes of key columns, or NULL. */
+	List	   *changes;		/* The column changes that need the scan. */
+	const ColumnTypeChange *key_change;	/* One of the changes of key columns, or NULL. */
 	ExprContext *econtext;
-	const Change *failed;
-} Comparison;
+	const ColumnTypeChange *failed;	/* The first change for which a row differs, or NULL. */
+} TypeComparison;
 
 static void
-refuse(const Comparison *comparison, const Change *change)
+refuse_type_change(const TypeComparison *comparison, const ColumnTypeChange *change)
 {
 	const HtableColumn *column = change->after;
 
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"", column->name, comparison->after->relname),
+			 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"",
+					column->name, comparison->after->relname),
 			 errdetail("The stored bytes of some %s value do not mean the same as type %s.",
 					   format_type_with_typemod(change->before->typid, change->before->typmod),
 					   format_type_with_typemod(column->typid, column->typmod)),
@@ -82,14 +85,16 @@ keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const
 
 	if (before->typid == after->typid && before->typmod == after->typmod)
 		return true;
-	/* A wider type may show values that were bad, and so NULL or skipped. */
-	if (after->kind == HTABLE_COLUMN_KEY ? mapping->options->on_bad_key != HTABLE_ON_BAD_ERROR : after->on_bad != HTABLE_ON_BAD_ERROR)
+	/* With a wider type, bytes that did not decode and gave NULL or a skipped row may become values. */
+	if (after->kind == HTABLE_COLUMN_KEY ? mapping->options->on_bad_key != HTABLE_ON_BAD_ERROR :
+		after->on_bad != HTABLE_ON_BAD_ERROR)
 		return false;
 	if (typid == after->typid && typmod == after->typmod)
 		return true;
 	if (is_string(typid) && is_string(after->typid))
 		return after->typmod < 0 || (typmod >= 0 && after->typmod >= typmod);
-	if (after->codec == NULL || !is_integer(typid) || !is_integer(after->typid) || get_typlen(after->typid) < get_typlen(typid))
+	if (after->codec == NULL || !is_integer(typid) || !is_integer(after->typid) ||
+		get_typlen(after->typid) < get_typlen(typid))
 		return false;
 	encoding = after->codec->encoding;
 	return encoding == HTABLE_ENCODING_TEXT || encoding == HTABLE_ENCODING_HIVE || encoding == HTABLE_ENCODING_JSON;
@@ -97,17 +102,19 @@ keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const
 
 /* Refuses a key column whose equal values could become different row keys. */
 static void
-check_key_stays_unique(const Comparison *comparison, const Change *change)
+check_key_stays_unique(const TypeComparison *comparison, const ColumnTypeChange *change)
 {
 	const HtableColumn *before = change->before;
 	const HtableColumn *after = change->after;
 
 	if (after->kind == HTABLE_COLUMN_KEY &&
-		htable_type_gives_unique_keys(before->typid, before->typmod, comparison->migration->collations[before->attnum - 1], before->codec->encoding) &&
+		htable_type_gives_unique_keys(before->typid, before->typmod,
+									  comparison->migration->collations[before->attnum - 1], before->codec->encoding) &&
 		!htable_type_gives_unique_keys(after->typid, after->typmod, after->collation, after->codec->encoding))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"", after->name, comparison->after->relname),
+				 errmsg("cannot change the type of column \"%s\" of foreign table \"%s\"",
+						after->name, comparison->after->relname),
 				 errdetail("Equal values of type %s may be different row keys, so the key would no longer be unique.",
 						   format_type_with_typemod(after->typid, after->typmod)),
 				 errhint("%s", htable_migrate_hint(comparison->after->relid, REDECLARE_HINT))));
@@ -130,15 +137,17 @@ make_cast(Oid relid, const HtableColumn *before, const HtableColumn *after)
 	if (cast == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATATYPE_MISMATCH),
-				 errmsg("column \"%s\" cannot be cast automatically to type %s", after->name, format_type_be(after->typid)),
-				 errhint("Add a column of the new type, and fill it with UPDATE. %s", htable_migrate_hint(relid, REDECLARE_HINT))));
+				 errmsg("column \"%s\" cannot be cast automatically to type %s",
+						after->name, format_type_be(after->typid)),
+				 errhint("Add a column of the new type, and fill it with UPDATE. %s",
+						 htable_migrate_hint(relid, REDECLARE_HINT))));
 	assign_expr_collations(NULL, cast);
 	return (Expr *) cast;
 }
 
 /* Casts a value in place. */
 static void
-apply_cast(const Comparison *comparison, const Change *change, Datum *value, bool *is_null)
+apply_cast(const TypeComparison *comparison, const ColumnTypeChange *change, Datum *value, bool *is_null)
 {
 	comparison->econtext->caseValue_datum = *value;
 	comparison->econtext->caseValue_isNull = *is_null;
@@ -147,9 +156,9 @@ apply_cast(const Comparison *comparison, const Change *change, Datum *value, boo
 
 /* ---- the option `missing` ---- */
 
-/* Encodes the option for the new type.  Returns false if that stores the value as NULL. */
+/* Re-encodes the option `missing` for the column's new type.  Returns false if the value would be stored as NULL. */
 static bool
-convert_missing(const Comparison *comparison, const Change *change)
+convert_missing(const TypeComparison *comparison, const ColumnTypeChange *change)
 {
 	const HtableColumn *before = change->before;
 	bool		is_null = false;
@@ -162,17 +171,18 @@ convert_missing(const Comparison *comparison, const Change *change)
 	return !is_null && htable_migrate_set_missing(comparison->after->relid, change->after, value);
 }
 
-typedef struct Conversion
+/* Arguments and result of convert_missing, for a call through htable_attempt. */
+typedef struct MissingConversion
 {
-	const Comparison *comparison;
-	const Change *change;
+	const TypeComparison *comparison;
+	const ColumnTypeChange *change;
 	bool		succeeded;
-} Conversion;
+} MissingConversion;
 
 static bool
 run_conversion(void *arg)
 {
-	Conversion *conversion = arg;
+	MissingConversion *conversion = arg;
 
 	conversion->succeeded = convert_missing(conversion->comparison, conversion->change);
 	return true;
@@ -180,9 +190,9 @@ run_conversion(void *arg)
 
 /* Works as convert_missing, but returns false also if the new type does not accept the value. */
 static bool
-try_convert_missing(const Comparison *comparison, const Change *change)
+try_convert_missing(const TypeComparison *comparison, const ColumnTypeChange *change)
 {
-	Conversion	conversion = {comparison, change, false};
+	MissingConversion conversion = {comparison, change, false};
 	ErrorData  *error = htable_attempt(run_conversion, &conversion, true);
 
 	if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
@@ -192,30 +202,33 @@ try_convert_missing(const Comparison *comparison, const Change *change)
 }
 
 /*
- * The option stays, since other writers and reads of the past may need it.  It is removed only if
- * the new type does not accept its value and every row has the cell.
+ * Converts the option `missing` to the column's new type.  The option is kept, since other writers and time travel
+ * may need it.  It is removed only if the new type does not accept its value and every row has the cell.
  */
 static void
-change_missing(const Comparison *comparison, const Change *change)
+migrate_missing_option(const TypeComparison *comparison, const ColumnTypeChange *change)
 {
 	Oid			relid = comparison->after->relid;
 	AttrNumber	attnum = change->after->attnum;
 
 	if (try_convert_missing(comparison, change))
-		comparison->after->columns[attnum - 1]->missing = htable_option_bytes(htable_migrate_option(relid, attnum, "missing"));
+		comparison->after->columns[attnum - 1]->missing =
+			htable_option_bytes(htable_migrate_option(relid, attnum, "missing"));
 	else if (!htable_migration_lacks_cell(comparison->migration, attnum))
 	{
 		htable_migrate_set_option(relid, attnum, "missing", NULL);
-		comparison->before->columns[attnum - 1]->missing.data = comparison->after->columns[attnum - 1]->missing.data = NULL;
+		comparison->before->columns[attnum - 1]->missing.data =
+			comparison->after->columns[attnum - 1]->missing.data = NULL;
 	}
 	else if (!convert_missing(comparison, change))
-		refuse(comparison, change);
+		refuse_type_change(comparison, change);
 }
 
 /* ---- rows ---- */
 
 static bool
-value_differs(const Comparison *comparison, const Change *change, TupleTableSlot *slot, TupleTableSlot *earlier)
+value_differs(const TypeComparison *comparison, const ColumnTypeChange *change, TupleTableSlot *slot,
+			  TupleTableSlot *earlier)
 {
 	int			i = change->after->attnum - 1;
 	Form_pg_attribute att = htable_migration_attribute(comparison->migration, i + 1);
@@ -232,7 +245,7 @@ value_differs(const Comparison *comparison, const Change *change, TupleTableSlot
 static bool
 row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
-	Comparison *comparison = arg;
+	TypeComparison *comparison = arg;
 	ListCell   *lc;
 
 	ResetExprContext(comparison->econtext);
@@ -243,39 +256,43 @@ row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 	}
 	if (comparison->failed == NULL && comparison->key_change != NULL &&
 		(slot == NULL || earlier == NULL ||
-		 !rc_bytes_equal(htable_key_of_slot(comparison->before, earlier, NULL), htable_key_of_slot(comparison->after, slot, NULL))))
+		 !rc_bytes_equal(htable_key_of_slot(comparison->before, earlier, NULL),
+						 htable_key_of_slot(comparison->after, slot, NULL))))
 		comparison->failed = comparison->key_change;
 	return comparison->failed != NULL;
 }
 
-/* Bytes that do not decode become NULL or a skipped row, which the comparison notices. */
+/*
+ * Scans all rows, and refuses the type change if one differs between the old and new types.  Bytes that do not decode
+ * become NULL or a skipped row, which counts as a difference.
+ */
 static void
-compare_rows(Comparison *comparison)
+compare_rows(TypeComparison *comparison)
 {
 	HtableRowSearch search = {comparison->after, comparison->before, NIL, row_differs, comparison};
 	ListCell   *lc;
 
 	foreach(lc, comparison->changes)
 	{
-		const Change *change = lfirst(lc);
+		const ColumnTypeChange *change = lfirst(lc);
 		int			i = change->after->attnum - 1;
 
 		if (change->after->missing.data != NULL)
-			change_missing(comparison, change);
+			migrate_missing_option(comparison, change);
 		if (change->after->kind == HTABLE_COLUMN_KEY)
 			comparison->key_change = change;
 		comparison->before->columns[i]->on_bad = comparison->after->columns[i]->on_bad = HTABLE_ON_BAD_NULL;
 		search.attnos = lappend_int(search.attnos, i + 1);
 	}
 
-	/* With this option a scan decodes all parts of the key. */
+	/* With on_bad_key 'skip', a scan decodes all parts of the row key. */
 	if (comparison->key_change != NULL)
 		comparison->before->options->on_bad_key = comparison->after->options->on_bad_key = HTABLE_ON_BAD_SKIP;
 	if (htable_migrate_find_row(comparison->migration->rel, &search))
-		refuse(comparison, comparison->failed);
+		refuse_type_change(comparison, comparison->failed);
 }
 
-/* Returns the present declaration with the earlier types of these columns, or NULL if that is invalid. */
+/* Returns the current mapping with the old types of the columns `attnos`, or NULL if that is invalid. */
 static HtableMapping *
 earlier_mapping(const HtableMigration *migration, const HtableMapping *after, List *attnos)
 {
@@ -294,9 +311,9 @@ earlier_mapping(const HtableMigration *migration, const HtableMapping *after, Li
 }
 
 void
-htable_migrate_types(HtableMigration *migration, List *attnos)
+htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 {
-	Comparison	comparison = {.migration = migration};
+	TypeComparison comparison = {.migration = migration};
 	EState	   *estate;
 	ListCell   *lc;
 
@@ -312,7 +329,7 @@ htable_migrate_types(HtableMigration *migration, List *attnos)
 	comparison.econtext = GetPerTupleExprContext(estate);
 	foreach(lc, attnos)
 	{
-		Change	   *change = palloc(sizeof(Change));
+		ColumnTypeChange *change = palloc(sizeof(ColumnTypeChange));
 
 		change->before = comparison.before->columns[lfirst_int(lc) - 1];
 		change->after = comparison.after->columns[lfirst_int(lc) - 1];

@@ -2,9 +2,9 @@
  * migrate_using.c
  *		ALTER COLUMN TYPE with USING, which PostgreSQL refuses if a foreign table is affected.
  *
- * Django adds "USING column::type" to every change of a base type.  If that cast is allowed in assignments, the statement
- * without the clause gives the same values, or fails where the explicit cast would truncate.  So the clause is removed
- * before PostgreSQL sees it.  standard_ProcessUtility has copied the statement if it is cached.
+ * Django adds "USING column::type" to every change of a base type.  If that cast is allowed in assignments, the
+ * statement without the clause gives the same values, or fails where the explicit cast would truncate.  So the clause
+ * is removed before PostgreSQL sees it.  standard_ProcessUtility has copied the statement if it is cached.
  */
 #include "migrate.h"
 
@@ -19,6 +19,7 @@ is_column(const Node *node, const char *name)
 	return IsA(node, ColumnRef) && equal(((const ColumnRef *) node)->fields, list_make1(makeString(pstrdup(name))));
 }
 
+/* Is the USING clause only the column itself, or its cast to the new type, and is that cast allowed in assignments? */
 static bool
 is_assignment_cast(const AlterTableCmd *command, Oid old_type)
 {
@@ -46,25 +47,28 @@ remove_using(AlterTableStmt *stmt, AlterTableCmd *command)
 {
 	Oid			relid = AlterTableLookupRelation(stmt, AccessExclusiveLock);
 	AttrNumber	attnum = get_attnum(relid, command->name);
-	List	   *tables = attnum > 0 ? htable_migrate_tables_below(relid) : NIL;
+	List	   *tables = attnum > 0 ? htable_migrate_tables_in_tree(relid) : NIL;
 
 	if (tables == NIL)
 		return;
 
-	/* A redeclaration would not apply the cast. */
-	if (htable_migrate_sets_options(stmt) || (stmt->objtype == OBJECT_FOREIGN_TABLE && !htable_migrate_is_moved(relid)) ||
+	/* A statement that only redeclares the stored bytes would not apply the cast. */
+	if (htable_migrate_sets_options(stmt) ||
+		(stmt->objtype == OBJECT_FOREIGN_TABLE && !htable_migrate_is_moved(relid)) ||
 		!is_assignment_cast(command, get_atttype(relid, attnum)))
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
-				 errmsg("cannot apply USING to column \"%s\" of foreign table \"%s\"", command->name, get_rel_name(linitial_oid(tables))),
+				 errmsg("cannot apply USING to column \"%s\" of foreign table \"%s\"",
+						command->name, get_rel_name(linitial_oid(tables))),
 				 errdetail("USING may only be the column's assignment cast, in an ALTER TABLE that sets no options."),
-				 errhint("Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one. %s",
+				 errhint("Add a column of the new type, fill it with UPDATE, drop the old column, "
+						 "and rename the new one. %s",
 						 htable_migrate_hint(linitial_oid(tables), "Or leave out USING."))));
 	castNode(ColumnDef, command->def)->raw_default = NULL;
 }
 
 void
-htable_migrate_using(AlterTableStmt *stmt)
+htable_migrate_remove_using(AlterTableStmt *stmt)
 {
 	ListCell   *lc;
 

@@ -1,6 +1,6 @@
 /*
  * migrate_values.c
- *		The values that existing rows have in added and generated columns.
+ *		Defaults and generated values of existing rows after ADD COLUMN, SET EXPRESSION and DROP NOT NULL.
  *
  * PostgreSQL would store a default in the rows of a local table.  Here the option `missing`
  * stands for it in rows that lack the cell.  That works only for one value in a NOT NULL
@@ -20,13 +20,13 @@
 #include "utils/lsyscache.h"
 
 /* Why existing rows cannot have the value that a local table would give them. */
-typedef enum Obstacle
+typedef enum FillObstacle
 {
 	OBSTACLE_PER_ROW,
 	OBSTACLE_GENERATED,
 	OBSTACLE_NULLABLE,
 	OBSTACLE_SHAPE
-} Obstacle;
+} FillObstacle;
 
 static const struct
 {
@@ -39,7 +39,8 @@ static const struct
 	},
 	[OBSTACLE_GENERATED] = {
 		"It is a stored generated column, and ALTER TABLE does not write to HBase.",
-		"Use ALTER FOREIGN TABLE, and then UPDATE a column that the expression uses, as in SET a = a. Detach a partition for this."
+		"Use ALTER FOREIGN TABLE, and then UPDATE a column that the expression uses, as in SET a = a. "
+		"Detach a partition for this."
 	},
 	[OBSTACLE_NULLABLE] = {
 		"The column may be NULL, so an absent cell cannot stand for its default.",
@@ -52,33 +53,37 @@ static const struct
 };
 
 static void
-refuse_with_rows(const HtableMigration *migration, AttrNumber attnum, Obstacle obstacle)
+refuse_if_table_has_rows(const HtableMigration *migration, AttrNumber attnum, FillObstacle obstacle)
 {
 	if (htable_migration_has_rows(migration))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot fill column \"%s\" in the existing rows of foreign table \"%s\"",
-						NameStr(htable_migration_attribute(migration, attnum)->attname), RelationGetRelationName(migration->rel)),
+						NameStr(htable_migration_attribute(migration, attnum)->attname),
+						RelationGetRelationName(migration->rel)),
 				 errdetail_internal("%s", obstacles[obstacle].detail),
 				 errhint("%s", obstacles[obstacle].hint)));
 }
 
-/* Handles a default that the existing rows do not get. */
+/* Reports that existing rows cannot get an added column's default: as an error, a warning or a notice. */
 static void
-cannot_fill(const HtableMigration *migration, AttrNumber attnum, Obstacle obstacle)
+report_unfilled_column(const HtableMigration *migration, AttrNumber attnum, FillObstacle obstacle)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *relname = RelationGetRelationName(migration->rel);
 
-	if (!migration->redeclares && (!migration->may_leave_rows || att->attnotnull))
-		refuse_with_rows(migration, attnum, obstacle);
+	if (!migration->redeclares && (!migration->may_skip_backfill || att->attnotnull))
+		refuse_if_table_has_rows(migration, attnum, obstacle);
 	else if (obstacle == OBSTACLE_NULLABLE)
 		ereport(NOTICE,
-				(errmsg("existing rows of foreign table \"%s\" are NULL in column \"%s\"", relname, NameStr(att->attname)),
-				 errhint("Write the default with UPDATE, or add the column as NOT NULL, which gives existing rows the default.")));
+				(errmsg("existing rows of foreign table \"%s\" are NULL in column \"%s\"",
+						relname, NameStr(att->attname)),
+				 errhint("Write the default with UPDATE, or add the column as NOT NULL, "
+						 "which gives existing rows the default.")));
 	else if (obstacle != OBSTACLE_SHAPE)
 		ereport(att->attnotnull ? WARNING : NOTICE,
-				(errmsg("existing rows of foreign table \"%s\" have no value in column \"%s\"", relname, NameStr(att->attname)),
+				(errmsg("existing rows of foreign table \"%s\" have no value in column \"%s\"",
+						relname, NameStr(att->attname)),
 				 errdetail("Its default is computed for each row."),
 				 att->attnotnull ?
 				 errhint("Queries may miss these rows. Drop NOT NULL, UPDATE the rows, and set NOT NULL again.") :
@@ -104,8 +109,8 @@ htable_migrate_set_missing(Oid relid, const HtableColumn *column, Datum value)
 
 /*
  * Returns the default of the ADD COLUMN sub-command, or NULL if there is none.  The catalog
- * does not have it if a later sub-command has set another.  A domain must accept the NULL
- * that stands for no default, if `checks_null` is set.
+ * does not have it if a later sub-command has set another.  With `checks_null`, a domain without
+ * a default gets a NULL cast to the domain, so that evaluating it checks the domain's constraints.
  */
 static Node *
 initial_default(Form_pg_attribute att, const ColumnDef *definition, bool checks_null)
@@ -124,8 +129,9 @@ initial_default(Form_pg_attribute att, const ColumnDef *definition, bool checks_
 								 COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
 }
 
+/* Stores an added column's constant default in its option `missing`, or reports why that is not possible. */
 static void
-give_value(HtableMigration *migration, AttrNumber attnum, Datum value)
+set_default_as_missing(HtableMigration *migration, AttrNumber attnum, Datum value)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	const HtableMapping *mapping = migration->redeclares ? htable_mapping_try(relid) : htable_mapping_make(relid);
@@ -133,19 +139,22 @@ give_value(HtableMigration *migration, AttrNumber attnum, Datum value)
 	if (mapping == NULL)
 		return;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
-		cannot_fill(migration, attnum, OBSTACLE_SHAPE);
+		report_unfilled_column(migration, attnum, OBSTACLE_SHAPE);
 	else if (!mapping->columns[attnum - 1]->not_null)
-		cannot_fill(migration, attnum, OBSTACLE_NULLABLE);
+		report_unfilled_column(migration, attnum, OBSTACLE_NULLABLE);
 	else if (!htable_migrate_set_missing(relid, mapping->columns[attnum - 1], value) && !migration->redeclares)
 	{
-		/* Encoding "phoenix" stores an empty string as NULL.  Encoding "text" keeps it, and has the same bytes otherwise. */
+		/*
+		 * Encoding "phoenix" stores an empty string as NULL.  Encoding "text" keeps it, and has the same
+		 * bytes otherwise.
+		 */
 		htable_migrate_set_option(relid, attnum, "encoding", "text");
 		htable_migrate_set_missing(relid, htable_mapping_make(relid)->columns[attnum - 1], value);
 	}
 }
 
 void
-htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
+htable_migrate_apply_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	Node	   *expression;
@@ -157,7 +166,8 @@ htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const Colu
 		return;
 	if (definition->generated != '\0' || definition->identity != '\0')
 	{
-		cannot_fill(migration, attnum, definition->generated != '\0' ? OBSTACLE_GENERATED : OBSTACLE_PER_ROW);
+		report_unfilled_column(migration, attnum,
+							   definition->generated != '\0' ? OBSTACLE_GENERATED : OBSTACLE_PER_ROW);
 		return;
 	}
 	expression = initial_default(att, definition, !migration->redeclares);
@@ -166,7 +176,7 @@ htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const Colu
 	expression = (Node *) expression_planner((Expr *) expression);
 	if (contain_volatile_functions(expression))
 	{
-		cannot_fill(migration, attnum, OBSTACLE_PER_ROW);
+		report_unfilled_column(migration, attnum, OBSTACLE_PER_ROW);
 		return;
 	}
 
@@ -174,14 +184,15 @@ htable_migrate_default(HtableMigration *migration, AttrNumber attnum, const Colu
 	if (!migration->redeclares && IsA(expression, CoerceToDomain) && !htable_migration_has_rows(migration))
 		return;
 	estate = CreateExecutorState();
-	value = ExecEvalExprSwitchContext(ExecPrepareExpr((Expr *) expression, estate), GetPerTupleExprContext(estate), &is_null);
+	value = ExecEvalExprSwitchContext(ExecPrepareExpr((Expr *) expression, estate),
+									  GetPerTupleExprContext(estate), &is_null);
 	if (!is_null)
-		give_value(migration, attnum, value);
+		set_default_as_missing(migration, attnum, value);
 	FreeExecutorState(estate);
 }
 
 void
-htable_migrate_declared_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
+htable_migrate_warn_of_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
@@ -191,23 +202,25 @@ htable_migrate_declared_default(HtableMigration *migration, AttrNumber attnum, c
 		ereport(WARNING,
 				(errmsg("existing rows of foreign table \"%s\" do not get the default of column \"%s\"",
 						RelationGetRelationName(migration->rel), NameStr(att->attname)),
-				 errdetail("A column with options declares cells that HBase has. Queries may leave out rows that lack a NOT NULL cell."),
+				 errdetail("A column with options declares cells that HBase has. "
+						   "Queries may leave out rows that lack a NOT NULL cell."),
 				 errhint("Write the default with UPDATE, or give its bytes as the option \"missing\".")));
 }
 
 /* ---- SET EXPRESSION, DROP NOT NULL ---- */
 
 void
-htable_migrate_expression(HtableMigration *migration, AttrNumber attnum)
+htable_migrate_set_expression(HtableMigration *migration, AttrNumber attnum)
 {
-	/* A virtual column has new values at once, so its NOT NULL constraint is verified again. */
+	/* A virtual column's values change immediately, so have its NOT NULL constraint verified again. */
 	if (compat_attribute_is_virtual(htable_migration_attribute(migration, attnum)))
 		migration->before[attnum - 1].not_null = false;
-	else if (!migration->may_leave_rows)
-		refuse_with_rows(migration, attnum, OBSTACLE_GENERATED);
+	else if (!migration->may_skip_backfill)
+		refuse_if_table_has_rows(migration, attnum, OBSTACLE_GENERATED);
 	else
 		ereport(NOTICE,
-				(errmsg("existing rows keep their values in column \"%s\"", NameStr(htable_migration_attribute(migration, attnum)->attname)),
+				(errmsg("existing rows keep their values in column \"%s\"",
+						NameStr(htable_migration_attribute(migration, attnum)->attname)),
 				 errhint("UPDATE a column that the expression uses.")));
 }
 
@@ -222,15 +235,18 @@ htable_migrate_nullable_columns(HtableMigration *migration)
 		const char *name = NameStr(att->attname);
 
 		if (!migration->before[attnum - 1].not_null || att->attnotnull || compat_attribute_is_virtual(att) ||
-			htable_migration_trusts(migration, attnum) || htable_migrate_option(relid, attnum, "missing") == NULL)
+			htable_migration_is_redeclared(migration, attnum) ||
+			htable_migrate_option(relid, attnum, "missing") == NULL)
 			continue;
 		if (htable_migration_lacks_cell(migration, attnum))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-					 errmsg("cannot allow NULL in column \"%s\" of foreign table \"%s\"", name, RelationGetRelationName(migration->rel)),
+					 errmsg("cannot allow NULL in column \"%s\" of foreign table \"%s\"",
+							name, RelationGetRelationName(migration->rel)),
 					 errdetail("Some rows lack its cell and show the value of its option \"missing\"."),
 					 errhint("First write the cell into all rows: UPDATE %s SET %s = %s.",
-							 quote_identifier(RelationGetRelationName(migration->rel)), quote_identifier(name), quote_identifier(name))));
+							 quote_identifier(RelationGetRelationName(migration->rel)), quote_identifier(name),
+							 quote_identifier(name))));
 		htable_migrate_set_option(relid, attnum, "missing", NULL);
 	}
 }

@@ -2,8 +2,8 @@
  * move_back.c
  *		htable_move_back: turns a foreign table into a local one, with its rows.  HBase is only read.
  *
- * The rows are inserted without the executor, so no trigger fires and no generated column is computed.  Other clients of
- * HBase may have written rows that violate the table's valid constraints, so these are checked here.  The rows are
+ * The rows are inserted without the executor, so no trigger fires and no generated column is computed.  Other clients
+ * of HBase may have written rows that violate the table's valid constraints, so these are checked here.  The rows are
  * frozen, since transactions with an older snapshot could see them in the foreign table.
  */
 #include "table_move.h"
@@ -25,30 +25,33 @@
 
 PG_FUNCTION_INFO_V1(htable_move_back);
 
-/* So many rows are fetched at a time, which bounds the memory for rows of several MB. */
+/* Rows per cursor fetch; small enough to bound the memory when rows have several MB. */
 #define FETCH_ROWS	100
 
-typedef struct Rows
+/* The foreign table's rows, spooled while the relation becomes a local table. */
+typedef struct SpooledRows
 {
-	List	   *attnums;		/* These are the columns of the stored tuples. */
+	List	   *attnums;		/* The table's column number for each field of the spooled tuples. */
 	TupleDesc	desc;
 	Tuplestorestate *store;
-} Rows;
+} SpooledRows;
 
 /* ---- reading ---- */
 
 static void
-read_rows(const HtableTableMove *move, Rows *rows)
+read_rows(const HtableTableMove *move, SpooledRows *rows)
 {
 	SPIParseOpenOptions options = {.cursorOptions = CURSOR_OPT_NO_SCROLL};
 	MemoryContext context = CurrentMemoryContext;
 	Portal		cursor;
 	uint64		n;
 
-	htable_move_read_whole(move->relid, true);
+	htable_move_force_full_reads(move->relid, true);
 	rows->attnums = htable_move_stored_columns(move->relid);
 	rows->store = tuplestore_begin_heap(false, false, work_mem);
-	cursor = SPI_cursor_parse_open(NULL, psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, rows->attnums), move->qualified), &options);
+	cursor = SPI_cursor_parse_open(NULL, psprintf("SELECT %s FROM ONLY %s",
+												  htable_move_column_names(move->relid, rows->attnums),
+												  move->qualified), &options);
 	MemoryContextSwitchTo(context);
 	rows->desc = CreateTupleDescCopy(cursor->tupDesc);
 	do
@@ -78,7 +81,7 @@ refuse_row(Relation rel, const HtableConstraint *violated)
 }
 
 static void
-insert_rows(const HtableTableMove *move, const Rows *rows)
+insert_rows(const HtableTableMove *move, const SpooledRows *rows)
 {
 	const int	options = TABLE_INSERT_SKIP_FSM | TABLE_INSERT_FROZEN;
 	Relation	rel = table_open(move->relid, NoLock);
@@ -124,7 +127,10 @@ insert_rows(const HtableTableMove *move, const Rows *rows)
 
 /* ---- indexes ---- */
 
-/* The statement has the stored expressions.  Parsing their text would run the constraints of domains. */
+/*
+ * Returns a CREATE INDEX statement that copies the parent's index to the table.  It uses the stored expression trees,
+ * because parsing their text would run the constraints of domains.
+ */
 static IndexStmt *
 clone_index(const HtableTableMove *move, Oid parent_index)
 {
@@ -135,7 +141,8 @@ clone_index(const HtableTableMove *move, Oid parent_index)
 
 	for (int i = 0; i < map->maplen; i++)
 		map->attnums[i] = get_attnum(move->relid, NameStr(TupleDescAttr(RelationGetDescr(parent), i)->attname));
-	stmt = generateClonedIndexStmt(makeRangeVar(get_namespace_name(get_rel_namespace(move->relid)), move->relname, -1), index, map, NULL);
+	stmt = generateClonedIndexStmt(makeRangeVar(get_namespace_name(get_rel_namespace(move->relid)), move->relname, -1),
+								   index, map, NULL);
 	/* The caller may lack CREATE on the parent's tablespace. */
 	stmt->tableSpace = NULL;
 	index_close(index, NoLock);
@@ -143,12 +150,15 @@ clone_index(const HtableTableMove *move, Oid parent_index)
 	return stmt;
 }
 
-/* The owner may lack CREATE on the schema.  PostgreSQL itself becomes the owner to evaluate the expressions. */
+/*
+ * Creates the index as the calling role, since the owner may lack CREATE on the schema.  PostgreSQL itself switches to
+ * the owner to evaluate the index expressions.
+ */
 static void
 create_index(const HtableTableMove *move, IndexStmt *stmt)
 {
 	PlannedStmt *plan = makeNode(PlannedStmt);
-	int			level = htable_move_use_path(move);
+	int			level = htable_move_use_search_path(move);
 
 	plan->commandType = CMD_UTILITY;
 	plan->utilityStmt = (Node *) stmt;
@@ -161,15 +171,19 @@ create_index(const HtableTableMove *move, IndexStmt *stmt)
 }
 
 /*
- * ALTER INDEX also validates a parent's index that a restore has left invalid.  But it simplifies the expressions as the
- * current role, so it is used only if the table's owner may run it.  It also asserts that the indexes above are invalid.
+ * Attaches an index to its parent's index.  ALTER INDEX is preferred, since it also validates a parent's index that a
+ * restore has left invalid.  But it simplifies the expressions as the current role, and asserts that the ancestor
+ * indexes are invalid.  So it is used only if the table's owner may run it and none of these indexes is valid.
  */
 static void
 attach_index(const HtableTableMove *move, Oid indexid, Oid parent_index)
 {
-	List	   *statement = htable_move_run(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', oid::regclass, %u::regclass) FROM pg_class "
-											"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') AND has_schema_privilege(relnamespace, 'USAGE') "
-											"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
+	List	   *statement = htable_move_run(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', "
+											"oid::regclass, %u::regclass) FROM pg_class "
+											"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') "
+											"AND has_schema_privilege(relnamespace, 'USAGE') "
+											"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) "
+											"JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
 											indexid, parent_index);
 	Relation	index;
 
@@ -183,14 +197,18 @@ attach_index(const HtableTableMove *move, Oid indexid, Oid parent_index)
 	index_close(index, NoLock);
 }
 
-/* A local partition needs each index of its parent.  The new one is the only index that is neither unique nor attached. */
+/*
+ * Creates and attaches the non-unique indexes that a local partition needs for those of its parent.  Each new index is
+ * recognized as the table's only index that is neither unique nor attached.
+ */
 static void
 create_partition_indexes(const HtableTableMove *move)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
-								"WHERE inhrelid = $1 AND relkind = 'I' AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
+	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
+								"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
+								"AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
 	{
 		List	   *created;
 
@@ -203,7 +221,7 @@ create_partition_indexes(const HtableTableMove *move)
 	}
 }
 
-/* A foreign table that no move has made gets its row key as a constraint, if it has one row for each key. */
+/* For a table not made by htable_move: adds a primary key or unique constraint on the row key, in shape "row" only. */
 static void
 add_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, List *key)
 {
@@ -216,7 +234,10 @@ add_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, Li
 	htable_move_add_key(move, key, !nullable);
 }
 
-/* The source may be dropped only when the local rows would survive a crash, also without synchronous_commit. */
+/*
+ * Protects the HBase table or snapshot from being dropped before the local rows would survive a crash.  The commit is
+ * made synchronous, whatever synchronous_commit says.
+ */
 static void
 protect_source(const HtableMapping *mapping)
 {
@@ -235,12 +256,12 @@ htable_move_back(PG_FUNCTION_ARGS)
 	const HtableMapping *mapping = htable_ddl_readable(move->relid);
 	const char *definition = htable_migrate_option(move->relid, 0, "local_definition");
 	List	   *key = NIL;
-	Rows		rows;
+	SpooledRows	rows;
 	int			level;
 
 	htable_move_find_obstacles_back(move);
 	htable_move_refuse(move, "back from HBase");
-	/* COMMIT would write these changes by a foreign table that no longer exists. */
+	/* COMMIT would have to write pending changes through a foreign table that no longer exists. */
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "move back");
 	protect_source(mapping);
 	for (int i = 0; i < mapping->nkeys; i++)
@@ -249,13 +270,13 @@ htable_move_back(PG_FUNCTION_ARGS)
 	if (definition != NULL)
 		definition = htable_move_usable_definition(move, definition);
 
-	level = htable_move_use_path(move);
+	level = htable_move_use_search_path(move);
 	read_rows(move, &rows);
 	AtEOXact_GUC(false, level);
 	htable_move_make_local(move->relid);
 	if (definition != NULL)
 		htable_move_restore_storage(move, definition);
-	level = htable_move_use_path(move);
+	level = htable_move_use_search_path(move);
 	insert_rows(move, &rows);
 	AtEOXact_GUC(false, level);
 	tuplestore_end(rows.store);

@@ -6,8 +6,8 @@
  * statement takes the latest snapshot: that of a REPEATABLE READ transaction would miss the rows and the catalog
  * entries that others committed before the lock was granted.
  *
- * Queries of the catalog see only pg_catalog, since their results are run as statements.  All else has the caller's
- * search_path behind that, which event triggers and the functions of constraints may need.
+ * Catalog queries have only pg_catalog in their search_path, since their results are run as statements.  Other
+ * statements have the caller's search_path after it, which event triggers and the functions of constraints may need.
  */
 #include "table_move.h"
 
@@ -24,7 +24,8 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-static const char *const settings[][2] = {
+/* Names and values of the settings that are overridden during a move. */
+static const char *const move_settings[][2] = {
 	{"search_path", "pg_catalog, pg_temp"},
 	{"extra_float_digits", "3"},
 	{"default_tablespace", ""},
@@ -59,7 +60,7 @@ htable_move_enter(Oid relid, const char *function)
 				 errmsg("%s has not been tested with PostgreSQL %s", function, PG_MAJORVERSION),
 				 errhint("Upgrade htable_fdw, or copy the rows with INSERT ... SELECT.")));
 	htable_ddl_check_writable(function);
-	/* Only an owner may queue for the lock.  The table may have changed by the time that it is granted. */
+	/* Check ownership before waiting for the lock, and again afterwards, since the table may change meanwhile. */
 	check_owner(relid);
 	rel = try_relation_open(relid, AccessExclusiveLock);
 	SPI_connect();
@@ -71,25 +72,28 @@ htable_move_enter(Oid relid, const char *function)
 	move->qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), move->relname);
 	relation_close(rel, NoLock);
 
-	move->search_path = psprintf("pg_catalog, %s", namespace_search_path[strspn(namespace_search_path, " \t\n")] != '\0' ? namespace_search_path : "pg_temp");
-	GetUserIdAndSecContext(&move->caller, &move->security);
-	SetUserIdAndSecContext(move->owner, move->security | SECURITY_RESTRICTED_OPERATION);
-	move->settings = NewGUCNestLevel();
-	for (int i = 0; i < lengthof(settings); i++)
-		set_config_option(settings[i][0], settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	move->search_path = psprintf("pg_catalog, %s",
+								 namespace_search_path[strspn(namespace_search_path, " \t\n")] != '\0' ?
+								 namespace_search_path : "pg_temp");
+	GetUserIdAndSecContext(&move->caller, &move->security_context);
+	SetUserIdAndSecContext(move->owner, move->security_context | SECURITY_RESTRICTED_OPERATION);
+	move->guc_nest_level = NewGUCNestLevel();
+	for (int i = 0; i < lengthof(move_settings); i++)
+		set_config_option(move_settings[i][0], move_settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
+						  true, 0, false);
 	return move;
 }
 
 void
 htable_move_leave(HtableTableMove *move)
 {
-	AtEOXact_GUC(false, move->settings);
-	SetUserIdAndSecContext(move->caller, move->security);
+	AtEOXact_GUC(false, move->guc_nest_level);
+	SetUserIdAndSecContext(move->caller, move->security_context);
 	SPI_finish();
 }
 
 int
-htable_move_use_path(const HtableTableMove *move)
+htable_move_use_search_path(const HtableTableMove *move)
 {
 	int			level = NewGUCNestLevel();
 
@@ -100,7 +104,8 @@ htable_move_use_path(const HtableTableMove *move)
 void
 htable_move_act_as_caller(const HtableTableMove *move, bool as_caller)
 {
-	SetUserIdAndSecContext(as_caller ? move->caller : move->owner, move->security | SECURITY_RESTRICTED_OPERATION);
+	SetUserIdAndSecContext(as_caller ? move->caller : move->owner,
+						   move->security_context | SECURITY_RESTRICTED_OPERATION);
 }
 
 static List *
@@ -109,12 +114,14 @@ run_statement(const HtableTableMove *move, const char *statement)
 	Oid			type = OIDOID;
 	Datum		relid = ObjectIdGetDatum(move->relid);
 	MemoryContext context = CurrentMemoryContext;
-	bool		is_query = strncmp(statement, "SELECT ", strlen("SELECT ")) == 0 || strncmp(statement, "WITH ", strlen("WITH ")) == 0;
-	int			level = is_query ? 0 : htable_move_use_path(move);
+	bool		is_query = strncmp(statement, "SELECT ", strlen("SELECT ")) == 0 ||
+		strncmp(statement, "WITH ", strlen("WITH ")) == 0;
+	int			level = is_query ? 0 : htable_move_use_search_path(move);
 	SPIPlanPtr	plan = SPI_prepare(statement, 1, &type);
 	List	   *values = NIL;
 
-	if (plan == NULL || SPI_execute_snapshot(plan, &relid, NULL, GetLatestSnapshot(), InvalidSnapshot, false, true, 0) < 0)
+	if (plan == NULL ||
+		SPI_execute_snapshot(plan, &relid, NULL, GetLatestSnapshot(), InvalidSnapshot, false, true, 0) < 0)
 		elog(ERROR, "could not execute \"%s\"", statement);
 	MemoryContextSwitchTo(context);
 	for (uint64 i = 0; SPI_tuptable != NULL && i < SPI_processed; i++)
@@ -166,7 +173,8 @@ htable_move_column_names(Oid relid, List *attnums)
 
 	initStringInfo(&names);
 	foreach(lc, attnums)
-		appendStringInfo(&names, "%s%s", names.len > 0 ? ", " : "", quote_identifier(get_attname(relid, lfirst_int(lc), false)));
+		appendStringInfo(&names, "%s%s", names.len > 0 ? ", " : "",
+						 quote_identifier(get_attname(relid, lfirst_int(lc), false)));
 	return names.data;
 }
 
@@ -188,7 +196,7 @@ htable_move_stored_columns(Oid relid)
 }
 
 void
-htable_move_read_whole(Oid relid, bool whole)
+htable_move_force_full_reads(Oid relid, bool whole)
 {
 	htable_migrate_set_option(relid, 0, "full_scan", whole ? "allow" : NULL);
 	if (htable_table_options(relid)->can->has_servers)

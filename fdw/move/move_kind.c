@@ -2,8 +2,8 @@
  * move_kind.c
  *		Changes a relation in the catalog from a table into a foreign table, and back.
  *
- * The result is what CREATE FOREIGN TABLE or CREATE TABLE would have stored.  Views, rules and SQL function bodies record
- * the kind of each relation, but PostgreSQL looks it up again whenever it uses them (AcquireRewriteLocks).
+ * The result is what CREATE FOREIGN TABLE or CREATE TABLE would have stored.  Views, rules and SQL function bodies
+ * record the kind of each relation, but PostgreSQL looks it up again whenever it uses them (AcquireRewriteLocks).
  *
  * PostgreSQL does not expect a relcache entry to change its kind while it is rebuilt.  So the relation is closed before
  * the change becomes visible, and its entry is discarded.  Other sessions cannot have it open, because of the lock.
@@ -40,9 +40,9 @@ set_column_options(Oid relid, AttrNumber attnum, List *options, bool removes)
 	}
 }
 
-/* CreateForeignTable checks USAGE on the server, and validates the table's options. */
+/* Stores the foreign table's server and options.  CreateForeignTable checks USAGE and validates the table's options. */
 static void
-declare(Oid relid, const HtableMoveDeclaration *declaration)
+add_foreign_table_entry(Oid relid, const HtableMoveDeclaration *declaration)
 {
 	CreateForeignTableStmt *stmt = makeNode(CreateForeignTableStmt);
 
@@ -54,8 +54,9 @@ declare(Oid relid, const HtableMoveDeclaration *declaration)
 		set_column_options(relid, i + 1, declaration->column_options[i], false);
 }
 
+/* Removes a foreign table's column options, its pg_foreign_table entry and its dependency on the server. */
 static void
-undeclare(Oid relid)
+remove_foreign_table_entry(Oid relid)
 {
 	Relation	catalog = table_open(ForeignTableRelationId, RowExclusiveLock);
 	HeapTuple	tuple = SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid));
@@ -74,31 +75,33 @@ undeclare(Oid relid)
 	deleteDependencyRecordsForClass(RelationRelationId, relid, ForeignServerRelationId, DEPENDENCY_NORMAL);
 }
 
-/* The twin has the same column numbers.  No other session ever sees it, so it needs no privilege on the schema. */
+/* The new table has the same column numbers.  No other session ever sees it, so no schema privilege is needed. */
 Oid
-htable_move_make_twin(Oid relid, const HtableMoveDeclaration *declaration)
+htable_move_make_load_table(Oid relid, const HtableMoveDeclaration *declaration)
 {
 	Relation	rel = table_open(relid, NoLock);
 	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(rel));
-	char	   *name = ChooseRelationName(RelationGetRelationName(rel), psprintf("%u", relid), "move", RelationGetNamespace(rel), false);
-	Oid			twin;
+	char	   *name = ChooseRelationName(RelationGetRelationName(rel), psprintf("%u", relid), "move",
+										  RelationGetNamespace(rel), false);
+	Oid			load_table;
 
 	for (int i = 0; i < desc->natts; i++)
 		TupleDescAttr(desc, i)->attnotnull = compat_attribute_not_null(RelationGetDescr(rel), i) &&
 			!compat_attribute_is_virtual(TupleDescAttr(RelationGetDescr(rel), i));
-	twin = heap_create_with_catalog(name, RelationGetNamespace(rel), InvalidOid, InvalidOid, InvalidOid, InvalidOid, rel->rd_rel->relowner,
-									InvalidOid, desc, NIL, RELKIND_FOREIGN_TABLE, RELPERSISTENCE_PERMANENT, false, false,
-									ONCOMMIT_NOOP, (Datum) 0, false, false, true, InvalidOid, NULL);
+	load_table = heap_create_with_catalog(name, RelationGetNamespace(rel), InvalidOid, InvalidOid, InvalidOid,
+										  InvalidOid, rel->rd_rel->relowner,
+										  InvalidOid, desc, NIL, RELKIND_FOREIGN_TABLE, RELPERSISTENCE_PERMANENT,
+										  false, false, ONCOMMIT_NOOP, (Datum) 0, false, false, true, InvalidOid, NULL);
 	table_close(rel, NoLock);
-	declare(twin, declaration);
-	return twin;
+	add_foreign_table_entry(load_table, declaration);
+	return load_table;
 }
 
 /* ---- the kind ---- */
 
-/* Gives the relation the entry of a new table with this file, or that of a new foreign table if `file` is InvalidOid. */
+/* Rewrites the pg_class entry as that of a new table with relfilenode `file`, or of a foreign table if InvalidOid. */
 static void
-set_kind(Oid relid, Oid file)
+set_relkind(Oid relid, Oid file)
 {
 	Relation	catalog = table_open(RelationRelationId, RowExclusiveLock);
 	Relation	rel = table_open(relid, NoLock);
@@ -145,8 +148,8 @@ htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration)
 	RelationDropStorage(rel);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();
-	declare(relid, declaration);
-	set_kind(relid, InvalidOid);
+	add_foreign_table_entry(relid, declaration);
+	set_relkind(relid, InvalidOid);
 	if (!OidIsValid(toast.objectId))
 		return;
 	deleteDependencyRecordsFor(RelationRelationId, toast.objectId, false);
@@ -160,8 +163,8 @@ htable_move_make_local(Oid relid)
 {
 	Relation	rel;
 
-	undeclare(relid);
-	set_kind(relid, compat_new_file_number());
+	remove_foreign_table_entry(relid);
+	set_relkind(relid, compat_new_file_number());
 	rel = table_open(relid, NoLock);
 	compat_create_storage(rel);
 	table_close(rel, NoLock);

@@ -1,9 +1,9 @@
 /*
  * move_obstacles.c
- *		Finds all that a table would lose by a move, before anything is changed.
+ *		Finds the reasons ("obstacles") why a table cannot be moved to HBase or back, before anything is changed.
  *
- * A moved table must have only what CREATE and ALTER FOREIGN TABLE accept, or its dump could not be restored.  Objects
- * that depend on the table are allowed only if their kind is known to work with a foreign table.
+ * A moved table may have only properties that CREATE and ALTER FOREIGN TABLE accept, or its dump could not be restored.
+ * Objects that depend on the table are allowed only if their kind is known to work with a foreign table.
  *
  * Each obstacle comes with the statements that remove it, unless it needs another argument, role or transaction.  They
  * are collected in an order in which they can run: foreign keys and dependent objects come before indexes.
@@ -18,41 +18,48 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-/* The relation and the partitioned tables or parents above it. */
-#define ANCESTORS \
+/* WITH clause that defines "up": the relation $1 and all its partitioned or inheritance ancestors. */
+#define WITH_ANCESTORS \
 	"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits JOIN up ON inhrelid = up.oid) "
 
-/* The same without inheritance parents. */
-#define PARTITIONED	ANCESTORS ", whole AS (SELECT oid FROM up JOIN pg_class USING (oid) WHERE oid = $1 OR relkind = 'p') "
+/* WITH clause that also defines "whole": the relation $1 and its partitioned ancestors only. */
+#define WITH_PARTITIONED_ANCESTORS \
+	WITH_ANCESTORS ", whole AS (SELECT oid FROM up JOIN pg_class USING (oid) WHERE oid = $1 OR relkind = 'p') "
 
-/* This describes the dependent object of a row of pg_depend, and a view by its own name. */
-#define DEPENDENT \
+/* SQL expression that describes the dependent object of a pg_depend row; for a view's rule, the view itself. */
+#define DESCRIBE_DEPENDENT \
 	"coalesce((SELECT pg_describe_object('pg_class'::regclass, ev_class, 0) FROM pg_rewrite r " \
-	"WHERE classid = 'pg_rewrite'::regclass AND r.oid = objid AND rulename = '_RETURN'), pg_describe_object(classid, objid, 0))"
+	"WHERE classid = 'pg_rewrite'::regclass AND r.oid = objid AND rulename = '_RETURN'), " \
+	"pg_describe_object(classid, objid, 0))"
 
-#define ON_TABLE	"refclassid = 'pg_class'::regclass AND refobjid = $1"
+#define DEPENDS_ON_TABLE	"refclassid = 'pg_class'::regclass AND refobjid = $1"
 
-/* The statement that drops the same object.  An earlier statement may have dropped it with a view. */
+/* SQL expression for the DROP of a pg_depend row's dependent object, which an earlier CASCADE may have dropped. */
 #define DROP_DEPENDENT \
 	"(SELECT CASE WHEN type ~ 'view$' THEN format('DROP %s IF EXISTS %s CASCADE', upper(type), identity) " \
-	"  WHEN type IN ('function', 'procedure', 'rule', 'policy', 'trigger') THEN format('DROP %s IF EXISTS %s', upper(type), identity) END " \
-	"FROM (SELECT min(ev_class) FROM pg_rewrite r WHERE classid = r.tableoid AND r.oid = objid AND rulename = '_RETURN') AS v (view), " \
+	"  WHEN type IN ('function', 'procedure', 'rule', 'policy', 'trigger') " \
+	"THEN format('DROP %s IF EXISTS %s', upper(type), identity) END FROM (SELECT min(ev_class) FROM pg_rewrite r " \
+	"WHERE classid = r.tableoid AND r.oid = objid AND rulename = '_RETURN') AS v (view), " \
 	"pg_identify_object(CASE WHEN view IS NULL THEN classid ELSE 'pg_class'::regclass END, coalesce(view, objid), 0))"
 
-/* The statement that drops the index of a row of pg_index. */
+/* SQL expression for the statement that drops the index of a pg_index row, or the index's constraint. */
 #define DROP_INDEX \
 	"coalesce((SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM pg_constraint " \
 	"WHERE conindid = indexrelid AND contype <> 'f'), 'DROP INDEX ' || indexrelid::regclass)"
 
-/* The statement that drops the trigger of a row of pg_trigger.  A partition's trigger is dropped where it was created. */
+/* SQL expression for the DROP of a pg_trigger row's trigger.  A partition's trigger is dropped where it was created. */
 #define DROP_TRIGGER \
-	"format('DROP TRIGGER IF EXISTS %I ON %s', tgname, coalesce((SELECT relid FROM pg_partition_ancestors(tgrelid) WITH ORDINALITY " \
-	"JOIN pg_trigger t ON t.tgrelid = relid AND t.tgname = pg_trigger.tgname AND t.tgparentid = 0 ORDER BY ordinality LIMIT 1), tgrelid::regclass))"
+	"format('DROP TRIGGER IF EXISTS %I ON %s', tgname, coalesce((SELECT relid " \
+	"FROM pg_partition_ancestors(tgrelid) WITH ORDINALITY JOIN pg_trigger t ON t.tgrelid = relid " \
+	"AND t.tgname = pg_trigger.tgname AND t.tgparentid = 0 ORDER BY ordinality LIMIT 1), tgrelid::regclass))"
 
 #define ALTER_TABLE	"'ALTER TABLE ' || $1::regclass || "
 
-/* Each of these queries returns sentences, and the statements that remove these obstacles.  Either may be NULL. */
-static const char *const in_both_directions[] = {
+/*
+ * Queries for obstacles to a move in either direction.  Each row has a sentence that describes an obstacle, and a
+ * statement that removes it; either may be NULL.
+ */
+static const char *const common_obstacle_queries[] = {
 	"SELECT 'It is temporary.', NULL FROM pg_class WHERE oid = $1 AND relpersistence = 't'",
 
 	"SELECT format('It belongs to %s.', pg_describe_object(refclassid, refobjid, 0)), "
@@ -61,14 +68,17 @@ static const char *const in_both_directions[] = {
 	"WHERE classid = 'pg_class'::regclass AND objid = $1 AND deptype = 'e'",
 };
 
-static const char *const of_local_tables[] = {
+/* Queries for obstacles to a move to HBase, with the same result columns. */
+static const char *const local_obstacle_queries[] = {
 	"WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid) "
 	"UNION SELECT conparentid FROM keys JOIN pg_constraint USING (oid)) "
-	"SELECT NULL, format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM keys JOIN pg_constraint USING (oid) WHERE conparentid = 0",
+	"SELECT NULL, format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM keys "
+	"JOIN pg_constraint USING (oid) WHERE conparentid = 0",
 
 	"SELECT 'It is unlogged.', " ALTER_TABLE "' SET LOGGED' FROM pg_class WHERE oid = $1 AND relpersistence = 'u'",
 
-	"SELECT format('It is a table of type %s.', reloftype::regtype), " ALTER_TABLE "' NOT OF' FROM pg_class WHERE oid = $1 AND reloftype <> 0",
+	"SELECT format('It is a table of type %s.', reloftype::regtype), " ALTER_TABLE
+	"' NOT OF' FROM pg_class WHERE oid = $1 AND reloftype <> 0",
 
 	"SELECT format('It has the access method %I.', amname), " ALTER_TABLE "' SET ACCESS METHOD heap' "
 	"FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE c.oid = $1 AND amname <> 'heap'",
@@ -76,61 +86,78 @@ static const char *const of_local_tables[] = {
 	"SELECT 'It has row security.', " ALTER_TABLE "' DISABLE ROW LEVEL SECURITY, NO FORCE ROW LEVEL SECURITY' "
 	"FROM pg_class WHERE oid = $1 AND (relrowsecurity OR relforcerowsecurity)",
 
-	"SELECT format('It has the policy %I.', polname), format('DROP POLICY IF EXISTS %I ON %s', polname, $1::regclass) FROM pg_policy WHERE polrelid = $1",
+	"SELECT format('It has the policy %I.', polname), format('DROP POLICY IF EXISTS %I ON %s', polname, $1::regclass) "
+	"FROM pg_policy WHERE polrelid = $1",
 
-	"SELECT format('It has the rule %I.', rulename), format('DROP RULE IF EXISTS %I ON %s', rulename, $1::regclass) FROM pg_rewrite WHERE ev_class = $1",
+	"SELECT format('It has the rule %I.', rulename), format('DROP RULE IF EXISTS %I ON %s', rulename, $1::regclass) "
+	"FROM pg_rewrite WHERE ev_class = $1",
 
-	"SELECT format('Column %I has a compression method.', attname), " ALTER_TABLE "format(' ALTER %I SET COMPRESSION default', attname) "
+	"SELECT format('Column %I has a compression method.', attname), " ALTER_TABLE
+	"format(' ALTER %I SET COMPRESSION default', attname) "
 	"FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attcompression <> ''",
 
-	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, confrelid::regclass), NULL FROM pg_constraint "
-	"WHERE contype = 'f' AND $1 IN (conrelid, confrelid)",
+	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, "
+	"confrelid::regclass), NULL FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid)",
 
-	ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', indrelid::regclass, indexrelid::regclass), NULL "
-	"FROM pg_index JOIN pg_class c ON c.oid = indrelid WHERE indrelid IN (TABLE up) AND relkind = 'p' AND (indisunique OR indisexclusion)",
+	WITH_ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', "
+	"indrelid::regclass, indexrelid::regclass), NULL FROM pg_index JOIN pg_class c ON c.oid = indrelid "
+	"WHERE indrelid IN (TABLE up) AND relkind = 'p' AND (indisunique OR indisexclusion)",
 
-	"SELECT format('It has the constraint trigger %I.', tgname), " DROP_TRIGGER " FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",
+	"SELECT format('It has the constraint trigger %I.', tgname), " DROP_TRIGGER
+	" FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",
 
-	ANCESTORS "SELECT format('Trigger %I of table %s has a transition table.', tgname, tgrelid::regclass), " DROP_TRIGGER " FROM pg_trigger "
+	WITH_ANCESTORS "SELECT format('Trigger %I of table %s has a transition table.', tgname, tgrelid::regclass), "
+	DROP_TRIGGER " FROM pg_trigger "
 	"WHERE tgrelid IN (TABLE up) AND num_nonnulls(tgoldtable, tgnewtable) > 0",
 
-	PARTITIONED "SELECT format('Publication %I includes it.', pubname), CASE WHEN puballtables THEN format('DROP PUBLICATION %I', pubname) "
+	WITH_PARTITIONED_ANCESTORS "SELECT format('Publication %I includes it.', pubname), CASE "
+	"WHEN puballtables THEN format('DROP PUBLICATION %I', pubname) "
 	"ELSE format('ALTER PUBLICATION %I DROP ', pubname) || member END FROM pg_publication p LEFT JOIN ("
 	"  SELECT prpubid, 'TABLE ONLY ' || prrelid::regclass FROM pg_publication_rel WHERE prrelid IN (TABLE whole) UNION "
-	"  SELECT pnpubid, 'TABLES IN SCHEMA ' || pnnspid::regnamespace FROM pg_publication_namespace JOIN pg_class c ON relnamespace = pnnspid "
+	"  SELECT pnpubid, 'TABLES IN SCHEMA ' || pnnspid::regnamespace FROM pg_publication_namespace "
+	"JOIN pg_class c ON relnamespace = pnnspid "
 	"  WHERE c.oid IN (TABLE whole)) AS m (oid, member) USING (oid) "
 	"WHERE EXISTS (SELECT FROM pg_get_publication_tables(pubname::text) t WHERE t.relid IN (TABLE whole))",
 
-	PARTITIONED "SELECT format('A subscription writes to table %s.', srrelid::regclass), format('DROP SUBSCRIPTION %I', subname) "
+	WITH_PARTITIONED_ANCESTORS
+	"SELECT format('A subscription writes to table %s.', srrelid::regclass), format('DROP SUBSCRIPTION %I', subname) "
 	"FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid WHERE srrelid IN (TABLE whole)",
 
-	ANCESTORS "SELECT format('Its system column %I is used by %s.', attname, " DEPENDENT "), " DROP_DEPENDENT " FROM pg_depend "
+	WITH_ANCESTORS "SELECT format('Its system column %I is used by %s.', attname, " DESCRIBE_DEPENDENT
+	"), " DROP_DEPENDENT " FROM pg_depend "
 	"JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
 	"WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE up) AND refobjsubid < 0 AND attname <> 'tableoid'",
 
-	PARTITIONED "SELECT format('Its constraint %I is needed by %s.', conname, " DEPENDENT "), " DROP_DEPENDENT " "
+	WITH_PARTITIONED_ANCESTORS "SELECT format('Its constraint %I is needed by %s.', conname, " DESCRIBE_DEPENDENT
+	"), " DROP_DEPENDENT " "
 	"FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
-	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid IN (TABLE whole) AND contype IN ('p', 'u') AND deptype = 'n'",
+	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid IN (TABLE whole) AND contype IN ('p', 'u') "
+	"AND deptype = 'n'",
 
-	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " DEPENDENT "), " DROP_DEPENDENT " "
+	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " DESCRIBE_DEPENDENT "), " DROP_DEPENDENT " "
 	"FROM pg_depend JOIN pg_index ON indexrelid = refobjid "
-	"WHERE refclassid = 'pg_class'::regclass AND indrelid = $1 AND deptype = 'n' AND classid <> 'pg_constraint'::regclass",
+	"WHERE refclassid = 'pg_class'::regclass AND indrelid = $1 AND deptype = 'n' "
+	"AND classid <> 'pg_constraint'::regclass",
 
-	"SELECT format('It is used by %s.', " DEPENDENT "), NULL FROM pg_depend WHERE " ON_TABLE " AND classid::regclass <> ALL ("
-	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, pg_trigger, pg_type}'::regclass[])",
+	"SELECT format('It is used by %s.', " DESCRIBE_DEPENDENT "), NULL FROM pg_depend WHERE " DEPENDS_ON_TABLE
+	" AND classid::regclass <> ALL ("
+	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, "
+	"pg_trigger, pg_type}'::regclass[])",
 };
 
-/* A column that is added for the row key must change no other object. */
-static const char *const without_key[] = {
-	"SELECT 'It has no primary key, and a key column cannot be added to a partition or an inheritance parent. Give \"key\".', NULL FROM pg_class "
+/* Queries for obstacles to adding a generated row key column, which must not change any other object. */
+static const char *const keyless_obstacle_queries[] = {
+	"SELECT 'It has no primary key, and a key column cannot be added to a partition or an inheritance parent. "
+	"Give \"key\".', NULL FROM pg_class "
 	"WHERE oid = $1 AND (relispartition OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1))",
 
-	"SELECT format('It has no primary key, and a key column would change its row type, which is used by %s. Give \"key\".', " DEPENDENT "), NULL "
-	"FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n'",
+	"SELECT format('It has no primary key, and a key column would change its row type, which is used by %s. "
+	"Give \"key\".', " DESCRIBE_DEPENDENT "), NULL FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) "
+	"WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n'",
 };
 
 static void
-add(HtableTableMove *move, char *sentence)
+add_obstacle(HtableTableMove *move, char *sentence)
 {
 	move->obstacles = lappend(move->obstacles, sentence);
 }
@@ -144,105 +171,133 @@ add_remedies(HtableTableMove *move, List *statements)
 		move->remedies = list_append_unique(move->remedies, makeString(lfirst(lc)));
 }
 
+/* Runs a query that returns sentences and statements, and adds them to move->obstacles and move->remedies. */
 static void
-ask(HtableTableMove *move, const char *query)
+collect_obstacles(HtableTableMove *move, const char *query)
 {
-	move->obstacles = list_concat(move->obstacles, htable_move_run(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1", query));
+	move->obstacles =
+		list_concat(move->obstacles,
+					htable_move_run(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1", query));
 	add_remedies(move, htable_move_run(move, "SELECT r COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1", query));
 }
 
 static void
-ask_all(HtableTableMove *move, const char *const *queries, int n)
+collect_all_obstacles(HtableTableMove *move, const char *const *queries, int n)
 {
 	for (int i = 0; i < n; i++)
-		ask(move, queries[i]);
+		collect_obstacles(move, queries[i]);
 }
 
 /* ---- indexes ---- */
 
-/* Reports and returns a unique index whose columns could be the row key, or returns InvalidOid. */
+/* Returns a unique index whose columns could be the row key, and suggests it in an obstacle; or InvalidOid. */
 static Oid
 propose_key(HtableTableMove *move)
 {
-	List	   *found = htable_move_run(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexprs IS NULL AND " HTABLE_MOVE_INDEX_FITS_KEY
-										"AND indnatts = (SELECT count(*) FROM pg_attribute WHERE attrelid = $1 AND attnum = ANY (indkey) AND attnotnull) ORDER BY 1");
+	List	   *found = htable_move_run(move, "SELECT indexrelid FROM pg_index "
+										"WHERE indrelid = $1 AND indexprs IS NULL AND " HTABLE_MOVE_INDEX_FITS_KEY
+										"AND indnatts = (SELECT count(*) FROM pg_attribute "
+										"WHERE attrelid = $1 AND attnum = ANY (indkey) AND attnotnull) ORDER BY 1");
 
 	if (found == NIL)
 		return InvalidOid;
-	ask(move, psprintf("SELECT format('It has the unique constraint or index %%s, which the row key replaces if you give key => %%L.', indexrelid::regclass, "
-					   "ARRAY(SELECT attname FROM unnest(indkey) WITH ORDINALITY AS k (num, n) JOIN pg_attribute ON attrelid = $1 AND attnum = num ORDER BY n)), "
-					   "NULL FROM pg_index WHERE indexrelid = %s", (char *) linitial(found)));
+	collect_obstacles(move, psprintf("SELECT format('It has the unique constraint or index %%s, "
+									 "which the row key replaces if you give key => %%L.', indexrelid::regclass, "
+									 "ARRAY(SELECT attname FROM unnest(indkey) WITH ORDINALITY AS k (num, n) "
+									 "JOIN pg_attribute ON attrelid = $1 AND attnum = num ORDER BY n)), "
+									 "NULL FROM pg_index WHERE indexrelid = %s", (char *) linitial(found)));
 	return atooid(linitial(found));
 }
 
-/* The partitions of a unique index are reported with their parent. */
+/* Records the table's indexes as obstacles.  The partitions of a unique index are reported with their parent. */
 static void
-find_indexes(HtableTableMove *move)
+find_index_obstacles(HtableTableMove *move)
 {
 	const char *keeps = move->drops_indexes ? "false" : "true";
 	Oid			key_index = move->key == NIL ? propose_key(move) : move->key_index;
 
-	ask(move, psprintf("SELECT format(CASE WHEN indisexclusion THEN 'It has the exclusion constraint %%I.' "
-					   "WHEN indisprimary THEN 'The row key cannot replace primary key %%I, which has other columns, has INCLUDE or is deferrable.' "
-					   "WHEN indisunique THEN 'It has the unique constraint or index %%I.' "
-					   "WHEN %s THEN 'It has the index %%I, which \"drop_indexes\" would drop.' END, relname), "
-					   "CASE WHEN NOT relispartition AND (indisunique OR indisexclusion OR %s) THEN %s END "
-					   "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 AND indexrelid <> %u "
-					   "AND NOT (relispartition AND (indisunique OR indisexclusion))",
-					   keeps, keeps, DROP_INDEX, key_index));
+	collect_obstacles(move,
+					  psprintf("SELECT format(CASE WHEN indisexclusion THEN 'It has the exclusion constraint %%I.' "
+							   "WHEN indisprimary THEN 'The row key cannot replace primary key %%I, "
+							   "which has other columns, has INCLUDE or is deferrable.' "
+							   "WHEN indisunique THEN 'It has the unique constraint or index %%I.' "
+							   "WHEN %s THEN 'It has the index %%I, which \"drop_indexes\" would drop.' END, relname), "
+							   "CASE WHEN NOT relispartition AND (indisunique OR indisexclusion OR %s) THEN %s END "
+							   "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 "
+							   "AND indexrelid <> %u AND NOT (relispartition AND (indisunique OR indisexclusion))",
+							   keeps, keeps, DROP_INDEX, key_index));
 
-	/* The other partitions get the constraints that their parent loses. */
-	ask(move, ANCESTORS "SELECT NULL, " DROP_INDEX " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-		"WHERE indrelid IN (TABLE up) AND relkind = 'I' AND NOT relispartition AND (indisunique OR indisexclusion)");
-	ask(move, psprintf(ANCESTORS "SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s ADD CONSTRAINT %%I %%s', conrelid::regclass, conname, pg_get_constraintdef(oid)) "
-					   "  FROM pg_constraint WHERE conindid = relid AND contype <> 'f'), pg_get_indexdef(relid)) "
-					   "|| (SELECT concat(CASE WHEN leaf.indisreplident THEN format('; ALTER TABLE %%s REPLICA IDENTITY USING INDEX %%I', leaf.indrelid::regclass, relname) END, "
-					   "  CASE WHEN leaf.indisclustered THEN format('; ALTER TABLE %%s CLUSTER ON %%I', leaf.indrelid::regclass, relname) END) "
-					   "  FROM pg_class WHERE oid = relid) "
-					   "FROM pg_index parent, pg_partition_tree(parent.indexrelid) JOIN pg_index leaf ON leaf.indexrelid = relid "
-					   "WHERE parent.indrelid IN (TABLE up) AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
-					   "AND (leaf.indrelid <> $1 OR relid::oid = %u)", key_index));
+	/* Remedy: drop the ancestors' unique and exclusion indexes, and recreate them on the other partitions. */
+	collect_obstacles(move,
+					  WITH_ANCESTORS "SELECT NULL, " DROP_INDEX " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+					  "WHERE indrelid IN (TABLE up) AND relkind = 'I' AND NOT relispartition "
+					  "AND (indisunique OR indisexclusion)");
+	collect_obstacles(move, psprintf(WITH_ANCESTORS "SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s "
+									 "ADD CONSTRAINT %%I %%s', conrelid::regclass, conname, pg_get_constraintdef(oid)) "
+									 "  FROM pg_constraint WHERE conindid = relid AND contype <> 'f'), "
+									 "pg_get_indexdef(relid)) "
+									 "|| (SELECT concat(CASE WHEN leaf.indisreplident THEN format('; ALTER TABLE "
+									 "%%s REPLICA IDENTITY USING INDEX %%I', leaf.indrelid::regclass, relname) END, "
+									 "  CASE WHEN leaf.indisclustered THEN format('; ALTER TABLE %%s CLUSTER ON %%I', "
+									 "leaf.indrelid::regclass, relname) END) "
+									 "  FROM pg_class WHERE oid = relid) "
+									 "FROM pg_index parent, pg_partition_tree(parent.indexrelid) JOIN pg_index leaf "
+									 "ON leaf.indexrelid = relid WHERE parent.indrelid IN (TABLE up) "
+									 "AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
+									 "AND (leaf.indrelid <> $1 OR relid::oid = %u)", key_index));
 
-	/* Without its primary key the table would get a generated one. */
-	if (!OidIsValid(move->key_index) && htable_move_run(move, "SELECT 1 FROM pg_index WHERE indrelid = $1 AND indisprimary") != NIL)
-		add_remedies(move, list_make1(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)", move->qualified, htable_move_column_names(move->relid, move->key))));
+	/* Remedy: add a primary key on the row key's columns, or the next attempt would generate a key column. */
+	if (!OidIsValid(move->key_index) &&
+		htable_move_run(move, "SELECT 1 FROM pg_index WHERE indrelid = $1 AND indisprimary") != NIL)
+		add_remedies(move, list_make1(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)",
+											   move->qualified, htable_move_column_names(move->relid, move->key))));
 }
 
-/* Only the owner of a partitioned index may take a partition from it, or attach one. */
+/* Records the parent's indexes that the caller does not own: only their owner may detach or attach a partition. */
 static void
 find_parent_indexes(HtableTableMove *move)
 {
-	ask(move, psprintf("SELECT format('Its parent has the index %%s, which the caller does not own.', indexrelid::regclass), NULL "
-					   "FROM pg_inherits JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
-					   "WHERE inhrelid = $1 AND relkind = 'I' AND NOT pg_has_role(%u, relowner, 'USAGE')", move->caller));
+	collect_obstacles(move, psprintf("SELECT format('Its parent has the index %%s, which the caller does not own.', "
+									 "indexrelid::regclass), NULL FROM pg_inherits "
+									 "JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
+									 "WHERE inhrelid = $1 AND relkind = 'I' AND NOT pg_has_role(%u, relowner, 'USAGE')",
+									 move->caller));
 }
 
 /* ---- values ---- */
 
-/* An inherited column is changed in the table that defines it.  No view may use it, there or below. */
+/*
+ * Adds remedies that alter a column: first DROP for the objects, such as views, that use it anywhere in the inheritance
+ * tree, then ALTER COLUMN `action` in the table that defines the column.
+ */
 static void
 add_column_remedy(HtableTableMove *move, AttrNumber attnum, const char *action)
 {
 	const char *name = quote_literal_cstr(get_attname(move->relid, attnum, false));
 
-	ask(move, psprintf(ANCESTORS ", down (oid) AS (SELECT attrelid FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s "
-					   "UNION SELECT inhrelid FROM pg_inherits JOIN down ON inhparent = down.oid) "
-					   "SELECT NULL, %s FROM pg_depend JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
-					   "WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE down) AND attname = %s AND classid <> 'pg_trigger'::regclass",
-					   name, DROP_DEPENDENT, name));
-	add_remedies(move, htable_move_run(move, ANCESTORS "SELECT format('ALTER TABLE %%s ALTER %%I %%s', attrelid::regclass, attname, %s) "
-									   "FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s AND attinhcount = 0",
-									   quote_literal_cstr(action), name));
+	collect_obstacles(move, psprintf(WITH_ANCESTORS ", down (oid) AS "
+									 "(SELECT attrelid FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s "
+									 "UNION SELECT inhrelid FROM pg_inherits JOIN down ON inhparent = down.oid) "
+									 "SELECT NULL, %s FROM pg_depend "
+									 "JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
+									 "WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE down) "
+									 "AND attname = %s AND classid <> 'pg_trigger'::regclass",
+									 name, DROP_DEPENDENT, name));
+	add_remedies(move,
+				 htable_move_run(move, WITH_ANCESTORS
+								 "SELECT format('ALTER TABLE %%s ALTER %%I %%s', attrelid::regclass, attname, %s) "
+								 "FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s AND attinhcount = 0",
+								 quote_literal_cstr(action), name));
 }
 
 void
-htable_move_refuse_column(HtableTableMove *move, AttrNumber attnum, char *sentence)
+htable_move_add_column_obstacle(HtableTableMove *move, AttrNumber attnum, char *sentence)
 {
-	add(move, sentence);
+	add_obstacle(move, sentence);
 	add_column_remedy(move, attnum, "TYPE text COLLATE \"C\"");
 }
 
-/* vacuumlo deletes the large objects to which no local table refers. */
+/* Records columns that refer to large objects: vacuumlo deletes the large objects to which no local table refers. */
 static void
 find_large_objects(HtableTableMove *move)
 {
@@ -253,50 +308,57 @@ find_large_objects(HtableTableMove *move)
 		const char *name = quote_identifier(get_attname(move->relid, lfirst_int(lc), false));
 
 		if (getBaseType(get_atttype(move->relid, lfirst_int(lc))) != OIDOID ||
-			htable_move_run(move, "SELECT 1 FROM ONLY %s t JOIN pg_largeobject_metadata l ON l.oid = t.%s LIMIT 1", move->qualified, name) == NIL)
+			htable_move_run(move, "SELECT 1 FROM ONLY %s t JOIN pg_largeobject_metadata l ON l.oid = t.%s LIMIT 1",
+							move->qualified, name) == NIL)
 			continue;
-		add(move, psprintf("Column %s refers to large objects, which vacuumlo would delete.", name));
+		add_obstacle(move, psprintf("Column %s refers to large objects, which vacuumlo would delete.", name));
 		add_column_remedy(move, lfirst_int(lc), "DROP DEFAULT");
-		add_column_remedy(move, lfirst_int(lc), psprintf("TYPE bytea USING CASE %s WHEN 0 THEN '' ELSE lo_get(%s) END", name, name));
+		add_column_remedy(move, lfirst_int(lc),
+						  psprintf("TYPE bytea USING CASE %s WHEN 0 THEN '' ELSE lo_get(%s) END", name, name));
 	}
 }
 
+/* Records an obstacle if the table's partition bound depends on OIDs, which a restore changes. */
 static void
 find_unstable_bound(HtableTableMove *move)
 {
 	Oid			ancestor = htable_migrate_find_partition_key(move->relid, htable_migrate_routes_by_oid);
 
 	if (OidIsValid(ancestor))
-		ask(move, psprintf("SELECT format('Table %%s is partitioned by the OIDs of enum labels or other objects, which a restore changes. "
-						   "After DETACH PARTITION that table no longer shows or accepts the rows of this partition.', %u::regclass), "
-						   "format('ALTER TABLE %%s DETACH PARTITION %%s', inhparent::regclass, $1::regclass) FROM pg_inherits WHERE inhrelid = $1", ancestor));
+		collect_obstacles(move, psprintf("SELECT format('Table %%s is partitioned by the OIDs of enum labels "
+										 "or other objects, which a restore changes. After DETACH PARTITION that table "
+										 "no longer shows or accepts the rows of this partition.', %u::regclass), "
+										 "format('ALTER TABLE %%s DETACH PARTITION %%s', inhparent::regclass, "
+										 "$1::regclass) FROM pg_inherits WHERE inhrelid = $1", ancestor));
 }
 
 /* ---- stored queries ---- */
 
-/* A stored query is searched for these relations. */
-typedef struct Sought
+/* The relations that needs_local_table looks for in a stored query. */
+typedef struct SearchedRelations
 {
-	List	   *tables;			/* These are the table and its ancestors. */
-	List	   *targets;		/* These add the views of them. */
-} Sought;
+	List	   *tables;			/* The table and its ancestors, which TABLESAMPLE must not read. */
+	List	   *targets;		/* The same tables and the views on them, which MERGE must not target. */
+} SearchedRelations;
 
 /* Does the query sample the table, or merge into it?  A foreign table would ignore TABLESAMPLE. */
 static bool
-needs_local_table(Node *node, Sought *sought)
+needs_local_table(Node *node, SearchedRelations *searched)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, RangeTblEntry))
-		return ((RangeTblEntry *) node)->tablesample != NULL && list_member_oid(sought->tables, ((RangeTblEntry *) node)->relid);
+		return ((RangeTblEntry *) node)->tablesample != NULL &&
+			list_member_oid(searched->tables, ((RangeTblEntry *) node)->relid);
 	if (IsA(node, Query))
 	{
 		Query	   *query = (Query *) node;
 
-		return (query->commandType == CMD_MERGE && list_member_oid(sought->targets, rt_fetch(query->resultRelation, query->rtable)->relid)) ||
-			query_tree_walker(query, needs_local_table, sought, QTW_EXAMINE_RTES_BEFORE);
+		return (query->commandType == CMD_MERGE &&
+				list_member_oid(searched->targets, rt_fetch(query->resultRelation, query->rtable)->relid)) ||
+			query_tree_walker(query, needs_local_table, searched, QTW_EXAMINE_RTES_BEFORE);
 	}
-	return expression_tree_walker(node, needs_local_table, sought);
+	return expression_tree_walker(node, needs_local_table, searched);
 }
 
 static bool
@@ -322,18 +384,24 @@ oids_of(List *strings)
 	return oids;
 }
 
-/* Returns the name, the tree and the DROP statement of each stored query or expression that depends on one of the relations, in turns. */
+/*
+ * Finds the stored queries and expressions that depend on the relations.  Returns a flat list with three strings for
+ * each: the name of its object, its node tree, and the statement that drops the object.
+ */
 static List *
 stored_trees(const HtableTableMove *move, const char *relations)
 {
 	return htable_move_run(move,
 						   "WITH trees (class, oid, tree) AS ("
-						   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) FROM pg_rewrite UNION ALL "
+						   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) "
+						   "FROM pg_rewrite UNION ALL "
 						   "SELECT tableoid, oid, prosqlbody::text FROM pg_proc WHERE prosqlbody IS NOT NULL UNION ALL "
 						   "SELECT tableoid, oid, unnest(ARRAY[polqual::text, polwithcheck::text]) FROM pg_policy) "
-						   "SELECT unnest(ARRAY[name, tree, remedy]) FROM (SELECT " DEPENDENT " AS name, tree, %s AS remedy "
-						   "FROM (SELECT DISTINCT classid, objid FROM pg_depend WHERE refclassid = 'pg_class'::regclass AND refobjid IN (%s)) AS d "
-						   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL ORDER BY 1) AS q", DROP_DEPENDENT, relations);
+						   "SELECT unnest(ARRAY[name, tree, remedy]) FROM (SELECT " DESCRIBE_DEPENDENT
+						   " AS name, tree, %s AS remedy FROM (SELECT DISTINCT classid, objid FROM pg_depend "
+						   "WHERE refclassid = 'pg_class'::regclass AND refobjid IN (%s)) AS d "
+						   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL "
+						   "ORDER BY 1) AS q", DROP_DEPENDENT, relations);
 }
 
 static List *
@@ -357,41 +425,49 @@ htable_move_has_whole_row_users(const HtableTableMove *move)
 	return whole_row_users(move) != NIL;
 }
 
+/* Records the views, rules, policies and SQL function bodies that would not work with the moved table. */
 static void
-find_queries(HtableTableMove *move)
+find_query_obstacles(HtableTableMove *move)
 {
-	const char *with_views = ANCESTORS ", above (oid) AS (TABLE up UNION SELECT ev_class FROM above JOIN pg_depend ON refobjid = above.oid "
-		"JOIN pg_rewrite r ON r.oid = objid WHERE refclassid = 'pg_class'::regclass AND classid = 'pg_rewrite'::regclass AND rulename = '_RETURN') TABLE above";
-	Sought		sought = {oids_of(htable_move_run(move, ANCESTORS "TABLE up")), oids_of(htable_move_run(move, "%s", with_views))};
+	const char *with_views = WITH_ANCESTORS
+		", above (oid) AS (TABLE up UNION SELECT ev_class FROM above JOIN pg_depend ON refobjid = above.oid "
+		"JOIN pg_rewrite r ON r.oid = objid WHERE refclassid = 'pg_class'::regclass "
+		"AND classid = 'pg_rewrite'::regclass AND rulename = '_RETURN') TABLE above";
+	SearchedRelations searched = {
+		oids_of(htable_move_run(move, WITH_ANCESTORS "TABLE up")), oids_of(htable_move_run(move, "%s", with_views))
+	};
 	List	   *rows = stored_trees(move, with_views);
 	ListCell   *lc;
 
 	for (int i = 0; i + 2 < list_length(rows); i += 3)
 	{
-		if (needs_local_table(stringToNode(list_nth(rows, i + 1)), &sought))
+		if (needs_local_table(stringToNode(list_nth(rows, i + 1)), &searched))
 		{
-			add(move, psprintf("It is used with TABLESAMPLE or as the target of MERGE by %s.", (char *) list_nth(rows, i)));
+			add_obstacle(move, psprintf("It is used with TABLESAMPLE or as the target of MERGE by %s.",
+										(char *) list_nth(rows, i)));
 			add_remedies(move, list_make1(list_nth(rows, i + 2)));
 		}
 	}
 	foreach(lc, move->key == NIL ? whole_row_users(move) : NIL)
-		add(move, psprintf("It has no primary key, and a key column would change its whole rows, which are used by %s. Give \"key\".", (char *) lfirst(lc)));
+		add_obstacle(move, psprintf("It has no primary key, and a key column would change its whole rows, "
+									"which are used by %s. Give \"key\".", (char *) lfirst(lc)));
 }
 
-/* ---- all of them ---- */
+/* ---- mirrors, and the entry points ---- */
 
 static void
-add_mirror(HtableTableMove *move, const HtableMirror *mirror, char *sentence)
+add_mirror_obstacle(HtableTableMove *move, const HtableMirror *mirror, char *sentence)
 {
-	add(move, sentence);
-	add_remedies(move, htable_move_run(move, "SELECT format('SELECT %%s.htable_mirror_end(%%L)', extnamespace::regnamespace, %u::regclass) "
+	add_obstacle(move, sentence);
+	add_remedies(move, htable_move_run(move, "SELECT format('SELECT %%s.htable_mirror_end(%%L)', "
+									   "extnamespace::regnamespace, %u::regclass) "
 									   "FROM pg_extension WHERE extname = 'htable_fdw'", mirror->local));
 }
 
 static void
-find_mirrors(HtableTableMove *move)
+find_mirror_obstacles(HtableTableMove *move)
 {
-	List	   *tables = htable_move_run(move, PARTITIONED "TABLE whole");
+	List	   *tables = htable_move_run(move, WITH_PARTITIONED_ANCESTORS "TABLE whole");
 	ListCell   *lc;
 	ListCell   *table;
 
@@ -400,11 +476,11 @@ find_mirrors(HtableTableMove *move)
 		const HtableMirror *mirror = lfirst(lc);
 
 		if (mirror->foreign == move->relid)
-			add_mirror(move, mirror, psprintf("Mirror \"%s\" follows it.", get_rel_name(mirror->local)));
+			add_mirror_obstacle(move, mirror, psprintf("Mirror \"%s\" follows it.", get_rel_name(mirror->local)));
 		foreach(table, tables)
 		{
 			if (mirror->local == atooid(lfirst(table)))
-				add_mirror(move, mirror, psprintf("Table \"%s\" is a mirror.", get_rel_name(mirror->local)));
+				add_mirror_obstacle(move, mirror, psprintf("Table \"%s\" is a mirror.", get_rel_name(mirror->local)));
 		}
 	}
 }
@@ -416,40 +492,45 @@ htable_move_find_obstacles(HtableTableMove *move)
 	ListCell   *lc;
 
 	if (IsSystemRelation(rel))
-		add(move, "It is a system catalog.");
-	/* The relcache entry is discarded, and with it the knowledge that the files skip the WAL. */
+		add_obstacle(move, "It is a system catalog.");
+	/* A move discards the relcache entry, which alone records that the table's files skip the WAL. */
 	if (RelationIsPermanent(rel) && !RelationNeedsWAL(rel))
-		add(move, "This transaction has created or rewritten it, and \"wal_level\" is \"minimal\".");
+		add_obstacle(move, "This transaction has created or rewritten it, and \"wal_level\" is \"minimal\".");
 	table_close(rel, NoLock);
-	ask_all(move, in_both_directions, lengthof(in_both_directions));
-	ask_all(move, of_local_tables, lengthof(of_local_tables));
+	collect_all_obstacles(move, common_obstacle_queries, lengthof(common_obstacle_queries));
+	collect_all_obstacles(move, local_obstacle_queries, lengthof(local_obstacle_queries));
 	if (move->key == NIL)
-		ask_all(move, without_key, lengthof(without_key));
-	/* The bit is TRIGGER_TYPE_TRUNCATE. */
+		collect_all_obstacles(move, keyless_obstacle_queries, lengthof(keyless_obstacle_queries));
+	/* In the query, 32 is the bit TRIGGER_TYPE_TRUNCATE of tgtype. */
 	if (!COMPAT_FOREIGN_TRUNCATE_TRIGGERS)
-		ask(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname), " DROP_TRIGGER " FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
-	/* The children would get NOT NULL when a dump is restored. */
+		collect_obstacles(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname), " DROP_TRIGGER
+						  " FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
+	/* The move makes key columns NOT NULL, which inheritance children would get too when a dump is restored. */
 	foreach(lc, move->key)
-		ask(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, and other tables inherit it.', attname), "
-						   ALTER_TABLE "format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
-						   "WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
+		collect_obstacles(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, "
+										 "and other tables inherit it.', attname), "
+										 ALTER_TABLE "format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
+										 "WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
+										 "(SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
 	find_parent_indexes(move);
-	find_indexes(move);
-	find_queries(move);
+	find_index_obstacles(move);
+	find_query_obstacles(move);
 	find_unstable_bound(move);
 	find_large_objects(move);
-	find_mirrors(move);
+	find_mirror_obstacles(move);
 }
 
 void
 htable_move_find_obstacles_back(HtableTableMove *move)
 {
-	ask_all(move, in_both_directions, lengthof(in_both_directions));
-	ask(move, psprintf("SELECT format('Its indexes need the privilege CREATE on schema %%s.', relnamespace::regnamespace), "
-					   "format('GRANT CREATE ON SCHEMA %%s TO %%s', relnamespace::regnamespace, %u::regrole) FROM pg_class "
-					   "WHERE oid = $1 AND NOT has_schema_privilege(%u, relnamespace, 'CREATE')", move->caller, move->caller));
+	collect_all_obstacles(move, common_obstacle_queries, lengthof(common_obstacle_queries));
+	collect_obstacles(move, psprintf("SELECT format('Its indexes need the privilege CREATE on schema %%s.', "
+									 "relnamespace::regnamespace), format('GRANT CREATE ON SCHEMA %%s TO %%s', "
+									 "relnamespace::regnamespace, %u::regrole) FROM pg_class "
+									 "WHERE oid = $1 AND NOT has_schema_privilege(%u, relnamespace, 'CREATE')",
+									 move->caller, move->caller));
 	find_parent_indexes(move);
-	find_mirrors(move);
+	find_mirror_obstacles(move);
 }
 
 void
@@ -471,5 +552,6 @@ htable_move_refuse(const HtableTableMove *move, const char *where)
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("cannot move table \"%s\" %s", move->relname, where),
 			 errdetail_internal("%s", detail.data),
-			 script.len > 0 ? errhint("If you can do without what they remove, run these statements first:%s", script.data) : 0));
+			 script.len > 0 ?
+			 errhint("If you can do without what they remove, run these statements first:%s", script.data) : 0));
 }

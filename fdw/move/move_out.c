@@ -2,9 +2,10 @@
  * move_out.c
  *		htable_move: turns a local table into a foreign one, with its rows.
  *
- * All that may be refused is checked before HBase is changed.  The rows are then inserted into a twin of the table, so
- * that no trigger fires, and no default, generated column or NOT VALID constraint is evaluated.  They are written at
- * once, not at COMMIT: the HBase table is new, and the rows must be read back before the local ones are given up.
+ * Every reason for refusal is checked before HBase is changed.  The rows are then inserted through a load table, a
+ * short-lived foreign table with the same columns, so that no trigger fires, and no default, generated column or NOT
+ * VALID constraint is evaluated.  They are written immediately, not at COMMIT: the HBase table is new, and the rows
+ * must be read back before the local ones are given up.
  */
 #include "table_move.h"
 
@@ -25,17 +26,20 @@
 
 PG_FUNCTION_INFO_V1(htable_move);
 
-/* A table gets a region for each SMALL_REGION bytes, up to FEW_REGIONS, so that several servers share the load. */
-#define SMALL_REGION	(INT64CONST(8) * 1024 * 1024)
-#define FEW_REGIONS		16
+/* Bytes of a small local table per HBase region, so that several servers share the load. */
+#define SMALL_REGION_BYTES	(INT64CONST(8) * 1024 * 1024)
 
-/* A larger one gets a region for each LARGE_REGION bytes.  As cells they stay below the 10 GB at which HBase splits. */
-#define LARGE_REGION	(INT64CONST(2) * 1024 * 1024 * 1024)
+/* Maximum number of regions of that small size. */
+#define MAX_SMALL_REGIONS	16
+
+/* Bytes of a large local table per HBase region.  As cells they stay below the 10 GB at which HBase splits a region. */
+#define LARGE_REGION_BYTES	(INT64CONST(2) * 1024 * 1024 * 1024)
 
 /* ---- the row key ---- */
 
+/* Returns the numbers of the columns that the argument "key" names. */
 static List *
-read_key(const HtableTableMove *move, ArrayType *names)
+parse_key_argument(const HtableTableMove *move, ArrayType *names)
 {
 	List	   *key = NIL;
 	Datum	   *values;
@@ -44,16 +48,19 @@ read_key(const HtableTableMove *move, ArrayType *names)
 
 	deconstruct_array(names, TEXTOID, -1, false, TYPALIGN_INT, &values, &nulls, &n);
 	if (n == 0 || array_contains_nulls(names))
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must not be empty or contain NULL", "key")));
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("\"%s\" must not be empty or contain NULL", "key")));
 	for (int i = 0; i < n; i++)
 	{
 		char	   *name = TextDatumGetCString(values[i]);
 		AttrNumber	attnum = get_attnum(move->relid, name);
 
 		if (attnum <= 0)
-			ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN), errmsg("column \"%s\" of relation \"%s\" does not exist", name, move->relname)));
+			ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN),
+							errmsg("column \"%s\" of relation \"%s\" does not exist", name, move->relname)));
 		if (list_member_int(key, attnum))
-			ereport(ERROR, (errcode(ERRCODE_DUPLICATE_COLUMN), errmsg("column \"%s\" appears twice in \"%s\"", name, "key")));
+			ereport(ERROR,
+					(errcode(ERRCODE_DUPLICATE_COLUMN), errmsg("column \"%s\" appears twice in \"%s\"", name, "key")));
 		key = lappend_int(key, attnum);
 	}
 	return key;
@@ -65,19 +72,25 @@ index_columns(const HtableTableMove *move, const char *condition)
 	List	   *attnums = NIL;
 	ListCell   *lc;
 
-	foreach(lc, htable_move_run(move, "SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index WHERE indrelid = $1 AND %s", condition))
+	foreach(lc,
+			htable_move_run(move, "SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index WHERE indrelid = $1 AND %s",
+							condition))
 		attnums = lappend_int(attnums, atoi(lfirst(lc)));
 	return attnums;
 }
 
-/* The row key replaces one unique index with the same columns, in any order, and their own equality.  Constraints are preferred. */
+/*
+ * Sets move->key from `names` or the primary key, and finds the unique index that the row key replaces: one with the
+ * same columns in any order, and their default operator classes and collations.  Constraints are preferred.
+ */
 static void
 choose_key(HtableTableMove *move, ArrayType *names)
 {
 	ListCell   *lc;
 
-	move->key = names != NULL ? read_key(move, names) : index_columns(move, "indisprimary");
-	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_index LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
+	move->key = names != NULL ? parse_key_argument(move, names) : index_columns(move, "indisprimary");
+	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_index "
+								"LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
 								"WHERE indrelid = $1 AND " HTABLE_MOVE_INDEX_FITS_KEY
 								"ORDER BY contype, indexrelid::regclass::text"))
 	{
@@ -98,10 +111,12 @@ generate_key(HtableTableMove *move)
 
 	while (get_attnum(move->relid, name) != InvalidAttrNumber)
 		name = psprintf("%s_", name);
-	htable_move_run(move, "ALTER TABLE %s ADD %s uuid NOT NULL DEFAULT gen_random_uuid()", move->qualified, quote_identifier(name));
+	htable_move_run(move, "ALTER TABLE %s ADD %s uuid NOT NULL DEFAULT gen_random_uuid()",
+					move->qualified, quote_identifier(name));
 	move->key = list_make1_int(get_attnum(move->relid, name));
 	ereport(NOTICE,
-			(errmsg("table \"%s\" has no primary key, so it gets the column \"%s\" as its row key", move->relname, name),
+			(errmsg("table \"%s\" has no primary key, so it gets the column \"%s\" as its row key",
+					move->relname, name),
 			 errhint("To use other columns, name them in \"key\".")));
 }
 
@@ -110,17 +125,18 @@ static void
 check_key(const HtableTableMove *move)
 {
 	const char *columns = htable_move_column_names(move->relid, move->key);
-	List	   *twice;
+	List	   *duplicate;
 
 	htable_move_set_not_null(move, move->key);
 	if (OidIsValid(move->key_index))
 		return;
-	twice = htable_move_run(move, "SELECT ROW(%s) FROM ONLY %s GROUP BY %s HAVING count(*) > 1 LIMIT 1", columns, move->qualified, columns);
-	if (twice != NIL)
+	duplicate = htable_move_run(move, "SELECT ROW(%s) FROM ONLY %s GROUP BY %s HAVING count(*) > 1 LIMIT 1",
+								columns, move->qualified, columns);
+	if (duplicate != NIL)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNIQUE_VIOLATION),
 				 errmsg("the row key of table \"%s\" is not unique", move->relname),
-				 errdetail("Key (%s)=%s is duplicated.", columns, (char *) linitial(twice))));
+				 errdetail("Key (%s)=%s is duplicated.", columns, (char *) linitial(duplicate))));
 }
 
 /* ---- the declaration ---- */
@@ -131,7 +147,7 @@ with_option(List *options, char *name, const char *value)
 	return lappend(options, makeDefElem(name, (Node *) makeString(pstrdup(value)), -1));
 }
 
-/* A type that no encoding can keep becomes an obstacle. */
+/* Returns the options that store a column losslessly.  Records an obstacle if no encoding can store its type. */
 static List *
 column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int part)
 {
@@ -140,7 +156,8 @@ column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int 
 
 	PG_TRY();
 	{
-		options = htable_lossless_options(att->atttypid, att->atttypmod, att->attcollation, not_null, part, list_length(move->key));
+		options = htable_lossless_options(att->atttypid, att->atttypmod, att->attcollation, not_null,
+										  part, list_length(move->key));
 	}
 	PG_CATCH();
 	{
@@ -151,15 +168,17 @@ column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int 
 			PG_RE_THROW();
 		error = CopyErrorData();
 		FlushErrorState();
-		htable_move_refuse_column(move, att->attnum, psprintf("Column %s: %s.%s%s", quote_identifier(NameStr(att->attname)), error->message,
-															  error->detail != NULL ? " " : "", error->detail != NULL ? error->detail : ""));
+		htable_move_add_column_obstacle(move, att->attnum,
+										psprintf("Column %s: %s.%s%s", quote_identifier(NameStr(att->attname)),
+												 error->message, error->detail != NULL ? " " : "",
+												 error->detail != NULL ? error->detail : ""));
 	}
 	PG_END_TRY();
 	return options;
 }
 
 static int
-place_in_key(const HtableTableMove *move, AttrNumber attnum)
+position_in_key(const HtableTableMove *move, AttrNumber attnum)
 {
 	for (int i = 0; i < list_length(move->key); i++)
 	{
@@ -180,18 +199,21 @@ declare_columns(HtableTableMove *move, HtableMoveDeclaration *declaration)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
-		int			part = place_in_key(move, att->attnum);
+		int			part = position_in_key(move, att->attnum);
 
 		if (part >= 0 && compat_attribute_is_virtual(att))
-			move->obstacles = lappend(move->obstacles, psprintf("Key column %s is a virtual generated column.", quote_identifier(NameStr(att->attname))));
+			move->obstacles = lappend(move->obstacles, psprintf("Key column %s is a virtual generated column.",
+																quote_identifier(NameStr(att->attname))));
 		else if (!att->attisdropped && !compat_attribute_is_virtual(att))
-			declaration->column_options[i] = column_options(move, att, part >= 0 || compat_attribute_not_null(desc, i), part);
+			declaration->column_options[i] = column_options(move, att,
+															part >= 0 || compat_attribute_not_null(desc, i), part);
 	}
 	table_close(rel, NoLock);
 }
 
 static void
-declare_table(const HtableTableMove *move, HtableMoveDeclaration *declaration, const char *table_name, const char *definition)
+declare_table(const HtableTableMove *move, HtableMoveDeclaration *declaration, const char *table_name,
+			  const char *definition)
 {
 	char	   *marker = "_";
 	List	   *options = NIL;
@@ -210,32 +232,36 @@ declare_table(const HtableTableMove *move, HtableMoveDeclaration *declaration, c
 /* ---- the rows ---- */
 
 static ArrayType *
-choose_split_keys(const HtableTableMove *move, Oid twin)
+choose_split_keys(const HtableTableMove *move, Oid load_table)
 {
 	int64		bytes = strtoi64(linitial(htable_move_run(move, "SELECT pg_table_size($1)")), NULL, 10);
-	int			regions = (int) Max(Min(bytes / SMALL_REGION + 1, FEW_REGIONS), bytes / LARGE_REGION + 1);
-	char	   *query = psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, move->key), move->qualified);
+	int			regions = (int) Max(Min(bytes / SMALL_REGION_BYTES + 1, MAX_SMALL_REGIONS),
+									bytes / LARGE_REGION_BYTES + 1);
+	char	   *query = psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, move->key),
+								 move->qualified);
 	Datum		keys;
 
-	/* This encodes every key, so it is also run for one region: a key that is too long fails before HBase is changed. */
+	/* Also run for a single region: encoding every key makes a key that is too long fail before HBase is changed. */
 	PushActiveSnapshot(GetLatestSnapshot());
-	keys = DirectFunctionCall3(htable_split_keys, Int32GetDatum(regions), CStringGetTextDatum(query), ObjectIdGetDatum(twin));
+	keys = DirectFunctionCall3(htable_split_keys, Int32GetDatum(regions), CStringGetTextDatum(query),
+							   ObjectIdGetDatum(load_table));
 	PopActiveSnapshot();
 	return DatumGetArrayTypeP(keys);
 }
 
 static void
-load(const HtableTableMove *move, HtableConnection *connection, Oid twin)
+copy_rows_to_hbase(const HtableTableMove *move, HtableConnection *connection, Oid load_table)
 {
 	const char *columns = htable_move_column_names(move->relid, htable_move_stored_columns(move->relid));
-	const HtableMapping *mapping = htable_mapping_make(twin);
+	const HtableMapping *mapping = htable_mapping_make(load_table);
 	bool		in_bulk = htable_session_options(connection)->bulk_storage != NULL;
 	bool		left_rows = htable_session_has_left_rows();
 
-	htable_migrate_set_option(twin, 0, "write_mode", in_bulk ? "bulk" : "through");
-	htable_migrate_set_option(twin, 0, "insert_mode", "upsert");
+	htable_migrate_set_option(load_table, 0, "write_mode", in_bulk ? "bulk" : "through");
+	htable_migrate_set_option(load_table, 0, "insert_mode", "upsert");
 	htable_move_run(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s",
-					quote_qualified_identifier(get_namespace_name(get_rel_namespace(twin)), get_rel_name(twin)), columns, columns, move->qualified);
+					quote_qualified_identifier(get_namespace_name(get_rel_namespace(load_table)),
+											   get_rel_name(load_table)), columns, columns, move->qualified);
 	if (in_bulk)
 		htable_bulk_load_now(mapping->serverid, mapping->table_name);
 	htable_sizes_forget(connection, mapping->table_name);
@@ -246,26 +272,29 @@ load(const HtableTableMove *move, HtableConnection *connection, Oid twin)
 
 /* Returns the number of rows and a checksum of their text, as pg_dump would write it. */
 static char *
-summarize(const HtableTableMove *move)
+checksum_rows(const HtableTableMove *move)
 {
 	/* Reading a foreign table runs the constraints of its domains. */
-	int			level = htable_move_use_path(move);
-	List	   *summary = htable_move_run(move, "SELECT pg_catalog.format('%%s rows with the checksum %%s', pg_catalog.count(*), coalesce(pg_catalog.sum("
-										  "pg_catalog.hashtextextended(ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
-										  htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)), move->qualified);
+	int			level = htable_move_use_search_path(move);
+	List	   *summary =
+		htable_move_run(move, "SELECT pg_catalog.format('%%s rows with the checksum %%s', pg_catalog.count(*), "
+						"coalesce(pg_catalog.sum("
+						"pg_catalog.hashtextextended(ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
+						htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)),
+						move->qualified);
 
 	AtEOXact_GUC(false, level);
 	return linitial(summary);
 }
 
 static void
-verify(const HtableTableMove *move, const char *expected)
+verify_moved_rows(const HtableTableMove *move, const char *expected)
 {
 	const char *found;
 
-	htable_move_read_whole(move->relid, true);
-	found = summarize(move);
-	htable_move_read_whole(move->relid, false);
+	htable_move_force_full_reads(move->relid, true);
+	found = checksum_rows(move);
+	htable_move_force_full_reads(move->relid, false);
 	if (strcmp(found, expected) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
@@ -280,14 +309,17 @@ drop_indexes(const HtableTableMove *move)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u ORDER BY 1", move->key_index))
+	foreach(lc,
+			htable_move_run(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u ORDER BY 1",
+							move->key_index))
 	{
 		Oid			indexid = atooid(lfirst(lc));
 		Relation	index = index_open(indexid, AccessExclusiveLock);
 
 		ereport(NOTICE,
 				(errmsg("dropping index \"%s\"", RelationGetRelationName(index)),
-				 errdetail_internal("%s", (char *) linitial(htable_move_run(move, "SELECT pg_get_indexdef(%u)", indexid)))));
+				 errdetail_internal("%s",
+									(char *) linitial(htable_move_run(move, "SELECT pg_get_indexdef(%u)", indexid)))));
 		/* A partitioned index has no partition for a foreign table. */
 		if (index->rd_rel->relispartition)
 			IndexSetParentIndex(index, InvalidOid);
@@ -297,7 +329,8 @@ drop_indexes(const HtableTableMove *move)
 	if (OidIsValid(move->key_index) && !OidIsValid(get_index_constraint(move->key_index)))
 		htable_move_run_all(move, htable_move_run(move, "SELECT 'DROP INDEX ' || %u::regclass", move->key_index));
 	else if (OidIsValid(move->key_index))
-		htable_move_run(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s", move->qualified, quote_identifier(get_rel_name(move->key_index)));
+		htable_move_run(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s",
+						move->qualified, quote_identifier(get_rel_name(move->key_index)));
 }
 
 /* ---- the function ---- */
@@ -307,14 +340,14 @@ move_table(HtableTableMove *move, HtableConnection *connection, const char *give
 {
 	HtableMoveDeclaration declaration = {.server_name = pstrdup(htable_session_server_name(connection))};
 	const char *table_name = htable_mapping_table_name(given_name);
-	ObjectAddress twin = {RelationRelationId};
-	const char *definition = htable_move_describe(move);
+	ObjectAddress load_table = {RelationRelationId};
+	const char *definition = htable_move_local_definition(move);
 	const char *expected;
 	bool		replaces;
 
 	htable_ddl_check_not_system(table_name);
 	htable_pending_refuse(get_foreign_server_oid(declaration.server_name, false), table_name, "move a table to");
-	replaces = htable_move_claim(connection, table_name);
+	replaces = htable_move_claim_table_name(connection, table_name);
 	if (move->key == NIL)
 		generate_key(move);
 	else
@@ -322,20 +355,20 @@ move_table(HtableTableMove *move, HtableConnection *connection, const char *give
 	declare_columns(move, &declaration);
 	declare_table(move, &declaration, given_name, definition);
 
-	twin.objectId = htable_move_make_twin(move->relid, &declaration);
-	htable_move_create(connection, move, table_name, replaces, choose_split_keys(move, twin.objectId));
-	load(move, connection, twin.objectId);
-	performDeletion(&twin, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
+	load_table.objectId = htable_move_make_load_table(move->relid, &declaration);
+	htable_move_create(connection, move, table_name, replaces, choose_split_keys(move, load_table.objectId));
+	copy_rows_to_hbase(move, connection, load_table.objectId);
+	performDeletion(&load_table, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 
-	expected = summarize(move);
+	expected = checksum_rows(move);
 	drop_indexes(move);
 	htable_move_make_foreign(move->relid, &declaration);
-	verify(move, expected);
+	verify_moved_rows(move, expected);
 	htable_move_run(move, "ANALYZE %s", move->qualified);
 }
 
 static void
-check_kind(const HtableTableMove *move)
+check_relkind(const HtableTableMove *move)
 {
 	char		kind = get_rel_relkind(move->relid);
 
@@ -354,14 +387,16 @@ check_server(const HtableTableMove *move, const char *server_name)
 	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
 
 	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)))
-		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE), errmsg("\"%s\" is not a foreign server of htable_fdw", server_name)));
+		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
+						errmsg("\"%s\" is not a foreign server of htable_fdw", server_name)));
 	if (compat_foreign_server_aclcheck(server->serverid, move->caller, ACL_USAGE) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, server_name);
 	if (compat_foreign_server_aclcheck(server->serverid, move->owner, ACL_USAGE) != ACLCHECK_OK)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for foreign server %s", server_name),
-				 errdetail("The table is moved with the privileges of its owner \"%s\".", GetUserNameFromId(move->owner, false))));
+				 errdetail("The table is moved with the privileges of its owner \"%s\".",
+						   GetUserNameFromId(move->owner, false))));
 }
 
 /* htable_move(local_table, server, table_name, key, drop_indexes) */
@@ -376,11 +411,12 @@ htable_move(PG_FUNCTION_ARGS)
 	if (PG_ARGISNULL(0) || PG_ARGISNULL(1) || PG_ARGISNULL(4))
 		ereport(ERROR,
 				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
-				 errmsg("\"%s\" must not be NULL", PG_ARGISNULL(0) ? "local_table" : PG_ARGISNULL(1) ? "server" : "drop_indexes")));
+				 errmsg("\"%s\" must not be NULL",
+						PG_ARGISNULL(0) ? "local_table" : PG_ARGISNULL(1) ? "server" : "drop_indexes")));
 	server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
 	move = htable_move_enter(PG_GETARG_OID(0), "htable_move()");
 	move->drops_indexes = PG_GETARG_BOOL(4);
-	check_kind(move);
+	check_relkind(move);
 	check_server(move, server_name);
 	htable_migrate_lock_type(get_rel_type_id(move->relid));
 	choose_key(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));

@@ -1,6 +1,6 @@
 /*
  * move_plans.c
- *		Refuses to run a plan that was made before one of its tables changed its kind.
+ *		Refuses to run a plan that was made before a move changed the relkind of one of its tables.
  *
  * PostgreSQL plans a cached statement again after such a change.  But the actions of a rule are planned together, and
  * before version 18 so are the statements of a SQL function, whose plans it keeps until the subtransaction ends.  A
@@ -11,15 +11,15 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
-/* The current transaction has changed the kind of these relations.  The list lives in TopTransactionContext. */
-static List *changed = NIL;
+/* OIDs of the relations whose relkind the current transaction has changed; in TopTransactionContext. */
+static List *moved_relids = NIL;
 
 void
 htable_move_watch_plans(Oid relid)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 
-	changed = list_append_unique_oid(changed, relid);
+	moved_relids = list_append_unique_oid(moved_relids, relid);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -28,17 +28,19 @@ htable_move_check_plan(const PlannedStmt *plan)
 {
 	ListCell   *lc;
 
-	if (likely(changed == NIL))
+	if (likely(moved_relids == NIL))
 		return;
 	foreach(lc, plan->rtable)
 	{
 		const RangeTblEntry *entry = lfirst(lc);
 
-		if (entry->rtekind == RTE_RELATION && list_member_oid(changed, entry->relid) && entry->relkind != get_rel_relkind(entry->relid))
+		if (entry->rtekind == RTE_RELATION && list_member_oid(moved_relids, entry->relid) &&
+			entry->relkind != get_rel_relkind(entry->relid))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_IN_USE),
 					 errmsg("table \"%s\" was moved after the statement had been planned", get_rel_name(entry->relid)),
-					 errdetail("PostgreSQL does not plan the statements of a rule or of a SQL function again within a transaction."),
+					 errdetail("PostgreSQL does not plan the statements of a rule or of a SQL function "
+							   "again within a transaction."),
 					 errhint("Run the statement in a later transaction, or in a PL/pgSQL function.")));
 	}
 }
@@ -46,5 +48,5 @@ htable_move_check_plan(const PlannedStmt *plan)
 void
 htable_move_forget_plans(void)
 {
-	changed = NIL;
+	moved_relids = NIL;
 }

@@ -1,6 +1,6 @@
 /*
  * move_report.c
- *		The notices and warnings of a successful move: what no longer works as it did for the local table.
+ *		Notices and warnings after a successful move, about behavior that differs from the local table's.
  */
 #include "table_move.h"
 
@@ -8,25 +8,31 @@
 #include "utils/lsyscache.h"
 
 /*
- * Privileges on a parent also reach the table, and a group's user mapping does not serve its members.  A predefined role
- * is named only if it is a grantee.
+ * Warns of roles that have privileges on the table but no user mapping.  Privileges on a parent also reach the table,
+ * and a group's user mapping does not serve its members.  A predefined role is named only if it is a grantee.
  */
 static void
 warn_of_unmapped_roles(const HtableTableMove *move, const ForeignServer *server)
 {
 	List	   *roles = htable_move_run(move,
-										"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits JOIN up ON inhrelid = up.oid) "
-										"SELECT string_agg(name, ', ' ORDER BY name) "
-										"FROM (SELECT oid, quote_ident(rolname) FROM pg_roles UNION ALL SELECT 0, 'PUBLIC') AS r (role, name) "
-										"WHERE NOT EXISTS (SELECT FROM pg_user_mappings WHERE srvid = %u AND umuser IN (0, role)) "
-										"AND EXISTS (SELECT FROM up JOIN pg_class USING (oid) WHERE role IN (SELECT grantee FROM aclexplode(relacl)) "
-										"  OR name !~ '^pg_' AND (has_any_column_privilege(role, oid, 'SELECT, INSERT, UPDATE') "
-										"    OR has_table_privilege(role, oid, 'DELETE, TRUNCATE')))", server->serverid);
+										"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits "
+										"JOIN up ON inhrelid = up.oid) SELECT string_agg(name, ', ' ORDER BY name) "
+										"FROM (SELECT oid, quote_ident(rolname) FROM pg_roles UNION ALL "
+										"SELECT 0, 'PUBLIC') AS r (role, name) WHERE NOT EXISTS "
+										"(SELECT FROM pg_user_mappings WHERE srvid = %u AND umuser IN (0, role)) "
+										"AND EXISTS (SELECT FROM up JOIN pg_class USING (oid) WHERE role IN "
+										"(SELECT grantee FROM aclexplode(relacl)) "
+										"  OR name !~ '^pg_' AND (has_any_column_privilege(role, oid, "
+										"'SELECT, INSERT, UPDATE') "
+										"    OR has_table_privilege(role, oid, 'DELETE, TRUNCATE')))",
+										server->serverid);
 
 	if (roles != NIL)
 		ereport(WARNING,
-				(errmsg("roles with privileges on table \"%s\" have no user mapping for server \"%s\"", move->relname, server->servername),
-				 errdetail("They cannot use the table or its parents until they have one: %s.", (char *) linitial(roles)),
+				(errmsg("roles with privileges on table \"%s\" have no user mapping for server \"%s\"",
+						move->relname, server->servername),
+				 errdetail("They cannot use the table or its parents until they have one: %s.",
+						   (char *) linitial(roles)),
 				 errhint("Create a user mapping for each of them, or for PUBLIC.")));
 }
 
@@ -37,12 +43,14 @@ warn_of_lost_order(const HtableTableMove *move, const HtableColumn *column)
 
 	if (by_type || (OidIsValid(column->collation) && !htable_collation_is_bytewise(column->collation)))
 		ereport(WARNING,
-				(errmsg("HBase does not sort key column \"%s\" of table \"%s\" as its %s does", column->name, move->relname, by_type ? "type" : "collation"),
+				(errmsg("HBase does not sort key column \"%s\" of table \"%s\" as its %s does",
+						column->name, move->relname, by_type ? "type" : "collation"),
 				 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key."),
 				 by_type ? 0 : get_rel_relispartition(move->relid) ?
 				 errhint("If byte order is acceptable, declare the column COLLATE \"C\" in the partitioned table.") :
 				 errhint("If byte order is acceptable, run: ALTER TABLE %s ALTER %s TYPE %s COLLATE \"C\";",
-						 move->qualified, quote_identifier(column->name), format_type_with_typemod(column->typid, column->typmod))));
+						 move->qualified, quote_identifier(column->name),
+						 format_type_with_typemod(column->typid, column->typmod))));
 }
 
 void
@@ -53,12 +61,14 @@ htable_move_report(const HtableTableMove *move)
 
 	ereport(NOTICE,
 			(errmsg("dumps and backups of PostgreSQL now omit the rows of table \"%s\"", move->relname),
-			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".", htable_host_text(mapping->table_name)),
+			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".",
+					   htable_host_text(mapping->table_name)),
 			 errhint("Back up the rows with htable_snapshot().")));
 	if (htable_migrate_gives_notices())
 		ereport(NOTICE,
 				(errmsg("the option \"exclusive\" would make writes to table \"%s\" faster", move->relname),
-				 errhint("If only this PostgreSQL server writes the HBase table, run: ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
+				 errhint("If only this PostgreSQL server writes the HBase table, run: "
+						 "ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
 	for (int i = 0; i < mapping->nkeys; i++)
 		warn_of_lost_order(move, mapping->keys[i].column);
 	foreach(lc, htable_move_stored_columns(move->relid))

@@ -1,8 +1,8 @@
 /*
  * move_target.c
- *		Creates the HBase table of a move, and tells the remains of a failed move from all other tables.
+ *		Creates the HBase table of a move, and distinguishes a table left by a failed move from all other tables.
  *
- * HBase does not roll back, so the table's family has an attribute that says what it is:
+ * HBase does not roll back, so an attribute of the table's column family, the "mark", records the state of the move:
  *
  *		<state> <system identifier>/<database OID>/<HBase table> <attempt>
  *
@@ -25,29 +25,31 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-#define ATTRIBUTE	"htable_fdw.move"
-#define LOADING		"loading"
-#define COMPLETE	"complete"
+/* Name of the column family attribute that marks the HBase table of a move, and the two states that it records. */
+#define MOVE_ATTRIBUTE	"htable_fdw.move"
+#define STATE_LOADING	"loading"
+#define STATE_COMPLETE	"complete"
 
 /* SQL's advisory locks have the classes 1 and 2, and other files of the extension 4 to 7. */
-#define LOCK_CLASS	8
+#define ADVISORY_LOCK_CLASS	8
 
-typedef struct Attempt
+/* One call of htable_move in the current transaction. */
+typedef struct MoveAttempt
 {
 	Oid			relid;
 	Oid			serverid;
 	Oid			userid;
 	char	   *table_name;
-	char	   *identity;		/* This is the attribute without the state. */
+	char	   *identity;		/* Value of the family attribute without its leading state. */
 	SubTransactionId subtransaction;
-	bool		completes;		/* COMMIT has begun to change the state. */
-} Attempt;
+	bool		marking_complete;	/* COMMIT has begun to mark the HBase table as complete. */
+} MoveAttempt;
 
-/* These are the moves of the current transaction.  The list lives in TopTransactionContext. */
+/* The moves of the current transaction, oldest first; in TopTransactionContext. */
 static List *attempts = NIL;
 
-/* These are the identities of attempts that COMMIT has marked and that have not committed.  They live in TopMemoryContext. */
-static List *uncommitted = NIL;
+/* Identities of the moves that COMMIT has marked as complete but that have not committed; in TopMemoryContext. */
+static List *uncommitted_marks = NIL;
 
 /* ---- the attribute ---- */
 
@@ -57,9 +59,12 @@ origin_of(const char *table_name)
 	return psprintf(UINT64_FORMAT "/%u/%s", GetSystemIdentifier(), MyDatabaseId, table_name);
 }
 
-/* Returns the attribute, "" if the table lacks it, or NULL if there is no such table.  With `alone`, other families hide it. */
+/*
+ * Returns the value of the table's move attribute, "" if it has none, or NULL if the HBase table does not exist.  With
+ * `single_family`, a table with several column families counts as having no such attribute.
+ */
 static char *
-read_mark(HtableConnection *connection, const char *table_name, bool alone)
+read_move_attribute(HtableConnection *connection, const char *table_name, bool single_family)
 {
 	rc_error	err;
 	rc_table_desc *desc = htable_master_try_describe(connection, table_name, 0, &err);
@@ -69,13 +74,13 @@ read_mark(HtableConnection *connection, const char *table_name, bool alone)
 		return NULL;
 	if (desc == NULL)
 		htable_raise(connection, table_name, &err);
-	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !alone); f++)
+	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !single_family); f++)
 	{
 		for (size_t i = 0; i < desc->families[f].nattributes; i++)
 		{
 			const rc_attribute *attribute = &desc->families[f].attributes[i];
 
-			if (rc_bytes_equal(attribute->name, htable_text_bytes(ATTRIBUTE)))
+			if (rc_bytes_equal(attribute->name, htable_text_bytes(MOVE_ATTRIBUTE)))
 				mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
 		}
 	}
@@ -89,7 +94,9 @@ marked_family(const char *state, const char *identity)
 	rc_family_spec *family = palloc0(sizeof(rc_family_spec));
 	rc_attribute *attribute = palloc(sizeof(rc_attribute));
 
-	*attribute = (rc_attribute) {htable_text_bytes(ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))};
+	*attribute = (rc_attribute) {
+		htable_text_bytes(MOVE_ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))
+	};
 	family->name = htable_text_bytes(HTABLE_MOVE_FAMILY);
 	family->attributes = attribute;
 	family->nattributes = 1;
@@ -104,27 +111,31 @@ has_prefix(const char *text, const char *prefix)
 
 /* ---- claiming the name ---- */
 
+/* Does this value of the move attribute show that a failed move of this database has left the HBase table? */
 static bool
-has_failed(const char *mark, const char *table_name)
+is_left_by_failed_move(const char *mark, const char *table_name)
 {
 	ListCell   *lc;
 
 	foreach(lc, attempts)
 	{
-		if (strcmp(mark, psprintf(LOADING " %s", ((Attempt *) lfirst(lc))->identity)) == 0)
+		if (strcmp(mark, psprintf(STATE_LOADING " %s", ((MoveAttempt *) lfirst(lc))->identity)) == 0)
 			return false;
 	}
-	foreach(lc, uncommitted)
+	foreach(lc, uncommitted_marks)
 	{
-		if (strcmp(mark, psprintf(COMPLETE " %s", (char *) lfirst(lc))) == 0)
+		if (strcmp(mark, psprintf(STATE_COMPLETE " %s", (char *) lfirst(lc))) == 0)
 			return has_prefix(lfirst(lc), psprintf("%s ", origin_of(table_name)));
 	}
-	return has_prefix(mark, psprintf(LOADING " %s ", origin_of(table_name)));
+	return has_prefix(mark, psprintf(STATE_LOADING " %s ", origin_of(table_name)));
 }
 
-/* Returns a foreign table of the same wrapper that names the HBase table, or InvalidOid.  Any server may lead to the cluster. */
+/*
+ * Returns a foreign table of the same wrapper that names the HBase table, or InvalidOid.  The tables of all foreign
+ * servers count, since any of them may point to the same cluster.
+ */
 static Oid
-find_user(HtableConnection *connection, const char *table_name)
+find_foreign_table_using(HtableConnection *connection, const char *table_name)
 {
 	Oid			wrapper = GetForeignServerByName(htable_session_server_name(connection), false)->fdwid;
 	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
@@ -141,7 +152,9 @@ find_user(HtableConnection *connection, const char *table_name)
 			continue;
 		given = htable_migrate_option(form->ftrelid, 0, "table_name");
 		given = given != NULL ? given : get_rel_name(form->ftrelid);
-		if (given != NULL && strcmp((const char *) htable_mapping_name(has_prefix(given, "default:") ? strchr(given, ':') + 1 : given).data, table_name) == 0)
+		if (given != NULL &&
+			strcmp((const char *) htable_mapping_name(has_prefix(given, "default:") ? strchr(given, ':') + 1 :
+													  given).data, table_name) == 0)
 			found = form->ftrelid;
 	}
 	systable_endscan(scan);
@@ -150,37 +163,40 @@ find_user(HtableConnection *connection, const char *table_name)
 }
 
 bool
-htable_move_claim(HtableConnection *connection, const char *table_name)
+htable_move_claim_table_name(HtableConnection *connection, const char *table_name)
 {
 	uint64		hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), 0);
 	const char *mark;
 	const char *reason;
 	LOCKTAG		tag;
-	Oid			user;
+	Oid			foreign_table;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, ADVISORY_LOCK_CLASS);
 	LockAcquire(&tag, ExclusiveLock, false, false);
-	mark = read_mark(connection, table_name, true);
+	mark = read_move_attribute(connection, table_name, true);
 	if (mark == NULL)
 		return false;
-	if (!has_failed(mark, table_name))
-		reason = has_prefix(mark, COMPLETE) ? "A move that reached its COMMIT has made it." : "It was not left by a failed move of this database.";
-	else if (OidIsValid(user = find_user(connection, table_name)))
-		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.", get_rel_name(user));
+	if (!is_left_by_failed_move(mark, table_name))
+		reason = has_prefix(mark, STATE_COMPLETE) ? "A move that reached its COMMIT has made it." :
+			"It was not left by a failed move of this database.";
+	else if (OidIsValid(foreign_table = find_foreign_table_using(connection, table_name)))
+		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.", get_rel_name(foreign_table));
 	else
 		return true;
 	ereport(ERROR,
 			(errcode(ERRCODE_DUPLICATE_TABLE),
 			 errmsg("HBase table \"%s\" already exists", htable_host_text(table_name)),
 			 errdetail_internal("%s", reason),
-			 errhint("Give another \"table_name\", or drop the HBase table with htable_drop_table() if nothing uses it.")));
+			 errhint("Give another \"table_name\", "
+					 "or drop the HBase table with htable_drop_table() if nothing uses it.")));
 }
 
 void
-htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name, bool replaces, ArrayType *split_keys)
+htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name,
+				   bool replaces, ArrayType *split_keys)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	Attempt    *attempt = palloc0(sizeof(Attempt));
+	MoveAttempt *attempt = palloc0(sizeof(MoveAttempt));
 	uint64		number;
 
 	if (!pg_strong_random(&number, sizeof(number)))
@@ -196,7 +212,7 @@ htable_move_create(HtableConnection *connection, const HtableTableMove *move, co
 
 	if (replaces)
 		htable_ddl_drop_table(connection, table_name, true);
-	htable_ddl_create_table(connection, table_name, marked_family(LOADING, attempt->identity), 1, split_keys);
+	htable_ddl_create_table(connection, table_name, marked_family(STATE_LOADING, attempt->identity), 1, split_keys);
 }
 
 bool
@@ -206,9 +222,10 @@ htable_move_is_uncommitted(Oid relid, const char *table_name)
 
 	foreach(lc, attempts)
 	{
-		const Attempt *attempt = lfirst(lc);
+		const MoveAttempt *attempt = lfirst(lc);
 
-		if (attempt->relid == relid && strcmp(attempt->table_name, table_name) == 0 && attempt->subtransaction >= GetCurrentSubTransactionId())
+		if (attempt->relid == relid && strcmp(attempt->table_name, table_name) == 0 &&
+			attempt->subtransaction >= GetCurrentSubTransactionId())
 			return true;
 	}
 	return false;
@@ -216,28 +233,28 @@ htable_move_is_uncommitted(Oid relid, const char *table_name)
 
 /* ---- COMMIT ---- */
 
-/* Does the relation still show the attempt's HBase table?  It may have been dropped, or moved back and out again. */
+/* Does the relation still use the attempt's HBase table?  It may have been dropped, or moved back and out again. */
 static bool
-is_in_use(const Attempt *attempt)
+is_in_use(const MoveAttempt *attempt)
 {
-	const Attempt *last = NULL;
+	const MoveAttempt *last = NULL;
 	ListCell   *lc;
 
 	foreach(lc, attempts)
 	{
-		if (((Attempt *) lfirst(lc))->relid == attempt->relid)
+		if (((MoveAttempt *) lfirst(lc))->relid == attempt->relid)
 			last = lfirst(lc);
 	}
 	return last == attempt && get_rel_relkind(attempt->relid) == RELKIND_FOREIGN_TABLE;
 }
 
 static void
-mark_complete(HtableConnection *connection, Attempt *attempt)
+mark_complete(HtableConnection *connection, MoveAttempt *attempt)
 {
-	const char *mark = read_mark(connection, attempt->table_name, false);
+	const char *mark = read_move_attribute(connection, attempt->table_name, false);
 	MemoryContext caller;
 
-	if (mark == NULL || strcmp(mark, psprintf(LOADING " %s", attempt->identity)) != 0)
+	if (mark == NULL || strcmp(mark, psprintf(STATE_LOADING " %s", attempt->identity)) != 0)
 	{
 		if (!is_in_use(attempt))
 			return;
@@ -248,18 +265,19 @@ mark_complete(HtableConnection *connection, Attempt *attempt)
 				 errdetail("The local table keeps its rows.")));
 	}
 	caller = MemoryContextSwitchTo(TopMemoryContext);
-	uncommitted = lappend(uncommitted, pstrdup(attempt->identity));
-	attempt->completes = true;
+	uncommitted_marks = lappend(uncommitted_marks, pstrdup(attempt->identity));
+	attempt->marking_complete = true;
 	MemoryContextSwitchTo(caller);
-	htable_ddl_change_family(connection, attempt->table_name, RC_FAMILY_ALTER, marked_family(COMPLETE, attempt->identity));
+	htable_ddl_change_family(connection, attempt->table_name, RC_FAMILY_ALTER,
+							 marked_family(STATE_COMPLETE, attempt->identity));
 }
 
 static void
-complete(Attempt *attempt)
+complete_attempt(MoveAttempt *attempt)
 {
 	HtableConnection *connection;
 
-	/* DROP SERVER has taken the foreign table with it. */
+	/* Nothing to mark if DROP SERVER has dropped the server and its foreign table. */
 	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(attempt->serverid)) && !is_in_use(attempt))
 		return;
 	connection = htable_session_acquire(attempt->serverid, attempt->userid);
@@ -274,7 +292,7 @@ htable_move_complete(void)
 	ListCell   *lc;
 
 	foreach(lc, attempts)
-		complete(lfirst(lc));
+		complete_attempt(lfirst(lc));
 }
 
 void
@@ -284,20 +302,20 @@ htable_move_at_end(bool committed)
 
 	foreach(lc, attempts)
 	{
-		if (committed && ((Attempt *) lfirst(lc))->completes)
+		if (committed && ((MoveAttempt *) lfirst(lc))->marking_complete)
 		{
-			pfree(llast(uncommitted));
-			uncommitted = list_delete_last(uncommitted);
+			pfree(llast(uncommitted_marks));
+			uncommitted_marks = list_delete_last(uncommitted_marks);
 		}
 	}
 	attempts = NIL;
 	htable_move_forget_plans();
 }
 
-/* Subtransactions are numbered as they begin, so the attempts of one and of its children are the last. */
+/* Subtransaction IDs increase, so the moves of this subtransaction and of its children are at the end of the list. */
 void
 htable_move_at_subabort(SubTransactionId id)
 {
-	while (attempts != NIL && ((Attempt *) llast(attempts))->subtransaction >= id)
+	while (attempts != NIL && ((MoveAttempt *) llast(attempts))->subtransaction >= id)
 		attempts = list_delete_last(attempts);
 }
