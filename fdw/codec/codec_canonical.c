@@ -1,8 +1,8 @@
 /*
  * codec_canonical.c
- *		Format "canonical" of the types that are no integers, dates or times.
+ *		Format "canonical" for types other than integers, dates and times.
  *
- * Stored bytes are a value only if they are its bound, which is the same for all equal values.
+ * Stored bytes are accepted only if they equal the value's encode_bound bytes, which are the same for all equal values.
  */
 #include "codec_kind.h"
 
@@ -23,7 +23,8 @@ with_typmod(const HtableCodecState *state, Datum value)
 		fitted = DirectFunctionCall2(numeric_round, value, Int32GetDatum(htable_numeric_scale(state->base_typmod)));
 		return DatumGetBool(DirectFunctionCall2(numeric_eq, fitted, value)) ? fitted : value;
 	}
-	if (state->base_type == BPCHAROID && DatumGetInt32(DirectFunctionCall1(bpcharlen, value)) <= state->base_typmod - VARHDRSZ)
+	if (state->base_type == BPCHAROID &&
+		DatumGetInt32(DirectFunctionCall1(bpcharlen, value)) <= state->base_typmod - VARHDRSZ)
 		return DirectFunctionCall3(bpchar, value, Int32GetDatum(state->base_typmod), BoolGetDatum(true));
 	return value;
 }
@@ -63,7 +64,10 @@ htable_canonical_kind(HtableCodecState *state, HtableCodecKind *kind)
 	if (type != NUMERICOID && type != BPCHAROID && type != UUIDOID && type != BOOLOID && type != INETOID &&
 		type != MACADDROID && type != MACADDR8OID && !type_is_enum(type))
 		return "This type has no canonical spelling. Encoding \"postgres\" pushes down more types.";
-	*kind = (HtableCodecKind) {type, decode_canonical, kind->encode, true, HTABLE_KEY_BYTES, type == UUIDOID ? UUID_TEXT_LEN : 0, bound_canonical};
+	*kind = (HtableCodecKind) {
+		type, decode_canonical, kind->encode, true, HTABLE_KEY_BYTES, type == UUIDOID ? UUID_TEXT_LEN : 0,
+		bound_canonical
+	};
 	state->codec.equality_only = type != UUIDOID;
 	return NULL;
 }

@@ -1,12 +1,13 @@
 /*
  * codec_format.c
- *		The option "format": one spelling for each value.
+ *		Codecs for the option "format", under which each value has exactly one spelling.
  *
- * An integer, date or time is a count of units between two limits.  Pushdown solves a comparison for counts, so it
- * never has to spell an operand that the format cannot hold.  Dates and timestamps count from 1970 in UTC, except that
- * microseconds count from 2000 (see htable_phoenix_unit).  Times count from midnight.
+ * An integer, date or time is handled as a "count": a whole number of units, such as days, between two limits.
+ * Pushdown turns a comparison into a range of counts, so it never has to encode an operand that the format cannot
+ * represent.  Dates and timestamps count from 1970 in UTC, except that microseconds count from 2000 (see
+ * htable_phoenix_unit).  Times count from midnight.
  *
- * Bytes are parsed leniently, and accepted only if their count is spelled in just this way.  Nothing is rounded.
+ * Bytes are parsed leniently, and accepted only if encoding their count gives the same bytes.  Nothing is rounded.
  */
 #include "codec_kind.h"
 
@@ -17,24 +18,25 @@
 
 #define EPOCH_SHIFT_US	(HTABLE_EPOCH_SHIFT_MS * 1000)
 
-/* An int64 holds every number of so many decimal digits. */
-#define SAFE_DIGITS		18
+/* Number of decimal digits that always fit in an int64. */
+#define INT64_SAFE_DIGITS		18
 
-/* A Unix time in a row key has as many digits as this one, in 2020. */
-#define USUAL_TIME_US	(INT64CONST(1600000000) * USECS_PER_SEC)
+/* A time in 2020, in microseconds since 1970.  Its number of digits is the default width of a Unix time in a key. */
+#define TYPICAL_UNIX_TIME_US	(INT64CONST(1600000000) * USECS_PER_SEC)
 
+/* How a column with the option "format" maps its values to counts (whole numbers of units), and those to bytes. */
 struct HtableCounting
 {
-	HtableFormat format;		/* Its width is 0 for plain decimal numbers. */
+	HtableFormat format;		/* The parsed option; its width is 0 for plain decimal numbers. */
 	Oid			type;
 	bool		is_binary;
-	bool		trims_fraction; /* The pattern's fraction has no trailing zeros. */
-	int64		unit;			/* Microseconds; the coarser of the format's unit and the type's. */
-	int64		scale;			/* The stored number is the count times this. */
-	int64		origin;			/* Count of the Datum 0. */
-	int64		per_count;		/* Difference of the Datums of successive counts. */
-	int64		least;
-	int64		greatest;
+	bool		trims_fraction; /* Fractional seconds are written without trailing zeros. */
+	int64		unit;			/* Microseconds per count: the coarser of the format's unit and the type's. */
+	int64		scale;			/* The stored number is count * scale. */
+	int64		origin;			/* The count that corresponds to the Datum 0. */
+	int64		datum_per_count;	/* Increase of the Datum's integer value from one count to the next. */
+	int64		least;			/* Smallest valid count. */
+	int64		greatest;		/* Largest valid count. */
 };
 
 static bool
@@ -58,7 +60,7 @@ put_digits(char *out, int digits, int64 number)
 		out[--digits] = (char) ('0' + number % 10);
 }
 
-/* Garbage and overflow give some number, which is spelled differently. */
+/* Parses decimal digits without validation.  Garbage or overflow gives a number that re-encoding rejects. */
 static uint64
 get_digits(const char *data, Size digits)
 {
@@ -69,15 +71,17 @@ get_digits(const char *data, Size digits)
 	return number;
 }
 
+/* Splits a count into year, month, ..., fraction of a second; `fields` is indexed by HTABLE_DATE_*. */
 static void
 split_count(const HtableCounting *counting, int64 count, int *fields)
 {
 	int64		us = (count - counting->origin) * counting->unit;
 	int64		day = counting->type == TIMEOID ? 0 : us / USECS_PER_DAY - (us % USECS_PER_DAY < 0);
 
-	j2date((int) day + POSTGRES_EPOCH_JDATE, &fields[HTABLE_DATE_YEAR], &fields[HTABLE_DATE_MONTH], &fields[HTABLE_DATE_DAY]);
-	dt2time(us - day * USECS_PER_DAY, &fields[HTABLE_DATE_HOUR], &fields[HTABLE_DATE_MINUTE], &fields[HTABLE_DATE_SECOND],
-			&fields[HTABLE_DATE_FRACTION]);
+	j2date((int) day + POSTGRES_EPOCH_JDATE, &fields[HTABLE_DATE_YEAR], &fields[HTABLE_DATE_MONTH],
+		   &fields[HTABLE_DATE_DAY]);
+	dt2time(us - day * USECS_PER_DAY, &fields[HTABLE_DATE_HOUR], &fields[HTABLE_DATE_MINUTE],
+			&fields[HTABLE_DATE_SECOND], &fields[HTABLE_DATE_FRACTION]);
 	fields[HTABLE_DATE_FRACTION] /= counting->format.unit;
 }
 
@@ -107,19 +111,22 @@ get_pattern(const HtableCounting *counting, const char *data, Size len)
 {
 	const HtableFormat *format = &counting->format;
 	int			fields[HTABLE_DATE_FIELDS] = {2000, 1, 1};
-	int			lacking = format->width - (int) Min(len, format->width);
+	int			missing_bytes = format->width - (int) Min(len, format->width);
 	int64		day;
 
 	for (int i = format->first; i <= format->last; i++)
 	{
-		int			trimmed = i == HTABLE_DATE_FRACTION ? Min(lacking, format->digits[i]) : 0;
+		int			trimmed = i == HTABLE_DATE_FRACTION ? Min(missing_bytes, format->digits[i]) : 0;
 
 		if (format->offsets[i] + format->digits[i] - trimmed <= len)
-			fields[i] = (int) (get_digits(data + format->offsets[i], format->digits[i] - trimmed) * power_of_ten(trimmed));
+			fields[i] =
+				(int) (get_digits(data + format->offsets[i], format->digits[i] - trimmed) * power_of_ten(trimmed));
 	}
 	day = date2j(fields[HTABLE_DATE_YEAR], fields[HTABLE_DATE_MONTH], fields[HTABLE_DATE_DAY]) - POSTGRES_EPOCH_JDATE;
-	return (day * USECS_PER_DAY + fields[HTABLE_DATE_HOUR] * USECS_PER_HOUR + fields[HTABLE_DATE_MINUTE] * USECS_PER_MINUTE +
-			fields[HTABLE_DATE_SECOND] * USECS_PER_SEC + fields[HTABLE_DATE_FRACTION] * format->unit) / counting->unit + counting->origin;
+	return (day * USECS_PER_DAY + fields[HTABLE_DATE_HOUR] * USECS_PER_HOUR +
+			fields[HTABLE_DATE_MINUTE] * USECS_PER_MINUTE +
+			fields[HTABLE_DATE_SECOND] * USECS_PER_SEC + fields[HTABLE_DATE_FRACTION] * format->unit) / counting->unit +
+		counting->origin;
 }
 
 int
@@ -140,7 +147,7 @@ htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 	return codec->width;
 }
 
-/* Binary data must have the codec's width. */
+/* Parses stored bytes into a count, without validation.  Binary data must have the codec's width. */
 static int64
 get_count(const HtableCodec *codec, const char *data, Size len)
 {
@@ -151,7 +158,8 @@ get_count(const HtableCodec *codec, const char *data, Size len)
 	if (counting->format.kind == HTABLE_SPELL_PATTERN)
 		return get_pattern(counting, data, len);
 	if (!counting->is_binary)
-		return (int64) (len > 0 && data[0] == '-' ? 0 - get_digits(data + 1, len - 1) : get_digits(data, len)) / counting->scale;
+		return (int64) (len > 0 && data[0] == '-' ? 0 - get_digits(data + 1, len - 1) :
+						get_digits(data, len)) / counting->scale;
 	memcpy(bytes, data, len);
 	if (codec->key_order == HTABLE_KEY_SIGNED)
 		bytes[0] ^= 0x80;
@@ -159,9 +167,9 @@ get_count(const HtableCodec *codec, const char *data, Size len)
 	return number / counting->scale;
 }
 
-/* A pattern without DD counts days too, but holds only the first of each month or year. */
+/* Is the count a day that the pattern cannot represent?  Without DD it has only the first day of each month or year. */
 static bool
-is_skipped(const HtableCounting *counting, int64 count)
+is_unrepresentable_day(const HtableCounting *counting, int64 count)
 {
 	int			fields[HTABLE_DATE_FIELDS];
 
@@ -182,7 +190,7 @@ htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *upper)
 {
 	*lower = Max(*lower, codec->counting->least);
 	*upper = Min(*upper, codec->counting->greatest);
-	while (*lower <= *upper && is_skipped(codec->counting, *lower))
+	while (*lower <= *upper && is_unrepresentable_day(codec->counting, *lower))
 		(*lower)++;
 	return *lower <= *upper;
 }
@@ -194,7 +202,8 @@ htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, Hta
 {
 	const HtableCounting *counting = codec->counting;
 	bool		is_time = counting != NULL && !is_integer(counting->type);
-	bool		has_digits = is_time && counting->format.kind == HTABLE_SPELL_EPOCH && !counting->is_binary && codec->width > 0;
+	bool		has_digits = is_time && counting->format.kind == HTABLE_SPELL_EPOCH && !counting->is_binary &&
+		codec->width > 0;
 
 	return htable_bad_value(bad, is_time ? ERRCODE_INVALID_DATETIME_FORMAT : ERRCODE_INVALID_TEXT_REPRESENTATION,
 							"\"%s\" is not a value of type %s in format \"%s\"%s", htable_show_bytes(data, len),
@@ -203,13 +212,14 @@ htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, Hta
 }
 
 static Datum
-value_of(const HtableCounting *counting, int64 count)
+count_to_datum(const HtableCounting *counting, int64 count)
 {
-	int64		number = (count - counting->origin) * counting->per_count;
+	int64		number = (count - counting->origin) * counting->datum_per_count;
 
 	if (counting->type == INT2OID)
 		return Int16GetDatum((int16) number);
-	return counting->type == INT4OID || counting->type == DATEOID ? Int32GetDatum((int32) number) : Int64GetDatum(number);
+	return counting->type == INT4OID || counting->type == DATEOID ? Int32GetDatum((int32) number) :
+		Int64GetDatum(number);
 }
 
 static bool
@@ -225,7 +235,7 @@ decode_count(HtableCodec *codec, const char *data, Size len, Datum *value, Htabl
 	if (count < counting->least || count > counting->greatest ||
 		htable_format_put(codec, count, spelled) != len || memcmp(spelled, data, len) != 0)
 		return htable_format_mismatch(codec, data, len, bad);
-	*value = value_of(counting, count);
+	*value = count_to_datum(counting, count);
 	return true;
 }
 
@@ -234,16 +244,17 @@ refuse_value(HtableCodec *codec, Datum value, bool is_in_range)
 {
 	const HtableCounting *counting = codec->counting;
 	char	   *shown = OutputFunctionCall(&codec->typoutput, value);
-	char	   *least = OutputFunctionCall(&codec->typoutput, value_of(counting, counting->least));
-	char	   *greatest = OutputFunctionCall(&codec->typoutput, value_of(counting, counting->greatest));
+	char	   *least = OutputFunctionCall(&codec->typoutput, count_to_datum(counting, counting->least));
+	char	   *greatest = OutputFunctionCall(&codec->typoutput, count_to_datum(counting, counting->greatest));
 
 	ereport(ERROR,
-			(errcode(is_integer(counting->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE : ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
+			(errcode(is_integer(counting->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE :
+					 ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
 			 errmsg("value \"%s\" cannot be written in format \"%s\"", shown, codec->format),
 			 is_in_range ? errdetail("The value is more precise than the format.")
 			 : errdetail("The column holds values from %s to %s.", least, greatest),
 			 is_in_range ? errhint("Use date_trunc, or declare a precision, as in timestamptz(%d).",
-								   counting->per_count >= USECS_PER_SEC ? 0 : 3) : 0));
+								   counting->datum_per_count >= USECS_PER_SEC ? 0 : 3) : 0));
 }
 
 static void
@@ -251,12 +262,13 @@ encode_count(HtableCodec *codec, Datum value, StringInfo out)
 {
 	const HtableCounting *counting = codec->counting;
 	Oid			type = counting->type;
-	int64		number = type == INT2OID ? DatumGetInt16(value) : type == INT4OID || type == DATEOID ? DatumGetInt32(value) : DatumGetInt64(value);
-	int64		count = number / counting->per_count + counting->origin;
+	int64		number = type == INT2OID ? DatumGetInt16(value) :
+		type == INT4OID || type == DATEOID ? DatumGetInt32(value) : DatumGetInt64(value);
+	int64		count = number / counting->datum_per_count + counting->origin;
 	bool		is_in_range = count >= counting->least && count <= counting->greatest;
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
 
-	if (!is_in_range || number % counting->per_count != 0 || is_skipped(counting, count))
+	if (!is_in_range || number % counting->datum_per_count != 0 || is_unrepresentable_day(counting, count))
 		refuse_value(codec, value, is_in_range);
 	appendBinaryStringInfo(out, (char *) spelled, htable_format_put(codec, count, spelled));
 }
@@ -276,16 +288,20 @@ resolve_canonical(HtableCounting *counting, const HtableCodecState *state, Htabl
 	else
 	{
 		counting->trims_fraction = state->base_typmod != 0;
-		htable_option_format(psprintf("%sHH24:MI:SS%s%s", type == TIMEOID ? "" : "YYYY-MM-DD ", counting->trims_fraction ? ".US" : "",
-									  type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT ? "+00" : ""), &counting->format);
+		htable_option_format(psprintf("%sHH24:MI:SS%s%s", type == TIMEOID ? "" : "YYYY-MM-DD ",
+									  counting->trims_fraction ? ".US" : "",
+									  type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT ? "+00" : ""),
+							 &counting->format);
 	}
 }
 
-/* Sets the unit, and the limits of the type. */
+/* Sets the unit of the counts, and the range of counts that the column's type allows. */
 static void
 set_unit(HtableCounting *counting, const HtableCodec *codec)
 {
-	static const int64 units[] = {USECS_PER_DAY, USECS_PER_DAY, USECS_PER_DAY, USECS_PER_HOUR, USECS_PER_MINUTE, USECS_PER_SEC, USECS_PER_SEC};
+	static const int64 units[] = {
+		USECS_PER_DAY, USECS_PER_DAY, USECS_PER_DAY, USECS_PER_HOUR, USECS_PER_MINUTE, USECS_PER_SEC, USECS_PER_SEC
+	};
 	HtableFormat *format = &counting->format;
 	Oid			type = counting->type;
 
@@ -293,7 +309,7 @@ set_unit(HtableCounting *counting, const HtableCodec *codec)
 		format->unit = units[format->last] / power_of_ten(format->digits[HTABLE_DATE_FRACTION]);
 	counting->unit = type == DATEOID ? USECS_PER_DAY : Max(format->unit, htable_precision_step(codec));
 	counting->scale = counting->unit / format->unit;
-	counting->per_count = type == DATEOID ? 1 : counting->unit;
+	counting->datum_per_count = type == DATEOID ? 1 : counting->unit;
 	counting->origin = type == TIMEOID || counting->unit == 1 ? 0 : EPOCH_SHIFT_US / counting->unit;
 	if (is_integer(type))
 	{
@@ -305,24 +321,26 @@ set_unit(HtableCounting *counting, const HtableCodec *codec)
 	else if (format->kind == HTABLE_SPELL_PATTERN)
 	{
 		counting->least = (date2j(1, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / counting->unit + counting->origin;
-		counting->greatest = (date2j(10000, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / counting->unit + counting->origin - 1;
+		counting->greatest = (date2j(10000, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / counting->unit +
+			counting->origin - 1;
 	}
 	else
 	{
 		counting->least = MIN_TIMESTAMP / counting->unit + counting->origin;
-		counting->greatest = (type == DATEOID ? DATE_END_JULIAN - POSTGRES_EPOCH_JDATE : END_TIMESTAMP / counting->unit) + counting->origin - 1;
+		counting->greatest = (type == DATEOID ? DATE_END_JULIAN - POSTGRES_EPOCH_JDATE :
+							  END_TIMESTAMP / counting->unit) + counting->origin - 1;
 	}
 }
 
-/* Narrows the limits to those of the stored numbers. */
+/* Narrows the range of counts to those whose stored number lies between `least` and `greatest`. */
 static void
-limit_numbers(HtableCounting *counting, int64 least, int64 greatest)
+limit_to_stored_range(HtableCounting *counting, int64 least, int64 greatest)
 {
 	counting->least = Max(counting->least, least / counting->scale + (least % counting->scale > 0));
 	counting->greatest = Min(counting->greatest, greatest / counting->scale);
 }
 
-/* This and the next functions return why the column cannot have the format, or NULL. */
+/* Sets the width and range of a binary format.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
 set_binary_width(HtableCounting *counting, HtableCodec *codec, const HtableColumnOptions *options)
 {
@@ -330,17 +348,21 @@ set_binary_width(HtableCounting *counting, HtableCodec *codec, const HtableColum
 	int64		least;
 	int64		greatest;
 
-	codec->width = counting->format.width = options->length > 0 ? options->length : fits_int ? sizeof(int32) : sizeof(int64);
+	codec->width = counting->format.width = options->length > 0 ? options->length :
+		fits_int ? sizeof(int32) : sizeof(int64);
 	codec->is_unsigned = options->is_unsigned;
 	codec->is_offset = options->is_unsigned || options->order == HTABLE_ORDER_DESC;
 	if (codec->width > sizeof(int64) - options->is_unsigned)
 		return "Its \"length\" must be at most 8, or 7 with \"unsigned\".";
 	htable_offset_limits(codec, &least, &greatest);
-	limit_numbers(counting, least, greatest);
+	limit_to_stored_range(counting, least, greatest);
 	return NULL;
 }
 
-/* Decimal numbers sort only if they have one width, so a Unix time in a row key must have the usual one. */
+/*
+ * Sets the width and range of a decimal format; returns NULL, or the reason for refusing it.  Decimal numbers sort only
+ * if all have the same width, so a Unix time in a row key gets the width of present-day times by default.
+ */
 static const char *
 set_decimal_width(HtableCounting *counting, const HtableCodecState *state, const HtableColumnOptions *options)
 {
@@ -350,20 +372,24 @@ set_decimal_width(HtableCounting *counting, const HtableCodecState *state, const
 
 	if (format->kind == HTABLE_SPELL_EPOCH && options->length > 0)
 		format->width = options->length;
-	else if (format->kind == HTABLE_SPELL_EPOCH && state->in_key && counting->type != TIMEOID && options->length_prefix == HTABLE_PREFIX_NONE)
+	else if (format->kind == HTABLE_SPELL_EPOCH && state->in_key && counting->type != TIMEOID &&
+			 options->length_prefix == HTABLE_PREFIX_NONE)
 	{
-		format->width = pg_lltoa(USUAL_TIME_US / format->unit, digits);
+		format->width = pg_lltoa(TYPICAL_UNIX_TIME_US / format->unit, digits);
 		least = power_of_ten(format->width - 1);
 	}
 	if (format->width > HTABLE_FORMAT_MAX)
 		return psprintf("Its \"length\" must be at most %d.", HTABLE_FORMAT_MAX);
 	if (format->width > 0)
-		limit_numbers(counting, least, format->width > SAFE_DIGITS ? PG_INT64_MAX : power_of_ten(format->width) - 1);
+		limit_to_stored_range(counting, least,
+							  format->width > INT64_SAFE_DIGITS ? PG_INT64_MAX : power_of_ten(format->width) - 1);
 	return NULL;
 }
 
+/* Fills *kind for an integer, date or time.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
-counting_kind(HtableCodecState *state, HtableCounting *counting, const HtableColumnOptions *options, HtableCodecKind *kind)
+counting_kind(HtableCodecState *state, HtableCounting *counting, const HtableColumnOptions *options,
+			  HtableCodecKind *kind)
 {
 	HtableCodec *codec = &state->codec;
 	const HtableFormat *format = &counting->format;
@@ -375,8 +401,12 @@ counting_kind(HtableCodecState *state, HtableCounting *counting, const HtableCol
 	if (counting->type == TIMEOID && format->unit == USECS_PER_DAY)
 		return "A time has no days.";
 	if (format->kind != HTABLE_SPELL_PATTERN)
-		reason = counting->is_binary ? set_binary_width(counting, codec, options) : set_decimal_width(counting, state, options);
-	*kind = (HtableCodecKind) {counting->type, decode_count, encode_count, true, HTABLE_KEY_ORDERED_INTEGER, counting->trims_fraction ? 0 : format->width};
+		reason = counting->is_binary ? set_binary_width(counting, codec, options) :
+			set_decimal_width(counting, state, options);
+	*kind = (HtableCodecKind) {
+		counting->type, decode_count, encode_count, true, HTABLE_KEY_ORDERED_INTEGER,
+		counting->trims_fraction ? 0 : format->width
+	};
 	if (counting->is_binary && !codec->is_offset)
 		kind->key_order = HTABLE_KEY_SIGNED;
 	codec->equality_only = kind->width == 0 || format->is_unordered;
@@ -384,6 +414,7 @@ counting_kind(HtableCodecState *state, HtableCounting *counting, const HtableCol
 	return reason;
 }
 
+/* Fills *kind for the option "format".  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
 choose_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name, HtableCodecKind *kind)
 {
@@ -398,7 +429,8 @@ choose_kind(HtableCodecState *state, const HtableColumnOptions *options, const c
 	counting->is_binary = encoding == HTABLE_ENCODING_BINARY || encoding == HTABLE_ENCODING_HIVE_BINARY;
 	if (encoding != HTABLE_ENCODING_TEXT && encoding != HTABLE_ENCODING_HIVE &&
 		(format->kind != HTABLE_SPELL_EPOCH || (!counting->is_binary && encoding != HTABLE_ENCODING_JSON)))
-		return psprintf("Encoding \"%s\" has its own bytes. If the column is stored as text, give it encoding \"text\".", htable_encoding_name(encoding));
+		return psprintf("Encoding \"%s\" has its own bytes. "
+						"If the column is stored as text, give it encoding \"text\".", htable_encoding_name(encoding));
 	if (format->kind == HTABLE_SPELL_CANONICAL && !is_time && !is_integer(type))
 	{
 		const HtableCodecKind *of_hive = encoding == HTABLE_ENCODING_HIVE ? htable_hive_kind(state, column_name) : NULL;
@@ -424,7 +456,8 @@ htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, 
 	if (reason != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("column \"%s\" of type %s cannot have format \"%s\"", column_name, format_type_be(state->base_type), options->format),
+				 errmsg("column \"%s\" of type %s cannot have format \"%s\"",
+						column_name, format_type_be(state->base_type), options->format),
 				 errdetail_internal("%s", reason),
 				 errhint("Change the option, or remove it with ALTER COLUMN ... OPTIONS (DROP format).")));
 	state->codec.format = pstrdup(options->format);
@@ -434,5 +467,6 @@ htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, 
 bool
 htable_same_format(const HtableCodec *a, const HtableCodec *b)
 {
-	return a->format == NULL || b->format == NULL ? a->format == b->format : strcmp(a->format, b->format) == 0 && a->typmod == b->typmod;
+	return a->format == NULL || b->format == NULL ? a->format == b->format :
+		strcmp(a->format, b->format) == 0 && a->typmod == b->typmod;
 }

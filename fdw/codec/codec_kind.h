@@ -1,6 +1,6 @@
 /*
  * codec_kind.h
- *		What the codec_*.c files share.
+ *		Declarations private to the codec_*.c files.
  *
  * A codec is chosen by encoding and base type; a domain wraps the codec of its
  * base type with its constraints.
@@ -14,7 +14,7 @@ typedef bool (*HtableDecode) (HtableCodec *codec, const char *data, Size len,
 							  Datum *value, HtableBadValue *bad);
 typedef void (*HtableEncode) (HtableCodec *codec, Datum value, StringInfo out);
 
-/* What an encoding does with a type. */
+/* The functions and properties with which one encoding stores one type. */
 typedef struct HtableCodecKind
 {
 	Oid			typid;
@@ -23,27 +23,27 @@ typedef struct HtableCodecKind
 	bool		canonical;
 	HtableKeyOrder key_order;
 	int			width;
-	HtableEncode encode_bound;	/* NULL: encode itself */
+	HtableEncode encode_bound;	/* encodes a range bound; NULL to use `encode` */
 } HtableCodecKind;
 
-/* A codec with what only its own functions need. */
+/* A codec with the private fields that only the codec_*.c files use. */
 typedef struct HtableCodecState
 {
-	HtableCodec codec;			/* first: the part that others see */
-	Oid			base_type;		/* the type itself, or what a domain is over */
+	HtableCodec codec;			/* the public part; must be the first field */
+	Oid			base_type;		/* the column's type, or the base type of a domain */
 	int32		base_typmod;
-	Oid			io_type;		/* The text form is that of this type, which is mostly base_type. */
-	HtableDecode decode_ascending;	/* descending order: of the bytes turned around */
+	Oid			io_type;		/* the type whose I/O functions give the text form; usually base_type */
+	HtableDecode decode_ascending;	/* a descending codec wraps these three ascending functions */
 	HtableEncode encode_ascending;
 	HtableEncode bound_ascending;
-	HtableEncode encode_unchecked;	/* option "null": may give its bytes */
-	HtableDecode decode_base;	/* domains: of the base type */
+	HtableEncode encode_unchecked;	/* with option "null": the encoder that may produce the NULL bytes */
+	HtableDecode decode_base;	/* for a domain: the decoder of the base type */
 	bool		in_key;			/* the column is a part of the row key */
-	HtableCodec *element;		/* arrays: of what they hold; see codec_json.c */
+	HtableCodec *element;		/* for an array: the codec of its elements; see codec_json.c */
 	void	   *domain_checks;	/* domain_check's cache */
 	MemoryContext context;		/* lives as long as the codec */
-	bool		reads_settings; /* its text form follows DateStyle and the like */
-	bool		reads_clock;	/* its text form takes words like 'now' */
+	bool		reads_settings; /* the type's text form depends on settings such as DateStyle */
+	bool		reads_clock;	/* the type's input function accepts words such as 'now' */
 } HtableCodecState;
 
 /*
@@ -72,12 +72,12 @@ typedef struct HtableCodecState
 		appendBinaryStringInfo(out, (char *) buf, sizeof(buf)); \
 	}
 
-/* The kind for a base type; NULL: the encoding does not define the type. */
+/* These return an encoding's codec kind for a base type, or NULL if the encoding does not support the type. */
 extern const HtableCodecKind *htable_text_kind(Oid typid);
 extern const HtableCodecKind *htable_binary_kind(Oid typid);
 extern const HtableCodecKind *htable_ordered_kind(Oid typid);
 
-/* Likewise, by the base type and the options; sets the codec's own fields.  Errors: HV004, 22023. */
+/* These return Phoenix's codec kind for the base type and options, and set fields of `state`.  Errors: HV004, 22023. */
 extern const HtableCodecKind *htable_phoenix_kind(HtableCodecState *state,
 												  const HtableColumnOptions *options,
 												  const char *column_name);
@@ -85,37 +85,41 @@ extern const HtableCodecKind *htable_phoenix_array_kind(HtableCodecState *state,
 														const HtableColumnOptions *options,
 														const char *column_name);
 
-/* smallint of one byte, with the option "length": encodings "binary" and "hive_binary". */
+/* Codec kind for a smallint stored in one byte (option "length"), in encodings "binary" and "hive_binary". */
 extern const HtableCodecKind htable_byte_kind;
 
 extern const HtableCodecKind *htable_hive_binary_kind(Oid typid);
 
-/* By the base type; they set state->element. */
+/* These return the codec kind for state->base_type in encoding "hive" or "json", and set state->element for arrays. */
 extern const HtableCodecKind *htable_hive_kind(HtableCodecState *state, const char *column_name);
 extern const HtableCodecKind *htable_json_kind(HtableCodecState *state, const char *column_name);
 
-/* This is for the options "unsigned" and "order" 'desc' of encoding "binary".  Errors: HV004, 22023. */
+/* Returns the codec kind for encoding "binary" with the option "unsigned" or "order" 'desc'.  Errors: HV004, 22023. */
 extern const HtableCodecKind *htable_binary_offset_kind(HtableCodecState *state, const HtableColumnOptions *options,
 														const char *column_name);
 
-/* The second has the types that the first leaves to it.  They set the codec's own fields. */
+/*
+ * These return the codec kind for encoding "postgres", and set fields of `state`.  htable_postgres_kind calls
+ * htable_postgres_text_kind for strings and the types that are stored as text.
+ */
 extern const HtableCodecKind *htable_postgres_kind(HtableCodecState *state);
 extern const HtableCodecKind *htable_postgres_text_kind(HtableCodecState *state);
 
 /* ---- codec_format.c and codec_canonical.c ---- */
 
-/* Returns the kind for the option "format", and sets the codec's own fields.  Errors: 22023. */
-extern const HtableCodecKind *htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name);
+/* Returns the codec kind for the option "format", and sets fields of `state`.  Errors: 22023. */
+extern const HtableCodecKind *htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options,
+												 const char *column_name);
 
-/* Makes the encoding's kind canonical.  Returns why it cannot, or NULL. */
+/* Changes *kind to accept only one spelling of each value.  Returns NULL, or the reason why that is not possible. */
 extern const char *htable_canonical_kind(HtableCodecState *state, HtableCodecKind *kind);
 
-/* Reports bytes in another spelling (22P02, 22007). */
+/* Reports bytes that are not spelled as the codec's format requires (22P02, 22007). */
 extern bool htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
 
 /* ---- codec.c ---- */
 
-/* Raises 22P05 if the value has a character that would come back from UTF-8 as another. */
+/* Raises 22P05 if a character of the value would not survive the conversion to UTF-8 and back. */
 extern void htable_check_characters(HtableCodec *codec, Datum value);
 
 /* ---- codec_offset.c ---- */
@@ -123,52 +127,52 @@ extern void htable_check_characters(HtableCodec *codec, Datum value);
 extern void htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out);
 extern bool htable_offset_get(const HtableCodec *codec, const char *data, Size len, int64 *number, HtableBadValue *bad);
 
-/* These are for smallint, integer, and the types whose Datum is an int64. */
+/* These convert smallint, integer, and the types whose Datum is an int64, from and to offset binary. */
 extern bool htable_decode_offset(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad);
 extern void htable_encode_offset(HtableCodec *codec, Datum value, StringInfo out);
 
 /* ---- codec_postgres.c and codec_postgres_text.c ---- */
 
-/* The encoding lacks only the internal types whose input function accepts nothing. */
+/* Does encoding "postgres" support the type?  It lacks only internal types whose input function accepts nothing. */
 extern bool htable_postgres_has_type(Oid typid);
 
-/* Reports bytes that the encoding does not write (22P03). */
+/* Reports bytes that encoding "postgres" would never write (22P03). */
 extern bool htable_postgres_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
 
-/* Raises 22023 for a value that a row key cannot tell from an equal one. */
-extern void htable_postgres_refuse_twin(const char *shown, const char *hint) pg_attribute_noreturn();
+/* Raises 22023 for a value, such as -0, that a row key would store as an equal but different value. */
+extern void htable_postgres_refuse_key_value(const char *shown, const char *hint) pg_attribute_noreturn();
 
 /* ---- codec_io.c, for the decoders ---- */
 
 /* Would the column's numeric(p,s) keep all digits of a finite number that has no trailing zeros after the point? */
 extern bool htable_numeric_fits_scale(const HtableCodecState *state, const char *text);
 
-/* Returns the microseconds of one step of a time's or timestamp's precision, or 0 if it has all digits. */
+/* Returns the resolution of a time or timestamp column in microseconds, or 0 if it keeps all digits. */
 extern int64 htable_precision_step(const HtableCodec *codec);
 
-/* Wrong length: 22P03. */
+/* Reports a value that has `len` bytes instead of `expected` (22P03). */
 extern bool htable_bad_length(HtableBadValue *bad, Size len, int expected);
 
-/* A C string through the type's input function, under fixed settings. */
+/* Converts a C string with the type's input function, under fixed settings. */
 extern bool htable_input(HtableCodecState *state, char *string, Datum *value,
 						 HtableBadValue *bad);
 
-/* A value through the type's output function, under fixed settings. */
+/* Converts a value with the type's output function, under fixed settings. */
 extern char *htable_output(HtableCodecState *state, Datum value);
 
 /*
- * Timestamps as milliseconds since 1970.  Reading: 22008 beyond PostgreSQL's
- * range.  Writing raises rather than rounds: a key that is a little off is
- * another key.
+ * These convert timestamps from and to milliseconds since 1970.  Reading reports 22008 beyond
+ * PostgreSQL's range.  Writing raises an error rather than rounding, since a rounded value would be
+ * a different row key.
  */
 extern bool htable_timestamp_from_ms(HtableCodec *codec, int64 ms, Datum *value,
 									 HtableBadValue *bad);
 extern int64 htable_timestamp_to_ms(HtableCodec *codec, Datum value);
 
-/* Raises 22008 for a timestamp that PostgreSQL has rounded, by a precision, beyond its own range. */
+/* Raises 22008 for a timestamp that PostgreSQL has rounded to a precision, and thereby beyond its valid range. */
 extern void htable_timestamp_check(Timestamp finite);
 
-/* The base type's decoder, then the domain's constraints (23514, 23502). */
+/* Decodes with the base type's decoder, then checks the domain's constraints (23514, 23502). */
 extern bool htable_decode_domain(HtableCodec *codec, const char *data, Size len,
 								 Datum *value, HtableBadValue *bad);
 
@@ -185,12 +189,12 @@ extern bool htable_decode_bytea(HtableCodec *codec, const char *data, Size len,
 extern void htable_encode_text(HtableCodec *codec, Datum value, StringInfo out);
 extern void htable_encode_bytea(HtableCodec *codec, Datum value, StringInfo out);
 
-/* Shared by encodings: a boolean as one byte, or as "true" and "false"; char(n) without its trailing spaces. */
+/* Used by several encodings: a boolean as one byte, or as "true" and "false"; char(n) without trailing spaces. */
 extern bool htable_decode_bool_byte(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad);
 extern void htable_encode_bool_word(HtableCodec *codec, Datum value, StringInfo out);
 extern void htable_bound_bpchar(HtableCodec *codec, Datum value, StringInfo out);
 
-/* Types without a decoder of their own: the form of their input and output functions. */
+/* These convert types that have no dedicated decoder, through their input and output functions. */
 extern bool htable_decode_other(HtableCodec *codec, const char *data, Size len,
 								Datum *value, HtableBadValue *bad);
 extern void htable_encode_other(HtableCodec *codec, Datum value, StringInfo out);
@@ -199,17 +203,17 @@ extern void htable_encode_other(HtableCodec *codec, Datum value, StringInfo out)
 
 extern Datum htable_array_make(const HtableCodec *element, Datum *values, bool *nulls, int n);
 
-/* Elements of a value of the codec, and their number.  0A000: more than one dimension. */
+/* Deconstructs an array value, and returns the number of its elements.  Errors: 0A000 for several dimensions. */
 extern int	htable_array_take(const HtableCodec *codec, Datum value, Datum **values, bool **nulls);
 
 /* ---- codec_hive.c, for codec_json.c too ---- */
 
-/* bytea as base64 without line breaks: 22P02. */
+/* These convert bytea from and to base64 without line breaks.  Errors: 22P02. */
 extern bool htable_decode_base64(const char *data, Size len, Datum *value, HtableBadValue *bad);
 extern void htable_encode_base64(HtableCodec *codec, Datum value, StringInfo out);
 
 /*
- * A date or timestamp as "2024-02-29 12:34:56.789", UTC without a zone.
+ * Formats a date or timestamp as "2024-02-29 12:34:56.789", in UTC and without a time zone.
  * Raises 22008 outside the years 1 to 9999.
  */
 extern char *htable_output_moment(HtableCodec *codec, Datum value);

@@ -5,8 +5,8 @@
  * Such bytes sort as the numbers do.  The least number is 0 for an unsigned integer.  For a signed
  * one the bytes are those of two's complement with the first bit inverted.
  *
- * Encoding "binary" has both.  Descending order complements all bytes (codec.c), and the complement
- * of a signed integer of 8 bytes is what Java writes for Long.MAX_VALUE minus it, also where that overflows.
+ * Encoding "binary" supports both signed and unsigned integers.  Descending order complements all bytes (codec.c).  For
+ * a signed integer x of 8 bytes, that gives the bytes of Java's Long.MAX_VALUE - x, even where that overflows.
  */
 #include "codec_kind.h"
 
@@ -66,7 +66,8 @@ htable_decode_offset(HtableCodec *codec, const char *data, Size len, Datum *valu
 
 	if (unlikely(!htable_offset_get(codec, data, len, &number, bad)))
 		return false;
-	*value = type == INT2OID ? Int16GetDatum((int16) number) : type == INT4OID ? Int32GetDatum((int32) number) : Int64GetDatum(number);
+	*value = type == INT2OID ? Int16GetDatum((int16) number) :
+		type == INT4OID ? Int32GetDatum((int32) number) : Int64GetDatum(number);
 	return true;
 }
 
@@ -74,7 +75,8 @@ void
 htable_encode_offset(HtableCodec *codec, Datum value, StringInfo out)
 {
 	Oid			type = ((HtableCodecState *) codec)->base_type;
-	int64		number = type == INT2OID ? DatumGetInt16(value) : type == INT4OID ? DatumGetInt32(value) : DatumGetInt64(value);
+	int64		number = type == INT2OID ? DatumGetInt16(value) :
+		type == INT4OID ? DatumGetInt32(value) : DatumGetInt64(value);
 	int64		least;
 	int64		greatest;
 
@@ -105,7 +107,7 @@ encode_milliseconds(HtableCodec *codec, Datum value, StringInfo out)
 	htable_offset_append(codec, htable_timestamp_to_ms(codec, value), out);
 }
 
-/* The type must hold every number of the width, so that all bytes decode. */
+/* Returns an unsigned column's width in bytes.  Every number of that width must fit the type, so all bytes decode. */
 static int
 unsigned_width(Oid type, const HtableColumnOptions *options, const char *column_name)
 {
@@ -128,7 +130,9 @@ htable_binary_offset_kind(HtableCodecState *state, const HtableColumnOptions *op
 	HtableCodecKind *kind = palloc(sizeof(HtableCodecKind));
 	Oid			type = state->base_type;
 
-	*kind = (HtableCodecKind) {type, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, sizeof(int64)};
+	*kind = (HtableCodecKind) {
+		type, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, sizeof(int64)
+	};
 	state->codec.is_offset = true;
 	state->codec.is_unsigned = options->is_unsigned;
 	if (options->is_unsigned)
@@ -141,7 +145,8 @@ htable_binary_offset_kind(HtableCodecState *state, const HtableColumnOptions *op
 	else if (type != INT8OID)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("column \"%s\" of type %s cannot have \"order\" \"desc\" in encoding \"binary\"", column_name, format_type_be(type)),
+				 errmsg("column \"%s\" of type %s cannot have \"order\" \"desc\" in encoding \"binary\"",
+						column_name, format_type_be(type)),
 				 errdetail("This order is defined for bigint, timestamps and unsigned integers.")));
 	return kind;
 }

@@ -1,12 +1,12 @@
 /*
  * codec_postgres.c
- *		Encoding "postgres": every value of every type, in bytes that sort as the common types do.
+ *		Encoding "postgres": stores every value of every type; for the common types, the bytes sort as the values do.
  *
  * This file has the types of a fixed width, and numeric.  codec_postgres_text.c has the others.
  *
- * No value is rounded or normalized, except that all NaNs are one.  Where equal values differ, as 0
- * and -0 or 1.5 and 1.50 do, a cell keeps the difference.  A row key must be unique, so it takes only
- * the plain one of these values and refuses the others.  Decoders refuse all bytes that no encoder writes.
+ * No value is rounded or normalized, except that all NaNs are stored alike.  Where equal values differ, as 0
+ * and -0 or 1.5 and 1.50 do, a cell keeps the difference.  A row key must be unique, so it accepts only
+ * the simplest of such values (0, 1.5).  Decoders refuse all bytes that no encoder writes.
  */
 #include "codec_kind.h"
 
@@ -17,11 +17,13 @@
 #include "utils/date.h"
 #include "utils/timestamp.h"
 
-/* An interval is its length in days and microseconds, by which it sorts, and then its months and days. */
+/* Bytes of a stored interval's sortable prefix: its total length, as days and microseconds. */
 #define INTERVAL_LENGTH_WIDTH	16
+
+/* Bytes of a stored interval: the sortable prefix, followed by the fields month and day. */
 #define INTERVAL_WIDTH			24
 
-/* A numeric in a cell ends with the number of its digits after the point. */
+/* Bytes at the end of a numeric in a cell that store its display scale (digits after the point). */
 #define SCALE_WIDTH				2
 
 bool
@@ -34,7 +36,7 @@ htable_postgres_malformed(HtableCodec *codec, const char *data, Size len, Htable
 }
 
 void
-htable_postgres_refuse_twin(const char *shown, const char *hint)
+htable_postgres_refuse_key_value(const char *shown, const char *hint)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
@@ -134,7 +136,7 @@ encode_float(HtableCodec *codec, Datum value, StringInfo out)
 	uint8_t		bytes[sizeof(double)];
 
 	if (in_key(codec) && is_negative_zero(number))
-		htable_postgres_refuse_twin("-0", "Write zero without a sign. Adding 0 to the value removes it.");
+		htable_postgres_refuse_key_value("-0", "Write zero without a sign. Adding 0 to the value removes it.");
 	htable_postgres_put_float(codec, number, bytes);
 	appendBinaryStringInfo(out, (char *) bytes, codec->width);
 }
@@ -155,7 +157,7 @@ is_finite(const char *text)
 	return isdigit((unsigned char) text[text[0] == '-' ? 1 : 0]);
 }
 
-/* Returns the text with zeros up to the scale, or NULL if the number cannot have this scale. */
+/* Pads a number's text with trailing zeros up to the scale.  Returns NULL if the number cannot have this scale. */
 static char *
 with_scale(char *text, int scale)
 {
@@ -172,17 +174,19 @@ static bool
 decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
-	Size		behind = state->in_key ? 0 : SCALE_WIDTH;
+	Size		scale_bytes = state->in_key ? 0 : SCALE_WIDTH;
 	char	   *text = NULL;
 	rc_status	status = RC_INVALID;
 
-	if (len > behind)
-		status = rc_ordered_numeric_to_text(&htable_codec_host, (rc_bytes) {(const uint8_t *) data, len - behind}, &text);
+	if (len > scale_bytes)
+		status = rc_ordered_numeric_to_text(&htable_codec_host,
+											(rc_bytes) {(const uint8_t *) data, len - scale_bytes}, &text);
 	htable_codec_check_memory(status);
 	if (status != RC_OK)
 		return htable_postgres_malformed(codec, data, len, bad);
 	if (is_finite(text) && !htable_numeric_fits_scale(state, text))
-		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE, "value %s has more digits than the column's type", text);
+		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
+								"value %s has more digits than the column's type", text);
 	if (!state->in_key)
 		text = with_scale(text, (uint8_t) data[len - 2] << BITS_PER_BYTE | (uint8_t) data[len - 1]);
 	return text != NULL ? htable_input(state, text, value, bad) : htable_postgres_malformed(codec, data, len, bad);
@@ -215,7 +219,8 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 	int			scale = scale_of(text);
 
 	if (state->in_key && state->base_typmod < 0 && scale > 0 && text[strlen(text) - 1] == '0')
-		htable_postgres_refuse_twin(text, "Declare the column with a scale, or remove the trailing zeros with trim_scale().");
+		htable_postgres_refuse_key_value(text, "Declare the column with a scale, "
+										 "or remove the trailing zeros with trim_scale().");
 	append_digits(text, out);
 	if (!state->in_key)
 	{
@@ -225,18 +230,19 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 	pfree(text);
 }
 
-/* ---- dates and times: the integers that PostgreSQL holds, in offset binary ---- */
+/* ---- dates and times: PostgreSQL's internal integers, in offset binary ---- */
 
 static bool
-bad_moment(HtableCodec *codec, int64 number, HtableBadValue *bad)
+bad_datetime(HtableCodec *codec, int64 number, HtableBadValue *bad)
 {
 	const HtableCodecState *state = (HtableCodecState *) codec;
 
-	return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE, "stored number " INT64_FORMAT " is no value of type %s",
+	return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
+							"stored number " INT64_FORMAT " is no value of type %s",
 							number, format_type_with_typemod(state->base_type, state->base_typmod));
 }
 
-/* Rounding would move a value past the bounds that pushdown compares its bytes with. */
+/* Does the time fit the column's precision?  Rounding it on reading could move it across a pushed-down bound. */
 static bool
 fits_precision(const HtableCodec *codec, int64 microseconds)
 {
@@ -253,7 +259,7 @@ decode_date(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	if (unlikely(!htable_offset_get(codec, data, len, &days, bad)))
 		return false;
 	*value = DateADTGetDatum((DateADT) days);
-	return IS_VALID_DATE(days) || DATE_NOT_FINITE(days) || bad_moment(codec, days, bad);
+	return IS_VALID_DATE(days) || DATE_NOT_FINITE(days) || bad_datetime(codec, days, bad);
 }
 
 static void
@@ -270,7 +276,7 @@ decode_time(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	if (unlikely(!htable_offset_get(codec, data, len, &time, bad)))
 		return false;
 	*value = TimeADTGetDatum(time);
-	return (time >= 0 && time <= USECS_PER_DAY && fits_precision(codec, time)) || bad_moment(codec, time, bad);
+	return (time >= 0 && time <= USECS_PER_DAY && fits_precision(codec, time)) || bad_datetime(codec, time, bad);
 }
 
 static bool
@@ -282,7 +288,7 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 		return false;
 	*value = TimestampGetDatum(timestamp);
 	return (IS_VALID_TIMESTAMP(timestamp) && fits_precision(codec, timestamp)) || TIMESTAMP_NOT_FINITE(timestamp) ||
-		bad_moment(codec, timestamp, bad);
+		bad_datetime(codec, timestamp, bad);
 }
 
 static void
@@ -295,7 +301,7 @@ encode_timestamp(HtableCodec *codec, Datum value, StringInfo out)
 
 /* ---- interval ---- */
 
-/* PostgreSQL compares intervals as if a month had 30 days, and a day 24 hours. */
+/* Returns an interval's months and days as days.  PostgreSQL compares intervals with 30-day months and 24-hour days. */
 static int64
 days_of_fields(const Interval *interval)
 {
@@ -320,7 +326,7 @@ decode_interval(HtableCodec *codec, const char *data, Size len, Datum *value, Ht
 	const uint8_t *in = (const uint8_t *) data;
 	int32		typmod = ((HtableCodecState *) codec)->base_typmod;
 	Interval   *interval = palloc(sizeof(Interval));
-	uint8_t		again[INTERVAL_WIDTH];
+	uint8_t		reencoded[INTERVAL_WIDTH];
 	int64_t		days;
 	int64_t		rest;
 
@@ -331,14 +337,17 @@ decode_interval(HtableCodec *codec, const char *data, Size len, Datum *value, Ht
 	rc_binary_get_int32((rc_bytes) {in + 16, 4}, &interval->month);
 	rc_binary_get_int32((rc_bytes) {in + 20, 4}, &interval->day);
 
-	/* The arithmetic wraps around.  Bytes for which that changes the result are not written again. */
-	interval->time = (int64) (((uint64) (days ^ PG_INT64_MIN) - (uint64) days_of_fields(interval)) * USECS_PER_DAY + (uint64) rest);
-	put_interval(interval, again);
-	if (memcmp(again, in, len) != 0)
+	/* This arithmetic may wrap around; re-encoding the result detects the bytes for which that matters. */
+	interval->time = (int64) (((uint64) (days ^ PG_INT64_MIN) - (uint64) days_of_fields(interval)) * USECS_PER_DAY +
+							  (uint64) rest);
+	put_interval(interval, reencoded);
+	if (memcmp(reencoded, in, len) != 0)
 		return htable_postgres_malformed(codec, data, len, bad);
 	*value = IntervalPGetDatum(interval);
-	if (typmod >= 0 && memcmp(DatumGetIntervalP(DirectFunctionCall2(interval_scale, *value, Int32GetDatum(typmod))), interval, sizeof(Interval)) != 0)
-		return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE, "the interval has more fields or digits than the column's type");
+	if (typmod >= 0 && memcmp(DatumGetIntervalP(DirectFunctionCall2(interval_scale, *value, Int32GetDatum(typmod))),
+							  interval, sizeof(Interval)) != 0)
+		return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
+								"the interval has more fields or digits than the column's type");
 	return true;
 }
 
@@ -360,7 +369,7 @@ bound_interval(HtableCodec *codec, Datum value, StringInfo out)
 
 /* ---- the kinds ---- */
 
-/* These are what differs in a row key. */
+/* The codec kinds of types that are stored differently in a row key than in a cell. */
 static const HtableCodecKind key_kinds[] = {
 	{FLOAT4OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 4},
 	{FLOAT8OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 8},

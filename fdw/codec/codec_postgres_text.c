@@ -2,7 +2,7 @@
  * codec_postgres_text.c
  *		Encoding "postgres": strings, and the types that are stored in their text form.
  *
- * In a row key none of these values has a zero byte, so a zero byte ends it and keeps its order
+ * In a row key no encoded value contains a zero byte, so a zero byte can terminate it without changing its order
  * (table/keypart.c).  Only bytea needs escapes for that.
  *
  * Object identifier types are stored by name, as pg_dump writes them, since a restored database has
@@ -16,7 +16,7 @@
 #include "utils/lsyscache.h"
 
 /* In a row key the bytes 00 and 01 of a bytea are written as 01 01 and 01 02. */
-#define ESCAPE		0x01
+#define BYTEA_ESCAPE_BYTE	0x01
 
 /* ---- strings ---- */
 
@@ -45,7 +45,8 @@ encode_bpchar(HtableCodec *codec, Datum value, StringInfo out)
 	int			len = VARSIZE_ANY_EXHDR(string);
 
 	if (((HtableCodecState *) codec)->base_typmod < 0 && len > 0 && VARDATA_ANY(string)[len - 1] == ' ')
-		htable_postgres_refuse_twin(text_to_cstring(string), "Declare the column with a length, or remove the trailing spaces.");
+		htable_postgres_refuse_key_value(text_to_cstring(string),
+										 "Declare the column with a length, or remove the trailing spaces.");
 	htable_check_characters(codec, value);
 	htable_bound_bpchar(codec, value, out);
 }
@@ -66,9 +67,9 @@ encode_escaped(HtableCodec *codec, Datum value, StringInfo out)
 
 	for (Size i = 0; i < VARSIZE_ANY_EXHDR(bytes); i++)
 	{
-		if (in[i] <= ESCAPE)
-			appendStringInfoChar(out, ESCAPE);
-		appendStringInfoCharMacro(out, (char) (in[i] <= ESCAPE ? in[i] + 1 : in[i]));
+		if (in[i] <= BYTEA_ESCAPE_BYTE)
+			appendStringInfoChar(out, BYTEA_ESCAPE_BYTE);
+		appendStringInfoCharMacro(out, (char) (in[i] <= BYTEA_ESCAPE_BYTE ? in[i] + 1 : in[i]));
 	}
 }
 
@@ -80,7 +81,7 @@ decode_escaped(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 
 	for (Size i = 0; i < len; i++)
 	{
-		if (data[i] != ESCAPE)
+		if (data[i] != BYTEA_ESCAPE_BYTE)
 			VARDATA(result)[n++] = data[i];
 		else if (++i < len && (data[i] == 1 || data[i] == 2))
 			VARDATA(result)[n++] = (char) (data[i] - 1);
@@ -95,15 +96,15 @@ decode_escaped(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 /* ---- text forms ---- */
 
 static void
-encode_form(HtableCodec *codec, Datum value, StringInfo out)
+encode_text_form(HtableCodec *codec, Datum value, StringInfo out)
 {
 	htable_check_characters(codec, value);
 	htable_encode_other(codec, value, out);
 }
 
-/* Equality is pushed down, so another spelling of the value must not be read as it. */
+/* Decodes a text form, and accepts only the output function's spelling, since equality on the bytes is pushed down. */
 static bool
-decode_only_form(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+decode_unique_text_form(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	char	   *form;
 
@@ -113,9 +114,9 @@ decode_only_form(HtableCodec *codec, const char *data, Size len, Datum *value, H
 	return (strlen(form) == len && memcmp(form, data, len) == 0) || htable_postgres_malformed(codec, data, len, bad);
 }
 
-/* Returns the nesting level that AtEOXact_GUC ends.  An error ends it with the transaction. */
+/* Overrides the settings that affect text forms.  Returns the nest level for AtEOXact_GUC; an abort also ends it. */
 static int
-fix_settings(void)
+push_fixed_settings(void)
 {
 	static const char *const settings[][2] = {
 		{"search_path", "pg_catalog, pg_temp"}, {"lc_monetary", "C"}, {"quote_all_identifiers", "off"}
@@ -128,21 +129,21 @@ fix_settings(void)
 }
 
 static bool
-decode_fragile(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+decode_with_fixed_settings(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
-	int			level = fix_settings();
+	int			level = push_fixed_settings();
 	bool		good = htable_decode_other(codec, data, len, value, bad);
 
 	AtEOXact_GUC(true, level);
 	return good;
 }
 
-/* The form is read back at once: the name of an overloaded function, for one, does not tell which is meant. */
+/* Encodes under fixed settings, and verifies by reading the text back: an overloaded function's name is ambiguous. */
 static void
-encode_fragile(HtableCodec *codec, Datum value, StringInfo out)
+encode_with_fixed_settings(HtableCodec *codec, Datum value, StringInfo out)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
-	int			level = fix_settings();
+	int			level = push_fixed_settings();
 	char	   *form = htable_output(state, value);
 	Datum		again;
 
@@ -152,14 +153,15 @@ encode_fragile(HtableCodec *codec, Datum value, StringInfo out)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a value of type %s would not be read back as it is", format_type_be(state->base_type)),
 				 errdetail("PostgreSQL reads its text form as another value.")));
-	encode_form(codec, value, out);
+	encode_text_form(codec, value, out);
 	AtEOXact_GUC(true, level);
 }
 
 /* ---- the kinds ---- */
 
+/* Is it xml, or a type whose text form depends on settings or the catalogs? */
 static bool
-is_fragile_type(Oid typid)
+needs_fixed_settings(Oid typid)
 {
 	return typid == XMLOID || htable_is_session_type(typid);
 }
@@ -167,7 +169,8 @@ is_fragile_type(Oid typid)
 static bool
 is_unreadable_type(Oid typid)
 {
-	return typid == PG_NODE_TREEOID || typid == PG_NDISTINCTOID || typid == PG_DEPENDENCIESOID || typid == PG_MCV_LISTOID ||
+	return typid == PG_NODE_TREEOID || typid == PG_NDISTINCTOID || typid == PG_DEPENDENCIESOID ||
+		typid == PG_MCV_LISTOID ||
 		typid == GTSVECTOROID || typid == PG_BRIN_BLOOM_SUMMARYOID || typid == PG_BRIN_MINMAX_MULTI_SUMMARYOID;
 }
 
@@ -177,25 +180,39 @@ htable_postgres_has_type(Oid typid)
 	return !htable_contains_type(typid, is_unreadable_type);
 }
 
-/* Equal values of these types have one text form, in ASCII. */
+/* Do equal values of the type have a single text form, in ASCII? */
 static bool
-has_only_form(Oid typid)
+has_unique_text_form(Oid typid)
 {
 	return typid == INETOID || typid == MACADDROID || typid == MACADDR8OID || typid == BITOID || typid == VARBITOID ||
 		typid == OIDOID || typid == TIMETZOID;
 }
 
-static const HtableCodecKind text_kind = {TEXTOID, htable_decode_text, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text};
-static const HtableCodecKind varchar_kind = {VARCHAROID, htable_decode_varchar, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text};
-static const HtableCodecKind trimmed_kind = {BPCHAROID, decode_bpchar, encode_bpchar, true, HTABLE_KEY_BYTES, 0, htable_bound_bpchar};
-static const HtableCodecKind untrimmed_kind = {BPCHAROID, htable_decode_bpchar, encode_string, false, HTABLE_KEY_OPAQUE};
+static const HtableCodecKind text_kind = {
+	TEXTOID, htable_decode_text, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text
+};
+static const HtableCodecKind varchar_kind = {
+	VARCHAROID, htable_decode_varchar, encode_string, true, HTABLE_KEY_BYTES, 0, htable_encode_text
+};
+static const HtableCodecKind trimmed_kind = {
+	BPCHAROID, decode_bpchar, encode_bpchar, true, HTABLE_KEY_BYTES, 0, htable_bound_bpchar
+};
+static const HtableCodecKind untrimmed_kind = {
+	BPCHAROID, htable_decode_bpchar, encode_string, false, HTABLE_KEY_OPAQUE
+};
 static const HtableCodecKind escaped_kind = {BYTEAOID, decode_escaped, encode_escaped, true, HTABLE_KEY_BYTES};
-static const HtableCodecKind enum_kind = {InvalidOid, htable_decode_other, encode_form, true, HTABLE_KEY_BYTES, 0, htable_encode_other};
-static const HtableCodecKind only_form_kind = {InvalidOid, decode_only_form, htable_encode_other, true, HTABLE_KEY_BYTES};
-static const HtableCodecKind fragile_kind = {InvalidOid, decode_fragile, encode_fragile, false, HTABLE_KEY_OPAQUE};
-static const HtableCodecKind other_kind = {InvalidOid, htable_decode_other, encode_form, false, HTABLE_KEY_OPAQUE};
+static const HtableCodecKind enum_kind = {
+	InvalidOid, htable_decode_other, encode_text_form, true, HTABLE_KEY_BYTES, 0, htable_encode_other
+};
+static const HtableCodecKind unique_text_kind = {
+	InvalidOid, decode_unique_text_form, htable_encode_other, true, HTABLE_KEY_BYTES
+};
+static const HtableCodecKind fixed_settings_kind = {
+	InvalidOid, decode_with_fixed_settings, encode_with_fixed_settings, false, HTABLE_KEY_OPAQUE
+};
+static const HtableCodecKind other_kind = {InvalidOid, htable_decode_other, encode_text_form, false, HTABLE_KEY_OPAQUE};
 
-/* The output function of xml rewrites the declaration, so the string itself is stored. */
+/* The output function of xml rewrites the XML declaration, so the value's internal string is stored instead. */
 static const HtableCodecKind xml_kind = {InvalidOid, htable_decode_other, encode_string, false, HTABLE_KEY_OPAQUE};
 
 const HtableCodecKind *
@@ -220,18 +237,18 @@ htable_postgres_text_kind(HtableCodecState *state)
 			return &xml_kind;
 		case REGPROCOID:
 		case REGOPEROID:
-			/* The types of the arguments tell overloaded names apart. */
+			/* Store the argument types too, which distinguish overloaded names. */
 			state->io_type = type == REGPROCOID ? REGPROCEDUREOID : REGOPERATOROID;
-			return &fragile_kind;
+			return &fixed_settings_kind;
 		default:
 			break;
 	}
 	if (!htable_postgres_has_type(type))
 		return NULL;
-	if (type_is_enum(type) || has_only_form(type))
+	if (type_is_enum(type) || has_unique_text_form(type))
 	{
 		state->codec.equality_only = true;
-		return type_is_enum(type) ? &enum_kind : &only_form_kind;
+		return type_is_enum(type) ? &enum_kind : &unique_text_kind;
 	}
-	return htable_contains_type(type, is_fragile_type) ? &fragile_kind : &other_kind;
+	return htable_contains_type(type, needs_fixed_settings) ? &fixed_settings_kind : &other_kind;
 }

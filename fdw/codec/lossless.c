@@ -1,9 +1,9 @@
 /*
  * lossless.c
- *		Chooses the options of a column under which its values come back identically.
+ *		Chooses the options of a column under which its values are read back identically.
  *
- * Encoding "postgres" keeps every value, in a cell and in any part of a row key.  Only a bigint in a
- * cell gets encoding "binary", which keeps as much, and which HBase can increment and aggregate.
+ * Encoding "postgres" preserves every value, in a cell and in any part of a row key.  Only a bigint in a
+ * cell gets encoding "binary", which is also lossless, and which HBase can increment and aggregate.
  */
 #include "codec_kind.h"
 
@@ -15,7 +15,8 @@
 List *
 htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null, int key_part, int key_parts)
 {
-	HtableEncoding encoding = key_part < 0 && getBaseType(typid) == INT8OID ? HTABLE_ENCODING_BINARY : HTABLE_ENCODING_POSTGRES;
+	HtableEncoding encoding = key_part < 0 && getBaseType(typid) == INT8OID ? HTABLE_ENCODING_BINARY :
+		HTABLE_ENCODING_POSTGRES;
 
 	if (!htable_postgres_has_type(typid))
 		ereport(ERROR,
@@ -25,9 +26,12 @@ htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null, i
 	if (key_part >= 0 && !htable_type_gives_unique_keys(typid, typmod, collation, encoding))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-				 errmsg("a row key with a column of type %s would not be unique", format_type_with_typemod(typid, typmod)),
+				 errmsg("a row key with a column of type %s would not be unique",
+						format_type_with_typemod(typid, typmod)),
 				 OidIsValid(collation) && !get_collation_isdeterministic(collation)
 				 ? errdetail("Strings that are equal in its nondeterministic collation would be different row keys.")
-				 : errdetail("Equal values of this type may be written differently, and would be different row keys.")));
-	return list_make1(makeDefElem(pstrdup("encoding"), (Node *) makeString(pstrdup(htable_encoding_name(encoding))), -1));
+				 :
+				 errdetail("Equal values of this type may be written differently, and would be different row keys.")));
+	return list_make1(makeDefElem(pstrdup("encoding"),
+								  (Node *) makeString(pstrdup(htable_encoding_name(encoding))), -1));
 }

@@ -12,10 +12,10 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-static bool has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
+static bool has_unique_encoding(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
 
 static bool
-fields_have_one_form(Oid type, HtableEncoding encoding)
+fields_have_unique_encoding(Oid type, HtableEncoding encoding)
 {
 	TupleDesc	desc = lookup_rowtype_tupdesc(type, -1);
 	bool		result = true;
@@ -24,24 +24,25 @@ fields_have_one_form(Oid type, HtableEncoding encoding)
 	{
 		Form_pg_attribute field = TupleDescAttr(desc, i);
 
-		result = field->attisdropped || has_one_form(field->atttypid, field->atttypmod, field->attcollation, encoding);
+		result = field->attisdropped ||
+			has_unique_encoding(field->atttypid, field->atttypmod, field->attcollation, encoding);
 	}
 	ReleaseTupleDesc(desc);
 	return result;
 }
 
-/* A range may compare its bounds by another operator class than the default one. */
+/* Are equal bounds of a range type written as equal bytes?  False if it has a non-default operator class. */
 static bool
-bounds_have_one_form(Oid type, HtableEncoding encoding)
+bounds_have_unique_encoding(Oid type, HtableEncoding encoding)
 {
 	const TypeCacheEntry *range = lookup_type_cache(type, TYPECACHE_RANGE_INFO);
 	Oid			subtype = range->rngelemtype->type_id;
 
 	return range->rng_cmp_proc_finfo.fn_oid == lookup_type_cache(subtype, TYPECACHE_CMP_PROC)->cmp_proc &&
-		has_one_form(subtype, -1, range->rng_collation, encoding);
+		has_unique_encoding(subtype, -1, range->rng_collation, encoding);
 }
 
-/* The type's B-tree operator class says whether equal values are identical.  A type without "=" has no equal values. */
+/* Asks the type's B-tree operator class whether equal values are identical.  True for a type without "=". */
 static bool
 equal_is_identical(Oid type, Oid collation)
 {
@@ -57,21 +58,21 @@ equal_is_identical(Oid type, Oid collation)
 
 /*
  * Are equal values of the type always written as equal bytes?  With HTABLE_ENCODING_TEXT,
- * which drops nothing, this also tells whether they are identical.
+ * which normalizes nothing, the result also tells whether equal values are identical.
  */
 static bool
-has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
+has_unique_encoding(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
 {
 	check_stack_depth();
 	type = getBaseTypeAndTypmod(type, &typmod);
 	if (OidIsValid(get_element_type(type)))
-		return has_one_form(get_element_type(type), typmod, collation, encoding);
+		return has_unique_encoding(get_element_type(type), typmod, collation, encoding);
 	if (type_is_multirange(type))
-		return bounds_have_one_form(get_multirange_range(type), encoding);
+		return bounds_have_unique_encoding(get_multirange_range(type), encoding);
 	if (type_is_range(type))
-		return bounds_have_one_form(type, encoding);
+		return bounds_have_unique_encoding(type, encoding);
 	if (type_is_rowtype(type))
-		return fields_have_one_form(type, encoding);
+		return fields_have_unique_encoding(type, encoding);
 	switch (type)
 	{
 		case NUMERICOID:
@@ -91,7 +92,7 @@ has_one_form(Oid type, int32 typmod, Oid collation, HtableEncoding encoding)
 bool
 htable_equal_values_are_identical(Oid type, int32 typmod, Oid collation)
 {
-	return has_one_form(type, typmod, collation, HTABLE_ENCODING_TEXT);
+	return has_unique_encoding(type, typmod, collation, HTABLE_ENCODING_TEXT);
 }
 
 bool
@@ -102,8 +103,8 @@ htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncod
 	/* Of floating-point numbers only zero and NaN have several forms; write/float_key.c tests the values. */
 	if (base == FLOAT4OID || base == FLOAT8OID)
 		return true;
-	/* This encoding refuses keys with trailing zeros or spaces that the type does not fix. */
+	/* Encoding "postgres" refuses keys with trailing zeros or spaces, unless the typmod determines them. */
 	if (encoding == HTABLE_ENCODING_POSTGRES && (base == NUMERICOID || base == BPCHAROID))
 		return base == NUMERICOID || equal_is_identical(TEXTOID, collation);
-	return has_one_form(type, typmod, collation, encoding);
+	return has_unique_encoding(type, typmod, collation, encoding);
 }
