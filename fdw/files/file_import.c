@@ -2,7 +2,7 @@
  * file_import.c
  *		Declares a table of files for IMPORT FOREIGN SCHEMA, from the schemas of Avro or from a sample of JSON or CSV.
  *
- * The name of the remote schema becomes the table's.  A column gets a type that holds all values that were seen.
+ * The foreign table is named after the remote schema.  Each column gets a type that can represent all sampled values.
  */
 #include "partitions.h"
 
@@ -13,29 +13,31 @@
 #include "utils/formatting.h"
 #include "utils/numeric.h"
 
-/* The records of a sample come from at most so many files, unless these are short. */
+/* Number of files over which the sampled records are spread; more are read if these files are short. */
 #define SAMPLED_FILES	10
 
-/* Type of a CSV field such as 1.234, whose point may separate thousands.  It is text unless another value decides. */
-#define DOUBTFUL_NUMBER	UNKNOWNOID
+/* Pseudo-type of a CSV field such as 1.234, whose point may separate thousands; text unless another value decides. */
+#define AMBIGUOUS_NUMBER_TYPE	UNKNOWNOID
 
-typedef struct Import
+/* State of one IMPORT FOREIGN SCHEMA of files. */
+typedef struct FileImport
 {
 	const HtableFileImportOptions *options;
 	HtableFileStorage *storage;
-	HtableFileTable table;		/* It has no columns. */
+	HtableFileTable table;		/* A table without columns, through which the files are read. */
 	MemoryContext context;
-	List	   *fields;			/* These are HtableFileField, in the order in which they were first seen. */
-	int			last_found;		/* Records mostly keep that order, so a search begins behind this place. */
-} Import;
+	List	   *fields;			/* The HtableFileFields found, in the order in which they were first seen. */
+	int			last_found;		/* Index in `fields` of the last match; the next search starts after it. */
+} FileImport;
 
 /* ---- types ---- */
 
-/* Each of these types holds the values of those before it. */
+/* Ranks the exact numeric types so that a higher rank can represent all values of a lower one; 0 for other types. */
 static int
 rank_of_number(Oid typid)
 {
-	return typid == INT4OID ? 1 : typid == INT8OID ? 2 : typid == DOUBTFUL_NUMBER ? 3 : typid == NUMERICOID ? 4 : 0;
+	return typid == INT4OID ? 1 : typid == INT8OID ? 2 : typid == AMBIGUOUS_NUMBER_TYPE ? 3 :
+		typid == NUMERICOID ? 4 : 0;
 }
 
 static bool
@@ -58,8 +60,9 @@ common_type(Oid a, Oid b)
 	return a == JSONBOID || b == JSONBOID || a == BYTEAOID || b == BYTEAOID ? JSONBOID : TEXTOID;
 }
 
+/* Adds a field, or widens the type of the known field of that name.  Records mostly have their fields in one order. */
 static void
-add_field(Import *import, HtableFileField found)
+add_field(FileImport *import, HtableFileField found)
 {
 	MemoryContext caller;
 	HtableFileField *field;
@@ -71,7 +74,9 @@ add_field(Import *import, HtableFileField found)
 		if (!rc_bytes_equal(field->name, found.name))
 			continue;
 		if (OidIsValid(found.typid))
-			field->typmod = !OidIsValid(field->typid) || (field->typid == found.typid && field->typmod == found.typmod) ? found.typmod : -1;
+			field->typmod = !OidIsValid(field->typid) ||
+				(field->typid == found.typid && field->typmod == found.typmod) ?
+				found.typmod : -1;
 		field->typid = common_type(field->typid, found.typid);
 		return;
 	}
@@ -86,7 +91,7 @@ add_field(Import *import, HtableFileField found)
 }
 
 static void
-add_fields(Import *import, List *fields)
+add_fields(FileImport *import, List *fields)
 {
 	ListCell   *lc;
 
@@ -96,9 +101,9 @@ add_fields(Import *import, List *fields)
 
 /* ---- JSON ---- */
 
-/* In the form, 9 stands for a digit. */
+/* Does the text begin with the pattern `form`, in which 9 stands for any digit? */
 static bool
-begins_in_form(rc_bytes text, const char *form)
+starts_with_pattern(rc_bytes text, const char *form)
 {
 	for (Size i = 0; form[i] != '\0'; i++)
 	{
@@ -108,29 +113,30 @@ begins_in_form(rc_bytes text, const char *form)
 	return true;
 }
 
-/* Only the forms of ISO 8601 are taken for times, and only if they are valid. */
+/* Returns a date or timestamp type if the string is a valid value in ISO 8601 form; otherwise text. */
 static Oid
-type_of_string(Import *import, rc_bytes text)
+type_of_string(FileImport *import, rc_bytes text)
 {
 	Oid			typid = TIMESTAMPOID;
 	NullableDatum ignored;
 	HtableBadValue bad;
 
-	if (text.len == strlen("9999-99-99") && begins_in_form(text, "9999-99-99"))
+	if (text.len == strlen("9999-99-99") && starts_with_pattern(text, "9999-99-99"))
 		typid = DATEOID;
-	else if (!begins_in_form(text, "9999-99-99T99:99") && !begins_in_form(text, "9999-99-99 99:99"))
+	else if (!starts_with_pattern(text, "9999-99-99T99:99") && !starts_with_pattern(text, "9999-99-99 99:99"))
 		return TEXTOID;
 	for (Size i = strlen("9999-99-99T99:99"); i < text.len; i++)
 	{
 		if (strchr("0123456789:.", text.data[i]) == NULL)
 			typid = TIMESTAMPTZOID;
 	}
-	return htable_file_value(htable_file_type(typid, -1, import->table.options, ""), text, HTABLE_SPELLED_BY_ANYONE, &ignored, &bad) ? typid : TEXTOID;
+	return htable_file_value(htable_file_type(typid, -1, import->table.options, ""), text, HTABLE_SPELLED_BY_ANYONE,
+							 &ignored, &bad) ? typid : TEXTOID;
 }
 
-/* A bigint has room for 18 digits of any value. */
+/* Returns the type for a JSON value, or InvalidOid for null.  Any integer of up to 18 digits fits in a bigint. */
 static Oid
-type_of_json(Import *import, rc_bytes json)
+type_of_json(FileImport *import, rc_bytes json)
 {
 	switch (json.data[0])
 	{
@@ -150,7 +156,7 @@ type_of_json(Import *import, rc_bytes json)
 }
 
 static void
-add_members(Import *import, rc_bytes object)
+add_json_members(FileImport *import, rc_bytes object)
 {
 	HtableJsonParts members;
 	bool		ignored;
@@ -165,7 +171,10 @@ add_members(Import *import, rc_bytes object)
 
 #define DIGITS	"0123456789"
 
-/* A leading zero or plus marks a code, and so does "12E3".  "E+" marks a number that a spreadsheet has rounded. */
+/*
+ * Returns the numeric type for a CSV field, or text.  A leading zero or plus sign indicates a code, not a number,
+ * and so does "12E3".  "E+" indicates a number that a spreadsheet has rounded, which stays text too.
+ */
 static Oid
 type_of_number(const char *text, char separator)
 {
@@ -185,11 +194,11 @@ type_of_number(const char *text, char separator)
 		return TEXTOID;
 	if (fraction == 0)
 		return whole <= 18 ? INT8OID : NUMERICOID;
-	return fraction == 3 && whole <= 3 && at[0] != '0' ? DOUBTFUL_NUMBER : NUMERICOID;
+	return fraction == 3 && whole <= 3 && at[0] != '0' ? AMBIGUOUS_NUMBER_TYPE : NUMERICOID;
 }
 
 static Oid
-type_of_csv(Import *import, rc_bytes field)
+type_of_csv(FileImport *import, rc_bytes field)
 {
 	char	   *text;
 	Oid			typid;
@@ -201,12 +210,13 @@ type_of_csv(Import *import, rc_bytes field)
 		return BOOLOID;
 	if ((typid = type_of_number(text, import->table.options->decimal_separator[0])) != TEXTOID)
 		return typid;
-	/* A timestamp would round nanoseconds. */
-	return strchr(text, '.') != NULL && strspn(strchr(text, '.') + 1, DIGITS) > MAX_TIMESTAMP_PRECISION ? TEXTOID : type_of_string(import, field);
+	/* Keep times with more than six fractional digits as text, since a timestamp would round them. */
+	return strchr(text, '.') != NULL && strspn(strchr(text, '.') + 1, DIGITS) > MAX_TIMESTAMP_PRECISION ?
+		TEXTOID : type_of_string(import, field);
 }
 
 static bool
-is_given(const Import *import, const char *option)
+has_table_option(const FileImport *import, const char *option)
 {
 	ListCell   *lc;
 
@@ -218,35 +228,41 @@ is_given(const Import *import, const char *option)
 	return false;
 }
 
-/* No declared column can contradict wrong options here, so the first record is checked for their signs. */
+/* Checks a CSV file's first record for signs of a wrong delimiter or header option, which no column would reveal. */
 static void
-check_first_record(Import *import, const HtableFileRead *read, const rc_bytes *fields)
+check_first_record(FileImport *import, const HtableFileRead *read, const rc_bytes *fields)
 {
 	const char *path = htable_host_text(read->entry->path);
 
 	for (const char *c = ",;\t|\x01"; *c != '\0' && read->ntexts == 1 && fields[0].len > 0; c++)
 	{
-		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !is_given(import, "delimiter"))
+		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !has_table_option(import, "delimiter"))
 			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
-							  memchr(fields[0].data, '\x01', fields[0].len) != NULL ? HTABLE_HIVE_HINT : "Set the option \"delimiter\".",
-							  psprintf("file \"%s\" begins with the single field \"%s\"", path, htable_file_show(fields[0])));
+							  memchr(fields[0].data, '\x01', fields[0].len) != NULL ? HTABLE_HIVE_HINT :
+							  "Set the option \"delimiter\".",
+							  psprintf("file \"%s\" begins with the single field \"%s\"",
+									   path, htable_file_show(fields[0])));
 	}
 	for (int i = 0; i < Min(read->ntexts, MaxHeapAttributeNumber) && read->names != NULL; i++)
 	{
-		if (fields[i].len > 0 && type_of_csv(import, fields[i]) != TEXTOID && !is_given(import, "header"))
-			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'off', or header 'on' if this is a name.",
-							  psprintf("header of file \"%s\" has the value \"%s\"", path, htable_file_show(fields[i])));
+		if (fields[i].len > 0 && type_of_csv(import, fields[i]) != TEXTOID && !has_table_option(import, "header"))
+			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
+							  "Set the option header 'off', or header 'on' if this is a name.",
+							  psprintf("header of file \"%s\" has the value \"%s\"",
+									   path, htable_file_show(fields[i])));
 		for (int j = 0; j < i && fields[i].len > 0; j++)
 		{
 			if (rc_bytes_equal(fields[i], fields[j]))
-				htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN, "With the options header 'off' and skip_lines '1', fields match columns by position.",
-								  psprintf("header of file \"%s\" has the name \"%s\" twice", path, htable_file_show(fields[i])));
+				htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN,
+								  "With the options header 'off' and skip_lines '1', fields match columns by position.",
+								  psprintf("header of file \"%s\" has the name \"%s\" twice",
+										   path, htable_file_show(fields[i])));
 		}
 	}
 }
 
 static void
-add_csv_fields(Import *import, const HtableFileRead *read, bool is_first, bool has_values)
+add_csv_fields(FileImport *import, const HtableFileRead *read, bool is_first, bool has_values)
 {
 	if (is_first && (read->names != NULL || has_values))
 		check_first_record(import, read, read->names != NULL ? read->names : read->texts);
@@ -260,9 +276,9 @@ add_csv_fields(Import *import, const HtableFileRead *read, bool is_first, bool h
 
 /* ---- samples of text ---- */
 
-/* Returns how many records were read. */
+/* Samples up to `wanted` records of a JSON or CSV file.  Returns the number of records read. */
 static int
-sample_text(Import *import, HtableFileRows *rows, int wanted)
+sample_text(FileImport *import, HtableFileRows *rows, int wanted)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -278,7 +294,7 @@ sample_text(Import *import, HtableFileRows *rows, int wanted)
 		if (import->table.options->format == HTABLE_FORMAT_CSV)
 			add_csv_fields(import, read, n == 0, read->error == NULL);
 		else if (read->error == NULL && read->record.data[0] == '{')
-			add_members(import, read->record);
+			add_json_members(import, read->record);
 		MemoryContextReset(context);
 	}
 	if (n == 0 && import->table.options->format == HTABLE_FORMAT_CSV)
@@ -290,9 +306,12 @@ sample_text(Import *import, HtableFileRows *rows, int wanted)
 
 /* ---- partition directories ---- */
 
-/* Months and hours have a leading zero.  Longer numbers with one are codes, and "1.10" may be a version. */
+/*
+ * Returns the type for a partition directory's value.  Two digits with a leading zero are a month or an hour, but
+ * longer numbers with a leading zero are codes, and "1.10" may be a version; these stay text.
+ */
 static Oid
-type_of_partition(Import *import, const HtablePartition *partition)
+type_of_partition(FileImport *import, const HtablePartition *partition)
 {
 	const char *text = (const char *) partition->value.data;
 	const char *digits = text + (text[0] == '-');
@@ -304,11 +323,12 @@ type_of_partition(Import *import, const HtablePartition *partition)
 		return INT8OID;
 	if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
 		return BOOLOID;
-	return strspn(text, "0123456789-+:. TZ") == partition->value.len ? type_of_string(import, partition->value) : TEXTOID;
+	return strspn(text, "0123456789-+:. TZ") == partition->value.len ?
+		type_of_string(import, partition->value) : TEXTOID;
 }
 
 static const HtableFileField *
-field_in_any_case(List *fields, rc_bytes name)
+find_field_ignoring_case(List *fields, rc_bytes name)
 {
 	ListCell   *lc;
 
@@ -320,13 +340,13 @@ field_in_any_case(List *fields, rc_bytes name)
 	return NULL;
 }
 
-/* Appends a column for each name of directories that no field has.  Its type holds the values of all directories. */
+/* Adds a column for each partition key that is not also a field of the records, with a type for all its values. */
 static void
-add_partitions(Import *import, List *files)
+add_partitions(FileImport *import, List *files)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw path", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	List	   *of_records = import->fields;
+	List	   *record_fields = import->fields;
 	ListCell   *file;
 	ListCell   *lc;
 
@@ -337,10 +357,11 @@ add_partitions(Import *import, List *files)
 		foreach(lc, htable_partitions_of(((HtableFileEntry *) lfirst(file))->path))
 		{
 			const HtablePartition *partition = lfirst(lc);
-			const HtableFileField *known = field_in_any_case(import->fields, partition->name);
+			const HtableFileField *known = find_field_ignoring_case(import->fields, partition->name);
 
-			if (known != NULL || field_in_any_case(of_records, partition->name) == NULL)
-				add_field(import, (HtableFileField) {known != NULL ? known->name : partition->name, type_of_partition(import, partition), -1});
+			if (known != NULL || find_field_ignoring_case(record_fields, partition->name) == NULL)
+				add_field(import, (HtableFileField) {known != NULL ? known->name : partition->name,
+													 type_of_partition(import, partition), -1});
 		}
 		MemoryContextReset(context);
 	}
@@ -351,7 +372,7 @@ add_partitions(Import *import, List *files)
 		field->typid = OidIsValid(field->typid) ? field->typid : TEXTOID;
 		field->is_partition = true;
 	}
-	import->fields = of_records != NIL ? list_concat(of_records, import->fields) : NIL;
+	import->fields = record_fields != NIL ? list_concat(record_fields, import->fields) : NIL;
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 }
@@ -359,17 +380,17 @@ add_partitions(Import *import, List *files)
 /* ---- files ---- */
 
 static void
-file_context(void *arg)
+file_error_context(void *arg)
 {
 	errcontext("file \"%s\"", htable_host_text(arg));
 }
 
 static void
-sample_avro(Import *import, HtableFileRows *rows)
+sample_avro(FileImport *import, HtableFileRows *rows)
 {
 	uint64		position;
 	HtableFileRead *read = unconstify(HtableFileRead *, htable_file_rows_read(rows, &position));
-	ErrorContextCallback callback = {error_context_stack, file_context, unconstify(char *, read->entry->path)};
+	ErrorContextCallback callback = {error_context_stack, file_error_context, unconstify(char *, read->entry->path)};
 	MemoryContext caller = MemoryContextSwitchTo(read->context);
 
 	error_context_stack = &callback;
@@ -378,9 +399,9 @@ sample_avro(Import *import, HtableFileRows *rows)
 	MemoryContextSwitchTo(caller);
 }
 
-/* It takes the first and the last file in turn, since schemas change with time. */
+/* Samples the files alternately from the start and the end of the listing, since schemas change over time. */
 static void
-sample_files(Import *import)
+sample_files(FileImport *import)
 {
 	List	   *files = htable_file_list(import->storage, import->table.options->path, NULL);
 	HtableFileRows *rows = htable_file_rows(&import->table, import->storage);
@@ -403,15 +424,17 @@ sample_files(Import *import)
 }
 
 static void
-read_schema_file(Import *import)
+read_schema_file(FileImport *import)
 {
 	List	   *files = htable_file_list(import->storage, import->options->schema_file, NULL);
 	ListCell   *lc;
 
 	foreach(lc, files)
 	{
-		HtableFileRead read = {&import->table, import->storage, lfirst(lc), htable_stream_open(import->storage, lfirst(lc))};
-		ErrorContextCallback callback = {error_context_stack, file_context, unconstify(char *, read.entry->path)};
+		HtableFileRead read = {
+			&import->table, import->storage, lfirst(lc), htable_stream_open(import->storage, lfirst(lc))
+		};
+		ErrorContextCallback callback = {error_context_stack, file_error_context, unconstify(char *, read.entry->path)};
 		HtableFileOptions options = {.charset = PG_UTF8};
 		HtableFileText *text;
 
@@ -422,16 +445,18 @@ read_schema_file(Import *import)
 		error_context_stack = callback.previous;
 		htable_stream_close(read.stream);
 	}
-	add_partitions(import, htable_file_search(&(HtableFileSearch) {import->storage, &import->table,.missing_ok = true}));
+	add_partitions(import,
+				   htable_file_search(&(HtableFileSearch) {import->storage, &import->table,.missing_ok = true}));
 }
 
 /* ---- the declaration ---- */
 
-/* A name that is too long, or is there already, is cut and numbered. */
+/* Returns the column name for a field: truncated if it is too long, and numbered if it is taken. */
 static char *
-column_name(const Import *import, const char *field, List *taken)
+column_name(const FileImport *import, const char *field, List *taken)
 {
-	char	   *whole = import->options->name_case == HTABLE_CASE_LOWER ? str_tolower(field, strlen(field), DEFAULT_COLLATION_OID) : pstrdup(field);
+	char	   *whole = import->options->name_case == HTABLE_CASE_LOWER ?
+		str_tolower(field, strlen(field), DEFAULT_COLLATION_OID) : pstrdup(field);
 	char	   *name = pnstrdup(whole, pg_mbcliplen(whole, (int) strlen(whole), NAMEDATALEN - 1));
 
 	for (int i = 2; htable_column_name_is_taken(taken, name); i++)
@@ -439,7 +464,7 @@ column_name(const Import *import, const char *field, List *taken)
 	return name;
 }
 
-/* The option "column" would take a colon or a star for the syntax of HBase's columns. */
+/* Escapes a field name for the option "column", in which a colon, an asterisk and a backslash are special. */
 static char *
 escaped_name(const char *name)
 {
@@ -457,15 +482,15 @@ escaped_name(const char *name)
 }
 
 static Oid
-column_type(const Import *import, Oid found)
+column_type(const FileImport *import, Oid found)
 {
-	if (OidIsValid(found) && found != DOUBTFUL_NUMBER)
+	if (OidIsValid(found) && found != AMBIGUOUS_NUMBER_TYPE)
 		return found;
 	return import->table.options->format == HTABLE_FORMAT_CSV ? TEXTOID : JSONBOID;
 }
 
 static void
-append_columns(StringInfo sql, const Import *import)
+append_columns(StringInfo sql, const FileImport *import)
 {
 	List	   *taken = NIL;
 	ListCell   *lc;
@@ -495,7 +520,7 @@ append_columns(StringInfo sql, const Import *import)
 }
 
 static char *
-declaration(const Import *import, const ImportForeignSchemaStmt *statement)
+make_create_command(const FileImport *import, const ImportForeignSchemaStmt *statement)
 {
 	StringInfoData sql;
 	ListCell   *lc;
@@ -507,14 +532,15 @@ declaration(const Import *import, const ImportForeignSchemaStmt *statement)
 	append_columns(&sql, import);
 	appendStringInfo(&sql, ") SERVER %s OPTIONS (", quote_identifier(statement->server_name));
 	foreach(lc, import->options->of_table)
-		appendStringInfo(&sql, "%s%s %s", foreach_current_index(lc) > 0 ? ", " : "", quote_identifier(lfirst_node(DefElem, lc)->defname),
+		appendStringInfo(&sql, "%s%s %s", foreach_current_index(lc) > 0 ? ", " : "",
+						 quote_identifier(lfirst_node(DefElem, lc)->defname),
 						 quote_literal_cstr(defGetString(lfirst(lc))));
 	appendStringInfoChar(&sql, ')');
 	return sql.data;
 }
 
 static void
-find_fields(Import *import, Oid serverid)
+find_fields(FileImport *import, Oid serverid)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 
@@ -527,16 +553,17 @@ find_fields(Import *import, Oid serverid)
 	MemoryContextSwitchTo(import->context);
 	MemoryContextDelete(context);
 	if (import->fields == NIL)
-		htable_file_fault(NULL, ERRCODE_FDW_TABLE_NOT_FOUND, "Check the options \"path\" and \"schema_file\".", "the files have no fields to declare");
+		htable_file_fault(NULL, ERRCODE_FDW_TABLE_NOT_FOUND, "Check the options \"path\" and \"schema_file\".",
+						  "the files have no fields to declare");
 }
 
 List *
 htable_files_import(ImportForeignSchemaStmt *statement, Oid serverid)
 {
-	Import		import = {htable_file_import_options(statement->options)};
+	FileImport	import = {htable_file_import_options(statement->options)};
 
 	import.table.options = import.options->table;
 	if (import.table.options->format != HTABLE_FORMAT_LIST)
 		find_fields(&import, serverid);
-	return list_make1(declaration(&import, statement));
+	return list_make1(make_create_command(&import, statement));
 }

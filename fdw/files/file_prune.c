@@ -2,8 +2,8 @@
  * file_prune.c
  *		Skips partition directories whose values refute a qual.
  *
- * Only a listing shows which columns are partitions, so all quals are also tested on each row.  A field in the records
- * overrides its directory.  A column therefore prunes only if a sample of records lacks the field, and
+ * Only a directory listing shows which columns are partition keys, so all quals are also tested on each row.  A field
+ * in the records overrides the directory's value.  A column therefore prunes only if sampled records lack it, and
  * file_partitions.c raises an error if a later record contradicts its directory.
  */
 #include "partitions.h"
@@ -15,38 +15,42 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 
-/* The sample is the beginning of one file.  So many are tried, the largest first, since parts are often empty. */
+/* Number of records sampled from the beginning of a file, to see whether they have a partition key as a field. */
 #define SAMPLED_RECORDS		100
-#define SAMPLED_FILES		4
 
-typedef enum Verdict
+/* Maximum number of files tried for that sample, the largest first, since part files are often empty. */
+#define MAX_SAMPLED_FILES	4
+
+/* Result of a qual on a directory's partition values.  In this order, AND is the minimum and OR the maximum. */
+typedef enum QualResult
 {
-	FAILS,
-	UNKNOWN,
-	HOLDS
-} Verdict;
+	QUAL_FALSE,
+	QUAL_UNKNOWN,
+	QUAL_TRUE
+} QualResult;
 
-/* AND and OR are taken apart, so that an upper directory can refute them. */
-typedef struct Condition
+/* A qual, or an argument of one.  AND and OR are split up, so that the values of an upper directory can refute them. */
+typedef struct PruningCondition
 {
 	Expr	   *expr;
-	List	   *arguments;		/* The Conditions of AND or OR. */
+	List	   *arguments;		/* For AND and OR: a PruningCondition for each argument. */
 	Bitmapset  *columns;		/* Attribute numbers, offset as by pull_varattnos. */
-	Bitmapset  *parameters;		/* Those of kind PARAM_EXEC. */
-	ExprState  *state;			/* NULL until it is needed. */
+	Bitmapset  *parameters;		/* IDs of the PARAM_EXEC parameters in the expression. */
+	ExprState  *state;			/* Initialized on first use; NULL until then. */
 	ExprContext *econtext;
-	bool		was_decided;
-} Condition;
+	bool		was_decided;	/* Some directory gave values for all its columns. */
+} PruningCondition;
 
+/* A column that the quals use, and that may be a partition key. */
 typedef struct PruningColumn
 {
-	int			field;
-	int			member;			/* Its number in Condition.columns. */
-	HtableFileType *type;		/* The base type: checking a domain is left to the rows. */
-	bool		is_sampled;
-	bool		is_in_records;
-	const HtablePartition *partition;	/* This and the next belong to the directory that is being tested. */
-	NullableDatum value;
+	int			field;			/* Index in table->fields. */
+	int			member;			/* Attribute number, offset as in PruningCondition.columns. */
+	HtableFileType *type;		/* The base type; domain constraints are checked only on rows. */
+	bool		is_sampled;		/* Records have been sampled for this field, or need not be. */
+	bool		is_in_records;	/* Records may have this field, so the column must not prune. */
+	const HtablePartition *partition;	/* The column's partition in the directory being tested. */
+	NullableDatum value;		/* That partition's value as a Datum. */
 } PruningColumn;
 
 struct HtablePruner
@@ -64,9 +68,12 @@ struct HtablePruner
 	const HtableFileEntry *file;
 };
 
-/* Returns false after an error in data or storage.  The scan raises it if a row depends on that directory or file. */
+/*
+ * Calls `run`, and returns false if it raises an error about data or storage.  The scan will raise that error again
+ * if a row depends on that directory or file.
+ */
 static bool
-succeeds(bool (*run) (void *), void *arg)
+run_ignoring_data_errors(bool (*run) (void *), void *arg)
 {
 	ErrorData  *error = htable_attempt(run, arg, !IsInParallelMode());
 	int			category = error != NULL ? ERRCODE_TO_CATEGORY(error->sqlerrcode) : 0;
@@ -96,7 +103,7 @@ make_conditions(List *exprs, Index varno)
 	check_stack_depth();
 	foreach(lc, exprs)
 	{
-		Condition  *condition = palloc0(sizeof(Condition));
+		PruningCondition *condition = palloc0(sizeof(PruningCondition));
 
 		condition->expr = lfirst(lc);
 		pull_varattnos(lfirst(lc), varno, &condition->columns);
@@ -115,7 +122,9 @@ htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *eco
 	Bitmapset  *used = NULL;
 
 	*pruner = (HtablePruner) {CurrentMemoryContext, table, NULL, econtext, make_conditions(quals, varno)};
-	econtext->ecxt_scantuple = ExecStoreAllNullTuple(MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(table->rel)), &TTSOpsVirtual));
+	econtext->ecxt_scantuple =
+		ExecStoreAllNullTuple(MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(table->rel)),
+													   &TTSOpsVirtual));
 	pull_varattnos((Node *) quals, varno, &used);
 	for (int i = 0; i < table->nfields; i++)
 	{
@@ -125,12 +134,14 @@ htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *eco
 
 		if (!bms_is_member(member, used) || type->kind == HTABLE_FILE_ARRAY || type->kind == HTABLE_FILE_COMPOSITE)
 			continue;
-		/* A value that its domain refuses becomes NULL in such a column. */
+		/* Skip a domain column that tolerates bad values: a value that the domain rejects becomes NULL in its rows. */
 		if (table->fields[i].tolerant && type->codec->typid != type->base)
 			continue;
 		column = palloc(sizeof(PruningColumn));
-		*column = (PruningColumn) {i, member, htable_file_type(type->base, type->base_typmod, table->options, table->fields[i].name),
-		.is_sampled = htable_partition_is_explicit(table, i)};
+		*column = (PruningColumn) {
+			i, member, htable_file_type(type->base, type->base_typmod, table->options, table->fields[i].name),
+			.is_sampled = htable_partition_is_explicit(table, i)
+		};
 		pruner->columns = lappend(pruner->columns, column);
 	}
 	return pruner;
@@ -146,39 +157,43 @@ static bool
 runs_user_code(Node *node, void *ignored)
 {
 	return node != NULL &&
-		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_user_function, NULL) || expression_tree_walker(node, runs_user_code, NULL));
+		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_user_function, NULL) ||
+		 expression_tree_walker(node, runs_user_code, NULL));
 }
 
 static void *
-evaluate(void *arg)
+evaluate_qual(void *arg)
 {
-	Condition  *condition = arg;
+	PruningCondition *condition = arg;
 
 	return makeBoolean(ExecQual(condition->state, condition->econtext));
 }
 
-/* A qual that rejects a value decides nothing, since another qual may exclude the directory's rows first. */
-static Verdict
-judge(HtablePruner *pruner, Condition *condition, const Bitmapset *known)
+/*
+ * Evaluates a condition on the `known` columns of a directory.  The result is unknown if the qual raises an error for a
+ * value, since another qual might exclude the directory's rows first.
+ */
+static QualResult
+evaluate_condition(HtablePruner *pruner, PruningCondition *condition, const Bitmapset *known)
 {
-	Boolean    *holds;
+	Boolean    *result;
 
 	check_stack_depth();
 	if (condition->arguments != NIL)
 	{
-		Verdict		final = is_orclause(condition->expr) ? HOLDS : FAILS;
-		Verdict		verdict = final == HOLDS ? FAILS : HOLDS;
+		QualResult	decisive = is_orclause(condition->expr) ? QUAL_TRUE : QUAL_FALSE;
+		QualResult	verdict = decisive == QUAL_TRUE ? QUAL_FALSE : QUAL_TRUE;
 
-		for (int i = 0; i < list_length(condition->arguments) && verdict != final; i++)
+		for (int i = 0; i < list_length(condition->arguments) && verdict != decisive; i++)
 		{
-			Verdict		next = judge(pruner, list_nth(condition->arguments, i), known);
+			QualResult	next = evaluate_condition(pruner, list_nth(condition->arguments, i), known);
 
-			verdict = final == HOLDS ? Max(verdict, next) : Min(verdict, next);
+			verdict = decisive == QUAL_TRUE ? Max(verdict, next) : Min(verdict, next);
 		}
 		return verdict;
 	}
 	if (!bms_is_subset(condition->columns, known))
-		return UNKNOWN;
+		return QUAL_UNKNOWN;
 	if (condition->state == NULL)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(pruner->context);
@@ -187,22 +202,23 @@ judge(HtablePruner *pruner, Condition *condition, const Bitmapset *known)
 		condition->econtext = pruner->econtext;
 		MemoryContextSwitchTo(caller);
 	}
-	/* An InitPlan keeps resources, so it must not begin in a subtransaction. */
+	/* Run the InitPlans now: they keep resources, so they must not start in the subtransaction below. */
 	if (pruner->econtext->ecxt_param_exec_vals != NULL)
 		ExecSetParamPlanMulti(condition->parameters, pruner->econtext);
-	holds = htable_attempt_value(evaluate, condition, IsInParallelMode() && !runs_user_code((Node *) condition->expr, NULL), NULL);
-	return holds == NULL ? UNKNOWN : boolVal(holds) ? HOLDS : FAILS;
+	result = htable_attempt_value(evaluate_qual, condition,
+								  IsInParallelMode() && !runs_user_code((Node *) condition->expr, NULL), NULL);
+	return result == NULL ? QUAL_UNKNOWN : boolVal(result) ? QUAL_TRUE : QUAL_FALSE;
 }
 
 static bool
-convert(void *arg)
+convert_partition_value(void *arg)
 {
 	PruningColumn *column = arg;
 
 	return htable_partition_value(column->type, column->partition, &column->value, NULL);
 }
 
-/* Puts the values of a directory into the scan tuple, and returns their columns. */
+/* Stores a directory's partition values in the scan tuple, and returns the set of columns that got a value. */
 static Bitmapset *
 store_values(HtablePruner *pruner, const char *directory)
 {
@@ -217,7 +233,8 @@ store_values(HtablePruner *pruner, const char *directory)
 		int			index = pruner->table->fields[column->field].index;
 
 		column->partition = htable_partition_find(pruner->table, column->field, partitions, NULL);
-		if (column->partition == NULL || column->is_in_records || !succeeds(convert, column))
+		if (column->partition == NULL || column->is_in_records ||
+			!run_ignoring_data_errors(convert_partition_value, column))
 			continue;
 		slot->tts_values[index] = column->value.value;
 		slot->tts_isnull[index] = column->value.isnull;
@@ -238,13 +255,13 @@ htable_pruner_admits(void *arg, const char *directory)
 
 	for (int i = 0; i < list_length(pruner->conditions) && admits; i++)
 	{
-		Condition  *condition = list_nth(pruner->conditions, i);
+		PruningCondition *condition = list_nth(pruner->conditions, i);
 
 		if (!bms_overlap(condition->columns, known))
 			continue;
 		pruner->has_tested = true;
 		condition->was_decided |= bms_is_subset(condition->columns, known);
-		admits = judge(pruner, condition, known) != FAILS;
+		admits = evaluate_condition(pruner, condition, known) != QUAL_FALSE;
 		if (!admits)
 			refuting = bms_intersect(condition->columns, known);
 	}
@@ -268,12 +285,12 @@ htable_pruner_has_tested(const HtablePruner *pruner)
 bool
 htable_pruner_has_decided(const HtablePruner *pruner, int nth)
 {
-	return ((Condition *) list_nth(pruner->conditions, nth))->was_decided;
+	return ((PruningCondition *) list_nth(pruner->conditions, nth))->was_decided;
 }
 
 /* ---- fields that override their directories ---- */
 
-/* Returns the columns that have pruned without a sample.  With a path, it returns only those that have a directory there. */
+/* Returns the columns that have pruned but are not sampled yet; with `path`, only the partition keys in it. */
 static List *
 unsampled_columns(const HtablePruner *pruner, const char *path)
 {
@@ -285,13 +302,14 @@ unsampled_columns(const HtablePruner *pruner, const char *path)
 		PruningColumn *column = lfirst(lc);
 
 		if (pruner->table->fields[column->field].prunes && !column->is_sampled &&
-			(path == NULL || htable_partition_find(pruner->table, column->field, htable_partitions_of(path), NULL) != NULL))
+			(path == NULL ||
+			 htable_partition_find(pruner->table, column->field, htable_partitions_of(path), NULL) != NULL))
 			columns = lappend(columns, column);
 	}
 	return columns;
 }
 
-/* Returns a declaration that reads only these columns, as text without constraints. */
+/* Returns a copy of the table's declaration that reads only these columns, as text without constraints. */
 static HtableFileTable *
 sampling_table(const HtableFileTable *table, List *columns)
 {
@@ -322,7 +340,7 @@ read_sample(void *arg)
 	ListCell   *lc;
 
 	htable_file_rows_open(rows, pruner->file, 0, 1);
-	/* Only the records' own fields are of interest. */
+	/* Do not fill in values from directories: only the records' own fields matter here. */
 	read->supplies = NIL;
 	for (int i = 0; i < SAMPLED_RECORDS && htable_file_rows_next(rows, slot->tts_values, slot->tts_isnull); i++)
 	{
@@ -356,12 +374,12 @@ sample_files(HtablePruner *pruner, List *files)
 	files = unsampled_columns(pruner, NULL) != NIL ? list_copy(files) : NIL;
 	list_sort(files, larger_first);
 	caller = MemoryContextSwitchTo(context);
-	for (int i = 0, tried = 0; i < list_length(files) && tried < SAMPLED_FILES; i++)
+	for (int i = 0, tried = 0; i < list_length(files) && tried < MAX_SAMPLED_FILES; i++)
 	{
 		pruner->file = list_nth(files, i);
 		if (pruner->file->size > 0 && unsampled_columns(pruner, pruner->file->path) != NIL)
 		{
-			succeeds(read_sample, pruner);
+			run_ignoring_data_errors(read_sample, pruner);
 			tried++;
 		}
 		MemoryContextReset(context);
@@ -370,13 +388,15 @@ sample_files(HtablePruner *pruner, List *files)
 	MemoryContextDelete(context);
 }
 
-/* If no record is left for the sample, it must come from a refuted directory. */
+/* Lists a few files without pruning, for when the directories that remain have no record to sample. */
 static bool
-find_candidates(void *arg)
+list_unpruned_files(void *arg)
 {
 	HtablePruner *pruner = arg;
 
-	pruner->candidates = htable_file_search(&(HtableFileSearch) {pruner->storage, pruner->table, pruner->econtext->ecxt_estate,.enough = SAMPLED_FILES});
+	pruner->candidates = htable_file_search(&(HtableFileSearch) {pruner->storage, pruner->table,
+																 pruner->econtext->ecxt_estate,
+																 .enough = MAX_SAMPLED_FILES});
 	return true;
 }
 
@@ -390,11 +410,12 @@ htable_pruner_list(HtablePruner *pruner, HtableFileStorage *storage)
 	pruner->storage = storage;
 	for (int i = 0; i < table->nfields; i++)
 		table->fields[i].prunes = false;
-	files = htable_file_search(&(HtableFileSearch) {storage, table, pruner->econtext->ecxt_estate, htable_pruner_admits, pruner});
+	files = htable_file_search(&(HtableFileSearch) {storage, table, pruner->econtext->ecxt_estate,
+													htable_pruner_admits, pruner});
 	sample_files(pruner, files);
-	if (unsampled_columns(pruner, NULL) != NIL && succeeds(find_candidates, pruner))
+	if (unsampled_columns(pruner, NULL) != NIL && run_ignoring_data_errors(list_unpruned_files, pruner))
 		sample_files(pruner, pruner->candidates);
-	/* Without a sampled record, any file may have the field. */
+	/* If no record could be sampled for a column, assume that the records have its field. */
 	foreach(lc, unsampled_columns(pruner, NULL))
 		((PruningColumn *) lfirst(lc))->is_in_records = true;
 	foreach(lc, pruner->columns)

@@ -1,22 +1,26 @@
 /*
  * detect_maps.c
- *		Finds the qualifiers that are data, such as days or user names, and the map that shows them.
+ *		Finds the qualifiers that are data, such as days or user names, and the prefix of a map column for them.
  */
 #include "import.h"
 #include "sample.h"
 
 #include "access/htup_details.h"
 
-/* So many digits make a qualifier look like a date or an identifier; "address2" and "field100" do not. */
-#define DATA_DIGITS		4
+/* Minimum digits for a qualifier to look like a date or an identifier; "address2" and "field100" have too few. */
+#define DATA_QUALIFIER_MIN_DIGITS	4
 
-/* A qualifier is rare if at most one in so many rows of its family has it. */
-#define RARE			4
+/* A qualifier is rare if at most one in RARE_ROW_RATIO sampled rows of its family has it. */
+#define RARE_ROW_RATIO	4
 
-/* A map needs so many qualifiers that look like data, or rare ones of one type, or rare ones of any types. */
-#define ENOUGH_DATA		5
-#define ENOUGH_ALIKE	24
-#define ENOUGH_RARE		200
+/* Minimum number of qualifiers that look like data for a map column. */
+#define MAP_MIN_DATA_QUALIFIERS 5
+
+/* Minimum number of rare or data-like qualifiers for a map column, if their values all have one type. */
+#define MAP_MIN_SAME_TYPE_QUALIFIERS 24
+
+/* Minimum number of rare qualifiers for a map column, whatever the types of their values. */
+#define MAP_MIN_RARE_QUALIFIERS 200
 
 static bool
 looks_like_data(rc_bytes qualifier)
@@ -29,11 +33,11 @@ looks_like_data(rc_bytes qualifier)
 			return true;
 		digits += isdigit(qualifier.data[i]) != 0;
 	}
-	return digits >= DATA_DIGITS;
+	return digits >= DATA_QUALIFIER_MIN_DIGITS;
 }
 
 static bool
-are_alike(List *columns)
+have_common_type(List *columns)
 {
 	HtableEvidence all = {0};
 	ListCell   *lc;
@@ -53,7 +57,8 @@ htable_family_columns(const HtableSample *sample, rc_bytes family, rc_bytes pref
 	{
 		const HtableCellName *name = &sample->columns[i]->name;
 
-		if (rc_bytes_equal(name->family, family) && rc_bytes_equal((rc_bytes) {name->qualifier.data, Min(name->qualifier.len, prefix.len)}, prefix))
+		if (rc_bytes_equal(name->family, family) &&
+			rc_bytes_equal((rc_bytes) {name->qualifier.data, Min(name->qualifier.len, prefix.len)}, prefix))
 			columns = lappend(columns, sample->columns[i]);
 	}
 	return columns;
@@ -74,18 +79,23 @@ htable_data_columns(const HtableSample *sample, const HtableSampledFamily *famil
 
 		if (looks_like_data(column->name.qualifier))
 			data = lappend(data, column);
-		if (looks_like_data(column->name.qualifier) || column->evidence.values * RARE <= family->rows)
+		if (looks_like_data(column->name.qualifier) || column->evidence.values * RARE_ROW_RATIO <= family->rows)
 			data_or_rare = lappend(data_or_rare, column);
 	}
-	if (list_length(all) - list_length(data_or_rare) > (family->is_cut ? ENOUGH_ALIKE : MaxHeapAttributeNumber))
+	if (list_length(all) - list_length(data_or_rare) > (family->is_cut ? MAP_MIN_SAME_TYPE_QUALIFIERS :
+														MaxHeapAttributeNumber))
 		return all;
 	rare = list_length(data_or_rare) - list_length(data);
-	if (rare >= ENOUGH_RARE || (rare > 0 && list_length(data_or_rare) >= ENOUGH_ALIKE && are_alike(data_or_rare)))
+	if (rare >= MAP_MIN_RARE_QUALIFIERS ||
+		(rare > 0 && list_length(data_or_rare) >= MAP_MIN_SAME_TYPE_QUALIFIERS && have_common_type(data_or_rare)))
 		return data_or_rare;
-	return list_length(data) >= ENOUGH_DATA ? data : family->is_cut ? all : NIL;
+	return list_length(data) >= MAP_MIN_DATA_QUALIFIERS ? data : family->is_cut ? all : NIL;
 }
 
-/* The prefix ends before the first digit, since later qualifiers will have others.  The millennium of a date stays. */
+/*
+ * The common prefix ends before its first digit, since future qualifiers will have other digits.  Qualifiers that look
+ * like dates of the years 20xx get the prefix "2".
+ */
 rc_bytes
 htable_data_prefix(const HtableSample *sample, const HtableSampledFamily *family, List *data)
 {

@@ -1,8 +1,8 @@
 /*
  * detect_report.c
- *		Tells what types 'detect' has found: evidence in comments, and examples in a notice.
+ *		Reports the result of an import with types 'detect': evidence in column comments, and examples in a notice.
  *
- * Every role can read comments, so they contain no values.
+ * Every role can read column comments, so they contain no sampled values.
  */
 #include "import.h"
 #include "sample.h"
@@ -12,23 +12,23 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-/* Columns that the notice shows. */
-#define SHOWN_COLUMNS	50
+/* Maximum number of columns that the notice lists. */
+#define NOTICE_MAX_COLUMNS	50
 
-/* A key with more delimiters is rather a path or a sentence. */
+/* Maximum number of parts proposed for a row key; a key with more delimiters is probably a path or a sentence. */
 #define MAX_KEY_PARTS	8
 
-/* Those that also occur inside values come last. */
+/* Candidate delimiters of a composite row key, in the order tried.  Those that also occur inside values come last. */
 static const uint8 delimiters[] = {0x00, 0x01, 0x02, 0x1F, '#', '|', '^', '~', ';', ',', '\t', '_', ':', '/', '-'};
 
-typedef struct Report
+typedef struct DetectionReport
 {
 	Oid			relid;
 	int			columns;
 	StringInfoData lines;
-} Report;
+} DetectionReport;
 
-/* Returns the number of parts if all keys have the same, and all parts are text; otherwise 0. */
+/* Splits the sampled keys.  Returns the number of parts if all keys have that many and all are text; else 0. */
 static int
 split_keys(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
 {
@@ -51,7 +51,7 @@ split_keys(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
 	}
 	for (int i = 0; i < n; i++)
 	{
-		/* A key part that can be a time usually is one, and the user decides. */
+		/* The name "time" favors a time type: a key part that can be a time usually is one, and this is only a hint. */
 		htable_evidence_classify_key(&parts[i], "time");
 		if (!parts[i].text)
 			return 0;
@@ -59,7 +59,7 @@ split_keys(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
 	return n;
 }
 
-/* Returns the columns of a delimited key, or NULL. */
+/* Returns SQL column definitions for the parts of a delimited row key, or NULL if no delimiter fits. */
 static char *
 propose_key_parts(const HtableEvidence *keys)
 {
@@ -79,7 +79,8 @@ propose_key_parts(const HtableEvidence *keys)
 
 			if (i < n - 1)
 				guess.options = psprintf("%s, terminator %s", guess.options, terminator);
-			appendStringInfo(&sql, "%s\n%s", i > 0 ? "," : "", htable_declare_key_part(psprintf("key%d", i + 1), guess));
+			appendStringInfo(&sql, "%s\n%s", i > 0 ? "," : "",
+							 htable_declare_key_part(psprintf("key%d", i + 1), guess));
 		}
 		return sql.data;
 	}
@@ -87,13 +88,14 @@ propose_key_parts(const HtableEvidence *keys)
 }
 
 static void
-report_column(Report *report, const char *name, const HtableEvidence *evidence, const char *noun)
+report_column(DetectionReport *report, const char *name, const HtableEvidence *evidence, const char *noun)
 {
 	AttrNumber	attnum = get_attnum(report->relid, name);
 	const rc_value_class *class = &evidence->class;
 
-	CreateComments(report->relid, RelationRelationId, attnum, psprintf("sampled %s", htable_sample_words(evidence, noun)));
-	if (evidence->values == 0 || ++report->columns > SHOWN_COLUMNS)
+	CreateComments(report->relid, RelationRelationId, attnum,
+				   psprintf("sampled %s", htable_sample_words(evidence, noun)));
+	if (evidence->values == 0 || ++report->columns > NOTICE_MAX_COLUMNS)
 		return;
 	appendStringInfo(&report->lines, "%s%s %s: %s", report->columns > 1 ? "\n" : "", quote_identifier(name),
 					 format_type_be(get_atttype(report->relid, attnum)), htable_evidence_example(evidence));
@@ -101,7 +103,8 @@ report_column(Report *report, const char *name, const HtableEvidence *evidence, 
 		appendStringInfo(&report->lines, " (%s)", class->doubt);
 	if (class->null != NULL)
 		appendStringInfo(&report->lines, " (\"%s\" is NULL)", class->null);
-	if (evidence->text && class->format[0] == '\0' && (class->type == RC_VALUE_INSTANT || class->type == RC_VALUE_LOCAL_TIME))
+	if (evidence->text && class->format[0] == '\0' &&
+		(class->type == RC_VALUE_INSTANT || class->type == RC_VALUE_LOCAL_TIME))
 		appendStringInfoString(&report->lines, " (no single format; new values are written in PostgreSQL's)");
 }
 
@@ -110,7 +113,7 @@ htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 {
 	const HtableEvidence *keys = &declaration->sample->key;
 	char	   *parts = propose_key_parts(keys);
-	Report		report = {relid};
+	DetectionReport report = {relid};
 	ListCell   *lc;
 
 	initStringInfo(&report.lines);
@@ -126,12 +129,14 @@ htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 
 		report_column(&report, map->name, &map->evidence, "member");
 	}
-	if (report.columns > SHOWN_COLUMNS)
+	if (report.columns > NOTICE_MAX_COLUMNS)
 		appendStringInfoString(&report.lines, "\n...");
 	if (keys->values > 0)
 		ereport(NOTICE,
 				(errmsg("detected the types of foreign table \"%s\" from %s", get_rel_name(relid),
 						declaration->sample->is_complete ? "all rows" : "a sample"),
 				 errdetail_internal("%s", report.lines.data),
-				 parts != NULL ? errhint("The row key seems to have parts. To query them, declare these columns in its place:%s", parts) : 0));
+				 parts != NULL ?
+				 errhint("The row key seems to have parts. To query them, declare these columns in its place:%s",
+						 parts) : 0));
 }

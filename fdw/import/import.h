@@ -1,6 +1,6 @@
 /*
  * import.h
- *		What the files of IMPORT FOREIGN SCHEMA share.
+ *		Declarations shared by the files that implement IMPORT FOREIGN SCHEMA.
  */
 #ifndef HTABLE_IMPORT_H
 #define HTABLE_IMPORT_H
@@ -10,16 +10,17 @@
 
 #include "nodes/parsenodes.h"
 
+/* State of one IMPORT FOREIGN SCHEMA statement. */
 typedef struct HtableImport
 {
 	ImportForeignSchemaStmt *stmt;
 	HtableImportOptions *options;
 	HtableConnection *connection;
-	const char *snapshot;		/* NULL: the remote schema is none */
-	MemoryContext context;		/* of the result */
-	List	   *commands;
-	List	   *names;			/* of the foreign tables so far */
-	List	   *offered;		/* all names that LIMIT TO and EXCEPT were compared with */
+	const char *snapshot;		/* name of the snapshot if the remote schema is one; else NULL */
+	MemoryContext context;		/* memory context of the lists below */
+	List	   *commands;		/* CREATE FOREIGN TABLE commands to return to PostgreSQL */
+	List	   *names;			/* names of the foreign tables imported so far */
+	List	   *offered;		/* all table names that LIMIT TO and EXCEPT were compared with */
 } HtableImport;
 
 /* ---- import.c ---- */
@@ -28,36 +29,36 @@ extern List *htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server
 
 /* ---- import_result.c ---- */
 
-/* A name as the option `case` wants it. */
+/* Returns a copy of the name, in lower case if the import option `case` asks for that. */
 extern char *htable_import_case(HtableImportCase name_case, const char *name);
 
-/* Cuts a name to what PostgreSQL can hold, less `room` bytes. */
-extern char *htable_import_clip(const char *name, int room);
+/* Truncates a name to the maximum length of an identifier, less `reserved` bytes. */
+extern char *htable_import_clip(const char *name, int reserved);
 
-/* Returns the wanted name if it is free; else it appends the suffix, and then a number if that is not enough. */
+/* Returns a column name that is not taken: `wanted`, else with the suffix, else with the suffix and a number. */
 extern char *htable_import_column_name(const List *taken, const char *wanted, const char *suffix);
 
 /*
- * What the foreign table for a table is called, or NULL: it is not wanted, or
- * cannot be (and a notice said so).  `what` is the table as messages name it.
+ * Returns the foreign table's name for a remote table, or NULL if LIMIT TO or EXCEPT excludes it, or if
+ * the name is taken or too long (which gives a notice).  `what` describes the table in messages.
  */
 extern char *htable_import_name(HtableImport *import, const char *name, const char *what);
 
-/* Adds a foreign table of that name to the result. */
+/* Adds a CREATE FOREIGN TABLE command, and the name of its table, to the import's result. */
 extern void htable_import_add(HtableImport *import, const char *name, const char *command);
 
-/* Creates the table at once instead.  PostgreSQL would run the command too late for comments to be added. */
+/* Runs CREATE FOREIGN TABLE now and returns the OID.  PostgreSQL would run it too late for comments to be added. */
 extern Oid	htable_import_create(HtableImport *import, const char *name, const char *command);
 
-/* Raises a notice for each name of LIMIT TO or EXCEPT that is not among these strings. */
+/* Gives a notice for each name in LIMIT TO or EXCEPT that is not among the table names `offered`. */
 extern void htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offered);
 
-/* "skipped <what>: <reason>". */
+/* Gives the notice "skipped <what>: <reason>". */
 extern void htable_import_skip(const char *what, const char *reason);
 
 /* ---- import_phoenix.c ---- */
 
-/* Declares the tables and views of a schema of Phoenix's. */
+/* Imports the tables and views of a Phoenix schema. */
 extern void htable_import_phoenix(HtableImport *import, HtableCatalogue *catalogue, List *tables);
 
 #endif							/* HTABLE_IMPORT_H */

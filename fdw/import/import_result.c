@@ -1,7 +1,7 @@
 /*
  * import_result.c
- *		What an IMPORT FOREIGN SCHEMA has made so far: commands, the names of their
- *		tables, and a notice of each that is skipped.
+ *		Collects the result of IMPORT FOREIGN SCHEMA: chooses table and column names, records the
+ *		commands, and gives notices for skipped tables.
  */
 #include "import.h"
 
@@ -19,9 +19,9 @@ htable_import_case(HtableImportCase name_case, const char *name)
 }
 
 char *
-htable_import_clip(const char *name, int room)
+htable_import_clip(const char *name, int reserved)
 {
-	return pnstrdup(name, pg_mbcliplen(name, strlen(name), NAMEDATALEN - 1 - room));
+	return pnstrdup(name, pg_mbcliplen(name, strlen(name), NAMEDATALEN - 1 - reserved));
 }
 
 char *
@@ -44,7 +44,7 @@ htable_import_name(HtableImport *import, const char *name, const char *what)
 	char	   *chosen = htable_import_case(import->options->name_case, name);
 	MemoryContext caller;
 
-	/* of two that differ by their case only, one keeps it */
+	/* If two table names differ only in case, the second keeps its original case. */
 	if (htable_list_has_name(import->names, chosen))
 		chosen = pstrdup(name);
 	caller = MemoryContextSwitchTo(import->context);
@@ -90,7 +90,7 @@ htable_import_create(HtableImport *import, const char *name, const char *command
 	return RangeVarGetRelid(table, NoLock, false);
 }
 
-/* Returns the name itself if it is offered, else one that differs by case or by a namespace or schema, else NULL. */
+/* Returns `name` if it is in the list, else an entry that differs only in case or by a namespace prefix, else NULL. */
 static const char *
 closest_name(const char *name, List *offered)
 {
@@ -102,7 +102,8 @@ closest_name(const char *name, List *offered)
 	{
 		if (strcmp(lfirst(lc), name) == 0)
 			return name;
-		if (pg_strcasecmp(lfirst(lc), name) == 0 || (separator != NULL && pg_strcasecmp(lfirst(lc), separator + 1) == 0))
+		if (pg_strcasecmp(lfirst(lc), name) == 0 ||
+			(separator != NULL && pg_strcasecmp(lfirst(lc), separator + 1) == 0))
 			closest = lfirst(lc);
 	}
 	return closest;
@@ -124,8 +125,10 @@ htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offere
 				(errmsg("\"%s\" in %s matches no table of remote schema \"%s\"", name,
 						stmt->list_type == FDW_IMPORT_SCHEMA_EXCEPT ? "EXCEPT" : "LIMIT TO", stmt->remote_schema),
 				 closest != NULL ? errhint("Perhaps you meant %s.", quote_identifier(closest)) :
-				 strchr(name, ':') != NULL ? errhint("Give the namespace as the remote schema, and the table without it.") :
-				 list_length(offered) == 1 ? errhint("Its only table is %s.", quote_identifier(linitial(offered))) : 0));
+				 strchr(name, ':') != NULL ?
+				 errhint("Give the namespace as the remote schema, and the table without it.") :
+				 list_length(offered) == 1 ? errhint("Its only table is %s.", quote_identifier(linitial(offered))) :
+				 0));
 	}
 }
 

@@ -1,9 +1,9 @@
 /*
  * sample.h
- *		What a sample of rows shows of an HBase table, and the declaration of a
- *		foreign table made from it.
+ *		Samples the rows of an HBase table, and derives the declaration of a foreign
+ *		table from the sample.
  *
- * For IMPORT FOREIGN SCHEMA and htable_describe().
+ * Used by IMPORT FOREIGN SCHEMA and htable_describe().
  */
 #ifndef HTABLE_SAMPLE_H
 #define HTABLE_SAMPLE_H
@@ -12,15 +12,15 @@
 
 /* ---- sample.c: a bounded sample of rows ---- */
 
-/* What a key or the cells of a column look like. */
+/* The sampled values of the row key or of one column, and the type that they suggest. */
 typedef struct HtableEvidence
 {
-	int64		values;			/* seen */
+	int64		values;			/* number of values sampled */
 	Size		min_length;
 	Size		max_length;
-	bool		text;			/* all are UTF-8 that this database can hold */
-	rc_bytes   *seen;
-	rc_value_class class;
+	bool		text;			/* all values are UTF-8 that the database encoding can represent */
+	rc_bytes   *seen;			/* array of the sampled values */
+	rc_value_class class;		/* detected type; set by htable_evidence_classify */
 } HtableEvidence;
 
 typedef struct HtableCellName
@@ -33,31 +33,31 @@ typedef struct HtableSampledColumn
 {
 	HtableCellName name;
 	HtableEvidence evidence;
-	uint32		hash;			/* sample.c's own */
-	char		status;			/* likewise */
+	uint32		hash;			/* hash value for the hash table in sample.c */
+	char		status;			/* entry status for the hash table in sample.c */
 } HtableSampledColumn;
 
 typedef struct HtableSampledFamily
 {
 	rc_bytes	name;
-	int64		rows;
-	bool		is_cut;			/* A row had more cells than were read. */
+	int64		rows;			/* number of sampled rows with cells in this family */
+	bool		is_cut;			/* Some row had more cells in this family than the sample read. */
 } HtableSampledFamily;
 
 typedef struct HtableSample
 {
-	int64		rows;			/* without those of which only a rare family was read */
-	bool		is_complete;	/* The table has no other rows. */
-	bool		may_lack_families;
-	List	   *families;		/* HtableSampledFamily by name, also those without rows */
+	int64		rows;			/* rows sampled, not counting the extra passes for rare families */
+	bool		is_complete;	/* The sample contains all rows of the table. */
+	bool		may_lack_families;	/* The descriptor was unreadable, and the sample may have missed families. */
+	List	   *families;		/* HtableSampledFamily, sorted by name; includes families without rows */
 	HtableEvidence key;
 	int			ncolumns;
-	HtableSampledColumn **columns;	/* by family and qualifier */
+	HtableSampledColumn **columns;	/* sorted by family and qualifier */
 } HtableSample;
 
 /*
- * Samples about so many rows of a table ("table" or "namespace:table").  All is
- * palloc'd.  NULL and *err: the table is gone or disabled, or HBase does not
+ * Samples about `rows` rows of a table ("table" or "namespace:table").  The result is
+ * palloc'd.  Returns NULL and sets *err if the table is missing or disabled, or if HBase does not
  * let the user read it; other errors are raised.
  */
 extern HtableSample *htable_sample_make(HtableConnection *connection, const char *table_name,
@@ -65,39 +65,42 @@ extern HtableSample *htable_sample_make(HtableConnection *connection, const char
 
 /* ---- guess.c: from evidence to a type ---- */
 
-/* These add values without copying their bytes. */
+/* These add one value, or the values of `other`, to the evidence without copying their bytes. */
 extern void htable_evidence_add(HtableEvidence *evidence, rc_bytes value);
 extern void htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence *other);
 
-/* These set `text` and `class`.  A key gets only a type by which a Get can look it up. */
+/* These set evidence->text and evidence->class.  A row key gets only a type by which a Get can look it up. */
 extern void htable_evidence_classify(HtableEvidence *evidence, rc_bytes name);
 extern void htable_evidence_classify_key(HtableEvidence *evidence, const char *name);
 
-/* Takes the string "null" for NULL if binary columns have empty cells, since Flink writes both. */
+/* Treats the string "null" as NULL in text columns if binary columns have empty cells, since Flink writes both. */
 extern void htable_evidence_find_null_strings(HtableSample *sample);
 
-/* Returns one of the values, of which there must be some, for a message. */
+/* Returns a sampled value as text for a message.  The evidence must have at least one value. */
 extern char *htable_evidence_example(const HtableEvidence *evidence);
 
-/* In words, as "12 cells of 4 bytes, not text: binary integer or real?"; `noun` is singular. */
+/* Describes the evidence, as in "12 cells of 4 bytes, not text: binary integer or real?"; `noun` is singular. */
 extern char *htable_sample_words(const HtableEvidence *evidence, const char *noun);
 
+/* The type and options proposed for a column. */
 typedef struct HtableGuess
 {
-	const char *type;			/* in SQL */
-	const char *options;		/* what else the column needs, each with a comma before it */
+	const char *type;			/* SQL name of the type */
+	const char *options;		/* further column options as SQL, each preceded by a comma */
 } HtableGuess;
 
-/* text or bytea; with `types` 'guess' also integers; with 'detect' any type. */
+/* Proposes a column type: text or bytea; with `types` 'guess' also integers; with 'detect' any type. */
 extern HtableGuess htable_guess(const HtableEvidence *evidence, HtableImportTypes types);
 
 /* ---- detect_maps.c: qualifiers that are data ---- */
 
-/* These return HtableSampledColumns in order: those with a prefix, and those whose qualifiers are data. */
+/* Returns the HtableSampledColumns of a family whose qualifiers begin with the prefix, in order. */
 extern List *htable_family_columns(const HtableSample *sample, rc_bytes family, rc_bytes prefix);
+
+/* Returns the HtableSampledColumns of a family whose qualifiers seem to be data and belong in a map, in order. */
 extern List *htable_data_columns(const HtableSample *sample, const HtableSampledFamily *family);
 
-/* Returns a prefix that tells the latter from the family's other columns, or an empty one. */
+/* Returns a qualifier prefix that distinguishes the columns `data` from the family's others, or an empty prefix. */
 extern rc_bytes htable_data_prefix(const HtableSample *sample, const HtableSampledFamily *family, List *data);
 
 /* ---- declare.c: from a sample to columns ---- */
@@ -105,14 +108,14 @@ extern rc_bytes htable_data_prefix(const HtableSample *sample, const HtableSampl
 typedef struct HtableDeclaredColumn
 {
 	const HtableSampledColumn *sampled;
-	char	   *name;			/* of the SQL column; NULL: it is left out */
-	const char *left_out;		/* why */
+	char	   *name;			/* name of the SQL column; NULL if the column is omitted */
+	const char *left_out;		/* reason for omitting the column, or NULL */
 } HtableDeclaredColumn;
 
 typedef struct HtableDeclaredMap
 {
 	char	   *name;
-	HtableCellName cells;		/* The qualifier is a prefix. */
+	HtableCellName cells;		/* family and qualifier prefix of the map's cells */
 	HtableEvidence evidence;
 } HtableDeclaredMap;
 
@@ -125,36 +128,36 @@ typedef struct HtableDeclaration
 	int			ncolumns;
 	HtableDeclaredColumn *columns;	/* in the order of the sample */
 	int			nleft_out;
-	const HtableCellName *common;	/* a cell of the family that most columns are in; NULL: none */
-	const HtableCellName *marker;	/* all that rows have besides their key; NULL: there is more, or nothing */
-	const HtableCellName *row_marker;	/* a marker that all rows of the sample have; NULL: none */
-	List	   *maps;			/* HtableDeclaredMap; their members are not among the columns */
-	List	   *names;			/* The column names that have been chosen. */
-	HtableEvidence values;		/* all cells, in shape cells */
+	const HtableCellName *common;	/* a cell of the family with the most columns, or NULL */
+	const HtableCellName *marker;	/* row marker of a table that has no other cells; else NULL */
+	const HtableCellName *row_marker;	/* a row marker that all sampled rows have, or NULL */
+	List	   *maps;			/* HtableDeclaredMap; the cells of a map are not among `columns` */
+	List	   *names;			/* column names chosen so far */
+	HtableEvidence values;		/* evidence from all cells, for shape "cells" */
 } HtableDeclaration;
 
 extern HtableDeclaration *htable_declare(const HtableSample *sample,
 										 const HtableImportOptions *options);
 
-/* `"name" type OPTIONS (...)`, of the key and of a column that is not left out, for any table. */
+/* These return `"name" type OPTIONS (...)`, usable in any table, for the key, a key part, or a non-omitted column. */
 extern char *htable_declare_key(const HtableDeclaration *declaration);
 extern char *htable_declare_key_part(const char *name, HtableGuess guess);
 extern char *htable_declare_column(const HtableDeclaration *declaration, int i);
 
-/* The whole CREATE FOREIGN TABLE command.  snapshot may be NULL. */
+/* Returns the whole CREATE FOREIGN TABLE command.  `snapshot` may be NULL. */
 extern char *htable_declare_table(const HtableDeclaration *declaration, const char *name,
 								  const char *table_name, const char *snapshot, const char *server_name);
 
-/* Bytes as options write them that take escapes, and a qualifier as the option `column` does. */
+/* These escape bytes for an option that accepts escapes, and a qualifier for the option `column`. */
 extern char *htable_declare_bytes(rc_bytes bytes);
 extern char *htable_declare_qualifier(rc_bytes qualifier);
 
-/* "family:qualifier" as it may stand in a message. */
+/* Returns "family:qualifier" as text for a message. */
 extern char *htable_declare_cell_name(const HtableCellName *name);
 
 /* ---- detect_report.c ---- */
 
-/* Comments on the columns of the new foreign table, and shows examples in a notice. */
+/* Adds comments with the evidence to the new foreign table's columns, and shows example values in a notice. */
 extern void htable_report_detected(const HtableDeclaration *declaration, Oid relid);
 
 #endif							/* HTABLE_SAMPLE_H */

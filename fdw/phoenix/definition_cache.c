@@ -1,6 +1,6 @@
 /*
  * definition_cache.c
- *		Caches for each connection what Phoenix's catalog says of an HBase table.
+ *		Caches, for each connection, the definition of an HBase table in Phoenix's catalog.
  *
  * Neither the table descriptor nor the table's header row changes with CREATE INDEX, so a refresh reads the rows of
  * the table, its views and their indexes again.  A failed refresh leaves the entry expired.
@@ -11,57 +11,67 @@
 #include "utils/memutils.h"
 #include "utils/plancache.h"
 
-/* In ms.  Writers make up for an index that has appeared meanwhile (index_catch_up.c). */
-#define LIFETIME			1000
+/* Lifetime of a cached definition.  Writers catch up with an index created in the meantime (index_catch_up.c). */
+#define DEFINITION_TTL_MS 1000
 
-/* Phoenix takes longer than this to set up its catalog. */
-#define LIFETIME_WITHOUT_CATALOG	5000
+/* Lifetime of the finding that Phoenix's catalog does not exist.  Phoenix takes longer than this to create it. */
+#define NO_CATALOG_TTL_MS 5000
 
-/* Reads and writes need no master, so it gets little time, and a pause after a failure. */
-#define MASTER_TIMEOUT		2000
-#define MASTER_PAUSE		30000
+/* Timeout for getting the table descriptor from the HBase master; short, since reads and writes need no master. */
+#define MASTER_TIMEOUT_MS 2000
 
-/* The planner treats the catalog likewise. */
-#define PLAN_PATIENCE		2000
-#define PLAN_PAUSE			10000
+/* Time for which the master is not asked again after a failure. */
+#define MASTER_BACKOFF_MS 30000
 
+/* Time for which the planner waits for Phoenix's catalog. */
+#define PLANNER_TIMEOUT_MS 2000
+
+/* Time for which the planner does not read Phoenix's catalog again after a failure. */
+#define PLANNER_BACKOFF_MS 10000
+
+/* Prefix of the class names of Phoenix's coprocessors. */
 #define PHOENIX_PACKAGE		"org.apache.phoenix."
-#define OLD_INDEXER			"org.apache.phoenix.hbase.index.Indexer|"
 
-/* One reading of the catalog. */
-typedef struct Reading
+/* Phoenix's old index coprocessor, as a table descriptor names it. */
+#define OLD_INDEXER_COPROCESSOR "org.apache.phoenix.hbase.index.Indexer|"
+
+/* The result of reading one table's definition from Phoenix's catalog. */
+typedef struct CatalogReadResult
 {
 	HtableCatalogue *catalogue;
 	HtablePhoenixDefinition *definition;
 	char	   *moved_to;
-	uint64		digest;
-	bool		has_obstacle;	/* An index is missing, or cannot be maintained. */
-} Reading;
+	uint64		digest;			/* Hash of the definition, to detect changes. */
+	bool		has_unusable_index;	/* An index is missing, or cannot be maintained. */
+} CatalogReadResult;
 
 /* ---- reading ---- */
 
 static bool
 has_coprocessor(const rc_table_desc *desc, const char *name)
 {
-	for (const rc_attribute *attribute = desc->attributes; attribute < desc->attributes + desc->nattributes; attribute++)
-		if (attribute->value.len > 0 && strstr(pnstrdup((const char *) attribute->value.data, attribute->value.len), name) != NULL)
+	for (const rc_attribute *attribute = desc->attributes; attribute < desc->attributes + desc->nattributes;
+		 attribute++)
+		if (attribute->value.len > 0 &&
+			strstr(pnstrdup((const char *) attribute->value.data, attribute->value.len), name) != NULL)
 			return true;
 	return false;
 }
 
-/* A table that provably lacks Phoenix's coprocessors does not depend on the catalog being available. */
+/* Does the master confirm that the table has no Phoenix coprocessor?  Then it is usable without Phoenix's catalog. */
 static bool
 is_plain_table(HtableConnection *connection, const HtablePhoenixEntry *entry)
 {
 	rc_error	err;
-	rc_table_desc *desc = entry->definition == NULL ? htable_master_try_families(connection, entry->table_name, 0, &err) : NULL;
+	rc_table_desc *desc = entry->definition == NULL ?
+		htable_master_try_families(connection, entry->table_name, 0, &err) : NULL;
 	bool		is_plain = desc != NULL && !has_coprocessor(desc, PHOENIX_PACKAGE);
 
 	rc_table_desc_free(desc);
 	return is_plain;
 }
 
-/* Without an answer, the last one holds. */
+/* Sets hbase_ttl and has_old_indexer from the table descriptor; keeps the cached values if the master is silent. */
 static void
 read_descriptor(HtableConnection *connection, HtablePhoenixEntry *entry, HtablePhoenixDefinition *definition)
 {
@@ -72,25 +82,25 @@ read_descriptor(HtableConnection *connection, HtablePhoenixEntry *entry, HtableP
 	definition->has_old_indexer = entry->definition != NULL && entry->definition->has_old_indexer;
 	if (htable_session_now(connection) < entry->ask_master_at)
 		return;
-	desc = htable_master_try_families(connection, entry->table_name, MASTER_TIMEOUT, &err);
+	desc = htable_master_try_families(connection, entry->table_name, MASTER_TIMEOUT_MS, &err);
 	htable_session_set_deadline(connection);
 	if (desc == NULL)
 	{
-		entry->ask_master_at = htable_session_now(connection) + MASTER_PAUSE;
+		entry->ask_master_at = htable_session_now(connection) + MASTER_BACKOFF_MS;
 		return;
 	}
 	definition->hbase_ttl = desc->nfamilies == 0 || desc->families[0].ttl == RC_TTL_FOREVER ? 0 : desc->families[0].ttl;
-	definition->has_old_indexer = has_coprocessor(desc, OLD_INDEXER);
+	definition->has_old_indexer = has_coprocessor(desc, OLD_INDEXER_COPROCESSOR);
 	rc_table_desc_free(desc);
 }
 
 static void
-read_indexes(Reading *reading, const HtablePhoenixTable *parent)
+read_indexes(CatalogReadResult *reading, const HtablePhoenixTable *parent)
 {
 	ListCell   *key;
 	ListCell   *name;
 
-	/* A view's own indexes come first among its names. */
+	/* A view's own indexes come first in parent->indexes, so they line up with index_keys. */
 	forboth(key, parent->index_keys, name, parent->indexes)
 	{
 		HtablePhoenixTable *own = htable_catalogue_find(reading->catalogue, *(rc_bytes *) lfirst(key));
@@ -99,16 +109,19 @@ read_indexes(Reading *reading, const HtablePhoenixTable *parent)
 		if (own == NULL)
 		{
 			own = palloc(sizeof(HtablePhoenixTable));
-			*own = (HtablePhoenixTable) {.schema = parent->schema,.name = lfirst(name),.broken = "its own row is missing"};
+			*own = (HtablePhoenixTable) {
+				.schema = parent->schema,.name = lfirst(name),.broken = "its own row is missing"
+			};
 		}
 		htable_catalogue_resolve(reading->catalogue, own);
 		index = htable_phoenix_describe_index(reading->definition, parent, own);
 		reading->definition->indexes = lappend(reading->definition->indexes, index);
 		reading->digest = hash_combine64(reading->digest, own->digest);
-		reading->has_obstacle |= index->write_obstacle != NULL;
+		reading->has_unusable_index |= index->write_obstacle != NULL;
 	}
 }
 
+/* Inserts a column family into the definition's sorted array, unless it is there already. */
 static void
 add_family(HtablePhoenixDefinition *definition, const char *name)
 {
@@ -130,7 +143,7 @@ add_family(HtablePhoenixDefinition *definition, const char *name)
 }
 
 static void
-add_table(Reading *reading, const HtablePhoenixTable *table)
+add_table(CatalogReadResult *reading, const HtablePhoenixTable *table)
 {
 	ListCell   *lc;
 
@@ -141,11 +154,13 @@ add_table(Reading *reading, const HtablePhoenixTable *table)
 	read_indexes(reading, table);
 }
 
-/* The result is empty if entry->failure is set. */
-static Reading
+/* Reads the table, its views and their indexes from the catalog.  The result is empty if entry->failure is set. */
+static CatalogReadResult
 read_definition(HtableConnection *connection, HtablePhoenixEntry *entry)
 {
-	Reading		reading = {.catalogue = htable_catalogue_attach(connection, entry->in_namespace, entry->patience, &entry->failure)};
+	CatalogReadResult reading = {
+		.catalogue = htable_catalogue_attach(connection, entry->in_namespace, entry->patience, &entry->failure)
+	};
 	HtablePhoenixDefinition *definition;
 	HtablePhoenixTable *table = NULL;
 	ListCell   *lc;
@@ -167,14 +182,14 @@ read_definition(HtableConnection *connection, HtablePhoenixEntry *entry)
 	add_table(&reading, table);
 	foreach(lc, definition->views)
 		add_table(&reading, lfirst(lc));
-	return entry->failure.status == RC_OK ? reading : (Reading) {0};
+	return entry->failure.status == RC_OK ? reading : (CatalogReadResult) {0};
 }
 
 /* ---- the cache ---- */
 
-/* Callers may use a definition until the transaction ends. */
+/* Frees an entry's memory, but not before the transaction ends, since callers may use its definition until then. */
 static void
-retire(void *arg)
+release_definition(void *arg)
 {
 	HtablePhoenixEntry *entry = arg;
 
@@ -185,16 +200,17 @@ retire(void *arg)
 }
 
 static void
-store(HtableConnection *connection, HtablePhoenixEntry *entry, const Reading *reading, MemoryContext context)
+store_definition(HtableConnection *connection, HtablePhoenixEntry *entry, const CatalogReadResult *reading,
+				 MemoryContext context)
 {
 	/* Cached plans may lack an index that is new, or active again. */
 	if (entry->is_in_plans && reading->definition != NULL && reading->definition->indexes != NIL)
 		ResetPlanCache();
 	if (entry->context != NULL)
-		retire(entry);
+		release_definition(entry);
 	else
 	{
-		entry->at_close = (MemoryContextCallback) {.func = retire,.arg = entry};
+		entry->at_close = (MemoryContextCallback) {.func = release_definition,.arg = entry};
 		MemoryContextRegisterResetCallback(htable_session_context(connection), &entry->at_close);
 	}
 	MemoryContextSetParent(context, TopMemoryContext);
@@ -204,14 +220,15 @@ store(HtableConnection *connection, HtablePhoenixEntry *entry, const Reading *re
 	entry->digest = reading->digest;
 }
 
-/* Returns false if the catalog is unreachable. */
+/* Reads the entry's definition again, and renews its lifetime.  Returns false if the catalog is unreachable. */
 static bool
-refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
+refresh_entry(HtableConnection *connection, HtablePhoenixEntry *entry)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw Phoenix definition", ALLOCSET_SMALL_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw Phoenix definition",
+												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	int64		begun = htable_session_now(connection);
-	Reading		reading = read_definition(connection, entry);
+	CatalogReadResult reading = read_definition(connection, entry);
 	rc_status	status;
 
 	if (entry->failure.status == RC_TABLE_MISSING)
@@ -219,11 +236,11 @@ refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 		entry->in_namespace = !entry->in_namespace;
 		reading = read_definition(connection, entry);
 	}
-	/* DDL between the reads of a table and of its index looks like an obstacle, so a new one is confirmed. */
-	if (reading.has_obstacle && reading.digest != entry->digest)
+	/* DDL between the reads of a table and of its index can make the index look broken, so read again to confirm. */
+	if (reading.has_unusable_index && reading.digest != entry->digest)
 		reading = read_definition(connection, entry);
-	/* After a long wait for a later RPC, the table's links are too old for a writer. */
-	if (reading.definition != NULL && entry->with_views && htable_session_now(connection) - begun > MASTER_TIMEOUT)
+	/* If the RPCs were slow, the table's links to its indexes are too old for a writer, so read again. */
+	if (reading.definition != NULL && entry->with_views && htable_session_now(connection) - begun > MASTER_TIMEOUT_MS)
 		reading = read_definition(connection, entry);
 	MemoryContextSwitchTo(caller);
 	status = entry->failure.status;
@@ -236,24 +253,27 @@ refresh(HtableConnection *connection, HtablePhoenixEntry *entry)
 	}
 	list_free_deep(entry->fitting);
 	entry->fitting = NIL;
-	if (status == RC_TABLE_DISABLED || (reading.definition != NULL && entry->definition != NULL && reading.digest == entry->digest))
+	if (status == RC_TABLE_DISABLED ||
+		(reading.definition != NULL && entry->definition != NULL && reading.digest == entry->digest))
 		MemoryContextDelete(context);
 	else
-		store(connection, entry, &reading, context);
-	entry->valid_until = htable_session_now(connection) + (status == RC_TABLE_MISSING ? LIFETIME_WITHOUT_CATALOG : LIFETIME);
+		store_definition(connection, entry, &reading, context);
+	entry->valid_until = htable_session_now(connection) + (status == RC_TABLE_MISSING ? NO_CATALOG_TTL_MS :
+														   DEFINITION_TTL_MS);
 	return true;
 }
 
 HtablePhoenixEntry *
 htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool with_views)
 {
-	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name, sizeof(HtablePhoenixEntry));
+	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name,
+												   sizeof(HtablePhoenixEntry));
 
 	if (with_views && !entry->with_views && entry->definition != NULL)
 		entry->valid_until = 0;
 	entry->with_views |= with_views;
 	entry->patience = 0;
-	if (htable_session_now(connection) >= entry->valid_until && !refresh(connection, entry))
+	if (htable_session_now(connection) >= entry->valid_until && !refresh_entry(connection, entry))
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
 	return entry;
 }
@@ -270,16 +290,21 @@ htable_phoenix_definition(HtableConnection *connection, const char *table_name, 
 	return entry->definition;
 }
 
-/* An expired definition will do, since a scan checks its index.  The entry named "" holds the pause for all tables. */
+/*
+ * The planner can use an expired definition, since a scan checks its index.  The cache entry named "" stores the end of
+ * the pause after a failure, for all tables.
+ */
 const HtablePhoenixDefinition *
 htable_phoenix_definition_to_plan(HtableConnection *connection, const char *table_name)
 {
 	HtablePhoenixEntry *pause = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, "", sizeof(HtablePhoenixEntry));
-	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name, sizeof(HtablePhoenixEntry));
+	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name,
+												   sizeof(HtablePhoenixEntry));
 
-	entry->patience = PLAN_PATIENCE;
-	if (htable_session_now(connection) >= Max(entry->valid_until, pause->valid_until) && !refresh(connection, entry))
-		pause->valid_until = htable_session_now(connection) + PLAN_PAUSE;
+	entry->patience = PLANNER_TIMEOUT_MS;
+	if (htable_session_now(connection) >= Max(entry->valid_until, pause->valid_until) &&
+		!refresh_entry(connection, entry))
+		pause->valid_until = htable_session_now(connection) + PLANNER_BACKOFF_MS;
 	entry->is_in_plans = true;
 	return entry->failure.status == RC_TABLE_DISABLED ? NULL : entry->definition;
 }
@@ -297,10 +322,11 @@ bool
 htable_phoenix_has_its_marker(const HtableMapping *mapping)
 {
 	return mapping->has_marker && (rc_bytes_equal(mapping->marker_qualifier, htable_text_bytes("_0")) ||
-								   rc_bytes_equal(mapping->marker_qualifier, (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4}));
+								   rc_bytes_equal(mapping->marker_qualifier,
+												  (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4}));
 }
 
-/* Phoenix stores unquoted names in upper case. */
+/* Does the name have upper-case letters and no lower-case ones?  Phoenix stores unquoted names in upper case. */
 static bool
 is_upper_case(const char *name)
 {
@@ -318,14 +344,15 @@ htable_phoenix_concerns(const HtableMapping *mapping)
 
 	if (options->can->kind != HTABLE_SOURCE_SERVERS)
 		return false;
-	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 || htable_phoenix_has_its_marker(mapping) ||
-		is_upper_case(mapping->table_name))
+	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 ||
+		htable_phoenix_has_its_marker(mapping) || is_upper_case(mapping->table_name))
 		return true;
 	for (int i = 0; i < mapping->nfamilies; i++)
 		if (rc_bytes_equal(mapping->families[i], htable_text_bytes("0")))
 			return true;
 	for (int i = 0; i < mapping->natts; i++)
-		if (mapping->columns[i] != NULL && mapping->columns[i]->codec != NULL && mapping->columns[i]->codec->encoding == HTABLE_ENCODING_PHOENIX)
+		if (mapping->columns[i] != NULL && mapping->columns[i]->codec != NULL &&
+			mapping->columns[i]->codec->encoding == HTABLE_ENCODING_PHOENIX)
 			return true;
 	return false;
 }

@@ -5,9 +5,9 @@
  * Phoenix stores no cell for a default.  It evaluates the catalog's COLUMN_DEF where a row lacks the
  * cell, and stores a NULL in such a column as an empty cell.  The option `missing` does the same.
  *
- * COLUMN_DEF is what Phoenix's parser prints of the expression: 5, (1.5 * -1), 'it''s', true, X'0a',
- * DATE '2020-01-02 03:04:05.678' or ARRAY[1,2].  Only these literals are taken, each for the types
- * that hold it without a conversion of Phoenix's own.
+ * COLUMN_DEF is the expression as Phoenix's parser prints it: 5, (1.5 * -1), 'it''s', true, X'0a',
+ * DATE '2020-01-02 03:04:05.678' or ARRAY[1,2].  Only these literals are accepted, each for the types
+ * that can represent it without one of Phoenix's own conversions.
  */
 #include "phoenix_catalogue.h"
 
@@ -17,9 +17,9 @@
 
 #define DIGITS		"0123456789"
 
-/* Moves past spaces, and past the word if it stands there. */
+/* Skips spaces, then consumes `word` (in any case) if it comes next.  Returns whether it did. */
 static bool
-take(const char **at, const char *word)
+consume_word(const char **at, const char *word)
 {
 	*at += strspn(*at, " ");
 	if (pg_strncasecmp(*at, word, strlen(word)) != 0)
@@ -28,15 +28,15 @@ take(const char **at, const char *word)
 	return true;
 }
 
-/* ---- literals: each function returns the text form in PostgreSQL, or NULL ---- */
+/* ---- literals: each function returns the value in PostgreSQL's text form, or NULL if it cannot be parsed ---- */
 
-/* Phoenix prints a backslash as it is, but reads it as an escape, so such a string is not taken. */
+/* Parses a quoted string.  Rejects a backslash, which Phoenix prints as it is but reads as an escape. */
 static char *
-take_string(const char **at)
+parse_string(const char **at)
 {
 	StringInfo	out = makeStringInfo();
 
-	if (!take(at, "'"))
+	if (!consume_word(at, "'"))
 		return NULL;
 	for (const char *c = *at; *c != '\0' && *c != '\\'; c++)
 	{
@@ -51,29 +51,30 @@ take_string(const char **at)
 }
 
 static char *
-take_number(const char **at, const char *characters)
+parse_number(const char **at, const char *characters)
 {
-	bool		negated = take(at, "(");
+	bool		negated = consume_word(at, "(");
 	size_t		len = strspn(*at, characters);
 	char	   *number = pnstrdup(*at, len);
 
 	*at += len;
-	if (len == 0 || (negated && !take(at, "* -1)")))
+	if (len == 0 || (negated && !consume_word(at, "* -1)")))
 		return NULL;
 	return negated && strspn(number, "0.") < len ? psprintf("-%s", number) : number;
 }
 
-/* Phoenix prints these in UTC, with milliseconds. */
+/* Parses a DATE, TIME or TIMESTAMP literal.  Phoenix prints them in UTC, with milliseconds. */
 static char *
-take_moment(const char **at)
+parse_timestamp(const char **at)
 {
-	char	   *text = take(at, "TIMESTAMP") || take(at, "TIME") || take(at, "DATE") ? take_string(at) : NULL;
+	char	   *text = consume_word(at, "TIMESTAMP") || consume_word(at, "TIME") || consume_word(at, "DATE") ?
+		parse_string(at) : NULL;
 
 	return text != NULL && strspn(text, DIGITS "-:. ") == strlen(text) ? psprintf("%s+00", text) : NULL;
 }
 
 static char *
-take_literal(const char **at, Oid type)
+parse_literal(const char **at, Oid type)
 {
 	char	   *text;
 
@@ -82,34 +83,34 @@ take_literal(const char **at, Oid type)
 		case INT2OID:
 		case INT4OID:
 		case INT8OID:
-			return take_number(at, DIGITS "-");
+			return parse_number(at, DIGITS "-");
 		case FLOAT4OID:
 		case NUMERICOID:
-			return take_number(at, DIGITS "-.");
+			return parse_number(at, DIGITS "-.");
 		case FLOAT8OID:
-			return take_number(at, DIGITS "-.E");
+			return parse_number(at, DIGITS "-.E");
 		case BOOLOID:
-			return take(at, "true") ? pstrdup("true") : take(at, "false") ? pstrdup("false") : NULL;
+			return consume_word(at, "true") ? pstrdup("true") : consume_word(at, "false") ? pstrdup("false") : NULL;
 		case TIMESTAMPTZOID:
-			return take_moment(at);
+			return parse_timestamp(at);
 		case BYTEAOID:
-			text = take(at, "X") ? take_string(at) : NULL;
+			text = consume_word(at, "X") ? parse_string(at) : NULL;
 			return text != NULL ? psprintf("\\x%s", text) : NULL;
 		default:
-			return take_string(at);
+			return parse_string(at);
 	}
 }
 
 static char *
-take_array(const char **at, Oid element_type)
+parse_array(const char **at, Oid element_type)
 {
 	StringInfo	out = makeStringInfo();
 
-	if (!take(at, "ARRAY["))
+	if (!consume_word(at, "ARRAY["))
 		return NULL;
 	do
 	{
-		const char *element = take_literal(at, element_type);
+		const char *element = parse_literal(at, element_type);
 
 		if (element == NULL)
 			return NULL;
@@ -117,13 +118,13 @@ take_array(const char **at, Oid element_type)
 		for (const char *c = element; *c != '\0'; c++)
 			appendStringInfo(out, *c == '"' || *c == '\\' ? "\\%c" : "%c", *c);
 		appendStringInfoChar(out, '"');
-	} while (take(at, ","));
-	return take(at, "]") ? psprintf("%s}", out->data) : NULL;
+	} while (consume_word(at, ","));
+	return consume_word(at, "]") ? psprintf("%s}", out->data) : NULL;
 }
 
 /* ---- bytes ---- */
 
-/* Decoding the bytes raises an error for a value that the type modifier would round or cut. */
+/* Encodes a literal for the column.  Decoding the result raises an error if the typmod would round or truncate it. */
 static rc_bytes
 encode_literal(const char *literal, const HtableColumnOptions *options, Oid typid, int32 typmod)
 {
@@ -138,7 +139,7 @@ encode_literal(const char *literal, const HtableColumnOptions *options, Oid typi
 	return (rc_bytes) {(const uint8_t *) bytes->data, bytes->len};
 }
 
-/* Returns false if the column cannot hold the literal.  The codecs leave nothing to release after an error. */
+/* Returns false if the literal is not valid for the column.  Needs no subtransaction: codecs acquire no resources. */
 static bool
 try_encode_literal(const char *literal, const HtableColumnOptions *options, Oid typid, int32 typmod, rc_bytes *bytes)
 {
@@ -166,16 +167,17 @@ htable_phoenix_has_default(const HtablePhoenixColumn *column)
 {
 	const char *at = column->default_value;
 
-	return at != NULL && !(take(&at, "null") && at[strspn(at, " ")] == '\0');
+	return at != NULL && !(consume_word(&at, "null") && at[strspn(at, " ")] == '\0');
 }
 
 char *
-htable_phoenix_default(const HtablePhoenixColumn *column, const rc_phoenix_info *info, Oid typid, int32 typmod, rc_bytes *bytes)
+htable_phoenix_default(const HtablePhoenixColumn *column, const rc_phoenix_info *info, Oid typid, int32 typmod,
+					   rc_bytes *bytes)
 {
 	HtableColumnOptions options = {.encoding = HTABLE_ENCODING_PHOENIX,.phoenix_type = pstrdup(info->name)};
 	Oid			element_type = get_element_type(typid);
 	const char *at = column->default_value + strspn(column->default_value, " ");
-	char	   *literal = OidIsValid(element_type) ? take_array(&at, element_type) : take_literal(&at, typid);
+	char	   *literal = OidIsValid(element_type) ? parse_array(&at, element_type) : parse_literal(&at, typid);
 
 	options.length = info->type == RC_PHOENIX_BINARY ? column->size : 0;
 	if (literal == NULL || at[strspn(at, " ")] != '\0')

@@ -2,9 +2,9 @@
  * keycompute.c
  *		Computes a part of the row key that is a generated column of other parts, such as a hash prefix.
  *
- * The expression gets the values that the strings of those parts decode to.  These are the values that
- * a row with such a key was inserted with, whichever types the query has compared them with.  A value for
- * which the expression fails is in no row, since its INSERT would have failed too.  But if it fails because
+ * The expression is evaluated on the values decoded from the bytes of its source parts.  These are the values that
+ * a row with such a key was inserted with, whichever types the query has compared them with.  If the expression
+ * fails for a value, no row has that value, since its INSERT would have failed too.  But if it fails because
  * the reader lacks something, such as the writer's search_path or privileges, the part is left uncomputed.
  */
 #include "pushdown.h"
@@ -13,11 +13,12 @@
 #include "executor/executor.h"
 #include "utils/resowner.h"
 
+/* Executor state for computing one generated part of the row key. */
 struct HtableComputation
 {
 	const HtableMapping *mapping;
 	const HtableKeyPart *part;
-	List	   *sources;
+	List	   *sources;		/* Indexes in mapping->keys of the parts that the expression uses. */
 	ExprState  *expr;
 	ExprContext *econtext;
 	bool		is_built_in;	/* The expression calls only PostgreSQL's own functions. */
@@ -44,9 +45,9 @@ htable_computation_end(HtableComputation *computation)
 	FreeExprContext(computation->econtext, true);
 }
 
-/* Returns the string of the computed part, or none if it cannot hold the value. */
+/* Returns the computed key part's bytes as a one-point range set; an empty set if the part cannot store the value. */
 static void *
-evaluate(void *arg)
+evaluate_key_part(void *arg)
 {
 	const HtableComputation *computation = arg;
 	const HtableKeyPart *part = computation->part;
@@ -77,12 +78,17 @@ htable_computation_run(HtableComputation *computation, HtableRangeSet *const *se
 
 		if (!htable_keypart_take(source, &rest, &bytes, &bad))
 			return htable_ranges_none();
-		*param = (ParamExternData) {.isnull = source->nullable && htable_codec_is_null(codec, bytes),.ptype = source->column->typid};
-		/* Such a row may have been inserted with an empty value. */
+		*param = (ParamExternData) {
+			.isnull = source->nullable && htable_codec_is_null(codec, bytes),.ptype = source->column->typid
+		};
+
+		/*
+		 * Empty bytes mean NULL here, but the row may have been inserted with an empty value, so the part is unknown.
+		 */
 		if (param->isnull && htable_codec_empty_is_null(codec))
 			return NULL;
 		if (!param->isnull && !htable_codec_decode_key(codec, bytes, &param->value, &bad))
 			return htable_ranges_none();
 	}
-	return htable_attempt_value(evaluate, computation, computation->is_built_in, htable_ranges_none());
+	return htable_attempt_value(evaluate_key_part, computation, computation->is_built_in, htable_ranges_none());
 }
