@@ -1,12 +1,14 @@
 /*
  * mirror.h
- *		Local tables that follow foreign ones.
+ *		Mirrors: local tables that change data capture keeps in sync with foreign tables.
  *
- * In come the keys of rows that have changed, from HBase's replication.  The receiver commits
- * them to a queue before HBase gets its answer.  A pool of apply workers reads these rows again
- * through the foreign table's declaration, and writes what it finds.  So neither the order of
- * changes matters nor whether one comes twice, and a forged one can only cause a read.  What the
- * WAL cannot tell is found by comparing rows.  The follower keeps the peer and the other workers.
+ * HBase's replication delivers the keys of changed rows to the sink (the program htable_sink).  The
+ * receiver, a background worker, commits them to a queue before HBase gets its acknowledgement.  A
+ * pool of apply workers rereads these rows through the foreign table's declaration, and writes them
+ * to the local table.  So changes may arrive out of order or twice, and a forged one can only cause
+ * a read.  Changes that are not in HBase's WAL are found by a comparison, which rereads key ranges.
+ * The follower, another background worker, maintains the replication peer and the other workers.
+ *
  * Read mirror_calls.c first, then mirror_apply.c.  Declarations are in mirror.h, mirror_workers.h,
  * mirror_rows.h and mirror_peer.h, in this order, and a file calls only files that are declared before it.
  */
@@ -19,106 +21,120 @@
 
 /* ---- mirror_settings.c ---- */
 
-/* No more apply workers than this can be configured. */
-#define HTABLE_MOST_APPLY_WORKERS	64
+/* Upper bound of the setting htable_fdw.mirror_workers. */
+#define HTABLE_MAX_APPLY_WORKERS	64
 
-extern char *htable_mirror_database;	/* It is NULL unless the library is preloaded. */
-extern int	htable_mirror_compare_interval; /* This is in seconds; 0 means never. */
-extern int	htable_mirror_compare_rate; /* This many rows a second are compared; 0 means no limit. */
-extern int	htable_mirror_warn_after;	/* This is in seconds. */
+extern char *htable_mirror_database;	/* NULL unless the library is preloaded */
+extern int	htable_mirror_compare_interval; /* seconds between full comparisons; 0 means never */
+extern int	htable_mirror_compare_rate; /* rows compared per second; 0 means no limit */
+extern int	htable_mirror_warn_after;	/* replication lag, in seconds, that causes a warning */
 extern int	htable_mirror_workers;
-extern int	htable_mirror_queue_limit;	/* This many changed rows may wait for a mirror. */
+extern int	htable_mirror_queue_limit;	/* maximum changed rows queued for one mirror */
 extern bool htable_enable_mirror_direct_delete;
 extern bool htable_enable_mirror_row_count;
 
 extern void htable_mirror_define_settings(void);
 
-/* Is this the database that has workers? */
-extern bool htable_mirror_is_served(void);
+/* Returns true if the current database is the one in which the mirror workers run. */
+extern bool htable_is_mirror_database(void);
 
+/* Returns true if `name` is the host and port in htable_fdw.mirror_address. */
 extern bool htable_mirror_has_address(const rc_server_name *name);
 
-/* These return where region servers are to send, and how the sink listens there.  They may raise 55000. */
+/* Returns the address to which region servers ship changes.  Raises 55000 if the setting is missing. */
 extern rc_server_name htable_mirror_address(void);
+
+/* Returns the configuration of the htable_sink process.  Raises 55000 if a required setting is missing. */
 extern rc_sink_config htable_mirror_sink(const HtableServerOptions *options);
 
 /* ---- mirror_list.c: the table htable_mirror_list, and locks ---- */
 
+/* A row of the table htable_mirror_list, which describes one mirror. */
 typedef struct HtableMirror
 {
-	ItemPointerData place;		/* This is its row's. */
-	Oid			local;
-	Oid			foreign;
-	Oid			serverid;		/* The foreign table's server, which stays known if that table is dropped meanwhile. */
-	Oid			creator;		/* This role's user mapping keeps the peer. */
-	bool		forced;			/* Other peers may get the changes, too. */
-	const char *peer;
-	const char *table_name;		/* This is the HBase table. */
-	Bitmapset  *followed;		/* These columns of the local table are mirrored. */
-	XLogRecPtr	applied;		/* The queue is applied up to this entry. */
-	uint64		source;			/* This changes after each gap in what HBase sends. */
-	uint64		basis;			/* This was htable_mirror_rel_basis when the last comparison of all rows began. */
-	bool		comparing;
-	TimestampTz changed_at;		/* 0 means never. */
-	TimestampTz compared_at;
-	int64		healed;			/* The last comparison has corrected so many rows. */
-	const char *warning;		/* This says why HBase does not send its changes; NULL means that it does. */
-	const char *error;
+	ItemPointerData tid;		/* TID of the row in htable_mirror_list */
+	Oid			local;			/* the local table, whose OID identifies the mirror */
+	Oid			foreign;		/* the foreign table that is mirrored */
+	Oid			serverid;		/* the foreign table's server; stays known if that table is dropped meanwhile */
+	Oid			creator;		/* role whose user mapping is used to maintain the replication peer */
+	bool		forced;			/* created with force => true: other peers may receive the changes too */
+	const char *peer;			/* id of the replication peer in HBase */
+	const char *table_name;		/* name of the HBase table */
+	Bitmapset  *mirrored_columns;	/* attribute numbers of the local table's mirrored columns */
+	XLogRecPtr	applied;		/* id of the last queue entry that was applied */
+	uint64		source;			/* hash that changes after each gap in HBase's replication stream */
+	uint64		basis;			/* htable_mirror_basis_hash when the last full comparison began */
+	bool		comparing;		/* a comparison is running or waiting */
+	TimestampTz changed_at;		/* when a change last altered a local row; 0 means never */
+	TimestampTz compared_at;	/* when the last full comparison ended */
+	int64		repaired_rows;	/* rows that the last full comparison corrected */
+	const char *warning;		/* why HBase does not ship the table's changes; NULL if it does */
+	const char *error;			/* latest error of an apply job that still fails, or NULL */
 
-	/* Version 1.2 of the extension has no columns for these, which are then NULL and 0. */
-	const char *search_path;
-	uint64		spellings_of;	/* htable_mirror_spellings is complete for this htable_mirror_rel_declaration. */
+	/* Version 1.2 of the extension has no columns for the next two fields, which are then NULL and 0. */
+	const char *search_path;	/* search_path with which htable_mirror() was called */
+	uint64		spellings_hash; /* htable_mirror_declaration_hash for which htable_mirror_spellings is complete */
 } HtableMirror;
 
 typedef enum HtableMirrorLock
 {
-	HTABLE_LOCK_PEER,			/* Changing the peer or adding a mirror takes this lock. */
-	HTABLE_LOCK_QUEUE,			/* Deleting an HBase table's entries, or needing them, takes this one. */
-	HTABLE_LOCK_MIRROR			/* Writers of its row or table take it, so that an old read replaces no newer one. */
+	/* Held while changing the replication peer or adding a mirror. */
+	HTABLE_LOCK_PEER,
+	/* Held while deleting an HBase table's queue entries, or to keep them from being deleted. */
+	HTABLE_LOCK_QUEUE,
+	/* Held while writing a mirror's list row or local table, so that an older read never overwrites a newer one. */
+	HTABLE_LOCK_MIRROR
 } HtableMirrorLock;
 
-/* Takes a lock until the transaction ends.  It returns false if somebody else has it. */
-extern bool htable_mirror_lock(HtableMirrorLock what, uint32 which, bool wait);
+/* Takes an advisory lock until the transaction ends.  Without `wait`, returns false if another session holds it. */
+extern bool htable_mirror_lock(HtableMirrorLock kind, uint32 id, bool wait);
 
-/* Tells whether a transaction has a lock that keeps the workers from the mirror. */
+/* Returns true if a transaction holds a lock that blocks the mirror's apply jobs. */
 extern bool htable_mirror_is_locked(const HtableMirror *mirror);
 
 /*
- * Opens a table of the extension, or returns NULL if the installed version lacks it.  It raises 55000 if it
- * was altered.
+ * Opens a table of the extension, or returns NULL if the installed version lacks it.  Raises 55000 if the
+ * table does not have `ncolumns` columns.
  */
 extern Relation htable_mirror_open_table(const char *name, int ncolumns, LOCKMODE mode);
 
-/* Is this the table htable_mirror_list? */
+/* Returns true if `table` is the OID of the extension's table htable_mirror_list. */
 extern bool htable_mirror_is_list(Oid table);
 
 /* Returns a table's owner, or InvalidOid if it has none or is gone. */
 extern Oid	htable_mirror_owner(Oid table);
+
+/* Returns the OID of the table's primary key index, or InvalidOid. */
 extern Oid	htable_mirror_primary_key(Relation table);
 
-/* Returns the mirrors as they are committed at this moment, whatever the transaction's snapshot. */
+/* Returns a List of HtableMirror as committed at this moment, whatever the transaction's snapshot. */
 extern List *htable_mirror_all(void);
-extern HtableMirror *htable_mirror_find(Oid local); /* It returns NULL for other tables. */
+extern HtableMirror *htable_mirror_find(Oid local); /* returns NULL if the table is not a mirror */
 
-/* The first tells whether both of a mirror's tables exist; the second returns all such mirrors. */
-extern bool htable_mirror_is_whole(const HtableMirror *mirror);
+/* Returns true if both the local and the foreign table of the mirror still exist. */
+extern bool htable_mirror_tables_exist(const HtableMirror *mirror);
+
+/* Returns the mirrors whose local and foreign tables both still exist. */
 extern List *htable_mirror_whole(void);
 
-/* Tells whether the mirror may follow this HBase table, which its foreign table names now. */
+/* Returns true if the mirror is allowed to replicate `table_name`, which its foreign table now names. */
 extern bool htable_mirror_may_follow(const HtableMirror *mirror, const char *table_name);
 
-/* These write the mirror's row, unless it stays the same, and delete it.  The caller must have its lock. */
+/* Inserts the mirror's row in htable_mirror_list, or updates it if it differs.  Needs HTABLE_LOCK_MIRROR. */
 extern void htable_mirror_store(const HtableMirror *mirror);
+
+/* Deletes the mirror's row from htable_mirror_list.  Needs HTABLE_LOCK_MIRROR. */
 extern void htable_mirror_unlist(HtableMirror *mirror);
 
 /* Returns a copy of the bytes of a bytea. */
 extern rc_bytes htable_mirror_bytes_of(Datum value);
 
-/* ---- mirror_keyed.c: tables of the extension whose primary key is a mirror and hashes ---- */
+/* ---- mirror_keyed.c: extension tables whose primary key is a mirror's OID followed by hashes ---- */
 
-/* None of them has more columns, nor has the queue. */
-#define HTABLE_KEYED_COLUMNS	8
+/* Maximum number of columns in a table that HtableKeyedScan reads, including the queue. */
+#define HTABLE_KEYED_MAX_COLUMNS	8
 
+/* An ordered scan of an extension table through its primary key index. */
 typedef struct HtableKeyedScan
 {
 	Relation	table;
@@ -127,20 +143,22 @@ typedef struct HtableKeyedScan
 	struct SysScanDescData *scan;
 	ScanDirection direction;
 	HeapTuple	row;
-	Datum	   *values;			/* No column is ever NULL. */
+	Datum	   *values;			/* columns of the current row; none is ever NULL */
 } HtableKeyedScan;
 
 /* Returns a hash that is positive as a bigint. */
 extern uint64 htable_keyed_hash(rc_bytes bytes);
 
-/* Scans a table in the order of its primary key, with two conditions on that key. */
+/* Begins a scan in primary key order.  `keys` has two scan keys on the primary key. */
 extern HtableKeyedScan htable_keyed_begin_at(Relation table, struct ScanKeyData *keys);
 
-/* Scans a mirror's rows whose second column equals the hash, or with `above` those where it is greater. */
+/* Begins a scan of a mirror's rows whose second column equals `hash`, or with `above` is greater than `hash`. */
 extern HtableKeyedScan htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above);
 extern bool htable_keyed_next(HtableKeyedScan *scan);
 extern void htable_keyed_end(const HtableKeyedScan *scan);
-extern int64 htable_keyed_count(Relation table, Oid local, int64 enough);
+
+/* Counts the rows of one mirror, stopping at `limit`. */
+extern int64 htable_keyed_count(Relation table, Oid local, int64 limit);
 extern bool htable_keyed_has_any(Relation table, Oid local);
 extern void htable_keyed_insert(Relation table, Datum *values);
 
@@ -149,30 +167,33 @@ extern void htable_keyed_clear(Relation table, Oid local);
 
 /* ---- mirror_queue.c: the table htable_mirror_queue ---- */
 
-typedef struct HtableEntry
+/* A row of htable_mirror_queue: a batch of changed row keys. */
+typedef struct HtableQueueEntry
 {
-	ItemPointerData place;
-	XLogRecPtr	id;
-	TimestampTz received;
-	bool		was_read;		/* Its rows were read, but a region has said that it does not show the changes yet. */
-	rc_changes	changes;		/* Without rows it asks for a comparison: of its region, or without keys of all. */
-} HtableEntry;
+	ItemPointerData tid;		/* TID of the row */
+	XLogRecPtr	id;				/* PostgreSQL's WAL insert position when the entry was added */
+	TimestampTz received;		/* when the receiver queued the changes */
+	bool		was_read;		/* rows were read once, while their region did not show the changes yet */
+	/* If nkeys is 0, requests a comparison: of the region, or of all rows if `keys` is empty too. */
+	rc_changes	changes;
+} HtableQueueEntry;
 
-typedef struct HtableWaiting
+/* Totals over queue entries that are not applied yet.  A time is DT_NOEND if there is no such entry. */
+typedef struct HtableQueueTotals
 {
 	int64		entries;
 	int64		rows;
-	TimestampTz oldest;			/* HBase wrote it at this time. */
-	TimestampTz received;		/* This is the earliest of the entries. */
-	TimestampTz unread;			/* This is the earliest of those whose rows were never read. */
-} HtableWaiting;
+	TimestampTz oldest;			/* earliest time at which HBase wrote one of the changes */
+	TimestampTz received;		/* earliest time at which an entry was queued */
+	TimestampTz unread;			/* earliest queueing time among entries whose rows were never read */
+} HtableQueueTotals;
 
-/* These are the lists that a mirror has for itself in the table. */
-typedef enum HtableOwnList
+/* The private lists that each mirror has in htable_mirror_queue, besides the queue of its HBase table. */
+typedef enum HtablePrivateList
 {
-	HTABLE_LIST_POSTPONED,		/* These changes could not be read yet. */
-	HTABLE_LIST_COMPARISONS
-} HtableOwnList;
+	HTABLE_LIST_POSTPONED,		/* changes whose rows could not be read yet */
+	HTABLE_LIST_COMPARISONS		/* running and waiting comparisons */
+} HtablePrivateList;
 
 /* Appends a key to the `keys` of rc_changes. */
 extern void htable_changes_add_key(StringInfo keys, rc_bytes key);
@@ -180,57 +201,63 @@ extern void htable_changes_add_key(StringInfo keys, rc_bytes key);
 /* Adds changes to the queue of their HBase table.  Only the receiver may call this. */
 extern void htable_queue_add(const rc_changes *changes, int n);
 
-/* These return how much waits for a mirror, up to so many entries, and the first batch of HtableEntry. */
-extern HtableWaiting htable_queue_count(const HtableMirror *mirror, int64 enough);
+/* Returns totals over the queue entries that the mirror has not applied, counting at most `limit` entries. */
+extern HtableQueueTotals htable_queue_count(const HtableMirror *mirror, int64 limit);
+
+/* Returns the first batch of HtableQueueEntry that the mirror has not applied. */
 extern List *htable_queue_read(const HtableMirror *mirror);
 
-/* Returns the id of the last entry that waits for the mirror, or mirror->applied. */
+/* Returns the id of the last entry that the mirror has not applied, or mirror->applied if there is none. */
 extern XLogRecPtr htable_queue_end(const HtableMirror *mirror);
 
-/* These do the same for a mirror's own lists, which need its lock to be changed.  An entry is added at the end. */
-extern HtableWaiting htable_own_count(Oid local, HtableOwnList list, int64 enough);
-extern List *htable_own_read(Oid local, HtableOwnList list);
-extern void htable_own_add(Oid local, HtableOwnList list, const HtableEntry *entry);
-extern void htable_own_delete(const List *entries);
-extern void htable_own_clear(Oid local, HtableOwnList list);
+/*
+ * Count, read, append to and delete from a mirror's private lists.  Counting and reading work as in
+ * htable_queue_count and htable_queue_read.  Changing a list needs HTABLE_LOCK_MIRROR.
+ */
+extern HtableQueueTotals htable_private_list_count(Oid local, HtablePrivateList list, int64 limit);
+extern List *htable_private_list_read(Oid local, HtablePrivateList list);
+extern void htable_private_list_add(Oid local, HtablePrivateList list, const HtableQueueEntry *entry);
+extern void htable_private_list_delete(const List *entries);
+extern void htable_private_list_clear(Oid local, HtablePrivateList list);
 
-/* Returns the warning that changes wait too long, or NULL. */
+/* Returns a warning if the mirror's first queued entry is older than htable_fdw.mirror_warn_after, else NULL. */
 extern char *htable_queue_warning(const HtableMirror *mirror);
 
-/* Keeps what comes for a table until the transaction ends. */
-extern void htable_queue_hold(const char *table_name);
+/* Keeps htable_queue_sweep from deleting an HBase table's entries as unneeded, until the transaction ends. */
+extern void htable_queue_retain(const char *table_name);
 
-/* Deletes what no mirror needs, and replaces what exceeds the limit by a request for a comparison. */
+/* Deletes entries that no mirror needs, and replaces entries over the queue limit by a comparison request. */
 extern void htable_queue_sweep(void);
 
-/* ---- mirror_regions.c: what hbase:meta tells of a mirror's table ---- */
+/* ---- mirror_regions.c: information from hbase:meta about a mirrored table ---- */
 
 typedef struct HtableRegions
 {
-	const rc_region_view *regions;	/* They are in key order, and live as long as the memory context. */
+	const rc_region_view *regions;	/* in key order; valid until the memory context is reset */
 	int			n;
 } HtableRegions;
 
-/* A region whose server does not answer in `patience` ms has no load. */
-extern HtableRegions htable_regions_list(HtableConnection *connection, const char *table_name, int patience);
+/* Lists a table's regions.  has_load is false for a region whose server does not answer within `timeout_ms`. */
+extern HtableRegions htable_regions_list(HtableConnection *connection, const char *table_name, int timeout_ms);
 
-/* Returns the region that holds the key; NULL means that hbase:meta has a hole there. */
+/* Returns the region that contains the key, or NULL if hbase:meta has a hole there. */
 extern const rc_region_view *htable_regions_find(const HtableRegions *regions, rc_bytes key);
 extern rc_bytes htable_region_encoded_name(rc_bytes name);
 
-/* Returns the keys that the region has or had, of which `start` is the first. */
+/* Returns the key range of the region that starts at `start`; it has no upper bound if the region no longer exists. */
 extern HtableRangeSet *htable_regions_range(const HtableRegions *regions, rc_bytes encoded_name, rc_bytes start);
 
 /* Returns when a table was last enabled, as a timestamp of HBase. */
 extern uint64 htable_regions_enabled_at(HtableConnection *connection, const char *table_name);
 
 /*
- * Returns in `results` the keys of the regions that were truncated after *seen (ms since 1970), which it
- * advances; NULL means that there are none.
+ * Returns the key ranges of the regions that were truncated after *seen (ms since 1970), or NULL if there
+ * are none, and advances *seen.  The result is allocated in `results`.
  */
-extern HtableRangeSet *htable_regions_truncated(HtableConnection *connection, const char *table_name, int64 *seen, MemoryContext results);
+extern HtableRangeSet *htable_regions_truncated(HtableConnection *connection, const char *table_name,
+												int64 *seen, MemoryContext results);
 
-/* ---- for fdw/htable_fdw.c and fdw/hooks.c, from files of later headers ---- */
+/* ---- entry points for fdw/htable_fdw.c and fdw/hooks.c ---- */
 
 /* Does nothing unless the library is being preloaded.  Returns whether the server can have mirrors. */
 extern bool htable_mirror_init(void);
@@ -239,7 +266,9 @@ extern bool htable_mirror_init(void);
 extern void htable_mirror_request_memory(void);
 extern void htable_mirror_attach_memory(void);
 
-/* Warns of, or refuses, the drop of an object of a system catalog. */
+/*
+ * Object access hook for DROP: warns if a mirror ends with its foreign table, and refuses drops that must not happen.
+ */
 extern void htable_mirror_before_drop(Oid class, Oid object);
 
 #endif							/* HTABLE_MIRROR_H */

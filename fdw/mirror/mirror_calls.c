@@ -2,10 +2,10 @@
  * mirror_calls.c
  *		The SQL functions that begin, compare, retry and end a mirror.
  *
- * The first copy and a comparison that is asked for run in the caller's transaction: he
- * sees their errors, and may cancel them.  HBase sends changes from before the first row is
- * read, and they queue up meanwhile.  After a ROLLBACK the follower takes back what the peer
- * has too much.
+ * The first copy and an explicit comparison run in the caller's transaction, so the caller sees
+ * their errors and may cancel them.  HBase starts shipping changes before the first row is read,
+ * and they queue up meanwhile.  After a ROLLBACK the follower removes the column families that no
+ * mirror needs from the peer.
  */
 #include "mirror_peer.h"
 
@@ -21,11 +21,12 @@ PG_FUNCTION_INFO_V1(htable_mirror_compare);
 PG_FUNCTION_INFO_V1(htable_mirror_retry);
 PG_FUNCTION_INFO_V1(htable_mirror_end);
 
-/* What is held of HBase ends with the context. */
+/* Switches to a new memory context, whose deletion releases the HBase resources.  Returns the previous context. */
 static MemoryContext
 enter_context(void)
 {
-	return MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirror", ALLOCSET_DEFAULT_SIZES));
+	return MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirror",
+													   ALLOCSET_DEFAULT_SIZES));
 }
 
 static void
@@ -45,28 +46,29 @@ check_owner(Oid local)
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name);
 }
 
-/* With its lock; NULL: the table is no mirror. */
+/* Checks that the user owns the table, locks its mirror and returns it.  Returns NULL if it is not a mirror. */
 static HtableMirror *
-find_own(Oid local)
+find_owned_mirror(Oid local)
 {
 	HtableMirror *mirror;
 
 	check_owner(local);
 	htable_mirror_lock(HTABLE_LOCK_MIRROR, local, true);
 	mirror = htable_mirror_find(local);
-	return mirror != NULL && htable_mirror_is_whole(mirror) ? mirror : NULL;
+	return mirror != NULL && htable_mirror_tables_exist(mirror) ? mirror : NULL;
 }
 
 static HtableMirror *
-get_own(Oid local)
+get_owned_mirror(Oid local)
 {
-	HtableMirror *mirror = find_own(local);
+	HtableMirror *mirror = find_owned_mirror(local);
 
 	if (mirror == NULL)
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE), errmsg("\"%s\" is not a mirror", get_rel_name(local))));
-	/* its own trigger may have called */
+	/* The caller may be a trigger of the mirror itself. */
 	if (InSecurityRestrictedOperation())
-		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("cannot change a mirror within security-restricted operation")));
+		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+						errmsg("cannot change a mirror within security-restricted operation")));
 	return mirror;
 }
 
@@ -78,21 +80,22 @@ compare_all(HtableMirror *mirror, bool is_first)
 	htable_comparison_run(mrel, is_first);
 	htable_mirror_rel_close(mrel);
 	htable_failures_warn(mirror->local);
-	return mirror->healed;
+	return mirror->repaired_rows;
 }
 
-/* ---- the beginning ---- */
+/* ---- creating a mirror ---- */
 
 static void
-check_served(void)
+check_mirror_database(void)
 {
 	if (htable_mirror_database == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("mirrors need htable_fdw in \"shared_preload_libraries\""),
 				 errdetail("Their workers must start with the server; otherwise HBase retains its WAL for them."),
-				 errhint("Set it with \"htable_fdw.mirror_database\" and \"htable_fdw.mirror_address\", and restart the server.")));
-	if (!htable_mirror_is_served())
+				 errhint("Set it with \"htable_fdw.mirror_database\" and \"htable_fdw.mirror_address\", "
+						 "and restart the server.")));
+	if (!htable_is_mirror_database())
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("database \"%s\" cannot have mirrors", get_database_name(MyDatabaseId)),
@@ -108,19 +111,21 @@ check_server(const HtableMapping *mapping, List *others)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot mirror foreign table \"%s\"", mapping->relname),
-				 errdetail("All mirrors share one peer, which is of foreign server \"%s\".", GetForeignServer(theirs)->servername)));
+				 errdetail("All mirrors share one peer, which is of foreign server \"%s\".",
+						   GetForeignServer(theirs)->servername)));
 	htable_session_release(htable_ddl_acquire(GetForeignServer(mapping->serverid)->servername));
 }
 
-/* This runs before HBase is changed.  The relations that it returns are closed. */
+/* Checks, before HBase is changed, that the local table can be a mirror.  The returned relations are closed. */
 static HtableMirrorRel *
-check_fit(HtableMirror *mirror, bool is_new)
+check_local_table(HtableMirror *mirror, bool is_new)
 {
 	HtableMirror *ended;
 	HtableMirrorRel *mrel;
 
-	if (find_own(mirror->local) != NULL)
-		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("\"%s\" is a mirror already", get_rel_name(mirror->local))));
+	if (find_owned_mirror(mirror->local) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_DUPLICATE_OBJECT), errmsg("\"%s\" is a mirror already", get_rel_name(mirror->local))));
 	/* The table may have been the mirror of a foreign table that was dropped a moment ago. */
 	if ((ended = htable_mirror_find(mirror->local)) != NULL)
 		htable_mirror_delete(ended);
@@ -133,16 +138,17 @@ check_fit(HtableMirror *mirror, bool is_new)
 
 typedef struct FirstCopy
 {
-	HtableMirror mirror;		/* This is a copy, so that a failure leaves the caller's as it was. */
+	HtableMirror mirror;		/* a copy, so that a failure leaves the caller's struct unchanged */
 	int64		rows;
 } FirstCopy;
 
-/* The key comes last, since an index is built faster than it is filled. */
+/* Copies all rows and then adds the primary key, since building an index is faster than inserting into it. */
 static bool
 copy_into_new(void *arg)
 {
 	FirstCopy  *copy = arg;
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw first copy", ALLOCSET_DEFAULT_SIZES));
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw first copy",
+																	   ALLOCSET_DEFAULT_SIZES));
 	HtableMirrorRel *mrel = htable_mirror_rel_open(&copy->mirror);
 
 	copy->rows = htable_mirror_rel_copy(mrel);
@@ -153,9 +159,9 @@ copy_into_new(void *arg)
 	return true;
 }
 
-/* After the error of a row the copy is made again in the slower way that sets such rows aside. */
+/* Fills a new local table.  If a row fails in the bulk copy, falls back to a comparison, which sets such rows aside. */
 static int64
-fill_new(HtableMirrorRel *closed)
+fill_new_table(HtableMirrorRel *closed)
 {
 	HtableMirror *mirror = closed->mirror;
 	FirstCopy	copy = {*mirror};
@@ -169,18 +175,21 @@ fill_new(HtableMirrorRel *closed)
 	if (error != NULL || copy.rows < 0)
 		return compare_all(mirror, true);
 	copy.mirror.table_name = mirror->table_name;
-	copy.mirror.followed = mirror->followed;
+	copy.mirror.mirrored_columns = mirror->mirrored_columns;
 	*mirror = copy.mirror;
 	return copy.rows;
 }
 
-/* htable_mirror(foreign_table, local_table, force): the rows that it has written. */
+/* SQL function htable_mirror(foreign_table, local_table, force): creates a mirror, and returns the rows written. */
 Datum
 htable_mirror(PG_FUNCTION_ARGS)
 {
 	MemoryContext caller = enter_context();
 	RangeVar   *name = makeRangeVarFromNameList(textToQualifiedNameList(PG_GETARG_TEXT_PP(1)));
-	HtableMirror mirror = {.foreign = PG_GETARG_OID(0),.creator = GetUserId(),.forced = PG_GETARG_BOOL(2),.search_path = pstrdup(namespace_search_path)};
+	HtableMirror mirror = {
+		.foreign = PG_GETARG_OID(0),.creator = GetUserId(),.forced = PG_GETARG_BOOL(2),
+		.search_path = pstrdup(namespace_search_path)
+	};
 	HtableMirrorRel *mrel;
 	const HtableMapping *mapping;
 	List	   *others;
@@ -191,7 +200,7 @@ htable_mirror(PG_FUNCTION_ARGS)
 	htable_refuse_if_read_only("htable_mirror()");
 	mapping = htable_mirror_rel_mapping(mirror.foreign);
 	mirror.serverid = mapping->serverid;
-	check_served();
+	check_mirror_database();
 	htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);
 	others = htable_mirror_whole();
 	check_server(mapping, others);
@@ -200,25 +209,25 @@ htable_mirror(PG_FUNCTION_ARGS)
 	is_new = !OidIsValid(mirror.local);
 	if (is_new)
 		mirror.local = htable_mirror_rel_create(mapping, name);
-	mrel = check_fit(&mirror, is_new);
+	mrel = check_local_table(&mirror, is_new);
 
 	if (others == NIL)
 		htable_worker_need_checks(false);
 	htable_session_has_written();
-	htable_queue_hold(mirror.table_name);
+	htable_queue_retain(mirror.table_name);
 	htable_worker_start(HTABLE_FOLLOWER);
 	if (!htable_schedule_add(mirror.local, mirror.table_name, true))
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("there are too many mirrors")));
 	htable_peer_extend(others, &mirror);
-	rows = is_new ? fill_new(mrel) : compare_all(&mirror, true);
+	rows = is_new ? fill_new_table(mrel) : compare_all(&mirror, true);
 	htable_mirror_store(&mirror);
 	leave_context(caller);
 	PG_RETURN_INT64(rows);
 }
 
-/* ---- later ---- */
+/* ---- existing mirrors ---- */
 
-/* htable_mirror_compare(local_table): the rows that differed. */
+/* SQL function htable_mirror_compare(local_table): returns the number of rows that differed. */
 Datum
 htable_mirror_compare(PG_FUNCTION_ARGS)
 {
@@ -227,14 +236,14 @@ htable_mirror_compare(PG_FUNCTION_ARGS)
 	int64		rows;
 
 	htable_ddl_check_writable("htable_mirror_compare()");
-	mirror = get_own(PG_GETARG_OID(0));
+	mirror = get_owned_mirror(PG_GETARG_OID(0));
 	rows = compare_all(mirror, false);
 	htable_mirror_store(mirror);
 	leave_context(caller);
 	PG_RETURN_INT64(rows);
 }
 
-/* htable_mirror_retry(local_table): the rows that are still set aside. */
+/* SQL function htable_mirror_retry(local_table): returns the number of rows that are still set aside. */
 Datum
 htable_mirror_retry(PG_FUNCTION_ARGS)
 {
@@ -243,7 +252,7 @@ htable_mirror_retry(PG_FUNCTION_ARGS)
 	HtableMirrorRel *mrel;
 
 	htable_ddl_check_writable("htable_mirror_retry()");
-	mirror = get_own(PG_GETARG_OID(0));
+	mirror = get_owned_mirror(PG_GETARG_OID(0));
 	mrel = htable_mirror_rel_open(mirror);
 	htable_comparison_retry_all(mrel);
 	if (mrel->changed > 0)
@@ -255,9 +264,9 @@ htable_mirror_retry(PG_FUNCTION_ARGS)
 }
 
 /*
- * htable_mirror_end(local_table).  The last one takes the peer along at once, so that the
- * server may be stopped next.  After BEGIN that is left to the follower, since a ROLLBACK
- * would cost a comparison.
+ * SQL function htable_mirror_end(local_table).  Ending the last mirror removes the peer at once, so that
+ * the server can be stopped afterwards.  In a transaction block the removal is left to the follower, since
+ * a ROLLBACK would then cost a comparison.
  */
 Datum
 htable_mirror_end(PG_FUNCTION_ARGS)
@@ -267,12 +276,13 @@ htable_mirror_end(PG_FUNCTION_ARGS)
 	const char *failure = NULL;
 
 	htable_ddl_check_writable("htable_mirror_end()");
-	mirror = get_own(PG_GETARG_OID(0));
+	mirror = get_owned_mirror(PG_GETARG_OID(0));
 	htable_mirror_check_may_end("htable_mirror_end()");
 	htable_mirror_delete(mirror);
-	/* this may be a copy of the server whose peer it is */
-	if (htable_mirror_whole() == NIL && !htable_mirror_is_served())
-		failure = psprintf("peer \"%s\" stays in HBase, since no workers run here; unless this server is a copy, remove it in the HBase shell", mirror->peer);
+	/* This server may be a copy of the one that the peer belongs to. */
+	if (htable_mirror_whole() == NIL && !htable_is_mirror_database())
+		failure = psprintf("peer \"%s\" stays in HBase, since no workers run here; "
+						   "unless this server is a copy, remove it in the HBase shell", mirror->peer);
 	else if (htable_mirror_whole() == NIL && !IsTransactionBlock())
 	{
 		htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);

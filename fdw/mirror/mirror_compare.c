@@ -2,55 +2,58 @@
  * mirror_compare.c
  *		Compares key ranges of HBase with the local table, in steps between which changes are applied.
  *
- * A comparison first goes through HBase's rows and writes those that differ.  Then it goes through
- * the local table, which sorts otherwise, and deletes the rows that HBase lacks.  At last it retries
- * the rows that are set aside.  Each step commits its position in the mirror's own list of the
- * queue, so another worker goes on from there, also after a restart.
+ * A comparison first scans HBase's rows and writes those that differ.  Then it scans the local table,
+ * whose sort order may differ, and deletes the rows that HBase lacks.  Finally it retries the rows
+ * that are set aside.  Each step commits its position to the mirror's private list in the queue
+ * table, so any worker can continue from there, also after a restart.
  *
- * Of comparisons of all rows, and of those of ranges, one runs and one may wait.  The two kinds take
- * turns.  A request never restarts one that closes a gap, or under steady requests none would end.
+ * There are two kinds: full comparisons and comparisons of key ranges.  Of each kind, one runs and
+ * one may wait, and the kinds alternate.  A request never restarts a comparison that closes a
+ * replication gap, or under steady requests none would finish.
  */
 #include "mirror_rows.h"
 
 #include "libpq/pqformat.h"
 #include "utils/builtins.h"
 
-/* A step has at most so many rows in a session, and in a worker, where changes wait for it. */
-#define SESSION_STEP	10000
-#define WORKER_STEP		5000
+/* Maximum rows per comparison step in a session. */
+#define SESSION_STEP_ROWS	10000
 
-/* A worker's rate is spent in so many steps a second. */
-#define STEPS_A_SECOND	10
+/* Maximum rows per comparison step in a worker, where changes wait until the step ends. */
+#define WORKER_STEP_ROWS	5000
 
-/* So many local rows outside the ranges count as one for the rate, since HBase is not asked for them. */
-#define LOCAL_ROWS		10
+/* A worker divides htable_fdw.mirror_compare_rate into this number of steps per second. */
+#define STEPS_PER_SECOND	10
 
-/* A first copy that has set aside more rows than this has a wrong declaration. */
-#define MOST_FAILURES	1000
+/* Local rows outside the compared ranges that count as one row for throttling, since they need no HBase lookup. */
+#define SKIPPED_ROWS_PER_COST_UNIT	10
 
-/* These numbers are stored. */
-typedef enum Phase
+/* A first copy fails if it sets aside more rows than this, since the foreign table's declaration must be wrong. */
+#define FIRST_COPY_MAX_FAILURES	1000
+
+/* Phases of a comparison.  The numbers are stored in the queue table, and must not change. */
+typedef enum ComparisonPhase
 {
-	PHASE_WAITING = 0,
-	PHASE_HBASE = 1,
-	PHASE_LOCAL = 2,
-	PHASE_FAILURES = 3,
+	PHASE_WAITING = 0,			/* not started */
+	PHASE_HBASE = 1,			/* writing HBase's rows to the local table */
+	PHASE_LOCAL = 2,			/* deleting local rows that HBase lacks */
+	PHASE_FAILURES = 3,			/* retrying the rows that are set aside */
 	PHASE_DONE
-} Phase;
+} ComparisonPhase;
 
 typedef struct Comparison
 {
-	HtableEntry *entry;			/* It is stored here; NULL means that it is not. */
-	Phase		phase;
-	bool		closes_gap;		/* Otherwise the interval has asked for it. */
-	HtableRangeSet *ranges;		/* NULL means all rows. */
-	int64		healed;
+	HtableQueueEntry *entry;	/* queue entry that stores this comparison; NULL if it is not stored */
+	ComparisonPhase phase;
+	bool		closes_gap;		/* requested because changes may be missing; false for a periodic comparison */
+	HtableRangeSet *ranges;		/* key ranges to compare; NULL means all rows */
+	int64		repaired_rows;	/* local rows corrected so far */
 
-	/* These are counted only in a session: the rows of HBase, and those that have got a local row for certain. */
-	int64		hbase_rows;
-	int64		distinct_rows;
+	/* Counters that are not stored, and so are meaningful only in a session. */
+	int64		hbase_rows;		/* rows read from HBase */
+	int64		distinct_rows;	/* rows read from HBase that certainly have a local row of their own */
 
-	/* By the phase this is the last row key, tuple of the local key, or hash; it is empty at the phase's start. */
+	/* Last item processed: a row key, a local key tuple or a failure's hash, by phase.  Empty when a phase starts. */
 	rc_bytes	position;
 } Comparison;
 
@@ -64,7 +67,7 @@ put_bytes(StringInfo out, rc_bytes bytes)
 		appendBinaryStringInfo(out, (const char *) bytes.data, (int) bytes.len);
 }
 
-/* The copy is aligned, as a tuple must be. */
+/* Reads a length-prefixed byte string into a new copy, which is aligned as a tuple must be. */
 static rc_bytes
 get_bytes(StringInfo in)
 {
@@ -73,20 +76,21 @@ get_bytes(StringInfo in)
 	return htable_bytes_copy((rc_bytes) {(const uint8_t *) pq_getmsgbytes(in, len), len});
 }
 
+/* Replaces the comparison's queue entry by one at the end of the list, or deletes it if the comparison is done. */
 static void
-store(Oid local, const Comparison *comparison)
+store_comparison(Oid local, const Comparison *comparison)
 {
-	HtableEntry entry = {.received = GetCurrentTimestamp()};
+	HtableQueueEntry entry = {.received = GetCurrentTimestamp()};
 	StringInfoData out;
 
 	if (comparison->entry != NULL)
-		htable_own_delete(list_make1(comparison->entry));
+		htable_private_list_delete(list_make1(comparison->entry));
 	if (comparison->phase == PHASE_DONE)
 		return;
 	initStringInfo(&out);
 	pq_sendbyte(&out, comparison->phase);
 	pq_sendbyte(&out, comparison->closes_gap);
-	pq_sendint64(&out, comparison->healed);
+	pq_sendint64(&out, comparison->repaired_rows);
 	put_bytes(&out, comparison->position);
 	for (int i = 0; comparison->ranges != NULL && i < comparison->ranges->nranges; i++)
 	{
@@ -99,20 +103,20 @@ store(Oid local, const Comparison *comparison)
 		pq_sendbyte(&out, range->upper_inclusive);
 	}
 	entry.changes.keys = (rc_bytes) {(const uint8_t *) out.data, out.len};
-	htable_own_add(local, HTABLE_LIST_COMPARISONS, &entry);
+	htable_private_list_add(local, HTABLE_LIST_COMPARISONS, &entry);
 }
 
 static Comparison *
-comparison_of(HtableEntry *entry)
+comparison_from_entry(HtableQueueEntry *entry)
 {
 	StringInfoData in = {.data = (char *) entry->changes.keys.data,.len = (int) entry->changes.keys.len};
 	Comparison *comparison = palloc0(sizeof(Comparison));
 	List	   *ranges = NIL;
 
 	comparison->entry = entry;
-	comparison->phase = (Phase) pq_getmsgbyte(&in);
+	comparison->phase = (ComparisonPhase) pq_getmsgbyte(&in);
 	comparison->closes_gap = pq_getmsgbyte(&in) != 0;
-	comparison->healed = pq_getmsgint64(&in);
+	comparison->repaired_rows = pq_getmsgint64(&in);
 	comparison->position = get_bytes(&in);
 	while (in.cursor < in.len)
 	{
@@ -121,26 +125,27 @@ comparison_of(HtableEntry *entry)
 		bool		lower_inclusive = pq_getmsgbyte(&in) != 0;
 		bool		has_upper = pq_getmsgbyte(&in) != 0;
 
-		ranges = lappend(ranges, htable_ranges_between(&lower, lower_inclusive, has_upper ? &upper : NULL, pq_getmsgbyte(&in) != 0));
+		ranges = lappend(ranges, htable_ranges_between(&lower, lower_inclusive, has_upper ? &upper : NULL,
+													   pq_getmsgbyte(&in) != 0));
 	}
 	comparison->ranges = ranges != NIL ? htable_ranges_union(ranges) : NULL;
 	return comparison;
 }
 
-/* The one that has made its last step longest ago comes first. */
+/* Returns the mirror's stored comparisons, the least recently advanced first. */
 static List *
-load(Oid local)
+load_comparisons(Oid local)
 {
-	List	   *comparisons = htable_own_read(local, HTABLE_LIST_COMPARISONS);
+	List	   *comparisons = htable_private_list_read(local, HTABLE_LIST_COMPARISONS);
 	ListCell   *lc;
 
 	foreach(lc, comparisons)
-		lfirst(lc) = comparison_of(lfirst(lc));
+		lfirst(lc) = comparison_from_entry(lfirst(lc));
 	return comparisons;
 }
 
 static Comparison *
-find(const List *comparisons, bool of_all_rows, bool waits)
+find_comparison(const List *comparisons, bool of_all_rows, bool waits)
 {
 	ListCell   *lc;
 
@@ -159,21 +164,21 @@ find(const List *comparisons, bool of_all_rows, bool waits)
 void
 htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges)
 {
-	List	   *comparisons = load(mirror->local);
-	const Comparison *periodic = find(comparisons, true, false);
-	const Comparison *waiting = find(comparisons, ranges == NULL, true);
+	List	   *comparisons = load_comparisons(mirror->local);
+	const Comparison *periodic = find_comparison(comparisons, true, false);
+	const Comparison *waiting = find_comparison(comparisons, ranges == NULL, true);
 	Comparison	wanted = {.entry = waiting != NULL ? waiting->entry : NULL,.closes_gap = true,.ranges = ranges};
 
 	if (ranges != NULL && ranges->nranges == 0)
 		return;
 	if (ranges == NULL && periodic != NULL && !periodic->closes_gap)
-		htable_own_delete(list_make1(periodic->entry));
+		htable_private_list_delete(list_make1(periodic->entry));
 	if (ranges != NULL && waiting != NULL)
 		wanted.ranges = htable_ranges_union(list_make2(ranges, waiting->ranges));
-	/* Version 1.2 has kept no position of the comparison that it has begun. */
+	/* Version 1.2 stored no entry for a comparison in progress, so start a full one. */
 	if (ranges != NULL && mirror->comparing && comparisons == NIL)
 		wanted.ranges = NULL;
-	store(mirror->local, &wanted);
+	store_comparison(mirror->local, &wanted);
 	mirror->comparing = true;
 }
 
@@ -181,20 +186,21 @@ void
 htable_comparison_check_due(const HtableMirrorRel *mrel)
 {
 	HtableMirror *mirror = mrel->mirror;
-	uint64		basis = htable_mirror_rel_basis(mrel, mirror->source);
+	uint64		basis = htable_mirror_basis_hash(mrel, mirror->source);
 	bool		is_time = htable_mirror_compare_interval > 0 &&
 		GetCurrentTimestamp() > mirror->compared_at + htable_mirror_compare_interval * USECS_PER_SEC;
 	List	   *comparisons;
 
-	/* A position may be of another type of key. */
+	/* A stored position may be invalid now, since the key's type may have changed. */
 	if (basis != mirror->basis)
-		htable_own_clear(mirror->local, HTABLE_LIST_COMPARISONS);
-	comparisons = mirror->comparing ? load(mirror->local) : NIL;
+		htable_private_list_clear(mirror->local, HTABLE_LIST_COMPARISONS);
+	comparisons = mirror->comparing ? load_comparisons(mirror->local) : NIL;
 	if (basis != mirror->basis || (mirror->comparing && comparisons == NIL))
 		htable_comparison_request(mirror, NULL);
-	else if (is_time && find(comparisons, true, true) == NULL && find(comparisons, true, false) == NULL)
+	else if (is_time && find_comparison(comparisons, true, true) == NULL &&
+			 find_comparison(comparisons, true, false) == NULL)
 	{
-		store(mirror->local, &(Comparison) {.closes_gap = false});
+		store_comparison(mirror->local, &(Comparison) {.closes_gap = false});
 		mirror->comparing = true;
 	}
 	mirror->basis = basis;
@@ -203,7 +209,7 @@ htable_comparison_check_due(const HtableMirrorRel *mrel)
 bool
 htable_comparison_closes_gap(Oid local)
 {
-	List	   *comparisons = load(local);
+	List	   *comparisons = load_comparisons(local);
 	ListCell   *lc;
 
 	foreach(lc, comparisons)
@@ -213,13 +219,13 @@ htable_comparison_closes_gap(Oid local)
 }
 
 static void
-enter(Comparison *comparison, Phase phase)
+enter_phase(Comparison *comparison, ComparisonPhase phase)
 {
 	comparison->phase = phase;
 	comparison->position = (rc_bytes) {NULL, 0};
 }
 
-/* Returns false for a region that is silent, and raises other failures. */
+/* Returns true if the read succeeded, and false if a region timed out.  Raises any other failure. */
 static bool
 has_answered(const HtableMirrorRel *mrel, const HtableRowBatch *batch)
 {
@@ -231,14 +237,15 @@ has_answered(const HtableMirrorRel *mrel, const HtableRowBatch *batch)
 /* ---- the rows of HBase ---- */
 
 static HtableRangeSet *
-ranges_of(const HtableMirrorRel *mrel, const Comparison *comparison)
+ranges_to_compare(const HtableMirrorRel *mrel, const Comparison *comparison)
 {
-	return comparison->ranges != NULL ? htable_ranges_intersect(htable_mirror_rel_all_keys(mrel), comparison->ranges) : htable_mirror_rel_all_keys(mrel);
+	return comparison->ranges != NULL ? htable_ranges_intersect(htable_mirror_rel_all_keys(mrel), comparison->ranges) :
+		htable_mirror_rel_all_keys(mrel);
 }
 
 /*
- * A scan cannot pass a row that HBase refuses to read.  Its key alone can be read, though, and
- * htable_mirror_refresh finds the row among the next ones and sets it aside.
+ * Reads only the next row keys, and refreshes their rows by key.  A scan cannot get past a row that HBase
+ * refuses to read, but its key alone can be read, and htable_mirror_refresh finds the row and sets it aside.
  */
 static HtableRowBatch
 refresh_by_keys(HtableMirrorRel *mrel, const HtableRangeSet *rest, int limit, bool *answered)
@@ -256,10 +263,11 @@ refresh_by_keys(HtableMirrorRel *mrel, const HtableRangeSet *rest, int limit, bo
 	return (HtableRowBatch) {.is_complete = false};
 }
 
+/* Applies the next rows of HBase.  Returns their number, or -1 if a region did not answer. */
 static int
 step_hbase(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
-	const HtableRangeSet *rest = htable_ranges_after(ranges_of(mrel, comparison), comparison->position);
+	const HtableRangeSet *rest = htable_ranges_after(ranges_to_compare(mrel, comparison), comparison->position);
 	HtableRowBatch batch = htable_mirror_read(mrel, rest, limit, HTABLE_READ_ROWS);
 	bool		answered = batch.failure == NULL;
 	ListCell   *lc;
@@ -278,15 +286,18 @@ step_hbase(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 	if (batch.rows != NIL)
 		comparison->position = ((HtableMirrorRow *) llast(batch.rows))->key;
 	if (batch.is_complete && comparison->ranges == NULL)
-		mrel->mirror->spellings_of = htable_mirror_rel_declaration(mrel);
+		mrel->mirror->spellings_hash = htable_mirror_declaration_hash(mrel);
 	if (batch.is_complete)
-		enter(comparison, PHASE_LOCAL);
+		enter_phase(comparison, PHASE_LOCAL);
 	return answered ? list_length(batch.rows) : -1;
 }
 
 /* ---- the rows of the local table ---- */
 
-/* Returns the keys that equal `after` in their first `level` columns and are greater in the next; NULL stands for the start. */
+/*
+ * Returns the local keys that equal `after` in their first `level` columns and are greater in the next column.
+ * If `after` is NULL, starts at the first key.
+ */
 static HtableQueryResult
 query_keys(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
 {
@@ -299,15 +310,16 @@ query_keys(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
 	bool		isnull;
 
 	initStringInfo(&sql);
-	appendStringInfo(&sql, "SELECT %s FROM %s", htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
+	appendStringInfo(&sql, "SELECT %s FROM %s",
+					 htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
 					 htable_mirror_rel_target(mrel));
 	for (int i = 0; i < nparameters; i++)
 	{
-		values[i] = heap_getattr(after, key[i].place + 1, mrel->keys, &isnull);
+		values[i] = heap_getattr(after, key[i].key_index + 1, mrel->keys, &isnull);
 		types[i] = key[i].type;
 		appendStringInfoString(&sql, i > 0 ? " AND " : " WHERE ");
-		generate_operator_clause(&sql, psprintf("l.%s", key[i].name), key[i].type, i < level ? key[i].equals : key[i].greater,
-								 psprintf("$%d", i + 1), key[i].type);
+		generate_operator_clause(&sql, psprintf("l.%s", key[i].name), key[i].type,
+								 i < level ? key[i].equals : key[i].greater, psprintf("$%d", i + 1), key[i].type);
 	}
 	for (int i = 0; i < mrel->keys->natts; i++)
 		appendStringInfo(&sql, "%s l.%s", i > 0 ? "," : " ORDER BY", key[i].name);
@@ -318,7 +330,10 @@ query_keys(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
 	return htable_mirror_take_result(caller);
 }
 
-/* A row comparison would need all its operators in one schema, so the columns are passed from the last to the first. */
+/*
+ * Fetches up to `limit` local keys after `position`, and returns their number.  A row constructor comparison
+ * would need all its operators in one schema, so this runs one query per key column, from the last to the first.
+ */
 static int
 next_local_keys(const HtableMirrorRel *mrel, rc_bytes position, int limit, HeapTuple *tuples)
 {
@@ -335,7 +350,7 @@ next_local_keys(const HtableMirrorRel *mrel, rc_bytes position, int limit, HeapT
 	return n;
 }
 
-/* Returns as gone the local rows that have a row key in the ranges, each under one such key. */
+/* Returns the local rows that have a row key in `ranges` as candidates for deletion, each with one such key. */
 static List *
 rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTuple *tuples, int n)
 {
@@ -345,7 +360,7 @@ rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTu
 	List	  **spellings = table != NULL ? htable_spellings_find(mrel, tuples, n) : NULL;
 	List	   *rows = NIL;
 
-	/* Without their table any row may have a spelling in the ranges. */
+	/* Without the table htable_mirror_spellings, any row may have a non-canonical key in the ranges. */
 	if (has_spellings && table == NULL)
 		ranges = NULL;
 	for (int i = 0; i < n; i++)
@@ -369,8 +384,8 @@ rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTu
 }
 
 /*
- * Where both sides sort alike, the keys are neighbours in HBase too, and one scan finds them faster
- * than Gets.  Returns false if a region is silent, and leaves in *rows those that HBase lacks.
+ * Reduces *rows to the rows that HBase lacks.  Returns false if a region did not answer.  If both sides sort
+ * alike, the keys are adjacent in HBase too, and one scan finds them faster than Gets.
  */
 static bool
 keep_missing(const HtableMirrorRel *mrel, List **rows)
@@ -392,7 +407,8 @@ keep_missing(const HtableMirrorRel *mrel, List **rows)
 	if (!ascend)
 		n = htable_mirror_sort_keys(keys, n);
 	else if (n > 1)
-		scanned = htable_mirror_read(mrel, htable_ranges_between(&keys[0], true, &keys[n - 1], true), 2 * n, HTABLE_READ_EXISTENCE);
+		scanned = htable_mirror_read(mrel, htable_ranges_between(&keys[0], true, &keys[n - 1], true),
+									 2 * n, HTABLE_READ_EXISTENCE);
 	if (!has_answered(mrel, &scanned))
 		return false;
 	while (covered < n && htable_batch_covers(&scanned, keys[covered]))
@@ -409,18 +425,19 @@ keep_missing(const HtableMirrorRel *mrel, List **rows)
 	return has_answered(mrel, &fetched);
 }
 
+/* Deletes the next local rows that HBase lacks.  Returns the cost in rows, or -1 if a region did not answer. */
 static int
 step_local(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
 	HeapTuple  *tuples = palloc(sizeof(HeapTuple) * limit);
 	int			n = next_local_keys(mrel, comparison->position, limit, tuples);
 	List	   *rows = rows_in_ranges(mrel, comparison->ranges, tuples, n);
-	int			cost = list_length(rows) + (n - list_length(rows)) / LOCAL_ROWS;
+	int			cost = list_length(rows) + (n - list_length(rows)) / SKIPPED_ROWS_PER_COST_UNIT;
 
 	if (!keep_missing(mrel, &rows) || htable_mirror_apply(mrel, rows) != NIL)
 		return -1;
 	if (n < limit)
-		enter(comparison, PHASE_FAILURES);
+		enter_phase(comparison, PHASE_FAILURES);
 	else
 		comparison->position = (rc_bytes) {(const uint8_t *) tuples[n - 1]->t_data, tuples[n - 1]->t_len};
 	return cost;
@@ -431,38 +448,41 @@ step_local(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 static int
 step_failures(HtableMirrorRel *mrel, Comparison *comparison, int step_limit)
 {
-	int			limit = mrel->patience == 0 ? HTABLE_RETRY_ROWS : step_limit;
+	int			limit = mrel->timeout_ms == 0 ? HTABLE_RETRY_BATCH_ROWS : step_limit;
 	uint64		after = comparison->position.len > 0 ? *(const uint64 *) comparison->position.data : 0;
 	List	   *failures = htable_failures_read(mrel->mirror->local, after, limit, false);
 
 	if (!htable_failures_retry(mrel, failures))
 		return -1;
 	if (list_length(failures) < limit)
-		enter(comparison, PHASE_DONE);
+		enter_phase(comparison, PHASE_DONE);
 	else
-		comparison->position = (rc_bytes) {(const uint8_t *) &((HtableFailure *) llast(failures))->hash, sizeof(uint64)};
+		comparison->position = (rc_bytes) {
+			(const uint8_t *) &((HtableFailure *) llast(failures))->hash, sizeof(uint64)
+		};
 	return list_length(failures);
 }
 
 /* ---- steps ---- */
 
 static int
-step(HtableMirrorRel *mrel, Comparison *comparison, int limit)
+run_step(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
 	int64		before = mrel->changed;
 	int			rows;
 
 	if (comparison->phase == PHASE_WAITING)
 	{
-		enter(comparison, PHASE_HBASE);
-		if (comparison->ranges == NULL && mrel->mirror->spellings_of != htable_mirror_rel_declaration(mrel))
+		enter_phase(comparison, PHASE_HBASE);
+		if (comparison->ranges == NULL && mrel->mirror->spellings_hash != htable_mirror_declaration_hash(mrel))
 		{
 			htable_spellings_clear(mrel->mirror->local);
-			mrel->mirror->spellings_of = 0;
+			mrel->mirror->spellings_hash = 0;
 		}
 	}
-	rows = (comparison->phase == PHASE_HBASE ? step_hbase : comparison->phase == PHASE_LOCAL ? step_local : step_failures) (mrel, comparison, limit);
-	comparison->healed += mrel->changed - before;
+	rows = (comparison->phase == PHASE_HBASE ? step_hbase :
+			comparison->phase == PHASE_LOCAL ? step_local : step_failures) (mrel, comparison, limit);
+	comparison->repaired_rows += mrel->changed - before;
 	return rows;
 }
 
@@ -472,19 +492,21 @@ report_end(HtableMirror *mirror, const Comparison *comparison)
 	if (comparison->ranges != NULL)
 	{
 		ereport(LOG, (errmsg("key ranges of mirror \"%s\" were compared with HBase; rows that differed: " INT64_FORMAT,
-							 get_rel_name(mirror->local), comparison->healed)));
+							 get_rel_name(mirror->local), comparison->repaired_rows)));
 		return;
 	}
-	mirror->healed = comparison->healed;
+	mirror->repaired_rows = comparison->repaired_rows;
 	mirror->compared_at = GetCurrentTimestamp();
-	ereport(LOG, (errmsg("mirror \"%s\" was compared with HBase; rows that differed: " INT64_FORMAT, get_rel_name(mirror->local), mirror->healed)));
+	ereport(LOG, (errmsg("mirror \"%s\" was compared with HBase; rows that differed: " INT64_FORMAT,
+						 get_rel_name(mirror->local), mirror->repaired_rows)));
 }
 
 int
 htable_comparison_step(HtableMirrorRel *mrel)
 {
-	List	   *comparisons = load(mrel->mirror->local);
-	int			limit = htable_mirror_compare_rate > 0 ? Max(Min(htable_mirror_compare_rate / STEPS_A_SECOND, WORKER_STEP), 1) : WORKER_STEP;
+	List	   *comparisons = load_comparisons(mrel->mirror->local);
+	int			limit = htable_mirror_compare_rate > 0 ?
+		Max(Min(htable_mirror_compare_rate / STEPS_PER_SECOND, WORKER_STEP_ROWS), 1) : WORKER_STEP_ROWS;
 	ListCell   *lc;
 
 	foreach(lc, comparisons)
@@ -492,10 +514,11 @@ htable_comparison_step(HtableMirrorRel *mrel)
 		Comparison *comparison = lfirst(lc);
 		int			rows;
 
-		if (comparison->phase == PHASE_WAITING && find(comparisons, comparison->ranges == NULL, false) != NULL)
+		if (comparison->phase == PHASE_WAITING &&
+			find_comparison(comparisons, comparison->ranges == NULL, false) != NULL)
 			continue;
-		rows = step(mrel, comparison, limit);
-		store(mrel->mirror->local, comparison);
+		rows = run_step(mrel, comparison, limit);
+		store_comparison(mrel->mirror->local, comparison);
 		if (comparison->phase == PHASE_DONE)
 			report_end(mrel->mirror, comparison);
 		mrel->mirror->comparing = comparison->phase != PHASE_DONE || list_length(comparisons) > 1;
@@ -511,9 +534,9 @@ htable_comparison_note_complete(const HtableMirrorRel *mrel)
 {
 	HtableMirror *mirror = mrel->mirror;
 
-	htable_own_clear(mirror->local, HTABLE_LIST_COMPARISONS);
-	mirror->basis = htable_mirror_rel_basis(mrel, mirror->source);
-	mirror->spellings_of = htable_mirror_rel_declaration(mrel);
+	htable_private_list_clear(mirror->local, HTABLE_LIST_COMPARISONS);
+	mirror->basis = htable_mirror_basis_hash(mrel, mirror->source);
+	mirror->spellings_hash = htable_mirror_declaration_hash(mrel);
 	mirror->comparing = false;
 	mirror->compared_at = GetCurrentTimestamp();
 	mirror->error = NULL;
@@ -528,11 +551,11 @@ raise_first_failure(const HtableMirrorRel *mrel)
 		htable_failure_raise(linitial(failures));
 }
 
-/* A trigger may keep a row from being written, or write others. */
+/* Returns true if the table or a partition has user-defined triggers, which may suppress a row or write others. */
 static bool
-has_triggers_of_users(const HtableMirrorRel *mrel)
+has_user_triggers(const HtableMirrorRel *mrel)
 {
-	List	   *parts = htable_mirror_rel_parts(mrel);
+	List	   *parts = htable_mirror_rel_partitions(mrel);
 	bool		found = false;
 	ListCell   *lc;
 
@@ -548,8 +571,8 @@ has_triggers_of_users(const HtableMirrorRel *mrel)
 }
 
 /*
- * One transaction has seen to it that so many rows of HBase, with keys that cannot be equal, are in
- * the table.  If it has no more than these, the pass over its keys would delete nothing.
+ * Returns true if the scan of local keys can be skipped.  This transaction has put `distinct_rows` rows with
+ * distinct keys into the table, so if the table has exactly that number of rows, none is to be deleted.
  */
 static bool
 has_no_other_rows(const HtableMirrorRel *mrel, const Comparison *comparison)
@@ -557,10 +580,11 @@ has_no_other_rows(const HtableMirrorRel *mrel, const Comparison *comparison)
 	bool		isnull;
 	int64		n;
 
-	if (!htable_enable_mirror_row_count || !htable_key_has_one_image(mrel) || has_triggers_of_users(mrel))
+	if (!htable_enable_mirror_row_count || !htable_key_equality_is_binary(mrel) || has_user_triggers(mrel))
 		return false;
 	SPI_connect();
-	if (SPI_execute(psprintf("SELECT pg_catalog.count(*) FROM %s", htable_mirror_rel_target(mrel)), false, 0) != SPI_OK_SELECT)
+	if (SPI_execute(psprintf("SELECT pg_catalog.count(*) FROM %s", htable_mirror_rel_target(mrel)), false,
+					0) != SPI_OK_SELECT)
 		elog(ERROR, "could not count the rows of mirror \"%s\"", RelationGetRelationName(mrel->local));
 	n = DatumGetInt64(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
 	SPI_finish();
@@ -576,10 +600,10 @@ run_to_end(HtableMirrorRel *mrel, Comparison *comparison, bool is_first)
 	while (comparison->phase != PHASE_DONE)
 	{
 		MemoryContextSwitchTo(scratch);
-		step(mrel, comparison, SESSION_STEP);
+		run_step(mrel, comparison, SESSION_STEP_ROWS);
 		if (comparison->phase == PHASE_LOCAL && comparison->position.len == 0 && has_no_other_rows(mrel, comparison))
-			enter(comparison, PHASE_FAILURES);
-		if (is_first && mrel->failed - mrel->conflicts > MOST_FAILURES)
+			enter_phase(comparison, PHASE_FAILURES);
+		if (is_first && mrel->failed - mrel->conflicts > FIRST_COPY_MAX_FAILURES)
 			raise_first_failure(mrel);
 		MemoryContextSwitchTo(caller);
 		if (comparison->position.len > 0)
@@ -595,10 +619,11 @@ htable_comparison_run(HtableMirrorRel *mrel, bool is_first)
 	Comparison	comparison = {.phase = PHASE_WAITING};
 
 	run_to_end(mrel, &comparison, is_first);
-	if (is_first && comparison.hbase_rows <= MOST_FAILURES &&
-		list_length(htable_failures_read(mrel->mirror->local, 0, MOST_FAILURES, false)) >= comparison.hbase_rows)
+	if (is_first && comparison.hbase_rows <= FIRST_COPY_MAX_FAILURES &&
+		list_length(htable_failures_read(mrel->mirror->local, 0, FIRST_COPY_MAX_FAILURES,
+										 false)) >= comparison.hbase_rows)
 		raise_first_failure(mrel);
-	mrel->mirror->healed = comparison.healed;
+	mrel->mirror->repaired_rows = comparison.repaired_rows;
 	htable_comparison_note_complete(mrel);
 }
 

@@ -1,6 +1,6 @@
 /*
  * mirror_copy.c
- *		The first copy into a table that was made for it, which has neither indexes nor triggers yet.
+ *		Bulk-copies HBase's rows into a newly created local table, which has no indexes or triggers yet.
  */
 #include "mirror_rows.h"
 
@@ -8,21 +8,22 @@
 #include "access/tableam.h"
 #include "access/xact.h"
 
-/* So many rows or bytes are written at a time. */
-#define COPY_ROWS		1000
-#define COPY_BYTES		((Size) 1024 * 1024)
+/* Maximum rows, and approximate maximum bytes, per call of table_multi_insert. */
+#define COPY_BATCH_ROWS		1000
+#define COPY_BATCH_BYTES	((Size) 1024 * 1024)
 
-typedef struct Copy
+typedef struct CopyState
 {
 	HtableReader *reader;
-	Relation	spellings;		/* NULL means that none are noted. */
-	MemoryContext rows;			/* This has the values of the slots. */
+	Relation	spellings;		/* open table htable_mirror_spellings; NULL if no spellings are recorded */
+	MemoryContext rows;			/* memory for the slots' values, reset after each batch */
 	TupleTableSlot **slots;
-	int		   *places;			/* These say where mrel->columns are in the slots. */
-} Copy;
+	int		   *slot_indexes;	/* for each of mrel->columns, its index in a slot */
+} CopyState;
 
+/* Returns true if the table has no indexes, triggers, constraints or extra columns, which a bulk insert would skip. */
 static bool
-is_bare(const HtableMirrorRel *mrel)
+allows_bulk_insert(const HtableMirrorRel *mrel)
 {
 	Relation	local = mrel->local;
 
@@ -32,13 +33,14 @@ is_bare(const HtableMirrorRel *mrel)
 
 /* Fills the slots with the next rows, and returns their number. */
 static int
-fill_slots(const Copy *copy)
+fill_slots(const CopyState *copy)
 {
 	HtableReader *reader = copy->reader;
 	const rc_row *row;
 	int			n = 0;
 
-	while (n < COPY_ROWS && (n == 0 || MemoryContextMemAllocated(copy->rows, false) < COPY_BYTES) && (row = htable_reader_next(reader)) != NULL)
+	while (n < COPY_BATCH_ROWS && (n == 0 || MemoryContextMemAllocated(copy->rows, false) < COPY_BATCH_BYTES) &&
+		   (row = htable_reader_next(reader)) != NULL)
 	{
 		if (!htable_reader_decode(reader, row))
 			continue;
@@ -46,30 +48,30 @@ fill_slots(const Copy *copy)
 			htable_spellings_add_new(reader->mrel, copy->spellings, reader, row->key);
 		for (int i = 0; i < reader->mrel->columns->natts; i++)
 		{
-			copy->slots[n]->tts_values[copy->places[i]] = reader->values[i];
-			copy->slots[n]->tts_isnull[copy->places[i]] = reader->nulls[i];
+			copy->slots[n]->tts_values[copy->slot_indexes[i]] = reader->values[i];
+			copy->slots[n]->tts_isnull[copy->slot_indexes[i]] = reader->nulls[i];
 		}
 		ExecStoreVirtualTuple(copy->slots[n++]);
 	}
 	return n;
 }
 
-static Copy
+static CopyState
 begin_copy(const HtableMirrorRel *mrel)
 {
 	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(mrel->local));
-	Copy		copy = {
+	CopyState	copy = {
 		.reader = htable_reader_open(mrel, htable_mirror_rel_all_keys(mrel), 0, HTABLE_READ_ROWS, true),
 		.spellings = htable_spellings_are_impossible(mrel) ? NULL : htable_spellings_open(),
 		.rows = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirrored rows", ALLOCSET_DEFAULT_SIZES),
-		.slots = palloc(sizeof(TupleTableSlot *) * COPY_ROWS),
-		.places = palloc(sizeof(int) * mrel->columns->natts)
+		.slots = palloc(sizeof(TupleTableSlot *) * COPY_BATCH_ROWS),
+		.slot_indexes = palloc(sizeof(int) * mrel->columns->natts)
 	};
 
-	for (int i = 0; i < COPY_ROWS; i++)
+	for (int i = 0; i < COPY_BATCH_ROWS; i++)
 		copy.slots[i] = MakeSingleTupleTableSlot(desc, table_slot_callbacks(mrel->local));
 	for (int i = 0; i < mrel->columns->natts; i++)
-		copy.places[i] = SPI_fnumber(desc, NameStr(TupleDescAttr(mrel->columns, i)->attname)) - 1;
+		copy.slot_indexes[i] = SPI_fnumber(desc, NameStr(TupleDescAttr(mrel->columns, i)->attname)) - 1;
 	return copy;
 }
 
@@ -78,10 +80,10 @@ htable_mirror_rel_copy(const HtableMirrorRel *mrel)
 {
 	BulkInsertState bulk;
 	MemoryContext caller;
-	Copy		copy;
+	CopyState	copy;
 	int64		rows = 0;
 
-	if (!is_bare(mrel))
+	if (!allows_bulk_insert(mrel))
 		return -1;
 	copy = begin_copy(mrel);
 	bulk = GetBulkInsertState();

@@ -2,8 +2,8 @@
  * mirror_drop.c
  *		Ends mirrors, and warns of or refuses the DROP commands that affect them.
  *
- * The follower ends a mirror whose foreign table is gone.  Its local table looks the same
- * afterwards, so whoever drops is told.  Without its database the follower could not remove
+ * The follower ends a mirror whose foreign table is gone.  Its local table looks unchanged
+ * afterwards, so DROP emits a warning.  Without its database the follower could not remove
  * the peer, so DROP DATABASE is refused, as it is for a subscription.
  */
 #include "mirror_peer.h"
@@ -11,13 +11,13 @@
 #include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 
-/* For a peer that is being removed DROP DATABASE waits as long as for sessions: so many times 100 ms. */
-#define DROP_LOOKS		50
+/* Polls, 100 ms apart, for which DROP DATABASE waits for the peer's removal: as long as it waits for sessions. */
+#define DROP_DATABASE_POLLS	50
 
 void
 htable_mirror_check_may_end(const char *what)
 {
-	if (htable_mirror_is_served() && !htable_peer_is_off_limits())
+	if (htable_is_mirror_database() && !htable_peer_is_off_limits())
 		htable_refuse_if_read_only(what);
 }
 
@@ -25,13 +25,13 @@ void
 htable_mirror_delete(HtableMirror *mirror)
 {
 	htable_mirror_unlist(mirror);
-	htable_own_clear(mirror->local, HTABLE_LIST_POSTPONED);
-	htable_own_clear(mirror->local, HTABLE_LIST_COMPARISONS);
+	htable_private_list_clear(mirror->local, HTABLE_LIST_POSTPONED);
+	htable_private_list_clear(mirror->local, HTABLE_LIST_COMPARISONS);
 	htable_failures_clear(mirror->local);
 	htable_spellings_clear(mirror->local);
 }
 
-/* DROP EXTENSION may take the list of mirrors before their tables. */
+/* Checks the drop of a table.  htable_mirror_list counts too, since DROP EXTENSION may drop it before the mirrors. */
 static void
 before_drop_table(Oid table)
 {
@@ -55,11 +55,11 @@ before_drop_table(Oid table)
 }
 
 static void
-refuse_with_peer(void)
+refuse_if_peer_exists(void)
 {
-	for (int i = 0; i < DROP_LOOKS && htable_record_exists(); i++)
+	for (int i = 0; i < DROP_DATABASE_POLLS && htable_peer_file_exists(); i++)
 		htable_worker_wait(100, -1);
-	if (htable_record_exists())
+	if (htable_peer_file_exists())
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("database \"%s\" has a peer in HBase", htable_mirror_database),
@@ -70,7 +70,7 @@ void
 htable_mirror_before_drop(Oid class, Oid object)
 {
 	if (class == DatabaseRelationId && object == get_database_oid(htable_mirror_database, true))
-		refuse_with_peer();
+		refuse_if_peer_exists();
 	if (class == RelationRelationId)
 		before_drop_table(object);
 }

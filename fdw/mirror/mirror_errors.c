@@ -18,19 +18,19 @@
 
 #define FAILURES_TABLE	"htable_mirror_failures"
 
-/* An error's text begins with the SQLSTATE, a colon and a blank. */
+/* A stored error text begins with the SQLSTATE, a colon and a space. */
 #define SQLSTATE_LENGTH	5
 #define MESSAGE_OFFSET	(SQLSTATE_LENGTH + 2)
 
-/* The view reads so many rows at a time. */
-#define VIEW_BATCH		1000
+/* Failed rows that the view htable_mirror_errors reads at a time. */
+#define VIEW_BATCH_ROWS	1000
 
 enum
 {
 	FAILURE_LOCAL, FAILURE_HASH, FAILURE_KEY, FAILURE_ERROR, FAILURE_AT, FAILURE_RETRY, FAILURE_COLUMNS
 };
 
-StaticAssertDecl(FAILURE_COLUMNS <= HTABLE_KEYED_COLUMNS, "the table has too many columns");
+StaticAssertDecl(FAILURE_COLUMNS <= HTABLE_KEYED_MAX_COLUMNS, "the table has too many columns");
 
 PG_FUNCTION_INFO_V1(htable_mirror_errors);
 
@@ -43,14 +43,14 @@ open_failures(LOCKMODE mode)
 /* ---- writing ---- */
 
 static HtableRetry
-retry_for(const HtableMirrorRel *mrel, const ErrorData *error)
+retry_mode_for(const HtableMirrorRel *mrel, const ErrorData *error)
 {
 	if (error == mrel->commit_error)
 		return mrel->is_isolated ? HTABLE_RETRY_ON_CHANGE : HTABLE_RETRY_ALONE;
-	return htable_error_may_pass(error) ? HTABLE_RETRY_SOON : HTABLE_RETRY_ON_CHANGE;
+	return htable_error_is_retriable(error) ? HTABLE_RETRY_SOON : HTABLE_RETRY_ON_CHANGE;
 }
 
-/* Deletes the row's entry, unless it says the same; returns whether it does. */
+/* Returns true if the row's entry has this error and retry mode already.  Otherwise deletes the entry, if any. */
 static bool
 drop_unless_same(Relation table, Oid local, uint64 hash, const char *error, HtableRetry retry)
 {
@@ -66,11 +66,12 @@ drop_unless_same(Relation table, Oid local, uint64 hash, const char *error, Htab
 	return same;
 }
 
+/* Records a failed row in htable_mirror_failures, and counts it in `mrel`. */
 static void
-set_aside(HtableMirrorRel *mrel, Relation table, const HtableMirrorRow *row)
+record_failed_row(HtableMirrorRel *mrel, Relation table, const HtableMirrorRow *row)
 {
-	char	   *error = htable_mirror_show_error(row->error);
-	HtableRetry retry = retry_for(mrel, row->error);
+	char	   *error = htable_mirror_format_error(row->error);
+	HtableRetry retry = retry_mode_for(mrel, row->error);
 	Datum		values[FAILURE_COLUMNS] = {
 		[FAILURE_LOCAL] = ObjectIdGetDatum(mrel->mirror->local),
 		[FAILURE_HASH] = UInt64GetDatum(htable_keyed_hash(row->key)),
@@ -87,9 +88,10 @@ set_aside(HtableMirrorRel *mrel, Relation table, const HtableMirrorRow *row)
 	htable_keyed_insert(table, values);
 	CommandCounterIncrement();
 	mrel->has_conflicts |= retry != HTABLE_RETRY_ON_CHANGE;
-	/* Conflicts mostly pass within a moment, and a session tells the number of its rows at its end. */
-	if (mrel->patience > 0 && mrel->failed == 1 && retry == HTABLE_RETRY_ON_CHANGE)
-		ereport(WARNING, (errmsg("mirror \"%s\" has set aside a row: %s", RelationGetRelationName(mrel->local), error)));
+	/* Conflicts usually clear quickly, and a session reports its failed rows at the end, so neither is logged here. */
+	if (mrel->timeout_ms > 0 && mrel->failed == 1 && retry == HTABLE_RETRY_ON_CHANGE)
+		ereport(WARNING,
+				(errmsg("mirror \"%s\" has set aside a row: %s", RelationGetRelationName(mrel->local), error)));
 }
 
 static void
@@ -114,11 +116,11 @@ htable_failures_update(HtableMirrorRel *mrel, const List *rows)
 
 		if (row->error != NULL && table == NULL)
 			refuse_without_table(row->error);
-		/* A local row without a row key cannot be read again. */
+		/* A local row whose key cannot be encoded could not be retried, so raise its error. */
 		if (row->error != NULL && row->key.len == 0)
 			ReThrowError(unconstify(ErrorData *, row->error));
 		if (row->error != NULL)
-			set_aside(mrel, table, row);
+			record_failed_row(mrel, table, row);
 		else if (has_any)
 			drop_unless_same(table, mrel->mirror->local, htable_keyed_hash(row->key), NULL, HTABLE_RETRY_ON_CHANGE);
 	}
@@ -135,7 +137,7 @@ htable_failures_clear(Oid local)
 /* ---- reading ---- */
 
 static HtableFailure *
-failure_of(const Datum *values)
+failure_from_values(const Datum *values)
 {
 	HtableFailure *failure = palloc(sizeof(HtableFailure));
 
@@ -165,7 +167,7 @@ htable_failures_read(Oid local, uint64 after, int limit, bool automatic)
 		bool		is_alone = automatic && retry == HTABLE_RETRY_ALONE;
 
 		if ((!is_alone || failures == NIL) && (!automatic || retry != HTABLE_RETRY_ON_CHANGE))
-			failures = lappend(failures, failure_of(scan.values));
+			failures = lappend(failures, failure_from_values(scan.values));
 		if (is_alone)
 			break;
 	}
@@ -194,7 +196,8 @@ htable_failures_warn(Oid local)
 
 	if (n > 0)
 		ereport(WARNING,
-				(errmsg_plural("mirror \"%s\" has set aside %lld row", "mirror \"%s\" has set aside %lld rows", n, get_rel_name(local), (long long) n),
+				(errmsg_plural("mirror \"%s\" has set aside %lld row", "mirror \"%s\" has set aside %lld rows",
+							   n, get_rel_name(local), (long long) n),
 				 errhint("The view htable_mirror_errors shows their keys and errors.")));
 }
 
@@ -203,7 +206,8 @@ htable_failure_raise(const HtableFailure *failure)
 {
 	const char *state = failure->error;
 
-	ereport(ERROR, (errcode(MAKE_SQLSTATE(state[0], state[1], state[2], state[3], state[4])), errmsg_internal("%s", state + MESSAGE_OFFSET)));
+	ereport(ERROR, (errcode(MAKE_SQLSTATE(state[0], state[1], state[2], state[3], state[4])),
+					errmsg_internal("%s", state + MESSAGE_OFFSET)));
 }
 
 /* ---- the view ---- */
@@ -212,7 +216,8 @@ static void
 put_failure(const ReturnSetInfo *result, Oid local, const HtableFailure *failure)
 {
 	Datum		values[] = {
-		ObjectIdGetDatum(local), htable_bytes_datum(failure->key), PointerGetDatum(cstring_to_text_with_len(failure->error, SQLSTATE_LENGTH)),
+		ObjectIdGetDatum(local), htable_bytes_datum(failure->key),
+		PointerGetDatum(cstring_to_text_with_len(failure->error, SQLSTATE_LENGTH)),
 		CStringGetTextDatum(failure->error + MESSAGE_OFFSET), TimestampTzGetDatum(failure->failed_at),
 		BoolGetDatum(failure->retry != HTABLE_RETRY_ON_CHANGE)
 	};
@@ -224,11 +229,13 @@ put_failure(const ReturnSetInfo *result, Oid local, const HtableFailure *failure
 static void
 put_failures(const ReturnSetInfo *result, Oid local)
 {
-	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw errors", ALLOCSET_DEFAULT_SIZES));
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw errors",
+																	   ALLOCSET_DEFAULT_SIZES));
 	List	   *failures;
 	ListCell   *lc;
 
-	for (uint64 after = 0; (failures = htable_failures_read(local, after, VIEW_BATCH, false)) != NIL; MemoryContextReset(CurrentMemoryContext))
+	for (uint64 after = 0; (failures = htable_failures_read(local, after, VIEW_BATCH_ROWS, false)) != NIL;
+		 MemoryContextReset(CurrentMemoryContext))
 	{
 		foreach(lc, failures)
 			put_failure(result, local, lfirst(lc));
@@ -237,7 +244,7 @@ put_failures(const ReturnSetInfo *result, Oid local)
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
 
-/* Keys and messages are the mirror's data, which row security may hide, so only its owner sees them. */
+/* Implements the view htable_mirror_errors.  Shows only a mirror's owner its rows, which row security may hide. */
 Datum
 htable_mirror_errors(PG_FUNCTION_ARGS)
 {

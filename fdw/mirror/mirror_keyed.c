@@ -1,8 +1,8 @@
 /*
  * mirror_keyed.c
- *		Access to the tables of the extension whose primary key begins with a mirror and a hash.
+ *		Access to the extension's tables whose primary key begins with a mirror's OID and a hash.
  *
- * A row key may be too long for an index, so 63 bits of its hash stand for it.
+ * A row key may be too long for an index, so 63 bits of its hash are indexed instead.
  */
 #include "mirror.h"
 
@@ -41,14 +41,15 @@ htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above)
 	ScanKeyData keys[2];
 
 	ScanKeyInit(&keys[0], 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(local));
-	ScanKeyInit(&keys[1], 2, above ? BTGreaterStrategyNumber : BTEqualStrategyNumber, above ? F_INT8GT : F_INT8EQ, UInt64GetDatum(hash));
+	ScanKeyInit(&keys[1], 2, above ? BTGreaterStrategyNumber : BTEqualStrategyNumber, above ? F_INT8GT : F_INT8EQ,
+				UInt64GetDatum(hash));
 	return htable_keyed_begin_at(table, keys);
 }
 
 bool
 htable_keyed_next(HtableKeyedScan *scan)
 {
-	bool		nulls[HTABLE_KEYED_COLUMNS];
+	bool		nulls[HTABLE_KEYED_MAX_COLUMNS];
 
 	CHECK_FOR_INTERRUPTS();
 	scan->row = systable_getnext_ordered(scan->scan, scan->direction);
@@ -67,12 +68,12 @@ htable_keyed_end(const HtableKeyedScan *scan)
 }
 
 int64
-htable_keyed_count(Relation table, Oid local, int64 enough)
+htable_keyed_count(Relation table, Oid local, int64 limit)
 {
 	HtableKeyedScan scan = htable_keyed_begin(table, local, 0, true);
 	int64		n = 0;
 
-	while (n < enough && htable_keyed_next(&scan))
+	while (n < limit && htable_keyed_next(&scan))
 		n++;
 	htable_keyed_end(&scan);
 	return n;
@@ -87,7 +88,7 @@ htable_keyed_has_any(Relation table, Oid local)
 void
 htable_keyed_insert(Relation table, Datum *values)
 {
-	bool		nulls[HTABLE_KEYED_COLUMNS] = {false};
+	bool		nulls[HTABLE_KEYED_MAX_COLUMNS] = {false};
 	HeapTuple	row = heap_form_tuple(RelationGetDescr(table), values, nulls);
 
 	CatalogTupleInsert(table, row);

@@ -1,10 +1,10 @@
 /*
  * mirror_list.c
- *		The table htable_mirror_list, which has a row for each mirror, and the locks of those
- *		who work on mirrors.
+ *		The table htable_mirror_list, which has a row for each mirror, and the advisory locks
+ *		that protect mirrors.
  *
- * The table is treated as PostgreSQL treats its catalogues: no rights are needed, no trigger
- * fires, and readers see what is committed whatever their isolation level.
+ * The table is accessed like a system catalog: no privileges are needed, no trigger fires,
+ * and readers see the latest committed rows whatever their isolation level.
  */
 #include "mirror.h"
 
@@ -32,8 +32,8 @@
 
 #define LIST_TABLE		"htable_mirror_list"
 
-/* A class of advisory locks beside those of rows (fdw/pending/locktable.c) and of shared memory. */
-#define LOCK_CLASS		7
+/* Advisory lock class of mirrors, distinct from those of rows (fdw/pending/locktable.c) and of shared memory. */
+#define ADVISORY_LOCK_CLASS	7
 
 enum
 {
@@ -43,15 +43,15 @@ enum
 	LIST_COLUMNS
 };
 
-/* Version 1.2 of the extension has this many. */
+/* Number of columns of htable_mirror_list in version 1.2 of the extension. */
 #define LIST_COLUMNS_1_2	LIST_SEARCH_PATH
 
 bool
-htable_mirror_lock(HtableMirrorLock what, uint32 which, bool wait)
+htable_mirror_lock(HtableMirrorLock kind, uint32 id, bool wait)
 {
 	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, what, which, LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, kind, id, ADVISORY_LOCK_CLASS);
 	if (LockAcquire(&tag, ExclusiveLock, false, !wait) == LOCKACQUIRE_NOT_AVAIL)
 		return false;
 	AcceptInvalidationMessages();
@@ -73,25 +73,27 @@ htable_mirror_is_locked(const HtableMirror *mirror)
 	LOCKTAG		tag;
 	LockAcquireResult result;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, HTABLE_LOCK_MIRROR, mirror->local, LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, HTABLE_LOCK_MIRROR, mirror->local, ADVISORY_LOCK_CLASS);
 	result = LockAcquire(&tag, ExclusiveLock, false, true);
 	if (result != LOCKACQUIRE_NOT_AVAIL)
 		LockRelease(&tag, ExclusiveLock, false);
-	return result != LOCKACQUIRE_OK || table_is_locked(mirror->local, RowExclusiveLock) || table_is_locked(mirror->foreign, AccessShareLock);
+	return result != LOCKACQUIRE_OK || table_is_locked(mirror->local, RowExclusiveLock) ||
+		table_is_locked(mirror->foreign, AccessShareLock);
 }
 
 /* ---- tables of the extension ---- */
 
 static Relation
-open_member(const char *name, LOCKMODE mode)
+open_extension_table(const char *name, LOCKMODE mode)
 {
 	Oid			extension = get_extension_oid("htable_fdw", true);
 	Relation	extensions = table_open(ExtensionRelationId, AccessShareLock);
 	HeapTuple	row = get_catalog_object_by_oid(extensions, Anum_pg_extension_oid, extension);
-	Oid			relid = row != NULL ? get_relname_relid(name, ((Form_pg_extension) GETSTRUCT(row))->extnamespace) : InvalidOid;
+	Oid			relid = row != NULL ? get_relname_relid(name, ((Form_pg_extension) GETSTRUCT(row))->extnamespace) :
+		InvalidOid;
 
 	table_close(extensions, AccessShareLock);
-	/* with an older version anybody may have made a table of this name */
+	/* If the installed version lacks this table, any user may have created one of the same name. */
 	if (!OidIsValid(relid) || getExtensionOfObject(RelationRelationId, relid) != extension)
 		return NULL;
 	return try_table_open(relid, mode);
@@ -110,15 +112,16 @@ check_columns(Relation table, int ncolumns)
 Relation
 htable_mirror_open_table(const char *name, int ncolumns, LOCKMODE mode)
 {
-	return check_columns(open_member(name, mode), ncolumns);
+	return check_columns(open_extension_table(name, mode), ncolumns);
 }
 
 static Relation
 try_open_list(LOCKMODE mode)
 {
-	Relation	table = open_member(LIST_TABLE, mode);
+	Relation	table = open_extension_table(LIST_TABLE, mode);
 
-	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_COLUMNS_1_2 ? table : check_columns(table, LIST_COLUMNS);
+	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_COLUMNS_1_2 ?
+		table : check_columns(table, LIST_COLUMNS);
 }
 
 bool
@@ -153,7 +156,7 @@ htable_mirror_primary_key(Relation table)
 /* ---- reading ---- */
 
 static Bitmapset *
-set_of(Datum array)
+array_to_bitmapset(Datum array)
 {
 	ArrayIterator members = array_create_iterator(DatumGetArrayTypeP(array), 0, NULL);
 	Bitmapset  *set = NULL;
@@ -166,7 +169,7 @@ set_of(Datum array)
 }
 
 static HtableMirror *
-mirror_of(HeapTuple row, TupleDesc desc)
+mirror_from_tuple(HeapTuple row, TupleDesc desc)
 {
 	HtableMirror *mirror = palloc(sizeof(HtableMirror));
 	Datum		values[LIST_COLUMNS];
@@ -174,7 +177,7 @@ mirror_of(HeapTuple row, TupleDesc desc)
 
 	heap_deform_tuple(row, desc, values, nulls);
 	*mirror = (HtableMirror) {
-		.place = row->t_self,
+		.tid = row->t_self,
 		.local = DatumGetObjectId(values[LIST_LOCAL]),
 		.foreign = DatumGetObjectId(values[LIST_FOREIGN]),
 		.serverid = GetSysCacheOid1(FOREIGNTABLEREL, Anum_pg_foreign_table_ftserver, values[LIST_FOREIGN]),
@@ -182,23 +185,23 @@ mirror_of(HeapTuple row, TupleDesc desc)
 		.forced = DatumGetBool(values[LIST_FORCED]),
 		.peer = TextDatumGetCString(values[LIST_PEER]),
 		.table_name = TextDatumGetCString(values[LIST_TABLE_NAME]),
-		.followed = set_of(values[LIST_FOLLOWED]),
+		.mirrored_columns = array_to_bitmapset(values[LIST_FOLLOWED]),
 		.applied = DatumGetLSN(values[LIST_APPLIED]),
 		.source = DatumGetUInt64(values[LIST_SOURCE]),
 		.basis = DatumGetUInt64(values[LIST_BASIS]),
 		.comparing = DatumGetBool(values[LIST_COMPARING]),
 		.changed_at = DatumGetTimestampTz(values[LIST_CHANGED_AT]),
 		.compared_at = DatumGetTimestampTz(values[LIST_COMPARED_AT]),
-		.healed = DatumGetInt64(values[LIST_HEALED]),
+		.repaired_rows = DatumGetInt64(values[LIST_HEALED]),
 		.warning = nulls[LIST_WARNING] ? NULL : TextDatumGetCString(values[LIST_WARNING]),
 		.error = nulls[LIST_ERROR] ? NULL : TextDatumGetCString(values[LIST_ERROR]),
 		.search_path = nulls[LIST_SEARCH_PATH] ? NULL : TextDatumGetCString(values[LIST_SEARCH_PATH]),
-		.spellings_of = nulls[LIST_SPELLINGS_OF] ? 0 : DatumGetUInt64(values[LIST_SPELLINGS_OF])
+		.spellings_hash = nulls[LIST_SPELLINGS_OF] ? 0 : DatumGetUInt64(values[LIST_SPELLINGS_OF])
 	};
 	return mirror;
 }
 
-/* InvalidOid: all, in the order of their tables. */
+/* Returns a List with the mirror of table `local`, or with all mirrors in OID order if `local` is InvalidOid. */
 static List *
 read_list(Oid local)
 {
@@ -212,12 +215,12 @@ read_list(Oid local)
 
 	if (table == NULL)
 		return NIL;
-	index = htable_mirror_primary_key(table);	/* DROP EXTENSION may have taken it already */
+	index = htable_mirror_primary_key(table);	/* DROP EXTENSION may have dropped the index already */
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	ScanKeyInit(&key, LIST_LOCAL + 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(local));
 	scan = systable_beginscan(table, index, OidIsValid(index), snapshot, OidIsValid(local) ? 1 : 0, &key);
 	while ((row = systable_getnext(scan)) != NULL)
-		mirrors = lappend(mirrors, mirror_of(row, RelationGetDescr(table)));
+		mirrors = lappend(mirrors, mirror_from_tuple(row, RelationGetDescr(table)));
 	systable_endscan(scan);
 	UnregisterSnapshot(snapshot);
 	table_close(table, NoLock);
@@ -239,7 +242,7 @@ htable_mirror_find(Oid local)
 }
 
 bool
-htable_mirror_is_whole(const HtableMirror *mirror)
+htable_mirror_tables_exist(const HtableMirror *mirror)
 {
 	return get_rel_relkind(mirror->local) != '\0' && get_rel_relkind(mirror->foreign) == RELKIND_FOREIGN_TABLE;
 }
@@ -251,14 +254,14 @@ htable_mirror_whole(void)
 	ListCell   *lc;
 
 	foreach(lc, mirrors)
-		if (!OidIsValid(((HtableMirror *) lfirst(lc))->serverid) || !htable_mirror_is_whole(lfirst(lc)))
+		if (!OidIsValid(((HtableMirror *) lfirst(lc))->serverid) || !htable_mirror_tables_exist(lfirst(lc)))
 			mirrors = foreach_delete_current(mirrors, lc);
 	return mirrors;
 }
 
 /*
- * The peer is kept with the permissions that the creator has in HBase.  Whoever may alter the foreign
- * table must not aim them at another HBase table, unless he can act as the creator anyway.
+ * The peer is maintained with the creator's permissions in HBase.  The foreign table's owner must not be able
+ * to redirect these to another HBase table, unless that owner has the creator's privileges anyway.
  */
 bool
 htable_mirror_may_follow(const HtableMirror *mirror, const char *table_name)
@@ -270,7 +273,7 @@ htable_mirror_may_follow(const HtableMirror *mirror, const char *table_name)
 /* ---- writing ---- */
 
 static Datum
-array_of(const Bitmapset *set)
+bitmapset_to_array(const Bitmapset *set)
 {
 	ArrayBuildState *array = initArrayResult(INT2OID, CurrentMemoryContext, false);
 
@@ -280,10 +283,11 @@ array_of(const Bitmapset *set)
 }
 
 static HeapTuple
-row_of(const HtableMirror *mirror, TupleDesc desc)
+mirror_to_tuple(const HtableMirror *mirror, TupleDesc desc)
 {
 	bool		nulls[LIST_COLUMNS] = {
-		[LIST_WARNING] = mirror->warning == NULL,[LIST_ERROR] = mirror->error == NULL,[LIST_SEARCH_PATH] = mirror->search_path == NULL
+		[LIST_WARNING] = mirror->warning == NULL,[LIST_ERROR] = mirror->error == NULL,
+		[LIST_SEARCH_PATH] = mirror->search_path == NULL
 	};
 	Datum		values[LIST_COLUMNS] = {
 		[LIST_LOCAL] = ObjectIdGetDatum(mirror->local),
@@ -292,18 +296,18 @@ row_of(const HtableMirror *mirror, TupleDesc desc)
 		[LIST_FORCED] = BoolGetDatum(mirror->forced),
 		[LIST_PEER] = CStringGetTextDatum(mirror->peer),
 		[LIST_TABLE_NAME] = CStringGetTextDatum(mirror->table_name),
-		[LIST_FOLLOWED] = array_of(mirror->followed),
+		[LIST_FOLLOWED] = bitmapset_to_array(mirror->mirrored_columns),
 		[LIST_APPLIED] = LSNGetDatum(mirror->applied),
 		[LIST_SOURCE] = UInt64GetDatum(mirror->source),
 		[LIST_BASIS] = UInt64GetDatum(mirror->basis),
 		[LIST_COMPARING] = BoolGetDatum(mirror->comparing),
 		[LIST_CHANGED_AT] = TimestampTzGetDatum(mirror->changed_at),
 		[LIST_COMPARED_AT] = TimestampTzGetDatum(mirror->compared_at),
-		[LIST_HEALED] = Int64GetDatum(mirror->healed),
+		[LIST_HEALED] = Int64GetDatum(mirror->repaired_rows),
 		[LIST_WARNING] = CStringGetTextDatum(mirror->warning != NULL ? mirror->warning : ""),
 		[LIST_ERROR] = CStringGetTextDatum(mirror->error != NULL ? mirror->error : ""),
 		[LIST_SEARCH_PATH] = CStringGetTextDatum(mirror->search_path != NULL ? mirror->search_path : ""),
-		[LIST_SPELLINGS_OF] = UInt64GetDatum(mirror->spellings_of)
+		[LIST_SPELLINGS_OF] = UInt64GetDatum(mirror->spellings_hash)
 	};
 
 	return heap_form_tuple(desc, values, nulls);
@@ -315,7 +319,8 @@ open_list(void)
 	Relation	table = try_open_list(RowExclusiveLock);
 
 	if (table == NULL)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("table \"%s\" of extension \"htable_fdw\" is missing", LIST_TABLE)));
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
+						errmsg("table \"%s\" of extension \"htable_fdw\" is missing", LIST_TABLE)));
 	return table;
 }
 
@@ -324,12 +329,13 @@ htable_mirror_store(const HtableMirror *mirror)
 {
 	Relation	table = open_list();
 	HtableMirror *before = htable_mirror_find(mirror->local);
-	HeapTuple	row = row_of(mirror, RelationGetDescr(table));
+	HeapTuple	row = mirror_to_tuple(mirror, RelationGetDescr(table));
 
 	if (before == NULL)
 		CatalogTupleInsert(table, row);
-	else if (!datumIsEqual(PointerGetDatum(row_of(before, RelationGetDescr(table))->t_data), PointerGetDatum(row->t_data), false, -1))
-		CatalogTupleUpdate(table, &before->place, row);
+	else if (!datumIsEqual(PointerGetDatum(mirror_to_tuple(before, RelationGetDescr(table))->t_data),
+						   PointerGetDatum(row->t_data), false, -1))
+		CatalogTupleUpdate(table, &before->tid, row);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }
@@ -339,7 +345,7 @@ htable_mirror_unlist(HtableMirror *mirror)
 {
 	Relation	table = open_list();
 
-	CatalogTupleDelete(table, &mirror->place);
+	CatalogTupleDelete(table, &mirror->tid);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }

@@ -3,10 +3,11 @@
  *		The table htable_mirror_outbox: keys of the rows that this database has written to
  *		mirrored HBase tables.
  *
- * A writer adds them in its own transaction, so they are there exactly when it has committed.
- * The receiver moves them to the queue when somebody waits for them, or when they are
- * overdue.  Usually HBase ships the same keys first.  A key that was queued after HBase had
- * acknowledged the write will be read after it, so it is dropped here and not read twice.
+ * A writer inserts the keys in its own transaction, so they are visible exactly when it has
+ * committed.  The receiver moves them to the queue when a session waits for them, or when they
+ * are overdue.  Usually HBase ships the same keys first.  If a key was queued after HBase had
+ * acknowledged the write, its row will be read after that write, so the outbox drops the key
+ * and the row is not read twice.
  */
 #include "mirror_workers.h"
 
@@ -24,21 +25,24 @@
 
 #define OUTBOX_TABLE	"htable_mirror_outbox"
 
-/* An entry is written when it has so many keys or bytes.  The fewer, the more exact is its time. */
-#define ENTRY_ROWS		1000
-#define ENTRY_BYTES		(256 * 1024)
+/* Keys or bytes at which an outbox entry is written.  Smaller entries have more exact acknowledgement times. */
+#define ENTRY_MAX_ROWS	1000
+#define ENTRY_MAX_BYTES	(256 * 1024)
 
-/* HBase has so many ms to ship an entry's keys.  Queued sooner, they would overtake earlier changes of other clients. */
-#define PATIENCE		30000
+/*
+ * Time that HBase gets to ship an entry's keys before the receiver queues them itself.  Queued sooner, they
+ * would overtake earlier changes of other clients.
+ */
+#define SHIPPING_GRACE_MS	30000
 
-/* One pass queues no more rows than this, so that region servers get their answers in time. */
-#define PASS_ROWS		200000
+/* Rows after which one scan of the outbox stops, so that the receiver answers region servers in time. */
+#define PASS_MAX_ROWS	200000
 
-/* The receiver remembers BUCKETS * WAYS shipped keys, in 16 MB.  A key that it forgets is read twice. */
-#define BUCKETS			(1 << 18)
-#define WAYS			4
+/* Size of the receiver's set-associative cache of shipped keys (16 MB).  The row of an evicted key is read twice. */
+#define SHIPPED_CACHE_BUCKETS	(1 << 18)
+#define SHIPPED_CACHE_WAYS		4
 
-/* This stands for the time of acknowledgement of rows that HBase never ships, which are queued at once. */
+/* Special acknowledgement time for bulk-loaded rows, which HBase never ships and which are queued at once. */
 #define LOADED_IN_BULK	(PG_INT64_MAX - 1)
 
 enum
@@ -46,25 +50,26 @@ enum
 	OUTBOX_TABLE_NAME, OUTBOX_WRITTEN, OUTBOX_ACKNOWLEDGED, OUTBOX_ROWS, OUTBOX_KEYS, OUTBOX_COLUMNS
 };
 
-/* These are the keys that one sender has collected. */
-typedef struct Collector
+/* Row keys that one writer has collected for its next outbox entry. */
+typedef struct KeyCollector
 {
 	const char *table_name;
 	StringInfoData keys;
 	int			nkeys;
 	bool		in_bulk;
-	bool		has_unknown;	/* A write may take effect later, so no shipment proves that it was read. */
-} Collector;
+	bool		has_unknown;	/* a write may still take effect later, so a shipped key does not prove it was read */
+} KeyCollector;
 
-typedef struct Shipped
+/* Cache entry for a key that HBase has shipped. */
+typedef struct ShippedKey
 {
-	uint64		hash;
-	int64		queued_at;
-} Shipped;
+	uint64		hash;			/* hash of the table name and row key */
+	int64		queued_at;		/* htable_outbox_clock just before the key was queued */
+} ShippedKey;
 
-static Shipped *shipped = NULL; /* Only the receiver has this. */
+static ShippedKey *shipped = NULL;	/* cache of shipped keys; allocated only in the receiver */
 
-/* All processes of a machine share this clock, and it never goes back.  The unit is microseconds. */
+/* CLOCK_MONOTONIC is shared by all processes of a machine, and never goes back. */
 int64
 htable_outbox_clock(void)
 {
@@ -76,18 +81,19 @@ htable_outbox_clock(void)
 
 /* ---- writers ---- */
 
-/* Returns NULL unless the table has a mirror, and the extension is of version 1.3 or later. */
+/* Opens the outbox.  Returns NULL if the HBase table has no mirror, or the extension is older than version 1.3. */
 static Relation
-open_for(const char *table_name)
+open_outbox_for(const char *table_name)
 {
-	return htable_schedule_has_table(table_name) ? htable_mirror_open_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock) : NULL;
+	return htable_schedule_has_table(table_name) ?
+		htable_mirror_open_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock) : NULL;
 }
 
-/* A mirror that is not in the schedule yet will see these writes in its first copy. */
+/* Inserts an outbox entry.  A mirror that is not in the schedule yet needs none: its first copy sees the writes. */
 static void
 add_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 {
-	Relation	table = open_for(table_name);
+	Relation	table = open_outbox_for(table_name);
 	bool		nulls[OUTBOX_COLUMNS] = {false};
 	Datum		values[OUTBOX_COLUMNS];
 	HeapTuple	row;
@@ -100,7 +106,7 @@ add_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 	values[OUTBOX_ROWS] = Int32GetDatum(nkeys);
 	values[OUTBOX_KEYS] = htable_bytes_datum(keys);
 	row = heap_form_tuple(RelationGetDescr(table), values, nulls);
-	/* COMMIT has no snapshot, which TOAST needs. */
+	/* There is no active snapshot during COMMIT, but TOAST needs one. */
 	PushActiveSnapshot(GetTransactionSnapshot());
 	CatalogTupleInsert(table, row);
 	PopActiveSnapshot();
@@ -109,12 +115,12 @@ add_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 	table_close(table, NoLock);
 }
 
-/* The lock is taken now, so that no wait for it can fail the statement after HBase has its rows. */
+/* Creates a KeyCollector.  Locks the outbox now, so that no lock wait can fail the statement after HBase is written. */
 static void *
 begin_collecting(const char *table_name, bool in_bulk)
 {
-	Collector  *collector = palloc0(sizeof(Collector));
-	Relation	table = open_for(table_name);
+	KeyCollector *collector = palloc0(sizeof(KeyCollector));
+	Relation	table = open_outbox_for(table_name);
 
 	if (table != NULL)
 		table_close(table, NoLock);
@@ -127,7 +133,7 @@ begin_collecting(const char *table_name, bool in_bulk)
 static void
 collect_key(void *state, rc_bytes key, bool is_known)
 {
-	Collector  *collector = state;
+	KeyCollector *collector = state;
 
 	htable_changes_add_key(&collector->keys, key);
 	collector->nkeys++;
@@ -137,25 +143,26 @@ collect_key(void *state, rc_bytes key, bool is_known)
 static void
 store_keys(void *state, bool all)
 {
-	Collector  *collector = state;
+	KeyCollector *collector = state;
 
-	if (collector->nkeys == 0 || (!all && collector->nkeys < ENTRY_ROWS && collector->keys.len < ENTRY_BYTES))
+	if (collector->nkeys == 0 || (!all && collector->nkeys < ENTRY_MAX_ROWS && collector->keys.len < ENTRY_MAX_BYTES))
 		return;
-	add_entry(collector->table_name, (rc_bytes) {(const uint8_t *) collector->keys.data, collector->keys.len}, collector->nkeys,
+	add_entry(collector->table_name, (rc_bytes) {(const uint8_t *) collector->keys.data, collector->keys.len},
+			  collector->nkeys,
 			  collector->in_bulk ? LOADED_IN_BULK : collector->has_unknown ? PG_INT64_MAX : htable_outbox_clock());
 	resetStringInfo(&collector->keys);
 	collector->nkeys = 0;
 	collector->has_unknown = false;
 }
 
-/* An entry without keys asks for a comparison. */
+/* Records a TRUNCATE as an outbox entry without keys, which requests a full comparison. */
 static void
 note_truncation(const char *table_name)
 {
 	add_entry(table_name, (rc_bytes) {NULL, 0}, 0, PG_INT64_MAX);
 }
 
-/* Writes of other databases do not reach the outbox of the one that has the mirrors. */
+/* Returns the peer's id, or NULL in a database other than the mirrors', whose writes do not reach the outbox. */
 static const char *
 own_peer(void)
 {
@@ -163,7 +170,7 @@ own_peer(void)
 
 	if (htable_mirror_database == NULL || get_database_oid(htable_mirror_database, true) != MyDatabaseId)
 		return NULL;
-	record = htable_record_read();
+	record = htable_peer_file_read();
 	return record != NULL ? record->id : NULL;
 }
 
@@ -183,14 +190,14 @@ hash_key(rc_bytes key, uint64 table_hash)
 	return hash_bytes_extended(key.data, (int) key.len, table_hash);
 }
 
-/* Returns the place of the hash in its bucket, or the oldest place there. */
-static Shipped *
-place_of(uint64 hash)
+/* Returns the cache entry that has this hash, or else the oldest entry of its bucket. */
+static ShippedKey *
+find_cache_entry(uint64 hash)
 {
-	Shipped    *bucket = &shipped[hash % BUCKETS * WAYS];
-	Shipped    *oldest = bucket;
+	ShippedKey *bucket = &shipped[hash % SHIPPED_CACHE_BUCKETS * SHIPPED_CACHE_WAYS];
+	ShippedKey *oldest = bucket;
 
-	for (int i = 0; i < WAYS; i++)
+	for (int i = 0; i < SHIPPED_CACHE_WAYS; i++)
 	{
 		if (bucket[i].hash == hash)
 			return &bucket[i];
@@ -209,18 +216,21 @@ htable_outbox_note_shipped(const rc_changes *changes, int64 queued_at)
 
 	/* Unlike palloc0, this touches no page before it is used. */
 	if (shipped == NULL)
-		shipped = calloc((size_t) BUCKETS * WAYS, sizeof(Shipped));
+		shipped = calloc((size_t) SHIPPED_CACHE_BUCKETS * SHIPPED_CACHE_WAYS, sizeof(ShippedKey));
 	while (shipped != NULL && changes->nkeys > 0 && rc_changes_key(&rest, &key))
 	{
 		uint64		hash = hash_key(key, table_hash);
 
-		*place_of(hash) = (Shipped) {hash, queued_at};
+		*find_cache_entry(hash) = (ShippedKey) {hash, queued_at};
 	}
 }
 
-/* Leaves in the changes only the keys that were not queued after this moment; with `one` it stops at the first. */
+/*
+ * Removes from `changes` the keys that HBase shipped and that were queued after `acknowledged`.  With `stop_at_first`,
+ * stops at the first key that remains.
+ */
 static void
-drop_shipped_keys(rc_changes *changes, int64 acknowledged, bool one)
+drop_shipped_keys(rc_changes *changes, int64 acknowledged, bool stop_at_first)
 {
 	uint64		table_hash = hash_key(changes->table, 0);
 	StringInfoData left;
@@ -228,10 +238,10 @@ drop_shipped_keys(rc_changes *changes, int64 acknowledged, bool one)
 
 	initStringInfo(&left);
 	changes->nkeys = 0;
-	while (!(one && changes->nkeys > 0) && rc_changes_key(&changes->keys, &key))
+	while (!(stop_at_first && changes->nkeys > 0) && rc_changes_key(&changes->keys, &key))
 	{
 		uint64		hash = hash_key(key, table_hash);
-		const Shipped *found = shipped != NULL ? place_of(hash) : NULL;
+		const ShippedKey *found = shipped != NULL ? find_cache_entry(hash) : NULL;
 
 		if (found != NULL && found->hash == hash && found->queued_at > acknowledged)
 			continue;
@@ -241,9 +251,9 @@ drop_shipped_keys(rc_changes *changes, int64 acknowledged, bool one)
 	changes->keys = (rc_bytes) {(const uint8_t *) left.data, left.len};
 }
 
-/* Returns the rows that it has queued. */
+/* Queues, deletes or keeps one outbox entry.  Returns the number of rows queued. */
 static int
-pass_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
+process_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
 {
 	Datum		values[OUTBOX_COLUMNS];
 	bool		nulls[OUTBOX_COLUMNS];
@@ -258,8 +268,8 @@ pass_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
 		.keys = htable_mirror_bytes_of(values[OUTBOX_KEYS])
 	};
 	is_request = DatumGetInt32(values[OUTBOX_ROWS]) == 0;
-	is_due = is_request || pass->takes_all || DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]) == LOADED_IN_BULK ||
-		htable_instant_now() - (int64) changes.written > PATIENCE;
+	is_due = is_request || pass->flush_all || DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]) == LOADED_IN_BULK ||
+		htable_instant_now() - (int64) changes.written > SHIPPING_GRACE_MS;
 	drop_shipped_keys(&changes, DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]), !is_due);
 	if (changes.nkeys > 0 && !is_due)
 		return 0;
@@ -268,7 +278,8 @@ pass_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
 		return 0;
 	htable_queue_add(&changes, 1);
 	MemoryContextSwitchTo(pass->context);
-	pass->queued = list_append_unique(pass->queued, makeString(pnstrdup((const char *) changes.table.data, changes.table.len)));
+	pass->queued = list_append_unique(pass->queued,
+									  makeString(pnstrdup((const char *) changes.table.data, changes.table.len)));
 	return (int) changes.nkeys;
 }
 
@@ -288,10 +299,10 @@ htable_outbox_pass(HtableOutboxPass *pass)
 		return;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	scan = systable_beginscan(table, InvalidOid, false, snapshot, 0, NULL);
-	while ((pass->is_complete = rows < PASS_ROWS) && (row = systable_getnext(scan)) != NULL)
+	while ((pass->is_complete = rows < PASS_MAX_ROWS) && (row = systable_getnext(scan)) != NULL)
 	{
 		MemoryContextSwitchTo(each);
-		rows += pass_entry(pass, table, row);
+		rows += process_entry(pass, table, row);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(each);
 	}

@@ -1,11 +1,11 @@
 /*
  * mirror_peer.c
- *		HBase's side of mirrors: one peer that gets the changes of all their column families.
+ *		Maintains the one HBase replication peer that receives the changes of all mirrored column families.
  *
- * Nothing is remembered here of what was done: each time the peer and the families' scopes
- * are compared with what the mirrors need.  A family whose changes may have been missed gets
- * a new mark in the peer before it is mended.  Mirrors see that, and compare all rows.  So
- * no crash on the way hides a gap.
+ * No history is kept: each check compares the peer and the families' replication scopes with what
+ * the mirrors need.  A family whose changes may have been missed gets a new random number, its
+ * "mark", in the peer before it is repaired.  Mirrors notice the new mark, and compare all rows.
+ * So a crash during the repair cannot hide a replication gap.
  */
 #include "mirror_peer.h"
 
@@ -19,63 +19,68 @@
 #include "storage/lmgr.h"
 #include "utils/syscache.h"
 
-/* ms that the follower waits for the master, without which rows can be read. */
-#define MASTER_PATIENCE		2000
+/* Timeout for the follower's listing of peers.  It is short, since rows can be read without the master. */
+#define MASTER_TIMEOUT_MS	2000
 
-/* ms after which the follower writes the znodes again, which somebody may have deleted. */
-#define ANNOUNCE_AGAIN		60000
+/* Interval at which the follower rewrites the peer's znodes, in case they were deleted. */
+#define ZNODE_REFRESH_MS	60000
 
-typedef struct Feed
+/* A column family that the peer must replicate. */
+typedef struct FamilyFeed
 {
-	rc_feed		feed;			/* mark 0: its changes do not come */
-	bool		scoped;			/* HBase logs them for peers */
-	List	   *mirrors;
-} Feed;
+	rc_feed		feed;			/* table, family and mark; mark 0 means that HBase does not ship the changes */
+	bool		scoped;			/* the family has REPLICATION_SCOPE 1 */
+	List	   *mirrors;		/* the HtableMirror that read the family */
+} FamilyFeed;
 
-typedef struct Tending
+/* State of one check or change of the peer. */
+typedef struct PeerCheck
 {
 	HtableConnection *connection;
-	const HtableMirror *added;	/* whose troubles are errors; NULL: the follower is at work */
-	rc_peer		peer;
-	rc_peers   *peers;
-	rc_peer_view view;
-	Oid			role;			/* The connection is of this role. */
-	List	   *findings;
-	List	   *feeds;
-} Tending;
+	const HtableMirror *added;	/* mirror being created, whose problems raise errors; NULL in the follower */
+	rc_peer		peer;			/* our peer as it should be */
+	rc_peers   *peers;			/* all peers, as the master lists them */
+	rc_peer_view view;			/* how the listed peer compares with `peer` */
+	Oid			role;			/* role whose user mapping `connection` uses */
+	List	   *findings;		/* HtablePeerFinding, for htable_peer_maintain to return */
+	List	   *feeds;			/* FamilyFeed, grouped by HBase table */
+} PeerCheck;
 
-/* ---- questions and orders ---- */
+/* ---- requests to HBase ---- */
 
-typedef enum Order
+typedef enum PeerCommand
 {
-	ORDER_LIST, ORDER_ADD, ORDER_UPDATE, ORDER_REMOVE, ORDER_ANNOUNCE, ORDER_WITHDRAW
-} Order;
+	PEER_LIST, PEER_ADD, PEER_UPDATE, PEER_REMOVE, PEER_WRITE_ZNODES, PEER_DELETE_ZNODES
+} PeerCommand;
 
-typedef struct Request
+typedef struct PeerRequest
 {
-	Tending    *tending;
-	Order		order;
-} Request;
+	PeerCheck  *check;
+	PeerCommand command;
+} PeerRequest;
 
 static rc_status
 send_request(rc_admin *admin, rc_bytes name, void *request, rc_error *err)
 {
-	Tending    *t = ((Request *) request)->tending;
-	Order		order = ((Request *) request)->order;
+	PeerCheck  *t = ((PeerRequest *) request)->check;
+	PeerCommand command = ((PeerRequest *) request)->command;
 
-	if (order == ORDER_LIST)
+	if (command == PEER_LIST)
 		return rc_admin_list_peers(admin, &t->peers, err);
-	if (order == ORDER_ANNOUNCE || order == ORDER_WITHDRAW)
-		return rc_admin_announce_peer(admin, &t->peer, order == ORDER_ANNOUNCE, err);
-	return rc_admin_change_peer(admin, order == ORDER_ADD ? RC_PEER_ADD : order == ORDER_UPDATE ? RC_PEER_UPDATE : RC_PEER_REMOVE,
+	if (command == PEER_WRITE_ZNODES || command == PEER_DELETE_ZNODES)
+		return rc_admin_announce_peer(admin, &t->peer, command == PEER_WRITE_ZNODES, err);
+	return rc_admin_change_peer(admin,
+								command == PEER_ADD ? RC_PEER_ADD :
+								command == PEER_UPDATE ? RC_PEER_UPDATE : RC_PEER_REMOVE,
 								&t->peer, err);
 }
 
+/* Returns true if the master answers, and does not list our peer. */
 static bool
-is_known_absent(const Tending *t)
+is_known_absent(const PeerCheck *t)
 {
-	Tending		look = {.connection = t->connection,.peer = {.id = t->peer.id}};
-	Request		request = {&look, ORDER_LIST};
+	PeerCheck	look = {.connection = t->connection,.peer = {.id = t->peer.id}};
+	PeerRequest request = {&look, PEER_LIST};
 	rc_error	ignored;
 	bool		exists;
 
@@ -93,13 +98,13 @@ ask_procedures(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
 }
 
 /*
- * A peer that is not there counts as removed.  Masters before HBase 2.5 have no exception of their
- * own for that, and the one of 2.0 would be tried again until the timeout.
+ * Removes the peer; one that does not exist counts as removed.  Masters before HBase 2.5 have no specific
+ * exception for that case, and the exception of HBase 2.0 would be retried until the timeout.
  */
 static bool
-remove_peer(Tending *t, rc_error *err)
+remove_peer(PeerCheck *t, rc_error *err)
 {
-	Request		request = {t, ORDER_REMOVE};
+	PeerRequest request = {t, PEER_REMOVE};
 	bool		has_procedures;
 
 	if (htable_master_ask(t->connection, ask_procedures, NULL, 0, &has_procedures, err) != RC_OK)
@@ -112,20 +117,21 @@ remove_peer(Tending *t, rc_error *err)
 }
 
 static bool
-try_order(Tending *t, Order order, rc_error *err)
+try_command(PeerCheck *t, PeerCommand command, rc_error *err)
 {
-	Request		request = {t, order};
-	bool		hurries = t->added == NULL && order == ORDER_LIST;
+	PeerRequest request = {t, command};
+	bool		short_timeout = t->added == NULL && command == PEER_LIST;
 
-	if (order != ORDER_LIST)
+	if (command != PEER_LIST)
 		htable_refuse_if_read_only("a change to the replication peer");
-	if (order == ORDER_REMOVE)
+	if (command == PEER_REMOVE)
 		return remove_peer(t, err);
-	return htable_master_ask(t->connection, send_request, NULL, hurries ? MASTER_PATIENCE : 0, &request, err) == RC_OK;
+	return htable_master_ask(t->connection, send_request, NULL, short_timeout ? MASTER_TIMEOUT_MS : 0,
+							 &request, err) == RC_OK;
 }
 
 static void
-raise_failure(const Tending *t, const rc_error *err)
+raise_failure(const PeerCheck *t, const rc_error *err)
 {
 	if (err->status == RC_ACCESS_DENIED)
 		ereport(ERROR,
@@ -136,11 +142,11 @@ raise_failure(const Tending *t, const rc_error *err)
 }
 
 static void
-give_order(Tending *t, Order order)
+run_command(PeerCheck *t, PeerCommand command)
 {
 	rc_error	err;
 
-	if (!try_order(t, order, &err))
+	if (!try_command(t, command, &err))
 		raise_failure(t, &err);
 }
 
@@ -164,46 +170,50 @@ is_scoped(const rc_family_desc *family)
 	return false;
 }
 
+/* Adds a column family to t->feeds unless it is there, and registers the mirror as its reader. */
 static void
-want_feed(Tending *t, HtableMirror *mirror, rc_feed wanted, bool scoped)
+require_feed(PeerCheck *t, HtableMirror *mirror, rc_feed wanted, bool scoped)
 {
-	Feed	   *feed = NULL;
-	int			place = 0;
+	FamilyFeed *feed = NULL;
+	int			insert_at = 0;
 	ListCell   *lc;
 
 	foreach(lc, t->feeds)
 	{
-		Feed	   *other = lfirst(lc);
+		FamilyFeed *other = lfirst(lc);
 
 		if (strcmp(other->feed.table, wanted.table) != 0)
 			continue;
-		place = foreach_current_index(lc);
+		insert_at = foreach_current_index(lc);
 		if (rc_bytes_equal(other->feed.family, wanted.family))
 			feed = other;
 	}
 	if (feed == NULL)
 	{
-		feed = palloc(sizeof(Feed));
-		*feed = (Feed) {wanted, scoped, NIL};
+		feed = palloc(sizeof(FamilyFeed));
+		*feed = (FamilyFeed) {wanted, scoped, NIL};
 		feed->feed.mark = scoped && t->view.fits ? rc_peers_mark(t->peers, &t->peer, &wanted) : 0;
-		t->feeds = list_insert_nth(t->feeds, place, feed);
+		t->feeds = list_insert_nth(t->feeds, insert_at, feed);
 	}
 	feed->mirrors = lappend(feed->mirrors, mirror);
 }
 
+/* Adds a family to t->feeds, unless replicating it would also send it to another peer and the mirror is not forced. */
 static void
-want_family(Tending *t, HtableMirror *mirror, const rc_family_desc *family)
+require_family(PeerCheck *t, HtableMirror *mirror, const rc_family_desc *family)
 {
 	rc_feed		feed = {mirror->table_name, family->name, 0};
 	const char *other = is_scoped(family) || mirror->forced ? NULL : rc_peers_other_taker(t->peers, &feed);
 
 	if (other == NULL)
 	{
-		want_feed(t, mirror, feed, is_scoped(family));
+		require_feed(t, mirror, feed, is_scoped(family));
 		return;
 	}
-	mirror->warning = htable_host_text(psprintf("column family \"%.*s\" of HBase table \"%s\" is not replicated, and peer \"%s\" would get it, too",
-												(int) family->name.len, (const char *) family->name.data, feed.table, other));
+	mirror->warning = htable_host_text(psprintf("column family \"%.*s\" of HBase table \"%s\" is not replicated, "
+												"and peer \"%s\" would get it, too",
+												(int) family->name.len, (const char *) family->name.data,
+												feed.table, other));
 	if (mirror == t->added)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -212,17 +222,17 @@ want_family(Tending *t, HtableMirror *mirror, const rc_family_desc *family)
 				 errhint("Exclude the table from that peer, or pass \"force => true\".")));
 }
 
-/* A mirror whose declaration is not known keeps the feeds that it has, and gets no others. */
+/* For a mirror whose declaration cannot be read: keeps the family in t->feeds only if the peer already has it. */
 static void
-keep_family(Tending *t, HtableMirror *mirror, const rc_family_desc *family)
+keep_family(PeerCheck *t, HtableMirror *mirror, const rc_family_desc *family)
 {
 	rc_feed		feed = {mirror->table_name, family->name, 0};
 
 	if (is_scoped(family) && t->view.fits && rc_peers_mark(t->peers, &t->peer, &feed) != 0)
-		want_feed(t, mirror, feed, true);
+		require_feed(t, mirror, feed, true);
 }
 
-/* Returns NULL if the foreign table is locked, gone or unusable, or names a table for which nobody has asked. */
+/* Returns the foreign table's mapping, or NULL if it is locked, gone or unusable, or names a disallowed HBase table. */
 static const HtableMapping *
 read_mapping(const HtableMirror *mirror)
 {
@@ -230,22 +240,24 @@ read_mapping(const HtableMirror *mirror)
 
 	if (!ConditionalLockRelationOid(mirror->foreign, AccessShareLock))
 		return NULL;
-	mapping = htable_mirror_is_whole(mirror) ? htable_mapping_try(mirror->foreign) : NULL;
-	if (mapping != NULL && (htable_mirror_rel_why_not(mapping) != NULL || !htable_mirror_may_follow(mirror, mapping->table_name)))
+	mapping = htable_mirror_tables_exist(mirror) ? htable_mapping_try(mirror->foreign) : NULL;
+	if (mapping != NULL &&
+		(htable_mirror_rel_why_not(mapping) != NULL || !htable_mirror_may_follow(mirror, mapping->table_name)))
 		mapping = NULL;
 	UnlockRelationOid(mirror->foreign, AccessShareLock);
 	return mapping;
 }
 
+/* Adds the column families that the mirror reads to t->feeds. */
 static void
-want_table(Tending *t, HtableMirror *mirror)
+require_table(PeerCheck *t, HtableMirror *mirror)
 {
 	const HtableMapping *mapping = read_mapping(mirror);
-	HtableFinding *finding = palloc(sizeof(HtableFinding));
+	HtablePeerFinding *finding = palloc(sizeof(HtablePeerFinding));
 	rc_table_desc *desc;
 	rc_error	err;
 
-	*finding = (HtableFinding) {mirror, true};
+	*finding = (HtablePeerFinding) {mirror, true};
 	if (mapping != NULL)
 	{
 		mirror->warning = NULL;
@@ -258,7 +270,8 @@ want_table(Tending *t, HtableMirror *mirror)
 	if (desc == NULL)
 	{
 		mirror->warning = htable_host_text(psprintf("HBase table \"%s\" %s", mirror->table_name,
-													err.status == RC_TABLE_MISSING ? "does not exist" : "may not be described"));
+													err.status == RC_TABLE_MISSING ? "does not exist" :
+													"may not be described"));
 		return;
 	}
 	for (size_t i = 0; i < desc->nfamilies; i++)
@@ -266,7 +279,7 @@ want_table(Tending *t, HtableMirror *mirror)
 		if (mapping == NULL)
 			keep_family(t, mirror, &desc->families[i]);
 		else if (htable_mapping_reads_family(mapping, desc->families[i].name))
-			want_family(t, mirror, &desc->families[i]);
+			require_family(t, mirror, &desc->families[i]);
 		else
 			finding->all_families = false;
 	}
@@ -293,7 +306,7 @@ roles_of(List *mirrors)
 }
 
 static void
-describe_peer(Tending *t)
+describe_peer(PeerCheck *t)
 {
 	const HtableServerOptions *options = htable_session_options(t->connection);
 	rc_sink_config sink = htable_mirror_sink(options);
@@ -308,9 +321,9 @@ describe_peer(Tending *t)
 	t->peer.tls = sink.tls_cert != NULL;
 }
 
-/* Lists the peers as the first of the roles that has a user mapping, and whom HBase permits it. */
+/* Connects and lists the peers, as the first of `roles` that has a user mapping and permission in HBase. */
 static void
-connect_as_any(Tending *t, const HtableMirror *mirror, List *roles)
+connect_as_any(PeerCheck *t, const HtableMirror *mirror, List *roles)
 {
 	Oid			serverid = mirror->serverid;
 	rc_error	err = {.status = RC_OK};
@@ -319,12 +332,13 @@ connect_as_any(Tending *t, const HtableMirror *mirror, List *roles)
 	t->peer.id = mirror->peer;
 	foreach(lc, roles)
 	{
-		if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(lfirst_oid(lc))) || !htable_session_can_connect(serverid, lfirst_oid(lc)))
+		if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(lfirst_oid(lc))) ||
+			!htable_session_can_connect(serverid, lfirst_oid(lc)))
 			continue;
 		t->role = lfirst_oid(lc);
 		t->connection = htable_session_hold(htable_session_acquire(serverid, t->role));
 		describe_peer(t);
-		if (try_order(t, ORDER_LIST, &err))
+		if (try_command(t, PEER_LIST, &err))
 			return;
 		if (err.status != RC_ACCESS_DENIED && err.status != RC_NOT_IMPERSONATED)
 			break;
@@ -333,24 +347,28 @@ connect_as_any(Tending *t, const HtableMirror *mirror, List *roles)
 		raise_failure(t, &err);
 	ereport(ERROR,
 			(errcode(ERRCODE_UNDEFINED_OBJECT),
-			 errmsg("no role that has begun or owns a mirror has a user mapping for server \"%s\"", GetForeignServer(serverid)->servername),
+			 errmsg("no role that has begun or owns a mirror has a user mapping for server \"%s\"",
+					GetForeignServer(serverid)->servername),
 			 errhint("Create a user mapping for one of these roles.")));
 }
 
 static void
-inspect_peer(Tending *t, List *mirrors)
+inspect_peer(PeerCheck *t, List *mirrors)
 {
 	ListCell   *lc;
 
 	htable_at_reset(CurrentMemoryContext, free_peers, t->peers);
 	t->view = rc_peers_view(t->peers, &t->peer);
 	foreach(lc, mirrors)
-		want_table(t, lfirst(lc));
+		require_table(t, lfirst(lc));
 }
 
 /* ---- other servers ---- */
 
-/* Something at our own address that tells no identity is no sink: it may be a proxy in front of ours. */
+/*
+ * Returns true if another server's sink answers at the peer's address.  A listener at our own address that
+ * sends no identity does not count: it may be a proxy in front of our sink.
+ */
 static bool
 is_served_elsewhere(const rc_sink_peer *peer)
 {
@@ -361,7 +379,7 @@ is_served_elsewhere(const rc_sink_peer *peer)
 
 /* Returns our peer as HBase lists it, or else `unlisted`. */
 static rc_sink_peer
-listed_peer(const Tending *t, rc_sink_peer unlisted)
+listed_peer(const PeerCheck *t, rc_sink_peer unlisted)
 {
 	rc_sink_peer peer;
 
@@ -372,9 +390,12 @@ listed_peer(const Tending *t, rc_sink_peer unlisted)
 	return unlisted;
 }
 
-/* Says which other server has our peer, or returns NULL.  After remove_peer it is for that server to add it again. */
+/*
+ * Returns a message that names the other server that uses our peer, or NULL.  That server's address is
+ * remembered, since after remove_peer it is up to that server to add the peer again.
+ */
 static char *
-why_taken(const Tending *t)
+why_taken(const PeerCheck *t)
 {
 	static rc_sink_peer holder = {0};
 	rc_sink_peer ours = listed_peer(t, holder);
@@ -387,21 +408,21 @@ why_taken(const Tending *t)
 					ours.id, htable_host_text(ours.sink.host), ours.sink.port);
 }
 
-/* A server that this one has replaced had our address, or one of our column families. */
+/* Returns true if the peer may belong to a server that this one replaced: it has our address or one of our families. */
 static bool
-may_be_predecessor(const Tending *t, const rc_sink_peer *peer)
+may_be_predecessor(const PeerCheck *t, const rc_sink_peer *peer)
 {
 	ListCell   *lc;
 
 	foreach(lc, t->feeds)
-		if (rc_peers_takes(t->peers, peer->id, &((Feed *) lfirst(lc))->feed))
+		if (rc_peers_takes(t->peers, peer->id, &((FamilyFeed *) lfirst(lc))->feed))
 			return true;
 	return htable_mirror_has_address(&peer->sink);
 }
 
-/* Returns a warning of such servers' peers, or NULL.  They are not removed, since their servers may come back. */
+/* Returns a warning about peers of unreachable predecessors, or NULL.  They stay, since their servers may come back. */
 static char *
-find_abandoned(const Tending *t)
+find_abandoned(const PeerCheck *t)
 {
 	StringInfoData out;
 	rc_sink_peer peer;
@@ -409,17 +430,18 @@ find_abandoned(const Tending *t)
 	initStringInfo(&out);
 	for (size_t cursor = 0; rc_peers_next_sink(t->peers, &cursor, &peer);)
 		if (strcmp(peer.id, t->peer.id) != 0 && may_be_predecessor(t, &peer) && !is_served_elsewhere(&peer))
-			appendStringInfo(&out, "%speer \"%s\" seems abandoned: its server does not answer at %s:%u. If that server is gone, "
+			appendStringInfo(&out, "%speer \"%s\" seems abandoned: its server does not answer at %s:%u. "
+							 "If that server is gone, "
 							 "HBase keeps its logs until you run remove_peer '%s' in the HBase shell.",
 							 out.len > 0 ? " Also, " : "", peer.id, peer.sink.host, peer.sink.port, peer.id);
 	return out.len > 0 ? htable_host_text(out.data) : NULL;
 }
 
-/* ---- mending ---- */
+/* ---- repairing the peer ---- */
 
-/* Has the name an address of this machine; with `loopback` one that no other machine reaches? */
+/* Returns true if `host` resolves to an address of this machine; with `loopback`, only to a loopback address. */
 static bool
-is_here(const char *host, bool loopback)
+is_local_host(const char *host, bool loopback)
 {
 	struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
 	struct addrinfo *found;
@@ -431,7 +453,8 @@ is_here(const char *host, bool loopback)
 	{
 		int			fd = loopback ? -1 : socket(a->ai_family, SOCK_STREAM, 0);
 
-		here = a->ai_family == AF_INET ? ntohl(((struct sockaddr_in *) a->ai_addr)->sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET :
+		here = a->ai_family == AF_INET ?
+			ntohl(((struct sockaddr_in *) a->ai_addr)->sin_addr.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET :
 			IN6_IS_ADDR_LOOPBACK(&((struct sockaddr_in6 *) a->ai_addr)->sin6_addr);
 		if (fd < 0)
 			continue;
@@ -442,48 +465,54 @@ is_here(const char *host, bool loopback)
 	return here;
 }
 
+/* Raises an error if the sink has a loopback address, but a region server runs on another machine. */
 static void
-check_reachable(const Tending *t)
+check_reachable(const PeerCheck *t)
 {
 	rc_server_list *list;
 	rc_server_name elsewhere = {.port = 0};
 
-	if (!is_here(t->peer.sink.host, true))
+	if (!is_local_host(t->peer.sink.host, true))
 		return;
 	list = htable_master_servers(t->connection);
 	for (size_t i = 0; i < list->n && elsewhere.port == 0; i++)
-		if (list->servers[i].role == RC_SERVER_REGION && !is_here(list->servers[i].name.host, false))
+		if (list->servers[i].role == RC_SERVER_REGION && !is_local_host(list->servers[i].name.host, false))
 			elsewhere = list->servers[i].name;
 	rc_server_list_free(list);
 	if (elsewhere.port != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("region server \"%s\" cannot reach \"%s\"", htable_host_text(elsewhere.host), t->peer.sink.host),
+				 errmsg("region server \"%s\" cannot reach \"%s\"", htable_host_text(elsewhere.host),
+						t->peer.sink.host),
 				 errdetail("The setting \"htable_fdw.mirror_address\" is a loopback address.")));
 }
 
-/* Before HBase hears of it.  The record may be of another peer, or of a cluster that the server named before. */
+/*
+ * Writes HTABLE_PEER_FILE, which must precede adding the peer.  If the file names another peer, or a cluster
+ * that the foreign server pointed to earlier, that old peer is removed first.
+ */
 static void
-record_peer(Tending *t)
+record_peer(PeerCheck *t)
 {
 	HtablePeerRecord record = {t->peer.id, *htable_session_options(t->connection)};
-	const HtablePeerRecord *before = htable_record_read();
+	const HtablePeerRecord *before = htable_peer_file_read();
 
 	if (before != NULL && (strcmp(before->id, record.id) != 0 ||
 						   (!t->view.exists && (strcmp(before->options.quorum, record.options.quorum) != 0 ||
-												strcmp(before->options.znode_parent, record.options.znode_parent) != 0))))
+												strcmp(before->options.znode_parent,
+													   record.options.znode_parent) != 0))))
 	{
 		const char *failure = htable_peer_remove();
 
 		if (failure != NULL)
 			ereport(WARNING, (errmsg_internal("%s", failure)));
 	}
-	htable_record_write(&record);
+	htable_peer_file_write(&record);
 }
 
-/* Gives the peer its feeds.  True: HBase has others. */
+/* Copies t->feeds to t->peer, giving new feeds a mark.  Returns true if the peer in HBase must be changed. */
 static bool
-mark_feeds(Tending *t)
+mark_feeds(PeerCheck *t)
 {
 	rc_feed    *feeds = palloc(sizeof(rc_feed) * list_length(t->feeds));
 	bool		differ = !t->view.fits || t->view.nfeeds != list_length(t->feeds);
@@ -491,7 +520,7 @@ mark_feeds(Tending *t)
 
 	foreach(lc, t->feeds)
 	{
-		rc_feed    *feed = &((Feed *) lfirst(lc))->feed;
+		rc_feed    *feed = &((FamilyFeed *) lfirst(lc))->feed;
 
 		differ = differ || feed->mark == 0;
 		if (feed->mark == 0)
@@ -502,8 +531,9 @@ mark_feeds(Tending *t)
 	return differ;
 }
 
+/* Adds or updates the peer, and sets REPLICATION_SCOPE on the families that lack it. */
 static void
-mend(Tending *t)
+repair_peer(PeerCheck *t)
 {
 	static const HtableTableChange scoping = {.run = set_scope};
 	static TimestampTz announced = 0;
@@ -513,42 +543,46 @@ mend(Tending *t)
 	if (differ)
 		check_reachable(t);
 	record_peer(t);
-	/* a peer that somebody has removed stays away as long as nobody could answer it */
+	/* Do not add a removed peer again while no sink is listening for its changes. */
 	if (differ || t->added != NULL)
 		htable_worker_await_sink();
-	if (differ || TimestampDifferenceExceeds(announced, GetCurrentTimestamp(), ANNOUNCE_AGAIN))
+	if (differ || TimestampDifferenceExceeds(announced, GetCurrentTimestamp(), ZNODE_REFRESH_MS))
 	{
-		give_order(t, ORDER_ANNOUNCE);
+		run_command(t, PEER_WRITE_ZNODES);
 		announced = GetCurrentTimestamp();
 	}
 	if (t->view.exists && !t->view.fits)
-		give_order(t, ORDER_REMOVE);
+		run_command(t, PEER_REMOVE);
 	if (differ)
 	{
-		give_order(t, t->view.fits ? ORDER_UPDATE : ORDER_ADD);
-		ereport(LOG, (errmsg("htable_fdw has %s peer \"%s\" of HBase", t->view.fits ? "updated" : "added", t->peer.id)));
+		run_command(t, t->view.fits ? PEER_UPDATE : PEER_ADD);
+		ereport(LOG,
+				(errmsg("htable_fdw has %s peer \"%s\" of HBase", t->view.fits ? "updated" : "added", t->peer.id)));
 	}
 	foreach(lc, t->feeds)
 	{
-		Feed	   *feed = lfirst(lc);
+		FamilyFeed *feed = lfirst(lc);
 
 		if (!feed->scoped)
 			htable_master_change(t->connection, feed->feed.table, &scoping, &feed->feed.family);
 	}
 }
 
-/* ---- gaps ---- */
+/* ---- replication gaps ---- */
 
-/* As long as some of its changes do not come, a comparison would be in vain. */
+/*
+ * Computes mirror->source, whose change triggers a comparison.  Leaves it unchanged while the mirror has a
+ * warning, since a comparison is useless as long as some changes are not shipped.
+ */
 static void
-note_source(const Tending *t, HtableMirror *mirror)
+update_source_hash(const PeerCheck *t, HtableMirror *mirror)
 {
 	uint64		marks = 0;
 	ListCell   *lc;
 
 	foreach(lc, t->feeds)
 	{
-		const Feed *feed = lfirst(lc);
+		const FamilyFeed *feed = lfirst(lc);
 
 		if (!list_member_ptr(feed->mirrors, mirror))
 			continue;
@@ -560,26 +594,28 @@ note_source(const Tending *t, HtableMirror *mirror)
 		mirror->source = hash_combine64(marks, htable_regions_enabled_at(t->connection, mirror->table_name));
 }
 
-/* Says why the peer gets no changes; NULL means that it does. */
+/* Returns the reason why HBase ships no changes to the peer, or NULL if it does. */
 static char *
-why_idle(const Tending *t)
+why_idle(const PeerCheck *t)
 {
 	if (t->view.fits && !t->view.enabled)
-		return psprintf("peer \"%s\" is disabled, and HBase keeps all logs for it. In HBase's shell say enable_peer '%s', or remove_peer.",
+		return psprintf("peer \"%s\" is disabled, and HBase keeps all logs for it. "
+						"In HBase's shell say enable_peer '%s', or remove_peer.",
 						t->peer.id, t->peer.id);
 	if (t->view.overridden != NULL)
-		return psprintf("HBase's master has overridden \"%s\" of peer \"%s\", so region servers may be unable to send their changes. "
-						"Take it out of hbase.replication.peer.base.config, restart the masters, and in HBase's shell say remove_peer '%s'.",
+		return psprintf("HBase's master has overridden \"%s\" of peer \"%s\", so region servers may "
+						"be unable to send their changes. Take it out of hbase.replication.peer.base.config, "
+						"restart the masters, and in HBase's shell say remove_peer '%s'.",
 						t->view.overridden, t->peer.id, t->peer.id);
 	return NULL;
 }
 
-/* ---- for the others ---- */
+/* ---- exported functions ---- */
 
 const char *
 htable_peer_id(List *mirrors)
 {
-	const HtablePeerRecord *record = htable_record_read();
+	const HtablePeerRecord *record = htable_peer_file_read();
 	char	   *id;
 
 	if (mirrors != NIL)
@@ -596,7 +632,7 @@ htable_peer_id(List *mirrors)
 void
 htable_peer_extend(List *mirrors, HtableMirror *added)
 {
-	Tending		t = {.added = added};
+	PeerCheck	t = {.added = added};
 	const char *trouble;
 
 	connect_as_any(&t, added, list_make1_oid(added->creator));
@@ -608,8 +644,8 @@ htable_peer_extend(List *mirrors, HtableMirror *added)
 				 errhint("Stop that server, or end all mirrors here to get a new peer.")));
 	if (why_idle(&t) != NULL)
 		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg_internal("%s", why_idle(&t))));
-	mend(&t);
-	note_source(&t, added);
+	repair_peer(&t);
+	update_source_hash(&t, added);
 	if ((trouble = find_abandoned(&t)) != NULL)
 		ereport(WARNING, (errmsg_internal("%s", trouble)));
 }
@@ -617,13 +653,14 @@ htable_peer_extend(List *mirrors, HtableMirror *added)
 bool
 htable_peer_is_off_limits(void)
 {
-	return htable_trouble_get(HTABLE_TROUBLE_READ_ONLY) != NULL || htable_trouble_get(HTABLE_TROUBLE_TAKEN) != NULL;
+	return htable_trouble_get(HTABLE_TROUBLE_READ_ONLY) != NULL ||
+		htable_trouble_get(HTABLE_TROUBLE_PEER_TAKEN) != NULL;
 }
 
 List *
-htable_peer_tend(List *mirrors, bool repairs, Oid *role)
+htable_peer_maintain(List *mirrors, bool repairs, Oid *role)
 {
-	Tending		t = {.added = NULL};
+	PeerCheck	t = {.added = NULL};
 	const char *taken;
 	ListCell   *lc;
 
@@ -631,9 +668,9 @@ htable_peer_tend(List *mirrors, bool repairs, Oid *role)
 	*role = t.role;
 	inspect_peer(&t, mirrors);
 	taken = why_taken(&t);
-	if (taken == NULL && htable_trouble_get(HTABLE_TROUBLE_TAKEN) != NULL)
+	if (taken == NULL && htable_trouble_get(HTABLE_TROUBLE_PEER_TAKEN) != NULL)
 		htable_worker_need_checks(true);
-	htable_trouble_set(HTABLE_TROUBLE_TAKEN, taken);
+	htable_trouble_set(HTABLE_TROUBLE_PEER_TAKEN, taken);
 	if (htable_peer_is_off_limits())
 	{
 		htable_trouble_set(HTABLE_TROUBLE_DISABLED, NULL);
@@ -643,47 +680,50 @@ htable_peer_tend(List *mirrors, bool repairs, Oid *role)
 	htable_trouble_set(HTABLE_TROUBLE_DISABLED, why_idle(&t));
 	htable_trouble_set(HTABLE_TROUBLE_ABANDONED, find_abandoned(&t));
 	if (repairs)
-		mend(&t);
+		repair_peer(&t);
 	foreach(lc, t.findings)
-		note_source(&t, ((HtableFinding *) lfirst(lc))->mirror);
+		update_source_hash(&t, ((HtablePeerFinding *) lfirst(lc))->mirror);
 	return t.findings;
 }
 
 static char *
 removal_failure(const HtablePeerRecord *record, const rc_error *err)
 {
-	return psprintf("could not remove peer \"%s\" from the HBase at %s (%s); remove_peer in its shell does, unless this server is a copy",
+	return psprintf("could not remove peer \"%s\" from the HBase at %s (%s); "
+					"remove_peer in its shell does, unless this server is a copy",
 					record->id, record->options.quorum, htable_host_text(err->message));
 }
 
 char *
 htable_peer_remove(void)
 {
-	HtablePeerRecord *record = htable_record_read();
-	Tending		t = {.added = NULL};
-	Request		listing = {&t, ORDER_LIST};
+	HtablePeerRecord *record = htable_peer_file_read();
+	PeerCheck	t = {.added = NULL};
+	PeerRequest listing = {&t, PEER_LIST};
 	const char *taken;
 	rc_error	err;
 
 	if (record == NULL)
 		return NULL;
-	t.connection = htable_session_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options, (rc_config) {0}, ""));
+	t.connection = htable_session_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options,
+														   (rc_config) {0}, ""));
 	t.peer.id = record->id;
 	if (htable_master_ask(t.connection, send_request, NULL, 0, &listing, &err) != RC_OK)
 		return removal_failure(record, &err);
 	htable_at_reset(CurrentMemoryContext, free_peers, t.peers);
 	taken = why_taken(&t);
 	if (taken == NULL && htable_is_read_only())
-		return psprintf("peer \"%s\" stays in HBase while \"htable_fdw.read_only\" is on; on a copy of another server delete the file \"%s\"",
+		return psprintf("peer \"%s\" stays in HBase while \"htable_fdw.read_only\" is on; "
+						"on a copy of another server delete the file \"%s\"",
 						record->id, HTABLE_PEER_FILE);
 
 	/*
-	 * Even if it is not listed: the master may still be adding it.  Its znodes go
-	 * last, since a region server of HBase 3.0 ends itself over a peer that has none.
+	 * Remove the peer even if it is not listed: the master may still be adding it.  Delete its
+	 * znodes last, since a region server of HBase 3.0 aborts if a peer has none.
 	 */
-	if (taken == NULL && (!try_order(&t, ORDER_REMOVE, &err) || !try_order(&t, ORDER_WITHDRAW, &err)))
+	if (taken == NULL && (!try_command(&t, PEER_REMOVE, &err) || !try_command(&t, PEER_DELETE_ZNODES, &err)))
 		return removal_failure(record, &err);
-	htable_record_delete();
+	htable_peer_file_delete();
 	htable_worker_wake(HTABLE_RECEIVER);
 	if (taken != NULL)
 		ereport(LOG, (errmsg("%s, so it stays in HBase", taken)));

@@ -1,53 +1,54 @@
 /*
  * mirror_peer.h
- *		The replication peer in HBase, and what the follower and sessions do with whole mirrors.
+ *		The replication peer in HBase, and operations of the follower and of sessions on whole mirrors.
  */
 #ifndef HTABLE_MIRROR_PEER_H
 #define HTABLE_MIRROR_PEER_H
 
 #include "mirror_rows.h"
 
-/* ---- mirror_peer.c: HBase's side ---- */
+/* ---- mirror_peer.c: the replication peer ---- */
 
-/* This is what the tending of the peer has found out about a mirror. */
-typedef struct HtableFinding
+/* Result of htable_peer_maintain for one mirror. */
+typedef struct HtablePeerFinding
 {
-	HtableMirror *mirror;		/* It has the new source and warning. */
-	bool		all_families;	/* The peer gets every column family of its table. */
-} HtableFinding;
+	HtableMirror *mirror;		/* the mirror, with its fields `source` and `warning` updated */
+	bool		all_families;	/* the mirror reads every column family of its HBase table */
+} HtablePeerFinding;
 
 /* Returns the id of the peer that these mirrors have, or will have. */
 extern const char *htable_peer_id(List *mirrors);
 
-/* Makes HBase send the changes of a new mirror, too, and notes its source.  It needs HTABLE_LOCK_PEER. */
+/* Adds a new mirror's column families to the peer, and sets added->source.  Needs HTABLE_LOCK_PEER. */
 extern void htable_peer_extend(List *mirrors, HtableMirror *added);
 
 /*
- * Returns an HtableFinding for each mirror whose foreign table is not locked, and in *role whom
- * the master has answered.  With HTABLE_LOCK_PEER it repairs what HBase lacks.
+ * Checks the peer, and returns an HtablePeerFinding for each mirror whose foreign table is not locked.  Sets
+ * *role to the role that the master accepted.  With `repairs`, which needs HTABLE_LOCK_PEER, also brings
+ * the peer and the replication scopes in line with the mirrors.
  */
-extern List *htable_peer_tend(List *mirrors, bool repairs, Oid *role);
+extern List *htable_peer_maintain(List *mirrors, bool repairs, Oid *role);
 
-/* Is this server to leave the peer alone, since it is read-only or another server has the peer? */
+/* Returns true if this server must not change the peer, because it is read-only or another server uses the peer. */
 extern bool htable_peer_is_off_limits(void);
 
 /*
- * Removes the recorded peer, if any, or only the record if another server has the peer.  Returns NULL, or why
- * both are still there.  It needs HTABLE_LOCK_PEER.
+ * Removes the peer named in HTABLE_PEER_FILE, if any, and then the file; only the file if another server uses
+ * the peer.  Returns NULL, or a message that says why both remain.  Needs HTABLE_LOCK_PEER.
  */
 extern char *htable_peer_remove(void);
 
-/* ---- mirror_backlog.c: what HBase has yet to ship ---- */
+/* ---- mirror_backlog.c: changes that HBase has not shipped yet ---- */
 
-/* Watches the tables of these HtableFinding from now on, and keeps those of the other mirrors. */
+/* Starts watching the HBase tables of `findings` (HtablePeerFinding), and stops watching tables without a mirror. */
 extern void htable_backlog_watch(List *mirrors, List *findings);
 
-/* Asks the master as this role, and tells the schedule and HTABLE_TROUBLE_BACKLOG. */
-extern void htable_backlog_look(List *mirrors, Oid role);
+/* Asks the master for the backlog as `role`, and publishes it in the schedule and HTABLE_TROUBLE_BACKLOG. */
+extern void htable_backlog_poll(List *mirrors, Oid role);
 
 /* ---- mirror_apply.c ---- */
 
-/* Gives one mirror its turn.  Returns the ms that may pass until the next call, which are 0 after a turn. */
+/* Runs the due jobs of one mirror.  Returns the ms to sleep before the next call: 0 if a mirror was due. */
 extern long htable_apply_turn(void);
 
 /* ---- mirror_view.c ---- */
@@ -57,10 +58,10 @@ extern const char *htable_mirror_state(const HtableMirror *mirror);
 
 /* ---- mirror_drop.c ---- */
 
-/* Raises 25006 in a read-only session if the follower would change the peer for the end of a mirror. */
+/* Raises 25006 in a read-only session if ending a mirror would make the follower change the peer. */
 extern void htable_mirror_check_may_end(const char *what);
 
-/* Deletes a mirror's row with all that the extension's other tables keep for it. */
+/* Deletes a mirror's row in htable_mirror_list, and its rows in the extension's other tables. */
 extern void htable_mirror_delete(HtableMirror *mirror);
 
 #endif							/* HTABLE_MIRROR_PEER_H */

@@ -1,14 +1,14 @@
 /*
  * mirror_position.c
- *		Notices that the data directory has been set back, as by a snapshot of its volume.
+ *		Detects that the data directory was restored to an earlier state, as from a snapshot of its volume.
  *
- * HBase never ships a change again that was acknowledged, and nothing within a restored directory tells
- * of the restore.  So the receiver keeps a growing number, the position, in a file and in a znode of the
- * peer.  It commits a shipment, advances the file, then the znode, and only then acknowledges.  A znode
- * that is ahead of the file therefore means that changes may be missing.
+ * HBase never ships an acknowledged change again, and a restored directory shows no sign of the restore.
+ * So the receiver keeps an increasing number, the position, both in a file and in a znode of the peer.  It
+ * commits a batch of changes, advances the file, then the znode, and only then acknowledges the batch.  A
+ * znode that is ahead of the file therefore means that changes may be missing.
  *
- * The file is not synced: if a power cut leaves it behind, that costs only a comparison.  Positions are
- * times, so that two histories of one directory do not use the same ones.
+ * The file is not fsynced: if a power cut leaves it behind, that costs only a comparison.  Positions are
+ * timestamps, so that two histories of one directory do not use the same values.
  */
 #include "mirror_workers.h"
 
@@ -20,11 +20,11 @@
 #include "port/pg_bswap.h"
 #include "storage/fd.h"
 
-/* ms that ZooKeeper has to answer.  A shipment needs up to four answers within RC_SINK_PATIENCE. */
-#define KEEPER_PATIENCE		4000
+/* Timeout for one answer of ZooKeeper.  A batch of changes needs up to four answers within RC_SINK_PATIENCE. */
+#define ZOOKEEPER_TIMEOUT_MS	4000
 
-static pid_t keeper = 0;		/* The htable_quorum that holds the session; 0 if none runs. */
-static int	line = -1;
+static pid_t keeper_pid = 0;	/* the "keeper": the htable_quorum process with the ZooKeeper session; 0 if none */
+static int	keeper_fd = -1;		/* socket to the keeper */
 static char *quorum = NULL;
 static char *peer = NULL;
 
@@ -33,16 +33,16 @@ static char *peer = NULL;
 void
 htable_position_stop(void)
 {
-	if (keeper == 0)
+	if (keeper_pid == 0)
 		return;
-	kill(keeper, SIGKILL);
-	waitpid(keeper, NULL, 0);
-	close(line);
-	keeper = 0;
+	kill(keeper_pid, SIGKILL);
+	waitpid(keeper_pid, NULL, 0);
+	close(keeper_fd);
+	keeper_pid = 0;
 }
 
 void
-htable_position_use(const HtablePeerRecord *record)
+htable_position_set_peer(const HtablePeerRecord *record)
 {
 	if (peer != NULL && strcmp(peer, record->id) == 0 && strcmp(quorum, record->options.quorum) == 0)
 		return;
@@ -54,27 +54,31 @@ htable_position_use(const HtablePeerRecord *record)
 static bool
 try_keeper(uint64 request, uint64 *answer)
 {
-	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), KEEPER_PATIENCE);
+	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), ZOOKEEPER_TIMEOUT_MS);
 
-	if (send(line, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(request) &&
-		htable_worker_receive(line, answer, sizeof(*answer), deadline) == sizeof(*answer))
+	if (send(keeper_fd, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(request) &&
+		htable_worker_receive(keeper_fd, answer, sizeof(*answer), deadline) == sizeof(*answer))
 		return true;
 	htable_position_stop();
 	return false;
 }
 
-/* Sets the znode, or reads it if `request` is 0.  An idle keeper may have lost its session, so a new one gets a try. */
+/*
+ * Sets the znode to `request`, or reads it if `request` is 0.  An idle keeper may have lost its ZooKeeper
+ * session, so after a failure a new keeper is tried once.
+ */
 static uint64
 ask_keeper(uint64 request)
 {
 	uint64		answer = 0;
 	rc_error	err;
 
-	if (keeper != 0 && try_keeper(request, &answer))
+	if (keeper_pid != 0 && try_keeper(request, &answer))
 		return answer;
 	if (peer == NULL)
 		ereport(ERROR, (errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("could not read file \"%s\"", HTABLE_PEER_FILE)));
-	if (rc_peer_start_keeper(htable_install_path("htable_quorum"), quorum, peer, KEEPER_PATIENCE, &keeper, &line, &err) != RC_OK)
+	if (rc_peer_start_keeper(htable_install_path("htable_quorum"), quorum, peer, ZOOKEEPER_TIMEOUT_MS,
+							 &keeper_pid, &keeper_fd, &err) != RC_OK)
 		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg_internal("%s", err.message)));
 	if (!try_keeper(request, &answer))
 		ereport(ERROR,
@@ -95,7 +99,7 @@ open_file(void)
 	return fd;
 }
 
-/* A file without a position is behind every znode. */
+/* Returns the position in the file, or 0 if it has none, which is behind every znode. */
 static uint64
 read_file(void)
 {
@@ -114,14 +118,14 @@ write_file(void *position)
 	int			fd = open_file();
 	uint64		stored = pg_hton64(*(uint64 *) position);
 
-	errno = ENOSPC;				/* A short write sets none. */
+	errno = ENOSPC;				/* a short write does not set errno */
 	if (write(fd, &stored, sizeof(stored)) != sizeof(stored) || CloseTransientFile(fd) != 0)
 		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", HTABLE_POSITION_FILE)));
 }
 
-/* ---- both ---- */
+/* ---- comparing the file with the znode ---- */
 
-/* If the znode is ahead, sets *ahead to it, and queues a comparison of all rows for each mirror. */
+/* If the znode is ahead of the file, sets *ahead to its value, and queues a full comparison for each mirror. */
 static void
 find_gap(void *ahead)
 {
@@ -137,7 +141,8 @@ find_gap(void *ahead)
 	foreach(lc, mirrors)
 		tables = list_append_unique(tables, makeString(pstrdup(((HtableMirror *) lfirst(lc))->table_name)));
 	foreach(lc, tables)
-		htable_queue_add(&(rc_changes) {.table = htable_text_bytes(strVal(lfirst(lc))),.written = htable_instant_now()}, 1);
+		htable_queue_add(&(rc_changes) {.table = htable_text_bytes(strVal(lfirst(lc))),.written = htable_instant_now()},
+						 1);
 	*(uint64 *) ahead = acknowledged;
 }
 
@@ -159,7 +164,7 @@ htable_position_check(void)
 }
 
 static void
-advance(void *arg)
+advance_position(void *arg)
 {
 	uint64		position = read_file() + 1;
 
@@ -169,11 +174,11 @@ advance(void *arg)
 	ask_keeper(position);
 }
 
-/* A virtual machine may be set back with its running processes, so the check precedes each step. */
+/* A virtual machine may be restored with its running processes, so check for a restore before every advance. */
 char *
 htable_position_advance(void)
 {
 	char	   *error = htable_position_check();
 
-	return error != NULL ? error : htable_worker_attempt(advance, NULL);
+	return error != NULL ? error : htable_worker_attempt(advance_position, NULL);
 }

@@ -1,10 +1,11 @@
 /*
  * mirror_probe.c
- *		Finds out whose sink listens at the address of a peer.
+ *		Finds out which server's sink listens at the address of a peer.
  *
- * The address does not tell: a copy of the server may have the same setting, and our own sink may have several
- * names.  So a sink sends its identity to a caller that hangs up without a byte: a hash of the peer's id, and a
- * number of the running server.  Sinks before release 1.4 accept such a connection, and send nothing.
+ * The address alone is not enough: a copy of the server may have the same setting, and our own sink may have
+ * several host names.  So a sink sends its identity to a client that shuts down its side without sending a
+ * byte: a hash of the peer's id, and a random number of the running server.  Sinks before release 1.4 accept
+ * such a connection, and send nothing.
  */
 #include "mirror_workers.h"
 
@@ -14,27 +15,31 @@
 
 #include "common/hashfn.h"
 
-/* ms for each address, which allow for one lost SYN; and between two looks at a connection that is being made. */
-#define PROBE_PATIENCE	1500
-#define CONNECT_PAUSE	2
+/* Timeout for probing one IP address, long enough for one lost SYN. */
+#define PROBE_TIMEOUT_MS	1500
 
-#define PEER_DIGITS		8
-#define IDENTITY_DIGITS	(PEER_DIGITS + 16)
+/* Interval at which a non-blocking connect is polled. */
+#define CONNECT_POLL_MS	2
+
+/* A sink's identity is hexadecimal: 8 digits for the hash of the peer's id, then 16 for the server instance. */
+#define PEER_HASH_DIGITS	8
+#define IDENTITY_DIGITS		(PEER_HASH_DIGITS + 16)
 
 char *
 htable_sink_identity(const char *peer)
 {
-	return psprintf("%08x%016llx", hash_bytes((const unsigned char *) peer, (int) strlen(peer)), (unsigned long long) htable_worker_instance());
+	return psprintf("%08x%016llx", hash_bytes((const unsigned char *) peer, (int) strlen(peer)),
+					(unsigned long long) htable_worker_instance());
 }
 
 static bool
-connects(int fd, const struct addrinfo *address, TimestampTz deadline)
+try_connect(int fd, const struct addrinfo *address, TimestampTz deadline)
 {
 	while (connect(fd, address->ai_addr, address->ai_addrlen) != 0 && errno != EISCONN)
 	{
 		if ((errno != EINPROGRESS && errno != EALREADY && errno != EINTR) || GetCurrentTimestamp() >= deadline)
 			return false;
-		htable_worker_wait(CONNECT_PAUSE, -1);
+		htable_worker_wait(CONNECT_POLL_MS, -1);
 	}
 	return true;
 }
@@ -43,16 +48,16 @@ static HtableSinkOwner
 ask_identity(int fd, const struct addrinfo *address, const rc_sink_peer *peer)
 {
 	const char *ours = htable_sink_identity(peer->id);
-	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), PROBE_PATIENCE);
+	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), PROBE_TIMEOUT_MS);
 	char		identity[IDENTITY_DIGITS];
 
-	if (!connects(fd, address, deadline))
+	if (!try_connect(fd, address, deadline))
 		return HTABLE_SINK_NONE;
 	shutdown(fd, SHUT_WR);
-	/* A proxy hangs up if its sink is gone.  Silence may be a sink that is only slow. */
+	/* A proxy closes the connection if its sink is gone, whereas a timeout may mean that a sink is only slow. */
 	if (htable_worker_receive(fd, identity, IDENTITY_DIGITS, deadline) != IDENTITY_DIGITS)
 		return peer->tells_identity && GetCurrentTimestamp() < deadline ? HTABLE_SINK_NONE : HTABLE_SINK_UNKNOWN;
-	if (memcmp(identity, ours, PEER_DIGITS) != 0)
+	if (memcmp(identity, ours, PEER_HASH_DIGITS) != 0)
 		return HTABLE_SINK_NONE;
 	return memcmp(identity, ours, IDENTITY_DIGITS) == 0 ? HTABLE_SINK_OURS : HTABLE_SINK_OTHER;
 }
@@ -95,7 +100,8 @@ htable_sink_probe(const rc_sink_peer *peer)
 	if (getaddrinfo(peer->sink.host, psprintf("%u", peer->sink.port), &hints, &found) != 0)
 		return HTABLE_SINK_NONE;
 	htable_at_reset(CurrentMemoryContext, free_addresses, found);
-	for (const struct addrinfo *address = found; address != NULL && owner == HTABLE_SINK_NONE; address = address->ai_next)
+	for (const struct addrinfo *address = found; address != NULL && owner == HTABLE_SINK_NONE;
+		 address = address->ai_next)
 		owner = probe_address(address, peer);
 	return owner;
 }

@@ -2,12 +2,12 @@
  * mirror_queue.c
  *		The table htable_mirror_queue: keys of rows that have changed in HBase.
  *
- * Each HBase table has one queue, and each of its mirrors a position in that.  Only the
- * receiver adds entries, so they are committed in the order of their ids.  An id is where
- * PostgreSQL's own log stood, which only ever grows.
+ * Each HBase table has one queue, and each of its mirrors a position in that queue.  Only the
+ * receiver adds entries, so they are committed in the order of their ids.  An id is PostgreSQL's
+ * WAL insert position, which only ever grows.
  *
- * The table also holds the work that waits for one mirror alone, under names that no HBase table
- * can have.  So that work goes on with the SQL objects of version 1.2, too.
+ * The table also stores each mirror's private lists, under names that no HBase table can have.
+ * These lists therefore also work with the SQL objects of version 1.2 of the extension.
  */
 #include "mirror.h"
 
@@ -25,19 +25,19 @@
 
 #define QUEUE_TABLE		"htable_mirror_queue"
 
-/* The names of a mirror's own lists begin with this. */
-#define OWN_MARK		'#'
+/* First character in the names of a mirror's private lists. */
+#define PRIVATE_LIST_PREFIX	'#'
 
-/* This bit of the column "sequence" stands for was_read.  HBase's sequence numbers are not negative. */
-#define WAS_READ		(UINT64CONST(1) << 63)
+/* Bit of the column "sequence" that stores HtableQueueEntry.was_read.  HBase's sequence numbers are never negative. */
+#define WAS_READ_BIT	(UINT64CONST(1) << 63)
 
-/* A batch ends with the entry that brings it to so many rows, bytes of keys, or entries. */
+/* Limits of one batch read from the queue.  The entry that reaches a limit is the batch's last. */
 #define BATCH_ROWS		10000
 #define BATCH_BYTES		((size_t) 16 * 1024 * 1024)
 #define BATCH_ENTRIES	2000
 
-/* Tables share these: who sends names of his own must not fill PostgreSQL's table of locks. */
-#define QUEUE_LOCKS		64
+/* Number of locks that all queues share, so that forged table names cannot fill PostgreSQL's lock table. */
+#define QUEUE_LOCK_COUNT	64
 
 enum
 {
@@ -45,7 +45,7 @@ enum
 	QUEUE_COLUMNS
 };
 
-StaticAssertDecl(QUEUE_COLUMNS <= HTABLE_KEYED_COLUMNS, "the table has too many columns");
+StaticAssertDecl(QUEUE_COLUMNS <= HTABLE_KEYED_MAX_COLUMNS, "the table has too many columns");
 
 static Relation
 open_queue(LOCKMODE mode)
@@ -53,13 +53,14 @@ open_queue(LOCKMODE mode)
 	Relation	table = htable_mirror_open_table(QUEUE_TABLE, QUEUE_COLUMNS, mode);
 
 	if (table == NULL)
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("table \"%s\" of extension \"htable_fdw\" is missing", QUEUE_TABLE)));
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
+						errmsg("table \"%s\" of extension \"htable_fdw\" is missing", QUEUE_TABLE)));
 	return table;
 }
 
 /* ---- adding ---- */
 
-/* The length is a varint of Protocol Buffers. */
+/* Each key is preceded by its length, as a Protocol Buffers varint. */
 void
 htable_changes_add_key(StringInfo keys, rc_bytes key)
 {
@@ -72,7 +73,7 @@ htable_changes_add_key(StringInfo keys, rc_bytes key)
 }
 
 static HeapTuple
-row_of(Relation table, rc_bytes name, const HtableEntry *entry)
+entry_to_tuple(Relation table, rc_bytes name, const HtableQueueEntry *entry)
 {
 	const rc_changes *changes = &entry->changes;
 	bool		nulls[QUEUE_COLUMNS] = {false};
@@ -80,8 +81,9 @@ row_of(Relation table, rc_bytes name, const HtableEntry *entry)
 		[QUEUE_TABLE_NAME] = htable_bytes_datum(name),
 		[QUEUE_ID] = LSNGetDatum(entry->id),
 		[QUEUE_REGION] = htable_bytes_datum(changes->region),
-		[QUEUE_SEQUENCE] = UInt64GetDatum(Min(changes->sequence, ~WAS_READ) | (entry->was_read ? WAS_READ : 0)),
-		[QUEUE_WRITTEN] = TimestampTzGetDatum(htable_instant_timestamp((int64) Min(changes->written, (uint64) htable_instant_now()))),
+		[QUEUE_SEQUENCE] = UInt64GetDatum(Min(changes->sequence, ~WAS_READ_BIT) | (entry->was_read ? WAS_READ_BIT : 0)),
+		[QUEUE_WRITTEN] = TimestampTzGetDatum(htable_instant_timestamp((int64) Min(changes->written,
+																				   (uint64) htable_instant_now()))),
 		[QUEUE_RECEIVED] = TimestampTzGetDatum(entry->received),
 		[QUEUE_ROWS] = UInt32GetDatum(changes->nkeys),
 		[QUEUE_KEYS] = htable_bytes_datum(changes->keys)
@@ -91,10 +93,10 @@ row_of(Relation table, rc_bytes name, const HtableEntry *entry)
 }
 
 static void
-insert_entry(Relation table, rc_bytes name, HtableEntry entry)
+insert_entry(Relation table, rc_bytes name, HtableQueueEntry entry)
 {
 	entry.id = GetXLogInsertRecPtr();
-	CatalogTupleInsert(table, row_of(table, name, &entry));
+	CatalogTupleInsert(table, entry_to_tuple(table, name, &entry));
 }
 
 void
@@ -104,16 +106,16 @@ htable_queue_add(const rc_changes *changes, int n)
 	TimestampTz now = GetCurrentTimestamp();
 
 	for (int i = 0; i < n; i++)
-		if (changes[i].table.len > 0 && changes[i].table.data[0] != OWN_MARK)
-			insert_entry(table, changes[i].table, (HtableEntry) {.received = now,.changes = changes[i]});
+		if (changes[i].table.len > 0 && changes[i].table.data[0] != PRIVATE_LIST_PREFIX)
+			insert_entry(table, changes[i].table, (HtableQueueEntry) {.received = now,.changes = changes[i]});
 	table_close(table, NoLock);
 }
 
-/* ---- walks ---- */
+/* ---- scans ---- */
 
-/* Over the entries of a table that come after an id; or over those of all later tables. */
+/* Begins a scan of a table's entries with ids above `after`; with `later_tables`, of all tables that sort after it. */
 static HtableKeyedScan
-walk_begin(const char *table_name, XLogRecPtr after, bool later_tables)
+begin_queue_scan(const char *table_name, XLogRecPtr after, bool later_tables)
 {
 	ScanKeyData keys[2];
 
@@ -124,68 +126,70 @@ walk_begin(const char *table_name, XLogRecPtr after, bool later_tables)
 }
 
 static void
-walk_end(const HtableKeyedScan *walk)
+end_queue_scan(const HtableKeyedScan *scan)
 {
-	htable_keyed_end(walk);
-	table_close(walk->table, NoLock);
+	htable_keyed_end(scan);
+	table_close(scan->table, NoLock);
 }
 
-/* ---- what waits ---- */
+/* ---- unapplied entries ---- */
 
-static HtableWaiting
-count_entries(const char *name, XLogRecPtr after, int64 enough)
+static HtableQueueTotals
+count_entries(const char *name, XLogRecPtr after, int64 limit)
 {
-	HtableKeyedScan walk = walk_begin(name, after, false);
-	HtableWaiting waiting = {.oldest = DT_NOEND,.received = DT_NOEND,.unread = DT_NOEND};
+	HtableKeyedScan scan = begin_queue_scan(name, after, false);
+	HtableQueueTotals waiting = {.oldest = DT_NOEND,.received = DT_NOEND,.unread = DT_NOEND};
 
-	for (; waiting.entries < enough && htable_keyed_next(&walk); waiting.entries++)
+	for (; waiting.entries < limit && htable_keyed_next(&scan); waiting.entries++)
 	{
-		waiting.received = Min(waiting.received, DatumGetTimestampTz(walk.values[QUEUE_RECEIVED]));
-		if ((DatumGetUInt64(walk.values[QUEUE_SEQUENCE]) & WAS_READ) == 0)
-			waiting.unread = Min(waiting.unread, DatumGetTimestampTz(walk.values[QUEUE_RECEIVED]));
-		waiting.oldest = Min(waiting.oldest, DatumGetTimestampTz(walk.values[QUEUE_WRITTEN]));
-		waiting.rows += DatumGetInt32(walk.values[QUEUE_ROWS]);
+		waiting.received = Min(waiting.received, DatumGetTimestampTz(scan.values[QUEUE_RECEIVED]));
+		if ((DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & WAS_READ_BIT) == 0)
+			waiting.unread = Min(waiting.unread, DatumGetTimestampTz(scan.values[QUEUE_RECEIVED]));
+		waiting.oldest = Min(waiting.oldest, DatumGetTimestampTz(scan.values[QUEUE_WRITTEN]));
+		waiting.rows += DatumGetInt32(scan.values[QUEUE_ROWS]);
 	}
-	walk_end(&walk);
+	end_queue_scan(&scan);
 	return waiting;
 }
 
 static List *
 read_batch(const char *name, XLogRecPtr after)
 {
-	HtableKeyedScan walk = walk_begin(name, after, false);
+	HtableKeyedScan scan = begin_queue_scan(name, after, false);
 	List	   *entries = NIL;
 	size_t		bytes = 0;
 	int64		rows = 0;
 
-	while (rows < BATCH_ROWS && bytes < BATCH_BYTES && list_length(entries) < BATCH_ENTRIES && htable_keyed_next(&walk))
+	while (rows < BATCH_ROWS && bytes < BATCH_BYTES && list_length(entries) < BATCH_ENTRIES && htable_keyed_next(&scan))
 	{
-		HtableEntry *entry = palloc(sizeof(HtableEntry));
+		HtableQueueEntry *entry = palloc(sizeof(HtableQueueEntry));
 
-		entry->place = walk.row->t_self;
-		entry->id = DatumGetLSN(walk.values[QUEUE_ID]);
-		entry->received = DatumGetTimestampTz(walk.values[QUEUE_RECEIVED]);
-		entry->was_read = name[0] == OWN_MARK && (DatumGetUInt64(walk.values[QUEUE_SEQUENCE]) & WAS_READ) != 0;
+		entry->tid = scan.row->t_self;
+		entry->id = DatumGetLSN(scan.values[QUEUE_ID]);
+		entry->received = DatumGetTimestampTz(scan.values[QUEUE_RECEIVED]);
+		entry->was_read = name[0] == PRIVATE_LIST_PREFIX &&
+			(DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & WAS_READ_BIT) != 0;
 		entry->changes = (rc_changes) {
 			.table = htable_text_bytes(name),
-			.region = htable_mirror_bytes_of(walk.values[QUEUE_REGION]),
-			.sequence = DatumGetUInt64(walk.values[QUEUE_SEQUENCE]) & ~WAS_READ,
-			.written = (uint64) ((DatumGetTimestampTz(walk.values[QUEUE_WRITTEN]) - htable_instant_timestamp(0)) / 1000),
-			.nkeys = DatumGetUInt32(walk.values[QUEUE_ROWS]),
-			.keys = htable_mirror_bytes_of(walk.values[QUEUE_KEYS])
+			.region = htable_mirror_bytes_of(scan.values[QUEUE_REGION]),
+			.sequence = DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & ~WAS_READ_BIT,
+			.written = (uint64) ((DatumGetTimestampTz(scan.values[QUEUE_WRITTEN]) -
+								  htable_instant_timestamp(0)) / 1000),
+			.nkeys = DatumGetUInt32(scan.values[QUEUE_ROWS]),
+			.keys = htable_mirror_bytes_of(scan.values[QUEUE_KEYS])
 		};
 		rows += entry->changes.nkeys;
 		bytes += entry->changes.keys.len;
 		entries = lappend(entries, entry);
 	}
-	walk_end(&walk);
+	end_queue_scan(&scan);
 	return entries;
 }
 
-HtableWaiting
-htable_queue_count(const HtableMirror *mirror, int64 enough)
+HtableQueueTotals
+htable_queue_count(const HtableMirror *mirror, int64 limit)
 {
-	return count_entries(mirror->table_name, mirror->applied, enough);
+	return count_entries(mirror->table_name, mirror->applied, limit);
 }
 
 List *
@@ -197,97 +201,99 @@ htable_queue_read(const HtableMirror *mirror)
 XLogRecPtr
 htable_queue_end(const HtableMirror *mirror)
 {
-	HtableKeyedScan walk = walk_begin(mirror->table_name, mirror->applied, false);
+	HtableKeyedScan scan = begin_queue_scan(mirror->table_name, mirror->applied, false);
 	XLogRecPtr	end;
 
-	walk.direction = BackwardScanDirection;
-	end = htable_keyed_next(&walk) ? DatumGetLSN(walk.values[QUEUE_ID]) : mirror->applied;
-	walk_end(&walk);
+	scan.direction = BackwardScanDirection;
+	end = htable_keyed_next(&scan) ? DatumGetLSN(scan.values[QUEUE_ID]) : mirror->applied;
+	end_queue_scan(&scan);
 	return end;
 }
 
 char *
 htable_queue_warning(const HtableMirror *mirror)
 {
-	HtableWaiting first = htable_queue_count(mirror, 1);
+	HtableQueueTotals first = htable_queue_count(mirror, 1);
 
-	if (first.entries == 0 || !TimestampDifferenceExceeds(first.received, GetCurrentTimestamp(), htable_mirror_warn_after * 1000))
+	if (first.entries == 0 ||
+		!TimestampDifferenceExceeds(first.received, GetCurrentTimestamp(), htable_mirror_warn_after * 1000))
 		return NULL;
 	return psprintf("changes wait in the queue for more than %d s", htable_mirror_warn_after);
 }
 
-/* ---- a mirror's own lists ---- */
+/* ---- a mirror's private lists ---- */
 
 static char *
-name_of(Oid local, HtableOwnList list)
+private_list_name(Oid local, HtablePrivateList list)
 {
-	return psprintf("%c%s %u", OWN_MARK, list == HTABLE_LIST_POSTPONED ? "postponed" : "comparison", local);
+	return psprintf("%c%s %u", PRIVATE_LIST_PREFIX, list == HTABLE_LIST_POSTPONED ? "postponed" : "comparison", local);
 }
 
-HtableWaiting
-htable_own_count(Oid local, HtableOwnList list, int64 enough)
+HtableQueueTotals
+htable_private_list_count(Oid local, HtablePrivateList list, int64 limit)
 {
-	return count_entries(name_of(local, list), InvalidXLogRecPtr, enough);
+	return count_entries(private_list_name(local, list), InvalidXLogRecPtr, limit);
 }
 
 List *
-htable_own_read(Oid local, HtableOwnList list)
+htable_private_list_read(Oid local, HtablePrivateList list)
 {
-	return read_batch(name_of(local, list), InvalidXLogRecPtr);
+	return read_batch(private_list_name(local, list), InvalidXLogRecPtr);
 }
 
 void
-htable_own_add(Oid local, HtableOwnList list, const HtableEntry *entry)
+htable_private_list_add(Oid local, HtablePrivateList list, const HtableQueueEntry *entry)
 {
 	Relation	table = open_queue(RowExclusiveLock);
 
-	insert_entry(table, htable_text_bytes(name_of(local, list)), *entry);
+	insert_entry(table, htable_text_bytes(private_list_name(local, list)), *entry);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }
 
 void
-htable_own_delete(const List *entries)
+htable_private_list_delete(const List *entries)
 {
 	Relation	table = open_queue(RowExclusiveLock);
 	ListCell   *lc;
 
 	foreach(lc, entries)
-		CatalogTupleDelete(table, &((HtableEntry *) lfirst(lc))->place);
+		CatalogTupleDelete(table, &((HtableQueueEntry *) lfirst(lc))->tid);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }
 
-/* Deletes the entries up to an id. */
+/* Deletes the entries of a queue or private list up to and including id `last`. */
 static void
 delete_until(const char *name, XLogRecPtr last)
 {
 	Relation	table = open_queue(RowExclusiveLock);
-	HtableKeyedScan walk = walk_begin(name, InvalidXLogRecPtr, false);
+	HtableKeyedScan scan = begin_queue_scan(name, InvalidXLogRecPtr, false);
 
-	while (htable_keyed_next(&walk) && DatumGetLSN(walk.values[QUEUE_ID]) <= last)
-		CatalogTupleDelete(table, &walk.row->t_self);
-	walk_end(&walk);
+	while (htable_keyed_next(&scan) && DatumGetLSN(scan.values[QUEUE_ID]) <= last)
+		CatalogTupleDelete(table, &scan.row->t_self);
+	end_queue_scan(&scan);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }
 
 void
-htable_own_clear(Oid local, HtableOwnList list)
+htable_private_list_clear(Oid local, HtablePrivateList list)
 {
-	delete_until(name_of(local, list), PG_UINT64_MAX);
+	delete_until(private_list_name(local, list), PG_UINT64_MAX);
 }
 
-/* ---- what is done with ---- */
+/* ---- deleting applied entries ---- */
 
 static bool
 lock_queue(const char *table_name, bool wait)
 {
-	return htable_mirror_lock(HTABLE_LOCK_QUEUE, hash_bytes((const unsigned char *) table_name, (int) strlen(table_name)) % QUEUE_LOCKS, wait);
+	return htable_mirror_lock(HTABLE_LOCK_QUEUE, hash_bytes((const unsigned char *) table_name,
+															(int) strlen(table_name)) % QUEUE_LOCK_COUNT, wait);
 }
 
 void
-htable_queue_hold(const char *table_name)
+htable_queue_retain(const char *table_name)
 {
 	lock_queue(table_name, true);
 }
@@ -311,30 +317,31 @@ applied_by_all(const char *table_name)
 }
 
 /*
- * The oldest entries give way to one that asks for a comparison, and has the id of the last of them.
- * So it reaches just the mirrors that are further behind, and needs the lock of none.  Half of the
- * limit is kept, for the mirrors that are not behind.
+ * If the queue exceeds its limit, replaces the oldest entries by one comparison request with the id of the
+ * last of them.  The request thus reaches only the mirrors that are further behind, and needs no mirror's
+ * lock.  Entries for half of the limit are kept, for the mirrors that are not behind.
  */
 static void
 enforce_limit(Relation table, const char *table_name)
 {
-	HtableWaiting waiting = count_entries(table_name, InvalidXLogRecPtr, PG_INT64_MAX);
-	HtableEntry request = {.received = waiting.received};
-	HtableKeyedScan walk;
+	HtableQueueTotals waiting = count_entries(table_name, InvalidXLogRecPtr, PG_INT64_MAX);
+	HtableQueueEntry request = {.received = waiting.received};
+	HtableKeyedScan scan;
 
 	if (waiting.rows <= htable_mirror_queue_limit)
 		return;
-	walk = walk_begin(table_name, InvalidXLogRecPtr, false);
-	while (waiting.rows > htable_mirror_queue_limit / 2 && htable_keyed_next(&walk))
+	scan = begin_queue_scan(table_name, InvalidXLogRecPtr, false);
+	while (waiting.rows > htable_mirror_queue_limit / 2 && htable_keyed_next(&scan))
 	{
-		waiting.rows -= DatumGetInt32(walk.values[QUEUE_ROWS]);
-		request.id = DatumGetLSN(walk.values[QUEUE_ID]);
+		waiting.rows -= DatumGetInt32(scan.values[QUEUE_ROWS]);
+		request.id = DatumGetLSN(scan.values[QUEUE_ID]);
 	}
-	walk_end(&walk);
+	end_queue_scan(&scan);
 	delete_until(table_name, request.id);
 	request.changes.written = (uint64) ((waiting.oldest - htable_instant_timestamp(0)) / 1000);
-	CatalogTupleInsert(table, row_of(table, htable_text_bytes(table_name), &request));
-	ereport(LOG, (errmsg("the queue of HBase table \"%s\" has exceeded \"htable_fdw.mirror_queue_limit\"", htable_host_text(table_name)),
+	CatalogTupleInsert(table, entry_to_tuple(table, htable_text_bytes(table_name), &request));
+	ereport(LOG, (errmsg("the queue of HBase table \"%s\" has exceeded \"htable_fdw.mirror_queue_limit\"",
+						 htable_host_text(table_name)),
 				  errdetail("Mirrors that are this far behind will be compared with HBase.")));
 }
 
@@ -347,11 +354,11 @@ htable_queue_sweep(void)
 		return;
 	for (const char *name = ""; name != NULL;)
 	{
-		HtableKeyedScan walk = walk_begin(name, InvalidXLogRecPtr, true);
+		HtableKeyedScan scan = begin_queue_scan(name, InvalidXLogRecPtr, true);
 
-		name = htable_keyed_next(&walk) ? TextDatumGetCString(walk.values[QUEUE_TABLE_NAME]) : NULL;
-		walk_end(&walk);
-		if (name == NULL || name[0] == OWN_MARK)
+		name = htable_keyed_next(&scan) ? TextDatumGetCString(scan.values[QUEUE_TABLE_NAME]) : NULL;
+		end_queue_scan(&scan);
+		if (name == NULL || name[0] == PRIVATE_LIST_PREFIX)
 			continue;
 		if (lock_queue(name, false))
 			delete_until(name, applied_by_all(name));

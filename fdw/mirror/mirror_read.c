@@ -4,20 +4,20 @@
  *
  * Rows are read as a scan of the foreign table reads them, but without the changes that wait
  * for this transaction's COMMIT.  Decoding may run the checks of domains, so it is done in a
- * subtransaction.  After an error a new one goes on with the next row.
+ * subtransaction.  After an error, a new subtransaction continues with the next row.
  */
 #include "mirror_rows.h"
 
 #include "lib/qunique.h"
 #include "miscadmin.h"
 
-/* A batch ends with the row that brings its tuples to so many bytes. */
+/* Size of decoded tuples at which a batch ends, including the row that reaches it. */
 #define BATCH_BYTES		((Size) 32 * 1024 * 1024)
 
-/* A call for rows may take this many times as long as one that only asks whether a region answers. */
-#define READ_PATIENCE	3
+/* Timeout of an RPC that reads rows, as a multiple of the timeout for checking whether a region answers. */
+#define READ_TIMEOUT_FACTOR	3
 
-/* ---- one row after the other ---- */
+/* ---- reading row by row ---- */
 
 HtableRangeSet *
 htable_mirror_rel_all_keys(const HtableMirrorRel *mrel)
@@ -28,7 +28,8 @@ htable_mirror_rel_all_keys(const HtableMirrorRel *mrel)
 HtableRangeSet *
 htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key)
 {
-	return htable_ranges_keys(key.len > 0 ? htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GT, key)) : ranges);
+	return htable_ranges_keys(key.len > 0 ? htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GT, key)) :
+							  ranges);
 }
 
 void
@@ -50,7 +51,8 @@ make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth
 	HtableReader *reader = palloc0(sizeof(HtableReader));
 
 	reader->mrel = mrel;
-	reader->attnos = depth == HTABLE_READ_ROWS ? mrel->attnos : list_truncate(list_copy(mrel->attnos), mrel->keys->natts);
+	reader->attnos = depth == HTABLE_READ_ROWS ? mrel->attnos :
+		list_truncate(list_copy(mrel->attnos), mrel->keys->natts);
 	reader->decoder = htable_unplanned_decoder(mapping, reader->attnos);
 	reader->slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(mrel->foreign)), &TTSOpsVirtual);
 	reader->values = palloc(sizeof(Datum) * mrel->columns->natts);
@@ -59,13 +61,14 @@ make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth
 }
 
 HtableReader *
-htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit, HtableReadDepth depth, bool any_order)
+htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit,
+				   HtableReadDepth depth, bool any_order)
 {
 	const HtableMapping *mapping = mrel->mapping;
 	HtableReader *reader = make_reader(mrel, mrel->mapping, depth);
 	HtableUnplanned *table;
 
-	/* A mirror shows committed rows, and gets those of a waiting bulk load at COMMIT. */
+	/* A mirror shows only committed rows, so ignore a pending bulk load; its rows arrive after COMMIT. */
 	table = reader->table = htable_unplanned_open(reader->decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS);
 	table->read.ranges = htable_fetch_ranges(ranges);
 	table->read.nranges = ranges->nranges;
@@ -73,8 +76,8 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	table->read.whole = true;
 	table->read.any_order = any_order;
 	table->read.filter_ranges = htable_enable_range_filter;
-	table->read.patience = mrel->patience * READ_PATIENCE;
-	/* With row_ttl the marker's versions decide whether a row exists. */
+	table->read.patience = mrel->timeout_ms * READ_TIMEOUT_FACTOR;
+	/* With row_ttl, the versions of the row marker decide whether a row exists, so they must be read. */
 	if (depth != HTABLE_READ_ROWS && mapping->row_ttl == 0)
 		htable_columnset_fill(&table->read, mapping, HTABLE_MARKER_FIRST_KEY, reader->decoder->attnos, 0, NULL,
 							  htable_session_host(table->connection));
@@ -83,11 +86,12 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	return reader;
 }
 
+/* Returns true if the error may be limited to one region or row. */
 static bool
-may_concern_a_part(rc_status status)
+is_region_or_row_error(rc_status status)
 {
-	return status == RC_OPERATION_TIMEOUT || status == RC_TOO_LARGE || status == RC_SERVER_IO || status == RC_SERVER_FINAL ||
-		status == RC_SERVER_UNKNOWN;
+	return status == RC_OPERATION_TIMEOUT || status == RC_TOO_LARGE || status == RC_SERVER_IO ||
+		status == RC_SERVER_FINAL || status == RC_SERVER_UNKNOWN;
 }
 
 const rc_row *
@@ -102,7 +106,7 @@ htable_reader_next(HtableReader *reader)
 	while (scanner != NULL && (status = rc_scanner_next(scanner, &row, &reader->failure)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	reader->failure.status = status;
-	if (status != RC_OK && (reader->mrel->patience == 0 || !may_concern_a_part(status)))
+	if (status != RC_OK && (reader->mrel->timeout_ms == 0 || !is_region_or_row_error(status)))
 		htable_mirror_raise(reader->mrel, &reader->failure);
 	if (status == RC_OK && row != NULL)
 		return row;
@@ -110,11 +114,12 @@ htable_reader_next(HtableReader *reader)
 	return NULL;
 }
 
-/* A row without cells has just a key. */
+/* If the row has no cells, only its key is decoded. */
 bool
 htable_reader_decode(HtableReader *reader, const rc_row *row)
 {
-	bool		good = row->ncells > 0 ? htable_decode_row(reader->decoder, row, reader->slot) : htable_decode_key(reader->decoder, row->key, reader->slot);
+	bool		good = row->ncells > 0 ? htable_decode_row(reader->decoder, row, reader->slot) :
+		htable_decode_key(reader->decoder, row->key, reader->slot);
 	ListCell   *lc;
 
 	foreach(lc, reader->attnos)
@@ -133,32 +138,33 @@ htable_reader_is_spelling(const HtableReader *reader, rc_bytes key)
 
 /* ---- batches ---- */
 
-typedef struct Pass
+/* State of a loop over rows or keys, which resumes in a new subtransaction after each error. */
+typedef struct RowPass
 {
 	HtableReader *reader;
 	MemoryContext results;
-	MemoryContext scratch;		/* This is reset for each row. */
+	MemoryContext scratch;		/* reset for each row */
 
-	/* These belong to htable_mirror_read. */
+	/* Used only by htable_mirror_read. */
 	HtableRowBatch batch;
 	HtableReadDepth depth;
 	bool		checks_spelling;
 	Size		bytes;
-	HtableMirrorRow *current;	/* An error concerns this row; NULL means that it is HBase's. */
+	HtableMirrorRow *current;	/* row being decoded, which an error belongs to; NULL while reading from HBase */
 
-	/* These belong to the conversions of keys. */
+	/* Used only to decode and encode keys. */
 	int			next;
 	int			n;
 	const List *rows;
 	HeapTuple  *tuples;
 	rc_bytes   *keys;
-} Pass;
+} RowPass;
 
-/* Until end_pass the current memory context is one that ends with the pass. */
-static Pass
+/* Switches to a temporary memory context, which end_pass deletes. */
+static RowPass
 begin_pass(void)
 {
-	Pass		pass = {.results = CurrentMemoryContext};
+	RowPass		pass = {.results = CurrentMemoryContext};
 
 	MemoryContextSwitchTo(AllocSetContextCreate(pass.results, "htable_fdw mirror reader", ALLOCSET_DEFAULT_SIZES));
 	pass.scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirrored row", ALLOCSET_DEFAULT_SIZES);
@@ -166,14 +172,14 @@ begin_pass(void)
 }
 
 static void
-end_pass(const Pass *pass)
+end_pass(const RowPass *pass)
 {
 	MemoryContextSwitchTo(pass->results);
 	MemoryContextDelete(MemoryContextGetParent(pass->scratch));
 }
 
 static void
-begin_row(const Pass *pass)
+begin_row(const RowPass *pass)
 {
 	CHECK_FOR_INTERRUPTS();
 	MemoryContextReset(pass->scratch);
@@ -181,7 +187,7 @@ begin_row(const Pass *pass)
 }
 
 static HeapTuple
-form_tuple(const Pass *pass, TupleDesc desc)
+form_tuple(const RowPass *pass, TupleDesc desc)
 {
 	MemoryContext caller = MemoryContextSwitchTo(pass->results);
 	HeapTuple	tuple = heap_form_tuple(desc, pass->reader->values, pass->reader->nulls);
@@ -193,7 +199,7 @@ form_tuple(const Pass *pass, TupleDesc desc)
 static bool
 read_rows(void *arg)
 {
-	Pass	   *pass = arg;
+	RowPass	   *pass = arg;
 	const HtableMirrorRel *mrel = pass->reader->mrel;
 
 	while (pass->bytes < BATCH_BYTES)
@@ -212,7 +218,7 @@ read_rows(void *arg)
 			continue;
 		pass->current->tuple = form_tuple(pass, pass->depth == HTABLE_READ_ROWS ? mrel->columns : mrel->keys);
 		pass->bytes += pass->current->tuple->t_len;
-		/* The first assignment stands if the columns cannot be encoded at all. */
+		/* The second statement raises an error if the key columns cannot be encoded; the first one then stands. */
 		pass->current->is_spelling = pass->checks_spelling;
 		pass->current->is_spelling = pass->checks_spelling && htable_reader_is_spelling(pass->reader, row->key);
 	}
@@ -222,7 +228,7 @@ read_rows(void *arg)
 HtableRowBatch
 htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit, HtableReadDepth depth)
 {
-	Pass		pass = begin_pass();
+	RowPass		pass = begin_pass();
 	ErrorData  *error;
 
 	pass.reader = htable_reader_open(mrel, ranges, limit, depth, false);
@@ -247,9 +253,9 @@ htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, in
 
 /* ---- keys ---- */
 
-/* Runs a conversion that goes on behind each key for which it fails. */
+/* Calls `convert` until all keys are processed, skipping each key for which it raises an error. */
 static void
-convert_all(Pass *pass, const HtableMirrorRel *mrel, HtableMapping *mapping, bool (*convert) (void *pass))
+convert_all(RowPass *pass, const HtableMirrorRel *mrel, HtableMapping *mapping, bool (*convert) (void *pass))
 {
 	pass->reader = make_reader(mrel, mapping, HTABLE_READ_KEYS);
 	while (pass->next < pass->n)
@@ -260,7 +266,7 @@ convert_all(Pass *pass, const HtableMirrorRel *mrel, HtableMapping *mapping, boo
 static bool
 decode_keys(void *arg)
 {
-	Pass	   *pass = arg;
+	RowPass	   *pass = arg;
 
 	while (pass->next < pass->n)
 	{
@@ -280,7 +286,7 @@ decode_keys(void *arg)
 void
 htable_mirror_decode_keys(const HtableMirrorRel *mrel, const List *rows)
 {
-	Pass		pass = begin_pass();
+	RowPass		pass = begin_pass();
 	HtableMapping *unchecked = htable_mapping_without_domains(mrel->foreign);
 
 	pass.rows = rows;
@@ -291,7 +297,7 @@ htable_mirror_decode_keys(const HtableMirrorRel *mrel, const List *rows)
 static bool
 encode_keys(void *arg)
 {
-	Pass	   *pass = arg;
+	RowPass	   *pass = arg;
 	const HtableReader *reader = pass->reader;
 	ListCell   *lc;
 
@@ -318,7 +324,7 @@ rc_bytes *
 htable_mirror_encode_keys(const HtableMirrorRel *mrel, HeapTuple *tuples, int n)
 {
 	rc_bytes   *keys = palloc0(sizeof(rc_bytes) * n);
-	Pass		pass = begin_pass();
+	RowPass		pass = begin_pass();
 
 	pass.tuples = tuples;
 	pass.keys = keys;
@@ -366,5 +372,6 @@ htable_batch_find(const HtableRowBatch *batch, rc_bytes key)
 bool
 htable_batch_covers(const HtableRowBatch *batch, rc_bytes key)
 {
-	return batch->is_complete || (batch->rows != NIL && htable_bytes_compare(key, ((HtableMirrorRow *) llast(batch->rows))->key) <= 0);
+	return batch->is_complete ||
+		(batch->rows != NIL && htable_bytes_compare(key, ((HtableMirrorRow *) llast(batch->rows))->key) <= 0);
 }

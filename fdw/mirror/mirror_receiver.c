@@ -1,10 +1,10 @@
 /*
  * mirror_receiver.c
- *		The worker that runs htable_sink, and commits the keys that it gets.
+ *		The receiver: the background worker that runs htable_sink, and commits the changed keys to the queue.
  *
- * It asks only ZooKeeper and touches no table of users, so region servers get their answers
- * whatever holds up a mirror.  For the same reason it is the one that empties the outbox, and
- * that starts another apply worker when all are busy.  It runs as long as a peer is recorded.
+ * It contacts only ZooKeeper and touches no user table, so region servers get their answers whatever
+ * blocks a mirror.  For the same reason it also empties the outbox, and starts another apply worker
+ * when all are busy.  It runs as long as HTABLE_PEER_FILE exists.
  */
 #include "mirror_peer.h"
 
@@ -15,35 +15,35 @@
 
 #include "storage/ipc.h"
 
-/* ms between two looks at the record and the settings, and before a sink is started again. */
-#define LOOK_PAUSE		1000
+/* Interval at which the peer file and the settings are checked, and a stopped sink is restarted. */
+#define POLL_INTERVAL_MS	1000
 
-/* ms between two checks of the position while nothing arrives. */
-#define CHECK_PAUSE		5000
+/* Interval at which the acknowledged position is checked while no changes arrive. */
+#define POSITION_CHECK_MS	5000
 
-/* HBase may never ship these, as after a bulk load, so they advance the position too. */
+/* Outbox entries were queued.  HBase may never ship their keys (as after a bulk load), so the position must advance. */
 static bool has_queued_own_writes = false;
 
-static pid_t sink = 0;			/* 0: none runs */
-static int	line = -1;
-static char *started_with = NULL;
+static pid_t sink_pid = 0;		/* the htable_sink process; 0 if none is running */
+static int	sink_fd = -1;		/* socket to the sink */
+static char *started_with = NULL;	/* configuration of the running sink, as text */
 
 PGDLLEXPORT void htable_receiver_main(Datum arg);
 
-/* ---- the program ---- */
+/* ---- the htable_sink process ---- */
 
 static void
 stop_sink(int code, Datum arg)
 {
-	htable_worker_listens(false);
-	if (sink == 0)
+	htable_worker_set_listening(false);
+	if (sink_pid == 0)
 		return;
-	kill(sink, SIGKILL);
-	waitpid(sink, NULL, 0);
-	close(line);
+	kill(sink_pid, SIGKILL);
+	waitpid(sink_pid, NULL, 0);
+	close(sink_fd);
 	pfree(started_with);
-	sink = 0;
-	line = -1;
+	sink_pid = 0;
+	sink_fd = -1;
 }
 
 static void
@@ -59,19 +59,19 @@ or_empty(const char *text)
 	return text != NULL ? text : "";
 }
 
-/* Starts it, unless it runs as it should. */
+/* Starts the sink, or restarts it if its configuration has changed. */
 static void
-keep_sink(void *arg)
+ensure_sink(void *arg)
 {
-	const HtablePeerRecord *record = htable_record_read();
+	const HtablePeerRecord *record = htable_peer_file_read();
 	rc_sink_config config;
 	const char *wanted;
 	rc_error	err;
 
 	if (record == NULL)
 		return;
-	htable_position_use(record);
-	/* HBase would discard the changes that the sink acknowledges. */
+	htable_position_set_peer(record);
+	/* A read-only server runs no sink, since HBase would discard the changes that the sink acknowledges. */
 	if (htable_is_read_only())
 	{
 		stop_sink(0, 0);
@@ -81,25 +81,26 @@ keep_sink(void *arg)
 	config.identity = htable_sink_identity(record->id);
 	wanted = psprintf("%s %s %u %s %u %s %s %d %s %s", config.identity, config.address.host, config.address.port,
 					  config.listen.host, config.listen.port, or_empty(config.principal),
-					  or_empty(config.keytab), (int) config.protection, or_empty(config.tls_cert), or_empty(config.tls_key));
-	if (sink != 0 && strcmp(wanted, started_with) == 0)
+					  or_empty(config.keytab), (int) config.protection, or_empty(config.tls_cert),
+					  or_empty(config.tls_key));
+	if (sink_pid != 0 && strcmp(wanted, started_with) == 0)
 		return;
 	stop_sink(0, 0);
-	if (rc_sink_start(&config, &sink, &line, &err) != RC_OK)
+	if (rc_sink_start(&config, &sink_pid, &sink_fd, &err) != RC_OK)
 		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg_internal("%s", err.message)));
 	started_with = MemoryContextStrdup(TopMemoryContext, wanted);
 }
 
-/* ---- its messages ---- */
+/* ---- messages from the sink ---- */
 
-/* False: the sink has ended. */
+/* Reads `len` bytes from the sink.  Returns false if the sink has exited. */
 static bool
-receive(uint8_t *to, size_t len)
+read_from_sink(uint8_t *to, size_t len)
 {
-	return htable_worker_receive(line, to, len, DT_NOEND) == len;
+	return htable_worker_receive(sink_fd, to, len, DT_NOEND) == len;
 }
 
-/* This is one message of the sink. */
+/* One batch of changes from HBase, parsed from a message of the sink. */
 typedef struct Shipment
 {
 	rc_changes *changes;
@@ -124,11 +125,11 @@ read_shipment(rc_bytes message)
 }
 
 /*
- * HBase forgets what it gets an answer for.  A standby is not waited for, which may be away:
- * after its promotion all rows are compared.
+ * Adds a Shipment to the queue, with a local WAL flush: HBase never resends what was acknowledged.  Does not
+ * wait for a standby, which may be down; after its promotion all rows are compared.
  */
 static void
-store(void *arg)
+queue_shipment(void *arg)
 {
 	const Shipment *shipment = arg;
 
@@ -136,59 +137,64 @@ store(void *arg)
 	htable_queue_add(shipment->changes, shipment->n);
 }
 
-/* Returns NULL if HBase may forget the shipment.  Its mirrors need not wait for ZooKeeper. */
+/*
+ * Commits a batch and advances the position.  Returns NULL if the batch may be acknowledged, else the error.
+ * The mirrors are woken first, so that they need not wait for ZooKeeper.
+ */
 static const char *
-keep_shipment(Shipment *shipment)
+commit_shipment(Shipment *shipment)
 {
 	int64		queued_at = htable_outbox_clock();
-	const char *error = htable_worker_attempt(store, shipment);
+	const char *error = htable_worker_attempt(queue_shipment, shipment);
 
 	if (error != NULL)
 		return error;
 	for (int i = 0; i < shipment->n; i++)
 	{
-		htable_schedule_poke(shipment->changes[i].table);
+		htable_schedule_make_due(shipment->changes[i].table);
 		htable_outbox_note_shipped(&shipment->changes[i], queued_at);
 	}
 	return htable_position_advance();
 }
 
+/* Commits a batch of changes, and tells the sink whether that succeeded.  Returns false if the sink is gone. */
 static bool
-take_changes(rc_bytes message)
+handle_changes(rc_bytes message)
 {
 	Shipment	shipment = read_shipment(message);
-	const char *error = keep_shipment(&shipment);
+	const char *error = commit_shipment(&shipment);
 	uint8_t		kept = error == NULL;
-	bool		answered = send(line, &kept, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
+	bool		answered = send(sink_fd, &kept, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
 
 	htable_trouble_set(HTABLE_TROUBLE_QUEUE, kept ? NULL : psprintf("HBase must keep its changes: %s", error));
 	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
 	return answered;
 }
 
-/* False: the sink has ended.  *listens: it has said so. */
+/* Handles one message of the sink; sets *listens if it reports that it listens.  Returns false if it has exited. */
 static bool
-take_message(bool *listens)
+handle_message(bool *listens)
 {
 	uint8_t		head[RC_SINK_HEAD];
 	uint8_t    *body;
 	uint32		len;
 
-	if (!receive(head, sizeof(head)))
+	if (!read_from_sink(head, sizeof(head)))
 		return false;
 	memcpy(&len, head + 1, sizeof(len));
 	body = palloc((Size) len + 1);
 	body[len] = '\0';
-	if (!receive(body, len))
+	if (!read_from_sink(body, len))
 		return false;
 	if (head[0] == RC_SINK_CHANGES)
-		return take_changes((rc_bytes) {body, len});
+		return handle_changes((rc_bytes) {body, len});
 	if (head[0] == RC_SINK_TROUBLE)
-		htable_trouble_set(*listens ? HTABLE_TROUBLE_CALLER : HTABLE_TROUBLE_SINK, htable_host_text((const char *) body));
+		htable_trouble_set(*listens ? HTABLE_TROUBLE_CALLER : HTABLE_TROUBLE_SINK,
+						   htable_host_text((const char *) body));
 	else
 	{
 		*listens = true;
-		htable_worker_listens(true);
+		htable_worker_set_listening(true);
 		htable_trouble_set(HTABLE_TROUBLE_SINK, NULL);
 	}
 	return true;
@@ -196,9 +202,11 @@ take_message(bool *listens)
 
 /* ---- the position ---- */
 
-/* Another server's position keeps growing, so it is checked only once. */
+/*
+ * Checks or advances the position when due.  If another server uses the peer, its position grows, so check only once.
+ */
 static void
-keep_position(void)
+maintain_position(void)
 {
 	static TimestampTz check_at = 0;
 	bool		has_checked = htable_worker_checked_at() != DT_NOEND;
@@ -212,7 +220,7 @@ keep_position(void)
 	if (advances && error == NULL)
 		has_queued_own_writes = false;
 	htable_trouble_set(HTABLE_TROUBLE_POSITION, error);
-	check_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), CHECK_PAUSE);
+	check_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), POSITION_CHECK_MS);
 }
 
 /* ---- the outbox ---- */
@@ -223,21 +231,22 @@ pass_outbox(void *pass)
 	htable_outbox_pass(pass);
 }
 
-/* Returns false if there is more to do at once.  After an error the next look tries again. */
+/* Scans the outbox once.  Returns false if another scan is needed at once; after an error, the next poll retries. */
 static bool
 empty_outbox(void)
 {
 	uint64		request = htable_worker_flush_wanted();
-	HtableOutboxPass pass = {.takes_all = request != 0,.context = CurrentMemoryContext};
+	HtableOutboxPass pass = {.flush_all = request != 0,.context = CurrentMemoryContext};
 	const char *error = htable_worker_attempt(pass_outbox, &pass);
 	ListCell   *lc;
 
-	htable_trouble_set(HTABLE_TROUBLE_OUTBOX, error != NULL ? psprintf("could not queue the writes of this database: %s", error) : NULL);
+	htable_trouble_set(HTABLE_TROUBLE_OUTBOX,
+					   error != NULL ? psprintf("could not queue the writes of this database: %s", error) : NULL);
 	if (error != NULL)
 		return true;
 	has_queued_own_writes |= pass.queued != NIL;
 	foreach(lc, pass.queued)
-		htable_schedule_poke(htable_text_bytes(strVal(lfirst(lc))));
+		htable_schedule_make_due(htable_text_bytes(strVal(lfirst(lc))));
 	if (request != 0 && pass.is_complete)
 		htable_worker_answer_flush(request);
 	return pass.is_complete;
@@ -246,7 +255,7 @@ empty_outbox(void)
 void
 htable_receiver_main(Datum arg)
 {
-	TimestampTz looked = 0;
+	TimestampTz polled_at = 0;
 	bool		listens = false;
 	bool		is_emptied = true;
 
@@ -254,29 +263,29 @@ htable_receiver_main(Datum arg)
 	before_shmem_exit(stop_programs, 0);
 	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
 	htable_trouble_set(HTABLE_TROUBLE_QUEUE, NULL);
-	while (htable_record_exists())
+	while (htable_peer_file_exists())
 	{
 		long		pause;
 
 		MemoryContextReset(CurrentMemoryContext);
-		if (TimestampDifferenceExceeds(looked, GetCurrentTimestamp(), LOOK_PAUSE))
+		if (TimestampDifferenceExceeds(polled_at, GetCurrentTimestamp(), POLL_INTERVAL_MS))
 		{
-			pid_t		before = sink;
-			const char *error = htable_worker_attempt(keep_sink, NULL);
+			pid_t		before = sink_pid;
+			const char *error = htable_worker_attempt(ensure_sink, NULL);
 
-			listens = listens && sink == before;
+			listens = listens && sink_pid == before;
 			if (error != NULL || listens)
 				htable_trouble_set(HTABLE_TROUBLE_SINK, error);
-			looked = GetCurrentTimestamp();
+			polled_at = GetCurrentTimestamp();
 			is_emptied = false;
 		}
 		if (!is_emptied)
 			is_emptied = empty_outbox();
-		keep_position();
+		maintain_position();
 		if (htable_worker_flush_wanted() != 0 && htable_trouble_get(HTABLE_TROUBLE_OUTBOX) == NULL)
 			is_emptied = false;
 		pause = htable_schedule_supervise();
-		if (htable_worker_wait(is_emptied ? pause : 0, line) && !take_message(&listens))
+		if (htable_worker_wait(is_emptied ? pause : 0, sink_fd) && !handle_message(&listens))
 		{
 			if (listens || htable_trouble_get(HTABLE_TROUBLE_SINK) == NULL)
 				htable_trouble_set(HTABLE_TROUBLE_SINK, "htable_sink has ended, and is started again");

@@ -1,12 +1,12 @@
 /*
  * mirror_record.c
- *		A file in the data directory that says which peer this server has in HBase, and how
- *		to get there.
+ *		HTABLE_PEER_FILE, a file in the data directory that names this server's replication peer and
+ *		has the options for connecting to its cluster.
  *
- * A peer that is forgotten fills HBase's disks.  It must be removed just when the catalogues
- * know nothing of it: after DROP SERVER, DROP EXTENSION, or a first copy that was rolled back
- * or has crashed.  So the file is on disk before the peer is added, and stays until it is
- * gone.  It has the form of postgresql.conf, and holds paths of keys, but no keys.
+ * A forgotten peer fills HBase's disks.  It must be removed precisely when the catalogs no longer
+ * mention it: after DROP SERVER, DROP EXTENSION, or a first copy that was rolled back or has
+ * crashed.  So the file is on disk before the peer is added, and stays until the peer is gone.  It
+ * has the format of postgresql.conf, and contains the paths of key files, but no keys.
  */
 #include "mirror_workers.h"
 
@@ -14,12 +14,12 @@
 
 #include "storage/fd.h"
 
-#define NEW_FILE	HTABLE_PEER_FILE ".tmp"
+#define TEMP_PEER_FILE	HTABLE_PEER_FILE ".tmp"
 
 typedef enum FieldKind
 {
 	FIELD_TEXT,
-	FIELD_INT,					/* or an enum */
+	FIELD_INT,					/* an int or an enum */
 	FIELD_BOOL,
 	FIELD_SIZE
 } FieldKind;
@@ -56,19 +56,20 @@ static const struct
 };
 
 bool
-htable_record_exists(void)
+htable_peer_file_exists(void)
 {
 	return access(HTABLE_PEER_FILE, F_OK) == 0 || errno != ENOENT;
 }
 
 void
-htable_record_warn(void)
+htable_peer_file_warn(void)
 {
-	if (htable_record_exists())
+	if (htable_peer_file_exists())
 		ereport(WARNING,
 				(errmsg("HBase may retain its WAL for mirrors that this server does not run"),
 				 errdetail("The file \"%s\" names their peer.", HTABLE_PEER_FILE),
-				 errhint("Check the setting \"htable_fdw.mirror_database\". On a copy of another server delete the file.")));
+				 errhint("Check the setting \"htable_fdw.mirror_database\". "
+						 "On a copy of another server delete the file.")));
 }
 
 /* ---- reading ---- */
@@ -93,11 +94,12 @@ is_complete(const HtablePeerRecord *record)
 
 	return record->id != NULL && o->server_name != NULL && o->quorum != NULL && o->znode_parent != NULL &&
 		o->protection <= RC_PROTECTION_PRIVACY && o->fetch_bytes > 0 &&
-		(o->auth == HTABLE_AUTH_KERBEROS ? o->keytab != NULL && o->principal != NULL && o->service_principal != NULL : o->user != NULL);
+		(o->auth == HTABLE_AUTH_KERBEROS ? o->keytab != NULL && o->principal != NULL && o->service_principal != NULL :
+		 o->user != NULL);
 }
 
 HtablePeerRecord *
-htable_record_read(void)
+htable_peer_file_read(void)
 {
 	HtablePeerRecord *record = palloc0(sizeof(HtablePeerRecord));
 	FILE	   *file = AllocateFile(HTABLE_PEER_FILE, "r");
@@ -118,15 +120,16 @@ htable_record_read(void)
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
 				 errmsg("file \"%s\" is incomplete", HTABLE_PEER_FILE),
-				 errhint("Delete the file. If the database has no mirrors, remove its replication peer in the HBase shell.")));
+				 errhint("Delete the file. "
+						 "If the database has no mirrors, remove its replication peer in the HBase shell.")));
 	return record;
 }
 
 /* ---- writing ---- */
 
-/* NULL: it is not given. */
+/* Returns a field's value as text, or NULL for a string that is not set. */
 static const char *
-show_field(const void *field, FieldKind kind)
+format_field(const void *field, FieldKind kind)
 {
 	if (kind == FIELD_TEXT)
 		return *(char *const *) field;
@@ -136,15 +139,16 @@ show_field(const void *field, FieldKind kind)
 }
 
 static char *
-show_record(const HtablePeerRecord *record)
+format_record(const HtablePeerRecord *record)
 {
 	StringInfoData out;
 
 	initStringInfo(&out);
-	appendStringInfoString(&out, "# The peer of HBase's replication for this server's mirrors.  htable_fdw writes this file.\n");
+	appendStringInfoString(&out, "# The peer of HBase's replication for this server's mirrors.  htable_fdw "
+						   "writes this file.\n");
 	for (size_t i = 0; i < lengthof(fields); i++)
 	{
-		const char *value = show_field((const char *) record + fields[i].offset, fields[i].kind);
+		const char *value = format_field((const char *) record + fields[i].offset, fields[i].kind);
 
 		if (value == NULL)
 			continue;
@@ -160,22 +164,22 @@ show_record(const HtablePeerRecord *record)
 }
 
 void
-htable_record_write(const HtablePeerRecord *record)
+htable_peer_file_write(const HtablePeerRecord *record)
 {
-	const HtablePeerRecord *before = htable_record_read();
-	const char *text = show_record(record);
+	const HtablePeerRecord *before = htable_peer_file_read();
+	const char *text = format_record(record);
 	FILE	   *file;
 
-	if (before != NULL && strcmp(show_record(before), text) == 0)
+	if (before != NULL && strcmp(format_record(before), text) == 0)
 		return;
-	file = AllocateFile(NEW_FILE, "w");
+	file = AllocateFile(TEMP_PEER_FILE, "w");
 	if (file == NULL || fputs(text, file) == EOF || FreeFile(file) != 0)
-		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", NEW_FILE)));
-	durable_rename(NEW_FILE, HTABLE_PEER_FILE, ERROR);
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", TEMP_PEER_FILE)));
+	durable_rename(TEMP_PEER_FILE, HTABLE_PEER_FILE, ERROR);
 }
 
 void
-htable_record_delete(void)
+htable_peer_file_delete(void)
 {
 	durable_unlink(HTABLE_PEER_FILE, ERROR);
 	unlink(HTABLE_POSITION_FILE);

@@ -1,6 +1,6 @@
 /*
  * mirror_regions.c
- *		What hbase:meta tells of a mirror's table: its regions, and changes that write no WAL.
+ *		Reads hbase:meta for a mirrored table's regions, and for changes that write no WAL.
  *
  * Upstream: MetaTableAccessor, TruncateRegionProcedure, OpenRegionProcedure.
  */
@@ -10,11 +10,11 @@
 
 #define META_TABLE		"hbase:meta"
 
-/* ms that hbase:meta has to answer the follower. */
-#define META_PATIENCE	2000
+/* Timeout for the follower's scans of hbase:meta. */
+#define META_TIMEOUT_MS	2000
 
-/* A cell of hbase:meta that is this long (ms) under way may show after a later one. */
-#define META_DELAY		200
+/* Time for which a write to hbase:meta may be in flight, and so become visible after one with a later timestamp. */
+#define META_WRITE_DELAY_MS	200
 
 /* ---- regions ---- */
 
@@ -25,17 +25,18 @@ close_list(void *list)
 }
 
 HtableRegions
-htable_regions_list(HtableConnection *connection, const char *table_name, int patience)
+htable_regions_list(HtableConnection *connection, const char *table_name, int timeout_ms)
 {
 	const rc_region_view *regions = NULL;
 	rc_regionlist *list;
 	rc_error	err;
 	size_t		n = 0;
-	rc_status	status = rc_regionlist_open(htable_session_client(connection), htable_text_bytes(table_name), &list, &err);
+	rc_status	status = rc_regionlist_open(htable_session_client(connection),
+											htable_text_bytes(table_name), &list, &err);
 
 	htable_at_reset(CurrentMemoryContext, close_list, list);
 	htable_session_set_deadline(connection);
-	while (list != NULL && (status = rc_regionlist_read(list, patience, &regions, &n, &err)) == RC_INTERRUPTED)
+	while (list != NULL && (status = rc_regionlist_read(list, timeout_ms, &regions, &n, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK)
 		htable_raise(connection, table_name, &err);
@@ -63,7 +64,7 @@ htable_region_encoded_name(rc_bytes name)
 	return (rc_bytes) {name.data + begin, end - begin};
 }
 
-/* The end of a region that was split or merged meanwhile is not known. */
+/* If the region was split or merged meanwhile, its end key is unknown, so the range has no upper bound. */
 HtableRangeSet *
 htable_regions_range(const HtableRegions *regions, rc_bytes encoded_name, rc_bytes start)
 {
@@ -71,7 +72,8 @@ htable_regions_range(const HtableRegions *regions, rc_bytes encoded_name, rc_byt
 	rc_bytes	lower = htable_bytes_copy(start);
 	rc_bytes	upper;
 
-	if (region == NULL || region->end.len == 0 || !rc_bytes_equal(htable_region_encoded_name(region->name), encoded_name))
+	if (region == NULL || region->end.len == 0 ||
+		!rc_bytes_equal(htable_region_encoded_name(region->name), encoded_name))
 		return htable_ranges_between(&lower, true, NULL, false);
 	upper = htable_bytes_copy(region->end);
 	return htable_ranges_between(&lower, true, &upper, false);
@@ -80,12 +82,12 @@ htable_regions_range(const HtableRegions *regions, rc_bytes encoded_name, rc_byt
 /* ---- TRUNCATE ---- */
 
 static void
-take_time(void *time, int place, const rc_row *row)
+copy_cell_timestamp(void *time, int key_index, const rc_row *row)
 {
 	*(uint64 *) time = row->cells[0].timestamp;
 }
 
-/* TRUNCATE and the restoring of a snapshot end so, and log no rows. */
+/* TRUNCATE and restoring a snapshot write no rows to the WAL, but both end by enabling the table. */
 uint64
 htable_regions_enabled_at(HtableConnection *connection, const char *table_name)
 {
@@ -95,7 +97,8 @@ htable_regions_enabled_at(HtableConnection *connection, const char *table_name)
 	uint64		time = 0;
 	HtableGet	get = {
 		.connection = connection,.table_name = META_TABLE,.families = &family,.nfamilies = 1,.keys = &key,.nkeys = 1,
-		.cache_blocks = true,.options = &htable_session_options(connection)->tables,.take = take_time,.ctx = &time
+		.cache_blocks = true,.options = &htable_session_options(connection)->tables,
+		.take = copy_cell_timestamp,.ctx = &time
 	};
 
 	htable_rows_get(&get, &stats);
@@ -104,15 +107,16 @@ htable_regions_enabled_at(HtableConnection *connection, const char *table_name)
 
 /* ---- truncate_region ---- */
 
-/* Scans the sequence numbers with which a table's regions were opened from a time on, the newest of each first. */
+/* Scans the sequence numbers with which the table's regions were opened since `from` (ms), newest first per region. */
 static HtableFetch *
 scan_openings(HtableConnection *connection, const char *table_name, int64 from)
 {
 	rc_column	column = {htable_text_bytes("info"), htable_text_bytes("seqnumDuringOpen"), false};
 	const rc_range *range = htable_fetch_ranges(htable_ranges_prefix(htable_text_bytes(psprintf("%s,", table_name))));
 	rc_read		read = {
-		.table = htable_text_bytes(META_TABLE),.columns = &column,.ncolumns = 1,.time_from = Max(from, 0),.time_to = PG_INT64_MAX,
-		.max_versions = RC_ALL_VERSIONS,.cache_blocks = true,.ranges = range,.nranges = 1,.patience = META_PATIENCE
+		.table = htable_text_bytes(META_TABLE),.columns = &column,.ncolumns = 1,.time_from = Max(from, 0),
+		.time_to = PG_INT64_MAX,
+		.max_versions = RC_ALL_VERSIONS,.cache_blocks = true,.ranges = range,.nranges = 1,.patience = META_TIMEOUT_MS
 	};
 
 	return htable_fetch_make(connection, META_TABLE, &read);
@@ -124,7 +128,7 @@ sequence_of(const rc_cell *cell)
 	return htable_get_big_endian(cell->value.data, (int) cell->value.len);
 }
 
-/* Returns the time of the last opening from a time on; 0 means that there was none. */
+/* Returns the latest time (ms) at which a region of the table was opened since `from`, or 0 if none was. */
 static int64
 last_opening(HtableConnection *connection, const char *table_name, int64 from)
 {
@@ -137,8 +141,9 @@ last_opening(HtableConnection *connection, const char *table_name, int64 from)
 }
 
 /*
- * Each opening has a higher sequence number than the one before, unless the region's directory was
- * deleted between them.  The master writes the old number again in place of a lower one.
+ * Returns true if the region was truncated in the interval (after, until].  Each opening of a region has a higher
+ * sequence number than the one before, unless the region's directory was deleted in between.  The master
+ * then writes the old number again instead of the lower one.
  */
 static bool
 was_truncated(const rc_row *row, int64 after, int64 until)
@@ -173,7 +178,7 @@ htable_regions_truncated(HtableConnection *connection, const char *table_name, i
 
 	if (until == 0)
 		return NULL;
-	htable_host_pause(htable_session_host(connection), htable_session_now(connection) + META_DELAY);
+	htable_host_pause(htable_session_host(connection), htable_session_now(connection) + META_WRITE_DELAY_MS);
 	fetch = scan_openings(connection, table_name, 0);
 	for (const rc_row *row; (row = htable_fetch_next(fetch)) != NULL;)
 	{
@@ -182,7 +187,8 @@ htable_regions_truncated(HtableConnection *connection, const char *table_name, i
 		if (regions.n < 0)
 			regions = htable_regions_list(connection, table_name, 1);
 		MemoryContextSwitchTo(results);
-		ranges = lappend(ranges, htable_regions_range(&regions, htable_region_encoded_name(row->key), start_key_of(row->key, table_name)));
+		ranges = lappend(ranges, htable_regions_range(&regions, htable_region_encoded_name(row->key),
+													  start_key_of(row->key, table_name)));
 		MemoryContextSwitchTo(caller);
 	}
 	MemoryContextSwitchTo(results);

@@ -1,10 +1,10 @@
 /*
  * mirror_relation.c
- *		How a local table fits a foreign one.
+ *		Creates or checks a mirror's local table, and matches its columns to the foreign table's.
  *
- * Columns of the same name follow.  Others of the local table are its own, unless they have
- * followed before: those would grow stale unseen.  Its triggers, defaults and indexes run
- * code of its owner, so all is done under that role, as REFRESH MATERIALIZED VIEW does.
+ * Columns of the same name are mirrored.  The local table may have additional columns, unless they
+ * were mirrored before: those would silently go stale.  Its triggers, defaults and indexes run code
+ * of its owner, so everything is done under that role, as in REFRESH MATERIALIZED VIEW.
  */
 #include "mirror_rows.h"
 
@@ -24,8 +24,8 @@
 #include "utils/builtins.h"
 #include "utils/ruleutils.h"
 
-/* This is PostgreSQL's built-in default, for mirrors that version 1.2 has made. */
-#define DEFAULT_SEARCH_PATH		"\"$user\", public"
+/* PostgreSQL's built-in search_path, used for mirrors created by version 1.2, which stored none. */
+#define DEFAULT_SEARCH_PATH	"\"$user\", public"
 
 /* ---- the foreign table ---- */
 
@@ -85,7 +85,7 @@ key_names(const HtableMapping *mapping)
 	return out.data;
 }
 
-/* Without NOT NULL and checks: HBase does not keep them, and one row would stop the mirror. */
+/* NOT NULL and CHECK constraints are not copied: HBase does not enforce them, so its rows could violate them. */
 Oid
 htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name)
 {
@@ -101,7 +101,8 @@ htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name)
 
 		if (column == NULL)
 			continue;
-		appendStringInfo(&sql, "%s%s %s", separator, quote_identifier(column->name), format_type_with_typemod(column->typid, column->typmod));
+		appendStringInfo(&sql, "%s%s %s", separator, quote_identifier(column->name),
+						 format_type_with_typemod(column->typid, column->typmod));
 		if (OidIsValid(column->collation))
 			appendStringInfo(&sql, " COLLATE %s", generate_collation_name(column->collation));
 		separator = ", ";
@@ -115,53 +116,58 @@ void
 htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local)
 {
 	run_ddl(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)",
-					 quote_qualified_identifier(get_namespace_name(get_rel_namespace(local)), get_rel_name(local)), key_names(mapping)));
+					 quote_qualified_identifier(get_namespace_name(get_rel_namespace(local)), get_rel_name(local)),
+					 key_names(mapping)));
 }
 
-/* ---- both ---- */
+/* ---- matching both tables ---- */
 
 List *
-htable_mirror_rel_parts(const HtableMirrorRel *mrel)
+htable_mirror_rel_partitions(const HtableMirrorRel *mrel)
 {
 	Relation	local = mrel->local;
 	Oid			relid = RelationGetRelid(local);
 
-	return local->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? find_all_inheritors(relid, AccessShareLock, NULL) : list_make1_oid(relid);
+	return local->rd_rel->relkind == RELKIND_PARTITIONED_TABLE ? find_all_inheritors(relid, AccessShareLock, NULL) :
+		list_make1_oid(relid);
 }
 
 static void
 check_local(const HtableMirrorRel *mrel)
 {
-	List	   *parts = htable_mirror_rel_parts(mrel);
+	List	   *parts = htable_mirror_rel_partitions(mrel);
 	ListCell   *lc;
 
 	foreach(lc, parts)
 	{
 		Oid			relid = lfirst_oid(lc);
 		char		kind = get_rel_relkind(relid);
-		bool		is_table = (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE) && !IsCatalogRelationOid(relid);
+		bool		is_table = (kind == RELKIND_RELATION || kind == RELKIND_PARTITIONED_TABLE) &&
+			!IsCatalogRelationOid(relid);
 
 		if (!is_table || get_rel_persistence(relid) != RELPERSISTENCE_PERMANENT)
 			ereport(ERROR,
 					(errcode(is_table ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WRONG_OBJECT_TYPE),
 					 errmsg("\"%s\" cannot be a mirror", get_rel_name(relid)),
-					 is_table ? errdetail("A temporary or unlogged table loses its rows, and HBase sends no change twice.")
+					 is_table ?
+					 errdetail("A temporary or unlogged table loses its rows, and HBase sends no change twice.")
 					 : errdetail("It is not a local table of users.")));
 	}
 }
 
 static void
-refuse_key(const HtableMirrorRel *mrel)
+raise_wrong_primary_key(const HtableMirrorRel *mrel)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
-			 errmsg("primary key of mirror \"%s\" must be (%s)", RelationGetRelationName(mrel->local), key_names(mrel->mapping)),
+			 errmsg("primary key of mirror \"%s\" must be (%s)", RelationGetRelationName(mrel->local),
+					key_names(mrel->mapping)),
 			 errdetail("That is the row key of foreign table \"%s\".", mrel->mapping->relname)));
 }
 
-/* The local column that follows it; NULL: none does. */
+/* Returns the local column that mirrors `column`, or NULL if there is none.  Raises 42804 if the types differ. */
 static Form_pg_attribute
-find_follower(const HtableMirrorRel *mrel, const HtableColumn *column)
+find_local_column(const HtableMirrorRel *mrel, const HtableColumn *column)
 {
 	AttrNumber	attnum = get_attnum(RelationGetRelid(mrel->local), column->name);
 	Form_pg_attribute local = attnum > 0 ? TupleDescAttr(RelationGetDescr(mrel->local), attnum - 1) : NULL;
@@ -171,56 +177,59 @@ find_follower(const HtableMirrorRel *mrel, const HtableColumn *column)
 	if (local->atttypid != column->typid || (local->atttypmod != column->typmod && local->atttypmod >= 0))
 		ereport(ERROR,
 				(errcode(ERRCODE_DATATYPE_MISMATCH),
-				 errmsg("column \"%s\" of mirror \"%s\" has type %s", column->name, RelationGetRelationName(mrel->local),
+				 errmsg("column \"%s\" of mirror \"%s\" has type %s",
+						column->name, RelationGetRelationName(mrel->local),
 						format_type_with_typemod(local->atttypid, local->atttypmod)),
 				 errdetail("In foreign table \"%s\" it has type %s.", mrel->mapping->relname,
 						   format_type_with_typemod(column->typid, column->typmod))));
 	return local;
 }
 
-/* Of the first of these local columns. */
+/* Returns a tuple descriptor for the first `n` local columns in `attnos`. */
 static TupleDesc
 describe_columns(const HtableMirrorRel *mrel, List *attnos, int n)
 {
 	TupleDesc	desc = CreateTemplateTupleDesc(n);
 
 	for (int i = 0; i < n; i++)
-		TupleDescCopyEntry(desc, (AttrNumber) (i + 1), RelationGetDescr(mrel->local), (AttrNumber) list_nth_int(attnos, i));
+		TupleDescCopyEntry(desc, (AttrNumber) (i + 1), RelationGetDescr(mrel->local),
+						   (AttrNumber) list_nth_int(attnos, i));
 	compat_finish_tuple_desc(desc);
 	return desc;
 }
 
-/* The local columns that follow. */
+/* Fills mrel->attnos, mrel->columns and mrel->keys.  Returns the attribute numbers of the mirrored local columns. */
 static Bitmapset *
 pair_columns(HtableMirrorRel *mrel)
 {
 	const HtableMapping *mapping = mrel->mapping;
-	Bitmapset  *followed = NULL;
+	Bitmapset  *mirrored_columns = NULL;
 	List	   *attnos = NIL;
 	int			nkeys = 0;
 
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
-		Form_pg_attribute local = column != NULL ? find_follower(mrel, column) : NULL;
-		int			place;
+		Form_pg_attribute local = column != NULL ? find_local_column(mrel, column) : NULL;
+		int			key_index;
 
 		if (local == NULL)
 			continue;
-		place = column->kind == HTABLE_COLUMN_KEY ? nkeys++ : list_length(attnos);
-		mrel->attnos = list_insert_nth_int(mrel->attnos, place, column->attnum);
-		attnos = list_insert_nth_int(attnos, place, local->attnum);
-		followed = bms_add_member(followed, local->attnum);
+		key_index = column->kind == HTABLE_COLUMN_KEY ? nkeys++ : list_length(attnos);
+		mrel->attnos = list_insert_nth_int(mrel->attnos, key_index, column->attnum);
+		attnos = list_insert_nth_int(attnos, key_index, local->attnum);
+		mirrored_columns = bms_add_member(mirrored_columns, local->attnum);
 	}
 	if (nkeys != mapping->nkeys)
-		refuse_key(mrel);
+		raise_wrong_primary_key(mrel);
 	mrel->columns = describe_columns(mrel, attnos, list_length(attnos));
 	mrel->keys = describe_columns(mrel, attnos, nkeys);
-	return followed;
+	return mirrored_columns;
 }
 
+/* Raises an error if a column in `left`, which was mirrored but no longer is, still exists in the local table. */
 static void
-check_none_left(const HtableMirrorRel *mrel, const Bitmapset *left)
+check_no_stale_columns(const HtableMirrorRel *mrel, const Bitmapset *left)
 {
 	TupleDesc	desc = RelationGetDescr(mrel->local);
 
@@ -228,12 +237,13 @@ check_none_left(const HtableMirrorRel *mrel, const Bitmapset *left)
 		if (bms_is_member(i + 1, left) && !TupleDescAttr(desc, i)->attisdropped)
 			ereport(ERROR,
 					(errcode(ERRCODE_UNDEFINED_COLUMN),
-					 errmsg("foreign table \"%s\" has no column \"%s\"", mrel->mapping->relname, NameStr(TupleDescAttr(desc, i)->attname)),
+					 errmsg("foreign table \"%s\" has no column \"%s\"",
+							mrel->mapping->relname, NameStr(TupleDescAttr(desc, i)->attname)),
 					 errhint("Drop or rename it in mirror \"%s\", too.", RelationGetRelationName(mrel->local))));
 }
 
 static void
-set_meanwhile(const char *name, const char *value)
+set_temporary_guc(const char *name, const char *value)
 {
 	set_config_option(name, value, PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
 }
@@ -242,20 +252,20 @@ HtableMirrorRel *
 htable_mirror_rel_open(HtableMirror *mirror)
 {
 	HtableMirrorRel *mrel = palloc0(sizeof(HtableMirrorRel));
-	Bitmapset  *followed;
+	Bitmapset  *mirrored_columns;
 
 	mrel->mirror = mirror;
 	mrel->local = relation_open(mirror->local, RowExclusiveLock);
 	check_local(mrel);
-	GetUserIdAndSecContext(&mrel->user, &mrel->security);
-	SetUserIdAndSecContext(mrel->local->rd_rel->relowner, mrel->security | SECURITY_RESTRICTED_OPERATION);
-	mrel->settings = NewGUCNestLevel();
-	set_meanwhile("search_path", mirror->search_path != NULL ? mirror->search_path : DEFAULT_SEARCH_PATH);
-	set_meanwhile("htable_fdw.as_of", "");
-	set_meanwhile("row_security", "off");	/* an error in place of fewer rows */
-	set_meanwhile("jit", "off");
-	/* What a trigger writes to HBase must be rolled back with a statement that fails and is divided. */
-	set_meanwhile("htable_fdw.write_mode", "transaction");
+	GetUserIdAndSecContext(&mrel->saved_user, &mrel->saved_sec_context);
+	SetUserIdAndSecContext(mrel->local->rd_rel->relowner, mrel->saved_sec_context | SECURITY_RESTRICTED_OPERATION);
+	mrel->saved_guc_level = NewGUCNestLevel();
+	set_temporary_guc("search_path", mirror->search_path != NULL ? mirror->search_path : DEFAULT_SEARCH_PATH);
+	set_temporary_guc("htable_fdw.as_of", "");
+	set_temporary_guc("row_security", "off");	/* raise an error rather than filter rows */
+	set_temporary_guc("jit", "off");
+	/* Buffer a trigger's writes to HBase, so that they are rolled back when a statement fails and is split. */
+	set_temporary_guc("htable_fdw.write_mode", "transaction");
 
 	mrel->mapping = htable_mirror_rel_mapping(mirror->foreign);
 	if (!htable_mirror_may_follow(mirror, mrel->mapping->table_name))
@@ -265,9 +275,9 @@ htable_mirror_rel_open(HtableMirror *mirror)
 						mrel->mapping->relname, RelationGetRelationName(mrel->local)),
 				 errhint("Set its option \"table_name\" back, or end the mirror and call htable_mirror() again.")));
 	mrel->foreign = relation_open(mirror->foreign, NoLock);
-	followed = pair_columns(mrel);
-	check_none_left(mrel, bms_difference(mirror->followed, followed));
-	mirror->followed = followed;
+	mirrored_columns = pair_columns(mrel);
+	check_no_stale_columns(mrel, bms_difference(mirror->mirrored_columns, mirrored_columns));
+	mirror->mirrored_columns = mirrored_columns;
 	mirror->table_name = mrel->mapping->table_name;
 	return mrel;
 }
@@ -282,8 +292,8 @@ htable_mirror_rel_close_as_owner(HtableMirrorRel *mrel)
 void
 htable_mirror_rel_close(HtableMirrorRel *mrel)
 {
-	AtEOXact_GUC(false, mrel->settings);
-	SetUserIdAndSecContext(mrel->user, mrel->security);
+	AtEOXact_GUC(false, mrel->saved_guc_level);
+	SetUserIdAndSecContext(mrel->saved_user, mrel->saved_sec_context);
 	htable_mirror_rel_close_as_owner(mrel);
 }
 
@@ -291,7 +301,8 @@ char *
 htable_mirror_rel_target(const HtableMirrorRel *mrel)
 {
 	return psprintf("%s%s AS l", mrel->local->rd_rel->relkind == RELKIND_RELATION ? "ONLY " : "",
-					quote_qualified_identifier(get_namespace_name(RelationGetNamespace(mrel->local)), RelationGetRelationName(mrel->local)));
+					quote_qualified_identifier(get_namespace_name(RelationGetNamespace(mrel->local)),
+											   RelationGetRelationName(mrel->local)));
 }
 
 HtableKeyColumn *
@@ -302,10 +313,10 @@ htable_mirror_rel_key(const HtableMirrorRel *mrel)
 	Relation	index;
 
 	if (!OidIsValid(key))
-		refuse_key(mrel);
+		raise_wrong_primary_key(mrel);
 	index = index_open(key, AccessShareLock);
 	if (IndexRelationGetNumberOfKeyAttributes(index) != mrel->keys->natts || index->rd_index->indisexclusion)
-		refuse_key(mrel);
+		raise_wrong_primary_key(mrel);
 	for (int i = 0; i < mrel->keys->natts; i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(RelationGetDescr(mrel->local), index->rd_index->indkey.values[i] - 1);
@@ -313,13 +324,13 @@ htable_mirror_rel_key(const HtableMirrorRel *mrel)
 
 		columns[i] = (HtableKeyColumn) {
 			.name = quote_identifier(pstrdup(NameStr(column->attname))),
-			.place = SPI_fnumber(mrel->keys, NameStr(column->attname)) - 1,
+			.key_index = SPI_fnumber(mrel->keys, NameStr(column->attname)) - 1,
 			.type = column->atttypid,
 			.equals = get_opfamily_member(index->rd_opfamily[i], type, type, BTEqualStrategyNumber),
 			.greater = get_opfamily_member(index->rd_opfamily[i], type, type, BTGreaterStrategyNumber)
 		};
-		if (columns[i].place < 0)
-			refuse_key(mrel);
+		if (columns[i].key_index < 0)
+			raise_wrong_primary_key(mrel);
 	}
 	index_close(index, NoLock);
 	return columns;
@@ -335,7 +346,8 @@ htable_mirror_rel_same_key(const HtableMirrorRel *mrel)
 	for (int i = 0; i < mrel->keys->natts; i++)
 	{
 		appendStringInfoString(&out, i > 0 ? " AND " : "");
-		generate_operator_clause(&out, psprintf("l.%s", key[i].name), key[i].type, key[i].equals, psprintf("h.%s", key[i].name), key[i].type);
+		generate_operator_clause(&out, psprintf("l.%s", key[i].name), key[i].type, key[i].equals,
+								 psprintf("h.%s", key[i].name), key[i].type);
 	}
 	return out.data;
 }
@@ -343,10 +355,11 @@ htable_mirror_rel_same_key(const HtableMirrorRel *mrel)
 /* ---- keys that have only one spelling ---- */
 
 bool
-htable_key_has_one_image(const HtableMirrorRel *mrel)
+htable_key_equality_is_binary(const HtableMirrorRel *mrel)
 {
 	static const Oid types[] = {
-		BOOLOID, BYTEAOID, DATEOID, INT2OID, INT4OID, INT8OID, TEXTOID, TIMEOID, TIMESTAMPOID, TIMESTAMPTZOID, UUIDOID, VARCHAROID
+		BOOLOID, BYTEAOID, DATEOID, INT2OID, INT4OID, INT8OID, TEXTOID, TIMEOID, TIMESTAMPOID, TIMESTAMPTZOID,
+		UUIDOID, VARCHAROID
 	};
 
 	for (int i = 0; i < mrel->keys->natts; i++)
@@ -371,13 +384,14 @@ htable_spellings_are_impossible(const HtableMirrorRel *mrel)
 		const HtableKeyPart *part = &mrel->mapping->keys[i];
 
 		if (!part->column->codec->canonical || part->column->codec->rough ||
-			!(part->end == HTABLE_PART_REST || part->end == HTABLE_PART_WIDTH || (part->end == HTABLE_PART_TERMINATED && !part->last && !part->cuts)))
+			!(part->end == HTABLE_PART_REST || part->end == HTABLE_PART_WIDTH ||
+			  (part->end == HTABLE_PART_TERMINATED && !part->last && !part->cuts)))
 			return false;
 	}
-	return htable_enable_mirror_direct_delete && htable_key_has_one_image(mrel);
+	return htable_enable_mirror_direct_delete && htable_key_equality_is_binary(mrel);
 }
 
-/* ---- what makes rows differ unseen ---- */
+/* ---- detecting divergence that replication does not report ---- */
 
 static void
 append_options(StringInfo out, List *options)
@@ -395,7 +409,8 @@ append_declaration(StringInfo out, const HtableMirrorRel *mrel)
 	ListCell   *lc;
 
 	append_options(out, GetForeignTable(mapping->relid)->options);
-	appendStringInfo(out, " %s %d %u", mapping->table_name, (int) mapping->options->encoding, mrel->local->rd_rel->relowner);
+	appendStringInfo(out, " %s %d %u", mapping->table_name, (int) mapping->options->encoding,
+					 mrel->local->rd_rel->relowner);
 	for (int i = 0; i < mapping->nfamilies; i++)
 		appendBinaryStringInfo(out, (const char *) mapping->families[i].data, (int) mapping->families[i].len);
 	foreach(lc, mrel->attnos)
@@ -409,7 +424,7 @@ append_declaration(StringInfo out, const HtableMirrorRel *mrel)
 }
 
 uint64
-htable_mirror_rel_declaration(const HtableMirrorRel *mrel)
+htable_mirror_declaration_hash(const HtableMirrorRel *mrel)
 {
 	StringInfoData out;
 
@@ -418,20 +433,21 @@ htable_mirror_rel_declaration(const HtableMirrorRel *mrel)
 	return htable_keyed_hash((rc_bytes) {(const uint8_t *) out.data, out.len});
 }
 
-/* The way in which it is computed must stay, or every mirror is compared after an upgrade. */
+/* Do not change how this hash is computed, or every mirror is compared after an upgrade. */
 uint64
-htable_mirror_rel_basis(const HtableMirrorRel *mrel, uint64 source)
+htable_mirror_basis_hash(const HtableMirrorRel *mrel, uint64 source)
 {
-	List	   *parts = htable_mirror_rel_parts(mrel);
+	List	   *parts = htable_mirror_rel_partitions(mrel);
 	StringInfoData out;
 	struct stat file;
 	ListCell   *lc;
 
-	/* a promoted standby or a restored backup may lack keys that HBase is done with */
+	/* The timeline and inode reveal a promoted standby or a restored backup, which may lack acknowledged keys. */
 	initStringInfo(&out);
-	appendStringInfo(&out, "%u " UINT64_FORMAT, GetWALInsertionTimeLine(), stat("PG_VERSION", &file) == 0 ? (uint64) file.st_ino : 0);
+	appendStringInfo(&out, "%u " UINT64_FORMAT, GetWALInsertionTimeLine(),
+					 stat("PG_VERSION", &file) == 0 ? (uint64) file.st_ino : 0);
 	append_declaration(&out, mrel);
-	/* TRUNCATE gives a table another file */
+	/* TRUNCATE gives a table a new relfilenode. */
 	foreach(lc, parts)
 	{
 		Relation	part = relation_open(lfirst_oid(lc), NoLock);

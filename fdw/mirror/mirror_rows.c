@@ -2,115 +2,125 @@
  * mirror_rows.c
  *		Brings the rows of changed keys up to date.
  *
- * A key whose region does not answer is handed back, and all others are applied.  A row that HBase
+ * Keys whose region does not answer are returned, and all others are applied.  A row that HBase
  * lacks is deleted only if HBase has no other row key that decodes to the same value.
  */
 #include "mirror_rows.h"
 
 static rc_bytes *
-boxed(rc_bytes key)
+palloc_key(rc_bytes key)
 {
 	return memcpy(palloc(sizeof(rc_bytes)), &key, sizeof(rc_bytes));
 }
 
 /* ---- deletes ---- */
 
-/* This is a local row that is to be deleted, with the other row keys that may stand for it. */
-typedef struct Doubt
+/* A local row that is to be deleted, unless HBase has it under another row key that decodes to the same value. */
+typedef struct PendingDelete
 {
-	HtableMirrorRow *gone;
-	HeapTuple	stored;
-	List	   *keys;			/* These are rc_bytes. */
-} Doubt;
+	HtableMirrorRow *gone;		/* the row that HBase lacks */
+	HeapTuple	stored;			/* its key columns as the local table stores them */
+	List	   *keys;			/* the other possible row keys (rc_bytes) */
+} PendingDelete;
 
-/* The keys are made of the local row, since that of HBase may be equal to it in other bytes, as 1.00 to 1.0. */
+/*
+ * Returns a PendingDelete for each deleted row that may have other row keys.  These are derived from the local
+ * row, whose key may equal HBase's without being binary equal, as with 1.00 and 1.0.
+ */
 static List *
-find_doubts(const HtableMirrorRel *mrel, const List *gone)
+find_pending_deletes(const HtableMirrorRel *mrel, const List *gone)
 {
-	HtableQueryResult stored = htable_mirror_query(htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
-												   psprintf("h JOIN %s ON %s", htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel)),
-												   gone, mrel->keys);
+	HtableQueryResult stored =
+		htable_mirror_query(htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
+							psprintf("h JOIN %s ON %s", htable_mirror_rel_target(mrel),
+									 htable_mirror_rel_same_key(mrel)),
+							gone, mrel->keys);
 	rc_bytes   *encoded = htable_mirror_encode_keys(mrel, stored.tuples, stored.n);
 	List	  **spellings = htable_spellings_find(mrel, stored.tuples, stored.n);
-	List	   *doubts = NIL;
+	List	   *deletes = NIL;
 
 	for (int i = 0; i < stored.n; i++)
 	{
-		Doubt	   *doubt = palloc(sizeof(Doubt));
+		PendingDelete *pending = palloc(sizeof(PendingDelete));
 		ListCell   *lc;
 
-		*doubt = (Doubt) {htable_result_row(&stored, i, gone), stored.tuples[i], lappend(spellings[i], &encoded[i])};
-		foreach(lc, doubt->keys)
-			if (((rc_bytes *) lfirst(lc))->len == 0 || rc_bytes_equal(*(rc_bytes *) lfirst(lc), doubt->gone->key))
-				doubt->keys = foreach_delete_current(doubt->keys, lc);
-		if (doubt->keys != NIL)
-			doubts = lappend(doubts, doubt);
+		*pending = (PendingDelete) {
+			htable_result_row(&stored, i, gone), stored.tuples[i], lappend(spellings[i], &encoded[i])
+		};
+		foreach(lc, pending->keys)
+			if (((rc_bytes *) lfirst(lc))->len == 0 || rc_bytes_equal(*(rc_bytes *) lfirst(lc), pending->gone->key))
+				pending->keys = foreach_delete_current(pending->keys, lc);
+		if (pending->keys != NIL)
+			deletes = lappend(deletes, pending);
 	}
-	return doubts;
+	return deletes;
 }
 
 static HtableRowBatch
-read_doubts(const HtableMirrorRel *mrel, const List *doubts)
+read_other_keys(const HtableMirrorRel *mrel, const List *deletes)
 {
 	rc_bytes   *keys;
 	int			n = 0;
 	ListCell   *lc;
 	ListCell   *key;
 
-	foreach(lc, doubts)
-		n += list_length(((Doubt *) lfirst(lc))->keys);
+	foreach(lc, deletes)
+		n += list_length(((PendingDelete *) lfirst(lc))->keys);
 	keys = palloc(sizeof(rc_bytes) * n);
 	n = 0;
-	foreach(lc, doubts)
-		foreach(key, ((Doubt *) lfirst(lc))->keys)
+	foreach(lc, deletes)
+		foreach(key, ((PendingDelete *) lfirst(lc))->keys)
 			keys[n++] = *(rc_bytes *) lfirst(key);
 	return htable_mirror_get(mrel, keys, htable_mirror_sort_keys(keys, n), HTABLE_READ_ROWS);
 }
 
-/* Calls the delete off if another key has the row, or may have it.  Returns false in the latter case. */
+/* Cancels the delete if the row exists under another key, or if that is unknown.  Returns false if it is unknown. */
 static bool
-settle_doubt(const HtableMirrorRel *mrel, const Doubt *doubt, const HtableRowBatch *batch)
+resolve_pending_delete(const HtableMirrorRel *mrel, const PendingDelete *pending, const HtableRowBatch *batch)
 {
 	bool		exists = false;
 	bool		is_known = true;
 	ListCell   *lc;
 
-	foreach(lc, doubt->keys)
+	foreach(lc, pending->keys)
 	{
 		rc_bytes	key = *(rc_bytes *) lfirst(lc);
 
 		if (htable_batch_find(batch, key) != NULL)
 			exists = true;
 		else if (htable_batch_covers(batch, key))
-			htable_spellings_forget(mrel, doubt->stored, key);
+			htable_spellings_forget(mrel, pending->stored, key);
 		else
 			is_known = false;
 	}
 	if (exists || !is_known)
-		doubt->gone->tuple = NULL;
+		pending->gone->tuple = NULL;
 	return exists || is_known;
 }
 
-/* Returns the rows with those that other keys have in their place, and adds to *unsettled the rows for which that is not known. */
+/*
+ * Returns `rows` plus the rows that HBase has under other spellings of the deleted keys.  Adds to *unsettled
+ * the deleted rows whose other keys could not be read.
+ */
 static List *
-check_other_keys(const HtableMirrorRel *mrel, List *rows, List **unsettled)
+check_other_keys(const HtableMirrorRel *mrel, List *rows, List **unresolved)
 {
 	List	   *gone = NIL;
-	List	   *doubts;
+	List	   *deletes;
 	HtableRowBatch others;
 	ListCell   *lc;
 
 	foreach(lc, rows)
 		if (!((HtableMirrorRow *) lfirst(lc))->exists && ((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
 			gone = lappend(gone, lfirst(lc));
-	doubts = gone != NIL ? find_doubts(mrel, gone) : NIL;
+	deletes = gone != NIL ? find_pending_deletes(mrel, gone) : NIL;
 	htable_spellings_update(mrel, rows);
-	if (doubts == NIL)
+	if (deletes == NIL)
 		return rows;
-	others = read_doubts(mrel, doubts);
-	foreach(lc, doubts)
-		if (!settle_doubt(mrel, lfirst(lc), &others))
-			*unsettled = lappend(*unsettled, ((Doubt *) lfirst(lc))->gone);
+	others = read_other_keys(mrel, deletes);
+	foreach(lc, deletes)
+		if (!resolve_pending_delete(mrel, lfirst(lc), &others))
+			*unresolved = lappend(*unresolved, ((PendingDelete *) lfirst(lc))->gone);
 	htable_spellings_update(mrel, others.rows);
 	/* The later read of a key replaces the earlier one. */
 	foreach(lc, rows)
@@ -122,13 +132,13 @@ check_other_keys(const HtableMirrorRel *mrel, List *rows, List **unsettled)
 List *
 htable_mirror_apply(HtableMirrorRel *mrel, List *rows)
 {
-	List	   *unsettled = NIL;
+	List	   *unresolved = NIL;
 	ListCell   *lc;
 
 	if (rows == NIL)
 		return NIL;
 	if (!htable_spellings_are_impossible(mrel))
-		rows = check_other_keys(mrel, list_copy(rows), &unsettled);
+		rows = check_other_keys(mrel, list_copy(rows), &unresolved);
 	mrel->written += list_length(rows);
 	if (mrel->commit_error == NULL)
 		mrel->changed += htable_mirror_write(mrel, rows);
@@ -136,22 +146,22 @@ htable_mirror_apply(HtableMirrorRel *mrel, List *rows)
 		foreach(lc, rows)
 			if (((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
 				((HtableMirrorRow *) lfirst(lc))->error = mrel->commit_error;
-	htable_failures_update(mrel, list_difference_ptr(rows, unsettled));
-	return unsettled;
+	htable_failures_update(mrel, list_difference_ptr(rows, unresolved));
+	return unresolved;
 }
 
 /* ---- keys ---- */
 
 HtableRegions
-htable_mirror_regions(const HtableMirrorRel *mrel, int patience)
+htable_mirror_regions(const HtableMirrorRel *mrel, int timeout_ms)
 {
 	return htable_regions_list(htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId())),
-							   mrel->mapping->table_name, patience);
+							   mrel->mapping->table_name, timeout_ms);
 }
 
-/* Applies the first keys, as far as the batch tells of them, and returns their number. */
+/* Applies the leading keys that the batch covers, and returns their number. */
 static int
-apply_batch(HtableMirrorRel *mrel, const rc_bytes *keys, int n, const HtableRowBatch *batch, List **unsettled)
+apply_batch(HtableMirrorRel *mrel, const rc_bytes *keys, int n, const HtableRowBatch *batch, List **unresolved)
 {
 	List	   *rows = NIL;
 	List	   *gone = NIL;
@@ -174,11 +184,11 @@ apply_batch(HtableMirrorRel *mrel, const rc_bytes *keys, int n, const HtableRowB
 	}
 	if (gone != NIL)
 		htable_mirror_decode_keys(mrel, gone);
-	*unsettled = htable_mirror_apply(mrel, rows);
+	*unresolved = htable_mirror_apply(mrel, rows);
 	return i;
 }
 
-/* HBase refuses to read this one row, as when it is too large. */
+/* Sets aside a row that HBase refuses to read, for example because it is too large. */
 static void
 set_aside_unreadable(HtableMirrorRel *mrel, rc_bytes key, const rc_error *failure)
 {
@@ -201,9 +211,9 @@ set_aside_unreadable(HtableMirrorRel *mrel, rc_bytes key, const rc_error *failur
 
 /* Moves the keys of regions that do not answer to *unread, and returns how many are left. */
 static int
-drop_silent_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
+drop_unreachable_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
 {
-	HtableRegions regions = htable_mirror_regions(mrel, mrel->patience);
+	HtableRegions regions = htable_mirror_regions(mrel, mrel->timeout_ms);
 	int			left = 0;
 
 	for (int i = 0; i < n; i++)
@@ -213,7 +223,7 @@ drop_silent_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unre
 		if (region != NULL && region->has_load)
 			keys[left++] = keys[i];
 		else
-			*unread = lappend(*unread, boxed(keys[i]));
+			*unread = lappend(*unread, palloc_key(keys[i]));
 	}
 	return left;
 }
@@ -221,31 +231,32 @@ drop_silent_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unre
 List *
 htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 {
-	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirror batch", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirror batch",
+												  ALLOCSET_DEFAULT_SIZES);
 	List	   *unread = NIL;
 	int			timeouts = 0;
 
-	/* `most` keys are read at a time; it shrinks to find a row that HBase refuses. */
-	for (int most = n; n > 0 && timeouts < 2; MemoryContextReset(scratch))
+	/* `batch_size` keys are read at a time; it is halved after a failure, to isolate a row that HBase refuses. */
+	for (int batch_size = n; n > 0 && timeouts < 2; MemoryContextReset(scratch))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scratch);
-		int			asked = Min(most, n);
+		int			asked = Min(batch_size, n);
 		HtableRowBatch batch = htable_mirror_get(mrel, keys, asked, HTABLE_READ_ROWS);
 		bool		timed_out = batch.failure != NULL && batch.failure->status == RC_OPERATION_TIMEOUT;
-		List	   *unsettled;
-		int			done = apply_batch(mrel, keys, asked, &batch, &unsettled);
+		List	   *unresolved;
+		int			done = apply_batch(mrel, keys, asked, &batch, &unresolved);
 		ListCell   *lc;
 
 		if (batch.failure != NULL && !timed_out && asked - done == 1)
 			set_aside_unreadable(mrel, keys[done++], batch.failure);
-		most = batch.failure != NULL && !timed_out ? Max((asked - done) / 2, 1) : Min(most * 2, n);
+		batch_size = batch.failure != NULL && !timed_out ? Max((asked - done) / 2, 1) : Min(batch_size * 2, n);
 		keys += done;
 		n -= done;
 		MemoryContextSwitchTo(caller);
-		foreach(lc, unsettled)
-			unread = lappend(unread, boxed(((HtableMirrorRow *) lfirst(lc))->key));
+		foreach(lc, unresolved)
+			unread = lappend(unread, palloc_key(((HtableMirrorRow *) lfirst(lc))->key));
 		if (timed_out && timeouts++ == 0)
-			n = drop_silent_keys(mrel, keys, n, &unread);
+			n = drop_unreachable_keys(mrel, keys, n, &unread);
 	}
 	for (int i = 0; i < n; i++)
 		unread = lappend(unread, &keys[i]);
@@ -253,7 +264,7 @@ htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 	return unread;
 }
 
-/* A key that a changed key_prefix has put outside the foreign table concerns the mirror no longer. */
+/* The failure of a key outside the foreign table's current key_prefix is deleted without a retry. */
 bool
 htable_failures_retry(HtableMirrorRel *mrel, const List *failures)
 {

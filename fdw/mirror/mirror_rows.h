@@ -2,8 +2,8 @@
  * mirror_rows.h
  *		Brings the rows of HBase into a mirror's table.
  *
- * All of this runs as the table's owner, security-restricted, and with the mirror's lock.  Keys become rows by
- * mirror_read.c, and mirror_write.c writes them.  Read mirror_rows.c first, which joins the two.
+ * All of this runs as the table's owner, security-restricted, and with HTABLE_LOCK_MIRROR.  mirror_read.c
+ * reads the rows of given keys, and mirror_write.c writes them.  Read mirror_rows.c first, which joins the two.
  */
 #ifndef HTABLE_MIRROR_ROWS_H
 #define HTABLE_MIRROR_ROWS_H
@@ -13,107 +13,119 @@
 #include "access/table.h"
 #include "executor/spi.h"
 
-/* ---- mirror_relation.c: how a local table fits a foreign one ---- */
+/* ---- mirror_relation.c: matching a local table to a foreign table ---- */
 
+/* An open mirror: both relations, the mirrored columns, and counters. */
 typedef struct HtableMirrorRel
 {
 	HtableMirror *mirror;
 	Relation	foreign;
 	Relation	local;
 	HtableMapping *mapping;
-	TupleDesc	columns;		/* Both tables have these; those of the key come first. */
-	TupleDesc	keys;
-	List	   *attnos;			/* These are their numbers in the foreign table. */
+	TupleDesc	columns;		/* the columns that both tables have, key columns first */
+	TupleDesc	keys;			/* only the key columns */
+	List	   *attnos;			/* attribute numbers of `columns` in the foreign table */
 
-	/* A worker sets these; in a session they are zero. */
-	int			patience;		/* A region that is silent for so many ms is given up. */
-	const ErrorData *commit_error;	/* Writing these rows has made COMMIT fail, so they are set aside. */
-	bool		is_isolated;	/* The transaction has one row, so that error is its own. */
+	/* The next three fields are set only in an apply worker, and are zero in a session. */
+	int			timeout_ms;		/* ms to wait for a region that does not answer */
+	/* If not NULL, the previous attempt failed at COMMIT with this error, so rows are set aside instead of written. */
+	const ErrorData *commit_error;
+	bool		is_isolated;	/* the transaction has only one row, which therefore caused commit_error */
 
-	bool		is_retrying;	/* The rows have failed before. */
+	bool		is_retrying;	/* the rows being applied have failed before */
 
-	/* These count what was done since it was opened. */
-	int64		changed;
-	int64		written;		/* These rows were given to statements, whose triggers may have run. */
-	int64		failed;
-	int64		conflicts;		/* These of the failed rows have failed because of other rows. */
-	bool		has_conflicts;	/* A row was newly set aside that will be retried by itself. */
+	/* Counters since htable_mirror_rel_open. */
+	int64		changed;		/* local rows inserted, updated or deleted */
+	int64		written;		/* rows passed to SQL statements, whose triggers may have run */
+	int64		failed;			/* rows set aside */
+	int64		conflicts;		/* rows set aside because they conflict with other rows */
+	bool		has_conflicts;	/* a row was newly set aside that will be retried automatically */
 
-	/* These are the caller's. */
-	Oid			user;
-	int			security;
-	int			settings;
+	/* The caller's role, security context and GUC nest level, which htable_mirror_rel_close restores. */
+	Oid			saved_user;
+	int			saved_sec_context;
+	int			saved_guc_level;
 } HtableMirrorRel;
 
+/* The state of one row key in HBase, to be applied to the local table. */
 typedef struct HtableMirrorRow
 {
-	rc_bytes	key;			/* This is the row key as HBase has it. */
-	bool		exists;
-	HeapTuple	tuple;			/* It has mrel->columns, or mrel->keys if the row is gone.  NULL leaves the table alone. */
-	bool		is_spelling;	/* Encoding its key columns does not give `key` again. */
-	const ErrorData *error;		/* The row is to be set aside. */
+	rc_bytes	key;			/* the row key as stored in HBase */
+	bool		exists;			/* HBase has the row */
+	HeapTuple	tuple;			/* mrel->columns, or mrel->keys if deleted; NULL leaves the local row unchanged */
+	bool		is_spelling;	/* `key` is not canonical: encoding the key columns gives other bytes */
+	const ErrorData *error;		/* if not NULL, the row is to be set aside with this error */
 } HtableMirrorRow;
 
-/* Says why a foreign table cannot be mirrored; NULL means that it can. */
+/* Returns the reason why a foreign table cannot be mirrored, or NULL if it can. */
 extern const char *htable_mirror_rel_why_not(const HtableMapping *mapping);
 
 /* Returns the declaration of a foreign table that can be mirrored.  Errors: 42809, 42501, 0A000. */
 extern HtableMapping *htable_mirror_rel_mapping(Oid foreign);
 
-/* These create the local table with its columns, and later add its key. */
+/* Creates the local table with the foreign table's columns, but without a primary key yet. */
 extern Oid	htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name);
 extern void htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local);
 
 /*
- * From here on all runs as the local table's owner, with the mirror's search_path.  Notes the mirror's
- * table_name and followed.  Errors: 42809, 42804, 42703, 42501, and those of htable_mirror_rel_mapping.
+ * Opens both tables, and switches to the local table's owner and the mirror's search_path.  Sets
+ * mirror->table_name and mirror->mirrored_columns.  Errors: 42809, 42804, 42703, 42501, and those of
+ * htable_mirror_rel_mapping.
  */
 extern HtableMirrorRel *htable_mirror_rel_open(HtableMirror *mirror);
 
-/* A session gets its role and settings back.  A worker keeps the owner's through COMMIT. */
+/* Closes both tables, and restores the caller's role and settings. */
 extern void htable_mirror_rel_close(HtableMirrorRel *mrel);
+
+/* Closes both tables, but keeps the owner's role and settings, as a worker does through COMMIT. */
 extern void htable_mirror_rel_close_as_owner(HtableMirrorRel *mrel);
 
 /* Returns the oids of the local table and its partitions. */
-extern List *htable_mirror_rel_parts(const HtableMirrorRel *mrel);
+extern List *htable_mirror_rel_partitions(const HtableMirrorRel *mrel);
 
 /* Returns "ONLY schema.table AS l". */
 extern char *htable_mirror_rel_target(const HtableMirrorRel *mrel);
 
-/* This is a column of the local table's primary key. */
+/* A column of the local table's primary key. */
 typedef struct HtableKeyColumn
 {
-	const char *name;			/* It is quoted. */
-	int			place;			/* This is its index in mrel->keys. */
+	const char *name;			/* quoted column name */
+	int			key_index;		/* index in mrel->keys */
 	Oid			type;
-	Oid			equals;
-	Oid			greater;
+	Oid			equals;			/* the "=" operator of the index's operator family */
+	Oid			greater;		/* the ">" operator of that family */
 } HtableKeyColumn;
 
-/* Returns them in the order of the index.  Errors: 42P16 where the row key is not the primary key. */
+/* Returns the primary key columns in index order.  Raises 42P16 if the primary key is not the row key. */
 extern HtableKeyColumn *htable_mirror_rel_key(const HtableMirrorRel *mrel);
 
-/* Returns "l.key = h.key AND …".  Errors: 42P16. */
+/* Returns the join condition "l.key = h.key AND …" between local rows and HBase rows.  Errors: 42P16. */
 extern char *htable_mirror_rel_same_key(const HtableMirrorRel *mrel);
 
-/* Tells whether equal values of the key have equal bytes in PostgreSQL. */
-extern bool htable_key_has_one_image(const HtableMirrorRel *mrel);
+/* Returns true if equal values of the key columns are always binary equal in PostgreSQL (unlike 1.0 and 1.00). */
+extern bool htable_key_equality_is_binary(const HtableMirrorRel *mrel);
 
 /* Tells whether no two row keys decode to equal values. */
 extern bool htable_spellings_are_impossible(const HtableMirrorRel *mrel);
 
-/* Returns a number that changes with the way in which rows are decoded. */
-extern uint64 htable_mirror_rel_declaration(const HtableMirrorRel *mrel);
+/* Returns a hash of the options, columns and owner that determine how the mirror's rows are decoded. */
+extern uint64 htable_mirror_declaration_hash(const HtableMirrorRel *mrel);
 
-/* Returns a number that changes whenever rows may come to differ although the WAL does not tell. */
-extern uint64 htable_mirror_rel_basis(const HtableMirrorRel *mrel, uint64 source);
+/* Returns a hash that changes whenever local rows may have diverged from HBase without a replicated change. */
+extern uint64 htable_mirror_basis_hash(const HtableMirrorRel *mrel, uint64 source);
 
 /* ---- mirror_sql.c: statements over rows, and their errors ---- */
 
-/* These tell whether an error is no row's fault, may pass without a change of its row, or comes from other rows. */
+/* Returns true if no row caused the error, as with a lost connection or a full disk. */
 extern bool htable_error_is_transient(const ErrorData *error);
-extern bool htable_error_may_pass(const ErrorData *error);
+
+/* Returns true if a retry may succeed although the row has not changed. */
+extern bool htable_error_is_retriable(const ErrorData *error);
+
+/* Returns true if other rows caused the error: a unique, exclusion or foreign key violation. */
 extern bool htable_error_is_conflict(const ErrorData *error);
+
+/* Returns true for a unique or exclusion violation. */
 extern bool htable_error_is_duplicate(const ErrorData *error);
 
 /*
@@ -122,22 +134,26 @@ extern bool htable_error_is_duplicate(const ErrorData *error);
  */
 extern ErrorData *htable_mirror_try(bool (*work) (void *arg), void *arg);
 
-/* These return "prefix a, prefix b" and the test that "l" and "h" differ, for some indexes of mrel->columns. */
+/* Returns the list "<prefix>a, <prefix>b" of column names.  `columns` has indexes into mrel->columns. */
 extern char *htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const Bitmapset *columns);
+
+/* Returns an SQL condition that is true if the rows "l" and "h" differ in one of the columns. */
 extern char *htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns);
 
-/* Runs a statement to which the rows' tuples are the table "h"; returns the number of rows that it has changed. */
+/* Runs a statement that reads the tuples of `rows` as the table "h".  Returns the number of rows changed. */
 extern int64 htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc);
 
 typedef struct HtableQueryResult
 {
 	int			n;
 	TupleDesc	desc;
-	HeapTuple  *tuples;			/* They have no TOAST pointers. */
+	HeapTuple  *tuples;			/* detoasted copies of the result rows */
 } HtableQueryResult;
 
-/* Runs "SELECT columns FROM from" likewise.  htable_result_row tells of which row of "h" a tuple is made. */
+/* Runs "SELECT `columns` FROM `from`", with the tuples of `rows` as the table "h". */
 extern HtableQueryResult htable_mirror_query(const char *columns, const char *from, const List *rows, TupleDesc desc);
+
+/* Returns the element of `rows` from which htable_mirror_query made result tuple `i`. */
 extern HtableMirrorRow *htable_result_row(const HtableQueryResult *result, int i, const List *rows);
 
 /* Copies the result of SPI into the context, and finishes SPI. */
@@ -145,138 +161,160 @@ extern HtableQueryResult htable_mirror_take_result(MemoryContext context);
 
 /* ---- mirror_read.c: rows of HBase, decoded ---- */
 
+/* Reads rows of a mirror's HBase table, and decodes them one at a time. */
 typedef struct HtableReader
 {
 	const HtableMirrorRel *mrel;
 	HtableDecoder *decoder;
 	HtableUnplanned *table;		/* The open read; NULL if the reader only converts keys. */
-	rc_error	failure;		/* A worker's read has ended with this; the status is RC_OK otherwise. */
-	List	   *attnos;			/* These first ones of mrel->attnos are decoded. */
+	rc_error	failure;		/* error that ended a worker's read; status RC_OK if there was none */
+	List	   *attnos;			/* the columns that are decoded: a prefix of mrel->attnos */
 	TupleTableSlot *slot;
-	Datum	   *values;			/* These are of the current row, as mrel->columns. */
+	Datum	   *values;			/* values of the current row, in the order of mrel->columns */
 	bool	   *nulls;
 } HtableReader;
 
+/* How much of each row a read decodes. */
 typedef enum HtableReadDepth
 {
-	HTABLE_READ_EXISTENCE,		/* Rows get no tuple. */
-	HTABLE_READ_KEYS,			/* Their tuples have mrel->keys. */
-	HTABLE_READ_ROWS
+	HTABLE_READ_EXISTENCE,		/* nothing: rows get no tuple */
+	HTABLE_READ_KEYS,			/* only the key columns, mrel->keys */
+	HTABLE_READ_ROWS			/* all of mrel->columns */
 } HtableReadDepth;
 
 typedef struct HtableRowBatch
 {
-	List	   *rows;			/* These are the HtableMirrorRow that exist, in key order. */
-	bool		is_complete;	/* Otherwise the batch is full, or the read has failed. */
-	const rc_error *failure;	/* Only a worker gets failures that may concern one region or row. */
+	List	   *rows;			/* an HtableMirrorRow for each row found, in key order */
+	bool		is_complete;	/* false if the read stopped early, because the batch was full or on a failure */
+	const rc_error *failure;	/* error that may be limited to one region or row; set only in a worker */
 } HtableRowBatch;
 
-/* Returns the row keys that the foreign table shows. */
+/* Returns the range of row keys that belong to the foreign table: those with its key_prefix. */
 extern HtableRangeSet *htable_mirror_rel_all_keys(const HtableMirrorRel *mrel);
 
-/* Returns the row keys of the ranges that are greater than a key, which may be empty. */
+/* Returns the part of `ranges` that is greater than `key`.  An empty key excludes nothing. */
 extern HtableRangeSet *htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key);
 
-/* A reader ends with the current memory context. */
+/* Starts reading the ranges.  The reader is released with the current memory context. */
 extern HtableReader *htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit,
 										HtableReadDepth depth, bool any_order);
 extern const rc_row *htable_reader_next(HtableReader *reader);
 
-/* Makes it the current row, in the current memory context.  False means that the foreign table leaves it out. */
+/* Decodes `row` into reader->values, in the current memory context.  Returns false if the foreign table omits it. */
 extern bool htable_reader_decode(HtableReader *reader, const rc_row *row);
 
 /* Tells whether the current row's key columns encode to other bytes than `key`.  Errors: those of encoding. */
 extern bool htable_reader_is_spelling(const HtableReader *reader, rc_bytes key);
 
-/* Reads up to so many rows (0: any number), and no more than fit into memory.  A row that does not decode has an error. */
-extern HtableRowBatch htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit, HtableReadDepth depth);
+/*
+ * Reads up to `limit` rows (0 means any number), and stops early at a memory limit.  A row that does not
+ * decode is returned with its `error` set.
+ */
+extern HtableRowBatch htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit,
+										 HtableReadDepth depth);
 extern void htable_mirror_raise(const HtableMirrorRel *mrel, const rc_error *failure) pg_attribute_noreturn();
 
-/* Gives rows that are gone the tuple of their key, unless that does not decode. */
+/* Sets each row's `tuple` to the key columns decoded from its row key.  Skips keys that do not decode. */
 extern void htable_mirror_decode_keys(const HtableMirrorRel *mrel, const List *rows);
 
 /* Returns the row key of each tuple of mrel->keys; it is empty where the columns cannot be encoded. */
 extern rc_bytes *htable_mirror_encode_keys(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
 
-/* Sorts keys, and leaves each once; returns how many are left. */
+/* Sorts the keys and removes duplicates.  Returns the number that remain. */
 extern int	htable_mirror_sort_keys(rc_bytes *keys, int n);
 
-/* Reads the rows of keys that are sorted. */
-extern HtableRowBatch htable_mirror_get(const HtableMirrorRel *mrel, const rc_bytes *keys, int n, HtableReadDepth depth);
+/* Reads the rows with the given keys, which must be sorted. */
+extern HtableRowBatch htable_mirror_get(const HtableMirrorRel *mrel, const rc_bytes *keys, int n,
+										HtableReadDepth depth);
 
-/* A key that the batch covers, and for which it has no row (NULL), does not exist. */
+/* Returns the batch's row with this key, or NULL.  NULL proves absence only if htable_batch_covers is true. */
 extern HtableMirrorRow *htable_batch_find(const HtableRowBatch *batch, rc_bytes key);
+
+/* Returns true if the read that produced the batch got as far as `key`. */
 extern bool htable_batch_covers(const HtableRowBatch *batch, rc_bytes key);
 
-/* ---- mirror_swap.c: unique values that rows have exchanged ---- */
+/* ---- mirror_swap.c: rows that swap unique values ---- */
 
-/* These are tried in this order. */
-typedef enum HtableSwapWay
+/* Methods of freeing the unique values of rows that swap them, in the order in which they are tried. */
+typedef enum HtableSwapMethod
 {
-	HTABLE_SWAP_AT_ONCE,		/* One statement sets the new values, which a deferrable constraint allows. */
-	HTABLE_SWAP_BY_NULLS,
-	HTABLE_SWAP_BY_DELETING,
-	HTABLE_SWAP_WAYS
-} HtableSwapWay;
+	HTABLE_SWAP_AT_ONCE,		/* one statement sets the new values, which a deferrable constraint allows */
+	HTABLE_SWAP_BY_NULLS,		/* the unique columns are first set to NULL */
+	HTABLE_SWAP_BY_DELETING,	/* the rows are deleted and inserted again */
+	HTABLE_SWAP_METHOD_COUNT			/* number of methods */
+} HtableSwapMethod;
 
-/* Makes these rows give up their unique values.  Returns false if this way does not fit the table. */
-extern bool htable_swap_vacate(const HtableMirrorRel *mrel, const List *rows, HtableSwapWay way);
+/* Frees the unique values that the rows now have in the local table.  Returns false if the method cannot be used. */
+extern bool htable_swap_free_values(const HtableMirrorRel *mrel, const List *rows, HtableSwapMethod method);
 
-/* Returns the rows that take a unique value from another of the returned rows, as far as the values' bytes tell. */
-extern List *htable_swap_closed_rows(const HtableMirrorRel *mrel, const List *rows);
+/*
+ * Returns the subset of `rows` in which each row takes over a unique value from another row of the subset.
+ * Values are compared by a hash of their bytes.
+ */
+extern List *htable_swap_cyclic_rows(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_write.c: rows -> the local table ---- */
 
-/* Writes the rows that have a tuple, and gives those that fail an error.  Returns how many differed. */
+/* Writes the rows that have a tuple, and sets `error` in those that fail.  Returns how many differed. */
 extern int64 htable_mirror_write(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_errors.c: the table htable_mirror_failures, of rows that are set aside ---- */
 
-/* So many rows are retried together, and so can exchange their unique values. */
-#define HTABLE_RETRY_ROWS	100000
+/* Maximum number of failed rows retried together; only rows retried together can swap unique values. */
+#define HTABLE_RETRY_BATCH_ROWS	100000
 
+/* When a failed row is retried. */
 typedef enum HtableRetry
 {
-	HTABLE_RETRY_ON_CHANGE = 'c',
-	HTABLE_RETRY_SOON = 's',	/* Its failure depends on other rows or objects. */
-	HTABLE_RETRY_ALONE = 'a'	/* It was one of the rows of a transaction whose COMMIT failed. */
+	HTABLE_RETRY_ON_CHANGE = 'c',	/* not automatically, but when it changes in HBase */
+	HTABLE_RETRY_SOON = 's',	/* automatically, since the failure depends on other rows or objects */
+	HTABLE_RETRY_ALONE = 'a'	/* in a transaction of its own, since it was in one whose COMMIT failed */
 } HtableRetry;
 
+/* A row of htable_mirror_failures: an HBase row that could not be applied and was set aside. */
 typedef struct HtableFailure
 {
-	uint64		hash;
+	uint64		hash;			/* htable_keyed_hash of `key` */
 	rc_bytes	key;
-	const char *error;			/* It begins with the SQLSTATE. */
+	const char *error;			/* error text, which begins with the SQLSTATE */
 	TimestampTz failed_at;
 	HtableRetry retry;
 } HtableFailure;
 
-/* Sets aside the rows that have an error, and forgets earlier errors of the others.  Before version 1.3 it raises the error. */
+/*
+ * Records the rows that have an error in htable_mirror_failures, and deletes the entries of the other rows.
+ * Before version 1.3 of the extension, which lacks that table, raises the error instead.
+ */
 extern void htable_failures_update(HtableMirrorRel *mrel, const List *rows);
 
 /*
- * Returns up to so many HtableFailure behind a hash.  With `automatic` they are only those that are
- * retried by themselves, and one with HTABLE_RETRY_ALONE is returned without others.
+ * Returns up to `limit` HtableFailure whose hash is greater than `after`.  With `automatic`, returns only
+ * those that are retried automatically, and returns one with HTABLE_RETRY_ALONE without any others.
  */
 extern List *htable_failures_read(Oid local, uint64 after, int limit, bool automatic);
 extern void htable_failures_clear(Oid local);
 extern void htable_failure_raise(const HtableFailure *failure) pg_attribute_noreturn();
 
-/* Returns the number of rows that are set aside, and tells a session in a WARNING that there are some. */
+/* Returns the number of the mirror's rows that are set aside. */
 extern int64 htable_failures_count(Oid local);
+
+/* Emits a WARNING with the number of rows that are set aside, if there are any. */
 extern void htable_failures_warn(Oid local);
 
-/* ---- mirror_spellings.c: row keys that are not the encoding of their value, as "007" for 7 ---- */
+/* ---- mirror_spellings.c: spellings, which are non-canonical row keys such as "007" for 7 ---- */
 
-/* Remembers the spellings among rows that exist, before they are written, and forgets those of rows that are gone. */
+/* Records the non-canonical keys of existing rows, and removes those of deleted rows.  Call it before writing. */
 extern void htable_spellings_update(const HtableMirrorRel *mrel, const List *rows);
 extern void htable_spellings_forget(const HtableMirrorRel *mrel, HeapTuple tuple, rc_bytes key);
 
-/* Returns NULL before version 1.3.  A first copy adds the reader's current row to it, which it cannot have yet. */
+/* Opens htable_mirror_spellings.  Returns NULL before version 1.3 of the extension. */
 extern Relation htable_spellings_open(void);
-extern void htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table, const HtableReader *reader, rc_bytes key);
 
-/* Returns for each tuple of mrel->keys, as the local table stores it, a list of its spellings (rc_bytes). */
+/* Records `key` as a spelling of the reader's current row.  For the first copy: does not check for a duplicate. */
+extern void htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table,
+									 const HtableReader *reader, rc_bytes key);
+
+/* Returns a List of non-canonical row keys (rc_bytes) for each tuple, which has mrel->keys as stored locally. */
 extern List **htable_spellings_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
 extern void htable_spellings_clear(Oid local);
 
@@ -284,48 +322,51 @@ extern void htable_spellings_clear(Oid local);
 
 /*
  * Brings the local table up to date with these rows, and sets aside those that fail.  Returns the
- * HtableMirrorRow that are gone, but could not be deleted since a region does not answer.
+ * HtableMirrorRow that HBase has deleted, but whose local rows had to stay because a region does not answer.
  */
 extern List *htable_mirror_apply(HtableMirrorRel *mrel, List *rows);
 
 /* As htable_regions_list, for the mirror's HBase table. */
-extern HtableRegions htable_mirror_regions(const HtableMirrorRel *mrel, int patience);
+extern HtableRegions htable_mirror_regions(const HtableMirrorRel *mrel, int timeout_ms);
 
-/* Reads the rows of sorted keys again, which it uses up, and applies them.  Returns the keys (rc_bytes) that could not be read. */
+/*
+ * Rereads and applies the rows with the given sorted keys; may overwrite the array.  Returns the keys
+ * (rc_bytes) that could not be read.
+ */
 extern List *htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n);
 
-/* Reads these HtableFailure again.  Returns false if a region was silent. */
+/* Rereads and applies the rows of a List of HtableFailure.  Returns false if a region did not answer. */
 extern bool htable_failures_retry(HtableMirrorRel *mrel, const List *failures);
 
 /* ---- mirror_copy.c ---- */
 
 /*
- * Fills a table of htable_mirror_rel_create.  If an event trigger has changed it, it stays empty, and the
- * result is -1.
+ * Fills a table made by htable_mirror_rel_create, and returns the number of rows.  Returns -1 without
+ * copying if an event trigger has altered the table.
  */
 extern int64 htable_mirror_rel_copy(const HtableMirrorRel *mrel);
 
 /* ---- mirror_compare.c ---- */
 
-/* Has the workers compare these keys, or with NULL all of them anew.  It needs only the mirror's lock. */
+/* Schedules a comparison of `ranges`, or of all rows if NULL.  Needs only HTABLE_LOCK_MIRROR, no open tables. */
 extern void htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges);
 
-/* Requests the comparison that a changed basis or the interval calls for. */
+/* Schedules a full comparison if htable_mirror_basis_hash has changed or the comparison interval has elapsed. */
 extern void htable_comparison_check_due(const HtableMirrorRel *mrel);
 
-/* Makes one step of a requested comparison.  Returns the rows that it has looked at; -1 means that a region is silent. */
+/* Runs one step of a scheduled comparison.  Returns the rows examined, or -1 if a region did not answer. */
 extern int	htable_comparison_step(HtableMirrorRel *mrel);
 
-/* Tells whether a comparison of all rows is closing a gap. */
+/* Returns true if a full comparison is running or waiting because of a replication gap, rather than the interval. */
 extern bool htable_comparison_closes_gap(Oid local);
 
-/* Compares all rows in this transaction.  With `is_first` it fails when it has set aside too many rows. */
+/* Compares all rows in the current transaction.  With `is_first`, raises an error if too many rows fail. */
 extern void htable_comparison_run(HtableMirrorRel *mrel, bool is_first);
 
-/* Notes that all rows have just been read. */
+/* Updates mrel->mirror after a full copy or comparison, and cancels the scheduled comparisons. */
 extern void htable_comparison_note_complete(const HtableMirrorRel *mrel);
 
-/* Reads all rows that are set aside again, in this transaction. */
+/* Retries all rows that are set aside, in the current transaction. */
 extern void htable_comparison_retry_all(HtableMirrorRel *mrel);
 
 #endif							/* HTABLE_MIRROR_ROWS_H */

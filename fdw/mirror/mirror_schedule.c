@@ -1,10 +1,10 @@
 /*
  * mirror_schedule.c
- *		Shared memory that says when each mirror is due, and which apply workers there are.
+ *		Shared memory that records when each mirror is due, and the pool of apply workers.
  *
  * A worker claims one mirror for a turn, so a slow mirror occupies one worker and delays no other.
  * The pool grows when a mirror is overdue and all workers are busy.  Workers with lower numbers
- * are preferred, so that those which are not needed stay idle and end.
+ * are preferred, so that surplus workers stay idle and exit.
  */
 #include "mirror_workers.h"
 
@@ -15,54 +15,56 @@
 
 #define LOCK_NAME		"htable_fdw mirror schedule"
 
-/* One database can have this many mirrors. */
-#define MOST_MIRRORS	4096
+/* Maximum number of mirrors in the database. */
+#define MAX_MIRRORS		4096
 
-/* These are the ms for which a mirror is overdue before another worker takes it, and before one is started. */
-#define HELP_AFTER		5
-#define START_AFTER		50
+/* Time for which a mirror must be overdue before a worker other than the first claims it. */
+#define HELPER_CLAIM_DELAY_MS	5
 
-/* A worker that was started has so many ms to join, and a failed start is repeated as late. */
-#define START_PAUSE		1000
+/* Time for which a mirror must be overdue before another apply worker is started. */
+#define POOL_GROW_DELAY_MS	50
 
-/* Nobody waits longer (ms) without looking at the schedule. */
-#define LONGEST_PAUSE	1000
+/* Time that a new apply worker has to join the pool before another start is attempted. */
+#define WORKER_START_RETRY_MS	1000
 
-/* All workers but the first end after so many ms without a turn. */
-#define IDLE_LIMIT		300000
+/* Maximum time that a worker sleeps before it checks the schedule again. */
+#define MAX_SLEEP_MS	1000
+
+/* Idle time after which an apply worker other than the first exits. */
+#define WORKER_IDLE_EXIT_MS	300000
 
 #define US_PER_MS		INT64CONST(1000)
 
-typedef struct Slot
+typedef struct MirrorSlot
 {
-	Oid			local;			/* InvalidOid means that the slot is free. */
-	uint64		table_hash;
-	uint64		next_hash;		/* A transaction that may yet fail has made it the mirror of this table. */
-	bool		is_claimed;		/* The slot is not reused until it is released. */
-	TimestampTz due;			/* During a turn only a poke lowers this. */
-	HtableScheduled shown;
-} Slot;
+	Oid			local;			/* the mirror's local table; InvalidOid if the slot is free */
+	uint64		table_hash;		/* hash of the name of the mirrored HBase table */
+	uint64		next_hash;		/* hash of the table name set by a transaction that may still abort */
+	bool		is_claimed;		/* a worker is running a turn; the slot is not reused until it is released */
+	TimestampTz due;			/* time of the next turn; during a turn only htable_schedule_make_due lowers it */
+	HtableScheduleStatus status;	/* the state that htable_schedule_read returns */
+} MirrorSlot;
 
-typedef struct Member
+typedef struct PoolMember
 {
-	Latch	   *latch;			/* NULL means that no worker has this number. */
+	Latch	   *latch;			/* the worker's latch; NULL if no worker has this number */
 	bool		is_busy;
-} Member;
+} PoolMember;
 
 typedef struct Schedule
 {
 	LWLock	   *lock;
 	Oid			database;
-	bool		is_complete;
-	TimestampTz start_after;	/* No worker is started before. */
-	Member		members[HTABLE_MOST_APPLY_WORKERS];
-	int			nslots;			/* No slot behind these is in use. */
-	Slot		slots[MOST_MIRRORS];
+	bool		is_complete;	/* all mirrors that existed at server start have been added */
+	TimestampTz start_after;	/* earliest time at which another apply worker may be started */
+	PoolMember	members[HTABLE_MAX_APPLY_WORKERS];
+	int			nslots;			/* slots from this index on are unused */
+	MirrorSlot	slots[MAX_MIRRORS];
 } Schedule;
 
 static Schedule *schedule = NULL;
-static int	my_number = -1;		/* The follower has none when it takes turns itself. */
-static Slot *my_slot = NULL;
+static int	my_number = -1;		/* this process's index in schedule->members; -1 if it is not an apply worker */
+static MirrorSlot *my_slot = NULL;	/* slot of the mirror that this process has claimed, or NULL */
 
 void
 htable_mirror_request_memory(void)
@@ -100,12 +102,13 @@ hash_of_name(const char *table_name)
 }
 
 static bool
-is_of_table(const Slot *slot, uint64 hash)
+is_of_table(const MirrorSlot *slot, uint64 hash)
 {
 	return OidIsValid(slot->local) && (slot->table_hash == hash || slot->next_hash == hash);
 }
 
-static Slot *
+/* Returns the mirror's slot, or a free slot if `local` is InvalidOid.  Returns NULL if there is none. */
+static MirrorSlot *
 find_slot(Oid local)
 {
 	for (int i = 0; i < schedule->nslots; i++)
@@ -114,15 +117,15 @@ find_slot(Oid local)
 	return NULL;
 }
 
-/* Wakes the first worker that is idle, other than this one.  Without workers the follower takes the turns. */
+/* Wakes the first idle apply worker other than this process, or the follower if there are no apply workers. */
 static void
 wake_worker(void)
 {
 	bool		any = false;
 
-	for (int i = 0; i < HTABLE_MOST_APPLY_WORKERS; i++)
+	for (int i = 0; i < HTABLE_MAX_APPLY_WORKERS; i++)
 	{
-		const Member *member = &schedule->members[i];
+		const PoolMember *member = &schedule->members[i];
 
 		any |= member->latch != NULL;
 		if (member->latch != NULL && !member->is_busy && i != my_number)
@@ -139,16 +142,16 @@ bool
 htable_schedule_add(Oid local, const char *table_name, bool is_new)
 {
 	uint64		hash = hash_of_name(table_name);
-	Slot	   *slot;
+	MirrorSlot *slot;
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	schedule->database = MyDatabaseId;
 	slot = find_slot(local);
-	if (slot == NULL && (slot = find_slot(InvalidOid)) == NULL && schedule->nslots < MOST_MIRRORS)
+	if (slot == NULL && (slot = find_slot(InvalidOid)) == NULL && schedule->nslots < MAX_MIRRORS)
 		slot = &schedule->slots[schedule->nslots++];
 	if (slot != NULL && slot->local != local)
 	{
-		*slot = (Slot) {.local = local,.table_hash = hash,.next_hash = hash,.due = GetCurrentTimestamp()};
+		*slot = (MirrorSlot) {.local = local,.table_hash = hash,.next_hash = hash,.due = GetCurrentTimestamp()};
 		wake_worker();
 	}
 	if (slot != NULL && is_new)
@@ -190,11 +193,11 @@ htable_schedule_has_table(const char *table_name)
 	for (int i = 0; i < schedule->nslots && !found && schedule->database == MyDatabaseId; i++)
 		found = is_of_table(&schedule->slots[i], hash);
 	LWLockRelease(schedule->lock);
-	return found || (!is_complete && htable_record_exists() && htable_mirror_is_served());
+	return found || (!is_complete && htable_peer_file_exists() && htable_is_mirror_database());
 }
 
 void
-htable_schedule_poke(rc_bytes table_name)
+htable_schedule_make_due(rc_bytes table_name)
 {
 	uint64		hash = hash_of(table_name);
 	TimestampTz now = GetCurrentTimestamp();
@@ -203,7 +206,7 @@ htable_schedule_poke(rc_bytes table_name)
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < schedule->nslots; i++)
 	{
-		Slot	   *slot = &schedule->slots[i];
+		MirrorSlot *slot = &schedule->slots[i];
 
 		if (!is_of_table(slot, hash) || slot->due <= now)
 			continue;
@@ -215,20 +218,20 @@ htable_schedule_poke(rc_bytes table_name)
 	LWLockRelease(schedule->lock);
 }
 
-HtableScheduled
+HtableScheduleStatus
 htable_schedule_read(Oid local)
 {
-	HtableScheduled shown = {.is_blocked = false};
-	const Slot *slot;
+	HtableScheduleStatus status = {.is_blocked = false};
+	const MirrorSlot *slot;
 
 	if (schedule == NULL)
-		return shown;
+		return status;
 	LWLockAcquire(schedule->lock, LW_SHARED);
 	slot = schedule->database == MyDatabaseId ? find_slot(local) : NULL;
 	if (slot != NULL)
-		shown = slot->shown;
+		status = slot->status;
 	LWLockRelease(schedule->lock);
-	return shown;
+	return status;
 }
 
 void
@@ -239,19 +242,19 @@ htable_schedule_set_unshipped(const char *table_name, HtableUnshipped unshipped)
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < schedule->nslots; i++)
 		if (schedule->slots[i].table_hash == hash)
-			schedule->slots[i].shown.unshipped = unshipped;
+			schedule->slots[i].status.unshipped = unshipped;
 	LWLockRelease(schedule->lock);
 }
 
-/* Returns the unclaimed mirror that is due first; NULL means that there is none. */
-static Slot *
+/* Returns the slot of the unclaimed mirror that is due first, or NULL if there is none. */
+static MirrorSlot *
 first_due(void)
 {
-	Slot	   *first = NULL;
+	MirrorSlot *first = NULL;
 
 	for (int i = 0; i < schedule->nslots; i++)
 	{
-		Slot	   *slot = &schedule->slots[i];
+		MirrorSlot *slot = &schedule->slots[i];
 
 		if (OidIsValid(slot->local) && !slot->is_claimed && (first == NULL || slot->due < first->due))
 			first = slot;
@@ -262,12 +265,12 @@ first_due(void)
 static long
 ms_until(TimestampTz moment, TimestampTz now)
 {
-	return (long) Min(LONGEST_PAUSE, Max(1, (moment - now + US_PER_MS - 1) / US_PER_MS));
+	return (long) Min(MAX_SLEEP_MS, Max(1, (moment - now + US_PER_MS - 1) / US_PER_MS));
 }
 
 /* ---- the pool ---- */
 
-/* Counts the workers below a number, and those of them that are idle. */
+/* Returns the number of apply workers with numbers below `below`, and sets *idle to how many of them are idle. */
 static int
 count_members(int below, int *idle)
 {
@@ -289,7 +292,7 @@ htable_schedule_has_workers(void)
 	int			n;
 
 	LWLockAcquire(schedule->lock, LW_SHARED);
-	n = count_members(HTABLE_MOST_APPLY_WORKERS, &idle);
+	n = count_members(HTABLE_MAX_APPLY_WORKERS, &idle);
 	LWLockRelease(schedule->lock);
 	return n > 0;
 }
@@ -298,42 +301,43 @@ long
 htable_schedule_supervise(void)
 {
 	TimestampTz now = GetCurrentTimestamp();
-	long		pause = LONGEST_PAUSE;
+	long		pause = MAX_SLEEP_MS;
 	bool		starts = false;
-	const Slot *first;
+	const MirrorSlot *first;
 	int			idle;
 	int			n;
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	first = first_due();
-	n = count_members(HTABLE_MOST_APPLY_WORKERS, &idle);
+	n = count_members(HTABLE_MAX_APPLY_WORKERS, &idle);
 	if (first != NULL && n < htable_mirror_workers)
 	{
-		TimestampTz start_at = Max(n > 0 ? first->due + START_AFTER * US_PER_MS : now, schedule->start_after);
+		TimestampTz start_at = Max(n > 0 ? first->due + POOL_GROW_DELAY_MS * US_PER_MS : now, schedule->start_after);
 
 		starts = idle == 0 && start_at <= now;
-		pause = Max(ms_until(start_at, now), START_AFTER / 2);
+		pause = Max(ms_until(start_at, now), POOL_GROW_DELAY_MS / 2);
 	}
 	if (starts)
-		schedule->start_after = now + START_PAUSE * US_PER_MS;
+		schedule->start_after = now + WORKER_START_RETRY_MS * US_PER_MS;
 	LWLockRelease(schedule->lock);
 	if (starts)
 		htable_trouble_set(HTABLE_TROUBLE_POOL, htable_worker_start_apply() ? NULL :
-						   "mirrors may hold each other up, since \"max_worker_processes\" leaves no room for an apply worker");
+						   "mirrors may hold each other up, "
+						   "since \"max_worker_processes\" leaves no room for an apply worker");
 	else if (idle > 0)
 		htable_trouble_set(HTABLE_TROUBLE_POOL, NULL);
 	return pause;
 }
 
-/* A mirror whose turn has ended its worker is not due at once, since it may do so again. */
+/* Exit callback that leaves the pool.  Delays a claimed mirror, since its next turn may end a worker again. */
 static void
-leave(int code, Datum arg)
+leave_pool(int code, Datum arg)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	if (my_slot != NULL)
 	{
 		my_slot->is_claimed = false;
-		my_slot->due = GetCurrentTimestamp() + START_PAUSE * US_PER_MS;
+		my_slot->due = GetCurrentTimestamp() + WORKER_START_RETRY_MS * US_PER_MS;
 	}
 	if (my_number >= 0)
 		schedule->members[my_number].latch = NULL;
@@ -341,26 +345,26 @@ leave(int code, Datum arg)
 }
 
 static void
-leave_at_exit(void)
+leave_pool_at_exit(void)
 {
 	static bool is_registered = false;
 
 	if (!is_registered)
-		on_shmem_exit(leave, 0);
+		on_shmem_exit(leave_pool, 0);
 	is_registered = true;
 }
 
 bool
 htable_schedule_join(void)
 {
-	leave_at_exit();
+	leave_pool_at_exit();
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < htable_mirror_workers && my_number < 0; i++)
 		if (schedule->members[i].latch == NULL)
 			my_number = i;
 	if (my_number >= 0)
 	{
-		schedule->members[my_number] = (Member) {MyLatch, false};
+		schedule->members[my_number] = (PoolMember) {MyLatch, false};
 		schedule->start_after = 0;
 	}
 	LWLockRelease(schedule->lock);
@@ -368,7 +372,7 @@ htable_schedule_join(void)
 }
 
 bool
-htable_schedule_dismisses(TimestampTz idle_since)
+htable_schedule_should_exit(TimestampTz idle_since)
 {
 	bool		has_mirrors = false;
 
@@ -377,7 +381,7 @@ htable_schedule_dismisses(TimestampTz idle_since)
 		has_mirrors = OidIsValid(schedule->slots[i].local);
 	LWLockRelease(schedule->lock);
 	return !has_mirrors || my_number >= htable_mirror_workers ||
-		(my_number > 0 && TimestampDifferenceExceeds(idle_since, GetCurrentTimestamp(), IDLE_LIMIT));
+		(my_number > 0 && TimestampDifferenceExceeds(idle_since, GetCurrentTimestamp(), WORKER_IDLE_EXIT_MS));
 }
 
 Oid
@@ -385,29 +389,29 @@ htable_schedule_claim(HtableProgress *progress, long *pause)
 {
 	TimestampTz now = GetCurrentTimestamp();
 	Oid			local = InvalidOid;
-	Slot	   *first;
+	MirrorSlot *first;
 	int			idle_before;
 	int			before;
 
-	leave_at_exit();
+	leave_pool_at_exit();
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	first = first_due();
 	before = count_members(Max(my_number, 0), &idle_before);
-	*pause = LONGEST_PAUSE;
+	*pause = MAX_SLEEP_MS;
 	if (first != NULL && idle_before > 0)
 		wake_worker();
-	else if (first != NULL && first->due + (before > 0 ? HELP_AFTER * US_PER_MS : 0) > now)
-		*pause = ms_until(first->due + (before > 0 ? HELP_AFTER * US_PER_MS : 0), now);
+	else if (first != NULL && first->due + (before > 0 ? HELPER_CLAIM_DELAY_MS * US_PER_MS : 0) > now)
+		*pause = ms_until(first->due + (before > 0 ? HELPER_CLAIM_DELAY_MS * US_PER_MS : 0), now);
 	else if (first != NULL)
 	{
 		my_slot = first;
 		local = first->local;
-		*progress = first->shown.progress;
+		*progress = first->status.progress;
 		first->is_claimed = true;
 		first->due = DT_NOEND;
 		if (my_number >= 0)
 			schedule->members[my_number].is_busy = true;
-		/* This turn may take long, so another worker keeps the time for the other mirrors. */
+		/* This turn may take long, so wake another worker to wait for the other mirrors. */
 		if (first_due() != NULL)
 			wake_worker();
 	}
@@ -419,7 +423,7 @@ void
 htable_schedule_set_blocked(bool is_blocked)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
-	my_slot->shown.is_blocked = is_blocked;
+	my_slot->status.is_blocked = is_blocked;
 	LWLockRelease(schedule->lock);
 }
 
@@ -438,7 +442,7 @@ void
 htable_schedule_release(const HtableProgress *progress, TimestampTz due)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
-	my_slot->shown.progress = *progress;
+	my_slot->status.progress = *progress;
 	my_slot->due = Min(my_slot->due, due);
 	my_slot->is_claimed = false;
 	my_slot = NULL;

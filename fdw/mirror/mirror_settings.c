@@ -1,9 +1,9 @@
 /*
  * mirror_settings.c
- *		The settings of mirrors, and what the sink is started with.
+ *		The settings of mirrors, and the configuration of htable_sink.
  *
- * They are settings and no options of a server since they speak of this machine: a standby
- * has another address, key and certificate.  They exist only where the library is
+ * They are settings rather than foreign server options because they describe this machine: a
+ * standby has another address, key and certificate.  They exist only if the library is
  * preloaded, so that sessions which load it themselves do not pay for them.
  */
 #include "mirror.h"
@@ -32,7 +32,7 @@ static char *keytab;
 static char *tls_cert;
 static char *tls_key;
 
-/* "host:port".  HBase's names of servers have no room for the colons of IPv6. */
+/* Parses "host:port".  IPv6 addresses are rejected, since HBase's server names cannot contain their colons. */
 static bool
 parse_address(const char *text, rc_server_name *name)
 {
@@ -62,7 +62,8 @@ check_address(char **value, void **extra, GucSource source)
 static void
 define_text(const char *name, const char *description, char **variable, GucStringCheckHook check)
 {
-	DefineCustomStringVariable(name, description, NULL, variable, "", PGC_SIGHUP, GUC_SUPERUSER_ONLY, check, NULL, NULL);
+	DefineCustomStringVariable(name, description, NULL, variable, "", PGC_SIGHUP, GUC_SUPERUSER_ONLY,
+							   check, NULL, NULL);
 }
 
 void
@@ -70,34 +71,45 @@ htable_mirror_define_settings(void)
 {
 	DefineCustomStringVariable("htable_fdw.mirror_database", "The database that may have mirrors.", NULL,
 							   &htable_mirror_database, "", PGC_POSTMASTER, GUC_IS_NAME, NULL, NULL, NULL);
-	define_text("htable_fdw.mirror_address", "Where region servers reach this machine, as host:port with a name or an IPv4 address.", &address, check_address);
-	define_text("htable_fdw.mirror_listen", "The address on which PostgreSQL listens for region servers, if that differs.", &listen_address, check_address);
+	define_text("htable_fdw.mirror_address",
+				"Where region servers reach this machine, as host:port with a name or an IPv4 address.",
+				&address, check_address);
+	define_text("htable_fdw.mirror_listen",
+				"The address on which PostgreSQL listens for region servers, if that differs.",
+				&listen_address, check_address);
 	define_text("htable_fdw.mirror_principal", "The principal to which region servers log in.", &principal, NULL);
 	define_text("htable_fdw.mirror_keytab", "The keytab file of the mirrors' principal.", &keytab, NULL);
 	define_text("htable_fdw.mirror_tls_cert", "The certificate that region servers are shown.", &tls_cert, NULL);
 	define_text("htable_fdw.mirror_tls_key", "The private key file of the mirrors' certificate.", &tls_key, NULL);
-	DefineCustomIntVariable("htable_fdw.mirror_compare_interval", "Time after which all rows of a mirror are compared.", "0 is never.",
-							&htable_mirror_compare_interval, SECS_PER_DAY, 0, INT_MAX, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
-	DefineCustomIntVariable("htable_fdw.mirror_warn_after", "The replication lag at which a mirror raises a warning.", NULL,
-							&htable_mirror_warn_after, SECS_PER_MINUTE, 1, INT_MAX / 1000, PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
-	DefineCustomIntVariable("htable_fdw.mirror_compare_rate", "Rows a second that a worker compares for one mirror.", "0 is no limit.",
-							&htable_mirror_compare_rate, DEFAULT_COMPARE_RATE, 0, INT_MAX, PGC_SIGHUP, 0, NULL, NULL, NULL);
-	DefineCustomIntVariable("htable_fdw.mirror_workers", "Maximum number of workers that apply changes to mirrors.", NULL,
-							&htable_mirror_workers, DEFAULT_WORKERS, 1, HTABLE_MOST_APPLY_WORKERS, PGC_SIGHUP, 0, NULL, NULL, NULL);
-	DefineCustomIntVariable("htable_fdw.mirror_queue_limit", "Changed rows that may wait for a mirror before a comparison replaces them.", NULL,
-							&htable_mirror_queue_limit, DEFAULT_QUEUE_LIMIT, 1, INT_MAX, PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomIntVariable("htable_fdw.mirror_compare_interval", "Time after which all rows of a mirror are compared.",
+							"0 is never.", &htable_mirror_compare_interval, SECS_PER_DAY, 0, INT_MAX,
+							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
+	DefineCustomIntVariable("htable_fdw.mirror_warn_after", "The replication lag at which a mirror raises a warning.",
+							NULL, &htable_mirror_warn_after, SECS_PER_MINUTE, 1, INT_MAX / 1000, PGC_SIGHUP,
+							GUC_UNIT_S, NULL, NULL, NULL);
+	DefineCustomIntVariable("htable_fdw.mirror_compare_rate", "Rows a second that a worker compares for one mirror.",
+							"0 is no limit.", &htable_mirror_compare_rate, DEFAULT_COMPARE_RATE, 0, INT_MAX,
+							PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomIntVariable("htable_fdw.mirror_workers", "Maximum number of workers that apply changes to mirrors.",
+							NULL, &htable_mirror_workers, DEFAULT_WORKERS, 1, HTABLE_MAX_APPLY_WORKERS,
+							PGC_SIGHUP, 0, NULL, NULL, NULL);
+	DefineCustomIntVariable("htable_fdw.mirror_queue_limit",
+							"Changed rows that may wait for a mirror before a comparison replaces them.", NULL,
+							&htable_mirror_queue_limit, DEFAULT_QUEUE_LIMIT, 1, INT_MAX, PGC_SIGHUP,
+							0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.enable_mirror_direct_delete",
-							 "Deletes a mirror's row without a search for other row keys, where a value has only one.", NULL,
-							 &htable_enable_mirror_direct_delete, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
+							 "Deletes a mirror's row without a search for other row keys, where a value has only one.",
+							 NULL, &htable_enable_mirror_direct_delete, true, PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.enable_mirror_row_count",
-							 "Lets a comparison in a session conclude from the number of local rows that none is to be deleted.", NULL,
-							 &htable_enable_mirror_row_count, true, PGC_USERSET, 0, NULL, NULL, NULL);
+							 "Lets a comparison in a session conclude from the number of local rows that none is to be "
+							 "deleted.", NULL, &htable_enable_mirror_row_count, true, PGC_USERSET, 0, NULL, NULL, NULL);
 }
 
 bool
-htable_mirror_is_served(void)
+htable_is_mirror_database(void)
 {
-	return htable_mirror_database != NULL && !IsBinaryUpgrade && get_database_oid(htable_mirror_database, true) == MyDatabaseId;
+	return htable_mirror_database != NULL && !IsBinaryUpgrade &&
+		get_database_oid(htable_mirror_database, true) == MyDatabaseId;
 }
 
 static void
@@ -115,7 +127,8 @@ htable_mirror_address(void)
 	rc_server_name name = {.port = 0};
 
 	if (!parse_address(address, &name) || strcmp(name.host, "0.0.0.0") == 0)
-		refuse_without("htable_fdw.mirror_address", "It says at which host and port region servers reach this machine.");
+		refuse_without("htable_fdw.mirror_address",
+					   "It says at which host and port region servers reach this machine.");
 	return name;
 }
 
@@ -128,7 +141,7 @@ htable_mirror_has_address(const rc_server_name *name)
 }
 
 static const char *
-either(const char *setting, const char *option)
+setting_or_option(const char *setting, const char *option)
 {
 	return setting[0] != '\0' ? pstrdup(setting) : option;
 }
@@ -143,15 +156,16 @@ htable_mirror_sink(const HtableServerOptions *options)
 		config.listen = config.address;
 	if (options->auth == HTABLE_AUTH_KERBEROS)
 	{
-		config.principal = either(principal, options->principal);
-		config.keytab = either(keytab, options->keytab);
+		config.principal = setting_or_option(principal, options->principal);
+		config.keytab = setting_or_option(keytab, options->keytab);
 		if (strchr(config.principal, '/') == NULL || strchr(config.principal, '@') == NULL)
-			refuse_without("htable_fdw.mirror_principal", "Region servers log in only to a principal of the form service/host@REALM.");
+			refuse_without("htable_fdw.mirror_principal",
+						   "Region servers log in only to a principal of the form service/host@REALM.");
 	}
 	if (options->tls)
 	{
-		config.tls_cert = either(tls_cert, options->tls_cert);
-		config.tls_key = either(tls_key, options->tls_key);
+		config.tls_cert = setting_or_option(tls_cert, options->tls_cert);
+		config.tls_key = setting_or_option(tls_key, options->tls_key);
 		if (config.tls_cert == NULL || config.tls_key == NULL)
 			refuse_without(config.tls_cert == NULL ? "htable_fdw.mirror_tls_cert" : "htable_fdw.mirror_tls_key",
 						   "The foreign server wants TLS, for which this machine shows region servers a certificate.");

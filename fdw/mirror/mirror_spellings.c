@@ -1,10 +1,11 @@
 /*
  * mirror_spellings.c
- *		The table htable_mirror_spellings: row keys that are not the encoding of their value.
+ *		The table htable_mirror_spellings: row keys that are not the canonical encoding of their value.
  *
- * HBase may have the integer 7 as "7" or as "007".  The local row tells only the first, so the
- * others are remembered here, under a hash of the key columns' bytes.  An entry too many costs a
- * read.  Where entries may be missing, as in a mirror of version 1.2, all row keys are read once.
+ * HBase may have the integer 7 as "7" or as "007".  Only the first can be derived from the local row,
+ * so the other "spellings" are stored here, under a hash of the key columns' bytes.  A superfluous
+ * entry costs only a read.  If entries may be missing, as in a mirror of version 1.2, all row keys
+ * are read once.
  */
 #include "mirror_rows.h"
 
@@ -14,8 +15,8 @@
 
 #define SPELLINGS_TABLE	"htable_mirror_spellings"
 
-/* So many row keys are read at a time. */
-#define LEARN_ROWS		10000
+/* Row keys read per batch when all keys are searched for spellings. */
+#define KEY_SCAN_BATCH_ROWS	10000
 
 enum
 {
@@ -72,7 +73,7 @@ hash_tuple(const HtableMirrorRel *mrel, HeapTuple tuple)
 	return hash_values(mrel, values, nulls);
 }
 
-/* Sees to it that the table has the entry, or lacks it. */
+/* Inserts the entry for `key` if `wanted`, else deletes it; does nothing if the table is already in that state. */
 static void
 set_entry(Relation table, Oid local, uint64 hash, rc_bytes key, bool wanted)
 {
@@ -86,14 +87,16 @@ set_entry(Relation table, Oid local, uint64 hash, rc_bytes key, bool wanted)
 		CatalogTupleDelete(table, &scan.row->t_self);
 	htable_keyed_end(&scan);
 	if (wanted && !found)
-		htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(local), UInt64GetDatum(hash), UInt64GetDatum(key_hash), htable_bytes_datum(key)});
+		htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(local), UInt64GetDatum(hash), UInt64GetDatum(key_hash),
+											  htable_bytes_datum(key)});
 	CommandCounterIncrement();
 }
 
 void
 htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table, const HtableReader *reader, rc_bytes key)
 {
-	htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(mrel->mirror->local), UInt64GetDatum(hash_values(mrel, reader->values, reader->nulls)),
+	htable_keyed_insert(table, (Datum[]) {ObjectIdGetDatum(mrel->mirror->local),
+										  UInt64GetDatum(hash_values(mrel, reader->values, reader->nulls)),
 						UInt64GetDatum(htable_keyed_hash(key)), htable_bytes_datum(key)});
 }
 
@@ -108,7 +111,7 @@ htable_spellings_forget(const HtableMirrorRel *mrel, HeapTuple tuple, rc_bytes k
 	table_close(table, NoLock);
 }
 
-/* ---- finding them ---- */
+/* ---- finding spellings ---- */
 
 static List *
 add_copy(List *keys, rc_bytes key)
@@ -119,18 +122,18 @@ add_copy(List *keys, rc_bytes key)
 	return lappend(keys, copy);
 }
 
-/* This is a search for the spellings of some values. */
-typedef struct Search
+/* A search for the non-canonical row keys of `n` key values. */
+typedef struct SpellingSearch
 {
 	const HtableMirrorRel *mrel;
-	Relation	table;			/* Version 1.2 of the extension has none. */
+	Relation	table;			/* htable_mirror_spellings; NULL with version 1.2 of the extension */
 	int			n;
-	uint64	   *hashes;
-	List	  **found;
-} Search;
+	uint64	   *hashes;			/* hash of each key value */
+	List	  **found;			/* for each key value, its row keys (rc_bytes) */
+} SpellingSearch;
 
 static void
-take_spelling(const Search *search, HeapTuple value, const HtableMirrorRow *row, MemoryContext results)
+record_spelling(const SpellingSearch *search, HeapTuple value, const HtableMirrorRow *row, MemoryContext results)
 {
 	uint64		hash = hash_tuple(search->mrel, value);
 	MemoryContext caller;
@@ -147,19 +150,23 @@ take_spelling(const Search *search, HeapTuple value, const HtableMirrorRow *row,
 	MemoryContextSwitchTo(caller);
 }
 
-/* Finds the keys in `others`, a table with the alias l, that are equal to those of the rows in other bytes, as 1.0 to 1.00. */
+/*
+ * Returns the keys in `others`, a table with the alias l, that equal the key of one of `rows` without being
+ * binary equal, as with 1.0 and 1.00.
+ */
 static HtableQueryResult
-query_other_images(const HtableMirrorRel *mrel, const List *rows, const char *others)
+query_equal_variants(const HtableMirrorRel *mrel, const List *rows, const char *others)
 {
 	const Bitmapset *key = bms_add_range(NULL, 0, mrel->keys->natts - 1);
 
 	return htable_mirror_query(htable_mirror_column_list(mrel, "l.", key),
-							   psprintf("h JOIN %s ON %s WHERE %s", others, htable_mirror_rel_same_key(mrel), htable_mirror_differs(mrel, key)),
+							   psprintf("h JOIN %s ON %s WHERE %s", others, htable_mirror_rel_same_key(mrel),
+										htable_mirror_differs(mrel, key)),
 							   rows, mrel->keys);
 }
 
 static void
-take_other_images(const Search *search, List *rows, MemoryContext results)
+record_equal_variants(const SpellingSearch *search, List *rows, MemoryContext results)
 {
 	HtableQueryResult local;
 	ListCell   *lc;
@@ -167,14 +174,14 @@ take_other_images(const Search *search, List *rows, MemoryContext results)
 	foreach(lc, rows)
 		if (((HtableMirrorRow *) lfirst(lc))->tuple == NULL)
 			rows = foreach_delete_current(rows, lc);
-	local = query_other_images(search->mrel, rows, htable_mirror_rel_target(search->mrel));
+	local = query_equal_variants(search->mrel, rows, htable_mirror_rel_target(search->mrel));
 	for (int i = 0; i < local.n; i++)
-		take_spelling(search, local.tuples[i], htable_result_row(&local, i, rows), results);
+		record_spelling(search, local.tuples[i], htable_result_row(&local, i, rows), results);
 }
 
-/* Reads all row keys.  The spellings go into the table; without one, those that are searched for are kept. */
+/* Reads all row keys, and stores the spellings in search->table, or without it the wanted ones in search->found. */
 static void
-read_all_keys(const Search *search)
+read_all_keys(const SpellingSearch *search)
 {
 	const HtableMirrorRel *mrel = search->mrel;
 	MemoryContext results = CurrentMemoryContext;
@@ -186,8 +193,9 @@ read_all_keys(const Search *search)
 	MemoryContextSwitchTo(AllocSetContextCreate(results, "htable_fdw row keys", ALLOCSET_DEFAULT_SIZES));
 	for (; !batch.is_complete; MemoryContextReset(CurrentMemoryContext))
 	{
-		batch = htable_mirror_read(mrel, htable_ranges_after(htable_mirror_rel_all_keys(mrel), (rc_bytes) {(const uint8_t *) after.data, after.len}),
-								   LEARN_ROWS, HTABLE_READ_KEYS);
+		batch = htable_mirror_read(mrel, htable_ranges_after(htable_mirror_rel_all_keys(mrel),
+															 (rc_bytes) {(const uint8_t *) after.data, after.len}),
+								   KEY_SCAN_BATCH_ROWS, HTABLE_READ_KEYS);
 		if (batch.failure != NULL)
 			htable_mirror_raise(mrel, batch.failure);
 		foreach(lc, batch.rows)
@@ -195,18 +203,18 @@ read_all_keys(const Search *search)
 			const HtableMirrorRow *row = lfirst(lc);
 
 			if (row->is_spelling)
-				take_spelling(search, row->tuple, row, results);
+				record_spelling(search, row->tuple, row, results);
 			resetStringInfo(&after);
 			appendBinaryStringInfo(&after, (const char *) row->key.data, (int) row->key.len);
 		}
-		if (!htable_key_has_one_image(mrel))
-			take_other_images(search, batch.rows, results);
+		if (!htable_key_equality_is_binary(mrel))
+			record_equal_variants(search, batch.rows, results);
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(results));
 }
 
 static void
-look_up(const Search *search)
+look_up_spellings(const SpellingSearch *search)
 {
 	Oid			local = search->mrel->mirror->local;
 
@@ -225,35 +233,38 @@ look_up(const Search *search)
 List **
 htable_spellings_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n)
 {
-	Search		search = {mrel, NULL, n, palloc(sizeof(uint64) * n), palloc0(sizeof(List *) * n)};
-	uint64		declaration = htable_mirror_rel_declaration(mrel);
+	SpellingSearch search = {mrel, NULL, n, palloc(sizeof(uint64) * n), palloc0(sizeof(List *) * n)};
+	uint64		declaration = htable_mirror_declaration_hash(mrel);
 
 	if (n == 0)
 		return search.found;
 	for (int i = 0; i < n; i++)
 		search.hashes[i] = hash_tuple(mrel, tuples[i]);
 	search.table = htable_spellings_open();
-	if (search.table == NULL || mrel->mirror->spellings_of != declaration)
+	if (search.table == NULL || mrel->mirror->spellings_hash != declaration)
 	{
 		htable_spellings_clear(mrel->mirror->local);
 		read_all_keys(&search);
-		mrel->mirror->spellings_of = declaration;
+		mrel->mirror->spellings_hash = declaration;
 	}
 	if (search.table != NULL)
 	{
-		look_up(&search);
+		look_up_spellings(&search);
 		table_close(search.table, NoLock);
 	}
 	return search.found;
 }
 
-/* ---- keeping them up to date ---- */
+/* ---- keeping spellings up to date ---- */
 
-/* A row whose key is equal in other bytes takes the place of the local one, and inherits its row keys, which HBase may have still. */
+/*
+ * Copies the row keys of a replaced row to the row that replaces it, where their keys are equal but not
+ * binary equal.  HBase may still have those row keys.
+ */
 static void
 inherit_spellings(const HtableMirrorRel *mrel, Relation table, const List *rows, const char *others)
 {
-	HtableQueryResult replaced = query_other_images(mrel, rows, others);
+	HtableQueryResult replaced = query_equal_variants(mrel, rows, others);
 	rc_bytes   *encoded = htable_mirror_encode_keys(mrel, replaced.tuples, replaced.n);
 	List	  **spellings = htable_spellings_find(mrel, replaced.tuples, replaced.n);
 
@@ -268,9 +279,9 @@ inherit_spellings(const HtableMirrorRel *mrel, Relation table, const List *rows,
 	}
 }
 
-/* A row with a cell that does not decode has no tuple, but HBase has its key. */
+/* Records the keys of rows that exist in HBase but have no tuple, because a cell does not decode. */
 static void
-note_undecoded(const HtableMirrorRel *mrel, Relation table, const List *rows)
+record_undecoded_keys(const HtableMirrorRel *mrel, Relation table, const List *rows)
 {
 	List	   *undecoded = NIL;
 	ListCell   *lc;
@@ -297,13 +308,13 @@ void
 htable_spellings_update(const HtableMirrorRel *mrel, const List *rows)
 {
 	Relation	table = htable_spellings_open();
-	List	   *there = NIL;
+	List	   *existing = NIL;
 	bool		has_any;
 	ListCell   *lc;
 
 	if (table == NULL)
 		return;
-	note_undecoded(mrel, table, rows);
+	record_undecoded_keys(mrel, table, rows);
 	has_any = htable_keyed_has_any(table, mrel->mirror->local);
 	foreach(lc, rows)
 	{
@@ -312,12 +323,12 @@ htable_spellings_update(const HtableMirrorRel *mrel, const List *rows)
 		if (row->tuple != NULL && (row->exists ? row->is_spelling : has_any))
 			set_entry(table, mrel->mirror->local, hash_tuple(mrel, row->tuple), row->key, row->exists);
 		if (row->tuple != NULL && row->exists)
-			there = lappend(there, row);
+			existing = lappend(existing, row);
 	}
-	if (there != NIL && !htable_key_has_one_image(mrel))
+	if (existing != NIL && !htable_key_equality_is_binary(mrel))
 	{
-		inherit_spellings(mrel, table, there, htable_mirror_rel_target(mrel));
-		inherit_spellings(mrel, table, there, "h AS l");
+		inherit_spellings(mrel, table, existing, htable_mirror_rel_target(mrel));
+		inherit_spellings(mrel, table, existing, "h AS l");
 	}
 	table_close(table, NoLock);
 }

@@ -1,6 +1,6 @@
 /*
  * mirror_sql.c
- *		Runs SQL over rows that were read from HBase, and keeps the errors of rows apart from others.
+ *		Runs SQL over rows that were read from HBase, and tells errors caused by rows from other errors.
  */
 #include "mirror_rows.h"
 
@@ -11,13 +11,14 @@
 #include "utils/tuplestore.h"
 
 /*
- * The planner is told of no more rows than this.  For more it would read all of the local
- * table, batch after batch, since it takes the pages of the index to be on disk.
+ * Upper bound of the row estimate for table "h".  With more, the planner would scan the whole local
+ * table for every batch, since it assumes that the index pages are not cached.
  */
-#define PLANNED_ROWS	100
+#define MAX_ROW_ESTIMATE	100
 
 /* ---- errors ---- */
 
+/* Returns true if the error's SQLSTATE class is in `classes`, a space-separated list. */
 static bool
 is_of_class(const ErrorData *error, const char *classes)
 {
@@ -29,14 +30,14 @@ is_of_class(const ErrorData *error, const char *classes)
 	return false;
 }
 
-/* These are the classes of connections, the transaction, resources, operators and the system, and a lock. */
+/* Returns true for connection, transaction, resource, operator intervention, system and lock timeout errors. */
 static bool
 has_transient_state(const ErrorData *error)
 {
 	return is_of_class(error, "08 25 40 53 57 58 F0") || error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
-/* RAISE of PL/pgSQL refuses a row, whatever SQLSTATE it chooses. */
+/* An error from PL/pgSQL's RAISE counts as the rejection of a row, whatever its SQLSTATE. */
 bool
 htable_error_is_transient(const ErrorData *error)
 {
@@ -44,7 +45,7 @@ htable_error_is_transient(const ErrorData *error)
 }
 
 bool
-htable_error_may_pass(const ErrorData *error)
+htable_error_is_retriable(const ErrorData *error)
 {
 	return has_transient_state(error) || is_of_class(error, "0A 3F 42 55 HV XX") || htable_error_is_conflict(error);
 }
@@ -81,7 +82,8 @@ htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const
 
 	initStringInfo(&out);
 	for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
-		appendStringInfo(&out, "%s%s%s", out.len > 0 ? ", " : "", prefix, quote_identifier(NameStr(TupleDescAttr(mrel->columns, i)->attname)));
+		appendStringInfo(&out, "%s%s%s", out.len > 0 ? ", " : "",
+						 prefix, quote_identifier(NameStr(TupleDescAttr(mrel->columns, i)->attname)));
 	return out.data;
 }
 
@@ -93,16 +95,16 @@ htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns)
 					htable_mirror_column_list(mrel, "l.", columns), htable_mirror_column_list(mrel, "h.", columns));
 }
 
-/* Connects to SPI, and runs a statement to which the tuples are the table "h". */
+/* Connects to SPI, and runs a statement that reads `tuples` as the table "h". */
 static void
-run_with(const char *sql, Tuplestorestate *tuples, TupleDesc desc)
+execute_with_tuples(const char *sql, Tuplestorestate *tuples, TupleDesc desc)
 {
 	EphemeralNamedRelation table = palloc0(sizeof(EphemeralNamedRelationData));
 
 	table->md.name = "h";
 	table->md.tupdesc = desc;
 	table->md.enrtype = ENR_NAMED_TUPLESTORE;
-	table->md.enrtuples = (double) Min(tuplestore_tuple_count(tuples), PLANNED_ROWS);
+	table->md.enrtuples = (double) Min(tuplestore_tuple_count(tuples), MAX_ROW_ESTIMATE);
 	table->reldata = tuples;
 	SPI_connect();
 	if (SPI_register_relation(table) < 0 || SPI_execute(sql, false, 0) < 0)
@@ -119,14 +121,14 @@ htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc)
 
 	foreach(lc, rows)
 		tuplestore_puttuple(tuples, ((HtableMirrorRow *) lfirst(lc))->tuple);
-	run_with(sql, tuples, desc);
+	execute_with_tuples(sql, tuples, desc);
 	changed = (int64) SPI_processed;
 	SPI_finish();
 	return changed;
 }
 
-/* No table has a column of this name, since it is that of a system column. */
-#define INDEX_COLUMN	"ctid"
+/* Name of the extra column of "h" that numbers its rows.  No user column can have a system column's name. */
+#define ROW_NUMBER_COLUMN	"ctid"
 
 static Tuplestorestate *
 numbered_tuples(const List *rows, TupleDesc desc, TupleDesc *numbered)
@@ -139,7 +141,7 @@ numbered_tuples(const List *rows, TupleDesc desc, TupleDesc *numbered)
 	*numbered = CreateTemplateTupleDesc(desc->natts + 1);
 	for (AttrNumber i = 1; i <= desc->natts; i++)
 		TupleDescCopyEntry(*numbered, i, desc, i);
-	TupleDescInitEntry(*numbered, (AttrNumber) (desc->natts + 1), INDEX_COLUMN, INT4OID, -1, 0);
+	TupleDescInitEntry(*numbered, (AttrNumber) (desc->natts + 1), ROW_NUMBER_COLUMN, INT4OID, -1, 0);
 	compat_finish_tuple_desc(*numbered);
 	foreach(lc, rows)
 	{
@@ -154,7 +156,9 @@ HtableQueryResult
 htable_mirror_take_result(MemoryContext context)
 {
 	MemoryContext spi = MemoryContextSwitchTo(context);
-	HtableQueryResult result = {(int) SPI_processed, CreateTupleDescCopy(SPI_tuptable->tupdesc), palloc(sizeof(HeapTuple) * SPI_processed)};
+	HtableQueryResult result = {
+		(int) SPI_processed, CreateTupleDescCopy(SPI_tuptable->tupdesc), palloc(sizeof(HeapTuple) * SPI_processed)
+	};
 
 	for (int i = 0; i < result.n; i++)
 	{
@@ -176,7 +180,7 @@ htable_mirror_query(const char *columns, const char *from, const List *rows, Tup
 	TupleDesc	numbered;
 	Tuplestorestate *tuples = numbered_tuples(rows, desc, &numbered);
 
-	run_with(psprintf("SELECT %s, h." INDEX_COLUMN " FROM %s", columns, from), tuples, numbered);
+	execute_with_tuples(psprintf("SELECT %s, h." ROW_NUMBER_COLUMN " FROM %s", columns, from), tuples, numbered);
 	return htable_mirror_take_result(caller);
 }
 

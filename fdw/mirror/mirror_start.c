@@ -1,6 +1,6 @@
 /*
  * mirror_start.c
- *		Sets mirrors up when the library is preloaded, and starts the follower once the server takes writes.
+ *		Sets mirrors up when the library is preloaded, and starts the follower once the server accepts writes.
  */
 #include "mirror_workers.h"
 
@@ -23,11 +23,11 @@ htable_mirror_init(void)
 		htable_worker_preload();
 		return true;
 	}
-	htable_record_warn();
+	htable_peer_file_warn();
 	return false;
 }
 
-/* Without a database there are no indexes to ask. */
+/* Looks up a database by a sequential scan, since a process without a database cannot use the catalog's indexes. */
 static bool
 database_exists(const char *name)
 {
@@ -43,7 +43,10 @@ database_exists(const char *name)
 	return found;
 }
 
-/* Runs once, when the server takes writes.  A follower would fail again and again for a database that is not there yet. */
+/*
+ * Background worker that runs once, when recovery has finished.  Starts the follower only if its database
+ * exists, since it would otherwise fail over and over.
+ */
 void
 htable_starter_main(Datum arg)
 {
@@ -55,7 +58,7 @@ htable_starter_main(Datum arg)
 	else
 	{
 		htable_schedule_set_complete();
-		htable_record_warn();
+		htable_peer_file_warn();
 	}
 	CommitTransactionCommand();
 }

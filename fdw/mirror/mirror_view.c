@@ -1,7 +1,7 @@
 /*
  * mirror_view.c
- *		The view htable_mirrors.  It asks neither HBase nor the workers, so it answers
- *		whatever is stuck.
+ *		The view htable_mirrors.  It contacts neither HBase nor the workers, so it answers even
+ *		if they are stuck.
  */
 #include "mirror_peer.h"
 
@@ -10,14 +10,14 @@
 #include "utils/builtins.h"
 #include "utils/tuplestore.h"
 
-/* A mirror lags when a change has waited for so many ms, or for "htable_fdw.mirror_warn_after". */
-#define LAG_LIMIT		5000
+/* Age of an unapplied change at which the state is "lagging", unless htable_fdw.mirror_warn_after is lower. */
+#define LAGGING_AFTER_MS	5000
 
-/* So many ms must pass before a lock or a region that does not answer is told of. */
-#define SHORT_WAIT		1000
+/* Age at which the view reports changes that were postponed because of their region. */
+#define REPORT_POSTPONED_MS	1000
 
-/* The latest error is sought among so many rows that are set aside. */
-#define FAILURES_SHOWN	1000
+/* Maximum number of failed rows that the view searches for the latest error. */
+#define MAX_FAILURES_SEARCHED	1000
 
 enum
 {
@@ -25,24 +25,24 @@ enum
 	VIEW_WARNING, VIEW_ERROR, VIEW_COLUMNS
 };
 
-/* This is all that is known of a mirror. */
-typedef struct Status
+/* Everything from which a mirror's row in the view htable_mirrors is computed. */
+typedef struct MirrorStatus
 {
 	const HtableMirror *mirror;
-	bool		has_workers;	/* They should run, since this is no standby. */
-	HtableScheduled scheduled;
-	HtableWaiting queued;
-	HtableWaiting postponed;
+	bool		has_workers;	/* the workers should be running, since this server is not a standby */
+	HtableScheduleStatus scheduled;
+	HtableQueueTotals queued;
+	HtableQueueTotals postponed;
 	List	   *failures;
-	TimestampTz oldest;			/* HBase wrote the oldest change that the mirror lacks then; DT_NOEND means none. */
-} Status;
+	TimestampTz oldest;			/* when HBase wrote the oldest unapplied change; DT_NOEND if there is none */
+} MirrorStatus;
 
 PG_FUNCTION_INFO_V1(htable_mirrors);
 
 static bool
-runs(HtableWorker worker)
+worker_runs_here(HtableWorker worker)
 {
-	return htable_mirror_is_served() && htable_worker_runs(worker);
+	return htable_is_mirror_database() && htable_worker_runs(worker);
 }
 
 static bool
@@ -51,16 +51,16 @@ is_older(TimestampTz moment, int ms)
 	return moment != DT_NOEND && TimestampDifferenceExceeds(moment, GetCurrentTimestamp(), ms);
 }
 
-static Status
+static MirrorStatus
 status_of(const HtableMirror *mirror)
 {
-	Status		status = {
+	MirrorStatus status = {
 		.mirror = mirror,
 		.has_workers = !RecoveryInProgress(),
 		.scheduled = htable_schedule_read(mirror->local),
 		.queued = htable_queue_count(mirror, PG_INT64_MAX),
-		.postponed = htable_own_count(mirror->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX),
-		.failures = htable_failures_read(mirror->local, 0, FAILURES_SHOWN, false)
+		.postponed = htable_private_list_count(mirror->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX),
+		.failures = htable_failures_read(mirror->local, 0, MAX_FAILURES_SEARCHED, false)
 	};
 
 	status.oldest = Min(status.queued.oldest, status.postponed.oldest);
@@ -71,30 +71,33 @@ status_of(const HtableMirror *mirror)
 
 /* ---- the state ---- */
 
-/* The worker may not have seen yet that the lock is free again. */
+/* Returns true if a lock blocks the mirror.  Tests the lock again, since the worker may not have seen its release. */
 static bool
-is_blocked(const Status *status)
+is_blocked(const MirrorStatus *status)
 {
-	for (int job = 0; job < HTABLE_JOBS; job++)
-		if (status->scheduled.progress.meets_lock[job])
+	for (int job = 0; job < HTABLE_JOB_COUNT; job++)
+		if (status->scheduled.progress.lock_timed_out[job])
 			return true;
 	return status->scheduled.is_blocked && htable_mirror_is_locked(status->mirror);
 }
 
 static bool
-changes_arrive(const Status *status)
+changes_arrive(const MirrorStatus *status)
 {
 	if (!status->has_workers)
 		return true;
 	for (int trouble = 0; trouble <= HTABLE_TROUBLE_DISABLED; trouble++)
 		if (htable_trouble_get(trouble) != NULL)
 			return false;
-	return runs(HTABLE_RECEIVER) && status->mirror->warning == NULL;
+	return worker_runs_here(HTABLE_RECEIVER) && status->mirror->warning == NULL;
 }
 
-/* Has the mirror taken up what the workers found after the start?  Its row may be older than the turn that did. */
+/*
+ * Returns true if the mirror has had a turn or comparison since the workers last checked for missed changes.
+ * Rereads the list row, since status->mirror may be older than that turn.
+ */
 static bool
-is_checked(const Status *status)
+is_checked(const MirrorStatus *status)
 {
 	const HtableMirror *latest = htable_mirror_find(status->mirror->local);
 
@@ -104,16 +107,17 @@ is_checked(const Status *status)
 }
 
 static const char *
-state_of(const Status *status)
+state_of(const MirrorStatus *status)
 {
-	if (status->has_workers && !runs(HTABLE_FOLLOWER))
+	if (status->has_workers && !worker_runs_here(HTABLE_FOLLOWER))
 		return "stopped";
 	if (status->mirror->error != NULL)
 		return "failed";
 	if (is_blocked(status))
 		return "blocked";
-	if (!changes_arrive(status) || status->scheduled.unshipped.cause != RC_BACKLOG_NONE || is_older(status->postponed.received, SHORT_WAIT) ||
-		is_older(status->oldest, Min(LAG_LIMIT, htable_mirror_warn_after * 1000)))
+	if (!changes_arrive(status) || status->scheduled.unshipped.cause != RC_BACKLOG_NONE ||
+		is_older(status->postponed.received, REPORT_POSTPONED_MS) ||
+		is_older(status->oldest, Min(LAGGING_AFTER_MS, htable_mirror_warn_after * 1000)))
 		return "lagging";
 	if (!is_checked(status))
 		return "lagging";
@@ -125,7 +129,7 @@ state_of(const Status *status)
 const char *
 htable_mirror_state(const HtableMirror *mirror)
 {
-	Status		status = status_of(mirror);
+	MirrorStatus status = status_of(mirror);
 
 	return state_of(&status);
 }
@@ -140,7 +144,7 @@ append_line(StringInfo out, const char *line)
 }
 
 static const char *
-warnings_of(const Status *status)
+warnings_of(const MirrorStatus *status)
 {
 	static const char *const causes[] = {
 		[RC_BACKLOG_NONE] = NULL,
@@ -154,17 +158,18 @@ warnings_of(const Status *status)
 	StringInfoData out;
 
 	initStringInfo(&out);
-	if (status->has_workers && !runs(HTABLE_RECEIVER))
-		append_line(&out, psprintf("HBase keeps its logs, since no receiver runs, unless this server is a copy and its original serves peer \"%s\".",
+	if (status->has_workers && !worker_runs_here(HTABLE_RECEIVER))
+		append_line(&out, psprintf("HBase keeps its logs, since no receiver runs, "
+								   "unless this server is a copy and its original serves peer \"%s\".",
 								   mirror->peer));
-	for (int trouble = 0; trouble < HTABLE_TROUBLES && htable_mirror_is_served(); trouble++)
+	for (int trouble = 0; trouble < HTABLE_TROUBLE_COUNT && htable_is_mirror_database(); trouble++)
 		append_line(&out, htable_trouble_get(trouble));
 	append_line(&out, mirror->warning);
 	append_line(&out, htable_queue_warning(mirror));
-	/* It is usual that a quiet region server sleeps. */
+	/* An idle region server normally sleeps before it reads its WAL, so warn of that only after a while. */
 	if (unshipped->cause != RC_BACKLOG_UNREAD || is_older(unshipped->since, htable_mirror_warn_after * 1000))
 		append_line(&out, causes[unshipped->cause]);
-	if (is_older(status->postponed.received, SHORT_WAIT))
+	if (is_older(status->postponed.received, REPORT_POSTPONED_MS))
 		append_line(&out, "changes wait for a region that does not answer, or does not show them yet");
 	if (mirror->comparing && status->scheduled.progress.timeouts[HTABLE_JOB_COMPARE] > 0)
 		append_line(&out, "the comparison waits for a region that does not answer");
@@ -174,7 +179,7 @@ warnings_of(const Status *status)
 }
 
 static const char *
-last_error_of(const Status *status)
+last_error_of(const MirrorStatus *status)
 {
 	const HtableFailure *last = NULL;
 	ListCell   *lc;
@@ -188,11 +193,13 @@ last_error_of(const Status *status)
 static void
 put_mirror(const ReturnSetInfo *result, const HtableMirror *mirror)
 {
-	Status		status = status_of(mirror);
+	MirrorStatus status = status_of(mirror);
 	Interval	delay = {.time = status.oldest != DT_NOEND ? Max(GetCurrentTimestamp() - status.oldest, 0) : 0};
 	const char *warnings = warnings_of(&status);
 	const char *error = last_error_of(&status);
-	bool		nulls[VIEW_COLUMNS] = {[VIEW_CHANGED] = mirror->changed_at == 0,[VIEW_WARNING] = warnings == NULL,[VIEW_ERROR] = error == NULL};
+	bool		nulls[VIEW_COLUMNS] = {
+		[VIEW_CHANGED] = mirror->changed_at == 0,[VIEW_WARNING] = warnings == NULL,[VIEW_ERROR] = error == NULL
+	};
 	Datum		values[VIEW_COLUMNS] = {
 		[VIEW_LOCAL] = ObjectIdGetDatum(mirror->local),
 		[VIEW_FOREIGN] = ObjectIdGetDatum(mirror->foreign),
@@ -201,7 +208,7 @@ put_mirror(const ReturnSetInfo *result, const HtableMirror *mirror)
 		[VIEW_DELAY] = PointerGetDatum(&delay),
 		[VIEW_CHANGED] = TimestampTzGetDatum(mirror->changed_at),
 		[VIEW_COMPARED] = TimestampTzGetDatum(mirror->compared_at),
-		[VIEW_HEALED] = Int64GetDatum(mirror->healed),
+		[VIEW_HEALED] = Int64GetDatum(mirror->repaired_rows),
 		[VIEW_PEER] = CStringGetTextDatum(mirror->peer),
 		[VIEW_WARNING] = CStringGetTextDatum(warnings != NULL ? warnings : ""),
 		[VIEW_ERROR] = CStringGetTextDatum(error != NULL ? error : "")
@@ -210,7 +217,7 @@ put_mirror(const ReturnSetInfo *result, const HtableMirror *mirror)
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
-/* Errors may quote rows, so a mirror is shown to those who may see its owner's queries. */
+/* Implements the view htable_mirrors.  Errors may quote rows, so only roles that may see the owner's queries see it. */
 Datum
 htable_mirrors(PG_FUNCTION_ARGS)
 {

@@ -2,10 +2,10 @@
  * mirror_wait.c
  *		htable_mirror_wait: waits until a mirror has what this database has written.
  *
- * The receiver is asked to move the outbox to the queue.  Then all that was committed before is in
- * the queue or already applied, and the mirror must only pass the queue's end.  A change goes from
- * the queue to the postponed ones, to a comparison, or to the rows that are set aside, and never
- * back, so they are looked at in this order.
+ * The receiver is asked to move the outbox to the queue.  Every earlier commit is then queued or
+ * already applied, and the mirror need only reach the queue's current end.  A change moves from the
+ * queue to the postponed list, to a comparison, or to the rows that are set aside, and never back,
+ * so these are checked in that order.
  */
 #include "mirror_peer.h"
 
@@ -14,26 +14,30 @@
 #include "miscadmin.h"
 #include "utils/fmgrprotos.h"
 
-/* The pause between two looks is this share of the time that has passed, within these ms. */
-#define PAUSE_SHARE		10
-#define FIRST_PAUSE		1
-#define LAST_PAUSE		100
+/* The polling interval is the time waited so far, divided by this number. */
+#define POLL_DIVISOR	10
 
-/* A row that conflicts with another is waited for so many ms, since that may be on its way to another mirror. */
-#define CONFLICT_PATIENCE	2000
-#define FAILURES_SEEN		1000
+/* Bounds of the polling interval. */
+#define POLL_MIN_MS		1
+#define POLL_MAX_MS		100
 
-typedef struct Wait
+/* Time to wait for a conflicting row, since the row that it depends on may be about to reach another mirror. */
+#define CONFLICT_WAIT_MS	2000
+
+/* Maximum number of failed rows that are searched for a recent conflict. */
+#define MAX_FAILURES_SEARCHED	1000
+
+typedef struct WaitState
 {
 	Oid			local;
 	TimestampTz began;
 	TimestampTz deadline;
-	uint64		request;
-	TimestampTz flushed_at;		/* 0 means that the receiver has not answered yet. */
-	XLogRecPtr	end;			/* The queue ended here then. */
-	TimestampTz passed_at;		/* 0 means that the mirror has not passed that end yet. */
+	uint64		request;		/* number from htable_worker_request_flush */
+	TimestampTz flushed_at;		/* when the outbox was seen to be flushed; 0 if not yet */
+	XLogRecPtr	end;			/* id of the queue's last entry at flushed_at */
+	TimestampTz passed_at;		/* when the mirror was seen to have applied `end`; 0 if not yet */
 	bool		has_failures;
-} Wait;
+} WaitState;
 
 PG_FUNCTION_INFO_V1(htable_mirror_wait);
 
@@ -44,7 +48,7 @@ get_mirror(Oid local)
 
 	if (get_rel_name(local) == NULL)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", local)));
-	if (mirror == NULL || !htable_mirror_is_whole(mirror))
+	if (mirror == NULL || !htable_mirror_tables_exist(mirror))
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE), errmsg("\"%s\" is not a mirror", get_rel_name(local))));
 	return mirror;
 }
@@ -56,7 +60,7 @@ check_can_wait(Oid local)
 		pg_attribute_aclcheck_all(local, GetUserId(), ACL_SELECT, ACLMASK_ANY) != ACLCHECK_OK)
 		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_TABLE, get_rel_name(local));
 	get_mirror(local);
-	if (RecoveryInProgress() || !htable_mirror_is_served())
+	if (RecoveryInProgress() || !htable_is_mirror_database())
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot wait for mirror \"%s\"", get_rel_name(local)),
@@ -70,7 +74,7 @@ check_can_wait(Oid local)
 }
 
 static bool
-has_fresh_conflict(const Wait *wait, const List *failures)
+has_fresh_conflict(const WaitState *wait, const List *failures)
 {
 	ListCell   *lc;
 
@@ -80,23 +84,28 @@ has_fresh_conflict(const Wait *wait, const List *failures)
 
 		if (failure->retry == HTABLE_RETRY_ALONE ||
 			(failure->retry == HTABLE_RETRY_SOON &&
-			 !TimestampDifferenceExceeds(Min(failure->failed_at, wait->passed_at), GetCurrentTimestamp(), CONFLICT_PATIENCE)))
+			 !TimestampDifferenceExceeds(Min(failure->failed_at, wait->passed_at), GetCurrentTimestamp(),
+										 CONFLICT_WAIT_MS)))
 			return true;
 	}
 	return false;
 }
 
-/* Only a turn finds out whether a changed declaration or a TRUNCATE of the local table calls for a comparison. */
+/*
+ * Returns true if the mirror has had an apply turn since the wait began, or is locked.  Only a turn detects
+ * that a changed declaration or a TRUNCATE of the local table requires a comparison.
+ */
 static bool
-has_had_turn(const Wait *wait, TimestampTz checked_at)
+has_had_turn(const WaitState *wait, TimestampTz checked_at)
 {
-	HtableScheduled scheduled = htable_schedule_read(wait->local);
+	HtableScheduleStatus scheduled = htable_schedule_read(wait->local);
 
-	return scheduled.progress.checked_at >= Max(wait->began, checked_at) || (scheduled.is_blocked && htable_mirror_is_locked(get_mirror(wait->local)));
+	return scheduled.progress.checked_at >= Max(wait->began, checked_at) ||
+		(scheduled.is_blocked && htable_mirror_is_locked(get_mirror(wait->local)));
 }
 
 static bool
-has_arrived(Wait *wait)
+has_caught_up(WaitState *wait)
 {
 	bool		is_flushed = htable_worker_has_flushed(wait->request);
 	TimestampTz checked_at = htable_worker_checked_at();
@@ -111,20 +120,21 @@ has_arrived(Wait *wait)
 		wait->end = htable_queue_end(mirror);
 		wait->flushed_at = GetCurrentTimestamp();
 		if (!had_turn)
-			htable_schedule_poke(htable_text_bytes(mirror->table_name));
+			htable_schedule_make_due(htable_text_bytes(mirror->table_name));
 	}
-	if (!had_turn || mirror->applied < wait->end || htable_own_count(wait->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX).unread <= wait->flushed_at ||
+	if (!had_turn || mirror->applied < wait->end ||
+		htable_private_list_count(wait->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX).unread <= wait->flushed_at ||
 		htable_comparison_closes_gap(wait->local))
 		return false;
 	if (wait->passed_at == 0)
 		wait->passed_at = GetCurrentTimestamp();
-	failures = htable_failures_read(wait->local, 0, FAILURES_SEEN, false);
+	failures = htable_failures_read(wait->local, 0, MAX_FAILURES_SEARCHED, false);
 	wait->has_failures = failures != NIL;
 	return !has_fresh_conflict(wait, failures) || GetCurrentTimestamp() >= wait->deadline;
 }
 
 static void
-pause_or_give_up(const Wait *wait)
+pause_or_give_up(const WaitState *wait)
 {
 	TimestampTz now = GetCurrentTimestamp();
 
@@ -134,23 +144,26 @@ pause_or_give_up(const Wait *wait)
 				 errmsg("timed out while waiting for mirror \"%s\"", get_rel_name(wait->local)),
 				 errdetail("Its state is \"%s\".", htable_mirror_state(get_mirror(wait->local))),
 				 errhint("The view htable_mirrors shows the mirror's state and replication lag to its owner.")));
-	htable_worker_wait(Max(Min(TimestampDifferenceMilliseconds(wait->began, now) / PAUSE_SHARE, LAST_PAUSE), FIRST_PAUSE), -1);
+	htable_worker_wait(Max(Min(TimestampDifferenceMilliseconds(wait->began, now) / POLL_DIVISOR, POLL_MAX_MS),
+						   POLL_MIN_MS), -1);
 }
 
-/* htable_mirror_wait(local_table, timeout): false if rows are set aside. */
+/* SQL function htable_mirror_wait(local_table, timeout): returns false if rows are set aside. */
 Datum
 htable_mirror_wait(PG_FUNCTION_ARGS)
 {
-	Wait		wait = {.local = PG_GETARG_OID(0),.began = GetCurrentTimestamp()};
+	WaitState	wait = {.local = PG_GETARG_OID(0),.began = GetCurrentTimestamp()};
 	MemoryContext caller;
 
 	check_can_wait(wait.local);
-	wait.deadline = DatumGetTimestampTz(DirectFunctionCall2(timestamptz_pl_interval, TimestampTzGetDatum(wait.began), PG_GETARG_DATUM(1)));
+	wait.deadline = DatumGetTimestampTz(DirectFunctionCall2(timestamptz_pl_interval, TimestampTzGetDatum(wait.began),
+															PG_GETARG_DATUM(1)));
 	if (wait.deadline <= wait.began)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("timeout must be greater than zero")));
 	wait.request = htable_worker_request_flush();
-	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw wait", ALLOCSET_DEFAULT_SIZES));
-	for (; !has_arrived(&wait); MemoryContextReset(CurrentMemoryContext))
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw wait",
+														 ALLOCSET_DEFAULT_SIZES));
+	for (; !has_caught_up(&wait); MemoryContextReset(CurrentMemoryContext))
 		pause_or_give_up(&wait);
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	if (wait.has_failures)

@@ -1,11 +1,11 @@
 /*
  * mirror_workers.c
- *		What the workers have in common: their start, transactions and waits, and the memory
- *		in which sessions see how they are.
+ *		Code shared by the mirror workers: startup, transactions, waits, and their status in
+ *		shared memory.
  *
- * The follower is started with the server, and again when it has failed.  It starts the receiver
- * and the first apply worker.  All end where there is no mirror, and a session starts the
- * follower for the first.
+ * The follower is started with the server, and restarted after a failure.  It starts the receiver,
+ * which starts the apply workers.  All exit when there is no mirror, and the session that creates
+ * the first mirror starts the follower again.
  */
 #include "mirror_workers.h"
 
@@ -27,38 +27,43 @@
 #include "tcop/tcopprot.h"
 #include "utils/snapmgr.h"
 
-#define TROUBLE_SIZE	1024
+/* Buffer size for the message of one HtableTrouble, in bytes. */
+#define TROUBLE_TEXT_BYTES	1024
 
-/* Seconds until the postmaster starts a worker again that has failed. */
-#define RESTART			1
+/* Seconds after which the postmaster restarts a failed worker. */
+#define WORKER_RESTART_SECS	1
 
-/* ms that a session gives the sink to listen, and between its looks. */
-#define SINK_PATIENCE	30000
-#define SINK_LOOK		10
+/* Time to wait for htable_sink to start listening. */
+#define SINK_START_TIMEOUT_MS	30000
 
-/* ms between two lines of the log about one kind of trouble. */
-#define LOG_PAUSE		60000
+/* Polling interval while waiting for the sink to listen, or for data on a socket. */
+#define SINK_POLL_MS	10
 
-typedef struct Board
+/* Minimum interval between two log messages about the same kind of problem. */
+#define TROUBLE_LOG_INTERVAL_MS	60000
+
+/* Status of the receiver and the follower, in shared memory. */
+typedef struct WorkerStatus
 {
 	slock_t		lock;
-	Latch	   *workers[HTABLE_WORKERS];	/* NULL: it does not run */
-	bool		listens;
-	uint64		instance;
-	TimestampTz checked_at[HTABLE_WORKERS];
-	uint64		flush_requested;
-	uint64		flush_answered;
-	char		troubles[HTABLE_TROUBLES][TROUBLE_SIZE];
-} Board;
+	Latch	   *workers[HTABLE_WORKER_COUNT];	/* each worker's latch; NULL if it is not running */
+	bool		listens;		/* htable_sink is listening */
+	uint64		instance;		/* see htable_worker_instance */
+	TimestampTz checked_at[HTABLE_WORKER_COUNT];	/* see htable_worker_note_check */
+	uint64		flush_requested;	/* number of the latest outbox flush request */
+	uint64		flush_answered; /* number of the latest completed flush request */
+	/* message for each kind of problem; empty if none */
+	char		troubles[HTABLE_TROUBLE_COUNT][TROUBLE_TEXT_BYTES];
+} WorkerStatus;
 
-static Board *board = NULL;
+static WorkerStatus *shared = NULL;
 
 /* ---- shared memory ---- */
 
 void
 htable_worker_request_memory(void)
 {
-	RequestAddinShmemSpace(sizeof(Board));
+	RequestAddinShmemSpace(sizeof(WorkerStatus));
 }
 
 void
@@ -66,19 +71,19 @@ htable_worker_attach(void)
 {
 	bool		found;
 
-	board = ShmemInitStruct("htable_fdw mirrors", sizeof(Board), &found);
+	shared = ShmemInitStruct("htable_fdw mirrors", sizeof(WorkerStatus), &found);
 	if (found)
 		return;
-	memset(board, 0, sizeof(Board));
-	SpinLockInit(&board->lock);
-	board->instance = pg_prng_uint64(&pg_global_prng_state);
+	memset(shared, 0, sizeof(WorkerStatus));
+	SpinLockInit(&shared->lock);
+	shared->instance = pg_prng_uint64(&pg_global_prng_state);
 	htable_worker_need_checks(true);
 }
 
 uint64
 htable_worker_instance(void)
 {
-	return board->instance;
+	return shared->instance;
 }
 
 void
@@ -86,18 +91,18 @@ htable_worker_note_check(HtableWorker worker, bool found_gap)
 {
 	TimestampTz now = GetCurrentTimestamp();
 
-	SpinLockAcquire(&board->lock);
-	if (found_gap || board->checked_at[worker] == DT_NOEND)
-		board->checked_at[worker] = now;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	if (found_gap || shared->checked_at[worker] == DT_NOEND)
+		shared->checked_at[worker] = now;
+	SpinLockRelease(&shared->lock);
 }
 
 void
 htable_worker_need_checks(bool needed)
 {
-	SpinLockAcquire(&board->lock);
-	board->checked_at[HTABLE_RECEIVER] = board->checked_at[HTABLE_FOLLOWER] = needed ? DT_NOEND : 0;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	shared->checked_at[HTABLE_RECEIVER] = shared->checked_at[HTABLE_FOLLOWER] = needed ? DT_NOEND : 0;
+	SpinLockRelease(&shared->lock);
 }
 
 TimestampTz
@@ -105,24 +110,24 @@ htable_worker_checked_at(void)
 {
 	TimestampTz latest;
 
-	SpinLockAcquire(&board->lock);
-	latest = Max(board->checked_at[HTABLE_RECEIVER], board->checked_at[HTABLE_FOLLOWER]);
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	latest = Max(shared->checked_at[HTABLE_RECEIVER], shared->checked_at[HTABLE_FOLLOWER]);
+	SpinLockRelease(&shared->lock);
 	return latest;
 }
 
 void
 htable_trouble_set(HtableTrouble trouble, const char *text)
 {
-	static TimestampTz logged[HTABLE_TROUBLES];
-	int			len = text != NULL ? pg_mbcliplen(text, (int) strlen(text), TROUBLE_SIZE - 1) : 0;
+	static TimestampTz logged[HTABLE_TROUBLE_COUNT];
+	int			len = text != NULL ? pg_mbcliplen(text, (int) strlen(text), TROUBLE_TEXT_BYTES - 1) : 0;
 
-	SpinLockAcquire(&board->lock);
-	strlcpy(board->troubles[trouble], text != NULL ? text : "", len + 1);
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	strlcpy(shared->troubles[trouble], text != NULL ? text : "", len + 1);
+	SpinLockRelease(&shared->lock);
 	if (text == NULL)
 		logged[trouble] = 0;
-	else if (TimestampDifferenceExceeds(logged[trouble], GetCurrentTimestamp(), LOG_PAUSE))
+	else if (TimestampDifferenceExceeds(logged[trouble], GetCurrentTimestamp(), TROUBLE_LOG_INTERVAL_MS))
 	{
 		logged[trouble] = GetCurrentTimestamp();
 		ereport(WARNING, (errmsg("mirrors of htable_fdw: %s", text)));
@@ -132,11 +137,11 @@ htable_trouble_set(HtableTrouble trouble, const char *text)
 char *
 htable_trouble_get(HtableTrouble trouble)
 {
-	char		text[TROUBLE_SIZE];
+	char		text[TROUBLE_TEXT_BYTES];
 
-	SpinLockAcquire(&board->lock);
-	strlcpy(text, board->troubles[trouble], TROUBLE_SIZE);
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	strlcpy(text, shared->troubles[trouble], TROUBLE_TEXT_BYTES);
+	SpinLockRelease(&shared->lock);
 	return text[0] != '\0' ? pstrdup(text) : NULL;
 }
 
@@ -145,9 +150,9 @@ htable_worker_request_flush(void)
 {
 	uint64		request;
 
-	SpinLockAcquire(&board->lock);
-	request = ++board->flush_requested;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	request = ++shared->flush_requested;
+	SpinLockRelease(&shared->lock);
 	htable_worker_wake(HTABLE_RECEIVER);
 	return request;
 }
@@ -157,9 +162,9 @@ htable_worker_has_flushed(uint64 request)
 {
 	bool		answered;
 
-	SpinLockAcquire(&board->lock);
-	answered = board->flush_answered >= request;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	answered = shared->flush_answered >= request;
+	SpinLockRelease(&shared->lock);
 	return answered;
 }
 
@@ -168,24 +173,24 @@ htable_worker_flush_wanted(void)
 {
 	uint64		request;
 
-	SpinLockAcquire(&board->lock);
-	request = board->flush_requested > board->flush_answered ? board->flush_requested : 0;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	request = shared->flush_requested > shared->flush_answered ? shared->flush_requested : 0;
+	SpinLockRelease(&shared->lock);
 	return request;
 }
 
 void
 htable_worker_answer_flush(uint64 request)
 {
-	SpinLockAcquire(&board->lock);
-	board->flush_answered = request;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	shared->flush_answered = request;
+	SpinLockRelease(&shared->lock);
 }
 
 /* ---- starting ---- */
 
 static BackgroundWorker
-describe(const char *name, int restart)
+describe_worker(const char *name, int restart)
 {
 	BackgroundWorker description = {
 		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
@@ -203,7 +208,7 @@ describe(const char *name, int restart)
 void
 htable_worker_preload(void)
 {
-	BackgroundWorker starter = describe("starter", RESTART);
+	BackgroundWorker starter = describe_worker("starter", WORKER_RESTART_SECS);
 
 	RegisterBackgroundWorker(&starter);
 }
@@ -213,11 +218,11 @@ latch_of(HtableWorker worker)
 {
 	Latch	   *latch;
 
-	if (board == NULL)
+	if (shared == NULL)
 		return NULL;
-	SpinLockAcquire(&board->lock);
-	latch = board->workers[worker];
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	latch = shared->workers[worker];
+	SpinLockRelease(&shared->lock);
 	return latch;
 }
 
@@ -240,7 +245,8 @@ htable_worker_wake(HtableWorker worker)
 void
 htable_worker_start(HtableWorker worker)
 {
-	BackgroundWorker description = worker == HTABLE_FOLLOWER ? describe("follower", RESTART) : describe("receiver", BGW_NEVER_RESTART);
+	BackgroundWorker description = worker == HTABLE_FOLLOWER ? describe_worker("follower", WORKER_RESTART_SECS) :
+		describe_worker("receiver", BGW_NEVER_RESTART);
 
 	if (!htable_worker_wake(worker) && !RegisterDynamicBackgroundWorker(&description, NULL))
 		ereport(ERROR,
@@ -252,7 +258,7 @@ htable_worker_start(HtableWorker worker)
 bool
 htable_worker_start_apply(void)
 {
-	BackgroundWorker description = describe("apply", BGW_NEVER_RESTART);
+	BackgroundWorker description = describe_worker("apply", BGW_NEVER_RESTART);
 
 	return RegisterDynamicBackgroundWorker(&description, NULL);
 }
@@ -262,18 +268,18 @@ sink_listens(void)
 {
 	bool		listens;
 
-	SpinLockAcquire(&board->lock);
-	listens = board->listens;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	listens = shared->listens;
+	SpinLockRelease(&shared->lock);
 	return listens;
 }
 
 void
-htable_worker_listens(bool listens)
+htable_worker_set_listening(bool listens)
 {
-	SpinLockAcquire(&board->lock);
-	board->listens = listens;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	shared->listens = listens;
+	SpinLockRelease(&shared->lock);
 }
 
 void
@@ -282,14 +288,14 @@ htable_worker_await_sink(void)
 	const char *trouble = NULL;
 
 	htable_trouble_set(HTABLE_TROUBLE_SINK, NULL);
-	for (int waited = 0; waited < SINK_PATIENCE && trouble == NULL; waited += SINK_LOOK)
+	for (int waited = 0; waited < SINK_START_TIMEOUT_MS && trouble == NULL; waited += SINK_POLL_MS)
 	{
-		/* again and again: the one that ran may have been about to end */
+		/* Repeat the start every second: a receiver that was running may have been about to exit. */
 		if (waited % 1000 == 0)
 			htable_worker_start(HTABLE_RECEIVER);
 		if (sink_listens())
 			return;
-		htable_worker_wait(SINK_LOOK, -1);
+		htable_worker_wait(SINK_POLL_MS, -1);
 		trouble = htable_trouble_get(HTABLE_TROUBLE_SINK);
 	}
 	ereport(ERROR,
@@ -301,25 +307,25 @@ htable_worker_await_sink(void)
 /* ---- in a worker ---- */
 
 static void
-leave_board(int code, Datum worker)
+unregister_worker(int code, Datum worker)
 {
-	SpinLockAcquire(&board->lock);
-	board->workers[DatumGetInt32(worker)] = NULL;
-	SpinLockRelease(&board->lock);
+	SpinLockAcquire(&shared->lock);
+	shared->workers[DatumGetInt32(worker)] = NULL;
+	SpinLockRelease(&shared->lock);
 }
 
 void
 htable_worker_connect(void)
 {
-	/* whatever the server or the database says for sessions */
+	/* These settings override those of the server and the database. */
 	static const char *const settings[][2] = {
 		{"default_transaction_isolation", "read committed"},
 		{"default_transaction_read_only", "off"},
 		{"transaction_timeout", "0"},
 		{"search_path", ""},
-		/* less than deadlock_timeout: a worker gives way before a user's transaction fails */
+		/* Below deadlock_timeout, so that a worker gives up before a user's transaction fails. */
 		{"lock_timeout", "500ms"},
-		/* What a crash takes back is in the queue again. */
+		/* If a crash loses a commit, its changes are in the queue again. */
 		{"synchronous_commit", "off"}
 	};
 
@@ -339,14 +345,14 @@ htable_worker_begin(HtableWorker worker)
 	bool		first;
 
 	htable_worker_connect();
-	SpinLockAcquire(&board->lock);
-	first = board->workers[worker] == NULL;
+	SpinLockAcquire(&shared->lock);
+	first = shared->workers[worker] == NULL;
 	if (first)
-		board->workers[worker] = MyLatch;
-	SpinLockRelease(&board->lock);
+		shared->workers[worker] = MyLatch;
+	SpinLockRelease(&shared->lock);
 	if (!first)
 		proc_exit(0);
-	before_shmem_exit(leave_board, Int32GetDatum(worker));
+	before_shmem_exit(unregister_worker, Int32GetDatum(worker));
 }
 
 bool
@@ -377,7 +383,7 @@ htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline)
 		if (n > 0)
 			at += n;
 		else if (n < 0 && (errno == EAGAIN || errno == EINTR) && GetCurrentTimestamp() < deadline)
-			htable_worker_wait(SINK_LOOK, fd);
+			htable_worker_wait(SINK_POLL_MS, fd);
 		else
 			break;
 	}
@@ -385,7 +391,7 @@ htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline)
 }
 
 char *
-htable_mirror_show_error(const ErrorData *error)
+htable_mirror_format_error(const ErrorData *error)
 {
 	StringInfoData out;
 
@@ -400,7 +406,7 @@ htable_mirror_show_error(const ErrorData *error)
 	return out.data;
 }
 
-/* What the code of one mirror's owner has left in the session must not reach the next mirror. */
+/* Resets the session state that one mirror owner's code may have left, so that it cannot affect the next mirror. */
 static void
 restore_session(Oid user, int security)
 {
@@ -443,7 +449,7 @@ htable_worker_transact(void (*work) (void *arg), void *arg)
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
 	restore_session(user, security);
-	/* autovacuum goes by these counts */
+	/* Autovacuum depends on these statistics. */
 	pgstat_report_stat(false);
 	pgstat_report_activity(STATE_IDLE, NULL);
 	return error;
@@ -454,5 +460,5 @@ htable_worker_attempt(void (*work) (void *arg), void *arg)
 {
 	const ErrorData *error = htable_worker_transact(work, arg);
 
-	return error != NULL ? htable_mirror_show_error(error) : NULL;
+	return error != NULL ? htable_mirror_format_error(error) : NULL;
 }

@@ -7,147 +7,155 @@
 
 #include "mirror.h"
 
-/* ---- mirror_record.c: which peer this server has, and where ---- */
+/* ---- mirror_record.c: the file that names this server's replication peer ---- */
 
 #define HTABLE_PEER_FILE	"htable_fdw.peer"
 
+/* Contents of HTABLE_PEER_FILE: the peer's id, and how to connect to its cluster. */
 typedef struct HtablePeerRecord
 {
 	const char *id;
 	HtableServerOptions options;
 } HtablePeerRecord;
 
-extern bool htable_record_exists(void);
-extern HtablePeerRecord *htable_record_read(void);	/* It returns NULL if there is none. */
-extern void htable_record_write(const HtablePeerRecord *record);
-extern void htable_record_delete(void);
+extern bool htable_peer_file_exists(void);
+extern HtablePeerRecord *htable_peer_file_read(void);	/* returns NULL if the file does not exist */
+extern void htable_peer_file_write(const HtablePeerRecord *record);
+extern void htable_peer_file_delete(void);
 
-/* Logs a warning if there is a peer although no workers will run. */
-extern void htable_record_warn(void);
+/* Logs a warning if HTABLE_PEER_FILE exists.  Called when no mirror workers will run. */
+extern void htable_peer_file_warn(void);
 
-/* ---- mirror_workers.c: starting them, and what they tell sessions ---- */
+/* ---- mirror_workers.c: starting the workers, and their status in shared memory ---- */
 
-/* Of each of these workers at most one runs. */
+/* The background workers of which at most one instance runs. */
 typedef enum HtableWorker
 {
-	HTABLE_RECEIVER,
-	HTABLE_FOLLOWER,
-	HTABLE_WORKERS
+	HTABLE_RECEIVER,			/* commits the changed keys from HBase to the queue */
+	HTABLE_FOLLOWER,			/* maintains the peer, the queue and the other workers */
+	HTABLE_WORKER_COUNT				/* number of such workers */
 } HtableWorker;
 
-/* These troubles concern all mirrors. */
+/*
+ * Kinds of problem that affect all mirrors; each has a message in shared memory.  With any kind up to and
+ * including HTABLE_TROUBLE_DISABLED, no changes arrive.
+ */
 typedef enum HtableTrouble
 {
-	HTABLE_TROUBLE_SINK,		/* The sink does not listen. */
-	HTABLE_TROUBLE_QUEUE,
-	HTABLE_TROUBLE_POSITION,
-	HTABLE_TROUBLE_READ_ONLY,	/* The follower has htable_fdw.read_only. */
-	HTABLE_TROUBLE_TAKEN,		/* Another server has the peer. */
-	HTABLE_TROUBLE_DISABLED,	/* The peer is disabled or misconfigured.  With this and those above no change arrives. */
-	HTABLE_TROUBLE_CALLER,		/* The sink has turned away the last caller. */
-	HTABLE_TROUBLE_OUTBOX,
-	HTABLE_TROUBLE_SWEEP,
-	HTABLE_TROUBLE_PEER,
-	HTABLE_TROUBLE_ABANDONED,
-	HTABLE_TROUBLE_BACKLOG,
-	HTABLE_TROUBLE_POOL,		/* An apply worker could not be started. */
-	HTABLE_TROUBLES
+	HTABLE_TROUBLE_SINK,		/* htable_sink is not listening */
+	HTABLE_TROUBLE_QUEUE,		/* the receiver could not store the last batch from HBase */
+	HTABLE_TROUBLE_POSITION,	/* the acknowledged position could not be checked or advanced */
+	HTABLE_TROUBLE_READ_ONLY,	/* htable_fdw.read_only is on in the follower */
+	HTABLE_TROUBLE_PEER_TAKEN,	/* another PostgreSQL server uses the peer */
+	HTABLE_TROUBLE_DISABLED,	/* the peer is disabled or misconfigured */
+	HTABLE_TROUBLE_CALLER,		/* htable_sink rejected the last client */
+	HTABLE_TROUBLE_OUTBOX,		/* the outbox could not be moved to the queue */
+	HTABLE_TROUBLE_SWEEP,		/* htable_queue_sweep failed */
+	HTABLE_TROUBLE_PEER,		/* checking or repairing the peer failed */
+	HTABLE_TROUBLE_ABANDONED,	/* the peer of another server seems abandoned */
+	HTABLE_TROUBLE_BACKLOG,		/* HBase's backlog of unshipped changes is large, old or unknown */
+	HTABLE_TROUBLE_POOL,		/* an apply worker could not be started */
+	HTABLE_TROUBLE_COUNT				/* number of kinds */
 } HtableTrouble;
 
 extern void htable_worker_preload(void);
 extern void htable_worker_request_memory(void);
 extern void htable_worker_attach(void);
 
-/* Starts it, or wakes it.  Errors: 53400. */
+/* Starts the worker, or wakes it if it is running.  Errors: 53400. */
 extern void htable_worker_start(HtableWorker worker);
-extern bool htable_worker_wake(HtableWorker worker);	/* It returns false if the worker does not run. */
+extern bool htable_worker_wake(HtableWorker worker);	/* returns false if the worker is not running */
 extern bool htable_worker_runs(HtableWorker worker);
 
-/* Returns false if "max_worker_processes" leaves no room for another apply worker. */
+/* Starts an apply worker.  Returns false if "max_worker_processes" is exhausted. */
 extern bool htable_worker_start_apply(void);
 
-/* This is the first step of every worker. */
+/* Initializes a background worker: signal handlers, database connection and settings. */
 extern void htable_worker_connect(void);
 
-/* Connects, and ends the worker if another of its kind runs. */
+/* Calls htable_worker_connect, and registers this process as `worker`.  Exits if that worker is already running. */
 extern void htable_worker_begin(HtableWorker worker);
 
 /*
- * Waits for the latch, so many ms, or a socket (-1 for none), and takes signals.  It returns true if the
- * socket is readable.
+ * Waits for the latch, for `timeout` ms, or for socket `fd` (-1 for none), and processes interrupts and
+ * configuration reloads.  Returns true if the socket is readable.
  */
 extern bool htable_worker_wait(long timeout, int fd);
 
-/* Reads so many bytes from a socket.  Returns fewer at its end, or at the deadline. */
+/* Reads `len` bytes from a socket.  Returns the number read, which is less on EOF, an error or the deadline. */
 extern size_t htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline);
 
 /* Returns a random number that distinguishes this running server from its copies. */
 extern uint64 htable_worker_instance(void);
 
 /*
- * After a start or a takeover the receiver and the follower check for missed changes, and note that here.
- * A mirror is up to date only after a turn that began later than htable_worker_checked_at, which is DT_NOEND
- * until both have checked.  The first mirror needs no check.
+ * After a server start or a takeover of the peer, the receiver and the follower each check for missed
+ * changes, and then call htable_worker_note_check.  A mirror is up to date only after an apply turn that began
+ * later than htable_worker_checked_at, which is DT_NOEND until both have checked.  The first mirror needs no check.
  */
 extern void htable_worker_note_check(HtableWorker worker, bool found_gap);
 extern void htable_worker_need_checks(bool needed);
 extern TimestampTz htable_worker_checked_at(void);
 
 /*
- * Runs work in a transaction.  A role that the work assumes stays through COMMIT; afterwards the
- * worker has its own role and settings again.  Returns NULL, or the error in the current memory context.
+ * Runs `work` in a transaction.  A role that `work` switches to stays in effect through COMMIT; afterwards
+ * the worker's role and settings are restored.  Returns NULL, or the error in the current memory context.
  */
 extern ErrorData *htable_worker_transact(void (*work) (void *arg), void *arg);
 
-/* Does the same, but returns the error as text. */
+/* Like htable_worker_transact, but returns the error as text. */
 extern char *htable_worker_attempt(void (*work) (void *arg), void *arg);
 
 /* Returns an error in one line, with its SQLSTATE in front. */
-extern char *htable_mirror_show_error(const ErrorData *error);
+extern char *htable_mirror_format_error(const ErrorData *error);
 
-/* Says whether the sink listens; waits until it does.  Errors: 55000. */
-extern void htable_worker_listens(bool listens);
+/* Publishes in shared memory whether htable_sink is listening. */
+extern void htable_worker_set_listening(bool listens);
+
+/* Starts the receiver, and waits until htable_sink is listening.  Errors: 55000. */
 extern void htable_worker_await_sink(void);
 
-/* Sets a trouble, or ends it with NULL.  A new one is logged, too. */
+/* Publishes the message for a kind of problem, or clears it if `text` is NULL.  Also logs it, at a limited rate. */
 extern void htable_trouble_set(HtableTrouble trouble, const char *text);
 extern char *htable_trouble_get(HtableTrouble trouble);
 
-/* Asks the receiver to queue what the outbox has, and returns a number for htable_worker_has_flushed. */
+/* Asks the receiver to move the whole outbox to the queue.  Returns a number for htable_worker_has_flushed. */
 extern uint64 htable_worker_request_flush(void);
 extern bool htable_worker_has_flushed(uint64 request);
 
-/* The receiver gets the number of the last request, or 0 if all are answered, and answers up to a number. */
+/* Returns the number of the latest outbox flush request, or 0 if all requests are answered. */
 extern uint64 htable_worker_flush_wanted(void);
+
+/* Marks the outbox flush requests up to number `request` as done. */
 extern void htable_worker_answer_flush(uint64 request);
 
 /* ---- mirror_schedule.c: which mirror is due, and which apply worker takes it ---- */
 
-/* Each job of a mirror has transactions of its own, and pauses by itself after a failure. */
+/* The jobs of a mirror's apply turn.  Each runs in its own transactions, and backs off separately after a failure. */
 typedef enum HtableJob
 {
-	HTABLE_JOB_QUEUE,
-	HTABLE_JOB_POSTPONED,
-	HTABLE_JOB_RETRY,
-	HTABLE_JOB_COMPARE,
-	HTABLE_JOBS
+	HTABLE_JOB_QUEUE,			/* apply a batch of the queue */
+	HTABLE_JOB_POSTPONED,		/* apply changes whose rows could not be read earlier */
+	HTABLE_JOB_RETRY,			/* retry rows that are set aside */
+	HTABLE_JOB_COMPARE,			/* run one step of a comparison */
+	HTABLE_JOB_COUNT					/* number of jobs */
 } HtableJob;
 
-/* This is what one turn of a mirror hands on to the next.  Losing it costs only time. */
+/* Scheduling state that is kept between a mirror's apply turns.  Losing it costs only time. */
 typedef struct HtableProgress
 {
-	TimestampTz checked_at;		/* The last job of the queue that has succeeded began then. */
-	TimestampTz not_before[HTABLE_JOBS];
-	int			failures[HTABLE_JOBS];	/* These count errors in a row. */
-	bool		meets_lock[HTABLE_JOBS];	/* The last try has waited in vain for a row, a partition or another table. */
-	int			timeouts[HTABLE_JOBS];	/* These count tries in a row that a region did not answer. */
-	int			retry_pause;	/* This many ms pass between two retries of rows that are set aside. */
-	uint64		retry_cursor;
-	int64		retry_failed;	/* So many rows have failed again in the last round. */
-	TimestampTz retry_rest;		/* A change of other rows does not bring the next retry before this. */
+	TimestampTz checked_at;		/* start time of the last successful HTABLE_JOB_QUEUE */
+	TimestampTz not_before[HTABLE_JOB_COUNT];	/* earliest time of each job's next run */
+	int			failures[HTABLE_JOB_COUNT]; /* consecutive errors of each job */
+	bool		lock_timed_out[HTABLE_JOB_COUNT];	/* the last attempt timed out on a row, partition or table lock */
+	int			timeouts[HTABLE_JOB_COUNT]; /* consecutive attempts in which a region did not answer */
+	int			retry_pause;	/* ms between two rounds of retrying the failed rows */
+	uint64		retry_cursor;	/* hash of the last failed row retried in this round; 0 at the start */
+	int64		retry_failed;	/* rows that failed again in the last retry round */
+	TimestampTz earliest_retry; /* earliest time to which a change of other rows may advance the next retry */
 } HtableProgress;
 
-/* This is what the follower knows of the changes that HBase has yet to ship to a mirror. */
+/* The follower's estimate of the changes that HBase has not yet shipped for a mirror. */
 typedef struct HtableUnshipped
 {
 	rc_backlog_cause cause;
@@ -155,17 +163,21 @@ typedef struct HtableUnshipped
 	int64		rows;
 } HtableUnshipped;
 
-typedef struct HtableScheduled
+/* The part of a mirror's schedule slot that sessions can read. */
+typedef struct HtableScheduleStatus
 {
 	HtableProgress progress;
 	HtableUnshipped unshipped;
-	bool		is_blocked;		/* The last turn did not get its locks. */
-} HtableScheduled;
+	bool		is_blocked;		/* the last apply turn could not get its locks */
+} HtableScheduleStatus;
 
-/* Adds a mirror of this database unless it is there; with `is_new` it is being made.  Returns false if there is no room. */
+/*
+ * Adds a mirror of this database to the schedule, unless it is there already.  `is_new` means that the mirror
+ * is being created.  Returns false if the schedule is full.
+ */
 extern bool htable_schedule_add(Oid local, const char *table_name, bool is_new);
 
-/* InvalidOid removes all mirrors. */
+/* Removes a mirror from the schedule, or all mirrors if `local` is InvalidOid. */
 extern void htable_schedule_remove(Oid local);
 
 /* Notes that the schedule has all mirrors that existed when the server started. */
@@ -175,26 +187,29 @@ extern void htable_schedule_set_complete(void);
 extern bool htable_schedule_has_table(const char *table_name);
 
 /* Makes the mirrors of an HBase table due, and wakes a worker. */
-extern void htable_schedule_poke(rc_bytes table_name);
+extern void htable_schedule_make_due(rc_bytes table_name);
 
-/* All is zero for a mirror that is not in the schedule. */
-extern HtableScheduled htable_schedule_read(Oid local);
+/* Returns a mirror's scheduling state, which is all zeros if the mirror is not in the schedule. */
+extern HtableScheduleStatus htable_schedule_read(Oid local);
 extern void htable_schedule_set_unshipped(const char *table_name, HtableUnshipped unshipped);
 
-/* Starts an apply worker if one is needed.  Returns the ms after which to look again. */
+/* Starts an apply worker if one is needed.  Returns the ms to wait before the next call. */
 extern long htable_schedule_supervise(void);
 extern bool htable_schedule_has_workers(void);
 
-/* An apply worker joins the pool; false means that the pool is full. */
+/* Adds the calling apply worker to the pool.  Returns false if the pool is full. */
 extern bool htable_schedule_join(void);
 
-/* Tells whether this apply worker, which has had no turn since `idle_since`, is to end. */
-extern bool htable_schedule_dismisses(TimestampTz idle_since);
+/* Returns true if the calling apply worker, which has had no turn since `idle_since`, should exit. */
+extern bool htable_schedule_should_exit(TimestampTz idle_since);
 
-/* Takes the mirror that is most overdue.  If none is, returns InvalidOid, and in *pause the ms to wait. */
+/* Claims the most overdue mirror.  If none is due, returns InvalidOid and sets *pause to the ms to wait. */
 extern Oid	htable_schedule_claim(HtableProgress *progress, long *pause);
 
-/* These concern the claimed mirror.  Its HBase table is that of its row, or the one that its foreign table names now. */
+/*
+ * These functions update the slot of the mirror that this process has claimed.  `stored` is the HBase table
+ * in the mirror's list row, `declared` the one that its foreign table names now.
+ */
 extern void htable_schedule_set_blocked(bool is_blocked);
 extern void htable_schedule_set_table(const char *stored, const char *declared);
 extern void htable_schedule_release(const HtableProgress *progress, TimestampTz due);
@@ -203,16 +218,19 @@ extern void htable_schedule_release(const HtableProgress *progress, TimestampTz 
 
 extern void htable_outbox_init(void);
 
-/* Tells that the receiver is about to queue changes; returns the moment for htable_outbox_note_shipped. */
+/* Returns a monotonic time in microseconds.  The receiver takes it before it queues changes, as `queued_at`. */
 extern int64 htable_outbox_clock(void);
+
+/* Remembers keys that HBase has shipped, so that the same keys in the outbox need not be queued again. */
 extern void htable_outbox_note_shipped(const rc_changes *changes, int64 queued_at);
 
+/* Arguments and results of one scan of the outbox. */
 typedef struct HtableOutboxPass
 {
-	bool		takes_all;		/* Somebody waits, so no entry waits for HBase to ship its keys. */
-	bool		is_complete;	/* The pass has seen every entry. */
-	List	   *queued;			/* These are the names (String) of the tables whose queues have grown. */
-	MemoryContext context;		/* The names are allocated here. */
+	bool		flush_all;		/* a session is waiting, so queue all entries without waiting for HBase */
+	bool		is_complete;	/* the scan has reached the end of the outbox */
+	List	   *queued;			/* names (String) of the HBase tables whose queues have grown */
+	MemoryContext context;		/* memory context for `queued` */
 } HtableOutboxPass;
 
 /* Deletes the entries whose keys HBase has shipped, and queues those that are overdue. */
@@ -222,26 +240,28 @@ extern void htable_outbox_pass(HtableOutboxPass *pass);
 
 #define HTABLE_POSITION_FILE	"htable_fdw.position"
 
-extern void htable_position_use(const HtablePeerRecord *record);
+extern void htable_position_set_peer(const HtablePeerRecord *record);
 extern void htable_position_stop(void);
 
 /*
- * The first has all mirrors compared if the data directory lacks acknowledged changes.  The second does that too, and
- * records that more changes were committed.  Both run transactions of their own, and return NULL or the error.
+ * htable_position_check requests a comparison of all mirrors if the data directory lacks acknowledged changes.
+ * htable_position_advance does that too, and records that more changes were committed.  Both run their own
+ * transactions, and return NULL or the error text.
  */
 extern char *htable_position_check(void);
 extern char *htable_position_advance(void);
 
-/* ---- mirror_probe.c: whose sink listens for a peer ---- */
+/* ---- mirror_probe.c: which server's sink listens at a peer's address ---- */
 
 typedef enum HtableSinkOwner
 {
-	HTABLE_SINK_NONE,			/* Nothing answers, or the sink of another peer. */
-	HTABLE_SINK_UNKNOWN,		/* Something accepts connections, and tells no identity. */
-	HTABLE_SINK_OURS,
-	HTABLE_SINK_OTHER
+	HTABLE_SINK_NONE,			/* nothing answers, or the sink of a different peer does */
+	HTABLE_SINK_UNKNOWN,		/* something accepts connections, but sends no identity */
+	HTABLE_SINK_OURS,			/* this server's sink */
+	HTABLE_SINK_OTHER			/* another server's sink for the same peer */
 } HtableSinkOwner;
 
+/* Returns the string with which this server's sink identifies itself to htable_sink_probe. */
 extern char *htable_sink_identity(const char *peer);
 extern HtableSinkOwner htable_sink_probe(const rc_sink_peer *peer);
 

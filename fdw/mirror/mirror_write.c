@@ -1,11 +1,11 @@
 /*
  * mirror_write.c
- *		Writes rows of HBase into the local table, so that one that fails keeps no other out.
+ *		Writes rows of HBase into the local table, so that a failing row does not block the others.
  *
- * MERGE and DELETE write them, so that triggers, partitions and indexes work as ever.  A row that
- * is the same is left alone.  Deletes go first, since they free unique values.  A statement that
- * fails is divided until the failing rows stand alone.  Those that conflict with other rows are
- * tried again when the rest is written.
+ * Rows are written with MERGE and DELETE, so that triggers, partitions and indexes work as usual.
+ * Unchanged rows are skipped.  Deletes go first, since they free unique values.  A statement that
+ * fails is split until each failing row is isolated.  Rows that conflict with other rows are
+ * retried after the rest is written.
  */
 #include "mirror_rows.h"
 
@@ -14,36 +14,36 @@
 #include "utils/array.h"
 #include "utils/builtins.h"
 
-/* A statement that fails is divided into so many. */
-#define PARTS			8
+/* Number of statements into which the rows of a failed statement are split. */
+#define SPLIT_FACTOR	8
 
-/* Conflicting rows are tried again so often, as long as some succeed. */
-#define MOST_ROUNDS		3
+/* Maximum retries of conflicting rows within one batch; retrying stops earlier if no row succeeds. */
+#define MAX_CONFLICT_RETRIES	3
 
-/* An exchange of values is given up when it has had to leave out rows so often. */
-#define MOST_EXCHANGES	16
+/* Maximum attempts to swap unique values; each attempt leaves out the rows that failed in the previous one. */
+#define MAX_SWAP_ATTEMPTS	16
 
-/* So many rows that have failed before are first tried as one exchange, since dividing them takes long. */
-#define MANY_ROWS		100
+/* Number of retried rows from which all are first tried as one swap, since splitting their statement is slow. */
+#define BULK_SWAP_MIN_ROWS	100
 
 typedef struct Writer
 {
 	const HtableMirrorRel *mrel;
-	const char *target;
-	const char *same_key;
-	Bitmapset  *all;			/* These sets have indexes of mrel->columns. */
-	Bitmapset  *watched;		/* These columns are set only where they change; NULL means that no trigger asks. */
+	const char *target;			/* from htable_mirror_rel_target */
+	const char *same_key;		/* join condition from htable_mirror_rel_same_key */
+	Bitmapset  *all;			/* all indexes into mrel->columns */
+	Bitmapset  *watched;		/* columns of UPDATE OF triggers, set only if they change; NULL if none */
 } Writer;
 
-/* These rows are written in one subtransaction.  Either all of them exist, or none. */
-typedef struct Attempt
+/* Rows that are written in one subtransaction.  They either all exist in HBase, or are all to be deleted. */
+typedef struct WriteAttempt
 {
 	const Writer *writer;
 	List	   *rows;
-	HtableSwapWay way;			/* This is the way of an exchange. */
-	bool		fits;			/* That way fits the table. */
+	HtableSwapMethod method;	/* method of swapping unique values, if the attempt is a swap */
+	bool		fits;			/* that method can be used for this table */
 	int64		changed;
-} Attempt;
+} WriteAttempt;
 
 /* ---- which columns an UPDATE names ---- */
 
@@ -64,11 +64,11 @@ add_watched(const Writer *writer, Bitmapset *watched, Relation part, const Trigg
 	return watched;
 }
 
-/* Only a trigger with UPDATE OF can tell whether a column was set to the value that it had. */
+/* Returns the columns of UPDATE OF triggers, which alone can notice that a column was set to its old value. */
 static Bitmapset *
 find_watched(const Writer *writer)
 {
-	List	   *parts = htable_mirror_rel_parts(writer->mrel);
+	List	   *parts = htable_mirror_rel_partitions(writer->mrel);
 	Bitmapset  *watched = NULL;
 	ListCell   *lc;
 
@@ -85,7 +85,7 @@ find_watched(const Writer *writer)
 
 /* ---- statements ---- */
 
-/* `set` may be NULL for rows that the table lacks. */
+/* Runs a MERGE that updates the columns in `set`, which may be NULL if all rows are new.  Returns the rows changed. */
 static int64
 merge_rows(const Writer *writer, const List *rows, const Bitmapset *set, bool inserts)
 {
@@ -95,22 +95,26 @@ merge_rows(const Writer *writer, const List *rows, const Bitmapset *set, bool in
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "MERGE INTO %s USING h ON %s", writer->target, writer->same_key);
 	if (set != NULL)
-		appendStringInfo(&sql, " WHEN MATCHED AND %s THEN UPDATE SET (%s) = ROW(%s)", htable_mirror_differs(mrel, writer->all),
+		appendStringInfo(&sql, " WHEN MATCHED AND %s THEN UPDATE SET (%s) = ROW(%s)",
+						 htable_mirror_differs(mrel, writer->all),
 						 htable_mirror_column_list(mrel, "", set), htable_mirror_column_list(mrel, "h.", set));
 	if (inserts)
 		appendStringInfo(&sql, " WHEN NOT MATCHED THEN INSERT (%s) VALUES (%s)",
-						 htable_mirror_column_list(mrel, "", writer->all), htable_mirror_column_list(mrel, "h.", writer->all));
+						 htable_mirror_column_list(mrel, "", writer->all),
+						 htable_mirror_column_list(mrel, "h.", writer->all));
 	return htable_mirror_execute(sql.data, rows, mrel->columns);
 }
 
-/* These rows need the same statement. */
-typedef struct SameStatement
+/* Rows that can be written with one statement, because the same columns are to be set. */
+typedef struct RowGroup
 {
-	Bitmapset  *set;			/* NULL means that they are new. */
+	Bitmapset  *set;			/* columns to update; NULL if the rows are new */
 	List	   *rows;
-} SameStatement;
+} RowGroup;
 
-/* Finds the rows that differ.  An array tells whether each is new, and then which watched columns differ. */
+/*
+ * Returns a boolean array for each row that differs: whether the row is new, then whether each watched column differs.
+ */
 static HtableQueryResult
 query_changes(const Writer *writer, const List *rows)
 {
@@ -121,8 +125,10 @@ query_changes(const Writer *writer, const List *rows)
 	for (int i = bms_next_member(writer->watched, -1); i >= 0; i = bms_next_member(writer->watched, i))
 		appendStringInfo(&flags, ", %s", htable_mirror_differs(writer->mrel, bms_make_singleton(i)));
 	appendStringInfoChar(&flags, ']');
-	return htable_mirror_query(flags.data, psprintf("h LEFT JOIN %s ON %s WHERE l.tableoid IS NULL OR %s", writer->target, writer->same_key,
-													htable_mirror_differs(writer->mrel, writer->all)), rows, writer->mrel->columns);
+	return htable_mirror_query(flags.data, psprintf("h LEFT JOIN %s ON %s WHERE l.tableoid IS NULL OR %s",
+													writer->target, writer->same_key,
+													htable_mirror_differs(writer->mrel, writer->all)),
+							   rows, writer->mrel->columns);
 }
 
 static Bitmapset *
@@ -144,7 +150,7 @@ columns_to_set(const Writer *writer, HeapTuple tuple, TupleDesc desc)
 static List *
 add_to_group(List *groups, Bitmapset *set, HtableMirrorRow *row)
 {
-	SameStatement	   *group;
+	RowGroup   *group;
 	ListCell   *lc;
 
 	foreach(lc, groups)
@@ -155,8 +161,8 @@ add_to_group(List *groups, Bitmapset *set, HtableMirrorRow *row)
 		group->rows = lappend(group->rows, row);
 		return groups;
 	}
-	group = palloc(sizeof(SameStatement));
-	*group = (SameStatement) {set, list_make1(row)};
+	group = palloc(sizeof(RowGroup));
+	*group = (RowGroup) {set, list_make1(row)};
 	return lappend(groups, group);
 }
 
@@ -169,10 +175,11 @@ merge_by_changed_columns(const Writer *writer, const List *rows)
 	ListCell   *lc;
 
 	for (int i = 0; i < changes.n; i++)
-		groups = add_to_group(groups, columns_to_set(writer, changes.tuples[i], changes.desc), htable_result_row(&changes, i, rows));
+		groups = add_to_group(groups, columns_to_set(writer, changes.tuples[i], changes.desc),
+							  htable_result_row(&changes, i, rows));
 	foreach(lc, groups)
 	{
-		const SameStatement *group = lfirst(lc);
+		const RowGroup *group = lfirst(lc);
 
 		changed += merge_rows(writer, group->rows, group->set, group->set == NULL);
 	}
@@ -182,11 +189,12 @@ merge_by_changed_columns(const Writer *writer, const List *rows)
 static bool
 write_attempt(void *arg)
 {
-	Attempt    *attempt = arg;
+	WriteAttempt *attempt = arg;
 	const Writer *writer = attempt->writer;
 
 	if (!((HtableMirrorRow *) linitial(attempt->rows))->exists)
-		attempt->changed = htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s", writer->target, writer->same_key),
+		attempt->changed = htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s",
+														  writer->target, writer->same_key),
 												 attempt->rows, writer->mrel->keys);
 	else if (writer->watched != NULL)
 		attempt->changed = merge_by_changed_columns(writer, attempt->rows);
@@ -197,22 +205,24 @@ write_attempt(void *arg)
 
 /* ---- rows that fail ---- */
 
-/* What a failed statement has allocated is freed, since there may be one for each row. */
+/* Runs write_attempt in its own memory context, since there may be a failed statement for every row. */
 static bool
 write_in_scratch(void *arg)
 {
-	MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw mirror statement", ALLOCSET_DEFAULT_SIZES));
+	MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw mirror statement",
+												ALLOCSET_DEFAULT_SIZES));
 	write_attempt(arg);
 	MemoryContextDelete(MemoryContextSwitchTo(CurTransactionContext));
 	return true;
 }
 
+/* Writes the rows, splitting them recursively after an error until single rows fail.  Returns the rows changed. */
 static int64
-write_dividing(const Writer *writer, List *rows)
+write_or_split(const Writer *writer, List *rows)
 {
-	Attempt		attempt = {writer, rows};
+	WriteAttempt attempt = {writer, rows};
 	int			n = list_length(rows);
-	int			size = (n + PARTS - 1) / PARTS;
+	int			size = (n + SPLIT_FACTOR - 1) / SPLIT_FACTOR;
 	ErrorData  *error = n > 0 ? htable_mirror_try(write_in_scratch, &attempt) : NULL;
 	int64		changed = 0;
 
@@ -226,7 +236,7 @@ write_dividing(const Writer *writer, List *rows)
 
 		for (int i = from; i < Min(from + size, n); i++)
 			part = lappend(part, list_nth(rows, i));
-		changed += write_dividing(writer, part);
+		changed += write_or_split(writer, part);
 	}
 	return changed;
 }
@@ -235,7 +245,7 @@ static int64
 write_round(const Writer *writer, const List *rows)
 {
 	List	   *gone = NIL;
-	List	   *there = NIL;
+	List	   *existing = NIL;
 	int64		changed;
 	ListCell   *lc;
 
@@ -245,15 +255,15 @@ write_round(const Writer *writer, const List *rows)
 
 		row->error = NULL;
 		if (row->exists)
-			there = lappend(there, row);
+			existing = lappend(existing, row);
 		else
 			gone = lappend(gone, row);
 	}
-	changed = write_dividing(writer, gone);
-	return changed + write_dividing(writer, there);
+	changed = write_or_split(writer, gone);
+	return changed + write_or_split(writer, existing);
 }
 
-/* Returns the rows that have an error of this kind; with NULL those that have none. */
+/* Returns the rows with a tuple whose error satisfies `is_of_kind`, or that have no error if `is_of_kind` is NULL. */
 static List *
 rows_with(const List *rows, bool (*is_of_kind) (const ErrorData *error))
 {
@@ -264,20 +274,21 @@ rows_with(const List *rows, bool (*is_of_kind) (const ErrorData *error))
 	{
 		HtableMirrorRow *row = lfirst(lc);
 
-		if (row->tuple != NULL && (is_of_kind == NULL ? row->error == NULL : row->error != NULL && is_of_kind(row->error)))
+		if (row->tuple != NULL &&
+			(is_of_kind == NULL ? row->error == NULL : row->error != NULL && is_of_kind(row->error)))
 			found = lappend(found, row);
 	}
 	return found;
 }
 
-/* ---- rows that have exchanged their unique values ---- */
+/* ---- rows that swap unique values ---- */
 
 static bool
-exchange_attempt(void *arg)
+swap_attempt(void *arg)
 {
-	Attempt    *attempt = arg;
+	WriteAttempt *attempt = arg;
 
-	attempt->fits = htable_swap_vacate(attempt->writer->mrel, attempt->rows, attempt->way);
+	attempt->fits = htable_swap_free_values(attempt->writer->mrel, attempt->rows, attempt->method);
 	if (!attempt->fits)
 		return false;
 	write_round(attempt->writer, attempt->rows);
@@ -286,14 +297,14 @@ exchange_attempt(void *arg)
 }
 
 /*
- * The rows give up their values, and are written then.  One that fails even so must keep its old values,
- * so all is rolled back and tried without it.  The attempts are made on copies, which take their errors.
+ * Frees the rows' unique values, and then writes the rows.  A row that still fails must keep its old values, so
+ * the attempt is rolled back and repeated without it.  Attempts work on copies, to preserve the rows' errors.
  */
 static int64
-exchange_values(const Writer *writer, const List *rows, HtableSwapWay way)
+swap_values(const Writer *writer, const List *rows, HtableSwapMethod method)
 {
 	HtableMirrorRow *copies = palloc(sizeof(HtableMirrorRow) * list_length(rows));
-	Attempt		attempt = {writer,.way = way};
+	WriteAttempt attempt = {writer,.method = method};
 	ListCell   *lc;
 
 	foreach(lc, rows)
@@ -302,14 +313,14 @@ exchange_values(const Writer *writer, const List *rows, HtableSwapWay way)
 		if (((HtableMirrorRow *) lfirst(lc))->exists)
 			attempt.rows = lappend(attempt.rows, &copies[foreach_current_index(lc)]);
 	}
-	for (int tries = 0; tries < MOST_EXCHANGES && list_length(attempt.rows) > 1; tries++)
+	for (int tries = 0; tries < MAX_SWAP_ATTEMPTS && list_length(attempt.rows) > 1; tries++)
 	{
 		List	   *written;
 
-		if (htable_mirror_try(exchange_attempt, &attempt) != NULL)
+		if (htable_mirror_try(swap_attempt, &attempt) != NULL)
 		{
-			/* One statement does not tell which row has failed it. */
-			written = way == HTABLE_SWAP_AT_ONCE ? htable_swap_closed_rows(writer->mrel, attempt.rows) : NIL;
+			/* The error of a single statement does not identify the row that caused it. */
+			written = method == HTABLE_SWAP_AT_ONCE ? htable_swap_cyclic_rows(writer->mrel, attempt.rows) : NIL;
 			if (list_length(written) == list_length(attempt.rows))
 				break;
 		}
@@ -317,8 +328,8 @@ exchange_values(const Writer *writer, const List *rows, HtableSwapWay way)
 			written = attempt.fits ? rows_with(attempt.rows, NULL) : NIL;
 		if (list_length(written) < list_length(attempt.rows))
 		{
-			/* A chain of rows behind one that is stuck would lose only one in each try. */
-			attempt.rows = tries == 1 && written != NIL ? htable_swap_closed_rows(writer->mrel, written) : written;
+			/* Drop all rows that depend on a stuck row at once; otherwise each attempt would drop only one. */
+			attempt.rows = tries == 1 && written != NIL ? htable_swap_cyclic_rows(writer->mrel, written) : written;
 			continue;
 		}
 		foreach(lc, written)
@@ -329,19 +340,19 @@ exchange_values(const Writer *writer, const List *rows, HtableSwapWay way)
 }
 
 static bool
-whole_exchange_attempt(void *arg)
+bulk_swap_attempt(void *arg)
 {
-	Attempt    *attempt = arg;
+	WriteAttempt *attempt = arg;
 
-	attempt->fits = htable_swap_vacate(attempt->writer->mrel, attempt->rows, attempt->way);
+	attempt->fits = htable_swap_free_values(attempt->writer->mrel, attempt->rows, attempt->method);
 	return attempt->fits && write_attempt(attempt);
 }
 
-/* Returns the number of rows if all of them are written, and 0 if none is. */
+/* Writes all rows or none, swapping unique values if necessary.  Returns the number of rows, or 0 on failure. */
 static int64
-exchange_all(const Writer *writer, List *rows)
+swap_all(const Writer *writer, List *rows)
 {
-	Attempt		attempt = {writer, rows};
+	WriteAttempt attempt = {writer, rows};
 	ErrorData  *error;
 	ListCell   *lc;
 
@@ -349,10 +360,11 @@ exchange_all(const Writer *writer, List *rows)
 		if (!((HtableMirrorRow *) lfirst(lc))->exists)
 			return 0;
 	error = htable_mirror_try(write_in_scratch, &attempt);
-	for (int way = 0; way < HTABLE_SWAP_WAYS && error != NULL && htable_error_is_duplicate(error); way++)
+	for (int method = 0; method < HTABLE_SWAP_METHOD_COUNT && error != NULL && htable_error_is_duplicate(error);
+		 method++)
 	{
-		attempt.way = (HtableSwapWay) way;
-		if (htable_mirror_try(whole_exchange_attempt, &attempt) == NULL && attempt.fits)
+		attempt.method = (HtableSwapMethod) method;
+		if (htable_mirror_try(bulk_swap_attempt, &attempt) == NULL && attempt.fits)
 			error = NULL;
 	}
 	return error == NULL ? list_length(rows) : 0;
@@ -361,14 +373,17 @@ exchange_all(const Writer *writer, List *rows)
 int64
 htable_mirror_write(const HtableMirrorRel *mrel, const List *rows)
 {
-	Writer		writer = {mrel, htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel), bms_add_range(NULL, 0, mrel->columns->natts - 1)};
+	Writer		writer = {
+		mrel, htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel),
+		bms_add_range(NULL, 0, mrel->columns->natts - 1)
+	};
 	List	   *left = rows_with(rows, NULL);
 	int64		changed = 0;
 
 	writer.watched = find_watched(&writer);
-	if (mrel->is_retrying && list_length(left) >= MANY_ROWS && (changed = exchange_all(&writer, left)) > 0)
+	if (mrel->is_retrying && list_length(left) >= BULK_SWAP_MIN_ROWS && (changed = swap_all(&writer, left)) > 0)
 		return changed;
-	for (int round = 0; left != NIL && round <= MOST_ROUNDS; round++)
+	for (int round = 0; left != NIL && round <= MAX_CONFLICT_RETRIES; round++)
 	{
 		int			before = list_length(left);
 
@@ -377,7 +392,7 @@ htable_mirror_write(const HtableMirrorRel *mrel, const List *rows)
 		if (list_length(left) == before)
 			break;
 	}
-	for (int way = 0; way < HTABLE_SWAP_WAYS; way++)
-		changed += exchange_values(&writer, rows_with(left, htable_error_is_duplicate), (HtableSwapWay) way);
+	for (int method = 0; method < HTABLE_SWAP_METHOD_COUNT; method++)
+		changed += swap_values(&writer, rows_with(left, htable_error_is_duplicate), (HtableSwapMethod) method);
 	return changed;
 }
