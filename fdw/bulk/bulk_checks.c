@@ -11,9 +11,11 @@
 #include "fdw/phoenix/phoenix.h"
 #include "utils/builtins.h"
 
-/* TableDescriptorBuilder names the attributes of coprocessors so. */
-#define COPROCESSOR		"coprocessor$"
-#define PHOENIX_CLASSES	"org.apache.phoenix."
+/* Prefix of the table attributes that declare coprocessors (HBase's TableDescriptorBuilder). */
+#define COPROCESSOR_ATTRIBUTE_PREFIX		"coprocessor$"
+
+/* Prefix of the class names of Phoenix's coprocessors. */
+#define PHOENIX_CLASS_PREFIX	"org.apache.phoenix."
 
 void
 htable_bulk_refuse(const char *table_name, const char *reason, const char *hint)
@@ -25,7 +27,7 @@ htable_bulk_refuse(const char *table_name, const char *reason, const char *hint)
 			 errhint("%s", hint != NULL ? hint : "Use another \"write_mode\".")));
 }
 
-/* The owner of that server decides where files are written. */
+/* The owner of the storage server decides where files are written, and therefore needs pg_write_server_files. */
 Oid
 htable_bulk_storage(HtableConnection *connection)
 {
@@ -37,9 +39,11 @@ htable_bulk_storage(HtableConnection *connection)
 				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 				 errmsg("foreign server \"%s\" has no option \"bulk_storage\"", options->server_name),
 				 errdetail("A bulk load stages its files in the storage of another foreign server."),
-				 errhint("Use ALTER SERVER %s OPTIONS (ADD bulk_storage 'name').", quote_identifier(options->server_name))));
+				 errhint("Use ALTER SERVER %s OPTIONS (ADD bulk_storage 'name').",
+						 quote_identifier(options->server_name))));
 	server = GetForeignServerByName(options->bulk_storage, false);
-	if (server->fdwid != GetForeignServerByName(options->server_name, false)->fdwid || htable_option_given(server->options, "storage") == NULL)
+	if (server->fdwid != GetForeignServerByName(options->server_name, false)->fdwid ||
+		htable_option_given(server->options, "storage") == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 				 errmsg("foreign server \"%s\" has no option \"storage\"", server->servername),
@@ -60,7 +64,7 @@ text_of(rc_bytes bytes)
 	return htable_host_text(pnstrdup((const char *) bytes.data, bytes.len));
 }
 
-/* Returns "" for an attribute that is not set. */
+/* Returns the value of the named attribute, or "" if it is not set. */
 static const char *
 attribute_of(const rc_attribute *attributes, size_t n, const char *name)
 {
@@ -93,21 +97,25 @@ htable_bulk_family(const rc_table_desc *desc, rc_bytes name)
 
 /* ---- Phoenix ---- */
 
+/* Refuses a Phoenix table that has an index or is transactional, or whose catalog entry cannot be read. */
 static void
 check_phoenix(HtableConnection *connection, const char *table_name)
 {
-	const HtablePhoenixDefinition *definition = htable_index_refuse_bypass(connection, table_name, "A bulk load would bypass it.");
+	const HtablePhoenixDefinition *definition =
+		htable_index_refuse_bypass(connection, table_name, "A bulk load would bypass it.");
 	rc_error	err;
 
 	if (definition == NULL && htable_catalogue_open(connection, &err) == NULL)
-		htable_bulk_refuse(table_name, "It belongs to Apache Phoenix, whose catalog cannot be read to see whether it has indexes.", NULL);
+		htable_bulk_refuse(table_name,
+						   "It belongs to Apache Phoenix, whose catalog cannot be read to see whether it has indexes.",
+						   NULL);
 	if (definition != NULL && definition->table->transactional)
 		htable_bulk_refuse(table_name, "Apache Phoenix writes it by transactions.", "Use Phoenix's own bulk loader.");
 }
 
 /* ---- the table ---- */
 
-/* These only serve calls of their own. */
+/* Is the coprocessor a known endpoint?  Endpoints serve only their own RPCs, and do not observe writes. */
 static bool
 is_endpoint(const char *coprocessor)
 {
@@ -119,10 +127,11 @@ is_endpoint(const char *coprocessor)
 void
 htable_bulk_check_table(HtableConnection *connection, const char *table_name, const rc_table_desc *desc)
 {
-	bool		is_of_phoenix = false;
+	bool		is_phoenix_table = false;
 
 	if (!desc->enabled)
-		htable_host_raise(&(rc_error) {.status = RC_TABLE_DISABLED}, htable_session_server_name(connection), table_name);
+		htable_host_raise(&(rc_error) {.status = RC_TABLE_DISABLED}, htable_session_server_name(connection),
+						  table_name);
 	if (strncmp(table_name, "hbase:", strlen("hbase:")) == 0)
 		htable_bulk_refuse(table_name, "The namespace \"hbase\" is for HBase's own tables.", NULL);
 	/* HBase itself would load the files. */
@@ -134,13 +143,14 @@ htable_bulk_check_table(HtableConnection *connection, const char *table_name, co
 	{
 		const char *value = text_of(desc->attributes[i].value);
 
-		if (pg_strncasecmp(text_of(desc->attributes[i].name), COPROCESSOR, strlen(COPROCESSOR)) != 0 || is_endpoint(value))
+		if (pg_strncasecmp(text_of(desc->attributes[i].name), COPROCESSOR_ATTRIBUTE_PREFIX,
+						   strlen(COPROCESSOR_ATTRIBUTE_PREFIX)) != 0 || is_endpoint(value))
 			continue;
-		if (strstr(value, PHOENIX_CLASSES) == NULL)
+		if (strstr(value, PHOENIX_CLASS_PREFIX) == NULL)
 			htable_bulk_refuse(table_name, psprintf("Its coprocessor \"%s\" would not see the rows.", value), NULL);
-		is_of_phoenix = true;
+		is_phoenix_table = true;
 	}
-	if (is_of_phoenix)
+	if (is_phoenix_table)
 		check_phoenix(connection, table_name);
 }
 
@@ -152,37 +162,45 @@ list_peers(rc_admin *admin, rc_bytes name, void *peers, rc_error *err)
 	return rc_admin_list_peers(admin, peers, err);
 }
 
-/* The mirrors of this database get the rows from the write observer. */
+/*
+ * Refuses the load if a replication peer would miss the rows of this family.  The peer of this database's mirrors is
+ * exempt, since the write observer passes the rows to them.
+ */
 static void
 check_peers(HtableConnection *connection, const char *table_name, const rc_family_desc *family)
 {
-	static const char hint[] = "If peers need not get the rows, or hbase.replication.bulkload.enabled is on, set the option \"bulk_skips_peers\".";
+	static const char hint[] = "If peers need not get the rows, or hbase.replication.bulkload.enabled is on, "
+		"set the option \"bulk_skips_peers\".";
 	const char *own = htable_write_observer != NULL ? htable_write_observer->own_peer() : NULL;
 	rc_peers   *peers = NULL;
 	rc_error	err;
 	rc_status	status = htable_master_ask(connection, list_peers, NULL, 0, &peers, &err);
 	char		other[NAMEDATALEN * 4] = "";
-	const char *taker;
+	const char *receiving_peer;
 
 	if (status == RC_ACCESS_DENIED)
-		htable_bulk_refuse(table_name, psprintf("Column family \"%s\" is replicated, and HBase does not tell this user to which peers.", text_of(family->name)), hint);
+		htable_bulk_refuse(table_name, psprintf("Column family \"%s\" is replicated, and HBase does "
+												"not tell this user to which peers.", text_of(family->name)), hint);
 	if (status != RC_OK)
 		htable_raise(connection, table_name, &err);
-	if ((taker = rc_peers_taker(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
-		strlcpy(other, taker, sizeof(other));
+	if ((receiving_peer = rc_peers_taker(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
+		strlcpy(other, receiving_peer, sizeof(other));
 	rc_peers_free(peers);
-	if (taker != NULL)
-		htable_bulk_refuse(table_name, psprintf("Column family \"%s\" is replicated to peer \"%s\", which would miss the rows.",
-												text_of(family->name), htable_host_text(other)), hint);
+	if (receiving_peer != NULL)
+		htable_bulk_refuse(table_name,
+						   psprintf("Column family \"%s\" is replicated to peer \"%s\", which would miss the rows.",
+									text_of(family->name), htable_host_text(other)), hint);
 }
 
+/* Refuses a column family with MOB, encryption or NEW_VERSION_BEHAVIOR, or one that is replicated to a peer. */
 static void
 check_family(HtableConnection *connection, const HtableLoad *load, const rc_family_desc *family)
 {
 	const char *scope = family_attribute(family, "REPLICATION_SCOPE");
 	const char *what = family->is_mob ? "keeps long values in MOB files" :
 		family_attribute(family, "ENCRYPTION")[0] != '\0' ? "is encrypted" :
-		pg_strcasecmp(family_attribute(family, "NEW_VERSION_BEHAVIOR"), "true") == 0 ? "has NEW_VERSION_BEHAVIOR, which depends on the order of writes" : NULL;
+		pg_strcasecmp(family_attribute(family, "NEW_VERSION_BEHAVIOR"), "true") == 0 ?
+		"has NEW_VERSION_BEHAVIOR, which depends on the order of writes" : NULL;
 
 	if (what != NULL)
 		htable_bulk_refuse(load->table_name, psprintf("Column family \"%s\" %s.", text_of(family->name), what), NULL);
@@ -218,11 +236,15 @@ find_family(const List *families, rc_bytes name)
 	return -1;
 }
 
-/* The load changes only if the check passes, since a failed statement must not fail the COMMIT. */
+/*
+ * Checks column families and adds them to the load.  The load changes only if the check passes, since a failed
+ * statement must not fail the COMMIT.
+ */
 static void
 add_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *names, int n, bool skips_peers)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk checks", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk checks",
+												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableLoad	checked = {.table_name = load->table_name,.skips_peers = skips_peers};
 
@@ -244,15 +266,15 @@ add_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *nam
 	MemoryContextSwitchTo(caller);
 }
 
-/* Only a table of cells without a family of its own brings new ones. */
+/* A family can be new here only for a table of shape "cells" that declares no family. */
 int
-htable_bulk_family_place(HtableLoad *load, rc_bytes name)
+htable_bulk_family_index(HtableLoad *load, rc_bytes name)
 {
-	int			place = find_family(load->families, name);
+	int			family_index = find_family(load->families, name);
 	HtableConnection *connection;
 
-	if (likely(place >= 0))
-		return place;
+	if (likely(family_index >= 0))
+		return family_index;
 	connection = htable_session_acquire(load->serverid, load->userid);
 	htable_session_own(connection);
 	add_families(connection, load, &name, 1, load->skips_peers);
@@ -260,7 +282,7 @@ htable_bulk_family_place(HtableLoad *load, rc_bytes name)
 	return list_length(load->families) - 1;
 }
 
-/* A foreign table is checked by the first of its statements, and all are again by COMMIT. */
+/* Each foreign table is checked by the transaction's first statement that loads it.  COMMIT repeats the checks. */
 HtableLoad *
 htable_bulk_begin(HtableConnection *connection, const HtableMapping *mapping, Oid userid)
 {

@@ -10,32 +10,34 @@
 
 #include "storage/ipc.h"
 
-/* A piece is staged again at most so often in a row while no other is loaded. */
-#define MOST_ROUNDS			10
+/* Maximum number of consecutive hand-over attempts in which no further key range gets loaded. */
+#define MAX_HAND_OVER_ATTEMPTS			10
 
-/* Removing the files of a load may take so many ms: after a success, and while an error or a cancel waits. */
-#define CLEANING_TIME		60000
-#define HASTY_CLEANING_TIME	5000
+/* Timeout for removing the staged files of a load that has succeeded. */
+#define CLEANUP_TIMEOUT_MS			60000
 
-/* An error lists at most so many key ranges of a table. */
-#define MOST_RANGES			20
+/* Timeout for removing the staged files while an error or a cancel waits to be reported. */
+#define ERROR_CLEANUP_TIMEOUT_MS	5000
 
-/* This is HConstants.MAX_ROW_LENGTH. */
-#define LONGEST_KEY		PG_INT16_MAX
+/* Maximum number of key ranges per table that an error message lists. */
+#define MAX_REPORTED_RANGES			20
+
+/* Maximum length of a row key in HBase (HConstants.MAX_ROW_LENGTH). */
+#define MAX_ROW_KEY_BYTES		PG_INT16_MAX
 
 typedef struct BulkCommit
 {
 	MemoryContext context;
-	List	   *stagings;
+	List	   *stagings;		/* one HtableStaging per load */
 } BulkCommit;
 
-/* This is the COMMIT that is running, or NULL. */
+/* State of the bulk loads that are being committed; NULL outside the steps of COMMIT. */
 static BulkCommit *running = NULL;
 
 /* ---- staging ---- */
 
 static void
-staging_at_end(void *arg)
+close_staging(void *arg)
 {
 	HtableStaging *staging = arg;
 
@@ -43,6 +45,7 @@ staging_at_end(void *arg)
 	staging->files = NULL;
 }
 
+/* Opens the connections to HBase and to the storage for one load, and checks the table again unless this is a trial. */
 static HtableStaging *
 begin_staging(HtableLoad *load, bool is_trial)
 {
@@ -60,16 +63,19 @@ begin_staging(HtableLoad *load, bool is_trial)
 	staging->storage = htable_file_storage(htable_bulk_storage(staging->connection), load->userid);
 	staging->desc = is_trial ? NULL : htable_bulk_describe(staging->connection, load);
 	if (htable_write_observer != NULL && !is_trial)
-		staging->observed = htable_write_observer->begin(load->table_name, true);
-	htable_at_reset(CurrentMemoryContext, staging_at_end, staging);
+		staging->observer_state = htable_write_observer->begin(load->table_name, true);
+	htable_at_reset(CurrentMemoryContext, close_staging, staging);
 	status = rc_bulkload_open(htable_session_client(staging->connection),
 							  htable_session_client(staging->storage->connection), table,
 							  htable_session_options(staging->connection)->bulk_url, &staging->files, &err);
-	htable_bulk_check(staging, status, &err);
+	htable_bulk_check_status(staging, status, &err);
 	return staging;
 }
 
-/* HBase does not list its staging directories to users, so the log names one that a crash would leave. */
+/*
+ * Creates the staging directory.  HBase does not let users list these directories, so the name goes to the server log
+ * in case a crash leaves the directory behind.
+ */
 static void
 prepare_directory(HtableStaging *staging)
 {
@@ -84,12 +90,14 @@ prepare_directory(HtableStaging *staging)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("cannot stage files for HBase table \"%s\" in the storage of foreign server \"%s\"",
-						htable_host_text(staging->load->table_name), htable_session_server_name(staging->storage->connection)),
+						htable_host_text(staging->load->table_name),
+						htable_session_server_name(staging->storage->connection)),
 				 errdetail_internal("%s", htable_host_text(err.message)),
 				 errhint("Let \"storage\" contain HBase's root directory, or set the option \"bulk_url\".")));
-	htable_bulk_check(staging, status, &err);
+	htable_bulk_check_status(staging, status, &err);
 	ereport(LOG_SERVER_ONLY,
-			(errmsg("bulk load of HBase table \"%s\" stages its files in \"%s\"", htable_host_text(staging->load->table_name),
+			(errmsg("bulk load of HBase table \"%s\" stages its files in \"%s\"",
+					htable_host_text(staging->load->table_name),
 					htable_host_text(rc_bulkload_directory(staging->files)))));
 }
 
@@ -103,6 +111,7 @@ count_pieces(const HtableStaging *staging, rc_bulk_state state)
 	return n;
 }
 
+/* Stages a load's HFiles, verifies the rows that depend on stored cells, and stages again what that has changed. */
 static void
 stage_load(HtableStaging *staging)
 {
@@ -111,15 +120,16 @@ stage_load(HtableStaging *staging)
 	prepare_directory(staging);
 	htable_bulk_choose_time(staging);
 	htable_bulk_stage_files(staging);
-	staging->may_tie = load->latest >= 0 && htable_bulk_may_meet(staging, load->earliest, load->latest + 1);
-	if ((staging->has_type[HTABLE_BULK_TIMED_NULL] && staging->may_tie) ||
-		(staging->has_type[HTABLE_BULK_KEPT] && htable_bulk_may_meet(staging, 0, PG_INT64_MAX)))
+	staging->timestamps_may_collide = load->latest >= 0 &&
+		htable_bulk_may_have_cells(staging, load->earliest, load->latest + 1);
+	if ((staging->has_type[HTABLE_BULK_TIMED_NULL] && staging->timestamps_may_collide) ||
+		(staging->has_type[HTABLE_BULK_KEPT] && htable_bulk_may_have_cells(staging, 0, PG_INT64_MAX)))
 		htable_bulk_verify(staging, RC_BULK_STAGED);
 	if (count_pieces(staging, RC_BULK_RESTAGE) > 0)
 		htable_bulk_stage_files(staging);
 }
 
-/* Only an upload shows whether the storage may be written. */
+/* Uploads an empty file, which is the only way to find out whether the storage is writable. */
 static void
 stage_empty_file(HtableStaging *staging)
 {
@@ -130,7 +140,7 @@ stage_empty_file(HtableStaging *staging)
 	prepare_directory(staging);
 	while ((status = rc_bulkload_upload(staging->files, 0, NULL, NULL, &number, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
-	htable_bulk_check(staging, status, &err);
+	htable_bulk_check_status(staging, status, &err);
 }
 
 /* ---- the journal ---- */
@@ -145,54 +155,61 @@ htable_bulk_record(void)
 		HtableStaging *staging = lfirst(lc);
 		const HtableLoad *load = staging->load;
 		HtableWriter writer = {load->userid, list_length(load->relids) == 1 ? linitial_oid(load->relids) : InvalidOid};
-		rc_bytes   *keys = staging->recorded = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
+		rc_bytes   *keys = staging->journal_keys = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
 
-		staging->first_item = htable_journal_count();
-		for (; staging->nrecorded < staging->npieces; staging->nrecorded++, keys += 2)
+		staging->first_journal_item = htable_journal_count();
+		for (; staging->njournal_ranges < staging->npieces; staging->njournal_ranges++, keys += 2)
 		{
-			keys[0] = htable_bytes_copy(staging->pieces[staging->nrecorded].first_row);
-			keys[1] = htable_bytes_copy(staging->pieces[staging->nrecorded].last_row);
-			htable_journal_add_range(htable_journal_target(staging->connection, load->serverid, load->table_name, &writer), keys[0], keys[1]);
+			keys[0] = htable_bytes_copy(staging->pieces[staging->njournal_ranges].first_row);
+			keys[1] = htable_bytes_copy(staging->pieces[staging->njournal_ranges].last_row);
+			htable_journal_add_range(htable_journal_target(staging->connection, load->serverid, load->table_name,
+														   &writer), keys[0], keys[1]);
 		}
 	}
 }
 
 static rc_journal_progress
-progress_of(const rc_bulk_piece *piece)
+journal_state_of(const rc_bulk_piece *piece)
 {
 	if (piece->state == RC_BULK_LOADED)
 		return RC_JOURNAL_WRITTEN;
 	return piece->state == RC_BULK_SENT || piece->may_be_loaded ? RC_JOURNAL_UNKNOWN : RC_JOURNAL_NOT_WRITTEN;
 }
 
-/* A range has several pieces once it has been staged again. */
+/*
+ * Records the state of each key range in the journal; "unknown" for all unless has_outcomes.  A range that was staged
+ * again may consist of several pieces, and is unknown if their states differ.
+ */
 static void
-mark_ranges(const HtableStaging *staging, bool has_outcomes)
+journal_range_states(const HtableStaging *staging, bool has_outcomes)
 {
-	const rc_bytes *keys = staging->recorded;
+	const rc_bytes *keys = staging->journal_keys;
 
-	for (int i = 0; i < staging->nrecorded; i++, keys += 2)
+	for (int i = 0; i < staging->njournal_ranges; i++, keys += 2)
 	{
 		const rc_bulk_piece *piece = htable_bulk_piece_of(staging, keys[0]);
 		const rc_bulk_piece *last = htable_bulk_piece_of(staging, keys[1]);
 
-		while (piece < last && progress_of(piece) == progress_of(last))
+		while (piece < last && journal_state_of(piece) == journal_state_of(last))
 			piece++;
-		htable_journal_mark(staging->first_item + i, has_outcomes && piece == last ? progress_of(last) : RC_JOURNAL_UNKNOWN);
+		htable_journal_mark(staging->first_journal_item + i,
+							has_outcomes && piece == last ? journal_state_of(last) : RC_JOURNAL_UNKNOWN);
 	}
 }
 
 /* ---- handing over ---- */
 
 static void
-show_hand_over(const HtableStaging *staging)
+show_hand_over_progress(const HtableStaging *staging)
 {
 	char		text[NAMEDATALEN * 2];
 
-	snprintf(text, sizeof(text), "handing over %d/%d of %s", count_pieces(staging, RC_BULK_LOADED), staging->npieces, staging->load->table_name);
+	snprintf(text, sizeof(text), "handing over %d/%d of %s", count_pieces(staging, RC_BULK_LOADED), staging->npieces,
+			 staging->load->table_name);
 	htable_progress_show(text);
 }
 
+/* Has the region servers load all pieces, and stages pieces again where a split, flush or lost response requires it. */
 static void
 hand_over(HtableStaging *staging)
 {
@@ -207,48 +224,54 @@ hand_over(HtableStaging *staging)
 		htable_session_set_deadline(staging->storage->connection);
 		do
 		{
-			show_hand_over(staging);
-			htable_bulk_heed_interrupts();
-		} while ((status = rc_bulkload_hand_over(staging->files, staging->pieces, staging->npieces, &err)) == RC_INTERRUPTED);
-		htable_bulk_check(staging, status, &err);
-		if (staging->may_tie && count_pieces(staging, RC_BULK_RESTAGE) == 0)
+			show_hand_over_progress(staging);
+			htable_bulk_check_interrupts();
+		} while ((status = rc_bulkload_hand_over(staging->files, staging->pieces, staging->npieces,
+												 &err)) == RC_INTERRUPTED);
+		htable_bulk_check_status(staging, status, &err);
+		if (staging->timestamps_may_collide && count_pieces(staging, RC_BULK_RESTAGE) == 0)
 			htable_bulk_verify(staging, RC_BULK_LOADED);
 		if (count_pieces(staging, RC_BULK_RESTAGE) == 0)
 			return;
 		rounds = count_pieces(staging, RC_BULK_LOADED) > loaded ? 0 : rounds;
 		loaded = Max(loaded, count_pieces(staging, RC_BULK_LOADED));
-		if (rounds >= MOST_ROUNDS)
+		if (rounds >= MAX_HAND_OVER_ATTEMPTS)
 			ereport(ERROR,
 					(errcode(ERRCODE_CONNECTION_FAILURE),
-					 errmsg("files for HBase table \"%s\" were not loaded in %d attempts", htable_host_text(staging->load->table_name), MOST_ROUNDS),
+					 errmsg("files for HBase table \"%s\" were not loaded in %d attempts",
+							htable_host_text(staging->load->table_name), MAX_HAND_OVER_ATTEMPTS),
 					 errdetail("Each time a response was lost, or a region was split or flushed.")));
 		htable_bulk_stage_files(staging);
 	}
 }
 
-/* A mirror that is created before this finds the rows in its first copy. */
+/*
+ * Reports the loaded row keys to the write observer.  A mirror that is created before this call finds the rows in
+ * its initial copy.
+ */
 static void
-tell_observer(const HtableStaging *staging)
+notify_write_observer(const HtableStaging *staging)
 {
-	HtableBulkReader *reader = htable_bulk_read(staging->load);
+	HtableBulkReader *reader = htable_bulk_reader_open(staging->load);
 	StringInfoData buffer;
 	const bytea *record;
 
 	initStringInfo(&buffer);
 	while ((record = htable_bulk_next(reader)) != NULL)
 	{
-		htable_write_observer->wrote(staging->observed, htable_bulk_key(record, &buffer), true);
-		htable_write_observer->flush(staging->observed, false);
+		htable_write_observer->wrote(staging->observer_state, htable_bulk_key(record, &buffer), true);
+		htable_write_observer->flush(staging->observer_state, false);
 	}
-	htable_write_observer->flush(staging->observed, true);
+	htable_write_observer->flush(staging->observer_state, true);
 }
 
 /* ---- failures ---- */
 
 static const char *
-outcome_of(const rc_bulk_piece *piece)
+outcome_text(const rc_bulk_piece *piece)
 {
-	return progress_of(piece) == RC_JOURNAL_WRITTEN ? "loaded" : progress_of(piece) == RC_JOURNAL_UNKNOWN ? "unknown" : "not loaded";
+	return journal_state_of(piece) == RC_JOURNAL_WRITTEN ? "loaded" :
+		journal_state_of(piece) == RC_JOURNAL_UNKNOWN ? "unknown" : "not loaded";
 }
 
 static bool
@@ -276,27 +299,31 @@ describe_ranges(StringInfo out, const HtableStaging *staging)
 	appendStringInfo(out, "HBase table \"%s\":", htable_host_text(staging->load->table_name));
 	for (int from = 0, to; from < staging->npieces; from = to)
 	{
-		const char *outcome = outcome_of(&pieces[from]);
+		const char *outcome = outcome_text(&pieces[from]);
 
-		for (to = from + 1; to < staging->npieces && strcmp(outcome_of(&pieces[to]), outcome) == 0;)
+		for (to = from + 1; to < staging->npieces && strcmp(outcome_text(&pieces[to]), outcome) == 0;)
 			to++;
 		touched |= strcmp(outcome, "not loaded") != 0;
-		if (ranges++ >= MOST_RANGES)
+		if (ranges++ >= MAX_REPORTED_RANGES)
 			continue;
 		if (shows_keys)
 			appendStringInfo(out, "%s \"%s\" to \"%s\" %s", from > 0 ? "," : "",
 							 htable_show_bytes((const char *) pieces[from].first_row.data, pieces[from].first_row.len),
-							 htable_show_bytes((const char *) pieces[to - 1].last_row.data, pieces[to - 1].last_row.len), outcome);
+							 htable_show_bytes((const char *) pieces[to - 1].last_row.data,
+											   pieces[to - 1].last_row.len), outcome);
 		else
 			appendStringInfo(out, "%s %d regions %s", from > 0 ? "," : "", to - from, outcome);
 	}
-	if (ranges > MOST_RANGES)
-		appendStringInfo(out, ", and %d more ranges", ranges - MOST_RANGES);
+	if (ranges > MAX_REPORTED_RANGES)
+		appendStringInfo(out, ", and %d more ranges", ranges - MAX_REPORTED_RANGES);
 	appendStringInfoString(out, ".\n");
 	return touched;
 }
 
-/* Notes in the journal what may have been written, and returns it, or NULL if HBase is as it was. */
+/*
+ * Records in the journal which key ranges may have been loaded, and returns a description of them for an error
+ * message.  Returns NULL if HBase is unchanged.
+ */
 static char *
 describe_outcome(const BulkCommit *commit)
 {
@@ -307,14 +334,15 @@ describe_outcome(const BulkCommit *commit)
 	initStringInfo(&detail);
 	foreach(lc, commit->stagings)
 	{
-		mark_ranges(lfirst(lc), true);
+		journal_range_states(lfirst(lc), true);
 		touched |= describe_ranges(&detail, lfirst(lc));
 	}
 	return touched ? detail.data : NULL;
 }
 
+/* Removes the staged files of all loads.  A failure is only a WARNING. */
 static void
-clean_up(BulkCommit *commit, int patience)
+clean_up(BulkCommit *commit, int timeout_ms)
 {
 	ListCell   *lc;
 
@@ -328,15 +356,15 @@ clean_up(BulkCommit *commit, int patience)
 		if (staging->files == NULL)
 			continue;
 		strlcpy(name, directory != NULL ? directory : "", sizeof(name));
-		if (rc_bulkload_clean(staging->files, patience, &err) != RC_OK)
+		if (rc_bulkload_clean(staging->files, timeout_ms, &err) != RC_OK)
 		{
 			ereport(WARNING,
 					(errmsg("could not remove the staged files in \"%s\"", htable_host_text(name)),
 					 errdetail_internal("%s", htable_host_text(err.message))));
-			/* The other loads would wait for the same server. */
-			patience = Min(patience, HASTY_CLEANING_TIME) / 5 + 1;
+			/* Shorten the timeout, since the other loads would wait for the same server. */
+			timeout_ms = Min(timeout_ms, ERROR_CLEANUP_TIMEOUT_MS) / 5 + 1;
 		}
-		staging_at_end(staging);
+		close_staging(staging);
 	}
 	htable_progress_show(NULL);
 }
@@ -356,7 +384,7 @@ clean_up_at_exit(int code, Datum arg)
 				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("the bulk load was written to HBase in part"),
 				 errdetail_internal("%sThe session ends.", outcome)));
-	clean_up(commit, HASTY_CLEANING_TIME);
+	clean_up(commit, ERROR_CLEANUP_TIMEOUT_MS);
 }
 
 void
@@ -373,13 +401,14 @@ htable_bulk_fail(void)
 	reason = CopyErrorData();
 	FlushErrorState();
 	outcome = describe_outcome(commit);
-	clean_up(commit, HASTY_CLEANING_TIME);
+	clean_up(commit, ERROR_CLEANUP_TIMEOUT_MS);
 	if (outcome == NULL)
 		ReThrowError(reason);
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 			 errmsg("the bulk load was written to HBase in part"),
-			 errdetail_internal("%sThe reason: %s%s%s", outcome, reason->message, reason->detail != NULL ? ". " : "", reason->detail != NULL ? reason->detail : ""),
+			 errdetail_internal("%sThe reason: %s%s%s", outcome, reason->message, reason->detail != NULL ? ". " : "",
+								reason->detail != NULL ? reason->detail : ""),
 			 errhint("What was loaded is not rolled back. Loading the same rows again is safe.%s%s",
 					 reason->hint != NULL ? " " : "", reason->hint != NULL ? reason->hint : "")));
 }
@@ -396,14 +425,14 @@ htable_bulk_hand_over(void)
 	{
 		HtableStaging *staging = lfirst(lc);
 
-		mark_ranges(staging, false);
-		if (staging->nrecorded > 0)
+		journal_range_states(staging, false);
+		if (staging->njournal_ranges > 0)
 			htable_journal_save();
 		hand_over(staging);
-		mark_ranges(staging, true);
+		journal_range_states(staging, true);
 		htable_sizes_forget(staging->connection, staging->load->table_name);
-		if (staging->observed != NULL)
-			tell_observer(staging);
+		if (staging->observer_state != NULL)
+			notify_write_observer(staging);
 	}
 	MemoryContextSwitchTo(caller);
 }
@@ -416,12 +445,13 @@ stage_all(List *loads, bool is_trial)
 	ListCell   *lc;
 
 	Assert(running == NULL);
-	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT", ALLOCSET_DEFAULT_SIZES));
+	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw bulk COMMIT",
+														 ALLOCSET_DEFAULT_SIZES));
 	running = palloc0(sizeof(BulkCommit));
 	running->context = CurrentMemoryContext;
 	foreach(lc, loads)
 		running->stagings = lappend(running->stagings, begin_staging(lfirst(lc), is_trial));
-	/* This runs before the callbacks that the connections have registered. */
+	/* Registered after the connections' exit callbacks, so that it runs before them. */
 	if (!cleans_at_exit)
 		before_shmem_exit(clean_up_at_exit, (Datum) 0);
 	cleans_at_exit = true;
@@ -454,17 +484,19 @@ htable_bulk_finish(void)
 	ListCell   *lc;
 
 	running = NULL;
-	clean_up(commit, CLEANING_TIME);
+	clean_up(commit, CLEANUP_TIMEOUT_MS);
 	foreach(lc, commit->stagings)
-		htable_bulk_outwait_time(lfirst(lc));
+		htable_bulk_wait_for_clocks(lfirst(lc));
 	MemoryContextDelete(commit->context);
 }
 
 /* ---- before COMMIT ---- */
 
-/* Runs all steps for one load.  A trial only raises the errors of the storage that COMMIT would. */
+/*
+ * Runs the steps of COMMIT for one load.  A trial loads nothing; it only raises the storage errors that COMMIT would.
+ */
 static void
-run_steps(HtableLoad *load, bool is_trial)
+run_commit_steps(HtableLoad *load, bool is_trial)
 {
 	PG_TRY();
 	{
@@ -483,19 +515,23 @@ run_steps(HtableLoad *load, bool is_trial)
 	PG_END_TRY();
 }
 
-/* The trial before the first row leaves nothing staged, since a rollback could not remove it. */
+/*
+ * Before the first row, a trial upload tests the storage.  The trial removes its file at once, since a rollback could
+ * not do so.
+ */
 void
 htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
 {
-	if (unlikely(row->key.len == 0 || row->key.len > LONGEST_KEY))
+	if (unlikely(row->key.len == 0 || row->key.len > MAX_ROW_KEY_BYTES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("a row key must have between 1 and %d bytes", LONGEST_KEY)));
+				 errmsg("a row key must have between 1 and %d bytes", MAX_ROW_KEY_BYTES)));
 	if (unlikely(row->userid != load->userid) && htable_temp_length(load->rows) > 0)
-		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.", "End the transaction first.");
+		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.",
+						   "End the transaction first.");
 	load->userid = row->userid;
 	if (unlikely(load->sequence == 0))
-		run_steps(load, true);
+		run_commit_steps(load, true);
 	htable_bulk_append(load, row);
 }
 
@@ -509,6 +545,6 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	htable_session_has_written();
 	htable_table_lock(table_name, true);
 	if (htable_temp_length(load->rows) > 0)
-		run_steps(load, false);
+		run_commit_steps(load, false);
 	htable_load_end(load);
 }

@@ -2,18 +2,18 @@
  * bulk_merge.c
  *		Merges the changes of one row into the cells that upserts in the same order would leave.
  *
- * A file has no order of writes.  So of two Puts with one timestamp only the last may be in it, and a delete marker
- * must be older than the Puts that came after it.
+ * An HFile does not record the order of writes.  So of two Puts with one timestamp only the last may be in the file,
+ * and a delete marker must be older than the Puts that came after it.
  */
 #include "bulk_parts.h"
 
-/* These are the changes of one column, in the order in which they were made. */
-typedef struct Column
+/* The changes of one column of a row, in the order in which they were made. */
+typedef struct ColumnChanges
 {
 	const HtableBulkChange *changes;
 	int			n;
-	int64		now;
-} Column;
+	int64		now;			/* the load's timestamp, in ms */
+} ColumnChanges;
 
 static inline int
 compare_columns(const HtableBulkChange *a, const HtableBulkChange *b)
@@ -36,7 +36,10 @@ compare_changes(const HtableBulkChange *a, const HtableBulkChange *b)
 #define ST_DEFINE
 #include "lib/sort_template.h"
 
-/* HBase has the newest cell of a column first, and of one time the greatest type.  Of equal ones the last made leads here. */
+/*
+ * Orders the cells of a column as HBase does: newest first, then greatest type first.
+ * Of equal cells, the one written last comes first.
+ */
 static int
 compare_cells(const void *x, const void *y)
 {
@@ -49,15 +52,15 @@ compare_cells(const void *x, const void *y)
 }
 
 static bool
-has_load_time(const HtableBulkChange *change)
+uses_load_timestamp(const HtableBulkChange *change)
 {
 	return change->cell.timestamp == RC_TIMESTAMP_LATEST;
 }
 
 static void
-emit(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type, int64 timestamp)
+append_cell(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type, int64 timestamp)
 {
-	HtableBulkChange *cell = htable_bulk_change(cells);
+	HtableBulkChange *cell = htable_bulk_changes_append(cells);
 
 	*cell = *change;
 	cell->cell.type = type;
@@ -70,23 +73,26 @@ htable_bulk_check_kept(const HtableLoad *load, rc_bytes family, const rc_cell *k
 	if (kept->value.len > 0 && rc_bytes_equal((rc_bytes) {kept->value.data + 1, kept->value.len - 1}, value))
 		return;
 	htable_bulk_refuse(load->table_name,
-					   psprintf("A row would keep its value in \"%s:%s\", which a constraint, policy or generated column needs.",
+					   psprintf("A row would keep its value in \"%s:%s\", which a constraint, "
+								"policy or generated column needs.",
 								htable_show_bytes((const char *) family.data, family.len),
 								htable_show_bytes((const char *) kept->qualifier.data, kept->qualifier.len)),
 					   "Name the column, or use UPDATE.");
 }
 
 /*
- * A NULL without a timestamp gets a marker just before the load's time, and one for the newest earlier Put that has
- * its own.  Earlier Puts of the load's time are simply left out.  A NULL with a timestamp gets a marker just before
- * that, so that a later value of the same time is visible.
+ * Appends the cells that result from the changes of one column.
+ *
+ * A NULL without a timestamp becomes a delete marker 1 ms before the load's timestamp, and another for the newest
+ * earlier Put that has an explicit timestamp.  Earlier Puts at the load's timestamp are simply left out.  A NULL with a
+ * timestamp becomes a marker 1 ms before that timestamp, so that a later value of the same timestamp is visible.
  */
 static void
-merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *cells)
+merge_column(const HtableLoad *load, const ColumnChanges *column, HtableBulkChanges *cells)
 {
-	const HtableBulkChange *last_put = NULL;	/* It has the load's time, and has not been removed. */
-	const HtableBulkChange *blind = NULL;
-	const HtableBulkChange *newest_put = NULL;	/* Of those with their own timestamp, which is `newest`. */
+	const HtableBulkChange *last_put = NULL;	/* last Put at the load's timestamp, unless deleted since */
+	const HtableBulkChange *untimed_null = NULL;	/* last NULL without a timestamp */
+	const HtableBulkChange *newest_put = NULL;	/* Put with the greatest explicit timestamp, `newest` */
 	int64		newest = -1;
 	int			first = cells->n;
 
@@ -95,51 +101,55 @@ merge_column(const HtableLoad *load, const Column *column, HtableBulkChanges *ce
 		uint8		type = change->cell.type;
 		int64		timestamp = (int64) change->cell.timestamp;
 
-		if (type == RC_CELL_PUT && has_load_time(change))
+		if (type == RC_CELL_PUT && uses_load_timestamp(change))
 			last_put = change;
-		else if (type == HTABLE_BULK_KEPT && has_load_time(change))
+		else if (type == HTABLE_BULK_KEPT && uses_load_timestamp(change))
 		{
 			if (last_put != NULL || newest >= 0)
 				htable_bulk_check_kept(load, *(rc_bytes *) list_nth(load->families, change->family), &change->cell,
 									   (last_put != NULL ? last_put : newest_put)->cell.value);
-			if (blind == NULL && last_put == NULL)
-				emit(cells, change, type, timestamp);
+			if (untimed_null == NULL && last_put == NULL)
+				append_cell(cells, change, type, timestamp);
 		}
-		else if (has_load_time(change))
+		else if (uses_load_timestamp(change))
 		{
 			if (newest >= 0)
-				emit(cells, change, RC_CELL_DELETE_COLUMN, newest);
-			blind = change;
+				append_cell(cells, change, RC_CELL_DELETE_COLUMN, newest);
+			untimed_null = change;
 			last_put = NULL;
 			newest = -1;
 		}
 		else
 		{
-			if (type == RC_CELL_PUT && blind != NULL && timestamp <= column->now)
-				htable_bulk_refuse(load->table_name, "A row without a timestamp sets a column to NULL, and a later row of that key writes it at an earlier time.",
+			if (type == RC_CELL_PUT && untimed_null != NULL && timestamp <= column->now)
+				htable_bulk_refuse(load->table_name, "A row without a timestamp sets a column to NULL, "
+								   "and a later row of that key writes it at an earlier time.",
 								   "Give all rows a timestamp, or none.");
 			newest_put = type == RC_CELL_PUT && timestamp >= newest ? change : newest_put;
 			newest = type == RC_CELL_PUT ? Max(newest, timestamp) : newest;
-			emit(cells, change, type, timestamp);
+			append_cell(cells, change, type, timestamp);
 			if (type == HTABLE_BULK_TIMED_NULL && timestamp > 0)
-				emit(cells, change, RC_CELL_DELETE_COLUMN, timestamp - 1);
+				append_cell(cells, change, RC_CELL_DELETE_COLUMN, timestamp - 1);
 		}
 	}
-	if (blind != NULL)
+	if (untimed_null != NULL)
 	{
-		emit(cells, blind, RC_CELL_DELETE_COLUMN, column->now - 1);
+		append_cell(cells, untimed_null, RC_CELL_DELETE_COLUMN, column->now - 1);
 		cells->items[first].is_optional = cells->n == first + 1;
 	}
 	if (last_put != NULL)
-		emit(cells, last_put, RC_CELL_PUT, column->now);
+		append_cell(cells, last_put, RC_CELL_PUT, column->now);
 }
 
-/* A NULL becomes a marker if a Put of its time came before it.  These are the cells of one time, with the latest Put first. */
+/*
+ * Turns each NULL that follows a Put into a delete marker, and checks kept columns against the preceding Put.  The
+ * cells have one column and one timestamp, and the last Put written comes first among the Puts.
+ */
 static void
 resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
 {
 	int			first_put = INT_MAX;
-	const HtableBulkChange *put = cells;	/* The last one before a kept column. */
+	const HtableBulkChange *put = cells;	/* last Put written before a kept column */
 
 	for (int i = 0; i < n; i++)
 	{
@@ -152,7 +162,8 @@ resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
 		{
 			while (put->cell.type != RC_CELL_PUT || put->order > cells[i].order)
 				put++;
-			htable_bulk_check_kept(load, *(rc_bytes *) list_nth(load->families, cells[i].family), &cells[i].cell, put->cell.value);
+			htable_bulk_check_kept(load, *(rc_bytes *) list_nth(load->families, cells[i].family), &cells[i].cell,
+								   put->cell.value);
 		}
 		if (cells[i].cell.type < RC_CELL_PUT && cells[i].order > first_put)
 			cells[i].cell.type = cells[i].cell.type == HTABLE_BULK_TIMED_NULL ? RC_CELL_DELETE_COLUMN : RC_CELL_DELETE;
@@ -160,9 +171,9 @@ resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
 	qsort(cells, n, sizeof(HtableBulkChange), compare_cells);
 }
 
-/* Sorts the cells of one column, and leaves of each time and type one.  It returns how many are left. */
+/* Sorts the cells of one column and keeps one for each timestamp and type.  Returns the number of cells left. */
 static int
-settle_column(const HtableLoad *load, HtableBulkChange *cells, int n)
+deduplicate_column(const HtableLoad *load, HtableBulkChange *cells, int n)
 {
 	int			kept = 0;
 
@@ -175,7 +186,8 @@ settle_column(const HtableLoad *load, HtableBulkChange *cells, int n)
 	}
 	for (int i = 0; i < n; i++)
 	{
-		bool		repeats = kept > 0 && cells[kept - 1].cell.timestamp == cells[i].cell.timestamp && cells[kept - 1].cell.type == cells[i].cell.type;
+		bool		repeats = kept > 0 && cells[kept - 1].cell.timestamp == cells[i].cell.timestamp &&
+			cells[kept - 1].cell.type == cells[i].cell.type;
 
 		if (!repeats && cells[i].cell.type != HTABLE_BULK_REMOVE_VERSION)
 			cells[kept++] = cells[i];
@@ -190,14 +202,14 @@ htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes,
 	cells->n = 0;
 	for (int from = 0; from < changes->n;)
 	{
-		Column		column = {&changes->items[from], 1, now};
+		ColumnChanges		column = {&changes->items[from], 1, now};
 		int			first = cells->n;
 
 		while (from + column.n < changes->n && compare_columns(column.changes, column.changes + column.n) == 0)
 			column.n++;
 		merge_column(load, &column, cells);
 		if (cells->n > first + 1 || (cells->n > first && cells->items[first].cell.type == HTABLE_BULK_REMOVE_VERSION))
-			cells->n = first + settle_column(load, cells->items + first, cells->n - first);
+			cells->n = first + deduplicate_column(load, cells->items + first, cells->n - first);
 		from += column.n;
 	}
 }

@@ -1,6 +1,9 @@
 /*
  * bulk_parts.h
- *		The files of bulk loads share these declarations, which are grouped by file.  A file calls only earlier ones.
+ *		Internal declarations of bulk loads, grouped by file.  A file calls only files that are listed before it.
+ *
+ * A "piece" (rc_bulk_piece) is a key range within one region, with at most one HFile for each column family.  The files
+ * of a piece are loaded together.  For "kept" columns, see HtableBulkRow.
  */
 #ifndef HTABLE_BULK_PARTS_H
 #define HTABLE_BULK_PARTS_H
@@ -15,79 +18,99 @@
 extern Oid	htable_bulk_storage(HtableConnection *connection);
 
 /*
- * Checks the table and the load's families as they are now, and returns the descriptor, which is freed with the
- * current memory context.
+ * Checks that the table and the load's families can still be bulk loaded.  Returns the table's descriptor, which is
+ * freed with the current memory context.
  */
 extern const rc_table_desc *htable_bulk_describe(HtableConnection *connection, const HtableLoad *load);
+
+/* Returns the descriptor of the named column family, or raises an error if the table has none. */
 extern const rc_family_desc *htable_bulk_family(const rc_table_desc *desc, rc_bytes name);
 
-/* The part of those checks that concerns the table as a whole.  It reads only Phoenix's catalog. */
+/* Runs the table-level checks of htable_bulk_describe on a given descriptor.  Reads nothing but Phoenix's catalog. */
 extern void htable_bulk_check_table(HtableConnection *connection, const char *table_name, const rc_table_desc *desc);
 
-/* Returns the place of a family among the load's, to which it is added if it is new. */
-extern int	htable_bulk_family_place(HtableLoad *load, rc_bytes name);
+/* Returns the index of a column family in load->families.  A new family is checked and appended. */
+extern int	htable_bulk_family_index(HtableLoad *load, rc_bytes name);
 
 /* ---- bulk_rows.c ---- */
 
-/* Kinds of changes beside HBase's types of cells, all less than RC_CELL_PUT.  No file has them. */
-#define HTABLE_BULK_KEPT			1	/* One of HtableBulkRow.kept; in a version it has that timestamp. */
-#define HTABLE_BULK_REMOVE_VERSION	2	/* Removes a version that an earlier row of the load has put. */
-#define HTABLE_BULK_TIMED_NULL		3	/* Becomes a marker if the load or HBase has a cell of exactly its time. */
+/* Pseudo cell types, all less than RC_CELL_PUT.  They are never written to an HFile. */
 
-/* This changes one column of a row.  The cell's row and family are not set, and RC_TIMESTAMP_LATEST is the load's time. */
+/* A column that must be NULL in HBase (HtableBulkRow.kept).  If the row is a version, the change has its timestamp. */
+#define HTABLE_BULK_KEPT			1
+
+/* Deletes a version that an earlier row of the same load has written. */
+#define HTABLE_BULK_REMOVE_VERSION	2
+
+/* A NULL with a timestamp.  It becomes a delete marker if the load or HBase has a cell with exactly that timestamp. */
+#define HTABLE_BULK_TIMED_NULL		3
+
+/*
+ * A change to one column of a row.  cell.row and cell.family are not set, and the timestamp RC_TIMESTAMP_LATEST stands
+ * for the load's timestamp.
+ */
 typedef struct HtableBulkChange
 {
 	rc_cell		cell;
-	int			family;
-	int			order;			/* The changes of a row were made in this order. */
-	bool		is_optional;	/* A merged delete marker that matters only if HBase has the row. */
+	int			family;			/* index into HtableLoad.families */
+	int			order;			/* sequence number among the changes of the row */
+	bool		is_optional;	/* The change is a delete marker that is needed only if HBase has the row. */
 } HtableBulkChange;
 
 typedef struct HtableBulkChanges
 {
 	HtableBulkChange *items;
 	int			n;
-	int			room;
+	int			capacity;
 } HtableBulkChanges;
 
-/* Appends an item, in the memory context that the array has, or else the current one. */
-extern HtableBulkChange *htable_bulk_change(HtableBulkChanges *changes);
+/* Appends an uninitialized item and returns it.  The array is first allocated in the current memory context. */
+extern HtableBulkChange *htable_bulk_changes_append(HtableBulkChanges *changes);
 
-/* Stores a row whose key and role are known to be valid.  Errors: 54000 for a cell, and those of htable_bulk_begin. */
+/*
+ * Appends a row to the load's temporary file; the caller has validated its key and role.  Errors: 54000 for a too large
+ * cell, and those of htable_bulk_begin.
+ */
 extern void htable_bulk_append(HtableLoad *load, const HtableBulkRow *row);
 
-/* A record is a stored row.  Compared as values of bytea, records sort by their keys, and then as they were added. */
+/*
+ * Reader of a load's temporary file, which has one record per row.  Compared as bytea values, records sort by row key,
+ * and then in insertion order.
+ */
 typedef struct HtableBulkReader HtableBulkReader;
 
-extern HtableBulkReader *htable_bulk_read(const HtableLoad *load);
+extern HtableBulkReader *htable_bulk_reader_open(const HtableLoad *load);
 
-/* Lets a cancel in, also while COMMIT holds interrupts. */
-extern void htable_bulk_heed_interrupts(void);
+/* Processes a pending cancel, even while COMMIT holds off interrupts. */
+extern void htable_bulk_check_interrupts(void);
 
-/* Returns the next record, which is valid until the next call, or NULL.  It checks for interrupts. */
+/* Returns the next record, valid until the next call, or NULL at the end.  Checks for interrupts. */
 extern const bytea *htable_bulk_next(HtableBulkReader *reader);
+
+/* Returns the percentage of the file that has been read. */
 extern int	htable_bulk_percent(const HtableBulkReader *reader);
 
-/* Returns the key, which lies in the record or in the buffer. */
+/* Returns the row key of a record.  The result points into the record or into `buffer`. */
 extern rc_bytes htable_bulk_key(const bytea *record, StringInfo buffer);
 
-/* Appends the record's changes, which point into it. */
+/* Appends the record's changes to `changes`.  Their qualifiers and values point into the record. */
 extern void htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes);
 
 /* ---- bulk_merge.c ---- */
 
-/* Raises 0A000 unless this value of a kept column means NULL. */
+/* Raises 0A000 unless `value` encodes NULL, as the upsert has assumed for the column `kept`. */
 extern void htable_bulk_check_kept(const HtableLoad *load, rc_bytes family, const rc_cell *kept, rc_bytes value);
 
 /*
- * Turns all changes of one row into the cells of its files, by family and in HBase's order.  Kept columns and timed
- * NULLs stay among them where they depend on HBase's cells.  It may raise 0A000.
+ * Merges all changes of one row into the cells for its HFiles, sorted by family and then in HBase's order.  Changes of
+ * type HTABLE_BULK_KEPT and HTABLE_BULK_TIMED_NULL remain where their outcome depends on stored cells.
+ * May raise 0A000.
  */
 extern void htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells);
 
 /* ---- bulk_sort.c ---- */
 
-/* This is a load during COMMIT. */
+/* State of one bulk load during COMMIT. */
 typedef struct HtableStaging
 {
 	HtableLoad *load;
@@ -95,60 +118,78 @@ typedef struct HtableStaging
 	HtableFileStorage *storage;
 	const rc_table_desc *desc;
 	rc_bulkload *files;
-	int64		now;			/* This is the timestamp of cells that have none of their own. */
-	rc_bulk_piece *pieces;		/* These are in the order of their keys. */
+	int64		now;			/* the load's timestamp in ms, for cells without an explicit one */
+	rc_bulk_piece *pieces;		/* staged key ranges, in key order */
 	int			npieces;
-	rc_bytes   *recorded;		/* First and last key of each of the journal's ranges, which are the original pieces. */
-	int			nrecorded;
-	int			first_item;		/* The journal's number of the first range. */
-	void	   *observed;		/* This is the state of the write observer, or NULL. */
-	bool		may_tie;		/* HBase may have cells with the columns and timestamps of the load's. */
-	bool		has_type[PG_UINT8_MAX + 1]; /* The merged rows have changes of these types. */
+	rc_bytes   *journal_keys;	/* first and last row key of each range in the journal (the original pieces) */
+	int			njournal_ranges;
+	int			first_journal_item; /* journal item number of the load's first range */
+	void	   *observer_state; /* state of the write observer, or NULL */
+	/* HBase may have cells with the same column and timestamp as cells of the load. */
+	bool		timestamps_may_collide;
+	bool		has_type[PG_UINT8_MAX + 1]; /* for each cell type, whether the merged rows contain it */
 } HtableStaging;
 
-/* Raises the error of a call that has failed. */
+/* Raises `err` as a PostgreSQL error unless the status is RC_OK. */
 static inline void
-htable_bulk_check(const HtableStaging *staging, rc_status status, const rc_error *err)
+htable_bulk_check_status(const HtableStaging *staging, rc_status status, const rc_error *err)
 {
 	if (unlikely(status != RC_OK))
 		htable_raise(staging->connection, staging->load->table_name, err);
 }
 
-/* Returns the piece that a key of the load lies in. */
+/* Returns the piece whose key range contains a row key of the load. */
 extern rc_bulk_piece *htable_bulk_piece_of(const HtableStaging *staging, rc_bytes key);
 
 typedef struct HtableBulkSort HtableBulkSort;
 
-/* Sorts the rows of the pieces in this state, or all if there are no pieces.  The process title names the phase that follows. */
+/*
+ * Sorts the rows of the pieces that are in `state`, or all rows if nothing is staged yet.  `phase` is shown in the
+ * process title while the sorted rows are read.
+ */
 extern HtableBulkSort *htable_bulk_sort(const HtableStaging *staging, rc_bulk_state state, const char *phase);
 
-/* Returns the merged cells of the next key, which are valid until the next call.  At the end it frees the sort and returns NULL. */
+/*
+ * Returns the merged cells of the next row key, valid until the next call.
+ * At the end, frees the sort and returns NULL.
+ */
 extern const HtableBulkChanges *htable_bulk_sorted_row(HtableBulkSort *sort, rc_bytes *key);
 
 /* ---- bulk_probe.c ---- */
 
-/* Passes each row of a read to `take`.  Without columns it reads the load's families. */
-extern rc_status htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void *ctx, const rc_row *row),
-								  void *ctx, rc_error *err);
+/* Runs a scan and passes each row to the callback `take`.  If `read` has no columns, scans the load's families. */
+extern rc_status htable_bulk_scan(const HtableStaging *staging, rc_read *read,
+								  void (*take) (void *ctx, const rc_row *row), void *ctx, rc_error *err);
 
-/* Sets a timestamp above all earlier writes.  The second waits until the clock of every region server has passed it. */
+/* Sets staging->now, the load's timestamp, to a time later than all earlier writes. */
 extern void htable_bulk_choose_time(HtableStaging *staging);
-extern void htable_bulk_outwait_time(const HtableStaging *staging);
 
-/* Finds the first key with a cell or marker from time `from` up to, but not including, `to`.  It is empty without one. */
-extern rc_status htable_bulk_search(const HtableStaging *staging, rc_range range, int64 from, int64 to, rc_bytes *key, rc_error *err);
+/* Waits until the clock of every region server has passed the load's timestamp. */
+extern void htable_bulk_wait_for_clocks(const HtableStaging *staging);
 
-/* Returns false if HBase surely has no such cell among the staged keys, or before the first are staged, in the table. */
-extern bool htable_bulk_may_meet(const HtableStaging *staging, int64 from, int64 to);
+/*
+ * Sets *key to the first row key in `range` with a cell or delete marker in the time range [from, to); empty if
+ * there is none.
+ */
+extern rc_status htable_bulk_search(const HtableStaging *staging, rc_range range, int64 from, int64 to,
+									rc_bytes *key, rc_error *err);
+
+/*
+ * Returns false if HBase certainly has no cell or delete marker in the time range [from, to).  Searches the span of the
+ * staged keys, or the whole table if nothing is staged yet.
+ */
+extern bool htable_bulk_may_have_cells(const HtableStaging *staging, int64 from, int64 to);
 
 /* ---- bulk_verify.c ---- */
 
-/* Compares the pieces in this state, staged or loaded, with HBase, and marks those that must be staged again. */
+/*
+ * Compares the pieces in `state` (staged or loaded) with the cells in HBase, and marks those that must be staged again.
+ */
 extern void htable_bulk_verify(HtableStaging *staging, rc_bulk_state state);
 
 /* ---- bulk_stage.c ---- */
 
-/* Stages all rows if there are no pieces yet, and otherwise replaces the pieces that must be staged again. */
+/* Writes and uploads HFiles: for all rows on the first call, and later for the pieces in state RC_BULK_RESTAGE. */
 extern void htable_bulk_stage_files(HtableStaging *staging);
 
 #endif							/* HTABLE_BULK_PARTS_H */

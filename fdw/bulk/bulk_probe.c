@@ -1,18 +1,19 @@
 /*
  * bulk_probe.c
- *		Asks what the table has already, so that a load can omit a pause, delete markers or its verification.
+ *		Searches the table for existing cells, so that a load can skip a wait, delete markers or its verification.
  *
- * A search that fails counts as one that has found something.
+ * A search that fails is treated as if it had found a cell.
  */
 #include "bulk_parts.h"
 
 #include "fdw/source/source.h"
 
-/* A search may read a whole table in vain, so it is given up after so many ms. */
-#define SEARCH_TIME		1000
+/* Timeout of a search for existing cells, which might otherwise scan the whole table in vain. */
+#define SEARCH_TIMEOUT_MS		1000
 
 rc_status
-htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void *ctx, const rc_row *row), void *ctx, rc_error *err)
+htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void *ctx, const rc_row *row),
+				 void *ctx, rc_error *err)
 {
 	List	   *families = staging->load->families;
 	rc_scanner *scanner;
@@ -28,7 +29,8 @@ htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void
 		read->columns = columns;
 	}
 	read->table = htable_text_bytes(staging->load->table_name);
-	htable_bulk_check(staging, rc_scanner_open(htable_session_client(staging->connection), read, &scanner, err), err);
+	htable_bulk_check_status(staging, rc_scanner_open(htable_session_client(staging->connection), read, &scanner, err),
+							 err);
 	PG_TRY();
 	{
 		const rc_row *row;
@@ -45,7 +47,7 @@ htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void
 }
 
 static void
-take_key(void *key, const rc_row *row)
+copy_row_key(void *key, const rc_row *row)
 {
 	*(rc_bytes *) key = htable_bytes_copy(row->key);
 }
@@ -60,14 +62,14 @@ htable_bulk_search(const HtableStaging *staging, rc_range range, int64 from, int
 	rc_status	status;
 
 	key->len = 0;
-	htable_session_hurry(staging->connection, SEARCH_TIME);
-	status = htable_bulk_scan(staging, &read, take_key, key, err);
+	htable_session_hurry(staging->connection, SEARCH_TIMEOUT_MS);
+	status = htable_bulk_scan(staging, &read, copy_row_key, key, err);
 	htable_session_set_deadline(staging->connection);
 	return status;
 }
 
 bool
-htable_bulk_may_meet(const HtableStaging *staging, int64 from, int64 to)
+htable_bulk_may_have_cells(const HtableStaging *staging, int64 from, int64 to)
 {
 	rc_range	range = staging->npieces == 0 ? (rc_range) {.start_inclusive = true} :
 		(rc_range) {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
@@ -76,14 +78,14 @@ htable_bulk_may_meet(const HtableStaging *staging, int64 from, int64 to)
 	rc_status	status = htable_bulk_search(staging, range, from, to, &key, &err);
 
 	if (status == RC_ACCESS_DENIED && staging->npieces > 0)
-		htable_bulk_check(staging, status, &err);
+		htable_bulk_check_status(staging, status, &err);
 	return status != RC_OK || key.len > 0;
 }
 
 /* ---- the load's timestamp ---- */
 
 void
-htable_bulk_outwait_time(const HtableStaging *staging)
+htable_bulk_wait_for_clocks(const HtableStaging *staging)
 {
 	int64		left = RC_CLOCKS_DIFFER + 2 - Max(htable_instant_now() - staging->now, -1);
 
@@ -92,8 +94,9 @@ htable_bulk_outwait_time(const HtableStaging *staging)
 }
 
 /*
- * A region server whose clock is ahead may have given an earlier write a timestamp of the next second.  A time that every
- * clock has passed saves the wait, but time travel would find the load before it happened.
+ * A region server whose clock is ahead may have given an earlier write a timestamp up to a second in the future.  A
+ * timestamp that every clock has already passed saves the wait after the load.  But time travel would then see the load
+ * before it happened, so such a timestamp is used only if the families keep a single version.
  */
 void
 htable_bulk_choose_time(HtableStaging *staging)
@@ -106,11 +109,12 @@ htable_bulk_choose_time(HtableStaging *staging)
 		has_history |= htable_bulk_family(staging->desc, *(rc_bytes *) list_nth(load->families, i))->max_versions > 1;
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
-	if (load->needs_time && !has_history && load->latest < passed && !htable_bulk_may_meet(staging, passed, staging->now + RC_CLOCKS_DIFFER))
+	if (load->needs_time && !has_history && load->latest < passed &&
+		!htable_bulk_may_have_cells(staging, passed, staging->now + RC_CLOCKS_DIFFER))
 		staging->now = passed;
-	else if (load->needs_time && htable_bulk_may_meet(staging, staging->now, staging->now + RC_CLOCKS_DIFFER))
+	else if (load->needs_time && htable_bulk_may_have_cells(staging, staging->now, staging->now + RC_CLOCKS_DIFFER))
 	{
-		htable_bulk_outwait_time(staging);
+		htable_bulk_wait_for_clocks(staging);
 		staging->now = htable_instant_now() + 1;
 	}
 }

@@ -2,23 +2,23 @@
  * bulk_rows.c
  *		Stores the rows of a load as records, and reads these back.
  *
- * A record is a value of bytea.  It has the row key, in which each zero byte is followed by a one; two zero bytes; the
- * row's number in big-endian order; and its changes.  So tuplesort orders records without knowing them.
+ * A record is a bytea value.  It consists of the row key, with each 0x00 escaped as 0x00 0x01; two zero bytes; the
+ * row's sequence number, big-endian; and the row's changes.  So tuplesort can order records as plain bytea.
  */
 #include "bulk_parts.h"
 
 #include "port/pg_bswap.h"
 
-/* Region servers refuse larger cells by default (hbase.server.keyvalue.maxsize), but do not look into files. */
-#define LARGEST_CELL	(10 * 1024 * 1024)
+/* Default of hbase.server.keyvalue.maxsize.  Region servers refuse larger cells in Puts, but do not check HFiles. */
+#define MAX_CELL_BYTES	(10 * 1024 * 1024)
 
-/* A KeyValue has so many bytes beside its row, family, qualifier and value. */
-#define CELL_OVERHEAD	20
+/* Size of an HBase KeyValue without its row key, family, qualifier and value. */
+#define KEYVALUE_OVERHEAD_BYTES	20
 
-/* Records are read in pieces of this size. */
-#define READ_SIZE		(256 * 1024)
+/* Size of one read from the temporary file. */
+#define READ_CHUNK_BYTES		(256 * 1024)
 
-/* The timestamp, if it is the row's own, the qualifier and the value follow this. */
+/* Header of a change in a record.  It is followed by the timestamp (if has_timestamp), the qualifier and the value. */
 typedef struct StoredChange
 {
 	uint32		qualifier_len;
@@ -57,15 +57,19 @@ append_key(StringInfo out, rc_bytes key)
 static void
 append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cell, uint8 type, int64 timestamp)
 {
-	StoredChange change = {cell->qualifier.len, type <= RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_place(load, cell->family), type, timestamp >= 0};
-	Size		size = CELL_OVERHEAD + key.len + cell->family.len + change.qualifier_len + change.value_len;
+	StoredChange change = {
+		cell->qualifier.len, type <= RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_index(load, cell->family),
+		type, timestamp >= 0
+	};
+	Size		size = KEYVALUE_OVERHEAD_BYTES + key.len + cell->family.len + change.qualifier_len + change.value_len;
 	char	   *at;
 
-	if (unlikely(size > LARGEST_CELL))
+	if (unlikely(size > MAX_CELL_BYTES))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("a cell of %zu bytes is too large for HBase table \"%s\"", size, htable_host_text(load->table_name)),
-				 errdetail("HBase takes cells of up to %d bytes.", LARGEST_CELL)));
+				 errmsg("a cell of %zu bytes is too large for HBase table \"%s\"",
+						size, htable_host_text(load->table_name)),
+				 errdetail("HBase takes cells of up to %d bytes.", MAX_CELL_BYTES)));
 	enlargeStringInfo(out, (int) (sizeof(change) + sizeof(timestamp) + change.qualifier_len + change.value_len));
 	at = mempcpy(out->data + out->len, &change, sizeof(change));
 	if (change.has_timestamp)
@@ -77,7 +81,9 @@ append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cel
 	out->len = (int) (at - out->data);
 }
 
-/* The file has each record's length in the place of its header, and pads it, so that the next is aligned. */
+/*
+ * In the file, each record has its length in its varlena header, and is padded so that the next record is int-aligned.
+ */
 void
 htable_bulk_append(HtableLoad *load, const HtableBulkRow *row)
 {
@@ -100,7 +106,8 @@ htable_bulk_append(HtableLoad *load, const HtableBulkRow *row)
 	for (int i = 0; i < row->nkept; i++)
 		append_change(&out, load, row->key, &row->kept[i], HTABLE_BULK_KEPT, row->is_version ? row->timestamp : -1);
 	for (int i = 0; i < row->nnulls; i++)
-		append_change(&out, load, row->key, &row->nulls[i], row->timestamp < 0 ? RC_CELL_DELETE_COLUMN : removal, row->timestamp);
+		append_change(&out, load, row->key, &row->nulls[i], row->timestamp < 0 ? RC_CELL_DELETE_COLUMN : removal,
+					  row->timestamp);
 	for (int i = 0; i < row->ncells; i++)
 		append_change(&out, load, row->key, &row->cells[i], RC_CELL_PUT, row->timestamp);
 	SET_VARSIZE(out.data, out.len);
@@ -113,7 +120,7 @@ htable_bulk_append(HtableLoad *load, const HtableBulkRow *row)
 /* ---- reading ---- */
 
 void
-htable_bulk_heed_interrupts(void)
+htable_bulk_check_interrupts(void)
 {
 	if (InterruptHoldoffCount > 0)
 		htable_commit_let_in();
@@ -122,7 +129,7 @@ htable_bulk_heed_interrupts(void)
 }
 
 HtableBulkReader *
-htable_bulk_read(const HtableLoad *load)
+htable_bulk_reader_open(const HtableLoad *load)
 {
 	HtableBulkReader *reader = palloc0(sizeof(HtableBulkReader));
 
@@ -131,8 +138,9 @@ htable_bulk_read(const HtableLoad *load)
 	return reader;
 }
 
+/* Reads from the file until the buffer has at least `wanted` unread bytes. */
 static void
-need_bytes(HtableBulkReader *reader, Size wanted)
+fill_buffer(HtableBulkReader *reader, Size wanted)
 {
 	StringInfo	buffer = &reader->buffer;
 	Size		left = buffer->len - buffer->cursor;
@@ -140,11 +148,11 @@ need_bytes(HtableBulkReader *reader, Size wanted)
 
 	if (likely(left >= wanted))
 		return;
-	htable_bulk_heed_interrupts();
+	htable_bulk_check_interrupts();
 	memmove(buffer->data, buffer->data + buffer->cursor, left);
 	buffer->cursor = 0;
 	buffer->len = (int) left;
-	more = Max(wanted - left, Min(READ_SIZE, htable_temp_length(reader->file) - reader->offset));
+	more = Max(wanted - left, Min(READ_CHUNK_BYTES, htable_temp_length(reader->file) - reader->offset));
 	enlargeStringInfo(buffer, (int) more);
 	if (!htable_temp_try_read(reader->file, reader->offset, (uint8 *) buffer->data + left, more))
 		ereport(ERROR,
@@ -162,9 +170,9 @@ htable_bulk_next(HtableBulkReader *reader)
 
 	if (buffer->cursor == buffer->len && reader->offset == htable_temp_length(reader->file))
 		return NULL;
-	need_bytes(reader, VARHDRSZ);
+	fill_buffer(reader, VARHDRSZ);
 	len = INTALIGN(VARSIZE(buffer->data + buffer->cursor));
-	need_bytes(reader, len);
+	fill_buffer(reader, len);
 	buffer->cursor += (int) len;
 	return (const bytea *) (buffer->data + buffer->cursor - len);
 }
@@ -175,7 +183,7 @@ htable_bulk_percent(const HtableBulkReader *reader)
 	return (int) (reader->offset * 100 / Max(htable_temp_length(reader->file), 1));
 }
 
-/* Returns the first of the two zero bytes behind the key. */
+/* Returns a pointer to the two zero bytes that terminate a record's row key. */
 static const uint8 *
 end_of_key(const bytea *record, bool *has_zeros)
 {
@@ -203,13 +211,13 @@ htable_bulk_key(const bytea *record, StringInfo buffer)
 }
 
 HtableBulkChange *
-htable_bulk_change(HtableBulkChanges *changes)
+htable_bulk_changes_append(HtableBulkChanges *changes)
 {
-	if (unlikely(changes->n == changes->room))
+	if (unlikely(changes->n == changes->capacity))
 	{
-		changes->room = Max(16, 2 * changes->room);
-		changes->items = changes->items == NULL ? palloc(changes->room * sizeof(HtableBulkChange)) :
-			repalloc_huge(changes->items, changes->room * sizeof(HtableBulkChange));
+		changes->capacity = Max(16, 2 * changes->capacity);
+		changes->items = changes->items == NULL ? palloc(changes->capacity * sizeof(HtableBulkChange)) :
+			repalloc_huge(changes->items, changes->capacity * sizeof(HtableBulkChange));
 	}
 	return &changes->items[changes->n++];
 }
@@ -223,7 +231,7 @@ htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes)
 
 	while (at < end)
 	{
-		HtableBulkChange *change = htable_bulk_change(changes);
+		HtableBulkChange *change = htable_bulk_changes_append(changes);
 		StoredChange stored;
 		int64		timestamp = RC_TIMESTAMP_LATEST;
 
@@ -235,7 +243,8 @@ htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes)
 			at += sizeof(timestamp);
 		}
 		*change = (HtableBulkChange) {
-			.cell = {.qualifier = {at, stored.qualifier_len},.value = {at + stored.qualifier_len, stored.value_len},.timestamp = timestamp,.type = stored.type},
+			.cell = {.qualifier = {at, stored.qualifier_len},.value = {at + stored.qualifier_len, stored.value_len},
+					 .timestamp = timestamp,.type = stored.type},
 			.family = stored.family,
 			.order = changes->n
 		};

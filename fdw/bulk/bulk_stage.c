@@ -1,46 +1,55 @@
 /*
  * bulk_stage.c
- *		Cuts the sorted rows of a load at the borders of regions, and uploads a file for each family of each piece.
+ *		Splits the sorted rows of a load into pieces at region boundaries, and uploads an HFile per piece and family.
  *
- * The stored rows outlive the files, so a piece can be staged again with the same cells: after a split, or when nobody
- * knows what has become of its files.
+ * The rows in the temporary file outlive the HFiles, so a piece can be staged again with the same cells: after a region
+ * split, or when the outcome of its hand-over is unknown.
  */
 #include "bulk_parts.h"
 
-/* A region server may copy a piece while its caller waits, so a region's rows are also cut at this size. */
-#define LARGEST_PIECE	(UINT64CONST(1024) * 1024 * 1024)
+/*
+ * File size at which a region's rows continue in a new piece.  A region server may copy the files while
+ * its caller waits.
+ */
+#define MAX_PIECE_BYTES	(UINT64CONST(1024) * 1024 * 1024)
 
-/* A search for stored rows costs about as much as so many delete markers, which are written between two in a piece. */
+/*
+ * Number of optional delete markers that are written between two searches for existing rows within a piece.  A search
+ * costs about as much as writing that number of markers.
+ */
 #define MARKERS_PER_SEARCH	5000
 
 typedef struct FamilyFile
 {
-	rc_hfile_writer *writer;	/* It is NULL until the piece has a cell of the family. */
+	rc_hfile_writer *writer;	/* NULL until the piece has a cell of this family */
 	HtableTempFile *file;
 } FamilyFile;
 
-typedef struct Stage
+/* State of one pass that writes and uploads HFiles. */
+typedef struct StagingPass
 {
 	HtableStaging *staging;
-	MemoryContext lasting;		/* The pieces are kept in this. */
+	MemoryContext result_context;		/* memory context of the finished pieces */
 	MemoryContext piece_context;
 	rc_regionwalk *walk;
-	List	   *pieces;			/* These are the new rc_bulk_piece. */
+	List	   *pieces;			/* the rc_bulk_piece structs that this pass has made */
 	bool		search_failed;
 
-	/* This is the piece that is being written. */
+	/* The piece that is being written: */
 	FamilyFile *families;
-	rc_bytes	first_row;		/* It is empty between pieces. */
+	rc_bytes	first_row;		/* first row key; empty while no piece is open */
 	StringInfoData last_row;
 	rc_bytes	region_end;
-	const rc_bulk_piece *replaced;
-	uint64		size;
-	rc_bytes	next_stored;	/* HBase has no row from the last search up to this key, or if it is empty, to the region's end. */
-	int			until_search;	/* Optional markers that may be written before the next search. */
-} Stage;
+	const rc_bulk_piece *replaced;	/* piece that is being staged again, or NULL */
+	uint64		size;			/* bytes written to the files */
+
+	/* First row key that the last search found in HBase; empty if there is none up to the region's end. */
+	rc_bytes	next_existing_key;
+	int			markers_until_search;	/* number of optional markers to write before the next search */
+} StagingPass;
 
 static void
-begin_piece(Stage *stage, rc_bytes key, const rc_bulk_piece *replaced)
+begin_piece(StagingPass *stage, rc_bytes key, const rc_bulk_piece *replaced)
 {
 	MemoryContext caller = MemoryContextSwitchTo(stage->piece_context);
 	const rc_bytes *start;
@@ -48,21 +57,23 @@ begin_piece(Stage *stage, rc_bytes key, const rc_bulk_piece *replaced)
 	rc_status	status;
 
 	htable_session_set_deadline(stage->staging->connection);
-	htable_bulk_check(stage->staging, rc_regionwalk_seek(stage->walk, key, (rc_bytes) {key.data, 0}, &err), &err);
+	htable_bulk_check_status(stage->staging, rc_regionwalk_seek(stage->walk, key, (rc_bytes) {key.data, 0}, &err),
+							 &err);
 	while ((status = rc_regionwalk_next(stage->walk, &start, &err)) == RC_INTERRUPTED)
-		htable_bulk_heed_interrupts();
-	htable_bulk_check(stage->staging, status, &err);
+		htable_bulk_check_interrupts();
+	htable_bulk_check_status(stage->staging, status, &err);
 	stage->region_end = htable_bytes_copy(rc_regionwalk_end(stage->walk));
 	stage->first_row = htable_bytes_copy(key);
 	stage->families = palloc0(list_length(stage->staging->load->families) * sizeof(FamilyFile));
 	stage->replaced = replaced;
 	stage->size = 0;
-	stage->until_search = 0;
+	stage->markers_until_search = 0;
 	MemoryContextSwitchTo(caller);
 }
 
+/* Moves the bytes that the HFile writer has produced to the family's temporary file. */
 static void
-drain(Stage *stage, FamilyFile *family)
+drain_hfile_writer(StagingPass *stage, FamilyFile *family)
 {
 	rc_bytes	bytes = rc_hfile_writer_take(family->writer);
 
@@ -72,29 +83,31 @@ drain(Stage *stage, FamilyFile *family)
 	stage->size += bytes.len;
 }
 
+/* Finishes and uploads a family's HFile, and returns its number in the staging directory. */
 static uint64
-upload(Stage *stage, FamilyFile *family)
+upload(StagingPass *stage, FamilyFile *family)
 {
 	HtableStaging *staging = stage->staging;
 	uint64_t	number;
 	rc_error	err;
 	rc_status	status;
 
-	htable_bulk_check(staging, rc_hfile_writer_finish(family->writer, &err), &err);
-	drain(stage, family);
+	htable_bulk_check_status(staging, rc_hfile_writer_finish(family->writer, &err), &err);
+	drain_hfile_writer(stage, family);
 	htable_session_set_deadline(staging->storage->connection);
-	while ((status = rc_bulkload_upload(staging->files, htable_temp_length(family->file), htable_temp_try_read, family->file, &number, &err)) == RC_INTERRUPTED)
-		htable_bulk_heed_interrupts();
-	htable_bulk_check(staging, status, &err);
+	while ((status = rc_bulkload_upload(staging->files, htable_temp_length(family->file), htable_temp_try_read,
+										family->file, &number, &err)) == RC_INTERRUPTED)
+		htable_bulk_check_interrupts();
+	htable_bulk_check_status(staging, status, &err);
 	htable_temp_close(family->file);
 	return number;
 }
 
 static void
-end_piece(Stage *stage)
+end_piece(StagingPass *stage)
 {
 	List	   *names = stage->staging->load->families;
-	MemoryContext caller = MemoryContextSwitchTo(stage->lasting);
+	MemoryContext caller = MemoryContextSwitchTo(stage->result_context);
 	rc_bulk_piece *piece = palloc0(sizeof(rc_bulk_piece));
 	rc_bulk_file *files = palloc(list_length(names) * sizeof(rc_bulk_file));
 
@@ -108,16 +121,21 @@ end_piece(Stage *stage)
 	for (int i = 0; i < list_length(names); i++)
 	{
 		if (stage->families[i].writer != NULL)
-			files[piece->nfiles++] = (rc_bulk_file) {*(rc_bytes *) list_nth(names, i), upload(stage, &stage->families[i])};
+			files[piece->nfiles++] = (rc_bulk_file) {
+				*(rc_bytes *) list_nth(names, i), upload(stage, &stage->families[i])
+			};
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(stage->piece_context);
 	stage->first_row.len = 0;
 }
 
-/* Can the row do without its optional markers?  One that has nothing else keeps them, so that its piece has a file. */
+/*
+ * Can the row's optional delete markers be omitted, because HBase does not have the row?  A row that has no other cell
+ * keeps them, so that its piece has a file.
+ */
 static bool
-omits_markers(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
+can_omit_markers(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
 	int			n = 0;
 
@@ -125,20 +143,21 @@ omits_markers(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 		n += cells->items[i].is_optional;
 	if (n == 0 || n == cells->n || stage->search_failed)
 		return false;
-	if (stage->until_search <= 0)
+	if (stage->markers_until_search <= 0)
 	{
-		stage->search_failed = htable_bulk_search(stage->staging, (rc_range) {key, stage->region_end, true, false}, 0, PG_INT64_MAX,
-												  &stage->next_stored, &(rc_error) {0}) != RC_OK;
-		stage->until_search = MARKERS_PER_SEARCH;
+		stage->search_failed = htable_bulk_search(stage->staging, (rc_range) {key, stage->region_end, true, false},
+												  0, PG_INT64_MAX, &stage->next_existing_key, &(rc_error) {0}) != RC_OK;
+		stage->markers_until_search = MARKERS_PER_SEARCH;
 	}
-	if (!stage->search_failed && (stage->next_stored.len == 0 || htable_bytes_compare(key, stage->next_stored) < 0))
+	if (!stage->search_failed &&
+		(stage->next_existing_key.len == 0 || htable_bytes_compare(key, stage->next_existing_key) < 0))
 		return true;
-	stage->until_search -= n;
+	stage->markers_until_search -= n;
 	return false;
 }
 
 static void
-write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
+write_row(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
 	HtableStaging *staging = stage->staging;
 	const rc_bulk_piece *replaced = staging->npieces > 0 ? htable_bulk_piece_of(staging, key) : NULL;
@@ -146,13 +165,13 @@ write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 	bool		omits;
 	rc_error	err;
 
-	if (stage->first_row.len > 0 && (stage->size >= LARGEST_PIECE || replaced != stage->replaced ||
+	if (stage->first_row.len > 0 && (stage->size >= MAX_PIECE_BYTES || replaced != stage->replaced ||
 									 (stage->region_end.len > 0 && htable_bytes_compare(key, stage->region_end) >= 0)))
 		end_piece(stage);
 	if (stage->first_row.len == 0)
 		begin_piece(stage, key, replaced);
 	caller = MemoryContextSwitchTo(stage->piece_context);
-	omits = omits_markers(stage, key, cells);
+	omits = can_omit_markers(stage, key, cells);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
 	{
 		FamilyFile *family = &stage->families[cell->family];
@@ -166,11 +185,11 @@ write_row(Stage *stage, rc_bytes key, const HtableBulkChanges *cells)
 			const rc_family_desc *desc = htable_bulk_family(staging->desc, *name);
 			rc_status	status = rc_hfile_writer_open(&htable_codec_host, desc, staging->now, &family->writer, &err);
 
-			htable_bulk_check(staging, status, &err);
+			htable_bulk_check_status(staging, status, &err);
 			family->file = htable_temp_open(CurTransactionResourceOwner, HTABLE_TEMP_BUFFER);
 		}
-		htable_bulk_check(staging, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
-		drain(stage, family);
+		htable_bulk_check_status(staging, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
+		drain_hfile_writer(stage, family);
 	}
 	MemoryContextSwitchTo(caller);
 	resetStringInfo(&stage->last_row);
@@ -186,7 +205,8 @@ compare_pieces(const void *a, const void *b)
 static void
 replace_pieces(HtableStaging *staging, List *added)
 {
-	rc_bulk_piece *pieces = palloc_extended((staging->npieces + list_length(added)) * sizeof(rc_bulk_piece), MCXT_ALLOC_HUGE);
+	rc_bulk_piece *pieces = palloc_extended((staging->npieces + list_length(added)) * sizeof(rc_bulk_piece),
+											MCXT_ALLOC_HUGE);
 	int			n = 0;
 	ListCell   *lc;
 
@@ -203,18 +223,19 @@ replace_pieces(HtableStaging *staging, List *added)
 }
 
 static void
-stage_at_end(void *arg)
+close_region_walk(void *arg)
 {
-	rc_regionwalk_close(((Stage *) arg)->walk);
+	rc_regionwalk_close(((StagingPass *) arg)->walk);
 }
 
-/* After an error its memory context remains, as an upload may still refer to a file in it. */
+/* After an error the memory context is not deleted, since an upload may still refer to a file in it. */
 void
 htable_bulk_stage_files(HtableStaging *staging)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk staging", ALLOCSET_DEFAULT_SIZES);
-	MemoryContext lasting = MemoryContextSwitchTo(context);
-	Stage	   *stage = palloc0(sizeof(Stage));
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk staging",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext result_context = MemoryContextSwitchTo(context);
+	StagingPass	   *stage = palloc0(sizeof(StagingPass));
 	rc_client  *client = htable_session_client(staging->connection);
 	rc_bytes	table = htable_text_bytes(staging->load->table_name);
 	HtableBulkSort *sort;
@@ -223,17 +244,17 @@ htable_bulk_stage_files(HtableStaging *staging)
 	rc_error	err;
 
 	stage->staging = staging;
-	stage->lasting = lasting;
+	stage->result_context = result_context;
 	stage->piece_context = AllocSetContextCreate(context, "htable_fdw HFiles", ALLOCSET_DEFAULT_SIZES);
 	initStringInfo(&stage->last_row);
 	sort = htable_bulk_sort(staging, RC_BULK_RESTAGE, "uploading");
-	htable_at_reset(context, stage_at_end, stage);
-	htable_bulk_check(staging, rc_regionwalk_open(client, table, &stage->walk, &err), &err);
+	htable_at_reset(context, close_region_walk, stage);
+	htable_bulk_check_status(staging, rc_regionwalk_open(client, table, &stage->walk, &err), &err);
 	while ((cells = htable_bulk_sorted_row(sort, &key)) != NULL)
 		write_row(stage, key, cells);
 	if (stage->first_row.len > 0)
 		end_piece(stage);
-	MemoryContextSwitchTo(lasting);
+	MemoryContextSwitchTo(result_context);
 	replace_pieces(staging, stage->pieces);
 	MemoryContextDelete(context);
 }

@@ -2,47 +2,53 @@
  * bulk_verify.c
  *		Compares a load with the cells that HBase has, before and after it is handed over.
  *
- * Before, a kept column must have no value, and a cell with the very timestamp of a NULL gets a marker.
+ * Before the hand-over, each kept column (see HtableBulkRow) must be NULL in HBase, and a stored cell with exactly the
+ * timestamp of a loaded NULL gets a delete marker.
  *
- * Afterwards, a loaded cell may have lost against an older value with the same timestamp.  Of such cells the one in the
- * file with the higher sequence number wins.  A region that is being flushed gives a loaded file none, and its server
- * still reports success.  So rows that have their own timestamps are read back.
+ * After the hand-over, a loaded cell may be hidden by an older value with the same timestamp.  Of such cells the one in
+ * the file with the higher sequence number wins.  A region that is being flushed gives a loaded file no sequence
+ * number, and its server still reports success.  So rows that have explicit timestamps are read back.
  * Upstream: HRegion.bulkLoadHFiles, for FlushResult.Result.CANNOT_FLUSH.
  */
 #include "bulk_parts.h"
 
 #include "lib/qunique.h"
 
-/* Rows are read back in batches of at most so many rows or bytes. */
-#define BATCH_ROWS		2000
-#define BATCH_BYTES		(4 * 1024 * 1024)
+/* Maximum number of rows that are read back in one batch. */
+#define VERIFY_BATCH_ROWS		2000
 
-/* Each Get names all columns of its batch, unless that makes more than so many names for a loaded cell. */
-#define NAMES_PER_CELL	8
+/* Size of the expected cells at which a batch is read back. */
+#define VERIFY_BATCH_BYTES		(4 * 1024 * 1024)
 
-/* A Put that has its own timestamp, a timed NULL, or a kept column. */
-typedef struct Expected
+/*
+ * Each Get requests all columns of its batch.  If that exceeds this number of column names per expected cell, whole
+ * families are read instead.
+ */
+#define MAX_COLUMN_NAMES_PER_CELL	8
+
+/* A cell of the load to compare with HBase: a Put or a NULL with an explicit timestamp, or a kept column. */
+typedef struct ExpectedCell
 {
 	rc_bytes	key;
 	rc_cell		cell;
-} Expected;
+} ExpectedCell;
 
-typedef struct Batch
+typedef struct VerifyBatch
 {
 	HtableStaging *staging;
-	bool		is_loaded;
-	Expected   *cells;
+	bool		is_loaded;		/* The comparison runs after the hand-over. */
+	ExpectedCell   *cells;
 	int			n;
-	int			room;
+	int			capacity;
 	int			nrows;
 	Size		bytes;
-} Batch;
+} VerifyBatch;
 
 static int
 compare_cells(const void *x, const void *y)
 {
-	const rc_cell *a = &((const Expected *) x)->cell;
-	const rc_cell *b = &((const Expected *) y)->cell;
+	const rc_cell *a = &((const ExpectedCell *) x)->cell;
+	const rc_cell *b = &((const ExpectedCell *) y)->cell;
 	int			cmp = htable_bytes_order(x, y);
 
 	cmp = cmp != 0 ? cmp : htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
@@ -58,22 +64,29 @@ compare_columns(const void *x, const void *y)
 	return htable_name_compare(a->family, a->qualifier, b->family, b->qualifier);
 }
 
-/* A loaded cell that is not found is hidden by a delete marker or by newer versions, as it would be after an upsert. */
+/*
+ * Compares a row read from HBase with the batch, and marks its piece for staging again where needed.  A loaded cell
+ * that is missing is no error: a delete marker or newer versions hide it, as they would after an upsert.
+ */
 static void
-take_row(void *ctx, const rc_row *row)
+compare_stored_row(void *ctx, const rc_row *row)
 {
-	Batch	   *batch = ctx;
+	VerifyBatch	   *batch = ctx;
 	HtableLoad *load = batch->staging->load;
 	rc_bulk_piece *piece = htable_bulk_piece_of(batch->staging, row->key);
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{
-		Expected	found = {row->key, row->cells[i]};
-		Expected	column = {row->key, {.family = found.cell.family,.qualifier = found.cell.qualifier,.timestamp = RC_TIMESTAMP_LATEST}};
-		const Expected *tied = bsearch(&found, batch->cells, batch->n, sizeof(Expected), compare_cells);
-		const Expected *kept = tied != NULL && tied->cell.type == HTABLE_BULK_KEPT ? tied :
-			bsearch(&column, batch->cells, batch->n, sizeof(Expected), compare_cells);
-		bool		is_newest = i == 0 || htable_name_compare(found.cell.family, found.cell.qualifier, row->cells[i - 1].family, row->cells[i - 1].qualifier) != 0;
+		ExpectedCell	found = {row->key, row->cells[i]};
+		ExpectedCell	column = {
+			row->key, {.family = found.cell.family,.qualifier = found.cell.qualifier,.timestamp = RC_TIMESTAMP_LATEST}
+		};
+		const ExpectedCell *tied = bsearch(&found, batch->cells, batch->n, sizeof(ExpectedCell), compare_cells);
+		const ExpectedCell *kept = tied != NULL && tied->cell.type == HTABLE_BULK_KEPT ? tied :
+			bsearch(&column, batch->cells, batch->n, sizeof(ExpectedCell), compare_cells);
+		bool		is_newest = i == 0 ||
+			htable_name_compare(found.cell.family, found.cell.qualifier, row->cells[i - 1].family,
+								row->cells[i - 1].qualifier) != 0;
 
 		if (kept != NULL && (kept == tied || is_newest))
 			htable_bulk_check_kept(load, kept->cell.family, &kept->cell, found.cell.value);
@@ -88,9 +101,12 @@ take_row(void *ctx, const rc_row *row)
 	}
 }
 
-/* Reads the rows, columns and span of time of n sorted cells, in halves if a row is too large for one response. */
+/*
+ * Reads and compares the rows, columns and time range that n sorted cells cover.  Splits the cells in halves if the
+ * request or a row is too large.
+ */
 static void
-read_cells(Batch *batch, const Expected *cells, int n)
+read_cells(VerifyBatch *batch, const ExpectedCell *cells, int n)
 {
 	const HtableStaging *staging = batch->staging;
 	const HtableTableOptions *options = &htable_session_options(staging->connection)->tables;
@@ -115,10 +131,10 @@ read_cells(Batch *batch, const Expected *cells, int n)
 	}
 	qsort(columns, n, sizeof(rc_column), compare_columns);
 	read.ncolumns = qunique(columns, n, sizeof(rc_column), compare_columns);
-	if (read.ncolumns * read.nranges > (size_t) n * NAMES_PER_CELL)
+	if (read.ncolumns * read.nranges > (size_t) n * MAX_COLUMN_NAMES_PER_CELL)
 		read.ncolumns = 0;
 	htable_session_set_deadline(staging->connection);
-	status = htable_bulk_scan(staging, &read, take_row, batch, &err);
+	status = htable_bulk_scan(staging, &read, compare_stored_row, batch, &err);
 	pfree(ranges);
 	pfree(columns);
 	if ((status == RC_TOO_LARGE || status == RC_REQUEST_TOO_LARGE) && n > 1)
@@ -127,57 +143,61 @@ read_cells(Batch *batch, const Expected *cells, int n)
 		read_cells(batch, cells + n / 2, n - n / 2);
 	}
 	else
-		htable_bulk_check(staging, status, &err);
+		htable_bulk_check_status(staging, status, &err);
 }
 
+/* Adds those cells of a row to the batch that must be compared with HBase. */
 static void
-expect_row(Batch *batch, rc_bytes key, const HtableBulkChanges *cells)
+add_expected_row(VerifyBatch *batch, rc_bytes key, const HtableBulkChanges *cells)
 {
 	int			first = batch->n;
 
-	if (batch->n + cells->n > batch->room)
+	if (batch->n + cells->n > batch->capacity)
 	{
-		batch->room = 2 * batch->n + cells->n;
-		batch->cells = repalloc_huge(batch->cells, batch->room * sizeof(Expected));
+		batch->capacity = 2 * batch->n + cells->n;
+		batch->cells = repalloc_huge(batch->cells, batch->capacity * sizeof(ExpectedCell));
 	}
 	key = htable_bytes_copy(key);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
 	{
-		if (batch->is_loaded ? cell->cell.type != RC_CELL_PUT || cell->cell.timestamp == batch->staging->now : cell->cell.type >= RC_CELL_PUT)
+		if (batch->is_loaded ? cell->cell.type != RC_CELL_PUT || cell->cell.timestamp == batch->staging->now :
+			cell->cell.type >= RC_CELL_PUT)
 			continue;
 		batch->cells[batch->n].key = key;
 		batch->cells[batch->n++].cell = (rc_cell) {
 			.family = *(rc_bytes *) list_nth(batch->staging->load->families, cell->family),.type = cell->cell.type,
-			.qualifier = htable_bytes_copy(cell->cell.qualifier),.value = htable_bytes_copy(cell->cell.value),.timestamp = cell->cell.timestamp
+			.qualifier = htable_bytes_copy(cell->cell.qualifier),.value = htable_bytes_copy(cell->cell.value),
+			.timestamp = cell->cell.timestamp
 		};
-		batch->bytes += cell->cell.qualifier.len + cell->cell.value.len + sizeof(Expected);
+		batch->bytes += cell->cell.qualifier.len + cell->cell.value.len + sizeof(ExpectedCell);
 	}
 	batch->bytes += key.len;
 	batch->nrows++;
-	qsort(batch->cells + first, batch->n - first, sizeof(Expected), compare_cells);
+	qsort(batch->cells + first, batch->n - first, sizeof(ExpectedCell), compare_cells);
 }
 
 void
 htable_bulk_verify(HtableStaging *staging, rc_bulk_state state)
 {
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk verification", ALLOCSET_DEFAULT_SIZES);
+	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk verification",
+												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext batch_context = AllocSetContextCreate(context, "htable_fdw rows read back", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableBulkSort *sort = htable_bulk_sort(staging, state, "verifying");
-	Batch	   *batch = palloc0(sizeof(Batch));
+	VerifyBatch	   *batch = palloc0(sizeof(VerifyBatch));
 	const HtableBulkChanges *cells;
 	rc_bytes	key;
 
 	batch->staging = staging;
 	batch->is_loaded = state == RC_BULK_LOADED;
-	batch->cells = palloc(sizeof(Expected));
+	batch->cells = palloc(sizeof(ExpectedCell));
 	do
 	{
 		cells = htable_bulk_sorted_row(sort, &key);
 		MemoryContextSwitchTo(batch_context);
 		if (cells != NULL)
-			expect_row(batch, key, cells);
-		if (cells == NULL || batch->nrows == BATCH_ROWS || batch->bytes >= BATCH_BYTES)
+			add_expected_row(batch, key, cells);
+		if (cells == NULL || batch->nrows == VERIFY_BATCH_ROWS || batch->bytes >= VERIFY_BATCH_BYTES)
 		{
 			if (batch->n > 0)
 				read_cells(batch, batch->cells, batch->n);
