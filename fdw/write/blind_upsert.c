@@ -1,11 +1,14 @@
 /*
  * blind_upsert.c
- *		Which forms of ON CONFLICT DO UPDATE can be written without reading the row?
+ *		Decides which forms of ON CONFLICT DO UPDATE can be written without reading the row.
  *
  * A blind upsert puts the cells of the proposed row, and removes those that SET makes NULL.  That
  * equals the INSERT if the row is absent.  It equals the UPDATE only if SET takes every column from
- * EXCLUDED in which the proposed row can have a value, and if nothing looks at the old row or at
- * the columns that it keeps.  All other forms take the way of conflict.c.
+ * EXCLUDED in which the proposed row can have a value, and if nothing reads the old row or
+ * the columns that it keeps.  conflict.c handles all other forms.
+ *
+ * A "spelling" is one of several byte sequences that decode to the same value.  Another program may rely on its
+ * spelling, so a cell whose value does not change keeps its stored bytes.
  */
 #include "insert_common.h"
 
@@ -18,7 +21,7 @@
 
 /* Is each assignment "c = EXCLUDED.c"? */
 static bool
-sets_proposed(const ModifyTable *plan)
+sets_only_excluded(const ModifyTable *plan)
 {
 	ListCell   *lc;
 	ListCell   *lc2;
@@ -34,8 +37,8 @@ sets_proposed(const ModifyTable *plan)
 }
 
 /*
- * Is the column NULL in every proposed row?  The plan has the defaults of the table, a domain, the
- * parent, a view and an identity filled in.
+ * Is the column NULL in every proposed row?  The plan already contains the defaults of the table, of a domain, of the
+ * parent, of a view and of an identity column.
  */
 static bool
 proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableColumn *column)
@@ -48,21 +51,26 @@ proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableC
 }
 
 /*
- * A row marker must be written, and so must a NULL that replaces the option `missing`.  A MERGE does not check the row
- * that it would have inserted where it updates one.
+ * Can a blind upsert skip this column, which is not in SET?  It cannot skip a row marker, nor a NULL in a column with
+ * the option `missing`.  Nor can MERGE skip a NOT NULL column: when it updates a row, it does not check the row that it
+ * would have inserted.
  */
 static bool
-is_left_alone(const HtableModify *modify, const ModifyTableState *state, List *returning, const HtableColumn *column)
+can_skip_column(const HtableModify *modify, const ModifyTableState *state, List *returning, const HtableColumn *column)
 {
 	return column->missing.data == NULL && proposes_null(modify, (const ModifyTable *) state->ps.plan, column) &&
-		!htable_returns_column(returning, column->attnum) && !(modify->mapping->has_marker && column == modify->sentinel.column) &&
+		!htable_returns_column(returning, column->attnum) &&
+		!(modify->mapping->has_marker && column == modify->sentinel.column) &&
 		!(htable_conflict_is_merge(state) &&
 		  TupleDescAttr(RelationGetDescr(modify->relinfo->ri_RelationDesc), column->attnum - 1)->attnotnull);
 }
 
-/* Returns a column that is neither a part of the key, nor a cell of its own that is set, nor left alone; or NULL. */
+/*
+ * Returns a column that prevents a blind upsert, or NULL.  Allowed are key columns, plain cells in SET, and columns
+ * that can be skipped.
+ */
 static const HtableColumn *
-find_other_column(const HtableModify *modify, const ModifyTableState *state, List *returning, const Bitmapset *set)
+find_obstacle_column(const HtableModify *modify, const ModifyTableState *state, List *returning, const Bitmapset *set)
 {
 	const HtableMapping *mapping = modify->mapping;
 
@@ -73,13 +81,17 @@ find_other_column(const HtableModify *modify, const ModifyTableState *state, Lis
 		if (column == NULL || column->kind == HTABLE_COLUMN_KEY)
 			continue;
 		if (column->element > 0 ||
-			!(bms_is_member(i + 1, set) ? column->kind == HTABLE_COLUMN_CELL : is_left_alone(modify, state, returning, column)))
+			!(bms_is_member(i + 1, set) ? column->kind == HTABLE_COLUMN_CELL :
+			  can_skip_column(modify, state, returning, column)))
 			return column;
 	}
 	return NULL;
 }
 
-/* Does the updated row fit the partition if the proposed one does?  The bounds must not mix old values with new ones. */
+/*
+ * Does the updated row satisfy the partition constraint if the proposed row does?
+ * True if SET has all or none of the constraint's non-key columns.
+ */
 static bool
 keeps_partition(const HtableModify *modify, const Bitmapset *set)
 {
@@ -112,28 +124,32 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 		return "\"htable_fdw.enable_blind_upsert\" is off.";
 	if (plan->onConflictWhere != NULL || plan->withCheckOptionLists != NIL)
 		return "DO UPDATE has a WHERE clause, a policy or a check option.";
-	if (!sets_proposed(plan) || htable_merge_defers(plan))
+	if (!sets_only_excluded(plan) || htable_merge_defers(plan))
 		return "SET assigns something other than a column's EXCLUDED value.";
 	if (modify->mapping->row_ttl > 0 || has_row_triggers(modify->relinfo->ri_TrigDesc) ||
 		!htable_columns_are_independent(modify->relinfo->ri_RelationDesc))
 		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
-	if ((column = find_other_column(modify, state, returning, set)) != NULL)
-		return psprintf(column->element > 0 || bms_is_member(column->attnum, set) ? "Column \"%s\" is not a cell of its own." :
+	if ((column = find_obstacle_column(modify, state, returning, set)) != NULL)
+		return psprintf(column->element > 0 || bms_is_member(column->attnum, set) ?
+						"Column \"%s\" is not a cell of its own." :
 						"Column \"%s\" is inserted or returned, but not in SET.", column->name);
 	if (!keeps_partition(modify, set))
 		return "SET changes a part of the partition key.";
-	/* Whether another part has deleted or updated a row decides if it may be upserted. */
+	/* Whether a row may be upserted depends on whether a data-modifying WITH has deleted or updated it. */
 	return htable_route_meets_other_parts(modify) ? "The statement has a data-modifying WITH." : NULL;
 }
 
-/* ---- cells that keep their bytes ---- */
+/* ---- keeping the stored bytes of unchanged values ---- */
 
 bool
 htable_write_may_respell(const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 
-	/* No other program writes encoding "postgres".  Equal floating-point numbers with other bits are not the very same value. */
+	/*
+	 * No other program writes encoding "postgres".  Floating-point numbers that are equal but differ in bits count as
+	 * different values.
+	 */
 	return column->kind == HTABLE_COLUMN_CELL && !codec->canonical && codec->encoding != HTABLE_ENCODING_POSTGRES &&
 		codec->key_order != HTABLE_KEY_FLOAT && codec->key_order != HTABLE_KEY_ORDERED_FLOAT &&
 		(codec->encoding == HTABLE_ENCODING_JSON || (codec->typid != VARCHAROID && codec->typid != TEXTOID));
@@ -149,22 +165,24 @@ htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapse
 		HtableColumn *column = mapping->columns[i];
 		bool		keeps = column != NULL && bms_is_member(i + 1, set) && htable_write_may_respell(column);
 
-		/* Two columns of one cell must agree on its bytes, as in encoder.c. */
+		/* Two columns that map to the same cell must agree on its bytes, as in encoder.c. */
 		for (int j = 0; j < mapping->natts && keeps; j++)
 			keeps = j == i || mapping->columns[j] == NULL || !bms_is_member(j + 1, set) ||
-				!rc_bytes_equal(mapping->columns[j]->family, column->family) || !rc_bytes_equal(mapping->columns[j]->qualifier, column->qualifier);
+				!rc_bytes_equal(mapping->columns[j]->family, column->family) ||
+				!rc_bytes_equal(mapping->columns[j]->qualifier, column->qualifier);
 		if (keeps)
 			columns = lappend(columns, column);
 	}
 	return columns;
 }
 
+/* Replaces the row's new bytes for a column with the stored bytes, if both decode to the same value. */
 static void
 keep_spelling(const HtableColumn *column, HtableRow *row, const rc_row *stored)
 {
 	const rc_cell *old = rc_net_find_stored(stored, column->family, column->qualifier);
-	int			place = old != NULL ? htable_row_find(row, column->family, column->qualifier) : -1;
-	rc_bytes   *bytes = place >= 0 && place < row->ncells ? &row->cells[place].value : NULL;
+	int			cell_index = old != NULL ? htable_row_find(row, column->family, column->qualifier) : -1;
+	rc_bytes   *bytes = cell_index >= 0 && cell_index < row->ncells ? &row->cells[cell_index].value : NULL;
 	HtableBadValue bad;
 	StringInfoData kept;
 	Datum		value;
@@ -178,28 +196,28 @@ keep_spelling(const HtableColumn *column, HtableRow *row, const rc_row *stored)
 	pfree(kept.data);
 }
 
-typedef struct Proposed
+typedef struct ProposedRows
 {
 	const HtableInsert *insert;
-	const int  *places;
-} Proposed;
+	const int  *row_indexes;
+} ProposedRows;
 
 static void
 keep_spellings(void *ctx, int i, const rc_row *stored)
 {
-	const Proposed *proposed = ctx;
+	const ProposedRows *proposed = ctx;
 	ListCell   *lc;
 
 	foreach(lc, proposed->insert->spelled)
-		keep_spelling(lfirst(lc), &proposed->insert->rows.rows[proposed->places[i]], stored);
+		keep_spelling(lfirst(lc), &proposed->insert->rows.rows[proposed->row_indexes[i]], stored);
 }
 
 /*
- * The read needs neither a lock nor a condition: whatever happens meanwhile, the bytes mean the proposed value.
- * An HBase user who may not read writes without it.
+ * The read needs neither a lock nor a condition: whatever happens meanwhile, the bytes decode to the proposed value.
+ * If the HBase user lacks the read permission, the rows are written with their new bytes.
  */
 void
-htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int n)
+htable_blind_upsert_keep_spellings(HtableModify *modify, const int *row_indexes, int n)
 {
 	const HtableInsert *insert = modify->insert;
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
@@ -208,18 +226,21 @@ htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int 
 	HtablePending *pending = htable_pending_find(modify->mapping->serverid, modify->mapping->table_name);
 	bool		denied = false;
 	HtableGet	get = {
-		.connection = modify->apply->connection,.table_name = modify->mapping->table_name,.columns = columns,.keys = keys,
-		.denied = &denied,.options = modify->mapping->options,.take = keep_spellings,.ctx = &(Proposed) {insert, distinct}
+		.connection = modify->apply->connection,.table_name = modify->mapping->table_name,.columns = columns,
+		.keys = keys,.denied = &denied,.options = modify->mapping->options,.take = keep_spellings,
+		.ctx = &(ProposedRows) {insert, distinct}
 	};
 	ListCell   *lc;
 
 	foreach(lc, insert->spelled)
-		columns[get.ncolumns++] = (rc_column) {((HtableColumn *) lfirst(lc))->family, ((HtableColumn *) lfirst(lc))->qualifier};
+		columns[get.ncolumns++] = (rc_column) {
+			((HtableColumn *) lfirst(lc))->family, ((HtableColumn *) lfirst(lc))->qualifier
+		};
 	for (int i = 0; i < n; i++)
 	{
-		distinct[get.nkeys] = places[i];
-		keys[get.nkeys] = insert->rows.rows[places[i]].key;
-		/* What HBase has of a row that the transaction has changed may be deleted or overwritten. */
+		distinct[get.nkeys] = row_indexes[i];
+		keys[get.nkeys] = insert->rows.rows[row_indexes[i]].key;
+		/* Skip rows that the transaction has changed: their cells in HBase may be deleted or overwritten. */
 		if (pending != NULL && htable_pending_has(pending, keys[get.nkeys], HTABLE_NEWEST))
 			continue;
 		get.nkeys += get.nkeys == 0 || !rc_bytes_equal(keys[get.nkeys], keys[get.nkeys - 1]);

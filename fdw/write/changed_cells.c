@@ -1,25 +1,25 @@
 /*
  * changed_cells.c
- *		What a row of a statement changes, in sum (regionclient/rowchange.h).
+ *		Builds the net change of a row (regionclient/rowchange.h) from its encoded cells.
  *
- * Changes that are sent at once and those that wait for COMMIT are made here alike, so
- * that the same cells come of them, with times by the same rules.
+ * Changes that are sent at once and changes that are buffered for COMMIT are both built here, so
+ * that they produce the same cells, with timestamps chosen by the same rules.
  */
 #include "change_common.h"
 
 #include "lib/qunique.h"
 
 void
-htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *there, int nthere, rc_netrow *change)
+htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *existing, int nexisting, rc_netrow *change)
 {
-	rc_net_cell *cells = palloc0_array(rc_net_cell, row->ncells + row->nnulls + nthere + 1);
+	rc_net_cell *cells = palloc0_array(rc_net_cell, row->ncells + row->nnulls + nexisting + 1);
 	int64		now = htable_instant_now();
 	int64		removed_at = row->has_own_time ? row->timestamp : -1;
 	int			n = 0;
 
-	/* readers see it so before it is written: later than what it covers */
-	for (int i = 0; i < nthere; i++)
-		now = Max(now, (int64) Min(there[i].timestamp, (uint64) PG_INT64_MAX - 1) + 1);
+	/* Until it is written, the transaction's reads see the change with a timestamp later than the stored cells'. */
+	for (int i = 0; i < nexisting; i++)
+		now = Max(now, (int64) Min(existing[i].timestamp, (uint64) PG_INT64_MAX - 1) + 1);
 	for (int i = 0; i < row->ncells + row->nnulls; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
@@ -29,11 +29,11 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *the
 		else
 			cells[n++] = (rc_net_cell) {cell->family, cell->qualifier, {NULL, 0}, removed_at, now, 0};
 	}
-	for (int i = 0; i < nthere; i++)
+	for (int i = 0; i < nexisting; i++)
 	{
-		if (htable_row_find(row, there[i].family, there[i].qualifier) < 0 &&
-			htable_encoder_removes(encoder, row, &there[i]))
-			cells[n++] = (rc_net_cell) {there[i].family, there[i].qualifier, {NULL, 0}, removed_at, now, 0};
+		if (htable_row_find(row, existing[i].family, existing[i].qualifier) < 0 &&
+			htable_encoder_removes(encoder, row, &existing[i]))
+			cells[n++] = (rc_net_cell) {existing[i].family, existing[i].qualifier, {NULL, 0}, removed_at, now, 0};
 	}
 	qsort(cells, n, sizeof(rc_net_cell), htable_net_compare);
 	change->cells = cells;
@@ -41,11 +41,11 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *the
 }
 
 void
-htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *there, int64 marker)
+htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *stored, int64 marker)
 {
 	int64		last;
 
-	if (!rc_netrow_is_hidden(change, there, marker, &last))
+	if (!rc_netrow_is_hidden(change, stored, marker, &last))
 		return;
 	if (last >= PG_INT64_MAX - 1)
 		ereport(ERROR,
@@ -56,7 +56,7 @@ htable_update_check_visible(const HtableModify *modify, const rc_netrow *change,
 			 errmsg("row of foreign table \"%s\" was written at a later time than it is updated at",
 					modify->mapping->relname),
 			 errdetail("Key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
-					   htable_key_show(modify->mapping, there->key), last)));
+					   htable_key_show(modify->mapping, stored->key), last)));
 }
 
 int64
@@ -98,7 +98,7 @@ compare_versions(const void *a, const void *b)
 }
 
 static int
-compared_first(const void *a, const void *b)
+compare_versions_conditions_first(const void *a, const void *b)
 {
 	int			cmp = compare_versions(a, b);
 
@@ -108,7 +108,7 @@ compared_first(const void *a, const void *b)
 void
 htable_net_versions(rc_net_version *versions, int n, rc_netrow *change)
 {
-	qsort(versions, n, sizeof(rc_net_version), compared_first);
+	qsort(versions, n, sizeof(rc_net_version), compare_versions_conditions_first);
 	change->versions = versions;
 	change->nversions = qunique(versions, n, sizeof(rc_net_version), compare_versions);
 }

@@ -1,15 +1,15 @@
 /*
  * conflict.c
- *		INSERT … ON CONFLICT (key) DO UPDATE: a row that is there is changed as by an
+ *		INSERT … ON CONFLICT (key) DO UPDATE: existing rows are changed as by an
  *		UPDATE, while the statement inserts the others.
  *
- * The row is locked before it is looked at, so that others who do the same wait, and what
- * they wrote is seen.  Core has prepared the expressions; what it does with them for local
- * tables is done here: WHERE, SET, triggers, policies.  Rows that core hands over together
- * are looked up together.
+ * A row is locked before it is read, so that concurrent upserts wait and then see each other's
+ * writes.  The executor has prepared the expressions; the steps that it runs for local tables
+ * are repeated here: WHERE, SET, triggers, policies.  The rows of one executor batch are
+ * looked up together.
  *
- * Where SET takes all that is inserted, and nothing depends on what was there, the row is
- * written without a look (blind_upsert.c).
+ * If SET assigns all inserted columns, and nothing depends on the existing row, the row is
+ * written without a lookup (blind_upsert.c).
  */
 #include "change_common.h"
 
@@ -22,22 +22,22 @@
 struct HtableConflict
 {
 	ModifyTableState *state;
-	HtableModify update;		/* the relation as an UPDATE sees it */
-	HtableDecoder *decoder;		/* shows rows that are there, and keeps what their change needs */
+	HtableModify update;		/* state for updating the same relation */
+	HtableDecoder *decoder;		/* decodes existing rows, and stores what their UPDATE needs */
 	TupleTableSlot *existing;
 	int			lock_modes;
-	bool		batches;		/* nothing that is called may change a row before it comes */
-	bool		tells_of_inserts;	/* there are AFTER INSERT triggers for rows */
-	bool		merges;			/* a MERGE, which proposes nothing for rows that are there */
-	bool		defers;			/* ... and computes some values only for the action that is taken */
+	bool		batches;		/* Rows can be looked up in batches: no function or trigger can change them. */
+	bool		has_after_insert_triggers;	/* The relation has AFTER INSERT row triggers. */
+	bool		is_merge;			/* The statement is a MERGE, which proposes no row if one exists. */
+	bool		defers_values;			/* The MERGE computes some values only for the action that it takes. */
 
-	/* of the rows that core has handed over together */
+	/* The current batch of the executor: */
 	MemoryContext context;
-	rc_row	   *rows;			/* by their keys, as they are */
+	rc_row	   *rows;			/* current contents of the rows, sorted by row key */
 	int			nrows;
 };
 
-/* As in ExecUpdateLockMode, it counts that a key column is named, whatever it is set to. */
+/* As in ExecUpdateLockMode, a key column in SET takes the stronger lock, whatever value it is set to. */
 int
 htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set)
 {
@@ -49,9 +49,9 @@ htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set)
 	return HTABLE_LOCKS_OF_UPDATE;
 }
 
-/* What the statement itself reads and writes of rows that are there. */
+/* Returns the columns that the statement reads and writes in existing rows, as htable_target_list describes them. */
 static List *
-target_of(const HtableModify *modify, const ModifyTable *plan)
+make_update_target(const HtableModify *modify, const ModifyTable *plan)
 {
 	const HtableMapping *mapping = modify->mapping;
 	Index		top = linitial_int(plan->resultRelations);
@@ -64,20 +64,22 @@ target_of(const HtableModify *modify, const ModifyTable *plan)
 	pull_varattnos((Node *) plan->returningLists, top, &offsets);
 	pull_varattnos((Node *) plan->withCheckOptionLists, top, &offsets);
 	read = htable_target_translate(offsets, top_relid, mapping->relid, mapping->natts, NULL);
-	return htable_target_list(modify->relinfo->ri_RelationDesc, mapping, read, htable_conflict_set_columns(modify, plan));
+	return htable_target_list(modify->relinfo->ri_RelationDesc, mapping, read,
+							  htable_conflict_set_columns(modify, plan));
 }
 
 /* ---- begin ---- */
 
-/* May rows be looked up together?  Only if nothing that runs between two of them can write. */
+/* May rows be looked up in batches?  Only if no volatile function or trigger can write between two rows. */
 static bool
-is_steady(const HtableModify *modify, const ModifyTable *plan)
+can_batch_lookups(const HtableModify *modify, const ModifyTable *plan)
 {
 	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
 
 	return htable_enable_insert_buffer && !contain_volatile_functions((Node *) plan->onConflictSet) &&
 		!contain_volatile_functions(plan->onConflictWhere) &&
-		(triggers == NULL || !(triggers->trig_insert_after_row || triggers->trig_update_before_row || triggers->trig_update_after_row));
+		(triggers == NULL ||
+		 !(triggers->trig_insert_after_row || triggers->trig_update_before_row || triggers->trig_update_after_row));
 }
 
 bool
@@ -101,33 +103,37 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 						   htable_blind_upsert_obstacle(modify, state, returning)),
 				 errhint("Set the option \"write_mode\" to \"transaction\".")));
 	conflict->state = state;
-	conflict->defers = htable_merge_defers((ModifyTable *) state->ps.plan);
-	conflict->batches = !conflict->defers && is_steady(modify, (ModifyTable *) state->ps.plan);
-	conflict->merges = htable_conflict_is_merge(state);
+	conflict->defers_values = htable_merge_defers((ModifyTable *) state->ps.plan);
+	conflict->batches = !conflict->defers_values && can_batch_lookups(modify, (ModifyTable *) state->ps.plan);
+	conflict->is_merge = htable_conflict_is_merge(state);
 	conflict->lock_modes = htable_conflict_lock_modes(modify->mapping,
-													  htable_conflict_set_columns(modify, (ModifyTable *) state->ps.plan));
-	conflict->tells_of_inserts = triggers != NULL && triggers->trig_insert_after_row;
+													  htable_conflict_set_columns(modify,
+																				  (ModifyTable *) state->ps.plan));
+	conflict->has_after_insert_triggers = triggers != NULL && triggers->trig_insert_after_row;
 	compat_generate_for_insert(modify->relinfo, modify->estate);
 	*update = *modify;
 	update->operation = CMD_UPDATE;
 	update->policy = WCO_RLS_UPDATE_CHECK;
-	update->temp = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows to update", ALLOCSET_DEFAULT_SIZES);
-	htable_change_begin(update, NULL, target_of(modify, (ModifyTable *) state->ps.plan), returning, NULL);
+	update->temp = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows to update",
+										 ALLOCSET_DEFAULT_SIZES);
+	htable_change_begin(update, NULL, make_update_target(modify, (ModifyTable *) state->ps.plan), returning, NULL);
 	modify->insert->conflict = conflict;
 	if (modify->apply == NULL)
 		return;
 	conflict->decoder = htable_unplanned_decoder(modify->mapping, htable_stored_attnos(modify->mapping));
 	conflict->decoder->target = update->change->target;
 	conflict->decoder->store = update->change->store;
-	conflict->context = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows that conflict", ALLOCSET_DEFAULT_SIZES);
-	conflict->existing = ExecInitExtraTupleSlot(modify->estate, RelationGetDescr(modify->relinfo->ri_RelationDesc), &TTSOpsVirtual);
+	conflict->context = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows that conflict",
+											  ALLOCSET_DEFAULT_SIZES);
+	conflict->existing = ExecInitExtraTupleSlot(modify->estate, RelationGetDescr(modify->relinfo->ri_RelationDesc),
+												&TTSOpsVirtual);
 }
 
-/* ---- a row that is there ---- */
+/* ---- existing rows ---- */
 
-/* The rows of these keys, which are sorted and made unique here, as they are; locked. */
+/* Locks and reads the rows of `keys`.  Sorts the keys, removes duplicates, and updates *n. */
 static rc_row *
-read_rows(HtableModify *modify, rc_bytes *keys, int *n)
+lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 {
 	qsort(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	*n = (int) qunique(keys, *n, sizeof(rc_bytes), htable_bytes_order);
@@ -149,23 +155,24 @@ htable_conflict_look(HtableModify *modify, TupleTableSlot **slots, int n)
 	for (int i = 0; i < n; i++)
 		keys[i] = htable_encode_slot_key(modify->mapping, slots[i]);
 	conflict->nrows = n;
-	conflict->rows = read_rows(modify, keys, &conflict->nrows);
+	conflict->rows = lock_and_read_rows(modify, keys, &conflict->nrows);
 	MemoryContextSwitchTo(caller);
 }
 
-/* Shows the row in conflict->existing; false: it is not there. */
+/* Decodes the row that has the proposed row's key into conflict->existing.  Returns false if there is no such row. */
 static bool
 find_existing(HtableModify *modify, TupleTableSlot *proposed)
 {
 	HtableConflict *conflict = modify->insert->conflict;
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, proposed);
-	rc_row	   *row = conflict->nrows > 0 ? bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order) : NULL;
+	rc_row	   *row = conflict->nrows > 0 ?
+		bsearch(&key, conflict->rows, conflict->nrows, sizeof(rc_row), htable_bytes_order) : NULL;
 	int			one = 1;
 
 	if (row == NULL || htable_route_has_changed(modify, key))
-		row = read_rows(modify, &key, &one);
+		row = lock_and_read_rows(modify, &key, &one);
 	/* An upsert may insert a row that another part of the statement has deleted; a MERGE still matches it. */
-	if (row->ncells > 0 || conflict->merges)
+	if (row->ncells > 0 || conflict->is_merge)
 		htable_conflict_refuse_second(modify, key);
 	if (row->ncells == 0)
 		return false;
@@ -176,9 +183,12 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
 	return true;
 }
 
-/* Changes the row as SET has it; NULL: a trigger would not. */
+/*
+ * Updates the existing row to the values in `slot`, firing UPDATE triggers.
+ * Returns NULL if a BEFORE trigger skips the row.
+ */
 static TupleTableSlot *
-change_existing(HtableConflict *conflict, TupleTableSlot *slot)
+update_existing(HtableConflict *conflict, TupleTableSlot *slot)
 {
 	HtableModify *update = &conflict->update;
 	ResultRelInfo *relinfo = update->relinfo;
@@ -202,18 +212,19 @@ change_existing(HtableConflict *conflict, TupleTableSlot *slot)
 	slot = htable_change_found(update, slot, &place, conflict->existing);
 	if (triggers != NULL && triggers->trig_update_after_row)
 		ExecARUpdateTriggers(update->estate, relinfo, NULL, NULL, NULL, old, slot, NIL, NULL, false);
-	/* core has those of an INSERT called for each row that it is given */
-	if (conflict->tells_of_inserts)
+	/* The executor would fire AFTER INSERT triggers for every row returned to it, including this updated one. */
+	if (conflict->has_after_insert_triggers)
 		relinfo->ri_TrigDesc->trig_insert_after_row = false;
 	return slot;
 }
 
+/* Computes the values that a MERGE evaluates only once its action, INSERT or UPDATE, is known. */
 static void
 compute_deferred(HtableModify *modify, TupleTableSlot *proposed, bool inserts)
 {
 	const HtableConflict *conflict = modify->insert->conflict;
 
-	if (!conflict->defers)
+	if (!conflict->defers_values)
 		return;
 	proposed->tts_tableOid = modify->mapping->relid;
 	htable_merge_compute(conflict->state, proposed, inserts);
@@ -229,12 +240,12 @@ htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTabl
 	MemoryContext caller = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
 	bool		found;
 
-	if (conflict->tells_of_inserts)
+	if (conflict->has_after_insert_triggers)
 		relinfo->ri_TrigDesc->trig_insert_after_row = true;
-	if (!conflict->merges)
+	if (!conflict->is_merge)
 		htable_modify_check_row(modify, proposed);
 	found = find_existing(modify, proposed);
-	if (conflict->merges && !found)
+	if (conflict->is_merge && !found)
 	{
 		compute_deferred(modify, proposed, true);
 		htable_modify_check_row(modify, proposed);
@@ -245,13 +256,13 @@ htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTabl
 		econtext->ecxt_scantuple = conflict->existing;
 		econtext->ecxt_innertuple = proposed;
 		econtext->ecxt_outertuple = NULL;
-		/* before WHERE, which would tell something of a row that a policy hides */
+		/* Check policies before WHERE, which could leak information about a row that they hide. */
 		if (relinfo->ri_WithCheckOptions != NIL)
 			ExecWithCheckOptions(WCO_RLS_CONFLICT_CHECK, relinfo, conflict->existing, modify->estate);
 		if (ExecQual(action->oc_WhereClause, econtext))
 		{
 			compute_deferred(modify, proposed, false);
-			*changed = change_existing(conflict, ExecProject(action->oc_ProjInfo));
+			*changed = update_existing(conflict, ExecProject(action->oc_ProjInfo));
 		}
 		else
 			InstrCountFiltered1(&conflict->state->ps, 1);

@@ -1,7 +1,7 @@
 /*
  * direct.c
- *		Runs UPDATEs of one column in rows whose keys the statement fixes: finds the
- *		keys, has their rows changed, and tells which were there.
+ *		Runs a direct UPDATE of one column in rows whose keys the statement specifies: lists
+ *		the keys, has their rows changed, and reports the rows that existed.
  */
 #include "direct.h"
 #include "fdw/source/index.h"
@@ -35,16 +35,19 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	direct->modify = htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE, false,
 										 (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0, NULL);
 	direct->column = scan->desc.mapping->columns[intVal(list_nth(planned, HTABLE_DIRECT_ATTNO)) - 1];
-	htable_indexes_check_write(scan->desc.mapping, direct->modify->userid, CMD_UPDATE, bms_make_singleton(direct->column->attnum));
-	direct->expr = list_nth(scan->desc.exprs, intVal(list_nth(planned, HTABLE_DIRECT_PLACE)));
+	htable_indexes_check_write(scan->desc.mapping, direct->modify->userid, CMD_UPDATE,
+							   bms_make_singleton(direct->column->attnum));
+	direct->expr = list_nth(scan->desc.exprs, intVal(list_nth(planned, HTABLE_DIRECT_EXPR_INDEX)));
 	direct->econtext = node->ss.ps.ps_ExprContext;
 	direct->slot = node->ss.ss_ScanTupleSlot;
 	direct->sign = intVal(list_nth(planned, HTABLE_DIRECT_SIGN));
 	direct->sets_tag = boolVal(list_nth(planned, HTABLE_DIRECT_SET_TAG));
-	/* Phoenix does not index an Increment, and would index a Put that a cell of the future hides. */
+	/* Phoenix does not index an Increment, and would index a Put that is hidden by a cell with a future timestamp. */
 	direct->tries_blindly = direct->modify->mode == HTABLE_WRITE_THROUGH &&
 		(direct->modify->apply == NULL || direct->modify->apply->phoenix->index == NULL);
-	direct->listener = (HtableListener) {.ctx = direct,.refused = key_refused,.applied = direct->way->applied,.has_older_form = true};
+	direct->listener = (HtableListener) {
+		.ctx = direct,.refused = key_refused,.applied = direct->way->applied,.has_older_form = true
+	};
 	direct->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw keys of rows to change",
 											ALLOCSET_DEFAULT_SIZES);
 }
@@ -62,9 +65,12 @@ htableEndDirectModify(ForeignScanState *node)
 
 /* ---- keys ---- */
 
-/* The columns that conditions compare.  A value that HBase keeps apart from its filters is compared here instead. */
+/*
+ * Collects the columns that the statement's predicates compare.  They are marked never_mob: MOB values, which HBase's
+ * filters do not see, are compared locally instead.
+ */
 static void
-find_tested(HtableScan *scan, HtableDirect *direct)
+find_predicate_columns(HtableScan *scan, HtableDirect *direct)
 {
 	ListCell   *lc;
 
@@ -84,7 +90,7 @@ list_keys(ForeignScanState *node, HtableDirect *direct)
 	HtableRequest request = {0};
 	HtableRangeSet *ranges;
 
-	find_tested(scan, direct);
+	find_predicate_columns(scan, direct);
 	htable_request_resolve(&scan->desc, &request);
 	direct->test = request.test;
 	ranges = htable_request_row_keys(&scan->desc, &request);
@@ -94,7 +100,8 @@ list_keys(ForeignScanState *node, HtableDirect *direct)
 				 errmsg("too many row keys for foreign table \"%s\"",
 						direct->modify->mapping->relname),
 				 errdetail("The keys cannot be listed: they are too many, or a NaN has too many forms."),
-				 errhint("With \"htable_fdw.enable_increment\" and \"htable_fdw.enable_overwrite\" off, a scan finds the rows.")));
+				 errhint("With \"htable_fdw.enable_increment\" and \"htable_fdw.enable_overwrite\" off, "
+						 "a scan finds the rows.")));
 	direct->nkeys = ranges->nranges;
 	direct->keys = MemoryContextAllocExtended(CurrentMemoryContext,
 											  sizeof(HtableDirectKey) * Max(ranges->nranges, 1),
@@ -103,6 +110,7 @@ list_keys(ForeignScanState *node, HtableDirect *direct)
 		direct->keys[i].key = (rc_bytes) {ranges->ranges[i].lower.data, ranges->ranges[i].lower.len};
 }
 
+/* Sends the conditional Put or Increment for every key, without reading the rows, if the statement allows that. */
 static void
 send_blindly(HtableDirect *direct)
 {
@@ -111,7 +119,8 @@ send_blindly(HtableDirect *direct)
 	if (!direct->way->blind_action(direct, &action))
 		return;
 	if (direct->sign != 0)
-		htable_index_writes_forbid(direct->modify->apply->phoenix, "The index was created while the statement was incrementing cells.");
+		htable_index_writes_forbid(direct->modify->apply->phoenix,
+								   "The index was created while the statement was incrementing cells.");
 	for (int i = 0; i < direct->nkeys; i++)
 	{
 		action.row = direct->keys[i].key;
@@ -119,7 +128,10 @@ send_blindly(HtableDirect *direct)
 	}
 }
 
-/* Waits for what was sent, and changes the rows that are still open.  Returns false if there are none. */
+/*
+ * Waits for the mutations sent, then looks up and changes the rows in state HTABLE_KEY_OPEN.
+ * Returns false if there are none.
+ */
 static bool
 change_open_rows(HtableDirect *direct)
 {
@@ -142,7 +154,7 @@ change_open_rows(HtableDirect *direct)
 	return n > 0;
 }
 
-/* All keys are reserved meanwhile, and only the changed rows stay locked. */
+/* Changes the rows of all keys.  Every key is reserved meanwhile, but only the changed rows stay locked. */
 static void
 change_rows(HtableDirect *direct)
 {
@@ -165,14 +177,14 @@ change_rows(HtableDirect *direct)
 
 /* ---- rows ---- */
 
-/* The key as SQL shows it, and the new value. */
+/* Stores a changed row's key columns and new value in the slot, for RETURNING. */
 static void
 store_row(HtableScan *scan, const HtableDirectKey *key, TupleTableSlot *slot)
 {
-	int			place = scan->direct->column->attnum - 1;
+	int			column_index = scan->direct->column->attnum - 1;
 
 	htable_decode_key(scan->desc.decoder, key->key, slot);
-	slot->tts_values[place] = scan->direct->way->value(scan->direct, key, &slot->tts_isnull[place]);
+	slot->tts_values[column_index] = scan->direct->way->value(scan->direct, key, &slot->tts_isnull[column_index]);
 	if (TTS_EMPTY(slot))
 		ExecStoreVirtualTuple(slot);
 }

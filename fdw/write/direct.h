@@ -1,6 +1,6 @@
 /*
  * direct.h
- *		HBase runs an UPDATE of one column without a scan if the statement fixes the row keys.
+ *		Direct UPDATE: sets one column without a scan, if the statement specifies the row keys.
  *
  * direct_plan.c finds such statements, and direct.c runs them.  increment.c (SET n = n + k) and overwrite.c
  * (SET c = a value) change the rows.
@@ -10,19 +10,20 @@
 
 #include "modify.h"
 
-/* ---- direct_plan.c: is an UPDATE such a statement? ---- */
+/* ---- direct_plan.c: recognizing a direct UPDATE ---- */
 
-/* These are the items of HTABLE_PRIVATE_DIRECT. */
+/* Indexes into the list that a direct UPDATE's plan has as HTABLE_PRIVATE_DIRECT. */
 typedef enum HtableDirectPlan
 {
-	HTABLE_DIRECT_ATTNO,		/* An Integer has the column. */
-	HTABLE_DIRECT_SIGN,			/* An Integer is 1 for n + k, -1 for n - k, and 0 if the value is given. */
-	HTABLE_DIRECT_PLACE,		/* An Integer has the place of k, or of the value, in fdw_exprs. */
-	HTABLE_DIRECT_SET_TAG		/* A Boolean says that its rows are those of the statement. */
+	HTABLE_DIRECT_ATTNO,		/* Integer: attribute number of the updated column */
+	HTABLE_DIRECT_SIGN,			/* Integer: 1 for SET n = n + k, -1 for n - k, 0 for SET c = value */
+	HTABLE_DIRECT_EXPR_INDEX,	/* Integer: index in fdw_exprs of the increment or the new value */
+	HTABLE_DIRECT_SET_TAG		/* Boolean: the rows count for the command tag (canSetTag) */
 } HtableDirectPlan;
 
-/* Returns the reason for an UPDATE that was planned with a scan. */
-extern const char *htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping);
+/* Returns the reason why an UPDATE was planned with a scan instead of as a direct UPDATE. */
+extern const char *htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti,
+										  const HtableMapping *mapping);
 
 extern bool htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti,
 								   int subplan_index);
@@ -35,9 +36,9 @@ extern Expr *htable_increment_amount(PlannerInfo *root, const HtableColumn *colu
 
 typedef enum HtableKeyState
 {
-	HTABLE_KEY_OPEN,			/* Its row must be looked up. */
-	HTABLE_KEY_DONE,
-	HTABLE_KEY_MISSING
+	HTABLE_KEY_OPEN,			/* The key's row has yet to be looked up. */
+	HTABLE_KEY_DONE,			/* The row has been changed. */
+	HTABLE_KEY_MISSING			/* No matching row has been changed. */
 } HtableKeyState;
 
 typedef struct HtableDirectKey
@@ -45,56 +46,59 @@ typedef struct HtableDirectKey
 	rc_bytes	key;
 	HtableKeyState state;
 
-	/* These belong to increment.c. */
+	/* Used only by increment.c: */
 	bool		isnull;
-	int64		number;			/* This is the sum. */
+	int64		number;			/* the counter's new value */
 } HtableDirectKey;
 
 typedef struct HtableDirect HtableDirect;
 
-/* These callbacks are one way to change rows. */
+/* Callbacks that implement one kind of direct UPDATE: increment or overwrite. */
 typedef struct HtableDirectWay
 {
 	/* Evaluates the statement's expression. */
 	void		(*evaluate) (HtableDirect *direct);
 
-	/* Fills in the action that changes any row without a lookup, or returns false. */
+	/* Fills in the action that changes any row without a lookup.  Returns false if there is no such action. */
 	bool		(*blind_action) (HtableDirect *direct, rc_action *action);
 
-	/* Looks up the rows of these keys, and changes those that exist.  `keys` are their row keys. */
+	/* Looks up the rows of `rest`, whose row keys are in `keys`, and changes those that exist. */
 	void		(*change) (HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n);
 
-	/* Returns what the column of a changed row has, for RETURNING. */
+	/* Returns the new value of the column in a changed row, for RETURNING. */
 	Datum		(*value) (const HtableDirect *direct, const HtableDirectKey *key, bool *isnull);
 
-	/* This is HtableListener.applied; direct.c has the other callbacks. */
+	/*
+	 * Called when HBase has applied an action (HtableListener.applied).  direct.c supplies the other
+	 * listener callbacks.
+	 */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
 
-	/* The name of the blind action's mutation, for EXPLAIN. */
+	/* Name of the mutation that blind_action builds, for EXPLAIN. */
 	const char *mutation;
 } HtableDirectWay;
 
-/* This is a statement's state, to which each way adds what it needs. */
+/* State of a direct UPDATE.  increment.c and overwrite.c extend this struct. */
 struct HtableDirect
 {
 	const HtableDirectWay *way;
 	HtableModify *modify;
 	const HtableColumn *column;
-	ExprState  *expr;			/* This is k, or the value. */
+	ExprState  *expr;			/* the increment, or the new value */
 	ExprContext *econtext;
-	TupleTableSlot *slot;		/* It holds rows of the relation. */
-	int			sign;			/* This is as in HTABLE_DIRECT_SIGN. */
+	TupleTableSlot *slot;		/* slot with the relation's tuple descriptor */
+	int			sign;			/* 1 for SET n = n + k, -1 for n - k, 0 for SET c = value */
 	bool		sets_tag;
-	bool		tries_blindly;	/* Rows are looked up only if HBase rejects the blind action. */
+	bool		tries_blindly;	/* Send mutations first; look a row up only if HBase rejects its mutation. */
 	bool		done;
-	MemoryContext context;		/* It holds the keys. */
-	HtableDirectKey *keys;		/* They ascend. */
+	MemoryContext context;		/* memory context of `keys` */
+	HtableDirectKey *keys;		/* row keys, in ascending order */
 	int			nkeys;
-	int			next;			/* This key is returned next. */
-	const HtableTest *test;		/* Their rows must pass it, unless it is NULL. */
-	Bitmapset  *tested;			/* It looks at the columns with these attribute numbers. */
+	int			next;			/* index of the next key for RETURNING */
+	const HtableTest *test;		/* predicates on cells that the rows must satisfy, or NULL */
+	Bitmapset  *tested;			/* attribute numbers of the columns that `test` reads */
 	HtableListener listener;
-	int64		looks;			/* So many rows were looked at. */
+	int64		looks;			/* number of rows looked up, for EXPLAIN */
 };
 
 extern void htableBeginDirectModify(ForeignScanState *node, int eflags);
@@ -104,7 +108,7 @@ extern void htableExplainDirectModify(ForeignScanState *node, ExplainState *es);
 
 /* ---- increment.c and overwrite.c ---- */
 
-/* These make the state in the current memory context. */
+/* Each allocates the state for its kind of direct UPDATE in the current memory context. */
 extern HtableDirect *htable_increment_make(void);
 extern HtableDirect *htable_overwrite_make(void);
 

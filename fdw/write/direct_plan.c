@@ -1,10 +1,10 @@
 /*
  * direct_plan.c
- *		UPDATE t SET c = ... WHERE key = ...: does it need no scan before it?
+ *		Decides whether UPDATE t SET c = ... WHERE key = ... can run without a scan.
  *
- * Others must know what they overwrite, or its timestamps, and so must DELETE.  Here the
- * statement reads nothing of the row but the column that it sets, if that; so HBase does
- * it under a condition.
+ * Other UPDATEs, and DELETE, must know the cells that they overwrite, or their timestamps.
+ * A direct UPDATE reads at most the column that it sets, so HBase can run it as a
+ * conditional mutation.
  */
 #include "direct.h"
 
@@ -18,24 +18,27 @@
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 
-/* A scan, and nothing else, must find the rows by keys that the statement fixes. */
+/* Returns NULL if the subplan is a plain foreign scan of row keys that the statement lists; otherwise the reason. */
 static const char *
 scan_obstacle(PlannerInfo *root, const ForeignScan *scan, Index rti)
 {
 	if (root->parse->resultRelation != (int) rti)
 		return "The statement names a parent of the table.";
-	/* what else the statement reads may be the same HBase table */
-	if (root->parse->hasSubLinks || root->parse->cteList != NIL || root->query_level != 1 || root->glob->subplans != NIL)
+	/* A subquery or WITH might read the same HBase table. */
+	if (root->parse->hasSubLinks || root->parse->cteList != NIL || root->query_level != 1 ||
+		root->glob->subplans != NIL)
 		return "The statement has a subquery or WITH.";
-	if (!IsA(scan, ForeignScan) || scan->scan.scanrelid != rti || scan->scan.plan.qual != NIL || scan->operation != CMD_SELECT)
+	if (!IsA(scan, ForeignScan) || scan->scan.scanrelid != rti || scan->scan.plan.qual != NIL ||
+		scan->operation != CMD_SELECT)
 		return "PostgreSQL must evaluate a condition or a join.";
 	if (list_nth(scan->fdw_private, HTABLE_PRIVATE_TIME_CONDS) != NULL ||
 		list_nth(scan->fdw_private, HTABLE_PRIVATE_AS_OF_CONDS) != NULL)
 		return "A condition is on a timestamp.";
-	return boolVal(list_nth(scan->fdw_private, HTABLE_PRIVATE_POINTS)) ? NULL : "The conditions do not list the row keys.";
+	return boolVal(list_nth(scan->fdw_private, HTABLE_PRIVATE_POINTS)) ?
+		NULL : "The conditions do not list the row keys.";
 }
 
-/* A new value of one column must be valid whatever the rest of the row is. */
+/* Returns NULL if a new value of one column is valid regardless of the rest of the row; otherwise the reason. */
 static const char *
 table_obstacle(const HtableMapping *mapping)
 {
@@ -53,7 +56,7 @@ table_obstacle(const HtableMapping *mapping)
 
 /* Does RETURNING show nothing but the key and the column? */
 static bool
-returns_known(const ModifyTable *plan, Index rti, const HtableMapping *mapping, AttrNumber attno)
+returns_only_key_and_column(const ModifyTable *plan, Index rti, const HtableMapping *mapping, AttrNumber attno)
 {
 	Bitmapset  *offsets = NULL;
 	int			member = -1;
@@ -70,11 +73,14 @@ returns_known(const ModifyTable *plan, Index rti, const HtableMapping *mapping, 
 	return true;
 }
 
-/* ---- a value that is given ---- */
+/* ---- SET c = value ---- */
 
-/* Functions of the clock do not fail, and read nothing. */
+/*
+ * Might the function read data or have side effects?  Immutable functions do not, nor do the clock
+ * functions listed here.
+ */
 static bool
-may_matter(Oid function, void *context)
+function_needs_row(Oid function, void *context)
 {
 	switch (function)
 	{
@@ -89,7 +95,7 @@ may_matter(Oid function, void *context)
 	}
 }
 
-/* These nodes compute a value from their arguments alone, by the functions that they name. */
+/* Does the node compute its value only from its arguments, by functions that it names? */
 static bool
 is_plain_node(const Node *node)
 {
@@ -127,18 +133,18 @@ is_plain_node(const Node *node)
 
 /*
  * May the expression read a row, or may it matter whether it is evaluated at all?
- * What is immutable PostgreSQL evaluates while it plans, whether or not there is a row.
+ * Immutable expressions do not count: the planner evaluates them whether or not a row exists.
  */
 static bool
 needs_row(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
-	return !is_plain_node(node) || check_functions_in_node(node, may_matter, context) ||
+	return !is_plain_node(node) || check_functions_in_node(node, function_needs_row, context) ||
 		expression_tree_walker(node, needs_row, context);
 }
 
-/* Do other conditions than those on keys compare cells for equality only?  HBase tests that again when it writes. */
+/* Are all predicates on non-key columns equality tests of cells?  HBase tests those again when it writes. */
 static bool
 tests_equality(const ForeignScan *scan, const HtableMapping *mapping)
 {
@@ -158,9 +164,11 @@ tests_equality(const ForeignScan *scan, const HtableMapping *mapping)
 	return true;
 }
 
-/* A value that is known only when the statement runs may be one of many keys. */
+/*
+ * Does equality on each key part determine a single row key?  Otherwise a value known only at run time may match many.
+ */
 static bool
-has_single_keys(const HtableMapping *mapping)
+equality_fixes_row_key(const HtableMapping *mapping)
 {
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
@@ -170,9 +178,9 @@ has_single_keys(const HtableMapping *mapping)
 	return true;
 }
 
-/* The scan's own target list is of the row before; nobody looks at what would be assigned. */
+/* Replaces the assigned expressions in the scan's target list with NULLs, since a direct UPDATE does not use them. */
 static void
-forget_assignment(ForeignScan *scan)
+clear_assignments(ForeignScan *scan)
 {
 	ListCell   *lc;
 
@@ -186,7 +194,10 @@ forget_assignment(ForeignScan *scan)
 	}
 }
 
-/* Returns why the UPDATE needs a scan.  Otherwise it returns NULL, with HTABLE_DIRECT_SIGN and the amount or value. */
+/*
+ * Returns why the UPDATE needs a scan.  Otherwise returns NULL, and sets *sign (see HTABLE_DIRECT_SIGN) and *expr, the
+ * increment or value.
+ */
 static const char *
 find_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping, int *sign, Expr **expr)
 {
@@ -203,7 +214,7 @@ find_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMappi
 	assigned = linitial_node(TargetEntry, root->processed_tlist)->expr;
 	if (column == NULL || column->kind != HTABLE_COLUMN_CELL || column->element > 0)
 		return "The column is not a cell of its own.";
-	if (!returns_known(plan, rti, mapping, column->attnum))
+	if (!returns_only_key_and_column(plan, rti, mapping, column->attnum))
 		return "RETURNING shows other columns.";
 	*expr = htable_increment_amount(root, column, (Node *) assigned, rti, sign);
 	if (*expr != NULL && list_nth(scan->fdw_private, HTABLE_PRIVATE_CELL_CONDS) != NULL)
@@ -216,7 +227,7 @@ find_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMappi
 		return "The new value must be computed for each row, and is not an addition to a counter.";
 	if (!tests_equality(scan, mapping))
 		return "A condition on a cell is not a plain equality.";
-	if (!has_single_keys(mapping))
+	if (!equality_fixes_row_key(mapping))
 		return "One value of the key may be several row keys.";
 	return htable_enable_overwrite ? NULL : "\"htable_fdw.enable_overwrite\" is off.";
 }
@@ -228,7 +239,7 @@ htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const Ht
 	int			sign;
 	const char *obstacle = find_obstacle(root, plan, rti, mapping, &sign, &expr);
 
-	/* In these cases PostgreSQL has not offered the statement. */
+	/* If there is no obstacle here, PostgreSQL has not called PlanDirectModify, for one of these reasons. */
 	return obstacle != NULL ? obstacle : "A trigger, a check option, or OLD or NEW in RETURNING needs the row.";
 }
 
@@ -253,6 +264,6 @@ htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti, int subp
 	lfirst(list_nth_cell(scan->fdw_private, HTABLE_PRIVATE_DIRECT)) =
 		list_make4(makeInteger(linitial_int(root->update_colnos)), makeInteger(sign),
 				   makeInteger(list_length(scan->fdw_exprs) - 1), makeBoolean(plan->canSetTag));
-	forget_assignment(scan);
+	clear_assignments(scan);
 	return true;
 }

@@ -1,20 +1,21 @@
 /*
  * expiry.c
- *		Rows whose time is over before they are written.
+ *		Refuses rows that have expired before they are written.
  *
- * HBase takes cells of any time, and shows none that is older than the TTL of
- * its family, or than its own.  Such a write would succeed and leave nothing, so
+ * HBase accepts cells with any timestamp, but returns none that is older than the TTL
+ * of its family or its own TTL.  Such a write would succeed and leave nothing, so
  * it is refused.  A family with MIN_VERSIONS keeps the newest versions however
- * old they are: in shape row a cell that may be seen is the newest.
- * Families are asked for only when a time of the past is written; where the
- * master does not tell of them such rows are let pass.
+ * old they are; in shape "row", a visible cell is always the newest version.
+ * The family descriptors are fetched only when a past timestamp is written.  If the
+ * master does not provide them, the rows are accepted.
  * Upstream: ScanQueryMatcher.isCellTTLExpired, ScanWildcardColumnTracker.
  */
 #include "modify.h"
 
-/* No family keeps cells for less, ms. */
-#define SHORTEST_TTL	1000
+/* Smallest TTL that a column family can have. */
+#define MIN_FAMILY_TTL_MS	1000
 
+/* Returns the descriptor of a column family, or NULL if it is unknown.  Asks the master at most once per statement. */
 static const HtableFamily *
 family_of(HtableModify *modify, rc_bytes name)
 {
@@ -30,10 +31,11 @@ family_of(HtableModify *modify, rc_bytes name)
 	return modify->families != NULL ? htable_families_find(modify->families, name) : NULL;
 }
 
-static void refuse(const HtableModify *modify, const HtableRow *row, const char *why) pg_attribute_noreturn();
+static void refuse_expired_row(const HtableModify *modify, const HtableRow *row,
+							   const char *why) pg_attribute_noreturn();
 
 static void
-refuse(const HtableModify *modify, const HtableRow *row, const char *why)
+refuse_expired_row(const HtableModify *modify, const HtableRow *row, const char *why)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -45,7 +47,7 @@ refuse(const HtableModify *modify, const HtableRow *row, const char *why)
 }
 
 static bool
-is_over(const HtableFamily *family, int64 time, int64 clock)
+has_expired(const HtableFamily *family, int64 time, int64 clock)
 {
 	return family != NULL && family->ttl != RC_TTL_FOREVER && time < clock - family->ttl * INT64CONST(1000);
 }
@@ -55,9 +57,9 @@ htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes name)
 {
 	const HtableFamily *family = family_of(modify, name);
 
-	refuse(modify, row, psprintf("column family \"%s\" keeps cells for %d s (TTL)",
-								 htable_show_bytes((const char *) family->name.data, family->name.len),
-								 family->ttl));
+	refuse_expired_row(modify, row, psprintf("column family \"%s\" keeps cells for %d s (TTL)",
+											 htable_show_bytes((const char *) family->name.data, family->name.len),
+											 family->ttl));
 }
 
 static void
@@ -65,15 +67,15 @@ check_row(HtableModify *modify, const HtableRow *row, int64 clock)
 {
 	const HtableFamily *family = NULL;
 
-	if (row->timestamp < 0 || row->timestamp >= clock - (row->ttl > 0 ? 0 : SHORTEST_TTL))
+	if (row->timestamp < 0 || row->timestamp >= clock - (row->ttl > 0 ? 0 : MIN_FAMILY_TTL_MS))
 		return;
 	if (row->ttl > 0 && row->ttl < clock - row->timestamp)
-		refuse(modify, row, psprintf("its cells live for " INT64_FORMAT " ms from then", row->ttl));
+		refuse_expired_row(modify, row, psprintf("its cells live for " INT64_FORMAT " ms from then", row->ttl));
 	for (int i = 0; i < row->ncells; i++)
 	{
 		if (i == 0 || !rc_bytes_equal(row->cells[i].family, row->cells[i - 1].family))
 			family = family_of(modify, row->cells[i].family);
-		if (is_over(family, row->timestamp, clock) && family->min_versions == 0)
+		if (has_expired(family, row->timestamp, clock) && family->min_versions == 0)
 			htable_expiry_refuse(modify, row, row->cells[i].family);
 	}
 }
@@ -101,8 +103,8 @@ htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes
 	int64		clock = htable_instant_now();
 	const HtableFamily *family;
 
-	if (row->timestamp < 0 || row->timestamp >= clock - SHORTEST_TTL)
+	if (row->timestamp < 0 || row->timestamp >= clock - MIN_FAMILY_TTL_MS)
 		return INT_MAX;
 	family = family_of(modify, name);
-	return is_over(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
+	return has_expired(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
 }

@@ -1,10 +1,10 @@
 /*
  * float_key.c
- *		Keeps ON CONFLICT and MERGE from doubling a row key with a floating-point part.
+ *		Keeps ON CONFLICT and MERGE from inserting a duplicate of a row key that has a floating-point part.
  *
- * Equal floating-point numbers have equal bytes, except 0 and -0, and the NaNs.  A proposed key
- * must have the usual form of these, and no row may have the same key with the other sign.
- * PostgreSQL itself makes no other NaNs than these two.
+ * Equal floating-point numbers have equal bytes, except 0 and -0, and the NaNs.  A proposed key must
+ * have positive zero and the standard NaN, and no row may have the same key with the other sign.
+ * PostgreSQL itself produces only the standard NaN and its negative.
  */
 #include "insert_common.h"
 
@@ -32,7 +32,7 @@ htable_float_key_columns(const HtableMapping *mapping)
 }
 
 static bool
-is_real(const HtableColumn *column)
+is_float4(const HtableColumn *column)
 {
 	return getBaseType(column->typid) == FLOAT4OID;
 }
@@ -42,25 +42,25 @@ value_of(const TupleTableSlot *row, const HtableColumn *column)
 {
 	Datum		datum = row->tts_values[column->attnum - 1];
 
-	return is_real(column) ? DatumGetFloat4(datum) : DatumGetFloat8(datum);
+	return is_float4(column) ? DatumGetFloat4(datum) : DatumGetFloat8(datum);
 }
 
 static Datum
 datum_of(const HtableColumn *column, double value)
 {
-	return is_real(column) ? Float4GetDatum((float4) value) : Float8GetDatum(value);
+	return is_float4(column) ? Float4GetDatum((float4) value) : Float8GetDatum(value);
 }
 
-/* The column is set to the value in a virtual slot. */
+/* Sets the column to `value` in the virtual slot `row`, and returns the resulting row key. */
 static rc_bytes
-key_with(const HtableModify *modify, TupleTableSlot *row, const HtableColumn *column, double value)
+row_key_with_value(const HtableModify *modify, TupleTableSlot *row, const HtableColumn *column, double value)
 {
 	row->tts_values[column->attnum - 1] = datum_of(column, value);
 	return htable_encode_slot_key(modify->mapping, row);
 }
 
 static void
-refuse(const HtableModify *modify, const char *detail)
+refuse_ambiguous_key(const HtableModify *modify, const char *detail)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -69,9 +69,12 @@ refuse(const HtableModify *modify, const char *detail)
 			 errhint("Write zero and NaN without a sign in row keys.")));
 }
 
-/* Tries both signs for each zero and NaN; the key with all of them positive is the row's own. */
+/*
+ * Raises an error if a row exists whose key differs from `own` only in the signs of zeros and NaNs.  Tries every
+ * combination of signs; in `own` all are positive.
+ */
 static void
-refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *signed_parts)
+refuse_sign_variants(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *signed_parts)
 {
 	for (uint64 signs = 1; signs < (UINT64CONST(1) << Min(list_length(signed_parts), 63)); signs++)
 	{
@@ -80,10 +83,13 @@ refuse_twins(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *sign
 
 		CHECK_FOR_INTERRUPTS();
 		foreach(lc, signed_parts)
-			twin = key_with(modify, row, lfirst(lc), copysign(value_of(row, lfirst(lc)), (signs >> foreach_current_index(lc)) & 1 ? -1 : 1));
+			twin = row_key_with_value(modify, row, lfirst(lc),
+									  copysign(value_of(row, lfirst(lc)),
+											   (signs >> foreach_current_index(lc)) & 1 ? -1 : 1));
 		if (!rc_bytes_equal(twin, own) &&
 			htable_modify_read(modify, &twin, 1)->ncells > 0)
-			refuse(modify, "A row has an equal key with a negative zero or NaN, which is another row key in HBase.");
+			refuse_ambiguous_key(modify, "A row has an equal key with a negative zero or NaN, "
+								 "which is another row key in HBase.");
 	}
 }
 
@@ -109,6 +115,7 @@ find_signed_parts(const HtableModify *modify, TupleTableSlot *row)
 	return parts;
 }
 
+/* Raises an error if the proposed key has -0 or a nonstandard NaN, or if a row has an equal key with other signs. */
 static void
 check_signed_parts(HtableModify *modify, TupleTableSlot *proposed, List *signed_parts)
 {
@@ -121,11 +128,13 @@ check_signed_parts(HtableModify *modify, TupleTableSlot *proposed, List *signed_
 	{
 		const HtableColumn *column = lfirst(lc);
 
-		if (!rc_bytes_equal(own, key_with(modify, row, column, value_of(row, column) == 0 ? 0.0 : get_float8_nan())))
-			refuse(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, which equals a value with another row key.",
-									column->name));
+		if (!rc_bytes_equal(own, row_key_with_value(modify, row, column,
+													value_of(row, column) == 0 ? 0.0 : get_float8_nan())))
+			refuse_ambiguous_key(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, "
+												  "which equals a value with another row key.",
+												  column->name));
 	}
-	refuse_twins(modify, row, own, signed_parts);
+	refuse_sign_variants(modify, row, own, signed_parts);
 	ExecDropSingleTupleTableSlot(row);
 }
 

@@ -1,7 +1,7 @@
 /*
  * insert_common.h
- *		What the files of INSERT share: insert.c (slots, batches), insert_rows.c (shape "row"), and
- *		insert_versions.c (shapes whose rows are parts of HBase's).
+ *		Declarations shared by the files of INSERT: insert.c (slots, batches), insert_rows.c (shape "row"), and
+ *		insert_versions.c (shapes "versions" and "cells", where several SQL rows make up one HBase row).
  */
 #ifndef HTABLE_INSERT_H
 #define HTABLE_INSERT_H
@@ -9,38 +9,45 @@
 #include "modify.h"
 #include "fdw/pending/keymap.h"
 
-/* Of DO UPDATE. */
+/* State of ON CONFLICT DO UPDATE (conflict.c). */
 typedef struct HtableConflict HtableConflict;
 
+/* State of an INSERT or COPY on one relation. */
 struct HtableInsert
 {
 	bool		upsert;
-	bool		skips;			/* ON CONFLICT DO NOTHING */
-	bool		awaits;			/* each row has its outcome before the next one comes */
+	bool		skips;			/* The statement has ON CONFLICT DO NOTHING. */
+	bool		awaits;			/* Wait for each row's outcome before processing the next row. */
 	bool		stamps;			/* RETURNING shows the timestamp */
-	HtableConflict *conflict;	/* ON CONFLICT DO UPDATE; NULL: there is none, or it needs no look */
-	List	   *spelled;		/* A blind upsert reads these columns, to keep their spelling. */
-	bool		once;			/* ... then: a key may come once */
-	int			lock_modes;		/* ... and its row is locked so */
-	bool		looks_later;	/* COMMIT finds out which rows are there */
+	HtableConflict *conflict;	/* state of ON CONFLICT DO UPDATE; NULL without it, or for a blind upsert */
+	List	   *spelled;		/* columns that a blind upsert reads, to keep the bytes of unchanged values */
+	bool		once;			/* DO UPDATE runs as a blind upsert, so a row key may occur only once. */
+	int			lock_modes;		/* row lock modes of a blind upsert */
+	bool		looks_later;	/* The lookup for duplicate keys is deferred to COMMIT. */
 	List	   *float_keys;		/* with ON CONFLICT: the floating-point columns of the key */
-	List	   *column_groups;	/* columns that constraints and generation expressions connect (upsert_columns.c) */
-	bool		reads_kept;		/* The statement tests assumed NULLs.  A bulk load leaves all but maps to COMMIT. */
+	List	   *column_groups;	/* columns linked by a constraint or generation expression (upsert_columns.c) */
+
+	/*
+	 * The statement reads the stored rows to verify HtableRow.assumed_nulls.  A bulk load does so only for map columns,
+	 * and leaves the others to COMMIT.
+	 */
+	bool		reads_kept;
 	HtableEncoder *encoder;
-	HtableRows	rows;			/* the batch under way */
-	bool	   *lost;			/* by row of the batch: it was there, and is skipped */
-	int			max_lost;
-	keymap_hash *keys;			/* keys that the statement has written or postponed, where it must know; or NULL */
+	HtableRows	rows;			/* current batch */
+	bool	   *lost;			/* for each row of the batch: skipped because its key exists */
+	int			max_lost;		/* capacity of `lost` */
+	keymap_hash *keys;			/* row keys written or postponed, if needed to detect repeats; or NULL */
 	bool		releasing;		/* postponed rows are being written */
-	List	   *obstacles;		/* for EXPLAIN: a label and a reason for each shortcut that does not apply */
+	List	   *obstacles;		/* for EXPLAIN: label and reason for each optimization that does not apply */
 	int64		conflicts;
 };
 
 /* ---- float_key.c: ON CONFLICT by keys with floating-point parts ---- */
 
+/* Returns the floating-point key columns in which equal values may have different bytes. */
 extern List *htable_float_key_columns(const HtableMapping *mapping);
 
-/* Raises an error if an equal key could be another row key in HBase. */
+/* Raises an error if a value equal to the proposed key could be stored under another row key in HBase. */
 extern void htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed);
 
 /* ---- upsert_columns.c ---- */
@@ -54,62 +61,81 @@ extern bool htable_conflict_is_merge(const ModifyTableState *state);
 /* Returns the attribute numbers of the relation's columns that SET names. */
 extern Bitmapset *htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan);
 
-/* Raises 0A000 for an upsert that could use the value of a column which it keeps. */
-extern void htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named, List *returning);
+/*
+ * Raises 0A000 if an upsert could need the value of a column that it does not write.
+ * Builds HtableInsert.column_groups.
+ */
+extern void htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named,
+										List *returning);
 
-/* Returns HtableRow.assumed_nulls of the next row to be encoded. */
+/* Returns the columns that the upsert of this row leaves unchanged but assumes to be NULL (HtableRow.assumed_nulls). */
 extern Bitmapset *htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot);
 
-/* The first raises 0A000, by the second, if the stored row has a value in one of them.  Otherwise it sets row->compared. */
+/* Raises 0A000 if the stored row has a value in a column of row->assumed_nulls.  Otherwise sets row->assumed. */
 extern void htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_row *stored);
+
+/* Raises 0A000 for a column that an upsert has assumed to be NULL, but that has a stored value. */
 extern void htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, const HtableColumn *kept);
 
 /* ---- route.c ---- */
 
-/* Has the statement's ON CONFLICT met this key before?  Ask once for each row that is written. */
+/* Has the statement already written this row key?  Call once for each row that ON CONFLICT writes. */
 extern bool htable_route_repeats_key(HtableModify *modify, rc_bytes key);
 
-/* 21000 of a key that the command has written. */
+/* Raises 21000 if the command has already written this row key. */
 extern void htable_conflict_refuse_second(HtableModify *modify, rc_bytes key);
 
-/* Can other parts of the statement meet its changes before it ends?  Mode "through" postpones them instead. */
+/*
+ * Can a data-modifying WITH of the statement see its changes before it ends?
+ * Never in mode "through", which postpones them.
+ */
 extern bool htable_route_meets_other_parts(const HtableModify *modify);
 
-/* Does it depend on the stored row which cells this upsert removes? */
+/* Must the stored row be looked up to know which cells this upsert deletes? */
 extern bool htable_route_needs_state(const HtableModify *modify, const HtableRow *row);
 
-/* Is it looked up at least if HBase allows that? */
+/* Should the stored row be looked up, at least if the HBase user may read it? */
 extern bool htable_route_wants_state(const HtableModify *modify, const HtableRow *row);
 
-/* Returns the states of the rows at these places, or with NULL of the first n.  `take` and `ctx` are as in HtableGet. */
-extern HtableRowState *htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
-										   void (*take) (void *ctx, int place, const rc_row *row), void *ctx);
+/*
+ * Looks up the rows of a batch with the given n indexes, or its first n rows if row_indexes is NULL, and returns their
+ * states.  `take` and `ctx` are as in HtableGet.
+ */
+extern HtableRowState *htable_look_up_rows(const HtableModify *modify, const HtableRows *rows,
+										   const int *row_indexes, int n,
+										   void (*take) (void *ctx, int row_index, const rc_row *row), void *ctx);
 
 /* ---- blind_upsert.c ---- */
 
-/* Returns why ON CONFLICT DO UPDATE might leave another row than insert_mode "upsert", or NULL. */
-extern const char *htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState *state, List *returning);
+/* Returns why ON CONFLICT DO UPDATE might give another result than insert_mode "upsert", or NULL if it cannot. */
+extern const char *htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState *state,
+												List *returning);
 
-/* Returns the columns of SET whose stored cells may have another spelling. */
+/* Returns the columns of SET whose stored cells may encode the same value with different bytes. */
 extern List *htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *set);
 
-/* Reads the rows at these places, whose keys ascend, and gives the cells whose values stay their stored bytes. */
-extern void htable_blind_upsert_keep_spellings(HtableModify *modify, const int *places, int n);
+/*
+ * Reads the given rows of the batch, in ascending key order, and keeps the stored bytes of cells whose
+ * value is unchanged.
+ */
+extern void htable_blind_upsert_keep_spellings(HtableModify *modify, const int *row_indexes, int n);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
 /* Returns the lock modes of a DO UPDATE that sets these columns. */
 extern int	htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set);
 
-/* May core hand over rows together?  And then looks them up together. */
+/* May the executor pass rows in batches? */
 extern bool htable_conflict_batches(const HtableConflict *conflict);
+
+/* Locks and reads the existing rows for a batch of proposed rows. */
 extern void htable_conflict_look(HtableModify *modify, TupleTableSlot **slots, int n);
 
 extern void htable_conflict_end(HtableConflict *conflict);
 
 /*
- * Is the row there?  It is changed then; *changed: what has become of it, NULL: nothing.
- * Errors: 21000.
+ * Applies DO UPDATE if a row with the proposed key exists, and returns whether it does.  *changed is set to the updated
+ * row, or to NULL if none was updated.  Errors: 21000.
  */
 extern bool htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTableSlot **changed);
 
@@ -117,53 +143,59 @@ extern bool htable_conflict_update(HtableModify *modify, TupleTableSlot *propose
 
 extern HtableListener htable_insert_listener(HtableModify *modify);
 
-/* The following take places of the batch in the order of their keys.  `states` is by place. */
+/* Below, `order` has n indexes into the batch, sorted by row key.  `states` is indexed like the batch. */
 
-/* Rows that exist, or come twice, are skipped or end the statement. */
+/* Finds rows whose key exists or is repeated, and skips them (DO NOTHING) or raises an error. */
 extern void htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, HtableRowState *states);
 extern void htable_insert_batch(HtableModify *modify, const int *order, int n);
 extern void htable_upsert_batch(HtableModify *modify, int *order, int n);
 
-extern void htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state);
+extern void htable_upsert_row(HtableModify *modify, int row_index, const HtableRowState *state);
 
-/* The row is there: it is skipped, or ends the statement. */
-extern void htable_insert_conflict(HtableModify *modify, int place);
-extern void htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker);
+/* Handles a row of the batch whose key exists: skips it (DO NOTHING) or raises an error. */
+extern void htable_insert_conflict(HtableModify *modify, int row_index);
 
-/* ---- changed_cells.c: what a row changes ---- */
+/* Raises 55000 for a row of the batch that a delete marker with timestamp `marker` would hide. */
+extern void htable_insert_refuse_hidden(const HtableModify *modify, int row_index, int64 marker);
+
+/* ---- changed_cells.c: the net change of a row ---- */
 
 /*
- * The cells that a row writes, and those that go: its nulls, and of what is there the
- * cells that it removes.  In the current memory context.
+ * Sets change->cells, in the current memory context, to the cells that a row writes and deletes.  It deletes its NULL
+ * columns, and the cells of `existing` that htable_encoder_removes selects.
  */
-extern void htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *there, int nthere,
+extern void htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *existing, int nexisting,
 							rc_netrow *change);
 
 /* Raises 55000 if the row's cells or a delete marker would hide the change. */
-extern void htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *there, int64 marker);
+extern void htable_update_check_visible(const HtableModify *modify, const rc_netrow *change,
+										const rc_row *stored, int64 marker);
 
-/* Gives a time to the cells that have none, above what is there (as rc_netrow_mutations has it); the newest. */
+/*
+ * Assigns timestamps to the cells that have none, later than the stored cells and markers (by the rules of
+ * rc_netrow_mutations).  Returns the newest timestamp that is put, or -1.
+ */
 extern int64 htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker);
 
-/* Makes these the versions of a change.  It sorts them, and of two for one cell keeps the one that is compared. */
+/* Sorts `versions` and stores them in the change.  Of duplicates, the one with a condition (`compared`) is kept. */
 extern void htable_net_versions(rc_net_version *versions, int n, rc_netrow *change);
 
 /* ---- insert_load.c: rows of a bulk load ---- */
 
-/* Raises 0A000 if the statement could not be loaded with the result of an upsert, and begins the load. */
+/* Begins the statement's bulk load.  Raises 0A000 if the result could differ from an upsert's. */
 extern void htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitmapset *named);
 
-/* Refuses a row likewise. */
+/* Raises an error for a row that cannot be bulk loaded: one with a TTL or a map, or a version without a timestamp. */
 extern void htable_load_check_row(const HtableModify *modify, const HtableRow *row);
 
-/* Adds a row, and markers for the versions that it replaces. */
+/* Adds a row to the bulk load, with delete markers for the versions that it replaces. */
 extern void htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes);
 
 /* ---- insert_versions.c ---- */
 
 extern void htable_insert_versions(HtableModify *modify, const int *order, int n);
 
-/* Do the rows that are parts of one row of HBase go there as one change? */
+/* Are the versions or cells of one HBase row sent as a single change?  True if they need no conditions. */
 extern bool htable_insert_is_one_change(const HtableModify *modify);
 
 #endif							/* HTABLE_INSERT_H */

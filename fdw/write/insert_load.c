@@ -1,16 +1,16 @@
 /*
  * insert_load.c
- *		Gives the rows of INSERT and COPY to a bulk load.
+ *		Passes the rows of INSERT and COPY to a bulk load.
  *
- * COMMIT finds out which markers a row's NULLs need, and tests the NULLs that it has assumed.  So rows of shape "row"
- * are not looked up here.
+ * COMMIT finds out which delete markers a row's NULLs need, and verifies the columns that were assumed to be NULL.  So
+ * rows of shape "row" are not looked up here.
  */
 #include "insert_common.h"
 
 #include "utils/rls.h"
 
 static void
-refuse(const HtableModify *modify, const char *reason)
+refuse_load(const HtableModify *modify, const char *reason)
 {
 	htable_bulk_refuse(modify->mapping->table_name, reason, NULL);
 }
@@ -18,17 +18,19 @@ refuse(const HtableModify *modify, const char *reason)
 static void
 refuse_column(const HtableModify *modify, const HtableColumn *column)
 {
-	refuse(modify, psprintf(column->kind == HTABLE_COLUMN_MAP ? "Column \"%s\" is a map, which replaces cells that are not known beforehand." :
-							"Column \"%s\" gives cells a TTL of their own.", column->name));
+	refuse_load(modify, psprintf(column->kind == HTABLE_COLUMN_MAP ?
+								 "Column \"%s\" is a map, which replaces cells that are not known beforehand." :
+								 "Column \"%s\" gives cells a TTL of their own.", column->name));
 }
 
-/* Has an owner other than the role put a trigger or rule on UPDATE of the relation? */
+/* Does the relation have a trigger or rule on UPDATE, and does the role lack the privileges of its owner? */
 static bool
-guards_updates(Relation rel, Oid role)
+has_owner_update_hooks(Relation rel, Oid role)
 {
 	const TriggerDesc *triggers = rel->trigdesc;
 	bool		guards = triggers != NULL && (triggers->trig_update_before_row || triggers->trig_update_after_row ||
-											  triggers->trig_update_before_statement || triggers->trig_update_after_statement);
+											  triggers->trig_update_before_statement ||
+											  triggers->trig_update_after_statement);
 
 	for (int i = 0; rel->rd_rules != NULL && i < rel->rd_rules->numLocks; i++)
 		guards = guards || rel->rd_rules->rules[i]->event == CMD_UPDATE;
@@ -36,27 +38,35 @@ guards_updates(Relation rel, Oid role)
 }
 
 /*
- * Any role can choose the mode by the setting, and INSERT then overwrites rows.  Unless the table's options allow that,
- * the role must be allowed to update every row of the table that the statement names, and bypass no trigger or rule.
+ * Raises 42501 unless the role may overwrite rows.  Any role can choose mode "bulk" by the setting, and INSERT then
+ * overwrites rows.  Unless the table's options allow that, the role must be allowed to update every row of the table
+ * that the statement names, and must bypass no trigger or rule.
  */
 static void
 check_may_overwrite(const HtableModify *modify)
 {
-	const ResultRelInfo *named = modify->relinfo->ri_RootResultRelInfo != NULL ? modify->relinfo->ri_RootResultRelInfo : modify->relinfo;
+	const ResultRelInfo *named = modify->relinfo->ri_RootResultRelInfo != NULL ?
+		modify->relinfo->ri_RootResultRelInfo : modify->relinfo;
 	Oid			relid = RelationGetRelid(named->ri_RelationDesc);
 	Oid			roles[] = {GetUserId(), modify->userid};
 
-	if (modify->mapping->options->write_mode == HTABLE_WRITE_BULK || modify->mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT)
+	if (modify->mapping->options->write_mode == HTABLE_WRITE_BULK ||
+		modify->mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT)
 		return;
 	for (int i = 0; i < lengthof(roles); i++)
 	{
-		if (pg_class_aclcheck(relid, roles[i], ACL_UPDATE) != ACLCHECK_OK || check_enable_rls(relid, roles[i], true) == RLS_ENABLED ||
-			guards_updates(named->ri_RelationDesc, roles[i]) || guards_updates(modify->relinfo->ri_RelationDesc, roles[i]))
+		if (pg_class_aclcheck(relid, roles[i], ACL_UPDATE) != ACLCHECK_OK ||
+			check_enable_rls(relid, roles[i], true) == RLS_ENABLED ||
+			has_owner_update_hooks(named->ri_RelationDesc, roles[i]) ||
+			has_owner_update_hooks(modify->relinfo->ri_RelationDesc, roles[i]))
 			ereport(ERROR,
 					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-					 errmsg("permission denied to load table \"%s\" in bulk", RelationGetRelationName(named->ri_RelationDesc)),
-					 errdetail("A bulk load overwrites rows, so it needs the privilege UPDATE without row security, and must not bypass triggers or rules on UPDATE."),
-					 errhint("The owner can allow it by the foreign table's option \"insert_mode\" or \"write_mode\".")));
+					 errmsg("permission denied to load table \"%s\" in bulk",
+							RelationGetRelationName(named->ri_RelationDesc)),
+					 errdetail("A bulk load overwrites rows, so it needs the privilege UPDATE without row security, "
+							   "and must not bypass triggers or rules on UPDATE."),
+					 errhint("The owner can allow it by the foreign table's option \"insert_mode\" "
+							 "or \"write_mode\".")));
 	}
 }
 
@@ -67,11 +77,12 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
 
 	if (on_conflict != ONCONFLICT_NONE)
-		refuse(modify, "ON CONFLICT and MERGE need to know which rows exist.");
+		refuse_load(modify, "ON CONFLICT and MERGE need to know which rows exist.");
 	if (modify->insert->stamps)
-		refuse(modify, psprintf("RETURNING cannot show column \"%s\", since COMMIT chooses the timestamp.", mapping->timestamp->name));
+		refuse_load(modify, psprintf("RETURNING cannot show column \"%s\", since COMMIT chooses the timestamp.",
+									 mapping->timestamp->name));
 	if (mapping->options->shape != HTABLE_SHAPE_ROW && mapping->timestamp == NULL)
-		refuse(modify, "Versions and cells need a column \":timestamp\".");
+		refuse_load(modify, "Versions and cells need a column \":timestamp\".");
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
@@ -85,7 +96,9 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 		modify->load = htable_bulk_begin(modify->apply->connection, mapping, modify->userid);
 }
 
-/* A trigger, or the default of a domain or partitioned table, may have set a column that the statement does not name. */
+/*
+ * A trigger, or the default of a domain or partitioned table, may have set a column that the statement does not name.
+ */
 void
 htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 {
@@ -94,11 +107,12 @@ htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 	if (row->ttl > 0)
 		refuse_column(modify, mapping->ttl);
 	if (row->replaced != 0)
-		refuse(modify, "The row has a map, which replaces cells that are not known beforehand.");
+		refuse_load(modify, "The row has a map, which replaces cells that are not known beforehand.");
 	if (row->timestamp < 0 && mapping->options->shape != HTABLE_SHAPE_ROW)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),
-				 errmsg("column \"%s\" of foreign table \"%s\" must not be null in a bulk load", mapping->timestamp->name, mapping->relname),
+				 errmsg("column \"%s\" of foreign table \"%s\" must not be null in a bulk load",
+						mapping->timestamp->name, mapping->relname),
 				 errdetail("Versions and cells need a time of their own.")));
 	htable_insert_check_time(modify, row);
 }
@@ -106,7 +120,8 @@ htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 void
 htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
 {
-	rc_cell    *kept = row->assumed_nulls != NULL ? palloc(sizeof(rc_cell) * bms_num_members(row->assumed_nulls)) : NULL;
+	rc_cell    *kept = row->assumed_nulls != NULL ?
+		palloc(sizeof(rc_cell) * bms_num_members(row->assumed_nulls)) : NULL;
 	HtableBulkRow bulk = {
 		.userid = modify->userid,
 		.key = row->key,
@@ -131,7 +146,8 @@ htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *delet
 
 			initStringInfo(&form);
 			appendStringInfoChar(&form, '=');
-			appendBinaryStringInfo(&form, (const char *) column->codec->null_form.data, (int) column->codec->null_form.len);
+			appendBinaryStringInfo(&form, (const char *) column->codec->null_form.data,
+								   (int) column->codec->null_form.len);
 			value = htable_bytes_view(form.data, form.len);
 		}
 		kept[bulk.nkept++] = (rc_cell) {.family = column->family,.qualifier = column->qualifier,.value = value};

@@ -1,17 +1,20 @@
 /*
  * insert_rows.c
- *		INSERT and upserts in shape "row": looks a batch up, and makes the change of each row.
+ *		INSERT and upserts in shape "row": looks up a batch of rows, and builds the change for each.
  *
  * The lookup finds rows that exist, whichever program has written them, and delete markers.  HBase
  * gives a put the server's time, so a marker may hide a put in the millisecond of a delete, or for
- * years if it is from the future.  A row that has a marker is therefore put with a later timestamp.
- * All others leave it to the server, whose clock other writers share.
+ * years if its timestamp is in the future.  A row that has a marker is therefore put with a later timestamp.
+ * All other rows leave the timestamp to the server, whose clock other writers share.
  */
 #include "insert_common.h"
 
 /* ---- conflicts ---- */
 
-/* The condition of a row did not hold: somebody has inserted it after it was looked up, or before in this statement. */
+/*
+ * Called for a row whose key exists: it was inserted concurrently after the lookup, or earlier in this statement.
+ * Returns true if DO NOTHING skips the row.
+ */
 static bool
 row_refused(void *ctx, uint64 number, const rc_result *result)
 {
@@ -26,7 +29,7 @@ row_refused(void *ctx, uint64 number, const rc_result *result)
 }
 
 static void
-raise_refused(void *ctx, uint64 number, rc_bytes key)
+raise_key_exists(void *ctx, uint64 number, rc_bytes key)
 {
 	HtableModify *modify = ctx;
 
@@ -43,21 +46,21 @@ raise_refused(void *ctx, uint64 number, rc_bytes key)
 HtableListener
 htable_insert_listener(HtableModify *modify)
 {
-	return (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_refused};
+	return (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_key_exists};
 }
 
 void
-htable_insert_conflict(HtableModify *modify, int place)
+htable_insert_conflict(HtableModify *modify, int row_index)
 {
-	if (row_refused(modify, place, NULL))
+	if (row_refused(modify, row_index, NULL))
 		return;
 	htable_sender_halt(modify->apply->sender);
-	raise_refused(modify, place, modify->insert->rows.rows[place].key);
+	raise_key_exists(modify, row_index, modify->insert->rows.rows[row_index].key);
 }
 
-/* A given timestamp cannot be raised above a delete marker's. */
+/* An explicit timestamp cannot be raised above that of a delete marker, so the row is refused. */
 void
-htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker)
+htable_insert_refuse_hidden(const HtableModify *modify, int row_index, int64 marker)
 {
 	htable_sender_halt(modify->apply->sender);
 	ereport(ERROR,
@@ -65,29 +68,30 @@ htable_insert_refuse_hidden(const HtableModify *modify, int place, int64 marker)
 			 errmsg("row of foreign table \"%s\" was deleted at a later time than it is inserted at",
 					modify->mapping->relname),
 			 errdetail("Key %s has a delete marker at " INT64_FORMAT " ms, which hides cells of that time and before.",
-					   htable_key_show(modify->mapping, modify->insert->rows.rows[place].key), marker)));
+					   htable_key_show(modify->mapping, modify->insert->rows.rows[row_index].key), marker)));
 }
 
 /* ---- the change of a row ---- */
 
 /* Returns the change that inserts or upserts a row, in the current memory context. */
 static HtableRowChange
-make_change(HtableModify *modify, int place, const HtableRowState *state)
+make_change(HtableModify *modify, int row_index, const HtableRowState *state)
 {
 	const HtableMapping *mapping = modify->mapping;
 	HtableInsert *insert = modify->insert;
-	HtableRow  *row = &insert->rows.rows[place];
-	HtableRowChange change = {row->key,.state = *state,.number = place};
+	HtableRow  *row = &insert->rows.rows[row_index];
+	HtableRowChange change = {row->key,.state = *state,.number = row_index};
 	rc_net_compared *sentinel;
 
 	/* COMMIT verifies the NULLs that an upsert has assumed. */
 	if (modify->mode == HTABLE_WRITE_TRANSACTION && row->assumed != NULL)
 		change.net = *row->assumed;
 	change.net.exact = insert->once || (insert->stamps && !row->has_own_time);
-	htable_net_make(insert->encoder, row, state->visible.cells, insert->upsert ? (int) state->visible.ncells : 0, &change.net);
+	htable_net_make(insert->encoder, row, state->visible.cells, insert->upsert ? (int) state->visible.ncells : 0,
+					&change.net);
 	if (insert->upsert)
 		return change;
-	/* The only cells that an inserted row can meet are those of one that has ended by row_ttl. */
+	/* An inserted key can have stored cells only if they belong to a row that has expired by row_ttl. */
 	Assert(state->visible.ncells == 0 || mapping->row_ttl > 0);
 	if (state->visible.ncells > 0)
 		change.net.emptied = htable_declared_families(mapping);
@@ -95,7 +99,7 @@ make_change(HtableModify *modify, int place, const HtableRowState *state)
 		change.net.absent = htable_declared_families(mapping);
 	/* DO UPDATE fails with 40001 instead of 23505, since it finds the new row when it is run again. */
 	change.net.unchecked = insert->looks_later && insert->conflict == NULL;
-	/* Without a sentinel, only a lookup just before the write finds what others have written. */
+	/* Without a sentinel column to test, only a lookup just before the write finds concurrent inserts. */
 	if (!modify->sentinel.exists)
 		return change;
 	sentinel = palloc(sizeof(rc_net_compared));
@@ -109,8 +113,8 @@ make_change(HtableModify *modify, int place, const HtableRowState *state)
 }
 
 /*
- * Most rows of a load neither rely on anything nor remove anything.  Their cells are the mutation as they stand,
- * which saves making a net change of each.
+ * Sends a row as a plain Put.  Most upserted rows have no condition and delete nothing, so their cells can be sent
+ * as they are, which saves building a net change.
  */
 static void
 send_put(HtableModify *modify, HtableRow *row)
@@ -124,11 +128,11 @@ send_put(HtableModify *modify, HtableRow *row)
 	modify->added++;
 }
 
-/* Loads, sends or buffers the row at this place of the batch. */
+/* Writes one row of the batch according to the write mode: adds it to the bulk load, sends it, or buffers it. */
 static void
-write_row(HtableModify *modify, int place, const HtableRowState *state)
+write_row(HtableModify *modify, int row_index, const HtableRowState *state)
 {
-	HtableRow  *row = &modify->insert->rows.rows[place];
+	HtableRow  *row = &modify->insert->rows.rows[row_index];
 	bool		at_once = modify->mode == HTABLE_WRITE_THROUGH;
 	bool		removes = state->visible.ncells > 0 || (row->nnulls > 0 && row->has_own_time);
 
@@ -147,7 +151,7 @@ write_row(HtableModify *modify, int place, const HtableRowState *state)
 		send_put(modify, row);
 	else
 	{
-		HtableRowChange change = make_change(modify, place, state);
+		HtableRowChange change = make_change(modify, row_index, state);
 
 		/* By the time of a second attempt, others may have inserted and deleted the row at a later timestamp. */
 		change.sent_once = !modify->insert->upsert && !row->has_own_time;
@@ -157,49 +161,56 @@ write_row(HtableModify *modify, int place, const HtableRowState *state)
 
 /* ---- lookups ---- */
 
-/* Reads the rows at these places with their values, as the transaction has left them. */
+/* Reads the given rows of the batch into `states`, with their values, including the transaction's own changes. */
 static void
-read_rows(const HtableModify *modify, const int *places, int n, HtableRowState *states)
+read_rows(const HtableModify *modify, const int *row_indexes, int n, HtableRowState *states)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
 	rc_row	   *rows;
 
 	for (int i = 0; i < n; i++)
-		keys[i] = modify->insert->rows.rows[places[i]].key;
+		keys[i] = modify->insert->rows.rows[row_indexes[i]].key;
 	rows = htable_modify_read(modify, keys, n);
 	for (int i = 0; i < n; i++)
-		states[places[i]].visible = rows[i];
+		states[row_indexes[i]].visible = rows[i];
 }
 
-/* A timestamp that RETURNING shows must lie above all that the row has, also above what the transaction has removed. */
+/*
+ * If RETURNING shows the timestamp, raises newest_marker to the row's newest timestamp in HBase.  The new timestamp
+ * must be later than all of the row's cells, including those that the transaction has deleted.
+ */
 static void
-stamp_above_all(const HtableModify *modify, const int *places, int n, HtableRowState *states)
+look_up_newest_timestamps(const HtableModify *modify, const int *row_indexes, int n, HtableRowState *states)
 {
 	const HtableRowState *found;
 
 	if (!modify->insert->stamps)
 		return;
-	found = htable_look_up_rows(modify, &modify->insert->rows, places, n, htable_ignore_cells, NULL);
+	found = htable_look_up_rows(modify, &modify->insert->rows, row_indexes, n, htable_ignore_cells, NULL);
 	for (int i = 0; i < n; i++)
-		states[places[i]].newest_marker = found[i].newest;
+		states[row_indexes[i]].newest_marker = found[i].newest;
 }
 
 /* ---- mode insert ---- */
 
-/* What is left of a row that has ended by row_ttl is deleted when its key is inserted again. */
+/*
+ * Reports a conflict if the row exists, and an error if a delete marker would hide it.  A row that has expired by
+ * row_ttl counts as absent; its remaining cells are deleted when its key is inserted again.
+ */
 static void
-check_absent(HtableModify *modify, int place, HtableRowState *state)
+check_absent(HtableModify *modify, int row_index, HtableRowState *state)
 {
 	const HtableMapping *mapping = modify->mapping;
-	int64		timestamp = modify->insert->rows.rows[place].timestamp;
-	bool		has_ended = mapping->row_ttl > 0 && htable_row_has_ended(mapping, &state->visible, htable_row_now(PG_INT64_MAX));
+	int64		timestamp = modify->insert->rows.rows[row_index].timestamp;
+	bool		has_ended = mapping->row_ttl > 0 &&
+		htable_row_has_ended(mapping, &state->visible, htable_row_now(PG_INT64_MAX));
 
 	if (has_ended)
 		state->newest_marker = state->newest;
 	if (state->visible.ncells > 0 && !has_ended)
-		htable_insert_conflict(modify, place);
+		htable_insert_conflict(modify, row_index);
 	else if (timestamp >= 0 && timestamp <= state->newest_marker)
-		htable_insert_refuse_hidden(modify, place, state->newest_marker);
+		htable_insert_refuse_hidden(modify, row_index, state->newest_marker);
 }
 
 void
@@ -207,7 +218,7 @@ htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, Htab
 {
 	const HtableRows *rows = &modify->insert->rows;
 	const HtablePending *pending = htable_route_pending(modify);
-	int		   *changed = palloc(sizeof(int) * n);	/* places of the keys that the transaction has changed */
+	int		   *changed = palloc(sizeof(int) * n);	/* indexes of rows that the transaction has changed */
 	int		   *others = palloc(sizeof(int) * n);
 	int			nchanged = 0;
 	int			nothers = 0;
@@ -226,7 +237,7 @@ htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, Htab
 	read_rows(modify, changed, nchanged, states);
 	for (int i = 0; i < nchanged; i++)
 		check_absent(modify, changed[i], &states[changed[i]]);
-	stamp_above_all(modify, changed, nchanged, states);
+	look_up_newest_timestamps(modify, changed, nchanged, states);
 	found = htable_look_up_rows(modify, rows, others, nothers, NULL, NULL);
 	for (int i = 0; i < nothers; i++)
 	{
@@ -236,11 +247,11 @@ htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, Htab
 }
 
 /*
- * DO NOTHING reserves keys, since it must not keep the rows that it skips.  It waits for a key
- * only while it has none of those reserved, so this returns how many it has got.
+ * Reserves leading keys of `order` for DO NOTHING, and returns their number.  They are reserved rather than locked,
+ * since skipped rows must not stay locked.  Only the first key is waited for, so no reservation is held during a wait.
  */
 static int
-reserve_some(HtableModify *modify, const int *order, int n)
+reserve_leading_keys(HtableModify *modify, const int *order, int n)
 {
 	int			got = 0;
 
@@ -250,7 +261,7 @@ reserve_some(HtableModify *modify, const int *order, int n)
 	return got;
 }
 
-/* Keys are locked before they are looked up.  Nothing is written of a batch whose lookup ends the statement. */
+/* Keys are locked before they are looked up.  If the lookup raises an error, no row of the batch is written. */
 void
 htable_insert_batch(HtableModify *modify, const int *order, int n)
 {
@@ -258,14 +269,14 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 	HtableRowState *states = palloc(sizeof(HtableRowState) * n);
 
 	htable_rights_check(modify->apply->connection, modify->mapping, true);
-	/* Without a condition, only the rows that are written by now are found. */
+	/* Without a sentinel column there is no condition, so earlier rows must be written before the lookup. */
 	if (!modify->sentinel.exists)
 		htable_apply_flush(modify->apply);
 	for (int i = 0; i < n && !insert->skips; i++)
 		htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
 	while (n > 0)
 	{
-		int			some = insert->skips ? reserve_some(modify, order, n) : n;
+		int			some = insert->skips ? reserve_leading_keys(modify, order, n) : n;
 
 		htable_insert_find_conflicts(modify, order, some, states);
 		for (int i = 0; i < some; i++)
@@ -284,18 +295,21 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 
 /* ---- mode upsert ---- */
 
-typedef struct Upserts
+typedef struct UpsertLookup
 {
 	HtableInsert *insert;
 	const int  *order;
 	HtableRowState *states;
-} Upserts;
+} UpsertLookup;
 
-/* The cells that are overwritten stay out of the state, so that the put gets the server's time as one without a lookup does. */
+/*
+ * Copies the stored cells that an upsert deletes into the row's state.  Overwritten cells are left out, so that the Put
+ * gets the server's timestamp, as it does without a lookup.
+ */
 static void
-take_removed(void *ctx, int i, const rc_row *visible)
+collect_removed_cells(void *ctx, int i, const rc_row *visible)
 {
-	const Upserts *upserts = ctx;
+	const UpsertLookup *upserts = ctx;
 	HtableInsert *insert = upserts->insert;
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * visible->ncells, MCXT_ALLOC_HUGE);
 	rc_row	   *removed = &upserts->states[upserts->order[i]].visible;
@@ -310,20 +324,25 @@ take_removed(void *ctx, int i, const rc_row *visible)
 	pfree(cells);
 }
 
-/* Looks up the cells that upserts remove, for rows that are sent now.  Their keys must differ. */
+/* Looks up the cells that upserts delete, in mode "through".  The row keys must be distinct. */
 static void
-find_removed(HtableModify *modify, const int *order, int n, HtableRowState *states)
+look_up_removed_cells(HtableModify *modify, const int *order, int n, HtableRowState *states)
 {
-	Upserts		upserts = {modify->insert, order, states};
+	UpsertLookup		upserts = {modify->insert, order, states};
 	const HtableRowState *found;
 
 	htable_apply_flush(modify->apply);
-	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, take_removed, &upserts);
+	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, collect_removed_cells, &upserts);
 	for (int i = 0; i < n; i++)
-		states[order[i]] = (HtableRowState) {states[order[i]].visible, found[i].newest_marker, found[i].newest, found[i].denied};
+		states[order[i]] = (HtableRowState) {
+			states[order[i]].visible, found[i].newest_marker, found[i].newest, found[i].denied
+		};
 }
 
-/* Only the row itself tells which members of a map go, and whether a row of NULLs leaves a cell. */
+/*
+ * Reads the stored rows that buffered upserts depend on.  Only the stored row tells which members of a map are deleted,
+ * and whether a row of NULLs keeps a cell.
+ */
 static void
 read_for_commit(HtableModify *modify, const int *order, int n, HtableRowState *states)
 {
@@ -340,14 +359,14 @@ read_for_commit(HtableModify *modify, const int *order, int n, HtableRowState *s
 			wanted[nwanted++] = order[i];
 	}
 	read_rows(modify, wanted, nwanted, states);
-	stamp_above_all(modify, order, n, states);
+	look_up_newest_timestamps(modify, order, n, states);
 }
 
 void
-htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state)
+htable_upsert_row(HtableModify *modify, int row_index, const HtableRowState *state)
 {
 	HtableInsert *insert = modify->insert;
-	HtableRow  *row = &insert->rows.rows[place];
+	HtableRow  *row = &insert->rows.rows[row_index];
 	bool		has_cell = row->ncells > 0;
 
 	if (insert->once)
@@ -359,10 +378,10 @@ htable_upsert_row(HtableModify *modify, int place, const HtableRowState *state)
 		has_cell = !htable_encoder_removes(insert->encoder, row, &state->visible.cells[i]);
 	if (!has_cell)
 		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
-	write_row(modify, place, state);
+	write_row(modify, row_index, state);
 }
 
-/* The lookup of a row must see what was written before it, so a key that comes again waits for another round. */
+/* The lookup of a row must see earlier writes to it, so a repeated key is left for the next round of the loop. */
 void
 htable_upsert_batch(HtableModify *modify, int *order, int n)
 {
@@ -405,9 +424,9 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 				states[round[i]] = HTABLE_NO_STATE;
 			}
 		}
-		/* Rows that were gathered only for their spellings or assumed NULLs need no second lookup. */
+		/* Rows that were batched only to keep stored bytes or to verify assumed NULLs need no second lookup. */
 		if (looks_up && modify->mode == HTABLE_WRITE_THROUGH)
-			find_removed(modify, round, nround, states);
+			look_up_removed_cells(modify, round, nround, states);
 		else if (looks_up)
 			read_for_commit(modify, round, nround, states);
 		for (int i = 0; i < nround; i++)
@@ -417,7 +436,7 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 		}
 		n = left;
 	}
-	/* Later rows may be put without a lookup, so the markers' millisecond must be over. */
+	/* Later rows may be put without a lookup, so wait until the millisecond of the delete markers has passed. */
 	if (deletes)
 		htable_apply_flush(modify->apply);
 }

@@ -1,44 +1,44 @@
 /*
  * insert_versions.c
- *		INSERT into shapes "versions" and "cells", whose rows are parts of HBase's:
- *		the cells of a time, or one cell.
+ *		INSERT into shapes "versions" and "cells", where an SQL row is a "part" of an HBase row:
+ *		the cells of one timestamp, or one cell.
  *
- * A row without a time gets one that is newer than all that HBase's row has, so
- * that it is neither hidden by a delete marker nor takes the place of another
- * row.  For one with a time everything that HBase has of the row is looked up:
- * a cell of that time is a conflict, and a marker of that time or later would
- * hide the row.  The condition is then that there is no cell of that time.
+ * A part without a timestamp gets one that is newer than everything in the HBase row, so
+ * that it is neither hidden by a delete marker nor overwrites another part.  For a part with
+ * a timestamp, the whole history of the HBase row is looked up: a cell of that timestamp is
+ * a conflict, and a marker of that timestamp or later would hide the part.  The condition
+ * of the write is then that there is no cell of that timestamp.
  *
- * HBase takes one condition for each change, of one column, so parts with a
- * condition are changes of their own, which need no order.  Without conditions
- * the parts of one row are one change.
+ * HBase accepts one condition, on one column, for each change, so parts with a
+ * condition are separate changes, which need no order.  Without conditions
+ * the parts of one HBase row are one change.
  */
 #include "insert_common.h"
 
-/* Parts of one row of HBase that are in the batch: places in the order of keys. */
-typedef struct Whole
+/* The SQL rows of the batch that belong to one HBase row. */
+typedef struct HBaseRowParts
 {
-	const int  *places;
+	const int  *row_indexes;			/* indexes into the batch */
 	int			n;
-	HtableHistory *history;		/* NULL: not looked up */
-} Whole;
+	HtableHistory *history;		/* cells and markers of the HBase row; NULL if not looked up */
+} HBaseRowParts;
 
-/* What is decided of a part before any is sent. */
-typedef struct Decision
+/* Delete markers for the stored cells that one SQL row sets to NULL.  They are collected before any row is sent. */
+typedef struct PartDeletes
 {
 	rc_cell    *deletes;
 	int			ndeletes;
-} Decision;
+} PartDeletes;
 
-/* ---- what is there ---- */
+/* ---- existing versions ---- */
 
 static void
-take_history(void *histories, int place, const rc_row *raw)
+add_row_to_history(void *histories, int row_index, const rc_row *raw)
 {
-	htable_history_add_row(((HtableHistory **) histories)[place], raw);
+	htable_history_add_row(((HtableHistory **) histories)[row_index], raw);
 }
 
-/* Adds what the transaction has changed in the row. */
+/* Adds the transaction's buffered changes of the row to its history. */
 static void
 add_buffered(const HtablePending *pending, rc_bytes key, HtableHistory *history)
 {
@@ -47,7 +47,7 @@ add_buffered(const HtablePending *pending, rc_bytes key, HtableHistory *history)
 
 	if (pending == NULL || !htable_pending_get(pending, key, HTABLE_NEWEST, &net))
 		return;
-	/* COMMIT removes what HBase has by markers, which hide all from before */
+	/* COMMIT deletes the stored cells by markers, which hide all older versions. */
 	for (Size i = 0; i < net.emptied.n && newest >= 0; i++)
 		htable_history_add(history, net.emptied.names[i], (rc_bytes) {NULL, 0}, newest, RC_CELL_DELETE_FAMILY);
 	for (Size i = 0; i < net.ncells; i++)
@@ -71,9 +71,9 @@ add_buffered(const HtablePending *pending, rc_bytes key, HtableHistory *history)
 	}
 }
 
-/* Is the row there: the cell itself, or a declared column of its time? */
+/* Does the SQL row exist?  In shape "cells" its cell must exist; otherwise a declared column with its timestamp. */
 static bool
-is_there(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
+part_exists(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
 {
 	const HtableMapping *mapping = modify->mapping;
 
@@ -93,12 +93,13 @@ is_there(const HtableModify *modify, const HtableHistory *history, const HtableR
 	return false;
 }
 
-/* ---- decisions ---- */
+/* ---- checks and timestamps ---- */
 
+/* Raises an error if a delete marker would hide a cell of the row. */
 static void
-check_hidden(const HtableModify *modify, const HtableHistory *history, int place)
+check_hidden(const HtableModify *modify, const HtableHistory *history, int row_index)
 {
-	const HtableRow *row = &modify->insert->rows.rows[place];
+	const HtableRow *row = &modify->insert->rows.rows[row_index];
 
 	for (int i = 0; i < row->ncells; i++)
 	{
@@ -106,13 +107,13 @@ check_hidden(const HtableModify *modify, const HtableHistory *history, int place
 													  row->cells[i].qualifier, row->timestamp);
 
 		if (marker >= 0)
-			htable_insert_refuse_hidden(modify, place, marker);
+			htable_insert_refuse_hidden(modify, row_index, marker);
 	}
 }
 
-/* Families may keep the newest versions of what has expired: is each cell of the row one of them? */
+/* Raises an error if a cell of the row has expired, and is not among the newest versions that MIN_VERSIONS keeps. */
 static void
-check_kept(HtableModify *modify, const HtableHistory *history, const HtableRow *row)
+check_expiry(HtableModify *modify, const HtableHistory *history, const HtableRow *row)
 {
 	for (int i = 0; i < row->ncells; i++)
 	{
@@ -125,7 +126,10 @@ check_kept(HtableModify *modify, const HtableHistory *history, const HtableRow *
 	}
 }
 
-/* The history has no values, and finds no members of a map, so for that the version must be the newest. */
+/*
+ * Raises an error if a column that is assumed to be NULL has a cell at the row's timestamp.  The history has no values
+ * and cannot identify the members of a map, so with a map column the row must be the newest version.
+ */
 static void
 check_assumed_nulls(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
 {
@@ -139,14 +143,14 @@ check_assumed_nulls(const HtableModify *modify, const HtableHistory *history, co
 	}
 }
 
-/* Mode upsert: of the row's nulls those that have a cell of its time. */
+/* Collects delete markers for an upsert's NULL columns that have a stored cell with the row's timestamp. */
 static void
-collect_deletes(HtableHistory *history, const HtableRow *row, Decision *decision)
+collect_deletes(HtableHistory *history, const HtableRow *row, PartDeletes *part_deletes)
 {
-	decision->deletes = palloc(sizeof(rc_cell) * Max(row->nnulls, 1));
+	part_deletes->deletes = palloc(sizeof(rc_cell) * Max(row->nnulls, 1));
 	for (int i = row->ncells; i < row->ncells + row->nnulls; i++)
 	{
-		rc_cell    *delete = &decision->deletes[decision->ndeletes];
+		rc_cell    *delete = &part_deletes->deletes[part_deletes->ndeletes];
 
 		*delete = row->cells[i];
 		delete->type = RC_CELL_DELETE;
@@ -155,13 +159,13 @@ collect_deletes(HtableHistory *history, const HtableRow *row, Decision *decision
 		if (!htable_history_shows(history, delete->family, delete->qualifier, row->timestamp))
 			continue;
 		htable_history_add(history, delete->family, delete->qualifier, row->timestamp, RC_CELL_DELETE);
-		decision->ndeletes++;
+		part_deletes->ndeletes++;
 	}
 }
 
 /*
- * A time that is later than all that HBase has.  In shape versions each row has
- * its own; cells of different columns come at one time, unless a column comes again.
+ * Returns a timestamp later than everything in the HBase row.  In shape "versions" each SQL row gets its own.  In shape
+ * "cells", different columns share the timestamp `common`, and only a repeated column gets a later one.
  */
 static int64
 choose_time(const HtableModify *modify, const HtableHistory *history, const HtableRow *row, int64 common)
@@ -172,55 +176,56 @@ choose_time(const HtableModify *modify, const HtableHistory *history, const Htab
 	return Max(common, htable_history_newest(history) + 1);
 }
 
+/* Chooses an SQL row's timestamp or checks the given one, collects its delete markers, and adds it to the history. */
 static void
-decide(HtableModify *modify, Whole *whole, int place, int64 common, Decision *decision)
+prepare_part(HtableModify *modify, HBaseRowParts *hbase_row, int row_index, int64 common, PartDeletes *part_deletes)
 {
 	HtableInsert *insert = modify->insert;
-	HtableRow  *row = &insert->rows.rows[place];
+	HtableRow  *row = &insert->rows.rows[row_index];
 
 	if (row->timestamp < 0)
 	{
-		row->timestamp = choose_time(modify, whole->history, row, common);
+		row->timestamp = choose_time(modify, hbase_row->history, row, common);
 		htable_insert_check_time(modify, row);
 	}
-	else if (!insert->upsert && is_there(modify, whole->history, row))
+	else if (!insert->upsert && part_exists(modify, hbase_row->history, row))
 	{
-		htable_insert_conflict(modify, place);
+		htable_insert_conflict(modify, row_index);
 		return;
 	}
 	else
 	{
-		check_assumed_nulls(modify, whole->history, row);
+		check_assumed_nulls(modify, hbase_row->history, row);
 		if (insert->upsert)
-			collect_deletes(whole->history, row, decision);
-		check_hidden(modify, whole->history, place);
-		check_kept(modify, whole->history, row);
+			collect_deletes(hbase_row->history, row, part_deletes);
+		check_hidden(modify, hbase_row->history, row_index);
+		check_expiry(modify, hbase_row->history, row);
 	}
 	for (int i = 0; i < row->ncells; i++)
-		htable_history_add(whole->history, row->cells[i].family, row->cells[i].qualifier,
+		htable_history_add(hbase_row->history, row->cells[i].family, row->cells[i].qualifier,
 						   row->timestamp, RC_CELL_PUT);
 }
 
 /* ---- sending ---- */
 
-/* Do the cells of the part, and its markers, meet none of those before?  They are noted. */
+/* Adds the row's cells and delete markers to `seen`.  Returns true if none of them was in it before. */
 static bool
-is_apart(HtableHistory *seen, const HtableRow *row, const Decision *decision)
+add_if_disjoint(HtableHistory *seen, const HtableRow *row, const PartDeletes *part_deletes)
 {
 	bool		apart = true;
 
 	for (int i = 0; i < row->ncells; i++)
 		apart &= htable_history_add(seen, row->cells[i].family, row->cells[i].qualifier,
 									row->timestamp, RC_CELL_PUT);
-	for (int i = 0; i < decision->ndeletes; i++)
-		apart &= htable_history_add(seen, decision->deletes[i].family, decision->deletes[i].qualifier,
+	for (int i = 0; i < part_deletes->ndeletes; i++)
+		apart &= htable_history_add(seen, part_deletes->deletes[i].family, part_deletes->deletes[i].qualifier,
 									row->timestamp, RC_CELL_PUT);
 	return apart;
 }
 
-/* How many of the parts can be one change: one that writes a cell again has to come after it. */
+/* Returns how many leading rows can be sent as one change.  A row that writes a cell again needs a later change. */
 static int
-count_together(const HtableRows *rows, const int *places, int n, const Decision *decisions)
+count_parts_in_change(const HtableRows *rows, const int *row_indexes, int n, const PartDeletes *deletes_by_row)
 {
 	HtableHistory *seen;
 	int			together = 1;
@@ -228,14 +233,14 @@ count_together(const HtableRows *rows, const int *places, int n, const Decision 
 	if (n == 1)
 		return 1;
 	seen = htable_history_make(false);
-	is_apart(seen, &rows->rows[places[0]], &decisions[places[0]]);
+	add_if_disjoint(seen, &rows->rows[row_indexes[0]], &deletes_by_row[row_indexes[0]]);
 	while (together < n &&
-		   is_apart(seen, &rows->rows[places[together]], &decisions[places[together]]))
+		   add_if_disjoint(seen, &rows->rows[row_indexes[together]], &deletes_by_row[row_indexes[together]]))
 		together++;
 	return together;
 }
 
-/* Is this the cell by which HBase tests that a part is absent? */
+/* Is this the cell whose absence HBase tests, as the condition for inserting an SQL row? */
 static bool
 is_sentinel(const HtableModify *modify, const rc_cell *cell)
 {
@@ -244,25 +249,30 @@ is_sentinel(const HtableModify *modify, const rc_cell *cell)
 		 htable_name_compare(cell->family, cell->qualifier, modify->sentinel.family, modify->sentinel.qualifier) == 0);
 }
 
-/* In mode insert the sentinel of these parts must be absent, or with compares_all each cell. */
+/*
+ * Builds one change from n SQL rows of the same HBase row.  In insert_mode "insert" its condition is that the sentinel
+ * cell is absent, or with compares_all that every cell is.
+ */
 static HtableRowChange
-make_change(const HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes,
+make_change(const HtableModify *modify, const int *row_indexes, int n, const rc_cell *deletes, int ndeletes,
 			bool compares_all)
 {
 	const HtableRow *rows = modify->insert->rows.rows;
-	HtableRowChange change = {rows[places[0]].key,.state = HTABLE_NO_STATE,.number = places[0],.sql_rows = n};
+	HtableRowChange change = {rows[row_indexes[0]].key,.state = HTABLE_NO_STATE,.number = row_indexes[0],.sql_rows = n};
 	rc_net_version *versions;
 	int			ncells = ndeletes;
 	int			nversions = 0;
 
 	for (int i = 0; i < n; i++)
-		ncells += rows[places[i]].ncells;
+		ncells += rows[row_indexes[i]].ncells;
 	versions = palloc_extended(sizeof(rc_net_version) * Max(ncells, 1), MCXT_ALLOC_HUGE);
 	for (int i = 0; i < ndeletes; i++)
-		versions[nversions++] = (rc_net_version) {deletes[i].family, deletes[i].qualifier, (int64) deletes[i].timestamp};
+		versions[nversions++] = (rc_net_version) {
+			deletes[i].family, deletes[i].qualifier, (int64) deletes[i].timestamp
+		};
 	for (int i = 0; i < n; i++)
 	{
-		const HtableRow *row = &rows[places[i]];
+		const HtableRow *row = &rows[row_indexes[i]];
 
 		for (int j = 0; j < row->ncells; j++)
 			versions[nversions++] = (rc_net_version) {
@@ -279,12 +289,12 @@ make_change(const HtableModify *modify, const int *places, int n, const rc_cell 
 }
 
 /*
- * Writes parts of one HBase row, and deletes the versions that they replace.  `group` is the batch's rc_action.group.
- * HBase tests one column of one timestamp for each change.  COMMIT checks the other versions by its lookup.  Without
- * that, each part that has a condition is a change of its own.
+ * Writes SQL rows of one HBase row, and deletes the versions that they replace.  `group` is the batch's
+ * rc_action.group.  HBase tests one column at one timestamp for each change.  In mode "transaction", COMMIT's lookup
+ * checks the other versions; in mode "through", each SQL row that has a condition is a separate change.
  */
 static void
-write_parts(HtableModify *modify, const int *places, int n, const rc_cell *deletes, int ndeletes, uint64 group)
+write_parts(HtableModify *modify, const int *row_indexes, int n, const rc_cell *deletes, int ndeletes, uint64 group)
 {
 	bool		apart = modify->mode == HTABLE_WRITE_THROUGH && !htable_insert_is_one_change(modify);
 	bool		compares_all = modify->mode == HTABLE_WRITE_TRANSACTION && !modify->insert->upsert;
@@ -292,67 +302,68 @@ write_parts(HtableModify *modify, const int *places, int n, const rc_cell *delet
 	if (modify->mode == HTABLE_WRITE_BULK)
 	{
 		for (int i = 0; i < n; i++)
-			htable_load_row(modify, &modify->insert->rows.rows[places[i]], deletes, i == 0 ? ndeletes : 0);
+			htable_load_row(modify, &modify->insert->rows.rows[row_indexes[i]], deletes, i == 0 ? ndeletes : 0);
 		return;
 	}
 	Assert(!apart || ndeletes == 0);
 	for (int i = 0; i < (apart ? n : 1); i++)
 	{
-		HtableRowChange change = make_change(modify, &places[i], apart ? 1 : n, deletes, ndeletes, compares_all);
+		HtableRowChange change = make_change(modify, &row_indexes[i], apart ? 1 : n, deletes, ndeletes, compares_all);
 
 		change.group = apart ? group : 0;
 		htable_route_add(modify, &change, 0);
 	}
 }
 
-/* What the parts delete, in one array; NULL: nothing. */
+/* Returns the delete markers of the given rows in one array, or NULL if there are none. */
 static rc_cell *
-gather_deletes(const int *places, int n, const Decision *decisions, int *ndeletes)
+gather_deletes(const int *row_indexes, int n, const PartDeletes *deletes_by_row, int *ndeletes)
 {
 	rc_cell    *deletes;
 
 	*ndeletes = 0;
 	for (int i = 0; i < n; i++)
-		*ndeletes += decisions[places[i]].ndeletes;
+		*ndeletes += deletes_by_row[row_indexes[i]].ndeletes;
 	if (*ndeletes == 0)
 		return NULL;
 	deletes = palloc_extended(sizeof(rc_cell) * *ndeletes, MCXT_ALLOC_HUGE);
 	*ndeletes = 0;
 	for (int i = 0; i < n; i++)
 	{
-		if (decisions[places[i]].ndeletes > 0)
-			memcpy(&deletes[*ndeletes], decisions[places[i]].deletes, sizeof(rc_cell) * decisions[places[i]].ndeletes);
-		*ndeletes += decisions[places[i]].ndeletes;
+		if (deletes_by_row[row_indexes[i]].ndeletes > 0)
+			memcpy(&deletes[*ndeletes], deletes_by_row[row_indexes[i]].deletes,
+				   sizeof(rc_cell) * deletes_by_row[row_indexes[i]].ndeletes);
+		*ndeletes += deletes_by_row[row_indexes[i]].ndeletes;
 	}
 	return deletes;
 }
 
 static void
-send_whole(HtableModify *modify, const Whole *whole, const Decision *decisions, uint64 group)
+write_hbase_row(HtableModify *modify, const HBaseRowParts *hbase_row, const PartDeletes *deletes_by_row, uint64 group)
 {
-	int		   *places = palloc(sizeof(int) * whole->n);
+	int		   *row_indexes = palloc(sizeof(int) * hbase_row->n);
 	int			left = 0;
 
-	for (int i = 0; i < whole->n; i++)
+	for (int i = 0; i < hbase_row->n; i++)
 	{
-		if (!modify->insert->lost[whole->places[i]])
-			places[left++] = whole->places[i];
+		if (!modify->insert->lost[hbase_row->row_indexes[i]])
+			row_indexes[left++] = hbase_row->row_indexes[i];
 	}
 	while (left > 0)
 	{
-		int			n = count_together(&modify->insert->rows, places, left, decisions);
+		int			n = count_parts_in_change(&modify->insert->rows, row_indexes, left, deletes_by_row);
 		int			ndeletes;
-		const rc_cell *deletes = gather_deletes(places, n, decisions, &ndeletes);
+		const rc_cell *deletes = gather_deletes(row_indexes, n, deletes_by_row, &ndeletes);
 
-		write_parts(modify, places, n, deletes, ndeletes, group);
-		places += n;
+		write_parts(modify, row_indexes, n, deletes, ndeletes, group);
+		row_indexes += n;
 		left -= n;
 	}
 }
 
 /* ---- batches ---- */
 
-/* Is there no condition that keeps the parts of a row apart? */
+/* SQL rows that have a condition must be sent as separate changes; upserts and rows without a sentinel have none. */
 bool
 htable_insert_is_one_change(const HtableModify *modify)
 {
@@ -361,60 +372,62 @@ htable_insert_is_one_change(const HtableModify *modify)
 		 (modify->mapping->options->shape != HTABLE_SHAPE_CELLS && !modify->sentinel.exists));
 }
 
-/* Rows of HBase; returns how many. */
+/* Groups the sorted rows of the batch by row key, and returns the number of groups. */
 static int
-find_wholes(const HtableRows *rows, const int *order, int n, Whole *wholes)
+group_by_row_key(const HtableRows *rows, const int *order, int n, HBaseRowParts *hbase_rows)
 {
-	int			nwholes = 0;
+	int			nhbase_rows = 0;
 
 	for (int i = 0; i < n; i++)
 	{
 		if (i == 0 || !htable_rows_same_key(rows, order[i], order[i - 1]))
-			wholes[nwholes++] = (Whole) {&order[i], 0, NULL};
-		wholes[nwholes - 1].n++;
+			hbase_rows[nhbase_rows++] = (HBaseRowParts) {&order[i], 0, NULL};
+		hbase_rows[nhbase_rows - 1].n++;
 	}
-	return nwholes;
+	return nhbase_rows;
 }
 
 /*
- * In mode upsert only what removes cells or assumes NULLs must know what is there, what has expired
- * and may be kept, and what needs its timestamp now: for RETURNING, or to be buffered.
+ * Must the history of this HBase row be looked up?  An upsert needs it only if it deletes cells, assumes NULLs, has
+ * expired but may be kept by MIN_VERSIONS, or needs its timestamp now: for RETURNING, or to be buffered.
  */
 static bool
-needs_look(HtableModify *modify, const Whole *whole)
+needs_history(HtableModify *modify, const HBaseRowParts *hbase_row)
 {
 	const HtableInsert *insert = modify->insert;
 	const HtablePending *pending = htable_route_pending(modify);
 	bool		needed = !insert->upsert || insert->stamps ||
-		(pending != NULL && htable_pending_has(pending, insert->rows.rows[whole->places[0]].key, HTABLE_NEWEST));
+		(pending != NULL &&
+		 htable_pending_has(pending, insert->rows.rows[hbase_row->row_indexes[0]].key, HTABLE_NEWEST));
 
-	for (int i = 0; i < whole->n && !needed; i++)
+	for (int i = 0; i < hbase_row->n && !needed; i++)
 	{
-		const HtableRow *row = &insert->rows.rows[whole->places[i]];
+		const HtableRow *row = &insert->rows.rows[hbase_row->row_indexes[i]];
 
-		needed = row->nnulls > 0 || insert->reads_kept || (modify->mode == HTABLE_WRITE_TRANSACTION && row->timestamp < 0) ||
+		needed = row->nnulls > 0 || insert->reads_kept ||
+			(modify->mode == HTABLE_WRITE_TRANSACTION && row->timestamp < 0) ||
 			htable_expiry_versions_kept(modify, row, row->cells[0].family) != INT_MAX;
 	}
 	return needed;
 }
 
 static void
-look_up(HtableModify *modify, Whole *wholes, int nwholes)
+look_up_histories(HtableModify *modify, HBaseRowParts *hbase_rows, int nhbase_rows)
 {
 	HtableInsert *insert = modify->insert;
 	bool		by_time = modify->mapping->options->shape == HTABLE_SHAPE_VERSIONS &&
 		!htable_has_column_of_kind(modify->mapping, HTABLE_COLUMN_CELL);
-	HtableHistory **histories = palloc(sizeof(HtableHistory *) * nwholes);
-	rc_bytes   *keys = palloc(sizeof(rc_bytes) * nwholes);
+	HtableHistory **histories = palloc(sizeof(HtableHistory *) * nhbase_rows);
+	rc_bytes   *keys = palloc(sizeof(rc_bytes) * nhbase_rows);
 	HtableGet	get;
 	int			n = 0;
 
-	for (int i = 0; i < nwholes; i++)
+	for (int i = 0; i < nhbase_rows; i++)
 	{
-		if (!needs_look(modify, &wholes[i]))
+		if (!needs_history(modify, &hbase_rows[i]))
 			continue;
-		histories[n] = wholes[i].history = htable_history_make(by_time);
-		keys[n++] = insert->rows.rows[wholes[i].places[0]].key;
+		histories[n] = hbase_rows[i].history = htable_history_make(by_time);
+		keys[n++] = insert->rows.rows[hbase_rows[i].row_indexes[0]].key;
 	}
 	if (n == 0)
 		return;
@@ -422,7 +435,7 @@ look_up(HtableModify *modify, Whole *wholes, int nwholes)
 	htable_apply_flush(modify->apply);
 	get = htable_modify_lookup(modify, keys, n);
 	get.max_versions = RC_ALL_VERSIONS;
-	get.take = take_history;
+	get.take = add_row_to_history;
 	get.ctx = histories;
 	htable_row_states(&get, 0, &modify->apply->lookups);
 	for (int i = 0; i < n; i++)
@@ -430,31 +443,31 @@ look_up(HtableModify *modify, Whole *wholes, int nwholes)
 }
 
 /*
- * Rows in the order of their keys, those of one key as they came.  Conditions
- * are of no use to what comes again in one statement unless values are empty,
- * so that is found here.
+ * Inserts a batch.  `order` lists its rows by row key, and those of one key in input order.  Rows that are
+ * repeated within the statement are detected here, since conditions do not help with them unless values are empty.
  */
 void
 htable_insert_versions(HtableModify *modify, const int *order, int n)
 {
 	HtableInsert *insert = modify->insert;
-	Decision   *decisions = palloc0(sizeof(Decision) * n);
-	Whole	   *wholes = palloc(sizeof(Whole) * n);
+	PartDeletes   *deletes_by_row = palloc0(sizeof(PartDeletes) * n);
+	HBaseRowParts	   *hbase_rows = palloc(sizeof(HBaseRowParts) * n);
 	uint64		group = htable_sender_new_group(modify->apply->sender);
-	int			nwholes = find_wholes(&insert->rows, order, n, wholes);
+	int			nhbase_rows = group_by_row_key(&insert->rows, order, n, hbase_rows);
 
-	look_up(modify, wholes, nwholes);
-	for (int i = 0; i < nwholes; i++)
+	look_up_histories(modify, hbase_rows, nhbase_rows);
+	for (int i = 0; i < nhbase_rows; i++)
 	{
-		Whole	   *whole = &wholes[i];
+		HBaseRowParts	   *hbase_row = &hbase_rows[i];
 		int64		common;
 
-		if (whole->history == NULL)
+		if (hbase_row->history == NULL)
 			continue;
-		common = Max(htable_instant_now(), htable_history_newest(whole->history) + 1);
-		for (int j = 0; j < whole->n; j++)
-			decide(modify, whole, whole->places[j], common, &decisions[whole->places[j]]);
+		common = Max(htable_instant_now(), htable_history_newest(hbase_row->history) + 1);
+		for (int j = 0; j < hbase_row->n; j++)
+			prepare_part(modify, hbase_row, hbase_row->row_indexes[j], common,
+						 &deletes_by_row[hbase_row->row_indexes[j]]);
 	}
-	for (int i = 0; i < nwholes; i++)
-		send_whole(modify, &wholes[i], decisions, group);
+	for (int i = 0; i < nhbase_rows; i++)
+		write_hbase_row(modify, &hbase_rows[i], deletes_by_row, group);
 }

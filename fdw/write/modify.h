@@ -1,6 +1,6 @@
 /*
  * modify.h
- *		Statements that write share these declarations, which are grouped by file.  They turn rows into cells,
+ *		Declarations shared by all statements that write, grouped by file.  The functions encode rows as cells,
  *		prepare a relation's writes, and run INSERT.  fdw/commit sends the changes.
  */
 #ifndef HTABLE_MODIFY_H
@@ -14,35 +14,38 @@
 #include "nodes/plannodes.h"
 
 /*
- * In shapes versions and cells the parts of one row of HBase that a statement
- * writes one after the other are one change, up to so many cells, or so many
- * bytes: they must fit into memory, and into a request.
+ * In shapes "versions" and "cells", consecutive SQL rows of one HBase row are written as one change.  It must fit into
+ * memory and into one request, so it is limited to this number of cells.
  */
 #define HTABLE_WHOLE_CELLS		200000
+
+/* Size limit in bytes of one change that combines several SQL rows of an HBase row. */
 #define HTABLE_WHOLE_BYTES		(32 * 1024 * 1024)
 
 /* ---- encoder.c: slots -> keys and cells ---- */
 
 /*
- * The bytes of encoded rows are in one growing buffer, so views into it are offsets until htable_rows_fix.  A
- * row has first the cells to be put, and then the columns that are NULL, which have no value.
+ * An encoded row.  Its bytes are in the growing buffer of HtableRows, so its pointers are offsets until
+ * htable_rows_fix.  `cells` has first the cells to be put, and then the NULL columns, which have no value.
  */
 typedef struct HtableRow
 {
 	rc_bytes	key;
 	rc_cell    *cells;
-	int			ncells;			/* So many cells are put. */
-	int			nnulls;			/* So many columns follow that shall have no cell. */
-	int64		timestamp;		/* This is ':timestamp', or -1 if it is not given. */
-	bool		has_own_time;	/* The user has given `timestamp`; the statement has not chosen it. */
-	int64		ttl;			/* This is in ms; 0 means no limit. */
-	uint64		replaced;		/* With bit n, the encoder's map n shows no other cells afterwards. */
-	Bitmapset  *assumed_nulls;	/* Columns that an upsert keeps, and that a constraint or generated column took for NULL. */
-	rc_netrow  *assumed;		/* The conditions that they are NULL, once the row has been read. */
-	int			first_cell;		/* This counts until the rows are fixed. */
-	int		   *order;			/* htable_row_find sorts the places of the cells by column here, when it first needs them. */
+	int			ncells;			/* number of cells to be put */
+	int			nnulls;			/* number of NULL columns that follow them, whose cells are deleted */
+	int64		timestamp;		/* value of the ':timestamp' column in ms, or -1 if not given */
+	bool		has_own_time;	/* `timestamp` was given by the user, not chosen by the statement. */
+	int64		ttl;			/* TTL of the cells in ms; 0 means no limit */
+	uint64		replaced;		/* Bit n is set if the row replaces all cells of the encoder's n-th map. */
+	/* Columns that an upsert does not write, but that a constraint or generated column has evaluated as NULL. */
+	Bitmapset  *assumed_nulls;
+	rc_netrow  *assumed;		/* conditions that assumed_nulls are NULL; set once the stored row is read */
+	int			first_cell;		/* index of the first cell in HtableRows.cells; used until htable_rows_fix */
+	int		   *order;			/* indexes of the cells sorted by column; built on demand by htable_row_find */
 } HtableRow;
 
+/* A batch of encoded rows. */
 typedef struct HtableRows
 {
 	StringInfoData bytes;
@@ -57,7 +60,7 @@ typedef struct HtableRows
 extern void htable_rows_init(HtableRows *rows);
 extern void htable_rows_reset(HtableRows *rows);
 
-/* Makes views of offsets; rows may not be added before the next reset. */
+/* Converts the rows' offsets into pointers.  No rows may be added until the next htable_rows_reset. */
 extern void htable_rows_fix(HtableRows *rows);
 
 static inline bool
@@ -71,43 +74,50 @@ typedef struct HtableEncoder HtableEncoder;
 extern bool htable_has_column_of_kind(const HtableMapping *mapping, HtableColumnKind kind);
 
 /*
- * Makes an encoder of the columns `attnos`, or with NULL of all, in the current memory context.  Columns in
- * `cleared` that are NULL become the row's nulls, or maps without a member; other NULL columns are left as
- * they are in HBase.  The row marker is among the cells.
+ * Creates an encoder for the columns `attnos`, or for all if that is NULL, in the current memory context.  A NULL in a
+ * column of `cleared` deletes the stored cell, or all members of a map; other NULL columns are left as
+ * they are in HBase.  The encoded cells include the row marker.
  */
 extern HtableEncoder *htable_encoder_make(const HtableMapping *mapping, Bitmapset *attnos, Bitmapset *cleared);
 
 /* Returns the row key that the slot's columns make, in the current memory context. */
 extern rc_bytes htable_encode_slot_key(const HtableMapping *mapping, TupleTableSlot *slot);
 
-/* Sets for the following rows whether a NULL in this cell's column removes the stored cell. */
+/* Sets whether a NULL in the column deletes the stored cell, for the rows that are encoded from now on. */
 extern void htable_encoder_set_cleared(HtableEncoder *encoder, AttrNumber attnum, bool cleared);
 
 /*
- * Appends the slot's row, with its key.  Uses up the current memory context,
- * which the caller resets.  Errors: 23502, 22023, 22026, 22001, 22008 and those
+ * Encodes the slot's row, with its key, and appends it to `rows`.  Leaks into the current
+ * memory context, which the caller resets.  Errors: 23502, 22023, 22026, 22001, 22008 and those
  * of codecs.
  */
 extern HtableRow *htable_encode_row(HtableEncoder *encoder, TupleTableSlot *slot,
 									HtableRows *rows);
 
-/* Does the same for a row that exists, but with only the encoder's columns. */
+/* Like htable_encode_row, but for an UPDATE of the row `stored`: encodes only the encoder's columns. */
 extern HtableRow *htable_encode_changes(HtableEncoder *encoder, TupleTableSlot *slot,
 										const HtableStoredRow *stored, HtableRows *rows);
 
 /*
- * In shape cells, the first returns the name of a part of cells that no column shows, so that none can be
- * inserted, or NULL.  The second raises 23502 for it.
+ * For shape "cells": returns the name of a component of cells for which the table has no column, so that INSERT is
+ * impossible; NULL if none is missing.
  */
 extern const char *htable_encoder_missing_part(const HtableMapping *mapping);
+
+/* Raises 23502 for the missing component of a cell that `word` names. */
 extern void htable_encoder_refuse_part(const HtableMapping *mapping, const char *word);
 
-/* Must the cell go because the row writes a map that shows it, or one of its nulls is it? */
+/*
+ * Does the row delete this stored cell, because it replaces a map that contains the cell, or sets its column to NULL?
+ */
 extern bool htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_cell *cell);
 
 /* ---- row_find.c: the cells of a row by their columns ---- */
 
-/* Returns a column's place among the cells of a fixed row, or -1 if the row says nothing of it. */
+/*
+ * Returns the index of a column in row->cells, or -1 if the row neither writes nor deletes it.
+ * Call after htable_rows_fix.
+ */
 extern int	htable_row_find(HtableRow *row, rc_bytes family, rc_bytes qualifier);
 
 /* ---- singlecell.c: cells in which Phoenix keeps all columns of a family ---- */
@@ -116,41 +126,42 @@ typedef struct HtableSingleCell
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	List	   *columns;		/* These are HtableColumn. */
-	Bitmapset  *written;		/* These are their elements. */
-	int			elements;		/* This is the last of them. */
+	List	   *columns;		/* the HtableColumn structs stored in this cell */
+	Bitmapset  *written;		/* element numbers of those columns */
+	int			elements;		/* highest element number in `written` */
 } HtableSingleCell;
 
-/* Adds the column to its cell in the list, which is made for the first one. */
+/* Adds the column to its HtableSingleCell in the list, creating that if needed, and returns it. */
 extern HtableSingleCell *htable_singlecell_add(List **cells, HtableColumn *column);
 
 /*
- * Appends the cell of a row, also if all columns are NULL.  Whatever else it holds comes from `stored`, the
- * row as it was read, which may be NULL.  Errors: 22P03, 54000 and those of codecs.
+ * Appends the cell's value for a row to `out`, even if all columns are NULL.  Elements that are not written are copied
+ * from `stored`, the row as it was read, which may be NULL.  Errors: 22P03, 54000 and those of codecs.
  */
 extern void htable_singlecell_encode(const HtableMapping *mapping, const HtableSingleCell *cell,
 									 TupleTableSlot *slot, const HtableStoredRow *stored,
 									 StringInfo out);
 
-/* The statement must write all of them.  Errors: 0A000. */
+/* Raises 0A000 unless an upsert writes all columns that Phoenix stores in a single cell. */
 extern void htable_singlecell_check_upsert(const HtableMapping *mapping, Bitmapset *named);
 
 /* ---- statement.c: a relation that a statement writes to ---- */
 
-/* Every row has this column and none of its values is empty, so HBase can tell by it whether a row exists. */
+/* A column that has a non-empty value in every row, so that an HBase condition on it tests whether a row exists. */
 typedef struct HtableSentinel
 {
-	bool		exists;
+	bool		exists;			/* The table has such a column. */
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	const HtableColumn *column; /* It is NULL for the row marker, which no column shows. */
-	const char *reason;			/* EXPLAIN shows this. */
+	const HtableColumn *column; /* NULL for a row marker that is not declared as a column */
+	const char *reason;			/* explanation for EXPLAIN */
 } HtableSentinel;
 
 typedef struct HtableInsert HtableInsert;
 typedef struct HtableChange HtableChange;
 typedef struct HtablePostponed HtablePostponed;
 
+/* State of one relation that a statement writes to. */
 typedef struct HtableModify
 {
 	CmdType		operation;
@@ -159,27 +170,27 @@ typedef struct HtableModify
 	Oid			userid;			/* The statement writes with this role's user mapping. */
 	HtableMapping *mapping;
 	HtableSentinel sentinel;
-	WCOKind		policy;			/* New rows are tested by these policies of row security. */
-	HtableApply *apply;			/* The engine, with its connection; NULL under EXPLAIN. */
-	HtableListener listener;	/* Receiver of the conflicts of changes that the statement sends. */
-	MemoryContext temp;			/* It is reset for each row or batch. */
+	WCOKind		policy;			/* kind of row security policies that new rows must pass */
+	HtableApply *apply;			/* applies changes and owns the connection; NULL under EXPLAIN */
+	HtableListener listener;	/* callbacks for sent changes that HBase rejects */
+	MemoryContext temp;			/* memory context that is reset for each row or batch */
 	bool		families_asked;
-	const HtableFamilies *families; /* expiry.c sets it if it has asked and got an answer. */
-	double		added;			/* The statement adds so many rows to the table, or removes them. */
-	List	   *tables;			/* statement.c lists the statement's tables here. */
+	const HtableFamilies *families; /* family descriptors, if expiry.c has fetched them; or NULL */
+	double		added;			/* net number of rows added to the table; negative if deleted */
+	List	   *tables;			/* the statement's tables, listed by statement.c */
 	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
 	bool		locks_table;	/* The statement holds the lock of the HBase table. */
-	int64		yields_at;		/* When it next looks for those who wait for that lock, by the connection's clock. */
-	bool		is_exclusive;	/* As in HtableWriter. */
+	int64		yields_at;		/* time of the next check for waiters on the table lock (htable_session_now) */
+	bool		is_exclusive;	/* The table's declaration allows exclusive writes. */
 	uint64		epoch;			/* Result of htable_table_await_loads before the statement's first read. */
 	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */
-	HtablePostponed *postponed; /* The rows that wait for its end, or NULL if rows are written as they come. */
-	bool		writes_twice;	/* Another part of it writes to the table, too. */
-	HtableWriteMode mode;		/* The way of changes to HBase (route.c). */
-	CommandId	command;		/* The command of the changes that wait for COMMIT. */
-	HtableLoad *load;			/* The bulk load, except under EXPLAIN. */
-	HtableInsert *insert;		/* It is NULL except for INSERT and COPY. */
-	HtableChange *change;		/* It is NULL except for UPDATE and DELETE. */
+	HtablePostponed *postponed; /* rows kept until the statement ends; NULL if rows are written at once */
+	bool		writes_twice;	/* A data-modifying WITH of the statement writes to the table, too. */
+	HtableWriteMode mode;		/* write mode: through, transaction or bulk (route.c) */
+	CommandId	command;		/* command ID of the changes that are buffered for COMMIT */
+	HtableLoad *load;			/* the bulk load in mode "bulk"; NULL under EXPLAIN */
+	HtableInsert *insert;		/* state of INSERT or COPY; otherwise NULL */
+	HtableChange *change;		/* state of UPDATE or DELETE; otherwise NULL */
 } HtableModify;
 
 extern List *htablePlanForeignModify(PlannerInfo *root, ModifyTable *plan, Index relation,
@@ -190,8 +201,8 @@ extern void htableEndForeignModify(EState *estate, ResultRelInfo *relinfo);
 extern void htableBeginForeignInsert(ModifyTableState *mtstate, ResultRelInfo *relinfo);
 
 /*
- * Makes what a statement needs to write to the relation, in the current memory context, which must live as
- * long.  `before` is that of another relation of the statement, or NULL.  Only INSERT and COPY may load in bulk.
+ * Creates the state for writing to a relation, in the current memory context, which must last until the statement ends.
+ * `before` is the state of another relation of the statement, or NULL.  Only INSERT and COPY may load in bulk.
  */
 extern HtableModify *htable_modify_begin(EState *estate, ResultRelInfo *relinfo,
 										 CmdType operation, bool may_load, bool explain_only,
@@ -202,13 +213,18 @@ extern HtableModify *htable_modify_begin(EState *estate, ResultRelInfo *relinfo,
 /* May a trigger of any table that the statement writes to run between its first row and its end? */
 extern bool htable_statement_has_triggers(EState *estate);
 
-/* ---- route.c: the way of changes to HBase ---- */
+/* ---- route.c: sending or buffering changes, by write mode ---- */
 
-/* Chooses the route of a statement.  It raises 55006 if changes of the table wait, and the statement's would not. */
+/*
+ * Chooses a statement's write mode.  Raises 55006 if the table has buffered changes that the statement would overtake.
+ */
 extern void htable_route_begin(HtableModify *modify, bool may_load, bool explain_only);
 extern void htable_route_end(HtableModify *modify);
 
-/* INSERT calls this before it looks rows up or sends them.  It lets those go first that wait for its lock. */
+/*
+ * Takes the table lock in mode "through", after yielding it to any sessions that wait for it.  INSERT calls this before
+ * it looks up or sends rows.
+ */
 extern void htable_route_lock_table(HtableModify *modify);
 
 /* Shows the write mode in EXPLAIN. */
@@ -217,26 +233,26 @@ extern void htable_route_explain(const HtableModify *modify, ExplainState *es);
 /* Notes that the statement might read what it writes, which in mode "through" postpones its writes. */
 extern void htable_route_rereads(HtableModify *modify);
 
-/* As htable_rowlock_acquire and htable_rowlock_reserve, in the mode that locks rows. */
+/* Like htable_rowlock_acquire and htable_rowlock_reserve in mode "transaction".  The other modes lock no rows. */
 extern void htable_route_lock(const HtableModify *modify, rc_bytes key, int modes);
 extern bool htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait);
 
 /* Returns the buffered changes of the table, or NULL. */
 extern const HtablePending *htable_route_pending(const HtableModify *modify);
 
-/* Returns a raw lookup of these keys in the declared families, without values, for htable_row_states. */
+/* Returns a raw Get of these row keys in the declared families, without values, to be run by htable_row_states. */
 extern HtableGet htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n);
 
-/* Returns the rows of these keys with their values, as the transaction has left them. */
+/* Reads the rows of these keys with their values, including the transaction's buffered changes. */
 extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n);
 
 /*
- * Has the statement's command buffered a change of the row?  It is left alone then, as PostgreSQL does.  This raises
- * 27000 if something that the command has set off has changed it.
+ * Has the current command already buffered a change of this row?  If so, the row is skipped, as in PostgreSQL.  Raises
+ * 27000 if an operation triggered by the command has changed the row.
  */
 extern bool htable_route_has_changed(const HtableModify *modify, rc_bytes key);
 
-/* Applies or buffers a change, by which the table has `added` rows more. */
+/* Sends or buffers a change, according to the write mode.  `added` is its net effect on the number of rows. */
 extern void htable_route_add(HtableModify *modify, HtableRowChange *change, int added);
 
 /* ---- postpone.c: rows that are written when their statement ends ---- */
@@ -244,40 +260,48 @@ extern void htable_route_add(HtableModify *modify, HtableRowChange *change, int 
 typedef struct HtablePostponedRow
 {
 	TupleTableSlot *slot;		/* The new row; NULL for DELETE. */
-	ItemPointerData place;		/* For UPDATE and DELETE: the old row's place in the store. */
+	ItemPointerData place;		/* For UPDATE and DELETE: the old row's position in the row store. */
 	Bitmapset  *attnos;			/* For UPDATE: the columns that are written. */
 } HtablePostponedRow;
 
 extern void htable_postpone_begin(HtableModify *modify);
 extern void htable_postpone_row(HtableModify *modify, const HtablePostponedRow *row);
 
-/* Passes the rows, if any, to `write` in their order.  modify->postponed is NULL from the first on. */
-extern void htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modify, const HtablePostponedRow *row));
+/*
+ * Passes the postponed rows, if any, to `write` in their order.  Sets modify->postponed to NULL before the first call.
+ */
+extern void htable_postpone_release(HtableModify *modify,
+									void (*write) (HtableModify *modify, const HtablePostponedRow *row));
 
-/* ---- relation.c: may a relation be written to, and with this row? ---- */
+/* ---- relation.c: checks of relations and rows before they are written ---- */
 
 extern int	htableIsForeignRelUpdatable(Relation rel);
 
-/* Raises 0A000 if the table is not updatable and its options say why. */
+/* Raises 0A000 if the table is not updatable and its options have a read_only_reason. */
 extern void htable_modify_refuse_read_only(const char *relname,
 										   const HtableTableOptions *options);
 
-/* Does the same, and raises 0A000 or 23502 if the declaration does not allow the operation. */
+/*
+ * Calls htable_modify_refuse_read_only, and raises 0A000 or 23502 if the table's declaration does not allow
+ * the operation.
+ */
 extern void htable_modify_check(const HtableMapping *mapping, CmdType operation);
 
 /* Raises 23502 for a new row that has only a key, or with CMD_UPDATE for a row that would lose its last cell. */
 extern void htable_modify_refuse_empty(const HtableMapping *mapping, CmdType operation);
 
-/* Returns how many rows are looked up and written together.  Without the option this grows with the known servers. */
+/*
+ * Returns the number of rows per batch: the option batch_size, or a default that grows with the known region servers.
+ */
 extern int	htable_modify_batch_size(const HtableModify *modify);
 
-/* Checks what core leaves to foreign-data wrappers: NOT NULL, CHECK, the partition's bounds, and views. */
+/* Checks what the executor leaves to foreign-data wrappers: NOT NULL, CHECK, partition bounds, policies and views. */
 extern void htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot);
 
-/* Raises 23502 if the column of a row that exists must not become NULL. */
+/* Raises 23502 if the column is NOT NULL.  For an UPDATE that sets it to NULL. */
 extern void htable_modify_check_null(const HtableModify *modify, const HtableColumn *column);
 
-/* Raises 55000 if the time that was chosen for the row is the one that HBase takes for "now". */
+/* Raises 55000 if the row's timestamp is RC_TIMESTAMP_LATEST, which HBase would replace with the current time. */
 extern void htable_insert_check_time(const HtableModify *modify, const HtableRow *row);
 
 /* Is every constraint a NOT NULL of a stored column, and no stored column computed from others? */
@@ -289,17 +313,19 @@ extern bool htable_returns_column(List *returning, AttrNumber attnum);
 /* Stores the timestamp that was chosen for a written row in its slot, for RETURNING. */
 extern void htable_return_timestamp(const HtableMapping *mapping, TupleTableSlot *slot, int64 timestamp);
 
-/* ---- expiry.c: rows whose time is over before they are written ---- */
+/* ---- expiry.c: rows that have expired before they are written ---- */
 
 /*
- * Raises 55000 if one of these fixed rows has expired; call it before any is sent.  Where a family keeps the
- * newest versions in any case, rows of shapes versions and cells pass.  Raises 0A000 for any timestamp
- * or TTL in a table with an index of Phoenix.
+ * Raises 55000 if a row of the batch has already expired; call after htable_rows_fix, before any row is sent.  In a
+ * family with MIN_VERSIONS, rows of shapes "versions" and "cells" pass.  Raises 0A000 for any timestamp
+ * or TTL in a table with a Phoenix index.
  */
 extern void htable_expiry_check(HtableModify *modify, const HtableRows *rows);
 
-/* Returns among how many newest versions a cell of such a row must be, or INT_MAX if it has not expired. */
+/* Returns the family's MIN_VERSIONS if the row's timestamp has expired in that family, and otherwise INT_MAX. */
 extern int	htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes family);
+
+/* Raises 55000 for a row that has expired by the TTL of the family. */
 extern void htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes family) pg_attribute_noreturn();
 
 /* ---- explain_modify.c ---- */
@@ -309,7 +335,10 @@ extern void htableExplainForeignModify(ModifyTableState *mtstate, ResultRelInfo 
 
 /* ---- change.c: UPDATE and DELETE ---- */
 
-/* The rows come from the plan `below`, or with NULL from the caller.  `planned` is the result of htable_target_plan. */
+/*
+ * Prepares an UPDATE or DELETE.  Its rows come from the subplan `below`, or from the caller if that is NULL.  `planned`
+ * is the result of htable_target_plan.
+ */
 extern void htable_change_begin(HtableModify *modify, Plan *below, List *planned,
 								List *returning, const HtableModify *before);
 extern void htable_change_end(HtableModify *modify);
@@ -324,7 +353,7 @@ extern void htableExecForeignTruncate(List *rels, DropBehavior behavior, bool re
 
 /* ---- insert.c: INSERT and COPY ---- */
 
-/* The state has no plan for COPY. */
+/* Prepares an INSERT or COPY.  For COPY, `state` has no plan. */
 extern void htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *returning);
 extern void htable_insert_end(HtableModify *modify);
 extern TupleTableSlot *htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo,
@@ -336,12 +365,15 @@ extern int	htableGetForeignModifyBatchSize(ResultRelInfo *relinfo);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
-/* Call this after htable_insert_begin.  It may raise 0A000. */
+/* Prepares ON CONFLICT DO UPDATE; call after htable_insert_begin.  Raises 0A000 unless the mode is "transaction". */
 extern void htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *returning);
 
 /* ---- blind_upsert.c ---- */
 
-/* Could writing the column without reading it replace another program's spelling of the same value? */
+/*
+ * Could writing the column without reading it replace another program's encoding of the same value with
+ * different bytes?
+ */
 extern bool htable_write_may_respell(const HtableColumn *column);
 
 #endif							/* HTABLE_MODIFY_H */

@@ -1,12 +1,12 @@
 /*
  * move.c
  *		UPDATE of the row key, in a transaction: the row with all of its cells, declared or
- *		not, is written under its new key and deleted where it was.
+ *		not, is written under its new key and deleted under its old key.
  *
- * The copy relies on every cell of the row, and on there being no other.
+ * The copy has the condition that every cell of the row is unchanged, and that no cell was added.
  *
- * A key may be another row's that moves away later in the statement, as with SET k = k + 1.
- * So who is still there is asked when the statement ends.
+ * The new key may belong to a row that moves away later in the statement, as with SET k = k + 1.
+ * So duplicate keys are checked when the statement ends.
  */
 #include "change_common.h"
 
@@ -15,13 +15,16 @@ static const rc_net_families all_families = {.all = true};
 /* A row with the cells of all families, whichever the foreign table declares. */
 typedef struct WholeRow
 {
-	rc_row		stored;			/* what HBase has */
-	rc_row		alive;			/* what a command sees, without the cells that row_ttl hides */
+	rc_row		stored;			/* the cells in HBase */
+	rc_row		alive;			/* the cells that the command sees, without those that row_ttl hides */
 } WholeRow;
 
-/* Removes the cells of the declared families that are an earlier row's, or all of them if the row has ended. */
+/*
+ * Applies row_ttl to row->alive: removes the cells of the declared families that belong to an earlier row of this key,
+ * or all of those families' cells if the row has expired.
+ */
 static void
-drop_dead_cells(const HtableMapping *mapping, const rc_netrow *net, WholeRow *row)
+drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, WholeRow *row)
 {
 	rc_net_families declared = htable_declared_families(mapping);
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * (row->alive.ncells + 1), MCXT_ALLOC_HUGE);
@@ -30,7 +33,8 @@ drop_dead_cells(const HtableMapping *mapping, const rc_netrow *net, WholeRow *ro
 	bool		ended;
 	int64		since;
 
-	htable_arena_check(rc_netrow_show_versions(&htable_arena, net, &row->stored, &declared, SIZE_MAX, 0, PG_INT64_MAX, &shown));
+	htable_arena_check(rc_netrow_show_versions(&htable_arena, net, &row->stored, &declared, SIZE_MAX,
+											   0, PG_INT64_MAX, &shown));
 	htable_row_keep_marker_versions(mapping, &shown);
 	ended = htable_row_has_ended(mapping, &shown, htable_row_now(PG_INT64_MAX));
 	since = htable_row_since(mapping, &shown);
@@ -45,8 +49,9 @@ drop_dead_cells(const HtableMapping *mapping, const rc_netrow *net, WholeRow *ro
 	row->alive.ncells = n;
 }
 
+/* Reads all families of a row, with the transaction's changes before the command `before`. */
 static WholeRow
-read_whole(HtableModify *modify, rc_bytes key, CommandId before)
+read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 {
 	HtableMapping whole = *modify->mapping;
 	const HtablePending *pending = htable_pending_find(whole.serverid, whole.table_name);
@@ -61,15 +66,18 @@ read_whole(HtableModify *modify, rc_bytes key, CommandId before)
 	if (net.nversions > 0 || modify->mapping->row_ttl > 0)
 		whole.max_versions = RC_ALL_VERSIONS;
 	row.stored = *htable_rows_seen(modify->apply->connection, &whole, NULL, before, &key, 1, &modify->apply->lookups);
-	htable_arena_check(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0, PG_INT64_MAX, &row.alive));
+	htable_arena_check(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0,
+											   PG_INT64_MAX, &row.alive));
 	if (modify->mapping->row_ttl > 0)
-		drop_dead_cells(modify->mapping, &net, &row);
+		drop_expired_cells(modify->mapping, &net, &row);
 	return row;
 }
 
-/* The change empties the row, if HBase still has just these cells of it. */
+/*
+ * Makes the change delete all of the row's cells, on the condition that HBase still has exactly the cells of `stored`.
+ */
 static void
-rely_on_whole(const HtableModify *modify, const rc_row *stored, rc_netrow *change)
+empty_row_if_unchanged(const HtableModify *modify, const rc_row *stored, rc_netrow *change)
 {
 	rc_net_compared *compared = palloc_extended(sizeof(rc_net_compared) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
 	rc_net_name *known = palloc_extended(sizeof(rc_net_name) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
@@ -80,14 +88,15 @@ rely_on_whole(const HtableModify *modify, const rc_row *stored, rc_netrow *chang
 	{
 		const rc_cell *cell = &stored->cells[i];
 
-		if (n > 0 && htable_name_compare(cell->family, cell->qualifier, known[n - 1].family, known[n - 1].qualifier) == 0)
+		if (n > 0 &&
+			htable_name_compare(cell->family, cell->qualifier, known[n - 1].family, known[n - 1].qualifier) == 0)
 			continue;
 		known[n] = (rc_net_name) {cell->family, cell->qualifier};
 		compared[n++] = (rc_net_compared) {cell->family, cell->qualifier, cell->value,.timestamp = cell->timestamp};
 	}
 	scope->known = known;
 	scope->nknown = n;
-	/* Of a row without cells HBase can test only one column. */
+	/* For a row without cells, HBase can test the absence of only one column. */
 	if (n == 0 && modify->sentinel.exists)
 		compared[n++] = (rc_net_compared) {modify->sentinel.family, modify->sentinel.qualifier};
 	change->emptied = all_families;
@@ -99,7 +108,7 @@ rely_on_whole(const HtableModify *modify, const rc_row *stored, rc_netrow *chang
 
 /* Is the row that is copied still the one that the statement has read? */
 static bool
-is_as_read(const HtableModify *modify, const HtableStoredRow *stored, const rc_row *alive)
+is_unchanged_since_read(const HtableModify *modify, const HtableStoredRow *stored, const rc_row *alive)
 {
 	rc_netrow	read = {.ncells = 0};
 
@@ -107,9 +116,11 @@ is_as_read(const HtableModify *modify, const HtableStoredRow *stored, const rc_r
 	return rc_netrow_holds(&read, alive);
 }
 
-/* The cells that the row has after the change: those that it had, but for what the statement writes. */
+/*
+ * Sets change->cells to the complete new row: the written cells, and the old cells that are not overwritten or deleted.
+ */
 static void
-carry_cells(const rc_row *old, rc_netrow *change)
+add_unchanged_cells(const rc_row *old, rc_netrow *change)
 {
 	rc_net_cell *cells;
 	int64		now = htable_instant_now();
@@ -133,7 +144,7 @@ carry_cells(const rc_row *old, rc_netrow *change)
 	change->ncells = n;
 }
 
-/* A row has moved there before; NULL: none has. */
+/* Returns the entry for a key to which the statement has moved a row, or NULL. */
 static HtableKeyEntry *
 find_moved(const HtableChange *change, rc_bytes key)
 {
@@ -148,13 +159,16 @@ htable_move_came(const HtableModify *modify, rc_bytes key)
 	return entry != NULL && DatumGetBool(entry->value);
 }
 
-/* A key that keeps another program's spelling equals the one that INSERT writes. */
+/*
+ * If the new key keeps another program's encoding of a value, locks and records the equal key that INSERT would write,
+ * which no row may have.
+ */
 static void
-reserve_twin(HtableModify *modify, const TupleTableSlot *slot, rc_bytes key)
+lock_equal_key(HtableModify *modify, const TupleTableSlot *slot, rc_bytes key)
 {
 	const HtableMapping *mapping = modify->mapping;
 	rc_bytes   *parts = htable_key_parts(mapping, key);
-	rc_bytes	twin;
+	rc_bytes	equal_key;
 
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
@@ -163,12 +177,12 @@ reserve_twin(HtableModify *modify, const TupleTableSlot *slot, rc_bytes key)
 		if (!slot->tts_isnull[place])
 			parts[i] = htable_keypart_usual_spelling(&mapping->keys[i], slot->tts_values[place], parts[i]);
 	}
-	twin = htable_key_of_slot(mapping, slot, parts);
-	if (rc_bytes_equal(twin, key))
+	equal_key = htable_key_of_slot(mapping, slot, parts);
+	if (rc_bytes_equal(equal_key, key))
 		return;
-	htable_route_lock(modify, twin, HTABLE_LOCKS_OF_INSERT);
-	if (!htable_keymap_add(&modify->change->twins, modify->estate->es_query_cxt, twin, 0))
-		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, mapping, twin);
+	htable_route_lock(modify, equal_key, HTABLE_LOCKS_OF_INSERT);
+	if (!htable_keymap_add(&modify->change->twins, modify->estate->es_query_cxt, equal_key, 0))
+		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, mapping, equal_key);
 }
 
 void
@@ -191,27 +205,28 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	htable_rows_init(&rows);
 	htable_encode_changes(encoder, slot, &stored, &rows);
 	htable_rows_fix(&rows);
-	old = read_whole(modify, stored.key, modify->command);
-	if (!is_as_read(modify, &stored, &old.alive))
+	old = read_all_families(modify, stored.key, modify->command);
+	if (!is_unchanged_since_read(modify, &stored, &old.alive))
 		htable_change_raise_conflict(modify, stored.key);
 	htable_net_make(encoder, &rows.rows[0], old.alive.cells, (int) old.alive.ncells, &change.net);
 	if (rows.rows[0].has_own_time)
 		htable_update_check_visible(modify, &change.net, &old.alive, -1);
-	carry_cells(&old.alive, &change.net);
+	add_unchanged_cells(&old.alive, &change.net);
 	if (change.net.ncells == 0)
 		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
 	htable_route_lock(modify, key, HTABLE_LOCKS_OF_DELETE);
-	reserve_twin(modify, slot, key);
-	there = read_whole(modify, key, HTABLE_NEWEST);
-	rely_on_whole(modify, &there.stored, &change.net);
-	if (!htable_keymap_add(&modify->change->moved, modify->estate->es_query_cxt, key, BoolGetDatum(there.alive.ncells > 0)))
+	lock_equal_key(modify, slot, key);
+	there = read_all_families(modify, key, HTABLE_NEWEST);
+	empty_row_if_unchanged(modify, &there.stored, &change.net);
+	if (!htable_keymap_add(&modify->change->moved, modify->estate->es_query_cxt, key,
+						   BoolGetDatum(there.alive.ncells > 0)))
 		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
 	htable_route_add(modify, &change, 0);
-	/* where another row has come meanwhile, this one is gone already */
+	/* If another row has already moved to the old key, that move has deleted this row's cells. */
 	left = find_moved(modify->change, stored.key);
 	if (left == NULL)
 	{
-		rely_on_whole(modify, &old.stored, &gone.net);
+		empty_row_if_unchanged(modify, &old.stored, &gone.net);
 		htable_route_add(modify, &gone, 0);
 	}
 	else
@@ -220,8 +235,9 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	MemoryContextReset(modify->temp);
 }
 
+/* Raises 23505 if a row exists under another encoding of one of the new row keys. */
 static void
-check_twins(HtableModify *modify)
+check_equal_keys(HtableModify *modify)
 {
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 	keymap_iterator iterator;
@@ -230,7 +246,7 @@ check_twins(HtableModify *modify)
 	keymap_start_iterate(modify->change->twins, &iterator);
 	while ((entry = keymap_iterate(modify->change->twins, &iterator)) != NULL)
 	{
-		if (read_whole(modify, entry->key, HTABLE_NEWEST).alive.ncells > 0)
+		if (read_all_families(modify, entry->key, HTABLE_NEWEST).alive.ncells > 0)
 			htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, entry->key);
 		MemoryContextReset(modify->temp);
 	}
@@ -252,6 +268,6 @@ htable_move_end(HtableModify *modify)
 			htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, entry->key);
 	}
 	if (modify->change->twins != NULL)
-		check_twins(modify);
+		check_equal_keys(modify);
 	modify->change->moved = modify->change->twins = NULL;
 }

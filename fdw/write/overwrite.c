@@ -1,19 +1,19 @@
 /*
  * overwrite.c
- *		SET c = a value that is given: a Put for each key, under the condition that the
+ *		Direct UPDATE with SET c = value: a Put for each key, on the condition that the
  *		column has a cell.
  *
- * That row is there then, and HBase gives the Put a time no earlier than the cell's, which
- * no delete marker hides.  Upstream: HRegion.checkAndMutateInternal, which takes the time of
- * the first cell that the condition finds; so it must find this one.
+ * The row then exists, and HBase gives the Put a timestamp no earlier than the cell's, which
+ * no delete marker hides.  Upstream: HRegion.checkAndMutateInternal takes the timestamp of
+ * the first cell that the condition finds, so the condition must find this cell.
  *
- * Conditions on other columns are among those of the Put.
+ * Predicates on other columns become part of the Put's condition.
  *
- * A row that HBase refuses is looked at: it may be missing, or have no such cell.  So are
- * rows whose cell goes, and in mode "transaction" all: what the statement counts must be
- * known before COMMIT.  Of their cells no values are read, unless there are conditions,
- * except that of the column if it may have another spelling.  The Put then follows that
- * lookup, unless the row keeps its spelling.
+ * A row that HBase rejects is looked up: it may be missing, or lack the cell.  So are rows
+ * whose cell is deleted, and in mode "transaction" all rows, since the row count must be
+ * known before COMMIT.  The lookup reads values only if there are predicates, and the value
+ * of the column if that can have several encodings.  The Put then follows the lookup, unless
+ * the stored bytes are another encoding of the new value, and are kept.
  */
 #include "change_common.h"
 #include "direct.h"
@@ -25,10 +25,10 @@ typedef struct HtableOverwrite
 	HtableDirect direct;
 	Datum		value;
 	bool		isnull;
-	rc_action	put;			/* The Put that follows the first lookup; otherwise it has no mutations. */
+	rc_action	put;			/* Put to send after the first lookup; without mutations if there is none */
 } HtableOverwrite;
 
-/* ---- rows that are changed without a look ---- */
+/* ---- rows that are changed without a lookup ---- */
 
 static void
 key_applied(void *ctx, uint64 number, const rc_result *result)
@@ -37,11 +37,11 @@ key_applied(void *ctx, uint64 number, const rc_result *result)
 }
 
 /*
- * That the column has a cell, the row passes the test, and has its marker, if that is put
- * besides: markers of deletes might hide it.
+ * Returns the Put's condition: the column has a cell, and the row satisfies the predicates.  If the Put also writes the
+ * row marker, that must exist too, since a delete marker might otherwise hide it.
  */
 static rc_condition
-condition_of(const HtableDirect *direct, const rc_mutation *put)
+make_put_condition(const HtableDirect *direct, const rc_mutation *put)
 {
 	const HtableMapping *mapping = direct->modify->mapping;
 	HtableHost *host = htable_session_host(direct->modify->apply->connection);
@@ -66,9 +66,12 @@ condition_of(const HtableDirect *direct, const rc_mutation *put)
 	};
 }
 
-/* What all rows get; false: a cell goes, or is not to be as it would be. */
+/*
+ * Builds the Put that all rows share.  Returns false if the value deletes a cell, or cannot be written by
+ * one plain Put.
+ */
 static bool
-encode(const HtableDirect *direct, rc_mutation **put)
+encode_shared_put(const HtableDirect *direct, rc_mutation **put)
 {
 	HtableModify *modify = direct->modify;
 	Bitmapset  *column = bms_make_singleton(direct->column->attnum);
@@ -85,21 +88,24 @@ encode(const HtableDirect *direct, rc_mutation **put)
 	if (rows.rows[0].nnulls > 0)
 		return false;
 	htable_net_make(encoder, &rows.rows[0], NULL, 0, &net);
-	htable_arena_check(rc_netrow_mutations(&htable_arena, &net, NULL, -1, htable_instant_now(), false, put, &n, &ignored));
-	/* an empty marker is none */
+	htable_arena_check(rc_netrow_mutations(&htable_arena, &net, NULL, -1, htable_instant_now(), false,
+										   put, &n, &ignored));
+	/* A row marker with an empty value does not count as a marker. */
 	return n == 1 && ((*put)->ncells > 1 || !modify->mapping->has_marker || (*put)->cells[0].value.len > 0);
 }
 
+/* Implements HtableDirectWay.blind_action.  If the value has several encodings, saves the Put for after the lookup. */
 static bool
 make_put(HtableDirect *direct, rc_action *action)
 {
 	HtableOverwrite *overwrite = (HtableOverwrite *) direct;
 	rc_mutation *put;
 
-	if (overwrite->isnull || (direct->test != NULL && !htable_filterplan_names_values(direct->test)) || !encode(direct, &put))
+	if (overwrite->isnull || (direct->test != NULL && !htable_filterplan_names_values(direct->test)) ||
+		!encode_shared_put(direct, &put))
 		return false;
 	action->mutations = put;
-	action->condition = condition_of(direct, put);
+	action->condition = make_put_condition(direct, put);
 	if (htable_write_may_respell(direct->column))
 		overwrite->put = *action;
 	return overwrite->put.mutations == NULL;
@@ -107,51 +113,55 @@ make_put(HtableDirect *direct, rc_action *action)
 
 /* ---- rows that are changed after a lookup ---- */
 
-/* A key whose row is wanted. */
-typedef struct Wanted
+/* A key whose row is being looked up. */
+typedef struct KeyLookup
 {
 	HtableDirect *direct;
 	HtableDirectKey *key;
-	ItemPointerData place;		/* The row's place in the store; invalid if it is absent or fails the test. */
-} Wanted;
+	ItemPointerData place;		/* position in the row store; invalid if the row is absent or fails a predicate */
+} KeyLookup;
 
 static void
 store_row(void *ctx, int i, const rc_row *row)
 {
-	Wanted	   *wanted = &((Wanted *) ctx)[i];
-	const HtableDirect *direct = wanted->direct;
+	KeyLookup	   *lookup = &((KeyLookup *) ctx)[i];
+	const HtableDirect *direct = lookup->direct;
 	const HtableChange *change = direct->modify->change;
 	const HtableDecoder shown = {.row = row,.target = change->target,.store = change->store};
 
 	if (row->ncells == 0 || (direct->test != NULL && !htable_filterplan_accepts(direct->test, row, 0)))
 		return;
 	htable_feed_row(&shown, direct->slot);
-	wanted->place = direct->slot->tts_tid;
-}
-
-/* `state` is NULL if the row's delete markers were not looked up. */
-static void
-change_stored(const Wanted *wanted, const HtableRowState *state)
-{
-	HtableDirect *direct = wanted->direct;
-
-	if (!ItemPointerIsValid(&wanted->place))
-		return;
-	wanted->key->state = HTABLE_KEY_DONE;
-	if (((HtableOverwrite *) direct)->isnull)
-		htable_modify_check_null(direct->modify, direct->column);
-	htable_update_seen(direct->modify, direct->slot, &wanted->place, state != NULL ? state->newest_marker : -1, state != NULL);
+	lookup->place = direct->slot->tts_tid;
 }
 
 /*
- * Sends the Put if the row has the column's cell, and no other spelling of the value.  Whatever happens meanwhile, the
- * bytes mean that value.  Returns false if the row must be changed by what was read.
+ * Updates a row that the lookup has found, as a normal UPDATE does.  `state` is NULL if delete markers were
+ * not looked up.
+ */
+static void
+update_stored_row(const KeyLookup *lookup, const HtableRowState *state)
+{
+	HtableDirect *direct = lookup->direct;
+
+	if (!ItemPointerIsValid(&lookup->place))
+		return;
+	lookup->key->state = HTABLE_KEY_DONE;
+	if (((HtableOverwrite *) direct)->isnull)
+		htable_modify_check_null(direct->modify, direct->column);
+	htable_update_seen(direct->modify, direct->slot, &lookup->place, state != NULL ? state->newest_marker : -1,
+					   state != NULL);
+}
+
+/*
+ * Sends the saved Put if the row has the column's cell, and that is not another encoding of the new value.  Whatever
+ * happens meanwhile, the Put's bytes decode to that value.  Returns false if the row needs a normal UPDATE instead.
  */
 static bool
-put_stored(const Wanted *wanted)
+send_saved_put(const KeyLookup *lookup)
 {
-	HtableOverwrite *overwrite = (HtableOverwrite *) wanted->direct;
-	HtableDirect *direct = wanted->direct;
+	HtableOverwrite *overwrite = (HtableOverwrite *) lookup->direct;
+	HtableDirect *direct = lookup->direct;
 	const HtableColumn *column = direct->column;
 	const rc_mutation *put = overwrite->put.mutations;
 	HtableStoredRow stored;
@@ -159,25 +169,26 @@ put_stored(const Wanted *wanted)
 	const rc_cell *new;
 	StringInfoData kept;
 
-	if (put == NULL || !ItemPointerIsValid(&wanted->place))
+	if (put == NULL || !ItemPointerIsValid(&lookup->place))
 		return false;
-	stored = htable_rowstore_get(direct->modify->change->store, &wanted->place);
+	stored = htable_rowstore_get(direct->modify->change->store, &lookup->place);
 	old = htable_rowstore_cell(&stored, column->family, column->qualifier);
 	new = rc_net_find_stored(&(rc_row) {.cells = put->cells,.ncells = put->ncells}, column->family, column->qualifier);
 	if (old == NULL)
 		return false;
 	initStringInfo(&kept);
-	if (!rc_bytes_equal(old->value, new->value) && htable_codec_keep(column->codec, old->value, overwrite->value, &kept))
+	if (!rc_bytes_equal(old->value, new->value) &&
+		htable_codec_keep(column->codec, old->value, overwrite->value, &kept))
 		return false;
 	pfree(kept.data);
-	overwrite->put.row = wanted->key->key;
-	htable_sender_send(direct->modify->apply->sender, &direct->listener, wanted->key - direct->keys, &overwrite->put);
+	overwrite->put.row = lookup->key->key;
+	htable_sender_send(direct->modify->apply->sender, &direct->listener, lookup->key - direct->keys, &overwrite->put);
 	return true;
 }
 
-/* Does the change, or what COMMIT will look at, say that the row is there? */
+/* Does a buffered change prove that the row exists, by a cell that it writes or that COMMIT will verify? */
 static bool
-says_there(const HtableMapping *mapping, const rc_netrow *net)
+proves_row_exists(const HtableMapping *mapping, const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -192,63 +203,66 @@ says_there(const HtableMapping *mapping, const rc_netrow *net)
 	return false;
 }
 
-/* Changes a row that the transaction has changed before.  It is read only if that change does not say enough. */
+/* Updates a row that the transaction has changed before.  Reads the row only if the buffered change is not enough. */
 static void
-change_again(Wanted *wanted, const rc_netrow *net)
+update_buffered_row(KeyLookup *lookup, const rc_netrow *net)
 {
-	HtableDirect *direct = wanted->direct;
+	HtableDirect *direct = lookup->direct;
 	HtableModify *modify = direct->modify;
 
-	/* where the cell may go, another must be left */
-	if (((HtableOverwrite *) direct)->isnull || htable_codec_empty_is_null(direct->column->codec) || direct->test != NULL ||
-		htable_write_may_respell(direct->column) || !says_there(modify->mapping, net))
-		store_row(wanted, 0, htable_modify_read(modify, &wanted->key->key, 1));
+	/* If the cell may be deleted, the row must be read to check that another cell remains. */
+	if (((HtableOverwrite *) direct)->isnull || htable_codec_empty_is_null(direct->column->codec) ||
+		direct->test != NULL || htable_write_may_respell(direct->column) || !proves_row_exists(modify->mapping, net))
+		store_row(lookup, 0, htable_modify_read(modify, &lookup->key->key, 1));
 	else
 	{
-		htable_rowstore_begin(modify->change->store, wanted->key->key);
-		wanted->place = htable_rowstore_finish(modify->change->store, -1, 0);
+		htable_rowstore_begin(modify->change->store, lookup->key->key);
+		lookup->place = htable_rowstore_finish(modify->change->store, -1, 0);
 	}
-	change_stored(wanted, NULL);
+	update_stored_row(lookup, NULL);
 }
 
+/* Implements HtableDirectWay.change: looks the rows up, and updates those that exist. */
 static void
-change_rest(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n)
+look_up_and_update(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n)
 {
 	HtableModify *modify = direct->modify;
 	const HtablePending *pending = htable_route_pending(modify);
-	Wanted	   *wanted = palloc_extended(sizeof(Wanted) * n, MCXT_ALLOC_HUGE);
+	KeyLookup	   *lookup = palloc_extended(sizeof(KeyLookup) * n, MCXT_ALLOC_HUGE);
 	rc_bytes   *unchanged = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
 	HtableGet	get = htable_modify_lookup(modify, unchanged, 0);
 	const HtableRowState *states;
 
-	htable_change_begin(modify, NULL, htable_target_list(modify->relinfo->ri_RelationDesc, modify->mapping, direct->tested,
-														 bms_make_singleton(direct->column->attnum)), NIL, NULL);
+	htable_change_begin(modify, NULL,
+						htable_target_list(modify->relinfo->ri_RelationDesc, modify->mapping, direct->tested,
+										   bms_make_singleton(direct->column->attnum)), NIL, NULL);
 	for (int i = 0; i < n; i++)
 	{
 		rc_netrow	net;
 
-		wanted[get.nkeys] = (Wanted) {direct, rest[i]};
+		lookup[get.nkeys] = (KeyLookup) {direct, rest[i]};
 		if (pending != NULL && htable_pending_get(pending, keys[i], HTABLE_NEWEST, &net))
-			change_again(&wanted[get.nkeys], &net);
+			update_buffered_row(&lookup[get.nkeys], &net);
 		else
 			unchanged[get.nkeys++] = keys[i];
 	}
 	get.no_values = direct->test == NULL;
-	get.but_value_of = direct->column->codec->canonical && !(((HtableOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
+	get.but_value_of = direct->column->codec->canonical &&
+		!(((HtableOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
 		NULL : &direct->column->qualifier;
 	get.take = store_row;
-	get.ctx = wanted;
+	get.ctx = lookup;
 	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);
 	for (int i = 0; i < get.nkeys; i++)
 	{
-		if (!put_stored(&wanted[i]))
-			change_stored(&wanted[i], &states[i]);
+		if (!send_saved_put(&lookup[i]))
+			update_stored_row(&lookup[i], &states[i]);
 	}
 	((HtableOverwrite *) direct)->put.mutations = NULL;
 	htable_rowstore_end(modify->change->store);
 }
 
-/* ---- the way ---- */
+/* ---- HtableDirectWay ---- */
 
 static void
 evaluate_value(HtableDirect *direct)
@@ -275,7 +289,7 @@ given_value(const HtableDirect *direct, const HtableDirectKey *key, bool *isnull
 HtableDirect *
 htable_overwrite_make(void)
 {
-	static const HtableDirectWay way = {evaluate_value, make_put, change_rest, given_value, key_applied, "Put"};
+	static const HtableDirectWay way = {evaluate_value, make_put, look_up_and_update, given_value, key_applied, "Put"};
 	HtableOverwrite *overwrite = palloc0(sizeof(HtableOverwrite));
 
 	overwrite->direct.way = &way;

@@ -2,7 +2,7 @@
  * postpone.c
  *		Keeps the rows of a statement in mode "through" until it ends.
  *
- * A statement that reads the HBase table besides, or may read a row again, must not see its own
+ * A statement that also reads the HBase table, or may read a row again, must not see its own
  * writes.  Rows are kept rather than their changes, because the lookup of an inserted row must see
  * what the statement has written before it.
  */
@@ -13,17 +13,17 @@
 struct HtablePostponed
 {
 	HtableTempFile *log;
-	uint64		next;			/* Place of the next record to read. */
+	uint64		next;			/* file offset of the next record to read */
 	TupleTableSlot *slot;
 };
 
-/* The attribute numbers and the MinimalTuple follow. */
-typedef struct RecordHead
+/* Header of a postponed row in the temporary file.  The attribute numbers and the MinimalTuple follow it. */
+typedef struct RecordHeader
 {
 	uint32		tuple_len;
 	uint16		nattnos;
 	ItemPointerData place;
-} RecordHead;
+} RecordHeader;
 
 void
 htable_postpone_begin(HtableModify *modify)
@@ -32,7 +32,8 @@ htable_postpone_begin(HtableModify *modify)
 
 	modify->postponed = palloc0(sizeof(HtablePostponed));
 	modify->postponed->log = htable_temp_open(CurrentResourceOwner, HTABLE_TEMP_WORK_MEM);
-	modify->postponed->slot = MakeSingleTupleTableSlot(RelationGetDescr(modify->relinfo->ri_RelationDesc), &TTSOpsMinimalTuple);
+	modify->postponed->slot = MakeSingleTupleTableSlot(RelationGetDescr(modify->relinfo->ri_RelationDesc),
+													   &TTSOpsMinimalTuple);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -41,7 +42,7 @@ htable_postpone_row(HtableModify *modify, const HtablePostponedRow *row)
 {
 	HtableTempFile *log = modify->postponed->log;
 	MinimalTuple tuple = row->slot != NULL ? ExecCopySlotMinimalTuple(row->slot) : NULL;
-	RecordHead	head = {tuple != NULL ? tuple->t_len : 0, bms_num_members(row->attnos), row->place};
+	RecordHeader	head = {tuple != NULL ? tuple->t_len : 0, bms_num_members(row->attnos), row->place};
 
 	htable_temp_append(log, &head, sizeof(head));
 	for (int attno = -1; (attno = bms_next_member(row->attnos, attno)) >= 0;)
@@ -72,7 +73,7 @@ htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modif
 	while (postponed->next < htable_temp_length(postponed->log))
 	{
 		HtablePostponedRow row = {NULL};
-		RecordHead	head;
+		RecordHeader	head;
 		int			attno;
 
 		read_next(postponed, &head, sizeof(head));
@@ -80,7 +81,8 @@ htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modif
 		for (int i = 0; i < head.nattnos; i++)
 			row.attnos = bms_add_member(row.attnos, *(int *) read_next(postponed, &attno, sizeof(attno)));
 		if (head.tuple_len > 0)
-			row.slot = ExecStoreMinimalTuple(read_next(postponed, palloc(head.tuple_len), head.tuple_len), postponed->slot, true);
+			row.slot = ExecStoreMinimalTuple(read_next(postponed, palloc(head.tuple_len), head.tuple_len),
+											 postponed->slot, true);
 		write(modify, &row);
 		bms_free(row.attnos);
 	}
@@ -91,13 +93,13 @@ htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modif
 /*
  * ---- region servers before HBase 2.3, which test one cell ----
  *
- * Whether one cell is enough may depend on the row, for example on a NULL.  A statement of that
- * kind postpones its rows, so that it is refused before it has written any.
+ * Whether a condition on one cell is enough may depend on the row, for example on a NULL.  Such a
+ * statement postpones its rows, so that it is refused before it has written any.
  */
 
-/* May a row of the statement have no exact test of one cell? */
+/* Might a row of the statement have conditions that a test of a single cell cannot express exactly? */
 static bool
-may_have_gap(const HtableTargetRel *target)
+one_cell_may_be_inexact(const HtableTargetRel *target)
 {
 	int			compared = 0;
 
@@ -127,7 +129,8 @@ htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
 
 	if (change->one_cell == HTABLE_ONE_CELL_NO)
 		return;
-	at_risk = may_have_gap(change->target) && !htable_session_options(modify->apply->connection)->weak_write_check;
+	at_risk = one_cell_may_be_inexact(change->target) &&
+		!htable_session_options(modify->apply->connection)->weak_write_check;
 	if (change->one_cell == HTABLE_ONE_CELL_UNDECIDED)
 		change->one_cell = (at_risk || change->target->values) && htable_route_tests_one_cell(modify, row->key) ?
 			HTABLE_ONE_CELL_YES : HTABLE_ONE_CELL_NO;

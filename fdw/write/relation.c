@@ -1,18 +1,18 @@
 /*
  * relation.c
- *		A relation that a statement writes to: may it be written to, and may this row?
+ *		Checks whether a relation may be written to, and whether a row is valid for it.
  *
- * Refusals are raised while the statement is planned, with their reasons; core's
- * own message for what IsForeignRelUpdatable denies gives none.
+ * Refusals are raised while the statement is planned, with their reasons.  PostgreSQL's
+ * own message for an operation that IsForeignRelUpdatable denies gives no reason.
  */
 #include "modify.h"
 
 #include "executor/executor.h"
 #include "optimizer/optimizer.h"
 
-/* ---- may it? ---- */
+/* ---- is the relation writable? ---- */
 
-/* Why the declaration lets nothing be written, and what may be done about it; NULL: it does. */
+/* Returns why the table's declaration allows no writes, and possibly sets a hint.  Returns NULL if it is writable. */
 static const char *
 find_obstacle(const HtableMapping *mapping, const char **hint)
 {
@@ -36,7 +36,7 @@ find_obstacle(const HtableMapping *mapping, const char **hint)
 	return NULL;
 }
 
-/* Has the table something that a row's cells can be made of? */
+/* Does the table have the columns, or a row marker, from which INSERT can build a cell? */
 static bool
 has_cells(const HtableMapping *mapping)
 {
@@ -47,8 +47,8 @@ has_cells(const HtableMapping *mapping)
 }
 
 /*
- * What can be done, which PostgreSQL shows to programs.  It refuses the rest
- * when a statement begins, without a reason: htable_modify_check is before that.
+ * Returns the supported operations, which PostgreSQL reports to clients.  PostgreSQL refuses other operations
+ * at executor startup without a reason, so htable_modify_check runs earlier.
  */
 int
 htableIsForeignRelUpdatable(Relation rel)
@@ -59,7 +59,8 @@ htableIsForeignRelUpdatable(Relation rel)
 
 	mapping = htable_mapping_try(RelationGetRelid(rel));
 	if (mapping == NULL)
-		return !htable_is_file_table(RelationGetRelid(rel)) && htable_table_options(RelationGetRelid(rel))->updatable ? events : 0;
+		return !htable_is_file_table(RelationGetRelid(rel)) && htable_table_options(RelationGetRelid(rel))->updatable ?
+			events : 0;
 	if (!mapping->options->updatable || find_obstacle(mapping, &hint) != NULL)
 		return 0;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
@@ -70,7 +71,7 @@ htableIsForeignRelUpdatable(Relation rel)
 }
 
 static void
-refuse(const char *relname, const char *reason, const char *hint)
+refuse_write(const char *relname, const char *reason, const char *hint)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -83,7 +84,7 @@ void
 htable_modify_refuse_read_only(const char *relname, const HtableTableOptions *options)
 {
 	if (!options->updatable && options->read_only_reason != NULL)
-		refuse(relname, options->read_only_reason, NULL);
+		refuse_write(relname, options->read_only_reason, NULL);
 }
 
 void
@@ -107,10 +108,10 @@ htable_modify_check(const HtableMapping *mapping, CmdType operation)
 
 	htable_modify_refuse_read_only(mapping->relname, mapping->options);
 	if (!mapping->options->updatable)
-		return;					/* for PostgreSQL to say */
+		return;					/* PostgreSQL reports this itself. */
 	obstacle = find_obstacle(mapping, &hint);
 	if (obstacle != NULL)
-		refuse(mapping->relname, obstacle, hint);
+		refuse_write(mapping->relname, obstacle, hint);
 	if (operation == CMD_INSERT && !has_cells(mapping))
 	{
 		if (mapping->options->shape == HTABLE_SHAPE_CELLS)
@@ -122,7 +123,8 @@ htable_modify_check(const HtableMapping *mapping, CmdType operation)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("foreign table \"%s\" cannot be updated", mapping->relname),
 				 errdetail("Its rows are versions of cells, which HBase keeps as they are."),
-				 errhint("DELETE and INSERT change single versions; a foreign table of shape \"row\" can be updated.")));
+				 errhint("DELETE and INSERT change single versions; "
+						 "a foreign table of shape \"row\" can be updated.")));
 }
 
 void
@@ -140,7 +142,7 @@ htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot)
 		(relinfo->ri_RootResultRelInfo == NULL ||
 		 (relinfo->ri_TrigDesc != NULL && relinfo->ri_TrigDesc->trig_insert_before_row)))
 		ExecPartitionCheck(relinfo, slot, estate, true);
-	/* core looks again when the row is sent, which is too late */
+	/* The executor checks views only after the row has been sent, which is too late. */
 	if (relinfo->ri_WithCheckOptions != NIL)
 		ExecWithCheckOptions(WCO_VIEW_CHECK, relinfo, slot, estate);
 }
@@ -148,7 +150,7 @@ htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot)
 void
 htable_modify_check_null(const HtableModify *modify, const HtableColumn *column)
 {
-	/* as core says it */
+	/* The message is the same as PostgreSQL's. */
 	if (column->not_null)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),

@@ -1,14 +1,14 @@
 /*
  * route.c
- *		The ways of changes to HBase: a statement applies them at once, or COMMIT applies or loads them.
+ *		Routes changes by write mode: a statement applies them at once, or COMMIT applies or bulk loads them.
  *
  * Statements make the same changes in every write mode, and pass them here.  Mode "transaction"
- * locks their rows and buffers them.  Mode "through" takes no row locks, and hands them to the engine.
+ * locks their rows and buffers them.  Mode "through" takes no row locks, and passes them to commit/apply.h.
  */
 #include "change_common.h"
 
-/* A statement looks for those who wait for its table lock at most once in so many ms. */
-#define YIELD_INTERVAL	10
+/* Minimum interval between a statement's checks for sessions that wait for its table lock. */
+#define LOCK_YIELD_INTERVAL_MS	10
 
 static const HtableApplyPolicy policy_of_statement = {.settles_lost = false,.follows_row = false};
 
@@ -41,15 +41,18 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 		htable_pending_refuse(mapping->serverid, mapping->table_name, "write at once to");
 		htable_moved_back_refuse_write(mapping->table_name);
 	}
-	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid, mapping->table_name,
-									   mapping->options->durability, &policy_of_statement);
+	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid,
+									   mapping->table_name, mapping->options->durability, &policy_of_statement);
 	if (htable_phoenix_concerns(mapping))
 		htable_index_writes_begin(modify->apply->phoenix, mapping);
 	if (modify->operation != CMD_INSERT)
 		htable_route_lock_table(modify);
 }
 
-/* A COPY may run for ever, and all writers would queue behind the load or COMMIT that waits for it. */
+/*
+ * The lock is yielded because a COPY may run forever, and all writers would queue behind a load or COMMIT
+ * that waits for it.
+ */
 void
 htable_route_lock_table(HtableModify *modify)
 {
@@ -66,7 +69,7 @@ htable_route_lock_table(HtableModify *modify)
 	if (!modify->locks_table)
 		htable_table_lock(table_name, false);
 	modify->locks_table = true;
-	modify->yields_at = htable_session_now(modify->apply->connection) + YIELD_INTERVAL;
+	modify->yields_at = htable_session_now(modify->apply->connection) + LOCK_YIELD_INTERVAL_MS;
 }
 
 void
@@ -100,7 +103,8 @@ void
 htable_route_explain(const HtableModify *modify, ExplainState *es)
 {
 	const char *obstacle = exclusive_obstacle(modify);
-	const char *mode = modify->mode == HTABLE_WRITE_BULK ? "bulk" : obstacle == NULL ? "transaction, exclusive" : "transaction";
+	const char *mode = modify->mode == HTABLE_WRITE_BULK ? "bulk" :
+		obstacle == NULL ? "transaction, exclusive" : "transaction";
 
 	if (modify->mode == HTABLE_WRITE_THROUGH)
 		mode = modify->postpones ? "through, when the statement ends" : "through";
@@ -127,7 +131,8 @@ htable_route_lock(const HtableModify *modify, rc_bytes key, int modes)
 bool
 htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait)
 {
-	return modify->mode != HTABLE_WRITE_TRANSACTION || htable_rowlock_reserve(owner, row_id(modify, key), modes, no_wait);
+	return modify->mode != HTABLE_WRITE_TRANSACTION ||
+		htable_rowlock_reserve(owner, row_id(modify, key), modes, no_wait);
 }
 
 /* ---- earlier changes ---- */
@@ -135,7 +140,8 @@ htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key
 const HtablePending *
 htable_route_pending(const HtableModify *modify)
 {
-	return modify->mode == HTABLE_WRITE_TRANSACTION ? htable_pending_find(modify->mapping->serverid, modify->mapping->table_name) : NULL;
+	return modify->mode == HTABLE_WRITE_TRANSACTION ?
+		htable_pending_find(modify->mapping->serverid, modify->mapping->table_name) : NULL;
 }
 
 bool
@@ -166,7 +172,8 @@ htable_conflict_refuse_second(HtableModify *modify, rc_bytes key)
 				 errmsg("%s command cannot affect row a second time", merges ? "MERGE" : "ON CONFLICT DO UPDATE"),
 				 errdetail("Key %s comes twice.", htable_key_show(modify->mapping, key)),
 				 merges ? errhint("Ensure that not more than one source row matches any one target row.") :
-				 errhint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")));
+				 errhint("Ensure that no rows proposed for insertion within the same command have duplicate "
+						 "constrained values.")));
 }
 
 bool
@@ -201,23 +208,25 @@ htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n)
 rc_row *
 htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n)
 {
-	return htable_rows_seen(modify->apply->connection, modify->mapping, htable_route_pending(modify), HTABLE_NEWEST, keys, n,
-							&modify->apply->lookups);
+	return htable_rows_seen(modify->apply->connection, modify->mapping, htable_route_pending(modify),
+							HTABLE_NEWEST, keys, n, &modify->apply->lookups);
 }
 
 /*
- * A marker carries the timestamp of the cell that it deletes, since one of the current time would hide the puts of the
- * same millisecond.  A row with a timestamp of its own can do without a lookup, like a bulk load.  In a
- * table with an index of Phoenix, a cell of the future would hide a put that the index shows.
+ * A delete marker gets the timestamp of the cell that it deletes, since a marker of the current time would hide the
+ * puts of the same millisecond.  A row with an explicit timestamp needs no lookup, nor does a bulk load.  In a table
+ * with a Phoenix index, a cell with a future timestamp would hide a put that the index shows.
  */
 bool
 htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
 {
-	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 || row->ncells == 0 ||
-		(modify->mode == HTABLE_WRITE_THROUGH && modify->apply->phoenix->index != NULL);
+	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 ||
+		row->ncells == 0 || (modify->mode == HTABLE_WRITE_THROUGH && modify->apply->phoenix->index != NULL);
 }
 
-/* Without a lookup, the marker of a NULL with a timestamp would hide a later value of that timestamp. */
+/*
+ * Without a lookup, the delete marker for a NULL with an explicit timestamp would hide a later value of that timestamp.
+ */
 bool
 htable_route_wants_state(const HtableModify *modify, const HtableRow *row)
 {
@@ -225,8 +234,8 @@ htable_route_wants_state(const HtableModify *modify, const HtableRow *row)
 }
 
 HtableRowState *
-htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *places, int n,
-					void (*take) (void *ctx, int place, const rc_row *row), void *ctx)
+htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const int *row_indexes, int n,
+					void (*take) (void *ctx, int row_index, const rc_row *row), void *ctx)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
 	HtableGet	get = htable_modify_lookup(modify, keys, n);
@@ -237,7 +246,7 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 	get.denied = modify->insert != NULL && modify->insert->upsert && !modify->insert->stamps ? &denied : NULL;
 	for (int i = 0; i < n; i++)
 	{
-		const HtableRow *row = &rows->rows[places != NULL ? places[i] : i];
+		const HtableRow *row = &rows->rows[row_indexes != NULL ? row_indexes[i] : i];
 
 		keys[i] = row->key;
 		if (row->has_own_time)
@@ -252,7 +261,10 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 
 /* ---- changes ---- */
 
-/* A cell with a timestamp of its own is a version, which a concurrent one may follow. */
+/*
+ * Does the change write a cell, other than the row marker, on which it has no condition?  Cells with an explicit
+ * timestamp do not count: they are versions, which a concurrent version may follow.
+ */
 static bool
 sets_unread_cell(const HtableRowChange *change)
 {
@@ -260,16 +272,18 @@ sets_unread_cell(const HtableRowChange *change)
 
 	for (size_t i = 0; i < net->ncells; i++)
 	{
-		if (i + 1 != change->row_marker && net->cells[i].timestamp < 0 && !htable_change_compares(net, net->cells[i].family, net->cells[i].qualifier))
+		if (i + 1 != change->row_marker && net->cells[i].timestamp < 0 &&
+			!htable_change_compares(net, net->cells[i].family, net->cells[i].qualifier))
 			return true;
 	}
 	return false;
 }
 
 /*
- * Could a concurrent cell survive or hide the change, although its conditions hold?  A statement that writes the
- * table twice might meet its own cells.  On an old server the guard of an UPDATE would write each cell twice,
- * and that of very many columns needs the timestamps of whole families.
+ * Does the change need a guard on the row's timestamps, because a concurrent cell could survive or hide it although its
+ * conditions are true?  There is no guard if the statement writes the table twice, since it might find its own cells.
+ * Nor is there for an UPDATE on an old server, where the guard would write each cell twice, or of very many columns,
+ * where it needs the timestamps of whole families.
  */
 static bool
 wants_guard(const HtableModify *modify, const HtableRowChange *change)
@@ -277,11 +291,15 @@ wants_guard(const HtableModify *modify, const HtableRowChange *change)
 	if (modify->operation == CMD_INSERT || modify->mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice)
 		return false;
 	return modify->operation == CMD_DELETE ||
-		(change->net.ncells <= HTABLE_GUARDED_COLUMNS && (sets_unread_cell(change) || htable_apply_joins(modify->apply)) &&
+		(change->net.ncells <= HTABLE_GUARDED_COLUMNS &&
+		 (sets_unread_cell(change) || htable_apply_joins(modify->apply)) &&
 		 !htable_route_tests_one_cell(modify, change->key));
 }
 
-/* The statement has read only the declared families.  It takes the cells of the others as they are now. */
+/*
+ * Adds the current cells of undeclared families that the change empties to its state.
+ * The statement has read only the declared ones.
+ */
 static void
 look_up_other_families(const HtableModify *modify, HtableRowChange *change)
 {
@@ -318,12 +336,16 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 	Assert(modify->mode != HTABLE_WRITE_BULK);
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
 	{
-		HtableWriter writer = {modify->userid, mapping->relid, mapping->options->durability,.of_phoenix = modify->apply->phoenix->valid_until != 0};
+		HtableWriter writer = {
+			modify->userid, mapping->relid, mapping->options->durability,
+			.of_phoenix = modify->apply->phoenix->valid_until != 0
+		};
 
 		writer.sentinel = (rc_net_name) {modify->sentinel.family, modify->sentinel.qualifier};
 		writer.has_marker = has_marker;
 		writer.is_exclusive = modify->is_exclusive;
-		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key, &change->net, added);
+		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key,
+						   &change->net, added);
 		if (change->state_is_complete && !empties_more)
 			htable_commit_saw(&change->state, modify->epoch);
 		return;
@@ -355,5 +377,6 @@ bool
 htable_route_tests_one_cell(const HtableModify *modify, rc_bytes key)
 {
 	return modify->mode == HTABLE_WRITE_THROUGH &&
-		!htable_servers_can(modify->apply->connection, modify->mapping->table_name, RC_CAN_FILTER_CONDITIONS, &key, 1)[0];
+		!htable_servers_can(modify->apply->connection, modify->mapping->table_name,
+							RC_CAN_FILTER_CONDITIONS, &key, 1)[0];
 }

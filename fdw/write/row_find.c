@@ -1,16 +1,17 @@
 /*
  * row_find.c
- *		The cells of a row by their columns.
+ *		Finds a cell of an encoded row by family and qualifier.
  *
- * A map makes a cell of each member, so a row may have very many.  They are
- * sorted when the first one is looked for, unless there are few.
+ * A map column has a cell for each member, so a row may have very many cells.  They are
+ * sorted on the first search, unless there are few.
  */
 #include "modify.h"
 
-#define FEW_CELLS	16
+/* Rows with at most this number of cells are searched linearly. */
+#define MAX_LINEAR_SEARCH_CELLS	16
 
 static int
-compare_places(const void *a, const void *b, void *arg)
+compare_cells_by_index(const void *a, const void *b, void *arg)
 {
 	const rc_cell *x = &((const rc_cell *) arg)[*(const int *) a];
 	const rc_cell *y = &((const rc_cell *) arg)[*(const int *) b];
@@ -19,7 +20,7 @@ compare_places(const void *a, const void *b, void *arg)
 }
 
 static int
-find_among_few(const HtableRow *row, int n, rc_bytes family, rc_bytes qualifier)
+find_linearly(const HtableRow *row, int n, rc_bytes family, rc_bytes qualifier)
 {
 	for (int i = 0; i < n; i++)
 	{
@@ -37,14 +38,14 @@ htable_row_find(HtableRow *row, rc_bytes family, rc_bytes qualifier)
 	int			low = 0;
 	int			high = n;
 
-	if (n <= FEW_CELLS)
-		return find_among_few(row, n, family, qualifier);
+	if (n <= MAX_LINEAR_SEARCH_CELLS)
+		return find_linearly(row, n, family, qualifier);
 	if (row->order == NULL)
 	{
 		row->order = palloc(sizeof(int) * n);
 		for (int i = 0; i < n; i++)
 			row->order[i] = i;
-		qsort_arg(row->order, n, sizeof(int), compare_places, row->cells);
+		qsort_arg(row->order, n, sizeof(int), compare_cells_by_index, row->cells);
 	}
 	while (low < high)
 	{

@@ -15,24 +15,27 @@
 #include "catalog/pg_trigger.h"
 #include "utils/syscache.h"
 
-#define ALL_EVENTS	(TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
+#define ALL_TRIGGER_EVENTS	(TRIGGER_TYPE_INSERT | TRIGGER_TYPE_UPDATE | TRIGGER_TYPE_DELETE)
 
-/* An UPDATE of a partitioned table may move rows, which deletes and inserts them. */
+/*
+ * Returns the trigger events that a statement may fire.  An UPDATE of a partitioned table may move rows, which deletes
+ * and inserts them.
+ */
 static int
-events_of(const PlannedStmt *statement, bool is_partitioned)
+trigger_events_of(const PlannedStmt *statement, bool is_partitioned)
 {
 	const ModifyTable *plan;
 
 	if (statement == NULL)
 		return TRIGGER_TYPE_INSERT;
 	if (statement->hasModifyingCTE || !IsA(statement->planTree, ModifyTable))
-		return ALL_EVENTS;
+		return ALL_TRIGGER_EVENTS;
 	plan = (const ModifyTable *) statement->planTree;
 	if (plan->operation == CMD_INSERT)
 		return TRIGGER_TYPE_INSERT | (plan->onConflictAction == ONCONFLICT_UPDATE ? TRIGGER_TYPE_UPDATE : 0);
 	if (plan->operation == CMD_DELETE)
 		return TRIGGER_TYPE_DELETE;
-	return plan->operation == CMD_UPDATE && !is_partitioned ? TRIGGER_TYPE_UPDATE : ALL_EVENTS;
+	return plan->operation == CMD_UPDATE && !is_partitioned ? TRIGGER_TYPE_UPDATE : ALL_TRIGGER_EVENTS;
 }
 
 static bool
@@ -48,7 +51,10 @@ may_have_triggers(Oid relid)
 	return found;
 }
 
-/* Two kinds are harmless: those before the statement, and those that check the foreign key of a new row. */
+/*
+ * Does the relation have a trigger for these events?  Ignores BEFORE STATEMENT triggers and foreign key checks of new
+ * rows, which are harmless.
+ */
 static bool
 has_trigger(Oid relid, int events)
 {
@@ -83,7 +89,7 @@ htable_statement_has_triggers(EState *estate)
 
 		if (rte->rtekind != RTE_RELATION || rte->rellockmode != RowExclusiveLock)
 			continue;
-		events = events_of(estate->es_plannedstmt, is_partitioned);
+		events = trigger_events_of(estate->es_plannedstmt, is_partitioned);
 		/* The range table does not list the partitions that rows are routed to. */
 		foreach(lc2, is_partitioned && (events & TRIGGER_TYPE_INSERT) ? find_all_inheritors(rte->relid, NoLock, NULL) :
 				list_make1_oid(rte->relid))

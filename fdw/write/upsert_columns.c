@@ -18,15 +18,18 @@
 #include "rewrite/rewriteHandler.h"
 #include "utils/partcache.h"
 
-/* Columns that a constraint or generation expression connects.  If an upsert writes one, those that it keeps must be NULL. */
+/*
+ * The input columns of one constraint or generation expression.  If an upsert writes any of them, the others that it
+ * leaves unchanged must be NULL in HBase.
+ */
 typedef struct ColumnGroup
 {
 	Bitmapset  *unnamed;		/* attribute numbers of the columns that the statement does not name */
-	bool		needs_all;		/* The statement names others of them, or uses the generated value. */
-	AttrNumber	generated;		/* Stored column that is computed from them and kept with them, or 0. */
+	bool		needs_all;		/* The statement names another column of the group, or uses the generated value. */
+	AttrNumber	generated;		/* stored generated column, left unchanged if its inputs are; or 0 */
 } ColumnGroup;
 
-/* Adds the columns with cells that an expression of the relation reads, also through generated columns. */
+/* Adds to `attnos` the cell and map columns that an expression reads, directly or through generated columns. */
 static Bitmapset *
 add_inputs(const HtableModify *modify, Node *expr, Bitmapset *attnos)
 {
@@ -63,7 +66,8 @@ htable_upsert_named_columns(const HtableModify *modify)
 
 	for (int i = 1; i <= desc->natts; i++)
 	{
-		if (bms_is_member(i - FirstLowInvalidHeapAttributeNumber, inserted) || TupleDescAttr(desc, i - 1)->attgenerated != '\0')
+		if (bms_is_member(i - FirstLowInvalidHeapAttributeNumber, inserted) ||
+			TupleDescAttr(desc, i - 1)->attgenerated != '\0')
 			named = bms_add_member(named, i);
 	}
 	return named;
@@ -87,7 +91,7 @@ htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan)
 	return htable_target_translate(offsets, top, modify->mapping->relid, modify->mapping->natts, NULL);
 }
 
-/* An upsert leaves columns alone that it does not name: nobody knows what is in them. */
+/* Refuses RETURNING of a column that the upsert does not name: it keeps its stored value, which is unknown. */
 static void
 check_returning(const HtableModify *modify, Bitmapset *named, List *returning)
 {
@@ -103,7 +107,8 @@ check_returning(const HtableModify *modify, Bitmapset *named, List *returning)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("RETURNING cannot show column \"%s\" of foreign table \"%s\"",
 							column->name, modify->mapping->relname),
-					 errdetail("With \"insert_mode\" \"upsert\" a column that the statement does not name keeps what it has."),
+					 errdetail("With \"insert_mode\" \"upsert\" a column that the statement does not "
+							   "name keeps what it has."),
 					 errhint("Name the column in the statement, or leave it out of RETURNING.")));
 	}
 }
@@ -116,7 +121,8 @@ add_group(HtableModify *modify, Node *expr, Bitmapset *named, ColumnGroup group)
 	group.unnamed = bms_difference(inputs, named);
 	group.needs_all |= bms_overlap(inputs, named);
 	if (!bms_is_empty(group.unnamed))
-		modify->insert->column_groups = lappend(modify->insert->column_groups, memcpy(palloc(sizeof(group)), &group, sizeof(group)));
+		modify->insert->column_groups = lappend(modify->insert->column_groups,
+												memcpy(palloc(sizeof(group)), &group, sizeof(group)));
 }
 
 static void
@@ -139,7 +145,7 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	check_returning(modify, named, returning);
 	htable_singlecell_check_upsert(modify->mapping, named);
 	add_constraint(modify, RelationGetPartitionQual(rel), named);
-	/* PostgreSQL has translated these for a partition, but gives the target its own only later. */
+	/* PostgreSQL has translated the check options for a partition, but sets those of the target relation only later. */
 	if (check_options == NIL && plan != NULL && plan->operation == CMD_INSERT && plan->withCheckOptionLists != NIL)
 		check_options = linitial(plan->withCheckOptionLists);
 	foreach(lc, check_options)
@@ -173,7 +179,7 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 
 	slot_getallattrs(slot);
 	is_timed = time != NULL && !slot->tts_isnull[time->attnum - 1];
-	/* A version without a timestamp is a new one. */
+	/* A row without a timestamp becomes a new version, so it has no stored cells. */
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && !is_timed)
 		return NULL;
 	foreach(lc, modify->insert->column_groups)
@@ -188,7 +194,8 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 			if (!slot->tts_isnull[attnum - 1])
 				continue;
 			assumed = bms_add_member(assumed, attnum);
-			modify->insert->reads_kept |= modify->mode != HTABLE_WRITE_BULK || modify->mapping->columns[attnum - 1]->kind == HTABLE_COLUMN_MAP;
+			modify->insert->reads_kept |= modify->mode != HTABLE_WRITE_BULK ||
+				modify->mapping->columns[attnum - 1]->kind == HTABLE_COLUMN_MAP;
 		}
 		htable_encoder_set_cleared(modify->insert->encoder, group->generated, writes);
 	}
@@ -205,8 +212,10 @@ htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, cons
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("the statement must name column \"%s\" of foreign table \"%s\"", kept->name, modify->mapping->relname),
-			 errdetail("An upsert would keep its value for key %s, which a constraint, policy or generated column needs.",
+			 errmsg("the statement must name column \"%s\" of foreign table \"%s\"",
+					kept->name, modify->mapping->relname),
+			 errdetail("An upsert would keep its value for key %s, which a constraint, "
+					   "policy or generated column needs.",
 					   htable_key_show(modify->mapping, row->key)),
 			 errhint("Name the column, or use UPDATE.")));
 }
@@ -214,7 +223,8 @@ htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, cons
 void
 htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_row *stored)
 {
-	int64		since = modify->mapping->row_ttl > 0 ? Max(htable_row_now(PG_INT64_MAX) - modify->mapping->row_ttl, 0) : 0;
+	int64		since = modify->mapping->row_ttl > 0 ?
+		Max(htable_row_now(PG_INT64_MAX) - modify->mapping->row_ttl, 0) : 0;
 	HtableCompared *compared = palloc(sizeof(HtableCompared) * bms_num_members(row->assumed_nulls));
 	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * bms_num_members(row->assumed_nulls));
 	rc_netrow  *assumed = row->assumed = palloc(sizeof(rc_netrow));
@@ -228,8 +238,11 @@ htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_
 		if (column->kind == HTABLE_COLUMN_MAP)
 			scopes[assumed->nscopes++] = htable_map_scope(column, stored->cells, (int) stored->ncells, since);
 		else
-			compared[assumed->ncompared++] = (HtableCompared) {column->family, column->qualifier, cell != NULL ? cell->value : (rc_bytes) {NULL, 0}, since};
-		if (column->kind == HTABLE_COLUMN_MAP ? scopes[assumed->nscopes - 1].nknown > 0 : cell != NULL && !htable_codec_is_null(column->codec, cell->value))
+			compared[assumed->ncompared++] = (HtableCompared) {
+				column->family, column->qualifier, cell != NULL ? cell->value : (rc_bytes) {NULL, 0}, since
+			};
+		if (column->kind == HTABLE_COLUMN_MAP ? scopes[assumed->nscopes - 1].nknown > 0 :
+			cell != NULL && !htable_codec_is_null(column->codec, cell->value))
 			htable_upsert_refuse_kept(modify, row, column);
 	}
 	qsort(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
