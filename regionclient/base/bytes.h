@@ -29,14 +29,14 @@ typedef struct rc_buf
 	uint8_t    *data;
 	size_t		len;
 	size_t		cap;
-	bool		failed;			/* out of memory, or above a limit: contents are useless */
+	bool		failed;			/* out of memory, or a size limit was exceeded; the contents are invalid */
 } rc_buf;
 
-/* These show an rc_buf as an array. */
+/* Access an rc_buf as an array of `type`: its first element, and its number of elements. */
 #define RC_ITEMS(buf, type)		((type *) (buf).data)
 #define RC_COUNT(buf, type)		((buf).len / sizeof(type))
 
-/* This gives the arguments of printf's "%.*s". */
+/* Expands an rc_bytes to the two arguments of printf's "%.*s". */
 #define RC_TEXT(bytes)			(int) (bytes).len, (const char *) (bytes).data
 
 static inline uint64_t
@@ -95,7 +95,8 @@ rc_store_u64(uint8_t *p, uint64_t v)
 extern void rc_buf_init(rc_buf *buf, const rc_host *host);
 extern void rc_buf_reset(rc_buf *buf);	/* len = 0, keeps memory, clears failed */
 extern void rc_buf_free(rc_buf *buf);
-extern uint8_t *rc_buf_reserve(rc_buf *buf, size_t more);	/* room for `more`, len unchanged; NULL on failure */
+/* Makes space for `more` bytes after the contents, without changing len.  Returns that space, or NULL on failure. */
+extern uint8_t *rc_buf_reserve(rc_buf *buf, size_t more);
 extern void rc_buf_put_varint(rc_buf *buf, uint64_t v);
 
 static inline void
@@ -151,8 +152,8 @@ rc_buf_put_delimited(rc_buf *buf, rc_bytes bytes)
 }
 
 /*
- * Makes an array in host memory, which has room for `cap` items, hold at least n.  Returns false, and
- * changes nothing, if there is no memory.  The arguments are evaluated more than once.
+ * Grows an array in host memory, whose capacity is `cap` items, to a capacity of at least n.  Returns false, and
+ * changes nothing, if out of memory.  The arguments are evaluated more than once.
  */
 #define RC_ARRAY_RESERVE(host, array, cap, n) \
 	((n) <= (cap) || rc_array_grow(host, &(array), &(cap), n, sizeof(*(array))))
@@ -164,12 +165,12 @@ typedef struct rc_reader
 {
 	const uint8_t *at;
 	const uint8_t *end;
-	bool		failed;			/* something lay beyond the end */
+	bool		failed;			/* a read went past the end of the input */
 } rc_reader;
 
 extern void rc_reader_init(rc_reader *r, rc_bytes in);
-extern uint64_t rc_reader_varint(rc_reader *r); /* at most 10 bytes */
-extern rc_bytes rc_reader_delimited(rc_reader *r);	/* varint length, then so many bytes */
+extern uint64_t rc_reader_varint(rc_reader *r); /* reads a varint of at most 10 bytes */
+extern rc_bytes rc_reader_delimited(rc_reader *r);	/* reads a varint length, then that many bytes */
 
 static inline size_t
 rc_reader_left(const rc_reader *r)
@@ -177,7 +178,7 @@ rc_reader_left(const rc_reader *r)
 	return (size_t) (r->end - r->at);
 }
 
-/* The next len bytes, or an empty view and failed. */
+/* Reads the next len bytes.  If fewer remain, sets r->failed and returns an empty view. */
 static inline rc_bytes
 rc_reader_bytes(rc_reader *r, size_t len)
 {
@@ -226,7 +227,7 @@ rc_reader_u64(rc_reader *r)
 	return b.len == 8 ? rc_load_u64(b.data) : 0;
 }
 
-/* Passes over the word if it comes next. */
+/* Consumes the string `word` and returns true if the input continues with it. */
 static inline bool
 rc_reader_take(rc_reader *r, const char *word)
 {
@@ -284,8 +285,8 @@ rc_bytes_start_with(rc_bytes bytes, rc_bytes prefix)
 }
 
 /*
- * HBase's order (Bytes.compareTo): unsigned bytes, a prefix first.  Keys of a
- * scan are compared for every row, and are mostly of one length.
+ * Compares in HBase's order (Bytes.compareTo): as unsigned bytes, with a prefix sorting first.  Equal lengths have a
+ * fast path, because a scan compares keys for every row and most keys have the same length.
  */
 static inline int
 rc_bytes_compare(rc_bytes a, rc_bytes b)
@@ -310,7 +311,7 @@ rc_bytes_compare(rc_bytes a, rc_bytes b)
 		}
 		return (x > y) - (x < y);
 	}
-	/* The first byte decides between most names of columns, and is the whole name of most families. */
+	/* Most qualifiers differ in the first byte, and most family names are one byte long. */
 	if (len > 0)
 		cmp = a.data[0] != b.data[0] || len == 1 ? a.data[0] - b.data[0] : memcmp(a.data, b.data, len);
 	return cmp != 0 ? cmp : (a.len > b.len) - (a.len < b.len);
@@ -342,7 +343,7 @@ rc_bytes_place(uint8_t **to, rc_bytes bytes)
 	return rc_bytes_of(*to - bytes.len, bytes.len);
 }
 
-/* The 64-bit hash FNV-1a begins with the basis, and can be continued with more bytes. */
+/* Constants of the 64-bit FNV-1a hash.  Pass rc_bytes_hash the basis to start a hash, or a result to continue it. */
 #define RC_FNV_BASIS	UINT64_C(0xCBF29CE484222325)
 #define RC_FNV_PRIME	UINT64_C(0x100000001B3)
 
@@ -355,21 +356,20 @@ rc_bytes_hash(uint64_t hash, rc_bytes bytes)
 }
 
 extern bool rc_bytes_contain(rc_bytes text, const char *part);
-extern bool rc_bytes_copy(const rc_host *host, rc_bytes in, rc_bytes *out); /* false: no memory */
+extern bool rc_bytes_copy(const rc_host *host, rc_bytes in, rc_bytes *out); /* returns false if out of memory */
 
 /* Reads a decimal number of at most 18 digits, and nothing else. */
 extern bool rc_text_number(rc_bytes text, uint64_t *number);
 
 /*
- * Copies text of the server's into a string of `size` bytes.  What is not
- * printable is replaced (controls by blanks, bytes that are not UTF-8 by '?'),
- * and a cut never splits a character.
+ * Copies text received from a server into a C string of `size` bytes.  Control characters become spaces, invalid
+ * UTF-8 becomes '?', and truncation never splits a character.
  */
 extern void rc_text_copy(char *out, size_t size, rc_bytes text);
 
 /*
- * Fills err and returns status; err may be NULL.  `message` is printf's and
- * may refer to err itself.  The other fields are cleared.
+ * Fills in err, which may be NULL, and returns status.  `message` is a printf format whose arguments may point into
+ * err itself.  The other fields of err are cleared.
  */
 extern rc_status rc_error_set(rc_error *err, rc_status status, const char *message,...)
 			__attribute__((format(printf, 3, 4)));

@@ -1,6 +1,6 @@
 /*
  * capabilities.c
- *		The releases of Apache HBase that brought each capability, and the error for its absence.
+ *		The first Apache HBase release with each capability, and the error reported when a server lacks it.
  */
 #include "capabilities.h"
 
@@ -10,8 +10,8 @@
 static const struct
 {
 	const char *release;
-	bool		by_version;		/* The master's version decides, since no probe can. */
-	const char *use;			/* This is the subject of the error message. */
+	bool		by_version;		/* derived from the master's version, because no probe can detect it */
+	const char *operation;		/* operation that needs the capability, for the error message */
 }			table[] = {
 	[RC_CAN_HBASE_2] = {"2.0", true, NULL},
 	[RC_CAN_FILTER_CONDITIONS] = {"2.3", false, "a write that tests several cells"},
@@ -39,7 +39,8 @@ rc_capability_error(rc_capability capability, const rc_server_name *server, rc_e
 	if (capability == RC_CAN_HBASE_2)
 		rc_error_set(err, RC_TOO_OLD, "HBase 1.x is not supported: HBase 2.0 or later is required");
 	else
-		rc_error_set(err, RC_TOO_OLD, "%s requires HBase %s or later", table[capability].use, table[capability].release);
+		rc_error_set(err, RC_TOO_OLD, "%s requires HBase %s or later",
+					 table[capability].operation, table[capability].release);
 	if (server != NULL)
 		snprintf(err->server, sizeof(err->server), "%s:%u", server->host, server->port);
 	return RC_TOO_OLD;
@@ -54,7 +55,7 @@ rc_capabilities_set(rc_capabilities *can, rc_capability capability, bool present
 	can->present = present ? can->present | bit : can->present & ~bit;
 }
 
-/* Reads the major, minor and patch number with which a version begins, of which the last may be missing. */
+/* Parses the leading "major.minor[.patch]" of a version string. */
 static bool
 parse_version(const char *text, unsigned long numbers[3])
 {

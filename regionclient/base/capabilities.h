@@ -1,6 +1,6 @@
 /*
  * capabilities.h
- *		What one connection knows of its server's capabilities.
+ *		Records which capabilities the server of one connection is known to have or lack.
  */
 #ifndef RC_CAPABILITIES_H
 #define RC_CAPABILITIES_H
@@ -9,9 +9,9 @@
 
 typedef struct rc_capabilities
 {
-	uint32_t	known;			/* Each rc_capability has one bit here, and in `present`. */
-	uint32_t	present;
-	bool		probing;		/* A probe is in flight, whose answer will be recorded here. */
+	uint32_t	known;			/* one bit per rc_capability: set if its presence has been determined */
+	uint32_t	present;		/* one bit per rc_capability: set if the server has it */
+	bool		probing;		/* a capability probe is in flight on the connection */
 } rc_capabilities;
 
 static inline bool
@@ -20,14 +20,14 @@ rc_capabilities_know(const rc_capabilities *can, rc_capability capability)
 	return (can->known >> capability & 1) != 0;
 }
 
-/* Returns true only if the server is known to have it. */
+/* Returns true only if the server is known to have the capability. */
 static inline bool
 rc_capabilities_have(const rc_capabilities *can, rc_capability capability)
 {
 	return (can->present >> capability & 1) != 0;
 }
 
-/* Returns true only if the server is known to lack it. */
+/* Returns true only if the server is known to lack the capability. */
 static inline bool
 rc_capabilities_lack(const rc_capabilities *can, rc_capability capability)
 {
@@ -37,8 +37,8 @@ rc_capabilities_lack(const rc_capabilities *can, rc_capability capability)
 extern void rc_capabilities_set(rc_capabilities *can, rc_capability capability, bool present);
 
 /*
- * Records the capabilities of a master by its version, as "2.4.17.7.1.9.0-387".  A text that is no
- * version counts as 2.0, so that nothing newer is sent.
+ * Derives a master's capabilities from its version string, such as "2.4.17.7.1.9.0-387".  An unparsable version is
+ * treated as 2.0, so that no newer request is sent.
  */
 extern void rc_capabilities_set_version(rc_capabilities *can, const char *version);
 

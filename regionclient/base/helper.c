@@ -1,14 +1,12 @@
 /*
  * helper.c
- *		Runs a program that finds something out and ends, without waiting for it.
+ *		Runs a short-lived helper program and collects its output without blocking.
  *
- * The program is started with a pipe as its standard output, its input in a file
- * without a name (or on a line, when not all of it is known), no other descriptors,
- * and default signal handling.
+ * The program's standard output is a pipe.  Its standard input is an anonymous file, or a socket if part of the input
+ * is supplied later.  It inherits no other descriptors, and has default signal handling.
  *
- * Invariants: at most one program runs for a helper; its output is bounded; it
- * never lives longer than its deadline; it is killed as soon as it said "end" or
- * nobody wants its answer any more, so none is ever left behind.
+ * Invariants: at most one program runs per rc_helper; its output is bounded; it never outlives its deadline; it is
+ * killed as soon as it has printed "end" or its result is no longer needed, so no process is left behind.
  */
 #ifndef _GNU_SOURCE
 #define _GNU_SOURCE				/* pipe2, memfd_create, explicit_bzero, posix_spawn_file_actions_addclosefrom_np */
@@ -29,21 +27,20 @@
 #include <time.h>
 #include <unistd.h>
 
-/* Room for output that is asked for at a time. */
+/* Bytes requested by each read() of the program's output. */
 #define READ_SIZE		((size_t) 4096)
 
 /*
- * A program that was killed is gone within a millisecond, unless the kernel holds
- * it, as for a file on a server that does not answer.  So long (ms) it is waited
- * for here; afterwards its remains are taken when another is looked for.
+ * How long to wait for a killed program to exit.  That takes under a millisecond unless the process is blocked in the
+ * kernel, for example on an unresponsive file server.  It is then reaped later, together with another program.
  */
-#define DEATH_MS		20
+#define EXIT_WAIT_MS	20
 
-/* Programs that were killed and did not end in time, of this process. */
-#define MAX_DYING		16
-static pid_t dying[MAX_DYING];
+/* Maximum number of killed programs that this process remembers for reaping later. */
+#define MAX_UNREAPED	16
+static pid_t unreaped[MAX_UNREAPED];
 
-/* Takes the remains of a program and of the children in its group; false if one of them lives on. */
+/* Reaps a program and the children in its process group.  Returns false if one of them is still running. */
 static bool
 reap_group(pid_t pid, int *wstatus)
 {
@@ -57,25 +54,25 @@ reap_group(pid_t pid, int *wstatus)
 }
 
 static void
-reap_dying(void)
+reap_leftovers(void)
 {
-	for (int i = 0; i < MAX_DYING; i++)
-		if (dying[i] > 0 && reap_group(dying[i], NULL))
-			dying[i] = 0;
+	for (int i = 0; i < MAX_UNREAPED; i++)
+		if (unreaped[i] > 0 && reap_group(unreaped[i], NULL))
+			unreaped[i] = 0;
 }
 
 static void
-remember_dying(pid_t pid)
+remember_unreaped(pid_t pid)
 {
-	for (int i = 0; i < MAX_DYING; i++)
-		if (dying[i] == 0)
+	for (int i = 0; i < MAX_UNREAPED; i++)
+		if (unreaped[i] == 0)
 		{
-			dying[i] = pid;
+			unreaped[i] = pid;
 			return;
 		}
 }
 
-/* Takes the remains of a process that is killed or has closed its output; -1: it lives on. */
+/* Reaps a program that was killed or has closed its output.  Returns its wait status, or -1 if it is still running. */
 static int
 reap(rc_helper *helper)
 {
@@ -83,10 +80,10 @@ reap(rc_helper *helper)
 	int			wstatus = 0;
 
 	helper->pid = 0;
-	reap_dying();
+	reap_leftovers();
 	if (pid <= 0)
 		return 0;
-	for (int i = 0; i <= DEATH_MS * 10; i++)
+	for (int i = 0; i <= EXIT_WAIT_MS * 10; i++)
 	{
 		static const struct timespec tenth_ms = {0, 100000};
 
@@ -95,7 +92,7 @@ reap(rc_helper *helper)
 		nanosleep(&tenth_ms, NULL);
 	}
 	kill(-pid, SIGKILL);
-	remember_dying(pid);
+	remember_unreaped(pid);
 	return -1;
 }
 
@@ -108,43 +105,43 @@ end_process(rc_helper *helper)
 }
 
 static void
-hang_up(rc_helper *helper)
+close_input_socket(rc_helper *helper)
 {
-	if (helper->listener < 0)
+	if (helper->input_fd < 0)
 		return;
-	close(helper->listener);
-	helper->listener = -1;
+	close(helper->input_fd);
+	helper->input_fd = -1;
 	helper->client->host.fd_release(helper->client->host.ctx);
 }
 
-/* The program has ended, or will; its output is not read any more. */
+/* Marks the run as finished, and closes the descriptors of the program's input and output. */
 static void
-run_over(rc_helper *helper)
+close_descriptors(rc_helper *helper)
 {
 	helper->running = false;
-	hang_up(helper);
+	close_input_socket(helper);
 	rc_client_fd_close(helper->client, &helper->source);
 }
 
-/* No answer will come, or be taken. */
+/* Fails the run with the given status, and kills the program. */
 static void
 run_abort(rc_helper *helper, rc_status status, const char *reason)
 {
-	run_over(helper);
+	close_descriptors(helper);
 	helper->status = rc_error_set(&helper->error, status, "%s %s", helper->name, reason);
 	end_process(helper);
 }
 
-/* End of file before "end": says how the program ended. */
+/* Handles end of file before the "end" line, by reporting how the program exited. */
 static void
 run_died(rc_helper *helper)
 {
 	int			wstatus;
 
-	run_over(helper);
+	close_descriptors(helper);
 	wstatus = reap(helper);
 	if (wstatus >= 0 && WIFSIGNALED(wstatus) && WTERMSIG(wstatus) == SIGALRM)
-		/* the programs look at the clock themselves, too */
+		/* the programs also enforce the timeout themselves */
 		helper->status = rc_error_set(&helper->error, RC_RPC_TIMEOUT, "%s gave no answer in time", helper->name);
 	else if (wstatus >= 0 && WIFSIGNALED(wstatus))
 		helper->status = rc_error_set(&helper->error, RC_HELPER_FAILED, "%s was ended by signal %d",
@@ -155,11 +152,11 @@ run_died(rc_helper *helper)
 									  helper->name, wstatus >= 0 ? WEXITSTATUS(wstatus) : 0);
 }
 
-/* Takes the answer.  It was the program's last act: nothing is lost by ending it. */
+/* Completes a successful run.  The program has printed all its output, so killing it loses nothing. */
 static void
 run_finish(rc_helper *helper)
 {
-	run_over(helper);
+	close_descriptors(helper);
 	end_process(helper);
 	rc_buf_put_u8(&helper->output, '\0');
 	if (helper->output.failed)
@@ -213,7 +210,7 @@ helper_ready(rc_source *source, uint32_t events)
 
 /* ----- starting ----- */
 
-/* Descriptors of the program: its input, the pipe, no errors, nothing else. */
+/* Sets up the program's descriptors: stdin from `input`, stdout to `output`, stderr to /dev/null, and no others. */
 static int
 add_file_actions(posix_spawn_file_actions_t *actions, int input, int output)
 {
@@ -226,14 +223,14 @@ add_file_actions(posix_spawn_file_actions_t *actions, int input, int output)
 	if (error == 0)
 		error = posix_spawn_file_actions_addopen(actions, STDERR_FILENO, "/dev/null", O_WRONLY, 0);
 #if defined(__GLIBC__) && __GLIBC_PREREQ(2, 34)
-	/* the host's own may lack O_CLOEXEC */
+	/* the host's own descriptors may lack O_CLOEXEC */
 	if (error == 0)
 		error = posix_spawn_file_actions_addclosefrom_np(actions, STDERR_FILENO + 1);
 #endif
 	return error;
 }
 
-/* The host may have blocked signals and set handlers; the program starts afresh. */
+/* Resets the signal mask and handlers that the program would inherit from the host. */
 static int
 set_attributes(posix_spawnattr_t *attributes)
 {
@@ -244,16 +241,15 @@ set_attributes(posix_spawnattr_t *attributes)
 	sigemptyset(&none);
 	posix_spawnattr_setsigdefault(attributes, &all);
 	posix_spawnattr_setsigmask(attributes, &none);
-	/* a group of its own: PostgreSQL signals a backend's whole group to cancel a query */
+	/* Use a separate process group, because PostgreSQL signals a backend's whole group to cancel a query. */
 	posix_spawnattr_setpgroup(attributes, 0);
 	return posix_spawnattr_setflags(attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK |
 									POSIX_SPAWN_SETPGROUP);
 }
 
 /*
- * What of the host's environment is the programs' business: where libraries are,
- * and how Kerberos is configured.  Never where its tickets or keys are: a role
- * must not reach HBase as whoever the server process is.
+ * Environment variables passed on to the programs: the library path and the Kerberos configuration.  The locations of
+ * tickets and keytabs are never passed, so that a role cannot reach HBase with the server process's identity.
  */
 static const char *const inherited[] = {"LD_LIBRARY_PATH=", "KRB5_CONFIG="};
 
@@ -301,11 +297,11 @@ rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid)
 }
 
 /*
- * The input as a file in memory: all of it is there before the program begins, so
- * nobody waits until it reads.  A descriptor, -1 for no input, or -2 and errno.
+ * Writes the input to an in-memory file before the program starts, so the client never waits for the program to read.
+ * Returns the descriptor, -1 if the input is empty, or -2 with errno set.
  */
 static int
-open_input(rc_bytes input)
+open_input_file(rc_bytes input)
 {
 	int			fd;
 
@@ -335,14 +331,17 @@ open_input(rc_bytes input)
 }
 
 static bool
-say(const rc_helper *helper, rc_bytes input)
+send_input(const rc_helper *helper, rc_bytes input)
 {
-	return send(helper->listener, input.data, input.len, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t) input.len;
+	return send(helper->input_fd, input.data, input.len, MSG_DONTWAIT | MSG_NOSIGNAL) == (ssize_t) input.len;
 }
 
-/* A line to the program: the end that it reads from, or -2 and errno. */
+/*
+ * Creates a socket pair for the program's input and sends the first part.  Returns the program's end, or -2 with
+ * errno set.
+ */
 static int
-open_line(rc_helper *helper, rc_bytes input)
+open_input_socket(rc_helper *helper, rc_bytes input)
 {
 	rc_client  *client = helper->client;
 	int			ends[2];
@@ -360,16 +359,16 @@ open_line(rc_helper *helper, rc_bytes input)
 		errno = error;
 		return -2;
 	}
-	helper->listener = ends[0];
-	say(helper, input);
+	helper->input_fd = ends[0];
+	send_input(helper, input);
 	return ends[1];
 }
 
-/* Starts the program with its output to `output`; an errno, or 0. */
+/* Starts the program with its output going to `output`.  Returns 0 or an errno value. */
 static int
-start(rc_helper *helper, const rc_helper_run *run, int output)
+start_program(rc_helper *helper, const rc_helper_run *run, int output)
 {
-	int			input = run->more_input ? open_line(helper, run->input) : open_input(run->input);
+	int			input = run->more_input ? open_input_socket(helper, run->input) : open_input_file(run->input);
 	int			error;
 
 	if (input == -2)
@@ -401,11 +400,11 @@ rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err)
 	if (error == 0 && fcntl(ends[1], F_SETFL, 0) < 0)
 		error = errno;
 	if (error == 0)
-		error = start(helper, run, ends[1]);
+		error = start_program(helper, run, ends[1]);
 	close(ends[1]);
 	if (error != 0)
 	{
-		run_over(helper);
+		close_descriptors(helper);
 		return rc_error_set(err, RC_HELPER_FAILED, "could not start \"%s\": %s", run->program, strerror(error));
 	}
 	helper->running = true;
@@ -418,13 +417,13 @@ rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err)
 bool
 rc_helper_say(rc_helper *helper, rc_bytes input)
 {
-	bool		said = helper->listener >= 0 && say(helper, input);
+	bool		said = helper->input_fd >= 0 && send_input(helper, input);
 
-	hang_up(helper);
+	close_input_socket(helper);
 	return said;
 }
 
-/* ----- its answer ----- */
+/* ----- the program's result ----- */
 
 rc_status
 rc_helper_poll(rc_helper *helper, rc_wait_kind kind, char **output, rc_error *err)
@@ -475,7 +474,7 @@ rc_helper_init(rc_helper *helper, rc_client *client, const char *name)
 	memset(helper, 0, sizeof(*helper));
 	helper->source.fd = -1;
 	helper->source.ready = helper_ready;
-	helper->listener = -1;
+	helper->input_fd = -1;
 	helper->client = client;
 	helper->name = name;
 	rc_buf_init(&helper->output, &client->host);
@@ -484,7 +483,7 @@ rc_helper_init(rc_helper *helper, rc_client *client, const char *name)
 void
 rc_helper_free(rc_helper *helper)
 {
-	run_over(helper);
+	close_descriptors(helper);
 	end_process(helper);
 	rc_helper_forget(helper);
 }

@@ -1,7 +1,7 @@
 /*
  * helper.h
- *		Runs a program that finds something out and ends: its output comes through a
- *		pipe in the client's epoll set, so nobody waits for it but rc_host.wait.
+ *		Runs a short-lived helper program.  Its output arrives through a pipe in the client's epoll set, so only
+ *		rc_host.wait ever blocks.
  *
  * The programs are htable_quorum, htable_ticket and the shell of a credential_process.
  * Each prints lines, the last of which is "end".
@@ -13,30 +13,30 @@
 
 #include "core.h"
 
-/* What a program is started with. */
+/* Arguments, input and limits with which a helper program is started. */
 typedef struct rc_helper_run
 {
 	const char *program;		/* absolute path */
 	char	  **argv;			/* ends with NULL */
-	rc_bytes	input;			/* what it reads; empty: nothing */
-	bool		more_input;		/* rc_helper_say will tell the rest of it */
-	int64_t		timeout;		/* ms until it counts as stuck */
+	rc_bytes	input;			/* standard input of the program; may be empty */
+	bool		more_input;		/* rc_helper_say will send the rest of the input */
+	int64_t		timeout;		/* ms after which the program is killed */
 	size_t		max_output;		/* bytes */
 } rc_helper_run;
 
 typedef struct rc_helper
 {
-	rc_source	source;			/* the pipe; first member: events arrive with it */
+	rc_source	source;			/* output pipe; must be first, as its callback casts it to rc_helper */
 	rc_client  *client;
 	const char *name;			/* for messages */
-	pid_t		pid;			/* 0: none to be waited for */
-	int			listener;		/* where it reads more_input; -1: it does not */
-	bool		running;		/* its answer is awaited */
-	int64_t		expires;		/* of the answer */
+	pid_t		pid;			/* 0 if there is no process to reap */
+	int			input_fd;		/* socket for sending the rest of the input, or -1 */
+	bool		running;		/* the program's output is still awaited */
+	int64_t		expires;		/* time at which the program times out */
 	size_t		max_output;
 	rc_buf		output;
 
-	/* when it has run */
+	/* Result of the finished run. */
 	rc_status	status;
 	rc_error	error;
 } rc_helper;
@@ -50,31 +50,31 @@ extern void rc_helper_free(rc_helper *helper);
 extern rc_status rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err);
 
 /*
- * Tells a program the rest of its input.  False: it does not wait for any, or that
- * is too much for it.
+ * Sends the rest of a program's input.  Returns false if the program expects none, or the input does not fit the
+ * socket.
  */
 extern bool rc_helper_say(rc_helper *helper, rc_bytes input);
 
 /*
- * RC_OK: *output has all of its lines, as a string that may be changed.  RC_AGAIN:
- * wait.  RC_RPC_TIMEOUT: it was stuck, and is gone.  Else RC_HELPER_FAILED.
+ * Checks for the program's result.  On RC_OK, *output is its whole output as a writable string.  Returns RC_AGAIN
+ * while it runs, RC_RPC_TIMEOUT if it timed out and was killed, and otherwise RC_HELPER_FAILED.
  */
 extern rc_status rc_helper_poll(rc_helper *helper, rc_wait_kind kind, char **output, rc_error *err);
 
-/* Leaves nothing of the output in memory, which may have held secrets. */
+/* Zeroes and frees the program's output, which may contain secrets. */
 extern void rc_helper_forget(rc_helper *helper);
 
-/* Nobody waits any more: ends the program if it runs. */
+/* Kills the program, if it is running, because its result is no longer needed. */
 extern void rc_helper_stop(rc_helper *helper);
 
-/* While it runs: its time-out. */
+/* Kills the program if it has timed out. rc_helper_next_tick returns the time at which it will. */
 extern void rc_helper_tick(rc_helper *helper, int64_t now);
 extern int64_t rc_helper_next_tick(const rc_helper *helper);
 
-/* Just starts a program, with these two descriptors and no others; an errno, or 0. */
+/* Only starts a program, with the given stdin and stdout and no other descriptors.  Returns 0 or an errno value. */
 extern int	rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid);
 
-/* Decodes hexadecimal digits in place; the number of bytes, or -1. */
+/* Decodes hexadecimal digits in place.  Returns the number of bytes, or -1 if the text is malformed. */
 extern ssize_t rc_helper_unhex(char *text);
 
 #endif							/* RC_HELPER_H */
