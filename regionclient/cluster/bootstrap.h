@@ -1,7 +1,6 @@
 /*
  * bootstrap.h
- *		Where hbase:meta and the master are, asked of HBase's own servers
- *		(ClientMetaService, the "RPC registry").
+ *		Locates hbase:meta and the master by asking HBase's own servers (ClientMetaService, the "RPC registry").
  */
 #ifndef RC_BOOTSTRAP_H
 #define RC_BOOTSTRAP_H
@@ -11,20 +10,20 @@
 
 typedef struct rc_bootstrap rc_bootstrap;
 
-/* Of the client's configuration; NULL: err says why. */
+/* Creates the lookup state from the client's configuration.  Returns NULL with err set on failure. */
 extern rc_bootstrap *rc_bootstrap_create(rc_client *client, rc_error *err);
 extern void rc_bootstrap_destroy(rc_bootstrap *bootstrap);
 
-/* Begins to ask, with the server that follows the one asked last. */
+/* Starts a lookup at the server after the one that was asked last. */
 extern void rc_bootstrap_begin(rc_bootstrap *bootstrap);
 
 /*
- * RC_OK: the answer of one server; RC_AGAIN: wait; else none of them gave one:
- * RC_NO_REGISTRY, or the status that no other server would cure.
+ * Returns RC_OK once a server has answered, or RC_AGAIN to wait.  If none answers, returns RC_NO_REGISTRY, or an
+ * error that trying another server would not fix.
  */
 extern rc_status rc_bootstrap_step(rc_bootstrap *bootstrap, rc_cluster *cluster, rc_error *err);
 
-/* Gives up what is in flight. */
+/* Abandons the RPCs in flight. */
 extern void rc_bootstrap_stop(rc_bootstrap *bootstrap);
 
 /* Reads the answers to GetClusterId, GetActiveMaster and GetMetaRegionLocations. */

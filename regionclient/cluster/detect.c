@@ -1,11 +1,11 @@
 /*
  * detect.c
- *		Sends the probes by which a connection learns what its region server can do, and answers
- *		queries about the servers of given rows.
+ *		Sends the probes that detect a region server's capabilities, and answers capability queries about the servers
+ *		of given rows.
  *
- * A connection has at most one probe in flight.  Operations that did not send it wait for its
- * end, and send their own if it has failed.  A query also takes the answers of connections that have been
- * closed since it began, because there may be fewer descriptors than servers.
+ * A connection has at most one probe in flight.  Other operations wait for that probe, and send their own if it
+ * fails.  A query also uses the results of connections that have been closed since it began, because there may be
+ * fewer descriptors than servers.
  */
 #include "detect.h"
 
@@ -16,12 +16,12 @@
 #include "regionclient/wire/detection.h"
 #include "regionclient/wire/tablename.h"
 
-/* A query has at most this many probes in flight, each on a connection of its own. */
-#define MOST_PROBES		64
+/* Maximum number of probes that a query has in flight, each on its own connection. */
+#define MAX_PROBES_IN_FLIGHT	64
 
 /* ----- one probe ----- */
 
-/* Gives the call the status of the probe in place of that of the RPC. */
+/* Records a probe's result in the connection, and replaces the call's RPC status by the probe's status. */
 static void
 record_answer(rc_link *link, rc_call *call)
 {
@@ -88,21 +88,21 @@ typedef struct pending_probe
 
 struct rc_capability_query
 {
-	rc_child	child;			/* This is the first member, since the client may be closed first. */
+	rc_child	child;			/* must be first; the client may be closed before the query */
 	rc_client  *client;
 	rc_bytes	table;
 	rc_capability capability;
 	const rc_bytes *keys;
 	bool	   *present;
 	size_t		n;
-	uint64_t	began;			/* This is comparable with rc_server.probed_at. */
-	size_t		settled;		/* The keys before this one have their answers. */
-	size_t		at;				/* The current pass over the keys has come this far. */
-	bool		incomplete;		/* That pass has met a server whose capability is not known. */
-	bool		changed;		/* A probe has ended or failed since that pass began. */
+	uint64_t	began;			/* rc_client.marks at the start, to compare with rc_server.probed_at */
+	size_t		nanswered;		/* number of leading keys that have a final answer */
+	size_t		next_key;		/* index of the next key in the current pass */
+	bool		incomplete;		/* the current pass met a server whose capability is unknown */
+	bool		changed;		/* a probe has ended or failed during the current pass */
 	rc_retry	retry;
 	rc_locate	locate;
-	pending_probe probes[MOST_PROBES];
+	pending_probe probes[MAX_PROBES_IN_FLIGHT];
 	size_t		nprobes;
 };
 
@@ -148,7 +148,7 @@ rc_capability_query_close(rc_capability_query *query)
 		rc_child_free(query->client, &query->child);
 }
 
-/* Returns RC_OK if the failure is to be tried again, after a pause that the next lookup keeps. */
+/* Records a failed probe.  Returns RC_OK if it will be retried; the next region lookup applies the backoff. */
 static rc_status
 count_failure(rc_capability_query *query, const rc_region *region, const rc_error *why, rc_error *err)
 {
@@ -162,42 +162,43 @@ count_failure(rc_capability_query *query, const rc_region *region, const rc_erro
 	return status == RC_AGAIN ? RC_OK : status;
 }
 
-/* Returns what is known of a server, by its connection or by a probe since the query began. */
+/* Returns a server's known capabilities, from its connection or from a probe made since the query began. */
 static rc_capabilities
-known_of(const rc_capability_query *query, const rc_server *server)
+known_capabilities(const rc_capability_query *query, const rc_server *server)
 {
 	rc_link    *link = rc_link_find(query->client, server->name.host, server->name.port, RC_CLIENT_SERVICE);
 
-	if (link != NULL && (rc_capabilities_know(rc_link_capabilities(link), query->capability) || server->probed_at <= query->began))
+	if (link != NULL &&
+		(rc_capabilities_know(rc_link_capabilities(link), query->capability) || server->probed_at <= query->began))
 		return *rc_link_capabilities(link);
 	return server->probed_at > query->began ? server->probed : (rc_capabilities) {0};
 }
 
-/* Answers for the key at hand and those behind it in its region, or has their server probed. */
+/* Answers the query for the current key and the following keys in its region, or probes the region's server. */
 static rc_status
 visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 {
-	rc_cell		cell = {.row = query->keys[query->at]};
+	rc_cell		cell = {.row = query->keys[query->next_key]};
 	pending_probe *probe = &query->probes[query->nprobes];
-	rc_capabilities can = known_of(query, region->server);
+	rc_capabilities can = known_capabilities(query, region->server);
 	rc_link    *link;
 	rc_status	status;
 
 	if (rc_capabilities_lack(&can, RC_CAN_HBASE_2))
 		return rc_capability_error(RC_CAN_HBASE_2, &region->server->name, err);
 	do
-		query->present[query->at++] = rc_capabilities_have(&can, query->capability);
-	while (query->at < query->n && rc_region_holds(region, query->keys[query->at]));
+		query->present[query->next_key++] = rc_capabilities_have(&can, query->capability);
+	while (query->next_key < query->n && rc_region_holds(region, query->keys[query->next_key]));
 	if (rc_capabilities_know(&can, query->capability))
 	{
 		if (!query->incomplete)
-			query->settled = query->at;
+			query->nanswered = query->next_key;
 		return RC_OK;
 	}
 	query->incomplete = true;
-	if (query->nprobes == MOST_PROBES)
+	if (query->nprobes == MAX_PROBES_IN_FLIGHT)
 	{
-		query->at = query->n;
+		query->next_key = query->n;
 		return RC_OK;
 	}
 	status = rc_link_get(query->client, region->server->name.host, region->server->name.port, RC_CLIENT_SERVICE,
@@ -215,7 +216,7 @@ visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 	return RC_OK;
 }
 
-/* Takes the probes that have ended off the list. */
+/* Removes the finished probes from the query, and records their failures. */
 static rc_status
 collect_probes(rc_capability_query *query, rc_error *err)
 {
@@ -237,17 +238,17 @@ collect_probes(rc_capability_query *query, rc_error *err)
 	return status;
 }
 
-/* Goes on with the current pass over the keys. */
+/* Continues the current pass over the keys. */
 static rc_status
 visit_keys(rc_capability_query *query, rc_error *err)
 {
-	rc_status	status = query->at == query->settled ? collect_probes(query, err) : RC_OK;
+	rc_status	status = query->next_key == query->nanswered ? collect_probes(query, err) : RC_OK;
 
-	while (query->at < query->n && status == RC_OK)
+	while (query->next_key < query->n && status == RC_OK)
 	{
 		rc_region  *region;
 
-		status = rc_locate_step(&query->locate, query->table, query->keys[query->at], RC_LOCATE_AT, &query->retry,
+		status = rc_locate_step(&query->locate, query->table, query->keys[query->next_key], RC_LOCATE_AT, &query->retry,
 								&region, err);
 		if (status == RC_OK)
 			status = visit_region(query, region, err);
@@ -256,9 +257,9 @@ visit_keys(rc_capability_query *query, rc_error *err)
 	return status;
 }
 
-/* Repeats the pass, from the first key without an answer, until all have one.  RC_AGAIN means that it must wait. */
+/* Repeats the pass from the first unanswered key until all keys are answered.  Returns RC_AGAIN to wait. */
 static rc_status
-step(rc_capability_query *query, rc_error *err)
+step_query(rc_capability_query *query, rc_error *err)
 {
 	rc_status	status;
 
@@ -268,7 +269,7 @@ step(rc_capability_query *query, rc_error *err)
 
 		status = collect_probes(query, err);
 		changed = query->changed;
-		query->at = query->settled;
+		query->next_key = query->nanswered;
 		query->incomplete = query->changed = false;
 		if (status != RC_OK)
 			break;
@@ -286,7 +287,7 @@ rc_capability_query_run(rc_capability_query *query, rc_error *err)
 {
 	rc_status	status;
 
-	while ((status = step(query, err)) == RC_AGAIN)
+	while ((status = step_query(query, err)) == RC_AGAIN)
 	{
 		status = rc_client_wait(query->client, err);
 		if (status != RC_OK)

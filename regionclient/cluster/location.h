@@ -1,6 +1,6 @@
 /*
  * location.h
- *		What hbase:meta says of a region, as views into somebody else's memory.
+ *		A region's location as stored in hbase:meta.  The byte strings point into memory owned by others.
  */
 #ifndef RC_LOCATION_H
 #define RC_LOCATION_H
@@ -10,14 +10,14 @@
 typedef struct rc_location
 {
 	rc_bytes	table;
-	rc_bytes	name;			/* It is "<table>,<start key>,<id>.<md5>.". */
-	rc_bytes	start;			/* It is inclusive, and empty in the first region. */
-	rc_bytes	end;			/* It is exclusive, and empty in the last region. */
+	rc_bytes	name;			/* "<table>,<start key>,<id>.<md5>." */
+	rc_bytes	start;			/* inclusive start key; empty for the first region */
+	rc_bytes	end;			/* exclusive end key; empty for the last region */
 	rc_server_name server;
-	uint64_t	seqnum;			/* This is seqnumDuringOpen: the newer location has the greater one. */
+	uint64_t	seqnum;			/* seqnumDuringOpen; greater for a newer location */
 } rc_location;
 
-/* Returns the start key in the name of one of the table's regions.  The key may hold commas too. */
+/* Extracts the start key, which may itself contain commas, from a region name. */
 static inline rc_bytes
 rc_region_name_start(rc_bytes name, size_t table_len)
 {
@@ -29,14 +29,17 @@ rc_region_name_start(rc_bytes name, size_t table_len)
 	return to > from ? rc_bytes_of(name.data + from, to - 1 - from) : rc_bytes_of(NULL, 0);
 }
 
-/* Does the name begin with the table's? */
+/* Returns whether a region name belongs to the table. */
 static inline bool
 rc_region_name_is_of(rc_bytes name, rc_bytes table)
 {
 	return name.len > table.len && name.data[table.len] == ',' && memcmp(name.data, table.data, table.len) == 0;
 }
 
-/* Does a region that starts by the key reach it? */
+/*
+ * Given a region that starts early enough, tests whether it contains the key, or with `before` the keys just before
+ * it.
+ */
 static inline bool
 rc_region_end_reaches(rc_bytes end, rc_bytes key, bool before)
 {
@@ -46,20 +49,20 @@ rc_region_end_reaches(rc_bytes end, rc_bytes key, bool before)
 }
 
 /*
- * A gap in a cache is what has to be read of hbase:meta to find the region of a key.  It ends only
- * where so many neighbouring regions are known, because a call costs more than the rows of a few.
+ * Number of adjacent cached regions that end a cache gap.  A gap is the range of hbase:meta that is read to find a
+ * key's region.  It spans shorter runs of cached regions, because another RPC costs more than a few extra rows.
  */
-#define RC_GAP_STRETCH	64
+#define RC_GAP_END_MIN_REGIONS	64
 
-/* The end of a gap is looked for among so many known regions, which is what one call reads at most. */
-#define RC_GAP_REACH	1000
+/* Maximum number of cached regions examined to find a gap's end; one RPC reads no more rows than this. */
+#define RC_GAP_MAX_REGIONS	1000
 
 typedef struct rc_gap
 {
-	rc_buf		start;			/* A region begins here, at or before the key. */
-	rc_buf		end;			/* This is empty if no end was found. */
+	rc_buf		start;			/* a region boundary at or before the key */
+	rc_buf		end;			/* end key of the gap; empty if no end was found */
 
-	/* These belong to rc_gap_extend. */
+	/* Private state of rc_gap_extend. */
 	rc_bytes	first;
 	rc_bytes	last;
 	size_t		neighbours;
@@ -67,8 +70,8 @@ typedef struct rc_gap
 } rc_gap;
 
 /*
- * Takes the next known region behind the key, whose keys must stay valid until the end is found.
- * It returns false if no more are needed.
+ * Feeds the next cached region after the key to the search for the gap's end.  Its keys must stay valid until the end
+ * is found.  Returns false if no more regions are needed.
  */
 static inline bool
 rc_gap_extend(rc_gap *gap, rc_bytes start, rc_bytes end, bool doubted)
@@ -80,8 +83,8 @@ rc_gap_extend(rc_gap *gap, rc_bytes start, rc_bytes end, bool doubted)
 	}
 	gap->neighbours = doubted ? 0 : gap->neighbours + 1;
 	gap->last = end;
-	if (gap->neighbours < RC_GAP_STRETCH && (doubted || end.len > 0))
-		return ++gap->seen < RC_GAP_REACH;
+	if (gap->neighbours < RC_GAP_END_MIN_REGIONS && (doubted || end.len > 0))
+		return ++gap->seen < RC_GAP_MAX_REGIONS;
 	rc_buf_put(&gap->end, gap->first.data, gap->first.len);
 	return false;
 }

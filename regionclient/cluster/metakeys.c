@@ -2,20 +2,18 @@
  * metakeys.c
  *		The order of the keys of hbase:meta.
  *
- * They are names of tables, or of regions: "<table>,<start key>,<id>.<md5>.".
- * They sort by the table's name, which goes to the first comma, then by the
- * start key, which goes to the last, then by the id.  As bytes "t,a!,1." comes
- * before "t,a,1.", there it comes behind it: a range of bytes is no range.
+ * The keys are table names or region names ("<table>,<start key>,<id>.<md5>.").  They sort by table name (up to the
+ * first comma), then by start key (up to the last comma), then by id.  This differs from byte order: "t,a!,1." is
+ * bytewise before "t,a,1." but after it in hbase:meta.  So a byte range is not contiguous there.
  *
- * But tables are in the order of their names, in which all bytes are greater
- * than a comma.  So whole tables are asked for, and who reads them leaves out
- * what is not in the range.  No bound with a single comma is sent, either:
- * servers then compare an id with all of the bound, and have "t,,1." before "t,".
+ * Tables, however, do sort bytewise, and every byte of a table name is greater than a comma.  So scans request whole
+ * tables, and the reader discards rows outside the range.  A bound with a single comma is never sent either: servers
+ * would compare an id with the whole bound, and sort "t,,1." before "t,".
  * Upstream: MetaCellComparator, TableName.isLegalTableQualifierName.
  */
 #include "metakeys.h"
 
-/* The beginning of a key that can be one of a table's name. */
+/* Returns the longest prefix of the key that could be part of a table name. */
 static rc_bytes
 name_part(rc_bytes key)
 {
@@ -36,7 +34,7 @@ rc_metakeys_cover(const rc_range *range, rc_buf *stop)
 	cover.start_inclusive = true;
 	if (name.len == range->stop.len)
 		return cover;
-	/* past the table of this name: no name goes on with less than a comma's next */
+	/* Stop just after this table: a longer table name continues with a byte of at least ',' + 1. */
 	rc_buf_set(stop, name);
 	rc_buf_put_u8(stop, ',' + 1);
 	cover.stop = rc_bytes_of(stop->data, stop->len);

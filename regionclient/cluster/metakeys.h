@@ -1,6 +1,6 @@
 /*
  * metakeys.h
- *		The order of the keys of hbase:meta.  Pure.
+ *		The order of the keys of hbase:meta.  No I/O.
  */
 #ifndef RC_METAKEYS_H
 #define RC_METAKEYS_H
@@ -8,9 +8,8 @@
 #include "regionclient/base/bytes.h"
 
 /*
- * A range of hbase:meta, in its order, that has all keys of a range of bytes,
- * and others: its keys are views of the range's, or lie in `stop`, which may
- * have failed afterwards.
+ * Returns a range in hbase:meta's order that includes all keys of a bytewise range, and possibly more.  Its bounds
+ * point into `range` or into `stop`; the caller must check stop->failed.
  */
 extern rc_range rc_metakeys_cover(const rc_range *range, rc_buf *stop);
 

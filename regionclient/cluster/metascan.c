@@ -1,10 +1,10 @@
 /*
  * metascan.c
- *		One short scan of hbase:meta, which its replicas answer if its server does not.
+ *		One short scan of hbase:meta, with fallback to its secondary replicas.
  *
- * The primary replica is asked first.  The others are asked as well if it fails or is late.  Their
- * rows may be outdated, so they can only supply a location, which its use will check.  They never
- * prove that a region or table is missing, and other clients do not get them.
+ * The primary replica is asked first, and the secondary replicas too if it fails or is slow.  Their rows may be
+ * stale, so they only supply locations, which are verified by use.  They never prove that a region or table is
+ * missing, and are not shared with other clients.
  * Upstream: ClientMetaTableAccessor, ScannerCallableWithReplicas, RegionReplicaUtil.
  */
 #include "metascan.h"
@@ -17,38 +17,40 @@
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/tablename.h"
 
-/* Ids of regions are times in ms: 13 digits now, so these are below and above all. */
+/* Bounds below and above every region id.  Ids are times in ms, and currently have 13 digits. */
 #define LOWEST_ID		"00000000000000"
 #define HIGHEST_ID		"99999999999999"
 
-/* An answer has at most so many bytes as the server counts them, however long the keys are. */
-#define MOST_BYTES		((size_t) 8 * 1024 * 1024)
+/* Maximum size of a response as the server counts it, however long the keys are. */
+#define MAX_RESPONSE_BYTES	((size_t) 8 * 1024 * 1024)
 
-/* The replicas are asked after so many ms without an answer.  Planning has a second for several lookups. */
-#define PRIMARY_TIME	250
+/* Wait for the primary replica before asking the others.  The planner allows one second for several lookups. */
+#define PRIMARY_WAIT_MS	250
 
 /*
- * After a failure the replica may be what is wrong.  So the primary gets four times as long with each of the
- * first failures, or an outdated replica would always win against a slow primary.
+ * Returns how long to wait for the primary replica, in ms.  A failure may be due to a secondary replica's stale row,
+ * so the wait quadruples with each of the first failures.  Otherwise a stale replica would always beat a slow
+ * primary.
  */
 static int64_t
-primary_time(const rc_retry *retry)
+primary_wait_ms(const rc_retry *retry)
 {
 	if (retry->tries == 0)
-		return rc_registry_meta_is_late(retry->client->registry) ? 0 : PRIMARY_TIME;
-	return (int64_t) PRIMARY_TIME << 2 * (retry->tries < 4 ? retry->tries : 4);
+		return rc_registry_meta_is_late(retry->client->registry) ? 0 : PRIMARY_WAIT_MS;
+	return (int64_t) PRIMARY_WAIT_MS << 2 * (retry->tries < 4 ? retry->tries : 4);
 }
 
 /* ----- requests ----- */
 
+/* Appends the hbase:meta row key "<table>,<key>,<id>", truncating `key` to fit the maximum row length. */
 static void
 put_row(rc_buf *out, rc_bytes table, rc_bytes key, const char *id)
 {
-	size_t		room = MAX_ROW - table.len - 2 - (sizeof(HIGHEST_ID) - 1);
+	size_t		max_key_len = MAX_ROW - table.len - 2 - (sizeof(HIGHEST_ID) - 1);
 
 	rc_buf_put(out, table.data, table.len);
 	rc_buf_put_u8(out, ',');
-	rc_buf_put(out, key.data, key.len < room ? key.len : room);
+	rc_buf_put(out, key.data, key.len < max_key_len ? key.len : max_key_len);
 	rc_buf_put_u8(out, ',');
 	rc_buf_put(out, id, strlen(id));
 }
@@ -64,7 +66,7 @@ put_bound(rc_buf *out, rc_bytes table, rc_meta_bound bound, bool is_start, bool 
 		put_row(out, table, bound.key, is_start && reversed ? LOWEST_ID : "");
 	else
 	{
-		/* Both endings sort before all that the name of another table may go on with. */
+		/* Both suffixes sort before any character with which another table's name could continue. */
 		rc_buf_put(out, table.data, table.len);
 		rc_buf_put(out, is_start ? "" : " ,,", is_start ? 1 : 3);
 	}
@@ -97,7 +99,7 @@ send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_ca
 	Htable__Wire__Scan message = HTABLE__WIRE__SCAN__INIT;
 	Htable__Wire__Column column = HTABLE__WIRE__COLUMN__INIT;
 	Htable__Wire__Column *columns[] = {&column};
-	size_t		most_bytes = scan->client->config.max_response_size / 2;
+	size_t		max_bytes = scan->client->config.max_response_size / 2;
 	char		name[32] = RC_META_REGION;
 
 	if (replica_id > 0)
@@ -114,7 +116,7 @@ send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_ca
 	message.include_stop_row = scan->reversed;
 	message.has_reversed = message.reversed = scan->reversed;
 	message.has_max_result_size = true;
-	message.max_result_size = most_bytes < MOST_BYTES ? most_bytes : MOST_BYTES;
+	message.max_result_size = max_bytes < MAX_RESPONSE_BYTES ? max_bytes : MAX_RESPONSE_BYTES;
 	message.has_consistency = replica_id > 0;
 	message.consistency = HTABLE__WIRE__SCAN__CONSISTENCY__TIMELINE;
 	message.has_read_type = true;
@@ -124,7 +126,7 @@ send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_ca
 	request.has_number_of_rows = true;
 	request.number_of_rows = scan->rows;
 	request.has_close_scanner = request.close_scanner = true;
-	/* whole rows only: what is cut off could not be asked for */
+	/* Accept only whole rows: the scanner is closed at once, so the rest of a partial row could not be fetched. */
 	request.has_client_handles_partials = request.has_client_handles_heartbeats = true;
 	rc_meta_send(scan->client, server, name, "Scan", &request.base, scan->expires, scan->deadline, call, err);
 }
@@ -156,7 +158,7 @@ rc_metascan_begin(const rc_server_name *server, const rc_meta_query *query, rc_r
 	scan->deadline = rc_retry_deadline(retry);
 	scan->replicas_at = INT64_MAX;
 	if (rc_registry_meta_replicas(client->registry)->server.port != 0)
-		scan->replicas_at = rc_client_now(client) + primary_time(retry);
+		scan->replicas_at = rc_client_now(client) + primary_wait_ms(retry);
 	client->stats.meta_lookups++;
 	send_scan(scan, server, 0, &scan->call, &scan->send_error);
 	return scan;
@@ -180,7 +182,7 @@ rc_metascan_end(rc_metascan *scan)
 /* ----- waiting ----- */
 
 static rc_status
-take_answer(rc_metascan *scan, const rc_call *call, rc_error *err)
+parse_response(rc_metascan *scan, const rc_call *call, rc_error *err)
 {
 	scan->client->meta_answers++;
 	scan->of_replica = call != scan->call;
@@ -199,7 +201,7 @@ ask_replicas(rc_metascan *scan)
 		send_scan(scan, &replicas[i].server, replicas[i].id, &scan->replica_calls[i], &ignored);
 }
 
-/* Returns true if a replica has answered.  *awaited becomes the call of one that still may. */
+/* Returns true if a secondary replica has answered.  Sets *awaited to a replica's call that is still in flight. */
 static bool
 step_replicas(rc_metascan *scan, const rc_call **awaited)
 {
@@ -219,7 +221,7 @@ step_replicas(rc_metascan *scan, const rc_call **awaited)
 		rc_call_free(scan->replica_answer);
 		scan->replica_answer = call;
 		scan->replica_calls[i] = NULL;
-		if (call->status == RC_OK && take_answer(scan, call, &ignored) == RC_OK)
+		if (call->status == RC_OK && parse_response(scan, call, &ignored) == RC_OK)
 		{
 			rc_registry_note_meta_late(scan->client->registry, &scan->server);
 			return true;
@@ -236,7 +238,7 @@ rc_metascan_step(rc_metascan *scan, rc_error *err)
 	bool		has_ended = call == NULL || call->done;
 
 	if (call != NULL && call->done && call->status == RC_OK)
-		return take_answer(scan, call, err);
+		return parse_response(scan, call, err);
 	if (scan->replicas_at != INT64_MAX && (has_ended || rc_client_now(scan->client) >= scan->replicas_at))
 		ask_replicas(scan);
 	if (step_replicas(scan, &awaited))
@@ -253,7 +255,7 @@ rc_metascan_step(rc_metascan *scan, rc_error *err)
 
 /* ----- rows ----- */
 
-/* HBase 2 tells the read point of each scanner, and the state of each region. */
+/* HBase 2 reports a read point for each scanner and a state for each region, so their absence suggests 1.x. */
 bool
 rc_metascan_may_be_hbase_1(const rc_metascan *scan, rc_bytes table)
 {

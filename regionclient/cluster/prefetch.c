@@ -1,16 +1,17 @@
 /*
  * prefetch.c
- *		Reads the locations of many regions into the cache by one call of hbase:meta.
+ *		Caches the locations of many regions with one scan of hbase:meta.
  *
- * The prefetches of a table begin small and grow as long as they do not reach their ends, like
- * the read-ahead of a file.  So an operation that needs few regions reads few rows.
+ * Like file read-ahead, a table's prefetches start small and grow for as long as they stop short of their bound.  So
+ * an operation that needs few regions reads few rows.
  */
 #include "prefetch.h"
 
 #include "regions.h"
 #include "shared_cache.h"
 
-#define GROWTH			4
+/* Factor by which the row limit grows after a partial prefetch. */
+#define PREFETCH_GROWTH_FACTOR	4
 
 rc_prefetch *
 rc_prefetch_join(rc_client *client, rc_bytes table)
@@ -24,9 +25,9 @@ rc_prefetch_join(rc_client *client, rc_bytes table)
 	return prefetch;
 }
 
-/* Ends the call, after which nobody else joins. */
+/* Ends the prefetch's scan and unlinks it from the client, so that no other lookup joins it. */
 static void
-finish(rc_prefetch *prefetch)
+end_prefetch(rc_prefetch *prefetch)
 {
 	rc_prefetch **at = &prefetch->client->prefetches;
 
@@ -44,7 +45,7 @@ rc_prefetch_leave(rc_prefetch *prefetch)
 	if (prefetch == NULL || --prefetch->refs > 0)
 		return;
 	if (prefetch->outcome == RC_PREFETCH_PENDING)
-		finish(prefetch);
+		end_prefetch(prefetch);
 	rc_buf_free(&prefetch->table);
 	rc_buf_free(&prefetch->bound);
 	rc_client_free(prefetch->client, prefetch);
@@ -93,7 +94,7 @@ is_complete(const rc_prefetch *prefetch, const rc_meta_row *last)
 }
 
 static rc_prefetch_outcome
-take_answer(rc_prefetch *prefetch)
+cache_response(rc_prefetch *prefetch)
 {
 	const rc_metascan *scan = prefetch->scan;
 	rc_meta_row last = {.has_info = false};
@@ -113,7 +114,7 @@ static void
 set_next_size(const rc_prefetch *prefetch)
 {
 	rc_read_ahead *ahead = rc_regions_read_ahead(prefetch->client->regions, rc_buf_bytes(&prefetch->table));
-	uint32_t	more = prefetch->rows * GROWTH;
+	uint32_t	more = prefetch->rows * PREFETCH_GROWTH_FACTOR;
 
 	if (ahead != NULL)
 		ahead->rows = prefetch->outcome != RC_PREFETCH_PARTIAL ? 0 : more < RC_PREFETCH_ROWS ? more : RC_PREFETCH_ROWS;
@@ -133,17 +134,17 @@ rc_prefetch_step(rc_prefetch *prefetch)
 		if (status == RC_AGAIN)
 			break;
 		if (status == RC_OK)
-			outcome = take_answer(prefetch);
+			outcome = cache_response(prefetch);
 		else if (scan->call_failed)
 			outcome = RC_PREFETCH_CALL_FAILED;
-		/* Only the primary replica is believed that something is wrong. */
+		/* Only the primary replica is trusted to report a problem. */
 		if (status == RC_OK && scan->of_replica && outcome != RC_PREFETCH_COMPLETE && outcome != RC_PREFETCH_PARTIAL)
 			continue;
 		if (outcome == RC_PREFETCH_FAILED && err->status != RC_NO_MEMORY)
 			rc_link_blame(prefetch->client, scan->server.host, scan->server.port, err);
 		prefetch->outcome = outcome;
 		set_next_size(prefetch);
-		finish(prefetch);
+		end_prefetch(prefetch);
 	}
 	return prefetch->outcome;
 }

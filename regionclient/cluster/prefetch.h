@@ -1,27 +1,27 @@
 /*
  * prefetch.h
- *		Reads the locations of many regions into the cache by one call of hbase:meta.
+ *		Caches the locations of many regions with one scan of hbase:meta.
  *
- * A client has one prefetch of a table in flight, for which all of its lookups wait.  Whichever of
- * them is stepped first takes in the answer, so none depends on an operation that is at rest.
+ * A client has at most one prefetch in flight per table, and all its lookups of that table wait for it.  Whichever
+ * lookup is stepped first processes the response, so none depends on a suspended operation.
  */
 #ifndef RC_PREFETCH_H
 #define RC_PREFETCH_H
 
 #include "metascan.h"
 
-/* One call reads at most so many rows, which are about 750 kB. */
+/* Maximum rows of hbase:meta read by one prefetch; about 750 kB. */
 #define RC_PREFETCH_ROWS	1000
 
 typedef enum rc_prefetch_outcome
 {
 	RC_PREFETCH_PENDING,
-	RC_PREFETCH_COMPLETE,		/* It has read all that it was to read. */
-	RC_PREFETCH_PARTIAL,		/* It has read as many rows as it could. */
-	RC_PREFETCH_OVERLAP,		/* Two regions in hbase:meta have a key in common. */
-	RC_PREFETCH_UNCHECKED,		/* Nothing was taken in, because the cluster may be HBase 1.x. */
-	RC_PREFETCH_CALL_FAILED,	/* The error says why, as it does for the next. */
-	RC_PREFETCH_FAILED			/* No other try would help. */
+	RC_PREFETCH_COMPLETE,		/* the whole requested key range was read */
+	RC_PREFETCH_PARTIAL,		/* a limit was reached before the end of the key range */
+	RC_PREFETCH_OVERLAP,		/* two regions in hbase:meta overlap */
+	RC_PREFETCH_UNCHECKED,		/* nothing was cached, because the cluster may be HBase 1.x */
+	RC_PREFETCH_CALL_FAILED,	/* the RPC failed; see rc_prefetch.error */
+	RC_PREFETCH_FAILED			/* failed, and a retry would not help; see rc_prefetch.error */
 } rc_prefetch_outcome;
 
 typedef struct rc_prefetch
@@ -30,9 +30,9 @@ typedef struct rc_prefetch
 	rc_client  *client;
 	int			refs;
 	rc_buf		table;
-	rc_buf		bound;			/* It is complete with the region at this key, or without a key at the table's end. */
+	rc_buf		bound;			/* key whose region completes the prefetch; empty means the table's end */
 	uint32_t	rows;
-	rc_metascan *scan;			/* This is NULL once there is an outcome. */
+	rc_metascan *scan;			/* NULL once the outcome is known */
 	rc_prefetch_outcome outcome;
 	rc_error	error;
 } rc_prefetch;
@@ -41,14 +41,14 @@ typedef struct rc_prefetch
 extern rc_prefetch *rc_prefetch_join(rc_client *client, rc_bytes table);
 
 /*
- * Begins a prefetch of query->rows rows, or of more if those before it were partial.  It ends the client's
- * claim of the table (shared_cache.h) when it ends.  It returns NULL if there is no memory.
+ * Starts a prefetch of query->rows rows, or more if the previous prefetches were partial.  When it ends, it releases
+ * the client's claim on the table (shared_cache.h).  Returns NULL if out of memory.
  */
 extern rc_prefetch *rc_prefetch_begin(const rc_server_name *server, const rc_meta_query *query, rc_retry *retry);
 
 extern rc_prefetch_outcome rc_prefetch_step(rc_prefetch *prefetch);
 
-/* Gives back a reference.  The call is given up with the last one.  NULL is allowed. */
+/* Releases a reference to the prefetch.  Releasing the last one abandons the RPC.  NULL is allowed. */
 extern void rc_prefetch_leave(rc_prefetch *prefetch);
 
 #endif							/* RC_PREFETCH_H */

@@ -1,7 +1,6 @@
 /*
  * quorum_run.h
- *		Where hbase:meta and the master are, asked of ZooKeeper by the program
- *		htable_quorum.
+ *		Locates hbase:meta and the master in ZooKeeper, by running the program htable_quorum.
  */
 #ifndef RC_QUORUM_RUN_H
 #define RC_QUORUM_RUN_H
@@ -15,10 +14,10 @@ extern void rc_quorum_init(rc_helper *quorum, rc_client *client);
 /* Starts the program; none must be running. */
 extern rc_status rc_quorum_begin(rc_helper *quorum, rc_error *err);
 
-/* The same, to write the znodes of a cluster with this one region server; "": to delete them. */
+/* Starts htable_quorum to write the znodes of a cluster with this one region server, or to delete them if it is "". */
 extern rc_status rc_quorum_announce(rc_helper *quorum, const char *parent, const char *server, rc_error *err);
 
-/* RC_OK: what it found (NULL where it writes); RC_AGAIN: wait; else why it found nothing. */
+/* Returns RC_OK with the result in *cluster (pass NULL after rc_quorum_announce), RC_AGAIN to wait, or an error. */
 extern rc_status rc_quorum_poll(rc_helper *quorum, rc_cluster *cluster, rc_error *err);
 
 /*
@@ -27,13 +26,12 @@ extern rc_status rc_quorum_poll(rc_helper *quorum, rc_cluster *cluster, rc_error
  */
 extern rc_status rc_quorum_parse_meta(rc_bytes znode, rc_server_name *server, rc_error *err);
 
-/* The same for the znode master; an empty one, of a cluster without master, is RC_OK with port 0. */
+/* Like rc_quorum_parse_meta, for the znode "master".  An empty znode (no master) gives RC_OK with port 0. */
 extern rc_status rc_quorum_parse_master(rc_bytes znode, rc_server_name *server, rc_error *err);
 
 /*
- * Reads the lines of a complete answer of htable_quorum, a string that is
- * changed on the way.  As rc_quorum_parse_meta; RC_NO_ZOOKEEPER and
- * RC_HELPER_FAILED as the program says.
+ * Parses the complete output of htable_quorum, modifying the string.  Fails like rc_quorum_parse_meta, or with
+ * RC_NO_ZOOKEEPER or RC_HELPER_FAILED if the program reports that.
  */
 extern rc_status rc_quorum_parse_output(char *output, rc_cluster *cluster, rc_error *err);
 

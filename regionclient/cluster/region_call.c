@@ -60,7 +60,7 @@ rc_region_blame(const rc_region *region, const char *subject, rc_error *err)
 
 /* Returns RC_OK if the RPC is to be tried again. */
 static rc_status
-take_failure(rc_region_call *rpc, const rc_region_call_ops *ops, rc_error *err)
+handle_failure(rc_region_call *rpc, const rc_region_call_ops *ops, rc_error *err)
 {
 	bool		is_final;
 
@@ -97,7 +97,7 @@ rc_region_call_step(rc_region_call *rpc, const rc_region_call_ops *ops, rc_bytes
 		else if (rpc->call != NULL && rpc->call->status == RC_OK)
 			break;
 		else
-			status = take_failure(rpc, ops, err);
+			status = handle_failure(rpc, ops, err);
 	}
 	return status;
 }

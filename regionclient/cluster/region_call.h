@@ -17,20 +17,20 @@ typedef struct rc_region_call_ops
 	 */
 	rc_status	(*send) (rc_region_call *rpc, rc_error *err);
 
-	/* Sees each `failure` while `region` is still set, and returns true if it is final.  May be NULL. */
+	/* Called for each `failure` while `region` is still set.  Returns true to stop retrying.  May be NULL. */
 	bool		(*note_failure) (rc_region_call *rpc);
 
-	int			most_tries;		/* RC_OPERATION_TIMEOUT follows this number of failures; 0: no limit */
+	int			most_tries;		/* failures after which RC_OPERATION_TIMEOUT is returned; 0 means no limit */
 } rc_region_call_ops;
 
-/* The state of the RPC.  Owners with several embed each as the first member of a struct, which callbacks cast to. */
+/* State of one RPC.  An owner of several embeds each as the first member of a struct, to which its callbacks cast. */
 struct rc_region_call
 {
 	void	   *owner;			/* for the callbacks */
 	rc_retry	retry;
 	rc_locate	locate;
-	rc_region  *region;			/* NULL: must be located */
-	rc_call    *call;			/* NULL: must be sent */
+	rc_region  *region;			/* NULL until the region is located */
+	rc_call    *call;			/* NULL until the request is sent */
 	rc_error	failure;		/* last failure of the RPC in the current step, or RC_OK */
 };
 
@@ -40,10 +40,10 @@ extern void rc_region_call_init(rc_region_call *rpc, rc_client *client, void *ow
 extern rc_status rc_region_call_step(rc_region_call *rpc, const rc_region_call_ops *ops, rc_bytes table, rc_bytes key,
 									 rc_error *err);
 
-/* Drops the call and the region.  A failure, if one is given, corrects the cache of locations. */
+/* Drops the call and the region.  If `why` is not NULL, updates the location cache from that failure. */
 extern void rc_region_call_leave(rc_region_call *rpc, const rc_error *why);
 
-/* Also gives up the lookup, and frees all memory.  The struct may be used again. */
+/* Drops the call, the region and the lookup, and frees their memory.  The struct may be reused. */
 extern void rc_region_call_reset(rc_region_call *rpc);
 
 /* Sets `call`, or else `failure`; returns whether the request was sent. */

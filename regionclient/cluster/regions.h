@@ -1,13 +1,12 @@
 /*
  * regions.h
- *		Where the regions of tables are: a region, and the cache of them.
+ *		Regions and the client's cache of region locations.
  *
- * A region's name and bounds never change; when it moves, another rc_region
- * takes its place.  Regions are counted by reference: operations hold on to
- * the one they use while the cache may have dropped it.
+ * A region's name and bounds never change; when it moves, a new rc_region replaces it.  Regions are
+ * reference-counted, so an operation can keep using one that the cache has dropped.
  *
- * Behind a client's own cache stands the one that all clients share (shared_cache.h).
- * The functions here look into both, and change both.
+ * The client's own cache is backed by a cache that all clients share (shared_cache.h).  The functions here read and
+ * update both.
  */
 #ifndef RC_REGIONS_H
 #define RC_REGIONS_H
@@ -20,19 +19,19 @@
 typedef struct rc_region
 {
 	int			refs;
-	bool		meta;			/* hbase:meta itself */
-	bool		is_long;		/* a scan of it had much to read */
-	uint32_t	doubts;			/* These were its server's when it was learned. */
-	uint32_t	used_at;		/* This is by the clock of the cache. */
+	bool		meta;			/* this is the region of hbase:meta itself */
+	bool		is_long;		/* a scan of the region took long enough to get a heartbeat */
+	uint32_t	doubts;			/* server->doubts at the time the location was cached */
+	uint32_t	used_at;		/* cache clock at the last use, for LRU eviction */
 	rc_bytes	table;
-	rc_bytes	name;			/* as the server wants it */
+	rc_bytes	name;			/* full region name, as sent in requests */
 	rc_bytes	start;			/* inclusive; empty: the first region */
 	rc_bytes	end;			/* exclusive; empty: the last region */
 	rc_server  *server;
-	uint64_t	seqnum;			/* seqnumDuringOpen: the newer location has the greater */
+	uint64_t	seqnum;			/* seqnumDuringOpen; greater for a newer location */
 } rc_region;
 
-/* A region with copies of all; one reference, the caller's.  NULL: out of memory. */
+/* Creates a region from a copy of the location, with one reference for the caller.  Returns NULL if out of memory. */
 extern rc_region *rc_region_create(rc_client *client, const rc_location *from);
 extern rc_location rc_region_location(const rc_region *region);
 extern rc_region *rc_region_ref(rc_region *region);
@@ -54,7 +53,7 @@ rc_region_ends_range(const rc_region *region, const rc_range *range)
 		(range->stop.len > 0 && rc_bytes_precede(range->stop, region->end, !range->stop_inclusive));
 }
 
-/* Has its server failed to answer since?  Then the cache no longer gives it out. */
+/* Returns true if the region's server has failed to respond since the region was cached.  Lookups skip such regions. */
 static inline bool
 rc_region_is_doubted(const rc_region *region)
 {
@@ -63,61 +62,57 @@ rc_region_is_doubted(const rc_region *region)
 
 typedef struct rc_regions rc_regions;
 
-/* Calls visit with the host of each server of a known region, unless it has named that server before. */
-extern void rc_regions_each_host(rc_client *client, void (*visit) (rc_client *client, const char *host, const char *service));
+/* Calls `visit` once with the host of each server that has a cached region. */
+extern void rc_regions_each_host(rc_client *client,
+								 void (*visit) (rc_client *client, const char *host, const char *service));
 
-/*
- * A client keeps at most so many regions of about 300 bytes, and then drops those that it used longest
- * ago.  It keeps fewer if it can get them back from the shared cache.
- */
+/* Maximum number of regions, of about 300 bytes each, in a client's cache.  The least recently used are evicted. */
 #define RC_REGIONS_MAX			131072
+/* Lower maximum for a client that can get evicted regions back from the shared cache. */
 #define RC_REGIONS_MAX_SHARED	20480
 
 extern rc_regions *rc_regions_create(rc_client *client);
 extern void rc_regions_destroy(rc_regions *regions);	/* NULL is fine */
 
 /*
- * Look-ups; NULL when the cache does not know, else a view (no reference) until the next look-up.
- *	- at: the region that holds the key.
- *	- before: the region with the greatest start below the key, that is the one
- *	  that holds the keys just before it; an empty key means past the end.
+ * Cache lookups.  They return NULL on a miss, or a region without a reference, valid until the next lookup.
+ * - rc_regions_at: the region that contains the key.
+ * - rc_regions_before: the region with the greatest start key below the key, which contains the keys just before it.
+ *   An empty key means past the end of the table.
  */
 extern rc_region *rc_regions_at(rc_regions *regions, rc_bytes table, rc_bytes key);
 extern rc_region *rc_regions_before(rc_regions *regions, rc_bytes table, rc_bytes key);
 
-/* Returns the client's own location that the two pass over because it is doubted, or NULL. */
+/* Returns the client's cached region that a lookup skips because its server is suspect, or NULL. */
 extern rc_region *rc_regions_doubted(rc_regions *regions, rc_bytes table, rc_bytes key, bool before);
 
-/* Finds the gap around a key that is not known.  The gap's buffers must be empty. */
+/* Finds the uncached key range around a key that missed the cache.  The gap's buffers must be empty. */
 extern void rc_regions_gap(rc_regions *regions, rc_bytes table, rc_bytes key, rc_gap *gap);
 
-/* This is what a table's lookups remember about reading ahead. */
+/* Per-table state of the read-ahead in hbase:meta. */
 typedef struct rc_read_ahead
 {
-	uint32_t	rows;			/* The next prefetch reads at least so many. */
-	uint32_t	singles;		/* So many more keys are looked up alone before that. */
+	uint32_t	rows;			/* minimum row limit of the next prefetch */
+	uint32_t	singles;		/* keys still to be looked up individually before the next prefetch */
 } rc_read_ahead;
 
-/* Returns NULL if there is no memory. */
+/* Returns the table's read-ahead state, or NULL if out of memory. */
 extern rc_read_ahead *rc_regions_read_ahead(rc_regions *regions, rc_bytes table);
 
 /*
- * Takes in a location, dropping what it overlaps, and shares it if so wished.  It returns a reference, or NULL
- * if there is no memory.
+ * Caches a location, evicting the regions that it overlaps; with `share`, in the shared cache too.  Returns the
+ * region with a reference, or NULL if out of memory.
  */
 extern rc_region *rc_regions_learn(rc_regions *regions, const rc_location *location, bool share);
 
-/*
- * This region did not serve: drops it, unless the cache has another one in its
- * place already.
- */
+/* Evicts a region that failed to serve a call, unless the cache has already replaced it. */
 extern void rc_regions_evict(rc_regions *regions, const rc_region *region);
 extern void rc_regions_evict_location(rc_regions *regions, const rc_location *location);
 
-/* The table's regions were changed: drops all that is known of them. */
+/* Evicts all cached regions of a table, after its regions have changed. */
 extern void rc_regions_forget(rc_regions *regions, rc_bytes table);
 
-/* The region moved to "host:port"; evicted when that does not parse. */
+/* Records that the region moved to the server "host:port".  Evicts the region if `target` is malformed. */
 extern void rc_regions_move(rc_regions *regions, const rc_region *region, const char *target);
 
 #endif							/* RC_REGIONS_H */

@@ -1,18 +1,18 @@
 /*
  * regionwalk.h
- *		What a walk over the regions of a table shows the library besides.
+ *		Library-internal functions of the iterator over a table's regions.
  */
 #ifndef RC_REGIONWALK_H
 #define RC_REGIONWALK_H
 
 #include "regions.h"
 
-/* The region given out last; the walk's, until the next one. */
+/* Returns the walk's current region.  The walk owns it, and it is valid until the walk advances. */
 extern rc_region *rc_regionwalk_region(const rc_regionwalk *walk);
 
 /*
- * Has the walk read its first regions from hbase:meta, whatever the cache knows, and give out regions that
- * are not open without waiting for them.
+ * Makes the walk read its first regions from hbase:meta instead of the cache, and return regions that are not open
+ * without waiting for them.
  */
 extern void rc_regionwalk_survey(rc_regionwalk *walk);
 

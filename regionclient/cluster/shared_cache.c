@@ -1,15 +1,14 @@
 /*
  * shared_cache.c
- *		The locations of regions that the clients of all processes share.
+ *		Cache of region locations in memory shared by the clients of all processes.
  *
- * The memory holds no pointers, since each process maps it at another address.  It is divided into
- * pages.  A page has the records of neighbouring regions of one table of one cluster, in the order
- * of their start keys.  A directory lists the pages in use by cluster, table and first start key,
- * and then the free ones.  No page in use is empty, and no two records of a table overlap.  When no
- * page is free, the one that was used longest ago is dropped.
+ * The memory contains no pointers, since each process maps it at a different address.  It is divided into pages.  A
+ * page stores the records of adjacent regions of one table of one cluster, ordered by start key.  A directory lists
+ * the used pages by cluster, table and first start key, followed by the free pages.  No used page is empty, and no
+ * two records of a table overlap.  When no page is free, the least recently used one is evicted.
  *
- * Everything here is a hint: a server checks the name of the region in every call.  So whatever is
- * dropped or doubted too often costs a lookup in hbase:meta and nothing else.
+ * Every entry is only a hint, because a server checks the region name in each call.  So needlessly evicting or
+ * distrusting an entry costs only a lookup in hbase:meta.
  */
 #include "shared_cache.h"
 
@@ -18,16 +17,17 @@
 
 #define PAGE_BYTES		4096
 
-/* Doubts and claims are kept by hash.  A collision costs a lookup or a short wait. */
-#define DOUBTS			4096
-#define CLAIMS			64
+/* Hash slots for suspect servers.  A collision costs an extra lookup. */
+#define SUSPECT_SERVER_SLOTS	4096
+/* Hash slots for claims on tables.  A collision costs a lookup or a short wait. */
+#define CLAIM_SLOTS	64
 
-/* A claim lasts so many ms. */
-#define CLAIM_TIME		1000
+/* Time after which a claim expires if it is not released. */
+#define CLAIM_TIMEOUT_MS	1000
 
 typedef struct claim
 {
-	uint64_t	table;			/* This is a hash of cluster and table. */
+	uint64_t	table;			/* hash of the cluster and the table name */
 	uint64_t	owner;
 	int64_t		until;
 } claim;
@@ -35,28 +35,28 @@ typedef struct claim
 typedef struct page
 {
 	uint64_t	cluster;
-	uint16_t	table_len;		/* The data begin with the table's name. */
+	uint16_t	table_len;		/* length of the table name, with which `data` begins */
 	uint16_t	len;
 	uint8_t		data[PAGE_BYTES - 12];
 } page;
 
-/* The header is followed by a time of use for each page, by the directory, and by the pages. */
+/* Header of the shared memory.  It is followed by each page's time of last use, the directory, and the pages. */
 typedef struct cache
 {
 	size_t		npages;
 	size_t		nused;
-	uint64_t	clock;			/* It advances with every change. */
-	uint64_t	doubted_at[DOUBTS];
-	claim		claims[CLAIMS];
+	uint64_t	clock;			/* logical clock, advanced by every change */
+	uint64_t	doubted_at[SUSPECT_SERVER_SLOTS];
+	claim		claims[CLAIM_SLOTS];
 	uint64_t	used_at[];
 } cache;
 
-/* A record is not aligned.  This is followed by the name without "<table>,", the end key and the host. */
+/* Unaligned record header, followed by the region name without "<table>,", the end key and the host name. */
 typedef struct __attribute__((packed)) record_head
 {
 	uint64_t	seqnum;
 	uint64_t	learned_at;
-	uint16_t	doubt;			/* This is its server's place in doubted_at. */
+	uint16_t	doubt;			/* index of the region's server in doubted_at */
 	uint16_t	port;
 	uint16_t	name_len;
 	uint16_t	start_len;
@@ -74,27 +74,27 @@ typedef struct record
 	size_t		size;
 } record;
 
-/* This is the part of the locked cache that belongs to one table. */
-typedef struct view
+/* Handle to the locked cache, for access to one table of one cluster. */
+typedef struct table_view
 {
 	cache	   *cache;
 	uint32_t   *directory;
 	page	   *pages;
 	uint64_t	cluster;
 	rc_bytes	table;
-} view;
+} table_view;
 
-/* This is a record, by the place of its page in the directory and its offset there. */
-typedef struct place
+/* Position of a record: the directory index of its page, and its offset in that page. */
+typedef struct record_pos
 {
 	size_t		page;
 	size_t		offset;
-} place;
+} record_pos;
 
 /* ----- the memory ----- */
 
 static void
-lay_out(view *v)
+set_view_pointers(table_view *v)
 {
 	v->directory = (uint32_t *) (v->cache->used_at + v->cache->npages);
 	v->pages = (page *) (v->directory + v->cache->npages);
@@ -103,18 +103,18 @@ lay_out(view *v)
 void
 rc_shared_cache_init(void *memory, size_t size)
 {
-	view		v = {.cache = memory};
+	table_view	v = {.cache = memory};
 
 	memset(memory, 0, sizeof(cache));
 	/* An even number keeps the pages aligned. */
 	v.cache->npages = (size - sizeof(cache)) / (sizeof(page) + sizeof(uint64_t) + sizeof(uint32_t)) / 2 * 2;
-	lay_out(&v);
+	set_view_pointers(&v);
 	for (size_t i = 0; i < v.cache->npages; i++)
 		v.directory[i] = (uint32_t) i;
 }
 
 static bool
-lock(rc_client *client, rc_bytes table, bool exclusive, view *v)
+lock(rc_client *client, rc_bytes table, bool exclusive, table_view *v)
 {
 	const rc_host *host = &client->host;
 
@@ -122,7 +122,7 @@ lock(rc_client *client, rc_bytes table, bool exclusive, view *v)
 	if (v->cache == NULL)
 		return false;
 	v->table = table;
-	lay_out(v);
+	set_view_pointers(v);
 	if (exclusive)
 		v->cache->clock++;
 	return true;
@@ -137,14 +137,14 @@ unlock(rc_client *client)
 /* ----- pages and records ----- */
 
 static page *
-page_at(const view *v, size_t i)
+page_at(const table_view *v, size_t i)
 {
 	return &v->pages[v->directory[i]];
 }
 
-/* Readers do this under a shared lock. */
+/* Marks a page as recently used.  The store is atomic because readers have only a shared lock. */
 static void
-touch(const view *v, size_t i)
+touch(const table_view *v, size_t i)
 {
 	__atomic_store_n(&v->cache->used_at[v->directory[i]], v->cache->clock, __ATOMIC_RELAXED);
 }
@@ -165,25 +165,25 @@ record_at(const page *p, size_t offset)
 }
 
 static record
-record_of(const view *v, place at)
+record_of(const table_view *v, record_pos at)
 {
 	return record_at(page_at(v, at.page), at.offset);
 }
 
 static uint16_t
-doubt_of(const view *v, uint32_t server_hash)
+server_slot(const table_view *v, uint32_t server_hash)
 {
-	return (uint16_t) ((server_hash + v->cluster * 977) % DOUBTS);
+	return (uint16_t) ((server_hash + v->cluster * 977) % SUSPECT_SERVER_SLOTS);
 }
 
 static bool
-is_doubted(const view *v, const record *r)
+is_doubted(const table_view *v, const record *r)
 {
 	return v->cache->doubted_at[r->head.doubt] > r->head.learned_at;
 }
 
 static int
-compare_table(const view *v, const page *p)
+compare_table(const table_view *v, const page *p)
 {
 	if (p->cluster != v->cluster)
 		return p->cluster < v->cluster ? -1 : 1;
@@ -191,21 +191,23 @@ compare_table(const view *v, const page *p)
 }
 
 static bool
-is_page_of_table(const view *v, size_t i)
+is_page_of_table(const table_view *v, size_t i)
 {
 	return i < v->cache->nused && compare_table(v, page_at(v, i)) == 0;
 }
 
-/* Does the record start at or before the key?  With `before` it must start before, and an empty key is the end. */
+/*
+ * Tests whether the record starts at or before the key.  With `before`: strictly before, and an empty key is the end.
+ */
 static bool
 starts_by(const record *r, rc_bytes key, bool before)
 {
 	return before ? key.len == 0 || rc_bytes_compare(r->start, key) < 0 : rc_bytes_compare(r->start, key) <= 0;
 }
 
-/* Finds the last record that starts by the key.  If there is none, at->page is where the table's pages begin. */
+/* Finds the last record that satisfies starts_by.  If none does, at->page is where the table's pages begin. */
 static bool
-seek(const view *v, rc_bytes key, bool before, place *at)
+seek(const table_view *v, rc_bytes key, bool before, record_pos *at)
 {
 	size_t		low = 0;
 	size_t		high = v->cache->nused;
@@ -223,7 +225,7 @@ seek(const view *v, rc_bytes key, bool before, place *at)
 		else
 			high = middle;
 	}
-	*at = (place) {low, v->table.len};
+	*at = (record_pos) {low, v->table.len};
 	if (low == 0 || !is_page_of_table(v, low - 1))
 		return false;
 	p = page_at(v, --at->page);
@@ -237,19 +239,19 @@ seek(const view *v, rc_bytes key, bool before, place *at)
 	return true;
 }
 
-/* Goes to the next record of the table.  It returns false if there is none. */
+/* Advances to the table's next record.  Returns false if there is none. */
 static bool
-advance(const view *v, place *at)
+advance(const table_view *v, record_pos *at)
 {
 	at->offset += record_of(v, *at).size;
 	if (at->offset < page_at(v, at->page)->len)
 		return true;
-	*at = (place) {at->page + 1, v->table.len};
+	*at = (record_pos) {at->page + 1, v->table.len};
 	return is_page_of_table(v, at->page);
 }
 
 static void
-page_drop(view *v, size_t i)
+page_drop(table_view *v, size_t i)
 {
 	uint32_t	number = v->directory[i];
 
@@ -258,9 +260,9 @@ page_drop(view *v, size_t i)
 	v->directory[v->cache->nused] = number;
 }
 
-/* Takes a free page for the table, and puts it at this place of the directory. */
+/* Allocates a free page to the table, and inserts it into the directory at index i. */
 static page *
-page_add(view *v, size_t i)
+page_add(table_view *v, size_t i)
 {
 	uint32_t	number = v->directory[v->cache->nused];
 	page	   *p = &v->pages[number];
@@ -276,7 +278,7 @@ page_add(view *v, size_t i)
 }
 
 static void
-drop_oldest_page(view *v)
+drop_oldest_page(table_view *v)
 {
 	size_t		oldest = 0;
 
@@ -287,7 +289,7 @@ drop_oldest_page(view *v)
 }
 
 static void
-record_remove(view *v, place at)
+record_remove(table_view *v, record_pos at)
 {
 	page	   *p = page_at(v, at.page);
 	size_t		size = record_of(v, at).size;
@@ -299,21 +301,21 @@ record_remove(view *v, place at)
 }
 
 static bool
-has_room(const view *v, size_t i, size_t size)
+page_has_space(const table_view *v, size_t i, size_t size)
 {
 	return is_page_of_table(v, i) && page_at(v, i)->len + size <= sizeof(v->pages->data);
 }
 
 /*
- * Makes room for a record at a place, which may be the end of a page, and returns that room.  It takes
- * two free pages at most.  Records that come in ascending or in descending order fill their pages.
+ * Makes space for a record at a position, which may be the end of a page, and returns that space.  Uses at most two
+ * free pages.  Records inserted in ascending or descending order fill their pages completely.
  */
 static uint8_t *
-open_up(view *v, place at, size_t size)
+make_record_space(table_view *v, record_pos at, size_t size)
 {
 	page	   *p;
 
-	if (at.offset > v->table.len && !has_room(v, at.page, size) && at.offset < page_at(v, at.page)->len)
+	if (at.offset > v->table.len && !page_has_space(v, at.page, size) && at.offset < page_at(v, at.page)->len)
 	{
 		page	   *tail = page_add(v, at.page + 1);
 
@@ -322,9 +324,9 @@ open_up(view *v, place at, size_t size)
 		tail->len = (uint16_t) (tail->len + p->len - at.offset);
 		p->len = (uint16_t) at.offset;
 	}
-	if (at.offset > v->table.len && !has_room(v, at.page, size))
-		at = (place) {at.page + 1, v->table.len};
-	p = has_room(v, at.page, size) ? page_at(v, at.page) : page_add(v, at.page);
+	if (at.offset > v->table.len && !page_has_space(v, at.page, size))
+		at = (record_pos) {at.page + 1, v->table.len};
+	p = page_has_space(v, at.page, size) ? page_at(v, at.page) : page_add(v, at.page);
 	touch(v, at.page);
 	RC_ASSERT(at.offset <= p->len && p->len + size <= sizeof(p->data));
 	memmove(p->data + at.offset + size, p->data + at.offset, p->len - at.offset);
@@ -335,7 +337,7 @@ open_up(view *v, place at, size_t size)
 /* ----- lookups ----- */
 
 static void
-copy_out(const view *v, const record *r, rc_shared_location *found)
+copy_out(const table_view *v, const record *r, rc_shared_location *found)
 {
 	rc_location *to = &found->location;
 	uint8_t    *name = rc_bytes_append(rc_bytes_append(found->bytes, v->table), rc_bytes_cstr(","));
@@ -354,8 +356,8 @@ copy_out(const view *v, const record *r, rc_shared_location *found)
 bool
 rc_shared_cache_find(rc_client *client, rc_bytes table, rc_bytes key, bool before, rc_shared_location *found)
 {
-	view		v;
-	place		at;
+	table_view	v;
+	record_pos	at;
 	bool		known = false;
 
 	if (!lock(client, table, false, &v))
@@ -378,8 +380,8 @@ rc_shared_cache_find(rc_client *client, rc_bytes table, rc_bytes key, bool befor
 bool
 rc_shared_cache_gap(rc_client *client, rc_bytes table, rc_bytes key, rc_gap *gap)
 {
-	view		v;
-	place		at;
+	table_view	v;
+	record_pos	at;
 	record		r;
 	bool		more;
 
@@ -422,9 +424,11 @@ can_share(const rc_location *location)
 		location->name.len + location->end.len + strlen(location->server.host) <= RC_SHARED_LOCATION_BYTES;
 }
 
-/* Removes the records that overlap a location, and finds its place.  It returns false if a newer one is there. */
+/*
+ * Removes the records that overlap a location, and sets *at to its position.  Returns false if a newer one is cached.
+ */
 static bool
-clear_place(view *v, const rc_location *location, place *at)
+remove_overlapping(table_view *v, const rc_location *location, record_pos *at)
 {
 	while (seek(v, location->end, true, at))
 	{
@@ -443,7 +447,7 @@ clear_place(view *v, const rc_location *location, place *at)
 }
 
 static void
-insert(view *v, const rc_location *location)
+insert(table_view *v, const rc_location *location)
 {
 	const rc_server_name *server = &location->server;
 	rc_bytes	name = short_name(location);
@@ -451,31 +455,31 @@ insert(view *v, const rc_location *location)
 	record_head head = {
 		.seqnum = location->seqnum,
 		.learned_at = v->cache->clock,
-		.doubt = doubt_of(v, rc_server_hash(server->host, server->port)),
+		.doubt = server_slot(v, rc_server_hash(server->host, server->port)),
 		.port = server->port,
 		.name_len = (uint16_t) name.len,
 		.start_len = (uint16_t) location->start.len,
 		.end_len = (uint16_t) location->end.len,
 		.host_len = (uint8_t) host.len
 	};
-	place		at;
-	uint8_t    *room;
+	record_pos	at;
+	uint8_t    *dest;
 
 	while (v->cache->nused + 2 > v->cache->npages)
 		drop_oldest_page(v);
-	if (!clear_place(v, location, &at))
+	if (!remove_overlapping(v, location, &at))
 		return;
-	room = open_up(v, at, sizeof(head) + name.len + location->end.len + host.len);
-	room = rc_bytes_append(room, rc_bytes_of(&head, sizeof(head)));
-	room = rc_bytes_append(room, name);
-	room = rc_bytes_append(room, location->end);
-	rc_bytes_append(room, host);
+	dest = make_record_space(v, at, sizeof(head) + name.len + location->end.len + host.len);
+	dest = rc_bytes_append(dest, rc_bytes_of(&head, sizeof(head)));
+	dest = rc_bytes_append(dest, name);
+	dest = rc_bytes_append(dest, location->end);
+	rc_bytes_append(dest, host);
 }
 
 bool
 rc_shared_cache_insert(rc_client *client, const rc_location *location)
 {
-	view		v;
+	table_view	v;
 
 	if (!can_share(location) || !lock(client, location->table, true, &v))
 		return false;
@@ -487,8 +491,8 @@ rc_shared_cache_insert(rc_client *client, const rc_location *location)
 void
 rc_shared_cache_evict(rc_client *client, const rc_location *location)
 {
-	view		v;
-	place		at;
+	table_view	v;
+	record_pos	at;
 
 	if (!can_share(location) || !lock(client, location->table, true, &v))
 		return;
@@ -496,7 +500,7 @@ rc_shared_cache_evict(rc_client *client, const rc_location *location)
 	{
 		record		r = record_of(&v, at);
 
-		/* Another client may have learned better already. */
+		/* Another client may already have cached a newer location. */
 		if (rc_bytes_equal(r.name, short_name(location)) && r.head.seqnum <= location->seqnum &&
 			r.head.port == location->server.port && rc_bytes_equal(r.host, rc_bytes_cstr(location->server.host)))
 			record_remove(&v, at);
@@ -507,8 +511,8 @@ rc_shared_cache_evict(rc_client *client, const rc_location *location)
 void
 rc_shared_cache_forget(rc_client *client, rc_bytes table)
 {
-	view		v;
-	place		at;
+	table_view	v;
+	record_pos	at;
 
 	if (!lock(client, table, true, &v))
 		return;
@@ -520,18 +524,18 @@ rc_shared_cache_forget(rc_client *client, rc_bytes table)
 void
 rc_shared_cache_doubt(const rc_server *server)
 {
-	view		v;
+	table_view	v;
 
 	if (!lock(server->client, rc_bytes_of(NULL, 0), true, &v))
 		return;
-	v.cache->doubted_at[doubt_of(&v, server->hash)] = v.cache->clock;
+	v.cache->doubted_at[server_slot(&v, server->hash)] = v.cache->clock;
 	unlock(server->client);
 }
 
 /* ----- claims ----- */
 
 static uint64_t
-hash_table(const view *v)
+hash_table(const table_view *v)
 {
 	return rc_bytes_hash(RC_FNV_BASIS ^ v->cluster, v->table);
 }
@@ -546,16 +550,16 @@ bool
 rc_shared_cache_claim(rc_client *client, rc_bytes table)
 {
 	int64_t		now = rc_client_now(client);
-	view		v;
+	table_view	v;
 	claim	   *c;
 	bool		granted;
 
 	if (!lock(client, table, true, &v))
 		return true;
-	c = &v.cache->claims[hash_table(&v) % CLAIMS];
+	c = &v.cache->claims[hash_table(&v) % CLAIM_SLOTS];
 	granted = c->table != hash_table(&v) || c->until <= now || c->owner == owner_of(client);
 	if (granted)
-		*c = (claim) {hash_table(&v), owner_of(client), now + CLAIM_TIME};
+		*c = (claim) {hash_table(&v), owner_of(client), now + CLAIM_TIMEOUT_MS};
 	unlock(client);
 	return granted;
 }
@@ -563,12 +567,12 @@ rc_shared_cache_claim(rc_client *client, rc_bytes table)
 void
 rc_shared_cache_release(rc_client *client, rc_bytes table)
 {
-	view		v;
+	table_view	v;
 	claim	   *c;
 
 	if (!lock(client, table, true, &v))
 		return;
-	c = &v.cache->claims[hash_table(&v) % CLAIMS];
+	c = &v.cache->claims[hash_table(&v) % CLAIM_SLOTS];
 	if (c->table == hash_table(&v) && c->owner == owner_of(client))
 		c->until = 0;
 	unlock(client);
