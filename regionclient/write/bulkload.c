@@ -1,9 +1,9 @@
 /*
  * bulkload.c
- *		Begins and ends a bulk load, for which HBase makes and removes a staging directory.
+ *		Begins and ends a bulk load, for which HBase creates and removes a staging directory.
  *
- * The URL of that directory is the bulk token.  One serves all regions and servers.  CleanupBulkLoad deletes
- * whatever path it is given, so it is only ever given the response of PrepareBulkLoad.
+ * The URL of that directory is the bulk token.  One token serves all regions and servers.  CleanupBulkLoad deletes
+ * whatever path it is given, so it is only ever given the token that PrepareBulkLoad returned.
  * Upstream: SecureBulkLoadManager, RSRpcServices.prepareBulkLoad and cleanupBulkLoad.
  */
 #include "bulkload_parts.h"
@@ -24,8 +24,8 @@ void
 rc_bulk_lane_reset(rc_bulk_lane *lane)
 {
 	reset_call(&lane->rpc);
-	rc_region_unref(lane->refuser);
-	lane->refuser = NULL;
+	rc_region_unref(lane->refusing_region);
+	lane->refusing_region = NULL;
 	lane->piece = NULL;
 	lane->rechecked = false;
 	lane->refusals = 0;
@@ -50,7 +50,8 @@ rc_bulk_send(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t
 /* ----- opening and closing ----- */
 
 rc_status
-rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const char *url, rc_bulkload **load, rc_error *err)
+rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const char *url,
+				 rc_bulkload **load, rc_error *err)
 {
 	rc_buf		empty = {.host = &cluster->host};
 	rc_hadoop_url parsed;
@@ -63,13 +64,15 @@ rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const c
 		return rc_no_memory(err);
 	new->cluster = cluster;
 	new->storage = storage;
-	new->table = new->message = new->control_key = new->bulk_token = new->url = new->directory = new->path = new->sizes = empty;
+	new->table = new->message = new->control_key = new->bulk_token = new->url = new->directory = new->path =
+		new->sizes = empty;
 	rc_region_call_init(&new->control, cluster, new);
 	for (int i = 0; i < RC_BULK_LANES; i++)
 		rc_region_call_init(&new->lanes[i].rpc, cluster, new);
 	rc_text_append_bytes(&new->table, rc_table_name_bare(table));
 	if (url != NULL)
-		rc_text_append(&new->url, "%.*s://%.*s%.*s", RC_TEXT(parsed.scheme), RC_TEXT(parsed.authority), RC_TEXT(parsed.path));
+		rc_text_append(&new->url, "%.*s://%.*s%.*s", RC_TEXT(parsed.scheme), RC_TEXT(parsed.authority),
+					   RC_TEXT(parsed.path));
 	if (new->table.failed || new->url.failed)
 	{
 		rc_bulkload_close(new);
@@ -101,7 +104,7 @@ rc_bulkload_close(rc_bulkload *load)
 
 /* ----- the staging directory ----- */
 
-/* The call is PrepareBulkLoad until there is a bulk token, and CleanupBulkLoad afterwards. */
+/* Sends PrepareBulkLoad if there is no bulk token yet, and otherwise CleanupBulkLoad. */
 static rc_status
 send_control(rc_region_call *rpc, rc_error *err)
 {
@@ -126,7 +129,7 @@ note_control_failure(rc_region_call *rpc)
 	return false;
 }
 
-/* RC_OK means that the control call has a response, and RC_AGAIN that something must be waited for. */
+/* Advances the PrepareBulkLoad or CleanupBulkLoad call.  Returns RC_OK once it has a response, or RC_AGAIN to wait. */
 static rc_status
 step_control(rc_bulkload *load, rc_error *err)
 {
@@ -136,7 +139,7 @@ step_control(rc_bulkload *load, rc_error *err)
 }
 
 static rc_status
-take_bulk_token(rc_bulkload *load, rc_error *err)
+save_bulk_token(rc_bulkload *load, rc_error *err)
 {
 	rc_bytes	token;
 
@@ -157,7 +160,7 @@ rc_bulkload_prepare(rc_bulkload *load, rc_error *err)
 			if (rc_client_wait(load->cluster, err) != RC_OK)
 				return err->status;
 		if (status == RC_OK)
-			status = take_bulk_token(load, err);
+			status = save_bulk_token(load, err);
 		reset_call(&load->control);
 		if (status != RC_OK)
 			return status;
@@ -180,11 +183,11 @@ is_in_flight(const rc_region_call *rpc)
 }
 
 /*
- * Waits for the calls in flight.  A load that runs while the staging directory is removed would make it again,
- * or load only some families, and an interrupted PrepareBulkLoad has yet to say which directory it has made.
+ * Waits for the calls in flight.  A BulkLoadHFile that runs while the staging directory is removed would recreate it,
+ * or load only some families.  An interrupted PrepareBulkLoad has yet to report which directory it created.
  */
 static void
-settle_calls(rc_bulkload *load, int64_t until)
+await_calls_in_flight(rc_bulkload *load, int64_t until)
 {
 	const rc_call *prepare = load->control.call;
 	rc_error	ignored;
@@ -197,7 +200,7 @@ settle_calls(rc_bulkload *load, int64_t until)
 			rc_client_wait(load->cluster, &ignored);
 		}
 	if (prepare != NULL && prepare->done && prepare->status == RC_OK)
-		take_bulk_token(load, &ignored);
+		save_bulk_token(load, &ignored);
 	reset_call(&load->control);
 	for (int i = 0; i < RC_BULK_LANES; i++)
 		rc_bulk_lane_reset(&load->lanes[i]);
@@ -219,7 +222,10 @@ remove_staging_directory(rc_bulkload *load, int64_t until, rc_error *err)
 	return status;
 }
 
-/* Each step may take only a part of the time that is left, so that a silent server does not prevent the others. */
+/*
+ * Returns the time halfway to `until`.  That limit on each cleanup step keeps an unresponsive server from blocking the
+ * rest.
+ */
 static int64_t
 halfway_to(const rc_bulkload *load, int64_t until)
 {
@@ -229,9 +235,9 @@ halfway_to(const rc_bulkload *load, int64_t until)
 }
 
 rc_status
-rc_bulkload_clean(rc_bulkload *load, int patience, rc_error *err)
+rc_bulkload_clean(rc_bulkload *load, int timeout_ms, rc_error *err)
 {
-	int64_t		until = rc_client_now(load->cluster) + patience;
+	int64_t		until = rc_client_now(load->cluster) + timeout_ms;
 	int64_t		deadline = load->storage->deadline;
 	rc_error	other;
 	rc_status	upload;
@@ -239,15 +245,15 @@ rc_bulkload_clean(rc_bulkload *load, int patience, rc_error *err)
 
 	rc_client_set_deadline(load->storage, 0);
 	upload = rc_bulk_abandon_upload(load, halfway_to(load, until), &other);
-	settle_calls(load, halfway_to(load, until));
+	await_calls_in_flight(load, halfway_to(load, until));
 	status = remove_staging_directory(load, halfway_to(load, until), err);
-	/* If the table has been disabled or dropped, no region can remove the directory, but the files can go. */
+	/* If the table was disabled or dropped, no region can remove the directory, but the files can be deleted. */
 	if (status != RC_OK)
 		rc_bulk_remove_files(load, until, &other);
 	else if (load->url.len > 0)
 		status = rc_bulk_remove_files(load, until, err);
 	rc_client_set_deadline(load->storage, deadline);
-	/* Only S3 keeps the parts of an upload outside of the directory. */
+	/* A failure to abandon the upload matters only on S3, which keeps its parts outside the directory. */
 	if (status != RC_OK || upload == RC_OK || load->storage->storage->url.kind != RC_STORAGE_S3)
 		return status;
 	*err = other;

@@ -1,10 +1,11 @@
 /*
  * bulkload_files.c
- *		Puts the files of a bulk load where region servers can read them, and tells these how.
+ *		Uploads the files of a bulk load to where region servers can read them, and builds the requests that name
+ *		them.
  *
- * A region server opens the files under the name of the user who calls it, and demands that this user may read and
- * write them.  It moves or copies each to TOKEN/family/name, and then opens it to everybody, so that it can archive
- * the file later.  It omits that for a file that lies there already, so the files are put at TOKEN/name.
+ * A region server opens the files as the calling user, and requires that this user can read and write them.  It moves
+ * or copies each to TOKEN/family/name, and then makes it world-accessible so that it can archive the file later.  It
+ * skips that for a file that is already at that path, so the files are uploaded to TOKEN/name.
  * Upstream: SecureBulkLoadManager.SecureBulkLoadListener, HStore.assertBulkLoadHFileOk.
  */
 #include "bulkload_parts.h"
@@ -18,14 +19,15 @@
 #include "regionclient/link/login.h"
 #include "regionclient/storage/storage_parts.h"
 
-/* Files of another user than HBase expects need this mode.  Nobody can list their directory, or guess their names. */
+/* Mode of files whose owner is not the user that HBase acts as.  Their names are random, and cannot be listed. */
 #define SHARED_FILE_MODE		0666
+/* Mode of the load's own directory: other users can enter it but not list it. */
 #define HIDDEN_DIRECTORY_MODE	0711
 
-/* So many files are deleted side by side. */
-#define DELETES_AT_A_TIME		16
+/* Maximum number of concurrent file deletions. */
+#define MAX_CONCURRENT_DELETES	16
 
-/* These are DelegationTokenIdentifier.HDFS_DELEGATION_KIND and the prefix of HAUtilClient.buildTokenServiceForLogicalUri. */
+/* DelegationTokenIdentifier.HDFS_DELEGATION_KIND, and the prefix in HAUtilClient.buildTokenServiceForLogicalUri. */
 #define HDFS_TOKEN_KIND			"HDFS_DELEGATION_TOKEN"
 #define NAMESERVICE_PREFIX		"ha-hdfs:"
 
@@ -35,25 +37,30 @@ storage_url(const rc_bulkload *load)
 	return &load->storage->storage->url;
 }
 
-/* HttpFS issues tokens of its own, which NameNodes refuse.  Unlike theirs, these name no service. */
+/* Returns true if the delegation token is from HttpFS.  Such tokens name no service, and NameNodes refuse them. */
 static bool
 has_gateway_token(const rc_bulkload *load)
 {
 	rc_buf		decoded = {.host = &load->cluster->host};
 	rc_hadoop_token token;
-	bool		found = rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token) && token.service.len == 0;
+	bool		found = rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token) &&
+		token.service.len == 0;
 
 	rc_buf_free(&decoded);
 	return found;
 }
 
-/* With Kerberos, a NameNode's token makes the region server act as the owner of the files.  Without one it acts as itself. */
+/*
+ * Returns true if the region server may access the files as a user other than their owner.  With Kerberos it acts as
+ * the owner only if it is given a NameNode's token.
+ */
 static bool
 has_other_owner(const rc_bulkload *load)
 {
 	if (storage_url(load)->kind != RC_STORAGE_HDFS)
 		return storage_url(load)->kind == RC_STORAGE_LOCAL;
-	return rc_login_by_kerberos(load->storage) ? has_gateway_token(load) : strcmp(load->storage->config.user, load->cluster->config.user) != 0;
+	return rc_login_by_kerberos(load->storage) ? has_gateway_token(load) :
+		strcmp(load->storage->config.user, load->cluster->config.user) != 0;
 }
 
 /* ----- names ----- */
@@ -69,14 +76,17 @@ make_random_name(char name[RC_BULK_RANDOM_SIZE], rc_error *err)
 	return RC_OK;
 }
 
-/* Some trackers of store files keep the name, so it consists of hexadecimal digits (StoreFileInfo.HFILE_NAME_REGEX). */
+/*
+ * Builds a file's name.  Some store file trackers keep it, so it must be hexadecimal
+ * (StoreFileInfo.HFILE_NAME_REGEX).
+ */
 static void
 name_file(const rc_bulkload *load, uint64_t number, char name[RC_BULK_NAME_SIZE])
 {
 	snprintf(name, RC_BULK_NAME_SIZE, "%s%08" PRIx64, load->prefix, number);
 }
 
-/* Returns NULL if memory is lacking. */
+/* Opens the load's file with this number.  Returns NULL if out of memory. */
 static rc_file *
 open_file(const rc_bulkload *load, uint64_t number)
 {
@@ -102,9 +112,12 @@ rc_bulk_close_file(rc_bulkload *load)
 
 /* ----- the directory ----- */
 
-/* The ports of WebHDFS and the name of a nameservice tell nothing about each other, so any HDFS may be the storage's. */
+/*
+ * Tests whether a URL is below the storage's root.  Any HDFS authority is accepted, because WebHDFS addresses cannot
+ * be matched to a nameservice.
+ */
 static bool
-lies_below(const rc_hadoop_url *url, const rc_storage_url *storage)
+is_below_storage(const rc_hadoop_url *url, const rc_storage_url *storage)
 {
 	bool		is_s3 = rc_bytes_is(url->scheme, "s3a") || rc_bytes_is(url->scheme, "s3") ||
 		rc_bytes_is(url->scheme, "s3n");
@@ -123,12 +136,13 @@ refuse_directory(const rc_bulkload *load, const char *reason, rc_error *err)
 	char		directory[280];
 
 	rc_text_copy(directory, sizeof(directory), rc_buf_bytes(&load->bulk_token));
-	return rc_error_set(err, RC_INVALID, "HBase's staging directory \"%s\" %s the storage \"%.150s\"", directory, reason, load->storage->storage->config.url);
+	return rc_error_set(err, RC_INVALID, "HBase's staging directory \"%s\" %s the storage \"%.150s\"",
+						directory, reason, load->storage->storage->config.url);
 }
 
 /*
- * Makes the load's own directory, or looks for HBase's.  An upload would make the first with a mode that lets others in,
- * and the second in a file system that is not HBase's.  S3 has no directories.
+ * Creates the load's own directory, or checks that HBase's staging directory exists.  An upload would create the
+ * former with too permissive a mode, and the latter in a file system that is not HBase's.  S3 has no directories.
  */
 static rc_status
 ensure_directory(rc_bulkload *load, rc_error *err)
@@ -142,7 +156,8 @@ ensure_directory(rc_bulkload *load, rc_error *err)
 		return rc_no_memory(err);
 	load->file->mode = HIDDEN_DIRECTORY_MODE;
 	if (load->transfer == NULL)
-		load->transfer = is_own ? rc_transfer_begin(load->file, &(rc_transfer) {.operation = RC_FILE_MAKE_DIRECTORY}) : rc_file_list(load->file);
+		load->transfer = is_own ? rc_transfer_begin(load->file, &(rc_transfer) {.operation = RC_FILE_MAKE_DIRECTORY}) :
+			rc_file_list(load->file);
 	if (load->transfer == NULL)
 		return rc_no_memory(err);
 	status = rc_transfer_await(load->transfer, err);
@@ -158,7 +173,7 @@ use_staging_directory(rc_bulkload *load, rc_error *err)
 	rc_hadoop_url url;
 
 	rc_text_append_bytes(&load->directory, rc_buf_bytes(&load->bulk_token));
-	if (!rc_hadoop_url_parse(rc_buf_bytes(&load->bulk_token), &url) || !lies_below(&url, storage_url(load)))
+	if (!rc_hadoop_url_parse(rc_buf_bytes(&load->bulk_token), &url) || !is_below_storage(&url, storage_url(load)))
 		return refuse_directory(load, "does not lie below", err);
 	rc_text_append_bytes(&load->path, rc_bytes_of(url.path.data + skipped, url.path.len - skipped));
 	return load->directory.failed || load->path.failed ? rc_no_memory(err) : ensure_directory(load, err);
@@ -172,7 +187,7 @@ use_own_directory(rc_bulkload *load, rc_error *err)
 
 	if (status != RC_OK)
 		return status;
-	/* Hadoop's tools, and tables of files, skip a name that begins with an underscore. */
+	/* Hadoop's tools, and foreign tables over files, skip names that begin with an underscore. */
 	rc_text_append(&load->path, "_htable_bulk_%s", name);
 	rc_text_append(&load->directory, "%s/_htable_bulk_%s", (const char *) load->url.data, name);
 	return load->path.failed || load->directory.failed ? rc_no_memory(err) : ensure_directory(load, err);
@@ -216,7 +231,7 @@ rc_bulkload_upload(rc_bulkload *load, uint64_t size, rc_file_source source, void
 
 /* ----- the request ----- */
 
-/* A URL such as hdfs://name/ may name a nameservice, or a NameNode at the default port. */
+/* Guesses whether an authority, as in hdfs://name/, is a nameservice rather than a NameNode at the default port. */
 static bool
 is_nameservice(rc_bytes authority, const rc_storage_url *storage, rc_bytes *name)
 {
@@ -224,15 +239,16 @@ is_nameservice(rc_bytes authority, const rc_storage_url *storage, rc_bytes *name
 
 	*name = rc_bytes_of(authority.data, colon != NULL ? (size_t) (colon - authority.data) : authority.len);
 	for (size_t i = 0; i < storage->norigins; i++)
-		if (strlen(storage->origins[i].host) == name->len && strncasecmp(storage->origins[i].host, (const char *) name->data, name->len) == 0)
+		if (strlen(storage->origins[i].host) == name->len &&
+			strncasecmp(storage->origins[i].host, (const char *) name->data, name->len) == 0)
 			return false;
 	return name->len > 0 && (storage->norigins > 1 || (colon == NULL && !rc_bytes_contain(*name, ".")));
 }
 
 /*
- * Ends the request, with the storage's delegation token if region servers reach the files by HDFS's own protocol.
- * They choose a token by its kind and service.  WebHDFS gives it another kind, and as its service the RPC address
- * of the NameNode that has issued it, which is right unless there is a nameservice.
+ * Finishes the request, adding the storage's delegation token if region servers reach the files by HDFS's native
+ * protocol.  They select a token by kind and service.  A token from WebHDFS has a different kind, and its service is
+ * the RPC address of the issuing NameNode, which is correct unless there is a nameservice.
  */
 static rc_status
 end_request(rc_bulkload *load, rc_error *err)
@@ -244,7 +260,8 @@ end_request(rc_bulkload *load, rc_error *err)
 	rc_bytes	name;
 	bool		has_token = rc_storage_has_token(load->storage) && !has_gateway_token(load) &&
 		rc_hadoop_url_parse(rc_buf_bytes(&load->directory), &url) && rc_bytes_is(url.scheme, "hdfs");
-	bool		good = !has_token || rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token);
+	bool		good = !has_token ||
+		rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token);
 	bool		lacks_memory;
 
 	if (has_token && good)
@@ -256,15 +273,20 @@ end_request(rc_bulkload *load, rc_error *err)
 			rc_text_append_bytes(&service, token.service);
 		token.service = rc_buf_bytes(&service);
 	}
-	/* A file outside of the staging directory may be in another encryption zone, and only its owner can change its mode. */
+	/*
+	 * Request a copy of a file outside the staging directory, which may be in another encryption zone, and of another
+	 * user's file, whose mode only its owner can change.
+	 */
 	if (good)
-		rc_bulk_end_load(&load->message, has_token ? &token : NULL, rc_buf_bytes(&load->bulk_token), load->url.len > 0 || has_other_owner(load));
+		rc_bulk_end_load(&load->message, has_token ? &token : NULL, rc_buf_bytes(&load->bulk_token),
+						 load->url.len > 0 || has_other_owner(load));
 	lacks_memory = decoded.failed || service.failed;
 	rc_buf_free(&decoded);
 	rc_buf_free(&service);
 	if (lacks_memory)
 		return rc_no_memory(err);
-	return good ? RC_OK : rc_error_set(err, RC_STORAGE_PROTOCOL, "the delegation token of \"%s\" is malformed", load->storage->storage->config.url);
+	return good ? RC_OK : rc_error_set(err, RC_STORAGE_PROTOCOL, "the delegation token of \"%s\" is malformed",
+									   load->storage->storage->config.url);
 }
 
 rc_status
@@ -289,7 +311,7 @@ rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes re
 
 /* ----- removal ----- */
 
-/* A transfer that is NULL has lacked memory. */
+/* Waits for a transfer until the given time, ignoring interrupts.  A NULL transfer is reported as out of memory. */
 static rc_status
 await_until(rc_transfer *transfer, int64_t until, rc_error *err)
 {
@@ -314,11 +336,11 @@ rc_bulk_abandon_upload(rc_bulkload *load, int64_t until, rc_error *err)
 	return status;
 }
 
-/* Deletes the files side by side, and closes them.  A file that is NULL has lacked memory. */
+/* Deletes the files concurrently, and closes them.  A NULL file is reported as out of memory. */
 static rc_status
 delete_files(rc_file **files, size_t n, int64_t until, rc_error *err)
 {
-	rc_transfer *transfers[DELETES_AT_A_TIME];
+	rc_transfer *transfers[MAX_CONCURRENT_DELETES];
 	rc_status	status = RC_OK;
 
 	for (size_t i = 0; i < n; i++)
@@ -336,7 +358,7 @@ delete_files(rc_file **files, size_t n, int64_t until, rc_error *err)
 rc_status
 rc_bulk_remove_files(rc_bulkload *load, int64_t until, rc_error *err)
 {
-	rc_file    *files[DELETES_AT_A_TIME];
+	rc_file    *files[MAX_CONCURRENT_DELETES];
 	size_t		count = RC_COUNT(load->sizes, uint64_t);
 	rc_status	status = RC_OK;
 
@@ -344,7 +366,7 @@ rc_bulk_remove_files(rc_bulkload *load, int64_t until, rc_error *err)
 	{
 		size_t		n = 0;
 
-		while (n < DELETES_AT_A_TIME && number < count)
+		while (n < MAX_CONCURRENT_DELETES && number < count)
 			files[n++] = open_file(load, number++);
 		status = delete_files(files, n, until, err);
 	}

@@ -2,12 +2,13 @@
  * bulkload_lanes.c
  *		Hands the staged files of a bulk load over to the regions.
  *
- * Each piece gets a lane, in the order of the pieces.  Its files are sent again only after a failure that has surely
- * left them in place.  If an answer is lost, the server may have moved them, so the piece must be staged again.
+ * Pieces are assigned to lanes (slots for concurrent calls) in order.  A piece's files are resent only after a
+ * failure that certainly left them in place.  If a response is lost, the server may have moved them, so the piece
+ * must be staged again.
  *
- * A server turns every exception of the load itself into the answer "not loaded": that of a missing privilege in
- * the file system as well as that of a region that is closing for a move or a split.  Only hbase:meta tells these
- * apart.  Upstream: RSRpcServices.bulkLoadHFile, SecureBulkLoadManager.secureBulkLoadHFiles, HRegion.bulkLoadHFiles.
+ * A server reports every exception of the load itself as "not loaded", whether a file system privilege is missing or
+ * the region is closing for a move or split.  Only hbase:meta tells these cases apart.
+ * Upstream: RSRpcServices.bulkLoadHFile, SecureBulkLoadManager.secureBulkLoadHFiles, HRegion.bulkLoadHFiles.
  */
 #include "bulkload_parts.h"
 
@@ -15,63 +16,67 @@
 
 #include "regionclient/base/status.h"
 
-/* A call occupies a handler of the server while that flushes the region and copies the files. */
-#define CALLS_PER_SERVER	2
+/* Maximum concurrent loads per server.  Each occupies an RPC handler while the region flushes and files are copied. */
+#define MAX_CALLS_PER_SERVER	2
 
-/* A server is expected to copy at least so many bytes per ms, which is 4 MB/s. */
-#define SLOWEST_COPY		4096
+/* Slowest rate at which a server is expected to copy files (4 MB/s). */
+#define MIN_COPY_BYTES_PER_MS	4096
 
-/* A region that stays where it is gets the files so many times.  It may have been busy, or a replica of hbase:meta may lag. */
-#define MOST_REFUSALS		3
+/*
+ * Maximum "not loaded" responses from a region that has not moved.  It may have been busy, or hbase:meta's replica
+ * stale.
+ */
+#define MAX_REFUSALS	3
 
-/* Answers may be lost in so many hand-overs in a row that load nothing. */
-#define MOST_LOSING_ROUNDS	8
+/* Maximum consecutive hand-over rounds that lose a response and load nothing. */
+#define MAX_LOST_RESPONSE_ROUNDS	8
 
-/* The pause before each of these doubles from so many ms, because a proxy in front of a dead server loses every answer at once. */
-#define FIRST_PAUSE			125
+/* Initial backoff between such rounds, doubled each time: a proxy for a dead server loses every response at once. */
+#define INITIAL_BACKOFF_MS	125
 
-/* ----- the ends of a piece ----- */
+/* ----- outcomes of a piece ----- */
 
 static rc_status
-finish(rc_bulk_lane *lane, rc_bulk_state state)
+set_piece_state(rc_bulk_lane *lane, rc_bulk_state state)
 {
 	lane->piece->state = state;
 	return RC_OK;
 }
 
-/* A lane that has waited for its turn, or for a long call, must not time out because of that. */
+/* Restarts the timeouts of all lanes, so that none expires because it waited for its turn or for a long call. */
 static void
-restart_clocks(rc_bulkload *load)
+restart_timeouts(rc_bulkload *load)
 {
 	for (int i = 0; i < RC_BULK_LANES; i++)
 		rc_retry_alive(&load->lanes[i].rpc.retry);
 }
 
 static rc_status
-take_success(rc_bulkload *load, rc_bulk_lane *lane)
+handle_loaded(rc_bulkload *load, rc_bulk_lane *lane)
 {
 	rc_buf_set(&load->control_key, lane->piece->first_row);
 	load->lost_in_round = 0;
-	return finish(lane, RC_BULK_LOADED);
+	return set_piece_state(lane, RC_BULK_LOADED);
 }
 
-/* The piece may have been loaded.  It is to be staged again, unless that has been done too often without progress. */
+/* Marks a piece as possibly loaded and to be staged again.  Fails if that has happened too often without progress. */
 static rc_status
-take_loss(rc_bulkload *load, rc_bulk_lane *lane, const rc_error *why, rc_error *err)
+handle_lost_response(rc_bulkload *load, rc_bulk_lane *lane, const rc_error *why, rc_error *err)
 {
 	int64_t		now = rc_client_now(load->cluster);
 	uint64_t	rounds;
 
 	lane->piece->may_be_loaded = true;
-	finish(lane, RC_BULK_RESTAGE);
+	set_piece_state(lane, RC_BULK_RESTAGE);
 	if (load->lost_in_round == 0)
 	{
 		load->lost_in_round = load->round;
 		load->lost_at = now;
 	}
 	rounds = load->round - load->lost_in_round + 1;
-	rc_client_log(load->cluster, RC_LOG_DEBUG, "files of a bulk load must be staged again after %s (%s)", rc_status_name(why->status), why->message);
-	if (rounds < MOST_LOSING_ROUNDS && now - load->lost_at < load->cluster->config.operation_timeout)
+	rc_client_log(load->cluster, RC_LOG_DEBUG, "files of a bulk load must be staged again after %s (%s)",
+				  rc_status_name(why->status), why->message);
+	if (rounds < MAX_LOST_RESPONSE_ROUNDS && now - load->lost_at < load->cluster->config.operation_timeout)
 		return RC_OK;
 	*err = *why;
 	return err->status;
@@ -83,34 +88,35 @@ describe_refusal(const rc_region *region, rc_error *err)
 	char		name[300];
 
 	rc_text_copy(name, sizeof(name), region->name);
-	rc_error_set(err, RC_LOAD_REFUSED, "region \"%s\" did not load its files, and the log of its server says why", name);
+	rc_error_set(err, RC_LOAD_REFUSED, "region \"%s\" did not load its files, and the log of its server says why",
+				 name);
 	snprintf(err->server, sizeof(err->server), "%s:%u", region->server->name.host, region->server->name.port);
 }
 
 /* ----- answers ----- */
 
-/* The region is looked up again after a pause.  RC_AGAIN means that this follows. */
+/* Handles a "not loaded" response.  Returns RC_AGAIN if the region is to be looked up again after a backoff. */
 static rc_status
-take_refusal(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+handle_refusal(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	rc_error	why;
 
-	/* Families are committed one after the other, so a refusal can be trusted only for a single one. */
+	/* Families are committed one by one, so "not loaded" can be trusted only for a piece with a single family. */
 	if (lane->refusals++ == 0)
 		lane->trusts_refusal = !lane->piece->may_be_loaded && lane->piece->nfiles == 1;
 	lane->piece->may_be_loaded = true;
-	rc_region_unref(lane->refuser);
-	lane->refuser = rc_region_ref(lane->rpc.region);
+	rc_region_unref(lane->refusing_region);
+	lane->refusing_region = rc_region_ref(lane->rpc.region);
 	rc_regions_evict(load->cluster->regions, lane->rpc.region);
 	rc_region_call_leave(&lane->rpc, NULL);
-	describe_refusal(lane->refuser, &why);
+	describe_refusal(lane->refusing_region, &why);
 	why.status = RC_REGION_BUSY;
 	return rc_retry_failed(&lane->rpc.retry, &why, err);
 }
 
-/* The lanes that wait for their turn at a server that has lost an answer look their regions up again. */
+/* Makes the lanes that are queued for a server look up their regions again, after that server has lost a response. */
 static void
-doubt_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *why)
+relocate_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *why)
 {
 	for (int i = 0; i < RC_BULK_LANES; i++)
 	{
@@ -122,7 +128,7 @@ doubt_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *
 }
 
 static rc_status
-take_failure(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+handle_failure(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	rc_error	why = lane->rpc.call->error;
 	const rc_status_info *info = rc_status_lookup(why.status);
@@ -133,30 +139,30 @@ take_failure(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 		rc_region_call_leave(&lane->rpc, &why);
 		return rc_retry_failed(&lane->rpc.retry, &why, err);
 	}
-	restart_clocks(load);
-	doubt_waiting_lanes(load, lane->rpc.region->server, &why);
+	restart_timeouts(load);
+	relocate_waiting_lanes(load, lane->rpc.region->server, &why);
 	rc_region_call_leave(&lane->rpc, &why);
-	status = take_loss(load, lane, &why, err);
+	status = handle_lost_response(load, lane, &why, err);
 	if (info->action != RC_SURFACE)
 		return status;
 	*err = why;
 	return why.status;
 }
 
-/* RC_OK means that the piece needs its lane no longer, and RC_AGAIN that it is to be tried again. */
+/* Processes a lane's finished call.  Returns RC_OK if the piece is done with its lane, or RC_AGAIN to retry. */
 static rc_status
-take_answer(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+handle_response(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	bool		loaded;
 
 	lane->piece->state = RC_BULK_STAGED;
 	if (lane->rpc.call->status != RC_OK)
-		return take_failure(load, lane, err);
-	restart_clocks(load);
+		return handle_failure(load, lane, err);
+	restart_timeouts(load);
 	if (rc_bulk_parse_loaded(lane->rpc.call->response.message, &loaded))
-		return loaded ? take_success(load, lane) : take_refusal(load, lane, err);
+		return loaded ? handle_loaded(load, lane) : handle_refusal(load, lane, err);
 	lane->piece->may_be_loaded = true;
-	finish(lane, RC_BULK_RESTAGE);
+	set_piece_state(lane, RC_BULK_RESTAGE);
 	return rc_region_blame(lane->rpc.region, "response to BulkLoadHFile", err);
 }
 
@@ -168,9 +174,9 @@ is_same_opening(const rc_region *a, const rc_region *b)
 	return a->server == b->server && a->seqnum == b->seqnum && rc_bytes_equal(a->name, b->name);
 }
 
-/* Decides what the region that has just been found means for the piece.  The results are those of take_answer. */
+/* Checks that the piece can be sent to the region just located.  Returns RC_AGAIN to go on, RC_OK to free the lane. */
 static rc_status
-judge_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+check_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	bool		fits = rc_region_holds(lane->rpc.region, lane->piece->last_row);
 	rc_error	why;
@@ -184,40 +190,41 @@ judge_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 		return RC_AGAIN;
 	}
 	if (!fits)
-		return finish(lane, RC_BULK_RESTAGE);
-	if (lane->refuser == NULL)
+		return set_piece_state(lane, RC_BULK_RESTAGE);
+	if (lane->refusing_region == NULL)
 		return RC_AGAIN;
-	describe_refusal(lane->refuser, &why);
+	describe_refusal(lane->refusing_region, &why);
 	/* A server that aborts in the middle of a load also answers "not loaded". */
-	if (!is_same_opening(lane->rpc.region, lane->refuser))
-		return take_loss(load, lane, &why, err);
-	if (lane->refusals < MOST_REFUSALS)
+	if (!is_same_opening(lane->rpc.region, lane->refusing_region))
+		return handle_lost_response(load, lane, &why, err);
+	if (lane->refusals < MAX_REFUSALS)
 		return RC_AGAIN;
 	lane->piece->may_be_loaded = !lane->trusts_refusal;
-	/* The server keeps delegation tokens with the connection, where a wrong one would spoil later loads. */
+	/* Close the connection: the server caches delegation tokens in it, and a wrong one would break later loads. */
 	rc_link_close_if_idle(load->cluster, &lane->rpc.region->server->name, RC_CLIENT_SERVICE);
 	*err = why;
 	return err->status;
 }
 
 static bool
-server_has_room(const rc_bulkload *load, const rc_server *server)
+server_has_capacity(const rc_bulkload *load, const rc_server *server)
 {
 	int			calls = 0;
 
 	for (int i = 0; i < RC_BULK_LANES; i++)
 		calls += load->lanes[i].rpc.call != NULL && load->lanes[i].rpc.region->server == server;
-	return calls < CALLS_PER_SERVER;
+	return calls < MAX_CALLS_PER_SERVER;
 }
 
 /*
- * A call that is given up costs another upload and another copy, which would take as long.  So it gets the whole
- * operation_timeout for the region's lock and flush, and the time for copying its files on top.
+ * Returns the time at which a BulkLoadHFile call times out.  Abandoning it costs another upload and an equally slow
+ * copy.  So it gets the whole operation_timeout for the region's lock and flush, plus the time to copy its files.
  */
 static int64_t
 call_expires(const rc_client *client, uint64_t bytes)
 {
-	int64_t		expires = rc_client_now(client) + client->config.operation_timeout + (int64_t) (bytes / SLOWEST_COPY);
+	int64_t		expires = rc_client_now(client) + client->config.operation_timeout +
+		(int64_t) (bytes / MIN_COPY_BYTES_PER_MS);
 
 	return client->deadline != 0 && client->deadline < expires ? client->deadline : expires;
 }
@@ -242,9 +249,9 @@ send_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 
 /* ----- lanes ----- */
 
-/* RC_OK means that the piece needs its lane no longer.  With RC_AGAIN, *waits tells whether the lane is blocked. */
+/* Advances a lane.  Returns RC_OK if its piece is done with it.  With RC_AGAIN, *waits says whether it is blocked. */
 static rc_status
-step(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
+step_lane(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
 {
 	rc_status	status;
 
@@ -255,7 +262,7 @@ step(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
 		return RC_AGAIN;
 	}
 	if (lane->rpc.call != NULL)
-		return take_answer(load, lane, err);
+		return handle_response(load, lane, err);
 	if (load->failure.status != RC_OK)
 		return RC_OK;
 	if (lane->rpc.region == NULL)
@@ -263,13 +270,13 @@ step(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
 		status = rc_locate_step(&lane->rpc.locate, rc_buf_bytes(&load->table), lane->piece->first_row, RC_LOCATE_AT,
 								&lane->rpc.retry, &lane->rpc.region, err);
 		*waits = status == RC_AGAIN;
-		return status == RC_OK ? judge_region(load, lane, err) : status;
+		return status == RC_OK ? check_region(load, lane, err) : status;
 	}
-	*waits = !server_has_room(load, lane->rpc.region->server);
+	*waits = !server_has_capacity(load, lane->rpc.region->server);
 	return *waits ? RC_AGAIN : send_piece(load, lane, err);
 }
 
-/* Returns whether the lane has got further, which may let others go on, too. */
+/* Steps a lane until it blocks or ends.  Returns whether it made progress, which may unblock other lanes. */
 static bool
 run_lane(rc_bulkload *load, rc_bulk_lane *lane)
 {
@@ -279,7 +286,7 @@ run_lane(rc_bulkload *load, rc_bulk_lane *lane)
 	rc_error	err;
 
 	for (; status == RC_AGAIN && !waits; steps++)
-		status = step(load, lane, &waits, &err);
+		status = step_lane(load, lane, &waits, &err);
 	if (status == RC_AGAIN)
 		return steps > 1;
 	if (status != RC_OK && load->failure.status == RC_OK)
@@ -296,7 +303,7 @@ next_piece(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 	return load->next < n && load->failure.status == RC_OK ? &pieces[load->next++] : NULL;
 }
 
-/* Lets all lanes go on until they wait, and returns whether any has a piece. */
+/* Runs all lanes until they block.  Returns whether any lane still has a piece. */
 static bool
 run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 {
@@ -324,7 +331,7 @@ static void
 begin_round(rc_bulkload *load)
 {
 	uint64_t	losing = load->lost_in_round != 0 ? load->round - load->lost_in_round : 0;
-	int64_t		pause = losing > 0 && losing < MOST_LOSING_ROUNDS ? FIRST_PAUSE << losing : 0;
+	int64_t		pause = losing > 0 && losing < MAX_LOST_RESPONSE_ROUNDS ? INITIAL_BACKOFF_MS << losing : 0;
 	int64_t		most = load->cluster->config.operation_timeout / 4;
 
 	load->round++;

@@ -1,9 +1,9 @@
 /*
  * bulkload_parts.h
- *		What the files behind regionclient/bulkload.h share.
+ *		Internal declarations of the bulk load (regionclient/bulkload.h).
  *
- * bulkload.c has HBase make and remove its staging directory: read it first.  bulkload_files.c puts the files
- * where the region servers can read them, and bulkload_lanes.c hands them over.
+ * Start with bulkload.c, which has HBase create and remove its staging directory. bulkload_files.c uploads the files
+ * to where the region servers can read them, and bulkload_lanes.c hands them over to the regions.
  */
 #ifndef RC_BULKLOAD_PARTS_H
 #define RC_BULKLOAD_PARTS_H
@@ -12,10 +12,13 @@
 #include "regionclient/cluster/region_call.h"
 #include "regionclient/wire/bulk_messages.h"
 
-/* So many pieces are in progress at a time, which keeps sixteen servers busy. */
+/* Maximum number of pieces in progress at a time; enough to keep sixteen servers busy. */
 #define RC_BULK_LANES		32
 
-/* A random name has 128 bits in hexadecimal digits.  The name of a file adds its number. */
+/*
+ * Buffer sizes for a random name (128 bits in hexadecimal), and for a file name (a random name plus the file's
+ * number).
+ */
 #define RC_BULK_RANDOM_SIZE	33
 #define RC_BULK_NAME_SIZE	(RC_BULK_RANDOM_SIZE + 16)
 
@@ -23,11 +26,11 @@
 typedef struct rc_bulk_lane
 {
 	rc_region_call rpc;
-	rc_bulk_piece *piece;		/* It is NULL if the lane is free. */
-	bool		rechecked;		/* The cache has been distrusted once about the region's borders. */
-	rc_region  *refuser;		/* This region has answered that it did not load the files. */
+	rc_bulk_piece *piece;		/* NULL if the lane is free */
+	bool		rechecked;		/* the region was looked up again because the piece did not fit it */
+	rc_region  *refusing_region;		/* region that responded "not loaded", or NULL */
 	int			refusals;
-	bool		trusts_refusal; /* Nothing is loaded if that region turns out to have stayed open. */
+	bool		trusts_refusal; /* "not loaded" is reliable, provided that the region stayed open */
 } rc_bulk_lane;
 
 struct rc_bulkload
@@ -36,33 +39,33 @@ struct rc_bulkload
 	rc_client  *storage;
 	rc_buf		table;
 	rc_buf		message;
-	rc_region_call control;		/* It prepares and cleans up. */
-	rc_buf		control_key;	/* Its calls go to the region of this key, which has last been seen alive. */
-	rc_buf		bulk_token;		/* Only a response of PrepareBulkLoad fills this in. */
+	rc_region_call control;		/* PrepareBulkLoad or CleanupBulkLoad call */
+	rc_buf		control_key;	/* row key that routes `control` to the region last seen alive */
+	rc_buf		bulk_token;		/* set only from a PrepareBulkLoad response */
 
-	/* The three texts end with a zero byte that their lengths do not count. */
-	rc_buf		url;			/* This is the storage's URL for region servers, or empty. */
-	rc_buf		directory;		/* This is the URL of the files' directory for region servers. */
-	rc_buf		path;			/* This is the same directory below the storage. */
-	char		prefix[RC_BULK_RANDOM_SIZE];	/* The names of the files begin with this. */
-	rc_buf		sizes;			/* It has a uint64_t for each file whose upload was begun. */
+	/* url, directory and path end with a zero byte that their lengths do not include. */
+	rc_buf		url;			/* the storage's URL as region servers see it, or empty */
+	rc_buf		directory;		/* URL of the files' directory as region servers see it */
+	rc_buf		path;			/* path of that directory relative to the storage */
+	char		prefix[RC_BULK_RANDOM_SIZE];	/* random prefix of the file names */
+	rc_buf		sizes;			/* uint64_t size of each file whose upload was started */
 	rc_file    *file;
-	rc_transfer *transfer;		/* It has been interrupted, or has failed. */
+	rc_transfer *transfer;		/* transfer that was interrupted or has failed, or NULL */
 
-	/* The hand-over has these. */
+	/* State of rc_bulkload_hand_over. */
 	rc_bulk_lane lanes[RC_BULK_LANES];
 	bool		interrupted;
-	size_t		next;			/* The pieces before this one have had a lane. */
-	rc_error	failure;		/* Unless its status is RC_OK, only the calls in flight are awaited. */
-	uint64_t	round;			/* So many hand-overs have begun. */
-	uint64_t	lost_in_round;	/* The first answer since the last loaded piece was lost in this one; 0 means none. */
+	size_t		next;			/* index of the next piece to assign to a lane */
+	rc_error	failure;		/* first error; once set, only calls in flight are awaited */
+	uint64_t	round;			/* number of hand-overs started */
+	uint64_t	lost_in_round;	/* round of the first lost response since the last loaded piece, or 0 */
 	int64_t		lost_at;
-	int64_t		resumes_at;		/* This hand-over sends nothing before that time. */
+	int64_t		resumes_at;		/* end of the backoff before this round's first request */
 };
 
 /* ----- bulkload.c ----- */
 
-/* Gives up all that the lane does, without touching its piece. */
+/* Abandons the lane's call and frees the lane, without changing its piece. */
 extern void rc_bulk_lane_reset(rc_bulk_lane *lane);
 
 /* Sends load->message to the located region.  Sets rpc->call, or else rpc->failure. */
@@ -70,13 +73,17 @@ extern void rc_bulk_send(rc_bulkload *load, rc_region_call *rpc, const char *met
 
 /* ----- bulkload_files.c ----- */
 
-/* Decides where the files go, once the bulk token is known.  After RC_INTERRUPTED it may be called again. */
+/* Chooses the directory for the files, once the bulk token is known.  May be called again after RC_INTERRUPTED. */
 extern rc_status rc_bulk_choose_directory(rc_bulkload *load, rc_error *err);
 
 /* Writes the request that loads a piece into load->message.  *bytes is the size of its files. */
-extern rc_status rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes region, uint64_t *bytes, rc_error *err);
+extern rc_status rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes region,
+									   uint64_t *bytes, rc_error *err);
 
-/* These remove what an unfinished upload has left, and the uploaded files.  They give up at the time `until`. */
+/*
+ * Remove the remains of an unfinished upload, and the uploaded files, respectively.  Both give up at the time
+ * `until`.
+ */
 extern rc_status rc_bulk_abandon_upload(rc_bulkload *load, int64_t until, rc_error *err);
 extern rc_status rc_bulk_remove_files(rc_bulkload *load, int64_t until, rc_error *err);
 extern void rc_bulk_close_file(rc_bulkload *load);

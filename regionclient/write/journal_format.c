@@ -11,9 +11,9 @@
 
 #include "regionclient/base/bytes.h"
 
-#define MAGIC			0x48544A4C	/* "HTJL" */
-#define VERSION			1
-#define HEADER_SUM_AT	(RC_JOURNAL_HEADER_SIZE - sizeof(uint32_t))
+#define MAGIC					0x48544A4C	/* "HTJL" */
+#define VERSION					1
+#define HEADER_CHECKSUM_OFFSET	(RC_JOURNAL_HEADER_SIZE - sizeof(uint32_t))
 
 static uint32_t
 checksum(uint32_t before, const uint8_t *data, size_t size)
@@ -24,11 +24,12 @@ checksum(uint32_t before, const uint8_t *data, size_t size)
 static uint32_t
 trailer_checksum(const rc_journal_entry *entry)
 {
-	return checksum(rc_load_u32(entry->data + HEADER_SUM_AT), rc_journal_trailer(entry), rc_journal_trailer_size(entry) - sizeof(uint32_t));
+	return checksum(rc_load_u32(entry->data + HEADER_CHECKSUM_OFFSET), rc_journal_trailer(entry),
+					rc_journal_trailer_size(entry) - sizeof(uint32_t));
 }
 
 static uint8_t *
-store(uint8_t *at, uint64_t number, int width)
+store_big_endian(uint8_t *at, uint64_t number, int width)
 {
 	while (width-- > 0)
 		*at++ = (uint8_t) (number >> 8 * width);
@@ -79,27 +80,28 @@ rc_journal_next_item(rc_bytes *body, rc_journal_item *item)
 void
 rc_journal_seal_header(const rc_journal_entry *entry)
 {
-	uint8_t    *at = store(store(entry->data, MAGIC, 4), VERSION, 4);
+	uint8_t    *at = store_big_endian(store_big_endian(entry->data, MAGIC, 4), VERSION, 4);
 
-	at = store(at, (uint64_t) entry->time, 8);
-	at = store(at, entry->database, 4);
-	at = store(at, entry->role, 4);
-	at = store(at, entry->origin, 8);
-	at = store(at, entry->xid, 8);
-	at = store(at, entry->xid_is_durable, 1);
-	at = store(at, entry->nitems, 4);
-	at = store(at, entry->body_size, 4);
-	at = store(at, checksum(0, rc_journal_body(entry).data, entry->body_size), 4);
-	store(at, checksum(0, entry->data, HEADER_SUM_AT), 4);
+	at = store_big_endian(at, (uint64_t) entry->time, 8);
+	at = store_big_endian(at, entry->database, 4);
+	at = store_big_endian(at, entry->role, 4);
+	at = store_big_endian(at, entry->origin, 8);
+	at = store_big_endian(at, entry->xid, 8);
+	at = store_big_endian(at, entry->xid_is_durable, 1);
+	at = store_big_endian(at, entry->nitems, 4);
+	at = store_big_endian(at, entry->body_size, 4);
+	at = store_big_endian(at, checksum(0, rc_journal_body(entry).data, entry->body_size), 4);
+	store_big_endian(at, checksum(0, entry->data, HEADER_CHECKSUM_OFFSET), 4);
 }
 
 void
 rc_journal_seal_trailer(const rc_journal_entry *entry)
 {
-	uint8_t    *at = store(rc_journal_trailer(entry) + entry->nitems, entry->finishes_itself << 3 | entry->lookup << 1 | entry->rolled_back, 1);
+	uint8_t    *at = store_big_endian(rc_journal_trailer(entry) + entry->nitems,
+									  entry->finishes_itself << 3 | entry->lookup << 1 | entry->rolled_back, 1);
 
-	at = store(at, (uint64_t) entry->ended_at, 8);
-	store(at, trailer_checksum(entry), 4);
+	at = store_big_endian(at, (uint64_t) entry->ended_at, 8);
+	store_big_endian(at, trailer_checksum(entry), 4);
 }
 
 static bool
@@ -129,7 +131,7 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 		return RC_JOURNAL_BAD_HEADER;
 	if (rc_reader_u32(&in) != VERSION)
 		return RC_JOURNAL_OTHER_VERSION;
-	if (checksum(0, data, HEADER_SUM_AT) != rc_load_u32(data + HEADER_SUM_AT))
+	if (checksum(0, data, HEADER_CHECKSUM_OFFSET) != rc_load_u32(data + HEADER_CHECKSUM_OFFSET))
 		return RC_JOURNAL_BAD_HEADER;
 	entry->time = (int64_t) rc_reader_u64(&in);
 	entry->database = rc_reader_u32(&in);

@@ -1,10 +1,9 @@
 /*
  * rowchange.c
- *		What a transaction does to one row, in sum.
+ *		The net effect of a transaction's changes on one row.
  *
- * A net change says what a row has after all of the transaction's changes, so a
- * reader applies one of them and replays nothing.  An INSERT and a DELETE are
- * nothing; a DELETE and an INSERT replace the row.
+ * A net change describes a row after all of the transaction's changes, so a reader applies one net change and replays
+ * nothing.  An INSERT followed by a DELETE cancels out; a DELETE followed by an INSERT replaces the row.
  *
  * All lists are in HBase's order of families and qualifiers, each column once.
  * Conditions are in rowchange_conditions.c, single versions of columns in
@@ -22,17 +21,17 @@ rc_netrow_covers(const rc_netrow *net, const rc_net_families *families)
 	if (families->all)
 		return net->emptied.all || net->absent.all;
 	for (size_t i = 0; i < families->n; i++)
-		if (!net_is_covered(net, families->names[i]))
+		if (!net_hides_stored_family(net, families->names[i]))
 			return false;
 	return true;
 }
 
-/* Adds the families that a change empties; where HBase has nothing there is nothing to be emptied. */
+/* Merges the families that two changes empty.  A family that is known to be absent in HBase need not be emptied. */
 static bool
 join_emptied(const rc_host *host, const rc_net_families *a, const rc_net_families *b, const rc_netrow *net,
 			 rc_net_families *to)
 {
-	rc_bytes   *names = net_take(host, a->n + b->n, sizeof(rc_bytes));
+	rc_bytes   *names = net_alloc_array(host, a->n + b->n, sizeof(rc_bytes));
 
 	if (names == NULL)
 		return false;
@@ -42,12 +41,12 @@ join_emptied(const rc_host *host, const rc_net_families *a, const rc_net_familie
 	for (size_t i = 0; i < a->n; i++)
 		names[to->n++] = a->names[i];
 	for (size_t i = 0; i < b->n; i++)
-		if (!rc_netrow_has_family(to, b->names[i]) && !net_is_covered(net, b->names[i]))
+		if (!rc_netrow_has_family(to, b->names[i]) && !net_hides_stored_family(net, b->names[i]))
 			names[to->n++] = b->names[i];
 	return true;
 }
 
-/* ----- one more change ----- */
+/* ----- merging another change ----- */
 
 const rc_net_cell *
 rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
@@ -71,9 +70,9 @@ rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 	return NULL;
 }
 
-/* When the change was made, as readers see it; -1: it puts nothing without a time of its own. */
+/* Returns the provisional timestamp that readers see for the change's puts; -1 if all have explicit timestamps. */
 static int64_t
-shown_time(const rc_netrow *change)
+provisional_timestamp(const rc_netrow *change)
 {
 	int64_t		time = -1;
 
@@ -83,24 +82,24 @@ shown_time(const rc_netrow *change)
 	return time;
 }
 
-/* Would HBase still show what an earlier change has left in a column?  At one timestamp the later change wins. */
+/* Tests whether an earlier change to a column stays visible after a later one.  At equal timestamps the later wins. */
 static bool
-prevails(const rc_net_cell *old, const rc_net_cell *new)
+stays_visible(const rc_net_cell *old, const rc_net_cell *new)
 {
 	if (old->value.data == NULL)
 		return new->timestamp >= 0 && (old->timestamp < 0 ? new->value.data == NULL : old->timestamp > new->timestamp);
-	return net_is_older(new, net_time_of(old));
+	return net_is_older(new, net_cell_timestamp(old));
 }
 
 /*
- * The cells of the change, and those of before that it leaves.  They are written at
- * one time, and so they are shown.
+ * Merges the cells of a change with the earlier cells that it does not replace.  They will be written with one
+ * timestamp, so readers are shown one provisional timestamp too.
  */
 static bool
 join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
-	rc_net_cell *cells = net_take(host, before->ncells + change->ncells, sizeof(rc_net_cell));
-	int64_t		time = shown_time(change);
+	rc_net_cell *cells = net_alloc_array(host, before->ncells + change->ncells, sizeof(rc_net_cell));
+	int64_t		time = provisional_timestamp(change);
 	bool		knows_row = change->nexists > 0 || rc_netrow_has_any_family(&change->absent);
 	bool		is_upsert = !change->exact && !knows_row && !rc_netrow_has_any_family(&change->emptied);
 	size_t		i = 0;
@@ -117,13 +116,14 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		int			cmp = i == before->ncells ? 1 : j == change->ncells ? -1 :
 			net_compare(old->family, old->qualifier, new->family, new->qualifier);
 
-		/* A put that takes the place of a removal must cover the cell that was to go. */
+		/* A put that replaces a pending delete must hide the cell that was to be deleted. */
 		bool		must_cover = cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
 
 		i += cmp <= 0;
 		j += cmp >= 0;
 		after->exact |= must_cover;
-		if (cmp > 0 || (cmp == 0 && (knows_row || rc_netrow_has_family(&change->emptied, old->family) || !prevails(old, new))))
+		if (cmp > 0 || (cmp == 0 &&
+						(knows_row || rc_netrow_has_family(&change->emptied, old->family) || !stays_visible(old, new))))
 		{
 			cells[after->ncells] = *new;
 			must_cover |= cmp == 0 && old->shown != RC_MAY_BE_HIDDEN;
@@ -131,7 +131,7 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 				cells[after->ncells].shown = RC_MAY_BE_HIDDEN;
 			after->ncells++;
 		}
-		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_take(change, old))
+		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_replace_cell(change, old))
 		{
 			cells[after->ncells] = *old;
 			if (old->timestamp < 0 && time > old->shown && !rc_net_versions_above(before, old))
@@ -143,11 +143,11 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 }
 
 /*
- * The change found families without a cell because versions in them had been removed
- * before: HBase still has those.
+ * Returns the change with its "absent" families turned into "emptied" ones, if they only appeared empty because the
+ * transaction had deleted versions in them.  HBase still has those versions.
  */
 static rc_netrow
-empty_what_had_versions(const rc_netrow *before, const rc_netrow *change)
+absent_to_emptied(const rc_netrow *before, const rc_netrow *change)
 {
 	rc_netrow	same = *change;
 	bool		had = change->absent.all && before->nversions > 0;
@@ -172,7 +172,7 @@ rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 		before = &nothing;
 	if (before->nversions > 0)
 	{
-		emptying = empty_what_had_versions(before, change);
+		emptying = absent_to_emptied(before, change);
 		change = &emptying;
 	}
 	memset(after, 0, sizeof(*after));
@@ -185,7 +185,8 @@ bool
 rc_netrow_writes(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
-		if (net->cells[i].value.data != NULL || net->cells[i].timestamp >= 0 || !rc_netrow_has_family(&net->absent, net->cells[i].family))
+		if (net->cells[i].value.data != NULL || net->cells[i].timestamp >= 0 ||
+			!rc_netrow_has_family(&net->absent, net->cells[i].family))
 			return true;
 	return net->emptied.n > 0 || (net->emptied.all && !net->absent.all) || rc_net_versions_write(net);
 }
@@ -200,7 +201,7 @@ shown_cell(const rc_net_cell *net, rc_bytes key)
 		.family = net->family,
 		.qualifier = net->qualifier,
 		.value = net->value,
-		.timestamp = (uint64_t) net_time_of(net),
+		.timestamp = (uint64_t) net_cell_timestamp(net),
 		.type = RC_CELL_PUT
 	};
 }
@@ -210,7 +211,7 @@ rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 			   const rc_net_families *families, rc_row *shown)
 {
 	size_t		nstored = stored != NULL ? stored->ncells : 0;
-	rc_cell    *cells = net_take(host, nstored + net->ncells, sizeof(rc_cell));
+	rc_cell    *cells = net_alloc_array(host, nstored + net->ncells, sizeof(rc_cell));
 	size_t		i = 0;
 	size_t		j = 0;
 
@@ -229,11 +230,11 @@ rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 
 		i += cmp <= 0;
 		j += cmp >= 0;
-		if (cmp == 0 && net_is_older(new, (int64_t) old->timestamp) && !net_is_covered(net, old->family))
+		if (cmp == 0 && net_is_older(new, (int64_t) old->timestamp) && !net_hides_stored_family(net, old->family))
 			cmp = -1;
 		if (cmp >= 0 && new->value.data != NULL && rc_netrow_has_family(families, new->family))
 			cells[shown->ncells++] = shown_cell(new, shown->key);
-		else if (cmp < 0 && !net_is_covered(net, old->family) && rc_netrow_has_family(families, old->family))
+		else if (cmp < 0 && !net_hides_stored_family(net, old->family) && rc_netrow_has_family(families, old->family))
 			cells[shown->ncells++] = *old;
 	}
 	return true;
@@ -267,7 +268,7 @@ rc_netrow_is_done(const rc_netrow *net, const rc_row *stored)
 	{
 		const rc_cell *cell = rc_net_find_stored(stored, net->cells[i].family, net->cells[i].qualifier);
 
-		/* one of its versions may be newer */
+		/* skip a column with version changes, since one of those versions may be newer */
 		if (rc_net_versions_of_column(net, net->cells[i].family, net->cells[i].qualifier))
 			continue;
 		if ((cell == NULL) != (net->cells[i].value.data == NULL) ||
@@ -278,7 +279,8 @@ rc_netrow_is_done(const rc_netrow *net, const rc_row *stored)
 	{
 		const rc_cell *cell = &stored->cells[i];
 
-		if (rc_netrow_has_family(&net->emptied, cell->family) && rc_net_find_cell(net, cell->family, cell->qualifier) == NULL &&
+		if (rc_netrow_has_family(&net->emptied, cell->family) &&
+			rc_net_find_cell(net, cell->family, cell->qualifier) == NULL &&
 			!rc_net_versions_of_column(net, cell->family, cell->qualifier))
 			return false;
 	}
@@ -295,11 +297,11 @@ bool
 rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64_t *newest_marker,
 				  bool *unclear)
 {
-	rc_cell    *cells = net_take(host, raw->ncells, sizeof(rc_cell));
+	rc_cell    *cells = net_alloc_array(host, raw->ncells, sizeof(rc_cell));
 	int64_t		family_deleted = -1;
 	int64_t		column_deleted = -1;
-	int64_t		unseen = -1;	/* a marker of the family may be missing below this time */
-	bool		found = false;	/* the newest version of the column */
+	int64_t		unseen = -1;	/* the read may have missed a family delete marker older than this */
+	bool		found = false;	/* the newest visible version of the column has been found */
 
 	if (cells == NULL)
 		return false;
@@ -313,11 +315,11 @@ rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64
 		const rc_cell *cell = &raw->cells[i];
 		int64_t		time = (int64_t) cell->timestamp;
 
-		/* a family's own markers come before all of its columns, in one without a name */
+		/* A family's delete markers come before all of its columns, under the empty qualifier. */
 		if (i == 0 || !rc_bytes_equal(cell->family, raw->cells[i - 1].family))
 		{
 			family_deleted = -1;
-			/* A read of one version ends that column at its first entry, and with it the family's markers. */
+			/* A single-version read ends that column at its first entry, and so misses further family markers. */
 			unseen = cell->qualifier.len == 0 && cell->type != RC_CELL_DELETE_FAMILY ? time : -1;
 			if (unseen - 1 > *newest_marker)
 				*newest_marker = unseen - 1;
@@ -347,7 +349,9 @@ rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64
 
 /* ----- writing ----- */
 
-/* A marker for each family that goes and has something, and for each column. */
+/*
+ * Builds delete markers for the emptied families that have cells, and for the deleted columns.  Returns their number.
+ */
 static size_t
 make_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
 {
@@ -381,17 +385,21 @@ make_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
 		if (new->value.data != NULL || new->timestamp < 0)
 			continue;
 		old = rc_net_find_stored(stored, new->family, new->qualifier);
-		time = stored == NULL || (old != NULL && (int64_t) old->timestamp >= new->timestamp) ? new->timestamp : new->timestamp - 1;
+		time = stored == NULL || (old != NULL && (int64_t) old->timestamp >= new->timestamp) ?
+			new->timestamp : new->timestamp - 1;
 		if (time >= 0)
-			markers[n++] = (rc_cell) {.family = new->family,.qualifier = new->qualifier,.timestamp = (uint64_t) time,.type = RC_CELL_DELETE_COLUMN};
+			markers[n++] = (rc_cell) {
+				.family = new->family,.qualifier = new->qualifier,.timestamp = (uint64_t) time,
+				.type = RC_CELL_DELETE_COLUMN
+			};
 	}
 	return n;
 }
 
-/* The newest time that a cell put into the column must be above; -1: none. */
+/* Returns the timestamp that a put into the column must exceed to be visible, or -1 if there is none. */
 static int64_t
-covered_time(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored, int64_t newest_marker,
-			 const rc_cell *markers, size_t nmarkers, int64_t now)
+timestamp_to_exceed(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored, int64_t newest_marker,
+					const rc_cell *markers, size_t nmarkers, int64_t now)
 {
 	const rc_cell *old = rc_net_find_stored(stored, cell->family, cell->qualifier);
 	int64_t		time = old != NULL ? (int64_t) old->timestamp : newest_marker;
@@ -403,13 +411,13 @@ covered_time(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored
 		if (markers[i].type == RC_CELL_DELETE_FAMILY && (int64_t) markers[i].timestamp > time &&
 			rc_bytes_equal(markers[i].family, cell->family))
 			time = (int64_t) markers[i].timestamp;
-	/* The next millisecond of the future may have been used before, and have the marker of a single version. */
+	/* For a future timestamp, the next millisecond may have been used before, and have a version delete marker. */
 	return time >= now && newest_marker > time && newest_marker < INT64_MAX - 1 ? newest_marker : time;
 }
 
-/* The newest time of a family's cells; -1: there are none. */
+/* Returns the newest timestamp of a family's stored cells, or -1 if it has none. */
 static int64_t
-family_time(const rc_row *stored, rc_bytes family)
+newest_family_timestamp(const rc_row *stored, rc_bytes family)
 {
 	int64_t		time = -1;
 
@@ -422,7 +430,7 @@ family_time(const rc_row *stored, rc_bytes family)
 bool
 rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_marker, int64_t *by)
 {
-	int64_t		gone = -1;		/* the newest time of the family, which is emptied */
+	int64_t		gone = -1;		/* newest timestamp in the family being emptied */
 
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -431,25 +439,27 @@ rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_m
 		bool		emptied = rc_netrow_has_family(&net->emptied, cell->family);
 
 		if (emptied && (i == 0 || !rc_bytes_equal(cell->family, net->cells[i - 1].family)))
-			gone = family_time(stored, cell->family);
+			gone = newest_family_timestamp(stored, cell->family);
 		old = emptied ? NULL : rc_net_find_stored(stored, cell->family, cell->qualifier);
-		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) || cell->shown == RC_MAY_BE_HIDDEN || rc_net_versions_above(net, cell))
+		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) || cell->shown == RC_MAY_BE_HIDDEN ||
+			rc_net_versions_above(net, cell))
 			continue;
 		*by = old != NULL ? (int64_t) old->timestamp : newest_marker;
 		if (emptied && gone > *by)
 			*by = gone;
-		if (cell->timestamp < 0 ? *by >= INT64_MAX - 1 : *by > cell->timestamp || (*by == cell->timestamp && old == NULL))
+		if (cell->timestamp < 0 ? *by >= INT64_MAX - 1 :
+			*by > cell->timestamp || (*by == cell->timestamp && old == NULL))
 			return true;
 	}
 	return false;
 }
 
 /*
- * All cells get one time, so that no reader of the past finds the row between two states.
- * False: they are left to the server.
+ * Gives all puts one timestamp, so that a time travel query never sees the row between two states.  Returns false if
+ * the timestamps are left for the server to assign.
  */
 static bool
-stamp(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, bool given)
+assign_timestamps(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, bool given)
 {
 	int64_t		common = now;
 
@@ -481,13 +491,13 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 					int64_t now, bool gives_times, rc_mutation **mutations, size_t *n, bool *resend)
 {
 	size_t		most = (stored != NULL ? stored->ncells : 0) + net->ncells;
-	rc_cell    *markers = net_take(host, most, sizeof(rc_cell));
-	rc_cell    *puts = net_take(host, net->ncells, sizeof(rc_cell));
-	int64_t    *covered = net_take(host, net->ncells, sizeof(int64_t));
+	rc_cell    *markers = net_alloc_array(host, most, sizeof(rc_cell));
+	rc_cell    *puts = net_alloc_array(host, net->ncells, sizeof(rc_cell));
+	int64_t    *covered = net_alloc_array(host, net->ncells, sizeof(int64_t));
 	size_t		nmarkers;
 	size_t		nputs = 0;
 
-	*mutations = net_take(host, net->ncells + 1 + net->nversions + 1, sizeof(rc_mutation));
+	*mutations = net_alloc_array(host, net->ncells + 1 + net->nversions + 1, sizeof(rc_mutation));
 	if (markers == NULL || puts == NULL || covered == NULL || *mutations == NULL)
 		return false;
 	*n = 0;
@@ -504,10 +514,10 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 		puts[nputs] = shown_cell(cell, rc_bytes_of(NULL, 0));
 		if (cell->timestamp < 0 && !rc_net_versions_above(net, cell))
 			puts[nputs].timestamp = (uint64_t) RC_TIMESTAMP_LATEST;
-		covered[nputs] = covered_time(net, cell, stored, newest_marker, markers, nmarkers, now);
+		covered[nputs] = timestamp_to_exceed(net, cell, stored, newest_marker, markers, nmarkers, now);
 		rc_net_add_put(&puts[nputs++], cell->ttl, *mutations, n);
 	}
-	if (nputs > 0 && !stamp(puts, covered, nputs, now, gives_times))
+	if (nputs > 0 && !assign_timestamps(puts, covered, nputs, now, gives_times))
 		for (size_t i = 0; i < nputs; i++)
 			*resend = *resend && puts[i].timestamp != (uint64_t) RC_TIMESTAMP_LATEST;
 	for (size_t i = 0; i < net->nversions; i++)

@@ -1,10 +1,10 @@
 /*
  * rowchange_conditions.c
- *		What a transaction relies on in one row, and whether HBase still has it.
+ *		The conditions that a transaction's change of one row depends on, and their test against the stored row.
  *
- * Conditions only accumulate.  A later change adds its own, except for those on what the
- * transaction itself has written, and never replaces an earlier one.  Two conditions that
- * cannot both hold mean that somebody changed the row between two reads.
+ * Conditions only accumulate.  A later change adds its own, except those on data that the transaction itself has
+ * written, and never replaces an earlier one.  Two contradictory conditions mean that another writer changed the row
+ * between two reads.
  */
 #include "rowchange_parts.h"
 
@@ -22,11 +22,11 @@ has_cells(const rc_netrow *net, rc_bytes family)
 	return false;
 }
 
-/* Adds the families in which a change has found nothing, unless earlier changes had removed it. */
+/* Merges the families that a change found empty, except those that earlier changes had emptied or written to. */
 static bool
 join_absent(const rc_host *host, const rc_netrow *before, const rc_net_families *found, rc_net_families *to)
 {
-	rc_bytes   *names = net_take(host, before->absent.n + found->n, sizeof(rc_bytes));
+	rc_bytes   *names = net_alloc_array(host, before->absent.n + found->n, sizeof(rc_bytes));
 
 	if (names == NULL)
 		return false;
@@ -36,7 +36,7 @@ join_absent(const rc_host *host, const rc_netrow *before, const rc_net_families 
 	for (size_t i = 0; i < before->absent.n; i++)
 		names[to->n++] = before->absent.names[i];
 	for (size_t i = 0; i < found->n; i++)
-		if (!net_is_covered(before, found->names[i]) && !has_cells(before, found->names[i]))
+		if (!net_hides_stored_family(before, found->names[i]) && !has_cells(before, found->names[i]))
 			names[to->n++] = found->names[i];
 	return true;
 }
@@ -74,11 +74,11 @@ is_implied(const rc_net_families *set, const rc_net_families *sets, size_t n)
 	return false;
 }
 
-/* A family that the transaction has emptied cannot be the one in which a change found the row. */
+/* Merges the conditions that the row exists.  A family that the transaction has emptied cannot satisfy them. */
 static bool
 join_exists(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
-	rc_net_families *sets = net_take(host, before->nexists + change->nexists, sizeof(rc_net_families));
+	rc_net_families *sets = net_alloc_array(host, before->nexists + change->nexists, sizeof(rc_net_families));
 
 	if (sets == NULL)
 		return false;
@@ -88,13 +88,13 @@ join_exists(const rc_host *host, const rc_netrow *before, const rc_netrow *chang
 	for (size_t i = 0; i < change->nexists; i++)
 	{
 		const rc_net_families *found = &change->exists[i];
-		rc_bytes   *names = net_take(host, found->n, sizeof(rc_bytes));
+		rc_bytes   *names = net_alloc_array(host, found->n, sizeof(rc_bytes));
 		rc_net_families set = {found->all, names, 0};
 
 		if (names == NULL)
 			return false;
 		for (size_t j = 0; j < found->n; j++)
-			if (!net_is_covered(before, found->names[j]))
+			if (!net_hides_stored_family(before, found->names[j]))
 				names[set.n++] = found->names[j];
 		if (!rc_netrow_covers(before, found) && !puts_into(before, found) && !is_implied(&set, sets, after->nexists))
 			sets[after->nexists++] = set;
@@ -104,25 +104,25 @@ join_exists(const rc_host *host, const rc_netrow *before, const rc_netrow *chang
 
 /* ----- values of columns ----- */
 
-/* Did a change that read this column read HBase's cell, and not one of the transaction's own? */
+/* Returns true if a change read this column from HBase, and not from the transaction's own pending writes. */
 static bool
-is_of_hbase(const rc_netrow *before, const rc_net_compared *column)
+was_read_from_hbase(const rc_netrow *before, const rc_net_compared *column)
 {
 	const rc_net_cell *own = rc_net_find_cell(before, column->family, column->qualifier);
 
-	/* A newer stored cell shows in place of what was written with a given timestamp. */
+	/* A newer stored cell hides a pending write that has an explicit timestamp. */
 	bool		was_hidden = own != NULL && own->timestamp >= 0 && column->timestamp > own->timestamp;
 
-	return !net_is_covered(before, column->family) && (own == NULL || was_hidden) &&
+	return !net_hides_stored_family(before, column->family) && (own == NULL || was_hidden) &&
 		!rc_net_versions_of_column(before, column->family, column->qualifier);
 }
 
 /*
- * Makes one condition of two on the same column; false: they contradict each other.  A cell
- * may be there for one reader and too old for another.
+ * Merges two conditions on the same column into *old.  Returns false if they contradict each other.  A cell may be
+ * visible to one read and too old for another.
  */
 static bool
-combine(rc_net_compared *old, const rc_net_compared *new)
+merge_condition(rc_net_compared *old, const rc_net_compared *new)
 {
 	bool		had = old->value.data != NULL;
 	bool		has = new->value.data != NULL;
@@ -144,7 +144,7 @@ combine(rc_net_compared *old, const rc_net_compared *new)
 static bool
 join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
-	rc_net_compared *compared = net_take(host, before->ncompared + change->ncompared, sizeof(rc_net_compared));
+	rc_net_compared *compared = net_alloc_array(host, before->ncompared + change->ncompared, sizeof(rc_net_compared));
 	size_t		i = 0;
 	size_t		j = 0;
 
@@ -162,11 +162,11 @@ join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 		j += cmp >= 0;
 		if (cmp <= 0)
 			compared[after->ncompared++] = *old;
-		if (cmp < 0 || !is_of_hbase(before, new))
+		if (cmp < 0 || !was_read_from_hbase(before, new))
 			continue;
 		if (cmp > 0)
 			compared[after->ncompared++] = *new;
-		else if (!combine(&compared[after->ncompared - 1], new))
+		else if (!merge_condition(&compared[after->ncompared - 1], new))
 			after->contradicted = true;
 	}
 	return true;
@@ -185,7 +185,8 @@ static bool
 has_scope(const rc_netrow *net, const rc_net_scope *scope)
 {
 	for (size_t i = 0; i < net->nscopes; i++)
-		if (rc_bytes_equal(net->scopes[i].family, scope->family) && rc_bytes_equal(net->scopes[i].prefix, scope->prefix))
+		if (rc_bytes_equal(net->scopes[i].family, scope->family) &&
+			rc_bytes_equal(net->scopes[i].prefix, scope->prefix))
 			return true;
 	return false;
 }
@@ -199,11 +200,14 @@ compare_names(const void *a, const void *b)
 	return net_compare(x->family, x->qualifier, y->family, y->qualifier);
 }
 
-/* A reader does not see what HBase has in the columns that the transaction has written, so these count as known. */
+/*
+ * Adds the columns that the transaction has written to a scope's known columns, since reads do not see their stored
+ * cells.
+ */
 static bool
 add_own_columns(const rc_host *host, const rc_netrow *before, rc_net_scope *scope)
 {
-	rc_net_name *known = net_take(host, scope->nknown + before->ncells + before->nversions, sizeof(rc_net_name));
+	rc_net_name *known = net_alloc_array(host, scope->nknown + before->ncells + before->nversions, sizeof(rc_net_name));
 	size_t		n = 0;
 
 	if (known == NULL)
@@ -221,11 +225,14 @@ add_own_columns(const rc_host *host, const rc_netrow *before, rc_net_scope *scop
 	return true;
 }
 
-/* A scope of all families must list what HBase has, also in those that the transaction has emptied. */
+/*
+ * Merges the scopes.  An all-families scope must list the stored columns even of families that the transaction
+ * emptied.
+ */
 static bool
 join_scopes(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
-	rc_net_scope *scopes = net_take(host, before->nscopes + change->nscopes, sizeof(rc_net_scope));
+	rc_net_scope *scopes = net_alloc_array(host, before->nscopes + change->nscopes, sizeof(rc_net_scope));
 
 	if (scopes == NULL)
 		return false;
@@ -236,7 +243,7 @@ join_scopes(const rc_host *host, const rc_netrow *before, const rc_netrow *chang
 	{
 		rc_net_scope scope = change->scopes[i];
 
-		if (has_scope(after, &scope) || (scope.family.len > 0 && net_is_covered(before, scope.family)))
+		if (has_scope(after, &scope) || (scope.family.len > 0 && net_hides_stored_family(before, scope.family)))
 			continue;
 		if (!add_own_columns(host, before, &scope))
 			return false;
@@ -255,7 +262,7 @@ rc_net_conditions_join(const rc_host *host, const rc_netrow *before, const rc_ne
 		join_compared(host, before, change, after) && join_scopes(host, before, change, after);
 }
 
-/* ----- testing them ----- */
+/* ----- testing conditions ----- */
 
 bool
 rc_netrow_has_conditions(const rc_netrow *net)
@@ -296,7 +303,8 @@ has_only_known(const rc_row *stored, const rc_net_scope *scope)
 		if (!is_in_scope(scope, cell->family, cell->qualifier) || (int64_t) cell->timestamp < scope->since)
 			continue;
 		while (at < scope->nknown &&
-			   (cmp = net_compare(scope->known[at].family, scope->known[at].qualifier, cell->family, cell->qualifier)) < 0)
+			   (cmp = net_compare(scope->known[at].family, scope->known[at].qualifier, cell->family,
+								  cell->qualifier)) < 0)
 			at++;
 		if (cmp != 0)
 			return false;

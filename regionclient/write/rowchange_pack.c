@@ -1,16 +1,17 @@
 /*
  * rowchange_pack.c
- *		Net changes as bytes, for memory, temporary files and the commit journal.
+ *		Serializes net changes, for memory, temporary files and the commit journal.
  *
- * The bytes are part of the journal's format (journal_format.h), so they cannot change without a new version of that.
+ * The encoding is part of the journal's format (journal_format.h), so changing it requires a new journal version.
  */
 #include "rowchange_parts.h"
 
 #include <string.h>
 
+/* Value length that stands for "no cell". */
 #define NO_VALUE	UINT32_MAX
 
-/* These bits hold the flags of a change. */
+/* Flag bits for the rc_netrow fields unchecked, contradicted and exact. */
 #define UNCHECKED		1
 #define CONTRADICTED	2
 #define EXACT			4
@@ -31,7 +32,7 @@ put_families(rc_buf *out, const rc_net_families *families)
 		put_bytes(out, families->names[i]);
 }
 
-/* A column's name in one piece, then what it has. */
+/* Appends the three lengths, then the family and qualifier contiguously, then the value. */
 static void
 put_column(rc_buf *out, rc_bytes family, rc_bytes qualifier, rc_bytes value)
 {
@@ -47,7 +48,8 @@ static void
 put_conditions(rc_buf *out, const rc_netrow *net)
 {
 	put_families(out, &net->absent);
-	rc_buf_put_u8(out, (net->unchecked ? UNCHECKED : 0) | (net->contradicted ? CONTRADICTED : 0) | (net->exact ? EXACT : 0));
+	rc_buf_put_u8(out,
+				  (net->unchecked ? UNCHECKED : 0) | (net->contradicted ? CONTRADICTED : 0) | (net->exact ? EXACT : 0));
 	rc_buf_put_u32(out, (uint32_t) net->nexists);
 	for (size_t i = 0; i < net->nexists; i++)
 		put_families(out, &net->exists[i]);
@@ -109,9 +111,11 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
 	return !out.failed;
 }
 
-/* How many things of at least so many bytes follow; 0 also where there cannot be so many. */
+/*
+ * Reads a count of items of at least `size` bytes each.  Fails the reader and returns 0 if they cannot fit the input.
+ */
 static size_t
-take_count(rc_reader *in, size_t size)
+read_count(rc_reader *in, size_t size)
 {
 	size_t		n = rc_reader_u32(in);
 
@@ -121,13 +125,13 @@ take_count(rc_reader *in, size_t size)
 }
 
 static bool
-take_families(const rc_host *host, rc_reader *in, rc_net_families *families)
+read_families(const rc_host *host, rc_reader *in, rc_net_families *families)
 {
 	rc_bytes   *names;
 
 	families->all = rc_reader_u8(in) != 0;
-	families->n = take_count(in, 4);
-	families->names = names = net_take(host, families->n, sizeof(rc_bytes));
+	families->n = read_count(in, 4);
+	families->names = names = net_alloc_array(host, families->n, sizeof(rc_bytes));
 	if (names == NULL)
 		return false;
 	for (size_t i = 0; i < families->n; i++)
@@ -136,13 +140,13 @@ take_families(const rc_host *host, rc_reader *in, rc_net_families *families)
 }
 
 static rc_bytes
-take_value(rc_reader *in, uint32_t len)
+read_value(rc_reader *in, uint32_t len)
 {
 	return len == NO_VALUE ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
 }
 
 static void
-take_column(rc_reader *in, rc_bytes *family, rc_bytes *qualifier, rc_bytes *value)
+read_column(rc_reader *in, rc_bytes *family, rc_bytes *qualifier, rc_bytes *value)
 {
 	size_t		family_len = rc_reader_u32(in);
 	size_t		qualifier_len = rc_reader_u32(in);
@@ -150,39 +154,39 @@ take_column(rc_reader *in, rc_bytes *family, rc_bytes *qualifier, rc_bytes *valu
 
 	*family = rc_reader_bytes(in, family_len);
 	*qualifier = rc_reader_bytes(in, qualifier_len);
-	*value = take_value(in, value_len);
+	*value = read_value(in, value_len);
 }
 
 static bool
-take_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
+read_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
 {
 	rc_net_version *versions;
 
-	net->nversions = take_count(in, 33);
+	net->nversions = read_count(in, 33);
 	if (net->nversions == 0)
 		return true;
-	net->versions = versions = net_take(host, net->nversions, sizeof(rc_net_version));
+	net->versions = versions = net_alloc_array(host, net->nversions, sizeof(rc_net_version));
 	for (size_t i = 0; i < net->nversions && versions != NULL; i++)
 	{
-		take_column(in, &versions[i].family, &versions[i].qualifier, &versions[i].value);
+		read_column(in, &versions[i].family, &versions[i].qualifier, &versions[i].value);
 		versions[i].timestamp = (int64_t) rc_reader_u64(in);
 		versions[i].ttl = (int64_t) rc_reader_u64(in);
 		versions[i].compared = rc_reader_u8(in) != 0;
-		versions[i].seen = take_value(in, rc_reader_u32(in));
+		versions[i].seen = read_value(in, rc_reader_u32(in));
 	}
 	return versions != NULL;
 }
 
 static bool
-take_scope(const rc_host *host, rc_reader *in, rc_net_scope *scope)
+read_scope(const rc_host *host, rc_reader *in, rc_net_scope *scope)
 {
 	rc_net_name *known;
 
 	scope->family = rc_reader_bytes(in, rc_reader_u32(in));
 	scope->prefix = rc_reader_bytes(in, rc_reader_u32(in));
 	scope->since = (int64_t) rc_reader_u64(in);
-	scope->nknown = take_count(in, 8);
-	scope->known = known = net_take(host, scope->nknown, sizeof(rc_net_name));
+	scope->nknown = read_count(in, 8);
+	scope->known = known = net_alloc_array(host, scope->nknown, sizeof(rc_net_name));
 	for (size_t i = 0; i < scope->nknown && known != NULL; i++)
 	{
 		known[i].family = rc_reader_bytes(in, rc_reader_u32(in));
@@ -192,9 +196,9 @@ take_scope(const rc_host *host, rc_reader *in, rc_net_scope *scope)
 }
 
 static bool
-take_conditions(const rc_host *host, rc_reader *in, rc_netrow *net)
+read_conditions(const rc_host *host, rc_reader *in, rc_netrow *net)
 {
-	bool		good = take_families(host, in, &net->absent);
+	bool		good = read_families(host, in, &net->absent);
 	uint8_t		flags = rc_reader_u8(in);
 	rc_net_families *exists;
 	rc_net_compared *compared;
@@ -203,22 +207,22 @@ take_conditions(const rc_host *host, rc_reader *in, rc_netrow *net)
 	net->unchecked = (flags & UNCHECKED) != 0;
 	net->contradicted = (flags & CONTRADICTED) != 0;
 	net->exact = (flags & EXACT) != 0;
-	net->nexists = take_count(in, 5);
-	net->exists = exists = net_take(host, net->nexists, sizeof(rc_net_families));
+	net->nexists = read_count(in, 5);
+	net->exists = exists = net_alloc_array(host, net->nexists, sizeof(rc_net_families));
 	for (size_t i = 0; i < net->nexists && exists != NULL && good; i++)
-		good = take_families(host, in, &exists[i]);
-	net->ncompared = take_count(in, 28);
-	net->compared = compared = net_take(host, net->ncompared, sizeof(rc_net_compared));
+		good = read_families(host, in, &exists[i]);
+	net->ncompared = read_count(in, 28);
+	net->compared = compared = net_alloc_array(host, net->ncompared, sizeof(rc_net_compared));
 	for (size_t i = 0; i < net->ncompared && compared != NULL; i++)
 	{
-		take_column(in, &compared[i].family, &compared[i].qualifier, &compared[i].value);
+		read_column(in, &compared[i].family, &compared[i].qualifier, &compared[i].value);
 		compared[i].since = (int64_t) rc_reader_u64(in);
 		compared[i].timestamp = (int64_t) rc_reader_u64(in);
 	}
-	net->nscopes = take_count(in, 20);
-	net->scopes = scopes = net_take(host, net->nscopes, sizeof(rc_net_scope));
+	net->nscopes = read_count(in, 20);
+	net->scopes = scopes = net_alloc_array(host, net->nscopes, sizeof(rc_net_scope));
 	for (size_t i = 0; i < net->nscopes && scopes != NULL && good; i++)
-		good = take_scope(host, in, &scopes[i]);
+		good = read_scope(host, in, &scopes[i]);
 	return good && exists != NULL && compared != NULL && scopes != NULL;
 }
 
@@ -230,16 +234,16 @@ rc_netrow_unpack(const rc_host *host, rc_bytes packed, rc_netrow *net)
 
 	memset(net, 0, sizeof(*net));
 	rc_reader_init(&in, packed);
-	if (!take_families(host, &in, &net->emptied))
+	if (!read_families(host, &in, &net->emptied))
 		return false;
-	net->ncells = take_count(&in, 36);
-	net->cells = cells = net_take(host, net->ncells, sizeof(rc_net_cell));
+	net->ncells = read_count(&in, 36);
+	net->cells = cells = net_alloc_array(host, net->ncells, sizeof(rc_net_cell));
 	for (size_t i = 0; i < net->ncells && cells != NULL; i++)
 	{
-		take_column(&in, &cells[i].family, &cells[i].qualifier, &cells[i].value);
+		read_column(&in, &cells[i].family, &cells[i].qualifier, &cells[i].value);
 		cells[i].timestamp = (int64_t) rc_reader_u64(&in);
 		cells[i].shown = (int64_t) rc_reader_u64(&in);
 		cells[i].ttl = (int64_t) rc_reader_u64(&in);
 	}
-	return cells != NULL && take_versions(host, &in, net) && take_conditions(host, &in, net) && !in.failed;
+	return cells != NULL && read_versions(host, &in, net) && read_conditions(host, &in, net) && !in.failed;
 }

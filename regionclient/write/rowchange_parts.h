@@ -1,8 +1,7 @@
 /*
  * rowchange_parts.h
- *		What the files of net changes share: rowchange.c (rows by their columns),
- *		rowchange_conditions.c (what they rely on), rowchange_versions.c (single versions of
- *		columns) and rowchange_pack.c (their bytes).
+ *		Internal declarations for net changes: rowchange.c (columns), rowchange_conditions.c (conditions),
+ *		rowchange_versions.c (single versions of columns) and rowchange_pack.c (serialization).
  */
 #ifndef RC_ROWCHANGE_PARTS_H
 #define RC_ROWCHANGE_PARTS_H
@@ -10,9 +9,9 @@
 #include "regionclient/regionclient.h"
 #include "regionclient/base/bytes.h"
 
-/* Returns an array, or NULL without memory.  Most arrays of a change are empty, and these take none. */
+/* Allocates an array, or returns NULL if out of memory.  Empty arrays, the usual case, use no memory. */
 static inline void *
-net_take(const rc_host *host, size_t n, size_t size)
+net_alloc_array(const rc_host *host, size_t n, size_t size)
 {
 	static const max_align_t nothing;
 
@@ -27,21 +26,21 @@ net_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, rc_bytes
 	return cmp != 0 ? cmp : rc_bytes_compare(qualifier, other_qualifier);
 }
 
-/* Is the family's content known whatever HBase has? */
+/* Returns true if the change empties the family or requires it to be absent, so its stored cells do not matter. */
 static inline bool
-net_is_covered(const rc_netrow *net, rc_bytes family)
+net_hides_stored_family(const rc_netrow *net, rc_bytes family)
 {
 	return rc_netrow_has_family(&net->emptied, family) || rc_netrow_has_family(&net->absent, family);
 }
 
-/* The time that readers see of a cell that waits. */
+/* Returns the timestamp that readers see for a pending cell. */
 static inline int64_t
-net_time_of(const rc_net_cell *cell)
+net_cell_timestamp(const rc_net_cell *cell)
 {
 	return cell->timestamp >= 0 ? cell->timestamp : cell->shown;
 }
 
-/* Has the cell a timestamp of its own, which leaves a version of this time visible? */
+/* Returns true if the cell has an explicit timestamp older than `time`, so a version at `time` stays visible. */
 static inline bool
 net_is_older(const rc_net_cell *cell, int64_t time)
 {
@@ -50,40 +49,43 @@ net_is_older(const rc_net_cell *cell, int64_t time)
 
 /* ----- rowchange.c ----- */
 
-/* Adds a cell to the last of *n mutations if that puts the cell before it with this ttl, else as a new one. */
+/* Adds a cell to the last of *n mutations if that is a Put of the preceding cell with the same ttl; else adds a Put. */
 extern void rc_net_add_put(const rc_cell *put, int64_t ttl, rc_mutation *mutations, size_t *n);
 
 /* ----- rowchange_conditions.c ----- */
 
-/* Sets the conditions of `after`, which must be zeroed, to those of both changes; false: no memory. */
+/* Merges the conditions of both changes into `after`, which must be zeroed.  Returns false if out of memory. */
 extern bool rc_net_conditions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
 								   rc_netrow *after);
 
 /* ----- rowchange_versions.c ----- */
 
-/* Do the versions say something of the family? */
+/* Returns whether the change puts or deletes a single version in the family. */
 extern bool rc_net_versions_in_family(const rc_netrow *net, rc_bytes family);
 
-/* Does the change take this very version of a cell that waits? */
-extern bool rc_net_versions_take(const rc_netrow *change, const rc_net_cell *cell);
+/* Returns whether the change puts or deletes exactly the version that a pending cell would create. */
+extern bool rc_net_versions_replace_cell(const rc_netrow *change, const rc_net_cell *cell);
 
-/* The newest version of its column that a cell covers; -1: none. */
+/* Returns the timestamp of the newest changed version in the cell's column that is not newer than the cell, or -1. */
 extern int64_t rc_net_versions_below(const rc_netrow *net, const rc_net_cell *cell);
 
-/* Does one of its column's versions cover the cell? */
+/* Returns whether a changed version in the cell's column is newer than the cell. */
 extern bool rc_net_versions_above(const rc_netrow *net, const rc_net_cell *cell);
 
-/* after->versions, of both changes; false: no memory. */
+/* Merges the versions of both changes into after->versions.  Returns false if out of memory. */
 extern bool rc_net_versions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
 								 rc_netrow *after);
 
 /* Is there a version to be put, or to be removed? */
 extern bool rc_net_versions_write(const rc_netrow *net);
 
-/* Has the row, with all its versions, what they say? */
+/* Returns whether the stored row, read with all its versions, already reflects the change's versions. */
 extern bool rc_net_versions_are_done(const rc_netrow *net, const rc_row *stored);
 
-/* Appends their mutations, at most one and one for each version; false: no memory. */
+/*
+ * Appends the mutations for the change's versions: at most one Delete, and one Put per version.  False: out of
+ * memory.
+ */
 extern bool rc_net_versions_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n);
 
 #endif							/* RC_ROWCHANGE_PARTS_H */

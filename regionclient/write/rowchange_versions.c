@@ -1,16 +1,15 @@
 /*
  * rowchange_versions.c
- *		Net changes of single versions: a column's cell of one time.
+ *		Net changes of single versions, each identified by a column and a timestamp.
  *
- * A row's change has columns first, and then versions.  So a later change of a column
- * takes the versions that it removes, and a version that is removed may be that
- * which an earlier change has put into its column.
+ * A net change applies its column changes first, and then its version changes.  So a later column change drops the
+ * version changes that it supersedes, and a deleted version may be one that an earlier column change has put.
  */
 #include "rowchange_parts.h"
 
 #include <stdlib.h>
 
-/* By column, newest first, as HBase has them. */
+/* Compares in HBase's order: by column, then newest first. */
 static int
 compare_versions(const rc_net_version *version, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
@@ -19,9 +18,9 @@ compare_versions(const rc_net_version *version, rc_bytes family, rc_bytes qualif
 	return cmp != 0 ? cmp : (version->timestamp < time) - (version->timestamp > time);
 }
 
-/* The first version that does not come before this one. */
+/* Returns the index of the first version that does not sort before the given column and timestamp. */
 static size_t
-place_of(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t time)
+lower_bound(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
 	size_t		low = 0;
 	size_t		high = net->nversions;
@@ -41,82 +40,82 @@ place_of(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t time
 static const rc_net_version *
 find_version(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
-	size_t		place = place_of(net, family, qualifier, time);
+	size_t		pos = lower_bound(net, family, qualifier, time);
 
-	if (place == net->nversions || compare_versions(&net->versions[place], family, qualifier, time) != 0)
+	if (pos == net->nversions || compare_versions(&net->versions[pos], family, qualifier, time) != 0)
 		return NULL;
-	return &net->versions[place];
+	return &net->versions[pos];
 }
 
 bool
 rc_net_versions_in_family(const rc_netrow *net, rc_bytes family)
 {
-	size_t		place = place_of(net, family, rc_bytes_of(NULL, 0), INT64_MAX);
+	size_t		pos = lower_bound(net, family, rc_bytes_of(NULL, 0), INT64_MAX);
 
-	return place < net->nversions && rc_bytes_equal(net->versions[place].family, family);
+	return pos < net->nversions && rc_bytes_equal(net->versions[pos].family, family);
 }
 
 bool
 rc_net_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 {
-	size_t		place = place_of(net, family, qualifier, INT64_MAX);
+	size_t		pos = lower_bound(net, family, qualifier, INT64_MAX);
 
-	return place < net->nversions &&
-		net_compare(net->versions[place].family, net->versions[place].qualifier, family, qualifier) == 0;
+	return pos < net->nversions &&
+		net_compare(net->versions[pos].family, net->versions[pos].qualifier, family, qualifier) == 0;
 }
 
 bool
-rc_net_versions_take(const rc_netrow *change, const rc_net_cell *cell)
+rc_net_versions_replace_cell(const rc_netrow *change, const rc_net_cell *cell)
 {
 	return cell->value.data != NULL &&
-		find_version(change, cell->family, cell->qualifier, net_time_of(cell)) != NULL;
+		find_version(change, cell->family, cell->qualifier, net_cell_timestamp(cell)) != NULL;
 }
 
 int64_t
 rc_net_versions_below(const rc_netrow *net, const rc_net_cell *cell)
 {
-	size_t		place = place_of(net, cell->family, cell->qualifier, net_time_of(cell));
+	size_t		pos = lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
 
-	if (place == net->nversions ||
-		net_compare(net->versions[place].family, net->versions[place].qualifier, cell->family, cell->qualifier) != 0)
+	if (pos == net->nversions ||
+		net_compare(net->versions[pos].family, net->versions[pos].qualifier, cell->family, cell->qualifier) != 0)
 		return -1;
-	return net->versions[place].timestamp;
+	return net->versions[pos].timestamp;
 }
 
 bool
 rc_net_versions_above(const rc_netrow *net, const rc_net_cell *cell)
 {
-	size_t		place = place_of(net, cell->family, cell->qualifier, INT64_MAX);
+	size_t		pos = lower_bound(net, cell->family, cell->qualifier, INT64_MAX);
 
-	return place < place_of(net, cell->family, cell->qualifier, net_time_of(cell));
+	return pos < lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
 }
 
-/* ----- one more change ----- */
+/* ----- merging another change ----- */
 
 /* Does a change of a column, which may be NULL, remove or overwrite its version of this time? */
 static bool
 replaces(const rc_net_cell *cell, int64_t time)
 {
-	return cell != NULL && (cell->value.data == NULL ? !net_is_older(cell, time) : net_time_of(cell) == time);
+	return cell != NULL && (cell->value.data == NULL ? !net_is_older(cell, time) : net_cell_timestamp(cell) == time);
 }
 
-/* Does the change say of the column what makes this version go, or takes its place? */
+/* Returns whether a later change deletes or overwrites this version through its column or family. */
 static bool
-is_overtaken(const rc_netrow *change, const rc_net_version *version)
+is_superseded(const rc_netrow *change, const rc_net_version *version)
 {
 	const rc_net_cell *cell = rc_net_find_cell(change, version->family, version->qualifier);
 
 	return rc_netrow_has_family(&change->emptied, version->family) || replaces(cell, version->timestamp);
 }
 
-/* What was known of the column before says what the version had, so HBase is not asked. */
+/* Returns the version without its condition, if an earlier change of the column already determines its old value. */
 static rc_net_version
-after_columns(const rc_netrow *before, const rc_net_version *new)
+drop_implied_condition(const rc_netrow *before, const rc_net_version *new)
 {
 	const rc_net_cell *cell = rc_net_find_cell(before, new->family, new->qualifier);
 	rc_net_version version = *new;
 
-	if (net_is_covered(before, new->family) || replaces(cell, new->timestamp))
+	if (net_hides_stored_family(before, new->family) || replaces(cell, new->timestamp))
 		version.compared = false;
 	return version;
 }
@@ -132,7 +131,7 @@ rc_net_versions_join(const rc_host *host, const rc_netrow *before, const rc_netr
 	after->nversions = 0;
 	if (before->nversions + change->nversions == 0)
 		return true;
-	after->versions = versions = net_take(host, before->nversions + change->nversions, sizeof(rc_net_version));
+	after->versions = versions = net_alloc_array(host, before->nversions + change->nversions, sizeof(rc_net_version));
 	if (versions == NULL)
 		return false;
 	while (i < before->nversions || j < change->nversions)
@@ -145,8 +144,8 @@ rc_net_versions_join(const rc_host *host, const rc_netrow *before, const rc_netr
 		i += cmp <= 0;
 		j += cmp >= 0;
 		if (cmp > 0)
-			versions[after->nversions++] = after_columns(before, new);
-		else if (cmp < 0 && !is_overtaken(change, old))
+			versions[after->nversions++] = drop_implied_condition(before, new);
+		else if (cmp < 0 && !is_superseded(change, old))
 			versions[after->nversions++] = *old;
 		else if (cmp == 0)
 		{
@@ -160,15 +159,16 @@ rc_net_versions_join(const rc_host *host, const rc_netrow *before, const rc_netr
 
 /* ----- reading ----- */
 
-/* Does a change say what became of HBase's cell? */
+/* Returns whether the change deletes or overwrites a stored cell. */
 static bool
 is_replaced(const rc_netrow *net, const rc_cell *cell, size_t most)
 {
 	const rc_net_cell *new = rc_net_find_cell(net, cell->family, cell->qualifier);
 
-	if (net_is_covered(net, cell->family) || find_version(net, cell->family, cell->qualifier, (int64_t) cell->timestamp) != NULL)
+	if (net_hides_stored_family(net, cell->family) ||
+		find_version(net, cell->family, cell->qualifier, (int64_t) cell->timestamp) != NULL)
 		return true;
-	/* a column that is written keeps its older versions */
+	/* a put into the column leaves its older versions visible */
 	return replaces(new, (int64_t) cell->timestamp) || (new != NULL && most == 1 && new->timestamp < 0);
 }
 
@@ -182,7 +182,7 @@ compare_cells(const void *a, const void *b)
 	return cmp != 0 ? cmp : (x->timestamp < y->timestamp) - (x->timestamp > y->timestamp);
 }
 
-/* Leaves the newest versions of each column, of those in the stretch of time. */
+/* Keeps at most `most` of each column's newest versions within the time range.  Returns the number of cells kept. */
 static size_t
 keep_newest(rc_cell *cells, size_t n, size_t most, int64_t time_from, int64_t time_to)
 {
@@ -208,7 +208,7 @@ rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row 
 						rc_row *shown)
 {
 	size_t		nstored = stored != NULL ? stored->ncells : 0;
-	rc_cell    *cells = net_take(host, nstored + net->ncells + net->nversions, sizeof(rc_cell));
+	rc_cell    *cells = net_alloc_array(host, nstored + net->ncells + net->nversions, sizeof(rc_cell));
 	size_t		n = 0;
 
 	if (cells == NULL)
@@ -221,14 +221,19 @@ rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row 
 		const rc_net_cell *cell = &net->cells[i];
 
 		if (cell->value.data != NULL && rc_netrow_has_family(families, cell->family))
-			cells[n++] = (rc_cell) {shown->key, cell->family, cell->qualifier, cell->value, (uint64_t) net_time_of(cell), RC_CELL_PUT};
+			cells[n++] = (rc_cell) {
+				shown->key, cell->family, cell->qualifier, cell->value, (uint64_t) net_cell_timestamp(cell), RC_CELL_PUT
+			};
 	}
 	for (size_t i = 0; i < net->nversions; i++)
 	{
 		const rc_net_version *version = &net->versions[i];
 
 		if (version->value.data != NULL && rc_netrow_has_family(families, version->family))
-			cells[n++] = (rc_cell) {shown->key, version->family, version->qualifier, version->value, (uint64_t) version->timestamp, RC_CELL_PUT};
+			cells[n++] = (rc_cell) {
+				shown->key, version->family, version->qualifier, version->value,
+				(uint64_t) version->timestamp, RC_CELL_PUT
+			};
 	}
 	if (n > 1)
 		qsort(cells, n, sizeof(rc_cell), compare_cells);
@@ -239,7 +244,7 @@ rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row 
 
 /* ----- writing ----- */
 
-/* HBase has nothing to be removed. */
+/* Returns true if the version is known not to exist in HBase, so there is nothing to delete. */
 static bool
 was_absent(const rc_net_version *version)
 {
@@ -280,14 +285,16 @@ rc_net_versions_are_done(const rc_netrow *net, const rc_row *stored)
 static rc_cell
 cell_of(const rc_net_version *version, uint8_t type)
 {
-	return (rc_cell) {rc_bytes_of(NULL, 0), version->family, version->qualifier, version->value, (uint64_t) version->timestamp, type};
+	return (rc_cell) {
+		rc_bytes_of(NULL, 0), version->family, version->qualifier, version->value, (uint64_t) version->timestamp, type
+	};
 }
 
 bool
 rc_net_versions_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n)
 {
-	rc_cell    *markers = net_take(host, net->nversions, sizeof(rc_cell));
-	rc_cell    *puts = net_take(host, net->nversions, sizeof(rc_cell));
+	rc_cell    *markers = net_alloc_array(host, net->nversions, sizeof(rc_cell));
+	rc_cell    *puts = net_alloc_array(host, net->nversions, sizeof(rc_cell));
 	size_t		nmarkers = 0;
 
 	if (markers == NULL || puts == NULL)

@@ -1,13 +1,12 @@
 /*
  * writer_answer.c
- *		Takes in the answers to a writer's batches, and the failures to get one.
+ *		Processes the responses to a writer's batches, and the failures of their calls.
  *
- * An answer is believed as far as it adds up: first it is noted what it says of each
- * action, and only when all of it has been read have they their outcomes.  What it says
- * twice, or not at all, nobody knows.
+ * A response is trusted only if it is consistent.  Its verdict on each action is recorded first, and the actions get
+ * their outcomes only after the whole response has been parsed.  An action that is reported twice, or not at all, has
+ * an unknown outcome.
  *
- * A region that tells of its load gets the pause that Java's client would make,
- * up to LONGEST_PAUSE.
+ * A region that reports its load gets the backoff that the Java client would apply, up to MAX_BACKOFF_MS.
  * Upstream: AsyncRequestFutureImpl, RSRpcServices.multi, ResponseConverter.
  */
 #include "writer_parts.h"
@@ -20,33 +19,32 @@
 #include "regionclient/wire/mutation.h"
 #include "regionclient/base/status.h"
 
-/*
- * A region's pause after an answer that tells its pressure p (0 to 1): 5 min x
- * p^4 as Java's ExponentialClientBackoffPolicy, but no longer than this (ms).
- */
-#define LONGEST_PAUSE	5000
-#define PAUSE_SCALE		300000.0
+/* Maximum backoff for a region that reports load. */
+#define MAX_BACKOFF_MS	5000
+/* Backoff at full load: pressure p (0 to 1) gives 5 min * p^4, as in Java's ExponentialClientBackoffPolicy. */
+#define FULL_LOAD_BACKOFF_MS	300000.0
 
-/* Heap occupancy counts from 95 % on, and from a tenth to all at 98 %. */
-#define HEAP_LOW		95
-#define HEAP_HIGH		98
+/* Heap occupancy adds pressure from 0.1 at the low watermark to 1 at the high watermark. */
+#define HEAP_LOW_PERCENT	95
+#define HEAP_HIGH_PERCENT	98
 
-/* ----- what an answer says ----- */
+/* ----- parsing a response ----- */
 
+/* Records the response's verdict on an action.  A second verdict makes it inconsistent. */
 static void
-say(write_action *action, write_said said)
+record_verdict(write_action *action, write_verdict said)
 {
-	action->said = action->said == SAID_NOTHING ? said : SAID_NONSENSE;
+	action->said = action->said == VERDICT_MISSING ? said : VERDICT_INCONSISTENT;
 }
 
 static void
-say_failed(rc_writer *writer, write_action *action, const rc_error *why, write_failures *failures)
+record_failure(rc_writer *writer, write_action *action, const rc_error *why, write_failures *failures)
 {
-	say(action, SAID_FAILED);
+	record_verdict(action, VERDICT_FAILED);
 	rc_write_error_set(writer, &action->said_why, rc_write_error(writer, why, failures));
 }
 
-/* The column of the action that the cell is of, as the action has it. */
+/* Finds the action's own cell with the same family and qualifier as `cell`. */
 static bool
 find_column(const write_action *action, const rc_cell *cell, rc_cell *column)
 {
@@ -58,20 +56,20 @@ find_column(const write_action *action, const rc_cell *cell, rc_cell *column)
 	return false;
 }
 
-/* A cell of an Increment's answer. */
+/* Stores one cell of an Increment's result in the action. */
 static void
-take_cell(write_action *action, const rc_cell *cell)
+store_result_cell(write_action *action, const rc_cell *cell)
 {
 	rc_cell    *to = &action->results[action->nresults];
 	uint8_t    *amount;
 
-	/* whoever did not want it, or what another mutation of the row made */
+	/* no result was requested, or the cell is from another mutation of the row */
 	if (action->results == NULL)
 		return;
 	if (action->nresults == action->most_results || cell->value.len != RC_AMOUNT ||
 		!rc_bytes_equal(cell->row, action->row) || !find_column(action, cell, to))
 	{
-		action->said = SAID_NONSENSE;
+		action->said = VERDICT_INCONSISTENT;
 		return;
 	}
 	amount = action->amounts + RC_AMOUNT * action->nresults++;
@@ -81,9 +79,9 @@ take_cell(write_action *action, const rc_cell *cell)
 	to->type = RC_CELL_PUT;
 }
 
-/* The cells of a result: of the block, or of the message.  False: they are not what it says. */
+/* Reads a result's cells from the cell block or the message.  Returns false if they are malformed or missing. */
 static bool
-take_cells(write_action *action, const rc_multi_item *item, rc_bytes *block)
+read_result_cells(write_action *action, const rc_multi_item *item, rc_bytes *block)
 {
 	rc_cell		cell;
 	rc_reader	r;
@@ -92,32 +90,32 @@ take_cells(write_action *action, const rc_multi_item *item, rc_bytes *block)
 	{
 		if (!rc_cell_read(block, &cell))
 			return false;
-		take_cell(action, &cell);
+		store_result_cell(action, &cell);
 	}
 	if (!item->in_message)
 		return true;
 	rc_reader_init(&r, item->result);
 	while (rc_result_cell_next(&r, &cell))
-		take_cell(action, &cell);
+		store_result_cell(action, &cell);
 	return !r.failed;
 }
 
-/* All actions of a region failed. */
+/* Records the failure of a whole region for each of its actions. */
 static void
-take_region_failure(rc_writer *writer, const write_batch *batch, const write_part *part,
-					const rc_error *why, write_failures *failures)
+record_region_failure(rc_writer *writer, const write_batch *batch, const write_part *part,
+					  const rc_error *why, write_failures *failures)
 {
 	for (size_t i = 0; i < part->n; i++)
 	{
-		say_failed(writer, batch->actions[part->first + i], why, failures);
+		record_failure(writer, batch->actions[part->first + i], why, failures);
 		batch->actions[part->first + i]->said_of_region = true;
 	}
 }
 
-/* A RegionActionResult about plain actions. */
+/* Reads a RegionActionResult for non-atomic actions.  Returns false if it is malformed. */
 static bool
-take_plain(rc_writer *writer, const write_batch *batch, const write_part *part,
-		   rc_multi_answer *answer, rc_bytes *block, write_failures *failures)
+read_plain_results(rc_writer *writer, const write_batch *batch, const write_part *part,
+				   rc_multi_answer *answer, rc_bytes *block, write_failures *failures)
 {
 	const rc_multi_item *item = &answer->item;
 
@@ -127,30 +125,29 @@ take_plain(rc_writer *writer, const write_batch *batch, const write_part *part,
 
 		if (item->whole_region)
 		{
-			take_region_failure(writer, batch, part, &item->error, failures);
+			record_region_failure(writer, batch, part, &item->error, failures);
 			continue;
 		}
 		if (item->index >= part->n)
 			return false;
 		action = batch->actions[part->first + item->index];
 		if (item->failed)
-			say_failed(writer, action, &item->error, failures);
+			record_failure(writer, action, &item->error, failures);
 		else
-			say(action, item->has_result ? SAID_APPLIED : SAID_NONSENSE);
-		if (!take_cells(action, item, block))
+			record_verdict(action, item->has_result ? VERDICT_APPLIED : VERDICT_INCONSISTENT);
+		if (!read_result_cells(action, item, block))
 			return false;
 	}
 	return true;
 }
 
 /*
- * A RegionActionResult about one atomic action.  Its results are all in the
- * first; `processed` says whether the condition held, and is missing on
- * servers that tell an atomic action without a condition by its results alone.
+ * Reads a RegionActionResult for one atomic action.  All result cells are in the first result.  `processed` says
+ * whether the condition was true; some servers omit it for an unconditional action, and send only its results.
  */
 static bool
-take_atomic(rc_writer *writer, write_action *action, rc_multi_answer *answer, rc_bytes *block,
-			write_failures *failures)
+read_atomic_result(rc_writer *writer, write_action *action, rc_multi_answer *answer, rc_bytes *block,
+				   write_failures *failures)
 {
 	const rc_multi_item *item = &answer->item;
 	bool		failed = false;
@@ -159,24 +156,25 @@ take_atomic(rc_writer *writer, write_action *action, rc_multi_answer *answer, rc
 	while (rc_multi_answer_next_in_region(answer))
 	{
 		if (item->failed && !failed)
-			say_failed(writer, action, &item->error, failures);
+			record_failure(writer, action, &item->error, failures);
 		failed |= item->failed;
 		any = true;
 		if (!item->whole_region && item->index >= action->nmutations)
 			return false;
-		if (!take_cells(action, item, block))
+		if (!read_result_cells(action, item, block))
 			return false;
 	}
 	if (failed)
 		return true;
 	if (answer->has_processed)
-		say(action, answer->processed ? SAID_APPLIED : action->conditional ? SAID_REFUSED : SAID_NONSENSE);
+		record_verdict(action, answer->processed ? VERDICT_APPLIED : action->conditional ? VERDICT_REFUSED :
+					   VERDICT_INCONSISTENT);
 	else if (any)
-		say(action, action->conditional ? SAID_UNTESTED : SAID_APPLIED);
+		record_verdict(action, action->conditional ? VERDICT_UNTESTED : VERDICT_APPLIED);
 	return true;
 }
 
-/* Notes what the answer says of each action; false: it does not add up. */
+/* Records the response's verdict on each action.  Returns false if the response is inconsistent. */
 static bool
 read_answer(rc_writer *writer, write_batch *batch, write_failures *failures)
 {
@@ -196,19 +194,19 @@ read_answer(rc_writer *writer, write_batch *batch, write_failures *failures)
 		if (batch->single)
 			answer.has_processed = rc_multi_answer_processed(response->message, &answer.processed);
 		if (part->atomic)
-			good = take_atomic(writer, batch->actions[part->first], &answer, &block, failures);
+			good = read_atomic_result(writer, batch->actions[part->first], &answer, &block, failures);
 		else
-			good = take_plain(writer, batch, part, &answer, &block, failures);
+			good = read_plain_results(writer, batch, part, &answer, &block, failures);
 		if (!good)
 			return false;
 	}
 	return rc_multi_answer_good(&answer) && block.len == 0;
 }
 
-/* ----- from what is said to outcomes ----- */
+/* ----- from verdicts to outcomes ----- */
 
 static void
-unknown(rc_writer *writer, write_action *action, rc_status status, const char *what, write_failures *failures)
+finish_as_unknown(rc_writer *writer, write_action *action, rc_status status, const char *what, write_failures *failures)
 {
 	const write_target *target = action->sent_to;
 	rc_error	err;
@@ -219,10 +217,9 @@ unknown(rc_writer *writer, write_action *action, rc_status status, const char *w
 }
 
 /*
- * What the failure of an action leaves open.  A region applies its plain Puts and
- * Deletes together, but in parts where it does not get all locks of their rows at
- * once.  What ends it between two parts it says of all of them, also of those it
- * has applied: HRegion.batchMutate, RSRpcServices.doNonAtomicBatchOp.
+ * Determines whether a failed action may have been applied.  A region applies its plain Puts and Deletes together,
+ * but in several mini-batches if it cannot get all their row locks at once.  An error between two mini-batches is
+ * reported for all actions, even those already applied (HRegion.batchMutate, RSRpcServices.doNonAtomicBatchOp).
  */
 static write_doubt
 doubt_of(const write_part *part, const write_action *action, rc_status status)
@@ -235,57 +232,58 @@ doubt_of(const write_part *part, const write_action *action, rc_status status)
 }
 
 static void
-failed_as_said(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
+handle_reported_failure(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
 {
 	write_error *why = action->said_why;
 
-	/* without memory for the reason nothing can be concluded from it */
+	/* the error could not be stored for lack of memory, so the outcome is unknown */
 	if (why == NULL)
 	{
 		rc_write_finish(writer, action, RC_UNKNOWN, NULL);
 		return;
 	}
-	action->said_why = NULL;	/* the reference is ours */
+	action->said_why = NULL;	/* `why` takes over the reference */
 	rc_write_failed(writer, action, &why->error, doubt_of(part, action, why->error.status), failures);
 	rc_write_error_set(writer, &why, NULL);
 }
 
 static void
-conclude(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
+resolve_action(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
 {
-	write_said	said = action->said;
+	write_verdict said = action->said;
 
-	if (said == SAID_APPLIED && action->nresults < action->most_results)
-		said = SAID_NONSENSE;
-	if (said == SAID_APPLIED)
+	if (said == VERDICT_APPLIED && action->nresults < action->most_results)
+		said = VERDICT_INCONSISTENT;
+	if (said == VERDICT_APPLIED)
 		rc_write_finish(writer, action, RC_APPLIED, NULL);
-	else if (said == SAID_REFUSED && action->doubtful)
+	else if (said == VERDICT_REFUSED && action->doubtful)
 		rc_write_finish(writer, action, RC_UNKNOWN, action->why);
-	else if (said == SAID_REFUSED)
+	else if (said == VERDICT_REFUSED)
 		rc_write_finish(writer, action, RC_REFUSED, NULL);
-	else if (said == SAID_FAILED)
-		failed_as_said(writer, part, action, failures);
-	else if (said == SAID_UNTESTED)
-		unknown(writer, action, RC_CONDITION_IGNORED, "response to Multi does not say whether the condition of a row held",
-				failures);
+	else if (said == VERDICT_FAILED)
+		handle_reported_failure(writer, part, action, failures);
+	else if (said == VERDICT_UNTESTED)
+		finish_as_unknown(writer, action, RC_CONDITION_IGNORED,
+						  "response to Multi does not say whether the condition of a row held", failures);
 	else
-		unknown(writer, action, RC_PROTOCOL, said == SAID_NOTHING ? "response to Multi has no result for a row" :
+		finish_as_unknown(writer, action, RC_PROTOCOL,
+						  said == VERDICT_MISSING ? "response to Multi has no result for a row" :
 				"response to Multi has results for a row that cannot be", failures);
 }
 
-/* The first error that is said of the actions of a part. */
+/* Returns the first error that the response reports for an action of the part, or NULL. */
 static const write_error *
 part_error(const write_batch *batch, const write_part *part)
 {
 	for (size_t i = 0; i < part->n; i++)
-		if (batch->actions[part->first + i]->said == SAID_FAILED)
+		if (batch->actions[part->first + i]->said == VERDICT_FAILED)
 			return batch->actions[part->first + i]->said_why;
 	return NULL;
 }
 
-/* What a failure tells of the region and its server. */
+/* Updates the cached location and the lane of a region after a failure. */
 static void
-learn(rc_writer *writer, const write_batch *batch, const write_part *part, const rc_error *why)
+update_location(rc_writer *writer, const write_batch *batch, const write_part *part, const rc_error *why)
 {
 	write_action *action = batch->actions[part->first];
 
@@ -293,9 +291,9 @@ learn(rc_writer *writer, const write_batch *batch, const write_part *part, const
 	rc_write_lane_doubt(writer, part->region);
 }
 
-/* The end of the pause of those that failed so is the region's too. */
+/* Pauses a busy, throttled or opening region until the backoff of its failed actions ends. */
 static void
-rest_lane(rc_writer *writer, const write_part *part, const rc_error *why, const write_failures *failures)
+pause_lane(rc_writer *writer, const write_part *part, const rc_error *why, const write_failures *failures)
 {
 	if (failures->fresh != NULL && (why->status == RC_REGION_BUSY || why->status == RC_THROTTLED ||
 									why->status == RC_REGION_OPENING))
@@ -303,7 +301,7 @@ rest_lane(rc_writer *writer, const write_part *part, const rc_error *why, const 
 }
 
 static void
-conclude_part(rc_writer *writer, write_batch *batch, const write_part *part, write_failures *failures)
+resolve_part(rc_writer *writer, write_batch *batch, const write_part *part, write_failures *failures)
 {
 	const write_error *why = part_error(batch, part);
 	rc_error	copy;
@@ -311,12 +309,12 @@ conclude_part(rc_writer *writer, write_batch *batch, const write_part *part, wri
 	if (why != NULL)
 	{
 		copy = why->error;
-		learn(writer, batch, part, &copy);
+		update_location(writer, batch, part, &copy);
 	}
 	for (size_t i = 0; i < part->n; i++)
-		conclude(writer, part, batch->actions[part->first + i], failures);
+		resolve_action(writer, part, batch->actions[part->first + i], failures);
 	if (why != NULL)
-		rest_lane(writer, part, &copy, failures);
+		pause_lane(writer, part, &copy, failures);
 }
 
 /* ----- pressure ----- */
@@ -327,15 +325,15 @@ pressure_of(const rc_region_pressure *p)
 	double		most = p->memstore > p->compaction ? p->memstore / 100.0 : p->compaction / 100.0;
 	double		heap = 0;
 
-	if (p->heap >= HEAP_HIGH)
+	if (p->heap >= HEAP_HIGH_PERCENT)
 		heap = 1;
-	else if (p->heap >= HEAP_LOW)
-		heap = 0.1 + 0.9 * (p->heap - HEAP_LOW) / (HEAP_HIGH - HEAP_LOW);
+	else if (p->heap >= HEAP_LOW_PERCENT)
+		heap = 0.1 + 0.9 * (p->heap - HEAP_LOW_PERCENT) / (HEAP_HIGH_PERCENT - HEAP_LOW_PERCENT);
 	return heap > most ? heap : most;
 }
 
 static void
-take_loads(rc_writer *writer, rc_bytes message)
+apply_backpressure(rc_writer *writer, rc_bytes message)
 {
 	int64_t		now = rc_client_now(writer->client);
 	rc_multi_loads loads;
@@ -346,18 +344,18 @@ take_loads(rc_writer *writer, rc_bytes message)
 	while (rc_multi_loads_next(&loads, &region, &pressure))
 	{
 		double		p = pressure_of(&pressure);
-		double		pause = PAUSE_SCALE * p * p * p * p;
+		double		pause = FULL_LOAD_BACKOFF_MS * p * p * p * p;
 
 		if (pause >= 1)
-			rc_write_lane_rest(writer, region, now + (int64_t) (pause < LONGEST_PAUSE ? pause : LONGEST_PAUSE));
+			rc_write_lane_rest(writer, region, now + (int64_t) (pause < MAX_BACKOFF_MS ? pause : MAX_BACKOFF_MS));
 	}
 }
 
 /* ----- answers ----- */
 
-/* Has the actions of a batch that was not applied sent again at once; those of the endpoint's, each alone. */
+/* Requeues the actions of an unapplied batch without backoff.  Those of an endpoint call are then sent individually. */
 static void
-put_back(rc_writer *writer, write_batch *batch)
+requeue_batch(rc_writer *writer, write_batch *batch)
 {
 	writer->stats.retries++;
 	for (size_t i = 0; i < batch->n; i++)
@@ -372,7 +370,7 @@ put_back(rc_writer *writer, write_batch *batch)
 	}
 }
 
-/* The call failed as a whole. */
+/* Handles the failure of a batch's whole call. */
 static void
 batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool untouched,
 			 write_failures *failures)
@@ -386,19 +384,19 @@ batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool un
 	if (batch->joint && untouched && rc_status_lookup(why->status)->action == RC_SURFACE &&
 		write_joining(writer, batch->actions[0]) != RC_JOIN_ATOMICALLY)
 	{
-		put_back(writer, batch);
+		requeue_batch(writer, batch);
 		return;
 	}
-	/* Too much for one request: goes on in halves. */
+	/* The request was too large: halve the batch limits and resend. */
 	if (why->status == RC_REQUEST_TOO_LARGE && batch->n > 1 && !batch->joint)
 	{
 		writer->config.batch_actions = (batch->n + 1) / 2;
 		writer->config.batch_bytes = (batch->bytes + 1) / 2;
-		put_back(writer, batch);
+		requeue_batch(writer, batch);
 		return;
 	}
 	for (size_t i = 0; i < batch->nparts; i++)
-		learn(writer, batch, &batch->parts[i], why);
+		update_location(writer, batch, &batch->parts[i], why);
 	if (rc_region_is_doubted(batch->parts[0].region))
 		rc_write_lanes_doubt(writer);
 	for (size_t i = 0; i < batch->n; i++)
@@ -411,14 +409,15 @@ batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool un
 		target->wake = failures->fresh->retry.wake;
 }
 
+/* Gives all actions of a batch an unknown outcome after an invalid response, and blames the server. */
 static void
-disbelieve(rc_writer *writer, write_batch *batch, rc_status status, const char *what, write_failures *failures)
+reject_response(rc_writer *writer, write_batch *batch, rc_status status, const char *what, write_failures *failures)
 {
 	const rc_server_name *server = &batch->target->server->name;
 	rc_error	err;
 
 	for (size_t i = 0; i < batch->n; i++)
-		unknown(writer, batch->actions[i], status, what, failures);
+		finish_as_unknown(writer, batch->actions[i], status, what, failures);
 	rc_error_set(&err, status, "%s", what);
 	rc_link_blame(writer->client, server->host, server->port, &err);
 }
@@ -430,11 +429,13 @@ joint_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
 	bool		held;
 
 	if (!rc_mutate_rows_answer(batch->call->response.message, &tested, &held))
-		disbelieve(writer, batch, RC_PROTOCOL, "malformed answer about rows that are written together", failures);
+		reject_response(writer, batch, RC_PROTOCOL, "malformed answer about rows that are written together", failures);
 	else if (!tested)
-		disbelieve(writer, batch, RC_CONDITION_IGNORED, "answer about rows that are written together does not say whether their conditions held", failures);
+		reject_response(writer, batch, RC_CONDITION_IGNORED,
+						"answer about rows that are written together does not say whether their conditions held",
+						failures);
 	else if (!held && batch->actions[0]->joining == RC_JOIN_FOR_SPEED)
-		put_back(writer, batch);
+		requeue_batch(writer, batch);
 	else
 	{
 		for (size_t i = 0; i < batch->n; i++)
@@ -453,16 +454,16 @@ batch_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
 		joint_answered(writer, batch, failures);
 	else if (read_answer(writer, batch, failures))
 	{
-		take_loads(writer, batch->call->response.message);
+		apply_backpressure(writer, batch->call->response.message);
 		for (size_t i = 0; i < batch->nparts; i++)
-			conclude_part(writer, batch, &batch->parts[i], failures);
+			resolve_part(writer, batch, &batch->parts[i], failures);
 	}
 	else
-		disbelieve(writer, batch, RC_PROTOCOL, "malformed response to Multi", failures);
+		reject_response(writer, batch, RC_PROTOCOL, "malformed response to Multi", failures);
 }
 
 static void
-take_batch(rc_writer *writer, write_batch *batch)
+complete_batch(rc_writer *writer, write_batch *batch)
 {
 	write_failures failures = {0};
 	uint64_t	applied = writer->stats.applied;
@@ -472,7 +473,7 @@ take_batch(rc_writer *writer, write_batch *batch)
 	batch->target->load -= batch->weight;
 	for (size_t i = 0; i < batch->n; i++)
 	{
-		batch->actions[i]->said = SAID_NOTHING;
+		batch->actions[i]->said = VERDICT_MISSING;
 		batch->actions[i]->said_of_region = false;
 		batch->actions[i]->nresults = 0;
 	}
@@ -504,7 +505,7 @@ rc_write_take_answers(rc_writer *writer)
 			continue;
 		}
 		*at = batch->next;
-		take_batch(writer, batch);
+		complete_batch(writer, batch);
 		any = true;
 	}
 	return any;

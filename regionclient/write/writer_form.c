@@ -1,17 +1,18 @@
 /*
  * writer_form.c
- *		Decides in which form an action is sent to a server, and probes the server for that.
+ *		Chooses the request form in which an action is sent to a server, and probes the server's capabilities for
+ *		that.
  *
- * HBase before 2.4 ignores the condition of a RegionAction, and takes an Increment in an atomic
- * one for a Put or a Delete.  It has one condition for the whole Multi instead, which may be a
- * filter from 2.3 on.  The form is chosen anew for each try, since a region may have moved to a
- * server of another release.
+ * HBase before 2.4 ignores the condition of a RegionAction, and treats an Increment in an atomic RegionAction as a
+ * Put or a Delete.  Instead it has one condition for the whole Multi, which may be a filter from 2.3 on.  The form is
+ * chosen again for each attempt, since a region may have moved to a server of another release.
  */
 #include "writer_parts.h"
 
 #include "regionclient/cluster/detect.h"
 #include "regionclient/wire/cells.h"
 
+/* Returns `form` if the server has the capability, FORM_NONE if it lacks it, and otherwise FORM_UNKNOWN. */
 static write_form
 form_if(const rc_capabilities *can, rc_capability capability, write_form form, rc_capability *needed)
 {
@@ -62,7 +63,8 @@ rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capa
 		status = rc_write_joint_probe(writer, link, lane, &why);
 	else
 		status = rc_detect_send(link, needed, lane->region, &first, rc_write_call_expires(writer->client),
-								rc_client_deadline(writer->client, rc_client_now(writer->client)), &target->probe, &why);
+								rc_client_deadline(writer->client, rc_client_now(writer->client)),
+								&target->probe, &why);
 	if (status != RC_OK)
 	{
 		rc_write_probe_failed(writer, target, lane->region, &why);

@@ -2,12 +2,11 @@
  * writer_joint.c
  *		Joins the actions of one region into a call of HBase's MultiRowMutationEndpoint.
  *
- * Actions that must be atomic are sent only during a flush, while none is being located.  So a lane then has all of its
- * region's.  They also fail, rest and are located anew together.
+ * Actions that must be atomic are sent only during a flush, and while no action's region is being located.  So a lane
+ * then contains all actions of its region.  They also fail, back off and are relocated together.
  *
- * Endpoints of old servers ignore conditions, and write regardless.  So each connection first asks for the result of
- * a condition that never holds, with nothing to be written.  The first such probe also tells whether the table has the
- * endpoint.
+ * Endpoints of old servers ignore conditions and write regardless.  So each connection is first probed with a
+ * condition that is always false, and no mutations.  The first probe also reveals whether the table has the endpoint.
  * Upstream: MultiRowMutationEndpoint, RSRpcServices.execService.
  */
 #include "writer_parts.h"
@@ -18,14 +17,21 @@
 #include "regionclient/wire/endpoint.h"
 #include "regionclient/wire/mutation.h"
 
-/* A call locks all its rows, and one false condition wastes it.  So one that need not be atomic has at most so many. */
-#define ROWS_FOR_SPEED	1000
+/*
+ * Maximum rows in an endpoint call that need not be atomic.  A call locks all its rows, and one false condition
+ * wastes it.
+ */
+#define MAX_NONATOMIC_JOINT_ROWS	1000
 
+/* Size of a memory block shared by several actions. */
 #define BLOCK_BYTES		((size_t) 64 * 1024)
 
 /* ----- memory ----- */
 
-/* Many actions that wait for one flush share blocks, since a host may round small allocations up and keep them for good. */
+/*
+ * Allocates an action.  Many actions that wait for one flush share blocks, since the host may round small allocations
+ * up and never release them.
+ */
 write_action *
 rc_write_action_alloc(rc_writer *writer, size_t size)
 {
@@ -70,13 +76,14 @@ size_t
 rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes)
 {
 	rc_joining	joining = lane->list.first->joining;
-	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_ROWS : ROWS_FOR_SPEED;
+	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_ROWS : MAX_NONATOMIC_JOINT_ROWS;
 	size_t		most_bytes = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_BYTES : writer->config.batch_bytes;
 	size_t		bytes = 0;
 	size_t		n = 0;
 
 	*writes = false;
-	for (const write_action *action = lane->list.first; write_joining(writer, action) == joining && n < most; action = action->next)
+	for (const write_action *action = lane->list.first; write_joining(writer, action) == joining && n < most;
+		 action = action->next)
 	{
 		bytes += action->joint_bytes;
 		if (n > 0 && bytes > most_bytes)
@@ -122,7 +129,8 @@ rc_write_joint_lacks_rows(const rc_writer *writer, const write_lane *lane)
 void
 rc_write_joint_request(rc_writer *writer, const write_batch *batch)
 {
-	rc_endpoint_call call = rc_mutate_rows_begin(&writer->scratch, batch->parts[0].region->name, batch->actions[0]->row);
+	rc_endpoint_call call = rc_mutate_rows_begin(&writer->scratch, batch->parts[0].region->name,
+												 batch->actions[0]->row);
 
 	for (size_t i = 0; i < batch->n; i++)
 	{
@@ -135,23 +143,23 @@ rc_write_joint_request(rc_writer *writer, const write_batch *batch)
 
 /* ----- the probe ----- */
 
-/* No cell is of a family without a name. */
+/* Builds the probe request.  Its condition is always false, because no cell has an empty family name. */
 static void
-put_question(rc_writer *writer, const write_lane *lane)
+build_probe_request(rc_writer *writer, const write_lane *lane)
 {
 	rc_filter  *filter = rc_filter_family(&writer->client->host, RC_EQUAL, rc_bytes_of(NULL, 0));
 	rc_action	question = {.row = lane->list.first->row,.condition = {.kind = RC_CONDITION_FILTER}};
 
 	rc_buf_reset(&writer->scratch);
 	if (filter != NULL && rc_filter_encode(filter, &question.condition.filter) == RC_OK)
-		rc_mutate_rows_question(&writer->scratch, lane->region->name, &question);
+		rc_mutate_rows_put_probe(&writer->scratch, lane->region->name, &question);
 	else
 		writer->scratch.failed = true;
 	rc_filter_free(filter);
 	rc_client_free(writer->client, (void *) question.condition.filter.data);
 }
 
-/* Anything but a refusal of that condition means that conditions are not tested. */
+/* Records the probe's result: the server evaluates conditions only if it reported this one as false. */
 static void
 record_answer(rc_link *link, rc_call *call)
 {
@@ -172,7 +180,7 @@ rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, r
 
 	if (writer->is_asking)
 		return RC_OK;
-	put_question(writer, lane);
+	build_probe_request(writer, lane);
 	if (writer->scratch.failed)
 		return rc_no_memory(err);
 	request.packed = rc_buf_bytes(&writer->scratch);
@@ -186,7 +194,7 @@ rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, r
 	return RC_OK;
 }
 
-/* A user who may not call the endpoint has none. */
+/* An endpoint that the user is not allowed to call is treated as absent. */
 bool
 rc_write_joint_probed(rc_writer *writer, const rc_call *probe)
 {

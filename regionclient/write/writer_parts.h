@@ -1,24 +1,20 @@
 /*
  * writer_parts.h
- *		What the parts of a writer share.
+ *		Internal declarations of the writer.
  *
- * The way of an action: rc_writer_add packs it (mutation.h) and enters its row
- * (rows).  If an earlier action of that row has no outcome yet, it is held
- * behind that; else it is placed (lanes): into the lane of its region, or
- * among those whose region is to be located.  Each server is a target, whose
- * lanes are emptied into batches, one Multi each (batch), in a form that the
- * server understands (form), or one call of the endpoint (joint).
- * An answer, or the lack of one (answer), gives each
- * action its outcome or sends it to rest until it is tried again (outcome).
+ * Life of an action: rc_writer_add serializes it (mutation.h) and registers its row (writer_rows.c).  If an earlier
+ * action on that row has no outcome yet, the new one is held behind it.  Otherwise it is queued in the lane of its
+ * region, or in the list of actions whose region must be located (writer_lanes.c).  Each server is a target.  Its
+ * lanes are drained into batches (writer_batch.c), each of which is one Multi in a form that the server supports
+ * (writer_form.c), or one endpoint call (writer_joint.c).  A response or a failed call (writer_answer.c) gives each
+ * action its outcome, or makes it back off until its retry (writer_outcome.c).
  *
  * Invariants:
- *	- An action without an outcome is in just one place: held, a list (of a
- *	  lane, of those to be located, of those that rest), or a batch in flight.
- *	- Of the actions of one row those that are not held are one, or of one group:
- *	  peers.  One of them stands for all in the table of rows, and has those that
- *	  are held.
- *	- All that an outcome needs was allocated with the action, so no lack of
- *	  memory loses one.
+ * - An action without an outcome is in exactly one place: held behind another, in a list (a lane, the actions to be
+ *   located, or those backing off), or in a batch in flight.
+ * - Of one row's actions, those not held are either a single action or peers of one group.  One of them represents
+ *   the row in the row table, and owns the list of held actions.
+ * - All memory needed for an outcome is allocated with the action, so running out of memory never loses an outcome.
  */
 #ifndef RC_WRITER_H
 #define RC_WRITER_H
@@ -31,7 +27,7 @@
 typedef struct write_action write_action;
 typedef struct write_target write_target;
 
-/* First in, first out. */
+/* FIFO queue of actions. */
 typedef struct write_list
 {
 	write_action *first;
@@ -40,38 +36,38 @@ typedef struct write_list
 	size_t		bytes;
 } write_list;
 
-/* An error that several actions have. */
+/* Reference-counted error, shared by several actions. */
 typedef struct write_error
 {
 	int			refs;
 	rc_error	error;
 } write_error;
 
-/* Actions that failed together, and are tried again under one clock. */
+/* Retry state shared by actions that failed together. */
 typedef struct write_retry
 {
 	struct write_retry *next;
-	struct write_retry **link;	/* what points here */
+	struct write_retry **link;	/* the list pointer that points to this entry */
 	int			refs;
 	rc_retry	retry;
-	uint64_t	answer;			/* the last one whose failure was counted */
-	rc_status	verdict;		/* of that: RC_AGAIN, or final: */
-	write_error *error;
-	write_list	resting;
+	uint64_t	answer;			/* number of the last response whose failure was counted */
+	rc_status	verdict;		/* decision on that failure: RC_AGAIN, or a final status */
+	write_error *error;			/* the error, if the verdict is final */
+	write_list	resting;		/* actions waiting for the backoff to end */
 } write_retry;
 
-/* What an answer says of an action. */
-typedef enum write_said
+/* A response's verdict on one action. */
+typedef enum write_verdict
 {
-	SAID_NOTHING,
-	SAID_APPLIED,
-	SAID_REFUSED,
-	SAID_FAILED,				/* said_why */
-	SAID_UNTESTED,				/* It has results, but nothing is said of its condition. */
-	SAID_NONSENSE				/* twice, or what cannot be */
-} write_said;
+	VERDICT_MISSING,
+	VERDICT_APPLIED,
+	VERDICT_REFUSED,
+	VERDICT_FAILED,				/* the error is in said_why */
+	VERDICT_UNTESTED,			/* has results, but no word on whether its condition was true */
+	VERDICT_INCONSISTENT				/* reported twice, or with an impossible result */
+} write_verdict;
 
-/* Memory that several actions share, which follow this header. */
+/* Header of a memory block shared by several actions, which follow it. */
 typedef struct write_block
 {
 	size_t		refs;
@@ -80,82 +76,82 @@ typedef struct write_block
 
 struct write_action
 {
-	write_block *block;			/* NULL if the action is an allocation of its own. */
-	write_action *next;			/* in a list */
-	write_error *said_why;		/* of SAID_FAILED; NULL: no memory for it */
-	write_list	held;			/* actions of the same row, behind this one */
-	write_action *peer;			/* a ring of those that are not held; NULL: alone */
+	write_block *block;			/* NULL if the action was allocated separately */
+	write_action *next;			/* next action in a write_list */
+	write_error *said_why;		/* error for VERDICT_FAILED; NULL if out of memory */
+	write_list	held;			/* later actions on the same row that wait for this one */
+	write_action *peer;			/* ring of the row's actions that are not held; NULL if alone */
 	write_action *peer_before;
 	uint64_t	group;
-	uint64_t	hash;			/* of the row, when it is in the table, held or a peer */
-	size_t		size;			/* bytes of all this */
-	write_retry *retry;			/* NULL: never failed */
-	write_error *why;			/* of its outcome, or the first one that cast doubt */
-	write_target *sent_to;		/* of a doubtful one: where, and which opening of the region */
-	uint64_t	sent_seqnum;
+	uint64_t	hash;			/* hash of the row key; set if in the row table, held or a peer */
+	size_t		size;			/* total bytes allocated for the action */
+	write_retry *retry;			/* NULL if the action has never failed */
+	write_error *why;			/* error of the outcome, or the first that left it in doubt */
+	write_target *sent_to;		/* server to which an in-doubt action was sent */
+	uint64_t	sent_seqnum;	/* open sequence number of the region it was sent to */
 	uint64_t	tag;
 	uint64_t	joint_call;		/* as in rc_result */
-	size_t		joint_bytes;	/* What counts against RC_JOINT_BYTES. */
+	size_t		joint_bytes;	/* size counted against RC_JOINT_BYTES */
 	rc_joining	joining;
 	rc_outcome	outcome;
-	write_said	said;
-	bool		said_of_region;	/* ... and of all that its region was sent */
-	bool		entered;		/* in the table of rows */
+	write_verdict said;
+	bool		said_of_region;	/* the reported failure applies to the whole region */
+	bool		entered;		/* registered in the row table */
 	bool		conditional;
 	bool		filtered;		/* Its condition is a filter. */
 	bool		increments;		/* One of its mutations is an Increment. */
 	bool		too_old;		/* as in rc_result */
 	bool		resend;			/* as in rc_action */
-	bool		nonce;			/* the server knows it again */
+	bool		nonce;			/* carries a nonce, so the server recognizes a resend */
 	bool		want_result;
 	bool		exposed;		/* counted as in flight */
-	bool		doubtful;		/* an earlier try of it may have been carried out */
+	bool		doubtful;		/* in doubt: an earlier attempt may have been applied */
 	bool		finished;		/* has its outcome; for assertions */
 	uint32_t	nmutations;
 	uint32_t	ncells;
-	uint32_t	nrows;			/* that it counts for */
+	uint32_t	nrows;			/* number of rows it counts as in the statistics */
 	rc_bytes	row;
 	rc_bytes	cells;
 	rc_bytes	mutations;
 	rc_bytes	condition;
-	rc_cell    *results;		/* room for most_results, or NULL */
-	uint32_t	most_results;	/* what its Increments have to give back */
+	rc_cell    *results;		/* result cells (capacity most_results), or NULL */
+	uint32_t	most_results;	/* number of cells that its Increments must return */
 	uint32_t	nresults;
-	uint8_t    *amounts;		/* ... and for their values */
+	uint8_t    *amounts;		/* storage for the values of the result cells */
 };
 
-/* What waits for one region. */
+/* Queue of the actions for one region. */
 typedef struct write_lane
 {
 	rc_region  *region;
 	write_target *target;
 	write_list	list;
-	bool		ready;			/* among the target's */
+	bool		ready;			/* linked into the target's `ready` list */
 	struct write_lane *next_ready;
-	int64_t		wake;			/* nothing is sent before */
+	int64_t		wake;			/* end of the lane's backoff; nothing is sent earlier */
 } write_lane;
 
-/* A server. */
+/* A region server, with the lanes that have actions for it. */
 struct write_target
 {
 	write_target *next;
 	write_target *next_in_bucket;
 	rc_server  *server;			/* The target has a reference. */
-	int64_t		lanes_wake;		/* No lane rests beyond this time. */
+	int64_t		lanes_wake;		/* latest end of a backoff among the target's lanes */
 	write_lane *ready;			/* lanes with actions */
 	write_lane **ready_end;
-	size_t		n;				/* actions in them */
+	size_t		n;				/* number of actions in the ready lanes */
 	size_t		bytes;
-	size_t		atomic;			/* actions that are RegionActions of their own */
+	size_t		atomic;			/* number of those that need their own RegionAction */
 	int			load;			/* Sum of the weights of the batches in flight. */
-	int			most_calls;		/* shrinks when the server has too much to do */
+	int			most_calls;		/* limit on calls in flight; shrinks when the server is overloaded */
 	int64_t		wake;
 	bool		awaits_probe;	/* Nothing can be sent before a probe of the connection has ended. */
-	rc_call    *probe;			/* This writer has sent that probe; else NULL. */
-	rc_region  *probed;			/* It went to this region. */
+	rc_call    *probe;			/* the awaited probe if this writer sent it, else NULL */
+	rc_region  *probed;			/* region to which `probe` was sent */
 };
 
-/* Members of a batch that are one RegionAction. */
+/* The slice of a batch's actions that forms one RegionAction. */
 typedef struct write_part
 {
 	rc_region  *region;
@@ -164,20 +160,20 @@ typedef struct write_part
 	bool		atomic;			/* one action, with a condition or several mutations */
 } write_part;
 
-/* One Multi. */
+/* The actions sent in one Multi request or endpoint call. */
 typedef struct write_batch
 {
 	struct write_batch *next;
 	write_target *target;
-	rc_call    *call;			/* NULL: send_error says why */
+	rc_call    *call;			/* NULL if sending failed; see send_error */
 	rc_error	send_error;
-	bool		single;			/* It has one action, whose condition is that of the whole Multi. */
-	bool		joint;			/* It is a call of the endpoint instead, with one part. */
-	int			weight;			/* Its share of the target's load. */
+	bool		single;			/* has one action, whose condition is sent for the whole Multi */
+	bool		joint;			/* is an endpoint call with one part, not a Multi */
+	int			weight;			/* the batch's share of target->load */
 	size_t		cap;
 	size_t		n;
 	size_t		bytes;
-	size_t		flying_bytes;	/* This is its part of the writer's. */
+	size_t		flying_bytes;	/* the batch's share of writer->flying_bytes */
 	write_action **actions;
 	size_t		nparts;
 	write_part *parts;
@@ -186,13 +182,13 @@ typedef struct write_batch
 
 typedef struct write_slot
 {
-	uint64_t	hash;			/* of the action's row */
-	write_action *action;		/* NULL: free */
+	uint64_t	hash;			/* hash of the action's row key */
+	write_action *action;		/* NULL if the slot is free */
 } write_slot;
 
 /*
- * The rows of actions without an outcome.  As long as each is greater than the
- * one before none can come twice, and the table stays empty.
+ * Hash table of the row keys of unfinished actions.  While keys arrive in strictly ascending order there can be no
+ * duplicates, so the table stays empty.
  */
 typedef struct write_rows
 {
@@ -200,70 +196,70 @@ typedef struct write_rows
 	size_t		nslots;			/* a power of two */
 	size_t		n;
 	bool		ascending;
-	rc_buf		last;			/* while ascending: the greatest */
+	rc_buf		last;			/* greatest row key so far, while `ascending` */
 } write_rows;
 
-/* Targets are found by their servers in so many buckets. */
+/* Buckets in the hash table that maps servers to targets. */
 #define WRITE_TARGET_BUCKETS	32
 
 struct rc_writer
 {
-	rc_child	child;			/* first member: the client may be closed first */
+	rc_child	child;			/* must be first; the client may be closed before the writer */
 	rc_client  *client;
 	rc_bytes	table;
 	rc_writer_config config;
 	uint64_t	nonce_group;
-	uint64_t	nonce;			/* the last one given */
-	rc_retry	retry;			/* of look-ups for actions that never failed */
+	uint64_t	nonce;			/* last nonce assigned */
+	rc_retry	retry;			/* for region lookups of actions that have never failed */
 	bool		halted;
 	bool		cancelled;		/* as given to rc_writer_close */
-	bool		is_atomic;		/* The last action that was added has RC_JOIN_ATOMICALLY, and so have all. */
+	bool		is_atomic;		/* the last action added, and hence all, have RC_JOIN_ATOMICALLY */
 	bool		must_halt;		/* An action has failed that was to be applied atomically with others. */
 	bool		is_flushing;	/* No action will be added before all have their outcomes. */
 	bool		is_asking;		/* A probe in flight is to tell whether the table has the endpoint. */
-	int64_t		left_at;		/* when answers and clocks were last looked at */
-	size_t		unpolled;		/* bytes added since arrivals were looked at */
+	int64_t		left_at;		/* when responses and timeouts were last checked */
+	size_t		unpolled;		/* bytes added since the last poll for responses */
 
-	write_block *block;			/* The one that is being filled, or NULL. */
+	write_block *block;			/* block from which actions are being allocated, or NULL */
 	write_rows	rows;
-	size_t		open;			/* actions without an outcome, by their rows */
+	size_t		open;			/* number of rows in unfinished actions */
 	size_t		open_bytes;
 
 	rc_locate	locate;
-	write_list	unplaced;		/* their regions are to be located */
-	size_t		nsorted;		/* So many of the first are in the order of their rows. */
-	size_t		lookups;		/* So many rows have not been in the cache. */
+	write_list	unplaced;		/* actions whose regions must still be located */
+	size_t		nsorted;		/* number of leading `unplaced` actions that are sorted by row key */
+	size_t		lookups;		/* number of rows that missed the region cache */
 	size_t		nlanes;
-	size_t		most_lanes;		/* Empty ones are dropped when there are so many. */
+	size_t		most_lanes;		/* lane count at which empty lanes are dropped */
 	size_t		lanes_cap;
-	write_lane **lanes;			/* by where their regions start */
+	write_lane **lanes;			/* sorted by region start key */
 	write_lane *last_lane;
 	write_target *targets;
 	write_target *target_buckets[WRITE_TARGET_BUCKETS];
-	int64_t		sent_at;		/* Batches were last looked for then. */
-	size_t		flying_bytes;	/* These are of the actions in flight, as open_bytes counts them. */
+	int64_t		sent_at;		/* when the writer last checked for batches to send */
+	size_t		flying_bytes;	/* the part of open_bytes that is in flight */
 	bool		due;			/* a target has a full batch */
 	write_retry *retries;
 	write_batch *flying;
 	write_batch *spare;			/* batches for reuse */
-	uint64_t	answer;			/* answers, and failures to get one, so far */
+	uint64_t	answer;			/* number of responses and failed calls processed so far */
 
-	write_list	done;			/* results to be given out */
-	write_action *given;		/* the last one that was */
+	write_list	done;			/* finished actions whose results have yet to be returned */
+	write_action *given;		/* action whose result was returned last */
 	rc_result	result;
-	rc_error	no_memory;		/* stands for an error that there was no memory for */
+	rc_error	no_memory;		/* substitute for an error that could not be allocated */
 	rc_buf		scratch;		/* a MultiRequest, or parts of an action */
 	rc_writer_stats stats;
 };
 
-/* Is it a RegionAction of its own? */
+/* Returns whether the action needs a RegionAction of its own. */
 static inline bool
 write_is_atomic(const write_action *action)
 {
 	return action->conditional || action->nmutations > 1;
 }
 
-/* The weight of a batch.  A Multi of a single action weighs 1. */
+/* A batch's contribution to write_target.load.  A Multi with a single action weighs only 1. */
 #define WRITE_BATCH_WEIGHT		8
 
 /* Returns how many more batches the server may be sent now, which may be negative. */
@@ -273,7 +269,7 @@ write_free_calls(const write_target *target)
 	return target->most_calls - target->load / WRITE_BATCH_WEIGHT;
 }
 
-/* What it adds to a request, about. */
+/* Returns the approximate number of bytes that the action adds to a request. */
 static inline size_t
 write_wire_bytes(const write_action *action)
 {
@@ -293,7 +289,7 @@ write_list_put(write_list *list, write_action *action)
 	list->bytes += write_wire_bytes(action);
 }
 
-/* Appends all of another list, which is then to be emptied. */
+/* Appends all actions of `other`, which the caller must then clear. */
 static inline void
 write_list_join(write_list *list, const write_list *other)
 {
@@ -308,7 +304,7 @@ write_list_join(write_list *list, const write_list *other)
 	list->bytes += other->bytes;
 }
 
-/* NULL when it is empty. */
+/* Removes and returns the first action, or NULL if the list is empty. */
 static inline write_action *
 write_list_take(write_list *list)
 {
@@ -326,73 +322,77 @@ write_list_take(write_list *list)
 /* ----- rows: writer_rows.c ----- */
 extern uint64_t rc_write_row_hash(rc_bytes row);
 extern write_action *rc_write_rows_find(const write_rows *rows, rc_bytes row, uint64_t hash);
-extern bool rc_write_rows_put(rc_writer *writer, write_action *action);	/* false: no memory */
+extern bool rc_write_rows_put(rc_writer *writer, write_action *action);	/* returns false if out of memory */
 extern void rc_write_rows_remove(write_rows *rows, write_action *action);
 
-/* Is the row new without a look at the table?  It counts as under way from now on. */
+/* Returns true if ascending key order proves the row new without a table lookup.  The row then counts as pending. */
 extern bool rc_write_rows_ascend(rc_writer *writer, rc_bytes row);
 
-/* The row is not: enters all that are under way.  False: no memory, nothing has changed. */
+/*
+ * Enters all pending rows into the table once key order is broken.  Returns false, changing nothing, if out of
+ * memory.
+ */
 extern bool rc_write_rows_enter_all(rc_writer *writer);
 
 /* ----- lanes: writer_lanes.c ----- */
 
 /*
- * One handler of the server does the atomic actions of a Multi one after the
- * other, so fewer of them go into one, and others get some too.
+ * Maximum atomic actions per Multi.  One RPC handler runs them sequentially, so smaller batches spread them over more
+ * handlers.
  */
 #define WRITE_MOST_ATOMIC		250
 
-/* Does what waits for the server make a batch? */
+/* Returns whether the actions queued for the server fill a batch. */
 extern bool rc_write_is_full(const rc_writer *writer, const write_target *target);
 
 /* Returns the lane of the key's region, or NULL. */
 extern write_lane *rc_write_lane_find(rc_writer *writer, rc_bytes key);
 
-/* Into its lane, or among those to be located. */
+/* Queues an action in its region's lane, or in the list of actions whose region must be located. */
 extern void rc_write_place(rc_writer *writer, write_action *action);
 
-/* Locates regions as far as that goes without waiting. */
+/* Locates the regions of unplaced actions, as far as possible without blocking. */
 extern void rc_write_locate(rc_writer *writer);
 
-/* Are rows being located for the first time, without trouble so far? */
+/* Returns whether rows are being located for the first time, with no failure so far. */
 extern bool rc_write_is_locating(const rc_writer *writer);
 
-/* What waits for servers that are doubted is placed anew. */
+/* Requeues the actions that wait for suspect servers. */
 extern void rc_write_lanes_doubt(rc_writer *writer);
 
-/* Its region did not serve: what waits there is placed anew, if the cache says so now. */
+/* Requeues the actions of a region that failed to serve a call, if its cached location has changed. */
 extern void rc_write_lane_doubt(rc_writer *writer, const rc_region *region);
 
-/* Nothing is sent to the region before. */
+/* Pauses sending to the named region until the time `wake`. */
 extern void rc_write_lane_rest(rc_writer *writer, rc_bytes region, int64_t wake);
 
-/* For batches: the first action of a lane, or NULL; and that the lane has none left. */
+/* Removes and returns the first action of a lane, or NULL. */
 extern write_action *rc_write_lane_take(write_lane *lane);
+/* Takes a lane that has become empty off its target's ready list. */
 extern void rc_write_lane_unready(write_lane *lane);
 
-/* Everything that waits in lanes, one after the other; NULL: there is no more. */
+/* Removes and returns one action from any lane, or NULL if all lanes are empty. */
 extern write_action *rc_write_lanes_drain(rc_writer *writer);
 extern void rc_write_lanes_free(rc_writer *writer);
 
 /* ----- batches: writer_batch.c ----- */
 
-/* This tells which batches are sent besides the full ones. */
+/* Which partly filled batches to send in addition to the full ones. */
 typedef enum write_push
 {
 	PUSH_NONE,
-	PUSH_FULLEST,				/* The window needs room. */
+	PUSH_FULLEST,				/* the fullest, to free space in the write window */
 	PUSH_ALL
 } write_push;
 
-/* Sends what is due.  True: something was. */
+/* Sends the batches that are due.  Returns whether any was sent. */
 extern bool rc_write_send(rc_writer *writer, write_push push);
 
-/* Fails the actions that have waited for a probe which has failed. */
+/* Fails the actions that were waiting for a capability probe, after that probe has failed. */
 extern void rc_write_probe_failed(rc_writer *writer, write_target *target, const rc_region *region,
 								  const rc_error *why);
 
-/* When a call sent now is given up. */
+/* Returns the time at which a call sent now times out. */
 extern int64_t rc_write_call_expires(const rc_client *client);
 extern void rc_write_batch_recycle(rc_writer *writer, write_batch *batch);
 extern void rc_write_batches_free(rc_writer *writer, bool cancelled);
@@ -402,23 +402,24 @@ extern void rc_write_batches_free(rc_writer *writer, bool cancelled);
 typedef enum write_form
 {
 	FORM_BATCH,					/* The action may share a Multi with others. */
-	FORM_SINGLE,				/* It needs a Multi of its own, which carries its condition. */
-	FORM_JOINT,					/* It goes to the endpoint, with those behind it. */
-	FORM_NEEDLESS,				/* It has nothing to write. */
+	FORM_SINGLE,				/* The action needs its own Multi, which carries its condition. */
+	FORM_JOINT,					/* The action and those queued behind it go to the endpoint. */
+	FORM_NEEDLESS,				/* The action has nothing to write. */
 	FORM_UNKNOWN,				/* The server must be probed first. */
-	FORM_NONE					/* The server cannot apply it as it is meant. */
+	FORM_NONE					/* The server cannot apply the action correctly. */
 } write_form;
 
 /*
- * Returns how the first action of a lane can be sent to a server.  *needed is what is unknown or absent.  Without
- * `can` the batch will only fail, and the result tells which actions fail together.
+ * Returns the form in which a lane's first action can be sent to a server.  *needed is the capability that is unknown
+ * or missing.  If `can` is NULL the batch is bound to fail, and the form only determines which actions fail together.
  */
-extern write_form rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_lane *lane, rc_capability *needed);
+extern write_form rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_lane *lane,
+								rc_capability *needed);
 
-/* Has the server probed for the first action of the lane.  False means that the target must wait now. */
+/* Probes the server for a capability that the lane's first action needs.  Returns false if the target must wait. */
 extern bool rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capability needed);
 
-/* Takes in the probes that have ended. */
+/* Processes the finished probes. */
 extern void rc_write_take_probes(rc_writer *writer);
 
 /* Ends an action of FORM_NONE without sending it. */
@@ -430,105 +431,106 @@ extern void rc_write_too_old(rc_writer *writer, const write_target *target, writ
 static inline rc_joining
 write_joining(const rc_writer *writer, const write_action *action)
 {
-	return action == NULL || action->doubtful || writer->config.endpoint == RC_ENDPOINT_ABSENT ? RC_JOIN_NEVER : action->joining;
+	return action == NULL || action->doubtful || writer->config.endpoint == RC_ENDPOINT_ABSENT ?
+		RC_JOIN_NEVER : action->joining;
 }
 
 /* May a lane still lack some of the actions that must be applied together? */
 static inline bool
 write_is_gathering(const rc_writer *writer)
 {
-	return writer->is_atomic && writer->config.endpoint != RC_ENDPOINT_ABSENT && (!writer->is_flushing || writer->unplaced.first != NULL);
+	return writer->is_atomic && writer->config.endpoint != RC_ENDPOINT_ABSENT &&
+		(!writer->is_flushing || writer->unplaced.first != NULL);
 }
 
-/* These allocate an action of so many bytes, with a zeroed struct, and release it.  The first may return NULL. */
+/* Allocate `size` bytes for an action with the struct zeroed (NULL if out of memory), and release an action. */
 extern write_action *rc_write_action_alloc(rc_writer *writer, size_t size);
 extern void rc_write_action_release(rc_writer *writer, write_action *action);
 
-/* Returns how many of the lane's actions make the next call, and whether any of them has a mutation. */
+/* Returns how many of the lane's actions go into the next endpoint call.  *writes says whether any has a mutation. */
 extern size_t rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes);
 
-/* Would an atomic action for this row begin another call than those that wait? */
+/* Returns whether an atomic action on this row would start a new endpoint call rather than join the queued actions. */
 extern bool rc_write_joint_begins(rc_writer *writer, rc_bytes row);
 
-/* Are atomic actions of the lane's region still in flight to a region that it was merged from, or do they rest? */
+/* Returns whether atomic actions in the lane's key range are backing off, or in flight to a region since merged. */
 extern bool rc_write_joint_lacks_rows(const rc_writer *writer, const write_lane *lane);
 
-/* Appends the batch's request to the writer's scratch. */
+/* Appends the batch's endpoint request to writer->scratch. */
 extern void rc_write_joint_request(rc_writer *writer, const write_batch *batch);
 
-/* Sends the probe of RC_CAN_ENDPOINT_CONDITIONS as the target's, unless another server's is awaited. */
+/* Sends the RC_CAN_ENDPOINT_CONDITIONS probe to the lane's target, unless another server's probe is awaited. */
 extern rc_status rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_error *err);
 
-/* Takes in such a probe.  Returns false if it has failed without telling whether there is an endpoint. */
+/* Processes a finished endpoint probe.  Returns false if it failed without revealing whether the endpoint exists. */
 extern bool rc_write_joint_probed(rc_writer *writer, const rc_call *probe);
 
 /* ----- answers: writer_answer.c ----- */
 
-/* Takes in the answers that have come.  True: there were some. */
+/* Processes the responses that have arrived.  Returns whether there were any. */
 extern bool rc_write_take_answers(rc_writer *writer);
 
 /* ----- outcomes: writer_outcome.c ----- */
 
-/* Ends an action; `why` is that of RC_FAILED and RC_UNKNOWN, NULL: no memory for it. */
+/* Gives an action its outcome.  `why` is the error for RC_FAILED and RC_UNKNOWN; NULL stands for out of memory. */
 extern void rc_write_finish(rc_writer *writer, write_action *action, rc_outcome outcome,
 							write_error *why);
 
-/* It failed, and is not tried again: failed, or unknown when it is doubtful. */
+/* Finishes a failed action that will not be retried, as RC_FAILED or, if it is in doubt, as RC_UNKNOWN. */
 extern void rc_write_give_up(rc_writer *writer, write_action *action, write_error *why);
 
-/* Failures of one answer: what their actions share. */
+/* State shared by the actions that failed in one response. */
 typedef struct write_failures
 {
-	write_retry *fresh;			/* of those that failed for the first time */
-	write_error *last;			/* the last error that was made */
-	bool		again;			/* some are to be sent again */
+	write_retry *fresh;			/* retry state of the actions that failed for the first time */
+	write_error *last;			/* most recently created error, for reuse */
+	bool		again;			/* some actions will be resent */
 } write_failures;
 
-/* A copy, or the last one if that is the same; no reference.  NULL: out of memory. */
+/* Returns a copy of err, or failures->last if equal, without taking a reference.  Returns NULL if out of memory. */
 extern write_error *rc_write_error(rc_writer *writer, const rc_error *err, write_failures *failures);
 
-/* Sets a pointer to an error, which is counted. */
+/* Assigns `error` to *to, adjusting the reference counts. */
 extern void rc_write_error_set(rc_writer *writer, write_error **to, write_error *error);
 
-/* What a failure leaves open. */
+/* How much of a failed action may have been applied. */
 typedef enum write_doubt
 {
-	DOUBT_NONE,					/* surely not applied */
+	DOUBT_NONE,					/* certainly not applied */
 
 	/*
-	 * A region takes plain actions in parts, and tells the failure of one part of
-	 * all of them.  To be sent again as if nothing was applied: at worst a cell
-	 * has one more version of the same value.
+	 * A region applies plain actions in mini-batches, and reports the failure of one for all.  The action is resent
+	 * as if nothing was applied: at worst a cell gets another version with the same value.
 	 */
 	DOUBT_PARTS,
-	DOUBT_ALL					/* sent again only where that does no harm */
+	DOUBT_ALL					/* may have been applied; resent only if that is harmless */
 } write_doubt;
 
-/* The action failed: it rests, or ends. */
+/* Handles an action's failure, by scheduling a retry or finishing the action. */
 extern void rc_write_failed(rc_writer *writer, write_action *action, const rc_error *why,
 							write_doubt doubt, write_failures *failures);
 extern void rc_write_failures_end(rc_writer *writer, write_failures *failures);
 
-/* The retry under which the action's calls are made. */
+/* Returns the retry state that governs the action's calls. */
 extern rc_retry *rc_write_retry_of(rc_writer *writer, const write_action *action);
 
-/* Do the two need no order? */
+/* Returns whether two actions are in the same group, and so may be applied in any order. */
 static inline bool
 write_are_peers(const write_action *a, const write_action *b)
 {
 	return a->group != 0 && a->group == b->group;
 }
 
-/* The action goes beside another of its row. */
+/* Makes `action` a peer of another action on the same row. */
 extern void rc_write_join(write_action *beside, write_action *action);
 
-/* Places those whose pause is over, ends those whose time is. */
+/* Requeues the actions whose backoff has ended, and finishes those that have timed out. */
 extern void rc_write_wake(rc_writer *writer);
 
-/* Counts it as in flight, or no longer. */
+/* Adds the action to the in-flight statistics, or removes it. */
 extern void rc_write_expose(rc_writer *writer, write_action *action, bool exposed);
 
-/* The host was away for so long: that is not the servers' time. */
+/* Excludes from the timeouts `ms` milliseconds in which the host did not call the writer. */
 extern void rc_write_pause(rc_writer *writer, int64_t ms);
 extern void rc_write_action_free(rc_writer *writer, write_action *action);
 
