@@ -1,17 +1,15 @@
 /*
  * aggregate.c
- *		rc_aggregate: numbers that region servers compute, several ranges at a time.
+ *		rc_aggregate: aggregates computed by region servers, for several key ranges at a time.
  *
- * Each range is asked for region by region, and the region is told where to end: so what
- * it answers counts once, whatever becomes of it.  After a failure the region is looked up
- * anew, and asked for what its range still lacks.
+ * Each range is requested region by region, with an explicit stop key, so every row counts once even if the region
+ * splits or merges.  After a failure the region is looked up again, and the rest of the range is requested.
  *
- * A call keeps one of a server's handlers busy to its end, so a server has few at a time.
- * One without an answer in time is the end of all: the caller does better to read the rows,
- * which come piece by piece.
+ * A call occupies one of a server's RPC handlers until it ends, so each server gets few at a time.  A single timeout
+ * fails the whole aggregate: the caller does better to scan the rows, which arrive incrementally.
  *
- * Newer servers would answer in parts where they have quotas.  They are not asked to: those
- * from before HBASE-29301 say that there is nothing, when they come to a quota at once.
+ * Newer servers can return partial results under quotas.  That is not requested, because servers without HBASE-29301
+ * report an empty result if they hit a quota immediately.
  * Upstream: AggregationClient, AggregateImplementation.
  */
 #include "regionclient/cluster/client.h"
@@ -22,34 +20,34 @@
 
 #include <string.h>
 
-/* Ranges that are asked for at a time: as many as there are servers, within these limits. */
-#define LEAST_IN_FLIGHT	32
-#define MOST_IN_FLIGHT	256
+/* Bounds on the number of ranges in flight, which otherwise equals the number of servers. */
+#define MIN_RANGES_IN_FLIGHT	32
+#define MAX_RANGES_IN_FLIGHT	256
 
-/* A range, and how far it has been asked for. */
-typedef struct asking
+/* A key range being aggregated, and the progress within it. */
+typedef struct range_slot
 {
 	rc_region_call rpc;
 	bool		busy;
 	rc_range	range;
-	rc_buf		at;				/* the next row to ask for, unless it is where the range starts */
-	bool		goes_on;
-} asking;
+	rc_buf		resume_key;		/* next row key to request; valid if past_first_region */
+	bool		past_first_region;
+} range_slot;
 
 struct rc_aggregate
 {
-	rc_child	child;			/* first member: the client closes it by this */
+	rc_child	child;			/* must be first; the client frees the aggregate through it */
 	rc_client  *client;
 	rc_readspec spec;
 	rc_aggregate_kind kind;
 	void		(*take) (void *ctx, int64_t value);
 	void	   *ctx;
-	size_t		begun;			/* ranges */
+	size_t		nstarted;		/* number of ranges started */
 	rc_buf		message;
-	bool		interrupted;	/* the last call was */
+	bool		interrupted;	/* the previous rc_aggregate_run returned RC_INTERRUPTED */
 	rc_scanner_stats stats;
 	size_t		nslots;
-	asking		slots[];
+	range_slot	slots[];
 };
 
 static void
@@ -60,16 +58,15 @@ aggregate_release(rc_child *child)
 	for (size_t i = 0; i < a->nslots; i++)
 	{
 		rc_region_call_reset(&a->slots[i].rpc);
-		rc_buf_free(&a->slots[i].at);
+		rc_buf_free(&a->slots[i].resume_key);
 	}
 	rc_buf_free(&a->message);
 	rc_readspec_free(&a->spec);
 }
 
 /*
- * The endpoint takes the first column of the first family out of the scan before it
- * counts rows, and of a family without columns it takes all.  So one that no row has
- * comes before the others.
+ * Builds the read spec.  Before counting rows, the endpoint removes the first column of the first family from the
+ * scan, and reads all of a family that is left without columns.  So a dummy column that no row has is put first.
  */
 static rc_status
 init_spec(rc_readspec *spec, rc_client *client, const rc_read *read, rc_aggregate_kind kind, rc_error *err)
@@ -105,12 +102,13 @@ init_spec(rc_readspec *spec, rc_client *client, const rc_read *read, rc_aggregat
 }
 
 rc_status
-rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind, void (*take) (void *ctx, int64_t value),
-				  void *ctx, rc_aggregate **aggregate, rc_error *err)
+rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind,
+				  void (*take) (void *ctx, int64_t value), void *ctx, rc_aggregate **aggregate, rc_error *err)
 {
-	size_t		servers = client->region_servers < MOST_IN_FLIGHT ? client->region_servers : MOST_IN_FLIGHT;
-	size_t		nslots = servers > LEAST_IN_FLIGHT && read->nranges > LEAST_IN_FLIGHT ? servers : LEAST_IN_FLIGHT;
-	rc_aggregate *a = rc_child_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(asking), aggregate_release);
+	size_t		servers = client->region_servers < MAX_RANGES_IN_FLIGHT ? client->region_servers : MAX_RANGES_IN_FLIGHT;
+	size_t		nslots = servers > MIN_RANGES_IN_FLIGHT && read->nranges > MIN_RANGES_IN_FLIGHT ?
+		servers : MIN_RANGES_IN_FLIGHT;
+	rc_aggregate *a = rc_child_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(range_slot), aggregate_release);
 	rc_status	status;
 
 	*aggregate = NULL;
@@ -132,7 +130,7 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 	a->ctx = ctx;
 	for (size_t i = 0; i < a->nslots; i++)
 	{
-		rc_buf_init(&a->slots[i].at, &client->host);
+		rc_buf_init(&a->slots[i].resume_key, &client->host);
 		rc_region_call_init(&a->slots[i].rpc, client, a);
 		a->slots[i].rpc.locate.ahead = a->spec.ahead;
 	}
@@ -143,13 +141,13 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 /* ----- requests ----- */
 
 static rc_bytes
-place(const asking *s)
+current_key(const range_slot *s)
 {
-	return s->goes_on ? rc_bytes_of(s->at.data, s->at.len) : s->range.start;
+	return s->past_first_region ? rc_bytes_of(s->resume_key.data, s->resume_key.len) : s->range.start;
 }
 
 static void
-fill_scan(const rc_readspec *spec, const asking *s, Htable__Wire__Scan *scan)
+fill_scan(const rc_readspec *spec, const range_slot *s, Htable__Wire__Scan *scan)
 {
 	bool		last = rc_region_ends_range(s->rpc.region, &s->range);
 
@@ -162,10 +160,10 @@ fill_scan(const rc_readspec *spec, const asking *s, Htable__Wire__Scan *scan)
 	scan->has_cache_blocks = true;
 	scan->cache_blocks = spec->cache_blocks;
 	scan->has_start_row = scan->has_stop_row = true;
-	scan->start_row = rc_binary_data(place(s));
+	scan->start_row = rc_binary_data(current_key(s));
 	scan->stop_row = rc_binary_data(last ? s->range.stop : s->rpc.region->end);
 	scan->has_include_start_row = scan->has_include_stop_row = true;
-	scan->include_start_row = s->goes_on || s->range.start_inclusive || s->range.start.len == 0;
+	scan->include_start_row = s->past_first_region || s->range.start_inclusive || s->range.start.len == 0;
 	scan->include_stop_row = last && s->range.stop_inclusive;
 	scan->has_read_type = true;
 	scan->read_type = HTABLE__WIRE__SCAN__READ_TYPE__STREAM;
@@ -179,7 +177,7 @@ is_server_busy(const rc_aggregate *a, const rc_server *server)
 
 	for (size_t i = 0; i < a->nslots; i++)
 	{
-		const asking *s = &a->slots[i];
+		const range_slot *s = &a->slots[i];
 
 		calls += s->rpc.call != NULL && s->rpc.region->server == server;
 	}
@@ -187,7 +185,7 @@ is_server_busy(const rc_aggregate *a, const rc_server *server)
 }
 
 static rc_status
-send(rc_region_call *rpc, rc_error *err)
+send_request(rc_region_call *rpc, rc_error *err)
 {
 	rc_aggregate *a = rpc->owner;
 	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
@@ -196,10 +194,10 @@ send(rc_region_call *rpc, rc_error *err)
 
 	if (status != RC_OK)
 		return status;
-	/* somebody's answer is waited for, then */
+	/* another range's call is in flight to this server, and its response ends the wait */
 	if (is_server_busy(a, rpc->region->server))
 		return RC_AGAIN;
-	fill_scan(&a->spec, (asking *) rpc, &scan);
+	fill_scan(&a->spec, (range_slot *) rpc, &scan);
 	rc_buf_reset(&a->message);
 	rc_aggregation_put(&a->message, rpc->region->name, a->kind, &scan);
 	request.packed = rc_buf_bytes(&a->message);
@@ -225,22 +223,22 @@ note_failure(rc_region_call *rpc)
 	return rpc->failure.status == RC_RPC_TIMEOUT;
 }
 
-/* Goes on behind the region. */
+/* Moves the range past the region that has just answered. */
 static rc_status
-advance(asking *s, rc_error *err)
+advance_past_region(range_slot *s, rc_error *err)
 {
 	bool		good = true;
 
 	rc_retry_progress(&s->rpc.retry);
-	s->busy = s->goes_on = !rc_region_ends_range(s->rpc.region, &s->range);
+	s->busy = s->past_first_region = !rc_region_ends_range(s->rpc.region, &s->range);
 	if (s->busy)
-		good = rc_buf_set(&s->at, s->rpc.region->end);
+		good = rc_buf_set(&s->resume_key, s->rpc.region->end);
 	rc_region_call_leave(&s->rpc, NULL);
 	return good ? RC_OK : rc_no_memory(err);
 }
 
 static rc_status
-take_answer(rc_aggregate *a, asking *s, rc_error *err)
+handle_response(rc_aggregate *a, range_slot *s, rc_error *err)
 {
 	rc_aggregation_answer answer;
 
@@ -249,31 +247,31 @@ take_answer(rc_aggregate *a, asking *s, rc_error *err)
 		return rc_region_blame(s->rpc.region, "answer of AggregateService", err);
 	if (answer.any)
 		a->take(a->ctx, answer.value);
-	return advance(s, err);
+	return advance_past_region(s, err);
 }
 
 /* ----- steps ----- */
 
-/* RC_OK: the range is done in one more region. */
+/* Advances one range.  Returns RC_OK when one more of its regions is done. */
 static rc_status
-step(rc_aggregate *a, asking *s, rc_error *err)
+step_range(rc_aggregate *a, range_slot *s, rc_error *err)
 {
-	static const rc_region_call_ops ops = {.send = send,.note_failure = note_failure};
-	rc_status	status = rc_region_call_step(&s->rpc, &ops, a->spec.table, place(s), err);
+	static const rc_region_call_ops ops = {.send = send_request,.note_failure = note_failure};
+	rc_status	status = rc_region_call_step(&s->rpc, &ops, a->spec.table, current_key(s), err);
 
-	return status == RC_OK ? take_answer(a, s, err) : status;
+	return status == RC_OK ? handle_response(a, s, err) : status;
 }
 
 static void
-begin_range(rc_aggregate *a, asking *s)
+begin_range(rc_aggregate *a, range_slot *s)
 {
 	s->busy = true;
-	s->range = a->spec.ranges[a->begun++];
-	s->goes_on = false;
+	s->range = a->spec.ranges[a->nstarted++];
+	s->past_first_region = false;
 	rc_retry_init(&s->rpc.retry, a->client);
 }
 
-/* RC_AGAIN: some range is not done. */
+/* Advances all ranges.  Returns RC_AGAIN if any is unfinished. */
 static rc_status
 step_all(rc_aggregate *a, rc_error *err)
 {
@@ -281,14 +279,14 @@ step_all(rc_aggregate *a, rc_error *err)
 
 	for (size_t i = 0; i < a->nslots; i++)
 	{
-		asking	   *s = &a->slots[i];
+		range_slot *s = &a->slots[i];
 		rc_status	status = RC_OK;
 
-		while (status == RC_OK && (s->busy || a->begun < a->spec.nranges))
+		while (status == RC_OK && (s->busy || a->nstarted < a->spec.nranges))
 		{
 			if (!s->busy)
 				begin_range(a, s);
-			status = step(a, s, err);
+			status = step_range(a, s, err);
 		}
 		if (status != RC_OK && status != RC_AGAIN)
 			return status;
@@ -297,9 +295,9 @@ step_all(rc_aggregate *a, rc_error *err)
 	return waits ? RC_AGAIN : RC_OK;
 }
 
-/* Until nothing moves: an answer may free a server for a range that was stepped before. */
+/* Repeats step_all until there is no progress, since a response may free a server for a range stepped earlier. */
 static rc_status
-settle(rc_aggregate *a, rc_error *err)
+step_until_blocked(rc_aggregate *a, rc_error *err)
 {
 	uint64_t	arrivals;
 	uint64_t	calls;
@@ -324,7 +322,7 @@ rc_aggregate_run(rc_aggregate *a, rc_error *err)
 		if (a->slots[i].busy)
 			rc_retry_restart(&a->slots[i].rpc.retry);
 	}
-	while ((status = settle(a, err)) == RC_AGAIN)
+	while ((status = step_until_blocked(a, err)) == RC_AGAIN)
 	{
 		status = rc_client_wait(a->client, err);
 		if (status != RC_OK)

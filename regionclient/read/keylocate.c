@@ -2,8 +2,8 @@
  * keylocate.c
  *		Locates the regions of many row keys, and counts their servers.
  *
- * Unknown keys are looked up in ascending order, whatever their order in the read.  So each
- * prefetch goes on where the one before it has ended.
+ * Uncached keys are looked up in ascending order, whatever their order in the read.  So each prefetch continues where
+ * the previous one ended.
  */
 #include "keylocate.h"
 
@@ -15,7 +15,10 @@ compare_keys(const void *a, const void *b)
 	return rc_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
 }
 
-/* Counts the servers of the known keys, and the others in *nmissing.  These are listed unless `missing` is NULL. */
+/*
+ * Returns the number of servers of the cached keys.  Counts uncached keys in *nmissing, and lists them if `missing`
+ * is set.
+ */
 static size_t
 count_servers(const rc_readspec *spec, const rc_range *points, size_t n, rc_bytes *missing, size_t *nmissing)
 {

@@ -11,21 +11,21 @@ typedef struct rc_keylocate
 {
 	const rc_readspec *spec;
 	rc_locate	locate;
-	rc_bytes   *missing;		/* The cache lacks these keys, which are in ascending order. */
+	rc_bytes   *missing;		/* keys that missed the region cache, in ascending order */
 	size_t		nmissing;
-	size_t		at;
+	size_t		at;				/* index of the next key in `missing` to look up */
 } rc_keylocate;
 
 extern void rc_keylocate_init(rc_keylocate *keys, const rc_readspec *spec);
 
 /*
- * Brings the regions of n points into the cache, and gives the number of their servers.  After RC_AGAIN
- * it must be called with the same points.
+ * Caches the regions of n single-key ranges, and sets *servers to the number of their servers.  After RC_AGAIN, call
+ * again with the same ranges.
  */
 extern rc_status rc_keylocate_step(rc_keylocate *keys, const rc_range *points, size_t n, rc_retry *retry,
 								   size_t *servers, rc_error *err);
 
-/* Gives up what is in flight.  It may be used again. */
+/* Abandons the lookup in flight.  The struct may be reused. */
 extern void rc_keylocate_reset(rc_keylocate *keys);
 
 #endif							/* RC_KEYLOCATE_H */

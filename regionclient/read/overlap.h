@@ -10,18 +10,17 @@
 typedef struct rc_overlap rc_overlap;
 
 /*
- * feed gives the ranges to read, in the order of the read; false: there are no
- * more.  Their keys must live as long as the overlap.  limit: rows wanted at
- * most, 0 = all.  Counters are added to *stats.  NULL: out of memory.
+ * Creates a reader that scans several regions concurrently.  `feed` supplies the ranges in read order, and returns
+ * false after the last.  Their keys must outlive the reader.  `limit` is the maximum number of rows, or 0 for all.
+ * Statistics are added to *stats.  Returns NULL if out of memory.
  */
 extern rc_overlap *rc_overlap_create(const rc_readspec *spec,
 									 bool (*feed) (void *ctx, rc_range *range), void *feed_ctx,
 									 uint64_t limit, rc_scanner_stats *stats);
 
 /*
- * RC_OK with the next row, or NULL at the end; RC_AGAIN; or the error.  The
- * row stays valid until the next step.  fresh: a new public call, whose clock
- * begins when something has to be sent or waited for.
+ * Returns RC_OK with the next row (NULL at the end), RC_AGAIN, or an error.  The row is valid until the next step.
+ * `fresh` marks a new public call, whose timeout starts at the first send or wait.
  */
 extern rc_status rc_overlap_step(rc_overlap *overlap, bool fresh, const rc_row **row, rc_error *err);
 

@@ -1,11 +1,11 @@
 /*
  * readpoints.c
- *		Whether reads see what the logs of regions have told.
+ *		Checks whether changes received from regions' WALs are visible to reads yet.
  *
- * A region tells up to which entry of its log reads see when a scanner is opened; one for
- * no rows will do.  The region that holds a changed row is asked.  If that is another than
- * the log names, it was opened after a split or merge, with all that came before.
- * A region that does not answer is no error, so that the changes of all others can be read.
+ * When a scanner is opened, even for zero rows, the region reports its MVCC read point: the last WAL sequence number
+ * that reads see.  The region that now contains a changed row is asked.  If that is not the region named in the WAL,
+ * it was opened after a split or merge, and all earlier changes are visible.  An unresponsive region is not an error,
+ * so that the changes of the other regions can be read.
  * Upstream: MultiVersionConcurrencyControl, RSRpcServices.newRegionScanner.
  */
 #include <stdlib.h>
@@ -16,11 +16,11 @@
 #include "regionclient/wire/server_name.h"
 #include "regionclient/wire/tablename.h"
 
-/* Regions that are asked at a time. */
-#define LANES			16
+/* Maximum number of regions queried concurrently. */
+#define MAX_REGIONS_IN_FLIGHT	16
 
-/* A region counts as silent after so many failed tries, which outlast a stale location. */
-#define MOST_TRIES		3
+/* Failed attempts after which a region counts as unresponsive; enough to get past a stale location. */
+#define MAX_REGION_ATTEMPTS	3
 
 /* ScanResponse.mvcc_read_point */
 #define READ_POINT		11
@@ -28,28 +28,28 @@
 typedef struct point_lane
 {
 	rc_region_call rpc;
-	size_t		from;			/* the changes of a region in `sorted`; none: the lane is free */
+	size_t		from;			/* [from, to) in `sorted`: one region's changes; empty if the lane is free */
 	size_t		to;
 	rc_bytes	key;			/* row of the first of those changes */
 } point_lane;
 
-typedef struct placed_changes
+typedef struct indexed_changes
 {
 	const rc_changes *changes;
-	size_t		place;
-} placed_changes;
+	size_t		index;			/* index in the caller's array of changes */
+} indexed_changes;
 
 struct rc_readpoints
 {
-	rc_child	child;			/* first member: the client may be closed first */
+	rc_child	child;			/* must be first; the client may be closed before this object */
 	rc_client  *client;
-	point_lane	lanes[LANES];
+	point_lane	lanes[MAX_REGIONS_IN_FLIGHT];
 	int			patience;
 	rc_visibility *verdicts;
-	rc_server_name silent;		/* This server has let its time pass; port 0 means that none has. */
-	size_t		next;			/* to get a lane */
+	rc_server_name timed_out_server;		/* server that has timed out; port 0 if none has */
+	size_t		next;			/* index in `sorted` of the next changes to assign to a lane */
 	size_t		n;
-	placed_changes sorted[];	/* by region */
+	indexed_changes sorted[];	/* the changes, sorted by region */
 };
 
 static void
@@ -57,21 +57,22 @@ points_release(rc_child *child)
 {
 	rc_readpoints *points = (rc_readpoints *) child;
 
-	for (int i = 0; i < LANES; i++)
+	for (int i = 0; i < MAX_REGIONS_IN_FLIGHT; i++)
 		rc_region_call_reset(&points->lanes[i].rpc);
 }
 
 static int
 compare_regions(const void *a, const void *b)
 {
-	return rc_bytes_compare(((const placed_changes *) a)->changes->region, ((const placed_changes *) b)->changes->region);
+	return rc_bytes_compare(((const indexed_changes *) a)->changes->region,
+							((const indexed_changes *) b)->changes->region);
 }
 
 rc_status
 rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int patience, rc_visibility *verdicts,
 				   rc_readpoints **points, rc_error *err)
 {
-	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(placed_changes), points_release);
+	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(indexed_changes), points_release);
 
 	*points = new;
 	if (new == NULL)
@@ -83,10 +84,10 @@ rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int p
 	{
 		verdicts[i] = RC_VISIBLE;
 		if (changes[i].region.len > 0)
-			new->sorted[new->n++] = (placed_changes) {&changes[i], i};
+			new->sorted[new->n++] = (indexed_changes) {&changes[i], i};
 	}
-	qsort(new->sorted, new->n, sizeof(placed_changes), compare_regions);
-	for (int i = 0; i < LANES; i++)
+	qsort(new->sorted, new->n, sizeof(indexed_changes), compare_regions);
+	for (int i = 0; i < MAX_REGIONS_IN_FLIGHT; i++)
 		rc_region_call_init(&new->lanes[i].rpc, client, new);
 	return RC_OK;
 }
@@ -99,7 +100,7 @@ rc_readpoints_close(rc_readpoints *points)
 }
 
 static rc_status
-ask(rc_region_call *rpc, rc_error *err)
+send_empty_scan(rc_region_call *rpc, rc_error *err)
 {
 	const rc_readpoints *points = rpc->owner;
 	Htable__Wire__ScanRequest param = HTABLE__WIRE__SCAN_REQUEST__INIT;
@@ -108,7 +109,7 @@ ask(rc_region_call *rpc, rc_error *err)
 	rc_request	request = {.method = "Scan",.param = &param.base,.kind = RC_WAIT_SCAN_OPEN};
 	rc_status	status;
 
-	if (rc_server_name_equal(&rpc->region->server->name, &points->silent))
+	if (rc_server_name_equal(&rpc->region->server->name, &points->timed_out_server))
 		return rc_error_set(err, RC_OPERATION_TIMEOUT, "no answer in time");
 	scan.has_start_row = scan.has_stop_row = scan.has_include_stop_row = scan.include_stop_row = true;
 	scan.start_row = scan.stop_row = rc_binary_data(((point_lane *) rpc)->key);
@@ -120,17 +121,18 @@ ask(rc_region_call *rpc, rc_error *err)
 	return status;
 }
 
-/* A region's name ends with ".<encoded name>.". */
+/* Tests whether the region has this encoded name.  A region's name ends with ".<encoded name>.". */
 static bool
-is_called(const rc_region *region, rc_bytes encoded)
+has_encoded_name(const rc_region *region, rc_bytes encoded)
 {
 	rc_bytes	name = region->name;
 
-	return name.len > encoded.len && rc_bytes_equal(rc_bytes_of(name.data + name.len - 1 - encoded.len, encoded.len), encoded);
+	return name.len > encoded.len &&
+		rc_bytes_equal(rc_bytes_of(name.data + name.len - 1 - encoded.len, encoded.len), encoded);
 }
 
 static rc_status
-take_answer(rc_readpoints *points, point_lane *lane, rc_error *err)
+handle_response(rc_readpoints *points, point_lane *lane, rc_error *err)
 {
 	uint64_t	point;
 
@@ -138,20 +140,20 @@ take_answer(rc_readpoints *points, point_lane *lane, rc_error *err)
 		return rc_region_blame(lane->rpc.region, "answer to a scan", err);
 	for (; lane->from < lane->to; lane->from++)
 	{
-		const placed_changes *one = &points->sorted[lane->from];
+		const indexed_changes *one = &points->sorted[lane->from];
 
-		if (one->changes->sequence > point && is_called(lane->rpc.region, one->changes->region))
-			points->verdicts[one->place] = RC_NOT_YET_VISIBLE;
+		if (one->changes->sequence > point && has_encoded_name(lane->rpc.region, one->changes->region))
+			points->verdicts[one->index] = RC_NOT_YET_VISIBLE;
 	}
 	rc_region_call_leave(&lane->rpc, NULL);
 	return RC_OK;
 }
 
 static rc_status
-give_up(rc_readpoints *points, point_lane *lane)
+mark_unresponsive(rc_readpoints *points, point_lane *lane)
 {
 	for (; lane->from < lane->to; lane->from++)
-		points->verdicts[points->sorted[lane->from].place] = RC_REGION_SILENT;
+		points->verdicts[points->sorted[lane->from].index] = RC_REGION_SILENT;
 	rc_region_call_reset(&lane->rpc);
 	return RC_OK;
 }
@@ -161,20 +163,22 @@ note_failure(rc_region_call *rpc)
 {
 	rc_readpoints *points = rpc->owner;
 
-	/* The region may be elsewhere by the next question. */
+	/* Evict the location, since the region may have moved by the next check. */
 	if (rpc->failure.status == RC_RPC_TIMEOUT)
 	{
-		points->silent = rpc->region->server->name;
+		points->timed_out_server = rpc->region->server->name;
 		rc_regions_evict(points->client->regions, rpc->region);
 	}
 	return false;
 }
 
-/* RC_OK: the lane's changes have their verdicts; RC_AGAIN: it waits. */
+/* Advances a lane.  Returns RC_OK once its changes have their verdicts, or RC_AGAIN to wait. */
 static rc_status
-step(rc_readpoints *points, point_lane *lane, rc_error *err)
+step_lane(rc_readpoints *points, point_lane *lane, rc_error *err)
 {
-	static const rc_region_call_ops ops = {.send = ask,.note_failure = note_failure,.most_tries = MOST_TRIES};
+	static const rc_region_call_ops ops = {
+		.send = send_empty_scan,.note_failure = note_failure,.most_tries = MAX_REGION_ATTEMPTS
+	};
 	const rc_changes *changes = points->sorted[lane->from].changes;
 	rc_bytes	keys = changes->keys;
 	rc_status	status;
@@ -183,13 +187,13 @@ step(rc_readpoints *points, point_lane *lane, rc_error *err)
 		return rc_error_set(err, RC_INVALID, "changes without a row");
 	status = rc_region_call_step(&lane->rpc, &ops, changes->table, lane->key, err);
 	if (status == RC_OPERATION_TIMEOUT)
-		return give_up(points, lane);
-	return status == RC_OK ? take_answer(points, lane, err) : status;
+		return mark_unresponsive(points, lane);
+	return status == RC_OK ? handle_response(points, lane, err) : status;
 }
 
-/* A free lane takes the next region.  False: it has nothing to do. */
+/* Assigns the next region's changes to the lane if it is free.  Returns false if the lane has no work. */
 static bool
-occupy(rc_readpoints *points, point_lane *lane)
+assign_region(rc_readpoints *points, point_lane *lane)
 {
 	if (lane->from < lane->to)
 		return true;
@@ -210,10 +214,10 @@ rc_readpoints_run(rc_readpoints *points, rc_error *err)
 		bool		waits = false;
 		rc_status	status;
 
-		for (int i = 0; i < LANES; i++)
+		for (int i = 0; i < MAX_REGIONS_IN_FLIGHT; i++)
 		{
-			for (status = RC_OK; status == RC_OK && occupy(points, &points->lanes[i]);)
-				status = step(points, &points->lanes[i], err);
+			for (status = RC_OK; status == RC_OK && assign_region(points, &points->lanes[i]);)
+				status = step_lane(points, &points->lanes[i], err);
 			if (status != RC_OK && status != RC_AGAIN)
 				return status;
 			waits |= status == RC_AGAIN;

@@ -11,50 +11,47 @@
 typedef struct rc_regionscan rc_regionscan;
 
 /*
- * The keys of the range must live as long as the scan.  limit: rows wanted at
- * most, 0 = all.  wide: begins with full answers, else with small ones.
- * Counters are added to *stats.  NULL: out of memory.
+ * Creates a scan of one range, whose keys must outlive it.  `limit` is the maximum number of rows, or 0 for all.
+ * With `wide` the scan starts with full-size responses, otherwise with small ones.  Statistics are added to *stats.
+ * Returns NULL if out of memory.
  */
 extern rc_regionscan *rc_regionscan_create(const rc_readspec *spec, const rc_range *range,
 										   uint64_t limit, bool wide, rc_scanner_stats *stats);
 
-/* Has the scan ask for answers of at most so many bytes, in place of fetch_bytes.  It must not have begun. */
+/* Limits each response to `bytes` instead of fetch_bytes.  Must be called before the scan starts. */
 extern void rc_regionscan_limit_answers(rc_regionscan *scan, size_t bytes);
 
-/* Returns the bytes of all its answers so far. */
+/* Returns the total size of the responses received so far. */
 extern size_t rc_regionscan_received(const rc_regionscan *scan);
 
 /*
- * Takes what has come and does what is to be done, without waiting.  ask: one
- * more answer may be asked for (see can_ask).  RC_AGAIN: something is on its
- * way, or in a pause; RC_OK: nothing is; else the error, which stands behind
- * the rows that are here.
+ * Processes received responses and sends due requests, without blocking.  `ask` permits requesting one more response
+ * (see rc_regionscan_can_ask).  Returns RC_AGAIN if a call is in flight or backing off, and RC_OK if not.  An error
+ * is to be reported only after the rows already received.
  */
 extern rc_status rc_regionscan_advance(rc_regionscan *scan, rc_retry *retry, bool ask, rc_error *err);
 
-/* Would it ask for another answer, if it may? */
+/* Returns whether the scan would request another response if permitted. */
 extern bool rc_regionscan_can_ask(const rc_regionscan *scan);
 
-/*
- * The next row of the answer at hand, valid until the next call for this scan;
- * NULL: it has no more.  turn: goes on to the next answer; RC_AGAIN: none is
- * here.
- */
+/* Gets the next row of the current response, or NULL after its last.  The row is valid until the scan's next call. */
 extern rc_status rc_regionscan_row(rc_regionscan *scan, const rc_row **row, rc_error *err);
+/* Moves on to the next response.  Returns RC_AGAIN if none has arrived. */
 extern rc_status rc_regionscan_turn(rc_regionscan *scan, rc_error *err);
 
-/* Is there something left to ask for? */
+/* Returns whether the scan has anything left to request. */
 extern bool rc_regionscan_working(const rc_regionscan *scan);
 
-/* Is an answer at hand, or waiting?  All rows given out, and none to come? */
+/* Returns whether a response is being read or is queued. */
 extern bool rc_regionscan_has_rows(const rc_regionscan *scan);
+/* Returns whether all rows have been returned and no more will arrive. */
 extern bool rc_regionscan_ended(const rc_regionscan *scan);
 
-/* Bytes of answers that wait for their turn; and with those asked for. */
+/* Return the bytes of the queued responses, and that number plus the bytes requested, respectively. */
 extern size_t rc_regionscan_waiting(const rc_regionscan *scan);
 extern size_t rc_regionscan_load(const rc_regionscan *scan);
 
-/* The owner found the last row at fault: blames who is blamed for what is found here. */
+/* Attributes an error that the caller found in the last row to its source, like errors that the scan finds itself. */
 extern void rc_regionscan_blame(rc_regionscan *scan, rc_error *err);
 
 /* See rc_scanner_close. */

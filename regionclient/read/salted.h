@@ -1,6 +1,6 @@
 /*
  * salted.h
- *		Reads salted keys in the order of what is behind the salt.
+ *		Reads a salted table in the order of the keys without their salt byte.
  */
 #ifndef RC_SALTED_H
 #define RC_SALTED_H
@@ -10,15 +10,14 @@
 typedef struct rc_salted rc_salted;
 
 /*
- * Reads the ranges of the spec, which must live as long as this, in all of its
- * salt_buckets, up to its limit.  Counters are added to *stats.  NULL: out of
- * memory.
+ * Creates a reader for the spec's ranges in all of its salt_buckets, up to its limit.  The spec must outlive the
+ * reader.  Statistics are added to *stats.  Returns NULL if out of memory.
  */
 extern rc_salted *rc_salted_create(const rc_readspec *spec, rc_scanner_stats *stats);
 
 /*
- * RC_OK with the next row, or NULL at the end; RC_AGAIN; or the error.  The
- * row stays valid until the next step.  fresh: a new public call.
+ * Returns RC_OK with the next row (NULL at the end), RC_AGAIN, or an error.  The row is valid until the next step.
+ * `fresh` marks the first step of a new public call.
  */
 extern rc_status rc_salted_step(rc_salted *salted, bool fresh, const rc_row **row, rc_error *err);
 

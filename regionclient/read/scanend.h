@@ -7,13 +7,10 @@
 
 #include "regionclient/link/link.h"
 
-/* Tells the server that a scanner is no longer needed; the answer is of no interest. */
+/* Asks the server to close a scanner, and ignores the response. */
 extern void rc_scanend_send(rc_link *link, rc_client *client, uint64_t scanner_id);
 
-/*
- * The answer to a Scan that nobody waits for any more (rc_call.orphan): closes
- * the scanner it speaks of.
- */
+/* Callback (rc_call.orphan) for the response to an abandoned Scan: closes the scanner that the response names. */
 extern void rc_scanend_orphan(rc_link *link, rc_call *call);
 
 #endif							/* RC_SCANEND_H */

@@ -1,20 +1,19 @@
 /*
  * scanplace.c
- *		How far a region scan has come, and where to open its next scanner.
+ *		Tracks a region scan's position, and decides where to open its next scanner.
  *
- * That is the furthest, in the direction of the scan, of what is sure: behind
- * the last row given out, or where a region begins.
+ * The resume point is the furthest safe position in scan direction: after the last row returned, or at a region
+ * boundary.
  *
- * The cursor of a heartbeat is the last cell that the server looked at, in
- * whichever family that was; others may have rows before it that nobody has
- * looked at.  So it is a place to go on from only where one family is read.  In
- * any case it tells that the scan gets on.
+ * A heartbeat's cursor is the last cell that the server examined, in any family; other families may have unexamined
+ * rows before it.  So the cursor is a safe resume point only if a single family is read.  It always shows that the
+ * scan is making progress.
  * Upstream: ScannerContext.lastPeekedCell, RSRpcServices.scan.
  */
 #include "scanplace.h"
 
 static bool
-set(rc_scanplace *place, rc_bytes key, bool inclusive)
+set_position(rc_scanplace *place, rc_bytes key, bool inclusive)
 {
 	place->unbounded = false;
 	place->inclusive = inclusive;
@@ -33,7 +32,7 @@ rc_scanplace_init(rc_scanplace *place, const rc_readspec *spec, const rc_range *
 	rc_buf_init(&place->seen, &spec->client->host);
 	place->unbounded = from.len == 0;
 	return place->unbounded ||
-		set(place, from, spec->reversed ? range->stop_inclusive : range->start_inclusive);
+		set_position(place, from, spec->reversed ? range->stop_inclusive : range->start_inclusive);
 }
 
 void
@@ -43,9 +42,9 @@ rc_scanplace_free(rc_scanplace *place)
 	rc_buf_free(&place->seen);
 }
 
-/* How much further than b, in the direction of the scan, is a?  As rc_bytes_compare. */
+/* Compares two keys in scan direction: the result is positive if a is further than b. */
 static int
-further(const rc_scanplace *place, rc_bytes a, rc_bytes b)
+compare_in_scan_order(const rc_scanplace *place, rc_bytes a, rc_bytes b)
 {
 	return place->spec->reversed ? rc_bytes_compare(b, a) : rc_bytes_compare(a, b);
 }
@@ -56,10 +55,10 @@ rc_scanplace_resume(const rc_scanplace *place, const rc_bytes *last)
 	rc_place	at = {place->unbounded, rc_bytes_of(place->key.data, place->key.len), place->inclusive};
 	rc_bytes	seen = rc_buf_bytes(&place->seen);
 
-	if (seen.len > 0 && place->spec->ncolumns == 1 && (at.unbounded || further(place, seen, at.key) > 0))
+	if (seen.len > 0 && place->spec->ncolumns == 1 && (at.unbounded || compare_in_scan_order(place, seen, at.key) > 0))
 		at = (rc_place) {false, seen, true};
-	/* keys of hbase:meta have another order, but there all is one region */
-	if (last != NULL && (at.unbounded || place->spec->meta || further(place, *last, at.key) >= 0))
+	/* hbase:meta does not sort bytewise, but it has only one region, so the last row is always furthest */
+	if (last != NULL && (at.unbounded || place->spec->meta || compare_in_scan_order(place, *last, at.key) >= 0))
 		at = (rc_place) {false, *last, false};
 	return at;
 }
@@ -74,7 +73,7 @@ rc_scanplace_is_end(const rc_scanplace *place, const rc_place *at)
 
 	if (at->unbounded || end.len == 0 || place->spec->meta)
 		return false;
-	cmp = further(place, at->key, end);
+	cmp = compare_in_scan_order(place, at->key, end);
 	return cmp > 0 ||
 		(cmp == 0 && !(at->inclusive && (reversed ? range->start_inclusive : range->stop_inclusive)));
 }
@@ -88,7 +87,7 @@ rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *over)
 	*over = border.key.len == 0 || rc_scanplace_is_end(place, &border);
 	if (*over)
 		return true;
-	if (!set(place, border.key, border.inclusive))
+	if (!set_position(place, border.key, border.inclusive))
 		return false;
 	place->starts_region = !reversed;
 	return true;
@@ -99,9 +98,9 @@ rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes curso
 {
 	if (cursor.len == 0 || place->spec->meta || !rc_region_holds(region, cursor))
 		return false;
-	if (place->seen.len > 0 && further(place, cursor, rc_buf_bytes(&place->seen)) <= 0)
+	if (place->seen.len > 0 && compare_in_scan_order(place, cursor, rc_buf_bytes(&place->seen)) <= 0)
 		return false;
-	/* without memory the old place is as good, only slower */
+	/* if out of memory, forget the cursor; resuming from the older position is only slower */
 	if (!rc_buf_set(&place->seen, cursor))
 		rc_buf_reset(&place->seen);
 	return true;

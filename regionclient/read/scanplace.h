@@ -1,6 +1,6 @@
 /*
  * scanplace.h
- *		How far a region scan has come, and where to open its next scanner.  No I/O.
+ *		Tracks a region scan's position, and decides where to open its next scanner.  No I/O.
  */
 #ifndef RC_SCANPLACE_H
 #define RC_SCANPLACE_H
@@ -8,10 +8,10 @@
 #include "readspec.h"
 #include "regionclient/cluster/regions.h"
 
-/* A place among the keys.  A key of no bytes never means the table's end here: `unbounded` does. */
+/* A position in key order.  The table's edge is expressed by `unbounded`, never by an empty key. */
 typedef struct rc_place
 {
-	bool		unbounded;		/* the table's first row, or its last when reversed */
+	bool		unbounded;		/* at the table's first row, or its last in a reversed scan */
 	rc_bytes	key;
 	bool		inclusive;
 } rc_place;
@@ -19,28 +19,28 @@ typedef struct rc_place
 typedef struct rc_scanplace
 {
 	const rc_readspec *spec;
-	const rc_range *range;		/* asked of the servers */
-	bool		unbounded;		/* where the range begins, or the region that the scan came to */
+	const rc_range *range;		/* range requested from the servers */
+	bool		unbounded;		/* with key and inclusive: start of the range, or of the current region */
 	rc_buf		key;
 	bool		inclusive;
-	bool		starts_region;	/* ... as far as we know */
-	rc_buf		seen;			/* the furthest row that a heartbeat named, or empty */
+	bool		starts_region;	/* `key` is believed to be a region's start key */
+	rc_buf		seen;			/* furthest row key reported by a heartbeat, or empty */
 } rc_scanplace;
 
-/* spec and range must live as long as this.  False: out of memory. */
+/* Initializes the position. spec and range must outlive it.  Returns false if out of memory. */
 extern bool rc_scanplace_init(rc_scanplace *place, const rc_readspec *spec, const rc_range *range);
 extern void rc_scanplace_free(rc_scanplace *place);
 
-/* Where to go on, with the key of the last row given out, NULL: none was. */
+/* Returns the position at which to resume.  `last` is the key of the last row returned, or NULL if there was none. */
 extern rc_place rc_scanplace_resume(const rc_scanplace *place, const rc_bytes *last);
 
-/* Does nothing of the range lie from there on? */
+/* Returns whether the position `at` is past the end of the range. */
 extern bool rc_scanplace_is_end(const rc_scanplace *place, const rc_place *at);
 
-/* The region has no more rows.  *over: nor has any other.  False: out of memory. */
+/* Moves past an exhausted region, and sets *over if the range ends with it.  Returns false if out of memory. */
 extern bool rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *over);
 
-/* A heartbeat of the region named this row.  False: the scan was there before. */
+/* Records the cursor of a heartbeat from the region.  Returns false if it shows no progress. */
 extern bool rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes cursor);
 
 #endif							/* RC_SCANPLACE_H */

@@ -10,15 +10,14 @@
 typedef struct rc_series rc_series;
 
 /*
- * Reads the ranges of the spec, which must live as long as the series, up to
- * its limit.  Counters are added to *stats.  NULL: out of memory.
+ * Creates a reader for the spec's ranges, up to its limit.  The spec must outlive the reader.  Statistics are added
+ * to *stats.  Returns NULL if out of memory.
  */
 extern rc_series *rc_series_create(const rc_readspec *spec, rc_scanner_stats *stats);
 
 /*
- * RC_OK with the next row, or NULL at the end; RC_AGAIN, of files RC_INTERRUPTED; or the
- * error.  The row stays valid until the next step.  fresh: a new public call, whose clock
- * begins when something has to be sent or waited for.
+ * Returns RC_OK with the next row (NULL at the end), RC_AGAIN, RC_INTERRUPTED when reading files, or an error.  The
+ * row is valid until the next step.  `fresh` marks a new public call, whose timeout starts at the first send or wait.
  */
 extern rc_status rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err);
 
