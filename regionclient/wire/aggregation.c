@@ -1,6 +1,6 @@
 /*
  * aggregation.c
- *		Calls of the coprocessor endpoint that computes of a region's rows, as messages.
+ *		Requests and responses of the AggregateService coprocessor endpoint.
  *
  * Upstream: Aggregate.proto, LongColumnInterpreter; LongMsg of HBase.proto.
  */
@@ -10,11 +10,11 @@
 #include "field.h"
 #include "frame.h"
 
-/* AggregateRequest */
+/* Field numbers of AggregateRequest */
 #define REQUEST_INTERPRETER	1
 #define REQUEST_SCAN		2
 
-/* AggregateResponse, LongMsg */
+/* Field numbers of AggregateResponse and LongMsg */
 #define RESPONSE_FIRST		1
 #define NUMBER_VALUE		1
 
@@ -37,7 +37,7 @@ rc_aggregation_put(rc_buf *out, rc_bytes region, rc_aggregate_kind kind, const H
 	rc_endpoint_end(out, &call);
 }
 
-/* Eight bytes for a number of rows, else a message with the number. */
+/* Parses an aggregate's value: eight big-endian bytes for a row count, otherwise a LongMsg. */
 static bool
 parse_value(rc_bytes part, rc_aggregate_kind kind, int64_t *value)
 {

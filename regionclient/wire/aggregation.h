@@ -1,7 +1,6 @@
 /*
  * aggregation.h
- *		Calls of the coprocessor endpoint that computes of a region's rows, as messages.
- *		Pure.
+ *		Requests and responses of the AggregateService coprocessor endpoint.  No I/O.
  */
 #ifndef RC_AGGREGATION_H
 #define RC_AGGREGATION_H
@@ -14,11 +13,11 @@ extern void rc_aggregation_put(rc_buf *out, rc_bytes region, rc_aggregate_kind k
 
 typedef struct rc_aggregation_answer
 {
-	bool		any;			/* there was something to compute of */
+	bool		any;			/* the response has a value; false if there was no input */
 	int64_t		value;
 } rc_aggregation_answer;
 
-/* False: the answer is malformed. */
+/* Parses the response of an AggregateService method.  Returns false if it is malformed. */
 extern bool rc_aggregation_parse(rc_bytes message, rc_aggregate_kind kind, rc_aggregation_answer *answer);
 
 #endif							/* RC_AGGREGATION_H */

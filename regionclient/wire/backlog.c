@@ -1,11 +1,11 @@
 /*
  * backlog.c
- *		Estimates from the master's answers which changes of a table HBase has yet to ship.
+ *		Estimates a table's replication backlog from the master's responses.
  *
- * A region server reports its own lag only for WAL entries that it has read, and a dead one
- * reports nothing.  So two more signs are watched.  Writes to the table's regions after which
- * the server ships nothing are unread.  A server that leaves the list has a WAL that another
- * must take over; this lasts until the master's procedure and the recovered source have ended.
+ * A region server reports lag only for WAL entries that it has read, and a dead server reports nothing.  So two more
+ * signs are watched.  Writes to the table's regions that are not followed by a shipment count as unread.  A server
+ * that disappears from the list leaves a WAL for another to take over; that backlog lasts until the master's crash
+ * procedure and the recovered replication source have ended.
  * Upstream: ReplicationLoad, ReplicationSourceWALReader, ServerCrashProcedure,
  * ReplicationSourceManager.claimQueue; ClusterStatus and Procedure.proto.
  */
@@ -13,14 +13,14 @@
 
 #include "field.h"
 
-/* GetClusterStatusResponse, ClusterStatus, LiveServerInfo, ServerName */
+/* Field numbers of GetClusterStatusResponse, ClusterStatus, LiveServerInfo and ServerName */
 #define RESPONSE_STATUS		1
 #define STATUS_LIVE			2
 #define LIVE_NAME			1
 #define LIVE_LOAD			2
 #define NAME_STARTED		3
 
-/* ServerLoad, RegionLoad, RegionSpecifier, ReplicationLoadSource */
+/* Field numbers of ServerLoad, RegionLoad, RegionSpecifier and ReplicationLoadSource */
 #define LOAD_REGION			5
 #define LOAD_REPORTED		8
 #define LOAD_SOURCE			10
@@ -35,68 +35,68 @@
 #define SOURCE_QUEUE		7
 #define SOURCE_RECOVERED	8
 
-/* GetProceduresResponse, Procedure, ProcedureState */
+/* Field numbers of GetProceduresResponse and Procedure; the first final value of ProcedureState */
 #define RESPONSE_PROCEDURE	1
 #define PROCEDURE_CLASS		1
 #define PROCEDURE_STATE		6
 #define STATE_FIRST_FINAL	5
 #define CRASH_CLASS			"ServerCrashProcedure"
 
-/* These are HBase's defaults in ms: the step and the limit of an idle WAL reader's sleep. */
-#define SLEEP_STEP			1000
-#define LONGEST_SLEEP		300000
+/* HBase's defaults for the increment and the maximum of an idle WAL reader's sleep. */
+#define READER_SLEEP_STEP_MS	1000
+#define MAX_READER_SLEEP_MS		300000
 
-/* A fact takes at most this long (ms) to show in a report, by HBase's default of one every 3 s. */
-#define REPORT_SLACK		10000
+/* Maximum delay until an event shows in a server's report, given HBase's default of one report every 3 s. */
+#define REPORT_DELAY_MS	10000
 
-/* Before HBase 2.5 a server takes over a dead one's WAL up to this long (ms) after the procedure. */
-#define LONGEST_FAILOVER	60000
+/* Before HBase 2.5, maximum delay between the crash procedure's end and the takeover of the dead server's WAL. */
+#define MAX_FAILOVER_MS	60000
 
-/* A lag of up to so many ms is usual. */
-#define LEAST_LAG			2500
+/* Replication lag up to this value is normal, and is not reported as a backlog. */
+#define NORMAL_LAG_MS	2500
 
-/* This is one report of a region server.  Its times are by that server's clock. */
+/* One load report of a region server.  Its times are by that server's clock. */
 typedef struct report
 {
-	uint64_t	id;				/* This is a hash of the name, which has the time of the start. */
+	uint64_t	id;				/* hash of the server name, which includes the start time */
 	uint64_t	started;
 	uint64_t	made_at;
-	uint64_t	regions;		/* This is a hash of the names of the table's regions; 0 means that it has none. */
+	uint64_t	regions;		/* hash of the names of the table's regions; 0 if the server has none */
 	uint64_t	table_writes;
 	uint64_t	all_writes;
 	bool		has_source;
-	bool		recovers;		/* It ships the WAL of a dead server. */
+	bool		recovers;		/* the server is shipping the WAL of a dead server */
 	uint64_t	shipped_at;
 	uint64_t	lag;
 	uint64_t	logs;
 } report;
 
-/* This is what is remembered of a region server.  Its times are by the caller's clock. */
+/* State kept for one region server between reports.  Its times are by the caller's clock. */
 typedef struct server
 {
 	report		last;
 	bool		is_listed;
 	bool		has_baseline;	/* `last` was made after the watch began, so later writes are for the peer. */
 	int64_t		heard_at;
-	int64_t		period;			/* This is the time between its last two reports. */
-	int64_t		written_at;		/* Its WAL has last grown then. */
-	int64_t		awake_by;		/* Its WAL reader has seen that by then. */
-	int64_t		unread_since;	/* 0 means that no write is unread. */
+	int64_t		period;			/* time between the server's last two reports */
+	int64_t		written_at;		/* when the server's WAL last grew */
+	int64_t		awake_by;		/* time by which its WAL reader will have woken and seen that write */
+	int64_t		unread_since;	/* time of the first unread write; 0 if there is none */
 	int64_t		unread_until;
 	uint64_t	unread_rows;
-	bool		is_confirmed;	/* A second report has shown no shipment either. */
+	bool		is_confirmed;	/* a second report has also shown no shipment */
 } server;
 
 struct rc_backlog_watch
 {
 	rc_buf		servers;
 	rc_buf		peer;
-	rc_buf		prefix;			/* The names of the table's regions begin with it. */
+	rc_buf		prefix;			/* "<table>,", the prefix of the table's region names */
 	bool		all_families;
 	bool		knows_procedures;
-	int64_t		now;			/* This is the time of the last status. */
-	int64_t		failover;		/* A dead server's WAL may stay unclaimed this long after its procedure. */
-	int64_t		dead_since;		/* 0 means that no WAL of a dead server waits. */
+	int64_t		now;			/* time of the last cluster status */
+	int64_t		failover;		/* ms that a dead server's WAL may stay unclaimed after its procedure */
+	int64_t		dead_since;		/* since when a dead server's WAL has been pending; 0 if none is */
 	int64_t		dead_until;
 };
 
@@ -146,8 +146,8 @@ read_region(const rc_backlog_watch *watch, rc_bytes load, report *r)
 	rc_bytes	name;
 	uint64_t	writes;
 
-	if (!rc_field_find_bytes(load, REGION_SPECIFIER, &specifier) || !rc_field_find_bytes(specifier, SPECIFIER_NAME, &name) ||
-		!rc_field_find_varint(load, REGION_WRITES, &writes))
+	if (!rc_field_find_bytes(load, REGION_SPECIFIER, &specifier) ||
+		!rc_field_find_bytes(specifier, SPECIFIER_NAME, &name) || !rc_field_find_varint(load, REGION_WRITES, &writes))
 		return false;
 	/* hbase:meta has a WAL of its own. */
 	if (!rc_bytes_start_with(name, rc_bytes_cstr("hbase:meta,")))
@@ -174,12 +174,13 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 
 	if (!rc_field_find_bytes(source, SOURCE_PEER, &peer) || !rc_field_find_bytes(source, SOURCE_QUEUE, &queue) ||
 		!rc_field_find_varint(source, SOURCE_SHIPPED_AGE, &shipped_age) ||
-		!rc_field_find_varint(source, SOURCE_LOGS, &logs) || !rc_field_find_varint(source, SOURCE_SHIPPED_AT, &shipped_at) ||
+		!rc_field_find_varint(source, SOURCE_LOGS, &logs) ||
+		!rc_field_find_varint(source, SOURCE_SHIPPED_AT, &shipped_at) ||
 		!rc_field_find_varint(source, SOURCE_LAG, &lag) || !rc_field_find_varint(source, SOURCE_RECOVERED, &recovered))
 		return false;
 	if (!rc_bytes_equal(peer, rc_bytes_of(watch->peer.data, watch->peer.len)))
 		return true;
-	/* These numbers are signed in Java, and below zero at times. */
+	/* These numbers are signed in Java, and sometimes negative. */
 	if (logs <= INT32_MAX)
 		r->logs = rc_max(r->logs, logs);
 	r->recovers |= recovered != 0;
@@ -189,8 +190,9 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 	r->shipped_at = rc_max(r->shipped_at, shipped_at);
 
 	/*
-	 * HBase 2.0, which names no queue, takes the WAL that it is writing for a backlog, and so reports its idle time as lag.
-	 * This is what it would report without that file: the age of its last shipment, until as much time has passed again.
+	 * HBase 2.0, which names no queue, counts the WAL being written as backlog, and so reports idle time as lag.
+	 * Compute what it would report without that file: the age of the last shipment, until as much time has passed
+	 * again.
 	 */
 	if (queue.len == 0 && logs == 1 && lag > shipped_age)
 		lag = lag - shipped_age < shipped_age ? shipped_age : 0;
@@ -228,23 +230,27 @@ read_report(const rc_backlog_watch *watch, rc_bytes live, report *r)
 	return good && !reader.failed;
 }
 
-/* ----- what follows from two reports ----- */
+/* ----- comparing consecutive reports ----- */
 
-/* An idle reader sleeps one step longer each time, so this is its sleep after so many quiet ms. */
+/*
+ * Returns a WAL reader's sleep in ms after `quiet` ms without writes.  Each idle sleep is one step longer than the
+ * last.
+ */
 static int64_t
 sleep_after(int64_t quiet)
 {
-	int64_t		sleep = SLEEP_STEP;
+	int64_t		sleep = READER_SLEEP_STEP_MS;
 
-	for (; quiet > 0 && sleep < LONGEST_SLEEP; quiet -= sleep)
-		sleep += SLEEP_STEP;
+	for (; quiet > 0 && sleep < MAX_READER_SLEEP_MS; quiet -= sleep)
+		sleep += READER_SLEEP_STEP_MS;
 	return sleep;
 }
 
+/* Updates a server's count of writes to the table that its WAL reader has not yet read. */
 static void
-note_unread(const rc_backlog_watch *watch, server *s, const report *r)
+track_unread_writes(const rc_backlog_watch *watch, server *s, const report *r)
 {
-	/* The counts of regions that have come or gone are not comparable. */
+	/* Write counts are comparable only if the set of regions is unchanged. */
 	bool		has_writes = s->has_baseline && r->regions == s->last.regions && r->table_writes > s->last.table_writes;
 
 	if (r->shipped_at != s->last.shipped_at || (watch->now > s->unread_until && r->has_source))
@@ -253,7 +259,7 @@ note_unread(const rc_backlog_watch *watch, server *s, const report *r)
 	if (!has_writes || r->shipped_at != s->last.shipped_at)
 		return;
 	/* A write to another family is never shipped, so it counts only while the reader may sleep. */
-	if (!watch->all_families && s->awake_by < watch->now + REPORT_SLACK / 2)
+	if (!watch->all_families && s->awake_by < watch->now + REPORT_DELAY_MS / 2)
 		return;
 	if (s->unread_since == 0)
 	{
@@ -261,11 +267,11 @@ note_unread(const rc_backlog_watch *watch, server *s, const report *r)
 		s->unread_rows = 0;
 	}
 	s->unread_rows += r->table_writes - s->last.table_writes;
-	s->unread_until = s->awake_by + REPORT_SLACK;
+	s->unread_until = s->awake_by + REPORT_DELAY_MS;
 }
 
 static void
-take_report(const rc_backlog_watch *watch, server *s, const report *r)
+apply_report(const rc_backlog_watch *watch, server *s, const report *r)
 {
 	s->is_listed = true;
 	if (r->made_at == s->last.made_at)
@@ -277,7 +283,7 @@ take_report(const rc_backlog_watch *watch, server *s, const report *r)
 		s->awake_by = awake_by > s->awake_by ? awake_by : s->awake_by;
 		s->written_at = watch->now;
 	}
-	note_unread(watch, s, r);
+	track_unread_writes(watch, s, r);
 	s->period = watch->now - s->heard_at;
 	s->heard_at = watch->now;
 	s->has_baseline = true;
@@ -290,9 +296,9 @@ count_servers(const rc_backlog_watch *watch)
 	return watch->servers.len / sizeof(server);
 }
 
-/* The master lists its servers in much the same order each time, so the search begins at *hint. */
+/* Finds or adds the report's server, and applies the report.  The order of servers is stable, so search from *hint. */
 static void
-take_server(rc_backlog_watch *watch, const report *r, size_t *hint)
+update_server(rc_backlog_watch *watch, const report *r, size_t *hint)
 {
 	server	   *servers = (server *) watch->servers.data;
 	size_t		n = count_servers(watch);
@@ -301,7 +307,7 @@ take_server(rc_backlog_watch *watch, const report *r, size_t *hint)
 	for (size_t i = 0; i < n; i++, (*hint)++)
 		if (servers[*hint % n].last.id == r->id)
 		{
-			take_report(watch, &servers[*hint % n], r);
+			apply_report(watch, &servers[*hint % n], r);
 			return;
 		}
 	new.written_at = watch->now - (int64_t) (r->made_at - r->started);
@@ -309,7 +315,7 @@ take_server(rc_backlog_watch *watch, const report *r, size_t *hint)
 }
 
 static void
-note_dead(rc_backlog_watch *watch, int64_t since, int64_t until)
+record_dead_server(rc_backlog_watch *watch, int64_t since, int64_t until)
 {
 	if (watch->dead_since == 0 || since < watch->dead_since)
 		watch->dead_since = since;
@@ -328,11 +334,12 @@ drop_dead_servers(rc_backlog_watch *watch)
 		const server *s = &servers[i];
 
 		if (s->is_listed && s->last.recovers)
-			note_dead(watch, watch->now, watch->now);
+			record_dead_server(watch, watch->now, watch->now);
 		if (s->is_listed)
 			servers[kept++] = *s;
 		else
-			note_dead(watch, s->unread_since != 0 ? s->unread_since : s->heard_at, watch->now + watch->failover);
+			record_dead_server(watch, s->unread_since != 0 ? s->unread_since : s->heard_at,
+							   watch->now + watch->failover);
 	}
 	watch->servers.len = kept * sizeof(server);
 }
@@ -347,17 +354,17 @@ rc_backlog_take_status(rc_backlog_watch *watch, rc_bytes message, bool claims_in
 	rc_field	f;
 	report		r;
 
-	/* A death that the procedures have not been asked about yet does not expire. */
+	/* A server's death does not expire until the master's procedures have been checked. */
 	if (watch->knows_procedures && watch->now > watch->dead_until)
 		watch->dead_since = 0;
 	watch->now = now;
-	watch->failover = REPORT_SLACK + (claims_in_procedure ? 0 : LONGEST_FAILOVER);
+	watch->failover = REPORT_DELAY_MS + (claims_in_procedure ? 0 : MAX_FAILOVER_MS);
 	for (size_t i = 0; i < count_servers(watch); i++)
 		((server *) watch->servers.data)[i].is_listed = false;
 	rc_reader_init(&reader, status);
 	while (good && rc_field_next(&reader, &f))
 		if (f.number == STATUS_LIVE && (good = read_report(watch, f.bytes, &r)))
-			take_server(watch, &r, &hint);
+			update_server(watch, &r, &hint);
 	if (!good || reader.failed)
 		return rc_error_set(err, RC_PROTOCOL, "malformed answer of the master");
 	if (watch->servers.failed)
@@ -381,7 +388,8 @@ rc_backlog_wants_procedures(const rc_backlog_watch *watch)
 static bool
 ends_with(rc_bytes bytes, rc_bytes suffix)
 {
-	return bytes.len >= suffix.len && rc_bytes_equal(rc_bytes_of(bytes.data + bytes.len - suffix.len, suffix.len), suffix);
+	return bytes.len >= suffix.len &&
+		rc_bytes_equal(rc_bytes_of(bytes.data + bytes.len - suffix.len, suffix.len), suffix);
 }
 
 rc_status
@@ -398,10 +406,11 @@ rc_backlog_take_procedures(rc_backlog_watch *watch, rc_bytes message, rc_error *
 
 		if (f.number != RESPONSE_PROCEDURE)
 			continue;
-		if (!rc_field_find_bytes(f.bytes, PROCEDURE_CLASS, &class) || !rc_field_find_varint(f.bytes, PROCEDURE_STATE, &state))
+		if (!rc_field_find_bytes(f.bytes, PROCEDURE_CLASS, &class) ||
+			!rc_field_find_varint(f.bytes, PROCEDURE_STATE, &state))
 			reader.failed = true;
 		else if (state < STATE_FIRST_FINAL && ends_with(class, rc_bytes_cstr(CRASH_CLASS)))
-			note_dead(watch, watch->now, watch->now + watch->failover);
+			record_dead_server(watch, watch->now, watch->now + watch->failover);
 	}
 	watch->knows_procedures = !reader.failed;
 	return reader.failed ? rc_error_set(err, RC_PROTOCOL, "malformed list of procedures") : RC_OK;
@@ -410,7 +419,7 @@ rc_backlog_take_procedures(rc_backlog_watch *watch, rc_bytes message, rc_error *
 /* ----- the result ----- */
 
 static void
-count_cause(rc_backlog *backlog, rc_backlog_cause cause, int64_t age)
+keep_oldest_cause(rc_backlog *backlog, rc_backlog_cause cause, int64_t age)
 {
 	if (backlog->cause != RC_BACKLOG_NONE && age <= backlog->age)
 		return;
@@ -429,17 +438,17 @@ rc_backlog_watch_result(const rc_backlog_watch *watch)
 
 		backlog.logs = rc_max(backlog.logs, s->last.logs);
 		backlog.unsent_age = (int64_t) rc_max((uint64_t) backlog.unsent_age, s->last.lag);
-		if (s->last.lag > LEAST_LAG)
-			count_cause(&backlog, RC_BACKLOG_UNSENT, (int64_t) s->last.lag + watch->now - s->heard_at);
-		if (s->last.regions != 0 && watch->now - s->heard_at > REPORT_SLACK + s->period)
-			count_cause(&backlog, RC_BACKLOG_SILENT, watch->now - s->heard_at);
+		if (s->last.lag > NORMAL_LAG_MS)
+			keep_oldest_cause(&backlog, RC_BACKLOG_UNSENT, (int64_t) s->last.lag + watch->now - s->heard_at);
+		if (s->last.regions != 0 && watch->now - s->heard_at > REPORT_DELAY_MS + s->period)
+			keep_oldest_cause(&backlog, RC_BACKLOG_SILENT, watch->now - s->heard_at);
 		if (s->unread_since != 0 && s->is_confirmed)
 		{
-			count_cause(&backlog, RC_BACKLOG_UNREAD, watch->now - s->unread_since);
+			keep_oldest_cause(&backlog, RC_BACKLOG_UNREAD, watch->now - s->unread_since);
 			backlog.rows += s->unread_rows;
 		}
 	}
 	if (watch->dead_since != 0 && watch->now <= watch->dead_until)
-		count_cause(&backlog, RC_BACKLOG_DEAD, watch->now - watch->dead_since);
+		keep_oldest_cause(&backlog, RC_BACKLOG_DEAD, watch->now - watch->dead_since);
 	return backlog;
 }

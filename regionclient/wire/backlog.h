@@ -1,6 +1,6 @@
 /*
  * backlog.h
- *		Feeds the master's answers to a watch of a table's backlog.  No I/O.
+ *		Feeds the master's responses to the estimator of a table's replication backlog.  No I/O.
  *
  * Times are ms of the caller's clock, which must not be 0.  Errors: RC_PROTOCOL, RC_NO_MEMORY.
  */
@@ -10,16 +10,16 @@
 #include "regionclient/base/bytes.h"
 
 /*
- * Takes a GetClusterStatusResponse with the live servers.  `claims_in_procedure` tells whether the
- * master has RC_CAN_CLAIM_IN_PROCEDURE.
+ * Processes a GetClusterStatusResponse that lists the live servers.  `claims_in_procedure` tells whether the master
+ * has RC_CAN_CLAIM_IN_PROCEDURE.
  */
-extern rc_status rc_backlog_take_status(rc_backlog_watch *watch, rc_bytes message, bool claims_in_procedure, int64_t now,
-										rc_error *err);
+extern rc_status rc_backlog_take_status(rc_backlog_watch *watch, rc_bytes message, bool claims_in_procedure,
+										int64_t now, rc_error *err);
 
-/* Tells whether a server may have died, so that the master's procedures are to be taken next. */
+/* Returns whether a server may have died, so that the master's procedures must be fetched next. */
 extern bool rc_backlog_wants_procedures(const rc_backlog_watch *watch);
 
-/* Takes a GetProceduresResponse. */
+/* Processes a GetProceduresResponse, looking for running server crash procedures. */
 extern rc_status rc_backlog_take_procedures(rc_backlog_watch *watch, rc_bytes message, rc_error *err);
 
 #endif							/* RC_BACKLOG_H */

@@ -11,7 +11,7 @@
 #include "tablename.h"
 
 /* HDFS allows paths of 8000 characters (HdfsServerConstants.MAX_PATH_LENGTH). */
-#define LONGEST_URL		8192
+#define MAX_URL_LENGTH	8192
 
 /* ----- URLs ----- */
 
@@ -46,7 +46,7 @@ rc_hadoop_url_parse(rc_bytes text, rc_hadoop_url *url)
 			return false;
 	while (at < text.len && text.data[at] != ':' && text.data[at] != '/')
 		at++;
-	if (at == 0 || at + 1 >= text.len || text.data[at] != ':' || text.len > LONGEST_URL)
+	if (at == 0 || at + 1 >= text.len || text.data[at] != ':' || text.len > MAX_URL_LENGTH)
 		return false;
 	url->scheme = rc_bytes_of(text.data, at++);
 	url->authority = rc_bytes_of(text.data + at, 0);
@@ -64,7 +64,7 @@ rc_hadoop_url_parse(rc_bytes text, rc_hadoop_url *url)
 
 /* ----- delegation tokens ----- */
 
-/* The alphabet is that of RFC 4648, section 5, and there is no padding. */
+/* Decodes unpadded URL-safe base64 (RFC 4648, section 5). */
 static bool
 decode_base64(rc_bytes text, rc_buf *out)
 {
@@ -89,9 +89,12 @@ decode_base64(rc_bytes text, rc_buf *out)
 	return !out->failed;
 }
 
-/* WritableUtils.writeVInt writes a length up to 127 as itself, and a greater one behind 0x8f or 0x8e. */
+/*
+ * Reads length-prefixed bytes.  WritableUtils.writeVInt writes a length up to 127 as is, a greater one after 0x8f or
+ * 0x8e.
+ */
 static rc_bytes
-read_counted(rc_reader *r)
+read_length_prefixed(rc_reader *r)
 {
 	size_t		len = rc_reader_u8(r);
 
@@ -114,10 +117,10 @@ rc_hadoop_token_decode(rc_bytes text, rc_buf *memory, rc_hadoop_token *token)
 	if (!decode_base64(text, memory) || memory->len == 0)
 		return false;
 	rc_reader_init(&r, rc_buf_bytes(memory));
-	token->identifier = read_counted(&r);
-	token->password = read_counted(&r);
-	token->kind = read_counted(&r);
-	token->service = read_counted(&r);
+	token->identifier = read_length_prefixed(&r);
+	token->password = read_length_prefixed(&r);
+	token->kind = read_length_prefixed(&r);
+	token->service = read_length_prefixed(&r);
 	return !r.failed;
 }
 
@@ -161,7 +164,7 @@ rc_bulk_put_file(rc_buf *out, rc_bytes family, rc_bytes directory, const char *n
 void
 rc_bulk_end_load(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_token, bool copy_file)
 {
-	/* This is assign_seq_num, by which the loaded cells win over earlier ones of the same timestamp. */
+	/* Set assign_seq_num, so that loaded cells win over earlier cells with the same timestamp. */
 	rc_field_put_varint(out, 3, true);
 	if (fs_token != NULL)
 	{

@@ -7,15 +7,15 @@
 
 #include "regionclient/base/bytes.h"
 
-/* These are the parts of a URL as Hadoop's Path prints it, that is without percent-encoding. */
+/* The parts of a URL as Hadoop's Path prints it, without percent-encoding. */
 typedef struct rc_hadoop_url
 {
 	rc_bytes	scheme;
-	rc_bytes	authority;		/* It is empty in "file:/path". */
-	rc_bytes	path;			/* It is empty, or begins with a slash and ends without one. */
+	rc_bytes	authority;		/* empty for a URL such as "file:/path" */
+	rc_bytes	path;			/* empty, or with a leading slash and no trailing slash */
 } rc_hadoop_url;
 
-/* Returns false if the text has a control character, or a part of its path is empty, "." or "..". */
+/* Parses a URL.  Returns false if it has a control character, or a path component that is empty, "." or "..". */
 extern bool rc_hadoop_url_parse(rc_bytes text, rc_hadoop_url *url);
 
 typedef struct rc_hadoop_token
@@ -29,16 +29,16 @@ typedef struct rc_hadoop_token
 /* Decodes the urlString of WebHDFS into `memory`, which the token then points into. */
 extern bool rc_hadoop_token_decode(rc_bytes text, rc_buf *memory, rc_hadoop_token *token);
 
-/* These append the requests of PrepareBulkLoad and CleanupBulkLoad. */
+/* Append a PrepareBulkLoad request and a CleanupBulkLoad request, respectively. */
 extern void rc_bulk_put_prepare(rc_buf *out, rc_bytes table, rc_bytes region);
 extern void rc_bulk_put_cleanup(rc_buf *out, rc_bytes bulk_token, rc_bytes region);
 
-/* A request of BulkLoadHFile consists of these three, of which the second is repeated.  fs_token may be NULL. */
+/* Build a BulkLoadHFile request: call begin, put_file for each file, then end. fs_token may be NULL. */
 extern void rc_bulk_begin_load(rc_buf *out, rc_bytes region);
 extern void rc_bulk_put_file(rc_buf *out, rc_bytes family, rc_bytes directory, const char *name);
 extern void rc_bulk_end_load(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_token, bool copy_file);
 
-/* These return false if the response is malformed. */
+/* Parse the responses to PrepareBulkLoad and BulkLoadHFile.  Both return false if the response is malformed. */
 extern bool rc_bulk_parse_prepared(rc_bytes message, rc_bytes *bulk_token);
 extern bool rc_bulk_parse_loaded(rc_bytes message, bool *loaded);
 

@@ -11,20 +11,19 @@
 
 #include "regionclient/base/bytes.h"
 
-/* Lengths of a cell: total, key, value (4 bytes each). */
+/* Bytes of the three 4-byte lengths that begin a cell: total, key and value. */
 #define LENGTHS		12
 
-/* What a key holds besides row, family and qualifier: two lengths, timestamp, type. */
+/* Bytes of a cell key besides row, family and qualifier: two lengths, the timestamp and the type. */
 #define KEY_FIXED	(2 + 1 + 8 + 1)
 
 /* A row key is at least a byte and at most Short.MAX_VALUE bytes (HConstants.MAX_ROW_LENGTH). */
 #define MAX_ROW		32767
 
 /*
- * Reads the cell at *block and moves *block past it.  Every length is checked
- * against what is left; false = the block lies.  This is the hot path of every
- * scan: a cell costs five comparisons and no copy.  Views point into the block
- * and live as long as it does.
+ * Reads the cell at *block and advances *block past it.  Every length is checked against the remaining bytes; returns
+ * false if the block is malformed.  This is the hot path of every scan: a cell costs five comparisons and no copy.
+ * The cell's byte strings point into the block.
  */
 static inline __attribute__((always_inline)) bool
 rc_cell_read(rc_bytes *block, rc_cell *cell)
@@ -39,7 +38,7 @@ rc_cell_read(rc_bytes *block, rc_cell *cell)
 
 	if (block->len < LENGTHS + KEY_FIXED)
 		return false;
-	/* 64 bits hold every sum of these 32-bit lengths */
+	/* sums of these 32-bit lengths cannot overflow 64 bits */
 	total = rc_load_u32(p);
 	key_len = rc_load_u32(p + 4);
 	value_len = rc_load_u32(p + 8);
@@ -47,7 +46,7 @@ rc_cell_read(rc_bytes *block, rc_cell *cell)
 	row_len = rc_load_u16(key);
 	if (total > block->len - 4 || 8 + key_len + value_len > total)
 		return false;
-	/* one comparison for both ends: an empty row wraps around */
+	/* one comparison checks both limits, because a zero length wraps around */
 	if (row_len - 1 >= MAX_ROW || key_len < KEY_FIXED + row_len)
 		return false;
 	family_len = key[2 + row_len];
@@ -66,7 +65,7 @@ rc_cell_read(rc_bytes *block, rc_cell *cell)
 	return true;
 }
 
-/* May a read be answered with a cell of this type?  Only raw ones with delete markers. */
+/* Returns whether a read may return a cell of this type.  Only raw reads may return delete markers. */
 static inline bool
 rc_cell_type_fits(uint8_t type, bool raw)
 {
@@ -76,8 +75,8 @@ rc_cell_type_fits(uint8_t type, bool raw)
 }
 
 /*
- * Writing.  A row has at most MAX_ROW bytes, a family INT8_MAX, and a cell as a
- * whole INT32_MAX, whoever calls.
+ * Maximum length of a family name.  Callers that write a cell must also keep the row key within MAX_ROW bytes, and
+ * the whole cell within INT32_MAX.
  */
 #define MAX_FAMILY	INT8_MAX
 
@@ -87,7 +86,7 @@ rc_cell_size(const rc_cell *cell)
 	return LENGTHS + KEY_FIXED + cell->row.len + cell->family.len + cell->qualifier.len + cell->value.len;
 }
 
-/* Where the row is in a cell that was written. */
+/* Offset of the row key in a serialized cell. */
 #define CELL_ROW_AT	(LENGTHS + 2)
 
 /* Writes a cell of rc_cell_size bytes; returns where it ends. */

@@ -1,10 +1,10 @@
 /*
  * detection.c
- *		Probes for the capabilities of a region server as messages, and what their answers mean.
+ *		Builds the requests that probe a region server's capabilities, and interprets their responses.
  *
- * A region server tells its version to no client, and vendors carry features back into older
- * releases.  So each probe is a Multi that old and new servers answer differently.  No probe
- * writes a cell, and none makes a server of release 2.0 or later write to its log file.
+ * A region server does not tell clients its version, and vendors backport features to older releases.  So each probe
+ * is a Multi that old and new servers answer differently.  No probe writes a cell, and none makes a server of release
+ * 2.0 or later write to its log file.
  * Upstream: RSRpcServices.multi of releases 1.4, 2.2, 2.3 and 2.4.
  */
 #include "detection.h"
@@ -27,7 +27,7 @@ rc_detection_next(const rc_capabilities *can, rc_capability wanted)
 
 /* ----- requests ----- */
 
-/* An atomic RegionAction without actions is answered by `processed`, whose place changed in 2.4. */
+/* Builds an atomic RegionAction without actions.  The response's `processed` field moved to another message in 2.4. */
 static void
 put_empty_action(rc_buf *out, rc_bytes region)
 {
@@ -35,8 +35,8 @@ put_empty_action(rc_buf *out, rc_bytes region)
 }
 
 /*
- * The condition has both a column, in a family without a name, and a filter that cannot be
- * deserialized.  The exception says which of the two the server has looked at.
+ * Builds a condition with both a column, in a family with an empty name, and a filter that cannot be deserialized.
+ * The resulting exception shows which of the two the server looked at.
  */
 static void
 put_broken_condition(rc_buf *out, rc_bytes region, rc_bytes row)
@@ -58,8 +58,8 @@ put_broken_condition(rc_buf *out, rc_bytes region, rc_bytes row)
 }
 
 /*
- * The first Increment has no cells, and only uses up the nonce.  The second has an amount of
- * one byte: the server fails it, unless it skips it because it knows the nonce.
+ * Builds two Increments with the same nonce.  The first has no cells, and only uses up the nonce.  The second has an
+ * invalid one-byte amount, so it fails unless the server recognizes the nonce and skips it.
  */
 static void
 put_repeated_nonce(rc_buf *out, rc_bytes region, const rc_cell *counter, uint64_t nonce_group)
@@ -92,13 +92,13 @@ rc_detection_put(rc_buf *out, rc_capability probe, rc_bytes region, const rc_cel
 
 /* ----- answers ----- */
 
-/* This is what the answer says of all its RegionActions together. */
+/* Summary of a probe's response over all its RegionActions. */
 typedef struct summary
 {
 	size_t		nregions;
 	bool		region_processed;	/* The last RegionActionResult has `processed`. */
-	bool		multi_processed;	/* The MultiResponse has it. */
-	rc_error	error;			/* This is the first exception, or has the status RC_OK. */
+	bool		multi_processed;	/* The MultiResponse itself has `processed`. */
+	rc_error	error;			/* first exception; status RC_OK if there was none */
 } summary;
 
 static bool
@@ -146,13 +146,15 @@ read_empty_action(rc_capabilities *can, const summary *s)
 }
 
 /*
- * ProtobufUtil.toFilter calls the filter's parser by reflection.  That comes first, so any other
- * final exception is an old server's, for example that of a read-only table or a space quota.
+ * Detects support for filter conditions.  ProtobufUtil.toFilter calls the filter's parser by reflection before any
+ * other check.  So any other non-retriable exception, such as for a read-only table or space quota, means an old
+ * server.
  */
 static bool
 read_broken_condition(rc_capabilities *can, const summary *s)
 {
-	bool		parsed = s->error.status == RC_SERVER_FINAL && strstr(s->error.message, "InvocationTargetException") != NULL;
+	bool		parsed = s->error.status == RC_SERVER_FINAL &&
+		strstr(s->error.message, "InvocationTargetException") != NULL;
 
 	if (!parsed && s->error.status != RC_OK && rc_status_lookup(s->error.status)->action != RC_SURFACE)
 		return false;
@@ -160,7 +162,10 @@ read_broken_condition(rc_capabilities *can, const summary *s)
 	return true;
 }
 
-/* A user with permissions for single families may not send an Increment without cells. */
+/*
+ * Detects support for nonces.  Access is denied to an Increment without cells if the user has only family
+ * permissions.
+ */
 static bool
 read_repeated_nonce(rc_capabilities *can, const summary *s)
 {
@@ -170,7 +175,7 @@ read_repeated_nonce(rc_capabilities *can, const summary *s)
 	return true;
 }
 
-/* HBase 1.x fails on an atomic RegionAction without actions. */
+/* Interprets an exception of the whole call.  HBase 1.x throws one for an atomic RegionAction without actions. */
 static rc_status
 read_exception(rc_capabilities *can, rc_capability probe, const rc_response *response, rc_error *err)
 {

@@ -1,6 +1,6 @@
 /*
  * detection.h
- *		Probes for the capabilities of a region server as messages, and what their answers mean.  Pure.
+ *		Builds the requests that probe a region server's capabilities, and interprets their responses.  No I/O.
  */
 #ifndef RC_DETECTION_H
 #define RC_DETECTION_H
@@ -9,8 +9,8 @@
 #include "frame.h"
 
 /*
- * Returns the capability whose probe comes next on the way to `wanted`.  The other probes are safe
- * only after that of RC_CAN_BATCH_CONDITIONS has told how the server reads a Multi.
+ * Returns the capability to probe next in order to determine `wanted`.  RC_CAN_BATCH_CONDITIONS comes first, because
+ * the other probes are safe only once it is known how the server reads a Multi.
  */
 extern rc_capability rc_detection_next(const rc_capabilities *can, rc_capability wanted);
 
@@ -23,8 +23,8 @@ extern void rc_detection_put(rc_buf *out, rc_capability probe, rc_bytes region, 
 							 uint64_t nonce_group);
 
 /*
- * Records what the response to that probe tells, which may be an exception.  Any other status
- * than RC_OK means that it tells nothing, for example because the region has moved.
+ * Records the capabilities that a probe's response, or its exception, reveals.  A status other than RC_OK means that
+ * it reveals nothing, for example because the region has moved.
  */
 extern rc_status rc_detection_read(rc_capabilities *can, rc_capability probe, const rc_response *response,
 								   rc_error *err);

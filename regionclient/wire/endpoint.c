@@ -1,7 +1,6 @@
 /*
  * endpoint.c
- *		Calls of coprocessor endpoints of a region as messages, and those of the one
- *		that changes rows together.
+ *		Messages for calling a region's coprocessor endpoints, in particular MultiRowMutationEndpoint.
  *
  * An endpoint gets no cell block: its cells are in the message.
  * Upstream: MultiRowMutation.proto, CoprocessorServiceRequest of Client.proto.
@@ -11,7 +10,7 @@
 #include "field.h"
 #include "mutation.h"
 
-/* CoprocessorServiceRequest, CoprocessorServiceCall */
+/* Field numbers of CoprocessorServiceRequest and CoprocessorServiceCall */
 #define REQUEST_REGION		1
 #define REQUEST_CALL		2
 #define CALL_ROW			1
@@ -19,11 +18,11 @@
 #define CALL_METHOD			3
 #define CALL_REQUEST		4
 
-/* MutateRowsRequest */
+/* Field numbers of MutateRowsRequest */
 #define ROWS_MUTATION		1
 #define ROWS_CONDITION		5	/* since HBase 2.4.4 */
 
-/* CoprocessorServiceResponse, NameBytesPair, MutateRowsResponse */
+/* Field numbers of CoprocessorServiceResponse, NameBytesPair and MutateRowsResponse */
 #define RESPONSE_VALUE		2
 #define PAIR_VALUE			2
 #define ROWS_PROCESSED		1	/* since HBase 2.4.5 */
@@ -64,7 +63,7 @@ rc_mutate_rows_put(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes con
 }
 
 void
-rc_mutate_rows_question(rc_buf *out, rc_bytes region, const rc_action *action)
+rc_mutate_rows_put_probe(rc_buf *out, rc_bytes region, const rc_action *action)
 {
 	rc_endpoint_call call = rc_mutate_rows_begin(out, region, action->row);
 	size_t		begin = rc_field_begin(out, ROWS_CONDITION);
@@ -87,7 +86,8 @@ rc_mutate_rows_answer(rc_bytes message, bool *tested, bool *held)
 {
 	rc_bytes	answer;
 	rc_field	f = {.number = 0};
-	bool		good = rc_endpoint_answer(message, &answer) && rc_field_find(answer, ROWS_PROCESSED, RC_FIELD_VARINT, &f);
+	bool		good = rc_endpoint_answer(message, &answer) &&
+		rc_field_find(answer, ROWS_PROCESSED, RC_FIELD_VARINT, &f);
 
 	*tested = f.number != 0;
 	*held = f.value != 0;

@@ -1,28 +1,28 @@
 /*
  * endpoint.h
- *		Calls of coprocessor endpoints of a region as messages, and those of the one
- *		that changes rows together.  Pure.
+ *		Messages for calling a region's coprocessor endpoints, in particular MultiRowMutationEndpoint.  No I/O.
  */
 #ifndef RC_ENDPOINT_H
 #define RC_ENDPOINT_H
 
 #include "regionclient/base/bytes.h"
 
-/*
- * Appends a CoprocessorServiceRequest for a method of a service.  What is appended
- * between the two calls is the method's own request; row: any of the region.
- */
+/* Buffer offsets of the open fields of a CoprocessorServiceRequest under construction. */
 typedef struct rc_endpoint_call
 {
 	size_t		call;
 	size_t		request;
 } rc_endpoint_call;
 
+/*
+ * Append a CoprocessorServiceRequest for a method of a service.  The caller appends the method's own request between
+ * begin and end.  `row` is any row key in the region.
+ */
 extern rc_endpoint_call rc_endpoint_begin(rc_buf *out, rc_bytes region, rc_bytes row, const char *service,
 										  const char *method);
 extern void rc_endpoint_end(rc_buf *out, const rc_endpoint_call *call);
 
-/* The method's own answer, which may be empty; false: the message around it is malformed. */
+/* Extracts the method's own response, which may be empty.  Returns false if the enclosing message is malformed. */
 extern bool rc_endpoint_answer(rc_bytes message, rc_bytes *answer);
 
 /*
@@ -30,14 +30,15 @@ extern bool rc_endpoint_answer(rc_bytes message, rc_bytes *answer);
  * encoded as for a Multi (mutation.h) and may be empty.
  */
 extern rc_endpoint_call rc_mutate_rows_begin(rc_buf *out, rc_bytes region, rc_bytes row);
-extern void rc_mutate_rows_put(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition, const rc_write_gate *gate);
+extern void rc_mutate_rows_put(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition,
+							   const rc_write_gate *gate);
 
-/* Appends a whole call with only the action's condition. */
-extern void rc_mutate_rows_question(rc_buf *out, rc_bytes region, const rc_action *action);
+/* Appends a complete MutateRows call with the action's condition and no mutations. */
+extern void rc_mutate_rows_put_probe(rc_buf *out, rc_bytes region, const rc_action *action);
 
 /*
- * Reads its answer, and returns false if that is malformed.  *tested is false if the server does
- * not know conditions, and has changed the rows regardless.
+ * Parses a MutateRows response; returns false if it is malformed.  *held says whether the conditions were true.
+ * *tested is false if the server does not support conditions, and has changed the rows regardless.
  */
 extern bool rc_mutate_rows_answer(rc_bytes message, bool *tested, bool *held);
 

@@ -1,11 +1,10 @@
 /*
  * field.h
- *		A walk over the fields of a serialized protobuf message, and writing them.
+ *		Reads and writes the fields of serialized protobuf messages.
  *
- * Answers are read with this instead of protobuf-c: nothing is copied or
- * allocated, so neither a big answer nor a lying one costs memory.  A field
- * that has another wire type than the reader of a message expects is a
- * malformed message: ask rc_field_is_* before looking at the contents.
+ * Responses are read with this instead of protobuf-c: nothing is copied or allocated, so neither a large response nor
+ * one with false lengths costs memory.  A field with an unexpected wire type makes the message malformed, so check
+ * rc_field_is before using its contents.
  */
 #ifndef RC_FIELD_H
 #define RC_FIELD_H
@@ -22,8 +21,8 @@ typedef struct rc_field
 {
 	uint32_t	number;
 	uint32_t	type;
-	uint64_t	value;			/* RC_FIELD_VARINT */
-	rc_bytes	bytes;			/* RC_FIELD_BYTES: a view */
+	uint64_t	value;			/* value of an RC_FIELD_VARINT */
+	rc_bytes	bytes;			/* contents of an RC_FIELD_BYTES; points into the message */
 } rc_field;
 
 static inline uint64_t
@@ -34,7 +33,7 @@ rc_field_varint(rc_reader *r)
 	return rc_reader_varint(r);
 }
 
-/* The next field; false at the end of the message or when it is malformed (r->failed). */
+/* Reads the next field.  Returns false at the end of the message, or with r->failed set if it is malformed. */
 static inline bool
 rc_field_next(rc_reader *r, rc_field *f)
 {
@@ -62,7 +61,7 @@ rc_field_next(rc_reader *r, rc_field *f)
 	return !r->failed;
 }
 
-/* The field's type must be this one; else the message is malformed. */
+/* Checks the field's wire type, and fails the reader on a mismatch. */
 static inline bool
 rc_field_is(rc_reader *r, const rc_field *f, uint32_t type)
 {
@@ -71,7 +70,7 @@ rc_field_is(rc_reader *r, const rc_field *f, uint32_t type)
 	return f->type == type;
 }
 
-/* The next field with this number, which must be of type bytes.  Returns as rc_field_next. */
+/* Reads the next field with this number, which must be of type bytes.  Returns like rc_field_next. */
 static inline bool
 rc_field_next_bytes(rc_reader *r, uint32_t number, rc_bytes *bytes)
 {
@@ -85,7 +84,10 @@ rc_field_next_bytes(rc_reader *r, uint32_t number, rc_bytes *bytes)
 	return rc_field_is(r, &f, RC_FIELD_BYTES);
 }
 
-/* The last field with this number; when there is none, all of *found is 0, also its number.  False: malformed. */
+/*
+ * Finds the last field with this number; *found is all zero if there is none.  Returns false if the message is
+ * malformed.
+ */
 static inline bool
 rc_field_find(rc_bytes message, uint32_t number, uint32_t type, rc_field *found)
 {
@@ -120,7 +122,7 @@ rc_field_find_varint(rc_bytes message, uint32_t number, uint64_t *value)
 	return good;
 }
 
-/* Fields of a message that is written by hand, in the order of their numbers. */
+/* Appends a varint field.  Hand-written messages put their fields in the order of their numbers. */
 static inline void
 rc_field_put_varint(rc_buf *out, uint32_t number, uint64_t value)
 {
@@ -136,8 +138,8 @@ rc_field_put_bytes(rc_buf *out, uint32_t number, rc_bytes bytes)
 }
 
 /*
- * A message whose length is not known yet: the fields put between begin and
- * end become one of type bytes.  Moves them by the length of their length.
+ * Begins a length-delimited field whose length is not yet known.  Its contents are everything appended until
+ * rc_field_end, which shifts them to insert the length.
  */
 static inline size_t
 rc_field_begin(rc_buf *out, uint32_t number)
@@ -152,7 +154,7 @@ rc_field_end(rc_buf *out, size_t begin)
 	size_t		len = out->len - begin;
 
 	RC_ASSERT(out->failed || begin <= out->len);
-	/* as much room as its length takes; it is put in front then */
+	/* append the length to reserve its space, then move it in front of the contents */
 	rc_buf_put_varint(out, len);
 	if (!out->failed)
 	{

@@ -1,25 +1,24 @@
 /*
  * filter_cells.c
- *		Rows that have many cells with given values.
+ *		Builds a filter for rows that have many cells with given values.
  *
- * Of each column the newest cell is looked for in a tree, and passes when it is
- * there with this value; the row passes when as many cells have passed as there
- * are in the tree.  A list that all must pass asks no further filter once one
- * has dropped the cell, so a branch costs a cell that is not in it two tests.
+ * The newest cell of each column is matched against a tree of filters, and passes if the tree has its column and
+ * value.  The row passes if as many cells pass as the tree has.  A MUST_PASS_ALL list stops at the first filter that
+ * drops the cell, so a branch costs only two tests for a cell outside it.
  * Upstream: FilterListWithAND, FilterListWithOR, ColumnPaginationFilter.
  */
 #include "filters.h"
 
 #include "regionclient/base/bytes.h"
 
-/* Branches of a list, at most: each is asked for every cell that comes to it. */
-#define BRANCHES	8
+/* Maximum branches per filter list; each branch is evaluated for every cell that reaches the list. */
+#define MAX_FILTER_BRANCHES	8
 
-static rc_filter *tree(const rc_host *host, const rc_cell *cells, size_t n);
+static rc_filter *build_tree(const rc_host *host, const rc_cell *cells, size_t n);
 
-/* Cells of one family. */
+/* Builds the filter for some cells of one family: a test of their qualifier range, then a subtree. */
 static rc_filter *
-branch(const rc_host *host, const rc_cell *cells, size_t n)
+build_branch(const rc_host *host, const rc_cell *cells, size_t n)
 {
 	rc_filter  *parts[3];
 
@@ -27,19 +26,19 @@ branch(const rc_host *host, const rc_cell *cells, size_t n)
 		return rc_filter_cell(host, cells->family, cells->qualifier, cells->value);
 	parts[0] = rc_filter_qualifier(host, RC_GREATER_OR_EQUAL, cells[0].qualifier);
 	parts[1] = rc_filter_qualifier(host, RC_LESS_OR_EQUAL, cells[n - 1].qualifier);
-	parts[2] = tree(host, cells, n);
+	parts[2] = build_tree(host, cells, n);
 	return rc_filter_list(host, true, parts, 3);
 }
 
 static rc_filter *
-tree(const rc_host *host, const rc_cell *cells, size_t n)
+build_tree(const rc_host *host, const rc_cell *cells, size_t n)
 {
-	rc_filter  *branches[BRANCHES];
-	size_t		each = (n + BRANCHES - 1) / BRANCHES;
+	rc_filter  *branches[MAX_FILTER_BRANCHES];
+	size_t		each = (n + MAX_FILTER_BRANCHES - 1) / MAX_FILTER_BRANCHES;
 	size_t		nbranches = 0;
 
 	for (size_t i = 0; i < n; i += each)
-		branches[nbranches++] = branch(host, cells + i, n - i < each ? n - i : each);
+		branches[nbranches++] = build_branch(host, cells + i, n - i < each ? n - i : each);
 	return rc_filter_list(host, false, branches, nbranches);
 }
 
@@ -54,9 +53,9 @@ count_families(const rc_cell *cells, size_t n)
 }
 
 /*
- * The cells, whatever else the row has.  When all filters of a list are done
- * with a family the server leaves it, which other filters of the read may not
- * be; so the last one drops every cell, and never ends.
+ * Builds a filter that passes exactly the given cells.  The server skips the rest of a family once all filters of a
+ * list are done with it, although other filters of the read may still need it.  So the list ends with a filter that
+ * drops every cell and is never done.
  */
 static rc_filter *
 known_cells(const rc_host *host, const rc_cell *cells, size_t n)
@@ -72,7 +71,7 @@ known_cells(const rc_host *host, const rc_cell *cells, size_t n)
 	{
 		for (m = 1; i + m < n && rc_bytes_equal(cells[i + m].family, cells[i].family); m++)
 			;
-		families[nfamilies++] = branch(host, cells + i, m);
+		families[nfamilies++] = build_branch(host, cells + i, m);
 	}
 	families[nfamilies++] = rc_filter_qualifier(host, RC_LESS, rc_bytes_of(NULL, 0));
 	list = rc_filter_list(host, false, families, nfamilies);

@@ -9,14 +9,13 @@
 #include "regionclient/wire/wire.pb-c.h"
 
 /*
- * Keeps the rows of n bounded ranges, ascending and disjoint, and of those only
- * what `also` keeps, unless that is NULL.  *filter lives as long as *body,
- * which must be empty.  False: out of memory.
+ * Builds a filter that passes the rows of n bounded, ascending and disjoint ranges, ANDed with `also` unless that is
+ * NULL.  *filter points into *body, which must be empty on entry.  Returns false if out of memory.
  */
 extern bool rc_filter_of_ranges(const rc_range *ranges, size_t n, const Htable__Wire__Filter *also,
 								rc_buf *body, Htable__Wire__Filter *filter);
 
-/* The cells of a column with a value, older versions too.  May end the family behind the column. */
+/* Builds a filter that passes all versions of a column with this value.  It may skip the family's later columns. */
 extern rc_filter *rc_filter_cell(const rc_host *host, rc_bytes family, rc_bytes qualifier,
 								 rc_bytes value);
 

@@ -1,6 +1,6 @@
 /*
  * frame.h
- *		HBase RPC frames: bytes in, views out; requests in, bytes out.  No I/O.
+ *		Serializes HBase RPC request frames, and parses response frames without copying.  No I/O.
  *
  * Request: [4-byte total] delimited RequestHeader, delimited param, cell block.
  * Response: [4-byte total] delimited ResponseHeader, delimited message, cell
@@ -14,37 +14,34 @@
 #include "regionclient/base/bytes.h"
 
 #define RC_PRIORITY_NORMAL	0
-#define RC_PRIORITY_SYSTEM	200 /* meta look-ups and scanner closes: own handlers and queue */
+#define RC_PRIORITY_SYSTEM	200 /* hbase:meta lookups and scanner closes; has its own handlers and queue */
 
 /* call_id of answers to the preamble (fatal errors), as a signed varint on the wire */
 #define RC_PREAMBLE_CALL_ID	(-1)
 
-/* The first bytes of a connection, which say that the user is not to be proved (SIMPLE). */
+/* Appends the connection preamble for SIMPLE authentication. */
 extern void rc_frame_put_preamble(rc_buf *out);
 
-/* The ConnectionHeader, which follows the login; NULL user: whoever has logged in. */
+/* Appends the ConnectionHeader, which follows the login.  A NULL user means the user who has logged in. */
 extern void rc_frame_put_header(rc_buf *out, const char *user, const char *service);
 
 typedef struct rc_request
 {
 	uint32_t	call_id;		/* 0 .. 2^31 - 1 */
 	const char *method;			/* "Get", "Scan", "Multi", ... */
-	const ProtobufCMessage *param;	/* NULL: `packed` */
-	rc_bytes	packed;			/* the message, serialized already */
+	const ProtobufCMessage *param;	/* request message; NULL to send `packed` instead */
+	rc_bytes	packed;			/* request message, already serialized */
 	const rc_bytes *cells;		/* parts of the cell block */
 	size_t		ncells;
 	uint32_t	priority;
 	uint32_t	timeout;		/* ms the server may take, 0 = not sent */
-	bool		once;			/* for link.c: not to be sent any more once its call is given up */
-	int64_t		deadline;		/* A wait for a descriptor postpones the call's end up to this time; 0 means never. */
-	rc_wait_kind kind;			/* what is waited for */
-	rc_bytes	region;			/* ... and the name of the (first) region it is about, or empty */
+	bool		once;			/* for link.c: do not send the request once its call is abandoned */
+	int64_t		deadline;		/* limit to which a wait for a descriptor may extend the call; 0: no extension */
+	rc_wait_kind kind;			/* wait event to report during the call */
+	rc_bytes	region;			/* name of the (first) region that the request is for, or empty */
 } rc_request;
 
-/*
- * The server refuses, and then resets the connection, above this
- * (hbase.ipc.max.request.size, default 256 MiB).
- */
+/* Default of hbase.ipc.max.request.size.  The server refuses a larger request, and resets the connection. */
 #define RC_MAX_REQUEST		((size_t) 256 * 1024 * 1024)
 
 /* Appends a serialized message, without a length in front. */
@@ -59,7 +56,7 @@ extern void rc_frame_put_request(rc_buf *out, const rc_request *request);
 typedef struct rc_response
 {
 	int32_t		call_id;
-	bool		failed;			/* the exception_* fields are set, nothing else */
+	bool		failed;			/* the call threw an exception; only the exception fields are set */
 	rc_bytes	exception_class;
 	rc_bytes	exception_text; /* as sent: "class: message\n\tat ..." or the bare message */
 	rc_bytes	exception_host; /* set for RegionMoved */
@@ -77,18 +74,15 @@ typedef struct rc_response
 extern rc_status rc_frame_parse(rc_bytes frame, rc_response *response, rc_error *err);
 
 /*
- * Turns an exception into err: status by class (status.c), first line of the
- * text, and in err->server the server a region moved to.  For the exceptions
- * of a Multi set exception_class and exception_text only.
+ * Converts an exception to err: the status for its class (status.c), the first line of its text, and in err->server
+ * the destination of a moved region.  For an exception inside a Multi, set only exception_class and exception_text.
  */
 extern rc_status rc_frame_exception(const rc_response *response, rc_error *err);
 
-/* The same for a NameBytesPair or GenericExceptionMessage with a Java class and a text; false: malformed. */
+/* Converts an exception in a NameBytesPair or GenericExceptionMessage to err.  Returns false if it is malformed. */
 extern bool rc_frame_nested_exception(rc_bytes message, bool do_not_retry, rc_error *err);
 
-/*
- * First line of a Java exception text without the class in front; a view.
- */
+/* Returns the first line of a Java exception's text without the leading class name.  The result points into `text`. */
 extern rc_bytes rc_frame_exception_message(rc_bytes java_class, rc_bytes text);
 
 /* An allocator for protobuf-c over the host's memory. */

@@ -1,6 +1,6 @@
 /*
  * listing.c
- *		Pages of listings -> entries of a directory.
+ *		Parses the pages of WebHDFS and S3 listings into directory entries.
  *
  * A page must say whether it is the last, so that a listing never ends early without an error.
  * Upstream: LISTSTATUS_BATCH and LISTSTATUS of the WebHDFS REST API; ListObjectsV2 of Amazon S3.
@@ -24,7 +24,8 @@ rc_listing_add(rc_listing *listing, rc_bytes name, rc_file_entry entry)
 
 	if ((!listing->is_flat && memchr(name.data, '/', name.len) != NULL) || memchr(name.data, '\0', name.len) != NULL)
 		return false;
-	if (rc_buf_reserve(&listing->entries, sizeof(entry)) == NULL || (copy = host->alloc(host->ctx, name.len + 1)) == NULL)
+	if (rc_buf_reserve(&listing->entries, sizeof(entry)) == NULL ||
+		(copy = host->alloc(host->ctx, name.len + 1)) == NULL)
 	{
 		listing->entries.failed = true;
 		return true;
@@ -117,10 +118,11 @@ rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
 		rc_bytes	name;
 
 		rc_buf_reset(next);
-		if (!rc_listing_webhdfs_status(value, &entry) || !rc_json_find(value, "pathSuffix", &name) || !rc_json_string(name, next))
+		if (!rc_listing_webhdfs_status(value, &entry) || !rc_json_find(value, "pathSuffix", &name) ||
+			!rc_json_string(name, next))
 			return false;
 		listing->entries.failed |= next->failed;
-		/* A file is listed as its own only entry, without a name. */
+		/* Listing a plain file returns one entry, with an empty name. */
 		if (next->len == 0 && !entry.is_directory && remaining == 0 && listing->entries.len == 0)
 			return !rc_json_next_item(&items, &value) && !items.failed;
 		if (next->len == 0 || !rc_listing_add(listing, rc_buf_bytes(next), entry))
@@ -191,7 +193,7 @@ rc_listing_http_time(const char *text)
 	return 0;
 }
 
-/* Undoes encoding-type=url in place.  It writes a blank as "+". */
+/* Decodes a key of encoding-type=url in place.  That encoding writes a space as "+". */
 static bool
 decode_key(rc_buf *key)
 {
@@ -201,16 +203,18 @@ decode_key(rc_buf *key)
 	{
 		uint8_t		c = key->data[i];
 
-		if (c == '%' && (key->len - i < 3 || rc_text_hex_digit(key->data[i + 1]) < 0 || rc_text_hex_digit(key->data[i + 2]) < 0))
+		if (c == '%' &&
+			(key->len - i < 3 || rc_text_hex_digit(key->data[i + 1]) < 0 || rc_text_hex_digit(key->data[i + 2]) < 0))
 			return false;
-		key->data[len++] = c == '+' ? ' ' : c != '%' ? c : (uint8_t) (rc_text_hex_digit(key->data[i + 1]) << 4 | rc_text_hex_digit(key->data[i + 2]));
+		key->data[len++] = c == '+' ? ' ' :
+			c != '%' ? c : (uint8_t) (rc_text_hex_digit(key->data[i + 1]) << 4 | rc_text_hex_digit(key->data[i + 2]));
 		i += c == '%' ? 2 : 0;
 	}
 	key->len = len;
 	return true;
 }
 
-/* Adds an element Contents or CommonPrefixes.  `key` is only a buffer. */
+/* Adds the entry for a Contents or CommonPrefixes element.  `key` is a scratch buffer. */
 static bool
 add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encoded, rc_bytes prefix, rc_buf *key)
 {
@@ -220,11 +224,12 @@ add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encode
 	if (is_directory && listing->is_flat)
 		return false;
 	rc_buf_reset(key);
-	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_text(text, key) || (encoded && !decode_key(key)))
+	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_text(text, key) ||
+		(encoded && !decode_key(key)))
 		return false;
 	listing->entries.failed |= key->failed;
-	if (key->len == 0 || key->len < prefix.len + is_directory || !rc_bytes_equal(rc_bytes_of(key->data, prefix.len), prefix) ||
-		(is_directory && key->data[key->len - 1] != '/'))
+	if (key->len == 0 || key->len < prefix.len + is_directory ||
+		!rc_bytes_equal(rc_bytes_of(key->data, prefix.len), prefix) || (is_directory && key->data[key->len - 1] != '/'))
 		return false;
 	if (!is_directory && !(rc_xml_find(element, "Size", &text) && rc_text_number(text, &entry.size) &&
 						   rc_xml_find(element, "LastModified", &text) && parse_time(text, &entry.modified)))
@@ -253,5 +258,6 @@ rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next)
 	rc_buf_reset(next);
 	if (!rc_bytes_is(truncated, "true"))
 		return !r.failed && rc_bytes_is(truncated, "false");
-	return !r.failed && rc_xml_find(page, "NextContinuationToken", &content) && rc_xml_text(content, next) && next->len > 0;
+	return !r.failed && rc_xml_find(page, "NextContinuationToken", &content) &&
+		rc_xml_text(content, next) && next->len > 0;
 }

@@ -9,21 +9,21 @@
 
 typedef struct rc_listing
 {
-	rc_buf		entries;		/* These are rc_file_entry, which own their names.  It has `failed` without memory. */
-	size_t		bytes;			/* The entries and names take so much memory. */
-	bool		is_flat;		/* The names are paths. */
+	rc_buf		entries;		/* array of rc_file_entry, which own their names; `failed` if out of memory */
+	size_t		bytes;			/* memory used by the entries and their names */
+	bool		is_flat;		/* the names are paths, and may contain slashes */
 } rc_listing;
 
-/* Adds an entry with a copy of the name.  It returns false if that has a zero byte or an unexpected slash. */
+/* Adds an entry with a copy of the name.  Returns false if the name has a zero byte or an unexpected slash. */
 extern bool rc_listing_add(rc_listing *listing, rc_bytes name, rc_file_entry entry);
 
-/* Sorts the entries.  It returns false if one is there twice. */
+/* Sorts the entries by name.  Returns false if there is a duplicate. */
 extern bool rc_listing_sort(rc_listing *listing);
 extern void rc_listing_free(rc_listing *listing);
 
 /*
- * These add the entries of a page, and return false if it is malformed.  *next is what to ask the next
- * page by, and is empty after the last.  Keys of S3 must begin with the prefix, which is left out.
+ * Add the entries of one page, and return false if it is malformed.  *next receives the continuation token, which is
+ * empty after the last page.  S3 keys must begin with `prefix`, which is stripped.
  */
 extern bool rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next);
 extern bool rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next);

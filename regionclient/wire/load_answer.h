@@ -1,27 +1,27 @@
 /*
  * load_answer.h
- *		What region servers say of the load of their regions.  Pure.
+ *		Parses the region load metrics that region servers report.  No I/O.
  */
 #ifndef RC_REGIONLOAD_H
 #define RC_REGIONLOAD_H
 
 #include "regionclient/base/bytes.h"
 
-/* RegionLoad, as far as it is shown; sizes are in whole MB. */
+/* The fields of a RegionLoad that are used.  Sizes are in whole MB. */
 typedef struct rc_region_load
 {
-	rc_bytes	name;			/* of the region, a view into the answer */
-	uint64_t	stored_mb;		/* in files, uncompressed */
-	uint64_t	memory_mb;		/* not yet in files */
+	rc_bytes	name;			/* region name; points into the response */
+	uint64_t	stored_mb;		/* uncompressed size of the store files */
+	uint64_t	memory_mb;		/* size of the memstores */
 	uint64_t	files;
-	uint64_t	files_mb;		/* as they are stored */
-	uint64_t	reads;			/* requests since the region was opened */
+	uint64_t	files_mb;		/* size of the store files on disk */
+	uint64_t	reads;			/* read requests since the region was opened */
 	uint64_t	writes;
 } rc_region_load;
 
 /*
- * The next region of a GetRegionLoadResponse, which `r` was begun with; false
- * at the end, or when it is malformed (r->failed).
+ * Reads the next region from a reader over a GetRegionLoadResponse.  Returns false at the end, or with r->failed set
+ * if the response is malformed.
  */
 extern bool rc_region_load_next(rc_reader *r, rc_region_load *load);
 

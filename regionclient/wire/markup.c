@@ -2,16 +2,16 @@
  * markup.c
  *		Finds values in JSON (RFC 8259), and in XML without a DTD or CDATA.
  *
- * One parser reads all JSON.  For a search it is strict and allocates nothing.  For a tree it also accepts what writers
- * put into Avro schemas: the literals NaN and Infinity, which Python writes in defaults, and the comments that Apache's
- * Java library allows.  Words are not checked then, since few of them matter.
+ * One parser reads all JSON.  For a search it is strict and allocates nothing.  When building a tree it also accepts
+ * what writers put into Avro schemas: the literals NaN and Infinity, which Python writes in defaults, and the
+ * comments that Apache's Java library allows.  Unquoted tokens are not validated then, since few of them matter.
  */
 #include "markup.h"
 
-/* The responses of both protocols have fewer than ten levels. */
-#define MOST_DEPTH		32
+/* Maximum nesting depth in a search.  WebHDFS and S3 responses have fewer than ten levels. */
+#define MAX_NESTING_DEPTH	32
 
-#define LAST_CHARACTER	0x10FFFF
+#define MAX_CODE_POINT	0x10FFFF
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 /* ----- text ----- */
@@ -44,7 +44,7 @@ put_utf8(rc_buf *out, uint64_t c)
 	static const uint8_t first[] = {0x00, 0xC0, 0xE0, 0xF0};
 	int			more = (c >= 0x80) + (c >= 0x800) + (c >= 0x10000);
 
-	if (c > LAST_CHARACTER || (c >= 0xD800 && c <= 0xDFFF))
+	if (c > MAX_CODE_POINT || (c >= 0xD800 && c <= 0xDFFF))
 		return false;
 	rc_buf_put_u8(out, (uint8_t) (first[more] | c >> 6 * more));
 	while (more-- > 0)
@@ -80,7 +80,7 @@ skip_blanks(rc_reader *r)
 }
 
 static rc_bytes
-since(const rc_reader *r, const uint8_t *from)
+consumed_since(const rc_reader *r, const uint8_t *from)
 {
 	return rc_bytes_of(from, (size_t) (r->at - from));
 }
@@ -91,12 +91,12 @@ typedef struct json_parser
 {
 	rc_reader	in;
 	bool		strict;			/* Refuses comments and unknown words, and builds no tree. */
-	int			most_depth;
+	int			max_depth;
 	bool		too_deep;
 	rc_buf	   *nodes;
 	rc_buf	   *strings;
-	rc_bytes	wanted;			/* name of the outermost object's member that a search wants */
-	rc_bytes	found;			/* its last value */
+	rc_bytes	wanted;			/* name of the top-level member being searched for */
+	rc_bytes	found;			/* value of that member's last occurrence */
 } json_parser;
 
 static inline void
@@ -117,7 +117,7 @@ json_skip_space(json_parser *p)
 }
 
 static inline bool
-json_take(json_parser *p, const char *sign)
+json_accept(json_parser *p, const char *sign)
 {
 	json_skip_space(p);
 	return rc_reader_take(&p->in, sign);
@@ -143,10 +143,10 @@ json_word(json_parser *p)
 	else if (!rc_reader_take(r, "true") && !rc_reader_take(r, "false") && !rc_reader_take(r, "null"))
 		skip_any(r, "0123456789+-.eE");
 	r->failed |= r->at == from;
-	return since(r, from);
+	return consumed_since(r, from);
 }
 
-/* Reads what follows the opening quote. */
+/* Reads a JSON string, after its opening quote. */
 static void
 json_quoted(json_parser *p, rc_json_node *node)
 {
@@ -156,7 +156,7 @@ json_quoted(json_parser *p, rc_json_node *node)
 	for (uint8_t c; (c = rc_reader_u8(&p->in)) != '"' && !p->in.failed;)
 		if (c == '\\')
 			rc_reader_u8(&p->in);
-	if (!p->strict && !p->in.failed && rc_json_string(since(&p->in, from), p->strings))
+	if (!p->strict && !p->in.failed && rc_json_string(consumed_since(&p->in, from), p->strings))
 	{
 		node->kind = RC_JSON_STRING;
 		node->text = rc_bytes_of(p->strings->data + before, p->strings->len - before);
@@ -174,20 +174,20 @@ json_member(json_parser *p, int depth)
 	json_skip_space(p);
 	p->in.failed |= p->in.at == p->in.end || *p->in.at != '"';
 	name = json_value(p, depth);
-	p->in.failed |= !json_take(p, ":");
+	p->in.failed |= !json_accept(p, ":");
 	value = json_value(p, depth);
 	if (depth == 1 && !p->in.failed && rc_bytes_equal(rc_bytes_of(name.data + 1, name.len - 2), p->wanted))
 		p->found = value;
 }
 
-/* Reads what follows the opening bracket of an object or an array. */
+/* Reads the members of an object or the items of an array, after the opening bracket. */
 static void
 json_children(json_parser *p, rc_json_node *node, int depth)
 {
 	bool		is_object = p->in.at[-1] == '{';
 
 	node->kind = is_object ? RC_JSON_OBJECT : RC_JSON_ARRAY;
-	if (json_take(p, is_object ? "}" : "]"))
+	if (json_accept(p, is_object ? "}" : "]"))
 		return;
 	do
 	{
@@ -196,21 +196,21 @@ json_children(json_parser *p, rc_json_node *node, int depth)
 		else
 			json_value(p, depth);
 		node->count++;
-	} while (json_take(p, ","));
-	p->in.failed |= !json_take(p, is_object ? "}" : "]");
+	} while (json_accept(p, ","));
+	p->in.failed |= !json_accept(p, is_object ? "}" : "]");
 }
 
 /* Returns the text of the next value, which is empty after a failure. */
 static rc_bytes
 json_value(json_parser *p, int depth)
 {
-	size_t		place = p->strict ? 0 : RC_COUNT(*p->nodes, rc_json_node);
+	size_t		index = p->strict ? 0 : RC_COUNT(*p->nodes, rc_json_node);
 	rc_json_node node = {.kind = RC_JSON_WORD};
 	const uint8_t *from;
 
 	if (!p->strict)
 		rc_buf_put(p->nodes, &node, sizeof(node));
-	p->too_deep |= depth > p->most_depth;
+	p->too_deep |= depth > p->max_depth;
 	p->in.failed |= p->too_deep || (!p->strict && p->nodes->failed);
 	json_skip_space(p);
 	from = p->in.at;
@@ -222,10 +222,10 @@ json_value(json_parser *p, int depth)
 		node.text = json_word(p);
 	if (!p->strict && !p->in.failed)
 	{
-		node.span = (int32_t) (RC_COUNT(*p->nodes, rc_json_node) - place);
-		RC_ITEMS(*p->nodes, rc_json_node)[place] = node;
+		node.span = (int32_t) (RC_COUNT(*p->nodes, rc_json_node) - index);
+		RC_ITEMS(*p->nodes, rc_json_node)[index] = node;
 	}
-	return p->in.failed ? rc_bytes_of(NULL, 0) : since(&p->in, from);
+	return p->in.failed ? rc_bytes_of(NULL, 0) : consumed_since(&p->in, from);
 }
 
 /* Returns whether the rest of the input is one well-formed value. */
@@ -238,14 +238,14 @@ json_document(json_parser *p)
 }
 
 rc_status
-rc_json_parse(rc_bytes text, int most_depth, rc_buf *nodes, rc_buf *strings, rc_error *err)
+rc_json_parse(rc_bytes text, int max_depth, rc_buf *nodes, rc_buf *strings, rc_error *err)
 {
-	json_parser p = {.most_depth = most_depth,.nodes = nodes,.strings = strings};
+	json_parser p = {.max_depth = max_depth,.nodes = nodes,.strings = strings};
 
 	if (text.len == 0)
 		return rc_error_set(err, RC_INVALID, "it is empty");
 
-	/* No string is longer than its JSON, so the buffer never moves. */
+	/* Decoded strings are no longer than their JSON text, so the buffer is never reallocated. */
 	if (rc_buf_reserve(strings, text.len) == NULL)
 		return rc_no_memory(err);
 	rc_reader_init(&p.in, text);
@@ -255,7 +255,7 @@ rc_json_parse(rc_bytes text, int most_depth, rc_buf *nodes, rc_buf *strings, rc_
 	if (nodes->failed)
 		return rc_no_memory(err);
 	if (p.too_deep)
-		return rc_error_set(err, RC_TOO_LARGE, "the schema is nested more than %d levels deep", most_depth);
+		return rc_error_set(err, RC_TOO_LARGE, "the schema is nested more than %d levels deep", max_depth);
 	return rc_error_set(err, RC_INVALID, "it is not valid JSON at byte %zu", (size_t) (p.in.at - text.data) + 1);
 }
 
@@ -266,7 +266,7 @@ rc_json_member(const rc_json_node *object, const char *name)
 	const rc_json_node *found = NULL;
 	rc_bytes	wanted = rc_bytes_cstr(name);
 
-	/* Of two members with one name the last counts, as in Java and Python. */
+	/* The last of two members with the same name wins, as in Java and Python. */
 	for (int32_t i = 0; object->kind == RC_JSON_OBJECT && i < object->count; i++, key += 1 + key[1].span)
 	{
 		if (rc_bytes_equal(key->text, wanted))
@@ -278,7 +278,7 @@ rc_json_member(const rc_json_node *object, const char *name)
 bool
 rc_json_find(rc_bytes object, const char *path, rc_bytes *value)
 {
-	json_parser p = {.strict = true,.most_depth = MOST_DEPTH,.wanted = rc_bytes_of(path, strcspn(path, "."))};
+	json_parser p = {.strict = true,.max_depth = MAX_NESTING_DEPTH,.wanted = rc_bytes_of(path, strcspn(path, "."))};
 
 	rc_reader_init(&p.in, object);
 	*value = json_document(&p) ? p.found : rc_bytes_of(NULL, 0);
@@ -295,17 +295,17 @@ rc_json_items(rc_bytes array, rc_reader *items)
 bool
 rc_json_next_item(rc_reader *items, rc_bytes *value)
 {
-	json_parser p = {.in = *items,.strict = true,.most_depth = MOST_DEPTH};
+	json_parser p = {.in = *items,.strict = true,.max_depth = MAX_NESTING_DEPTH};
 
-	if (json_take(&p, "]"))
+	if (json_accept(&p, "]"))
 		return false;
-	json_take(&p, ",");
+	json_accept(&p, ",");
 	*value = json_value(&p, 1);
 	*items = p.in;
 	return !items->failed;
 }
 
-/* Reads what follows "\u", with the second half of a surrogate pair. */
+/* Decodes the digits after "\u", and the second half of a surrogate pair, and appends the character. */
 static bool
 json_character(rc_reader *r, rc_buf *out)
 {
@@ -373,10 +373,10 @@ xml_name(rc_reader *r)
 	while (r->at < r->end && !is_one_of(*r->at, " \t\r\n/<>!"))
 		r->at++;
 	r->failed |= r->at == from;
-	return since(r, from);
+	return consumed_since(r, from);
 }
 
-/* Passes over the attributes and the end of a start tag.  It returns true if content follows. */
+/* Skips the attributes and the end of a start tag.  Returns true if content follows. */
 static bool
 xml_attributes(rc_reader *r)
 {
@@ -399,7 +399,7 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	rc_bytes	inner_name;
 	rc_bytes	inner;
 
-	r->failed |= depth > MOST_DEPTH || !rc_reader_take(r, "<");
+	r->failed |= depth > MAX_NESTING_DEPTH || !rc_reader_take(r, "<");
 	*name = xml_name(r);
 	*content = rc_bytes_of(r->at, 0);
 	if (!xml_attributes(r))
@@ -407,7 +407,7 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	for (from = r->at; !r->failed; xml_element(r, depth + 1, &inner_name, &inner))
 	{
 		xml_skip_text(r);
-		*content = since(r, from);
+		*content = consumed_since(r, from);
 		if (rc_reader_take(r, "</"))
 		{
 			r->failed |= !rc_bytes_equal(xml_name(r), *name);
@@ -441,7 +441,7 @@ rc_xml_find(rc_bytes parent, const char *name, rc_bytes *content)
 	return false;
 }
 
-/* Reads what follows "&". */
+/* Decodes an entity or character reference after its "&", and appends the character. */
 static bool
 xml_reference(rc_reader *r, rc_buf *out)
 {
@@ -459,7 +459,7 @@ xml_reference(rc_reader *r, rc_buf *out)
 	is_hex = rc_reader_take(r, "x");
 	from = r->at;
 	skip_any(r, "0123456789abcdefABCDEF");
-	digits = since(r, from);
+	digits = consumed_since(r, from);
 	return rc_reader_take(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) && put_utf8(out, c);
 }
 

@@ -2,7 +2,7 @@
  * markup.h
  *		Finds values in the JSON of WebHDFS and the XML of S3, and parses the JSON of Avro schemas into a tree.
  *
- * A found value is a view of its own text.  What is malformed, or nested too deeply, is not found.
+ * A value that is found points into the input text.  Malformed or too deeply nested input yields no match.
  */
 #ifndef RC_MARKUP_H
 #define RC_MARKUP_H
@@ -15,11 +15,11 @@ extern int	rc_text_hex_digit(uint8_t c);
 /* Finds a member of an object, or of objects in it if the path has dots.  The whole text must be well formed. */
 extern bool rc_json_find(rc_bytes object, const char *path, rc_bytes *value);
 
-/* These go through the items of an array that rc_json_find has found. */
+/* Iterate over the items of an array that rc_json_find has found. */
 extern bool rc_json_items(rc_bytes array, rc_reader *items);
 extern bool rc_json_next_item(rc_reader *items, rc_bytes *value);
 
-/* Appends a string in UTF-8. */
+/* Decodes a quoted JSON string, and appends it in UTF-8. */
 extern bool rc_json_string(rc_bytes value, rc_buf *out);
 
 typedef enum rc_json_node_kind
@@ -27,28 +27,28 @@ typedef enum rc_json_node_kind
 	RC_JSON_OBJECT,
 	RC_JSON_ARRAY,
 	RC_JSON_STRING,
-	RC_JSON_WORD				/* This is a number, a literal, or a string with an invalid escape. */
+	RC_JSON_WORD				/* a number, a literal, or a string with an invalid escape */
 } rc_json_node_kind;
 
-/* A node is followed by its children.  Those of an object are names and values in turn. */
+/* A node in an array in preorder: its children follow it.  An object's children alternate between names and values. */
 typedef struct rc_json_node
 {
 	rc_json_node_kind kind;
-	int32_t		count;			/* This counts the members or items. */
-	int32_t		span;			/* The next sibling is so many nodes further. */
-	rc_bytes	text;			/* This is a word, or the content of a string. */
+	int32_t		count;			/* number of members or items */
+	int32_t		span;			/* distance to the next sibling, in nodes */
+	rc_bytes	text;			/* text of an RC_JSON_WORD, or the contents of a string */
 } rc_json_node;
 
 /*
  * Parses lenient JSON (see markup.c) into two empty buffers.  The nodes refer to `text` and to `strings`.
- * Statuses: RC_INVALID, RC_NO_MEMORY, and RC_TOO_LARGE for more than `most_depth` levels.
+ * Statuses: RC_INVALID, RC_NO_MEMORY, and RC_TOO_LARGE for more than `max_depth` levels.
  */
-extern rc_status rc_json_parse(rc_bytes text, int most_depth, rc_buf *nodes, rc_buf *strings, rc_error *err);
+extern rc_status rc_json_parse(rc_bytes text, int max_depth, rc_buf *nodes, rc_buf *strings, rc_error *err);
 
 /* Returns the value of a member, or NULL if there is none or the node is no object. */
 extern const rc_json_node *rc_json_member(const rc_json_node *object, const char *name);
 
-/* Takes the next element out of the content of another.  It returns false at the end, and with r->failed. */
+/* Reads the next child element from an element's content.  Returns false at the end, or with r->failed if malformed. */
 extern bool rc_xml_next(rc_reader *r, rc_bytes *name, rc_bytes *content);
 
 /* Finds the first element of a name in a document, or in the content of an element. */

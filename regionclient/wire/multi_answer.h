@@ -1,52 +1,52 @@
 /*
  * multi_answer.h
- *		The answers to Get and Multi, taken apart without allocation.  Pure.
+ *		Parses the responses to Get and Multi without allocating.  No I/O.
  */
 #ifndef RC_MULTI_ANSWER_H
 #define RC_MULTI_ANSWER_H
 
 #include "regionclient/base/bytes.h"
 
-/* What happened to one action, or to all actions of a region. */
+/* The result of one action, or the failure of a whole region. */
 typedef struct rc_multi_item
 {
-	size_t		region;			/* number of the RegionAction it answers */
-	bool		whole_region;	/* the region failed: index says nothing */
-	uint64_t	index;			/* of the action, as it was given */
-	bool		failed;			/* error says why */
-	bool		has_result;		/* else: there is a result, with ... */
-	uint64_t	ncells;			/* ... so many cells of the cell block */
-	bool		in_message;		/* ... or with cells in `result`, see rc_result_cell_next */
-	rc_bytes	result;			/* serialized */
+	size_t		region;			/* index of the RegionAction that this item answers */
+	bool		whole_region;	/* the whole region failed; `index` is meaningless */
+	uint64_t	index;			/* index of the action, as given in the request */
+	bool		failed;			/* the action or region failed; see `error` */
+	bool		has_result;		/* the action succeeded and has a Result */
+	uint64_t	ncells;			/* number of the Result's cells in the cell block */
+	bool		in_message;		/* the cells are in `result` instead; see rc_result_cell_next */
+	rc_bytes	result;			/* the serialized Result */
 	rc_error	error;
 } rc_multi_item;
 
 typedef struct rc_multi_answer
 {
-	rc_reader	regions;		/* RegionActionResults to come */
-	rc_reader	results;		/* of the current one: ResultOrExceptions to come */
-	size_t		nregions;		/* begun so far */
-	bool		has_processed;	/* the current one says whether its condition held: */
-	bool		processed;
+	rc_reader	regions;		/* remaining RegionActionResults */
+	rc_reader	results;		/* remaining ResultOrExceptions of the current region */
+	size_t		nregions;		/* number of RegionActionResults begun so far */
+	bool		has_processed;	/* the current RegionActionResult has a `processed` field */
+	bool		processed;		/* value of that field: the condition was true */
 	rc_multi_item item;
 } rc_multi_answer;
 
 extern void rc_multi_answer_begin(rc_multi_answer *answer, rc_bytes message);
 
-/* The next item, in the order of the cell block; false at the end, or when malformed. */
+/* Reads the next item, in cell block order.  Returns false at the end, or if the response is malformed. */
 extern bool rc_multi_answer_next(rc_multi_answer *answer);
 
 /*
- * The same in two levels: goes to the next region, of which all is known but
- * its items; and to the next item of that.
+ * Two-level iteration: next_region reads the next RegionActionResult except for its items, and next_in_region reads
+ * that region's next item.
  */
 extern bool rc_multi_answer_next_region(rc_multi_answer *answer);
 extern bool rc_multi_answer_next_in_region(rc_multi_answer *answer);
 
-/* The cells of a result that has them in the message: the server's other way to put a Result. */
-extern bool rc_result_cell_next(rc_reader *r, rc_cell *cell);	/* false: the end, or r->failed */
+/* Reads the next cell of a Result that has its cells in the message instead of the cell block. */
+extern bool rc_result_cell_next(rc_reader *r, rc_cell *cell);	/* false at the end, or with r->failed */
 
-/* How loaded a region is, each from 0 to 100. */
+/* Load indicators of a region, each from 0 to 100. */
 typedef struct rc_region_pressure
 {
 	uint32_t	memstore;
@@ -54,7 +54,7 @@ typedef struct rc_region_pressure
 	uint32_t	compaction;
 } rc_region_pressure;
 
-/* What the answer tells of that, where the server has hbase.client.backpressure.enabled. */
+/* Iterator over the region loads in a MultiResponse, sent if hbase.client.backpressure.enabled is on. */
 typedef struct rc_multi_loads
 {
 	rc_reader	regions;
@@ -64,13 +64,13 @@ typedef struct rc_multi_loads
 extern void rc_multi_loads_begin(rc_multi_loads *loads, rc_bytes message);
 extern bool rc_multi_loads_next(rc_multi_loads *loads, rc_bytes *region, rc_region_pressure *pressure);
 
-/* Returns whether there is a MultiResponse.processed, by which HBase before 2.4 says that the condition held. */
+/* Reads MultiResponse.processed, the condition's result before HBase 2.4.  Returns whether the field is present. */
 extern bool rc_multi_answer_processed(rc_bytes message, bool *processed);
 
-/* After the end: was the message well-formed? */
+/* Returns whether the response was well-formed.  Call after the iteration has ended. */
 extern bool rc_multi_answer_good(const rc_multi_answer *answer);
 
-/* GetResponse: how many cells its result has; false when it is malformed or has none. */
+/* Gets the number of cells in a GetResponse.  Returns false if it is malformed or has no Result. */
 extern bool rc_get_answer_parse(rc_bytes message, uint64_t *ncells);
 
 #endif							/* RC_MULTI_ANSWER_H */

@@ -1,6 +1,6 @@
 /*
  * peer_master.c
- *		Answers what a region server of HBase 3.0.0 asks the master of a peer cluster.
+ *		Answers the calls that an HBase 3.0.0 region server makes to the master of a peer cluster.
  *
  * Such a server finds the master by the znode "master".  It sends no WAL until it has been told
  * the cluster's id, its region servers, and which of them are decommissioned.  The sink names
@@ -13,23 +13,23 @@
 #include "field.h"
 #include "served_call.h"
 
-/* ProtobufMagic.PB_MAGIC, and the message Master behind it */
+/* ProtobufMagic.PB_MAGIC, and a field number of the Master message that follows it */
 #define ZNODE_MAGIC			"PBUF"
 #define ZNODE_MASTER		1
 
-/* ServerName */
+/* Field numbers of ServerName */
 #define SERVER_HOST			1
 #define SERVER_PORT			2
 #define SERVER_START_CODE	3
 
-/* GetClusterStatusResponse, ClusterStatus, ClusterId */
+/* Field numbers of GetClusterStatusResponse, ClusterStatus and ClusterId */
 #define RESPONSE_STATUS		1
 #define STATUS_CLUSTER_ID	5
 #define STATUS_MASTER		7
 #define STATUS_SERVER_NAME	11
 #define CLUSTER_ID_TEXT		1
 
-/* IsMasterRunningResponse */
+/* Field number of IsMasterRunningResponse */
 #define RESPONSE_RUNNING	1
 
 static void
@@ -55,7 +55,8 @@ rc_peer_master_is_wanted(rc_bytes header)
 {
 	rc_bytes	service;
 
-	return rc_field_find_bytes(header, RC_GREETING_SERVICE, &service) && rc_bytes_equal(service, rc_bytes_cstr("MasterService"));
+	return rc_field_find_bytes(header, RC_GREETING_SERVICE, &service) &&
+		rc_bytes_equal(service, rc_bytes_cstr("MasterService"));
 }
 
 static void
@@ -86,7 +87,7 @@ put_response(rc_buf *out, rc_bytes method, const rc_server_name *sink)
 		rc_field_put_varint(out, RESPONSE_RUNNING, true);
 		return true;
 	}
-	/* This list is empty. */
+	/* No server is decommissioned, so that response is an empty message. */
 	return rc_bytes_equal(method, rc_bytes_cstr("ListDecommissionedRegionServers"));
 }
 

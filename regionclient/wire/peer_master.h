@@ -8,18 +8,18 @@
 #include "regionclient/base/bytes.h"
 
 /*
- * Region servers do not send a peer what has come from a cluster with its id.  Nothing comes
- * from ours, so one id serves all.
+ * Cluster id of every sink.  Region servers use the id to avoid sending a peer its own edits.  A sink never produces
+ * edits, so all sinks can share one id.
  */
 #define RC_PEER_CLUSTER_ID	"68746162-6c65-4664-b700-000000000001"
 
-/* The name of a server includes the time of its start.  That of a sink never changes. */
+/* Start code (normally the start time) in a sink's server name.  It never changes. */
 #define RC_PEER_START_CODE	1
 
-/* The znodes of a peer are below this path and its id. */
+/* Parent znode of all peers; each peer's znodes are under this path plus its id. */
 #define RC_PEER_ZNODES		"/htable_fdw/"
 
-/* The znode of rc_peer_start_keeper, and the argument of htable_quorum that asks for it. */
+/* Name of the znode of rc_peer_start_keeper, and the htable_quorum argument that selects it. */
 #define RC_PEER_POSITION	"position"
 
 /* Appends the contents of the znode "master", which name the sink. */

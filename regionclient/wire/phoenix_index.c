@@ -9,7 +9,7 @@
 #include "field.h"
 #include "mutation.h"
 
-/* ServerCachingService.proto: IndexMaintainer */
+/* Field numbers of IndexMaintainer in ServerCachingService.proto */
 #define SALT_BUCKETS			1
 #define MULTI_TENANT			2
 #define COVERED_IN_TABLE		6
@@ -40,7 +40,7 @@
 #define ASCENDING				2	/* SortOrder */
 #define POSITION_OFFSET			127 /* IndexMaintainer.BYTE_OFFSET */
 
-/* The server only sizes a buffer by this. */
+/* Estimated index key size in bytes.  The server uses it only to size a buffer. */
 #define ESTIMATED_KEY_SIZE		64
 
 /* PDataType.ordinal */
@@ -61,7 +61,10 @@ put_number(rc_buf *out, uint64_t number, int width)
 		rc_buf_put_u8(out, (uint8_t) (number >> 8 * width));
 }
 
-/* Hadoop's WritableUtils.writeVInt: one byte from -112 to 127; otherwise that gives the sign and the length. */
+/*
+ * Appends a number as Hadoop's WritableUtils.writeVInt does: -112 to 127 in one byte, else a sign and length byte
+ * first.
+ */
 static void
 put_vint(rc_buf *out, int number)
 {
@@ -75,7 +78,7 @@ put_vint(rc_buf *out, int number)
 }
 
 static void
-put_counted(rc_buf *out, rc_bytes bytes)
+put_length_prefixed(rc_buf *out, rc_bytes bytes)
 {
 	put_vint(out, (int) bytes.len);
 	rc_buf_put(out, bytes.data, bytes.len);
@@ -90,7 +93,7 @@ put_bit_set(rc_buf *out, uint64_t bits, size_t capacity)
 /* ---- the table's row key ---- */
 
 static int
-salted_parts(const rc_phoenix_layout *table)
+key_parts_with_salt(const rc_phoenix_layout *table)
 {
 	return (int) table->nkey + (table->salt_buckets > 0);
 }
@@ -107,8 +110,8 @@ put_key_part(rc_buf *out, const rc_phoenix_column *part)
 static void
 put_key_schema(rc_buf *out, const rc_phoenix_layout *table)
 {
-	put_vint(out, salted_parts(table));
-	put_vint(out, salted_parts(table) * (table->separates_by_order ? -1 : 1));
+	put_vint(out, key_parts_with_salt(table));
+	put_vint(out, key_parts_with_salt(table) * (table->separates_by_order ? -1 : 1));
 	if (table->salt_buckets > 0)
 		put_key_part(out, &(rc_phoenix_column) {.type = RC_PHOENIX_BINARY,.length = 1});
 	for (size_t i = 0; i < table->nkey; i++)
@@ -117,7 +120,7 @@ put_key_schema(rc_buf *out, const rc_phoenix_layout *table)
 
 /* ---- an index ---- */
 
-/* ImmutableBytesWritable: bytes, offset and length. */
+/* Appends the index's marker family as an ImmutableBytesWritable: bytes, offset and length. */
 static void
 put_marker_family(rc_buf *out, rc_bytes family)
 {
@@ -145,13 +148,16 @@ put_expressions(rc_buf *out, const rc_phoenix_layout *index)
 		if (part->length >= 0)
 			put_vint(out, part->length);
 		put_vint(out, ASCENDING);
-		put_counted(out, part->family);
-		put_counted(out, part->qualifier);
+		put_length_prefixed(out, part->family);
+		put_length_prefixed(out, part->qualifier);
 	}
 	rc_field_end(out, begin);
 }
 
-/* The descending parts, the constants of a view, and where the table's key parts are.  Places do not count the tenant. */
+/*
+ * Appends the index key's metadata: its descending parts, a view's constants, and the positions of the table's key
+ * parts in it.  Positions do not count the tenant id.
+ */
 static void
 put_key_metadata(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_layout *index)
 {
@@ -170,7 +176,7 @@ put_key_metadata(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_l
 			positions[part->key_part - 1 - tenant] = (uint8_t) (i - POSITION_OFFSET);
 	}
 	put_bit_set(out, descending, n);
-	put_bit_set(out, 0, (size_t) salted_parts(table));
+	put_bit_set(out, 0, (size_t) key_parts_with_salt(table));
 	rc_buf_put(out, positions, n);
 	rc_field_end(out, begin);
 }
@@ -197,7 +203,7 @@ put_maintainer(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_lay
 	rc_field_put_varint(out, IMMUTABLE, false);
 	rc_field_put_varint(out, ENCODING_SCHEME, (uint64_t) index->qualifier_bytes);
 	rc_field_put_varint(out, STORAGE_SCHEME, ONE_CELL_PER_COLUMN);
-	rc_field_put_varint(out, TABLE_KEY_PARTS, (uint64_t) salted_parts(table));
+	rc_field_put_varint(out, TABLE_KEY_PARTS, (uint64_t) key_parts_with_salt(table));
 	rc_field_put_bytes(out, PARENT_TYPE, rc_bytes_cstr("TABLE"));
 	rc_field_put_bytes(out, LOGICAL_NAME, index->name);
 	rc_field_put_varint(out, TABLE_ENCODING_SCHEME, (uint64_t) table->qualifier_bytes);
@@ -222,7 +228,7 @@ rc_phoenix_index_metadata(const rc_host *host, const rc_phoenix_layout *table, c
 	for (size_t i = 0; i < nindexes; i++)
 	{
 		put_maintainer(&out, table, &indexes[i]);
-		put_counted(&metadata, rc_buf_bytes(&out));
+		put_length_prefixed(&metadata, rc_buf_bytes(&out));
 		failed |= out.failed;
 		rc_buf_reset(&out);
 	}
@@ -238,7 +244,7 @@ bool
 rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table, const rc_phoenix_layout *indexes,
 							size_t nindexes, rc_bytes *attributes)
 {
-	/* The key of a cache in the server, which is not consulted if the metadata comes along. */
+	/* Key of a server-side metadata cache, which is not consulted if the mutation carries the metadata. */
 	static const uint8_t cache_id[8];
 	rc_bytes	metadata;
 	rc_buf		out;

@@ -1,9 +1,9 @@
 /*
  * replication.c
- *		Calls by which region servers send their logs -> the keys of changed rows.
+ *		Extracts the keys of changed rows from the WAL entries that region servers replicate.
  *
- * Entries of a log are small, and those of many regions alternate.  They are sorted by
- * region here, so that a call gives few rc_changes.  Values are never copied.
+ * WAL entries are small, and those of many regions are interleaved.  They are sorted by region here, so that a call
+ * yields few rc_changes.  Values are never copied.
  * Upstream: ReplicationProtobufUtil, ServerRpcConnection; RPC, Admin and WAL.proto.
  */
 #include "replication.h"
@@ -14,7 +14,7 @@
 #include "field.h"
 #include "served_call.h"
 
-/* ReplicateWALEntryRequest, WALEntry, WALKey */
+/* Field numbers of ReplicateWALEntryRequest, WALEntry and WALKey */
 #define REQUEST_ENTRY		1
 #define ENTRY_KEY			1
 #define ENTRY_OWN_CELLS		2
@@ -24,18 +24,18 @@
 #define KEY_SEQUENCE		3
 #define KEY_WRITTEN			4
 
-/* WALEdit.METAFAMILY: marks of flushes and the like, which change no row. */
+/* WALEdit.METAFAMILY: the family of markers for flushes and similar events, which change no row. */
 #define MARKER_FAMILY		"METAFAMILY"
 
-/* WALEdit.BULK_LOAD: this mark tells that files were loaded into the region where its row is. */
+/* WALEdit.BULK_LOAD: the qualifier of a marker for a bulk load into the region that contains the marker's row. */
 #define BULK_LOAD_MARKER	"HBASE::BULK_LOAD"
 
-/* Namespace and table are names of folders, of 255 bytes at most. */
-#define MAX_NAME			511
+/* Maximum length of "namespace:table".  Each part is a directory name of at most 255 bytes. */
+#define MAX_NAME_LENGTH	511
 
 typedef struct entry
 {
-	rc_changes	about;			/* without keys */
+	rc_changes	header;			/* table, region, sequence number and write time; no keys */
 	rc_bytes	cells;
 } entry;
 
@@ -52,12 +52,13 @@ rc_replication_greeting(rc_bytes header, rc_error *err)
 	rc_bytes	codec;
 	rc_bytes	compressor;
 
-	if (!rc_field_find_bytes(header, RC_GREETING_SERVICE, &service) || !rc_field_find_bytes(header, RC_GREETING_CODEC, &codec) ||
+	if (!rc_field_find_bytes(header, RC_GREETING_SERVICE, &service) ||
+		!rc_field_find_bytes(header, RC_GREETING_CODEC, &codec) ||
 		!rc_field_find_bytes(header, RC_GREETING_COMPRESSOR, &compressor))
 		return malformed(err);
 	if (!rc_bytes_equal(service, rc_bytes_cstr("AdminService")))
 		return rc_error_set(err, RC_PROTOCOL, "only replication is served here");
-	/* tags lie behind a cell, where nobody looks */
+	/* tags follow a cell's value and are skipped, so both codecs can be read */
 	if (compressor.len > 0 || (!rc_bytes_equal(codec, rc_bytes_cstr(RC_REPLICATION_CODEC)) &&
 							   !rc_bytes_equal(codec, rc_bytes_cstr(RC_REPLICATION_CODEC "WithTags"))))
 		return rc_error_set(err, RC_PROTOCOL, "cells must come by KeyValueCodec, without compression");
@@ -69,10 +70,10 @@ rc_replication_greeting(rc_bytes header, rc_error *err)
 static bool
 is_name(rc_bytes name)
 {
-	return name.len > 0 && name.len <= MAX_NAME && memchr(name.data, '\0', name.len) == NULL;
+	return name.len > 0 && name.len <= MAX_NAME_LENGTH && memchr(name.data, '\0', name.len) == NULL;
 }
 
-/* Takes its cells from the head of *block. */
+/* Parses a WALEntry, and consumes its cells from the start of *block. */
 static bool
 read_entry(rc_bytes message, rc_bytes *block, entry *e)
 {
@@ -84,14 +85,16 @@ read_entry(rc_bytes message, rc_bytes *block, entry *e)
 	*e = (entry) {.cells = *block};
 	if (!rc_field_find_bytes(message, ENTRY_KEY, &key) || !rc_field_find_varint(message, ENTRY_CELL_COUNT, &ncells) ||
 		!rc_field_find_bytes(message, ENTRY_OWN_CELLS, &own) || own.len > 0 ||
-		!rc_field_find_bytes(key, KEY_REGION, &e->about.region) || !rc_field_find_bytes(key, KEY_TABLE, &e->about.table) ||
-		!rc_field_find_varint(key, KEY_SEQUENCE, &e->about.sequence) || !rc_field_find_varint(key, KEY_WRITTEN, &e->about.written))
+		!rc_field_find_bytes(key, KEY_REGION, &e->header.region) ||
+		!rc_field_find_bytes(key, KEY_TABLE, &e->header.table) ||
+		!rc_field_find_varint(key, KEY_SEQUENCE, &e->header.sequence) ||
+		!rc_field_find_varint(key, KEY_WRITTEN, &e->header.written))
 		return false;
 	for (; ncells > 0; ncells--)
 		if (!rc_cell_read(block, &cell))
 			return false;
 	e->cells.len -= block->len;
-	return is_name(e->about.table) && is_name(e->about.region);
+	return is_name(e->header.table) && is_name(e->header.region);
 }
 
 static bool
@@ -115,8 +118,8 @@ read_entries(rc_bytes request, rc_bytes block, rc_buf *entries)
 static int
 compare_regions(const void *a, const void *b)
 {
-	const rc_changes *x = &((const entry *) a)->about;
-	const rc_changes *y = &((const entry *) b)->about;
+	const rc_changes *x = &((const entry *) a)->header;
+	const rc_changes *y = &((const entry *) b)->header;
 	int			cmp = rc_bytes_compare(x->region, y->region);
 
 	return cmp != 0 ? cmp : rc_bytes_compare(x->table, y->table);
@@ -124,7 +127,7 @@ compare_regions(const void *a, const void *b)
 
 /* ----- changes ----- */
 
-/* Writes what was gathered, if anything, and begins anew. */
+/* Appends the collected row keys, if any, as one rc_changes record, and resets the collection. */
 static void
 put_changes(rc_buf *out, rc_changes *changes, rc_buf *keys)
 {
@@ -170,8 +173,9 @@ rc_changes_key(rc_bytes *rest, rc_bytes *key)
 	return !r.failed;
 }
 
+/* Collects the row keys that a WAL entry changes.  A bulk load marker gets a record of its own. */
 static void
-gather(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
+collect_row_keys(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 {
 	rc_bytes	cells = e->cells;
 	rc_bytes	last = {NULL, 0};
@@ -184,7 +188,7 @@ gather(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 		if (is_marker && rc_bytes_equal(cell.qualifier, rc_bytes_cstr(BULK_LOAD_MARKER)))
 		{
 			put_changes(out, changes, keys);
-			*changes = e->about;
+			*changes = e->header;
 			rc_buf_put_delimited(keys, cell.row);
 			put_changes(out, changes, keys);
 		}
@@ -192,11 +196,11 @@ gather(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 			continue;
 		last = cell.row;
 		if (changes->nkeys == 0)
-			*changes = e->about;
-		if (changes->sequence < e->about.sequence)
-			changes->sequence = e->about.sequence;
-		if (changes->written > e->about.written)
-			changes->written = e->about.written;
+			*changes = e->header;
+		if (changes->sequence < e->header.sequence)
+			changes->sequence = e->header.sequence;
+		if (changes->written > e->header.written)
+			changes->written = e->header.written;
 		rc_buf_put_delimited(keys, cell.row);
 		if (++changes->nkeys == RC_CHANGES_ROWS || keys->len >= RC_CHANGES_BYTES)
 			put_changes(out, changes, keys);
@@ -213,7 +217,7 @@ put_entries(entry *entries, size_t n, rc_buf *out)
 	qsort(entries, n, sizeof(entry), compare_regions);
 	for (size_t i = 0; i < n; i++)
 	{
-		gather(&entries[i], &changes, &keys, out);
+		collect_row_keys(&entries[i], &changes, &keys, out);
 		if (i + 1 == n || compare_regions(&entries[i], &entries[i + 1]) != 0)
 			put_changes(out, &changes, &keys);
 	}

@@ -7,19 +7,19 @@
 
 #include "regionclient/base/bytes.h"
 
-/* The only form of cells that is read here. */
+/* The only cell codec that the sink supports. */
 #define RC_REPLICATION_CODEC	"org.apache.hadoop.hbase.codec.KeyValueCodec"
 
-/* Is this ConnectionHeader one of a region server that will send its log?  RC_PROTOCOL. */
+/* Checks that a ConnectionHeader is from a region server that will replicate its WAL.  Returns RC_PROTOCOL if not. */
 extern rc_status rc_replication_greeting(rc_bytes header, rc_error *err);
 
 /*
- * Reads a call of ReplicateWALEntry (without its 4 length bytes), and appends which rows
- * it changes, for rc_changes_next.  RC_PROTOCOL, RC_NO_MEMORY.
+ * Parses a ReplicateWALEntry call (without its 4 length bytes), and appends the changed row keys in the format that
+ * rc_changes_next reads.  Fails with RC_PROTOCOL or RC_NO_MEMORY.
  */
 extern rc_status rc_replication_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error *err);
 
-/* Appends the whole frame of an answer.  After a refusal HBase sends the same again. */
+/* Appends a complete response frame: an exception if `refusal` is not NULL, after which HBase resends the entries. */
 extern void rc_replication_answer(rc_buf *out, uint32_t call_id, const char *refusal);
 
 #endif							/* RC_REPLICATION_H */

@@ -1,6 +1,6 @@
 /*
  * sasl.c
- *		Reads what a server says while a client logs in by SASL.
+ *		Parses a server's messages during SASL authentication.
  *
  * Upstream: org.apache.hadoop.hbase.security.HBaseSaslRpcClient, SaslStatus,
  * SaslUtil; RFC 4752 for the layers.
@@ -24,9 +24,9 @@ rc_protection_name(rc_protection protection)
 	return names[protection];
 }
 
-/* A length and so many bytes; RC_AGAIN while they are not all there. */
+/* Reads a 4-byte length and that many bytes.  Returns RC_AGAIN if they have not all arrived. */
 static rc_status
-take_part(rc_reader *r, rc_bytes *part, rc_error *err)
+read_length_prefixed(rc_reader *r, rc_bytes *part, rc_error *err)
 {
 	uint32_t	len;
 
@@ -44,14 +44,14 @@ take_part(rc_reader *r, rc_bytes *part, rc_error *err)
 }
 
 static rc_status
-take_refusal(rc_reader *r, rc_error *err)
+read_refusal(rc_reader *r, rc_error *err)
 {
 	rc_bytes	java_class;
 	rc_bytes	reason;
-	rc_status	status = take_part(r, &java_class, err);
+	rc_status	status = read_length_prefixed(r, &java_class, err);
 
 	if (status == RC_OK)
-		status = take_part(r, &reason, err);
+		status = read_length_prefixed(r, &reason, err);
 	if (status != RC_OK)
 		return status;
 	rc_error_set(err, RC_LOGIN_REFUSED, "refused");
@@ -64,18 +64,18 @@ rc_status
 rc_sasl_parse(rc_bytes in, rc_sasl_answer *answer, rc_error *err)
 {
 	rc_reader	r;
-	uint32_t	said;
+	uint32_t	sasl_status;
 	rc_status	status;
 
 	rc_reader_init(&r, in);
 	if (in.len < 4)
 		return RC_AGAIN;
-	said = rc_reader_u32(&r);
-	if (said == STATUS_ERROR)
-		return take_refusal(&r, err);
-	if (said != STATUS_SUCCESS)
+	sasl_status = rc_reader_u32(&r);
+	if (sasl_status == STATUS_ERROR)
+		return read_refusal(&r, err);
+	if (sasl_status != STATUS_SUCCESS)
 		return rc_error_set(err, RC_PROTOCOL, "the answer to the login is none of SASL's");
-	status = take_part(&r, &answer->token, err);
+	status = read_length_prefixed(&r, &answer->token, err);
 	answer->size = (size_t) (r.at - in.data);
 	return status;
 }

@@ -1,7 +1,6 @@
 /*
  * sasl.h
- *		What a server says while a client logs in by SASL, before there are frames:
- *		bytes in, views out.  No I/O.
+ *		Parses a server's messages during SASL authentication, which precedes the RPC frames.  No I/O and no copying.
  *
  * An answer is [4-byte status][4-byte length][token], or, when the server refuses,
  * [status 1][length][Java class][length][reason].
@@ -20,30 +19,30 @@
 
 typedef struct rc_sasl_answer
 {
-	size_t		size;			/* bytes that it takes */
+	size_t		size;			/* bytes of input that the message occupies */
 	rc_bytes	token;
 } rc_sasl_answer;
 
 /*
- * RC_AGAIN: the answer is not complete.  RC_LOGIN_REFUSED, RC_NO_KERBEROS: the
- * server does not let the user in, or does not know Kerberos.
+ * Parses one SASL message.  Returns RC_AGAIN if it is incomplete, RC_LOGIN_REFUSED if the server rejects the user, or
+ * RC_NO_KERBEROS if the server does not use Kerberos.
  */
 extern rc_status rc_sasl_parse(rc_bytes in, rc_sasl_answer *answer, rc_error *err);
 
-/* The layers of an offer or a choice, and the longest message: 4 bytes in all. */
+/* A security layer offer or choice has 4 bytes: a bit mask of layers, and the maximum message size. */
 #define RC_SASL_LAYER_AUTH	1	/* integrity and confidentiality are the next two bits */
 
 typedef struct rc_sasl_layers
 {
-	uint8_t		layers;			/* a bit for each */
+	uint8_t		layers;			/* bit mask of security layers */
 	uint32_t	max_size;
 } rc_sasl_layers;
 
 extern rc_status rc_sasl_parse_layers(rc_bytes in, rc_sasl_layers *layers, rc_error *err);
 
 /*
- * The length of the unit at the head of `in`, without its 4 length bytes.
- * RC_AGAIN: they are not there yet.  RC_TOO_LARGE, RC_PROTOCOL: not to be taken.
+ * Reads the length of the wrapped SASL message at the start of `in`, excluding its 4 length bytes.  Returns RC_AGAIN
+ * if those have not arrived, and RC_TOO_LARGE or RC_PROTOCOL if the length is unacceptable.
  */
 extern rc_status rc_sasl_unit(rc_bytes in, size_t max, size_t *len, rc_error *err);
 

@@ -1,9 +1,8 @@
 /*
  * schema.h
- *		Definitions of tables and families, as requests to the master hold them.
+ *		Serializes table and family definitions for requests to the master.
  *
- * Pure: what is wanted in, bytes of messages out; the counterpart of
- * descriptor.h.
+ * No I/O.  The counterpart of descriptor.h, which parses them.
  */
 #ifndef RC_SCHEMA_H
 #define RC_SCHEMA_H
@@ -15,15 +14,14 @@ extern void rc_schema_put_table(rc_buf *out, rc_bytes table, const rc_family_spe
 								size_t nfamilies);
 
 /*
- * Appends a ColumnFamilySchema.  `old`, unless empty, is the one that the family
- * has: what the specification does not name is taken over from it as it is.
- * False: `old` is malformed.
+ * Appends a ColumnFamilySchema.  `old` is the family's current schema, or empty; settings that `family` does not
+ * specify are copied from it.  Returns false if `old` is malformed.
  */
 extern bool rc_schema_put_family(rc_buf *out, const rc_family_spec *family, rc_bytes old);
 
 /*
- * Appends the fields of the TableSchema `old`, which may be empty, with or without a coprocessor of the servers' class
- * path.  *had tells whether it was there.  False: `old` is malformed.
+ * Appends the fields of the TableSchema `old`, which may be empty, adding or removing a coprocessor from the servers'
+ * class path.  *had says whether `old` listed that coprocessor.  Returns false if `old` is malformed.
  */
 extern bool rc_schema_put_coprocessor(rc_buf *out, rc_bytes old, const char *class, bool enabled, bool *had);
 

@@ -1,6 +1,6 @@
 /*
  * served_call.c
- *		Takes the frame of a call apart, and writes the frame of its answer.
+ *		Parses the frame of an incoming RPC, and writes the frame of its response.
  *
  * Upstream: ServerRpcConnection, ServerCall; RPC.proto.
  */
@@ -8,7 +8,7 @@
 
 #include "field.h"
 
-/* RequestHeader, CellBlockMeta, ResponseHeader, ExceptionResponse */
+/* Field numbers of RequestHeader, CellBlockMeta, ResponseHeader and ExceptionResponse */
 #define CALL_ID				1
 #define CALL_METHOD			3
 #define CALL_CELLS			5
@@ -17,7 +17,7 @@
 #define EXCEPTION_CLASS		1
 #define EXCEPTION_TEXT		2
 
-/* A frame begins with its length, in so many bytes. */
+/* Bytes of the length prefix of a frame. */
 #define LENGTH_SIZE			4
 
 bool
@@ -32,7 +32,8 @@ rc_served_call_read(rc_bytes frame, rc_served_call *call)
 	rc_reader_init(&r, frame);
 	header = rc_reader_delimited(&r);
 	call->request = rc_reader_delimited(&r);
-	if (r.failed || !rc_field_find_varint(header, CALL_ID, &id) || !rc_field_find_bytes(header, CALL_METHOD, &call->method) ||
+	if (r.failed || !rc_field_find_varint(header, CALL_ID, &id) ||
+		!rc_field_find_bytes(header, CALL_METHOD, &call->method) ||
 		!rc_field_find_bytes(header, CALL_CELLS, &meta) || !rc_field_find_varint(meta, CELLS_LENGTH, &length) ||
 		length != rc_reader_left(&r))
 		return false;
@@ -41,7 +42,7 @@ rc_served_call_read(rc_bytes frame, rc_served_call *call)
 	return true;
 }
 
-/* Returns where the frame begins.  The fields of its header follow. */
+/* Begins a response frame, to which more header fields may be appended.  Returns the frame's offset. */
 static size_t
 begin_answer(rc_buf *out, uint32_t call_id)
 {

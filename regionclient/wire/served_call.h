@@ -7,12 +7,12 @@
 
 #include "regionclient/base/bytes.h"
 
-/* ConnectionHeader */
+/* Field numbers of ConnectionHeader */
 #define RC_GREETING_SERVICE		2
 #define RC_GREETING_CODEC		3
 #define RC_GREETING_COMPRESSOR	4
 
-/* The bytes are views into the frame. */
+/* A parsed incoming RPC.  Its byte strings point into the frame. */
 typedef struct rc_served_call
 {
 	uint32_t	id;
@@ -24,7 +24,7 @@ typedef struct rc_served_call
 /* Reads a frame without its 4 length bytes.  False means that it is malformed. */
 extern bool rc_served_call_read(rc_bytes frame, rc_served_call *call);
 
-/* These append the whole frame of an answer: a serialized message, or an IOException. */
+/* Append a complete response frame, with a serialized message or with an IOException, respectively. */
 extern void rc_served_call_answer(rc_buf *out, uint32_t call_id, rc_bytes message);
 extern void rc_served_call_refuse(rc_buf *out, uint32_t call_id, const char *reason);
 

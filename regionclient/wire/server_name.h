@@ -1,6 +1,6 @@
 /*
  * server_name.h
- *		What is to be known of a cluster before anything can be asked of it.
+ *		Server names, and the bootstrap information needed before a cluster can be queried.
  */
 #ifndef RC_CLUSTER_H
 #define RC_CLUSTER_H
@@ -15,10 +15,10 @@ extern bool rc_server_name_split(rc_bytes value, rc_server_name *server);
 
 extern bool rc_server_name_equal(const rc_server_name *a, const rc_server_name *b);
 
-/* Adds a secondary replica of hbase:meta, unless the cluster has as many as are used. */
+/* Adds a secondary replica of hbase:meta, unless the cluster's list of replicas is full. */
 extern void rc_cluster_add_meta_replica(rc_cluster *cluster, uint16_t id, const rc_server_name *server);
 
-/* Takes over a cluster id as a server sends it; false when it is too long or holds a zero. */
+/* Stores a cluster id received from a server.  Returns false if it is too long or contains a zero byte. */
 extern bool rc_cluster_set_id(rc_cluster *cluster, rc_bytes id);
 
 #endif							/* RC_CLUSTER_H */

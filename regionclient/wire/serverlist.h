@@ -1,8 +1,8 @@
 /*
  * serverlist.h
- *		What the master says of the servers of its cluster.
+ *		Parses the master's list of the cluster's servers.
  *
- * Pure, as descriptor.h: one block of the host's memory, within the limit.
+ * No I/O.  As in descriptor.h, the result is one block of host memory within the given limit.
  */
 #ifndef RC_SERVERLIST_H
 #define RC_SERVERLIST_H
@@ -13,7 +13,7 @@
 extern rc_status rc_server_list_parse(const rc_host *host, size_t limit, rc_bytes message,
 									  rc_server_list **list, rc_error *err);
 
-/* Reads only the master's version from such an answer.  `version` is left empty if it is not told. */
+/* Reads only the master's version from a GetClusterStatusResponse.  `version` is left empty if it is absent. */
 extern void rc_server_version_parse(rc_bytes message, char version[RC_VERSION_SIZE]);
 
 #endif							/* RC_SERVERLIST_H */

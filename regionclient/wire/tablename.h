@@ -1,6 +1,6 @@
 /*
  * tablename.h
- *		Bytes, and the name of a table, as requests hold them.
+ *		Converts byte strings, table names and region names to protobuf-c request fields.
  */
 #ifndef RC_TABLENAME_H
 #define RC_TABLENAME_H
@@ -10,7 +10,7 @@
 #include "frame.h"
 #include "regionclient/wire/wire.pb-c.h"
 
-/* Bytes as a field of a message, which points into them. */
+/* Wraps bytes as a protobuf-c field, without copying them. */
 static inline ProtobufCBinaryData
 rc_binary_data(rc_bytes b)
 {
@@ -19,7 +19,7 @@ rc_binary_data(rc_bytes b)
 	return data;
 }
 
-/* The message points into the region's name. */
+/* Returns a RegionSpecifier that points to the region's name. */
 static inline Htable__Wire__RegionSpecifier
 rc_region_specifier(rc_bytes name)
 {
@@ -30,7 +30,7 @@ rc_region_specifier(rc_bytes name)
 	return specifier;
 }
 
-/* As HBase writes it: without the namespace "default". */
+/* Returns the table name as HBase writes it, without a "default:" prefix. */
 static inline rc_bytes
 rc_table_name_bare(rc_bytes table)
 {
@@ -40,7 +40,7 @@ rc_table_name_bare(rc_bytes table)
 		rc_bytes_of(table.data + skip, table.len - skip) : table;
 }
 
-/* "table" or "namespace:table"; the message points into it. */
+/* Fills in a TableName from "table" or "namespace:table".  The message points into that string. */
 static inline void
 rc_table_name_set(Htable__Wire__TableName *message, rc_bytes table)
 {
