@@ -10,14 +10,14 @@
 #include "regionclient/cluster/regions.h"
 #include "regionclient/base/retry.h"
 
-/* Servers that are asked at a time. */
+/* Maximum number of servers queried concurrently. */
 #define RC_LOADS_SERVERS	64
 
 /* A region whose load is wanted. */
 typedef struct rc_loads_region
 {
 	rc_region  *region;
-	size_t		place;			/* in the order in which they were added */
+	size_t		place;			/* index of the region in the order of rc_loads_add calls */
 } rc_loads_region;
 
 typedef struct rc_loads_server rc_loads_server;
@@ -26,34 +26,37 @@ typedef struct rc_loads
 {
 	rc_client  *client;
 	rc_buf		table;
-	rc_retry	retry;			/* for the deadline alone */
-	int			patience;		/* This is as in rc_sizing_request. */
+	rc_retry	retry;			/* used only for its deadline */
+	int			patience;		/* as in rc_sizing_request */
 	void		(*take) (void *ctx, size_t place, const rc_region_load *load);
-	void		(*take_other) (void *ctx, const rc_region_load *load);	/* It gets those of other regions, unless it is NULL. */
+	/* receives loads of regions that were not added; may be NULL */
+	void		(*take_other) (void *ctx, const rc_region_load *load);
 	void	   *ctx;
-	rc_loads_region *regions;	/* in the order of adding, later by server and name */
+	rc_loads_region *regions;	/* in the order added; later sorted by server and name */
 	size_t		n;
 	size_t		allocated;
-	rc_loads_server *servers;	/* NULL until asked */
+	rc_loads_server *servers;	/* NULL until the servers are queried */
 	size_t		nservers;
-	size_t		answered;		/* So many servers have. */
-	rc_error	error;			/* the last of those that did not */
+	size_t		answered;		/* number of servers that have responded */
+	rc_error	error;			/* error of the last server that did not respond */
 } rc_loads;
 
-/* False: out of memory.  The caller may set the four from `patience` to `ctx`, and frees in any case. */
+/*
+ * Initializes `loads`; returns false if out of memory.  The caller may then set the fields from `patience` to `ctx`,
+ * and must call rc_loads_free even after a failure.
+ */
 extern bool rc_loads_init(rc_loads *loads, rc_client *client, rc_bytes table);
 
-/* The region is taken note of, with a reference; false: out of memory. */
+/* Adds a region whose load is wanted, taking a reference.  Returns false if out of memory. */
 extern bool rc_loads_add(rc_loads *loads, rc_region *region);
 
 /*
- * Asks, and hands what is answered to `take` until all is there or the retry's
- * deadline has come.  RC_INTERRUPTED: to be called again.  Who did not answer is
- * no error; see `answered`.
+ * Queries the servers, and passes each load to `take`, until all have responded or the deadline has passed.  Call
+ * again after RC_INTERRUPTED.  A server that does not respond is not an error; see `answered`.
  */
 extern rc_status rc_loads_read(rc_loads *loads, rc_error *err);
 
-/* Gives up what is in flight, and frees. */
+/* Abandons the RPCs in flight, and frees the memory of `loads`. */
 extern void rc_loads_free(rc_loads *loads);
 
 #endif							/* RC_LOADS_H */

@@ -1,10 +1,9 @@
 /*
  * mayread.c
- *		Asking the master what the user may read, or write.
+ *		Checks the user's read and write permissions with the master.
  *
- * A scan says nothing of cells that HBase's ACLs hide: it is just shorter.
- * A master before HBase 2.2 does not tell: there a region of the table is asked, whose
- * AccessController refuses the call if one of the permissions is missing.
+ * A scan silently omits the cells that HBase's ACLs hide.  A master before HBase 2.2 cannot report permissions, so
+ * there a region of the table is asked instead; its AccessController refuses the call if any permission is missing.
  * Upstream: AccessController.checkPermissions, MasterRpcServices.hasUserPermissions and
  * getSecurityCapabilities.
  */
@@ -16,26 +15,26 @@
 #include "regionclient/wire/tablename.h"
 #include "regionclient/wire/wire.pb-c.h"
 
-/* What HBase has that hides cells: Master.proto, SecurityCapabilitiesResponse.Capability. */
+/* Security features that can hide cells: values of SecurityCapabilitiesResponse.Capability in Master.proto. */
 #define AUTHORIZATION		2
 #define CELL_AUTHORIZATION	3
 #define CELL_VISIBILITY		4
 
-/* AccessControl.proto, CheckPermissionsRequest */
+/* Field number of CheckPermissionsRequest in AccessControl.proto */
 #define CHECK_PERMISSION	1
 
-/* What is asked of one column. */
-typedef struct right
+/* The protobuf messages for the permission to be checked on one column. */
+typedef struct column_permission
 {
 	Htable__Wire__Permission permission;
 	Htable__Wire__TablePermission table;
-} right;
+} column_permission;
 
 static Htable__Wire__TablePermission__Action read_action = HTABLE__WIRE__TABLE_PERMISSION__ACTION__READ;
 static Htable__Wire__TablePermission__Action write_action = HTABLE__WIRE__TABLE_PERMISSION__ACTION__WRITE;
 
 static void
-fill(right *r, Htable__Wire__TableName *table, const rc_column *column, bool write)
+init_permission(column_permission *r, Htable__Wire__TableName *table, const rc_column *column, bool write)
 {
 	r->permission = (Htable__Wire__Permission) HTABLE__WIRE__PERMISSION__INIT;
 	r->permission.type = HTABLE__WIRE__PERMISSION__TYPE__TABLE;
@@ -51,7 +50,7 @@ fill(right *r, Htable__Wire__TableName *table, const rc_column *column, bool wri
 }
 
 static rc_status
-take(rc_admin *admin, bool *may, size_t n, rc_error *err)
+parse_permissions(rc_admin *admin, bool *may, size_t n, rc_error *err)
 {
 	ProtobufCAllocator allocator = rc_protobuf_allocator(&admin->client->host);
 	rc_bytes	message = admin->call->response.message;
@@ -66,7 +65,7 @@ take(rc_admin *admin, bool *may, size_t n, rc_error *err)
 }
 
 static rc_status
-take_capabilities(rc_admin *admin, bool *hides, rc_error *err)
+parse_capabilities(rc_admin *admin, bool *hides, rc_error *err)
 {
 	ProtobufCAllocator allocator = rc_protobuf_allocator(&admin->client->host);
 	rc_bytes	message = admin->call->response.message;
@@ -90,28 +89,28 @@ rc_admin_hides_cells(rc_admin *admin, bool *hides, rc_error *err)
 	rc_question	q = {.method = "getSecurityCapabilities",.param = &request.base};
 	rc_status	status;
 
-	rc_admin_begin(admin, ADMIN_RIGHTS);
+	rc_admin_begin(admin, ADMIN_PERMISSIONS);
 	status = rc_admin_ask(admin, &q, err);
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
-	status = take_capabilities(admin, hides, err);
+	status = parse_capabilities(admin, hides, err);
 	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
 }
 
 /* ----- before HBase 2.2 ----- */
 
-/* The permissions of one CheckPermissions; the owner of admin->at_region during a step. */
-typedef struct check
+/* Arguments of one CheckPermissions call; admin->at_region.owner points here during a step. */
+typedef struct permission_check
 {
 	rc_buf	   *request;
-	const right *rights;
+	const column_permission *wanted;
 	size_t		n;
-} check;
+} permission_check;
 
 static rc_status
 send_check(rc_region_call *rpc, rc_error *err)
 {
-	const check *asked = rpc->owner;
+	const permission_check *asked = rpc->owner;
 	const rc_region *region = rpc->region;
 	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_GET};
 	rc_buf	   *out = asked->request;
@@ -120,7 +119,7 @@ send_check(rc_region_call *rpc, rc_error *err)
 	rc_buf_reset(out);
 	call = rc_endpoint_begin(out, region->name, region->start, "AccessControlService", "CheckPermissions");
 	for (size_t i = 0; i < asked->n; i++)
-		rc_frame_put_field(out, CHECK_PERMISSION, &asked->rights[i].permission.base);
+		rc_frame_put_field(out, CHECK_PERMISSION, &asked->wanted[i].permission.base);
 	rc_endpoint_end(out, &call);
 	if (out->failed)
 		return rc_no_memory(err);
@@ -129,13 +128,13 @@ send_check(rc_region_call *rpc, rc_error *err)
 	return RC_OK;
 }
 
-/* Finds out whether the user has all of these permissions.  RC_AGAIN means that it must wait. */
+/* Checks whether the user has all n permissions.  Returns RC_AGAIN to wait. */
 static rc_status
-step_check(rc_admin *admin, rc_bytes table, const right *rights, size_t n, bool *allowed, rc_error *err)
+step_check(rc_admin *admin, rc_bytes table, const column_permission *wanted, size_t n, bool *allowed, rc_error *err)
 {
 	static const rc_region_call_ops ops = {.send = send_check};
 	rc_region_call *rpc = &admin->at_region;
-	check		asked = {&admin->built, rights, n};
+	permission_check asked = {&admin->built, wanted, n};
 	rc_status	status;
 
 	rpc->owner = &asked;
@@ -147,25 +146,25 @@ step_check(rc_admin *admin, rc_bytes table, const right *rights, size_t n, bool 
 	return rpc->failure.status == RC_ACCESS_DENIED ? RC_OK : status;
 }
 
-/* Asks for all columns together, and for each alone only if that is refused. */
+/* Checks all columns together, and each column separately only if that check is refused. */
 static rc_status
-check_at_region(rc_admin *admin, rc_bytes table, const right *rights, size_t n, bool *may, rc_error *err)
+check_at_region(rc_admin *admin, rc_bytes table, const column_permission *wanted, size_t n, bool *may, rc_error *err)
 {
 	while (admin->columns_checked < n)
 	{
-		size_t		some = admin->by_column ? 1 : n;
+		size_t		count = admin->by_column ? 1 : n;
 		bool		allowed = false;
-		rc_status	status = step_check(admin, table, rights + admin->columns_checked, some, &allowed, err);
+		rc_status	status = step_check(admin, table, wanted + admin->columns_checked, count, &allowed, err);
 
 		if (status == RC_AGAIN && (status = rc_client_wait(admin->client, err)) == RC_OK)
 			continue;
 		if (status != RC_OK)
 			return status;
 		rc_retry_progress(&admin->at_region.retry);
-		if (!allowed && some > 1)
+		if (!allowed && count > 1)
 			admin->by_column = true;
 		else
-			for (size_t i = 0; i < some; i++)
+			for (size_t i = 0; i < count; i++)
 				may[admin->columns_checked++] = allowed;
 	}
 	return RC_OK;
@@ -175,25 +174,27 @@ check_at_region(rc_admin *admin, rc_bytes table, const right *rights, size_t n, 
 
 static rc_status
 ask_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__HasUserPermissionsRequest *request,
-				const right *rights, bool *may, rc_error *err)
+				const column_permission *wanted, bool *may, rc_error *err)
 {
-	rc_question	q = {.method = "HasUserPermissions",.param = &request->base,.needs = RC_CAN_TELL_PERMISSIONS,.may_be_unknown = true};
+	rc_question	q = {
+		.method = "HasUserPermissions",.param = &request->base,.needs = RC_CAN_TELL_PERMISSIONS,.may_be_unknown = true
+	};
 	rc_status	status;
 
-	if (admin->phase == ADMIN_RIGHTS)
+	if (admin->phase == ADMIN_PERMISSIONS)
 	{
 		status = rc_admin_ask(admin, &q, err);
 		if (status == RC_OK)
-			return rc_admin_answered(admin, take(admin, may, request->n_permission, err), ADMIN_IDLE, err);
+			return rc_admin_answered(admin, parse_permissions(admin, may, request->n_permission, err), ADMIN_IDLE, err);
 		if (status != RC_TOO_OLD)
 			return status;
-		admin->phase = ADMIN_REGION_RIGHTS;
+		admin->phase = ADMIN_REGION_PERMISSIONS;
 		rc_region_call_leave(&admin->at_region, NULL);
-		admin->at_region.retry = admin->retry;	/* The clock of the operation keeps running. */
+		admin->at_region.retry = admin->retry;	/* keep the operation's timeout running */
 		admin->columns_checked = 0;
 		admin->by_column = false;
 	}
-	return check_at_region(admin, rc_table_name_bare(table), rights, request->n_permission, may, err);
+	return check_at_region(admin, rc_table_name_bare(table), wanted, request->n_permission, may, err);
 }
 
 rc_status
@@ -203,26 +204,26 @@ rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *colum
 	rc_client  *client = admin->client;
 	Htable__Wire__HasUserPermissionsRequest request = HTABLE__WIRE__HAS_USER_PERMISSIONS_REQUEST__INIT;
 	Htable__Wire__TableName name;
-	right	   *rights = rc_client_alloc(client, (ncolumns + 1) * sizeof(right));
+	column_permission *wanted = rc_client_alloc(client, (ncolumns + 1) * sizeof(column_permission));
 	Htable__Wire__Permission **permissions = rc_client_alloc(client, (ncolumns + 1) * sizeof(*permissions));
 	rc_status	status;
 
-	rc_admin_begin(admin, ADMIN_RIGHTS);
-	if (rights == NULL || permissions == NULL)
+	rc_admin_begin(admin, ADMIN_PERMISSIONS);
+	if (wanted == NULL || permissions == NULL)
 		status = rc_no_memory(err);
 	else
 	{
 		rc_table_name_set(&name, table);
 		for (size_t i = 0; i < ncolumns; i++)
 		{
-			fill(&rights[i], &name, &columns[i], write);
-			permissions[i] = &rights[i].permission;
+			init_permission(&wanted[i], &name, &columns[i], write);
+			permissions[i] = &wanted[i].permission;
 		}
 		request.n_permission = ncolumns;
 		request.permission = permissions;
-		status = ask_permissions(admin, table, &request, rights, may, err);
+		status = ask_permissions(admin, table, &request, wanted, may, err);
 	}
-	rc_client_free(client, rights);
+	rc_client_free(client, wanted);
 	rc_client_free(client, permissions);
 	return rc_admin_unanswered(admin, status);
 }

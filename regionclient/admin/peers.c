@@ -1,16 +1,16 @@
 /*
  * peers.c
- *		Peers of HBase's replication: listing them, and keeping one for a sink.
+ *		Lists HBase's replication peers, and maintains the peer of a sink.
  *
- * To HBase a peer is another cluster.  Of that it needs only an id and the names of the region
- * servers.  It reads them from znodes; HBase 3.0.0 asks the master that a znode names.  Our znodes
- * are in the cluster's own ZooKeeper, and name the sink as both.
- * The sink's address and the marks of feeds are notes in the peer's `data`.
+ * To HBase a peer is another cluster, of which it needs only an id and the names of the region servers.  It reads
+ * them from znodes; HBase 3.0.0 asks the master that a znode names.  Our znodes are in the cluster's own ZooKeeper,
+ * and name the sink as both master and region server.  The sink's address and the marks of feeds are stored as
+ * "notes": key-value pairs in the peer's `data`.
  *
- * The master lays hbase.replication.peer.base.config over the settings of a peer when that is
- * added, and at each of its own starts.  Adding the peer again would not help.  So further notes
- * say what we asked for, which tells an override from a change of our own configuration.  Peers
- * of release 1.2 lack these notes until they are updated.
+ * The master overrides a peer's settings with hbase.replication.peer.base.config when the peer is added, and at each
+ * master start.  Adding the peer again would not help.  So further notes record the settings that we requested, to
+ * distinguish an override from a change of our own configuration.  Peers added by release 1.2 lack these notes until
+ * they are updated.
  * Upstream: ReplicationPeerManager, ReplicationPeerConfig, HBaseReplicationEndpoint.
  */
 #include <inttypes.h>
@@ -25,7 +25,7 @@
 #include "regionclient/wire/replication.h"
 #include "regionclient/wire/tablename.h"
 
-/* ReplicationPeer, TableCF; pairs have fields 1 and 2 */
+/* Field numbers of ReplicationPeer and TableCF.  Name-value pairs use fields 1 and 2. */
 #define PEER_CLUSTER	1
 #define PEER_DATA		3
 #define PEER_SETTING	4
@@ -35,28 +35,31 @@
 #define TABLE_FAMILY	2
 
 /*
- * Nothing tells when region servers have started a peer that was added or updated, so older
- * releases get this long (ms).  Those of HBase 2.0 hear of it by ZooKeeper only after the master
- * has answered.  Those of 2.4.0 to 2.4.12 abort if the next change interrupts the start
- * (ReplicationSource.initialize).
+ * Wait after adding or updating a peer on older releases, since nothing signals that region servers have started it.
+ * In HBase 2.0 they are notified through ZooKeeper only after the master has responded.  In 2.4.0 to 2.4.12 they
+ * abort if the next change interrupts the start (ReplicationSource.initialize).
  */
-#define START_PAUSE		2000
+#define PEER_START_WAIT_MS	2000
 
-/* Bytes of a note's name or value: a table with a family, or an address. */
+/* Buffer size for the key or value of a peer data entry: a table with a family, or an address. */
 #define NOTE_SIZE		1024
 #define SINK_NOTE		"sink"
 #define CLUSTER_NOTE	"cluster"
 #define SECURITY_NOTE	"security"
 
-/* The sink that tells its identity.  It is named, since the note survives an update by an earlier release. */
+/*
+ * Key of the entry that says the sink reports its identity.  The value names the sink, because the entry survives an
+ * update by an earlier release.
+ */
 #define IDENTITY_NOTE	"identifies"
 
-/* HBase's shell calls the cluster key so. */
+/* Name of the cluster key in the HBase shell. */
 #define CLUSTER_KEY_NAME	"CLUSTER_KEY"
 
 /*
- * HBase finds a peer by ZooKeeper without this setting (HBaseConfiguration.createClusterConf).
- * Peers that release 1.2 has added have it, and name a class that HBase before 2.3 lacks.
+ * Setting that selects the connection registry.  Without it HBase finds a peer through ZooKeeper
+ * (HBaseConfiguration.createClusterConf).  Peers added by release 1.2 have it, with a class that HBase before 2.3
+ * lacks.
  */
 #define REGISTRY_SETTING	"hbase.client.registry.impl"
 
@@ -68,10 +71,10 @@ struct rc_peers
 	rc_client  *client;
 	Htable__Wire__ListReplicationPeersResponse *list;
 	bool		has_registry_class;
-	rc_buf		cluster;		/* how the cluster key of a sink begins */
+	rc_buf		cluster;		/* prefix of every sink's cluster key */
 };
 
-/* ----- what the peer of a sink is made of ----- */
+/* ----- the configuration of a sink's peer ----- */
 
 typedef enum setting_kind
 {
@@ -84,12 +87,15 @@ typedef struct setting
 {
 	setting_kind kind;
 	const char *name;
-	const char *value;			/* NULL: as the cluster has it */
-	const char *alternative;	/* The sink works with this value, too; NULL means that there is none. */
+	const char *value;			/* NULL leaves the cluster's own value in effect */
+	const char *alternative;	/* another value that the sink accepts, or NULL */
 	bool		ignores_case;	/* HBase reads the value without regard to case. */
 } setting;
 
-/* They replace those of hbase-site.xml on the way to the sink.  False: there are fewer. */
+/*
+ * Gets the n-th peer setting, which overrides hbase-site.xml for connections to the sink.  Returns false past the
+ * last.
+ */
 static bool
 nth_setting(const rc_peer *peer, size_t n, setting *found)
 {
@@ -97,12 +103,12 @@ nth_setting(const rc_peer *peer, size_t n, setting *found)
 	const setting all[] = {
 		{SETTING_FIXED, "hbase.replication.rpc.codec", RC_REPLICATION_CODEC, RC_REPLICATION_CODEC "WithTags", false},
 		{SETTING_FIXED, "hbase.client.rpc.compressor", "", NULL, false},
-		/* HBase encrypts so only after a login. */
+		/* HBase uses this encryption only after a Kerberos login. */
 		{kerberos ? SETTING_FIXED : SETTING_TUNING, "hbase.rpc.crypto.encryption.aes.enabled", "false", NULL, true},
-		/* the sink holds a call of each region server in memory */
+		/* the sink keeps one call from each region server in memory */
 		{SETTING_TUNING, "hbase.ipc.max.request.size", "8388608", NULL, false},
 		{SETTING_TUNING, "hbase.replication.source.maxthreads", "1", NULL, false},
-		/* else a sink that comes back waits five minutes for the next try */
+		/* otherwise a restarted sink would wait five minutes for the next attempt */
 		{SETTING_TUNING, "replication.source.sleepforretries", "1000", NULL, false},
 		{SETTING_TUNING, "replication.source.maxretriesmultiplier", "3", NULL, false},
 		{SETTING_SECURITY, "hbase.client.netty.tls.enabled", peer->tls ? "true" : "false", NULL, true},
@@ -118,9 +124,12 @@ nth_setting(const rc_peer *peer, size_t n, setting *found)
 	return true;
 }
 
-/* "host:port,host:port:/htable_fdw/": each host has its port, or HBase gives it the last one's. */
+/*
+ * Appends the cluster key prefix "host:port,host:port:/htable_fdw/".  Every host gets an explicit port, or HBase
+ * would use the last host's.
+ */
 static void
-put_cluster(rc_buf *out, const char *quorum)
+put_cluster_key_prefix(rc_buf *out, const char *quorum)
 {
 	bool		has_port = false;
 
@@ -138,24 +147,25 @@ put_cluster(rc_buf *out, const char *quorum)
 }
 
 static const char *
-name_feed(const rc_feed *feed, char *out)
+format_feed_key(const rc_feed *feed, char *out)
 {
 	snprintf(out, NOTE_SIZE, "%s %.*s", feed->table, (int) feed->family.len, (const char *) feed->family.data);
 	return out;
 }
 
-/* As HBase names a region server: with the time of its start. */
+/* Formats the sink's name like that of a region server: host, port and start code. */
 static const char *
-name_sink(const rc_peer *peer, char *out)
+format_sink_name(const rc_peer *peer, char *out)
 {
 	snprintf(out, NOTE_SIZE, "%s,%u,%d", peer->sink.host, peer->sink.port, RC_PEER_START_CODE);
 	return out;
 }
 
 static const char *
-name_security(const rc_peer *peer, char *out)
+format_security(const rc_peer *peer, char *out)
 {
-	snprintf(out, NOTE_SIZE, "tls=%s principal=%s", peer->tls ? "on" : "off", peer->principal != NULL ? peer->principal : "");
+	snprintf(out, NOTE_SIZE, "tls=%s principal=%s", peer->tls ? "on" : "off",
+			 peer->principal != NULL ? peer->principal : "");
 	return out;
 }
 
@@ -164,7 +174,7 @@ put_cluster_key(rc_buf *out, uint32_t number, const char *quorum, const rc_peer 
 {
 	size_t		begin = rc_field_begin(out, number);
 
-	put_cluster(out, quorum);
+	put_cluster_key_prefix(out, quorum);
 	rc_buf_put(out, peer->id, strlen(peer->id));
 	rc_field_end(out, begin);
 }
@@ -200,19 +210,19 @@ put_notes(rc_buf *out, const char *quorum, const rc_peer *peer)
 	rc_field_put_bytes(out, 1, rc_bytes_cstr(CLUSTER_NOTE));
 	put_cluster_key(out, 2, quorum, peer);
 	rc_field_end(out, begin);
-	put_pair(out, PEER_DATA, SECURITY_NOTE, name_security(peer, value));
-	put_pair(out, PEER_DATA, SINK_NOTE, name_sink(peer, value));
-	put_pair(out, PEER_DATA, IDENTITY_NOTE, name_sink(peer, value));
+	put_pair(out, PEER_DATA, SECURITY_NOTE, format_security(peer, value));
+	put_pair(out, PEER_DATA, SINK_NOTE, format_sink_name(peer, value));
+	put_pair(out, PEER_DATA, IDENTITY_NOTE, format_sink_name(peer, value));
 	for (size_t i = 0; i < peer->nfeeds; i++)
 	{
 		snprintf(value, sizeof(value), "%" PRIu64, peer->feeds[i].mark);
-		put_pair(out, PEER_DATA, name_feed(&peer->feeds[i], name), value);
+		put_pair(out, PEER_DATA, format_feed_key(&peer->feeds[i], name), value);
 	}
 }
 
 /*
- * An update names no settings, so the master keeps those that the peer has.  Ours would replace
- * an override in the master's list, and so hide it while region servers still obey it.
+ * Appends the peer's configuration.  An update sends no settings, so the master keeps the existing ones.  Ours would
+ * replace an override in the master's list, hiding it while region servers still obey it.
  */
 static void
 put_config(rc_buf *out, const char *quorum, const rc_peer *peer, rc_peer_change change)
@@ -231,7 +241,7 @@ put_config(rc_buf *out, const char *quorum, const rc_peer *peer, rc_peer_change 
 /* ----- the list ----- */
 
 static rc_status
-take_list(rc_admin *admin, rc_peers *peers, rc_error *err)
+parse_peer_list(rc_admin *admin, rc_peers *peers, rc_error *err)
 {
 	ProtobufCAllocator allocator = rc_protobuf_allocator(&admin->client->host);
 	rc_bytes	message = admin->call->response.message;
@@ -241,7 +251,7 @@ take_list(rc_admin *admin, rc_peers *peers, rc_error *err)
 	peers->client = admin->client;
 	peers->has_registry_class = rc_capabilities_have(&admin->can, RC_CAN_REGISTRY_CLASS);
 	rc_buf_init(&peers->cluster, &admin->client->host);
-	put_cluster(&peers->cluster, admin->client->config.quorum);
+	put_cluster_key_prefix(&peers->cluster, admin->client->config.quorum);
 	if (peers->cluster.failed)
 		return rc_no_memory(err);
 	peers->list = htable__wire__list_replication_peers_response__unpack(&allocator, message.len, message.data);
@@ -262,7 +272,7 @@ rc_admin_list_peers(rc_admin *admin, rc_peers **peers, rc_error *err)
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
 	new = rc_client_alloc(admin->client, sizeof(rc_peers));
-	status = take_list(admin, new, err);
+	status = parse_peer_list(admin, new, err);
 	if (status == RC_OK)
 		*peers = new;
 	else
@@ -292,7 +302,7 @@ find_peer(const rc_peers *peers, const char *id)
 	return NULL;
 }
 
-/* "" where there is none. */
+/* Returns the value of the pair with this name, or "" if there is none. */
 static const char *
 find_value(Htable__Wire__NameStringPair *const *pairs, size_t n, const char *name)
 {
@@ -317,12 +327,14 @@ is_listed(const Htable__Wire__TableName *name, rc_bytes family, Htable__Wire__Ta
 	for (size_t i = 0; i < n; i++)
 		if (is_among(name->namespace_, &tables[i]->table_name->namespace_, 1) &&
 			is_among(name->qualifier, &tables[i]->table_name->qualifier, 1))
-			return tables[i]->n_families == 0 || is_among(rc_binary_data(family), tables[i]->families, tables[i]->n_families);
+			return tables[i]->n_families == 0 ||
+				is_among(rc_binary_data(family), tables[i]->families, tables[i]->n_families);
 	return false;
 }
 
+/* Returns whether a peer with this configuration replicates the feed's table and family. */
 static bool
-takes(const peer_config *config, const rc_feed *feed)
+replicates_feed(const peer_config *config, const rc_feed *feed)
 {
 	Htable__Wire__TableName name;
 
@@ -354,18 +366,19 @@ is_cluster_key(const rc_peers *peers, const rc_peer *peer, const char *key)
 }
 
 static bool
-is_workable(const setting *s, const char *value)
+is_acceptable_value(const setting *s, const char *value)
 {
-	return s->kind == SETTING_TUNING || s->value == NULL || (s->ignores_case ? strcasecmp : strcmp) (value, s->value) == 0 ||
+	return s->kind == SETTING_TUNING || s->value == NULL ||
+		(s->ignores_case ? strcasecmp : strcmp) (value, s->value) == 0 ||
 		(s->alternative != NULL && strcmp(value, s->alternative) == 0);
 }
 
 /*
- * Says whether the peer is as good as one that would be added now.  Where it differs from what
- * the sink needs although it was added with that, *overridden names the first such setting.
+ * Returns whether the existing peer is equivalent to one that would be added now.  If a setting was requested
+ * correctly but the master has overridden it, *overridden names the first such setting.
  */
 static bool
-fits(const rc_peers *peers, const rc_peer *peer, const peer_config *config, const char **overridden)
+is_up_to_date(const rc_peers *peers, const rc_peer *peer, const peer_config *config, const char **overridden)
 {
 	const char *noted = find_note(config, SECURITY_NOTE);
 	char		security[NOTE_SIZE];
@@ -381,9 +394,9 @@ fits(const rc_peers *peers, const rc_peer *peer, const peer_config *config, cons
 	}
 	for (size_t i = 0; nth_setting(peer, i, &s); i++)
 	{
-		if (is_workable(&s, find_setting(config, s.name)))
+		if (is_acceptable_value(&s, find_setting(config, s.name)))
 			continue;
-		if (s.kind == SETTING_SECURITY && strcmp(noted, name_security(peer, security)) != 0)
+		if (s.kind == SETTING_SECURITY && strcmp(noted, format_security(peer, security)) != 0)
 			return false;
 		if (*overridden == NULL)
 			*overridden = s.name;
@@ -401,7 +414,7 @@ rc_peers_view(const rc_peers *peers, const rc_peer *peer)
 	if (desc == NULL)
 		return view;
 	view.enabled = !desc->state->disabled;
-	view.fits = fits(peers, peer, desc->config, &overridden);
+	view.fits = is_up_to_date(peers, peer, desc->config, &overridden);
 	view.overridden = view.fits ? overridden : NULL;
 	for (size_t i = 0; i < desc->config->n_table_cfs; i++)
 		view.nfeeds += desc->config->table_cfs[i]->n_families;
@@ -414,9 +427,10 @@ rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed)
 	const peer_desc *desc = find_peer(peers, peer->id);
 	char		note[NOTE_SIZE];
 
-	if (desc == NULL || !takes(desc->config, feed) || strcmp(find_note(desc->config, SINK_NOTE), name_sink(peer, note)) != 0)
+	if (desc == NULL || !replicates_feed(desc->config, feed) ||
+		strcmp(find_note(desc->config, SINK_NOTE), format_sink_name(peer, note)) != 0)
 		return 0;
-	return strtoull(find_note(desc->config, name_feed(feed, note)), NULL, 10);
+	return strtoull(find_note(desc->config, format_feed_key(feed, note)), NULL, 10);
 }
 
 static bool
@@ -433,7 +447,7 @@ rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed)
 	{
 		const peer_desc *desc = peers->list->peer_desc[i];
 
-		if (takes(desc->config, feed) && !is_sink(desc->config))
+		if (replicates_feed(desc->config, feed) && !is_sink(desc->config))
 			return desc->id;
 	}
 	return NULL;
@@ -446,7 +460,7 @@ rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except)
 	{
 		const peer_desc *desc = peers->list->peer_desc[i];
 
-		if (takes(desc->config, feed) && (except == NULL || strcmp(desc->id, except) != 0))
+		if (replicates_feed(desc->config, feed) && (except == NULL || strcmp(desc->id, except) != 0))
 			return desc->id;
 	}
 	return NULL;
@@ -457,7 +471,7 @@ rc_peers_takes(const rc_peers *peers, const char *id, const rc_feed *feed)
 {
 	const peer_desc *desc = find_peer(peers, id);
 
-	return desc != NULL && takes(desc->config, feed);
+	return desc != NULL && replicates_feed(desc->config, feed);
 }
 
 bool
@@ -479,10 +493,10 @@ rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found)
 	return false;
 }
 
-/* ----- orders ----- */
+/* ----- changing peers ----- */
 
 static rc_status
-order_change(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
+request_change(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
 {
 	static const char *const methods[] = {"AddReplicationPeer", "UpdateReplicationPeerConfig", "RemoveReplicationPeer"};
 	Htable__Wire__PeerRequest request = HTABLE__WIRE__PEER_REQUEST__INIT;
@@ -507,12 +521,13 @@ rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer
 {
 	if (admin->phase != ADMIN_PEER_STARTING)
 	{
-		rc_status	status = order_change(admin, change, peer, err);
+		rc_status	status = request_change(admin, change, peer, err);
 
-		if (status != RC_OK || change == RC_PEER_REMOVE || rc_capabilities_have(&admin->can, RC_CAN_STOP_STARTING_PEERS))
+		if (status != RC_OK || change == RC_PEER_REMOVE ||
+			rc_capabilities_have(&admin->can, RC_CAN_STOP_STARTING_PEERS))
 			return status;
 		admin->phase = ADMIN_PEER_STARTING;
-		admin->ask_at = rc_client_now(admin->client) + START_PAUSE;
+		admin->ask_at = rc_client_now(admin->client) + PEER_START_WAIT_MS;
 	}
 	return rc_admin_unanswered(admin, rc_admin_keep_pause(admin, err));
 }
@@ -538,7 +553,7 @@ rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_erro
 		rc_quorum_init(&admin->quorum, admin->client);
 		admin->abandon = end_announcement;
 		snprintf(parent, sizeof(parent), RC_PEER_ZNODES "%s", peer->id);
-		status = rc_quorum_announce(&admin->quorum, parent, there ? name_sink(peer, sink) : "", err);
+		status = rc_quorum_announce(&admin->quorum, parent, there ? format_sink_name(peer, sink) : "", err);
 	}
 	while (status == RC_OK && (status = rc_quorum_poll(&admin->quorum, NULL, err)) == RC_AGAIN)
 	{

@@ -1,16 +1,16 @@
 /*
  * shipping.c
- *		Asks the master what region servers have yet to ship to a peer.
+ *		Fetches the replication backlog of region servers from the master.
  */
 #include "admin.h"
 #include "regionclient/cluster/client.h"
 #include "regionclient/wire/backlog.h"
 #include "regionclient/wire/tablename.h"
 
-/* ClusterStatus.proto, Option */
+/* Value of the enum Option in ClusterStatus.proto */
 #define LIVE_SERVERS	2
 
-/* The phase becomes ADMIN_PROCEDURES if a watch wants them. */
+/* Feeds the cluster status to the watches.  Moves to ADMIN_PROCEDURES if a watch needs the master's procedures. */
 static rc_status
 ask_status(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error *err)
 {
@@ -28,7 +28,8 @@ ask_status(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error
 	for (size_t i = 0; i < n && status == RC_OK; i++)
 	{
 		status = rc_backlog_take_status(watches[i], admin->call->response.message,
-										rc_capabilities_have(&admin->can, RC_CAN_CLAIM_IN_PROCEDURE), rc_client_now(admin->client), err);
+										rc_capabilities_have(&admin->can, RC_CAN_CLAIM_IN_PROCEDURE),
+										rc_client_now(admin->client), err);
 		if (rc_backlog_wants_procedures(watches[i]))
 			next = ADMIN_PROCEDURES;
 	}

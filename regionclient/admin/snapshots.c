@@ -1,27 +1,27 @@
 /*
  * snapshots.c
- *		Has the master take a snapshot, or delete one.
+ *		Creates and deletes snapshots through the master.
  *
- * From HBase 2.6 on it takes one by a procedure.  Before, it is asked by the snapshot's name
- * whether it is done.  Releases before 2.3 ignore the field of the ttl, but for 2.2.7, which
- * takes it for the greatest size of a region's files.
+ * From HBase 2.6 on, a procedure takes the snapshot.  Older masters are polled for completion by the snapshot's name.
+ * Releases before 2.3 ignore the ttl field, except 2.2.7, which reads it as the maximum size of a region's files.
  * Upstream: MasterRpcServices.snapshot, SnapshotManager.
  */
 #include "admin.h"
 #include "regionclient/wire/field.h"
 #include "regionclient/wire/tablename.h"
 
-/* SnapshotResponse, IsSnapshotDoneResponse */
+/* Field numbers of SnapshotResponse and IsSnapshotDoneResponse */
 #define ANSWER_PROCEDURE	2
 #define ANSWER_DONE			1
 
-/* A number of the answer, after which the end is waited for. */
+/* Reads a varint field of the response, and moves to the phase that waits for completion. */
 static rc_status
-take_number(rc_admin *admin, uint32_t field, uint64_t *number, rc_error *err)
+read_response_field(rc_admin *admin, uint32_t field, uint64_t *number, rc_error *err)
 {
 	bool		good = rc_field_find_varint(admin->call->response.message, field, number);
 
-	return rc_admin_answered(admin, good ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer of the master"), ADMIN_CHANGING, err);
+	return rc_admin_answered(admin, good ? RC_OK : rc_error_set(err, RC_PROTOCOL, "malformed answer of the master"),
+							 ADMIN_CHANGING, err);
 }
 
 rc_status
@@ -30,7 +30,10 @@ rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_
 	Htable__Wire__SnapshotDescription snapshot = HTABLE__WIRE__SNAPSHOT_DESCRIPTION__INIT;
 	Htable__Wire__SnapshotRequest request = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
 	Htable__Wire__SnapshotRequest with_nonce = HTABLE__WIRE__SNAPSHOT_REQUEST__INIT;
-	rc_question take = {.method = "Snapshot",.param = &with_nonce.base,.checks_version = true,.wants = RC_CAN_SNAPSHOT_NONCES,.older = &request.base};
+	rc_question create = {
+		.method = "Snapshot",.param = &with_nonce.base,.checks_version = true,.wants = RC_CAN_SNAPSHOT_NONCES,
+		.older = &request.base
+	};
 	rc_question is_done = {.method = "IsSnapshotDone",.param = &request.base};
 	rc_status	status = RC_OK;
 
@@ -43,17 +46,17 @@ rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_
 	snapshot.ttl = ttl;
 	request.snapshot = with_nonce.snapshot = &snapshot;
 	RC_SET_NONCE(with_nonce, admin);
-	take.needs = snapshot.has_ttl ? RC_CAN_SNAPSHOT_TTL : RC_CAN_HBASE_2;
-	if (admin->phase == ADMIN_CHANGE && (status = rc_admin_ask(admin, &take, err)) == RC_OK)
+	create.needs = snapshot.has_ttl ? RC_CAN_SNAPSHOT_TTL : RC_CAN_HBASE_2;
+	if (admin->phase == ADMIN_CHANGE && (status = rc_admin_ask(admin, &create, err)) == RC_OK)
 	{
-		status = take_number(admin, ANSWER_PROCEDURE, &admin->procedure, err);
+		status = read_response_field(admin, ANSWER_PROCEDURE, &admin->procedure, err);
 		rc_admin_begin_polls(admin);
 	}
 	snapshot.has_ttl = false;
 	if (status == RC_OK && admin->procedure != 0)
 		return rc_admin_unanswered(admin, rc_admin_procedure_end(admin, err));
 	for (uint64_t done = 0; status == RC_OK && done == 0 && (status = rc_admin_poll(admin, &is_done, err)) == RC_OK;)
-		status = take_number(admin, ANSWER_DONE, &done, err);
+		status = read_response_field(admin, ANSWER_DONE, &done, err);
 	return rc_admin_unanswered(admin, status);
 }
 
