@@ -13,17 +13,18 @@
 
 #include "host.h"
 
-/* Values, and the JSON of a schema, are nested at most so deeply.  This keeps recursion within some 200 kB of stack. */
-#define RC_AVRO_MOST_DEPTH		1000
+/* Maximum nesting depth of values and of a schema's JSON.  This keeps recursion within about 200 kB of stack. */
+#define RC_AVRO_MAX_DEPTH	1000
 
 /*
- * A null, a fixed of size 0 and a record take no bytes of their own, so the size of a block does not bound their
- * number.  One record may hold so many of them, which take a fraction of a second.  A branch of a union does not count.
+ * Maximum number of zero-size values in one record; decoding that many takes a fraction of a second.  A null, a fixed
+ * of size 0 and a record take no bytes of their own, so the block size does not bound their number.  A branch of a
+ * union does not count.
  */
 #define RC_AVRO_MOST_EMPTY		(1 << 20)
 
-/* The text of a schema has at most so many bytes, since parsing takes up to 30 times as much memory. */
-#define RC_AVRO_MOST_SCHEMA		(8 << 20)
+/* Maximum bytes of a schema's text.  Parsing takes up to 30 times as much memory. */
+#define RC_AVRO_MAX_SCHEMA_BYTES	(8 << 20)
 
 /* ---- avro_schema.c ---- */
 
@@ -39,7 +40,7 @@ typedef enum rc_avro_kind
 	RC_AVRO_STRING,
 	RC_AVRO_FIXED,
 	RC_AVRO_ENUM,
-	RC_AVRO_RECORD,				/* This and all that follow have parts. */
+	RC_AVRO_RECORD,				/* This and all later kinds have child types in `parts`. */
 	RC_AVRO_ARRAY,
 	RC_AVRO_MAP,
 	RC_AVRO_UNION
@@ -66,17 +67,17 @@ typedef enum rc_avro_calendar
 	RC_AVRO_HYBRID_LOCAL		/* The writer's time zone is another one, or unknown. */
 } rc_avro_calendar;
 
-/* The types of a recursive schema form cycles. */
+/* A node of a parsed schema.  The types of a recursive schema form cycles. */
 typedef struct rc_avro_type
 {
 	rc_avro_kind kind;
 	rc_avro_logical logical;
-	int32_t		per_second;		/* A time or a timestamp has so many units in a second. */
+	int32_t		per_second;		/* units per second of a time or timestamp */
 	int32_t		precision;
 	int32_t		scale;
-	int32_t		size;			/* A fixed has so many bytes. */
-	int32_t		count;			/* This counts the fields, symbols or branches.  An array or a map has one part. */
-	rc_bytes   *names;			/* These name the fields or symbols.  They need not be valid UTF-8. */
+	int32_t		size;			/* length of a fixed, in bytes */
+	int32_t		count;			/* number of fields, symbols or branches; 1 for an array or map */
+	rc_bytes   *names;			/* names of the fields or symbols; not necessarily valid UTF-8 */
 	const struct rc_avro_type **parts;
 	const rc_avro_calendar *calendar;	/* Calendar that the file's header declares; NULL without a logical type. */
 } rc_avro_type;
@@ -93,23 +94,23 @@ extern const rc_bytes *rc_avro_schema_evolved(const rc_avro_schema *schema, size
 
 /* ---- avro_decode.c ---- */
 
-/* After its first fault a cursor is at its end, and gives nulls. */
+/* Read position in encoded data.  After its first error a cursor is at its end, and returns nulls. */
 typedef struct rc_avro_cursor
 {
 	const uint8_t *at;
 	const uint8_t *end;
-	int32_t		empty_left;		/* This is what remains of RC_AVRO_MOST_EMPTY. */
-	rc_status	status;			/* This is RC_OK, RC_FILE_DAMAGED, or RC_TOO_LARGE for one of the limits above. */
+	int32_t		empty_left;		/* zero-size values still allowed, out of RC_AVRO_MOST_EMPTY */
+	rc_status	status;			/* RC_OK, RC_FILE_DAMAGED, or RC_TOO_LARGE if a limit was exceeded */
 	const char *fault;
 } rc_avro_cursor;
 
 typedef struct rc_avro_value
 {
-	const rc_avro_type *type;	/* This is never a union, but its branch. */
-	int32_t		branch;			/* This is the place of that branch, or 0. */
-	int64_t		integer;		/* This is a boolean, an int or a long. */
-	double		real;			/* This is a float or a double. */
-	rc_bytes	bytes;			/* This is a string, bytes, a fixed, an enum's symbol, or the encoding of all parts. */
+	const rc_avro_type *type;	/* the value's type; for a union, the type of the selected branch */
+	int32_t		branch;			/* index of the selected union branch, or 0 */
+	int64_t		integer;		/* value of a boolean, int or long */
+	double		real;			/* value of a float or double */
+	rc_bytes	bytes;			/* a string, bytes, fixed or enum symbol; for a complex type, its encoding */
 } rc_avro_value;
 
 static inline rc_avro_cursor
@@ -118,16 +119,19 @@ rc_avro_cursor_of(rc_bytes data)
 	return (rc_avro_cursor) {data.data, data.data + data.len, RC_AVRO_MOST_EMPTY, RC_OK, NULL};
 }
 
-/* Decodes a value.  The parts of a record, an array or a map are checked and passed over. */
+/* Decodes a value.  The contents of a record, array or map are validated and skipped. */
 extern void rc_avro_read(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value);
 
-/* Does the same, but stops before the parts, which the caller must then decode.  It leaves the depth to the caller. */
+/* Like rc_avro_read, but stops before a complex value's contents.  The caller decodes them and limits the depth. */
 extern void rc_avro_enter(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value);
 
-/* Goes to the next item of an array, or with `key` of a map, or returns false behind the last.  *left begins as 0. */
+/*
+ * Advances to the next item of an array, or of a map if `key` is set.  Returns false at the end.  Start with *left =
+ * 0.
+ */
 extern bool rc_avro_next_item(rc_avro_cursor *cursor, int64_t *left, rc_bytes *key);
 
-/* Gives a decimal or a big-decimal as rc_binary_decimal_to_text does, with the same statuses. */
+/* Converts a decimal or big-decimal to text, with the result and statuses of rc_binary_decimal_to_text. */
 extern rc_status rc_avro_decimal_to_text(const rc_host *host, const rc_avro_value *value, char **text);
 
 /* ---- avro_container.c ---- */
@@ -136,18 +140,21 @@ typedef struct rc_avro_file rc_avro_file;
 
 typedef struct rc_avro_block
 {
-	int64_t		count;			/* The data must be exactly so many records.  It may be 0. */
-	rc_bytes	data;			/* It is valid until the next call, and no longer than the input. */
+	int64_t		count;			/* exact number of records in `data`; may be 0 */
+	rc_bytes	data;			/* valid until the next call, and only while the input is */
 } rc_avro_block;
 
-/* The header, and each block before and after decompression, may have `limit` bytes.  It returns NULL without memory. */
+/*
+ * Creates a container file reader, or returns NULL if out of memory.  `limit` is the maximum size of the header, and
+ * of each block before and after decompression.
+ */
 extern rc_avro_file *rc_avro_file_open(const rc_host *host, size_t limit);
 extern void rc_avro_file_close(rc_avro_file *file);
 
 /*
- * These take bytes from the front of *input: first the header, and then one block after the other.  They return
- * RC_AGAIN when they have taken all and need more.  A slow codec pauses with RC_INTERRUPTED: keep the input, and call
- * again.  Any other failure is final:
+ * Consume bytes from the front of *input: first the header, then one block per call.  Both return RC_AGAIN when they
+ * have consumed all input and need more.  A slow codec pauses with RC_INTERRUPTED: keep the input, and call again.
+ * Any other failure is final:
  *
  *	RC_PROTOCOL			The file does not begin as Avro does.
  *	RC_UNSUPPORTED		The codec is none of null, deflate, snappy, zstandard, bzip2 and xz.
@@ -157,7 +164,7 @@ extern void rc_avro_file_close(rc_avro_file *file);
 extern rc_status rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **root, rc_error *err);
 extern rc_status rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc_error *err);
 
-/* Returns whether the bytes that were taken end with the header or with a block. */
+/* Returns whether the input consumed so far ends exactly after the header or a block. */
 extern bool rc_avro_file_may_end(const rc_avro_file *file);
 
 #endif							/* REGIONCLIENT_AVRO_H */

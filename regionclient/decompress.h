@@ -1,6 +1,7 @@
 /*
  * decompress.h
- *		Decompresses data that arrives in pieces, without I/O.  Public; comes with regionclient.h, which says the rules.
+ *		Decompresses data that arrives in pieces, without I/O.  Public; included by regionclient.h, which states the
+ *		API's conventions.
  */
 #ifndef REGIONCLIENT_DECOMPRESS_H
 #define REGIONCLIENT_DECOMPRESS_H
@@ -23,16 +24,16 @@ typedef struct rc_decompressor rc_decompressor;
 extern const char *rc_compression_name(rc_compression compression);
 
 /*
- * Returns NULL without memory.  `limit` bounds the bytes of a chunk of Snappy, which is decompressed whole.
- * Only zstd holds memory that is not the host's.
+ * Creates a decompressor, or returns NULL if out of memory.  `limit` is the maximum size of a Snappy chunk, which is
+ * decompressed whole.  Only zstd allocates memory outside the host's allocator.
  */
 extern rc_decompressor *rc_decompressor_open(const rc_host *host, rc_compression compression, size_t limit);
 extern void rc_decompressor_close(rc_decompressor *decompressor);	/* NULL is allowed. */
 
 /*
- * Does a bounded amount of work on the front of *input.  *plain is valid until the next call.  More input is needed
- * once both are empty.  Failures are final, and their message is only the reason: RC_FILE_DAMAGED, RC_FILE_TOO_LARGE,
- * RC_NO_MEMORY.
+ * Decompresses a bounded amount from the front of *input into *plain, which is valid until the next call.  More input
+ * is needed once both are empty.  Errors are final, and their message gives only the reason: RC_FILE_DAMAGED,
+ * RC_FILE_TOO_LARGE, RC_NO_MEMORY.
  */
 extern rc_status rc_decompressor_step(rc_decompressor *decompressor, rc_bytes *input, rc_bytes *plain, rc_error *err);
 

@@ -2,7 +2,8 @@
  * avro_codecs.c
  *		Decompresses the blocks of Avro files.
  *
- * A block does not state its plain size, so the buffer doubles up to the limit.  Only the host's memory outlives a call.
+ * A block does not state its uncompressed size, so the buffer doubles up to the limit.  Only host memory outlives a
+ * call.
  *
  * Upstream: the sections "Required Codecs" and "Optional Codecs" of the specification.
  */
@@ -13,14 +14,14 @@
 #include <zstd.h>
 #include <zstd_errors.h>
 
-/* Writers end a block at about 64 kB by default, so most blocks fit at once. */
-#define FIRST_ROOM		((size_t) 128 * 1024)
+/* Initial size of the output buffer.  Writers end a block at about 64 kB by default, so most blocks fit at once. */
+#define INITIAL_BUFFER_BYTES	((size_t) 128 * 1024)
 
-/* This is the size of a CRC-32 and of an Adler-32. */
+/* Bytes of a CRC-32 or Adler-32 checksum. */
 #define CHECKSUM_SIZE	4
 
-/* An element of Snappy with 3 bytes gives at most 64. */
-#define SNAPPY_MOST_GROWTH	22
+/* Upper bound of Snappy's expansion ratio: a 3-byte element yields at most 64 bytes. */
+#define SNAPPY_MAX_EXPANSION	22
 
 static rc_status
 too_large(size_t limit, rc_error *err)
@@ -48,7 +49,7 @@ inflate_all(z_stream *z, size_t limit, rc_buf *out)
 
 	while (result == Z_OK && out->len <= limit)
 	{
-		z->next_out = rc_buf_reserve(out, out->len == 0 ? FIRST_ROOM : 1);
+		z->next_out = rc_buf_reserve(out, out->len == 0 ? INITIAL_BUFFER_BYTES : 1);
 		if (z->next_out == NULL)
 			return Z_MEM_ERROR;
 		z->avail_out = (uInt) rc_min(out->cap - out->len, limit + 1 - out->len);
@@ -77,7 +78,7 @@ decompress_deflate(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 	if (z.avail_in == 0)
 		return RC_OK;
 
-	/* Writers in Python cut the block out of zlib's format, and leave the beginning of its checksum behind it. */
+	/* Python writers cut the block out of a zlib stream, and leave the first bytes of its checksum at the end. */
 	rc_store_u32(checksum, (uint32_t) adler32(adler32(0, NULL, 0), out->data, (uInt) out->len));
 	return memcmp(z.next_in, checksum, z.avail_in) == 0 ? RC_OK : wrong_checksum(err);
 }
@@ -89,7 +90,8 @@ decompress_snappy(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 	size_t		len = in.len - CHECKSUM_SIZE;
 	size_t		plain;
 
-	if (in.len < CHECKSUM_SIZE || snappy_uncompressed_length(data, len, &plain) != SNAPPY_OK || plain / SNAPPY_MOST_GROWTH > len)
+	if (in.len < CHECKSUM_SIZE || snappy_uncompressed_length(data, len, &plain) != SNAPPY_OK ||
+		plain / SNAPPY_MAX_EXPANSION > len)
 		return malformed("snappy", err);
 	if (plain > limit)
 		return too_large(limit, err);
@@ -102,19 +104,20 @@ decompress_snappy(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 }
 
 /*
- * Java's frames do not state their size.  Decompressing in one call needs no window, whose size the file would choose,
- * and starting again with more room is rare, since the buffer keeps its size from block to block.
+ * Decompresses a zstandard block.  Frames written by Java do not state their size.  Decompressing in one call needs
+ * no window, whose size the file would dictate.  Retrying with a larger buffer is rare, since the buffer is kept
+ * between blocks.
  */
 static rc_status
 decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 {
-	for (size_t room = FIRST_ROOM;; room = out->cap + 1)
+	for (size_t capacity = INITIAL_BUFFER_BYTES;; capacity = out->cap + 1)
 	{
 		size_t		result;
 
-		if (room > out->cap)
+		if (capacity > out->cap)
 			rc_buf_free(out);
-		if (rc_buf_reserve(out, room) == NULL)
+		if (rc_buf_reserve(out, capacity) == NULL)
 			return rc_no_memory(err);
 		result = ZSTD_decompress(out->data, rc_min(out->cap, limit), in.data, in.len);
 		if (!ZSTD_isError(result))
@@ -137,7 +140,8 @@ decompress_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *out, r
 	const char *name = rc_compression_name(codec->in_steps);
 	rc_bytes	plain;
 
-	if (codec->decompressor == NULL && (codec->decompressor = rc_decompressor_open(out->host, codec->in_steps, limit)) == NULL)
+	if (codec->decompressor == NULL &&
+		(codec->decompressor = rc_decompressor_open(out->host, codec->in_steps, limit)) == NULL)
 		return rc_no_memory(err);
 	if (rc_decompressor_step(codec->decompressor, in, &plain, err) != RC_OK)
 		return rc_error_set(err, err->status, "could not decompress a block by %s: %s", name, err->message);
@@ -160,7 +164,8 @@ rc_avro_codec_run(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *ou
 		return RC_OK;
 	if (codec->decompressor == NULL)
 		rc_buf_reset(out);
-	status = codec->at_once != NULL ? codec->at_once(*data, limit, out, err) : decompress_step(codec, data, limit, out, err);
+	status = codec->at_once != NULL ? codec->at_once(*data, limit, out, err) :
+		decompress_step(codec, data, limit, out, err);
 	if (status == RC_INTERRUPTED)
 		return status;
 	rc_decompressor_close(codec->decompressor);
@@ -178,8 +183,9 @@ rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err)
 		const char *name;
 		rc_avro_codec codec;
 	}			codecs[] = {
-		{"null", {.at_once = NULL}}, {"deflate", {.at_once = decompress_deflate}}, {"snappy", {.at_once = decompress_snappy}},
-		{"zstandard", {.at_once = decompress_zstandard}}, {"bzip2", {.in_steps = RC_COMPRESSION_BZIP2}}, {"xz", {.in_steps = RC_COMPRESSION_XZ}}
+		{"null", {.at_once = NULL}}, {"deflate", {.at_once = decompress_deflate}},
+		{"snappy", {.at_once = decompress_snappy}}, {"zstandard", {.at_once = decompress_zstandard}},
+		{"bzip2", {.in_steps = RC_COMPRESSION_BZIP2}}, {"xz", {.in_steps = RC_COMPRESSION_XZ}}
 	};
 
 	for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)

@@ -14,13 +14,13 @@
 #define MAGIC_SIZE		4
 #define SYNC_SIZE		16
 
-/* zlib counts bytes in 32 bits. */
-#define MOST_LIMIT		((size_t) INT32_MAX)
+/* Upper bound of the size limit, because zlib counts bytes in 32 bits. */
+#define MAX_SIZE_LIMIT	((size_t) INT32_MAX)
 
 typedef enum file_state
 {
 	AT_MAGIC,
-	AT_ENTRY_COUNT,				/* This and the next five are the map of metadata. */
+	AT_ENTRY_COUNT,				/* This state and the next five parse the metadata map. */
 	AT_ENTRIES_SIZE,
 	AT_KEY_SIZE,
 	AT_KEY,
@@ -29,7 +29,7 @@ typedef enum file_state
 	AT_SYNC,
 	AT_BLOCK_COUNT,
 	AT_BLOCK_SIZE,
-	AT_BLOCK					/* This is the data with the sync marker behind it. */
+	AT_BLOCK					/* the block's data and the sync marker after it */
 } file_state;
 
 typedef enum entry_kind
@@ -44,7 +44,7 @@ typedef enum entry_kind
 	OTHER_ENTRY
 } entry_kind;
 
-/* The keys of the specification, of Spark's AvroOutputWriter, and of Hive's AvroSerDe. */
+/* Metadata keys defined by the specification, Spark's AvroOutputWriter and Hive's AvroSerDe. */
 static const char *const entry_keys[OTHER_ENTRY] = {
 	"avro.schema", "avro.codec",
 	"org.apache.spark.version", "org.apache.spark.legacyDateTime", "org.apache.spark.timeZone",
@@ -57,10 +57,10 @@ struct rc_avro_file
 	size_t		limit;
 	file_state	state;
 
-	/* These hold the part of a number or of a run that has arrived. */
+	/* The part of a varint or byte string received so far. */
 	uint64_t	bits;
 	int			shift;
-	rc_buf		gathered;
+	rc_buf		partial_run;
 	size_t		run_size;
 
 	size_t		header_size;
@@ -70,7 +70,7 @@ struct rc_avro_file
 	bool		is_utc;
 
 	rc_avro_schema *schema;
-	rc_bytes	block_data;		/* what the codec has not taken of the current block */
+	rc_bytes	block_data;		/* part of the current block that the codec has not yet consumed */
 	rc_avro_codec codec;
 	uint8_t		sync[SYNC_SIZE];
 	int64_t		count;
@@ -84,8 +84,8 @@ rc_avro_file_open(const rc_host *host, size_t limit)
 
 	if (file == NULL)
 		return NULL;
-	*file = (rc_avro_file) {.host = host,.limit = limit < MOST_LIMIT ? limit : MOST_LIMIT};
-	rc_buf_init(&file->gathered, host);
+	*file = (rc_avro_file) {.host = host,.limit = limit < MAX_SIZE_LIMIT ? limit : MAX_SIZE_LIMIT};
+	rc_buf_init(&file->partial_run, host);
 	rc_buf_init(&file->plain, host);
 	return file;
 }
@@ -96,7 +96,7 @@ rc_avro_file_close(rc_avro_file *file)
 	if (file == NULL)
 		return;
 	rc_avro_schema_free(file->schema);
-	rc_buf_free(&file->gathered);
+	rc_buf_free(&file->partial_run);
 	rc_decompressor_close(file->codec.decompressor);
 	rc_buf_free(&file->plain);
 	file->host->free(file->host->ctx, file);
@@ -117,7 +117,7 @@ damaged(rc_error *err, const char *fault)
 }
 
 static rc_bytes
-take(rc_bytes *input, size_t len)
+consume(rc_bytes *input, size_t len)
 {
 	rc_bytes	taken = rc_bytes_of(input->data, len);
 
@@ -126,11 +126,11 @@ take(rc_bytes *input, size_t len)
 }
 
 static rc_status
-take_number(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
+read_varint(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
 {
 	while (input->len > 0)
 	{
-		uint8_t		byte = *take(input, 1).data;
+		uint8_t		byte = *consume(input, 1).data;
 
 		if (file->shift == RC_AVRO_LAST_SHIFT && byte > 1)
 			return damaged(err, "a number has more than 64 bits");
@@ -147,12 +147,12 @@ take_number(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
 	return RC_AGAIN;
 }
 
-/* Takes the size of the next run, and goes on to that run. */
+/* Reads the length of the next byte string, and advances to the state that reads the string. */
 static rc_status
-take_size(rc_avro_file *file, rc_bytes *input, rc_error *err)
+read_size(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	int64_t		size = 0;
-	rc_status	status = take_number(file, input, &size, err);
+	rc_status	status = read_varint(file, input, &size, err);
 
 	if (status != RC_OK)
 		return status;
@@ -165,34 +165,35 @@ take_size(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	return RC_OK;
 }
 
+/* Reads a byte string of the given size, buffering it only if it spans several inputs. */
 static rc_status
-take_run(rc_avro_file *file, rc_bytes *input, size_t size, rc_bytes *run, rc_error *err)
+read_run(rc_avro_file *file, rc_bytes *input, size_t size, rc_bytes *run, rc_error *err)
 {
-	size_t		missing = size - file->gathered.len;
+	size_t		missing = size - file->partial_run.len;
 
-	*run = take(input, missing < input->len ? missing : input->len);
+	*run = consume(input, missing < input->len ? missing : input->len);
 	if (run->len == size)
 		return RC_OK;
-	rc_buf_put(&file->gathered, run->data, run->len);
-	if (file->gathered.failed)
+	rc_buf_put(&file->partial_run, run->data, run->len);
+	if (file->partial_run.failed)
 		return rc_no_memory(err);
-	if (file->gathered.len < size)
+	if (file->partial_run.len < size)
 		return RC_AGAIN;
-	*run = rc_buf_bytes(&file->gathered);
-	rc_buf_reset(&file->gathered);
+	*run = rc_buf_bytes(&file->partial_run);
+	rc_buf_reset(&file->partial_run);
 	return RC_OK;
 }
 
 /* ---- the header ---- */
 
 static rc_status
-take_magic(rc_avro_file *file, rc_bytes *input, rc_error *err)
+read_magic(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	for (size_t i = file->header_size; i < MAGIC_SIZE; i++)
 	{
 		if (input->len == 0)
 			return RC_AGAIN;
-		if (*take(input, 1).data != (uint8_t) MAGIC[i])
+		if (*consume(input, 1).data != (uint8_t) MAGIC[i])
 			return rc_error_set(err, RC_PROTOCOL, "the file does not begin as an Avro container file does");
 	}
 	file->state = AT_ENTRY_COUNT;
@@ -200,10 +201,10 @@ take_magic(rc_avro_file *file, rc_bytes *input, rc_error *err)
 }
 
 static rc_status
-take_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
+read_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	int64_t		count = 0;
-	rc_status	status = take_number(file, input, &count, err);
+	rc_status	status = read_varint(file, input, &count, err);
 
 	if (status != RC_OK)
 		return status;
@@ -222,9 +223,9 @@ entry_of(rc_bytes key)
 	return entry;
 }
 
-/* Spark 2 has only the hybrid calendar. */
+/* Records the calendar and time zone that a metadata entry implies.  Spark 2 has only the hybrid calendar. */
 static void
-note_calendar(rc_avro_file *file, rc_bytes value)
+record_calendar(rc_avro_file *file, rc_bytes value)
 {
 	static const char *const utc[] = {"UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z", "+00:00", NULL};
 
@@ -237,10 +238,10 @@ note_calendar(rc_avro_file *file, rc_bytes value)
 }
 
 static rc_status
-use_value(rc_avro_file *file, rc_bytes value, rc_error *err)
+apply_metadata_value(rc_avro_file *file, rc_bytes value, rc_error *err)
 {
 	file->state = --file->entries_left > 0 ? AT_KEY_SIZE : AT_ENTRY_COUNT;
-	note_calendar(file, value);
+	record_calendar(file, value);
 	if (file->entry == CODEC_ENTRY)
 		return rc_avro_codec_find(value, &file->codec, err);
 	if (file->entry != SCHEMA_ENTRY)
@@ -251,15 +252,15 @@ use_value(rc_avro_file *file, rc_bytes value, rc_error *err)
 }
 
 static rc_status
-take_header_run(rc_avro_file *file, rc_bytes *input, rc_error *err)
+read_header_run(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	rc_bytes	run;
-	rc_status	status = take_run(file, input, file->state == AT_SYNC ? SYNC_SIZE : file->run_size, &run, err);
+	rc_status	status = read_run(file, input, file->state == AT_SYNC ? SYNC_SIZE : file->run_size, &run, err);
 
 	if (status != RC_OK)
 		return status;
 	if (file->state == AT_VALUE)
-		return use_value(file, run, err);
+		return apply_metadata_value(file, run, err);
 	if (file->state == AT_KEY)
 		file->entry = entry_of(run);
 	else if (file->schema == NULL)
@@ -276,15 +277,15 @@ header_step(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	switch (file->state)
 	{
 		case AT_MAGIC:
-			return take_magic(file, input, err);
+			return read_magic(file, input, err);
 		case AT_ENTRY_COUNT:
-			return take_entry_count(file, input, err);
+			return read_entry_count(file, input, err);
 		case AT_ENTRIES_SIZE:
 		case AT_KEY_SIZE:
 		case AT_VALUE_SIZE:
-			return take_size(file, input, err);
+			return read_size(file, input, err);
 		default:
-			return take_header_run(file, input, err);
+			return read_header_run(file, input, err);
 	}
 }
 
@@ -311,7 +312,7 @@ rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **ro
 /* ---- blocks ---- */
 
 static rc_status
-use_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
+decompress_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
 {
 	rc_status	status = RC_OK;
 
@@ -337,20 +338,20 @@ rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc
 
 	RC_ASSERT(file->state >= AT_BLOCK_COUNT);
 	if (file->codec.decompressor != NULL)
-		return use_block(file, block, err);
+		return decompress_block(file, block, err);
 	if (file->state == AT_BLOCK_COUNT)
 	{
-		if ((status = take_number(file, input, &file->count, err)) != RC_OK)
+		if ((status = read_varint(file, input, &file->count, err)) != RC_OK)
 			return status;
 		file->state = AT_BLOCK_SIZE;
 	}
-	if (file->state == AT_BLOCK_SIZE && (status = take_size(file, input, err)) != RC_OK)
+	if (file->state == AT_BLOCK_SIZE && (status = read_size(file, input, err)) != RC_OK)
 		return status;
-	status = take_run(file, input, file->run_size + SYNC_SIZE, &run, err);
+	status = read_run(file, input, file->run_size + SYNC_SIZE, &run, err);
 	if (status != RC_OK)
 		return status;
-	file->block_data = take(&run, file->run_size);
+	file->block_data = consume(&run, file->run_size);
 	if (memcmp(run.data, file->sync, SYNC_SIZE) != 0)
 		return damaged(err, "a block does not end with the sync marker of the file");
-	return use_block(file, block, err);
+	return decompress_block(file, block, err);
 }

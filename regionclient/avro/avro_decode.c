@@ -2,8 +2,8 @@
  * avro_decode.c
  *		Decodes values in Avro's binary encoding.
  *
- * The encoding has no redundancy but the ranges of its numbers, so all of those are checked, also in values that are
- * only passed over.  Damage is then found whichever fields the caller uses.
+ * The only redundancy in the encoding is the valid range of its numbers, so all ranges are checked, even in values
+ * that are skipped.  Corruption is then detected whichever fields the caller uses.
  *
  * Upstream: the section "Binary Encoding" of the specification, and Conversions.BigDecimalConversion.
  */
@@ -67,14 +67,14 @@ read_bytes(rc_avro_cursor *cursor, int64_t len)
 	return rc_bytes_of(from, (size_t) len);
 }
 
-/* Returns the place of a branch or a symbol, or -1. */
+/* Reads the index of a union branch or enum symbol.  Returns -1 if it is out of range. */
 static inline int32_t
-read_place(rc_avro_cursor *cursor, int32_t count, const char *fault)
+read_index(rc_avro_cursor *cursor, int32_t count, const char *fault)
 {
-	int64_t		place = read_long(cursor);
+	int64_t		index = read_long(cursor);
 
-	if (place >= 0 && place < count)
-		return (int32_t) place;
+	if (index >= 0 && index < count)
+		return (int32_t) index;
 	fail(cursor, RC_FILE_DAMAGED, fault);
 	return -1;
 }
@@ -119,7 +119,7 @@ count_empty(rc_avro_cursor *cursor)
 static inline void
 read_scalar(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value)
 {
-	int32_t		place;
+	int32_t		index;
 
 	switch (type->kind)
 	{
@@ -151,9 +151,9 @@ read_scalar(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *val
 				count_empty(cursor);
 			break;
 		case RC_AVRO_ENUM:
-			place = read_place(cursor, type->count, "an enum has no symbol of that number");
-			if (place >= 0)
-				value->bytes = type->names[place];
+			index = read_index(cursor, type->count, "an enum has no symbol of that number");
+			if (index >= 0)
+				value->bytes = type->names[index];
 			break;
 		default:
 			break;
@@ -166,7 +166,7 @@ rc_avro_enter(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *v
 	value->branch = 0;
 	if (type->kind == RC_AVRO_UNION)
 	{
-		value->branch = read_place(cursor, type->count, "a union has no branch of that number");
+		value->branch = read_index(cursor, type->count, "a union has no branch of that number");
 		type = value->branch >= 0 ? type->parts[value->branch] : &null_type;
 	}
 	else if (type->kind == RC_AVRO_NULL || type->kind == RC_AVRO_RECORD)
@@ -178,7 +178,7 @@ rc_avro_enter(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *v
 bool
 rc_avro_next_item(rc_avro_cursor *cursor, int64_t *left, rc_bytes *key)
 {
-	/* Items come in runs.  A negative count is followed by the size of its run, which only serves to jump. */
+	/* Items come in blocks.  A negative count is followed by the block's size in bytes, which is only for skipping. */
 	if (*left == 0 && (*left = read_long(cursor)) < 0)
 	{
 		if (*left == INT64_MIN || read_long(cursor) < 0)
@@ -202,10 +202,11 @@ skip_parts(rc_avro_cursor *cursor, const rc_avro_type *type, int depth)
 	int32_t		field = 0;
 	rc_avro_value part;
 
-	if (depth > RC_AVRO_MOST_DEPTH)
-		fail(cursor, RC_TOO_LARGE, "a value is nested more than " NUMBER_TEXT(RC_AVRO_MOST_DEPTH) " levels deep");
+	if (depth > RC_AVRO_MAX_DEPTH)
+		fail(cursor, RC_TOO_LARGE, "a value is nested more than " NUMBER_TEXT(RC_AVRO_MAX_DEPTH) " levels deep");
 	while (cursor->status == RC_OK &&
-		   (is_record ? field < type->count : rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &part.bytes : NULL)))
+		   (is_record ? field < type->count :
+			rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &part.bytes : NULL)))
 	{
 		rc_avro_enter(cursor, type->parts[is_record ? field++ : 0], &part);
 		if (part.type->kind >= RC_AVRO_RECORD)

@@ -1,13 +1,13 @@
 /*
  * avro_parts.h
- *		What the files of the Avro decoder share.
+ *		Internal declarations of the Avro decoder.
  */
 #ifndef RC_AVRO_PARTS_H
 #define RC_AVRO_PARTS_H
 
 #include "regionclient/base/bytes.h"
 
-/* A long has at most ten bytes of 7 bits, and the last of them holds one bit. */
+/* Bit shift of a varint's tenth and last byte, which may contribute only one bit. */
 #define RC_AVRO_LAST_SHIFT	63
 
 static inline int64_t
@@ -20,7 +20,7 @@ rc_avro_unzigzag(uint64_t bits)
 
 extern void rc_avro_schema_set_calendar(rc_avro_schema *schema, rc_avro_calendar calendar);
 
-/* Fills err with printf's `format`, whose one "%s" stands for the beginning of a name in ASCII. */
+/* Fills in err from a printf format, whose single "%s" receives `name`, truncated and reduced to ASCII. */
 extern rc_status rc_avro_error_naming(rc_error *err, rc_status status, const char *format, rc_bytes name);
 
 /* ---- avro_codecs.c ---- */
@@ -34,8 +34,8 @@ typedef struct rc_avro_codec
 } rc_avro_codec;
 
 /*
- * Replaces *data by its plain bytes, which may lie in `out`.  After RC_INTERRUPTED the same call goes on.
- * Other statuses: RC_FILE_DAMAGED, RC_FILE_TOO_LARGE, RC_NO_MEMORY.
+ * Replaces *data by its decompressed bytes, which may be stored in `out`.  After RC_INTERRUPTED, repeat the call to
+ * continue.  Other statuses: RC_FILE_DAMAGED, RC_FILE_TOO_LARGE, RC_NO_MEMORY.
  */
 extern rc_status rc_avro_codec_run(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *out, rc_error *err);
 

@@ -11,17 +11,20 @@
 
 #include "regionclient/wire/markup.h"
 
-/* Each reference to a type hashes the namespace around it, so names need a limit. */
-#define MOST_NAME		1024
+/*
+ * Maximum length of a full type name.  Each reference to a type hashes the enclosing namespace, so it must be
+ * bounded.
+ */
+#define MAX_NAME_LENGTH	1024
 
-/* A message shows so many bytes of a name. */
-#define MOST_SHOWN		80
+/* Maximum bytes of a name shown in an error message. */
+#define MAX_NAME_IN_MESSAGE	80
 
 #define LOG10_OF_2		0.30102999566398120
 
 #define LENGTH_OF(array)	(sizeof(array) / sizeof((array)[0]))
 
-/* This stands before each allocation of a schema. */
+/* Header that links all allocations of a schema, so that they can be freed together. */
 typedef union allocation
 {
 	union allocation *previous;
@@ -52,7 +55,7 @@ typedef struct named_type
 	struct named_type *children[2];
 } named_type;
 
-/* A function that fails returns NULL or false, and has set `status` and `err`. */
+/* Parser state.  A function that fails sets `status` and `err`, and returns NULL or false. */
 typedef struct schema_parser
 {
 	rc_avro_schema *schema;
@@ -76,7 +79,7 @@ static const struct
 	rc_avro_kind kind;
 	rc_avro_logical logical;
 	int32_t		per_second;
-	int32_t		size;			/* A fixed must have this size, unless it is 0. */
+	int32_t		size;			/* size required of a fixed; 0 means any size */
 }			logical_types[] = {
 	{"decimal", RC_AVRO_BYTES, RC_AVRO_DECIMAL, 0, 0},
 	{"decimal", RC_AVRO_FIXED, RC_AVRO_DECIMAL, 0, 0},
@@ -97,7 +100,7 @@ static const struct
 
 /* ---- memory, errors and attributes ---- */
 
-/* Returns zeroed memory that ends with the schema. */
+/* Allocates zeroed memory that is freed with the schema. */
 static void *
 allocate(schema_parser *p, size_t size)
 {
@@ -117,9 +120,9 @@ allocate(schema_parser *p, size_t size)
 rc_status
 rc_avro_error_naming(rc_error *err, rc_status status, const char *format, rc_bytes name)
 {
-	char		shown[MOST_SHOWN + 1] = "";
+	char		shown[MAX_NAME_IN_MESSAGE + 1] = "";
 
-	for (size_t i = 0; i < name.len && i < MOST_SHOWN; i++)
+	for (size_t i = 0; i < name.len && i < MAX_NAME_IN_MESSAGE; i++)
 		shown[i] = name.data[i] >= ' ' && name.data[i] <= '~' ? (char) name.data[i] : '?';
 	return rc_error_set(err, status, format, shown);
 }
@@ -144,7 +147,7 @@ is_text(const rc_json_node *node, const char *text)
 }
 
 static const rc_json_node *
-required(schema_parser *p, const rc_json_node *object, const char *name, rc_json_node_kind kind)
+required_member(schema_parser *p, const rc_json_node *object, const char *name, rc_json_node_kind kind)
 {
 	const rc_json_node *node = rc_json_member(object, name);
 
@@ -164,9 +167,9 @@ number_of(const rc_json_node *node)
 
 /* ---- names ---- */
 
-/* A name with a dot has its own namespace. */
+/* Splits a dotted name into namespace and simple name.  A name without a dot is in the namespace `space`. */
 static full_name
-name_in(rc_bytes space, rc_bytes name)
+resolve_name(rc_bytes space, rc_bytes name)
 {
 	for (size_t i = name.len; i > 0; i--)
 	{
@@ -183,9 +186,9 @@ hash_more(uint64_t hash, rc_bytes text)
 	return (hash ^ hash >> 32) * RC_FNV_PRIME;
 }
 
-/* Returns the link that leads to the type of a name, or that would. */
+/* Returns the tree link that points to the named type, or the NULL link where it would be inserted. */
 static named_type **
-place_of(schema_parser *p, full_name name)
+find_link(schema_parser *p, full_name name)
 {
 	named_type **link = &p->named;
 	uint64_t	path = hash_more(hash_more(RC_FNV_BASIS, name.space), name.simple);
@@ -199,21 +202,21 @@ place_of(schema_parser *p, full_name name)
 	return link;
 }
 
-/* Enters a record, an enum or a fixed under its name, and changes *space to its namespace. */
+/* Registers a record, enum or fixed under its name, and changes *space to its namespace. */
 static bool
-define(schema_parser *p, const rc_json_node *object, const rc_avro_type *type, rc_bytes *space)
+define_named_type(schema_parser *p, const rc_json_node *object, const rc_avro_type *type, rc_bytes *space)
 {
-	const rc_json_node *given = required(p, object, "name", RC_JSON_STRING);
+	const rc_json_node *given = required_member(p, object, "name", RC_JSON_STRING);
 	const rc_json_node *own = rc_json_member(object, "namespace");
 	full_name	name;
 	named_type **link;
 
 	if (given == NULL)
 		return false;
-	name = name_in(own != NULL && own->kind == RC_JSON_STRING ? own->text : *space, given->text);
-	if (name.space.len + name.simple.len > MOST_NAME)
+	name = resolve_name(own != NULL && own->kind == RC_JSON_STRING ? own->text : *space, given->text);
+	if (name.space.len + name.simple.len > MAX_NAME_LENGTH)
 		return invalid(p, "the full name of type \"%s\" is too long", given->text) != NULL;
-	link = place_of(p, name);
+	link = find_link(p, name);
 	if (*link != NULL)
 		return invalid(p, "type \"%s\" is defined twice", given->text) != NULL;
 	if ((*link = allocate(p, sizeof(named_type))) == NULL)
@@ -234,11 +237,11 @@ type_named(schema_parser *p, rc_bytes name, rc_bytes space)
 		if (rc_bytes_equal(name, rc_bytes_cstr(kind_names[i])))
 			return &primitives[i];
 	}
-	found = *place_of(p, name_in(space, name));
+	found = *find_link(p, resolve_name(space, name));
 
 	/* Java refers to a type without a namespace by its simple name, also from inside a namespace. */
 	if (found == NULL)
-		found = *place_of(p, name_in(rc_bytes_of(NULL, 0), name));
+		found = *find_link(p, resolve_name(rc_bytes_of(NULL, 0), name));
 	return found != NULL ? found->type : invalid(p, "type \"%s\" is not defined", name);
 }
 
@@ -246,7 +249,7 @@ type_named(schema_parser *p, rc_bytes name, rc_bytes space)
 
 /* Sets the precision and the scale, if they are valid for the type. */
 static bool
-take_decimal(const rc_json_node *object, rc_avro_type *type)
+parse_decimal(const rc_json_node *object, rc_avro_type *type)
 {
 	const rc_json_node *given_scale = rc_json_member(object, "scale");
 	int32_t		precision = number_of(rc_json_member(object, "precision"));
@@ -262,7 +265,7 @@ take_decimal(const rc_json_node *object, rc_avro_type *type)
 }
 
 static void
-take_logical_type(const rc_json_node *object, rc_avro_type *type)
+parse_logical_type(const rc_json_node *object, rc_avro_type *type)
 {
 	const rc_json_node *name = rc_json_member(object, "logicalType");
 
@@ -270,7 +273,7 @@ take_logical_type(const rc_json_node *object, rc_avro_type *type)
 	{
 		if (logical_types[i].kind != type->kind || !is_text(name, logical_types[i].name) ||
 			(logical_types[i].size != 0 && logical_types[i].size != type->size) ||
-			(logical_types[i].logical == RC_AVRO_DECIMAL && !take_decimal(object, type)))
+			(logical_types[i].logical == RC_AVRO_DECIMAL && !parse_decimal(object, type)))
 			continue;
 		type->logical = logical_types[i].logical;
 		type->per_second = logical_types[i].per_second;
@@ -282,7 +285,7 @@ take_logical_type(const rc_json_node *object, rc_avro_type *type)
 static const rc_avro_type *parse_type(schema_parser *p, const rc_json_node *node, rc_bytes space);
 
 static bool
-make_room(schema_parser *p, rc_avro_type *type, int32_t count)
+allocate_parts(schema_parser *p, rc_avro_type *type, int32_t count)
 {
 	type->count = count;
 	if (type->kind == RC_AVRO_RECORD || type->kind == RC_AVRO_ENUM)
@@ -301,7 +304,7 @@ parse_attribute(schema_parser *p, const rc_json_node *object, const char *name, 
 }
 
 static bool
-is_evolved(const rc_json_node *field)
+has_alias_or_default(const rc_json_node *field)
 {
 	const rc_json_node *aliases = rc_json_member(field, "aliases");
 	const rc_json_node *value = rc_json_member(field, "default");
@@ -313,19 +316,19 @@ is_evolved(const rc_json_node *field)
 static bool
 parse_fields(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
 {
-	const rc_json_node *field = required(p, object, "fields", RC_JSON_ARRAY);
+	const rc_json_node *field = required_member(p, object, "fields", RC_JSON_ARRAY);
 
-	if (field == NULL || !make_room(p, type, field->count))
+	if (field == NULL || !allocate_parts(p, type, field->count))
 		return false;
 	field++;
 	for (int32_t i = 0; i < type->count; i++, field += field->span)
 	{
-		const rc_json_node *name = required(p, field, "name", RC_JSON_STRING);
+		const rc_json_node *name = required_member(p, field, "name", RC_JSON_STRING);
 
 		if (name == NULL || (type->parts[i] = parse_attribute(p, field, "type", space)) == NULL)
 			return false;
 		type->names[i] = name->text;
-		if (is_evolved(field))
+		if (has_alias_or_default(field))
 			rc_buf_put(&p->schema->evolved, &name->text, sizeof(rc_bytes));
 	}
 	return true;
@@ -334,9 +337,9 @@ parse_fields(schema_parser *p, const rc_json_node *object, rc_avro_type *type, r
 static bool
 parse_symbols(schema_parser *p, const rc_json_node *object, rc_avro_type *type)
 {
-	const rc_json_node *symbols = required(p, object, "symbols", RC_JSON_ARRAY);
+	const rc_json_node *symbols = required_member(p, object, "symbols", RC_JSON_ARRAY);
 
-	if (symbols == NULL || !make_room(p, type, symbols->count))
+	if (symbols == NULL || !allocate_parts(p, type, symbols->count))
 		return false;
 	for (int32_t i = 0; i < type->count; i++)
 	{
@@ -353,16 +356,17 @@ parse_attributes(schema_parser *p, const rc_json_node *object, rc_avro_type *typ
 	switch (type->kind)
 	{
 		case RC_AVRO_RECORD:
-			return define(p, object, type, &space) && parse_fields(p, object, type, space);
+			return define_named_type(p, object, type, &space) && parse_fields(p, object, type, space);
 		case RC_AVRO_ENUM:
-			return define(p, object, type, &space) && parse_symbols(p, object, type);
+			return define_named_type(p, object, type, &space) && parse_symbols(p, object, type);
 		case RC_AVRO_FIXED:
 			type->size = number_of(rc_json_member(object, "size"));
-			return type->size >= 0 ? define(p, object, type, &space) : invalid_attribute(p, "size") != NULL;
+			return type->size >= 0 ? define_named_type(p, object, type, &space) : invalid_attribute(p, "size") != NULL;
 		case RC_AVRO_ARRAY:
 		case RC_AVRO_MAP:
-			return make_room(p, type, 1) &&
-				(type->parts[0] = parse_attribute(p, object, type->kind == RC_AVRO_MAP ? "values" : "items", space)) != NULL;
+			return allocate_parts(p, type, 1) &&
+				(type->parts[0] = parse_attribute(p, object, type->kind == RC_AVRO_MAP ? "values" : "items",
+												  space)) != NULL;
 		default:
 			return true;
 	}
@@ -386,7 +390,7 @@ parse_object(schema_parser *p, const rc_json_node *object, rc_bytes space)
 	type->kind = (rc_avro_kind) kind;
 	if (!parse_attributes(p, object, type, space))
 		return NULL;
-	take_logical_type(object, type);
+	parse_logical_type(object, type);
 	if (type->logical != RC_AVRO_PLAIN)
 		type->calendar = &p->schema->calendar;
 	return type;
@@ -401,7 +405,7 @@ parse_union(schema_parser *p, const rc_json_node *array, rc_bytes space)
 	if (type == NULL)
 		return NULL;
 	type->kind = RC_AVRO_UNION;
-	if (!make_room(p, type, array->count))
+	if (!allocate_parts(p, type, array->count))
 		return NULL;
 	for (int32_t i = 0; i < type->count; i++, branch += branch->span)
 	{
@@ -436,15 +440,15 @@ rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema
 	rc_buf		nodes;
 
 	*schema = NULL;
-	if (text.len > RC_AVRO_MOST_SCHEMA)
-		return rc_error_set(err, RC_TOO_LARGE, "the schema has more than %d bytes", RC_AVRO_MOST_SCHEMA);
+	if (text.len > RC_AVRO_MAX_SCHEMA_BYTES)
+		return rc_error_set(err, RC_TOO_LARGE, "the schema has more than %d bytes", RC_AVRO_MAX_SCHEMA_BYTES);
 	if ((p.schema = host->alloc(host->ctx, sizeof(*p.schema))) == NULL)
 		return rc_no_memory(err);
 	*p.schema = (rc_avro_schema) {.host = host};
 	rc_buf_init(&p.schema->strings, host);
 	rc_buf_init(&p.schema->evolved, host);
 	rc_buf_init(&nodes, host);
-	p.status = rc_json_parse(text, RC_AVRO_MOST_DEPTH, &nodes, &p.schema->strings, err);
+	p.status = rc_json_parse(text, RC_AVRO_MAX_DEPTH, &nodes, &p.schema->strings, err);
 	if (p.status == RC_OK)
 		p.schema->root = parse_type(&p, RC_ITEMS(nodes, rc_json_node), rc_bytes_of(NULL, 0));
 	rc_buf_free(&nodes);

@@ -1,6 +1,6 @@
 /*
  * classifier.h
- *		What the files of the classifier share.
+ *		Internal declarations of the classifier that infers column types.
  */
 #ifndef RC_CLASSIFIER_H
 #define RC_CLASSIFIER_H
@@ -8,13 +8,13 @@
 #include "regionclient/base/bytes.h"
 #include "regionclient/regionclient.h"
 
-/* What a column's name suggests. */
+/* The kind of value that a column's name suggests. */
 typedef enum rc_name_kind
 {
 	RC_NAME_NEUTRAL,
 	RC_NAME_TIME,
-	RC_NAME_NUMBER,				/* an identifier or a quantity, hence no time */
-	RC_NAME_CODE				/* digits that are no number, such as a postal code */
+	RC_NAME_NUMBER,				/* an identifier or a quantity, and hence not a time */
+	RC_NAME_CODE				/* digits that are not a number, such as a postal code */
 } rc_name_kind;
 
 /* The distinct values of a column in ascending order.  There is at least one, and none is empty. */
@@ -22,14 +22,14 @@ typedef struct rc_value_set
 {
 	rc_bytes   *values;
 	size_t		n;
-	size_t		width;			/* 0 if the lengths differ */
+	size_t		width;			/* common length of the values; 0 if their lengths differ */
 	rc_name_kind name;
 } rc_value_set;
 
 extern size_t rc_values_count(const rc_value_set *set, bool (*test) (rc_bytes));
 extern bool rc_values_all(const rc_value_set *set, bool (*test) (rc_bytes));
 
-/* Classifies 64-bit integers as such, or as epoch milliseconds. */
+/* Classifies 64-bit integers as plain integers or as epoch milliseconds. */
 extern void rc_classify_longs(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_class *found);
 
 extern void rc_classify_binary(const rc_value_set *set, rc_value_class *found);

@@ -1,6 +1,6 @@
 /*
  * classify.c
- *		Infers from the values of a column how they were written.
+ *		Infers the type and encoding of a column from its values.
  *
  * A wrong type is worse than none.  So a type must fit every value, and its rivals must be implausible.
  * Only distinct values count as evidence.  Nothing is allocated, so a host may call this while it reports an error.
@@ -16,20 +16,21 @@
 #define LATEST_MS	INT64_C(4102444800000)
 #define DAY_MS		86400000
 
-/* So many whole seconds are no accident. */
-#define ENOUGH_SECONDS	8
+/* Minimum number of distinct values, all whole seconds, that suggests timestamps rather than coincidence. */
+#define MIN_WHOLE_SECOND_VALUES	8
 
 /* ---- names ---- */
 
-#define LONGEST_WORD	16
+#define MAX_WORD_LENGTH	16
 
 static const char *const name_words[] = {
-	[RC_NAME_TIME] = " at on ts tm dt time timestamp stamp date datetime day epoch millis ms when since until created updated modified"
-	" deleted expires expiry seen login start started end ended joined registered born ctime mtime createtime updatetime ",
-	[RC_NAME_NUMBER] = " id uid key no nr num number seq serial ref by count total sum amount balance price cents size bytes"
-	" offset duration elapsed ns nanos us micros ",
-	[RC_NAME_CODE] = " zip zipcode postal postcode postalcode plz phone telephone tel mobile fax msisdn imei imsi ssn isbn ean upc"
-	" gtin barcode pin sku "
+	[RC_NAME_TIME] = " at on ts tm dt time timestamp stamp date datetime day epoch millis ms when since until"
+	" created updated modified deleted expires expiry seen login start started end ended"
+	" joined registered born ctime mtime createtime updatetime ",
+	[RC_NAME_NUMBER] = " id uid key no nr num number seq serial ref by count total sum amount balance price cents"
+	" size bytes offset duration elapsed ns nanos us micros ",
+	[RC_NAME_CODE] = " zip zipcode postal postcode postalcode plz phone telephone tel mobile fax msisdn imei"
+	" imsi ssn isbn ean upc gtin barcode pin sku "
 };
 
 static bool
@@ -44,7 +45,7 @@ is_letter(uint8_t c)
 	return is_upper(c & ~0x20);
 }
 
-/* The last known word of snake_case or camelCase decides, but "phone_number" is a code. */
+/* Classifies a snake_case or camelCase column name by its last known word, except that "phone_number" is a code. */
 static rc_name_kind
 kind_of_name(rc_bytes name, bool *is_version)
 {
@@ -52,10 +53,10 @@ kind_of_name(rc_bytes name, bool *is_version)
 
 	for (size_t at = 0; at < name.len;)
 	{
-		char		word[LONGEST_WORD + 3] = " ";
+		char		word[MAX_WORD_LENGTH + 3] = " ";
 		size_t		len = 1;
 
-		while (at < name.len && len <= LONGEST_WORD && is_letter(name.data[at]) &&
+		while (at < name.len && len <= MAX_WORD_LENGTH && is_letter(name.data[at]) &&
 			   (len == 1 || !is_upper(name.data[at]) || is_upper(name.data[at - 1])))
 			word[len++] = (char) (name.data[at++] | 0x20);
 		at += len == 1;
@@ -127,7 +128,7 @@ remove_null(rc_value_set *set, bool is_text)
 	return NULL;
 }
 
-/* The limits of the second byte are those of RFC 3629, section 4. */
+/* Tests for valid UTF-8 (RFC 3629, section 4) without ASCII control characters other than tab, LF and CR. */
 static bool
 is_text(rc_bytes value)
 {
@@ -148,13 +149,16 @@ is_text(rc_bytes value)
 
 /* ---- classes ---- */
 
-/* Identifiers may lie in the range of times, so a time needs a name that says so, or whole seconds over days. */
+/*
+ * Identifiers can look like times, so a time also needs a time-like column name, or whole seconds spanning over a
+ * day.
+ */
 void
 rc_classify_longs(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_class *found)
 {
 	int64_t		least = INT64_MAX;
 	int64_t		greatest = INT64_MIN;
-	bool		whole_seconds = set->n >= ENOUGH_SECONDS;
+	bool		whole_seconds = set->n >= MIN_WHOLE_SECOND_VALUES;
 
 	for (size_t i = 0; i < set->n; i++)
 	{
@@ -167,7 +171,8 @@ rc_classify_longs(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_
 	found->type = RC_VALUE_INT64;
 	if (least < (set->name == RC_NAME_TIME ? EARLIEST_MS : RECENT_MS) || greatest >= LATEST_MS)
 		return;
-	found->is_epoch = (set->name == RC_NAME_TIME && greatest >= RECENT_MS) || (set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS);
+	found->is_epoch = (set->name == RC_NAME_TIME && greatest >= RECENT_MS) ||
+		(set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS);
 	if (found->is_epoch)
 		found->type = RC_VALUE_INSTANT;
 	else

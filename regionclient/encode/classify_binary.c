@@ -1,6 +1,6 @@
 /*
  * classify_binary.c
- *		Recognizes what HBase's Bytes and OrderedBytes write.
+ *		Recognizes values written by HBase's Bytes and OrderedBytes classes.
  *
  * Any 4 or 8 bytes are both an integer and a floating-point number.  But everyday integers are absurd as
  * floating-point numbers, and the reverse, except for 32-bit integers around a billion.
@@ -12,24 +12,25 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-/* Distinct values that rule out an accident: if each has a chance of a few percent, and if it has a fair one. */
-#define FEW_VALUES		4
-#define MANY_VALUES		24
+/* Distinct values needed to rule out coincidence, if each passes a test by chance a few percent of the time. */
+#define MIN_VALUES_STRONG_TEST	4
+/* Distinct values needed if each has a fair chance of passing by coincidence. */
+#define MIN_VALUES_WEAK_TEST	24
 
 /* Bytes.toBytes(BigDecimal) begins with the scale.  The limits cover new BigDecimal(double). */
-#define SCALE_BYTES		4
-#define LEAST_SCALE		(-20)
-#define GREATEST_SCALE	80
-#define LONGEST_DECIMAL	40
+#define SCALE_BYTES			4
+#define MIN_DECIMAL_SCALE	(-20)
+#define MAX_DECIMAL_SCALE	80
+#define MAX_DECIMAL_BYTES	40
 
-/* The bits of a float grow by this when it doubles. */
+/* Amount by which a float's bit pattern increases when its value doubles. */
 #define FLOAT_OCTAVE	(INT64_C(1) << (FLT_MANT_DIG - 1))
 
-/* Doubles whose bits are closer than this agree in six digits, and are rather a sequence of integers. */
+/* Doubles whose bit patterns are closer than this agree in six digits, and are more likely a sequence of integers. */
 #define DOUBLE_SPREAD	(INT64_C(1) << 32)
 
 /* The square of a Kolmogorov-Smirnov statistic that uniform values exceed once in 100 000 samples. */
-#define UNEVEN			6.0
+#define KS_SQUARED_THRESHOLD	6.0
 
 /* ---- single values ---- */
 
@@ -76,14 +77,14 @@ is_boolean(rc_bytes value)
 	return value.len == 1 && is_small_integer(value);
 }
 
-/* As a float it would be below 1e-19 or -1e19. */
+/* Tests for an integer that would be implausible as a float: below 1e-19 in magnitude, or below -1e19. */
 static bool
 is_moderate_integer(rc_bytes value)
 {
 	return value.data[0] < 0x20 || value.data[0] >= 0xE0;
 }
 
-/* MIN_VALUE, MAX_VALUE, or a long that was subtracted from MAX_VALUE. */
+/* Tests for Java's MIN_VALUE or MAX_VALUE, or a reversed long (MAX_VALUE minus a value). */
 static bool
 is_integer_limit(rc_bytes value)
 {
@@ -91,14 +92,14 @@ is_integer_limit(rc_bytes value)
 		(value.data[0] == 0x80 && is_zero((rc_bytes) {value.data + 1, value.len - 1}));
 }
 
-/* An eighth of all hashes lie here, and hardly any number. */
+/* Tests for the most negative eighth of the range, which contains many hashes but hardly any real number. */
 static bool
 is_hugely_negative(rc_bytes value)
 {
 	return value.data[0] >= 0x80 && value.data[0] < 0xA0 && !is_integer_limit(value);
 }
 
-/* Epoch seconds from 2014 on. */
+/* Tests for 4-byte epoch seconds from 2014 on, or zero. */
 static bool
 is_recent_second(rc_bytes value)
 {
@@ -106,14 +107,14 @@ is_recent_second(rc_bytes value)
 }
 
 static bool
-is_everyday_float(rc_bytes value)
+is_plausible_float(rc_bytes value)
 {
 	double		number = magnitude_of(value);
 
 	return value.len == 4 ? number > 1e-9 && number < 1e12 : number > 1e-30 && number < 1e30;
 }
 
-/* A zero, an infinity, MAX_VALUE or Java's NaN. */
+/* Tests for zero, an infinity, MAX_VALUE or Java's NaN. */
 static bool
 is_special_float(rc_bytes value)
 {
@@ -136,21 +137,21 @@ has_digits(rc_bytes value, int digits)
 	return (value.len == 4 ? strtof(text, NULL) : strtod(text, NULL)) == number;
 }
 
-/* At most one in 3000 random values is such a short decimal fraction. */
+/* Tests for a float with very few decimal digits, as at most one in 3000 random values has. */
 static bool
 is_very_round(rc_bytes value)
 {
 	return has_digits(value, value.len == 4 ? 4 : 12);
 }
 
-/* About one in 30 is. */
+/* Tests for a float with few decimal digits, as about one in 30 random values has. */
 static bool
 is_round(rc_bytes value)
 {
 	return has_digits(value, value.len == 4 ? 6 : 14);
 }
 
-/* A word that is padded with zero bytes, or has a letter of Latin-1. */
+/* Tests for a word that is padded with zero bytes, or has one Latin-1 letter. */
 static bool
 is_word(rc_bytes value)
 {
@@ -177,13 +178,15 @@ scale_of(rc_bytes value)
 	return integer_of((rc_bytes) {value.data, SCALE_BYTES});
 }
 
-/* BigInteger.toByteArray writes no redundant sign byte. */
+/* Tests for the output of Bytes.toBytes(BigDecimal).  BigInteger.toByteArray writes no redundant sign byte. */
 static bool
 is_decimal(rc_bytes value)
 {
-	if (value.len <= SCALE_BYTES || value.len > LONGEST_DECIMAL || scale_of(value) < LEAST_SCALE || scale_of(value) > GREATEST_SCALE)
+	if (value.len <= SCALE_BYTES || value.len > MAX_DECIMAL_BYTES || scale_of(value) < MIN_DECIMAL_SCALE ||
+		scale_of(value) > MAX_DECIMAL_SCALE)
 		return false;
-	return value.len == SCALE_BYTES + 1 || value.data[SCALE_BYTES] != (value.data[SCALE_BYTES + 1] & 0x80 ? 0xFF : 0x00);
+	return value.len == SCALE_BYTES + 1 ||
+		value.data[SCALE_BYTES] != (value.data[SCALE_BYTES + 1] & 0x80 ? 0xFF : 0x00);
 }
 
 static bool
@@ -207,7 +210,7 @@ is_integer_pair(rc_bytes value)
 	return value.data[0] == 0 && value.data[4] == 0;
 }
 
-/* The version and the variant of RFC 9562. */
+/* Tests for 16 bytes with a UUID version and variant of RFC 9562. */
 static bool
 is_uuid(rc_bytes value)
 {
@@ -232,13 +235,16 @@ floats_of_one_sign(const rc_value_set *set)
 	{
 		rc_value_set *run = &runs[set->values[i].data[0] >> 7];
 
-		if (is_everyday_float(set->values[i]) && run->n++ == 0)
+		if (is_plausible_float(set->values[i]) && run->n++ == 0)
 			run->values = &set->values[i];
 	}
 	return runs[runs[1].n > runs[0].n];
 }
 
-/* Integers fill their range evenly.  The bits of measurements crowd into the last few octaves of theirs. */
+/*
+ * Tests whether the values are distributed like floats.  Integers fill their range evenly, whereas the bit patterns
+ * of measurements crowd into the last few powers of two of their range.
+ */
 static bool
 are_measurements(const rc_value_set *set)
 {
@@ -247,21 +253,23 @@ are_measurements(const rc_value_set *set)
 	int64_t		last = integer_of(run.values[run.n - 1]);
 
 	if (set->width == 8)
-		return set->n >= FEW_VALUES && last - first > DOUBLE_SPREAD;
-	if (set->name == RC_NAME_TIME || last - first < FLOAT_OCTAVE || last - integer_of(run.values[run.n / 2]) > 6 * FLOAT_OCTAVE)
+		return set->n >= MIN_VALUES_STRONG_TEST && last - first > DOUBLE_SPREAD;
+	if (set->name == RC_NAME_TIME || last - first < FLOAT_OCTAVE ||
+		last - integer_of(run.values[run.n / 2]) > 6 * FLOAT_OCTAVE)
 		return false;
 	/* A wide gap in the middle separates blocks of identifiers or addresses. */
 	for (size_t i = run.n / 8 + 1; i < run.n - run.n / 8; i++)
 		if (integer_of(run.values[i]) - integer_of(run.values[i - 1]) > (last - first) / 4)
 			return false;
 	/* Integers of both signs would not avoid the neighborhood of zero. */
-	if (set->n >= MANY_VALUES && run.n * 4 <= set->n * 3)
+	if (set->n >= MIN_VALUES_WEAK_TEST && run.n * 4 <= set->n * 3)
 		return true;
 	for (size_t i = 0; i < run.n; i++)
 	{
-		double		distance = (double) (integer_of(run.values[i]) - first) / (double) (last - first) - (double) i / (double) run.n;
+		double		distance = (double) (integer_of(run.values[i]) - first) / (double) (last - first) -
+			(double) i / (double) run.n;
 
-		if (distance * distance * (double) run.n > UNEVEN)
+		if (distance * distance * (double) run.n > KS_SQUARED_THRESHOLD)
 			return true;
 	}
 	return false;
@@ -270,19 +278,20 @@ are_measurements(const rc_value_set *set)
 static bool
 are_floats(const rc_value_set *set)
 {
-	size_t		everyday = rc_values_count(set, is_everyday_float);
-	size_t		others = set->n - everyday - rc_values_count(set, is_special_float);
+	size_t		plausible = rc_values_count(set, is_plausible_float);
+	size_t		others = set->n - plausible - rc_values_count(set, is_special_float);
 
 	/* Outliers may be huge or tiny, but a small integer means that the column mixes types. */
 	for (size_t i = 0; i < set->n; i++)
 		if (is_small_integer(set->values[i]) && !is_special_float(set->values[i]))
 			return false;
-	if (everyday == 0 || others * MANY_VALUES > everyday)
+	if (plausible == 0 || others * MIN_VALUES_WEAK_TEST > plausible)
 		return false;
 	/* 2.0 alone may be the integer 2^30 or 2^62. */
-	if (everyday == 1 && magnitude_of(floats_of_one_sign(set).values[0]) == 2)
+	if (plausible == 1 && magnitude_of(floats_of_one_sign(set).values[0]) == 2)
 		return false;
-	if (rc_values_count(set, is_very_round) >= everyday || (everyday >= FEW_VALUES && rc_values_count(set, is_round) * 4 >= everyday * 3))
+	if (rc_values_count(set, is_very_round) >= plausible ||
+		(plausible >= MIN_VALUES_STRONG_TEST && rc_values_count(set, is_round) * 4 >= plausible * 3))
 		return true;
 	return rc_values_count(set, is_word) * 2 < set->n && are_measurements(set);
 }
@@ -298,19 +307,19 @@ are_integers(const rc_value_set *set)
 		return false;
 	if (rc_values_count(set, is_small_integer) == n)
 		return true;
-	/* Protobuf records begin with these tags, and private IPv4 addresses with the second. */
+	/* Protobuf records often begin with the tag 0x08 or 0x0A, and private IPv4 addresses with 0x0A. */
 	if (share_prefix(set, 1) && (first == 0x08 || first == 0x0A))
 		return false;
 	if (set->width == 2)
 		return moderate > 0;
-	if (n < FEW_VALUES || rc_values_count(set, is_hugely_negative) > 0 ||
+	if (n < MIN_VALUES_STRONG_TEST || rc_values_count(set, is_hugely_negative) > 0 ||
 		rc_values_count(set, is_round) * 2 > n || rc_values_count(set, is_word) * 2 > n)
 		return false;
 	if (moderate == n)
 		return true;
-	/* Large integers pass through the range of floats, without a preference for it. */
-	return n >= MANY_VALUES && (moderate * 8 >= n || rc_values_all(set, is_recent_second)) &&
-		rc_values_count(set, is_everyday_float) * 3 <= (n - moderate) * 2;
+	/* Large integers may also look like plausible floats, but not more often than by chance. */
+	return n >= MIN_VALUES_WEAK_TEST && (moderate * 8 >= n || rc_values_all(set, is_recent_second)) &&
+		rc_values_count(set, is_plausible_float) * 3 <= (n - moderate) * 2;
 }
 
 static bool
@@ -320,21 +329,24 @@ are_decimals(const rc_value_set *set)
 		return false;
 	if (!share_prefix(set, SCALE_BYTES))
 		return set->width < 8 && !rc_values_all(set, has_length_prefix);
-	/* A zero byte and a schema's number begin the records of Confluent's serializers. */
+	/* Records of Confluent's serializers begin with a zero byte and a schema id, and so resemble a decimal. */
 	return scale_of(set->values[0]) != 0 || (set->width != 8 && !share_prefix(set, SCALE_BYTES + 1));
 }
 
-/* The headers of these are the digits 0 and 1, which programs also put before a plain integer. */
+/*
+ * Tests for a plausible OrderedBytes float.  Its header is the digit '0' or '1', which may also prefix a plain
+ * integer.
+ */
 static bool
 is_ordered_float(rc_bytes value)
 {
 	uint8_t		bits[sizeof(double)];
 	rc_bytes	plain = {bits, value.len - 1};
 
-	/* Descending order only changes the sign that comes out. */
+	/* Descending order changes only the sign of the decoded value. */
 	for (size_t i = 0; i < plain.len; i++)
 		bits[i] = value.data[1] & 0x80 ? value.data[i + 1] : (uint8_t) ~value.data[i + 1];
-	return is_everyday_float(plain) || (is_special_float(plain) && !isnan(magnitude_of(plain)));
+	return is_plausible_float(plain) || (is_special_float(plain) && !isnan(magnitude_of(plain)));
 }
 
 static bool
@@ -346,16 +358,19 @@ classify_ordered(const rc_value_set *set, rc_value_class *found)
 		size_t		width;
 		rc_value_type type;
 	}			kinds[] = {
-		{RC_ORDERED_INT16, 3, RC_VALUE_INT16}, {RC_ORDERED_INT32, 5, RC_VALUE_INT32}, {RC_ORDERED_INT64, 9, RC_VALUE_INT64},
+		{RC_ORDERED_INT16, 3, RC_VALUE_INT16}, {RC_ORDERED_INT32, 5, RC_VALUE_INT32},
+		{RC_ORDERED_INT64, 9, RC_VALUE_INT64},
 		{RC_ORDERED_FLOAT, 5, RC_VALUE_FLOAT}, {RC_ORDERED_DOUBLE, 9, RC_VALUE_DOUBLE}
 	};
 	uint8_t		header = set->values[0].data[0];
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
 	{
-		if (set->width != kinds[i].width || !share_prefix(set, 1) || (header != kinds[i].header && header + kinds[i].header != 0xFF))
+		if (set->width != kinds[i].width || !share_prefix(set, 1) ||
+			(header != kinds[i].header && header + kinds[i].header != 0xFF))
 			continue;
-		if ((kinds[i].type == RC_VALUE_FLOAT || kinds[i].type == RC_VALUE_DOUBLE) && !rc_values_all(set, is_ordered_float))
+		if ((kinds[i].type == RC_VALUE_FLOAT || kinds[i].type == RC_VALUE_DOUBLE) &&
+			!rc_values_all(set, is_ordered_float))
 			return false;
 		found->type = kinds[i].type;
 		found->form = header == kinds[i].header ? RC_FORM_ORDERED : RC_FORM_ORDERED_DESCENDING;
@@ -373,7 +388,7 @@ is_ordered(rc_bytes value)
 }
 
 static const char *
-candidates(const rc_value_set *set)
+candidate_types_hint(const rc_value_set *set)
 {
 	switch (set->width)
 	{
@@ -420,10 +435,10 @@ rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 		found->type = are_floats(set) ? RC_VALUE_FLOAT : are_integers(set) ? RC_VALUE_INT32 : RC_VALUE_UNKNOWN;
 	else if (set->width == 8)
 		classify_eight_bytes(set, found);
-	else if (set->n >= FEW_VALUES && rc_values_all(set, is_uuid) && !share_prefix(set, 7))
+	else if (set->n >= MIN_VALUES_STRONG_TEST && rc_values_all(set, is_uuid) && !share_prefix(set, 7))
 		found->type = RC_VALUE_UUID;
 	else if (are_decimals(set))
 		found->type = RC_VALUE_DECIMAL;
 	if (found->type == RC_VALUE_UNKNOWN && found->doubt == NULL)
-		found->doubt = candidates(set);
+		found->doubt = candidate_types_hint(set);
 }

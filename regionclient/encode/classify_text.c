@@ -2,8 +2,8 @@
  * classify_text.c
  *		Recognizes numbers, times, UUIDs and JSON in text.
  *
- * If all values have one spelling, the class names it.  A value outside the sample that has another one,
- * such as a leading zero, then fails instead of losing it.
+ * If all values have the same format, the result names it.  A value outside the sample with another format, such as a
+ * leading zero, then raises an error instead of being silently normalized.
  */
 #include "classifier.h"
 
@@ -13,20 +13,23 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Longer text is not taken for a number. */
-#define LONGEST_NUMBER	80
+/* Maximum length of text that is considered a number. */
+#define MAX_NUMBER_LENGTH	80
 
-/* Postal codes and longer numbers of one width may have a leading zero elsewhere. */
-#define SHORTEST_CODE	5
+/*
+ * Minimum digits of fixed-width numbers that may be codes (such as postal codes), with leading zeros outside the
+ * sample.
+ */
+#define MIN_CODE_DIGITS	5
 
 /* PostgreSQL keeps microseconds, and offsets of up to 15 hours. */
-#define SECOND_DIGITS	6
-#define OFFSET_HOURS	15
+#define MAX_FRACTION_DIGITS	6
+#define MAX_OFFSET_HOURS	15
 
 /* ---- scanning: each function consumes what it matches ---- */
 
 static bool
-take(rc_bytes *rest, const char *word)
+consume(rc_bytes *rest, const char *word)
 {
 	size_t		len = strlen(word);
 
@@ -37,7 +40,7 @@ take(rc_bytes *rest, const char *word)
 }
 
 static size_t
-take_any(rc_bytes *rest, const char *characters)
+consume_any(rc_bytes *rest, const char *characters)
 {
 	size_t		n = 0;
 
@@ -48,14 +51,14 @@ take_any(rc_bytes *rest, const char *characters)
 }
 
 static size_t
-take_digits(rc_bytes *rest)
+consume_digits(rc_bytes *rest)
 {
-	return take_any(rest, "0123456789");
+	return consume_any(rest, "0123456789");
 }
 
-/* Returns a number of exactly so many digits, or -1. */
+/* Consumes exactly `digits` digits and returns their value, or -1 if they are missing or exceed `greatest`. */
 static int
-take_field(rc_bytes *rest, int digits, int greatest)
+consume_field(rc_bytes *rest, int digits, int greatest)
 {
 	int			number = 0;
 
@@ -71,11 +74,11 @@ take_field(rc_bytes *rest, int digits, int greatest)
 static bool
 is_word(rc_bytes value, const char *word)
 {
-	return take(&value, word) && value.len == 0;
+	return consume(&value, word) && value.len == 0;
 }
 
 static void
-conclude(rc_value_class *found, rc_value_type type, const char *format)
+set_class(rc_value_class *found, rc_value_type type, const char *format)
 {
 	found->type = type;
 	snprintf(found->format, sizeof(found->format), "%s", format);
@@ -83,34 +86,35 @@ conclude(rc_value_class *found, rc_value_type type, const char *format)
 
 /* ---- numbers ---- */
 
-/* Takes a number without leading zeros, and returns its scale, or -1. */
+/* Consumes a decimal number without leading zeros, and returns its scale, or -1. */
 static int
-take_decimal(rc_bytes *rest)
+consume_decimal(rc_bytes *rest)
 {
 	size_t		scale;
 
-	take(rest, "-");
-	if (rest->len >= LONGEST_NUMBER || (!take(rest, "0") && take_digits(rest) == 0))
+	consume(rest, "-");
+	if (rest->len >= MAX_NUMBER_LENGTH || (!consume(rest, "0") && consume_digits(rest) == 0))
 		return -1;
-	if (!take(rest, "."))
+	if (!consume(rest, "."))
 		return 0;
-	scale = take_digits(rest);
+	scale = consume_digits(rest);
 	return scale > 0 ? (int) scale : -1;
 }
 
 static int
 scale_of(rc_bytes value)
 {
-	return take_decimal(&value);
+	return consume_decimal(&value);
 }
 
-/* The type numeric has no negative zero. */
+/* Tests for a plain decimal number other than negative zero, which the type numeric lacks. */
 static bool
 is_decimal(rc_bytes value)
 {
 	rc_bytes	zero = value;
 
-	return take_decimal(&value) >= 0 && value.len == 0 && !(take(&zero, "-") && take_any(&zero, "0.") > 0 && zero.len == 0);
+	return consume_decimal(&value) >= 0 && value.len == 0 &&
+		!(consume(&zero, "-") && consume_any(&zero, "0.") > 0 && zero.len == 0);
 }
 
 static bool
@@ -122,7 +126,7 @@ has_fraction(rc_bytes value)
 static int64_t
 integer_of(rc_bytes value)
 {
-	char		text[LONGEST_NUMBER + 1] = "";
+	char		text[MAX_NUMBER_LENGTH + 1] = "";
 
 	memcpy(text, value.data, value.len);
 	return strtoll(text, NULL, 10);
@@ -138,22 +142,22 @@ is_long(rc_bytes value)
 	return errno == 0;
 }
 
-/* The result of Double.toString, all of whose digits a double keeps. */
+/* Tests for the output of Java's Double.toString, with no more digits than a double preserves. */
 static bool
 is_java_double(rc_bytes value)
 {
-	char		text[LONGEST_NUMBER + 1] = "";
-	char		again[LONGEST_NUMBER];
+	char		text[MAX_NUMBER_LENGTH + 1] = "";
+	char		again[MAX_NUMBER_LENGTH];
 	rc_bytes	rest = value;
 	int			digits = 0;
 
 	if (is_word(value, "NaN") || is_word(value, "Infinity") || is_word(value, "-Infinity"))
 		return true;
-	if (take_decimal(&rest) <= 0)
+	if (consume_decimal(&rest) <= 0)
 		return false;
 	for (const uint8_t *c = value.data; c < rest.data; c++)
 		digits += *c >= (digits > 0 ? '0' : '1');
-	if ((take(&rest, "E") && take_decimal(&rest) != 0) || rest.len > 0 || digits > DBL_DIG + 2)
+	if ((consume(&rest, "E") && consume_decimal(&rest) != 0) || rest.len > 0 || digits > DBL_DIG + 2)
 		return false;
 	memcpy(text, value.data, value.len);
 	errno = 0;
@@ -181,39 +185,42 @@ may_be_versions(const rc_value_set *set)
 static void
 classify_numbers(const rc_value_set *set, rc_value_class *found)
 {
-	bool		fills_width = set->width >= SHORTEST_CODE && set->values[0].data[0] == '1' && set->values[set->n - 1].data[0] == '9';
+	bool		fills_width = set->width >= MIN_CODE_DIGITS && set->values[0].data[0] == '1' &&
+		set->values[set->n - 1].data[0] == '9';
 	bool		are_longs = rc_values_all(set, is_long);
 
-	if (set->name == RC_NAME_CODE || (are_longs ? fills_width && set->name != RC_NAME_NUMBER : rc_values_count(set, has_fraction) == 0))
+	if (set->name == RC_NAME_CODE ||
+		(are_longs ? fills_width && set->name != RC_NAME_NUMBER : rc_values_count(set, has_fraction) == 0))
 		found->doubt = "codes or numbers?";
 	else if (are_longs)
 	{
 		rc_classify_longs(set, integer_of, found);
-		conclude(found, found->type, found->is_epoch ? "epoch_milliseconds" : "canonical");
+		set_class(found, found->type, found->is_epoch ? "epoch_milliseconds" : "canonical");
 	}
 	else if (may_be_versions(set))
 		found->doubt = "versions or numbers?";
 	else
-		conclude(found, RC_VALUE_DECIMAL, "");
+		set_class(found, RC_VALUE_DECIMAL, "");
 }
 
 /* ---- times ---- */
 
 static bool
-take_date(rc_bytes *rest, const char *separator)
+consume_date(rc_bytes *rest, const char *separator)
 {
 	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-	int			year = take_field(rest, 4, 9999);
-	int			month = take(rest, separator) ? take_field(rest, 2, 12) : -1;
+	int			year = consume_field(rest, 4, 9999);
+	int			month = consume(rest, separator) ? consume_field(rest, 2, 12) : -1;
 	bool		is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
 
-	return year > 0 && month > 0 && take(rest, separator) && take_field(rest, 2, days[month - 1] + (month == 2 && is_leap)) > 0;
+	return year > 0 && month > 0 && consume(rest, separator) &&
+		consume_field(rest, 2, days[month - 1] + (month == 2 && is_leap)) > 0;
 }
 
 static bool
 is_date(rc_bytes value)
 {
-	return take_date(&value, "-") && value.len == 0;
+	return consume_date(&value, "-") && value.len == 0;
 }
 
 static bool
@@ -221,16 +228,16 @@ is_compact_date(rc_bytes value)
 {
 	rc_bytes	century = value;
 
-	return (take(&century, "19") || take(&century, "20")) && take_date(&value, "") && value.len == 0;
+	return (consume(&century, "19") || consume(&century, "20")) && consume_date(&value, "") && value.len == 0;
 }
 
-/* Takes what follows the sign of a zone's offset. */
+/* Consumes a time zone offset, after its sign. */
 static bool
-take_offset(rc_bytes *rest)
+consume_offset(rc_bytes *rest)
 {
-	if (take_field(rest, 2, OFFSET_HOURS) < 0)
+	if (consume_field(rest, 2, MAX_OFFSET_HOURS) < 0)
 		return false;
-	return (!take(rest, ":") && rest->len == 0) || take_field(rest, 2, 59) >= 0;
+	return (!consume(rest, ":") && rest->len == 0) || consume_field(rest, 2, 59) >= 0;
 }
 
 /* Classifies one time of ISO 8601.  Java omits seconds that are zero. */
@@ -244,34 +251,37 @@ class_of_time(rc_bytes rest)
 	bool		has_offset;
 	size_t		digits = 0;
 
-	if (!take_date(&rest, "-"))
+	if (!consume_date(&rest, "-"))
 		return found;
-	has_t = take(&rest, "T");
-	if (!(has_t || take(&rest, " ")) || take_field(&rest, 2, 23) < 0 || !take(&rest, ":") || take_field(&rest, 2, 59) < 0)
+	has_t = consume(&rest, "T");
+	if (!(has_t || consume(&rest, " ")) || consume_field(&rest, 2, 23) < 0 || !consume(&rest, ":") ||
+		consume_field(&rest, 2, 59) < 0)
 		return found;
-	has_seconds = take(&rest, ":");
-	if (has_seconds && (take_field(&rest, 2, 59) < 0 || (take(&rest, ".") && (digits = take_digits(&rest)) == 0)))
+	has_seconds = consume(&rest, ":");
+	if (has_seconds &&
+		(consume_field(&rest, 2, 59) < 0 || (consume(&rest, ".") && (digits = consume_digits(&rest)) == 0)))
 		return found;
-	has_z = take(&rest, "Z");
-	has_offset = !has_z && (take(&rest, "+") || take(&rest, "-"));
-	if ((has_offset && !take_offset(&rest)) || rest.len > 0)
+	has_z = consume(&rest, "Z");
+	has_offset = !has_z && (consume(&rest, "+") || consume(&rest, "-"));
+	if ((has_offset && !consume_offset(&rest)) || rest.len > 0)
 		return found;
-	if (digits > SECOND_DIGITS)
+	if (digits > MAX_FRACTION_DIGITS)
 		return (rc_value_class) {.form = RC_FORM_TEXT,.doubt = "times with nanoseconds?"};
 	found.type = has_z || has_offset ? RC_VALUE_INSTANT : RC_VALUE_LOCAL_TIME;
 	if (!has_offset && digits % 3 == 0)
-		snprintf(found.format, sizeof(found.format), "YYYY-MM-DD%sHH24:MI%s%s%s", has_t ? "\"T\"" : " ", has_seconds ? ":SS" : "",
-				 digits == 0 ? "" : digits == 3 ? ".MS" : ".US", has_z ? "\"Z\"" : "");
+		snprintf(found.format, sizeof(found.format), "YYYY-MM-DD%sHH24:MI%s%s%s", has_t ? "\"T\"" : " ",
+				 has_seconds ? ":SS" : "", digits == 0 ? "" : digits == 3 ? ".MS" : ".US", has_z ? "\"Z\"" : "");
 	return found;
 }
 
-/* Hive spells local times as PostgreSQL does: with a space, and without trailing zeros in the fraction. */
+/* Tests for PostgreSQL's and Hive's timestamp format: with a space, and no trailing zeros in the fraction. */
 static bool
 is_canonical_time(rc_bytes value)
 {
 	size_t		whole = strlen("2000-01-01 00:00:00");
 
-	return memchr(value.data, ' ', value.len) != NULL && (value.len == whole || (value.len > whole && value.data[value.len - 1] != '0'));
+	return memchr(value.data, ' ', value.len) != NULL &&
+		(value.len == whole || (value.len > whole && value.data[value.len - 1] != '0'));
 }
 
 static void
@@ -288,7 +298,7 @@ classify_times(const rc_value_set *set, rc_value_class *found)
 			found->format[0] = '\0';
 	}
 	if (found->type == RC_VALUE_LOCAL_TIME && found->format[0] == '\0' && rc_values_all(set, is_canonical_time))
-		conclude(found, RC_VALUE_LOCAL_TIME, "canonical");
+		set_class(found, RC_VALUE_LOCAL_TIME, "canonical");
 }
 
 /* ---- others ---- */
@@ -305,7 +315,7 @@ is_uuid(rc_bytes value)
 	static const size_t groups[] = {8, 4, 4, 4, 12};
 
 	for (size_t i = 0; i < sizeof(groups) / sizeof(*groups); i++)
-		if ((i > 0 && !take(&value, "-")) || take_any(&value, "0123456789abcdef") != groups[i])
+		if ((i > 0 && !consume(&value, "-")) || consume_any(&value, "0123456789abcdef") != groups[i])
 			return false;
 	return value.len == 0;
 }
@@ -313,27 +323,27 @@ is_uuid(rc_bytes value)
 static bool
 has_brackets(rc_bytes value)
 {
-	take_any(&value, " \t\r\n");
-	return take(&value, "{") || take(&value, "[");
+	consume_any(&value, " \t\r\n");
+	return consume(&value, "{") || consume(&value, "[");
 }
 
 void
 rc_classify_text(const rc_value_set *set, rc_value_class *found)
 {
 	if (rc_values_all(set, is_boolean))
-		conclude(found, RC_VALUE_BOOLEAN, "canonical");
+		set_class(found, RC_VALUE_BOOLEAN, "canonical");
 	else if (rc_values_all(set, is_uuid))
-		conclude(found, RC_VALUE_UUID, "canonical");
+		set_class(found, RC_VALUE_UUID, "canonical");
 	else if (rc_values_all(set, has_brackets))
-		conclude(found, RC_VALUE_JSON, "");
+		set_class(found, RC_VALUE_JSON, "");
 	else if (rc_values_all(set, is_date))
-		conclude(found, RC_VALUE_DATE, "YYYY-MM-DD");
+		set_class(found, RC_VALUE_DATE, "YYYY-MM-DD");
 	else if (set->name == RC_NAME_TIME && rc_values_all(set, is_compact_date))
-		conclude(found, RC_VALUE_DATE, "YYYYMMDD");
+		set_class(found, RC_VALUE_DATE, "YYYYMMDD");
 	else if (rc_values_all(set, is_decimal))
 		classify_numbers(set, found);
 	else if (rc_values_all(set, is_java_double) && rc_values_count(set, has_fraction) > 0)
-		conclude(found, RC_VALUE_DOUBLE, "");
+		set_class(found, RC_VALUE_DOUBLE, "");
 	else
 		classify_times(set, found);
 }

@@ -20,7 +20,7 @@ extern bool rc_decimal_measure(const char *text, size_t *whole, size_t *fraction
 /* Copies the text of zero or of a special value into the host's memory. */
 extern rc_status rc_decimal_constant(const rc_host *host, const char *constant, char **text);
 
-/* The byte of a digit of base 100: ((digit << shift) + plus) ^ mask. */
+/* Encoding of a base-100 digit as a byte: ((digit << shift) + plus) ^ mask. */
 typedef struct rc_digit_form
 {
 	uint8_t		shift;
@@ -28,7 +28,7 @@ typedef struct rc_digit_form
 	uint8_t		mask;
 } rc_digit_form;
 
-/* A number as its bytes have it: 0.(digits) * 100 ^ exponent. */
+/* A number in its stored base-100 form: 0.(digits) * 100 ^ exponent. */
 typedef struct rc_centesimal
 {
 	bool		negative;
@@ -37,7 +37,7 @@ typedef struct rc_centesimal
 	rc_digit_form form;
 } rc_centesimal;
 
-/* One digit, 0 to 99 in bytes that hold one. */
+/* Decodes digit i, which is 0 to 99 if the byte is valid. */
 static inline uint8_t
 rc_centesimal_digit(const rc_centesimal *n, size_t i)
 {
@@ -45,13 +45,12 @@ rc_centesimal_digit(const rc_centesimal *n, size_t i)
 }
 
 /*
- * Its text, in the host's memory; the first and the last digit are not 0.
- * RC_TOO_LARGE: more digits before or behind the point than a PostgreSQL
- * numeric has.
+ * Formats a number, whose first and last digits must not be 0, as text in host memory.  Returns RC_TOO_LARGE if it
+ * has more digits before or after the point than PostgreSQL's numeric allows.
  */
 extern rc_status rc_centesimal_to_text(const rc_host *host, const rc_centesimal *n, char **text);
 
-/* A number as text has it: 0.(digits) * 10 ^ point. */
+/* A number parsed from text: 0.(digits) * 10 ^ point. */
 typedef struct rc_decimal
 {
 	bool		negative;
@@ -61,14 +60,14 @@ typedef struct rc_decimal
 } rc_decimal;
 
 /*
- * Takes a text apart.  More than max_digits digits are rounded, half away from
- * zero; 0 keeps them all.  RC_INVALID: no plain decimal number.  RC_TOO_LARGE:
- * as above.  Only RC_OK leaves memory to free: d->digits.
+ * Parses decimal text.  Digits beyond max_digits are rounded half away from zero; 0 keeps all digits.  Returns
+ * RC_INVALID if the text is not a plain decimal number, or RC_TOO_LARGE if it exceeds numeric's limits.  Only after
+ * RC_OK must the caller free d->digits.
  */
 extern rc_status rc_decimal_parse(const rc_host *host, const char *text, size_t max_digits,
 								  rc_decimal *d);
 
-/* For a number that is not zero: its exponent and digits of base 100. */
+/* For a nonzero number in base 100: return its exponent, return its number of digits, and write those digits. */
 extern int64_t rc_decimal_exponent(const rc_decimal *d);
 extern size_t rc_decimal_count(const rc_decimal *d);
 extern void rc_decimal_put(const rc_decimal *d, rc_digit_form form, uint8_t *out);

@@ -14,16 +14,16 @@
 #include <zlib.h>
 #include <zstd.h>
 
-/* A step takes and gives at most so many bytes, so that the host can check for interrupts. */
+/* Maximum input and output bytes of one step, so that the host can check for interrupts. */
 #define STEP_SIZE		((size_t) 128 * 1024)
 
-/* This is added to zlib's bits of the window. */
+/* Added to zlib's windowBits to select the gzip format. */
 #define GZIP_HEADER		16
 
 /* xz's highest preset needs 65 MB.  zstd's library has the same limit by default. */
-#define XZ_MOST_MEMORY	((uint64_t) 128 * 1024 * 1024)
+#define XZ_MEMORY_LIMIT	((uint64_t) 128 * 1024 * 1024)
 
-/* A block of Snappy is its plain length, and chunks that each begin with their stored length. */
+/* Bytes of a length in Hadoop's Snappy format: a block is its uncompressed length, then length-prefixed chunks. */
 #define LENGTH_SIZE		4
 
 struct rc_decompressor
@@ -39,11 +39,11 @@ struct rc_decompressor
 	lzma_stream xz;
 	lzma_allocator xz_allocator;
 
-	/* Snappy has these. */
+	/* State used only for Snappy. */
 	size_t		limit;
-	rc_buf		gathered;		/* the beginning of a length or chunk */
-	size_t		block_left;		/* plain bytes that the block's further chunks must give */
-	size_t		chunk_size;		/* 0 if a length comes next */
+	rc_buf		partial_input;	/* the part of a length or chunk received so far */
+	size_t		block_left;		/* uncompressed bytes still expected from the current block */
+	size_t		chunk_size;		/* compressed size of the next chunk; 0 if a length comes next */
 };
 
 static rc_status
@@ -91,7 +91,8 @@ step_zlib(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	z_stream   *z = &d->zlib;
 	int			result;
 
-	if (z->state == NULL && inflateInit2(z, MAX_WBITS + (d->compression == RC_COMPRESSION_GZIP ? GZIP_HEADER : 0)) != Z_OK)
+	if (z->state == NULL &&
+		inflateInit2(z, MAX_WBITS + (d->compression == RC_COMPRESSION_GZIP ? GZIP_HEADER : 0)) != Z_OK)
 		return rc_no_memory(err);
 	z->next_in = (Bytef *) input->data;
 	z->avail_in = (uInt) input->len;
@@ -155,7 +156,7 @@ step_xz(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	lzma_stream *xz = &d->xz;
 	lzma_ret	result;
 
-	if ((xz->internal == NULL || d->between_streams) && lzma_stream_decoder(xz, XZ_MOST_MEMORY, 0) != LZMA_OK)
+	if ((xz->internal == NULL || d->between_streams) && lzma_stream_decoder(xz, XZ_MEMORY_LIMIT, 0) != LZMA_OK)
 		return rc_no_memory(err);
 	xz->next_in = input->data;
 	xz->avail_in = input->len;
@@ -179,7 +180,7 @@ chunk_too_large(const rc_decompressor *d, rc_error *err)
 }
 
 static rc_status
-take_snappy_length(rc_decompressor *d, size_t length, rc_error *err)
+handle_snappy_length(rc_decompressor *d, size_t length, rc_error *err)
 {
 	if (d->block_left == 0)
 		d->block_left = length;
@@ -191,9 +192,9 @@ take_snappy_length(rc_decompressor *d, size_t length, rc_error *err)
 }
 
 static rc_status
-take_snappy_chunk(rc_decompressor *d, rc_error *err)
+decompress_snappy_chunk(rc_decompressor *d, rc_error *err)
 {
-	const char *chunk = (const char *) d->gathered.data;
+	const char *chunk = (const char *) d->partial_input.data;
 	size_t		len;
 
 	if (snappy_uncompressed_length(chunk, d->chunk_size, &len) != SNAPPY_OK || len > d->block_left)
@@ -213,19 +214,20 @@ take_snappy_chunk(rc_decompressor *d, rc_error *err)
 static rc_status
 step_snappy(rc_decompressor *d, rc_bytes *input, rc_error *err)
 {
-	size_t		missing = (d->chunk_size > 0 ? d->chunk_size : LENGTH_SIZE) - d->gathered.len;
+	size_t		missing = (d->chunk_size > 0 ? d->chunk_size : LENGTH_SIZE) - d->partial_input.len;
 	size_t		taken = rc_min(missing, input->len);
 	rc_status	status;
 
-	rc_buf_put(&d->gathered, input->data, taken);
-	if (d->gathered.failed)
+	rc_buf_put(&d->partial_input, input->data, taken);
+	if (d->partial_input.failed)
 		return rc_no_memory(err);
 	*input = rc_bytes_after(*input, taken);
 	d->between_streams = false;
 	if (taken < missing)
 		return RC_OK;
-	status = d->chunk_size > 0 ? take_snappy_chunk(d, err) : take_snappy_length(d, rc_load_u32(d->gathered.data), err);
-	d->gathered.len = 0;
+	status = d->chunk_size > 0 ? decompress_snappy_chunk(d, err) :
+		handle_snappy_length(d, rc_load_u32(d->partial_input.data), err);
+	d->partial_input.len = 0;
 	d->between_streams = d->block_left == 0;
 	return status;
 }
@@ -260,7 +262,7 @@ rc_decompressor_open(const rc_host *host, rc_compression compression, size_t lim
 	if (d == NULL)
 		return NULL;
 	*d = (rc_decompressor) {
-		.host = *host,.compression = compression,.limit = limit,.plain.host = &d->host,.gathered.host = &d->host,
+		.host = *host,.compression = compression,.limit = limit,.plain.host = &d->host,.partial_input.host = &d->host,
 		.zlib = {.zalloc = allocate_for_zlib,.zfree = release,.opaque = &d->host},
 		.bzip2 = {.bzalloc = allocate_for_bzip2,.bzfree = release,.opaque = &d->host},
 		.xz.allocator = &d->xz_allocator,.xz_allocator = {allocate, release, &d->host}
@@ -268,7 +270,7 @@ rc_decompressor_open(const rc_host *host, rc_compression compression, size_t lim
 	return d;
 }
 
-/* Each library accepts a stream that was never begun. */
+/* Frees the decompressor.  Each library's cleanup function accepts a stream that was never initialized. */
 void
 rc_decompressor_close(rc_decompressor *d)
 {
@@ -279,7 +281,7 @@ rc_decompressor_close(rc_decompressor *d)
 	BZ2_bzDecompressEnd(&d->bzip2);
 	lzma_end(&d->xz);
 	rc_buf_free(&d->plain);
-	rc_buf_free(&d->gathered);
+	rc_buf_free(&d->partial_input);
 	release(&d->host, d);
 }
 

@@ -2,7 +2,7 @@
  * hdfs_token.c
  *		Gets the delegation token by which a user's requests are authenticated, and cancels it.
  *
- * The token is asked for by a transfer of its own, which all others wait for.  It survives a failover,
+ * The token is fetched by a separate transfer, for which all other transfers wait.  It survives a NameNode failover,
  * and is replaced when HDFS refuses it.
  */
 #include "storage_parts.h"
@@ -32,7 +32,8 @@ rc_status
 rc_hdfs_token_negotiate(rc_transfer *transfer, rc_error *err)
 {
 	rc_exchange *exchange = &transfer->exchange;
-	rc_status	status = rc_login_negotiate(transfer->file->storage->client, exchange->origin.host, &transfer->ticket_run, &exchange->text, err);
+	rc_status	status = rc_login_negotiate(transfer->file->storage->client, exchange->origin.host,
+											&transfer->ticket_run, &exchange->text, err);
 
 	if (status != RC_AGAIN)
 		transfer->ticket_run = 0;
@@ -72,10 +73,11 @@ rc_hdfs_token_need(rc_transfer *transfer, rc_error *err)
 		return RC_OK;
 	if (!transfer->awaited)
 		return RC_AGAIN;
-	if (hdfs->token_transfer == NULL && (hdfs->token_transfer = rc_transfer_begin(hdfs->root, &(rc_transfer) {.operation = RC_FILE_GET_TOKEN})) == NULL)
+	if (hdfs->token_transfer == NULL &&
+		(hdfs->token_transfer = rc_transfer_begin(hdfs->root, &(rc_transfer) {.operation = RC_FILE_GET_TOKEN})) == NULL)
 		return rc_no_memory(err);
 	rc_transfer_mark_awaited(hdfs->token_transfer);
-	/* The transfer of the token times out first, and tells why. */
+	/* Restart this transfer's timeout, so that the token's transfer times out first and reports the cause. */
 	transfer->progress_at = rc_client_now(transfer->file->storage->client);
 	return RC_AGAIN;
 }
