@@ -1,5 +1,5 @@
-# HTableAnomalies - tests HTableHistory on small made-up histories: it finds each kind of anomaly,
-# and none in a history that differs only by what the promises allow.
+# HTableAnomalies - tests HTableHistory on small made-up histories: it must find each kind of anomaly, and none in a
+# similar history that the transaction guarantees allow.
 package HTableAnomalies;
 
 use strict;
@@ -17,7 +17,8 @@ sub _row
 	return { id => "id$name", g => "x$name", a => "a$name", b => "b$name", c => undef, n => 0, %changed };
 }
 
-# Returns a transaction of one statement.  Its outcome is a word, or the rows of an unknown one.
+# Returns a transaction of one statement.  $outcome is 'committed' or 'aborted', or for an unknown outcome a hash with
+# the outcome of each key.
 sub _write
 {
 	my ($from, $to, $outcome, @steps) = @_;
@@ -39,7 +40,7 @@ sub _read
 			reads => [ { key => $key // 'k', row => $row } ] } ] };
 }
 
-# Returns a transaction of the statements of others, which commits afterwards.
+# Returns a transaction block that runs the statements of the transactions @parts, and then commits.
 sub _block
 {
 	my ($from, $to, @parts) = @_;
@@ -65,7 +66,7 @@ sub _move
 		{ key => $_[0], do => 'insert', row => _row(1), moved => 1 });
 }
 
-# Each case is the anomaly expected, if any, a name, and what follows the INSERT of row 1 at key k.
+# Returns the cases: the expected anomaly, if any, a name, and the transactions after the INSERT of row 1 at key k.
 sub _cases
 {
 	my ($delete, $new) = ({ do => 'delete' }, _set(a => 'new'));

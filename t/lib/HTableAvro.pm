@@ -8,7 +8,7 @@
 #	float, double			the big-endian bytes in hexadecimal
 #	bytes, fixed			hexadecimal
 #	record					an array of the fields' values
-#	union					an array of the branch's place and its value
+#	union					an array of the branch's index and its value
 package HTableAvro;
 
 use strict;
@@ -38,7 +38,7 @@ sub begin
 	note "seed $seed";
 	srand $seed;
 	umask 022;
-	chmod 0755, $self->{dir} or die "$self->{dir}: $!\n";			# The server's own user reads it.
+	chmod 0755, $self->{dir} or die "$self->{dir}: $!\n";			# PostgreSQL's OS user must read the directory.
 	$self->{db}->do($_) for 'CREATE EXTENSION htable_fdw', "SET timezone = 'UTC'", "SET client_encoding = 'UTF8'",
 		"CREATE SERVER lake FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$self->{dir}')",
 		'CREATE USER MAPPING FOR CURRENT_USER SERVER lake';
@@ -68,7 +68,7 @@ sub get
 	return do { local $/; readline $file };
 }
 
-# Asks for a file, which write_with makes.
+# Queues the job for one Avro file, which write_with() will write.
 sub order
 {
 	my ($self, $name, $codec, $schema, $blocks, %more) = @_;
@@ -85,7 +85,7 @@ sub write_with
 	return;
 }
 
-# Declares the table t anew.
+# Drops and recreates the foreign table t over the Avro files at $path.
 sub declare
 {
 	my ($self, $path, $columns, $options) = @_;
@@ -187,7 +187,7 @@ sub check_cuts
 	return is(join("\n", @wrong, @counts), '', "$codec: each cut is an error, unless it falls between blocks");
 }
 
-# Only snappy's checksum covers all changes of the data.
+# Checks how a small file reads after random changes.  Only snappy's checksum detects every change of the data.
 sub check_changes
 {
 	my ($self, $codec) = @_;

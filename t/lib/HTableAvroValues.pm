@@ -2,10 +2,10 @@
 #
 # random_type() returns a hash:
 #
-#	schema		is the type as a schema has it
+#	schema		is the type in Avro's schema notation
 #	column		is the type of column that IMPORT FOREIGN SCHEMA must choose
-#	kind		is the same for types that may not share a union
-#	make		returns a value as HTableAvro's jobs have it, and its SQL; the argument is the depth
+#	kind		is a label; a union must not have two branches of the same kind
+#	make		returns a value in the notation of HTableAvro's jobs, and its SQL; the argument is the nesting depth
 #	fields		lists the name and the type of each field of a record
 #
 # The SQL uses only PostgreSQL's own input functions and arithmetic, and needs the time zone UTC.
@@ -20,10 +20,10 @@ use Math::BigInt;
 
 our @EXPORT_OK = qw(random_record);
 
-use constant MOST_DEPTH => 4;
+use constant MAX_NESTING_DEPTH => 4;
 
 my $names = 0;
-my @defined;						# These named types are complete, so that later fields may refer to them.
+my @defined;						# Named types whose definition is complete, so that later fields may refer to them.
 
 sub pick { my @choices = @_; return $choices[ rand @choices ] }
 sub random_hex { my ($bytes) = @_; return join '', map { sprintf '%02x', rand 256 } 1 .. $bytes }
@@ -35,7 +35,7 @@ sub random_text
 		map { pick('a' .. 'e', ' ', qw(" \\ / ' { é 語 😀), "\n", "\t", "\x01", "\x7f") } 1 .. pick(0, 1, 3, 8, 70);
 }
 
-# Returns a limit, or a number of any magnitude between the two.
+# Returns a random integer of any magnitude between the two bounds, and now and then a bound itself.
 sub between
 {
 	my ($least, $greatest) = map { Math::BigInt->new($_) } @_;
@@ -59,7 +59,7 @@ sub scalar_type
 		schema => %attributes ? { type => $kind, %attributes } : $kind };
 }
 
-# Gives a type a name in one of the three ways of naming a namespace, and returns the full name and that namespace.
+# Names a type, giving its namespace in one of Avro's three ways.  Returns the full name and the namespace.
 sub give_name
 {
 	my ($schema, $around) = @_;
@@ -147,7 +147,7 @@ sub null_type { return scalar_type('null', 'jsonb', sub { (undef, 'NULL::jsonb')
 my @INT = ('-2147483648', '2147483647');
 my @LONG = ('-9223372036854775808', '9223372036854775807');
 
-# Each takes the namespace around the type.
+# Generators of scalar types; each takes the enclosing namespace.
 my @SCALARS = (
 	\&null_type, \&timestamp_type, \&timestamp_type, \&decimal_type, \&decimal_type,
 	sub { scalar_type('boolean', 'boolean', sub { @{ pick([ 0, 'false' ], [ 1, 'true' ]) } }) },
@@ -184,7 +184,7 @@ sub collection_type
 	return scalar_type($kind, 'jsonb', sub {
 		my ($depth) = @_;
 		my @made = map { [ $part->{make}->($depth + 1), random_text() . $_ . '.' ] }
-			1 .. ($depth > MOST_DEPTH ? 0 : pick(0, 1, 2, 4));
+			1 .. ($depth > MAX_NESTING_DEPTH ? 0 : pick(0, 1, 2, 4));
 		return ([ map { $_->[0] } @made ], 'jsonb_build_array(' . join(', ', map { $_->[1] } @made) . ')')
 			if $kind eq 'array';
 		return ({ map { $_->[2] => $_->[0] } @made },
@@ -192,7 +192,8 @@ sub collection_type
 	}, ($kind eq 'array' ? 'items' : 'values') => $part->{schema});
 }
 
-# A union of null and a record that contains it ends below the greatest depth.
+# Returns a union of the given types.  Beyond MAX_NESTING_DEPTH its values take the first branch, so that a recursive
+# record in a union with null ends.
 sub union_type
 {
 	my @branches = @_;
@@ -200,7 +201,7 @@ sub union_type
 	my $column = @others > 1 ? 'jsonb' : (@others, @branches)[0]{column};
 	my $make = sub {
 		my ($depth) = @_;
-		my $place = $depth > MOST_DEPTH ? 0 : int rand @branches;
+		my $place = $depth > MAX_NESTING_DEPTH ? 0 : int rand @branches;
 		my ($value, $sql) = $branches[$place]{make}->($depth + 1);
 		return ([ $place, $value ],
 			$branches[$place]{kind} eq 'null' ? "NULL::$column" : @others > 1 ? "to_jsonb($sql)" : $sql);
@@ -252,7 +253,7 @@ sub reference
 sub random_type
 {
 	my ($around, $depth) = @_;
-	my $choice = $depth >= MOST_DEPTH ? 1 : rand;
+	my $choice = $depth >= MAX_NESTING_DEPTH ? 1 : rand;
 	my @visible = grep { $_->{space} ne '' || $around eq '' } @defined;
 	return reference(pick(@visible), $around) if $choice < 0.08 && @visible;
 	return random_union($around, $depth) if $choice < 0.25;
@@ -261,7 +262,7 @@ sub random_type
 	return pick(@SCALARS)->($around);
 }
 
-# Its make_row returns what make does, and then the SQL of each field.
+# Returns a random record type.  Its make_row returns the result of make, followed by the SQL of each field.
 sub random_record
 {
 	@defined = ();

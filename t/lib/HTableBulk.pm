@@ -6,10 +6,10 @@ use warnings;
 
 use Test::More;
 
-# Tests give cells their own timestamps only before this one, which is in the year 2017.
-use constant RECENT => 1_500_000_000_000;
+# Timestamps that tests choose lie before this time (ms, in the year 2017); later ones come from a clock.
+use constant CLOCK_TIMES_FROM_MS => 1_500_000_000_000;
 
-# Lets a foreign server of the standalone sandbox stage its files in HBase's own directory, by a server `staging`.
+# Makes $server stage bulk loads in the standalone HBase's root directory, through a new foreign server `staging`.
 sub use_staging
 {
 	my ($db, $server) = @_;
@@ -20,15 +20,15 @@ sub use_staging
 
 sub root { return "$ENV{HTABLE_SANDBOX}/hbase/data/root" }
 
-# Returns what is left in that directory of loads of a table.
+# Returns the paths that bulk loads of $table have left in HBase's staging directory.
 sub leftovers
 {
 	my ($table) = @_;
 	return grep { /__\Q$table\E__/ } glob root() . '/staging/*';
 }
 
-# Returns the cells that HBase's Java client sees by `dump` or `dump-gets`.  Of those that got their time when they
-# were written, only the newest of a column counts, without that time.
+# Returns the cells that HBase's Java client sees by `dump` or `dump-gets`.  Of a column's cells with a timestamp from a
+# clock, only the newest is returned, with "now" as its timestamp.
 sub cells
 {
 	my ($t, $table, $command) = @_;
@@ -36,8 +36,8 @@ sub cells
 	for ($t->htool("$command\t$table"))
 	{
 		my @field = split /\t/, $_, -1;
-		next if $field[3] >= RECENT && $seen{"@field[0 .. 2]"}++;
-		$field[3] = 'now' if $field[3] >= RECENT;
+		next if $field[3] >= CLOCK_TIMES_FROM_MS && $seen{"@field[0 .. 2]"}++;
+		$field[3] = 'now' if $field[3] >= CLOCK_TIMES_FROM_MS;
 		push @cells, join "\t", @field;
 	}
 	return \@cells;

@@ -1,10 +1,10 @@
 # HTableClients - clients that run random transactions and record them for HTableHistory.
 #
-#	run_sql($db, $maker, \@forms, $count, $mode)		so many transactions of an SQL session
-#	run_java($ask, $maker, \@forms, $skew, $goes_on)	operations of the Java client (tools/java/Rows.java)
+#	run_sql($db, $maker, \@forms, $count, $mode)		runs $count transactions in an SQL session
+#	run_java($ask, $maker, \@forms, $skew, $goes_on)	runs operations of the Java client (tools/java/Rows.java)
 #
-# Both return their transactions.  $maker is an HTableStatements.  Statements also have their
-# "form", and statements and transactions that failed their SQLSTATE as "error".
+# Both return their transactions.  $maker is an HTableStatements.  Each statement also has the field "form".  A
+# statement or transaction that failed has its SQLSTATE in the field "error".
 package HTableClients;
 
 use strict;
@@ -27,7 +27,7 @@ sub _pause { return Time::HiRes::sleep(rand() * LONGEST_PAUSE_MS / 1000) }
 
 # ---- SQL: single statements ----
 
-# Runs SQL, and returns its record with the number of rows, the rows returned and the last notice.
+# Runs SQL.  Returns its record for the history, and its result: row count, returned rows and last notice.
 sub _execute
 {
 	my ($self, $sql, $data) = @_;
@@ -123,8 +123,8 @@ sub _ended
 
 # ---- SQL: transactions ----
 
-# The rows of RETURNING are lost if COMMIT fails.  So a key change tells its row by a notice, and
-# of other statements htable_last_commit() tells the keys.
+# Runs a statement in autocommit.  The rows of RETURNING are lost if COMMIT fails, so a key change reports its row by a
+# notice, and the keys of other statements come from htable_last_commit().
 sub _without_begin
 {
 	my ($self, $statement) = @_;
@@ -146,8 +146,8 @@ sub _without_begin
 	return;
 }
 
-# In mode "through" a statement that fails has written nothing, unless it warns of that or fails
-# with 40003.  It does not tell which rows it wrote, but the row of a conflict is not among them.
+# Runs a statement in mode "through".  If it fails, it has written nothing, unless it warns of that or fails with 40003.
+# It does not report which rows it wrote, but the row of a conflict is not among them.
 sub _write_through
 {
 	my ($self, $statement) = @_;
@@ -164,7 +164,7 @@ sub _write_through
 	return;
 }
 
-# Runs a statement in a transaction block, with those that belong to it; returns whether all succeeded.
+# Runs a statement and its follow-up statements in a transaction block; returns whether all succeeded.
 sub _in_block
 {
 	my ($self, $statement) = @_;
@@ -173,7 +173,7 @@ sub _in_block
 	return 1 if $result->{count} == 0;
 	if ($statement->{target})
 	{
-		# A plain SELECT shows what was moved without making the transaction rely on it.
+		# A plain SELECT shows the moved row without adding a condition to the transaction's COMMIT.
 		$record->{steps} = [];
 		my ($read, $moved) = $self->_run($self->{maker}->read_key($statement->{target}));
 		return 0 if $read->{error};
@@ -222,13 +222,13 @@ sub _with_begin
 	return;
 }
 
-# Turns each switch on or off, and returns a note for the transactions that follow.
+# Turns each htable_fdw.enable_* switch on or off at random, and returns a text that lists those that are off.
 sub _switch
 {
 	my ($self, $mode) = @_;
 	my $share_off = pick(0, 0.25, 0.5);
 	my %off = map { $_ => rand() < $share_off } @SWITCHES;
-	$off{blind_upsert} = 0 if $mode eq 'through';    # That mode has no other kind of upsert.
+	$off{blind_upsert} = 0 if $mode eq 'through';    # Mode "through" has only blind upserts.
 	$self->_must(join '; ', map { "SET htable_fdw.enable_$_ = " . ($off{$_} ? 'off' : 'on') } @SWITCHES);
 	return join ', ', map { "$_ off" } grep { $off{$_} } @SWITCHES;
 }
@@ -266,7 +266,7 @@ sub run_sql
 
 # ---- the Java client ----
 
-# The condition of Java's delete is a filter, which HBase takes from 2.3 on.
+# Returns the Java client's forms.  Its delete has a filter as condition, which needs HBase 2.3 or later.
 sub java_forms { return qw(java_update java_insert), release_is_before('2.3') ? () : 'java_delete' }
 
 # Column n is in the encoding "binary", and all others are text.
@@ -282,8 +282,8 @@ sub _from_java
 	return %cells ? { map { $_ => $cells{$_} } @COLUMNS } : undef;
 }
 
-# Returns a command that changes the row as it was read, and its step.  A column without a cell
-# is left alone, since a delete marker in the future may hide what the region server stamps.
+# Returns a Java command that changes the row if it is still as it was read, and its step.  A column without a cell is
+# left alone, since a delete marker in the future may hide a cell with the region server's time.
 sub _java_change
 {
 	my ($maker, $form, $row, $skew) = @_;
@@ -298,13 +298,13 @@ sub _java_change
 	my $column = pick(grep { defined $row->{$_} } qw(g a b c n)) // return;
 	my $old = $row->{$column};
 
-	# No sum of these amounts equals that of a session, which could take it for its own lost write.
+	# The factor keeps Java's sums distinct from a session's, which could mistake one for its own lost write.
 	my $new = $column eq 'n' ? $old + $maker->amount * 1_000_000 : $maker->value($column);
 	return ([ 'swap', $column, map { _to_java($column, $_) } $old, $new ],
 		do => 'update', needs => { $column => $old }, set => { $column => $new });
 }
 
-# Sends one command, and returns the answer and a transaction of this one statement.
+# Sends one command to the Java client, and returns the answer and a transaction of this one statement.
 sub _java_call
 {
 	my ($ask, $key, $command, @arguments) = @_;
@@ -329,8 +329,8 @@ sub run_java
 		$get->{statements}[0]{reads} = [ { key => $key, row => $row } ];
 		push @transactions, $get;
 
-		# No condition sees a row that comes and goes between COMMIT's lookup and its write,
-		# so Java deletes no row of its own.
+		# No condition detects a row that is inserted and deleted between COMMIT's lookup and its write, so Java deletes
+		# no row that it has inserted itself.
 		my $form = !$row ? 'java_insert' : rand() < 0.2 && ($row->{id} // 'J') !~ /J/ ? 'java_delete' : 'java_update';
 		next if !$allowed{$form} || rand() < ($row ? 0.4 : 0.8);
 		my ($command, %step) = _java_change($maker, $form, $row, $skew) or next;

@@ -13,7 +13,7 @@ my @reals =
 	qw(-Infinity -3.4028235e38 -9223372036854775808 -9007199254740992 -2147483648 -1 -1e-45 -0 0 1e-45 0.5 1 32767.5
 	16777216 2147483648 9007199254740992 18014398509481984 9223372036854775808 3.4028235e38 Infinity NaN);
 
-# Microseconds since 1970 leave 64 bits just after 294247-01-10 04:00:54.775807.
+# Edge values of timestamps.  Microseconds since 1970 overflow 64 bits just after 294247-01-10 04:00:54.775807.
 my @moments = (
 	'-infinity', '4714-11-24 00:00:00 BC', '4714-11-24 00:00:00.000001 BC', '4714-11-24 00:00:00.001 BC',
 	'4714-11-24 12:00:00 BC', '0001-12-31 23:59:59 BC', '0001-01-01 00:00:00', '1969-12-31 23:59:59.999',
@@ -61,7 +61,7 @@ my %values = (
 
 my @kindred = ([qw(int2 int4 int8 float4 float8 numeric)], [qw(date timestamp timestamptz)]);
 
-# The type whose values a column is tried with.  Domains are named after their base types.
+# Returns the key in %values of the test values for a column type.  Domains are named after their base types.
 sub _listed_as
 {
 	my ($type) = @_;
@@ -85,7 +85,7 @@ sub comparands
 	return map { [ values_of($_) ] } $types ? @{$types} : _listed_as($type);
 }
 
-# Conditions on a value v.  Rounding to a precision can take a timestamp beyond the last one.
+# SQL conditions that a storable value v meets.  Rounding to a precision can take a timestamp out of range.
 my $valid = q{(v <= '294276-12-31 23:59:59.999999+00' OR NOT isfinite(v))};
 my $finite = "isfinite(v) AND $valid";
 my $millis = "$finite AND v::text !~ '[.]\\d{4}'";
@@ -95,7 +95,7 @@ my @timestamps = map { ($_, "$_(0)", "$_(3)") } qw(timestamp timestamptz);
 my @integers = qw(int2 int4 int8);
 my @floats = qw(float4 float8);
 
-# Encoding, further options, the values that it stores, and types.
+# Each entry: an encoding, further options, the SQL condition for the values that it can store, and column types.
 my @table = (
 	[ 'text', q{}, 'true', @integers, @floats,
 		qw(numeric date time timetz interval bool uuid text char(2) bytea int8[] timestamp[]) ],
@@ -147,7 +147,7 @@ my @table = (
 	[ 'json', q{}, $number, @floats, 'numeric' ],
 	[ 'json', q{}, $four_digits, 'date' ]);
 
-# Returns each way to declare a column, in both orders where there are two.
+# Returns all column declarations to test, in ascending and descending order where the encoding has both.
 sub layouts
 {
 	my @layouts;
@@ -167,11 +167,11 @@ sub layouts
 	return @layouts;
 }
 
-# Returns bytes that other programs may write and that are no value of the column:
-# type, options, the SQLSTATE of reading them, and the bytes in hexadecimal.
+# Returns cases of bytes that other programs may write but that do not decode.  Each has a type, options, the SQLSTATE
+# of reading, and the bytes in hexadecimal.
 sub foreign_bytes
 {
-	# These are the ends of 64 bits, and the milliseconds just outside PostgreSQL's timestamps.
+	# The limits of a 64-bit integer, and the milliseconds just outside the range of PostgreSQL's timestamps.
 	my @ms = (-9223372036854775807 - 1, -210866803200001, 9224318016000000, 9223372036854775807);
 	my @signed = map { unpack 'H*', pack 'q>', $_ } @ms;
 	my @sorted = map { s/^(.)/sprintf '%x', hex($1) ^ 8/er } @signed;

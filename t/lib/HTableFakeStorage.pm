@@ -7,7 +7,7 @@ use warnings;
 use File::Basename qw(dirname);
 use IPC::Open2 ();
 
-# With a certificate and its key, the server uses TLS.
+# Starts the fake server for $directory.  If @tls has a certificate and its key, the server uses TLS.
 sub start
 {
 	my ($class, $directory, @tls) = @_;
@@ -35,7 +35,7 @@ sub command
 	return $answer;
 }
 
-# Returns the requests since the last call.  Those that a redirect has led to are left out.
+# Returns the HTTP requests received since the last call, except those to the data node after a redirect.
 sub requests
 {
 	my ($self) = @_;

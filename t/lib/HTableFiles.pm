@@ -8,7 +8,7 @@ use Digest::MD5 qw(md5_hex);
 use File::Temp;
 use Test::More;
 
-# The options are those of rc_files.  The large file has so many MB.
+# Checks all file operations on the storage at $url.  $mb is the size of the large file; @options go to rc_files.
 sub check_operations
 {
 	my ($kind, $url, $mb, @options) = @_;
@@ -34,7 +34,7 @@ sub check_operations
 	is($run->('read', "some/$odd") . $run->('read', 'some/empty'), 'content',
 		"$kind: ... and read, also with odd names");
 	is(md5_hex($run->('read', 'some/deep/large')), md5_hex($large), "$kind: ... and $mb MB");
-	# HDFS is written in place, which suits the new names of staged files.
+	# On HDFS a write goes directly to its final name, which is safe for staged files because their names are new.
 	is($run->('abandon', 'some/deep/' . ($kind eq 'hdfs' ? 'new' : 'large'), reverse($large) . ''), '',
 		"$kind: a write is abandoned");
 	is(md5_hex($run->('read', 'some/deep/large')), md5_hex($large), "$kind: ... and leaves the file as it was");

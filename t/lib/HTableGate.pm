@@ -1,15 +1,15 @@
-# HTableGate - a proxy on loopback that stops each call of a bulk load, so that a test can decide what becomes of it.
+# HTableGate - a proxy on loopback that holds each RPC of a bulk load until a test has decided to pass or drop it.
 #
 #	$gate = HTableGate->new($host, \@region_servers, @others)	listens at these ports, on another loopback address
-#	$gate->hosts						the value of the server option "hosts" that leads through it
+#	$gate->hosts						the value of the server option "hosts" that leads through the proxy
 #	$gate->run($db, $sql, $decide)		runs a statement, and returns its SQLSTATE and its error text
-#	$gate->watch(@methods)				stops the calls of these methods instead
+#	$gate->watch(@methods)				holds the RPCs of these methods instead
 #	$gate->deliver_lost_request			passes the last lost request on after all, and waits for its response
 #	$gate->stop_listening($port)		refuses connections, as a dead server does
 #
-# It runs in the test's process, and only during run().  $decide gets the method, how many calls of that method have
-# come including this one, the server's port, and the request.
-# If it returns 'request' or 'answer', that is lost as in HTableLossy.
+# The proxy runs in the test's process, and only during run().  $decide gets the method, the number of calls of that
+# method including this one, the server's port, and the request.  If it returns 'request' or 'answer', the request or
+# the response is dropped, as in HTableLossy.
 package HTableGate;
 
 use strict;
@@ -22,8 +22,8 @@ use HTableTest qw(sqlstate_of);
 use IO::Select;
 use IO::Socket::INET;
 
-# The end of the statement is looked for after so many seconds.
-use constant POLL => 0.01;
+# Interval at which run() checks whether the statement has ended.
+use constant POLL_INTERVAL_S => 0.01;
 
 sub new
 {
@@ -45,7 +45,7 @@ sub run
 	$db->do($sql, { pg_async => PG_ASYNC });
 	until (eval { $db->pg_ready } // 1)
 	{
-		for my $socket ($self->{select}->can_read(POLL))
+		for my $socket ($self->{select}->can_read(POLL_INTERVAL_S))
 		{
 			if (grep { $_ == $socket } values %{ $self->{listeners} }) { $self->_accept($socket) }
 			else                                                       { $self->_receive($socket) }

@@ -1,5 +1,5 @@
-# HTableHandOver - a table that is loaded in bulk and a twin that gets the same rows by upserts,
-# for tests of the hand-over.
+# HTableHandOver - a table that is loaded in bulk and a twin that gets the same rows by upserts, for tests of handing
+# staged HFiles over to HBase.
 #
 #	$pair = HTableHandOver->new($t, $db, $server)	makes both; the first has four regions
 #													and is the foreign table `loaded`
@@ -33,7 +33,7 @@ sub new
 
 sub table { return $_[0]{table} }
 
-# Each load changes every row, and has its NULLs elsewhere.
+# Upserts new values into every row of the twin, and returns the same as a bulk load.  Each load has NULL in other rows.
 sub next_load
 {
 	my ($self) = @_;

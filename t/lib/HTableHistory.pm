@@ -2,17 +2,17 @@
 #
 #	@anomalies = anomalies(\@transactions, %options)	each is { kind, key, text }
 #
-# The promise that is checked is that each row is linearizable.  All that a transaction does to one
-# row takes effect at one instant of its COMMIT, at which the row is as its statements relied on.
-# Each read shows the row as it is at one instant of the statement.  Nothing is asked of the order
-# between rows.  The search tries every order that the recorded times allow (G. Lowe's just-in-time
-# linearization), so an anomaly is never a matter of timing.  Rows are absent at first.
+# The check is that each row is linearizable.  All changes of a transaction to one row take effect at one instant of its
+# COMMIT, at which the row has the values that its statements relied on.  Each read shows the row as it is at one
+# instant of the statement.  The order between rows is not checked.  The search tries every order that the recorded
+# times allow (G. Lowe's just-in-time linearization), so an anomaly is never a matter of timing.  Rows are absent at
+# first.
 #
 # A transaction is a hash:
 #
 #	who			the name of its client
 #	outcome		committed, aborted or unknown
-#	rows		if it is unknown, what became of each key: written, not written or unknown
+#	rows		if the outcome is unknown, that of each key: written, not written or unknown
 #	from, to	when its COMMIT, or its only statement, was sent and answered (ms)
 #	cut			true if a call to HBase was lost between these times
 #	statements	each with text, from, to, and optionally:
@@ -22,7 +22,7 @@
 #		reads		each { key } with one of: row (the columns seen, or undef if there is no row),
 #					exists (true), outside (a group that the row is not in)
 #		steps		each { key, do }, where "do" is insert, update, upsert, delete or lock, and optionally:
-#			row			what is inserted
+#			row			the inserted row
 #			set			columns that get these values
 #			chain		columns that get this value, "<", and their old value up to its "<"
 #			add			columns that grow by these amounts
@@ -43,11 +43,11 @@ use List::Util qw(any first max min);
 
 our @EXPORT_OK = qw(anomalies @COLUMNS);
 
-# Only column c may be NULL in a whole row.
+# The columns of a row, besides its key.  Only c may be NULL in a completely written row.
 our @COLUMNS = qw(id g a b c n);
 
-# So many changes before an anomaly are shown, besides those that overlap it.
-use constant EARLIER_CHANGES => 3;
+# Number of earlier changes that the report of an anomaly shows, besides the changes that overlap it in time.
+use constant EARLIER_CHANGES_SHOWN => 3;
 
 # ---- what a step does to a row, which is a hash, or undef if it is absent ----
 
@@ -72,7 +72,7 @@ sub _updated
 	return \%new;
 }
 
-# Returns a list of the row after the steps, or an empty list if they cannot have happened to it.
+# Applies the steps to a row.  Returns the new row as a list of one, or an empty list if the steps are impossible.
 sub _after
 {
 	my ($row, $steps) = @_;
@@ -87,9 +87,10 @@ sub _after
 	return ($row);
 }
 
-# A COMMIT that has lost a call reads the row, and takes it as written if it is as it should be.
-# What it wrote is unique, unless it only removed the row or cells: somebody else may have done
-# just that.  No change is lost by it, except in a key change, whose copy would undo a DELETE.
+# Returns whether a change may have been reported as written without taking effect.  After a lost RPC, COMMIT reads the
+# row, and counts it as written if it has the intended values.  These are unique, unless the change only removed the row
+# or cells, which another client may have done too.  That loses no change, except in a key change, whose copy would undo
+# a DELETE.
 sub _is_needless
 {
 	my ($row, $change) = @_;
@@ -161,7 +162,7 @@ sub _changes
 	return @changes{ sort keys %changes };
 }
 
-# A read of a row that its transaction has changed gets these steps as "own".
+# Returns a transaction's reads.  A read of a row that it has changed before has those steps in the field "own".
 sub _reads
 {
 	my ($transaction) = @_;
@@ -182,13 +183,13 @@ sub _reads
 
 # ---- the search ----
 #
-# A state is one way in which things may stand: the row, and as bits of "done" the running
-# operations that have taken effect already.
+# A state is one possibility at a point in time: the row, and in the bit mask "done" the running operations that have
+# taken effect already.
 
 sub _name { return join "\t", $_[0]{done}, $_[0]{row} ? map { $_ // '' } @{ $_[0]{row} }{@COLUMNS} : () }
 
-# Returns the states in which the operation has ended.  Other operations take effect only as far as
-# they may have to come before it, but a read does as soon as it can, which rules out nothing.
+# Returns the possible states when the operation $ending ends.  Other changes take effect only as far as they may have
+# to precede it.  A read takes effect as soon as it can, which rules out no order.
 sub _states_after
 {
 	my ($ending, $running, @states) = @_;
@@ -214,7 +215,7 @@ sub _states_after
 	return values %after;
 }
 
-# Returns the first operation on a row that no order explains, and what the row may have been then.
+# Returns the first operation on a row that no order explains, and the possible values of the row at that time.
 sub _first_impossible
 {
 	my (@operations) = @_;
@@ -278,7 +279,7 @@ sub _is_half
 	return any { $_ ne 'c' && !defined $row->{$_} } keys %$row;
 }
 
-# A transaction must see the values that it has given to a row.
+# Returns whether a read fails to show the values that its own transaction has given to the row.
 sub _misses_own_change
 {
 	my ($operation) = @_;
@@ -298,7 +299,7 @@ sub _kind
 	return 'half row' if any { _is_half($_) } _seen($operation);
 	return 'duplicate key' if $operation->{steps} && $operation->{steps}[0]{do} eq 'insert' && any { defined } @rows;
 
-	# The row is seen, or moved again, under a key that it has left.
+	# A duplicate key means that a row is seen, or moved again, under a key that it has been moved away from.
 	my %ids = map { $_->{id} ? ($_->{id} => 1) : () } _seen($operation);
 	delete @ids{ map { $_->{id} // () } grep { defined } @rows };
 	my @moves = grep { $_->{moved} && $_->{do} eq 'delete' } map { @{ $_->{steps} } }
@@ -306,7 +307,7 @@ sub _kind
 	return (any { $ids{ $_->{needs}{id} // '' } } @moves) ? 'duplicate key' : 'lost change';
 }
 
-# Returns what a statement saw of a row, for people to read.
+# Returns a text that shows a row as a statement saw it.
 sub _show_seen
 {
 	my ($statement, $key) = @_;
@@ -341,20 +342,20 @@ sub _anomaly
 	return { kind => $kind, key => $key, text => join "\n", @lines, '' };
 }
 
-# The explanation has the changes that overlap the operation, and the last ones before it.
+# Describes an impossible operation, with the changes that overlap it in time and the last ones before it.
 sub _explain
 {
 	my ($operation, $changes, $writers, @rows) = @_;
 	my @aborted = _aborted_writers($operation, $writers);
 	my @near = sort { $a->{to} <=> $b->{to} } grep { $_->{writes} && $_->{from} <= $operation->{to} } @$changes;
 	my @earlier = grep { $_->{fate} ne 'not written' && $_->{to} < $operation->{from} } @near;
-	my $since = @earlier ? $earlier[ max(0, @earlier - EARLIER_CHANGES) ]{to} : $operation->{from};
+	my $since = @earlier ? $earlier[ max(0, @earlier - EARLIER_CHANGES_SHOWN) ]{to} : $operation->{from};
 	@near = grep { $_->{to} >= $since && ($_->{fate} ne 'not written' || $_->{transaction}{outcome} eq 'unknown') }
 		@near;
 
 	my %rows = map { _show_row($_) => 1 } @rows;
 	my @possible = sort keys %rows;
-	splice @possible, EARLIER_CHANGES, @possible, '...' if @possible > EARLIER_CHANGES;
+	splice @possible, EARLIER_CHANGES_SHOWN, @possible, '...' if @possible > EARLIER_CHANGES_SHOWN;
 	my $what = $operation->{read} ? 'saw ' . _show_read($operation->{read}) : 'committed a change that does not fit';
 	return _anomaly(@aborted ? 'aborted change seen' : _kind($operation, $changes, @rows), $operation,
 		"$what; there was " . join(' or ', @possible), @aborted ? @aborted : map { $_->{transaction} } @near);
@@ -380,7 +381,7 @@ sub _atomicity_anomaly
 	return _anomaly('half transaction', $missing, 'wrote other rows of the region, but not this one');
 }
 
-# The search ends at the first anomaly of each row, since what follows may be its consequence.
+# Returns a history's anomalies.  The search in a row ends at its first, since later ones may be consequences.
 sub anomalies
 {
 	my ($transactions, %options) = @_;

@@ -9,7 +9,7 @@ use File::Temp;
 use HTableTest qw(wait_for);
 use IO::Socket::INET;
 
-# It logs in to HDFS as pgsvc, which may act for other users there.
+# Writes the configuration of HttpFS, which logs in to HDFS as the proxy user pgsvc.
 sub configure
 {
 	my ($home, $port) = @_;

@@ -31,7 +31,7 @@ sub put
 	return $name;
 }
 
-# Declares the table `arrived` anew.
+# Drops and recreates the foreign table `arrived`.
 sub declare
 {
 	my ($self, $columns, $options, $server) = @_;

@@ -3,12 +3,12 @@
 #	$proxy = HTableLossy->new($seed, $loss)	$loss is the share of writing calls that are cut
 #	HTableLossy->new($seed, $loss, @servers)	for a cluster: each host:port,
 #												first the region server whose calls are cut
-#	$proxy->hosts							the value of the server option "hosts" that leads through it
-#	$proxy->lost							the writing calls cut since it was last asked: [request or answer, now_ms]
-#	$proxy->finish							ends it
+#	$proxy->hosts							the value of the server option "hosts" that leads through the proxy
+#	$proxy->lost							the writing calls cut since the last lost(): [request or answer, now_ms]
+#	$proxy->finish							stops the proxy
 #
-# It listens at the ports of the sandbox's HBase, on another loopback address.  It also delays some
-# writing calls, so that other clients get between a lookup and the write that relies on it.
+# The proxy listens at the ports of the sandbox's HBase, on another loopback address.  It also delays some writing
+# calls, so that other clients get between a lookup and the write that relies on it.
 #
 # A connection is cut only when the region server has answered all calls that were passed on.  So
 # a write whose outcome is unknown has happened by the time its client hears of that, or never will.
@@ -26,8 +26,8 @@ use Socket qw(AF_UNIX IPPROTO_TCP PF_UNSPEC SOCK_STREAM TCP_NODELAY);
 
 use constant {
 	PREAMBLE_BYTES => 6,     # "HBas", the version and the kind of authentication (RpcServer.java)
-	HEADER_BYTES => 48,      # The name of a call's method is within so many bytes of its frame.
-	READS_PER_WRITE => 8,    # Reading calls are cut so many times less often.
+	HEADER_BYTES => 48,      # Length of the prefix of a frame that contains the name of the RPC's method.
+	READ_CUT_DIVISOR => 8,   # Reading calls are cut less often than writing calls, by this factor.
 	DELAYED_SHARE => 0.25,
 	LONGEST_DELAY_MS => 8,
 };
@@ -84,7 +84,7 @@ sub finish
 
 # ---- the proxy's process ----
 
-# Serves until the test closes its end of $control, on which each byte asks what was lost.
+# Runs the proxy until the test closes its end of $control, on which each byte asks for the list of lost calls.
 sub _serve
 {
 	my ($self, $control, @listeners) = @_;
@@ -149,7 +149,7 @@ sub _receive
 	return $link->{due} ? () : $self->_pass_requests($link);
 }
 
-# Returns the first frame of the bytes with its length in front, if it is complete.
+# Returns the first frame of $bytes, including its length word and the $skip bytes before that; nothing if incomplete.
 sub _first_frame
 {
 	my ($bytes, $skip) = @_;
@@ -158,7 +158,7 @@ sub _first_frame
 	return length $bytes < $length ? () : substr $bytes, 0, $length;
 }
 
-# The first frame of a connection is its header, which gets no answer.
+# Forwards, delays or cuts a connection's complete requests.  The first frame is its header, which gets no response.
 sub _pass_requests
 {
 	my ($self, $link) = @_;
@@ -169,7 +169,7 @@ sub _pass_requests
 			my $writes = substr($frame, 0, HEADER_BYTES) =~ /Mutate|Multi|ExecService/;
 			return $link->{due} = now_ms() + rand LONGEST_DELAY_MS
 				if $writes && !delete $link->{due} && rand() < DELAYED_SHARE;
-			if (rand() < $self->{loss} / ($writes ? 1 : READS_PER_WRITE))
+			if (rand() < $self->{loss} / ($writes ? 1 : READ_CUT_DIVISOR))
 			{
 				$link->{cut} = rand() < 0.5 ? 'request' : 'answer';
 				push @{ $self->{lost} }, "$link->{cut}\@" . now_ms() if $writes;

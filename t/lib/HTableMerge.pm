@@ -4,11 +4,11 @@
 # Each comparison makes its tables in a transaction that is rolled back.  A table is described by:
 #
 #	columns		the columns of table t; k is the row key unless `key` names others
-#	encoding	of the key's columns
+#	encoding	the encoding of the row key's columns
 #	layout		statements that partition t; LEAF(name, parent, bounds) makes a foreign or local partition
 #	by			the partition key of t
 #	no_index	true if the local table can have no primary key
-#	setup		statements that run next, on both sides
+#	setup		statements that run after t is made, for the local and the foreign variant
 package HTableMerge;
 use strict;
 use warnings;
@@ -21,7 +21,7 @@ our @EXPORT_OK = qw(begin_merging make_table same refused);
 
 my ($db, $hbase_table);
 
-# Returns the session in which all comparisons run.
+# Creates the HBase table, and returns the session in which all comparisons run.
 sub begin_merging
 {
 	my ($t) = @_;
@@ -69,7 +69,7 @@ sub _run
 	return ($outcome, $error);
 }
 
-# The statement has the same outcome on both sides.  It succeeds, unless an SQLSTATE is given.
+# Checks that a statement has the same outcome on local and foreign tables: success, or else the given SQLSTATE.
 sub same
 {
 	my ($name, $table, $sql, $sqlstate) = @_;
@@ -81,7 +81,7 @@ sub same
 		|| diag("$sql\nlocal:   $local $local_error\nforeign: $foreign $error");
 }
 
-# Foreign tables refuse the statement with 0A000, for this reason.
+# Checks that foreign tables refuse the statement with 0A000 and a message that matches $reason.
 sub refused
 {
 	my ($name, $table, $sql, $reason) = @_;

@@ -1,16 +1,16 @@
-# HTableMirror - a PostgreSQL of a test's own that can have mirrors, and may be killed.
+# HTableMirror - a private PostgreSQL server for one test, which can have mirrors and may be killed.
 #
-#	$pg = HTableMirror->new($database, %settings)	started, with the extension
-#	$pg->run(@sql), value($sql), refusal($sql)		in a session that outlives restarts
-#	$pg->mirror($local, $column)					of htable_mirrors
-#	$pg->differences($foreign, $local)				rows of both EXCEPTs
-#	$pg->follows($foreign, $local)					waits until there are none
-#	$pg->arrives($foreign, $local)					are there none after htable_mirror_wait?
+#	$pg = HTableMirror->new($database, %settings)	starts a server, and creates the extension
+#	$pg->run(@sql), value($sql), refusal($sql)		run SQL in a session that is reopened after restarts
+#	$pg->mirror($local, $column)					returns a column of the mirror's row in htable_mirrors
+#	$pg->differences($foreign, $local)				counts the rows that only one of the tables has
+#	$pg->follows($foreign, $local)					waits until the tables are equal
+#	$pg->arrives($foreign, $local)					returns whether they are equal after htable_mirror_wait
 #	$pg->in_one_batch($locals, @sql)				the mirrors get the changes of these statements together
 #	$pg->set_aside($local)							"key SQLSTATE" of each row in htable_mirror_errors
-#	$pg->pid_of($part)								postmaster, follower, receiver, apply or sink
+#	$pg->pid_of($part)								returns the PID of the postmaster, follower, receiver, apply or sink
 #
-# At its end it takes its peer out of HBase.
+# When the server is finished, its replication peer is removed from HBase.
 package HTableMirror;
 
 use strict;
@@ -26,22 +26,22 @@ use Time::HiRes ();
 
 our @EXPORT_OK = qw(eventually free_port);
 
-# Seconds; other tests keep the machine busy.
-use constant PATIENCE => 90;
+# Default timeout of eventually(); it is long because other tests keep the machine busy.
+use constant WAIT_TIMEOUT_S => 90;
 
 my @all;
 
-# What the code gives once that is true, or when it is too late.
+# Calls $code until it returns true or $seconds have passed, and returns its last result.
 sub eventually
 {
 	my ($code, $seconds) = @_;
-	my $end = time + ($seconds // PATIENCE);
+	my $end = time + ($seconds // WAIT_TIMEOUT_S);
 	my $result;
 	Time::HiRes::sleep(0.1) until ($result = $code->()) || time > $end;
 	return $result;
 }
 
-# Below those that the kernel gives to connections, so that it stays free over a restart.
+# Returns a free TCP port below the kernel's ephemeral range, so that it stays free during a restart.
 sub free_port
 {
 	CORE::state $port = 26_000 + $$ % 600 * 10;
@@ -49,7 +49,7 @@ sub free_port
 	return $port;
 }
 
-# Runs a program of PostgreSQL as its user; whether it succeeded.
+# Runs a program as PostgreSQL's OS user, and returns whether it succeeded.
 sub _program
 {
 	my ($self, @words) = @_;
@@ -99,7 +99,7 @@ sub shell
 		'sh', '-ec', $commands);
 }
 
-# A server with an address of its own, whose data directory these commands make.  It is not started.
+# Returns another server, not yet started, with its own address and a data directory that $commands create.
 sub sibling
 {
 	my ($self, $commands, %settings) = @_;
@@ -115,7 +115,7 @@ sub base_backup
 	return $self->sibling("pg_basebackup -D data --no-sync --checkpoint=fast -h $self->{home}", %settings);
 }
 
-# It has the log up to this moment, and gets no more.
+# Starts and returns a standby that has the WAL up to now, and receives no more.
 sub standby
 {
 	my ($self) = @_;
@@ -125,7 +125,7 @@ sub standby
 	return $other;
 }
 
-# A base backup that runs as a server of its own.
+# Starts and returns an independent server from a base backup of this one.
 sub copy
 {
 	my ($self, %settings) = @_;
@@ -137,7 +137,7 @@ sub copy
 	return $other;
 }
 
-# As a snapshot of the running server's volume.
+# Saves a base backup for set_back(); it stands for a snapshot of the running server's volume.
 sub save
 {
 	my ($self) = @_;
@@ -146,7 +146,7 @@ sub save
 	return;
 }
 
-# Returns the stopped server to that snapshot.  PG_VERSION keeps its inode.
+# Restores the stopped server's data directory from the backup of save().  PG_VERSION keeps its inode.
 sub set_back
 {
 	my ($self) = @_;
@@ -155,7 +155,7 @@ sub set_back
 	return;
 }
 
-# After a kill the processes of the last one take a moment to end.
+# Starts the server, with retries: after a kill, the old processes take a moment to exit.
 sub start
 {
 	my ($self) = @_;
@@ -193,8 +193,8 @@ sub pid_of
 	return (map { _contents($_) =~ /^(\d+) \(htable_sink\) [^Z] $receiver / } glob '/proc/[0-9]*/stat')[0] // 0;
 }
 
-# kill -9 of a part or a pid, and what an operator would do then.  Only the end of another session shows that the
-# postmaster has noticed it; a session that began earlier would be ended too.
+# Sends SIGKILL to a PID or a process named as for pid_of(), and restarts a killed postmaster.  Only the end of other
+# sessions shows that the postmaster has noticed the crash; a session opened earlier would be ended too.
 sub crash
 {
 	my ($self, $part) = @_;
@@ -237,7 +237,7 @@ sub run
 
 sub value { return scalar $_[0]->db->selectrow_array($_[1]) }
 
-# SQLSTATE and text of its error.
+# Runs SQL, and returns the SQLSTATE and text of its error, or 'no error'.
 sub refusal
 {
 	my ($self, $sql) = @_;
@@ -245,7 +245,7 @@ sub refusal
 	return eval { $db->do($sql); 1 } ? 'no error' : $db->state . ' ' . $db->errstr;
 }
 
-# A setting of htable_fdw; undef: as it was at the start.
+# Changes htable_fdw.$name by ALTER SYSTEM, and waits for the reload.  An undefined $value resets the setting.
 sub set
 {
 	my ($self, $name, $value) = @_;
@@ -257,7 +257,7 @@ sub set
 
 sub mirror { return $_[0]->value("SELECT $_[2] FROM htable_mirrors WHERE local_table = '$_[1]'::regclass") // '' }
 
-# The column as soon as it matches.
+# Waits until a column of the mirror's row in htable_mirrors matches $pattern, and returns its last value.
 sub awaited
 {
 	my ($self, $local, $column, $pattern) = @_;
@@ -291,7 +291,8 @@ sub arrives
 	return 0;
 }
 
-# The wait times out, but has by then moved the keys into the queue.
+# Runs statements while the local tables are locked, so that the mirrors apply their changes in one batch.
+# htable_mirror_wait times out meanwhile, but has by then moved the keys into the queue.
 sub in_one_batch
 {
 	my ($self, $locals, @statements) = @_;
@@ -339,7 +340,7 @@ END
 	$? = $code;
 }
 
-# So that no server is left behind.
+# A signal must run the END block, so that no server is left behind.
 @SIG{qw(INT TERM)} = (sub { exit 1 }) x 2;
 
 1;

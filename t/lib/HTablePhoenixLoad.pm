@@ -24,14 +24,14 @@ use Test::More;
 
 use constant {
 	SESSIONS => 4,
-	KEYS => 16,              # So many keys are shared, and each session has as many of its own.
-	VALUES => 6,             # Few values, so that an entry is often deleted and written again.
+	KEYS => 16,              # Number of shared row keys; each session also has this many private ones.
+	VALUES => 6,             # Distinct values of a column; few, so that index entries are often deleted and rewritten.
 	OWN_SHARE => 0.3,
 	NULL_SHARE => 0.25,
 	ROLLBACK_SHARE => 0.05,
-	PAUSE_S => 0.02,         # Between the changes of Phoenix, and between transactions that only await the event.
-	BALLAST => 3000,         # So many unchanging rows make the planner prefer an index.
-	FIRST_BALLAST => 1000,
+	PAUSE_S => 0.02,         # Pause between Phoenix's changes, and between transactions that only await the event.
+	BALLAST_ROWS => 3000,    # Number of unchanging rows, which make the planner prefer an index.
+	FIRST_BALLAST_KEY => 1000,
 };
 
 # IndexTool compares histories.  Without a lookback age, a flush drops different parts of the table's and the index's.
@@ -39,7 +39,7 @@ my $HISTORY = '"phoenix.max.lookback.age.seconds"=86400';
 my %TABLES = (PLAIN => '', ATOMIC => ', COLUMN_ENCODED_BYTES=0', BARE => '');
 my @COLUMNS = qw(s n u m d);
 
-# "shows" are the columns that Phoenix can answer from the index, the leading one first.
+# Kinds of indexes.  "shows" lists the columns that Phoenix can answer from the index, the leading one first.
 my %LAYOUTS = (
 	covered => { columns => '(S) INCLUDE (N, B.U)', shows => 's, n, u' },
 	composite => { columns => '(N DESC, B.U)', shows => 'n, u' },
@@ -51,7 +51,7 @@ sub _literal { my ($column, $n) = @_; return $column =~ /[su]/ ? "'a$n'" : $n }
 sub _value { return rand() < NULL_SHARE ? 'NULL' : _literal($_[0], int rand VALUES) }
 sub _row { return '(' . join(', ', $_[0], map { _value($_) } @COLUMNS) . ')' }
 
-# Each form gets a key, another key and a column.  It returns statements, in which "@" is the table.
+# Statement generators.  Each gets two keys and a column, and returns statements in which "@" is the table.
 my %FORMS = (
 	insert => sub { 'INSERT INTO @ VALUES ' . _row($_[0]) },
 	insert_missing => sub { 'INSERT INTO @ VALUES ' . _row($_[0]) . ', ' . _row($_[1]) . ' ON CONFLICT DO NOTHING' },
@@ -102,7 +102,7 @@ sub new
 	{
 		$self->create_index($table, uc "${table}_$_", $_) for $table eq 'BARE' ? () : qw(covered uncovered);
 		$db->do("INSERT INTO $table SELECT k, 'z' || k, k, 'z' || k, k, k"
-			. " FROM generate_series(@{[FIRST_BALLAST]}, @{[FIRST_BALLAST + BALLAST - 1]}) AS k");
+			. " FROM generate_series(@{[FIRST_BALLAST_KEY]}, @{[FIRST_BALLAST_KEY + BALLAST_ROWS - 1]}) AS k");
 		$db->do("ANALYZE $table, writer.$table");
 	}
 	$self->{rival}->run('SELECT 1');
@@ -112,8 +112,8 @@ sub new
 sub phoenix { return $_[0]{phoenix} }
 sub hbase_name { return join $ENV{HTABLE_PHOENIX_NAMESPACES} ? ':' : '.', $_[0]{schema}, $_[1] }
 
-# Phoenix's own write can miss an index that is created while it is under way (PHOENIX-4092), so a lock keeps the
-# two apart.  Returns a handle that holds it, or nothing.
+# Phoenix's own write can miss an index that is created while it is under way (PHOENIX-4092), so a file lock keeps the
+# two apart.  Returns a handle that holds the table's lock, or nothing if it was not acquired.
 sub _lock
 {
 	my ($self, $table, $mode) = @_;
@@ -137,7 +137,7 @@ sub drop_index
 	return $self->{phoenix}->run("DROP INDEX $name ON $self->{schema}.$table");
 }
 
-# Without a key, it splits a table in the middle of the shared rows.
+# Splits an HBase table at $key, by default in the middle of the shared rows.
 sub split_table
 {
 	my ($self, $name, $key) = @_;
@@ -149,7 +149,7 @@ sub split_table
 # Returns rows as sorted lines, with NULL as Phoenix's client shows it.
 sub _lines { return [ sort map { join ' ', map { $_ // '~' } @$_ } @{ $_[0] } ] }
 
-# Runs one transaction on the keys from $first on, and counts what has happened in %$seen.
+# Runs one random transaction on the keys from $first on, and counts its events in %$seen.
 sub _transaction
 {
 	my ($db, $mode, $forms, $first, $seen) = @_;
@@ -202,7 +202,8 @@ sub _session
 	return \%seen;
 }
 
-# Phoenix's own writes may fail while an index is dropped, so their errors are only counted.
+# Writes random rows through Phoenix until the sessions end.  Errors are only counted, since these writes may fail while
+# an index is dropped.
 sub _rival
 {
 	my ($self, $sessions) = @_;
@@ -220,7 +221,7 @@ sub _rival
 	return { counts => \%counts };
 }
 
-# Runs a method in a process that closes the handle $unwanted.  Returns a function that waits for its result.
+# Runs a method in a child process, which closes the handle $unwanted.  Returns a function that waits for the result.
 sub _start
 {
 	my ($self, $unwanted, $method, @arguments) = @_;
@@ -242,7 +243,7 @@ sub _start
 	};
 }
 
-# Pipes reach their end when the event has returned, and when all sessions have.
+# Runs the writers and $event concurrently.  EOF on one pipe signals the event's end, on the other that of all sessions.
 sub round
 {
 	my ($self, $name, $count, $event) = @_;
@@ -254,7 +255,7 @@ sub round
 	push @writers, $self->_start($event_runs, \&_rival, IO::Select->new($sessions_ended));
 	if ($event)
 	{
-		sleep 1;    # The sessions shall know the old definitions and regions.
+		sleep 1;    # Let the sessions cache the old definitions and regions first.
 		$event->();
 	}
 	close $event_runs;
@@ -283,7 +284,8 @@ sub round_with_second_pass
 
 # ---- the checks ----
 
-# Returns the rows on which Phoenix, with the hint and without indexes, and htable_fdw, with and without them, disagree.
+# Returns the rows on which four readers disagree: Phoenix with $hint and without indexes, and htable_fdw with and
+# without indexes.
 sub _disagreements
 {
 	my ($self, $table, $hint, $columns, $predicate) = @_;
@@ -303,7 +305,7 @@ sub _disagreements
 		grep { $readers_of{$_} ne "[Phoenix $hint][Phoenix NO_INDEX][index off][index on]" } sort keys %readers_of;
 }
 
-# IndexTool comes first, because Phoenix's queries repair entries.
+# Verifies a table's indexes, and compares all readers.  IndexTool runs first, because Phoenix's queries repair entries.
 sub check
 {
 	my ($self, $name, $table) = @_;
@@ -314,14 +316,14 @@ sub check
 		{
 			skip "with Kerberos, IndexTool needs Hadoop's native library", 1 if $ENV{HTABLE_KEYTABS};
 			my $counts = $phoenix->verify_index($schema, $table, $index);
-			ok($counts->{valid} >= BALLAST && !$counts->{invalid} && !$counts->{missing},
+			ok($counts->{valid} >= BALLAST_ROWS && !$counts->{invalid} && !$counts->{missing},
 				"$name: IndexTool finds no invalid or missing entry in $index")
 				or diag explain $counts;
 		}
 		my ($hint, $columns) = ("INDEX($schema.$table $index)", "k, $indexes->{$index}{shows}");
 		my ($leading) = $indexes->{$index}{shows} =~ /^(\w+)/;
 		my @predicates = ((map { "$leading = " . _literal($leading, $_) } 0 .. VALUES - 1), "$leading IS NULL",
-			"$leading < " . _literal($leading, FIRST_BALLAST - 1));
+			"$leading < " . _literal($leading, FIRST_BALLAST_KEY - 1));
 		is(join("\n", map { $self->_disagreements($table, $hint, $columns, $_) } @predicates), '',
 			"... and all readers agree, with and without it");
 		my $plan = $phoenix->run("EXPLAIN SELECT /*+ $hint */ $columns FROM $schema.$table WHERE $predicates[0]");

@@ -1,6 +1,6 @@
 # HTablePlans - random joins, sub-selects and writes, and the planner settings under which they run.
 #
-#	make_tables($t)		sessions (far, near); the same names are foreign tables in far and local ones in near
+#	make_tables($t)		two sessions (far, near); the same names are foreign tables in far and local ones in near
 #	random_settings()	SET statements
 #	random_query()		a SELECT whose rows do not depend on its plan
 #	random_write()		the statement, its table, and whether it may be committed without thinning out the data
@@ -123,7 +123,7 @@ sub _alias { return 't' . ++$aliases }
 
 sub _column { my ($scope) = @_; return @$scope ? _pick(@$scope) . '.' . _pick(qw(k k n n m)) : _number() }
 
-# A table with a condition that ties it to the scope, as (alias, table, condition).
+# Returns a random table with a condition that refers to the aliases in $scope, as (alias, table, condition).
 sub _correlated
 {
 	my ($scope, $depth) = @_;

@@ -1,6 +1,6 @@
 # HTableRaces - the known races in which a statement of mode "through" succeeds without lasting effect.
 #
-#	allow_race($name, \@transactions)	changes a history so that HTableHistory accepts this one of @RACES
+#	allow_race($name, \@transactions)	changes a history so that HTableHistory accepts the race $name of @RACES
 #
 # A race is allowed only for a write that overlaps in time with those that can cause it.
 #
@@ -23,7 +23,7 @@ our @EXPORT_OK = qw(allow_race @RACES);
 my %ALLOW = ('hidden INSERT' => \&_allow_hidden_insert, 'hidden UPDATE' => \&_allow_hidden_update);
 our @RACES = sort keys %ALLOW;
 
-# Each of these gets a step and the concurrent steps on its row, and returns further steps that may happen.
+# Each _allow_* function gets a step and the concurrent steps on its row, and returns further steps that may happen.
 sub _allow_hidden_insert
 {
 	my ($transaction, $step, @others) = @_;
@@ -43,7 +43,7 @@ sub _allow_hidden_update
 	my ($transaction, $step, @others) = @_;
 	return if $step->{do} ne 'update' || !$step->{set};
 	my @further;
-	$_ = { %{ $_ // {} } } for @$step{qw(set shows)};    # The steps of a statement share these.
+	$_ = { %{ $_ // {} } } for @$step{qw(set shows)};    # Copied, since the steps of a statement share these hashes.
 	for my $column (sort keys %{ $step->{set} })
 	{
 		next if $column eq 'g' && $step->{group} || !any { _writes($_, $column) } @others;

@@ -2,8 +2,8 @@
 #
 #	my $sim = HTableSimulator->new($t, $name, $servers, $regions, @arguments);
 #
-# makes the foreign server $name, with a mapping for everybody, and a schema of that name with the tables
-# big, thin and small.  The header of the simulator describes them, and the commands.
+# makes the foreign server $name, with a user mapping for PUBLIC, and a schema of that name with the tables big, thin
+# and small.  The header of tools/simulator.py describes the tables and the commands.
 package HTableSimulator;
 
 use strict;
@@ -51,7 +51,7 @@ sub set_options
 	return;
 }
 
-# Sessions share only what was found under the same options, so an unused host name starts them afresh.
+# Makes sessions start with empty shared caches.  These are keyed by the server's options, so it changes "hosts".
 sub empty_caches
 {
 	my ($self) = @_;
@@ -79,7 +79,7 @@ sub command
 	return $answer;
 }
 
-# Returns what the simulator counts while the code runs, and as "result" what the code returns.
+# Runs $code, and returns the simulator's counters for that time, with the code's return value as "result".
 sub count
 {
 	my ($self, $code) = @_;
@@ -88,7 +88,7 @@ sub count
 	return { %{ decode_json($self->command('counts')) }, result => $result };
 }
 
-# Does the same for the first value of a statement.
+# Runs SQL like count(); "result" is the first value of a SELECT, or the row count of another statement.
 sub count_sql
 {
 	my ($self, $db, $sql) = @_;
@@ -102,7 +102,7 @@ sub key
 	return sprintf "'%012d'", $region * REGION_KEYS + ($row // 0) * 10;
 }
 
-# Returns a query for so many keys k from all over the table big, in no order.  They are those of rows, or new ones.
+# Returns a query for $n unordered keys k from all over the table big: of existing rows, or with $new of absent ones.
 sub scattered
 {
 	my ($self, $n, $new) = @_;

@@ -1,9 +1,9 @@
-# HTableSkewed - a PostgreSQL of a test's own whose wall clock is ahead of the machine's, or behind it.
+# HTableSkewed - a private PostgreSQL server for one test, whose wall clock is ahead of the machine's, or behind it.
 #
 #	$pg = HTableSkewed->new(%settings)	made in a temporary directory, and not yet started
-#	$pg->start($ms)						starts or restarts it with its clock so far ahead
+#	$pg->start($ms)						starts or restarts the server with its clock $ms ahead
 #	$pg->session($database)				a DBI handle, by a Unix socket
-#	$pg->single_user($sql)				runs a statement of each line without the server; returns the output
+#	$pg->single_user($sql)				runs each line as a statement in single-user mode; returns the output
 #
 # libfaketime shifts the wall clock and leaves the monotonic clock alone.  The server and its
 # directory go away with the object.
@@ -19,7 +19,7 @@ use POSIX ();
 use Scalar::Util qw(weaken);
 
 # Seconds to wait for the server; other tests keep the machine busy.
-use constant PATIENCE => 90;
+use constant SERVER_TIMEOUT_S => 90;
 
 my @all;
 
@@ -66,7 +66,7 @@ sub start
 	my $settings = $self->{settings};
 	$self->{pid} = $self->_spawn('env', @clock, qw(postgres -D data),
 		map { "--$_=$settings->{$_}" } sort keys %$settings);
-	wait_for(PATIENCE, sub { eval { $self->session } }) or die "PostgreSQL does not start:\n", $self->logged;
+	wait_for(SERVER_TIMEOUT_S, sub { eval { $self->session } }) or die "PostgreSQL does not start:\n", $self->logged;
 	return;
 }
 
@@ -75,7 +75,7 @@ sub stop
 	my ($self) = @_;
 	my $pid = delete $self->{pid} or return;
 	kill INT => $pid;
-	return if wait_for(PATIENCE, sub { waitpid $pid, POSIX::WNOHANG() });
+	return if wait_for(SERVER_TIMEOUT_S, sub { waitpid $pid, POSIX::WNOHANG() });
 	kill QUIT => $pid;
 	waitpid $pid, 0;
 	return;

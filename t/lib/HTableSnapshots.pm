@@ -16,7 +16,7 @@ use constant FAMILIES => 25;
 our $KEY = q{k text OPTIONS (column ':key') COLLATE "C"};
 my $TIME = q{at bigint OPTIONS (column ':timestamp')};
 
-# The names of the tables must begin with the snapshot's.
+# Returns a tester for the snapshot $name.  The names of its HBase tables must begin with $name.
 sub new
 {
 	my ($class, $t, $db, $name) = @_;
@@ -58,7 +58,8 @@ sub declare_cells
 our $CELLS = "SELECT k, f, q, at, translate(lower(type), ' _', ''), CASE"
 	. " WHEN type ~* 'put' THEN v ELSE '' END FROM kept";
 
-# The standalone HBase's files are copied, since PostgreSQL's user may not be able to enter the sandbox.
+# Takes the snapshot of the table $of.  The standalone HBase's files are copied, since PostgreSQL's OS user may not be
+# able to enter the sandbox.
 sub take
 {
 	my ($self, $of) = @_;
@@ -69,7 +70,7 @@ sub take
 	return $ENV{HTABLE_WEBHDFS} ? 0 : copy_files($self->{name}, $self->{name}, $self->directory);
 }
 
-# Files move to the archive, so that comes last.
+# Copies a snapshot and its tables' files to $directory.  The archive comes last, since files move there meanwhile.
 sub copy_files
 {
 	my ($snapshot, $tables, $directory) = @_;
@@ -85,7 +86,7 @@ sub lines
 	return [ map { join "\t", map { $_ // '-' } @$_ } @{ $self->{db}->selectall_arrayref($sql) } ];
 }
 
-# Returns the queries, with TABLE for the foreign table, that give other rows.
+# Returns the queries whose results differ between "live" and "kept"; the word TABLE in a query stands for either.
 sub differing
 {
 	my ($self, @queries) = @_;
@@ -158,8 +159,8 @@ sub make_table
 		$self->some_changes($table));
 }
 
-# Goes through flushes, a clone and a compaction.  $each gets the table and the name of the stage,
-# once its snapshot is taken.
+# Takes snapshots after flushes, of a clone, and after a compaction.  After each snapshot it calls $each with the table
+# and the name of the stage.
 sub each_stage
 {
 	my ($self, $each) = @_;
@@ -186,8 +187,8 @@ sub each_stage
 	return;
 }
 
-# Makes a table of about so many MB in one family and several regions, with indexes of several levels,
-# which a scan cannot have fetched after its first row.
+# Makes a table of about $mb MB in one family and several regions.  Its HFile indexes have several levels, which a scan
+# cannot have fetched after its first row.
 sub make_large_table
 {
 	my ($self, $table, $mb) = @_;
@@ -206,8 +207,8 @@ sub make_large_table
 	return $self->declare($table, "$KEY, v text", "family 'a'");
 }
 
-# Reads "kept" of a large table by a cursor, and calls $between after the first rows.
-# It returns whether it has got the rows of "live".
+# Reads "kept" of a large table by a cursor, and calls $between after the first rows.  Returns whether the rows equal
+# those of "live".
 sub scan_survives
 {
 	my ($self, $between) = @_;

@@ -10,8 +10,8 @@
 #	values		the unique values that it writes
 #	key			the only key that it can find, if it names one
 #	keys		the keys that it can change, if it names several
-#	steps		gives the steps for a key that it has changed, and the other columns returned, if any
-#	missed		gives the read for a key that it has not found or changed
+#	steps		code that returns the steps for a changed key; it also gets the other columns returned, if any
+#	missed		code that returns the read implied by a key that the statement has not found or changed
 #	reads		true if the rows that it returns are reads
 #	duplicate	true if 23505 means that the row of its key exists
 #	locks_more	true if it may lock rows that it does not change
@@ -32,7 +32,7 @@ our @EXPORT_OK = qw(sql_forms pick weighted);
 
 my $ALL = join ', ', @COLUMNS;
 
-# Each form has its weight and the code that makes it.
+# The forms of statements: each name with its weight in random choices, and the code that makes the statement.
 my @FORMS = (
 	read_key => [ 4, sub { $_[0]->read_key(pick(@{ $_[0]{keys} })) } ],
 	read_predicate => [ 2, \&_read_predicate ],
@@ -70,8 +70,8 @@ my @FORMS = (
 );
 my %FORMS = @FORMS;
 
-# Mode "through" refuses row locks, key changes, and upserts that read.  The forms that mode
-# "transaction" leaves out reach COMMIT as others do.
+# The forms that each write mode does not run.  Mode "through" refuses row locks, key changes, and upserts that read.
+# The forms that mode "transaction" leaves out take the same path at COMMIT as others.
 my %LEFT_OUT = (
 	through => qr/^(?:for_update|locked_|move_|merge|upsert_overwrite|upsert_computed)/,
 	transaction => qr/^(?:blind_|insert_|copy|update_if|update_held)/,
@@ -89,8 +89,8 @@ sub weighted { return map { ($_) x $FORMS{$_}[0] } @_ }
 
 sub pick { return $_[ rand @_ ] }
 
-# The keys are sorted.  Name and number, which is below 10, set this maker's values apart from those of others.
-# With the field "without_nulls", new rows have a value in every column.
+# Returns a statement maker.  The field "keys" must be sorted.  "name" and "number", which is below 10, make its values
+# distinct from those of other makers.  With "without_nulls", new rows have a value in every column.
 sub new
 {
 	my ($class, %fields) = @_;
@@ -131,7 +131,7 @@ sub _literals
 		map { !defined $row->{$_} ? 'NULL' : $_ eq 'n' ? "$row->{$_}::bigint" : "'$row->{$_}'" } @COLUMNS;
 }
 
-# ---- keys: what was last read of them makes it likely that a statement finds what it wants ----
+# ---- keys: they are chosen by the last reads, so that a statement likely finds its row present or absent ----
 
 sub learn
 {
@@ -148,7 +148,7 @@ sub _key
 	return pick(@likely && rand() < 0.85 ? @likely : @keys);
 }
 
-# The HBase table also has the rows of earlier rounds, which this predicate leaves out.
+# Returns a predicate for this round's keys; the HBase table also has the rows of earlier rounds.
 sub _range { return "t.k BETWEEN '$_[0]{keys}[0]' AND '$_[0]{keys}[-1]'" }
 
 sub _group
@@ -238,7 +238,7 @@ sub _returned
 
 sub _returning { return ' RETURNING ' . join ', ', map { "t.$_" } 'k', @_ }
 
-# A statement that names its key needs no RETURNING to tell which row it has changed.
+# Returns a statement that names its key, and so needs no RETURNING to tell which row it has changed.
 sub _by_key
 {
 	my ($sql, $key, $returned, %step) = @_;
@@ -283,7 +283,7 @@ sub _update_if
 	return { %{ _by_key($sql, $key, [], %step, do => 'update', needs => { id => $id }) }, missed => undef };
 }
 
-# A statement that also reads its table writes when it ends.  What the sub-select reads is not compared.
+# Returns an UPDATE that also reads its table, and so writes only when it ends.  The sub-select's reads are not checked.
 sub _update_held
 {
 	my ($self) = @_;
@@ -304,8 +304,8 @@ sub _update_locked
 	return { %{ _by_predicate($sql, [ _returned(%step) ], %step, do => 'update', group => $group) }, locks_more => 1 };
 }
 
-# The caller gives "steps" the whole row as it was moved.  RETURNING cannot show the old key, so
-# the predicate names it too, in a way that the planner cannot use.
+# Returns an UPDATE that changes a row key.  The caller gives "steps" the whole row as it was moved.  RETURNING cannot
+# show the old key, so a predicate names it too, in a way that the planner cannot use.
 sub _move
 {
 	my ($self, $by_predicate) = @_;
@@ -374,7 +374,7 @@ sub _copy
 		data => join(',', $key, map { $_ // '' } @$row{@COLUMNS}), duplicate => 1 };
 }
 
-# An upsert always changes its row, so no read can explain that it did not.
+# Returns an upsert statement.  It must change its row, so a missed key is fatal instead of a read.
 sub _upsert
 {
 	my ($sql, $key, $returned, %step) = @_;

@@ -1,7 +1,7 @@
-# HTableStore - lines for HTool that give store files of all kinds, with random cells.
+# HTableStore - builds HTool commands that create store files of all kinds, with random cells.
 #
-# Few qualifiers and timestamps, so that cells meet markers and each other.  No qualifier is
-# empty: there HBase's own scan overlooks markers.
+# There are few qualifiers and timestamps, so that cells collide with delete markers and with each other.  No qualifier
+# is empty, since HBase's own scan overlooks delete markers there.
 package HTableStore;
 
 use strict;
@@ -14,32 +14,32 @@ our @EXPORT_OK = qw(family row_key changes bulk_load @ENCODINGS @COMPRESSIONS @Q
 
 # HBase 2.0 fails to read its own files of ROW_INDEX_V1 after a split.
 our @ENCODINGS = (qw(NONE PREFIX DIFF FAST_DIFF), HTableTest::release_is_before('2.1') ? 'NONE' : 'ROW_INDEX_V1');
-# The jars of HBase 3's alpha, and those before 2.5, write the others only with Hadoop's native library.
-# So does the cluster.
+# The jars of HBase 3's alpha, those before 2.5, and the cluster sandbox write compressions other than GZ only with
+# Hadoop's native library.
 our @COMPRESSIONS = $ENV{HTABLE_WEBHDFS} || HTableTest::release_is_alpha() || HTableTest::release_is_before('2.5')
 	? qw(NONE GZ NONE GZ NONE) : qw(NONE GZ SNAPPY LZ4 ZSTD);
 our @QUALIFIERS = qw(p q qq);
 
-# The first half has expired where a family has a TTL, the second is in the year 2200.
+# Cell timestamps (ms).  The first half has expired where a family has a TTL; the second is in the year 2200.
 our @TIMES = (1, 2, 300, 70_000, map { 7_258_118_400_000 + $_ } 0, 1, 256, 100_000);
 
-my @KEEPING = ('VERSIONS=3', 'VERSIONS=1', 'VERSIONS=4,KEEP_DELETED_CELLS=TRUE', 'VERSIONS=9,TTL=1000',
+my @RETENTIONS = ('VERSIONS=3', 'VERSIONS=1', 'VERSIONS=4,KEEP_DELETED_CELLS=TRUE', 'VERSIONS=9,TTL=1000',
 	'VERSIONS=3,TTL=1000,MIN_VERSIONS=1', 'VERSIONS=9');
 
 sub _pick { return $_[ rand @_ ] }
 
-# The n-th of 25; the first five have each encoding and compression.  Small blocks give rows that
-# lie in several, and indexes of many levels.  Some keep most values in MOB files.
+# Returns the definition of family $n of 25; the first five cover each encoding and compression.  Small blocks make rows
+# span blocks, and give indexes of many levels.  Some families keep most values in MOB files.
 sub family
 {
 	my ($n, $lacks_mob) = @_;
 	return join ',', sprintf('f%02d', $n), "DATA_BLOCK_ENCODING=$ENCODINGS[$n % 5]",
-		'COMPRESSION=' . $COMPRESSIONS[ ($n + $n / 5) % 5 ], $KEEPING[ $n % @KEEPING ], 'BLOCKSIZE=1024',
+		'COMPRESSION=' . $COMPRESSIONS[ ($n + $n / 5) % 5 ], $RETENTIONS[ $n % @RETENTIONS ], 'BLOCKSIZE=1024',
 		$n % 2 ? () : qw(hfile.index.block.max.size=80 hfile.index.block.min.entries=2),
 		$n % 7 == 5 && !$lacks_mob ? qw(IS_MOB=true MOB_THRESHOLD=5) : (), $n % 7 == 6 ? 'BLOOMFILTER=ROWCOL' : ();
 }
 
-# Of several lengths; some begin with others.
+# Returns one of $_[0] row keys at random.  They have several lengths, and some are prefixes of others.
 sub row_key { return 'r' . int rand $_[0] }
 
 sub _value { return rand() < 0.3 ? _pick('', 'same') : 'v' . int(rand 1e6) x (rand() < 0.01 ? 60 : 1) }
@@ -61,7 +61,7 @@ sub changes
 	return map { _change($table, row_key($rows), sprintf 'f%02d', rand $families) } 1 .. $n;
 }
 
-# Some of its cells live for a second, by a tag.
+# Returns the HTool command that bulk-loads up to $n random cells.  Some have a tag with a TTL of one second.
 sub bulk_load
 {
 	my ($table, $rows, $family, $n) = @_;

@@ -8,7 +8,7 @@ use Exporter 'import';
 
 our @EXPORT_OK = qw(set_switches shuffle_switches);
 
-# MERGE has no long way, so its switch is not among them.
+# The htable_fdw.enable_* settings to vary.  merge_as_upsert is left out, since MERGE is refused without it.
 my @switches = qw(increment overwrite blind_upsert deferred_unique_check insert_buffer early_lock single_row_commit);
 
 sub _set
@@ -19,14 +19,14 @@ sub _set
 	return $sql;
 }
 
-# Turns all of them 'on' or 'off'.
+# Sets all switches to $value, which is 'on' or 'off'.
 sub set_switches
 {
 	my ($db, $value) = @_;
 	return _set($db, sub { $value });
 }
 
-# Turns all on, all off, or each by chance, and returns the statements that did it.
+# Turns all switches on, all off, or each at random, and returns the SET statements.
 sub shuffle_switches
 {
 	my ($db) = @_;

@@ -1,6 +1,5 @@
-# HTableTwins - tables twice in one database: schema near has local ones, schema far has
-# the same with foreign tables in place of some, whose changes wait for COMMIT.  What
-# statements do in one they must do in the other.
+# HTableTwins - the same tables in two schemas of one database.  In "near" all are local; in "far" some are foreign
+# tables in write mode "transaction".  A statement must have the same outcome in both schemas.
 #
 #	one, two	foreign in far
 #	here		local in both
@@ -17,7 +16,7 @@ our @EXPORT_OK = qw(make_twins drop_twins outcome look);
 my @foreign = qw(one two p1 p2);
 my @tables = qw(one two here p);
 
-# Session handles by the names of their schemas, and a role that may use both.
+# Creates both schemas and a role that may use them.  Returns a hash from each schema's name to a session in it.
 sub make_twins
 {
 	my ($t, $role, $key_of_here) = @_;
@@ -51,7 +50,7 @@ sub make_twins
 	return %db;
 }
 
-# Ends the test, too: the role is dropped after the database that it has rights in.
+# Finishes the test, and drops the role after the database in which it has privileges.
 sub drop_twins
 {
 	my ($t, $role, %db) = @_;
@@ -64,7 +63,7 @@ sub drop_twins
 	return;
 }
 
-# What a statement gives: its SQLSTATE, or its rows, or how many it has changed.
+# Runs a statement, and returns its SQLSTATE if it fails, else its sorted rows or the number of changed rows.
 sub outcome
 {
 	my ($db, $sql) = @_;
@@ -77,7 +76,7 @@ sub outcome
 	return $result // 'SQLSTATE ' . $db->state;
 }
 
-# The rows of all tables, as one value.
+# Returns the rows of all tables as one string.
 sub look
 {
 	my ($db) = @_;

@@ -15,7 +15,7 @@ my %layouts = (
 	months => { form => 'year=%Y/month=%m/day=%d/hour=%H', columns => 'year int, month int, day int',
 		day => 'year = 2026 AND month = 7 AND day = 15', all => 'year = 2026' });
 
-# Only the files of one day have records.
+# Writes a file into each hourly directory of the year.  Only the files of one day have records.
 sub put
 {
 	my ($lake, $layout) = @_;
@@ -28,7 +28,8 @@ sub put
 	return;
 }
 
-# $listings returns how many listing requests the server has had, including those of planning.
+# Checks the rows and the number of listing requests of queries.  The code $listings returns the server's total of such
+# requests, including those of planning.
 sub check
 {
 	my ($lake, $layout, $kind, $server, $listings) = @_;

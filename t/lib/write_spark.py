@@ -19,7 +19,7 @@ TEXT_CODECS = ['none', 'gzip', 'deflate', 'snappy', 'bzip2']
 CODECS = {'json': TEXT_CODECS, 'csv': TEXT_CODECS,
           'avro': ['uncompressed', 'deflate', 'snappy', 'bzip2', 'xz', 'zstandard']}
 
-# A third of the rows share a file, which then has several blocks of Hadoop's snappy.
+# Rows of each table.  A third of them share a file, which then has several blocks of Hadoop's snappy.
 ROWS = 3000
 
 
@@ -31,7 +31,7 @@ def random_time() -> datetime:
     return datetime(1950, 1, 1, tzinfo=timezone.utc) + timedelta(milliseconds=random.randrange(10**13))
 
 
-# Spark's type -> PostgreSQL's, and a maker of values.
+# For each Spark type: PostgreSQL's type, and a generator of random values.
 SCALARS: dict[str, tuple[str, Callable[[], object]]] = {
     'string': ('text', random_text),
     'int': ('int', lambda: random.randrange(-2**31, 2**31)),
