@@ -1,5 +1,5 @@
-# endpoints.pl - tables get and lose HBase's endpoints by SQL, keep all else,
-# and never name a class that a server lacks.
+# endpoints.pl - SQL adds and removes a table's coprocessor endpoints, keeps the rest of its descriptor, and never names
+# a class that a server lacks.
 use strict;
 use warnings;
 

@@ -71,7 +71,7 @@ my %reads = (
 	(map { $_ => "'hbase', '$table'" } qw(describe regions)),
 	check_table => "'f'", key_ranges => "'f', 2", split_keys => '2', move_back => "'m'");
 
-# These leave HBase as it is, and are not called here.  mirror_copies.pl calls those of mirrors.
+# Functions that do not change HBase and are not called here.  mirror_copies.pl calls those of mirrors.
 my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_rows commit_forget mirror_compare
 	mirror_retry mirror_wait mirror_end);
 

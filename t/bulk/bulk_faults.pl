@@ -29,7 +29,7 @@ chmod 0777, $outside;
 
 sub leftovers { return join ' ', HTableBulk::leftovers($table), glob "$outside/*" }
 
-# Runs code when the n-th call of a method is on its way.
+# Returns a callback for the proxy that runs $code while it holds the n-th RPC of $method.
 sub at_call
 {
 	my ($method, $n, $code) = @_;
@@ -45,7 +45,7 @@ sub survives
 	return is(leftovers(), '', '... and nothing stays staged');
 }
 
-# Returns when the backend has seen the cancel, after which it waits for the call that the gate holds.
+# Cancels the load, and returns when the backend has received the signal; it then awaits the RPC held by the proxy.
 sub cancel
 {
 	$other->do("SELECT pg_cancel_backend($db->{pg_pid})");
@@ -100,7 +100,7 @@ is(leftovers(), '', '... and removed');
 $db->do("ALTER SERVER gated OPTIONS (SET bulk_url 'file://$outside')");
 survives('files outside of the staging directory survive a lost answer', at_call('BulkLoadHFile', 1, sub { 'answer' }));
 
-umask 0;    # The fake has no owners, and HBase demands that the role may write the files.
+umask 0;    # The fake storage has no file owners, and HBase demands that the role may write the files.
 my $fake = HTableFakeStorage->start($outside);
 $db->do('ALTER SERVER staging OPTIONS (SET ' . $fake->options('hdfs') . ')');
 $fake->command('fault', 'lost', 3, $_) for 'MKDIRS', 'datanode.*CREATE', 'DELETE';

@@ -55,7 +55,7 @@ for my $side ([ 'loaded', $loaded, "write_mode 'bulk'" ], [ 'twin', $twin, "inse
 		for keys %shapes;
 }
 
-# Both tables begin with old cells and delete markers of all kinds, some in files and some in memory.
+# Both tables begin with old cells and delete markers of all kinds, some in HFiles and some in the MemStore.
 my @old;
 for my $key (map { escape($_) } @keys[ 0 .. 250 ], map { "t$_" } @keys[ 0 .. 100 ])
 {
@@ -68,7 +68,7 @@ for my $key (map { escape($_) } @keys[ 0 .. 250 ], map { "t$_" } @keys[ 0 .. 100
 }
 $t->htool(map { my $table = $_; map { s/TABLE/$table/r } @old } $loaded, $twin);
 
-# Versions whose time had been deleted would be refused, so those with a NULL only ever get later times.
+# A version at a deleted timestamp would be refused, so rows of shape "versions" get ever later timestamps.
 my $clock = 100;
 my %values = (
 	k => sub { "'\\x" . unpack('H*', pick(@keys)) . "'" }, n => sub { int rand 200 }, s => sub { pick("'a'", "'b'") },
@@ -242,7 +242,7 @@ my $omits = $t->table('omits');
 $t->htool("create\t$omits\tcf,VERSIONS=10;m\tbulk1", "compactions\t$omits\toff");
 my $prefix = 0;
 
-# Declares the table "omits" over new keys.
+# Recreates the foreign table "omits" with an unused key prefix.
 sub declare_omits
 {
 	my ($mode, $definition, $options) = @_;

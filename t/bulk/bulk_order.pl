@@ -117,7 +117,7 @@ $far->do('CREATE EXTENSION htable_fdw');
 $t->make_server($far, 'hbase');
 declare($far, 'hbase');
 
-# A load into a region that another one is flushing gets no sequence number.
+# A load gets no sequence number if another load is flushing its region.
 my @loaders = ($early, $far);
 for my $round (1, 2)
 {
@@ -150,7 +150,7 @@ for my $ms (-950, 950)
 
 # ---- the load's timestamp ----
 
-# COMMIT ends only when the timestamp is a second old.
+# COMMIT of a load returns only when the load's timestamp is a second old.
 for ([ 'cf', 1, 'a load into an idle table takes a time that every clock has passed, and so does not wait' ],
 	[ 'cf,VERSIONS=2', 0, '... unless its versions serve time travel' ])
 {

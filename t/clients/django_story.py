@@ -43,7 +43,7 @@ CREATE FOREIGN TABLE customer_order (
 
 
 def configure() -> None:
-    """The application's settings, with templates that are in its module."""
+    """Configures Django for the application "shop", with the templates of its module."""
     settings.configure(
         ALLOWED_HOSTS=["testserver"],
         DATABASES={
@@ -92,7 +92,7 @@ def configure() -> None:
 
 configure()
 
-# these need the settings
+# These imports need the settings that configure() has made.
 from django.contrib.admin.models import LogEntry  # noqa: E402
 from django.contrib.auth.models import User  # noqa: E402
 from django.core.management import call_command  # noqa: E402
@@ -107,7 +107,7 @@ WHEN = datetime.datetime(2024, 5, 17, 12, 30, tzinfo=datetime.timezone.utc)
 
 
 def turn_to(kind: str) -> None:
-    """Connects to the tables of this kind, with the same rows in them."""
+    """Connects to the "local" or "hbase" tables, and resets them to the initial rows."""
     connection.close()
     connection.settings_dict["OPTIONS"]["options"] = pairs.search_path(kind)
     Order.objects.all().delete()
@@ -132,7 +132,7 @@ def turn_to(kind: str) -> None:
 
 
 def rows() -> object:
-    """What another session sees."""
+    """Returns the committed rows of both tables, read in a new connection."""
     connection.close()
     return list(Customer.objects.values_list()), list(
         Order.objects.values_list()
@@ -140,7 +140,7 @@ def rows() -> object:
 
 
 def get(client: Client, url: str, status: int = 200) -> str:
-    """The text of a page."""
+    """Requests a page, checks its status, and returns its text."""
     response = client.get(url)
     assert response.status_code == status, (url, response.status_code)
     return str(response.content.decode())
@@ -149,7 +149,7 @@ def get(client: Client, url: str, status: int = 200) -> str:
 def post(
     client: Client, url: str, data: dict[str, object], status: int = 302
 ) -> object:
-    """Where a form leads, or what it complains of."""
+    """Submits a form, and returns the target of its redirect, or its validation errors."""
     response = client.post(url, data)
     assert response.status_code == status, (
         url,
@@ -164,7 +164,7 @@ def post(
 
 
 def pages() -> object:
-    """Lists, a search, a page with related rows, and one that is not there."""
+    """Requests lists, a search, a page with related rows, and pages that do not exist."""
     client = Client()
     seen = [
         get(client, url)
@@ -180,7 +180,7 @@ def pages() -> object:
 
 
 def create() -> object:
-    """A form makes a row, after it has refused bad fields and a taken key."""
+    """Creates a row by a form, which first refuses bad fields and a duplicate key."""
     client = Client()
     fields: dict[str, object] = {
         "code": "new",
@@ -220,7 +220,7 @@ def edit() -> object:
 
 
 def delete() -> object:
-    """A customer goes with the orders that refer to it."""
+    """Deletes a customer, which also deletes the orders that refer to it."""
     client = Client()
     asked = get(client, "/c1/delete")
     went = post(client, "/c1/delete", {})
@@ -309,7 +309,7 @@ def admin() -> object:
 
 
 def queries() -> object:
-    """What programs ask of the ORM."""
+    """Returns the results of typical ORM queries."""
     customers = Customer.objects
     return [
         list(
@@ -350,7 +350,7 @@ def queries() -> object:
 
 
 def writes() -> object:
-    """Bulk and conditional writes."""
+    """Runs bulk and conditional writes, and returns their results and the rows."""
     told: list[object] = []
     told.append(
         [
@@ -408,7 +408,7 @@ def writes() -> object:
 
 
 def transactions() -> object:
-    """Blocks are undone as a whole, and a savepoint leaves the rest."""
+    """Checks that an atomic block is rolled back as a whole, and that a savepoint undoes only its part."""
     told: list[object] = []
     try:
         with transaction.atomic():
@@ -440,7 +440,7 @@ def transactions() -> object:
 
 
 def main() -> int:
-    """Tells the story."""
+    """Runs all steps on local and on foreign tables, and returns the number of failures."""
     pairs.prepare(
         DATABASE, ["tap_django_customer", "tap_django_order"], LOCAL, FOREIGN
     )

@@ -1,7 +1,7 @@
 """orm.py - SQLAlchemy's unit of work behaves with a foreign table as with a local one.
 
-The same story is told to both: what it commits, rolls back, and undoes by savepoints,
-and how it fails.  Needs a sandbox; prints TAP.
+The same steps run on both tables: commits, rollbacks, savepoints and failures.
+Needs a sandbox; prints TAP.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ Base = orm.declarative_base()
 
 
 class Account(Base):  # type: ignore[misc,valid-type]
-    """A row of the local table, or the same in HBase."""
+    """A row of the table "account", which is local or foreign."""
 
     __tablename__ = "account"
     id = sa.Column(sa.Text, primary_key=True)
@@ -35,13 +35,13 @@ class Account(Base):  # type: ignore[misc,valid-type]
 
 
 class Unit:
-    """Makes sessions with the kind of table whose turn it is."""
+    """Holds the session factory for the kind of table under test, local or foreign."""
 
     make: orm.sessionmaker
 
 
 def turn_to(kind: str) -> None:
-    """The same rows again, in tables of this kind."""
+    """Connects to the "local" or "hbase" table, and resets it to the initial rows."""
     Unit.make = orm.sessionmaker(
         sa.create_engine(
             f"postgresql+psycopg2:///{DATABASE}",
@@ -54,13 +54,13 @@ def turn_to(kind: str) -> None:
 
 
 def rows() -> list[tuple[str, str, int]]:
-    """What others see."""
+    """Returns the committed rows, read in another session."""
     with Unit.make() as other:
         return [(row.id, row.owner, row.balance) for row in other.query(Account).order_by(Account.id)]
 
 
 def commit() -> object:
-    """New, changed and deleted objects in one flush."""
+    """Commits new, changed and deleted objects in one flush."""
     with Unit.make.begin() as session:
         session.add(Account(id="d", owner="y", balance=1))
         session.get(Account, "a").balance -= 30
@@ -70,7 +70,7 @@ def commit() -> object:
 
 
 def rollback() -> object:
-    """What was flushed is undone, and objects are as they were."""
+    """Rolls back a flushed change, and returns the object's restored balance."""
     with Unit.make() as session:
         account = session.get(Account, "a")
         account.balance = 0
@@ -80,7 +80,7 @@ def rollback() -> object:
 
 
 def savepoint() -> object:
-    """A duplicate inside of a savepoint leaves the rest."""
+    """Inserts a duplicate key inside a savepoint, which must keep the transaction's earlier change."""
     with Unit.make.begin() as session:
         session.get(Account, "a").owner = "z"
         try:
@@ -102,12 +102,12 @@ def reader() -> object:
 
 
 def and_rows(step: Callable[[], object]) -> Callable[[], object]:
-    """The step, and what others see after it."""
+    """Wraps a step so that it also returns the committed rows afterwards."""
     return lambda: (step(), rows())
 
 
 def main() -> int:
-    """Tells the story to both, and compares."""
+    """Runs all steps on the local and the foreign table, and returns the number of failures."""
     pairs.prepare(DATABASE, [HBASE_TABLE], LOCAL, FOREIGN)
     steps = [
         ("commit", commit),

@@ -1,4 +1,4 @@
-"""pairs.py - tells one story to local tables and to foreign tables of HBase.
+"""pairs.py - runs the same steps on local tables and on foreign tables of HBase.
 
 A database has the schemas "local" and "hbase", with tables of the same names.
 The search path says which of them a program uses, so that the program is the
@@ -17,7 +17,7 @@ KINDS = ("local", "hbase")
 
 
 def search_path(kind: str) -> str:
-    """The option of a connection that uses the tables of this kind."""
+    """Returns the connection option that selects the "local" or "hbase" tables."""
     return f"-c search_path={kind},public"
 
 
@@ -36,13 +36,13 @@ def execute(database: str, *statements: str) -> None:
 def prepare(
     database: str, tables: Sequence[str], local: str, foreign: str
 ) -> None:
-    """Makes the database, empty HBase tables, and what the DDL says."""
+    """Creates the database, empty HBase tables, and the local and foreign tables."""
     quorum = os.environ["HTABLE_QUORUM"]
     execute(
         "postgres",
         f"DROP DATABASE IF EXISTS {database} WITH (FORCE)",
         f"CREATE DATABASE {database}",
-        # for ON CONFLICT (key), which needs the library before its plan is made
+        # ON CONFLICT (key) needs the library to be loaded before planning.
         f"ALTER DATABASE {database} SET session_preload_libraries = 'htable_fdw'",
     )
     execute(
@@ -72,9 +72,9 @@ def tell(
     steps: Sequence[tuple[str, Callable[[], object]]],
     turn_to: Callable[[str], None],
 ) -> int:
-    """Takes each step with both kinds of tables, and prints TAP.
+    """Runs each step on local and on foreign tables, and prints TAP.
 
-    Returns how many steps failed, or ended otherwise with the foreign tables.
+    Returns how many steps failed, or had another result on the foreign tables.
     """
     failed = 0
     for number, (name, step) in enumerate(steps, 1):
@@ -86,7 +86,7 @@ def tell(
                 told.append(step())
             except (
                 Exception
-            ):  # whatever a program may end with is a failed step
+            ):  # Any exception makes the step fail.
                 trouble += f"{kind}: {traceback.format_exc()}"
         good = not trouble and told[0] == told[1]
         failed += not good

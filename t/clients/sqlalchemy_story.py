@@ -1,7 +1,7 @@
 """sqlalchemy_story.py - SQLAlchemy uses foreign tables as it uses local ones.
 
 A library with members and loans: relations, queries, pages, bulk writes,
-versions of rows, and what it says when it fails.  Needs a sandbox; prints TAP.
+versions of rows, and errors.  Needs a sandbox; prints TAP.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ Base = orm.declarative_base()
 
 
 class Loan(Base):  # type: ignore[misc,valid-type]
-    """Has a key of two parts, the first of which is the member's."""
+    """A loan, whose composite key begins with the member's key."""
 
     __tablename__ = "loan"
     member = sa.Column(sa.Text, sa.ForeignKey("member.id"), primary_key=True)
@@ -53,7 +53,7 @@ class Loan(Base):  # type: ignore[misc,valid-type]
 
 
 class Member(Base):  # type: ignore[misc,valid-type]
-    """Has loans, and a version that SQLAlchemy counts."""
+    """A member, with loans and a version counter that SQLAlchemy maintains."""
 
     __tablename__ = "member"
     id = sa.Column(sa.Text, primary_key=True)
@@ -67,18 +67,18 @@ class Member(Base):  # type: ignore[misc,valid-type]
 
 
 class Library:
-    """The connection that the steps use."""
+    """Holds the engine for the kind of tables under test, local or foreign."""
 
     engine: Engine
 
 
 def session() -> orm.Session:
-    """A session of its own."""
+    """Returns a new session."""
     return orm.Session(Library.engine)
 
 
 def turn_to(kind: str) -> None:
-    """Connects to the tables of this kind, with the same rows in them."""
+    """Connects to the "local" or "hbase" tables, and resets them to the initial rows."""
     Library.engine = sa.create_engine(
         f"postgresql+psycopg2:///{DATABASE}",
         connect_args={"options": pairs.search_path(kind)},
@@ -101,7 +101,7 @@ def turn_to(kind: str) -> None:
 
 
 def rows() -> object:
-    """What others see."""
+    """Returns the committed rows of both tables, read in a new session."""
     with session() as db:
         members = db.execute(
             sa.select(
@@ -117,7 +117,7 @@ def rows() -> object:
 
 
 def relations() -> object:
-    """Each way to load related objects finds the same."""
+    """Checks that every loading strategy finds the same related objects."""
     told = []
     for load in (
         orm.lazyload,
@@ -148,7 +148,7 @@ def relations() -> object:
 
 
 def queries() -> object:
-    """Pages, sums, windows, parts of keys and conditions on related rows."""
+    """Runs queries with pagination, aggregates, windows, key parts and conditions on related rows."""
     late = sa.select(Loan.member).where(Loan.due > datetime.date(2024, 5, 1))
     ranked = sa.select(
         Loan.member,
@@ -221,7 +221,7 @@ def queries() -> object:
 
 
 def cascades() -> object:
-    """Loans go when their member does, or when they leave his list."""
+    """Checks that loans are deleted with their member, or when they are removed from the member's list."""
     with session() as db:
         member = db.get(Member, "m4")
         member.loans.pop(0)
@@ -238,7 +238,7 @@ def cascades() -> object:
 
 
 def stale() -> object:
-    """Who saves an object that others have saved since writes nothing."""
+    """Checks that saving an object fails if another session has saved it since it was read."""
     with session() as one, session() as other:
         mine, theirs = one.get(Member, "m1"), other.get(Member, "m1")
         theirs.name = "first"
@@ -253,7 +253,7 @@ def stale() -> object:
 
 
 def bulk() -> object:
-    """Many rows in one call, merged objects, inserts that skip rows."""
+    """Runs bulk inserts and updates, a merge, and inserts with ON CONFLICT."""
     with session() as db:
         db.bulk_insert_mappings(
             Member,
@@ -302,7 +302,7 @@ def bulk() -> object:
 
 
 def failures() -> object:
-    """Taken keys and missing ones have the same classes and codes."""
+    """Returns the exception classes and SQLSTATEs for duplicate and missing keys."""
     told = []
     for wrong in (
         Member(id="m1", name="taken"),
@@ -322,7 +322,7 @@ def failures() -> object:
 
 
 def main() -> int:
-    """Tells the story."""
+    """Runs all steps on local and on foreign tables, and returns the number of failures."""
     pairs.prepare(
         DATABASE, ["tap_library_member", "tap_library_loan"], LOCAL, FOREIGN
     )

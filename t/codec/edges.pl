@@ -35,7 +35,7 @@ $db->do($_) for 'SET client_min_messages = error', 'SET timezone = UTC', 'SET sy
 	'SET plan_cache_mode = force_generic_plan', qq{SELECT htable_create_table('hbase', '$table', '"f"')},
 	map { "CREATE DOMAIN ${_}_domain AS $_" } qw(int8 float4 timestamp);
 
-# Copies the rows of "offered" one by one, and keeps in "near" those that the foreign table has taken.
+# store() copies the rows of "offered" one by one, and keeps in "near" those that the foreign table has accepted.
 $db->do(<<'SQL');
 CREATE FUNCTION store(target text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -56,7 +56,7 @@ my $compared = 0;
 
 sub pick { my @choices = @_; return $choices[ rand @choices ] }
 
-# Declares "far" over rows of its own, unless they are named.
+# Recreates the foreign table "far" with the key prefix $prefix, by default an unused one.
 sub declare
 {
 	my ($columns, $options, $prefix) = @_;
@@ -97,7 +97,8 @@ sub answer
 	return $answer;
 }
 
-# Returns a description if the tables differ.  A statement whose casts overflow on the local table has no answer.
+# Returns a description if a statement's results differ between "near" and "far".  A statement whose casts overflow on
+# the local table is skipped.
 sub difference
 {
 	my @statement = @_;
@@ -155,8 +156,8 @@ sub every_comparison
 	return @statements;
 }
 
-# Can another part of the key follow?  The greatest DECIMALs of Phoenix can only be the last one.
-sub has_end
+# Returns whether another row key part can follow one of this layout.  Phoenix's greatest DECIMALs must come last.
+sub can_precede_key_part
 {
 	my ($layout) = @_;
 	return $layout->{type} !~ /\[|bytea|^numeric$/ if $layout->{encoding} eq 'phoenix';
@@ -166,13 +167,13 @@ sub has_end
 
 # ---- each type in each encoding ----
 
-# Of these encodings HBase compares little, so the short run asks less of them.
+# Few comparisons are pushed down in these encodings, so the short run tries fewer of them.
 my $unordered = qr/^(?:text|hive|json)$/;
 
 foreach my $layout (grep { "$_->{type} $_->{options}" =~ /$wanted/ } layouts())
 {
 	my ($type, $name) = ($layout->{type}, "$layout->{type} ($layout->{options})");
-	load($layout, has_end($layout) && rand() < 0.5);
+	load($layout, can_precede_key_part($layout) && rand() < 0.5);
 	is(outcome($db, "SELECT v FROM offered WHERE ($layout->{stores}) <> (n IN (SELECT n FROM near))"), q{},
 		"$name stores what it can hold, and refuses the rest");
 	is(outcome($db, 'WITH stored AS MATERIALIZED (TABLE far) (TABLE stored EXCEPT ALL TABLE near)'
@@ -204,7 +205,7 @@ foreach my $case (@certain)
 			map { ("SELECT n FROM {T} WHERE c $_", "DELETE FROM {T} WHERE k $_ RETURNING n") } @conditions);
 }
 
-# The planner makes keys of the values in the statistics.
+# The planner encodes the values in the statistics as row keys.
 foreach my $type (qw(int8_domain float4_domain timestamp_domain))
 {
 	load({ type => $type, encoding => 'phoenix', options => q{encoding 'phoenix'} }, 0);
@@ -293,7 +294,7 @@ is(join(q{|}, map { outcome($db, "SELECT n FROM far WHERE past = $_") }
 	qw(-9223372036854775808 -1 0 9223372036854775805 9223372036854775806 9223372036854775807)),
 	'||1|1|1; 2|1; 2', 'a table is read as of the first and the last times');
 
-# No time is left above the last one, so a row cannot be written over it.
+# There is no timestamp above the greatest one, so a row that was deleted at that time cannot be written again.
 foreach my $mode (qw(through transaction))
 {
 	foreach my $shape (qw(row versions))

@@ -49,8 +49,8 @@ my $fine = '2024-01-01T00:00:00.0005Z';
 my $uuid = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 my $binary = q{encoding 'binary'};
 
-# Type, format with other options, whether it sorts, bytes of the first value, bad bytes, values,
-# values that it cannot hold.
+# Each case: the type, the format with other options, whether the bytes sort like the values, the bytes of the first
+# value, invalid bytes, valid values, and values that the format cannot represent.
 my @cases = (
 	[ 'int', q{'canonical'}, 0, '7', [ qw(007 +7 -0 2147483648), ' 7', '' ], [ 7, 70, 0, -7, -2_147_483_648 ], [] ],
 	[ 'bigint', q{'canonical', encoding 'hive'}, 0, '7', ['18446744073709551623'],

@@ -1,5 +1,5 @@
-# lossless.pl - encoding postgres gives back every value of every built-in type, whatever the
-# settings of the writer and the reader are, in bytes that stay; equal keys are one row key.
+# lossless.pl - encoding postgres gives back every value of every built-in type, whatever the settings of the writer and
+# the reader are; its bytes are stable, and equal keys are one row key.
 use strict;
 use warnings;
 
@@ -23,7 +23,7 @@ $db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off
 
 my $prefixes = 0;
 
-# Declares "far" over rows of its own, and returns the prefix of their keys.
+# Recreates the foreign table "far" with an unused key prefix, and returns that prefix.
 sub declare
 {
 	my ($columns) = @_;
@@ -142,7 +142,7 @@ is(outcome($db, 'TABLE far'), '1,NULL', '... and a bad value');
 declare(q{n int OPTIONS (column ':key'), c pg_node_tree});
 is(outcome($db, 'TABLE far'), 'SQLSTATE HV004', 'a type that PostgreSQL cannot read is refused');
 
-# ---- bytes that must stay ----
+# ---- bytes that must never change ----
 
 # Each line has a type, a value, its bytes in a key, and those in a cell if they differ.
 my @pinned = (
@@ -182,7 +182,7 @@ foreach my $case ([ 'numeric', '18', '1803640000' ], [ 'numeric', '1803', '26000
 		for 'k', $cell ? 'c' : ();
 }
 
-# ---- equal values that differ ----
+# ---- values that compare equal but are not identical ----
 
 foreach my $case ([qw(numeric 1.5 1.50)], [qw(float8 0 -0)], [ 'bpchar', 'a', 'a ' ])
 {

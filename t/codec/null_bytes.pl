@@ -102,7 +102,7 @@ for my $case ([qw(mob through)], [qw(cf through)], [qw(cf transaction)])
 	is(outcome($db, 'TABLE typed'), outcome($db, 'TABLE twin'), '... and leave the same rows');
 }
 
-# These costs make HBase compute the aggregates.  After a slow response, a session does not ask it for a minute.
+# These costs make the planner push aggregates down.  After a slow response, a session avoids that for a minute.
 $db->do('SET cpu_tuple_cost = 1000; SET cpu_operator_cost = 1000');
 for my $list ('count(n), sum(n), min(n), max(n), avg(n)', 'count(m), sum(m), min(m), avg(m)',
 	'count(s), count(e), count(z)', 'min(z)')

@@ -19,7 +19,7 @@ my $t = HTableTest->begin('atomic');
 my $db = $t->connect;
 $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 
-# An HBase table, and a foreign table over it.
+# Creates an HBase table, optionally with the endpoint, and a foreign table over it; returns the HBase table's name.
 sub make
 {
 	my ($name, $endpoint, @splits) = @_;
@@ -48,8 +48,8 @@ $db->do($_) for 'BEGIN', 'UPDATE one SET t = NULL, n = n + 1', "DELETE FROM one 
 is_deeply($db->selectall_arrayref('SELECT count(*), count(t), sum(n) FROM one'), [ [ 450, 50, 450 ] ],
 	'rows are inserted, changed and deleted by one transaction');
 
-# Another program changes one of the rows all the time, also between COMMIT's look and its
-# write.  How the transactions end, and how many values the rows have then.
+# Runs transactions while another program keeps changing one of their rows, also between COMMIT's lookup and its write.
+# Returns the counts of their outcomes, and the distinct values that the rows have then.
 sub disturbed
 {
 	my ($name, $table) = @_;
@@ -72,7 +72,7 @@ is(join(',', grep { $_ ne 'ok' && $_ ne '40001' } keys %$ends), '',
 	"transactions that another program disturbs write all or none ($shown)");
 is_deeply($values, [ [ $ends->{ok} // 0 ] ], '... of 500 rows');
 
-# ---- more rows than are looked at together ----
+# ---- more rows than one lookup covers ----
 
 my $calls = 'SELECT sum(rpcs) FROM htable_get_connections()';
 my $needed = -$db->selectrow_array($calls);
@@ -81,11 +81,11 @@ $needed += $db->selectrow_array($calls);
 cmp_ok($needed, '<', 100, "a large transaction writes thousands of rows together ($needed calls)");
 is($db->selectrow_array("SELECT count(*) FROM one WHERE id LIKE 'l%'"), 12_000, '... and all of them');
 
-# ---- nobody sees a part ----
+# ---- readers see no partial transaction ----
 
 my $accounts = 10;
 
-# Sessions move money between the accounts, in the order of their keys: deadlocks are no matter here.
+# Forks sessions that move money between accounts, in key order, since deadlocks are not the subject here.
 sub transfer
 {
 	my ($name) = @_;
@@ -115,7 +115,7 @@ sub transfer
 	return @pids;
 }
 
-# Sums that were seen until all sessions had ended, and how many failed.
+# Reads the sum of all accounts until the processes @pids have ended.  Returns how many failed, and the sums seen.
 sub watch
 {
 	my ($name, @pids) = @_;
@@ -140,7 +140,7 @@ open_accounts('one');
 is_deeply([ watch('one', transfer('one')) ], [ 0, 1000 ],
 	'while four sessions move money, who adds all up always gets the same');
 
-# ---- regions that move, and an endpoint that goes ----
+# ---- regions move, and the endpoint is removed ----
 
 open_accounts('one');
 my @pids = transfer('one');

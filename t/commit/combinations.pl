@@ -3,10 +3,10 @@
 # triggers, cursors and WITH, by two roles, with savepoints, and when they are cancelled or
 # HBase's answer is lost.
 #
-# After each transaction the rows of all tables are compared.  A change whose answer was
-# lost may be there or not, but whole rows at a time.
+# After each transaction the rows of all tables are compared.  A change whose response was lost may or may not be
+# applied, but each row must be whole.
 #
-#	HTABLE_TEST_SEED	decides what is done
+#	HTABLE_TEST_SEED	chooses the statements
 #	HTABLE_TEST_STEPS	how many statements
 use strict;
 use warnings;
@@ -150,13 +150,13 @@ sub differs
 	return 1;
 }
 
-# The same in both schemas; the SQLSTATE, or ''.
+# Runs a statement in both schemas and compares the outcomes.  Returns the local SQLSTATE, or '' on success.
 sub both
 {
 	my ($sql) = @_;
 	my ($here, $there) = map { outcome($_, $sql) } $near, $far;
 	push @log, "$sql -> $here";
-	# of rows with several faults a key that is there is found last: the rows are looked up together
+	# If a multi-row INSERT has several errors, the foreign table finds a duplicate key last, by a batched lookup.
 	my $tells_another = $here eq 'SQLSTATE 23505' && $there =~ /^SQLSTATE/ && $sql =~ /^INSERT .*\), \(/;
 	differs('a statement', $here, $there) if !$tells_another;
 	return '' if $here !~ /^SQLSTATE (.*)/;
@@ -165,7 +165,7 @@ sub both
 	return $1;
 }
 
-# Makes the local rows those that HBase has.
+# Copies all tables of schema far to schema near, so that both are equal again.
 sub follow
 {
 	$_->do('ROLLBACK'), $_->do('RESET ROLE') for $near, $far;
@@ -179,7 +179,7 @@ sub follow
 	return;
 }
 
-# COMMIT, which somebody cancels while it runs: then nothing is written, or all.
+# Runs COMMIT while another session cancels it; it must write all or nothing.
 sub commit_cancelled
 {
 	$far->do('COMMIT', { pg_async => PG_ASYNC });
@@ -193,7 +193,7 @@ sub commit_cancelled
 	return;
 }
 
-# After a lost answer each row is as it was before, or as the transaction wants it.
+# Checks that after a lost response each row is either as before or as the transaction would leave it.
 sub check_rows
 {
 	my ($before, $after) = @_;
@@ -204,7 +204,7 @@ sub check_rows
 	return;
 }
 
-# COMMIT, while HBase says nothing for longer than the time-out.
+# Runs COMMIT while HBase is suspended for longer than the timeout.
 sub commit_unheard
 {
 	my $before = $_[0];
@@ -217,7 +217,7 @@ sub commit_unheard
 	my $after = look($near);
 	differs('a COMMIT without an answer', '40003, 08006, 57014 or done', $there)
 		if $there !~ /^(?:SQLSTATE (?:40003|08006|08001|HV00N|57014)|-?\d+)$/;
-	# what was under way may still be written
+	# RPCs that were in flight may still be applied, so wait until the rows stop changing.
 	my $last = '';
 	wait_for(10, sub { my $seen = $last; Time::HiRes::sleep(0.3); $last = look($far); return $seen eq $last });
 	check_rows($before, $after);

@@ -1,7 +1,6 @@
-# commitfaults.pl - whatever a server says, or does not say, to what COMMIT writes: the
-# transaction ends with success and each row written once; or with 40001 and nothing
-# written; or with 40003, and htable_last_commit() says of each row what the server has.
-# It ends within the time-outs, and the session goes on.
+# commitfaults.pl - however a server answers or ignores COMMIT's writes, the transaction ends with success and each row
+# written once; or with 40001 and nothing written; or with 40003, and htable_last_commit() tells each row's true
+# outcome.  It ends within the timeouts, and the session stays usable.
 #
 # The server is regionclient/tests/liar.c.
 use strict;
@@ -15,18 +14,19 @@ use HTableTest qw(sqlstate_of now_ms);
 use Test::More;
 
 use constant ROWS => 5;
-use constant LIMIT_MS => 900;			# operation_timeout
-use constant HANG_MS => 3 * LIMIT_MS + 3000;
+use constant OPERATION_TIMEOUT_MS => 900;
+use constant HANG_MS => 3 * OPERATION_TIMEOUT_MS + 3000;
 
 # COMMIT repeats a write of an exclusive table with the same timestamps.
-# It first waits a second for the master, which the fake lacks.
-use constant MOST_WRITES => $ENV{HTABLE_TEST_EXCLUSIVE} ? 2 : 1;
-use constant CANCEL_AFTER => $ENV{HTABLE_TEST_EXCLUSIVE} ? 1.5 : 0.5;
+use constant MAX_WRITES_PER_ROW => $ENV{HTABLE_TEST_EXCLUSIVE} ? 2 : 1;
+# For an exclusive table, COMMIT first waits a second for the master, which the fake server lacks.
+use constant CANCEL_AFTER_S => $ENV{HTABLE_TEST_EXCLUSIVE} ? 1.5 : 0.5;
 
 my $t = HTableTest->begin('commitfaults');
 my $db = $t->connect;
 my $liar = HTableLiar->new($t);
-$liar->server($db, 'fake', operation_timeout => LIMIT_MS . 'ms', rpc_timeout => '250ms', write_mode => 'transaction');
+$liar->server($db, 'fake', operation_timeout => OPERATION_TIMEOUT_MS . 'ms', rpc_timeout => '250ms',
+	write_mode => 'transaction');
 $db->do("CREATE FOREIGN TABLE exact (k text OPTIONS (column ':key') COLLATE \"C\", q text,"
 	. " n bigint OPTIONS (encoding 'binary')) SERVER fake OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
 
@@ -44,7 +44,7 @@ sub outcome
 	return sqlstate_of($db, sub { $db->do($_) for 'BEGIN', $statement->{sql}, 'COMMIT' }) || 'ok';
 }
 
-# Does htable_last_commit() say what the server has?
+# Returns whether the outcomes in htable_last_commit() agree with the rows that the fake server has stored.
 sub told
 {
 	my ($statement) = @_;
@@ -67,7 +67,7 @@ sub check
 	{
 		my $statement = $statements{$of};
 		$liar->store(ROWS, 1, $statement->{there} ? ROWS : 0);
-		outcome($statement);				# regions are known then
+		outcome($statement);				# This caches the region locations.
 		$liar->store(ROWS, 1, $statement->{there} ? ROWS : 0);
 		$tell->();
 		my $began = now_ms();
@@ -77,7 +77,7 @@ sub check
 		my @stored = values %{ { $liar->stored } };
 		my $there = grep { $statement->{made}->($_) } @stored;
 		my ($most) = sort { $b <=> $a } map { $_->[0] } @stored;
-		ok($got =~ /^(?:$expected)$/ && (!defined $made || $there == $made) && ($most // 0) <= MOST_WRITES
+		ok($got =~ /^(?:$expected)$/ && (!defined $made || $there == $made) && ($most // 0) <= MAX_WRITES_PER_ROW
 			&& ($got ne '40003' || told($statement)),
 			"$of, $name: $got; $there rows are so, written " . ($most // 0) . ' times at most') or diag($error);
 		$db->do('ROLLBACK');
@@ -105,7 +105,7 @@ check('a final exception', 'HV000', 0, $fault->('exception', 1, 0, "$JAVA.DoNotR
 check('a final exception of some rows', '40003', 3,
 	$fault->('odd_exception', -1, 0, "$JAVA.DoNotRetryIOException", 'no'));
 
-# ---- somebody loses patience ----
+# ---- COMMIT is cancelled ----
 
 sub check_cancel
 {
@@ -115,7 +115,7 @@ sub check_cancel
 	$db->do("ALTER SERVER fake OPTIONS (SET operation_timeout '60s')");
 	$liar->store(ROWS, 1, 0);
 	$liar->fault('cut', -1);
-	# soon after COMMIT has begun, however long the statements before it take
+	# Cancel soon after COMMIT has begun, however long the statements before it take.
 	$other->do("SET statement_timeout = '60s'");
 	$other->do(<<"SQL", { pg_async => 1 });
 DO 'BEGIN
@@ -123,7 +123,7 @@ DO 'BEGIN
     WHERE pid = $db->{pg_pid} AND state = ''active'' AND query ILIKE ''commit%'') LOOP
     PERFORM pg_sleep(0.01), pg_stat_clear_snapshot();
   END LOOP;
-  PERFORM pg_sleep(@{[CANCEL_AFTER]});
+  PERFORM pg_sleep(@{[CANCEL_AFTER_S]});
   PERFORM pg_cancel_backend($db->{pg_pid});
 END'
 SQL
@@ -134,7 +134,7 @@ SQL
 	$other->pg_result;
 	$other->disconnect;
 	$db->do('ROLLBACK');
-	$db->do("ALTER SERVER fake OPTIONS (SET operation_timeout '" . LIMIT_MS . "ms')");
+	$db->do("ALTER SERVER fake OPTIONS (SET operation_timeout '" . OPERATION_TIMEOUT_MS . "ms')");
 }
 check_cancel('a cancel while all is cut');
 

@@ -36,7 +36,7 @@ my @recipe = do {
 	(readline($file) =~ /^## After a crash\n(.*?)^## /ms)[0] =~ /^```sql\n(.*?)^```/msg;
 };
 
-# Rows are locked in one order.  Every other session also writes a local row.
+# Runs transfers until the session is killed.  Rows are locked in one order.  Every other session also writes locally.
 sub transfer_until_cut
 {
 	my ($number) = @_;

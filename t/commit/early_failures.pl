@@ -1,5 +1,4 @@
-# early_failures.pl - whatever the client can know of a write that HBase will not take fails COMMIT before
-# anything is written.
+# early_failures.pl - if the client can foresee that HBase will reject a write, COMMIT fails before anything is written.
 use strict;
 use warnings;
 

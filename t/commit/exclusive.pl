@@ -50,7 +50,8 @@ sub begin_case
 	return $watcher->do(sql(q{INSERT INTO shared VALUES ('@a', 1, 'old'), ('@b', 1, 'old')}));
 }
 
-# A lookup names each key once.  A write repeats it in its cells, or in the call of the endpoint.  Probes have no cell.
+# Returns whether an RPC writes a row of this case.  A lookup names each key once, whereas a write repeats it in its
+# cells, or in the call of the endpoint.  Probes have no cell.
 sub is_write
 {
 	my ($method, $request) = @_;
@@ -234,7 +235,7 @@ start($_->[0], "DO \$\$BEGIN FOR i IN 1 .. 100 LOOP INSERT INTO $_->[1] VALUES (
 	for [ $db, qw(direct shared_2) ], [ $other, qw(direct_2 shared) ];
 is(result($db) . result($other), '', 'COMMITs with opposite table locks cause no deadlock');
 
-# ---- other programs, against which the declaration is false ----
+# ---- other programs write, although the table is declared exclusive ----
 
 sub outside { my ($row, $n, $time) = @_; return $t->htool(put($table, sql($row), 'cf', 'n', pack('q>', $n), $time)) }
 
@@ -249,7 +250,7 @@ begin_case();
 is(run($add, sub { $other->do('SELECT pg_sleep(0.005)'); outside('@b', 9); return }) . rows(), 'a,2,old; b,9,old',
 	'its Put after the lookup counts as later');
 
-# ---- obstacles ----
+# ---- what prevents exclusive writes ----
 
 sub explained
 {

@@ -47,11 +47,11 @@ use constant {
 	ENDPOINT => 'org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint',
 	SESSIONS => 8,
 	KEYS => 6,
-	LONGEST_ROUND => 60,    # Transactions of a session; the delete markers of a key add up.
-	SPARE_ROUNDS => 60,     # So many more rounds may run until everything has happened.
-	SPARE_LENGTH => 15,     # Transactions of a session in such a round.
-	ENOUGH => 3,            # So many times everything must have happened.
-	SHOWN => 3,             # So many anomalies of each kind are explained.
+	LONGEST_ROUND => 60,        # Maximum transactions of a session in a round; a key's delete markers accumulate.
+	SPARE_ROUNDS => 60,         # Maximum number of extra rounds, which run until all expected events have occurred.
+	SPARE_LENGTH => 15,         # Transactions of a session in an extra round.
+	MIN_OCCURRENCES => 3,       # How often each expected form and event must occur.
+	MAX_ANOMALIES_SHOWN => 3,   # Maximum number of anomalies of each kind that are explained.
 };
 
 plan skip_all => 'the proxy cannot tell the calls of a secured HBase apart' if $ENV{HTABLE_KEYTABS};
@@ -69,7 +69,7 @@ my $allowed_races = $ENV{HTABLE_TEST_RACES} || ($tests_one_cell ? '.' : 'INSERT'
 my @modes = split /,/, $ENV{HTABLE_TEST_MODES} || 'transaction,through,exclusive';
 
 # A workload runs its share of the mode's transactions, with the forms that match its pattern.
-# "events" must happen in it, besides its forms, and if it has any, so must lost calls.
+# Each form and each of its "events" must occur in a workload.  If it has events, lost RPCs must occur too.
 my %WORKLOADS = (
 	transaction => [ { name => 'transaction', share => 1, forms => qr/./,
 		events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
@@ -86,7 +86,8 @@ my %WORKLOADS = (
 	],
 );
 
-# The sessions of an exclusive round that are other writers.  Two in mode "through" would race with each other.
+# Groups of sessions that write without the option "exclusive", or with another spelling of "quorum", in an exclusive
+# round.  Only one is in mode "through", since two would race with each other.
 my @OTHER_WRITERS = (
 	[ { mode => 'through', forms => [ grep { /$pattern/ && !/^blind_/ } sql_forms('through') ] } ],
 	[ ({ mode => 'transaction' }) x 2 ],
@@ -156,7 +157,7 @@ sub declare_tables
 	return;
 }
 
-# The region server stamps a cell between two readings of PostgreSQL's clock.
+# Checks the clock skew: the region server stamps a cell between two readings of PostgreSQL's clock.
 sub check_skew
 {
 	my ($db, $skew) = @_;
@@ -233,10 +234,10 @@ sub run_round
 		map { +{ %$_, is_extra => 1 } } run_sql($pg->session, $maker->(SESSIONS), ['read_all'], 1, 'transaction');
 }
 
-# ---- what has happened ----
+# ---- counting events ----
 
-# If a single new row is lost while another spelling of "quorum" inserts its key,
-# the request could still succeed after a DELETE.
+# Returns whether a transaction's outcome is unknown because the RPC for its single new row was lost while a writer with
+# another spelling of "quorum" inserted that key.  The request could still succeed after a DELETE.
 sub is_contested_insert
 {
 	my ($transaction) = @_;
@@ -273,12 +274,12 @@ sub count
 	return;
 }
 
-# A run that is restricted to some forms need not have conflicts.
+# Returns the forms and events that have occurred too seldom.  A run restricted to some forms needs no conflicts.
 sub too_rare
 {
 	my ($workload) = @_;
 	my @expected = map { @$_ } @$workload{ qw(sql_forms java_forms), $ENV{HTABLE_TEST_FORMS} ? () : 'events' };
-	return grep { ($workload->{happened}{$_} // 0) < ENOUGH } @expected,
+	return grep { ($workload->{happened}{$_} // 0) < MIN_OCCURRENCES } @expected,
 		$loss && @{ $workload->{events} } ? ('lost request', 'lost answer') : ();
 }
 
@@ -311,7 +312,7 @@ sub check_round
 		$_->{lost_calls}++ for grep { $_->{who} ne 'Java' && $_->{from} <= $time && $time <= $_->{to} } @history;
 	}
 
-	# Only COMMIT takes a row that looks right as written.
+	# Only COMMIT counts a row that has the intended values as written after a lost RPC; mode "through" does not.
 	$_->{cut} = $_->{lost_calls} for grep { ($_->{mode} // '') eq 'transaction' } @history;
 	my @found = anomalies(\@history, atomic => $table eq 'atomic' && !release_is_before('2.4.5'));
 	for my $race (@{ $workload->{races} // [] })
@@ -361,7 +362,7 @@ for my $workload (@workloads)
 	for my $kind (@KINDS)
 	{
 		my @found = @{ $workload->{anomalies}{$kind} // [] };
-		is(scalar @found, 0, "$name: no $kind") or diag join "\n", @found[ 0 .. min($#found, SHOWN - 1) ];
+		is(scalar @found, 0, "$name: no $kind") or diag join "\n", @found[ 0 .. min($#found, MAX_ANOMALIES_SHOWN - 1) ];
 	}
 	is(join("\n", values %{ $workload->{unexpected} }), '',
 		"$name: statements fail only by conflicts, deadlocks, duplicate keys and unknown outcomes");

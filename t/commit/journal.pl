@@ -48,7 +48,7 @@ sub items { return $pg->value(q{SELECT string_agg(s::text, ' ' ORDER BY k) FROM 
 sub path_of { return sprintf "$directory/pgsql_tmp.incomplete.%018d", $_[0] }
 sub through_gate { my ($sql) = @_; return ($gate->run($pg->db, $sql, sub { }))[0] }
 
-# What htable_commit_rows or _finish says of the rows behind the proxy, or its SQLSTATE.
+# Returns the result of htable_commit_rows or htable_commit_finish for the table behind the proxy, or the SQLSTATE.
 sub rows
 {
 	my ($function, $shown, $id) = @_;
@@ -286,7 +286,7 @@ cut(q{SET synchronous_commit = off; INSERT INTO item VALUES ('a'); INSERT INTO a
 is(entry('local_rolled_back') . ' ' . rows('rows'), 'true a not written',
 	'the journal is written without synchronous_commit, too');
 
-# A power cut may bring an entry back, since its end is not synced.
+# A power failure may bring a completed journal entry back, since its removal is not synced to disk.
 begin_with();
 my $slot = "$directory/pgsql_tmp.slot." . '0' x 18;
 $gate->run($pg->db, q{INSERT INTO item VALUES ('a', 1, 'whole'); INSERT INTO audit VALUES (5)},

@@ -23,7 +23,7 @@ $db->do(qq{CREATE FOREIGN TABLE $_->[0] (k text OPTIONS (column ':key') COLLATE 
 	for [qw(buffered gated transaction)], [qw(through gated through)], [qw(seen hbase transaction)];
 $gate->watch(qw(ExecService Multi Scan));
 
-# Each check has keys of its own, which begin with two digits.
+# The first two digits of the row keys; each check uses its own.
 my $area = 10;
 sub key { return $area * 10_000 + $_[0] }
 
@@ -41,8 +41,8 @@ sub counts
 		@{ $other->selectcol_arrayref("SELECT count(*) || 'x' || n FROM seen @{[ here() ]} GROUP BY n ORDER BY n") };
 }
 
-# Runs SQL, and `code` before the first call that has the given row and a condition.
-# The probe has only a region's first row.
+# Runs SQL, and calls $code before the first RPC that has the given row and a condition.  The probe for a server's
+# capabilities has only a region's first row.
 sub disturbed
 {
 	my ($sql, $row, $code) = @_;

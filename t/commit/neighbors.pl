@@ -22,8 +22,8 @@ $t->make_server($db, 'gated', hosts => $gate->hosts);
 $db->do(q{LOAD 'htable_fdw'});
 $gate->watch(qw(ExecService Multi Mutate Get));
 
-# Runs SQL, in which "@" is the key of a new row, and "#" that of one in another region.  Before each attempt to write
-# the first, another session runs `beside`.  Returns the SQLSTATE, the number of attempts, and both rows.
+# Runs SQL, in which "@" is the key of a new row, and "#" that of a row in another region.  Before each attempt to write
+# row "@", another session runs $beside.  Returns the SQLSTATE, the number of attempts, and both rows.
 sub disturbed
 {
 	my ($sql, $beside, $most) = @_;
@@ -82,7 +82,7 @@ for my $kind (qw(plain atomic))
 		is(versions($hot, 'b'), 'new', '... and stores its value once') if $sql =~ /SET b/;
 	}
 
-	# The neighbor rewrites a value, and adds a member to the map when COMMIT has given up on timestamps.
+	# The other session rewrites a value, and adds a member to the map once COMMIT has dropped its timestamp guard.
 	for my $sql (q{UPDATE t SET k = k || '+' WHERE k = '@'}, q[DELETE FROM t WHERE k = '@' AND m <> '{}'])
 	{
 		$other->do('CREATE TEMP SEQUENCE attempt');

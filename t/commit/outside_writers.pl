@@ -1,5 +1,5 @@
-# outside_writers.pl - what another program writes between a lookup of COMMIT and its write is not undone by it,
-# and hides it only as a later write would.
+# outside_writers.pl - COMMIT does not undo another program's write between its lookup and its own write, and is hidden
+# by it only as by a later write.
 use strict;
 use warnings;
 
@@ -61,7 +61,7 @@ for my $kind (qw(plain atomic))
 				. ($state eq 'old' ? 'counts as later than' : 'does not hide') . " $sql");
 	}
 
-	# Column A is the first of its row.
+	# Column A sorts first in its row.
 	for my $sql (release_is_before('2.3') ? ()
 		: (sprintf($upsert, $one), map { "UPDATE t SET a = a || 'y' WHERE k $_" } q{= '@'}, q{IN ('@', '@+')}))
 	{

@@ -25,7 +25,7 @@ $db->do($_) for 'SET client_min_messages = error', "DROP ROLE IF EXISTS $role", 
 	'CREATE FUNCTION touch() RETURNS int LANGUAGE sql SECURITY DEFINER AS $$ UPDATE t SET flag = flag + 1'
 		. ' RETURNING 0 $$';
 
-# Runs statements, and code between them, as the role; returns the SQLSTATE and the whole message of the error.
+# Runs steps, each SQL or Perl code, as the test's role.  Returns the SQLSTATE and the whole error message, or 'none'.
 sub error_of
 {
 	my @steps = @_;
@@ -38,7 +38,7 @@ sub error_of
 my $number = 100;
 my $outside = sub { $t->htool(put($table, 'secret-key', 'cf', 'flag', ++$number)) };
 
-# Each place that names the key, with the SQLSTATE that it has.
+# The errors whose message can show a row key, each with its SQLSTATE and the steps that raise it.
 my %places = (
 	'an INSERT' => [ '23505', 'BEGIN', 'INSERT INTO flags VALUES (1)' ],
 	'the COMMIT of an INSERT' => [ '23505', 'INSERT INTO flags VALUES (1)' ],

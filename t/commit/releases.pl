@@ -1,6 +1,6 @@
-# releases.pl - on older releases of HBase, and while regions move between servers of different
-# releases, no row is written without its condition.  What has no exact form is refused before
-# anything is written, and a warm statement makes no call to find that out.
+# releases.pl - on older releases of HBase, and while regions move between servers of different releases, no row is
+# written without its condition.  A write whose condition the server cannot test exactly is refused before anything is
+# written, and on a warm connection finding that out takes no RPC.
 #
 # The servers are those of regionclient/tests/liar.c.
 use strict;
@@ -30,10 +30,10 @@ for my $name (sort keys %tables)
 		. " (encoding 'binary'), z text) SERVER ${name}_server OPTIONS (table_name 't', family 'f', row_marker 'f:_')");
 }
 
-# Makes a release's number for the fake server, as 20207 of 2.2.7.
+# Returns a release as the number that the fake server takes, such as 20207 for 2.2.7.
 sub number { return sprintf '%d%02d%02d', split /\./, $_[0] }
 
-# Begins anew with ROWS rows in two regions, and as many keys that are free.
+# Resets the fake servers to the given releases, with ROWS rows in two regions, and as many unused keys.
 sub restart
 {
 	my ($first, $second) = @_;
@@ -160,8 +160,8 @@ is(lacks(), 'servers HBase 2.3 (3 of 4 checked); servers HBase 2.4 (4 of 4 check
 
 # ---- a region moves between 2.2 and 2.6 during COMMIT ----
 
-# Rows r0000 to r0003 are in the region that stays on the first server, r0004 to r0007 in the one
-# that moves.  Just then another program may change r0007.
+# Commits while a region moves.  Rows r0000 to r0003 are in the region that stays on the first server, r0004 to r0007 in
+# the one that moves.  With $other, another program changes r0007 during the move.
 sub commit_while_moving
 {
 	my ($first, $second, $writes, $other) = @_;

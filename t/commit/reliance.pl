@@ -1,5 +1,5 @@
-# reliance.pl - no change of another session or program is lost, and no row is left in part, when a
-# transaction has read, copied or deleted the row before it.
+# reliance.pl - no change of another session or program is lost, and no partial row is left, when a transaction has
+# read, copied or deleted the row before that change.
 use strict;
 use warnings;
 
@@ -27,7 +27,7 @@ $db->do($_) for "CREATE FOREIGN TABLE t ($key, name text, n int, note text) SERV
 	"CREATE FOREIGN TABLE cells ($key, f text OPTIONS (column ':family'), q text OPTIONS (column ':qualifier'),"
 	. " v text OPTIONS (column ':value')) SERVER hbase OPTIONS (table_name '$table', shape 'cells', max_versions '1')";
 
-# Each case has keys of its own, which begin with this.
+# Number of the current case, which is part of the prefix of its row keys.
 my $case = 0;
 sub prefix { return sprintf 'c%03d', $case }
 sub sql { my ($text) = @_; my $prefix = prefix(); return $text =~ s/@/$prefix/gr }
@@ -38,7 +38,7 @@ sub cell
 	return put($table, prefix() . $row, split(/:/, $column), $value, $time);
 }
 
-# The cells of the case's rows, without markers.
+# Returns the cells of the current case's rows, except the row markers.
 sub cells
 {
 	return $db->selectrow_array(
@@ -46,7 +46,7 @@ sub cells
 			. q{ FROM cells WHERE k LIKE '@%' AND q <> '_'}));
 }
 
-# Row a has a name, which is the prefix, and an older version of n.
+# Begins a new case with one row, a.  Its column "name" has the case's key prefix, and n has an older version.
 sub new_case
 {
 	$case++;
@@ -64,7 +64,7 @@ sub commit_after
 	return (sqlstate_of($db, sub { $db->do('COMMIT') }) || 'ok') . ': ' . cells() =~ s/name=c\d+/name/r;
 }
 
-# Runs a statement while the other session has an uncommitted change, which is committed once it waits.
+# Runs $statement while the other session has the uncommitted $change, which is committed once the statement waits.
 sub behind
 {
 	my ($change, $statement) = @_;

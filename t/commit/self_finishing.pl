@@ -54,7 +54,7 @@ my $round = 0;
 sub entries { return $pg->value('SELECT count(*) FROM htable_incomplete_commits') }
 sub through_gate { my ($sql, $db) = @_; return join ' ', $gate->run($db // $pg->db, $sql, sub { }) }
 
-# The round's values in both tables, as HBase's own client finds them.
+# Returns this round's values in both tables, as HBase's Java client reads them.
 sub stored
 {
 	return join ' ',
@@ -82,7 +82,7 @@ sub cut
 	return $ended || die "the COMMIT was not cut\n";
 }
 
-# ---- who finishes it ----
+# ---- which statements finish the COMMIT ----
 
 cut('');
 is(entries() . ' ' . stored(), '1 99 100', 'a crash leaves half of a transfer');
@@ -151,7 +151,7 @@ for ([ 'a local row', 'INSERT INTO audit VALUES (1)' ],
 	is(through_gate('TABLE debit') . stored() . ' ' . entries(), ' 99 100 1', "a transaction with $_->[0] stays");
 }
 
-# ---- other entries that stay ----
+# ---- other journal entries that are not finished automatically ----
 
 cut('', table => 'shared_credit');
 is(through_gate('TABLE debit') . stored() . ' ' . entries(), ' 99 100 1',

@@ -36,7 +36,7 @@ my @upserts = ("INSERT INTO t $values ON CONFLICT (k) DO UPDATE SET v = EXCLUDED
 	. ' WHEN NOT MATCHED THEN INSERT VALUES (s.k, s.v, s.n)');
 my $moved = "INSERT INTO t VALUES ('\@-', 'new', 2); COMMIT; BEGIN; UPDATE t SET k = '\@' WHERE k = '\@-'";
 
-# The statements for a row that is there, and for one that has been deleted, with the row that they leave.
+# Statements for an existing row ("cell") and for a deleted one ("marker"), each with the row that it must leave.
 my %forms = (
 	cell => [ (map { [ $_, 'new,2' ] } @upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'",
 			"DELETE FROM t WHERE k = '\@'; INSERT INTO t $values", "DELETE FROM t WHERE k = '\@'; $moved"),
@@ -69,7 +69,7 @@ for my $switches (qw(on off))
 }
 set_switches($db, 'on');
 
-# The marker of a family sorts among the versions of the column without a qualifier.
+# A family's delete marker sorts among the versions of the column with the empty qualifier.
 for my $time (5000, (time + 600) * 1000)
 {
 	for my $sql (@upserts, "UPDATE t SET v = 'new', n = 2 WHERE k = '\@'",
@@ -119,7 +119,7 @@ $db->do("ALTER SERVER hbase OPTIONS (ADD max_response_size '64kB')");
 is(outcome($db, s/@/wide/r), 1, "COMMIT reads only the columns that it writes: $_") for @upserts[ 0, 2 ];
 $db->do('ALTER SERVER hbase OPTIONS (DROP max_response_size)');
 
-# The first marker makes PostgreSQL choose the timestamp, and the second one would hide it.
+# The first delete marker makes COMMIT choose an explicit timestamp, and the second one would hide that write.
 $t->htool("delete\t$table\ttwice\t-\t-\t" . (time + 100) * 1000);
 $db->do($_) for 'BEGIN', "INSERT INTO t VALUES ('twice', 'new', 2)";
 $t->htool("delete\t$table\ttwice\t-\t-\t" . (time + 200) * 1000);
@@ -168,7 +168,7 @@ sub calls
 	return $count->() - $before;
 }
 
-# Before HBase 2.3 COMMIT always looks up a row that it changes.  The first change has the connection find that out.
+# Before HBase 2.3 COMMIT always looks up a row that it changes.  The first change detects the server's release.
 my $change = release_is_before('2.3') ? 3 : 2;
 $db->do($_) for "INSERT INTO t VALUES ('warm', 'old', 1)", "DELETE FROM t WHERE k = 'warm'";
 for my $try ([ "INSERT INTO t $values", 2, 3 ], [ "SELECT FROM t WHERE k = '\@'", 1, 1 ],

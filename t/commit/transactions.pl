@@ -1,6 +1,5 @@
-# transactions.pl - what a transaction promises with write_mode 'transaction': its
-# changes are seen by itself, by others after COMMIT, and by nobody after ROLLBACK;
-# what somebody else has changed meanwhile ends it with 40001, and nothing is written.
+# transactions.pl - with write_mode 'transaction', a transaction's changes are seen by itself, by others after COMMIT,
+# and by nobody after ROLLBACK; a concurrent change ends it with 40001, and nothing is written.
 use strict;
 use warnings;
 
@@ -38,7 +37,7 @@ declare('history', "id text OPTIONS (column ':key') COLLATE \"C\", at timestampt
 
 # ---- helpers ----
 
-# The rows of the table as one string.
+# Returns the rows of the table as one string.
 sub rows
 {
 	my ($handle) = @_;
@@ -149,7 +148,7 @@ for my $i (1 .. 100)
 }
 is($kept, 100, 'a row that is deleted and inserted is there');
 
-# ---- others ----
+# ---- other writers ----
 
 begin_anew('BEGIN', "INSERT INTO acc VALUES ('d', 'x', 1), ('e', 'x', 1)");
 $t->htool(put($table, 'd', 'cf', '_', 'x'), put($table, 'd', 'cf', 'n', "\0\0\0\0\0\0\0\2"));
@@ -161,7 +160,7 @@ $t->htool(put($table, 'a', 'cf', 'n', "\0\0\0\0\0\0\0\7"));
 is(state_of($db, 'COMMIT'), '40001', 'so does a row that another program has changed');
 is(rows($other), 'a7,b2,c3', '... whose change stays');
 
-# A session that waits for a lock, by the number of its backend.
+# Returns true once the session $handle waits for a lock, or false after ten seconds.
 sub waits
 {
 	my ($handle) = @_;
@@ -235,7 +234,7 @@ $db->do($_) for 'BEGIN', (map { "UPDATE acc SET n = $_ WHERE id = 'a'" } 11 .. 1
 is($db->selectrow_array("SELECT count(*) FROM history WHERE id = 'a'"), $versions + 1,
 	'a transaction makes one version of a cell');
 
-# ---- statements alone ----
+# ---- statements in autocommit ----
 
 begin_anew();
 is(state_of($db, "INSERT INTO acc SELECT 'k' || i, 'x', 1 / (900 - i) FROM generate_series(1, 900) i"),
@@ -270,7 +269,8 @@ is_deeply($db->selectall_arrayref("SELECT server_name, table_name, convert_from(
 
 # ---- a COMMIT that takes long ----
 
-# Begins to write 60000 rows, and has it end when the first are there; the rows that stay.
+# Begins a COMMIT of 60000 rows, and interrupts it once the first are visible.  Returns its SQLSTATE, its error text,
+# and the number of rows that stay.
 sub interrupt
 {
 	my ($how) = @_;
@@ -355,7 +355,7 @@ is($db->selectrow_array('SELECT count(*) FROM parted'), scalar @$parts, '... and
 $db->do('ROLLBACK');
 is($db->selectrow_array('SELECT count(*) FROM parted'), 300, '... and all after ROLLBACK');
 
-# ---- what it costs ----
+# ---- numbers of RPCs ----
 
 sub calls
 {
@@ -373,7 +373,7 @@ begin_anew();
 my %single = (INSERT => [ 2, "INSERT INTO acc VALUES ('d', 'x', 1)" ],
 	UPDATE => [ 2 + $lookup, "UPDATE acc SET t = 'y' WHERE id = 'a'" ],
 	DELETE => [ 2 + $lookup, "DELETE FROM acc WHERE id = 'b'" ],
-	# whether the row is there must be known before COMMIT
+	# Whether the row exists must be known before COMMIT.
 	counter => [ 2 + $lookup, "UPDATE acc SET n = n + 1 WHERE id = 'a'" ]);
 for my $of (sort keys %single)
 {

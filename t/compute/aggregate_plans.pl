@@ -13,7 +13,7 @@ use HTableTest qw(explain_text how_many wait_for);
 use HTableTwins qw(outcome);
 use Test::More;
 
-use constant MOST_SHOWN => 5;
+use constant MAX_FAILURES_SHOWN => 5;
 
 my $rounds = how_many('HTABLE_TEST_ROUNDS', 150, 2000);
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
@@ -26,7 +26,8 @@ $db->do($_) for 'SET client_min_messages = error', 'SET jit = off', 'SET min_par
 
 # ---- tables ----
 
-# The sum of m is too great for the endpoint, so its rows are read after all.  No ANALYZE tells the planner so.
+# The sum of m is too large for the endpoint, so the scan falls back to reading rows.  Without ANALYZE, the planner
+# cannot foresee that.
 $db->do(q{CREATE TABLE l AS SELECT i AS k, nullif(i * 7919 % 100 - 50, 3)::bigint AS n,
 	CASE WHEN i % 3 > 0 THEN i::bigint << 33 END AS m,
 	CASE WHEN i % 4 > 0 THEN i % 7 END AS i, CASE WHEN i % 5 > 1 THEN 'w' || i % 20 END COLLATE "C" AS t
@@ -55,7 +56,7 @@ sub set_costs
 		. " SET parallel_tuple_cost = $transfer; SET parallel_leader_participation = $leader");
 }
 
-# Does the query, with @ for the table, give the local table's rows?
+# Returns whether a query, with @ for the table, gives the same rows on $foreign as on the local table.
 sub agrees
 {
 	my ($query, $foreign) = @_;
@@ -132,7 +133,7 @@ sub projected
 		$inside, "sum($one) OVER ()", "unnest(ARRAY[$one, 7])");
 }
 
-# A condition; with an outer row it differs from one run to the next.
+# Returns a random condition.  With $outer it refers to the outer row o, and so differs between rescans.
 sub condition
 {
 	my ($outer) = @_;
@@ -142,7 +143,7 @@ sub condition
 		'k > (SELECT sum(x) * 20 FROM few WHERE x <= o.x)', 'i = o.x AND k > o.x * 20', 'o.x > 2');
 }
 
-# Its columns are called a1, a2 and so on.
+# Returns a random aggregate query, whose aggregate columns are called a1, a2 and so on.
 sub aggregation
 {
 	my ($outer) = @_;
@@ -189,7 +190,7 @@ for (1 .. $rounds)
 	my $plan = eval { explain_text($db, $query =~ s/@/$foreign/gr) } // '';
 	$planned++ if $plan =~ /HBase Aggregates/;
 	$beside_gather++ if $plan =~ /HBase Aggregates/ && $plan =~ /Gather/;
-	last if !agrees($query, $foreign) && ++$wrong == MOST_SHOWN;
+	last if !agrees($query, $foreign) && ++$wrong == MAX_FAILURES_SHOWN;
 }
 is($wrong, 0, "$rounds random queries give the rows of the local table");
 cmp_ok($planned, '>', $rounds / 10, "... $planned of them with aggregates in HBase");

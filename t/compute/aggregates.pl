@@ -16,8 +16,9 @@ use Test::More;
 
 use constant ROWS => 3000;
 
-# After a slow response of the master or the endpoint, a session reads the rows for up to a minute before it asks again.
-use constant ASKS_AGAIN => 90;
+# Timeout for waiting until an aggregate is pushed down.  After a slow response of the master or the endpoint, a session
+# reads the rows instead for up to a minute.
+use constant PUSHDOWN_WAIT_S => 90;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_220;
 my $aggregates = how_many('HTABLE_TEST_AGGREGATES', 40, 500);
@@ -37,7 +38,7 @@ my $columns = q{k text OPTIONS (column ':key') COLLATE "C", n bigint OPTIONS (en
 	. q{ m bigint OPTIONS (encoding 'binary'), i int OPTIONS (encoding 'binary'), t text};
 $db->do("CREATE FOREIGN TABLE amounts ($columns)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'a', row_marker 'a:_')");
-# the same cells without a marker: a row is there as long as it has any
+# "bare" shows the same cells without a row marker, so a row exists as long as it has any cell.
 $db->do("CREATE FOREIGN TABLE bare ($columns) SERVER hbase OPTIONS (table_name '$table', family 'a')");
 $db->do(sprintf q{INSERT INTO amounts SELECT 'r' || lpad(i::text, 4, '0'), nullif(i * 7919 %% 1000 - 500, 3),
 	CASE WHEN i %% 3 > 0 THEN i::bigint * i * i * 1000 - 5 END, nullif(i %% 50, 9),
@@ -46,7 +47,7 @@ $db->do(sprintf q{INSERT INTO amounts SELECT 'r' || lpad(i::text, 4, '0'), nulli
 $db->do("UPDATE amounts SET n = n * 2 WHERE k LIKE 'r1%'");
 $db->do("UPDATE amounts SET m = NULL WHERE k LIKE 'r22%'");
 $db->do("DELETE FROM amounts WHERE k LIKE 'r07%'");
-# some have expired when they are counted
+# The cells written through "brief" have expired by the time they are counted.
 $db->do(q{CREATE FOREIGN TABLE brief (k text OPTIONS (column ':key') COLLATE "C", n bigint OPTIONS (encoding 'binary'),}
 	. qq{ ttl interval OPTIONS (column ':ttl')) SERVER hbase OPTIONS (table_name '$table', family 'a')});
 $db->do(q{INSERT INTO brief SELECT 's' || i, i, '1 second' FROM generate_series(1, 50) AS i});
@@ -97,7 +98,7 @@ sub compare
 	is($wrong, 0, "$n aggregates $name");
 }
 
-# however few the rows are
+# These costs make the planner push aggregates down, however few the rows are.
 $db->do("SET $_ = 100") for 'cpu_tuple_cost', 'cpu_operator_cost';
 compare($aggregates * 0.6, 'are those of the rows');
 cmp_ok($computed, '>', $aggregates * 0.6 / 5 / 3,
@@ -105,15 +106,16 @@ cmp_ok($computed, '>', $aggregates * 0.6 / 5 / 3,
 is($failed, 0, '... and none failed');
 for my $condition (q{t = 'é7'}, 'n > 100', 'i = 3 AND n < 0')
 {
-	ok(wait_for(ASKS_AGAIN, sub {
+	ok(wait_for(PUSHDOWN_WAIT_S, sub {
 		explain_text($db, "SELECT count(*) FROM amounts WHERE $condition", 'ANALYZE') =~ /Computed by: HBase/;
 	}), "... WHERE $condition, too");
 }
 
-# the price of a page is for scans only
+# The reduced cost that a parameterized LIMIT gets for pagination applies only to scans, not to aggregates.
 $db->do($_) for 'SET plan_cache_mode = force_generic_plan',
 	'PREPARE counted (int) AS SELECT count(*) FROM amounts LIMIT $1';
-ok(wait_for(ASKS_AGAIN, sub { explain_text($db, 'EXECUTE counted (1)', 'ANALYZE') =~ /Limit.*Computed by: HBase/s }),
+ok(wait_for(PUSHDOWN_WAIT_S,
+		sub { explain_text($db, 'EXECUTE counted (1)', 'ANALYZE') =~ /Limit.*Computed by: HBase/s }),
 	'... and below a LIMIT that is a parameter');
 $db->do('RESET plan_cache_mode');
 
@@ -136,7 +138,7 @@ $t->htool(put($table, 'r1800', 'a', 'n', 'abc'), put($table, 'r2100', 'a', 't', 
 compare($aggregates * 0.2, 'with cells that do not decode');
 cmp_ok($failed, '>', $aggregates * 0.2 / 8, "... for which $failed failed");
 
-# ---- rows that HBase does not have yet ----
+# ---- uncommitted rows ----
 
 $db->do("SET htable_fdw.write_mode = 'transaction'");
 $db->do('SET htable_fdw.enable_aggregate = on');

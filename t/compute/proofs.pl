@@ -20,7 +20,7 @@ my $db = $t->connect;
 my $table = $t->table('values');
 $t->htool("create\t$table\tcf");
 
-# These prices let HBase count however few the rows are.
+# These costs make the planner push counts down, however few the rows are.
 $db->do($_) for 'SET client_min_messages = error', 'SET cpu_tuple_cost = 1000', 'SET jit = off', "SET timezone = 'UTC'";
 $db->do("CREATE FOREIGN TABLE raw (k bytea OPTIONS (column ':key'), v bytea)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', insert_mode 'upsert')");
@@ -28,7 +28,7 @@ $db->do("CREATE FOREIGN TABLE raw (k bytea OPTIONS (column ':key'), v bytea)"
 my @moments = ('1970-01-01', '2024-02-29 12:34:56.789', '9999-12-31');
 my @strings = ('a', 'abc', "\xC3\xA9\xE2\x82\xAC", "\xF0\x9F\x98\x80z");
 
-# Type, options, values.
+# Each case: a type, its options, and values.
 my @phoenix = (
 	[ 'smallint', '', -32768, 0, 32767 ],
 	[ 'smallint', "phoenix_type 'UNSIGNED_TINYINT'", 0, 127 ],
@@ -62,7 +62,7 @@ my @postgres = (
 
 my $declared = 0;
 
-# Makes the foreign table t with rows of its own, whose keys begin with the integer i.
+# Recreates the foreign table t with an unused key prefix.  Its first key part is the integer i.
 sub declare
 {
 	my ($encoding, $columns, $options) = @_;

@@ -80,7 +80,7 @@ sub logical
 	return qq({"type": "$type", "logicalType": "$name") . ($more ? ", $more}" : '}');
 }
 
-# Returns what a file with one value gives in a column of a type.
+# Reads an Avro file of one value into a column of type $column, and returns the value's text or the error.
 sub converted
 {
 	my ($schema, $data, $column, $options) = @_;

@@ -18,7 +18,7 @@ my $lake = HTableLanding->new($db);
 sub varint { my ($n) = @_; return $n < 128 ? chr $n : chr($n & 127 | 128) . varint($n >> 7) }
 sub bz2 { my ($bytes) = @_; bzip2(\$bytes, \my $out); return $out }
 
-# Returns one block, whose chunks are literals.
+# Returns the bytes as one block of Hadoop's snappy format, whose chunks are uncompressed literals.
 sub snappy
 {
 	my ($bytes, $chunk) = @_;
@@ -81,7 +81,7 @@ like($lake->outcome("IMPORT FOREIGN SCHEMA p FROM SERVER lake INTO public OPTION
 
 sub sized { return varint(2 * length $_[0]) . $_[0] }
 
-# Each block has one string.
+# Returns an Avro container file with the given blocks, each of which holds one string.
 sub avro
 {
 	my ($codec, @blocks) = @_;

@@ -59,7 +59,7 @@ for my $how ('without', 'with')
 }
 $fake->command('heal');
 
-# ---- pages that end anywhere ----
+# ---- listings whose pages end at any key ----
 
 my @names = qw(a=1 a=10 a=1-x x x.y _hidden);
 $lake->put(join('/', 'tree', (map { $names[ rand @names ] =~ s/a/$_/r } (qw(a b c))[ 0 .. int(rand 4) - 1 ]),

@@ -21,7 +21,7 @@ $db->do('SET client_min_messages = warning');
 sub rows { my ($query) = @_; return $lake->outcome($query // 'TABLE arrived ORDER BY 1') =~ tr/\n/ /r }
 sub ids { my ($condition) = @_; return rows("SELECT id FROM arrived WHERE $condition ORDER BY 1") }
 
-# Writes a record into each directory, with ids from 1 on, and declares the table.
+# Writes one record into each directory, with ids from 1 on, and declares the foreign table `arrived` over them.
 sub table
 {
 	my ($name, $columns, @directories) = @_;
@@ -83,7 +83,7 @@ for ([ 'off', "1,a\n", '1|7|a' ], [ 'off', "1,8,a\n", '1|8|a' ], [ 'on', "name,i
 	is(rows(), $_->[2], "CSV with header $_->[0] gives $_->[2]");
 }
 
-# ---- fields of the same name ----
+# ---- fields with the name of a partition ----
 
 $lake->put('books/year=2025/part', qq({"id": 1, "year": 1961}\n{"id": 2, "year": null}\n{"id": 3, "year": 2026}\n));
 $lake->put('books/year=2026/part', qq({"id": 4, "year": 2026}\n));

@@ -1,5 +1,5 @@
-# storage_access.pl - S3 gets the keys of a program and the configured headers, uploads survive faults,
-# and open files are noticed.
+# storage_access.pl - S3 gets the credentials of credential_process and the configured headers, uploads survive faults,
+# and files that are still being written are noticed.
 use strict;
 use warnings;
 
@@ -23,7 +23,7 @@ sub content { local (@ARGV, $/) = "$home/$_[0]"; return scalar <> }
 
 # ---- open files ----
 
-# The listed size is less than a piece, exactly one, and more.
+# The listed file size is less than one piece of a read, exactly one piece, and more.
 for my $size (100, (4 << 20) + 1, 5 << 20)
 {
 	$lake->declare('v text', "header 'off', path '" . $lake->put('open.csv', 'x' x $size) . "'", 'hdfs');
@@ -40,7 +40,7 @@ $db->do("CREATE USER MAPPING FOR PUBLIC SERVER s3 OPTIONS (credentials_file '$ho
 $lake->declare('n int', "path '" . $lake->put('a.jsonl', '{"n": 7}') . "'", 's3');
 my $programs = 0;
 
-# Each program has another command, so that no earlier keys are used.
+# Makes a shell script the credential_process.  Its command line differs each time, so no cached credentials apply.
 sub program
 {
 	chmod 0666, "$home/" . $lake->put('pids', '');

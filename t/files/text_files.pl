@@ -25,7 +25,7 @@ my $rows = encode('UTF-8', "1961|Désirée|1.50|2024-02-01\n2|a \"b\", c;\n😀|
 sub utf8_of { return encode('UTF-8', $_[0]) }
 sub gz { my ($bytes) = @_; gzip(\$bytes, \my $out); return $out }
 
-# A frame of zstd (RFC 8878) may hold its content in raw blocks.
+# Returns the bytes as a zstd frame (RFC 8878) of raw, uncompressed blocks.
 sub zst
 {
 	my @blocks = unpack '(a100)*', $_[0];
@@ -140,7 +140,7 @@ is(read_file('a.csv', qq(a,b,c\n,"",""\n), '',
 	"a text OPTIONS (force_not_null 'on'), b text OPTIONS (force_null 'on'), c text"),
 	'|~|', 'force_null and force_not_null work as in COPY');
 
-# ---- no guesses ----
+# ---- ambiguous files are refused ----
 
 my $semicolons = $csv{'the habits of Germany'}[0];
 for (
@@ -204,9 +204,9 @@ $db->do('CREATE DOMAIN filled AS int NOT NULL; CREATE TYPE pair AS (a filled, b 
 like(read_file('a.jsonl', qq({"v": $_->[1]}), '', "v $_->[0]"), qr/^23502 /, "refused: NULL within $_->[0]")
 	for [ 'filled[]', '[1, null]' ], [ 'pair', '{"b": 1}' ];
 
-# ---- cuts ----
+# ---- truncated files ----
 
-# Returns the lengths at which a file is read without an error.
+# Truncates a file to each possible length, and returns the lengths at which it is read without an error.
 sub readable_cuts
 {
 	my ($name, $bytes) = @_;
@@ -231,7 +231,7 @@ my $damaged = gz($lines =~ s/\P{ASCII}//gr);
 substr($damaged, -6, 1) ^= "\x01";
 like(read_file('a.jsonl.gz', $damaged), qr/^22P04 .*gzip/, 'a wrong checksum is an error');
 
-# ---- sorting out ----
+# ---- separating bad records by the column ":error" ----
 
 my $sorted = "id int, n int OPTIONS (column ':number'), l int OPTIONS (column ':line'),"
 	. " r text OPTIONS (column ':record'), e text OPTIONS (column ':error')";

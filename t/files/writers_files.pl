@@ -1,4 +1,4 @@
-# writers_files.pl - files as Hadoop's writers leave them lose nothing in silence, and IMPORT declares CSV.
+# writers_files.pl - files from Hadoop's writers never lose data silently, and IMPORT declares CSV.
 use strict;
 use warnings;
 

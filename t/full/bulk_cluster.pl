@@ -50,10 +50,10 @@ sub archived
 	return webhdfs('GET', "/hbase/archive/data/default/$table?op=GETCONTENTSUMMARY") =~ /"fileCount":(\d+)/ ? $1 : 0;
 }
 
-# This lists the files in the storage, while that is not HBase's staging directory.
+# Code that lists the files in the bulk storage; it returns none while that is HBase's staging directory.
 my $outside = sub { () };
 
-# Loads the table.  The code runs when the first files are on their way, and gets the port of their server.
+# Runs and checks a bulk load.  $code runs while the first BulkLoadHFile RPC is held, and gets its server's port.
 sub loads
 {
 	my ($promise, $code) = @_;
@@ -64,7 +64,8 @@ sub loads
 	return is(join(' ', names_in('/hbase/staging'), $outside->()), '', '... and nothing stays staged');
 }
 
-# A region archives its compacted files at the latest when it is closed, which a change of the table brings about.
+# Checks that a major compaction archives $files more files.  A region archives its compacted files at the latest when
+# it is closed, which altering the table brings about.
 sub archives
 {
 	my ($files) = @_;
@@ -94,7 +95,7 @@ archives(16);
 loads('a load survives that its regions move', sub { $cluster->faults('move', $_) for qw(k000 k350) });
 loads('a load survives a split', sub { $t->htool("compactions\t$table\ton"); $cluster->faults('split', 'k350') });
 
-# A region that closes during a call does not say so, but only answers that it has not loaded the files.
+# A region that closes during the RPC reports no error; it only answers that it has not loaded the files.
 my $rounds = how_many('HTABLE_TEST_ROUNDS', 20, 40);
 my $series = "DO \$\$ BEGIN FOR n IN 1 .. $rounds LOOP INSERT INTO %s SELECT 'k' || to_char(i, 'FM000') || n, 'x', n"
 	. " FROM generate_series(0, 399, 10) i; COMMIT; END LOOP; END \$\$";

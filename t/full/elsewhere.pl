@@ -1,5 +1,5 @@
-# elsewhere.pl - a build in another folder than the sources installs what one beside
-# them does (packages of Debian are built so).
+# elsewhere.pl - a build outside the source directory installs the same files as a build inside it (Debian packages are
+# built that way).
 use strict;
 use warnings;
 
@@ -11,7 +11,7 @@ use Test::More;
 my $root = abs_path("$FindBin::RealBin/../..");
 my $work = tempdir(CLEANUP => 1);
 
-# Installs a build in this folder, of this Makefile; the files, with whether they are empty.
+# Builds and installs from the directory $folder with $makefile.  Returns the installed files that are not empty.
 sub installed
 {
 	my ($folder, $makefile) = @_;

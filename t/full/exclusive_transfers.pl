@@ -1,5 +1,5 @@
-# exclusive_transfers.pl - no transfer between exclusive tables is half, and no operator acts, while PostgreSQL crashes,
-# region servers die and regions split.
+# exclusive_transfers.pl - no transfer between exclusive tables stays half done, and none needs an operator, while
+# PostgreSQL crashes, region servers die and regions split.
 #
 # Six sessions move amounts between accounts in two tables of several regions, and book each in a third with a serial
 # key.  They reconnect by themselves.  An audit locks all accounts, and compares their balances with the bookings.
@@ -65,7 +65,7 @@ sub in_background
 	return POSIX::_exit($good ? 0 : 1);
 }
 
-# Returns the key of the booking, or what has failed.  Rows are locked in one order.
+# Runs one transfer, and returns the key of its booking, or its error.  Rows are locked in one order.
 sub transfer
 {
 	my $db = $pg->db;
@@ -87,7 +87,7 @@ sub logged
 	return map { /^$kind (.*)\n/ } <<>>;
 }
 
-# Returns the sum, and how many accounts differ from their bookings.  A crash makes it begin again.
+# Returns the sum of all balances, and how many accounts differ from their bookings.  It is retried after a crash.
 sub audit
 {
 	my $all = join ' UNION ALL ', map { "SELECT '$_ ' || k AS name, balance FROM $_" } @accounts;

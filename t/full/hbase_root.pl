@@ -31,7 +31,8 @@ sub archived
 	return $summary =~ /"fileCount":(\d+)/ ? $1 : 0;
 }
 
-# A region archives its compacted files at the latest when it is closed, which a change of the table brings about.
+# Compacts the table, and checks that its files are archived.  A region archives its compacted files at the latest when
+# it is closed, which altering the table brings about.
 sub compact
 {
 	is(archived(), 0, 'the files of the snapshot are in use');

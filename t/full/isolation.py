@@ -21,12 +21,13 @@ from regress.answers import Session
 
 DATABASE = "tap_isolation"
 HBASE_PREFIX = "tap_isolation_"
-HBASE_TABLES = 4  # Foreign tables take them in turn, each with a key_prefix of its own.
+HBASE_TABLES = 4  # HBase tables that foreign tables use in turn, each with its own key_prefix.
 
-# isolationtester cancels a step that has waited this many seconds.  None of the steps should.
+# isolationtester cancels a step that has waited this many seconds, which no step should.
 STEP_SECONDS = 60
 
-# The list is written for these versions.  With others, a permutation is not compared if its entry names a version.
+# PostgreSQL versions that differences.txt covers.  With others, a permutation is not compared if its entry names a
+# version.
 LISTED_MAJORS = (15, 18)
 NOT_COMPARED = ["not compared"]
 
@@ -38,7 +39,7 @@ Differences = dict[str, dict[str, list[str]]]
 
 
 def read_list(major: int) -> Differences:
-    """The listed differences that apply to this version of PostgreSQL."""
+    """Returns the entries of differences.txt that apply to this major version of PostgreSQL."""
     listed: Differences = {}
     lines: list[str] = []
     after_heading = False
@@ -64,7 +65,7 @@ def read_list(major: int) -> Differences:
 
 
 def make_database(admin: Session) -> Session:
-    """In this database every new table becomes a foreign one."""
+    """Creates a database in which every new table becomes a foreign one, and returns a session in it."""
     admin.ask(f"DROP DATABASE IF EXISTS {DATABASE} WITH (FORCE)")
     admin.ask(f"CREATE DATABASE {DATABASE} TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'")
     settings = {
@@ -91,7 +92,7 @@ def make_database(admin: Session) -> Session:
 
 
 def drop_hbase_tables(session: Session) -> None:
-    """Also those that an interrupted run has left."""
+    """Drops the test's HBase tables, including those that an interrupted run has left."""
     session.ask(
         f"""SELECT htable.htable_drop_table('reg_hbase', table_name, disable => true)
             FROM htable.htable_list_tables('reg_hbase', 'default') WHERE starts_with(table_name, '{HBASE_PREFIX}')"""
@@ -99,7 +100,7 @@ def drop_hbase_tables(session: Session) -> None:
 
 
 def run_spec(session: Session, name: str, spec: str) -> str:
-    """The output of isolationtester."""
+    """Runs a spec on foreign tables, and returns the output of isolationtester."""
     session.ask("DROP SCHEMA public CASCADE; CREATE SCHEMA public; DELETE FROM reg.keys")
     for table, columns in specs.KEYS.get(name, {}).items():
         session.ask(f"INSERT INTO reg.keys VALUES ('{table}', '{{{columns}}}')")
@@ -112,7 +113,7 @@ def run_spec(session: Session, name: str, spec: str) -> str:
 
 
 def check_spec(session: Session, name: str, listed: dict[str, list[str]]) -> tuple[str, list[str]]:
-    """A summary, and the lines that say what is wrong."""
+    """Runs a spec and compares its output.  Returns a summary, and lines that describe what is wrong."""
     spec = (source / "specs" / f"{name}.spec").read_text(encoding="utf-8")
     sql = outputs.step_texts(spec)
     output = run_spec(session, name, spec)
@@ -136,7 +137,7 @@ def check_spec(session: Session, name: str, listed: dict[str, list[str]]) -> tup
 
 
 def main() -> int:
-    """The number of specs that failed."""
+    """Runs the specs, and returns how many failed."""
     admin = Session("postgres")
     listed = read_list(admin.connection.server_version // 10000)
     present = {path.stem for pattern in specs.PATTERNS for path in (source / "specs").glob(f"{pattern}.spec")}

@@ -1,5 +1,5 @@
-# kerberos.pl - where HBase has Kerberos but checks no rights, tables are read and written
-# without a word about what might be hidden.
+# kerberos.pl - where HBase has Kerberos but checks no permissions, tables are read and written without any message
+# about hidden data.
 use strict;
 use warnings;
 

@@ -29,7 +29,7 @@ for my $name (sort keys %servers)
 		. " SERVER $name OPTIONS (table_name '$table', family 'cf')");
 }
 
-# The server is stopped for less time than ZooKeeper needs to give it up.
+# The region server is suspended for less time than its ZooKeeper session needs to expire.
 my %found;
 $db->do("SET statement_timeout = '3s'");
 $cluster->while_stopped($cluster->part_at($port), sub {

@@ -1,7 +1,7 @@
-# mirror_away.pl - a PostgreSQL that was away under load catches up, and another peer goes on
+# mirror_away.pl - a mirror catches up after its PostgreSQL was down under load, and another peer keeps replicating
 # meanwhile.
 #
-#	MIRROR_AWAY		for how many seconds (60).  In an hour the logs outgrow the 256 MB that
+#	MIRROR_AWAY		the downtime in seconds (60).  In an hour the WAL outgrows the 256 MB that
 #					the peers of a region server share.
 use strict;
 use warnings;
@@ -14,7 +14,7 @@ use HTableTest qw(put now_ms);
 use List::Util qw(max);
 use Test::More;
 
-use constant { ROWS => 100, KEYS => 200_000, MOST_DELAY => 30_000 };
+use constant { ROWS => 100, KEYS => 200_000, MAX_LAG_MS => 30_000 };
 
 my $seconds = $ENV{MIRROR_AWAY} // 60;
 my $t = HTableTest->begin('mirror_away', bare => 1);
@@ -30,7 +30,7 @@ for my $pg ($away, $stays)
 my $compared = $away->mirror('l', 'last_comparison');
 $away->stop;
 
-# Each second: rows of 1 kB, and the number of the round, which tells how far the other peer is.
+# Each second, write rows of 1 kB and the round's number, which shows the other peer's replication lag.
 my @written = (now_ms());
 my $delay = 0;
 while (now_ms() < $written[0] + $seconds * 1000)
@@ -39,7 +39,7 @@ while (now_ms() < $written[0] + $seconds * 1000)
 	$stays->run(sprintf("INSERT INTO f SELECT (random() * %d)::int, $round, repeat(md5(i::text), 32)"
 		. " FROM generate_series(1, %d) AS i", KEYS, ROWS),
 		"DELETE FROM f WHERE k = '" . int(rand KEYS) . "'");
-	# The database's own writes would arrive without HBase's replication.
+	# HBase's client writes the number, since the database's own writes would reach its mirror without replication.
 	$t->htool(put($table, 'round', 'a', 'n', $round));
 	push @written, now_ms();
 	sleep 1;
@@ -47,7 +47,7 @@ while (now_ms() < $written[0] + $seconds * 1000)
 }
 note(sprintf '%d rows were written in %d s; the other peer was at most %.1f s behind', $#written * ROWS,
 	$seconds, $delay / 1000);
-cmp_ok($delay, '<', MOST_DELAY, 'the other peer goes on');
+cmp_ok($delay, '<', MAX_LAG_MS, 'the other peer goes on');
 
 my $back = now_ms();
 $away->start;

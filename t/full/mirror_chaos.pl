@@ -2,12 +2,12 @@
 # processes and region servers are killed, and regions split and move.
 #
 # Keys are drawn from a window that moves on, so no later change hides one that was lost.
-# The table keeps versions and markers: a compaction that drops them changes rows without a word
-# in the log, as when a cell of the past was written under a marker.
-# A unique index holds values that are passed around among a few rows all the while.
-# The delay needs a cluster whose replication sleeps briefly, as docs/mirror.md advises.
+# The table keeps versions and delete markers: a compaction that drops them changes rows without a
+# WAL entry, as when a cell with an old timestamp was written under a marker.
+# The mirror has a unique index on values that a few rows keep exchanging.
+# The limit on replication lag needs a cluster whose replication sleeps briefly, as docs/mirror.md advises.
 #
-#	MIRROR_CHANGES		how many (1000000)
+#	MIRROR_CHANGES		the number of changes (1000000)
 use strict;
 use warnings;
 
@@ -22,10 +22,10 @@ use List::Util qw(shuffle);
 use Test::More;
 use Time::HiRes ();
 
-use constant { ROUNDS => 24, MOST_DELAY => 10, SEATS => 40, MOVES => 20 };
+use constant { ROUNDS => 24, MAX_LAG_S => 10, SEATS => 40, MOVES => 20 };
 
 my $wanted = $ENV{MIRROR_CHANGES} // 1_000_000;
-my $share = int($wanted / ROUNDS / 3) + 1;		# of a writer in a round; the window is as wide
+my $share = int($wanted / ROUNDS / 3) + 1;		# Changes of one writer in a round, and the width of the key window.
 srand($ENV{HTABLE_TEST_SEED} // 1);
 
 my $cluster = HTableCluster->new;
@@ -50,9 +50,9 @@ $_->do("CREATE FOREIGN TABLE f (k text OPTIONS (column ':key') COLLATE \"C\", x 
 $pg->run("SELECT htable_mirror('f', 'l')", 'CREATE UNIQUE INDEX ON l (u)');
 my $compared = $pg->mirror('l', 'last_comparison');
 
-# ---- writers: each makes its share of changes from a key on ----
+# ---- writers: each makes $share changes, beginning at a given key ----
 
-# Runs the code until it gives true: clients give up sooner than a region comes back.
+# Retries $code until it returns true, since clients give up sooner than a region comes back.
 sub insist
 {
 	my ($code) = @_;
@@ -78,8 +78,8 @@ sub java_change
 
 sub some_keys { return sprintf "k BETWEEN '%s' AND '%s' AND u IS NULL", key_of($_[0]), key_of($_[0] + 100) }
 
-# These rows are spread over all regions, and no other writer touches them.  Two of them exchange their
-# values by way of a third value, so HBase never has one twice.
+# The rows whose unique values move.  They are spread over all regions, and no other writer touches them.  Two rows
+# exchange their values by way of a third value, so HBase never has a duplicate.
 my @seats = map { { key => key_of(int($_ * ROUNDS * $share / SEATS)) . ' seat', value => "value $_" } } 0 .. SEATS - 1;
 htool(map { put($table, $_->{key}, 'A', 'U', $_->{value}) } @seats);
 
@@ -114,7 +114,7 @@ my @writers = (
 		}
 	});
 
-# ---- faults: each strikes while the changes of the writer before are on their way ----
+# ---- faults: each occurs while the previous writer's changes are being replicated ----
 
 my %faults = (
 	(map { my $part = $_; $part => sub { $pg->crash($part) } } qw(sink receiver follower apply postmaster)),
@@ -145,9 +145,9 @@ for my $round (0 .. ROUNDS - 1)
 }
 
 my $last = Time::HiRes::time();
-Time::HiRes::sleep(MOST_DELAY);
+Time::HiRes::sleep(MAX_LAG_S);
 $pg->run('CREATE TABLE then_seen AS TABLE l');
-is($pg->differences('f', 'then_seen'), 0, 'both EXCEPTs are empty ' . MOST_DELAY . ' s after the last change');
+is($pg->differences('f', 'then_seen'), 0, 'both EXCEPTs are empty ' . MAX_LAG_S . ' s after the last change');
 ok($pg->follows('f', 'l'), '... and stay so');
 note(sprintf '%d changes; the last arrived after %.1f s', $share * 3 * ROUNDS,
 	$pg->mirror('l', 'extract(epoch FROM last_change)') - $last);
@@ -156,7 +156,7 @@ is($pg->value("SELECT string_agg(DISTINCT split_part(x, ' ', 1), ' ') FROM l"), 
 is($pg->value("SELECT string_agg(u, ' ' ORDER BY k) FROM l") . $pg->set_aside('l'),
 	join(' ', map { $_->{value} } @seats), '... and every unique value where it was left');
 
-# ---- a server dies before it has sent a change: above that is a matter of luck ----
+# ---- a region server dies before it has shipped a change, which above happens only by chance ----
 
 my $key = key_of(0);
 my $unsent = "WHERE k = '$key' AND x = 'unsent'";
@@ -169,7 +169,7 @@ my $back = now_ms();
 ok(eventually(sub { $pg->value("SELECT true FROM l $unsent") }),
 	'a change arrives that only the log of a dead server has');
 my $waited = (now_ms() - $back) / 1000;
-cmp_ok($waited, '<', MOST_DELAY, '... within ' . MOST_DELAY . ' s after its region is back');
+cmp_ok($waited, '<', MAX_LAG_S, '... within ' . MAX_LAG_S . ' s after its region is back');
 note(sprintf 'it arrived after %.1f s', $waited);
 $cluster->revive;
 

@@ -55,7 +55,7 @@ sub begin_with
 	return;
 }
 
-# A session that has loaded the library of this version, and nothing more.
+# Returns a new session that has loaded the library of $version, and done nothing else.
 sub session_of
 {
 	my ($version) = @_;
@@ -72,7 +72,7 @@ sub delete_files { return unlink glob "$pg->{home}/data/pg_stat_tmp/htable*" }
 my $row = "SELECT FROM account WHERE k = 'a'";
 my $lock = "$row FOR UPDATE NOWAIT";
 
-# The result of a statement while another session's is not yet committed.
+# Returns the SQLSTATE of $sql in session $db while session $holder has run $held in an open transaction.
 sub beside
 {
 	my ($holder, $held, $db, $sql) = @_;
@@ -82,7 +82,8 @@ sub beside
 	return $state;
 }
 
-# A line for each mode that is held, with an X for each mode that must wait.
+# Returns the conflict matrix of row locks between two sessions: a word for each mode that is held, with an X for each
+# mode that must wait.
 sub conflicts
 {
 	my ($holder, $db) = @_;
@@ -117,7 +118,7 @@ subtest 'entries of the journal of 1.4 are listed and finished' => sub {
 	$pg->run(qq{CREATE FOREIGN TABLE gated (k text OPTIONS (column ':key') COLLATE "C", n int)}
 		. qq{ SERVER gated OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
 
-	# The old release keeps the first entry itself, and leaves the second in its slot.
+	# The old release itself recovers the first journal entry, and leaves the second in its slot file for the new one.
 	for my $key (qw(a z))
 	{
 		my ($db, $crashed) = $pg->session;

@@ -86,7 +86,7 @@ for my $mode (qw(through transaction))
 	$session->do("SET htable_fdw.write_mode = '$mode'");
 	$session->do("UPDATE writer.bare SET s = '$mode' WHERE k = 1000");
 	like("@warnings", qr/^WARNING: .*catalog/, "the first write of a session in mode $mode warns");
-	sleep 2;    # The session asks for the catalog again.
+	sleep 2;    # After this pause the session reads Phoenix's catalog again.
 	$session->do($_) for 'DELETE FROM writer.bare WHERE k = 1001', "INSERT INTO writer.bare VALUES (1001, '$mode')";
 	is(scalar @warnings, 1, '... and later ones do not');
 	is_deeply($load->phoenix->run("SELECT k FROM TAPACL.BARE WHERE s = '$mode'"), [ [1000], [1001] ],

@@ -14,7 +14,7 @@ use Test::More;
 use Time::HiRes ();
 
 my $ROWS = 120;
-my $QUERIES = 30;    # for each index
+my $QUERIES = 30;    # random queries for each index
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_228;
 srand $seed;
 diag("HTABLE_TEST_SEED=$seed");
@@ -23,7 +23,7 @@ my $t = HTableTest->begin('phoenix_reads');
 my $db = $t->connect;
 my $phoenix = HTablePhoenix->new('phoenix.index.population.wait.time=0');
 
-# Without estimates the tables seem large, so an index is worth it.
+# Without remote estimates the tables seem large, so the planner chooses an index.
 $db->do($_) for 'SET client_min_messages = error', 'SET max_parallel_workers_per_gather = 0',
 	q{SET timezone = 'Asia/Jakarta'},
 	q{ALTER SERVER hbase OPTIONS (use_remote_estimate 'off', write_mode 'transaction')};
@@ -38,7 +38,7 @@ sub plan_of
 	return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . far($sql)) };
 }
 
-# Returns the index, why it was not used, or 'scan'.
+# Returns the name of the index that a query uses, or the reason why it uses none, or 'scan'.
 sub search_of
 {
 	my ($sql) = @_;
@@ -66,7 +66,7 @@ my @usable = grep { !/FLOAT|DOUBLE/ } @cells;
 %type = (%type, K => 'INTEGER', TENANT => 'VARCHAR', KT => 'TIMESTAMP', KV => 'VARCHAR', KD => 'DECIMAL',
 	KC => 'CHAR(4)', KB => 'BINARY(3)', KF => 'DOUBLE');
 
-# Few values, so that predicates meet them.
+# The values of each column; there are few, so that predicates match some rows.
 my %pool;
 $pool{$_} = [ map { random_value($_) } ($type{$_}) x ($_ eq 'TENANT' ? 2 : $_ eq 'K' ? $ROWS : 7) ] for sort keys %type;
 push @{ $pool{C_CHAR_4_} }, [ 's ', q{' '} ], [ 'sa\x01', q{E'a\x01'} ], [ 'sa', q{'a'} ];
@@ -137,7 +137,7 @@ sub compare
 	return $used;
 }
 
-# Half of the rows precede the indexes, and the import does, too.
+# Creates a table with indexes, and compares random queries.  The import and half of the rows precede the indexes.
 sub try_table
 {
 	my ($name, $key, $options, @indexes) = @_;
@@ -173,7 +173,8 @@ sub try_table
 	return;
 }
 
-# Each type leads an index in one order, and follows in the other.  Phoenix allows ten indexes on a table.
+# Each type is the first column of an index in one sort order, and the second of another in the opposite order.  Phoenix
+# allows ten indexes on a table.
 my @descends = map { int rand 2 } @usable;
 my @pairs = map { "($usable[$_]" . ($descends[$_] ? ' DESC' : q{}) . ", $usable[$_ - 1]"
 	. ($descends[ $_ - 1 ] ? q{} : ' DESC') . ')' } 0 .. $#usable;
@@ -184,7 +185,7 @@ try_table('SALTED', 'KT DESC, K, KV DESC, KD', 'SALT_BUCKETS=2', '(C_INTEGER, C_
 try_table('FIXED', 'K, KC DESC, KB, KF, KV DESC', q{}, '(KC, KF DESC) SALT_BUCKETS=2', '(C_TIMESTAMP DESC)',
 	'(KB DESC, C_DECIMAL)');
 
-# ---- what becomes of an index ----
+# ---- changes of an index ----
 
 sub same
 {
@@ -220,7 +221,8 @@ $db->do('ROLLBACK');
 my $id = 2000;
 my @cached = ($one, 'SELECT * FROM generate_series(5, 8) AS c JOIN {T} ON customer = c');
 
-# Each plan has a session of its own, since the first that misses its index discards the others.
+# Checks prepared plans after the given Phoenix statements.  Each plan has a session of its own, since the first plan
+# that misses its index discards the session's others.
 sub under_cached_plans
 {
 	my ($name, $search, @statements) = @_;

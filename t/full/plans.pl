@@ -1,6 +1,6 @@
-# plans.pl - the planner joins by look-ups where that is less than a scan, without being told.
+# plans.pl - the planner chooses a lookup join by itself where that is cheaper than a scan.
 #
-# A million rows; local tables want some of them or most.
+# The foreign table has a million rows, of which local tables join with few or with most.
 use strict;
 use warnings;
 

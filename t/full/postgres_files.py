@@ -1,8 +1,8 @@
 """postgres_files.py - PostgreSQL's own regression files do with foreign tables what they do with local ones.
 
 Each statement goes to two databases: one has local tables, with the limits that foreign ones
-have; in the other each table that a file creates is a foreign one.  What foreign tables
-are known to refuse is done on neither side.  Needs a sandbox, and in PG_ABS_SRCDIR the folder
+have; in the other each table that a file creates is a foreign one.  A statement that foreign tables
+are known to refuse takes effect on neither side.  Needs a sandbox, and in PG_ABS_SRCDIR the directory
 src/test/regress of PostgreSQL's source; names of files as arguments are run in place of
 FILES.  Prints TAP.
 """
@@ -32,7 +32,7 @@ KEYS = {
     "stud_emp": "name",
 }
 
-# Columns of which a file makes unique indexes, or constraints: they become row keys.
+# For each file, the columns on which it creates unique indexes or constraints; they become row keys.
 KEYED = {
     "insert_conflict": (
         "table insertconflicttest(key int4", "table syscolconflicttest(key int4", "table cities (\n\tname\t\ttext",
@@ -41,7 +41,7 @@ KEYED = {
     ),
 }
 
-# What differs for another reason than the tables: beginnings of statements.
+# Statements whose results are expected to differ: for each file, their beginnings with the reason.
 EXPECTED: dict[str, dict[str, str]] = {
     "insert": {
         "SELECT pg_size_pretty(pg_relation_size('large_tuple_test'": "HBase has the bytes",
@@ -82,14 +82,14 @@ SETTINGS = {
 }
 CONTROL = re.compile(r"(begin|start|commit|end|rollback|abort|savepoint|release|set|reset|prepare tr\w+|discard)\b")
 BASE_POOL, FILE_POOL = "reg_base_", "reg_file_"
-TABLES = 24  # of a pool, which foreign tables take in turn
-SHOWN = 5
+POOL_TABLES = 24  # HBase tables in a pool, which foreign tables use in turn.
+MAX_DIFFERENCES_SHOWN = 5
 
 source = Path(os.environ.get("PG_ABS_SRCDIR", "."))
 
 
 def text_of(name: str) -> str:
-    """A file of PostgreSQL's."""
+    """Returns one of PostgreSQL's regression files, with the columns in KEYED as primary keys."""
     text = (source / "sql" / f"{name}.sql").read_text(encoding="utf-8", errors="replace")
     for column in KEYED.get(name, ()):
         text = re.sub(rf"{re.escape(column)}( unique| primary key)?", f"{column} primary key", text)
@@ -97,7 +97,7 @@ def text_of(name: str) -> str:
 
 
 class Pair:
-    """Sessions with both sides, which run a file in step."""
+    """A session with local tables and one with foreign tables, which run a file in step."""
 
     def __init__(self, suffix: str = "") -> None:
         self.near = Session(f"reg_l{suffix}", "l")
@@ -105,12 +105,12 @@ class Pair:
         self.both = (self.near, self.far)
 
     def close(self) -> None:
-        """Their databases may go, or be copied."""
+        """Closes both sessions, so that their databases can be dropped or copied."""
         for session in self.both:
             session.close()
 
     def command(self, statement: Statement) -> None:
-        """A command of psql itself."""
+        """Runs a backslash command of psql on both sides."""
         words = statement.argument.split()
         for session in self.both:
             if statement.command == "getenv":
@@ -123,7 +123,7 @@ class Pair:
                 session.connect("" if role == "-" else role)
 
     def run(self, statement: Statement, reader: Reader) -> tuple[Answer, Answer] | None:
-        """None: foreign tables refuse it, or it means nothing to them."""
+        """Runs a statement on both sides.  Returns None if foreign tables refuse it or it does not apply to them."""
         near, far = (sides.for_side(filled_in(statement.sql, session.variables), session) for session in self.both)
         if far == "":
             return None
@@ -145,7 +145,7 @@ class Pair:
             if in_block:
                 self.far.ask("ROLLBACK TO reg_guard")
             return None
-        # what only one side takes is to have no effect; but some are about transactions themselves
+        # If the foreign side fails, undo the local side too, unless the statement concerns transactions itself.
         undone = of_far.failure is not None and not of_far.failure.state.startswith("25") and ";" not in words
         undone = undone and not is_control and self.near.state() == pq.TransactionStatus.IDLE
         if undone:
@@ -168,24 +168,24 @@ class Pair:
 
 
 def prepare(pair: Pair, pool: str, text: str) -> None:
-    """Settings of the databases, which sessions that begin later have."""
+    """Stores the settings for a file in both databases, and reconnects so that they apply."""
     wanted = ",".join(sorted(sides.tables_wanted(text)))
     for session in pair.both:
-        own = {"reg.hbase": pool, "reg.pool": str(TABLES), "reg.run": f"{time.time():.3f}", "reg.real": wanted}
+        own = {"reg.hbase": pool, "reg.pool": str(POOL_TABLES), "reg.run": f"{time.time():.3f}", "reg.real": wanted}
         for name, value in {**SETTINGS, **own}.items():
             session.ask(f"ALTER DATABASE {session.database} SET {name} = '{value}'")
         session.connect()
 
 
 def drop_databases(admin: Session, *suffixes: str) -> None:
-    """Those of both sides."""
+    """Drops the databases with these suffixes on both sides."""
     for side in "lf":
         for suffix in suffixes:
             admin.ask(f"DROP DATABASE IF EXISTS reg_{side}{suffix} WITH (FORCE)")
 
 
 def make_common(admin: Session) -> None:
-    """Databases with the tables that most files read; those of files are copies of them."""
+    """Creates the template databases with the tables that most files read; each file runs in a copy."""
     drop_databases(admin, "", "_common")
     for side in "lf":
         admin.ask(f"CREATE DATABASE reg_{side}_common TEMPLATE template0 ENCODING 'UTF8' LOCALE 'C'")
@@ -201,7 +201,7 @@ def make_common(admin: Session) -> None:
     for pool in (BASE_POOL, FILE_POOL):
         pair.far.ask(
             f"""SELECT htable_create_table('reg_hbase', name, '"f"')
-                FROM (SELECT '{pool}' || i AS name FROM generate_series(0, {TABLES - 1}) AS i) AS t
+                FROM (SELECT '{pool}' || i AS name FROM generate_series(0, {POOL_TABLES - 1}) AS i) AS t
                 WHERE name NOT IN (SELECT table_name FROM htable_list_tables('reg_hbase', 'default'))"""
         )
     made = (Path(__file__).parent / "regress" / "sides.sql").read_text(encoding="utf-8")
@@ -222,14 +222,14 @@ def make_common(admin: Session) -> None:
 
 
 def shown(answer: Answer) -> str:
-    """Its beginning, for who looks for the fault."""
+    """Returns the beginning of an answer, for a failure report."""
     error = answer.failure
     said = f"{error.state} {error.message}" if error is not None else str(answer.results[-1:])
     return f"{said} {answer.notices}"[:500]
 
 
 def run_file(pair: Pair, name: str) -> tuple[int, int, list[str]]:
-    """How many statements did the same, how many foreign tables refuse, and what else there was."""
+    """Runs a file.  Returns the numbers of equal and of refused statements, and the other differences."""
     reader = Reader(text_of(name))
     same = refused = 0
     others = []
@@ -251,7 +251,7 @@ def run_file(pair: Pair, name: str) -> tuple[int, int, list[str]]:
 
 
 def main() -> int:
-    """The number of files with differences."""
+    """Runs the files, and returns how many have differences."""
     names = sys.argv[1:] or FILES.split()
     failed = 0
     admin = Session("postgres")
@@ -270,7 +270,7 @@ def main() -> int:
             f" {refused} are not for foreign tables, {len(others)} differ",
             flush=True,
         )
-        for other in others[:SHOWN]:
+        for other in others[:MAX_DIFFERENCES_SHOWN]:
             print("# " + other.replace("\n", "\n# "))
     drop_databases(admin, "", "_common")
     for (role,) in admin.ask("SELECT quote_ident(rolname) FROM pg_roles WHERE rolname ~ '^reg[lf]_'"):

@@ -1,6 +1,6 @@
 # recovery.pl - the recipes of docs/recovery.md work on real copies of a server.
 #
-# The blocks run as printed.  Those of "After a crash" belong to the tests of the commit journal.
+# The page's code blocks run as printed.  Those of "After a crash" belong to the tests of the commit journal.
 use strict;
 use warnings;
 
@@ -13,7 +13,7 @@ use Test::More;
 
 my $t = HTableTest->begin('recovery', bare => 1);
 
-# The blocks of each section, as shell commands.
+# For each section of the page, its code blocks as shell commands; and the blocks that have not run yet.
 my (%recipes, %unused);
 {
 	open my $file, '<', "$FindBin::RealBin/../../docs/recovery.md" or die "recovery.md: $!\n";
@@ -49,7 +49,7 @@ my @tables = ('orders', '"Sales"."Item"', 'event');
 my $mirror = "SELECT htable_mirror('orders', 'orders_here')";
 my $invalid = 'SELECT count(*) FROM pg_index WHERE NOT indisvalid';
 
-# More rows than a sequence logs ahead.
+# Inserts more rows into each table than the values that a sequence writes to the WAL in advance.
 sub add_rows { return $_[0]->run(map { "INSERT INTO $_ (n) SELECT generate_series(1, 50)" } @tables) }
 
 sub inserts
@@ -92,7 +92,7 @@ sub end_mirror
 	return eventually(sub { !$pg->has_peer });
 }
 
-# A server that has been replaced must not start again to remove the peer.
+# Stops a replaced server and deletes its data, so that it cannot start again and remove the peer.
 sub discard
 {
 	my ($pg) = @_;

@@ -1,5 +1,5 @@
-# rights.pl - HBase's aggregates tell a role nothing that reading the rows would not, also
-# where HBase checks rights without Kerberos.
+# rights.pl - pushed-down aggregates tell a role nothing that reading the rows would not, also where HBase checks
+# permissions without Kerberos.
 use strict;
 use warnings;
 
@@ -13,7 +13,7 @@ my $t = HTableTest->begin('aggregate_rights');
 my $db = $t->connect;
 $db->do('SET client_min_messages = error');
 my $table = $t->table('rows');
-# alice may read family a, which few rows have; nobody may read anything
+# User "alice" may read family a, which few rows have; user "nobody" may read nothing.
 $t->htool("create\t$table\ta;b", "grant\talice\t$table\ta\t-\tR");
 $db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key') COLLATE \"C\", x text OPTIONS (column 'a:x'),"
 	. " y text OPTIONS (column 'b:y')) SERVER hbase OPTIONS (table_name '$table')");
@@ -26,7 +26,7 @@ for my $who (qw(alice nobody))
 		"CREATE USER MAPPING FOR tap_rights_$who SERVER hbase OPTIONS (user '$who')";
 }
 
-# What each way of counting gives: the number, or the SQLSTATE.
+# Returns a role's result of a counting query, or its SQLSTATE, with aggregate pushdown set to $computed.
 sub counted
 {
 	my ($role, $computed, $query) = @_;

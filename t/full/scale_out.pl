@@ -34,7 +34,7 @@ sub psql
 	return output_of(qw(psql -XAtq -h 127.0.0.1 -U postgres -d postgres -p), $server->{port}, @arguments);
 }
 
-# The server logs the rows that each scan has received from HBase.
+# Starts a PostgreSQL server that logs how many rows each scan has received from HBase.
 sub start_server
 {
 	my %settings = @_;

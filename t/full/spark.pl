@@ -17,7 +17,7 @@ my $db = $t->connect;
 my $lake = HTableLanding->new($db);
 $db->do("SET timezone = 'UTC'");
 
-# Returns some rows that only one side has.
+# Returns up to four rows that only the foreign table has, or only Spark's result.
 sub differences
 {
 	my ($columns, $condition) = @_;

@@ -23,7 +23,7 @@ my $db = $t->connect;
 my $secure = $ENV{HTABLE_KEYTABS};
 
 # The test's tiny blocks take thousands of requests, which are slow over TLS.
-# The open sandbox compares the large tables.
+# The sandbox without Kerberos compares the large tables.
 $ENV{SNAPSHOT_CHANGES} //= 3000 if $secure;
 my $snapshots = HTableSnapshots->new($t, $db, 'tap_storage');
 my $ca = $secure && "$secure/ca.pem";
@@ -66,7 +66,7 @@ $db->do('BEGIN; SET LOCAL parallel_setup_cost = 0; SET LOCAL min_parallel_table_
 is(join('', $snapshots->differing('SELECT count(*), sum(hashtext(v)) FROM TABLE')), '', 'parallel workers read HDFS');
 $db->do('COMMIT');
 
-# ---- who reads ----
+# ---- the user that HDFS sees ----
 
 $db->do('DROP ROLE IF EXISTS tap_stranger; CREATE ROLE tap_stranger; GRANT SELECT ON kept TO tap_stranger;'
 	. ' SET ROLE tap_stranger');

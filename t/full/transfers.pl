@@ -1,15 +1,15 @@
-# transfers.pl - while region servers die, regions move and sessions are cancelled,
-# COMMIT tells the truth: after success both rows of a transfer are written, after 40001
-# none is, and after 40003 just those that htable_last_commit() says.
+# transfers.pl - while region servers die, regions move and sessions are cancelled, COMMIT reports the true outcome:
+# after success both rows of a transfer are written, after 40001 none is, and after 40003 just those that
+# htable_last_commit() says.
 #
 # Four sessions move amounts between ten accounts in several regions.  Each change
 # leaves the transfer's token in its row, and all versions are kept.
 #
-# Then the same in one region that has HBase's endpoint: so the sum never changes, in
-# none of the scans that a fifth session makes meanwhile.
+# The test is repeated in one region that has MultiRowMutationEndpoint.  There the sum must be the same in every scan
+# that a fifth session makes meanwhile.
 #
 #	TRANSFERS_EVENTS	how many events (6), and a third as many in one region
-#	TRANSFERS_SEED		of the random choices; else HTABLE_TEST_SEED
+#	TRANSFERS_SEED		the seed of the random choices; by default HTABLE_TEST_SEED
 use strict;
 use warnings;
 
@@ -61,7 +61,7 @@ sub make_accounts
 
 my $stop = 0;
 
-# What became of a transfer: the SQLSTATE, and of each row what is said of it.
+# Runs one transfer.  Returns a line for the log: the token, the SQLSTATE, each row's reported outcome, and the error.
 sub transfer
 {
 	my ($session, $token) = @_;
@@ -85,7 +85,7 @@ sub transfer
 	return join "\t", $token, $state, join(',', map { "$_=$said{$_}" } sort keys %said), $error;
 }
 
-# A session that calls code for lines of its log until it is told to stop.
+# Forks a session that calls $work repeatedly until SIGTERM, and writes the lines that it returns to a log.
 sub begin_session
 {
 	my ($number, $work) = @_;
@@ -121,9 +121,9 @@ sub lines_of
 	return @lines;
 }
 
-# ---- trouble ----
+# ---- faults ----
 
-# Some session is cancelled, at whatever it does.
+# Cancels the running statement of a random transferring session.
 sub cancel
 {
 	$db->do("SELECT pg_cancel_backend(pid) FROM (SELECT pid FROM pg_stat_activity"
@@ -155,9 +155,9 @@ sub chaos
 	return;
 }
 
-# ---- what is there ----
+# ---- comparing reported outcomes with the stored rows ----
 
-# What is wrong with what a transfer said, of which these rows have the token.
+# Returns what is false in a transfer's log line, given the rows in %$there that have its token.
 sub lies_of
 {
 	my ($line, $there) = @_;

@@ -41,7 +41,7 @@ sub imported
 		. join(', ', "source 'hbase'", @options) . ')');
 }
 
-# ---- types: the column, its type, and its values for 1 to 60 ----
+# ---- types: each case has a column, the type to detect, and code for its values in rows 1 to 60 ----
 
 my @columns = (
 	[ zeros => 'bytea', sub { pack 'q>', 0 } ],

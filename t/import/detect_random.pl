@@ -12,7 +12,8 @@ use lib "$FindBin::RealBin/../lib";
 use HTableTest;
 use Test::More;
 
-use constant BATCH => 8;
+# Number of HBase tables that are created at a time; the test cases use them in turn.
+use constant TABLES_PER_BATCH => 8;
 
 my $t = HTableTest->begin('detect_random');
 my $db = $t->connect;
@@ -20,7 +21,8 @@ my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $tables = HTableTest::how_many('HTABLE_TEST_TABLES', 16, 200);
 my (%outcomes, %kinds, @scanned);
 
-# A string or number that has got another type must still print as it was written.
+# Returns the number of rows in which an imported column differs from the written values.  A string or number that has
+# got another type must still print as it was written.
 sub differences
 {
 	my ($table, $name, $type, $is_expected) = @_;
@@ -76,8 +78,8 @@ sub check_table
 
 for my $n (0 .. $tables - 1)
 {
-	$t->htool(map { "create\t" . $t->table($_) . "\tcf;late" } 0 .. BATCH - 1) if $n % BATCH == 0;
-	check_table($t->table($n % BATCH), $n);
+	$t->htool(map { "create\t" . $t->table($_) . "\tcf;late" } 0 .. TABLES_PER_BATCH - 1) if $n % TABLES_PER_BATCH == 0;
+	check_table($t->table($n % TABLES_PER_BATCH), $n);
 }
 note("$outcomes{$_} $_") for sort keys %outcomes;
 note("$kinds{$_} $_") for sort keys %kinds;

@@ -28,7 +28,7 @@ my $db = $t->connect;
 $db->do('SET client_min_messages = error');
 $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 
-# ---- tables: in schema far as they are, in schema near copied ----
+# ---- tables: foreign ones in schema far, and local copies in schema near ----
 
 $db->do("CREATE SCHEMA $_") for 'far', 'near';
 my $ascii = 'COLLATE "C"';
@@ -71,7 +71,7 @@ $db->do("INSERT INTO near.salted SELECT DISTINCT ON (1) $text, i % 70, repeat('l
 	. " FROM generate_series(1, 600) AS i");
 $db->do("INSERT INTO far.$_ TABLE near.$_") for sort keys %tables;
 
-# partitions, of which one is empty
+# A partitioned table, one of whose partitions is empty.
 $db->do("CREATE TABLE $_.parts (id int, a int, b text) PARTITION BY RANGE (id)") for 'far', 'near';
 for my $part (0 .. 2)
 {
@@ -87,13 +87,13 @@ for my $part (0 .. 2)
 $db->do("INSERT INTO near.parts SELECT i, i % 9, 'k' || i % 30 FROM generate_series(0, 199, 2) AS i");
 $db->do('INSERT INTO far.parts TABLE near.parts');
 
-# tables that are local in both, with NULLs and duplicates
+# Tables that are local for both schemas, with NULLs and duplicates.
 $db->do("CREATE TABLE public.mixed (x int, y bigint, z text $ascii)");
 $db->do("INSERT INTO mixed SELECT nullif(i % 130, 5), CASE WHEN i % 3 > 0 THEN i % 77 - 20 END, $text"
 	. " FROM generate_series(1, 300) AS i");
 $db->do("CREATE TABLE public.few (x int, z text $ascii)");
 $db->do("INSERT INTO few VALUES (1, 'k1'), (NULL, 'k2'), (3, NULL), (3, 'k3-8'), (1000000, 'none')");
-# plans must not hang on the sizes that a busy region server has told so far
+# Plans must not depend on the sizes that a busy region server has reported so far.
 $db->do("ANALYZE $_") for 'mixed', 'few', map { ("near.$_", "far.$_") } 'parts', sort keys %tables;
 
 # ---- joins ----
@@ -106,7 +106,7 @@ my %numbers = (numbers => [qw(id a)], pairs => [qw(q c)], salted => ['e'], parts
 my %texts = (numbers => ['b'], pairs => [qw(p d)], salted => [qw(s f)], parts => ['b'], mixed => ['z'], few => ['z']);
 my %keys = (numbers => 'id', pairs => 'p', salted => 's', parts => 'id');
 
-# "A = B" of a table and of one of those before it; keys mostly.
+# Returns a join condition "A = B" between a new table and an earlier one, mostly on a key.
 sub equality
 {
 	my ($new, @others) = @_;
@@ -135,7 +135,7 @@ sub condition
 
 sub new_table { return { table => pick(sort keys %numbers), name => "t$_[0]" } }
 
-# A sub-select that joins inside, for each row anew.
+# Returns a correlated sub-select with a join, which runs again for each outer row.
 sub subselect
 {
 	my ($outer, $number) = @_;
@@ -183,7 +183,7 @@ sub random_join
 	return 'SELECT ' . (join(', ', @shown) || '1') . " FROM $from" . (@where ? ' WHERE ' . join ' AND ', @where : '');
 }
 
-# Rows as one text, or their number where a LIMIT takes some of them; or the SQLSTATE.
+# Returns a query's row count and a checksum of its sorted rows, or its SQLSTATE.
 sub result_of
 {
 	my ($schema, $sql, @settings) = @_;
@@ -197,13 +197,13 @@ sub result_of
 
 my ($wrong, $looked_up, $full, $failed) = (0, 0, 0, 0);
 my $waits = 0;
-my $slow = 0;			# without look-up joins: millions of calls
+my $slow = 0;			# Joins that timed out; without lookup joins they can take millions of RPCs.
 
 sub compare
 {
 	my ($number) = @_;
 	my $sql = random_join();
-	# what runs once for each outer row must not start workers each time
+	# A correlated sub-select must not start parallel workers for each outer row.
 	my @settings = chance(0.3) && $sql !~ /\(SELECT count/
 		? map { "$_ = 0" } qw(parallel_setup_cost parallel_tuple_cost min_parallel_table_scan_size)
 		: map { "$_ = off" } grep { chance(0.6) } qw(enable_hashjoin enable_mergejoin enable_material enable_memoize);
@@ -214,7 +214,7 @@ sub compare
 	my $near = result_of('near', $sql);
 	$db->do('ROLLBACK TO one');
 	diag("join $number fails: $sql: $near") if $near =~ /failed/ && !$failed++;
-	# without it each row is a call, as with a plan for one row where there are hundreds
+	# Without lookup joins each outer row takes an RPC, which is slow if the plan expects one row of hundreds.
 	for my $switch ('on', $ENV{HTABLE_TEST_ALL} || $number % 4 == 0 ? 'off' : ())
 	{
 		my @all = (@settings, "htable_fdw.enable_lookup_join = $switch",
@@ -232,7 +232,7 @@ sub compare
 	$db->do('ROLLBACK TO one');
 }
 
-# The same changes of both, which wait.
+# Makes the same uncommitted changes in both schemas.
 sub change
 {
 	for my $schema ('far', 'near')

@@ -48,7 +48,8 @@ my %values = (
 my @types = sort keys %values;
 my @log;
 
-# Encoding phoenix stores '' as NULL.  It refuses that default, but cannot where only the parent gets the column.
+# Default of a new text column: '' where possible.  Encoding phoenix stores '' as NULL, and refuses that default, but
+# cannot do so where only the parent gets the column; it is 'x' there.
 my $empty_default;
 
 sub begin_series

@@ -178,7 +178,7 @@ like($pg->logged, qr/WARNING: +mirror "l" does not follow: 42703/, '... also in 
 $pg->run('ALTER TABLE l DROP more');
 ok($pg->follows('f', 'l'), '... until it is dropped there, too');
 
-# ---- what the log does not tell ----
+# ---- changes that HBase's WAL does not carry ----
 
 $pg->run('TRUNCATE l');
 ok($pg->follows('f', 'l'), 'a truncated mirror is filled again');

@@ -31,7 +31,7 @@ $t->htool(put($table, 'a:0', 'a', 'v', 'first'));
 eventually(sub { count_of('n = 0') });
 is_idle();
 
-# Only a comparison of their regions can find these rows.
+# Stray local rows, which only a comparison of their regions can remove.
 $pg->run("INSERT INTO l VALUES ('a', 999, 'stray'), ('x', 999, 'stray')");
 
 # ---- ranges ----
@@ -51,7 +51,7 @@ is($pg->mirror('l', 'last_comparison'), $compared, '... so the last comparison o
 
 # ---- a comparison of all rows ----
 
-# At this rate it would take minutes.
+# At this rate a comparison of all rows would take minutes.
 $pg->set(mirror_compare_rate => 10);
 $pg->run("UPDATE l SET v = 'wrong' WHERE v = 'first'", "ALTER FOREIGN TABLE f OPTIONS (ADD cache_blocks 'off')");
 ok(eventually(sub { count_of("v = 'first'") >= 5 }), 'a comparison commits step by step');

@@ -1,5 +1,5 @@
-# mirror_isolation.pl - what holds up one mirror holds up no other, the view tells of it, and a
-# session can wait for its own writes.
+# mirror_isolation.pl - a blocked mirror delays no other, htable_mirrors reports it, and a session can wait for its own
+# writes.
 use strict;
 use warnings;
 
@@ -16,7 +16,7 @@ my ($split, $whole) = map { $t->table($_) } qw(split whole);
 $t->htool("create\t$split\ta,REPLICATION_SCOPE=1\tm", "create\t$whole\ta,REPLICATION_SCOPE=1");
 $t->make_server($pg->db, 'hbase');
 
-# The timeout is so long that nothing gets past a region by waiting it out.
+# The timeout is so long that no worker gets past a closed region by timing out.
 $pg->run("ALTER SERVER hbase OPTIONS (ADD operation_timeout '10min')");
 for ([ closed => $split ], map { [ $_ => $whole, ", key_prefix '$_'" ] } qw(slow free))
 {
@@ -112,7 +112,7 @@ ok($pg->arrives('closed', 'closed_here'), 'a wait sees TRUNCATE');
 $pg->run('TRUNCATE free_here');
 ok($pg->arrives('free', 'free_here'), '... and waits until a truncated mirror is filled again');
 
-# The receiver would queue this if somebody sent it.
+# Queue a change with a forged sequence number, as the receiver would if a client sent one.
 my ($region) = $pg->value("SELECT region FROM htable_regions('hbase', '$whole')") =~ /([0-9a-f]{32})/;
 $pg->run("INSERT INTO htable_mirror_queue"
 	. " VALUES ('$whole', pg_current_wal_insert_lsn(), '$region', 2 ^ 62, now(), now(), 1, '\\005free1')",
@@ -150,7 +150,7 @@ $other->do("BEGIN; SELECT htable_mirror_end('closed_here'), htable_mirror('slow'
 $pg->run("INSERT INTO slow VALUES ('of another table', 'x')");
 ok($pg->arrives('slow', 'closed_here'), 'a wait sees a write to the table that a mirror has just been made for anew');
 
-# ---- without room for a pool ----
+# ---- too few background workers for a pool ----
 
 $pg->run('ALTER SYSTEM SET max_worker_processes = 2', 'ALTER SYSTEM SET max_logical_replication_workers = 0');
 $pg->stop;

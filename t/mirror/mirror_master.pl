@@ -42,7 +42,7 @@ $pg->start;
 comes_to_name("127.0.0.1,$pg->{port}", 'a peer that has no master, as release 1.2 made it, gets one');
 is(scalar(() = $pg->logged =~ /has (?:added|updated) peer/g), 1, '... and is not changed for that');
 
-# HBase's master overrides settings so by hbase.replication.peer.base.config.
+# Change the peer's configuration, as HBase's master does for hbase.replication.peer.base.config.
 my $tuning = 'replication.source.maxretriesmultiplier';
 $t->htool("peer\tset\t$peer\t$tuning\t4");
 

@@ -24,7 +24,7 @@ sub declare
 		. " SERVER hbase OPTIONS (table_name '$table', family 'a')");
 }
 
-# Each time another row, so that no later change hides a lost one.
+# Writes a new row each time, so that no later change hides a lost one.
 sub change { return $t->htool(put($table, 'k' . ++$changes, 'a', 'n', $changes)) }
 sub peers { return join ' ', map { /^(htable_peers_\w+)/ } $t->htool("peer\tlist") }
 
@@ -42,7 +42,7 @@ change();
 ok(nothing_is_left(), 'without a mirror nothing runs or listens');
 is($pg->value('SELECT count(*) FROM htable_stat_servers'), 0, '... and HBase was asked nothing');
 
-# ---- beginnings that fail ----
+# ---- htable_mirror fails ----
 
 {
 	my $taken = IO::Socket::INET->new(Listen => 1, ReuseAddr => 1, LocalAddr => '127.0.0.1', LocalPort => $pg->{port})
@@ -140,7 +140,7 @@ change();
 ok($pg->follows('f', 'l'), '... and follows at its own address');
 is(peers(), $peer, '... by the same peer');
 
-# ---- ends ----
+# ---- ending a mirror ----
 
 $pg->run('BEGIN', "SELECT htable_mirror_end('l')", 'ROLLBACK');
 change();

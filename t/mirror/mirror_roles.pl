@@ -1,5 +1,5 @@
-# mirror_roles.pl - no code of a mirror's owner runs with more privileges than he has, and nobody
-# uses those of its creator.
+# mirror_roles.pl - no code of a mirror's owner runs with more privileges than the owner has, and nobody uses the
+# privileges of the mirror's creator.
 use strict;
 use warnings;
 
@@ -29,7 +29,7 @@ $pg->run('CREATE USER MAPPING FOR PUBLIC SERVER hbase', 'CREATE ROLE keeper', 'C
 
 # ---- COMMIT ----
 
-# A sequence counts the calls, since no ROLLBACK takes that back.
+# A sequence counts the function's calls, since ROLLBACK does not undo nextval.
 $pg->run('SET ROLE keeper', 'CREATE SEQUENCE as_superuser', 'CREATE SEQUENCE checks',
 	q{CREATE FUNCTION note(text) RETURNS boolean LANGUAGE sql AS $$
 	  SELECT nextval('keeper.as_superuser') FROM pg_roles WHERE rolname = current_user AND rolsuper;
@@ -98,7 +98,8 @@ sub other_is_replicated
 		. " FROM htable_describe('hbase', '$other') AS d");
 }
 
-# The follower has looked at all mirrors once it has seen a TRUNCATE that did not go through a foreign table.
+# Adds a stray local row, disables and enables the HBase table, and returns whether the row is removed.  The follower
+# has checked all mirrors once it has seen such a TRUNCATE, which bypasses the foreign tables.
 sub truncate_arrives
 {
 	my ($local) = @_;

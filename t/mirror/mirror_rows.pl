@@ -16,7 +16,7 @@ my $table = $t->table('rows');
 $t->htool("create\t$table\ta,REPLICATION_SCOPE=1");
 $t->make_server($pg->db, 'hbase');
 
-# Each foreign table has the rows whose keys begin with its name and a colon.
+# Creates a foreign table over the rows whose keys begin with its name and a colon.
 sub declare
 {
 	my ($name, $key, $columns, $options) = @_;
@@ -25,7 +25,7 @@ sub declare
 		. ($options ? ", $options)" : ')'));
 }
 
-# Rows of HBase as they are, whatever their keys mean.
+# The foreign table "raw" shows all rows of the HBase table, with their whole keys as text.
 $pg->run("CREATE FOREIGN TABLE raw (k text OPTIONS (column ':key'), v text)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'a', insert_mode 'upsert')");
 

@@ -1,4 +1,5 @@
-# move_dependents.pl - what uses a table keeps its results after a move or stops it, and a moved table can come back.
+# move_dependents.pl - objects that depend on a table keep their results after a move or prevent it, and a moved table
+# can come back.
 use strict;
 use warnings;
 

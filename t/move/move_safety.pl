@@ -162,7 +162,7 @@ CREATE TABLE middle PARTITION OF top FOR VALUES WITH (modulus 1, remainder 0) PA
 CREATE TABLE "A b" PARTITION OF middle (PRIMARY KEY (id)) DEFAULT
 SQL
 
-# A move without obstacles gets as far as the HBase table, which exists.
+# Once its obstacles are removed, the move fails only because its HBase table exists.
 my $call = qq{SELECT htable_move('"A b"', 'hbase', '$hbase{indexed}')};
 for my $name (sort keys %schemas)
 {

@@ -1,5 +1,5 @@
 # round_trip.pl - a table that is moved to HBase and back dumps identically,
-# and what cannot stay is refused in one list.
+# and all that prevents a move is reported in one list.
 use strict;
 use warnings;
 

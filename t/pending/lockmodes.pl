@@ -1,5 +1,5 @@
 # lockmodes.pl - statements wait for each other on foreign tables as they do on local ones, however
-# many rows and savepoints a transaction has, and keep only the rows that they change or return.
+# many rows and savepoints a transaction has, and keep locks only on the rows that they change or return.
 use strict;
 use warnings;
 
@@ -24,7 +24,7 @@ for my $schema (keys %db)
 }
 my ($first, $second) = ($db{far}, $other{far});
 
-# What a statement of the second session gives, in a transaction that is rolled back.
+# Returns the outcome of a statement in session $handle, in a transaction that is rolled back.
 sub attempt
 {
 	my ($handle, $sql) = @_;
@@ -40,7 +40,7 @@ sub advisory_locks
 		. " WHERE pid = pg_backend_pid() AND locktype = 'advisory'");
 }
 
-# Which of the keys 1 to 3 can the second session lock?
+# Returns those of the keys 1 to 3 that the second session can lock.
 sub free_rows { return attempt($second, 'SELECT id FROM one WHERE id <= 3 FOR UPDATE SKIP LOCKED') }
 
 # ---- the conflict table ----
@@ -71,7 +71,7 @@ for my $held (@forms)
 	is_deeply($seen{far}, $seen{near}, "the same statements wait for: $held");
 }
 
-# ---- who waits sees the outcome ----
+# ---- a statement that has waited sees the other transaction's outcome ----
 
 # Runs a statement that must wait for the first session, which then ends its transaction.
 sub after

@@ -1,5 +1,5 @@
-# locks.pl - SELECT ... FOR UPDATE and SHARE with write_mode 'transaction': the rows that
-# come out are locked and stay as they are, and no others.
+# locks.pl - with write_mode 'transaction', SELECT FOR UPDATE and FOR SHARE lock exactly the rows that they return, and
+# these stay unchanged.
 use strict;
 use warnings;
 
@@ -39,7 +39,7 @@ sub begin_anew
 sub state_of { my ($handle, $sql) = @_; return sqlstate_of($handle, sub { $handle->do($sql) }) }
 sub found { my ($handle, $sql) = @_; return join ',', @{ $handle->selectcol_arrayref($sql) } }
 
-# Begins a query that must wait for a lock, and gives what it finds once $then is done.
+# Starts a query that must wait for a lock, and returns its rows after $then has run.
 sub found_after
 {
 	my ($sql, $then) = @_;
@@ -55,7 +55,7 @@ sub found_after
 	return join ',', map { $_->[0] } @{ $query->fetchall_arrayref };
 }
 
-# ---- only what comes out ----
+# ---- only returned rows are locked ----
 
 my %queries = (
 	'ORDER BY and LIMIT' => 'SELECT id FROM job ORDER BY n DESC LIMIT 1 FOR UPDATE',
@@ -76,7 +76,7 @@ begin_anew("INSERT INTO job (id) VALUES ('n')");
 is(found($db, "SELECT id FROM job WHERE $_ FOR UPDATE"), 'n', "a row of NULLs, found by $_")
 	for "id = 'n'", 'n IS NULL';
 
-# ---- rows that somebody else has ----
+# ---- rows that another session has locked ----
 
 begin_anew('BEGIN');
 is(found($db, "SELECT id FROM job WHERE state = 'new' ORDER BY n LIMIT 1 FOR UPDATE"), 'c', 'the first of a queue');
@@ -103,7 +103,7 @@ is(found_after("SELECT note FROM job WHERE n = 2 FOR UPDATE",
 	sub { $db->do("UPDATE job SET note = 'seen' WHERE id = 'b'"); $db->do('COMMIT') }),
 	'40001', '... and fails where the transaction wants one state of all');
 
-# ---- shared ----
+# ---- FOR SHARE ----
 
 begin_anew('BEGIN');
 $other->do('BEGIN');
@@ -135,7 +135,7 @@ begin_anew('DELETE FROM job', "INSERT INTO job SELECT 'j' || i, 'new', i FROM ge
 	'CREATE TABLE done (id text, pid int)');
 my $next = "SELECT id FROM job WHERE state = 'new' ORDER BY n LIMIT 1 FOR UPDATE SKIP LOCKED";
 
-# Takes one job; false: there is none.
+# Takes one job from the queue; returns false if none is left.
 sub take_job
 {
 	my ($mine, $at_once) = @_;

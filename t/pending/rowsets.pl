@@ -1,5 +1,5 @@
-# rowsets.pl - transactions of many rows hold up those who touch the same rows, and nobody else;
-# nothing is lost, and deadlocks, time-outs and cancels end a wait.
+# rowsets.pl - a transaction of many rows blocks only the sessions that touch the same rows; no update is lost, and
+# deadlocks, timeouts and cancels end a wait.
 use strict;
 use warnings;
 
@@ -28,7 +28,7 @@ $db->do(qq{CREATE FOREIGN TABLE loaded (id text OPTIONS (column ':key') COLLATE 
 	n bigint OPTIONS (encoding 'binary'))
 	SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_', insert_mode 'upsert')});
 
-# Rows r000 to r399; nobody is in a transaction.
+# Rolls back all sessions, and resets the table to the rows r000 to r399.
 sub begin_anew
 {
 	$_->do('ROLLBACK') for $db, $keeper, $big, $other;
@@ -51,7 +51,7 @@ sub waits
 	});
 }
 
-# Begins to change the rows of a range, the last of which another session has locked.
+# Starts an UPDATE of a key range, whose last row another session has locked.  Returns whether it waits.
 sub update_many
 {
 	my ($handle, $from, $to) = @_;
@@ -60,7 +60,8 @@ sub update_many
 	return waits($handle);
 }
 
-# Begins a COMMIT of rows that their statement has not locked, one of which another session has.
+# Starts a COMMIT of upserts, which locks their rows, one of which another session has locked.  Returns whether it
+# waits.
 sub commit_many
 {
 	my ($handle, $from, $to) = @_;
@@ -164,7 +165,7 @@ is(values_of("'r003', 'r199'"), 'ks,k', '... comes after it');
 # ---- nothing is lost ----
 
 begin_anew();
-# Adds to a few rows by their keys, or to a range; how many rows, until all rounds have succeeded.
+# Increments a few rows by key, or a range, until all rounds have succeeded.  Returns the number of increments.
 sub add
 {
 	my ($mine, $session) = @_;

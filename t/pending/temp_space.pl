@@ -27,7 +27,7 @@ sub temp_kb
 		. q{ WHERE name LIKE 'pgsql_tmp' || pg_backend_pid() || '.%'});
 }
 
-# Rows of about 1 kB, which do not compress.
+# Returns a query for $count rows of about 1 kB, which do not compress.
 sub rows
 {
 	my ($prefix, $count) = @_;

@@ -1,6 +1,6 @@
 # versions.pl - with write_mode 'transaction' rows of shapes versions and cells wait for
 # COMMIT, too: the same random statements leave the same rows as in a local table, for
-# the transaction itself and after its end, and others of the HBase table see them.
+# the transaction itself and after its end, and other foreign tables of the HBase table see them.
 #
 #	HTABLE_TEST_SEED		decides which statements
 #	HTABLE_TEST_STATEMENTS	how many, on two tables
@@ -45,15 +45,15 @@ $db->do('CREATE TABLE l_cells (k text COLLATE "C", at bigint, n text, v text, PR
 
 sub pick { return $_[ int rand @_ ] }
 
-# What has been deleted for good cannot come again at its time, so rows are new, or some
-# that were there when the transaction began.
+# A version whose deletion was committed cannot be written again with its timestamp.  So rows are new, or among those
+# that existed when the transaction began.
 my ($clock, @old) = (1000);
 my %new_of = (versions => sub { return (pick(qw(a b c)), ++$clock) },
 	cells => sub { return (pick(qw(a b c)), ++$clock, pick('p', 's')) });
 my %values_of = (versions => sub { return pick("'x'", "'y'", 'NULL') . ', ' . int rand 4 },
 	cells => sub { return pick("'x'", "'y'") });
 
-# Not those that have lost a cell for good, when a row with NULL replaced them.
+# Timestamps of versions that have had a cell p.  Once a row with NULL has replaced it, the version is not reused.
 my %had_cell;
 
 sub old_rows
@@ -105,7 +105,7 @@ sub differing
 		. " UNION ALL (TABLE l_$name EXCEPT ALL TABLE f)) AS d");
 }
 
-# What the newest versions are, of each column.
+# A query for the newest version of each column in the local table.
 my $newest = q{SELECT k, (array_agg(p ORDER BY at DESC) FILTER (WHERE p IS NOT NULL))[1],
 	(array_agg(q ORDER BY at DESC) FILTER (WHERE q IS NOT NULL))[1] FROM l_versions GROUP BY k ORDER BY k};
 
@@ -146,7 +146,7 @@ sub compare
 compare('versions');
 compare('cells');
 
-# ---- others ----
+# ---- other foreign tables of the same HBase table ----
 
 sub fill
 {

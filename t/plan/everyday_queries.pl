@@ -73,11 +73,11 @@ sub plan_of
 
 sub sent { my ($what, $sql) = @_; return sum0(plan_of($sql) =~ /HBase $what: (\d+)/g) }
 
-# EXPLAIN counts the rows that the scan has taken.  Bytes also show the others:
-# no row here has 80 with its response's header.
+# Returns the rows that HBase has sent for a query.  EXPLAIN counts only those that the scan has consumed, so the bytes
+# are used as well: no row here takes 80 bytes, including its response's header.
 sub rows_sent { my ($sql) = @_; return max(sent('Rows', $sql), int(sent('Bytes', $sql) / 80)) }
 
-# The query needs so many rows, and reads more without the switch.
+# Checks that HBase sends at most 2 * $rows + 10 rows for a query, and more with enable_$switch off.
 sub needs
 {
 	my ($rows, $switch, $sql) = @_;
@@ -221,7 +221,8 @@ foreach (1 .. $rounds)
 	$db->rollback;
 }
 
-# Clocks go back across midnight, skip a day, repeat one, skip midnight, or move by half an hour.
+# Time zones and moments at which clocks go back across midnight, skip a day, repeat one, skip midnight, or move by half
+# an hour.
 my @transitions = (
 	[ 'America/St_Johns', '2006-10-29 02:31' ], [ 'Pacific/Apia', '2011-12-30 10:00' ],
 	[ 'America/Juneau', '1867-10-19 00:31' ], [ 'America/Sao_Paulo', '2017-10-15 03:00' ],

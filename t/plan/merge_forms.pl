@@ -24,7 +24,7 @@ CREATE DOMAIN small AS int CHECK (VALUE < 100);
 CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
 SQL
 
-# Source row 1 is matched; 3 and 12 are not.
+# Returns a table description for HTableMerge, in which source row 1 is matched, and rows 3 and 12 are not.
 sub table
 {
 	my (%more) = @_;

@@ -30,7 +30,8 @@ sub foreign
 		. ") SERVER hbase OPTIONS (family 'cf', encoding 'phoenix', $options)");
 }
 
-# Ranges on two levels, hashes, and children of a table that inherit; the foreign tables have other orders of columns.
+# Parents with two levels of range and list partitions, with hash partitions, and with inheritance children.  The
+# foreign tables order their columns differently.
 foreign(@$_) for [ 'r1', 'ksv' ], [ 'r2', 'vks' ], [ 'r3', 'kvs' ], [ 'h0', 'ksv' ], [ 'h1', 'vks' ], [ 'c0', 'vks' ];
 foreign('c1', 'ksv', "table_name '$salted', salt_buckets '4'");
 $db->do($_) for "CREATE TABLE ranges ($plain) PARTITION BY RANGE (k)",
@@ -48,7 +49,7 @@ $db->do($_) for "CREATE TABLE ranges ($plain) PARTITION BY RANGE (k)",
 
 sub rows_of { return join ';', map { "@$_" } @{ $db->selectall_arrayref($_[0]) } }
 
-# Each query with the most rows that HBase may send for one scan.
+# Paginating queries, each with the maximum number of rows that HBase may send for one scan.
 my @pages = (
 	[ 'SELECT * FROM @ ORDER BY k, s LIMIT 10', 10 ],
 	[ 'SELECT * FROM @ ORDER BY k DESC, s DESC LIMIT 10 OFFSET 5', 15 ],
@@ -57,7 +58,7 @@ my @pages = (
 	[ 'SELECT * FROM @ WHERE (k + v) % 3 > 0 ORDER BY k, s LIMIT 10', 100 ],
 	[ "SELECT * FROM @ WHERE (k, s) > (499, 'b') ORDER BY k, s LIMIT 10", 10 ]);
 
-# These must not be cut short.
+# Queries whose scans must not stop early at a LIMIT.
 my @others = ('SELECT * FROM @ ORDER BY k, s DESC LIMIT 10', 'SELECT * FROM @ ORDER BY v, k, s LIMIT 10',
 	'SELECT DISTINCT k FROM @ ORDER BY k LIMIT 10', 'SELECT k, count(*) FROM @ GROUP BY k ORDER BY k LIMIT 10',
 	'SELECT k FROM @ ORDER BY k FETCH FIRST 1 ROW WITH TIES', 'SELECT min(k), max(k) FROM @',
@@ -141,7 +142,7 @@ for my $workers (0, 2)
 
 # ---- many partitions ----
 
-# All partitions show the same 3 MB, of which each scan would hold an answer of 2 MB.
+# All partitions show the same 3 MB of rows, of which each scan could buffer a response of 2 MB.
 my $partitions = 64;
 $db->do("CREATE TABLE wide (k int NOT NULL, body text)");
 $db->do("CREATE FOREIGN TABLE wide$_ (k int OPTIONS (column ':key') NOT NULL, body text) SERVER hbase"

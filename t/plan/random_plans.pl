@@ -20,7 +20,7 @@ my ($far, $near) = make_tables($t);
 my $statements = how_many('HTABLE_TEST_STATEMENTS', 300, 3000);
 my $force_worker = $far->{pg_server_version} >= 160_000 ? 'debug_parallel_query' : 'force_parallel_mode';
 
-# The number of rows and the sorted rows, or the error.
+# Runs a statement, and returns its row count and sorted rows, or its error.
 sub outcome
 {
 	my ($db, $sql) = @_;
@@ -32,8 +32,9 @@ sub outcome
 	} // 'failed: ' . $db->state . ' ' . $db->errstr;
 }
 
-# Before PostgreSQL 17 the results of sub-selects appear as $n, which a line "returns $n" introduces.
-# PostgreSQL 15 itself does not name the parameter of a nested loop in an InitPlan.
+# Returns true if EXPLAIN has failed or shows an undeclared parameter $n.  Before PostgreSQL 17 the results of
+# sub-selects appear as $n, which a line "returns $n" declares.  PostgreSQL 15 itself does not name the parameter of a
+# nested loop in an InitPlan.
 sub explain_fault
 {
 	my ($plan) = @_;
@@ -52,7 +53,8 @@ sub has_gather_in_loop
 		@{ $node->{Plans} // [] };
 }
 
-# Where workers cost nothing, a plan may start them for each of 100 000 outer rows.  The leader then runs it alone.
+# Disables parallel workers if the plan has a Gather in a loop.  Where workers cost nothing, a plan may start them for
+# each of 100 000 outer rows.
 sub avoid_workers_in_loops
 {
 	my ($sql) = @_;

@@ -29,7 +29,7 @@ SQL
 my $has_citext = $db->selectrow_array(q{SELECT count(*) FROM pg_available_extensions WHERE name = 'citext'});
 $db->do('CREATE EXTENSION citext') if $has_citext;
 
-# The three statements that rely on the key; they propose a row with these values.
+# Returns the three kinds of statements that rely on a unique key, by name; each proposes a row with these values.
 sub statements
 {
 	my ($key, $more_columns, $more_values) = (@_, '', '');
@@ -207,7 +207,7 @@ DO $$ BEGIN FOR i IN 1 .. 300 LOOP
 	EXECUTE format('CREATE TABLE many%s PARTITION OF many FOR VALUES IN (%1$s)', i); END LOOP; END $$;
 SQL
 
-# How many rows of the catalogs a new session fetches to plan the statement.
+# Returns how many catalog rows a new session fetches to plan the statement.
 sub catalog_rows
 {
 	my ($sql, $load) = @_;

@@ -28,7 +28,7 @@ sub run
 	return ($? >> 8, $text);
 }
 
-# Returns "passes" or "fails", and on further lines the judge's output.
+# Runs tools/sandbox/differences with a list.  Returns "passes" or "fails", and its output on further lines.
 sub verdict
 {
 	my ($list, @arguments) = @_;
@@ -36,7 +36,7 @@ sub verdict
 	return ($status ? 'fails' : 'passes') . "\n$text";
 }
 
-# The verdict on a script with this body.
+# Returns the verdict on a test script with this body, given the list of permitted differences.
 sub script
 {
 	my ($body, $list) = @_;
@@ -44,7 +44,7 @@ sub script
 	return verdict($list, 'script', 'one', write_file('output', $text), $status);
 }
 
-# The verdict on an SQL test with this result.
+# Returns the verdict on an SQL test with this result, given the list of permitted differences.
 sub sql
 {
 	my ($result, $list) = @_;
@@ -53,7 +53,7 @@ sub sql
 
 sub entry { return join "\n", 'test: one', 'kind: text', 'why: It is reworded.', @_, '' }
 
-# The entries that a verdict proposes, with a reason.
+# Returns the list entries that a verdict's output proposes, with their kind and reason filled in.
 sub drafts { return join('', $_[0] =~ /^# (.*\n)/mg) =~ s/^kind:$/kind: text/mgr =~ s/^why:$/why: So./mgr }
 
 my ($passes, $fails) = (qr/\Apasses\n(?!.*^not ok)/ms, qr/\Afails\n.*^not ok/ms);

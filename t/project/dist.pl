@@ -1,5 +1,4 @@
-# dist.pl - what is released: the archive of `make dist`, and the version in every place
-# that names one.
+# dist.pl - the archive of `make dist` is right, and so is the version in every file that names one.
 use strict;
 use warnings;
 
@@ -26,7 +25,7 @@ sub text_of
 	return scalar readline $file;
 }
 
-# Makes the archive with these settings, and gives its files by their names.
+# Runs make-dist with these environment variables.  Returns the archive's name, and its files' contents by name.
 sub archive
 {
 	my (%settings) = @_;
@@ -45,7 +44,7 @@ sub archive
 	return ($name, \%files);
 }
 
-# Another version than META.json has.
+# Commits a control file whose version differs from that in META.json.
 sub release
 {
 	my ($new) = @_;

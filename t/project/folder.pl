@@ -1,5 +1,5 @@
-# folder.pl - the library finds its programs beside itself, in whichever folder that is:
-# PostgreSQL 18 takes extensions from several.
+# folder.pl - the library finds its programs in its own directory, wherever that is: PostgreSQL 18 loads extensions from
+# several.
 use strict;
 use warnings;
 
@@ -17,19 +17,19 @@ chomp(my $installed = qx{'$ENV{PG_CONFIG}' --pkglibdir});
 my $folder = tempdir(CLEANUP => 1);
 chmod 0755, $folder;
 
-sub take
+sub copy_installed
 {
 	my ($file) = @_;
 	return system('cp', '-p', "$installed/$file", $folder) == 0;
 }
 
 my $db = $t->connect;
-take('htable_fdw.so') or BAIL_OUT("no library in $installed");
+copy_installed('htable_fdw.so') or BAIL_OUT("no library in $installed");
 $db->do("CREATE FUNCTION handler() RETURNS fdw_handler LANGUAGE c AS '$folder/htable_fdw', 'htable_fdw_handler'");
 $db->do("CREATE FUNCTION validator(text[], oid) RETURNS void"
 	. " LANGUAGE c AS '$folder/htable_fdw', 'htable_fdw_validator'");
 $db->do('CREATE FOREIGN DATA WRAPPER moved HANDLER handler VALIDATOR validator');
-# A host map that no other run has: sessions share where a cluster is.
+# A unique option "hosts" keeps the session from using cluster locations that other sessions have shared.
 $db->do("CREATE SERVER moved FOREIGN DATA WRAPPER moved"
 	. " OPTIONS (quorum '$ENV{HTABLE_QUORUM}', hosts 'folder-$$=127.0.0.1')");
 $db->do('CREATE USER MAPPING FOR CURRENT_USER SERVER moved');
@@ -39,7 +39,7 @@ $db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text)"
 is(sqlstate_of($db, sub { $db->selectrow_array('SELECT n FROM rows') }), '58000',
 	'without its program the library says so');
 like($db->errstr, qr{\Q$folder\E/htable_quorum}, '... and where it looked');
-take('htable_quorum');
+copy_installed('htable_quorum');
 is($db->selectrow_array('SELECT n FROM rows'), 1, 'with the program beside it, it reads HBase');
 
 $db->disconnect;

@@ -22,7 +22,7 @@ use HTableTest;
 use Test::More;
 
 use constant BOM => "\x{FEFF}";
-use constant CARDS => 200;			# of each city, for each load
+use constant CARDS => 200;			# Card numbers that each load uses in each city.
 
 my $example = "$FindBin::RealBin/../../examples/pipeline";
 my $t = HTableTest->begin('landing', bare => 1);
@@ -39,7 +39,7 @@ sub content
 	close $file or die "$name: $!\n";
 }
 
-# A script of the example in psql: (everything it says, whether it failed).
+# Runs psql with these arguments.  Returns all its output, and whether it failed.
 sub psql
 {
 	my (@arguments) = @_;
@@ -64,8 +64,8 @@ BAIL_OUT("tables.sql: $said") if $failed;
 my $db = $t->connect;
 my $loads = 0;
 
-# The same text with other numbers on the cards.  Each load has cards of its own, because
-# HBase takes seconds to empty a table.
+# Returns the text with $by added to each card number.  Each load has cards of its own, because HBase takes seconds to
+# empty a table.
 sub renumbered
 {
 	my ($text, $by) = @_;
@@ -78,7 +78,7 @@ sub run_load
 		"$example/load.sql");
 }
 
-# Loads members.jsonl with this text: (what psql says, whether it failed).
+# Loads members.jsonl with this text.  Returns psql's output, and whether it failed.
 sub load
 {
 	my ($text, $encoding) = @_;
@@ -87,7 +87,7 @@ sub load
 	return run_load();
 }
 
-# What the last load has written.
+# Returns the rows that the last load has written, with their original card numbers.
 sub rows
 {
 	my $rows = $db->selectcol_arrayref('SELECT h::text FROM library.member_history h
@@ -95,7 +95,7 @@ sub rows
 	return renumbered(join("\n", @$rows), -$loads * CARDS);
 }
 
-# Returns the lines of the bad records, or with 'number' their places among the records.
+# Returns the line numbers of the bad records, or with 'number' their record numbers.
 sub bad_lines
 {
 	my $column = $_[0] // 'line';
@@ -124,7 +124,7 @@ ok($rows eq $of_all_days, '... and gives the rows of the daily files');
 my $json = JSON::PP->new->canonical;
 my @records = grep { defined } map { my $line = $_; eval { $json->decode($line) } } @lines;
 
-# is_same PROMISE TEXT [BAD [ENCODING]]: loads the same rows, and tells of these lines.
+# is_same PROMISE TEXT [BAD [ENCODING]]: checks that TEXT loads the clean file's rows, and reports the lines BAD.
 sub is_same
 {
 	my ($promise, $text, $bad, $encoding) = @_;
@@ -143,7 +143,7 @@ sub first_difference
 	return defined $other ? "instead: $other" : 'rows are missing';
 }
 
-# The records with other values: each gets the hash of a record.
+# Returns the records as JSON lines after $change has modified the hash of each.
 sub changed
 {
 	my ($change) = @_;
@@ -152,7 +152,7 @@ sub changed
 			@records;
 }
 
-# 2024-01-01T20:00:00Z as 2024-01-02 03:00:00+0700
+# Converts a time such as 2024-01-01T20:00:00Z to 2024-01-02 03:00:00+0700.
 sub in_jakarta
 {
 	my @t = reverse $_[0] =~ /\d+/g;
@@ -167,7 +167,7 @@ is_same('mixed line ends', join '', map { $lines[$_] . ("\n", "\r\n", "\r")[ $_ 
 is_same('UTF-16 with a byte-order mark', $clean, undef, 'UTF-16');
 is_same('no line end at the end', $clean =~ s/\n\z//r);
 
-# In an array the two records that are JSON, and no members, have these places.
+# Record numbers, in an array, of the two records that are valid JSON but no valid members.
 my $places = '101 300';
 is_same('an array in one line', $json->encode(\@records), $places);
 is_same('an array, a record a line', "[\n" . join(",\n", map { $json->encode($_) } @records) . "\n]\n", $places);
@@ -182,9 +182,9 @@ is_same('accents as characters of their own, and more blanks in a name',
 	changed(sub { $_[0]{name} = NFD(" $_[0]{name} ") =~ s/\b \b/\x{A0}/r if defined $_[0]{name} }), $places);
 is_same('empty text in place of nothing', changed(sub { $_[0]{email} //= '' }), $places);
 
-# ---- no guesses ----
+# ---- ambiguous files are refused ----
 
-# is_refused PROMISE MESSAGE TEXT [ENCODING]
+# is_refused PROMISE MESSAGE TEXT [ENCODING]: checks that the load fails with MESSAGE, and writes nothing.
 sub is_refused
 {
 	my ($promise, $message, @text) = @_;

@@ -8,7 +8,7 @@ use File::Basename qw(dirname);
 use FindBin;
 use Test::More;
 
-# The lines of a page; those of code are empty.
+# Returns the lines of a page, with those of code blocks emptied.
 sub lines_of
 {
 	my ($path) = @_;
@@ -23,7 +23,7 @@ sub lines_of
 	return @lines;
 }
 
-# A heading's anchor, as GitHub makes it: small letters, no marks, hyphens for spaces.
+# Returns a heading's anchor as GitHub makes it: lower case, no punctuation, hyphens for spaces.
 sub anchor_of
 {
 	my ($heading) = @_;
@@ -54,7 +54,7 @@ sub has_anchor
 	return $anchors{$path}{$anchor};
 }
 
-# Why a link of the page leads nowhere, or nothing.
+# Returns why a link on the page is broken, or nothing if it works.
 sub fault_of
 {
 	my ($page, $link) = @_;
@@ -66,7 +66,7 @@ sub fault_of
 	return;
 }
 
-# The links of a page that lead nowhere.
+# Returns the broken links of a page.
 sub faults_of
 {
 	my ($page) = @_;

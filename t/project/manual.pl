@@ -4,8 +4,8 @@
 # server "hbase", unless the page creates the extension.  If a `text` block follows directly, it is the
 # whole output.  Other blocks must raise neither an error nor a warning.
 #
-# manual/PAGE.sql makes what the page takes for granted.  Its part after "-- before: TEXT" runs before
-# the block with that text, and that after "-- at the end" last.  A column "holds" must be one true value.
+# manual/PAGE.sql creates the objects that the page assumes.  Its part after "-- before: TEXT" runs before the block
+# with that text, and that after "-- at the end" last.  A result column named "holds" must have one true value.
 use strict;
 use warnings;
 
@@ -42,7 +42,7 @@ my %EXPECTS = (indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
 my %CREATES = (README => ['book'], operations => [qw(person reading)], schemas => [qw(orders iot:reading event_2023)],
 	writing => ['account']);
 
-# How a page's blocks, in $_, are changed before they run.
+# For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (
 	clients => sub { s/'with_htable'/'app'/ },
 	# The sandbox's HBase keeps its files locally.
@@ -106,7 +106,7 @@ sub make_files
 		|| die "no snapshot was copied\n";
 }
 
-# Returns the place, the statements and the output shown of each block, also of indented ones.
+# Returns the file and line, the statements and the output shown of each block, also of indented ones.
 sub blocks_of
 {
 	my ($page) = @_;
@@ -133,7 +133,7 @@ sub position_of
 	return @found == 1 ? $found[0] : die "$name: " . @found . " blocks have \"$text\"\n";
 }
 
-# Returns the blocks that run, among the parts of the fixture.
+# Returns the page's blocks that run, with the parts of manual/PAGE.sql inserted between them.
 sub steps_of
 {
 	my ($name, @steps) = @_;

@@ -1,5 +1,5 @@
 # passed_parts.pl - `./sandbox test --full` skips a part only if that has passed on the same commit,
-# working tree, versions, settings and seed, and its sum is that of a run which skips nothing.
+# working tree, versions, settings and seed, and its total of checks is that of a run which skips nothing.
 #
 # A copy of the sandbox's scripts runs in a repository of its own.  Stubs replace the set-up and the
 # tests of each part, so no server is needed.
@@ -69,7 +69,7 @@ write_file("$work/pg_config", '>',
 	qq{#!/bin/sh\nif [ "\$1" = --bindir ]; then echo '$work'; else echo "\${RELEASE:-15.1}"; fi\n});
 chmod(0755, "$work/pg_config") or die "chmod: $!";
 
-# Each part passes two checks, and then does what the variable DO_name says.
+# Each stub part passes two checks, and then runs the commands in the variable DO_name.
 write_file("$tree/tools/sandbox/suites-full.sh", '>>', <<'STUBS');
 full_install() { :; }
 pgroot_config() { echo "$PG_CONFIG"; }

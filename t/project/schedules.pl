@@ -1,5 +1,5 @@
-# schedules.pl - every test has a name of its own and its place in t/schedule or sql/schedule,
-# and SQL tests that run side by side share nothing.
+# schedules.pl - every test has a unique name and an entry in t/schedule or sql/schedule, and SQL tests that run side by
+# side share nothing.
 use strict;
 use warnings;
 
@@ -17,7 +17,7 @@ sub lines_of
 	return @lines;
 }
 
-# The names of files, without what is common to them.
+# Returns the sorted names of the files that match $pattern, without their directory and $ending.
 sub names_of
 {
 	my ($pattern, $ending) = @_;
@@ -25,7 +25,7 @@ sub names_of
 	return @names;
 }
 
-# What a file makes or uses under a name that others see, too.
+# Returns the names of the tables, schemas, servers, roles and extensions of an SQL test that other tests also see.
 sub shared_names
 {
 	my ($test) = @_;

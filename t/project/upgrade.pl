@@ -29,7 +29,7 @@ my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|
 	. '|htable_incomplete_commits|htable_commit_(rows|finish|forget)|htable_set_endpoint|htable_key_ranges';
 my $changed_in_1_3 = qr/htable_keep_|htable_accept_using|^table .*htable_mirror_list$|$added_in_1_3/;
 
-# The members of the extension with their definitions, comments and privileges, one to a line.
+# Returns the members of the extension with their definitions, comments and privileges, one on each line.
 sub objects
 {
 	my ($except) = @_;
@@ -93,7 +93,7 @@ SQL
 
 # ---- every earlier state ----
 
-# The second schema is not in the search path. Objects of users have the names of the extension's in a third.
+# The schema "Else where" is not in the search path.  Schema "users" has objects named like the extension's.
 $db->do(<<'SQL');
 CREATE SCHEMA "Else where";
 CREATE SCHEMA users;
@@ -203,7 +203,7 @@ $db->do("CREATE FOREIGN TABLE rows (k text OPTIONS (column ':key'), n text)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'cf')");
 is($db->selectrow_array('SELECT n FROM rows'), 1, '... and reads HBase with this library');
 
-# Sessions that read and write until `stop` is closed; each ends with a line of what it did.
+# Forks $n sessions that read and write until the pipe $stop is closed; each then prints a line of what it did.
 sub busy_sessions
 {
 	my ($n) = @_;

@@ -38,7 +38,7 @@ sub early_readers
 	return map { "$name: $_" } $text =~ /(?<!\|)\|[\s\\]*(head\b.*|grep(?: +-\w+)* +-[a-zA-Z]*[qlm].*)/g;
 }
 
-# These results are more than a pipe holds, so their writer is sure to outlast an early reader.
+# These results exceed a pipe's buffer, so their writer is sure to outlast a reader that exits early.
 my @passed = map { "$_\t1\t0\ttest_$_\n" } 1 .. 50_000;
 
 my ($status, @lines) = end_run(@passed);

@@ -51,7 +51,7 @@ sub declare
 
 sub both { my ($sql) = @_; $db->do($sql =~ s/\{T\}/$_/gr) for qw(far near); return }
 
-# The planner skips only in large tables.
+# Makes "far" seem large, with few distinct values in @columns, since the planner uses skip scans only in large tables.
 sub seem_large
 {
 	my @columns = @_;
@@ -168,7 +168,7 @@ sub random_statements
 			. " WHERE n % 9 = 1");
 }
 
-# Returns an INSERT of rows that differ in their keys.  The first and last keys are left for a later one.
+# Returns two INSERTs of rows with distinct keys.  The second has the first and last quarter of the sorted keys.
 sub random_inserts
 {
 	my @parts = @_;

@@ -1,5 +1,5 @@
-# keyparts.pl - conditions on a part of the row key hold whatever the part before it is: each type
-# in each encoding, with the values that have several forms, against a local table.
+# keyparts.pl - predicates on a row key part give the rows of a local table, whatever part precedes it: each type in
+# each encoding, including values that have several encoded forms.
 use strict;
 use warnings;
 
@@ -13,7 +13,7 @@ use Test::More;
 my @reals = qw(-Infinity -1.5 -0 0 1.5 Infinity NaN);
 my @moments = ('1969-12-31 23:59:59', '1970-01-01', '1970-01-01 00:00:01', '2024-02-29 12:00');
 
-# What rows have; then the types that these and more values are asked for as.
+# For each type: the values in the rows, followed by other types that predicates compare the column with.
 my %types = (
 	int2 => [ [qw(-32768 -1 0 1 32767)], qw(int8 numeric float8) ],
 	int8 => [ [qw(-1 0 9007199254740992 9007199254740993)], qw(numeric float8) ],
@@ -49,7 +49,7 @@ my $db = $t->connect;
 my $table = $t->table('keys');
 $t->htool("create\t$table\tf");
 
-# Of the foreign table and of the local one.
+# Runs a statement on the foreign table and on the local one, and returns both results.
 sub answers
 {
 	my ($sql) = @_;
@@ -107,7 +107,7 @@ foreach my $number (0 .. $#cases)
 	is(join("\n", grep { defined } @wrong[ 0 .. 4 ]), q{}, "behind $type in encoding $encoding$options");
 }
 
-# An UPDATE by key needs no scan, unless the value is more keys than can be listed.
+# An UPDATE by key needs no scan, unless the value corresponds to more row keys than can be listed.
 foreach my $encoding (qw(binary ordered phoenix))
 {
 	$db->do($_) for 'DROP FOREIGN TABLE far', 'DROP TABLE near',
@@ -124,7 +124,7 @@ foreach my $encoding (qw(binary ordered phoenix))
 	is($direct, $encoding eq 'binary' ? 'by' : 'without', "... $direct a scan");
 }
 
-# A counter has no scan to go back to: sessions would disturb each other.
+# An UPDATE of a counter cannot fall back to a scan, since concurrent sessions would then conflict.
 $db->do("CREATE FOREIGN TABLE counters (a float8 OPTIONS (column ':key', encoding 'binary'),"
 	. " n bigint OPTIONS (encoding 'binary'))"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'f', key_prefix 'counters#', write_mode 'through')");

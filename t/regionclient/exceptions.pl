@@ -1,10 +1,8 @@
-# exceptions.pl - no exception that HBase calls final is unknown to regionclient.
+# exceptions.pl - regionclient knows every exception that HBase marks as not retriable.
 #
-# One that status.c does not know counts as "applied or not, nobody knows", and
-# an answer to one row of many does not say that it is final.  So each class in
-# the jars of HBase must have a meaning of its own: in those of the HBase under
-# test, and with `sandbox test --full`, which fetches them, in those of every HBase
-# that the matrix has.
+# An exception that status.c does not know counts as an unknown outcome, and the response for one row of a batch does
+# not say that it is final.  So each such class in HBase's jars must map to a status.  The test checks the jars of the
+# HBase under test, and with `sandbox test --full`, which fetches them, those of every release in the matrix.
 use strict;
 use warnings;
 
@@ -20,7 +18,7 @@ sub need { my ($name) = @_; return $ENV{$name} // BAIL_OUT("$name is not set: ru
 system('make', '-s', '-C', $root, 'build-unit/status_of', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 	or BAIL_OUT('status_of was not built');
 
-# The statuses of the final exceptions in a directory of jars, by class.
+# Returns regionclient's status for each non-retriable exception class in a directory of jars.
 sub statuses
 {
 	my ($jars) = @_;
@@ -32,7 +30,7 @@ sub statuses
 }
 
 my $own = need('HBASE_JARS');
-my $kind = $own =~ /(-\d+)$/ ? $1 : q();		# the same pom.xml made them
+my $kind = $own =~ /(-\d+)$/ ? $1 : q();		# Suffix of the jar directories that the same pom.xml made.
 my @others = $ENV{HTABLE_TEST_ALL} ? grep { $_ ne $own && !/-phoenix-/ } glob dirname($own) . "/jars-*$kind" : ();
 for my $jars ($own, @others)
 {

@@ -34,7 +34,7 @@ my @MARKERS = (8, 10, 12, 14);
 my $is_alpha = release_is_alpha();
 my @COMPRESSIONS = (qw(NONE GZ), $is_alpha ? () : qw(SNAPPY LZ4));
 
-# A Bloom chunk holds so many rows.
+# Number of rows in one chunk of a Bloom filter.
 my $CHUNK_ROWS = 109_306;
 
 # ---- cells ----
@@ -90,7 +90,7 @@ sub random_cells
 
 my @files;
 
-# Writes a file, and notes what HBase must find in it beside its cells.
+# Writes an HFile, and records in @files what HBase must find in it besides its cells.
 sub write_file
 {
 	my ($name, $cells, $attributes, %expected) = @_;
@@ -107,7 +107,7 @@ sub write_file
 	return $path;
 }
 
-# Each size has the rows, the block size and the levels of the index, whose root block holds 128 kB.
+# Each entry: the number of rows, the block size, and the levels of the index, whose root block holds 128 kB.
 my @sizes = $ENV{HTABLE_TEST_ALL} ? ([ 5000, 100, 2 ], [ 5000, 300, 2 ], [ 5000, 16_384, 1 ])
 	: ([ 300, 300, 1 ], [ 300, 1024, 1 ], [ 300, 8192, 1 ]);
 my $noise = pack 'N*', map { rand 2**32 } 1 .. 75_000;

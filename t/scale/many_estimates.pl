@@ -16,7 +16,7 @@ my $t = HTableTest->begin('many_estimates', bare => 1);
 my $sim = HTableSimulator->new($t, 'sampled', SERVERS, REGIONS);
 $sim->declare('prefixed', 'big', "key_prefix '00250'");
 
-# Returns the counts of planning a query, and as the result its rows.
+# Plans a query, and returns the simulator's counters, with the estimated rows as "result".
 sub plan_of
 {
 	my ($db, $query) = @_;
@@ -25,7 +25,8 @@ sub plan_of
 
 sub is_near { return $_[0] >= $_[1] / 3 && $_[0] <= $_[1] * 3 }
 
-# Planning gives up after a second, which a busy machine may need.
+# Checks a query's row estimate, in up to four attempts: planning gives up after a second, which a busy machine may
+# need.
 sub expects
 {
 	my ($query, $rows, $name) = @_;
@@ -91,7 +92,7 @@ is(plan_of($sim->session, 'TABLE big')->{connects}, 0, '... also in another sess
 cmp_ok(plan_of($sim->session($role), 'TABLE big')->{result}, '<', $all / 1000,
 	'one who may not does not get it from there');
 
-# ---- trouble ----
+# ---- faults ----
 
 $sim = HTableSimulator->new($t, 'troubled', 20, 100);
 $all = 100 * ROWS_OF_REGION;

@@ -13,7 +13,7 @@ use Test::More;
 
 use constant { SERVERS => 20, REGIONS => 2000 };
 
-# All rows of a table in hbase:meta have about so many bytes.
+# Approximate size of all of a table's rows in hbase:meta.
 use constant META_BYTES => 750 * REGIONS;
 
 my $t = HTableTest->begin('many_regions', bare => 1);
@@ -27,7 +27,7 @@ my $unshared = 'SET htable_fdw.enable_shared_cache = off';
 
 sub point { return 'SELECT count(v) FROM big WHERE k = ' . $sim->key(@_) }
 
-# A busy machine may let the replica be asked as well.
+# Returns the counted calls to hbase:meta, without those to its replica, which a busy machine may cause.
 sub lookups { return $_[0]{meta} - $_[0]{replica} }
 
 sub cold
@@ -171,7 +171,7 @@ for my $case ([ 1, 'on' ], [ 2, 'off' ])
 }
 $sim->set_options('DROP rpc_timeout');
 
-# No call times out here, so only the cancel can tell other sessions.
+# No RPC times out here, so only the cancel can warn other sessions of the silent server.
 {
 	my @regions = lose_server(4, $sim->session);
 	my $db = $sim->session("SET statement_timeout = '700ms'");
@@ -192,7 +192,7 @@ $sim->set_options('DROP rpc_timeout');
 	is($sim->session->selectrow_array(point(5)), 1, '... once, since the region is then looked up again');
 }
 
-# ---- a doubt while hbase:meta is silent ----
+# ---- a location that is in doubt while hbase:meta is silent ----
 
 $sim = HTableSimulator->new($t, 'lone', 1, 8);
 $sim->set_options("ADD use_remote_estimate 'off', ADD connect_timeout '1s'");

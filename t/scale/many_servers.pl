@@ -12,7 +12,7 @@ use Test::More;
 
 use constant { SERVERS => 640, ROLES => 10 };
 
-# A long list has one call for each server, after those for the two rows that tell the size of the others.
+# RPCs for a long list of keys: one for each server, after those for two rows that show how large the rows are.
 use constant LIST_CALLS => SERVERS + 2;
 
 my $t = HTableTest->begin('many_servers', bare => 1);
@@ -72,7 +72,7 @@ is($db->selectrow_array("SELECT count(dblink_connect('link' || i, \$1)) FROM gen
 	5, 'so does dblink');
 $db->do("SELECT dblink_disconnect('link' || i) FROM generate_series(1, 5) AS i");
 
-# The cursor's second part of keys is in flight when it rests.
+# The RPCs for the cursor's second batch of keys are in flight while the cursor is idle.
 $db->do('DECLARE resting CURSOR FOR SELECT v FROM big WHERE k = ANY (ARRAY(' . $sim->scattered(6000) . '))');
 $db->do('MOVE 1500 FROM resting');
 $db->do("SET ROLE many_servers_${$}_1");

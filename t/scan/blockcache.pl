@@ -9,7 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 use HTableTest;
 use Test::More;
 
-# Blocks have some rows each.  Statements are about keys that lie far from each other.
+# Each HFile block holds several rows.  The statements use keys that lie far apart.
 my ($rows, $block_bytes, $statements) = (20_000, 1024, 40);
 my $apart = $rows / $statements;
 
@@ -25,7 +25,7 @@ $db->do($_) for
 	'ANALYZE far, near', 'SET max_parallel_workers_per_gather = 0', 'SET enable_hashjoin = off',
 	'SET enable_mergejoin = off';
 
-# How many blocks are in the cache after these statements.
+# Returns how many of the table's blocks these statements leave in the block cache.
 sub blocks_after
 {
 	my (@sql) = @_;
@@ -34,7 +34,7 @@ sub blocks_after
 	return ($t->htool("uncache\t$table"))[0];
 }
 
-# Each has its own key in place of %1$s, and one a little behind it in place of %2$s.
+# Returns statements of the format $form, each with its own key for %1$s, and a slightly greater one for %2$s.
 sub many
 {
 	my ($form) = @_;
@@ -58,7 +58,7 @@ foreach my $short (
 	cmp_ok(blocks_after(many($short)), '>=', $statements, "fills the cache: $short");
 }
 
-# HBase keeps the blocks of a file's index whatever is asked for, and a join begins as a short one.
+# The limit for a long scan is not zero: HBase always caches index blocks, and a join begins like a short statement.
 my $some = $rows / 100;
 my @long = ('SELECT sum(n) FROM far', 'SELECT * FROM far WHERE n = -1', 'SELECT * FROM far WHERE n = -1 LIMIT 1',
 	'SELECT * FROM far LIMIT 10000', 'SELECT sum(n) FROM near JOIN far USING (k)');

@@ -1,5 +1,5 @@
-# copies.pl - a statement that changes or locks local rows reads only the columns that it uses of a
-# foreign table beside them, and has all of these when it runs again for a row that somebody has changed.
+# copies.pl - a statement that changes or locks local rows reads only the columns that it uses of a joined foreign
+# table, and has all of these when it rechecks a concurrently changed row.
 use strict;
 use warnings;
 
@@ -23,7 +23,7 @@ $db->do($_) for
 	'CREATE TABLE here PARTITION OF parted FOR VALUES IN (2)',
 	'CREATE TABLE near (k int, x int)';
 
-# What the statement returns, or else leaves, after it has waited for a change of its row.
+# Runs a statement that waits for a concurrent change of its row.  Returns its result, or else the row that it leaves.
 sub after_waiting
 {
 	my ($sql) = @_;

@@ -39,7 +39,7 @@ sub plan_of
 	return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . $sql =~ s/\{T\}/far/gr) };
 }
 
-# Returns the index, why it was not used, or 'scan'.
+# Returns the name of the index that a query uses, or the reason why it uses none, or 'scan'.
 sub search_of
 {
 	my ($sql) = @_;
@@ -84,7 +84,7 @@ rolled_back(join(q{;}, map { "UPDATE $_ SET customer = 1007 - customer WHERE id 
 		same($_, 'by_customer', "uncommitted changes: $_") for $one, $join, 'SELECT * FROM {T} WHERE customer = 1000';
 	});
 
-# To a scan, an entry that has moved behind it is one that was deleted.
+# Simulate an index entry that moves behind a running scan: to the scan it looks deleted.
 $db->do('DELETE FROM by_customer WHERE customer = 100');
 same("SELECT * FROM {T} WHERE customer $_", 'by_customer', "a moving entry is found: $_")
 	for 'BETWEEN 99 AND 101', 'IN (99, 100)';

@@ -37,9 +37,9 @@ $db->do($_) for 'CREATE TABLE two AS SELECT generate_series(1, 2) AS x',
 	'CREATE TABLE forty AS SELECT generate_series(1, 40) AS x',
 	'CREATE TABLE unknown WITH (autovacuum_enabled = off) AS TABLE two', 'ANALYZE f, two, forty';
 
-# ---- when rows are kept ----
+# ---- when rows are cached for rescans ----
 
-# The sums of what EXPLAIN shows of a sub-select for each of these outer rows.
+# Runs sub-selects for each row of $outer, and returns the sums of EXPLAIN's counters.
 sub facts
 {
 	my ($outer, $subselects) = @_;
@@ -89,7 +89,7 @@ for my $query ('k FROM @ WHERE n = x ORDER BY k', 'k FROM @ WHERE n = x AND kind
 }
 $db->do('ROLLBACK');
 
-# ---- kept rows are found as the operator compares ----
+# ---- cached rows are matched as the operator compares ----
 
 $db->do("CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
 $db->do('CREATE TYPE login AS (who name COLLATE any_case)');
@@ -113,7 +113,7 @@ for my $condition (map({ "$_ COLLATE any_case" } "as_text = ('user' || x)", "as_
 $db->do('CREATE TABLE job AS SELECT x AS id, 0 AS kind, 0 AS changes, NULL::text AS seen'
 	. ' FROM generate_series(1, 12) AS x');
 
-# The outcome of a statement that waits for a change of all rows of job, and checks them again.
+# Returns the outcome of a statement that waits for a change of all rows of job, and then rechecks them.
 sub after_waiting
 {
 	my ($sql) = @_;

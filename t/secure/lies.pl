@@ -1,6 +1,6 @@
-# lies.pl - servers that lie while a session logs in by Kerberos, or afterwards.
+# lies.pl - the client withstands servers that send false responses during a Kerberos login, or afterwards.
 #
-# What they say is in regionclient/tests/secure_check.c, which needs the sandbox's KDC.
+# The fake servers are in regionclient/tests/secure_check.c, which needs the sandbox's KDC.
 use strict;
 use warnings;
 

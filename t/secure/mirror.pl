@@ -21,7 +21,7 @@ $pg->run("SELECT htable_drop_table('hbase', table_name, disable => true) FROM ht
 	"CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), s text)"
 		. " SERVER hbase OPTIONS (table_name 'tap_mirror', family 'a', insert_mode 'upsert')");
 
-# More than one unit of Kerberos or record of TLS holds.
+# Checks that changes reach the mirror; they are larger than one Kerberos message or TLS record.
 sub changes_arrive
 {
 	my ($how) = @_;
@@ -31,7 +31,7 @@ sub changes_arrive
 	return ok($pg->follows('f', 'l') && $pg->mirror('l', 'last_comparison') eq $compared, "changes arrive $how");
 }
 
-# A region server of HBase 3.0.0 asks so before it sends anything.
+# Checks that the peer's master answers the requests that a region server of HBase 3.0.0 makes before it ships.
 sub master_answers
 {
 	my ($how) = @_;

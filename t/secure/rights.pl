@@ -1,5 +1,5 @@
-# rights.pl - what HBase hides from a user is not overwritten by him, and nobody writes by
-# the rights of another who changes the same row in one transaction.
+# rights.pl - a user does not overwrite what HBase hides from that user, and nobody writes with the permissions of
+# another user who changes the same row in one transaction.
 use strict;
 use warnings;
 

@@ -1,5 +1,5 @@
-# security.pl - an HBase with Kerberos, ACLs and TLS: who gets in, as whom, what he
-# sees, and what errors say.
+# security.pl - with Kerberos, ACLs and TLS in HBase: which roles can log in, as which user, what they see, and what
+# errors say.
 #
 # Needs a sandbox made with --secure.
 use strict;
@@ -25,13 +25,13 @@ my $table = $t->table('rows');
 $t->htool("create\t$table\ta;b",
 	map { my $k = "k$_"; (put($table, $k, 'a', 'x', "a$_"), put($table, $k, 'b', 'y', "b$_")) } 1 .. 100);
 
-# whatever happens, the KDC goes on
+# Resume the suspended KDC, however the test ends.
 END { kill CONT => $ENV{HTABLE_KDC_PID} if $ENV{HTABLE_KDC_PID} }
 
 my @service = (auth => 'kerberos', keytab => "$keytabs/pgsvc.keytab", principal => "pgsvc\@$realm");
 my $columns = "(k text OPTIONS (column ':key'), x text OPTIONS (column 'a:x'), y text OPTIONS (column 'b:y'))";
 
-# A server with the table on it, called after it.
+# Recreates the foreign server $name with these options, and the foreign table ${name}_t on it.
 sub declare
 {
 	my ($name, %options) = @_;
@@ -45,7 +45,7 @@ sub declare
 	$db->do("GRANT SELECT ON ${name}_t TO PUBLIC");
 }
 
-# SQLSTATE, message, DETAIL and HINT of a query that fails.
+# Runs SQL, and returns the SQLSTATE, message, DETAIL and HINT of its error, or 'no error'.
 sub complaint
 {
 	my ($handle, $sql) = @_;
@@ -57,7 +57,7 @@ sub complaint
 $db->{PrintWarn} = 0;
 $db->do('SET client_min_messages = error');
 
-# ---- who gets in ----
+# ---- logging in ----
 
 declare('good', @service);
 is($db->selectrow_array('SELECT count(*) FROM good_t'), 100, 'a service logs in by its keytab');
@@ -119,7 +119,7 @@ if ($ENV{HTABLE_CA})
 		tls => 'on', tls_ca => '/no-such.pem');
 }
 
-# Servers that speak TLS and nothing else: only the first bytes matter here.
+# Forks a server that speaks TLS and nothing else; only the first bytes of a connection matter here.
 sub tls_server
 {
 	my ($port, $certificate) = @_;
@@ -194,7 +194,7 @@ $db->do("ALTER FOREIGN TABLE good_a OPTIONS (SET partial_reads 'warn')");
 }
 $db->do("ALTER SERVER good OPTIONS (SET partial_reads 'error')");
 
-# ---- who is who ----
+# ---- the HBase user of each role ----
 
 $db->do('SET ROLE alice');
 like(complaint($db, 'SELECT * FROM good_t'), qr/^42501 /, 'SET ROLE changes who the session is to HBase');
@@ -246,7 +246,7 @@ $owner->do("CREATE SERVER own FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum '$
 $owner->do('CREATE USER MAPPING FOR PUBLIC SERVER own');
 $db->do('CREATE SCHEMA owned AUTHORIZATION owner_of_servers');
 $owner->do("CREATE FOREIGN TABLE owned.t $columns SERVER own OPTIONS (table_name '$table')");
-# the sandbox has started it with those of HBase's superuser
+# The sandbox has started PostgreSQL with the Kerberos credentials of HBase's superuser.
 like(complaint($owner, 'SELECT * FROM owned.t'), qr/^HV\w+ .*"keytab"/s,
 	'tickets and keys of the server process are nobody\'s');
 
@@ -271,7 +271,7 @@ like(complaint($alice, "SELECT * FROM htable_servers('good')"), qr/^42501 .*fore
 
 {
 	my $kdc = $ENV{HTABLE_KDC_PID};
-	# sessions share tickets, but not those of another file
+	# Sessions share tickets only for the same keytab file, so a copy forces a new login.
 	my $keytab = "$keytabs/copy.keytab";
 	system('cp', '-p', "$keytabs/pgsvc.keytab", $keytab) == 0 or BAIL_OUT('no copy of a keytab');
 	declare('silent', @service, keytab => $keytab, connect_timeout => '20s');
@@ -311,7 +311,7 @@ like(complaint($alice, "SELECT * FROM htable_servers('good')"), qr/^42501 .*fore
 
 # ---- many sessions at once ----
 
-# Logins of a principal, as the KDC has noted them.
+# Returns how many logins of a principal the KDC has logged.
 sub logins_of
 {
 	my ($principal) = @_;

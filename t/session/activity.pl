@@ -21,7 +21,7 @@ $t->htool("create\t$table\tcf\t2\t5");
 $db->do("CREATE FOREIGN TABLE rows (id text OPTIONS (column ':key') COLLATE \"C\", n int OPTIONS"
 	. " (encoding 'binary'), t text) SERVER hbase OPTIONS (table_name '$table', family 'cf', insert_mode 'upsert')");
 
-# The counters of the servers of a foreign server, or of the one at this port, added up.
+# Returns the sums of htable_stat_servers for a foreign server's region servers, or for the one at $port.
 sub counted
 {
 	my ($session, $server, $port) = @_;
@@ -34,8 +34,8 @@ FROM htable_stat_servers WHERE server_name = $1 AND port = coalesce($2, port)
 SQL
 }
 
-# What HBase has counted: rows read and written, in the table's regions.  By a server of its
-# own: the list of regions reads ahead in hbase:meta, and that answer is counted whenever it comes.
+# HBase's own counts of rows read and written are fetched through a separate foreign server: listing regions reads ahead
+# in hbase:meta, and that response is counted whenever it arrives.
 $t->make_server($db, 'onlooker');
 
 sub of_hbase
@@ -56,7 +56,7 @@ is($written - $writes, ROWS, '... as HBase counts them');
 my @queries = ('SELECT * FROM rows', "SELECT * FROM rows WHERE id = '77'",
 	"SELECT * FROM rows WHERE id = ANY ('{1,2,3,4,5}')",
 	'SELECT t FROM rows WHERE n % 2 = 0', "SELECT * FROM rows WHERE id BETWEEN '3' AND '4'");
-$db->do('ANALYZE rows');		# else plans ask for sizes of regions, which EXPLAIN does not count
+$db->do('ANALYZE rows');		# Otherwise planning asks for region sizes, which EXPLAIN does not count.
 $db->selectall_arrayref($_) for @queries;
 ($reads) = of_hbase();
 $db->do('SELECT htable_stat_reset()');
@@ -109,7 +109,7 @@ isnt(sqlstate_of($db, sub { $db->do('SELECT * FROM misdeclared') }), '',
 	'a declared family that is not there fails the query');
 cmp_ok(counted($db)->{errors}, '>', 0, '... and is an error');
 
-# ---- trouble ----
+# ---- faults ----
 
 my $liar = HTableLiar->new($t);
 $liar->server($db, 'troubled');
@@ -127,7 +127,7 @@ $troubled = counted($db, 'troubled', $liar->{port});
 is($troubled->{errors}, 1, '... which is counted');
 isnt($troubled->{last_error}, undef, '... and told');
 
-# ---- who may see it ----
+# ---- privileges ----
 
 $db->do('DROP ROLE IF EXISTS tap_activity_reader');
 $db->do('CREATE ROLE tap_activity_reader');

@@ -1,7 +1,7 @@
 # snapshots.pl - the files of a snapshot give the cells that HBase's own scan gives, in each
 # encoding and compression, after deletes, compactions, splits, merges, clones and bulk loads.
 #
-#	SNAPSHOT_CHANGES	between two flushes
+#	SNAPSHOT_CHANGES	the number of random changes between two flushes
 use strict;
 use warnings;
 

@@ -43,7 +43,7 @@ sub use_storage
 	return $fake->requests;
 }
 
-# Returns "right", or the SQLSTATE and message.
+# Runs a query, by default a scan of the snapshot.  Returns "right", "wrong rows", or the SQLSTATE and message.
 sub outcome
 {
 	my ($sql) = @_;
@@ -59,7 +59,7 @@ unlike(libraries(), qr/libcurl/, '... without libcurl');
 
 # ---- faults ----
 
-# These are the requests that bring the bytes of store files.
+# For each storage, a pattern for the requests that read the bytes of store files.
 my %reads = (s3 => '/data/default/', hdfs => '/datanode/v1.*/data/default/');
 
 for my $kind (qw(s3 hdfs))
@@ -89,7 +89,7 @@ for my $kind (qw(s3 hdfs))
 	$fake->command('heal');
 	is(outcome(), 'right', '... and the session goes on');
 
-	# The blocks of a file have the same size, so that a server can send whole and valid ones of another place.
+	# A file's blocks have the same size, so that the server can send whole, valid blocks from a wrong offset.
 	my ($block) = map { 33 + unpack 'x8 N', do { local (@ARGV, $/) = $_; <> } } glob "$files/data/default/$table/*/a/*";
 	for my $from (0, 2 * $block)
 	{
@@ -218,7 +218,7 @@ like(outcome(), qr/^28000(?!.*(hush|Signature=\w))/s,
 write_credentials("[backup]\naws_secret_access_key = hush1\n");
 like(outcome(), qr/^28000(?!.*hush).*profile "backup"/s, 'nor does a file that lacks a key');
 
-# ---- what is asked ----
+# ---- numbers of requests ----
 
 for my $kind (qw(s3 hdfs))
 {

@@ -144,7 +144,7 @@ sub random_part
 			. ($all == \@strings ? ' COLLATE "' . pick(@collations) . q{"} : q{}) . ($not_null ? ' NOT NULL' : q{}) };
 }
 
-# Values that a part cannot hold are refused, and so are repeated keys.
+# Inserts up to 20 random rows; it skips those with a value that a key part refuses, or with a duplicate key.
 sub insert_rows
 {
 	my @parts = @_;

@@ -19,7 +19,7 @@ $db->do('SET max_parallel_workers_per_gather = 0');
 
 sub bytes_received { return scalar $db->selectrow_array('SELECT sum(bytes_received) FROM htable_get_connections()') }
 
-# Returns the bytes that it took to find the ranges.
+# Checks the balance of a table's key ranges, and returns the bytes received to compute them.
 sub check_ranges
 {
 	my ($table, $name) = @_;

@@ -1,7 +1,6 @@
-# declared.pl - a statement that begins after an ALTER was committed runs with what it
-# has declared: of foreign tables and their columns, servers, user mappings and types, in
-# sessions that had the table's declaration before, by prepared plans, functions and
-# partitioned tables.  What is kept for that stays small.
+# declared.pl - a statement that begins after a committed ALTER uses the new declaration of foreign tables, columns,
+# servers, user mappings and types, also in sessions that have cached the old one, and in prepared plans, functions and
+# partitioned tables.  The cache of declarations stays small.
 use strict;
 use warnings;
 
@@ -40,7 +39,7 @@ sub declare
 	return;
 }
 
-# What a query gives, in text; or its SQLSTATE.
+# Returns the rows of a query as text, or its SQLSTATE.
 sub found
 {
 	my ($handle, $sql) = @_;
@@ -48,7 +47,7 @@ sub found
 	return join ' ', map { join ',', map { $_ // 'NULL' } @$_ } @$rows;
 }
 
-# Sessions that ask the same in different ways.
+# Ways to run a query.  Each returns the statements that prepare a session, and the statement to execute.
 my %ways = (
 	'a query' => sub { my ($sql) = @_; return ([], $sql) },
 	'a generic plan' => sub {
@@ -65,7 +64,7 @@ my %ways = (
 			'SELECT pg_temp.q()');
 	});
 
-# The query in each way before the ALTER, after it, and after it was taken back.
+# Checks a query in each of %ways: before $alter, after it, and after $back has undone it.
 sub check
 {
 	my ($what, $alter, $back, $sql, $before, $after) = @_;
@@ -166,7 +165,7 @@ check('a table of the same name',
 {
 	my $session = $t->connect;
 	my $calls = q{SELECT rpcs FROM htable_get_connections() WHERE valid};
-	# One commit with more changes than PostgreSQL queues: a session that waits for it loses all its caches.
+	# One commit overflows PostgreSQL's invalidation queue, so a session that waits for it resets all its caches.
 	my $behind = sub {
 		my (@also) = @_;
 		$db->do($_) for 'BEGIN', 'SELECT pg_advisory_xact_lock(1)', @also,
@@ -208,8 +207,8 @@ $db->do('ROLLBACK');
 
 # ---- while others run ----
 
-# Reads until the table `declared` says that it is over.  What it finds must be what is declared
-# there, if that says the same before and after: its number is odd while something changes.
+# Queries until the table `declared` signals the end.  Each result must match the declaration recorded there, if that is
+# the same before and after the query.  Its counter is odd while a change is under way.
 sub read_on
 {
 	my ($out, $generic) = @_;
@@ -281,7 +280,7 @@ $db->do($_) for 'DROP OWNED BY tap_declared_other CASCADE', 'DROP ROLE tap_decla
 
 # ---- memory ----
 
-# Bytes of the declarations that a session keeps, and how many there are.
+# Returns the bytes and the number of the declarations that a session has cached.
 sub kept
 {
 	my ($session) = @_;

@@ -19,7 +19,7 @@ my $most_shown = 5;
 srand $seed;
 note("seed $seed");
 
-# The first two values of a type fit every part.  The others may be refused, or be taken for one another.
+# The first two values of each type fit every key part.  The others may be refused, or be confused with each other.
 my @strings = ('ab', 'bc', q{}, 'a', 'b', 'c', 'abc', 'a:', ':b', 'a::b', 'a#', "\x01", "a\x01", "\xC3\xA9", '\N');
 my %values = (
 	text => \@strings,
@@ -42,7 +42,8 @@ my %values = (
 	'int4[]' => [ '{1}', '{1,2}', '{}', '{0}', '{-1}' ],
 	'text[]' => [ '{a}', '{a,b}', '{}', '{ab}', '{a,NULL}', '{a,""}', '{NULL}', '{""}' ]);
 
-# Encoding, how its values end, types, and further options.  "open": by an option, or with the key.
+# Kinds of key parts: the encoding, what ends a value, types, and further options.  A value ends by "itself", only with
+# the "key", or, if "open", by an option or with the key.
 my @kinds = (
 	([ 'phoenix', 'itself', [qw(text text numeric)] ]) x 4,
 	([ 'phoenix', 'itself', [qw(int2 int4 float8 char(3) date timestamp timestamp(3))] ]) x 2,
@@ -147,7 +148,7 @@ sub difference
 	return $far eq $near && $near !~ /SQLSTATE/ ? () : "$sql: $far, not $near";
 }
 
-# Offers a new key to both tables.  Only an unusual one may be refused, and never as a duplicate.
+# Writes a new key to both tables.  The foreign table may refuse only an unusual key, and never as a duplicate.
 sub write_row
 {
 	my ($parts, $key, $number, $is_plain, $stored) = @_;
@@ -177,7 +178,7 @@ sub write_row
 	return;
 }
 
-# Fixes the first parts of a stored key, and says something of the next.
+# Returns a predicate with equalities on the first parts of a stored key, and a random condition on the next part.
 sub random_condition
 {
 	my ($parts, $stored) = @_;
@@ -192,7 +193,7 @@ sub random_condition
 	return key_condition($parts, $key, $fixed) . ' AND ' . pick(@next);
 }
 
-# Returns the order of the row keys, or its reverse, with now and then a part against it.
+# Returns an ORDER BY list in the order of the row keys or its reverse, now and then with one part the other way.
 sub random_order
 {
 	my @parts = @_;
@@ -253,7 +254,7 @@ note(scalar(@failures) . ' declarations differ; ' . join ', ', map { "$count{$_}
 is(join("\n", grep { defined } @failures[ 0 .. $most_shown - 1 ]), q{},
 	"$rounds random declarations behave as local tables");
 
-# ---- bytes that must stay ----
+# ---- bytes that must never change ----
 
 my $uuid = '0123456789abcdef0123456789abcdef';
 my %part = (
@@ -293,7 +294,7 @@ sub stored_bytes
 		. " WHERE k >= '$prefix' AND k < '" . ($prefix =~ tr/#/$/r) . q{'});
 }
 
-# Parts, values, bytes.  Release 1.2 has written these too.
+# Each case: key parts, values, and the bytes of the row key, which release 1.2 also wrote.
 my @old = (
 	[ 'ended newest', q{'ab', '1970-01-01 00:00:00.001'}, '6162007ffffffffffffffe' ],
 	[ 'colons newest padded', q{'a', '1970-01-01', 'b'}, '613a3a7fffffffffffffff620000' ],

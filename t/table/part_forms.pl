@@ -20,7 +20,7 @@ $db->do($_) for 'SET client_min_messages = error', 'SET synchronous_commit = off
 
 my $prefixes = 0;
 
-# Declares "far" over rows of its own, and returns the prefix of their keys.
+# Recreates the foreign table "far" with an unused key prefix, and returns that prefix.
 sub declare
 {
 	my ($columns, $mode) = @_;
@@ -89,7 +89,7 @@ foreach my $case ([ 'int2', unsigned(1), 256, '22003' ], [ 'int8', unsigned(7), 
 	is(outcome($db, "SELECT k FROM far WHERE k = '$value'"), q{}, '... which matches no key');
 }
 
-# The lengths are cut short, too great, negative, or longer than they need be.
+# Invalid keys for each length_prefix: the lengths are truncated, too great, negative, or not in their shortest form.
 my %bad = (2 => [qw(00 000261 000061)], 4 => ['ffffffff'], varint => [qw(80 810061 ffffffffff01)],
 	zigzag => [qw(01 0361)], vint => [qw(ff 8f 8f0161 8700 80)]);
 foreach my $form (sort keys %bad)

@@ -12,7 +12,7 @@
 # Their timestamps are:
 #
 #	server, client			the time of the region server or of PostgreSQL, whose clock is far ahead here
-#	old, future				that of prepared cells, perhaps plus some milliseconds
+#	old, future				the timestamp of prepared cells, perhaps plus some milliseconds
 use strict;
 use warnings;
 
@@ -29,7 +29,7 @@ use constant {
 	FUTURE => 4_000_000_000_000,
 	SKEW_MS => 36_000_000,    # Far longer than the test runs, so that a timestamp tells whose clock it is from.
 	NEAR_MS => 100,
-	STALLED_MS => 900,        # COMMIT repeats a lookup that is a second old, so a case that takes so long is repeated.
+	STALLED_MS => 900,        # A case that takes longer is run again, since COMMIT repeats a lookup after a second.
 	SPARE_RUNS => 20,
 };
 

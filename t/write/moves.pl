@@ -26,7 +26,7 @@ my $t = HTableTest->begin('moves');
 my %db = make_twins($t, 'tap_moves', 'PRIMARY KEY');
 $db{near}->do($_) for 'ALTER TABLE one DROP CONSTRAINT one_pkey, ADD PRIMARY KEY (id) DEFERRABLE',
 	'ALTER TABLE two DROP CONSTRAINT two_pkey, ADD PRIMARY KEY (id) DEFERRABLE';
-# a column that the tables of the statements do not show
+# A column that the foreign table "one" does not declare; "whole" shows it.
 $db{near}->do('ALTER TABLE one ADD hidden text');
 $db{near}->do('CREATE VIEW whole AS SELECT id, hidden FROM one');
 my $one = $t->table('one');

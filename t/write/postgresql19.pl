@@ -1,5 +1,4 @@
-# postgresql19.pl - what PostgreSQL 19 can do with tables it can do with foreign tables,
-# or it refuses that and nothing is written.
+# postgresql19.pl - each new feature of PostgreSQL 19 works with foreign tables, or is refused without writing anything.
 use strict;
 use warnings;
 
@@ -33,7 +32,7 @@ $db->do("CREATE FOREIGN TABLE far PARTITION OF parted FOR VALUES FROM ('g') TO (
 $db->do("ALTER FOREIGN TABLE far ALTER id OPTIONS (ADD column ':key')");
 $db->do("CREATE TABLE near PARTITION OF parted FOR VALUES FROM ('h') TO ('i')");
 
-# Rows in which a query differs when local tables take the place of the foreign ones.
+# Returns the number of rows in which a query differs when the local table replaces the foreign one.
 sub differing
 {
 	my ($query) = @_;
@@ -56,7 +55,7 @@ for my $case (
 }
 is(differing('SELECT * FROM stay'), 0, 'none of them has written anything');
 
-# ---- the ways out that docs/problems.md names ----
+# ---- the workarounds that docs/problems.md names ----
 
 $db->begin_work;
 $db->do(q{INSERT INTO stay VALUES ('g100', 'new') ON CONFLICT DO NOTHING});
@@ -73,7 +72,7 @@ is($db->selectrow_array(q{SELECT room || coalesce(price::text, ' without a price
 	'r1 without a price', 'COPY sets to NULL what is no value of the type');
 $db->do(q{DELETE FROM stay WHERE id = 'g900'});
 
-# Aggregates that are begun below a join: rows without the column count there, too.
+# Partial aggregates below a join must also count rows that lack the column.
 $db->do('CREATE TABLE room AS SELECT DISTINCT room, length(room) AS size FROM l_stay');
 $db->do("ANALYZE $_") for 'stay', 'l_stay', 'room';
 $db->do('SET min_eager_agg_group_size = 0');
@@ -82,7 +81,7 @@ like(explain_text($db, $sums, 'COSTS OFF'), qr/Join[\s\S]*Partial \w*Aggregate[\
 	'a foreign table is aggregated before it is joined');
 is(differing($sums), 0, '... with the sums of a local table');
 
-# What is disabled counts wherever it is below.
+# A disabled node counts against a path wherever it is in that path's tree.
 my $join = 'SELECT * FROM l_stay JOIN stay USING (id)';
 my $plan = explain_text($db, $join, 'COSTS OFF');
 $db->do('SET enable_seqscan = off');

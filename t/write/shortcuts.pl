@@ -39,7 +39,8 @@ sub run_step
 	return $db->pg_putcopyend;
 }
 
-# The steps must begin by making the rows that they need.
+# Checks that the steps give the same results in both schemas, with the shortcuts on and off.  The first steps must
+# create the rows that the others need.
 sub alike
 {
 	my ($name, @steps) = @_;

@@ -25,7 +25,8 @@ $t->htool("create\t$table\tcf,VERSIONS=100;m,VERSIONS=100", "compactions\t$table
 # The model has the versions and delete markers of each column, by key and qualifier.
 my %model;
 
-# A NULL hides the versions before its timestamp, whenever they are written.  No two rows have the same timestamp.
+# Adds a write to the model.  A NULL hides the versions before its timestamp, whenever they are written.  No two rows
+# have the same timestamp.
 sub record
 {
 	my ($key, $column, $time, $value) = @_;

@@ -1,6 +1,6 @@
 # unanswered.pl - an INSERT that HBase does not answer says whether its row may be written.
 #
-# HBase stands while a row is on its way: afterwards it is there, or not, and nobody could tell.
+# HBase is suspended while a row is in flight, so the client cannot know whether the row will be written.
 use strict;
 use warnings;
 

@@ -35,7 +35,7 @@ sub rows
 
 my $upsert = 'INSERT INTO counter VALUES (0, 1) ON CONFLICT (k) DO UPDATE SET n = counter.n + 1';
 
-# A session that has used no foreign table yet.
+# Returns the SQLSTATE of a statement in a new session, which has not used a foreign table yet.
 sub fresh
 {
 	my ($sql) = @_;
@@ -45,7 +45,7 @@ sub fresh
 	return $state;
 }
 
-# What htable_check_table says besides its rows, and besides what older releases of HBase lack.
+# Returns the notices of htable_check_table, except those on what older releases of HBase lack.
 sub told
 {
 	my $new = $t->connect;
@@ -70,7 +70,7 @@ is(told(), '', '... and nothing is said then');
 
 # ---- sessions ----
 
-# Runs it in many sessions; how many transactions have succeeded.
+# Runs the statements in many sessions by pgbench, and returns how many transactions have succeeded.
 sub count_up
 {
 	my ($isolation, @sql) = @_;

@@ -1,6 +1,6 @@
 # upserts.pl - random INSERT … ON CONFLICT and MERGE do with foreign tables what they do with local
 # ones that have a primary key: rows, counts, RETURNING and SQLSTATEs, with triggers, in
-# partitions with row security, and by a role with few rights.
+# partitions with row security, and by a role with few privileges.
 #
 #	HTABLE_TEST_SEED		decides what is done
 #	HTABLE_TEST_UPSERTS		how many statements
@@ -26,7 +26,7 @@ my $t = HTableTest->begin('upserts');
 my %db = make_twins($t, 'tap_upserts', 'PRIMARY KEY');
 my $shops = $t->table('shops');
 $t->htool("create\t$shops\tcf");
-# q has row security, m is for MERGE
+# Table q has row security, and m is the target of MERGE.
 for my $parent (qw(q m))
 {
 	$db{near}->do("CREATE TABLE $parent (id int PRIMARY KEY, n int, s text) PARTITION BY RANGE (id)");
@@ -56,8 +56,8 @@ for my $db (values %db)
 		'CREATE POLICY small ON q USING (n IS NULL OR n < 15) WITH CHECK (n IS NULL OR n < 18)';
 }
 
-# Until 15.20 of November 2026, and its like, PostgreSQL asked WHERE before policies, so a
-# function in it saw rows that they hide.  Foreign tables do as newer servers do.
+# Before 15.20 of November 2026 and the matching releases of other majors, PostgreSQL evaluated WHERE before policies,
+# so a function in it saw rows that they hide.  Foreign tables behave like the newer releases.
 $db{near}->do($_) for 'INSERT INTO q VALUES (1, 17)', 'SET ROLE tap_upserts';
 my $where_first = outcome($db{near}, 'INSERT INTO q VALUES (1, 1) ON CONFLICT (id) DO UPDATE SET n = 1 WHERE false')
 	!~ /42501/;
@@ -94,7 +94,8 @@ sub upsert
 		. pick('', ' RETURNING *', " RETURNING $table.id, n + 1");
 }
 
-# Each row of the source meets another one: of two that meet the same, core tells 23505 where nothing was there.
+# Returns a random MERGE.  Its source keys are distinct: for two equal ones without a target row, PostgreSQL raises
+# 23505.
 sub merge
 {
 	my %keys = map { rnd(12) => 1 } 1 .. pick(1, 2, 3, 6);

@@ -1,4 +1,4 @@
-"""models.py - customers and orders, in tables that Django does not make."""
+"""models.py - customers and orders, in tables that Django does not manage."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from django.urls import reverse
 
 
 class Customer(models.Model):  # type: ignore[misc]
-    """Has a key that people choose."""
+    """A customer, whose primary key is a code that users enter."""
 
     code = models.CharField(
         max_length=8,
@@ -23,7 +23,7 @@ class Customer(models.Model):  # type: ignore[misc]
     since = models.DateField(null=True, blank=True)
 
     class Meta:
-        """The table is there."""
+        """Maps the model to an existing table."""
 
         managed = False
         db_table = "customer"
@@ -33,17 +33,17 @@ class Customer(models.Model):  # type: ignore[misc]
         return str(self.name)
 
     def get_absolute_url(self) -> str:
-        """Its page."""
+        """Returns the URL of the customer's page."""
         return str(reverse("detail", args=[self.code]))
 
     def clean(self) -> None:
-        """A rule that concerns two fields."""
+        """Refuses credit for a customer who is not active."""
         if self.credit and self.credit > 0 and not self.active:
             raise ValidationError("Only active customers have credit.")
 
 
 class Order(models.Model):  # type: ignore[misc]
-    """Has a key from a sequence, and a customer without a constraint."""
+    """An order, with a key from a sequence and a reference to its customer without a constraint."""
 
     id = models.BigAutoField(primary_key=True)
     customer = models.ForeignKey(
@@ -57,7 +57,7 @@ class Order(models.Model):  # type: ignore[misc]
     made = models.DateTimeField()
 
     class Meta:
-        """The table is there."""
+        """Maps the model to an existing table."""
 
         managed = False
         db_table = "customer_order"

@@ -18,12 +18,12 @@ FIELDS = ["name", "email", "credit", "active", "since"]
 
 
 class CustomerList(ListView):  # type: ignore[misc]
-    """Pages of three, and a search by the beginning of the code."""
+    """Lists customers in pages of three, with a search by a prefix of the code."""
 
     paginate_by = 3
 
     def get_queryset(self) -> object:
-        """All, or those that were asked for."""
+        """Returns the customers whose code begins with the parameter "q", by default all."""
         return Customer.objects.filter(
             code__startswith=self.request.GET.get("q", "")
         )
@@ -38,7 +38,7 @@ class OrderInline(admin.TabularInline):  # type: ignore[misc]
 
 @admin.register(Customer)
 class CustomerAdmin(admin.ModelAdmin):  # type: ignore[misc]
-    """With most of what lists in the admin can do."""
+    """The admin pages for customers, which use most features of admin lists."""
 
     list_display = ["code", "name", "credit", "active"]
     list_editable = ["credit"]

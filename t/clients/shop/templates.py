@@ -1,4 +1,4 @@
-"""templates.py - what the pages show, short enough to compare."""
+"""templates.py - the templates of the shop's pages, short enough to compare their output."""
 
 from __future__ import annotations
 

@@ -6,7 +6,7 @@ import hashlib
 import re
 from dataclasses import dataclass
 
-# A longer result is described by its beginning and a digest.
+# A step's result with more characters is described by its beginning and a digest.
 LONGEST_RESULT = 110
 
 WAITING = " <waiting ...>"
@@ -23,23 +23,23 @@ FINAL_ERRORS = (
 
 @dataclass
 class Step:
-    """What one step of a permutation did."""
+    """The result of one step of a permutation."""
 
-    resumed_after: str = ""  # the last step that was started before it went on; empty if it did not wait
+    resumed_after: str = ""  # the last step started before this one resumed; empty if it did not wait
     output: str = ""
     is_ordered: bool = False  # whether the order of its rows is compared
 
 
 @dataclass
 class Permutation:
-    """Notices are kept by session, because they are printed beside whichever step is running."""
+    """A permutation's output.  Notices are kept by session, since they are printed beside any running step."""
 
     steps: dict[str, Step]
     notices: dict[str, list[str]]
 
 
 def step_texts(spec: str) -> dict[str, str]:
-    """The SQL of each step, which isolationtester prints before its result."""
+    """Returns the SQL of each step, which isolationtester prints before its result."""
     code = re.sub(r"(?m)^#.*", "", spec)
     return {name: sql.strip() for name, sql in re.findall(r'(?s)\bstep\s+"?(\w+)"?\s*\{(.*?)\}', code)}
 
@@ -58,7 +58,7 @@ def _permutation(text: str, sql: dict[str, str]) -> Permutation:
             latest[name].resumed_after = started
             latest[name].output += printed.removeprefix(COMPLETED)
             continue
-        # A step that comes again is named with a prime.
+        # A repeated step gets an apostrophe appended to its name.
         started = name
         while started in steps:
             started += "'"
@@ -70,13 +70,13 @@ def _permutation(text: str, sql: dict[str, str]) -> Permutation:
 
 
 def read(output: str, sql: dict[str, str]) -> dict[str, Permutation]:
-    """The permutations by their steps."""
+    """Parses isolationtester's output into permutations, keyed by their lists of steps."""
     parts = re.split(r"(?m)^starting permutation: (.*)\n", output)[1:]
     return {name: _permutation(text, sql) for name, text in zip(parts[::2], parts[1::2])}
 
 
 def _result(output: str, is_ordered: bool) -> str:
-    """The rows and messages of a step on one line, without what depends on how tables are stored."""
+    """Returns a step's rows and messages on one line, without details that depend on how tables are stored."""
     text = re.sub(r"(?ms)^QUERY PLAN *\n.*?^\(\d+ rows?\)$", "", output)
     text = re.sub(r"\|\(\d+,\d+\) *\|", "|ctid|", text)
     text = re.sub(r'HBase table "\w+"', "HBase table", text)
@@ -106,7 +106,7 @@ def _notice_differences(expected: Permutation, actual: Permutation) -> list[str]
 
 
 def differences(expected: Permutation, actual: Permutation) -> list[str]:
-    """One line for each way in which the foreign tables differ; it says what they did."""
+    """Returns one line for each difference, which says what the foreign tables did."""
     for name, step in actual.steps.items():
         for error in FINAL_ERRORS:
             if error in step.output and error not in expected.steps[name].output:

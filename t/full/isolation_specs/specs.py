@@ -13,7 +13,7 @@ from regress.sides import FOREIGN_KEY
 PATTERNS = """aborted-keyrevoke delete-abort-savept* eval-plan-qual* insert-conflict-* lock-committed-* lock-update-*
 merge-* multixact-no-* nowait* skip-locked* tuplelock-* update-locked-tuple""".split()
 
-# Specs that match a pattern, and test what foreign tables do not have.
+# Specs that match PATTERNS but test features that foreign tables lack, each with the reason.
 LEFT_OUT = {
     "insert-conflict-do-update-2": "its unique index is on an expression",
     "insert-conflict-specconflict": "it stops inside the expression of a unique index",
@@ -37,7 +37,7 @@ TEARDOWN = "teardown { SET client_min_messages = warning; DROP SCHEMA public CAS
 
 
 def adapted(name: str, spec: str) -> str:
-    """The spec with a setup and teardown that foreign tables can run."""
+    """Returns the spec with a setup and teardown that foreign tables can run."""
     first_session = re.search(r"(?m)^session\b", spec)
     assert first_session is not None
     head = re.sub(r"(?m)^#.*", "", spec[:first_session.start()])

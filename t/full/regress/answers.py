@@ -1,4 +1,4 @@
-"""answers.py - what a server says to a statement, and whether two say the same."""
+"""answers.py - a server's results for a statement, and the comparison of two such answers."""
 
 from __future__ import annotations
 
@@ -12,13 +12,13 @@ from regress.psqlfile import bare
 
 Row = tuple[str | None, ...]
 
-# Row keys that were added to tables without one.
+# Matches the names of the key columns that were added to tables without a primary key.
 ADDED_KEY = re.compile("htkk*")
 
-# What is told only where tables are foreign, or where names are the harness's.
+# Matches notices that are not compared: only foreign tables raise them, or they name the harness's objects.
 NOT_SHARED = re.compile("drop cascades to|other objects|(existing rows of|skipped scanning) foreign table")
 
-# Errors that foreign tables are known for: docs/problems.md, and PostgreSQL's own manual.
+# Known refusals of foreign tables (docs/problems.md, and PostgreSQL's manual): a message pattern for each SQLSTATE.
 REFUSED = {
     "42P10": "no unique or exclusion constraint matching",
     "42704": 'constraint ".*" (for table|of relation) ".*" does not exist',
@@ -39,7 +39,7 @@ REFUSED = {
 
 @dataclass
 class Result:
-    """Of one command: rows (of COPY: lines), or an error with its SQLSTATE."""
+    """The result of one command: rows (lines for COPY), or an error with its SQLSTATE."""
 
     tag: str = ""
     columns: list[str] = field(default_factory=list)
@@ -50,18 +50,18 @@ class Result:
 
 @dataclass
 class Answer:
-    """All results of a string, and what was told besides."""
+    """All results of a query string, and its notices."""
 
     results: list[Result]
     notices: list[str]
 
     @property
     def failure(self) -> Result | None:
-        """The result with the error."""
+        """Returns the result that is an error, if any."""
         return next((result for result in self.results if result.state), None)
 
     def is_refusal(self) -> bool:
-        """Is it an error that foreign tables are known for?"""
+        """Returns whether the answer is a known refusal of foreign tables."""
         error = self.failure
         return error is not None and re.search(REFUSED.get(error.state, "(?!)"), error.message) is not None
 
@@ -71,7 +71,7 @@ def _text(value: bytes | None) -> str | None:
 
 
 class Session:
-    """A connection that gives all that the server says."""
+    """A connection that returns all results, errors and notices of the server."""
 
     def __init__(self, database: str, side: str = "") -> None:
         self.database = database
@@ -81,7 +81,7 @@ class Session:
         self.connect()
 
     def connect(self, role: str = "") -> None:
-        """Begins anew, as \\c does."""
+        """Opens a new connection, as \\c does."""
         user = f" user={role}" if role else ""
         self.connection = pq.PGconn.connect(f"dbname={self.database}{user}".encode())
         if self.connection.status != pq.ConnStatus.OK:
@@ -91,11 +91,11 @@ class Session:
         )
 
     def close(self) -> None:
-        """Nobody is to be connected to a database that is copied or dropped."""
+        """Closes the connection, as is needed before its database is copied or dropped."""
         self.connection.finish()
 
     def state(self) -> pq.TransactionStatus:
-        """Of the transaction."""
+        """Returns the connection's transaction status."""
         return pq.TransactionStatus(self.connection.transaction_status)
 
     def _copied(self) -> list[Row]:
@@ -125,7 +125,7 @@ class Session:
         )
 
     def run(self, sql: str, data: Callable[[], str] = str) -> Answer:
-        """data: what COPY FROM STDIN is given, if the server wants it."""
+        """Runs a query string.  data() supplies the input if the server asks for that of COPY FROM STDIN."""
         self.notices = []
         results = []
         self.connection.send_query(sql.encode())
@@ -136,7 +136,7 @@ class Session:
         return Answer(results, self.notices)
 
     def ask(self, sql: str) -> list[Row]:
-        """Rows of a query that must succeed."""
+        """Returns the rows of a query that must succeed."""
         answer = self.run(sql)
         if error := answer.failure:
             raise SystemExit(f"{self.database}: {error.state} {error.message}: {sql}")
@@ -147,7 +147,7 @@ class Session:
 
 
 def _plain(value: str | None) -> str | None:
-    """Roles and databases have other names on each side, and rows shown as a whole have the added key."""
+    """Normalizes what differs between the sides: names of roles and databases, and added keys in whole rows."""
     if value is None:
         return None
     named = re.sub(r"\breg[lf]_|\breg_[lf]\b", "regress_", value)
@@ -164,7 +164,7 @@ def _rows(result: Result) -> list[Row]:
 
 
 def _is_close(a: str | None, b: str | None) -> bool:
-    """Sums of floating-point numbers depend on the order of rows."""
+    """Returns whether two values are equal or nearly so, since floating-point sums depend on the order of rows."""
     if a == b:
         return True
     try:
@@ -175,7 +175,7 @@ def _is_close(a: str | None, b: str | None) -> bool:
 
 
 def _order(sql: str, columns: list[str]) -> list[int] | None:
-    """Places of the columns that ORDER BY names first; None: there is none."""
+    """Returns the indexes of the result columns that ORDER BY begins with, or None without ORDER BY."""
     outside = bare(sql)
     while (inner := re.sub(r"\([^()]*\)", "~", outside)) != outside:
         outside = inner
@@ -214,7 +214,7 @@ def _difference(sql: str, near: Result, far: Result) -> str:
 
 
 def difference(sql: str, near: Answer, far: Answer) -> str:
-    """In words; nothing when they say the same."""
+    """Describes how two answers differ; returns an empty string if they agree."""
     if len(near.results) != len(far.results):
         return "another number of results"
     found = [words for a, b in zip(near.results, far.results) if (words := _difference(sql, a, b))]

@@ -20,7 +20,7 @@ DATA = re.compile(r"[^\n]*\n(.*?)^\\\.$", re.S | re.M)
 
 @dataclass
 class Statement:
-    """SQL with the backslash command that ended it, if one did; or such a command alone."""
+    """An SQL statement with the backslash command that ended it, if any; or a backslash command alone."""
 
     line: int
     sql: str
@@ -29,7 +29,7 @@ class Statement:
 
 
 class Reader:
-    """Hands out one statement after the other."""
+    """Splits a psql script into statements."""
 
     def __init__(self, source: str) -> None:
         self.source = source
@@ -40,7 +40,7 @@ class Reader:
         return Statement(self.source.count("\n", 0, begin) + 1, sql.strip(), name, argument.strip())
 
     def next(self) -> Statement | None:
-        """None: there are no more."""
+        """Returns the next statement, or None at the end of the script."""
         sql = ""
         depth = 0
         begin = self.position
@@ -60,7 +60,7 @@ class Reader:
         return self._made(begin, sql) if sql.strip() else None
 
     def data(self) -> str:
-        """The lines behind COPY … FROM STDIN."""
+        """Consumes and returns the data lines that follow COPY … FROM STDIN."""
         found = DATA.match(self.source, self.position)
         if found is None:
             return ""
@@ -69,7 +69,7 @@ class Reader:
 
 
 def filled_in(sql: str, variables: dict[str, str]) -> str:
-    """With the values of psql's variables, where there are such."""
+    """Returns the SQL with the psql variables that are defined replaced by their values."""
 
     def value(token: re.Match[str]) -> str:
         name = token.group().strip(":'\"")
@@ -82,7 +82,7 @@ def filled_in(sql: str, variables: dict[str, str]) -> str:
 
 
 def bare(sql: str) -> str:
-    """In lower case, each space one, and strings empty: for looking at its words."""
+    """Returns the SQL in lower case, with single spaces and emptied string literals, for matching its words."""
 
     def shown(token: re.Match[str]) -> str:
         is_string = token.lastgroup == "quoted" and token.group()[0] != '"'

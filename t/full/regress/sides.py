@@ -1,7 +1,7 @@
-"""sides.py - a statement as it must be for local tables (side l) and for foreign ones (side f).
+"""sides.py - rewrites a statement for local tables (side l) or for foreign ones (side f).
 
-An event trigger (sides.sql) makes a foreign table of each local one that is created.  What
-is left are statements that name a kind of relation, or that take all of its columns.
+An event trigger (sides.sql) makes a foreign table of each local one that is created.  This module
+handles the rest: statements that name a kind of relation, or that take all of its columns.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from regress.psqlfile import bare
 NAME = r'(?:(?:"[^"]+"|[\w$]+)\.)*(?:"[^"]+"|[\w$]+)'
 NAMES = rf"(?:only )?{NAME}(?:, ?(?:only )?{NAME})*"
 
-# Who names a table so wants a table, not a view that hides the key which was added to it.
+# Patterns of statements that need a real table, not the view that hides a table's added key column.
 WANTS_TABLE = (
     rf"\balter (?:foreign )?table (?:if exists )?(?:only )?({NAME})",
     rf"\btrigger {NAME} (?:before|after|instead)[^;]*? on ({NAME})",
@@ -38,7 +38,7 @@ FOREIGN_KEY = rf"(?:\bconstraint\s+{NAME}\s+)?(?:foreign\s+key\s*\([^)]*\)\s*)?{
 
 
 def tables_wanted(source: str) -> set[str]:
-    """Tables of the file that no view may stand for."""
+    """Returns the names of the file's tables that must not be replaced by a view."""
     text = re.sub(r"\s+", " ", re.sub(r"--[^\n]*", "", source))
     found = {name for pattern in WANTS_TABLE for name in re.findall(pattern, text, re.I)}
     for parents in re.findall(r"\binherits ?\(([^)]*)\)", text, re.I):
@@ -52,7 +52,7 @@ def _array(names: str) -> str:
 
 
 def _copy(sql: str, session: Session) -> str:
-    """COPY takes no view, and is not to take the added key."""
+    """Rewrites COPY to name the table instead of its view, and to leave out the added key column."""
     words = re.match(rf"(?is)copy\s+(?:binary\s+)?({NAME})\s*(\([^)]*\))?\s*(from|to)\b", sql)
     if words is None:
         return sql
@@ -68,7 +68,7 @@ def _copy(sql: str, session: Session) -> str:
 
 
 def _foreign(sql: str, session: Session) -> str:
-    """Commands that have another name for foreign tables."""
+    """Rewrites commands that must be spelled differently for foreign tables."""
     words = bare(sql)
     if found := re.fullmatch(rf"drop table (if exists )?({NAMES})( cascade| restrict)?", words):
         cascades = found.group(3) == " cascade"
@@ -82,7 +82,7 @@ def _foreign(sql: str, session: Session) -> str:
 
 
 def _without_default(sql: str) -> str:
-    """ADD COLUMN with a default that foreign tables do not give to existing rows."""
+    """Rewrites ADD COLUMN ... DEFAULT so that existing rows get no default, as in a foreign table."""
     found = re.fullmatch(rf"(?is)(alter\s+table\s.*?\badd\s+(?:column\s+)?({NAME})\s[^,]*?)\s+default\s+([^,]+)", sql)
     if found is None or re.search("generated|not null", bare(sql)):
         return sql
@@ -90,9 +90,9 @@ def _without_default(sql: str) -> str:
 
 
 def for_side(sql: str, session: Session) -> str:
-    """Nothing: the statement has no meaning there."""
+    """Returns the statement for the session's side, or an empty string if it has no meaning there."""
     words = bare(sql)
-    sql = re.sub(r"\bregress_", f"reg{session.side}_", sql)  # roles belong to the whole server
+    sql = re.sub(r"\bregress_", f"reg{session.side}_", sql)  # Roles are shared by all databases.
     if session.state() == pq.TransactionStatus.INERROR:
         return sql
     if words.startswith("alter table "):
