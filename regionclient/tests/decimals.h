@@ -3,8 +3,8 @@
  *		For unit tests of encodings with decimal numbers: writing and reading them
  *		through the host's memory, and a fixed sequence of random numbers.
  *
- * Define DECIMAL_TO_TEXT, DECIMAL_FROM_TEXT and DECIMAL_DIGITS, the encoding's
- * functions and what it writes at most, before including this.
+ * Before including this header, define DECIMAL_TO_TEXT and DECIMAL_FROM_TEXT as the encoding's functions, and
+ * DECIMAL_DIGITS as the maximum number of digits that it writes.
  */
 #ifndef DECIMALS_H
 #define DECIMALS_H
@@ -14,7 +14,7 @@
 #include "regionclient/base/bytes.h"
 #include "golden.h"
 
-/* A fixed sequence, the same on every run. */
+/* State of the random number generator.  The seed is fixed, so every run has the same sequence. */
 static uint64_t random_state = 88172645463325252;
 
 static inline uint64_t
@@ -32,7 +32,7 @@ sign_of(int cmp)
 	return (cmp > 0) - (cmp < 0);
 }
 
-/* No bytes: it has none. */
+/* Returns the encoding of a decimal text, or empty bytes if the text cannot be encoded. */
 static inline rc_bytes
 decimal_bytes(const char *text, size_t max_digits)
 {

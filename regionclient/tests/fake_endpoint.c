@@ -1,8 +1,8 @@
 /*
  * fake_endpoint.c
- *		HBase's MultiRowMutationEndpoint on the fake server: all rows of a call, or none.
+ *		HBase's MultiRowMutationEndpoint on the fake server: a call writes all of its rows or none.
  *
- * The faults of fake_write.h that are of whole calls befall it, too.
+ * The faults in fake_write.h that affect a whole call also apply to this endpoint.
  */
 #include <stdio.h>
 
@@ -10,7 +10,7 @@
 
 #include "regionclient/wire/field.h"
 
-/* The MutateRowsRequest. */
+/* Returns the serialized MutateRowsRequest inside a coprocessor call. */
 static rc_bytes
 rows_of(const fake_request *request)
 {
@@ -70,7 +70,7 @@ fake_answer_endpoint(const fake_server *server, const fake_request *request, rc_
 		}
 	fake_buf(&answer);
 	fake_buf(&pair);
-	/* who asks whether the endpoint is there has a condition that never holds */
+	/* A call without mutations only probes for the endpoint, and its condition is always false. */
 	if (tests && (fake_written.fault != FAULT_NO_PROCESSED || fake_field(rows, 1, NULL).len == 0))
 		fake_put_number(&answer, 1, held && fake_field(rows, 1, NULL).len > 0);
 	fake_put_message(&pair, 2, &answer);

@@ -1,9 +1,9 @@
 /*
  * fake_release.c
- *		What older releases of HBase answer on the fake server, and its second region server.
+ *		Emulates older HBase releases on the fake server, and runs its second region server.
  *
- * The answers are those of real servers of 1.4, 2.0, 2.2, 2.3, 2.4.2 and 2.4.9.  What these make
- * of writes is in fake_write.c and fake_endpoint.c.
+ * The responses are those of real servers of 1.4, 2.0, 2.2, 2.3, 2.4.2 and 2.4.9.  How these releases handle writes
+ * is in fake_write.c and fake_endpoint.c.
  */
 #include <string.h>
 
@@ -79,7 +79,10 @@ fake_refuses_call(fake_server *server, fake_request *request)
 
 /* ----- probes ----- */
 
-/* The first RegionAction of a probe is atomic, and has no action or a mutation without cells. */
+/*
+ * Returns whether a Multi is a capability probe: its first RegionAction is atomic, and has no action or a mutation
+ * without cells.
+ */
 bool
 fake_is_probe(rc_bytes param)
 {

@@ -1,13 +1,13 @@
 /*
  * lies.h
- *		Lies of a region server: true answers of the fake one, made false.
+ *		Simulates a misbehaving region server.  A "lie" corrupts a correct response of the fake server.
  */
 #ifndef LIES_H
 #define LIES_H
 
 #include "fake_server.h"
 
-/* A true answer taken apart, to be put together wrongly. */
+/* A correct response split into its parts, which a lie modifies. */
 typedef struct lie_parts
 {
 	fake_request *request;
@@ -15,7 +15,7 @@ typedef struct lie_parts
 	rc_buf		header;			/* ResponseHeader */
 	rc_buf		message;
 	rc_buf		cells;
-	rc_buf		frame;			/* what is sent instead of the parts, unless empty */
+	rc_buf		frame;			/* if not empty, this frame is sent instead of the parts */
 } lie_parts;
 
 typedef struct liar liar;
@@ -29,13 +29,13 @@ typedef struct lie
 struct liar
 {
 	fake_server server;
-	const lie  *lie;			/* NULL: the truth */
-	unsigned	kinds;			/* of the requests it answers: LIE_KIND(), ored */
-	int64_t		number;			/* argument of the lie */
-	char		text[256];		/* the same as text */
-	int64_t		left;			/* how many times more it lies */
+	const lie  *lie;			/* the corruption to apply; NULL for correct responses */
+	unsigned	kinds;			/* kinds of request that get the lie: a mask of LIE_KIND() bits */
+	int64_t		number;			/* the lie's argument as a number */
+	char		text[256];		/* the lie's argument as text */
+	int64_t		left;			/* number of responses still to be corrupted */
 	bool		reset;			/* set by a lie: reset the connection after the answer */
-	bool		silent;			/* set by a lie: no answer */
+	bool		silent;			/* set by a lie: send no response */
 	uint64_t	told;
 };
 

@@ -1,12 +1,11 @@
 /*
  * phoenix_line.h
- *		Holds what Phoenix's own classes printed against encode_phoenix.c.
+ *		Checks encode_phoenix.c against lines of test vectors that Phoenix's own classes printed.
  *
- * A line is family, type, order, input and hex, as in encodings.tsv, and
- * behind them what Phoenix reads when that is not the input.  Families are
- * "phoenix" and "salt".  Besides its names a type may be CHAR(n) and BINARY(n),
- * end in " ARRAY", whose input is "[a,null,b]", and be ROW, the cell of an
- * immutable table, where "absent" is a word, too.
+ * A line has the fields family, type, order, input and hex, as in encodings.tsv, followed by the value that Phoenix
+ * reads back if that differs from the input.  The families are "phoenix" and "salt".  A type is a plain type name,
+ * CHAR(n) or BINARY(n); or one of these followed by " ARRAY", with an input such as "[a,null,b]"; or ROW, the
+ * single cell of an immutable table, whose input may also contain the word "absent".
  */
 #ifndef PHOENIX_LINE_H
 #define PHOENIX_LINE_H
@@ -15,15 +14,15 @@
 
 typedef enum phoenix_verdict
 {
-	PHOENIX_OTHER,				/* no line of these families */
+	PHOENIX_OTHER,				/* the line's family is neither "phoenix" nor "salt" */
 	PHOENIX_WRONG,
-	PHOENIX_RIGHT				/* in each direction that there is */
+	PHOENIX_RIGHT				/* correct in each supported direction (encoding, decoding) */
 } phoenix_verdict;
 
 /*
- * `line` is cut up.  `name` gets type and order, without the width: "CHAR
- * ARRAY desc".  Salts are made and never read; a BOOLEAN of a descending
- * column is read and never made, because Phoenix itself makes two forms of it.
+ * Checks one line, and modifies `line` in doing so.  `name` receives the type and order without the width, such as
+ * "CHAR ARRAY desc".  Salts are only encoded.  A BOOLEAN of a descending column is only decoded, because Phoenix
+ * itself writes two forms of it.
  */
 #define PHOENIX_NAME_SIZE	64
 extern phoenix_verdict phoenix_line_check(char *line, char *name);

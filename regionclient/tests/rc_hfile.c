@@ -12,9 +12,9 @@
 
 #include "regionclient/wire/cells.h"
 
-#define MOST_ATTRIBUTES	8
+#define MAX_ATTRIBUTES	8
 #define READ_SIZE		65536
-#define WRITTEN_AT		1700000000000
+#define WRITTEN_AT_MS		1700000000000
 
 static void __attribute__((noreturn))
 fail(const char *message)
@@ -55,7 +55,8 @@ write_cells(rc_bytes cells, rc_family_desc *family, FILE *file)
 		if (!rc_cell_read(&cells, &cell))
 			fail("a cell is malformed");
 		family->name = cell.family;
-		if ((writer == NULL && rc_hfile_writer_open(&rc_host_standalone, family, WRITTEN_AT, &writer, &err) != RC_OK) ||
+		if ((writer == NULL &&
+			 rc_hfile_writer_open(&rc_host_standalone, family, WRITTEN_AT_MS, &writer, &err) != RC_OK) ||
 			rc_hfile_writer_add(writer, cell.row, &cell, &err) != RC_OK)
 			fail(err.message);
 		drain(writer, file);
@@ -69,12 +70,12 @@ write_cells(rc_bytes cells, rc_family_desc *family, FILE *file)
 int
 main(int argc, char **argv)
 {
-	rc_attribute attributes[MOST_ATTRIBUTES];
+	rc_attribute attributes[MAX_ATTRIBUTES];
 	rc_family_desc family = {.attributes = attributes};
 	rc_buf		cells = {.host = &rc_host_standalone};
 	FILE	   *file;
 
-	if (argc < 3 || argc > 3 + MOST_ATTRIBUTES)
+	if (argc < 3 || argc > 3 + MAX_ATTRIBUTES)
 		fail("usage: rc_hfile CELLS HFILE [ATTRIBUTE=VALUE...]");
 	for (int i = 3; i < argc; i++)
 	{

@@ -1,6 +1,6 @@
 /*
  * rc_tool.h
- *		What the tools rc_cat and rc_put have in common.
+ *		Helpers shared by the tools rc_cat and rc_put.
  */
 #ifndef RC_TOOL_H
 #define RC_TOOL_H
@@ -29,7 +29,7 @@ tool_log(void *ctx, rc_log_level level, const char *message)
 	fprintf(stderr, "log: %s\n", message);
 }
 
-/* The exit status. */
+/* Prints the error, and returns the tool's exit status. */
 static inline int
 tool_failed(const char *name, const rc_error *err)
 {

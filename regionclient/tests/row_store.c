@@ -1,6 +1,6 @@
 /*
  * row_store.c
- *		A row as HBase keeps it, for tests of net changes.
+ *		A model of a row as HBase stores it, for tests of net row changes (rc_netrow).
  */
 #include "row_store.h"
 #include "tap.h"
@@ -9,7 +9,7 @@ const char *const families[FAMILIES] = {"a", "b", "c"};
 const char *const qualifiers[COLUMNS] = {"", "p", "q", "qq"};
 const char *const values[VALUES] = {"", "1", "22", "x"};
 
-/* ----- memory that is given back at once ----- */
+/* ----- an arena, whose memory is freed all at once ----- */
 
 static void *blocks[200000];
 static int	nblocks;
@@ -47,7 +47,7 @@ rank(const rc_cell *cell)
 	return -(int) cell->type;
 }
 
-/* HBase's order: by column, newest first, markers first. */
+/* Compares cells in HBase's order: by column, then newest first, then delete markers first. */
 static int
 compare_entries(const void *a, const void *b)
 {
@@ -62,7 +62,7 @@ compare_entries(const void *a, const void *b)
 	return cmp != 0 ? cmp : rank(x) - rank(y);
 }
 
-/* The same bytes, which live for ever and end with a zero. */
+/* Returns the string in `among` that equals b.  Unlike b, it is static and NUL-terminated. */
 static rc_bytes
 lasting(rc_bytes b, const char *const *among, size_t n)
 {
@@ -81,7 +81,7 @@ write_cell(store *s, rc_cell cell, uint8_t type, int64_t now)
 	cell.family = lasting(cell.family, families, FAMILIES);
 	cell.qualifier = lasting(cell.qualifier, qualifiers, COLUMNS);
 	cell.value = lasting(cell.value, values, VALUES);
-	/* a version of the same time is overwritten */
+	/* A version with the same timestamp is overwritten. */
 	for (int i = 0; i < s->n; i++)
 		if (s->entries[i].type == type && s->entries[i].timestamp == cell.timestamp &&
 			strcmp((const char *) s->entries[i].family.data, (const char *) cell.family.data) == 0 &&

@@ -1,7 +1,7 @@
 /*
  * row_store.h
- *		A row as HBase keeps it, with versions and delete markers, for tests of net
- *		changes; and memory that is given back at once.
+ *		A model of a row as HBase stores it, with versions and delete markers, for tests of net row changes
+ *		(rc_netrow); and an arena allocator.
  */
 #ifndef ROW_STORE_H
 #define ROW_STORE_H
@@ -27,7 +27,7 @@ bytes(const char *s)
 extern const rc_host arena;
 extern void arena_reset(void);
 
-/* In HBase's order. */
+/* The cells and delete markers of one row, in HBase's order. */
 typedef struct store
 {
 	rc_cell		entries[4000];

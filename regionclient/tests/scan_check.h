@@ -22,7 +22,7 @@ typedef struct check
 	int			rows;
 	int			cells;
 	int			interrupts;
-	bool		in_order;		/* exactly the rows wanted, one by one; or each once, in any order */
+	bool		in_order;		/* the expected rows came in sequence; with any_order, each came once */
 	bool		reordered;		/* a row came before one with a lower number */
 	rc_scanner_stats stats;
 	rc_client_stats client_stats;
@@ -36,7 +36,7 @@ check_range(const char *start, bool start_inclusive, const char *stop, bool stop
 	return range;
 }
 
-/* How regions are read: set for whole groups of tests. */
+/* Settings for reading several regions at a time, which apply to whole groups of tests. */
 static struct
 {
 	size_t		window;
@@ -73,7 +73,7 @@ check_open(fake_server *server)
 	return client;
 }
 
-/* Is row number n of the answer the one numbered `first` + n (or - n)? */
+/* Returns whether the n-th row of the result is row number first + n, or first - n in a reversed scan. */
 static inline bool
 check_row(const rc_row *row, int first, int n, bool reversed)
 {
@@ -84,7 +84,7 @@ check_row(const rc_row *row, int first, int n, bool reversed)
 		rc_bytes_equal(row->cells[0].value, rc_bytes_cstr(key));
 }
 
-/* The row is one that has not come yet, and its value is its own. */
+/* Returns whether the row has not been seen before and has the right value. */
 static inline bool
 check_new(check *c, const rc_row *row, bool *seen)
 {
@@ -104,7 +104,7 @@ check_new(check *c, const rc_row *row, bool *seen)
 	return true;
 }
 
-/* Reads to the end, or `most` rows; the first must be number `first`. */
+/* Scans to the end, or at most `most` rows, and records the outcome in c.  The first row must be number `first`. */
 static inline void
 check_scan(check *c, rc_client *client, const rc_read *read, int first, int most)
 {
@@ -139,7 +139,7 @@ check_scan(check *c, rc_client *client, const rc_read *read, int first, int most
 	rc_client_get_stats(client, &c->client_stats);
 }
 
-/* The same with a client of its own. */
+/* Runs check_scan to the end with a new client. */
 static inline void
 check_fresh(check *c, fake_server *server, const rc_read *read, int first)
 {

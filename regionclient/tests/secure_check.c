@@ -1,12 +1,11 @@
 /*
  * secure_check.c
- *		Servers that lie while a client logs in by Kerberos, or afterwards.
+ *		Tests the client against servers that misbehave during or after a Kerberos login.
  *
  *		secure_check KEYTABS TICKET_PROGRAM
  *
- * Both ends are in this process, over a pair of sockets: ours is the transport that
- * connections use, theirs is GSSAPI with the key of HBase.  Needs a KDC, so it is
- * run by t/secure/lies.pl.
+ * Both ends are in this process, over a pair of sockets.  The client's end is the transport that connections use;
+ * the server's end is GSSAPI with HBase's key.  The program needs a KDC, so t/secure/lies.pl runs it.
  */
 #include "regionclient/secure/secure.h"
 
@@ -19,13 +18,13 @@
 
 #include "tap.h"
 
-#define LIMIT	((size_t) 1024 * 1024)
+#define MAX_UNIT_BYTES	((size_t) 1024 * 1024)
 
 static const rc_host *const host = &rc_host_standalone;
 static rc_credential *credential;
 static char principal[300];
 
-/* One connection: ours, and what the server has of it. */
+/* One connection: the client's transport, and the server's socket and GSSAPI context. */
 typedef struct pair
 {
 	int			server;
@@ -86,7 +85,7 @@ say_token(pair *p, const void *token, size_t len)
 	say(p, token, len);
 }
 
-/* So many bytes of the client's. */
+/* Receives exactly len bytes from the client. */
 static void
 hear(pair *p, void *to, size_t len)
 {
@@ -114,7 +113,7 @@ wrap(pair *p, const void *bytes, size_t len, bool encrypt, gss_buffer_t out)
 		bail_out("gss_wrap");
 }
 
-/* Takes the client's ticket, and shows its own. */
+/* Accepts the client's Kerberos token, and sends the server's token. */
 static void
 accept_client(pair *p)
 {
@@ -154,7 +153,7 @@ step(pair *p)
 static void
 open_pair(pair *p, rc_protection protection)
 {
-	rc_sasl_login login = {credential, principal, protection, LIMIT};
+	rc_sasl_login login = {credential, principal, protection, MAX_UNIT_BYTES};
 	int			ends[2];
 
 	memset(p, 0, sizeof(*p));
@@ -180,7 +179,7 @@ close_pair(pair *p)
 	close(p->server);
 }
 
-/* A connection on which rows could come. */
+/* Opens a connection and completes the login with this protection. */
 static void
 open_up(pair *p, rc_protection protection)
 {
@@ -203,7 +202,7 @@ open_up(pair *p, rc_protection protection)
 	gss_release_buffer(&minor, &plain);
 }
 
-/* The next bytes that the client gets. */
+/* Receives the next bytes through the client's transport. */
 static rc_status
 receive(pair *p, char *to, size_t room, size_t *got)
 {
@@ -337,7 +336,7 @@ signed_only(void)
 	gss_release_buffer(&minor, &one);
 }
 
-/* Bytes count as sent when the unit that has them has left as a whole. */
+/* Tests that bytes count as sent only when their whole wrapped unit has been sent. */
 static void
 sending(void)
 {
@@ -367,7 +366,7 @@ sending(void)
 			total += sent;
 		if (status != RC_OK && status != RC_AGAIN)
 			bail_out("%s", p.err.message);
-		/* what can be heard now; a part of a unit waits for the rest, which needs the client */
+		/* Read only what has arrived: the rest of a partly sent unit comes only when the client runs again. */
 		if (recv(p.server, len, 4, MSG_PEEK | MSG_DONTWAIT) < 4)
 			continue;
 		if (total + 65536 < heard)

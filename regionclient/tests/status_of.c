@@ -1,7 +1,7 @@
 /*
  * status_of.c
- *		Prints the status of each exception class on standard input, as of an
- *		answer to one action of a Multi, which does not say whether it is final.
+ *		Prints the rc_status of each exception class on standard input.  Each is classified as the result of one
+ *		action of a Multi, which has no do_not_retry flag.
  */
 #include <stdio.h>
 #include <stdlib.h>

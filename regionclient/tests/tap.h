@@ -16,7 +16,7 @@
 static int	tap_count;
 static int	tap_failures;
 
-/* One test; the name is printf's.  Returns what it was told. */
+/* Reports one test, whose name is a printf format.  Returns `passed`. */
 static inline bool __attribute__((format(printf, 2, 3)))
 ok(bool passed, const char *name,...)
 {
@@ -34,7 +34,7 @@ ok(bool passed, const char *name,...)
 	return passed;
 }
 
-/* Prints the plan; its result is main's. */
+/* Prints the TAP plan, and returns the exit status for main(). */
 static inline int
 tap_done(void)
 {
@@ -42,14 +42,14 @@ tap_done(void)
 	return tap_failures == 0 && tap_count > 0 ? 0 : 1;
 }
 
-/* How many random cases to try: all of them with HTABLE_TEST_ALL, as `sandbox test --full` has it. */
+/* Returns how many random cases to try: all with HTABLE_TEST_ALL, which `sandbox test --full` sets, else a tenth. */
 static inline int
 tap_rounds(int all)
 {
 	return getenv("HTABLE_TEST_ALL") ? all : all / 10;
 }
 
-/* Nothing further can be tested. */
+/* Prints "Bail out!" with the reason, and ends the program. */
 static inline void __attribute__((noreturn, format(printf, 1, 2)))
 bail_out(const char *reason,...)
 {

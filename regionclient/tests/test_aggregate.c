@@ -1,8 +1,8 @@
 /*
  * test_aggregate.c
- *		Numbers that region servers compute: each row counts once, whatever regions do.
+ *		Aggregates computed by region servers count each row once, even if regions change or fail.
  *
- * The fake server's rows are their own numbers: "r0007" is 7.
+ * The value of a row on the fake server is its number: "r0007" has 7.
  */
 #include "fake_write.h"
 #include "golden.h"
@@ -11,15 +11,15 @@
 
 #define ROWS	100
 
-/* A failure without words. */
+/* Value of `failure` for a call that gets no response. */
 #define SILENCE	""
 
 static fake_server server;
 static rc_client *client;
 static int	interrupts;
-static int	fail_at;			/* the call that fails */
+static int	fail_at;			/* number of the endpoint call that fails */
 static const char *failure;
-static int	split_at;			/* the call before which regions are others */
+static int	split_at;			/* number of the endpoint call before which the regions change */
 
 static int64_t sum;
 static rc_error error;
@@ -36,7 +36,7 @@ row_number(rc_bytes key, int otherwise)
 	return key.len > 1 ? atoi(text + 1) : otherwise;
 }
 
-/* Rows from the first on, and one past the last, of the scan in a region. */
+/* Computes the scan's rows in a region: the number of the first row, and one past the last. */
 static void
 bounds(const fake_region *region, rc_bytes scan, int *first, int *last)
 {
@@ -127,7 +127,7 @@ serve(fake_server *s, fake_request *request)
 /* ----- the client ----- */
 
 static void
-take(void *ctx, int64_t value)
+add_to_sum(void *ctx, int64_t value)
 {
 	(void) ctx;
 	sum += value;
@@ -140,7 +140,7 @@ run(rc_aggregate_kind kind, const rc_range *ranges, size_t nranges)
 		.table = rc_bytes_cstr("t"),.ranges = ranges,.nranges = nranges,.time_to = INT64_MAX,.scan_concurrency = 2
 	};
 	rc_aggregate *aggregate;
-	rc_status	status = rc_aggregate_open(client, &read, kind, take, NULL, &aggregate, &error);
+	rc_status	status = rc_aggregate_open(client, &read, kind, add_to_sum, NULL, &aggregate, &error);
 
 	sum = 0;
 	if (status != RC_OK)

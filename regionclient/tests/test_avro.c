@@ -17,7 +17,7 @@
 	"{'type':'record','name':'a.r','fields':[{'name':'x','type':{'type':'fixed','name':'f','size':1}}," \
 	"{'name':'y','type':{'type':'fixed','name':'f','namespace':'b','size':2}},{'name':'z','type':['f','b.f','r']}]}"
 
-/* The host fails when this has been counted down to 0. */
+/* Number of allocations that succeed before one fails; negative if none fails. */
 static int	allocations_left = -1;
 
 static void *

@@ -8,10 +8,10 @@
 #include "regionclient/wire/backlog.h"
 #include "regionclient/wire/field.h"
 
-#define STARTED		INT64_C(1700000000000)
-#define PERIOD		3000
+#define STARTED_MS		INT64_C(1700000000000)
+#define REPORT_PERIOD_MS		3000
 
-/* This is what the one region server reports next. */
+/* The state that the single region server reports next. */
 static struct
 {
 	int64_t		started;
@@ -83,7 +83,7 @@ put_status(rc_buf *out)
 	rc_field_end(out, status);
 }
 
-/* Lets so many seconds pass, with a look after each report. */
+/* Advances the clock by `seconds`, passing on a status report every REPORT_PERIOD_MS, and returns the backlog. */
 static rc_backlog
 after(int seconds)
 {
@@ -93,9 +93,9 @@ after(int seconds)
 		rc_error	err;
 		size_t		procedure;
 
-		now += PERIOD;
+		now += REPORT_PERIOD_MS;
 		if (!cluster.is_mute)
-			cluster.made_at = STARTED + now;
+			cluster.made_at = STARTED_MS + now;
 		rc_buf_init(&out, &test_host);
 		put_status(&out);
 		if (rc_backlog_take_status(watch, rc_bytes_of(out.data, out.len), !cluster.is_old, now, &err) != RC_OK)
@@ -121,7 +121,7 @@ begin(bool all_families)
 	watch = rc_backlog_watch_create(&test_host, "p", "t");
 	rc_backlog_watch_expect_all(watch, all_families);
 	memset(&cluster, 0, sizeof(cluster));
-	cluster.started = STARTED;
+	cluster.started = STARTED_MS;
 	cluster.region = "t,,1.a.";
 	now = 300000;
 }
@@ -141,7 +141,7 @@ test_unread_writes(void)
 	backlog = after(21);
 	ok(backlog.cause == RC_BACKLOG_UNREAD && backlog.rows == 2 && backlog.age == 21000,
 	   "writes count while a quiet server sleeps");
-	cluster.shipped_at = STARTED + now - PERIOD;
+	cluster.shipped_at = STARTED_MS + now - REPORT_PERIOD_MS;
 	ok(after(3).cause == RC_BACKLOG_NONE, "... until it ships");
 	cluster.other_writes += 5;
 	ok(after(9).cause == RC_BACKLOG_NONE, "writes to another table do not count");
@@ -164,7 +164,7 @@ test_lag(void)
 	begin(true);
 	cluster.lag = 40000;
 	ok(after(3).cause == RC_BACKLOG_UNSENT && after(0).age == 40000, "the lag that a server reports counts");
-	cluster.lag = STARTED;
+	cluster.lag = STARTED_MS;
 	ok(after(3).cause == RC_BACKLOG_NONE, "a lag that began before the server does not");
 	cluster.shipped_age = 30000;
 	ok(after(9).cause == RC_BACKLOG_NONE,

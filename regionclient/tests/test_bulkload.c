@@ -11,7 +11,7 @@
 #include "scan_check.h"
 
 #define REGIONS		4
-#define MANY		20000
+#define MAX_PIECES		20000
 
 static fake_server server;
 static rc_client *client;
@@ -19,12 +19,12 @@ static rc_client *storage;
 static rc_bulkload *load;
 static rc_error error;
 static rc_bulk_file file = {{(const uint8_t *) "f", 1}, 0};
-static rc_bulk_piece pieces[MANY];
+static rc_bulk_piece pieces[MAX_PIECES];
 static char root[] = "/tmp/test_bulkload.XXXXXX";
 static char url[64];
 static char token[128];
 
-/* The server counts its calls in these.  The function, if there is one, answers those that load. */
+/* Numbers of load and cleanup calls that the server received.  answer_load, if set, responds to the load calls. */
 static int	loads;
 static int	cleanups;
 static void (*answer_load) (fake_request *request);
@@ -87,7 +87,7 @@ begin(const char *directory, const char *own_url)
 	fake_start(&server, 80, REGIONS);
 	server.hook = serve_bulk;
 	loads = cleanups = 0;
-	for (int i = 0; i < MANY; i++)
+	for (int i = 0; i < MAX_PIECES; i++)
 		pieces[i] = (rc_bulk_piece) {
 			rc_bytes_cstr(keys[i % REGIONS][0]), rc_bytes_cstr(keys[i % REGIONS][1]), &file, 1, RC_BULK_STAGED, false
 		};
@@ -210,13 +210,13 @@ test_limits(void)
 
 	stage(be_silent);
 	began = server.clock;
-	ok(hand_over(MANY) != RC_OK && loads == 4 && pieces[0].may_be_loaded,
+	ok(hand_over(MAX_PIECES) != RC_OK && loads == 4 && pieces[0].may_be_loaded,
 	   "a silent server gets two calls at a time, until the load fails");
 	ok(server.clock - began >= server.config.operation_timeout, "... and a call may take longer than rpc_timeout");
 	end();
 	stage(NULL);
 	server.interrupt_every = 7;
-	ok(hand_over(MANY) == RC_OK && loads == MANY && pieces[MANY - 1].state == RC_BULK_LOADED,
+	ok(hand_over(MAX_PIECES) == RC_OK && loads == MAX_PIECES && pieces[MAX_PIECES - 1].state == RC_BULK_LOADED,
 	   "each of many pieces is sent once, despite interrupts");
 	end();
 }

@@ -18,7 +18,7 @@
 /* The reader looks for the file "h" of table "t", region "r" and family "f" here. */
 #define FILE_PATH		"/data/default/t/r/f/h"
 
-/* This describes a file.  Its cells follow from their numbers. */
+/* Parameters of a test file.  Each cell's content is computed from the cell's number. */
 typedef struct form
 {
 	const char *compression;
@@ -26,8 +26,8 @@ typedef struct form
 	const char *block_size;
 	const char *bloom_filter;
 	size_t		rows;
-	size_t		row_len;		/* A row has at least four bytes. */
-	size_t		value_len;		/* Values have up to so many bytes. */
+	size_t		row_len;		/* length of a row key, at least 4 bytes */
+	size_t		value_len;		/* maximum length of a value, in bytes */
 } form;
 
 static char root[] = "/tmp/test_hfile_writer_XXXXXX";
@@ -40,8 +40,8 @@ static void *(*test_realloc) (void *ctx, void *block, size_t size);
 /* ----- writing ----- */
 
 /*
- * Rows differ only in their last bytes.  A row has a marker, a Put of the same time, and another column.
- * The cell is valid until the next call.
+ * Returns the n-th cell of the file, valid until the next call.  Row keys differ only in their last bytes.  A row
+ * has a delete marker, a Put with the same timestamp, and another column.
  */
 static rc_cell
 cell_of(const form *f, size_t n)
@@ -83,7 +83,7 @@ drain(rc_hfile_writer *writer, rc_buf *out)
 	rc_buf_put(out, ready.data, ready.len);
 }
 
-/* The bytes are taken after so many cells each. */
+/* Writes the file's cells into `out`, draining the writer after every take_every cells. */
 static rc_status
 write_cells(const form *f, size_t take_every, rc_buf *out)
 {
@@ -134,7 +134,7 @@ has_row(const rc_hfile *file, const form *f, size_t number)
 	return true;
 }
 
-/* Seeks a row, and compares so many rows from there on.  Each must pass the Bloom filter. */
+/* Seeks row `first`, and compares `count` rows from there on.  Each must pass the Bloom filter. */
 static bool
 has_rows(rc_hfile *file, const form *f, size_t first, size_t count)
 {

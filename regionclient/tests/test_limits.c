@@ -1,6 +1,6 @@
 /*
  * test_limits.c
- *		A limit gives the rows it names, whole, however the server cuts them up.
+ *		A scan with a limit returns that number of whole rows, however the server splits them into partial results.
  */
 #include "scan_check.h"
 
@@ -9,12 +9,12 @@
 static fake_server server;
 static rc_range all;
 
-/* What happens, once, before the next that goes on with a row, or may. */
+/* An event that happens once, before a next() call that continues, or may continue, a partial row. */
 typedef enum event
 {
 	NOTHING,
-	SPLIT,						/* regions change */
-	PAUSE						/* an answer that says nothing, where the row was complete */
+	SPLIT,						/* the regions change */
+	PAUSE						/* an empty response follows a complete row that was flagged as partial */
 } event;
 
 static event next_event;
@@ -47,7 +47,7 @@ give_event(fake_server *s, fake_request *r)
 	return false;
 }
 
-/* What a limit gives, for each way to cut rows and with rows few and many to an answer. */
+/* Tests a limit with both ways to flag partial results, and with few and many rows per response. */
 static void
 limited(const char *name, uint64_t limit, bool reversed, event what, bool heartbeats)
 {
@@ -72,7 +72,7 @@ limited(const char *name, uint64_t limit, bool reversed, event what, bool heartb
 			if (heartbeats)
 				read.filter = rc_bytes_of((const uint8_t *) filter, 3);
 			check_fresh(&c, &server, &read, reversed ? 39 : 0);
-			/* a scanner that is closed is, once the server has read that */
+			/* The scanner is closed only once the server has read the close request. */
 			fake_serve_all(&server);
 			ok(c.status == RC_OK && c.rows == (int) limit && c.cells == (int) limit * PIECES && c.in_order &&
 			   server.open_scanners == 0 && (next_event == NOTHING || what == PAUSE),
@@ -83,7 +83,7 @@ limited(const char *name, uint64_t limit, bool reversed, event what, bool heartb
 		}
 }
 
-/* Ends a scan whose limit is not reached, in the middle of a row. */
+/* A hook that ends a scan in the middle of a row, before its limit is reached. */
 static bool
 end_early(fake_server *s, fake_request *r)
 {

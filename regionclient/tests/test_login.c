@@ -1,10 +1,9 @@
 /*
  * test_login.c
- *		Logins: when tickets are fetched, what a failure costs, and what becomes of
- *		connections meanwhile.
+ *		Kerberos logins: when tickets are fetched, what a failure costs, and what happens to connections meanwhile.
  *
- * The fake server knows no Kerberos.  A library in place of htable_secure logs in
- * to it as if it did, and a script in place of htable_ticket gives out tickets.
+ * The fake server has no Kerberos.  A stub that replaces htable_secure pretends to log in to it, and a script that
+ * replaces htable_ticket issues tickets.
  */
 #include "regionclient/link/secure_library.h"
 #include "scan_check.h"
@@ -21,8 +20,8 @@ static char log_file[64];
 
 /* ----- the library ----- */
 
-static int	credentials;		/* that are open */
-static int	refusals;			/* logins that the server is to refuse */
+static int	credentials;		/* number of open credentials */
+static int	refusals;			/* number of logins that the server will refuse */
 static int	logins;
 static char last_principal[200];
 
@@ -160,7 +159,7 @@ static const rc_secure_library library = {
 
 /* ----- the program ----- */
 
-/* Tickets for `life` seconds; each run leaves a line with what it was asked for. */
+/* The script that replaces htable_ticket.  It issues tickets for `life` seconds, and logs each request as a line. */
 static const char tickets[] =
 	"now=$(date +%%s); until=$((now + %d)); asked=; again=\n"
 	"while read what name; do case $what in\n"
@@ -192,7 +191,7 @@ give_tickets(int life)
 	unlink(log_file);
 }
 
-/* How often the program ran, and the last line that it left. */
+/* Returns how often the ticket program ran, and copies its last log line into `last`. */
 static int
 runs(char *last, size_t size)
 {
@@ -210,13 +209,13 @@ runs(char *last, size_t size)
 
 /* ----- other clients ----- */
 
-/* What clients share, as the host would keep it. */
+/* The state that clients share, as the rc_host would store it. */
 static struct
 {
-	char		text[4000];		/* "": nothing */
+	char		text[4000];		/* the shared text; empty if none has been published */
 	uint64_t	generation;
-	int			pending_looks;	/* so many looks find another client at work; negative: all */
-	int			given_up;		/* times a claim was given back */
+	int			pending_looks;	/* number of lookups that find another client at work; negative = all */
+	int			given_up;		/* number of times that a client released its claim without publishing */
 } shared;
 
 static rc_shared

@@ -1,6 +1,6 @@
 /*
  * test_metakeys.c
- *		No key of a range is left out of what is asked of hbase:meta for it.
+ *		The range requested from hbase:meta covers every key of the wanted range.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "regionclient/read/readspec.h"
 #include "tap.h"
 
-/* A key of hbase:meta in its parts: tables have a name only. */
+/* The parts of a row key of hbase:meta.  A table's row has only a name; a region's also has a start key and an ID. */
 typedef struct meta_key
 {
 	rc_bytes	name;
@@ -56,7 +56,7 @@ compare(rc_bytes a, rc_bytes b)
 	return cmp != 0 ? cmp : rc_bytes_compare(x.id, y.id);
 }
 
-/* Does the table's own order have the key in the range? */
+/* Returns whether the key is in the range, by hbase:meta's own key order. */
 static bool
 covers(const rc_range *range, rc_bytes key)
 {
@@ -75,13 +75,13 @@ static const char *const keys[] = {
 
 #define LENGTH(a)	(sizeof(a) / sizeof((a)[0]))
 
-/* Bounds as people write them, or as they are made of prefixes. */
+/* Range bounds as users write them, or as they are derived from prefixes. */
 static const char *const bounds[] = {
 	"", "hbase:", "t", "t,", "t-", "t,,", "t,a", "t,a,", "t,a-", "t,b", "t,a!", "t,a!,", "t,a!,1", "t!", "t ", "t+x",
 	"t,a,1.0e.", "t,~", "t.", "t/", "t0,", "t-x,", "u", " ", ",", "t,a,b,", "tt,t",
 };
 
-/* How many keys of the range are not asked for. */
+/* Returns how many keys of the range are missing from the request. */
 static int
 lost(rc_range range)
 {
@@ -101,7 +101,7 @@ lost(rc_range range)
 	return n;
 }
 
-/* All ranges that begin so. */
+/* Tests all ranges that begin at `start`. */
 static void
 ranges_from(const char *start)
 {

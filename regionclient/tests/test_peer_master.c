@@ -13,10 +13,10 @@
 #include "regionclient/wire/peer_master.h"
 #include "regionclient/wire/replication.h"
 
-/* This is the ServerName "pg1,17020,1". */
+/* The serialized ServerName "pg1,17020,1". */
 #define SINK_HEX	"0a03706731 10fc8401 1801"
 
-/* This is the text of RC_PEER_CLUSTER_ID, which znodes of release 1.2 hold, too. */
+/* The text of RC_PEER_CLUSTER_ID, which the znodes of release 1.2 contain, too. */
 #define ID_HEX		"3638373436313632 2d 36633635 2d 34363634 2d 62373030 2d 303030303030303030303031"
 
 static const rc_server_name sink = {"pg1", 17020};
@@ -24,7 +24,7 @@ static rc_buf frame;
 static rc_buf out;
 static rc_error err;
 
-/* Returns call number 7, which has a request with one option, and so many bytes of cells. */
+/* Returns a call with ID 7, a request with one option, and a cell block of ncells bytes. */
 static rc_bytes
 call_of(const char *method, size_t ncells)
 {

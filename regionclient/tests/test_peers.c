@@ -3,8 +3,8 @@
  *		A peer is added anew when our own configuration has changed, and never because the
  *		master has overridden it.
  *
- * The master here keeps one peer.  As HBase's does, it lays a base configuration over a peer
- * that is added, and merges the settings of an update into those that it has.
+ * The fake master stores one peer.  Like HBase's master, it applies a base configuration to a new peer, and merges
+ * the settings of an update into the existing settings.
  */
 #include "scan_check.h"
 
@@ -19,7 +19,7 @@
 #define MASTERS		"hbase.master.kerberos.principal"
 #define REGISTRY	"hbase.client.registry.impl"
 
-/* ReplicationPeer */
+/* Field numbers of the message ReplicationPeer. */
 #define PEER_CLUSTER	1
 #define PEER_DATA		3
 #define PEER_SETTING	4
@@ -45,12 +45,12 @@ static rc_error err;
 static struct
 {
 	pair		base;
-	const char *rewritten_key;	/* NULL means that the key is only trimmed. */
-	bool		drops_notes;	/* The peer is kept as release 1.2 would have added it. */
+	const char *rewritten_key;	/* replaces the peer's cluster key; if NULL, the key is only trimmed */
+	bool		drops_notes;	/* store the peer as release 1.2 would have added it */
 	char		key[128];
-	char		names[MAX_SETTINGS][64];	/* A free place has an empty name. */
+	char		names[MAX_SETTINGS][64];	/* names of the settings; empty for a free slot */
 	char		values[MAX_SETTINGS][64];
-	rc_buf		rest;			/* These are the other fields of the peer. */
+	rc_buf		rest;			/* the peer's other fields */
 }			master;
 
 /* ----- the master ----- */
@@ -205,7 +205,10 @@ list(void)
 	return peers;
 }
 
-/* The verdict is "fits", "unfit", or the name of what is overridden in a peer that fits. */
+/*
+ * Returns whether the client's verdict on the peer is this: "fits", "unfit", or the name of the overridden item of
+ * a peer that fits.
+ */
 static bool
 is_seen_as(const rc_peer *peer, const char *verdict)
 {

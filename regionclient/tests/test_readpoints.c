@@ -6,9 +6,9 @@
 
 static fake_server server;
 static rc_changes changes[3];
-static int	closed_calls;		/* The region "r0050" and behind refuses so many calls. */
+static int	closed_calls;		/* number of calls that the region starting at "r0050" will refuse */
 
-/* Regions show the changes up to server->step. */
+/* A hook that reports server->step as each region's MVCC read point. */
 static bool
 tell_point(fake_server *asked_server, fake_request *asked)
 {
@@ -31,7 +31,7 @@ change_of(const fake_region *region, const char *key, uint64_t sequence)
 	};
 }
 
-/* `wanted` has a letter for each change: visible, not yet, or silent. */
+/* Returns whether the verdicts match `wanted`, which has a letter for each change: visible, not yet, or silent. */
 static bool
 verdicts_are(int point, int refusals, const char *wanted)
 {

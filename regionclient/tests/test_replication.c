@@ -1,6 +1,6 @@
 /*
  * test_replication.c
- *		Calls of replication give every changed key or are refused.
+ *		A replication call either yields every changed key or is refused.
  */
 #include "golden.h"
 #include "scan_check.h"
@@ -13,7 +13,7 @@ static rc_buf cells;
 static rc_error err;
 static char shown[512];
 
-/* "table region sequence count: first keys; …", or the name of the failure. */
+/* Returns a call's changes as "table region sequence count: first keys; …", or the name of the failure. */
 static const char *
 changes_of(rc_bytes frame)
 {
@@ -42,7 +42,10 @@ changes_of(rc_bytes frame)
 	return status == RC_OK ? shown : rc_status_name(status);
 }
 
-/* It says that it has so many cells, and has one.  That of the row "loaded" is named as the mark of a bulk load. */
+/*
+ * Adds a WAL entry that claims ncells cells and has one.  The cell of row "loaded" has the qualifier of a bulk load
+ * marker.
+ */
 static void
 add_entry(const char *region, uint64_t sequence, const char *row, const char *family, uint64_t ncells)
 {
@@ -58,7 +61,7 @@ add_entry(const char *region, uint64_t sequence, const char *row, const char *fa
 	fake_put_cell(&cells, row, family, strcmp(row, "loaded") == 0 ? "HBASE::BULK_LOAD" : "q", "v", 1);
 }
 
-/* A call of the entries so far. */
+/* Builds a call of the entries added so far, and returns whether its changes are `wanted`. */
 static bool
 call_gives(const char *method, const char *wanted)
 {

@@ -1,6 +1,6 @@
 /*
  * test_reports.c
- *		What the host is told of calls and connections, for its statistics.
+ *		The client reports its calls and connections to the host, for statistics.
  */
 #include "scan_check.h"
 
@@ -17,7 +17,7 @@ static struct
 	uint64_t	received;
 	int			up;
 	int			down;
-	bool		odd;			/* without a server, method or bytes */
+	bool		odd;			/* a report had a wrong server, no method, no bytes sent, or a negative wait */
 }			told;
 
 static void
@@ -82,7 +82,7 @@ refuse(fake_server *s, fake_request *r)
 	return true;
 }
 
-/* Reads `most` rows of a server with this hook, or all (-1), and ends client and server. */
+/* Reads `most` rows (-1 = all) from a new server with this hook, and then closes client and server. */
 static void
 scan_once(check *c, int nrows, bool (*hook) (fake_server *, fake_request *), int most)
 {
@@ -107,7 +107,7 @@ main(void)
 	scan_once(&c, 100, refuse, -1);
 	ok(c.status == RC_OK && told.rows == 100 && told.again == 2 && told.final == 0,
 	   "calls that fail and are tried again are told as such");
-	/* nobody waits for the answer any more when the client ends */
+	/* A call is still pending when the client is closed. */
 	scan_once(&c, 1000, NULL, 1);
 	ok(told.again + told.final == 0, "calls that end with the client have not failed");
 	return tap_done();

@@ -1,7 +1,7 @@
 /*
  * test_rights.c
- *		The master tells whether anything is hidden from anybody, and what the user may
- *		do; who asks gets that, and no guess.
+ *		The master reports whether permissions or visibility labels may hide cells, and which privileges the user has;
+ *		the client returns that answer and never guesses.
  */
 #include <string.h>
 
@@ -12,7 +12,7 @@ static fake_server server;
 static rc_client *client;
 static rc_admin *admin;
 static rc_error err;
-static rc_bytes answer;			/* of the master, to whatever it is asked */
+static rc_bytes answer;			/* the master's response to any request */
 static char method[64];
 static rc_bytes param;
 static uint8_t param_bytes[256];

@@ -1,7 +1,7 @@
 /*
  * test_rowchange.c
- *		The net change of a row: readers see what the changes say one after the other,
- *		and HBase has just that once the mutations are written.
+ *		The net change of a row: readers see the effect of all changes in sequence, and HBase has exactly that row
+ *		once the mutations are written.
  */
 #include "row_store.h"
 #include "tap.h"
@@ -21,7 +21,7 @@ look(store *s, rc_row *visible, int64_t *marker)
 	return visible->ncells > 0;
 }
 
-/* ----- what the row is to have ----- */
+/* ----- the model of the expected row ----- */
 
 typedef const char *model[FAMILIES][COLUMNS];
 
@@ -48,7 +48,7 @@ is_empty(model m, int family)
 	return true;
 }
 
-/* What hides a write of the transaction's given time, by HBase's rules. */
+/* The stored cells that, by HBase's rules, hide a write with the transaction's explicit timestamp. */
 typedef struct obstacles
 {
 	bool		newer_cell[FAMILIES][COLUMNS];
@@ -69,7 +69,10 @@ obstacles_of(const rc_row *stored, int64_t time)
 	return found;
 }
 
-/* A random change of the row, whose conditions are what the model has; time: of its cells, -1: not given. */
+/*
+ * Returns a random change of the row, conditional on the model's values.  `time` is its cells' timestamp, or -1 for
+ * none.
+ */
 static rc_netrow
 random_change(model m, int64_t time, obstacles *hiding)
 {
@@ -113,7 +116,7 @@ random_change(model m, int64_t time, obstacles *hiding)
 
 /* ----- the tests ----- */
 
-/* A transaction of some changes, with readers after each, and its end. */
+/* Runs a random transaction: several changes, each followed by reads, and then the commit. */
 static bool
 transaction(store *s, int64_t now)
 {
@@ -176,7 +179,7 @@ random_transactions(void)
 
 	for (int i = 0; i < rounds; i++)
 	{
-		/* several in one millisecond, and clocks that are behind */
+		/* Simulate several transactions in one millisecond, and clocks that are behind. */
 		now += rand() % 3 == 0 ? rand() % 2000 : 0;
 		wrong += !transaction(&s, now - rand() % 2 * 500);
 		if (s.n > 300)
@@ -186,7 +189,7 @@ random_transactions(void)
 	ok(wrong == 0, "%d random transactions leave what they said (%d did not)", rounds, wrong);
 }
 
-/* A change of one column that had a value, or none. */
+/* Returns a change of one column from the value `from` (NULL if absent) to `to`. */
 static rc_netrow
 set(rc_net_cell *cell, rc_net_compared *compared, const char *from, const char *to)
 {
@@ -294,7 +297,7 @@ conditions_only_grow(void)
 	arena_reset();
 }
 
-/* A time that is given must not be before what the row has, nor that of what goes. */
+/* Tests that an explicit timestamp is hidden by newer stored cells, and by delete markers that are not older. */
 static void
 given_times(void)
 {

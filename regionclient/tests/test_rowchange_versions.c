@@ -7,21 +7,21 @@
 #include "tap.h"
 
 #define ROUNDS		20000
-#define MOST		200
+#define MAX_VERSIONS		200
 
-/* What a version is to have. */
+/* The expected content of one cell version. */
 typedef struct version
 {
 	int			family;
 	int			qualifier;
 	int64_t		time;
 	const char *value;
-	bool		of_column;		/* put into its column at the time of the next COMMIT */
+	bool		of_column;		/* written as a whole-column change, with the next COMMIT's timestamp */
 } version;
 
 typedef struct model
 {
-	version		versions[MOST];	/* by column, newest first */
+	version		versions[MAX_VERSIONS];	/* by column, newest first */
 	int			n;
 } model;
 
@@ -50,7 +50,7 @@ find(model *m, int family, int qualifier, int64_t time)
 	return NULL;
 }
 
-/* time < 0: all of the column; qualifier < 0: all of the family. */
+/* Removes a version from the model; the whole column if time < 0, and the whole family if qualifier < 0. */
 static void
 take_out(model *m, int family, int qualifier, int64_t time)
 {
@@ -74,7 +74,10 @@ put(model *m, int family, int qualifier, int64_t time, const char *value)
 	qsort(m->versions, (size_t) m->n, sizeof(version), compare_versions);
 }
 
-/* The same columns with the same values in the same order, and at the same times if that counts. */
+/*
+ * Returns whether the row has the model's columns and values in the same order, and, if `times`, the same
+ * timestamps.
+ */
 static bool
 is_as(const model *m, const rc_row *row, bool times)
 {
@@ -145,7 +148,7 @@ typedef struct transaction
 {
 	const store *s;
 	model		m;
-	bool		removed[FAMILIES][COLUMNS];	/* so that older times are hidden */
+	bool		removed[FAMILIES][COLUMNS];	/* the column was deleted, so older timestamps are hidden */
 	int64_t		clock;
 	rc_netrow	change;
 	rc_net_version version;
@@ -153,7 +156,7 @@ typedef struct transaction
 	rc_bytes	family;
 } transaction;
 
-/* One version comes, goes, or gets another value. */
+/* Adds, deletes or overwrites one random version. */
 static void
 change_version(transaction *t, int f, int q)
 {
@@ -203,7 +206,7 @@ change_column(transaction *t, int f, int q)
 	{
 		put(&t->m, f, q, t->cell.shown, value);
 		find(&t->m, f, q, t->cell.shown)->of_column = true;
-		/* all have one time, but those below a version that came later */
+		/* All whole-column changes share one timestamp, except those below a newer version. */
 		for (int i = 0; i < t->m.n; i++)
 			if (t->m.versions[i].of_column &&
 				find(&t->m, t->m.versions[i].family, t->m.versions[i].qualifier, -1) == &t->m.versions[i])
@@ -221,7 +224,10 @@ empty_family(transaction *t, int f)
 		t->removed[f][q] = true;
 }
 
-/* Each column is set once at most, so that no version of the transaction's own is overwritten. */
+/*
+ * Runs a random transaction.  Each column is set at most once, so that the transaction overwrites none of its own
+ * versions.
+ */
 static bool
 run(store *s, int64_t *now)
 {

@@ -1,6 +1,6 @@
 /*
  * test_sasl.c
- *		What a server may say while a client logs in, and lengths of protected units.
+ *		Parsing of a server's responses during a SASL login, and of the lengths of protected units.
  */
 #include "regionclient/wire/sasl.h"
 #include "tap.h"

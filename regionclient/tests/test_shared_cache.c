@@ -67,7 +67,10 @@ join(member *m, uint64_t cluster)
 	return m->client;
 }
 
-/* Keys differ in length, so that pages are split at all kinds of places.  The first and the last are empty. */
+/*
+ * Returns the key with this number.  Keys differ in length, so that pages split at many positions.  The first and
+ * the last key are empty.
+ */
 static rc_bytes
 key(int number, char *text)
 {
@@ -121,7 +124,7 @@ typedef struct modelled
 {
 	int			from;
 	int			to;
-	uint16_t	port;			/* It is 0 where no region is known. */
+	uint16_t	port;			/* the region server's port; 0 if no region is known */
 } modelled;
 
 static const char *const tables[] = {"t", "t2", "ns:t"};
@@ -160,7 +163,10 @@ change_at_random(rc_client *client)
 		regions[i] = new;
 }
 
-/* Returns whether the cache agrees.  One that is too small may lack regions. */
+/*
+ * Returns whether the cache agrees with the model.  With may_lack, for a cache that is too small, regions may be
+ * missing.
+ */
 static bool
 agrees(rc_client *client, int table, int number, bool before, bool may_lack)
 {

@@ -30,8 +30,8 @@ test_urls(void)
 }
 
 /*
- * This is the example "GET Bucket (List Objects)" of the documentation of Signature Version 4 for S3, with
- * its made-up keys.
+ * Tests the example "GET Bucket (List Objects)" of the documentation of Signature Version 4 for S3, with its
+ * made-up keys.
  */
 static void
 test_signature(void)

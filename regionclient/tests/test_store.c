@@ -20,11 +20,11 @@
 
 static char root[] = "/tmp/test_store_XXXXXX";
 static rc_error err;
-static int	descriptors;		/* So many files are open. */
+static int	descriptors;		/* number of open files */
 static char url[64];
 static uLong right;
 
-/* In the extension PostgreSQL's does this. */
+/* Computes CRC-32C.  The extension uses PostgreSQL's implementation instead. */
 static uint32_t
 crc32c(const void *data, size_t len)
 {
@@ -59,7 +59,7 @@ close_counted(void *ctx, int handle)
 	close(handle);
 }
 
-/* A key ends where the value begins. */
+/* Adds the row's cells to the checksum.  A cell's key and value are contiguous in memory. */
 static uLong
 add_cells(uLong sum, const rc_row *row)
 {
@@ -68,7 +68,10 @@ add_cells(uLong sum, const rc_row *row)
 	return sum;
 }
 
-/* A checksum of all cells, or 0 with err.  Raw: damage to a family's settings cannot be noticed. */
+/*
+ * Returns a checksum of all cells, or 0 with err set.  The scan is raw, since damage to a family's settings cannot
+ * be detected.
+ */
 static uLong
 scan_all(void)
 {
@@ -118,7 +121,7 @@ get_file(const char *path)
 	return bytes;
 }
 
-/* named: what an error must have in its message. */
+/* Flips random bits of the file or truncates it, `rounds` times.  Any error message must contain `named`. */
 static void
 test_damage(const char *path, const char *named, int rounds)
 {
@@ -132,7 +135,7 @@ test_damage(const char *path, const char *named, int rounds)
 		uint8_t		bit = i % 8 > 0 ? (uint8_t) (1 << random() % 8) : 0;
 		uLong		sum;
 
-		/* of a store file's trailer only the head says something */
+		/* Only the beginning of an HFile's trailer is significant. */
 		if (named[0] != '\0' && at >= bytes.len - TRAILER_SIZE)
 			at = bytes.len - TRAILER_SIZE + at % 100;
 		bytes.data[at] ^= bit;
@@ -151,7 +154,10 @@ test_damage(const char *path, const char *named, int rounds)
 	   strrchr(path, '/') + 1, noticed, rounds);
 }
 
-/* more: a field for the trailer's message, of which the last with a number counts. */
+/*
+ * Tests that an HFile is refused for `reason`.  `more` is a field appended to the trailer's protobuf message, where
+ * it overrides an earlier field of the same number.
+ */
 static void
 test_refusal(const char *path, rc_bytes more, uint8_t version, const char *reason)
 {
@@ -197,7 +203,7 @@ test_frame(void)
 	ok(!rc_inflate(6, in, plain, 4) && !rc_inflate(6, in, plain, 6), "... only with the length that the block names");
 }
 
-/* Valid until the next call. */
+/* Returns the root directory between two strings; valid until the next call. */
 static const char *
 with_root(const char *before, const char *behind)
 {

@@ -17,7 +17,10 @@ static rc_action actions[ROWS];
 static char keys[ROWS][16];
 static written w;
 
-/* Eight rows, two by two in a region where there are four of these.  Batches and the window hold a single one. */
+/*
+ * Prepares eight rows, two per region if there are four regions.  A batch and the window have space for only one
+ * row.
+ */
 static void
 begin(int nregions)
 {
@@ -34,7 +37,7 @@ begin(int nregions)
 	}
 }
 
-/* The same with the usual sizes. */
+/* Like begin(), but with the default sizes of batches and window. */
 static void
 begin_wide(int nregions, rc_joining joining)
 {
@@ -70,7 +73,7 @@ add_all(void)
 		write_add(&w, writer, &actions[i]);
 }
 
-/* Writes all rows.  Have n of them this outcome? */
+/* Writes all rows, and returns whether n of them have this outcome. */
 static bool
 writes(int n, rc_outcome wanted)
 {
@@ -187,7 +190,7 @@ loses_answers(void)
 	end();
 }
 
-/* A Put, a Delete and a condition, as fields of the messages. */
+/* Tests the message fields of a Put, a Delete and a condition. */
 static void
 message(void)
 {

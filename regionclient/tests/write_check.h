@@ -54,16 +54,16 @@ one_absent(one *o, const char *row, const char *value)
 	return &o->action;
 }
 
-/* What became of the actions. */
+/* The collected results of the written actions. */
 typedef struct written
 {
 	int			results;
 	int			outcomes[RC_NOT_SENT + 1];
 	int			interrupts;
-	int			invalid;		/* results that cannot be */
-	rc_status	status;			/* of the last FAILED or UNKNOWN one */
+	int			invalid;		/* number of inconsistent results or statistics */
+	rc_status	status;			/* status of the last FAILED or UNKNOWN action */
 	char		message[512];
-	int64_t		amount;			/* of the last Increment's result */
+	int64_t		amount;			/* value that the last Increment returned */
 	rc_writer_stats stats;
 } written;
 
@@ -121,7 +121,7 @@ write_counts_add_up(const rc_writer_stats *s)
 		s->in_flight + s->waiting;
 }
 
-/* Sends all, and takes the results. */
+/* Flushes the writer, and collects the results. */
 static inline void
 write_flush(written *w, rc_writer *writer)
 {

@@ -56,7 +56,7 @@ key(int i)
 	return name;
 }
 
-/* Adds n rows with results, or without. */
+/* Adds Puts of n rows, each of which asks for its result. */
 static inline void
 put_rows(int n, bool resend)
 {
@@ -83,7 +83,7 @@ warm(void)
 	fake_write_reset();
 }
 
-/* How many of n rows are there, and how often each was written at most. */
+/* Returns how many of the n rows exist, and sets *most to the largest number of writes of one row. */
 static inline int
 count_rows(int n, int *most)
 {

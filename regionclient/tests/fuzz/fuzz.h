@@ -1,6 +1,6 @@
 /*
  * fuzz.h
- *		What the fuzz targets share.
+ *		Helpers shared by the fuzz targets.
  *
  * A target is one file: libFuzzer calls LLVMFuzzerTestOneInput with bytes as
  * an untrusted server might send them.  AddressSanitizer and UBSan see wrong
@@ -19,7 +19,7 @@
 
 extern int	LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-/* A promise; when it is broken the fuzzer keeps the input. */
+/* Asserts a condition.  On failure it aborts, so that the fuzzer keeps the input. */
 #define must(condition) \
 	do { \
 		if (!(condition)) \
@@ -30,9 +30,8 @@ extern int	LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 	} while (0)
 
 /*
- * The next piece of an input, in memory of its own, so that reading past its
- * end is seen: a length of 2 bytes, then so many bytes or what is left.  To be
- * freed by golden_free.
+ * Returns the next piece of the input in a separate allocation, so that reading past its end is detected.  A piece
+ * is a 2-byte length followed by that number of bytes, or by the rest of the input.  Free it with golden_free.
  */
 static inline rc_bytes
 fuzz_piece(rc_reader *in)
@@ -44,7 +43,7 @@ fuzz_piece(rc_reader *in)
 	return golden_exact(rc_reader_bytes(in, len));
 }
 
-/* Every byte of a view can be read, so it lies inside what was given. */
+/* Reads every byte of b, so that AddressSanitizer reports a view that lies outside the input. */
 static inline unsigned
 fuzz_touch(rc_bytes b)
 {
@@ -55,7 +54,7 @@ fuzz_touch(rc_bytes b)
 	return sum;
 }
 
-/* The strings of an error end, and its message has no control characters. */
+/* Checks that an error's strings are NUL-terminated, and that its message has no control characters. */
 static inline void
 fuzz_check_error(const rc_error *err, rc_status status)
 {

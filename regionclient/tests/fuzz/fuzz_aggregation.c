@@ -1,6 +1,6 @@
 /*
  * fuzz_aggregation.c
- *		What the endpoint AggregateService answers.
+ *		Parses responses of the coprocessor endpoint AggregateService.
  */
 #include "fuzz.h"
 

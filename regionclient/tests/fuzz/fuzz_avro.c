@@ -4,13 +4,13 @@
  */
 #include "fuzz.h"
 
-#define LIMIT			(256 * 1024)
+#define MAX_BLOCK_BYTES			(256 * 1024)
 
-/* A block may count millions of records of size zero, so an input ends after so many values. */
-#define MOST_VALUES		20000
+/* Maximum number of values read from an input.  A block may claim millions of records of size zero. */
+#define MAX_VALUES		20000
 
-/* This stands in for RC_AVRO_MOST_EMPTY, which takes too long with sanitizers. */
-#define MOST_EMPTY		5000
+/* Replaces RC_AVRO_MOST_EMPTY, which takes too long to reach with sanitizers. */
+#define MAX_EMPTY_VALUES		5000
 
 typedef struct outcome
 {
@@ -70,9 +70,9 @@ read_records(const rc_avro_type *root, const rc_avro_block *block, outcome *seen
 	rc_bytes	data = golden_exact(block->data);
 	rc_avro_cursor cursor = rc_avro_cursor_of(data);
 
-	must(block->count >= 0 && data.len <= LIMIT);
-	cursor.empty_left = MOST_EMPTY;
-	for (int64_t i = 0; i < block->count && seen->values < MOST_VALUES; i++)
+	must(block->count >= 0 && data.len <= MAX_BLOCK_BYTES);
+	cursor.empty_left = MAX_EMPTY_VALUES;
+	for (int64_t i = 0; i < block->count && seen->values < MAX_VALUES; i++)
 	{
 		rc_avro_cursor again = cursor;
 		rc_avro_value value;
@@ -81,7 +81,7 @@ read_records(const rc_avro_type *root, const rc_avro_block *block, outcome *seen
 		if (cursor.status != RC_OK)
 		{
 			must(cursor.fault != NULL && value.type->kind == RC_AVRO_NULL);
-			seen->values += MOST_EMPTY - (unsigned) cursor.empty_left;
+			seen->values += MAX_EMPTY_VALUES - (unsigned) cursor.empty_left;
 			break;
 		}
 		walk(&again, root, seen);
@@ -93,7 +93,7 @@ read_records(const rc_avro_type *root, const rc_avro_block *block, outcome *seen
 static outcome
 read_file(rc_bytes whole, size_t piece_size)
 {
-	rc_avro_file *file = rc_avro_file_open(&rc_host_standalone, LIMIT);
+	rc_avro_file *file = rc_avro_file_open(&rc_host_standalone, MAX_BLOCK_BYTES);
 	const rc_avro_type *root = NULL;
 	outcome		seen = {.status = RC_AGAIN};
 	rc_avro_block block;
@@ -133,7 +133,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	must(whole.status == pieces.status && whole.may_end == pieces.may_end);
 	must(whole.values == pieces.values && whole.sum == pieces.sum);
 
-	/* A schema alone can change its length without breaking a header. */
+	/* Also parse the input as a bare schema, whose length the fuzzer can change without breaking a file header. */
 	if (rc_avro_schema_parse(&rc_host_standalone, rc_bytes_of(data, size), &schema, &err) == RC_OK)
 		rc_avro_schema_free(schema);
 	return 0;

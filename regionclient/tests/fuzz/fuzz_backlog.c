@@ -1,6 +1,6 @@
 /*
  * fuzz_backlog.c
- *		What the master says of a peer's backlog: the halves of the input are two answers in a row.
+ *		Parses the master's reports of a peer's replication backlog.  The input's halves are consecutive responses.
  */
 #include "fuzz.h"
 

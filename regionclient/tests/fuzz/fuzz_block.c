@@ -1,12 +1,13 @@
 /*
  * fuzz_block.c
- *		A block of a store file, behind its codec or the form of its cells, and its plain length.
+ *		Decompresses and decodes an HFile block.  The input's first byte selects the codec and the cell format, and
+ *		the next two are the uncompressed length.
  */
 #include "fuzz.h"
 
 #include "regionclient/store/hfile_format.h"
 
-#define LIMIT	(1 << 16)
+#define MAX_DECODED_BYTES	(1 << 16)
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -24,9 +25,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (rc_inflate_lacks(data[0]) == NULL && data[0] != CODEC_NONE)
 		rc_inflate(data[0], block, plain, rc_load_u16(data + 1));
 	free(plain);
-	status = rc_block_decode(block, (rc_cell_form) {.tags = data[0] & 1,.sequence = data[0] & 2}, LIMIT, &cells, &err);
+	status = rc_block_decode(block, (rc_cell_form) {.tags = data[0] & 1,.sequence = data[0] & 2},
+							 MAX_DECODED_BYTES, &cells, &err);
 	if (status == RC_OK)
-		must(cells.len <= LIMIT);
+		must(cells.len <= MAX_DECODED_BYTES);
 	else
 		fuzz_check_error(&err, status);
 	rc_buf_free(&cells);

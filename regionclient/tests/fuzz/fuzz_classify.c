@@ -1,6 +1,6 @@
 /*
  * fuzz_classify.c
- *		The classifier, on a name and values that the input's first byte separates.
+ *		Runs the type classifier on a name and values.  The input's first byte is the separator between them.
  */
 #include "fuzz.h"
 

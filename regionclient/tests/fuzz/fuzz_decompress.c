@@ -4,13 +4,13 @@
  */
 #include "fuzz.h"
 
-#define LIMIT		(512 * 1024)
+#define MAX_PLAIN_BYTES		(512 * 1024)
 
 /* Returns whether the data is whole, valid and below the limit. */
 static bool
 decompress(rc_compression compression, rc_bytes whole, size_t piece_size, uint64_t *hash)
 {
-	rc_decompressor *decompressor = rc_decompressor_open(&rc_host_standalone, compression, LIMIT);
+	rc_decompressor *decompressor = rc_decompressor_open(&rc_host_standalone, compression, MAX_PLAIN_BYTES);
 	rc_status	status = RC_OK;
 	size_t		total = 0;
 	rc_error	err;
@@ -23,10 +23,11 @@ decompress(rc_compression compression, rc_bytes whole, size_t piece_size, uint64
 		rc_bytes	input = piece;
 		rc_bytes	plain;
 
-		while (total < LIMIT && (status = rc_decompressor_step(decompressor, &input, &plain, &err)) == RC_OK &&
+		while (total < MAX_PLAIN_BYTES &&
+			   (status = rc_decompressor_step(decompressor, &input, &plain, &err)) == RC_OK &&
 			   plain.len + input.len > 0)
 		{
-			must(plain.len <= LIMIT);
+			must(plain.len <= MAX_PLAIN_BYTES);
 			*hash = rc_bytes_hash(*hash, plain);
 			total += plain.len;
 		}
@@ -34,7 +35,7 @@ decompress(rc_compression compression, rc_bytes whole, size_t piece_size, uint64
 	}
 	if (status != RC_OK)
 		fuzz_check_error(&err, status);
-	valid = status == RC_OK && total < LIMIT && rc_decompressor_may_end(decompressor);
+	valid = status == RC_OK && total < MAX_PLAIN_BYTES && rc_decompressor_may_end(decompressor);
 	rc_decompressor_close(decompressor);
 	return valid;
 }

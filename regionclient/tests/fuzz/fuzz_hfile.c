@@ -1,8 +1,8 @@
 /*
  * fuzz_hfile.c
- *		A store file, behind a byte that chooses its family and one that chooses the read.
+ *		Reads an HFile.  The input's first byte selects its family, and the second selects the kind of read.
  *
- * The blocks of the first inputs name no checksum, so that changes get past it.
+ * The blocks of the seed inputs have no checksum, so that mutated blocks are not rejected by it.
  */
 #include "fuzz.h"
 
@@ -12,7 +12,7 @@
 
 #include "regionclient/store/store.h"
 
-#define HEAD	2
+#define PREFIX_BYTES	2
 #define ROOT	"build-fuzz"
 
 static uint32_t
@@ -113,10 +113,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_manifest *manifest;
 	rc_error	err;
 
-	if (size < HEAD)
+	if (size < PREFIX_BYTES)
 		return 0;
 	name[2] += data[0] % 8;
-	put_file(name, rc_bytes_of(data + HEAD, size - HEAD));
+	put_file(name, rc_bytes_of(data + PREFIX_BYTES, size - PREFIX_BYTES));
 	must(rc_client_open(&rc_host_standalone,
 						&(rc_config) {.storage = &(rc_storage_config) {.url = "file:///proc/self/cwd/" ROOT}},
 						&config.storage, &err) == RC_OK);
@@ -124,7 +124,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	manifest = snapshot->manifest = rc_manifest_create(rc_store_cache_of(config.storage), "s");
 	manifest->info = (rc_snapshot_info) {.table = rc_bytes_cstr("t"),.nregions = 1};
 	manifest->desc = &(rc_table_desc) {.families = &family,.nfamilies = 1};
-	/* twice, so that rows are merged */
+	/* List the file twice, so that rows are merged. */
 	rc_buf_put(&manifest->files, &file, sizeof(file));
 	rc_buf_put(&manifest->files, &file, sizeof(file));
 	rc_buf_put(&manifest->regions, &(rc_storeregion) {.nfiles = 1 + (data[1] & 1)}, sizeof(rc_storeregion));

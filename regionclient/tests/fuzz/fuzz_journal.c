@@ -1,6 +1,7 @@
 /*
  * fuzz_journal.c
- *		An entry of the commit journal.  The input is also read as a body alone, since no mutation passes the checksums.
+ *		Parses an entry of the commit journal.  The input is also read as a bare body, since no mutated input passes
+ *		the checksums.
  */
 #include "fuzz.h"
 
@@ -9,12 +10,12 @@
 
 #include "regionclient/journal_format.h"
 
-/* Unpacked changes are never freed piece by piece. */
+/* Allocations of rc_netrow_unpack, which has no function to free them; they are freed together. */
 static void *blocks[256];
 static size_t nblocks;
 
 static void *
-take(void *ctx, size_t size)
+tracked_alloc(void *ctx, size_t size)
 {
 	(void) ctx;
 	return nblocks < sizeof(blocks) / sizeof(blocks[0]) ? blocks[nblocks++] = malloc(size) : NULL;
@@ -23,7 +24,7 @@ take(void *ctx, size_t size)
 static size_t
 read_items(rc_bytes body)
 {
-	const rc_host host = {.alloc = take};
+	const rc_host host = {.alloc = tracked_alloc};
 	rc_journal_item item;
 	rc_netrow	net;
 	size_t		n = 0;

@@ -1,6 +1,6 @@
 /*
  * fuzz_listing.c
- *		The texts of a storage: pages of listings by WebHDFS and S3, credentials files, and URLs.
+ *		Parses the text formats of remote storage: listing pages of WebHDFS and S3, credentials files, and URLs.
  */
 #include "fuzz.h"
 
@@ -19,7 +19,7 @@ check_listing(rc_listing *listing, bool well_formed)
 	rc_listing_free(listing);
 }
 
-/* What goes into a header must not be able to end it. */
+/* Checks that parsed S3 keys have no character that could end an HTTP header. */
 static void
 check_keys(rc_bytes text)
 {

@@ -1,6 +1,6 @@
 /*
  * fuzz_manifest.c
- *		The description of a snapshot, as a piece, and its manifest.
+ *		Parses a snapshot's description (one fuzz_piece of the input) and its manifest.
  */
 #include "fuzz.h"
 

@@ -1,6 +1,6 @@
 /*
  * fuzz_replication.c
- *		What anybody may send to the sink.
+ *		Parses the requests that any client may send to the replication sink.
  */
 #include "fuzz.h"
 
@@ -23,7 +23,7 @@ check_changes(rc_bytes rest)
 	must(rest.len == 0);
 }
 
-/* The master appends one whole frame, or nothing. */
+/* Checks that the sink, acting as the peer's master, appends one whole frame or nothing. */
 static void
 check_master(rc_bytes in)
 {

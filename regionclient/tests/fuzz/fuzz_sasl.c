@@ -1,13 +1,12 @@
 /*
  * fuzz_sasl.c
- *		What a server says while a client logs in: answers one after the other, and the
- *		bytes of a unit.
+ *		Parses a server's consecutive responses during a SASL login, and the bytes of a protected (wrapped) unit.
  */
 #include "fuzz.h"
 
 #include "regionclient/wire/sasl.h"
 
-#define LIMIT	((size_t) 1024 * 1024)
+#define MAX_UNIT_BYTES	((size_t) 1024 * 1024)
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -32,9 +31,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	else if (status != RC_AGAIN)
 		fuzz_check_error(&err, status);
-	status = rc_sasl_unit(said, LIMIT, &len, &err);
+	status = rc_sasl_unit(said, MAX_UNIT_BYTES, &len, &err);
 	if (status == RC_OK)
-		must(len <= LIMIT);
+		must(len <= MAX_UNIT_BYTES);
 	else if (status != RC_AGAIN)
 		fuzz_check_error(&err, status);
 	golden_free(said);
