@@ -7,10 +7,10 @@ It prints its port, and ends when its standard input does.  It takes any bucket 
 no credentials, and answers requests to a proxy itself.  Each line of standard input is answered by one line:
 
     fault KIND COUNT PATTERN    the next COUNT requests that match the regular expression get the fault
-    delay MS                    every request waits so long before its response
+delay MS                    delays every response by MS milliseconds
     datanode URL                WebHDFS redirects to this server
     upstream HOST:PORT          requests are passed on to this server, so that they can be counted
-    page KEYS                   a listing of S3 has at most so many keys
+page KEYS                   a page of an S3 listing has at most KEYS keys
     heal                        ends all faults
     log                         prints the requests since the last time, separated by tabs
 
@@ -97,7 +97,7 @@ class Handler(BaseHTTPRequestHandler):
             self.reply(code, f'<?xml version="1.0"?><Error><Code>{s3_code}</Code><Message>{message}</Message></Error>')
 
     def plays_fault(self) -> bool:
-        """Plays the faults that need no file."""
+        """Injects the faults that need no file."""
         if self.fault == 'silent':
             self.rfile.read(1)
         elif self.fault == 'garbage':
@@ -282,7 +282,7 @@ class Server(ThreadingHTTPServer):
     request_queue_size = 128
 
     def handle_error(self, request: socket.socket | tuple[bytes, socket.socket], client_address: object) -> None:
-        """Clients close connections whenever they no longer need a response."""
+        """Ignores socket errors, since clients close connections whenever they no longer need a response."""
         if not isinstance(sys.exc_info()[1], OSError):
             super().handle_error(request, ('127.0.0.1', 0))
 

@@ -22,8 +22,8 @@ import org.apache.hadoop.hbase.filter.SingleColumnValueFilter;
 import org.apache.hadoop.hbase.util.Bytes;
 
 /**
- * The benchmark's side of HBase's own client, written as a good ordinary program
- * would be: the client's defaults, block cache on, every value decoded.
+ * The benchmark's side for HBase's Java client, written as a good ordinary program would be: the client's defaults,
+ * block cache on, every value decoded.
  *
  * <pre>
  * scan | scan4          every row; by one scanner, by four threads, regions in turns
@@ -34,13 +34,13 @@ import org.apache.hadoop.hbase.util.Bytes;
  * limit N               the first N rows
  * get N                 N random keys, a Get each
  * keys N                the same keys in lists of at most 1000
- * print-keys N          them
+ * print-keys N          prints those keys
  * </pre>
  */
 final class BenchJava extends BenchSide {
     private static final int THREADS = 4;
-    // A region server refuses lists of about 1600 and up: it reckons a block of 64 kB
-    // for each Get, up to hbase.server.scanner.max.result.size (100 MB).
+    // A region server refuses lists of about 1600 Gets and up: it counts a block of 64 kB for each Get against
+    // hbase.server.scanner.max.result.size (100 MB).
     private static final int GETS_PER_LIST = 1000;
 
     private final Connection connection;

@@ -52,7 +52,7 @@ final class BenchLoad {
         return x ^ (x >>> 31);
     }
 
-    /** The values of a row as text: key, name, age, city, score. */
+    /** Returns the values of a row as text: key, name, age, city, score. */
     static String[] texts(long row) {
         long mixed = scramble(row + 1);
         return new String[] {
@@ -69,7 +69,8 @@ final class BenchLoad {
     }
 
     private static Put row(long row) {
-        return put(texts(row)).setDurability(Durability.SKIP_WAL);    // flushed below
+        // The table is flushed below, so no WAL is needed.
+        return put(texts(row)).setDurability(Durability.SKIP_WAL);
     }
 
     static byte[][] splits(long from, long to, int regions) {
@@ -108,14 +109,14 @@ final class BenchLoad {
                 try (Table table = connection.getTable(TableName.valueOf(name));
                      ResultScanner rows = table.getScanner(new Scan())) {
                     while (rows.next() != null) {
-                        // only the server's work is wanted
+                        // The rows are discarded; the scan only fills the cache.
                     }
                 }
             }
         }
     }
 
-    /** Each thread has a part of the rows, so that several regions are written to at once. */
+    /** Writes the rows.  Each thread has a part of them, so that several regions are written to at once. */
     private static void fill(Connection connection, TableName name, long from, long to)
             throws Exception {
         ExecutorService pool = Executors.newFixedThreadPool(THREADS);

@@ -13,18 +13,18 @@ import java.util.stream.Collectors;
 import org.apache.hadoop.hbase.util.Bytes;
 
 /**
- * The benchmark's side of Apache Phoenix, by JDBC, defaults of its client.  The
- * table is seen through a view: the very cells that the others read.  Phoenix puts
- * its coprocessors on a table that has a view, so it gets a copy of its own.
+ * The benchmark's side for Apache Phoenix, by JDBC with the client's defaults.  It reads the table through a view,
+ * and so the same cells as the other sides.  Phoenix puts its coprocessors on a table that has a view, so it gets
+ * its own copy of the table.
  *
  * Commands are those of {@link BenchJava}, without the ones for four threads
  * (Phoenix reads regions in parallel of its own accord), and
  *
  * <pre>
- * map           declares the view, which a table made anew has lost
+ * map           declares the view, which is lost when the table is recreated
  * group         count and sum(age) by city
  * join N        N rows of another table, joined with this one by the key
- * empty N       makes table anew, a table of Phoenix's own in N regions
+ * empty N       recreates the table as a native Phoenix table with N regions
  * upsert FILE   loads rows as BenchWrite does, 1000 to a commit
  * </pre>
  *
@@ -51,7 +51,7 @@ final class BenchPhoenix extends BenchSide {
         if (args.length != 2) {
             throw new IllegalArgumentException("usage: HTool bench-phoenix TABLE ROWS");
         }
-        // Which cluster is in hbase-site.xml on the class path.
+        // hbase-site.xml on the class path says which cluster to use.
         try (Connection connection = DriverManager.getConnection("jdbc:phoenix")) {
             new BenchPhoenix(connection, args[0], Long.parseLong(args[1])).serve();
         }
@@ -105,7 +105,7 @@ final class BenchPhoenix extends BenchSide {
         return found;
     }
 
-    /** The table of keys is made once; what it costs is in a round that does not count. */
+    /** Joins a table of these keys with the benchmark table.  The key table is created once, in an uncounted round. */
     private String join(List<String> keys) throws Exception {
         if (!hasWanted) {
             connection.createStatement().execute("DROP TABLE IF EXISTS wanted");
@@ -188,7 +188,7 @@ final class BenchPhoenix extends BenchSide {
         return Long.toString(count);
     }
 
-    /** The columns of the only row. */
+    /** Returns the columns of the query's only row, separated by "|". */
     private String values(String sql) throws Exception {
         try (PreparedStatement query = connection.prepareStatement(sql);
              ResultSet results = query.executeQuery()) {

@@ -8,21 +8,20 @@ import java.util.Random;
 import java.util.Set;
 
 /**
- * One side of the benchmark: a warm JVM that does a command per line of standard
- * input, so that a driver can take it and others in turns.  "ready" says that it
- * listens; then each line "N COMMAND WORD..." does the command N times and is
- * answered by
+ * One side of the benchmark: a warm JVM that runs one command per line of standard input, so that a driver can
+ * alternate between sides.  It prints "ready" when it accepts commands.  Then each line "N COMMAND WORD..." runs
+ * the command N times and is answered by
  *
  * <pre>
- * milliseconds for all N, tab, what the last of them found
+ * milliseconds for all N runs, tab, the result of the last run
  * </pre>
  *
- * The last part is for the driver to compare with what the other sides found.
+ * The driver compares that result with those of the other sides.
  */
 abstract class BenchSide {
     private static final long SEED = 42;
 
-    /** What a query found: the four aggregates that every side computes of its rows. */
+    /** The result of a query: the four aggregates that every side computes over its rows. */
     static final class Found {
         private long rows;
         private long age;
@@ -82,7 +81,7 @@ abstract class BenchSide {
 
     private List<String> keys;
 
-    /** COUNT different keys of a table of ROWS rows, the same for every side; made once. */
+    /** Returns `count` distinct keys of a table of `rows` rows.  They are the same for every side, and cached. */
     final List<String> keys(int count, long rows) {
         if (keys == null || keys.size() != Math.min(count, rows)) {
             keys = makeKeys(count, rows);

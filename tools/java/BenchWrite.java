@@ -27,7 +27,7 @@ import org.apache.hadoop.hbase.util.Bytes;
  * PostgreSQL's COPY reads them (key, name, age, city, score).
  *
  * <pre>
- * empty                 makes the table anew, with a region for each part of ROWS
+ * empty                 recreates the table, with a region for each part of ROWS
  * load FILE             a BufferedMutator with the client's defaults
  * insert FILE N         rows that must not exist: for each 1000 a multi-get, then
  *                       a list of checkAndMutate (cf:name is absent); N lists at a time
@@ -105,7 +105,7 @@ final class BenchWrite extends BenchSide {
 
     private String insert(String file, int inFlight) throws Exception {
         ExecutorService pool = Executors.newFixedThreadPool(inFlight);
-        Semaphore room = new Semaphore(2 * inFlight);    // lists that are read ahead
+        Semaphore room = new Semaphore(2 * inFlight);    // limits the lists that are read ahead
         List<Future<Long>> parts = new ArrayList<>();
         try (BufferedReader in = Files.newBufferedReader(Paths.get(file))) {
             List<Put> list = new ArrayList<>(ROWS_PER_LIST);

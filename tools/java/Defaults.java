@@ -5,9 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Writes the default settings of Hadoop and HBase without their descriptions into a folder,
- * which comes before the jars in the class path.  HBase reads all of them anew for each file
- * that it writes, and in tests it writes thousands.
+ * Writes the default settings of Hadoop and HBase without their descriptions into a directory that comes before the
+ * jars in the class path.  This saves time: HBase parses all default settings again for each file that it writes,
+ * and in tests it writes thousands.
  */
 public final class Defaults {
     private static final String[] PARTS = {"core", "hdfs", "mapred", "yarn", "hbase"};

@@ -1,7 +1,7 @@
 import org.apache.hadoop.hbase.HConstants;
 import org.apache.hadoop.hbase.util.Bytes;
 
-/** Bytes as text in scripts: Bytes.toBytesBinary and toStringBinary, "-" for none. */
+/** Converts between bytes and their text in scripts, by Bytes.toBytesBinary and toStringBinary; "-" means none. */
 final class Escapes {
     private Escapes() {}
 

@@ -6,11 +6,11 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import org.apache.hadoop.hbase.DoNotRetryIOException;
 
-/** The exceptions that HBase calls final: DoNotRetryIOException and all below it, in its jars on the class path. */
+/** Lists HBase's non-retriable exceptions: DoNotRetryIOException and its subclasses in the jars on the class path. */
 final class Exceptions {
     private static final String PACKAGE = "org/apache/hadoop/hbase/";
 
-    /** Thousands of messages, none of them an exception. */
+    /** This package is skipped: it has thousands of generated message classes, and no exception. */
     private static final String GENERATED = PACKAGE + "shaded/";
     private static final String SUFFIX = ".class";
 
@@ -47,7 +47,7 @@ final class Exceptions {
             return DoNotRetryIOException.class.isAssignableFrom(
                 Class.forName(name, false, Exceptions.class.getClassLoader()));
         } catch (ClassNotFoundException | LinkageError e) {
-            // What it extends is in no jar here, so no server throws it.
+            // The class's superclass is in none of the jars, so no server throws it.
             return false;
         }
     }

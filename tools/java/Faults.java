@@ -18,8 +18,8 @@ import org.apache.hadoop.hbase.client.Table;
 import org.apache.hadoop.hbase.util.Bytes;
 
 /**
- * Changes the regions of one table while it is read, and tells how the cluster is.
- * It outlives masters and region servers, so a test can go on giving it commands.
+ * Changes the regions of one table while it is read, and reports the cluster's state.  The program survives the
+ * failure of masters and region servers, so a test can go on giving it commands.
  *
  * A command a line, words separated by tabs; each is answered by one line, "ok"
  * and its results or "failed" and the reason.
@@ -33,17 +33,17 @@ import org.apache.hadoop.hbase.util.Bytes;
  * regions            how many there are
  * server KEY         the port of the server of KEY's region
  * meta               the port of the server of hbase:meta
- * meta-replicas N    gives hbase:meta so many replicas, the second on another server than the first
+ * meta-replicas N    gives hbase:meta N replicas, the second on another server than the first
  * master             the port of the active master
- * settle SERVERS     waits until so many region servers serve all regions
+ * settle SERVERS     waits until SERVERS region servers serve all regions
  * </pre>
  *
- * HBase splits and merges no region that still reads the files of those it was
- * made of: such a region is compacted first, and the command waits.
+ * HBase does not split or merge a region that still references its parents' files.  Such a region is compacted
+ * first, and the command waits.
  */
 final class Faults {
-    private static final int RETRIES = 30;      // a master takes over in some 10 s
-    private static final long LIMIT_MS = 300_000;
+    private static final int RETRIES = 30;      // enough for a master failover, which takes about 10 s
+    private static final long CHANGE_TIMEOUT_MS = 300_000;
     private static final long PAUSE_MS = 500;
 
     private final Connection connection;
@@ -136,9 +136,9 @@ final class Faults {
         void make() throws Exception;
     }
 
-    /** Tries until it is done; what it is made of is rewritten in between. */
+    /** Retries a split or merge until it succeeds, and compacts the regions between attempts. */
     private void whenPossible(byte[] key, Change change) throws Exception {
-        long end = System.currentTimeMillis() + LIMIT_MS;
+        long end = System.currentTimeMillis() + CHANGE_TIMEOUT_MS;
         for (;;) {
             try {
                 change.make();
@@ -153,7 +153,7 @@ final class Faults {
         }
     }
 
-    /** Asks for a compaction of KEY's region and the next, and for old rows of hbase:meta to go. */
+    /** Requests a major compaction of the key's region and the next, and the removal of old rows of hbase:meta. */
     private void rewrite(byte[] key) {
         try {
             RegionInfo region = tables.regionOf(table, key);
@@ -163,13 +163,13 @@ final class Faults {
             }
             admin.runCatalogJanitor();
         } catch (Exception e) {
-            // the next try of the change says what is wrong
+            // The next attempt of the change reports the problem.
         }
     }
 
     private void split(byte[] key) throws Exception {
         whenPossible(key, () -> {
-            // an earlier try may have been heard and not answered
+            // An earlier attempt may have succeeded although its response was lost.
             if (!Bytes.equals(tables.regionOf(table, key).getStartKey(), key)) {
                 tables.split(table, key);
             }
@@ -186,7 +186,7 @@ final class Faults {
         });
     }
 
-    /** A key of the last region but one. */
+    /** Returns the start key of the second-to-last region. */
     private byte[] lastButOne() throws Exception {
         List<HRegionLocation> all = tables.online(table);
         if (all.size() < 2) {
@@ -195,7 +195,10 @@ final class Faults {
         return all.get(all.size() - 2).getRegion().getStartKey();
     }
 
-    /** Reads from every region, too: what hbase:meta says is not always so yet. */
+    /**
+     * Waits until the servers serve all regions.  Also reads from every region, since hbase:meta can be ahead of
+     * the servers.
+     */
     private void settle(int servers) throws Exception {
         Tables.await(servers + " servers that serve all regions", () -> {
             ClusterMetrics now = admin.getClusterMetrics(EnumSet.of(

@@ -17,7 +17,7 @@ final class Grants {
 
     private Grants() {}
 
-    /** The actions are letters of Permission.Action; they replace what the user had there. */
+    /** Replaces the user's privileges on the table, family or column.  The actions are letters of Permission.Action. */
     static void grant(Admin admin, String user, TableName name, byte[] family, byte[] qualifier, String actions)
             throws IOException {
         Permission permission = Permission.newBuilder(name).withFamily(family).withQualifier(qualifier)

@@ -34,7 +34,7 @@ final class HFiles {
     private static final long CACHE_BYTES = 128L << 20;
     private static final long CACHE_BLOCK_BYTES = 4096;
 
-    /** The Bloom filter is asked for at most so many rows that the file lacks. */
+    /** Maximum number of absent rows with which the Bloom filter is tested. */
     private static final int ABSENT_ROWS = 5000;
 
     private final HFile.Reader reader;
@@ -193,7 +193,7 @@ final class HFiles {
         facts.put("wrong_seeks", wrong);
     }
 
-    /** HBase's own tracker says what the time range must be. */
+    /** Checks the file info.  HBase's own TimeRangeTracker computes the expected time range. */
     private void readFileInfo() throws IOException {
         Map<byte[], byte[]> info = reader.getHFileInfo();
         TimeRangeTracker stored = TimeRangeTracker.parseFrom(info.get(HStoreFile.TIMERANGE_KEY));

@@ -27,15 +27,15 @@ import org.apache.hadoop.hbase.client.ConnectionFactory;
  * HTool watch TABLE STEP PAUSE_MS       read without a break and log the times
  * HTool check-hfile FILE...             run HBase's HFile tool with its row and family checks, see HFiles
  * HTool compare-hfile FILE...           compare HFiles with the cells that they were written from
- * HTool exceptions                      the classes of exceptions that HBase calls final
+ * HTool exceptions                      list HBase's non-retriable exception classes
  * </pre>
  *
  * The configuration (hbase-site.xml) comes from the class path.
  */
 public final class HTool {
     /**
-     * A tool should fail in seconds; the client's own limit is minutes.  It also asks by these
-     * pauses whether the master has done something: first after one, two, three of them.
+     * Client retries and their base pause, so that the tool fails in seconds; HBase's defaults take minutes.  The
+     * client also polls the master for a result after pauses of one, two, three times PAUSE_MS.
      */
     private static final int RETRIES = 12;
     private static final int PAUSE_MS = 25;
@@ -89,7 +89,7 @@ public final class HTool {
             }
             System.exit(1);
         }
-        // Threads of the client must not keep us.
+        // The client's threads must not keep the JVM alive.
         System.out.flush();
         System.exit(0);
     }

@@ -31,7 +31,7 @@ import org.apache.hadoop.metrics2.lib.DefaultMetricsSystem;
  * </pre>
  */
 public final class HaHdfs {
-    /** These are the names in tools/sandbox/storage/hdfs-site.xml.in. */
+    /** The nameservice and NameNode IDs, as in tools/sandbox/storage/hdfs-site.xml.in. */
     private static final String NAMESERVICE = "sandbox";
     private static final String[] IDS = {"nn1", "nn2"};
 

@@ -7,9 +7,8 @@ import org.apache.hadoop.fs.RawLocalFileSystem;
 import org.apache.hadoop.fs.permission.FsPermission;
 
 /**
- * Hadoop's files of this machine, without a process for each.  Where its native library is
- * missing, as from the jars, Hadoop runs chmod for every file and folder that it makes; HBase
- * makes dozens for a table.
+ * Hadoop's local file system, but without a child process for each file.  Without its native library, which the
+ * jars lack, Hadoop runs chmod for every file and directory that it creates; HBase creates dozens for a table.
  */
 public final class LocalFiles extends LocalFileSystem {
     public LocalFiles() {

@@ -18,9 +18,9 @@ import org.apache.hadoop.hbase.replication.ReplicationPeerConfig;
 import org.apache.hadoop.hbase.replication.ReplicationPeerDescription;
 import org.apache.hadoop.hbase.zookeeper.ZKConfig;
 
-/** Peers of replication, as an operator handles them in HBase's shell: "peer" of {@link Script}. */
+/** Manages replication peers as an operator does in HBase's shell, for the command "peer" of {@link Script}. */
 final class Peers {
-    /** A peer that does not answer is to be reported within seconds. */
+    /** Few client retries, so that a peer that does not answer is reported within seconds. */
     private static final int RETRIES = 2;
 
     private static final EnumSet<ClusterMetrics.Option> ID = EnumSet.of(ClusterMetrics.Option.CLUSTER_ID);

@@ -39,7 +39,8 @@ final class People {
 
     /** Midnights UTC of 1 January 2025, 2024 and 2023, in ms. */
     private static final long[] YEARS = {1735689600000L, 1704067200000L, 1672531200000L};
-    private static final int WITH_HISTORY = 10;
+    /** Every n-th person also has cell versions from the two earlier years. */
+    private static final int HISTORY_EVERY = 10;
 
     private final BufferedMutator out;
     private int number;
@@ -97,7 +98,7 @@ final class People {
         put.addColumn(CF, UMUR, now, Bytes.toBytes(umur));
         put.addColumn(ATTR, SOURCE, now, Bytes.toBytes(source));
         put.addColumn(ATTR, LINE, now, Bytes.toBytes(String.valueOf(line)));
-        if (number % WITH_HISTORY == 0) {
+        if (number % HISTORY_EVERY == 0) {
             for (int back = 1; back < YEARS.length; back++) {
                 put.addColumn(CF, UMUR, YEARS[back] + number * 1000L,
                     Bytes.toBytes(Math.max(0, umur - back)));

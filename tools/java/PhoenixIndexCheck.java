@@ -24,7 +24,7 @@ final class PhoenixIndexCheck {
     /** Returns a line with the name and the value of each of the job's counters. */
     static String counters(Properties properties, String schema, String table, String index) throws Exception {
         File scratch = Files.createTempDirectory("index-tool").toFile();
-        // HBase's JarFinder packs directories of classes there; by default below the current directory.
+        // HBase's JarFinder packs directories of classes into test.build.dir, by default below the current directory.
         System.setProperty("test.build.dir", scratch + "/jars");
         try {
             Tool tool = (Tool) Class.forName(PACKAGE + "IndexTool").getConstructor().newInstance();

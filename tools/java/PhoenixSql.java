@@ -39,7 +39,7 @@ final class PhoenixSql {
             String[] pair = arg.split("=", 2);
             properties.setProperty(pair[0], pair[1]);
         }
-        // Which cluster is in hbase-site.xml on the class path.
+        // hbase-site.xml on the class path says which cluster to use.
         try (Connection connection = DriverManager.getConnection("jdbc:phoenix", properties);
              BufferedReader in = new BufferedReader(
                  new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
@@ -98,7 +98,7 @@ final class PhoenixSql {
         return connection.createArrayOf(parts[0], elements);
     }
 
-    /** The driver converts single values, but not elements. */
+    /** Converts an array element to the Java type of its SQL type.  The driver does that only for scalar parameters. */
     private static Object element(String type, Object value) {
         if (value == null) {
             return null;
@@ -165,7 +165,7 @@ final class PhoenixSql {
         }
         if (value instanceof Array) {
             String shown = elements(((Array) value).getArray());
-            // a single CHAR comes without its blanks at the end
+            // Strip the trailing blanks of CHAR elements, as Phoenix does for a scalar CHAR.
             return ((Array) value).getBaseTypeName().equals("CHAR") ? shown.replaceAll(" +([,}])", "$1") : shown;
         }
         if (value instanceof String) {
@@ -174,7 +174,7 @@ final class PhoenixSql {
         return value.toString();
     }
 
-    /** Of objects or of primitives, as Phoenix has it. */
+    /** Formats an array, which Phoenix returns as an array of either objects or primitives. */
     private static String elements(Object array) throws SQLException {
         List<String> shown = new ArrayList<>();
         for (int i = 0; i < java.lang.reflect.Array.getLength(array); i++) {

@@ -147,7 +147,10 @@ final class RandomTable {
         return value instanceof byte[] ? "\\\\x" + Bytes.toHex((byte[]) value) : value.toString();
     }
 
-    /** Half of the names say nothing.  The first column is sparse, and only the last rows have the second. */
+    /**
+     * Writes and prints the rows.  Half of the column names give no hint of the type.  The first column is sparse,
+     * and only the last rows have the second.
+     */
     void write(Writer writer, TableName table, PrintStream out) throws IOException {
         Kind key = key();
         boolean isFlink = random.nextInt(5) == 0;

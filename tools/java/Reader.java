@@ -41,7 +41,7 @@ final class Reader {
         }
     }
 
-    /** All versions; raw: also those that a marker hides, and the markers. */
+    /** Prints all cell versions; with `raw`, also the delete markers and the versions that they hide. */
     void dump(TableName name, boolean raw) throws IOException {
         try (Table table = connection.getTable(name);
              ResultScanner rows = table.getScanner(new Scan().readAllVersions().setRaw(raw))) {

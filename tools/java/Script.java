@@ -71,16 +71,18 @@ import org.apache.hadoop.hbase.util.Bytes;
  * in the order they were given.  Several "create", "drop" or "flush" in a row run side by side.
  */
 final class Script implements Closeable {
-    /** So many run side by side. */
-    private static final int FILES = 4;
-    private static final int TABLES = 8;
+    /** Maximum number of script files that run concurrently. */
+    private static final int PARALLEL_FILES = 4;
+
+    /** Maximum number of tables that are created, dropped or flushed concurrently. */
+    private static final int PARALLEL_TABLES = 8;
 
     private final Connection connection;
     private final PrintStream out;
     private final Writer writer;
     private final Tables tables;
     private final Snapshots snapshots;
-    private final Together together = new Together(TABLES);
+    private final Together together = new Together(PARALLEL_TABLES);
     private final Reader reader;
     private final Znodes znodes = new Znodes();
 
@@ -88,7 +90,7 @@ final class Script implements Closeable {
         if (files.length == 0) {
             files = new String[] {"-"};
         }
-        Together together = new Together(FILES);
+        Together together = new Together(PARALLEL_FILES);
         try {
             for (String file : files) {
                 together.begin(file, () -> runFile(file));
@@ -210,7 +212,7 @@ final class Script implements Closeable {
         }
     }
 
-    /** What runs beside others needs an Admin of its own. */
+    /** Creates, drops or flushes a table.  It runs concurrently with other commands, so it needs its own Admin. */
     private Void change(String[] word) throws Exception {
         Tables mine = new Tables(connection.getAdmin(), connection);
         switch (word[0]) {
@@ -222,9 +224,9 @@ final class Script implements Closeable {
     }
 
     /**
-     * Rows of numbers.  KEY is "int64", or a format (java.util.Formatter) of the number, its
-     * thousands, and what is left of them.  A column is QUALIFIER/N, the number divided by N,
-     * or QUALIFIER%N, the rest of that; as text.
+     * Writes one row for each number.  KEY is "int64", or a format (java.util.Formatter) whose arguments are the
+     * number, number / 1000 and number % 1000.  A column is QUALIFIER/N for the number divided by N, or QUALIFIER%N
+     * for the remainder; both are stored as text.
      */
     private void fill(String[] word) throws IOException {
         byte[] family = Escapes.bytes(word[2]);

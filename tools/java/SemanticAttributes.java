@@ -1,9 +1,9 @@
 package io.opentelemetry.semconv.trace.attributes;
 
 /**
- * The sandbox has hbase-mapreduce of HBase 2.6.1.  Only to find a jar for remote tasks, that names this class,
- * which the OpenTelemetry of later releases has moved.  MapReduce jobs put the directory "last" of the classes,
- * with this placeholder, at the end of their class path.
+ * A placeholder for a class that the OpenTelemetry of later HBase releases has moved.  The sandbox's
+ * hbase-mapreduce, of HBase 2.6.1, refers to the class only to find a jar for remote tasks.  MapReduce jobs put the
+ * class directory "last", which has this placeholder, at the end of their class path.
  */
 public final class SemanticAttributes {
     private SemanticAttributes() {}

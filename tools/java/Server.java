@@ -8,9 +8,8 @@ import java.net.Socket;
 /**
  * Runs the scripts of many programs in one JVM, since starting one takes seconds.
  *
- * Prints its port on loopback, and ends with the program that began it.  What a program sends is a
- * Script; what the script prints comes back.  One that fails ends with the reason in a last
- * line, "HTool: ...".
+ * Prints its port on loopback, and ends with the program that started it.  A client sends a Script, and receives
+ * the script's output.  If the script fails, the last line is "HTool: " and the reason.
  */
 final class Server {
     private Server() {}

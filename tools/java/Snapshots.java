@@ -23,9 +23,9 @@ import org.apache.hadoop.hbase.util.ChecksumType;
 import org.apache.hadoop.util.Tool;
 import org.apache.hadoop.util.ToolRunner;
 
-/** Snapshots, and what decides which files they have: commands of {@link Script}. */
+/** The commands of {@link Script} for snapshots, and those that determine which files a snapshot has. */
 final class Snapshots {
-    private static final int TINY_BLOCK = 80;
+    private static final int TINY_BLOCK_BYTES = 80;
 
     private final Admin admin;
 
@@ -42,7 +42,7 @@ final class Snapshots {
         admin.deleteSnapshots(Pattern.compile(Pattern.quote(name)));
     }
 
-    /** A table that is not there becomes a clone. */
+    /** Restores the snapshot, or clones it if the table does not exist. */
     void restore(TableName table, String name) throws IOException {
         if (admin.tableExists(table)) {
             admin.restoreSnapshot(name, false);
@@ -53,7 +53,7 @@ final class Snapshots {
 
     void export(String name, String folder) throws Exception {
         String[] args = {"--snapshot", name, "--copy-to", "file://" + folder, "--no-checksum-verify", "--mappers", "1"};
-        // by its name, since the jars of HBase 3 come without it
+        // The class is loaded by name, since the jars of HBase 3 lack it.
         Tool export = (Tool) Class.forName("org.apache.hadoop.hbase.snapshot.ExportSnapshot")
             .getConstructor().newInstance();
         if (ToolRunner.run(new Configuration(admin.getConfiguration()), export, args) != 0) {
@@ -67,12 +67,12 @@ final class Snapshots {
     }
 
     /**
-     * words: row, qualifier, timestamp, value and tag of each cell.  The file has the checksums that
-     * servers do not use, and smaller blocks than they allow.
+     * Writes an HFile and bulk-loads it.  `words` has the row, qualifier, timestamp, value and tag of each cell.
+     * The file has CRC32 checksums, which servers do not use, and smaller blocks than servers allow.
      */
     void bulk(TableName table, byte[] family, String[] words) throws IOException {
         Configuration conf = new Configuration(admin.getConfiguration());
-        conf.setInt("hfile.index.block.max.size", TINY_BLOCK);
+        conf.setInt("hfile.index.block.max.size", TINY_BLOCK_BYTES);
         conf.setInt("hfile.index.block.min.entries", 2);
         ColumnFamilyDescriptor as = admin.getDescriptor(table).getColumnFamily(family);
         FileSystem files = FileSystem.getLocal(conf);
@@ -82,7 +82,7 @@ final class Snapshots {
             try (HFile.Writer out = HFile.getWriterFactoryNoCache(conf)
                     .withPath(files, file)
                     .withFileContext(new HFileContextBuilder().withCompression(as.getCompressionType())
-                        .withDataBlockEncoding(as.getDataBlockEncoding()).withBlockSize(TINY_BLOCK)
+                        .withDataBlockEncoding(as.getDataBlockEncoding()).withBlockSize(TINY_BLOCK_BYTES)
                         .withIncludesTags(true).withCompressTags(as.isCompressTags())
                         .withChecksumType(ChecksumType.CRC32).build()).create()) {
                 for (KeyValue cell : cells(family, words)) {

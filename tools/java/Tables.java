@@ -20,9 +20,9 @@ import org.apache.hadoop.hbase.client.RegionLocator;
 import org.apache.hadoop.hbase.client.TableDescriptorBuilder;
 import org.apache.hadoop.hbase.util.Bytes;
 
-/** Tables and regions: every call returns when the change can be seen by clients. */
+/** Changes tables and regions.  Every call returns only when clients can see the change. */
 final class Tables {
-    private static final long LIMIT_MS = 120_000;
+    private static final long TIMEOUT_MS = 120_000;
     private static final long POLL_MS = 50;
 
     private final Admin admin;
@@ -38,7 +38,7 @@ final class Tables {
     }
 
     static void await(String what, Condition condition) throws Exception {
-        long end = System.currentTimeMillis() + LIMIT_MS;
+        long end = System.currentTimeMillis() + TIMEOUT_MS;
         while (!condition.holds()) {
             if (System.currentTimeMillis() > end) {
                 throw new IOException("gave up waiting for " + what);
@@ -51,11 +51,11 @@ final class Tables {
         try {
             admin.createNamespace(NamespaceDescriptor.create(name).build());
         } catch (NamespaceExistException e) {
-            // as wished
+            // The namespace exists already, which is fine.
         }
     }
 
-    /** families: "cf,VERSIONS=5;attr". */
+    /** Creates a table, after dropping any of that name.  `families` is such as "cf,VERSIONS=5;attr". */
     void create(TableName name, String families, byte[][] splits) throws IOException {
         drop(name);
         TableDescriptorBuilder table = TableDescriptorBuilder.newBuilder(name);
@@ -92,7 +92,7 @@ final class Tables {
                 throw new IllegalArgumentException("expected NAME=value: " + words[i]);
             }
             String value = words[i].substring(equals + 1);
-            // The shell's word; the descriptor itself wants a number.
+            // HBase's shell accepts FOREVER, but the descriptor needs a number.
             family.setValue(words[i].substring(0, equals),
                 value.equals("FOREVER") ? String.valueOf(HConstants.FOREVER) : value);
         }
@@ -130,7 +130,7 @@ final class Tables {
 
     void split(TableName name, byte[] key) throws Exception {
         RegionInfo parent = regionOf(name, key);
-        admin.splitRegionAsync(parent.getRegionName(), key).get(LIMIT_MS, TimeUnit.MILLISECONDS);
+        admin.splitRegionAsync(parent.getRegionName(), key).get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
         await("daughters of " + name, () -> {
             List<HRegionLocation> now = online(name);
             boolean left = false, right = false;
@@ -150,7 +150,7 @@ final class Tables {
         RegionInfo right = regionOf(name, left.getEndKey());
         admin.mergeRegionsAsync(
             new byte[][] {left.getEncodedNameAsBytes(), right.getEncodedNameAsBytes()}, true)
-            .get(LIMIT_MS, TimeUnit.MILLISECONDS);
+            .get(TIMEOUT_MS, TimeUnit.MILLISECONDS);
         await("merged region of " + name, () -> {
             for (HRegionLocation region : online(name)) {
                 if (Bytes.equals(region.getRegion().getStartKey(), left.getStartKey())
@@ -163,9 +163,9 @@ final class Tables {
     }
 
     /**
-     * To the named server, else to another one, else closed and opened where it is.
-     * A move is lost when the region is in transition just then, as after the end
-     * of its server: asked again until the region is somewhere else.
+     * Moves the key's region to the named server, else to any other server, else reopens it in place.  HBase loses
+     * a move of a region in transition, as after its server's death, so the request is repeated until the region
+     * has moved.
      */
     void move(TableName name, byte[] key, String server) throws Exception {
         HRegionLocation from = locate(name, key);
@@ -190,7 +190,7 @@ final class Tables {
         });
     }
 
-    /** The region is found in the master's list, since a closed one cannot be located. */
+    /** Closes, opens or truncates a region.  Finds it in the master's list, since a closed region cannot be located. */
     void changeRegion(TableName name, byte[] key, String change) throws IOException {
         byte[] region = admin.getRegions(name).stream().filter(each -> each.containsRow(key))
             .findFirst().orElseThrow().getRegionName();
@@ -211,7 +211,7 @@ final class Tables {
         }
     }
 
-    /** A live server as named, or any but the region's; null when there is none. */
+    /** Returns the named live server or, without a name, any but the region's own; null if there is none. */
     private ServerName otherServer(HRegionLocation from, String server) throws IOException {
         // Admin.getRegionServers() of this client fails on the answer of HBase 2.1.
         ClusterMetrics metrics = admin.getClusterMetrics(EnumSet.of(ClusterMetrics.Option.LIVE_SERVERS));
@@ -224,7 +224,7 @@ final class Tables {
         return null;
     }
 
-    /** What is refused now may be taken later. */
+    /** Requests a move.  A refusal is only logged, since a later request may succeed. */
     private void ask(HRegionLocation region, ServerName to) {
         try {
             if (to != null) {
@@ -257,7 +257,7 @@ final class Tables {
         return locate(name, key).getRegion();
     }
 
-    /** Regions that serve now: split parents and unassigned ones left out. */
+    /** Returns the online regions, without split parents and unassigned regions. */
     List<HRegionLocation> online(TableName name) throws IOException {
         List<HRegionLocation> list = new ArrayList<>();
         try (RegionLocator locator = connection.getRegionLocator(name)) {

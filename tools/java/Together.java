@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Work on different things side by side: most of it waits for the master, which does much at a time. */
+/** Runs tasks on different objects concurrently.  They mostly wait for the master, which works in parallel. */
 final class Together {
     private final ExecutorService pool;
     private final Set<Object> things = new HashSet<>();
@@ -22,7 +22,7 @@ final class Together {
         });
     }
 
-    /** Begins work on a thing, after that on the same one has ended. */
+    /** Starts a task on an object.  If that object has a task already, first waits for all running tasks. */
     void begin(Object thing, Callable<Void> work) throws Exception {
         if (things.contains(thing)) {
             end();
@@ -31,7 +31,7 @@ final class Together {
         running.add(pool.submit(work));
     }
 
-    /** Returns when all have ended; the first that failed is what it throws. */
+    /** Waits for all tasks, and throws the exception of the first that failed. */
     void end() throws Exception {
         try {
             for (Future<Void> each : running) {

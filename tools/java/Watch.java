@@ -16,9 +16,9 @@ import org.apache.hadoop.hbase.client.Scan;
 import org.apache.hadoop.hbase.client.Table;
 
 /**
- * Reads a table without a break, by HBase's own client with its own defaults, and
- * logs when it got what: what a reader has to compare itself with while the
- * cluster has trouble.  Two readers go on side by side until standard input ends.
+ * Reads a table continuously with HBase's Java client and its defaults, and logs each result with its times.  The
+ * log is the baseline for other readers while the cluster has faults.  Two readers run concurrently until standard
+ * input ends.
  *
  * One scans the whole table row after row, with a pause after every STEP rows:
  * <pre>
@@ -33,8 +33,8 @@ import org.apache.hadoop.hbase.client.Table;
  * Words are separated by tabs; times are ms since 1970.
  */
 final class Watch {
-    private static final int SHORT = 100;       // rows of a short scan
-    private static final long PAUSE_MS = 20;    // between two reads of one place
+    private static final int SHORT_SCAN_ROWS = 100;       // rows of a short scan
+    private static final long PAUSE_MS = 20;    // pause between two reads at the chosen key
 
     private final Connection connection;
     private final TableName name;
@@ -119,7 +119,7 @@ final class Watch {
         return String.format("%032x", new BigInteger(1, digest.digest()));
     }
 
-    // ---- one place ----
+    // ---- reads at one key ----
 
     private void reads() {
         for (long number = 0; !ended; number++) {
@@ -150,7 +150,7 @@ final class Watch {
 
     private static int shortScan(Table table, byte[] row) throws Exception {
         int rows = 0;
-        try (ResultScanner scanner = table.getScanner(new Scan().withStartRow(row).setLimit(SHORT))) {
+        try (ResultScanner scanner = table.getScanner(new Scan().withStartRow(row).setLimit(SHORT_SCAN_ROWS))) {
             while (scanner.next() != null) {
                 rows++;
             }

@@ -16,12 +16,11 @@ import org.apache.hadoop.hbase.client.Table;
 /**
  * Buffers mutations per table and sends them in batches.
  *
- * HBase orders neither the mutations of a batch nor the cells of one timestamp by
- * the order of a script, so a row that comes again with a delete on either side
- * ends the batch: what a script says after something happens after it.
+ * HBase orders neither the mutations of a batch nor the cells of one timestamp by the order of a script.  So a
+ * second mutation of a row ends the batch if either mutation is a delete, which keeps the script's order.
  */
 final class Writer implements Closeable {
-    private static final int BATCH = 2000;
+    private static final int MAX_BATCH_ROWS = 2000;
 
     private final Connection connection;
     private final Map<TableName, Batch> batches = new LinkedHashMap<>();
@@ -39,7 +38,7 @@ final class Writer implements Closeable {
         Batch batch = batch(table);
         String key = Escapes.text(row);
         Mutation pending = batch.rows.get(key);
-        // The same coordinates twice in one Put would leave the winner open.
+        // With the same column and timestamp twice in one Put, it is undefined which value wins.
         if (pending != null && (!(pending instanceof Put)
                 || ts == HConstants.LATEST_TIMESTAMP && ((Put) pending).has(family, qualifier)
                 || ((Put) pending).has(family, qualifier, ts))) {
@@ -51,7 +50,7 @@ final class Writer implements Closeable {
             batch.rows.put(key, pending);
         }
         ((Put) pending).addColumn(family, qualifier, ts, value);
-        if (batch.rows.size() >= BATCH) {
+        if (batch.rows.size() >= MAX_BATCH_ROWS) {
             send(table, batch);
         }
     }
@@ -87,7 +86,7 @@ final class Writer implements Closeable {
     private void alone(TableName table, Delete delete) throws IOException {
         Batch batch = batch(table);
         String key = Escapes.text(delete.getRow());
-        if (batch.rows.containsKey(key) || batch.rows.size() >= BATCH) {
+        if (batch.rows.containsKey(key) || batch.rows.size() >= MAX_BATCH_ROWS) {
             send(table, batch);
         }
         batch.rows.put(key, delete);

@@ -11,7 +11,7 @@ import org.apache.zookeeper.ZKUtil;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Znodes that pretend to be those of an HBase; the session begins with the first use. */
+/** Writes znodes that imitate those of an HBase cluster.  The ZooKeeper session begins with the first use. */
 final class Znodes implements Closeable {
     private static final int SESSION_MS = 30_000;
 
@@ -31,7 +31,7 @@ final class Znodes implements Closeable {
         return zookeeper;
     }
 
-    /** Makes it, and those above it. */
+    /** Creates or overwrites a znode, and creates its missing ancestors. */
     void write(String path, byte[] data) throws Exception {
         ZooKeeper zk = connected();
         for (int slash = path.indexOf('/', 1); slash > 0; slash = path.indexOf('/', slash + 1)) {
@@ -51,7 +51,7 @@ final class Znodes implements Closeable {
         }
     }
 
-    /** With all below it; nothing when there is none. */
+    /** Deletes a znode with all its descendants, if it exists. */
     void drop(String path) throws Exception {
         if (connected().exists(path, false) != null) {
             ZKUtil.deleteRecursive(connected(), path);

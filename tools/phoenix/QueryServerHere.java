@@ -5,8 +5,8 @@ import org.apache.phoenix.util.InstanceResolver;
 import org.eclipse.jetty.server.ServerConnector;
 
 /**
- * Phoenix's query server, listening on loopback only.  It has a setting for its port but none
- * for its address: whoever asks first for the factory of its customizers says which it is.
+ * Runs Phoenix's query server on loopback only.  The server has a setting for its port but none for its address, so
+ * this class registers a ServerCustomizersFactory first; the first one registered is used.
  *
  * java -cp 'QUERYSERVER.jar:CONF:JARS/*' tools/phoenix/QueryServerHere.java -Dphoenix.queryserver.http.port=PORT
  */

@@ -18,10 +18,10 @@ import org.apache.phoenix.schema.types.PDataType;
 import org.apache.phoenix.schema.types.PhoenixArray;
 
 /**
- * Random values and the bytes that Phoenix's own classes make of them, COUNT of each type and
- * order: lines as in regionclient/tests/vectors/encodings.tsv (family, type, order, input, hex),
- * which regionclient/tests/phoenix_check.c reads.  Where Phoenix reads another value than was
- * written, a decimal that it rounded, that one follows.
+ * Prints random values with the bytes that Phoenix's own classes encode them as, COUNT of each type and sort order.
+ * Lines are as in regionclient/tests/vectors/encodings.tsv (family, type, order, input, hex), and
+ * regionclient/tests/phoenix_check.c reads them.  If Phoenix reads back another value than was written (a rounded
+ * decimal), that value is appended.
  *
  * Needs Phoenix's jars, and so is no part of tools/java:
  * java -cp 'JARS/*' tools/phoenix/Values.java COUNT SEED
@@ -33,15 +33,18 @@ final class Values {
         "DECIMAL", "BOOLEAN", "DATE", "TIME", "TIMESTAMP", "UNSIGNED_DATE", "UNSIGNED_TIME",
         "UNSIGNED_TIMESTAMP", "VARCHAR", "CHAR", "BINARY", "VARBINARY",
     };
-    /** Without a comma, a tab, and the letters of the words for no value. */
+    /**
+     * Characters of random strings.  Comma and tab are left out, and so are enough letters to rule out "null" and
+     * "absent".
+     */
     private static final String LETTERS = "acdefghijkmopqrvwxyzACXYZ0123456789 .;:-_'\"\\/{}\u00e9\u00df\u0416\u5b57";
     private static final String NULL = "null";
     private static final String ABSENT = "absent";
-    /** Digits that Phoenix keeps; more are rounded. */
+    /** Number of decimal digits that Phoenix keeps; further digits are rounded. */
     private static final int DIGITS = 38;
-    /** A decimal is below 10 to this, and not below 10 to less this but for zero. */
+    /** A nonzero decimal's magnitude is below 10^MAX_POINT, and at least 10^-MAX_POINT. */
     private static final int MAX_POINT = 126;
-    private static final int CHARACTERS = 12;
+    private static final int MAX_STRING_LENGTH = 12;
 
     private final Random random;
     private final PrintStream out;
@@ -73,8 +76,9 @@ final class Values {
     }
 
     /**
-     * SQL has no arrays of VARBINARY.  Of BOOLEAN Phoenix complements the bytes of its own
-     * constants when it writes a descending array, so that each comes out otherwise.
+     * Returns whether arrays of this element type cannot be tested.  SQL has no arrays of VARBINARY.  For a
+     * descending BOOLEAN array, Phoenix complements the bytes of its own constants, so that each array comes out
+     * differently.
      */
     private static boolean isBroken(String element, SortOrder order) {
         return element.equals("VARBINARY") || (element.equals("BOOLEAN") && order == SortOrder.DESC);
@@ -99,14 +103,14 @@ final class Values {
     private void scalars(String name, SortOrder order, int count) {
         PDataType<?> type = PDataType.fromSqlTypeName(name);
         for (int i = 0; i < count; i++) {
-            int width = 1 + random.nextInt(CHARACTERS);
+            int width = 1 + random.nextInt(MAX_STRING_LENGTH);
             Object value = value(name, width);
             byte[] bytes = type.toBytes(value, order);
             if (name.equals("CHAR") || name.equals("BINARY")) {
                 bytes = type.pad(bytes, width, order);
             }
             String input = text(value);
-            // of a name with a width the reader would give the padding, too
+            // Only decimals are read back: Phoenix would return a fixed-width type with its padding.
             String read = name.equals("DECIMAL") ? text(type.toObject(bytes, order)) : input;
             print("phoenix", withWidth(name, width), orderName(order), input, bytes, read);
         }
@@ -116,7 +120,7 @@ final class Values {
         return name.equals("CHAR") || name.equals("BINARY") ? name + "(" + width + ")" : name;
     }
 
-    /** Of every size, and one in sixteen at an end of the range. */
+    /** Returns a random integer of any magnitude; one in sixteen is at an end of the range. */
     private long integer(long max, boolean signed) {
         int bits = Long.SIZE - Long.numberOfLeadingZeros(max);
         long value = (random.nextLong() >>> (Long.SIZE - bits)) >>> random.nextInt(bits);
@@ -148,8 +152,8 @@ final class Values {
             case "UNSIGNED_DATE": return new Date(integer(Long.MAX_VALUE, false));
             case "UNSIGNED_TIME": return new Time(integer(Long.MAX_VALUE, false));
             case "UNSIGNED_TIMESTAMP": return timestamp(false);
-            case "VARCHAR": return string(1 + random.nextInt(CHARACTERS), LETTERS.length());
-            // one byte a character
+            case "VARCHAR": return string(1 + random.nextInt(MAX_STRING_LENGTH), LETTERS.length());
+            // CHAR allows only single-byte characters.
             case "CHAR": return string(1 + random.nextInt(width), LETTERS.indexOf('\u00e9')).replace(' ', '+');
             default:
                 byte[] bytes = new byte[1 + random.nextInt(width)];
@@ -158,7 +162,7 @@ final class Values {
         }
     }
 
-    /** Any bits, half of the time a number of few digits; an unsigned zero has no sign. */
+    /** Returns a float with random bits or, half of the time, with few digits.  An unsigned zero has no sign. */
     private double real(boolean narrow, boolean signed) {
         double[] special = {0.0, -0.0, Double.POSITIVE_INFINITY, Double.NEGATIVE_INFINITY, Double.NaN,
             narrow ? Float.MAX_VALUE : Double.MAX_VALUE, narrow ? Float.MIN_VALUE : Double.MIN_VALUE};
@@ -170,16 +174,16 @@ final class Values {
         } else {
             value = narrow ? Float.intBitsToFloat(random.nextInt()) : Double.longBitsToDouble(random.nextLong());
         }
-        // Java writes one NaN only
+        // Java writes only the canonical NaN.
         return value != value ? Double.NaN : signed ? value : Math.abs(value);
     }
 
-    /** Up to 45 digits, the point anywhere in Phoenix's range. */
+    /** Returns a random decimal of up to 45 digits, with the decimal point anywhere in Phoenix's range. */
     private BigDecimal decimal() {
         int digits = 1 + random.nextInt(random.nextInt(8) == 0 ? 45 : DIGITS);
         StringBuilder unscaled = new StringBuilder();
         unscaled.append((char) ('1' + random.nextInt(9)));
-        // runs of nines are rounded through
+        // A run of nines makes rounding carry through all digits.
         boolean nines = random.nextInt(8) == 0;
         for (int i = 1; i < digits; i++) {
             unscaled.append(nines ? '9' : (char) ('0' + random.nextInt(10)));
@@ -187,7 +191,7 @@ final class Values {
         if (random.nextInt(64) == 0) {
             return BigDecimal.ZERO;
         }
-        // 0.digits * 10 ^ point; one that is rounded may get a digit more
+        // The value is 0.digits * 10 ^ point.  Rounding may add a digit before the point.
         int range = random.nextInt(4) == 0 ? MAX_POINT : 20;
         int point = random.nextInt(2 * range) - range + (digits > DIGITS ? 0 : 1);
         point = Math.max(point, 1 - MAX_POINT);
@@ -195,7 +199,7 @@ final class Values {
         return random.nextBoolean() ? value.negate() : value;
     }
 
-    /** Within the milliseconds that a Timestamp holds. */
+    /** Returns a random time within the range of milliseconds that a Timestamp can represent. */
     private Timestamp timestamp(boolean signed) {
         Timestamp time = new Timestamp(integer(Long.MAX_VALUE / 2000, signed));
         time.setNanos(time.getNanos() + random.nextInt(1_000_000));
@@ -238,7 +242,10 @@ final class Values {
 
     // ---- arrays, rows, salts ----
 
-    /** Few elements; one array in 500 has hundreds, among them long runs of NULL, or long ones. */
+    /**
+     * Prints random arrays.  Most have few elements; one in 500 has hundreds, with long runs of NULL or long
+     * elements.
+     */
     private void arrays(String name, SortOrder order, int count) {
         PDataType<?> element = PDataType.fromSqlTypeName(name);
         PArrayDataType<?> type =
@@ -247,7 +254,7 @@ final class Values {
             boolean large = random.nextInt(500) == 0;
             int n = 1 + random.nextInt(large ? 1200 : 6);
             int nulls = element.isFixedWidth() ? 0 : large ? 99 : random.nextInt(60);
-            int width = 1 + random.nextInt(CHARACTERS);
+            int width = 1 + random.nextInt(MAX_STRING_LENGTH);
             Object[] values = new Object[n];
             StringJoiner input = new StringJoiner(",", "[", "]");
             for (int j = 0; j < n; j++) {
@@ -271,7 +278,7 @@ final class Values {
             return string(random.nextInt(9000) + 1, LETTERS.length());
         }
         Object value = value(name, width);
-        // Phoenix writes larger ones and reads them as NULL; rounding is seen in scalars
+        // Phoenix writes larger decimals in arrays but reads them as NULL.  The scalars cover rounding.
         if (value instanceof BigDecimal && (((BigDecimal) value).precision() > DIGITS
             || ((BigDecimal) value).abs().compareTo(BigDecimal.ONE.scaleByPowerOfTen(MAX_POINT - 2)) >= 0)) {
             return BigDecimal.TEN;
@@ -279,7 +286,7 @@ final class Values {
         return value;
     }
 
-    /** The cell of an immutable table's family, as its UPSERT makes it. */
+    /** Prints random cells of an immutable table's family, as Phoenix's UPSERT builds them. */
     private void rows(int count) {
         for (int i = 0; i < count; i++) {
             boolean large = random.nextInt(500) == 0;
@@ -288,7 +295,7 @@ final class Values {
             StringJoiner input = new StringJoiner(",", "[", "]");
             encoder.appendValue(new byte[] {'x'}, 0, 1);
             for (int j = 0; j < n; j++) {
-                String value = string(random.nextInt(large ? 400 : CHARACTERS) + 1, LETTERS.length());
+                String value = string(random.nextInt(large ? 400 : MAX_STRING_LENGTH) + 1, LETTERS.length());
                 switch (random.nextInt(4)) {
                     case 0:
                         encoder.appendAbsentValue();

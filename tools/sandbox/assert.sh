@@ -7,7 +7,7 @@ ASSERT_CONFIGURE=(--enable-cassert 'CFLAGS=-O1 -g1' 'CPPFLAGS=-DCOPY_PARSE_PLAN_
 # shellcheck disable=SC2034
 ASSERT_CFLAGS='-fsanitize=undefined -DRC_ASSERTIONS'
 
-# assert_link_sources DIRECTORY: a tree of links to the sources.  The instrumented objects are
+# assert_link_sources DIRECTORY: creates a tree of symbolic links to the sources.  The instrumented objects are
 # built there, so that alternating with an ordinary sandbox rebuilds nothing.
 assert_link_sources() {
     mkdir -p "$1/sql" &&

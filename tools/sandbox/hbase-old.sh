@@ -6,7 +6,7 @@
 OLD_CLASSES=$SANDBOX/server-classes
 OLD_JAVA_PACKAGE=openjdk-8-jre-headless
 OLD_JAVA_CACHED=$CACHE/java8
-OLD_JAVA_NEED_MB=800            # The download and the unpacked JDK need this together.
+OLD_JAVA_NEED_MB=800            # disk space for the download plus the unpacked JDK
 
 # Succeeds if this sandbox was set up with a release before 2.5.
 old_sandbox() { hbase_is_old "$(state_get hbase_version)"; }

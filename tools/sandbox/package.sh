@@ -1,11 +1,10 @@
-# package.sh - `sandbox package`: htable_fdw as others install it.  The Debian package, a
-# clone and the PGXN archive each come to a system of their own, which has PostgreSQL and
-# little else, and end in README's first query.
+# package.sh - `sandbox package`: tests htable_fdw as users install it.  The Debian package, a git clone and the
+# PGXN archive are each installed on a separate system that has PostgreSQL and little else, and must run the
+# README's first query.
 #
-# The systems are folders made by debootstrap, below the sandbox's directory while this
-# runs.  What runs in them has mounts, processes and shared memory of its own, all of
-# which end with it.  The last commit is what gets installed, and PostgreSQL is the one of
-# this release of Debian or Ubuntu.
+# The systems are directories made by debootstrap, below the sandbox's directory while this runs.  Commands in them
+# have their own mount, PID and IPC namespaces, which end with the command.  The last commit is installed, and
+# PostgreSQL is the version that this release of Debian or Ubuntu ships.
 
 PACKAGE_NEED_MB=9000
 PACKAGE_STEPS=(package_hbase package_base package_build package_lint package_parts package_deb
@@ -34,7 +33,7 @@ package_main() {
             echo "not ok $(package_name "$step") ($((SECONDS - begin))s)"
             say "--- end of $LOGS/$step.log"
             tail -n 15 "$LOGS/$step.log" >&2
-            # Without these two there is nothing to install on, and nothing to ask.
+            # The later steps need both HBase and the base system.
             case $step in package_hbase|package_base) break ;; esac
         fi
     done
@@ -66,7 +65,7 @@ package_end() { as_root rm -rf --one-file-system "$PACKAGE_DIR"; }
 
 package_release() { sed -n 's/^VERSION_CODENAME=//p' /etc/os-release; }
 
-# package_target FORMAT: what apt knows of this release's own archive.
+# package_target FORMAT: prints apt's index targets for this release's own archive, in that format.
 package_target() {
     apt-get indextargets --format "$1" "Codename: $(package_release)" 'Created-By: Packages' | sort -u
 }
@@ -85,14 +84,14 @@ package_base() {
         "--components=$(package_target '$(COMPONENT)' | paste -sd,)" "$(package_release)" "$base" "$mirror"
     mkdir "$PACKAGE_DIR/archives"
     printf 'force-unsafe-io\n' | as_root tee "$base/etc/dpkg/dpkg.cfg.d/sandbox" >/dev/null
-    # No server starts by itself, and the one that is started listens on no port.
+    # Keep PostgreSQL from starting by itself, and from listening on a TCP port when it is started.
     printf '#!/bin/sh\nexit 101\n' | as_root tee "$base/usr/sbin/policy-rc.d" >/dev/null
     as_root chmod 755 "$base/usr/sbin/policy-rc.d"
     package_in base apt-get install -y --no-install-recommends postgresql
     package_in base pg_conftool set listen_addresses ''
 }
 
-# package_in SYSTEM COMMAND...
+# package_in SYSTEM COMMAND...: runs the command inside that system.
 package_in() {
     local system=$1
     shift
@@ -109,18 +108,18 @@ package_in() {
         sh "$PACKAGE_DIR/$system" "$PACKAGE_DIR/archives" "$@"
 }
 
-# package_system SYSTEM [FROM]: another one, clean unless it is made from another.
+# package_system SYSTEM [FROM]: creates a system as a copy of FROM, by default of the clean base system.
 package_system() { as_root cp -a "$PACKAGE_DIR/${2:-base}" "$PACKAGE_DIR/$1"; }
 
-# package_clone_into SYSTEM: by its URL, into /src.
+# package_clone_into SYSTEM: clones the repository, by its URL, into the system's /src.
 package_clone_into() {
     as_root git -c safe.directory="$ROOT" clone --depth 1 "file://$ROOT" "$PACKAGE_DIR/$1/src"
 }
 
 package_major() { basename "$PACKAGE_DIR"/base/usr/lib/postgresql/*; }
 
-# Builds as a build server does: first the sources that debian/ needs beside it.  The control
-# file names the versions of PostgreSQL that this release has.
+# Builds the Debian package as a build server does, starting with the sources that debian/ needs beside it.  The
+# control file names the versions of PostgreSQL that this release has.
 package_build() {
     package_system build
     package_clone_into build
@@ -157,7 +156,7 @@ package_deb() {
     package_query deb
 }
 
-# README's `apt install`, for this PostgreSQL.
+# Creates the system "tools" by the README's `apt install`, adapted to this version of PostgreSQL.
 package_tools() {
     local packages
     packages=$(sed -n 's/^apt install //p' "$ROOT/README.md" | sed "s/-dev-[0-9]*/-dev-$(package_major)/")
@@ -190,7 +189,7 @@ package_tour() {
         'cd /src; time ./sandbox tour >answer; ./sandbox down; grep "Putri Wirawan" answer; ! command -v java'
 }
 
-# package_query SYSTEM: README's first table gives there what README shows.
+# package_query SYSTEM: checks that the README's first example gives the README's output on that system.
 package_query() {
     local quorum drop="SELECT htable_drop_table('hbase', 'book', disable => true)"
     drop+=" FROM htable_list_tables('hbase') WHERE table_name = 'book';"

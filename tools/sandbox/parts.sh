@@ -1,8 +1,7 @@
 # parts.sh - runs the parts of `sandbox test --full`, and remembers those that passed.
 #
-# A result holds only for what was tested: the commit, the content of the working tree, the
-# releases of PostgreSQL and HBase, the settings, and the seed of the random tests.  KEY is a
-# hash of all but the seed:
+# A result is valid only for what was tested: the commit, the content of the working tree, the releases of
+# PostgreSQL and HBase, the settings, and the seed of the random tests.  KEY is a hash of all but the seed:
 #
 #	passed/KEY/seed       the seed of the first run, with which later runs continue
 #	passed/KEY/SEED/PART  the part's lines of logs/times, written only after it has passed
@@ -10,8 +9,8 @@
 # suites-full.sh says which parts there are.
 
 PARTS_WANTED=()                 # The parts that count in the sum of this run.
-PARTS_PENDING=()                # Those of them that have yet to pass.
-PARTS_HOME=                     # This is passed/KEY, or empty if nothing can be remembered.
+PARTS_PENDING=()                # The wanted parts that have not passed yet.
+PARTS_HOME=                     # The directory passed/KEY, or empty if results cannot be recorded.
 PARTS_SEED=
 PARTS_STAMP=
 
@@ -19,7 +18,7 @@ PARTS_STAMP=
 
 parts_git() { git -C "$ROOT" -c safe.directory="$ROOT" "$@"; }
 
-# parts_each_file COMMAND...: gives it the files of the working tree that git does not ignore.
+# parts_each_file COMMAND...: runs the command on the files of the working tree that git does not ignore.
 parts_each_file() (
     cd "$ROOT" || exit
     parts_git ls-files -z --cached --others --exclude-standard | LC_ALL=C sort -zu |
@@ -28,11 +27,11 @@ parts_each_file() (
         done | xargs -0 "$@" --
 )
 
-# The stamp changes whenever a file is written, even if the change is undone later.
+# Prints a stamp of the working tree, which changes whenever a file is written, even if the change is undone later.
 parts_stamp() { { parts_git rev-parse HEAD && parts_each_file stat -c '%.9Z %n'; } | sha256sum; }
 
-# Prints the variables that change what tests or servers do.  Those that only say where something
-# is are left out, and so are those for which the key has a line of its own.
+# Prints the environment variables that change what tests or servers do.  Variables that only give a location are
+# left out, and so are those that parts_key covers separately.
 parts_settings() {
     env | awk -F = '/^(HTABLE|CHAOS|LEDGER|MIRROR|PHOENIX|SNAPSHOT|TRANSFERS)_|^PGOPTIONS=/ &&
         $1 !~ /_(PORT|ADDRESS|PID|QUORUM)$/ &&
@@ -40,7 +39,8 @@ parts_settings() {
         $1 !~ /^HTABLE_(SECURE|HBASE_VERSION|HBASE_RELEASE|TEST_SEED|TEST_ALL)$/' | LC_ALL=C sort
 }
 
-# Fails if any of it cannot be found out.  The secured sandbox checks more beside an open one.
+# Prints KEY, or fails if one of its inputs is unavailable.  A secured sandbox runs more checks if an open sandbox
+# runs beside it, so that is an input, too.
 parts_key() {
     local config
     config=$(pg_config_origin) && [ -x "$config" ] && [ -e "$ROOT/.git" ] || return 1
@@ -55,9 +55,9 @@ parts_key() {
     } | sha256sum | cut -c 1-32
 }
 
-# ---- the memory ----
+# ---- recorded results ----
 
-# Finds the results that hold now, and changes nothing.  The stamp comes first, so that it also
+# Finds the recorded results that are still valid, and changes nothing.  The stamp is taken first, so that it also
 # covers the time in which the key is computed.
 parts_recall() {
     local key
@@ -73,7 +73,7 @@ parts_record() { echo "$PARTS_HOME/$PARTS_SEED/$1"; }
 
 parts_has_passed() { [ -n "$PARTS_HOME" ] && [ -n "$PARTS_SEED" ] && [ -s "$(parts_record "$1")" ]; }
 
-# parts_forget [PART...]: these parts; or all, and their seed.
+# parts_forget [PART...]: deletes the recorded results of these parts; without arguments, all results and the seed.
 parts_forget() {
     local name
     [ -n "$PARTS_HOME" ] || return 0
@@ -86,7 +86,7 @@ parts_forget() {
     done
 }
 
-# parts_remember PART: unless the tree has changed, for then nobody knows what was tested.
+# parts_remember PART: records that the part has passed, unless the working tree has changed during the run.
 parts_remember() {
     local record
     [ -n "$PARTS_HOME" ] || return 0
@@ -102,7 +102,7 @@ parts_remember() {
 
 # ---- a run ----
 
-# parts_times PART: the file that has its lines of logs/times once it has ended.
+# parts_times PART: prints the path of the file that has the part's lines of logs/times once it has ended.
 parts_times() { echo "$LOGS/parts/$1"; }
 
 # parts_begin PART...: chooses the seed, and finds which of these parts must run.  A part that
@@ -133,8 +133,8 @@ parts_begin() {
 
 parts_is_pending() { [[ " ${PARTS_PENDING[*]} " == *" $1 "* ]]; }
 
-# parts_run PART COMMAND...: if the part is pending.  One that ends badly, or reports no test,
-# counts as a failed test.  It must not be called as a condition, which would switch -e off in it.
+# parts_run PART COMMAND...: runs the command if the part is pending.  A part that exits with an error, or reports
+# no test, counts as a failed test.  Do not call this function as a condition, which would turn off `set -e` in it.
 parts_run() {
     local name=$1 begin=$SECONDS code times TESTS_TIMES
     shift

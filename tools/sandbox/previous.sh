@@ -49,8 +49,8 @@ suite_previous_release() (
     sed 's|\t\([^\t]*\)$|\tprevious/\1|' "$TESTS_TIMES" >>"$times"
 )
 
-# previous_extract COMMIT TREE: where PostgreSQL's user can read it.  Only the means to build and to
-# find the servers are replaced: scripts call make for their programs, and must get today's.
+# previous_extract COMMIT TREE: extracts the release into TREE, where PostgreSQL's user can read it.  Only the files
+# that build programs and find the servers are replaced: scripts call make, and must get today's programs.
 previous_extract() {
     local tree=$2 program
     release_need "$1"
@@ -67,7 +67,7 @@ previous_extract() {
     done
 }
 
-# previous_java VERSION: the release's Java client, which holds some of its expectations.
+# previous_java VERSION: builds the release's Java client, which contains some of the tests' expectations.
 previous_java() {
     JAVA_CLASSES=$SANDBOX/classes-$1
     java_build
@@ -76,7 +76,7 @@ previous_java() {
 
 previous_sql_names() { schedule_of | tr ' ' '\n' | sed '/^test:$/d; s|^|sql/|'; }
 
-# previous_without NAMES: filters lines by their first word.
+# previous_without NAMES: filters out the lines whose first word is in NAMES.
 previous_without() { awk -v out=" $1 " '!index(out, " " $1 " ")'; }
 
 previous_names() {
@@ -84,7 +84,7 @@ previous_names() {
     awk '/^[a-z]/ { print $1 }' "$ROOT/t/schedule" | previous_without "$PREVIOUS_LEFT_OUT"
 }
 
-# The order of suites_open.
+# Runs all tests, in the same order as suites_open.
 previous_all() {
     # shellcheck disable=SC2046
     lane sql previous_sql $(previous_sql_names)
@@ -124,7 +124,7 @@ previous_named() {
     tests_queue 1 "${scripts[@]}"
 }
 
-# previous_sql NAME...: pg_regress only produces the results.  A test without one fails later.
+# previous_sql NAME...: runs SQL tests.  pg_regress only produces the results; a test without a result fails later.
 previous_sql() {
     local name names=("${@#sql/}") results
     results=$(pg_home)/regress-sql/results

@@ -1,9 +1,9 @@
-# queryserver.sh - Phoenix's query server and its Python driver: fetched, start and stop.
+# queryserver.sh - fetches, starts and stops Phoenix's query server and its Python driver.
 #
-# Both are kept in the cache, complete or absent, as the jars are.  The server's jar brings
-# a Jetty of its own, which HDFS must not find: so it is no part of the cluster's jars.
+# Both are kept in the cache, where an entry is either complete or absent, as for the jars.  The server's jar
+# includes its own Jetty, which HDFS must not load, so it is kept apart from the cluster's jars.
 
-QUERYSERVER_VERSION=6.0.0       # has a release of its own; the newest
+QUERYSERVER_VERSION=6.0.0       # the newest; the query server is released separately from Phoenix
 QUERYSERVER_MAIN=$ROOT/tools/phoenix/QueryServerHere.java
 QUERYSERVER_NEEDS=$ROOT/examples/pipeline/requirements.txt
 QUERYSERVER_PID_FILE=$SANDBOX/queryserver.pid
@@ -18,7 +18,7 @@ queryserver_url() { echo "http://127.0.0.1:$(state_get queryserver_port)"; }
 
 queryserver_jar() { echo "$CACHE/phoenix-queryserver-$QUERYSERVER_VERSION.jar"; }
 
-# The driver wants gssapi, which pip would have to compile: it comes with the system's Python.
+# The driver needs gssapi, which pip would have to compile, so it comes from the system's Python packages.
 queryserver_packages_missing() {
     venv_packages_missing
     /usr/bin/python3 -c 'import gssapi' 2>/dev/null || echo python3-gssapi
@@ -43,7 +43,7 @@ queryserver_fetch_jar() {
     rmdir "$new"
 }
 
-# Runs a program with the driver.
+# Runs a Python program in the virtual environment that has the driver.
 queryserver_python() { "$(venv_python "$QUERYSERVER_NEEDS")" "$@"; }
 
 queryserver_start() {

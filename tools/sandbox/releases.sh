@@ -16,7 +16,7 @@ release_last() {
     echo "${last%:*}"
 }
 
-# release_commit VERSION
+# release_commit VERSION: prints the commit of that release.
 release_commit() {
     local release
     for release in $RELEASES; do
@@ -25,7 +25,7 @@ release_commit() {
     die "there is no release $1: see tools/sandbox/releases.sh"
 }
 
-# release_need COMMIT
+# release_need COMMIT: fails unless the clone has the commit.
 release_need() {
     git -C "$ROOT" cat-file -e "$1" 2>/dev/null ||
         die "commit $1 is missing: this test needs a clone with the whole history"
@@ -35,7 +35,7 @@ release_dir() {
     echo "$CACHE/release-${1:0:8}${OPTIMIZATION:-}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"
 }
 
-# release_ensure COMMIT.  Only the benchmark sets OPTIMIZATION, which prolongs the build.
+# release_ensure COMMIT: builds it unless it is cached.  Only the benchmark sets OPTIMIZATION, which prolongs the build.
 release_ensure() {
     local dir new log=$LOGS/release.log
     dir=$(release_dir "$1")
@@ -53,10 +53,10 @@ release_ensure() {
         die "the build failed; log: $log"
     fi
     rm -rf "$new/source" "$new/root"
-    mv -T "$new" "$dir" 2>/dev/null || rm -rf "$new"    # another call was first
+    mv -T "$new" "$dir" 2>/dev/null || rm -rf "$new"    # A concurrent call has finished first.
 }
 
-# Names each build to the test, as HTABLE_RELEASE_1_3.
+# Runs full/mixed_releases, and passes it each release's build in a variable such as HTABLE_RELEASE_1_3.
 suite_mixed_releases() (
     begin=$SECONDS
     for release in $RELEASES; do

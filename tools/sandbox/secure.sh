@@ -1,22 +1,22 @@
-# secure.sh - `sandbox up --secure`: a sandbox whose HBase wants Kerberos, checks rights
-# and speaks TLS, with a KDC of its own.
+# secure.sh - `sandbox up --secure`: a sandbox whose HBase requires Kerberos, checks privileges and supports TLS,
+# with its own KDC.
 #
-# Everything of it is in one folder: keytabs, certificates, the KDC's database.  It
-# belongs to the user that PostgreSQL runs as, who must read the keytabs.
+# The keytabs, the certificates and the KDC's database are in one directory.  It belongs to the user that PostgreSQL
+# runs as, who must read the keytabs.
 
 SECURE_REALM=HTABLE.TEST
-SECURE_PASSWORD=sandbox         # of the Java key stores, which hold nothing of worth
+SECURE_PASSWORD=sandbox         # password of the Java key stores, which contain only test keys
 
-# Principals: HBase, which is called localhost here, since Java asks for the name of its address; its superuser;
-# two roles with few rights; the service that acts for the roles of PostgreSQL; one whose tickets last 10 s;
-# one that may act for nobody.
+# Principals: HBase, whose host is localhost because Java resolves its address to a name; its superuser (admin); two
+# roles with few privileges (alice, bob); the proxy user for PostgreSQL's roles (pgsvc); a principal whose tickets
+# last 10 s (brief); and one that may impersonate nobody (lonely).
 SECURE_WHO='hbase/localhost hbase/127.0.0.1 other/localhost admin alice bob pgsvc brief lonely'
 # These principals are the servers of `sandbox storage`: HDFS, and its SPNEGO endpoint.
 SECURE_STORAGE_WHO='hdfs/localhost HTTP/localhost'
 
-# Remembered, so that calls of tests need not say it again.
+# Succeeds if the sandbox is secure.  The state file records that, so that later calls need no --secure.
 secure() { [ -n "${HTABLE_SECURE:-}" ] || [ "$(state_get secure)" = yes ]; }
-# Does HBase check who may do what?  HTABLE_RIGHTS, on or off, says otherwise.
+# Succeeds if HBase checks privileges: by default in a secure sandbox; HTABLE_RIGHTS, on or off, overrides that.
 secure_rights() { if [ -n "${HTABLE_RIGHTS:-}" ]; then [ "$HTABLE_RIGHTS" = on ]; else secure; fi; }
 secure_home() { echo "$(pg_home)/secure"; }
 secure_conf() { echo "$(secure_home)/krb5.conf"; }
@@ -85,7 +85,7 @@ secure_storage_principals() {
     done
 }
 
-# secure_certificate NAME CN SUBJECTALTNAME: signed by SECURE_CA for SECURE_DAYS.
+# secure_certificate NAME CN SUBJECTALTNAME: creates a certificate, signed by SECURE_CA and valid for SECURE_DAYS.
 secure_certificate() {
     openssl req -newkey rsa:2048 -nodes -subj "/CN=$2" -keyout "$1.key" -out "$1.csr"
     openssl x509 -req -in "$1.csr" -CA "${SECURE_CA:-ca}.pem" -CAkey "${SECURE_CA:-ca}.key" -CAcreateserial \
@@ -122,7 +122,7 @@ secure_make() {
     ) >"$LOGS/secure.log" 2>&1 9>&- || die "no KDC could be made; log: $LOGS/secure.log"
 }
 
-# The KDC, and what PostgreSQL and HBase are started with.
+# Starts the KDC, and prepares the environment in which PostgreSQL and HBase are started.
 secure_start() {
     local home
     secure || return 0
@@ -139,8 +139,8 @@ secure_start() {
     export KRB5_CONFIG=$home/krb5.conf
 }
 
-# What PostgreSQL is started with besides: tickets and keys of HBase's superuser, which
-# must be of no use to anybody.
+# Prints extra environment variables for PostgreSQL that name a ticket and the keytab of HBase's superuser.  They
+# are a decoy: no session may be able to use them.
 secure_bait() {
     local home
     secure || return 0
@@ -161,18 +161,18 @@ secure_stop() {
 
 secure_property() { printf '  <property><name>%s</name><value>%s</value></property>\n' "$1" "$2"; }
 
-# An open HBase lets everybody do everything.  So that tests made for one run here too,
-# the roles that they make are superusers.
+# Prints HBase's superusers.  An unsecured HBase permits everything; so that tests written for it run here too, the
+# roles that they create are superusers.
 secure_superusers() {
     {
         echo admin
-        secure || id -un        # who runs Java's client
+        secure || id -un        # the OS user that runs the Java client
         echo postgres
         sed -n -e 's/^CREATE ROLE \([a-z_]*\).*/\1/p' -e "s/^.*MAPPING.*[( ]user '\([a-z]*\)').*/\1/p" "$ROOT"/sql/*.sql
     } | sort -u | paste -sd,
 }
 
-# Properties of hbase-site.xml; what is given twice holds as given last.
+# Prints the access control properties of hbase-site.xml.  If a property occurs twice, the last value wins.
 secure_rights_properties() {
     local access=org.apache.hadoop.hbase.security.access.AccessController
     secure_property hbase.security.authorization true
@@ -193,7 +193,7 @@ secure_hbase_properties() {
     secure_property hbase.security.authentication kerberos
     secure_property hbase.rpc.protection "${HTABLE_PROTECTION:-authentication,integrity,privacy}"
     secure_property hbase.unsafe.client.kerberos.hostname.disable.reversedns true
-    # HBase 2.6 and later; plain connections are served beside, for tests of both
+    # TLS needs HBase 2.6 or later.  Plaintext connections are accepted too, so that both can be tested.
     secure_property hbase.server.netty.tls.enabled true
     secure_property hbase.server.netty.tls.supportplaintext true
     secure_property hbase.server.netty.tls.client.auth.mode WANT
@@ -205,16 +205,17 @@ secure_hbase_properties() {
     secure_property hbase.rpc.tls.truststore.password "$SECURE_PASSWORD"
 }
 
-# How HBase's Java client logs in.  Not in the servers' own file: they would, too.
+# Prints the login properties of HBase's Java client.  They must stay out of the servers' file, or the servers would
+# log in with them, too.
 secure_client_properties() {
     secure_property hbase.client.keytab.file "$1/admin.keytab"
     secure_property hbase.client.keytab.principal "admin@$SECURE_REALM"
 }
 
-# The configuration of Java clients, in a folder beside that of the servers.
+# Prints the configuration directory of Java clients, which is beside that of the servers.
 secure_client_conf() { echo "${1%/*}/client-conf"; }
 
-# secure_add FILE: the properties on standard input, to what the file has.
+# secure_add FILE: adds the properties on standard input to a Hadoop configuration file.
 secure_add() {
     if [ -f "$1" ]; then sed -i '/<\/configuration>/d' "$1"; else echo '<configuration>' >"$1"; fi
     { cat; echo '</configuration>'; } >>"$1"
@@ -222,7 +223,7 @@ secure_add() {
 
 secure_core_properties() {
     secure_property hadoop.security.authentication kerberos
-    # without it anybody may act for anybody
+    # Without authorization, any user may impersonate any other.
     secure_property hadoop.security.authorization true
     secure_property hadoop.proxyuser.pgsvc.users '*'
     secure_property hadoop.proxyuser.pgsvc.hosts '*'
@@ -232,7 +233,7 @@ secure_core_properties() {
     secure_property ipc.client.fallback-to-simple-auth-allowed true
 }
 
-# secure_configure CONFDIR: adds to the files of an open HBase that are there.
+# secure_configure CONFDIR: adds the security settings to the existing configuration files of an unsecured HBase.
 secure_configure() {
     local conf=$1 home client
     if secure_rights; then secure_rights_properties | secure_add "$conf/hbase-site.xml"; fi
@@ -248,7 +249,7 @@ secure_configure() {
 
 secure_has_tls() { ! old_sandbox && [[ $(hbase_version) != 2.5.* ]]; }
 
-# Options of every JVM.
+# Prints the options that every JVM needs.
 secure_java() { if secure; then echo "-Djava.security.krb5.conf=$(secure_conf)"; fi; }
 
 # NAME=value lines for `sandbox env`.

@@ -4,7 +4,8 @@
 # Tests with servers of their own leave their logs in HTABLE_SERVER_LOGS (keep_server_log in
 # t/lib/HTableTest.pm).
 
-# Failed assertions and crashes, but not SIGKILL, which tests send; sanitizers; leaks and damaged memory.
+# Matches failed assertions, crashes (except by SIGKILL, which tests send), sanitizer reports, leaks and memory
+# corruption.
 SERVER_LOG_FAULTS='TRAP: |PANIC:  |terminated by signal (4|6|7|8|11):'
 SERVER_LOG_FAULTS+='|: runtime error: |[A-Za-z]Sanitizer'
 SERVER_LOG_FAULTS+='|WARNING:  (.*\bleak(ed)?\b|.* not closed|.* still (active|referenced)|.*left non-empty SPI stack'

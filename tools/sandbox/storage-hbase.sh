@@ -8,7 +8,7 @@ S3A_POM=$ROOT/tools/sandbox/storage/s3a-pom.xml
 
 s3a_dir() { echo "$CACHE/jars-s3a-$(cksum <"$S3A_POM" | cut -d ' ' -f 1)"; }
 
-# HBase has its own versions of the libraries that are left out.
+# Fetches the jars for s3a:// unless they are cached.  HBase has its own versions of the excluded libraries.
 s3a_ensure() {
     local new log=$LOGS/maven-s3a.log
     [ ! -d "$(s3a_dir)" ] || return 0
@@ -63,10 +63,10 @@ s3a_properties() {
     secure_property fs.s3a.path.style.access true
 }
 
-# s3a_configure CONFDIR
+# s3a_configure CONFDIR: adds the s3a properties to core-site.xml if HTABLE_S3A is set.
 s3a_configure() { if [ -n "${HTABLE_S3A:-}" ]; then s3a_properties | secure_add "$1/core-site.xml"; fi; }
 
-# Prints what a region server needs at the end of HTABLE_JAVA_MORE.
+# Prints the class path suffix that a region server needs at the end of HTABLE_JAVA_MORE.
 s3a_class_path() { if [ -n "${HTABLE_S3A:-}" ]; then echo ":$(s3a_dir)/*"; fi; }
 
 # root_in_hdfs_configure CONFDIR DATADIR: starts HDFS with an empty /hbase, and makes HBase use it.

@@ -23,7 +23,7 @@ hdfs_url() {
 hdfs_core_properties() {
     secure_property fs.defaultFS hdfs://sandbox
     secure_property hadoop.tmp.dir "$HDFS_HOME/data/tmp"
-    # The default runs a program for each user, and logs a stack trace if the machine lacks that user.
+    # The default group mapping runs a program for each user, and logs a stack trace if the machine lacks that user.
     secure_property hadoop.security.group.mapping org.apache.hadoop.security.NullGroupsMapping
     secure || return 0
     secure_core_properties
@@ -69,7 +69,7 @@ hdfs_configure() {
     hdfs_store_properties truststore trust.p12 | secure_add "$conf/ssl-server.xml"
 }
 
-# Java decodes the names of local files by the locale, which therefore is UTF-8.
+# Starts HDFS.  The locale is UTF-8, since Java decodes the names of local files by it.
 hdfs_begin() {
     [ -d "$(jars_of_client)" ] || jars_ensure
     java_build
@@ -90,7 +90,7 @@ hdfs_wait() {
     touch "$HDFS_HOME/ready"
 }
 
-# Prints the variables of Kerberos too, without which a client cannot log in.
+# Prints the variables for HDFS, and those for Kerberos, without which a client cannot log in.
 hdfs_env() {
     echo "HTABLE_HDFS=$(hdfs_url)"
     echo "HTABLE_HDFS_CONF=$HDFS_HOME/conf"

@@ -10,7 +10,7 @@ S3_SECRET_KEY=sandbox-secret-key
 S3_FIRST_PORT=18400
 S3_PORTS=(s3 s3_grpc filer filer_grpc master master_grpc volume volume_grpc)
 S3_WEED_CACHED=$CACHE/seaweedfs
-S3_WEED_NEED_MB=600             # The download and the unpacked program need this together.
+S3_WEED_NEED_MB=600             # disk space for the download plus the unpacked program
 
 s3_port() { storage_port s3 "$1" "${S3_PORTS[@]}"; }
 s3_endpoint() { echo "http://127.0.0.1:$(s3_port s3)"; }
@@ -18,7 +18,7 @@ s3_credentials() { echo "$(pg_home)/s3-credentials"; }
 s3_running() { storage_alive s3 && [ -f "$S3_HOME/ready" ]; }
 s3_status() { echo "$(s3_endpoint), bucket $S3_BUCKET"; }
 
-# Prints the path of a weed that is installed or cached, or fails.
+# Prints the path of SeaweedFS's program `weed` if it is installed or cached, or fails.
 s3_weed() { command -v weed || { [ -f "$S3_WEED_CACHED/complete" ] && echo "$S3_WEED_CACHED/bin/weed"; }; }
 
 s3_weed_ensure() {
@@ -44,7 +44,7 @@ JSON
     if [ "$(id -u)" = 0 ]; then chown "$(pg_os_user)" "$file"; fi
 }
 
-# The environment is empty, since weed would make an identity of the user's AWS keys.
+# Starts SeaweedFS with an empty environment, since it would create an identity from the user's AWS keys.
 s3_begin() {
     local name ports=()
     s3_weed_ensure
@@ -119,7 +119,8 @@ s3_uploads() {
         print qq(upload-file = "$file"\nurl = "$url/$_"\n)' "$1" "$2"
 }
 
-# s3_put DIRECTORY PREFIX.  The filer removes a tree in one request, which S3 cannot.
+# s3_put DIRECTORY PREFIX: replaces the objects below PREFIX by the directory's files.  SeaweedFS's filer removes
+# the old tree in one request, which S3 cannot.
 s3_put() {
     local path uploads
     path=$S3_BUCKET/$(s3_encode "$2")

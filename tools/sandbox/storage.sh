@@ -39,7 +39,7 @@ storage_pid() { cat "$STORAGE_HOME/$1/pid" 2>/dev/null || true; }
 # A server's command line names its directory, which tells it from a process that reuses the pid.
 storage_alive() { process_is "$(storage_pid "$1")" "$STORAGE_HOME/$1/"; }
 
-# The files are discarded, so there is no reason to wait for an orderly shutdown.
+# Kills a server.  Its files are discarded, so there is no reason to wait for an orderly shutdown.
 storage_stop() {
     if storage_alive "$1"; then kill -KILL "$(storage_pid "$1")"; fi
     while storage_alive "$1"; do sleep 0.1; done
@@ -57,7 +57,7 @@ storage_port() {
     die "the $1 server has no port called $wanted"
 }
 
-# storage_ports_free FIRST COUNT
+# storage_ports_free FIRST COUNT: succeeds if COUNT ports from FIRST on are free.
 storage_ports_free() {
     local port
     for ((port = $1; port < $1 + $2; port++)); do
@@ -65,7 +65,8 @@ storage_ports_free() {
     done
 }
 
-# storage_ports_choose SERVER WISH FIRST COUNT: remembers the wish, else the first free range.
+# storage_ports_choose SERVER WISH FIRST COUNT: records the server's first port, which is WISH if that is given,
+# else the start of the first free range from FIRST on.
 storage_ports_choose() {
     local wish=$2 port=${2:-$3} count=$4
     until storage_ports_free "$port" "$count"; do
@@ -145,7 +146,7 @@ storage_status() {
 storage_env() {
     local server
     echo "HTABLE_STORAGE=$ROOT/sandbox"
-    # A later call of HTABLE_STORAGE finds this sandbox by it, without --secure or --pg.
+    # A later call of HTABLE_STORAGE finds this sandbox by HTABLE_SANDBOX, without --secure or --pg.
     echo "HTABLE_SANDBOX=$SANDBOX"
     for server in "${STORAGE_SERVERS[@]}"; do
         if "${server}_running"; then "${server}_env"; fi

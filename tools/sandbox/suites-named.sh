@@ -1,5 +1,5 @@
-# suites-named.sh - `sandbox test NAME...`: just these tests, on servers that are up, with
-# what has changed since built anew.
+# suites-named.sh - `sandbox test NAME...`: runs only these tests, on the running servers, after rebuilding what has
+# changed.
 
 suites_named() {
     local name meant names=() sql=() unit=() scripts=() stories=() cluster=() secured=() checks=()
@@ -25,8 +25,8 @@ suites_named() {
         suites_ready
         if tests_have_failed "$TESTS_TIMES"; then return; fi
     elif [ -f "$STATE_FILE" ]; then
-        if [[ " $* " == *" house "* ]]; then with_lock extension_build; fi      # It reads the objects.
-        eval "$(show_env)"      # which PostgreSQL the sources are built for
+        if [[ " $* " == *" house "* ]]; then with_lock extension_build; fi      # That test reads the object files.
+        eval "$(show_env)"      # selects the PostgreSQL to build for
     fi
     if [ ${#checks[@]} != 0 ]; then tests_queue 2 "${checks[@]}"; fi
     if [ ${#unit[@]} != 0 ]; then
@@ -46,7 +46,7 @@ suites_named() {
     fi
 }
 
-# Servers that are up are used as they are; else all is set up.
+# Rebuilds for servers that are already running; otherwise sets everything up.
 suites_ready() {
     if is_up; then
         java_build

@@ -1,9 +1,8 @@
 # suites-secure.sh - `sandbox test --secure`: an HBase with Kerberos, ACLs and TLS.
 #
-# SQL tests run with everything encrypted by Kerberos, then come those of t/secure/.  With
-# --full all SQL tests run so, and over TLS too, where PostgreSQL preloads the library;
-# else those that read and write in ways of their own: other calls, many at a time, by
-# workers, of the master.
+# The SQL tests run with Kerberos encryption, followed by the tests of t/secure/.  With --full, all SQL tests run,
+# and then again over TLS with the library preloaded.  Otherwise only those run that read or write in a distinct
+# way: by other RPCs, by concurrent RPCs, in parallel workers, or through the master.
 
 SECURE_SQL='scan keylists parallel async insert update connections ddl'
 
@@ -30,7 +29,7 @@ suite_secured_sql() {
 suite_secured_sql_tls() {
     suite_fixtures
     suite_secured_preload
-    # two tell what becomes of settings that are made before a session loads it
+    # The tests join and past are left out: they check settings made before a session loads the library.
     suite_regress_secured authentication on "$(schedule_of | sed -E 's/ (join|past)\b//g')"
 }
 
@@ -49,14 +48,14 @@ suite_secured_preload() {
     if [ "$SUITES_FULL" = yes ] && secure_has_tls; then suite_secured_restart htable_fdw; fi
 }
 
-# suite_secured_restart LIBRARY: PostgreSQL preloads just this, whichever part ran before.
+# suite_secured_restart LIBRARY: restarts PostgreSQL with only this library preloaded, whichever part ran before.
 suite_secured_restart() (
     postgres_stop
     POSTGRES_PRELOAD=$1 postgres_start
 )
 
-# suite_regress_secured PROTECTION TLS SCHEDULE: the tests make foreign servers as for an
-# open HBase; an event trigger of their database adds what this one wants.
+# suite_regress_secured PROTECTION TLS SCHEDULE: runs SQL tests.  They create foreign servers as for an unsecured
+# HBase, and an event trigger in their database adds the security options.
 suite_regress_secured() {
     local name=sql
     if [ "$2" = on ]; then name=sql-tls; fi

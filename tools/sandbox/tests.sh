@@ -1,4 +1,4 @@
-# tests.sh - single tests: which file has the name, how one runs, what it leaves.
+# tests.sh - finds a test's file by its name, runs the test, and records its result.
 #
 #	joins            t/join/joins.pl: a script in the directory of any subject, also t/clients/orm.py
 #	full/chaos       t/full/chaos.pl, on the cluster
@@ -10,17 +10,17 @@
 # The command line may also have join/joins, t/join/joins.pl or the directory join/; see
 # tests_meant.
 #
-# Each leaves its output in logs/NAME.log and a line in logs/times: seconds, how many
-# checks passed, how many failed, name.  Tests may run side by side, so the sums come from
-# there.
+# Each test writes its output to logs/NAME.log and a line to logs/times: seconds, checks passed, checks failed,
+# name.  Tests may run concurrently, so the totals are computed from that file.
 
+# Number of the slowest tests that the summary lists.
 TESTS_LONGEST=10
 TESTS_TIMES=$LOGS/times         # A part of --full has a file of its own while it runs.
 TESTS_PROGRAM=test_program      # The function that runs a test and prints its TAP.
 
 tests_begin() { : >"$TESTS_TIMES"; }
 
-# test_file NAME: or nothing, when there is no such test.
+# test_file NAME: prints the test's file, or nothing if there is no such test.
 test_file() {
     local file
     case $1 in
@@ -71,12 +71,12 @@ tests_meant() {
 
 test_log() { echo "$LOGS/test-${1//\//-}.log"; }
 
-# release_is_before RELEASE: is the HBase under test older?
+# release_is_before RELEASE: succeeds if the HBase under test is older than RELEASE.
 release_is_before() {
     [ -n "${HTABLE_HBASE_RELEASE:-}" ] && ! printf '%s\n' "$1" "$HTABLE_HBASE_RELEASE" | sort -VC
 }
 
-# test_is_skipped NAME: tells why, if t/older-releases lists it for the HBase under test.
+# test_is_skipped NAME: succeeds and prints the reason if t/older-releases lists the test for the HBase under test.
 test_is_skipped() {
     local name release refusal
     while read -r name release refusal; do
@@ -88,14 +88,14 @@ test_is_skipped() {
     return 1
 }
 
-# test_left NAME PASSED FAILED SECONDS
+# test_left NAME PASSED FAILED SECONDS: records and prints a test's result.
 test_left() {
     printf '%s\t%s\t%s\t%s\n' "$4" "$2" "$3" "$1" >>"$TESTS_TIMES"
     say "  $1: $2 passed, $3 failed (${4}s)"
     if [ "$3" != 0 ]; then test_show "$(test_log "$1")"; fi
 }
 
-# What a reader of a failed run wants to see first.
+# test_show LOG: prints the failures and the last lines of a failed test's log.
 test_show() {
     [ -f "$1" ] || return 0
     grep -E '^ *not ok |FAILED|[Ee]rror:|ERROR: |Assertion|AddressSanitizer' "$1" | sed -n '1,20p' >&2 || true
@@ -109,8 +109,8 @@ test_show() {
 tap_passed() { grep -cE '^ok [0-9]+|^not ok [0-9]+.*# TODO' "$1" || true; }
 tap_failed() { grep -E '^not ok [0-9]+' "$1" | grep -cv '# TODO' || true; }
 
-# test_run NAME: one that prints TAP.  One that ends badly without having named a failed
-# check counts as a failure itself.
+# test_run NAME: runs a test that prints TAP.  A test that exits with an error or prints no plan, without reporting
+# a failed check, counts as one failure.
 test_run() {
     local name=$1 log code=0 begin=$SECONDS failed
     if test_is_skipped "$name"; then return; fi
@@ -124,7 +124,7 @@ test_run() {
     test_left "$name" "$(tap_passed "$log")" "$failed" $((SECONDS - begin))
 }
 
-# Becomes the program.
+# test_program NAME: replaces this shell by the test's program.
 test_program() {
     local file
     file=$(test_file "$1")
@@ -136,8 +136,8 @@ test_program() {
     esac
 }
 
-# tests_queue JOBS NAME...: begins them in this order, so many at a time.  A subshell, so
-# that it waits for nothing else.  A test that was killed before it left its line has failed.
+# tests_queue JOBS NAME...: starts the tests in this order, JOBS at a time.  It is a subshell, so that it waits for
+# no other process.  A test that was killed before it recorded its result has failed.
 tests_queue() (
     free=$1
     shift
@@ -157,24 +157,24 @@ tests_queue() (
     done
 )
 
-# tests_sum FILE: of lines as in logs/times.
+# tests_sum FILE: prints the totals of passed and failed checks in a file like logs/times.
 tests_sum() {
     awk -F '\t' '{ passed += $2; failed += $3 } END { print passed + 0, "passed,", failed + 0, "failed" }' "$1"
 }
 
-# tests_have_failed FILE
+# tests_have_failed FILE: succeeds if a file like logs/times has a failed check.
 tests_have_failed() { [[ $(tests_sum "$1") != *", 0 failed" ]]; }
 
-# tests_of_group GROUP: the scripts of that group of t/schedule.
+# tests_of_group GROUP: prints the scripts of that group of t/schedule.
 tests_of_group() {
     awk -v group="$1" '/^[0-9]/ { mine = $1 == group } mine && /^[a-z]/ { print $1 }' "$ROOT/t/schedule"
 }
 
-# The names, in one line, of those that check the repository and the test tools, not the product.
+# Prints, in one line, the names of the tests that check the repository and the test tools, not the product.
 tests_of_repository() { echo "lint $(tests_of_group 2-lint | paste -sd ' ')"; }
 
-# The sum, as the last line, after those that took longest.  Checks of the repository have a sum
-# of their own, and count in the last line only if they fail.
+# Prints the slowest tests, and the totals as the last line.  Checks of the repository have separate totals, and
+# count in the last line only if they fail.
 tests_end() {
     local sum
     say "the longest:"

@@ -4,7 +4,7 @@ tour_main() {
     local storage
     [ $# = 0 ] || die "usage: ./sandbox tour"
     with_lock tour_up
-    # a copy, since PostgreSQL's user may not be able to enter the tree
+    # Use a copy of the snapshot, since PostgreSQL's user may not be able to enter the source tree.
     storage=$(pg_home)/snapshot
     rm -rf "$storage"
     cp -r "$ROOT/examples/snapshot" "$storage"

@@ -1,13 +1,13 @@
-# venv.sh - Python packages that Debian lacks, or has too old, as a requirements file names them.
+# venv.sh - installs the Python packages of a requirements file that Debian lacks, or has in too old a version.
 #
-# They are kept in the cache, complete or absent, as the jars are: one folder for each such
-# file and version of Python, beside whose own packages they stand.
+# The cache has one virtual environment for each requirements file and version of Python, which is either complete
+# or absent, as for the jars.  The system's Python packages remain visible in it.
 
 venv_dir() { echo "$CACHE/venv-$({ cat "$1"; /usr/bin/python3 --version; } | cksum | cut -d' ' -f1)"; }
 
 venv_packages_missing() { /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || echo python3-venv; }
 
-# venv_ensure FILE
+# venv_ensure FILE: creates the virtual environment of this requirements file unless it is cached.
 venv_ensure() {
     local new dir log=$LOGS/pip.log
     dir=$(venv_dir "$1")
@@ -21,7 +21,7 @@ venv_ensure() {
         die "pip could not fetch it ($(grep -m 1 -i error "$log")); log: $log"
     fi
     chmod 755 "$new"
-    mv -T "$new" "$dir" 2>/dev/null || rm -rf "$new"    # another call was first
+    mv -T "$new" "$dir" 2>/dev/null || rm -rf "$new"    # A concurrent call has finished first.
 }
 
 venv_python() { echo "$(venv_dir "$1")/bin/python"; }

@@ -21,7 +21,7 @@ ycsb_fetch() {
 
 ycsb_build() {
     if [ ! -d "$(ycsb_jars)" ]; then ycsb_fetch; fi
-    # HBase's jars come first: they have newer ones of what both bring along.
+    # HBase's jars come first, since they have newer versions of the libraries that both include.
     YCSB_CLASSPATH="$YCSB_CLASSES:$HBASE_CLASSPATH:$(ycsb_jars)/*"
     rm -rf "$YCSB_CLASSES"
     mkdir -p "$YCSB_CLASSES"

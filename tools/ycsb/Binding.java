@@ -9,8 +9,8 @@ import site.ycsb.DB;
 import site.ycsb.Status;
 
 /**
- * What YCSB asks of a store.  YCSB's own bindings are not published as jars; those here make
- * the same calls.  All threads of a run count together, and the first failure is kept.
+ * Base class of the YCSB database bindings.  YCSB's own bindings are not published as jars; these make the same
+ * calls.  All threads of a run share the counters, and the first failure is kept.
  */
 abstract class Binding extends DB {
     static final int FIELDS = 10;
@@ -18,18 +18,18 @@ abstract class Binding extends DB {
     static final AtomicLong inserted = new AtomicLong();
     static final AtomicReference<String> failure = new AtomicReference<>();
 
-    /** False: the row is not there, or not whole. */
+    /** One operation.  done() returns false if the row is missing or incomplete. */
     private interface Work {
         boolean done() throws Exception;
     }
 
     abstract boolean get(String table, String key, Map<String, ByteIterator> row) throws Exception;
 
-    /** So many rows from a key on, or those that are there. */
+    /** Reads up to `count` rows, starting at the key `from`. */
     abstract void list(String table, String from, int count, Vector<HashMap<String, ByteIterator>> rows)
             throws Exception;
 
-    /** Some fields of a row that is there. */
+    /** Updates some fields of an existing row. */
     abstract boolean set(String table, String key, Map<String, ByteIterator> fields) throws Exception;
 
     abstract boolean add(String table, String key, Map<String, ByteIterator> fields) throws Exception;
@@ -75,6 +75,6 @@ abstract class Binding extends DB {
 
     @Override
     public final Status delete(String table, String key) {
-        return Status.NOT_IMPLEMENTED;          // no workload does
+        return Status.NOT_IMPLEMENTED;          // No core workload deletes rows.
     }
 }

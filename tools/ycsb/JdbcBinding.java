@@ -45,7 +45,7 @@ final class JdbcBinding extends Binding {
         return statement;
     }
 
-    /** The first column is the key. */
+    /** Copies the fields of the current result row into `row`, skipping the first column, which is the key. */
     private static void take(ResultSet result, Map<String, ByteIterator> row) throws SQLException {
         for (int i = 0; i < FIELDS; i++) {
             String value = result.getString(i + 2);

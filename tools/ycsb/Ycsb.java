@@ -12,20 +12,20 @@ import site.ycsb.measurements.Measurements;
 import site.ycsb.workloads.CoreWorkload;
 
 /**
- * The core workloads of YCSB by one binding, in a JVM that stays warm, so that a driver can take
- * the bindings in turns.
+ * Runs the core workloads of YCSB with one binding, in a JVM that stays warm, so that a driver can alternate
+ * between bindings.
  *
  * <pre>
  * java Ycsb hbase|jdbc TABLE ROWS THREADS
  *
  * load              writes the rows
- * A ... F SECONDS   does this workload so long
+ * A ... F SECONDS   runs this workload for SECONDS
  * </pre>
  *
- * "ready" says that it listens.  Each answer is: operations, tab, ms, tab, what failed first.
+ * It prints "ready" when it accepts commands.  Each answer is: operations, tab, ms, tab, the first failure.
  */
 final class Ycsb {
-    /** The mixes that come with YCSB, by their letters. */
+    /** The operation mixes of YCSB's core workloads, by workload letter. */
     private static final Map<String, String[]> WORKLOADS = Map.of(
         "A", new String[] {"read", "0.5", "update", "0.5"},
         "B", new String[] {"read", "0.95", "update", "0.05"},
@@ -69,7 +69,7 @@ final class Ycsb {
         return properties;
     }
 
-    /** Operations and ms of all threads together. */
+    /** Runs the step in all threads, and returns the time in ms, a tab, and the first failure. */
     private String run(Properties properties, Step step) throws Exception {
         Measurements.setProperties(properties);
         CoreWorkload workload = new CoreWorkload();
@@ -109,7 +109,10 @@ final class Ycsb {
         return each * threads + "\t" + answer;
     }
 
-    /** Rows that earlier runs have inserted count, so that keys are new each time. */
+    /**
+     * Runs a workload.  The record count includes the rows that earlier runs inserted, so that inserted keys are
+     * new.
+     */
     private String work(String letter, double seconds) throws Exception {
         AtomicLong operations = new AtomicLong();
         String answer = run(properties(letter, loaded + Binding.inserted.get()), (workload, store) -> {
@@ -139,6 +142,6 @@ final class Ycsb {
             System.out.println(answer);
             System.out.flush();
         }
-        System.exit(0);         // HBase's client leaves threads
+        System.exit(0);         // HBase's client leaves threads running.
     }
 }

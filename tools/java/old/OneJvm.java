@@ -19,7 +19,7 @@ import org.apache.zookeeper.server.ZooKeeperServer;
  * one signal.  The class is compiled for Java 8 against the jars of the release that it starts.
  */
 public final class OneJvm {
-    /** This is the tick of standalone mode (MiniZooKeeperCluster). */
+    /** ZooKeeper's tick, as in standalone mode (MiniZooKeeperCluster). */
     private static final int TICK_MS = 2000;
 
     /** After a crash, the next master waits this long for the znode of the previous one to expire. */
