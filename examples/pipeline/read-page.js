@@ -1,4 +1,4 @@
-// read-page.js - turns over all pages of the list in a real browser, and prints its rows.
+// read-page.js - pages through the whole list of members in a real browser, and prints its rows.
 //
 //   node read-page.js URL CHROMIUM
 //

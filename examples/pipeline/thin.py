@@ -19,7 +19,7 @@ READ = f'SELECT {COLUMNS}, "email" FROM "member" ORDER BY "id"'
 
 
 def main(url: str, *member: str) -> None:
-    """Does what the arguments say."""
+    """Writes the given member, or prints all members if none is given."""
     with phoenixdb.connect(url, autocommit=True) as db, db.cursor() as cursor:
         if member:
             card, name, city, born = member

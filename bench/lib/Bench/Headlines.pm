@@ -8,7 +8,7 @@ use List::Util qw(first pairs);
 use Bench::Limits;
 use Bench::Report qw(ratio_name);
 
-# Names of comparisons, and what the README calls them.
+# Maps the name of each comparison in the results to its title in the README.
 my @SHOWN = (
 	'full scan' => 'full scan',
 	'point query, prepared' => 'one key, prepared',
@@ -47,7 +47,7 @@ sub exact_writes
 		. " UPDATE $update and DELETE $delete [times as long as plain Puts](bench/results/writes.md).\n";
 }
 
-# Returns the README with the figures of latest.json, decoded, and of the text of writes.md.
+# Returns the README with updated figures from $report (latest.json, decoded) and $writes (the text of writes.md).
 sub readme
 {
 	my ($readme, $report, $writes) = @_;

@@ -1,5 +1,4 @@
-# Joins.pm - local rows joined with a foreign table by its key, beside a list of the same
-# keys.
+# Joins.pm - joins local rows with a foreign table by row key, compared with a query for a list of the same keys.
 package Bench::Joins;
 use strict;
 use warnings;
@@ -22,7 +21,7 @@ sub checks
 	return { name => '10 000 rows joined by key', tables => ['bench'], far => 1, work => \&compare };
 }
 
-# A local table of keys.
+# Creates the local table "wanted" with these keys.
 sub want
 {
 	my ($db, $keys) = @_;

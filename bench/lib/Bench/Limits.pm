@@ -14,7 +14,7 @@ my $applies = 1;
 our $regressions = 0;
 my $finished = 0;
 
-# Returns the name of each figure with "at most N" or "at least N".
+# Returns a hash from the name of each figure to its limit, "at most N" or "at least N".
 sub read_limits
 {
 	my ($path) = @_;
@@ -23,7 +23,7 @@ sub read_limits
 		grep { !/^(?:#|$)/ } readline $in;
 }
 
-# The limits were measured at the default sizes, and say nothing about a run with other sizes.
+# Enables the limits if the argument is true.  They were measured at the default sizes, and are invalid for other sizes.
 sub apply_if
 {
 	($applies) = @_;

@@ -1,4 +1,4 @@
-# PhoenixSql.pm - statements for Apache Phoenix, by a warm JVM (tools/java/PhoenixSql.java).
+# PhoenixSql.pm - runs statements on Apache Phoenix through a long-lived JVM (tools/java/PhoenixSql.java).
 package Bench::PhoenixSql;
 use strict;
 use warnings;
@@ -16,7 +16,7 @@ sub start
 	return $self;
 }
 
-# The rows, each a list of values; or undef and the error.
+# Runs a statement.  Returns its rows, each a list of values; or undef and the error message.
 sub ask
 {
 	my ($self, $sql) = @_;

@@ -1,4 +1,5 @@
-# Release.pm - a PostgreSQL of a benchmark's own, with fsync on, that runs this tree's library or that of a release.
+# Release.pm - a separate PostgreSQL server for a benchmark, with fsync on, that runs this tree's library or a
+# release's.
 package Bench::Release;
 use strict;
 use warnings;

@@ -1,5 +1,5 @@
-# TpchJoins.pm - does the planner choose well?  Random joins of TPC-H's tables, by its own
-# plan and by each plan that a switch makes of it.
+# TpchJoins.pm - measures how well the planner chooses.  Runs random joins of TPC-H's tables with the default plan,
+# and with each other plan that results from turning planner settings off.
 package Bench::TpchJoins;
 use strict;
 use warnings;
@@ -16,7 +16,7 @@ my @EDGES = (
 	[qw(lineitem l_partkey part p_partkey)], [qw(partsupp ps_partkey part p_partkey)],
 	[qw(partsupp ps_suppkey supplier s_suppkey)], [qw(lineitem l_suppkey supplier s_suppkey)]);
 
-# The first part of the key, and a cell.
+# For each table: the first column of its row key, and one non-key column.
 my %COLUMNS = (lineitem => [qw(l_orderkey l_extendedprice)], orders => [qw(o_orderkey o_totalprice)],
 	customer => [qw(c_custkey c_acctbal)], part => [qw(p_partkey p_retailprice)],
 	partsupp => [qw(ps_partkey ps_supplycost)], supplier => [qw(s_suppkey s_acctbal)]);
@@ -27,7 +27,7 @@ sub pick
 	return $choices[ rand @choices ];
 }
 
-# Two or three tables; a condition leaves between 0.01 % and all of the first.
+# Returns a random join of two or three tables.  A predicate selects between 0.01 % and all of the first table's rows.
 sub random_join
 {
 	my ($db) = @_;
@@ -47,7 +47,8 @@ sub random_join
 		. " FROM $from WHERE $tested <= $bound";
 }
 
-# The time of the planner's plan over that of the best.  A plan is ended when it cannot be the best.
+# Returns the time of the default plan divided by that of the fastest plan.  A plan is canceled once it cannot be
+# the fastest.
 sub ratio
 {
 	my ($db, $sql) = @_;
@@ -55,7 +56,7 @@ sub ratio
 	foreach my $switches (@SWITCHES)
 	{
 		$db->do('BEGIN');
-		# what is switched off has a cost for which PostgreSQL would compile the query
+		# JIT is off, since the cost penalty of a disabled plan type would trigger compilation.
 		$db->do("SET LOCAL $_ = off") for 'jit', split ' ', $switches;
 		if (!$seen{ join "\n", @{ $db->selectcol_arrayref("EXPLAIN (COSTS OFF) $sql") } }++)
 		{
@@ -66,14 +67,14 @@ sub ratio
 			push @ms, now() - $begin if defined $row;
 			die "another result without $switches: $sql\n" if defined $row && $row ne ($result //= $row);
 		}
-		# a time-out in the last moment of a statement hits the next one
+		# A timeout that fires just as a statement ends cancels the next statement.
 		eval { $db->do('ROLLBACK') } or $db->do('ROLLBACK');
 	}
 	printf {*STDERR} "%.0f ms, %.0f at best: %s\n", $ms[0], min(@ms), $sql if $ms[0] > 2 * min(@ms);
 	return $ms[0] / min(@ms);
 }
 
-# The ratios of so many joins, ascending.  Each run has the same joins.
+# Returns the ratios of $joins random joins in ascending order.  The seed is fixed, so each run has the same joins.
 sub measure
 {
 	my ($db, $joins) = @_;

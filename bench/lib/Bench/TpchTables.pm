@@ -6,11 +6,11 @@ use warnings;
 
 use File::Temp;
 
-use constant REGIONS => 4;			# of orders and lineitem
+use constant REGIONS => 4;			# number of regions of orders and of lineitem
 
 my $money = 'numeric(15,2)';
 
-# Columns in the generator's order; those of the key have a star.
+# The columns of each table, in the data generator's order.  A star marks the key columns.
 my %COLUMNS = (
 	region => '*r_regionkey integer; r_name char(25); r_comment varchar(152)',
 	nation => '*n_nationkey integer; n_name char(25); n_regionkey integer; n_comment varchar(152)',
@@ -58,7 +58,7 @@ sub declared
 	} columns($table);
 }
 
-# The order keys at which regions begin.
+# Returns the table's split points, which are order keys.
 sub splits
 {
 	my ($table, $scale) = @_;
@@ -101,7 +101,7 @@ sub load_foreign
 	return;
 }
 
-# Phoenix makes the table with its defaults, and an imported foreign table fills it.
+# Creates the table in Phoenix with default options, and fills it through an imported foreign table.
 sub load_phoenix
 {
 	my ($db, $phoenix, $table, $scale) = @_;
@@ -117,7 +117,7 @@ sub load_phoenix
 	return;
 }
 
-# With `keep`, the tables of the last run stay if they have this scale.
+# Loads all tables.  With $keep, the tables of the last run are reused if they have this scale.
 sub load
 {
 	my ($db, $phoenix, $scale, $keep) = @_;
@@ -138,7 +138,7 @@ sub load
 		load_foreign($db, $table, $scale);
 		load_phoenix($db, $phoenix, $table, $scale) if $phoenix;
 	}
-	# what sub-selects of queries 17 and 20 look for
+	# The subqueries of queries 17 and 20 search by these columns.
 	$db->do('CREATE INDEX ON tpch_local.lineitem (l_partkey, l_suppkey)');
 	$db->do("COMMENT ON SCHEMA tpch_local IS '$scale'");
 	return;

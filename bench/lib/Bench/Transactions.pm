@@ -1,7 +1,7 @@
-# Transactions.pm - many small statements in one transaction, beside mode "through",
-# which writes each at once; and a small transaction while another one writes many rows.
+# Transactions.pm - many small statements in one transaction, compared with mode "through", which writes each at
+# once; and the latency of a small transaction while another transaction writes many rows.
 #
-# The modes take turns in one session; keys are new each time, and the rows are looked at.
+# The modes alternate in one session.  Each round uses new keys, and the row count is verified at the end.
 package Bench::Transactions;
 use strict;
 use warnings;
@@ -41,7 +41,7 @@ sub declare
 
 sub calls { return $_[0]->selectrow_array('SELECT sum(rpcs) FROM public.htable_get_connections()') }
 
-# How long changes of one row take that begin while another session is in its COMMIT.
+# Measures the latency of single-row UPDATEs that begin while another session commits $rows rows.
 sub beside
 {
 	my ($rows, $run, $place) = @_;

@@ -1,8 +1,8 @@
-# Upserts.pm - INSERT … ON CONFLICT DO UPDATE of rows half of which are there, beside
-# insert_mode 'upsert', which writes without asking.
+# Upserts.pm - INSERT … ON CONFLICT DO UPDATE where half of the rows exist, compared with insert_mode 'upsert',
+# which writes without checking for an existing row.
 #
-# Each kind has a table of its own.  A statement takes the later half of the keys of the one
-# before, and as many new ones.
+# Each kind of statement has its own table.  A statement writes the second half of the previous statement's keys,
+# and an equal number of new keys.
 package Bench::Upserts;
 use strict;
 use warnings;
