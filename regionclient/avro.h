@@ -21,7 +21,7 @@
  * of size 0 and a record take no bytes of their own, so the block size does not bound their number.  A branch of a
  * union does not count.
  */
-#define RC_AVRO_MOST_EMPTY		(1 << 20)
+#define RC_AVRO_MAX_EMPTY_VALUES		(1 << 20)
 
 /* Maximum bytes of a schema's text.  Parsing takes up to 30 times as much memory. */
 #define RC_AVRO_MAX_SCHEMA_BYTES	(8 << 20)
@@ -99,7 +99,7 @@ typedef struct rc_avro_cursor
 {
 	const uint8_t *at;
 	const uint8_t *end;
-	int32_t		empty_left;		/* zero-size values still allowed, out of RC_AVRO_MOST_EMPTY */
+	int32_t		empty_left;		/* zero-size values still allowed, out of RC_AVRO_MAX_EMPTY_VALUES */
 	rc_status	status;			/* RC_OK, RC_FILE_DAMAGED, or RC_TOO_LARGE if a limit was exceeded */
 	const char *fault;
 } rc_avro_cursor;
@@ -116,7 +116,7 @@ typedef struct rc_avro_value
 static inline rc_avro_cursor
 rc_avro_cursor_of(rc_bytes data)
 {
-	return (rc_avro_cursor) {data.data, data.data + data.len, RC_AVRO_MOST_EMPTY, RC_OK, NULL};
+	return (rc_avro_cursor) {data.data, data.data + data.len, RC_AVRO_MAX_EMPTY_VALUES, RC_OK, NULL};
 }
 
 /* Decodes a value.  The contents of a record, array or map are validated and skipped. */

@@ -9,8 +9,8 @@
 #include "manage.h"
 
 /* Maximum number of rows, and approximate maximum bytes of their keys, in one rc_changes. */
-#define RC_CHANGES_ROWS		10000
-#define RC_CHANGES_BYTES	((size_t) 1024 * 1024)
+#define RC_CHANGES_MAX_ROWS		10000
+#define RC_CHANGES_MAX_BYTES	((size_t) 1024 * 1024)
 
 /* Rows of one region that have changed. */
 typedef struct rc_changes

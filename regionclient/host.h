@@ -312,8 +312,8 @@ typedef struct rc_host
 	void		(*link_changed) (void *ctx, const rc_server_name *server, bool up, int64_t waited);
 } rc_host;
 
-/* Prepares memory for rc_host.cache_lock: at least RC_SHARED_CACHE_LEAST bytes, aligned as by rc_host.alloc. */
-#define RC_SHARED_CACHE_LEAST	((size_t) 64 * 1024)
+/* Prepares memory for rc_host.cache_lock: at least RC_SHARED_CACHE_MIN_SIZE bytes, aligned as by rc_host.alloc. */
+#define RC_SHARED_CACHE_MIN_SIZE	((size_t) 64 * 1024)
 
 extern void rc_shared_cache_init(void *memory, size_t size);
 

@@ -62,10 +62,10 @@ extern rc_peer_view rc_peers_view(const rc_peers *peers, const rc_peer *peer);
 extern uint64_t rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed);
 
 /* Returns the ID of a peer other than a sink that would receive the feed, or NULL. */
-extern const char *rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed);
+extern const char *rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed);
 
 /* Returns the ID of any peer that would receive the feed, or NULL.  Ignores the peer `except`, which may be NULL. */
-extern const char *rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except);
+extern const char *rc_peers_find_receiver(const rc_peers *peers, const rc_feed *feed, const char *except);
 
 /* A peer that sends to a sink.  The id lives as long as the list. */
 typedef struct rc_sink_peer
@@ -79,7 +79,7 @@ typedef struct rc_sink_peer
 extern bool rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found);
 
 /* Returns whether the peer with this ID would receive the feed. */
-extern bool rc_peers_takes(const rc_peers *peers, const char *id, const rc_feed *feed);
+extern bool rc_peers_receives(const rc_peers *peers, const char *id, const rc_feed *feed);
 
 typedef enum rc_peer_change
 {
@@ -127,16 +127,16 @@ typedef struct rc_sink_config
 extern rc_status rc_sink_start(const rc_sink_config *config, pid_t *pid, int *line, rc_error *err);
 
 /* Bytes of the type and length that begin each message from the sink. */
-#define RC_SINK_HEAD	5
+#define RC_SINK_HEADER_SIZE	5
 
-typedef enum rc_sink_says
+typedef enum rc_sink_message_type
 {
 	RC_SINK_LISTENS = 'L',
 	RC_SINK_TROUBLE = 'T',		/* text: why the sink cannot listen, or has rejected a connection */
 	RC_SINK_CHANGES = 'C'		/* input for rc_changes_next; reply with a byte: 1 stored, 0 not */
-} rc_sink_says;
+} rc_sink_message_type;
 
 /* The sink exits if the host does not reply within this number of seconds, so that HBase never waits in vain. */
-#define RC_SINK_PATIENCE	20
+#define RC_SINK_REPLY_TIMEOUT_SECS	20
 
 #endif							/* REGIONCLIENT_PEER_H */

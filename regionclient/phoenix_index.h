@@ -10,7 +10,7 @@
 #include "encode_phoenix.h"
 
 /* Maximum number of parts in the row key of a table or index, including the salt. */
-#define RC_PHOENIX_MOST_PARTS	64
+#define RC_PHOENIX_MAX_KEY_PARTS	64
 
 /* A column of the indexed table.  Arrays and columns with a default are not supported. */
 typedef struct rc_phoenix_column

@@ -13,7 +13,7 @@
 #include "write.h"
 
 /* Maximum assumed clock skew between the host and the region servers, in ms. */
-#define RC_CLOCKS_DIFFER	1000
+#define RC_MAX_CLOCK_SKEW_MS	1000
 
 /*
  * The state of a column after the change.  With an explicit timestamp it follows HBase's rules: a newer version stays
@@ -151,7 +151,7 @@ rc_netrow_has_any_family(const rc_net_families *families)
 }
 
 /* Returns whether the stored row (NULL if none) satisfies the conditions, ignoring those on single versions. */
-extern bool rc_netrow_holds(const rc_netrow *net, const rc_row *stored);
+extern bool rc_netrow_conditions_match(const rc_netrow *net, const rc_row *stored);
 
 /* Returns whether the stored row (NULL if none) already reflects the whole change, including any single versions. */
 extern bool rc_netrow_is_done(const rc_netrow *net, const rc_row *stored);

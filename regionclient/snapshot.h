@@ -43,7 +43,7 @@ extern const rc_traffic *rc_snapshot_traffic(const rc_snapshot *snapshot);
  * Restricts the snapshot to estimates.  From then on it opens only the few largest files of each family, and ignores
  * files that it cannot read, or does not receive within timeout_ms from now.
  */
-extern void rc_snapshot_skim(rc_snapshot *snapshot, int timeout_ms);
+extern void rc_snapshot_limit_to_estimates(rc_snapshot *snapshot, int timeout_ms);
 
 /* Returns a number that identifies the cached manifest, or 0 if it is not cached or a failure was ignored. */
 extern uint64_t rc_snapshot_serial(const rc_snapshot *snapshot);
@@ -74,25 +74,29 @@ extern rc_status rc_snapshot_describe(const rc_snapshot *snapshot, const rc_host
 									  rc_error *err);
 
 /* A size estimate from the files' metadata.  It includes old versions and delete markers, and counts whole blocks. */
-typedef struct rc_weight
+typedef struct rc_size_estimate
 {
 	double		cells;
 	double		bytes;			/* as if neither encoded nor compressed */
 	bool		partial;		/* some files were extrapolated instead of opened */
-} rc_weight;
-
-/* Prefetches the remote metadata that rc_snapshot_weigh needs, so that several regions are fetched concurrently. */
-extern void rc_snapshot_expect(rc_snapshot *snapshot, const rc_read *read);
-
-/* Estimates the size of a read's families in its only range, which must be within one region.  Reads only indexes. */
-extern rc_status rc_snapshot_weigh(rc_snapshot *snapshot, const rc_read *read, rc_weight *weight, rc_error *err);
+} rc_size_estimate;
 
 /*
- * Gets the start key of the block that contains cell number `cell` of those that rc_snapshot_weigh counts, or the last
- * row key if the number is higher.  The key may lie outside the range, and may not belong to any row.  It is valid
- * until the next call.
+ * Prefetches the remote metadata that rc_snapshot_estimate_size needs, so that several regions are
+ * fetched concurrently.
  */
-extern rc_status rc_snapshot_place(rc_snapshot *snapshot, const rc_read *read, double cell,
+extern void rc_snapshot_prefetch(rc_snapshot *snapshot, const rc_read *read);
+
+/* Estimates the size of a read's families in its only range, which must be within one region.  Reads only indexes. */
+extern rc_status rc_snapshot_estimate_size(rc_snapshot *snapshot, const rc_read *read,
+										   rc_size_estimate *weight, rc_error *err);
+
+/*
+ * Gets the start key of the block that contains cell number `cell` of those that rc_snapshot_estimate_size counts, or
+ * the last row key if the number is higher.  The key may lie outside the range, and may not belong to any row.  It is
+ * valid until the next call.
+ */
+extern rc_status rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell,
 								   rc_bytes *key, rc_error *err);
 
 #endif							/* REGIONCLIENT_SNAPSHOT_H */

@@ -74,16 +74,16 @@ typedef enum rc_joining
 	RC_JOIN_FOR_SPEED,			/* If the call is refused, each action is sent again alone. */
 
 	/*
-	 * The actions of a region share one outcome, up to RC_JOINT_ROWS and RC_JOINT_BYTES, and the first RC_FAILED halts
-	 * the writer.  Between two flushes all actions must be of this kind, with ascending keys.  An action may have no
-	 * mutations; it then counts as applied without a test, unless it shares a call with a mutation.
+	 * The actions of a region share one outcome, up to RC_JOINT_MAX_ROWS and RC_JOINT_MAX_BYTES, and the first
+	 * RC_FAILED halts the writer.  Between two flushes all actions must be of this kind, with ascending keys.  An
+	 * action may have no mutations; it then counts as applied without a test, unless it shares a call with a mutation.
 	 */
 	RC_JOIN_ATOMICALLY
 } rc_joining;
 
 /* Maximum rows and bytes in one call of MultiRowMutationEndpoint. */
-#define RC_JOINT_ROWS	5000
-#define RC_JOINT_BYTES	((size_t) 8 * 1024 * 1024)
+#define RC_JOINT_MAX_ROWS	5000
+#define RC_JOINT_MAX_BYTES	((size_t) 8 * 1024 * 1024)
 
 typedef enum rc_endpoint_state
 {

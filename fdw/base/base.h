@@ -241,7 +241,7 @@ extern void htable_role_setting_defined(HtableRoleSetting *setting, const char *
 extern int64 htable_role_setting(const HtableRoleSetting *setting, Oid relid);
 
 /* Does the setting's value apply to a table that the statement accesses as userid, who may own a view or rule? */
-extern bool htable_role_setting_passes_views(const HtableRoleSetting *setting, EState *estate, Oid userid);
+extern bool htable_role_setting_applies_via_view(const HtableRoleSetting *setting, EState *estate, Oid userid);
 
 /* Returns the number of running triggers. */
 extern int	htable_trigger_depth(void);

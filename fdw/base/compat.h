@@ -353,7 +353,7 @@ compat_unique_path(PlannerInfo *root, RelOptInfo *outer, SpecialJoinInfo *sjinfo
  * NULL, which exists from PostgreSQL 16 on.
  */
 static inline bool
-compat_take_nulling(Node *to, const Node *from)
+compat_copy_nulling_rels(Node *to, const Node *from)
 {
 	if (IsA(to, Var) && IsA(from, Var) && ((Var *) to)->varno == ((const Var *) from)->varno &&
 		((Var *) to)->varattno == ((const Var *) from)->varattno)
@@ -658,7 +658,7 @@ compat_json_lexer(const char *json, Size len)
 #endif
 }
 
-/* 18: it is said whether VACUUM or ANALYZE is to be delayed */
+/* Applies the cost-based delay for ANALYZE.  From PostgreSQL 18 on, the caller says whether it is VACUUM or ANALYZE. */
 static inline void
 compat_analyze_delay_point(void)
 {
@@ -775,14 +775,14 @@ compat_action_matched(const MergeAction *action)
 
 /* Does an expression call merge_action(), which exists from PostgreSQL 17 on?  This walker also enters sub-selects. */
 static inline bool
-compat_names_action(Node *node, void *context)
+compat_uses_merge_action(Node *node, void *context)
 {
 #if PG_VERSION_NUM >= 170000
 	if (node == NULL)
 		return false;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, compat_names_action, context, 0);
-	return IsA(node, MergeSupportFunc) || expression_tree_walker(node, compat_names_action, context);
+		return query_tree_walker((Query *) node, compat_uses_merge_action, context, 0);
+	return IsA(node, MergeSupportFunc) || expression_tree_walker(node, compat_uses_merge_action, context);
 #else
 	return false;
 #endif
@@ -804,7 +804,7 @@ compat_forget_merge(Query *query)
 
 /* Makes a range table entry require no privileges.  PostgreSQL 16 moved them out of the range table. */
 static inline void
-compat_need_no_rights(RangeTblEntry *entry)
+compat_require_no_privileges(RangeTblEntry *entry)
 {
 #if PG_VERSION_NUM >= 160000
 	entry->perminfoindex = 0;

@@ -205,7 +205,7 @@ htable_role_setting(const HtableRoleSetting *setting, Oid relid)
 }
 
 bool
-htable_role_setting_passes_views(const HtableRoleSetting *setting, EState *estate, Oid userid)
+htable_role_setting_applies_via_view(const HtableRoleSetting *setting, EState *estate, Oid userid)
 {
 	Oid			role = setting_role(setting->current);
 

@@ -183,7 +183,7 @@ check_peers(HtableConnection *connection, const char *table_name, const rc_famil
 												"not tell this user to which peers.", text_of(family->name)), hint);
 	if (status != RC_OK)
 		htable_raise(connection, table_name, &err);
-	if ((receiving_peer = rc_peers_taker(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
+	if ((receiving_peer = rc_peers_find_receiver(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
 		strlcpy(other, receiving_peer, sizeof(other));
 	rc_peers_free(peers);
 	if (receiving_peer != NULL)

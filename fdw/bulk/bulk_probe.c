@@ -87,7 +87,7 @@ htable_bulk_may_have_cells(const HtableStaging *staging, int64 from, int64 to)
 void
 htable_bulk_wait_for_clocks(const HtableStaging *staging)
 {
-	int64		left = RC_CLOCKS_DIFFER + 2 - Max(htable_instant_now() - staging->now, -1);
+	int64		left = RC_MAX_CLOCK_SKEW_MS + 2 - Max(htable_instant_now() - staging->now, -1);
 
 	if (staging->load->needs_time)
 		htable_host_pause(htable_session_host(staging->connection), htable_session_now(staging->connection) + left);
@@ -102,7 +102,7 @@ void
 htable_bulk_choose_time(HtableStaging *staging)
 {
 	const HtableLoad *load = staging->load;
-	int64		passed = htable_instant_now() - RC_CLOCKS_DIFFER - 2;
+	int64		passed = htable_instant_now() - RC_MAX_CLOCK_SKEW_MS - 2;
 	bool		has_history = false;
 
 	for (int i = 0; i < list_length(load->families); i++)
@@ -110,9 +110,9 @@ htable_bulk_choose_time(HtableStaging *staging)
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
 	if (load->needs_time && !has_history && load->latest < passed &&
-		!htable_bulk_may_have_cells(staging, passed, staging->now + RC_CLOCKS_DIFFER))
+		!htable_bulk_may_have_cells(staging, passed, staging->now + RC_MAX_CLOCK_SKEW_MS))
 		staging->now = passed;
-	else if (load->needs_time && htable_bulk_may_have_cells(staging, staging->now, staging->now + RC_CLOCKS_DIFFER))
+	else if (load->needs_time && htable_bulk_may_have_cells(staging, staging->now, staging->now + RC_MAX_CLOCK_SKEW_MS))
 	{
 		htable_bulk_wait_for_clocks(staging);
 		staging->now = htable_instant_now() + 1;

@@ -123,7 +123,7 @@ void
 htable_bulk_check_interrupts(void)
 {
 	if (InterruptHoldoffCount > 0)
-		htable_commit_let_in();
+		htable_commit_process_interrupts();
 	else
 		CHECK_FOR_INTERRUPTS();
 }

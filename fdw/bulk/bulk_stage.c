@@ -186,7 +186,7 @@ write_row(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 			rc_status	status = rc_hfile_writer_open(&htable_codec_host, desc, staging->now, &family->writer, &err);
 
 			htable_bulk_check_status(staging, status, &err);
-			family->file = htable_temp_open(CurTransactionResourceOwner, HTABLE_TEMP_BUFFER);
+			family->file = htable_temp_open(CurTransactionResourceOwner, HTABLE_TEMP_BUFFER_BYTES);
 		}
 		htable_bulk_check_status(staging, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
 		drain_hfile_writer(stage, family);

@@ -38,7 +38,7 @@ typedef struct HtableBadValue
 } HtableBadValue;
 
 typedef struct HtableCodec HtableCodec;
-typedef struct HtableCounting HtableCounting;
+typedef struct HtableFormatUnits HtableFormatUnits;
 
 struct HtableCodec
 {
@@ -56,7 +56,7 @@ struct HtableCodec
 	/* Pushed-down ranges, and equality unless `canonical`, also match other values and need a recheck. */
 	bool		rough;
 	const char *format;			/* value of the option "format", or NULL */
-	const HtableCounting *counting; /* set for integers, dates and times with a format */
+	const HtableFormatUnits *counting; /* set for integers, dates and times with a format */
 
 	/* The bytes that represent NULL, which `decode` does not handle; data is NULL if no bytes do. */
 	rc_bytes	null_form;

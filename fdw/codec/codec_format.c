@@ -25,7 +25,7 @@
 #define TYPICAL_UNIX_TIME_US	(INT64CONST(1600000000) * USECS_PER_SEC)
 
 /* How a column with the option "format" maps its values to counts (whole numbers of units), and those to bytes. */
-struct HtableCounting
+struct HtableFormatUnits
 {
 	HtableFormat format;		/* The parsed option; its width is 0 for plain decimal numbers. */
 	Oid			type;
@@ -73,7 +73,7 @@ get_digits(const char *data, Size digits)
 
 /* Splits a count into year, month, ..., fraction of a second; `fields` is indexed by HTABLE_DATE_*. */
 static void
-split_count(const HtableCounting *counting, int64 count, int *fields)
+split_count(const HtableFormatUnits *counting, int64 count, int *fields)
 {
 	int64		us = (count - counting->origin) * counting->unit;
 	int64		day = counting->type == TIMEOID ? 0 : us / USECS_PER_DAY - (us % USECS_PER_DAY < 0);
@@ -86,7 +86,7 @@ split_count(const HtableCounting *counting, int64 count, int *fields)
 }
 
 static int
-put_pattern(const HtableCounting *counting, int64 count, char *out)
+put_pattern(const HtableFormatUnits *counting, int64 count, char *out)
 {
 	const HtableFormat *format = &counting->format;
 	int			fields[HTABLE_DATE_FIELDS];
@@ -107,7 +107,7 @@ put_pattern(const HtableCounting *counting, int64 count, char *out)
 }
 
 static int64
-get_pattern(const HtableCounting *counting, const char *data, Size len)
+get_pattern(const HtableFormatUnits *counting, const char *data, Size len)
 {
 	const HtableFormat *format = &counting->format;
 	int			fields[HTABLE_DATE_FIELDS] = {2000, 1, 1};
@@ -132,7 +132,7 @@ get_pattern(const HtableCounting *counting, const char *data, Size len)
 int
 htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 {
-	const HtableCounting *counting = codec->counting;
+	const HtableFormatUnits *counting = codec->counting;
 
 	if (counting->format.kind == HTABLE_SPELL_PATTERN)
 		return put_pattern(counting, count, (char *) out);
@@ -151,7 +151,7 @@ htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 static int64
 get_count(const HtableCodec *codec, const char *data, Size len)
 {
-	const HtableCounting *counting = codec->counting;
+	const HtableFormatUnits *counting = codec->counting;
 	char		bytes[sizeof(int64)];
 	int64		number;
 
@@ -169,7 +169,7 @@ get_count(const HtableCodec *codec, const char *data, Size len)
 
 /* Is the count a day that the pattern cannot represent?  Without DD it has only the first day of each month or year. */
 static bool
-is_unrepresentable_day(const HtableCounting *counting, int64 count)
+is_unrepresentable_day(const HtableFormatUnits *counting, int64 count)
 {
 	int			fields[HTABLE_DATE_FIELDS];
 
@@ -200,7 +200,7 @@ htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *upper)
 bool
 htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
 {
-	const HtableCounting *counting = codec->counting;
+	const HtableFormatUnits *counting = codec->counting;
 	bool		is_time = counting != NULL && !is_integer(counting->type);
 	bool		has_digits = is_time && counting->format.kind == HTABLE_SPELL_EPOCH && !counting->is_binary &&
 		codec->width > 0;
@@ -212,7 +212,7 @@ htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, Hta
 }
 
 static Datum
-count_to_datum(const HtableCounting *counting, int64 count)
+count_to_datum(const HtableFormatUnits *counting, int64 count)
 {
 	int64		number = (count - counting->origin) * counting->datum_per_count;
 
@@ -225,7 +225,7 @@ count_to_datum(const HtableCounting *counting, int64 count)
 static bool
 decode_count(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
-	const HtableCounting *counting = codec->counting;
+	const HtableFormatUnits *counting = codec->counting;
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
 	int64		count;
 
@@ -242,7 +242,7 @@ decode_count(HtableCodec *codec, const char *data, Size len, Datum *value, Htabl
 static void
 refuse_value(HtableCodec *codec, Datum value, bool is_in_range)
 {
-	const HtableCounting *counting = codec->counting;
+	const HtableFormatUnits *counting = codec->counting;
 	char	   *shown = OutputFunctionCall(&codec->typoutput, value);
 	char	   *least = OutputFunctionCall(&codec->typoutput, count_to_datum(counting, counting->least));
 	char	   *greatest = OutputFunctionCall(&codec->typoutput, count_to_datum(counting, counting->greatest));
@@ -260,7 +260,7 @@ refuse_value(HtableCodec *codec, Datum value, bool is_in_range)
 static void
 encode_count(HtableCodec *codec, Datum value, StringInfo out)
 {
-	const HtableCounting *counting = codec->counting;
+	const HtableFormatUnits *counting = codec->counting;
 	Oid			type = counting->type;
 	int64		number = type == INT2OID ? DatumGetInt16(value) :
 		type == INT4OID || type == DATEOID ? DatumGetInt32(value) : DatumGetInt64(value);
@@ -277,7 +277,7 @@ encode_count(HtableCodec *codec, Datum value, StringInfo out)
 
 /* Replaces "canonical" by the format that the encoding writes. */
 static void
-resolve_canonical(HtableCounting *counting, const HtableCodecState *state, HtableEncoding encoding)
+resolve_canonical(HtableFormatUnits *counting, const HtableCodecState *state, HtableEncoding encoding)
 {
 	Oid			type = counting->type;
 
@@ -297,7 +297,7 @@ resolve_canonical(HtableCounting *counting, const HtableCodecState *state, Htabl
 
 /* Sets the unit of the counts, and the range of counts that the column's type allows. */
 static void
-set_unit(HtableCounting *counting, const HtableCodec *codec)
+set_unit(HtableFormatUnits *counting, const HtableCodec *codec)
 {
 	static const int64 units[] = {
 		USECS_PER_DAY, USECS_PER_DAY, USECS_PER_DAY, USECS_PER_HOUR, USECS_PER_MINUTE, USECS_PER_SEC, USECS_PER_SEC
@@ -334,7 +334,7 @@ set_unit(HtableCounting *counting, const HtableCodec *codec)
 
 /* Narrows the range of counts to those whose stored number lies between `least` and `greatest`. */
 static void
-limit_to_stored_range(HtableCounting *counting, int64 least, int64 greatest)
+limit_to_stored_range(HtableFormatUnits *counting, int64 least, int64 greatest)
 {
 	counting->least = Max(counting->least, least / counting->scale + (least % counting->scale > 0));
 	counting->greatest = Min(counting->greatest, greatest / counting->scale);
@@ -342,7 +342,7 @@ limit_to_stored_range(HtableCounting *counting, int64 least, int64 greatest)
 
 /* Sets the width and range of a binary format.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
-set_binary_width(HtableCounting *counting, HtableCodec *codec, const HtableColumnOptions *options)
+set_binary_width(HtableFormatUnits *counting, HtableCodec *codec, const HtableColumnOptions *options)
 {
 	bool		fits_int = counting->type == TIMEOID || counting->format.unit == USECS_PER_DAY;
 	int64		least;
@@ -364,7 +364,7 @@ set_binary_width(HtableCounting *counting, HtableCodec *codec, const HtableColum
  * if all have the same width, so a Unix time in a row key gets the width of present-day times by default.
  */
 static const char *
-set_decimal_width(HtableCounting *counting, const HtableCodecState *state, const HtableColumnOptions *options)
+set_decimal_width(HtableFormatUnits *counting, const HtableCodecState *state, const HtableColumnOptions *options)
 {
 	HtableFormat *format = &counting->format;
 	char		digits[MAXINT8LEN + 1];
@@ -388,7 +388,7 @@ set_decimal_width(HtableCounting *counting, const HtableCodecState *state, const
 
 /* Fills *kind for an integer, date or time.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
-counting_kind(HtableCodecState *state, HtableCounting *counting, const HtableColumnOptions *options,
+counting_kind(HtableCodecState *state, HtableFormatUnits *counting, const HtableColumnOptions *options,
 			  HtableCodecKind *kind)
 {
 	HtableCodec *codec = &state->codec;
@@ -418,7 +418,7 @@ counting_kind(HtableCodecState *state, HtableCounting *counting, const HtableCol
 static const char *
 choose_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name, HtableCodecKind *kind)
 {
-	HtableCounting *counting = palloc0(sizeof(HtableCounting));
+	HtableFormatUnits *counting = palloc0(sizeof(HtableFormatUnits));
 	HtableFormat *format = &counting->format;
 	HtableEncoding encoding = options->encoding;
 	Oid			type = state->base_type;

@@ -60,7 +60,7 @@ row_lost(void *ctx, uint64 number, const rc_result *result)
 	htable_row_set_outcome(row_of_action(apply, number), RC_UNKNOWN);
 	row_of_action(apply, number)->joint_call = result->joint_call;
 	apply->lost = *result->error;
-	return apply->policy->settles_lost && result->error->status != RC_CONDITION_IGNORED;
+	return apply->policy->resolves_lost_responses && result->error->status != RC_CONDITION_IGNORED;
 }
 
 /*
@@ -139,7 +139,7 @@ resolve_lost_rows(HtableApply *apply, List *lost)
 	int64		since = ((HtableRowChange *) linitial(lost))->lost_at;
 	ListCell   *lc;
 
-	Assert(apply->policy->settles_lost);
+	Assert(apply->policy->resolves_lost_responses);
 	since = since != 0 ? since : now;
 	htable_sender_heed_interrupts(connection, since);
 	htable_host_pause(htable_session_host(connection), now + Min(LOST_PAUSE_MIN_MS + now - since, LOST_PAUSE_MAX_MS));
@@ -313,12 +313,12 @@ htable_apply_add(HtableApply *apply, HtableRowChange *row)
 	rc_action	action;
 	bool		retains;
 
-	Assert(row->listener != NULL && !apply->policy->settles_lost && !apply->policy->follows_row);
+	Assert(row->listener != NULL && !apply->policy->resolves_lost_responses && !apply->policy->applies_to_current_row);
 	htable_apply_phoenix_prepare(apply, row);
 	action = htable_apply_action(apply, row);
 	if (action.nmutations == 0)
 		return;
-	if (!htable_apply_joins(apply))
+	if (!htable_apply_may_use_endpoint(apply))
 		action.joining = RC_JOIN_NEVER;
 	apply->streamed++;
 	/* Every server tests a single cell exactly, so only a change with a filter may need another attempt. */

@@ -115,14 +115,14 @@ typedef struct HtableRowChange
 typedef struct HtableApplyPolicy
 {
 	/* If true, a lookup finds the outcome of a change whose response was lost.  If false, that is error 40003. */
-	bool		settles_lost;
+	bool		resolves_lost_responses;
 
 	/*
 	 * If true, a change applies to the row as it is at the write, and takes its timestamps from each lookup.  If
 	 * false, a DELETE applies to the cells that it has read: it conflicts if the row has another cell by now, or if
 	 * a deleted version is gone.
 	 */
-	bool		follows_row;
+	bool		applies_to_current_row;
 
 	/* The caller has flushed PostgreSQL's WAL since the changes were made. */
 	bool		wal_is_flushed;
@@ -189,7 +189,7 @@ extern void htable_apply_add(HtableApply *apply, HtableRowChange *row);
 
 /* May the next change share a call of the coprocessor endpoint with other rows?  An UPDATE then needs a guard. */
 static inline bool
-htable_apply_joins(const HtableApply *apply)
+htable_apply_may_use_endpoint(const HtableApply *apply)
 {
 	return apply->streamed >= HTABLE_ENDPOINT_MIN_ROWS && htable_enable_joint_writes &&
 		apply->phoenix->definition == NULL && htable_sender_may_join(apply->sender);
@@ -209,6 +209,6 @@ extern void htable_apply_finish(HtableApply *apply);
 /* ---- apply_phoenix.c ---- */
 
 /* In a Phoenix table, extends a change that empties some families to all families.  Returns true if it added any. */
-extern bool htable_apply_whole_row(const HtableApply *apply, rc_netrow *net);
+extern bool htable_apply_empty_all_families(const HtableApply *apply, rc_netrow *net);
 
 #endif							/* HTABLE_APPLY_H */

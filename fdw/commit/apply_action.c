@@ -101,7 +101,8 @@ condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_
 
 		if (!version->compared || version->timestamp != time)
 			continue;
-		needs_cell |= version->seen.data != NULL || (version->value.data == NULL && !apply->policy->follows_row);
+		needs_cell |= version->seen.data != NULL ||
+			(version->value.data == NULL && !apply->policy->applies_to_current_row);
 		columns[n++] = (HtableCompared) {version->family, version->qualifier, version->seen, 0};
 	}
 	if (n == 0)
@@ -206,7 +207,7 @@ hot_row_put_timestamp(const HtableApply *apply, const HtableRowChange *row, cons
 	const rc_mutation *put = action->mutations;
 	bool		is_hot = false;
 
-	if (apply->policy->follows_row || action->nmutations != 1 || put->kind != RC_PUT ||
+	if (apply->policy->applies_to_current_row || action->nmutations != 1 || put->kind != RC_PUT ||
 		put->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST)
 		return 0;
 	for (size_t i = 0; i < put->ncells; i++)
@@ -229,7 +230,7 @@ may_copy_time(const HtableApply *apply, const HtableRowChange *row, const rc_act
 {
 	const rc_mutation *last = action->nmutations > 0 ? &action->mutations[action->nmutations - 1] : NULL;
 	bool		is_large = apply->by_region ? list_length(apply->rows) >= HTABLE_ENDPOINT_MIN_ROWS :
-		apply->rows == NIL && htable_apply_joins(apply);
+		apply->rows == NIL && htable_apply_may_use_endpoint(apply);
 
 	return last != NULL && last->kind == RC_PUT && last->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST &&
 		(!is_large || !htable_sender_may_join(apply->sender) || has_future_cell(&row->state.visible, now));
@@ -264,7 +265,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	 * A guard that accepts the action's own timestamp would let a second attempt undo a later write of that timestamp.
 	 */
 	action.resend = action.resend && form.put_at == 0 && !row->sent_once &&
-		!(apply->policy->settles_lost && htable_change_creates_row(row));
+		!(apply->policy->resolves_lost_responses && htable_change_creates_row(row));
 	action.condition = condition_for_change(apply, row, &row->net, form).condition;
 	/* HBase compares a single column by its real value; only filters see MOB references. */
 	if (row->net_with_mob_references != NULL && action.condition.kind == RC_CONDITION_FILTER)

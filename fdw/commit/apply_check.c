@@ -141,7 +141,7 @@ earliest_given_timestamp(const rc_netrow *net)
 /* A set of family names or qualifiers.  If it overflows, `all` is set, and it stands for all names. */
 typedef struct NameSet
 {
-	rc_bytes	names[HTABLE_GUARDED_COLUMNS];
+	rc_bytes	names[HTABLE_MAX_GUARDED_COLUMNS];
 	int			n;
 	bool		all;
 } NameSet;
@@ -312,12 +312,12 @@ adopt_row_state(HtableApply *apply, HtableRowChange *row, const HtableRowState *
 	}
 	row->state = *state;
 	row->state.visible = row->current;
-	row->may_be_stale &= !apply->policy->follows_row;
+	row->may_be_stale &= !apply->policy->applies_to_current_row;
 	/* A newer row marker does no harm. */
 	if (!rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by) ||
 		!rc_netrow_is_hidden(htable_change_without_marker(row), &row->current, state->newest_marker, &by))
 		return;
-	if (!apply->policy->follows_row)
+	if (!apply->policy->applies_to_current_row)
 		htable_apply_raise_conflict(apply, row);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -369,13 +369,14 @@ check_columns(HtableApply *apply, List *rows)
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
-		bool		deletes_as_read = !apply->policy->follows_row && rc_netrow_has_any_family(&row->net.emptied);
+		bool		deletes_as_read = !apply->policy->applies_to_current_row &&
+			rc_netrow_has_any_family(&row->net.emptied);
 
 		row->unguarded |= denied;
-		if (!rc_netrow_holds(&row->net, &row->current) ||
+		if (!rc_netrow_conditions_match(&row->net, &row->current) ||
 			(deletes_as_read && !row->unguarded && has_new_timestamp(row)))
 			htable_apply_raise_conflict(apply, row);
-		if (apply->policy->follows_row || (!deletes_as_read && !row->unguarded))
+		if (apply->policy->applies_to_current_row || (!deletes_as_read && !row->unguarded))
 			adopt_row_state(apply, row, &states[foreach_current_index(lc)]);
 	}
 }
@@ -420,13 +421,13 @@ static bool
 version_is_valid(const HtableApply *apply, const HtableHistory *history, const rc_row *raw,
 				 const rc_net_version *version)
 {
-	bool		there = htable_history_shows(history, version->family, version->qualifier, version->timestamp);
+	bool		there = htable_history_is_visible(history, version->family, version->qualifier, version->timestamp);
 
 	if (version->value.data != NULL &&
 		htable_history_hidden_by(history, version->family, version->qualifier, version->timestamp) >= 0)
 		return false;
 	if (!version->compared)
-		return there || apply->policy->follows_row;
+		return there || apply->policy->applies_to_current_row;
 	if (there != (version->seen.data != NULL))
 		return false;
 	return !there || rc_bytes_equal(htable_find_version(raw, version)->value, version->seen);
@@ -488,7 +489,7 @@ check_rows(HtableApply *apply, List *rows)
 			(row->refusals > 0 || !htable_commit_use_saved_state(apply, row)))
 			with_columns = lappend(with_columns, row);
 		/* A statement's DELETE of versions that compares no version relies only on the row's existence. */
-		if (row->net.nversions > 0 && (apply->policy->follows_row || row->net.nexists == 0))
+		if (row->net.nversions > 0 && (apply->policy->applies_to_current_row || row->net.nexists == 0))
 			with_versions = lappend(with_versions, row);
 	}
 	if (with_columns != NIL)

@@ -30,7 +30,7 @@ with_all_families(const HtablePhoenixDefinition *definition, const rc_net_famili
 }
 
 bool
-htable_apply_whole_row(const HtableApply *apply, rc_netrow *net)
+htable_apply_empty_all_families(const HtableApply *apply, rc_netrow *net)
 {
 	size_t		before = net->emptied.n;
 
@@ -48,7 +48,7 @@ htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row)
 	if (!htable_index_writes_by_row(apply->phoenix) || !rc_netrow_writes(&row->net))
 		return;
 	now = htable_instant_now();
-	row->deleted_at = (row->stamped_at != 0 ? row->stamped_at : now) - RC_CLOCKS_DIFFER - 1;
+	row->deleted_at = (row->stamped_at != 0 ? row->stamped_at : now) - RC_MAX_CLOCK_SKEW_MS - 1;
 	if (apply->phoenix->index == NULL)
 		return;
 	(void) htable_index_writes_check_row(apply->phoenix, row->key, &row->net, NULL);
@@ -56,7 +56,7 @@ htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row)
 		htable_index_writes_forbid(apply->phoenix, "That needs HBase 2.4 or later.");
 	for (size_t i = 0; i < row->state.visible.ncells; i++)
 		newest = Max(newest, (int64) row->state.visible.cells[i].timestamp);
-	if (newest > now + 2 * RC_CLOCKS_DIFFER)
+	if (newest > now + 2 * RC_MAX_CLOCK_SKEW_MS)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at",
@@ -116,7 +116,7 @@ static rc_mutation
 delete_columns(const HtableRowChange *row, const rc_mutation *by_family)
 {
 	const rc_row *stored = &row->state.visible;
-	uint64		time = Min(timestamp_after_all_cells(row), (uint64) row->deleted_at + 2 * RC_CLOCKS_DIFFER);
+	uint64		time = Min(timestamp_after_all_cells(row), (uint64) row->deleted_at + 2 * RC_MAX_CLOCK_SKEW_MS);
 	rc_cell    *markers = palloc_extended(sizeof(rc_cell) * (by_family->ncells + stored->ncells), MCXT_ALLOC_HUGE);
 	size_t		n = 0;
 

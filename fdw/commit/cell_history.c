@@ -186,7 +186,7 @@ htable_history_hidden_by(const HtableHistory *history, rc_bytes family, rc_bytes
 }
 
 bool
-htable_history_shows(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+htable_history_is_visible(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	return find_entry_value(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
 		htable_history_hidden_by(history, family, qualifier, time) < 0;
@@ -212,14 +212,14 @@ htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_byt
 }
 
 bool
-htable_history_shows_any(const HtableHistory *history, int64 time)
+htable_history_any_is_visible(const HtableHistory *history, int64 time)
 {
 	int64		index = find_entry_value(history, no_name, no_name, time, TYPE_TIMESTAMP_LIST);
 
 	Assert(history->by_time);
 	for (; index >= 0; index = history->puts[index].previous)
 	{
-		if (htable_history_shows(history, history->puts[index].family, history->puts[index].qualifier, time))
+		if (htable_history_is_visible(history, history->puts[index].family, history->puts[index].qualifier, time))
 			return true;
 	}
 	return false;

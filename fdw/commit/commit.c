@@ -25,7 +25,9 @@
 /* Buffer size for the looked-up row states, beyond which they are written to a temporary file. */
 #define STATES_BUFFER_BYTES	(4 * 1024 * 1024)
 
-static const HtableApplyPolicy commit_policy = {.settles_lost = true,.follows_row = true,.wal_is_flushed = true};
+static const HtableApplyPolicy commit_policy = {
+	.resolves_lost_responses = true,.applies_to_current_row = true,.wal_is_flushed = true
+};
 
 /* The rows of one HBase table that one user writes with one durability. */
 typedef struct CommitPart
@@ -123,7 +125,7 @@ recheck_phoenix_catalog(const Commit *commit, CommitPart *part, Oid relid)
 }
 
 static void
-add_row_to_batch(Commit *commit, const HtablePendingSeen *seen, HtableRowChange *row)
+add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChange *row)
 {
 	const HtableWriter *writer = seen->writer;
 	CommitPart *part = find_part(commit, commit->pending, writer);
@@ -137,7 +139,7 @@ add_row_to_batch(Commit *commit, const HtablePendingSeen *seen, HtableRowChange 
 		!list_member_oid(part->checked, row->relid))
 		recheck_phoenix_catalog(commit, part, row->relid);
 	htable_apply_check_times(part->apply, &row->net);
-	if (htable_apply_whole_row(part->apply, &row->net))
+	if (htable_apply_empty_all_families(part->apply, &row->net))
 		htable_commit_forget_state();
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_writes(&row->net))
@@ -171,7 +173,7 @@ next_batch(Commit *commit)
 	while (commit->pending != NULL && n < commit->max_rows)
 	{
 		int			max_rows = commit->max_rows - n;
-		HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * max_rows);
+		HtableVisibleChange *seen = palloc(sizeof(HtableVisibleChange) * max_rows);
 		int			found = htable_pending_walk(commit->pending, commit->from, commit->from.len == 0,
 												HTABLE_NEWEST, max_rows, seen);
 		HtableRowChange *rows = palloc(sizeof(HtableRowChange) * found);
@@ -552,7 +554,7 @@ process_interrupts_between_batches(const Commit *commit)
 				 errmsg("the transaction was written to HBase in part"),
 				 errdetail("The session ends. Rows written: %lld, and none of those behind them.",
 						   (long long) commit->written)));
-	htable_commit_let_in();
+	htable_commit_process_interrupts();
 }
 
 static void

@@ -39,7 +39,7 @@ extern void htable_commit_write(HtableCommit *commit);
 extern void htable_commit_hold_interrupts(void);
 
 /* Processes a pending cancel or shutdown between two batches, and then holds interrupts again. */
-extern void htable_commit_let_in(void);
+extern void htable_commit_process_interrupts(void);
 
 /* Stops the wake-up timer once COMMIT has sent all rows, or has failed.  Raises no error. */
 extern void htable_commit_stop_wakeups(void);
@@ -55,9 +55,9 @@ extern void htable_commit_report_reset(void);
 /* ---- commit_seen.c ---- */
 
 /* Saves the row state that the statement has read for its change, so that a single-row COMMIT can skip its lookup. */
-extern void htable_commit_saw(const HtableRowState *state, uint64 epoch);
+extern void htable_commit_save_state(const HtableRowState *state, uint64 epoch);
 
-/* Discards the row state that htable_commit_saw has saved, as at the end of the transaction. */
+/* Discards the row state that htable_commit_save_state has saved, as at the end of the transaction. */
 extern void htable_commit_forget_state(void);
 
 /* ---- apply_check.c ---- */
@@ -135,7 +135,7 @@ extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netr
 /* ---- guard.c: tests that the cells which a change removes or overwrites keep their timestamps ---- */
 
 /* A guard names at most this many columns of a family, since HBase tests each cell against each name. */
-#define HTABLE_GUARDED_COLUMNS	64
+#define HTABLE_MAX_GUARDED_COLUMNS	64
 
 /* A row is "hot" if it was written within this many ms.  A guard can list each timestamp of that interval. */
 #define HTABLE_HOT_ROW_MS	250
@@ -159,7 +159,7 @@ extern HtableGuard htable_guard_make(const rc_netrow *net, const HtableCondition
 
 typedef struct HtableHistory HtableHistory;
 
-/* Creates an empty history in the current memory context.  htable_history_shows_any requires by_time. */
+/* Creates an empty history in the current memory context.  htable_history_any_is_visible requires by_time. */
 extern HtableHistory *htable_history_make(bool by_time);
 
 /*
@@ -187,10 +187,10 @@ extern int	htable_history_count_newer(const HtableHistory *history, rc_bytes fam
 									   rc_bytes qualifier, int64 time);
 
 /* Has the column a cell with this timestamp that no delete marker hides? */
-extern bool htable_history_shows(const HtableHistory *history, rc_bytes family,
+extern bool htable_history_is_visible(const HtableHistory *history, rc_bytes family,
 								 rc_bytes qualifier, int64 time);
 
 /* Has any column a cell with this timestamp that no delete marker hides? */
-extern bool htable_history_shows_any(const HtableHistory *history, int64 time);
+extern bool htable_history_any_is_visible(const HtableHistory *history, int64 time);
 
 #endif							/* HTABLE_COMMIT_H */

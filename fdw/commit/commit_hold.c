@@ -47,7 +47,7 @@ htable_commit_hold_interrupts(void)
 }
 
 void
-htable_commit_let_in(void)
+htable_commit_process_interrupts(void)
 {
 	RESUME_INTERRUPTS();
 	CHECK_FOR_INTERRUPTS();

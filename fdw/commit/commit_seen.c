@@ -20,7 +20,7 @@ static TimestampTz saved_at = 0;
 static uint64 saved_epoch;		/* An exclusive table's epoch at the time of the read, or 0. */
 
 void
-htable_commit_saw(const HtableRowState *state, uint64 epoch)
+htable_commit_save_state(const HtableRowState *state, uint64 epoch)
 {
 	MemoryContext caller;
 
@@ -64,7 +64,7 @@ may_be_hidden(const HtableApply *apply, const HtableRowChange *row)
 	}
 	if (!htable_change_creates_row(row) || row->state.newest_marker < 0)
 		return false;
-	return apply->exclusive_at != 0 ? row->state.newest_marker >= now - RC_CLOCKS_DIFFER :
+	return apply->exclusive_at != 0 ? row->state.newest_marker >= now - RC_MAX_CLOCK_SKEW_MS :
 		htable_apply_action(apply, row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
 }
 
@@ -84,7 +84,7 @@ single_row_obstacle(const HtableApply *apply, const HtableRowChange *row)
 		return "A writer without the option \"exclusive\" has run since the row was read.";
 	if (TimestampDifferenceExceeds(saved_at, GetCurrentTimestamp(), SAVED_STATE_MAX_AGE_MS))
 		return "The row was read more than a second ago.";
-	if (net->nscopes > 0 || net->nversions > 0 || net->ncells > HTABLE_GUARDED_COLUMNS)
+	if (net->nscopes > 0 || net->nversions > 0 || net->ncells > HTABLE_MAX_GUARDED_COLUMNS)
 		return "The change concerns a whole map, single versions, or too many columns.";
 	if (!has_mutation(row))
 		return "The change has no mutation that could carry its condition.";

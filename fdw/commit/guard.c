@@ -221,9 +221,9 @@ htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 s
 	{
 		FamilyCells family = find_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
 		bool		in_scope = has_scope_in(net, family.name);
-		bool		names_columns = in_scope && family.nstored > 0 && family.nstored <= HTABLE_GUARDED_COLUMNS;
+		bool		names_columns = in_scope && family.nstored > 0 && family.nstored <= HTABLE_MAX_GUARDED_COLUMNS;
 		bool		as_whole = in_scope || rc_netrow_has_family(&net->emptied, family.name) ||
-			family.nwritten > HTABLE_GUARDED_COLUMNS;
+			family.nwritten > HTABLE_MAX_GUARDED_COLUMNS;
 
 		if (form->guarded ? as_whole : in_scope && !names_columns)
 			guard.filters = lappend(guard.filters, guard_family(&family));

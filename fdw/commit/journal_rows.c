@@ -48,7 +48,7 @@ static bool
 is_written(const HtableJournalRow *row, const rc_row *stored)
 {
 	bool		was_missing = *row->progress == RC_JOURNAL_NOT_WRITTEN;
-	int64		latest = Max(row->ended_at + (was_missing ? 0 : RC_CLOCKS_DIFFER), row->item.newest_marker + 1);
+	int64		latest = Max(row->ended_at + (was_missing ? 0 : RC_MAX_CLOCK_SKEW_MS), row->item.newest_marker + 1);
 	int64		oldest = PG_INT64_MAX;
 
 	for (size_t i = 0; i < row->replaced.ncells; i++)
@@ -141,7 +141,7 @@ is_unchanged(HtableJournalRow *row, const rc_row *stored)
 		if (!version_is_unchanged(&net->versions[i], stored))
 			return false;
 	}
-	return rc_netrow_holds(net, newest) && cells_are_unchanged(row);
+	return rc_netrow_conditions_match(net, newest) && cells_are_unchanged(row);
 }
 
 /*
@@ -348,7 +348,8 @@ static bool
 visit_table(void *arg)
 {
 	static const HtableApplyPolicy policy = {
-		.settles_lost = true,.follows_row = true,.wal_is_flushed = true,.check = look_up_missing_rows
+		.resolves_lost_responses = true,.applies_to_current_row = true,.wal_is_flushed = true,
+		.check = look_up_missing_rows
 	};
 	const TableVisit *visit = arg;
 	List	   *rows = visit->rows;
@@ -380,7 +381,7 @@ visit_table(void *arg)
 			apply->exclusive_at = visit->kept->entry.time;
 			htable_sender_disown(apply->sender);
 		}
-		if (mapping == NULL || htable_phoenix_concerns(mapping))
+		if (mapping == NULL || htable_phoenix_is_candidate(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
 		lock_and_check(apply, rows);
 		if (visit->writes)

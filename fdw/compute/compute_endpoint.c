@@ -61,7 +61,7 @@ htable_has_aggregate_endpoint(const HtableMapping *mapping, Oid user)
 	connection = htable_session_acquire(mapping->serverid, user);
 	htable_session_own(connection);
 	/* The endpoint ignores HBase's permissions and labels, so it is not used where they exist. */
-	if (!htable_rights_exist(connection, PROBE_TIMEOUT_MS) &&
+	if (!htable_cluster_may_hide_cells(connection, PROBE_TIMEOUT_MS) &&
 		!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint))
 	{
 		/* Errors are ignored here; the scan will report them. */

@@ -341,7 +341,7 @@ begin_compute(ComputeState *compute)
 	bool		has_endpoint;
 
 	compute->results = NIL;
-	if (!prepare_validation(compute) || htable_rights_exist(connection, ACL_PROBE_TIMEOUT_MS) ||
+	if (!prepare_validation(compute) || htable_cluster_may_hide_cells(connection, ACL_PROBE_TIMEOUT_MS) ||
 		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint) &&
 		 !has_endpoint) ||
 		(ranges = describe_read(compute)) == NULL || ranges->nranges > MAX_PUSHDOWN_RANGES)

@@ -62,7 +62,7 @@ rebase_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValu
 	int64		day = *timestamp / USECS_PER_DAY - (*timestamp % USECS_PER_DAY < 0);
 
 	if (*value->type->calendar == RC_AVRO_HYBRID_LOCAL && day + POSTGRES_EPOCH_JDATE < date2j(1900, 1, 1))
-		return htable_file_fault(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
+		return htable_file_value_error(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
 								 "Write the file with spark.sql.avro.datetimeRebaseModeInWrite=CORRECTED, "
 								 "or declare the column as bigint.",
 								 "Avro timestamp before 1900 is in a legacy calendar that depends on "
@@ -266,7 +266,7 @@ convert_by_text(HtableFileType *type, const rc_avro_value *value, NullableDatum 
 
 	/* Input functions would take 20240101 for a date and 123456 for a time. */
 	if (is_number && is_temporal(type))
-		return htable_file_fault(bad, ERRCODE_INVALID_DATETIME_FORMAT,
+		return htable_file_value_error(bad, ERRCODE_INVALID_DATETIME_FORMAT,
 								 "The schema does not say whether it counts days, seconds or milliseconds. "
 								 "Declare the column as bigint or numeric, and convert it in the query, "
 								 "for example with to_timestamp.",
@@ -319,7 +319,7 @@ convert_string(HtableFileType *type, rc_bytes text, NullableDatum *result, Htabl
 	/* The text codec validates UTF-8 itself. */
 	if (type->base == TEXTOID)
 		return type->codec->decode(type->codec, (const char *) text.data, text.len, &result->value, bad);
-	return htable_avro_check_text(text, bad) && htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, result, bad);
+	return htable_avro_check_text(text, bad) && htable_file_value(type, text, HTABLE_SPELLED_FREELY, result, bad);
 }
 
 /* Converts a value of the Avro types "bytes" or "fixed" to the column's type. */
@@ -338,7 +338,7 @@ convert_bytes(HtableFileType *type, const rc_avro_value *value, NullableDatum *r
 		return convert_by_text(type, value, result, bad);
 	if (type->kind == HTABLE_FILE_STRING)
 		return convert_string(type, bytes, result, bad);
-	return htable_file_fault(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
+	return htable_file_value_error(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
 							 "Declare the column as bytea, or as text if the bytes are UTF-8.",
 							 psprintf("Avro bytes cannot be read as type %s", format_type_be(type->base)));
 }

@@ -14,7 +14,7 @@
 #include "port/atomics.h"
 
 /* Number of 32-bit words in a bitmap over the slots of Tally.unused. */
-#define UNUSED_BITMAP_WORDS			(HTABLE_MOST_UNUSED / 32)
+#define UNUSED_BITMAP_WORDS			(HTABLE_MAX_UNUSED_FIELDS / 32)
 
 /*
  * Maximum hash probes for an unused field's name.  Beyond that it is ignored, so that records with arbitrarily many
@@ -41,7 +41,7 @@ typedef struct NameTally
 
 typedef struct Tally
 {
-	UnusedField unused[HTABLE_MOST_UNUSED];
+	UnusedField unused[HTABLE_MAX_UNUSED_FIELDS];
 	NameTally	names[FLEXIBLE_ARRAY_MEMBER];
 } Tally;
 
@@ -117,7 +117,7 @@ htable_census_share(HtableFileCensus *census, void *memory)
 /* ---- gathering ---- */
 
 void
-htable_census_had(HtableFieldIndex *index, int name_index)
+htable_census_mark_present(HtableFieldIndex *index, int name_index)
 {
 	index->had[name_index] = true;
 	if (index->census != NULL)
@@ -131,7 +131,7 @@ htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash)
 	index->has_unused = true;
 	for (uint32 i = 0; i < MAX_HASH_PROBES && index->census != NULL; i++)
 	{
-		uint32		slot = (hash + i) % HTABLE_MOST_UNUSED;
+		uint32		slot = (hash + i) % HTABLE_MAX_UNUSED_FIELDS;
 		UnusedField *field = &index->census->tally->unused[slot];
 		uint32		found = pg_atomic_read_u32(&field->hash);
 
@@ -186,10 +186,10 @@ compare_names(const void *a, const void *b)
 static char *
 format_unused_fields(const HtableFileCensus *census, const uint32 *slots)
 {
-	rc_bytes   *names = palloc(HTABLE_MOST_UNUSED * sizeof(rc_bytes));
+	rc_bytes   *names = palloc(HTABLE_MAX_UNUSED_FIELDS * sizeof(rc_bytes));
 	int			n = 0;
 
-	for (int slot = 0; slot < HTABLE_MOST_UNUSED; slot++)
+	for (int slot = 0; slot < HTABLE_MAX_UNUSED_FIELDS; slot++)
 	{
 		if (slots[slot / 32] & 1U << slot % 32)
 			names[n++] = htable_text_bytes(pstrdup(census->tally->unused[slot].name));

@@ -130,7 +130,7 @@ set_source(HtableFieldIndex *index, int *sources, int name_index, int source)
 	sources[name_index] = source;
 	index->has_match = true;
 	if (unlikely(!index->had[name_index]))
-		htable_census_had(index, name_index);
+		htable_census_mark_present(index, name_index);
 }
 
 /* Assigns a group's case-insensitively matching field to those of its names that have no exact match. */
@@ -197,7 +197,7 @@ htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int nprese
 bool
 htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad)
 {
-	return htable_file_fault(bad, ERRCODE_AMBIGUOUS_COLUMN,
+	return htable_file_value_error(bad, ERRCODE_AMBIGUOUS_COLUMN,
 							 "Give the field's exact name in the column's option \"column\".",
 							 psprintf("field \"%s\" is ambiguous, because several names differ from "
 									  "it only in letter case", htable_file_show(wanted)));

@@ -81,7 +81,8 @@ add_field(FileImport *import, HtableFileField found)
 		return;
 	}
 	if (list_length(import->fields) >= MaxHeapAttributeNumber)
-		htable_file_fault(NULL, ERRCODE_TOO_MANY_COLUMNS, "Declare a table with a column \":record\" of type jsonb.",
+		htable_file_value_error(NULL, ERRCODE_TOO_MANY_COLUMNS,
+								"Declare a table with a column \":record\" of type jsonb.",
 						  psprintf("the records have more than %d different fields", MaxHeapAttributeNumber));
 	caller = MemoryContextSwitchTo(import->context);
 	field = palloc(sizeof(HtableFileField));
@@ -130,7 +131,7 @@ type_of_string(FileImport *import, rc_bytes text)
 		if (strchr("0123456789:.", text.data[i]) == NULL)
 			typid = TIMESTAMPTZOID;
 	}
-	return htable_file_value(htable_file_type(typid, -1, import->table.options, ""), text, HTABLE_SPELLED_BY_ANYONE,
+	return htable_file_value(htable_file_type(typid, -1, import->table.options, ""), text, HTABLE_SPELLED_FREELY,
 							 &ignored, &bad) ? typid : TEXTOID;
 }
 
@@ -237,7 +238,7 @@ check_first_record(FileImport *import, const HtableFileRead *read, const rc_byte
 	for (const char *c = ",;\t|\x01"; *c != '\0' && read->ntexts == 1 && fields[0].len > 0; c++)
 	{
 		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !has_table_option(import, "delimiter"))
-			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
+			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 							  memchr(fields[0].data, '\x01', fields[0].len) != NULL ? HTABLE_HIVE_HINT :
 							  "Set the option \"delimiter\".",
 							  psprintf("file \"%s\" begins with the single field \"%s\"",
@@ -246,14 +247,14 @@ check_first_record(FileImport *import, const HtableFileRead *read, const rc_byte
 	for (int i = 0; i < Min(read->ntexts, MaxHeapAttributeNumber) && read->names != NULL; i++)
 	{
 		if (fields[i].len > 0 && type_of_csv(import, fields[i]) != TEXTOID && !has_table_option(import, "header"))
-			htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
+			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 							  "Set the option header 'off', or header 'on' if this is a name.",
 							  psprintf("header of file \"%s\" has the value \"%s\"",
 									   path, htable_file_show(fields[i])));
 		for (int j = 0; j < i && fields[i].len > 0; j++)
 		{
 			if (rc_bytes_equal(fields[i], fields[j]))
-				htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN,
+				htable_file_value_error(NULL, ERRCODE_AMBIGUOUS_COLUMN,
 								  "With the options header 'off' and skip_lines '1', fields match columns by position.",
 								  psprintf("header of file \"%s\" has the name \"%s\" twice",
 										   path, htable_file_show(fields[i])));
@@ -553,7 +554,7 @@ find_fields(FileImport *import, Oid serverid)
 	MemoryContextSwitchTo(import->context);
 	MemoryContextDelete(context);
 	if (import->fields == NIL)
-		htable_file_fault(NULL, ERRCODE_FDW_TABLE_NOT_FOUND, "Check the options \"path\" and \"schema_file\".",
+		htable_file_value_error(NULL, ERRCODE_FDW_TABLE_NOT_FOUND, "Check the options \"path\" and \"schema_file\".",
 						  "the files have no fields to declare");
 }
 

@@ -251,7 +251,7 @@ read_directory(FileSearchState *search, const char *path)
 	bool		exists;
 
 	search->listings++;
-	htable_file_begin(handle, rc_file_list(handle->file));
+	htable_file_set_transfer(handle, rc_file_list(handle->file));
 	exists = await_transfer(search, handle, RC_OK, is_in_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
 	if (exists)
 		entries = rc_transfer_entries(handle->transfer, &n);
@@ -400,7 +400,7 @@ collect_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const 
 	rc_status	status;
 
 	search->listings++;
-	htable_file_begin(handle, rc_file_list_flat(handle->file, from));
+	htable_file_set_transfer(handle, rc_file_list_flat(handle->file, from));
 	/* A bucket's policy may demand a delimiter. */
 	while ((status = await_transfer(search, handle, RC_OK, RC_FILE_FORBIDDEN)) == RC_OK)
 	{
@@ -578,7 +578,7 @@ split_path(const char *path)
 
 		/* Brace expansion can produce paths that the validator of the option "path" would reject. */
 		if (len == 0 || (len == 2 && begins_with(at, "..")))
-			htable_file_fault(NULL, ERRCODE_INVALID_PARAMETER_VALUE, NULL,
+			htable_file_value_error(NULL, ERRCODE_INVALID_PARAMETER_VALUE, NULL,
 							  psprintf("path \"%s\" leads out of the storage", htable_host_text(path)));
 		if (len != 1 || *at != '.')
 			parts[n++] = pnstrdup(at, len);
@@ -596,7 +596,7 @@ find_file(FileSearchState *search, const char *path)
 	HtableFileHandle *handle = htable_file_open(search->storage, path);
 	rc_status	status;
 
-	htable_file_begin(handle, rc_file_stat(handle->file));
+	htable_file_set_transfer(handle, rc_file_stat(handle->file));
 	status = await_transfer(search, handle, RC_FILE_MISSING, RC_FILE_DAMAGED);
 	if (status == RC_OK)
 		add_file(search, path, rc_file_about(handle->file)->size, rc_file_about(handle->file)->modified);
@@ -675,7 +675,7 @@ expand_braces(List *paths, const char *path)
 		return paths;
 	}
 	if (list_length(paths) >= MAX_BRACE_EXPANSIONS)
-		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+		htable_file_value_error(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
 						  psprintf("braces in a path have more than %d alternatives", MAX_BRACE_EXPANSIONS));
 	return lappend(paths, pstrdup(path));
 }

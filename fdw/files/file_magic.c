@@ -68,7 +68,7 @@ has_zlib_header(rc_bytes head)
 static void
 refuse_format(const char *name, const char *hint)
 {
-	htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, hint, psprintf("file has the format of %s", name));
+	htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, hint, psprintf("file has the format of %s", name));
 }
 
 rc_compression

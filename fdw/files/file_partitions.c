@@ -135,9 +135,9 @@ htable_partition_value(HtableFileType *type, const HtablePartition *partition, N
 	if (partition->is_null)
 		return true;
 	if (!pg_verify_mbstr(PG_UTF8, (const char *) partition->value.data, (int) partition->value.len, true))
-		return htable_file_fault(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, NULL,
+		return htable_file_value_error(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, NULL,
 								 "value of partition directory is not valid UTF-8");
-	return htable_file_value(type, partition->value, is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_BY_ANYONE,
+	return htable_file_value(type, partition->value, is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_FREELY,
 							 value, bad);
 }
 
@@ -184,7 +184,7 @@ convert_directory_value(HtableFileRead *read, PartitionColumn *part_column)
 	MemoryContext caller = MemoryContextSwitchTo(read->context);
 
 	if (part_column->is_ambiguous)
-		htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN,
+		htable_file_value_error(NULL, ERRCODE_AMBIGUOUS_COLUMN,
 						  "Directories in the server's option \"storage\" are not partitions.",
 						  psprintf("path has partition directories \"%s\" with different values",
 								   htable_file_show(part_column->partition->name)));
@@ -271,7 +271,7 @@ fill_column(HtableFileRead *read, PartitionColumn *part_column)
 		part_column->has_warned = true;
 	}
 	if (!has_field)
-		htable_file_converted(read, part_column->is_good, &part_column->value, &part_column->bad);
+		htable_file_end_column(read, part_column->is_good, &part_column->value, &part_column->bad);
 	read->column = NULL;
 }
 

@@ -82,11 +82,11 @@ htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, c
 	HtableBadValue bad;
 
 	if (read->table->options->on_bad_value == HTABLE_ON_BAD_ERROR)
-		htable_file_fault(NULL, sqlerrcode,
+		htable_file_value_error(NULL, sqlerrcode,
 						  psprintf("%s%sWith the option on_bad_value 'null', "
 								   "the columns \":record\" and \":error\" show bad records.",
 								   hint != NULL ? hint : "", hint != NULL ? " " : ""), message);
-	htable_file_fault(&bad, sqlerrcode, NULL, message);
+	htable_file_value_error(&bad, sqlerrcode, NULL, message);
 	htable_file_tolerate(read, &bad);
 }
 
@@ -151,7 +151,7 @@ htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Da
 		else if (column->kind == HTABLE_COLUMN_MODIFIED)
 			values[column->index] = htable_instant_show(column->type->base, entry->modified);
 		else if (!codec->decode(codec, entry->path, strlen(entry->path), &values[column->index], &bad))
-			htable_file_fault(NULL, bad.sqlerrcode, NULL, psprintf("name of file \"%s\" is no text: %s",
+			htable_file_value_error(NULL, bad.sqlerrcode, NULL, psprintf("name of file \"%s\" is no text: %s",
 																   htable_host_text(entry->path), bad.message));
 	}
 }
@@ -160,10 +160,10 @@ static void
 set_record(HtableFileRead *read, const HtableFileColumn *column)
 {
 	HtableBadValue bad_buffer;
-	HtableBadValue *bad = htable_file_converts(read, column, &bad_buffer);
+	HtableBadValue *bad = htable_file_begin_column(read, column, &bad_buffer);
 	NullableDatum value;
 
-	htable_file_converted(read, htable_file_value(column->type, read->record, HTABLE_SPELLED_AS_POSTGRES, &value, bad),
+	htable_file_end_column(read, htable_file_value(column->type, read->record, HTABLE_SPELLED_AS_POSTGRES, &value, bad),
 						  &value, bad);
 }
 
@@ -217,12 +217,12 @@ check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
 			continue;
 		read->column = &columns[i];
 		if (columns[i].is_generated && !read->in_record[columns[i].index] && read->error == NULL)
-			htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED,
+			htable_file_value_error(NULL, ERRCODE_FEATURE_NOT_SUPPORTED,
 							  "Compute the value in a view. A plain column shows the partition directory of its name.",
 							  psprintf("stored generated column \"%s\" cannot be computed in a table of files",
 									   columns[i].name));
 		if (columns[i].not_null)
-			htable_file_fault(NULL, ERRCODE_NOT_NULL_VIOLATION,
+			htable_file_value_error(NULL, ERRCODE_NOT_NULL_VIOLATION,
 							  read->error != NULL ? psprintf("The record is bad: %s.", read->error) : NULL,
 							  psprintf("null value in column \"%s\" violates not-null constraint", columns[i].name));
 		htable_codec_check_null(columns[i].type->codec, NULL);
@@ -268,7 +268,7 @@ mark_partition_columns(HtableFileRead *read)
 	for (int i = 0; i < read->table->nfields; i++)
 	{
 		if (read->in_path[i])
-			htable_census_had(read->index, i);
+			htable_census_mark_present(read->index, i);
 		else
 			read->index->has_match = false;
 	}

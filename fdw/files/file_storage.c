@@ -117,7 +117,7 @@ htable_file_close(HtableFileHandle *handle)
 }
 
 void
-htable_file_begin(HtableFileHandle *handle, rc_transfer *transfer)
+htable_file_set_transfer(HtableFileHandle *handle, rc_transfer *transfer)
 {
 	rc_transfer_close(handle->transfer);
 	handle->transfer = transfer;

@@ -55,9 +55,10 @@ request_chunk(HtableFileStream *stream)
 	uint64		left = stream->entry->size - stream->received;
 
 	if (is_one_chunk(stream) || (left > 0 && left <= stream->chunk_size))
-		htable_file_begin(stream->handle, rc_file_read_at_most(file, stream->received, left + 1, stream->buffers[0]));
+		htable_file_set_transfer(stream->handle,
+								 rc_file_read_at_most(file, stream->received, left + 1, stream->buffers[0]));
 	else
-		htable_file_begin(stream->handle,
+		htable_file_set_transfer(stream->handle,
 						  left > 0 ? rc_file_read(file, stream->received, stream->chunk_size, stream->buffers[0]) :
 						  rc_file_stat(file));
 	if (stream->storage->local_root == NULL)

@@ -58,11 +58,11 @@ refuse_bytes(TextDecoder *text)
 		(text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
 		htable_file_cut_short("It ends within a character of UTF-8, or needs the option \"encoding\".");
 	if (bytes[0] == 0 && (text->charset >= 0 || bytes[1] == 0))
-		htable_file_fault(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
+		htable_file_value_error(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
 						  text->charset >= 0 ? "If the file is in UTF-16 without a byte-order mark, "
 						  "set the option \"encoding\" to \"utf16le\" or \"utf16be\"." : NULL,
 						  "text has a zero byte");
-	htable_file_fault(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
+	htable_file_value_error(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
 					  text->charset == PG_UTF8 ?
 					  "If the file is in Latin-1 or Windows-1252, set the option \"encoding\" to \"win1252\"." :
 					  "Set the option \"encoding\" to the file's character set.",
@@ -194,7 +194,7 @@ choose_charset(TextDecoder *text)
 		read_raw(text);
 	htable_stream_refuse_binary((rc_bytes) {(const uint8 *) text->raw.data, text->raw.len});
 	if (consume_bom(text, "\xFF\xFE\0\0", 4) || consume_bom(text, "\0\0\xFE\xFF", 4))
-		htable_file_fault(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Convert it to UTF-8.", "file is in UTF-32");
+		htable_file_value_error(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Convert it to UTF-8.", "file is in UTF-32");
 	if (consume_bom(text, "\xEF\xBB\xBF", 3))
 		return PG_UTF8;
 	if (consume_bom(text, "\xFF\xFE", 2))
@@ -215,7 +215,7 @@ htable_text_open(HtableFileRead *read)
 	text->charset = choose_charset(text);
 	if (text->charset >= 0 && text->charset != PG_UTF8 &&
 		!OidIsValid(text->conversion = FindDefaultConversionProc(text->charset, PG_UTF8)))
-		htable_file_fault(NULL, ERRCODE_UNDEFINED_FUNCTION, NULL,
+		htable_file_value_error(NULL, ERRCODE_UNDEFINED_FUNCTION, NULL,
 						  psprintf("encoding \"%s\" has no conversion to UTF-8", charset_name(text->charset)));
 	for (int i = 0; i < read->table->options->skip_lines && ended; i++)
 		htable_text_take_line(&text->text, htable_text_find(&text->text, 0, "\r\n"), &ended);

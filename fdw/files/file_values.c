@@ -30,7 +30,7 @@
 /* ---- faults ---- */
 
 bool
-htable_file_fault(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message)
+htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message)
 {
 	if (bad == NULL)
 		ereport(ERROR,
@@ -186,7 +186,7 @@ static bool
 refuse_value(const HtableFileType *type, rc_bytes text, int sqlerrcode, const char *why, const char *hint,
 			 HtableBadValue *bad)
 {
-	return htable_file_fault(bad, sqlerrcode, hint,
+	return htable_file_value_error(bad, sqlerrcode, hint,
 							 psprintf("invalid value for type %s: \"%s\" %s",
 									  format_type_be(type->base), htable_file_show(text), why));
 }
@@ -243,7 +243,7 @@ is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
 	if (places <= (int64) digits || places >= BIGINT_DIGIT_LIMIT)
 		return false;
 	/* Java writes all digits of a double precision value, and no plus sign. */
-	if (spelling != HTABLE_SPELLED_BY_ANYONE || memchr(text.data + 1, '+', text.len - 1) == NULL)
+	if (spelling != HTABLE_SPELLED_FREELY || memchr(text.data + 1, '+', text.len - 1) == NULL)
 		return places > DOUBLE_DIGITS && digits > 2;
 	return places >= SPREADSHEET_DIGITS || digits == PRINTF_DIGITS || digits == PRINTF_DIGITS - 1 ||
 		(digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
@@ -266,7 +266,7 @@ normalize_integer(const HtableFileType *type, rc_bytes *text, HtableSpelling spe
 		((text->data[end] | 0x20) != 'e' ||
 		 !parse_exponent((rc_bytes) {text->data + end + 1, text->len - end - 1}, &exponent))))
 		return true;
-	if (spelling == HTABLE_SPELLED_BY_ANYONE && end == text->len && fraction == 3 && whole >= 1 && whole <= 3 &&
+	if (spelling == HTABLE_SPELLED_FREELY && end == text->len && fraction == 3 && whole >= 1 && whole <= 3 &&
 		text->data[sign] != '0')
 		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have a thousands separator",
 							"Declare the column as numeric if it is a decimal separator. "
@@ -583,7 +583,7 @@ check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue 
 static bool
 normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
 {
-	bool		by_anyone = spelling == HTABLE_SPELLED_BY_ANYONE;
+	bool		by_anyone = spelling == HTABLE_SPELLED_FREELY;
 
 	if ((type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID) &&
 		(spelling == HTABLE_SPELLED_AS_NUMBER || is_number(trimmed(*text))))

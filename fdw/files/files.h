@@ -27,7 +27,7 @@ extern locale_t htable_unicode_locale(void);
 extern bool htable_same_but_for_case(rc_bytes a, rc_bytes b);
 
 /* Maximum number of unused field names (fields that no column shows) that a scan remembers for its warnings. */
-#define HTABLE_MOST_UNUSED		1024
+#define HTABLE_MAX_UNUSED_FIELDS		1024
 
 typedef struct HtableFileCensus HtableFileCensus;
 
@@ -50,7 +50,7 @@ typedef struct HtableFieldIndex
 	bool		has_match;		/* Whether any field has matched a name. */
 	bool		has_unused;		/* Whether any field has matched no name. */
 	bool	   *had;			/* Per name: whether a record had the field. */
-	uint32		unused[HTABLE_MOST_UNUSED / 32];	/* Bitmap of the census slots of the unmatched fields. */
+	uint32		unused[HTABLE_MAX_UNUSED_FIELDS / 32];	/* Bitmap of the census slots of the unmatched fields. */
 } HtableFieldIndex;
 
 extern HtableFieldIndex *htable_fields_index(const rc_bytes *wanted, int n);
@@ -64,7 +64,7 @@ extern void htable_fields_match(HtableFieldIndex *index, const rc_bytes *present
 /* Formats names as a quoted, comma-separated list for a message. */
 extern char *htable_fields_show(const rc_bytes *names, int n);
 
-/* Reports, through htable_file_fault, that several fields match the name `wanted` case-insensitively. */
+/* Reports, through htable_file_value_error, that several fields match the name `wanted` case-insensitively. */
 extern bool htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad);
 
 /* ---- file_values.c: text -> Datums ---- */
@@ -106,7 +106,7 @@ typedef struct HtableFileType
 /* Origin of a value's text, which decides whether the options "decimal_separator" and "date_order" apply. */
 typedef enum HtableSpelling
 {
-	HTABLE_SPELLED_BY_ANYONE,	/* Any format: a CSV field, or a JSON or Avro string. */
+	HTABLE_SPELLED_FREELY,	/* Any format: a CSV field, or a JSON or Avro string. */
 	HTABLE_SPELLED_AS_NUMBER,	/* A number written by a program, with a decimal point. */
 	HTABLE_SPELLED_AS_POSTGRES	/* PostgreSQL's own text form. */
 } HtableSpelling;
@@ -115,12 +115,12 @@ extern HtableFileType *htable_file_type(Oid typid, int32 typmod, const HtableFil
 										const char *column_name);
 
 /* Fills *bad and returns false, or raises the error with its hint if `bad` is NULL.  The hint may be NULL. */
-extern bool htable_file_fault(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message);
+extern bool htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message);
 
 /* Returns the beginning of a UTF-8 text, converted for use in an error message. */
 extern char *htable_file_show(rc_bytes text);
 
-/* Converts a field's text to a Datum of `type`.  An invalid value is reported through htable_file_fault. */
+/* Converts a field's text to a Datum of `type`.  An invalid value is reported through htable_file_value_error. */
 extern bool htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value,
 							  HtableBadValue *bad);
 
@@ -219,7 +219,7 @@ extern void htable_file_table_want(HtableFileTable *table, const List *indexes, 
 extern HtableFileCensus *htable_census(const HtableFileTable *table, HtableFieldIndex *index);
 
 /* Records that the open file has a value for the index's name at `name_index`. */
-extern void htable_census_had(HtableFieldIndex *index, int name_index);
+extern void htable_census_mark_present(HtableFieldIndex *index, int name_index);
 /* Records that the open file has a field that no column shows. */
 extern void htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash);
 
@@ -273,7 +273,7 @@ extern HtableFileHandle *htable_file_open(HtableFileStorage *storage, const char
 extern void htable_file_close(HtableFileHandle *handle);
 
 /* Attaches a newly started transfer to the handle, and closes the handle's previous transfer. */
-extern void htable_file_begin(HtableFileHandle *handle, rc_transfer *transfer);
+extern void htable_file_set_transfer(HtableFileHandle *handle, rc_transfer *transfer);
 extern rc_status htable_file_await(HtableFileHandle *handle, rc_error *err);
 
 /* ---- file_list.c: the files of a path ---- */
@@ -372,7 +372,7 @@ extern const HtableFileReader htable_json_reader, htable_csv_reader, htable_avro
  * the column tolerates invalid values, otherwise NULL.
  */
 static inline HtableBadValue *
-htable_file_converts(HtableFileRead *read, const HtableFileColumn *column, HtableBadValue *bad_buffer)
+htable_file_begin_column(HtableFileRead *read, const HtableFileColumn *column, HtableBadValue *bad_buffer)
 {
 	read->column = column;
 	read->in_record[column->index] = true;
@@ -384,7 +384,7 @@ extern void htable_file_tolerate(HtableFileRead *read, const HtableBadValue *bad
 
 /* Ends the conversion of read->column: stores `value` if `good`, and otherwise records `bad` as a tolerated error. */
 static inline void
-htable_file_converted(HtableFileRead *read, bool good, const NullableDatum *value, const HtableBadValue *bad)
+htable_file_end_column(HtableFileRead *read, bool good, const NullableDatum *value, const HtableBadValue *bad)
 {
 	if (likely(good))
 	{

@@ -75,7 +75,7 @@ htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
 		else if ((c = parse_unicode_escape(&at, end)) != 0)
 			out += pg_utf_mblen(unicode_to_utf8(c, out));
 		else
-			return htable_file_fault(bad, ERRCODE_UNTRANSLATABLE_CHARACTER,
+			return htable_file_value_error(bad, ERRCODE_UNTRANSLATABLE_CHARACTER,
 									 "Declare the column as json, which keeps escapes as they are.",
 									 psprintf("string %s has a zero character or half a surrogate pair",
 											  htable_file_show(json)));
@@ -178,7 +178,7 @@ refuse_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 	*ends_early = error == JSON_EXPECTED_MORE ||
 		((error == JSON_INVALID_TOKEN || error == JSON_UNICODE_ESCAPE_FORMAT) &&
 		 lex->token_terminator >= (const char *) json.data + json.len);
-	return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
+	return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
 							 psprintf("invalid JSON: %s", htable_file_show(htable_text_bytes(reason))));
 }
 
@@ -194,7 +194,7 @@ htable_json_split(rc_bytes json, HtableJsonParts *parts, bool *ends_early, Htabl
 			   lex->token_type == JSON_TOKEN_END))
 		return true;
 	if (too_large)
-		return htable_file_fault(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+		return htable_file_value_error(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
 								 psprintf("JSON has more than %d levels, or more than %d members or items",
 										  MAX_JSON_DEPTH, MAX_JSON_MEMBERS));
 	return refuse_json(json, ends_early, bad);
@@ -241,7 +241,7 @@ add_elements(ArrayBuilder *elements, rc_bytes json, int level, HtableBadValue *b
 		elements->ndims = level + 1 + (level + 1 < MAXDIM && is_dimension(elements, &items));
 	}
 	if (json.data[0] != '[' || items.n != elements->dims[level])
-		return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
+		return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
 								 "arrays within an array differ in length or depth");
 	for (int i = 0; i < items.n; i++)
 	{
@@ -315,7 +315,7 @@ nested_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBa
 	if (type->kind == HTABLE_FILE_STRING)
 		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
 	if (type->kind != (is_array ? HTABLE_FILE_ARRAY : HTABLE_FILE_COMPOSITE))
-		return htable_file_fault(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
+		return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
 								 psprintf("invalid value for type %s: %s is an %s", format_type_be(type->base),
 										  htable_file_show(json), is_array ? "array" : "object"));
 	value->isnull = false;
@@ -337,7 +337,7 @@ htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, Hta
 		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
 	if (json.data[0] == '"')
 		return htable_json_string(json, &text, bad) &&
-			htable_file_value(type, text, HTABLE_SPELLED_BY_ANYONE, value, bad);
+			htable_file_value(type, text, HTABLE_SPELLED_FREELY, value, bad);
 	if (json.data[0] == '[' || json.data[0] == '{')
 		return nested_value(type, json, value, bad);
 	return htable_file_value(type, json, json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES :

@@ -273,18 +273,18 @@ read_fields(HtableFileRead *read, rc_avro_cursor *cursor, const rc_avro_type *re
 		check_cursor(cursor);
 		for (int column = layout->first_column[i]; column != NO_COLUMN; column = layout->next_column[column])
 		{
-			HtableBadValue *bad = htable_file_converts(read, &table->fields[column], &bad_buffer);
+			HtableBadValue *bad = htable_file_begin_column(read, &table->fields[column], &bad_buffer);
 			bool		good = htable_avro_value(table->fields[column].type, &value,
 												 read->storage->record_limit, &result, bad);
 
-			htable_file_converted(read, good, &result, bad);
+			htable_file_end_column(read, good, &result, bad);
 		}
 	}
 	foreach(cell, layout->ambiguous)
 	{
-		HtableBadValue *bad = htable_file_converts(read, &table->fields[lfirst_int(cell)], &bad_buffer);
+		HtableBadValue *bad = htable_file_begin_column(read, &table->fields[lfirst_int(cell)], &bad_buffer);
 
-		htable_file_converted(read, htable_fields_ambiguous(table->field_names[lfirst_int(cell)], bad), &result, bad);
+		htable_file_end_column(read, htable_fields_ambiguous(table->field_names[lfirst_int(cell)], bad), &result, bad);
 	}
 }
 
@@ -302,7 +302,7 @@ avro_next(HtableFileRead *read, void *state)
 	CHECK_FOR_INTERRUPTS();
 	read->number++;
 	reader->records_left--;
-	reader->cursor.empty_left = RC_AVRO_MOST_EMPTY;
+	reader->cursor.empty_left = RC_AVRO_MAX_EMPTY_VALUES;
 	if (read->table->record != NULL)
 		set_record_json(read, reader);
 	rc_avro_enter(&reader->cursor, reader->row_type, &record);

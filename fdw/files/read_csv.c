@@ -315,7 +315,7 @@ set_field_count(HtableFileRead *read, CsvReader *reader)
 {
 	read->ntexts = reader->nfields = split_fields(reader, read->record, NULL, 0);
 	if (reader->nfields > MAX_HEADER_FIELDS)
-		htable_file_fault(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+		htable_file_value_error(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
 						  psprintf("record has more than %d fields", MAX_HEADER_FIELDS));
 	read->texts = reader->fields = MemoryContextAlloc(read->context, reader->nfields * sizeof(rc_bytes));
 }
@@ -413,7 +413,7 @@ refuse_header(HtableFileRead *read, CsvReader *reader, const char *why)
 {
 	char	   *message = psprintf("header \"%s\" %s", htable_file_show(read->record), why);
 
-	htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, header_hint(read, reader), message);
+	htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, header_hint(read, reader), message);
 }
 
 /* Matches the header's names to the columns, and returns the number of columns matched. */
@@ -441,7 +441,7 @@ match_header(HtableFileRead *read, CsvReader *reader)
 		for (int j = 0; j < reader->sources[i]; j++)
 		{
 			if (rc_bytes_equal(names[j], names[reader->sources[i]]))
-				htable_file_fault(NULL, ERRCODE_AMBIGUOUS_COLUMN,
+				htable_file_value_error(NULL, ERRCODE_AMBIGUOUS_COLUMN,
 								  "With the options header 'off' and skip_lines '1', fields match columns by position.",
 								  psprintf("header has the name \"%s\" twice", htable_file_show(names[j])));
 		}
@@ -486,7 +486,7 @@ read_header(HtableFileRead *read, CsvReader *reader)
 	if (match_header(read, reader) == 0 && !read->index->has_match && table->nfields > 0)
 		refuse_header(read, reader, "names none of the table's columns");
 	if (reader->options->header == HTABLE_HEADER_MATCH && table->rel != NULL && !header_is_in_order(read, reader))
-		htable_file_fault(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
+		htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 						  "With the option header 'on', fields match columns in any order.",
 						  psprintf("header \"%s\" does not name the table's columns in their order",
 								   htable_file_show(read->record)));
@@ -543,7 +543,7 @@ set_positions(HtableFileRead *read, CsvReader *reader, int n, bool is_older)
 		if (reader->sources[i] >= reader->nfields)
 			reader->sources[i] = HTABLE_FIELD_ABSENT;
 		else if (reader->sources[i] >= 0)
-			htable_census_had(read->index, i);
+			htable_census_mark_present(read->index, i);
 	}
 }
 
@@ -714,9 +714,9 @@ set_fields(HtableFileRead *read, const CsvReader *reader)
 			continue;
 		if (unlikely(field.len == 2 && memcmp(field.data, "\\N", 2) == 0))
 			warn_of_null_marker(read);
-		bad = htable_file_converts(read, column, &bad_buffer);
-		htable_file_converted(read, source >= 0 ?
-							  htable_file_value(column->type, field, HTABLE_SPELLED_BY_ANYONE, &value, bad) :
+		bad = htable_file_begin_column(read, column, &bad_buffer);
+		htable_file_end_column(read, source >= 0 ?
+							  htable_file_value(column->type, field, HTABLE_SPELLED_FREELY, &value, bad) :
 							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
 	}
 }

@@ -179,7 +179,7 @@ static void
 refuse_character(HtableFileRead *read, HtableFileText *text, const char *expected)
 {
 	read->line = text->line;
-	htable_file_fault(NULL, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
+	htable_file_value_error(NULL, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
 					  psprintf("invalid JSON: expected %s, but found \"%s\"", expected,
 							   htable_file_show((rc_bytes) {(const uint8 *) text->at, strcspn(text->at, "\r\n")})));
 }
@@ -302,8 +302,8 @@ set_fields(HtableFileRead *read, JsonReader *reader)
 
 		if (!column->wanted || source == HTABLE_FIELD_ABSENT)
 			continue;
-		bad = htable_file_converts(read, column, &bad_buffer);
-		htable_file_converted(read, source >= 0 ?
+		bad = htable_file_begin_column(read, column, &bad_buffer);
+		htable_file_end_column(read, source >= 0 ?
 							  htable_json_value(column->type, reader->members.values[source], &value, bad) :
 							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
 	}
@@ -326,7 +326,7 @@ json_next(HtableFileRead *read, void *state)
 		if (is_last && ends_early && read->record.data[0] == '{')
 			htable_file_cut_short("Its last record has no end.");
 		if (reader->layout != LAYOUT_LINES)
-			htable_file_fault(NULL, bad.sqlerrcode,
+			htable_file_value_error(NULL, bad.sqlerrcode,
 							  read->number == 1 && read->record.data[0] != '{' ?
 							  "The option \"skip_lines\" passes over a title. "
 							  "The format \"jsonl\" reads on behind a bad line." : NULL,

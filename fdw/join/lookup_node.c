@@ -43,7 +43,7 @@ typedef struct ValueType
 typedef struct AheadState
 {
 	CustomScanState css;
-	HtableAhead ahead;
+	HtableOuterBatch ahead;
 	MinimalTuple *rows;			/* The outer rows of the current batch. */
 	int			next;			/* Index in `rows` of the next row to return. */
 	int			batch_size;		/* Maximum number of rows in the next batch. */
@@ -284,7 +284,7 @@ static bool
 read_batch(AheadState *state)
 {
 	PlanState  *outer = linitial(state->css.custom_ps);
-	HtableAhead *ahead = &state->ahead;
+	HtableOuterBatch *ahead = &state->ahead;
 	MemoryContext caller;
 
 	MemoryContextReset(state->context);
@@ -360,7 +360,7 @@ rescan_ahead(CustomScanState *node)
 static void
 explain_ahead(CustomScanState *node, List *ancestors, ExplainState *es)
 {
-	const HtableAhead *ahead = &((AheadState *) node)->ahead;
+	const HtableOuterBatch *ahead = &((AheadState *) node)->ahead;
 	int64		calls = 0;
 	ListCell   *lc;
 

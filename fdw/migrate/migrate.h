@@ -76,12 +76,12 @@ extern bool htable_migrate_is_moved(Oid relid);
 /* Does the statement set options of a foreign table or its columns? */
 extern bool htable_migrate_sets_options(const AlterTableStmt *stmt);
 
-/* Does the statement add, set or drop one of these options of the table?  Commas separate the names. */
+/* Does the statement add, set or drop one of the table options in the comma-separated list `names`? */
 extern bool htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names);
 
 extern bool htable_migrate_is_restoring(void);
 
-/* Returns the way around a refused migration: the given hint, or that for a moved table. */
+/* Returns the hint for a refused migration: `unless_moved`, or for a moved table the advice to move it back first. */
 extern const char *htable_migrate_hint(Oid relid, const char *unless_moved);
 
 /* Opens the table, and reads its columns and constraints as they were before the command ID `start`. */
@@ -222,7 +222,7 @@ extern void htable_migrate_warn_of_references(Oid relid, AttrNumber attnum);
 	"(SELECT concat_ws(' ', getdatabaseencoding(), datcollate, to_jsonb(db)->>'daticulocale', " \
 	"to_jsonb(db)->>'datlocale') FROM pg_database db WHERE datname = current_database())"
 
-/* Returns an ancestor of a partition that has a key column of which `test` holds, or InvalidOid. */
+/* Returns an ancestor of a partition with a partition key column for which `test` returns true, or InvalidOid. */
 extern Oid	htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strategy));
 
 /* Verifies the NOT NULL and CHECK constraints that have become valid.  Errors: 23502, 23514. */
@@ -244,9 +244,12 @@ extern bool htable_migrate_gives_notices(void);
 /* Returns the table's mapping, or NULL on any error in its declaration, which a later statement may complete. */
 extern HtableMapping *htable_migrate_valid_mapping(Oid relid);
 
-extern void htable_migrate_tell_unverified(Relation rel, const char *what);
-extern void htable_migrate_tell_of_new_server(Oid serverid);
-extern void htable_migrate_tell_of_new_table(Oid relid);
-extern void htable_migrate_tell_of_changes(const HtableMigration *migration, const AlterTableStmt *stmt);
+/* Gives a NOTICE that the table's rows were not verified against `what`, unless such notices are off. */
+extern void htable_migrate_notice_unverified(Relation rel, const char *what);
+
+/* These give notices about questionable declarations after CREATE SERVER, CREATE FOREIGN TABLE and ALTER TABLE. */
+extern void htable_migrate_notice_new_server(Oid serverid);
+extern void htable_migrate_notice_new_table(Oid relid);
+extern void htable_migrate_notice_changes(const HtableMigration *migration, const AlterTableStmt *stmt);
 
 #endif							/* HTABLE_MIGRATE_H */

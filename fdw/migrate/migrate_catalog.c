@@ -119,9 +119,9 @@ htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names)
 }
 
 /*
- * Is a dump being restored?  Its constraints held in the original database, and neither HBase
- * nor the user mappings need be there yet.  pg_dump and pg_restore make both of these
- * settings; migration tools often make the first one alone.
+ * Is a dump being restored?  Its constraints were satisfied in the original database, and HBase
+ * and the user mappings may not be available yet.  pg_dump and pg_restore turn check_function_bodies
+ * off and empty search_path; migration tools often do only the first.
  */
 bool
 htable_migrate_is_restoring(void)

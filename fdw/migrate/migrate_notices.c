@@ -190,13 +190,15 @@ htable_migrate_notice_new_server(Oid serverid)
 }
 
 void
-htable_migrate_tell_unverified(Relation rel, const char *what)
+htable_migrate_notice_unverified(Relation rel, const char *what)
 {
-	const char *name = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), RelationGetRelationName(rel));
+	const char *name = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)),
+												  RelationGetRelationName(rel));
 
 	if (htable_migrate_gives_notices())
 		ereport(NOTICE,
-				(errmsg("the rows of foreign table \"%s\" were not verified against %s", RelationGetRelationName(rel), what),
+				(errmsg("the rows of foreign table \"%s\" were not verified against %s",
+						RelationGetRelationName(rel), what),
 				 errdetail("Queries can miss rows that contradict the declaration."),
 				 errhint("Run SELECT * FROM htable_check_table(%s, NULL).", quote_literal_cstr(name))));
 }

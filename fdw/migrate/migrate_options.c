@@ -17,7 +17,7 @@ typedef struct VerificationScope
 	bool		indexes;		/* Verify the option indexes. */
 } VerificationScope;
 
-/* Has a family none but redeclared columns?  It may be new, and add rows. */
+/* Are all columns of some column family redeclared?  Such a family may be new to the table, and add rows to it. */
 static bool
 may_have_new_family(const HtableMigration *migration, const HtableMapping *mapping)
 {
@@ -111,7 +111,7 @@ verify_rows(Relation rel, HtableMapping *mapping, const VerificationScope *scope
 }
 
 void
-htable_migrate_options(HtableMigration *migration, const AlterTableStmt *stmt)
+htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *stmt)
 {
 	HtableMapping *mapping;
 	VerificationScope scope;

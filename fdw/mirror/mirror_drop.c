@@ -37,7 +37,7 @@ before_drop_table(Oid table)
 {
 	bool		checks = htable_is_read_only();
 	bool		warns = get_rel_relkind(table) == RELKIND_FOREIGN_TABLE && htable_worker_runs(HTABLE_FOLLOWER);
-	List	   *mirrors = checks || warns ? htable_mirror_whole() : NIL;
+	List	   *mirrors = checks || warns ? htable_mirror_all_intact() : NIL;
 	ListCell   *lc;
 
 	foreach(lc, mirrors)

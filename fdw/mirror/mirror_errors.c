@@ -248,7 +248,7 @@ put_failures(const ReturnSetInfo *result, Oid local)
 Datum
 htable_mirror_errors(PG_FUNCTION_ARGS)
 {
-	List	   *mirrors = htable_mirror_whole();
+	List	   *mirrors = htable_mirror_all_intact();
 	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);

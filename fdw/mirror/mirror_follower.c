@@ -206,7 +206,7 @@ check_peer(void *arg)
 {
 	Follower   *follower = arg;
 	bool		has_peer_lock = htable_mirror_lock(HTABLE_LOCK_PEER, 0, false);
-	List	   *mirrors = htable_mirror_whole();
+	List	   *mirrors = htable_mirror_all_intact();
 	List	   *findings;
 	ListCell   *lc;
 
@@ -281,7 +281,7 @@ publish_read_only(Follower *follower)
 static void
 watch_backlog(void *arg)
 {
-	List	   *mirrors = htable_mirror_whole();
+	List	   *mirrors = htable_mirror_all_intact();
 
 	if (htable_peer_is_off_limits())
 		htable_trouble_set(HTABLE_TROUBLE_BACKLOG, NULL);

@@ -248,7 +248,7 @@ htable_mirror_tables_exist(const HtableMirror *mirror)
 }
 
 List *
-htable_mirror_whole(void)
+htable_mirror_all_intact(void)
 {
 	List	   *mirrors = htable_mirror_all();
 	ListCell   *lc;

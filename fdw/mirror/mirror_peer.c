@@ -203,7 +203,7 @@ static void
 require_family(PeerCheck *t, HtableMirror *mirror, const rc_family_desc *family)
 {
 	rc_feed		feed = {mirror->table_name, family->name, 0};
-	const char *other = is_scoped(family) || mirror->forced ? NULL : rc_peers_other_taker(t->peers, &feed);
+	const char *other = is_scoped(family) || mirror->forced ? NULL : rc_peers_find_foreign_receiver(t->peers, &feed);
 
 	if (other == NULL)
 	{
@@ -415,7 +415,7 @@ may_be_predecessor(const PeerCheck *t, const rc_sink_peer *peer)
 	ListCell   *lc;
 
 	foreach(lc, t->feeds)
-		if (rc_peers_takes(t->peers, peer->id, &((FamilyFeed *) lfirst(lc))->feed))
+		if (rc_peers_receives(t->peers, peer->id, &((FamilyFeed *) lfirst(lc))->feed))
 			return true;
 	return htable_mirror_has_address(&peer->sink);
 }

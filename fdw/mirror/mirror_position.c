@@ -20,7 +20,9 @@
 #include "port/pg_bswap.h"
 #include "storage/fd.h"
 
-/* Timeout for one answer of ZooKeeper.  A batch of changes needs up to four answers within RC_SINK_PATIENCE. */
+/*
+ * Timeout for one answer of ZooKeeper.  A batch of changes needs up to four answers within RC_SINK_REPLY_TIMEOUT_SECS.
+ */
 #define ZOOKEEPER_TIMEOUT_MS	4000
 
 static pid_t keeper_pid = 0;	/* the "keeper": the htable_quorum process with the ZooKeeper session; 0 if none */
@@ -137,7 +139,7 @@ find_gap(void *ahead)
 	if (acknowledged <= read_file())
 		return;
 	set_config_option("synchronous_commit", "local", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
-	mirrors = htable_mirror_whole();
+	mirrors = htable_mirror_all_intact();
 	foreach(lc, mirrors)
 		tables = list_append_unique(tables, makeString(pstrdup(((HtableMirror *) lfirst(lc))->table_name)));
 	foreach(lc, tables)

@@ -175,7 +175,7 @@ handle_changes(rc_bytes message)
 static bool
 handle_message(bool *listens)
 {
-	uint8_t		head[RC_SINK_HEAD];
+	uint8_t		head[RC_SINK_HEADER_SIZE];
 	uint8_t    *body;
 	uint32		len;
 

@@ -221,7 +221,7 @@ put_mirror(const ReturnSetInfo *result, const HtableMirror *mirror)
 Datum
 htable_mirrors(PG_FUNCTION_ARGS)
 {
-	List	   *mirrors = htable_mirror_whole();
+	List	   *mirrors = htable_mirror_all_intact();
 	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);

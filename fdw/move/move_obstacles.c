@@ -471,7 +471,7 @@ find_mirror_obstacles(HtableTableMove *move)
 	ListCell   *lc;
 	ListCell   *table;
 
-	foreach(lc, htable_mirror_whole())
+	foreach(lc, htable_mirror_all_intact())
 	{
 		const HtableMirror *mirror = lfirst(lc);
 

@@ -116,7 +116,7 @@ void
 htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *action)
 {
 	HtablePending *pending = htable_pending_find(serverid, table_name);
-	HtablePendingSeen seen;
+	HtableVisibleChange seen;
 
 	if (pending != NULL &&
 		htable_pending_walk(pending, (rc_bytes) {(const uint8_t *) "", 0}, true, HTABLE_NEWEST, 1, &seen) > 0)
@@ -350,7 +350,7 @@ htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double 
 }
 
 double
-htable_pending_rows(const HtablePending *pending, Oid relid, float4 reltuples)
+htable_pending_row_delta(const HtablePending *pending, Oid relid, float4 reltuples)
 {
 	double		rows = 0;
 	ListCell   *lc;

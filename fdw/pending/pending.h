@@ -248,7 +248,7 @@ extern int64 htable_pending_change_count(void);
 extern bool htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double *rows);
 
 /* Returns the transaction's difference in a foreign table's row count, minus the part that `reltuples` includes. */
-extern double htable_pending_rows(const HtablePending *pending, Oid relid, float4 reltuples);
+extern double htable_pending_row_delta(const HtablePending *pending, Oid relid, float4 reltuples);
 
 /*
  * Records the row count that ANALYZE has found.  ANALYZE stores it as reltuples only if it runs on this table and
@@ -271,25 +271,25 @@ extern bool htable_pending_has(const HtablePending *pending, rc_bytes key, Comma
  * Has the command already changed the row through this foreign table?  The caller then skips the row, as PostgreSQL
  * does.  Raises 27000 if a command that this one has triggered has changed the row.
  */
-extern bool htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid);
+extern bool htable_pending_already_changed(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid);
 
 /* Has this command, or a later one, changed the row? */
 extern bool htable_pending_changed_since(const HtablePending *pending, rc_bytes key, CommandId command);
 
 /* A changed row as a reader sees it: its net change and its last writer. */
-typedef struct HtablePendingSeen
+typedef struct HtableVisibleChange
 {
 	rc_bytes	key;
 	rc_netrow	net;
 	const HtableWriter *writer;
-} HtablePendingSeen;
+} HtableVisibleChange;
 
 /*
  * Fills `seen` with up to `max_rows` changed rows, starting at key `from`, in ascending key order and in the current
  * memory context.  Returns their number.
  */
 extern int	htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before,
-								int max_rows, HtablePendingSeen *seen);
+								int max_rows, HtableVisibleChange *seen);
 
 /* Return an upper bound on the number of changed rows, in one table and in all tables. */
 extern int64 htable_pending_count(const HtablePending *pending);
@@ -305,7 +305,7 @@ extern void htable_pending_seal(Size headroom);
  * Returns a key before `key` such that few changed rows lie between the two.  An empty `key` means the end of the
  * table, and an empty result its start.
  */
-extern rc_bytes htable_pending_bound(HtablePending *pending, rc_bytes key);
+extern rc_bytes htable_pending_step_back(HtablePending *pending, rc_bytes key);
 
 /* ---- table_lock.c ---- */
 

@@ -6,7 +6,7 @@
  */
 #include "pending_parts.h"
 
-/* Number of rows in memory that htable_pending_bound steps back. */
+/* Number of rows in memory that htable_pending_step_back steps back. */
 #define BOUND_STEP_ROWS	512
 
 /* Accumulates the net change of a row that is being read. */
@@ -177,7 +177,7 @@ find_recent_changes(const HtablePending *pending, rc_bytes key, CommandId comman
 }
 
 bool
-htable_pending_did(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
+htable_pending_already_changed(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
 {
 	RecentChanges recent = find_recent_changes(pending, key, command, relid);
 
@@ -264,7 +264,7 @@ next_key(const HtablePending *pending, int index, rc_bytes *key)
 
 int
 htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before, int max_rows,
-					HtablePendingSeen *seen)
+					HtableVisibleChange *seen)
 {
 	int			index;
 	int			n = 0;
@@ -291,7 +291,7 @@ htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, Comma
 		if (index < pending->nrows && rc_bytes_equal(pending->rows[index]->key, key))
 			add_memory_version(pending, &sum, pending->rows[index++], before);
 		if (sum.found && (inclusive || !rc_bytes_equal(key, from)))
-			seen[n++] = (HtablePendingSeen) {key, sum.net, sum.writer};
+			seen[n++] = (HtableVisibleChange) {key, sum.net, sum.writer};
 	}
 	return n;
 }
@@ -313,7 +313,7 @@ htable_pending_total_rows(void)
 }
 
 rc_bytes
-htable_pending_bound(HtablePending *pending, rc_bytes key)
+htable_pending_step_back(HtablePending *pending, rc_bytes key)
 {
 	rc_bytes	bound = {(const uint8_t *) "", 0};
 	int			index;

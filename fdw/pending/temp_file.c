@@ -103,7 +103,7 @@ htable_temp_append(HtableTempFile *file, const void *data, Size len)
 }
 
 void
-htable_temp_cut(HtableTempFile *file, uint64 length)
+htable_temp_truncate(HtableTempFile *file, uint64 length)
 {
 	Assert(length <= htable_temp_length(file));
 	file->stored = Min(file->stored, length);

@@ -24,7 +24,7 @@ typedef struct HtableTempFile
 } HtableTempFile;
 
 /* Buffer size for small appends.  A load into a thousand partitions has as many files. */
-#define HTABLE_TEMP_BUFFER	(32 * 1024)
+#define HTABLE_TEMP_BUFFER_BYTES	(32 * 1024)
 
 /* Buffer size for the rows of a statement: work_mem, but well below the limit of a StringInfo. */
 #define HTABLE_TEMP_WORK_MEM	Min((Size) work_mem * 1024, (Size) 256 * 1024 * 1024)
@@ -46,7 +46,7 @@ extern void htable_temp_append(HtableTempFile *file, const void *data, Size len)
 extern void htable_temp_spill(HtableTempFile *file);
 
 /* Truncates the contents to `length` bytes.  Raises no error. */
-extern void htable_temp_cut(HtableTempFile *file, uint64 length);
+extern void htable_temp_truncate(HtableTempFile *file, uint64 length);
 
 /*
  * Reads bytes at an offset, and returns false instead of raising an error.  Usable as an rc_file_source, with the file

@@ -48,7 +48,7 @@ htable_load_make(Oid serverid, const char *table_name)
 	load->table_name = pstrdup(table_name);
 	load->earliest = PG_INT64_MAX;
 	load->latest = -1;
-	load->rows = htable_temp_open(TopTransactionResourceOwner, HTABLE_TEMP_BUFFER);
+	load->rows = htable_temp_open(TopTransactionResourceOwner, HTABLE_TEMP_BUFFER_BYTES);
 	loads = lappend(loads, load);
 	MemoryContextSwitchTo(caller);
 	return load;
@@ -118,7 +118,7 @@ htable_loads_at_subend(int level, bool committed)
 		if (savepoint == NULL || savepoint->level < level)
 			continue;
 		if (!committed)
-			htable_temp_cut(load->rows, savepoint->length);
+			htable_temp_truncate(load->rows, savepoint->length);
 		else if (--savepoint->level > (n > 1 ? ((Savepoint *) list_nth(load->savepoints, n - 2))->level : 1))
 			continue;
 		load->savepoints = list_delete_last(load->savepoints);

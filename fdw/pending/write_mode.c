@@ -41,7 +41,7 @@ htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid)
 {
 	int			mode = htable_role_setting(&setting, mapping->relid);
 
-	if (mode != setting.default_value && !htable_role_setting_passes_views(&setting, estate, userid))
+	if (mode != setting.default_value && !htable_role_setting_applies_via_view(&setting, estate, userid))
 		mode = setting.default_value;
 	if (mode == MODE_FROM_OPTIONS)
 		mode = mapping->options->write_mode;

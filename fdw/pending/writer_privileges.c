@@ -96,7 +96,7 @@ htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid)
 	rc_column  *columns = NULL;
 	Oid			role = userid;
 	int			n = 0;
-	HtablePendingSeen seen;
+	HtableVisibleChange seen;
 
 	if (row != NULL && row->newest != NULL)
 	{

@@ -151,7 +151,7 @@ htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping,
 {
 	const HtablePhoenixEntry *entry;
 
-	if (!htable_phoenix_concerns(mapping))
+	if (!htable_phoenix_is_candidate(mapping))
 		return NULL;
 	entry = check_declaration(connection, mapping, writes,
 							  !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
@@ -165,6 +165,6 @@ htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping,
 void
 htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to)
 {
-	if (htable_phoenix_concerns(mapping))
+	if (htable_phoenix_is_candidate(mapping))
 		check_declaration(connection, mapping, false, time_to);
 }

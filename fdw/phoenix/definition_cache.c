@@ -319,7 +319,7 @@ htable_phoenix_forget(HtableConnection *connection, const char *table_name)
 }
 
 bool
-htable_phoenix_has_its_marker(const HtableMapping *mapping)
+htable_phoenix_has_native_marker(const HtableMapping *mapping)
 {
 	return mapping->has_marker && (rc_bytes_equal(mapping->marker_qualifier, htable_text_bytes("_0")) ||
 								   rc_bytes_equal(mapping->marker_qualifier,
@@ -338,14 +338,14 @@ is_upper_case(const char *name)
 }
 
 bool
-htable_phoenix_concerns(const HtableMapping *mapping)
+htable_phoenix_is_candidate(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 
 	if (options->can->kind != HTABLE_SOURCE_SERVERS)
 		return false;
 	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 ||
-		htable_phoenix_has_its_marker(mapping) || is_upper_case(mapping->table_name))
+		htable_phoenix_has_native_marker(mapping) || is_upper_case(mapping->table_name))
 		return true;
 	for (int i = 0; i < mapping->nfamilies; i++)
 		if (rc_bytes_equal(mapping->families[i], htable_text_bytes("0")))

@@ -365,7 +365,7 @@ marker_difference(const Comparison *comparison, const HtablePhoenixTable *table)
 	const HtableMapping *mapping = comparison->mapping;
 	bool		is_numbered = table->base->qualifier_bytes > 0;
 
-	if (table->mapped || !htable_phoenix_has_its_marker(mapping) ||
+	if (table->mapped || !htable_phoenix_has_native_marker(mapping) ||
 		(table->marks_otherwise && !comparison->as_imported))
 		return NULL;
 	if (rc_bytes_equal(mapping->marker_family, htable_mapping_name(table->marker_family)) &&
@@ -414,7 +414,7 @@ looks_imported(const HtableMapping *mapping)
 	const HtableTableOptions *options = mapping->options;
 
 	if (options->encoding != HTABLE_ENCODING_PHOENIX || options->shape != HTABLE_SHAPE_ROW || options->key != NULL ||
-		mapping->nkeys == 0 || !htable_phoenix_has_its_marker(mapping))
+		mapping->nkeys == 0 || !htable_phoenix_has_native_marker(mapping))
 		return false;
 	for (int i = 0; i < mapping->natts; i++)
 	{

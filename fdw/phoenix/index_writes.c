@@ -87,7 +87,7 @@ describe_index(const HtablePhoenixIndex *index, const rc_phoenix_layout *table, 
 {
 	rc_phoenix_layout layout = describe_table(index->table);
 
-	if (Max(layout.nkey, table->nkey) >= RC_PHOENIX_MOST_PARTS)
+	if (Max(layout.nkey, table->nkey) >= RC_PHOENIX_MAX_KEY_PARTS)
 		refuse_index_write(table_name, index->name, "Its row key has too many parts.");
 	layout.name = htable_mapping_name(index->name);
 	layout.uncovered = index->is_uncovered;

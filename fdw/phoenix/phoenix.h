@@ -44,10 +44,10 @@ typedef struct HtablePhoenixDefinition
 } HtablePhoenixDefinition;
 
 /* Returns whether the declaration suggests a live Phoenix table, without I/O.  Only then is the catalog read. */
-extern bool htable_phoenix_concerns(const HtableMapping *mapping);
+extern bool htable_phoenix_is_candidate(const HtableMapping *mapping);
 
 /* Returns whether the option "row_marker" names a marker cell that Phoenix writes. */
-extern bool htable_phoenix_has_its_marker(const HtableMapping *mapping);
+extern bool htable_phoenix_has_native_marker(const HtableMapping *mapping);
 
 /*
  * Returns the definition of an HBase table, which is at most about a second old, or NULL if the cluster has no

@@ -47,7 +47,7 @@ match_outer_tlist(Node *node, void *tlist)
 		return false;
 	foreach(lc, (List *) tlist)
 	{
-		if (compat_take_nulling(node, (Node *) lfirst_node(TargetEntry, lc)->expr))
+		if (compat_copy_nulling_rels(node, (Node *) lfirst_node(TargetEntry, lc)->expr))
 			return false;
 	}
 	return expression_tree_walker(node, match_outer_tlist, tlist);

@@ -26,7 +26,7 @@
 /* ---- the join ---- */
 
 Node *
-htable_without_labels(Node *node)
+htable_strip_relabels(Node *node)
 {
 	while (IsA(node, RelabelType) || IsA(node, CoerceToDomain))
 		node = (Node *) (IsA(node, RelabelType) ? ((RelabelType *) node)->arg : ((CoerceToDomain *) node)->arg);
@@ -37,9 +37,9 @@ htable_without_labels(Node *node)
 static Var *
 compared_column(const HtableMerge *merge, const OpExpr *op, Node *operand)
 {
-	Node	   *node = htable_without_labels(operand);
+	Node	   *node = htable_strip_relabels(operand);
 	bool		as_text = IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_TEXT_BPCHAR;
-	Var		   *column = (Var *) (as_text ? htable_without_labels(linitial(((FuncExpr *) node)->args)) : node);
+	Var		   *column = (Var *) (as_text ? htable_strip_relabels(linitial(((FuncExpr *) node)->args)) : node);
 	Oid			family;
 	Oid			left;
 	Oid			right;
@@ -107,7 +107,7 @@ joined_column(HtableMerge *merge, Node *condition)
 		name = makeString(get_attname(merge->target->relid, column->varattno, false));
 		if (list_member(merge->key->nullable, name))
 			add_mismatch(merge, op, side, IS_NOT_TRUE);
-		else if (!equal(htable_without_labels((Node *) entry->expr), htable_without_labels(source)) ||
+		else if (!equal(htable_strip_relabels((Node *) entry->expr), htable_strip_relabels(source)) ||
 				 getBaseType(column->vartype) == BPCHAROID)
 			add_mismatch(merge, op, side, IS_FALSE);
 		merge->needed = bms_add_member(merge->needed, column->varattno);
@@ -219,7 +219,7 @@ form_obstacle(HtableMerge *merge)
 	if ((obstacle = htable_merge_translate_update(merge)) != NULL)
 		return obstacle;
 	/* The RETURNING of an INSERT can reference only the source and the new row. */
-	if (compat_names_action((Node *) query->returningList, NULL))
+	if (compat_uses_merge_action((Node *) query->returningList, NULL))
 		return "It returns merge_action().";
 	if (compat_returns_old((Node *) query->returningList, NULL))
 		return "It returns old values, and PostgreSQL takes only the new row from foreign tables.";
@@ -234,7 +234,7 @@ add_excluded(Query *query, OnConflictExpr *conflict)
 	RangeTblEntry *excluded = copyObject(rt_fetch(query->resultRelation, query->rtable));
 	Relation	rel = table_open(excluded->relid, NoLock);
 
-	compat_need_no_rights(excluded);
+	compat_require_no_privileges(excluded);
 	excluded->relkind = RELKIND_COMPOSITE_TYPE;
 	excluded->inh = false;
 	excluded->eref->aliasname = pstrdup("excluded");

@@ -280,7 +280,7 @@ extern double htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel);
 
 /* ---- columns.c: which columns a scan requests and decodes ---- */
 
-/* Returns the columns of the target list and of the clauses. */
+/* Returns the attribute numbers of the columns that the relation's target list and `clauses` need. */
 extern Bitmapset *htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses);
 
 /* Returns the scan's target list without the columns that the query does not need. */
@@ -404,7 +404,7 @@ extern void htable_conflict_refuse_transition_tables(Oid relid);
 /* ---- merge_plan.c: MERGE ---- */
 
 /* Strips RelabelType and CoerceToDomain nodes, the casts that leave a value unchanged. */
-extern Node *htable_without_labels(Node *node);
+extern Node *htable_strip_relabels(Node *node);
 
 /* ---- plan.c: paths, the plan's private list ---- */
 

@@ -133,7 +133,7 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 	bool		is_withheld = ms != setting.current->value && htable_trigger_depth() <= setting.current->trigger_depth;
 
 	if ((ms == setting.default_value && !is_withheld) || mapping->as_of_option >= 0 ||
-		(!is_withheld && htable_role_setting_passes_views(&setting, estate, compat_scan_user(node)) &&
+		(!is_withheld && htable_role_setting_applies_via_view(&setting, estate, compat_scan_user(node)) &&
 		 !may_belong_to_policy(estate)))
 		return ms;
 	if (!IsParallelWorker())

@@ -102,11 +102,11 @@ htable_filterplan_is_exact(const HtableTest *test)
 }
 
 bool
-htable_filterplan_names_values(const HtableTest *test)
+htable_filterplan_has_only_equalities(const HtableTest *test)
 {
 	for (int i = 0; (test->kind == TEST_ALL || test->kind == TEST_ONE) && i < test->nmembers; i++)
 	{
-		if (!htable_filterplan_names_values(test->members[i]))
+		if (!htable_filterplan_has_only_equalities(test->members[i]))
 			return false;
 	}
 	return test->kind == TEST_ALL || test->kind == TEST_ONE || (test->kind == TEST_COMPARE && test->op == RC_EQUAL);

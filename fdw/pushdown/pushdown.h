@@ -314,7 +314,7 @@ extern bool htable_filterplan_keeps_cell(const HtableTest *test, const HtableMap
 extern bool htable_filterplan_is_exact(const HtableTest *test);
 
 /* Returns whether the test consists only of equality comparisons, combined by AND and OR. */
-extern bool htable_filterplan_names_values(const HtableTest *test);
+extern bool htable_filterplan_has_only_equalities(const HtableTest *test);
 
 /*
  * Appends to `found` the compared columns (HtableColumn *) whose long values HBase may store as MOBs, which filters

@@ -182,7 +182,7 @@ is_cache_valid(const struct HtableRights *rights, HtableConnection *connection)
 }
 
 bool
-htable_rights_exist(HtableConnection *connection, int timeout)
+htable_cluster_may_hide_cells(HtableConnection *connection, int timeout)
 {
 	struct HtableRights *cluster = get_rights(connection, InvalidOid);
 	int64		age = htable_session_now(connection) - cluster->asked_at;
@@ -211,7 +211,7 @@ htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, 
 	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
 		htable_session_options(connection)->storage != NULL ||
 		(mapping->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW && !decides) ||
-		!htable_rights_exist(connection, 0))
+		!htable_cluster_may_hide_cells(connection, 0))
 		return;
 	rights = get_rights(connection, mapping->relid);
 	known = is_cache_valid(rights, connection);
@@ -236,7 +236,7 @@ htable_rights_check_write(HtableConnection *connection, const char *table_name, 
 	bool	   *allowed = palloc0(sizeof(bool) * Max(ncolumns, 1));
 	rc_error	err;
 
-	if (!htable_rights_exist(connection, 0))
+	if (!htable_cluster_may_hide_cells(connection, 0))
 		return;
 	if (!htable_master_may(connection, table_name, true, columns, ncolumns, allowed, &err))
 		htable_raise(connection, table_name, &err);

@@ -449,7 +449,7 @@ extern void htable_rights_check_write(HtableConnection *connection, const char *
 									  const rc_column *columns, int ncolumns);
 
 /* May HBase hide cells from any user?  Assumes so if the master does not answer within `timeout` ms. */
-extern bool htable_rights_exist(HtableConnection *connection, int timeout);
+extern bool htable_cluster_may_hide_cells(HtableConnection *connection, int timeout);
 
 /*
  * Invalidates the cached permissions for a foreign table whose declaration has changed, or for all with InvalidOid.

@@ -142,7 +142,7 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 
 	if (likely(table->options->indexes == NULL) || operation == CMD_DELETE)
 		return;
-	if (htable_phoenix_concerns(table))
+	if (htable_phoenix_is_candidate(table))
 	{
 		HtableConnection *connection = htable_session_acquire(table->serverid, userid);
 
@@ -203,7 +203,7 @@ static List *
 find_indexes(HtableConnection *connection, const HtableMapping *table, List **relids)
 {
 	const HtablePhoenixDefinition *definition =
-		htable_phoenix_concerns(table) ? htable_phoenix_definition_to_plan(connection, table->table_name) : NULL;
+		htable_phoenix_is_candidate(table) ? htable_phoenix_definition_to_plan(connection, table->table_name) : NULL;
 	List	   *unnamed = definition != NULL ? list_copy(definition->indexes) : NIL;
 	List	   *indexes = NIL;
 	ListCell   *lc;
@@ -239,7 +239,7 @@ htable_indexes_find(const HtableMapping *table, Oid userid, List **relids)
 	HtableConnection *connection;
 	List	   *indexes;
 
-	if (!shows_live_rows(table) || (table->options->indexes == NULL && !htable_phoenix_concerns(table)) ||
+	if (!shows_live_rows(table) || (table->options->indexes == NULL && !htable_phoenix_is_candidate(table)) ||
 		!htable_session_can_connect(table->serverid, userid))
 		return NIL;
 	connection = htable_session_acquire(table->serverid, userid);
@@ -279,7 +279,7 @@ may_read_whole_index(HtableConnection *connection, const HtableMapping *table, c
 
 	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
 		table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW ||
-		htable_session_now(connection) < access->permitted_until || !htable_rights_exist(connection, 0))
+		htable_session_now(connection) < access->permitted_until || !htable_cluster_may_hide_cells(connection, 0))
 		return true;
 	for (int i = 0; i < Max(entries->nfamilies, 1); i++)
 	{
@@ -323,7 +323,7 @@ is_left_by_phoenix(HtableConnection *connection, const HtableMapping *table, con
 {
 	const HtablePhoenixDefinition *own;
 
-	if (!htable_phoenix_concerns(index->entries) || htable_phoenix_check(connection, table, false) == NULL)
+	if (!htable_phoenix_is_candidate(index->entries) || htable_phoenix_check(connection, table, false) == NULL)
 		return false;
 	own = htable_phoenix_definition(connection, index->entries->table_name, NULL);
 	return own == NULL || (own->table->kind != HTABLE_PHOENIX_TABLE && own->table->kind != HTABLE_PHOENIX_VIEW);

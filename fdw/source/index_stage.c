@@ -289,7 +289,7 @@ index_stage_open(HtableSource *source, HtableRequest *request)
 		if (request->has_too_many)
 			return false;
 		stage->fallback = obstacle;
-		htable_request_guard(source->desc, request);
+		htable_request_check_full_scan(source->desc, request);
 	}
 	else
 	{

@@ -36,9 +36,9 @@ typedef struct BatchRow
 typedef struct LookupStage
 {
 	HtableSource source;
-	HtableAhead *ahead;
+	HtableOuterBatch *ahead;
 	int			first;			/* See HTABLE_LOOKUP_FIRST. */
-	List	   *expr_indexes;	/* See HTABLE_LOOKUP_PLACES. */
+	List	   *expr_indexes;	/* See HTABLE_LOOKUP_EXPR_INDEXES. */
 
 	int		   *columns;		/* The decoded columns, as attnum - 1. */
 	int			ncolumns;
@@ -72,10 +72,10 @@ lookup_begin(HtableSource *source)
 	int			param = intVal(list_nth(planned, HTABLE_LOOKUP_PARAM));
 	int			member = -1;
 
-	lookup->ahead = (HtableAhead *) DatumGetPointer(estate->es_param_exec_vals[param].value);
+	lookup->ahead = (HtableOuterBatch *) DatumGetPointer(estate->es_param_exec_vals[param].value);
 	lookup->ahead->scans = lappend(lookup->ahead->scans, desc->node);
 	lookup->first = intVal(list_nth(planned, HTABLE_LOOKUP_FIRST));
-	lookup->expr_indexes = (List *) list_nth(planned, HTABLE_LOOKUP_PLACES);
+	lookup->expr_indexes = (List *) list_nth(planned, HTABLE_LOOKUP_EXPR_INDEXES);
 	lookup->columns = palloc(sizeof(int) * Max(desc->mapping->natts, 1));
 	while ((member = bms_next_member(desc->decoder->attnos, member)) >= 0)
 		lookup->columns[lookup->ncolumns++] = member - 1;
@@ -125,7 +125,7 @@ static HtableRangeSet *
 batch_ranges(LookupStage *lookup, const HtableValues *values, bool of_index, bool *gave_up)
 {
 	HtableScanDesc *desc = lookup->source.desc;
-	const HtableAhead *ahead = lookup->ahead;
+	const HtableOuterBatch *ahead = lookup->ahead;
 	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
 	MemoryContext caller = MemoryContextSwitchTo(lookup->context);
 	List	   *sets = NIL;
@@ -291,7 +291,7 @@ read_outer_batch(LookupStage *lookup, int n)
 static bool
 ensure_rows_read(LookupStage *lookup)
 {
-	HtableAhead *ahead = lookup->ahead;
+	HtableOuterBatch *ahead = lookup->ahead;
 
 	if (lookup->batch == ahead->batch && ahead->current >= lookup->from && ahead->current < lookup->to)
 		return true;

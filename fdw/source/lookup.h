@@ -12,7 +12,7 @@
 #include "source.h"
 
 /* A batch of outer rows of a lookup join, read ahead.  An executor parameter points to it. */
-typedef struct HtableAhead
+typedef struct HtableOuterBatch
 {
 	uint64		batch;			/* Sequence number of this batch; 0 before the first. */
 	int			nrows;
@@ -25,14 +25,14 @@ typedef struct HtableAhead
 	List	   *scans;			/* ForeignScanStates of the scans that use this batch. */
 	int64		keys;			/* Number of outer rows that were looked up. */
 	int64		reads;			/* Number of reads that the lookups took. */
-} HtableAhead;
+} HtableOuterBatch;
 
 /* Items of the List HTABLE_PRIVATE_LOOKUP. */
 typedef enum HtableLookupPrivate
 {
 	HTABLE_LOOKUP_PARAM,		/* Integer: ID of the executor parameter that points to the batch. */
 	HTABLE_LOOKUP_FIRST,		/* Integer: index of this scan's first value among an outer row's values. */
-	HTABLE_LOOKUP_PLACES		/* IntList: for each of this scan's values, its position in fdw_exprs. */
+	HTABLE_LOOKUP_EXPR_INDEXES		/* IntList: for each of this scan's values, its position in fdw_exprs. */
 } HtableLookupPrivate;
 
 #endif							/* HTABLE_LOOKUP_H */

@@ -117,7 +117,7 @@ begin_range(Overlay *overlay, int range)
 static void
 collect_salted_keys(Overlay *overlay)
 {
-	HtablePendingSeen *seen = palloc(sizeof(HtablePendingSeen) * MAX_BATCH_ROWS);
+	HtableVisibleChange *seen = palloc(sizeof(HtableVisibleChange) * MAX_BATCH_ROWS);
 	rc_bytes	from = {(const uint8_t *) "", 0};
 	int			n;
 
@@ -191,19 +191,19 @@ overlay_open(HtableSource *source, HtableRequest *request)
 /* A growing array of changed rows in scan order, in the current memory context. */
 typedef struct ChangeList
 {
-	HtablePendingSeen *seen;
+	HtableVisibleChange *seen;
 	int			n;
 	int			max;
 } ChangeList;
 
-static HtablePendingSeen *
+static HtableVisibleChange *
 reserve_changes(ChangeList *gathered, int more)
 {
 	if (gathered->n + more > gathered->max)
 	{
 		gathered->max = Max(gathered->n + more, 2 * gathered->max);
-		gathered->seen = gathered->seen == NULL ? palloc(sizeof(HtablePendingSeen) * gathered->max) :
-			repalloc_huge(gathered->seen, sizeof(HtablePendingSeen) * gathered->max);
+		gathered->seen = gathered->seen == NULL ? palloc(sizeof(HtableVisibleChange) * gathered->max) :
+			repalloc_huge(gathered->seen, sizeof(HtableVisibleChange) * gathered->max);
 	}
 	return &gathered->seen[gathered->n];
 }
@@ -211,7 +211,7 @@ reserve_changes(ChangeList *gathered, int more)
 static void
 gather_key(const Overlay *overlay, rc_bytes key, ChangeList *gathered)
 {
-	HtablePendingSeen *seen = reserve_changes(gathered, 1);
+	HtableVisibleChange *seen = reserve_changes(gathered, 1);
 
 	seen->key = key;
 	if (htable_pending_get(overlay->pending, key, overlay->before, &seen->net))
@@ -223,7 +223,7 @@ static bool
 gather_forward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 {
 	int			most = overlay->batch_limit - gathered->n;
-	HtablePendingSeen *seen = reserve_changes(gathered, most);
+	HtableVisibleChange *seen = reserve_changes(gathered, most);
 	int			n = htable_pending_walk(overlay->pending, overlay->from, overlay->inclusive,
 										overlay->before, most, seen);
 	int			kept = 0;
@@ -250,7 +250,7 @@ gather_backward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 {
 	rc_bytes	end = overlay->to.len > 0 ? overlay->to : range->stop;
 	MemoryContext caller = MemoryContextSwitchTo(overlay->context);
-	rc_bytes	bound = htable_pending_bound(overlay->pending, end);
+	rc_bytes	bound = htable_pending_step_back(overlay->pending, end);
 	bool		more = htable_bytes_compare(bound, range->start) > 0;
 	rc_bytes	from = more ? bound : range->start;
 	bool		inclusive = more || range->start_inclusive;
@@ -260,7 +260,7 @@ gather_backward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 	MemoryContextSwitchTo(caller);
 	while (!reached)
 	{
-		HtablePendingSeen *seen = reserve_changes(gathered, MAX_BATCH_ROWS);
+		HtableVisibleChange *seen = reserve_changes(gathered, MAX_BATCH_ROWS);
 		int			n = htable_pending_walk(overlay->pending, from, inclusive, overlay->before, MAX_BATCH_ROWS, seen);
 
 		int			kept = 0;
@@ -276,7 +276,7 @@ gather_backward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 	}
 	for (int i = first, j = gathered->n - 1; i < j; i++, j--)
 	{
-		HtablePendingSeen swapped = gathered->seen[i];
+		HtableVisibleChange swapped = gathered->seen[i];
 
 		gathered->seen[i] = gathered->seen[j];
 		gathered->seen[j] = swapped;

@@ -96,7 +96,7 @@ unused_key_qual(const HtableScanDesc *desc)
 
 /* A scan with a LIMIT is no full scan, unless a filter may skip any number of rows. */
 void
-htable_request_guard(HtableScanDesc *desc, const HtableRequest *request)
+htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *request)
 {
 	HtableMapping *mapping = desc->mapping;
 	bool		refuse = mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR;
@@ -187,7 +187,7 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 		if (!is_given)
 			request->ranges = htable_skip_ranges(desc, &request->values, request->ranges, &request->gave_up);
 		if (!by_index)
-			htable_request_guard(desc, request);
+			htable_request_check_full_scan(desc, request);
 	}
 	request->is_empty = request->is_empty || request->ranges->nranges == 0;
 	request->nranges = request->is_empty ? request->ranges->nranges : htable_salt_count(mapping, request->ranges);

@@ -135,7 +135,7 @@ snapshot_identify(const HtableScanDesc *desc, int64 expected)
 typedef struct RegionShare
 {
 	rc_range	range;
-	rc_weight	weight;
+	rc_size_estimate	weight;
 } RegionShare;
 
 static HtableBytes
@@ -209,10 +209,11 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 		for (; i > 0 && next_prefetch < Min(i + PREFETCH_REGIONS, n); next_prefetch++)
 		{
 			read.ranges = &share[next_prefetch].range;
-			rc_snapshot_expect(snapshot, &read);
+			rc_snapshot_prefetch(snapshot, &read);
 		}
 		read.ranges = &share[i].range;
-		while (is_interrupted(rc_snapshot_weigh(snapshot, &read, &share[i].weight, &err), &err, connection, mapping))
+		while (is_interrupted(rc_snapshot_estimate_size(snapshot, &read, &share[i].weight, &err), &err,
+							  connection, mapping))
 			;
 		estimate.weight.partial |= share[i].weight.partial;
 		estimate.weight.cells += share[i].weight.cells;
@@ -229,7 +230,8 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 		for (; share < last && cell >= before + share->weight.cells; share++)
 			before += share->weight.cells;
 		read.ranges = &share->range;
-		while (is_interrupted(rc_snapshot_place(snapshot, &read, cell - before, &key, &err), &err, connection, mapping))
+		while (is_interrupted(rc_snapshot_key_at_cell(snapshot, &read, cell - before, &key, &err), &err,
+							  connection, mapping))
 			;
 		estimate.keys[estimate.nkeys] = htable_bytes_copy(clamp_to_range(&share->range, key));
 	}
@@ -242,7 +244,7 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 static void
 snapshot_skim(HtableConnection *connection, int timeout_ms)
 {
-	rc_snapshot_skim(snapshot_of(connection), timeout_ms);
+	rc_snapshot_limit_to_estimates(snapshot_of(connection), timeout_ms);
 }
 
 static uint64

@@ -207,7 +207,7 @@ extern void htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
  * Warns of a full scan or refuses it, as the option full_scan says.  An index scan calls this only when it falls back
  * to the table.
  */
-extern void htable_request_guard(HtableScanDesc *desc, const HtableRequest *request);
+extern void htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *request);
 
 /* Returns the ranges of a resolved request with their salt, unless the buckets are merged. */
 extern HtableRangeSet *htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request);
@@ -331,7 +331,7 @@ htable_source_next(HtableSource *source, HtableSourceRow *row)
 /* Size and key distribution of a key range, estimated from the indexes of a source's files. */
 typedef struct HtableRangeEstimate
 {
-	rc_weight	weight;
+	rc_size_estimate	weight;
 	/*
 	 * Ascending keys with equal numbers of cells between them.  Some may be equal to each other or to the range's
 	 * bounds.

@@ -33,7 +33,7 @@ htable_changed_find(const HtableMapping *mapping)
 static int
 next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last, rc_bytes *keys)
 {
-	HtablePendingSeen *seen = palloc_array(HtablePendingSeen, BATCH_ROWS);
+	HtableVisibleChange *seen = palloc_array(HtableVisibleChange, BATCH_ROWS);
 	rc_bytes	prefix = mapping->key_prefix;
 	rc_bytes	from = {(const uint8_t *) last->data, last->len};
 	bool		first = last->len == 0;
@@ -114,14 +114,14 @@ htable_changed_rows(const HtableMapping *mapping, double reltuples)
 {
 	const HtablePending *pending = htable_pending_find(mapping->serverid, mapping->table_name);
 
-	return pending != NULL ? htable_pending_rows(pending, mapping->relid, (float4) reltuples) : 0;
+	return pending != NULL ? htable_pending_row_delta(pending, mapping->relid, (float4) reltuples) : 0;
 }
 
 double
 htable_changed_bytes(const HtableMapping *mapping)
 {
 	const HtablePending *pending = htable_changed_find(mapping);
-	double		rows = pending != NULL ? htable_pending_rows(pending, mapping->relid, -1) : 0;
+	double		rows = pending != NULL ? htable_pending_row_delta(pending, mapping->relid, -1) : 0;
 
 	return rows > 0 ?
 		rows * (get_relation_data_width(mapping->relid, NULL) + mapping->natts * HTABLE_CELL_OVERHEAD_BYTES) : 0;

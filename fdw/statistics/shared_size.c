@@ -195,7 +195,8 @@ wait_for_answer(HtableConnection *connection, const char *key, SizeAnswer *answe
 }
 
 HtableTableSize *
-htable_shared_size_take(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid, int timeout_ms, int64 *until)
+htable_shared_size_lookup(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid,
+						  int timeout_ms, int64 *until)
 {
 	HtableConnection *connection = shared->connection;
 	int64		deadline = htable_session_now(connection) + timeout_ms;
@@ -231,7 +232,7 @@ cluster_is_public(HtableConnection *connection, int timeout_ms)
 	const HtableServerOptions *options = htable_session_options(connection);
 
 	return options->auth == HTABLE_AUTH_SIMPLE && options->tls_cert == NULL && timeout_ms > 0 &&
-		!htable_rights_exist(connection, timeout_ms);
+		!htable_cluster_may_hide_cells(connection, timeout_ms);
 }
 
 static void
@@ -245,7 +246,7 @@ publish(const char *key, SizeAnswer *answer, Audience audience, Size len)
 }
 
 HtableTableSize *
-htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is_large, int timeout_ms, int64 until)
+htable_shared_size_publish(HtableSharedSize *shared, HtableTableSize *size, bool is_large, int timeout_ms, int64 until)
 {
 	SizeAnswer *answer;
 	Size		len;
@@ -273,7 +274,7 @@ htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is
 }
 
 void
-htable_shared_size_give_up(HtableSharedSize *shared)
+htable_shared_size_release_claims(HtableSharedSize *shared)
 {
 	if (shared->common_key != NULL)
 		htable_shared_publish(&htable_shared_sizes, shared->common_key, NULL, 0, NULL);

@@ -244,7 +244,8 @@ ask_or_take(HtableSharedSize *shared, TableEntry *table, const HtableMapping *ma
 {
 	HtableConnection *connection = shared->connection;
 	int64		left = deadline - htable_session_now(connection);
-	HtableTableSize *size = htable_shared_size_take(shared, mapping, relid, (int) Min(left / 2, SHARED_WAIT_MS), until);
+	HtableTableSize *size = htable_shared_size_lookup(shared, mapping, relid,
+													  (int) Min(left / 2, SHARED_WAIT_MS), until);
 	int64		now;
 
 	if (size != NULL)
@@ -252,7 +253,8 @@ ask_or_take(HtableSharedSize *shared, TableEntry *table, const HtableMapping *ma
 	size = ask_hbase(connection, table, mapping, (int) (deadline - htable_session_now(connection)));
 	now = htable_session_now(connection);
 	*until = now + (size != NULL ? SIZE_LIFETIME_MS : FAILURE_LIFETIME_MS);
-	return htable_shared_size_give(shared, size, table->regions.n > MAX_UNSHARED_REGIONS || table->regions.servers > 1,
+	return htable_shared_size_publish(shared, size,
+									  table->regions.n > MAX_UNSHARED_REGIONS || table->regions.servers > 1,
 								   (int) Min(deadline - now, SERVER_TIMEOUT_MS), *until);
 }
 
@@ -275,7 +277,7 @@ refresh_entry(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
 	}
 	PG_FINALLY();
 	{
-		htable_shared_size_give_up(shared);
+		htable_shared_size_release_claims(shared);
 	}
 	PG_END_TRY();
 	sizes->spent_ms += htable_session_now(connection) - began;

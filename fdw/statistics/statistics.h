@@ -69,7 +69,7 @@ extern rc_status htable_probe_rows(HtableConnection *connection, const rc_read *
 								   HtableProbeRow take, void *arg, rc_scanner_stats *stats,
 								   rc_error *err);
 
-/* These return a row's bytes as HBase stores them, and its SQL rows in the mapping's shape. */
+/* Returns the size of a row as HBase stores it, in bytes. */
 extern double htable_probe_bytes(const rc_row *row);
 /* Returns the number of SQL rows that an HBase row yields in the mapping's shape. */
 extern int	htable_probe_sql_rows(const HtableMapping *mapping, const rc_row *row);
@@ -131,21 +131,21 @@ typedef struct HtableSharedSize
 
 /*
  * Returns the size that another session has published, and its expiry time in *until, after waiting at most timeout_ms.
- * If the result is NULL, the caller must ask HBase and then call htable_shared_size_give or htable_shared_size_give_up.
- * `relid` is InvalidOid for the whole HBase table.
+ * If the result is NULL, the caller must ask HBase and then call htable_shared_size_publish or
+ * htable_shared_size_release_claims.  `relid` is InvalidOid for the whole HBase table.
  */
-extern HtableTableSize *htable_shared_size_take(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid,
+extern HtableTableSize *htable_shared_size_lookup(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid,
 												int timeout_ms, int64 *until);
 
 /* Publishes a size, or NULL if none was found, and returns it as other sessions will see it.  May ask the master. */
-extern HtableTableSize *htable_shared_size_give(HtableSharedSize *shared, HtableTableSize *size, bool is_large,
+extern HtableTableSize *htable_shared_size_publish(HtableSharedSize *shared, HtableTableSize *size, bool is_large,
 												int timeout_ms, int64 until);
 
 /*
  * Releases this session's claims, if it has not published a size, so that another session can ask HBase.  Raises no
  * error.
  */
-extern void htable_shared_size_give_up(HtableSharedSize *shared);
+extern void htable_shared_size_release_claims(HtableSharedSize *shared);
 
 /*
  * Drops the shared sizes of an HBase table that a change by `rows` rows makes outdated; infinity drops all.  Raises no
@@ -183,7 +183,7 @@ extern void htable_files_rows(HtableConnection *connection, const rc_read *read,
 /* Calls htable_files_rows or htable_probe_rows for an open read, as its source requires, and raises any error. */
 extern void htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg);
 
-/* These return what htable_sizes_get does, in the current memory context, and the bytes of a foreign table. */
+/* Like htable_sizes_get, but the result is in the current memory context. */
 extern HtableTableSize *htable_files_size(const HtableMapping *mapping, Oid userid);
 /* Returns the estimated size of a foreign table in bytes. */
 extern double htable_files_bytes(HtableConnection *connection, const HtableMapping *mapping);

@@ -45,7 +45,7 @@ proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableC
 {
 	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
 	const TargetEntry *entry = get_tle_by_resno(outerPlan(plan)->targetlist, get_attnum(top, column->name));
-	const Node *expr = entry != NULL ? htable_without_labels((Node *) entry->expr) : NULL;
+	const Node *expr = entry != NULL ? htable_strip_relabels((Node *) entry->expr) : NULL;
 
 	return expr != NULL && IsA(expr, Const) && ((const Const *) expr)->constisnull;
 }

@@ -78,16 +78,16 @@ part_exists(const HtableModify *modify, const HtableHistory *history, const Htab
 	const HtableMapping *mapping = modify->mapping;
 
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
-		return htable_history_shows(history, row->cells[0].family, row->cells[0].qualifier,
+		return htable_history_is_visible(history, row->cells[0].family, row->cells[0].qualifier,
 									row->timestamp);
 	if (!htable_has_column_of_kind(mapping, HTABLE_COLUMN_CELL))
-		return htable_history_shows_any(history, row->timestamp);
+		return htable_history_any_is_visible(history, row->timestamp);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
 		if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
-			htable_history_shows(history, column->family, column->qualifier, row->timestamp))
+			htable_history_is_visible(history, column->family, column->qualifier, row->timestamp))
 			return true;
 	}
 	return false;
@@ -138,7 +138,7 @@ check_assumed_nulls(const HtableModify *modify, const HtableHistory *history, co
 		const HtableColumn *column = modify->mapping->columns[attnum - 1];
 
 		if (column->kind == HTABLE_COLUMN_MAP ? htable_history_newest(history) >= row->timestamp :
-			htable_history_shows(history, column->family, column->qualifier, row->timestamp))
+			htable_history_is_visible(history, column->family, column->qualifier, row->timestamp))
 			htable_upsert_refuse_kept(modify, row, column);
 	}
 }
@@ -156,7 +156,7 @@ collect_deletes(HtableHistory *history, const HtableRow *row, PartDeletes *part_
 		delete->type = RC_CELL_DELETE;
 		delete->timestamp = (uint64) row->timestamp;
 		delete->value = (rc_bytes) {NULL, 0};
-		if (!htable_history_shows(history, delete->family, delete->qualifier, row->timestamp))
+		if (!htable_history_is_visible(history, delete->family, delete->qualifier, row->timestamp))
 			continue;
 		htable_history_add(history, delete->family, delete->qualifier, row->timestamp, RC_CELL_DELETE);
 		part_deletes->ndeletes++;
@@ -171,7 +171,7 @@ static int64
 choose_time(const HtableModify *modify, const HtableHistory *history, const HtableRow *row, int64 common)
 {
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS &&
-		!htable_history_shows(history, row->cells[0].family, row->cells[0].qualifier, common))
+		!htable_history_is_visible(history, row->cells[0].family, row->cells[0].qualifier, common))
 		return common;
 	return Max(common, htable_history_newest(history) + 1);
 }

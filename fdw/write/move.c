@@ -113,7 +113,7 @@ is_unchanged_since_read(const HtableModify *modify, const HtableStoredRow *store
 	rc_netrow	read = {.ncells = 0};
 
 	htable_rely_on_row(modify, stored, false, &read);
-	return rc_netrow_holds(&read, alive);
+	return rc_netrow_conditions_match(&read, alive);
 }
 
 /*

@@ -101,7 +101,7 @@ make_put(HtableDirect *direct, rc_action *action)
 	HtableOverwrite *overwrite = (HtableOverwrite *) direct;
 	rc_mutation *put;
 
-	if (overwrite->isnull || (direct->test != NULL && !htable_filterplan_names_values(direct->test)) ||
+	if (overwrite->isnull || (direct->test != NULL && !htable_filterplan_has_only_equalities(direct->test)) ||
 		!encode_shared_put(direct, &put))
 		return false;
 	action->mutations = put;

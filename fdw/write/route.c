@@ -10,7 +10,7 @@
 /* Minimum interval between a statement's checks for sessions that wait for its table lock. */
 #define LOCK_YIELD_INTERVAL_MS	10
 
-static const HtableApplyPolicy policy_of_statement = {.settles_lost = false,.follows_row = false};
+static const HtableApplyPolicy policy_of_statement = {.resolves_lost_responses = false,.applies_to_current_row = false};
 
 /* ---- begin and end ---- */
 
@@ -43,7 +43,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	}
 	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid,
 									   mapping->table_name, mapping->options->durability, &policy_of_statement);
-	if (htable_phoenix_concerns(mapping))
+	if (htable_phoenix_is_candidate(mapping))
 		htable_index_writes_begin(modify->apply->phoenix, mapping);
 	if (modify->operation != CMD_INSERT)
 		htable_route_lock_table(modify);
@@ -96,7 +96,7 @@ exclusive_obstacle(const HtableModify *modify)
 	if (obstacle != NULL || !htable_session_can_connect(mapping->serverid, modify->userid))
 		return obstacle;
 	return htable_exclusive_obstacle(htable_session_hold(htable_session_acquire(mapping->serverid, modify->userid)),
-									 mapping->table_name, htable_phoenix_concerns(mapping), true);
+									 mapping->table_name, htable_phoenix_is_candidate(mapping), true);
 }
 
 void
@@ -149,7 +149,7 @@ htable_route_has_changed(const HtableModify *modify, rc_bytes key)
 {
 	const HtablePending *pending = htable_route_pending(modify);
 
-	return pending != NULL && htable_pending_did(pending, key, modify->command, modify->mapping->relid) &&
+	return pending != NULL && htable_pending_already_changed(pending, key, modify->command, modify->mapping->relid) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW;
 }
 
@@ -291,8 +291,8 @@ wants_guard(const HtableModify *modify, const HtableRowChange *change)
 	if (modify->operation == CMD_INSERT || modify->mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice)
 		return false;
 	return modify->operation == CMD_DELETE ||
-		(change->net.ncells <= HTABLE_GUARDED_COLUMNS &&
-		 (sets_unread_cell(change) || htable_apply_joins(modify->apply)) &&
+		(change->net.ncells <= HTABLE_MAX_GUARDED_COLUMNS &&
+		 (sets_unread_cell(change) || htable_apply_may_use_endpoint(modify->apply)) &&
 		 !htable_route_tests_one_cell(modify, change->key));
 }
 
@@ -331,7 +331,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 {
 	const HtableMapping *mapping = modify->mapping;
 	bool		has_marker = mapping->has_marker && modify->sentinel.column == NULL;
-	bool		empties_more = htable_apply_whole_row(modify->apply, &change->net);
+	bool		empties_more = htable_apply_empty_all_families(modify->apply, &change->net);
 
 	Assert(modify->mode != HTABLE_WRITE_BULK);
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
@@ -347,7 +347,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key,
 						   &change->net, added);
 		if (change->state_is_complete && !empties_more)
-			htable_commit_saw(&change->state, modify->epoch);
+			htable_commit_save_state(&change->state, modify->epoch);
 		return;
 	}
 	if (empties_more)

@@ -441,7 +441,7 @@ is_sink(const peer_config *config)
 }
 
 const char *
-rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed)
+rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed)
 {
 	for (size_t i = 0; i < peers->list->n_peer_desc; i++)
 	{
@@ -454,7 +454,7 @@ rc_peers_other_taker(const rc_peers *peers, const rc_feed *feed)
 }
 
 const char *
-rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except)
+rc_peers_find_receiver(const rc_peers *peers, const rc_feed *feed, const char *except)
 {
 	for (size_t i = 0; i < peers->list->n_peer_desc; i++)
 	{
@@ -467,7 +467,7 @@ rc_peers_taker(const rc_peers *peers, const rc_feed *feed, const char *except)
 }
 
 bool
-rc_peers_takes(const rc_peers *peers, const char *id, const rc_feed *feed)
+rc_peers_receives(const rc_peers *peers, const char *id, const rc_feed *feed)
 {
 	const peer_desc *desc = find_peer(peers, id);
 

@@ -324,7 +324,7 @@ decompress_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
 	block->data = file->block_data;
 	if (block->count < 0)
 		return damaged(err, "a block has a negative count of records");
-	if (block->count > (int64_t) block->data.len + RC_AVRO_MOST_EMPTY)
+	if (block->count > (int64_t) block->data.len + RC_AVRO_MAX_EMPTY_VALUES)
 		return damaged(err, "a block counts more records than it can hold");
 	file->state = AT_BLOCK_COUNT;
 	return RC_OK;

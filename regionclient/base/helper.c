@@ -415,7 +415,7 @@ rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err)
 }
 
 bool
-rc_helper_say(rc_helper *helper, rc_bytes input)
+rc_helper_send_input(rc_helper *helper, rc_bytes input)
 {
 	bool		said = helper->input_fd >= 0 && send_input(helper, input);
 
@@ -441,7 +441,7 @@ rc_helper_poll(rc_helper *helper, rc_wait_kind kind, char **output, rc_error *er
 }
 
 void
-rc_helper_forget(rc_helper *helper)
+rc_helper_wipe_output(rc_helper *helper)
 {
 	if (helper->output.data != NULL)
 		explicit_bzero(helper->output.data, helper->output.cap);
@@ -485,7 +485,7 @@ rc_helper_free(rc_helper *helper)
 {
 	close_descriptors(helper);
 	end_process(helper);
-	rc_helper_forget(helper);
+	rc_helper_wipe_output(helper);
 }
 
 static int

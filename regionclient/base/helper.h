@@ -19,7 +19,7 @@ typedef struct rc_helper_run
 	const char *program;		/* absolute path */
 	char	  **argv;			/* ends with NULL */
 	rc_bytes	input;			/* standard input of the program; may be empty */
-	bool		more_input;		/* rc_helper_say will send the rest of the input */
+	bool		more_input;		/* rc_helper_send_input will send the rest of the input */
 	int64_t		timeout;		/* ms after which the program is killed */
 	size_t		max_output;		/* bytes */
 } rc_helper_run;
@@ -53,7 +53,7 @@ extern rc_status rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc
  * Sends the rest of a program's input.  Returns false if the program expects none, or the input does not fit the
  * socket.
  */
-extern bool rc_helper_say(rc_helper *helper, rc_bytes input);
+extern bool rc_helper_send_input(rc_helper *helper, rc_bytes input);
 
 /*
  * Checks for the program's result.  On RC_OK, *output is its whole output as a writable string.  Returns RC_AGAIN
@@ -62,7 +62,7 @@ extern bool rc_helper_say(rc_helper *helper, rc_bytes input);
 extern rc_status rc_helper_poll(rc_helper *helper, rc_wait_kind kind, char **output, rc_error *err);
 
 /* Zeroes and frees the program's output, which may contain secrets. */
-extern void rc_helper_forget(rc_helper *helper);
+extern void rc_helper_wipe_output(rc_helper *helper);
 
 /* Kills the program, if it is running, because its result is no longer needed. */
 extern void rc_helper_stop(rc_helper *helper);

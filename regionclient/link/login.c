@@ -109,7 +109,7 @@ rc_login_expect(rc_client *client, bool soon)
 	if (soon)
 		rc_tickets_begin(client->login->tickets);
 	else
-		rc_tickets_relax(client->login->tickets);
+		rc_tickets_cancel_early_login(client->login->tickets);
 }
 
 void

@@ -243,7 +243,7 @@ parse_login_line(rc_tickets *tickets, char *line)
 }
 
 rc_status
-rc_tickets_take(rc_tickets *tickets, char *output, rc_error *err)
+rc_tickets_parse_output(rc_tickets *tickets, char *output, rc_error *err)
 {
 	char	   *save = NULL;
 	rc_status	status = RC_OK;
@@ -308,7 +308,7 @@ adopt_shared_output(rc_tickets *tickets)
 	if (shared != RC_SHARED_KNOWN)
 		return shared;
 	len = strlen(text);
-	rc_tickets_take(tickets, text, &ignored);
+	rc_tickets_parse_output(tickets, text, &ignored);
 	explicit_bzero(text, len);
 	host->free(host->ctx, text);
 	/* Shared tickets may be of any age, so a server's refusal must lead to new ones. */
@@ -400,7 +400,7 @@ request_tickets(rc_tickets *tickets, rc_error *err)
 	put_input(tickets, &input);
 	if (input.failed)
 		status = rc_no_memory(err);
-	else if (!waits || !rc_helper_say(&tickets->helper, rc_bytes_of(input.data, input.len)))
+	else if (!waits || !rc_helper_send_input(&tickets->helper, rc_bytes_of(input.data, input.len)))
 	{
 		rc_helper_stop(&tickets->helper);
 		status = start_program(tickets, rc_bytes_of(input.data, input.len), false, err);
@@ -424,12 +424,12 @@ rc_tickets_begin(rc_tickets *tickets)
 }
 
 void
-rc_tickets_relax(rc_tickets *tickets)
+rc_tickets_cancel_early_login(rc_tickets *tickets)
 {
 	if (!tickets->early)
 		return;
 	rc_helper_stop(&tickets->helper);
-	rc_helper_forget(&tickets->helper);
+	rc_helper_wipe_output(&tickets->helper);
 	tickets->early = tickets->asking = false;
 	publish_output(tickets, NULL);
 }
@@ -449,12 +449,12 @@ collect_output(rc_tickets *tickets)
 	/* Publish first, since parsing modifies the output. */
 	publish_output(tickets, status == RC_OK && strncmp(output, "error ", 6) != 0 ? output : NULL);
 	if (status == RC_OK)
-		status = rc_tickets_take(tickets, output, &tickets->error);
+		status = rc_tickets_parse_output(tickets, output, &tickets->error);
 	else if (status == RC_RPC_TIMEOUT)
 		status = rc_error_set(&tickets->error, RC_NO_KDC, "no answer of the KDC in time");
 	tickets->status = status;
 	tickets->asking = false;
-	rc_helper_forget(&tickets->helper);
+	rc_helper_wipe_output(&tickets->helper);
 	return true;
 }
 

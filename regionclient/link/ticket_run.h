@@ -32,11 +32,11 @@ extern rc_status rc_tickets_get(rc_tickets *tickets, const char *service, unsign
 extern void rc_tickets_expect(rc_tickets *tickets, const char *service);
 
 /*
- * rc_tickets_begin starts the login at the KDC before the first server is known.  rc_tickets_relax cancels it if no
- * server has been named yet.
+ * rc_tickets_begin starts the login at the KDC before the first server is known.  rc_tickets_cancel_early_login cancels
+ * it if no server has been named yet.
  */
 extern void rc_tickets_begin(rc_tickets *tickets);
-extern void rc_tickets_relax(rc_tickets *tickets);
+extern void rc_tickets_cancel_early_login(rc_tickets *tickets);
 
 /*
  * Discards the tickets after a server refused one, which may predate the server's key.  Returns false, and keeps them,
@@ -55,6 +55,6 @@ extern void rc_tickets_tick(rc_tickets *tickets, int64_t now);
 extern int64_t rc_tickets_next_tick(const rc_tickets *tickets);
 
 /* Parses the output of htable_ticket, modifying the string.  Exported for tests. */
-extern rc_status rc_tickets_take(rc_tickets *tickets, char *output, rc_error *err);
+extern rc_status rc_tickets_parse_output(rc_tickets *tickets, char *output, rc_error *err);
 
 #endif							/* RC_TICKET_RUN_H */

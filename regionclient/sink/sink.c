@@ -45,13 +45,13 @@ static pthread_mutex_t parent_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* Sends a message to the parent.  For RC_SINK_CHANGES, waits for the reply and returns whether they were stored. */
 static bool
-send_to_parent(rc_sink_says says, rc_bytes what)
+send_to_parent(rc_sink_message_type says, rc_bytes what)
 {
 	uint32_t	len = (uint32_t) what.len;
 	int			answer = 0;
 
 	pthread_mutex_lock(&parent_lock);
-	alarm(RC_SINK_PATIENCE);
+	alarm(RC_SINK_REPLY_TIMEOUT_SECS);
 	putchar(says);
 	fwrite(&len, sizeof(len), 1, stdout);
 	fwrite(what.data, 1, what.len, stdout);
@@ -76,7 +76,7 @@ serve_connection(void *arg)
 	connection	   *c = arg;
 	rc_error	err;
 
-	if (rc_sink_talk(c->fd, store_changes, &err) != RC_OK)
+	if (rc_sink_serve(c->fd, store_changes, &err) != RC_OK)
 	{
 		rc_error_set(&err, err.status, "connection from %s: %s", c->host, err.message);
 		send_to_parent(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));

@@ -237,7 +237,7 @@ answer_as_master(sink_connection *t, rc_error *err)
 }
 
 rc_status
-rc_sink_talk(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
+rc_sink_serve(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
 {
 	static const int on = 1;
 	rc_plain	plain;

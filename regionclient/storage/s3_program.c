@@ -131,6 +131,6 @@ void
 rc_s3_program_stop(rc_storage *storage)
 {
 	rc_helper_stop(&storage->program);
-	rc_helper_forget(&storage->program);
+	rc_helper_wipe_output(&storage->program);
 	storage->program_started = false;
 }

@@ -41,7 +41,7 @@ rc_storage_create(rc_client *client, const rc_storage_config *config, rc_error *
 }
 
 void
-rc_storage_relax(rc_storage *storage)
+rc_storage_cancel_unneeded_login(rc_storage *storage)
 {
 	for (const rc_transfer *transfer = storage->running; transfer != NULL; transfer = transfer->next)
 		if (transfer != storage->hdfs.token_transfer && transfer->awaited)
@@ -57,7 +57,7 @@ rc_storage_destroy(rc_client *client)
 
 	if (storage == NULL)
 		return;
-	rc_storage_relax(storage);
+	rc_storage_cancel_unneeded_login(storage);
 	rc_file_close(storage->hdfs.root);
 	if (storage->http != NULL)
 		storage->config.http->close(storage->http);

@@ -245,7 +245,7 @@ extern int64_t rc_storage_idle_since(const rc_client *client);
 extern bool rc_storage_close_idle(rc_client *client);
 
 /* Cancels the fetching of a delegation token or of S3 keys, unless a transfer is being awaited. */
-extern void rc_storage_relax(rc_storage *storage);
+extern void rc_storage_cancel_unneeded_login(rc_storage *storage);
 
 /* ----- transfer.c ----- */
 

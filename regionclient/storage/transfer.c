@@ -501,5 +501,5 @@ rc_transfer_close(rc_transfer *transfer)
 	rc_buf_free(&transfer->parts);
 	rc_buf_free(&transfer->cursor);
 	rc_client_free(storage->client, transfer);
-	rc_storage_relax(storage);
+	rc_storage_cancel_unneeded_login(storage);
 }

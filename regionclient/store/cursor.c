@@ -253,7 +253,7 @@ append_next_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
 }
 
 rc_status
-rc_cursor_take(rc_hfile *file, rc_error *err)
+rc_cursor_read_row(rc_hfile *file, rc_error *err)
 {
 	rc_bytes	family = file->listed->family->name;
 	rc_bytes	key = file->key;
@@ -313,7 +313,7 @@ find_start(rc_hfile *file, const rc_range *range, uint64_t *offset, rc_error *er
 }
 
 rc_status
-rc_cursor_aim(rc_hfile *file, const rc_range *range, bool onward, bool eager, rc_error *err)
+rc_cursor_prepare_seek(rc_hfile *file, const rc_range *range, bool onward, bool eager, rc_error *err)
 {
 	uint64_t	offset = file->block.offset;
 
@@ -357,6 +357,6 @@ rc_cursor_seek(rc_hfile *file, const rc_range *range, rc_error *err)
 			return malformed_cell_error(file, err);
 	}
 	while (status == RC_OK && is_before_range_start(file, range))
-		status = rc_cursor_take(file, err);
+		status = rc_cursor_read_row(file, err);
 	return status;
 }

@@ -144,7 +144,7 @@ read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 static rc_status
 parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
 {
-	rc_hfile_facts *facts = &file->facts;
+	rc_hfile_metadata *facts = &file->facts;
 	rc_bytes	trailer = {NULL, 0};
 	rc_bytes	key;
 
@@ -161,9 +161,9 @@ parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
 		return rc_store_damaged(err, file->path, "its trailer is malformed");
 	if (key.len > 0)
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is encrypted, and only HBase has the key", file->path);
-	if (rc_inflate_lacks(facts->codec) != NULL)
+	if (rc_unsupported_codec_name(facts->codec) != NULL)
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is compressed by %s, which only HBase reads",
-							file->path, rc_inflate_lacks(facts->codec));
+							file->path, rc_unsupported_codec_name(facts->codec));
 	rc_ahead_fetch(file, facts->data_end, facts->size - facts->data_end);
 	return RC_OK;
 }
@@ -190,12 +190,12 @@ static rc_status
 copy_facts(rc_hfile *file, rc_error *err)
 {
 	rc_bytes	last_row = file->facts.last_row;
-	rc_hfile_facts *copy;
+	rc_hfile_metadata *copy;
 
 	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_PART_FACTS,
-									 sizeof(rc_hfile_facts) + last_row.len)) == NULL)
+									 sizeof(rc_hfile_metadata) + last_row.len)) == NULL)
 		return rc_no_memory(err);
-	copy = RC_ITEMS(file->info->memory, rc_hfile_facts);
+	copy = RC_ITEMS(file->info->memory, rc_hfile_metadata);
 	*copy = file->facts;
 	copy->last_row.data = (const uint8_t *) (copy + 1);
 	if (last_row.len > 0)
@@ -229,7 +229,7 @@ rc_hfile_load_info(rc_hfile *file, rc_error *err)
 
 	if (file->info == NULL && read_facts(file, err) != RC_OK)
 		return err->status;
-	file->facts = *RC_ITEMS(file->info->memory, rc_hfile_facts);
+	file->facts = *RC_ITEMS(file->info->memory, rc_hfile_metadata);
 	file->stop_offset = file->facts.data_end;
 	/* The end of a remote file has just been fetched, and the index of the Bloom filter with it. */
 	if (rc_index_load(file, err) != RC_OK || (is_new && file->snapshot->remote && rc_bloom_load(file, err) != RC_OK))

@@ -59,7 +59,7 @@ make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *lis
 		return NULL;
 	}
 	if ((file->info = rc_part_find(listed, RC_PART_FACTS)) != NULL && snapshot->remote)
-		file->facts = *RC_ITEMS(file->info->memory, rc_hfile_facts);
+		file->facts = *RC_ITEMS(file->info->memory, rc_hfile_metadata);
 	else if (snapshot->remote && listed->size == 0)
 		file->stat = rc_file_stat(file->handle);
 	return file;
@@ -119,7 +119,7 @@ load_file(rc_hfile *file, rc_error *err)
 	if ((local || file->facts.size == 0) && stat_file(file, err) != RC_OK)
 		return err->status;
 	if (local && file->info != NULL &&
-		strcmp(RC_ITEMS(file->info->memory, rc_hfile_facts)->version, rc_file_about(file->handle)->version) != 0)
+		strcmp(RC_ITEMS(file->info->memory, rc_hfile_metadata)->version, rc_file_about(file->handle)->version) != 0)
 	{
 		rc_part_release(&file->info);
 		rc_parts_evict(file->listed);

@@ -15,7 +15,7 @@
 #define ZSTD_FRAME_MAGIC		0x28B52FFD
 
 const char *
-rc_inflate_lacks(uint64_t codec)
+rc_unsupported_codec_name(uint64_t codec)
 {
 	static const char *const names[] = {[0] = "LZO",[5] = "BZIP2",[7] = "LZMA",[8] = "BROTLI"};
 

@@ -110,12 +110,12 @@ read_mob_row(rc_hfile *file, rc_bytes row, rc_error *err)
 
 	if (cmp == 0)
 		return RC_OK;
-	status = rc_cursor_aim(file, &point, cmp < 0, false, err);
+	status = rc_cursor_prepare_seek(file, &point, cmp < 0, false, err);
 	if (status == RC_OK)
 		status = rc_cursor_seek(file, &point, err);
 	file->cells.len = 0;
 	if (status == RC_OK && rc_bytes_equal(file->key, row))
-		status = rc_cursor_take(file, err);
+		status = rc_cursor_read_row(file, err);
 	if (status != RC_OK)
 		file->cells.len = 0;
 	return status;

@@ -295,7 +295,7 @@ rc_snapshot_find(const rc_snapshot *snapshot, rc_bytes key)
 }
 
 void
-rc_snapshot_skim(rc_snapshot *snapshot, int timeout_ms)
+rc_snapshot_limit_to_estimates(rc_snapshot *snapshot, int timeout_ms)
 {
 	snapshot->estimates_only = snapshot->omits_unsupported = true;
 	snapshot->until = rc_client_now(snapshot->config.storage) + timeout_ms;

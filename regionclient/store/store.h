@@ -112,7 +112,7 @@ extern rc_storefile *rc_manifest_find_mob(const rc_manifest *manifest, const rc_
 
 /* ----- store_cache.c ----- */
 
-/* A cacheable part of a store file: a block of its index or Bloom filter, or its rc_hfile_facts. */
+/* A cacheable part of a store file: a block of its index or Bloom filter, or its rc_hfile_metadata. */
 typedef struct rc_part
 {
 	struct rc_part *next;		/* next cached part of the same file */
@@ -134,7 +134,7 @@ typedef struct rc_ahead_usage
 	uint64_t	piece_bytes;
 } rc_ahead_usage;
 
-/* Pseudo-offset under which a file's rc_hfile_facts are cached. */
+/* Pseudo-offset under which a file's rc_hfile_metadata are cached. */
 #define RC_PART_FACTS	UINT64_MAX
 
 /*
@@ -170,11 +170,11 @@ struct rc_snapshot
 	struct rc_loading *loading;
 	rc_manifest *manifest;		/* NULL until the snapshot is loaded */
 	rc_traffic	traffic;
-	rc_buf		sample_key;		/* buffer for the key that rc_snapshot_place returns */
+	rc_buf		sample_key;		/* buffer for the key that rc_snapshot_key_at_cell returns */
 
 	bool		omits_unsupported;	/* set by rc_snapshot_omit_refused */
 
-	/* State for estimates; see rc_snapshot_skim. */
+	/* State for estimates; see rc_snapshot_limit_to_estimates. */
 	bool		estimates_only;	/* only the largest files are read, and failures are ignored */
 	bool		ignored_failure;	/* a failure was ignored */
 	int64_t		until;			/* deadline of waits in ms, or INT64_MAX */
@@ -197,7 +197,7 @@ extern bool rc_snapshot_ignores_failure(rc_snapshot *snapshot, rc_status status)
 /* ----- inflate.c, decode.c: decompression and decoding of blocks, without I/O ----- */
 
 /* Returns the name of the codec if it is unsupported, or NULL if it is supported. */
-extern const char *rc_inflate_lacks(uint64_t codec);
+extern const char *rc_unsupported_codec_name(uint64_t codec);
 
 /* Decompresses a block into `out`.  Returns false unless that yields exactly `len` bytes. */
 extern bool rc_inflate(uint64_t codec, rc_bytes in, uint8_t *out, size_t len);
@@ -242,7 +242,7 @@ typedef struct rc_index_entry
 } rc_index_entry;
 
 /* Metadata of a store file, from its trailer and file info. */
-typedef struct rc_hfile_facts
+typedef struct rc_hfile_metadata
 {
 	uint64_t	size;
 	uint64_t	codec;
@@ -260,7 +260,7 @@ typedef struct rc_hfile_facts
 	uint64_t	nroot_entries;
 	uint64_t	bloom_offset;	/* offset of the index of a ROW Bloom filter; 0 if none */
 	char		version[RC_FILE_VERSION_SIZE];
-} rc_hfile_facts;
+} rc_hfile_metadata;
 
 /* Read-ahead state of a remote file; see read_ahead.c. */
 typedef struct rc_ahead
@@ -290,7 +290,7 @@ struct rc_hfile
 	rc_ahead	ahead;
 	rc_buf		scratch;
 
-	rc_hfile_facts facts;
+	rc_hfile_metadata facts;
 	rc_part    *info;			/* cached copy of `facts`, into which facts.last_row points */
 	rc_part    *levels[RC_MAX_INDEX_LEVELS];	/* the index root, and the last block read at each level */
 	rc_part    *bloom_index;
@@ -306,7 +306,7 @@ struct rc_hfile
 	rc_buf		spare;
 	rc_bytes	rest;			/* unread bytes of the current block */
 	rc_bytes	key;			/* row key of the next unread cell; empty if there is none */
-	rc_buf		cells;			/* rc_cell array: the row that rc_cursor_take read last */
+	rc_buf		cells;			/* rc_cell array: the row that rc_cursor_read_row read last */
 	size_t		ncells_read;	/* number of cells read for that row, including expired ones */
 	bool		is_simple_row;	/* the row has exactly one Put for each column, and nothing else */
 	bool		has_references; /* some cells of the row refer to MOB files */
@@ -398,16 +398,16 @@ extern rc_status rc_index_end(rc_hfile *file, rc_bytes row, uint64_t *end, rc_er
 /* ----- cursor.c ----- */
 
 /*
- * Position the cursor on the first row of a range, in two steps.  rc_cursor_aim finds the blocks and requests remote
- * ones, so call it for all files before rc_cursor_seek.  `onward` means that the cursor has not passed the range's
- * start, `eager` that all rows will be read.  After any failure, including RC_INTERRUPTED, call rc_cursor_aim again
- * without `onward`.
+ * Position the cursor on the first row of a range, in two steps.  rc_cursor_prepare_seek finds the blocks and requests
+ * remote ones, so call it for all files before rc_cursor_seek.  `onward` means that the cursor has not passed the
+ * range's start, `eager` that all rows will be read.  After any failure, including RC_INTERRUPTED, call
+ * rc_cursor_prepare_seek again without `onward`.
  */
-extern rc_status rc_cursor_aim(rc_hfile *file, const rc_range *range, bool onward, bool eager, rc_error *err);
+extern rc_status rc_cursor_prepare_seek(rc_hfile *file, const rc_range *range, bool onward, bool eager, rc_error *err);
 extern rc_status rc_cursor_seek(rc_hfile *file, const rc_range *range, rc_error *err);
 
 /* Reads the row file->key into file->cells.  The cells are valid until the next call. */
-extern rc_status rc_cursor_take(rc_hfile *file, rc_error *err);
+extern rc_status rc_cursor_read_row(rc_hfile *file, rc_error *err);
 extern void rc_cursor_release(rc_hfile *file);
 
 /* Returns the sequence ID of a cell of the current row.  Of two cells with equal keys, the higher ID is newer. */

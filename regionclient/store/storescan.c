@@ -187,7 +187,7 @@ seek_range_start(rc_storescan *scan, rc_error *err)
 	if (region != scan->region)
 		status = enter_region(scan, region, err);
 	for (rc_hfile *file = scan->files; file != NULL && status == RC_OK; file = file->next)
-		status = rc_cursor_aim(file, &scan->part, onward, scan->eager, err);
+		status = rc_cursor_prepare_seek(file, &scan->part, onward, scan->eager, err);
 	if (status == RC_OK && !scan->is_last)
 		prepare_regions(scan);
 	for (rc_hfile *file = scan->files; file != NULL && status == RC_OK; file = file->next)
@@ -217,7 +217,7 @@ find_lowest_key(rc_hfile *files, bool *alone)
 static rc_status
 read_file_row(rc_storescan *scan, rc_hfile *file, rc_error *err)
 {
-	rc_status	status = rc_cursor_take(file, err);
+	rc_status	status = rc_cursor_read_row(file, err);
 
 	scan->stats->cells += file->ncells_read;
 	return status;

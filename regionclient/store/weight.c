@@ -53,7 +53,7 @@ keep_greater_key(rc_buf *sample_key, rc_bytes key)
  * snapshot->sample_key.
  */
 static rc_status
-sum_extents(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum, rc_error *err)
+sum_extents(rc_hfile *files, const rc_range *range, double cell, rc_size_estimate *sum, rc_error *err)
 {
 	for (rc_hfile *file = files; file != NULL; file = file->next)
 	{
@@ -80,7 +80,7 @@ sum_extents(rc_hfile *files, const rc_range *range, double cell, rc_weight *sum,
 }
 
 static rc_status
-estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weight *sum, rc_error *err)
+estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_estimate *sum, rc_error *err)
 {
 	rc_scanner_stats ignored = {0};
 	rc_coverage coverage = {0, 0};
@@ -89,7 +89,7 @@ estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weigh
 	rc_status	status = rc_selection_make(snapshot, read, &selection, err);
 	double		scale;
 
-	*sum = (rc_weight) {0, 0, false};
+	*sum = (rc_size_estimate) {0, 0, false};
 	rc_buf_reset(&snapshot->sample_key);
 	if (status == RC_OK)
 		status = rc_selection_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored,
@@ -103,9 +103,9 @@ estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weigh
 		coverage.seen = 0;
 	}
 	if (coverage.seen > 0)
-		*sum = (rc_weight) {sum->cells * scale, sum->bytes * scale, coverage.seen < coverage.all};
+		*sum = (rc_size_estimate) {sum->cells * scale, sum->bytes * scale, coverage.seen < coverage.all};
 	else
-		*sum = (rc_weight) {coverage.all / ASSUMED_CELL_BYTES, coverage.all, coverage.all > 0};
+		*sum = (rc_size_estimate) {coverage.all / ASSUMED_CELL_BYTES, coverage.all, coverage.all > 0};
 	for (rc_hfile *file; status == RC_INTERRUPTED && (file = files) != NULL; rc_hfile_set_aside(file))
 		files = file->next;
 	rc_selection_give_back(&files);
@@ -114,7 +114,7 @@ estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_weigh
 }
 
 void
-rc_snapshot_expect(rc_snapshot *snapshot, const rc_read *read)
+rc_snapshot_prefetch(rc_snapshot *snapshot, const rc_read *read)
 {
 	rc_selection *selection;
 	rc_error	ignored;
@@ -126,15 +126,15 @@ rc_snapshot_expect(rc_snapshot *snapshot, const rc_read *read)
 }
 
 rc_status
-rc_snapshot_weigh(rc_snapshot *snapshot, const rc_read *read, rc_weight *weight, rc_error *err)
+rc_snapshot_estimate_size(rc_snapshot *snapshot, const rc_read *read, rc_size_estimate *weight, rc_error *err)
 {
 	return estimate_range(snapshot, read, INFINITY, weight, err);
 }
 
 rc_status
-rc_snapshot_place(rc_snapshot *snapshot, const rc_read *read, double cell, rc_bytes *key, rc_error *err)
+rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell, rc_bytes *key, rc_error *err)
 {
-	rc_weight	ignored;
+	rc_size_estimate	ignored;
 	rc_status	status = estimate_range(snapshot, read, cell, &ignored, err);
 
 	*key = rc_buf_bytes(&snapshot->sample_key);

@@ -139,19 +139,19 @@ static bool
 has_rows(rc_hfile *file, const form *f, size_t first, size_t count)
 {
 	rc_range	range = {.start = cell_of(f, first * CELLS_PER_ROW).row,.start_inclusive = true};
-	bool		good = rc_cursor_aim(file, &range, false, true, &err) == RC_OK &&
+	bool		good = rc_cursor_prepare_seek(file, &range, false, true, &err) == RC_OK &&
 		rc_cursor_seek(file, &range, &err) == RC_OK;
 	bool		may_have;
 
 	for (size_t number = first; good && number < first + count; number++)
 		good = file->key.len > 0 && rc_bloom_test(file, file->key, &may_have, &err) == RC_OK && may_have &&
-			rc_cursor_take(file, &err) == RC_OK && has_row(file, f, number);
+			rc_cursor_read_row(file, &err) == RC_OK && has_row(file, f, number);
 	return good && (file->key.len == 0) == (first + count == f->rows);
 }
 
 /* Returns whether the saved file has just the cells of the form. */
 static bool
-read_back(const form *f, rc_hfile_facts *facts)
+read_back(const form *f, rc_hfile_metadata *facts)
 {
 	char		url[sizeof("file://") + sizeof(root)];
 	rc_family_desc family = {.name = rc_bytes_cstr("f"),.max_versions = 1,.ttl = RC_TTL_FOREVER};
@@ -181,7 +181,7 @@ read_back(const form *f, rc_hfile_facts *facts)
 		has_rows(file, f, 0, f->rows);
 	for (size_t number = 0; good && number < f->rows; number += 1 + f->rows / 10)
 		good = has_rows(file, f, number, 1);
-	*facts = good ? file->facts : (rc_hfile_facts) {0};
+	*facts = good ? file->facts : (rc_hfile_metadata) {0};
 	rc_selection_give_back(&file);
 	free(selection);
 	snapshot->manifest->desc = NULL;
@@ -191,7 +191,7 @@ read_back(const form *f, rc_hfile_facts *facts)
 }
 
 static bool
-round_trip(const form *f, rc_hfile_facts *facts)
+round_trip(const form *f, rc_hfile_metadata *facts)
 {
 	rc_buf		bytes = {.host = &rc_host_standalone};
 	bool		written = write_cells(f, 1, &bytes) == RC_OK;
@@ -214,7 +214,7 @@ test_forms(void)
 		{"NONE", CODEC_NONE}, {"GZ", CODEC_GZ}, {"snappy", CODEC_SNAPPY}, {"LZ4", CODEC_LZ4}, {"ZSTD", CODEC_GZ},
 		{"LZO", CODEC_GZ}
 	};
-	rc_hfile_facts facts;
+	rc_hfile_metadata facts;
 
 	for (size_t i = 0; i < sizeof(codecs) / sizeof(codecs[0]); i++)
 	{

@@ -301,7 +301,7 @@ test_cluster_key(void)
 	ok(is_seen_as(&open_peer, "CLUSTER_KEY"),
 	   "a key that the master has rewritten is reported, and the peer still fits");
 	peers = list();
-	ok(rc_peers_other_taker(peers, &feed) == NULL, "... and is not taken for the peer of another cluster");
+	ok(rc_peers_find_foreign_receiver(peers, &feed) == NULL, "... and is not taken for the peer of another cluster");
 	rc_peers_free(peers);
 	master.rewritten_key = NULL;
 	connect_by("zk3");

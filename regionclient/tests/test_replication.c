@@ -122,7 +122,7 @@ test_entries(void)
 	add_entry("B", 4, "loaded", "f", 1);
 	ok(call_gives(method, "t A 3 0: loaded;t B 4 1: loaded;"),
 	   "the mark of a bulk load is handed on with a key of its region");
-	for (int i = 0; i <= RC_CHANGES_ROWS; i++)
+	for (int i = 0; i <= RC_CHANGES_MAX_ROWS; i++)
 		add_entry("A", 1, "k", "f", 1);
 	ok(call_gives(method, "t A 1 10000: k k k;t A 1 1: k;"), "many rows come in parts");
 	for (int i = 0; i < 3; i++)

@@ -158,7 +158,7 @@ transaction(store *s, int64_t now)
 		has_upsert |= net.cells[i].shown == RC_MAY_BE_HIDDEN;
 	if (has_upsert && marker >= given)
 		return true;
-	if (!rc_netrow_holds(&net, &stored) ||
+	if (!rc_netrow_conditions_match(&net, &stored) ||
 		!rc_netrow_mutations(&arena, &net, &stored, marker, now, false, &mutations, &n, &resend))
 		return false;
 	if (!rc_netrow_writes(&net) && n > 0)
@@ -223,21 +223,23 @@ conditions(void)
 
 	rc_netrow_add(&arena, NULL, &to_2, &net);
 	rc_netrow_add(&arena, &net, &to_3, &more);
-	ok(rc_netrow_holds(&more, &stored) && more.ncompared == 1, "what the transaction has set is compared no more");
+	ok(rc_netrow_conditions_match(&more, &stored) && more.ncompared == 1,
+	   "what the transaction has set is compared no more");
 	cell.value = bytes("2");
-	ok(!rc_netrow_holds(&more, &stored), "... and the first condition stays");
-	ok(!rc_netrow_holds(&more, NULL), "a row that is to be there must be there");
+	ok(!rc_netrow_conditions_match(&more, &stored), "... and the first condition stays");
+	ok(!rc_netrow_conditions_match(&more, NULL), "a row that is to be there must be there");
 
 	rc_netrow_add(&arena, NULL, &insert, &net);
-	ok(!rc_netrow_holds(&net, &stored) && rc_netrow_holds(&net, NULL), "a row that is inserted must not be there");
+	ok(!rc_netrow_conditions_match(&net, &stored) && rc_netrow_conditions_match(&net, NULL),
+	   "a row that is inserted must not be there");
 	ok(rc_netrow_covers(&net, &in_a), "... and what it has is known without HBase");
 	rc_netrow_add(&arena, &net, &delete, &more);
 	ok(!rc_netrow_writes(&more), "INSERT and DELETE are nothing");
 
 	rc_netrow_add(&arena, NULL, &delete, &net);
 	rc_netrow_add(&arena, &net, &insert, &more);
-	ok(rc_netrow_holds(&more, &stored) && rc_netrow_writes(&more), "DELETE and INSERT replace the row");
-	ok(!rc_netrow_holds(&more, NULL), "... under the DELETE's condition");
+	ok(rc_netrow_conditions_match(&more, &stored) && rc_netrow_writes(&more), "DELETE and INSERT replace the row");
+	ok(!rc_netrow_conditions_match(&more, NULL), "... under the DELETE's condition");
 	arena_reset();
 }
 
@@ -275,25 +277,26 @@ conditions_only_grow(void)
 	rc_netrow	copies = {.scopes = &whole,.nscopes = 1};
 	rc_netrow	net = sum_of(&reads_1, &reads_1);
 
-	ok(rc_netrow_holds(&net, &only_a), "two conditions that agree hold");
+	ok(rc_netrow_conditions_match(&net, &only_a), "two conditions that agree hold");
 	net = sum_of(&reads_1, &reads_other);
-	ok(!rc_netrow_holds(&net, &only_a), "two values of one column are a conflict, even where the first is there");
+	ok(!rc_netrow_conditions_match(&net, &only_a),
+	   "two values of one column are a conflict, even where the first is there");
 	other.value = (rc_bytes) {NULL, 0};
 	net = sum_of(&reads_1, &reads_other);
-	ok(!rc_netrow_holds(&net, &only_a), "... as are a value and none");
+	ok(!rc_netrow_conditions_match(&net, &only_a), "... as are a value and none");
 	other.since = 4;
 	net = sum_of(&reads_other, &reads_1);
-	ok(rc_netrow_holds(&net, &only_a), "... unless the cell was too old for one of the readers");
+	ok(rc_netrow_conditions_match(&net, &only_a), "... unless the cell was too old for one of the readers");
 
 	net = sum_of(&(rc_netrow) {.exists = &in_a,.nexists = 1}, &(rc_netrow) {.exists = &in_b,.nexists = 1});
-	ok(rc_netrow_holds(&net, &both) && !rc_netrow_holds(&net, &only_a),
+	ok(rc_netrow_conditions_match(&net, &both) && !rc_netrow_conditions_match(&net, &only_a),
 	   "the row must be there in each set of families");
 
 	net = sum_of(&reads_1, &copies);
-	ok(rc_netrow_holds(&net, &only_a) && !rc_netrow_holds(&net, &both),
+	ok(rc_netrow_conditions_match(&net, &only_a) && !rc_netrow_conditions_match(&net, &both),
 	   "a row that was read completely must have no new column");
 	net = sum_of(&(rc_netrow) {.cells = &own,.ncells = 1}, &copies);
-	ok(rc_netrow_holds(&net, &both), "... except one that the transaction had overwritten before");
+	ok(rc_netrow_conditions_match(&net, &both), "... except one that the transaction had overwritten before");
 	arena_reset();
 }
 

@@ -214,7 +214,7 @@ full_cache(bool descending)
 	rc_client  *client = join(&m, 1);
 	int			known = 0;
 
-	begin(2 * RC_SHARED_CACHE_LEAST);
+	begin(2 * RC_SHARED_CACHE_MIN_SIZE);
 	insert(client, "used", 0, KEYS, 1, 1);
 	insert(client, "unused", 0, KEYS, 1, 1);
 	for (int i = 0; i < 2 * KEYS; i++)
@@ -244,7 +244,7 @@ between_clients(void)
 	rc_region  *region;
 	made		m;
 
-	begin(RC_SHARED_CACHE_LEAST);
+	begin(RC_SHARED_CACHE_MIN_SIZE);
 	rc_region_unref(rc_regions_learn(one->regions, make(&m, "t", 1, 2, 7, 5), true));
 	region = rc_regions_at(other->regions, t, m.location.start);
 	ok(region != NULL && region->server->name.port == 7 && region->seqnum == 5,
@@ -281,7 +281,7 @@ main(void)
 {
 	random_changes(1024 * 1024, false,
 				   "the cache holds exactly the regions that were inserted and not replaced or evicted");
-	random_changes(RC_SHARED_CACHE_LEAST, true, "one that is too small holds no others");
+	random_changes(RC_SHARED_CACHE_MIN_SIZE, true, "one that is too small holds no others");
 	full_cache(false);
 	full_cache(true);
 	between_clients();

@@ -68,7 +68,7 @@ skip_any(rc_reader *r, const char *set)
 static void
 skip_past(rc_reader *r, const char *word)
 {
-	while (!rc_reader_take(r, word) && !r->failed)
+	while (!rc_reader_accept(r, word) && !r->failed)
 		rc_reader_u8(r);
 }
 
@@ -106,9 +106,9 @@ json_skip_space(json_parser *p)
 
 	for (skip_blanks(r); !p->strict && r->at < r->end && *r->at == '/'; skip_blanks(r))
 	{
-		if (rc_reader_take(r, "/*"))
+		if (rc_reader_accept(r, "/*"))
 			skip_past(r, "*/");
-		else if (!rc_reader_take(r, "//"))
+		else if (!rc_reader_accept(r, "//"))
 			return;
 		else
 			while (r->at < r->end && *r->at != '\n')
@@ -120,7 +120,7 @@ static inline bool
 json_accept(json_parser *p, const char *sign)
 {
 	json_skip_space(p);
-	return rc_reader_take(&p->in, sign);
+	return rc_reader_accept(&p->in, sign);
 }
 
 static bool
@@ -140,7 +140,7 @@ json_word(json_parser *p)
 		while (r->at < r->end && is_in_word(*r->at))
 			r->at++;
 	}
-	else if (!rc_reader_take(r, "true") && !rc_reader_take(r, "false") && !rc_reader_take(r, "null"))
+	else if (!rc_reader_accept(r, "true") && !rc_reader_accept(r, "false") && !rc_reader_accept(r, "null"))
 		skip_any(r, "0123456789+-.eE");
 	r->failed |= r->at == from;
 	return consumed_since(r, from);
@@ -214,9 +214,9 @@ json_value(json_parser *p, int depth)
 	p->in.failed |= p->too_deep || (!p->strict && p->nodes->failed);
 	json_skip_space(p);
 	from = p->in.at;
-	if (rc_reader_take(&p->in, "{") || rc_reader_take(&p->in, "["))
+	if (rc_reader_accept(&p->in, "{") || rc_reader_accept(&p->in, "["))
 		json_children(p, &node, depth + 1);
-	else if (rc_reader_take(&p->in, "\""))
+	else if (rc_reader_accept(&p->in, "\""))
 		json_quoted(p, &node);
 	else if (!p->in.failed)
 		node.text = json_word(p);
@@ -249,7 +249,7 @@ rc_json_parse(rc_bytes text, int max_depth, rc_buf *nodes, rc_buf *strings, rc_e
 	if (rc_buf_reserve(strings, text.len) == NULL)
 		return rc_no_memory(err);
 	rc_reader_init(&p.in, text);
-	rc_reader_take(&p.in, BYTE_ORDER_MARK);
+	rc_reader_accept(&p.in, BYTE_ORDER_MARK);
 	if (json_document(&p))
 		return RC_OK;
 	if (nodes->failed)
@@ -289,7 +289,7 @@ bool
 rc_json_items(rc_bytes array, rc_reader *items)
 {
 	rc_reader_init(items, array);
-	return rc_reader_take(items, "[");
+	return rc_reader_accept(items, "[");
 }
 
 bool
@@ -316,7 +316,7 @@ json_character(rc_reader *r, rc_buf *out)
 		return false;
 	if (c >= 0xD800 && c <= 0xDBFF)
 	{
-		if (!rc_reader_take(r, "\\u") || !parse_hex(rc_reader_bytes(r, 4), &low) || low < 0xDC00 || low > 0xDFFF)
+		if (!rc_reader_accept(r, "\\u") || !parse_hex(rc_reader_bytes(r, 4), &low) || low < 0xDC00 || low > 0xDFFF)
 			return false;
 		c = 0x10000 + ((c - 0xD800) << 10) + (low - 0xDC00);
 	}
@@ -331,7 +331,7 @@ rc_json_string(rc_bytes value, rc_buf *out)
 	rc_reader	r;
 
 	rc_reader_init(&r, value);
-	r.failed |= !rc_reader_take(&r, "\"");
+	r.failed |= !rc_reader_accept(&r, "\"");
 	for (uint8_t c; (c = rc_reader_u8(&r)) != '"' && !r.failed;)
 	{
 		if (c != '\\')
@@ -356,9 +356,9 @@ xml_skip_text(rc_reader *r)
 	{
 		if (*r->at != '<')
 			r->at++;
-		else if (rc_reader_take(r, "<?"))
+		else if (rc_reader_accept(r, "<?"))
 			skip_past(r, "?>");
-		else if (rc_reader_take(r, "<!--"))
+		else if (rc_reader_accept(r, "<!--"))
 			skip_past(r, "-->");
 		else
 			return;
@@ -380,7 +380,7 @@ xml_name(rc_reader *r)
 static bool
 xml_attributes(rc_reader *r)
 {
-	while (!r->failed && !rc_reader_take(r, "/>"))
+	while (!r->failed && !rc_reader_accept(r, "/>"))
 	{
 		uint8_t		c = rc_reader_u8(r);
 
@@ -399,7 +399,7 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	rc_bytes	inner_name;
 	rc_bytes	inner;
 
-	r->failed |= depth > MAX_NESTING_DEPTH || !rc_reader_take(r, "<");
+	r->failed |= depth > MAX_NESTING_DEPTH || !rc_reader_accept(r, "<");
 	*name = xml_name(r);
 	*content = rc_bytes_of(r->at, 0);
 	if (!xml_attributes(r))
@@ -408,11 +408,11 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	{
 		xml_skip_text(r);
 		*content = consumed_since(r, from);
-		if (rc_reader_take(r, "</"))
+		if (rc_reader_accept(r, "</"))
 		{
 			r->failed |= !rc_bytes_equal(xml_name(r), *name);
 			skip_blanks(r);
-			r->failed |= !rc_reader_take(r, ">");
+			r->failed |= !rc_reader_accept(r, ">");
 			return;
 		}
 	}
@@ -452,15 +452,16 @@ xml_reference(rc_reader *r, rc_buf *out)
 	uint64_t	c;
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (rc_reader_take(r, names[i]))
+		if (rc_reader_accept(r, names[i]))
 			return put_utf8(out, (uint8_t) "<>&\"'"[i]);
-	if (!rc_reader_take(r, "#"))
+	if (!rc_reader_accept(r, "#"))
 		return false;
-	is_hex = rc_reader_take(r, "x");
+	is_hex = rc_reader_accept(r, "x");
 	from = r->at;
 	skip_any(r, "0123456789abcdefABCDEF");
 	digits = consumed_since(r, from);
-	return rc_reader_take(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) && put_utf8(out, c);
+	return rc_reader_accept(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) &&
+		put_utf8(out, c);
 }
 
 bool

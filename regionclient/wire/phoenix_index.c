@@ -164,7 +164,7 @@ put_key_metadata(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_l
 	size_t		begin = rc_field_begin(out, KEY_METADATA);
 	int			tenant = table->multi_tenant;
 	size_t		n = index->nkey - (size_t) tenant;
-	uint8_t		positions[RC_PHOENIX_MOST_PARTS] = {0};
+	uint8_t		positions[RC_PHOENIX_MAX_KEY_PARTS] = {0};
 	uint64_t	descending = 0;
 
 	for (size_t i = 0; i < n; i++)

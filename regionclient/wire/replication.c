@@ -202,7 +202,7 @@ collect_row_keys(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 		if (changes->written > e->header.written)
 			changes->written = e->header.written;
 		rc_buf_put_delimited(keys, cell.row);
-		if (++changes->nkeys == RC_CHANGES_ROWS || keys->len >= RC_CHANGES_BYTES)
+		if (++changes->nkeys == RC_CHANGES_MAX_ROWS || keys->len >= RC_CHANGES_MAX_BYTES)
 			put_changes(out, changes, keys);
 	}
 }

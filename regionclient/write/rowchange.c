@@ -465,8 +465,8 @@ assign_timestamps(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, 
 
 	for (size_t i = 0; i < n; i++)
 	{
-		given = given || covered[i] >= now - RC_CLOCKS_DIFFER;
-		if (covered[i] >= common && covered[i] <= now + RC_CLOCKS_DIFFER)
+		given = given || covered[i] >= now - RC_MAX_CLOCK_SKEW_MS;
+		if (covered[i] >= common && covered[i] <= now + RC_MAX_CLOCK_SKEW_MS)
 			common = covered[i] + 1;
 	}
 	for (size_t i = 0; i < n; i++)

@@ -313,7 +313,7 @@ has_only_known(const rc_row *stored, const rc_net_scope *scope)
 }
 
 bool
-rc_netrow_holds(const rc_netrow *net, const rc_row *stored)
+rc_netrow_conditions_match(const rc_netrow *net, const rc_row *stored)
 {
 	if (net->contradicted || has_cell_in(stored, &net->absent))
 		return false;

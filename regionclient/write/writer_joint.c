@@ -76,8 +76,8 @@ size_t
 rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes)
 {
 	rc_joining	joining = lane->list.first->joining;
-	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_ROWS : MAX_NONATOMIC_JOINT_ROWS;
-	size_t		most_bytes = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_BYTES : writer->config.batch_bytes;
+	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_MAX_ROWS : MAX_NONATOMIC_JOINT_ROWS;
+	size_t		most_bytes = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_MAX_BYTES : writer->config.batch_bytes;
 	size_t		bytes = 0;
 	size_t		n = 0;
 
@@ -102,8 +102,8 @@ rc_write_joint_begins(rc_writer *writer, rc_bytes row)
 
 	if (writer->unplaced.first != NULL)
 		return false;
-	return lane == NULL || lane->list.n == 0 || lane->list.n >= RC_JOINT_ROWS ||
-		(lane->list.bytes > RC_JOINT_BYTES && rc_write_joint_count(writer, lane, &writes) < lane->list.n);
+	return lane == NULL || lane->list.n == 0 || lane->list.n >= RC_JOINT_MAX_ROWS ||
+		(lane->list.bytes > RC_JOINT_MAX_BYTES && rc_write_joint_count(writer, lane, &writes) < lane->list.n);
 }
 
 bool

@@ -91,7 +91,7 @@ struct write_action
 	uint64_t	sent_seqnum;	/* open sequence number of the region it was sent to */
 	uint64_t	tag;
 	uint64_t	joint_call;		/* as in rc_result */
-	size_t		joint_bytes;	/* size counted against RC_JOINT_BYTES */
+	size_t		joint_bytes;	/* size counted against RC_JOINT_MAX_BYTES */
 	rc_joining	joining;
 	rc_outcome	outcome;
 	write_verdict said;

@@ -9,7 +9,7 @@
 /* Maximum number of values read from an input.  A block may claim millions of records of size zero. */
 #define MAX_VALUES		20000
 
-/* Replaces RC_AVRO_MOST_EMPTY, which takes too long to reach with sanitizers. */
+/* Replaces RC_AVRO_MAX_EMPTY_VALUES, which takes too long to reach with sanitizers. */
 #define MAX_EMPTY_VALUES		5000
 
 typedef struct outcome

@@ -15,7 +15,7 @@ check_changes(rc_bytes rest)
 
 	while (rc_changes_next(&rest, &changes))
 	{
-		must(changes.nkeys <= RC_CHANGES_ROWS && changes.table.len > 0);
+		must(changes.nkeys <= RC_CHANGES_MAX_ROWS && changes.table.len > 0);
 		for (uint32_t i = 0; i == 0 || i < changes.nkeys; i++)
 			must(rc_changes_key(&changes.keys, &key) && key.len > 0);
 		must(changes.keys.len == 0);
