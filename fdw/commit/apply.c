@@ -235,6 +235,7 @@ copy_change(MemoryContext context, const HtableRowChange *row)
 		copy->cells[i].family = htable_bytes_copy_to(&at, seen->cells[i].family);
 		copy->cells[i].qualifier = htable_bytes_copy_to(&at, seen->cells[i].qualifier);
 	}
+	Assert(at <= (char *) copy + size + packed.len);
 	return copy;
 }
 

@@ -141,6 +141,7 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 	htable_apply_check_times(part->apply, &row->net);
 	if (htable_apply_empty_all_families(part->apply, &row->net))
 		htable_commit_forget_state();
+	Assert(part->rows == NIL || htable_bytes_compare(((HtableRowChange *) llast(part->rows))->key, row->key) < 0);
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_writes(&row->net))
 		part->writes = lappend(part->writes, row);
@@ -253,6 +254,7 @@ lock_rows(Commit *commit)
 					htable_rowlock_acquire(lock.row, lock.modes);
 					continue;
 				}
+				Assert(n + (is_exclusive ? 2 : 1) <= max_locks);
 				locks[n++] = lock;
 				if (is_exclusive)
 					locks[n++] = (RowLock) {
@@ -293,6 +295,7 @@ begin_exclusive(Commit *commit)
 	{
 		const CommitPart *part = lfirst(lc);
 
+		Assert(htable_table_is_locked(htable_pending_table(part->pending), htable_pending_is_exclusive(part->pending)));
 		part->apply->exclusive_at = htable_pending_is_exclusive(part->pending) ? now : 0;
 		exclusive += part->apply->exclusive_at != 0;
 	}
@@ -650,6 +653,8 @@ htable_commit_write(HtableCommit *commit)
 	ListCell   *lc;
 
 	send_all(commit);
+	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_count());
+	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
 	update_size_estimates(commit);
 	foreach(lc, commit->parts)
 		htable_apply_end(((CommitPart *) lfirst(lc))->apply);

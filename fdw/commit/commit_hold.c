@@ -31,6 +31,7 @@ wake_waiter(void)
 void
 htable_commit_hold_interrupts(void)
 {
+	Assert(!holds_interrupts);
 	if (wake_timer == MAX_TIMEOUTS)
 		wake_timer = RegisterTimeout(USER_TIMEOUT, wake_waiter);
 	statement_left_ms = !get_timeout_active(STATEMENT_TIMEOUT) ? -1 :

@@ -27,6 +27,7 @@ static inline void
 htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
 {
 	Assert(outcome == RC_APPLIED || outcome == RC_REFUSED || outcome == RC_UNKNOWN);
+	Assert(row->outcome == HTABLE_ROW_SENT || row->outcome == HTABLE_ROW_SENT_AGAIN);
 	if (outcome == RC_REFUSED)
 		row->outcome = row->outcome == HTABLE_ROW_SENT_AGAIN ? HTABLE_ROW_REFUSED_AGAIN : HTABLE_ROW_REFUSED;
 	else

@@ -108,6 +108,7 @@ htable_cell_check_choose(const rc_netrow *net, const rc_row *stored)
 {
 	HtableCellCheck check;
 
+	Assert(net->ncompared > 0 || stored != NULL);
 	check.condition = net->ncompared > 0 ? condition_on_best_column(net) : condition_on_best_witness(net, stored);
 	check.gap = describe_unproven(net, &check.condition);
 	return check;

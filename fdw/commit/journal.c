@@ -62,6 +62,7 @@ htable_journal_target(HtableConnection *connection, Oid serverid, const char *ta
 void
 htable_journal_note_exclusive(int64 time, bool alone)
 {
+	Assert(running.entry.data == NULL && slot.fd < 0);
 	running.entry.time = time;
 	running.only_exclusive = alone;
 }
@@ -110,6 +111,8 @@ htable_journal_add_range(rc_journal_item target, rc_bytes first, rc_bytes last)
 {
 	MemoryContext caller = begin_item();
 
+	/* Ranges precede all rows, so that the rows can be removed again. */
+	Assert(running.entry.nitems == running.without_rows.nitems);
 	target.key = first;
 	target.last_key = last;
 	append_item(&target);
@@ -163,6 +166,7 @@ complete_entry(void)
 
 	if (entry->data == NULL)
 	{
+		Assert(RC_JOURNAL_HEADER_SIZE + entry->body_size + rc_journal_trailer_size(entry) <= running.bytes.maxlen);
 		entry->data = (uint8 *) running.bytes.data;
 		entry->database = MyDatabaseId;
 		entry->role = GetUserId();
@@ -177,6 +181,7 @@ void
 htable_journal_mark(int item, rc_journal_progress progress)
 {
 	Assert(item < htable_journal_count());
+	Assert(progress != RC_JOURNAL_SUPERSEDED);
 	rc_journal_trailer(complete_entry())[item] = progress;
 }
 
@@ -224,6 +229,8 @@ htable_journal_at_end(bool committed)
 {
 	rc_journal_entry *entry = &running.entry;
 
+	Assert(slot.fd < 0 || entry->data != NULL);
+	Assert(!committed || entry->data == NULL || htable_journal_all_are(entry, RC_JOURNAL_WRITTEN));
 	if (!committed && entry->data != NULL && !htable_journal_all_are(entry, RC_JOURNAL_NOT_WRITTEN))
 	{
 		entry->rolled_back = entry->xid != 0;
@@ -236,5 +243,6 @@ htable_journal_at_end(bool committed)
 	}
 	else if (slot.fd >= 0)
 		htable_journal_slot_clear(&slot);
+	Assert(slot.fd < 0);
 	memset(&running, 0, sizeof(running));
 }

@@ -91,6 +91,17 @@ lock_tag(int64 id)
 	return tag;
 }
 
+#ifdef USE_ASSERT_CHECKING
+/* Does this backend hold the lock on an entry's ID, or on COLLECTOR_LOCK_KEY? */
+static bool
+holds_journal_lock(int64 id)
+{
+	LOCKTAG		tag = lock_tag(id);
+
+	return compat_lock_is_held(&tag, ExclusiveLock);
+}
+#endif
+
 /* ---- I/O that raises no error ---- */
 
 static int
@@ -201,6 +212,7 @@ claim_slot(HtableJournalSlot *slot)
 bool
 htable_journal_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool sync)
 {
+	Assert(slot->fd < 0 && entry->data != NULL && entry->nitems > 0);
 	if (!claim_slot(slot))
 		return false;
 	entry->origin = origin_of(slot->fd);
@@ -213,6 +225,7 @@ htable_journal_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool
 bool
 htable_journal_slot_update(const HtableJournalSlot *slot, const rc_journal_entry *entry, bool sync)
 {
+	Assert(slot->fd >= 0);
 	rc_journal_seal_trailer(entry);
 	return write_at(slot->fd, entry->data, rc_journal_trailer(entry) - entry->data, rc_journal_trailer_size(entry)) &&
 		(!sync || pg_fdatasync(slot->fd) == 0);
@@ -404,6 +417,7 @@ collect_slot(HtableJournalSlot *slot)
 {
 	HtableKeptEntry left;
 
+	Assert(holds_journal_lock(COLLECTOR_LOCK_KEY));
 	if (slot->fd < 0)
 		return errno == ENOENT;
 	if (!lock_if_abandoned(slot))
@@ -531,6 +545,7 @@ htable_journal_update(const HtableKeptEntry *kept)
 	HtableJournalSlot file = {open_file(path_of_kept(kept), O_RDWR)};
 	bool		updated = file.fd >= 0 && htable_journal_slot_update(&file, &kept->entry, true);
 
+	Assert(holds_journal_lock(kept->id));
 	close_file(file.fd);
 	if (!updated)
 		htable_journal_raise_file_error();
@@ -550,6 +565,7 @@ htable_journal_conclude(HtableKeptEntry *kept)
 void
 htable_journal_remove(const HtableKeptEntry *kept)
 {
+	Assert(holds_journal_lock(kept->id));
 	if (unlink(path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY))
 		htable_journal_raise_file_error();
 }

@@ -328,6 +328,8 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 	{
 		HtableJournalRow *row = lfirst(lc);
 
+		Assert(*row->progress != RC_JOURNAL_WRITTEN && *row->progress != RC_JOURNAL_LOCKED);
+		Assert(!htable_journal_is_range(&row->item));
 		row->change.outcome = HTABLE_ROW_SENT;
 		*row->progress = RC_JOURNAL_UNKNOWN;
 	}
@@ -544,6 +546,7 @@ any_row(const List *rows, bool (*test) (const HtableJournalRow *))
 void
 htable_journal_finish(HtableKeptEntry *kept, List *rows)
 {
+	Assert(kept->status == RC_JOURNAL_OK && list_length(rows) == kept->entry.nitems);
 	if (!htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN))
 		visit_tables(rows, 1 << RC_JOURNAL_LOCKED | (any_row(rows, shows_effect) ? 0 : UNFINISHED_PROGRESS_MASK),
 					 (TableVisit) {kept, false, ERROR});

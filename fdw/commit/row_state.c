@@ -73,6 +73,7 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 		cells[i].value = keeps_value(cell, net) ? htable_bytes_copy_to(&at, cell->value) :
 			(rc_bytes) {omitted_value, sizeof(omitted_value)};
 	}
+	Assert(at == (char *) cells + size);
 	return cells;
 }
 

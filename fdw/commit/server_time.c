@@ -146,6 +146,7 @@ htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, con
 	size_t		n = action->nmutations;
 	bool		repeats_puts;
 
+	Assert(net->nversions == 0);
 	compare_witness(&action->condition, net, stored);
 	repeats_puts = with_puts && may_be_hidden(action, net, stored);
 	memcpy(all, action->mutations, sizeof(rc_mutation) * n);

@@ -380,6 +380,7 @@ add_holder(LockedRow *entry, const HtableLockRequest *request)
 
 	if (DsaPointerIsValid(*link))
 	{
+		Assert(holder_at(*link)->session == table.session);
 		holder_at(*link)->modes |= request->modes;
 		return HTABLE_LOCK_GRANTED;
 	}
@@ -421,8 +422,10 @@ htable_locktable_acquire(const HtableLockRequest *request)
 	HtableLockResult result;
 	HolderSummary summary;
 
+	Assert(table.rows != NULL && (request->gate != 0 || !request->reserves));
 	while ((result = try_to_grant(request, &summary)) == HTABLE_LOCK_NOT_AVAILABLE)
 	{
+		Assert(summary.blocker != 0 && summary.blocker != request->gate);
 		if (await_gate(summary.blocker, true))
 			htable_locktable_remove(request->row, summary.blocker);
 		else if (request->no_wait)

@@ -271,6 +271,7 @@ spill_to_disk(void)
 	const int	before = list_length(xact.runs);
 	int			next;
 
+	Assert(xact.tables != NULL && !xact.tables->is_sealed);
 	PG_TRY();
 	{
 		write_runs();
@@ -429,6 +430,7 @@ add_version(HtablePendingRow *row, HtableWriterEntry *writer_entry, CommandId co
 {
 	HtableVersion *version = palloc_extended(sizeof(HtableVersion) + packed.len, MCXT_ALLOC_HUGE);
 
+	Assert(xact.last_made == NULL || xact.last_made->level <= GetCurrentTransactionNestLevel());
 	version->older = row->newest;
 	version->made_before = xact.last_made;
 	version->row = row;
@@ -536,6 +538,7 @@ htable_pending_at_subabort(int level)
 	/* The new range includes the ranges of nested subtransactions. */
 	while (xact.naborted > 0 && aborted[xact.naborted - 1].after >= after)
 		xact.naborted--;
+	Assert(xact.naborted < max_aborted);
 	aborted[xact.naborted++] = (AbortedCommands) {after, xact.newest_begun};
 }
 

@@ -336,6 +336,11 @@ extern uint64 htable_table_await_loads(const char *table_name, bool wants_epoch)
 /* Locks the tables of the transaction's loads and changes.  All COMMITs use the same order, to avoid deadlocks. */
 extern void htable_table_lock_for_commit(void);
 
+#ifdef USE_ASSERT_CHECKING
+/* Does this backend hold the table lock that COMMIT needs for an exclusive table, or for conditional writes? */
+extern bool htable_table_is_locked(const char *table_name, bool is_exclusive);
+#endif
+
 /* ---- moved_back.c ---- */
 
 /* Protects the HBase table or snapshot that htable_move_back reads, until the transaction ends.  `name` is UTF-8. */

@@ -56,6 +56,7 @@ visible_spilled_version(rc_bytes data, CommandId before, HtableSpilledVersion *h
 	for (Size at = 0; at < data.len; at += sizeof(*head) + head->len)
 	{
 		memcpy(head, data.data + at, sizeof(*head));
+		Assert(at + sizeof(*head) + head->len <= data.len);
 		*bytes = data.data + at + sizeof(*head);
 		if (head->command < before && !htable_pending_aborted(head->command))
 			return true;
@@ -227,6 +228,7 @@ lower_bound(const HtablePending *pending, rc_bytes key)
 	int			low = 0;
 	int			high = pending->nrows;
 
+	Assert(pending->nsorted == pending->nrows);
 	while (low < high)
 	{
 		int			middle = low + (high - low) / 2;

@@ -76,6 +76,7 @@ remove_released(void)
 static void
 release_group(LockGroup *group)
 {
+	Assert(group->level == GetCurrentTransactionNestLevel());
 	htable_locktable_close_gate(group->gate);
 	mark_released(group);
 	remove_released();

@@ -86,6 +86,8 @@ htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data)
 {
 	RecordHead	head = {(uint32) key.len, (uint32) data.len};
 
+	Assert(run->block == -1);
+	Assert(run->nblocks == 0 || htable_bytes_compare(run->blocks[run->nblocks - 1].first_key, key) < 0);
 	if (run->buffer.len >= BLOCK_SIZE)
 		write_block(run);
 	if (run->buffer.len == 0)
@@ -102,7 +104,9 @@ htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data)
 static rc_bytes
 key_at(const HtableRun *run, int offset, RecordHead *head)
 {
+	Assert(offset + sizeof(RecordHead) <= run->buffer.len);
 	memcpy(head, run->buffer.data + offset, sizeof(RecordHead));
+	Assert(offset + sizeof(RecordHead) + head->key_len + head->data_len <= run->buffer.len);
 	return (rc_bytes) {(const uint8_t *) run->buffer.data + offset + sizeof(RecordHead), head->key_len};
 }
 

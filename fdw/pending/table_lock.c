@@ -130,6 +130,17 @@ htable_table_has_waiters(const char *table_name)
 	return LockHasWaiters(&tag, RowExclusiveLock, false);
 }
 
+#ifdef USE_ASSERT_CHECKING
+bool
+htable_table_is_locked(const char *table_name, bool is_exclusive)
+{
+	LOCKTAG		tag = table_lock_tag(table_name);
+
+	return compat_lock_is_held(&tag, ExclusiveLock) ||
+		compat_lock_is_held(&tag, is_exclusive ? ShareLock : RowExclusiveLock);
+}
+#endif
+
 typedef struct TableLockRequest
 {
 	const char *table_name;
@@ -164,6 +175,7 @@ htable_table_lock_for_commit(void)
 	List	   *requests = NIL;
 	ListCell   *lc;
 
+	Assert(GetCurrentTransactionNestLevel() == 1);
 	foreach(lc, htable_loads())
 	{
 		HtableLoad *load = lfirst(lc);

@@ -65,6 +65,7 @@ htable_load_append(HtableLoad *load, const void *data, Size len)
 {
 	int			level = GetCurrentTransactionNestLevel();
 
+	Assert(last_savepoint(load) == NULL || last_savepoint(load)->level <= level);
 	if (unlikely(level > 1) && (last_savepoint(load) == NULL || last_savepoint(load)->level < level))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
