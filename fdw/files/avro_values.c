@@ -122,6 +122,7 @@ to_interval_value(const rc_avro_value *value, Interval *interval, HtableBadValue
 {
 	uint32		parts[3] = {0};
 
+	Assert(value->bytes.len == sizeof(parts));
 	for (int i = 0; i < sizeof(parts); i++)
 		parts[i / 4] |= (uint32) value->bytes.data[i] << 8 * (i % 4);
 	*interval = (Interval) {.month = (int32) parts[0],.day = (int32) parts[1],.time = parts[2] * INT64CONST(1000)};
@@ -193,6 +194,7 @@ append_decimal(const rc_avro_value *value, StringInfo out, HtableBadValue *bad)
 static void
 write_uuid(rc_bytes bytes, char *buffer)
 {
+	Assert(bytes.len == UUID_LEN);
 	for (int i = 0; i < UUID_LEN; i++)
 	{
 		if (i == 4 || i == 6 || i == 8 || i == 10)

@@ -54,6 +54,7 @@ request_chunk(HtableFileStream *stream)
 	rc_file    *file = stream->handle->file;
 	uint64		left = stream->entry->size - stream->received;
 
+	Assert(!stream->ended && stream->received <= stream->entry->size);
 	if (is_one_chunk(stream) || (left > 0 && left <= stream->chunk_size))
 		htable_file_set_transfer(stream->handle,
 								 rc_file_read_at_most(file, stream->received, left + 1, stream->buffers[0]));

@@ -77,6 +77,7 @@ utf16_unit(const TextDecoder *text, int offset)
 {
 	const uint8 *bytes = (const uint8 *) text->raw.data + offset;
 
+	Assert(offset + 2 <= text->raw.len);
 	return text->charset == HTABLE_UTF16LE ? bytes[0] | bytes[1] << 8 : bytes[0] << 8 | bytes[1];
 }
 
@@ -100,6 +101,7 @@ convert_utf16(TextDecoder *text)
 		out->len += pg_utf_mblen(unicode_to_utf8(c, (unsigned char *) out->data + out->len));
 		done += is_pair ? 4 : 2;
 	}
+	Assert(out->len < out->maxlen);
 	out->data[out->len] = '\0';
 	return done;
 }
@@ -132,6 +134,7 @@ convert_utf8(TextDecoder *text)
 static void
 drop_front(StringInfo buffer, int len)
 {
+	Assert(len >= 0 && len <= buffer->len);
 	memmove(buffer->data, buffer->data + len, buffer->len - len + 1);
 	buffer->len -= len;
 }
@@ -171,6 +174,7 @@ htable_text_more(HtableFileText *public)
 		if (done == 0 && (text->raw.len >= MAX_CHARACTER_BYTES || text->stream_ended))
 			refuse_bytes(text);
 	}
+	Assert(*public->end == '\0');
 	return done > 0;
 }
 
@@ -225,6 +229,7 @@ htable_text_open(HtableFileRead *read)
 Size
 htable_text_find(HtableFileText *text, Size offset, const char *characters)
 {
+	Assert(text->at + offset <= text->end);
 	do
 		offset += strcspn(text->at + offset, characters);
 	while (unlikely(text->at + offset == text->end) && htable_text_more(text));
@@ -239,6 +244,7 @@ htable_text_take(HtableFileText *text, Size len)
 	/* Read one byte ahead: a CR counts as a line end only if no LF follows. */
 	if (len > 0 && text->at[len - 1] == '\r')
 		htable_text_peek(text, len);
+	Assert(text->at + len <= text->end);
 	taken = (rc_bytes) {(const uint8 *) text->at, len};
 	text->line += htable_text_count_lines(text->at, text->at + len);
 	text->at += len;
@@ -252,6 +258,7 @@ htable_text_take_line(HtableFileText *text, Size len, bool *ended)
 	Size		end = first == '\0' ? 0 : first == '\r' && htable_text_peek(text, len + 1) == '\n' ? 2 : 1;
 	rc_bytes	taken = {(const uint8 *) text->at, len};
 
+	Assert(text->at + len + end <= text->end);
 	*ended = end > 0;
 	text->line += *ended;
 	text->at += len + end;

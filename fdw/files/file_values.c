@@ -585,6 +585,7 @@ normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, H
 {
 	bool		by_anyone = spelling == HTABLE_SPELLED_FREELY;
 
+	Assert(text->len > 0);
 	if ((type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID) &&
 		(spelling == HTABLE_SPELLED_AS_NUMBER || is_number(trimmed(*text))))
 		return refuse_number(type, *text, bad);

@@ -59,6 +59,7 @@ htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
 	uint8	   *out;
 	pg_wchar	c;
 
+	Assert(json.len >= 2 && json.data[0] == '"' && *end == '"');
 	*text = (rc_bytes) {at, end - at};
 	if (likely(memchr(at, '\\', end - at) == NULL))
 		return true;

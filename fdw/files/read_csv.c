@@ -301,6 +301,7 @@ split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int cap
 				copy_escaped(reader, at, end, &out);
 		else if ((next = memchr(at, reader->options->delimiter[0], end - at)) == NULL)
 			next = end;
+		Assert(next <= end && (out == NULL || out - content <= next - at));
 		raw = (rc_bytes) {(const uint8 *) at, next - at};
 		if (n < capacity)
 			fields[n] = rc_bytes_equal(raw, reader->null) ? (rc_bytes) {NULL, 0} :
@@ -706,6 +707,7 @@ set_fields(HtableFileRead *read, const CsvReader *reader)
 		HtableBadValue *bad;
 		NullableDatum value;
 
+		Assert(source < reader->nfields);
 		if (unlikely(field.data == NULL ? column->options->force_not_null && source >= 0 :
 					 column->options->force_null && rc_bytes_equal(field, reader->null)))
 			field = field.data == NULL ? reader->null : (rc_bytes) {NULL, 0};

@@ -51,6 +51,7 @@ htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key)
 
 	if (n > 0 && htable_bytes_compare(key, range->stop) <= 0)
 		return;
+	Assert(n < 2 || htable_bytes_compare(((rc_range *) list_nth(writes->unconfirmed, n - 2))->stop, range->start) < 0);
 	if (writes->notes == NULL)
 		writes->notes = AllocSetContextCreate(writes->context, "htable_fdw unconfirmed rows", ALLOCSET_SMALL_SIZES);
 	caller = MemoryContextSwitchTo(writes->notes);
@@ -187,6 +188,7 @@ replay(const HtableIndexWrites *writes, rc_read read, rc_range range, rc_error *
 {
 	rc_scanner *scanner;
 
+	Assert(htable_bytes_compare(range.start, range.stop) <= 0);
 	read.ranges = &range;
 	read.nranges = 1;
 	/* Widen the range: a single key would become a Get, which the coprocessor does not see. */

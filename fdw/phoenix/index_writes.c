@@ -105,6 +105,7 @@ htable_index_metadata(const HtablePhoenixDefinition *definition, const HtablePho
 	rc_host		host = htable_memory_host(CurrentMemoryContext);
 	rc_bytes	metadata;
 
+	Assert(index->write_obstacle == NULL);
 	if (!rc_phoenix_index_metadata(&host, &table, &layout, 1, &metadata))
 		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
 	return metadata;

@@ -115,6 +115,7 @@ htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool in
 	const ListCell *lc;
 	const ListCell *lc2;
 
+	Assert(IsA(state, CustomScanState) && state->css.methods == &exec_methods);
 	slot_getallattrs(proposed);
 	memcpy(values, proposed->tts_values, sizeof(Datum) * desc->natts);
 	memcpy(nulls, proposed->tts_isnull, sizeof(bool) * desc->natts);

@@ -210,6 +210,8 @@ htable_ranges_intersect(const HtableRangeSet *a, const HtableRangeSet *b)
 		const HtableRange *sooner = upper_compare(x, y) <= 0 ? x : y;
 		HtableRange both = *later;
 
+		Assert(i == 0 || htable_bytes_compare(x[-1].lower, x->lower) <= 0);
+		Assert(j == 0 || htable_bytes_compare(y[-1].lower, y->lower) <= 0);
 		both.has_upper = sooner->has_upper;
 		both.upper = sooner->upper;
 		both.upper_inclusive = sooner->upper_inclusive;
@@ -234,6 +236,7 @@ range_touches(const HtableRange *range, const HtableRange *next)
 {
 	int			cmp;
 
+	Assert(lower_compare(range, next) <= 0);
 	if (!range->has_upper)
 		return true;
 	cmp = htable_bytes_compare(next->lower, range->upper);
@@ -293,6 +296,7 @@ htable_ranges_end(const HtableRangeSet *set)
 {
 	const HtableRange *last = &set->ranges[set->nranges - 1];
 
+	Assert(set->nranges > 0);
 	return last->has_upper ? last->upper : (HtableBytes) {NULL, 0};
 }
 

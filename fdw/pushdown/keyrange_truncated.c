@@ -43,6 +43,7 @@ evaluate(const Node *expr, Datum column)
 	if (!IsA(expr, FuncExpr))
 		return IsA(expr, Const) ? ((const Const *) expr)->constvalue : column;
 	check_stack_depth();
+	Assert(list_length(call->args) >= 1 && list_length(call->args) <= lengthof(args));
 	for (int i = 0; i < list_length(call->args); i++)
 		args[i] = evaluate(list_nth(call->args, i), column);
 	return list_length(call->args) == 1 ? OidFunctionCall1(call->funcid, args[0]) :
@@ -108,6 +109,7 @@ outermost_crossing(Threshold *threshold, const pg_tz *zone, int64 crossing, bool
 		int64		to = next_transition(zone, from, end);
 		int64		first = bisect(threshold, from, to);
 
+		Assert(from < to && to <= end);
 		if (upper ? first > from : first < to)
 			crossing = upper ? Max(crossing, first) : Min(crossing, first);
 		from = to;

@@ -59,6 +59,7 @@ find_entry(CounterTable *table, const ForeignScanState *node, int leader, bool c
 	RelationGetRelid(node->ss.ss_currentRelation)};
 	CounterEntry *entry;
 
+	Assert(LWLockHeldByMeInMode(&table->lock, LW_EXCLUSIVE));
 	for (entry = table->entries; entry < table->entries + MAX_COUNTER_ENTRIES; entry++)
 	{
 		if (entry->leader == leader && entry->statement == wanted.statement && entry->node == wanted.node &&
