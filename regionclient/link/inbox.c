@@ -85,6 +85,7 @@ rc_inbox_target(rc_inbox *inbox, uint8_t **to, size_t *room)
 void
 rc_inbox_added(rc_inbox *inbox, size_t n)
 {
+	RC_ASSERT(n <= (inbox->in_frame ? inbox->frame_len - inbox->frame_have : RC_INBOX_STAGING - inbox->staged));
 	if (inbox->in_frame)
 		inbox->frame_have += n;
 	else

@@ -56,6 +56,7 @@ rc_link_finish_call(rc_link *link, rc_call *call, rc_status status)
 {
 	int64_t		begin = call->sent > link->up_at ? call->sent : link->up_at;
 
+	RC_ASSERT(call->link == link && !call->done);
 	call_unlink(link, call);
 	call->done = true;
 	call->status = status;
@@ -122,6 +123,7 @@ rc_call_free(rc_call *call)
 {
 	if (call == NULL)
 		return;
+	RC_ASSERT(call->link == NULL);
 	rc_call_tell(call, 0);
 	rc_client_chunk_give(call->client, &call->chunk);
 	rc_client_free(call->client, call);
@@ -145,6 +147,7 @@ rc_link_is_up(rc_link *link)
 {
 	const rc_host *host = &link->client->host;
 
+	RC_ASSERT(link->state == LINK_CONNECTING || link->state == LINK_LOGIN);
 	link->state = LINK_UP;
 	link->up_at = rc_client_now(link->client);
 	if (host->link_changed != NULL)

@@ -89,6 +89,7 @@ rc_link_after(const rc_link *link)
 static void
 link_free(rc_link *link)
 {
+	RC_ASSERT(link->state == LINK_DEAD && link->source.fd < 0);
 	list_remove(link);
 	rc_inbox_free(&link->in);
 	rc_outbox_free(&link->out);

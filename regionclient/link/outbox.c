@@ -64,6 +64,7 @@ rc_outbox_put(rc_outbox *outbox, const rc_request *request)
 void
 rc_outbox_sent(rc_outbox *outbox, size_t n)
 {
+	RC_ASSERT(n <= outbox->buf.len - outbox->at);
 	outbox->at += n;
 	outbox->sent += n;
 	if (outbox->at < outbox->buf.len)

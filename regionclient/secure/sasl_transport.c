@@ -115,6 +115,7 @@ receive(sasl *s, size_t need, bool *ended, rc_error *err)
 	uint8_t    *to;
 	rc_status	status;
 
+	RC_ASSERT(s->plain.len == 0);
 	if (s->in_at > 0)
 	{
 		memmove(s->in.data, have.data, have.len);
@@ -328,6 +329,7 @@ sasl_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 
 	if (s->protection == RC_PROTECTION_AUTHENTICATION)
 		return s->below->ops->send(s->below, bytes, sent, err);
+	RC_ASSERT(s->unit <= bytes.len);
 	if (s->unit == 0)
 		status = wrap(s, bytes, err);
 	if (status == RC_OK)

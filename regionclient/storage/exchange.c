@@ -169,6 +169,7 @@ on_upload(void *ctx, uint8_t *to, size_t *len)
 	rc_transfer *transfer = ctx;
 	rc_exchange *exchange = &transfer->exchange;
 
+	RC_ASSERT(exchange->sent <= exchange->body_size);
 	if (*len > exchange->body_size - exchange->sent)
 		*len = exchange->body_size - exchange->sent;
 	if (*len == 0)
@@ -348,6 +349,7 @@ rc_exchange_send(rc_transfer *transfer, rc_error *err)
 	rc_buf		addresses = url;
 	rc_status	status = append_addresses(transfer->file->storage, exchange->origin, &addresses, err);
 
+	RC_ASSERT(exchange->call == NULL);
 	reset_response(transfer);
 	record_activity(transfer);
 	rc_text_append(&url, "%s://", exchange->origin.tls ? "https" : "http");
@@ -367,6 +369,7 @@ rc_exchange_end(rc_transfer *transfer)
 
 	if (transfer->exchange.call == NULL)
 		return;
+	RC_ASSERT(storage->requests > 0);
 	storage->config.http->end(storage->http, transfer->exchange.call);
 	transfer->exchange.call = NULL;
 	storage->requests--;

@@ -162,6 +162,7 @@ finish_block(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t p
 	uint8_t    *sum = rc_buf_reserve(&blocks->ready, sums_size);
 	uint8_t    *header = blocks->ready.data + start;
 
+	RC_ASSERT(checked >= BLOCK_HEADER_SIZE);
 	if (sum == NULL)
 		return false;
 	memcpy(header, magics[kind], MAGIC_SIZE);

@@ -55,6 +55,7 @@ rc_bloom_writer_add(rc_bloom_writer *bloom, rc_block_writer *blocks, rc_bytes ro
 	uint32_t	hash = rc_bloom_hash(row, 0);
 	uint32_t	step = rc_bloom_hash(row, hash);
 
+	RC_ASSERT(!rc_bloom_writer_is_full(bloom));
 	if (bloom->chunk_rows == 0 && !begin_chunk(bloom, row))
 	{
 		blocks->failed = true;
@@ -90,6 +91,7 @@ fold_chunk(rc_buf *bits, uint32_t rows)
 void
 rc_bloom_write_chunk(rc_bloom_writer *bloom, rc_block_writer *blocks)
 {
+	RC_ASSERT(bloom->chunk_rows > 0);
 	bloom->capacity += fold_chunk(&bloom->bits, bloom->chunk_rows);
 	bloom->bytes += bloom->bits.len;
 	bloom->rows += bloom->chunk_rows;

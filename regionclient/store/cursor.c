@@ -260,6 +260,7 @@ rc_cursor_read_row(rc_hfile *file, rc_error *err)
 	rc_bytes	row = key;
 	size_t		held = 0;
 
+	RC_ASSERT(file->key.len > 0);
 	if (file->held.len > 0)
 		rc_cursor_release(file);
 	file->cells.len = file->key.len = file->ncells_read = 0;

@@ -221,6 +221,7 @@ rc_hfile_drop_prepared(rc_snapshot *snapshot)
 static void
 end_use(rc_hfile *file, rc_hfile **list)
 {
+	RC_ASSERT(file->snapshot->files_in_use > 0);
 	file->snapshot->files_in_use--;
 	rc_store_cache_usage(file->snapshot->manifest->cache)->files_in_use--;
 	push_file(list, file);

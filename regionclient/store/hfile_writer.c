@@ -282,6 +282,7 @@ make_index_key(rc_hfile_writer *writer, bool begins_row)
 		rc_bytes	last = row_of(&writer->last_key);
 		size_t		len = shared_prefix(row.data, last.data, rc_min(row.len, last.len)) + 1;
 
+		RC_ASSERT(rc_bytes_compare(last, row) < 0 && len <= row.len);
 		rc_buf_put_u16(out, (uint16_t) len);
 		rc_buf_put(out, row.data, len);
 		rc_buf_put_u8(out, 0);
@@ -309,6 +310,7 @@ end_block(rc_hfile_writer *writer)
 {
 	rc_block_extent block;
 
+	RC_ASSERT(writer->block_cells_size > 0);
 	if (writer->uses_fast_diff)
 		rc_store_u32(writer->block.data + CELLS_SIZE_OFFSET, (uint32_t) writer->block_cells_size);
 	block = rc_block_write(&writer->blocks, writer->uses_fast_diff ? RC_BLOCK_ENCODED_DATA : RC_BLOCK_DATA,
@@ -413,6 +415,7 @@ put_cell(rc_hfile_writer *writer, rc_bytes value)
 	else
 		to = store_difference(writer, to, value);
 	writer->block.len = (size_t) (to - writer->block.data);
+	RC_ASSERT(writer->block.len <= writer->block.cap);
 	writer->block_cells_size += RC_CELL_HEADER_SIZE + writer->key.len + value.len;
 	return true;
 }

@@ -98,6 +98,7 @@ write_entries(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kin
 {
 	size_t		base = chunk_start(chunk, first);
 
+	RC_ASSERT(first < end && end <= chunk_count(chunk));
 	rc_buf_put_u32(&index->scratch, (uint32_t) (end - first));
 	for (size_t i = first; i <= end; i++)
 		rc_buf_put_u32(&index->scratch, (uint32_t) (chunk_start(chunk, i) - base));
@@ -123,6 +124,7 @@ write_level(rc_index_writer *index, rc_block_writer *blocks)
 	const rc_index_chunk *level = &index->upper;
 	size_t		count = chunk_count(level);
 
+	RC_ASSERT(chunk_count(&index->leaf) == 0);
 	for (size_t first = 0, end = 1; end <= count; end++)
 		if (end == count || (end - first >= MIN_ENTRIES_PER_BLOCK &&
 							 chunk_start(level, end) - chunk_start(level, first) >= INDEX_BLOCK_SIZE))
@@ -204,6 +206,7 @@ rc_index_writer_finish(rc_index_writer *index, rc_block_writer *blocks)
 	rc_block_extent middle_leaf = {0};
 	uint32_t	middle_entry = 0;
 
+	RC_ASSERT(index->nblocks > 0);
 	if (chunk_count(root) == 0)
 		chunk_swap(root, &index->leaf);
 	else

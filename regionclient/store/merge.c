@@ -158,6 +158,8 @@ rc_merge_visible_cells(rc_buf *stored, const rc_selection *selection, const rc_f
 	{
 		const rc_cell *cell = all[i].cell;
 
+		RC_ASSERT(s.nversions_deleted <= i);
+		RC_ASSERT(i == 0 || rc_bytes_compare(all[i - 1].cell->qualifier, cell->qualifier) <= 0);
 		if (i == 0 || !rc_bytes_equal(cell->qualifier, all[i - 1].cell->qualifier))
 			begin_column(&s, cell->qualifier);
 		if (cell->type != RC_CELL_PUT && !selection->raw)

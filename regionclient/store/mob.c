@@ -143,6 +143,7 @@ resolve_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_c
 		if (found->type != RC_CELL_PUT || found->timestamp != cell->timestamp ||
 			!rc_bytes_equal(found->qualifier, cell->qualifier) || found->value.len != rc_load_u32(cell->value.data))
 			continue;
+		RC_ASSERT(found->value.len <= reader->values.cap - reader->values.len);
 		cell->value = rc_bytes_of(reader->values.data + reader->values.len, found->value.len);
 		rc_buf_put(&reader->values, found->value.data, found->value.len);
 		return RC_OK;

@@ -66,6 +66,7 @@ drop_piece(rc_hfile *file, rc_piece **link)
 	rc_snapshot *snapshot = file->snapshot;
 	rc_piece   *piece = *link;
 
+	RC_ASSERT(usage_of(snapshot)->piece_bytes >= piece->end - piece->offset);
 	*link = piece->next;
 	rc_transfer_close(piece->transfer);
 	if (snapshot->spare_piece == NULL && piece->end - piece->offset == MAX_PIECE_SIZE &&

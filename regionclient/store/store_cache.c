@@ -78,6 +78,7 @@ evict_part(rc_part *part)
 {
 	rc_part   **link = &part->owner->parts;
 
+	RC_ASSERT(part->cache->bytes >= size_of_part(part));
 	while (*link != part)
 		link = &(*link)->next;
 	*link = part->next;
@@ -130,6 +131,7 @@ rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size)
 void
 rc_part_insert(rc_part *part, rc_storefile *owner)
 {
+	RC_ASSERT(part->owner == NULL && part->references > 0);
 	part->owner = owner;
 	part->next = owner->parts;
 	owner->parts = part;
