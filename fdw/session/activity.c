@@ -178,6 +178,7 @@ find_or_assign_stats(Oid serverid, const rc_server_name *server)
 {
 	ServerStats *oldest = NULL;
 
+	Assert(LWLockHeldByMeInMode(&activity->lock, LW_EXCLUSIVE));
 	for (int i = 0; i < activity->n; i++)
 	{
 		ServerStats *stats = &activity->stats[i];

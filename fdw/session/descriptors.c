@@ -22,6 +22,7 @@ static dlist_head holders = DLIST_STATIC_INIT(holders);
 void
 htable_descriptors_join(HtableDescriptorHolder *holder, rc_client *client)
 {
+	Assert(holder->client == NULL);
 	holder->client = client;
 	dlist_push_head(&holders, &holder->node);
 }

@@ -109,6 +109,7 @@ htable_shared_attach(HtableShared *shared)
 static SharedEntry *
 find_entry(const HtableShared *shared, const char *key)
 {
+	Assert(LWLockHeldByMe(&shared->state->lock));
 	for (int i = 0; i < shared->nentries; i++)
 	{
 		if (strcmp(entry_at(shared, i)->key, key) == 0)
@@ -174,6 +175,7 @@ htable_shared_publish(HtableShared *shared, const char *key, const void *answer,
 	SharedState *state = shared->state;
 	SharedEntry *entry;
 
+	Assert(answer == NULL || len <= shared->size);
 	if (state == NULL)
 		return;
 	LWLockAcquire(&state->lock, LW_EXCLUSIVE);

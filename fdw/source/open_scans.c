@@ -55,6 +55,8 @@ open_scan_open(HtableSource *source, HtableRequest *request)
 	share_memory(source->desc, &request->read);
 	if (!htable_source_open(source->input, request))
 		return false;
+	/* The previous run must have left the list. */
+	Assert(scan->ranges == NULL);
 	/* A parallel scan has no ranges, but nothing can insert while it runs. */
 	scan->ranges = request->ranges;
 	scan->later = request->later;

@@ -94,6 +94,7 @@ cursor_at(HtableRowIndex *index, uint32 hash, uint64 offset)
 void
 htable_rowindex_find(HtableRowIndex *index, uint32 hash)
 {
+	Assert(index->sort == NULL);
 	index->any = index->first_of_any;
 	index->found.has_row = false;
 	if (hash != HTABLE_HASH_ANY)
@@ -168,6 +169,7 @@ htable_rowindex_add(HtableRowIndex *index, uint32 hash, const rc_row *row)
 	RowHeader	head = {.hash = pg_hton32(hash),.key_len = row->key.len,.ncells = row->ncells};
 	uint64		number = pg_hton64(index->nrows);
 
+	Assert(index->sort != NULL);
 	resetStringInfo(record);
 	appendStringInfoSpaces(record, VARHDRSZ + sizeof(head));
 	append_bytes(record, row->key.data, row->key.len);

@@ -70,6 +70,7 @@ typedef struct SeekStage
 static Piece *
 top_piece(const SeekStage *seek)
 {
+	Assert(seek->npieces > 0);
 	return &seek->pieces[seek->npieces - 1];
 }
 
@@ -216,6 +217,8 @@ split_top_piece(SeekStage *seek, HtableRangeSet *ranges)
 	HtableBytes key = {NULL, 0};
 	HtableBytes least_negative;
 
+	/* The stack has at most two pieces of each level, which is what seek_open allocates for. */
+	Assert(seek->npieces <= 1 + 2 * whole.level);
 	if (head == NULL && !probe(seek, ranges, nparts, &key))
 	{
 		seek->npieces--;

@@ -471,6 +471,7 @@ release_bytes(void *arg)
 {
 	Spool	   *spool = arg;
 
+	Assert(total_cached_bytes >= spool->bytes);
 	total_cached_bytes -= spool->bytes;
 	spool->bytes = 0;
 }

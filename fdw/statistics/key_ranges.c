@@ -188,6 +188,7 @@ side_of_cut(const Division *division, Cut cut, int i, bool below)
 
 	if (isnull)
 	{
+		Assert(rest != NULL);
 		condition = psprintf("%s IS NULL AND %s", part->operand, rest);
 		return below ? condition : psprintf("(%s IS NOT NULL OR %s)", part->operand, condition);
 	}

@@ -57,6 +57,7 @@ typedef struct KeySample
 static void
 halve_sample(KeySample *sample)
 {
+	Assert(sample->nkeys % 2 == 0);
 	sample->nkeys /= 2;
 	sample->stride *= 2;
 	for (int i = 0; i < sample->nkeys; i++)
