@@ -160,6 +160,7 @@ get_count(const HtableCodec *codec, const char *data, Size len)
 	if (!counting->is_binary)
 		return (int64) (len > 0 && data[0] == '-' ? 0 - get_digits(data + 1, len - 1) :
 						get_digits(data, len)) / counting->scale;
+	Assert(len == codec->width && len <= sizeof(bytes));
 	memcpy(bytes, data, len);
 	if (codec->key_order == HTABLE_KEY_SIGNED)
 		bytes[0] ^= 0x80;

@@ -43,6 +43,7 @@ htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out)
 {
 	uint8_t		bytes[sizeof(int64)];
 
+	Assert(codec->width <= sizeof(bytes));
 	htable_offset_put(codec, number, bytes);
 	appendBinaryStringInfo(out, (char *) bytes, codec->width);
 }

@@ -21,6 +21,7 @@
 #include "catalog/storage.h"
 #include "catalog/toasting.h"
 #include "commands/defrem.h"
+#include "storage/lmgr.h"
 #include "storage/predicate.h"
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
@@ -112,6 +113,7 @@ set_relkind(Oid relid, Oid file)
 	bool		is_null = true;
 	Form_pg_class form;
 
+	Assert(CheckRelationLockedByMe(rel, AccessExclusiveLock, false));
 	if (!HeapTupleIsValid(tuple))
 		elog(ERROR, "cache lookup failed for relation %u", relid);
 	tuple = heap_modify_tuple_by_cols(tuple, RelationGetDescr(catalog), 1, &options_column, &no_options, &is_null);

@@ -76,6 +76,7 @@ htable_computation_run(HtableComputation *computation, HtableRangeSet *const *se
 		HtableBytes bytes;
 		HtableBadValue bad;
 
+		Assert(sets[lfirst_int(lc)]->nranges == 1);
 		if (!htable_keypart_take(source, &rest, &bytes, &bad))
 			return htable_ranges_none();
 		*param = (ParamExternData) {
