@@ -393,6 +393,7 @@ htable_schedule_claim(HtableProgress *progress, long *pause)
 	int			idle_before;
 	int			before;
 
+	Assert(my_slot == NULL);
 	leave_pool_at_exit();
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	first = first_due();
@@ -442,6 +443,7 @@ void
 htable_schedule_release(const HtableProgress *progress, TimestampTz due)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
+	Assert(my_slot != NULL && my_slot->is_claimed);
 	my_slot->status.progress = *progress;
 	my_slot->due = Min(my_slot->due, due);
 	my_slot->is_claimed = false;

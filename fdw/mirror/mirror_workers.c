@@ -183,6 +183,7 @@ void
 htable_worker_answer_flush(uint64 request)
 {
 	SpinLockAcquire(&shared->lock);
+	Assert(shared->flush_answered < request && request <= shared->flush_requested);
 	shared->flush_answered = request;
 	SpinLockRelease(&shared->lock);
 }

@@ -192,6 +192,8 @@ write_attempt(void *arg)
 	WriteAttempt *attempt = arg;
 	const Writer *writer = attempt->writer;
 
+	Assert(((HtableMirrorRow *) linitial(attempt->rows))->exists ==
+		   ((HtableMirrorRow *) llast(attempt->rows))->exists);
 	if (!((HtableMirrorRow *) linitial(attempt->rows))->exists)
 		attempt->changed = htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s",
 														  writer->target, writer->same_key),
