@@ -33,6 +33,7 @@ htable_bulk_piece_of(const HtableStaging *staging, rc_bytes key)
 	int			piece_index = HTABLE_COUNT_BELOW(staging->pieces, staging->npieces - 1, rc_bulk_piece,
 												 last_row, key, false);
 
+	Assert(staging->npieces > 0);
 	return &staging->pieces[piece_index];
 }
 

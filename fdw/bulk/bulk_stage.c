@@ -165,6 +165,7 @@ write_row(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 	bool		omits;
 	rc_error	err;
 
+	Assert(htable_bytes_compare(htable_bytes_view(stage->last_row.data, stage->last_row.len), key) < 0);
 	if (stage->first_row.len > 0 && (stage->size >= MAX_PIECE_BYTES || replaced != stage->replaced ||
 									 (stage->region_end.len > 0 && htable_bytes_compare(key, stage->region_end) >= 0)))
 		end_piece(stage);

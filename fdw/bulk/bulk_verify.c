@@ -188,6 +188,7 @@ htable_bulk_verify(HtableStaging *staging, rc_bulk_state state)
 	const HtableBulkChanges *cells;
 	rc_bytes	key;
 
+	Assert(state == RC_BULK_STAGED || state == RC_BULK_LOADED);
 	batch->staging = staging;
 	batch->is_loaded = state == RC_BULK_LOADED;
 	batch->cells = palloc(sizeof(ExpectedCell));

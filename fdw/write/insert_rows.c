@@ -226,6 +226,7 @@ htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, Htab
 
 	for (int i = 0; i < n; i++)
 	{
+		Assert(i == 0 || htable_bytes_compare(rows->rows[order[i - 1]].key, rows->rows[order[i]].key) <= 0);
 		states[order[i]] = HTABLE_NO_STATE;
 		if (i > 0 && htable_rows_same_key(rows, order[i], order[i - 1]))
 			htable_insert_conflict(modify, order[i]);

@@ -380,6 +380,7 @@ group_by_row_key(const HtableRows *rows, const int *order, int n, HBaseRowParts 
 
 	for (int i = 0; i < n; i++)
 	{
+		Assert(i == 0 || htable_bytes_compare(rows->rows[order[i - 1]].key, rows->rows[order[i]].key) <= 0);
 		if (i == 0 || !htable_rows_same_key(rows, order[i], order[i - 1]))
 			hbase_rows[nhbase_rows++] = (HBaseRowParts) {&order[i], 0, NULL};
 		hbase_rows[nhbase_rows - 1].n++;

@@ -30,6 +30,7 @@ htable_postpone_begin(HtableModify *modify)
 {
 	MemoryContext caller = MemoryContextSwitchTo(modify->estate->es_query_cxt);
 
+	Assert(modify->mode == HTABLE_WRITE_THROUGH);
 	modify->postponed = palloc0(sizeof(HtablePostponed));
 	modify->postponed->log = htable_temp_open(CurrentResourceOwner, HTABLE_TEMP_WORK_MEM);
 	modify->postponed->slot = MakeSingleTupleTableSlot(RelationGetDescr(modify->relinfo->ri_RelationDesc),
