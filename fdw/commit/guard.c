@@ -124,7 +124,7 @@ guard_columns(HtableGuard *guard, const FamilyCells *family, int64 since, int64 
 	int64	   *times = stored_timestamps(family, since);
 	bool	   *done = palloc0(sizeof(bool) * family->nwritten);
 
-	Assert(family->nwritten <= HTABLE_GUARDED_COLUMNS);
+	Assert(family->nwritten <= HTABLE_MAX_GUARDED_COLUMNS);
 	for (size_t i = 0; i < family->nwritten; i++)
 	{
 		List	   *others = NIL;
