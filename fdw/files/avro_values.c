@@ -21,13 +21,13 @@
 #include "utils/numeric.h"
 #include "utils/uuid.h"
 
-#define EPOCH_SHIFT_DAYS	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
+#define UNIX_TO_POSTGRES_EPOCH_DAYS	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
 #define NSECS_PER_SEC		1000000000
 
 /* ---- dates and times ---- */
 
 static bool
-out_of_range(const char *type, int64 number, HtableBadValue *bad)
+report_out_of_range(const char *type, int64 number, HtableBadValue *bad)
 {
 	return htable_bad_value(bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
 							"Avro value " INT64_FORMAT " is out of range for type %s", number, type);
@@ -38,9 +38,12 @@ out_of_range(const char *type, int64 number, HtableBadValue *bad)
  * day of the month.  Argument and result are days since 2000-01-01.
  */
 static int64
-rebase_day(int64 day)
+hybrid_to_gregorian_day(int64 day)
 {
-	/* Years begin in March here, and count from 4801 BC.  Four years have 1461 days; five months have 153. */
+	/*
+	 * In this calculation years begin in March and count from 4801 BC.  Four years have 1461 days; five months have
+	 * 153.
+	 */
 	int64		count = day + POSTGRES_EPOCH_JDATE + 32082;
 	int			year = (int) ((4 * count + 3) / 1461);
 	int			in_year = (int) (count - INT64CONST(1461) * year / 4);
@@ -57,7 +60,7 @@ rebase_day(int64 day)
  * writer's time zone, because java.util and java.time then disagree on zone offsets.
  */
 static bool
-rebase_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
+hybrid_to_gregorian_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
 {
 	int64		day = *timestamp / USECS_PER_DAY - (*timestamp % USECS_PER_DAY < 0);
 
@@ -67,34 +70,34 @@ rebase_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValu
 								 "or declare the column as bigint.",
 								 "Avro timestamp before 1900 is in a legacy calendar that depends on "
 								 "the writer's time zone");
-	*timestamp += (rebase_day(day) - day) * USECS_PER_DAY;
+	*timestamp += (hybrid_to_gregorian_day(day) - day) * USECS_PER_DAY;
 	return true;
 }
 
 static bool
-to_date_value(const rc_avro_value *value, DateADT *date, HtableBadValue *bad)
+avro_to_date(const rc_avro_value *value, DateADT *date, HtableBadValue *bad)
 {
-	int64		days = value->integer - EPOCH_SHIFT_DAYS;
+	int64		days = value->integer - UNIX_TO_POSTGRES_EPOCH_DAYS;
 
 	if (*value->type->calendar != RC_AVRO_GREGORIAN)
-		days = rebase_day(days);
+		days = hybrid_to_gregorian_day(days);
 	*date = (DateADT) days;
-	return IS_VALID_DATE(days) || out_of_range("date", value->integer, bad);
+	return IS_VALID_DATE(days) || report_out_of_range("date", value->integer, bad);
 }
 
 static bool
-to_time_value(const rc_avro_value *value, TimeADT *time, HtableBadValue *bad)
+avro_to_time(const rc_avro_value *value, TimeADT *time, HtableBadValue *bad)
 {
 	int64		per_second = value->type->per_second;
 	bool		valid = value->integer >= 0 && value->integer <= SECS_PER_DAY * per_second;
 
 	*time = valid ? value->integer * (USECS_PER_SEC / per_second) : 0;
-	return valid || out_of_range("time", value->integer, bad);
+	return valid || report_out_of_range("time", value->integer, bad);
 }
 
 /* Rounds nanoseconds to microseconds with the arithmetic of PostgreSQL's timestamp input, so that ties round alike. */
 static int64
-round_nanoseconds(int64 ns)
+round_ns_to_microseconds(int64 ns)
 {
 	int64		seconds = ns / NSECS_PER_SEC - (ns % NSECS_PER_SEC < 0);
 	double		fraction = (double) ((ns % NSECS_PER_SEC + NSECS_PER_SEC) % NSECS_PER_SEC) / NSECS_PER_SEC;
@@ -103,22 +106,23 @@ round_nanoseconds(int64 ns)
 }
 
 static bool
-to_timestamp_value(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
+avro_to_timestamp(const rc_avro_value *value, Timestamp *timestamp, HtableBadValue *bad)
 {
 	bool		in_ms = value->type->per_second == 1000;
-	int64		number = value->type->per_second == NSECS_PER_SEC ? round_nanoseconds(value->integer) : value->integer;
+	int64		number = value->type->per_second == NSECS_PER_SEC ? round_ns_to_microseconds(value->integer) :
+		value->integer;
 
 	/* The epoch is shifted first, since PostgreSQL's last years do not fit into microseconds since 1970. */
 	if (pg_sub_s64_overflow(number, HTABLE_EPOCH_SHIFT_MS * (in_ms ? 1 : 1000), timestamp) ||
 		pg_mul_s64_overflow(*timestamp, in_ms ? 1000 : 1, timestamp) || !IS_VALID_TIMESTAMP(*timestamp))
-		return out_of_range("timestamp", value->integer, bad);
+		return report_out_of_range("timestamp", value->integer, bad);
 	return *value->type->calendar == RC_AVRO_GREGORIAN || value->type->logical != RC_AVRO_TIMESTAMP ||
-		rebase_timestamp(value, timestamp, bad);
+		hybrid_to_gregorian_timestamp(value, timestamp, bad);
 }
 
 /* Converts an Avro duration: three unsigned little-endian 32-bit numbers for months, days and milliseconds. */
 static bool
-to_interval_value(const rc_avro_value *value, Interval *interval, HtableBadValue *bad)
+avro_duration_to_interval(const rc_avro_value *value, Interval *interval, HtableBadValue *bad)
 {
 	uint32		parts[3] = {0};
 
@@ -126,14 +130,14 @@ to_interval_value(const rc_avro_value *value, Interval *interval, HtableBadValue
 	for (int i = 0; i < sizeof(parts); i++)
 		parts[i / 4] |= (uint32) value->bytes.data[i] << 8 * (i % 4);
 	*interval = (Interval) {.month = (int32) parts[0],.day = (int32) parts[1],.time = parts[2] * INT64CONST(1000)};
-	return Max(parts[0], parts[1]) <= PG_INT32_MAX || out_of_range("interval", Max(parts[0], parts[1]), bad);
+	return Max(parts[0], parts[1]) <= PG_INT32_MAX || report_out_of_range("interval", Max(parts[0], parts[1]), bad);
 }
 
 /* ---- text forms ---- */
 
 /* Formats a date, time, duration or timestamp into `buffer`, which must have MAXDATELEN + 1 bytes. */
 static bool
-write_temporal(const rc_avro_value *value, bool for_json, char *buffer, HtableBadValue *bad)
+format_date_or_time(const rc_avro_value *value, bool for_json, char *buffer, HtableBadValue *bad)
 {
 	struct pg_tm tm = {0};
 	struct pg_itm itm;
@@ -145,28 +149,28 @@ write_temporal(const rc_avro_value *value, bool for_json, char *buffer, HtableBa
 	switch (value->type->logical)
 	{
 		case RC_AVRO_DATE:
-			if (!to_date_value(value, &date, bad))
+			if (!avro_to_date(value, &date, bad))
 				return false;
 			j2date(date + POSTGRES_EPOCH_JDATE, &tm.tm_year, &tm.tm_mon, &tm.tm_mday);
 			EncodeDateOnly(&tm, USE_ISO_DATES, buffer);
 			return true;
 		case RC_AVRO_TIME:
-			if (!to_time_value(value, &us, bad))
+			if (!avro_to_time(value, &us, bad))
 				return false;
 			time2tm(us, &tm, &fsec);
 			EncodeTimeOnly(&tm, fsec, false, 0, USE_ISO_DATES, buffer);
 			return true;
 		case RC_AVRO_DURATION:
-			if (!to_interval_value(value, &interval, bad))
+			if (!avro_duration_to_interval(value, &interval, bad))
 				return false;
 			interval2itm(interval, &itm);
 			EncodeInterval(&itm, INTSTYLE_POSTGRES, buffer);
 			return true;
 		default:
-			if (!to_timestamp_value(value, &us, bad))
+			if (!avro_to_timestamp(value, &us, bad))
 				return false;
 			if (timestamp2tm(us, NULL, &tm, &fsec, NULL, NULL) != 0)
-				return out_of_range("timestamp", value->integer, bad);
+				return report_out_of_range("timestamp", value->integer, bad);
 
 			/* EncodeDateTime prints the time zone only if tm_isdst is known (not negative). */
 			tm.tm_isdst = 0;
@@ -177,7 +181,7 @@ write_temporal(const rc_avro_value *value, bool for_json, char *buffer, HtableBa
 }
 
 static bool
-append_decimal(const rc_avro_value *value, StringInfo out, HtableBadValue *bad)
+append_decimal_as_text(const rc_avro_value *value, StringInfo out, HtableBadValue *bad)
 {
 	char	   *text;
 	rc_status	status = rc_avro_decimal_to_text(&htable_codec_host, value, &text);
@@ -192,7 +196,7 @@ append_decimal(const rc_avro_value *value, StringInfo out, HtableBadValue *bad)
 }
 
 static void
-write_uuid(rc_bytes bytes, char *buffer)
+format_uuid(rc_bytes bytes, char *buffer)
 {
 	Assert(bytes.len == UUID_LEN);
 	for (int i = 0; i < UUID_LEN; i++)
@@ -205,18 +209,18 @@ write_uuid(rc_bytes bytes, char *buffer)
 }
 
 bool
-htable_avro_text(const rc_avro_value *value, bool for_json, StringInfo out, HtableBadValue *bad)
+htable_avro_append_text_form(const rc_avro_value *value, bool for_json, StringInfo out, HtableBadValue *bad)
 {
 	const rc_avro_type *type = value->type;
 	char		buffer[MAXDATELEN + 1];
 
 	if (type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL)
-		return append_decimal(value, out, bad);
+		return append_decimal_as_text(value, out, bad);
 	if (type->logical == RC_AVRO_UUID)
-		write_uuid(value->bytes, buffer);
+		format_uuid(value->bytes, buffer);
 	else if (type->logical != RC_AVRO_PLAIN)
 	{
-		if (!write_temporal(value, for_json, buffer, bad))
+		if (!format_date_or_time(value, for_json, buffer, bad))
 			return false;
 	}
 	else if (type->kind == RC_AVRO_BOOLEAN)
@@ -232,7 +236,7 @@ htable_avro_text(const rc_avro_value *value, bool for_json, StringInfo out, Htab
 }
 
 bool
-htable_avro_check_text(rc_bytes text, HtableBadValue *bad)
+htable_avro_check_utf8(rc_bytes text, HtableBadValue *bad)
 {
 	int			valid = pg_encoding_verifymbstr(PG_UTF8, (const char *) text.data, text.len);
 
@@ -243,59 +247,65 @@ htable_avro_check_text(rc_bytes text, HtableBadValue *bad)
 
 /* ---- Datums ---- */
 
-/* Stores a converted Datum in *result, and checks the constraints if the column's type is a domain. */
+/*
+ * Stores a converted Datum in *result.  Fails, reporting through `bad`, if it violates a constraint of the column's
+ * domain.
+ */
 static inline bool
-store_datum(HtableFileType *type, Datum datum, NullableDatum *result, HtableBadValue *bad)
+store_datum_checking_domain(HtableFileType *type, Datum datum, NullableDatum *result, HtableBadValue *bad)
 {
 	result->value = datum;
 	return type->codec->typid == type->base || htable_codec_check_domain(type->codec, datum, bad);
 }
 
 static bool
-is_temporal(const HtableFileType *type)
+is_date_or_time_type(const HtableFileType *type)
 {
 	return type->kind == HTABLE_FILE_DATE || type->base == TIMEOID || type->base == TIMETZOID ||
 		type->base == INTERVALOID;
 }
 
 static bool
-convert_by_text(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
+convert_to_datum_via_text(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
 {
 	rc_avro_logical logical = value->type->logical;
 	bool		is_number = logical == RC_AVRO_DECIMAL || logical == RC_AVRO_BIG_DECIMAL ||
 		(logical == RC_AVRO_PLAIN && value->type->kind != RC_AVRO_BOOLEAN);
 	StringInfoData text;
 
-	/* Input functions would take 20240101 for a date and 123456 for a time. */
-	if (is_number && is_temporal(type))
+	/*
+	 * Reject a number for a date or time column: the input function would take 20240101 for a date and 123456 for a
+	 * time.
+	 */
+	if (is_number && is_date_or_time_type(type))
 		return htable_file_value_error(bad, ERRCODE_INVALID_DATETIME_FORMAT,
 								 "The schema does not say whether it counts days, seconds or milliseconds. "
 								 "Declare the column as bigint or numeric, and convert it in the query, "
 								 "for example with to_timestamp.",
 								 psprintf("an Avro number cannot be read as type %s", format_type_be(type->base)));
 	initStringInfo(&text);
-	return htable_avro_text(value, false, &text, bad) &&
-		htable_file_value(type, (rc_bytes) {(uint8_t *) text.data, text.len},
-						  is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_AS_POSTGRES, result, bad);
+	return htable_avro_append_text_form(value, false, &text, bad) &&
+		htable_file_text_to_datum(type, (rc_bytes) {(uint8_t *) text.data, text.len},
+								  is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_AS_POSTGRES, result, bad);
 }
 
 /* Converts an Avro int or long to the column's type, ignoring its logical type. */
 static inline bool
-convert_integer(HtableFileType *type, int64 number, NullableDatum *result, HtableBadValue *bad)
+avro_integer_to_datum(HtableFileType *type, int64 number, NullableDatum *result, HtableBadValue *bad)
 {
 	static const rc_avro_type plain = {.kind = RC_AVRO_LONG};
 
 	if (type->base == INT8OID)
-		return store_datum(type, Int64GetDatum(number), result, bad);
+		return store_datum_checking_domain(type, Int64GetDatum(number), result, bad);
 	if (type->base == INT4OID && number == (int32) number)
-		return store_datum(type, Int32GetDatum((int32) number), result, bad);
+		return store_datum_checking_domain(type, Int32GetDatum((int32) number), result, bad);
 	if (type->base == INT2OID && number == (int16) number)
-		return store_datum(type, Int16GetDatum((int16) number), result, bad);
-	return convert_by_text(type, &(rc_avro_value) {.type = &plain,.integer = number}, result, bad);
+		return store_datum_checking_domain(type, Int16GetDatum((int16) number), result, bad);
+	return convert_to_datum_via_text(type, &(rc_avro_value) {.type = &plain,.integer = number}, result, bad);
 }
 
 static bool
-convert_temporal(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
+avro_date_or_time_to_datum(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
 {
 	rc_avro_logical logical = value->type->logical;
 	bool		is_timestamp = logical == RC_AVRO_TIMESTAMP || logical == RC_AVRO_LOCAL_TIMESTAMP;
@@ -305,41 +315,44 @@ convert_temporal(HtableFileType *type, const rc_avro_value *value, NullableDatum
 	int64		us;
 
 	if (type->kind == HTABLE_FILE_INTEGER || type->kind == HTABLE_FILE_FRACTION)
-		return convert_integer(type, value->integer, result, bad);
+		return avro_integer_to_datum(type, value->integer, result, bad);
 	if (logical == RC_AVRO_DATE && type->base == DATEOID)
-		return to_date_value(value, &date, bad) && store_datum(type, DateADTGetDatum(date), result, bad);
+		return avro_to_date(value, &date, bad) && store_datum_checking_domain(type, DateADTGetDatum(date), result, bad);
 	if (logical == RC_AVRO_TIME && type->base == TIMEOID && keeps_precision)
-		return to_time_value(value, &us, bad) && store_datum(type, TimeADTGetDatum(us), result, bad);
+		return avro_to_time(value, &us, bad) && store_datum_checking_domain(type, TimeADTGetDatum(us), result, bad);
 	if (is_timestamp && (type->base == TIMESTAMPTZOID || type->base == TIMESTAMPOID) && keeps_precision)
-		return to_timestamp_value(value, &us, bad) && store_datum(type, TimestampGetDatum(us), result, bad);
-	return convert_by_text(type, value, result, bad);
+		return avro_to_timestamp(value, &us, bad) &&
+			store_datum_checking_domain(type, TimestampGetDatum(us), result, bad);
+	return convert_to_datum_via_text(type, value, result, bad);
 }
 
 static inline bool
-convert_string(HtableFileType *type, rc_bytes text, NullableDatum *result, HtableBadValue *bad)
+avro_string_to_datum(HtableFileType *type, rc_bytes text, NullableDatum *result, HtableBadValue *bad)
 {
-	/* The text codec validates UTF-8 itself. */
+	/* A text column needs no UTF-8 check here, because its codec validates the string. */
 	if (type->base == TEXTOID)
 		return type->codec->decode(type->codec, (const char *) text.data, text.len, &result->value, bad);
-	return htable_avro_check_text(text, bad) && htable_file_value(type, text, HTABLE_SPELLED_FREELY, result, bad);
+	return htable_avro_check_utf8(text, bad) &&
+		htable_file_text_to_datum(type, text, HTABLE_SPELLED_FREELY, result, bad);
 }
 
 /* Converts a value of the Avro types "bytes" or "fixed" to the column's type. */
 static bool
-convert_bytes(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
+avro_bytes_to_datum(HtableFileType *type, const rc_avro_value *value, NullableDatum *result, HtableBadValue *bad)
 {
 	rc_bytes	bytes = value->bytes;
 	rc_avro_logical logical = value->type->logical;
 
 	if (type->base == BYTEAOID)
-		return store_datum(type, PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data, bytes.len)),
-						   result, bad);
+		return store_datum_checking_domain(type, PointerGetDatum(cstring_to_text_with_len((const char *) bytes.data,
+																						  bytes.len)),
+										   result, bad);
 	if (type->base == UUIDOID && value->type->size == UUID_LEN && (logical == RC_AVRO_UUID || logical == RC_AVRO_PLAIN))
-		return store_datum(type, PointerGetDatum(htable_bytes_copy(bytes).data), result, bad);
+		return store_datum_checking_domain(type, PointerGetDatum(htable_bytes_copy(bytes).data), result, bad);
 	if (logical != RC_AVRO_PLAIN)
-		return convert_by_text(type, value, result, bad);
+		return convert_to_datum_via_text(type, value, result, bad);
 	if (type->kind == HTABLE_FILE_STRING)
-		return convert_string(type, bytes, result, bad);
+		return avro_string_to_datum(type, bytes, result, bad);
 	return htable_file_value_error(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
 							 "Declare the column as bytea, or as text if the bytes are UTF-8.",
 							 psprintf("Avro bytes cannot be read as type %s", format_type_be(type->base)));
@@ -347,7 +360,7 @@ convert_bytes(HtableFileType *type, const rc_avro_value *value, NullableDatum *r
 
 /* Returns the only branch of a union that is not null, or else the type itself. */
 static const rc_avro_type *
-non_null_branch(const rc_avro_type *type)
+non_null_union_branch(const rc_avro_type *type)
 {
 	if (type->kind != RC_AVRO_UNION || type->count == 0 || type->count > 2)
 		return type;
@@ -357,15 +370,17 @@ non_null_branch(const rc_avro_type *type)
 }
 
 static bool
-convert_member(HtableFileType *type, const rc_avro_value *part, Size limit, NullableDatum *result, HtableBadValue *bad)
+avro_member_to_datum(HtableFileType *type, const rc_avro_value *part, Size limit, NullableDatum *result,
+					 HtableBadValue *bad)
 {
 	CHECK_FOR_INTERRUPTS();
 	check_stack_depth();
-	return htable_avro_value(type, part, limit, result, bad) && htable_file_check_part(type, *result, bad);
+	return htable_avro_to_datum(type, part, limit, result, bad) && htable_file_check_null_member(type, *result, bad);
 }
 
 static bool
-convert_array(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad)
+avro_array_to_datum(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
+					HtableBadValue *bad)
 {
 	HtableFileType *element = type->parts[0];
 	ArrayBuildState *array = initArrayResult(element->codec->typid, CurrentMemoryContext, false);
@@ -377,15 +392,16 @@ convert_array(HtableFileType *type, const rc_avro_value *value, Size limit, Null
 		NullableDatum converted;
 
 		rc_avro_read(&cursor, value->type->parts[0], &item);
-		if (!convert_member(element, &item, limit, &converted, bad))
+		if (!avro_member_to_datum(element, &item, limit, &converted, bad))
 			return false;
 		accumArrayResult(array, converted.value, converted.isnull, element->codec->typid, CurrentMemoryContext);
 	}
-	return store_datum(type, makeArrayResult(array, CurrentMemoryContext), result, bad);
+	return store_datum_checking_domain(type, makeArrayResult(array, CurrentMemoryContext), result, bad);
 }
 
 static bool
-convert_record(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result, HtableBadValue *bad)
+avro_record_to_composite(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
+						 HtableBadValue *bad)
 {
 	static const rc_avro_type absent = {.kind = RC_AVRO_NULL};
 	const rc_avro_type *record = value->type;
@@ -398,27 +414,29 @@ convert_record(HtableFileType *type, const rc_avro_value *value, Size limit, Nul
 
 	for (int i = 0; i < record->count; i++)
 		rc_avro_read(&cursor, record->parts[i], &fields[i]);
-	htable_fields_match(type->index, record->names, record->count, sources);
+	htable_match_fields_to_columns(type->index, record->names, record->count, sources);
 	for (int i = 0; i < natts; i++)
 	{
 		NullableDatum converted = {0, true};
 
 		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
-			return htable_fields_ambiguous(type->part_names[i], bad);
+			return htable_report_ambiguous_field(type->part_names[i], bad);
 		if (type->parts[i] != NULL &&
-			!convert_member(type->parts[i], sources[i] >= 0 ? &fields[sources[i]] : &(rc_avro_value) {.type = &absent},
-							limit, &converted, bad))
+			!avro_member_to_datum(type->parts[i],
+								  sources[i] >= 0 ? &fields[sources[i]] : &(rc_avro_value) {.type = &absent},
+								  limit, &converted, bad))
 			return false;
 		values[i] = converted.value;
 		nulls[i] = converted.isnull;
 	}
 	pfree(fields);
-	return store_datum(type, HeapTupleGetDatum(heap_form_tuple(type->desc, values, nulls)), result, bad);
+	return store_datum_checking_domain(type, HeapTupleGetDatum(heap_form_tuple(type->desc, values, nulls)),
+									   result, bad);
 }
 
 bool
-htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
-				  HtableBadValue *bad)
+htable_avro_to_datum(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
+					 HtableBadValue *bad)
 {
 	rc_avro_kind kind = value->type->kind;
 	rc_bytes	json;
@@ -427,37 +445,37 @@ htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, 
 	if (kind == RC_AVRO_NULL)
 		return true;
 	if (kind == RC_AVRO_RECORD && type->kind == HTABLE_FILE_COMPOSITE)
-		return convert_record(type, value, limit, result, bad);
+		return avro_record_to_composite(type, value, limit, result, bad);
 	if (kind == RC_AVRO_ARRAY && type->kind == HTABLE_FILE_ARRAY &&
-		non_null_branch(value->type->parts[0])->kind != RC_AVRO_ARRAY)
-		return convert_array(type, value, limit, result, bad);
+		non_null_union_branch(value->type->parts[0])->kind != RC_AVRO_ARRAY)
+		return avro_array_to_datum(type, value, limit, result, bad);
 	if (kind >= RC_AVRO_RECORD || type->kind == HTABLE_FILE_JSON_TYPE)
-		return htable_avro_json(value, limit, &json, bad) && htable_json_value(type, json, result, bad);
+		return htable_avro_to_json(value, limit, &json, bad) && htable_json_to_datum(type, json, result, bad);
 	switch (kind)
 	{
 		case RC_AVRO_INT:
 		case RC_AVRO_LONG:
 			if (value->type->logical != RC_AVRO_PLAIN)
-				return convert_temporal(type, value, result, bad);
-			return convert_integer(type, value->integer, result, bad);
+				return avro_date_or_time_to_datum(type, value, result, bad);
+			return avro_integer_to_datum(type, value->integer, result, bad);
 		case RC_AVRO_STRING:
 		case RC_AVRO_ENUM:
-			return convert_string(type, value->bytes, result, bad);
+			return avro_string_to_datum(type, value->bytes, result, bad);
 		case RC_AVRO_BYTES:
 		case RC_AVRO_FIXED:
-			return convert_bytes(type, value, result, bad);
+			return avro_bytes_to_datum(type, value, result, bad);
 		case RC_AVRO_BOOLEAN:
 			if (type->base == BOOLOID)
-				return store_datum(type, BoolGetDatum(value->integer != 0), result, bad);
+				return store_datum_checking_domain(type, BoolGetDatum(value->integer != 0), result, bad);
 			break;
 		default:
 			if (type->base == FLOAT8OID)
-				return store_datum(type, Float8GetDatum(value->real), result, bad);
+				return store_datum_checking_domain(type, Float8GetDatum(value->real), result, bad);
 			if (type->base == FLOAT4OID && kind == RC_AVRO_FLOAT)
-				return store_datum(type, Float4GetDatum((float4) value->real), result, bad);
+				return store_datum_checking_domain(type, Float4GetDatum((float4) value->real), result, bad);
 			break;
 	}
-	return convert_by_text(type, value, result, bad);
+	return convert_to_datum_via_text(type, value, result, bad);
 }
 
 /* ---- the types of columns ---- */
@@ -476,7 +494,7 @@ htable_avro_column_type(const rc_avro_type *type, int32 *typmod)
 		[RC_AVRO_FIXED] = BYTEAOID,[RC_AVRO_ENUM] = TEXTOID
 	};
 
-	type = non_null_branch(type);
+	type = non_null_union_branch(type);
 	*typmod = -1;
 	if (type->logical == RC_AVRO_DECIMAL && type->precision <= NUMERIC_MAX_PRECISION)
 		*typmod = (type->precision << 16 | type->scale) + VARHDRSZ;

@@ -13,8 +13,8 @@
 /* ---- avro_values.c ---- */
 
 /* Converts an Avro value to a Datum of `type`.  `limit` is the maximum size in bytes of any intermediate JSON. */
-extern bool htable_avro_value(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
-							  HtableBadValue *bad);
+extern bool htable_avro_to_datum(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
+								 HtableBadValue *bad);
 
 /* Returns the PostgreSQL type that corresponds to an Avro type, or InvalidOid for Avro's null. */
 extern Oid	htable_avro_column_type(const rc_avro_type *type, int32 *typmod);
@@ -23,20 +23,23 @@ extern Oid	htable_avro_column_type(const rc_avro_type *type, int32 *typmod);
  * Appends the text form of a boolean, a number, or a value of a logical type other than a string.  With `for_json`,
  * timestamps are formatted as by to_jsonb.  The output does not depend on the session's settings.
  */
-extern bool htable_avro_text(const rc_avro_value *value, bool for_json, StringInfo out, HtableBadValue *bad);
+extern bool htable_avro_append_text_form(const rc_avro_value *value, bool for_json, StringInfo out,
+										 HtableBadValue *bad);
 
-/* Checks that text is valid UTF-8 without zero bytes. */
-extern bool htable_avro_check_text(rc_bytes text, HtableBadValue *bad);
+/*
+ * Returns true if text is valid UTF-8 without zero bytes.  Otherwise fills *bad, or raises an error if `bad` is NULL.
+ */
+extern bool htable_avro_check_utf8(rc_bytes text, HtableBadValue *bad);
 
 /* ---- avro_json.c ---- */
 
 /* Converts a value to JSON in the current memory context.  Raises SQLSTATE 54000 if the JSON exceeds `limit` bytes. */
-extern bool htable_avro_json(const rc_avro_value *value, Size limit, rc_bytes *json, HtableBadValue *bad);
+extern bool htable_avro_to_json(const rc_avro_value *value, Size limit, rc_bytes *json, HtableBadValue *bad);
 
 /*
- * Like htable_avro_json, for the column ":record", which must show invalid records too: an invalid value appears as its
- * stored number or bytes.
+ * Like htable_avro_to_json, for the column ":record", which must show invalid records too: an invalid value appears as
+ * its stored number or bytes.
  */
-extern rc_bytes htable_avro_record_json(const rc_avro_value *value, Size limit);
+extern rc_bytes htable_avro_to_json_lenient(const rc_avro_value *value, Size limit);
 
 #endif							/* HTABLE_AVRO_VALUES_H */

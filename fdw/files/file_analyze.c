@@ -13,22 +13,23 @@
 #include "common/pg_prng.h"
 
 /* The sample's byte budget is divided among this number of files.  More files are read if these are too small. */
-#define SAMPLE_FILE_COUNT	16
+#define TARGET_FILES_PER_SAMPLE	16
 
-typedef struct Sample
+typedef struct ReservoirSample
 {
 	Relation	rel;
 	HeapTuple  *rows;
 	int			target_rows;			/* Capacity of `rows`: the target number of sample rows. */
-	double		seen;			/* Number of records offered to the sample. */
+	/* Number of records read so far, whether or not they were kept in the sample. */
+	double		records_seen;
 	double		bytes;			/* Size in the files of the records counted in `seen`. */
 	Datum	   *values;
 	bool	   *nulls;
 	MemoryContext row_context;
-} Sample;
+} ReservoirSample;
 
 static double
-total_size(List *files)
+total_file_bytes(List *files)
 {
 	double		bytes = 0;
 	ListCell   *lc;
@@ -40,18 +41,18 @@ total_size(List *files)
 
 /* Offers the current row to the sample by reservoir sampling. */
 static void
-add_to_reservoir(Sample *sample)
+add_row_to_reservoir(ReservoirSample *sample)
 {
-	double		row_index = sample->seen < sample->target_rows ? sample->seen :
-		floor(pg_prng_double(&pg_global_prng_state) * (sample->seen + 1));
+	double		row_index = sample->records_seen < sample->target_rows ? sample->records_seen :
+		floor(pg_prng_double(&pg_global_prng_state) * (sample->records_seen + 1));
 
 	if (row_index < sample->target_rows)
 	{
-		if (sample->seen >= sample->target_rows)
+		if (sample->records_seen >= sample->target_rows)
 			heap_freetuple(sample->rows[(int) row_index]);
 		sample->rows[(int) row_index] = heap_form_tuple(RelationGetDescr(sample->rel), sample->values, sample->nulls);
 	}
-	sample->seen++;
+	sample->records_seen++;
 }
 
 /*
@@ -59,7 +60,7 @@ add_to_reservoir(Sample *sample)
  * file is left early, the position before the last record read counts as the bytes sampled.
  */
 static void
-sample_file(Sample *sample, HtableFileRows *rows, uint64 share)
+sample_start_of_file(ReservoirSample *sample, HtableFileRows *rows, uint64 max_bytes)
 {
 	uint64		before = 0;
 
@@ -73,19 +74,19 @@ sample_file(Sample *sample, HtableFileRows *rows, uint64 share)
 		MemoryContextReset(sample->row_context);
 		found = htable_file_rows_next(rows, sample->values, sample->nulls);
 		MemoryContextSwitchTo(caller);
-		htable_file_rows_read(rows, &position);
-		if (!found || (position > before && before >= share))
+		htable_file_rows_read_state(rows, &position);
+		if (!found || (position > before && before >= max_bytes))
 		{
 			sample->bytes += found ? before : position;
 			return;
 		}
 		before = position;
-		add_to_reservoir(sample);
+		add_row_to_reservoir(sample);
 	}
 }
 
 static void
-shuffle(List *files)
+shuffle_files(List *files)
 {
 	for (int i = list_length(files) - 1; i > 0; i--)
 	{
@@ -98,38 +99,39 @@ shuffle(List *files)
 }
 
 static int
-sample_rows(Relation rel, int elevel, HeapTuple *result, int target_rows, double *total, double *dead)
+acquire_sample_rows(Relation rel, int elevel, HeapTuple *result, int target_rows, double *total, double *dead)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableFileTable *table = htable_file_table(rel);
+	HtableFileTable *table = htable_file_table_from_relation(rel);
 	HtableFileStorage *storage = htable_file_storage(table->serverid, rel->rd_rel->relowner);
 	List	   *files = htable_file_search(&(HtableFileSearch) {storage, table});
-	HtableFileRows *rows = htable_file_rows(table, storage);
+	HtableFileRows *rows = htable_file_rows_create(table, storage);
 	Size		budget = htable_session_options(storage->connection)->tables.analyze_size;
-	uint64		share = total_size(files) <= budget ? PG_UINT64_MAX :
-		budget / Min(list_length(files), SAMPLE_FILE_COUNT);
+	uint64		max_bytes = total_file_bytes(files) <= budget ? PG_UINT64_MAX :
+		budget / Min(list_length(files), TARGET_FILES_PER_SAMPLE);
 	int			natts = RelationGetDescr(rel)->natts;
-	Sample		sample = {
+	ReservoirSample		sample = {
 		rel, result, target_rows,.values = palloc(natts * sizeof(Datum)),.nulls = palloc(natts * sizeof(bool))
 	};
 
 	sample.row_context = AllocSetContextCreate(context, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
 	MemoryContextSwitchTo(caller);
-	shuffle(files);
+	shuffle_files(files);
 	for (int i = 0; i < list_length(files) && sample.bytes <= budget; i++)
 	{
 		htable_file_rows_open(rows, list_nth(files, i), i, list_length(files));
-		sample_file(&sample, rows, share);
+		sample_start_of_file(&sample, rows, max_bytes);
 	}
 	htable_file_rows_end(rows);
-	*total = sample.bytes > 0 ? rint(sample.seen * total_size(files) / sample.bytes) : sample.seen;
+	*total = sample.bytes > 0 ? rint(sample.records_seen * total_file_bytes(files) / sample.bytes) :
+		sample.records_seen;
 	*dead = 0;
 	ereport(elevel,
 			(errmsg("\"%s\": read %.0f records of %d files, %.0f estimated total rows",
-					RelationGetRelationName(rel), sample.seen, list_length(files), *total)));
+					RelationGetRelationName(rel), sample.records_seen, list_length(files), *total)));
 	MemoryContextDelete(context);
-	return (int) Min(sample.seen, target_rows);
+	return (int) Min(sample.records_seen, target_rows);
 }
 
 bool
@@ -137,14 +139,14 @@ htable_files_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *p
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableFileTable *table = htable_file_table(rel);
+	HtableFileTable *table = htable_file_table_from_relation(rel);
 	double		bytes =
-		total_size(htable_file_search(&(HtableFileSearch) {htable_file_storage(table->serverid, rel->rd_rel->relowner),
-														   table}));
+		total_file_bytes(htable_file_search(&(HtableFileSearch) {htable_file_storage(table->serverid,
+																					 rel->rd_rel->relowner), table}));
 
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	*pages = (BlockNumber) Max(1, Min(ceil(bytes / BLCKSZ), PG_INT32_MAX));
-	*sample = sample_rows;
+	*sample = acquire_sample_rows;
 	return true;
 }

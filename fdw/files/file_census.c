@@ -13,12 +13,12 @@
 
 #include "port/atomics.h"
 
-/* Number of 32-bit words in a bitmap over the slots of Tally.unused. */
-#define UNUSED_BITMAP_WORDS			(HTABLE_MAX_UNUSED_FIELDS / 32)
+/* Number of 32-bit words in a bitmap with one bit for each remembered name of a field that no column shows. */
+#define UNUSED_FIELD_BITMAP_WORDS			(HTABLE_MAX_UNUSED_FIELDS / 32)
 
 /*
- * Maximum hash probes for an unused field's name.  Beyond that it is ignored, so that records with arbitrarily many
- * distinct names stay cheap.
+ * Maximum hash probes to store the name of a field that no column shows.  Beyond that the field is ignored, so that
+ * records with arbitrarily many distinct names stay cheap.
  */
 #define MAX_HASH_PROBES		16
 
@@ -29,35 +29,35 @@ typedef struct UnusedField
 } UnusedField;
 
 /* Observations, over all files, about the field of one column or attribute. */
-typedef struct NameTally
+typedef struct FieldPresence
 {
 	pg_atomic_uint32 had;		/* Whether any record had the field. */
 	pg_atomic_uint32 lacked;	/* Whether any file lacked the field. */
-	/* Bitmap of the unused fields in files that had this field. */
-	pg_atomic_uint32 unused_if_present[UNUSED_BITMAP_WORDS];
-	/* Bitmap of the unused fields in files that lacked this field. */
-	pg_atomic_uint32 unused_if_absent[UNUSED_BITMAP_WORDS];
-} NameTally;
+	/* Bitmap of the fields that no column shows, seen in files that had this column's field. */
+	pg_atomic_uint32 unused_if_present[UNUSED_FIELD_BITMAP_WORDS];
+	/* Bitmap of the fields that no column shows, seen in files that lacked this column's field. */
+	pg_atomic_uint32 unused_if_absent[UNUSED_FIELD_BITMAP_WORDS];
+} FieldPresence;
 
-typedef struct Tally
+typedef struct ScanFieldPresence
 {
 	UnusedField unused[HTABLE_MAX_UNUSED_FIELDS];
-	NameTally	names[FLEXIBLE_ARRAY_MEMBER];
-} Tally;
+	FieldPresence	names[FLEXIBLE_ARRAY_MEMBER];
+} ScanFieldPresence;
 
 struct HtableFileCensus
 {
 	const HtableFileTable *table;
 	List	   *indexes;		/* HtableFieldIndex of the table and of each composite type. */
-	List	   *labels;			/* Column name for messages, per NameTally; NULL if the query does not need it. */
-	Tally	   *local_tally;			/* Tally in process-local memory. */
-	Tally	   *tally;			/* Tally in use: `local_tally`, or the one in shared memory. */
+	List	   *labels;			/* Column name for messages, per FieldPresence; NULL if the query does not need it. */
+	ScanFieldPresence	   *local_tally;			/* Tally in process-local memory. */
+	ScanFieldPresence	   *tally;			/* Tally in use: `local_tally`, or the one in shared memory. */
 };
 
 /* ---- setup ---- */
 
 static void
-add_index(HtableFileCensus *census, HtableFieldIndex *index)
+register_field_index(HtableFileCensus *census, HtableFieldIndex *index)
 {
 	index->census = census;
 	index->first_tally = list_length(census->labels);
@@ -65,59 +65,60 @@ add_index(HtableFileCensus *census, HtableFieldIndex *index)
 }
 
 static void
-add_attributes(HtableFileCensus *census, const HtableFileType *type, const char *label)
+register_composite_attributes(HtableFileCensus *census, const HtableFileType *type, const char *label)
 {
 	check_stack_depth();
 	while (type->kind == HTABLE_FILE_ARRAY)
 		type = type->parts[0];
 	if (type->kind != HTABLE_FILE_COMPOSITE)
 		return;
-	add_index(census, type->index);
+	register_field_index(census, type->index);
 	for (int i = 0; i < type->desc->natts; i++)
 		census->labels = lappend(census->labels, type->parts[i] != NULL ?
 								 psprintf("%s.%s", label, NameStr(TupleDescAttr(type->desc, i)->attname)) : NULL);
 	for (int i = 0; i < type->desc->natts; i++)
 	{
 		if (type->parts[i] != NULL)
-			add_attributes(census, type->parts[i], list_nth(census->labels, type->index->first_tally + i));
+			register_composite_attributes(census, type->parts[i],
+										  list_nth(census->labels, type->index->first_tally + i));
 	}
 }
 
 Size
-htable_census_size(const HtableFileCensus *census)
+htable_field_census_shared_size(const HtableFileCensus *census)
 {
-	return MAXALIGN(sizeof(Tally) + list_length(census->labels) * sizeof(NameTally));
+	return MAXALIGN(sizeof(ScanFieldPresence) + list_length(census->labels) * sizeof(FieldPresence));
 }
 
 HtableFileCensus *
-htable_census(const HtableFileTable *table, HtableFieldIndex *index)
+htable_field_census_create(const HtableFileTable *table, HtableFieldIndex *index)
 {
 	HtableFileCensus *census = palloc0(sizeof(HtableFileCensus));
 
 	census->table = table;
-	add_index(census, index);
+	register_field_index(census, index);
 	for (int i = 0; i < table->nfields; i++)
 		census->labels = lappend(census->labels, table->fields[i].wanted ? pstrdup(table->fields[i].name) : NULL);
 	for (int i = 0; i < table->nfields; i++)
-		add_attributes(census, table->fields[i].type, table->fields[i].name);
-	census->tally = census->local_tally = palloc0(htable_census_size(census));
+		register_composite_attributes(census, table->fields[i].type, table->fields[i].name);
+	census->tally = census->local_tally = palloc0(htable_field_census_shared_size(census));
 	return census;
 }
 
 void
-htable_census_share(HtableFileCensus *census, void *memory)
+htable_field_census_share(HtableFileCensus *census, void *memory)
 {
-	Tally	   *to = memory != NULL ? memory : census->local_tally;
+	ScanFieldPresence	   *to = memory != NULL ? memory : census->local_tally;
 
 	if (!IsParallelWorker() && to != census->tally)
-		memcpy(to, census->tally, htable_census_size(census));
+		memcpy(to, census->tally, htable_field_census_shared_size(census));
 	census->tally = to;
 }
 
 /* ---- gathering ---- */
 
 void
-htable_census_mark_present(HtableFieldIndex *index, int name_index)
+htable_mark_field_present(HtableFieldIndex *index, int name_index)
 {
 	index->had[name_index] = true;
 	if (index->census != NULL)
@@ -125,7 +126,7 @@ htable_census_mark_present(HtableFieldIndex *index, int name_index)
 }
 
 void
-htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash)
+htable_record_unmatched_field(HtableFieldIndex *index, rc_bytes name, uint32 hash)
 {
 	hash = Max(hash, 1);
 	index->has_unused = true;
@@ -148,7 +149,7 @@ htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash)
 }
 
 void
-htable_census_end_file(HtableFileCensus *census, bool is_whole)
+htable_field_census_end_file(HtableFileCensus *census, bool is_whole)
 {
 	ListCell   *lc;
 
@@ -158,11 +159,11 @@ htable_census_end_file(HtableFileCensus *census, bool is_whole)
 
 		for (int i = 0; i < index->n && index->has_records; i++)
 		{
-			NameTally  *name = &census->tally->names[index->first_tally + i];
+			FieldPresence  *name = &census->tally->names[index->first_tally + i];
 
 			if (!index->had[i] && (is_whole || index->has_unused))
 				pg_atomic_write_u32(&name->lacked, true);
-			for (int word = 0; word < UNUSED_BITMAP_WORDS && index->has_unused; word++)
+			for (int word = 0; word < UNUSED_FIELD_BITMAP_WORDS && index->has_unused; word++)
 			{
 				if (index->unused[word] != 0)
 					pg_atomic_fetch_or_u32(index->had[i] ? &name->unused_if_present[word] :
@@ -178,7 +179,7 @@ htable_census_end_file(HtableFileCensus *census, bool is_whole)
 /* ---- reporting ---- */
 
 static int
-compare_names(const void *a, const void *b)
+compare_field_names(const void *a, const void *b)
 {
 	return strcmp((const char *) ((const rc_bytes *) a)->data, (const char *) ((const rc_bytes *) b)->data);
 }
@@ -194,12 +195,12 @@ format_unused_fields(const HtableFileCensus *census, const uint32 *slots)
 		if (slots[slot / 32] & 1U << slot % 32)
 			names[n++] = htable_text_bytes(pstrdup(census->tally->unused[slot].name));
 	}
-	qsort(names, n, sizeof(rc_bytes), compare_names);
-	return htable_fields_show(names, n);
+	qsort(names, n, sizeof(rc_bytes), compare_field_names);
+	return htable_format_field_names(names, n);
 }
 
 void
-htable_census_check_file(HtableFieldIndex *index)
+htable_check_any_field_matches(HtableFieldIndex *index)
 {
 	if (index->n > 0 && index->has_unused && !index->has_match)
 		ereport(index->census->table->tolerates ? WARNING : ERROR,
@@ -214,10 +215,10 @@ htable_census_check_file(HtableFieldIndex *index)
 
 /* Warns about columns whose fields were missing: from some files if `had` is true, otherwise from all records. */
 static void
-warn_of_absent(const HtableFileCensus *census, bool had)
+warn_of_missing_fields(const HtableFileCensus *census, bool had)
 {
 	const char *table = RelationGetRelationName(census->table->rel);
-	uint32		slots[UNUSED_BITMAP_WORDS] = {0};
+	uint32		slots[UNUSED_FIELD_BITMAP_WORDS] = {0};
 	StringInfoData columns;
 	char	   *unused;
 	int			n = 0;
@@ -225,13 +226,13 @@ warn_of_absent(const HtableFileCensus *census, bool had)
 	initStringInfo(&columns);
 	for (int i = 0; i < list_length(census->labels); i++)
 	{
-		NameTally  *name = &census->tally->names[i];
+		FieldPresence  *name = &census->tally->names[i];
 		const char *label = list_nth(census->labels, i);
 		bool		is_reported = !had;
 
 		if (label == NULL || !pg_atomic_read_u32(&name->lacked) || pg_atomic_read_u32(&name->had) != had)
 			continue;
-		for (int word = 0; word < UNUSED_BITMAP_WORDS; word++)
+		for (int word = 0; word < UNUSED_FIELD_BITMAP_WORDS; word++)
 		{
 			uint32		only_instead =
 				pg_atomic_read_u32(&name->unused_if_absent[word]) & ~pg_atomic_read_u32(&name->unused_if_present[word]);
@@ -259,8 +260,8 @@ warn_of_absent(const HtableFileCensus *census, bool had)
 }
 
 void
-htable_census_report(const HtableFileCensus *census)
+htable_warn_of_missing_fields(const HtableFileCensus *census)
 {
-	warn_of_absent(census, false);
-	warn_of_absent(census, true);
+	warn_of_missing_fields(census, false);
+	warn_of_missing_fields(census, true);
 }

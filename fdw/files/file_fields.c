@@ -13,22 +13,22 @@
 #include "port/pg_bitutils.h"
 
 /* Maximum number of field names listed in a message. */
-#define MAX_NAMES_IN_MESSAGE		30
+#define MAX_FIELD_NAMES_IN_MESSAGE		30
 
 /* Hash slots per column name; enough that a lookup rarely needs a second probe. */
-#define SLOTS_PER_NAME	16
+#define HASH_SLOTS_PER_COLUMN_NAME	16
 
-typedef struct HtableWantedName
+typedef struct HtableColumnFieldName
 {
 	rc_bytes	name;
 	uint32		hash;
 	int			next;			/* Index of the next name that differs at most in letter case, or -1. */
 	/*
-	 * Set only in the first name of a group: index of the record's field that matches the group case-insensitively, or
-	 * HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
+	 * Set only in the first of the names that differ only in case: index of the record's field that matches them
+	 * case-insensitively, or HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
 	 */
 	int			inexact;
-} HtableWantedName;
+} HtableColumnFieldName;
 
 locale_t
 htable_unicode_locale(void)
@@ -42,7 +42,7 @@ htable_unicode_locale(void)
 
 /* Lower-cases a character.  Non-ASCII letters follow Unicode's simple mapping, whatever the database's locale is. */
 static pg_wchar
-fold_case(pg_wchar c)
+lower_case_character(pg_wchar c)
 {
 	if (c < 0x80)
 		return pg_ascii_tolower(c);
@@ -51,7 +51,7 @@ fold_case(pg_wchar c)
 
 /* Removes the first UTF-8 character from *text and returns it.  For an incomplete character, returns its first byte. */
 static pg_wchar
-next_character(rc_bytes *text)
+consume_utf8_character(rc_bytes *text)
 {
 	Size		len = text->data[0] < 0x80 ? 1 : pg_utf_mblen(text->data);
 	pg_wchar	c = len > 1 && len <= text->len ? utf8_to_unicode(text->data) : text->data[0];
@@ -62,11 +62,11 @@ next_character(rc_bytes *text)
 }
 
 bool
-htable_same_but_for_case(rc_bytes a, rc_bytes b)
+htable_equal_ignoring_case(rc_bytes a, rc_bytes b)
 {
 	while (a.len > 0 && b.len > 0)
 	{
-		if (fold_case(next_character(&a)) != fold_case(next_character(&b)))
+		if (lower_case_character(consume_utf8_character(&a)) != lower_case_character(consume_utf8_character(&b)))
 			return false;
 	}
 	return a.len == b.len;
@@ -74,7 +74,7 @@ htable_same_but_for_case(rc_bytes a, rc_bytes b)
 
 /* Hashes a name without regard to letter case, which in ASCII is the bit 0x20. */
 static inline uint32
-hash_name(rc_bytes name)
+hash_name_ignoring_case(rc_bytes name)
 {
 	uint32		hash = 0;
 	Size		i = 0;
@@ -82,13 +82,13 @@ hash_name(rc_bytes name)
 	for (; i < name.len && !IS_HIGHBIT_SET(name.data[i]); i++)
 		hash = hash * 129 + (name.data[i] | 0x20);
 	for (rc_bytes rest = {name.data + i, name.len - i}; rest.len > 0;)
-		hash = hash * 129 + (fold_case(next_character(&rest)) | 0x20);
+		hash = hash * 129 + (lower_case_character(consume_utf8_character(&rest)) | 0x20);
 	return murmurhash32(hash);
 }
 
 /* Returns the hash slot of the group of names equal to `name` but for case, or the free slot where it belongs. */
 static inline int *
-find_slot(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
+find_hash_slot_for_name(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
 {
 	for (uint32 i = hash;; i++)
 	{
@@ -96,48 +96,51 @@ find_slot(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
 
 		if (*slot < 0 || (index->wanted[*slot].hash == hash &&
 						  (rc_bytes_equal(name, index->wanted[*slot].name) ||
-						   htable_same_but_for_case(name, index->wanted[*slot].name))))
+						   htable_equal_ignoring_case(name, index->wanted[*slot].name))))
 			return slot;
 	}
 }
 
 HtableFieldIndex *
-htable_fields_index(const rc_bytes *wanted, int n)
+htable_field_index_create(const rc_bytes *wanted, int n)
 {
 	HtableFieldIndex *index = palloc0(sizeof(HtableFieldIndex));
-	uint32		nslots = pg_nextpower2_32(Max(n, 1) * SLOTS_PER_NAME);
+	uint32		nslots = pg_nextpower2_32(Max(n, 1) * HASH_SLOTS_PER_COLUMN_NAME);
 
 	index->n = n;
-	index->wanted = palloc(n * sizeof(HtableWantedName));
+	index->wanted = palloc(n * sizeof(HtableColumnFieldName));
 	index->slots = memset(palloc(nslots * sizeof(int)), -1, nslots * sizeof(int));
 	index->mask = nslots - 1;
 	index->inexact = palloc(n * sizeof(int));
 	index->had = palloc0(n * sizeof(bool));
 	for (int i = 0; i < n; i++)
 	{
-		uint32		hash = hash_name(wanted[i]);
-		int		   *slot = find_slot(index, wanted[i], hash);
+		uint32		hash = hash_name_ignoring_case(wanted[i]);
+		int		   *slot = find_hash_slot_for_name(index, wanted[i], hash);
 
-		index->wanted[i] = (HtableWantedName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT};
+		index->wanted[i] = (HtableColumnFieldName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT};
 		*slot = i;
 	}
 	return index;
 }
 
 static inline void
-set_source(HtableFieldIndex *index, int *sources, int name_index, int source)
+map_column_to_field(HtableFieldIndex *index, int *sources, int name_index, int source)
 {
 	sources[name_index] = source;
 	index->has_match = true;
 	if (unlikely(!index->had[name_index]))
-		htable_census_mark_present(index, name_index);
+		htable_mark_field_present(index, name_index);
 }
 
-/* Assigns a group's case-insensitively matching field to those of its names that have no exact match. */
+/*
+ * For a group of column names that differ only in case: maps each name that has no exactly matching field to the
+ * record's field that matches case-insensitively.
+ */
 static void
-match_inexact(HtableFieldIndex *index, int group, int *sources)
+match_names_ignoring_case(HtableFieldIndex *index, int group, int *sources)
 {
-	HtableWantedName *wanted = index->wanted;
+	HtableColumnFieldName *wanted = index->wanted;
 	int			source = wanted[group].inexact;
 
 	wanted[group].inexact = HTABLE_FIELD_ABSENT;
@@ -152,15 +155,15 @@ match_inexact(HtableFieldIndex *index, int group, int *sources)
 	for (int i = group; i >= 0; i = wanted[i].next)
 	{
 		if (sources[i] < 0)
-			set_source(index, sources, i, source);
+			map_column_to_field(index, sources, i, source);
 	}
 }
 
 /* If a record has a field name twice, the last occurrence wins, as in jsonb. */
 void
-htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int npresent, int *sources)
+htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present, int npresent, int *sources)
 {
-	HtableWantedName *wanted = index->wanted;
+	HtableColumnFieldName *wanted = index->wanted;
 	int			ninexact = 0;
 
 	CHECK_FOR_INTERRUPTS();
@@ -169,8 +172,8 @@ htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int nprese
 		sources[i] = HTABLE_FIELD_ABSENT;
 	for (int field = 0; field < npresent && index->n > 0; field++)
 	{
-		uint32		hash = hash_name(present[field]);
-		int			group = *find_slot(index, present[field], hash);
+		uint32		hash = hash_name_ignoring_case(present[field]);
+		int			group = *find_hash_slot_for_name(index, present[field], hash);
 		bool		is_exact = false;
 		int			rival;
 
@@ -178,11 +181,11 @@ htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int nprese
 		{
 			if (!rc_bytes_equal(present[field], wanted[i].name))
 				continue;
-			set_source(index, sources, i, field);
+			map_column_to_field(index, sources, i, field);
 			is_exact = true;
 		}
 		if (group < 0)
-			htable_census_unused(index, present[field], hash);
+			htable_record_unmatched_field(index, present[field], hash);
 		if (group < 0 || is_exact || (rival = wanted[group].inexact) == HTABLE_FIELD_AMBIGUOUS)
 			continue;
 		if (rival == HTABLE_FIELD_ABSENT)
@@ -191,27 +194,27 @@ htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int nprese
 			field : HTABLE_FIELD_AMBIGUOUS;
 	}
 	for (int i = 0; i < ninexact; i++)
-		match_inexact(index, index->inexact[i], sources);
+		match_names_ignoring_case(index, index->inexact[i], sources);
 }
 
 bool
-htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad)
+htable_report_ambiguous_field(rc_bytes wanted, HtableBadValue *bad)
 {
 	return htable_file_value_error(bad, ERRCODE_AMBIGUOUS_COLUMN,
 							 "Give the field's exact name in the column's option \"column\".",
 							 psprintf("field \"%s\" is ambiguous, because several names differ from "
-									  "it only in letter case", htable_file_show(wanted)));
+									  "it only in letter case", htable_excerpt_for_message(wanted)));
 }
 
 char *
-htable_fields_show(const rc_bytes *names, int n)
+htable_format_field_names(const rc_bytes *names, int n)
 {
 	StringInfoData out;
 
 	initStringInfo(&out);
-	for (int i = 0; i < Min(n, MAX_NAMES_IN_MESSAGE); i++)
-		appendStringInfo(&out, "%s\"%s\"", i > 0 ? ", " : "", htable_file_show(names[i]));
-	if (n > MAX_NAMES_IN_MESSAGE)
-		appendStringInfo(&out, " and %d more", n - MAX_NAMES_IN_MESSAGE);
+	for (int i = 0; i < Min(n, MAX_FIELD_NAMES_IN_MESSAGE); i++)
+		appendStringInfo(&out, "%s\"%s\"", i > 0 ? ", " : "", htable_excerpt_for_message(names[i]));
+	if (n > MAX_FIELD_NAMES_IN_MESSAGE)
+		appendStringInfo(&out, " and %d more", n - MAX_FIELD_NAMES_IN_MESSAGE);
 	return out.data;
 }

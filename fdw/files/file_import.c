@@ -14,9 +14,12 @@
 #include "utils/numeric.h"
 
 /* Number of files over which the sampled records are spread; more are read if these files are short. */
-#define SAMPLED_FILES	10
+#define TARGET_FILES_PER_SAMPLE	10
 
-/* Pseudo-type of a CSV field such as 1.234, whose point may separate thousands; text unless another value decides. */
+/*
+ * Pseudo-type of a CSV field such as 1.234, whose point may be a decimal point or separate thousands.  The column
+ * becomes text unless another of its values is unambiguous.
+ */
 #define AMBIGUOUS_NUMBER_TYPE	UNKNOWNOID
 
 /* State of one IMPORT FOREIGN SCHEMA of files. */
@@ -34,35 +37,38 @@ typedef struct FileImport
 
 /* Ranks the exact numeric types so that a higher rank can represent all values of a lower one; 0 for other types. */
 static int
-rank_of_number(Oid typid)
+numeric_type_rank(Oid typid)
 {
 	return typid == INT4OID ? 1 : typid == INT8OID ? 2 : typid == AMBIGUOUS_NUMBER_TYPE ? 3 :
 		typid == NUMERICOID ? 4 : 0;
 }
 
 static bool
-is_float(Oid typid)
+is_float_type(Oid typid)
 {
 	return typid == FLOAT4OID || typid == FLOAT8OID;
 }
 
 static Oid
-common_type(Oid a, Oid b)
+type_covering_both(Oid a, Oid b)
 {
 	if (!OidIsValid(a) || !OidIsValid(b) || a == b)
 		return OidIsValid(a) ? a : b;
-	if (rank_of_number(a) > 0 && rank_of_number(b) > 0)
-		return rank_of_number(a) > rank_of_number(b) ? a : b;
-	if ((is_float(a) || rank_of_number(a) > 0) && (is_float(b) || rank_of_number(b) > 0))
-		return is_float(a) && is_float(b) ? FLOAT8OID : NUMERICOID;
+	if (numeric_type_rank(a) > 0 && numeric_type_rank(b) > 0)
+		return numeric_type_rank(a) > numeric_type_rank(b) ? a : b;
+	if ((is_float_type(a) || numeric_type_rank(a) > 0) && (is_float_type(b) || numeric_type_rank(b) > 0))
+		return is_float_type(a) && is_float_type(b) ? FLOAT8OID : NUMERICOID;
 	if ((a == DATEOID && b == TIMESTAMPOID) || (a == TIMESTAMPOID && b == DATEOID))
 		return TIMESTAMPOID;
 	return a == JSONBOID || b == JSONBOID || a == BYTEAOID || b == BYTEAOID ? JSONBOID : TEXTOID;
 }
 
-/* Adds a field, or widens the type of the known field of that name.  Records mostly have their fields in one order. */
+/*
+ * Adds a sampled field to import->fields or, if its name is known already, widens that field's type.  The search starts
+ * after the last match, since records mostly have their fields in one order.
+ */
 static void
-add_field(FileImport *import, HtableFileField found)
+add_or_widen_field(FileImport *import, HtableFileField found)
 {
 	MemoryContext caller;
 	HtableFileField *field;
@@ -77,7 +83,7 @@ add_field(FileImport *import, HtableFileField found)
 			field->typmod = !OidIsValid(field->typid) ||
 				(field->typid == found.typid && field->typmod == found.typmod) ?
 				found.typmod : -1;
-		field->typid = common_type(field->typid, found.typid);
+		field->typid = type_covering_both(field->typid, found.typid);
 		return;
 	}
 	if (list_length(import->fields) >= MaxHeapAttributeNumber)
@@ -92,19 +98,19 @@ add_field(FileImport *import, HtableFileField found)
 }
 
 static void
-add_fields(FileImport *import, List *fields)
+add_or_widen_fields(FileImport *import, List *fields)
 {
 	ListCell   *lc;
 
 	foreach(lc, fields)
-		add_field(import, *(HtableFileField *) lfirst(lc));
+		add_or_widen_field(import, *(HtableFileField *) lfirst(lc));
 }
 
 /* ---- JSON ---- */
 
 /* Does the text begin with the pattern `form`, in which 9 stands for any digit? */
 static bool
-starts_with_pattern(rc_bytes text, const char *form)
+starts_with_digit_pattern(rc_bytes text, const char *form)
 {
 	for (Size i = 0; form[i] != '\0'; i++)
 	{
@@ -116,28 +122,30 @@ starts_with_pattern(rc_bytes text, const char *form)
 
 /* Returns a date or timestamp type if the string is a valid value in ISO 8601 form; otherwise text. */
 static Oid
-type_of_string(FileImport *import, rc_bytes text)
+infer_type_of_string(FileImport *import, rc_bytes text)
 {
 	Oid			typid = TIMESTAMPOID;
 	NullableDatum ignored;
 	HtableBadValue bad;
 
-	if (text.len == strlen("9999-99-99") && starts_with_pattern(text, "9999-99-99"))
+	if (text.len == strlen("9999-99-99") && starts_with_digit_pattern(text, "9999-99-99"))
 		typid = DATEOID;
-	else if (!starts_with_pattern(text, "9999-99-99T99:99") && !starts_with_pattern(text, "9999-99-99 99:99"))
+	else if (!starts_with_digit_pattern(text, "9999-99-99T99:99") &&
+			 !starts_with_digit_pattern(text, "9999-99-99 99:99"))
 		return TEXTOID;
 	for (Size i = strlen("9999-99-99T99:99"); i < text.len; i++)
 	{
 		if (strchr("0123456789:.", text.data[i]) == NULL)
 			typid = TIMESTAMPTZOID;
 	}
-	return htable_file_value(htable_file_type(typid, -1, import->table.options, ""), text, HTABLE_SPELLED_FREELY,
-							 &ignored, &bad) ? typid : TEXTOID;
+	return htable_file_text_to_datum(htable_file_type_create(typid, -1, import->table.options, ""), text,
+									 HTABLE_SPELLED_FREELY,
+									 &ignored, &bad) ? typid : TEXTOID;
 }
 
 /* Returns the type for a JSON value, or InvalidOid for null.  Any integer of up to 18 digits fits in a bigint. */
 static Oid
-type_of_json(FileImport *import, rc_bytes json)
+infer_type_of_json_value(FileImport *import, rc_bytes json)
 {
 	switch (json.data[0])
 	{
@@ -150,22 +158,23 @@ type_of_json(FileImport *import, rc_bytes json)
 		case '[':
 			return JSONBOID;
 		case '"':
-			return type_of_string(import, (rc_bytes) {json.data + 1, json.len - 2});
+			return infer_type_of_string(import, (rc_bytes) {json.data + 1, json.len - 2});
 		default:
 			return json.len <= 18 && strspn((const char *) json.data, "-0123456789") >= json.len ? INT8OID : NUMERICOID;
 	}
 }
 
 static void
-add_json_members(FileImport *import, rc_bytes object)
+add_fields_of_json_object(FileImport *import, rc_bytes object)
 {
 	HtableJsonParts members;
 	bool		ignored;
 
 	htable_json_parts_init(&members);
-	htable_json_split(object, &members, &ignored, NULL);
+	htable_json_split_members(object, &members, &ignored, NULL);
 	for (int i = 0; i < members.n; i++)
-		add_field(import, (HtableFileField) {members.names[i], type_of_json(import, members.values[i]), -1});
+		add_or_widen_field(import, (HtableFileField) {members.names[i],
+													  infer_type_of_json_value(import, members.values[i]), -1});
 }
 
 /* ---- CSV ---- */
@@ -177,7 +186,7 @@ add_json_members(FileImport *import, rc_bytes object)
  * and so does "12E3".  "E+" indicates a number that a spreadsheet has rounded, which stays text too.
  */
 static Oid
-type_of_number(const char *text, char separator)
+infer_type_of_csv_number(const char *text, char separator)
 {
 	const char *at = text + (text[0] == '-');
 	Size		whole = strspn(at, DIGITS);
@@ -199,7 +208,7 @@ type_of_number(const char *text, char separator)
 }
 
 static Oid
-type_of_csv(FileImport *import, rc_bytes field)
+infer_type_of_csv_field(FileImport *import, rc_bytes field)
 {
 	char	   *text;
 	Oid			typid;
@@ -209,11 +218,11 @@ type_of_csv(FileImport *import, rc_bytes field)
 	text = pnstrdup((const char *) field.data, field.len);
 	if (pg_strcasecmp(text, "true") == 0 || pg_strcasecmp(text, "false") == 0)
 		return BOOLOID;
-	if ((typid = type_of_number(text, import->table.options->decimal_separator[0])) != TEXTOID)
+	if ((typid = infer_type_of_csv_number(text, import->table.options->decimal_separator[0])) != TEXTOID)
 		return typid;
 	/* Keep times with more than six fractional digits as text, since a timestamp would round them. */
 	return strchr(text, '.') != NULL && strspn(strchr(text, '.') + 1, DIGITS) > MAX_TIMESTAMP_PRECISION ?
-		TEXTOID : type_of_string(import, field);
+		TEXTOID : infer_type_of_string(import, field);
 }
 
 static bool
@@ -229,9 +238,12 @@ has_table_option(const FileImport *import, const char *option)
 	return false;
 }
 
-/* Checks a CSV file's first record for signs of a wrong delimiter or header option, which no column would reveal. */
+/*
+ * Checks a CSV file's first record for signs that the option "delimiter" or "header" is wrong.  The imported columns
+ * would match the misread file, so later scans could not tell.
+ */
 static void
-check_first_record(FileImport *import, const HtableFileRead *read, const rc_bytes *fields)
+check_csv_delimiter_and_header(FileImport *import, const HtableFileReadState *read, const rc_bytes *fields)
 {
 	const char *path = htable_host_text(read->entry->path);
 
@@ -239,39 +251,42 @@ check_first_record(FileImport *import, const HtableFileRead *read, const rc_byte
 	{
 		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !has_table_option(import, "delimiter"))
 			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
-							  memchr(fields[0].data, '\x01', fields[0].len) != NULL ? HTABLE_HIVE_HINT :
+							  memchr(fields[0].data, '\x01', fields[0].len) != NULL ? HTABLE_HIVE_TEXT_OPTIONS_HINT :
 							  "Set the option \"delimiter\".",
 							  psprintf("file \"%s\" begins with the single field \"%s\"",
-									   path, htable_file_show(fields[0])));
+									   path, htable_excerpt_for_message(fields[0])));
 	}
 	for (int i = 0; i < Min(read->ntexts, MaxHeapAttributeNumber) && read->names != NULL; i++)
 	{
-		if (fields[i].len > 0 && type_of_csv(import, fields[i]) != TEXTOID && !has_table_option(import, "header"))
+		if (fields[i].len > 0 && infer_type_of_csv_field(import, fields[i]) != TEXTOID &&
+			!has_table_option(import, "header"))
 			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 							  "Set the option header 'off', or header 'on' if this is a name.",
 							  psprintf("header of file \"%s\" has the value \"%s\"",
-									   path, htable_file_show(fields[i])));
+									   path, htable_excerpt_for_message(fields[i])));
 		for (int j = 0; j < i && fields[i].len > 0; j++)
 		{
 			if (rc_bytes_equal(fields[i], fields[j]))
 				htable_file_value_error(NULL, ERRCODE_AMBIGUOUS_COLUMN,
 								  "With the options header 'off' and skip_lines '1', fields match columns by position.",
 								  psprintf("header of file \"%s\" has the name \"%s\" twice",
-										   path, htable_file_show(fields[i])));
+										   path, htable_excerpt_for_message(fields[i])));
 		}
 	}
 }
 
 static void
-add_csv_fields(FileImport *import, const HtableFileRead *read, bool is_first, bool has_values)
+add_csv_fields(FileImport *import, const HtableFileReadState *read, bool is_first, bool has_values)
 {
 	if (is_first && (read->names != NULL || has_values))
-		check_first_record(import, read, read->names != NULL ? read->names : read->texts);
+		check_csv_delimiter_and_header(import, read, read->names != NULL ? read->names : read->texts);
 	for (int i = 0; i < read->ntexts; i++)
 	{
 		rc_bytes	name = read->names != NULL ? read->names[i] : htable_text_bytes(psprintf("column%d", i + 1));
 
-		add_field(import, (HtableFileField) {name, has_values ? type_of_csv(import, read->texts[i]) : InvalidOid, -1});
+		add_or_widen_field(import,
+						   (HtableFileField) {name, has_values ? infer_type_of_csv_field(import, read->texts[i]) :
+											  InvalidOid, -1});
 	}
 }
 
@@ -279,7 +294,7 @@ add_csv_fields(FileImport *import, const HtableFileRead *read, bool is_first, bo
 
 /* Samples up to `wanted` records of a JSON or CSV file.  Returns the number of records read. */
 static int
-sample_text(FileImport *import, HtableFileRows *rows, int wanted)
+sample_json_or_csv_records(FileImport *import, HtableFileRows *rows, int wanted)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw record", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -290,16 +305,16 @@ sample_text(FileImport *import, HtableFileRows *rows, int wanted)
 
 	for (; n < wanted && htable_file_rows_next(rows, &no_values, &no_nulls); n++)
 	{
-		const HtableFileRead *read = htable_file_rows_read(rows, &position);
+		const HtableFileReadState *read = htable_file_rows_read_state(rows, &position);
 
 		if (import->table.options->format == HTABLE_FORMAT_CSV)
 			add_csv_fields(import, read, n == 0, read->error == NULL);
 		else if (read->error == NULL && read->record.data[0] == '{')
-			add_json_members(import, read->record);
+			add_fields_of_json_object(import, read->record);
 		MemoryContextReset(context);
 	}
 	if (n == 0 && import->table.options->format == HTABLE_FORMAT_CSV)
-		add_csv_fields(import, htable_file_rows_read(rows, &position), true, false);
+		add_csv_fields(import, htable_file_rows_read_state(rows, &position), true, false);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 	return n;
@@ -312,7 +327,7 @@ sample_text(FileImport *import, HtableFileRows *rows, int wanted)
  * longer numbers with a leading zero are codes, and "1.10" may be a version; these stay text.
  */
 static Oid
-type_of_partition(FileImport *import, const HtablePartition *partition)
+infer_type_of_partition_value(FileImport *import, const HtablePartition *partition)
 {
 	const char *text = (const char *) partition->value.data;
 	const char *digits = text + (text[0] == '-');
@@ -325,7 +340,7 @@ type_of_partition(FileImport *import, const HtablePartition *partition)
 	if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
 		return BOOLOID;
 	return strspn(text, "0123456789-+:. TZ") == partition->value.len ?
-		type_of_string(import, partition->value) : TEXTOID;
+		infer_type_of_string(import, partition->value) : TEXTOID;
 }
 
 static const HtableFileField *
@@ -335,7 +350,7 @@ find_field_ignoring_case(List *fields, rc_bytes name)
 
 	foreach(lc, fields)
 	{
-		if (htable_same_but_for_case(((HtableFileField *) lfirst(lc))->name, name))
+		if (htable_equal_ignoring_case(((HtableFileField *) lfirst(lc))->name, name))
 			return lfirst(lc);
 	}
 	return NULL;
@@ -343,7 +358,7 @@ find_field_ignoring_case(List *fields, rc_bytes name)
 
 /* Adds a column for each partition key that is not also a field of the records, with a type for all its values. */
 static void
-add_partitions(FileImport *import, List *files)
+add_partition_key_columns(FileImport *import, List *files)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw path", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -355,14 +370,14 @@ add_partitions(FileImport *import, List *files)
 	foreach(file, files)
 	{
 		CHECK_FOR_INTERRUPTS();
-		foreach(lc, htable_partitions_of(((HtableFileEntry *) lfirst(file))->path))
+		foreach(lc, htable_parse_path_partitions(((HtableFileEntry *) lfirst(file))->path))
 		{
 			const HtablePartition *partition = lfirst(lc);
 			const HtableFileField *known = find_field_ignoring_case(import->fields, partition->name);
 
 			if (known != NULL || find_field_ignoring_case(record_fields, partition->name) == NULL)
-				add_field(import, (HtableFileField) {known != NULL ? known->name : partition->name,
-													 type_of_partition(import, partition), -1});
+				add_or_widen_field(import, (HtableFileField) {known != NULL ? known->name : partition->name,
+															  infer_type_of_partition_value(import, partition), -1});
 		}
 		MemoryContextReset(context);
 	}
@@ -387,25 +402,25 @@ file_error_context(void *arg)
 }
 
 static void
-sample_avro(FileImport *import, HtableFileRows *rows)
+add_fields_of_avro_header(FileImport *import, HtableFileRows *rows)
 {
 	uint64		position;
-	HtableFileRead *read = unconstify(HtableFileRead *, htable_file_rows_read(rows, &position));
+	HtableFileReadState *read = unconstify(HtableFileReadState *, htable_file_rows_read_state(rows, &position));
 	ErrorContextCallback callback = {error_context_stack, file_error_context, unconstify(char *, read->entry->path)};
 	MemoryContext caller = MemoryContextSwitchTo(read->context);
 
 	error_context_stack = &callback;
-	add_fields(import, htable_avro_file_fields(read));
+	add_or_widen_fields(import, htable_avro_file_fields(read));
 	error_context_stack = callback.previous;
 	MemoryContextSwitchTo(caller);
 }
 
 /* Samples the files alternately from the start and the end of the listing, since schemas change over time. */
 static void
-sample_files(FileImport *import)
+infer_fields_from_files(FileImport *import)
 {
 	List	   *files = htable_file_list(import->storage, import->table.options->path, NULL);
-	HtableFileRows *rows = htable_file_rows(&import->table, import->storage);
+	HtableFileRows *rows = htable_file_rows_create(&import->table, import->storage);
 	int			n = list_length(files);
 	int			left = import->options->sample_rows;
 
@@ -414,14 +429,15 @@ sample_files(FileImport *import)
 		htable_file_rows_open(rows, list_nth(files, i % 2 == 0 ? i / 2 : n - 1 - i / 2), i, n);
 		if (import->table.options->format == HTABLE_FORMAT_AVRO)
 		{
-			sample_avro(import, rows);
+			add_fields_of_avro_header(import, rows);
 			left -= import->fields != NIL;
 		}
 		else
-			left -= sample_text(import, rows, Max(1, left / Max(1, Min(n, SAMPLED_FILES) - i)));
+			left -= sample_json_or_csv_records(import, rows,
+											   Max(1, left / Max(1, Min(n, TARGET_FILES_PER_SAMPLE) - i)));
 	}
 	htable_file_rows_open(rows, NULL, 0, 0);
-	add_partitions(import, files);
+	add_partition_key_columns(import, files);
 }
 
 static void
@@ -432,29 +448,32 @@ read_schema_file(FileImport *import)
 
 	foreach(lc, files)
 	{
-		HtableFileRead read = {
+		HtableFileReadState read = {
 			&import->table, import->storage, lfirst(lc), htable_stream_open(import->storage, lfirst(lc))
 		};
 		ErrorContextCallback callback = {error_context_stack, file_error_context, unconstify(char *, read.entry->path)};
 		HtableFileOptions options = {.charset = PG_UTF8};
-		HtableFileText *text;
+		HtableFileTextBuffer *text;
 
 		error_context_stack = &callback;
 		read.table = &(HtableFileTable) {.options = &options};
 		text = htable_text_open(&read);
-		add_fields(import, htable_avro_schema_fields(htable_text_take(text, htable_text_find(text, 0, ""))));
+		add_or_widen_fields(import,
+							htable_avro_schema_fields(htable_text_consume(text,
+																		  htable_text_find_any_char(text, 0, ""))));
 		error_context_stack = callback.previous;
 		htable_stream_close(read.stream);
 	}
-	add_partitions(import,
-				   htable_file_search(&(HtableFileSearch) {import->storage, &import->table,.missing_ok = true}));
+	add_partition_key_columns(import,
+							  htable_file_search(&(HtableFileSearch) {import->storage, &import->table,
+																	  .missing_ok = true}));
 }
 
 /* ---- the declaration ---- */
 
 /* Returns the column name for a field: truncated if it is too long, and numbered if it is taken. */
 static char *
-column_name(const FileImport *import, const char *field, List *taken)
+unique_column_name(const FileImport *import, const char *field, List *taken)
 {
 	char	   *whole = import->options->name_case == HTABLE_CASE_LOWER ?
 		str_tolower(field, strlen(field), DEFAULT_COLLATION_OID) : pstrdup(field);
@@ -467,7 +486,7 @@ column_name(const FileImport *import, const char *field, List *taken)
 
 /* Escapes a field name for the option "column", in which a colon, an asterisk and a backslash are special. */
 static char *
-escaped_name(const char *name)
+escape_for_column_option(const char *name)
 {
 	StringInfoData out;
 
@@ -483,7 +502,7 @@ escaped_name(const char *name)
 }
 
 static Oid
-column_type(const FileImport *import, Oid found)
+column_type_or_default(const FileImport *import, Oid found)
 {
 	if (OidIsValid(found) && found != AMBIGUOUS_NUMBER_TYPE)
 		return found;
@@ -491,7 +510,7 @@ column_type(const FileImport *import, Oid found)
 }
 
 static void
-append_columns(StringInfo sql, const FileImport *import)
+append_column_definitions(StringInfo sql, const FileImport *import)
 {
 	List	   *taken = NIL;
 	ListCell   *lc;
@@ -509,19 +528,19 @@ append_columns(StringInfo sql, const FileImport *import)
 			continue;
 		}
 		text = pnstrdup(text, len);
-		name = column_name(import, text, taken);
+		name = unique_column_name(import, text, taken);
 		appendStringInfo(sql, "%s%s %s", taken != NIL ? ", " : "", quote_identifier(name),
-						 format_type_extended(column_type(import, field->typid), field->typmod,
+						 format_type_extended(column_type_or_default(import, field->typid), field->typmod,
 											  FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
 		text = field->is_partition ? psprintf("%s=", text) : text;
 		if (strcmp(name, text) != 0)
-			appendStringInfo(sql, " OPTIONS (column %s)", quote_literal_cstr(escaped_name(text)));
+			appendStringInfo(sql, " OPTIONS (column %s)", quote_literal_cstr(escape_for_column_option(text)));
 		taken = lappend(taken, name);
 	}
 }
 
 static char *
-make_create_command(const FileImport *import, const ImportForeignSchemaStmt *statement)
+make_create_foreign_table(const FileImport *import, const ImportForeignSchemaStmt *statement)
 {
 	StringInfoData sql;
 	ListCell   *lc;
@@ -530,7 +549,7 @@ make_create_command(const FileImport *import, const ImportForeignSchemaStmt *sta
 	appendStringInfo(&sql, "CREATE FOREIGN TABLE %s (", quote_identifier(statement->remote_schema));
 	if (import->table.options->format == HTABLE_FORMAT_LIST)
 		appendStringInfoString(&sql, "file pg_catalog.text, size bigint, modified timestamp with time zone");
-	append_columns(&sql, import);
+	append_column_definitions(&sql, import);
 	appendStringInfo(&sql, ") SERVER %s OPTIONS (", quote_identifier(statement->server_name));
 	foreach(lc, import->options->of_table)
 		appendStringInfo(&sql, "%s%s %s", foreach_current_index(lc) > 0 ? ", " : "",
@@ -541,7 +560,7 @@ make_create_command(const FileImport *import, const ImportForeignSchemaStmt *sta
 }
 
 static void
-find_fields(FileImport *import, Oid serverid)
+infer_fields_to_import(FileImport *import, Oid serverid)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 
@@ -550,7 +569,7 @@ find_fields(FileImport *import, Oid serverid)
 	if (import->options->schema_file != NULL)
 		read_schema_file(import);
 	else
-		sample_files(import);
+		infer_fields_from_files(import);
 	MemoryContextSwitchTo(import->context);
 	MemoryContextDelete(context);
 	if (import->fields == NIL)
@@ -565,6 +584,6 @@ htable_files_import(ImportForeignSchemaStmt *statement, Oid serverid)
 
 	import.table.options = import.options->table;
 	if (import.table.options->format != HTABLE_FORMAT_LIST)
-		find_fields(&import, serverid);
-	return list_make1(make_create_command(&import, statement));
+		infer_fields_to_import(&import, serverid);
+	return list_make1(make_create_foreign_table(&import, statement));
 }

@@ -27,9 +27,9 @@
 #define MAX_BRACE_EXPANSIONS	10000
 
 /* Number of remote listings after which a size estimate extrapolates the remaining directories from their siblings. */
-#define ESTIMATE_MAX_LISTINGS	3
+#define MAX_LISTINGS_PER_SIZE_ESTIMATE	3
 
-typedef struct Directory
+typedef struct DirectoryListing
 {
 	/* Hash key: server, role and path; or the URL, for the copy of a directory's first listing. */
 	const char *key;
@@ -37,7 +37,7 @@ typedef struct Directory
 	rc_file_entry *entries;
 	size_t		n;
 	Size		bytes;			/* Memory used by `entries`; counted only during a flat S3 listing. */
-} Directory;
+} DirectoryListing;
 
 /* Cache of the directories that a running statement has listed. */
 typedef struct StatementListings
@@ -55,24 +55,28 @@ typedef struct FileSearchState
 	const HtableFileSearch *request;
 	HTAB	   *directories;
 	MemoryContext context;		/* Memory context of the cached directories. */
-	int64		deadline;			/* Deadline of an estimate, in ms on the connection's clock; else INT64_MAX. */
-	bool		gave_up;		/* Whether an estimate has hit its deadline or a storage error. */
+	/*
+	 * Time at which the planner's size estimate stops listing, in ms on the connection's clock; INT64_MAX for a scan.
+	 */
+	int64		deadline;
+	bool		gave_up;		/* Whether the listing for a size estimate has hit its deadline or a storage error. */
 	int			listings;
 	List	   *files;
 	double		count;			/* Number of files, including those that an estimate extrapolates. */
 	double		bytes;			/* Total size of the files in `count`. */
 
-	/* State of the read-ahead in S3. */
+	/* State for listing many S3 directories per request, by listings without a delimiter. */
 	const char *top;			/* Directory named by the path's components before the first pattern. */
 	char	  **parts;			/* Remaining components of the path, terminated by NULL. */
-	const char *stop;			/* Key at which the last flat listing stopped early, or NULL. */
-	bool		needs_delimiter;	/* Whether flat listings are unusable: forbidden, or not sorted. */
+	const char *stop;			/* S3 key at which the last listing without a delimiter stopped early, or NULL. */
+	/* Whether S3 listings without a delimiter are unusable: forbidden, or not sorted. */
+	bool		s3_needs_delimiter;
 } FileSearchState;
 
 /* ---- directories ---- */
 
 static uint32
-hash_key(const void *key, Size size)
+hash_directory_key(const void *key, Size size)
 {
 	const char *text = *(const char *const *) key;
 
@@ -80,24 +84,24 @@ hash_key(const void *key, Size size)
 }
 
 static int
-compare_keys(const void *a, const void *b, Size size)
+compare_directory_keys(const void *a, const void *b, Size size)
 {
 	return strcmp(*(const char *const *) a, *(const char *const *) b);
 }
 
 static HTAB *
-make_directories(MemoryContext context)
+create_directory_cache(MemoryContext context)
 {
 	HASHCTL		control = {
-		.keysize = sizeof(char *),.entrysize = sizeof(Directory),.hash = hash_key,.match = compare_keys,
-		.hcxt = context
+		.keysize = sizeof(char *),.entrysize = sizeof(DirectoryListing),.hash = hash_directory_key,
+		.match = compare_directory_keys,.hcxt = context
 	};
 
 	return hash_create("htable_fdw directories", 16, &control, HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
 }
 
 static void
-statement_at_end(void *arg)
+forget_statement_listings(void *arg)
 {
 	dlist_delete(&((StatementListings *) arg)->node);
 }
@@ -107,7 +111,7 @@ statement_at_end(void *arg)
  * EState, and so may list directories again.
  */
 static HTAB *
-statement_directories(EState *estate)
+statement_directory_cache(EState *estate)
 {
 	StatementListings *statement;
 	dlist_iter	iter;
@@ -120,21 +124,21 @@ statement_directories(EState *estate)
 	}
 	statement = MemoryContextAlloc(estate->es_query_cxt, sizeof(StatementListings));
 	statement->estate = estate;
-	statement->directories = make_directories(estate->es_query_cxt);
-	htable_at_reset(estate->es_query_cxt, statement_at_end, statement);
+	statement->directories = create_directory_cache(estate->es_query_cxt);
+	htable_at_reset(estate->es_query_cxt, forget_statement_listings, statement);
 	dlist_push_head(&statements, &statement->node);
 	return statement->directories;
 }
 
 static bool
-is_in_s3(const FileSearchState *search)
+storage_is_s3(const FileSearchState *search)
 {
 	return htable_storage_kind(htable_session_options(search->storage->connection)->storage) == RC_STORAGE_S3;
 }
 
 /*
- * Waits for the handle's transfer and returns its status.  A failure other than the two expected ones is raised as an
- * error, except in an estimate, where it sets search->gave_up.
+ * Waits for the handle's transfer and returns its status.  A failure other than `expected` and `also_expected` is
+ * raised as an error; while the planner estimates sizes, it only sets search->gave_up.
  */
 static rc_status
 await_transfer(FileSearchState *search, HtableFileHandle *handle, rc_status expected, rc_status also_expected)
@@ -143,7 +147,7 @@ await_transfer(FileSearchState *search, HtableFileHandle *handle, rc_status expe
 	rc_status	status;
 
 	if (search->deadline == PG_INT64_MAX)
-		status = htable_file_await(handle, &err);
+		status = htable_file_await_transfer(handle, &err);
 	else
 	{
 		htable_session_set_deadline(search->storage->connection);
@@ -159,7 +163,7 @@ await_transfer(FileSearchState *search, HtableFileHandle *handle, rc_status expe
 }
 
 static int
-compare_entries(const void *a, const void *b)
+compare_dir_entries_by_name(const void *a, const void *b)
 {
 	const rc_file_entry *x = a;
 	const rc_file_entry *y = b;
@@ -172,22 +176,23 @@ compare_entries(const void *a, const void *b)
  * Removes the entries that the statement's first listing of the same URL lacked, or records this listing as the first.
  */
 static void
-intersect_with_first_listing(FileSearchState *search, const char *url, Directory *directory)
+intersect_with_first_listing(FileSearchState *search, const char *url, DirectoryListing *directory)
 {
 	const char *endpoint = htable_session_options(search->storage->connection)->endpoint;
 	char	   *key = MemoryContextStrdup(search->context, psprintf("%s %s", url, endpoint != NULL ? endpoint : ""));
 	bool		found;
-	Directory  *first = hash_search(search->directories, &key, HASH_ENTER, &found);
+	DirectoryListing  *first = hash_search(search->directories, &key, HASH_ENTER, &found);
 	size_t		kept = 0;
 
 	if (!found)
 	{
-		*first = (Directory) {key, directory->exists, directory->entries, directory->n};
+		*first = (DirectoryListing) {key, directory->exists, directory->entries, directory->n};
 		return;
 	}
 	for (size_t i = 0; i < directory->n && first->n > 0; i++)
 	{
-		if (bsearch(&directory->entries[i], first->entries, first->n, sizeof(rc_file_entry), compare_entries) != NULL)
+		if (bsearch(&directory->entries[i], first->entries, first->n, sizeof(rc_file_entry),
+					compare_dir_entries_by_name) != NULL)
 			directory->entries[kept++] = directory->entries[i];
 	}
 	directory->n = kept;
@@ -199,11 +204,11 @@ directory_cache_key(const FileSearchState *search, const char *path)
 	return psprintf("%u %u %s", search->storage->serverid, search->storage->userid, path);
 }
 
-static const Directory *
-cached_directory(const FileSearchState *search, const char *path)
+static const DirectoryListing *
+find_cached_directory(const FileSearchState *search, const char *path)
 {
 	char	   *key = directory_cache_key(search, path);
-	const Directory *directory = hash_search(search->directories, &key, HASH_FIND, NULL);
+	const DirectoryListing *directory = hash_search(search->directories, &key, HASH_FIND, NULL);
 
 	pfree(key);
 	return directory;
@@ -214,16 +219,18 @@ static HtableFileHandle *
 open_directory(FileSearchState *search, const char *path)
 {
 	return htable_file_open(search->storage,
-							is_in_s3(search) || path[0] == '\0' ? path : pnstrdup(path, strlen(path) - 1));
+							storage_is_s3(search) || path[0] == '\0' ? path : pnstrdup(path, strlen(path) - 1));
 }
 
 /* Stores a sorted copy of a directory's entries in the statement's cache. */
-static const Directory *
-cache_directory(FileSearchState *search, const char *path, bool exists, const rc_file_entry *entries, size_t n)
+static const DirectoryListing *
+store_directory_in_cache(FileSearchState *search, const char *path, bool exists, const rc_file_entry *entries, size_t n)
 {
 	HtableFileHandle *handle = htable_file_open(search->storage, path);
-	Directory	fresh = {MemoryContextStrdup(search->context, directory_cache_key(search, path)), exists, NULL, n};
-	Directory  *directory;
+	DirectoryListing	fresh = {
+		MemoryContextStrdup(search->context, directory_cache_key(search, path)), exists, NULL, n
+	};
+	DirectoryListing  *directory;
 
 	fresh.entries = MemoryContextAllocHuge(search->context, n * sizeof(rc_file_entry));
 	for (size_t i = 0; i < n; i++)
@@ -231,7 +238,7 @@ cache_directory(FileSearchState *search, const char *path, bool exists, const rc
 		fresh.entries[i] = entries[i];
 		fresh.entries[i].name = MemoryContextStrdup(search->context, entries[i].name);
 	}
-	qsort(fresh.entries, n, sizeof(rc_file_entry), compare_entries);
+	qsort(fresh.entries, n, sizeof(rc_file_entry), compare_dir_entries_by_name);
 	intersect_with_first_listing(search, psprintf("%s%s", rc_file_name(handle->file),
 												  pg_str_endswith(rc_file_name(handle->file), "/") ? "" : "/"), &fresh);
 	htable_file_close(handle);
@@ -241,21 +248,21 @@ cache_directory(FileSearchState *search, const char *path, bool exists, const rc
 }
 
 /* Lists one directory and caches it.  In S3 only a bucket can be missing, and that is raised as an error. */
-static const Directory *
-read_directory(FileSearchState *search, const char *path)
+static const DirectoryListing *
+fetch_directory_listing(FileSearchState *search, const char *path)
 {
 	HtableFileHandle *handle = open_directory(search, path);
 	const rc_file_entry *entries = NULL;
-	const Directory *directory;
+	const DirectoryListing *directory;
 	size_t		n = 0;
 	bool		exists;
 
 	search->listings++;
 	htable_file_set_transfer(handle, rc_file_list(handle->file));
-	exists = await_transfer(search, handle, RC_OK, is_in_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
+	exists = await_transfer(search, handle, RC_OK, storage_is_s3(search) ? RC_OK : RC_FILE_MISSING) == RC_OK;
 	if (exists)
 		entries = rc_transfer_entries(handle->transfer, &n);
-	directory = cache_directory(search, path, exists, entries, n);
+	directory = store_directory_in_cache(search, path, exists, entries, n);
 	htable_file_close(handle);
 	return directory;
 }
@@ -263,13 +270,13 @@ read_directory(FileSearchState *search, const char *path)
 /* ---- patterns ---- */
 
 static bool
-is_pattern(const char *part)
+is_glob_pattern(const char *part)
 {
 	return strpbrk(part, "*?[\\") != NULL;
 }
 
 static bool
-is_any_depth(char **parts)
+begins_with_double_star(char **parts)
 {
 	return *parts != NULL && strcmp(*parts, "**") == 0;
 }
@@ -285,7 +292,7 @@ begins_with(const char *text, const char *prefix)
  * shell ends unfinished files in "._COPYING_" and Flume in ".tmp"; EMRFS marks directories by "_$folder$".
  */
 static bool
-is_hidden(const char *pattern, const char *name, bool is_directory)
+is_temporary_or_marker_file(const char *pattern, const char *name, bool is_directory)
 {
 	static const char *const endings[] = {"._COPYING_", ".tmp", "_$folder$"};
 
@@ -305,7 +312,7 @@ is_hidden(const char *pattern, const char *name, bool is_directory)
  * below the entry, or NULL on a mismatch.  Two consecutive slashes in an S3 key count as one.
  */
 static char **
-match_component(char **parts, const char *name, bool is_directory)
+match_path_component(char **parts, const char *name, bool is_directory)
 {
 	const char *pattern = *parts != NULL ? *parts : "*";
 	locale_t	before;
@@ -313,31 +320,31 @@ match_component(char **parts, const char *name, bool is_directory)
 
 	if (name[0] == '\0')
 		return parts;
-	if (is_hidden(pattern, name, is_directory))
+	if (is_temporary_or_marker_file(pattern, name, is_directory))
 		return NULL;
 	before = uselocale(htable_unicode_locale());
 	matched = fnmatch(pattern, name, 0) == 0;
 	uselocale(before);
-	return !matched ? NULL : *parts == NULL || is_any_depth(parts) ? parts : parts + 1;
+	return !matched ? NULL : *parts == NULL || begins_with_double_star(parts) ? parts : parts + 1;
 }
 
 /* Returns whether the pattern components `parts` match all directories of the relative `path`. */
 static bool
-matches_directories(char **parts, const char *path)
+pattern_matches_directories(char **parts, const char *path)
 {
 	for (const char *slash; parts != NULL && (slash = strchr(path, '/')) != NULL; path = slash + 1)
-		parts = match_component(parts, pnstrdup(path, slash - path), true);
+		parts = match_path_component(parts, pnstrdup(path, slash - path), true);
 	return parts != NULL;
 }
 
 static bool
-is_admitted(const FileSearchState *search, const char *directory)
+directory_passes_filter(const FileSearchState *search, const char *directory)
 {
 	return search->request->admits == NULL || search->request->admits(search->request->arg, directory);
 }
 
 static void
-check_depth(const char *path, int depth)
+check_directory_depth(const char *path, int depth)
 {
 	if (depth > MAX_DIRECTORY_DEPTH)
 		ereport(ERROR,
@@ -353,12 +360,12 @@ check_depth(const char *path, int depth)
  * listings are given up.
  */
 static void
-add_tree_entry(FileSearchState *search, HTAB *tree, const char *previous, const char *path, Size len,
-			   rc_file_entry entry)
+add_s3_key_to_directory_tree(FileSearchState *search, HTAB *tree, const char *previous, const char *path, Size len,
+							 rc_file_entry entry)
 {
 	Size		start = len;
 	char	   *key;
-	Directory  *directory;
+	DirectoryListing  *directory;
 	bool		found;
 
 	check_stack_depth();
@@ -366,21 +373,21 @@ add_tree_entry(FileSearchState *search, HTAB *tree, const char *previous, const 
 		start--;
 	key = pnstrdup(path, start);
 	directory = hash_search(tree, &key, HASH_ENTER, &found);
-	search->needs_delimiter |= found && !begins_with(previous, key);
+	search->s3_needs_delimiter |= found && !begins_with(previous, key);
 	if (found)
 		pfree(key);
 	else
-		*directory = (Directory) {key, true, palloc(sizeof(rc_file_entry))};
+		*directory = (DirectoryListing) {key, true, palloc(sizeof(rc_file_entry))};
 	if (!found && start > 0)
-		add_tree_entry(search, tree, previous, path, start - 1, (rc_file_entry) {.is_directory = true});
+		add_s3_key_to_directory_tree(search, tree, previous, path, start - 1, (rc_file_entry) {.is_directory = true});
 	/* An object whose key ends with a slash only marks its directory. */
 	if (start == len && !entry.is_directory)
 		return;
 	directory->bytes += sizeof(entry) + len - start + 1;
 	if (directory->bytes > search->storage->record_limit)
-		htable_file_too_large(&(HtableFileRead) {.storage = search->storage},
-							  psprintf("listing of directory \"%s%s\"",
-									   htable_host_text(search->top), htable_host_text(directory->key)));
+		htable_raise_record_too_large(&(HtableFileReadState) {.storage = search->storage},
+									  psprintf("listing of directory \"%s%s\"",
+											   htable_host_text(search->top), htable_host_text(directory->key)));
 	if (directory->n > 0 && (directory->n & (directory->n - 1)) == 0)
 		directory->entries = repalloc_huge(directory->entries, 2 * directory->n * sizeof(rc_file_entry));
 	entry.name = pnstrdup(path + start, len - start);
@@ -392,7 +399,7 @@ add_tree_entry(FileSearchState *search, HTAB *tree, const char *previous, const 
  * keys remain.  Keys are relative to search->top.
  */
 static const char *
-collect_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const char *from)
+read_s3_listing_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const char *from)
 {
 	HtableFileHandle *handle = open_directory(search, search->top);
 	bool		is_sample = search->deadline != PG_INT64_MAX || search->request->enough > 0;
@@ -401,7 +408,7 @@ collect_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const 
 
 	search->listings++;
 	htable_file_set_transfer(handle, rc_file_list_flat(handle->file, from));
-	/* A bucket's policy may demand a delimiter. */
+	/* RC_FILE_FORBIDDEN is no error here: a bucket's policy may allow only listings that have a delimiter. */
 	while ((status = await_transfer(search, handle, RC_OK, RC_FILE_FORBIDDEN)) == RC_OK)
 	{
 		size_t		n;
@@ -410,19 +417,19 @@ collect_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const 
 		bool		goes_on;
 
 		for (size_t i = 0; i < n; i++)
-			add_tree_entry(search, tree, i > 0 ? entries[i - 1].name : last, entries[i].name,
-						   strlen(entries[i].name), entries[i]);
+			add_s3_key_to_directory_tree(search, tree, i > 0 ? entries[i - 1].name : last, entries[i].name,
+										 strlen(entries[i].name), entries[i]);
 		MemoryContextSwitchTo(caller);
 		CHECK_FOR_INTERRUPTS();
 		last = n > 0 ? pstrdup(entries[n - 1].name) : last;
-		goes_on = !is_sample && !search->needs_delimiter && matches_directories(search->parts, last) &&
-			is_admitted(search, psprintf("%s%s", search->top, last));
+		goes_on = !is_sample && !search->s3_needs_delimiter && pattern_matches_directories(search->parts, last) &&
+			directory_passes_filter(search, psprintf("%s%s", search->top, last));
 		if (!rc_transfer_next_page(handle->transfer))
 			last = NULL;
 		if (last == NULL || !goes_on)
 			break;
 	}
-	search->needs_delimiter |= status == RC_FILE_FORBIDDEN;
+	search->s3_needs_delimiter |= status == RC_FILE_FORBIDDEN;
 	htable_file_close(handle);
 	return last;
 }
@@ -432,25 +439,25 @@ collect_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const 
  * it is complete unless the listing began or stopped inside it.
  */
 static void
-read_ahead(FileSearchState *search, const char *from)
+prefetch_s3_directories(FileSearchState *search, const char *from)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw keys", ALLOCSET_DEFAULT_SIZES);
-	HTAB	   *tree = make_directories(context);
+	HTAB	   *tree = create_directory_cache(context);
 	MemoryContext caller;
 	HASH_SEQ_STATUS scan;
-	Directory  *directory;
+	DirectoryListing  *directory;
 
-	search->stop = collect_pages(search, tree, context, from);
+	search->stop = read_s3_listing_pages(search, tree, context, from);
 	caller = MemoryContextSwitchTo(context);
 	hash_seq_init(&scan, tree);
 	while ((directory = hash_seq_search(&scan)) != NULL)
 	{
 		const char *path = psprintf("%s%s", search->top, directory->key);
 
-		if (!search->needs_delimiter && (strcmp(from, directory->key) == 0 || !begins_with(from, directory->key)) &&
+		if (!search->s3_needs_delimiter && (strcmp(from, directory->key) == 0 || !begins_with(from, directory->key)) &&
 			(search->stop == NULL || !begins_with(search->stop, directory->key)) &&
-			cached_directory(search, path) == NULL)
-			cache_directory(search, path, true, directory->entries, directory->n);
+			find_cached_directory(search, path) == NULL)
+			store_directory_in_cache(search, path, true, directory->entries, directory->n);
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
@@ -458,30 +465,30 @@ read_ahead(FileSearchState *search, const char *from)
 
 /* ---- searching ---- */
 
-static const Directory *
-list_directory(FileSearchState *search, const char *path)
+static const DirectoryListing *
+get_directory_listing(FileSearchState *search, const char *path)
 {
-	static const Directory unlisted;
+	static const DirectoryListing unlisted;
 	const char *below = path + strlen(search->top);
-	const Directory *directory = cached_directory(search, path);
+	const DirectoryListing *directory = find_cached_directory(search, path);
 
 	if (directory != NULL)
 		return directory;
 	search->gave_up |= htable_session_now(search->storage->connection) >= search->deadline;
-	if (!search->gave_up && is_in_s3(search) && !search->needs_delimiter &&
+	if (!search->gave_up && storage_is_s3(search) && !search->s3_needs_delimiter &&
 		(search->stop == NULL || !begins_with(search->stop, below)))
-		read_ahead(search, below);
-	if ((directory = cached_directory(search, path)) != NULL)
+		prefetch_s3_directories(search, below);
+	if ((directory = find_cached_directory(search, path)) != NULL)
 		return directory;
-	return search->gave_up ? &unlisted : read_directory(search, path);
+	return search->gave_up ? &unlisted : fetch_directory_listing(search, path);
 }
 
 static void
-add_file(FileSearchState *search, const char *path, uint64 size, int64 modified)
+add_file_to_result(FileSearchState *search, const char *path, uint64 size, int64 modified)
 {
 	HtableFileEntry *file;
 
-	if (search->request->enough > 0 && (size == 0 || htable_partitions_of(path) == NIL))
+	if (search->request->enough > 0 && (size == 0 || htable_parse_path_partitions(path) == NIL))
 		return;
 	file = palloc(sizeof(HtableFileEntry));
 	*file = (HtableFileEntry) {path, size, modified};
@@ -490,20 +497,21 @@ add_file(FileSearchState *search, const char *path, uint64 size, int64 modified)
 	search->bytes += size;
 }
 
-/* Returns whether a sampling search has seen enough files to skip the directory `path`. */
+/* Returns whether a search that needs only a few sample files has found enough of them to skip the directory `path`. */
 static bool
-sample_is_complete(const FileSearchState *search, const char *path)
+has_enough_sample_files(const FileSearchState *search, const char *path)
 {
 	if (search->request->enough > 0)
 		return search->count >= search->request->enough;
 	return search->deadline != PG_INT64_MAX && search->storage->local_root == NULL && search->count > 0 &&
-		search->listings >= ESTIMATE_MAX_LISTINGS && cached_directory(search, path) == NULL;
+		search->listings >= MAX_LISTINGS_PER_SIZE_ESTIMATE && find_cached_directory(search, path) == NULL;
 }
 
-static void search_below(FileSearchState *search, const char *path, char **parts, int depth);
+static void find_files_below_directory(FileSearchState *search, const char *path, char **parts, int depth);
 
 static void
-search_subdirectories(FileSearchState *search, const char *path, const Directory *directory, char **parts, int depth)
+search_subdirectories(FileSearchState *search, const char *path, const DirectoryListing *directory,
+					  char **parts, int depth)
 {
 	double		count = search->count;
 	double		bytes = search->bytes;
@@ -513,17 +521,17 @@ search_subdirectories(FileSearchState *search, const char *path, const Directory
 	for (size_t i = 0; i < directory->n && !search->gave_up; i++)
 	{
 		char	  **rest = directory->entries[i].is_directory ?
-			match_component(parts, directory->entries[i].name, true) : NULL;
+			match_path_component(parts, directory->entries[i].name, true) : NULL;
 		const char *below = rest != NULL ? psprintf("%s%s/", path, directory->entries[i].name) : NULL;
 
 		CHECK_FOR_INTERRUPTS();
-		if (below == NULL || !is_admitted(search, below))
+		if (below == NULL || !directory_passes_filter(search, below))
 			continue;
-		if (entered > 0 && sample_is_complete(search, below))
+		if (entered > 0 && has_enough_sample_files(search, below))
 			omitted++;
 		else
 		{
-			search_below(search, below, rest, depth + 1);
+			find_files_below_directory(search, below, rest, depth + 1);
 			entered++;
 		}
 	}
@@ -533,41 +541,42 @@ search_subdirectories(FileSearchState *search, const char *path, const Directory
 
 /* Adds the files below directory `path` that match the NULL-terminated pattern components `parts`. */
 static void
-search_below(FileSearchState *search, const char *path, char **parts, int depth)
+find_files_below_directory(FileSearchState *search, const char *path, char **parts, int depth)
 {
-	const Directory *directory;
+	const DirectoryListing *directory;
 
 	CHECK_FOR_INTERRUPTS();
-	check_depth(path, depth);
-	if (is_any_depth(parts))
-		search_below(search, path, parts + 1, depth);
-	if (is_any_depth(parts) && parts[1] == NULL)
+	check_directory_depth(path, depth);
+	if (begins_with_double_star(parts))
+		find_files_below_directory(search, path, parts + 1, depth);
+	if (begins_with_double_star(parts) && parts[1] == NULL)
 		return;
 	/*
 	 * Enter a literal component without listing its parent, which the role may not be allowed to list.  In S3 the role
 	 * has listed search->top already.
 	 */
-	if (*parts != NULL && !is_pattern(*parts) && parts[1] != NULL && (!is_in_s3(search) || search->needs_delimiter))
+	if (*parts != NULL && !is_glob_pattern(*parts) && parts[1] != NULL &&
+		(!storage_is_s3(search) || search->s3_needs_delimiter))
 	{
 		path = psprintf("%s%s/", path, *parts);
-		if (is_admitted(search, path))
-			search_below(search, path, parts + 1, depth + 1);
+		if (directory_passes_filter(search, path))
+			find_files_below_directory(search, path, parts + 1, depth + 1);
 		return;
 	}
-	directory = list_directory(search, path);
+	directory = get_directory_listing(search, path);
 	search_subdirectories(search, path, directory, parts, depth);
 	for (size_t i = 0; i < directory->n && (*parts == NULL || parts[1] == NULL); i++)
 	{
 		const rc_file_entry *entry = &directory->entries[i];
 
-		if (!entry->is_directory && match_component(parts, entry->name, false) != NULL)
-			add_file(search, psprintf("%s%s", path, entry->name), entry->size, entry->modified);
+		if (!entry->is_directory && match_path_component(parts, entry->name, false) != NULL)
+			add_file_to_result(search, psprintf("%s%s", path, entry->name), entry->size, entry->modified);
 	}
 }
 
 /* Splits a path into a NULL-terminated array of components, omitting "." and empty ones. */
 static char **
-split_path(const char *path)
+split_path_into_components(const char *path)
 {
 	char	  **parts = palloc0((strlen(path) + 1) * sizeof(char *));
 	int			n = 0;
@@ -591,7 +600,7 @@ split_path(const char *path)
 
 /* Adds `path` to the result and returns RC_OK if it is a file.  Returns RC_FILE_DAMAGED for a directory. */
 static rc_status
-find_file(FileSearchState *search, const char *path)
+add_path_if_file(FileSearchState *search, const char *path)
 {
 	HtableFileHandle *handle = htable_file_open(search->storage, path);
 	rc_status	status;
@@ -599,7 +608,7 @@ find_file(FileSearchState *search, const char *path)
 	htable_file_set_transfer(handle, rc_file_stat(handle->file));
 	status = await_transfer(search, handle, RC_FILE_MISSING, RC_FILE_DAMAGED);
 	if (status == RC_OK)
-		add_file(search, path, rc_file_about(handle->file)->size, rc_file_about(handle->file)->modified);
+		add_file_to_result(search, path, rc_file_about(handle->file)->size, rc_file_about(handle->file)->modified);
 	htable_file_close(handle);
 	return status;
 }
@@ -609,16 +618,16 @@ find_file(FileSearchState *search, const char *path)
  * missing, unless `path` ends with a slash.
  */
 static bool
-is_missing(FileSearchState *search, const char *name, const char *path)
+directory_is_missing(FileSearchState *search, const char *name, const char *path)
 {
-	const Directory *directory = list_directory(search, name);
+	const DirectoryListing *directory = get_directory_listing(search, name);
 
 	return !directory->exists ||
-		(is_in_s3(search) && directory->n == 0 && name[0] != '\0' && !pg_str_endswith(path, "/"));
+		(storage_is_s3(search) && directory->n == 0 && name[0] != '\0' && !pg_str_endswith(path, "/"));
 }
 
 static int
-compare_paths(const ListCell *a, const ListCell *b)
+compare_files_by_path(const ListCell *a, const ListCell *b)
 {
 	return strcmp(((const HtableFileEntry *) lfirst(a))->path, ((const HtableFileEntry *) lfirst(b))->path);
 }
@@ -630,10 +639,10 @@ sort_unique_files(List *files)
 	List	   *result = NIL;
 	ListCell   *lc;
 
-	list_sort(files, compare_paths);
+	list_sort(files, compare_files_by_path);
 	foreach(lc, files)
 	{
-		if (result == NIL || compare_paths(list_last_cell(result), lc) != 0)
+		if (result == NIL || compare_files_by_path(list_last_cell(result), lc) != 0)
 			result = lappend(result, lfirst(lc));
 	}
 	return result;
@@ -641,7 +650,7 @@ sort_unique_files(List *files)
 
 /* Returns the first comma or closing brace that is not nested or escaped, or the end of the text. */
 static const char *
-end_of_alternative(const char *at)
+end_of_brace_alternative(const char *at)
 {
 	for (int depth = 0; *at != '\0' && (depth > 0 || (*at != ',' && *at != '}')); at++)
 	{
@@ -665,13 +674,13 @@ expand_braces(List *paths, const char *path)
 		if (*open != '{')
 			continue;
 		do
-			close = end_of_alternative(close + 1);
+			close = end_of_brace_alternative(close + 1);
 		while (*close == ',');
 		if (*close != '}')
 			continue;
-		for (const char *at = open + 1; at <= close; at = end_of_alternative(at) + 1)
+		for (const char *at = open + 1; at <= close; at = end_of_brace_alternative(at) + 1)
 			paths = expand_braces(paths, psprintf("%.*s%.*s%s", (int) (open - path), path,
-												  (int) (end_of_alternative(at) - at), at, close + 1));
+												  (int) (end_of_brace_alternative(at) - at), at, close + 1));
 		return paths;
 	}
 	if (list_length(paths) >= MAX_BRACE_EXPANSIONS)
@@ -681,20 +690,21 @@ expand_braces(List *paths, const char *path)
 }
 
 static void
-search_alternative(FileSearchState *search, const char *path)
+find_files_for_expanded_path(FileSearchState *search, const char *path)
 {
-	bool		has_pattern = is_pattern(path);
+	bool		has_pattern = is_glob_pattern(path);
 	const char *top = "";
 
-	for (search->parts = split_path(path); *search->parts != NULL && !is_pattern(*search->parts); search->parts++)
+	for (search->parts = split_path_into_components(path); *search->parts != NULL && !is_glob_pattern(*search->parts);
+		 search->parts++)
 		top = psprintf("%s%s/", top, *search->parts);
 	search->top = top;
 	search->stop = NULL;
 	if (!has_pattern && top[0] != '\0' && !pg_str_endswith(path, "/") &&
-		find_file(search, pnstrdup(top, strlen(top) - 1)) == RC_OK)
+		add_path_if_file(search, pnstrdup(top, strlen(top) - 1)) == RC_OK)
 		return;
-	if (is_admitted(search, top))
-		search_below(search, top, search->parts, 0);
+	if (directory_passes_filter(search, top))
+		find_files_below_directory(search, top, search->parts, 0);
 }
 
 /*
@@ -702,22 +712,22 @@ search_alternative(FileSearchState *search, const char *path)
  * tried both literally and expanded.
  */
 static List *
-search_path(FileSearchState *search, const char *path)
+find_files_matching_path(FileSearchState *search, const char *path)
 {
 	List	   *alternatives = expand_braces(NIL, path);
 	bool		has_braces = strcmp(linitial(alternatives), path) != 0;
 
-	search_alternative(search, path);
+	find_files_for_expanded_path(search, path);
 	for (int i = 0; has_braces && i < list_length(alternatives) && !search->gave_up; i++)
-		search_alternative(search, list_nth(alternatives, i));
+		find_files_for_expanded_path(search, list_nth(alternatives, i));
 	if (search->files != NIL || search->request->missing_ok || search->deadline != PG_INT64_MAX)
 		return sort_unique_files(search->files);
-	if (!is_in_s3(search) && find_file(search, "") != RC_FILE_DAMAGED)
+	if (!storage_is_s3(search) && add_path_if_file(search, "") != RC_FILE_DAMAGED)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_FILE),
 				 errmsg("the storage of foreign server \"%s\" does not exist, or is no directory",
 						htable_session_server_name(search->storage->connection))));
-	if (!is_pattern(path) && !has_braces && is_missing(search, search->top, path))
+	if (!is_glob_pattern(path) && !has_braces && directory_is_missing(search, search->top, path))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_FILE),
 				 errmsg("file or directory \"%s\" does not exist in the storage of foreign server \"%s\"",
@@ -727,13 +737,13 @@ search_path(FileSearchState *search, const char *path)
 }
 
 static FileSearchState
-make_search(const HtableFileSearch *request)
+init_file_search(const HtableFileSearch *request)
 {
 	FileSearchState search = {request->storage, request,.deadline = PG_INT64_MAX};
 
 	search.context = request->statement != NULL ? request->statement->es_query_cxt : CurrentMemoryContext;
-	search.directories = request->statement != NULL ? statement_directories(request->statement) :
-		make_directories(search.context);
+	search.directories = request->statement != NULL ? statement_directory_cache(request->statement) :
+		create_directory_cache(search.context);
 	return search;
 }
 
@@ -741,26 +751,26 @@ List *
 htable_file_list(HtableFileStorage *storage, const char *path, EState *statement)
 {
 	HtableFileSearch request = {storage,.statement = statement};
-	FileSearchState search = make_search(&request);
+	FileSearchState search = init_file_search(&request);
 
-	return search_path(&search, path);
+	return find_files_matching_path(&search, path);
 }
 
 List *
 htable_file_search(const HtableFileSearch *request)
 {
-	FileSearchState search = make_search(request);
+	FileSearchState search = init_file_search(request);
 
-	return search_path(&search, request->table->options->path);
+	return find_files_matching_path(&search, request->table->options->path);
 }
 
 bool
-htable_file_estimate(const HtableFileSearch *request, int timeout, double *files, double *bytes)
+htable_estimate_files_and_bytes(const HtableFileSearch *request, int timeout, double *files, double *bytes)
 {
-	FileSearchState search = make_search(request);
+	FileSearchState search = init_file_search(request);
 
 	search.deadline = htable_session_now(search.storage->connection) + timeout;
-	search_path(&search, request->table->options->path);
+	find_files_matching_path(&search, request->table->options->path);
 	*files = search.count;
 	*bytes = search.bytes;
 	return !search.gave_up;

@@ -8,15 +8,15 @@
 #include "files.h"
 
 /* Leading bytes searched for control characters; compressed data almost surely has one in this range. */
-#define BINARY_CHECK_BYTES		256
+#define BINARY_DETECTION_PREFIX_BYTES		256
 
 /* Offset of the magic string in a POSIX ustar header. */
 #define TAR_MAGIC_OFFSET	257
 
-#define CODEC_HINT		"Only gzip, zstd, bzip2, and Hadoop's deflate and snappy are decompressed."
+#define SUPPORTED_COMPRESSIONS_HINT		"Only gzip, zstd, bzip2, and Hadoop's deflate and snappy are decompressed."
 
 static bool
-has_magic_at(rc_bytes bytes, Size at, const char *magic)
+has_magic_number_at(rc_bytes bytes, Size at, const char *magic)
 {
 	return bytes.len >= at + strlen(magic) && memcmp(bytes.data + at, magic, strlen(magic)) == 0;
 }
@@ -28,9 +28,10 @@ has_magic_at(rc_bytes bytes, Size at, const char *magic)
 static bool
 looks_binary(rc_bytes head)
 {
-	if (has_magic_at(head, 0, "\xFF\xFE") || has_magic_at(head, 0, "\xFE\xFF") || has_magic_at(head, 0, "Obj\x01"))
+	if (has_magic_number_at(head, 0, "\xFF\xFE") || has_magic_number_at(head, 0, "\xFE\xFF") ||
+		has_magic_number_at(head, 0, "Obj\x01"))
 		return false;
-	for (Size i = 0; i < Min(head.len, BINARY_CHECK_BYTES); i++)
+	for (Size i = 0; i < Min(head.len, BINARY_DETECTION_PREFIX_BYTES); i++)
 	{
 		if (head.data[i] == 0 || (head.data[i] > '\r' && head.data[i] < 0x1A))
 			return true;
@@ -43,18 +44,19 @@ looks_binary(rc_bytes head)
  * numbers (RFC 8878).
  */
 static rc_compression
-compression_by_magic(rc_bytes head)
+compression_by_magic_number(rc_bytes head)
 {
-	if (has_magic_at(head, 0, "\x1f\x8b"))
+	if (has_magic_number_at(head, 0, "\x1f\x8b"))
 		return RC_COMPRESSION_GZIP;
-	if (has_magic_at(head, 0, "\x28\xb5\x2f\xfd") ||
-		(has_magic_at(head, 1, "\x2a\x4d\x18") && (head.data[0] & 0xF0) == 0x50))
+	if (has_magic_number_at(head, 0, "\x28\xb5\x2f\xfd") ||
+		(has_magic_number_at(head, 1, "\x2a\x4d\x18") && (head.data[0] & 0xF0) == 0x50))
 		return RC_COMPRESSION_ZSTD;
 	/* bzip2's header is followed by the magic number of a block or of the end of the stream. */
-	if (has_magic_at(head, 0, "BZh") &&
-		(has_magic_at(head, 4, "1AY&SY") || has_magic_at(head, 4, "\x17\x72\x45\x38\x50\x90")))
+	if (has_magic_number_at(head, 0, "BZh") &&
+		(has_magic_number_at(head, 4, "1AY&SY") || has_magic_number_at(head, 4, "\x17\x72\x45\x38\x50\x90")))
 		return RC_COMPRESSION_BZIP2;
-	return has_magic_at(head, 0, "\x78\x9c") && looks_binary(head) ? RC_COMPRESSION_DEFLATE : RC_COMPRESSION_NONE;
+	return has_magic_number_at(head, 0, "\x78\x9c") && looks_binary(head) ? RC_COMPRESSION_DEFLATE :
+		RC_COMPRESSION_NONE;
 }
 
 /* Tests for a zlib header: compression method 8, and the first two bytes a multiple of 31 (RFC 1950). */
@@ -66,35 +68,35 @@ has_zlib_header(rc_bytes head)
 }
 
 static void
-refuse_format(const char *name, const char *hint)
+raise_unsupported_file_format(const char *name, const char *hint)
 {
 	htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, hint, psprintf("file has the format of %s", name));
 }
 
 rc_compression
-htable_file_compression(rc_bytes head, const char *path)
+htable_detect_file_compression(rc_bytes head, const char *path)
 {
 	const HtableCodecSuffix *suffix = htable_codec_suffix(path);
-	rc_compression compression = compression_by_magic(head);
+	rc_compression compression = compression_by_magic_number(head);
 
 	if (compression != RC_COMPRESSION_NONE || suffix == NULL)
 		return compression;
 	compression = suffix->compression;
 	if (head.len < 4 && compression != RC_COMPRESSION_NONE)
-		htable_file_cut_short("It is too short to be compressed.");
+		htable_raise_truncated_file("It is too short to be compressed.");
 	if ((compression == RC_COMPRESSION_DEFLATE && has_zlib_header(head)) ||
-		(compression == RC_COMPRESSION_BZIP2 && has_magic_at(head, 0, "BZh")))
+		(compression == RC_COMPRESSION_BZIP2 && has_magic_number_at(head, 0, "BZh")))
 		return compression;
 	if (compression == RC_COMPRESSION_GZIP || compression == RC_COMPRESSION_ZSTD || !looks_binary(head))
 		return RC_COMPRESSION_NONE;
-	htable_stream_refuse_binary(head);
+	htable_reject_binary_file(head);
 	if (compression == RC_COMPRESSION_NONE)
-		refuse_format(suffix->name, CODEC_HINT);
+		raise_unsupported_file_format(suffix->name, SUPPORTED_COMPRESSIONS_HINT);
 	return compression;
 }
 
 void
-htable_stream_refuse_binary(rc_bytes head)
+htable_reject_binary_file(rc_bytes head)
 {
 	static const struct
 	{
@@ -117,19 +119,19 @@ htable_stream_refuse_binary(rc_bytes head)
 		{"7z\xbc\xaf\x27\x1c", "7-Zip", "Unpack it."},
 		{"ustar", "tar", "Unpack it.", true, TAR_MAGIC_OFFSET},
 		{"\xd0\xcf\x11\xe0", "Microsoft Office", "Save it as CSV."},
-		{"\xfd" "7zXZ", "xz", CODEC_HINT},
-		{"\x04\x22\x4d\x18", "LZ4", CODEC_HINT},
-		{"\x89LZO", "LZO", CODEC_HINT, true},
-		{"\x82SNAPPY", "snappy-java", CODEC_HINT, true},
-		{"sNaPpY", "framed Snappy", CODEC_HINT, true, 4}
+		{"\xfd" "7zXZ", "xz", SUPPORTED_COMPRESSIONS_HINT},
+		{"\x04\x22\x4d\x18", "LZ4", SUPPORTED_COMPRESSIONS_HINT},
+		{"\x89LZO", "LZO", SUPPORTED_COMPRESSIONS_HINT, true},
+		{"\x82SNAPPY", "snappy-java", SUPPORTED_COMPRESSIONS_HINT, true},
+		{"sNaPpY", "framed Snappy", SUPPORTED_COMPRESSIONS_HINT, true, 4}
 	};
-	rc_compression inner = compression_by_magic(head);
+	rc_compression inner = compression_by_magic_number(head);
 
 	if (inner != RC_COMPRESSION_NONE)
-		refuse_format(rc_compression_name(inner), "It is compressed twice. Decompress it once.");
+		raise_unsupported_file_format(rc_compression_name(inner), "It is compressed twice. Decompress it once.");
 	for (int i = 0; i < lengthof(known); i++)
 	{
-		if (has_magic_at(head, known[i].at, known[i].magic) && (!known[i].may_be_text || looks_binary(head)))
-			refuse_format(known[i].name, known[i].hint);
+		if (has_magic_number_at(head, known[i].at, known[i].magic) && (!known[i].may_be_text || looks_binary(head)))
+			raise_unsupported_file_format(known[i].name, known[i].hint);
 	}
 }

@@ -20,11 +20,11 @@ typedef struct PartitionColumn
 	const HtablePartition *partition;
 	bool		is_ambiguous;	/* Whether the path has several such directories with different values. */
 	/*
-	 * Whether is_good, value and bad are set.  Conversion is lazy, because a directory's value may be invalid if no
-	 * record needs it.
+	 * Whether is_valid_value, value and bad are set.  Conversion is lazy, because a directory's value may be invalid if
+	 * no record needs it.
 	 */
 	bool		is_converted;
-	bool		is_good;
+	bool		is_valid_value;
 	NullableDatum value;
 	HtableBadValue bad;
 	bool		was_used;		/* Whether a record without the field has received the directory's value. */
@@ -36,7 +36,7 @@ typedef struct PartitionColumn
 
 /* Decodes the %XX escapes of a directory name.  A percent sign without two hex digits, and a plus sign, are literal. */
 static rc_bytes
-unescape(const char *at, const char *end)
+decode_percent_escapes(const char *at, const char *end)
 {
 	uint8	   *text = palloc0(end - at + 1);
 	Size		len = 0;
@@ -52,7 +52,7 @@ unescape(const char *at, const char *end)
 }
 
 List *
-htable_partitions_of(const char *path)
+htable_parse_path_partitions(const char *path)
 {
 	List	   *partitions = NIL;
 
@@ -64,8 +64,8 @@ htable_partitions_of(const char *path)
 		if (sign == NULL || sign == path)
 			continue;
 		partition = palloc(sizeof(HtablePartition));
-		partition->name = unescape(path, sign);
-		partition->value = unescape(sign + 1, end);
+		partition->name = decode_percent_escapes(path, sign);
+		partition->value = decode_percent_escapes(sign + 1, end);
 		partition->is_null = rc_bytes_equal(partition->value, htable_text_bytes(HIVE_NULL_PARTITION));
 		partitions = lappend(partitions, partition);
 	}
@@ -73,7 +73,7 @@ htable_partitions_of(const char *path)
 }
 
 bool
-htable_partition_is_explicit(const HtableFileTable *table, int field)
+htable_column_is_partition_only(const HtableFileTable *table, int field)
 {
 	rc_bytes	name = table->field_names[field];
 
@@ -85,14 +85,14 @@ htable_partition_is_explicit(const HtableFileTable *table, int field)
  * counts only if no column has the exact name.
  */
 static bool
-matches_column(const HtableFileTable *table, int field, const HtablePartition *partition)
+partition_matches_column(const HtableFileTable *table, int field, const HtablePartition *partition)
 {
-	bool		is_explicit = htable_partition_is_explicit(table, field);
+	bool		is_explicit = htable_column_is_partition_only(table, field);
 	rc_bytes	name = {table->field_names[field].data, table->field_names[field].len - is_explicit};
 
 	if (rc_bytes_equal(name, partition->name))
 		return true;
-	if (!htable_same_but_for_case(name, partition->name))
+	if (!htable_equal_ignoring_case(name, partition->name))
 		return false;
 	for (int i = 0; i < table->nfields && !is_explicit; i++)
 	{
@@ -103,7 +103,7 @@ matches_column(const HtableFileTable *table, int field, const HtablePartition *p
 }
 
 const HtablePartition *
-htable_partition_find(const HtableFileTable *table, int field, const List *partitions, bool *is_ambiguous)
+htable_find_partition_of_column(const HtableFileTable *table, int field, const List *partitions, bool *is_ambiguous)
 {
 	const HtablePartition *found = NULL;
 	ListCell   *lc;
@@ -112,7 +112,7 @@ htable_partition_find(const HtableFileTable *table, int field, const List *parti
 	{
 		const HtablePartition *partition = lfirst(lc);
 
-		if (!matches_column(table, field, partition))
+		if (!partition_matches_column(table, field, partition))
 			continue;
 		if (found == NULL)
 			found = partition;
@@ -126,8 +126,8 @@ htable_partition_find(const HtableFileTable *table, int field, const List *parti
 
 /* The option "decimal_separator" does not apply to directory names; it describes only the files' content. */
 bool
-htable_partition_value(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
-					   HtableBadValue *bad)
+htable_partition_to_datum(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
+						  HtableBadValue *bad)
 {
 	bool		is_number = type->kind == HTABLE_FILE_INTEGER || type->kind == HTABLE_FILE_FRACTION;
 
@@ -137,17 +137,17 @@ htable_partition_value(HtableFileType *type, const HtablePartition *partition, N
 	if (!pg_verify_mbstr(PG_UTF8, (const char *) partition->value.data, (int) partition->value.len, true))
 		return htable_file_value_error(bad, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE, NULL,
 								 "value of partition directory is not valid UTF-8");
-	return htable_file_value(type, partition->value, is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_FREELY,
-							 value, bad);
+	return htable_file_text_to_datum(type, partition->value,
+									 is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_FREELY, value, bad);
 }
 
 /* ---- rows ---- */
 
 void
-htable_partitions_open(HtableFileRead *read)
+htable_match_file_partitions(HtableFileReadState *read)
 {
 	const HtableFileTable *table = read->table;
-	List	   *partitions = htable_partitions_of(read->entry->path);
+	List	   *partitions = htable_parse_path_partitions(read->entry->path);
 
 	read->supplies = NIL;
 	read->in_path = palloc(table->nfields * sizeof(bool));
@@ -155,7 +155,7 @@ htable_partitions_open(HtableFileRead *read)
 	{
 		PartitionColumn part_column = {&table->fields[i],.first_record_value.isnull = true};
 
-		part_column.partition = htable_partition_find(table, i, partitions, &part_column.is_ambiguous);
+		part_column.partition = htable_find_partition_of_column(table, i, partitions, &part_column.is_ambiguous);
 		read->in_path[i] = part_column.partition != NULL;
 		if (read->in_path[i] && part_column.column->wanted)
 			read->supplies = lappend(read->supplies,
@@ -164,22 +164,22 @@ htable_partitions_open(HtableFileRead *read)
 }
 
 int
-htable_partitions_number_fields(const HtableFileRead *read, int present, int *sources)
+htable_assign_field_positions(const HtableFileReadState *read, int present, int *sources)
 {
 	const HtableFileTable *table = read->table;
 	int			most = 0;
 	int			n = 0;
 
 	for (int i = 0; i < table->nfields; i++)
-		most += !htable_partition_is_explicit(table, i);
+		most += !htable_column_is_partition_only(table, i);
 	for (int i = 0; i < table->nfields; i++)
-		sources[i] = read->in_path[i] && (present < most || htable_partition_is_explicit(table, i)) ?
+		sources[i] = read->in_path[i] && (present < most || htable_column_is_partition_only(table, i)) ?
 			HTABLE_FIELD_ABSENT : n++;
 	return n;
 }
 
 static void
-convert_directory_value(HtableFileRead *read, PartitionColumn *part_column)
+convert_partition_value_to_datum(HtableFileReadState *read, PartitionColumn *part_column)
 {
 	MemoryContext caller = MemoryContextSwitchTo(read->context);
 
@@ -187,26 +187,26 @@ convert_directory_value(HtableFileRead *read, PartitionColumn *part_column)
 		htable_file_value_error(NULL, ERRCODE_AMBIGUOUS_COLUMN,
 						  "Directories in the server's option \"storage\" are not partitions.",
 						  psprintf("path has partition directories \"%s\" with different values",
-								   htable_file_show(part_column->partition->name)));
-	part_column->is_good = htable_partition_value(part_column->column->type,
-												  part_column->partition, &part_column->value,
-												  part_column->column->tolerant ? &part_column->bad : NULL);
+								   htable_excerpt_for_message(part_column->partition->name)));
+	part_column->is_valid_value = htable_partition_to_datum(part_column->column->type,
+															part_column->partition, &part_column->value,
+															part_column->column->tolerant ? &part_column->bad : NULL);
 	part_column->is_converted = true;
 	MemoryContextSwitchTo(caller);
 }
 
 static bool
-equals_directory_value(const PartitionColumn *part_column, Form_pg_attribute att, NullableDatum record_value)
+record_equals_partition_value(const PartitionColumn *part_column, Form_pg_attribute att, NullableDatum record_value)
 {
-	return part_column->is_good && record_value.isnull == part_column->value.isnull &&
+	return part_column->is_valid_value && record_value.isnull == part_column->value.isnull &&
 		(record_value.isnull ||
 		 datum_image_eq(record_value.value, part_column->value.value, att->attbyval, att->attlen));
 }
 
 static void
-report_conflict(int elevel, const PartitionColumn *part_column, const char *detail)
+report_partition_value_conflict(int elevel, const PartitionColumn *part_column, const char *detail)
 {
-	char	   *name = htable_file_show(part_column->partition->name);
+	char	   *name = htable_excerpt_for_message(part_column->partition->name);
 
 	ereport(elevel,
 			(errcode(ERRCODE_AMBIGUOUS_COLUMN),
@@ -220,26 +220,27 @@ report_conflict(int elevel, const PartitionColumn *part_column, const char *deta
  * directory's value.  The field may then be one that the table does not declare.
  */
 static void
-warn_of_position_mismatch(HtableFileRead *read, PartitionColumn part_column, Form_pg_attribute att,
-						  NullableDatum record_value)
+warn_if_csv_field_not_partition(HtableFileReadState *read, PartitionColumn part_column, Form_pg_attribute att,
+								NullableDatum record_value)
 {
 	if (read->warned_position || read->table->options->format != HTABLE_FORMAT_CSV ||
 		read->table->options->header != HTABLE_HEADER_OFF)
 		return;
-	/* A value equal to the file's first one has been tested already. */
+	/* A record's value that equals the field's first value in this file was compared with the directory's already. */
 	if (!part_column.first_record_value.isnull && !record_value.isnull &&
 		datum_image_eq(record_value.value, part_column.first_record_value.value, att->attbyval, att->attlen))
 		return;
-	part_column.is_good = htable_partition_value(part_column.column->type, part_column.partition, &part_column.value,
-												 &part_column.bad);
-	read->warned_position = !equals_directory_value(&part_column, att, record_value);
+	part_column.is_valid_value = htable_partition_to_datum(part_column.column->type, part_column.partition,
+														   &part_column.value, &part_column.bad);
+	read->warned_position = !record_equals_partition_value(&part_column, att, record_value);
 	if (read->warned_position)
-		report_conflict(WARNING, &part_column, "The file has no header, so the field was matched by its position.");
+		report_partition_value_conflict(WARNING, &part_column,
+										"The file has no header, so the field was matched by its position.");
 }
 
 /* Sets a column to the directory's value if the record lacks the field, and reports conflicts between the two. */
 static void
-fill_column(HtableFileRead *read, PartitionColumn *part_column)
+fill_column_from_partition(HtableFileReadState *read, PartitionColumn *part_column)
 {
 	const HtableFileColumn *column = part_column->column;
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(read->table->rel), column->index);
@@ -248,12 +249,13 @@ fill_column(HtableFileRead *read, PartitionColumn *part_column)
 
 	read->column = column;
 	if (!part_column->is_converted && (!has_field || column->prunes))
-		convert_directory_value(read, part_column);
-	if (has_field && column->prunes && !equals_directory_value(part_column, att, record_value))
-		report_conflict(ERROR, part_column, "Directories were skipped by this column, "
-						"because other records lack the field. htable_fdw.enable_file_filter turns that off.");
+		convert_partition_value_to_datum(read, part_column);
+	if (has_field && column->prunes && !record_equals_partition_value(part_column, att, record_value))
+		report_partition_value_conflict(ERROR, part_column, "Directories were skipped by this column, "
+										"because other records lack the field. "
+										"htable_fdw.enable_file_filter turns that off.");
 	if (has_field)
-		warn_of_position_mismatch(read, *part_column, att, record_value);
+		warn_if_csv_field_not_partition(read, *part_column, att, record_value);
 	if (part_column->first_record_value.isnull && !record_value.isnull)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(read->context);
@@ -265,21 +267,23 @@ fill_column(HtableFileRead *read, PartitionColumn *part_column)
 	}
 	part_column->was_used |= !has_field;
 	if (part_column->was_used && !part_column->has_warned && !part_column->first_record_value.isnull &&
-		!equals_directory_value(part_column, att, record_value.isnull ? part_column->first_record_value : record_value))
+		!record_equals_partition_value(part_column, att,
+									   record_value.isnull ? part_column->first_record_value : record_value))
 	{
-		report_conflict(WARNING, part_column, "The file's records without the field show the directory's value.");
+		report_partition_value_conflict(WARNING, part_column,
+										"The file's records without the field show the directory's value.");
 		part_column->has_warned = true;
 	}
 	if (!has_field)
-		htable_file_end_column(read, part_column->is_good, &part_column->value, &part_column->bad);
+		htable_file_end_column(read, part_column->is_valid_value, &part_column->value, &part_column->bad);
 	read->column = NULL;
 }
 
 void
-htable_partitions_supply(HtableFileRead *read)
+htable_fill_partition_columns(HtableFileReadState *read)
 {
 	ListCell   *lc;
 
 	foreach(lc, read->supplies)
-		fill_column(read, lfirst(lc));
+		fill_column_from_partition(read, lfirst(lc));
 }

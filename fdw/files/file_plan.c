@@ -23,19 +23,19 @@
 #define PLAN_LISTING_TIMEOUT_MS		1000
 
 /* Number of files assumed if the listing is unavailable or incomplete. */
-#define DEFAULT_FILE_COUNT		10
-/* Size assumed for each of those unlisted files, in bytes. */
-#define DEFAULT_FILE_BYTES		(1024 * 1024)
+#define DEFAULT_FILE_COUNT_ESTIMATE		10
+/* File size assumed if the directory listing is unavailable or incomplete, in bytes. */
+#define DEFAULT_FILE_BYTES_ESTIMATE		(1024 * 1024)
 
 /* Cost of opening a local file, in units of seq_page_cost. */
-#define LOCAL_OPEN_COST		2.0
+#define LOCAL_FILE_OPEN_COST		2.0
 /* Cost of opening a remote file, a round trip of about 20 ms, in units of seq_page_cost. */
-#define REMOTE_OPEN_COST	2000.0
+#define REMOTE_FILE_OPEN_COST	2000.0
 
 /* Cost of parsing a record, in units of cpu_tuple_cost, as in file_fdw. */
 #define RECORD_PARSE_COST		10
 
-typedef struct FilesPlan
+typedef struct FileRelInfo
 {
 	HtableFileTable *table;
 	/* Columns known without opening a file: attribute numbers, offset as by pull_varattnos. */
@@ -43,13 +43,13 @@ typedef struct FilesPlan
 	double		files;
 	double		bytes;
 	bool		is_remote;
-} FilesPlan;
+} FileRelInfo;
 
 static HtableFileTable *
-read_table(Oid relid)
+load_file_table_definition(Oid relid)
 {
 	Relation	rel = table_open(relid, NoLock);
-	HtableFileTable *table = htable_file_table(rel);
+	HtableFileTable *table = htable_file_table_from_relation(rel);
 
 	table_close(rel, NoLock);
 	table->rel = NULL;
@@ -57,14 +57,14 @@ read_table(Oid relid)
 }
 
 static bool
-has_domain(const HtableFileType *type)
+type_contains_domain(const HtableFileType *type)
 {
 	int			nparts = type->kind == HTABLE_FILE_ARRAY ? 1 :
 		type->kind == HTABLE_FILE_COMPOSITE ? type->desc->natts : 0;
 	bool		found = type->codec->typid != type->base;
 
 	for (int i = 0; i < nparts && !found; i++)
-		found = type->parts[i] != NULL && has_domain(type->parts[i]);
+		found = type->parts[i] != NULL && type_contains_domain(type->parts[i]);
 	return found;
 }
 
@@ -75,11 +75,11 @@ has_domain(const HtableFileType *type)
 bool
 htable_files_are_parallel_safe(PlannerInfo *root, Oid relid)
 {
-	const HtableFileTable *table = read_table(relid);
+	const HtableFileTable *table = load_file_table_definition(relid);
 	bool		safe = htable_enable_parallel && (COMPAT_SOFT_ERRORS_IN_PARALLEL || !table->tolerates);
 
 	for (int i = 0; i < table->nfields && safe; i++)
-		safe = !has_domain(table->fields[i].type);
+		safe = !type_contains_domain(table->fields[i].type);
 	return safe;
 }
 
@@ -88,28 +88,28 @@ htable_files_are_parallel_safe(PlannerInfo *root, Oid relid)
  * give another result.  If *context is true, executor parameters are refused too.
  */
 static bool
-hinders_pruning(Node *node, void *context)
+qual_is_unsafe_for_pruning(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, SubPlan) || IsA(node, AlternativeSubPlan) || IsA(node, PlaceHolderVar) ||
 		(IsA(node, Param) && ((Param *) node)->paramkind != PARAM_EXTERN && *(bool *) context))
 		return true;
-	return expression_tree_walker(node, hinders_pruning, context);
+	return expression_tree_walker(node, qual_is_unsafe_for_pruning, context);
 }
 
 static bool
-may_prune(RelOptInfo *rel, RestrictInfo *qual, bool without_parameters)
+qual_may_prune_partitions(RelOptInfo *rel, RestrictInfo *qual, bool without_parameters)
 {
 	return htable_enable_file_filter && !qual->pseudoconstant &&
-		!hinders_pruning((Node *) qual->clause, &without_parameters) &&
+		!qual_is_unsafe_for_pruning((Node *) qual->clause, &without_parameters) &&
 		!contain_volatile_functions((Node *) qual->clause) && restriction_is_securely_promotable(qual, rel);
 }
 
 static bool
-has_parameter(Node *node, void *context)
+contains_param_walker(Node *node, void *context)
 {
-	return node != NULL && (IsA(node, Param) || expression_tree_walker(node, has_parameter, context));
+	return node != NULL && (IsA(node, Param) || expression_tree_walker(node, contains_param_walker, context));
 }
 
 /*
@@ -117,7 +117,7 @@ has_parameter(Node *node, void *context)
  * Privileges have not been checked yet, so only leakproof quals are used.
  */
 static List *
-quals_for_planning(PlannerInfo *root, RelOptInfo *rel)
+quals_for_plan_time_pruning(PlannerInfo *root, RelOptInfo *rel)
 {
 	List	   *exprs = NIL;
 	ListCell   *lc;
@@ -125,10 +125,10 @@ quals_for_planning(PlannerInfo *root, RelOptInfo *rel)
 	foreach(lc, rel->baserestrictinfo)
 	{
 		RestrictInfo *qual = lfirst(lc);
-		Node	   *expr = may_prune(rel, qual, true) && bms_equal(qual->clause_relids, rel->relids) ?
+		Node	   *expr = qual_may_prune_partitions(rel, qual, true) && bms_equal(qual->clause_relids, rel->relids) ?
 			estimate_expression_value(root, (Node *) qual->clause) : NULL;
 
-		exprs = lappend(exprs, expr == NULL || has_parameter(expr, NULL) || contain_leaked_vars(expr) ?
+		exprs = lappend(exprs, expr == NULL || contains_param_walker(expr, NULL) || contain_leaked_vars(expr) ?
 						makeBoolConst(true, false) : expr);
 	}
 	fix_opfuncids((Node *) exprs);
@@ -140,12 +140,12 @@ quals_for_planning(PlannerInfo *root, RelOptInfo *rel)
  * errors are ignored here and left to the scan, which may never run.
  */
 static List *
-estimate_files(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+estimate_file_count_and_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
-	FilesPlan  *plan = rel->fdw_private;
+	FileRelInfo  *plan = rel->fdw_private;
 	HtableFileTable *table = plan->table;
 	Oid			userid = OidIsValid(rel->userid) ? rel->userid : GetUserId();
-	List	   *quals = quals_for_planning(root, rel);
+	List	   *quals = quals_for_plan_time_pruning(root, rel);
 	EState	   *estate = CreateExecutorState();
 	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
 	const HtableServerOptions *server = htable_storage_options(table->serverid, userid);
@@ -154,22 +154,22 @@ estimate_files(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	ListCell   *lc;
 
 	table->rel = table_open(relid, NoLock);
-	pruner = htable_pruner(table, quals, rel->relid, CreateExprContext(estate));
+	pruner = htable_pruner_create(table, quals, rel->relid, CreateExprContext(estate));
 	table_close(table->rel, NoLock);
 	table->rel = NULL;
 	plan->is_remote = htable_storage_kind(server->storage) != RC_STORAGE_LOCAL;
 	if (!server->tables.use_remote_estimate ||
-		!htable_file_estimate(&(HtableFileSearch) {htable_file_storage(table->serverid, userid), table,
-												   NULL, htable_pruner_admits, pruner},
-							  PLAN_LISTING_TIMEOUT_MS, &plan->files, &plan->bytes))
+		!htable_estimate_files_and_bytes(&(HtableFileSearch) {htable_file_storage(table->serverid, userid), table,
+															  NULL, htable_pruner_keeps_directory, pruner},
+										 PLAN_LISTING_TIMEOUT_MS, &plan->files, &plan->bytes))
 	{
-		plan->files += DEFAULT_FILE_COUNT;
-		plan->bytes += DEFAULT_FILE_COUNT * DEFAULT_FILE_BYTES;
+		plan->files += DEFAULT_FILE_COUNT_ESTIMATE;
+		plan->bytes += DEFAULT_FILE_COUNT_ESTIMATE * DEFAULT_FILE_BYTES_ESTIMATE;
 	}
 	MemoryContextSwitchTo(caller);
 	foreach(lc, rel->baserestrictinfo)
 	{
-		if (!htable_pruner_has_decided(pruner, foreach_current_index(lc)))
+		if (!htable_pruner_decided_qual(pruner, foreach_current_index(lc)))
 			remaining = lappend(remaining, lfirst(lc));
 	}
 	FreeExecutorState(estate);
@@ -194,8 +194,8 @@ guess_record_size(const HtableFileTable *table)
 void
 htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
-	FilesPlan  *plan = palloc0(sizeof(FilesPlan));
-	HtableFileTable *table = plan->table = read_table(relid);
+	FileRelInfo  *plan = palloc0(sizeof(FileRelInfo));
+	HtableFileTable *table = plan->table = load_file_table_definition(relid);
 	List	   *quals;
 
 	rel->fdwroutine = &htable_file_routine;
@@ -206,7 +206,7 @@ htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 			plan->metadata_columns = bms_add_member(plan->metadata_columns,
 													table->specials[i].index + 1 - FirstLowInvalidHeapAttributeNumber);
 	}
-	quals = estimate_files(root, rel, relid);
+	quals = estimate_file_count_and_size(root, rel, relid);
 	if (table->options->format == HTABLE_FORMAT_LIST)
 		rel->tuples = plan->files;
 	else if (rel->tuples > 0 && rel->pages > 0)
@@ -234,21 +234,21 @@ has_correlated_subplan(Node *node, void *context)
  * must also be safe as an index qual.
  */
 static bool
-is_file_qual(RelOptInfo *rel, RestrictInfo *qual)
+qual_uses_only_file_metadata(RelOptInfo *rel, RestrictInfo *qual)
 {
 	Bitmapset  *columns = NULL;
 
 	pull_varattnos((Node *) qual->clause, rel->relid, &columns);
 	return htable_enable_file_filter && !qual->pseudoconstant && columns != NULL &&
-		bms_is_subset(columns, ((FilesPlan *) rel->fdw_private)->metadata_columns) &&
+		bms_is_subset(columns, ((FileRelInfo *) rel->fdw_private)->metadata_columns) &&
 		!contain_volatile_functions((Node *) qual->clause) && !has_correlated_subplan((Node *) qual->clause, NULL) &&
 		restriction_is_securely_promotable(qual, rel);
 }
 
 static Cost
-reading_cost(PlannerInfo *root, RelOptInfo *rel)
+cost_of_reading_files(PlannerInfo *root, RelOptInfo *rel)
 {
-	const FilesPlan *plan = rel->fdw_private;
+	const FileRelInfo *plan = rel->fdw_private;
 	Cost		cost = rel->tuples * (cpu_tuple_cost * RECORD_PARSE_COST + rel->baserestrictcost.per_tuple);
 	List	   *quals = NIL;
 	ListCell   *lc;
@@ -257,11 +257,12 @@ reading_cost(PlannerInfo *root, RelOptInfo *rel)
 		return cost;
 	foreach(lc, rel->baserestrictinfo)
 	{
-		if (is_file_qual(rel, lfirst(lc)))
+		if (qual_uses_only_file_metadata(rel, lfirst(lc)))
 			quals = lappend(quals, lfirst(lc));
 	}
 	cost +=
-		seq_page_cost * (plan->bytes / BLCKSZ + plan->files * (plan->is_remote ? REMOTE_OPEN_COST : LOCAL_OPEN_COST));
+		seq_page_cost * (plan->bytes / BLCKSZ +
+						 plan->files * (plan->is_remote ? REMOTE_FILE_OPEN_COST : LOCAL_FILE_OPEN_COST));
 	return cost * Max(clauselist_selectivity(root, quals, 0, JOIN_INNER, NULL), 1 / Max(plan->files, 1));
 }
 
@@ -269,8 +270,8 @@ reading_cost(PlannerInfo *root, RelOptInfo *rel)
 static void
 add_parallel_path(PlannerInfo *root, RelOptInfo *rel, Cost startup, Cost run)
 {
-	const FilesPlan *plan = rel->fdw_private;
-	double		pages = plan->bytes / BLCKSZ + (plan->is_remote ? plan->files * REMOTE_OPEN_COST : 0);
+	const FileRelInfo *plan = rel->fdw_private;
+	double		pages = plan->bytes / BLCKSZ + (plan->is_remote ? plan->files * REMOTE_FILE_OPEN_COST : 0);
 	int			workers = compute_parallel_worker(rel, pages, -1, max_parallel_workers_per_gather);
 	double		processes;
 	ForeignPath *path;
@@ -287,10 +288,10 @@ add_parallel_path(PlannerInfo *root, RelOptInfo *rel, Cost startup, Cost run)
 }
 
 void
-htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
+htable_files_add_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	Cost		startup = rel->baserestrictcost.startup + rel->reltarget->cost.startup;
-	Cost		run = reading_cost(root, rel) + rel->rows * rel->reltarget->cost.per_tuple;
+	Cost		run = cost_of_reading_files(root, rel) + rel->rows * rel->reltarget->cost.per_tuple;
 	ForeignPath *path = compat_create_foreignscan_path(root, rel, rel->rows, startup, startup + run,
 													   NIL, rel->lateral_relids);
 
@@ -303,8 +304,8 @@ htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 
 /* fdw_private has two lists of 0-based column numbers: those the scan must fill, and those the query references. */
 ForeignScan *
-htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
-				  Plan *outer_plan)
+htable_files_make_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist, List *clauses,
+					   Plan *outer_plan)
 {
 	List	   *file_quals = NIL;
 	List	   *row_quals = NIL;
@@ -320,12 +321,16 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 		RestrictInfo *qual = lfirst_node(RestrictInfo, lc);
 
 		pull_varattnos((Node *) qual->clause, rel->relid, &columns);
-		if (is_file_qual(rel, qual))
+		if (qual_uses_only_file_metadata(rel, qual))
 			file_quals = lappend(file_quals, qual->clause);
 		else if (!qual->pseudoconstant)
 			row_quals = lappend(row_quals, qual->clause);
-		/* Workers share one list of files for all runs, and a subquery's parameters may change between them. */
-		if (!is_file_qual(rel, qual) && may_prune(rel, qual, path->path.parallel_aware && root->query_level > 1))
+		/*
+		 * In a parallel subquery, do not prune by executor parameters: they may change between rescans, while the
+		 * workers share one list of files for all rescans.
+		 */
+		if (!qual_uses_only_file_metadata(rel, qual) &&
+			qual_may_prune_partitions(rel, qual, path->path.parallel_aware && root->query_level > 1))
 			pruning_quals = lappend(pruning_quals, copyObject(qual->clause));
 	}
 	for (int i = 0; i < rel->max_attr; i++)
@@ -335,7 +340,9 @@ htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *pa
 
 		if (!htable_enable_projection || in_row || by_name)
 			wanted = lappend_int(wanted, i);
-		/* A row mark needs the whole row, but shows it to nobody. */
+		/*
+		 * A whole-row reference that serves only a row mark (as for FOR UPDATE) does not count as a use by the query.
+		 */
 		if (by_name || (in_row && get_plan_rowmark(root->rowMarks, rel->relid) == NULL))
 			named = lappend_int(named, i);
 	}

@@ -16,9 +16,12 @@
 #include "optimizer/optimizer.h"
 
 /* Number of records sampled from the beginning of a file, to see whether they have a partition key as a field. */
-#define SAMPLED_RECORDS		100
+#define MAX_SAMPLED_RECORDS_PER_FILE		100
 
-/* Maximum number of files tried for that sample, the largest first, since part files are often empty. */
+/*
+ * Maximum number of files opened to see whether records have a partition key as a field.  The largest are tried first,
+ * since part files are often empty.
+ */
 #define MAX_SAMPLED_FILES	4
 
 /* Result of a qual on a directory's partition values.  In this order, AND is the minimum and OR the maximum. */
@@ -38,7 +41,7 @@ typedef struct PruningCondition
 	Bitmapset  *parameters;		/* IDs of the PARAM_EXEC parameters in the expression. */
 	ExprState  *state;			/* Initialized on first use; NULL until then. */
 	ExprContext *econtext;
-	bool		was_decided;	/* Some directory gave values for all its columns. */
+	bool		was_decided;	/* Whether some directory's path had values for all columns of this condition. */
 } PruningCondition;
 
 /* A column that the quals use, and that may be a partition key. */
@@ -63,7 +66,7 @@ struct HtablePruner
 	List	   *columns;
 	bool		has_tested;
 
-	/* The state of sampling. */
+	/* State for sampling records, to see whether they have a partition key as a field. */
 	List	   *candidates;
 	const HtableFileEntry *file;
 };
@@ -87,15 +90,15 @@ run_ignoring_data_errors(bool (*run) (void *), void *arg)
 /* ---- quals ---- */
 
 static bool
-find_parameters(Node *node, Bitmapset **found)
+collect_exec_param_ids(Node *node, Bitmapset **found)
 {
 	if (node != NULL && IsA(node, Param) && ((Param *) node)->paramkind == PARAM_EXEC)
 		*found = bms_add_member(*found, ((Param *) node)->paramid);
-	return expression_tree_walker(node, find_parameters, found);
+	return expression_tree_walker(node, collect_exec_param_ids, found);
 }
 
 static List *
-make_conditions(List *exprs, Index varno)
+make_pruning_conditions(List *exprs, Index varno)
 {
 	List	   *conditions = NIL;
 	ListCell   *lc;
@@ -107,21 +110,21 @@ make_conditions(List *exprs, Index varno)
 
 		condition->expr = lfirst(lc);
 		pull_varattnos(lfirst(lc), varno, &condition->columns);
-		find_parameters(lfirst(lc), &condition->parameters);
+		collect_exec_param_ids(lfirst(lc), &condition->parameters);
 		if (is_andclause(condition->expr) || is_orclause(condition->expr))
-			condition->arguments = make_conditions(((BoolExpr *) condition->expr)->args, varno);
+			condition->arguments = make_pruning_conditions(((BoolExpr *) condition->expr)->args, varno);
 		conditions = lappend(conditions, condition);
 	}
 	return conditions;
 }
 
 HtablePruner *
-htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *econtext)
+htable_pruner_create(HtableFileTable *table, List *quals, Index varno, ExprContext *econtext)
 {
 	HtablePruner *pruner = palloc(sizeof(HtablePruner));
 	Bitmapset  *used = NULL;
 
-	*pruner = (HtablePruner) {CurrentMemoryContext, table, NULL, econtext, make_conditions(quals, varno)};
+	*pruner = (HtablePruner) {CurrentMemoryContext, table, NULL, econtext, make_pruning_conditions(quals, varno)};
 	econtext->ecxt_scantuple =
 		ExecStoreAllNullTuple(MakeSingleTupleTableSlot(CreateTupleDescCopy(RelationGetDescr(table->rel)),
 													   &TTSOpsVirtual));
@@ -139,8 +142,8 @@ htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *eco
 			continue;
 		column = palloc(sizeof(PruningColumn));
 		*column = (PruningColumn) {
-			i, member, htable_file_type(type->base, type->base_typmod, table->options, table->fields[i].name),
-			.is_sampled = htable_partition_is_explicit(table, i)
+			i, member, htable_file_type_create(type->base, type->base_typmod, table->options, table->fields[i].name),
+			.is_sampled = htable_column_is_partition_only(table, i)
 		};
 		pruner->columns = lappend(pruner->columns, column);
 	}
@@ -148,17 +151,17 @@ htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *eco
 }
 
 static bool
-is_user_function(Oid function, void *ignored)
+is_user_defined_function(Oid function, void *ignored)
 {
 	return function >= FirstNormalObjectId;
 }
 
 static bool
-runs_user_code(Node *node, void *ignored)
+expr_runs_user_defined_code(Node *node, void *ignored)
 {
 	return node != NULL &&
-		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_user_function, NULL) ||
-		 expression_tree_walker(node, runs_user_code, NULL));
+		(IsA(node, CoerceToDomain) || check_functions_in_node(node, is_user_defined_function, NULL) ||
+		 expression_tree_walker(node, expr_runs_user_defined_code, NULL));
 }
 
 static void *
@@ -174,7 +177,7 @@ evaluate_qual(void *arg)
  * value, since another qual might exclude the directory's rows first.
  */
 static QualResult
-evaluate_condition(HtablePruner *pruner, PruningCondition *condition, const Bitmapset *known)
+evaluate_on_partition_values(HtablePruner *pruner, PruningCondition *condition, const Bitmapset *known)
 {
 	Boolean    *result;
 
@@ -186,7 +189,7 @@ evaluate_condition(HtablePruner *pruner, PruningCondition *condition, const Bitm
 
 		for (int i = 0; i < list_length(condition->arguments) && verdict != decisive; i++)
 		{
-			QualResult	next = evaluate_condition(pruner, list_nth(condition->arguments, i), known);
+			QualResult	next = evaluate_on_partition_values(pruner, list_nth(condition->arguments, i), known);
 
 			verdict = decisive == QUAL_TRUE ? Max(verdict, next) : Min(verdict, next);
 		}
@@ -206,7 +209,8 @@ evaluate_condition(HtablePruner *pruner, PruningCondition *condition, const Bitm
 	if (pruner->econtext->ecxt_param_exec_vals != NULL)
 		ExecSetParamPlanMulti(condition->parameters, pruner->econtext);
 	result = htable_attempt_value(evaluate_qual, condition,
-								  IsInParallelMode() && !runs_user_code((Node *) condition->expr, NULL), NULL);
+								  IsInParallelMode() && !expr_runs_user_defined_code((Node *) condition->expr, NULL),
+								  NULL);
 	return result == NULL ? QUAL_UNKNOWN : boolVal(result) ? QUAL_TRUE : QUAL_FALSE;
 }
 
@@ -215,15 +219,15 @@ convert_partition_value(void *arg)
 {
 	PruningColumn *column = arg;
 
-	return htable_partition_value(column->type, column->partition, &column->value, NULL);
+	return htable_partition_to_datum(column->type, column->partition, &column->value, NULL);
 }
 
 /* Stores a directory's partition values in the scan tuple, and returns the set of columns that got a value. */
 static Bitmapset *
-store_values(HtablePruner *pruner, const char *directory)
+store_partition_values_in_slot(HtablePruner *pruner, const char *directory)
 {
 	TupleTableSlot *slot = pruner->econtext->ecxt_scantuple;
-	List	   *partitions = htable_partitions_of(directory);
+	List	   *partitions = htable_parse_path_partitions(directory);
 	Bitmapset  *known = NULL;
 	ListCell   *lc;
 
@@ -232,7 +236,7 @@ store_values(HtablePruner *pruner, const char *directory)
 		PruningColumn *column = lfirst(lc);
 		int			index = pruner->table->fields[column->field].index;
 
-		column->partition = htable_partition_find(pruner->table, column->field, partitions, NULL);
+		column->partition = htable_find_partition_of_column(pruner->table, column->field, partitions, NULL);
 		if (column->partition == NULL || column->is_in_records ||
 			!run_ignoring_data_errors(convert_partition_value, column))
 			continue;
@@ -244,11 +248,11 @@ store_values(HtablePruner *pruner, const char *directory)
 }
 
 bool
-htable_pruner_admits(void *arg, const char *directory)
+htable_pruner_keeps_directory(void *arg, const char *directory)
 {
 	HtablePruner *pruner = arg;
 	MemoryContext caller = MemoryContextSwitchTo(pruner->econtext->ecxt_per_tuple_memory);
-	Bitmapset  *known = store_values(pruner, directory);
+	Bitmapset  *known = store_partition_values_in_slot(pruner, directory);
 	Bitmapset  *refuting = NULL;
 	bool		admits = true;
 	ListCell   *lc;
@@ -261,7 +265,7 @@ htable_pruner_admits(void *arg, const char *directory)
 			continue;
 		pruner->has_tested = true;
 		condition->was_decided |= bms_is_subset(condition->columns, known);
-		admits = evaluate_condition(pruner, condition, known) != QUAL_FALSE;
+		admits = evaluate_on_partition_values(pruner, condition, known) != QUAL_FALSE;
 		if (!admits)
 			refuting = bms_intersect(condition->columns, known);
 	}
@@ -277,22 +281,25 @@ htable_pruner_admits(void *arg, const char *directory)
 }
 
 bool
-htable_pruner_has_tested(const HtablePruner *pruner)
+htable_pruner_tested_any_qual(const HtablePruner *pruner)
 {
 	return pruner->has_tested;
 }
 
 bool
-htable_pruner_has_decided(const HtablePruner *pruner, int nth)
+htable_pruner_decided_qual(const HtablePruner *pruner, int nth)
 {
 	return ((PruningCondition *) list_nth(pruner->conditions, nth))->was_decided;
 }
 
 /* ---- fields that override their directories ---- */
 
-/* Returns the columns that have pruned but are not sampled yet; with `path`, only the partition keys in it. */
+/*
+ * Returns the columns that were used for pruning, but whose field has not been looked for in sample records yet.  With
+ * `path`, returns only those that are partition keys in that path.
+ */
 static List *
-unsampled_columns(const HtablePruner *pruner, const char *path)
+pruning_columns_not_sampled(const HtablePruner *pruner, const char *path)
 {
 	List	   *columns = NIL;
 	ListCell   *lc;
@@ -303,7 +310,8 @@ unsampled_columns(const HtablePruner *pruner, const char *path)
 
 		if (pruner->table->fields[column->field].prunes && !column->is_sampled &&
 			(path == NULL ||
-			 htable_partition_find(pruner->table, column->field, htable_partitions_of(path), NULL) != NULL))
+			 htable_find_partition_of_column(pruner->table, column->field, htable_parse_path_partitions(path),
+											 NULL) != NULL))
 			columns = lappend(columns, column);
 	}
 	return columns;
@@ -311,38 +319,39 @@ unsampled_columns(const HtablePruner *pruner, const char *path)
 
 /* Returns a copy of the table's declaration that reads only these columns, as text without constraints. */
 static HtableFileTable *
-sampling_table(const HtableFileTable *table, List *columns)
+table_with_only_columns(const HtableFileTable *table, List *columns)
 {
-	HtableFileTable *copy = htable_file_table(table->rel);
+	HtableFileTable *copy = htable_file_table_from_relation(table->rel);
 	ListCell   *lc;
 
-	htable_file_table_want(copy, NIL, NIL);
+	htable_file_set_needed_columns(copy, NIL, NIL);
 	foreach(lc, columns)
 	{
 		HtableFileColumn *column = &copy->fields[((PruningColumn *) lfirst(lc))->field];
 
 		column->wanted = true;
 		column->not_null = column->is_generated = column->tolerant = false;
-		column->type = htable_file_type(TEXTOID, -1, table->options, column->name);
+		column->type = htable_file_type_create(TEXTOID, -1, table->options, column->name);
 	}
 	return copy;
 }
 
 static bool
-read_sample(void *arg)
+look_for_partition_keys_in_file(void *arg)
 {
 	HtablePruner *pruner = arg;
-	List	   *columns = unsampled_columns(pruner, pruner->file->path);
-	HtableFileRows *rows = htable_file_rows(sampling_table(pruner->table, columns), pruner->storage);
+	List	   *columns = pruning_columns_not_sampled(pruner, pruner->file->path);
+	HtableFileRows *rows = htable_file_rows_create(table_with_only_columns(pruner->table, columns), pruner->storage);
 	TupleTableSlot *slot = pruner->econtext->ecxt_scantuple;
 	uint64		position;
-	HtableFileRead *read = unconstify(HtableFileRead *, htable_file_rows_read(rows, &position));
+	HtableFileReadState *read = unconstify(HtableFileReadState *, htable_file_rows_read_state(rows, &position));
 	ListCell   *lc;
 
 	htable_file_rows_open(rows, pruner->file, 0, 1);
 	/* Do not fill in values from directories: only the records' own fields matter here. */
 	read->supplies = NIL;
-	for (int i = 0; i < SAMPLED_RECORDS && htable_file_rows_next(rows, slot->tts_values, slot->tts_isnull); i++)
+	for (int i = 0; i < MAX_SAMPLED_RECORDS_PER_FILE && htable_file_rows_next(rows, slot->tts_values, slot->tts_isnull);
+		 i++)
 	{
 		foreach(lc, columns)
 		{
@@ -357,7 +366,7 @@ read_sample(void *arg)
 }
 
 static int
-larger_first(const ListCell *a, const ListCell *b)
+compare_files_larger_first(const ListCell *a, const ListCell *b)
 {
 	const HtableFileEntry *x = lfirst(a);
 	const HtableFileEntry *y = lfirst(b);
@@ -366,20 +375,20 @@ larger_first(const ListCell *a, const ListCell *b)
 }
 
 static void
-sample_files(HtablePruner *pruner, List *files)
+sample_files_for_partition_keys(HtablePruner *pruner, List *files)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw sample", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller;
 
-	files = unsampled_columns(pruner, NULL) != NIL ? list_copy(files) : NIL;
-	list_sort(files, larger_first);
+	files = pruning_columns_not_sampled(pruner, NULL) != NIL ? list_copy(files) : NIL;
+	list_sort(files, compare_files_larger_first);
 	caller = MemoryContextSwitchTo(context);
 	for (int i = 0, tried = 0; i < list_length(files) && tried < MAX_SAMPLED_FILES; i++)
 	{
 		pruner->file = list_nth(files, i);
-		if (pruner->file->size > 0 && unsampled_columns(pruner, pruner->file->path) != NIL)
+		if (pruner->file->size > 0 && pruning_columns_not_sampled(pruner, pruner->file->path) != NIL)
 		{
-			run_ignoring_data_errors(read_sample, pruner);
+			run_ignoring_data_errors(look_for_partition_keys_in_file, pruner);
 			tried++;
 		}
 		MemoryContextReset(context);
@@ -401,7 +410,7 @@ list_unpruned_files(void *arg)
 }
 
 List *
-htable_pruner_list(HtablePruner *pruner, HtableFileStorage *storage)
+htable_list_files_with_pruning(HtablePruner *pruner, HtableFileStorage *storage)
 {
 	HtableFileTable *table = pruner->table;
 	List	   *files;
@@ -411,19 +420,19 @@ htable_pruner_list(HtablePruner *pruner, HtableFileStorage *storage)
 	for (int i = 0; i < table->nfields; i++)
 		table->fields[i].prunes = false;
 	files = htable_file_search(&(HtableFileSearch) {storage, table, pruner->econtext->ecxt_estate,
-													htable_pruner_admits, pruner});
-	sample_files(pruner, files);
-	if (unsampled_columns(pruner, NULL) != NIL && run_ignoring_data_errors(list_unpruned_files, pruner))
-		sample_files(pruner, pruner->candidates);
+													htable_pruner_keeps_directory, pruner});
+	sample_files_for_partition_keys(pruner, files);
+	if (pruning_columns_not_sampled(pruner, NULL) != NIL && run_ignoring_data_errors(list_unpruned_files, pruner))
+		sample_files_for_partition_keys(pruner, pruner->candidates);
 	/* If no record could be sampled for a column, assume that the records have its field. */
-	foreach(lc, unsampled_columns(pruner, NULL))
+	foreach(lc, pruning_columns_not_sampled(pruner, NULL))
 		((PruningColumn *) lfirst(lc))->is_in_records = true;
 	foreach(lc, pruner->columns)
 	{
 		const PruningColumn *column = lfirst(lc);
 
 		if (column->is_in_records && table->fields[column->field].prunes)
-			return htable_pruner_list(pruner, storage);
+			return htable_list_files_with_pruning(pruner, storage);
 	}
 	return files;
 }

@@ -15,7 +15,7 @@
 
 struct HtableFileRows
 {
-	HtableFileRead read;
+	HtableFileReadState read;
 	const HtableFileReader *reader; /* Reader of the file format; NULL for the format "list". */
 	void	   *state;
 	HtableFileCensus *census;
@@ -25,8 +25,10 @@ struct HtableFileRows
 	bool	   *metadata_nulls;	/* Null flags of that template. */
 	bool		checks_nulls;	/* Whether a column needed by the query may reject NULL. */
 
-	int64		tolerated;		/* Number of records with errors that on_bad_value tolerated. */
-	char	   *first_fault;	/* Description of the first such error, for the final warning. */
+	/* Number of records with an invalid value or format that on_bad_value 'null' let pass. */
+	int64		tolerated;
+	/* Description of the first error that on_bad_value 'null' let pass, for the warning at the end of the scan. */
+	char	   *first_fault;
 
 	int			file_index;			/* Index of the open file among the scan's files. */
 	int			file_count;			/* Number of the scan's files. */
@@ -37,7 +39,7 @@ struct HtableFileRows
 /* ---- faults ---- */
 
 static char *
-describe_location(const HtableFileRead *read)
+describe_record_location(const HtableFileReadState *read)
 {
 	StringInfoData location;
 
@@ -53,18 +55,19 @@ describe_location(const HtableFileRead *read)
 }
 
 static void
-error_context(void *arg)
+file_record_error_context(void *arg)
 {
-	const HtableFileRead *read = arg;
+	const HtableFileReadState *read = arg;
 
 	if (read->table->rel != NULL)
-		errcontext("%s of foreign table \"%s\"", describe_location(read), RelationGetRelationName(read->table->rel));
+		errcontext("%s of foreign table \"%s\"", describe_record_location(read),
+				   RelationGetRelationName(read->table->rel));
 	else
-		errcontext("%s", describe_location(read));
+		errcontext("%s", describe_record_location(read));
 }
 
 void
-htable_file_tolerate(HtableFileRead *read, const HtableBadValue *bad)
+htable_file_count_tolerated_error(HtableFileReadState *read, const HtableBadValue *bad)
 {
 	HtableFileRows *rows = (HtableFileRows *) read;
 
@@ -73,11 +76,12 @@ htable_file_tolerate(HtableFileRead *read, const HtableBadValue *bad)
 	read->error = read->column != NULL ? psprintf("column \"%s\": %s", read->column->name, bad->message) : bad->message;
 	if (rows->tolerated++ == 0)
 		rows->first_fault = MemoryContextStrdup(read->scan_context, psprintf("The first is in %s: %s",
-																			 describe_location(read), bad->message));
+																			 describe_record_location(read),
+																			 bad->message));
 }
 
 void
-htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, const char *message)
+htable_file_report_bad_record(HtableFileReadState *read, int sqlerrcode, const char *hint, const char *message)
 {
 	HtableBadValue bad;
 
@@ -87,11 +91,11 @@ htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, c
 								   "the columns \":record\" and \":error\" show bad records.",
 								   hint != NULL ? hint : "", hint != NULL ? " " : ""), message);
 	htable_file_value_error(&bad, sqlerrcode, NULL, message);
-	htable_file_tolerate(read, &bad);
+	htable_file_count_tolerated_error(read, &bad);
 }
 
 void
-htable_file_cut_short(const char *detail)
+htable_raise_truncated_file(const char *detail)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
@@ -100,7 +104,7 @@ htable_file_cut_short(const char *detail)
 }
 
 void
-htable_file_too_large(const HtableFileRead *read, const char *what)
+htable_raise_record_too_large(const HtableFileReadState *read, const char *what)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
@@ -111,7 +115,7 @@ htable_file_too_large(const HtableFileRead *read, const char *what)
 /* ---- progress ---- */
 
 static void
-show_progress(HtableFileRows *rows)
+show_progress_in_process_title(HtableFileRows *rows)
 {
 	uint64		position = htable_stream_position(rows->read.stream);
 	char		text[64];
@@ -125,13 +129,13 @@ show_progress(HtableFileRows *rows)
 /* ---- special columns ---- */
 
 static Datum
-count_datum(const HtableFileColumn *column, int64 number)
+make_int4_or_int8_datum(const HtableFileColumn *column, int64 number)
 {
 	return column->type->base == INT4OID ? DirectFunctionCall1(int84, Int64GetDatum(number)) : Int64GetDatum(number);
 }
 
 void
-htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Datum *values, bool *nulls)
+htable_file_fill_metadata_columns(HtableFileRows *rows, const HtableFileEntry *entry, Datum *values, bool *nulls)
 {
 	const HtableFileTable *table = rows->read.table;
 
@@ -147,7 +151,7 @@ htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Da
 			continue;
 		nulls[column->index] = column->kind == HTABLE_COLUMN_MODIFIED && entry->modified == 0;
 		if (column->kind == HTABLE_COLUMN_SIZE)
-			values[column->index] = count_datum(column, (int64) entry->size);
+			values[column->index] = make_int4_or_int8_datum(column, (int64) entry->size);
 		else if (column->kind == HTABLE_COLUMN_MODIFIED)
 			values[column->index] = htable_instant_show(column->type->base, entry->modified);
 		else if (!codec->decode(codec, entry->path, strlen(entry->path), &values[column->index], &bad))
@@ -157,19 +161,20 @@ htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Da
 }
 
 static void
-set_record(HtableFileRead *read, const HtableFileColumn *column)
+set_whole_record_column(HtableFileReadState *read, const HtableFileColumn *column)
 {
 	HtableBadValue bad_buffer;
 	HtableBadValue *bad = htable_file_begin_column(read, column, &bad_buffer);
 	NullableDatum value;
 
-	htable_file_end_column(read, htable_file_value(column->type, read->record, HTABLE_SPELLED_AS_POSTGRES, &value, bad),
+	htable_file_end_column(read, htable_file_text_to_datum(column->type, read->record,
+														   HTABLE_SPELLED_AS_POSTGRES, &value, bad),
 						  &value, bad);
 }
 
 /* Sets the special columns that depend on the record.  ":error" comes last, because converting ":record" may fail. */
 static void
-set_specials(HtableFileRead *read)
+set_record_metadata_columns(HtableFileReadState *read)
 {
 	const HtableFileTable *table = read->table;
 
@@ -178,12 +183,13 @@ set_specials(HtableFileRead *read)
 		const HtableFileColumn *column = &table->specials[i];
 
 		if (column->wanted && column->kind == HTABLE_COLUMN_RECORD)
-			set_record(read, column);
+			set_whole_record_column(read, column);
 		else if (column->wanted &&
 				 (column->kind == HTABLE_COLUMN_NUMBER || (column->kind == HTABLE_COLUMN_LINE && read->line > 0)))
 		{
-			read->values[column->index] = count_datum(column,
-													  column->kind == HTABLE_COLUMN_NUMBER ? read->number : read->line);
+			read->values[column->index] = make_int4_or_int8_datum(column,
+																  column->kind == HTABLE_COLUMN_NUMBER ? read->number :
+																  read->line);
 			read->nulls[column->index] = false;
 		}
 	}
@@ -198,7 +204,7 @@ set_specials(HtableFileRead *read)
 }
 
 static bool
-may_refuse_null(const HtableFileColumn *column)
+column_may_reject_null(const HtableFileColumn *column)
 {
 	return column->wanted &&
 		(column->not_null || column->is_generated || column->type->codec->typid != column->type->base);
@@ -209,11 +215,11 @@ may_refuse_null(const HtableFileColumn *column)
  * on_bad_value says.
  */
 static void
-check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
+check_not_null_constraints(HtableFileReadState *read, const HtableFileColumn *columns, int n)
 {
 	for (int i = 0; i < n; i++)
 	{
-		if (!read->nulls[columns[i].index] || !may_refuse_null(&columns[i]))
+		if (!read->nulls[columns[i].index] || !column_may_reject_null(&columns[i]))
 			continue;
 		read->column = &columns[i];
 		if (columns[i].is_generated && !read->in_record[columns[i].index] && read->error == NULL)
@@ -233,7 +239,7 @@ check_nulls(HtableFileRead *read, const HtableFileColumn *columns, int n)
 /* ---- the interface ---- */
 
 HtableFileRows *
-htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
+htable_file_rows_create(const HtableFileTable *table, HtableFileStorage *storage)
 {
 	HtableFileRows *rows = palloc0(sizeof(HtableFileRows));
 	HtableFileFormat format = table->options->format;
@@ -241,8 +247,8 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 	rows->read.table = table;
 	rows->read.storage = storage;
 	rows->read.scan_context = CurrentMemoryContext;
-	rows->read.index = htable_fields_index(table->field_names, table->nfields);
-	rows->census = htable_census(table, rows->read.index);
+	rows->read.index = htable_field_index_create(table->field_names, table->nfields);
+	rows->census = htable_field_census_create(table, rows->read.index);
 	rows->read.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw file", ALLOCSET_DEFAULT_SIZES);
 	rows->reader = format == HTABLE_FORMAT_LIST ? NULL : format == HTABLE_FORMAT_AVRO ? &htable_avro_reader :
 		format == HTABLE_FORMAT_CSV ? &htable_csv_reader : &htable_json_reader;
@@ -251,24 +257,24 @@ htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage)
 	rows->metadata_values = palloc(rows->natts * sizeof(Datum));
 	rows->metadata_nulls = palloc(rows->natts * sizeof(bool));
 	for (int i = 0; i < table->nfields; i++)
-		rows->checks_nulls |= may_refuse_null(&table->fields[i]);
+		rows->checks_nulls |= column_may_reject_null(&table->fields[i]);
 	for (int i = 0; i < table->nspecials; i++)
-		rows->checks_nulls |= may_refuse_null(&table->specials[i]);
+		rows->checks_nulls |= column_may_reject_null(&table->specials[i]);
 	return rows;
 }
 
 /*
- * Tells the census that columns filled from partition directories need no field.  If all columns are filled that way,
- * any file counts as matching the table.
+ * Exempts the columns filled from partition directories from the warning about missing fields.  If all columns are
+ * filled that way, any file counts as matching the table.
  */
 static void
-mark_partition_columns(HtableFileRead *read)
+mark_partition_columns_present(HtableFileReadState *read)
 {
 	read->index->has_match = true;
 	for (int i = 0; i < read->table->nfields; i++)
 	{
 		if (read->in_path[i])
-			htable_census_mark_present(read->index, i);
+			htable_mark_field_present(read->index, i);
 		else
 			read->index->has_match = false;
 	}
@@ -277,14 +283,14 @@ mark_partition_columns(HtableFileRead *read)
 void
 htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int file_index, int file_count)
 {
-	HtableFileRead *read = &rows->read;
+	HtableFileReadState *read = &rows->read;
 	MemoryContext caller;
 
 	if (read->stream != NULL)
 	{
 		rows->bytes_before += htable_stream_position(read->stream);
 		htable_stream_close(read->stream);
-		htable_census_end_file(rows->census, rows->is_at_end);
+		htable_field_census_end_file(rows->census, rows->is_at_end);
 	}
 	MemoryContextReset(read->context);
 	read->entry = entry;
@@ -295,13 +301,13 @@ htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int fi
 	rows->file_index = file_index;
 	rows->file_count = file_count;
 	caller = MemoryContextSwitchTo(read->context);
-	htable_file_rows_describe(rows, entry, rows->metadata_values, rows->metadata_nulls);
-	htable_partitions_open(read);
-	mark_partition_columns(read);
+	htable_file_fill_metadata_columns(rows, entry, rows->metadata_values, rows->metadata_nulls);
+	htable_match_file_partitions(read);
+	mark_partition_columns_present(read);
 	if (rows->reader != NULL)
 	{
 		read->stream = htable_stream_open(read->storage, entry);
-		show_progress(rows);
+		show_progress_in_process_title(rows);
 	}
 	else if (read->storage->local_root != NULL)
 		htable_file_close(htable_file_open(read->storage, entry->path));
@@ -309,9 +315,9 @@ htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int fi
 }
 
 static bool
-read_record(HtableFileRows *rows)
+read_next_record(HtableFileRows *rows)
 {
-	HtableFileRead *read = &rows->read;
+	HtableFileReadState *read = &rows->read;
 
 	if (rows->reader == NULL)
 		return read->number++ == 0;
@@ -323,18 +329,18 @@ read_record(HtableFileRows *rows)
 		MemoryContextSwitchTo(caller);
 	}
 	if (unlikely(htable_stream_position(read->stream) >= rows->next_progress_at))
-		show_progress(rows);
+		show_progress_in_process_title(rows);
 	rows->is_at_end = !rows->reader->next(read, rows->state);
 	if (unlikely(rows->is_at_end))
-		htable_census_check_file(read->index);
+		htable_check_any_field_matches(read->index);
 	return !rows->is_at_end;
 }
 
 bool
 htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls)
 {
-	HtableFileRead *read = &rows->read;
-	ErrorContextCallback callback = {error_context_stack, error_context, read};
+	HtableFileReadState *read = &rows->read;
+	ErrorContextCallback callback = {error_context_stack, file_record_error_context, read};
 	bool		found;
 
 	if (read->entry == NULL)
@@ -345,22 +351,22 @@ htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls)
 	read->error = NULL;
 	read->column = NULL;
 	error_context_stack = &callback;
-	found = read_record(rows);
+	found = read_next_record(rows);
 	if (found && read->supplies != NIL)
-		htable_partitions_supply(read);
+		htable_fill_partition_columns(read);
 	if (found)
-		set_specials(read);
+		set_record_metadata_columns(read);
 	if (found && rows->checks_nulls)
 	{
-		check_nulls(read, read->table->fields, read->table->nfields);
-		check_nulls(read, read->table->specials, read->table->nspecials);
+		check_not_null_constraints(read, read->table->fields, read->table->nfields);
+		check_not_null_constraints(read, read->table->specials, read->table->nspecials);
 	}
 	error_context_stack = callback.previous;
 	return found;
 }
 
-const HtableFileRead *
-htable_file_rows_read(const HtableFileRows *rows, uint64 *position)
+const HtableFileReadState *
+htable_file_rows_read_state(const HtableFileRows *rows, uint64 *position)
 {
 	*position = rows->read.stream != NULL ? htable_stream_position(rows->read.stream) : 0;
 	return &rows->read;
@@ -376,7 +382,7 @@ void
 htable_file_rows_end(HtableFileRows *rows)
 {
 	htable_file_rows_open(rows, NULL, 0, 0);
-	htable_census_report(rows->census);
+	htable_warn_of_missing_fields(rows->census);
 	htable_progress_show(NULL);
 	if (rows->tolerated > 0 && !rows->read.table->shows_errors)
 		ereport(WARNING,

@@ -10,25 +10,26 @@
 #include "nodes/makefuncs.h"
 #include "port/atomics.h"
 
-typedef enum FileCounter
+typedef enum FileExplainCounter
 {
 	FILES_READ,
 	FILES_SKIPPED,
 	BYTES_READ,
 	REQUESTS,
 	NUM_COUNTERS
-} FileCounter;
+} FileExplainCounter;
 
 /* Shared memory of a parallel scan.  `entries` is followed by the files' paths, and then by the census. */
-typedef struct SharedFiles
+typedef struct ParallelFileScanShared
 {
-	pg_atomic_uint32 claimed;	/* Index of the next file to be claimed. */
+	pg_atomic_uint32 next_file_index;	/* Index of the next file to be claimed. */
 	pg_atomic_uint64 counters[NUM_COUNTERS];	/* EXPLAIN counters, summed over the workers. */
-	bool		prunes[MaxHeapAttributeNumber]; /* The leader's `prunes` flag of each column in table->fields. */
+	/* Per column of table->fields: whether the leader has skipped partition directories by it. */
+	bool		prunes[MaxHeapAttributeNumber];
 	Size		census_offset;
 	int			n;
 	HtableFileEntry entries[FLEXIBLE_ARRAY_MEMBER];
-} SharedFiles;
+} ParallelFileScanShared;
 
 typedef struct FileScan
 {
@@ -40,8 +41,8 @@ typedef struct FileScan
 	MemoryContext files_context;
 	bool		has_files;
 	List	   *files;
-	int			claimed;
-	SharedFiles *shared;		/* NULL unless the scan is parallel and its shared memory exists. */
+	int			next_file_index;
+	ParallelFileScanShared *shared;		/* NULL unless the scan is parallel and its shared memory exists. */
 	uint64		counters[NUM_COUNTERS];
 } FileScan;
 
@@ -55,7 +56,7 @@ typedef struct TolerantScan
 static dlist_head tolerant_scans = DLIST_STATIC_INIT(tolerant_scans);
 
 static void
-tolerant_scan_at_end(void *arg)
+unregister_tolerant_scan(void *arg)
 {
 	dlist_delete(&((TolerantScan *) arg)->node);
 }
@@ -82,29 +83,29 @@ htable_files_begin(ForeignScanState *node, int eflags)
 	node->fdwroutine = &htable_file_routine;
 	node->fdw_state = scan;
 	scan->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
-	scan->table = htable_file_table(node->ss.ss_currentRelation);
-	htable_file_table_want(scan->table, linitial(private), lsecond(private));
+	scan->table = htable_file_table_from_relation(node->ss.ss_currentRelation);
+	htable_file_set_needed_columns(scan->table, linitial(private), lsecond(private));
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && scan->table->tolerates)
 	{
 		TolerantScan *tolerant = MemoryContextAlloc(scan->context, sizeof(TolerantScan));
 
 		*tolerant = (TolerantScan) {.estate = node->ss.ps.state};
-		htable_at_reset(scan->context, tolerant_scan_at_end, tolerant);
+		htable_at_reset(scan->context, unregister_tolerant_scan, tolerant);
 		dlist_push_head(&tolerant_scans, &tolerant->node);
 	}
 }
 
 static void
-share_census(FileScan *scan)
+share_field_census_with_workers(FileScan *scan)
 {
 	if (scan->rows != NULL)
-		htable_census_share(htable_file_rows_census(scan->rows),
-							scan->shared != NULL ? (char *) scan->shared + scan->shared->census_offset : NULL);
+		htable_field_census_share(htable_file_rows_census(scan->rows),
+								  scan->shared != NULL ? (char *) scan->shared + scan->shared->census_offset : NULL);
 }
 
 /* Connects to the storage and lists the files, unless that is done.  A parallel worker uses the leader's list. */
 static void
-start_scan(ForeignScanState *node)
+connect_and_list_files(ForeignScanState *node)
 {
 	FileScan   *scan = node->fdw_state;
 	ForeignScan *plan = (ForeignScan *) node->ss.ps.plan;
@@ -116,22 +117,22 @@ start_scan(ForeignScanState *node)
 	if (scan->rows == NULL)
 	{
 		scan->storage = htable_file_storage(scan->table->serverid, compat_scan_user(node));
-		scan->rows = htable_file_rows(scan->table, scan->storage);
-		scan->pruner = htable_pruner(scan->table, plan->fdw_exprs, plan->scan.scanrelid,
-									 CreateExprContext(node->ss.ps.state));
+		scan->rows = htable_file_rows_create(scan->table, scan->storage);
+		scan->pruner = htable_pruner_create(scan->table, plan->fdw_exprs, plan->scan.scanrelid,
+											CreateExprContext(node->ss.ps.state));
 		scan->files_context = AllocSetContextCreate(scan->context, "htable_fdw listing", ALLOCSET_DEFAULT_SIZES);
 	}
 	MemoryContextReset(scan->files_context);
 	MemoryContextSwitchTo(scan->files_context);
 	if (scan->shared == NULL)
-		scan->files = htable_pruner_list(scan->pruner, scan->storage);
+		scan->files = htable_list_files_with_pruning(scan->pruner, scan->storage);
 	scan->has_files = true;
-	share_census(scan);
+	share_field_census_with_workers(scan);
 	MemoryContextSwitchTo(caller);
 }
 
 static void
-add_to_counter(FileScan *scan, FileCounter counter, uint64 amount)
+add_to_explain_counter(FileScan *scan, FileExplainCounter counter, uint64 amount)
 {
 	if (IsParallelWorker() && scan->shared != NULL)
 		pg_atomic_fetch_add_u64(&scan->shared->counters[counter], amount);
@@ -140,21 +141,21 @@ add_to_counter(FileScan *scan, FileCounter counter, uint64 amount)
 }
 
 static void
-close_file(FileScan *scan)
+close_current_file(FileScan *scan)
 {
 	uint64		position;
 
 	if (scan->rows == NULL)
 		return;
-	htable_file_rows_read(scan->rows, &position);
-	add_to_counter(scan, BYTES_READ, position);
-	add_to_counter(scan, REQUESTS, scan->storage->traffic.requests);
+	htable_file_rows_read_state(scan->rows, &position);
+	add_to_explain_counter(scan, BYTES_READ, position);
+	add_to_explain_counter(scan, REQUESTS, scan->storage->traffic.requests);
 	scan->storage->traffic.requests = 0;
 	htable_file_rows_open(scan->rows, NULL, 0, 0);
 }
 
 static bool
-passes_quals(ForeignScanState *node, const HtableFileEntry *entry)
+file_passes_metadata_quals(ForeignScanState *node, const HtableFileEntry *entry)
 {
 	FileScan   *scan = node->fdw_state;
 	TupleTableSlot *slot = node->ss.ss_ScanTupleSlot;
@@ -163,38 +164,38 @@ passes_quals(ForeignScanState *node, const HtableFileEntry *entry)
 
 	if (node->fdw_recheck_quals == NULL)
 		return true;
-	htable_file_rows_describe(scan->rows, entry, slot->tts_values, slot->tts_isnull);
+	htable_file_fill_metadata_columns(scan->rows, entry, slot->tts_values, slot->tts_isnull);
 	econtext->ecxt_scantuple = ExecStoreVirtualTuple(slot);
 	passes = ExecQual(node->fdw_recheck_quals, econtext);
 	ExecClearTuple(slot);
 	return passes;
 }
 
-/* Opens the next file that passes the file quals.  Returns false if none is left. */
+/* Opens the next file that passes the quals on its name, size and modification time.  Returns false if none is left. */
 static bool
 open_next_file(ForeignScanState *node)
 {
 	FileScan   *scan = node->fdw_state;
 	int			n = list_length(scan->files);
 
-	close_file(scan);
-	while (scan->claimed < n)
+	close_current_file(scan);
+	while (scan->next_file_index < n)
 	{
-		int			file_index = scan->shared != NULL ? (int) pg_atomic_fetch_add_u32(&scan->shared->claimed, 1) :
-			scan->claimed;
+		int			file_index = scan->shared != NULL ?
+			(int) pg_atomic_fetch_add_u32(&scan->shared->next_file_index, 1) : scan->next_file_index;
 
 		CHECK_FOR_INTERRUPTS();
 		ResetExprContext(node->ss.ps.ps_ExprContext);
-		scan->claimed = file_index + 1;
+		scan->next_file_index = file_index + 1;
 		if (file_index >= n)
 			break;
-		if (passes_quals(node, list_nth(scan->files, file_index)))
+		if (file_passes_metadata_quals(node, list_nth(scan->files, file_index)))
 		{
-			add_to_counter(scan, FILES_READ, 1);
+			add_to_explain_counter(scan, FILES_READ, 1);
 			htable_file_rows_open(scan->rows, list_nth(scan->files, file_index), file_index, n);
 			return true;
 		}
-		add_to_counter(scan, FILES_SKIPPED, 1);
+		add_to_explain_counter(scan, FILES_SKIPPED, 1);
 	}
 	return false;
 }
@@ -206,7 +207,7 @@ files_iterate(ForeignScanState *node)
 	TupleTableSlot *slot = ExecClearTuple(node->ss.ss_ScanTupleSlot);
 
 	if (unlikely(!scan->has_files))
-		start_scan(node);
+		connect_and_list_files(node);
 	while (unlikely(!htable_file_rows_next(scan->rows, slot->tts_values, slot->tts_isnull)))
 	{
 		if (!open_next_file(node))
@@ -220,10 +221,10 @@ files_rescan(ForeignScanState *node)
 {
 	FileScan   *scan = node->fdw_state;
 
-	close_file(scan);
-	scan->claimed = 0;
+	close_current_file(scan);
+	scan->next_file_index = 0;
 	if (scan->has_files && node->ss.ps.chgParam != NULL && !node->ss.ps.plan->parallel_aware &&
-		htable_pruner_has_tested(scan->pruner))
+		htable_pruner_tested_any_qual(scan->pruner))
 		scan->has_files = false;
 }
 
@@ -240,27 +241,27 @@ files_end(ForeignScanState *node)
 /* ---- parallel scans ---- */
 
 static Size
-files_estimate_shared(ForeignScanState *node, ParallelContext *context)
+files_estimate_dsm(ForeignScanState *node, ParallelContext *context)
 {
 	FileScan   *scan = node->fdw_state;
-	Size		size = sizeof(SharedFiles);
+	Size		size = sizeof(ParallelFileScanShared);
 	ListCell   *lc;
 
-	start_scan(node);
+	connect_and_list_files(node);
 	foreach(lc, scan->files)
 		size += sizeof(HtableFileEntry) + strlen(((HtableFileEntry *) lfirst(lc))->path) + 1;
-	return MAXALIGN(size) + htable_census_size(htable_file_rows_census(scan->rows));
+	return MAXALIGN(size) + htable_field_census_shared_size(htable_file_rows_census(scan->rows));
 }
 
 static void
 files_initialize_dsm(ForeignScanState *node, ParallelContext *context, void *memory)
 {
 	FileScan   *scan = node->fdw_state;
-	SharedFiles *shared = scan->shared = memory;
+	ParallelFileScanShared *shared = scan->shared = memory;
 	char	   *paths = (char *) &shared->entries[list_length(scan->files)];
 	ListCell   *lc;
 
-	pg_atomic_init_u32(&shared->claimed, 0);
+	pg_atomic_init_u32(&shared->next_file_index, 0);
 	for (int i = 0; i < NUM_COUNTERS; i++)
 		pg_atomic_init_u64(&shared->counters[i], 0);
 	for (int i = 0; i < scan->table->nfields; i++)
@@ -274,7 +275,7 @@ files_initialize_dsm(ForeignScanState *node, ParallelContext *context, void *mem
 		paths = stpcpy(paths, entry->path) + 1;
 	}
 	shared->census_offset = MAXALIGN(paths - (char *) shared);
-	share_census(scan);
+	share_field_census_with_workers(scan);
 }
 
 static void
@@ -283,15 +284,15 @@ files_reinitialize_dsm(ForeignScanState *node, ParallelContext *context, void *m
 	FileScan   *scan = node->fdw_state;
 
 	scan->shared = memory;
-	share_census(scan);
-	pg_atomic_write_u32(&scan->shared->claimed, 0);
+	share_field_census_with_workers(scan);
+	pg_atomic_write_u32(&scan->shared->next_file_index, 0);
 }
 
 static void
 files_initialize_worker(ForeignScanState *node, shm_toc *toc, void *memory)
 {
 	FileScan   *scan = node->fdw_state;
-	SharedFiles *shared = scan->shared = memory;
+	ParallelFileScanShared *shared = scan->shared = memory;
 	const char *paths = (const char *) &shared->entries[shared->n];
 	HtableFileEntry *entries = palloc_extended(shared->n * sizeof(HtableFileEntry), MCXT_ALLOC_HUGE);
 
@@ -307,8 +308,8 @@ files_initialize_worker(ForeignScanState *node, shm_toc *toc, void *memory)
 }
 
 /*
- * Saves the counters and the census before the shared memory is released.  A cursor's scan, which has no shared memory,
- * is also shut down after each FETCH.
+ * Copies the EXPLAIN counters and the record of missing fields out of shared memory before that is released.
+ * PostgreSQL also calls this after each FETCH for a cursor's scan, which has no shared memory.
  */
 static void
 files_shutdown(ForeignScanState *node)
@@ -317,18 +318,18 @@ files_shutdown(ForeignScanState *node)
 
 	if (scan->shared == NULL)
 		return;
-	close_file(scan);
+	close_current_file(scan);
 	for (int i = 0; i < NUM_COUNTERS && !IsParallelWorker(); i++)
 		scan->counters[i] += pg_atomic_exchange_u64(&scan->shared->counters[i], 0);
 	scan->shared = NULL;
-	share_census(scan);
-	scan->claimed = list_length(scan->files);
+	share_field_census_with_workers(scan);
+	scan->next_file_index = list_length(scan->files);
 }
 
 /* ---- EXPLAIN ---- */
 
 static void
-explain_pruning(const HtableFileTable *table, ExplainState *es)
+explain_partition_pruning(const HtableFileTable *table, ExplainState *es)
 {
 	List	   *names = NIL;
 
@@ -355,8 +356,8 @@ files_explain(ForeignScanState *node, ExplainState *es)
 													  (Node *) make_ands_explicit(plan->fdw_recheck_quals)), es);
 	if (!es->analyze)
 		return;
-	close_file(scan);
-	explain_pruning(scan->table, es);
+	close_current_file(scan);
+	explain_partition_pruning(scan->table, es);
 	ExplainPropertyUInteger("Files Read", NULL, scan->counters[FILES_READ], es);
 	ExplainPropertyUInteger("Files Skipped", NULL, scan->counters[FILES_SKIPPED], es);
 	ExplainPropertyUInteger("File Bytes", NULL, scan->counters[BYTES_READ], es);
@@ -367,14 +368,14 @@ files_explain(ForeignScanState *node, ExplainState *es)
 FdwRoutine	htable_file_routine = {
 	.type = T_FdwRoutine,
 	.GetForeignRelSize = htable_files_rel_size,
-	.GetForeignPaths = htable_files_paths,
-	.GetForeignPlan = htable_files_plan,
+	.GetForeignPaths = htable_files_add_paths,
+	.GetForeignPlan = htable_files_make_plan,
 	.BeginForeignScan = htable_files_begin,
 	.IterateForeignScan = files_iterate,
 	.ReScanForeignScan = files_rescan,
 	.EndForeignScan = files_end,
 	.ExplainForeignScan = files_explain,
-	.EstimateDSMForeignScan = files_estimate_shared,
+	.EstimateDSMForeignScan = files_estimate_dsm,
 	.InitializeDSMForeignScan = files_initialize_dsm,
 	.ReInitializeDSMForeignScan = files_reinitialize_dsm,
 	.InitializeWorkerForeignScan = files_initialize_worker,

@@ -8,7 +8,7 @@
 
 /* Memory context callback: closes all files and releases the connection.  It may run during transaction abort. */
 static void
-storage_at_end(void *arg)
+release_storage_callback(void *arg)
 {
 	HtableFileStorage *storage = arg;
 
@@ -19,7 +19,7 @@ storage_at_end(void *arg)
 
 /* Returns a path with its symbolic links resolved, or NULL with errno set. */
 static char *
-real_path(const char *path)
+resolve_symbolic_links(const char *path)
 {
 	char		resolved[PATH_MAX];
 
@@ -27,7 +27,7 @@ real_path(const char *path)
 }
 
 static void
-out_of_memory(void)
+raise_out_of_memory(void)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OUT_OF_MEMORY),
@@ -44,7 +44,7 @@ htable_file_storage(Oid serverid, Oid userid)
 	storage->userid = userid;
 	dlist_init(&storage->handles);
 	storage->connection = htable_session_acquire_storage(serverid, userid);
-	storage->at_end = (MemoryContextCallback) {storage_at_end, storage};
+	storage->at_end = (MemoryContextCallback) {release_storage_callback, storage};
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &storage->at_end);
 	options = htable_session_options(storage->connection);
 	storage->record_limit = options->max_response_size;
@@ -54,7 +54,7 @@ htable_file_storage(Oid serverid, Oid userid)
 		HtableFileHandle *root = htable_file_open(storage, "");
 		const char *name = rc_file_name(root->file);
 
-		storage->local_root = real_path(name);
+		storage->local_root = resolve_symbolic_links(name);
 		if (storage->local_root == NULL)
 			storage->local_root = pstrdup(name);
 		htable_file_close(root);
@@ -67,11 +67,11 @@ htable_file_storage(Oid serverid, Oid userid)
  * the storage could make PostgreSQL read other files.
  */
 static void
-check_below_root(const HtableFileStorage *storage, const char *name)
+check_path_is_below_root(const HtableFileStorage *storage, const char *name)
 {
-	char	   *real = real_path(name);
+	char	   *real = resolve_symbolic_links(name);
 
-	/* A path that is too long to be resolved may still be opened. */
+	/* Skip the check only if opening will fail too.  A path that is too long to be resolved may still be opened. */
 	if (real == NULL && (errno == ENOENT || errno == ENOTDIR || errno == EACCES))
 		return;
 	if (real == NULL || (strcmp(storage->local_root, "/") != 0 && !path_is_prefix_of_path(storage->local_root, real)))
@@ -82,7 +82,7 @@ check_below_root(const HtableFileStorage *storage, const char *name)
 }
 
 static void
-handle_at_end(void *arg)
+close_file_callback(void *arg)
 {
 	htable_file_close(arg);
 }
@@ -95,16 +95,16 @@ htable_file_open(HtableFileStorage *storage, const char *path)
 	handle->storage = storage;
 	handle->file = rc_file_open(htable_session_client(storage->connection), path, &storage->traffic);
 	if (handle->file == NULL)
-		out_of_memory();
+		raise_out_of_memory();
 	dlist_push_head(&storage->handles, &handle->node);
-	handle->at_end = (MemoryContextCallback) {handle_at_end, handle};
+	handle->at_end = (MemoryContextCallback) {close_file_callback, handle};
 	MemoryContextRegisterResetCallback(CurrentMemoryContext, &handle->at_end);
 	if (storage->local_root != NULL)
-		check_below_root(storage, rc_file_name(handle->file));
+		check_path_is_below_root(storage, rc_file_name(handle->file));
 	return handle;
 }
 
-/* Closing a handle twice is harmless. */
+/* Closes the file and its transfer.  Closing a handle twice is harmless. */
 void
 htable_file_close(HtableFileHandle *handle)
 {
@@ -122,11 +122,11 @@ htable_file_set_transfer(HtableFileHandle *handle, rc_transfer *transfer)
 	rc_transfer_close(handle->transfer);
 	handle->transfer = transfer;
 	if (transfer == NULL)
-		out_of_memory();
+		raise_out_of_memory();
 }
 
 rc_status
-htable_file_await(HtableFileHandle *handle, rc_error *err)
+htable_file_await_transfer(HtableFileHandle *handle, rc_error *err)
 {
 	rc_status	status;
 

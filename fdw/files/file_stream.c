@@ -11,12 +11,12 @@
 #include "fdw/codec/codec.h"
 
 /* Bytes per read of a local file; fits the processor's cache. */
-#define LOCAL_CHUNK_BYTES		(256 * 1024)
+#define LOCAL_READ_CHUNK_BYTES		(256 * 1024)
 /* Bytes per request to WebHDFS or S3, where each request is expensive. */
-#define REMOTE_CHUNK_BYTES	(4 * 1024 * 1024)
+#define REMOTE_READ_CHUNK_BYTES	(4 * 1024 * 1024)
 
 /* Maximum bytes that htable_stream_next returns at a time, and so between two checks for interrupts. */
-#define MAX_RETURNED_BYTES		(128 * 1024)
+#define MAX_BYTES_PER_STREAM_READ		(128 * 1024)
 
 struct HtableFileStream
 {
@@ -39,7 +39,7 @@ struct HtableFileStream
 /* ---- stored bytes ---- */
 
 static bool
-is_one_chunk(const HtableFileStream *stream)
+file_fits_in_one_chunk(const HtableFileStream *stream)
 {
 	return stream->entry->size < stream->chunk_size;
 }
@@ -49,13 +49,13 @@ is_one_chunk(const HtableFileStream *stream)
  * grown, which the status of a file that is open in HDFS does not show.
  */
 static void
-request_chunk(HtableFileStream *stream)
+request_next_chunk(HtableFileStream *stream)
 {
 	rc_file    *file = stream->handle->file;
 	uint64		left = stream->entry->size - stream->received;
 
 	Assert(!stream->ended && stream->received <= stream->entry->size);
-	if (is_one_chunk(stream) || (left > 0 && left <= stream->chunk_size))
+	if (file_fits_in_one_chunk(stream) || (left > 0 && left <= stream->chunk_size))
 		htable_file_set_transfer(stream->handle,
 								 rc_file_read_at_most(file, stream->received, left + 1, stream->buffers[0]));
 	else
@@ -67,7 +67,7 @@ request_chunk(HtableFileStream *stream)
 }
 
 static void
-refuse_changed(const HtableFileStream *stream)
+raise_file_changed_error(const HtableFileStream *stream)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
@@ -81,7 +81,7 @@ refuse_changed(const HtableFileStream *stream)
  * listings than in other responses, so there a difference below one second is ignored.
  */
 static bool
-matches_listing(const HtableFileStream *stream)
+file_still_matches_listing(const HtableFileStream *stream)
 {
 	const rc_file_status *status = rc_file_about(stream->handle->file);
 	bool		in_s3 =
@@ -96,7 +96,7 @@ matches_listing(const HtableFileStream *stream)
 
 /* Waits for the requested chunk and requests the next one.  Returns false at the end of the file. */
 static bool
-receive_chunk(HtableFileStream *stream)
+await_next_chunk(HtableFileStream *stream)
 {
 	uint8	   *filled = stream->buffers[0];
 	rc_error	err;
@@ -105,28 +105,28 @@ receive_chunk(HtableFileStream *stream)
 
 	if (stream->ended)
 		return false;
-	status = htable_file_await(stream->handle, &err);
-	if (status == RC_FILE_DAMAGED || (status == RC_OK && !matches_listing(stream)))
-		refuse_changed(stream);
+	status = htable_file_await_transfer(stream->handle, &err);
+	if (status == RC_FILE_DAMAGED || (status == RC_OK && !file_still_matches_listing(stream)))
+		raise_file_changed_error(stream);
 	if (status != RC_OK)
 		htable_raise(stream->storage->connection, "", &err);
 	len = rc_transfer_received(stream->handle->transfer);
-	stream->ended = is_one_chunk(stream) || len == 0;
+	stream->ended = file_fits_in_one_chunk(stream) || len == 0;
 	stream->received += len;
 	if (stream->received > stream->entry->size || (stream->ended && stream->received < stream->entry->size))
-		refuse_changed(stream);
+		raise_file_changed_error(stream);
 	stream->stored = (rc_bytes) {filled, len};
 	stream->buffers[0] = stream->buffers[1];
 	stream->buffers[1] = filled;
 	if (!stream->ended)
-		request_chunk(stream);
+		request_next_chunk(stream);
 	return len > 0;
 }
 
 static rc_bytes
-consume_prefix(rc_bytes *from)
+consume_bytes_up_to_limit(rc_bytes *from)
 {
-	rc_bytes	bytes = {from->data, Min(from->len, MAX_RETURNED_BYTES)};
+	rc_bytes	bytes = {from->data, Min(from->len, MAX_BYTES_PER_STREAM_READ)};
 
 	*from = (rc_bytes) {from->data + bytes.len, from->len - bytes.len};
 	return bytes;
@@ -136,7 +136,7 @@ consume_prefix(rc_bytes *from)
 
 /* Memory context callback: frees the decompressor, since zstd uses malloc.  It may run during transaction abort. */
 static void
-stream_at_end(void *arg)
+free_decompressor_callback(void *arg)
 {
 	HtableFileStream *stream = arg;
 
@@ -144,22 +144,22 @@ stream_at_end(void *arg)
 }
 
 static void
-choose_compression(HtableFileStream *stream)
+detect_file_compression(HtableFileStream *stream)
 {
 	rc_host		host = htable_memory_host(stream->context);
 
-	receive_chunk(stream);
-	stream->compression = htable_file_compression(stream->stored, stream->entry->path);
+	await_next_chunk(stream);
+	stream->compression = htable_detect_file_compression(stream->stored, stream->entry->path);
 	if (stream->compression == RC_COMPRESSION_NONE)
 		return;
-	htable_at_reset(stream->context, stream_at_end, stream);
+	htable_at_reset(stream->context, free_decompressor_callback, stream);
 	stream->decompressor = rc_decompressor_open(&host, stream->compression, stream->storage->record_limit);
 	if (stream->decompressor == NULL)
 		htable_codec_check_memory(RC_NO_MEMORY);
 }
 
 static void
-refuse_compressed(const HtableFileStream *stream, const rc_error *err)
+raise_decompression_error(const HtableFileStream *stream, const rc_error *err)
 {
 	bool		too_large = err->status == RC_FILE_TOO_LARGE;
 
@@ -172,7 +172,7 @@ refuse_compressed(const HtableFileStream *stream, const rc_error *err)
 }
 
 static rc_bytes
-decompress(HtableFileStream *stream)
+decompress_next_bytes(HtableFileStream *stream)
 {
 	rc_error	err;
 
@@ -180,14 +180,14 @@ decompress(HtableFileStream *stream)
 	{
 		CHECK_FOR_INTERRUPTS();
 		if (rc_decompressor_step(stream->decompressor, &stream->stored, &stream->decompressed, &err) != RC_OK)
-			refuse_compressed(stream, &err);
-		if (stream->decompressed.len > 0 || stream->stored.len > 0 || receive_chunk(stream))
+			raise_decompression_error(stream, &err);
+		if (stream->decompressed.len > 0 || stream->stored.len > 0 || await_next_chunk(stream))
 			continue;
 		if (!rc_decompressor_may_end(stream->decompressor))
-			htable_file_cut_short("Its compressed data has no end.");
+			htable_raise_truncated_file("Its compressed data has no end.");
 		break;
 	}
-	return consume_prefix(&stream->decompressed);
+	return consume_bytes_up_to_limit(&stream->decompressed);
 }
 
 /* ---- the interface ---- */
@@ -200,14 +200,14 @@ htable_stream_open(HtableFileStorage *storage, const HtableFileEntry *entry)
 	stream->storage = storage;
 	stream->entry = entry;
 	stream->context = CurrentMemoryContext;
-	stream->chunk_size = storage->local_root != NULL ? LOCAL_CHUNK_BYTES : REMOTE_CHUNK_BYTES;
-	stream->buffers[0] = palloc(is_one_chunk(stream) ? entry->size + 1 : stream->chunk_size + 1);
-	/* A local transfer runs only when it is awaited, so one buffer suffices. */
-	stream->buffers[1] = is_one_chunk(stream) || storage->local_root != NULL ? stream->buffers[0] :
+	stream->chunk_size = storage->local_root != NULL ? LOCAL_READ_CHUNK_BYTES : REMOTE_READ_CHUNK_BYTES;
+	stream->buffers[0] = palloc(file_fits_in_one_chunk(stream) ? entry->size + 1 : stream->chunk_size + 1);
+	/* A local file is read only while the scan waits for the chunk, never ahead, so one buffer suffices. */
+	stream->buffers[1] = file_fits_in_one_chunk(stream) || storage->local_root != NULL ? stream->buffers[0] :
 		palloc(stream->chunk_size + 1);
 	stream->handle = htable_file_open(storage, entry->path);
 	htable_session_set_deadline(storage->connection);
-	request_chunk(stream);
+	request_next_chunk(stream);
 	return stream;
 }
 
@@ -218,12 +218,12 @@ htable_stream_next(HtableFileStream *stream)
 	if (stream->storage->local_root == NULL)
 		rc_storage_poll(htable_session_client(stream->storage->connection));
 	if (stream->received == 0)
-		choose_compression(stream);
+		detect_file_compression(stream);
 	if (stream->compression != RC_COMPRESSION_NONE)
-		return decompress(stream);
+		return decompress_next_bytes(stream);
 	if (stream->stored.len == 0)
-		receive_chunk(stream);
-	return consume_prefix(&stream->stored);
+		await_next_chunk(stream);
+	return consume_bytes_up_to_limit(&stream->stored);
 }
 
 uint64

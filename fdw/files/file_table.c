@@ -9,7 +9,8 @@
 #include "utils/builtins.h"
 
 static void
-refuse_column(const HtableFileTable *table, const HtableFileColumn *column, int sqlerrcode, const char *detail)
+raise_invalid_column_error(const HtableFileTable *table, const HtableFileColumn *column, int sqlerrcode,
+						   const char *detail)
 {
 	ereport(ERROR,
 			(errcode(sqlerrcode),
@@ -21,7 +22,7 @@ refuse_column(const HtableFileTable *table, const HtableFileColumn *column, int 
 
 /* Returns NULL if a special column has a permitted type, and otherwise the permitted types for the error message. */
 static const char *
-required_types(const HtableFileTable *table, const HtableFileColumn *column)
+expected_types_if_mismatch(const HtableFileTable *table, const HtableFileColumn *column)
 {
 	Oid			typid = column->type->codec->typid;
 	bool		is_text = (typid == TEXTOID || typid == VARCHAROID) && column->type->base_typmod < 0;
@@ -43,16 +44,16 @@ required_types(const HtableFileTable *table, const HtableFileColumn *column)
 }
 
 static HtableFileColumnKind
-column_kind(const HtableFileTable *table, const HtableFileColumn *column)
+classify_file_column(const HtableFileTable *table, const HtableFileColumn *column)
 {
 	const char *word = column->options->column;
 
 	if (word != NULL && word[0] == ':')
 	{
 		if (htable_file_special(word) < 0)
-			refuse_column(table, column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE,
-						  "Tables of files have \":file\", \":size\", \":modified\", \":number\", \":line\", "
-						  "\":record\" and \":error\".");
+			raise_invalid_column_error(table, column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE,
+									   "Tables of files have \":file\", \":size\", \":modified\", \":number\", "
+									   "\":line\", \":record\" and \":error\".");
 		return htable_file_special(word);
 	}
 	/* The format "list" has no fields, so a column named "size", for example, means ":size". */
@@ -63,22 +64,23 @@ column_kind(const HtableFileTable *table, const HtableFileColumn *column)
 }
 
 static void
-add_column(HtableFileTable *table, Form_pg_attribute att)
+add_column_to_file_table(HtableFileTable *table, Form_pg_attribute att)
 {
 	HtableFileColumn column = {.name = pstrdup(NameStr(att->attname)),.index = att->attnum - 1,.wanted = true};
 	const char *types;
 
 	column.options = htable_file_column_options(table->rel, att->attnum, table->options);
-	column.type = htable_file_type(att->atttypid, att->atttypmod, table->options, column.name);
-	column.kind = column_kind(table, &column);
+	column.type = htable_file_type_create(att->atttypid, att->atttypmod, table->options, column.name);
+	column.kind = classify_file_column(table, &column);
 	column.tolerant = column.options->on_bad_value == HTABLE_ON_BAD_NULL;
 	column.not_null = compat_attribute_not_null(RelationGetDescr(table->rel), column.index);
 	column.is_generated = att->attgenerated != '\0';
 	table->tolerates |= column.tolerant;
 	if (table->options->format == HTABLE_FORMAT_LIST && column.kind > HTABLE_COLUMN_MODIFIED &&
 		(column.options->column == NULL || !pg_str_endswith(column.options->column, "=")))
-		refuse_column(table, &column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE, "The format \"list\" has only \":file\", "
-					  "\":size\", \":modified\", and partitions such as \"dt=\".");
+		raise_invalid_column_error(table, &column, ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE,
+								   "The format \"list\" has only \":file\", "
+								   "\":size\", \":modified\", and partitions such as \"dt=\".");
 	if (column.kind == HTABLE_COLUMN_FIELD)
 	{
 		table->field_names[table->nfields] = column.options->column != NULL ?
@@ -87,8 +89,9 @@ add_column(HtableFileTable *table, Form_pg_attribute att)
 		table->fields[table->nfields++] = column;
 		return;
 	}
-	if ((types = required_types(table, &column)) != NULL)
-		refuse_column(table, &column, ERRCODE_FDW_INVALID_DATA_TYPE, psprintf("Its type must be %s.", types));
+	if ((types = expected_types_if_mismatch(table, &column)) != NULL)
+		raise_invalid_column_error(table, &column, ERRCODE_FDW_INVALID_DATA_TYPE,
+								   psprintf("Its type must be %s.", types));
 	table->specials[table->nspecials] = column;
 	if (column.kind == HTABLE_COLUMN_RECORD)
 		table->record = &table->specials[table->nspecials];
@@ -96,7 +99,7 @@ add_column(HtableFileTable *table, Form_pg_attribute att)
 }
 
 HtableFileTable *
-htable_file_table(Relation rel)
+htable_file_table_from_relation(Relation rel)
 {
 	HtableFileTable *table = palloc0(sizeof(HtableFileTable));
 	ForeignTable *foreign = GetForeignTable(RelationGetRelid(rel));
@@ -112,13 +115,13 @@ htable_file_table(Relation rel)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped && !compat_attribute_is_virtual(TupleDescAttr(desc, i)))
-			add_column(table, TupleDescAttr(desc, i));
+			add_column_to_file_table(table, TupleDescAttr(desc, i));
 	}
 	return table;
 }
 
 void
-htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named)
+htable_file_set_needed_columns(HtableFileTable *table, const List *indexes, const List *named)
 {
 	for (int i = 0; i < table->nspecials; i++)
 		table->shows_errors |= table->specials[i].kind == HTABLE_COLUMN_ERROR &&

@@ -14,8 +14,8 @@
 
 typedef struct TextDecoder
 {
-	HtableFileText text;
-	HtableFileRead *read;
+	HtableFileTextBuffer text;
+	HtableFileReadState *read;
 	int			charset;
 	Oid			conversion;		/* Conversion function from a PostgreSQL encoding to UTF-8, if one is needed. */
 	StringInfoData raw;			/* Bytes of the stream that have not been converted yet. */
@@ -43,20 +43,20 @@ charset_name(int charset)
 	return charset == HTABLE_UTF16LE ? "UTF16LE" : charset == HTABLE_UTF16BE ? "UTF16BE" : pg_encoding_to_char(charset);
 }
 
-/* Raises the error for text->raw, which does not begin with a valid character. */
+/* Raises the invalid-encoding error for the unconverted bytes text->raw, which begin with an invalid character. */
 static void
-refuse_bytes(TextDecoder *text)
+raise_invalid_encoding_error(TextDecoder *text)
 {
 	const uint8 *bytes = (const uint8 *) text->raw.data;
-	HtableFileRead *read = text->read;
+	HtableFileReadState *read = text->read;
 
 	read->line = text->text.line + htable_text_count_lines(text->text.at, text->text.end);
 	if (text->charset < 0 && text->stream_ended && text->raw.len < 4 &&
 		(text->raw.len % 2 == 1 || bytes[0] + bytes[1] > 0))
-		htable_file_cut_short("It ends within a character.");
+		htable_raise_truncated_file("It ends within a character.");
 	if (text->charset == PG_UTF8 && text->stream_ended && text->raw.len < pg_utf_mblen(bytes) &&
 		(text->raw.len == 1 || (bytes[1] & 0xC0) == 0x80))
-		htable_file_cut_short("It ends within a character of UTF-8, or needs the option \"encoding\".");
+		htable_raise_truncated_file("It ends within a character of UTF-8, or needs the option \"encoding\".");
 	if (bytes[0] == 0 && (text->charset >= 0 || bytes[1] == 0))
 		htable_file_value_error(NULL, ERRCODE_CHARACTER_NOT_IN_REPERTOIRE,
 						  text->charset >= 0 ? "If the file is in UTF-16 without a byte-order mark, "
@@ -73,7 +73,7 @@ refuse_bytes(TextDecoder *text)
 /* ---- conversions to UTF-8; each returns the number of raw bytes consumed ---- */
 
 static pg_wchar
-utf16_unit(const TextDecoder *text, int offset)
+utf16_code_unit_at(const TextDecoder *text, int offset)
 {
 	const uint8 *bytes = (const uint8 *) text->raw.data + offset;
 
@@ -82,7 +82,7 @@ utf16_unit(const TextDecoder *text, int offset)
 }
 
 static int
-convert_utf16(TextDecoder *text)
+convert_utf16_to_utf8(TextDecoder *text)
 {
 	StringInfo	out = &text->utf8;
 	int			done = 0;
@@ -90,14 +90,14 @@ convert_utf16(TextDecoder *text)
 	enlargeStringInfo(out, text->raw.len * 2);
 	while (done + 2 <= text->raw.len)
 	{
-		pg_wchar	c = utf16_unit(text, done);
+		pg_wchar	c = utf16_code_unit_at(text, done);
 		bool		is_pair = is_utf16_surrogate_first(c);
 
 		if (c == 0 || is_utf16_surrogate_second(c) ||
-			(is_pair && (done + 4 > text->raw.len || !is_utf16_surrogate_second(utf16_unit(text, done + 2)))))
+			(is_pair && (done + 4 > text->raw.len || !is_utf16_surrogate_second(utf16_code_unit_at(text, done + 2)))))
 			break;
 		if (is_pair)
-			c = surrogate_pair_to_codepoint(c, utf16_unit(text, done + 2));
+			c = surrogate_pair_to_codepoint(c, utf16_code_unit_at(text, done + 2));
 		out->len += pg_utf_mblen(unicode_to_utf8(c, (unsigned char *) out->data + out->len));
 		done += is_pair ? 4 : 2;
 	}
@@ -107,7 +107,7 @@ convert_utf16(TextDecoder *text)
 }
 
 static int
-convert_other(TextDecoder *text)
+convert_charset_to_utf8(TextDecoder *text)
 {
 	StringInfo	out = &text->utf8;
 	int			capacity = text->raw.len * MAX_CONVERSION_GROWTH + 1;
@@ -121,7 +121,7 @@ convert_other(TextDecoder *text)
 }
 
 static int
-convert_utf8(TextDecoder *text)
+copy_valid_utf8(TextDecoder *text)
 {
 	int			done = pg_encoding_verifymbstr(PG_UTF8, text->raw.data, text->raw.len);
 
@@ -132,7 +132,7 @@ convert_utf8(TextDecoder *text)
 /* ---- reading ---- */
 
 static void
-drop_front(StringInfo buffer, int len)
+drop_leading_bytes(StringInfo buffer, int len)
 {
 	Assert(len >= 0 && len <= buffer->len);
 	memmove(buffer->data, buffer->data + len, buffer->len - len + 1);
@@ -140,7 +140,7 @@ drop_front(StringInfo buffer, int len)
 }
 
 static void
-read_raw(TextDecoder *text)
+read_unconverted_bytes(TextDecoder *text)
 {
 	rc_bytes	bytes = htable_stream_next(text->read->stream);
 
@@ -150,40 +150,40 @@ read_raw(TextDecoder *text)
 }
 
 bool
-htable_text_more(HtableFileText *public)
+htable_text_read_more(HtableFileTextBuffer *public)
 {
 	TextDecoder *text = (TextDecoder *) public;
 	int			done = 0;
 
 	if (public->end - public->at > text->read->storage->record_limit)
-		htable_file_too_large(text->read, "record");
+		htable_raise_record_too_large(text->read, "record");
 	if (public->at > text->utf8.data)
-		drop_front(&text->utf8, public->at - text->utf8.data);
+		drop_leading_bytes(&text->utf8, public->at - text->utf8.data);
 	while (done == 0)
 	{
 		if (text->raw.len < MAX_CHARACTER_BYTES && !text->stream_ended)
-			read_raw(text);
+			read_unconverted_bytes(text);
 		if (text->raw.len > 0)
-			done = text->charset == PG_UTF8 ? convert_utf8(text) :
-				text->charset < 0 ? convert_utf16(text) : convert_other(text);
-		drop_front(&text->raw, done);
+			done = text->charset == PG_UTF8 ? copy_valid_utf8(text) :
+				text->charset < 0 ? convert_utf16_to_utf8(text) : convert_charset_to_utf8(text);
+		drop_leading_bytes(&text->raw, done);
 		public->at = text->utf8.data;
 		public->end = text->utf8.data + text->utf8.len;
 		if (text->raw.len == 0 && text->stream_ended)
 			break;
 		if (done == 0 && (text->raw.len >= MAX_CHARACTER_BYTES || text->stream_ended))
-			refuse_bytes(text);
+			raise_invalid_encoding_error(text);
 	}
 	Assert(*public->end == '\0');
 	return done > 0;
 }
 
 static bool
-consume_bom(TextDecoder *text, const char *mark, int len)
+consume_byte_order_mark(TextDecoder *text, const char *mark, int len)
 {
 	if (text->raw.len < len || memcmp(text->raw.data, mark, len) != 0)
 		return false;
-	drop_front(&text->raw, len);
+	drop_leading_bytes(&text->raw, len);
 	return true;
 }
 
@@ -192,22 +192,22 @@ consume_bom(TextDecoder *text, const char *mark, int len)
  * with and without a mark.
  */
 static int
-choose_charset(TextDecoder *text)
+detect_file_charset(TextDecoder *text)
 {
 	while (text->raw.len < MAX_CHARACTER_BYTES && !text->stream_ended)
-		read_raw(text);
-	htable_stream_refuse_binary((rc_bytes) {(const uint8 *) text->raw.data, text->raw.len});
-	if (consume_bom(text, "\xFF\xFE\0\0", 4) || consume_bom(text, "\0\0\xFE\xFF", 4))
+		read_unconverted_bytes(text);
+	htable_reject_binary_file((rc_bytes) {(const uint8 *) text->raw.data, text->raw.len});
+	if (consume_byte_order_mark(text, "\xFF\xFE\0\0", 4) || consume_byte_order_mark(text, "\0\0\xFE\xFF", 4))
 		htable_file_value_error(NULL, ERRCODE_FEATURE_NOT_SUPPORTED, "Convert it to UTF-8.", "file is in UTF-32");
-	if (consume_bom(text, "\xEF\xBB\xBF", 3))
+	if (consume_byte_order_mark(text, "\xEF\xBB\xBF", 3))
 		return PG_UTF8;
-	if (consume_bom(text, "\xFF\xFE", 2))
+	if (consume_byte_order_mark(text, "\xFF\xFE", 2))
 		return HTABLE_UTF16LE;
-	return consume_bom(text, "\xFE\xFF", 2) ? HTABLE_UTF16BE : text->read->table->options->charset;
+	return consume_byte_order_mark(text, "\xFE\xFF", 2) ? HTABLE_UTF16BE : text->read->table->options->charset;
 }
 
-HtableFileText *
-htable_text_open(HtableFileRead *read)
+HtableFileTextBuffer *
+htable_text_open(HtableFileReadState *read)
 {
 	TextDecoder *text = palloc0(sizeof(TextDecoder));
 	bool		ended = true;
@@ -215,29 +215,29 @@ htable_text_open(HtableFileRead *read)
 	text->read = read;
 	initStringInfo(&text->raw);
 	initStringInfo(&text->utf8);
-	text->text = (HtableFileText) {text->utf8.data, text->utf8.data, 1};
-	text->charset = choose_charset(text);
+	text->text = (HtableFileTextBuffer) {text->utf8.data, text->utf8.data, 1};
+	text->charset = detect_file_charset(text);
 	if (text->charset >= 0 && text->charset != PG_UTF8 &&
 		!OidIsValid(text->conversion = FindDefaultConversionProc(text->charset, PG_UTF8)))
 		htable_file_value_error(NULL, ERRCODE_UNDEFINED_FUNCTION, NULL,
 						  psprintf("encoding \"%s\" has no conversion to UTF-8", charset_name(text->charset)));
 	for (int i = 0; i < read->table->options->skip_lines && ended; i++)
-		htable_text_take_line(&text->text, htable_text_find(&text->text, 0, "\r\n"), &ended);
+		htable_text_consume_line(&text->text, htable_text_find_any_char(&text->text, 0, "\r\n"), &ended);
 	return &text->text;
 }
 
 Size
-htable_text_find(HtableFileText *text, Size offset, const char *characters)
+htable_text_find_any_char(HtableFileTextBuffer *text, Size offset, const char *characters)
 {
 	Assert(text->at + offset <= text->end);
 	do
 		offset += strcspn(text->at + offset, characters);
-	while (unlikely(text->at + offset == text->end) && htable_text_more(text));
+	while (unlikely(text->at + offset == text->end) && htable_text_read_more(text));
 	return offset;
 }
 
 rc_bytes
-htable_text_take(HtableFileText *text, Size len)
+htable_text_consume(HtableFileTextBuffer *text, Size len)
 {
 	rc_bytes	taken;
 
@@ -252,7 +252,7 @@ htable_text_take(HtableFileText *text, Size len)
 }
 
 rc_bytes
-htable_text_take_line(HtableFileText *text, Size len, bool *ended)
+htable_text_consume_line(HtableFileTextBuffer *text, Size len, bool *ended)
 {
 	char		first = htable_text_peek(text, len);
 	Size		end = first == '\0' ? 0 : first == '\r' && htable_text_peek(text, len + 1) == '\n' ? 2 : 1;

@@ -14,18 +14,18 @@
 #include "utils/typcache.h"
 
 /* Maximum bytes of a value that a message shows. */
-#define MAX_SHOWN_BYTES		100
+#define MAX_VALUE_BYTES_IN_MESSAGE		100
 
 /* Exclusive upper bound on the number of digits of a bigint. */
 #define BIGINT_DIGIT_LIMIT		20
 
 /* Number of digits from which spreadsheets round integers. */
-#define SPREADSHEET_DIGITS	12
+#define SPREADSHEET_ROUNDS_FROM_DIGITS	12
 /* Number of digits above which double precision rounds integers. */
-#define DOUBLE_DIGITS		16
+#define DOUBLE_ROUNDS_ABOVE_DIGITS		16
 
 /* Significant digits of printf's %g, which awk uses. */
-#define PRINTF_DIGITS		6
+#define PRINTF_G_SIGNIFICANT_DIGITS		6
 
 /* ---- faults ---- */
 
@@ -42,9 +42,9 @@ htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, c
 }
 
 char *
-htable_file_show(rc_bytes text)
+htable_excerpt_for_message(rc_bytes text)
 {
-	Size		len = Min(text.len, MAX_SHOWN_BYTES);
+	Size		len = Min(text.len, MAX_VALUE_BYTES_IN_MESSAGE);
 	HtableBadValue ignored;
 	const char *shown;
 	bool		is_cut = len < text.len;
@@ -60,7 +60,7 @@ htable_file_show(rc_bytes text)
 /* ---- types ---- */
 
 static HtableFileTypeKind
-kind_of(Oid base)
+file_type_kind_of(Oid base)
 {
 	switch (base)
 	{
@@ -98,7 +98,7 @@ kind_of(Oid base)
 }
 
 static void
-make_attributes(HtableFileType *type, const char *column_name)
+init_composite_attribute_types(HtableFileType *type, const char *column_name)
 {
 	type->desc = lookup_rowtype_tupdesc_copy(type->base, -1);
 	type->parts = palloc0(type->desc->natts * sizeof(HtableFileType *));
@@ -110,15 +110,15 @@ make_attributes(HtableFileType *type, const char *column_name)
 		type->part_names[i] = htable_text_bytes(pg_server_to_any(NameStr(att->attname),
 																 (int) strlen(NameStr(att->attname)), PG_UTF8));
 		if (!att->attisdropped)
-			type->parts[i] = htable_file_type(att->atttypid, att->atttypmod, type->options, column_name);
+			type->parts[i] = htable_file_type_create(att->atttypid, att->atttypmod, type->options, column_name);
 		type->may_drop |= !att->attisdropped && type->parts[i]->may_drop;
 	}
-	type->index = htable_fields_index(type->part_names, type->desc->natts);
+	type->index = htable_field_index_create(type->part_names, type->desc->natts);
 }
 
 /* Returns the type of an array's elements or of a range's bounds, or InvalidOid. */
 static Oid
-element_type(const HtableFileType *type)
+array_or_range_element_type(const HtableFileType *type)
 {
 	if (type->kind == HTABLE_FILE_ARRAY)
 		return get_element_type(type->base);
@@ -126,7 +126,7 @@ element_type(const HtableFileType *type)
 }
 
 HtableFileType *
-htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options, const char *column_name)
+htable_file_type_create(Oid typid, int32 typmod, const HtableFileOptions *options, const char *column_name)
 {
 	HtableFileType *type = palloc0(sizeof(HtableFileType));
 
@@ -135,19 +135,20 @@ htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options, cons
 									typmod, column_name);
 	type->base_typmod = typmod;
 	type->base = getBaseTypeAndTypmod(typid, &type->base_typmod);
-	type->kind = kind_of(type->base);
+	type->kind = file_type_kind_of(type->base);
 	type->options = options;
 	type->may_drop = type->base == DATEOID || type->base == TIMESTAMPOID || type->base == TIMEOID ||
 		type->base == TIMETZOID;
 	if (type->base == TIMESTAMPOID || type->base == TIMEOID)
-		type->with_zone = htable_file_type(type->base == TIMEOID ? TIMETZOID : TIMESTAMPTZOID, type->base_typmod,
-										   options, column_name)->codec;
+		type->with_zone = htable_file_type_create(type->base == TIMEOID ? TIMETZOID : TIMESTAMPTZOID, type->base_typmod,
+												  options, column_name)->codec;
 	if (type->kind == HTABLE_FILE_COMPOSITE)
-		make_attributes(type, column_name);
-	if (OidIsValid(element_type(type)))
+		init_composite_attribute_types(type, column_name);
+	if (OidIsValid(array_or_range_element_type(type)))
 	{
 		type->parts = palloc(sizeof(HtableFileType *));
-		type->parts[0] = htable_file_type(element_type(type), type->base_typmod, options, column_name);
+		type->parts[0] = htable_file_type_create(array_or_range_element_type(type), type->base_typmod,
+												 options, column_name);
 		type->may_drop = type->parts[0]->may_drop;
 	}
 	return type;
@@ -162,7 +163,7 @@ is_blank(uint8 c)
 }
 
 static inline rc_bytes
-trimmed(rc_bytes text)
+trim_blanks(rc_bytes text)
 {
 	for (; text.len > 0 && is_blank(text.data[0]); text.len--)
 		text.data++;
@@ -173,7 +174,7 @@ trimmed(rc_bytes text)
 
 /* Returns the number of consecutive digits at `offset`. */
 static inline Size
-digits_at(rc_bytes text, Size offset)
+count_digits_at(rc_bytes text, Size offset)
 {
 	Size		end = offset;
 
@@ -183,12 +184,12 @@ digits_at(rc_bytes text, Size offset)
 }
 
 static bool
-refuse_value(const HtableFileType *type, rc_bytes text, int sqlerrcode, const char *why, const char *hint,
-			 HtableBadValue *bad)
+report_invalid_value(const HtableFileType *type, rc_bytes text, int sqlerrcode, const char *why, const char *hint,
+					 HtableBadValue *bad)
 {
 	return htable_file_value_error(bad, sqlerrcode, hint,
 							 psprintf("invalid value for type %s: \"%s\" %s",
-									  format_type_be(type->base), htable_file_show(text), why));
+									  format_type_be(type->base), htable_excerpt_for_message(text), why));
 }
 
 /* Checks a number against the option "decimal_separator", and replaces a decimal comma by a point. */
@@ -200,13 +201,13 @@ normalize_decimal_separator(const HtableFileType *type, rc_bytes *text, HtableBa
 	uint8	   *copy;
 
 	if (comma != NULL && !wants_comma)
-		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a comma",
-							"If it is a decimal comma, set the option \"decimal_separator\" to \",\". "
-							"Read numbers with thousands separators as text, and use to_number.", bad);
+		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a comma",
+									"If it is a decimal comma, set the option \"decimal_separator\" to \",\". "
+									"Read numbers with thousands separators as text, and use to_number.", bad);
 	if (wants_comma && memchr(text->data, '.', text->len) != NULL)
-		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a point",
-							"The option \"decimal_separator\" is a comma. "
-							"Read numbers with thousands separators as text, and use to_number.", bad);
+		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a point",
+									"The option \"decimal_separator\" is a comma. "
+									"Read numbers with thousands separators as text, and use to_number.", bad);
 	if (comma == NULL)
 		return true;
 	copy = unconstify(uint8 *, htable_bytes_copy(*text).data);
@@ -225,7 +226,7 @@ parse_exponent(rc_bytes text, int64 *exponent)
 	Size		sign = text.len > 0 && (text.data[0] == '-' || text.data[0] == '+');
 
 	*exponent = 0;
-	if (text.len == sign || digits_at(text, sign) != text.len - sign)
+	if (text.len == sign || count_digits_at(text, sign) != text.len - sign)
 		return false;
 	for (Size i = sign; i < text.len; i++)
 		*exponent = Min(*exponent * 10 + (text.data[i] - '0'), PG_INT32_MAX);
@@ -238,25 +239,25 @@ parse_exponent(rc_bytes text, int64 *exponent)
  * digits, but only `digits` of them are written.
  */
 static bool
-is_rounded(rc_bytes text, HtableSpelling spelling, Size digits, int64 places)
+scientific_number_looks_rounded(rc_bytes text, HtableTextOrigin spelling, Size digits, int64 places)
 {
 	if (places <= (int64) digits || places >= BIGINT_DIGIT_LIMIT)
 		return false;
-	/* Java writes all digits of a double precision value, and no plus sign. */
+	/* Java writes all digits of a double precision value and no plus sign, so only longer numbers can be rounded. */
 	if (spelling != HTABLE_SPELLED_FREELY || memchr(text.data + 1, '+', text.len - 1) == NULL)
-		return places > DOUBLE_DIGITS && digits > 2;
-	return places >= SPREADSHEET_DIGITS || digits == PRINTF_DIGITS || digits == PRINTF_DIGITS - 1 ||
-		(digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
+		return places > DOUBLE_ROUNDS_ABOVE_DIGITS && digits > 2;
+	return places >= SPREADSHEET_ROUNDS_FROM_DIGITS || digits == PRINTF_G_SIGNIFICANT_DIGITS ||
+		digits == PRINTF_G_SIGNIFICANT_DIGITS - 1 || (digits > 1 && memmem(text.data, text.len, "E+", 2) != NULL);
 }
 
 /* Rewrites 1961.0 or 1.961e3 as 1961.  Non-numeric text is left unchanged, for the codec to reject. */
 static bool
-normalize_integer(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
+rewrite_as_plain_integer(const HtableFileType *type, rc_bytes *text, HtableTextOrigin spelling, HtableBadValue *bad)
 {
 	Size		sign = text->data[0] == '-' || text->data[0] == '+';
-	Size		whole = digits_at(*text, sign);
+	Size		whole = count_digits_at(*text, sign);
 	bool		has_point = sign + whole < text->len && text->data[sign + whole] == '.';
-	Size		fraction = has_point ? digits_at(*text, sign + whole + 1) : 0;
+	Size		fraction = has_point ? count_digits_at(*text, sign + whole + 1) : 0;
 	Size		end = sign + whole + has_point + fraction;
 	int64		exponent = 0;
 	int64		places;
@@ -268,15 +269,15 @@ normalize_integer(const HtableFileType *type, rc_bytes *text, HtableSpelling spe
 		return true;
 	if (spelling == HTABLE_SPELLED_FREELY && end == text->len && fraction == 3 && whole >= 1 && whole <= 3 &&
 		text->data[sign] != '0')
-		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have a thousands separator",
-							"Declare the column as numeric if it is a decimal separator. "
-							"Otherwise declare it as text, and use to_number.", bad);
+		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have a thousands separator",
+									"Declare the column as numeric if it is a decimal separator. "
+									"Otherwise declare it as text, and use to_number.", bad);
 	initStringInfo(&out);
 	appendStringInfoString(&out, text->data[0] == '-' ? "-0" : "0");
 	places = (int64) whole + exponent;
-	if (is_rounded(*text, spelling, whole + fraction, places))
-		return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have been rounded",
-							"Write the number with all its digits, or declare the column as numeric.", bad);
+	if (scientific_number_looks_rounded(*text, spelling, whole + fraction, places))
+		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "may have been rounded",
+									"Write the number with all its digits, or declare the column as numeric.", bad);
 	for (int64 i = 0; i < Max((int64) (whole + fraction), Min(places, (int64) (whole + fraction) + BIGINT_DIGIT_LIMIT));
 		 i++)
 	{
@@ -285,8 +286,8 @@ normalize_integer(const HtableFileType *type, rc_bytes *text, HtableSpelling spe
 		if (i < places)
 			appendStringInfoChar(&out, digit);
 		else if (digit != '0')
-			return refuse_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "is no whole number",
-								"Declare the column as numeric.", bad);
+			return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "is no whole number",
+										"Declare the column as numeric.", bad);
 	}
 	*text = (rc_bytes) {(uint8 *) out.data, out.len};
 	return true;
@@ -295,11 +296,12 @@ normalize_integer(const HtableFileType *type, rc_bytes *text, HtableSpelling spe
 /* ---- dates ---- */
 
 static bool
-refuse_number(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+report_number_without_unit(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
-	return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
-						"Declare the column as numeric, and convert it in the query, for example by to_timestamp.",
-						bad);
+	return report_invalid_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "is a number without a unit",
+								"Declare the column as numeric, and convert it in the query, "
+								"for example by to_timestamp.",
+								bad);
 }
 
 static bool
@@ -310,25 +312,25 @@ is_date_separator(rc_bytes text, Size offset)
 
 /* Returns whether the text has a year of at least four digits that is no part of a time. */
 static bool
-has_long_year(rc_bytes text)
+has_four_digit_year(rc_bytes text)
 {
-	for (Size i = 0; i < text.len; i += Max(digits_at(text, i), 1))
+	for (Size i = 0; i < text.len; i += Max(count_digits_at(text, i), 1))
 	{
 		bool		follows_time = i > 0 && strchr(".+-", text.data[i - 1]) != NULL &&
 			memchr(text.data, ':', i) != NULL;
 
-		if (digits_at(text, i) >= 4 && !follows_time)
+		if (count_digits_at(text, i) >= 4 && !follows_time)
 			return true;
 	}
 	return false;
 }
 
 static bool
-is_number(rc_bytes text)
+is_unsigned_decimal(rc_bytes text)
 {
-	Size		whole = digits_at(text, 0);
+	Size		whole = count_digits_at(text, 0);
 
-	return whole == text.len || (text.data[whole] == '.' && whole + 1 + digits_at(text, whole + 1) == text.len);
+	return whole == text.len || (text.data[whole] == '.' && whole + 1 + count_digits_at(text, whole + 1) == text.len);
 }
 
 /*
@@ -336,29 +338,29 @@ is_number(rc_bytes text)
  * of the third number.  Otherwise returns 0.
  */
 static Size
-third_number_at(rc_bytes text, Size offset)
+offset_of_third_date_field(rc_bytes text, Size offset)
 {
 	for (int i = 0; i < 2; i++)
 	{
-		Size		digits = digits_at(text, offset);
+		Size		digits = count_digits_at(text, offset);
 
 		if (digits < 1 || digits > 2 || !is_date_separator(text, offset + digits))
 			return 0;
 		offset += digits + 1;
 	}
-	return digits_at(text, offset) > 0 ? offset : 0;
+	return count_digits_at(text, offset) > 0 ? offset : 0;
 }
 
 static bool
-refuse_year(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+report_year_too_short(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
-	return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits",
-						"Declare the column as text, and use to_date or to_timestamp.", bad);
+	return report_invalid_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has no year of four digits",
+								"Declare the column as text, and use to_date or to_timestamp.", bad);
 }
 
-/* In the text form of an array, range or composite value, dates must begin with their year. */
+/* Rejects the text of an array, range or composite value if a date in it does not begin with its year. */
 static bool
-check_inner_dates(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+check_nested_dates_year_first(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
 	for (Size i = 0; i + 1 < text.len; i++)
 	{
@@ -366,39 +368,42 @@ check_inner_dates(const HtableFileType *type, rc_bytes text, HtableBadValue *bad
 			continue;
 		while (i + 1 < text.len && is_blank(text.data[i + 1]))
 			i++;
-		if (third_number_at(text, i + 1) > 0)
-			return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
-								"has a date that does not begin with a year of four digits", NULL, bad);
+		if (offset_of_third_date_field(text, i + 1) > 0)
+			return report_invalid_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT,
+										"has a date that does not begin with a year of four digits", NULL, bad);
 	}
 	return true;
 }
 
-/* Rewrites a date such as 01/02/2024 with its year first, the order that the input function is run with. */
+/*
+ * Rewrites a date such as 01/02/2024 with its year first, according to the option "date_order".  The input function is
+ * always run with year-month-day order.
+ */
 static bool
-normalize_date_order(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
+rewrite_date_year_first(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 {
-	Size		first = digits_at(*text, 0);
-	Size		second = digits_at(*text, first + 1);
-	Size		year_at = third_number_at(*text, 0);
+	Size		first = count_digits_at(*text, 0);
+	Size		second = count_digits_at(*text, first + 1);
+	Size		year_at = offset_of_third_date_field(*text, 0);
 	const char *data = (const char *) text->data;
 	bool		day_first = type->options->date_order == HTABLE_DATES_DMY;
 
 	if (text->len > MAXDATELEN)
-		return refuse_value(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is too long", NULL, bad);
-	if (is_number(*text) && !(first == 8 && text->len == 8))
-		return refuse_number(type, *text, bad);
+		return report_invalid_value(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "is too long", NULL, bad);
+	if (is_unsigned_decimal(*text) && !(first == 8 && text->len == 8))
+		return report_number_without_unit(type, *text, bad);
 	for (Size i = 0; i < text->len && year_at == 0; i++)
 	{
 		if (isdigit(text->data[i]))
-			return has_long_year(*text) || refuse_year(type, *text, bad);
+			return has_four_digit_year(*text) || report_year_too_short(type, *text, bad);
 	}
 	if (year_at == 0)
 		return true;
-	if (digits_at(*text, year_at) != 4)
-		return refuse_year(type, *text, bad);
+	if (count_digits_at(*text, year_at) != 4)
+		return report_year_too_short(type, *text, bad);
 	if (type->options->date_order == HTABLE_DATES_YMD)
-		return refuse_value(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
-							"Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
+		return report_invalid_value(type, *text, ERRCODE_INVALID_DATETIME_FORMAT, "does not begin with the year",
+									"Set the option \"date_order\" to \"dmy\" or \"mdy\".", bad);
 	*text = htable_text_bytes(psprintf("%.4s-%.*s-%.*s%.*s", data + year_at,
 									   (int) (day_first ? second : first), day_first ? data + first + 1 : data,
 									   (int) (day_first ? first : second), day_first ? data : data + first + 1,
@@ -411,11 +416,11 @@ normalize_date_order(const HtableFileType *type, rc_bytes *text, HtableBadValue 
  * Returns -1 if there is no such number.
  */
 static inline int
-number_at(rc_bytes text, Size offset, Size digits, char separator)
+parse_fixed_digits_at(rc_bytes text, Size offset, Size digits, char separator)
 {
 	int			number = 0;
 
-	if (digits_at(text, offset) != digits || (offset > 0 && text.data[offset - 1] != separator))
+	if (count_digits_at(text, offset) != digits || (offset > 0 && text.data[offset - 1] != separator))
 		return -1;
 	for (Size i = 0; i < digits; i++)
 		number = number * 10 + (text.data[offset + i] - '0');
@@ -426,11 +431,11 @@ number_at(rc_bytes text, Size offset, Size digits, char separator)
 static int64
 parse_iso_time(rc_bytes text)
 {
-	int			hour = number_at(text, 11, 2, text.data[10] == 'T' ? 'T' : ' ');
-	int			minute = number_at(text, 14, 2, ':');
-	int			second = number_at(text, 17, 2, ':');
-	Size		digits = digits_at(text, 20);
-	int			fraction = digits > 0 && digits <= 6 ? number_at(text, 20, digits, '.') : 0;
+	int			hour = parse_fixed_digits_at(text, 11, 2, text.data[10] == 'T' ? 'T' : ' ');
+	int			minute = parse_fixed_digits_at(text, 14, 2, ':');
+	int			second = parse_fixed_digits_at(text, 17, 2, ':');
+	Size		digits = count_digits_at(text, 20);
+	int			fraction = digits > 0 && digits <= 6 ? parse_fixed_digits_at(text, 20, digits, '.') : 0;
 	Size		end = digits > 0 ? 20 + digits : 19;
 
 	if (hour < 0 || hour >= HOURS_PER_DAY || minute < 0 || minute >= MINS_PER_HOUR || second < 0 ||
@@ -448,9 +453,9 @@ parse_iso_time(rc_bytes text)
 static bool
 parse_iso_date(const HtableFileType *type, rc_bytes text, Datum *value)
 {
-	int			year = number_at(text, 0, 4, '\0');
-	int			month = number_at(text, 5, 2, '-');
-	int			day = number_at(text, 8, 2, '-');
+	int			year = parse_fixed_digits_at(text, 0, 4, '\0');
+	int			month = parse_fixed_digits_at(text, 5, 2, '-');
+	int			day = parse_fixed_digits_at(text, 8, 2, '-');
 	int64		time;
 	int			days;
 
@@ -466,7 +471,7 @@ parse_iso_date(const HtableFileType *type, rc_bytes text, Datum *value)
 
 /* Returns whether the text of a time or a timestamp has a zone other than UTC. */
 static bool
-has_other_zone(const HtableFileType *type, rc_bytes text)
+has_non_utc_time_zone(const HtableFileType *type, rc_bytes text)
 {
 	HtableBadValue ignored;
 	Datum		with;
@@ -485,7 +490,7 @@ has_other_zone(const HtableFileType *type, rc_bytes text)
  * Otherwise returns NULL.
  */
 static const char *
-dropped_part(const HtableFileType *type, rc_bytes text)
+datetime_part_dropped_by_type(const HtableFileType *type, rc_bytes text)
 {
 	char		work[MAXDATELEN + MAXDATEFIELDS];
 	char	   *field[MAXDATEFIELDS];
@@ -511,7 +516,7 @@ dropped_part(const HtableFileType *type, rc_bytes text)
  * past the element's separator.
  */
 static rc_bytes
-next_element(rc_bytes text, Size *at, const char *separators, uint8 *out)
+unquote_next_literal_element(rc_bytes text, Size *at, const char *separators, uint8 *out)
 {
 	Size		len = 0;
 
@@ -527,7 +532,7 @@ next_element(rc_bytes text, Size *at, const char *separators, uint8 *out)
 			out[len++] = c;
 	}
 	(*at)++;
-	return trimmed((rc_bytes) {out, len});
+	return trim_blanks((rc_bytes) {out, len});
 }
 
 /*
@@ -535,26 +540,29 @@ next_element(rc_bytes text, Size *at, const char *separators, uint8 *out)
  * raises one warning per statement.
  */
 static bool
-check_dropped_part(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+check_dropped_datetime_part(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
 	static const char *const hint =
 		"Declare the column with a type that keeps it, such as timestamptz, and cast it in the query.";
 	static TimestampTz warned_in = 0;
 	const char *why;
 
-	if (type->with_zone != NULL && has_other_zone(type, text))
-		return refuse_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a time zone", hint, bad);
-	if (warned_in == GetCurrentStatementStartTimestamp() || (why = dropped_part(type, text)) == NULL)
+	if (type->with_zone != NULL && has_non_utc_time_zone(type, text))
+		return report_invalid_value(type, text, ERRCODE_INVALID_DATETIME_FORMAT, "has a time zone", hint, bad);
+	if (warned_in == GetCurrentStatementStartTimestamp() || (why = datetime_part_dropped_by_type(type, text)) == NULL)
 		return true;
 	warned_in = GetCurrentStatementStartTimestamp();
-	ereport(WARNING, (errmsg("value \"%s\" %s, which type %s drops", htable_file_show(text), why,
+	ereport(WARNING, (errmsg("value \"%s\" %s, which type %s drops", htable_excerpt_for_message(text), why,
 							 format_type_be(type->base)), errhint("%s", hint)));
 	return true;
 }
 
-/* Applies check_dropped_part to a valid value, or to each element of an array, range or composite value. */
+/*
+ * Checks a valid value, or each element of an array, range or composite value, for a time zone (an error) or a date or
+ * time of day (a warning) that its type would silently drop.
+ */
 static bool
-check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
+check_datetime_parts_recursively(const HtableFileType *type, rc_bytes text, HtableBadValue *bad)
 {
 	bool		is_composite = type->kind == HTABLE_FILE_COMPOSITE;
 	const char *separators = is_composite ? ",)" : type->kind == HTABLE_FILE_ARRAY ? "{}," : "{}[](),";
@@ -562,17 +570,17 @@ check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue 
 	Size		at = is_composite;
 
 	if (type->parts == NULL)
-		return check_dropped_part(type, text, bad);
+		return check_dropped_datetime_part(type, text, bad);
 	element_buffer = palloc(text.len);
 	/* Skip an array's optional bounds, such as "[1:3]=". */
 	if (type->kind == HTABLE_FILE_ARRAY)
-		next_element(text, &at, "{", element_buffer);
+		unquote_next_literal_element(text, &at, "{", element_buffer);
 	for (int i = 0; at < text.len && (!is_composite || i < type->desc->natts); i += is_composite)
 	{
-		rc_bytes	part = type->parts[i] != NULL ? next_element(text, &at, separators, element_buffer) :
-			(rc_bytes) {NULL, 0};
+		rc_bytes	part = type->parts[i] != NULL ?
+			unquote_next_literal_element(text, &at, separators, element_buffer) : (rc_bytes) {NULL, 0};
 
-		if (part.len > 0 && type->parts[i]->may_drop && !check_nothing_dropped(type->parts[i], part, bad))
+		if (part.len > 0 && type->parts[i]->may_drop && !check_datetime_parts_recursively(type->parts[i], part, bad))
 			return false;
 	}
 	return true;
@@ -581,28 +589,29 @@ check_nothing_dropped(const HtableFileType *type, rc_bytes text, HtableBadValue 
 /* ---- all types ---- */
 
 static bool
-normalize(const HtableFileType *type, rc_bytes *text, HtableSpelling spelling, HtableBadValue *bad)
+normalize_number_or_date_text(const HtableFileType *type, rc_bytes *text, HtableTextOrigin spelling,
+							  HtableBadValue *bad)
 {
-	bool		by_anyone = spelling == HTABLE_SPELLED_FREELY;
+	bool		is_free_form = spelling == HTABLE_SPELLED_FREELY;
 
 	Assert(text->len > 0);
 	if ((type->base == TIMEOID || type->base == TIMETZOID || type->base == INTERVALOID) &&
-		(spelling == HTABLE_SPELLED_AS_NUMBER || is_number(trimmed(*text))))
-		return refuse_number(type, *text, bad);
+		(spelling == HTABLE_SPELLED_AS_NUMBER || is_unsigned_decimal(trim_blanks(*text))))
+		return report_number_without_unit(type, *text, bad);
 	if (type->kind >= HTABLE_FILE_ARRAY && htable_codec_has_times(type->codec))
-		return check_inner_dates(type, *text, bad);
+		return check_nested_dates_year_first(type, *text, bad);
 	switch (type->kind)
 	{
 		case HTABLE_FILE_INTEGER:
-			if (likely(digits_at(*text, 1) == text->len - 1))
+			if (likely(count_digits_at(*text, 1) == text->len - 1))
 				return true;
-			return (!by_anyone || normalize_decimal_separator(type, text, bad)) &&
-				normalize_integer(type, text, spelling, bad);
+			return (!is_free_form || normalize_decimal_separator(type, text, bad)) &&
+				rewrite_as_plain_integer(type, text, spelling, bad);
 		case HTABLE_FILE_FRACTION:
-			return !by_anyone || normalize_decimal_separator(type, text, bad);
+			return !is_free_form || normalize_decimal_separator(type, text, bad);
 		case HTABLE_FILE_DATE:
-			return spelling == HTABLE_SPELLED_AS_NUMBER ? refuse_number(type, *text, bad) :
-				!by_anyone || normalize_date_order(type, text, bad);
+			return spelling == HTABLE_SPELLED_AS_NUMBER ? report_number_without_unit(type, *text, bad) :
+				!is_free_form || rewrite_date_year_first(type, text, bad);
 		default:
 			return true;
 	}
@@ -625,14 +634,14 @@ warn_if_base64(HtableFileType *type, rc_bytes text)
 	type->has_warned = true;
 	ereport(WARNING,
 			(errcode(ERRCODE_WARNING),
-			 errmsg("value \"%s\" looks like base64, which is not decoded", htable_file_show(text)),
+			 errmsg("value \"%s\" looks like base64, which is not decoded", htable_excerpt_for_message(text)),
 			 errhint("Declare the column as text, and use decode(value, 'base64').")));
 }
 
 /* Blank text becomes NULL, except for string types and bytea, the only types for which it is a valid value. */
 bool
-htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value,
-				  HtableBadValue *bad)
+htable_file_text_to_datum(HtableFileType *type, rc_bytes text, HtableTextOrigin spelling, NullableDatum *value,
+						  HtableBadValue *bad)
 {
 	value->isnull = false;
 	if (type->kind == HTABLE_FILE_BYTEA)
@@ -642,7 +651,7 @@ htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, 
 	}
 	if (type->kind != HTABLE_FILE_STRING)
 	{
-		rc_bytes	bare = trimmed(text);
+		rc_bytes	bare = trim_blanks(text);
 
 		if (bare.len == 0)
 		{
@@ -653,7 +662,7 @@ htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, 
 			text = bare;
 		if (type->kind == HTABLE_FILE_DATE && parse_iso_date(type, text, &value->value))
 			return htable_codec_check_domain(type->codec, value->value, bad);
-		if (!normalize(type, &text, spelling, bad))
+		if (!normalize_number_or_date_text(type, &text, spelling, bad))
 			return false;
 		/* timestamp_in would ignore a time zone, so parse the text as timestamptz, which converts it to UTC. */
 		if (type->base == TIMESTAMPOID)
@@ -661,7 +670,7 @@ htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, 
 				htable_codec_check_domain(type->codec, value->value, bad);
 		if (type->may_drop)
 			return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad) &&
-				check_nothing_dropped(type, text, bad);
+				check_datetime_parts_recursively(type, text, bad);
 	}
 	return type->codec->decode(type->codec, (const char *) text.data, text.len, &value->value, bad);
 }

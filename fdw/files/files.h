@@ -24,7 +24,7 @@
 
 /* Returns the locale C.UTF-8, or 0 if the system lacks it. */
 extern locale_t htable_unicode_locale(void);
-extern bool htable_same_but_for_case(rc_bytes a, rc_bytes b);
+extern bool htable_equal_ignoring_case(rc_bytes a, rc_bytes b);
 
 /* Maximum number of unused field names (fields that no column shows) that a scan remembers for its warnings. */
 #define HTABLE_MAX_UNUSED_FIELDS		1024
@@ -38,34 +38,38 @@ typedef struct HtableFileCensus HtableFileCensus;
 typedef struct HtableFieldIndex
 {
 	int			n;				/* Number of names in `wanted`. */
-	struct HtableWantedName *wanted;
+	struct HtableColumnFieldName *wanted;
 	int		   *slots;			/* Per hash slot: index in `wanted` of a group's first name, or -1. */
 	uint32		mask;
-	int		   *inexact;		/* Groups that a field of the current record matches only case-insensitively. */
+	/* Groups of names, equal but for case, that a field of the current record matches only case-insensitively. */
+	int		   *inexact;
 
-	/* Observations about the open file's fields, for file_census.c. */
+	/* Which fields the open file has, for the warnings about missing fields in file_census.c. */
 	HtableFileCensus *census;
-	int			first_tally;	/* Index of the first name's tally in the census. */
+	/* Index in the scan's per-column statistics (file_census.c) at which these names begin. */
+	int			first_tally;
 	bool		has_records;
 	bool		has_match;		/* Whether any field has matched a name. */
 	bool		has_unused;		/* Whether any field has matched no name. */
 	bool	   *had;			/* Per name: whether a record had the field. */
-	uint32		unused[HTABLE_MAX_UNUSED_FIELDS / 32];	/* Bitmap of the census slots of the unmatched fields. */
+	/* Bitmap of the open file's fields that match no name, by their hash slots in file_census.c. */
+	uint32		unused[HTABLE_MAX_UNUSED_FIELDS / 32];
 } HtableFieldIndex;
 
-extern HtableFieldIndex *htable_fields_index(const rc_bytes *wanted, int n);
+extern HtableFieldIndex *htable_field_index_create(const rc_bytes *wanted, int n);
 
 /*
  * Matches a record's field names `present` to the index.  Sets sources[i] to the position in `present` of the index's
  * ith name, or to HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
  */
-extern void htable_fields_match(HtableFieldIndex *index, const rc_bytes *present, int npresent, int *sources);
+extern void htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
+										   int npresent, int *sources);
 
 /* Formats names as a quoted, comma-separated list for a message. */
-extern char *htable_fields_show(const rc_bytes *names, int n);
+extern char *htable_format_field_names(const rc_bytes *names, int n);
 
 /* Reports, through htable_file_value_error, that several fields match the name `wanted` case-insensitively. */
-extern bool htable_fields_ambiguous(rc_bytes wanted, HtableBadValue *bad);
+extern bool htable_report_ambiguous_field(rc_bytes wanted, HtableBadValue *bad);
 
 /* ---- file_values.c: text -> Datums ---- */
 
@@ -100,33 +104,38 @@ typedef struct HtableFileType
 	HtableCodec *with_zone;		/* For time and timestamp, the codec of the type with a zone; otherwise NULL. */
 	/* Whether the input function may silently drop a date, time of day or time zone, even in a nested value. */
 	bool		may_drop;
-	bool		has_warned;		/* Whether the warning about base64 has been given. */
+	bool		has_warned;		/* Whether the warning that a bytea value looks like base64 has been given. */
 } HtableFileType;
 
 /* Origin of a value's text, which decides whether the options "decimal_separator" and "date_order" apply. */
-typedef enum HtableSpelling
+typedef enum HtableTextOrigin
 {
 	HTABLE_SPELLED_FREELY,	/* Any format: a CSV field, or a JSON or Avro string. */
 	HTABLE_SPELLED_AS_NUMBER,	/* A number written by a program, with a decimal point. */
 	HTABLE_SPELLED_AS_POSTGRES	/* PostgreSQL's own text form. */
-} HtableSpelling;
+} HtableTextOrigin;
 
-extern HtableFileType *htable_file_type(Oid typid, int32 typmod, const HtableFileOptions *options,
-										const char *column_name);
+extern HtableFileType *htable_file_type_create(Oid typid, int32 typmod, const HtableFileOptions *options,
+											   const char *column_name);
 
-/* Fills *bad and returns false, or raises the error with its hint if `bad` is NULL.  The hint may be NULL. */
+/*
+ * Reports an invalid value: fills *bad and returns false, or raises the error if `bad` is NULL.  The hint may be NULL.
+ */
 extern bool htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message);
 
 /* Returns the beginning of a UTF-8 text, converted for use in an error message. */
-extern char *htable_file_show(rc_bytes text);
+extern char *htable_excerpt_for_message(rc_bytes text);
 
 /* Converts a field's text to a Datum of `type`.  An invalid value is reported through htable_file_value_error. */
-extern bool htable_file_value(HtableFileType *type, rc_bytes text, HtableSpelling spelling, NullableDatum *value,
-							  HtableBadValue *bad);
+extern bool htable_file_text_to_datum(HtableFileType *type, rc_bytes text, HtableTextOrigin spelling,
+									  NullableDatum *value, HtableBadValue *bad);
 
-/* Checks that an array element or composite attribute is NULL only if its domain allows that. */
+/*
+ * Fails if an array element or composite attribute is NULL although its domain forbids that: fills *bad and returns
+ * false, or raises the error if `bad` is NULL.
+ */
 static inline bool
-htable_file_check_part(HtableFileType *type, NullableDatum value, HtableBadValue *bad)
+htable_file_check_null_member(HtableFileType *type, NullableDatum value, HtableBadValue *bad)
 {
 	return !value.isnull || htable_codec_check_null(type->codec, bad);
 }
@@ -134,7 +143,7 @@ htable_file_check_part(HtableFileType *type, NullableDatum value, HtableBadValue
 /* ---- json_values.c: JSON -> Datums ---- */
 
 /* Converts one valid JSON value, without surrounding white space, to a Datum of `type`. */
-extern bool htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad);
+extern bool htable_json_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad);
 
 /* Members of a JSON object, or items of a JSON array.  The C arrays are reused, and grow in their memory context. */
 typedef struct HtableJsonParts
@@ -151,16 +160,20 @@ extern void htable_json_parts_init(HtableJsonParts *parts);
  * Checks that the text is one JSON value, and stores its members or items in `parts`.  On failure, *ends_early tells
  * whether the text ended prematurely.
  */
-extern bool htable_json_split(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad);
+extern bool htable_json_split_members(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad);
 
-/* Returns the content of a valid JSON string. */
-extern bool htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad);
+/*
+ * Sets *text to the unescaped content of a valid JSON string.  An escape that text cannot store is reported through
+ * `bad`.
+ */
+extern bool htable_json_unescape_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad);
 
 /* ---- file_table.c: what a table declares ---- */
 
 typedef enum HtableFileColumnKind
 {
-	HTABLE_COLUMN_FILE,			/* FILE, SIZE and MODIFIED are known without opening the file. */
+	/* The file's name.  Like its size and modification time, it is known without opening the file. */
+	HTABLE_COLUMN_FILE,
 	HTABLE_COLUMN_SIZE,
 	HTABLE_COLUMN_MODIFIED,
 	HTABLE_COLUMN_NUMBER,
@@ -200,43 +213,49 @@ typedef struct HtableFileTable
 } HtableFileTable;
 
 /*
- * Reads a file table's definition, with all columns marked as wanted.  Raises HV004 for a column's type, and HV024 for
- * its options.
+ * Reads a file table's definition, with all columns marked as needed by the query.  Raises HV004 for an unsupported
+ * column type, and HV024 for invalid column options.
  */
-extern HtableFileTable *htable_file_table(Relation rel);
+extern HtableFileTable *htable_file_table_from_relation(Relation rel);
 
 /*
- * Marks only the columns in `indexes` (0-based) as wanted, unless an ":error" column is among them.  `named` has the
- * columns that the query references explicitly.
+ * Marks only the columns in `indexes` (0-based) as needed by the scan; all stay needed if an ":error" column is among
+ * them.  `named` has the columns that the query references explicitly.
  */
-extern void htable_file_table_want(HtableFileTable *table, const List *indexes, const List *named);
+extern void htable_file_set_needed_columns(HtableFileTable *table, const List *indexes, const List *named);
 
-#define HTABLE_HIVE_HINT \
+#define HTABLE_HIVE_TEXT_OPTIONS_HINT \
 	"For Hive's text, set the options header 'off', delimiter E'\\x01', null '\\N' and quote ''."
 
 /* ---- file_census.c: columns whose fields the records lack ---- */
 
-extern HtableFileCensus *htable_census(const HtableFileTable *table, HtableFieldIndex *index);
+extern HtableFileCensus *htable_field_census_create(const HtableFileTable *table, HtableFieldIndex *index);
 
 /* Records that the open file has a value for the index's name at `name_index`. */
-extern void htable_census_mark_present(HtableFieldIndex *index, int name_index);
+extern void htable_mark_field_present(HtableFieldIndex *index, int name_index);
 /* Records that the open file has a field that no column shows. */
-extern void htable_census_unused(HtableFieldIndex *index, rc_bytes name, uint32 hash);
+extern void htable_record_unmatched_field(HtableFieldIndex *index, rc_bytes name, uint32 hash);
 
 /*
  * Raises 22P04 if the open file has fields, but none that matches a column.  With on_bad_value 'null' it warns instead,
  * once per file.
  */
-extern void htable_census_check_file(HtableFieldIndex *index);
+extern void htable_check_any_field_matches(HtableFieldIndex *index);
 
-/* Adds the open file's observations to the census.  `is_whole` is true if the file was read to its end. */
-extern void htable_census_end_file(HtableFileCensus *census, bool is_whole);
-extern void htable_census_report(const HtableFileCensus *census);
+/*
+ * Adds the fields seen in the open file to the scan's record of missing fields.  `is_whole` is true if the file was
+ * read to its end.
+ */
+extern void htable_field_census_end_file(HtableFileCensus *census, bool is_whole);
+extern void htable_warn_of_missing_fields(const HtableFileCensus *census);
 
-/* Returns the bytes of shared memory that htable_census_share needs. */
-extern Size htable_census_size(const HtableFileCensus *census);
-/* Moves the census to shared `memory`, or back to local memory if that is NULL.  Only the leader copies the data. */
-extern void htable_census_share(HtableFileCensus *census, void *memory);
+/* Returns the bytes of shared memory that htable_field_census_share needs. */
+extern Size htable_field_census_shared_size(const HtableFileCensus *census);
+/*
+ * Moves the scan's record of missing fields to shared `memory`, or back to local memory if that is NULL.  Only the
+ * parallel leader copies the data.
+ */
+extern void htable_field_census_share(HtableFileCensus *census, void *memory);
 
 /* ---- file_storage.c: the connection, and waiting for its transfers ---- */
 
@@ -274,7 +293,7 @@ extern void htable_file_close(HtableFileHandle *handle);
 
 /* Attaches a newly started transfer to the handle, and closes the handle's previous transfer. */
 extern void htable_file_set_transfer(HtableFileHandle *handle, rc_transfer *transfer);
-extern rc_status htable_file_await(HtableFileHandle *handle, rc_error *err);
+extern rc_status htable_file_await_transfer(HtableFileHandle *handle, rc_error *err);
 
 /* ---- file_list.c: the files of a path ---- */
 
@@ -308,15 +327,15 @@ extern void htable_stream_close(HtableFileStream *stream);
 /* ---- file_magic.c ---- */
 
 /* Detects a file's compression from its first bytes and its name.  Raises an error for an unsupported codec. */
-extern rc_compression htable_file_compression(rc_bytes head, const char *path);
+extern rc_compression htable_detect_file_compression(rc_bytes head, const char *path);
 
 /* Raises 22P04 if a file that begins with these bytes has a known format other than text. */
-extern void htable_stream_refuse_binary(rc_bytes head);
+extern void htable_reject_binary_file(rc_bytes head);
 
 /* ---- file_rows.c: files -> rows ---- */
 
 /* State of reading the current file, shared by file_rows.c and the format's reader. */
-typedef struct HtableFileRead
+typedef struct HtableFileReadState
 {
 	const HtableFileTable *table;
 	HtableFileStorage *storage;
@@ -327,7 +346,8 @@ typedef struct HtableFileRead
 	HtableFieldIndex *index;	/* Index of table->field_names. */
 	bool		warned_quotes; /* Whether the scan has warned that the option "quote" may be missing. */
 	bool		warned_null;	/* Whether the scan has warned that \N is not read as NULL. */
-	bool		warned_position;	/* Whether it has warned of a field that contradicts its partition directory. */
+	/* Whether the scan has warned of a field that contradicts its partition directory. */
+	bool		warned_position;
 
 	/*
 	 * Current CSV record, for IMPORT FOREIGN SCHEMA.  `names` is NULL without a header; a NULL field has data == NULL.
@@ -336,10 +356,11 @@ typedef struct HtableFileRead
 	rc_bytes   *names;
 	rc_bytes   *texts;
 
-	/* For partition directories. */
+	/* State for filling columns from partition directories, such as "dt=2026-01-01/". */
 	bool	   *in_path;		/* Per column of table->fields: whether a partition directory has its name. */
 	bool	   *in_record;		/* Per attribute (0-based): whether the record has the field, even as null. */
-	List	   *supplies;		/* State of the needed columns that have a partition directory. */
+	/* A PartitionColumn (file_partitions.c) for each needed column that has a partition directory. */
+	List	   *supplies;
 
 	/* Location for error messages.  The reader counts the records, and sets `line` if the format has lines. */
 	int64		number;
@@ -351,18 +372,18 @@ typedef struct HtableFileRead
 	bool	   *nulls;
 	rc_bytes	record;
 	char	   *error;			/* Message of the record's first tolerated error, or NULL. */
-} HtableFileRead;
+} HtableFileReadState;
 
 typedef struct HtableFileReader
 {
 	/* Begins a file, with read->context as the current memory context, and returns the reader's state. */
-	void	   *(*begin) (HtableFileRead *read);
+	void	   *(*begin) (HtableFileReadState *read);
 
 	/*
 	 * Reads the next record and sets the wanted columns whose fields it has.  Returns false at the end of the file.  It
 	 * is called in a per-row memory context.
 	 */
-	bool		(*next) (HtableFileRead *read, void *state);
+	bool		(*next) (HtableFileReadState *read, void *state);
 } HtableFileReader;
 
 extern const HtableFileReader htable_json_reader, htable_csv_reader, htable_avro_reader;
@@ -372,7 +393,7 @@ extern const HtableFileReader htable_json_reader, htable_csv_reader, htable_avro
  * the column tolerates invalid values, otherwise NULL.
  */
 static inline HtableBadValue *
-htable_file_begin_column(HtableFileRead *read, const HtableFileColumn *column, HtableBadValue *bad_buffer)
+htable_file_begin_column(HtableFileReadState *read, const HtableFileColumn *column, HtableBadValue *bad_buffer)
 {
 	read->column = column;
 	read->in_record[column->index] = true;
@@ -380,11 +401,11 @@ htable_file_begin_column(HtableFileRead *read, const HtableFileColumn *column, H
 }
 
 /* Records an error in the current record, or in read->column, that on_bad_value tolerates. */
-extern void htable_file_tolerate(HtableFileRead *read, const HtableBadValue *bad);
+extern void htable_file_count_tolerated_error(HtableFileReadState *read, const HtableBadValue *bad);
 
 /* Ends the conversion of read->column: stores `value` if `good`, and otherwise records `bad` as a tolerated error. */
 static inline void
-htable_file_end_column(HtableFileRead *read, bool good, const NullableDatum *value, const HtableBadValue *bad)
+htable_file_end_column(HtableFileReadState *read, bool good, const NullableDatum *value, const HtableBadValue *bad)
 {
 	if (likely(good))
 	{
@@ -392,25 +413,29 @@ htable_file_end_column(HtableFileRead *read, bool good, const NullableDatum *val
 		read->nulls[read->column->index] = value->isnull;
 	}
 	else
-		htable_file_tolerate(read, bad);
+		htable_file_count_tolerated_error(read, bad);
 	read->column = NULL;
 }
 
 /* Raises an error about a whole record, or only records it with on_bad_value 'null'.  The hint may be NULL. */
-extern void htable_file_bad_record(HtableFileRead *read, int sqlerrcode, const char *hint, const char *message);
+extern void htable_file_report_bad_record(HtableFileReadState *read, int sqlerrcode, const char *hint,
+										  const char *message);
 
 /* Raises 22P04 for a truncated file. */
-extern void htable_file_cut_short(const char *detail) pg_attribute_noreturn();
+extern void htable_raise_truncated_file(const char *detail) pg_attribute_noreturn();
 /* Raises 54000 for a record or block that exceeds the server option "max_response_size". */
-extern void htable_file_too_large(const HtableFileRead *read, const char *what) pg_attribute_noreturn();
+extern void htable_raise_record_too_large(const HtableFileReadState *read, const char *what) pg_attribute_noreturn();
 
 typedef struct HtableFileRows HtableFileRows;
 
 /* Creates the row reader of a table in the current memory context, which must be the storage's. */
-extern HtableFileRows *htable_file_rows(const HtableFileTable *table, HtableFileStorage *storage);
+extern HtableFileRows *htable_file_rows_create(const HtableFileTable *table, HtableFileStorage *storage);
 
-/* Sets only the columns that are known without opening the file; the others are NULL. */
-extern void htable_file_rows_describe(HtableFileRows *rows, const HtableFileEntry *entry, Datum *values, bool *nulls);
+/*
+ * Sets the columns for the file's name, size and modification time, without opening it.  All other columns become NULL.
+ */
+extern void htable_file_fill_metadata_columns(HtableFileRows *rows, const HtableFileEntry *entry,
+											  Datum *values, bool *nulls);
 
 /* Closes the open file, and opens `entry` unless it is NULL.  The process title shows `file_index` and `file_count`. */
 extern void htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *entry, int file_index, int file_count);
@@ -419,7 +444,7 @@ extern void htable_file_rows_open(HtableFileRows *rows, const HtableFileEntry *e
 extern bool htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls);
 
 /* Returns the state of the open file, and in *position the bytes consumed from it before decompression. */
-extern const HtableFileRead *htable_file_rows_read(const HtableFileRows *rows, uint64 *position);
+extern const HtableFileReadState *htable_file_rows_read_state(const HtableFileRows *rows, uint64 *position);
 
 extern HtableFileCensus *htable_file_rows_census(const HtableFileRows *rows);
 
@@ -429,42 +454,42 @@ extern void htable_file_rows_end(HtableFileRows *rows);
 /* ---- file_text.c: the text of a file ---- */
 
 /* Buffer of a file's unconsumed text, from `at` to `end`.  It is valid UTF-8, and *end is its only zero byte. */
-typedef struct HtableFileText
+typedef struct HtableFileTextBuffer
 {
 	char	   *at;
 	char	   *end;
 	int64		line;			/* Line number of the text at `at`. */
-} HtableFileText;
+} HtableFileTextBuffer;
 
 /* Opens the stream as text, skipping its byte-order mark and the lines of the option skip_lines. */
-extern HtableFileText *htable_text_open(HtableFileRead *read);
+extern HtableFileTextBuffer *htable_text_open(HtableFileReadState *read);
 
 /*
  * Appends more text to the buffer, or returns false at the end of the file.  The buffer may move, so callers must keep
  * offsets from text->at instead of pointers.
  */
-extern bool htable_text_more(HtableFileText *text);
+extern bool htable_text_read_more(HtableFileTextBuffer *text);
 
 /* Returns the character at an offset from `at`, or a zero byte if the file ends before. */
 static inline char
-htable_text_peek(HtableFileText *text, Size offset)
+htable_text_peek(HtableFileTextBuffer *text, Size offset)
 {
 	while (unlikely(text->at + offset >= text->end))
 	{
-		if (!htable_text_more(text))
+		if (!htable_text_read_more(text))
 			return '\0';
 	}
 	return text->at[offset];
 }
 
 /* Returns the offset of the first of `characters` at or after `offset`, or the offset of the end of the file. */
-extern Size htable_text_find(HtableFileText *text, Size offset, const char *characters);
+extern Size htable_text_find_any_char(HtableFileTextBuffer *text, Size offset, const char *characters);
 
 /* Consumes `len` bytes and advances the line number.  The result is valid until more text is read. */
-extern rc_bytes htable_text_take(HtableFileText *text, Size len);
+extern rc_bytes htable_text_consume(HtableFileTextBuffer *text, Size len);
 
 /* Consumes a line of `len` bytes and its line end.  Sets *ended to whether the line had a line end. */
-extern rc_bytes htable_text_take_line(HtableFileText *text, Size len, bool *ended);
+extern rc_bytes htable_text_consume_line(HtableFileTextBuffer *text, Size len, bool *ended);
 
 /* Counts the line ends before `end`, whose byte must be readable. */
 extern int64 htable_text_count_lines(const char *at, const char *end);
@@ -480,7 +505,7 @@ typedef struct HtableFileField
 } HtableFileField;
 
 /* Returns an HtableFileField for each field of the schema in an Avro file's header. */
-extern List *htable_avro_file_fields(HtableFileRead *read);
+extern List *htable_avro_file_fields(HtableFileReadState *read);
 /* Returns an HtableFileField for each field of an Avro schema given as JSON text. */
 extern List *htable_avro_schema_fields(rc_bytes schema);
 
@@ -491,9 +516,9 @@ extern FdwRoutine htable_file_routine;
 
 extern bool htable_files_are_parallel_safe(PlannerInfo *root, Oid relid);
 extern void htable_files_rel_size(PlannerInfo *root, RelOptInfo *rel, Oid relid);
-extern void htable_files_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid);
-extern ForeignScan *htable_files_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path, List *tlist,
-									  List *clauses, Plan *outer_plan);
+extern void htable_files_add_paths(PlannerInfo *root, RelOptInfo *rel, Oid relid);
+extern ForeignScan *htable_files_make_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path,
+										   List *tlist, List *clauses, Plan *outer_plan);
 
 /* Before PostgreSQL 17, a query that tolerates bad values must run without workers, since it needs subtransactions. */
 extern bool htable_files_forbid_workers(const EState *estate);

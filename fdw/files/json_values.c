@@ -17,12 +17,12 @@
 #define MAX_JSON_DEPTH		1000
 
 /* Maximum number of members of an object or items of an array.  Each takes 32 bytes, however short it is. */
-#define MAX_JSON_MEMBERS		(1 << 22)
+#define MAX_MEMBERS_PER_JSON_VALUE		(1 << 22)
 
 /* ---- strings ---- */
 
 static pg_wchar
-hex4(const uint8 *digits)
+parse_four_hex_digits(const uint8 *digits)
 {
 	pg_wchar	c = 0;
 
@@ -38,19 +38,20 @@ hex4(const uint8 *digits)
 static pg_wchar
 parse_unicode_escape(const uint8 **at, const uint8 *end)
 {
-	pg_wchar	c = hex4(*at + 2);
+	pg_wchar	c = parse_four_hex_digits(*at + 2);
 
 	*at += 6;
 	if (!is_utf16_surrogate_first(c))
 		return is_utf16_surrogate_second(c) ? 0 : c;
-	if (end - *at < 6 || (*at)[0] != '\\' || (*at)[1] != 'u' || !is_utf16_surrogate_second(hex4(*at + 2)))
+	if (end - *at < 6 || (*at)[0] != '\\' || (*at)[1] != 'u' ||
+		!is_utf16_surrogate_second(parse_four_hex_digits(*at + 2)))
 		return 0;
 	*at += 6;
-	return surrogate_pair_to_codepoint(c, hex4(*at - 4));
+	return surrogate_pair_to_codepoint(c, parse_four_hex_digits(*at - 4));
 }
 
 bool
-htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
+htable_json_unescape_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
 {
 	static const char escapes[] = "\"\\/bfnrt";
 	static const char meanings[] = "\"\\/\b\f\n\r\t";
@@ -79,7 +80,7 @@ htable_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
 			return htable_file_value_error(bad, ERRCODE_UNTRANSLATABLE_CHARACTER,
 									 "Declare the column as json, which keeps escapes as they are.",
 									 psprintf("string %s has a zero character or half a surrogate pair",
-											  htable_file_show(json)));
+											  htable_excerpt_for_message(json)));
 	}
 	text->len = out - text->data;
 	return true;
@@ -98,7 +99,7 @@ htable_json_parts_init(HtableJsonParts *parts)
 
 /* Appends a member or item.  A name with an untranslatable escape is kept as written, and so matches no column. */
 static inline void
-add_part(HtableJsonParts *parts, rc_bytes name, rc_bytes value)
+append_json_member(HtableJsonParts *parts, rc_bytes name, rc_bytes value)
 {
 	HtableBadValue ignored;
 
@@ -108,19 +109,19 @@ add_part(HtableJsonParts *parts, rc_bytes name, rc_bytes value)
 		parts->names = repalloc(parts->names, parts->capacity * sizeof(rc_bytes));
 		parts->values = repalloc(parts->values, parts->capacity * sizeof(rc_bytes));
 	}
-	if (name.len == 0 || !htable_json_string(name, &parts->names[parts->n], &ignored))
+	if (name.len == 0 || !htable_json_unescape_string(name, &parts->names[parts->n], &ignored))
 		parts->names[parts->n] = name;
 	parts->values[parts->n++] = value;
 }
 
 static inline bool
-next_token(JsonLexContext *lex)
+advance_json_lexer(JsonLexContext *lex)
 {
 	return json_lex(lex) == JSON_SUCCESS;
 }
 
 static inline rc_bytes
-token_of(const JsonLexContext *lex)
+current_json_token(const JsonLexContext *lex)
 {
 	return (rc_bytes) {(const uint8 *) lex->token_start, lex->token_terminator - lex->token_start};
 }
@@ -131,7 +132,7 @@ token_of(const JsonLexContext *lex)
  * not used, because it copies each name and scalar, and does not tell where values begin.
  */
 static bool
-skip_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_large)
+skip_value_collecting_members(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_large)
 {
 	bool		is_object = lex->token_type == JSON_TOKEN_OBJECT_START;
 	JsonTokenType end = is_object ? JSON_TOKEN_OBJECT_END : JSON_TOKEN_ARRAY_END;
@@ -140,37 +141,37 @@ skip_value(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_lar
 		return lex->token_type == JSON_TOKEN_STRING || lex->token_type == JSON_TOKEN_NUMBER ||
 			lex->token_type == JSON_TOKEN_TRUE ||
 			lex->token_type == JSON_TOKEN_FALSE || lex->token_type == JSON_TOKEN_NULL;
-	if ((*too_large = depth >= MAX_JSON_DEPTH) || !next_token(lex))
+	if ((*too_large = depth >= MAX_JSON_DEPTH) || !advance_json_lexer(lex))
 		return false;
 	if (lex->token_type == end)
 		return true;
 	for (;;)
 	{
-		rc_bytes	name = is_object ? token_of(lex) : (rc_bytes) {NULL, 0};
+		rc_bytes	name = is_object ? current_json_token(lex) : (rc_bytes) {NULL, 0};
 		const char *start;
 
-		if (is_object && (lex->token_type != JSON_TOKEN_STRING || !next_token(lex) ||
-						  lex->token_type != JSON_TOKEN_COLON || !next_token(lex)))
+		if (is_object && (lex->token_type != JSON_TOKEN_STRING || !advance_json_lexer(lex) ||
+						  lex->token_type != JSON_TOKEN_COLON || !advance_json_lexer(lex)))
 			return false;
 		start = lex->token_start;
-		if (!skip_value(lex, NULL, depth + 1, too_large))
+		if (!skip_value_collecting_members(lex, NULL, depth + 1, too_large))
 			return false;
-		if (parts != NULL && (*too_large = parts->n == MAX_JSON_MEMBERS))
+		if (parts != NULL && (*too_large = parts->n == MAX_MEMBERS_PER_JSON_VALUE))
 			return false;
 		if (parts != NULL)
-			add_part(parts, name, (rc_bytes) {(const uint8 *) start, lex->token_terminator - start});
-		if (!next_token(lex))
+			append_json_member(parts, name, (rc_bytes) {(const uint8 *) start, lex->token_terminator - start});
+		if (!advance_json_lexer(lex))
 			return false;
 		if (lex->token_type != JSON_TOKEN_COMMA)
 			return lex->token_type == end;
-		if (!next_token(lex))
+		if (!advance_json_lexer(lex))
 			return false;
 	}
 }
 
 /* Reports invalid JSON with the message of PostgreSQL's parser. */
 static bool
-refuse_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
+report_invalid_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 {
 	JsonLexContext *lex = compat_json_lexer((const char *) json.data, json.len);
 	JsonParseErrorType error = pg_parse_json(lex, (JsonSemAction *) &nullSemAction);
@@ -180,36 +181,36 @@ refuse_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 		((error == JSON_INVALID_TOKEN || error == JSON_UNICODE_ESCAPE_FORMAT) &&
 		 lex->token_terminator >= (const char *) json.data + json.len);
 	return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
-							 psprintf("invalid JSON: %s", htable_file_show(htable_text_bytes(reason))));
+							 psprintf("invalid JSON: %s", htable_excerpt_for_message(htable_text_bytes(reason))));
 }
 
 bool
-htable_json_split(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad)
+htable_json_split_members(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad)
 {
 	JsonLexContext *lex = compat_json_lexer((const char *) json.data, json.len);
 	bool		too_large = false;
 
 	parts->n = 0;
 	*ends_early = false;
-	if (likely(next_token(lex) && skip_value(lex, parts, 0, &too_large) && next_token(lex) &&
-			   lex->token_type == JSON_TOKEN_END))
+	if (likely(advance_json_lexer(lex) && skip_value_collecting_members(lex, parts, 0, &too_large) &&
+			   advance_json_lexer(lex) && lex->token_type == JSON_TOKEN_END))
 		return true;
 	if (too_large)
 		return htable_file_value_error(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
 								 psprintf("JSON has more than %d levels, or more than %d members or items",
-										  MAX_JSON_DEPTH, MAX_JSON_MEMBERS));
-	return refuse_json(json, ends_early, bad);
+										  MAX_JSON_DEPTH, MAX_MEMBERS_PER_JSON_VALUE));
+	return report_invalid_json(json, ends_early, bad);
 }
 
 /* ---- arrays and objects ---- */
 
 static bool
-split_new(rc_bytes json, HtableJsonParts *parts, HtableBadValue *bad)
+split_json_into_new_parts(rc_bytes json, HtableJsonParts *parts, HtableBadValue *bad)
 {
 	bool		ignored;
 
 	htable_json_parts_init(parts);
-	return htable_json_split(json, parts, &ignored, bad);
+	return htable_json_split_members(json, parts, &ignored, bad);
 }
 
 typedef struct ArrayBuilder
@@ -220,26 +221,29 @@ typedef struct ArrayBuilder
 	int			dims[MAXDIM];	/* Length of each dimension; -1 until its first array has been seen. */
 } ArrayBuilder;
 
-/* Returns whether the items form a further dimension: they are arrays, and the element type cannot store arrays. */
+/*
+ * Returns whether a JSON array's items form a further dimension of the SQL array: they are arrays themselves, and the
+ * element type cannot store arrays.
+ */
 static bool
-is_dimension(const ArrayBuilder *elements, const HtableJsonParts *items)
+items_form_array_dimension(const ArrayBuilder *elements, const HtableJsonParts *items)
 {
 	return items->n > 0 && items->values[0].data[0] == '[' && elements->type->kind != HTABLE_FILE_JSON_TYPE &&
 		elements->type->kind != HTABLE_FILE_ARRAY;
 }
 
 static bool
-add_elements(ArrayBuilder *elements, rc_bytes json, int level, HtableBadValue *bad)
+add_json_items_to_array(ArrayBuilder *elements, rc_bytes json, int level, HtableBadValue *bad)
 {
 	HtableJsonParts items;
 	NullableDatum value;
 
-	if (!split_new(json, &items, bad))
+	if (!split_json_into_new_parts(json, &items, bad))
 		return false;
 	if (elements->dims[level] < 0)
 	{
 		elements->dims[level] = items.n;
-		elements->ndims = level + 1 + (level + 1 < MAXDIM && is_dimension(elements, &items));
+		elements->ndims = level + 1 + (level + 1 < MAXDIM && items_form_array_dimension(elements, &items));
 	}
 	if (json.data[0] != '[' || items.n != elements->dims[level])
 		return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
@@ -247,9 +251,9 @@ add_elements(ArrayBuilder *elements, rc_bytes json, int level, HtableBadValue *b
 	for (int i = 0; i < items.n; i++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (level + 1 < elements->ndims ? !add_elements(elements, items.values[i], level + 1, bad) :
-			!htable_json_value(elements->type, items.values[i], &value, bad) ||
-			!htable_file_check_part(elements->type, value, bad))
+		if (level + 1 < elements->ndims ? !add_json_items_to_array(elements, items.values[i], level + 1, bad) :
+			!htable_json_to_datum(elements->type, items.values[i], &value, bad) ||
+			!htable_file_check_null_member(elements->type, value, bad))
 			return false;
 		if (level + 1 == elements->ndims)
 			accumArrayResult(elements->values, value.value, value.isnull, elements->type->codec->typid,
@@ -259,7 +263,7 @@ add_elements(ArrayBuilder *elements, rc_bytes json, int level, HtableBadValue *b
 }
 
 static bool
-make_array(HtableFileType *type, rc_bytes json, Datum *array, HtableBadValue *bad)
+json_array_to_datum(HtableFileType *type, rc_bytes json, Datum *array, HtableBadValue *bad)
 {
 	ArrayBuilder elements = {
 		type->parts[0], initArrayResult(type->parts[0]->codec->typid, CurrentMemoryContext, false)
@@ -271,14 +275,14 @@ make_array(HtableFileType *type, rc_bytes json, Datum *array, HtableBadValue *ba
 		elements.dims[i] = -1;
 		bounds[i] = 1;
 	}
-	if (!add_elements(&elements, json, 0, bad))
+	if (!add_json_items_to_array(&elements, json, 0, bad))
 		return false;
 	*array = makeMdArrayResult(elements.values, elements.ndims, elements.dims, bounds, CurrentMemoryContext, false);
 	return true;
 }
 
 static bool
-make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
+json_object_to_composite(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
 {
 	int			natts = type->desc->natts;
 	int		   *sources = palloc(natts * sizeof(int));
@@ -286,19 +290,19 @@ make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
 	bool	   *nulls = palloc(natts * sizeof(bool));
 	HtableJsonParts members;
 
-	if (!split_new(json, &members, bad))
+	if (!split_json_into_new_parts(json, &members, bad))
 		return false;
-	htable_fields_match(type->index, members.names, members.n, sources);
+	htable_match_fields_to_columns(type->index, members.names, members.n, sources);
 	for (int i = 0; i < natts; i++)
 	{
 		NullableDatum value = {0, true};
 
 		if (sources[i] == HTABLE_FIELD_AMBIGUOUS)
-			return htable_fields_ambiguous(type->part_names[i], bad);
+			return htable_report_ambiguous_field(type->part_names[i], bad);
 		if (sources[i] >= 0 && type->parts[i] != NULL &&
-			!htable_json_value(type->parts[i], members.values[sources[i]], &value, bad))
+			!htable_json_to_datum(type->parts[i], members.values[sources[i]], &value, bad))
 			return false;
-		if (type->parts[i] != NULL && !htable_file_check_part(type->parts[i], value, bad))
+		if (type->parts[i] != NULL && !htable_file_check_null_member(type->parts[i], value, bad))
 			return false;
 		values[i] = value.value;
 		nulls[i] = value.isnull;
@@ -308,24 +312,25 @@ make_row(HtableFileType *type, rc_bytes json, Datum *row, HtableBadValue *bad)
 }
 
 static bool
-nested_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad)
+json_container_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad)
 {
 	bool		is_array = json.data[0] == '[';
 
 	check_stack_depth();
 	if (type->kind == HTABLE_FILE_STRING)
-		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
+		return htable_file_text_to_datum(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
 	if (type->kind != (is_array ? HTABLE_FILE_ARRAY : HTABLE_FILE_COMPOSITE))
 		return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, "Declare the column as jsonb.",
 								 psprintf("invalid value for type %s: %s is an %s", format_type_be(type->base),
-										  htable_file_show(json), is_array ? "array" : "object"));
+										  htable_excerpt_for_message(json), is_array ? "array" : "object"));
 	value->isnull = false;
-	return (is_array ? make_array(type, json, &value->value, bad) : make_row(type, json, &value->value, bad)) &&
+	return (is_array ? json_array_to_datum(type, json, &value->value, bad) :
+			json_object_to_composite(type, json, &value->value, bad)) &&
 		htable_codec_check_domain(type->codec, value->value, bad);
 }
 
 bool
-htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad)
+htable_json_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad)
 {
 	rc_bytes	text;
 
@@ -335,12 +340,13 @@ htable_json_value(HtableFileType *type, rc_bytes json, NullableDatum *value, Hta
 		return true;
 	}
 	if (type->kind == HTABLE_FILE_JSON_TYPE)
-		return htable_file_value(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
+		return htable_file_text_to_datum(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
 	if (json.data[0] == '"')
-		return htable_json_string(json, &text, bad) &&
-			htable_file_value(type, text, HTABLE_SPELLED_FREELY, value, bad);
+		return htable_json_unescape_string(json, &text, bad) &&
+			htable_file_text_to_datum(type, text, HTABLE_SPELLED_FREELY, value, bad);
 	if (json.data[0] == '[' || json.data[0] == '{')
-		return nested_value(type, json, value, bad);
-	return htable_file_value(type, json, json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES :
-							 HTABLE_SPELLED_AS_NUMBER, value, bad);
+		return json_container_to_datum(type, json, value, bad);
+	return htable_file_text_to_datum(type, json,
+									 json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES :
+									 HTABLE_SPELLED_AS_NUMBER, value, bad);
 }

@@ -20,30 +20,30 @@ typedef struct HtablePartition
 	bool		is_null;
 } HtablePartition;
 
-extern List *htable_partitions_of(const char *path);
+extern List *htable_parse_path_partitions(const char *path);
 
 /* Returns whether a column's field name ends in "=", so that the column shows only the partition directory. */
-extern bool htable_partition_is_explicit(const HtableFileTable *table, int field);
+extern bool htable_column_is_partition_only(const HtableFileTable *table, int field);
 
 /*
  * Returns the outermost partition directory that matches a column, or NULL.  Sets *is_ambiguous, unless that is NULL,
  * if another matching directory has a different value.
  */
-extern const HtablePartition *htable_partition_find(const HtableFileTable *table, int field, const List *partitions,
-													bool *is_ambiguous);
-extern bool htable_partition_value(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
-								   HtableBadValue *bad);
+extern const HtablePartition *htable_find_partition_of_column(const HtableFileTable *table, int field,
+															  const List *partitions, bool *is_ambiguous);
+extern bool htable_partition_to_datum(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
+									  HtableBadValue *bad);
 
 /* Matches the open file's partition directories to columns.  Call it once per file, in the file's memory context. */
-extern void htable_partitions_open(HtableFileRead *read);
+extern void htable_match_file_partitions(HtableFileReadState *read);
 /* Fills the current row's columns from the partition directories.  Call it for each record, after the reader. */
-extern void htable_partitions_supply(HtableFileRead *read);
+extern void htable_fill_partition_columns(HtableFileReadState *read);
 
 /*
  * Matches columns by position to records of `present` fields, and returns how many columns got a position.  Partition
  * columns get none, unless the records have a field for every column.
  */
-extern int	htable_partitions_number_fields(const HtableFileRead *read, int present, int *sources);
+extern int	htable_assign_field_positions(const HtableFileReadState *read, int present, int *sources);
 
 /* ---- file_list.c ---- */
 
@@ -54,18 +54,22 @@ typedef struct HtableFileSearch
 	EState	   *statement;		/* Statement whose cached listings are used, or NULL. */
 	bool		(*admits) (void *arg, const char *directory);	/* Directory filter; NULL accepts all. */
 	void	   *arg;
-	int			enough;			/* If not 0, only non-empty files in partitions count, and this number suffices. */
+	/* If not 0, the search only samples: it may stop after this number of non-empty files in partition directories. */
+	int			enough;
 	bool		missing_ok;
 } HtableFileSearch;
 
-/* Like htable_file_list, for the table's path. */
+/*
+ * Returns the files that match the table's option "path", sorted by path, outside the directories that request->admits
+ * rejects.
+ */
 extern List *htable_file_search(const HtableFileSearch *request);
 
 /*
  * Estimates the number and total size of the table's files; in a remote storage, from a sample of directories.  After
  * `timeout` ms or a storage error it returns false, with the totals so far.
  */
-extern bool htable_file_estimate(const HtableFileSearch *request, int timeout, double *files, double *bytes);
+extern bool htable_estimate_files_and_bytes(const HtableFileSearch *request, int timeout, double *files, double *bytes);
 
 /* ---- file_prune.c ---- */
 
@@ -75,17 +79,17 @@ typedef struct HtablePruner HtablePruner;
  * Creates a pruner of partition directories.  The quals must not be volatile or have SubPlans.  The pruner changes the
  * scan tuple of `econtext`, and resets that context.
  */
-extern HtablePruner *htable_pruner(HtableFileTable *table, List *quals, Index varno, ExprContext *econtext);
+extern HtablePruner *htable_pruner_create(HtableFileTable *table, List *quals, Index varno, ExprContext *econtext);
 
 /* Returns false if the partitions in a directory's path refute a qual. */
-extern bool htable_pruner_admits(void *pruner, const char *directory);
+extern bool htable_pruner_keeps_directory(void *pruner, const char *directory);
 
 /* Returns whether the pruner has tested a qual against any directory. */
-extern bool htable_pruner_has_tested(const HtablePruner *pruner);
+extern bool htable_pruner_tested_any_qual(const HtablePruner *pruner);
 /* Returns whether some directory's path had values for all columns of the nth qual. */
-extern bool htable_pruner_has_decided(const HtablePruner *pruner, int nth);
+extern bool htable_pruner_decided_qual(const HtablePruner *pruner, int nth);
 
 /* Returns the table's files outside the pruned directories, and sets the columns' `prunes` flags. */
-extern List *htable_pruner_list(HtablePruner *pruner, HtableFileStorage *storage);
+extern List *htable_list_files_with_pruning(HtablePruner *pruner, HtableFileStorage *storage);
 
 #endif							/* HTABLE_PARTITIONS_H */

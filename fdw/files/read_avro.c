@@ -12,16 +12,16 @@
 
 #include "catalog/pg_type.h"
 
-#define VALUE_FIELD		"value"
+#define NON_RECORD_FIELD_NAME		"value"
 #define NO_COLUMN		(-1)
 
 /* Maps the fields of an Avro record type to the wanted columns.  A column is an index into table->fields. */
-typedef struct AvroLayout
+typedef struct AvroFieldColumnMap
 {
 	int		   *first_column;	/* Per field: first column that shows it, or NO_COLUMN. */
 	int		   *next_column;	/* Per column: next column that shows the same field, or NO_COLUMN. */
 	List	   *ambiguous;		/* Columns that several fields match case-insensitively. */
-} AvroLayout;
+} AvroFieldColumnMap;
 
 typedef struct AvroReader
 {
@@ -30,7 +30,7 @@ typedef struct AvroReader
 	rc_bytes	input;			/* Bytes of the stream that have not been consumed yet. */
 	const rc_avro_type *root;
 	const rc_avro_type *row_type;	/* `root`, or a record that wraps it as the field "value". */
-	AvroLayout **layouts;		/* Per union branch of `row_type`; built at the branch's first record. */
+	AvroFieldColumnMap **layouts;		/* Per union branch of `row_type`; built at the branch's first record. */
 	rc_avro_cursor cursor;
 	int64		records_left;	/* Unread records in the current block. */
 } AvroReader;
@@ -64,7 +64,7 @@ raise_avro_error(rc_status status, const char *fault)
 }
 
 static inline void
-check_cursor(const rc_avro_cursor *cursor)
+raise_if_cursor_failed(const rc_avro_cursor *cursor)
 {
 	if (unlikely(cursor->status != RC_OK))
 		raise_avro_error(cursor->status, cursor->fault);
@@ -73,7 +73,7 @@ check_cursor(const rc_avro_cursor *cursor)
 /* ---- schemas ---- */
 
 static bool
-has_fields(const rc_avro_type *root)
+is_record_or_union_of_records(const rc_avro_type *root)
 {
 	bool		found = root->kind == RC_AVRO_RECORD;
 
@@ -89,34 +89,34 @@ has_fields(const rc_avro_type *root)
 
 /* Returns the schema's root as a record, or a union of records and null, with the same binary encoding. */
 static const rc_avro_type *
-row_type_of(const rc_avro_type *root)
+schema_root_as_record(const rc_avro_type *root)
 {
 	rc_avro_type *record;
 
-	if (has_fields(root))
+	if (is_record_or_union_of_records(root))
 		return root;
 	record = palloc(sizeof(*record));
 	*record = (rc_avro_type) {
 		.kind = RC_AVRO_RECORD,.count = 1,.names = palloc(sizeof(rc_bytes)),.parts = palloc(sizeof(root))
 	};
-	record->names[0] = htable_text_bytes(VALUE_FIELD);
+	record->names[0] = htable_text_bytes(NON_RECORD_FIELD_NAME);
 	record->parts[0] = root;
 	return record;
 }
 
-static AvroLayout *
-make_layout(HtableFileRead *read, const rc_avro_type *record)
+static AvroFieldColumnMap *
+map_record_fields_to_columns(HtableFileReadState *read, const rc_avro_type *record)
 {
 	const HtableFileTable *table = read->table;
 	MemoryContext caller = MemoryContextSwitchTo(read->context);
-	AvroLayout *layout = palloc0(sizeof(*layout));
+	AvroFieldColumnMap *layout = palloc0(sizeof(*layout));
 	int		   *sources = palloc(table->nfields * sizeof(int));
 
 	layout->first_column = palloc(record->count * sizeof(int));
 	layout->next_column = palloc(table->nfields * sizeof(int));
 	for (int i = 0; i < record->count; i++)
 		layout->first_column[i] = NO_COLUMN;
-	htable_fields_match(read->index, record->names, record->count, sources);
+	htable_match_fields_to_columns(read->index, record->names, record->count, sources);
 	for (int i = table->nfields - 1; i >= 0; i--)
 	{
 		if (!table->fields[i].wanted || sources[i] == HTABLE_FIELD_ABSENT)
@@ -137,7 +137,7 @@ make_layout(HtableFileRead *read, const rc_avro_type *record)
 
 /* Reads the file's header.  Returns false for an empty file, which Hive writes for a task without rows. */
 static bool
-read_header(HtableFileRead *read, AvroReader *reader)
+read_avro_file_header(HtableFileReadState *read, AvroReader *reader)
 {
 	rc_status	status = RC_AGAIN;
 	rc_error	err;
@@ -149,20 +149,20 @@ read_header(HtableFileRead *read, AvroReader *reader)
 		if (piece.len == 0 && first)
 			return false;
 		if (piece.len == 0)
-			htable_file_cut_short("The file ends inside the Avro header.");
+			htable_raise_truncated_file("The file ends inside the Avro header.");
 		status = rc_avro_file_header(reader->file, &reader->input, &reader->root, &err);
 		if (status == RC_PROTOCOL && first)
-			htable_stream_refuse_binary(piece);
+			htable_reject_binary_file(piece);
 	}
 	if (status == RC_FILE_TOO_LARGE)
-		htable_file_too_large(read, "Avro header");
+		htable_raise_record_too_large(read, "Avro header");
 	if (status != RC_OK)
 		raise_avro_error(status, err.message);
 	return true;
 }
 
 static int
-compare_types(const void *a, const void *b)
+compare_types_by_address(const void *a, const void *b)
 {
 	uintptr_t	x = (uintptr_t) *(const rc_avro_type *const *) a;
 	uintptr_t	y = (uintptr_t) *(const rc_avro_type *const *) b;
@@ -172,12 +172,12 @@ compare_types(const void *a, const void *b)
 
 /* Rejects a union that has the same record type twice.  Avro forbids that, and each copy would need its own layout. */
 static void
-check_branches(const rc_avro_type *branches)
+reject_duplicate_union_branches(const rc_avro_type *branches)
 {
 	const rc_avro_type **sorted = palloc(branches->count * sizeof(rc_avro_type *));
 
 	memcpy(sorted, branches->parts, branches->count * sizeof(rc_avro_type *));
-	qsort(sorted, branches->count, sizeof(rc_avro_type *), compare_types);
+	qsort(sorted, branches->count, sizeof(rc_avro_type *), compare_types_by_address);
 	for (int i = 1; i < branches->count; i++)
 	{
 		if (sorted[i] == sorted[i - 1] && sorted[i]->kind == RC_AVRO_RECORD)
@@ -186,7 +186,7 @@ check_branches(const rc_avro_type *branches)
 }
 
 static void *
-avro_begin(HtableFileRead *read)
+avro_begin(HtableFileReadState *read)
 {
 	AvroReader *reader = palloc0(sizeof(*reader));
 
@@ -194,18 +194,18 @@ avro_begin(HtableFileRead *read)
 	reader->file = rc_avro_file_open(&reader->host, read->storage->record_limit);
 	if (reader->file == NULL)
 		raise_avro_error(RC_NO_MEMORY, "");
-	if (!read_header(read, reader))
+	if (!read_avro_file_header(read, reader))
 		return reader;
-	reader->row_type = row_type_of(reader->root);
+	reader->row_type = schema_root_as_record(reader->root);
 	if (reader->row_type->kind == RC_AVRO_UNION)
-		check_branches(reader->row_type);
+		reject_duplicate_union_branches(reader->row_type);
 	reader->layouts = palloc0((reader->row_type->kind == RC_AVRO_UNION ? reader->row_type->count :
-							   1) * sizeof(AvroLayout *));
+							   1) * sizeof(AvroFieldColumnMap *));
 	return reader;
 }
 
 static inline void
-check_block_end(const AvroReader *reader)
+check_block_fully_consumed(const AvroReader *reader)
 {
 	if (unlikely(reader->records_left == 0) && reader->cursor.at != reader->cursor.end)
 		raise_avro_error(RC_FILE_DAMAGED, "a block has bytes behind its last record");
@@ -213,7 +213,7 @@ check_block_end(const AvroReader *reader)
 
 /* Goes to the next block, or returns false at the end of the file. */
 static bool
-next_block(HtableFileRead *read, AvroReader *reader)
+advance_to_next_block(HtableFileReadState *read, AvroReader *reader)
 {
 	rc_avro_block block;
 	rc_status	status;
@@ -230,16 +230,16 @@ next_block(HtableFileRead *read, AvroReader *reader)
 		if (reader->input.len > 0)
 			continue;
 		if (!rc_avro_file_may_end(reader->file))
-			htable_file_cut_short("The file ends inside an Avro block.");
+			htable_raise_truncated_file("The file ends inside an Avro block.");
 		return false;
 	}
 	if (status == RC_FILE_TOO_LARGE)
-		htable_file_too_large(read, "Avro block");
+		htable_raise_record_too_large(read, "Avro block");
 	if (status != RC_OK)
 		raise_avro_error(status, err.message);
 	reader->cursor = rc_avro_cursor_of(block.data);
 	reader->records_left = block.count;
-	check_block_end(reader);
+	check_block_fully_consumed(reader);
 	return true;
 }
 
@@ -247,18 +247,19 @@ next_block(HtableFileRead *read, AvroReader *reader)
 
 /* Sets read->record to the JSON of the record at the cursor, which does not move. */
 static void
-set_record_json(HtableFileRead *read, const AvroReader *reader)
+store_record_as_json(HtableFileReadState *read, const AvroReader *reader)
 {
 	rc_avro_cursor cursor = reader->cursor;
 	rc_avro_value record;
 
 	rc_avro_read(&cursor, reader->root, &record);
-	check_cursor(&cursor);
-	read->record = htable_avro_record_json(&record, read->storage->record_limit);
+	raise_if_cursor_failed(&cursor);
+	read->record = htable_avro_to_json_lenient(&record, read->storage->record_limit);
 }
 
 static void
-read_fields(HtableFileRead *read, rc_avro_cursor *cursor, const rc_avro_type *record, const AvroLayout *layout)
+decode_fields_into_columns(HtableFileReadState *read, rc_avro_cursor *cursor, const rc_avro_type *record,
+						   const AvroFieldColumnMap *layout)
 {
 	const HtableFileTable *table = read->table;
 	NullableDatum result = {0};
@@ -270,12 +271,12 @@ read_fields(HtableFileRead *read, rc_avro_cursor *cursor, const rc_avro_type *re
 		rc_avro_value value;
 
 		rc_avro_read(cursor, record->parts[i], &value);
-		check_cursor(cursor);
+		raise_if_cursor_failed(cursor);
 		for (int column = layout->first_column[i]; column != NO_COLUMN; column = layout->next_column[column])
 		{
 			HtableBadValue *bad = htable_file_begin_column(read, &table->fields[column], &bad_buffer);
-			bool		good = htable_avro_value(table->fields[column].type, &value,
-												 read->storage->record_limit, &result, bad);
+			bool		good = htable_avro_to_datum(table->fields[column].type, &value,
+													read->storage->record_limit, &result, bad);
 
 			htable_file_end_column(read, good, &result, bad);
 		}
@@ -284,19 +285,20 @@ read_fields(HtableFileRead *read, rc_avro_cursor *cursor, const rc_avro_type *re
 	{
 		HtableBadValue *bad = htable_file_begin_column(read, &table->fields[lfirst_int(cell)], &bad_buffer);
 
-		htable_file_end_column(read, htable_fields_ambiguous(table->field_names[lfirst_int(cell)], bad), &result, bad);
+		htable_file_end_column(read, htable_report_ambiguous_field(table->field_names[lfirst_int(cell)], bad),
+							   &result, bad);
 	}
 }
 
 static bool
-avro_next(HtableFileRead *read, void *state)
+avro_next(HtableFileReadState *read, void *state)
 {
 	AvroReader *reader = state;
 	rc_avro_value record;
 
 	while (unlikely(reader->records_left == 0))
 	{
-		if (reader->root == NULL || !next_block(read, reader))
+		if (reader->root == NULL || !advance_to_next_block(read, reader))
 			return false;
 	}
 	CHECK_FOR_INTERRUPTS();
@@ -304,18 +306,18 @@ avro_next(HtableFileRead *read, void *state)
 	reader->records_left--;
 	reader->cursor.empty_left = RC_AVRO_MAX_EMPTY_VALUES;
 	if (read->table->record != NULL)
-		set_record_json(read, reader);
+		store_record_as_json(read, reader);
 	rc_avro_enter(&reader->cursor, reader->row_type, &record);
-	check_cursor(&reader->cursor);
+	raise_if_cursor_failed(&reader->cursor);
 	if (likely(record.type->kind == RC_AVRO_RECORD))
 	{
 		if (unlikely(reader->layouts[record.branch] == NULL))
-			reader->layouts[record.branch] = make_layout(read, record.type);
-		read_fields(read, &reader->cursor, record.type, reader->layouts[record.branch]);
+			reader->layouts[record.branch] = map_record_fields_to_columns(read, record.type);
+		decode_fields_into_columns(read, &reader->cursor, record.type, reader->layouts[record.branch]);
 		if (unlikely(read->number == 1) && record.type == reader->row_type)
-			htable_census_check_file(read->index);
+			htable_check_any_field_matches(read->index);
 	}
-	check_block_end(reader);
+	check_block_fully_consumed(reader);
 	return true;
 }
 
@@ -328,7 +330,7 @@ const HtableFileReader htable_avro_reader = {avro_begin, avro_next};
  * branches can share field names.
  */
 static bool
-merge_field(List *fields, int count, const HtableFileField *field)
+widen_field_of_same_name(List *fields, int count, const HtableFileField *field)
 {
 	CHECK_FOR_INTERRUPTS();
 	for (int i = 0; i < count; i++)
@@ -347,7 +349,7 @@ merge_field(List *fields, int count, const HtableFileField *field)
 }
 
 static List *
-add_fields(List *fields, const rc_avro_type *record)
+append_record_fields(List *fields, const rc_avro_type *record)
 {
 	int			before = list_length(fields);
 
@@ -355,39 +357,39 @@ add_fields(List *fields, const rc_avro_type *record)
 	{
 		HtableFileField *field = palloc(sizeof(*field));
 
-		htable_avro_check_text(record->names[i], NULL);
+		htable_avro_check_utf8(record->names[i], NULL);
 		field->name = htable_bytes_copy(record->names[i]);
 		field->typid = htable_avro_column_type(record->parts[i], &field->typmod);
-		if (!merge_field(fields, before, field))
+		if (!widen_field_of_same_name(fields, before, field))
 			fields = lappend(fields, field);
 	}
 	return fields;
 }
 
 static List *
-fields_of(const rc_avro_type *row_type)
+list_fields_of_row_type(const rc_avro_type *row_type)
 {
 	List	   *fields = NIL;
 
 	if (row_type->kind == RC_AVRO_RECORD)
-		return add_fields(NIL, row_type);
+		return append_record_fields(NIL, row_type);
 	for (int i = 0; i < row_type->count; i++)
-		fields = add_fields(fields, row_type->parts[i]);
+		fields = append_record_fields(fields, row_type->parts[i]);
 	return fields;
 }
 
 List *
-htable_avro_file_fields(HtableFileRead *read)
+htable_avro_file_fields(HtableFileReadState *read)
 {
 	AvroReader *reader = avro_begin(read);
-	List	   *fields = reader->root != NULL ? fields_of(reader->row_type) : NIL;
+	List	   *fields = reader->root != NULL ? list_fields_of_row_type(reader->row_type) : NIL;
 
 	rc_avro_file_close(reader->file);
 	return fields;
 }
 
 static void
-warn_of_evolution(const rc_avro_schema *schema)
+warn_of_schema_evolution(const rc_avro_schema *schema)
 {
 	size_t		count;
 	const rc_bytes *names = rc_avro_schema_evolved(schema, &count);
@@ -397,7 +399,7 @@ warn_of_evolution(const rc_avro_schema *schema)
 				(errcode(ERRCODE_WARNING),
 				 errmsg("aliases and defaults of the Avro schema are not applied"),
 				 errdetail("These fields are NULL in files that lack them: %s.",
-						   htable_fields_show(names, (int) count)),
+						   htable_format_field_names(names, (int) count)),
 				 errhint("Add a column for each former name, and use coalesce in the query.")));
 }
 
@@ -411,8 +413,8 @@ htable_avro_schema_fields(rc_bytes text)
 
 	if (rc_avro_schema_parse(&host, text, &schema, &err) != RC_OK)
 		raise_avro_error(err.status, err.message);
-	fields = fields_of(row_type_of(rc_avro_schema_root(schema)));
-	warn_of_evolution(schema);
+	fields = list_fields_of_row_type(schema_root_as_record(rc_avro_schema_root(schema)));
+	warn_of_schema_evolution(schema);
 	rc_avro_schema_free(schema);
 	return fields;
 }

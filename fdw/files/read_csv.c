@@ -12,32 +12,36 @@
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
 /* Number of lines searched for the real header, for the error hint, if the first line is not it. */
-#define HEADER_SEARCH_LINES	20
+#define MAX_LINES_SEARCHED_FOR_HEADER	20
 
 /*
  * Number of leading lines (or all, if fewer) that must lack the trailing fields for a file to count as written before
  * those columns were added.
  */
-#define SHORT_FILE_CHECK_LINES			20
+#define LINES_CHECKED_FOR_FEWER_FIELDS			20
 
 /* Maximum number of fields in a header.  Each takes 16 bytes, however short it is. */
 #define MAX_HEADER_FIELDS			(1 << 22)
 
 typedef struct CsvReader
 {
-	HtableFileText *text;
+	HtableFileTextBuffer *text;
 	const HtableFileOptions *options;
 	char		unquoted_ends[4];	/* Special characters outside quotes: CR, LF, and the quote or else the escape. */
-	/* Special characters inside quotes: quote, escape, and with may_be_hive the delimiter. */
+	/* Special characters inside quotes: quote, escape, and the delimiter if the file may be Hive's unquoted text. */
 	char		quoted_ends[4];
 	const char *quote_error;			/* Error message if the record has a misplaced quote, otherwise NULL. */
 	bool		is_last;		/* Whether the file ends right after the record, without a line end. */
 	rc_bytes	header;
 	int			nfields;		/* Required number of fields per record; -1 accepts any number. */
-	/* Number of fields if partition columns have fields too; also accepted until `has_positions` is set. */
+	/*
+	 * Number of fields per record if the partition columns are stored in the file too.  It is accepted besides
+	 * `nfields` until `has_positions` is set.
+	 */
 	int			nfields_with_partitions;
 	int		   *sources;		/* Per column of table->fields: index of its field, or HTABLE_FIELD_*. */
-	bool		has_positions;	/* Whether a record has settled if partition columns have fields. */
+	/* Whether a record has shown if this file stores the partition columns as fields too. */
+	bool		has_positions;
 	rc_bytes   *fields;			/* First `nfields` fields of the record; data == NULL for a NULL. */
 	rc_bytes	null;
 	bool		may_be_unquoted;	/* Whether the file may be Hive's text although the options have a quote. */
@@ -46,27 +50,27 @@ typedef struct CsvReader
 /* ---- finding records ---- */
 
 static bool
-is_padding(const CsvReader *reader, char c)
+is_blank_but_not_delimiter(const CsvReader *reader, char c)
 {
 	return (c == ' ' || c == '\t') && c != reader->options->delimiter[0];
 }
 
 static bool
-begins_field(const CsvReader *reader, Size offset)
+offset_is_at_field_start(const CsvReader *reader, Size offset)
 {
 	const char *at = reader->text->at;
 
-	while (offset > 0 && is_padding(reader, at[offset - 1]))
+	while (offset > 0 && is_blank_but_not_delimiter(reader, at[offset - 1]))
 		offset--;
 	return offset == 0 || at[offset - 1] == reader->options->delimiter[0];
 }
 
 static bool
-ends_field(const CsvReader *reader, Size offset)
+offset_is_at_field_end(const CsvReader *reader, Size offset)
 {
 	char		c;
 
-	while (is_padding(reader, c = htable_text_peek(reader->text, offset)))
+	while (is_blank_but_not_delimiter(reader, c = htable_text_peek(reader->text, offset)))
 		offset++;
 	return c == reader->options->delimiter[0] || c == '\r' || c == '\n' || c == '\0';
 }
@@ -78,7 +82,7 @@ ends_field(const CsvReader *reader, Size offset)
 static Size
 skip_quoted_field(const CsvReader *reader, Size offset)
 {
-	HtableFileText *text = reader->text;
+	HtableFileTextBuffer *text = reader->text;
 	char		quote = reader->options->quote[0];
 	char		escape = reader->options->escape[0];
 
@@ -87,13 +91,13 @@ skip_quoted_field(const CsvReader *reader, Size offset)
 		char		c;
 		char		next;
 
-		offset = htable_text_find(text, offset, reader->quoted_ends);
+		offset = htable_text_find_any_char(text, offset, reader->quoted_ends);
 		c = text->at[offset];
 		if (reader->options->may_be_hive && c != quote &&
 			(c == '\0' || memchr(text->at + begin, '\n', offset - begin) != NULL))
 			return begin;
 		if (c == '\0')
-			htable_file_cut_short("A quoted field has no end.");
+			htable_raise_truncated_file("A quoted field has no end.");
 		next = htable_text_peek(text, ++offset);
 		if (c == escape && (next == quote || next == escape))
 			offset++;
@@ -112,14 +116,14 @@ count_character(const char *at, Size len, char c)
 	return n;
 }
 
-static int	split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int capacity);
+static int	split_record_into_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int capacity);
 
 /*
  * Returns whether a stray quote seems to have merged lines: the record has the wrong number of fields, while each of
- * its first two lines (with may_be_hive, its first line) has the right number.
+ * its first two lines (only the first, if the file may be Hive's text) has the right number.
  */
 static bool
-swallows_lines(const CsvReader *reader, Size len)
+stray_quote_merges_lines(const CsvReader *reader, Size len)
 {
 	const char *at = reader->text->at;
 	Size		from = 0;
@@ -134,15 +138,15 @@ swallows_lines(const CsvReader *reader, Size len)
 			return false;
 		from += line + strspn(at + from + line, "\r\n");
 	}
-	n = split_fields(reader, (rc_bytes) {(const uint8 *) at, len}, NULL, 0);
+	n = split_record_into_fields(reader, (rc_bytes) {(const uint8 *) at, len}, NULL, 0);
 	return n != reader->nfields && (reader->has_positions || n != reader->nfields_with_partitions);
 }
 
 /* Returns the length in bytes of the next record.  A record with a stray quote ends at the end of that quote's line. */
 static Size
-measure_record(CsvReader *reader, bool *has_quotes)
+next_record_length(CsvReader *reader, bool *has_quotes)
 {
-	HtableFileText *text = reader->text;
+	HtableFileTextBuffer *text = reader->text;
 	Size		offset = 0;
 	Size		quote = 0;
 
@@ -150,22 +154,22 @@ measure_record(CsvReader *reader, bool *has_quotes)
 	*has_quotes = false;
 	while (reader->quote_error == NULL)
 	{
-		offset = htable_text_find(text, offset, reader->unquoted_ends);
+		offset = htable_text_find_any_char(text, offset, reader->unquoted_ends);
 		if (likely(text->at[offset] != reader->unquoted_ends[2] || text->at[offset] == '\0'))
 			break;
 		*has_quotes = true;
 		quote = offset;
 		if (reader->options->quote[0] == '\0')
 			offset += htable_text_peek(text, offset + 1) != '\0' ? 2 : 1;
-		else if (begins_field(reader, offset))
-			reader->quote_error = ends_field(reader, offset = skip_quoted_field(reader, offset)) ?
+		else if (offset_is_at_field_start(reader, offset))
+			reader->quote_error = offset_is_at_field_end(reader, offset = skip_quoted_field(reader, offset)) ?
 				NULL : "record has text behind the end of a quoted field";
 		else if (reader->options->quote_is_given)
 			offset++;
 		else
 			reader->quote_error = "record has a quote within an unquoted field";
 	}
-	if (*has_quotes && reader->quote_error == NULL && swallows_lines(reader, offset))
+	if (*has_quotes && reader->quote_error == NULL && stray_quote_merges_lines(reader, offset))
 	{
 		reader->quote_error = "record has a field that does not end in its line";
 		quote = 0;
@@ -175,22 +179,22 @@ measure_record(CsvReader *reader, bool *has_quotes)
 	{
 		reader->unquoted_ends[2] = '\0';
 		reader->may_be_unquoted = false;
-		return measure_record(reader, has_quotes);
+		return next_record_length(reader, has_quotes);
 	}
-	return reader->quote_error != NULL ? htable_text_find(text, quote, "\r\n") : offset;
+	return reader->quote_error != NULL ? htable_text_find_any_char(text, quote, "\r\n") : offset;
 }
 
 static bool
 is_blank_line(const CsvReader *reader, rc_bytes line)
 {
-	while (line.len > 0 && is_padding(reader, line.data[line.len - 1]))
+	while (line.len > 0 && is_blank_but_not_delimiter(reader, line.data[line.len - 1]))
 		line.len--;
 	return line.len == 0;
 }
 
 /* Returns whether a line with Hive's delimiter has a field that begins with a quote, and an odd number of quotes. */
 static bool
-opens_quote(rc_bytes line)
+hive_line_has_unclosed_quote(rc_bytes line)
 {
 	return count_character((const char *) line.data, line.len, '"') % 2 == 1 &&
 		(line.data[0] == '"' || memmem(line.data, line.len, "\x01\"", 2) != NULL);
@@ -198,9 +202,9 @@ opens_quote(rc_bytes line)
 
 /* Consumes the next record into read->record, skipping blank lines.  Returns false at the end of the file. */
 static bool
-find_record(HtableFileRead *read, CsvReader *reader)
+consume_next_record(HtableFileReadState *read, CsvReader *reader)
 {
-	HtableFileText *text = reader->text;
+	HtableFileTextBuffer *text = reader->text;
 
 	do
 	{
@@ -210,26 +214,26 @@ find_record(HtableFileRead *read, CsvReader *reader)
 		Size		len;
 
 		if (htable_text_peek(text, 0) == BYTE_ORDER_MARK[0] && strncmp(text->at, BYTE_ORDER_MARK, 3) == 0)
-			htable_text_take(text, 3);
+			htable_text_consume(text, 3);
 		if (htable_text_peek(text, 0) == '\0')
 			return false;
 		read->line = text->line;
-		len = measure_record(reader, &has_quotes);
+		len = next_record_length(reader, &has_quotes);
 		/* Buffer the whole line end before consuming the record, since reading more text moves the buffer. */
 		if (text->at[len] == '\r')
 			htable_text_peek(text, len + 1);
 		if (has_quotes && text->at[len] != '\0')
 		{
-			read->record = htable_text_take(text, len);
+			read->record = htable_text_consume(text, len);
 			text->at += text->at[0] == '\r' && text->at[1] == '\n' ? 2 : 1;
 			text->line++;
 			ended = true;
 		}
 		else
-			read->record = htable_text_take_line(text, len, &ended);
+			read->record = htable_text_consume_line(text, len, &ended);
 		reader->is_last = !ended;
 		if (unlikely(may_be_csv && reader->unquoted_ends[2] == '\0') && !read->warned_quotes &&
-			(read->warned_quotes = opens_quote(read->record)))
+			(read->warned_quotes = hive_line_has_unclosed_quote(read->record)))
 			ereport(WARNING,
 					(errmsg("a quote that may open a field of several lines is read as data"),
 					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, "
@@ -243,13 +247,13 @@ find_record(HtableFileRead *read, CsvReader *reader)
 
 /* Copies a possibly quoted field's content to *out, advances *out, and returns the end of the field. */
 static const char *
-copy_quoted(const CsvReader *reader, const char *at, const char *end, char **out)
+copy_field_removing_quotes(const CsvReader *reader, const char *at, const char *end, char **out)
 {
 	char		quote = reader->options->quote[0];
 	char		escape = reader->options->escape[0];
 	char	   *to = *out;
 
-	while (at < end && is_padding(reader, *at) && *at != quote)
+	while (at < end && is_blank_but_not_delimiter(reader, *at) && *at != quote)
 		*to++ = *at++;
 	if (at < end && *at == quote)
 	{
@@ -268,9 +272,9 @@ copy_quoted(const CsvReader *reader, const char *at, const char *end, char **out
 	return at;
 }
 
-/* Like copy_quoted, for text that has escapes but no quoting. */
+/* Like copy_field_removing_quotes, for text that has escapes but no quoting. */
 static const char *
-copy_escaped(const CsvReader *reader, const char *at, const char *end, char **out)
+copy_field_removing_escapes(const CsvReader *reader, const char *at, const char *end, char **out)
 {
 	for (; at < end && *at != reader->options->delimiter[0]; at++)
 	{
@@ -284,7 +288,7 @@ copy_escaped(const CsvReader *reader, const char *at, const char *end, char **ou
 
 /* Returns the number of fields in a record, and stores the first `capacity` of them. */
 static int
-split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int capacity)
+split_record_into_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int capacity)
 {
 	const char *at = (const char *) record.data;
 	const char *end = at + record.len;
@@ -297,8 +301,8 @@ split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int cap
 		rc_bytes	raw;
 
 		if (out != NULL)
-			next = reader->options->quote[0] != '\0' ? copy_quoted(reader, at, end, &out) :
-				copy_escaped(reader, at, end, &out);
+			next = reader->options->quote[0] != '\0' ? copy_field_removing_quotes(reader, at, end, &out) :
+				copy_field_removing_escapes(reader, at, end, &out);
 		else if ((next = memchr(at, reader->options->delimiter[0], end - at)) == NULL)
 			next = end;
 		Assert(next <= end && (out == NULL || out - content <= next - at));
@@ -312,9 +316,9 @@ split_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fields, int cap
 
 /* Takes the current record's number of fields as the number required of all records of the file. */
 static void
-set_field_count(HtableFileRead *read, CsvReader *reader)
+set_required_field_count(HtableFileReadState *read, CsvReader *reader)
 {
-	read->ntexts = reader->nfields = split_fields(reader, read->record, NULL, 0);
+	read->ntexts = reader->nfields = split_record_into_fields(reader, read->record, NULL, 0);
 	if (reader->nfields > MAX_HEADER_FIELDS)
 		htable_file_value_error(NULL, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
 						  psprintf("record has more than %d fields", MAX_HEADER_FIELDS));
@@ -324,7 +328,7 @@ set_field_count(HtableFileRead *read, CsvReader *reader)
 /* ---- the header ---- */
 
 static rc_bytes
-bare_name(const char *at, Size len, char quote)
+trim_blanks_and_quotes(const char *at, Size len, char quote)
 {
 	for (; len > 0 && (*at == ' ' || *at == '\t' || *at == quote); len--)
 		at++;
@@ -338,7 +342,7 @@ bare_name(const char *at, Size len, char quote)
  * *known how many are column names.
  */
 static int
-try_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *known)
+count_fields_with_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *known)
 {
 	const char *end = (const char *) line.data + line.len;
 	int			parts = 0;
@@ -347,10 +351,10 @@ try_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *
 	for (const char *at = (const char *) line.data; at <= end; parts++)
 	{
 		const char *next = memchr(at, delimiter, end - at);
-		rc_bytes	name = bare_name(at, (next != NULL ? next : end) - at, table->options->quote[0]);
+		rc_bytes	name = trim_blanks_and_quotes(at, (next != NULL ? next : end) - at, table->options->quote[0]);
 
 		for (int i = 0; i < table->nfields; i++)
-			*known += htable_same_but_for_case(name, table->field_names[i]);
+			*known += htable_equal_ignoring_case(name, table->field_names[i]);
 		at += (next != NULL ? next : end) - at + 1;
 	}
 	return parts;
@@ -359,14 +363,14 @@ try_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *
 static const char usual_delimiters[] = ",;\t|\x01";
 
 static char *
-show_delimiter(char delimiter)
+format_delimiter_for_message(char delimiter)
 {
 	return delimiter == '\t' ? "E'\\t'" : delimiter == '\x01' ? "E'\\x01'" : psprintf("'%c'", delimiter);
 }
 
 /* Returns the hint for a rejected header, after searching for the line and delimiter that match the most columns. */
 static const char *
-header_hint(HtableFileRead *read, CsvReader *reader)
+hint_for_rejected_header(HtableFileReadState *read, CsvReader *reader)
 {
 	char		own = reader->options->delimiter[0];
 	rc_bytes	line = read->record;
@@ -377,13 +381,13 @@ header_hint(HtableFileRead *read, CsvReader *reader)
 	bool		has_ctrl_a = memchr(line.data, '\x01', line.len) != NULL;
 	bool		ended = true;
 
-	for (int i = 0; i < HEADER_SEARCH_LINES; i++)
+	for (int i = 0; i < MAX_LINES_SEARCHED_FOR_HEADER; i++)
 	{
 		for (const char *delimiter = psprintf("%c%s", own, usual_delimiters); *delimiter != '\0'; delimiter++)
 		{
 			int			known;
 
-			try_delimiter(read->table, line, *delimiter, &known);
+			count_fields_with_delimiter(read->table, line, *delimiter, &known);
 			if (known > best)
 			{
 				best = known;
@@ -392,49 +396,49 @@ header_hint(HtableFileRead *read, CsvReader *reader)
 			}
 		}
 		number = reader->text->line;
-		line = htable_text_take_line(reader->text, htable_text_find(reader->text, 0, "\r\n"), &ended);
+		line = htable_text_consume_line(reader->text, htable_text_find_any_char(reader->text, 0, "\r\n"), &ended);
 	}
 	if (best_number > read->line && best_delimiter != own)
 		return psprintf("The header is in line " INT64_FORMAT ". Set the options skip_lines '" INT64_FORMAT
 						"' and delimiter %s.",
-						best_number, best_number - 1, show_delimiter(best_delimiter));
+						best_number, best_number - 1, format_delimiter_for_message(best_delimiter));
 	if (best_number > read->line)
 		return psprintf("The header is in line " INT64_FORMAT ". Set the option skip_lines '" INT64_FORMAT "'.",
 						best_number, best_number - 1);
 	if (best_delimiter != own)
-		return psprintf("Set the option delimiter %s.", show_delimiter(best_delimiter));
+		return psprintf("Set the option delimiter %s.", format_delimiter_for_message(best_delimiter));
 	if (has_ctrl_a)
-		return HTABLE_HIVE_HINT;
+		return HTABLE_HIVE_TEXT_OPTIONS_HINT;
 	return "If the file has no header, set the option header 'off'. "
 		"If its names differ from the columns', give them in the columns' option \"column\".";
 }
 
 static void
-refuse_header(HtableFileRead *read, CsvReader *reader, const char *why)
+raise_invalid_header_error(HtableFileReadState *read, CsvReader *reader, const char *why)
 {
-	char	   *message = psprintf("header \"%s\" %s", htable_file_show(read->record), why);
+	char	   *message = psprintf("header \"%s\" %s", htable_excerpt_for_message(read->record), why);
 
-	htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, header_hint(read, reader), message);
+	htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, hint_for_rejected_header(read, reader), message);
 }
 
 /* Matches the header's names to the columns, and returns the number of columns matched. */
 static int
-match_header(HtableFileRead *read, CsvReader *reader)
+match_header_to_columns(HtableFileReadState *read, CsvReader *reader)
 {
 	const HtableFileTable *table = read->table;
 	rc_bytes   *names;
 	int			known = 0;
 
-	set_field_count(read, reader);
+	set_required_field_count(read, reader);
 	read->names = names = palloc(reader->nfields * sizeof(rc_bytes));
-	split_fields(reader, reader->header, names, reader->nfields);
+	split_record_into_fields(reader, reader->header, names, reader->nfields);
 	for (int i = 0; i < reader->nfields; i++)
 	{
 		rc_bytes	name = names[i].data != NULL ? names[i] : reader->null;
 
-		names[i] = bare_name((const char *) name.data, name.len, ' ');
+		names[i] = trim_blanks_and_quotes((const char *) name.data, name.len, ' ');
 	}
-	htable_fields_match(read->index, names, reader->nfields, reader->sources);
+	htable_match_fields_to_columns(read->index, names, reader->nfields, reader->sources);
 	read->index->has_records = false;
 	for (int i = 0; i < table->nfields; i++)
 	{
@@ -444,19 +448,19 @@ match_header(HtableFileRead *read, CsvReader *reader)
 			if (rc_bytes_equal(names[j], names[reader->sources[i]]))
 				htable_file_value_error(NULL, ERRCODE_AMBIGUOUS_COLUMN,
 								  "With the options header 'off' and skip_lines '1', fields match columns by position.",
-								  psprintf("header has the name \"%s\" twice", htable_file_show(names[j])));
+								  psprintf("header has the name \"%s\" twice", htable_excerpt_for_message(names[j])));
 		}
 	}
 	return known;
 }
 
 static bool
-header_is_in_order(const HtableFileRead *read, const CsvReader *reader)
+header_has_column_order(const HtableFileReadState *read, const CsvReader *reader)
 {
 	Size		size = read->table->nfields * sizeof(int);
 	int		   *positions = palloc(size);
 
-	return htable_partitions_number_fields(read, reader->nfields, positions) == reader->nfields &&
+	return htable_assign_field_positions(read, reader->nfields, positions) == reader->nfields &&
 		memcmp(positions, reader->sources, size) == 0;
 }
 
@@ -465,32 +469,32 @@ header_is_in_order(const HtableFileRead *read, const CsvReader *reader)
  * sampling for IMPORT FOREIGN SCHEMA needs the fields.
  */
 static bool
-needs_fields(const HtableFileTable *table)
+table_needs_split_fields(const HtableFileTable *table)
 {
 	return table->nfields > 0 || table->rel == NULL;
 }
 
 static void
-read_header(HtableFileRead *read, CsvReader *reader)
+read_csv_header(HtableFileReadState *read, CsvReader *reader)
 {
 	const HtableFileTable *table = read->table;
 
-	if (!find_record(read, reader))
+	if (!consume_next_record(read, reader))
 		return;
 	reader->header = htable_bytes_copy(read->record);
 	if (reader->quote_error != NULL)
-		refuse_header(read, reader, "has a stray quote");
+		raise_invalid_header_error(read, reader, "has a stray quote");
 	if (memchr(reader->header.data, reader->options->quote[0], reader->header.len) != NULL)
 		reader->may_be_unquoted = false;
-	if (!needs_fields(table))
+	if (!table_needs_split_fields(table))
 		return;
-	if (match_header(read, reader) == 0 && !read->index->has_match && table->nfields > 0)
-		refuse_header(read, reader, "names none of the table's columns");
-	if (reader->options->header == HTABLE_HEADER_MATCH && table->rel != NULL && !header_is_in_order(read, reader))
+	if (match_header_to_columns(read, reader) == 0 && !read->index->has_match && table->nfields > 0)
+		raise_invalid_header_error(read, reader, "names none of the table's columns");
+	if (reader->options->header == HTABLE_HEADER_MATCH && table->rel != NULL && !header_has_column_order(read, reader))
 		htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 						  "With the option header 'on', fields match columns in any order.",
 						  psprintf("header \"%s\" does not name the table's columns in their order",
-								   htable_file_show(read->record)));
+								   htable_excerpt_for_message(read->record)));
 }
 
 /* ---- files without a header ---- */
@@ -501,16 +505,16 @@ read_header(HtableFileRead *read, CsvReader *reader)
  * that contains a line end.
  */
 static int
-count_older_fields(CsvReader *reader)
+field_count_of_older_file(CsvReader *reader)
 {
-	HtableFileText *text = reader->text;
-	int			common = ~0;	/* A bit for each usual delimiter that all lines have. */
+	HtableFileTextBuffer *text = reader->text;
+	int			common = ~0;	/* Bitmask of the usual delimiter characters that occur in all lines seen so far. */
 	int			n = 0;
 	Size		from = 0;
 
-	for (int lines = 0; lines < SHORT_FILE_CHECK_LINES;)
+	for (int lines = 0; lines < LINES_CHECKED_FOR_FEWER_FIELDS;)
 	{
-		Size		end = htable_text_find(text, from, "\r\n");
+		Size		end = htable_text_find_any_char(text, from, "\r\n");
 		rc_bytes	line = {(const uint8 *) text->at + from, end - from};
 		int			before = n;
 
@@ -520,8 +524,9 @@ count_older_fields(CsvReader *reader)
 		if (is_blank_line(reader, line))
 			continue;
 		n = reader->options->may_be_hive ? count_character((const char *) line.data, line.len, '\x01') + 1 :
-			split_fields(reader, line, NULL, 0);
-		if (n >= reader->nfields || (lines++ > 0 && n != before) || (reader->options->may_be_hive && opens_quote(line)))
+			split_record_into_fields(reader, line, NULL, 0);
+		if (n >= reader->nfields || (lines++ > 0 && n != before) ||
+			(reader->options->may_be_hive && hive_line_has_unclosed_quote(line)))
 			return 0;
 		for (int i = 0; usual_delimiters[i] != '\0'; i++)
 			common &= ~((memchr(line.data, usual_delimiters[i], line.len) == NULL) << i);
@@ -529,38 +534,39 @@ count_older_fields(CsvReader *reader)
 	return n == 1 && (common & ((1 << strlen(usual_delimiters)) - 1)) != 0 ? 0 : n;
 }
 
-/* Matches the columns to a record of n fields. */
+/* Matches the columns by position to records of n fields.  `is_older` means that the file predates the last columns. */
 static void
-set_positions(HtableFileRead *read, CsvReader *reader, int n, bool is_older)
+match_columns_by_position(HtableFileReadState *read, CsvReader *reader, int n, bool is_older)
 {
-	reader->nfields = htable_partitions_number_fields(read, n, reader->sources);
+	reader->nfields = htable_assign_field_positions(read, n, reader->sources);
 	if (is_older)
 		read->ntexts = reader->nfields = n;
 	else if (read->table->rel == NULL)
-		set_field_count(read, reader);
+		set_required_field_count(read, reader);
 	reader->has_positions = n == reader->nfields;
 	for (int i = 0; i < read->table->nfields; i++)
 	{
 		if (reader->sources[i] >= reader->nfields)
 			reader->sources[i] = HTABLE_FIELD_ABSENT;
 		else if (reader->sources[i] >= 0)
-			htable_census_mark_present(read->index, i);
+			htable_mark_field_present(read->index, i);
 	}
 }
 
 static void
-begin_positions(HtableFileRead *read, CsvReader *reader)
+init_positional_matching(HtableFileReadState *read, CsvReader *reader)
 {
 	int			n;
 
-	reader->nfields_with_partitions = htable_partitions_number_fields(read, INT_MAX, reader->sources);
-	reader->nfields = htable_partitions_number_fields(read, 0, reader->sources);
-	if ((reader->options->quote[0] == '\0' || reader->options->may_be_hive) && (n = count_older_fields(reader)) > 0)
-		set_positions(read, reader, n, true);
+	reader->nfields_with_partitions = htable_assign_field_positions(read, INT_MAX, reader->sources);
+	reader->nfields = htable_assign_field_positions(read, 0, reader->sources);
+	if ((reader->options->quote[0] == '\0' || reader->options->may_be_hive) &&
+		(n = field_count_of_older_file(reader)) > 0)
+		match_columns_by_position(read, reader, n, true);
 }
 
 static void *
-csv_begin(HtableFileRead *read)
+csv_begin(HtableFileReadState *read)
 {
 	CsvReader  *reader = palloc0(sizeof(CsvReader));
 	const HtableFileTable *table = read->table;
@@ -582,9 +588,9 @@ csv_begin(HtableFileRead *read)
 	reader->fields = palloc(table->nfields * sizeof(rc_bytes));
 	reader->sources = palloc(table->nfields * sizeof(int));
 	if (table->options->header != HTABLE_HEADER_OFF)
-		read_header(read, reader);
+		read_csv_header(read, reader);
 	else if (table->nfields > 0)
-		begin_positions(read, reader);
+		init_positional_matching(read, reader);
 	return reader;
 }
 
@@ -592,67 +598,68 @@ csv_begin(HtableFileRead *read)
 
 /* Returns a hint that names another delimiter which gives the record the right number of fields, or NULL. */
 static const char *
-delimiter_hint(const HtableFileRead *read, const CsvReader *reader)
+hint_for_other_delimiter(const HtableFileReadState *read, const CsvReader *reader)
 {
 	if (reader->header.len == 0 && reader->options->delimiter[0] != '\x01' &&
 		memchr(read->record.data, '\x01', read->record.len) != NULL)
-		return HTABLE_HIVE_HINT;
+		return HTABLE_HIVE_TEXT_OPTIONS_HINT;
 	for (const char *delimiter = usual_delimiters; *delimiter != '\0' && reader->nfields > 1; delimiter++)
 	{
 		int			ignored;
 
 		if (*delimiter != reader->options->delimiter[0] &&
-			try_delimiter(read->table, read->record, *delimiter, &ignored) == reader->nfields)
-			return psprintf("Set the option delimiter %s.", show_delimiter(*delimiter));
+			count_fields_with_delimiter(read->table, read->record, *delimiter, &ignored) == reader->nfields)
+			return psprintf("Set the option delimiter %s.", format_delimiter_for_message(*delimiter));
 	}
 	return NULL;
 }
 
 static void
-refuse_stray_quote(HtableFileRead *read, const CsvReader *reader)
+report_stray_quote(HtableFileReadState *read, const CsvReader *reader)
 {
-	const char *hint = delimiter_hint(read, reader);
+	const char *hint = hint_for_other_delimiter(read, reader);
 
-	htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT,
-						   hint != NULL ? hint : "If quotes are written as \\\", set the option escape '\\'. "
-						   "If fields are never quoted, set the option quote ''. "
-						   "If only some are, set the option quote '\"'.",
-						   reader->quote_error);
+	htable_file_report_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT,
+								  hint != NULL ? hint : "If quotes are written as \\\", set the option escape '\\'. "
+								  "If fields are never quoted, set the option quote ''. "
+								  "If only some are, set the option quote '\"'.",
+								  reader->quote_error);
 }
 
 static void
-refuse_field_count(HtableFileRead *read, const CsvReader *reader, int n)
+report_wrong_field_count(HtableFileReadState *read, const CsvReader *reader, int n)
 {
-	const char *hint = delimiter_hint(read, reader);
+	const char *hint = hint_for_other_delimiter(read, reader);
 
 	if (reader->is_last && n < reader->nfields && hint == NULL)
-		htable_file_cut_short("Its last record lacks fields.");
+		htable_raise_truncated_file("Its last record lacks fields.");
 	if (hint == NULL && read->number == 1 && (n < reader->nfields || reader->nfields == 1))
 		hint = "The option \"skip_lines\" passes over a title.";
 	else if (hint == NULL && n > reader->nfields && reader->options->quote[0] != '\0')
 		hint = "A field that contains the delimiter, such as a number with a decimal comma, must be quoted.";
-	htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, hint,
-						   psprintf("record has %d field%s, but the %s has %d", n, n == 1 ? "" : "s",
-									reader->header.len > 0 ? "header" : read->ntexts > 0 ? "first record" : "table",
-									reader->nfields));
+	htable_file_report_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, hint,
+								  psprintf("record has %d field%s, but the %s has %d", n, n == 1 ? "" : "s",
+										   reader->header.len > 0 ? "header" :
+										   read->ntexts > 0 ? "first record" : "table",
+										   reader->nfields));
 }
 
 /* Returns whether the record's fields are the columns' names: an undeclared header, which would be read as a row. */
 static bool
-names_all_columns(const HtableFileTable *table, const CsvReader *reader)
+record_looks_like_header(const HtableFileTable *table, const CsvReader *reader)
 {
 	for (int i = 0; i < table->nfields; i++)
 	{
 		int			source = reader->sources[i];
 
-		if (source >= 0 && !htable_same_but_for_case(reader->fields[source], table->field_names[i]))
+		if (source >= 0 && !htable_equal_ignoring_case(reader->fields[source], table->field_names[i]))
 			return false;
 	}
 	return reader->nfields > 1 && table->nfields > 0;
 }
 
 static void
-warn_of_null_marker(HtableFileRead *read)
+warn_of_undeclared_null_marker(HtableFileReadState *read)
 {
 	if (!read->warned_null && !read->table->options->null_is_given)
 		ereport(WARNING,
@@ -664,7 +671,7 @@ warn_of_null_marker(HtableFileRead *read)
 
 /* Warns once if quotes are probably data: a CSV writer would not need them, or they seem to enclose other records. */
 static void
-warn_of_suspect_quotes(HtableFileRead *read, const CsvReader *reader)
+warn_of_suspect_quotes(HtableFileReadState *read, const CsvReader *reader)
 {
 	const char *at = (const char *) read->record.data;
 	const char *end = at + read->record.len;
@@ -674,7 +681,7 @@ warn_of_suspect_quotes(HtableFileRead *read, const CsvReader *reader)
 		char	   *content = palloc(end - at + 1);
 		char	   *out = content;
 
-		at = copy_quoted(reader, at, end, &out);
+		at = copy_field_removing_quotes(reader, at, end, &out);
 		*out = '\0';
 		/* Spreadsheets, which write a header, quote a field with a comma whatever the delimiter is. */
 		if (strchr(content, reader->options->delimiter[0]) != NULL)
@@ -686,7 +693,7 @@ warn_of_suspect_quotes(HtableFileRead *read, const CsvReader *reader)
 			ereport(WARNING,
 					(errcode(ERRCODE_WARNING),
 					 errmsg("quotes that may be data were removed from field \"%s\"",
-							htable_file_show(htable_text_bytes(content))),
+							htable_excerpt_for_message(htable_text_bytes(content))),
 					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, "
 							 "and otherwise quote '\"'.")));
 		pfree(content);
@@ -694,7 +701,7 @@ warn_of_suspect_quotes(HtableFileRead *read, const CsvReader *reader)
 }
 
 static void
-set_fields(HtableFileRead *read, const CsvReader *reader)
+convert_fields_to_columns(HtableFileReadState *read, const CsvReader *reader)
 {
 	const HtableFileTable *table = read->table;
 
@@ -715,41 +722,42 @@ set_fields(HtableFileRead *read, const CsvReader *reader)
 		if (!column->wanted || (field.data == NULL && source != HTABLE_FIELD_AMBIGUOUS))
 			continue;
 		if (unlikely(field.len == 2 && memcmp(field.data, "\\N", 2) == 0))
-			warn_of_null_marker(read);
+			warn_of_undeclared_null_marker(read);
 		bad = htable_file_begin_column(read, column, &bad_buffer);
 		htable_file_end_column(read, source >= 0 ?
-							  htable_file_value(column->type, field, HTABLE_SPELLED_FREELY, &value, bad) :
-							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
+							  htable_file_text_to_datum(column->type, field, HTABLE_SPELLED_FREELY, &value, bad) :
+							  htable_report_ambiguous_field(table->field_names[i], bad), &value, bad);
 	}
 }
 
 static bool
-csv_next(HtableFileRead *read, void *state)
+csv_next(HtableFileReadState *read, void *state)
 {
 	CsvReader  *reader = state;
 	int			n;
 
 	read->number++;
-	if (!find_record(read, reader))
+	if (!consume_next_record(read, reader))
 		return false;
 	read->index->has_records = true;
 	if (unlikely(reader->header.len == 0 && !reader->has_positions) && reader->quote_error == NULL &&
-		needs_fields(read->table))
-		set_positions(read, reader, split_fields(reader, read->record, NULL, 0), false);
+		table_needs_split_fields(read->table))
+		match_columns_by_position(read, reader, split_record_into_fields(reader, read->record, NULL, 0), false);
 	if (unlikely(reader->may_be_unquoted) && reader->quote_error == NULL && reader->nfields >= 0)
 		warn_of_suspect_quotes(read, reader);
 	if (unlikely(reader->quote_error != NULL))
-		refuse_stray_quote(read, reader);
+		report_stray_quote(read, reader);
 	else if (unlikely(reader->nfields > 1 && rc_bytes_equal(read->record, reader->header)))
-		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, NULL, "record repeats the header");
+		htable_file_report_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, NULL, "record repeats the header");
 	else if (unlikely(reader->nfields >= 0 &&
-					  (n = split_fields(reader, read->record, reader->fields, reader->nfields)) != reader->nfields))
-		refuse_field_count(read, reader, n);
-	else if (unlikely(read->number == 1 && reader->header.len == 0 && names_all_columns(read->table, reader)))
-		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'on'.",
-							   "record has the names of the table's columns");
+					  (n = split_record_into_fields(reader, read->record, reader->fields,
+													reader->nfields)) != reader->nfields))
+		report_wrong_field_count(read, reader, n);
+	else if (unlikely(read->number == 1 && reader->header.len == 0 && record_looks_like_header(read->table, reader)))
+		htable_file_report_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT, "Set the option header 'on'.",
+									  "record has the names of the table's columns");
 	else
-		set_fields(read, reader);
+		convert_fields_to_columns(read, reader);
 	return true;
 }
 

@@ -13,7 +13,7 @@
  * Maximum bytes of a first line that are searched to detect the layout.  An invalid object above this size is also not
  * measured again for each of its lines.
  */
-#define LOOKAHEAD_BYTES		(64 * 1024)
+#define MAX_LAYOUT_LOOKAHEAD_BYTES		(64 * 1024)
 
 typedef enum JsonLayout
 {
@@ -24,7 +24,7 @@ typedef enum JsonLayout
 
 typedef struct JsonReader
 {
-	HtableFileText *text;
+	HtableFileTextBuffer *text;
 	JsonLayout		layout;
 	bool		in_array;
 	bool		object_follows;		/* Whether another object follows on the same line as the previous record. */
@@ -44,7 +44,7 @@ is_space(char c)
 
 /* Returns the offset of the first non-whitespace character at or after `offset`. */
 static Size
-offset_after_space(HtableFileText *text, Size offset)
+offset_after_space(HtableFileTextBuffer *text, Size offset)
 {
 	while (is_space(htable_text_peek(text, offset)))
 		offset++;
@@ -53,16 +53,16 @@ offset_after_space(HtableFileText *text, Size offset)
 
 /* Consumes white space and the byte-order marks of concatenated files.  Returns the next character. */
 static char
-skip_space(HtableFileText *text)
+skip_space(HtableFileTextBuffer *text)
 {
 	for (;;)
 	{
 		char		c = htable_text_peek(text, 0);
 
 		if (is_space(c))
-			htable_text_take(text, strspn(text->at, " \t\r\n"));
+			htable_text_consume(text, strspn(text->at, " \t\r\n"));
 		else if (c == BYTE_ORDER_MARK[0] && strncmp(text->at, BYTE_ORDER_MARK, 3) == 0)
-			htable_text_take(text, 3);
+			htable_text_consume(text, 3);
 		else
 			return c;
 	}
@@ -73,11 +73,11 @@ skip_space(HtableFileText *text)
  * to whether the string was closed.
  */
 static Size
-offset_after_string(HtableFileText *text, Size offset, bool *whole)
+offset_after_string(HtableFileTextBuffer *text, Size offset, bool *whole)
 {
 	for (offset++;; offset += 2)
 	{
-		offset = htable_text_find(text, offset, "\"\\\r\n");
+		offset = htable_text_find_any_char(text, offset, "\"\\\r\n");
 		if (text->at[offset] != '\\' || htable_text_peek(text, offset + 1) == '\0')
 			break;
 	}
@@ -86,7 +86,7 @@ offset_after_string(HtableFileText *text, Size offset, bool *whole)
 }
 
 static bool
-may_begin_value(const HtableFileText *text, Size offset)
+json_value_may_begin_at(const HtableFileTextBuffer *text, Size offset)
 {
 	while (offset > 0 && is_space(text->at[offset - 1]))
 		offset--;
@@ -95,25 +95,25 @@ may_begin_value(const HtableFileText *text, Size offset)
 
 /* Returns the length of the JSON value at text->at, judged by its brackets alone.  The parser checks the rest. */
 static Size
-measure_value(HtableFileText *text, bool in_one_line, bool *whole)
+json_value_length(HtableFileTextBuffer *text, bool in_one_line, bool *whole)
 {
 	Size		offset = 0;
 	int64		depth = 0;
 
 	*whole = true;
 	if (text->at[0] != '{' && text->at[0] != '[' && text->at[0] != '"')
-		return htable_text_find(text, 1, ",]} \t\r\n");
+		return htable_text_find_any_char(text, 1, ",]} \t\r\n");
 	do
 	{
 		char		c;
 
-		offset = htable_text_find(text, offset, in_one_line ? "\"{}[]\r\n" : "\"{}[]");
+		offset = htable_text_find_any_char(text, offset, in_one_line ? "\"{}[]\r\n" : "\"{}[]");
 		c = text->at[offset];
 		if (c == '"')
 			offset = offset_after_string(text, offset, whole);
 		else if ((*whole = c != '\0' && !is_space(c)))
 		{
-			*whole = c != '{' || may_begin_value(text, offset);
+			*whole = c != '{' || json_value_may_begin_at(text, offset);
 			depth += c == '{' || c == '[' ? 1 : -1;
 			offset++;
 		}
@@ -121,15 +121,18 @@ measure_value(HtableFileText *text, bool in_one_line, bool *whole)
 	return offset;
 }
 
-/* Returns whether the first line is shorter than LOOKAHEAD_BYTES, and the next non-blank line begins with an object. */
+/*
+ * Returns whether the first line is shorter than MAX_LAYOUT_LOOKAHEAD_BYTES, and the next non-blank line begins
+ * with an object.
+ */
 static bool
-has_object_in_next_line(HtableFileText *text)
+has_object_in_next_line(HtableFileTextBuffer *text)
 {
 	Size		offset = 0;
 
-	while (offset < LOOKAHEAD_BYTES && strchr("\r\n", htable_text_peek(text, offset)) == NULL)
+	while (offset < MAX_LAYOUT_LOOKAHEAD_BYTES && strchr("\r\n", htable_text_peek(text, offset)) == NULL)
 		offset++;
-	return offset < LOOKAHEAD_BYTES && htable_text_peek(text, offset_after_space(text, offset)) == '{';
+	return offset < MAX_LAYOUT_LOOKAHEAD_BYTES && htable_text_peek(text, offset_after_space(text, offset)) == '{';
 }
 
 /*
@@ -137,7 +140,7 @@ has_object_in_next_line(HtableFileText *text)
  * counts as a malformed record if JSON lines follow it.
  */
 static JsonLayout
-choose_layout(HtableFileText *text, bool prefers_lines)
+detect_json_layout(HtableFileTextBuffer *text, bool prefers_lines)
 {
 	char		first = skip_space(text);
 	char		next = htable_text_peek(text, offset_after_space(text, first != '\0'));
@@ -147,14 +150,14 @@ choose_layout(HtableFileText *text, bool prefers_lines)
 
 	if (first == '[' && lines_follow)
 	{
-		measure_value(text, true, &whole);
+		json_value_length(text, true, &whole);
 		return whole ? LAYOUT_LINES : LAYOUT_ARRAY;
 	}
 	if (first == '[')
 		return !prefers_lines || next == '{' || next == ']' || next == '\0' ? LAYOUT_ARRAY : LAYOUT_LINES;
 	if (first != '{' || lines_follow)
 		return prefers_lines ? LAYOUT_LINES : LAYOUT_SEQUENCE;
-	len = measure_value(text, true, &whole);
+	len = json_value_length(text, true, &whole);
 	if (!whole)
 		return prefers_lines && offset_after_space(text, 1) < len ? LAYOUT_LINES : LAYOUT_SEQUENCE;
 	while (htable_text_peek(text, len) == ' ' || text->at[len] == '\t')
@@ -163,25 +166,26 @@ choose_layout(HtableFileText *text, bool prefers_lines)
 }
 
 static void *
-json_begin(HtableFileRead *read)
+json_begin(HtableFileReadState *read)
 {
 	JsonReader *reader = palloc0(sizeof(JsonReader));
 	bool		prefers_lines = read->table->options->format == HTABLE_FORMAT_JSONL;
 
 	reader->text = htable_text_open(read);
-	reader->layout = choose_layout(reader->text, prefers_lines);
+	reader->layout = detect_json_layout(reader->text, prefers_lines);
 	htable_json_parts_init(&reader->members);
 	reader->sources = palloc(read->table->nfields * sizeof(int));
 	return reader;
 }
 
 static void
-refuse_character(HtableFileRead *read, HtableFileText *text, const char *expected)
+raise_unexpected_character(HtableFileReadState *read, HtableFileTextBuffer *text, const char *expected)
 {
 	read->line = text->line;
 	htable_file_value_error(NULL, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
 					  psprintf("invalid JSON: expected %s, but found \"%s\"", expected,
-							   htable_file_show((rc_bytes) {(const uint8 *) text->at, strcspn(text->at, "\r\n")})));
+							   htable_excerpt_for_message((rc_bytes) {(const uint8 *) text->at,
+																	  strcspn(text->at, "\r\n")})));
 }
 
 /*
@@ -189,9 +193,9 @@ refuse_character(HtableFileRead *read, HtableFileText *text, const char *expecte
  * in concatenated files.
  */
 static bool
-find_item(HtableFileRead *read, JsonReader *reader)
+advance_to_next_array_item(HtableFileReadState *read, JsonReader *reader)
 {
-	HtableFileText *text = reader->text;
+	HtableFileTextBuffer *text = reader->text;
 
 	for (;;)
 	{
@@ -201,15 +205,15 @@ find_item(HtableFileRead *read, JsonReader *reader)
 		if (c == '\0' && begins)
 			return false;
 		if (c != '\0' && (begins ? c != '[' : c != ',' && c != ']'))
-			refuse_character(read, text, begins ? "the end of the file" : "\",\" or \"]\"");
-		htable_text_take(text, c != '\0');
+			raise_unexpected_character(read, text, begins ? "the end of the file" : "\",\" or \"]\"");
+		htable_text_consume(text, c != '\0');
 		reader->in_array = c != ']';
 		if (!reader->in_array)
 			continue;
 		if ((c = skip_space(text)) == '\0')
 		{
 			read->line = text->line;
-			htable_file_cut_short("Its array has no end.");
+			htable_raise_truncated_file("Its array has no end.");
 		}
 		if (c != ']' || !begins)
 			return true;
@@ -221,12 +225,12 @@ find_item(HtableFileRead *read, JsonReader *reader)
  * Firehose concatenates records as their producers send them.  Returns false, consuming nothing, otherwise.
  */
 static bool
-take_concatenated_object(HtableFileRead *read, JsonReader *reader)
+consume_concatenated_object(HtableFileReadState *read, JsonReader *reader)
 {
-	HtableFileText *text = reader->text;
+	HtableFileTextBuffer *text = reader->text;
 	bool		whole = false;
 	bool		in_one_line = read->table->options->format == HTABLE_FORMAT_JSONL || text->line < reader->broken_until;
-	Size		len = text->at[0] == '{' ? measure_value(text, in_one_line, &whole) : 0;
+	Size		len = text->at[0] == '{' ? json_value_length(text, in_one_line, &whole) : 0;
 	Size		next = len;
 	HtableBadValue bad;
 	bool		ignored;
@@ -235,63 +239,64 @@ take_concatenated_object(HtableFileRead *read, JsonReader *reader)
 		next++;
 	reader->object_follows = whole && (text->at[next] == '{' || strncmp(text->at + next, BYTE_ORDER_MARK, 3) == 0);
 	if (!whole || (!reader->object_follows && strchr("\r\n", text->at[next]) == NULL) ||
-		!htable_json_split((rc_bytes) {(const uint8 *) text->at, len}, &reader->members, &ignored, &bad))
+		!htable_json_split_members((rc_bytes) {(const uint8 *) text->at, len}, &reader->members, &ignored, &bad))
 	{
-		if (len > LOOKAHEAD_BYTES)
+		if (len > MAX_LAYOUT_LOOKAHEAD_BYTES)
 			reader->broken_until = Max(reader->broken_until, text->line) +
 				htable_text_count_lines(text->at, text->at + len);
 		return false;
 	}
-	read->record = htable_text_take(text, len);
+	read->record = htable_text_consume(text, len);
 	return true;
 }
 
 /* Consumes the next record according to the layout.  Returns whether the file ends right after it, unterminated. */
 static bool
-take_record(HtableFileRead *read, JsonReader *reader)
+consume_next_record(HtableFileReadState *read, JsonReader *reader)
 {
-	HtableFileText *text = reader->text;
+	HtableFileTextBuffer *text = reader->text;
 	bool		whole;
 
 	if (reader->layout == LAYOUT_LINES)
 	{
-		read->record = htable_text_take_line(text, htable_text_find(text, 0, "\r\n"), &whole);
+		read->record = htable_text_consume_line(text, htable_text_find_any_char(text, 0, "\r\n"), &whole);
 		while (is_space(read->record.data[read->record.len - 1]))
 			read->record.len--;
 		return !whole;
 	}
-	read->record = htable_text_take(text, measure_value(text, false, &whole));
+	read->record = htable_text_consume(text, json_value_length(text, false, &whole));
 	return !whole && text->at == text->end;
 }
 
-/* Consumes the next record, and finds its members as htable_json_split does. */
+/* Consumes the next record, and finds its members as htable_json_split_members does. */
 static bool
-split_record(HtableFileRead *read, JsonReader *reader, bool *is_last, bool *ends_early, HtableBadValue *bad)
+consume_and_split_record(HtableFileReadState *read, JsonReader *reader, bool *is_last, bool *ends_early,
+						 HtableBadValue *bad)
 {
-	if (unlikely(reader->object_follows) && take_concatenated_object(read, reader))
+	if (unlikely(reader->object_follows) && consume_concatenated_object(read, reader))
 		return true;
-	*is_last = take_record(read, reader);
-	if (likely(htable_json_split(read->record, &reader->members, ends_early, bad)))
+	*is_last = consume_next_record(read, reader);
+	if (likely(htable_json_split_members(read->record, &reader->members, ends_early, bad)))
 		return true;
 	if (reader->layout != LAYOUT_LINES)
 		return false;
-	/* No text has been read since the line was taken, so it can be put back. */
+	/* Un-consume the line.  That is safe, because the buffer has not moved since the line was consumed. */
 	reader->text->at = (char *) read->record.data;
 	reader->text->line = read->line;
-	if (take_concatenated_object(read, reader))
+	if (consume_concatenated_object(read, reader))
 		return true;
-	take_record(read, reader);
+	consume_next_record(read, reader);
 	return false;
 }
 
 /* ---- fields ---- */
 
 static void
-set_fields(HtableFileRead *read, JsonReader *reader)
+convert_members_to_columns(HtableFileReadState *read, JsonReader *reader)
 {
 	const HtableFileTable *table = read->table;
 
-	htable_fields_match(read->index, reader->members.names, reader->members.n, reader->sources);
+	htable_match_fields_to_columns(read->index, reader->members.names, reader->members.n, reader->sources);
 	for (int i = 0; i < table->nfields; i++)
 	{
 		const HtableFileColumn *column = &table->fields[i];
@@ -304,45 +309,45 @@ set_fields(HtableFileRead *read, JsonReader *reader)
 			continue;
 		bad = htable_file_begin_column(read, column, &bad_buffer);
 		htable_file_end_column(read, source >= 0 ?
-							  htable_json_value(column->type, reader->members.values[source], &value, bad) :
-							  htable_fields_ambiguous(table->field_names[i], bad), &value, bad);
+							  htable_json_to_datum(column->type, reader->members.values[source], &value, bad) :
+							  htable_report_ambiguous_field(table->field_names[i], bad), &value, bad);
 	}
 }
 
 static bool
-json_next(HtableFileRead *read, void *state)
+json_next(HtableFileReadState *read, void *state)
 {
 	JsonReader *reader = state;
 	HtableBadValue bad;
 	bool		is_last;
 	bool		ends_early;
 
-	if (reader->layout == LAYOUT_ARRAY ? !find_item(read, reader) : skip_space(reader->text) == '\0')
+	if (reader->layout == LAYOUT_ARRAY ? !advance_to_next_array_item(read, reader) : skip_space(reader->text) == '\0')
 		return false;
 	read->number++;
 	read->line = reader->text->line;
-	if (unlikely(!split_record(read, reader, &is_last, &ends_early, &bad)))
+	if (unlikely(!consume_and_split_record(read, reader, &is_last, &ends_early, &bad)))
 	{
 		if (is_last && ends_early && read->record.data[0] == '{')
-			htable_file_cut_short("Its last record has no end.");
+			htable_raise_truncated_file("Its last record has no end.");
 		if (reader->layout != LAYOUT_LINES)
 			htable_file_value_error(NULL, bad.sqlerrcode,
 							  read->number == 1 && read->record.data[0] != '{' ?
 							  "The option \"skip_lines\" passes over a title. "
 							  "The format \"jsonl\" reads on behind a bad line." : NULL,
 							  bad.message);
-		htable_file_bad_record(read, bad.sqlerrcode,
-							   read->number == 1 && read->record.data[0] != '{' ?
-							   "The option \"skip_lines\" passes over a title." :
-							   read->number == 1 && ends_early ? "The format \"json\" reads records of several lines." :
-							   NULL, bad.message);
+		htable_file_report_bad_record(read, bad.sqlerrcode,
+									  read->number == 1 && read->record.data[0] != '{' ?
+									  "The option \"skip_lines\" passes over a title." :
+									  read->number == 1 && ends_early ?
+									  "The format \"json\" reads records of several lines." : NULL, bad.message);
 	}
 	else if (likely(read->record.data[0] == '{'))
-		set_fields(read, reader);
+		convert_members_to_columns(read, reader);
 	else if (read->table->nfields > 0)
-		htable_file_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT,
-							   "A table without fields shows any value in a column \":record\".",
-							   "record is no JSON object");
+		htable_file_report_bad_record(read, ERRCODE_BAD_COPY_FILE_FORMAT,
+									  "A table without fields shows any value in a column \":record\".",
+									  "record is no JSON object");
 	return true;
 }
 
