@@ -30,7 +30,8 @@ typedef struct HtableComparison
 	bool		ordered;		/* whether the operator is the type's <, <=, =, >= or > */
 	HtableCompare compare;		/* that operator, with the column on the left */
 	bool		differs;		/* the operator is the "<>" of the type */
-	bool		about;			/* whether comparing the column's own values only approximates the clause */
+	/* whether comparing values of the column's own type only approximates the clause, as after a rounding cast */
+	bool		about;
 	bool		wider;			/* whether more values are equal in the clause than in the column's own type */
 	const char *refusal;		/* why comparing bytes cannot decide the clause; NULL if it can */
 } HtableComparison;
@@ -49,7 +50,7 @@ htable_clause_cond(HtableCondTag tag, List *rest)
 
 /* ---- clause_operand.c ---- */
 
-/* Returns whether conditions on the column become filters on cells. */
+/* Returns whether conditions on the column are pushed down as HBase filters on cells. */
 extern bool htable_clause_is_tested(const HtableColumn *column);
 
 extern HtableClause htable_clause_local(const char *reason);
@@ -60,7 +61,7 @@ extern HtableClause htable_clause_pushed(HtableClauseState state, HtableTarget t
 extern const char *htable_clause_column_refusal(HtableClauseContext *cx,
 												const HtableColumn *column);
 
-/* Reason for not pushing down a clause that has no suitable column of the foreign table. */
+/* EXPLAIN's reason for not pushing down a clause that has no suitable column of the foreign table. */
 extern const char htable_clause_not_ours[];
 
 extern HtableOperand htable_operand_match(HtableClauseContext *cx, Node *node);
@@ -124,8 +125,9 @@ extern HtableClause htable_clause_truncated(HtableClauseContext *cx, Node *left,
 extern double htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part);
 
 /*
- * Sets the cost and budget of a skip scan that must find about `values` distinct prefixes within the key ranges of the
- * `deciding` clauses.  Returns the cost saved, which is not positive if skipping does not pay.
+ * Sets the cost of a skip scan, and the number of key prefixes after which it gives up.  The scan must find about
+ * `values` distinct prefixes within the key ranges of the `deciding` clauses.  Returns the cost saved, which is not
+ * positive if skipping does not pay.
  */
 extern Cost htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *deciding,
 							  List *skipping, double values);

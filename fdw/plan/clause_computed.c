@@ -29,7 +29,7 @@ typedef struct GenerationExprContext
 
 /* Returns whether decoding a key part yields exactly the value that was inserted, and not merely an equal one. */
 static bool
-decodes_exactly(const HtableColumn *column)
+key_part_decodes_losslessly(const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 	int32		typmod = column->typmod;
@@ -66,7 +66,7 @@ decodes_exactly(const HtableColumn *column)
  * role may execute and that it or a superuser owns.
  */
 static bool
-is_untrusted(Oid function, void *arg)
+function_is_untrusted(Oid function, void *arg)
 {
 	GenerationExprContext *context = arg;
 	HeapTuple	tuple;
@@ -88,7 +88,7 @@ is_untrusted(Oid function, void *arg)
 
 /* Returns whether the type's text form is independent of all settings. */
 static bool
-has_fixed_text(Oid type)
+text_form_ignores_settings(Oid type)
 {
 	type = getBaseType(type);
 	return type == INT2OID || type == INT4OID || type == INT8OID || type == NUMERICOID || type == UUIDOID ||
@@ -97,7 +97,7 @@ has_fixed_text(Oid type)
 
 /* Returns whether the node runs only functions that check_functions_in_node reports; a cast to a domain does not. */
 static bool
-is_allowed(Node *node)
+node_has_only_checkable_calls(Node *node)
 {
 	switch (nodeTag(node))
 	{
@@ -125,7 +125,7 @@ is_allowed(Node *node)
 			return ((SubscriptingRef *) node)->refcontainertype < FirstUnpinnedObjectId;
 		case T_CoerceViaIO:
 			return exprType(node) < FirstUnpinnedObjectId &&
-				has_fixed_text(exprType((Node *) ((CoerceViaIO *) node)->arg));
+				text_form_ignores_settings(exprType((Node *) ((CoerceViaIO *) node)->arg));
 		default:
 			return false;
 	}
@@ -133,7 +133,7 @@ is_allowed(Node *node)
 
 /* Expression walker: collects the referenced key parts, and returns true if the scan cannot compute the expression. */
 static bool
-is_not_computable(Node *node, GenerationExprContext *context)
+expr_is_not_computable_walker(Node *node, GenerationExprContext *context)
 {
 	if (node == NULL)
 		return false;
@@ -142,13 +142,13 @@ is_not_computable(Node *node, GenerationExprContext *context)
 		AttrNumber	attnum = ((Var *) node)->varattno;
 		const HtableColumn *column = attnum > 0 ? context->mapping->columns[attnum - 1] : NULL;
 
-		if (column == NULL || column->kind != HTABLE_COLUMN_KEY || !decodes_exactly(column))
+		if (column == NULL || column->kind != HTABLE_COLUMN_KEY || !key_part_decodes_losslessly(column))
 			return true;
 		context->sources = list_append_unique_int(context->sources, column->part);
 		return false;
 	}
-	return !is_allowed(node) || check_functions_in_node(node, is_untrusted, context) ||
-		expression_tree_walker(node, is_not_computable, context);
+	return !node_has_only_checkable_calls(node) || check_functions_in_node(node, function_is_untrusted, context) ||
+		expression_tree_walker(node, expr_is_not_computable_walker, context);
 }
 
 /* Expression mutator: replaces each key column by a Param whose number is the column's 1-based position in the key. */
@@ -172,26 +172,26 @@ replace_columns_by_params(Node *node, const HtableMapping *mapping)
 
 /* Runs expression_planner, which may raise errors: it parses SQL function bodies and evaluates constant calls. */
 static void *
-simplify(void *expr)
+simplify_generation_expr(void *expr)
 {
 	return expression_planner(expr);
 }
 
 /* Returns the HTABLE_COND_COMPUTED condition for a generated key column, or NIL if a scan cannot compute it. */
 static List *
-computed_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColumn *column)
+make_generated_key_part_cond(PlannerInfo *root, const HtableMapping *mapping, const HtableColumn *column)
 {
 	GenerationExprContext	context = {root, mapping, NIL, true};
 	Relation	table = table_open(mapping->relid, NoLock);
 	Node	   *expr = build_column_default(table, column->attnum);
 
 	table_close(table, NoLock);
-	/* The column's own domain is checked when its values are read. */
+	/* Strip the cast to the column's own domain, whose constraints are checked when the column's values are read. */
 	if (expr != NULL && IsA(expr, CoerceToDomain))
 		expr = (Node *) ((CoerceToDomain *) expr)->arg;
-	if (expr == NULL || is_not_computable(expr, &context))
+	if (expr == NULL || expr_is_not_computable_walker(expr, &context))
 		return NIL;
-	expr = htable_attempt_value(simplify, expr, context.is_built_in, NULL);
+	expr = htable_attempt_value(simplify_generation_expr, expr, context.is_built_in, NULL);
 	if (expr == NULL)
 		return NIL;
 	return htable_clause_cond(HTABLE_COND_COMPUTED, list_make4(makeInteger(column->part), context.sources,
@@ -207,7 +207,7 @@ htable_computed_find(PlannerInfo *root, const HtableMapping *mapping)
 	for (int i = 0; i < mapping->nkeys && htable_enable_computed_key; i++)
 	{
 		List	   *cond = mapping->keys[i].column->generated ?
-			computed_cond(root, mapping, mapping->keys[i].column) : NIL;
+			make_generated_key_part_cond(root, mapping, mapping->keys[i].column) : NIL;
 
 		if (cond != NIL)
 			conds = lappend(conds, cond);

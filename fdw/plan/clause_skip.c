@@ -15,17 +15,20 @@
 #include "optimizer/restrictinfo.h"
 #include "utils/selfuncs.h"
 
-/* RPCs per distinct value of the skipped parts: one finds the value, and one reads its ranges. */
-#define CALLS_PER_VALUE		2.0
+/* RPCs that a skip scan makes per distinct key prefix: one finds the prefix, and one reads its key ranges. */
+#define SKIP_SCAN_RPCS_PER_PREFIX		2.0
 
-/* Fraction of a skip scan's possible savings that may be spent on values that the statistics do not predict. */
-#define SKIP_TRIAL_FRACTION			0.02
+/* Fraction of a skip scan's possible savings that it may spend on more key prefixes than the statistics predict. */
+#define SKIP_SCAN_RISKED_SAVINGS_SHARE			0.02
 
-/* Without statistics, a skip scan is tried only if that fraction pays for at least this number of values. */
-#define SKIP_MIN_TRIAL_VALUES			8
+/*
+ * Without statistics, a skip scan is tried only if SKIP_SCAN_RISKED_SAVINGS_SHARE of its possible savings pays for
+ * finding at least this number of key prefixes.
+ */
+#define SKIP_SCAN_MIN_TRIAL_PREFIXES			8
 
-/* A skip scan's budget allows this multiple of the number of values that the statistics predict. */
-#define SKIP_BUDGET_FACTOR			4
+/* A skip scan may enumerate this multiple of the number of key prefixes that the statistics predict. */
+#define SKIP_SCAN_PREFIX_LIMIT_FACTOR			4
 
 double
 htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part)
@@ -49,8 +52,8 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 	const HtableTableOptions *options = info->mapping->options;
 	double		rows = rel->tuples * htable_selectivity_of_core(root, rel, deciding);
 	Cost		saved = rows * (1 - skip->part) * (info->row.read + info->row.send + cpu_tuple_cost);
-	Cost		cost_per_value = CALLS_PER_VALUE * options->can->call_cost * Max(options->salt_buckets, 1);
-	double		trial = floor(SKIP_TRIAL_FRACTION * saved / cost_per_value);
+	Cost		cost_per_value = SKIP_SCAN_RPCS_PER_PREFIX * options->can->call_cost * Max(options->salt_buckets, 1);
+	double		trial = floor(SKIP_SCAN_RISKED_SAVINGS_SHARE * saved / cost_per_value);
 
 	if (skip->levels == NIL)
 		return skip->part < 1 ? saved + cpu_tuple_cost : 0;
@@ -58,13 +61,14 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 		return 0;
 	/* Without statistics, do not skip on parameters: a failed attempt would be repeated for each row of a join. */
 	if (!info->analyzed &&
-		(info->size == NULL || trial < SKIP_MIN_TRIAL_VALUES ||
+		(info->size == NULL || trial < SKIP_SCAN_MIN_TRIAL_PREFIXES ||
 		 htable_varies_by_run((Node *) extract_actual_clauses(skipping, false), &rel->relid)))
 		return 0;
 	values = Min(clamp_row_est(values), info->analyzed ? clamp_row_est(rows) : trial);
-	/* One more call finds that no value is left. */
+	/* The extra half value stands for the last RPC, which finds that no key prefix is left. */
 	skip->cost = (values + 0.5) * cost_per_value;
-	skip->budget = (int) Min(info->analyzed ? Max(SKIP_BUDGET_FACTOR * values + SKIP_MIN_TRIAL_VALUES, trial) : trial,
+	skip->budget = (int) Min(info->analyzed ?
+							 Max(SKIP_SCAN_PREFIX_LIMIT_FACTOR * values + SKIP_SCAN_MIN_TRIAL_PREFIXES, trial) : trial,
 							 HTABLE_KEY_RANGES_MAX);
 	return values <= skip->budget ? saved - skip->cost : 0;
 }

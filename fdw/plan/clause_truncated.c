@@ -15,7 +15,7 @@
 #include "utils/lsyscache.h"
 
 static bool
-is_constant(const Node *node)
+is_non_null_const(const Node *node)
 {
 	return IsA(node, Const) && !((const Const *) node)->constisnull;
 }
@@ -25,14 +25,17 @@ is_constant(const Node *node)
  * of the same name, and may have transitions of their own.
  */
 static bool
-is_zone_name(const char *name)
+is_full_time_zone_name(const char *name)
 {
 	return (strchr(name, '/') != NULL || pg_strcasecmp(name, "UTC") == 0) && pg_tzset(name) != NULL;
 }
 
-/* Returns the argument that an allowed function truncates or converts, or NULL.  Sets *zone if the call names one. */
+/*
+ * If the call is a supported truncation or conversion of a date or timestamp, returns its date or timestamp argument;
+ * otherwise NULL.  Sets *zone if the call names a time zone.
+ */
 static Node *
-truncated_argument(const FuncExpr *call, char **zone)
+argument_of_truncating_call(const FuncExpr *call, char **zone)
 {
 	int			value_arg = 1;
 	int			zone_arg = -1;
@@ -59,12 +62,12 @@ truncated_argument(const FuncExpr *call, char **zone)
 	}
 	for (int i = 0; i < list_length(call->args); i++)
 	{
-		if (i != value_arg && !is_constant(list_nth(call->args, i)))
+		if (i != value_arg && !is_non_null_const(list_nth(call->args, i)))
 			return NULL;
 	}
 	if (zone_arg >= 0)
 		*zone = TextDatumGetCString(list_nth_node(Const, call->args, zone_arg)->constvalue);
-	return zone_arg < 0 || is_zone_name(*zone) ? list_nth(call->args, value_arg) : NULL;
+	return zone_arg < 0 || is_full_time_zone_name(*zone) ? list_nth(call->args, value_arg) : NULL;
 }
 
 /*
@@ -72,12 +75,13 @@ truncated_argument(const FuncExpr *call, char **zone)
  * preserves the order of such values.
  */
 static bool
-is_midnight(const Node *node)
+is_truncated_to_midnight(const Node *node)
 {
 	static const char *const units[] = {"day", "week", "month", "quarter", "year"};
 	const FuncExpr *call = (const FuncExpr *) node;
 
-	if (!IsA(node, FuncExpr) || call->funcid != F_DATE_TRUNC_TEXT_TIMESTAMPTZ || !is_constant(linitial(call->args)))
+	if (!IsA(node, FuncExpr) || call->funcid != F_DATE_TRUNC_TEXT_TIMESTAMPTZ ||
+		!is_non_null_const(linitial(call->args)))
 		return false;
 	for (int i = 0; i < lengthof(units); i++)
 	{
@@ -98,10 +102,10 @@ match_truncated_column(HtableClauseContext *cx, Node *node, char **zone)
 		return NULL;
 	while (IsA(node, FuncExpr))
 	{
-		node = truncated_argument((FuncExpr *) node, zone);
+		node = argument_of_truncating_call((FuncExpr *) node, zone);
 		if (node == NULL)
 			return NULL;
-		conversions += exprType(node) == TIMESTAMPTZOID && !(**zone == '\0' && is_midnight(node));
+		conversions += exprType(node) == TIMESTAMPTZOID && !(**zone == '\0' && is_truncated_to_midnight(node));
 	}
 	column = htable_operand_match(cx, node).column;
 	return conversions <= 1 && column != NULL && column->kind == HTABLE_COLUMN_KEY &&
@@ -132,7 +136,10 @@ htable_clause_truncated(HtableClauseContext *cx, Node *left, Oid opno, Node *rig
 		return htable_clause_local(refusal);
 	if (column->codec->equality_only || !htable_operand_compare(opno, exprType(left), &by_bytes, &compare))
 		return htable_clause_local("the operator is no range of keys");
-	/* This comparison would convert the left side again, putting times in a daylight saving gap out of order. */
+	/*
+	 * A cross-type operator would convert the truncated value's time zone again, putting times in a daylight saving gap
+	 * out of order.
+	 */
 	op_input_types(opno, &ltype, &rtype);
 	if (ltype == TIMESTAMPOID && rtype == TIMESTAMPTZOID)
 		return htable_clause_local("a timestamp without time zone is compared with a timestamp with time zone");

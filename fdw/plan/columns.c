@@ -18,31 +18,38 @@
  * Unneeded bytes per row above which it is cheaper to request single columns than whole families.  Selecting columns
  * costs the server about 0.5 us per row.
  */
-#define WIDE_ROW_BYTES		400
-
-/* Unneeded cells per row, times the filter's comparisons, from which requesting single columns pays too. */
-#define MIN_WASTED_COMPARISONS			12
-
-/* Size in bytes above which a row's first cell is requested without its value. */
-#define WIDE_CELL_BYTES		300
+#define MAX_UNNEEDED_BYTES_PER_ROW		400
 
 /*
- * An UPDATE or DELETE first finds its rows by a narrow read if it is expected to change at most this fraction of the
- * rows sent.  A wrong guess costs little: changing a row takes ten times as long as reading it again.
+ * Requesting single columns instead of whole families also pays once the unneeded cells per row, times the filter's
+ * comparisons, reach this number.
  */
-#define PREFILTER_MAX_FRACTION		0.5
-/* Minimum number of rows sent for which that narrow read is used. */
-#define PREFILTER_MIN_ROWS		1000
+#define WASTED_COMPARISONS_PER_ROW_LIMIT			12
 
-#define WHOLE_ROW_OFFSET			(0 - FirstLowInvalidHeapAttributeNumber)
+/* Size in bytes of a row's first cell above which a scan that needs no column requests that cell without its value. */
+#define MAX_FIRST_CELL_BYTES_WITH_VALUE		300
+
+/*
+ * An UPDATE or DELETE first finds its rows by reading only the columns of its conditions if it is expected to change at
+ * most this fraction of the rows sent.  A wrong guess costs little: changing a row takes ten times as long as reading
+ * it again.
+ */
+#define PREFILTER_MAX_CHANGED_FRACTION		0.5
+/*
+ * Minimum number of rows sent for an UPDATE or DELETE to first find its rows by reading only the columns of its
+ * conditions.
+ */
+#define PREFILTER_MIN_ROWS_SENT		1000
+
+#define WHOLE_ROW_VARATTNO_BIT			(0 - FirstLowInvalidHeapAttributeNumber)
 
 /* ---- the columns ---- */
 
 /* Converts a set from pull_varattnos to the attribute numbers of mapped columns, expanding a whole-row reference. */
 static Bitmapset *
-columns_of(const HtableMapping *mapping, const Bitmapset *offsets)
+varattnos_to_mapped_attnums(const HtableMapping *mapping, const Bitmapset *offsets)
 {
-	bool		all = bms_is_member(WHOLE_ROW_OFFSET, offsets);
+	bool		all = bms_is_member(WHOLE_ROW_VARATTNO_BIT, offsets);
 	Bitmapset  *columns = NULL;
 
 	for (int attnum = 1; attnum <= mapping->natts; attnum++)
@@ -56,7 +63,7 @@ columns_of(const HtableMapping *mapping, const Bitmapset *offsets)
 
 /* Expression walker: finds a whole-row reference to relation *rti, other than the junk column of a row mark. */
 static bool
-names_whole_row(Node *node, Index *rti)
+references_whole_row(Node *node, Index *rti)
 {
 	if (node == NULL)
 		return false;
@@ -69,7 +76,7 @@ names_whole_row(Node *node, Index *rti)
 	}
 	if (IsA(node, Var))
 		return ((Var *) node)->varno == (int) *rti && ((Var *) node)->varattno == InvalidAttrNumber;
-	return expression_tree_walker(node, names_whole_row, rti);
+	return expression_tree_walker(node, references_whole_row, rti);
 }
 
 /*
@@ -85,11 +92,11 @@ whole_row_is_only_for_rowmark(PlannerInfo *root, const RelOptInfo *rel)
 
 	if (mark == NULL || mark->markType != ROW_MARK_COPY || !htable_enable_projection)
 		return false;
-	rti = htable_named_relation(root, rel->relid);
+	rti = htable_top_parent_rti(root, rel->relid);
 	named = find_base_rel(root, rti);
 	return named->reloptkind == RELOPT_BASEREL && root->placeholder_list == NIL &&
 		bms_equal(named->attr_needed[0 - named->min_attr], bms_make_singleton(0)) &&
-		!query_tree_walker(root->parse, names_whole_row, &rti, QTW_IGNORE_RANGE_TABLE | QTW_IGNORE_CTE_SUBQUERIES);
+		!query_tree_walker(root->parse, references_whole_row, &rti, QTW_IGNORE_RANGE_TABLE | QTW_IGNORE_CTE_SUBQUERIES);
 }
 
 Bitmapset *
@@ -99,15 +106,17 @@ htable_columns_wanted(PlannerInfo *root, RelOptInfo *rel, List *clauses)
 
 	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &offsets);
 	if (htable_target_is_locked(root, rel->relid))
-		offsets = bms_add_member(offsets, WHOLE_ROW_OFFSET);
+		offsets = bms_add_member(offsets, WHOLE_ROW_VARATTNO_BIT);
 	else if (whole_row_is_only_for_rowmark(root, rel))
 	{
-		/* EvalPlanQual also rechecks the pushed-down conditions on the copy. */
-		offsets = bms_del_member(offsets, WHOLE_ROW_OFFSET);
+		/*
+		 * The row mark's copy must also have the columns of pushed-down conditions, since EvalPlanQual rechecks them.
+		 */
+		offsets = bms_del_member(offsets, WHOLE_ROW_VARATTNO_BIT);
 		pull_varattnos((Node *) extract_actual_clauses(rel->baserestrictinfo, false), rel->relid, &offsets);
 	}
 	pull_varattnos((Node *) clauses, rel->relid, &offsets);
-	return columns_of(((HtableRelInfo *) rel->fdw_private)->mapping, offsets);
+	return varattnos_to_mapped_attnums(((HtableRelInfo *) rel->fdw_private)->mapping, offsets);
 }
 
 /*
@@ -143,7 +152,7 @@ htable_columns_shown(const Path *path, List *tlist)
  * narrowest.  Returns 0 if there is none.
  */
 static AttrNumber
-not_null_column(const HtableMapping *mapping, Bitmapset *wanted)
+cheapest_not_null_column(const HtableMapping *mapping, Bitmapset *wanted)
 {
 	AttrNumber	best = 0;
 	int			best_bytes = 0;
@@ -169,7 +178,7 @@ not_null_column(const HtableMapping *mapping, Bitmapset *wanted)
 
 /* Returns whether a clause rejects NULL in a requested cell column, so that rows without that cell do not matter. */
 static bool
-clause_needs_cell(const HtableMapping *mapping, Index relid, List *clauses, Bitmapset *wanted)
+clauses_reject_missing_cell(const HtableMapping *mapping, Index relid, List *clauses, Bitmapset *wanted)
 {
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -187,20 +196,20 @@ clause_needs_cell(const HtableMapping *mapping, Index relid, List *clauses, Bitm
 
 /* Strips the strict implicit casts from an expression. */
 static Node *
-without_strict_casts(Node *node)
+strip_strict_casts(Node *node)
 {
 	const FuncExpr *cast = (FuncExpr *) node;
 
 	if (IsA(node, RelabelType))
-		return without_strict_casts((Node *) ((RelabelType *) node)->arg);
+		return strip_strict_casts((Node *) ((RelabelType *) node)->arg);
 	if (IsA(node, FuncExpr) && cast->funcformat == COERCE_IMPLICIT_CAST && func_strict(cast->funcid))
-		return without_strict_casts(linitial(cast->args));
+		return strip_strict_casts(linitial(cast->args));
 	return node;
 }
 
 /* Returns whether the aggregate ignores rows that lack the cell of its argument column. */
 static bool
-aggregate_needs_cell(const Aggref *aggref, Index relid, const HtableMapping *mapping)
+aggregate_ignores_missing_cell(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 {
 	static const char *const null_ignoring[] = {
 		"count", "sum", "avg", "min", "max", "stddev", "stddev_pop", "stddev_samp",
@@ -216,7 +225,7 @@ aggregate_needs_cell(const Aggref *aggref, Index relid, const HtableMapping *map
 	/* Each of these aggregates has at most one argument.  Further entries of aggref->args belong to ORDER BY. */
 	if (!ignores_nulls || aggref->aggstar || contain_volatile_functions((Node *) aggref))
 		return false;
-	arg = (Var *) without_strict_casts((Node *) linitial_node(TargetEntry, aggref->args)->expr);
+	arg = (Var *) strip_strict_casts((Node *) linitial_node(TargetEntry, aggref->args)->expr);
 	if (!IsA(arg, Var) || arg->varno != (int) relid || arg->varattno <= 0)
 		return false;
 	column = mapping->columns[arg->varattno - 1];
@@ -225,7 +234,7 @@ aggregate_needs_cell(const Aggref *aggref, Index relid, const HtableMapping *map
 
 /* Returns whether the query only computes aggregates that ignore rows without any of the requested cells. */
 static bool
-query_needs_cells(PlannerInfo *root, const RelOptInfo *rel, const HtableMapping *mapping)
+query_ignores_rows_without_cells(PlannerInfo *root, const RelOptInfo *rel, const HtableMapping *mapping)
 {
 	Query	   *query = root->parse;
 	List	   *aggregates;
@@ -238,7 +247,7 @@ query_needs_cells(PlannerInfo *root, const RelOptInfo *rel, const HtableMapping 
 								 PVC_INCLUDE_AGGREGATES | PVC_RECURSE_WINDOWFUNCS | PVC_RECURSE_PLACEHOLDERS);
 	foreach(lc, aggregates)
 	{
-		if (!IsA(lfirst(lc), Aggref) || !aggregate_needs_cell(lfirst(lc), rel->relid, mapping))
+		if (!IsA(lfirst(lc), Aggref) || !aggregate_ignores_missing_cell(lfirst(lc), rel->relid, mapping))
 			return false;
 	}
 	return aggregates != NIL;
@@ -249,35 +258,36 @@ query_needs_cells(PlannerInfo *root, const RelOptInfo *rel, const HtableMapping 
  * more time, so it pays only for large cells.
  */
 static HtableMarkerRule
-first_cell_rule(const HtableRelInfo *info)
+choose_first_cell_marker_rule(const HtableRelInfo *info)
 {
-	return htable_cost_first_cell_bytes(info) > WIDE_CELL_BYTES ? HTABLE_MARKER_FIRST_KEY
+	return htable_cost_first_cell_bytes(info) > MAX_FIRST_CELL_BYTES_WITH_VALUE ? HTABLE_MARKER_FIRST_KEY
 		: HTABLE_MARKER_FIRST_CELL;
 }
 
 /*
- * Chooses the marker rule for a source without filters.  A family's files contain all its columns, so requesting single
- * columns pays only if other families then need not be read.
+ * Chooses which cells to request so that every row is found, for a data source that cannot run filters.  A family's
+ * files contain all its columns, so requesting single columns pays only if other families then need not be read.
  */
 static HtableMarkerRule
-rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted,
-					 AttrNumber *marker_attno)
+marker_rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted,
+							AttrNumber *marker_attno)
 {
 	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
 
 	if (mapping->nfamilies <= 1)
 		return HTABLE_MARKER_FAMILIES;
-	if (clause_needs_cell(mapping, rel->relid, clauses, wanted))
+	if (clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted))
 		return HTABLE_MARKER_CLAUSE;
-	if (query_needs_cells(root, rel, mapping))
+	if (query_ignores_rows_without_cells(root, rel, mapping))
 		return HTABLE_MARKER_AGGREGATE;
-	*marker_attno = not_null_column(mapping, wanted);
+	*marker_attno = cheapest_not_null_column(mapping, wanted);
 	return htable_marker_is_trusted(mapping) || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
 }
 
 /*
- * Returns the cheapest marker rule that finds every row.  A row exists if it has any cell in the declared families,
- * whichever columns the query needs, but HBase omits a row that has none of the requested columns.
+ * Returns the cheapest choice of cells to request (HtableMarkerRule) that finds every row.  A row exists if it has any
+ * cell in the declared families, whichever columns the query needs, but HBase omits a row that has none of the
+ * requested columns.
  */
 HtableMarkerRule
 htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted,
@@ -309,7 +319,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 				return HTABLE_MARKER_FAMILIES;
 			if (bms_is_member(column->attnum, wanted))
 				nwanted += column->nkeys;
-			unwanted_bytes += WIDE_ROW_BYTES + 1;
+			unwanted_bytes += MAX_UNNEEDED_BYTES_PER_ROW + 1;
 		}
 		if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
 			continue;
@@ -322,42 +332,46 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 		}
 	}
 	if (!mapping->options->can->filters)
-		return rule_without_filters(root, rel, clauses, wanted, marker_attno);
+		return marker_rule_without_filters(root, rel, clauses, wanted, marker_attno);
 	if (nwanted == 0 && mapping->nfamilies <= 1 && !htable_marker_is_trusted(mapping))
-		return first_cell_rule(info);
+		return choose_first_cell_marker_rule(info);
 
-	*marker_attno = not_null_column(mapping, wanted);
+	*marker_attno = cheapest_not_null_column(mapping, wanted);
 	has_marker = htable_marker_is_trusted(mapping) || *marker_attno != 0;
-	if (nwanted == 1 || unwanted_bytes > WIDE_ROW_BYTES || nunwanted * info->tests >= MIN_WASTED_COMPARISONS)
+	if (nwanted == 1 || unwanted_bytes > MAX_UNNEEDED_BYTES_PER_ROW ||
+		nunwanted * info->tests >= WASTED_COMPARISONS_PER_ROW_LIMIT)
 	{
-		if (nwanted > 0 && clause_needs_cell(mapping, rel->relid, clauses, wanted))
+		if (nwanted > 0 && clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted))
 			return HTABLE_MARKER_CLAUSE;
-		if (nwanted > 0 && query_needs_cells(root, rel, mapping))
+		if (nwanted > 0 && query_ignores_rows_without_cells(root, rel, mapping))
 			return HTABLE_MARKER_AGGREGATE;
-		if (has_marker && (nwanted == 0 || unwanted_bytes > WIDE_ROW_BYTES ||
+		if (has_marker && (nwanted == 0 || unwanted_bytes > MAX_UNNEEDED_BYTES_PER_ROW ||
 						   bms_is_member(*marker_attno, wanted)))
 			return HTABLE_MARKER_COLUMN;
-		if (nwanted > 0 && unwanted_bytes > WIDE_ROW_BYTES)
+		if (nwanted > 0 && unwanted_bytes > MAX_UNNEEDED_BYTES_PER_ROW)
 			return HTABLE_MARKER_FILTER;
 	}
-	return nwanted == 0 ? first_cell_rule(info) : HTABLE_MARKER_FAMILIES;
+	return nwanted == 0 ? choose_first_cell_marker_rule(info) : HTABLE_MARKER_FAMILIES;
 }
 
 /* ---- rows that are changed ---- */
 
 /* Expression walker: finds a sub-select that runs for each row, that is, one that is not hashed. */
 static bool
-runs_subselect(Node *node, void *unused)
+has_per_row_subselect(Node *node, void *unused)
 {
 	if (node == NULL)
 		return false;
 	return (IsA(node, SubPlan) && !((SubPlan *) node)->useHashTable) ||
-		expression_tree_walker(node, runs_subselect, unused);
+		expression_tree_walker(node, has_per_row_subselect, unused);
 }
 
-/* Like htable_columns_rule, for UPDATE and DELETE, which must also find rows that lack a NOT NULL column or marker. */
+/*
+ * Chooses which cells the first, narrow read of an UPDATE or DELETE requests.  Unlike a SELECT, it must also find rows
+ * that lack a NOT NULL column or the row_marker cell.
+ */
 static HtableMarkerRule
-prefilter_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted)
+marker_rule_for_prefilter(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapset *wanted)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	AttrNumber	ignored;
@@ -370,7 +384,7 @@ prefilter_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bitmapse
 		if (info->mapping->columns[attnum - 1]->kind != HTABLE_COLUMN_KEY)
 			return HTABLE_MARKER_FILTER;
 	}
-	return first_cell_rule(info);
+	return choose_first_cell_marker_rule(info);
 }
 
 List *
@@ -383,15 +397,15 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 	HtableMarkerRule rule;
 	double		sent;
 
-	/* Rows that pass the first read are decoded and checked twice, so that must have no side effects. */
+	/* With a preliminary read, matching rows are decoded and checked twice, so neither step may have side effects. */
 	if (local == NIL || mapping->row_ttl > 0 || htable_mapping_lets_bad_pass(mapping) ||
-		contain_volatile_functions((Node *) local) || runs_subselect((Node *) local, NULL))
+		contain_volatile_functions((Node *) local) || has_per_row_subselect((Node *) local, NULL))
 		return NIL;
 	sent = htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
-	if (sent < PREFILTER_MIN_ROWS || rel->rows > ceil(PREFILTER_MAX_FRACTION * sent))
+	if (sent < PREFILTER_MIN_ROWS_SENT || rel->rows > ceil(PREFILTER_MAX_CHANGED_FRACTION * sent))
 		return NIL;
 	pull_varattnos((Node *) deciding, rel->relid, &offsets);
-	wanted = columns_of(mapping, offsets);
-	rule = prefilter_rule(root, rel, deciding, wanted);
+	wanted = varattnos_to_mapped_attnums(mapping, offsets);
+	rule = marker_rule_for_prefilter(root, rel, deciding, wanted);
 	return rule == HTABLE_MARKER_FAMILIES ? NIL : list_make2(makeInteger(rule), htable_columns_list(wanted));
 }

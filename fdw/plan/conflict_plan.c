@@ -16,7 +16,7 @@
 
 /* Returns the column names in ON CONFLICT (…), or NIL if the target has anything but plain columns. */
 static List *
-named_columns(const OnConflictExpr *conflict, Oid relid)
+conflict_target_column_names(const OnConflictExpr *conflict, Oid relid)
 {
 	List	   *names = NIL;
 	ListCell   *lc;
@@ -36,15 +36,18 @@ named_columns(const OnConflictExpr *conflict, Oid relid)
 
 /* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
 static void
-refuse_columns(const HtableUniqueKey *key)
+raise_unmatched_conflict_target(const HtableUniqueKey *key)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 			 errmsg("there is no unique or exclusion constraint matching the ON CONFLICT specification"),
-			 errhint("In HBase only the row key is unique: ON CONFLICT (%s).", htable_unique_key_show(key))));
+			 errhint("In HBase only the row key is unique: ON CONFLICT (%s).", htable_unique_key_column_list(key))));
 }
 
-/* PostgreSQL rejects such transition tables for an UPDATE, but never learns that an upsert has updated a row. */
+/*
+ * Rejects an upsert if a trigger wants a transition table.  PostgreSQL does so for an UPDATE of a foreign table, but
+ * never learns that an upsert has updated a row.
+ */
 void
 htable_conflict_refuse_transition_tables(Oid relid)
 {
@@ -62,20 +65,20 @@ htable_conflict_refuse_transition_tables(Oid relid)
 }
 
 static void
-accept_conflict_target(PlannerInfo *root, Oid relid)
+accept_row_key_conflict_target(PlannerInfo *root, Oid relid)
 {
 	OnConflictExpr *conflict = root->parse->onConflict;
-	const HtableUniqueKey *key = htable_unique_key(relid);
+	const HtableUniqueKey *key = htable_describe_unique_row_key(relid);
 
 	if (key == NULL)
 		return;
-	if (!htable_unique_key_is(key, named_columns(conflict, relid)))
-		refuse_columns(key);
+	if (!htable_unique_key_has_columns(key, conflict_target_column_names(conflict, relid)))
+		raise_unmatched_conflict_target(key);
 	if (key->obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("ON CONFLICT (%s) is not supported for relation \"%s\"",
-						htable_unique_key_show(key), get_rel_name(relid)),
+						htable_unique_key_column_list(key), get_rel_name(relid)),
 				 errdetail_internal("%s", key->obstacle)));
 	if (conflict->action == ONCONFLICT_UPDATE && compat_returns_old((Node *) root->parse->returningList, NULL))
 		ereport(ERROR,
@@ -98,5 +101,5 @@ htable_conflict_plan(PlannerInfo *root)
 
 	if (unlikely(conflict != NULL) && conflict->arbiterElems != NIL &&
 		(conflict->action == ONCONFLICT_UPDATE || conflict->action == ONCONFLICT_NOTHING))
-		accept_conflict_target(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
+		accept_row_key_conflict_target(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
 }

@@ -22,14 +22,14 @@
 #define DEFAULT_ROWS_PER_INDEX_VALUE	20.0
 
 static bool
-narrows_key(const HtableClause *clause)
+clause_narrows_key_ranges(const HtableClause *clause)
 {
 	return clause->state != HTABLE_CLAUSE_LOCAL && clause->target == HTABLE_TARGET_KEY &&
 		htable_pushdown_parts(list_make1(clause->cond)) != NULL;
 }
 
 static bool
-rejects_null(const RelOptInfo *rel, const HtableColumn *column, List *rinfos)
+clauses_reject_null_in_column(const RelOptInfo *rel, const HtableColumn *column, List *rinfos)
 {
 	Var		   *var = makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0);
 	Expr	   *test = htable_null_test(var, IS_NOT_NULL);
@@ -42,7 +42,7 @@ rejects_null(const RelOptInfo *rel, const HtableColumn *column, List *rinfos)
  * Phoenix does not, but an invalid or expired cell reads as NULL only in the table.
  */
 static bool
-may_miss_nulls(const RelOptInfo *rel, const HtableIndexUse *use)
+index_may_miss_rows_with_nulls(const RelOptInfo *rel, const HtableIndexUse *use)
 {
 	const HtableMapping *table = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	const HtableMapping *entries = use->index->entries;
@@ -63,14 +63,14 @@ may_miss_nulls(const RelOptInfo *rel, const HtableIndexUse *use)
 		else
 			is_at_risk = bms_is_member(entries->columns[i]->part, used) &&
 				(column->on_bad == HTABLE_ON_BAD_NULL || column->may_be_dead);
-		if (is_at_risk && !rejects_null(rel, column, use->classified->rinfos))
+		if (is_at_risk && !clauses_reject_null_in_column(rel, column, use->classified->rinfos))
 			return true;
 	}
 	return false;
 }
 
 static double
-estimate_entries(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
+estimate_matching_index_entries(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 {
 	double		part = htable_selectivity_of_core(root, rel, rinfos);
 	bool		has_list = false;
@@ -78,7 +78,7 @@ estimate_entries(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 
 	foreach(lc, rinfos)
 		has_list = has_list || IsA(lfirst_node(RestrictInfo, lc)->clause, ScalarArrayOpExpr);
-	/* An open range, a boolean or IS NOT NULL is not selective. */
+	/* Do not cap the estimate for an open range, a boolean or IS NOT NULL, which are not selective. */
 	if (((HtableRelInfo *) rel->fdw_private)->analyzed || (part >= DEFAULT_INEQ_SEL && !has_list))
 		return clamp_row_est(part * rel->tuples);
 	return clamp_row_est(part * Min(rel->tuples, DEFAULT_ROWS_PER_INDEX_VALUE * DEFAULT_NUM_DISTINCT));
@@ -94,13 +94,13 @@ htable_index_use(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, L
 	use->classified = htable_clauses_for_index(root, rel, index->entries, rinfos);
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
-		if (!narrows_key(&use->classified->clauses[i]))
+		if (!clause_narrows_key_ranges(&use->classified->clauses[i]))
 			continue;
 		use->rinfos = lappend(use->rinfos, list_nth(rinfos, i));
 		use->conds = lappend(use->conds, use->classified->clauses[i].cond);
 		uses_wanted_clause = uses_wanted_clause || list_member_ptr(wanted, list_nth(rinfos, i));
 	}
-	return uses_wanted_clause && !may_miss_nulls(rel, use) ? use : NULL;
+	return uses_wanted_clause && !index_may_miss_rows_with_nulls(rel, use) ? use : NULL;
 }
 
 /*
@@ -108,7 +108,7 @@ htable_index_use(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, L
  * NIL if the ranges are single keys, or if the scan has an as_of condition.
  */
 static List *
-clauses_for_indexes(const HtableClauses *classified)
+clauses_an_index_could_serve(const HtableClauses *classified)
 {
 	List	   *left = NIL;
 
@@ -136,7 +136,7 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 	if (info->indexes == NIL)
 		return NULL;
 	rinfos = list_concat_copy(join_clauses, rel->baserestrictinfo);
-	wanted = clauses_for_indexes(htable_clauses_classify(root, rel, rinfos));
+	wanted = clauses_an_index_could_serve(htable_clauses_classify(root, rel, rinfos));
 	if (join_clauses != NIL)
 		wanted = list_difference_ptr(wanted, rel->baserestrictinfo);
 	foreach(lc, info->indexes)
@@ -145,7 +145,7 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 
 		if (use == NULL)
 			continue;
-		use->entries = estimate_entries(root, rel, use->rinfos);
+		use->entries = estimate_matching_index_entries(root, rel, use->rinfos);
 		if (use->entries * HTABLE_CANDIDATE_BYTES <= work_mem * 1024.0 &&
 			(best == NULL || use->entries < best->entries))
 			best = use;
@@ -160,7 +160,7 @@ htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel)
 	const HtableIndexUse *use;
 
 	if (!htable_enable_index || info->by_keys ||
-		(clauses_for_indexes(&info->restrictions) == NIL && rel->joininfo == NIL && !rel->has_eclass_joins))
+		(clauses_an_index_could_serve(&info->restrictions) == NIL && rel->joininfo == NIL && !rel->has_eclass_joins))
 		return;
 	info->indexes = htable_indexes_find(info->mapping, OidIsValid(rel->userid) ? rel->userid : GetUserId(),
 										&root->glob->relationOids);
@@ -172,7 +172,7 @@ htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel)
 }
 
 static bool
-fixes_all_cells(const HtableIndexUse *use, const HtableMapping *table)
+clauses_fix_all_indexed_cells(const HtableIndexUse *use, const HtableMapping *table)
 {
 	const HtableMapping *entries = use->index->entries;
 
@@ -192,10 +192,10 @@ htable_index_plan(const HtableIndexUse *use, const HtableMapping *table, List **
 	const HtableIndex *index = use->index;
 	List	   *identity = list_make3_int((int) index->relid, (int) (index->fingerprint >> 32),
 										  (int) index->fingerprint);
-	/* These are in the order of HtableIndexPrivate. */
+	/* The list's members are in the order of the enum HtableIndexPrivate. */
 	List	   *planned = list_make5(makeString(pstrdup(index->name)), identity, index->layout, use->conds,
 									 makeInteger(list_length(*exprs)));
 
 	*exprs = list_concat(*exprs, use->classified->exprs);
-	return lappend(planned, makeBoolean(fixes_all_cells(use, table)));
+	return lappend(planned, makeBoolean(clauses_fix_all_indexed_cells(use, table)));
 }

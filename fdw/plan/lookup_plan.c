@@ -39,7 +39,7 @@ htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptInfo *rel, con
  * reference them from below an outer join that the planner has placed before this join.
  */
 static bool
-match_outer_tlist(Node *node, void *tlist)
+adjust_vars_to_outer_tlist(Node *node, void *tlist)
 {
 	ListCell   *lc;
 
@@ -50,7 +50,7 @@ match_outer_tlist(Node *node, void *tlist)
 		if (compat_copy_nulling_rels(node, (Node *) lfirst_node(TargetEntry, lc)->expr))
 			return false;
 	}
-	return expression_tree_walker(node, match_outer_tlist, tlist);
+	return expression_tree_walker(node, adjust_vars_to_outer_tlist, tlist);
 }
 
 List *
@@ -69,10 +69,10 @@ htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs)
 		if (bms_is_empty(pull_varnos(root, expr)))
 			continue;
 		expr = copyObject(expr);
-		match_outer_tlist(expr, lookup->ahead->custom_scan_tlist);
+		adjust_vars_to_outer_tlist(expr, lookup->ahead->custom_scan_tlist);
 		lookup->ahead->custom_exprs = lappend(lookup->ahead->custom_exprs, expr);
 		expr_indexes = lappend_int(expr_indexes, i);
 	}
-	/* in the order of HtableLookupPrivate */
+	/* The list's members are in the order of the enum HtableLookupPrivate. */
 	return list_make3(makeInteger(lookup->param), makeInteger(first), expr_indexes);
 }

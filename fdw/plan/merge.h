@@ -20,11 +20,16 @@ typedef struct HtableMerge
 	const MergeAction *insert;
 	const MergeAction *update;
 	Index		excluded;		/* range table index that EXCLUDED will get */
-	Bitmapset  *needed;			/* columns whose inserted value is needed before the action is known */
-	Bitmapset  *assigned;		/* columns whose inserted value every executed UPDATE uses too */
-	/* per deferred value: a list of column name, expression, and whether it is in `assigned` */
+	/* columns whose inserted value must be computed before it is known whether the row exists */
+	Bitmapset  *needed;
+	Bitmapset  *assigned;		/* columns for which every executed UPDATE uses the value of the INSERT action */
+	/*
+	 * Inserted values that are computed only once the row's action is known.  Each is a list of column name,
+	 * expression, and whether the column is in `assigned`.
+	 */
 	List	   *deferred;
-	List	   *inputs;			/* inputs of the deferred expressions, which refer to them as OUTER_VAR 1, 2, ... */
+	/* Vars, Params and sub-selects of the expressions in `deferred`, which refer to them as OUTER_VAR 1, 2, ... */
+	List	   *inputs;
 	/* conditions that are true if a source row's join key differs from the key that it inserts */
 	List	   *mismatches;
 	List	   *set;			/* the UPDATE's SET list, in terms of EXCLUDED */
@@ -45,22 +50,25 @@ extern PlannedStmt *htable_merge_plan(planner_hook_type next_planner, COMPAT_PLA
 extern const char *htable_merge_translate_update(HtableMerge *merge);
 
 /*
- * Removes from the INSERT the values that must not be computed for all rows.  Call it after
- * htable_merge_translate_update.  Returns NULL, or the reason why that is impossible.
+ * Moves the inserted values that could fail or have side effects to merge->deferred, so that they are not computed for
+ * every source row.  Call it after htable_merge_translate_update.  Returns NULL, or the reason why that is impossible.
  */
 extern const char *htable_merge_defer_values(HtableMerge *merge);
 
 /* ---- merge_source.c: the plan node between the source and the INSERT ---- */
 
-/* The name of the junk column that is true if one of HtableMerge.mismatches is. */
-#define HTABLE_MERGE_MISMATCH	"htable_key_mismatch"
+/* Name of the junk column that is true if a source row's join key differs from the key that it inserts. */
+#define HTABLE_MERGE_MISMATCH_COLUMN	"htable_key_mismatch"
 
-/* The name of the junk columns that hold HtableMerge.inputs. */
-#define HTABLE_MERGE_INPUT		"htable_input"
+/* Name of the junk columns that carry the inputs of inserted values which are computed only for new rows. */
+#define HTABLE_MERGE_INPUT_COLUMN		"htable_input"
 
 extern void htable_merge_source_init(void);
 
-/* Inserts the source node into the upsert's finished plan, if the plan has junk columns or deferred values. */
-extern void htable_merge_source_add(PlannedStmt *planned, const HtableMerge *merge);
+/*
+ * Inserts the node "HBase Merge Source" below the upsert's finished plan, if the plan has junk columns, or inserted
+ * values that are computed only once the row's action is known.
+ */
+extern void htable_merge_add_source_node(PlannedStmt *planned, const HtableMerge *merge);
 
 #endif							/* HTABLE_MERGE_H */

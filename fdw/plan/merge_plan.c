@@ -4,8 +4,9 @@
  *		for which the two are equal.
  *
  * PostgreSQL does not support MERGE into foreign tables.  Its parser rejects a foreign table as the target, but accepts
- * a partitioned table, and from PostgreSQL 17 on a view.  form_obstacle() is the allow-list; every other MERGE is
- * rejected, since there is no other way to run it.  A MERGE inside WITH is not rewritten, and PostgreSQL rejects it.
+ * a partitioned table, and from PostgreSQL 17 on a view.  why_merge_is_not_an_upsert() is the allow-list; every
+ * other MERGE is rejected, since there is no other way to run it.  A MERGE inside WITH is not rewritten, and
+ * PostgreSQL rejects it.
  */
 #include "merge.h"
 
@@ -35,7 +36,7 @@ htable_strip_relabels(Node *node)
 
 /* Returns the target column that `operand` is, provided that `op` is the equality of its type; otherwise NULL. */
 static Var *
-compared_column(const HtableMerge *merge, const OpExpr *op, Node *operand)
+target_column_of_equality(const HtableMerge *merge, const OpExpr *op, Node *operand)
 {
 	Node	   *node = htable_strip_relabels(operand);
 	bool		as_text = IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_TEXT_BPCHAR;
@@ -73,7 +74,7 @@ substitute_inserted_values(Node *node, void *context)
  * value, or if it is NULL in a nullable key part.
  */
 static void
-add_mismatch(HtableMerge *merge, const OpExpr *op, int target_side, BoolTestType type)
+add_key_mismatch_test(HtableMerge *merge, const OpExpr *op, int target_side, BoolTestType type)
 {
 	BooleanTest *test = makeNode(BooleanTest);
 	OpExpr	   *copy = (OpExpr *) copyObjectImpl(op);
@@ -88,7 +89,7 @@ add_mismatch(HtableMerge *merge, const OpExpr *op, int target_side, BoolTestType
 
 /* If the condition is "target column = the value inserted into it", returns the column's name; otherwise NULL. */
 static String *
-joined_column(HtableMerge *merge, Node *condition)
+column_joined_to_inserted_value(HtableMerge *merge, Node *condition)
 {
 	OpExpr	   *op = (OpExpr *) condition;
 
@@ -96,7 +97,7 @@ joined_column(HtableMerge *merge, Node *condition)
 		return NULL;
 	for (int side = 0; side < 2; side++)
 	{
-		const Var  *column = compared_column(merge, op, list_nth(op->args, side));
+		const Var  *column = target_column_of_equality(merge, op, list_nth(op->args, side));
 		Node	   *source = list_nth(op->args, 1 - side);
 		const TargetEntry *entry = column != NULL ?
 			get_tle_by_resno(merge->insert->targetList, column->varattno) : NULL;
@@ -106,10 +107,10 @@ joined_column(HtableMerge *merge, Node *condition)
 			continue;
 		name = makeString(get_attname(merge->target->relid, column->varattno, false));
 		if (list_member(merge->key->nullable, name))
-			add_mismatch(merge, op, side, IS_NOT_TRUE);
+			add_key_mismatch_test(merge, op, side, IS_NOT_TRUE);
 		else if (!equal(htable_strip_relabels((Node *) entry->expr), htable_strip_relabels(source)) ||
 				 getBaseType(column->vartype) == BPCHAROID)
-			add_mismatch(merge, op, side, IS_FALSE);
+			add_key_mismatch_test(merge, op, side, IS_FALSE);
 		merge->needed = bms_add_member(merge->needed, column->varattno);
 		return name;
 	}
@@ -117,27 +118,27 @@ joined_column(HtableMerge *merge, Node *condition)
 }
 
 static bool
-joins_by_key(HtableMerge *merge)
+merge_joins_on_row_key(HtableMerge *merge)
 {
 	List	   *names = NIL;
 	const ListCell *lc;
 
 	foreach(lc, make_ands_implicit((Expr *) compat_merge_condition(merge->query)))
 	{
-		String	   *name = joined_column(merge, lfirst(lc));
+		String	   *name = column_joined_to_inserted_value(merge, lfirst(lc));
 
 		if (name == NULL)
 			return false;
 		names = lappend(names, name);
 	}
-	return htable_unique_key_is(merge->key, names);
+	return htable_unique_key_has_columns(merge->key, names);
 }
 
 /* ---- the allowed form ---- */
 
 /* Finds the actions, and returns whether they are just one unconditional INSERT and one UPDATE of matched rows. */
 static bool
-find_actions(HtableMerge *merge)
+find_insert_and_update_actions(HtableMerge *merge)
 {
 	const ListCell *lc;
 
@@ -158,7 +159,7 @@ find_actions(HtableMerge *merge)
  * with ONLY, and never to the children of plain inheritance.
  */
 static bool
-reads_where_it_inserts(const RangeTblEntry *target)
+scans_same_tables_as_insert(const RangeTblEntry *target)
 {
 	if (target->relkind == RELKIND_PARTITIONED_TABLE)
 		return target->inh;
@@ -195,7 +196,7 @@ cte_writes_target(const HtableMerge *merge)
  * *merge.  Otherwise returns a sentence that says what is different.
  */
 static const char *
-form_obstacle(HtableMerge *merge)
+why_merge_is_not_an_upsert(HtableMerge *merge)
 {
 	const Query *query = merge->query;
 	const char *obstacle;
@@ -204,13 +205,13 @@ form_obstacle(HtableMerge *merge)
 		return "The setting \"htable_fdw.enable_merge_as_upsert\" is off.";
 	if (merge->key->obstacle != NULL)
 		return merge->key->obstacle;
-	if (!reads_where_it_inserts(merge->target))
+	if (!scans_same_tables_as_insert(merge->target))
 		return "The target has inheritance children, or is a partitioned table with ONLY.";
-	if (!find_actions(merge))
+	if (!find_insert_and_update_actions(merge))
 		return "It has other actions than one UPDATE, and one INSERT without a condition.";
 	if (query->withCheckOptions != NIL || merge->target->securityQuals != NIL || compat_merge_condition(query) == NULL)
 		return "The target has row security, or is a view with WHERE.";
-	if (!joins_by_key(merge))
+	if (!merge_joins_on_row_key(merge))
 		return "It does not join by the row key, and only by it, with what it inserts there.";
 	if (merge->key->has_insert_triggers)
 		return "Triggers may change what it inserts.";
@@ -229,7 +230,7 @@ form_obstacle(HtableMerge *merge)
 /* ---- the rewrite ---- */
 
 static void
-add_excluded(Query *query, OnConflictExpr *conflict)
+add_excluded_range_table_entry(Query *query, OnConflictExpr *conflict)
 {
 	RangeTblEntry *excluded = copyObject(rt_fetch(query->resultRelation, query->rtable));
 	Relation	rel = table_open(excluded->relid, NoLock);
@@ -245,7 +246,7 @@ add_excluded(Query *query, OnConflictExpr *conflict)
 }
 
 static void
-add_junk(Query *query, Expr *expr, const char *name)
+add_junk_column(Query *query, Expr *expr, const char *name)
 {
 	query->targetList = lappend(query->targetList,
 								makeTargetEntry(expr, list_length(query->targetList) + 1, pstrdup(name), true));
@@ -261,16 +262,16 @@ convert_to_upsert(const HtableMerge *merge)
 	conflict->action = ONCONFLICT_UPDATE;
 	conflict->onConflictSet = merge->set;
 	conflict->onConflictWhere = merge->where;
-	add_excluded(query, conflict);
+	add_excluded_range_table_entry(query, conflict);
 	compat_forget_merge(query);
 	query->commandType = CMD_INSERT;
 	query->targetList = merge->insert->targetList;
 	if (merge->mismatches != NIL)
-		add_junk(query, list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) :
-				 linitial(merge->mismatches),
-				 HTABLE_MERGE_MISMATCH);
+		add_junk_column(query, list_length(merge->mismatches) > 1 ? make_orclause(merge->mismatches) :
+						linitial(merge->mismatches),
+						HTABLE_MERGE_MISMATCH_COLUMN);
 	foreach(lc, merge->inputs)
-		add_junk(query, lfirst(lc), HTABLE_MERGE_INPUT);
+		add_junk_column(query, lfirst(lc), HTABLE_MERGE_INPUT_COLUMN);
 	query->override = merge->insert->override;
 	query->onConflict = conflict;
 	merge->target->inh = false;
@@ -281,16 +282,16 @@ convert_to_upsert(const HtableMerge *merge)
  * rows of its target are in foreign tables of htable_fdw.
  */
 static bool
-rewrite(Query *query, HtableMerge *merge)
+rewrite_merge_as_upsert(Query *query, HtableMerge *merge)
 {
 	RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
-	const HtableUniqueKey *key = htable_unique_key(target->relid);
+	const HtableUniqueKey *key = htable_describe_unique_row_key(target->relid);
 	const char *obstacle;
 
 	if (key == NULL)
 		return false;
 	*merge = (HtableMerge) {.query = query,.target = target,.key = key,.excluded = list_length(query->rtable) + 1};
-	obstacle = form_obstacle(merge);
+	obstacle = why_merge_is_not_an_upsert(merge);
 	if (obstacle != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -298,7 +299,7 @@ rewrite(Query *query, HtableMerge *merge)
 				 errdetail_internal("%s", obstacle),
 				 key->obstacle != NULL ? errhint("Write an UPDATE and an INSERT.") :
 				 errhint("Write INSERT ... ON CONFLICT (%s) DO UPDATE, or an UPDATE and an INSERT.",
-						 htable_unique_key_show(key))));
+						 htable_unique_key_column_list(key))));
 	htable_conflict_refuse_transition_tables(target->relid);
 	convert_to_upsert(merge);
 	return true;
@@ -310,12 +311,12 @@ htable_merge_plan(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS)
 	HtableMerge merge;
 	PlannedStmt *planned;
 
-	if (likely(query->commandType != CMD_MERGE) || !rewrite(query, &merge))
+	if (likely(query->commandType != CMD_MERGE) || !rewrite_merge_as_upsert(query, &merge))
 		return next_planner(COMPAT_PLANNER_ARGUMENTS);
 	planned = next_planner(COMPAT_PLANNER_ARGUMENTS);
 	/* The command tag comes from this field, and so does the wording of the executor's errors. */
 	planned->commandType = CMD_MERGE;
 	planned->relationOids = list_concat(planned->relationOids, merge.key->relids);
-	htable_merge_source_add(planned, &merge);
+	htable_merge_add_source_node(planned, &merge);
 	return planned;
 }

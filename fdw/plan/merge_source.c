@@ -8,7 +8,8 @@
  * (ExecInitInsertProjection).  This is right only if each entry refers to its own position,
  * as the entries of this node do.
  *
- * The node also computes the deferred values of merge_values.c when the upsert asks for them.
+ * The node also computes, when the upsert asks for them, the inserted values that merge_values.c has postponed until
+ * the row is known to be new.
  */
 #include "merge.h"
 
@@ -18,21 +19,21 @@
 #include "optimizer/optimizer.h"
 #include "utils/lsyscache.h"
 
-#define NODE_NAME	"HBase Merge Source"
+#define MERGE_SOURCE_NODE_NAME	"HBase Merge Source"
 
 typedef struct MergeSourceState
 {
 	CustomScanState css;
-	Oid			relid;			/* the target, for messages */
-	AttrNumber	mismatch;		/* the junk column HTABLE_MERGE_MISMATCH, or InvalidAttrNumber */
-	List	   *deferred;		/* list as in HtableMerge.deferred */
-	List	   *values;			/* ExprState of each deferred value */
+	Oid			relid;			/* OID of the MERGE's target table, for messages */
+	AttrNumber	mismatch;		/* the junk column HTABLE_MERGE_MISMATCH_COLUMN, or InvalidAttrNumber */
+	List	   *deferred;		/* inserted values that are computed on demand, as in HtableMerge.deferred */
+	List	   *values;			/* ExprState for each member of `deferred` */
 } MergeSourceState;
 
 /* ---- running ---- */
 
 static void
-begin_source(CustomScanState *node, EState *estate, int eflags)
+merge_source_begin(CustomScanState *node, EState *estate, int eflags)
 {
 	MergeSourceState *state = (MergeSourceState *) node;
 	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
@@ -40,14 +41,14 @@ begin_source(CustomScanState *node, EState *estate, int eflags)
 
 	outerPlanState(node) = ExecInitNode(outerPlan(plan), estate, eflags);
 	state->relid = linitial_oid(linitial(plan->custom_private));
-	state->mismatch = ExecFindJunkAttributeInTlist(plan->scan.plan.targetlist, HTABLE_MERGE_MISMATCH);
+	state->mismatch = ExecFindJunkAttributeInTlist(plan->scan.plan.targetlist, HTABLE_MERGE_MISMATCH_COLUMN);
 	state->deferred = lsecond(plan->custom_private);
 	foreach(lc, state->deferred)
 		state->values = lappend(state->values, ExecInitExpr(lsecond(lfirst(lc)), &node->ss.ps));
 }
 
 static void
-check_key(const MergeSourceState *state, TupleTableSlot *row)
+raise_if_join_key_mismatches(const MergeSourceState *state, TupleTableSlot *row)
 {
 	bool		is_null;
 
@@ -61,41 +62,41 @@ check_key(const MergeSourceState *state, TupleTableSlot *row)
 }
 
 static TupleTableSlot *
-next_row(CustomScanState *node)
+merge_source_next_row(CustomScanState *node)
 {
 	ExprContext *econtext = node->ss.ps.ps_ExprContext;
 	TupleTableSlot *row = ExecProcNode(outerPlanState(node));
 
 	if (TupIsNull(row))
 		return NULL;
-	check_key((MergeSourceState *) node, row);
+	raise_if_join_key_mismatches((MergeSourceState *) node, row);
 	ResetExprContext(econtext);
 	econtext->ecxt_outertuple = row;
 	return ExecProject(node->ss.ps.ps_ProjInfo);
 }
 
 static void
-end_source(CustomScanState *node)
+merge_source_end(CustomScanState *node)
 {
 	ExecEndNode(outerPlanState(node));
 }
 
 static void
-rescan_source(CustomScanState *node)
+merge_source_rescan(CustomScanState *node)
 {
 	ExecReScan(outerPlanState(node));
 }
 
 static const CustomExecMethods exec_methods = {
-	.CustomName = NODE_NAME,
-	.BeginCustomScan = begin_source,
-	.ExecCustomScan = next_row,
-	.EndCustomScan = end_source,
-	.ReScanCustomScan = rescan_source
+	.CustomName = MERGE_SOURCE_NODE_NAME,
+	.BeginCustomScan = merge_source_begin,
+	.ExecCustomScan = merge_source_next_row,
+	.EndCustomScan = merge_source_end,
+	.ReScanCustomScan = merge_source_rescan
 };
 
 static Node *
-create_state(CustomScan *plan)
+create_merge_source_state(CustomScan *plan)
 {
 	MergeSourceState *state = palloc0(sizeof(MergeSourceState));
 
@@ -121,7 +122,7 @@ htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool in
 	memcpy(nulls, proposed->tts_isnull, sizeof(bool) * desc->natts);
 	forboth(lc, state->deferred, lc2, state->values)
 	{
-		/* The columns of a partition may have another order. */
+		/* Look the column up by name, since a partition's columns may be in another order than its parent's. */
 		int			column_index = get_attnum(relid, strVal(linitial(lfirst(lc)))) - 1;
 
 		if (inserts || boolVal(lthird(lfirst(lc))))
@@ -135,8 +136,8 @@ htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool in
 /* ---- planning ---- */
 
 static const CustomScanMethods plan_methods = {
-	.CustomName = NODE_NAME,
-	.CreateCustomScanState = create_state
+	.CustomName = MERGE_SOURCE_NODE_NAME,
+	.CreateCustomScanState = create_merge_source_state
 };
 
 /*
@@ -144,7 +145,7 @@ static const CustomScanMethods plan_methods = {
  * constant NULL for dropped and generated columns.
  */
 static List *
-pass_through(const List *targets)
+make_pass_through_tlist(const List *targets)
 {
 	List	   *result = NIL;
 	const ListCell *lc;
@@ -170,9 +171,9 @@ offset_input_vars(Node *node, void *context)
 }
 
 static void
-plan_deferred(PlannedStmt *planned, List *deferred, List *targets)
+plan_deferred_insert_exprs(PlannedStmt *planned, List *deferred, List *targets)
 {
-	AttrNumber	before = ExecFindJunkAttributeInTlist(targets, HTABLE_MERGE_INPUT) - 1;
+	AttrNumber	before = ExecFindJunkAttributeInTlist(targets, HTABLE_MERGE_INPUT_COLUMN) - 1;
 	const ListCell *lc;
 
 	foreach(lc, deferred)
@@ -196,7 +197,7 @@ htable_merge_defers(const ModifyTable *upsert)
 }
 
 void
-htable_merge_source_add(PlannedStmt *planned, const HtableMerge *merge)
+htable_merge_add_source_node(PlannedStmt *planned, const HtableMerge *merge)
 {
 	Oid			relid = merge->target->relid;
 	Plan	   *source;
@@ -211,12 +212,12 @@ htable_merge_source_add(PlannedStmt *planned, const HtableMerge *merge)
 	source = outerPlan(planned->planTree);
 	if (!llast_node(TargetEntry, source->targetlist)->resjunk && merge->deferred == NIL)
 		return;
-	plan_deferred(planned, merge->deferred, source->targetlist);
+	plan_deferred_insert_exprs(planned, merge->deferred, source->targetlist);
 	scan = makeNode(CustomScan);
 	scan->methods = &plan_methods;
 	scan->custom_private = list_make2(list_make1_oid(relid), merge->deferred);
 	plan = &scan->scan.plan;
-	plan->targetlist = pass_through(source->targetlist);
+	plan->targetlist = make_pass_through_tlist(source->targetlist);
 	plan->startup_cost = source->startup_cost;
 	plan->total_cost = source->total_cost;
 	plan->plan_rows = source->plan_rows;

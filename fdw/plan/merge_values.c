@@ -30,7 +30,7 @@ static const char *const harmless_operators[] = {
 	"=", "<>", "<", "<=", ">", ">=", "->", "->>", "#>", "#>>", "@>", "<@", "&&", NULL
 };
 
-/* Harmless functions of PostgreSQL, and of its extensions uuid-ossp and pgcrypto. */
+/* Functions of PostgreSQL, uuid-ossp and pgcrypto that are safe to evaluate for rows that do not need their result. */
 static const char *const harmless_functions[] = {
 	"abs", "ceil", "ceiling", "floor", "round", "sign", "trunc",
 	"btrim", "char_length", "concat", "concat_ws", "initcap", "left", "length", "lower", "lpad", "ltrim", "md5",
@@ -43,7 +43,7 @@ static const char *const harmless_functions[] = {
 /* ---- harmless expressions ---- */
 
 static bool
-is_listed(const char *name, const char *const *list)
+name_is_in_list(const char *name, const char *const *list)
 {
 	while (*list != NULL && strcmp(*list, name) != 0)
 		list++;
@@ -66,7 +66,7 @@ function_is_harmless(Oid function)
 	proc = (Form_pg_proc) GETSTRUCT(tuple);
 	harmless = (proc->proleakproof && proc->provolatile != PROVOLATILE_VOLATILE) ||
 		((function < FirstNormalObjectId || proc->prolang == ClanguageId) &&
-		 is_listed(NameStr(proc->proname), harmless_functions));
+		 name_is_in_list(NameStr(proc->proname), harmless_functions));
 	ReleaseSysCache(tuple);
 	return harmless;
 }
@@ -98,17 +98,20 @@ operator_is_harmless(Oid operator, List *args)
 		return result == TYPCATEGORY_NUMERIC || result == TYPCATEGORY_DATETIME || result == TYPCATEGORY_TIMESPAN;
 	if (strcmp(name, "||") == 0)
 		return result == TYPCATEGORY_STRING;
-	return is_listed(name, harmless_operators) || function_is_harmless(get_opcode(operator));
+	return name_is_in_list(name, harmless_operators) || function_is_harmless(get_opcode(operator));
 }
 
-/* A cast to a string type, or within a type category such as numbers or times, is harmless: it parses no text. */
+/*
+ * Returns whether a cast is safe to evaluate needlessly: one to a string type, or within a type category such as
+ * numbers or times, since these parse no text.
+ */
 static bool
 cast_is_harmless(Oid from, Oid to)
 {
 	return TypeCategory(to) == TYPCATEGORY_STRING || TypeCategory(to) == TypeCategory(from);
 }
 
-/* Returns whether a node, regardless of its arguments, is on the allow-list of harmless expressions. */
+/* Returns whether a node, regardless of its arguments, is of a kind known to be safe to evaluate needlessly. */
 static bool
 node_is_harmless(Node *node)
 {
@@ -165,47 +168,47 @@ node_is_harmless(Node *node)
  * expression that is the same for all rows is harmless, since PostgreSQL itself may compute it before it is needed.
  */
 static bool
-may_do_harm(Node *node, void *context)
+may_fail_or_have_side_effects(Node *node, void *context)
 {
 	if (node == NULL || (!contain_vars_of_level(node, 0) && !contain_volatile_functions(node)))
 		return false;
-	return !node_is_harmless(node) || expression_tree_walker(node, may_do_harm, context);
+	return !node_is_harmless(node) || expression_tree_walker(node, may_fail_or_have_side_effects, context);
 }
 
 /* ---- deferred values ---- */
 
 static bool
-computes_all_arguments(const Node *node)
+always_evaluates_all_arguments(const Node *node)
 {
 	return IsA(node, List) || IsA(node, FuncExpr) || IsA(node, OpExpr) || IsA(node, RelabelType) ||
 		IsA(node, CoerceViaIO) || IsA(node, CoerceToDomain) || IsA(node, NullTest);
 }
 
 /*
- * Expression walker: finds a sub-select that is volatile or only conditionally evaluated.  It cannot become an input of
- * a deferred value, since inputs are computed for every row.
+ * Expression walker: finds a sub-select that is volatile or only conditionally evaluated.  An inserted value that
+ * contains one cannot be restricted to new rows, since its sub-selects would still run for every source row.
  */
 static bool
-has_guarded_subselect(Node *node, void *context)
+has_conditional_subselect(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, SubLink))
 		return contain_volatile_functions(node);
-	return computes_all_arguments(node) ? expression_tree_walker(node, has_guarded_subselect, context) :
+	return always_evaluates_all_arguments(node) ? expression_tree_walker(node, has_conditional_subselect, context) :
 		contain_subplans(node);
 }
 
 /* Expression mutator: moves each Var, Param and sub-select, which only the planner can resolve, to merge->inputs. */
 static Node *
-extract_inputs(Node *node, void *context)
+replace_inputs_by_outer_vars(Node *node, void *context)
 {
 	HtableMerge *merge = context;
 
 	if (node == NULL)
 		return NULL;
 	if (!IsA(node, Var) && !IsA(node, Param) && !IsA(node, SubLink))
-		return expression_tree_mutator(node, extract_inputs, context);
+		return expression_tree_mutator(node, replace_inputs_by_outer_vars, context);
 	merge->inputs = lappend(merge->inputs, node);
 	return (Node *) makeVar(OUTER_VAR, list_length(merge->inputs), exprType(node), exprTypmod(node),
 							exprCollation(node), 0);
@@ -222,13 +225,14 @@ htable_merge_defer_values(HtableMerge *merge)
 		Node	   *value = (Node *) entry->expr;
 		char	   *name;
 
-		if (bms_is_member(entry->resno, merge->needed) || !may_do_harm(value, NULL))
+		if (bms_is_member(entry->resno, merge->needed) || !may_fail_or_have_side_effects(value, NULL))
 			continue;
 		name = get_attname(merge->target->relid, entry->resno, false);
-		if (list_member(merge->key->early_names, makeString(name)) || has_guarded_subselect(value, NULL))
+		if (list_member(merge->key->early_names, makeString(name)) || has_conditional_subselect(value, NULL))
 		{
 			/*
-			 * The value cannot be deferred.  Without side effects, computing it early can at worst fail the statement.
+			 * The inserted value must be computed for every row, even a matched one.  That is accepted unless it is
+			 * volatile, since it can then at worst fail the statement.
 			 */
 			if (!contain_volatile_functions(value))
 				continue;
@@ -236,7 +240,7 @@ htable_merge_defer_values(HtableMerge *merge)
 							"too, because it has a sub-select, or a partition key or generated column uses it.", name);
 		}
 		merge->deferred = lappend(merge->deferred,
-								  list_make3(makeString(name), extract_inputs(value, merge),
+								  list_make3(makeString(name), replace_inputs_by_outer_vars(value, merge),
 											 makeBoolean(bms_is_member(entry->resno, merge->assigned))));
 		entry->expr = (Expr *) makeNullConst(exprType(value), exprTypmod(value), exprCollation(value));
 	}
@@ -248,18 +252,19 @@ htable_merge_defer_values(HtableMerge *merge)
 typedef struct UpdateTranslation
 {
 	HtableMerge *merge;
-	bool		assigns;		/* whether the current expression is computed for exactly the updated rows */
+	/* whether the current expression is computed for exactly the updated rows */
+	bool		runs_for_updated_rows_only;
 	bool		has_missing_value;			/* whether the UPDATE uses a source value that is not inserted */
-	bool		is_cast;		/* whether such a value is inserted only after a cast that may change it */
+	bool		is_cast;		/* whether that source value is inserted, but only after a cast that may change it */
 } UpdateTranslation;
 
 static Node *
-excluded_column(UpdateTranslation *translation, const TargetEntry *inserted)
+make_excluded_column_ref(UpdateTranslation *translation, const TargetEntry *inserted)
 {
 	HtableMerge *merge = translation->merge;
 	const Node *expr = (const Node *) inserted->expr;
 
-	if (translation->assigns)
+	if (translation->runs_for_updated_rows_only)
 		merge->assigned = bms_add_member(merge->assigned, inserted->resno);
 	else
 		merge->needed = bms_add_member(merge->needed, inserted->resno);
@@ -268,7 +273,7 @@ excluded_column(UpdateTranslation *translation, const TargetEntry *inserted)
 
 /* Returns the column of EXCLUDED that has the value of the expression, or NULL. */
 static Node *
-find_inserted(UpdateTranslation *translation, Node *node)
+find_excluded_column_for_expr(UpdateTranslation *translation, Node *node)
 {
 	List	   *integers = list_make3_oid(INT2OID, INT4OID, INT8OID);
 	Node	   *found = NULL;
@@ -281,19 +286,22 @@ find_inserted(UpdateTranslation *translation, Node *node)
 		Oid			type = exprType((Node *) entry->expr);
 		Node	   *column = NULL;
 
-		/* Each call of a volatile function has a value of its own. */
+		/*
+		 * Two calls of a volatile function differ, so an equal expression in the INSERT need not have the UPDATE's
+		 * value.
+		 */
 		if (contain_volatile_functions((Node *) entry->expr))
 			continue;
 		if (equal(entry->expr, node))
-			column = excluded_column(translation, entry);
+			column = make_excluded_column_ref(translation, entry);
 		else if (IsA(entry->expr, RelabelType) && equal(((RelabelType *) entry->expr)->arg, node))
-			column = (Node *) makeRelabelType((Expr *) excluded_column(translation, entry), exprType(node),
+			column = (Node *) makeRelabelType((Expr *) make_excluded_column_ref(translation, entry), exprType(node),
 											  exprTypmod(node), exprCollation(node), COERCE_IMPLICIT_CAST);
 		/* These casts preserve an integer or fail, so casting back yields the source's value. */
 		else if (is_cast && list_member_oid(integers, exprType(node)) &&
 				 (list_member_oid(integers, getBaseType(type)) ||
 				  (type == NUMERICOID && exprTypmod((Node *) entry->expr) < 0)))
-			column = coerce_to_target_type(NULL, excluded_column(translation, entry), type, exprType(node), -1,
+			column = coerce_to_target_type(NULL, make_excluded_column_ref(translation, entry), type, exprType(node), -1,
 										   COERCION_ASSIGNMENT, COERCE_IMPLICIT_CAST, -1);
 		translation->is_cast |= is_cast && column == NULL;
 		if (found == NULL)
@@ -304,11 +312,11 @@ find_inserted(UpdateTranslation *translation, Node *node)
 
 /* Expression mutator: replaces the source's values in an expression of the UPDATE by columns of EXCLUDED. */
 static Node *
-translate(Node *node, void *context)
+replace_source_by_excluded(Node *node, void *context)
 {
 	UpdateTranslation *translation = context;
 	int			target = translation->merge->query->resultRelation;
-	bool		assigns = translation->assigns;
+	bool		runs_for_updated_rows_only = translation->runs_for_updated_rows_only;
 	Node	   *result;
 
 	if (node == NULL || IsA(node, Const) || IsA(node, Param) || (IsA(node, Var) && ((Var *) node)->varno == target))
@@ -320,14 +328,14 @@ translate(Node *node, void *context)
 			translation->has_missing_value = true;
 		return copyObject(node);
 	}
-	result = find_inserted(translation, node);
+	result = find_excluded_column_for_expr(translation, node);
 	if (result != NULL)
 		return result;
 	if (IsA(node, Var))
 		translation->has_missing_value = true;
-	translation->assigns = assigns && computes_all_arguments(node);
-	result = expression_tree_mutator(node, translate, context);
-	translation->assigns = assigns;
+	translation->runs_for_updated_rows_only = runs_for_updated_rows_only && always_evaluates_all_arguments(node);
+	result = expression_tree_mutator(node, replace_source_by_excluded, context);
+	translation->runs_for_updated_rows_only = runs_for_updated_rows_only;
 	return result;
 }
 
@@ -336,15 +344,15 @@ translate(Node *node, void *context)
  * volatile: a row takes only one of the actions, so the value is still used once.
  */
 static TargetEntry *
-translate_target(UpdateTranslation *translation, TargetEntry *target)
+translate_update_set_entry(UpdateTranslation *translation, TargetEntry *target)
 {
 	const TargetEntry *inserted = get_tle_by_resno(translation->merge->insert->targetList, target->resno);
 	TargetEntry *result = flatCopyTargetEntry(target);
 
 	if (!target->resjunk && inserted != NULL && equal(inserted->expr, target->expr))
-		result->expr = (Expr *) excluded_column(translation, inserted);
+		result->expr = (Expr *) make_excluded_column_ref(translation, inserted);
 	else
-		result->expr = (Expr *) translate((Node *) target->expr, translation);
+		result->expr = (Expr *) replace_source_by_excluded((Node *) target->expr, translation);
 	return result;
 }
 
@@ -354,10 +362,10 @@ htable_merge_translate_update(HtableMerge *merge)
 	UpdateTranslation translation = {.merge = merge};
 	const ListCell *lc;
 
-	merge->where = translate(merge->update->qual, &translation);
-	translation.assigns = true;
+	merge->where = replace_source_by_excluded(merge->update->qual, &translation);
+	translation.runs_for_updated_rows_only = true;
 	foreach(lc, merge->update->targetList)
-		merge->set = lappend(merge->set, translate_target(&translation, lfirst_node(TargetEntry, lc)));
+		merge->set = lappend(merge->set, translate_update_set_entry(&translation, lfirst_node(TargetEntry, lc)));
 	if (merge->where == NULL)
 		merge->needed = bms_add_members(merge->needed, merge->assigned);
 	return !translation.has_missing_value ? NULL :

@@ -36,10 +36,11 @@ typedef struct HtableClause
 	HtableClauseState state;
 	HtableTarget target;
 	List	   *cond;			/* Pushed-down condition; NIL if the clause is local. */
-	const char *reason;			/* Reason for the state, shown by EXPLAIN. */
+	const char *reason;			/* Why the clause is evaluated locally or rechecked, as shown by EXPLAIN. */
 	int			first_expr;		/* Index in HtableClauses.exprs of the clause's first right operand. */
-	int			nexprs;			/* Number of its right operands. */
-	bool		skips;			/* Whether the clause narrows the key ranges only through HtableClauses.skip. */
+	int			nexprs;			/* Number of the clause's right operands in HtableClauses.exprs. */
+	/* Whether the clause narrows the key ranges only in a skip scan (HtableClauses.skip). */
+	bool		skips;
 } HtableClause;
 
 typedef struct HtableClauseContext
@@ -73,7 +74,7 @@ typedef struct HtableSkip
 	List	   *computed;		/* Conditions that compute key parts, in addition to HtableClauses.computed. */
 	double		part;			/* Fraction of the rows in the key ranges that is read. */
 	Cost		cost;			/* Cost of enumerating the values. */
-	int			budget;			/* Maximum number of values that it pays to enumerate. */
+	int			budget;			/* Maximum number of distinct key prefixes that it pays to enumerate. */
 } HtableSkip;
 
 typedef struct HtableClauses
@@ -97,7 +98,9 @@ extern const HtableClauses *htable_clauses_for_index(PlannerInfo *root, RelOptIn
 
 /* ---- clause_computed.c: parts of the key that are generated columns of other parts ---- */
 
-/* Returns a condition HTABLE_COND_COMPUTED for each part that a scan can compute. */
+/*
+ * Returns a condition HTABLE_COND_COMPUTED for each row key part that is a generated column which a scan can compute.
+ */
 extern List *htable_computed_find(PlannerInfo *root, const HtableMapping *mapping);
 
 /* ---- clause_asof.c: conditions on ':as_of' ---- */
@@ -114,7 +117,11 @@ typedef struct HtableScanOrder
 {
 	List	   *pathkeys;
 	bool		reversed;
-	List	   *signed_parts;	/* Signed key parts that need seeks to be read in order (HTABLE_SEEK_SIGNED). */
+	/*
+	 * Signed key parts whose negative values, which HBase sorts last, are read separately to get numeric order
+	 * (HTABLE_SEEK_SIGNED).
+	 */
+	List	   *signed_parts;
 } HtableScanOrder;
 
 /*
@@ -144,7 +151,10 @@ extern HtableScanOrder htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, 
  */
 extern int	htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within);
 
-/* These convert a plain scan's path into one that seeks, for signed key order or DISTINCT, and adjust its cost. */
+/*
+ * These turn a plain scan's path into one that reads its key ranges in pieces, and adjust its cost: to return signed
+ * key parts in numeric order, or to skip to the next group for DISTINCT.
+ */
 extern void htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts);
 extern void htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, List *within, int nparts);
 
@@ -152,7 +162,7 @@ extern void htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List 
 
 extern double htable_selectivity(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
-/* Like htable_selectivity, but by PostgreSQL's estimates alone, without knowledge of the row keys. */
+/* Returns the selectivity of the clauses by PostgreSQL's estimates alone, without knowledge of the row keys. */
 extern double htable_selectivity_of_core(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
 /* ---- cost.c: sizes of relations, rows and costs of their scans ---- */
@@ -177,14 +187,15 @@ typedef struct HtableRelInfo
 	bool		may_skip;		/* Whether size and row costs are known, so that a skip scan can be costed. */
 	bool		by_keys;		/* Whether the restrictions fix the whole row key, to one or more values. */
 	bool		has_rows;		/* Whether rel->rows has been set to the rows that pass the restrictions. */
-	bool		has_changing_hash;	/* Whether htable_has_changing_hash is true for any expression of the scan. */
+	/* Whether an expression of the scan has a hashed sub-select whose result may change between rescans. */
+	bool		has_changing_hash;
 	bool		analyzed;		/* Whether the table has statistics from ANALYZE. */
 	struct HtableTableSize *size;	/* Size reported by HBase if there are no statistics, or NULL. */
 
 	/* Computed on demand by selectivity.c. */
 	bool		has_key_part;	/* Whether key_clauses and key_part have been computed. */
 	List	   *key_clauses;	/* Restrictions whose key ranges are known at plan time. */
-	double		key_part;		/* Fraction of the table's rows that lies in those ranges. */
+	double		key_part;		/* Fraction of the table's rows that lies in the key ranges of `key_clauses`. */
 
 	/* Set by rowcost.c. */
 	HtableRowCost row;
@@ -205,11 +216,11 @@ extern void htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPath
 
 /* Estimates the number of rows in the key ranges of the classified clauses. */
 extern double htable_cost_rows_read(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified);
-/* Estimates how many of those rows pass HBase's filter, which excludes the clauses in `unsent`. */
+/* Estimates how many rows in the clauses' key ranges pass HBase's filter, which excludes the clauses in `unsent`. */
 extern double htable_cost_rows_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified,
 									const List *unsent);
 
-/* Returns the fraction of all rows that passes the filter, which is not rounded up to one row. */
+/* Returns the fraction of the table's rows that HBase sends, without rounding the estimate up to one row. */
 extern double htable_cost_part_sent(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified,
 									const List *unsent);
 
@@ -250,8 +261,8 @@ typedef struct HtableIndexUse
 	const struct HtableIndex *index;
 	const HtableClauses *classified;
 	List	   *rinfos;			/* RestrictInfos that narrow the index's key ranges. */
-	List	   *conds;			/* Pushed-down condition of each of them. */
-	double		entries;		/* Estimated number of index entries in these ranges. */
+	List	   *conds;			/* Pushed-down condition for each member of `rinfos`. */
+	double		entries;		/* Estimated number of index entries in the key ranges of `conds`. */
 } HtableIndexUse;
 
 /* Finds the usable secondary indexes for HtableRelInfo.indexes.  Before ANALYZE it may lower rel->rows. */
@@ -272,7 +283,10 @@ extern List *htable_index_plan(const HtableIndexUse *use, const HtableMapping *t
 
 /* ---- rowcost.c: what one row costs, and which conditions are worth a filter ---- */
 
-/* Sets the fields `row`, `tests` and `unsent` of the relation's HtableRelInfo. */
+/*
+ * Estimates a scan's cost per row and chooses the conditions to check locally; sets `row`, `tests` and `unsent` in the
+ * relation's HtableRelInfo.
+ */
 extern void htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel);
 
 /* Returns the size in bytes, per row, of the cells that the query uses. */
@@ -290,15 +304,16 @@ extern HtableMarkerRule htable_columns_rule(PlannerInfo *root, const RelOptInfo 
 											AttrNumber *marker_attno);
 
 /*
- * Returns the plan item HTABLE_PRIVATE_PREFILTER, by which an UPDATE or DELETE first finds its rows with a narrow read,
- * or NIL.  `local` has the locally checked clauses, and `deciding` has those plus the clauses on cells.
+ * Returns the plan item HTABLE_PRIVATE_PREFILTER, by which an UPDATE or DELETE first finds its rows by reading only the
+ * columns of its conditions, or NIL.  `local` has the locally checked clauses, and `deciding` has those plus the
+ * clauses on cells.
  */
 extern List *htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding);
 
 /* ---- syscolumns.c: system columns, of which only tableoid is supported ---- */
 
 /* Returns the range table index of the table that the statement names: `rti` itself, or its top inheritance parent. */
-extern Index htable_named_relation(PlannerInfo *root, Index rti);
+extern Index htable_top_parent_rti(PlannerInfo *root, Index rti);
 
 /* Raises 0A000 if `offsets`, a set from pull_varattnos, has a system column other than tableoid. */
 extern void htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping);
@@ -340,7 +355,8 @@ extern bool htable_target_wants_times_only(List *planned, Bitmapset *wanted,
 typedef struct HtableLookupPlan
 {
 	int			param;			/* Executor parameter through which the two sides communicate. */
-	CustomScan *ahead;			/* The outer side's read-ahead node, which is planned first. */
+	/* Plan node on the join's outer side that reads a batch of rows ahead; it is planned first. */
+	CustomScan *ahead;
 } HtableLookupPlan;
 
 /* Returns a copy of `path` that is marked as the inner side of the lookup join. */
@@ -374,22 +390,25 @@ typedef struct HtableUniqueKey
  * Describes a relation's row key.  Returns NULL unless the relation is a foreign table of htable_fdw in shape "row", or
  * all its partitions are, with the same key columns.
  */
-extern HtableUniqueKey *htable_unique_key(Oid relid);
+extern HtableUniqueKey *htable_describe_unique_row_key(Oid relid);
 
 /* Are these the names of the key's columns, in any order? */
-extern bool htable_unique_key_is(const HtableUniqueKey *key, const List *names);
+extern bool htable_unique_key_has_columns(const HtableUniqueKey *key, const List *names);
 
 /* Returns the key's column names as a comma-separated list, as in ON CONFLICT (...). */
-extern const char *htable_unique_key_show(const HtableUniqueKey *key);
+extern const char *htable_unique_key_column_list(const HtableUniqueKey *key);
 
 /* ---- merge_source.c: the values of a MERGE that are computed only for the action that needs them ---- */
 
-/* Returns whether the upsert is a rewritten MERGE with deferred values, which are NULL in its proposed rows. */
+/*
+ * Returns whether the upsert is a rewritten MERGE that computes some inserted values only once it knows whether the row
+ * exists.  These values are NULL in its proposed rows.
+ */
 extern bool htable_merge_defers(const ModifyTable *upsert);
 
 /*
- * Computes the deferred values of the current source row into `proposed`: all of them if the row is inserted, and
- * otherwise those that the UPDATE uses.
+ * For a MERGE run as an upsert: computes into `proposed` the inserted values that were postponed until the row's action
+ * was known.  Computes all of them if the row is inserted, and otherwise those that the UPDATE uses.
  */
 extern void htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts);
 

@@ -11,40 +11,40 @@
 #include "optimizer/restrictinfo.h"
 
 /* Cost of evaluating one filter comparison on one cell. */
-#define CELL_TEST_COST		0.0005
+#define FILTER_COST_PER_CELL_COMPARISON		0.0005
 /* A comparison in an OR counts as this number of comparisons, because HBase remembers a cell for each arm. */
-#define OR_ARM_WEIGHT		4
+#define OR_ARM_COMPARISON_COST_FACTOR		4
 
 /* Number of cells assumed for a map column. */
-#define DEFAULT_MAP_CELLS			10
+#define DEFAULT_CELLS_PER_MAP_COLUMN			10
 
 /* Minimum number of rows read for an OR or a list to be evaluated locally instead of by HBase's filter. */
-#define LOCAL_FILTER_MIN_ROWS			10000
+#define MIN_ROWS_READ_TO_FILTER_LOCALLY			10000
 /* Maximum factor by which local evaluation may increase the rows sent; the network may be slower than its cost says. */
-#define LOCAL_FILTER_MAX_GROWTH			2.5
+#define LOCAL_FILTER_MAX_ROWS_SENT_FACTOR			2.5
 
 /* ---- comparisons ---- */
 
 /* Estimates the number of filter comparisons in a condition on cells.  A simple comparison counts as `each`. */
 static double
-count_tests(PlannerInfo *root, const List *cond, const List *exprs, double each)
+estimate_filter_comparisons(PlannerInfo *root, const List *cond, const List *exprs, double each)
 {
 	HtableCondTag tag = intVal(linitial(cond));
 	double		n = 0;
 
 	if (tag == HTABLE_COND_OR || tag == HTABLE_COND_CELL_ANY)
-		each = OR_ARM_WEIGHT;
+		each = OR_ARM_COMPARISON_COST_FACTOR;
 	if (tag == HTABLE_COND_CELL_ANY || tag == HTABLE_COND_CELL_NONE)
 		return each * compat_estimate_array_length(root, list_nth(exprs, intVal(llast(cond))));
 	if (tag != HTABLE_COND_AND && tag != HTABLE_COND_OR)
 		return each;
 	for (int i = 1; i < list_length(cond); i++)
-		n += count_tests(root, list_nth(cond, i), exprs, each);
+		n += estimate_filter_comparisons(root, list_nth(cond, i), exprs, each);
 	return n;
 }
 
 static bool
-is_cell_filter(const HtableClause *clause)
+clause_becomes_cell_filter(const HtableClause *clause)
 {
 	return clause->state != HTABLE_CLAUSE_LOCAL && clause->target == HTABLE_TARGET_CELLS;
 }
@@ -53,7 +53,7 @@ is_cell_filter(const HtableClause *clause)
 
 /* Estimates the cells per row of `columns`, or with `all` of all columns, and sets *bytes to their total size. */
 static double
-count_cells(const HtableMapping *mapping, const Bitmapset *columns, bool all, double *bytes)
+estimate_cells_per_row(const HtableMapping *mapping, const Bitmapset *columns, bool all, double *bytes)
 {
 	double		n = 0;
 
@@ -66,7 +66,7 @@ count_cells(const HtableMapping *mapping, const Bitmapset *columns, bool all, do
 			(column->kind != HTABLE_COLUMN_CELL && column->kind != HTABLE_COLUMN_MAP &&
 			 column->kind != HTABLE_COLUMN_VALUE))
 			continue;
-		n += column->kind == HTABLE_COLUMN_MAP ? DEFAULT_MAP_CELLS : 1;
+		n += column->kind == HTABLE_COLUMN_MAP ? DEFAULT_CELLS_PER_MAP_COLUMN : 1;
 		*bytes += htable_cost_cell_bytes(mapping, column);
 	}
 	*bytes = Max(*bytes, HTABLE_CELL_OVERHEAD_BYTES);
@@ -75,7 +75,7 @@ count_cells(const HtableMapping *mapping, const Bitmapset *columns, bool all, do
 
 /* Returns whether HBase sends all cells of each row.  Sets *wanted to the columns that the query needs. */
 static bool
-sends_all(PlannerInfo *root, RelOptInfo *rel, Bitmapset **wanted)
+hbase_sends_all_cells(PlannerInfo *root, RelOptInfo *rel, Bitmapset **wanted)
 {
 	List	   *clauses = extract_actual_clauses(rel->baserestrictinfo, false);
 	AttrNumber	ignored;
@@ -93,33 +93,34 @@ htable_rowcost_used_bytes(PlannerInfo *root, RelOptInfo *rel)
 	Bitmapset  *wanted = htable_columns_wanted(root, rel, extract_actual_clauses(rel->baserestrictinfo, false));
 	double		bytes;
 
-	count_cells(((HtableRelInfo *) rel->fdw_private)->mapping, wanted, false, &bytes);
+	estimate_cells_per_row(((HtableRelInfo *) rel->fdw_private)->mapping, wanted, false, &bytes);
 	return bytes;
 }
 
 /* ---- conditions that are cheaper to evaluate locally ---- */
 
 static void
-choose_local_conditions(PlannerInfo *root, RelOptInfo *rel, Cost comparison_cost)
+choose_conditions_to_check_locally(PlannerInfo *root, RelOptInfo *rel, Cost comparison_cost)
 {
 	HtableRelInfo *info = rel->fdw_private;
 	double		read = htable_cost_rows_read(root, rel, &info->restrictions);
 	double		least = rel->tuples * htable_cost_part_sent(root, rel, &info->restrictions, NIL);
 	double		sent = least;
 
-	for (int i = 0; i < list_length(rel->baserestrictinfo) && read >= LOCAL_FILTER_MIN_ROWS; i++)
+	for (int i = 0; i < list_length(rel->baserestrictinfo) && read >= MIN_ROWS_READ_TO_FILTER_LOCALLY; i++)
 	{
 		const HtableClause *clause = &info->restrictions.clauses[i];
 		List	   *unsent;
-		double		tests = is_cell_filter(clause) ? count_tests(root, clause->cond, info->restrictions.exprs, 1) : 0;
+		double		tests = clause_becomes_cell_filter(clause) ?
+			estimate_filter_comparisons(root, clause->cond, info->restrictions.exprs, 1) : 0;
 		Cost		saved = tests * comparison_cost;
 		double		more;
 
-		if (tests < OR_ARM_WEIGHT)
+		if (tests < OR_ARM_COMPARISON_COST_FACTOR)
 			continue;
 		unsent = lappend(list_copy(info->unsent), list_nth(rel->baserestrictinfo, i));
 		more = rel->tuples * htable_cost_part_sent(root, rel, &info->restrictions, unsent);
-		if (more > LOCAL_FILTER_MAX_GROWTH * least || (more - sent) * info->row.send >= read * saved)
+		if (more > LOCAL_FILTER_MAX_ROWS_SENT_FACTOR * least || (more - sent) * info->row.send >= read * saved)
 			continue;
 		info->unsent = unsent;
 		info->row.read -= saved;
@@ -138,21 +139,23 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
 	{
-		if (is_cell_filter(&info->restrictions.clauses[i]))
-			info->tests += count_tests(root, info->restrictions.clauses[i].cond, info->restrictions.exprs, 1);
+		if (clause_becomes_cell_filter(&info->restrictions.clauses[i]))
+			info->tests += estimate_filter_comparisons(root, info->restrictions.clauses[i].cond,
+													   info->restrictions.exprs, 1);
 	}
 	info->row.bytes = info->row.stored_bytes = rel->reltarget->width + HTABLE_CELL_OVERHEAD_BYTES;
-	/* Skip this for lookups by row key: their cost is dominated by the RPCs, and they are planned often. */
+	/* Skip the following estimate for lookups by row key: RPCs dominate their cost, and they are planned often. */
 	if (!info->by_keys)
 	{
-		bool		all = sends_all(root, rel, &wanted);
+		bool		all = hbase_sends_all_cells(root, rel, &wanted);
 
-		stored = count_cells(info->mapping, NULL, true, &info->row.stored_bytes);
-		seen = count_cells(info->mapping, wanted, all, &info->row.bytes);
+		stored = estimate_cells_per_row(info->mapping, NULL, true, &info->row.stored_bytes);
+		seen = estimate_cells_per_row(info->mapping, wanted, all, &info->row.bytes);
 	}
-	info->row.read = can->row_read_cost + can->cell_read_cost * stored + CELL_TEST_COST * seen * info->tests;
+	info->row.read = can->row_read_cost + can->cell_read_cost * stored +
+		FILTER_COST_PER_CELL_COMPARISON * seen * info->tests;
 	info->row.send = can->cell_send_cost * seen + can->byte_send_cost * info->row.bytes;
 	if (info->tests > 0 && info->analyzed && !info->by_keys && info->mapping->options->shape == HTABLE_SHAPE_ROW &&
 		htable_takes_whole(root))
-		choose_local_conditions(root, rel, CELL_TEST_COST * seen);
+		choose_conditions_to_check_locally(root, rel, FILTER_COST_PER_CELL_COMPARISON * seen);
 }

@@ -19,23 +19,23 @@
  * milliseconds at most.  Groups grow after ANALYZE while their number stays, and a seek spares the region servers the
  * whole group.
  */
-#define CHEAP_GROUPS		DEFAULT_NUM_DISTINCT
-/* Number of rows that each of those groups is costed as. */
-#define CHEAP_GROUP_ROWS	4
+#define MAX_GROUPS_COSTED_AS_ROWS		DEFAULT_NUM_DISTINCT
+/* Cost, in rows read, of seeking to one of the first MAX_GROUPS_COSTED_AS_ROWS groups of a DISTINCT scan. */
+#define GROUP_SEEK_COST_IN_ROWS	4
 
-/* A DISTINCT scan's budget of reads allows this multiple of the expected number. */
-#define SEEK_BUDGET_FACTOR			2
-/* Number of reads added to that budget. */
-#define SEEK_BUDGET_EXTRA_READS			16
+/* A DISTINCT scan that seeks from group to group may make this multiple of the expected number of reads. */
+#define DISTINCT_READ_LIMIT_FACTOR			2
+/* Number of reads that a seeking DISTINCT scan may make beyond DISTINCT_READ_LIMIT_FACTOR times the expected number. */
+#define DISTINCT_READ_LIMIT_EXTRA			16
 
-/* The budget also allows at least as many reads as cost this fraction of reading all rows. */
-#define SEEK_TRIAL_FRACTION			0.25
+/* A seeking DISTINCT scan may always make as many reads as cost this fraction of reading all rows. */
+#define SEEK_BUDGET_SHARE_OF_FULL_SCAN			0.25
 
 /* ---- which queries need one row of each group ---- */
 
 /* Returns the expressions that determine the result if the query ignores duplicate rows, and otherwise NIL. */
 static List *
-deciding_exprs(PlannerInfo *root)
+exprs_defining_distinct_rows(PlannerInfo *root)
 {
 	const Query *query = root->parse;
 	List	   *all = list_make2(root->processed_tlist, query->havingQual);
@@ -59,7 +59,7 @@ deciding_exprs(PlannerInfo *root)
  * Returns the number of the key part that the query's column `node` maps to in `rel`, which may be a partition, or -1.
  */
 static int
-key_part_of(PlannerInfo *root, const RelOptInfo *rel, const Node *node)
+key_part_number_of_column(PlannerInfo *root, const RelOptInfo *rel, const Node *node)
 {
 	const RelOptInfo *top = IS_OTHER_REL(rel) ? find_base_rel(root, bms_singleton_member(rel->top_parent_relids)) : rel;
 	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
@@ -91,13 +91,14 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 	if (!htable_enable_skip_scan || nkeys < 2 || info->by_keys || rel->lateral_relids != NULL ||
 		!htable_order_is_usable(info->mapping))
 		return 0;
-	foreach(lc, pull_var_clause((Node *) deciding_exprs(root), PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
+	foreach(lc, pull_var_clause((Node *) exprs_defining_distinct_rows(root),
+								PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
 	{
-		int			part = key_part_of(root, rel, lfirst(lc));
+		int			part = key_part_number_of_column(root, rel, lfirst(lc));
 
 		nparts = part < 0 ? nkeys : Max(nparts, part + 1);
 	}
-	/* The scan evaluates its quals twice. */
+	/* A seeking scan evaluates its quals twice, so they must have no volatile function or sub-select. */
 	quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
 	if (nparts == 0 || nparts == nkeys || contain_volatile_functions(quals) || contain_subplans(quals))
 		return 0;
@@ -114,7 +115,7 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 
 /* Estimates the number of distinct values of the first `nparts` key parts among the rows that the scan reads. */
 static double
-count_groups(PlannerInfo *root, RelOptInfo *rel, int nparts)
+estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	List	   *vars = NIL;
@@ -136,7 +137,7 @@ count_groups(PlannerInfo *root, RelOptInfo *rel, int nparts)
 }
 
 static Cost
-read_cost(const Path *path)
+rpc_cost_of_one_seek(const Path *path)
 {
 	const HtableTableOptions *options = ((HtableRelInfo *) path->parent->fdw_private)->mapping->options;
 
@@ -145,18 +146,19 @@ read_cost(const Path *path)
 
 /* Returns the cost of seeking to all groups but the first, each of which takes `reads` reads. */
 static Cost
-groups_cost(const Path *path, double groups, int reads)
+cost_of_seeking_all_groups(const Path *path, double groups, int reads)
 {
 	const HtableRelInfo *info = path->parent->fdw_private;
-	double		cheap = info->mapping->options->can->seeks_slowly ? 0 : Min(groups - 1, CHEAP_GROUPS);
+	double		cheap = info->mapping->options->can->seeks_slowly ? 0 : Min(groups - 1, MAX_GROUPS_COSTED_AS_ROWS);
 
-	return cheap * CHEAP_GROUP_ROWS * Max(info->mapping->options->salt_buckets, 1) * (info->row.read + info->row.send) +
-		(groups - 1 - cheap) * reads * read_cost(path);
+	return cheap * GROUP_SEEK_COST_IN_ROWS * Max(info->mapping->options->salt_buckets,
+												 1) * (info->row.read + info->row.send) +
+		(groups - 1 - cheap) * reads * rpc_cost_of_one_seek(path);
 }
 
 /* Stores the seek parameters in the path's fdw_private, in the order of HtableSeekPrivate. */
 static void
-set_seek(ForeignPath *path, List *signed_parts, int promised, int nparts, double budget)
+store_seek_params_in_path(ForeignPath *path, List *signed_parts, int promised, int nparts, double budget)
 {
 	lthird(path->fdw_private) = list_make4(signed_parts, makeInteger(promised), makeInteger(nparts),
 										   makeInteger((int) Min(budget, PG_INT32_MAX)));
@@ -170,11 +172,11 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 	 * a sort is unbounded if the row estimate is too low.
 	 */
 	if (root->parse->limitCount == NULL)
-		path->path.total_cost += read_cost(&path->path);
+		path->path.total_cost += rpc_cost_of_one_seek(&path->path);
 	/* With several key prefixes, probing for them may read each row a second time. */
-	if (count_groups(root, path->path.parent, llast_int(signed_parts)) > 1)
+	if (estimate_distinct_key_prefixes(root, path->path.parent, llast_int(signed_parts)) > 1)
 		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
-	set_seek(path, signed_parts, list_length(signed_parts), 0, 0);
+	store_seek_params_in_path(path, signed_parts, list_length(signed_parts), 0, 0);
 }
 
 void
@@ -182,17 +184,17 @@ htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, L
 {
 	RelOptInfo *rel = path->path.parent;
 	const HtableRelInfo *info = rel->fdw_private;
-	double		groups = count_groups(root, rel, nparts);
+	double		groups = estimate_distinct_key_prefixes(root, rel, nparts);
 	int			reads = 1 + 2 * list_length(within);
-	Cost		startup = read_cost(&path->path) + (info->restrictions.skip != NULL ?
-													info->restrictions.skip->cost : 0);
+	Cost		startup = rpc_cost_of_one_seek(&path->path) + (info->restrictions.skip != NULL ?
+															   info->restrictions.skip->cost : 0);
 	Cost		all_rows = path->path.total_cost - startup;
 
-	set_seek(path, list_union_int(promised, within), list_length(promised), nparts,
-			 Max(SEEK_BUDGET_FACTOR * groups * reads + SEEK_BUDGET_EXTRA_READS,
-				 SEEK_TRIAL_FRACTION * all_rows / read_cost(&path->path)));
+	store_seek_params_in_path(path, list_union_int(promised, within), list_length(promised), nparts,
+							  Max(DISTINCT_READ_LIMIT_FACTOR * groups * reads + DISTINCT_READ_LIMIT_EXTRA,
+								  SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / rpc_cost_of_one_seek(&path->path)));
 	path->path.startup_cost = startup;
-	path->path.total_cost = startup + groups_cost(&path->path, groups, reads) +
+	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads) +
 		all_rows * Min(groups / path->path.rows, 1);
 	path->path.rows = Min(path->path.rows, groups);
 }

@@ -17,7 +17,7 @@
 #include "optimizer/prep.h"
 #include "parser/parsetree.h"
 
-#define CTID_OFFSET	(SelfItemPointerAttributeNumber - FirstLowInvalidHeapAttributeNumber)
+#define CTID_VARATTNO_BIT	(SelfItemPointerAttributeNumber - FirstLowInvalidHeapAttributeNumber)
 
 void
 htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping)
@@ -35,7 +35,7 @@ htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping)
 }
 
 Index
-htable_named_relation(PlannerInfo *root, Index rti)
+htable_top_parent_rti(PlannerInfo *root, Index rti)
 {
 	while (root->append_rel_array != NULL && root->append_rel_array[rti] != NULL &&
 		   planner_rt_fetch(root->append_rel_array[rti]->parent_relid, root)->rtekind == RTE_RELATION)
@@ -48,7 +48,7 @@ htable_named_relation(PlannerInfo *root, Index rti)
  * partitions of a table that is joined to such rows and also has local partitions.
  */
 static bool
-core_needs_ctid(PlannerInfo *root, Index rti, Index named)
+postgres_itself_requests_ctid(PlannerInfo *root, Index rti, Index named)
 {
 	PlanRowMark *mark = get_plan_rowmark(root->rowMarks, named);
 
@@ -57,7 +57,7 @@ core_needs_ctid(PlannerInfo *root, Index rti, Index named)
 }
 
 static bool
-is_ctid(Node *expr, Index rti)
+expr_is_ctid(Node *expr, Index rti)
 {
 	while (IsA(expr, CoerceViaIO) || IsA(expr, RelabelType))
 		expr = IsA(expr, CoerceViaIO) ? (Node *) ((CoerceViaIO *) expr)->arg
@@ -68,7 +68,7 @@ is_ctid(Node *expr, Index rti)
 
 /* Returns whether the query only outputs the relation's ctid, possibly cast, and uses it for nothing else. */
 static bool
-only_outputs_ctid(PlannerInfo *root, Index named)
+query_only_outputs_ctid(PlannerInfo *root, Index named)
 {
 	RelOptInfo *rel = find_base_rel(root, named);
 	ListCell   *lc;
@@ -85,8 +85,8 @@ only_outputs_ctid(PlannerInfo *root, Index named)
 		Bitmapset  *offsets = NULL;
 
 		pull_varattnos((Node *) tle->expr, named, &offsets);
-		if (bms_is_member(CTID_OFFSET, offsets) &&
-			(tle->ressortgroupref != 0 || !is_ctid((Node *) tle->expr, named)))
+		if (bms_is_member(CTID_VARATTNO_BIT, offsets) &&
+			(tle->ressortgroupref != 0 || !expr_is_ctid((Node *) tle->expr, named)))
 			return false;
 	}
 	return true;
@@ -95,7 +95,7 @@ only_outputs_ctid(PlannerInfo *root, Index named)
 void
 htable_syscolumns_check(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping)
 {
-	Index		named = htable_named_relation(root, rel->relid);
+	Index		named = htable_top_parent_rti(root, rel->relid);
 	Bitmapset  *tested = NULL;
 	Bitmapset  *wanted = NULL;
 	ListCell   *lc;
@@ -104,11 +104,11 @@ htable_syscolumns_check(PlannerInfo *root, RelOptInfo *rel, const HtableMapping 
 		pull_varattnos((Node *) lfirst_node(RestrictInfo, lc)->clause, rel->relid, &tested);
 	htable_syscolumns_refuse(tested, mapping);
 	pull_varattnos((Node *) rel->reltarget->exprs, rel->relid, &wanted);
-	if (bms_is_member(CTID_OFFSET, wanted) &&
-		(core_needs_ctid(root, rel->relid, named) || only_outputs_ctid(root, named)))
-		wanted = bms_del_member(wanted, CTID_OFFSET);
+	if (bms_is_member(CTID_VARATTNO_BIT, wanted) &&
+		(postgres_itself_requests_ctid(root, rel->relid, named) || query_only_outputs_ctid(root, named)))
+		wanted = bms_del_member(wanted, CTID_VARATTNO_BIT);
 	htable_syscolumns_refuse(wanted, mapping);
 	/* check the statement's own references to rows that it changes or locks, including those in RETURNING */
-	if (core_needs_ctid(root, rel->relid, named) && !only_outputs_ctid(root, named))
+	if (postgres_itself_requests_ctid(root, rel->relid, named) && !query_only_outputs_ctid(root, named))
 		htable_syscolumns_refuse(htable_target_words(root, named), mapping);
 }

@@ -29,7 +29,7 @@ typedef struct PartitionHierarchy
 {
 	List	   *leaves;
 	List	   *parents;
-	List	   *routers;		/* the parents that have more than one partition */
+	List	   *multi_partition_parents;		/* the partitioned tables that have more than one partition */
 } PartitionHierarchy;
 
 /* ---- partitions ---- */
@@ -39,7 +39,7 @@ typedef struct PartitionHierarchy
  * already has it.  The caller has locked the relation.
  */
 static bool
-begins_with_local_partition(Oid relid)
+first_partition_is_local(Oid relid)
 {
 	Relation	target = table_open(relid, NoLock);
 	const PartitionDescData *partitions = target->rd_partdesc;
@@ -52,7 +52,7 @@ begins_with_local_partition(Oid relid)
 
 /* Collects the hierarchy.  Returns false, early, if a leaf is not a foreign table of htable_fdw. */
 static bool
-collect_hierarchy(Oid relid, PartitionHierarchy *hierarchy)
+collect_partition_hierarchy(Oid relid, PartitionHierarchy *hierarchy)
 {
 	Relation	catalog;
 	SysScanDesc scan;
@@ -77,13 +77,13 @@ collect_hierarchy(Oid relid, PartitionHierarchy *hierarchy)
 		if (link->inhdetachpending)
 			continue;
 		partitions++;
-		all_ours = collect_hierarchy(link->inhrelid, hierarchy);
+		all_ours = collect_partition_hierarchy(link->inhrelid, hierarchy);
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
 	hierarchy->parents = lappend_oid(hierarchy->parents, relid);
 	if (partitions > 1)
-		hierarchy->routers = lappend_oid(hierarchy->routers, relid);
+		hierarchy->multi_partition_parents = lappend_oid(hierarchy->multi_partition_parents, relid);
 	return all_ours;
 }
 
@@ -92,7 +92,7 @@ collect_hierarchy(Oid relid, PartitionHierarchy *hierarchy)
  * rows with equal row keys always go to the same one.
  */
 static void
-add_parent(HtableUniqueKey *key, Relation parent, bool routes)
+record_partition_key_columns(HtableUniqueKey *key, Relation parent, bool has_several_partitions)
 {
 	PartitionKey by = RelationGetPartitionKey(parent);
 	Bitmapset  *in_expressions = NULL;
@@ -114,7 +114,7 @@ add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 
 		if (name != NULL)
 			key->early_names = list_append_unique(key->early_names, name);
-		if (!routes || key->obstacle != NULL)
+		if (!has_several_partitions || key->obstacle != NULL)
 			continue;
 		if (name == NULL || !list_member(key->names, name))
 			key->obstacle = psprintf("Table \"%s\" is partitioned by a column that is not in the row key, "
@@ -131,13 +131,13 @@ add_parent(HtableUniqueKey *key, Relation parent, bool routes)
 /* ---- the key ---- */
 
 bool
-htable_unique_key_is(const HtableUniqueKey *key, const List *names)
+htable_unique_key_has_columns(const HtableUniqueKey *key, const List *names)
 {
 	return list_difference(key->names, names) == NIL && list_difference(names, key->names) == NIL;
 }
 
 static void
-add_early_names(HtableUniqueKey *key, Relation rel, Node *expression)
+record_columns_read_before_insert(HtableUniqueKey *key, Relation rel, Node *expression)
 {
 	Bitmapset  *offsets = NULL;
 	int			offset = -1;
@@ -154,20 +154,20 @@ add_early_names(HtableUniqueKey *key, Relation rel, Node *expression)
 }
 
 static void
-add_generated(HtableUniqueKey *key, Relation leaf)
+record_generated_column_inputs(HtableUniqueKey *key, Relation leaf)
 {
 	TupleDesc	desc = RelationGetDescr(leaf);
 
 	for (int i = 0; desc->constr != NULL && desc->constr->has_generated_stored && i < desc->natts; i++)
 	{
 		if (TupleDescAttr(desc, i)->attgenerated == ATTRIBUTE_GENERATED_STORED)
-			add_early_names(key, leaf, build_column_default(leaf, i + 1));
+			record_columns_read_before_insert(key, leaf, build_column_default(leaf, i + 1));
 	}
 }
 
 /* Adds one foreign table to `key`.  Returns false if it has no row key, or a different one than the earlier tables. */
 static bool
-add_leaf(HtableUniqueKey *key, Relation leaf)
+record_row_key_of_partition(HtableUniqueKey *key, Relation leaf)
 {
 	const HtableMapping *mapping = htable_mapping_make(RelationGetRelid(leaf));
 	List	   *names = NIL;
@@ -188,12 +188,12 @@ add_leaf(HtableUniqueKey *key, Relation leaf)
 				psprintf("Equal values of column \"%s\" of type %s may be different row keys in foreign table \"%s\".",
 						 column->name, format_type_with_typemod(column->typid, column->typmod), mapping->relname);
 	}
-	add_generated(key, leaf);
+	record_generated_column_inputs(key, leaf);
 	if (leaf->trigdesc != NULL && leaf->trigdesc->trig_insert_before_row)
 		key->has_insert_triggers = true;
 	if (key->names == NIL)
 		key->names = names;
-	return htable_unique_key_is(key, names);
+	return htable_unique_key_has_columns(key, names);
 }
 
 /*
@@ -201,14 +201,14 @@ add_leaf(HtableUniqueKey *key, Relation leaf)
  * the lock table.  Later changes invalidate the plan, which depends on key->relids.
  */
 HtableUniqueKey *
-htable_unique_key(Oid relid)
+htable_describe_unique_row_key(Oid relid)
 {
 	PartitionHierarchy hierarchy = {0};
 	HtableUniqueKey *key;
 	bool		same_key = true;
 	ListCell   *lc;
 
-	if (begins_with_local_partition(relid) || !collect_hierarchy(relid, &hierarchy))
+	if (first_partition_is_local(relid) || !collect_partition_hierarchy(relid, &hierarchy))
 		return NULL;
 	key = palloc0(sizeof(HtableUniqueKey));
 	key->relids = list_concat_copy(hierarchy.parents, hierarchy.leaves);
@@ -218,7 +218,7 @@ htable_unique_key(Oid relid)
 
 		if (leaf == NULL)
 			continue;
-		same_key = same_key && add_leaf(key, leaf);
+		same_key = same_key && record_row_key_of_partition(key, leaf);
 		relation_close(leaf, AccessShareLock);
 	}
 	if (!same_key || key->names == NIL)
@@ -229,17 +229,17 @@ htable_unique_key(Oid relid)
 
 		if (parent == NULL)
 			continue;
-		/* The target's own partition constraint is checked before a row is routed. */
+		/* Record the columns of the target's own partition constraint, which is checked before a row is routed. */
 		if (lfirst_oid(lc) == relid)
-			add_early_names(key, parent, (Node *) RelationGetPartitionQual(parent));
-		add_parent(key, parent, list_member_oid(hierarchy.routers, lfirst_oid(lc)));
+			record_columns_read_before_insert(key, parent, (Node *) RelationGetPartitionQual(parent));
+		record_partition_key_columns(key, parent, list_member_oid(hierarchy.multi_partition_parents, lfirst_oid(lc)));
 		relation_close(parent, AccessShareLock);
 	}
 	return key;
 }
 
 const char *
-htable_unique_key_show(const HtableUniqueKey *key)
+htable_unique_key_column_list(const HtableUniqueKey *key)
 {
 	StringInfoData text;
 	const ListCell *lc;
