@@ -26,7 +26,7 @@
 #define AS_OF_UNSET		(-1)
 #define AS_OF_INVALID	(-2)
 
-#define SETTING_HINT	"Write it as in \"2024-05-31 12:00:00+02\", or as milliseconds since 1970."
+#define AS_OF_FORMAT_HINT	"Write it as in \"2024-05-31 12:00:00+02\", or as milliseconds since 1970."
 
 static char *setting_text;
 static HtableRoleSetting setting;
@@ -39,32 +39,32 @@ static HtableRoleSetting setting;
  * databases and configuration files.
  */
 static bool
-rejection_would_be_ignored(GucSource source)
+guc_rejection_only_warns(GucSource source)
 {
 	return setting.name == NULL || source <= PGC_S_DATABASE_USER || InitializingParallelWorker;
 }
 
 static bool
-check_setting(char **newval, void **extra, GucSource source)
+check_as_of_setting(char **newval, void **extra, GucSource source)
 {
 	int64		ms = AS_OF_UNSET;
 	const char *reason = *newval == NULL || **newval == '\0' ? NULL : htable_instant_parse(*newval, &ms);
 
-	if (reason == NULL || rejection_would_be_ignored(source))
+	if (reason == NULL || guc_rejection_only_warns(source))
 		return htable_role_setting_check(&setting, reason == NULL ? ms : AS_OF_INVALID, extra, source);
 	GUC_check_errdetail("%s", reason);
-	GUC_check_errhint(SETTING_HINT);
+	GUC_check_errhint(AS_OF_FORMAT_HINT);
 	return false;
 }
 
 static void
-assign_setting(const char *newval, void *extra)
+assign_as_of_setting(const char *newval, void *extra)
 {
 	setting.current = extra;
 }
 
 static void
-refuse_invalid_setting(void)
+raise_invalid_as_of_setting(void)
 {
 	const char *text = setting.current->value == AS_OF_INVALID ? setting_text :
 		GetConfigOptionResetString(setting.name);
@@ -75,7 +75,7 @@ refuse_invalid_setting(void)
 			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 			 errmsg("invalid value for parameter \"%s\": \"%s\"", setting.name, text),
 			 reason != NULL ? errdetail("%s", reason) : 0,
-			 errhint(SETTING_HINT)));
+			 errhint(AS_OF_FORMAT_HINT)));
 }
 
 void
@@ -85,7 +85,7 @@ htable_asof_init(void)
 							   "Reads foreign tables as of this point in time, "
 							   "unless the query or the table sets another.",
 							   NULL, &setting_text, "", PGC_USERSET, 0,
-							   check_setting, assign_setting, NULL);
+							   check_as_of_setting, assign_as_of_setting, NULL);
 	htable_role_setting_defined(&setting, "htable_fdw.as_of");
 }
 
@@ -118,7 +118,7 @@ has_policy_with_subselect(const EState *estate)
  * always a subplan, and the executor initializes subplans first.  The plan does not record their origin.
  */
 static bool
-may_belong_to_policy(const EState *estate)
+scan_may_be_in_rls_policy(const EState *estate)
 {
 	return list_length(estate->es_subplanstates) < list_length(estate->es_plannedstmt->subplans) &&
 		has_policy_with_subselect(estate);
@@ -129,12 +129,15 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 {
 	EState	   *estate = node->ss.ps.state;
 	int64		ms = htable_role_setting(&setting, mapping->relid);
-	/* A trigger is expected to read current data, so it gets no warning. */
+	/*
+	 * Warn if the session's as_of is ignored for another role's code, except in a trigger, which is expected to read
+	 * current data.
+	 */
 	bool		is_withheld = ms != setting.current->value && htable_trigger_depth() <= setting.current->trigger_depth;
 
 	if ((ms == setting.default_value && !is_withheld) || mapping->as_of_option >= 0 ||
 		(!is_withheld && htable_role_setting_applies_via_view(&setting, estate, compat_scan_user(node)) &&
-		 !may_belong_to_policy(estate)))
+		 !scan_may_be_in_rls_policy(estate)))
 		return ms;
 	if (!IsParallelWorker())
 		ereport(WARNING,
@@ -145,7 +148,10 @@ htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 	return setting.default_value;
 }
 
-/* A parallel worker assumes that the setting's value was set by the session, and that no trigger is running. */
+/*
+ * Returns whether workers could read as of another time: a parallel worker assumes that htable_fdw.as_of was set by the
+ * session, and that no trigger is running.
+ */
 bool
 htable_asof_forbids_workers(const EState *estate)
 {
@@ -160,7 +166,7 @@ htable_asof_forbids_workers(const EState *estate)
 
 /* Returns the exclusive end of the HBase time range for reading as of `ms`; 0 if no cell can be that old. */
 static int64
-range_end(int64 ms)
+time_range_end_for_as_of(int64 ms)
 {
 	if (ms < 0)
 		return 0;
@@ -168,9 +174,9 @@ range_end(int64 ms)
 }
 
 static HtableAsOf
-as_of_ms(const HtableColumn *column, int64 ms)
+as_of_from_unix_ms(const HtableColumn *column, int64 ms)
 {
-	HtableAsOf	as_of = {range_end(ms), 0, true};
+	HtableAsOf	as_of = {time_range_end_for_as_of(ms), 0, true};
 
 	if (column != NULL)
 		as_of.shown = htable_instant_show(column->typid, ms);
@@ -178,29 +184,29 @@ as_of_ms(const HtableColumn *column, int64 ms)
 }
 
 static HtableAsOf
-as_of_moment(TimestampTz moment)
+as_of_from_timestamptz(TimestampTz moment)
 {
 	HtableAsOf	as_of = {0, TimestampTzGetDatum(moment), true};
 
 	if (TIMESTAMP_IS_NOEND(moment))
 		as_of.time_to = PG_INT64_MAX;
 	else if (!TIMESTAMP_IS_NOBEGIN(moment))
-		as_of.time_to = range_end(htable_instant_floor(moment));
+		as_of.time_to = time_range_end_for_as_of(htable_instant_floor(moment));
 	return as_of;
 }
 
 /* Converts the value of a condition "as_of = value" to a point in time. */
 static HtableAsOf
-as_of_value(const HtableColumn *column, Datum value, Oid type)
+as_of_from_condition_value(const HtableColumn *column, Datum value, Oid type)
 {
 	switch (type)
 	{
 		case INT2OID:
-			return as_of_ms(column, DatumGetInt16(value));
+			return as_of_from_unix_ms(column, DatumGetInt16(value));
 		case INT4OID:
-			return as_of_ms(column, DatumGetInt32(value));
+			return as_of_from_unix_ms(column, DatumGetInt32(value));
 		case INT8OID:
-			return as_of_ms(column, DatumGetInt64(value));
+			return as_of_from_unix_ms(column, DatumGetInt64(value));
 		case TIMESTAMPOID:
 			value = DirectFunctionCall1(timestamp_timestamptz, value);
 			break;
@@ -210,7 +216,7 @@ as_of_value(const HtableColumn *column, Datum value, Oid type)
 		default:
 			break;
 	}
-	return as_of_moment(DatumGetTimestampTz(value));
+	return as_of_from_timestamptz(DatumGetTimestampTz(value));
 }
 
 /* Returns the point in time of a scan without a condition: the table's option, else `setting_ms`, else infinity. */
@@ -221,9 +227,9 @@ htable_asof_with_setting(const HtableMapping *mapping, int64 setting_ms)
 	int64		ms = mapping->as_of_option >= 0 ? mapping->as_of_option : setting_ms;
 
 	if (ms == AS_OF_INVALID)
-		refuse_invalid_setting();
+		raise_invalid_as_of_setting();
 	if (ms >= 0)
-		return as_of_ms(mapping->as_of, ms);
+		return as_of_from_unix_ms(mapping->as_of, ms);
 	if (mapping->as_of != NULL)
 		now.shown = htable_instant_show(mapping->as_of->typid, PG_INT64_MAX);
 	return now;
@@ -238,7 +244,7 @@ htable_asof_declared(const HtableMapping *mapping)
 bool
 htable_asof_is_read(const HtableMapping *mapping, Datum value)
 {
-	/* bigint and timestamptz are both 64 bits */
+	/* The value is a bigint or a timestamptz; both have 64 bits. */
 	int64		moment = DatumGetInt64(value);
 
 	return moment == DatumGetInt64(htable_instant_show(mapping->as_of->typid, PG_INT64_MAX)) ||
@@ -260,6 +266,6 @@ htable_asof_resolve(List *conds, const HtableMapping *mapping, int64 setting_ms,
 	expr_index = intVal(llast((List *) linitial(conds)));
 	if (values->nulls[expr_index])
 		return false;
-	*as_of = as_of_value(mapping->as_of, values->values[expr_index], values->types[expr_index]);
+	*as_of = as_of_from_condition_value(mapping->as_of, values->values[expr_index], values->types[expr_index]);
 	return true;
 }

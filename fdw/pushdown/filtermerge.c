@@ -10,16 +10,16 @@
 
 /* Returns the column if the test depends on only that column and requires its cell to exist; otherwise NULL. */
 static const HtableColumn *
-only_column(const HtableTest *test)
+single_column_of_test(const HtableTest *test)
 {
 	const HtableColumn *column;
 
 	if (test->kind != TEST_ALL && test->kind != TEST_ONE)
 		return test->kind == TEST_MISSING ? NULL : test->column;
-	column = only_column(test->members[0]);
+	column = single_column_of_test(test->members[0]);
 	for (int i = 1; i < test->nmembers && column != NULL; i++)
 	{
-		if (only_column(test->members[i]) != column)
+		if (single_column_of_test(test->members[i]) != column)
 			return NULL;
 	}
 	return column;
@@ -37,7 +37,7 @@ count_comparisons(const HtableTest *test)
 
 /* Returns the byte ranges of the values that pass a single-column test. */
 static HtableRangeSet *
-ranges_of(const HtableTest *test)
+byte_ranges_passing_test(const HtableTest *test)
 {
 	static const HtableCompare compares[] = {
 		[RC_LESS] = HTABLE_LT,[RC_LESS_OR_EQUAL] = HTABLE_LE,[RC_EQUAL] = HTABLE_EQ,
@@ -53,7 +53,7 @@ ranges_of(const HtableTest *test)
 	set = test->kind == TEST_ALL || test->kind == TEST_EXISTS ? htable_ranges_all() : htable_ranges_none();
 	for (int i = 0; i < test->nmembers; i++)
 	{
-		HtableRangeSet *member = ranges_of(test->members[i]);
+		HtableRangeSet *member = byte_ranges_passing_test(test->members[i]);
 
 		set = test->kind == TEST_ALL ? htable_ranges_intersect(set, member) :
 			htable_ranges_union(list_make2(set, member));
@@ -62,7 +62,7 @@ ranges_of(const HtableTest *test)
 }
 
 static HtableTest *
-test_range(const HtableColumn *column, const HtableRange *range)
+make_test_for_byte_range(const HtableColumn *column, const HtableRange *range)
 {
 	List	   *bounds = NIL;
 
@@ -82,14 +82,14 @@ test_range(const HtableColumn *column, const HtableRange *range)
  * passes MOB reference cells if any part of the original does.
  */
 static HtableTest *
-merge_column_tests(const HtableColumn *column, HtableTest *test)
+merge_column_tests_into_ranges(const HtableColumn *column, HtableTest *test)
 {
-	const HtableRangeSet *set = ranges_of(test);
+	const HtableRangeSet *set = byte_ranges_passing_test(test);
 	List	   *arms = NIL;
 	HtableTest *merged;
 
 	for (int i = 0; i < set->nranges; i++)
-		arms = lappend(arms, test_range(column, &set->ranges[i]));
+		arms = lappend(arms, make_test_for_byte_range(column, &set->ranges[i]));
 	if (!htable_filterplan_is_exact(test))
 		arms = lappend(arms, test_make(TEST_STAND_IN, column));
 	merged = test_join(TEST_ONE, arms);
@@ -101,12 +101,12 @@ merge_column_tests(const HtableColumn *column, HtableTest *test)
  * one more call for each cell.
  */
 static List *
-append_flattened(List *members, TestKind kind, HtableTest *test)
+append_test_flattened(List *members, TestKind kind, HtableTest *test)
 {
 	if (test->kind != kind)
 		return lappend(members, test);
 	for (int i = 0; i < test->nmembers; i++)
-		members = append_flattened(members, kind, test->members[i]);
+		members = append_test_flattened(members, kind, test->members[i]);
 	return members;
 }
 
@@ -118,26 +118,29 @@ htable_filterplan_merge(HtableTest *test)
 
 	if (test == NULL || test->nmembers == 0)
 		return test;
-	left = append_flattened(NIL, test->kind, test);
+	left = append_test_flattened(NIL, test->kind, test);
 	while (left != NIL)
 	{
 		HtableTest *first = linitial(left);
-		const HtableColumn *column = only_column(first);
+		const HtableColumn *column = single_column_of_test(first);
 		List	   *same_column = list_make1(first);
 		ListCell   *lc;
 
 		left = list_delete_first(left);
 		foreach(lc, left)
 		{
-			if (column == NULL || only_column(lfirst(lc)) != column)
+			if (column == NULL || single_column_of_test(lfirst(lc)) != column)
 				continue;
 			same_column = lappend(same_column, lfirst(lc));
 			left = foreach_delete_current(left, lc);
 		}
 		first = column == NULL ? htable_filterplan_merge(first) :
-			merge_column_tests(column, test_join(test->kind, same_column));
-		/* Do not flatten "value OR MOB reference": by itself that pair becomes a single filter. */
-		members = htable_filterplan_is_exact(first) ? append_flattened(members, test->kind, first) :
+			merge_column_tests_into_ranges(column, test_join(test->kind, same_column));
+		/*
+		 * Do not flatten the test "the value matches OR the cell is a MOB reference": kept as a pair, it becomes a
+		 * single HBase filter.
+		 */
+		members = htable_filterplan_is_exact(first) ? append_test_flattened(members, test->kind, first) :
 			lappend(members, first);
 	}
 	return test_join(test->kind, members);

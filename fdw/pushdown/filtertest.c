@@ -6,7 +6,7 @@
 
 /* Returns the newest version of the column's cell, or NULL if there is none or it is older than `since`. */
 static const rc_cell *
-find_cell(const HtableColumn *column, const rc_row *row, int64 since)
+find_newest_cell_of_column(const HtableColumn *column, const rc_row *row, int64 since)
 {
 	for (size_t i = 0; i < row->ncells; i++)
 	{
@@ -18,7 +18,7 @@ find_cell(const HtableColumn *column, const rc_row *row, int64 since)
 }
 
 static bool
-compare_bytes(const HtableTest *test, rc_bytes bytes)
+bytes_pass_comparison(const HtableTest *test, rc_bytes bytes)
 {
 	int			cmp = htable_bytes_compare(bytes, test->value);
 
@@ -48,11 +48,11 @@ htable_filterplan_accepts(const HtableTest *test, const rc_row *row, int64 since
 	switch (test->kind)
 	{
 		case TEST_COMPARE:
-			cell = find_cell(test->column, row, since);
-			return cell != NULL && compare_bytes(test, cell->value);
+			cell = find_newest_cell_of_column(test->column, row, since);
+			return cell != NULL && bytes_pass_comparison(test, cell->value);
 		case TEST_EXISTS:
 		case TEST_MISSING:
-			return (find_cell(test->column, row, since) != NULL) == (test->kind == TEST_EXISTS);
+			return (find_newest_cell_of_column(test->column, row, since) != NULL) == (test->kind == TEST_EXISTS);
 		case TEST_ALL:
 		case TEST_ONE:
 			for (int i = 0; i < test->nmembers; i++)
@@ -74,7 +74,7 @@ static bool
 passes_family_qualifier_test(const HtableTest *test, const rc_cell *cell)
 {
 	if (test->kind == TEST_COMPARE)
-		return compare_bytes(test, test->column->kind == HTABLE_COLUMN_FAMILY ? cell->family : cell->qualifier);
+		return bytes_pass_comparison(test, test->column->kind == HTABLE_COLUMN_FAMILY ? cell->family : cell->qualifier);
 	for (int i = 0; i < test->nmembers; i++)
 	{
 		if (passes_family_qualifier_test(test->members[i], cell) == (test->kind == TEST_ONE))

@@ -12,7 +12,7 @@ typedef enum TestKind
 {
 	TEST_NOTHING,				/* no row passes */
 	TEST_EVERYTHING,			/* every row passes */
-	TEST_COMPARE,				/* cell op value */
+	TEST_COMPARE,				/* the cell's bytes compare with `value` as `op` says */
 	TEST_STAND_IN,				/* the cell may be a MOB reference instead of its value */
 	TEST_EXISTS,				/* the row has the cell */
 	TEST_MISSING,				/* the row lacks the cell */
@@ -24,9 +24,9 @@ struct HtableTest
 {
 	TestKind	kind;
 	const HtableColumn *column;
-	rc_compare	op;				/* TEST_COMPARE */
-	rc_bytes	value;			/* TEST_COMPARE */
-	int			nmembers;		/* TEST_ALL, TEST_ONE */
+	rc_compare	op;				/* for TEST_COMPARE: the comparison operator */
+	rc_bytes	value;			/* for TEST_COMPARE: the bytes that the cell is compared with */
+	int			nmembers;		/* for TEST_ALL and TEST_ONE: number of member tests */
 	HtableTest **members;
 	rc_filter **filters;		/* array for the members' filters, filled when they are built */
 };

@@ -84,7 +84,8 @@ htable_computation_run(HtableComputation *computation, HtableRangeSet *const *se
 		};
 
 		/*
-		 * Empty bytes mean NULL here, but the row may have been inserted with an empty value, so the part is unknown.
+		 * This codec reads empty bytes as NULL, but the row may have been inserted with an empty value.  So the
+		 * generated key part cannot be computed.
 		 */
 		if (param->isnull && htable_codec_empty_is_null(codec))
 			return NULL;

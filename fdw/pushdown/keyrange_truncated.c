@@ -17,25 +17,31 @@
 #include "utils/timestamp.h"
 #include "utils/typcache.h"
 
-/* Range of the search, in days since 2000: about 2000 BC to 100000 AD.  No truncation overflows in it. */
-#define SEARCH_FIRST_DAY		INT64CONST(-1460000)
-#define SEARCH_LAST_DAY		INT64CONST(35800000)
+/*
+ * First and last day that the search for a bound tries, in days since 2000: about 2000 BC and 100000 AD. date_trunc and
+ * casts do not overflow between them.
+ */
+#define BISECTION_FIRST_DAY		INT64CONST(-1460000)
+#define BISECTION_LAST_DAY		INT64CONST(35800000)
 
 /* Distance in microseconds within which local times may be out of order.  Time zones are at most a week from UTC. */
-#define TRANSITION_WINDOW_USECS			(15 * USECS_PER_DAY)
+#define ZONE_TRANSITION_WINDOW_USECS			(15 * USECS_PER_DAY)
 
-/* The test "expr >= value" or "expr > value", whose first true point the bisection finds. */
-typedef struct Threshold
+/*
+ * The test "expr >= value" or "expr > value" on a truncated column.  Bisection finds the first column value that passes
+ * it.
+ */
+typedef struct TruncatedValueThreshold
 {
 	const Node *expr;
 	bool		is_date;		/* Whether the column counts days rather than microseconds. */
 	FmgrInfo	compare;
 	Datum		value;
 	int			min_comparison;			/* Lowest result of `compare` that passes: 0 for >=, 1 for >. */
-} Threshold;
+} TruncatedValueThreshold;
 
 static Datum
-evaluate(const Node *expr, Datum column)
+evaluate_truncating_expr(const Node *expr, Datum column)
 {
 	const FuncExpr *call = (const FuncExpr *) expr;
 	Datum		args[3] = {0};
@@ -45,35 +51,40 @@ evaluate(const Node *expr, Datum column)
 	check_stack_depth();
 	Assert(list_length(call->args) >= 1 && list_length(call->args) <= lengthof(args));
 	for (int i = 0; i < list_length(call->args); i++)
-		args[i] = evaluate(list_nth(call->args, i), column);
+		args[i] = evaluate_truncating_expr(list_nth(call->args, i), column);
 	return list_length(call->args) == 1 ? OidFunctionCall1(call->funcid, args[0]) :
 		list_length(call->args) == 2 ? OidFunctionCall2(call->funcid, args[0], args[1]) :
 		OidFunctionCall3(call->funcid, args[0], args[1], args[2]);
 }
 
 static Datum
-column_value(const Threshold *threshold, int64 at)
+make_date_or_timestamp_datum(const TruncatedValueThreshold *threshold, int64 at)
 {
 	return threshold->is_date ? DateADTGetDatum((DateADT) at) : TimestampGetDatum(at);
 }
 
 static bool
-is_reached(Threshold *threshold, int64 at)
+value_reaches_threshold(TruncatedValueThreshold *threshold, int64 at)
 {
-	return DatumGetInt32(FunctionCall2(&threshold->compare, evaluate(threshold->expr, column_value(threshold, at)),
+	return DatumGetInt32(FunctionCall2(&threshold->compare,
+									   evaluate_truncating_expr(threshold->expr,
+																make_date_or_timestamp_datum(threshold, at)),
 									   threshold->value)) >=
 		threshold->min_comparison;
 }
 
-/* Returns the first column value in [from, to) that reaches the threshold, or `to` if none does. */
+/*
+ * Returns, by bisection, the first column value in [from, to) whose truncated value passes the test, or `to` if none
+ * does.
+ */
 static int64
-bisect(Threshold *threshold, int64 from, int64 to)
+find_first_value_at_threshold(TruncatedValueThreshold *threshold, int64 from, int64 to)
 {
 	while (from < to)
 	{
 		int64		middle = from + (to - from) / 2;
 
-		if (is_reached(threshold, middle))
+		if (value_reaches_threshold(threshold, middle))
 			to = middle;
 		else
 			from = middle + 1;
@@ -83,7 +94,7 @@ bisect(Threshold *threshold, int64 from, int64 to)
 
 /* Returns the time zone's first transition after `after`, which is a whole second, or `end` if that is earlier. */
 static int64
-next_transition(const pg_tz *zone, int64 after, int64 end)
+next_time_zone_transition(const pg_tz *zone, int64 after, int64 end)
 {
 	pg_time_t	since = timestamptz_to_time_t(after);
 	pg_time_t	transition;
@@ -96,18 +107,19 @@ next_transition(const pg_tz *zone, int64 after, int64 end)
 }
 
 /*
- * Given one point where the expression crosses the threshold, returns the first such point, or with `upper` the last.
+ * Given one column value at which the test's result changes, returns the first such value, or with `upper` the last.
+ * There can be several where the time zone sets clocks back.
  */
 static int64
-outermost_crossing(Threshold *threshold, const pg_tz *zone, int64 crossing, bool upper)
+outermost_threshold_crossing(TruncatedValueThreshold *threshold, const pg_tz *zone, int64 crossing, bool upper)
 {
-	int64		from = (crossing - TRANSITION_WINDOW_USECS) / USECS_PER_SEC * USECS_PER_SEC;
-	int64		end = crossing + TRANSITION_WINDOW_USECS;
+	int64		from = (crossing - ZONE_TRANSITION_WINDOW_USECS) / USECS_PER_SEC * USECS_PER_SEC;
+	int64		end = crossing + ZONE_TRANSITION_WINDOW_USECS;
 
 	while (from < end)
 	{
-		int64		to = next_transition(zone, from, end);
-		int64		first = bisect(threshold, from, to);
+		int64		to = next_time_zone_transition(zone, from, end);
+		int64		first = find_first_value_at_threshold(threshold, from, to);
 
 		Assert(from < to && to <= end);
 		if (upper ? first > from : first < to)
@@ -123,7 +135,7 @@ htable_truncated_bound(const HtableColumn *column, const List *cond, Datum value
 	HtableCompare op = intVal(lsecond(cond));
 	const char *zone = strVal(lfourth(cond));
 	Oid			base = getBaseType(column->typid);
-	Threshold	threshold = {
+	TruncatedValueThreshold	threshold = {
 		lthird(cond), base == DATEOID,.value = value,.min_comparison = upper ? op != HTABLE_LT : op == HTABLE_GT
 	};
 	int64		day = threshold.is_date ? 1 : USECS_PER_DAY;
@@ -134,11 +146,12 @@ htable_truncated_bound(const HtableColumn *column, const List *cond, Datum value
 	fmgr_info(get_opfamily_proc(lookup_type_cache(base, TYPECACHE_BTREE_OPFAMILY)->btree_opf, exprType(threshold.expr),
 								getBaseType(type), BTORDER_PROC),
 			  &threshold.compare);
-	crossing = bisect(&threshold, SEARCH_FIRST_DAY * day, SEARCH_LAST_DAY * day);
-	if (crossing == (upper ? SEARCH_LAST_DAY : SEARCH_FIRST_DAY) * day)
+	crossing = find_first_value_at_threshold(&threshold, BISECTION_FIRST_DAY * day, BISECTION_LAST_DAY * day);
+	if (crossing == (upper ? BISECTION_LAST_DAY : BISECTION_FIRST_DAY) * day)
 		return false;
 	if (base == TIMESTAMPTZOID)
-		crossing = outermost_crossing(&threshold, zone[0] != '\0' ? pg_tzset(zone) : session_timezone, crossing, upper);
-	*bound = column_value(&threshold, crossing);
+		crossing = outermost_threshold_crossing(&threshold, zone[0] != '\0' ? pg_tzset(zone) : session_timezone,
+												crossing, upper);
+	*bound = make_date_or_timestamp_datum(&threshold, crossing);
 	return true;
 }

@@ -13,7 +13,7 @@
 #include "utils/numeric.h"
 
 static HtableRangeSet *
-compare_number(const HtableKeyPart *part, HtableCompare op, int64 number)
+ranges_for_decimal_comparison(const HtableKeyPart *part, HtableCompare op, int64 number)
 {
 	Datum		value = NumericGetDatum(int64_to_numeric(number));
 
@@ -27,7 +27,7 @@ compare_number(const HtableKeyPart *part, HtableCompare op, int64 number)
  * nanoseconds as a fraction, so its upper bound is rounded up.
  */
 static int64
-bound_to_number(const HtableCodec *codec, HtableBytes bound, bool is_upper)
+decode_bound_to_number(const HtableCodec *codec, HtableBytes bound, bool is_upper)
 {
 	int64_t		number;
 	int32_t		nanos;
@@ -40,29 +40,31 @@ bound_to_number(const HtableCodec *codec, HtableBytes bound, bool is_upper)
 }
 
 static HtableRangeSet *
-number_ranges(const HtableKeyPart *part, const HtableRange *range)
+number_range_to_index_ranges(const HtableKeyPart *part, const HtableRange *range)
 {
-	return htable_ranges_intersect(compare_number(part, HTABLE_GE,
-												  bound_to_number(part->narrow->codec, range->lower, false)),
-								   compare_number(part, HTABLE_LE,
-												  bound_to_number(part->narrow->codec, range->upper, true)));
+	return htable_ranges_intersect(ranges_for_decimal_comparison(part, HTABLE_GE,
+																 decode_bound_to_number(part->narrow->codec,
+																						range->lower, false)),
+								   ranges_for_decimal_comparison(part, HTABLE_LE,
+																 decode_bound_to_number(part->narrow->codec,
+																						range->upper, true)));
 }
 
 static HtableRangeSet *
-boolean_ranges(const HtableKeyPart *part, const HtableRangeSet *set)
+boolean_set_to_index_ranges(const HtableKeyPart *part, const HtableRangeSet *set)
 {
 	List	   *sets = NIL;
 
 	for (uint8_t truth = 0; truth <= 1; truth++)
 	{
 		if (htable_ranges_intersect(set, htable_ranges_point((HtableBytes) {&truth, 1}))->nranges > 0)
-			sets = lappend(sets, compare_number(part, HTABLE_EQ, truth));
+			sets = lappend(sets, ranges_for_decimal_comparison(part, HTABLE_EQ, truth));
 	}
 	return htable_ranges_union(sets);
 }
 
 static HtableRangeSet *
-compare_text(const HtableKeyPart *part, HtableCompare op, HtableBytes text)
+ranges_for_varchar_comparison(const HtableKeyPart *part, HtableCompare op, HtableBytes text)
 {
 	text = htable_bytes_copy(text);
 	if (part->column->codec->descending)
@@ -72,10 +74,10 @@ compare_text(const HtableKeyPart *part, HtableCompare op, HtableBytes text)
 
 /* Converts a range of CHAR values to ranges of the index's VARCHAR part, which keeps the padding. */
 static HtableRangeSet *
-char_ranges(const HtableKeyPart *part, const HtableRange *range)
+char_range_to_index_ranges(const HtableKeyPart *part, const HtableRange *range)
 {
-	return htable_ranges_intersect(compare_text(part, HTABLE_GE, range->lower),
-								   range->has_upper ? compare_text(part, HTABLE_LE, range->upper) :
+	return htable_ranges_intersect(ranges_for_varchar_comparison(part, HTABLE_GE, range->lower),
+								   range->has_upper ? ranges_for_varchar_comparison(part, HTABLE_LE, range->upper) :
 								   htable_ranges_all());
 }
 
@@ -87,9 +89,9 @@ htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value,
 	List	   *sets = NIL;
 
 	if (narrow == RC_PHOENIX_BOOLEAN)
-		return boolean_ranges(part, set);
+		return boolean_set_to_index_ranges(part, set);
 	for (int i = 0; i < set->nranges; i++)
-		sets = lappend(sets, narrow == RC_PHOENIX_CHAR ? char_ranges(part, &set->ranges[i]) :
-					   number_ranges(part, &set->ranges[i]));
+		sets = lappend(sets, narrow == RC_PHOENIX_CHAR ? char_range_to_index_ranges(part, &set->ranges[i]) :
+					   number_range_to_index_ranges(part, &set->ranges[i]));
 	return htable_ranges_union(sets);
 }

@@ -9,7 +9,7 @@
 
 #include "lib/stringinfo.h"
 
-/* Number of leading key bytes that interpolation considers. */
+/* Number of leading bytes of a row key that are used to estimate its position between two other keys. */
 #define HTABLE_KEYSPACE_DEPTH	96
 
 /* The sorted byte values expected at one offset of a key.  `size` is 0 until they have been computed. */

@@ -20,28 +20,36 @@
  */
 typedef enum HtableCondTag
 {
-	HTABLE_COND_AND,			/* followed by the member conditions */
-	HTABLE_COND_OR,				/* followed by the member conditions */
-	HTABLE_COND_COMPARE,		/* HtableCompare, index of the right operand */
-	HTABLE_COND_ANY,			/* op ANY (array): HtableCompare, index of the array */
-	HTABLE_COND_PREFIX,			/* index of the prefix */
-	HTABLE_COND_LIKE,			/* index of the LIKE pattern */
-	/* HtableCompare, truncating expression, its time zone or "", index of a value or array */
+	HTABLE_COND_AND,			/* AND; the list continues with the member conditions */
+	HTABLE_COND_OR,				/* OR; the list continues with the member conditions */
+	/* comparison; followed by an HtableCompare and the right operand's index in fdw_exprs */
+	HTABLE_COND_COMPARE,
+	HTABLE_COND_ANY,			/* op ANY (array); followed by an HtableCompare and the array's index in fdw_exprs */
+	HTABLE_COND_PREFIX,			/* begins with a prefix; followed by the prefix's index in fdw_exprs */
+	HTABLE_COND_LIKE,			/* LIKE; followed by the pattern's index in fdw_exprs */
+	/*
+	 * comparison of a truncated date or timestamp; followed by an HtableCompare, the truncating expression, its time
+	 * zone or "", and the index in fdw_exprs of a value or array
+	 */
 	HTABLE_COND_TRUNCATED,
 	HTABLE_COND_NOTHING,		/* never true */
-	HTABLE_COND_PART,			/* number of a key part, and a condition on only that part */
+	HTABLE_COND_PART,			/* condition on one key part; followed by the part's number and the condition */
 	HTABLE_COND_NULL,			/* the key part is NULL (as encoded by OrderedBytes) */
 	HTABLE_COND_NOT_NULL,
-	/* number of a generated key part, its source parts, the expression, and whether that is built in */
+	/*
+	 * a key part is a generated column; followed by its number, the parts that it uses, its expression, and whether
+	 * that calls only built-in functions
+	 */
 	HTABLE_COND_COMPUTED,
 
 	/* Conditions on cells.  The second member of the list is the column's attribute number. */
-	HTABLE_COND_CELL_COMPARE,	/* HtableCompare, index of the right operand */
-	HTABLE_COND_CELL_DIFFERS,	/* cell <> value: index of the value */
-	HTABLE_COND_CELL_ANY,		/* cell op ANY (array): HtableCompare, index of the array */
-	HTABLE_COND_CELL_NONE,		/* cell <> ALL (array): index of the array */
-	HTABLE_COND_CELL_PREFIX,	/* index of the prefix */
-	HTABLE_COND_CELL_LIKE,		/* index of the LIKE pattern */
+	HTABLE_COND_CELL_COMPARE,	/* cell op value; followed by an HtableCompare and the value's index in fdw_exprs */
+	HTABLE_COND_CELL_DIFFERS,	/* cell <> value; followed by the value's index in fdw_exprs */
+	/* cell op ANY (array); followed by an HtableCompare and the array's index in fdw_exprs */
+	HTABLE_COND_CELL_ANY,
+	HTABLE_COND_CELL_NONE,		/* cell <> ALL (array); followed by the array's index in fdw_exprs */
+	HTABLE_COND_CELL_PREFIX,	/* the cell begins with a prefix; followed by the prefix's index in fdw_exprs */
+	HTABLE_COND_CELL_LIKE,		/* cell LIKE pattern; followed by the pattern's index in fdw_exprs */
 	HTABLE_COND_CELL_NULL,
 	HTABLE_COND_CELL_NOT_NULL
 } HtableCondTag;
@@ -50,8 +58,8 @@ typedef enum HtableCondTag
 typedef enum HtableTarget
 {
 	HTABLE_TARGET_KEY,
-	HTABLE_TARGET_TIME,			/* ':timestamp' */
-	HTABLE_TARGET_AS_OF,		/* ':as_of' */
+	HTABLE_TARGET_TIME,			/* the cell timestamp, shown by the column ':timestamp' */
+	HTABLE_TARGET_AS_OF,		/* the point in time of a time travel query, the column ':as_of' */
 	HTABLE_TARGET_CELLS			/* cell values; in shape "cells", each cell's family and qualifier */
 } HtableTarget;
 
@@ -69,7 +77,10 @@ typedef struct HtableValues
 	Datum	   *values;
 	bool	   *nulls;
 	Oid		   *types;
-	/* Whether to make bounds on terminated key parts precise, at up to one range per byte of the bound. */
+	/*
+	 * Whether bounds on key parts that end in a terminator byte are made exact, which takes up to one key range per
+	 * byte of the bound.
+	 */
 	bool		tight;
 } HtableValues;
 
@@ -98,13 +109,19 @@ extern HtableRangeSet *htable_phoenix_null(const HtableKeyPart *part, bool is_nu
 extern size_t htable_phoenix_cut(const HtableKeyPart *part, size_t cut, HtableBytes string,
 								 HtableBytes head);
 
-/* Like htable_ranges_behind, for a Phoenix key part.  `cut` is the result of htable_phoenix_cut for `head`. */
+/*
+ * Returns the row keys that continue the prefix `head` with a string of `set` as their next Phoenix key part.  `cut` is
+ * the result of htable_phoenix_cut for `head`.
+ */
 extern HtableRangeSet *htable_phoenix_behind(const HtableKeyPart *part, HtableBytes head,
 											 size_t cut, const HtableRangeSet *set);
 
 /* ---- keyrange_widened.c: parts of Phoenix's index keys whose type differs from the indexed column's ---- */
 
-/* Returns a superset of the encoded strings that satisfy "column op value", for an index key part with `narrow` set. */
+/*
+ * Returns a superset of the encoded strings that satisfy "column op value", for a key part of a Phoenix index that
+ * stores a fixed-width column as DECIMAL or VARCHAR.
+ */
 extern HtableRangeSet *htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type);
 
 /* ---- keyrange_truncated.c: predicates on a truncated date or timestamp ---- */
@@ -179,7 +196,10 @@ extern bool htable_pushdown_times(List *conds, const HtableColumn *timestamp,
 /* Maximum number of key ranges from combining value lists on several key parts; beyond it, later parts are unused. */
 #define HTABLE_KEY_RANGES_MAX	10000
 
-/* Returns whether the conditions compare few enough single values to afford HtableValues.tight. */
+/*
+ * Returns whether the conditions compare so few single values that exact bounds on terminated key parts, which take
+ * many key ranges (HtableValues.tight), are affordable.
+ */
 extern bool htable_pushdown_has_few_values(const List *conds, const HtableMapping *mapping);
 
 /* Returns the ranges of the row keys that may satisfy all conditions of the list. */
@@ -253,7 +273,7 @@ extern int	htable_salt_count(const HtableMapping *mapping, const HtableRangeSet 
 
 /* Converts ranges of unsalted keys to row key ranges in salt bucket 0. */
 extern HtableRangeSet *htable_salt_first_bucket(const HtableRangeSet *set);
-/* Reverses htable_salt_first_bucket, in place. */
+/* Converts row key ranges in salt bucket 0 back to ranges of unsalted keys, in place. */
 extern HtableRangeSet *htable_salt_strip(HtableRangeSet *set);
 
 /* ---- filterplan.c: conditions on cells -> a filter that region servers run ---- */
@@ -330,20 +350,21 @@ extern HtableTest *htable_filterplan_merge(HtableTest *test);
 
 /* ---- columnset.c: the columns and the filter of a read ---- */
 
-/* Asks for all cells of the declared families. */
+/* Makes `read` request all cells of the foreign table's column families. */
 extern void htable_columnset_families(rc_read *read, const HtableMapping *mapping);
 
 /* How a scan that needs few columns still finds every row, since HBase omits rows that have none of those requested. */
 typedef enum HtableMarkerRule
 {
-	HTABLE_MARKER_FAMILIES,		/* whole families are read */
-	HTABLE_MARKER_TIMES,		/* whole families, but without values */
+	HTABLE_MARKER_FAMILIES,		/* whole column families are read, so no row can be missed */
+	/* whole column families are read, but only the cells' timestamps and not their values */
+	HTABLE_MARKER_TIMES,
 	HTABLE_MARKER_CLAUSE,		/* a clause rejects NULL in a requested column, so rows without it do not matter */
 	HTABLE_MARKER_AGGREGATE,	/* the query's aggregates ignore rows that lack the requested columns */
 	HTABLE_MARKER_COLUMN,		/* a NOT NULL column or the row_marker is requested too */
 	HTABLE_MARKER_FIRST_CELL,	/* no column is needed: only the first cell of each row is read */
-	HTABLE_MARKER_FIRST_KEY,	/* the first cell of each row, without its value */
-	HTABLE_MARKER_FILTER,		/* the first cell of each row, and the wanted columns */
+	HTABLE_MARKER_FIRST_KEY,	/* no column is needed: only the first cell of each row is read, without its value */
+	HTABLE_MARKER_FILTER,		/* a filter passes the first cell of each row, and the columns that the query needs */
 	HTABLE_MARKER_DECLARED,		/* shape versions: every declared column is read */
 	HTABLE_MARKER_CELLS			/* shape cells: each cell is a row of its own */
 } HtableMarkerRule;
