@@ -10,7 +10,7 @@
 
 /* Returns the reason why Phoenix would misread rows written by this extension, or NULL if writing is safe. */
 static const char *
-write_refusal(const HtablePhoenixTable *table, const HtableMapping *mapping)
+why_not_writable(const HtablePhoenixTable *table, const HtableMapping *mapping)
 {
 	ListCell   *lc;
 
@@ -33,7 +33,8 @@ write_refusal(const HtablePhoenixTable *table, const HtableMapping *mapping)
  * hash, since a join may begin a scan for each row.
  */
 static const char *
-find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const HtableMapping *mapping, bool writes)
+find_declaration_mismatch(HtableConnection *connection, HtablePhoenixCacheEntry *entry,
+						  const HtableMapping *mapping, bool writes)
 {
 	uint64		hash = htable_phoenix_hash_declaration(mapping) + writes;
 	const char *difference;
@@ -43,8 +44,8 @@ find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const H
 	foreach(lc, entry->fitting)
 		if (*(uint64 *) lfirst(lc) == hash)
 			return NULL;
-	difference = htable_phoenix_difference(htable_catalogue_attach(connection, entry->in_namespace, 0, NULL),
-										   entry->definition, mapping, writes);
+	difference = htable_phoenix_describe_mismatch(htable_catalogue_attach(connection, entry->in_namespace, 0, NULL),
+												  entry->definition, mapping, writes);
 	if (difference != NULL)
 		return difference;
 	caller = MemoryContextSwitchTo(htable_session_context(connection));
@@ -56,13 +57,13 @@ find_difference(HtableConnection *connection, HtablePhoenixEntry *entry, const H
 typedef struct DeclarationCheck
 {
 	const char *difference;		/* How the declaration contradicts Phoenix's definition, or NULL. */
-	const char *write_refusal;	/* Why the table cannot be written; set only without a difference. */
+	const char *why_not_writable;	/* Why the table cannot be written; set only if `difference` is NULL. */
 	const char *hint;			/* Error hint; NULL for the default, which advises a new import. */
 } DeclarationCheck;
 
 static DeclarationCheck
-compare_declaration(HtableConnection *connection, HtablePhoenixEntry *entry, const HtableMapping *mapping,
-					bool writes, int64 time_to)
+compare_declaration_with_phoenix(HtableConnection *connection, HtablePhoenixCacheEntry *entry,
+								 const HtableMapping *mapping, bool writes, int64 time_to)
 {
 	const HtablePhoenixTable *table = entry->definition != NULL ? entry->definition->table : NULL;
 	DeclarationCheck result = {0};
@@ -82,25 +83,25 @@ compare_declaration(HtableConnection *connection, HtablePhoenixEntry *entry, con
 	else
 	{
 		if (table->broken == NULL && time_to > table->changed)
-			result.difference = find_difference(connection, entry, mapping, writes);
+			result.difference = find_declaration_mismatch(connection, entry, mapping, writes);
 		if (writes && result.difference == NULL)
-			result.write_refusal = write_refusal(table, mapping);
+			result.why_not_writable = why_not_writable(table, mapping);
 	}
 	return result;
 }
 
 /* Returns the table's cache entry, or raises an error if the declaration does not match even a fresh definition. */
-static HtablePhoenixEntry *
-check_declaration(HtableConnection *connection, const HtableMapping *mapping, bool writes, int64 time_to)
+static HtablePhoenixCacheEntry *
+require_matching_declaration(HtableConnection *connection, const HtableMapping *mapping, bool writes, int64 time_to)
 {
-	HtablePhoenixEntry *entry = htable_phoenix_entry(connection, mapping->table_name, writes);
-	DeclarationCheck result = compare_declaration(connection, entry, mapping, writes, time_to);
+	HtablePhoenixCacheEntry *entry = htable_phoenix_get_cache_entry(connection, mapping->table_name, writes);
+	DeclarationCheck result = compare_declaration_with_phoenix(connection, entry, mapping, writes, time_to);
 
-	if (result.difference == NULL && result.write_refusal == NULL)
+	if (result.difference == NULL && result.why_not_writable == NULL)
 		return entry;
 	htable_phoenix_forget(connection, mapping->table_name);
-	entry = htable_phoenix_entry(connection, mapping->table_name, true);
-	result = compare_declaration(connection, entry, mapping, writes, time_to);
+	entry = htable_phoenix_get_cache_entry(connection, mapping->table_name, true);
+	result = compare_declaration_with_phoenix(connection, entry, mapping, writes, time_to);
 	if (result.difference != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -109,17 +110,17 @@ check_declaration(HtableConnection *connection, const HtableMapping *mapping, bo
 				 errdetail_internal("%s", result.difference),
 				 result.hint != NULL ? errhint("%s", result.hint) :
 				 errhint("Drop the foreign table and import it again, or correct it with ALTER FOREIGN TABLE.")));
-	if (result.write_refusal != NULL)
+	if (result.why_not_writable != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot change Apache Phoenix's table \"%s\"", mapping->table_name),
-				 errdetail_internal("%s", result.write_refusal)));
+				 errdetail_internal("%s", result.why_not_writable)));
 	return entry;
 }
 
 /* Warns if a write could not be checked against Phoenix's catalog or TTL.  Each warning is given once per session. */
 static void
-warn_of_unchecked_write(const HtablePhoenixEntry *entry, const HtableMapping *mapping)
+warn_of_unchecked_write(const HtablePhoenixCacheEntry *entry, const HtableMapping *mapping)
 {
 	static bool warned_of_catalog = false;
 	static bool warned_of_ttl = false;
@@ -149,12 +150,12 @@ warn_of_unchecked_write(const HtablePhoenixEntry *entry, const HtableMapping *ma
 const HtablePhoenixDefinition *
 htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping, bool writes)
 {
-	const HtablePhoenixEntry *entry;
+	const HtablePhoenixCacheEntry *entry;
 
 	if (!htable_phoenix_is_candidate(mapping))
 		return NULL;
-	entry = check_declaration(connection, mapping, writes,
-							  !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
+	entry = require_matching_declaration(connection, mapping, writes,
+										 !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
 	if (writes && entry->failure.status == RC_TABLE_DISABLED)
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
 	if (writes)
@@ -166,5 +167,5 @@ void
 htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to)
 {
 	if (htable_phoenix_is_candidate(mapping))
-		check_declaration(connection, mapping, false, time_to);
+		require_matching_declaration(connection, mapping, false, time_to);
 }

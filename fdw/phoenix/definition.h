@@ -10,7 +10,7 @@
 /* ---- definition_cache.c ---- */
 
 /* A connection's cached Phoenix definition of one HBase table. */
-typedef struct HtablePhoenixEntry
+typedef struct HtablePhoenixCacheEntry
 {
 	char	   *table_name;		/* Cache key; must be the first field, for htable_cache_enter. */
 	const HtablePhoenixDefinition *definition;
@@ -19,31 +19,36 @@ typedef struct HtablePhoenixEntry
 	bool		in_namespace;	/* Whether the catalog was last found as SYSTEM:CATALOG, not SYSTEM.CATALOG. */
 	/* Whether to read the views too.  There may be thousands, so they are read only once a caller needs them. */
 	bool		with_views;
-	List	   *fitting;		/* Hashes (uint64) of the declarations found to match since the last refresh. */
+	/* Hashes (uint64) of the foreign table declarations found to match the definition since its last refresh. */
+	List	   *fitting;
 	int64		valid_until;	/* Expiry time of the entry, in ms by htable_session_now(). */
-	int64		ask_master_at;	/* Time of the next request to the HBase master, on the same clock. */
+	/* Earliest time to ask the HBase master for the table descriptor again, in ms by htable_session_now(). */
+	int64		ask_master_at;
 	bool		is_in_plans;	/* Whether the planner has used the definition. */
-	int			patience;		/* Timeout of the running refresh, in ms, as in rc_read. */
+	/* Timeout in ms for reading the catalog in the running refresh; 0 except for the planner.  See rc_read.patience. */
+	int			patience;
 	uint64		digest;			/* Hash of all data that the definition was built from. */
 	MemoryContext context;		/* Memory context of `definition` and `moved_to`. */
 	MemoryContextCallback at_close;
-} HtablePhoenixEntry;
+} HtablePhoenixCacheEntry;
 
 /* Returns the table's entry, refreshed if it has expired.  Raises an error if the catalog is unreachable. */
-extern HtablePhoenixEntry *htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool with_views);
+extern HtablePhoenixCacheEntry *htable_phoenix_get_cache_entry(HtableConnection *connection, const char *table_name,
+															   bool with_views);
 
 /* ---- difference.c ---- */
 
 /* Returns a sentence that says how the declaration contradicts the definition, or NULL. */
-extern const char *htable_phoenix_difference(HtableCatalogue *catalogue, const HtablePhoenixDefinition *definition,
-											 const HtableMapping *mapping, bool writes);
+extern const char *htable_phoenix_describe_mismatch(HtableCatalogue *catalogue,
+													const HtablePhoenixDefinition *definition,
+													const HtableMapping *mapping, bool writes);
 
-/* Returns a hash of all properties of a declaration that htable_phoenix_difference examines. */
+/* Returns a hash of all properties of a declaration that htable_phoenix_describe_mismatch examines. */
 extern uint64 htable_phoenix_hash_declaration(const HtableMapping *mapping);
 
 /* ---- index_definition.c ---- */
 
-/* Builds the description of the resolved index `own` on `parent`, the definition's table or one of its views. */
+/* Builds the description of the index whose catalog entry is `own`.  `parent` is the indexed table or view. */
 extern HtablePhoenixIndex *htable_phoenix_describe_index(const HtablePhoenixDefinition *definition,
 														 const HtablePhoenixTable *parent,
 														 const HtablePhoenixTable *own);

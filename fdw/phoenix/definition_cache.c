@@ -11,11 +11,14 @@
 #include "utils/memutils.h"
 #include "utils/plancache.h"
 
-/* Lifetime of a cached definition.  Writers catch up with an index created in the meantime (index_catch_up.c). */
-#define DEFINITION_TTL_MS 1000
+/*
+ * Lifetime of a cached Phoenix table definition.  Rows written meanwhile are added afterwards to any index that the
+ * cached definition lacked (index_catch_up.c).
+ */
+#define DEFINITION_CACHE_TTL_MS 1000
 
 /* Lifetime of the finding that Phoenix's catalog does not exist.  Phoenix takes longer than this to create it. */
-#define NO_CATALOG_TTL_MS 5000
+#define MISSING_CATALOG_CACHE_TTL_MS 5000
 
 /* Timeout for getting the table descriptor from the HBase master; short, since reads and writes need no master. */
 #define MASTER_TIMEOUT_MS 2000
@@ -24,10 +27,10 @@
 #define MASTER_BACKOFF_MS 30000
 
 /* Time for which the planner waits for Phoenix's catalog. */
-#define PLANNER_TIMEOUT_MS 2000
+#define PLANNER_CATALOG_TIMEOUT_MS 2000
 
 /* Time for which the planner does not read Phoenix's catalog again after a failure. */
-#define PLANNER_BACKOFF_MS 10000
+#define PLANNER_CATALOG_BACKOFF_MS 10000
 
 /* Prefix of the class names of Phoenix's coprocessors. */
 #define PHOENIX_PACKAGE		"org.apache.phoenix."
@@ -60,7 +63,7 @@ has_coprocessor(const rc_table_desc *desc, const char *name)
 
 /* Does the master confirm that the table has no Phoenix coprocessor?  Then it is usable without Phoenix's catalog. */
 static bool
-is_plain_table(HtableConnection *connection, const HtablePhoenixEntry *entry)
+has_no_phoenix_coprocessor(HtableConnection *connection, const HtablePhoenixCacheEntry *entry)
 {
 	rc_error	err;
 	rc_table_desc *desc = entry->definition == NULL ?
@@ -73,7 +76,8 @@ is_plain_table(HtableConnection *connection, const HtablePhoenixEntry *entry)
 
 /* Sets hbase_ttl and has_old_indexer from the table descriptor; keeps the cached values if the master is silent. */
 static void
-read_descriptor(HtableConnection *connection, HtablePhoenixEntry *entry, HtablePhoenixDefinition *definition)
+read_hbase_table_descriptor(HtableConnection *connection, HtablePhoenixCacheEntry *entry,
+							HtablePhoenixDefinition *definition)
 {
 	rc_table_desc *desc;
 	rc_error	err;
@@ -95,7 +99,7 @@ read_descriptor(HtableConnection *connection, HtablePhoenixEntry *entry, HtableP
 }
 
 static void
-read_indexes(CatalogReadResult *reading, const HtablePhoenixTable *parent)
+read_indexes_from_catalog(CatalogReadResult *reading, const HtablePhoenixTable *parent)
 {
 	ListCell   *key;
 	ListCell   *name;
@@ -123,7 +127,7 @@ read_indexes(CatalogReadResult *reading, const HtablePhoenixTable *parent)
 
 /* Inserts a column family into the definition's sorted array, unless it is there already. */
 static void
-add_family(HtablePhoenixDefinition *definition, const char *name)
+add_family_to_definition(HtablePhoenixDefinition *definition, const char *name)
 {
 	rc_bytes	family;
 	rc_bytes   *families;
@@ -143,20 +147,20 @@ add_family(HtablePhoenixDefinition *definition, const char *name)
 }
 
 static void
-add_table(CatalogReadResult *reading, const HtablePhoenixTable *table)
+add_table_or_view_to_definition(CatalogReadResult *reading, const HtablePhoenixTable *table)
 {
 	ListCell   *lc;
 
 	reading->digest = hash_combine64(reading->digest, table->digest);
-	add_family(reading->definition, table->marker_family);
+	add_family_to_definition(reading->definition, table->marker_family);
 	foreach(lc, table->columns)
-		add_family(reading->definition, ((HtablePhoenixColumn *) lfirst(lc))->family);
-	read_indexes(reading, table);
+		add_family_to_definition(reading->definition, ((HtablePhoenixColumn *) lfirst(lc))->family);
+	read_indexes_from_catalog(reading, table);
 }
 
 /* Reads the table, its views and their indexes from the catalog.  The result is empty if entry->failure is set. */
 static CatalogReadResult
-read_definition(HtableConnection *connection, HtablePhoenixEntry *entry)
+read_definition_from_catalog(HtableConnection *connection, HtablePhoenixCacheEntry *entry)
 {
 	CatalogReadResult reading = {
 		.catalogue = htable_catalogue_attach(connection, entry->in_namespace, entry->patience, &entry->failure)
@@ -177,11 +181,11 @@ read_definition(HtableConnection *connection, HtablePhoenixEntry *entry)
 	definition->table = table;
 	if (htable_catalogue_resolve(reading.catalogue, table) && entry->with_views)
 		definition->views = htable_catalogue_views(reading.catalogue, table);
-	read_descriptor(connection, entry, definition);
+	read_hbase_table_descriptor(connection, entry, definition);
 	reading.digest = hash_combine64(definition->hbase_ttl, definition->has_old_indexer);
-	add_table(&reading, table);
+	add_table_or_view_to_definition(&reading, table);
 	foreach(lc, definition->views)
-		add_table(&reading, lfirst(lc));
+		add_table_or_view_to_definition(&reading, lfirst(lc));
 	return entry->failure.status == RC_OK ? reading : (CatalogReadResult) {0};
 }
 
@@ -189,9 +193,9 @@ read_definition(HtableConnection *connection, HtablePhoenixEntry *entry)
 
 /* Frees an entry's memory, but not before the transaction ends, since callers may use its definition until then. */
 static void
-release_definition(void *arg)
+free_definition_at_xact_end(void *arg)
 {
-	HtablePhoenixEntry *entry = arg;
+	HtablePhoenixCacheEntry *entry = arg;
 
 	if (entry->definition != NULL && TopTransactionContext != NULL)
 		MemoryContextSetParent(entry->context, TopTransactionContext);
@@ -200,17 +204,17 @@ release_definition(void *arg)
 }
 
 static void
-store_definition(HtableConnection *connection, HtablePhoenixEntry *entry, const CatalogReadResult *reading,
-				 MemoryContext context)
+store_definition_in_cache(HtableConnection *connection, HtablePhoenixCacheEntry *entry,
+						  const CatalogReadResult *reading, MemoryContext context)
 {
-	/* Cached plans may lack an index that is new, or active again. */
+	/* Invalidate cached plans, which may lack an index that is new, or active again. */
 	if (entry->is_in_plans && reading->definition != NULL && reading->definition->indexes != NIL)
 		ResetPlanCache();
 	if (entry->context != NULL)
-		release_definition(entry);
+		free_definition_at_xact_end(entry);
 	else
 	{
-		entry->at_close = (MemoryContextCallback) {.func = release_definition,.arg = entry};
+		entry->at_close = (MemoryContextCallback) {.func = free_definition_at_xact_end,.arg = entry};
 		MemoryContextRegisterResetCallback(htable_session_context(connection), &entry->at_close);
 	}
 	MemoryContextSetParent(context, TopMemoryContext);
@@ -222,31 +226,31 @@ store_definition(HtableConnection *connection, HtablePhoenixEntry *entry, const 
 
 /* Reads the entry's definition again, and renews its lifetime.  Returns false if the catalog is unreachable. */
 static bool
-refresh_entry(HtableConnection *connection, HtablePhoenixEntry *entry)
+refresh_cached_definition(HtableConnection *connection, HtablePhoenixCacheEntry *entry)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw Phoenix definition",
 												  ALLOCSET_SMALL_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	int64		begun = htable_session_now(connection);
-	CatalogReadResult reading = read_definition(connection, entry);
+	CatalogReadResult reading = read_definition_from_catalog(connection, entry);
 	rc_status	status;
 
 	if (entry->failure.status == RC_TABLE_MISSING)
 	{
 		entry->in_namespace = !entry->in_namespace;
-		reading = read_definition(connection, entry);
+		reading = read_definition_from_catalog(connection, entry);
 	}
 	/* DDL between the reads of a table and of its index can make the index look broken, so read again to confirm. */
 	if (reading.has_unusable_index && reading.digest != entry->digest)
-		reading = read_definition(connection, entry);
+		reading = read_definition_from_catalog(connection, entry);
 	/* If the RPCs were slow, the table's links to its indexes are too old for a writer, so read again. */
 	if (reading.definition != NULL && entry->with_views && htable_session_now(connection) - begun > MASTER_TIMEOUT_MS)
-		reading = read_definition(connection, entry);
+		reading = read_definition_from_catalog(connection, entry);
 	MemoryContextSwitchTo(caller);
 	status = entry->failure.status;
 	if (status != RC_OK && status != RC_TABLE_MISSING && status != RC_ACCESS_DENIED)
 	{
-		if (is_plain_table(connection, entry))
+		if (has_no_phoenix_coprocessor(connection, entry))
 			status = entry->failure.status = RC_OK;
 		else if (status != RC_TABLE_DISABLED)
 			return false;
@@ -257,23 +261,23 @@ refresh_entry(HtableConnection *connection, HtablePhoenixEntry *entry)
 		(reading.definition != NULL && entry->definition != NULL && reading.digest == entry->digest))
 		MemoryContextDelete(context);
 	else
-		store_definition(connection, entry, &reading, context);
-	entry->valid_until = htable_session_now(connection) + (status == RC_TABLE_MISSING ? NO_CATALOG_TTL_MS :
-														   DEFINITION_TTL_MS);
+		store_definition_in_cache(connection, entry, &reading, context);
+	entry->valid_until = htable_session_now(connection) + (status == RC_TABLE_MISSING ? MISSING_CATALOG_CACHE_TTL_MS :
+														   DEFINITION_CACHE_TTL_MS);
 	return true;
 }
 
-HtablePhoenixEntry *
-htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool with_views)
+HtablePhoenixCacheEntry *
+htable_phoenix_get_cache_entry(HtableConnection *connection, const char *table_name, bool with_views)
 {
-	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name,
-												   sizeof(HtablePhoenixEntry));
+	HtablePhoenixCacheEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name,
+														sizeof(HtablePhoenixCacheEntry));
 
 	if (with_views && !entry->with_views && entry->definition != NULL)
 		entry->valid_until = 0;
 	entry->with_views |= with_views;
 	entry->patience = 0;
-	if (htable_session_now(connection) >= entry->valid_until && !refresh_entry(connection, entry))
+	if (htable_session_now(connection) >= entry->valid_until && !refresh_cached_definition(connection, entry))
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
 	return entry;
 }
@@ -281,7 +285,7 @@ htable_phoenix_entry(HtableConnection *connection, const char *table_name, bool 
 const HtablePhoenixDefinition *
 htable_phoenix_definition(HtableConnection *connection, const char *table_name, int64 *valid_until)
 {
-	const HtablePhoenixEntry *entry = htable_phoenix_entry(connection, table_name, true);
+	const HtablePhoenixCacheEntry *entry = htable_phoenix_get_cache_entry(connection, table_name, true);
 
 	if (entry->failure.status == RC_TABLE_DISABLED)
 		htable_raise(connection, htable_catalogue_name(entry->in_namespace), &entry->failure);
@@ -291,20 +295,21 @@ htable_phoenix_definition(HtableConnection *connection, const char *table_name, 
 }
 
 /*
- * The planner can use an expired definition, since a scan checks its index.  The cache entry named "" stores the end of
- * the pause after a failure, for all tables.
+ * Returns a definition for the planner, even an expired one, since a scan checks its index again.  After a failure the
+ * catalog is not read for a while; the cache entry named "" stores until when, for all tables.
  */
 const HtablePhoenixDefinition *
 htable_phoenix_definition_to_plan(HtableConnection *connection, const char *table_name)
 {
-	HtablePhoenixEntry *pause = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, "", sizeof(HtablePhoenixEntry));
-	HtablePhoenixEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name,
-												   sizeof(HtablePhoenixEntry));
+	HtablePhoenixCacheEntry *pause = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, "",
+														sizeof(HtablePhoenixCacheEntry));
+	HtablePhoenixCacheEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, table_name,
+														sizeof(HtablePhoenixCacheEntry));
 
-	entry->patience = PLANNER_TIMEOUT_MS;
+	entry->patience = PLANNER_CATALOG_TIMEOUT_MS;
 	if (htable_session_now(connection) >= Max(entry->valid_until, pause->valid_until) &&
-		!refresh_entry(connection, entry))
-		pause->valid_until = htable_session_now(connection) + PLANNER_BACKOFF_MS;
+		!refresh_cached_definition(connection, entry))
+		pause->valid_until = htable_session_now(connection) + PLANNER_CATALOG_BACKOFF_MS;
 	entry->is_in_plans = true;
 	return entry->failure.status == RC_TABLE_DISABLED ? NULL : entry->definition;
 }
@@ -312,7 +317,7 @@ htable_phoenix_definition_to_plan(HtableConnection *connection, const char *tabl
 void
 htable_phoenix_forget(HtableConnection *connection, const char *table_name)
 {
-	HtablePhoenixEntry *entry = htable_cache_find(connection, HTABLE_CACHE_PHOENIX, table_name);
+	HtablePhoenixCacheEntry *entry = htable_cache_find(connection, HTABLE_CACHE_PHOENIX, table_name);
 
 	if (entry != NULL)
 		entry->valid_until = entry->ask_master_at = 0;
@@ -328,7 +333,7 @@ htable_phoenix_has_native_marker(const HtableMapping *mapping)
 
 /* Does the name have upper-case letters and no lower-case ones?  Phoenix stores unquoted names in upper case. */
 static bool
-is_upper_case(const char *name)
+name_is_all_upper_case(const char *name)
 {
 	bool		has_letter = false;
 
@@ -345,7 +350,7 @@ htable_phoenix_is_candidate(const HtableMapping *mapping)
 	if (options->can->kind != HTABLE_SOURCE_SERVERS)
 		return false;
 	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 ||
-		htable_phoenix_has_native_marker(mapping) || is_upper_case(mapping->table_name))
+		htable_phoenix_has_native_marker(mapping) || name_is_all_upper_case(mapping->table_name))
 		return true;
 	for (int i = 0; i < mapping->nfamilies; i++)
 		if (rc_bytes_equal(mapping->families[i], htable_text_bytes("0")))

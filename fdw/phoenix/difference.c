@@ -15,7 +15,7 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-typedef struct Comparison
+typedef struct DeclarationComparison
 {
 	HtableCatalogue *catalogue;
 	const HtablePhoenixDefinition *definition;
@@ -23,7 +23,7 @@ typedef struct Comparison
 	bool		writes;
 	bool		as_imported;	/* Whether the declaration looks like a result of IMPORT FOREIGN SCHEMA. */
 	List	   *tables;			/* The Phoenix table, followed by its views that are not broken. */
-} Comparison;
+} DeclarationComparison;
 
 /* ---- types ---- */
 
@@ -41,7 +41,7 @@ is_array_column(const HtableColumn *column)
 
 /* Returns whether the column shows the stored bytes without declaring a Phoenix type. */
 static bool
-is_untyped(const HtableColumn *column)
+column_shows_raw_bytes(const HtableColumn *column)
 {
 	return !has_phoenix_codec(column) || getBaseType(column->typid) == BYTEAOID;
 }
@@ -61,7 +61,7 @@ has_same_type(const HtableColumn *declared_column, const HtablePhoenixColumn *ph
 
 /* Maps Phoenix types that have the same storage format to one representative type. */
 static rc_phoenix_type
-storage_type(rc_phoenix_type type)
+type_with_same_storage(rc_phoenix_type type)
 {
 	if (type == RC_PHOENIX_DATE || type == RC_PHOENIX_TIME)
 		return RC_PHOENIX_BIGINT;
@@ -71,9 +71,9 @@ storage_type(rc_phoenix_type type)
 }
 
 static bool
-is_string(const HtableColumn *column)
+column_is_stored_as_varchar(const HtableColumn *column)
 {
-	return storage_type(column->codec->phoenix_type) == RC_PHOENIX_VARCHAR;
+	return type_with_same_storage(column->codec->phoenix_type) == RC_PHOENIX_VARCHAR;
 }
 
 /*
@@ -81,21 +81,21 @@ is_string(const HtableColumn *column)
  * a DATE as milliseconds, or a CHAR as text.
  */
 static bool
-has_similar_type(const Comparison *comparison, const HtableColumn *declared_column,
-				 const HtablePhoenixColumn *phoenix_column)
+has_same_storage_format(const DeclarationComparison *comparison, const HtableColumn *declared_column,
+						const HtablePhoenixColumn *phoenix_column)
 {
 	bool		is_array;
 	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
 
 	return !comparison->as_imported && info != NULL &&
-		storage_type(info->type) == storage_type(declared_column->codec->phoenix_type) &&
-		is_array == is_array_column(declared_column) && !(is_array && is_string(declared_column)) &&
+		type_with_same_storage(info->type) == type_with_same_storage(declared_column->codec->phoenix_type) &&
+		is_array == is_array_column(declared_column) && !(is_array && column_is_stored_as_varchar(declared_column)) &&
 		phoenix_column->descending == declared_column->codec->descending;
 }
 
 /* Returns whether the declared type modifier admits values that the Phoenix column's size or scale does not. */
 static bool
-is_wider(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
+declared_typmod_is_wider(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
 	if (declared_column->typmod < 0 || phoenix_column->size <= 0)
 		return false;
@@ -108,7 +108,7 @@ is_wider(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix
 }
 
 static const char *
-describe_types(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
+describe_type_mismatch(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
 	bool		is_array = false;
 	const rc_phoenix_info *info = htable_phoenix_type_of(phoenix_column, &is_array);
@@ -128,7 +128,7 @@ describe_types(const HtableColumn *declared_column, const HtablePhoenixColumn *p
 
 /* Returns the primary key column at the 0-based position `part`, or NULL. */
 static const HtablePhoenixColumn *
-find_key_part(const HtablePhoenixTable *table, int part)
+find_primary_key_column(const HtablePhoenixTable *table, int part)
 {
 	ListCell   *lc;
 
@@ -139,7 +139,7 @@ find_key_part(const HtablePhoenixTable *table, int part)
 }
 
 static const HtablePhoenixColumn *
-find_cell(const HtablePhoenixTable *table, const HtableColumn *declared_column)
+find_phoenix_column_by_cell(const HtablePhoenixTable *table, const HtableColumn *declared_column)
 {
 	bool		is_packed = table->storage == HTABLE_PHOENIX_ONE_CELL;
 	ListCell   *lc;
@@ -160,7 +160,7 @@ find_cell(const HtablePhoenixTable *table, const HtableColumn *declared_column)
 }
 
 static const HtablePhoenixColumn *
-find_name(const HtablePhoenixTable *table, const char *name)
+find_phoenix_column_by_name(const HtablePhoenixTable *table, const char *name)
 {
 	ListCell   *lc;
 
@@ -175,8 +175,8 @@ find_name(const HtablePhoenixTable *table, const char *name)
  * of another name.  A Phoenix column with the declared name that was added later is harmless.
  */
 static const char *
-name_difference(const Comparison *comparison, const HtablePhoenixTable *table, const HtableColumn *declared_column,
-				const HtablePhoenixColumn *phoenix_column)
+describe_column_name_mismatch(const DeclarationComparison *comparison, const HtablePhoenixTable *table,
+							  const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
 	const HtablePhoenixColumn *namesake;
 
@@ -185,7 +185,7 @@ name_difference(const Comparison *comparison, const HtablePhoenixTable *table, c
 		 (table->qualifier_bytes == 0 ||
 		  pg_strcasecmp(declared_column->name, psprintf("%s_%s", phoenix_column->family, phoenix_column->name)) == 0)))
 		return NULL;
-	namesake = find_name(table, declared_column->name);
+	namesake = find_phoenix_column_by_name(table, declared_column->name);
 	if (namesake == NULL || namesake->created > phoenix_column->created)
 		return NULL;
 	return psprintf("Column \"%s\" shows Phoenix's column \"%s\" instead of \"%s\".",
@@ -199,7 +199,7 @@ name_difference(const Comparison *comparison, const HtablePhoenixTable *table, c
  * type does not determine the same boundary in the key as Phoenix's does.
  */
 static const char *
-parts_difference(const Comparison *comparison, const HtablePhoenixTable *table, int first)
+describe_key_parts_mismatch(const DeclarationComparison *comparison, const HtablePhoenixTable *table, int first)
 {
 	const HtableMapping *mapping = comparison->mapping;
 	const HtablePhoenixColumn *phoenix_column;
@@ -209,42 +209,42 @@ parts_difference(const Comparison *comparison, const HtablePhoenixTable *table, 
 		const HtableColumn *declared_column = mapping->keys[i].column;
 		const char *difference;
 
-		phoenix_column = find_key_part(table, i - first);
+		phoenix_column = find_primary_key_column(table, i - first);
 		if (phoenix_column == NULL)
-			return is_untyped(declared_column) ? NULL :
+			return column_shows_raw_bytes(declared_column) ? NULL :
 				psprintf("Key column \"%s\" is not in Phoenix's primary key.", declared_column->name);
 		if (!has_same_type(declared_column, phoenix_column))
 		{
-			if (is_untyped(declared_column))
+			if (column_shows_raw_bytes(declared_column))
 				return NULL;
-			if (!has_similar_type(comparison, declared_column, phoenix_column))
-				return describe_types(declared_column, phoenix_column);
-			if (is_string(declared_column))
+			if (!has_same_storage_format(comparison, declared_column, phoenix_column))
+				return describe_type_mismatch(declared_column, phoenix_column);
+			if (column_is_stored_as_varchar(declared_column))
 				return NULL;
 		}
-		if ((difference = name_difference(comparison, table, declared_column, phoenix_column)) != NULL)
+		if ((difference = describe_column_name_mismatch(comparison, table, declared_column, phoenix_column)) != NULL)
 			return difference;
 	}
-	phoenix_column = find_key_part(table, mapping->nkeys - first);
+	phoenix_column = find_primary_key_column(table, mapping->nkeys - first);
 	return phoenix_column == NULL ? NULL :
 		psprintf("Phoenix's primary key has the further column \"%s\".", phoenix_column->name);
 }
 
 /* Returns whether the first declared key column may show the salt byte, alone or together with the following bytes. */
 static bool
-shows_salt(const Comparison *comparison, const HtablePhoenixTable *table)
+first_key_column_shows_salt(const DeclarationComparison *comparison, const HtablePhoenixTable *table)
 {
 	const HtableColumn *declared_column = comparison->mapping->keys[0].column;
-	const HtablePhoenixColumn *phoenix_column = find_key_part(table, 0);
+	const HtablePhoenixColumn *phoenix_column = find_primary_key_column(table, 0);
 
-	if (is_untyped(declared_column))
+	if (column_shows_raw_bytes(declared_column))
 		return !(comparison->as_imported && has_same_type(declared_column, phoenix_column) &&
 				 pg_strcasecmp(declared_column->name, phoenix_column->name) == 0);
-	return declared_column->codec->width == 1 && parts_difference(comparison, table, 1) == NULL;
+	return declared_column->codec->width == 1 && describe_key_parts_mismatch(comparison, table, 1) == NULL;
 }
 
 static const char *
-key_difference(const Comparison *comparison, const HtablePhoenixTable *table)
+describe_row_key_mismatch(const DeclarationComparison *comparison, const HtablePhoenixTable *table)
 {
 	const HtableMapping *mapping = comparison->mapping;
 	int			declared = mapping->options->salt_buckets;
@@ -252,8 +252,8 @@ key_difference(const Comparison *comparison, const HtablePhoenixTable *table)
 	bool		is_comparable = mapping->nkeys > 0 && mapping->key_prefix.len == 0;
 
 	if (declared == buckets)
-		return is_comparable ? parts_difference(comparison, table, 0) : NULL;
-	if (declared == 0 && (!is_comparable || shows_salt(comparison, table)))
+		return is_comparable ? describe_key_parts_mismatch(comparison, table, 0) : NULL;
+	if (declared == 0 && (!is_comparable || first_key_column_shows_salt(comparison, table)))
 		return NULL;
 	return psprintf("Phoenix's table has %d salt buckets, but the foreign table has %d.", buckets, declared);
 }
@@ -265,8 +265,8 @@ key_difference(const Comparison *comparison, const HtablePhoenixTable *table)
  * declare are left to the user.
  */
 static bool
-has_other_default(const Comparison *comparison, const HtableColumn *declared_column,
-				  const HtablePhoenixColumn *phoenix_column)
+default_differs_from_phoenix(const DeclarationComparison *comparison, const HtableColumn *declared_column,
+							 const HtablePhoenixColumn *phoenix_column)
 {
 	const rc_phoenix_info *info = rc_phoenix_info_of(declared_column->codec->phoenix_type);
 	Oid			type = getBaseType(declared_column->typid);
@@ -284,24 +284,25 @@ has_other_default(const Comparison *comparison, const HtableColumn *declared_col
 }
 
 static const char *
-column_difference(const Comparison *comparison, const HtablePhoenixTable *table, const HtableColumn *declared_column,
-				  const HtablePhoenixColumn *phoenix_column)
+describe_column_mismatch(const DeclarationComparison *comparison, const HtablePhoenixTable *table,
+						 const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
 	if (phoenix_column->broken != NULL)
 		return NULL;
 	if (!has_same_type(declared_column, phoenix_column))
 	{
-		if (!is_untyped(declared_column) && !has_similar_type(comparison, declared_column, phoenix_column))
-			return describe_types(declared_column, phoenix_column);
+		if (!column_shows_raw_bytes(declared_column) &&
+			!has_same_storage_format(comparison, declared_column, phoenix_column))
+			return describe_type_mismatch(declared_column, phoenix_column);
 	}
-	else if (comparison->writes && comparison->as_imported && is_wider(declared_column, phoenix_column))
-		return describe_types(declared_column, phoenix_column);
-	else if (has_other_default(comparison, declared_column, phoenix_column))
+	else if (comparison->writes && comparison->as_imported && declared_typmod_is_wider(declared_column, phoenix_column))
+		return describe_type_mismatch(declared_column, phoenix_column);
+	else if (default_differs_from_phoenix(comparison, declared_column, phoenix_column))
 		return psprintf("Phoenix's column \"%s\" has the default %s, "
 						"which differs from the option \"missing\" of column \"%s\".",
 						phoenix_column->name, phoenix_column->default_value != NULL ? phoenix_column->default_value :
 						"NULL", declared_column->name);
-	return name_difference(comparison, table, declared_column, phoenix_column);
+	return describe_column_name_mismatch(comparison, table, declared_column, phoenix_column);
 }
 
 /*
@@ -309,7 +310,7 @@ column_difference(const Comparison *comparison, const HtablePhoenixTable *table,
  * and the row marker has the number 0.
  */
 static bool
-is_column_number(rc_bytes qualifier)
+qualifier_is_column_number(rc_bytes qualifier)
 {
 	if (qualifier.len == 1 || qualifier.len == 2)
 		return qualifier.data[0] >= 0x80 && (qualifier.len == 1 || qualifier.data[0] < 0xC0);
@@ -322,11 +323,11 @@ is_column_number(rc_bytes qualifier)
  * it was a regular column that has been dropped or replaced.
  */
 static const char *
-unknown_cell_difference(const Comparison *comparison, const HtableColumn *declared_column)
+describe_dropped_column_mismatch(const DeclarationComparison *comparison, const HtableColumn *declared_column)
 {
 	const HtablePhoenixTable *table = comparison->definition->table;
-	const HtablePhoenixColumn *namesake = find_name(table, declared_column->name);
-	bool		is_numbered = declared_column->element > 0 || is_column_number(declared_column->qualifier);
+	const HtablePhoenixColumn *namesake = find_phoenix_column_by_name(table, declared_column->name);
+	bool		is_numbered = declared_column->element > 0 || qualifier_is_column_number(declared_column->qualifier);
 
 	if (table->mapped || comparison->mapping->options->shape != HTABLE_SHAPE_ROW ||
 		!(is_numbered || comparison->as_imported))
@@ -341,26 +342,26 @@ unknown_cell_difference(const Comparison *comparison, const HtableColumn *declar
 }
 
 static const char *
-cell_difference(const Comparison *comparison, const HtableColumn *declared_column)
+describe_cell_column_mismatch(const DeclarationComparison *comparison, const HtableColumn *declared_column)
 {
 	const char *difference = NULL;
 	ListCell   *lc;
 
 	foreach(lc, comparison->tables)
 	{
-		const HtablePhoenixColumn *phoenix_column = find_cell(lfirst(lc), declared_column);
+		const HtablePhoenixColumn *phoenix_column = find_phoenix_column_by_cell(lfirst(lc), declared_column);
 
 		if (phoenix_column != NULL &&
-			(difference = column_difference(comparison, lfirst(lc), declared_column, phoenix_column)) == NULL)
+			(difference = describe_column_mismatch(comparison, lfirst(lc), declared_column, phoenix_column)) == NULL)
 			return NULL;
 	}
-	return difference != NULL ? difference : unknown_cell_difference(comparison, declared_column);
+	return difference != NULL ? difference : describe_dropped_column_mismatch(comparison, declared_column);
 }
 
 /* ---- the table ---- */
 
 static const char *
-marker_difference(const Comparison *comparison, const HtablePhoenixTable *table)
+describe_row_marker_mismatch(const DeclarationComparison *comparison, const HtablePhoenixTable *table)
 {
 	const HtableMapping *mapping = comparison->mapping;
 	bool		is_numbered = table->base->qualifier_bytes > 0;
@@ -376,7 +377,7 @@ marker_difference(const Comparison *comparison, const HtablePhoenixTable *table)
 }
 
 static const char *
-ttl_difference(const Comparison *comparison, const HtablePhoenixTable *table)
+describe_ttl_mismatch(const DeclarationComparison *comparison, const HtablePhoenixTable *table)
 {
 	int			declared = comparison->mapping->options->row_ttl;
 	int			seconds = htable_phoenix_ttl(table);
@@ -395,10 +396,13 @@ ttl_difference(const Comparison *comparison, const HtablePhoenixTable *table)
 					declared > 0 ? psprintf("%d s", declared) : "not set");
 }
 
-/* Returns NULL if `compare` finds no difference for the table or for one of its views; otherwise the table's. */
+/*
+ * Returns NULL if `compare` finds no difference for the Phoenix table or for one of its views.  Otherwise returns the
+ * difference found for the table itself.
+ */
 static const char *
-difference_unless_any_matches(const Comparison *comparison,
-							  const char *(*compare) (const Comparison *, const HtablePhoenixTable *))
+mismatch_with_table_and_views(const DeclarationComparison *comparison,
+							  const char *(*compare) (const DeclarationComparison *, const HtablePhoenixTable *))
 {
 	ListCell   *lc;
 
@@ -409,7 +413,7 @@ difference_unless_any_matches(const Comparison *comparison,
 }
 
 static bool
-looks_imported(const HtableMapping *mapping)
+declaration_looks_imported(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 
@@ -428,27 +432,27 @@ looks_imported(const HtableMapping *mapping)
 }
 
 const char *
-htable_phoenix_difference(HtableCatalogue *catalogue, const HtablePhoenixDefinition *definition,
-						  const HtableMapping *mapping, bool writes)
+htable_phoenix_describe_mismatch(HtableCatalogue *catalogue, const HtablePhoenixDefinition *definition,
+								 const HtableMapping *mapping, bool writes)
 {
-	Comparison	comparison = {catalogue, definition, mapping, writes, looks_imported(mapping)};
+	DeclarationComparison	comparison = {catalogue, definition, mapping, writes, declaration_looks_imported(mapping)};
 	const char *difference;
 	ListCell   *lc;
 
-	/* A mapped view is just one interpretation of a table that belongs to another program. */
+	/* A Phoenix view mapped onto another program's HBase table does not bind a declaration in another encoding. */
 	if (definition->table->mapped && mapping->options->encoding != HTABLE_ENCODING_PHOENIX)
 		return NULL;
 	comparison.tables = list_make1((void *) definition->table);
 	foreach(lc, definition->views)
 		if (((HtablePhoenixTable *) lfirst(lc))->broken == NULL)
 			comparison.tables = lappend(comparison.tables, lfirst(lc));
-	difference = difference_unless_any_matches(&comparison, key_difference);
+	difference = mismatch_with_table_and_views(&comparison, describe_row_key_mismatch);
 	for (int i = 0; i < mapping->natts && difference == NULL; i++)
 		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_CELL)
-			difference = cell_difference(&comparison, mapping->columns[i]);
+			difference = describe_cell_column_mismatch(&comparison, mapping->columns[i]);
 	if (difference == NULL)
-		difference = difference_unless_any_matches(&comparison, marker_difference);
-	return difference != NULL ? difference : difference_unless_any_matches(&comparison, ttl_difference);
+		difference = mismatch_with_table_and_views(&comparison, describe_row_marker_mismatch);
+	return difference != NULL ? difference : mismatch_with_table_and_views(&comparison, describe_ttl_mismatch);
 }
 
 static uint64
@@ -458,7 +462,7 @@ add_to_hash(uint64 hash, rc_bytes bytes)
 }
 
 static uint64
-hash_column(uint64 hash, const HtableColumn *column)
+hash_declared_column(uint64 hash, const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 	int64		numbers[] = {
@@ -483,7 +487,7 @@ htable_phoenix_hash_declaration(const HtableMapping *mapping)
 
 	for (int i = 0; i < mapping->natts; i++)
 		if (mapping->columns[i] != NULL && mapping->columns[i]->codec != NULL)
-			hash = hash_column(hash, mapping->columns[i]);
+			hash = hash_declared_column(hash, mapping->columns[i]);
 	return add_to_hash(add_to_hash(hash, mapping->marker_family), mapping->marker_qualifier);
 }
 
@@ -496,7 +500,7 @@ htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const Htable
 
 	if (column->kind == HTABLE_COLUMN_CELL)
 	{
-		phoenix_column = find_cell(table, column);
+		phoenix_column = find_phoenix_column_by_cell(table, column);
 		return phoenix_column != NULL && has_same_type(column, phoenix_column) ? phoenix_column : NULL;
 	}
 	if (column->kind != HTABLE_COLUMN_KEY || mapping->key_prefix.len > 0 ||
@@ -505,7 +509,7 @@ htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const Htable
 	/* A key part begins at the same offset as Phoenix's only if all earlier parts have the same types. */
 	for (int i = 0; i <= column->part; i++)
 	{
-		phoenix_column = find_key_part(table, i);
+		phoenix_column = find_primary_key_column(table, i);
 		if (phoenix_column == NULL || !has_same_type(mapping->keys[i].column, phoenix_column))
 			return NULL;
 	}

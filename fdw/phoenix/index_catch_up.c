@@ -17,16 +17,16 @@
 #include "utils/memutils.h"
 
 /*
- * Maximum number of key ranges that track the written rows; further keys widen the nearest preceding range.  Replaying
- * a range takes a scanner, for which Phoenix opens a connection.
+ * Maximum number of key ranges that track the written rows, in case a new index must be rebuilt for them; further keys
+ * widen the nearest preceding range.  Each range takes a scanner, for which Phoenix opens a connection.
  */
-#define MAX_REPLAY_RANGES		100
+#define MAX_WRITTEN_KEY_RANGES		100
 
 /* ---- the rows ---- */
 
 /* Returns how many of the sorted ranges begin at or before the key. */
 static int
-ranges_up_to(const List *ranges, rc_bytes key)
+count_ranges_starting_by_key(const List *ranges, rc_bytes key)
 {
 	int			low = 0;
 
@@ -45,7 +45,7 @@ ranges_up_to(const List *ranges, rc_bytes key)
 void
 htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key)
 {
-	int			n = ranges_up_to(writes->unconfirmed, key);
+	int			n = count_ranges_starting_by_key(writes->unconfirmed, key);
 	rc_range   *range = writes->unconfirmed != NIL ? list_nth(writes->unconfirmed, Max(n - 1, 0)) : NULL;
 	MemoryContext caller;
 
@@ -57,7 +57,7 @@ htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key)
 	caller = MemoryContextSwitchTo(writes->notes);
 	if (writes->used == NIL)
 		writes->used = list_make1((HtablePhoenixDefinition *) writes->definition);
-	if (list_length(writes->unconfirmed) < MAX_REPLAY_RANGES)
+	if (list_length(writes->unconfirmed) < MAX_WRITTEN_KEY_RANGES)
 	{
 		range = palloc(sizeof(rc_range));
 		*range = (rc_range) {htable_bytes_copy(key), htable_bytes_copy(key), true, true};
@@ -76,7 +76,7 @@ htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key)
 /* ---- the catalog ---- */
 
 static bool
-is_unchanged(HtableCatalogue *catalogue, const HtablePhoenixTable *known)
+catalog_entry_is_unchanged(HtableCatalogue *catalogue, const HtablePhoenixTable *known)
 {
 	const HtablePhoenixTable *now = known->key.len > 0 ? htable_catalogue_find(catalogue, known->key) : NULL;
 
@@ -88,9 +88,10 @@ is_unchanged(HtableCatalogue *catalogue, const HtablePhoenixTable *known)
  * table's catalog rows, whereas ALTER INDEX ... REBUILD changes only the index's rows.
  */
 static bool
-is_current(const HtableIndexWrites *writes, rc_error *failure)
+definition_is_still_current(const HtableIndexWrites *writes, rc_error *failure)
 {
-	const HtablePhoenixEntry *entry = htable_cache_find(writes->connection, HTABLE_CACHE_PHOENIX, writes->table_name);
+	const HtablePhoenixCacheEntry *entry = htable_cache_find(writes->connection, HTABLE_CACHE_PHOENIX,
+															 writes->table_name);
 	HtableCatalogue *catalogue;
 	ListCell   *lc;
 
@@ -101,14 +102,14 @@ is_current(const HtableIndexWrites *writes, rc_error *failure)
 	{
 		const HtablePhoenixIndex *index = lfirst(lc);
 
-		if (!index->is_maintained && !is_unchanged(catalogue, index->table))
+		if (!index->is_maintained && !catalog_entry_is_unchanged(catalogue, index->table))
 			return false;
 	}
-	return is_unchanged(catalogue, writes->definition->table);
+	return catalog_entry_is_unchanged(catalogue, writes->definition->table);
 }
 
 static bool
-maintains_index(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *wanted)
+definition_maintains_index(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *wanted)
 {
 	ListCell   *lc;
 
@@ -123,13 +124,13 @@ maintains_index(const HtablePhoenixDefinition *definition, const HtablePhoenixIn
 }
 
 static bool
-was_missed(const List *used, const HtablePhoenixIndex *index)
+writes_may_have_missed_index(const List *used, const HtablePhoenixIndex *index)
 {
 	const ListCell *lc;
 
 	foreach(lc, index->is_maintained ? used : NIL)
 	{
-		if (!maintains_index(lfirst(lc), index))
+		if (!definition_maintains_index(lfirst(lc), index))
 			return true;
 	}
 	return false;
@@ -142,7 +143,8 @@ was_missed(const List *used, const HtablePhoenixIndex *index)
  * build, so that both produce the same entries.
  */
 static rc_read
-rebuilding_read(const char *table_name, const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
+make_index_rebuild_scan(const char *table_name, const HtablePhoenixDefinition *definition,
+						const HtablePhoenixIndex *index)
 {
 	const HtablePhoenixTable *table = definition->table;
 	List	   *of_index = list_concat_copy(index->key, index->covered);
@@ -162,7 +164,7 @@ rebuilding_read(const char *table_name, const HtablePhoenixDefinition *definitio
 	}
 	return (rc_read) {
 		htable_text_bytes(table_name), columns, n,.time_to = INT64_MAX,
-		.rebuilds_index = htable_index_metadata(definition, index)
+		.rebuilds_index = htable_index_rebuild_metadata(definition, index)
 	};
 }
 
@@ -184,7 +186,7 @@ drain_scanner(HtableConnection *connection, rc_scanner *scanner, rc_error *err)
 }
 
 static bool
-replay(const HtableIndexWrites *writes, rc_read read, rc_range range, rc_error *err)
+rebuild_index_for_key_range(const HtableIndexWrites *writes, rc_read read, rc_range range, rc_error *err)
 {
 	rc_scanner *scanner;
 
@@ -220,16 +222,16 @@ warn_of_stale_index(const HtableIndexWrites *writes, const HtablePhoenixIndex *i
 }
 
 static void
-replay_written_rows(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definition,
-					const HtablePhoenixIndex *index)
+rebuild_index_for_written_rows(const HtableIndexWrites *writes, const HtablePhoenixDefinition *definition,
+							   const HtablePhoenixIndex *index)
 {
-	rc_read		read = rebuilding_read(writes->table_name, definition, index);
+	rc_read		read = make_index_rebuild_scan(writes->table_name, definition, index);
 	rc_error	err;
 	ListCell   *lc;
 
 	foreach(lc, writes->unconfirmed)
 	{
-		if (!replay(writes, read, *(rc_range *) lfirst(lc), &err))
+		if (!rebuild_index_for_key_range(writes, read, *(rc_range *) lfirst(lc), &err))
 		{
 			warn_of_stale_index(writes, index, htable_host_text(err.message));
 			return;
@@ -245,7 +247,7 @@ htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 	rc_error	failure = {.status = RC_OK};
 	ListCell   *lc;
 
-	if (!is_current(writes, &failure))
+	if (!definition_is_still_current(writes, &failure))
 	{
 		htable_phoenix_forget(writes->connection, writes->table_name);
 		writes->valid_until = htable_session_now(writes->connection);
@@ -258,12 +260,12 @@ htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later)
 	{
 		const HtablePhoenixIndex *index = lfirst(lc);
 
-		if (!was_missed(writes->used, index))
+		if (!writes_may_have_missed_index(writes->used, index))
 			continue;
 		if (index->write_obstacle != NULL)
 			warn_of_stale_index(writes, index, index->write_obstacle);
 		else
-			replay_written_rows(writes, definition, index);
+			rebuild_index_for_written_rows(writes, definition, index);
 	}
 	MemoryContextSwitchTo(caller);
 	if (may_arrive_later)

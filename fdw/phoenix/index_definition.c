@@ -10,22 +10,24 @@
 
 #define CDC_INDEX_NAME_PREFIX		"PHOENIX_CDC_INDEX"
 
-/* Values of INDEX_STATE (PIndexState, IndexMaintainer.sendIndexMaintainer): an index that queries may use. */
-#define STATE_ACTIVE		'a'
-/* States in which writers update the index. */
-#define STATES_MAINTAINED	"abi"
-/* States in which writers leave the index alone. */
-#define STATES_IGNORED		"xcp"
+/*
+ * Value of Phoenix's INDEX_STATE (PIndexState, IndexMaintainer.sendIndexMaintainer) for an index that queries may use.
+ */
+#define INDEX_STATE_ACTIVE		'a'
+/* Values of Phoenix's INDEX_STATE in which writers update the index. */
+#define INDEX_STATES_UPDATED_BY_WRITERS	"abi"
+/* Values of Phoenix's INDEX_STATE in which writers leave the index alone. */
+#define INDEX_STATES_IGNORED_BY_WRITERS		"xcp"
 
 static bool
-has_state(const HtablePhoenixTable *own, const char *states)
+index_state_is_one_of(const HtablePhoenixTable *index_table, const char *states)
 {
-	return own->index_state != 0 && strchr(states, own->index_state) != NULL;
+	return index_table->index_state != 0 && strchr(states, index_table->index_state) != NULL;
 }
 
 /* Returns the table's column for an index column, which is named "family:NAME", or ":NAME" for a row key column. */
 static const HtablePhoenixColumn *
-find_table_column(const HtablePhoenixTable *table, const char *name)
+find_indexed_table_column(const HtablePhoenixTable *table, const char *name)
 {
 	ListCell   *lc;
 
@@ -42,29 +44,29 @@ find_table_column(const HtablePhoenixTable *table, const char *name)
 }
 
 static const char *
-kind_obstacle(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
-			  const HtablePhoenixTable *own)
+why_index_kind_is_unsupported(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
+							  const HtablePhoenixTable *index_table)
 {
 	if (parent->kind == HTABLE_PHOENIX_VIEW)
 		return psprintf("It is an index of the view \"%s\".", htable_catalogue_full_name(parent));
-	if (own->index_type == HTABLE_PHOENIX_LOCAL)
+	if (index_table->index_type == HTABLE_PHOENIX_LOCAL)
 		return "It is a local index.";
-	if (own->broken != NULL || parent->broken != NULL)
+	if (index_table->broken != NULL || parent->broken != NULL)
 		return psprintf("Its description in Phoenix's catalog is broken: %s.",
-						own->broken != NULL ? own->broken : parent->broken);
-	if (own->index_type != HTABLE_PHOENIX_GLOBAL && own->index_type != HTABLE_PHOENIX_UNCOVERED)
+						index_table->broken != NULL ? index_table->broken : parent->broken);
+	if (index_table->index_type != HTABLE_PHOENIX_GLOBAL && index_table->index_type != HTABLE_PHOENIX_UNCOVERED)
 		return "It is of an unknown type.";
-	if (strncmp(own->name, CDC_INDEX_NAME_PREFIX, strlen(CDC_INDEX_NAME_PREFIX)) == 0)
+	if (strncmp(index_table->name, CDC_INDEX_NAME_PREFIX, strlen(CDC_INDEX_NAME_PREFIX)) == 0)
 		return "It serves change data capture.";
-	if (own->is_partial)
+	if (index_table->is_partial)
 		return "It is a partial index.";
-	if (own->is_eventual)
+	if (index_table->is_eventual)
 		return "It is only eventually consistent.";
-	if (parent->transactional || own->transactional)
+	if (parent->transactional || index_table->transactional)
 		return "Its table is transactional.";
-	if (parent->transforming || own->transforming)
+	if (parent->transforming || index_table->transforming)
 		return "Apache Phoenix is copying it or its table into another table.";
-	if (htable_phoenix_has_old_key(parent) || htable_phoenix_has_old_key(own))
+	if (htable_phoenix_has_old_key(parent) || htable_phoenix_has_old_key(index_table))
 		return "Its row key or its table's has the form of Phoenix before 4.5.";
 	if (definition->has_old_indexer)
 		return "Its table has the old coprocessor Indexer.";
@@ -72,17 +74,17 @@ kind_obstacle(const HtablePhoenixDefinition *definition, const HtablePhoenixTabl
 }
 
 static const char *
-storage_obstacle(const HtablePhoenixTable *parent, const HtablePhoenixTable *own)
+why_index_storage_is_unsupported(const HtablePhoenixTable *parent, const HtablePhoenixTable *index_table)
 {
 	if (parent->immutable)
 		return "Its table is immutable.";
-	if (parent->storage >= HTABLE_PHOENIX_ONE_CELL || own->storage >= HTABLE_PHOENIX_ONE_CELL)
+	if (parent->storage >= HTABLE_PHOENIX_ONE_CELL || index_table->storage >= HTABLE_PHOENIX_ONE_CELL)
 		return "It or its table stores several columns in one cell.";
 	return NULL;
 }
 
 static bool
-is_scalar(const HtablePhoenixColumn *column)
+has_known_scalar_type(const HtablePhoenixColumn *column)
 {
 	bool		is_array;
 
@@ -90,7 +92,7 @@ is_scalar(const HtablePhoenixColumn *column)
 }
 
 static const char *
-column_obstacle(const HtablePhoenixIndex *index, const HtablePhoenixTable *parent)
+why_index_columns_are_unsupported(const HtablePhoenixIndex *index, const HtablePhoenixTable *parent)
 {
 	int			missing_parts = 0;
 	ListCell   *lc;
@@ -103,7 +105,7 @@ column_obstacle(const HtablePhoenixIndex *index, const HtablePhoenixTable *paren
 
 		if (column->of_table == NULL)
 			return "It is an index on an expression.";
-		if (!is_scalar(column->own) || !is_scalar(column->of_table))
+		if (!has_known_scalar_type(column->own) || !has_known_scalar_type(column->of_table))
 			return psprintf("Column \"%s\" of its key is an array or has an unsupported type.", column->of_table->name);
 		if (column->of_table->family != NULL && column->of_table->default_value != NULL)
 			return psprintf("Column \"%s\" of its key has a default.", column->of_table->name);
@@ -151,23 +153,23 @@ hash_table(uint64 hash, const HtablePhoenixTable *table)
 
 HtablePhoenixIndex *
 htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
-							  const HtablePhoenixTable *own)
+							  const HtablePhoenixTable *index_table)
 {
 	HtablePhoenixIndex *index = palloc0(sizeof(HtablePhoenixIndex));
-	const char *obstacle = kind_obstacle(definition, parent, own);
+	const char *obstacle = why_index_kind_is_unsupported(definition, parent, index_table);
 	ListCell   *lc;
 
-	index->name = htable_catalogue_full_name(own);
-	index->table = own;
-	index->is_uncovered = own->index_type == HTABLE_PHOENIX_UNCOVERED;
-	index->is_maintained = !has_state(own, STATES_IGNORED);
-	index->fingerprint = hash_table(hash_table(0, parent), own);
-	foreach(lc, own->columns)
+	index->name = htable_catalogue_full_name(index_table);
+	index->table = index_table;
+	index->is_uncovered = index_table->index_type == HTABLE_PHOENIX_UNCOVERED;
+	index->is_maintained = !index_state_is_one_of(index_table, INDEX_STATES_IGNORED_BY_WRITERS);
+	index->fingerprint = hash_table(hash_table(0, parent), index_table);
+	foreach(lc, index_table->columns)
 	{
 		HtablePhoenixIndexColumn *column = palloc(sizeof(HtablePhoenixIndexColumn));
 
 		column->own = lfirst(lc);
-		column->of_table = find_table_column(parent, column->own->name);
+		column->of_table = find_indexed_table_column(parent, column->own->name);
 		if (column->own->family == NULL)
 			index->key = lappend(index->key, column);
 		else
@@ -177,15 +179,16 @@ htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const H
 			index->fingerprint = hash_column(index->fingerprint, column->of_table);
 	}
 	if (obstacle == NULL)
-		obstacle = column_obstacle(index, parent);
-	index->is_opt_in = obstacle == NULL && parent->immutable && own->index_state == STATE_ACTIVE &&
-		!own->awaits_rebuild;
+		obstacle = why_index_columns_are_unsupported(index, parent);
+	index->is_opt_in = obstacle == NULL && parent->immutable && index_table->index_state == INDEX_STATE_ACTIVE &&
+		!index_table->awaits_rebuild;
 	if (obstacle == NULL)
-		obstacle = storage_obstacle(parent, own);
-	if (obstacle == NULL && !has_state(own, STATES_MAINTAINED STATES_IGNORED))
+		obstacle = why_index_storage_is_unsupported(parent, index_table);
+	if (obstacle == NULL &&
+		!index_state_is_one_of(index_table, INDEX_STATES_UPDATED_BY_WRITERS INDEX_STATES_IGNORED_BY_WRITERS))
 		obstacle = "It is in a transitional or unknown state.";
 	index->write_obstacle = index->read_obstacle = obstacle;
-	if (obstacle == NULL && (own->index_state != STATE_ACTIVE || own->awaits_rebuild))
+	if (obstacle == NULL && (index_table->index_state != INDEX_STATE_ACTIVE || index_table->awaits_rebuild))
 		index->read_obstacle = "It is not active.";
 	return index;
 }

@@ -28,7 +28,7 @@ refuse_index_write(const char *table_name, const char *index, const char *obstac
 
 /* Describes a table's `column` for the client library.  `own` is its counterpart in the index, or the column itself. */
 static rc_phoenix_column
-describe_column(const HtablePhoenixColumn *column, const HtablePhoenixColumn *own)
+make_rc_phoenix_column(const HtablePhoenixColumn *column, const HtablePhoenixColumn *own)
 {
 	bool		is_array;
 	const rc_phoenix_info *info = rc_phoenix_by_id(column->type_id, &is_array);
@@ -43,22 +43,22 @@ describe_column(const HtablePhoenixColumn *column, const HtablePhoenixColumn *ow
 }
 
 static rc_phoenix_column *
-describe_columns(const List *of_index)
+make_rc_phoenix_columns(const List *index_columns)
 {
-	rc_phoenix_column *columns = palloc(sizeof(rc_phoenix_column) * list_length(of_index));
+	rc_phoenix_column *columns = palloc(sizeof(rc_phoenix_column) * list_length(index_columns));
 	const ListCell *lc;
 
-	foreach(lc, of_index)
+	foreach(lc, index_columns)
 	{
 		const HtablePhoenixIndexColumn *column = lfirst(lc);
 
-		columns[foreach_current_index(lc)] = describe_column(column->of_table, column->own);
+		columns[foreach_current_index(lc)] = make_rc_phoenix_column(column->of_table, column->own);
 	}
 	return columns;
 }
 
 static rc_phoenix_layout
-describe_table(const HtablePhoenixTable *table)
+make_data_table_layout(const HtablePhoenixTable *table)
 {
 	rc_phoenix_column *key = palloc(sizeof(rc_phoenix_column) * list_length(table->columns));
 	List	   *families = NIL;
@@ -70,7 +70,7 @@ describe_table(const HtablePhoenixTable *table)
 		const HtablePhoenixColumn *column = lfirst(lc);
 
 		if (column->family == NULL)
-			key[nkey++] = describe_column(column, column);
+			key[nkey++] = make_rc_phoenix_column(column, column);
 		else
 			families = list_append_unique(families, makeString(column->family));
 	}
@@ -83,25 +83,25 @@ describe_table(const HtablePhoenixTable *table)
 }
 
 static rc_phoenix_layout
-describe_index(const HtablePhoenixIndex *index, const rc_phoenix_layout *table, const char *table_name)
+make_index_table_layout(const HtablePhoenixIndex *index, const rc_phoenix_layout *table, const char *table_name)
 {
-	rc_phoenix_layout layout = describe_table(index->table);
+	rc_phoenix_layout layout = make_data_table_layout(index->table);
 
 	if (Max(layout.nkey, table->nkey) >= RC_PHOENIX_MAX_KEY_PARTS)
 		refuse_index_write(table_name, index->name, "Its row key has too many parts.");
 	layout.name = htable_mapping_name(index->name);
 	layout.uncovered = index->is_uncovered;
-	layout.key = describe_columns(index->key);
-	layout.covered = describe_columns(index->covered);
+	layout.key = make_rc_phoenix_columns(index->key);
+	layout.covered = make_rc_phoenix_columns(index->covered);
 	layout.ncovered = list_length(index->covered);
 	return layout;
 }
 
 rc_bytes
-htable_index_metadata(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
+htable_index_rebuild_metadata(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index)
 {
-	rc_phoenix_layout table = describe_table(definition->table);
-	rc_phoenix_layout layout = describe_index(index, &table, definition->table->hbase_name);
+	rc_phoenix_layout table = make_data_table_layout(definition->table);
+	rc_phoenix_layout layout = make_index_table_layout(index, &table, definition->table->hbase_name);
 	rc_host		host = htable_memory_host(CurrentMemoryContext);
 	rc_bytes	metadata;
 
@@ -112,15 +112,15 @@ htable_index_metadata(const HtablePhoenixDefinition *definition, const HtablePho
 }
 
 static void
-make_attributes(HtableIndexWrites *writes, const List *indexes)
+build_index_mutation_attributes(HtableIndexWrites *writes, const List *indexes)
 {
 	rc_phoenix_layout *layouts = palloc(sizeof(rc_phoenix_layout) * list_length(indexes));
-	rc_phoenix_layout table = describe_table(writes->definition->table);
+	rc_phoenix_layout table = make_data_table_layout(writes->definition->table);
 	rc_host		host = htable_memory_host(writes->context);
 	const ListCell *lc;
 
 	foreach(lc, indexes)
-		layouts[foreach_current_index(lc)] = describe_index(lfirst(lc), &table, writes->table_name);
+		layouts[foreach_current_index(lc)] = make_index_table_layout(lfirst(lc), &table, writes->table_name);
 	if (!rc_phoenix_index_attributes(&host, &table, layouts, list_length(indexes), &writes->attributes))
 		ereport(ERROR, (errcode(ERRCODE_OUT_OF_MEMORY), errmsg("out of memory")));
 }
@@ -130,8 +130,8 @@ make_attributes(HtableIndexWrites *writes, const List *indexes)
  * `obstacle` is given; the cached definition is then dropped, so that a retry reads the catalog again.
  */
 static List *
-maintained_indexes(HtableConnection *connection, const HtablePhoenixDefinition *definition, const char *table_name,
-				   const char *obstacle)
+list_indexes_to_maintain(HtableConnection *connection, const HtablePhoenixDefinition *definition,
+						 const char *table_name, const char *obstacle)
 {
 	List	   *maintained = NIL;
 	ListCell   *lc;
@@ -167,11 +167,11 @@ htable_index_writes_renew(HtableIndexWrites *writes)
 		writes->used = lappend(writes->used, (HtablePhoenixDefinition *) writes->definition);
 	foreach(lc, writes->mappings)
 		htable_phoenix_check(writes->connection, lfirst(lc), true);
-	maintained = maintained_indexes(writes->connection, writes->definition, writes->table_name, writes->obstacle);
+	maintained = list_indexes_to_maintain(writes->connection, writes->definition, writes->table_name, writes->obstacle);
 	writes->index = maintained != NIL ? ((HtablePhoenixIndex *) linitial(maintained))->name : NULL;
 	writes->attributes = (rc_bytes) {NULL, 0};
 	if (maintained != NIL)
-		make_attributes(writes, maintained);
+		build_index_mutation_attributes(writes, maintained);
 }
 
 void
@@ -194,7 +194,7 @@ htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle)
 {
 	writes->obstacle = obstacle;
 	if (writes->index != NULL)
-		maintained_indexes(writes->connection, writes->definition, writes->table_name, obstacle);
+		list_indexes_to_maintain(writes->connection, writes->definition, writes->table_name, obstacle);
 }
 
 /*
@@ -202,7 +202,7 @@ htable_index_writes_forbid(HtableIndexWrites *writes, const char *obstacle)
  * infinity, and a CHAR keeps its padding, so it must have its full width.
  */
 static void
-check_value(const HtablePhoenixIndex *index, const HtablePhoenixColumn *column, rc_bytes value)
+check_index_can_store_value(const HtablePhoenixIndex *index, const HtablePhoenixColumn *column, rc_bytes value)
 {
 	bool		is_array;
 	const rc_phoenix_info *info = htable_phoenix_type_of(column, &is_array);
@@ -222,7 +222,7 @@ check_value(const HtablePhoenixIndex *index, const HtablePhoenixColumn *column, 
 }
 
 static bool
-check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *change, const rc_row *stored)
+check_index_entry_of_row(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *change, const rc_row *stored)
 {
 	size_t		length = strlen(index->table->hbase_name) + key.len + 1;
 	bool		sets_some = false;
@@ -239,7 +239,7 @@ check_entry(const HtablePhoenixIndex *index, rc_bytes key, const rc_netrow *chan
 		const rc_cell *kept = keeps ? rc_net_find_stored(stored, family, column->qualifier) : NULL;
 
 		if (cell != NULL && cell->value.len > 0)
-			check_value(index, column, cell->value);
+			check_index_can_store_value(index, column, cell->value);
 		length += (cell != NULL ? cell->value.len : kept != NULL ? kept->value.len : 0) + 1;
 		sets_some |= cell != NULL;
 		keeps_some |= keeps;
@@ -262,7 +262,7 @@ htable_index_writes_check_row(const HtableIndexWrites *writes, rc_bytes key, con
 	foreach(lc, writes->index != NULL ? writes->definition->indexes : NIL)
 	{
 		if (((HtablePhoenixIndex *) lfirst(lc))->is_maintained)
-			needs_row |= check_entry(lfirst(lc), key, change, stored);
+			needs_row |= check_index_entry_of_row(lfirst(lc), key, change, stored);
 	}
 	return needs_row;
 }
@@ -274,6 +274,6 @@ htable_index_refuse_bypass(HtableConnection *connection, const char *table_name,
 
 	htable_phoenix_forget(connection, table_name);
 	definition = htable_phoenix_definition(connection, table_name, NULL);
-	maintained_indexes(connection, definition, table_name, obstacle);
+	list_indexes_to_maintain(connection, definition, table_name, obstacle);
 	return definition;
 }

@@ -23,7 +23,7 @@ typedef struct HtableIndexWrites
 	rc_bytes	attributes;		/* Index metadata to attach to each mutation. */
 	const char *obstacle;		/* Why these writes cannot maintain any index, or NULL. */
 	MemoryContext notes;		/* Memory context of `used` and `unconfirmed`; NULL until a row is recorded. */
-	List	   *used;			/* Definitions with which the unconfirmed rows may have been sent. */
+	List	   *used;			/* Phoenix definitions with which the rows in `unconfirmed` may have been sent. */
 	List	   *unconfirmed;	/* Sorted, inclusive rc_ranges of written rows that a newly created index may lack. */
 } HtableIndexWrites;
 
@@ -34,8 +34,8 @@ typedef struct HtableIndexWrites
 extern void htable_index_writes_begin(HtableIndexWrites *writes, const HtableMapping *mapping);
 
 /*
- * Refreshes the definition and the attributes.  Raises 0A000 for an index that the writes would leave stale, and the
- * errors of htable_phoenix_check.
+ * Refreshes Phoenix's table definition and the index metadata that is attached to mutations.  Raises 0A000 for an index
+ * that the writes would leave stale, and the errors of htable_phoenix_check.
  */
 extern void htable_index_writes_renew(HtableIndexWrites *writes);
 
@@ -73,17 +73,25 @@ extern bool htable_index_writes_check_row(const HtableIndexWrites *writes, rc_by
 extern const HtablePhoenixDefinition *htable_index_refuse_bypass(HtableConnection *connection, const char *table_name,
 																 const char *obstacle);
 
-/* Returns the metadata for rc_read.rebuilds_index.  The index must have no write_obstacle. */
-extern rc_bytes htable_index_metadata(const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index);
+/*
+ * Returns the index metadata for a scan that rebuilds the index (rc_read.rebuilds_index).  The index's write_obstacle
+ * must be NULL.
+ */
+extern rc_bytes htable_index_rebuild_metadata(const HtablePhoenixDefinition *definition,
+											  const HtablePhoenixIndex *index);
 
 /* ---- index_catch_up.c ---- */
 
-/* Records a row key for htable_index_writes_catch_up.  Call it before sending the row, if there is a definition. */
+/*
+ * Records a row key, so that htable_index_writes_catch_up can add the row to an index created meanwhile.  Call it
+ * before sending a row of a Phoenix table.
+ */
 extern void htable_index_writes_note(HtableIndexWrites *writes, rc_bytes key);
 
 /*
- * Adds the recorded rows to indexes that were created meanwhile, or warns if it cannot.  Call it when their writes have
- * returned; it takes an RPC.  With may_arrive_later, the rows stay recorded for the next call.
+ * Adds the rows recorded by htable_index_writes_note to Phoenix indexes that were created meanwhile, or warns if it
+ * cannot.  Call it when their writes have returned; it takes an RPC.  With may_arrive_later, the rows stay recorded for
+ * the next call.
  */
 extern void htable_index_writes_catch_up(HtableIndexWrites *writes, bool may_arrive_later);
 

@@ -5,7 +5,7 @@
 #include "phoenix_catalogue.h"
 
 /* Column number of a family's first column, in tables that store all columns of a family in one cell. */
-#define FIRST_COLUMN_NUMBER	11
+#define FIRST_ENCODED_COLUMN_NUMBER	11
 
 const rc_phoenix_info *
 htable_phoenix_type_of(const HtablePhoenixColumn *column, bool *is_array)
@@ -49,9 +49,10 @@ htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColum
 	/* Encoded column numbers of one or two bytes have their top bit inverted. */
 	if (column->qualifier.len <= 2)
 		counter ^= 0x80 << (column->qualifier.len - 1) * 8;
-	if (column->qualifier.len != table->qualifier_bytes || counter < FIRST_COLUMN_NUMBER || counter > PG_INT16_MAX)
+	if (column->qualifier.len != table->qualifier_bytes || counter < FIRST_ENCODED_COLUMN_NUMBER ||
+		counter > PG_INT16_MAX)
 		return 0;
-	return counter - FIRST_COLUMN_NUMBER + 1;
+	return counter - FIRST_ENCODED_COLUMN_NUMBER + 1;
 }
 
 int

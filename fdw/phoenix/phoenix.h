@@ -18,7 +18,8 @@ typedef struct HtablePhoenixIndexColumn
 typedef struct HtablePhoenixIndex
 {
 	const char *name;			/* "SCHEMA.NAME", or "NAME" without a schema. */
-	const HtablePhoenixTable *table;	/* The index's own catalog entry, resolved. */
+	/* The index's own entry in Phoenix's catalog, completed by htable_catalogue_resolve. */
+	const HtablePhoenixTable *table;
 	bool		is_uncovered;
 	/* HtablePhoenixIndexColumns of the index's row key, in order, with the tenant but without the salt. */
 	List	   *key;
@@ -27,18 +28,21 @@ typedef struct HtablePhoenixIndex
 	bool		is_maintained;
 	const char *write_obstacle; /* Error detail on why this extension cannot update the index, or NULL. */
 	const char *read_obstacle;	/* Sentence on why the index may lack entries for some rows, or NULL. */
-	/* Whether the only read obstacle is that overwritten rows of an immutable table lack entries. */
+	/*
+	 * Whether queries use the index only if the option "indexes" names it: its table is immutable, so overwritten rows
+	 * lack entries.  There is no other reason against reading it.
+	 */
 	bool		is_opt_in;
 	uint64		fingerprint;	/* Hash of the index's layout and identity; equal in all sessions. */
 } HtablePhoenixIndex;
 
 typedef struct HtablePhoenixDefinition
 {
-	const HtablePhoenixTable *table;	/* The base table or mapped view, resolved. */
+	const HtablePhoenixTable *table;	/* The base table or mapped view, completed by htable_catalogue_resolve. */
 	List	   *indexes;		/* HtablePhoenixIndexes of the table and of all its views, in any state. */
 	const rc_bytes *families;	/* Column families of the table, its views and the row marker; sorted, in UTF-8. */
 	int			nfamilies;
-	List	   *views;			/* HtablePhoenixTables, resolved. */
+	List	   *views;			/* The table's views (HtablePhoenixTable), completed by htable_catalogue_resolve. */
 	int			hbase_ttl;		/* TTL of the HBase table descriptor, in seconds; 0 for none, -1 if unknown. */
 	bool		has_old_indexer;	/* Whether the table has Phoenix's old coprocessor, Indexer. */
 } HtablePhoenixDefinition;

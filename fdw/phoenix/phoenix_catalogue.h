@@ -30,11 +30,11 @@ typedef struct HtablePhoenixColumn
 	char	   *family;			/* Column family; NULL for a row key column. */
 	/* Qualifier of the column's cell; its encoded number if the family is stored in one cell. */
 	rc_bytes	qualifier;
-	int32		type_id;		/* DATA_TYPE */
+	int32		type_id;		/* DATA_TYPE: Phoenix's number for the column's type. */
 	int			size;			/* COLUMN_SIZE (of the elements, for an array); -1 if not set. */
 	int			digits;			/* DECIMAL_DIGITS; -1 if not set. */
-	int			position;		/* ORDINAL_POSITION */
-	int			key_part;		/* KEY_SEQ, from 1 */
+	int			position;		/* ORDINAL_POSITION: the column's position in its table. */
+	int			key_part;		/* KEY_SEQ: the column's position in the primary key, from 1. */
 	bool		not_null;
 	bool		descending;
 	bool		row_timestamp;	/* Whether the value is the timestamp of the row's cells (ROW_TIMESTAMP). */
@@ -48,18 +48,19 @@ typedef struct HtablePhoenixTable
 	rc_bytes	key;			/* Row key of the table's header row in the catalog. */
 	int64		changed;		/* Newest timestamp of the table's catalog rows. */
 	uint64		digest;			/* Hash of all the table's catalog rows. */
-	char	   *schema;			/* "" for none */
+	char	   *schema;			/* Name of the Phoenix schema; "" for none. */
 	char	   *name;
-	char		kind;			/* TABLE_TYPE */
+	char		kind;			/* TABLE_TYPE: whether it is a table, a view or an index. */
 	int			view_type;		/* VIEW_TYPE; 0 if it is not a view. */
 	char	   *condition;		/* Defining statement of a view that has one, or NULL. */
 	int			salt_buckets;	/* Number of salt buckets; 0 if the table is not salted. */
 	int			qualifier_bytes;	/* ENCODING_SCHEME: bytes per column number; 0 if qualifiers are names. */
-	int			storage;		/* IMMUTABLE_STORAGE_SCHEME */
+	int			storage;		/* IMMUTABLE_STORAGE_SCHEME: one cell per column, or per family. */
 	char	   *default_family;
-	char	   *physical_name;	/* PHYSICAL_TABLE_NAME, or NULL */
+	char	   *physical_name;	/* PHYSICAL_TABLE_NAME: the HBase table, if Phoenix records it separately; else NULL. */
 	bool		namespace_mapped;	/* Whether the schema is mapped to an HBase namespace. */
-	bool		separates_by_order;	/* ROW_KEY_ORDER_OPTIMIZABLE */
+	/* ROW_KEY_ORDER_OPTIMIZABLE: descending key parts of variable length are not in the form of Phoenix before 4.5. */
+	bool		separates_by_order;
 	bool		transactional;
 	bool		multi_tenant;
 	bool		immutable;
@@ -68,7 +69,7 @@ typedef struct HtablePhoenixTable
 	char		index_state;
 	bool		is_partial;
 	bool		is_eventual;
-	bool		awaits_rebuild; /* INDEX_DISABLE_TIMESTAMP is set. */
+	bool		awaits_rebuild; /* Whether the index waits for a rebuild: INDEX_DISABLE_TIMESTAMP is set. */
 	char	   *ttl;			/* TTL (since Phoenix 5.3), as seconds or a condition; NULL if HBase's TTL applies. */
 	bool		keeps_ended;	/* IS_STRICT_TTL is false: expired rows are visible until HBase removes them. */
 	bool		view_ttl;		/* Whether a view has its own TTL (before Phoenix 5.3). */
@@ -87,7 +88,8 @@ typedef struct HtablePhoenixTable
 	bool		mapped;			/* Whether the HBase table was created outside Phoenix. */
 	char	   *hbase_name;		/* Name of the HBase table, in the form of the option table_name. */
 	const char *marker_family;	/* Family of the marker cell that every row has; NULL if there is none. */
-	bool		marks_otherwise;	/* Whether rows written through this view get another row marker. */
+	/* Whether Phoenix gives rows written through this view another marker cell than the base table's. */
+	bool		marks_otherwise;
 } HtablePhoenixTable;
 
 typedef struct HtableCatalogue HtableCatalogue;
@@ -135,14 +137,17 @@ extern HtablePhoenixTable *htable_catalogue_stored_in(HtableCatalogue *catalogue
 													  char **moved_to);
 extern bool htable_catalogue_is_stored_in(const HtablePhoenixTable *table, const char *table_name);
 
-/* Returns the resolved views of a resolved table, of all tenants, schemas and depths. */
+/*
+ * Returns all views of a table, of all tenants, schemas and depths.  The table must have been completed by
+ * htable_catalogue_resolve, and the views are too.
+ */
 extern List *htable_catalogue_views(HtableCatalogue *catalogue, HtablePhoenixTable *table);
 
 /* Returns whether the catalog has a trace of a dropped column.  Its delete markers last until a major compaction. */
 extern bool htable_catalogue_had_column(HtableCatalogue *catalogue, const HtablePhoenixTable *table,
 										rc_bytes family, rc_bytes name);
 
-/* Sets the failure RC_ACCESS_DENIED if the catalog looks empty, as it does where HBase's ACLs filter cells. */
+/* Stores RC_ACCESS_DENIED as the catalog's failure if it looks empty, as it does where HBase's ACLs filter cells. */
 extern void htable_catalogue_check_visible(HtableCatalogue *catalogue);
 
 /* Converts UTF-8 bytes to the database encoding, or escapes them if they cannot be converted. */

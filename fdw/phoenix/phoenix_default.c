@@ -32,7 +32,7 @@ consume_word(const char **at, const char *word)
 
 /* Parses a quoted string.  Rejects a backslash, which Phoenix prints as it is but reads as an escape. */
 static char *
-parse_string(const char **at)
+parse_string_literal(const char **at)
 {
 	StringInfo	out = makeStringInfo();
 
@@ -51,7 +51,7 @@ parse_string(const char **at)
 }
 
 static char *
-parse_number(const char **at, const char *characters)
+parse_number_literal(const char **at, const char *characters)
 {
 	bool		negated = consume_word(at, "(");
 	size_t		len = strspn(*at, characters);
@@ -65,10 +65,10 @@ parse_number(const char **at, const char *characters)
 
 /* Parses a DATE, TIME or TIMESTAMP literal.  Phoenix prints them in UTC, with milliseconds. */
 static char *
-parse_timestamp(const char **at)
+parse_timestamp_literal(const char **at)
 {
 	char	   *text = consume_word(at, "TIMESTAMP") || consume_word(at, "TIME") || consume_word(at, "DATE") ?
-		parse_string(at) : NULL;
+		parse_string_literal(at) : NULL;
 
 	return text != NULL && strspn(text, DIGITS "-:. ") == strlen(text) ? psprintf("%s+00", text) : NULL;
 }
@@ -83,26 +83,26 @@ parse_literal(const char **at, Oid type)
 		case INT2OID:
 		case INT4OID:
 		case INT8OID:
-			return parse_number(at, DIGITS "-");
+			return parse_number_literal(at, DIGITS "-");
 		case FLOAT4OID:
 		case NUMERICOID:
-			return parse_number(at, DIGITS "-.");
+			return parse_number_literal(at, DIGITS "-.");
 		case FLOAT8OID:
-			return parse_number(at, DIGITS "-.E");
+			return parse_number_literal(at, DIGITS "-.E");
 		case BOOLOID:
 			return consume_word(at, "true") ? pstrdup("true") : consume_word(at, "false") ? pstrdup("false") : NULL;
 		case TIMESTAMPTZOID:
-			return parse_timestamp(at);
+			return parse_timestamp_literal(at);
 		case BYTEAOID:
-			text = consume_word(at, "X") ? parse_string(at) : NULL;
+			text = consume_word(at, "X") ? parse_string_literal(at) : NULL;
 			return text != NULL ? psprintf("\\x%s", text) : NULL;
 		default:
-			return parse_string(at);
+			return parse_string_literal(at);
 	}
 }
 
 static char *
-parse_array(const char **at, Oid element_type)
+parse_array_literal(const char **at, Oid element_type)
 {
 	StringInfo	out = makeStringInfo();
 
@@ -126,7 +126,7 @@ parse_array(const char **at, Oid element_type)
 
 /* Encodes a literal for the column.  Decoding the result raises an error if the typmod would round or truncate it. */
 static rc_bytes
-encode_literal(const char *literal, const HtableColumnOptions *options, Oid typid, int32 typmod)
+encode_default_literal(const char *literal, const HtableColumnOptions *options, Oid typid, int32 typmod)
 {
 	HtableCodec *reader = htable_codec_make(&(HtableColumnOptions) {.encoding = HTABLE_ENCODING_TEXT}, typid, -1, "");
 	HtableCodec *codec = htable_codec_make(options, typid, typmod, "");
@@ -141,14 +141,15 @@ encode_literal(const char *literal, const HtableColumnOptions *options, Oid typi
 
 /* Returns false if the literal is not valid for the column.  Needs no subtransaction: codecs acquire no resources. */
 static bool
-try_encode_literal(const char *literal, const HtableColumnOptions *options, Oid typid, int32 typmod, rc_bytes *bytes)
+try_encode_default_literal(const char *literal, const HtableColumnOptions *options, Oid typid, int32 typmod,
+						   rc_bytes *bytes)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	volatile bool fits = true;
 
 	PG_TRY();
 	{
-		*bytes = encode_literal(literal, options, typid, typmod);
+		*bytes = encode_default_literal(literal, options, typid, typmod);
 	}
 	PG_CATCH();
 	{
@@ -177,10 +178,10 @@ htable_phoenix_default(const HtablePhoenixColumn *column, const rc_phoenix_info 
 	HtableColumnOptions options = {.encoding = HTABLE_ENCODING_PHOENIX,.phoenix_type = pstrdup(info->name)};
 	Oid			element_type = get_element_type(typid);
 	const char *at = column->default_value + strspn(column->default_value, " ");
-	char	   *literal = OidIsValid(element_type) ? parse_array(&at, element_type) : parse_literal(&at, typid);
+	char	   *literal = OidIsValid(element_type) ? parse_array_literal(&at, element_type) : parse_literal(&at, typid);
 
 	options.length = info->type == RC_PHOENIX_BINARY ? column->size : 0;
 	if (literal == NULL || at[strspn(at, " ")] != '\0')
 		return NULL;
-	return try_encode_literal(literal, &options, typid, typmod, bytes) ? literal : NULL;
+	return try_encode_default_literal(literal, &options, typid, typmod, bytes) ? literal : NULL;
 }
