@@ -13,62 +13,64 @@
 #include "storage/proc.h"
 
 /* Capacity of the shared table: scans under EXPLAIN ANALYZE at one time, counting each partition. */
-#define MAX_COUNTER_ENTRIES		2048
+#define MAX_SCANS_WITH_SHARED_COUNTERS		2048
 
-typedef struct CounterEntry
+typedef struct ScanWorkerCounters
 {
-	int			leader;			/* PID of the leader; 0 if the entry is free */
+	int			leader_pid;			/* PID of the leader; 0 if the entry is free */
 	TimestampTz statement;
 	int			node;
 	Oid			relid;
 	HtableCounters sum;
-} CounterEntry;
+} ScanWorkerCounters;
 
-typedef struct CounterTable
+typedef struct SharedScanCounters
 {
 	LWLock		lock;
-	uint32		ncreated;			/* number of entries ever created; selects the next to overwrite */
-	CounterEntry entries[MAX_COUNTER_ENTRIES];
-} CounterTable;
+	/* number of entries ever created; selects the entry to overwrite when all are in use */
+	uint32		ncreated;
+	ScanWorkerCounters entries[MAX_SCANS_WITH_SHARED_COUNTERS];
+} SharedScanCounters;
 
 static void
-table_init(void *ptr)
+init_shared_scan_counters(void *ptr)
 {
-	memset(ptr, 0, sizeof(CounterTable));
-	compat_lwlock_init(&((CounterTable *) ptr)->lock, "htable_fdw");
+	memset(ptr, 0, sizeof(SharedScanCounters));
+	compat_lwlock_init(&((SharedScanCounters *) ptr)->lock, "htable_fdw");
 }
 
 /* Returns the shared table, locked exclusively, or NULL if no shared memory is available for it. */
-static CounterTable *
-lock_table(void)
+static SharedScanCounters *
+lock_shared_scan_counters(void)
 {
-	static CounterTable *table = NULL;
+	static SharedScanCounters *table = NULL;
 
 	if (table == NULL &&
-		(table = compat_shared_segment("htable_fdw_counters", sizeof(CounterTable), table_init)) != NULL)
+		(table = compat_shared_segment("htable_fdw_counters", sizeof(SharedScanCounters),
+									   init_shared_scan_counters)) != NULL)
 		compat_lwlock_attach(&table->lock, "htable_fdw");
 	if (table != NULL)
 		LWLockAcquire(&table->lock, LW_EXCLUSIVE);
 	return table;
 }
 
-static CounterEntry *
-find_entry(CounterTable *table, const ForeignScanState *node, int leader, bool create)
+static ScanWorkerCounters *
+find_counters_of_scan(SharedScanCounters *table, const ForeignScanState *node, int leader_pid, bool create)
 {
-	CounterEntry wanted = {leader, GetCurrentStatementStartTimestamp(), node->ss.ps.plan->plan_node_id,
+	ScanWorkerCounters wanted = {leader_pid, GetCurrentStatementStartTimestamp(), node->ss.ps.plan->plan_node_id,
 	RelationGetRelid(node->ss.ss_currentRelation)};
-	CounterEntry *entry;
+	ScanWorkerCounters *entry;
 
 	Assert(LWLockHeldByMeInMode(&table->lock, LW_EXCLUSIVE));
-	for (entry = table->entries; entry < table->entries + MAX_COUNTER_ENTRIES; entry++)
+	for (entry = table->entries; entry < table->entries + MAX_SCANS_WITH_SHARED_COUNTERS; entry++)
 	{
-		if (entry->leader == leader && entry->statement == wanted.statement && entry->node == wanted.node &&
+		if (entry->leader_pid == leader_pid && entry->statement == wanted.statement && entry->node == wanted.node &&
 			entry->relid == wanted.relid)
 			return entry;
 	}
 	if (!create)
 		return NULL;
-	entry = &table->entries[table->ncreated++ % MAX_COUNTER_ENTRIES];
+	entry = &table->entries[table->ncreated++ % MAX_SCANS_WITH_SHARED_COUNTERS];
 	*entry = wanted;
 	return entry;
 }
@@ -84,16 +86,16 @@ add_counters(HtableCounters *sum, const HtableCounters *more)
 static void
 collect_worker_counters(ForeignScanState *node)
 {
-	CounterTable *table = node->ss.ps.worker_instrument != NULL ? lock_table() : NULL;
-	CounterEntry *entry;
+	SharedScanCounters *table = node->ss.ps.worker_instrument != NULL ? lock_shared_scan_counters() : NULL;
+	ScanWorkerCounters *entry;
 
 	if (table == NULL)
 		return;
-	entry = find_entry(table, node, MyProcPid, false);
+	entry = find_counters_of_scan(table, node, MyProcPid, false);
 	if (entry != NULL)
 	{
 		add_counters(&((HtableScan *) node->fdw_state)->desc.counters, &entry->sum);
-		entry->leader = 0;
+		entry->leader_pid = 0;
 	}
 	LWLockRelease(&table->lock);
 }
@@ -114,10 +116,10 @@ void
 htable_counters_end(ForeignScanState *node)
 {
 	HtableCounters own = htable_counters_get(node);
-	CounterTable *table = IsParallelWorker() ? lock_table() : NULL;
+	SharedScanCounters *table = IsParallelWorker() ? lock_shared_scan_counters() : NULL;
 
 	if (table == NULL)
 		return;
-	add_counters(&find_entry(table, node, MyProc->lockGroupLeader->pid, true)->sum, &own);
+	add_counters(&find_counters_of_scan(table, node, MyProc->lockGroupLeader->pid, true)->sum, &own);
 	LWLockRelease(&table->lock);
 }

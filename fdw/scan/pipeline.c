@@ -9,9 +9,9 @@
  * EvalPlanQual changes parameters without notifying the scan.
  */
 static bool
-may_spool(const HtableScanDesc *desc)
+may_cache_rows_for_rescan(const HtableScanDesc *desc)
 {
-	/* The cache is filled by a scan without the index, so a full scan must be allowed and its cost planned. */
+	/* The rescan cache is filled without the secondary index, so a full scan must be allowed and its cost planned. */
 	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL &&
 		(desc->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW ||
 		 htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NULL))
@@ -22,7 +22,7 @@ may_spool(const HtableScanDesc *desc)
 }
 
 static bool
-may_take_two_steps(const HtableScanDesc *desc)
+may_find_keys_before_reading_rows(const HtableScanDesc *desc)
 {
 	return htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER) != NULL ||
 		(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS) != NULL &&
@@ -34,10 +34,10 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 {
 	HtableSource *top = htable_source_make(&htable_source_methods(desc->mapping)->scan, desc, NULL);
 
-	/* The following stages receive a request whose rc_read has been built. */
+	/* The stages added next receive a request whose HBase read specification (rc_read) has been built. */
 	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL)
 		top = htable_source_make(&htable_index_stage, desc, top);
-	else if (may_take_two_steps(desc))
+	else if (may_find_keys_before_reading_rows(desc))
 		top = htable_source_make(&htable_two_step_stage, desc, top);
 	if (!runs)
 		return top;
@@ -47,14 +47,17 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 		top = htable_source_make(&htable_row_mark_stage, desc, top);
 	top = htable_source_make(&htable_open_scan_stage, desc, top);
 
-	/* The following stages receive a resolved request. */
+	/* The stages added next receive a request whose operand values and key ranges have been computed. */
 	top = htable_source_make(&htable_read_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_SEEK) != NULL)
 		top = htable_source_make(&htable_seek_stage, desc, top);
-	if (may_spool(desc))
+	if (may_cache_rows_for_rescan(desc))
 		top = htable_source_make(&htable_spool_stage, desc, top);
 
-	/* The following stages receive an unresolved request, and return their rows in the node's slot. */
+	/*
+	 * The stages added next receive a request whose operand values and key ranges may not be computed yet, and return
+	 * their rows in the node's slot.
+	 */
 	top = htable_source_make(&htable_decode_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) != NULL)
 		top = htable_source_make(&htable_lookup_stage, desc, top);

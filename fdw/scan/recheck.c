@@ -21,7 +21,7 @@ htable_recheck_take_mark(ForeignScanState *node)
 	Index		rt_offset = ((Scan *) node->ss.ps.plan)->scanrelid - 1;
 	ExecAuxRowMark *mark;
 
-	/* The row marks are set up after the sub-selects, whose scans have none. */
+	/* Row marks may be missing: EvalPlanQual sets them up after initializing sub-selects, whose scans have none. */
 	if (recheck == NULL || recheck->relsubs_rowmark == NULL)
 		return NULL;
 	mark = recheck->relsubs_rowmark[rt_offset];
@@ -33,7 +33,7 @@ htable_recheck_take_mark(ForeignScanState *node)
 
 /* Returns the row mark's copy of the row; NULL if it belongs to another partition, or an outer join found no match. */
 static HeapTupleHeader
-copied_row(const ExecAuxRowMark *mark, TupleTableSlot *original)
+row_copied_by_row_mark(const ExecAuxRowMark *mark, TupleTableSlot *original)
 {
 	bool		isnull;
 	Datum		value;
@@ -53,7 +53,7 @@ copied_row(const ExecAuxRowMark *mark, TupleTableSlot *original)
  * cannot reference them.
  */
 static void
-store_by_name(HeapTupleHeader row, Oid relid, TupleTableSlot *slot)
+store_row_by_column_names(HeapTupleHeader row, Oid relid, TupleTableSlot *slot)
 {
 	TupleDesc	desc = lookup_rowtype_tupdesc(HeapTupleHeaderGetTypeId(row), HeapTupleHeaderGetTypMod(row));
 	HeapTupleData tuple = {.t_len = HeapTupleHeaderGetDatumLength(row),.t_data = row};
@@ -77,12 +77,12 @@ htable_recheck_next(ForeignScanState *node, const ExecAuxRowMark *mark)
 	EPQState   *recheck = node->ss.ps.state->es_epq_active;
 	ExprContext *econtext = node->ss.ps.ps_ExprContext;
 	TupleTableSlot *slot = ExecClearTuple(node->ss.ss_ScanTupleSlot);
-	HeapTupleHeader row = copied_row(mark, recheck->origslot);
+	HeapTupleHeader row = row_copied_by_row_mark(mark, recheck->origslot);
 
 	recheck->relsubs_done[mark->rowmark->rti - 1] = true;
 	if (row == NULL)
 		return slot;
-	store_by_name(row, RelationGetRelid(node->ss.ss_currentRelation), slot);
+	store_row_by_column_names(row, RelationGetRelid(node->ss.ss_currentRelation), slot);
 	econtext->ecxt_scantuple = slot;
 	return ExecQual(node->fdw_recheck_quals, econtext) ? slot : ExecClearTuple(slot);
 }

@@ -70,7 +70,10 @@ extern TupleTableSlot *htable_recheck_next(ForeignScanState *node, const ExecAux
 
 /* ---- parallel.c: one scan by several processes ---- */
 
-/* Moves this process's counts of invalid values and keys to shared memory, unless the leader has collected already. */
+/*
+ * Moves this process's counts of invalid values and keys to shared memory, unless the parallel leader has already read
+ * the totals.
+ */
 extern void htable_parallel_count_bad(HtableScan *scan);
 extern HtableRangeFeed *htable_parallel_feed(struct HtableParallel *parallel);
 
@@ -109,7 +112,7 @@ htable_has_relation(Oid relid)
 
 extern void htableExplainForeignScan(ForeignScanState *node, ExplainState *es);
 
-/* Shows only the pushed-down quals. */
+/* Adds only the pushed-down quals to the output of EXPLAIN. */
 extern void htable_explain_pushed(ForeignScanState *node, ExplainState *es);
 
 #endif							/* HTABLE_SCAN_H */
