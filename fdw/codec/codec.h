@@ -27,7 +27,8 @@ typedef enum HtableKeyOrder
 	HTABLE_KEY_ORDERED_FLOAT,	/* IEEE 754 whose bytes sort as the values do; two zeros, one NaN */
 	HTABLE_KEY_ORDERED_BLOB,	/* OrderedBytes blobs, which have two forms and no order: equality only */
 	HTABLE_KEY_BLANKS,			/* text padded with spaces */
-	HTABLE_KEY_LEADING			/* a cell begins with the sortable, self-terminating bytes of encode_bound */
+	/* a cell begins with sortable, self-terminating bytes, after which other bytes may follow */
+	HTABLE_KEY_LEADING
 } HtableKeyOrder;
 
 /* Why a value did not decode. */
@@ -49,18 +50,19 @@ struct HtableCodec
 	HtableKeyOrder key_order;
 	bool		descending;		/* the bytes sort in descending order of the values */
 	bool		equality_only;	/* key_order is valid only for "="; the bytes do not sort as the values do */
-	bool		is_offset;		/* HTABLE_KEY_ORDERED_INTEGER is stored in offset binary (codec_offset.c) */
+	/* an integer is stored big-endian as its distance from the least number (codec_offset.c) */
+	bool		is_offset;
 	bool		is_unsigned;
 	int			width;			/* length in bytes of every encoded value, or 0 if it varies */
 	rc_phoenix_type phoenix_type;	/* the Phoenix data type, in encoding "phoenix" */
 	/* Pushed-down ranges, and equality unless `canonical`, also match other values and need a recheck. */
 	bool		rough;
 	const char *format;			/* value of the option "format", or NULL */
-	const HtableFormatUnits *counting; /* set for integers, dates and times with a format */
+	const HtableFormatUnits *counting; /* how "format" maps an integer, date or time to stored units; else NULL */
 
 	/* The bytes that represent NULL, which `decode` does not handle; data is NULL if no bytes do. */
 	rc_bytes	null_form;
-	bool		declares_null;	/* null_form comes from the option "null" */
+	bool		declares_null;	/* whether the bytes that represent NULL come from the column option "null" */
 	bool		never_empty;	/* no value is encoded as an empty byte string */
 
 	/*
@@ -72,7 +74,9 @@ struct HtableCodec
 	bool		(*decode) (HtableCodec *codec, const char *data, Size len,
 						   Datum *value, HtableBadValue *bad);
 
-	/* Appends the bytes of a non-NULL value.  Errors: 22003, 22P05, ... */
+	/*
+	 * Appends the bytes of a non-NULL value to `out`.  Raises an error, such as 22003 or 22P05, if it cannot be stored.
+	 */
 	void		(*encode) (HtableCodec *codec, Datum value, StringInfo out);
 
 	/*
@@ -104,8 +108,8 @@ extern bool htable_codec_decode_key(HtableCodec *codec, rc_bytes in, Datum *valu
 extern void htable_codec_encode_key(HtableCodec *codec, Datum value, StringInfo out);
 
 /*
- * Appends the stored bytes if the codec is not canonical and they decode to exactly this value, since their writer
- * may rely on their spelling.  Otherwise returns false, and the caller encodes the value.
+ * Appends the `stored` bytes to `out` if the codec has several spellings per value and these bytes decode to exactly
+ * `value`, since their writer may rely on the spelling.  Otherwise returns false, and the caller encodes the value.
  */
 extern bool htable_codec_keep(HtableCodec *codec, rc_bytes stored, Datum value, StringInfo out);
 
@@ -137,10 +141,16 @@ htable_codec_is_java_long(const HtableCodec *codec)
 /* Returns the length of the format's unit in microseconds; 1 for integers. */
 extern int64 htable_format_unit(const HtableCodec *codec);
 
-/* Narrows an inclusive range of counts to those that the format can represent.  Returns false if none is left. */
+/*
+ * Narrows an inclusive range of integers, or of dates or times in the format's units, to those that the format can
+ * represent.  Returns false if none is left.
+ */
 extern bool htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *upper);
 
-/* Writes a count's bytes, as for ascending order, to `out` (HTABLE_SPELLING_SIZE bytes).  Returns their length. */
+/*
+ * Encodes an integer, or a date or time as a `count` of the format's units, in ascending form to `out`
+ * (HTABLE_SPELLING_SIZE bytes).  Returns the length.
+ */
 extern int	htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out);
 
 /* Do two codecs of one type have the same format, or both none? */
@@ -208,7 +218,7 @@ extern void htable_phoenix_put_bound(const HtableCodec *codec, int64 number, boo
 /* Returns the encoding's name, as written in the option "encoding". */
 extern const char *htable_encoding_name(HtableEncoding encoding);
 
-/* Reports a value that does not decode: fills *bad and returns false, or raises. */
+/* Reports a value that does not decode: fills *bad and returns false, or raises the error if `bad` is NULL. */
 extern bool htable_bad_value(HtableBadValue *bad, int sqlerrcode,
 							 const char *fmt,...) pg_attribute_printf(3, 4);
 
@@ -229,16 +239,22 @@ extern bool htable_codec_has_times(const HtableCodec *codec);
 /* Decodes UTF-8 text with the base type's input function, even if the codec has a dedicated decoder. */
 extern bool htable_codec_input(HtableCodec *codec, rc_bytes text, Datum *value, HtableBadValue *bad);
 
-/* Checks a value of the base type against the constraints of the codec's type, if that is a domain. */
+/*
+ * Checks a value against the constraints of the codec's type, if that is a domain.  On a violation, fills *bad and
+ * returns false, or raises the error if `bad` is NULL.
+ */
 extern bool htable_codec_check_domain(HtableCodec *codec, Datum value, HtableBadValue *bad);
 
-/* Checks NULL against the constraints of the codec's type, if that is a domain. */
+/*
+ * Checks that the codec's type, if it is a domain, allows NULL.  If not, fills *bad and returns false, or raises the
+ * error if `bad` is NULL.
+ */
 extern bool htable_codec_check_null(HtableCodec *codec, HtableBadValue *bad);
 
 /* Allocator for regionclient's encoders: palloc, but returning NULL instead of raising an error. */
 extern const rc_host htable_codec_host;
 
-/* Raises 53200 for RC_NO_MEMORY. */
+/* Raises "out of memory" (53200) if the client library's status is RC_NO_MEMORY. */
 extern void htable_codec_check_memory(rc_status status);
 
 /* ---- properties of types ---- */

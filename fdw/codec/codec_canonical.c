@@ -2,7 +2,8 @@
  * codec_canonical.c
  *		Format "canonical" for types other than integers, dates and times.
  *
- * Stored bytes are accepted only if they equal the value's encode_bound bytes, which are the same for all equal values.
+ * All equal values share one canonical spelling. Stored bytes are accepted only if they decode to a value whose
+ * canonical spelling they are.
  */
 #include "codec_kind.h"
 
@@ -12,9 +13,9 @@
 
 #define UUID_TEXT_LEN	36
 
-/* Gives an operand the column's scale or length, unless that would change its value. */
+/* Gives a comparison's operand the column's numeric scale or string length, unless that would change its value. */
 static Datum
-with_typmod(const HtableCodecState *state, Datum value)
+apply_typmod_if_lossless(const HtableCodecState *state, Datum value)
 {
 	Datum		fitted;
 
@@ -30,15 +31,15 @@ with_typmod(const HtableCodecState *state, Datum value)
 }
 
 static void
-bound_canonical(HtableCodec *codec, Datum value, StringInfo out)
+encode_canonical_spelling(HtableCodec *codec, Datum value, StringInfo out)
 {
 	const HtableCodecState *state = (HtableCodecState *) codec;
 
-	htable_text_kind(state->base_type)->encode(codec, with_typmod(state, value), out);
+	htable_text_kind(state->base_type)->encode(codec, apply_typmod_if_lossless(state, value), out);
 }
 
 static bool
-decode_canonical(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+decode_canonical_spelling(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	StringInfoData bound;
 	bool		same;
@@ -46,14 +47,14 @@ decode_canonical(HtableCodec *codec, const char *data, Size len, Datum *value, H
 	if (!htable_text_kind(((HtableCodecState *) codec)->base_type)->decode(codec, data, len, value, bad))
 		return false;
 	initStringInfo(&bound);
-	bound_canonical(codec, *value, &bound);
+	encode_canonical_spelling(codec, *value, &bound);
 	same = bound.len == len && memcmp(bound.data, data, len) == 0;
 	pfree(bound.data);
-	return same || htable_format_mismatch(codec, data, len, bad);
+	return same || htable_report_format_mismatch(codec, data, len, bad);
 }
 
 const char *
-htable_canonical_kind(HtableCodecState *state, HtableCodecKind *kind)
+htable_make_codec_kind_canonical(HtableCodecState *state, HtableCodecKind *kind)
 {
 	Oid			type = state->base_type;
 
@@ -65,8 +66,8 @@ htable_canonical_kind(HtableCodecState *state, HtableCodecKind *kind)
 		type != MACADDROID && type != MACADDR8OID && !type_is_enum(type))
 		return "This type has no canonical spelling. Encoding \"postgres\" pushes down more types.";
 	*kind = (HtableCodecKind) {
-		type, decode_canonical, kind->encode, true, HTABLE_KEY_BYTES, type == UUIDOID ? UUID_TEXT_LEN : 0,
-		bound_canonical
+		type, decode_canonical_spelling, kind->encode, true, HTABLE_KEY_BYTES, type == UUIDOID ? UUID_TEXT_LEN : 0,
+		encode_canonical_spelling
 	};
 	state->codec.equality_only = type != UUIDOID;
 	return NULL;

@@ -16,7 +16,7 @@
 #include "utils/date.h"
 #include "utils/datetime.h"
 
-#define EPOCH_SHIFT_US	(HTABLE_EPOCH_SHIFT_MS * 1000)
+#define UNIX_TO_POSTGRES_EPOCH_US	(HTABLE_EPOCH_SHIFT_MS * 1000)
 
 /* Number of decimal digits that always fit in an int64. */
 #define INT64_SAFE_DIGITS		18
@@ -30,17 +30,18 @@ struct HtableFormatUnits
 	HtableFormat format;		/* The parsed option; its width is 0 for plain decimal numbers. */
 	Oid			type;
 	bool		is_binary;
-	bool		trims_fraction; /* Fractional seconds are written without trailing zeros. */
-	int64		unit;			/* Microseconds per count: the coarser of the format's unit and the type's. */
-	int64		scale;			/* The stored number is count * scale. */
-	int64		origin;			/* The count that corresponds to the Datum 0. */
-	int64		datum_per_count;	/* Increase of the Datum's integer value from one count to the next. */
-	int64		least;			/* Smallest valid count. */
-	int64		greatest;		/* Largest valid count. */
+	bool		trims_fraction; /* Whether fractional seconds are written without trailing zeros. */
+	/* Length in microseconds of the unit in which values are counted: the coarser of the format's and the type's. */
+	int64		unit;
+	int64		scale;			/* Factor from a value, counted in `unit`, to the stored number. */
+	int64		origin;			/* The value of the Datum 0, counted in `unit`. */
+	int64		datum_per_count;	/* Increase of the Datum's integer value per `unit`. */
+	int64		least;			/* Smallest value that the column can store, counted in `unit`. */
+	int64		greatest;		/* Largest value that the column can store, counted in `unit`. */
 };
 
 static bool
-is_integer(Oid type)
+is_integer_type(Oid type)
 {
 	return type == INT2OID || type == INT4OID || type == INT8OID;
 }
@@ -54,7 +55,7 @@ power_of_ten(int exponent)
 /* ---- counts <-> bytes ---- */
 
 static void
-put_digits(char *out, int digits, int64 number)
+write_zero_padded_digits(char *out, int digits, int64 number)
 {
 	for (; digits > 0; number /= 10)
 		out[--digits] = (char) ('0' + number % 10);
@@ -62,7 +63,7 @@ put_digits(char *out, int digits, int64 number)
 
 /* Parses decimal digits without validation.  Garbage or overflow gives a number that re-encoding rejects. */
 static uint64
-get_digits(const char *data, Size digits)
+parse_digits_unchecked(const char *data, Size digits)
 {
 	uint64		number = 0;
 
@@ -71,33 +72,36 @@ get_digits(const char *data, Size digits)
 	return number;
 }
 
-/* Splits a count into year, month, ..., fraction of a second; `fields` is indexed by HTABLE_DATE_*. */
+/*
+ * Splits a date or time, given as a `count` of the format's units, into year, month, ..., fraction of a second;
+ * `fields` is indexed by HTABLE_DATE_*.
+ */
 static void
-split_count(const HtableFormatUnits *counting, int64 count, int *fields)
+split_into_datetime_fields(const HtableFormatUnits *format_units, int64 count, int *fields)
 {
-	int64		us = (count - counting->origin) * counting->unit;
-	int64		day = counting->type == TIMEOID ? 0 : us / USECS_PER_DAY - (us % USECS_PER_DAY < 0);
+	int64		us = (count - format_units->origin) * format_units->unit;
+	int64		day = format_units->type == TIMEOID ? 0 : us / USECS_PER_DAY - (us % USECS_PER_DAY < 0);
 
 	j2date((int) day + POSTGRES_EPOCH_JDATE, &fields[HTABLE_DATE_YEAR], &fields[HTABLE_DATE_MONTH],
 		   &fields[HTABLE_DATE_DAY]);
 	dt2time(us - day * USECS_PER_DAY, &fields[HTABLE_DATE_HOUR], &fields[HTABLE_DATE_MINUTE],
 			&fields[HTABLE_DATE_SECOND], &fields[HTABLE_DATE_FRACTION]);
-	fields[HTABLE_DATE_FRACTION] /= counting->format.unit;
+	fields[HTABLE_DATE_FRACTION] /= format_units->format.unit;
 }
 
 static int
-put_pattern(const HtableFormatUnits *counting, int64 count, char *out)
+format_by_date_pattern(const HtableFormatUnits *format_units, int64 count, char *out)
 {
-	const HtableFormat *format = &counting->format;
+	const HtableFormat *format = &format_units->format;
 	int			fields[HTABLE_DATE_FIELDS];
 	int			end = format->offsets[HTABLE_DATE_FRACTION] + format->digits[HTABLE_DATE_FRACTION];
 	int			kept = end;
 
-	split_count(counting, count, fields);
+	split_into_datetime_fields(format_units, count, fields);
 	memcpy(out, format->text, format->width);
 	for (int i = format->first; i <= format->last; i++)
-		put_digits(out + format->offsets[i], format->digits[i], fields[i]);
-	if (!counting->trims_fraction)
+		write_zero_padded_digits(out + format->offsets[i], format->digits[i], fields[i]);
+	if (!format_units->trims_fraction)
 		return format->width;
 	while (out[kept - 1] == '0')
 		kept--;
@@ -107,9 +111,9 @@ put_pattern(const HtableFormatUnits *counting, int64 count, char *out)
 }
 
 static int64
-get_pattern(const HtableFormatUnits *counting, const char *data, Size len)
+parse_by_date_pattern(const HtableFormatUnits *format_units, const char *data, Size len)
 {
-	const HtableFormat *format = &counting->format;
+	const HtableFormat *format = &format_units->format;
 	int			fields[HTABLE_DATE_FIELDS] = {2000, 1, 1};
 	int			missing_bytes = format->width - (int) Min(len, format->width);
 	int64		day;
@@ -120,64 +124,73 @@ get_pattern(const HtableFormatUnits *counting, const char *data, Size len)
 
 		if (format->offsets[i] + format->digits[i] - trimmed <= len)
 			fields[i] =
-				(int) (get_digits(data + format->offsets[i], format->digits[i] - trimmed) * power_of_ten(trimmed));
+				(int) (parse_digits_unchecked(data + format->offsets[i],
+											  format->digits[i] - trimmed) * power_of_ten(trimmed));
 	}
 	day = date2j(fields[HTABLE_DATE_YEAR], fields[HTABLE_DATE_MONTH], fields[HTABLE_DATE_DAY]) - POSTGRES_EPOCH_JDATE;
 	return (day * USECS_PER_DAY + fields[HTABLE_DATE_HOUR] * USECS_PER_HOUR +
 			fields[HTABLE_DATE_MINUTE] * USECS_PER_MINUTE +
-			fields[HTABLE_DATE_SECOND] * USECS_PER_SEC + fields[HTABLE_DATE_FRACTION] * format->unit) / counting->unit +
-		counting->origin;
+			fields[HTABLE_DATE_SECOND] * USECS_PER_SEC + fields[HTABLE_DATE_FRACTION] * format->unit) /
+		format_units->unit +
+		format_units->origin;
 }
 
 int
 htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out)
 {
-	const HtableFormatUnits *counting = codec->counting;
+	const HtableFormatUnits *format_units = codec->counting;
 
-	if (counting->format.kind == HTABLE_SPELL_PATTERN)
-		return put_pattern(counting, count, (char *) out);
+	if (format_units->format.kind == HTABLE_SPELL_PATTERN)
+		return format_by_date_pattern(format_units, count, (char *) out);
 	if (codec->width == 0)
-		return pg_lltoa(count * counting->scale, (char *) out);
-	if (counting->is_binary)
-		htable_offset_put(codec, count * counting->scale, out);
+		return pg_lltoa(count * format_units->scale, (char *) out);
+	if (format_units->is_binary)
+		htable_offset_put(codec, count * format_units->scale, out);
 	else
-		put_digits((char *) out, codec->width, count * counting->scale);
+		write_zero_padded_digits((char *) out, codec->width, count * format_units->scale);
 	if (codec->key_order == HTABLE_KEY_SIGNED)
 		out[0] ^= 0x80;
 	return codec->width;
 }
 
-/* Parses stored bytes into a count, without validation.  Binary data must have the codec's width. */
+/*
+ * Parses stored bytes into a number of the format's units, without validation.  Binary data must have the codec's
+ * width.
+ */
 static int64
-get_count(const HtableCodec *codec, const char *data, Size len)
+parse_stored_unit_count(const HtableCodec *codec, const char *data, Size len)
 {
-	const HtableFormatUnits *counting = codec->counting;
+	const HtableFormatUnits *format_units = codec->counting;
 	char		bytes[sizeof(int64)];
 	int64		number;
 
-	if (counting->format.kind == HTABLE_SPELL_PATTERN)
-		return get_pattern(counting, data, len);
-	if (!counting->is_binary)
-		return (int64) (len > 0 && data[0] == '-' ? 0 - get_digits(data + 1, len - 1) :
-						get_digits(data, len)) / counting->scale;
+	if (format_units->format.kind == HTABLE_SPELL_PATTERN)
+		return parse_by_date_pattern(format_units, data, len);
+	if (!format_units->is_binary)
+		return (int64) (len > 0 && data[0] == '-' ? 0 - parse_digits_unchecked(data + 1, len - 1) :
+						parse_digits_unchecked(data, len)) / format_units->scale;
 	Assert(len == codec->width && len <= sizeof(bytes));
 	memcpy(bytes, data, len);
 	if (codec->key_order == HTABLE_KEY_SIGNED)
 		bytes[0] ^= 0x80;
-	htable_offset_get(codec, bytes, len, &number, NULL);
-	return number / counting->scale;
+	htable_offset_binary_read(codec, bytes, len, &number, NULL);
+	return number / format_units->scale;
 }
 
-/* Is the count a day that the pattern cannot represent?  Without DD it has only the first day of each month or year. */
+/*
+ * Is `count` a day that the format's date pattern cannot represent? A pattern without DD has only the first day of each
+ * month or year.
+ */
 static bool
-is_unrepresentable_day(const HtableFormatUnits *counting, int64 count)
+is_unrepresentable_day(const HtableFormatUnits *format_units, int64 count)
 {
 	int			fields[HTABLE_DATE_FIELDS];
 
-	if (counting->format.kind != HTABLE_SPELL_PATTERN || counting->format.last >= HTABLE_DATE_DAY)
+	if (format_units->format.kind != HTABLE_SPELL_PATTERN || format_units->format.last >= HTABLE_DATE_DAY)
 		return false;
-	split_count(counting, count, fields);
-	return fields[HTABLE_DATE_DAY] > 1 || (counting->format.last == HTABLE_DATE_YEAR && fields[HTABLE_DATE_MONTH] > 1);
+	split_into_datetime_fields(format_units, count, fields);
+	return fields[HTABLE_DATE_DAY] > 1 ||
+		(format_units->format.last == HTABLE_DATE_YEAR && fields[HTABLE_DATE_MONTH] > 1);
 }
 
 int64
@@ -199,11 +212,11 @@ htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *upper)
 /* ---- values <-> bytes ---- */
 
 bool
-htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
+htable_report_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
 {
-	const HtableFormatUnits *counting = codec->counting;
-	bool		is_time = counting != NULL && !is_integer(counting->type);
-	bool		has_digits = is_time && counting->format.kind == HTABLE_SPELL_EPOCH && !counting->is_binary &&
+	const HtableFormatUnits *format_units = codec->counting;
+	bool		is_time = format_units != NULL && !is_integer_type(format_units->type);
+	bool		has_digits = is_time && format_units->format.kind == HTABLE_SPELL_EPOCH && !format_units->is_binary &&
 		codec->width > 0;
 
 	return htable_bad_value(bad, is_time ? ERRCODE_INVALID_DATETIME_FORMAT : ERRCODE_INVALID_TEXT_REPRESENTATION,
@@ -213,150 +226,153 @@ htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, Hta
 }
 
 static Datum
-count_to_datum(const HtableFormatUnits *counting, int64 count)
+unit_count_to_datum(const HtableFormatUnits *format_units, int64 count)
 {
-	int64		number = (count - counting->origin) * counting->datum_per_count;
+	int64		number = (count - format_units->origin) * format_units->datum_per_count;
 
-	if (counting->type == INT2OID)
+	if (format_units->type == INT2OID)
 		return Int16GetDatum((int16) number);
-	return counting->type == INT4OID || counting->type == DATEOID ? Int32GetDatum((int32) number) :
+	return format_units->type == INT4OID || format_units->type == DATEOID ? Int32GetDatum((int32) number) :
 		Int64GetDatum(number);
 }
 
 static bool
-decode_count(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+decode_formatted_value(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
-	const HtableFormatUnits *counting = codec->counting;
+	const HtableFormatUnits *format_units = codec->counting;
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
 	int64		count;
 
-	if (counting->is_binary && len != codec->width)
+	if (format_units->is_binary && len != codec->width)
 		return htable_bad_length(bad, len, codec->width);
-	count = get_count(codec, data, len);
-	if (count < counting->least || count > counting->greatest ||
+	count = parse_stored_unit_count(codec, data, len);
+	if (count < format_units->least || count > format_units->greatest ||
 		htable_format_put(codec, count, spelled) != len || memcmp(spelled, data, len) != 0)
-		return htable_format_mismatch(codec, data, len, bad);
-	*value = count_to_datum(counting, count);
+		return htable_report_format_mismatch(codec, data, len, bad);
+	*value = unit_count_to_datum(format_units, count);
 	return true;
 }
 
 static void
-refuse_value(HtableCodec *codec, Datum value, bool is_in_range)
+raise_value_not_in_format(HtableCodec *codec, Datum value, bool is_in_range)
 {
-	const HtableFormatUnits *counting = codec->counting;
+	const HtableFormatUnits *format_units = codec->counting;
 	char	   *shown = OutputFunctionCall(&codec->typoutput, value);
-	char	   *least = OutputFunctionCall(&codec->typoutput, count_to_datum(counting, counting->least));
-	char	   *greatest = OutputFunctionCall(&codec->typoutput, count_to_datum(counting, counting->greatest));
+	char	   *least = OutputFunctionCall(&codec->typoutput, unit_count_to_datum(format_units, format_units->least));
+	char	   *greatest = OutputFunctionCall(&codec->typoutput,
+											  unit_count_to_datum(format_units, format_units->greatest));
 
 	ereport(ERROR,
-			(errcode(is_integer(counting->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE :
+			(errcode(is_integer_type(format_units->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE :
 					 ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
 			 errmsg("value \"%s\" cannot be written in format \"%s\"", shown, codec->format),
 			 is_in_range ? errdetail("The value is more precise than the format.")
 			 : errdetail("The column holds values from %s to %s.", least, greatest),
 			 is_in_range ? errhint("Use date_trunc, or declare a precision, as in timestamptz(%d).",
-								   counting->datum_per_count >= USECS_PER_SEC ? 0 : 3) : 0));
+								   format_units->datum_per_count >= USECS_PER_SEC ? 0 : 3) : 0));
 }
 
 static void
-encode_count(HtableCodec *codec, Datum value, StringInfo out)
+encode_formatted_value(HtableCodec *codec, Datum value, StringInfo out)
 {
-	const HtableFormatUnits *counting = codec->counting;
-	Oid			type = counting->type;
+	const HtableFormatUnits *format_units = codec->counting;
+	Oid			type = format_units->type;
 	int64		number = type == INT2OID ? DatumGetInt16(value) :
 		type == INT4OID || type == DATEOID ? DatumGetInt32(value) : DatumGetInt64(value);
-	int64		count = number / counting->datum_per_count + counting->origin;
-	bool		is_in_range = count >= counting->least && count <= counting->greatest;
+	int64		count = number / format_units->datum_per_count + format_units->origin;
+	bool		is_in_range = count >= format_units->least && count <= format_units->greatest;
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
 
-	if (!is_in_range || number % counting->datum_per_count != 0 || is_unrepresentable_day(counting, count))
-		refuse_value(codec, value, is_in_range);
+	if (!is_in_range || number % format_units->datum_per_count != 0 || is_unrepresentable_day(format_units, count))
+		raise_value_not_in_format(codec, value, is_in_range);
 	appendBinaryStringInfo(out, (char *) spelled, htable_format_put(codec, count, spelled));
 }
 
 /* ---- the declaration ---- */
 
-/* Replaces "canonical" by the format that the encoding writes. */
+/* Replaces the format "canonical" by the concrete format that the column's encoding writes by default. */
 static void
-resolve_canonical(HtableFormatUnits *counting, const HtableCodecState *state, HtableEncoding encoding)
+resolve_canonical_format(HtableFormatUnits *format_units, const HtableCodecState *state, HtableEncoding encoding)
 {
-	Oid			type = counting->type;
+	Oid			type = format_units->type;
 
-	if (is_integer(type))
-		counting->format.kind = HTABLE_SPELL_DIGITS;
+	if (is_integer_type(type))
+		format_units->format.kind = HTABLE_SPELL_DIGITS;
 	else if (type == DATEOID)
-		htable_option_format("YYYY-MM-DD", &counting->format);
+		htable_option_format("YYYY-MM-DD", &format_units->format);
 	else
 	{
-		counting->trims_fraction = state->base_typmod != 0;
+		format_units->trims_fraction = state->base_typmod != 0;
 		htable_option_format(psprintf("%sHH24:MI:SS%s%s", type == TIMEOID ? "" : "YYYY-MM-DD ",
-									  counting->trims_fraction ? ".US" : "",
+									  format_units->trims_fraction ? ".US" : "",
 									  type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT ? "+00" : ""),
-							 &counting->format);
+							 &format_units->format);
 	}
 }
 
-/* Sets the unit of the counts, and the range of counts that the column's type allows. */
+/* Sets the unit in which values are counted, such as days, and the range in that unit that the column's type allows. */
 static void
-set_unit(HtableFormatUnits *counting, const HtableCodec *codec)
+set_unit_and_type_range(HtableFormatUnits *format_units, const HtableCodec *codec)
 {
 	static const int64 units[] = {
 		USECS_PER_DAY, USECS_PER_DAY, USECS_PER_DAY, USECS_PER_HOUR, USECS_PER_MINUTE, USECS_PER_SEC, USECS_PER_SEC
 	};
-	HtableFormat *format = &counting->format;
-	Oid			type = counting->type;
+	HtableFormat *format = &format_units->format;
+	Oid			type = format_units->type;
 
 	if (format->kind == HTABLE_SPELL_PATTERN)
 		format->unit = units[format->last] / power_of_ten(format->digits[HTABLE_DATE_FRACTION]);
-	counting->unit = type == DATEOID ? USECS_PER_DAY : Max(format->unit, htable_precision_step(codec));
-	counting->scale = counting->unit / format->unit;
-	counting->datum_per_count = type == DATEOID ? 1 : counting->unit;
-	counting->origin = type == TIMEOID || counting->unit == 1 ? 0 : EPOCH_SHIFT_US / counting->unit;
-	if (is_integer(type))
+	format_units->unit = type == DATEOID ? USECS_PER_DAY : Max(format->unit, htable_precision_step(codec));
+	format_units->scale = format_units->unit / format->unit;
+	format_units->datum_per_count = type == DATEOID ? 1 : format_units->unit;
+	format_units->origin = type == TIMEOID || format_units->unit == 1 ?
+		0 : UNIX_TO_POSTGRES_EPOCH_US / format_units->unit;
+	if (is_integer_type(type))
 	{
-		counting->greatest = type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
-		counting->least = -counting->greatest - 1;
+		format_units->greatest = type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
+		format_units->least = -format_units->greatest - 1;
 	}
 	else if (type == TIMEOID)
-		counting->greatest = USECS_PER_DAY / counting->unit;
+		format_units->greatest = USECS_PER_DAY / format_units->unit;
 	else if (format->kind == HTABLE_SPELL_PATTERN)
 	{
-		counting->least = (date2j(1, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / counting->unit + counting->origin;
-		counting->greatest = (date2j(10000, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / counting->unit +
-			counting->origin - 1;
+		format_units->least = (date2j(1, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / format_units->unit +
+			format_units->origin;
+		format_units->greatest = (date2j(10000, 1, 1) - POSTGRES_EPOCH_JDATE) * USECS_PER_DAY / format_units->unit +
+			format_units->origin - 1;
 	}
 	else
 	{
-		counting->least = MIN_TIMESTAMP / counting->unit + counting->origin;
-		counting->greatest = (type == DATEOID ? DATE_END_JULIAN - POSTGRES_EPOCH_JDATE :
-							  END_TIMESTAMP / counting->unit) + counting->origin - 1;
+		format_units->least = MIN_TIMESTAMP / format_units->unit + format_units->origin;
+		format_units->greatest = (type == DATEOID ? DATE_END_JULIAN - POSTGRES_EPOCH_JDATE :
+								  END_TIMESTAMP / format_units->unit) + format_units->origin - 1;
 	}
 }
 
-/* Narrows the range of counts to those whose stored number lies between `least` and `greatest`. */
+/* Narrows the column's range of values to those whose stored number lies between `least` and `greatest`. */
 static void
-limit_to_stored_range(HtableFormatUnits *counting, int64 least, int64 greatest)
+limit_to_stored_range(HtableFormatUnits *format_units, int64 least, int64 greatest)
 {
-	counting->least = Max(counting->least, least / counting->scale + (least % counting->scale > 0));
-	counting->greatest = Min(counting->greatest, greatest / counting->scale);
+	format_units->least = Max(format_units->least, least / format_units->scale + (least % format_units->scale > 0));
+	format_units->greatest = Min(format_units->greatest, greatest / format_units->scale);
 }
 
 /* Sets the width and range of a binary format.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
-set_binary_width(HtableFormatUnits *counting, HtableCodec *codec, const HtableColumnOptions *options)
+set_binary_format_width(HtableFormatUnits *format_units, HtableCodec *codec, const HtableColumnOptions *options)
 {
-	bool		fits_int = counting->type == TIMEOID || counting->format.unit == USECS_PER_DAY;
+	bool		fits_int = format_units->type == TIMEOID || format_units->format.unit == USECS_PER_DAY;
 	int64		least;
 	int64		greatest;
 
-	codec->width = counting->format.width = options->length > 0 ? options->length :
+	codec->width = format_units->format.width = options->length > 0 ? options->length :
 		fits_int ? sizeof(int32) : sizeof(int64);
 	codec->is_unsigned = options->is_unsigned;
 	codec->is_offset = options->is_unsigned || options->order == HTABLE_ORDER_DESC;
 	if (codec->width > sizeof(int64) - options->is_unsigned)
 		return "Its \"length\" must be at most 8, or 7 with \"unsigned\".";
 	htable_offset_limits(codec, &least, &greatest);
-	limit_to_stored_range(counting, least, greatest);
+	limit_to_stored_range(format_units, least, greatest);
 	return NULL;
 }
 
@@ -365,15 +381,16 @@ set_binary_width(HtableFormatUnits *counting, HtableCodec *codec, const HtableCo
  * if all have the same width, so a Unix time in a row key gets the width of present-day times by default.
  */
 static const char *
-set_decimal_width(HtableFormatUnits *counting, const HtableCodecState *state, const HtableColumnOptions *options)
+set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState *state,
+						 const HtableColumnOptions *options)
 {
-	HtableFormat *format = &counting->format;
+	HtableFormat *format = &format_units->format;
 	char		digits[MAXINT8LEN + 1];
 	int64		least = 0;
 
 	if (format->kind == HTABLE_SPELL_EPOCH && options->length > 0)
 		format->width = options->length;
-	else if (format->kind == HTABLE_SPELL_EPOCH && state->in_key && counting->type != TIMEOID &&
+	else if (format->kind == HTABLE_SPELL_EPOCH && state->in_key && format_units->type != TIMEOID &&
 			 options->length_prefix == HTABLE_PREFIX_NONE)
 	{
 		format->width = pg_lltoa(TYPICAL_UNIX_TIME_US / format->unit, digits);
@@ -382,77 +399,78 @@ set_decimal_width(HtableFormatUnits *counting, const HtableCodecState *state, co
 	if (format->width > HTABLE_FORMAT_MAX)
 		return psprintf("Its \"length\" must be at most %d.", HTABLE_FORMAT_MAX);
 	if (format->width > 0)
-		limit_to_stored_range(counting, least,
+		limit_to_stored_range(format_units, least,
 							  format->width > INT64_SAFE_DIGITS ? PG_INT64_MAX : power_of_ten(format->width) - 1);
 	return NULL;
 }
 
 /* Fills *kind for an integer, date or time.  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
-counting_kind(HtableCodecState *state, HtableFormatUnits *counting, const HtableColumnOptions *options,
-			  HtableCodecKind *kind)
+init_integer_or_datetime_format(HtableCodecState *state, HtableFormatUnits *format_units,
+								const HtableColumnOptions *options, HtableCodecKind *kind)
 {
 	HtableCodec *codec = &state->codec;
-	const HtableFormat *format = &counting->format;
+	const HtableFormat *format = &format_units->format;
 	const char *reason = NULL;
 
-	set_unit(counting, codec);
-	if (format->kind == HTABLE_SPELL_PATTERN && (format->first == HTABLE_DATE_HOUR) != (counting->type == TIMEOID))
+	set_unit_and_type_range(format_units, codec);
+	if (format->kind == HTABLE_SPELL_PATTERN && (format->first == HTABLE_DATE_HOUR) != (format_units->type == TIMEOID))
 		return "A date or timestamp needs YYYY in its pattern, and a time cannot have it.";
-	if (counting->type == TIMEOID && format->unit == USECS_PER_DAY)
+	if (format_units->type == TIMEOID && format->unit == USECS_PER_DAY)
 		return "A time has no days.";
 	if (format->kind != HTABLE_SPELL_PATTERN)
-		reason = counting->is_binary ? set_binary_width(counting, codec, options) :
-			set_decimal_width(counting, state, options);
+		reason = format_units->is_binary ? set_binary_format_width(format_units, codec, options) :
+			set_decimal_format_width(format_units, state, options);
 	*kind = (HtableCodecKind) {
-		counting->type, decode_count, encode_count, true, HTABLE_KEY_ORDERED_INTEGER,
-		counting->trims_fraction ? 0 : format->width
+		format_units->type, decode_formatted_value, encode_formatted_value, true, HTABLE_KEY_ORDERED_INTEGER,
+		format_units->trims_fraction ? 0 : format->width
 	};
-	if (counting->is_binary && !codec->is_offset)
+	if (format_units->is_binary && !codec->is_offset)
 		kind->key_order = HTABLE_KEY_SIGNED;
 	codec->equality_only = kind->width == 0 || format->is_unordered;
-	codec->counting = counting;
+	codec->counting = format_units;
 	return reason;
 }
 
 /* Fills *kind for the option "format".  Returns NULL, or the reason why the column cannot have the format. */
 static const char *
-choose_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name, HtableCodecKind *kind)
+choose_codec_kind_for_format(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name,
+							 HtableCodecKind *kind)
 {
-	HtableFormatUnits *counting = palloc0(sizeof(HtableFormatUnits));
-	HtableFormat *format = &counting->format;
+	HtableFormatUnits *format_units = palloc0(sizeof(HtableFormatUnits));
+	HtableFormat *format = &format_units->format;
 	HtableEncoding encoding = options->encoding;
 	Oid			type = state->base_type;
 	bool		is_time = type == DATEOID || type == TIMEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID;
 
 	htable_option_format(options->format, format);
-	counting->type = type;
-	counting->is_binary = encoding == HTABLE_ENCODING_BINARY || encoding == HTABLE_ENCODING_HIVE_BINARY;
+	format_units->type = type;
+	format_units->is_binary = encoding == HTABLE_ENCODING_BINARY || encoding == HTABLE_ENCODING_HIVE_BINARY;
 	if (encoding != HTABLE_ENCODING_TEXT && encoding != HTABLE_ENCODING_HIVE &&
-		(format->kind != HTABLE_SPELL_EPOCH || (!counting->is_binary && encoding != HTABLE_ENCODING_JSON)))
+		(format->kind != HTABLE_SPELL_EPOCH || (!format_units->is_binary && encoding != HTABLE_ENCODING_JSON)))
 		return psprintf("Encoding \"%s\" has its own bytes. "
 						"If the column is stored as text, give it encoding \"text\".", htable_encoding_name(encoding));
-	if (format->kind == HTABLE_SPELL_CANONICAL && !is_time && !is_integer(type))
+	if (format->kind == HTABLE_SPELL_CANONICAL && !is_time && !is_integer_type(type))
 	{
 		const HtableCodecKind *of_hive = encoding == HTABLE_ENCODING_HIVE ? htable_hive_kind(state, column_name) : NULL;
 
 		*kind = of_hive != NULL ? *of_hive : *htable_text_kind(type);
-		return htable_canonical_kind(state, kind);
+		return htable_make_codec_kind_canonical(state, kind);
 	}
 	if (format->kind == HTABLE_SPELL_CANONICAL)
-		resolve_canonical(counting, state, encoding);
-	if (format->kind == HTABLE_SPELL_DIGITS && !is_integer(type))
+		resolve_canonical_format(format_units, state, encoding);
+	if (format->kind == HTABLE_SPELL_DIGITS && !is_integer_type(type))
 		return "This format is for smallint, integer and bigint.";
 	if (format->kind != HTABLE_SPELL_DIGITS && !is_time)
 		return "This format is for date, time and timestamps.";
-	return counting_kind(state, counting, options, kind);
+	return init_integer_or_datetime_format(state, format_units, options, kind);
 }
 
 const HtableCodecKind *
 htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name)
 {
 	HtableCodecKind *kind = palloc(sizeof(HtableCodecKind));
-	const char *reason = choose_kind(state, options, column_name, kind);
+	const char *reason = choose_codec_kind_for_format(state, options, column_name, kind);
 
 	if (reason != NULL)
 		ereport(ERROR,

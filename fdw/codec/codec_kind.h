@@ -33,10 +33,12 @@ typedef struct HtableCodecState
 	Oid			base_type;		/* the column's type, or the base type of a domain */
 	int32		base_typmod;
 	Oid			io_type;		/* the type whose I/O functions give the text form; usually base_type */
-	HtableDecode decode_ascending;	/* a descending codec wraps these three ascending functions */
+	/* for a descending codec: the ascending decoder that it wraps; likewise the next two encoders */
+	HtableDecode decode_ascending;
 	HtableEncode encode_ascending;
 	HtableEncode bound_ascending;
-	HtableEncode encode_unchecked;	/* with option "null": the encoder that may produce the NULL bytes */
+	/* with option "null": the encoder before the check that a value's bytes differ from those of NULL */
+	HtableEncode encode_unchecked;
 	HtableDecode decode_base;	/* for a domain: the decoder of the base type */
 	bool		in_key;			/* the column is a part of the row key */
 	HtableCodec *element;		/* for an array: the codec of its elements; see codec_json.c */
@@ -72,12 +74,15 @@ typedef struct HtableCodecState
 		appendBinaryStringInfo(out, (char *) buf, sizeof(buf)); \
 	}
 
-/* These return an encoding's codec kind for a base type, or NULL if the encoding does not support the type. */
+/* These return the functions with which an encoding stores a base type, or NULL if it does not support the type. */
 extern const HtableCodecKind *htable_text_kind(Oid typid);
 extern const HtableCodecKind *htable_binary_kind(Oid typid);
 extern const HtableCodecKind *htable_ordered_kind(Oid typid);
 
-/* These return Phoenix's codec kind for the base type and options, and set fields of `state`.  Errors: HV004, 22023. */
+/*
+ * These return the functions with which encoding "phoenix" stores the base type, and set fields of `state`.  They raise
+ * HV004 or 22023 for an unsupported type or option.
+ */
 extern const HtableCodecKind *htable_phoenix_kind(HtableCodecState *state,
 												  const HtableColumnOptions *options,
 												  const char *column_name);
@@ -107,15 +112,21 @@ extern const HtableCodecKind *htable_postgres_text_kind(HtableCodecState *state)
 
 /* ---- codec_format.c and codec_canonical.c ---- */
 
-/* Returns the codec kind for the option "format", and sets fields of `state`.  Errors: 22023. */
+/*
+ * Returns the functions that store a column with the option "format", and sets fields of `state`.  Raises 22023 if the
+ * column cannot have the format.
+ */
 extern const HtableCodecKind *htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options,
 												 const char *column_name);
 
-/* Changes *kind to accept only one spelling of each value.  Returns NULL, or the reason why that is not possible. */
-extern const char *htable_canonical_kind(HtableCodecState *state, HtableCodecKind *kind);
+/*
+ * Changes the functions in *kind to accept only one spelling of each value.  Returns NULL, or the reason why that is
+ * not possible.
+ */
+extern const char *htable_make_codec_kind_canonical(HtableCodecState *state, HtableCodecKind *kind);
 
 /* Reports bytes that are not spelled as the codec's format requires (22P02, 22007). */
-extern bool htable_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
+extern bool htable_report_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
 
 /* ---- codec.c ---- */
 
@@ -124,20 +135,22 @@ extern void htable_check_characters(HtableCodec *codec, Datum value);
 
 /* ---- codec_offset.c ---- */
 
-extern void htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out);
-extern bool htable_offset_get(const HtableCodec *codec, const char *data, Size len, int64 *number, HtableBadValue *bad);
+extern void htable_offset_binary_append(const HtableCodec *codec, int64 number, StringInfo out);
+extern bool htable_offset_binary_read(const HtableCodec *codec, const char *data, Size len, int64 *number,
+									  HtableBadValue *bad);
 
 /* These convert smallint, integer, and the types whose Datum is an int64, from and to offset binary. */
-extern bool htable_decode_offset(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad);
-extern void htable_encode_offset(HtableCodec *codec, Datum value, StringInfo out);
+extern bool htable_decode_offset_binary(HtableCodec *codec, const char *data, Size len, Datum *value,
+										HtableBadValue *bad);
+extern void htable_encode_offset_binary(HtableCodec *codec, Datum value, StringInfo out);
 
 /* ---- codec_postgres.c and codec_postgres_text.c ---- */
 
 /* Does encoding "postgres" support the type?  It lacks only internal types whose input function accepts nothing. */
-extern bool htable_postgres_has_type(Oid typid);
+extern bool htable_postgres_supports_type(Oid typid);
 
 /* Reports bytes that encoding "postgres" would never write (22P03). */
-extern bool htable_postgres_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
+extern bool htable_postgres_report_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad);
 
 /* Raises 22023 for a value, such as -0, that a row key would store as an equal but different value. */
 extern void htable_postgres_refuse_key_value(const char *shown, const char *hint) pg_attribute_noreturn();

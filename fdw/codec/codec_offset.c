@@ -24,7 +24,7 @@ htable_offset_limits(const HtableCodec *codec, int64 *least, int64 *greatest)
 }
 
 static inline uint64
-sign_bit(const HtableCodec *codec)
+sign_bit_mask(const HtableCodec *codec)
 {
 	return codec->is_unsigned ? 0 : UINT64CONST(1) << (BITS_PER_BYTE * codec->width - 1);
 }
@@ -32,14 +32,14 @@ sign_bit(const HtableCodec *codec)
 void
 htable_offset_put(const HtableCodec *codec, int64 number, uint8_t *out)
 {
-	uint64		distance = (uint64) number + sign_bit(codec);
+	uint64		distance = (uint64) number + sign_bit_mask(codec);
 
 	for (int i = codec->width - 1; i >= 0; i--, distance >>= BITS_PER_BYTE)
 		out[i] = (uint8_t) distance;
 }
 
 void
-htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out)
+htable_offset_binary_append(const HtableCodec *codec, int64 number, StringInfo out)
 {
 	uint8_t		bytes[sizeof(int64)];
 
@@ -49,23 +49,23 @@ htable_offset_append(const HtableCodec *codec, int64 number, StringInfo out)
 }
 
 bool
-htable_offset_get(const HtableCodec *codec, const char *data, Size len, int64 *number, HtableBadValue *bad)
+htable_offset_binary_read(const HtableCodec *codec, const char *data, Size len, int64 *number, HtableBadValue *bad)
 {
 	uint64		distance = htable_get_big_endian((const uint8_t *) data, Min(len, sizeof(int64)));
 
-	*number = (int64) (distance - sign_bit(codec));
+	*number = (int64) (distance - sign_bit_mask(codec));
 	return likely(len == codec->width) || htable_bad_length(bad, len, codec->width);
 }
 
 /* ---- integers ---- */
 
 bool
-htable_decode_offset(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+htable_decode_offset_binary(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	Oid			type = ((HtableCodecState *) codec)->base_type;
 	int64		number;
 
-	if (unlikely(!htable_offset_get(codec, data, len, &number, bad)))
+	if (unlikely(!htable_offset_binary_read(codec, data, len, &number, bad)))
 		return false;
 	*value = type == INT2OID ? Int16GetDatum((int16) number) :
 		type == INT4OID ? Int32GetDatum((int32) number) : Int64GetDatum(number);
@@ -73,7 +73,7 @@ htable_decode_offset(HtableCodec *codec, const char *data, Size len, Datum *valu
 }
 
 void
-htable_encode_offset(HtableCodec *codec, Datum value, StringInfo out)
+htable_encode_offset_binary(HtableCodec *codec, Datum value, StringInfo out)
 {
 	Oid			type = ((HtableCodecState *) codec)->base_type;
 	int64		number = type == INT2OID ? DatumGetInt16(value) :
@@ -89,28 +89,28 @@ htable_encode_offset(HtableCodec *codec, Datum value, StringInfo out)
 				 errmsg_plural("value \"%lld\" is out of range for an unsigned integer of %d byte",
 							   "value \"%lld\" is out of range for an unsigned integer of %d bytes",
 							   codec->width, (long long) number, codec->width)));
-	htable_offset_append(codec, number, out);
+	htable_offset_binary_append(codec, number, out);
 }
 
 /* ---- encoding "binary" ---- */
 
 static bool
-decode_milliseconds(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+decode_millisecond_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	int64		ms;
 
-	return htable_offset_get(codec, data, len, &ms, bad) && htable_timestamp_from_ms(codec, ms, value, bad);
+	return htable_offset_binary_read(codec, data, len, &ms, bad) && htable_timestamp_from_ms(codec, ms, value, bad);
 }
 
 static void
-encode_milliseconds(HtableCodec *codec, Datum value, StringInfo out)
+encode_millisecond_timestamp(HtableCodec *codec, Datum value, StringInfo out)
 {
-	htable_offset_append(codec, htable_timestamp_to_ms(codec, value), out);
+	htable_offset_binary_append(codec, htable_timestamp_to_ms(codec, value), out);
 }
 
 /* Returns an unsigned column's width in bytes.  Every number of that width must fit the type, so all bytes decode. */
 static int
-unsigned_width(Oid type, const HtableColumnOptions *options, const char *column_name)
+unsigned_column_width(Oid type, const HtableColumnOptions *options, const char *column_name)
 {
 	if (type != INT2OID && type != INT4OID && type != INT8OID)
 		ereport(ERROR,
@@ -132,16 +132,16 @@ htable_binary_offset_kind(HtableCodecState *state, const HtableColumnOptions *op
 	Oid			type = state->base_type;
 
 	*kind = (HtableCodecKind) {
-		type, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, sizeof(int64)
+		type, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, sizeof(int64)
 	};
 	state->codec.is_offset = true;
 	state->codec.is_unsigned = options->is_unsigned;
 	if (options->is_unsigned)
-		kind->width = unsigned_width(type, options, column_name);
+		kind->width = unsigned_column_width(type, options, column_name);
 	else if (type == TIMESTAMPOID || type == TIMESTAMPTZOID)
 	{
-		kind->decode = decode_milliseconds;
-		kind->encode = encode_milliseconds;
+		kind->decode = decode_millisecond_timestamp;
+		kind->encode = encode_millisecond_timestamp;
 	}
 	else if (type != INT8OID)
 		ereport(ERROR,

@@ -18,16 +18,16 @@
 #include "utils/timestamp.h"
 
 /* Bytes of a stored interval's sortable prefix: its total length, as days and microseconds. */
-#define INTERVAL_LENGTH_WIDTH	16
+#define INTERVAL_SORT_PREFIX_BYTES	16
 
 /* Bytes of a stored interval: the sortable prefix, followed by the fields month and day. */
-#define INTERVAL_WIDTH			24
+#define STORED_INTERVAL_BYTES			24
 
 /* Bytes at the end of a numeric in a cell that store its display scale (digits after the point). */
-#define SCALE_WIDTH				2
+#define NUMERIC_SCALE_SUFFIX_BYTES				2
 
 bool
-htable_postgres_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
+htable_postgres_report_malformed(HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
 {
 	if (codec->width > 0 && len != codec->width)
 		return htable_bad_length(bad, len, codec->width);
@@ -46,7 +46,7 @@ htable_postgres_refuse_key_value(const char *shown, const char *hint)
 }
 
 static bool
-in_key(const HtableCodec *codec)
+codec_is_for_row_key(const HtableCodec *codec)
 {
 	return ((const HtableCodecState *) codec)->in_key;
 }
@@ -57,7 +57,7 @@ static bool
 decode_bool(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	if (unlikely(len != 1 || (uint8_t) data[0] > 1))
-		return htable_postgres_malformed(codec, data, len, bad);
+		return htable_postgres_report_malformed(codec, data, len, bad);
 	*value = BoolGetDatum(data[0] != 0);
 	return true;
 }
@@ -123,8 +123,8 @@ decode_float(HtableCodec *codec, const char *data, Size len, Datum *value, Htabl
 		return htable_bad_length(bad, len, codec->width);
 	memcpy(ordered + 1, data, len);
 	if (!(is_real ? rc_ordered_get_float(in, &real) : rc_ordered_get_double(in, &number)) ||
-		(in_key(codec) && is_negative_zero(is_real ? real : number)))
-		return htable_postgres_malformed(codec, data, len, bad);
+		(codec_is_for_row_key(codec) && is_negative_zero(is_real ? real : number)))
+		return htable_postgres_report_malformed(codec, data, len, bad);
 	*value = is_real ? Float4GetDatum(real) : Float8GetDatum(number);
 	return true;
 }
@@ -135,7 +135,7 @@ encode_float(HtableCodec *codec, Datum value, StringInfo out)
 	double		number = codec->width == sizeof(float) ? DatumGetFloat4(value) : DatumGetFloat8(value);
 	uint8_t		bytes[sizeof(double)];
 
-	if (in_key(codec) && is_negative_zero(number))
+	if (codec_is_for_row_key(codec) && is_negative_zero(number))
 		htable_postgres_refuse_key_value("-0", "Write zero without a sign. Adding 0 to the value removes it.");
 	htable_postgres_put_float(codec, number, bytes);
 	appendBinaryStringInfo(out, (char *) bytes, codec->width);
@@ -144,7 +144,7 @@ encode_float(HtableCodec *codec, Datum value, StringInfo out)
 /* ---- numeric: as in OrderedBytes, with all digits ---- */
 
 static int
-scale_of(const char *text)
+scale_of_numeric_text(const char *text)
 {
 	const char *point = strchr(text, '.');
 
@@ -152,20 +152,20 @@ scale_of(const char *text)
 }
 
 static bool
-is_finite(const char *text)
+numeric_text_is_finite(const char *text)
 {
 	return isdigit((unsigned char) text[text[0] == '-' ? 1 : 0]);
 }
 
 /* Pads a number's text with trailing zeros up to the scale.  Returns NULL if the number cannot have this scale. */
 static char *
-with_scale(char *text, int scale)
+pad_numeric_text_to_scale(char *text, int scale)
 {
-	int			zeros = scale - scale_of(text);
+	int			zeros = scale - scale_of_numeric_text(text);
 
 	if (zeros == 0)
 		return text;
-	if (zeros < 0 || !is_finite(text))
+	if (zeros < 0 || !numeric_text_is_finite(text))
 		return NULL;
 	return psprintf("%s%s%0*d", text, zeros == scale ? "." : "", zeros, 0);
 }
@@ -174,7 +174,7 @@ static bool
 decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
-	Size		scale_bytes = state->in_key ? 0 : SCALE_WIDTH;
+	Size		scale_bytes = state->in_key ? 0 : NUMERIC_SCALE_SUFFIX_BYTES;
 	char	   *text = NULL;
 	rc_status	status = RC_INVALID;
 
@@ -183,17 +183,18 @@ decode_numeric(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 											(rc_bytes) {(const uint8_t *) data, len - scale_bytes}, &text);
 	htable_codec_check_memory(status);
 	if (status != RC_OK)
-		return htable_postgres_malformed(codec, data, len, bad);
-	if (is_finite(text) && !htable_numeric_fits_scale(state, text))
+		return htable_postgres_report_malformed(codec, data, len, bad);
+	if (numeric_text_is_finite(text) && !htable_numeric_fits_scale(state, text))
 		return htable_bad_value(bad, ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE,
 								"value %s has more digits than the column's type", text);
 	if (!state->in_key)
-		text = with_scale(text, (uint8_t) data[len - 2] << BITS_PER_BYTE | (uint8_t) data[len - 1]);
-	return text != NULL ? htable_input(state, text, value, bad) : htable_postgres_malformed(codec, data, len, bad);
+		text = pad_numeric_text_to_scale(text, (uint8_t) data[len - 2] << BITS_PER_BYTE | (uint8_t) data[len - 1]);
+	return text != NULL ? htable_input(state, text, value, bad) :
+		htable_postgres_report_malformed(codec, data, len, bad);
 }
 
 static void
-append_digits(const char *text, StringInfo out)
+append_ordered_bytes_numeric(const char *text, StringInfo out)
 {
 	rc_bytes	bytes;
 	rc_status	status = rc_ordered_numeric_from_text(&htable_codec_host, text, 0, &bytes);
@@ -206,9 +207,9 @@ append_digits(const char *text, StringInfo out)
 }
 
 static void
-bound_numeric(HtableCodec *codec, Datum value, StringInfo out)
+encode_numeric_range_bound(HtableCodec *codec, Datum value, StringInfo out)
 {
-	append_digits(DatumGetCString(DirectFunctionCall1(numeric_out, value)), out);
+	append_ordered_bytes_numeric(DatumGetCString(DirectFunctionCall1(numeric_out, value)), out);
 }
 
 static void
@@ -216,12 +217,12 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 {
 	const HtableCodecState *state = (HtableCodecState *) codec;
 	char	   *text = DatumGetCString(DirectFunctionCall1(numeric_out, value));
-	int			scale = scale_of(text);
+	int			scale = scale_of_numeric_text(text);
 
 	if (state->in_key && state->base_typmod < 0 && scale > 0 && text[strlen(text) - 1] == '0')
 		htable_postgres_refuse_key_value(text, "Declare the column with a scale, "
 										 "or remove the trailing zeros with trim_scale().");
-	append_digits(text, out);
+	append_ordered_bytes_numeric(text, out);
 	if (!state->in_key)
 	{
 		appendStringInfoChar(out, (char) (scale >> BITS_PER_BYTE));
@@ -233,7 +234,7 @@ encode_numeric(HtableCodec *codec, Datum value, StringInfo out)
 /* ---- dates and times: PostgreSQL's internal integers, in offset binary ---- */
 
 static bool
-bad_datetime(HtableCodec *codec, int64 number, HtableBadValue *bad)
+report_datetime_out_of_range(HtableCodec *codec, int64 number, HtableBadValue *bad)
 {
 	const HtableCodecState *state = (HtableCodecState *) codec;
 
@@ -244,7 +245,7 @@ bad_datetime(HtableCodec *codec, int64 number, HtableBadValue *bad)
 
 /* Does the time fit the column's precision?  Rounding it on reading could move it across a pushed-down bound. */
 static bool
-fits_precision(const HtableCodec *codec, int64 microseconds)
+time_fits_column_precision(const HtableCodec *codec, int64 microseconds)
 {
 	int64		step = htable_precision_step(codec);
 
@@ -256,16 +257,16 @@ decode_date(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int64		days;
 
-	if (unlikely(!htable_offset_get(codec, data, len, &days, bad)))
+	if (unlikely(!htable_offset_binary_read(codec, data, len, &days, bad)))
 		return false;
 	*value = DateADTGetDatum((DateADT) days);
-	return IS_VALID_DATE(days) || DATE_NOT_FINITE(days) || bad_datetime(codec, days, bad);
+	return IS_VALID_DATE(days) || DATE_NOT_FINITE(days) || report_datetime_out_of_range(codec, days, bad);
 }
 
 static void
 encode_date(HtableCodec *codec, Datum value, StringInfo out)
 {
-	htable_offset_append(codec, DatumGetDateADT(value), out);
+	htable_offset_binary_append(codec, DatumGetDateADT(value), out);
 }
 
 static bool
@@ -273,10 +274,11 @@ decode_time(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 {
 	int64		time;
 
-	if (unlikely(!htable_offset_get(codec, data, len, &time, bad)))
+	if (unlikely(!htable_offset_binary_read(codec, data, len, &time, bad)))
 		return false;
 	*value = TimeADTGetDatum(time);
-	return (time >= 0 && time <= USECS_PER_DAY && fits_precision(codec, time)) || bad_datetime(codec, time, bad);
+	return (time >= 0 && time <= USECS_PER_DAY && time_fits_column_precision(codec, time)) ||
+		report_datetime_out_of_range(codec, time, bad);
 }
 
 static bool
@@ -284,11 +286,11 @@ decode_timestamp(HtableCodec *codec, const char *data, Size len, Datum *value, H
 {
 	int64		timestamp;
 
-	if (unlikely(!htable_offset_get(codec, data, len, &timestamp, bad)))
+	if (unlikely(!htable_offset_binary_read(codec, data, len, &timestamp, bad)))
 		return false;
 	*value = TimestampGetDatum(timestamp);
-	return (IS_VALID_TIMESTAMP(timestamp) && fits_precision(codec, timestamp)) || TIMESTAMP_NOT_FINITE(timestamp) ||
-		bad_datetime(codec, timestamp, bad);
+	return (IS_VALID_TIMESTAMP(timestamp) && time_fits_column_precision(codec, timestamp)) ||
+		TIMESTAMP_NOT_FINITE(timestamp) || report_datetime_out_of_range(codec, timestamp, bad);
 }
 
 static void
@@ -296,23 +298,23 @@ encode_timestamp(HtableCodec *codec, Datum value, StringInfo out)
 {
 	if (!TIMESTAMP_NOT_FINITE(DatumGetTimestamp(value)))
 		htable_timestamp_check(DatumGetTimestamp(value));
-	htable_offset_append(codec, DatumGetTimestamp(value), out);
+	htable_offset_binary_append(codec, DatumGetTimestamp(value), out);
 }
 
 /* ---- interval ---- */
 
 /* Returns an interval's months and days as days.  PostgreSQL compares intervals with 30-day months and 24-hour days. */
 static int64
-days_of_fields(const Interval *interval)
+months_and_days_as_days(const Interval *interval)
 {
 	return (int64) interval->month * DAYS_PER_MONTH + interval->day;
 }
 
 static void
-put_interval(const Interval *interval, uint8_t *out)
+write_sortable_interval(const Interval *interval, uint8_t *out)
 {
 	int64		rest = interval->time % USECS_PER_DAY;
-	int64		days = days_of_fields(interval) + interval->time / USECS_PER_DAY - (rest < 0 ? 1 : 0);
+	int64		days = months_and_days_as_days(interval) + interval->time / USECS_PER_DAY - (rest < 0 ? 1 : 0);
 
 	rc_binary_put_int64(out, days ^ PG_INT64_MIN);
 	rc_binary_put_int64(out + 8, rest < 0 ? rest + USECS_PER_DAY : rest);
@@ -326,23 +328,24 @@ decode_interval(HtableCodec *codec, const char *data, Size len, Datum *value, Ht
 	const uint8_t *in = (const uint8_t *) data;
 	int32		typmod = ((HtableCodecState *) codec)->base_typmod;
 	Interval   *interval = palloc(sizeof(Interval));
-	uint8_t		reencoded[INTERVAL_WIDTH];
+	uint8_t		reencoded[STORED_INTERVAL_BYTES];
 	int64_t		days;
 	int64_t		rest;
 
-	if (unlikely(len != INTERVAL_WIDTH))
-		return htable_bad_length(bad, len, INTERVAL_WIDTH);
+	if (unlikely(len != STORED_INTERVAL_BYTES))
+		return htable_bad_length(bad, len, STORED_INTERVAL_BYTES);
 	rc_binary_get_int64((rc_bytes) {in, 8}, &days);
 	rc_binary_get_int64((rc_bytes) {in + 8, 8}, &rest);
 	rc_binary_get_int32((rc_bytes) {in + 16, 4}, &interval->month);
 	rc_binary_get_int32((rc_bytes) {in + 20, 4}, &interval->day);
 
-	/* This arithmetic may wrap around; re-encoding the result detects the bytes for which that matters. */
-	interval->time = (int64) (((uint64) (days ^ PG_INT64_MIN) - (uint64) days_of_fields(interval)) * USECS_PER_DAY +
-							  (uint64) rest);
-	put_interval(interval, reencoded);
+	/* Computing the time field may wrap around; re-encoding the interval below detects such invalid bytes. */
+	interval->time =
+		(int64) (((uint64) (days ^ PG_INT64_MIN) - (uint64) months_and_days_as_days(interval)) * USECS_PER_DAY +
+				 (uint64) rest);
+	write_sortable_interval(interval, reencoded);
 	if (memcmp(reencoded, in, len) != 0)
-		return htable_postgres_malformed(codec, data, len, bad);
+		return htable_postgres_report_malformed(codec, data, len, bad);
 	*value = IntervalPGetDatum(interval);
 	if (typmod >= 0 && memcmp(DatumGetIntervalP(DirectFunctionCall2(interval_scale, *value, Int32GetDatum(typmod))),
 							  interval, sizeof(Interval)) != 0)
@@ -354,44 +357,45 @@ decode_interval(HtableCodec *codec, const char *data, Size len, Datum *value, Ht
 static void
 encode_interval(HtableCodec *codec, Datum value, StringInfo out)
 {
-	uint8_t		bytes[INTERVAL_WIDTH];
+	uint8_t		bytes[STORED_INTERVAL_BYTES];
 
-	put_interval(DatumGetIntervalP(value), bytes);
-	appendBinaryStringInfo(out, (char *) bytes, INTERVAL_WIDTH);
+	write_sortable_interval(DatumGetIntervalP(value), bytes);
+	appendBinaryStringInfo(out, (char *) bytes, STORED_INTERVAL_BYTES);
 }
 
 static void
-bound_interval(HtableCodec *codec, Datum value, StringInfo out)
+encode_interval_range_bound(HtableCodec *codec, Datum value, StringInfo out)
 {
 	encode_interval(codec, value, out);
-	out->len -= INTERVAL_WIDTH - INTERVAL_LENGTH_WIDTH;
+	out->len -= STORED_INTERVAL_BYTES - INTERVAL_SORT_PREFIX_BYTES;
 }
 
 /* ---- the kinds ---- */
 
-/* The codec kinds of types that are stored differently in a row key than in a cell. */
+/* The encoders and decoders of the types that are stored differently in a row key than in a cell. */
 static const HtableCodecKind key_kinds[] = {
 	{FLOAT4OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 4},
 	{FLOAT8OID, decode_float, encode_float, true, HTABLE_KEY_ORDERED_FLOAT, 8},
-	{NUMERICOID, decode_numeric, encode_numeric, true, HTABLE_KEY_BYTES, 0, bound_numeric},
-	{INTERVALOID, decode_interval, encode_interval, false, HTABLE_KEY_OPAQUE, INTERVAL_WIDTH},
+	{NUMERICOID, decode_numeric, encode_numeric, true, HTABLE_KEY_BYTES, 0, encode_numeric_range_bound},
+	{INTERVALOID, decode_interval, encode_interval, false, HTABLE_KEY_OPAQUE, STORED_INTERVAL_BYTES},
 };
 
 static const HtableCodecKind kinds[] = {
 	{BOOLOID, decode_bool, encode_bool, true, HTABLE_KEY_BYTES, 1},
-	{INT2OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 2},
-	{INT4OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 4},
-	{INT8OID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_ORDERED_INTEGER, 8},
-	{CASHOID, htable_decode_offset, htable_encode_offset, true, HTABLE_KEY_BYTES, 8},
+	{INT2OID, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, 2},
+	{INT4OID, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, 4},
+	{INT8OID, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_ORDERED_INTEGER, 8},
+	{CASHOID, htable_decode_offset_binary, htable_encode_offset_binary, true, HTABLE_KEY_BYTES, 8},
 	{PG_LSNOID, decode_lsn, encode_lsn, true, HTABLE_KEY_BYTES, 8},
 	{FLOAT4OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 4},
 	{FLOAT8OID, decode_float, encode_float, false, HTABLE_KEY_ORDERED_FLOAT, 8},
-	{NUMERICOID, decode_numeric, encode_numeric, false, HTABLE_KEY_LEADING, 0, bound_numeric},
+	{NUMERICOID, decode_numeric, encode_numeric, false, HTABLE_KEY_LEADING, 0, encode_numeric_range_bound},
 	{DATEOID, decode_date, encode_date, true, HTABLE_KEY_ORDERED_INTEGER, 4},
-	{TIMEOID, decode_time, htable_encode_offset, true, HTABLE_KEY_BYTES, 8},
+	{TIMEOID, decode_time, htable_encode_offset_binary, true, HTABLE_KEY_BYTES, 8},
 	{TIMESTAMPOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_ORDERED_INTEGER, 8},
 	{TIMESTAMPTZOID, decode_timestamp, encode_timestamp, true, HTABLE_KEY_ORDERED_INTEGER, 8},
-	{INTERVALOID, decode_interval, encode_interval, false, HTABLE_KEY_LEADING, INTERVAL_WIDTH, bound_interval},
+	{INTERVALOID, decode_interval, encode_interval, false, HTABLE_KEY_LEADING, STORED_INTERVAL_BYTES,
+	 encode_interval_range_bound},
 };
 
 const HtableCodecKind *

@@ -27,7 +27,10 @@ encode_string(HtableCodec *codec, Datum value, StringInfo out)
 	htable_encode_text(codec, value, out);
 }
 
-/* Without its trailing spaces, which comparisons ignore, a char(n) sorts as its bytes do. */
+/*
+ * Encodes a char(n) as a range bound, without its trailing spaces.  Comparisons ignore them, and the rest sorts
+ * bytewise.
+ */
 void
 htable_bound_bpchar(HtableCodec *codec, Datum value, StringInfo out)
 {
@@ -55,12 +58,12 @@ static bool
 decode_bpchar(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	if (unlikely(len > 0 && data[len - 1] == ' '))
-		return htable_postgres_malformed(codec, data, len, bad);
+		return htable_postgres_report_malformed(codec, data, len, bad);
 	return htable_decode_bpchar(codec, data, len, value, bad);
 }
 
 static void
-encode_escaped(HtableCodec *codec, Datum value, StringInfo out)
+encode_escaped_bytea(HtableCodec *codec, Datum value, StringInfo out)
 {
 	const bytea *bytes = DatumGetByteaPP(value);
 	const uint8_t *in = (const uint8_t *) VARDATA_ANY(bytes);
@@ -74,7 +77,7 @@ encode_escaped(HtableCodec *codec, Datum value, StringInfo out)
 }
 
 static bool
-decode_escaped(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+decode_escaped_bytea(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	bytea	   *result = palloc(VARHDRSZ + len);
 	Size		n = 0;
@@ -86,7 +89,7 @@ decode_escaped(HtableCodec *codec, const char *data, Size len, Datum *value, Hta
 		else if (++i < len && (data[i] == 1 || data[i] == 2))
 			VARDATA(result)[n++] = (char) (data[i] - 1);
 		else
-			return htable_postgres_malformed(codec, data, len, bad);
+			return htable_postgres_report_malformed(codec, data, len, bad);
 	}
 	SET_VARSIZE(result, VARHDRSZ + n);
 	*value = PointerGetDatum(result);
@@ -111,12 +114,13 @@ decode_unique_text_form(HtableCodec *codec, const char *data, Size len, Datum *v
 	if (!htable_decode_other(codec, data, len, value, bad))
 		return false;
 	form = htable_output((HtableCodecState *) codec, *value);
-	return (strlen(form) == len && memcmp(form, data, len) == 0) || htable_postgres_malformed(codec, data, len, bad);
+	return (strlen(form) == len && memcmp(form, data, len) == 0) ||
+		htable_postgres_report_malformed(codec, data, len, bad);
 }
 
 /* Overrides the settings that affect text forms.  Returns the nest level for AtEOXact_GUC; an abort also ends it. */
 static int
-push_fixed_settings(void)
+override_text_form_settings(void)
 {
 	static const char *const settings[][2] = {
 		{"search_path", "pg_catalog, pg_temp"}, {"lc_monetary", "C"}, {"quote_all_identifiers", "off"}
@@ -131,7 +135,7 @@ push_fixed_settings(void)
 static bool
 decode_with_fixed_settings(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
-	int			level = push_fixed_settings();
+	int			level = override_text_form_settings();
 	bool		good = htable_decode_other(codec, data, len, value, bad);
 
 	AtEOXact_GUC(true, level);
@@ -143,7 +147,7 @@ static void
 encode_with_fixed_settings(HtableCodec *codec, Datum value, StringInfo out)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
-	int			level = push_fixed_settings();
+	int			level = override_text_form_settings();
 	char	   *form = htable_output(state, value);
 	Datum		again;
 
@@ -161,13 +165,13 @@ encode_with_fixed_settings(HtableCodec *codec, Datum value, StringInfo out)
 
 /* Is it xml, or a type whose text form depends on settings or the catalogs? */
 static bool
-needs_fixed_settings(Oid typid)
+text_form_depends_on_session(Oid typid)
 {
 	return typid == XMLOID || htable_is_session_type(typid);
 }
 
 static bool
-is_unreadable_type(Oid typid)
+type_accepts_no_input(Oid typid)
 {
 	return typid == PG_NODE_TREEOID || typid == PG_NDISTINCTOID || typid == PG_DEPENDENCIESOID ||
 		typid == PG_MCV_LISTOID ||
@@ -175,9 +179,9 @@ is_unreadable_type(Oid typid)
 }
 
 bool
-htable_postgres_has_type(Oid typid)
+htable_postgres_supports_type(Oid typid)
 {
-	return !htable_contains_type(typid, is_unreadable_type);
+	return !htable_contains_type(typid, type_accepts_no_input);
 }
 
 /* Do equal values of the type have a single text form, in ASCII? */
@@ -200,7 +204,9 @@ static const HtableCodecKind trimmed_kind = {
 static const HtableCodecKind untrimmed_kind = {
 	BPCHAROID, htable_decode_bpchar, encode_string, false, HTABLE_KEY_OPAQUE
 };
-static const HtableCodecKind escaped_kind = {BYTEAOID, decode_escaped, encode_escaped, true, HTABLE_KEY_BYTES};
+static const HtableCodecKind escaped_kind = {
+	BYTEAOID, decode_escaped_bytea, encode_escaped_bytea, true, HTABLE_KEY_BYTES
+};
 static const HtableCodecKind enum_kind = {
 	InvalidOid, htable_decode_other, encode_text_form, true, HTABLE_KEY_BYTES, 0, htable_encode_other
 };
@@ -243,12 +249,12 @@ htable_postgres_text_kind(HtableCodecState *state)
 		default:
 			break;
 	}
-	if (!htable_postgres_has_type(type))
+	if (!htable_postgres_supports_type(type))
 		return NULL;
 	if (type_is_enum(type) || has_unique_text_form(type))
 	{
 		state->codec.equality_only = true;
 		return type_is_enum(type) ? &enum_kind : &unique_text_kind;
 	}
-	return htable_contains_type(type, needs_fixed_settings) ? &fixed_settings_kind : &other_kind;
+	return htable_contains_type(type, text_form_depends_on_session) ? &fixed_settings_kind : &other_kind;
 }

@@ -18,7 +18,7 @@ htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null, i
 	HtableEncoding encoding = key_part < 0 && getBaseType(typid) == INT8OID ? HTABLE_ENCODING_BINARY :
 		HTABLE_ENCODING_POSTGRES;
 
-	if (!htable_postgres_has_type(typid))
+	if (!htable_postgres_supports_type(typid))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("no encoding keeps the values of type %s", format_type_be(typid)),

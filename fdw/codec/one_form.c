@@ -15,7 +15,7 @@
 static bool has_unique_encoding(Oid type, int32 typmod, Oid collation, HtableEncoding encoding);
 
 static bool
-fields_have_unique_encoding(Oid type, HtableEncoding encoding)
+composite_has_unique_encoding(Oid type, HtableEncoding encoding)
 {
 	TupleDesc	desc = lookup_rowtype_tupdesc(type, -1);
 	bool		result = true;
@@ -33,7 +33,7 @@ fields_have_unique_encoding(Oid type, HtableEncoding encoding)
 
 /* Are equal bounds of a range type written as equal bytes?  False if it has a non-default operator class. */
 static bool
-bounds_have_unique_encoding(Oid type, HtableEncoding encoding)
+range_has_unique_encoding(Oid type, HtableEncoding encoding)
 {
 	const TypeCacheEntry *range = lookup_type_cache(type, TYPECACHE_RANGE_INFO);
 	Oid			subtype = range->rngelemtype->type_id;
@@ -44,7 +44,7 @@ bounds_have_unique_encoding(Oid type, HtableEncoding encoding)
 
 /* Asks the type's B-tree operator class whether equal values are identical.  True for a type without "=". */
 static bool
-equal_is_identical(Oid type, Oid collation)
+opclass_equality_is_bitwise(Oid type, Oid collation)
 {
 	const TypeCacheEntry *entry = lookup_type_cache(type, TYPECACHE_EQ_OPR | TYPECACHE_BTREE_OPFAMILY);
 	Oid			function;
@@ -68,24 +68,27 @@ has_unique_encoding(Oid type, int32 typmod, Oid collation, HtableEncoding encodi
 	if (OidIsValid(get_element_type(type)))
 		return has_unique_encoding(get_element_type(type), typmod, collation, encoding);
 	if (type_is_multirange(type))
-		return bounds_have_unique_encoding(get_multirange_range(type), encoding);
+		return range_has_unique_encoding(get_multirange_range(type), encoding);
 	if (type_is_range(type))
-		return bounds_have_unique_encoding(type, encoding);
+		return range_has_unique_encoding(type, encoding);
 	if (type_is_rowtype(type))
-		return fields_have_unique_encoding(type, encoding);
+		return composite_has_unique_encoding(type, encoding);
 	switch (type)
 	{
 		case NUMERICOID:
-			/* Trailing zeros are fixed by the scale, or left out by the encoding. */
+			/* Equal numerics have equal bytes if the typmod fixes their trailing zeros, or the encoding omits them. */
 			return typmod >= 0 || encoding == HTABLE_ENCODING_ORDERED || encoding == HTABLE_ENCODING_PHOENIX;
 		case BPCHAROID:
-			/* Trailing spaces are fixed by the length. */
-			return typmod >= 0 && equal_is_identical(TEXTOID, collation);
+			/* Equal char(n) values have equal bytes only if the declared length fixes their trailing spaces. */
+			return typmod >= 0 && opclass_equality_is_bitwise(TEXTOID, collation);
 		case INTERVALOID:
-			/* Catalogs made before PostgreSQL 15.5 and 16.1 overlook that 24 hours equal a day. */
+			/*
+			 * Equal intervals can differ (24 hours and 1 day), although catalogs made before PostgreSQL 15.5 and 16.1
+			 * deny it.
+			 */
 			return false;
 		default:
-			return equal_is_identical(type, collation);
+			return opclass_equality_is_bitwise(type, collation);
 	}
 }
 
@@ -105,6 +108,6 @@ htable_type_gives_unique_keys(Oid type, int32 typmod, Oid collation, HtableEncod
 		return true;
 	/* Encoding "postgres" refuses keys with trailing zeros or spaces, unless the typmod determines them. */
 	if (encoding == HTABLE_ENCODING_POSTGRES && (base == NUMERICOID || base == BPCHAROID))
-		return base == NUMERICOID || equal_is_identical(TEXTOID, collation);
+		return base == NUMERICOID || opclass_equality_is_bitwise(TEXTOID, collation);
 	return has_unique_encoding(type, typmod, collation, encoding);
 }
