@@ -8,22 +8,22 @@
 #include "access/htup_details.h"
 
 /* Minimum digits for a qualifier to look like a date or an identifier; "address2" and "field100" have too few. */
-#define DATA_QUALIFIER_MIN_DIGITS	4
+#define MIN_DIGITS_IN_DATE_OR_ID	4
 
-/* A qualifier is rare if at most one in RARE_ROW_RATIO sampled rows of its family has it. */
-#define RARE_ROW_RATIO	4
+/* A qualifier is rare if at most one in RARE_QUALIFIER_ONE_IN_N_ROWS sampled rows of its family has it. */
+#define RARE_QUALIFIER_ONE_IN_N_ROWS	4
 
-/* Minimum number of qualifiers that look like data for a map column. */
-#define MAP_MIN_DATA_QUALIFIERS 5
+/* A map column is proposed for at least this number of qualifiers that look like dates or identifiers. */
+#define MIN_ID_QUALIFIERS_FOR_MAP 5
 
 /* Minimum number of rare or data-like qualifiers for a map column, if their values all have one type. */
-#define MAP_MIN_SAME_TYPE_QUALIFIERS 24
+#define MIN_SAME_TYPE_QUALIFIERS_FOR_MAP 24
 
 /* Minimum number of rare qualifiers for a map column, whatever the types of their values. */
-#define MAP_MIN_RARE_QUALIFIERS 200
+#define MIN_RARE_QUALIFIERS_FOR_MAP 200
 
 static bool
-looks_like_data(rc_bytes qualifier)
+qualifier_looks_like_date_or_id(rc_bytes qualifier)
 {
 	size_t		digits = 0;
 
@@ -33,11 +33,11 @@ looks_like_data(rc_bytes qualifier)
 			return true;
 		digits += isdigit(qualifier.data[i]) != 0;
 	}
-	return digits >= DATA_QUALIFIER_MIN_DIGITS;
+	return digits >= MIN_DIGITS_IN_DATE_OR_ID;
 }
 
 static bool
-have_common_type(List *columns)
+columns_have_common_type(List *columns)
 {
 	HtableEvidence all = {0};
 	ListCell   *lc;
@@ -77,19 +77,21 @@ htable_data_columns(const HtableSample *sample, const HtableSampledFamily *famil
 	{
 		HtableSampledColumn *column = lfirst(lc);
 
-		if (looks_like_data(column->name.qualifier))
+		if (qualifier_looks_like_date_or_id(column->name.qualifier))
 			data = lappend(data, column);
-		if (looks_like_data(column->name.qualifier) || column->evidence.values * RARE_ROW_RATIO <= family->rows)
+		if (qualifier_looks_like_date_or_id(column->name.qualifier) ||
+			column->evidence.values * RARE_QUALIFIER_ONE_IN_N_ROWS <= family->rows)
 			data_or_rare = lappend(data_or_rare, column);
 	}
-	if (list_length(all) - list_length(data_or_rare) > (family->is_cut ? MAP_MIN_SAME_TYPE_QUALIFIERS :
+	if (list_length(all) - list_length(data_or_rare) > (family->is_cut ? MIN_SAME_TYPE_QUALIFIERS_FOR_MAP :
 														MaxHeapAttributeNumber))
 		return all;
 	rare = list_length(data_or_rare) - list_length(data);
-	if (rare >= MAP_MIN_RARE_QUALIFIERS ||
-		(rare > 0 && list_length(data_or_rare) >= MAP_MIN_SAME_TYPE_QUALIFIERS && have_common_type(data_or_rare)))
+	if (rare >= MIN_RARE_QUALIFIERS_FOR_MAP ||
+		(rare > 0 && list_length(data_or_rare) >= MIN_SAME_TYPE_QUALIFIERS_FOR_MAP &&
+		 columns_have_common_type(data_or_rare)))
 		return data_or_rare;
-	return list_length(data) >= MAP_MIN_DATA_QUALIFIERS ? data : family->is_cut ? all : NIL;
+	return list_length(data) >= MIN_ID_QUALIFIERS_FOR_MAP ? data : family->is_cut ? all : NIL;
 }
 
 /*

@@ -13,24 +13,24 @@
 #include "utils/lsyscache.h"
 
 /* Maximum number of columns that the notice lists. */
-#define NOTICE_MAX_COLUMNS	50
+#define MAX_COLUMNS_IN_NOTICE	50
 
 /* Maximum number of parts proposed for a row key; a key with more delimiters is probably a path or a sentence. */
-#define MAX_KEY_PARTS	8
+#define MAX_PROPOSED_KEY_PARTS	8
 
 /* Candidate delimiters of a composite row key, in the order tried.  Those that also occur inside values come last. */
 static const uint8 delimiters[] = {0x00, 0x01, 0x02, 0x1F, '#', '|', '^', '~', ';', ',', '\t', '_', ':', '/', '-'};
 
-typedef struct DetectionReport
+typedef struct TypeDetectionReport
 {
 	Oid			relid;
 	int			columns;
 	StringInfoData lines;
-} DetectionReport;
+} TypeDetectionReport;
 
 /* Splits the sampled keys.  Returns the number of parts if all keys have that many and all are text; else 0. */
 static int
-split_keys(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
+split_sampled_keys_at_delimiter(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
 {
 	int			n = 0;
 
@@ -41,17 +41,20 @@ split_keys(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
 		{
 			if (at < key->len && key->data[at] != delimiter)
 				continue;
-			if (n == MAX_KEY_PARTS || at == start)
+			if (n == MAX_PROPOSED_KEY_PARTS || at == start)
 				return 0;
 			htable_evidence_add(&parts[n++], (rc_bytes) {key->data + start, at - start});
 			start = at + 1;
 		}
-		if (n == 1 || parts[n - 1].values != parts[0].values || (n < MAX_KEY_PARTS && parts[n].values > 0))
+		if (n == 1 || parts[n - 1].values != parts[0].values || (n < MAX_PROPOSED_KEY_PARTS && parts[n].values > 0))
 			return 0;
 	}
 	for (int i = 0; i < n; i++)
 	{
-		/* The name "time" favors a time type: a key part that can be a time usually is one, and this is only a hint. */
+		/*
+		 * Passing the name "time" makes the detection favor a time type: a key part that can be a time usually is one,
+		 * and the result is only a suggestion.
+		 */
 		htable_evidence_classify_key(&parts[i], "time");
 		if (!parts[i].text)
 			return 0;
@@ -61,12 +64,12 @@ split_keys(const HtableEvidence *keys, uint8 delimiter, HtableEvidence *parts)
 
 /* Returns SQL column definitions for the parts of a delimited row key, or NULL if no delimiter fits. */
 static char *
-propose_key_parts(const HtableEvidence *keys)
+propose_composite_key_columns(const HtableEvidence *keys)
 {
 	for (int d = 0; d < lengthof(delimiters) && keys->class.type == RC_VALUE_UNKNOWN; d++)
 	{
-		HtableEvidence parts[MAX_KEY_PARTS] = {{0}};
-		int			n = split_keys(keys, delimiters[d], parts);
+		HtableEvidence parts[MAX_PROPOSED_KEY_PARTS] = {{0}};
+		int			n = split_sampled_keys_at_delimiter(keys, delimiters[d], parts);
 		char	   *terminator = quote_literal_cstr(htable_declare_bytes((rc_bytes) {&delimiters[d], 1}));
 		StringInfoData sql;
 
@@ -88,14 +91,15 @@ propose_key_parts(const HtableEvidence *keys)
 }
 
 static void
-report_column(DetectionReport *report, const char *name, const HtableEvidence *evidence, const char *noun)
+report_detected_column_type(TypeDetectionReport *report, const char *name, const HtableEvidence *evidence,
+							const char *noun)
 {
 	AttrNumber	attnum = get_attnum(report->relid, name);
 	const rc_value_class *class = &evidence->class;
 
 	CreateComments(report->relid, RelationRelationId, attnum,
 				   psprintf("sampled %s", htable_sample_words(evidence, noun)));
-	if (evidence->values == 0 || ++report->columns > NOTICE_MAX_COLUMNS)
+	if (evidence->values == 0 || ++report->columns > MAX_COLUMNS_IN_NOTICE)
 		return;
 	appendStringInfo(&report->lines, "%s%s %s: %s", report->columns > 1 ? "\n" : "", quote_identifier(name),
 					 format_type_be(get_atttype(report->relid, attnum)), htable_evidence_example(evidence));
@@ -112,24 +116,25 @@ void
 htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 {
 	const HtableEvidence *keys = &declaration->sample->key;
-	char	   *parts = propose_key_parts(keys);
-	DetectionReport report = {relid};
+	char	   *parts = propose_composite_key_columns(keys);
+	TypeDetectionReport report = {relid};
 	ListCell   *lc;
 
 	initStringInfo(&report.lines);
-	report_column(&report, get_attname(relid, 1, false), keys, "key");
+	report_detected_column_type(&report, get_attname(relid, 1, false), keys, "key");
 	if (declaration->shape == HTABLE_SHAPE_CELLS)
-		report_column(&report, "value", &declaration->values, "cell");
+		report_detected_column_type(&report, "value", &declaration->values, "cell");
 	for (int i = 0; i < declaration->ncolumns; i++)
 		if (declaration->columns[i].name != NULL)
-			report_column(&report, declaration->columns[i].name, &declaration->columns[i].sampled->evidence, "cell");
+			report_detected_column_type(&report, declaration->columns[i].name,
+										&declaration->columns[i].sampled->evidence, "cell");
 	foreach(lc, declaration->maps)
 	{
 		const HtableDeclaredMap *map = lfirst(lc);
 
-		report_column(&report, map->name, &map->evidence, "member");
+		report_detected_column_type(&report, map->name, &map->evidence, "member");
 	}
-	if (report.columns > NOTICE_MAX_COLUMNS)
+	if (report.columns > MAX_COLUMNS_IN_NOTICE)
 		appendStringInfoString(&report.lines, "\n...");
 	if (keys->values > 0)
 		ereport(NOTICE,

@@ -17,7 +17,7 @@ typedef struct HtableImport
 	HtableImportOptions *options;
 	HtableConnection *connection;
 	const char *snapshot;		/* name of the snapshot if the remote schema is one; else NULL */
-	MemoryContext context;		/* memory context of the lists below */
+	MemoryContext context;		/* memory context of `commands`, `names` and `offered` */
 	List	   *commands;		/* CREATE FOREIGN TABLE commands to return to PostgreSQL */
 	List	   *names;			/* names of the foreign tables imported so far */
 	List	   *offered;		/* all table names that LIMIT TO and EXCEPT were compared with */

@@ -92,7 +92,7 @@ htable_import_create(HtableImport *import, const char *name, const char *command
 
 /* Returns `name` if it is in the list, else an entry that differs only in case or by a namespace prefix, else NULL. */
 static const char *
-closest_name(const char *name, List *offered)
+find_similar_table_name(const char *name, List *offered)
 {
 	const char *separator = strpbrk(name, ":.");
 	const char *closest = NULL;
@@ -117,7 +117,7 @@ htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offere
 	foreach(lc, stmt->table_list)
 	{
 		const char *name = lfirst_node(RangeVar, lc)->relname;
-		const char *closest = closest_name(name, offered);
+		const char *closest = find_similar_table_name(name, offered);
 
 		if (closest == name)
 			continue;

@@ -20,7 +20,7 @@ typedef struct HtableEvidence
 	Size		max_length;
 	bool		text;			/* all values are UTF-8 that the database encoding can represent */
 	rc_bytes   *seen;			/* array of the sampled values */
-	rc_value_class class;		/* detected type; set by htable_evidence_classify */
+	rc_value_class class;		/* type detected from the values; set by htable_evidence_classify */
 } HtableEvidence;
 
 typedef struct HtableCellName
@@ -48,7 +48,8 @@ typedef struct HtableSample
 {
 	int64		rows;			/* rows sampled, not counting the extra passes for rare families */
 	bool		is_complete;	/* The sample contains all rows of the table. */
-	bool		may_lack_families;	/* The descriptor was unreadable, and the sample may have missed families. */
+	/* The table descriptor was unreadable, so the sample may have missed column families. */
+	bool		may_lack_families;
 	List	   *families;		/* HtableSampledFamily, sorted by name; includes families without rows */
 	HtableEvidence key;
 	int			ncolumns;
@@ -65,21 +66,27 @@ extern HtableSample *htable_sample_make(HtableConnection *connection, const char
 
 /* ---- guess.c: from evidence to a type ---- */
 
-/* These add one value, or the values of `other`, to the evidence without copying their bytes. */
+/* These add one sampled value, or all values of `other`, to a column's samples without copying their bytes. */
 extern void htable_evidence_add(HtableEvidence *evidence, rc_bytes value);
 extern void htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence *other);
 
-/* These set evidence->text and evidence->class.  A row key gets only a type by which a Get can look it up. */
+/*
+ * These detect a type from the sampled values, and set evidence->text and evidence->class.  A row key gets only a type
+ * by which a Get can look it up.
+ */
 extern void htable_evidence_classify(HtableEvidence *evidence, rc_bytes name);
 extern void htable_evidence_classify_key(HtableEvidence *evidence, const char *name);
 
 /* Treats the string "null" as NULL in text columns if binary columns have empty cells, since Flink writes both. */
 extern void htable_evidence_find_null_strings(HtableSample *sample);
 
-/* Returns a sampled value as text for a message.  The evidence must have at least one value. */
+/* Returns one of a column's sampled values as text for a message.  There must be at least one. */
 extern char *htable_evidence_example(const HtableEvidence *evidence);
 
-/* Describes the evidence, as in "12 cells of 4 bytes, not text: binary integer or real?"; `noun` is singular. */
+/*
+ * Summarizes a column's sampled values, as in "12 cells of 4 bytes, not text: binary integer or real?".  `noun` is the
+ * singular word for a value, such as "cell".
+ */
 extern char *htable_sample_words(const HtableEvidence *evidence, const char *noun);
 
 /* The type and options proposed for a column. */
@@ -129,11 +136,13 @@ typedef struct HtableDeclaration
 	HtableDeclaredColumn *columns;	/* in the order of the sample */
 	int			nleft_out;
 	const HtableCellName *common;	/* a cell of the family with the most columns, or NULL */
-	const HtableCellName *marker;	/* row marker of a table that has no other cells; else NULL */
-	const HtableCellName *row_marker;	/* a row marker that all sampled rows have, or NULL */
+	/* the cell that only marks a row's existence, in a table that has no other cells; else NULL */
+	const HtableCellName *marker;
+	/* a cell that only marks a row's existence and that all sampled rows have, or NULL */
+	const HtableCellName *row_marker;
 	List	   *maps;			/* HtableDeclaredMap; the cells of a map are not among `columns` */
 	List	   *names;			/* column names chosen so far */
-	HtableEvidence values;		/* evidence from all cells, for shape "cells" */
+	HtableEvidence values;		/* sampled values of all cells, for a table with one row per cell (shape "cells") */
 } HtableDeclaration;
 
 extern HtableDeclaration *htable_declare(const HtableSample *sample,
@@ -157,7 +166,7 @@ extern char *htable_declare_cell_name(const HtableCellName *name);
 
 /* ---- detect_report.c ---- */
 
-/* Adds comments with the evidence to the new foreign table's columns, and shows example values in a notice. */
+/* Describes the sampled values in comments on the new foreign table's columns, and shows examples in a notice. */
 extern void htable_report_detected(const HtableDeclaration *declaration, Oid relid);
 
 #endif							/* HTABLE_SAMPLE_H */
