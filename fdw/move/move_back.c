@@ -26,7 +26,7 @@
 PG_FUNCTION_INFO_V1(htable_move_back);
 
 /* Rows per cursor fetch; small enough to bound the memory when rows have several MB. */
-#define FETCH_ROWS	100
+#define ROWS_PER_CURSOR_FETCH	100
 
 /* The foreign table's rows, spooled while the relation becomes a local table. */
 typedef struct SpooledRows
@@ -39,7 +39,7 @@ typedef struct SpooledRows
 /* ---- reading ---- */
 
 static void
-read_rows(const HtableTableMove *move, SpooledRows *rows)
+spool_foreign_rows(const HtableTableMove *move, SpooledRows *rows)
 {
 	SPIParseOpenOptions options = {.cursorOptions = CURSOR_OPT_NO_SCROLL};
 	MemoryContext context = CurrentMemoryContext;
@@ -56,19 +56,19 @@ read_rows(const HtableTableMove *move, SpooledRows *rows)
 	rows->desc = CreateTupleDescCopy(cursor->tupDesc);
 	do
 	{
-		SPI_cursor_fetch(cursor, true, FETCH_ROWS);
+		SPI_cursor_fetch(cursor, true, ROWS_PER_CURSOR_FETCH);
 		n = SPI_processed;
 		for (uint64 i = 0; i < n; i++)
 			tuplestore_puttuple(rows->store, SPI_tuptable->vals[i]);
 		SPI_freetuptable(SPI_tuptable);
-	} while (n == FETCH_ROWS);
+	} while (n == ROWS_PER_CURSOR_FETCH);
 	SPI_cursor_close(cursor);
 }
 
 /* ---- writing ---- */
 
 static void
-refuse_row(Relation rel, const HtableConstraint *violated)
+raise_constraint_violation(Relation rel, const HtableConstraint *violated)
 {
 	const char *subject = violated->subject;
 
@@ -81,7 +81,7 @@ refuse_row(Relation rel, const HtableConstraint *violated)
 }
 
 static void
-insert_rows(const HtableTableMove *move, const SpooledRows *rows)
+insert_spooled_rows_locally(const HtableTableMove *move, const SpooledRows *rows)
 {
 	const int	options = TABLE_INSERT_SKIP_FSM | TABLE_INSERT_FROZEN;
 	Relation	rel = table_open(move->relid, NoLock);
@@ -112,7 +112,7 @@ insert_rows(const HtableTableMove *move, const SpooledRows *rows)
 		}
 		slot->tts_tableOid = move->relid;
 		if ((violated = htable_constraints_test(constraints, estate, slot)) != NULL)
-			refuse_row(rel, violated);
+			raise_constraint_violation(rel, violated);
 		table_tuple_insert(rel, slot, command, options, bulk);
 		MemoryContextSwitchTo(caller);
 	}
@@ -132,7 +132,7 @@ insert_rows(const HtableTableMove *move, const SpooledRows *rows)
  * because parsing their text would run the constraints of domains.
  */
 static IndexStmt *
-clone_index(const HtableTableMove *move, Oid parent_index)
+clone_parent_index_stmt(const HtableTableMove *move, Oid parent_index)
 {
 	Relation	parent = table_open(IndexGetRelation(parent_index, false), AccessShareLock);
 	Relation	index = index_open(parent_index, AccessShareLock);
@@ -143,7 +143,7 @@ clone_index(const HtableTableMove *move, Oid parent_index)
 		map->attnums[i] = get_attnum(move->relid, NameStr(TupleDescAttr(RelationGetDescr(parent), i)->attname));
 	stmt = generateClonedIndexStmt(makeRangeVar(get_namespace_name(get_rel_namespace(move->relid)), move->relname, -1),
 								   index, map, NULL);
-	/* The caller may lack CREATE on the parent's tablespace. */
+	/* Use the default tablespace, since the caller may lack CREATE on that of the parent's index. */
 	stmt->tableSpace = NULL;
 	index_close(index, NoLock);
 	table_close(parent, NoLock);
@@ -155,7 +155,7 @@ clone_index(const HtableTableMove *move, Oid parent_index)
  * the owner to evaluate the index expressions.
  */
 static void
-create_index(const HtableTableMove *move, IndexStmt *stmt)
+create_index_as_caller(const HtableTableMove *move, IndexStmt *stmt)
 {
 	PlannedStmt *plan = makeNode(PlannedStmt);
 	int			level = htable_move_use_search_path(move);
@@ -176,20 +176,20 @@ create_index(const HtableTableMove *move, IndexStmt *stmt)
  * indexes are invalid.  So it is used only if the table's owner may run it and none of these indexes is valid.
  */
 static void
-attach_index(const HtableTableMove *move, Oid indexid, Oid parent_index)
+attach_index_to_parent(const HtableTableMove *move, Oid indexid, Oid parent_index)
 {
-	List	   *statement = htable_move_run(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', "
-											"oid::regclass, %u::regclass) FROM pg_class "
-											"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') "
-											"AND has_schema_privilege(relnamespace, 'USAGE') "
-											"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) "
-											"JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
-											indexid, parent_index);
+	List	   *statement = htable_move_run_sql(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', "
+												"oid::regclass, %u::regclass) FROM pg_class "
+												"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') "
+												"AND has_schema_privilege(relnamespace, 'USAGE') "
+												"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) "
+												"JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
+												indexid, parent_index);
 	Relation	index;
 
 	if (statement != NIL)
 	{
-		htable_move_run_all(move, statement);
+		htable_move_run_sql_list(move, statement);
 		return;
 	}
 	index = index_open(indexid, AccessExclusiveLock);
@@ -206,24 +206,24 @@ create_partition_indexes(const HtableTableMove *move)
 {
 	ListCell   *lc;
 
-	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
-								"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
-								"AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
+	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
+									"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
+									"AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
 	{
 		List	   *created;
 
-		create_index(move, clone_index(move, atooid(lfirst(lc))));
-		created = htable_move_run(move, "SELECT indexrelid FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-								  "WHERE indrelid = $1 AND NOT relispartition AND NOT indisunique");
+		create_index_as_caller(move, clone_parent_index_stmt(move, atooid(lfirst(lc))));
+		created = htable_move_run_sql(move, "SELECT indexrelid FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+									  "WHERE indrelid = $1 AND NOT relispartition AND NOT indisunique");
 		if (list_length(created) != 1)
 			elog(ERROR, "could not identify the new index of table \"%s\"", move->relname);
-		attach_index(move, atooid(linitial(created)), atooid(lfirst(lc)));
+		attach_index_to_parent(move, atooid(linitial(created)), atooid(lfirst(lc)));
 	}
 }
 
 /* For a table not made by htable_move: adds a primary key or unique constraint on the row key, in shape "row" only. */
 static void
-add_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, List *key)
+add_row_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, List *key)
 {
 	bool		nullable = false;
 
@@ -231,7 +231,7 @@ add_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, Li
 		return;
 	for (int i = 0; i < mapping->nkeys; i++)
 		nullable |= mapping->keys[i].nullable && !mapping->keys[i].column->not_null;
-	htable_move_add_key(move, key, !nullable);
+	htable_move_add_key_constraint(move, key, !nullable);
 }
 
 /*
@@ -239,7 +239,7 @@ add_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, Li
  * made synchronous, whatever synchronous_commit says.
  */
 static void
-protect_source(const HtableMapping *mapping)
+keep_hbase_table_until_durable(const HtableMapping *mapping)
 {
 	if (!mapping->options->can->has_servers)
 		htable_moved_back_protect(htable_option_snapshot(htable_migrate_option(mapping->relid, 0, "snapshot")), true);
@@ -248,22 +248,22 @@ protect_source(const HtableMapping *mapping)
 	ForceSyncCommit();
 }
 
-/* htable_move_back(foreign_table) */
+/* SQL function htable_move_back(foreign_table): turns a foreign table into a local table with the same rows. */
 Datum
 htable_move_back(PG_FUNCTION_ARGS)
 {
-	HtableTableMove *move = htable_move_enter(PG_GETARG_OID(0), "htable_move_back()");
+	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move_back()");
 	const HtableMapping *mapping = htable_ddl_readable(move->relid);
 	const char *definition = htable_migrate_option(move->relid, 0, "local_definition");
 	List	   *key = NIL;
 	SpooledRows	rows;
 	int			level;
 
-	htable_move_find_obstacles_back(move);
-	htable_move_refuse(move, "back from HBase");
+	htable_move_back_find_obstacles(move);
+	htable_move_raise_if_obstacles(move, "back from HBase");
 	/* COMMIT would have to write pending changes through a foreign table that no longer exists. */
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "move back");
-	protect_source(mapping);
+	keep_hbase_table_until_durable(mapping);
 	for (int i = 0; i < mapping->nkeys; i++)
 		key = lappend_int(key, mapping->keys[i].column->attnum);
 
@@ -271,21 +271,21 @@ htable_move_back(PG_FUNCTION_ARGS)
 		definition = htable_move_usable_definition(move, definition);
 
 	level = htable_move_use_search_path(move);
-	read_rows(move, &rows);
+	spool_foreign_rows(move, &rows);
 	AtEOXact_GUC(false, level);
 	htable_move_make_local(move->relid);
 	if (definition != NULL)
 		htable_move_restore_storage(move, definition);
 	level = htable_move_use_search_path(move);
-	insert_rows(move, &rows);
+	insert_spooled_rows_locally(move, &rows);
 	AtEOXact_GUC(false, level);
 	tuplestore_end(rows.store);
 	if (definition != NULL)
-		htable_move_restore_key(move, definition, key);
+		htable_move_restore_key_constraint(move, definition, key);
 	else
-		add_key_constraint(move, mapping, key);
+		add_row_key_constraint(move, mapping, key);
 	create_partition_indexes(move);
-	htable_move_run(move, "ANALYZE %s", move->qualified);
-	htable_move_leave(move);
+	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
+	htable_move_end_call(move);
 	PG_RETURN_VOID();
 }

@@ -37,7 +37,7 @@ static const char *const move_settings[][2] = {
 };
 
 static Oid
-check_owner(Oid relid)
+check_caller_owns_table(Oid relid)
 {
 	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
 
@@ -49,7 +49,7 @@ check_owner(Oid relid)
 }
 
 HtableTableMove *
-htable_move_enter(Oid relid, const char *function)
+htable_move_lock_and_begin(Oid relid, const char *function)
 {
 	HtableTableMove *move;
 	Relation	rel;
@@ -61,12 +61,12 @@ htable_move_enter(Oid relid, const char *function)
 				 errhint("Upgrade htable_fdw, or copy the rows with INSERT ... SELECT.")));
 	htable_ddl_check_writable(function);
 	/* Check ownership before waiting for the lock, and again afterwards, since the table may change meanwhile. */
-	check_owner(relid);
+	check_caller_owns_table(relid);
 	rel = try_relation_open(relid, AccessExclusiveLock);
 	SPI_connect();
 	move = palloc0(sizeof(HtableTableMove));
 	move->relid = relid;
-	move->owner = check_owner(relid);
+	move->owner = check_caller_owns_table(relid);
 	CheckTableNotInUse(rel, function);
 	move->relname = pstrdup(RelationGetRelationName(rel));
 	move->qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), move->relname);
@@ -85,7 +85,7 @@ htable_move_enter(Oid relid, const char *function)
 }
 
 void
-htable_move_leave(HtableTableMove *move)
+htable_move_end_call(HtableTableMove *move)
 {
 	AtEOXact_GUC(false, move->guc_nest_level);
 	SetUserIdAndSecContext(move->caller, move->security_context);
@@ -109,7 +109,7 @@ htable_move_act_as_caller(const HtableTableMove *move, bool as_caller)
 }
 
 static List *
-run_statement(const HtableTableMove *move, const char *statement)
+run_sql_with_latest_snapshot(const HtableTableMove *move, const char *statement)
 {
 	Oid			type = OIDOID;
 	Datum		relid = ObjectIdGetDatum(move->relid);
@@ -138,7 +138,7 @@ run_statement(const HtableTableMove *move, const char *statement)
 }
 
 List *
-htable_move_run(const HtableTableMove *move, const char *format,...)
+htable_move_run_sql(const HtableTableMove *move, const char *format,...)
 {
 	StringInfoData statement;
 	int			needed;
@@ -153,16 +153,16 @@ htable_move_run(const HtableTableMove *move, const char *format,...)
 		va_end(arguments);
 		enlargeStringInfo(&statement, needed);
 	} while (needed > 0);
-	return run_statement(move, statement.data);
+	return run_sql_with_latest_snapshot(move, statement.data);
 }
 
 void
-htable_move_run_all(const HtableTableMove *move, List *statements)
+htable_move_run_sql_list(const HtableTableMove *move, List *statements)
 {
 	ListCell   *lc;
 
 	foreach(lc, statements)
-		run_statement(move, lfirst(lc));
+		run_sql_with_latest_snapshot(move, lfirst(lc));
 }
 
 char *

@@ -39,7 +39,7 @@
 
 /* Returns the column numbers of the row key as a SQL literal of type int2[]. */
 static char *
-key_array(List *key)
+key_attnums_as_sql_array(List *key)
 {
 	StringInfoData array;
 	ListCell   *lc;
@@ -53,53 +53,54 @@ key_array(List *key)
 char *
 htable_move_local_definition(const HtableTableMove *move)
 {
-	return linitial(htable_move_run(move,
-									"SELECT jsonb_strip_nulls(jsonb_build_object("
-									"'options', t.reloptions, "
-									"'toast_options', (SELECT reloptions FROM pg_class WHERE oid = t.reltoastrelid), "
-									"'tablespace', " TABLESPACE_OF("t") ", "
-									"'replica_identity', "
-									"CASE t.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' "
-									"  WHEN 'i' THEN "
-									"(SELECT 'index' FROM pg_index WHERE indrelid = $1 AND indisreplident) END, "
-									"'locale', " HTABLE_DATABASE_LOCALE ", "
-									"'generated_key', nullif(cardinality(k) = 0, false), "
-									"'nullable', "
-									"(SELECT array_agg(array_position(k, attnum) ORDER BY attnum) FROM pg_attribute "
-									"  WHERE attrelid = $1 AND attnum = ANY (k) AND NOT attnotnull), "
-									"'constraint', (SELECT jsonb_build_object("
-									"  'name', i.relname, 'primary', nullif(indisprimary, false), "
-									"'index', CASE WHEN c.oid IS NULL THEN indoption::int2[] END, "
-									"  'columns', ARRAY(SELECT array_position(k, a) FROM unnest(indkey) AS a), "
-									"  'nulls_not_distinct', nullif(indnullsnotdistinct, false), "
-									"'options', i.reloptions, "
-									"  'tablespace', " TABLESPACE_OF("i") ", "
-									"'clustered', nullif(indisclustered, false), "
-									"  'comment', obj_description(c.oid, 'pg_constraint'), "
-									"'index_comment', obj_description(i.oid, 'pg_class')) "
-									"  FROM pg_index JOIN pg_class i ON i.oid = indexrelid "
-									"  LEFT JOIN pg_constraint c ON conindid = i.oid AND contype IN ('p', 'u') "
-									"WHERE i.oid = %u))) "
-									"FROM pg_class t, (SELECT %s) AS key (k) WHERE t.oid = $1",
-									move->key_index, key_array(move->key)));
+	return linitial(htable_move_run_sql(move,
+										"SELECT jsonb_strip_nulls(jsonb_build_object("
+										"'options', t.reloptions, "
+										"'toast_options', (SELECT reloptions FROM pg_class "
+										"WHERE oid = t.reltoastrelid), 'tablespace', " TABLESPACE_OF("t") ", "
+										"'replica_identity', "
+										"CASE t.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' "
+										"  WHEN 'i' THEN "
+										"(SELECT 'index' FROM pg_index WHERE indrelid = $1 AND indisreplident) END, "
+										"'locale', " HTABLE_DATABASE_LOCALE ", "
+										"'generated_key', nullif(cardinality(k) = 0, false), "
+										"'nullable', "
+										"(SELECT array_agg(array_position(k, attnum) ORDER BY attnum) "
+										"FROM pg_attribute "
+										"  WHERE attrelid = $1 AND attnum = ANY (k) AND NOT attnotnull), "
+										"'constraint', (SELECT jsonb_build_object("
+										"  'name', i.relname, 'primary', nullif(indisprimary, false), "
+										"'index', CASE WHEN c.oid IS NULL THEN indoption::int2[] END, "
+										"  'columns', ARRAY(SELECT array_position(k, a) FROM unnest(indkey) AS a), "
+										"  'nulls_not_distinct', nullif(indnullsnotdistinct, false), "
+										"'options', i.reloptions, "
+										"  'tablespace', " TABLESPACE_OF("i") ", "
+										"'clustered', nullif(indisclustered, false), "
+										"  'comment', obj_description(c.oid, 'pg_constraint'), "
+										"'index_comment', obj_description(i.oid, 'pg_class')) "
+										"  FROM pg_index JOIN pg_class i ON i.oid = indexrelid "
+										"  LEFT JOIN pg_constraint c ON conindid = i.oid AND contype IN ('p', 'u') "
+										"WHERE i.oid = %u))) "
+										"FROM pg_class t, (SELECT %s) AS key (k) WHERE t.oid = $1",
+										move->key_index, key_attnums_as_sql_array(move->key)));
 }
 
 /* Removes the tablespace at the JSON `path` (an array literal) if it is gone or the caller may not use it. */
 static const char *
-with_usable_tablespace(const HtableTableMove *move, const char *definition, const char *path)
+omit_unusable_tablespace(const HtableTableMove *move, const char *definition, const char *path)
 {
 	const char *literal = quote_literal_cstr(definition);
-	List	   *name = htable_move_run(move,
-									   "SELECT name FROM (SELECT %s::jsonb #>> '%s') AS d (name) WHERE NOT EXISTS ("
-									   "SELECT FROM pg_tablespace "
-									   "WHERE spcname = name AND has_tablespace_privilege(%u, oid, 'CREATE'))",
-									   literal, path, move->caller);
+	List	   *name = htable_move_run_sql(move,
+										   "SELECT name FROM (SELECT %s::jsonb #>> '%s') AS d (name) WHERE NOT EXISTS ("
+										   "SELECT FROM pg_tablespace "
+										   "WHERE spcname = name AND has_tablespace_privilege(%u, oid, 'CREATE'))",
+										   literal, path, move->caller);
 
 	if (name == NIL)
 		return definition;
 	ereport(NOTICE, (errmsg("tablespace \"%s\" does not exist or may not be used, so the default takes its place",
 							(char *) linitial(name))));
-	return linitial(htable_move_run(move, "SELECT %s::jsonb #- '%s'", literal, path));
+	return linitial(htable_move_run_sql(move, "SELECT %s::jsonb #- '%s'", literal, path));
 }
 
 char *
@@ -109,23 +110,23 @@ htable_move_usable_definition(const HtableTableMove *move, const char *definitio
 	List	   *taken;
 	char	   *name;
 
-	definition = with_usable_tablespace(move, definition, "{tablespace}");
-	definition = with_usable_tablespace(move, definition, "{constraint,tablespace}");
+	definition = omit_unusable_tablespace(move, definition, "{tablespace}");
+	definition = omit_unusable_tablespace(move, definition, "{constraint,tablespace}");
 	literal = quote_literal_cstr(definition);
-	taken = htable_move_run(move, "SELECT name FROM (SELECT %s::jsonb #>> '{constraint,name}') AS d (name) WHERE "
-							"name IN (SELECT relname FROM pg_class WHERE relnamespace = %u UNION ALL "
-							"SELECT conname FROM pg_constraint WHERE conrelid = $1)",
-							literal, get_rel_namespace(move->relid));
+	taken = htable_move_run_sql(move, "SELECT name FROM (SELECT %s::jsonb #>> '{constraint,name}') AS d (name) WHERE "
+								"name IN (SELECT relname FROM pg_class WHERE relnamespace = %u UNION ALL "
+								"SELECT conname FROM pg_constraint WHERE conrelid = $1)",
+								literal, get_rel_namespace(move->relid));
 	if (taken == NIL)
 		return pstrdup(definition);
 	name = ChooseRelationName(move->relname, NULL,
-							  htable_move_run(move, "SELECT %s::jsonb #> '{constraint,primary}'", literal) != NIL ?
+							  htable_move_run_sql(move, "SELECT %s::jsonb #> '{constraint,primary}'", literal) != NIL ?
 							  "pkey" : "key",
 							  get_rel_namespace(move->relid), true);
 	ereport(NOTICE, (errmsg("the name \"%s\" is taken, so the constraint of table \"%s\" is named \"%s\"",
 							(char *) linitial(taken), move->relname, name)));
-	return linitial(htable_move_run(move, "SELECT jsonb_set(%s::jsonb, '{constraint,name}', to_jsonb(%s::text))",
-									literal, quote_literal_cstr(name)));
+	return linitial(htable_move_run_sql(move, "SELECT jsonb_set(%s::jsonb, '{constraint,name}', to_jsonb(%s::text))",
+										literal, quote_literal_cstr(name)));
 }
 
 /*
@@ -133,32 +134,37 @@ htable_move_usable_definition(const HtableTableMove *move, const char *definitio
  * can use d (the definition), c (its constraint) and k (the row key's column numbers).
  */
 static void
-run_generated_statements(const HtableTableMove *move, const char *definition, List *key, bool as_caller,
-						 const char *expressions)
+generate_and_run_statements(const HtableTableMove *move, const char *definition, List *key, bool as_caller,
+							const char *expressions)
 {
 	List	   *statements =
-		htable_move_run(move, "SELECT unnest(ARRAY[%s]) FROM pg_class, (SELECT %s::jsonb, %s) AS definition (d, k), "
-						"LATERAL (SELECT d->'constraint', quote_ident(d->'constraint'->>'name'), "
-						"  'ALTER TABLE ONLY ' || $1::regclass || ' ') AS parts (c, name, alter_table) WHERE oid = $1",
-						expressions, quote_literal_cstr(definition), key_array(key));
+		htable_move_run_sql(move,
+							"SELECT unnest(ARRAY[%s]) FROM pg_class, (SELECT %s::jsonb, %s) AS definition (d, k), "
+							"LATERAL (SELECT d->'constraint', quote_ident(d->'constraint'->>'name'), "
+							"  'ALTER TABLE ONLY ' || $1::regclass || ' ') AS parts (c, name, alter_table) "
+							"WHERE oid = $1",
+							expressions, quote_literal_cstr(definition), key_attnums_as_sql_array(key));
 
 	htable_move_act_as_caller(move, as_caller);
-	htable_move_run_all(move, statements);
+	htable_move_run_sql_list(move, statements);
 	htable_move_act_as_caller(move, false);
 }
 
 void
 htable_move_restore_storage(const HtableTableMove *move, const char *definition)
 {
-	run_generated_statements(move, definition, NIL, true,
-							 "alter_table || 'SET TABLESPACE ' || quote_ident(d->>'tablespace')");
-	run_generated_statements(move, definition, NIL, false,
-							 "alter_table || 'SET (' || " SQL_STORAGE_PARAMETERS("", "d->'options'") " || ')', "
-							 "alter_table || 'SET (' || "
-							 SQL_STORAGE_PARAMETERS("toast.", "d->'toast_options'") " || ')'");
+	generate_and_run_statements(move, definition, NIL, true,
+								"alter_table || 'SET TABLESPACE ' || quote_ident(d->>'tablespace')");
+	generate_and_run_statements(move, definition, NIL, false,
+								"alter_table || 'SET (' || " SQL_STORAGE_PARAMETERS("", "d->'options'") " || ')', "
+								"alter_table || 'SET (' || "
+								SQL_STORAGE_PARAMETERS("toast.", "d->'toast_options'") " || ')'");
 }
 
-/* ADD PRIMARY KEY would set NOT NULL as the caller, and simplify the owner's CHECK constraints to avoid a scan. */
+/*
+ * Makes the key columns NOT NULL as the owner.  ADD PRIMARY KEY would do it as the caller, and would simplify the
+ * owner's CHECK constraints under that role to avoid a scan.
+ */
 void
 htable_move_set_not_null(const HtableTableMove *move, List *key)
 {
@@ -171,97 +177,98 @@ htable_move_set_not_null(const HtableTableMove *move, List *key)
 
 		table_close(rel, NoLock);
 		if (!not_null)
-			htable_move_run(move, "ALTER TABLE ONLY %s ALTER %s SET NOT NULL",
-							move->qualified, quote_identifier(get_attname(move->relid, lfirst_int(lc), false)));
+			htable_move_run_sql(move, "ALTER TABLE ONLY %s ALTER %s SET NOT NULL",
+								move->qualified, quote_identifier(get_attname(move->relid, lfirst_int(lc), false)));
 	}
 }
 
 void
-htable_move_add_key(const HtableTableMove *move, List *key, bool is_primary)
+htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_primary)
 {
 	if (is_primary)
 		htable_move_set_not_null(move, key);
 	htable_move_act_as_caller(move, true);
-	htable_move_run(move, "ALTER TABLE ONLY %s ADD %s (%s)", move->qualified,
-					is_primary ? "PRIMARY KEY" : "UNIQUE NULLS NOT DISTINCT",
-					htable_move_column_names(move->relid, key));
+	htable_move_run_sql(move, "ALTER TABLE ONLY %s ADD %s (%s)", move->qualified,
+						is_primary ? "PRIMARY KEY" : "UNIQUE NULLS NOT DISTINCT",
+						htable_move_column_names(move->relid, key));
 	htable_move_act_as_caller(move, false);
 }
 
 /* Is the key column that htable_move has added still unchanged, and does no other object depend on it? */
 static bool
-may_drop_key(const HtableTableMove *move, List *key)
+may_drop_generated_key_column(const HtableTableMove *move, List *key)
 {
-	return list_length(key) == 1 && !htable_move_has_whole_row_users(move) &&
-		htable_move_run(move,
-						"SELECT 1 FROM pg_attribute a WHERE attrelid = $1 AND attnum = %d "
-						"AND attinhcount = 0 AND attacl IS NULL AND EXISTS (SELECT FROM pg_attrdef "
-						"WHERE adrelid = $1 AND adnum = attnum AND pg_get_expr(adbin, $1) = 'gen_random_uuid()') "
-						"AND col_description($1, attnum) IS NULL AND NOT EXISTS "
-						"(SELECT FROM pg_inherits WHERE inhparent = $1) AND NOT EXISTS (SELECT FROM pg_depend "
-						"WHERE refclassid = 'pg_class'::regclass AND refobjid = $1 AND refobjsubid = attnum "
-						"  AND (classid, objid) NOT IN (SELECT tableoid, oid FROM pg_attrdef "
-						"WHERE adrelid = $1 AND adnum = attnum "
-						"    UNION ALL SELECT tableoid, oid FROM pg_constraint WHERE conrelid = $1 AND contype = 'n')) "
-						"AND NOT EXISTS (SELECT FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) "
-						"  WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n')",
-						linitial_int(key)) != NIL;
+	return list_length(key) == 1 && !htable_move_has_whole_row_refs(move) &&
+		htable_move_run_sql(move,
+							"SELECT 1 FROM pg_attribute a WHERE attrelid = $1 AND attnum = %d "
+							"AND attinhcount = 0 AND attacl IS NULL AND EXISTS (SELECT FROM pg_attrdef "
+							"WHERE adrelid = $1 AND adnum = attnum AND pg_get_expr(adbin, $1) = 'gen_random_uuid()') "
+							"AND col_description($1, attnum) IS NULL AND NOT EXISTS "
+							"(SELECT FROM pg_inherits WHERE inhparent = $1) AND NOT EXISTS (SELECT FROM pg_depend "
+							"WHERE refclassid = 'pg_class'::regclass AND refobjid = $1 AND refobjsubid = attnum "
+							"  AND (classid, objid) NOT IN (SELECT tableoid, oid FROM pg_attrdef "
+							"WHERE adrelid = $1 AND adnum = attnum "
+							"    UNION ALL SELECT tableoid, oid FROM pg_constraint "
+							"WHERE conrelid = $1 AND contype = 'n')) "
+							"AND NOT EXISTS (SELECT FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) "
+							"  WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n')",
+							linitial_int(key)) != NIL;
 }
 
 static void
-remove_generated_key(const HtableTableMove *move, List *key)
+remove_generated_key_column(const HtableTableMove *move, List *key)
 {
 	const char *columns = htable_move_column_names(move->relid, key);
 
-	if (may_drop_key(move, key))
+	if (may_drop_generated_key_column(move, key))
 	{
 		ereport(NOTICE, (errmsg("dropping the generated key column %s of table \"%s\"", columns, move->relname)));
-		htable_move_run(move, "ALTER TABLE %s DROP COLUMN %s", move->qualified, columns);
+		htable_move_run_sql(move, "ALTER TABLE %s DROP COLUMN %s", move->qualified, columns);
 		return;
 	}
 	ereport(NOTICE,
 			(errmsg("table \"%s\" keeps its generated key column %s as the primary key", move->relname, columns),
 			 errdetail("The column was changed, or other objects depend on it or on the table's row type.")));
-	htable_move_add_key(move, key, true);
+	htable_move_add_key_constraint(move, key, true);
 }
 
 void
-htable_move_restore_key(const HtableTableMove *move, const char *definition, List *key)
+htable_move_restore_key_constraint(const HtableTableMove *move, const char *definition, List *key)
 {
 	const char *literal = quote_literal_cstr(definition);
 
-	if (htable_move_run(move, "SELECT 1 WHERE %s::jsonb ? 'generated_key'", literal) != NIL)
-		remove_generated_key(move, key);
-	run_generated_statements(move, definition, key, false,
-							 "alter_table || (SELECT string_agg(format('ALTER %I DROP NOT NULL', attname), ', ') "
-							 "  FROM " SQL_KEY_COLUMNS("d->'nullable'") " WHERE attidentity = '' AND NOT EXISTS ("
-							 "    SELECT FROM pg_inherits JOIN pg_attribute up ON up.attrelid = inhparent "
-							 "    WHERE inhrelid = $1 AND up.attname = pg_attribute.attname AND up.attnotnull))");
-	if (htable_move_run(move, "SELECT 1 WHERE %s::jsonb->'constraint' ? 'primary'", literal) != NIL)
+	if (htable_move_run_sql(move, "SELECT 1 WHERE %s::jsonb ? 'generated_key'", literal) != NIL)
+		remove_generated_key_column(move, key);
+	generate_and_run_statements(move, definition, key, false,
+								"alter_table || (SELECT string_agg(format('ALTER %I DROP NOT NULL', attname), ', ') "
+								"  FROM " SQL_KEY_COLUMNS("d->'nullable'") " WHERE attidentity = '' AND NOT EXISTS ("
+								"    SELECT FROM pg_inherits JOIN pg_attribute up ON up.attrelid = inhparent "
+								"    WHERE inhrelid = $1 AND up.attname = pg_attribute.attname AND up.attnotnull))");
+	if (htable_move_run_sql(move, "SELECT 1 WHERE %s::jsonb->'constraint' ? 'primary'", literal) != NIL)
 		htable_move_set_not_null(move, key);
-	run_generated_statements(move, definition, key, true,
-							 "(SELECT CASE WHEN c ? 'index' THEN 'CREATE UNIQUE INDEX ' || name || ' ON ' "
-							 "|| $1::regclass || columns || nulls "
-							 "    ELSE alter_table || 'ADD CONSTRAINT ' || name "
-							 "|| CASE WHEN c ? 'primary' THEN ' PRIMARY KEY' ELSE ' UNIQUE' || nulls END "
-							 "|| columns END "
-							 "  FROM (SELECT "
-							 "CASE WHEN c ? 'nulls_not_distinct' THEN ' NULLS NOT DISTINCT' ELSE '' END, "
-							 "    ' (' || string_agg(quote_ident(attname) || CASE c->'index'->>(n::int - 1) "
-							 "WHEN '1' THEN ' DESC NULLS LAST' "
-							 "      WHEN '2' THEN ' NULLS FIRST' WHEN '3' THEN ' DESC' ELSE '' END, ', ' "
-							 "ORDER BY n) || ')' "
-							 "    FROM " SQL_KEY_COLUMNS("c->'columns'") ") AS clauses (nulls, columns)) "
-							 "|| coalesce(' WITH (' || " SQL_STORAGE_PARAMETERS("", "c->'options'") " || ')', '') "
-							 "|| coalesce(CASE WHEN c ? 'index' THEN '' ELSE ' USING INDEX' END "
-							 "|| ' TABLESPACE ' || quote_ident(c->>'tablespace'), '')");
-	run_generated_statements(move, definition, key, false,
-							 "CASE WHEN c ? 'clustered' THEN alter_table || 'CLUSTER ON ' || name END, "
-							 "alter_table || 'REPLICA IDENTITY ' || CASE d->>'replica_identity' "
-							 "WHEN 'full' THEN 'FULL' "
-							 "  WHEN 'nothing' THEN 'NOTHING' WHEN 'index' THEN 'USING INDEX ' || name END, "
-							 "'COMMENT ON CONSTRAINT ' || name || ' ON ' || $1::regclass || ' IS ' "
-							 "|| quote_literal(c->>'comment'), "
-							 "'COMMENT ON INDEX ' || relnamespace::regnamespace || '.' || name || ' IS ' "
-							 "|| quote_literal(c->>'index_comment')");
+	generate_and_run_statements(move, definition, key, true,
+								"(SELECT CASE WHEN c ? 'index' THEN 'CREATE UNIQUE INDEX ' || name || ' ON ' "
+								"|| $1::regclass || columns || nulls "
+								"    ELSE alter_table || 'ADD CONSTRAINT ' || name "
+								"|| CASE WHEN c ? 'primary' THEN ' PRIMARY KEY' ELSE ' UNIQUE' || nulls END "
+								"|| columns END "
+								"  FROM (SELECT "
+								"CASE WHEN c ? 'nulls_not_distinct' THEN ' NULLS NOT DISTINCT' ELSE '' END, "
+								"    ' (' || string_agg(quote_ident(attname) || CASE c->'index'->>(n::int - 1) "
+								"WHEN '1' THEN ' DESC NULLS LAST' "
+								"      WHEN '2' THEN ' NULLS FIRST' WHEN '3' THEN ' DESC' ELSE '' END, ', ' "
+								"ORDER BY n) || ')' "
+								"    FROM " SQL_KEY_COLUMNS("c->'columns'") ") AS clauses (nulls, columns)) "
+								"|| coalesce(' WITH (' || " SQL_STORAGE_PARAMETERS("", "c->'options'") " || ')', '') "
+								"|| coalesce(CASE WHEN c ? 'index' THEN '' ELSE ' USING INDEX' END "
+								"|| ' TABLESPACE ' || quote_ident(c->>'tablespace'), '')");
+	generate_and_run_statements(move, definition, key, false,
+								"CASE WHEN c ? 'clustered' THEN alter_table || 'CLUSTER ON ' || name END, "
+								"alter_table || 'REPLICA IDENTITY ' || CASE d->>'replica_identity' "
+								"WHEN 'full' THEN 'FULL' "
+								"  WHEN 'nothing' THEN 'NOTHING' WHEN 'index' THEN 'USING INDEX ' || name END, "
+								"'COMMENT ON CONSTRAINT ' || name || ' ON ' || $1::regclass || ' IS ' "
+								"|| quote_literal(c->>'comment'), "
+								"'COMMENT ON INDEX ' || relnamespace::regnamespace || '.' || name || ' IS ' "
+								"|| quote_literal(c->>'index_comment')");
 }

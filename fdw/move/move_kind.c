@@ -76,7 +76,10 @@ remove_foreign_table_entry(Oid relid)
 	deleteDependencyRecordsForClass(RelationRelationId, relid, ForeignServerRelationId, DEPENDENCY_NORMAL);
 }
 
-/* The new table has the same column numbers.  No other session ever sees it, so no schema privilege is needed. */
+/*
+ * Creates the short-lived foreign table through which the rows are written, with the local table's column numbers.  No
+ * other session ever sees it, so no schema privilege is needed.
+ */
 Oid
 htable_move_make_load_table(Oid relid, const HtableMoveDeclaration *declaration)
 {
@@ -133,7 +136,7 @@ set_relkind(Oid relid, Oid file)
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	table_close(catalog, RowExclusiveLock);
 
-	htable_move_watch_plans(relid);
+	htable_move_forbid_stale_plans(relid);
 	compat_let_relcache_discard(rel);
 	table_close(rel, NoLock);
 	CommandCounterIncrement();

@@ -19,23 +19,23 @@
 #include "utils/lsyscache.h"
 
 /* WITH clause that defines "up": the relation $1 and all its partitioned or inheritance ancestors. */
-#define WITH_ANCESTORS \
+#define SQL_WITH_ANCESTORS \
 	"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits JOIN up ON inhrelid = up.oid) "
 
 /* WITH clause that also defines "whole": the relation $1 and its partitioned ancestors only. */
-#define WITH_PARTITIONED_ANCESTORS \
-	WITH_ANCESTORS ", whole AS (SELECT oid FROM up JOIN pg_class USING (oid) WHERE oid = $1 OR relkind = 'p') "
+#define SQL_WITH_PARTITIONED_ANCESTORS \
+	SQL_WITH_ANCESTORS ", whole AS (SELECT oid FROM up JOIN pg_class USING (oid) WHERE oid = $1 OR relkind = 'p') "
 
 /* SQL expression that describes the dependent object of a pg_depend row; for a view's rule, the view itself. */
-#define DESCRIBE_DEPENDENT \
+#define SQL_DESCRIBE_DEPENDENT \
 	"coalesce((SELECT pg_describe_object('pg_class'::regclass, ev_class, 0) FROM pg_rewrite r " \
 	"WHERE classid = 'pg_rewrite'::regclass AND r.oid = objid AND rulename = '_RETURN'), " \
 	"pg_describe_object(classid, objid, 0))"
 
-#define DEPENDS_ON_TABLE	"refclassid = 'pg_class'::regclass AND refobjid = $1"
+#define SQL_DEPENDS_ON_TABLE	"refclassid = 'pg_class'::regclass AND refobjid = $1"
 
 /* SQL expression for the DROP of a pg_depend row's dependent object, which an earlier CASCADE may have dropped. */
-#define DROP_DEPENDENT \
+#define SQL_DROP_DEPENDENT \
 	"(SELECT CASE WHEN type ~ 'view$' THEN format('DROP %s IF EXISTS %s CASCADE', upper(type), identity) " \
 	"  WHEN type IN ('function', 'procedure', 'rule', 'policy', 'trigger') " \
 	"THEN format('DROP %s IF EXISTS %s', upper(type), identity) END FROM (SELECT min(ev_class) FROM pg_rewrite r " \
@@ -43,17 +43,17 @@
 	"pg_identify_object(CASE WHEN view IS NULL THEN classid ELSE 'pg_class'::regclass END, coalesce(view, objid), 0))"
 
 /* SQL expression for the statement that drops the index of a pg_index row, or the index's constraint. */
-#define DROP_INDEX \
+#define SQL_DROP_INDEX \
 	"coalesce((SELECT format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM pg_constraint " \
 	"WHERE conindid = indexrelid AND contype <> 'f'), 'DROP INDEX ' || indexrelid::regclass)"
 
 /* SQL expression for the DROP of a pg_trigger row's trigger.  A partition's trigger is dropped where it was created. */
-#define DROP_TRIGGER \
+#define SQL_DROP_TRIGGER \
 	"format('DROP TRIGGER IF EXISTS %I ON %s', tgname, coalesce((SELECT relid " \
 	"FROM pg_partition_ancestors(tgrelid) WITH ORDINALITY JOIN pg_trigger t ON t.tgrelid = relid " \
 	"AND t.tgname = pg_trigger.tgname AND t.tgparentid = 0 ORDER BY ordinality LIMIT 1), tgrelid::regclass))"
 
-#define ALTER_TABLE	"'ALTER TABLE ' || $1::regclass || "
+#define SQL_ALTER_TABLE	"'ALTER TABLE ' || $1::regclass || "
 
 /*
  * Queries for obstacles to a move in either direction.  Each row has a sentence that describes an obstacle, and a
@@ -68,22 +68,25 @@ static const char *const common_obstacle_queries[] = {
 	"WHERE classid = 'pg_class'::regclass AND objid = $1 AND deptype = 'e'",
 };
 
-/* Queries for obstacles to a move to HBase, with the same result columns. */
+/*
+ * Queries for reasons why a local table cannot be moved to HBase.  Each row has a sentence that gives the reason, and a
+ * statement that removes it; either may be NULL.
+ */
 static const char *const local_obstacle_queries[] = {
 	"WITH RECURSIVE keys (oid) AS (SELECT oid FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid) "
 	"UNION SELECT conparentid FROM keys JOIN pg_constraint USING (oid)) "
 	"SELECT NULL, format('ALTER TABLE %s DROP CONSTRAINT %I', conrelid::regclass, conname) FROM keys "
 	"JOIN pg_constraint USING (oid) WHERE conparentid = 0",
 
-	"SELECT 'It is unlogged.', " ALTER_TABLE "' SET LOGGED' FROM pg_class WHERE oid = $1 AND relpersistence = 'u'",
+	"SELECT 'It is unlogged.', " SQL_ALTER_TABLE "' SET LOGGED' FROM pg_class WHERE oid = $1 AND relpersistence = 'u'",
 
-	"SELECT format('It is a table of type %s.', reloftype::regtype), " ALTER_TABLE
+	"SELECT format('It is a table of type %s.', reloftype::regtype), " SQL_ALTER_TABLE
 	"' NOT OF' FROM pg_class WHERE oid = $1 AND reloftype <> 0",
 
-	"SELECT format('It has the access method %I.', amname), " ALTER_TABLE "' SET ACCESS METHOD heap' "
+	"SELECT format('It has the access method %I.', amname), " SQL_ALTER_TABLE "' SET ACCESS METHOD heap' "
 	"FROM pg_class c JOIN pg_am a ON a.oid = relam WHERE c.oid = $1 AND amname <> 'heap'",
 
-	"SELECT 'It has row security.', " ALTER_TABLE "' DISABLE ROW LEVEL SECURITY, NO FORCE ROW LEVEL SECURITY' "
+	"SELECT 'It has row security.', " SQL_ALTER_TABLE "' DISABLE ROW LEVEL SECURITY, NO FORCE ROW LEVEL SECURITY' "
 	"FROM pg_class WHERE oid = $1 AND (relrowsecurity OR relforcerowsecurity)",
 
 	"SELECT format('It has the policy %I.', polname), format('DROP POLICY IF EXISTS %I ON %s', polname, $1::regclass) "
@@ -92,25 +95,25 @@ static const char *const local_obstacle_queries[] = {
 	"SELECT format('It has the rule %I.', rulename), format('DROP RULE IF EXISTS %I ON %s', rulename, $1::regclass) "
 	"FROM pg_rewrite WHERE ev_class = $1",
 
-	"SELECT format('Column %I has a compression method.', attname), " ALTER_TABLE
+	"SELECT format('Column %I has a compression method.', attname), " SQL_ALTER_TABLE
 	"format(' ALTER %I SET COMPRESSION default', attname) "
 	"FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped AND attcompression <> ''",
 
 	"SELECT format('Foreign key %I of table %s refers to table %s.', conname, conrelid::regclass, "
 	"confrelid::regclass), NULL FROM pg_constraint WHERE contype = 'f' AND $1 IN (conrelid, confrelid)",
 
-	WITH_ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', "
+	SQL_WITH_ANCESTORS "SELECT format('Partitioned table %s has the constraint or unique index %s.', "
 	"indrelid::regclass, indexrelid::regclass), NULL FROM pg_index JOIN pg_class c ON c.oid = indrelid "
 	"WHERE indrelid IN (TABLE up) AND relkind = 'p' AND (indisunique OR indisexclusion)",
 
-	"SELECT format('It has the constraint trigger %I.', tgname), " DROP_TRIGGER
+	"SELECT format('It has the constraint trigger %I.', tgname), " SQL_DROP_TRIGGER
 	" FROM pg_trigger WHERE tgrelid = $1 AND tgconstraint <> 0 AND NOT tgisinternal",
 
-	WITH_ANCESTORS "SELECT format('Trigger %I of table %s has a transition table.', tgname, tgrelid::regclass), "
-	DROP_TRIGGER " FROM pg_trigger "
+	SQL_WITH_ANCESTORS "SELECT format('Trigger %I of table %s has a transition table.', tgname, tgrelid::regclass), "
+	SQL_DROP_TRIGGER " FROM pg_trigger "
 	"WHERE tgrelid IN (TABLE up) AND num_nonnulls(tgoldtable, tgnewtable) > 0",
 
-	WITH_PARTITIONED_ANCESTORS "SELECT format('Publication %I includes it.', pubname), CASE "
+	SQL_WITH_PARTITIONED_ANCESTORS "SELECT format('Publication %I includes it.', pubname), CASE "
 	"WHEN puballtables THEN format('DROP PUBLICATION %I', pubname) "
 	"ELSE format('ALTER PUBLICATION %I DROP ', pubname) || member END FROM pg_publication p LEFT JOIN ("
 	"  SELECT prpubid, 'TABLE ONLY ' || prrelid::regclass FROM pg_publication_rel WHERE prrelid IN (TABLE whole) UNION "
@@ -119,51 +122,52 @@ static const char *const local_obstacle_queries[] = {
 	"  WHERE c.oid IN (TABLE whole)) AS m (oid, member) USING (oid) "
 	"WHERE EXISTS (SELECT FROM pg_get_publication_tables(pubname::text) t WHERE t.relid IN (TABLE whole))",
 
-	WITH_PARTITIONED_ANCESTORS
+	SQL_WITH_PARTITIONED_ANCESTORS
 	"SELECT format('A subscription writes to table %s.', srrelid::regclass), format('DROP SUBSCRIPTION %I', subname) "
 	"FROM pg_subscription_rel JOIN pg_subscription s ON s.oid = srsubid WHERE srrelid IN (TABLE whole)",
 
-	WITH_ANCESTORS "SELECT format('Its system column %I is used by %s.', attname, " DESCRIBE_DEPENDENT
-	"), " DROP_DEPENDENT " FROM pg_depend "
+	SQL_WITH_ANCESTORS "SELECT format('Its system column %I is used by %s.', attname, " SQL_DESCRIBE_DEPENDENT
+	"), " SQL_DROP_DEPENDENT " FROM pg_depend "
 	"JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
 	"WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE up) AND refobjsubid < 0 AND attname <> 'tableoid'",
 
-	WITH_PARTITIONED_ANCESTORS "SELECT format('Its constraint %I is needed by %s.', conname, " DESCRIBE_DEPENDENT
-	"), " DROP_DEPENDENT " "
+	SQL_WITH_PARTITIONED_ANCESTORS "SELECT format('Its constraint %I is needed by %s.', conname, "
+	SQL_DESCRIBE_DEPENDENT "), " SQL_DROP_DEPENDENT " "
 	"FROM pg_depend JOIN pg_constraint c ON c.oid = refobjid "
 	"WHERE refclassid = 'pg_constraint'::regclass AND conrelid IN (TABLE whole) AND contype IN ('p', 'u') "
 	"AND deptype = 'n'",
 
-	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " DESCRIBE_DEPENDENT "), " DROP_DEPENDENT " "
+	"SELECT format('Its index %s is needed by %s.', indexrelid::regclass, " SQL_DESCRIBE_DEPENDENT
+	"), " SQL_DROP_DEPENDENT " "
 	"FROM pg_depend JOIN pg_index ON indexrelid = refobjid "
 	"WHERE refclassid = 'pg_class'::regclass AND indrelid = $1 AND deptype = 'n' "
 	"AND classid <> 'pg_constraint'::regclass",
 
-	"SELECT format('It is used by %s.', " DESCRIBE_DEPENDENT "), NULL FROM pg_depend WHERE " DEPENDS_ON_TABLE
+	"SELECT format('It is used by %s.', " SQL_DESCRIBE_DEPENDENT "), NULL FROM pg_depend WHERE " SQL_DEPENDS_ON_TABLE
 	" AND classid::regclass <> ALL ("
 	"'{pg_attrdef, pg_class, pg_constraint, pg_policy, pg_proc, pg_publication_rel, pg_rewrite, pg_statistic_ext, "
 	"pg_trigger, pg_type}'::regclass[])",
 };
 
-/* Queries for obstacles to adding a generated row key column, which must not change any other object. */
+/* Queries for reasons why a generated row key column cannot be added: adding it must not change any other object. */
 static const char *const keyless_obstacle_queries[] = {
 	"SELECT 'It has no primary key, and a key column cannot be added to a partition or an inheritance parent. "
 	"Give \"key\".', NULL FROM pg_class "
 	"WHERE oid = $1 AND (relispartition OR EXISTS (SELECT FROM pg_inherits WHERE inhparent = $1))",
 
 	"SELECT format('It has no primary key, and a key column would change its row type, which is used by %s. "
-	"Give \"key\".', " DESCRIBE_DEPENDENT "), NULL FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) "
+	"Give \"key\".', " SQL_DESCRIBE_DEPENDENT "), NULL FROM pg_depend JOIN pg_type t ON refobjid IN (t.oid, typarray) "
 	"WHERE refclassid = 'pg_type'::regclass AND typrelid = $1 AND deptype = 'n'",
 };
 
 static void
-add_obstacle(HtableTableMove *move, char *sentence)
+add_reason_to_refuse_move(HtableTableMove *move, char *sentence)
 {
 	move->obstacles = lappend(move->obstacles, sentence);
 }
 
 static void
-add_remedies(HtableTableMove *move, List *statements)
+add_suggested_statements(HtableTableMove *move, List *statements)
 {
 	ListCell   *lc;
 
@@ -173,133 +177,154 @@ add_remedies(HtableTableMove *move, List *statements)
 
 /* Runs a query that returns sentences and statements, and adds them to move->obstacles and move->remedies. */
 static void
-collect_obstacles(HtableTableMove *move, const char *query)
+collect_obstacles_from_query(HtableTableMove *move, const char *query)
 {
 	move->obstacles =
 		list_concat(move->obstacles,
-					htable_move_run(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1", query));
-	add_remedies(move, htable_move_run(move, "SELECT r COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1", query));
+					htable_move_run_sql(move, "SELECT DISTINCT s COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1",
+										query));
+	add_suggested_statements(move, htable_move_run_sql(move, "SELECT r COLLATE \"C\" FROM (%s) AS q (s, r) ORDER BY 1",
+													   query));
 }
 
 static void
-collect_all_obstacles(HtableTableMove *move, const char *const *queries, int n)
+collect_obstacles_from_queries(HtableTableMove *move, const char *const *queries, int n)
 {
 	for (int i = 0; i < n; i++)
-		collect_obstacles(move, queries[i]);
+		collect_obstacles_from_query(move, queries[i]);
 }
 
 /* ---- indexes ---- */
 
-/* Returns a unique index whose columns could be the row key, and suggests it in an obstacle; or InvalidOid. */
+/*
+ * Returns a unique index whose columns could be the row key, and suggests it in the refusal of the move; or InvalidOid.
+ */
 static Oid
-propose_key(HtableTableMove *move)
+suggest_unique_index_as_row_key(HtableTableMove *move)
 {
-	List	   *found = htable_move_run(move, "SELECT indexrelid FROM pg_index "
-										"WHERE indrelid = $1 AND indexprs IS NULL AND " HTABLE_MOVE_INDEX_FITS_KEY
-										"AND indnatts = (SELECT count(*) FROM pg_attribute "
-										"WHERE attrelid = $1 AND attnum = ANY (indkey) AND attnotnull) ORDER BY 1");
+	List	   *found = htable_move_run_sql(move, "SELECT indexrelid FROM pg_index "
+											"WHERE indrelid = $1 AND indexprs IS NULL AND "
+											HTABLE_SQL_INDEX_FITS_ROW_KEY
+											"AND indnatts = (SELECT count(*) FROM pg_attribute "
+											"WHERE attrelid = $1 AND attnum = ANY (indkey) AND attnotnull) ORDER BY 1");
 
 	if (found == NIL)
 		return InvalidOid;
-	collect_obstacles(move, psprintf("SELECT format('It has the unique constraint or index %%s, "
-									 "which the row key replaces if you give key => %%L.', indexrelid::regclass, "
-									 "ARRAY(SELECT attname FROM unnest(indkey) WITH ORDINALITY AS k (num, n) "
-									 "JOIN pg_attribute ON attrelid = $1 AND attnum = num ORDER BY n)), "
-									 "NULL FROM pg_index WHERE indexrelid = %s", (char *) linitial(found)));
+	collect_obstacles_from_query(move, psprintf("SELECT format('It has the unique constraint or index %%s, "
+												"which the row key replaces if you give key => %%L.', "
+												"indexrelid::regclass, ARRAY(SELECT attname "
+												"FROM unnest(indkey) WITH ORDINALITY AS k (num, n) "
+												"JOIN pg_attribute ON attrelid = $1 AND attnum = num ORDER BY n)), "
+												"NULL FROM pg_index WHERE indexrelid = %s", (char *) linitial(found)));
 	return atooid(linitial(found));
 }
 
-/* Records the table's indexes as obstacles.  The partitions of a unique index are reported with their parent. */
+/*
+ * Records the table's indexes as reasons to refuse the move.  The partitions of a unique index are reported with their
+ * parent.
+ */
 static void
 find_index_obstacles(HtableTableMove *move)
 {
 	const char *keeps = move->drops_indexes ? "false" : "true";
-	Oid			key_index = move->key == NIL ? propose_key(move) : move->key_index;
+	Oid			key_index = move->key == NIL ? suggest_unique_index_as_row_key(move) : move->key_index;
 
-	collect_obstacles(move,
-					  psprintf("SELECT format(CASE WHEN indisexclusion THEN 'It has the exclusion constraint %%I.' "
-							   "WHEN indisprimary THEN 'The row key cannot replace primary key %%I, "
-							   "which has other columns, has INCLUDE or is deferrable.' "
-							   "WHEN indisunique THEN 'It has the unique constraint or index %%I.' "
-							   "WHEN %s THEN 'It has the index %%I, which \"drop_indexes\" would drop.' END, relname), "
-							   "CASE WHEN NOT relispartition AND (indisunique OR indisexclusion OR %s) THEN %s END "
-							   "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 "
-							   "AND indexrelid <> %u AND NOT (relispartition AND (indisunique OR indisexclusion))",
-							   keeps, keeps, DROP_INDEX, key_index));
+	collect_obstacles_from_query(move,
+								 psprintf("SELECT format(CASE "
+										  "WHEN indisexclusion THEN 'It has the exclusion constraint %%I.' "
+										  "WHEN indisprimary THEN 'The row key cannot replace primary key %%I, "
+										  "which has other columns, has INCLUDE or is deferrable.' "
+										  "WHEN indisunique THEN 'It has the unique constraint or index %%I.' "
+										  "WHEN %s THEN 'It has the index %%I, which \"drop_indexes\" would drop.' "
+										  "END, relname), CASE WHEN NOT relispartition "
+										  "AND (indisunique OR indisexclusion OR %s) THEN %s END "
+										  "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 "
+										  "AND indexrelid <> %u AND NOT (relispartition "
+										  "AND (indisunique OR indisexclusion))",
+										  keeps, keeps, SQL_DROP_INDEX, key_index));
 
-	/* Remedy: drop the ancestors' unique and exclusion indexes, and recreate them on the other partitions. */
-	collect_obstacles(move,
-					  WITH_ANCESTORS "SELECT NULL, " DROP_INDEX " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-					  "WHERE indrelid IN (TABLE up) AND relkind = 'I' AND NOT relispartition "
-					  "AND (indisunique OR indisexclusion)");
-	collect_obstacles(move, psprintf(WITH_ANCESTORS "SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s "
-									 "ADD CONSTRAINT %%I %%s', conrelid::regclass, conname, pg_get_constraintdef(oid)) "
-									 "  FROM pg_constraint WHERE conindid = relid AND contype <> 'f'), "
-									 "pg_get_indexdef(relid)) "
-									 "|| (SELECT concat(CASE WHEN leaf.indisreplident THEN format('; ALTER TABLE "
-									 "%%s REPLICA IDENTITY USING INDEX %%I', leaf.indrelid::regclass, relname) END, "
-									 "  CASE WHEN leaf.indisclustered THEN format('; ALTER TABLE %%s CLUSTER ON %%I', "
-									 "leaf.indrelid::regclass, relname) END) "
-									 "  FROM pg_class WHERE oid = relid) "
-									 "FROM pg_index parent, pg_partition_tree(parent.indexrelid) JOIN pg_index leaf "
-									 "ON leaf.indexrelid = relid WHERE parent.indrelid IN (TABLE up) "
-									 "AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
-									 "AND (leaf.indrelid <> $1 OR relid::oid = %u)", key_index));
+	/* Suggest dropping the ancestors' unique and exclusion indexes, and recreating them on the other partitions. */
+	collect_obstacles_from_query(move,
+								 SQL_WITH_ANCESTORS "SELECT NULL, " SQL_DROP_INDEX
+								 " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+								 "WHERE indrelid IN (TABLE up) AND relkind = 'I' AND NOT relispartition "
+								 "AND (indisunique OR indisexclusion)");
+	collect_obstacles_from_query(move, psprintf(SQL_WITH_ANCESTORS
+												"SELECT NULL, coalesce((SELECT format('ALTER TABLE %%s "
+												"ADD CONSTRAINT %%I %%s', conrelid::regclass, conname, "
+												"pg_get_constraintdef(oid)) "
+												"  FROM pg_constraint WHERE conindid = relid AND contype <> 'f'), "
+												"pg_get_indexdef(relid)) "
+												"|| (SELECT concat(CASE WHEN leaf.indisreplident THEN format('; "
+												"ALTER TABLE %%s REPLICA IDENTITY "
+												"USING INDEX %%I', leaf.indrelid::regclass, relname) END, "
+												"  CASE WHEN leaf.indisclustered THEN format('; "
+												"ALTER TABLE %%s CLUSTER ON %%I', "
+												"leaf.indrelid::regclass, relname) END) "
+												"  FROM pg_class WHERE oid = relid) "
+												"FROM pg_index parent, pg_partition_tree(parent.indexrelid) "
+												"JOIN pg_index leaf "
+												"ON leaf.indexrelid = relid WHERE parent.indrelid IN (TABLE up) "
+									"AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
+												"AND (leaf.indrelid <> $1 OR relid::oid = %u)", key_index));
 
-	/* Remedy: add a primary key on the row key's columns, or the next attempt would generate a key column. */
+	/* Suggest adding a primary key on the row key's columns, or the next htable_move would generate a key column. */
 	if (!OidIsValid(move->key_index) &&
-		htable_move_run(move, "SELECT 1 FROM pg_index WHERE indrelid = $1 AND indisprimary") != NIL)
-		add_remedies(move, list_make1(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)",
-											   move->qualified, htable_move_column_names(move->relid, move->key))));
+		htable_move_run_sql(move, "SELECT 1 FROM pg_index WHERE indrelid = $1 AND indisprimary") != NIL)
+		add_suggested_statements(move, list_make1(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)",
+														   move->qualified,
+														   htable_move_column_names(move->relid, move->key))));
 }
 
 /* Records the parent's indexes that the caller does not own: only their owner may detach or attach a partition. */
 static void
-find_parent_indexes(HtableTableMove *move)
+find_unowned_parent_indexes(HtableTableMove *move)
 {
-	collect_obstacles(move, psprintf("SELECT format('Its parent has the index %%s, which the caller does not own.', "
-									 "indexrelid::regclass), NULL FROM pg_inherits "
-									 "JOIN pg_index ON indrelid = inhparent JOIN pg_class c ON c.oid = indexrelid "
-									 "WHERE inhrelid = $1 AND relkind = 'I' AND NOT pg_has_role(%u, relowner, 'USAGE')",
-									 move->caller));
+	collect_obstacles_from_query(move, psprintf("SELECT format('Its parent has the index %%s, which the "
+												"caller does not own.', indexrelid::regclass), NULL FROM pg_inherits "
+												"JOIN pg_index ON indrelid = inhparent "
+												"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 "
+												"AND relkind = 'I' AND NOT pg_has_role(%u, relowner, 'USAGE')",
+												move->caller));
 }
 
 /* ---- values ---- */
 
 /*
- * Adds remedies that alter a column: first DROP for the objects, such as views, that use it anywhere in the inheritance
- * tree, then ALTER COLUMN `action` in the table that defines the column.
+ * Adds the statements that the error suggests for altering a column: first DROP for the objects, such as views, that
+ * use it anywhere in the inheritance tree, then ALTER COLUMN `action` in the table that defines the column.
  */
 static void
-add_column_remedy(HtableTableMove *move, AttrNumber attnum, const char *action)
+suggest_alter_column(HtableTableMove *move, AttrNumber attnum, const char *action)
 {
 	const char *name = quote_literal_cstr(get_attname(move->relid, attnum, false));
 
-	collect_obstacles(move, psprintf(WITH_ANCESTORS ", down (oid) AS "
-									 "(SELECT attrelid FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s "
-									 "UNION SELECT inhrelid FROM pg_inherits JOIN down ON inhparent = down.oid) "
-									 "SELECT NULL, %s FROM pg_depend "
-									 "JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
-									 "WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE down) "
-									 "AND attname = %s AND classid <> 'pg_trigger'::regclass",
-									 name, DROP_DEPENDENT, name));
-	add_remedies(move,
-				 htable_move_run(move, WITH_ANCESTORS
-								 "SELECT format('ALTER TABLE %%s ALTER %%I %%s', attrelid::regclass, attname, %s) "
-								 "FROM pg_attribute WHERE attrelid IN (TABLE up) AND attname = %s AND attinhcount = 0",
-								 quote_literal_cstr(action), name));
+	collect_obstacles_from_query(move, psprintf(SQL_WITH_ANCESTORS ", down (oid) AS "
+												"(SELECT attrelid FROM pg_attribute WHERE attrelid IN (TABLE up) "
+												"AND attname = %s UNION SELECT inhrelid FROM pg_inherits "
+												"JOIN down ON inhparent = down.oid) SELECT NULL, %s FROM pg_depend "
+												"JOIN pg_attribute ON attrelid = refobjid AND attnum = refobjsubid "
+												"WHERE refclassid = 'pg_class'::regclass AND refobjid IN (TABLE down) "
+												"AND attname = %s AND classid <> 'pg_trigger'::regclass",
+												name, SQL_DROP_DEPENDENT, name));
+	add_suggested_statements(move,
+							 htable_move_run_sql(move, SQL_WITH_ANCESTORS
+												 "SELECT format('ALTER TABLE %%s ALTER %%I %%s', "
+												 "attrelid::regclass, attname, %s) FROM pg_attribute "
+												 "WHERE attrelid IN (TABLE up) AND attname = %s AND attinhcount = 0",
+												 quote_literal_cstr(action), name));
 }
 
 void
 htable_move_add_column_obstacle(HtableTableMove *move, AttrNumber attnum, char *sentence)
 {
-	add_obstacle(move, sentence);
-	add_column_remedy(move, attnum, "TYPE text COLLATE \"C\"");
+	add_reason_to_refuse_move(move, sentence);
+	suggest_alter_column(move, attnum, "TYPE text COLLATE \"C\"");
 }
 
 /* Records columns that refer to large objects: vacuumlo deletes the large objects to which no local table refers. */
 static void
-find_large_objects(HtableTableMove *move)
+find_large_object_columns(HtableTableMove *move)
 {
 	ListCell   *lc;
 
@@ -308,24 +333,26 @@ find_large_objects(HtableTableMove *move)
 		const char *name = quote_identifier(get_attname(move->relid, lfirst_int(lc), false));
 
 		if (getBaseType(get_atttype(move->relid, lfirst_int(lc))) != OIDOID ||
-			htable_move_run(move, "SELECT 1 FROM ONLY %s t JOIN pg_largeobject_metadata l ON l.oid = t.%s LIMIT 1",
-							move->qualified, name) == NIL)
+			htable_move_run_sql(move, "SELECT 1 FROM ONLY %s t JOIN pg_largeobject_metadata l ON l.oid = t.%s LIMIT 1",
+								move->qualified, name) == NIL)
 			continue;
-		add_obstacle(move, psprintf("Column %s refers to large objects, which vacuumlo would delete.", name));
-		add_column_remedy(move, lfirst_int(lc), "DROP DEFAULT");
-		add_column_remedy(move, lfirst_int(lc),
-						  psprintf("TYPE bytea USING CASE %s WHEN 0 THEN '' ELSE lo_get(%s) END", name, name));
+		add_reason_to_refuse_move(move,
+								  psprintf("Column %s refers to large objects, which vacuumlo would delete.", name));
+		suggest_alter_column(move, lfirst_int(lc), "DROP DEFAULT");
+		suggest_alter_column(move, lfirst_int(lc),
+							 psprintf("TYPE bytea USING CASE %s WHEN 0 THEN '' ELSE lo_get(%s) END", name, name));
 	}
 }
 
-/* Records an obstacle if the table's partition bound depends on OIDs, which a restore changes. */
+/* Records a reason to refuse the move if the table's partition bound depends on OIDs, which a restore changes. */
 static void
-find_unstable_bound(HtableTableMove *move)
+find_oid_based_partition_bound(HtableTableMove *move)
 {
 	Oid			ancestor = htable_migrate_find_partition_key(move->relid, htable_migrate_routes_by_oid);
 
 	if (OidIsValid(ancestor))
-		collect_obstacles(move, psprintf("SELECT format('Table %%s is partitioned by the OIDs of enum labels "
+		collect_obstacles_from_query(move, psprintf("SELECT format('Table %%s is partitioned by the "
+													"OIDs of enum labels "
 										 "or other objects, which a restore changes. After DETACH PARTITION that table "
 										 "no longer shows or accepts the rows of this partition.', %u::regclass), "
 										 "format('ALTER TABLE %%s DETACH PARTITION %%s', inhparent::regclass, "
@@ -334,16 +361,16 @@ find_unstable_bound(HtableTableMove *move)
 
 /* ---- stored queries ---- */
 
-/* The relations that needs_local_table looks for in a stored query. */
-typedef struct SearchedRelations
+/* The relations that query_samples_or_merges_table looks for in a stored query. */
+typedef struct SampleAndMergeRelations
 {
 	List	   *tables;			/* The table and its ancestors, which TABLESAMPLE must not read. */
 	List	   *targets;		/* The same tables and the views on them, which MERGE must not target. */
-} SearchedRelations;
+} SampleAndMergeRelations;
 
 /* Does the query sample the table, or merge into it?  A foreign table would ignore TABLESAMPLE. */
 static bool
-needs_local_table(Node *node, SearchedRelations *searched)
+query_samples_or_merges_table(Node *node, SampleAndMergeRelations *searched)
 {
 	if (node == NULL)
 		return false;
@@ -356,25 +383,25 @@ needs_local_table(Node *node, SearchedRelations *searched)
 
 		return (query->commandType == CMD_MERGE &&
 				list_member_oid(searched->targets, rt_fetch(query->resultRelation, query->rtable)->relid)) ||
-			query_tree_walker(query, needs_local_table, searched, QTW_EXAMINE_RTES_BEFORE);
+			query_tree_walker(query, query_samples_or_merges_table, searched, QTW_EXAMINE_RTES_BEFORE);
 	}
-	return expression_tree_walker(node, needs_local_table, searched);
+	return expression_tree_walker(node, query_samples_or_merges_table, searched);
 }
 
 static bool
-uses_whole_row(Node *node, Oid *row_type)
+references_whole_row_of_type(Node *node, Oid *row_type)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, Var))
 		return ((Var *) node)->varattno == InvalidAttrNumber && ((Var *) node)->vartype == *row_type;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, uses_whole_row, row_type, 0);
-	return expression_tree_walker(node, uses_whole_row, row_type);
+		return query_tree_walker((Query *) node, references_whole_row_of_type, row_type, 0);
+	return expression_tree_walker(node, references_whole_row_of_type, row_type);
 }
 
 static List *
-oids_of(List *strings)
+parse_oid_strings(List *strings)
 {
 	List	   *oids = NIL;
 	ListCell   *lc;
@@ -389,68 +416,70 @@ oids_of(List *strings)
  * each: the name of its object, its node tree, and the statement that drops the object.
  */
 static List *
-stored_trees(const HtableTableMove *move, const char *relations)
+find_dependent_node_trees(const HtableTableMove *move, const char *relations)
 {
-	return htable_move_run(move,
-						   "WITH trees (class, oid, tree) AS ("
-						   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) "
-						   "FROM pg_rewrite UNION ALL "
-						   "SELECT tableoid, oid, prosqlbody::text FROM pg_proc WHERE prosqlbody IS NOT NULL UNION ALL "
-						   "SELECT tableoid, oid, unnest(ARRAY[polqual::text, polwithcheck::text]) FROM pg_policy) "
-						   "SELECT unnest(ARRAY[name, tree, remedy]) FROM (SELECT " DESCRIBE_DEPENDENT
-						   " AS name, tree, %s AS remedy FROM (SELECT DISTINCT classid, objid FROM pg_depend "
-						   "WHERE refclassid = 'pg_class'::regclass AND refobjid IN (%s)) AS d "
-						   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL "
-						   "ORDER BY 1) AS q", DROP_DEPENDENT, relations);
+	return htable_move_run_sql(move,
+							   "WITH trees (class, oid, tree) AS ("
+							   "SELECT tableoid, oid, unnest(ARRAY[ev_qual::text, ev_action::text]) "
+							   "FROM pg_rewrite UNION ALL "
+							   "SELECT tableoid, oid, prosqlbody::text FROM pg_proc "
+							   "WHERE prosqlbody IS NOT NULL UNION ALL "
+							   "SELECT tableoid, oid, unnest(ARRAY[polqual::text, polwithcheck::text]) FROM pg_policy) "
+							   "SELECT unnest(ARRAY[name, tree, remedy]) FROM (SELECT " SQL_DESCRIBE_DEPENDENT
+							   " AS name, tree, %s AS remedy FROM (SELECT DISTINCT classid, objid FROM pg_depend "
+							   "WHERE refclassid = 'pg_class'::regclass AND refobjid IN (%s)) AS d "
+							   "JOIN trees ON class = classid AND trees.oid = objid WHERE tree IS NOT NULL "
+							   "ORDER BY 1) AS q", SQL_DROP_DEPENDENT, relations);
 }
 
 static List *
-whole_row_users(const HtableTableMove *move)
+objects_referencing_whole_row(const HtableTableMove *move)
 {
 	Oid			row_type = get_rel_type_id(move->relid);
-	List	   *rows = stored_trees(move, "$1");
+	List	   *rows = find_dependent_node_trees(move, "$1");
 	List	   *names = NIL;
 
 	for (int i = 0; i + 2 < list_length(rows); i += 3)
 	{
-		if (uses_whole_row(stringToNode(list_nth(rows, i + 1)), &row_type))
+		if (references_whole_row_of_type(stringToNode(list_nth(rows, i + 1)), &row_type))
 			names = lappend(names, list_nth(rows, i));
 	}
 	return names;
 }
 
 bool
-htable_move_has_whole_row_users(const HtableTableMove *move)
+htable_move_has_whole_row_refs(const HtableTableMove *move)
 {
-	return whole_row_users(move) != NIL;
+	return objects_referencing_whole_row(move) != NIL;
 }
 
 /* Records the views, rules, policies and SQL function bodies that would not work with the moved table. */
 static void
-find_query_obstacles(HtableTableMove *move)
+find_incompatible_stored_queries(HtableTableMove *move)
 {
-	const char *with_views = WITH_ANCESTORS
+	const char *with_views = SQL_WITH_ANCESTORS
 		", above (oid) AS (TABLE up UNION SELECT ev_class FROM above JOIN pg_depend ON refobjid = above.oid "
 		"JOIN pg_rewrite r ON r.oid = objid WHERE refclassid = 'pg_class'::regclass "
 		"AND classid = 'pg_rewrite'::regclass AND rulename = '_RETURN') TABLE above";
-	SearchedRelations searched = {
-		oids_of(htable_move_run(move, WITH_ANCESTORS "TABLE up")), oids_of(htable_move_run(move, "%s", with_views))
+	SampleAndMergeRelations searched = {
+		parse_oid_strings(htable_move_run_sql(move, SQL_WITH_ANCESTORS "TABLE up")),
+		parse_oid_strings(htable_move_run_sql(move, "%s", with_views))
 	};
-	List	   *rows = stored_trees(move, with_views);
+	List	   *rows = find_dependent_node_trees(move, with_views);
 	ListCell   *lc;
 
 	for (int i = 0; i + 2 < list_length(rows); i += 3)
 	{
-		if (needs_local_table(stringToNode(list_nth(rows, i + 1)), &searched))
+		if (query_samples_or_merges_table(stringToNode(list_nth(rows, i + 1)), &searched))
 		{
-			add_obstacle(move, psprintf("It is used with TABLESAMPLE or as the target of MERGE by %s.",
-										(char *) list_nth(rows, i)));
-			add_remedies(move, list_make1(list_nth(rows, i + 2)));
+			add_reason_to_refuse_move(move, psprintf("It is used with TABLESAMPLE or as the target of MERGE by %s.",
+													 (char *) list_nth(rows, i)));
+			add_suggested_statements(move, list_make1(list_nth(rows, i + 2)));
 		}
 	}
-	foreach(lc, move->key == NIL ? whole_row_users(move) : NIL)
-		add_obstacle(move, psprintf("It has no primary key, and a key column would change its whole rows, "
-									"which are used by %s. Give \"key\".", (char *) lfirst(lc)));
+	foreach(lc, move->key == NIL ? objects_referencing_whole_row(move) : NIL)
+		add_reason_to_refuse_move(move, psprintf("It has no primary key, and a key column would change its whole rows, "
+												 "which are used by %s. Give \"key\".", (char *) lfirst(lc)));
 }
 
 /* ---- mirrors, and the entry points ---- */
@@ -458,16 +487,17 @@ find_query_obstacles(HtableTableMove *move)
 static void
 add_mirror_obstacle(HtableTableMove *move, const HtableMirror *mirror, char *sentence)
 {
-	add_obstacle(move, sentence);
-	add_remedies(move, htable_move_run(move, "SELECT format('SELECT %%s.htable_mirror_end(%%L)', "
-									   "extnamespace::regnamespace, %u::regclass) "
-									   "FROM pg_extension WHERE extname = 'htable_fdw'", mirror->local));
+	add_reason_to_refuse_move(move, sentence);
+	add_suggested_statements(move, htable_move_run_sql(move, "SELECT format('SELECT %%s.htable_mirror_end(%%L)', "
+													   "extnamespace::regnamespace, %u::regclass) "
+													   "FROM pg_extension WHERE extname = 'htable_fdw'",
+													   mirror->local));
 }
 
 static void
 find_mirror_obstacles(HtableTableMove *move)
 {
-	List	   *tables = htable_move_run(move, WITH_PARTITIONED_ANCESTORS "TABLE whole");
+	List	   *tables = htable_move_run_sql(move, SQL_WITH_PARTITIONED_ANCESTORS "TABLE whole");
 	ListCell   *lc;
 	ListCell   *table;
 
@@ -492,49 +522,53 @@ htable_move_find_obstacles(HtableTableMove *move)
 	ListCell   *lc;
 
 	if (IsSystemRelation(rel))
-		add_obstacle(move, "It is a system catalog.");
-	/* A move discards the relcache entry, which alone records that the table's files skip the WAL. */
+		add_reason_to_refuse_move(move, "It is a system catalog.");
+	/* Refuse a table whose files skip the WAL: only its relcache entry records that, and a move discards the entry. */
 	if (RelationIsPermanent(rel) && !RelationNeedsWAL(rel))
-		add_obstacle(move, "This transaction has created or rewritten it, and \"wal_level\" is \"minimal\".");
+		add_reason_to_refuse_move(move,
+								  "This transaction has created or rewritten it, and \"wal_level\" is \"minimal\".");
 	table_close(rel, NoLock);
-	collect_all_obstacles(move, common_obstacle_queries, lengthof(common_obstacle_queries));
-	collect_all_obstacles(move, local_obstacle_queries, lengthof(local_obstacle_queries));
+	collect_obstacles_from_queries(move, common_obstacle_queries, lengthof(common_obstacle_queries));
+	collect_obstacles_from_queries(move, local_obstacle_queries, lengthof(local_obstacle_queries));
 	if (move->key == NIL)
-		collect_all_obstacles(move, keyless_obstacle_queries, lengthof(keyless_obstacle_queries));
+		collect_obstacles_from_queries(move, keyless_obstacle_queries, lengthof(keyless_obstacle_queries));
 	/* In the query, 32 is the bit TRIGGER_TYPE_TRUNCATE of tgtype. */
 	if (!COMPAT_FOREIGN_TRUNCATE_TRIGGERS)
-		collect_obstacles(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname), " DROP_TRIGGER
-						  " FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
+		collect_obstacles_from_query(move, "SELECT format('It has the TRUNCATE trigger %I.', tgname), " SQL_DROP_TRIGGER
+									 " FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 32 <> 0");
 	/* The move makes key columns NOT NULL, which inheritance children would get too when a dump is restored. */
 	foreach(lc, move->key)
-		collect_obstacles(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, "
-										 "and other tables inherit it.', attname), "
-										 ALTER_TABLE "format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
-										 "WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
-										 "(SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
-	find_parent_indexes(move);
+		collect_obstacles_from_query(move, psprintf("SELECT format('Key column %%I is not declared NOT NULL, "
+													"and other tables inherit it.', attname), "
+													SQL_ALTER_TABLE
+													"format(' ALTER %%I SET NOT NULL', attname) FROM pg_attribute "
+													"WHERE attrelid = $1 AND attnum = %d AND NOT attnotnull AND EXISTS "
+													"(SELECT FROM pg_inherits WHERE inhparent = $1)", lfirst_int(lc)));
+	find_unowned_parent_indexes(move);
 	find_index_obstacles(move);
-	find_query_obstacles(move);
-	find_unstable_bound(move);
-	find_large_objects(move);
+	find_incompatible_stored_queries(move);
+	find_oid_based_partition_bound(move);
+	find_large_object_columns(move);
 	find_mirror_obstacles(move);
 }
 
 void
-htable_move_find_obstacles_back(HtableTableMove *move)
+htable_move_back_find_obstacles(HtableTableMove *move)
 {
-	collect_all_obstacles(move, common_obstacle_queries, lengthof(common_obstacle_queries));
-	collect_obstacles(move, psprintf("SELECT format('Its indexes need the privilege CREATE on schema %%s.', "
-									 "relnamespace::regnamespace), format('GRANT CREATE ON SCHEMA %%s TO %%s', "
-									 "relnamespace::regnamespace, %u::regrole) FROM pg_class "
-									 "WHERE oid = $1 AND NOT has_schema_privilege(%u, relnamespace, 'CREATE')",
-									 move->caller, move->caller));
-	find_parent_indexes(move);
+	collect_obstacles_from_queries(move, common_obstacle_queries, lengthof(common_obstacle_queries));
+	collect_obstacles_from_query(move, psprintf("SELECT format('Its indexes need the privilege CREATE on schema %%s.', "
+												"relnamespace::regnamespace), format('GRANT CREATE "
+												"ON SCHEMA %%s TO %%s', "
+												"relnamespace::regnamespace, %u::regrole) FROM pg_class "
+												"WHERE oid = $1 AND NOT has_schema_privilege(%u, "
+												"relnamespace, 'CREATE')",
+												move->caller, move->caller));
+	find_unowned_parent_indexes(move);
 	find_mirror_obstacles(move);
 }
 
 void
-htable_move_refuse(const HtableTableMove *move, const char *where)
+htable_move_raise_if_obstacles(const HtableTableMove *move, const char *where)
 {
 	StringInfoData detail;
 	StringInfoData script;

@@ -27,13 +27,13 @@
 PG_FUNCTION_INFO_V1(htable_move);
 
 /* Bytes of a small local table per HBase region, so that several servers share the load. */
-#define SMALL_REGION_BYTES	(INT64CONST(8) * 1024 * 1024)
+#define SMALL_TABLE_BYTES_PER_REGION	(INT64CONST(8) * 1024 * 1024)
 
-/* Maximum number of regions of that small size. */
-#define MAX_SMALL_REGIONS	16
+/* Maximum number of HBase regions created at the rate of one per SMALL_TABLE_BYTES_PER_REGION of the local table. */
+#define MAX_REGIONS_OF_SMALL_TABLE	16
 
 /* Bytes of a large local table per HBase region.  As cells they stay below the 10 GB at which HBase splits a region. */
-#define LARGE_REGION_BYTES	(INT64CONST(2) * 1024 * 1024 * 1024)
+#define LARGE_TABLE_BYTES_PER_REGION	(INT64CONST(2) * 1024 * 1024 * 1024)
 
 /* ---- the row key ---- */
 
@@ -67,14 +67,15 @@ parse_key_argument(const HtableTableMove *move, ArrayType *names)
 }
 
 static List *
-index_columns(const HtableTableMove *move, const char *condition)
+key_attnums_of_index(const HtableTableMove *move, const char *condition)
 {
 	List	   *attnums = NIL;
 	ListCell   *lc;
 
 	foreach(lc,
-			htable_move_run(move, "SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index WHERE indrelid = $1 AND %s",
-							condition))
+			htable_move_run_sql(move,
+								"SELECT unnest(indkey[:indnkeyatts - 1]) FROM pg_index WHERE indrelid = $1 AND %s",
+								condition))
 		attnums = lappend_int(attnums, atoi(lfirst(lc)));
 	return attnums;
 }
@@ -84,17 +85,17 @@ index_columns(const HtableTableMove *move, const char *condition)
  * same columns in any order, and their default operator classes and collations.  Constraints are preferred.
  */
 static void
-choose_key(HtableTableMove *move, ArrayType *names)
+choose_row_key_columns(HtableTableMove *move, ArrayType *names)
 {
 	ListCell   *lc;
 
-	move->key = names != NULL ? parse_key_argument(move, names) : index_columns(move, "indisprimary");
-	foreach(lc, htable_move_run(move, "SELECT indexrelid FROM pg_index "
-								"LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
-								"WHERE indrelid = $1 AND " HTABLE_MOVE_INDEX_FITS_KEY
-								"ORDER BY contype, indexrelid::regclass::text"))
+	move->key = names != NULL ? parse_key_argument(move, names) : key_attnums_of_index(move, "indisprimary");
+	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index "
+									"LEFT JOIN pg_constraint ON conindid = indexrelid AND contype IN ('p', 'u') "
+									"WHERE indrelid = $1 AND " HTABLE_SQL_INDEX_FITS_ROW_KEY
+									"ORDER BY contype, indexrelid::regclass::text"))
 	{
-		List	   *columns = index_columns(move, psprintf("indexrelid = %s", (char *) lfirst(lc)));
+		List	   *columns = key_attnums_of_index(move, psprintf("indexrelid = %s", (char *) lfirst(lc)));
 
 		if (list_length(columns) == list_length(move->key) && list_difference_int(move->key, columns) == NIL)
 		{
@@ -105,14 +106,14 @@ choose_key(HtableTableMove *move, ArrayType *names)
 }
 
 static void
-generate_key(HtableTableMove *move)
+add_generated_key_column(HtableTableMove *move)
 {
 	char	   *name = "rowid";
 
 	while (get_attnum(move->relid, name) != InvalidAttrNumber)
 		name = psprintf("%s_", name);
-	htable_move_run(move, "ALTER TABLE %s ADD %s uuid NOT NULL DEFAULT gen_random_uuid()",
-					move->qualified, quote_identifier(name));
+	htable_move_run_sql(move, "ALTER TABLE %s ADD %s uuid NOT NULL DEFAULT gen_random_uuid()",
+						move->qualified, quote_identifier(name));
 	move->key = list_make1_int(get_attnum(move->relid, name));
 	ereport(NOTICE,
 			(errmsg("table \"%s\" has no primary key, so it gets the column \"%s\" as its row key",
@@ -122,7 +123,7 @@ generate_key(HtableTableMove *move)
 
 /* Raises 23502 or 23505 unless the key identifies each row. */
 static void
-check_key(const HtableTableMove *move)
+check_key_unique_and_not_null(const HtableTableMove *move)
 {
 	const char *columns = htable_move_column_names(move->relid, move->key);
 	List	   *duplicate;
@@ -130,8 +131,8 @@ check_key(const HtableTableMove *move)
 	htable_move_set_not_null(move, move->key);
 	if (OidIsValid(move->key_index))
 		return;
-	duplicate = htable_move_run(move, "SELECT ROW(%s) FROM ONLY %s GROUP BY %s HAVING count(*) > 1 LIMIT 1",
-								columns, move->qualified, columns);
+	duplicate = htable_move_run_sql(move, "SELECT ROW(%s) FROM ONLY %s GROUP BY %s HAVING count(*) > 1 LIMIT 1",
+									columns, move->qualified, columns);
 	if (duplicate != NIL)
 		ereport(ERROR,
 				(errcode(ERRCODE_UNIQUE_VIOLATION),
@@ -142,14 +143,17 @@ check_key(const HtableTableMove *move)
 /* ---- the declaration ---- */
 
 static List *
-with_option(List *options, char *name, const char *value)
+append_string_option(List *options, char *name, const char *value)
 {
 	return lappend(options, makeDefElem(name, (Node *) makeString(pstrdup(value)), -1));
 }
 
-/* Returns the options that store a column losslessly.  Records an obstacle if no encoding can store its type. */
+/*
+ * Returns the options that store a column losslessly.  Records a reason to refuse the move if no encoding can store its
+ * type.
+ */
 static List *
-column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int part)
+lossless_column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int part)
 {
 	MemoryContext context = CurrentMemoryContext;
 	List	   *volatile options = NIL;
@@ -178,7 +182,7 @@ column_options(HtableTableMove *move, Form_pg_attribute att, bool not_null, int 
 }
 
 static int
-position_in_key(const HtableTableMove *move, AttrNumber attnum)
+position_in_row_key(const HtableTableMove *move, AttrNumber attnum)
 {
 	for (int i = 0; i < list_length(move->key); i++)
 	{
@@ -189,7 +193,7 @@ position_in_key(const HtableTableMove *move, AttrNumber attnum)
 }
 
 static void
-declare_columns(HtableTableMove *move, HtableMoveDeclaration *declaration)
+set_foreign_column_options(HtableTableMove *move, HtableMoveDeclaration *declaration)
 {
 	Relation	rel = table_open(move->relid, NoLock);
 	TupleDesc	desc = RelationGetDescr(rel);
@@ -199,49 +203,53 @@ declare_columns(HtableTableMove *move, HtableMoveDeclaration *declaration)
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute att = TupleDescAttr(desc, i);
-		int			part = position_in_key(move, att->attnum);
+		int			part = position_in_row_key(move, att->attnum);
 
 		if (part >= 0 && compat_attribute_is_virtual(att))
 			move->obstacles = lappend(move->obstacles, psprintf("Key column %s is a virtual generated column.",
 																quote_identifier(NameStr(att->attname))));
 		else if (!att->attisdropped && !compat_attribute_is_virtual(att))
-			declaration->column_options[i] = column_options(move, att,
-															part >= 0 || compat_attribute_not_null(desc, i), part);
+			declaration->column_options[i] = lossless_column_options(move, att,
+																	 part >= 0 || compat_attribute_not_null(desc, i),
+																	 part);
 	}
 	table_close(rel, NoLock);
 }
 
 static void
-declare_table(const HtableTableMove *move, HtableMoveDeclaration *declaration, const char *table_name,
-			  const char *definition)
+set_foreign_table_options(const HtableTableMove *move, HtableMoveDeclaration *declaration, const char *table_name,
+						  const char *definition)
 {
 	char	   *marker = "_";
 	List	   *options = NIL;
 
 	while (get_attnum(move->relid, marker) != InvalidAttrNumber)
 		marker = psprintf("%s_", marker);
-	options = with_option(options, "table_name", table_name);
-	options = with_option(options, "family", HTABLE_MOVE_FAMILY);
-	options = with_option(options, "encoding", htable_encoding_name(HTABLE_ENCODING_POSTGRES));
-	options = with_option(options, "key", htable_move_column_names(move->relid, move->key));
-	options = with_option(options, "row_marker", psprintf("%s:%s", HTABLE_MOVE_FAMILY, marker));
-	options = with_option(options, "write_mode", "transaction");
-	declaration->options = with_option(options, "local_definition", definition);
+	options = append_string_option(options, "table_name", table_name);
+	options = append_string_option(options, "family", HTABLE_MOVE_FAMILY);
+	options = append_string_option(options, "encoding", htable_encoding_name(HTABLE_ENCODING_POSTGRES));
+	options = append_string_option(options, "key", htable_move_column_names(move->relid, move->key));
+	options = append_string_option(options, "row_marker", psprintf("%s:%s", HTABLE_MOVE_FAMILY, marker));
+	options = append_string_option(options, "write_mode", "transaction");
+	declaration->options = append_string_option(options, "local_definition", definition);
 }
 
 /* ---- the rows ---- */
 
 static ArrayType *
-choose_split_keys(const HtableTableMove *move, Oid load_table)
+choose_region_split_keys(const HtableTableMove *move, Oid load_table)
 {
-	int64		bytes = strtoi64(linitial(htable_move_run(move, "SELECT pg_table_size($1)")), NULL, 10);
-	int			regions = (int) Max(Min(bytes / SMALL_REGION_BYTES + 1, MAX_SMALL_REGIONS),
-									bytes / LARGE_REGION_BYTES + 1);
+	int64		bytes = strtoi64(linitial(htable_move_run_sql(move, "SELECT pg_table_size($1)")), NULL, 10);
+	int			regions = (int) Max(Min(bytes / SMALL_TABLE_BYTES_PER_REGION + 1, MAX_REGIONS_OF_SMALL_TABLE),
+									bytes / LARGE_TABLE_BYTES_PER_REGION + 1);
 	char	   *query = psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, move->key),
 								 move->qualified);
 	Datum		keys;
 
-	/* Also run for a single region: encoding every key makes a key that is too long fail before HBase is changed. */
+	/*
+	 * Run the query for split keys even for a single region: it encodes every key, so a key that is too long fails
+	 * before HBase is changed.
+	 */
 	PushActiveSnapshot(GetLatestSnapshot());
 	keys = DirectFunctionCall3(htable_split_keys, Int32GetDatum(regions), CStringGetTextDatum(query),
 							   ObjectIdGetDatum(load_table));
@@ -259,29 +267,29 @@ copy_rows_to_hbase(const HtableTableMove *move, HtableConnection *connection, Oi
 
 	htable_migrate_set_option(load_table, 0, "write_mode", in_bulk ? "bulk" : "through");
 	htable_migrate_set_option(load_table, 0, "insert_mode", "upsert");
-	htable_move_run(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s",
-					quote_qualified_identifier(get_namespace_name(get_rel_namespace(load_table)),
-											   get_rel_name(load_table)), columns, columns, move->qualified);
+	htable_move_run_sql(move, "INSERT INTO %s (%s) SELECT %s FROM ONLY %s",
+						quote_qualified_identifier(get_namespace_name(get_rel_namespace(load_table)),
+												   get_rel_name(load_table)), columns, columns, move->qualified);
 	if (in_bulk)
 		htable_bulk_load_now(mapping->serverid, mapping->table_name);
 	htable_sizes_forget(connection, mapping->table_name);
-	/* A ROLLBACK need not warn of these rows, since the local table is as it was. */
+	/* A ROLLBACK need not warn that the copied rows stay in HBase, since it restores the local table. */
 	if (!left_rows)
 		htable_session_forget_left_rows();
 }
 
 /* Returns the number of rows and a checksum of their text, as pg_dump would write it. */
 static char *
-checksum_rows(const HtableTableMove *move)
+count_and_checksum_rows(const HtableTableMove *move)
 {
-	/* Reading a foreign table runs the constraints of its domains. */
+	/* Use the caller's search_path, since reading a foreign table runs the constraints of its domains. */
 	int			level = htable_move_use_search_path(move);
 	List	   *summary =
-		htable_move_run(move, "SELECT pg_catalog.format('%%s rows with the checksum %%s', pg_catalog.count(*), "
-						"coalesce(pg_catalog.sum("
-						"pg_catalog.hashtextextended(ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
-						htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)),
-						move->qualified);
+		htable_move_run_sql(move, "SELECT pg_catalog.format('%%s rows with the checksum %%s', pg_catalog.count(*), "
+							"coalesce(pg_catalog.sum("
+							"pg_catalog.hashtextextended(ROW(%s)::pg_catalog.text COLLATE \"C\", 0)), 0)) FROM ONLY %s",
+							htable_move_column_names(move->relid, htable_move_stored_columns(move->relid)),
+							move->qualified);
 
 	AtEOXact_GUC(false, level);
 	return linitial(summary);
@@ -293,7 +301,7 @@ verify_moved_rows(const HtableTableMove *move, const char *expected)
 	const char *found;
 
 	htable_move_force_full_reads(move->relid, true);
-	found = checksum_rows(move);
+	found = count_and_checksum_rows(move);
 	htable_move_force_full_reads(move->relid, false);
 	if (strcmp(found, expected) != 0)
 		ereport(ERROR,
@@ -305,13 +313,14 @@ verify_moved_rows(const HtableTableMove *move, const char *expected)
 /* ---- indexes ---- */
 
 static void
-drop_indexes(const HtableTableMove *move)
+drop_non_key_indexes(const HtableTableMove *move)
 {
 	ListCell   *lc;
 
 	foreach(lc,
-			htable_move_run(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u ORDER BY 1",
-							move->key_index))
+			htable_move_run_sql(move,
+								"SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u ORDER BY 1",
+								move->key_index))
 	{
 		Oid			indexid = atooid(lfirst(lc));
 		Relation	index = index_open(indexid, AccessExclusiveLock);
@@ -319,27 +328,29 @@ drop_indexes(const HtableTableMove *move)
 		ereport(NOTICE,
 				(errmsg("dropping index \"%s\"", RelationGetRelationName(index)),
 				 errdetail_internal("%s",
-									(char *) linitial(htable_move_run(move, "SELECT pg_get_indexdef(%u)", indexid)))));
-		/* A partitioned index has no partition for a foreign table. */
+									(char *) linitial(htable_move_run_sql(move, "SELECT pg_get_indexdef(%u)",
+																		  indexid)))));
+		/* Detach the index from its parent index first; a partitioned index has no partition for a foreign table. */
 		if (index->rd_rel->relispartition)
 			IndexSetParentIndex(index, InvalidOid);
 		index_close(index, NoLock);
-		htable_move_run_all(move, htable_move_run(move, "SELECT 'DROP INDEX ' || %u::regclass", indexid));
+		htable_move_run_sql_list(move, htable_move_run_sql(move, "SELECT 'DROP INDEX ' || %u::regclass", indexid));
 	}
 	if (OidIsValid(move->key_index) && !OidIsValid(get_index_constraint(move->key_index)))
-		htable_move_run_all(move, htable_move_run(move, "SELECT 'DROP INDEX ' || %u::regclass", move->key_index));
+		htable_move_run_sql_list(move,
+								 htable_move_run_sql(move, "SELECT 'DROP INDEX ' || %u::regclass", move->key_index));
 	else if (OidIsValid(move->key_index))
-		htable_move_run(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s",
-						move->qualified, quote_identifier(get_rel_name(move->key_index)));
+		htable_move_run_sql(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s",
+							move->qualified, quote_identifier(get_rel_name(move->key_index)));
 }
 
 /* ---- the function ---- */
 
 static void
-move_table(HtableTableMove *move, HtableConnection *connection, const char *given_name)
+move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const char *hbase_table_name)
 {
 	HtableMoveDeclaration declaration = {.server_name = pstrdup(htable_session_server_name(connection))};
-	const char *table_name = htable_mapping_table_name(given_name);
+	const char *table_name = htable_mapping_table_name(hbase_table_name);
 	ObjectAddress load_table = {RelationRelationId};
 	const char *definition = htable_move_local_definition(move);
 	const char *expected;
@@ -349,26 +360,27 @@ move_table(HtableTableMove *move, HtableConnection *connection, const char *give
 	htable_pending_refuse(get_foreign_server_oid(declaration.server_name, false), table_name, "move a table to");
 	replaces = htable_move_claim_table_name(connection, table_name);
 	if (move->key == NIL)
-		generate_key(move);
+		add_generated_key_column(move);
 	else
-		check_key(move);
-	declare_columns(move, &declaration);
-	declare_table(move, &declaration, given_name, definition);
+		check_key_unique_and_not_null(move);
+	set_foreign_column_options(move, &declaration);
+	set_foreign_table_options(move, &declaration, hbase_table_name, definition);
 
 	load_table.objectId = htable_move_make_load_table(move->relid, &declaration);
-	htable_move_create(connection, move, table_name, replaces, choose_split_keys(move, load_table.objectId));
+	htable_move_create_hbase_table(connection, move, table_name, replaces,
+								   choose_region_split_keys(move, load_table.objectId));
 	copy_rows_to_hbase(move, connection, load_table.objectId);
 	performDeletion(&load_table, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 
-	expected = checksum_rows(move);
-	drop_indexes(move);
+	expected = count_and_checksum_rows(move);
+	drop_non_key_indexes(move);
 	htable_move_make_foreign(move->relid, &declaration);
 	verify_moved_rows(move, expected);
-	htable_move_run(move, "ANALYZE %s", move->qualified);
+	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
 }
 
 static void
-check_relkind(const HtableTableMove *move)
+check_relkind_is_movable(const HtableTableMove *move)
 {
 	char		kind = get_rel_relkind(move->relid);
 
@@ -379,9 +391,9 @@ check_relkind(const HtableTableMove *move)
 				 kind == RELKIND_PARTITIONED_TABLE ? errhint("Move each of its partitions.") : 0));
 }
 
-/* Both the caller and the table's owner need USAGE. */
+/* Raises an error unless both the caller and the table's owner have USAGE on the foreign server. */
 static void
-check_server(const HtableTableMove *move, const char *server_name)
+check_server_usage_privilege(const HtableTableMove *move, const char *server_name)
 {
 	ForeignServer *server = GetForeignServerByName(server_name, false);
 	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
@@ -399,7 +411,10 @@ check_server(const HtableTableMove *move, const char *server_name)
 						   GetUserNameFromId(move->owner, false))));
 }
 
-/* htable_move(local_table, server, table_name, key, drop_indexes) */
+/*
+ * SQL function htable_move(local_table, server, table_name, key, drop_non_key_indexes): turns a local table into a
+ * foreign table, and moves its rows to HBase.
+ */
 Datum
 htable_move(PG_FUNCTION_ARGS)
 {
@@ -414,21 +429,21 @@ htable_move(PG_FUNCTION_ARGS)
 				 errmsg("\"%s\" must not be NULL",
 						PG_ARGISNULL(0) ? "local_table" : PG_ARGISNULL(1) ? "server" : "drop_indexes")));
 	server_name = text_to_cstring(PG_GETARG_TEXT_PP(1));
-	move = htable_move_enter(PG_GETARG_OID(0), "htable_move()");
+	move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move()");
 	move->drops_indexes = PG_GETARG_BOOL(4);
-	check_relkind(move);
-	check_server(move, server_name);
+	check_relkind_is_movable(move);
+	check_server_usage_privilege(move, server_name);
 	htable_migrate_lock_type(get_rel_type_id(move->relid));
-	choose_key(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
+	choose_row_key_columns(move, PG_ARGISNULL(3) ? NULL : PG_GETARG_ARRAYTYPE_P(3));
 	htable_move_find_obstacles(move);
-	declare_columns(move, &trial);
-	htable_move_refuse(move, "to HBase");
+	set_foreign_column_options(move, &trial);
+	htable_move_raise_if_obstacles(move, "to HBase");
 
 	connection = htable_ddl_acquire(server_name);
 	htable_session_own(connection);
-	move_table(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
+	move_table_to_hbase(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	htable_session_release_owned(connection);
-	htable_move_report(move);
-	htable_move_leave(move);
+	htable_move_report_differences(move);
+	htable_move_end_call(move);
 	PG_RETURN_VOID();
 }

@@ -15,7 +15,7 @@
 static List *moved_relids = NIL;
 
 void
-htable_move_watch_plans(Oid relid)
+htable_move_forbid_stale_plans(Oid relid)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 
@@ -46,7 +46,7 @@ htable_move_check_plan(const PlannedStmt *plan)
 }
 
 void
-htable_move_forget_plans(void)
+htable_move_forget_moved_tables(void)
 {
 	moved_relids = NIL;
 }

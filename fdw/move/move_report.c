@@ -12,20 +12,21 @@
  * and a group's user mapping does not serve its members.  A predefined role is named only if it is a grantee.
  */
 static void
-warn_of_unmapped_roles(const HtableTableMove *move, const ForeignServer *server)
+warn_of_missing_user_mappings(const HtableTableMove *move, const ForeignServer *server)
 {
-	List	   *roles = htable_move_run(move,
-										"WITH RECURSIVE up (oid) AS (SELECT $1 UNION SELECT inhparent FROM pg_inherits "
-										"JOIN up ON inhrelid = up.oid) SELECT string_agg(name, ', ' ORDER BY name) "
-										"FROM (SELECT oid, quote_ident(rolname) FROM pg_roles UNION ALL "
-										"SELECT 0, 'PUBLIC') AS r (role, name) WHERE NOT EXISTS "
-										"(SELECT FROM pg_user_mappings WHERE srvid = %u AND umuser IN (0, role)) "
-										"AND EXISTS (SELECT FROM up JOIN pg_class USING (oid) WHERE role IN "
-										"(SELECT grantee FROM aclexplode(relacl)) "
-										"  OR name !~ '^pg_' AND (has_any_column_privilege(role, oid, "
-										"'SELECT, INSERT, UPDATE') "
-										"    OR has_table_privilege(role, oid, 'DELETE, TRUNCATE')))",
-										server->serverid);
+	List	   *roles = htable_move_run_sql(move,
+											"WITH RECURSIVE up (oid) AS "
+											"(SELECT $1 UNION SELECT inhparent FROM pg_inherits "
+											"JOIN up ON inhrelid = up.oid) SELECT string_agg(name, ', ' ORDER BY name) "
+											"FROM (SELECT oid, quote_ident(rolname) FROM pg_roles UNION ALL "
+											"SELECT 0, 'PUBLIC') AS r (role, name) WHERE NOT EXISTS "
+											"(SELECT FROM pg_user_mappings WHERE srvid = %u AND umuser IN (0, role)) "
+											"AND EXISTS (SELECT FROM up JOIN pg_class USING (oid) WHERE role IN "
+											"(SELECT grantee FROM aclexplode(relacl)) "
+											"  OR name !~ '^pg_' AND (has_any_column_privilege(role, oid, "
+											"'SELECT, INSERT, UPDATE') "
+											"    OR has_table_privilege(role, oid, 'DELETE, TRUNCATE')))",
+											server->serverid);
 
 	if (roles != NIL)
 		ereport(WARNING,
@@ -37,7 +38,7 @@ warn_of_unmapped_roles(const HtableTableMove *move, const ForeignServer *server)
 }
 
 static void
-warn_of_lost_order(const HtableTableMove *move, const HtableColumn *column)
+warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *column)
 {
 	bool		by_type = column->codec->key_order == HTABLE_KEY_OPAQUE || column->codec->equality_only;
 
@@ -54,7 +55,7 @@ warn_of_lost_order(const HtableTableMove *move, const HtableColumn *column)
 }
 
 void
-htable_move_report(const HtableTableMove *move)
+htable_move_report_differences(const HtableTableMove *move)
 {
 	const HtableMapping *mapping = htable_mapping_make(move->relid);
 	ListCell   *lc;
@@ -70,8 +71,8 @@ htable_move_report(const HtableTableMove *move)
 				 errhint("If only this PostgreSQL server writes the HBase table, run: "
 						 "ALTER FOREIGN TABLE %s OPTIONS (exclusive 'true');", move->qualified)));
 	for (int i = 0; i < mapping->nkeys; i++)
-		warn_of_lost_order(move, mapping->keys[i].column);
+		warn_if_key_sorts_differently(move, mapping->keys[i].column);
 	foreach(lc, htable_move_stored_columns(move->relid))
 		htable_migrate_warn_of_references(move->relid, lfirst_int(lc));
-	warn_of_unmapped_roles(move, GetForeignServer(mapping->serverid));
+	warn_of_missing_user_mappings(move, GetForeignServer(mapping->serverid));
 }

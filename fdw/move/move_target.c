@@ -26,12 +26,15 @@
 #include "utils/syscache.h"
 
 /* Name of the column family attribute that marks the HBase table of a move, and the two states that it records. */
-#define MOVE_ATTRIBUTE	"htable_fdw.move"
-#define STATE_LOADING	"loading"
-#define STATE_COMPLETE	"complete"
+#define MOVE_STATE_FAMILY_ATTRIBUTE	"htable_fdw.move"
+#define MOVE_STATE_LOADING	"loading"
+#define MOVE_STATE_COMPLETE	"complete"
 
-/* SQL's advisory locks have the classes 1 and 2, and other files of the extension 4 to 7. */
-#define ADVISORY_LOCK_CLASS	8
+/*
+ * Class of the advisory lock on an HBase table name.  SQL uses the classes 1 and 2, and other files of the extension 4
+ * to 7.
+ */
+#define TABLE_NAME_ADVISORY_LOCK_CLASS	8
 
 /* One call of htable_move in the current transaction. */
 typedef struct MoveAttempt
@@ -39,8 +42,9 @@ typedef struct MoveAttempt
 	Oid			relid;
 	Oid			serverid;
 	Oid			userid;
-	char	   *table_name;
-	char	   *identity;		/* Value of the family attribute without its leading state. */
+	char	   *hbase_name;
+	/* Database, HBase table and attempt, as recorded in the column family's attribute MOVE_STATE_FAMILY_ATTRIBUTE. */
+	char	   *identity;
 	SubTransactionId subtransaction;
 	bool		marking_complete;	/* COMMIT has begun to mark the HBase table as complete. */
 } MoveAttempt;
@@ -54,9 +58,9 @@ static List *uncommitted_marks = NIL;
 /* ---- the attribute ---- */
 
 static char *
-origin_of(const char *table_name)
+database_and_table_identity(const char *hbase_name)
 {
-	return psprintf(UINT64_FORMAT "/%u/%s", GetSystemIdentifier(), MyDatabaseId, table_name);
+	return psprintf(UINT64_FORMAT "/%u/%s", GetSystemIdentifier(), MyDatabaseId, hbase_name);
 }
 
 /*
@@ -64,23 +68,23 @@ origin_of(const char *table_name)
  * `single_family`, a table with several column families counts as having no such attribute.
  */
 static char *
-read_move_attribute(HtableConnection *connection, const char *table_name, bool single_family)
+read_move_attribute(HtableConnection *connection, const char *hbase_name, bool single_family)
 {
 	rc_error	err;
-	rc_table_desc *desc = htable_master_try_describe(connection, table_name, 0, &err);
+	rc_table_desc *desc = htable_master_try_describe(connection, hbase_name, 0, &err);
 	char	   *mark = "";
 
 	if (desc == NULL && err.status == RC_TABLE_MISSING)
 		return NULL;
 	if (desc == NULL)
-		htable_raise(connection, table_name, &err);
+		htable_raise(connection, hbase_name, &err);
 	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !single_family); f++)
 	{
 		for (size_t i = 0; i < desc->families[f].nattributes; i++)
 		{
 			const rc_attribute *attribute = &desc->families[f].attributes[i];
 
-			if (rc_bytes_equal(attribute->name, htable_text_bytes(MOVE_ATTRIBUTE)))
+			if (rc_bytes_equal(attribute->name, htable_text_bytes(MOVE_STATE_FAMILY_ATTRIBUTE)))
 				mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
 		}
 	}
@@ -89,13 +93,13 @@ read_move_attribute(HtableConnection *connection, const char *table_name, bool s
 }
 
 static rc_family_spec *
-marked_family(const char *state, const char *identity)
+family_spec_with_move_state(const char *state, const char *identity)
 {
 	rc_family_spec *family = palloc0(sizeof(rc_family_spec));
 	rc_attribute *attribute = palloc(sizeof(rc_attribute));
 
 	*attribute = (rc_attribute) {
-		htable_text_bytes(MOVE_ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))
+		htable_text_bytes(MOVE_STATE_FAMILY_ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))
 	};
 	family->name = htable_text_bytes(HTABLE_MOVE_FAMILY);
 	family->attributes = attribute;
@@ -113,21 +117,21 @@ has_prefix(const char *text, const char *prefix)
 
 /* Does this value of the move attribute show that a failed move of this database has left the HBase table? */
 static bool
-is_left_by_failed_move(const char *mark, const char *table_name)
+is_left_by_failed_move(const char *mark, const char *hbase_name)
 {
 	ListCell   *lc;
 
 	foreach(lc, attempts)
 	{
-		if (strcmp(mark, psprintf(STATE_LOADING " %s", ((MoveAttempt *) lfirst(lc))->identity)) == 0)
+		if (strcmp(mark, psprintf(MOVE_STATE_LOADING " %s", ((MoveAttempt *) lfirst(lc))->identity)) == 0)
 			return false;
 	}
 	foreach(lc, uncommitted_marks)
 	{
-		if (strcmp(mark, psprintf(STATE_COMPLETE " %s", (char *) lfirst(lc))) == 0)
-			return has_prefix(lfirst(lc), psprintf("%s ", origin_of(table_name)));
+		if (strcmp(mark, psprintf(MOVE_STATE_COMPLETE " %s", (char *) lfirst(lc))) == 0)
+			return has_prefix(lfirst(lc), psprintf("%s ", database_and_table_identity(hbase_name)));
 	}
-	return has_prefix(mark, psprintf(STATE_LOADING " %s ", origin_of(table_name)));
+	return has_prefix(mark, psprintf(MOVE_STATE_LOADING " %s ", database_and_table_identity(hbase_name)));
 }
 
 /*
@@ -135,7 +139,7 @@ is_left_by_failed_move(const char *mark, const char *table_name)
  * servers count, since any of them may point to the same cluster.
  */
 static Oid
-find_foreign_table_using(HtableConnection *connection, const char *table_name)
+find_foreign_table_using(HtableConnection *connection, const char *hbase_name)
 {
 	Oid			wrapper = GetForeignServerByName(htable_session_server_name(connection), false)->fdwid;
 	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
@@ -154,7 +158,7 @@ find_foreign_table_using(HtableConnection *connection, const char *table_name)
 		given = given != NULL ? given : get_rel_name(form->ftrelid);
 		if (given != NULL &&
 			strcmp((const char *) htable_mapping_name(has_prefix(given, "default:") ? strchr(given, ':') + 1 :
-													  given).data, table_name) == 0)
+													  given).data, hbase_name) == 0)
 			found = form->ftrelid;
 	}
 	systable_endscan(scan);
@@ -163,37 +167,37 @@ find_foreign_table_using(HtableConnection *connection, const char *table_name)
 }
 
 bool
-htable_move_claim_table_name(HtableConnection *connection, const char *table_name)
+htable_move_claim_table_name(HtableConnection *connection, const char *hbase_name)
 {
-	uint64		hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), 0);
+	uint64		hash = hash_bytes_extended((const unsigned char *) hbase_name, (int) strlen(hbase_name), 0);
 	const char *mark;
 	const char *reason;
 	LOCKTAG		tag;
 	Oid			foreign_table;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, ADVISORY_LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, TABLE_NAME_ADVISORY_LOCK_CLASS);
 	LockAcquire(&tag, ExclusiveLock, false, false);
-	mark = read_move_attribute(connection, table_name, true);
+	mark = read_move_attribute(connection, hbase_name, true);
 	if (mark == NULL)
 		return false;
-	if (!is_left_by_failed_move(mark, table_name))
-		reason = has_prefix(mark, STATE_COMPLETE) ? "A move that reached its COMMIT has made it." :
+	if (!is_left_by_failed_move(mark, hbase_name))
+		reason = has_prefix(mark, MOVE_STATE_COMPLETE) ? "A move that reached its COMMIT has made it." :
 			"It was not left by a failed move of this database.";
-	else if (OidIsValid(foreign_table = find_foreign_table_using(connection, table_name)))
+	else if (OidIsValid(foreign_table = find_foreign_table_using(connection, hbase_name)))
 		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.", get_rel_name(foreign_table));
 	else
 		return true;
 	ereport(ERROR,
 			(errcode(ERRCODE_DUPLICATE_TABLE),
-			 errmsg("HBase table \"%s\" already exists", htable_host_text(table_name)),
+			 errmsg("HBase table \"%s\" already exists", htable_host_text(hbase_name)),
 			 errdetail_internal("%s", reason),
 			 errhint("Give another \"table_name\", "
 					 "or drop the HBase table with htable_drop_table() if nothing uses it.")));
 }
 
 void
-htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name,
-				   bool replaces, ArrayType *split_keys)
+htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMove *move, const char *hbase_name,
+							   bool replaces, ArrayType *split_keys)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 	MoveAttempt *attempt = palloc0(sizeof(MoveAttempt));
@@ -204,19 +208,20 @@ htable_move_create(HtableConnection *connection, const HtableTableMove *move, co
 	attempt->relid = move->relid;
 	attempt->serverid = get_foreign_server_oid(htable_session_server_name(connection), false);
 	attempt->userid = move->owner;
-	attempt->table_name = pstrdup(table_name);
-	attempt->identity = psprintf("%s " UINT64_FORMAT, origin_of(table_name), number);
+	attempt->hbase_name = pstrdup(hbase_name);
+	attempt->identity = psprintf("%s " UINT64_FORMAT, database_and_table_identity(hbase_name), number);
 	attempt->subtransaction = GetCurrentSubTransactionId();
 	attempts = lappend(attempts, attempt);
 	MemoryContextSwitchTo(caller);
 
 	if (replaces)
-		htable_ddl_drop_table(connection, table_name, true);
-	htable_ddl_create_table(connection, table_name, marked_family(STATE_LOADING, attempt->identity), 1, split_keys);
+		htable_ddl_drop_table(connection, hbase_name, true);
+	htable_ddl_create_table(connection, hbase_name, family_spec_with_move_state(MOVE_STATE_LOADING, attempt->identity),
+							1, split_keys);
 }
 
 bool
-htable_move_is_uncommitted(Oid relid, const char *table_name)
+htable_move_is_uncommitted(Oid relid, const char *hbase_name)
 {
 	ListCell   *lc;
 
@@ -224,7 +229,7 @@ htable_move_is_uncommitted(Oid relid, const char *table_name)
 	{
 		const MoveAttempt *attempt = lfirst(lc);
 
-		if (attempt->relid == relid && strcmp(attempt->table_name, table_name) == 0 &&
+		if (attempt->relid == relid && strcmp(attempt->hbase_name, hbase_name) == 0 &&
 			attempt->subtransaction >= GetCurrentSubTransactionId())
 			return true;
 	}
@@ -235,7 +240,7 @@ htable_move_is_uncommitted(Oid relid, const char *table_name)
 
 /* Does the relation still use the attempt's HBase table?  It may have been dropped, or moved back and out again. */
 static bool
-is_in_use(const MoveAttempt *attempt)
+relation_still_uses_hbase_table(const MoveAttempt *attempt)
 {
 	const MoveAttempt *last = NULL;
 	ListCell   *lc;
@@ -249,40 +254,41 @@ is_in_use(const MoveAttempt *attempt)
 }
 
 static void
-mark_complete(HtableConnection *connection, MoveAttempt *attempt)
+mark_hbase_table_complete(HtableConnection *connection, MoveAttempt *attempt)
 {
-	const char *mark = read_move_attribute(connection, attempt->table_name, false);
+	const char *mark = read_move_attribute(connection, attempt->hbase_name, false);
 	MemoryContext caller;
 
-	if (mark == NULL || strcmp(mark, psprintf(STATE_LOADING " %s", attempt->identity)) != 0)
+	if (mark == NULL || strcmp(mark, psprintf(MOVE_STATE_LOADING " %s", attempt->identity)) != 0)
 	{
-		if (!is_in_use(attempt))
+		if (!relation_still_uses_hbase_table(attempt))
 			return;
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("HBase table \"%s\" was dropped or changed before the move of table \"%s\" was committed",
-						htable_host_text(attempt->table_name), get_rel_name(attempt->relid)),
+						htable_host_text(attempt->hbase_name), get_rel_name(attempt->relid)),
 				 errdetail("The local table keeps its rows.")));
 	}
 	caller = MemoryContextSwitchTo(TopMemoryContext);
 	uncommitted_marks = lappend(uncommitted_marks, pstrdup(attempt->identity));
 	attempt->marking_complete = true;
 	MemoryContextSwitchTo(caller);
-	htable_ddl_change_family(connection, attempt->table_name, RC_FAMILY_ALTER,
-							 marked_family(STATE_COMPLETE, attempt->identity));
+	htable_ddl_change_family(connection, attempt->hbase_name, RC_FAMILY_ALTER,
+							 family_spec_with_move_state(MOVE_STATE_COMPLETE, attempt->identity));
 }
 
 static void
-complete_attempt(MoveAttempt *attempt)
+connect_and_mark_move_complete(MoveAttempt *attempt)
 {
 	HtableConnection *connection;
 
-	/* Nothing to mark if DROP SERVER has dropped the server and its foreign table. */
-	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(attempt->serverid)) && !is_in_use(attempt))
+	/* Do not mark the HBase table as complete if DROP SERVER has dropped the server and its foreign table. */
+	if (!SearchSysCacheExists1(FOREIGNSERVEROID, ObjectIdGetDatum(attempt->serverid)) &&
+		!relation_still_uses_hbase_table(attempt))
 		return;
 	connection = htable_session_acquire(attempt->serverid, attempt->userid);
 	htable_session_own(connection);
-	mark_complete(connection, attempt);
+	mark_hbase_table_complete(connection, attempt);
 	htable_session_release_owned(connection);
 }
 
@@ -292,7 +298,7 @@ htable_move_complete(void)
 	ListCell   *lc;
 
 	foreach(lc, attempts)
-		complete_attempt(lfirst(lc));
+		connect_and_mark_move_complete(lfirst(lc));
 }
 
 void
@@ -309,7 +315,7 @@ htable_move_at_end(bool committed)
 		}
 	}
 	attempts = NIL;
-	htable_move_forget_plans();
+	htable_move_forget_moved_tables();
 }
 
 /* Subtransaction IDs increase, so the moves of this subtransaction and of its children are at the end of the list. */

@@ -31,7 +31,8 @@ typedef struct HtableTableMove
 	int			guc_nest_level; /* GUC nest level that undoes the move's settings at the end. */
 	char	   *search_path;	/* The search_path with which user-defined functions run. */
 	List	   *obstacles;		/* Sentences that say why the table cannot be moved. */
-	List	   *remedies;		/* SQL statements that remove obstacles, as String nodes in the order of execution. */
+	/* SQL statements that would make the table movable, as String nodes in the order of execution. */
+	List	   *remedies;
 
 	/* Only htable_move uses the following fields. */
 	List	   *key;			/* Numbers of the row key's columns; NIL while a key column has yet to be generated. */
@@ -40,7 +41,7 @@ typedef struct HtableTableMove
 } HtableTableMove;
 
 /* SQL condition on a row of pg_index: a row key with the same columns can replace this index. */
-#define HTABLE_MOVE_INDEX_FITS_KEY \
+#define HTABLE_SQL_INDEX_FITS_ROW_KEY \
 	"indisunique AND indisvalid AND indimmediate AND NOT indisexclusion " \
 	"AND indnatts = indnkeyatts AND indpred IS NULL AND NOT EXISTS (" \
 	"  SELECT FROM unnest(indkey, indclass, indcollation) AS k (num, class, coll) JOIN pg_opclass o ON o.oid = class " \
@@ -52,14 +53,14 @@ typedef struct HtableTableMove
  * Locks the table exclusively, connects to SPI, switches to the table's owner, and overrides the settings that could
  * affect results.  Errors: 25006, 42P01, 42501, 55006.
  */
-extern HtableTableMove *htable_move_enter(Oid relid, const char *function);
-extern void htable_move_leave(HtableTableMove *move);
+extern HtableTableMove *htable_move_lock_and_begin(Oid relid, const char *function);
+extern void htable_move_end_call(HtableTableMove *move);
 
 /*
  * Runs a statement with the latest snapshot, in which $1 is the table's OID.
  * Returns the first column's non-null values as strings.
  */
-extern List *htable_move_run(const HtableTableMove *move, const char *format,...) pg_attribute_printf(2, 3);
+extern List *htable_move_run_sql(const HtableTableMove *move, const char *format,...) pg_attribute_printf(2, 3);
 
 /* Sets search_path to pg_catalog plus the caller's, for user-defined functions.  Pass the result to AtEOXact_GUC. */
 extern int	htable_move_use_search_path(const HtableTableMove *move);
@@ -67,8 +68,8 @@ extern int	htable_move_use_search_path(const HtableTableMove *move);
 /* Switches to the calling role, or back to the owner.  Statements run as the caller must run no code of the owner. */
 extern void htable_move_act_as_caller(const HtableTableMove *move, bool as_caller);
 
-/* Runs each SQL statement in a list of C strings, as htable_move_run does. */
-extern void htable_move_run_all(const HtableTableMove *move, List *statements);
+/* Runs each SQL statement in a list of C strings, as htable_move_run_sql does. */
+extern void htable_move_run_sql_list(const HtableTableMove *move, List *statements);
 
 /* Returns the quoted names of these columns, separated by commas. */
 extern char *htable_move_column_names(Oid relid, List *attnums);
@@ -83,21 +84,21 @@ extern void htable_move_force_full_reads(Oid relid, bool whole);
 
 /* These add to move->obstacles the reasons why the table cannot be moved to HBase, or back from it. */
 extern void htable_move_find_obstacles(HtableTableMove *move);
-extern void htable_move_find_obstacles_back(HtableTableMove *move);
+extern void htable_move_back_find_obstacles(HtableTableMove *move);
 
-/* Records an obstacle caused by a column's type, with the remedy of changing the type to text. */
+/* Records that a column's type prevents the move, and suggests changing the type to text. */
 extern void htable_move_add_column_obstacle(HtableTableMove *move, AttrNumber attnum, char *sentence);
 
 /* Does a view, rule, policy or SQL function body contain a whole-row reference to the table? */
-extern bool htable_move_has_whole_row_users(const HtableTableMove *move);
+extern bool htable_move_has_whole_row_refs(const HtableTableMove *move);
 
-/* Raises 0A000 with all obstacles and their remedies, if there are any. */
-extern void htable_move_refuse(const HtableTableMove *move, const char *where);
+/* If the table cannot be moved, raises 0A000 with all recorded reasons and the statements that would remove them. */
+extern void htable_move_raise_if_obstacles(const HtableTableMove *move, const char *where);
 
 /* ---- move_report.c ---- */
 
 /* Gives notices and warnings about how the moved table behaves differently from the local one. */
-extern void htable_move_report(const HtableTableMove *move);
+extern void htable_move_report_differences(const HtableTableMove *move);
 
 /* ---- move_definition.c: the option local_definition ---- */
 
@@ -111,13 +112,13 @@ extern char *htable_move_usable_definition(const HtableTableMove *move, const ch
 extern void htable_move_restore_storage(const HtableTableMove *move, const char *definition);
 
 /* Restores the key constraint and replica identity after the rows are inserted.  `key` has the row key's attnums. */
-extern void htable_move_restore_key(const HtableTableMove *move, const char *definition, List *key);
+extern void htable_move_restore_key_constraint(const HtableTableMove *move, const char *definition, List *key);
 
-/* Makes these columns NOT NULL.  Errors: 23502. */
+/* Makes the columns with the attnums in `key` NOT NULL.  Raises 23502 if one contains a NULL. */
 extern void htable_move_set_not_null(const HtableTableMove *move, List *key);
 
 /* Adds a primary key or unique constraint with the default name. */
-extern void htable_move_add_key(const HtableTableMove *move, List *key, bool is_primary);
+extern void htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_primary);
 
 /* ---- move_kind.c: the changes of the catalog ---- */
 
@@ -141,10 +142,13 @@ extern void htable_move_make_local(Oid relid);
 
 /* ---- move_plans.c ---- */
 
-/* Until the transaction ends, htable_move_check_plan refuses plans made for the relation's former relkind (55006). */
-extern void htable_move_watch_plans(Oid relid);
+/*
+ * Makes htable_move_check_plan raise 55006, until the transaction ends, for plans made before the relation changed
+ * between local and foreign.
+ */
+extern void htable_move_forbid_stale_plans(Oid relid);
 extern void htable_move_check_plan(const PlannedStmt *plan);
-extern void htable_move_forget_plans(void);
+extern void htable_move_forget_moved_tables(void);
 
 /* ---- move_target.c: the HBase table ---- */
 
@@ -158,8 +162,8 @@ extern void htable_move_forget_plans(void);
 extern bool htable_move_claim_table_name(HtableConnection *connection, const char *table_name);
 
 /* Creates the HBase table after htable_move_claim_table_name, marked as "loading".  COMMIT marks it as "complete". */
-extern void htable_move_create(HtableConnection *connection, const HtableTableMove *move, const char *table_name,
-							   bool replaces, ArrayType *split_keys);
+extern void htable_move_create_hbase_table(HtableConnection *connection, const HtableTableMove *move,
+										   const char *table_name, bool replaces, ArrayType *split_keys);
 
 /* Has the current subtransaction moved the relation to this HBase table?  A rollback then restores the local rows. */
 extern bool htable_move_is_uncommitted(Oid relid, const char *table_name);
