@@ -9,13 +9,14 @@
 typedef struct DecodeStage
 {
 	HtableSource source;
-	/* False in a parallel scan, whose leader warns of the bad values of all processes. */
+	/* This stage warns of undecodable values; false in a parallel scan, whose leader warns for all processes. */
 	bool		warns_of_bad_data;
-	bool		is_distinct;	/* The input stage needs HtableSourceRow.has_passed, for DISTINCT. */
+	/* The scan serves a DISTINCT, so the input stage must be told whether each row has passed the quals. */
+	bool		is_distinct;
 } DecodeStage;
 
 static bool
-decode_open(HtableSource *source, HtableRequest *request)
+decode_stage_open(HtableSource *source, HtableRequest *request)
 {
 	HtableDecoder *decoder = source->desc->decoder;
 
@@ -36,7 +37,7 @@ slot_passes_quals(ForeignScanState *node, ExprState *quals)
 }
 
 static bool
-decode_next(HtableSource *source, HtableSourceRow *row)
+decode_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
 	HtableDecoder *decoder = source->desc->decoder;
 	ForeignScanState *node = source->desc->node;
@@ -62,4 +63,6 @@ decode_next(HtableSource *source, HtableSourceRow *row)
 	return false;
 }
 
-const HtableSourceOps htable_decode_stage = {sizeof(DecodeStage),.open = decode_open,.next = decode_next};
+const HtableSourceOps htable_decode_stage = {
+	sizeof(DecodeStage),.open = decode_stage_open,.next = decode_stage_next_row
+};

@@ -15,47 +15,47 @@
 #include "utils/syscache.h"
 
 /* How long plans avoid an index that HBase has refused to read. */
-#define AVOID_INDEX_MS	10000
+#define AVOID_UNREADABLE_INDEX_MS	10000
 
 /* How long a successful check of an index's permissions is trusted, as in rights.c. */
-#define PERMISSION_LIFETIME_MS	(5 * 60 * 1000)
+#define PERMISSION_CACHE_TTL_MS	(5 * 60 * 1000)
 
-#define OPTION_HINT			"Correct the index, or remove it from the option \"indexes\" of the foreign table."
+#define INVALID_INDEX_HINT			"Correct the index, or remove it from the option \"indexes\" of the foreign table."
 
 /* A connection's cached state of an index's HBase table.  The times are in ms of htable_session_now(). */
-typedef struct IndexAccess
+typedef struct IndexAccessCacheEntry
 {
 	char	   *table_name;
 	uint64		identity;		/* OID or fingerprint of the index that the other fields describe. */
 	int64		avoided_until;
 	int64		permitted_until;
-} IndexAccess;
+} IndexAccessCacheEntry;
 
-static IndexAccess *
-get_index_access(HtableConnection *connection, const HtableIndex *index)
+static IndexAccessCacheEntry *
+get_index_access_entry(HtableConnection *connection, const HtableIndex *index)
 {
-	IndexAccess *access = htable_cache_enter(connection, HTABLE_CACHE_INDEXES, index->entries->table_name,
-											 sizeof(IndexAccess));
+	IndexAccessCacheEntry *access = htable_cache_enter(connection, HTABLE_CACHE_INDEXES, index->entries->table_name,
+													   sizeof(IndexAccessCacheEntry));
 	uint64		identity = OidIsValid(index->relid) ? index->relid : index->fingerprint;
 
 	if (access->identity != identity)
-		*access = (IndexAccess) {access->table_name, identity};
+		*access = (IndexAccessCacheEntry) {access->table_name, identity};
 	return access;
 }
 
 /* ---- the option ---- */
 
 /* The index that one name in the option "indexes" refers to.  At most one of the last three fields is set. */
-typedef struct ResolvedIndex
+typedef struct IndexNameResolution
 {
 	Oid			relid;
-	const HtablePhoenixIndex *of_phoenix;
-	HtableIndex *of_application;
+	const HtablePhoenixIndex *phoenix_catalog_index;
+	HtableIndex *application_index;
 	const char *obstacle;
-} ResolvedIndex;
+} IndexNameResolution;
 
 static Oid
-owner_of(Oid relid)
+relation_owner(Oid relid)
 {
 	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
 	Oid			owner;
@@ -68,38 +68,38 @@ owner_of(Oid relid)
 }
 
 static bool
-shows_live_rows(const HtableMapping *mapping)
+shows_current_rows_by_key(const HtableMapping *mapping)
 {
 	return mapping->options->can->has_servers && mapping->options->shape == HTABLE_SHAPE_ROW &&
 		mapping->as_of_option < 0 && mapping->nkeys > 0;
 }
 
 static const char *
-relation_obstacle(const HtableMapping *table, Oid relid)
+why_relation_cannot_be_index(const HtableMapping *table, Oid relid)
 {
 	if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE || relid == table->relid)
 		return "The table's schema has no other foreign table of this name.";
-	if (owner_of(relid) != owner_of(table->relid))
+	if (relation_owner(relid) != relation_owner(table->relid))
 		return "It has another owner than the table.";
 	return GetForeignServerIdByRelId(relid) != table->serverid ? "It has another foreign server than the table." : NULL;
 }
 
 /* Resolves one name of the option "indexes".  `definition` is the table's Phoenix definition, or NULL. */
-static ResolvedIndex
-resolve_name(const HtableMapping *table, const char *name, const HtablePhoenixDefinition *definition)
+static IndexNameResolution
+resolve_index_name(const HtableMapping *table, const char *name, const HtablePhoenixDefinition *definition)
 {
-	ResolvedIndex resolved = {get_relname_relid(name, get_rel_namespace(table->relid))};
+	IndexNameResolution resolved = {get_relname_relid(name, get_rel_namespace(table->relid))};
 	HtableMapping *entries;
 	ListCell   *lc;
 
-	/* Nobody may lock another role's relation by naming it. */
-	if ((resolved.obstacle = relation_obstacle(table, resolved.relid)) != NULL)
+	/* Check the owner before locking the index, so that nobody can lock another role's relation by naming it. */
+	if ((resolved.obstacle = why_relation_cannot_be_index(table, resolved.relid)) != NULL)
 		return resolved;
 	LockRelationOid(resolved.relid, AccessShareLock);
-	if ((resolved.obstacle = relation_obstacle(table, resolved.relid)) != NULL)
+	if ((resolved.obstacle = why_relation_cannot_be_index(table, resolved.relid)) != NULL)
 		return resolved;
 	entries = htable_mapping_try(resolved.relid);
-	if (entries == NULL || !shows_live_rows(entries))
+	if (entries == NULL || !shows_current_rows_by_key(entries))
 	{
 		resolved.obstacle = "It is no valid declaration of current rows with their key.";
 		return resolved;
@@ -110,16 +110,16 @@ resolve_name(const HtableMapping *table, const char *name, const HtablePhoenixDe
 
 		if (index->table->hbase_name != NULL && strcmp(index->table->hbase_name, entries->options->table_name) == 0 &&
 			strcmp(entries->table_name, table->table_name) != 0)
-			resolved.of_phoenix = index;
+			resolved.phoenix_catalog_index = index;
 	}
-	if (resolved.of_phoenix == NULL)
-		resolved.of_application = htable_index_of_application(table, entries, &resolved.obstacle);
+	if (resolved.phoenix_catalog_index == NULL)
+		resolved.application_index = htable_make_application_index(table, entries, &resolved.obstacle);
 	return resolved;
 }
 
 /* May writing the `written` columns change `column`?  Another column or a map may be mapped to the same cell. */
 static bool
-may_change_column(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
+write_may_change_column(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
 {
 	for (int i = 0; i < table->natts && column->kind == HTABLE_COLUMN_CELL; i++)
 	{
@@ -153,15 +153,15 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 	foreach(lc, htable_option_key_names(table->options->indexes))
 	{
 		const char *name = lfirst(lc);
-		ResolvedIndex resolved = resolve_name(table, name, definition);
+		IndexNameResolution resolved = resolve_index_name(table, name, definition);
 		const char *reason = resolved.obstacle;
 
-		if (resolved.of_application != NULL && operation == CMD_INSERT)
+		if (resolved.application_index != NULL && operation == CMD_INSERT)
 			reason = "The statement inserts rows.";
-		for (int i = 0; resolved.of_application != NULL && i < table->natts && reason == NULL; i++)
+		for (int i = 0; resolved.application_index != NULL && i < table->natts && reason == NULL; i++)
 		{
-			if (resolved.of_application->entries->columns[i] != NULL &&
-				may_change_column(table, table->columns[i], written))
+			if (resolved.application_index->entries->columns[i] != NULL &&
+				write_may_change_column(table, table->columns[i], written))
 				reason = psprintf("The statement or a trigger may change column \"%s\".", table->columns[i]->name);
 		}
 		if (reason != NULL)
@@ -169,7 +169,7 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("cannot maintain index \"%s\" of foreign table \"%s\"", name, table->relname),
 					 errdetail_internal("%s", reason),
-					 resolved.obstacle != NULL ? errhint(OPTION_HINT) :
+					 resolved.obstacle != NULL ? errhint(INVALID_INDEX_HINT) :
 					 errhint("Write the entries first, "
 							 "and then the rows through a foreign table without the option \"indexes\".")));
 	}
@@ -178,13 +178,13 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 /* ---- planning ---- */
 
 static List *
-add_index(List *indexes, HtableConnection *connection, HtableIndex *index)
+append_index_unless_avoided(List *indexes, HtableConnection *connection, HtableIndex *index)
 {
-	return htable_session_now(connection) < get_index_access(connection, index)->avoided_until ?
+	return htable_session_now(connection) < get_index_access_entry(connection, index)->avoided_until ?
 		indexes : lappend(indexes, index);
 }
 
-/* `alias` is the name under which the option lists the index, or NULL. */
+/* Appends a Phoenix index to the list if it is usable. `alias` is its name in the option "indexes", or NULL. */
 static List *
 add_phoenix_index(List *indexes, HtableConnection *connection, const HtableMapping *table,
 				  const HtablePhoenixDefinition *definition, const HtablePhoenixIndex *index, const char *alias)
@@ -195,12 +195,13 @@ add_phoenix_index(List *indexes, HtableConnection *connection, const HtableMappi
 		layout = htable_index_phoenix_layout(table, definition, index);
 	if (layout == NIL)
 		return indexes;
-	return add_index(indexes, connection,
-					 htable_index_of_phoenix(table, alias != NULL ? alias : index->name, index->fingerprint, layout));
+	return append_index_unless_avoided(indexes, connection,
+									   htable_make_phoenix_index(table, alias != NULL ? alias : index->name,
+																 index->fingerprint, layout));
 }
 
 static List *
-find_indexes(HtableConnection *connection, const HtableMapping *table, List **relids)
+find_usable_indexes(HtableConnection *connection, const HtableMapping *table, List **relids)
 {
 	const HtablePhoenixDefinition *definition =
 		htable_phoenix_is_candidate(table) ? htable_phoenix_definition_to_plan(connection, table->table_name) : NULL;
@@ -211,22 +212,22 @@ find_indexes(HtableConnection *connection, const HtableMapping *table, List **re
 	foreach(lc, htable_option_key_names(table->options->indexes))
 	{
 		const char *name = lfirst(lc);
-		ResolvedIndex resolved = resolve_name(table, name, definition);
+		IndexNameResolution resolved = resolve_index_name(table, name, definition);
 
 		if (OidIsValid(resolved.relid))
 			*relids = lappend_oid(*relids, resolved.relid);
-		if (resolved.of_application != NULL)
-			indexes = add_index(indexes, connection, resolved.of_application);
-		else if (resolved.of_phoenix != NULL)
+		if (resolved.application_index != NULL)
+			indexes = append_index_unless_avoided(indexes, connection, resolved.application_index);
+		else if (resolved.phoenix_catalog_index != NULL)
 		{
-			indexes = add_phoenix_index(indexes, connection, table, definition, resolved.of_phoenix, name);
-			unnamed = list_delete_ptr(unnamed, (void *) resolved.of_phoenix);
+			indexes = add_phoenix_index(indexes, connection, table, definition, resolved.phoenix_catalog_index, name);
+			unnamed = list_delete_ptr(unnamed, (void *) resolved.phoenix_catalog_index);
 		}
 		else
 			ereport(WARNING,
 					(errmsg("index \"%s\" of foreign table \"%s\" is not used", name, table->relname),
 					 errdetail_internal("%s", resolved.obstacle),
-					 errhint(OPTION_HINT)));
+					 errhint(INVALID_INDEX_HINT)));
 	}
 	foreach(lc, unnamed)
 		indexes = add_phoenix_index(indexes, connection, table, definition, lfirst(lc), NULL);
@@ -239,12 +240,12 @@ htable_indexes_find(const HtableMapping *table, Oid userid, List **relids)
 	HtableConnection *connection;
 	List	   *indexes;
 
-	if (!shows_live_rows(table) || (table->options->indexes == NULL && !htable_phoenix_is_candidate(table)) ||
+	if (!shows_current_rows_by_key(table) || (table->options->indexes == NULL && !htable_phoenix_is_candidate(table)) ||
 		!htable_session_can_connect(table->serverid, userid))
 		return NIL;
 	connection = htable_session_acquire(table->serverid, userid);
 	htable_session_own(connection);
-	indexes = find_indexes(connection, table, relids);
+	indexes = find_usable_indexes(connection, table, relids);
 	htable_session_release_owned(connection);
 	return indexes;
 }
@@ -252,7 +253,7 @@ htable_indexes_find(const HtableMapping *table, Oid userid, List **relids)
 /* ---- execution ---- */
 
 HtableIndex *
-htable_index_restore(const HtableMapping *table, const List *planned)
+htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
 {
 	const char *name = strVal(list_nth(planned, HTABLE_INDEX_NAME));
 	const List *identity = list_nth(planned, HTABLE_INDEX_IDENTITY);
@@ -260,22 +261,24 @@ htable_index_restore(const HtableMapping *table, const List *planned)
 	HtableIndex *index;
 
 	if (!OidIsValid((Oid) linitial_int(identity)))
-		return htable_index_of_phoenix(table, name, (uint64) (uint32) lsecond_int(identity) << 32 |
-									   (uint32) lthird_int(identity), layout);
-	/* A cached plan has not locked the index, so it may have missed an invalidation. */
-	index = resolve_name(table, name, NULL).of_application;
+		return htable_make_phoenix_index(table, name, (uint64) (uint32) lsecond_int(identity) << 32 |
+										 (uint32) lthird_int(identity), layout);
+	/*
+	 * A cached plan holds no lock on the index's foreign table, which may have changed unnoticed, so look it up again.
+	 */
+	index = resolve_index_name(table, name, NULL).application_index;
 	return index != NULL && equal(index->layout, layout) ? index : NULL;
 }
 
 /*
- * Checks the read permission, since HBase's ACLs may omit entries silently.  As in rights.c, this applies only with
- * Kerberos.
+ * May the HBase user read all of the index table? HBase's ACLs would otherwise omit index rows silently. As in
+ * rights.c, the check applies only with Kerberos.
  */
 static bool
 may_read_whole_index(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
 	const HtableMapping *entries = index->entries;
-	IndexAccess *access = get_index_access(connection, index);
+	IndexAccessCacheEntry *access = get_index_access_entry(connection, index);
 
 	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
 		table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW ||
@@ -292,12 +295,12 @@ may_read_whole_index(HtableConnection *connection, const HtableMapping *table, c
 		if (!htable_master_may(connection, entries->table_name, false, &column, 1, &allowed, &ignored) || !allowed)
 			return false;
 	}
-	access->permitted_until = htable_session_now(connection) + PERMISSION_LIFETIME_MS;
+	access->permitted_until = htable_session_now(connection) + PERMISSION_CACHE_TTL_MS;
 	return true;
 }
 
 static bool
-is_active_in_phoenix(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
+index_is_active_in_phoenix(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
 	const HtablePhoenixDefinition *definition = htable_phoenix_check(connection, table, false);
 	ListCell   *lc;
@@ -315,11 +318,11 @@ is_active_in_phoenix(HtableConnection *connection, const HtableMapping *table, c
 }
 
 /*
- * Is this a leftover of Phoenix's DROP INDEX?  Its HBase table may remain, and must not be used as an application's
- * index.
+ * Is the index's HBase table a leftover of Phoenix's DROP INDEX? Such a table must not be mistaken for an index that an
+ * application maintains.
  */
 static bool
-is_left_by_phoenix(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
+is_dropped_phoenix_index(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
 	const HtablePhoenixDefinition *own;
 
@@ -330,21 +333,22 @@ is_left_by_phoenix(HtableConnection *connection, const HtableMapping *table, con
 }
 
 const char *
-htable_index_obstacle(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
+htable_why_index_is_unreadable(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
-	bool		is_left = OidIsValid(index->relid) && is_left_by_phoenix(connection, table, index);
+	bool		is_left = OidIsValid(index->relid) && is_dropped_phoenix_index(connection, table, index);
 
-	if (!OidIsValid(index->relid) && !is_active_in_phoenix(connection, table, index))
+	if (!OidIsValid(index->relid) && !index_is_active_in_phoenix(connection, table, index))
 		return "Apache Phoenix has dropped or disabled the index.";
 	if (!is_left && may_read_whole_index(connection, table, index))
 		return NULL;
-	htable_index_avoid(connection, table, index);
+	htable_index_avoid_in_plans(connection, table, index);
 	return is_left ? "Phoenix's catalog lacks the index." : "HBase does not show the user all of the index.";
 }
 
 void
-htable_index_avoid(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
+htable_index_avoid_in_plans(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
-	get_index_access(connection, index)->avoided_until = htable_session_now(connection) + AVOID_INDEX_MS;
+	get_index_access_entry(connection, index)->avoided_until =
+		htable_session_now(connection) + AVOID_UNREADABLE_INDEX_MS;
 	htable_phoenix_forget(connection, table->table_name);
 }

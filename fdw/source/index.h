@@ -19,22 +19,23 @@
 typedef struct HtableIndex
 {
 	const char *name;
-	Oid			relid;			/* The foreign table of an application's index; InvalidOid for Phoenix's. */
+	/* Foreign table of an index that an application maintains; InvalidOid for a Phoenix index. */
+	Oid			relid;
 	uint64		fingerprint;	/* Identifies the definition of a Phoenix index; 0 for an application's index. */
 	List	   *layout;			/* All properties of the index that a plan relies on, as copyable nodes. */
 	/* Mapping of the index's row key; its columns have the attribute numbers of the indexed table. */
 	HtableMapping *entries;
 	int		   *parts;			/* For each part of the table's row key, its position in the index's row key. */
-	bool		is_lost;		/* The index has become unusable, so all further runs of this scan read the table. */
+	bool		is_lost;		/* The index has become unusable, so all further rescans read the table instead. */
 } HtableIndex;
 
-/* Items of the List HTABLE_PRIVATE_INDEX. */
+/* Positions in the List of fdw_private that describes the secondary index of a scan (HTABLE_PRIVATE_INDEX). */
 typedef enum HtableIndexPrivate
 {
 	HTABLE_INDEX_NAME,			/* String: the name of the index. */
 	HTABLE_INDEX_IDENTITY,		/* IntList: relid, and the upper and lower half of the fingerprint. */
 	HTABLE_INDEX_LAYOUT,		/* List: HtableIndex.layout at plan time. */
-	HTABLE_INDEX_CONDS,			/* Conditions on the index's key. */
+	HTABLE_INDEX_CONDS,			/* List: the pushed-down conditions on the index's row key. */
 	/* Integer: the position in fdw_exprs at which the operands of the index's conditions begin. */
 	HTABLE_INDEX_FIRST_EXPR,
 	/* Boolean: each indexed cell has one value, so a matching row has one possible entry. */
@@ -44,30 +45,32 @@ typedef enum HtableIndexPrivate
 /* ---- index_layout.c ---- */
 
 /*
- * Returns HtableIndex.layout for a Phoenix index, or NIL if the table's row keys cannot be rebuilt from the index's
- * entries.
+ * Returns the key parts of a Phoenix index as copyable nodes for a plan (HtableIndex.layout), or NIL if the table's row
+ * keys cannot be rebuilt from the index's row keys.
  */
 extern List *htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefinition *definition,
 										 const HtablePhoenixIndex *index);
 
 /*
- * Builds a Phoenix index from its layout.  Needs no catalog, so a plan keeps its key ranges after the index is dropped.
+ * Builds a Phoenix index from the description of its key parts in a plan (`layout`). Does not read Phoenix's catalog,
+ * so the plan can still compute its key ranges after the index is dropped.
  */
-extern HtableIndex *htable_index_of_phoenix(const HtableMapping *table, const char *name,
-											uint64 fingerprint, List *layout);
+extern HtableIndex *htable_make_phoenix_index(const HtableMapping *table, const char *name,
+											  uint64 fingerprint, List *layout);
 
 /*
- * Builds an application's index from the mapping `entries`, which it takes over.  If that mapping does not match the
- * table, returns NULL and sets *obstacle to the reason.
+ * Builds the description of an application-maintained index from `entries`, the mapping of the index's foreign table,
+ * which it takes over. If that mapping does not match the table, returns NULL and sets *obstacle to the reason.
  */
-extern HtableIndex *htable_index_of_application(const HtableMapping *table, HtableMapping *entries,
-												const char **obstacle);
+extern HtableIndex *htable_make_application_index(const HtableMapping *table, HtableMapping *entries,
+												  const char **obstacle);
 
 /*
  * Sets *key to the table's row key that an index entry refers to.  Returns false for a malformed entry.  Leaks into the
  * current memory context.
  */
-extern bool htable_index_row_key(const HtableIndex *index, const HtableMapping *table, rc_bytes entry, StringInfo key);
+extern bool htable_row_key_from_index_entry(const HtableIndex *index, const HtableMapping *table, rc_bytes entry,
+											StringInfo key);
 
 /* ---- index.c ---- */
 
@@ -78,17 +81,18 @@ extern bool htable_index_row_key(const HtableIndex *index, const HtableMapping *
 extern List *htable_indexes_find(const HtableMapping *table, Oid userid, List **relids);
 
 /*
- * Rebuilds the index that HTABLE_PRIVATE_INDEX describes.  Returns NULL if its foreign table has changed since
- * planning.
+ * Rebuilds a secondary index from its description in a plan (HTABLE_PRIVATE_INDEX). Returns NULL if the index's foreign
+ * table has changed since planning.
  */
-extern HtableIndex *htable_index_restore(const HtableMapping *table, const List *planned);
+extern HtableIndex *htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned);
 
 /* Returns why the index cannot be read now, or NULL. */
-extern const char *htable_index_obstacle(HtableConnection *connection, const HtableMapping *table,
-										 const HtableIndex *index);
+extern const char *htable_why_index_is_unreadable(HtableConnection *connection, const HtableMapping *table,
+												  const HtableIndex *index);
 
 /* Notes that HBase has refused to read the index, so that plans avoid it for a while. */
-extern void htable_index_avoid(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index);
+extern void htable_index_avoid_in_plans(HtableConnection *connection, const HtableMapping *table,
+										const HtableIndex *index);
 
 /*
  * Raises 0A000 if an INSERT, or an UPDATE of these columns, could leave a row without its entry in an
@@ -99,8 +103,8 @@ extern void htable_indexes_check_write(const HtableMapping *table, Oid userid, C
 
 /* ---- index_stage.c: for scans whose desc->index is set ---- */
 
-/* Returns the ranges of the index's keys, without their salt, for these values of fdw_exprs. */
-extern HtableRangeSet *htable_index_ranges(const HtableScanDesc *desc, const HtableValues *values);
+/* Returns the unsalted key ranges to read in the scan's secondary index, given the current values of fdw_exprs. */
+extern HtableRangeSet *htable_index_key_ranges_to_scan(const HtableScanDesc *desc, const HtableValues *values);
 
 /* Returns the ranges of index keys whose leading parts, given by `used`, equal the slot's values. */
 extern HtableRangeSet *htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table,
@@ -108,16 +112,16 @@ extern HtableRangeSet *htable_index_ranges_of_row(const HtableIndex *index, cons
 
 /* Does this failure to read an index make the scan fall back to the table, rather than raise an error? */
 static inline bool
-htable_index_is_unreadable(rc_status status)
+htable_status_means_index_unreadable(rc_status status)
 {
 	return status == RC_TABLE_MISSING || status == RC_NAMESPACE_MISSING || status == RC_TABLE_DISABLED ||
 		status == RC_FAMILY_MISSING || status == RC_ACCESS_DENIED;
 }
 
 /*
- * Sets *position to an index key that lies in the result of htable_index_ranges for all operand values that the slot's
- * row matches.  Returns false if the row can match none.
+ * Sets *position to an index key for the slot's row, so that the row can be matched with key ranges of the index: the
+ * key lies in the ranges of any operand values that the row satisfies. Returns false if no values can match the row.
  */
-extern bool htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position);
+extern bool htable_index_key_for_row(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position);
 
 #endif							/* HTABLE_INDEX_H */

@@ -24,11 +24,11 @@ enum
 	PART_NOT_NULL
 };
 
-#define LAYOUT_FIRST_PART	2
+#define LAYOUT_FIRST_KEY_PART_INDEX	2
 
 /* Gives a column a codec in encoding "phoenix".  A NULL type is the default for the SQL type. */
 static void
-set_codec(HtableColumn *column, Oid typid, const char *type, int length, bool descending, bool in_key)
+set_phoenix_codec(HtableColumn *column, Oid typid, const char *type, int length, bool descending, bool in_key)
 {
 	HtableColumnOptions options = {
 		.column = in_key ? ":key" : NULL,.encoding = HTABLE_ENCODING_PHOENIX,.phoenix_type = (char *) type,
@@ -40,7 +40,7 @@ set_codec(HtableColumn *column, Oid typid, const char *type, int length, bool de
 
 /* Sets up an index key part of type DECIMAL or VARCHAR to represent a fixed-width column of the table. */
 static void
-widen_key_part(HtableKeyPart *part, const HtableColumn *of_table)
+make_key_part_variable_width(HtableKeyPart *part, const HtableColumn *of_table)
 {
 	const HtableCodec *codec = of_table->codec;
 	const char *type = codec->encoding == HTABLE_ENCODING_PHOENIX ?
@@ -49,18 +49,18 @@ widen_key_part(HtableKeyPart *part, const HtableColumn *of_table)
 
 	part->narrow = palloc(sizeof(HtableColumn));
 	*part->narrow = *of_table;
-	/* Unlike a key, the cell of a CHAR may have control characters. */
-	set_codec(part->narrow, base, type, codec->width, false, base != BPCHAROID);
+	/* A CHAR value that is stored in a cell may contain control characters, unlike one in a row key. */
+	set_phoenix_codec(part->narrow, base, type, codec->width, false, base != BPCHAROID);
 	part->column->typid = base;
 	part->column->codec->canonical &= part->narrow->codec->canonical;
 }
 
 /*
- * Can an index key part of type `wide` represent this column?  Floats cannot: that would need Java's choice of decimal
- * digits.
+ * Can an index key part of the variable-width type `wide` represent this fixed-width column? It cannot for floats,
+ * since that would need Java's choice of decimal digits.
  */
 static bool
-can_widen(const HtableColumn *of_table, rc_phoenix_type wide)
+fits_variable_width_type(const HtableColumn *of_table, rc_phoenix_type wide)
 {
 	const HtableCodec *codec = of_table->codec;
 
@@ -77,7 +77,7 @@ can_widen(const HtableColumn *of_table, rc_phoenix_type wide)
  * table that the index lacks get the position -1.
  */
 static HtableIndex *
-make_index(const HtableMapping *table, HtableMapping *entries, List *layout)
+make_index_from_mapping(const HtableMapping *table, HtableMapping *entries, List *layout)
 {
 	HtableIndex *index = palloc(sizeof(HtableIndex));
 
@@ -115,7 +115,8 @@ find_indexed_column(const HtableMapping *table, const HtablePhoenixDefinition *d
 			 !rc_bytes_equal(column->qualifier, phoenix_column->qualifier)))
 			continue;
 		if (htable_phoenix_column_of(definition, table, column) == phoenix_column &&
-			(column->codec->phoenix_type == type || (column->kind == HTABLE_COLUMN_CELL && can_widen(column, type))))
+			(column->codec->phoenix_type == type ||
+			 (column->kind == HTABLE_COLUMN_CELL && fits_variable_width_type(column, type))))
 			return column;
 	}
 	return NULL;
@@ -138,7 +139,10 @@ htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefin
 		const HtableColumn *column = find_indexed_column(table, definition, part->of_table, info->type);
 		bool		is_sized = info->type == RC_PHOENIX_CHAR || info->type == RC_PHOENIX_BINARY;
 
-		/* An entry loses the trailing zero bytes of a VARBINARY, and a descending BOOLEAN has two forms. */
+		/*
+		 * Unusable key parts include VARBINARY, whose trailing zero bytes an index key loses, and descending BOOLEAN,
+		 * which has two encodings.
+		 */
 		if (info->type == RC_PHOENIX_VARBINARY || (is_sized && part->own->size < 1) ||
 			(info->type == RC_PHOENIX_BOOLEAN && (part->own->descending || part->of_table->descending)) ||
 			(part->of_table->family == NULL && column == NULL))
@@ -152,7 +156,7 @@ htable_index_phoenix_layout(const HtableMapping *table, const HtablePhoenixDefin
 }
 
 static void
-make_phoenix_part(const HtableMapping *table, HtableMapping *entries, int position, const List *described)
+build_phoenix_index_key_part(const HtableMapping *table, HtableMapping *entries, int position, const List *described)
 {
 	HtableKeyPart *part = &entries->keys[position];
 	AttrNumber	attnum = list_nth_int(described, PART_ATTNUM);
@@ -162,7 +166,7 @@ make_phoenix_part(const HtableMapping *table, HtableMapping *entries, int positi
 	bool		is_widened = of_table != NULL && of_table->codec->phoenix_type != type;
 	Oid			typid;
 
-	/* A key part that no predicate can use needs only a type that finds its end. */
+	/* For a key part that no predicate can use, the type only serves to find where the part ends. */
 	if (of_table == NULL)
 		type = width > 0 ? RC_PHOENIX_BINARY : RC_PHOENIX_VARCHAR;
 	if (of_table != NULL && !is_widened)
@@ -174,16 +178,16 @@ make_phoenix_part(const HtableMapping *table, HtableMapping *entries, int positi
 		.attnum = attnum,.name = of_table != NULL ? of_table->name : "",.kind = HTABLE_COLUMN_KEY,.typid = typid,
 		.typmod = -1,.not_null = list_nth_int(described, PART_NOT_NULL),.part = position
 	};
-	set_codec(part->column, typid, rc_phoenix_info_of(type)->name, width,
-			  list_nth_int(described, PART_DESCENDING), true);
+	set_phoenix_codec(part->column, typid, rc_phoenix_info_of(type)->name, width,
+					  list_nth_int(described, PART_DESCENDING), true);
 	htable_keypart_init(part, entries, &(HtableColumnOptions) {0}, position == entries->nkeys - 1);
 	part->cuts = part->last || (part[1].cuts && part[1].may_be_empty);
 	if (is_widened)
-		widen_key_part(part, of_table);
+		make_key_part_variable_width(part, of_table);
 }
 
 HtableIndex *
-htable_index_of_phoenix(const HtableMapping *table, const char *name, uint64 fingerprint, List *layout)
+htable_make_phoenix_index(const HtableMapping *table, const char *name, uint64 fingerprint, List *layout)
 {
 	HtableMapping *entries = palloc0(sizeof(HtableMapping));
 	HtableIndex *index;
@@ -194,11 +198,11 @@ htable_index_of_phoenix(const HtableMapping *table, const char *name, uint64 fin
 	*entries->options = *table->options;
 	entries->options->salt_buckets = intVal(lsecond(layout));
 	entries->key_prefix = htable_text_bytes("");
-	entries->nkeys = list_length(layout) - LAYOUT_FIRST_PART;
+	entries->nkeys = list_length(layout) - LAYOUT_FIRST_KEY_PART_INDEX;
 	entries->keys = palloc0(sizeof(HtableKeyPart) * entries->nkeys);
 	for (int i = entries->nkeys - 1; i >= 0; i--)
-		make_phoenix_part(table, entries, i, list_nth(layout, LAYOUT_FIRST_PART + i));
-	index = make_index(table, entries, layout);
+		build_phoenix_index_key_part(table, entries, i, list_nth(layout, LAYOUT_FIRST_KEY_PART_INDEX + i));
+	index = make_index_from_mapping(table, entries, layout);
 	index->fingerprint = fingerprint;
 	return index;
 }
@@ -206,13 +210,13 @@ htable_index_of_phoenix(const HtableMapping *table, const char *name, uint64 fin
 /* ---- the indexes of applications ---- */
 
 static bool
-is_integer(Oid typid)
+is_integer_type(Oid typid)
 {
 	return typid == INT2OID || typid == INT4OID || typid == INT8OID;
 }
 
 static Oid
-compared_type(const HtableColumn *column)
+base_type_for_comparison(const HtableColumn *column)
 {
 	Oid			base = getBaseType(column->typid);
 
@@ -221,7 +225,7 @@ compared_type(const HtableColumn *column)
 
 /* Do two codecs of one type write the same bytes, apart from Phoenix's inversion for descending order? */
 static bool
-have_same_bytes(const HtableCodec *a, const HtableCodec *b)
+codecs_write_same_bytes(const HtableCodec *a, const HtableCodec *b)
 {
 	return a->encoding == b->encoding && a->phoenix_type == b->phoenix_type && a->width == b->width &&
 		a->is_unsigned == b->is_unsigned && a->is_offset == b->is_offset && htable_same_format(a, b) &&
@@ -233,12 +237,12 @@ have_same_bytes(const HtableCodec *a, const HtableCodec *b)
  * a mismatch.
  */
 static const char *
-match_part(const HtableMapping *table, HtableKeyPart *part)
+match_key_part_to_column(const HtableMapping *table, HtableKeyPart *part)
 {
 	HtableColumn *column = part->column;
 	AttrNumber	attnum = get_attnum(table->relid, column->name);
 	const HtableColumn *of_table = attnum > 0 ? table->columns[attnum - 1] : NULL;
-	Oid			own_type = compared_type(column);
+	Oid			own_type = base_type_for_comparison(column);
 	Oid			table_type;
 
 	if (of_table == NULL || (of_table->kind != HTABLE_COLUMN_KEY && of_table->kind != HTABLE_COLUMN_CELL))
@@ -246,20 +250,20 @@ match_part(const HtableMapping *table, HtableKeyPart *part)
 	if (of_table->missing.data != NULL)
 		return psprintf("Column \"%s\" of the table has the option \"missing\".", column->name);
 	column->attnum = attnum;
-	table_type = compared_type(of_table);
+	table_type = base_type_for_comparison(of_table);
 	if (own_type == table_type)
 		return of_table->kind == HTABLE_COLUMN_CELL || of_table->codec->canonical ||
-			have_same_bytes(column->codec, of_table->codec) ? NULL :
+			codecs_write_same_bytes(column->codec, of_table->codec) ? NULL :
 			psprintf("Column \"%s\" has another encoding than in the table, where one value may be several row keys.",
 					 column->name);
-	if (of_table->kind == HTABLE_COLUMN_CELL && is_integer(own_type) && is_integer(table_type))
+	if (of_table->kind == HTABLE_COLUMN_CELL && is_integer_type(own_type) && is_integer_type(table_type))
 		return NULL;
 	if (of_table->kind == HTABLE_COLUMN_CELL &&
-		((own_type == NUMERICOID && is_integer(table_type) && !column->codec->equality_only) ||
+		((own_type == NUMERICOID && is_integer_type(table_type) && !column->codec->equality_only) ||
 		 ((own_type == NUMERICOID || own_type == TEXTOID) && part->end == HTABLE_PART_PHOENIX &&
-		  can_widen(of_table, column->codec->phoenix_type))))
+		  fits_variable_width_type(of_table, column->codec->phoenix_type))))
 	{
-		widen_key_part(part, of_table);
+		make_key_part_variable_width(part, of_table);
 		return NULL;
 	}
 	return psprintf("Column \"%s\" is of type %s, but of type %s in the table.",
@@ -267,7 +271,7 @@ match_part(const HtableMapping *table, HtableKeyPart *part)
 }
 
 HtableIndex *
-htable_index_of_application(const HtableMapping *table, HtableMapping *entries, const char **obstacle)
+htable_make_application_index(const HtableMapping *table, HtableMapping *entries, const char **obstacle)
 {
 	List	   *layout = NIL;
 	HtableIndex *index;
@@ -276,13 +280,13 @@ htable_index_of_application(const HtableMapping *table, HtableMapping *entries, 
 	{
 		const HtableCodec *codec = part->column->codec;
 
-		if ((*obstacle = match_part(table, part)) != NULL)
+		if ((*obstacle = match_key_part_to_column(table, part)) != NULL)
 			return NULL;
 		layout = list_concat(layout, list_make4_int(part->column->attnum, (int) codec->typid, codec->encoding,
 													codec->key_order));
 		layout = list_concat(layout, list_make4_int(codec->equality_only, codec->canonical, part->end, part->nullable));
 	}
-	index = make_index(table, entries, layout);
+	index = make_index_from_mapping(table, entries, layout);
 	for (int i = 0; i < table->nkeys; i++)
 	{
 		if (index->parts[i] >= 0)
@@ -300,7 +304,8 @@ htable_index_of_application(const HtableMapping *table, HtableMapping *entries, 
  * Datum may lose nanoseconds or the original encoded form.
  */
 static bool
-append_part(const HtableKeyPart *from, rc_bytes bytes, const HtableKeyPart *to, StringInfo key, int *kept)
+append_index_part_to_row_key(const HtableKeyPart *from, rc_bytes bytes, const HtableKeyPart *to,
+							 StringInfo key, int *kept)
 {
 	HtableCodec *codec = from->column->codec;
 	int			begin = key->len;
@@ -309,7 +314,7 @@ append_part(const HtableKeyPart *from, rc_bytes bytes, const HtableKeyPart *to, 
 
 	if (htable_codec_is_null(codec, bytes))
 		return htable_keypart_put(to, (Datum) 0, true, NULL, key, kept);
-	if (!have_same_bytes(codec, to->column->codec))
+	if (!codecs_write_same_bytes(codec, to->column->codec))
 		return htable_codec_decode_key(codec, bytes, &value, &bad) &&
 			htable_keypart_put(to, value, false, NULL, key, kept);
 	if ((to->end == HTABLE_PART_WIDTH && bytes.len != to->length) ||
@@ -323,7 +328,7 @@ append_part(const HtableKeyPart *from, rc_bytes bytes, const HtableKeyPart *to, 
 }
 
 bool
-htable_index_row_key(const HtableIndex *index, const HtableMapping *table, rc_bytes entry, StringInfo key)
+htable_row_key_from_index_entry(const HtableIndex *index, const HtableMapping *table, rc_bytes entry, StringInfo key)
 {
 	const HtableMapping *entries = index->entries;
 	size_t		head = Min(entries->key_prefix.len + (entries->options->salt_buckets > 0), entry.len);
@@ -344,7 +349,8 @@ htable_index_row_key(const HtableIndex *index, const HtableMapping *table, rc_by
 	kept = key->len;
 	for (int i = 0; i < table->nkeys; i++)
 	{
-		if (!append_part(&entries->keys[index->parts[i]], parts[index->parts[i]], &table->keys[i], key, &kept))
+		if (!append_index_part_to_row_key(&entries->keys[index->parts[i]], parts[index->parts[i]],
+										  &table->keys[i], key, &kept))
 			return false;
 	}
 	key->len = kept;

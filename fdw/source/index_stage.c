@@ -18,17 +18,18 @@
 #include "utils/plancache.h"
 
 /*
- * Index entries deleted within this time still count as candidates.  It covers HBase's tolerance for clock skew
- * (hbase.master.maxclockskew), and a write that is slow to delete its old entry.
+ * Index entries that were deleted within this time are still used to find rows. The time covers HBase's tolerance for
+ * clock skew (hbase.master.maxclockskew), and a write that is slow to delete its old entry.
  */
-#define RECENT_DELETE_MS	60000
+#define DELETED_ENTRY_GRACE_MS	60000
 
 typedef struct IndexStage
 {
 	HtableSource source;
-	const char *fallback;		/* Why a run has scanned the table, or NULL. */
+	/* Why the table was scanned instead of the index; NULL if that has not happened. */
+	const char *table_scan_reason;
 
-	/* State of the current run. */
+	/* State of the current execution of the scan, which ends with a rescan. */
 	HtableFetch fetch;
 	bool		input_is_open;
 	rc_range   *keys;
@@ -48,14 +49,14 @@ index_plan_item(const HtableScanDesc *desc, HtableIndexPrivate item)
 static void
 index_stage_begin(HtableSource *source)
 {
-	source->desc->index = htable_index_restore(source->desc->mapping,
-											   htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX));
+	source->desc->index = htable_index_rebuild_from_plan(source->desc->mapping,
+														 htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX));
 }
 
 /* ---- ranges of entries ---- */
 
 HtableRangeSet *
-htable_index_ranges(const HtableScanDesc *desc, const HtableValues *values)
+htable_index_key_ranges_to_scan(const HtableScanDesc *desc, const HtableValues *values)
 {
 	int			first = intVal(index_plan_item(desc, HTABLE_INDEX_FIRST_EXPR));
 	HtableValues own = {values->n - first, values->values + first, values->nulls + first, values->types + first};
@@ -84,9 +85,9 @@ htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table,
 	return htable_pushdown_ranges(conds, entries, &values);
 }
 
-/* The position is the index key at which a search for the row's own values would begin. */
+/* Computes the index key at which a search for the indexed values of the slot's row would begin. */
 bool
-htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position)
+htable_index_key_for_row(const HtableScanDesc *desc, const TupleTableSlot *slot, rc_bytes *position)
 {
 	Bitmapset  *used = htable_pushdown_parts(index_plan_item(desc, HTABLE_INDEX_CONDS));
 	const HtableRangeSet *set = htable_index_ranges_of_row(desc->index, desc->mapping, used, slot);
@@ -102,7 +103,7 @@ htable_index_position(const HtableScanDesc *desc, const TupleTableSlot *slot, rc
 /* ---- candidates ---- */
 
 static void
-open_entries(IndexStage *stage, const HtableRequest *request, const HtableRangeSet *ranges)
+open_index_table_scanner(IndexStage *stage, const HtableRequest *request, const HtableRangeSet *ranges)
 {
 	HtableScanDesc *desc = stage->source.desc;
 	const HtableMapping *entries = desc->index->entries;
@@ -124,7 +125,7 @@ open_entries(IndexStage *stage, const HtableRequest *request, const HtableRangeS
 
 /* Do delete markers older than `time` hide all cells of the index entry?  A family's markers precede its cells. */
 static bool
-was_deleted_before(const rc_row *entry, int64 time)
+index_entry_deleted_before(const rc_row *entry, int64 time)
 {
 	const rc_cell *marker = NULL;
 
@@ -139,9 +140,9 @@ was_deleted_before(const rc_row *entry, int64 time)
 	return true;
 }
 
-/* Adds a candidate row key.  Returns false if the candidates now exceed work_mem. */
+/* Adds a row key that the index lists to stage->keys. Returns false if the keys now exceed work_mem. */
 static bool
-add_key(IndexStage *stage, rc_bytes key)
+add_candidate_row_key(IndexStage *stage, rc_bytes key)
 {
 	if (stage->nkeys == stage->capacity)
 	{
@@ -159,25 +160,25 @@ add_key(IndexStage *stage, rc_bytes key)
  * the table many times, or could use another index.
  */
 static const char *
-abandon_index(IndexStage *stage, const char *reason, bool replans)
+stop_using_index(IndexStage *stage, const char *reason, bool discard_plans)
 {
 	if (stage->source.desc->index != NULL)
 		stage->source.desc->index->is_lost = true;
-	if (replans)
+	if (discard_plans)
 		ResetPlanCache();
 	return reason;
 }
 
 static const char *
-handle_read_failure(IndexStage *stage, const rc_error *err)
+fall_back_or_raise_index_error(IndexStage *stage, const rc_error *err)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 
-	if (!htable_index_is_unreadable(err->status))
+	if (!htable_status_means_index_unreadable(err->status))
 		htable_raise(desc->connection, desc->index->entries->table_name, err);
-	htable_index_avoid(desc->connection, desc->mapping, desc->index);
-	return abandon_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
-						 "The index is missing or disabled in HBase.", true);
+	htable_index_avoid_in_plans(desc->connection, desc->mapping, desc->index);
+	return stop_using_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
+							"The index is missing or disabled in HBase.", true);
 }
 
 /*
@@ -185,11 +186,14 @@ handle_read_failure(IndexStage *stage, const rc_error *err)
  * incomplete.
  */
 static const char *
-collect_row_keys(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext scratch)
+collect_row_keys_of_entries(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext scratch)
 {
 	const HtableScanDesc *desc = stage->source.desc;
-	/* An application's delete marker may have the timestamp of the cells that it hides. */
-	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - RECENT_DELETE_MS;
+	/*
+	 * In an application's index, a delete marker may have the timestamp of the deleted cells rather than the time of
+	 * the deletion, so deleted entries of any age count.
+	 */
+	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - DELETED_ENTRY_GRACE_MS;
 	const rc_row *entry;
 	StringInfoData buffer;
 	rc_error	err;
@@ -205,38 +209,41 @@ collect_row_keys(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext 
 		CHECK_FOR_INTERRUPTS();
 		if (entry == NULL)
 			return NULL;
-		if (was_deleted_before(entry, since))
+		if (index_entry_deleted_before(entry, since))
 			continue;
 		caller = MemoryContextSwitchTo(scratch);
-		is_valid = htable_index_row_key(desc->index, desc->mapping, entry->key, &buffer);
+		is_valid = htable_row_key_from_index_entry(desc->index, desc->mapping, entry->key, &buffer);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(scratch);
 		key = (rc_bytes) {(const uint8_t *) buffer.data, buffer.len};
 		if (!is_valid)
 			return "An entry of the index is malformed.";
-		if (htable_ranges_contain(wanted, htable_salt_skip(desc->mapping, key)) && !add_key(stage, key))
+		if (htable_ranges_contain(wanted, htable_salt_skip(desc->mapping, key)) && !add_candidate_row_key(stage, key))
 			return too_many_keys;
 	}
-	return handle_read_failure(stage, &err);
+	return fall_back_or_raise_index_error(stage, &err);
 }
 
-/* Returns why the table must be scanned, or NULL. */
+/* Returns the reason why the index is unusable now, so that the table must be scanned; NULL if it is usable. */
 static const char *
-check_index(IndexStage *stage)
+why_index_is_unusable(IndexStage *stage)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 	const char *obstacle;
 
 	if (desc->index != NULL && desc->index->is_lost)
-		return stage->fallback;
+		return stage->table_scan_reason;
 	obstacle = desc->index == NULL ? "The index has changed." :
-		htable_index_obstacle(desc->connection, desc->mapping, desc->index);
-	return obstacle != NULL ? abandon_index(stage, obstacle, true) : NULL;
+		htable_why_index_is_unreadable(desc->connection, desc->mapping, desc->index);
+	return obstacle != NULL ? stop_using_index(stage, obstacle, true) : NULL;
 }
 
-/* Fills stage->keys, or returns why the table must be scanned. */
+/*
+ * Fills stage->keys with the row keys that the index lists, and returns NULL; or returns why the table must be scanned
+ * instead.
+ */
 static const char *
-find_keys(IndexStage *stage, const HtableRequest *request)
+read_row_keys_from_index(IndexStage *stage, const HtableRequest *request)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 	const HtableRangeSet *ranges;
@@ -245,31 +252,32 @@ find_keys(IndexStage *stage, const HtableRequest *request)
 	if (request->takes_all)
 		return "One scan has read the rows for all executions.";
 	if (!htable_enable_index)
-		return abandon_index(stage, "\"htable_fdw.enable_index\" is off.", false);
+		return stop_using_index(stage, "\"htable_fdw.enable_index\" is off.", false);
 	if (request->as_of.time_to != PG_INT64_MAX)
-		return abandon_index(stage, "The table is read as of a moment.", false);
-	if ((obstacle = check_index(stage)) != NULL)
+		return stop_using_index(stage, "The table is read as of a moment.", false);
+	if ((obstacle = why_index_is_unusable(stage)) != NULL)
 		return obstacle;
 	ranges = htable_salt_ranges(desc->index->entries, request->entries != NULL ? request->entries :
-								htable_index_ranges(desc, &request->values));
+								htable_index_key_ranges_to_scan(desc, &request->values));
 	stage->nkeys = stage->bytes = 0;
 	stage->capacity = 16;
 	stage->keys = palloc_array(rc_range, stage->capacity);
 	if (ranges->nranges == 0)
 		return NULL;
-	open_entries(stage, request, ranges);
-	obstacle = collect_row_keys(stage, request->ranges,
-								AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry",
-													  ALLOCSET_SMALL_SIZES));
+	open_index_table_scanner(stage, request, ranges);
+	obstacle = collect_row_keys_of_entries(stage, request->ranges,
+										   AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry",
+																 ALLOCSET_SMALL_SIZES));
 	htable_fetch_close(&stage->fetch, false);
-	/* A rebuild may have emptied the index meanwhile. */
-	return obstacle != NULL ? obstacle : check_index(stage);
+	/* Check the index again, since a rebuild may have emptied it while it was being read. */
+	return obstacle != NULL ? obstacle : why_index_is_unusable(stage);
 }
 
 /* ---- the stage ---- */
 
 /*
- * Opens the input for the candidate keys.  Returns true even without candidates, since the overlay stage may add rows.
+ * Opens the input stage for the row keys that the index lists. Returns true even if it lists none, since the
+ * transaction's uncommitted changes may add rows.
  */
 static bool
 index_stage_open(HtableSource *source, HtableRequest *request)
@@ -278,7 +286,7 @@ index_stage_open(HtableSource *source, HtableRequest *request)
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	const char *obstacle = find_keys(stage, request);
+	const char *obstacle = read_row_keys_from_index(stage, request);
 	rc_read    *read = &request->read;
 
 	MemoryContextSwitchTo(caller);
@@ -288,7 +296,7 @@ index_stage_open(HtableSource *source, HtableRequest *request)
 		request->has_too_many = obstacle == too_many_keys && request->entries != NULL;
 		if (request->has_too_many)
 			return false;
-		stage->fallback = obstacle;
+		stage->table_scan_reason = obstacle;
 		htable_request_check_full_scan(source->desc, request);
 	}
 	else
@@ -316,16 +324,16 @@ index_stage_close(HtableSource *source, HtableClose how)
 }
 
 static void
-index_stage_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+index_stage_explain(HtableSource *source, HtableExplainSection part, const HtableCounters *counters, ExplainState *es)
 {
-	const char *fallback = ((IndexStage *) source)->fallback;
+	const char *table_scan_reason = ((IndexStage *) source)->table_scan_reason;
 
 	if (part != HTABLE_EXPLAIN_QUALS)
 		return;
 	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key",
 											   strVal(index_plan_item(source->desc, HTABLE_INDEX_NAME))), es);
-	if (fallback != NULL)
-		ExplainPropertyText("Index Not Used", fallback, es);
+	if (table_scan_reason != NULL)
+		ExplainPropertyText("Index Not Used", table_scan_reason, es);
 }
 
 const HtableSourceOps htable_index_stage = {

@@ -21,29 +21,29 @@
 #include "utils/memutils.h"
 
 /* Number of rows between checks of the memory limit. */
-#define MEMORY_CHECK_ROWS	64
+#define ROWS_BETWEEN_MEMORY_CHECKS	64
 
 /* A cached inner row, with the values of the decoded columns. */
-typedef struct BatchRow
+typedef struct CachedInnerRow
 {
-	rc_bytes	key;			/* Row key without salt, or the row's position in the index. */
+	rc_bytes	key;			/* Unsalted row key; with a secondary index, the row's key in that index. */
 	int			sequence;		/* Order of arrival, since one HBase row may yield several SQL rows. */
-	ItemPointerData tid;		/* Set for rows that the statement changes. */
+	ItemPointerData tid;		/* The row's ctid; set only if the statement changes the row. */
 	Datum	   *values;
 	bool	   *nulls;
-} BatchRow;
+} CachedInnerRow;
 
-typedef struct LookupStage
+typedef struct LookupJoinStage
 {
 	HtableSource source;
-	HtableOuterBatch *ahead;
-	int			first;			/* See HTABLE_LOOKUP_FIRST. */
-	List	   *expr_indexes;	/* See HTABLE_LOOKUP_EXPR_INDEXES. */
+	HtableOuterBatch *outer_batch;
+	int			first;			/* Index of this scan's first operand among an outer row's values. */
+	List	   *expr_indexes;	/* For each operand that an outer row supplies, its position in fdw_exprs. */
 
 	int		   *columns;		/* The decoded columns, as attnum - 1. */
 	int			ncolumns;
 
-	/* The matches of the outer rows [from, to) of this batch are cached. */
+	/* Sequence number of the batch of outer rows whose matches are cached, for the outer rows [from, to). */
 	uint64		batch;
 	int			from;
 	int			to;
@@ -52,7 +52,7 @@ typedef struct LookupStage
 
 	MemoryContext context;		/* Memory of the cached rows and ranges. */
 	MemoryContext row_context;	/* Memory for the row that is being read. */
-	BatchRow   *rows;
+	CachedInnerRow *rows;
 	int			nrows;
 	int			max_rows;
 
@@ -60,20 +60,20 @@ typedef struct LookupStage
 	const HtableRangeSet *current;	/* Key ranges of the outer row; NULL if its matches are not cached. */
 	int			range;
 	int			next;			/* Index of the next match in `rows`; -1 if it has yet to be searched. */
-} LookupStage;
+} LookupJoinStage;
 
 static void
-lookup_begin(HtableSource *source)
+lookup_stage_begin(HtableSource *source)
 {
-	LookupStage *lookup = (LookupStage *) source;
+	LookupJoinStage *lookup = (LookupJoinStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
 	List	   *planned = htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP);
 	int			param = intVal(list_nth(planned, HTABLE_LOOKUP_PARAM));
 	int			member = -1;
 
-	lookup->ahead = (HtableOuterBatch *) DatumGetPointer(estate->es_param_exec_vals[param].value);
-	lookup->ahead->scans = lappend(lookup->ahead->scans, desc->node);
+	lookup->outer_batch = (HtableOuterBatch *) DatumGetPointer(estate->es_param_exec_vals[param].value);
+	lookup->outer_batch->scans = lappend(lookup->outer_batch->scans, desc->node);
 	lookup->first = intVal(list_nth(planned, HTABLE_LOOKUP_FIRST));
 	lookup->expr_indexes = (List *) list_nth(planned, HTABLE_LOOKUP_EXPR_INDEXES);
 	lookup->columns = palloc(sizeof(int) * Max(desc->mapping->natts, 1));
@@ -89,7 +89,7 @@ lookup_begin(HtableSource *source)
 
 /* Copies a range set into a single allocation, since a batch has many sets. */
 static HtableRangeSet *
-copy_ranges(const HtableRangeSet *set)
+copy_range_set(const HtableRangeSet *set)
 {
 	Size		size = sizeof(HtableRangeSet) + sizeof(HtableRange) * set->nranges;
 	HtableRangeSet *copy;
@@ -122,10 +122,10 @@ copy_ranges(const HtableRangeSet *set)
 
 /* Returns the union of the table's or the index's key ranges for the outer rows [from, to).  Overwrites *values. */
 static HtableRangeSet *
-batch_ranges(LookupStage *lookup, const HtableValues *values, bool of_index, bool *gave_up)
+key_ranges_of_outer_batch(LookupJoinStage *lookup, const HtableValues *values, bool of_index, bool *gave_up)
 {
 	HtableScanDesc *desc = lookup->source.desc;
-	const HtableOuterBatch *ahead = lookup->ahead;
+	const HtableOuterBatch *outer_batch = lookup->outer_batch;
 	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
 	MemoryContext caller = MemoryContextSwitchTo(lookup->context);
 	List	   *sets = NIL;
@@ -133,20 +133,20 @@ batch_ranges(LookupStage *lookup, const HtableValues *values, bool of_index, boo
 	lookup->ranges = palloc(sizeof(HtableRangeSet *) * (lookup->to - lookup->from));
 	for (int row = lookup->from; row < lookup->to; row++)
 	{
-		Size		first = (Size) row * ahead->nvalues + lookup->first;
+		Size		first = (Size) row * outer_batch->nvalues + lookup->first;
 		const HtableRangeSet *set;
 		ListCell   *lc;
 
 		foreach(lc, lookup->expr_indexes)
 		{
-			values->values[lfirst_int(lc)] = ahead->values[first];
-			values->nulls[lfirst_int(lc)] = ahead->nulls[first++];
+			values->values[lfirst_int(lc)] = outer_batch->values[first];
+			values->nulls[lfirst_int(lc)] = outer_batch->nulls[first++];
 		}
 		MemoryContextSwitchTo(lookup->row_context);
-		set = of_index ? htable_index_ranges(desc, values) :
-			htable_skip_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), gave_up);
+		set = of_index ? htable_index_key_ranges_to_scan(desc, values) :
+			htable_skip_scan_key_ranges(desc, values, htable_pushdown_ranges(conds, desc->mapping, values), gave_up);
 		MemoryContextSwitchTo(lookup->context);
-		lookup->ranges[row - lookup->from] = copy_ranges(set);
+		lookup->ranges[row - lookup->from] = copy_range_set(set);
 		MemoryContextReset(lookup->row_context);
 	}
 	MemoryContextSwitchTo(caller);
@@ -157,18 +157,18 @@ batch_ranges(LookupStage *lookup, const HtableValues *values, bool of_index, boo
 
 /* Caches a copy of the slot's row, in a single allocation. */
 static void
-keep_row(LookupStage *lookup, rc_bytes key, const TupleTableSlot *slot)
+cache_inner_row(LookupJoinStage *lookup, rc_bytes key, const TupleTableSlot *slot)
 {
 	TupleDesc	desc = slot->tts_tupleDescriptor;
 	Size		size = (sizeof(Datum) + sizeof(bool)) * lookup->ncolumns + key.len;
-	BatchRow   *row;
+	CachedInnerRow *row;
 	char	   *to;
 
 	if (lookup->nrows == lookup->max_rows)
 	{
 		lookup->max_rows = lookup->max_rows * 2 + 64;
-		lookup->rows = lookup->rows == NULL ? palloc(sizeof(BatchRow) * lookup->max_rows) :
-			repalloc_huge(lookup->rows, sizeof(BatchRow) * lookup->max_rows);
+		lookup->rows = lookup->rows == NULL ? palloc(sizeof(CachedInnerRow) * lookup->max_rows) :
+			repalloc_huge(lookup->rows, sizeof(CachedInnerRow) * lookup->max_rows);
 	}
 	for (int i = 0; i < lookup->ncolumns; i++)
 	{
@@ -206,32 +206,32 @@ keep_row(LookupStage *lookup, rc_bytes key, const TupleTableSlot *slot)
 }
 
 static int
-compare_rows(const void *a, const void *b)
+compare_rows_by_key_and_arrival(const void *a, const void *b)
 {
-	const BatchRow *x = a;
-	const BatchRow *y = b;
+	const CachedInnerRow *x = a;
+	const CachedInnerRow *y = b;
 	int			cmp = htable_bytes_compare(x->key, y->key);
 
 	return cmp != 0 ? cmp : x->sequence - y->sequence;
 }
 
 static bool
-exceeds_hash_memory(const LookupStage *lookup)
+exceeds_hash_memory(const LookupJoinStage *lookup)
 {
-	return lookup->nrows % MEMORY_CHECK_ROWS == 0 && lookup->to - lookup->from > 1 &&
+	return lookup->nrows % ROWS_BETWEEN_MEMORY_CHECKS == 0 && lookup->to - lookup->from > 1 &&
 		MemoryContextMemAllocated(lookup->context, true) > get_hash_memory_limit();
 }
 
 /*
- * Sets *key to the position of the slot's row among the ranges of the outer rows.  Returns false if it lies in none of
- * them.
+ * Sets *key to the key by which the slot's row is matched with the outer rows' key ranges: its row key, or its key in
+ * the secondary index. Returns false if the row can match no outer row.
  */
 static bool
-find_position(const HtableScanDesc *desc, const HtableRequest *request, const rc_row *row, rc_bytes *key)
+compute_row_match_key(const HtableScanDesc *desc, const HtableRequest *request, const rc_row *row, rc_bytes *key)
 {
 	*key = htable_salt_skip(desc->mapping, row->key);
 	return desc->index == NULL ||
-		(htable_index_position(desc, desc->node->ss.ss_ScanTupleSlot, key) &&
+		(htable_index_key_for_row(desc, desc->node->ss.ss_ScanTupleSlot, key) &&
 		 htable_ranges_contain(request->entries, *key));
 }
 
@@ -240,32 +240,32 @@ find_position(const HtableScanDesc *desc, const HtableRequest *request, const rc
  * limit.
  */
 static bool
-read_outer_batch(LookupStage *lookup, int n)
+cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 {
 	HtableScanDesc *desc = lookup->source.desc;
-	HtableRequest request = {.values = htable_request_values(desc)};
+	HtableRequest request = {.values = htable_request_evaluate_operands(desc)};
 	HtableSourceRow row = {0};
 	bool		fits = true;
 
 	MemoryContextReset(lookup->context);
 	lookup->rows = NULL;
 	lookup->nrows = lookup->max_rows = 0;
-	lookup->batch = lookup->ahead->batch;
-	lookup->from = lookup->ahead->current;
+	lookup->batch = lookup->outer_batch->batch;
+	lookup->from = lookup->outer_batch->current;
 	lookup->to = lookup->from + n;
-	request.ranges = batch_ranges(lookup, &request.values, false, &request.gave_up);
+	request.ranges = key_ranges_of_outer_batch(lookup, &request.values, false, &request.gave_up);
 	if (desc->index != NULL)
-		request.entries = batch_ranges(lookup, &request.values, true, NULL);
+		request.entries = key_ranges_of_outer_batch(lookup, &request.values, true, NULL);
 	for (bool more = htable_source_open(lookup->source.input, &request); more && fits;)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(lookup->row_context);
 		rc_bytes	key;
 
 		more = htable_source_next(lookup->source.input, &row);
-		if (more && find_position(desc, &request, row.cells, &key))
+		if (more && compute_row_match_key(desc, &request, row.cells, &key))
 		{
 			MemoryContextSwitchTo(lookup->context);
-			keep_row(lookup, key, desc->node->ss.ss_ScanTupleSlot);
+			cache_inner_row(lookup, key, desc->node->ss.ss_ScanTupleSlot);
 		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(lookup->row_context);
@@ -277,10 +277,10 @@ read_outer_batch(LookupStage *lookup, int n)
 		lookup->to = lookup->from;
 		return false;
 	}
-	lookup->ahead->keys += n;
-	lookup->ahead->reads++;
+	lookup->outer_batch->keys += n;
+	lookup->outer_batch->reads++;
 	if (lookup->nrows > 1)
-		qsort(lookup->rows, lookup->nrows, sizeof(BatchRow), compare_rows);
+		qsort(lookup->rows, lookup->nrows, sizeof(CachedInnerRow), compare_rows_by_key_and_arrival);
 	return true;
 }
 
@@ -289,23 +289,24 @@ read_outer_batch(LookupStage *lookup, int n)
  * row alone.
  */
 static bool
-ensure_rows_read(LookupStage *lookup)
+ensure_matches_are_cached(LookupJoinStage *lookup)
 {
-	HtableOuterBatch *ahead = lookup->ahead;
+	HtableOuterBatch *outer_batch = lookup->outer_batch;
 
-	if (lookup->batch == ahead->batch && ahead->current >= lookup->from && ahead->current < lookup->to)
+	if (lookup->batch == outer_batch->batch && outer_batch->current >= lookup->from &&
+		outer_batch->current < lookup->to)
 		return true;
-	for (int n = Min(ahead->nrows - ahead->current, lookup->max_outer_rows); n > 1; n /= 4)
+	for (int n = Min(outer_batch->nrows - outer_batch->current, lookup->max_outer_rows); n > 1; n /= 4)
 	{
-		if (read_outer_batch(lookup, n))
+		if (cache_matches_of_outer_rows(lookup, n))
 		{
 			lookup->max_outer_rows = n > INT_MAX / 2 ? INT_MAX : Max(lookup->max_outer_rows, n * 2);
 			return true;
 		}
 		lookup->max_outer_rows = Max(n / 4, 1);
 	}
-	ahead->keys++;
-	ahead->reads++;
+	outer_batch->keys++;
+	outer_batch->reads++;
 	/* Later outer rows may have fewer matches, so try a batch again. */
 	lookup->max_outer_rows = Max(lookup->max_outer_rows, 2);
 	return false;
@@ -314,18 +315,19 @@ ensure_rows_read(LookupStage *lookup)
 /* ---- rows of one outer row ---- */
 
 static bool
-lookup_open(HtableSource *source, HtableRequest *request)
+lookup_stage_open(HtableSource *source, HtableRequest *request)
 {
-	LookupStage *lookup = (LookupStage *) source;
+	LookupJoinStage *lookup = (LookupJoinStage *) source;
 
-	lookup->current = ensure_rows_read(lookup) ? lookup->ranges[lookup->ahead->current - lookup->from] : NULL;
+	lookup->current = ensure_matches_are_cached(lookup) ?
+		lookup->ranges[lookup->outer_batch->current - lookup->from] : NULL;
 	lookup->range = 0;
 	lookup->next = -1;
 	return lookup->current != NULL || htable_source_open(source->input, request);
 }
 
 static bool
-is_above_range(rc_bytes key, const HtableRange *range)
+key_is_above_range(rc_bytes key, const HtableRange *range)
 {
 	int			cmp = range->has_upper ? htable_bytes_compare(key, range->upper) : -1;
 
@@ -333,13 +335,13 @@ is_above_range(rc_bytes key, const HtableRange *range)
 }
 
 static int
-first_row_in_range(const LookupStage *lookup, const HtableRange *range)
+first_cached_row_in_range(const LookupJoinStage *lookup, const HtableRange *range)
 {
-	return HTABLE_COUNT_BELOW(lookup->rows, lookup->nrows, BatchRow, key, range->lower, !range->lower_inclusive);
+	return HTABLE_COUNT_BELOW(lookup->rows, lookup->nrows, CachedInnerRow, key, range->lower, !range->lower_inclusive);
 }
 
 static void
-store_row_in_slot(const LookupStage *lookup, const BatchRow *row, TupleTableSlot *slot)
+store_row_in_slot(const LookupJoinStage *lookup, const CachedInnerRow *row, TupleTableSlot *slot)
 {
 	ExecClearTuple(slot);
 	memset(slot->tts_isnull, true, sizeof(bool) * slot->tts_tupleDescriptor->natts);
@@ -353,9 +355,9 @@ store_row_in_slot(const LookupStage *lookup, const BatchRow *row, TupleTableSlot
 }
 
 static bool
-lookup_next(HtableSource *source, HtableSourceRow *row)
+lookup_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
-	LookupStage *lookup = (LookupStage *) source;
+	LookupJoinStage *lookup = (LookupJoinStage *) source;
 	const HtableRangeSet *ranges = lookup->current;
 
 	if (ranges == NULL)
@@ -365,8 +367,8 @@ lookup_next(HtableSource *source, HtableSourceRow *row)
 		const HtableRange *range = &ranges->ranges[lookup->range];
 
 		if (lookup->next < 0)
-			lookup->next = first_row_in_range(lookup, range);
-		if (lookup->next < lookup->nrows && !is_above_range(lookup->rows[lookup->next].key, range))
+			lookup->next = first_cached_row_in_range(lookup, range);
+		if (lookup->next < lookup->nrows && !key_is_above_range(lookup->rows[lookup->next].key, range))
 		{
 			store_row_in_slot(lookup, &lookup->rows[lookup->next++], source->desc->node->ss.ss_ScanTupleSlot);
 			return true;
@@ -376,5 +378,5 @@ lookup_next(HtableSource *source, HtableSourceRow *row)
 }
 
 const HtableSourceOps htable_lookup_stage = {
-	sizeof(LookupStage),.begin = lookup_begin,.open = lookup_open,.next = lookup_next
+	sizeof(LookupJoinStage),.begin = lookup_stage_begin,.open = lookup_stage_open,.next = lookup_stage_next_row
 };

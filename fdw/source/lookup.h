@@ -27,7 +27,7 @@ typedef struct HtableOuterBatch
 	int64		reads;			/* Number of reads that the lookups took. */
 } HtableOuterBatch;
 
-/* Items of the List HTABLE_PRIVATE_LOOKUP. */
+/* Positions in the List of fdw_private that describes the inner scan of a lookup join (HTABLE_PRIVATE_LOOKUP). */
 typedef enum HtableLookupPrivate
 {
 	HTABLE_LOOKUP_PARAM,		/* Integer: ID of the executor parameter that points to the batch. */

@@ -13,16 +13,19 @@
 #include "fdw/decode/target.h"
 
 /*
- * Minimum planner cost of a scan that justifies two requests to the master, of about 0.3 ms each.  Such a scan tests
- * roughly 5 000 rows.
+ * Minimum planner cost of a scan for which the master is asked, before and after it, whether its families are MOB
+ * families. Each request takes about 0.3 ms; such a scan tests roughly 5 000 rows.
  */
-#define MOB_CHECK_MIN_COST	100.0
+#define MIN_SCAN_COST_FOR_MOB_CHECK	100.0
 
-/* Timeout of the first request to the master.  It is short, since the scan also works without an answer. */
+/*
+ * Timeout for asking the master about MOB families before a scan. It is short, since the scan also works without an
+ * answer.
+ */
 #define MOB_CHECK_TIMEOUT_MS	200
 
 static const HtableFamily *
-family_of(const HtableFamilies *families, const HtableColumn *column)
+find_family_of_column(const HtableFamilies *families, const HtableColumn *column)
 {
 	if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
 		return NULL;
@@ -38,14 +41,14 @@ htable_mob_check_begin(const HtableScanDesc *desc, Cost cost)
 	bool		marked = false;
 	rc_error	err;
 
-	if (cost < MOB_CHECK_MIN_COST || !htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE) ||
+	if (cost < MIN_SCAN_COST_FOR_MOB_CHECK || !htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE) ||
 		(target != NULL && target->operation != CMD_SELECT) ||
 		mapping->options->shape == HTABLE_SHAPE_CELLS || htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS) == NULL)
 		return false;
 	families = htable_families_now(desc->connection, mapping->table_name, MOB_CHECK_TIMEOUT_MS, &err);
 	for (int i = 0; families != NULL && i < mapping->natts + mapping->nmembers; i++)
 	{
-		const HtableFamily *family = family_of(families, mapping->columns[i]);
+		const HtableFamily *family = find_family_of_column(families, mapping->columns[i]);
 
 		if (family != NULL && !family->is_mob)
 			marked = mapping->columns[i]->never_mob = true;
@@ -64,7 +67,7 @@ htable_mob_check_end(const HtableScanDesc *desc)
 		htable_raise(desc->connection, mapping->table_name, &err);
 	for (int i = 0; i < mapping->natts + mapping->nmembers; i++)
 	{
-		const HtableFamily *family = family_of(families, mapping->columns[i]);
+		const HtableFamily *family = find_family_of_column(families, mapping->columns[i]);
 
 		if (family == NULL || !mapping->columns[i]->never_mob)
 			continue;

@@ -11,14 +11,14 @@
 #include "lib/ilist.h"
 
 /* Minimum response size for scans that share their memory: one HFile block. */
-#define MIN_FETCH_BYTES	(64 * 1024)
+#define MIN_SCAN_RESPONSE_BYTES	(64 * 1024)
 
 typedef struct OpenScan
 {
 	HtableSource source;
 	dlist_node	link;
 	const HtableRangeSet *ranges;	/* Key ranges of the scan; NULL unless the scan is in open_scans. */
-	const HtableRangeSet *later;	/* See HtableRequest.later. */
+	const HtableRangeSet *later;	/* Further key ranges that the scan will read by later requests, or NULL. */
 	const rc_row *row;			/* The row that the scan returned last, or NULL. */
 	bool		insert_reported;
 } OpenScan;
@@ -31,7 +31,7 @@ static dlist_head open_scans = DLIST_STATIC_INIT(open_scans);
  * the first HTABLE_ASYNC_SCANS.
  */
 static void
-share_memory(const HtableScanDesc *desc, rc_read *read)
+shrink_buffers_if_many_scans(const HtableScanDesc *desc, rc_read *read)
 {
 	dlist_iter	iter;
 	int			n = 1;
@@ -44,18 +44,18 @@ share_memory(const HtableScanDesc *desc, rc_read *read)
 	ratio = (double) HTABLE_ASYNC_SCANS / n;
 	read->scan_window = (size_t) (read->scan_window * ratio * ratio);
 	read->fetch_bytes = (size_t) Max(htable_session_options(desc->connection)->fetch_bytes * ratio * ratio,
-									 MIN_FETCH_BYTES);
+									 MIN_SCAN_RESPONSE_BYTES);
 }
 
 static bool
-open_scan_open(HtableSource *source, HtableRequest *request)
+register_and_open_scan(HtableSource *source, HtableRequest *request)
 {
 	OpenScan   *scan = (OpenScan *) source;
 
-	share_memory(source->desc, &request->read);
+	shrink_buffers_if_many_scans(source->desc, &request->read);
 	if (!htable_source_open(source->input, request))
 		return false;
-	/* The previous run must have left the list. */
+	/* The previous execution of this scan must have been removed from open_scans. */
 	Assert(scan->ranges == NULL);
 	/* A parallel scan has no ranges, but nothing can insert while it runs. */
 	scan->ranges = request->ranges;
@@ -67,7 +67,7 @@ open_scan_open(HtableSource *source, HtableRequest *request)
 }
 
 static bool
-open_scan_next(HtableSource *source, HtableSourceRow *row)
+fetch_and_remember_row(HtableSource *source, HtableSourceRow *row)
 {
 	bool		found = htable_source_next(source->input, row);
 
@@ -76,7 +76,7 @@ open_scan_next(HtableSource *source, HtableSourceRow *row)
 }
 
 static void
-open_scan_close(HtableSource *source, HtableClose how)
+unregister_scan(HtableSource *source, HtableClose how)
 {
 	OpenScan   *scan = (OpenScan *) source;
 
@@ -86,7 +86,7 @@ open_scan_close(HtableSource *source, HtableClose how)
 }
 
 const HtableSourceOps htable_open_scan_stage = {
-	sizeof(OpenScan),.open = open_scan_open,.next = open_scan_next,.close = open_scan_close
+	sizeof(OpenScan),.open = register_and_open_scan,.next = fetch_and_remember_row,.close = unregister_scan
 };
 
 /*
@@ -94,7 +94,7 @@ const HtableSourceOps htable_open_scan_stage = {
  * row, unless the row is new.
  */
 static bool
-key_lies_ahead(const OpenScan *scan, rc_bytes key, bool is_new)
+scan_may_still_reach_key(const OpenScan *scan, rc_bytes key, bool is_new)
 {
 	const HtableScanDesc *desc = scan->source.desc;
 	rc_bytes	unsalted = htable_salt_skip(desc->mapping, key);
@@ -133,7 +133,7 @@ htable_open_scans_meet(const EState *writes, const HtableMapping *mapping, rc_by
 		if (desc->node->ss.ps.state == writes || scan->insert_reported ||
 			desc->mapping->serverid != mapping->serverid ||
 			strcmp(desc->mapping->table_name, mapping->table_name) != 0 ||
-			!key_lies_ahead(scan, key, is_new))
+			!scan_may_still_reach_key(scan, key, is_new))
 			continue;
 		scan->insert_reported = true;
 		return desc->mapping->relname;

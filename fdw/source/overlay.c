@@ -12,24 +12,27 @@
 
 #include "utils/memutils.h"
 
-/* Changed rows are read in growing batches.  The first is small, since a LIMIT may need no more. */
-#define FIRST_BATCH_ROWS	16
-#define MAX_BATCH_ROWS		512
+/*
+ * Number of rows with uncommitted changes in the first batch read from HBase. Later batches grow; the first is small,
+ * since a LIMIT may need no more.
+ */
+#define FIRST_BATCH_CHANGED_ROWS	16
+#define MAX_CHANGED_ROWS_PER_BATCH		512
 
-typedef struct Overlay
+typedef struct UncommittedOverlay
 {
 	HtableSource source;
 	HtablePending *pending;
 	CommandId	before;			/* The scan sees the changes of commands before this command ID. */
 
-	/* State of the current run. */
+	/* State of the current execution of the scan, which ends with a rescan. */
 	MemoryContext context;
 	const rc_range *ranges;		/* Key ranges of the read. */
 	int			nranges;
 	int			range;			/* Index of the current range. */
 	rc_bytes	from;			/* Forward scans: the search for changed rows continues at this key. */
 	bool		inclusive;
-	/* Reversed scans: the search continues below this key; empty at the start of a range. */
+	/* Reversed scans: the search for changed rows continues below this key; empty at the start of a range. */
 	rc_bytes	to;
 	rc_bytes   *keys;			/* If salt buckets are merged: all changed keys in scan order; else NULL. */
 	int			nkeys;
@@ -40,7 +43,7 @@ typedef struct Overlay
 	bool		is_bypassed;	/* Reads with as_of and raw reads show no uncommitted changes. */
 	int64		time_from;		/* Lower bound on cell timestamps, for the shapes versions and cells. */
 
-	/* The current batch of changed rows. */
+	/* The current batch of rows that this transaction has changed. */
 	MemoryContext batch_context;
 	rc_row	   *batch;
 	int			nbatch;
@@ -49,12 +52,12 @@ typedef struct Overlay
 
 	const rc_row *stored;		/* Next unchanged row from HBase; NULL if not yet fetched, or at the end. */
 	bool		ended;
-} Overlay;
+} UncommittedOverlay;
 
 static void
-overlay_begin(HtableSource *source)
+overlay_stage_begin(HtableSource *source)
 {
-	Overlay    *overlay = (Overlay *) source;
+	UncommittedOverlay *overlay = (UncommittedOverlay *) source;
 
 	overlay->pending = source->desc->pending;
 	overlay->before = source->desc->command;
@@ -66,13 +69,13 @@ overlay_begin(HtableSource *source)
 /* ---- the changed rows of a (re)scan ---- */
 
 static bool
-is_point(const rc_range *range)
+range_is_single_key(const rc_range *range)
 {
 	return range->start_inclusive && range->stop_inclusive && rc_bytes_equal(range->start, range->stop);
 }
 
 static bool
-is_below_stop(const rc_range *range, rc_bytes key)
+key_is_below_range_stop(const rc_range *range, rc_bytes key)
 {
 	int			cmp = range->stop.len == 0 ? -1 : htable_bytes_compare(key, range->stop);
 
@@ -80,7 +83,7 @@ is_below_stop(const rc_range *range, rc_bytes key)
 }
 
 static bool
-is_above_start(const rc_range *range, rc_bytes key)
+key_is_above_range_start(const rc_range *range, rc_bytes key)
 {
 	int			cmp = htable_bytes_compare(key, range->start);
 
@@ -88,7 +91,7 @@ is_above_start(const rc_range *range, rc_bytes key)
 }
 
 static rc_bytes
-sort_key_of(const Overlay *overlay, rc_bytes key)
+key_without_salt(const UncommittedOverlay *overlay, rc_bytes key)
 {
 	size_t		salt_len = Min((size_t) overlay->salt_len, key.len);
 
@@ -96,14 +99,15 @@ sort_key_of(const Overlay *overlay, rc_bytes key)
 }
 
 static int
-compare_keys(const void *a, const void *b, void *arg)
+compare_keys_ignoring_salt(const void *a, const void *b, void *arg)
 {
-	return htable_bytes_compare(sort_key_of(arg, *(const rc_bytes *) a), sort_key_of(arg, *(const rc_bytes *) b));
+	return htable_bytes_compare(key_without_salt(arg, *(const rc_bytes *) a),
+								key_without_salt(arg, *(const rc_bytes *) b));
 }
 
 /* Makes a range of the read the current one.  An index out of bounds means that no range is left. */
 static void
-begin_range(Overlay *overlay, int range)
+set_current_key_range(UncommittedOverlay *overlay, int range)
 {
 	overlay->range = range;
 	overlay->to = (rc_bytes) {(const uint8_t *) "", 0};
@@ -115,28 +119,29 @@ begin_range(Overlay *overlay, int range)
 
 /* For a scan that merges salt buckets: collects in scan order the changed keys whose unsalted part lies in a range. */
 static void
-collect_salted_keys(Overlay *overlay)
+collect_changed_salted_keys(UncommittedOverlay *overlay)
 {
-	HtableVisibleChange *seen = palloc(sizeof(HtableVisibleChange) * MAX_BATCH_ROWS);
+	HtableVisibleChange *seen = palloc(sizeof(HtableVisibleChange) * MAX_CHANGED_ROWS_PER_BATCH);
 	rc_bytes	from = {(const uint8_t *) "", 0};
 	int			n;
 
 	overlay->keys = palloc_extended(sizeof(rc_bytes) * Max(htable_pending_count(overlay->pending), 1), MCXT_ALLOC_HUGE);
-	while ((n = htable_pending_walk(overlay->pending, from, from.len == 0, overlay->before, MAX_BATCH_ROWS, seen)) > 0)
+	while ((n = htable_pending_walk(overlay->pending, from, from.len == 0, overlay->before,
+									MAX_CHANGED_ROWS_PER_BATCH, seen)) > 0)
 	{
 		for (int i = 0; i < n; i++)
 		{
-			rc_bytes	key = sort_key_of(overlay, seen[i].key);
+			rc_bytes	key = key_without_salt(overlay, seen[i].key);
 			int			low = HTABLE_COUNT_BELOW(overlay->ranges, overlay->nranges, rc_range, start, key, true);
 
 			/* ranges[low - 1] is the last range that begins at or before the key. */
-			if (low > 0 && is_above_start(&overlay->ranges[low - 1], key) &&
-				is_below_stop(&overlay->ranges[low - 1], key))
+			if (low > 0 && key_is_above_range_start(&overlay->ranges[low - 1], key) &&
+				key_is_below_range_stop(&overlay->ranges[low - 1], key))
 				overlay->keys[overlay->nkeys++] = seen[i].key;
 		}
 		from = seen[n - 1].key;
 	}
-	qsort_arg(overlay->keys, overlay->nkeys, sizeof(rc_bytes), compare_keys, overlay);
+	qsort_arg(overlay->keys, overlay->nkeys, sizeof(rc_bytes), compare_keys_ignoring_salt, overlay);
 	for (int i = 0, j = overlay->nkeys - 1; i < j && overlay->reversed; i++, j--)
 	{
 		rc_bytes	key = overlay->keys[i];
@@ -147,9 +152,9 @@ collect_salted_keys(Overlay *overlay)
 }
 
 static bool
-overlay_open(HtableSource *source, HtableRequest *request)
+overlay_stage_open(HtableSource *source, HtableRequest *request)
 {
-	Overlay    *overlay = (Overlay *) source;
+	UncommittedOverlay *overlay = (UncommittedOverlay *) source;
 	rc_read    *read = &request->read;
 	MemoryContext caller;
 
@@ -158,8 +163,11 @@ overlay_open(HtableSource *source, HtableRequest *request)
 	if (overlay->is_bypassed)
 		return htable_source_open(source->input, request);
 	MemoryContextReset(overlay->context);
-	/* Each row from HBase is looked up among the changes, which is fast in key order. */
-	read->any_order = read->any_order && htable_pending_count(overlay->pending) < MAX_BATCH_ROWS;
+	/*
+	 * Accept unordered rows only if there are few uncommitted changes: each row from HBase is looked up among them,
+	 * which is fast only in key order.
+	 */
+	read->any_order = read->any_order && htable_pending_count(overlay->pending) < MAX_CHANGED_ROWS_PER_BATCH;
 	overlay->ranges = read->ranges;
 	overlay->nranges = (int) read->nranges;
 	overlay->keys = NULL;
@@ -170,17 +178,17 @@ overlay_open(HtableSource *source, HtableRequest *request)
 	overlay->reversed = read->reversed;
 	overlay->batch = NULL;
 	overlay->nbatch = overlay->next = 0;
-	overlay->batch_limit = FIRST_BATCH_ROWS;
+	overlay->batch_limit = FIRST_BATCH_CHANGED_ROWS;
 	overlay->stored = NULL;
 	overlay->ended = false;
-	begin_range(overlay, read->reversed ? overlay->nranges - 1 : 0);
+	set_current_key_range(overlay, read->reversed ? overlay->nranges - 1 : 0);
 	if (read->salt_buckets > 0)
 	{
 		caller = MemoryContextSwitchTo(overlay->context);
-		collect_salted_keys(overlay);
+		collect_changed_salted_keys(overlay);
 		MemoryContextSwitchTo(caller);
 	}
-	/* HBase may send every changed row, only for it to be dropped here. */
+	/* Raise the limit, since the rows that the transaction has changed are dropped from HBase's result here. */
 	if (read->limit > 0)
 		read->limit += (uint64) htable_pending_count(overlay->pending);
 	return htable_source_open(source->input, request);
@@ -189,15 +197,15 @@ overlay_open(HtableSource *source, HtableRequest *request)
 /* ---- batches of changed rows ---- */
 
 /* A growing array of changed rows in scan order, in the current memory context. */
-typedef struct ChangeList
+typedef struct ChangedRowList
 {
 	HtableVisibleChange *seen;
 	int			n;
 	int			max;
-} ChangeList;
+} ChangedRowList;
 
 static HtableVisibleChange *
-reserve_changes(ChangeList *gathered, int more)
+reserve_change_list_space(ChangedRowList *gathered, int more)
 {
 	if (gathered->n + more > gathered->max)
 	{
@@ -209,9 +217,9 @@ reserve_changes(ChangeList *gathered, int more)
 }
 
 static void
-gather_key(const Overlay *overlay, rc_bytes key, ChangeList *gathered)
+gather_change_of_key(const UncommittedOverlay *overlay, rc_bytes key, ChangedRowList *gathered)
 {
-	HtableVisibleChange *seen = reserve_changes(gathered, 1);
+	HtableVisibleChange *seen = reserve_change_list_space(gathered, 1);
 
 	seen->key = key;
 	if (htable_pending_get(overlay->pending, key, overlay->before, &seen->net))
@@ -220,16 +228,16 @@ gather_key(const Overlay *overlay, rc_bytes key, ChangeList *gathered)
 
 /* Gathers further changed rows of a range, in ascending order.  Returns false if the range is exhausted. */
 static bool
-gather_forward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
+gather_changes_ascending(UncommittedOverlay *overlay, const rc_range *range, ChangedRowList *gathered)
 {
 	int			most = overlay->batch_limit - gathered->n;
-	HtableVisibleChange *seen = reserve_changes(gathered, most);
+	HtableVisibleChange *seen = reserve_change_list_space(gathered, most);
 	int			n = htable_pending_walk(overlay->pending, overlay->from, overlay->inclusive,
 										overlay->before, most, seen);
 	int			kept = 0;
 	MemoryContext caller;
 
-	while (kept < n && is_below_stop(range, seen[kept].key))
+	while (kept < n && key_is_below_range_stop(range, seen[kept].key))
 		kept++;
 	gathered->n += kept;
 	if (kept < most)
@@ -246,7 +254,7 @@ gather_forward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
  * Returns false if the range is exhausted.
  */
 static bool
-gather_backward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
+gather_changes_descending(UncommittedOverlay *overlay, const rc_range *range, ChangedRowList *gathered)
 {
 	rc_bytes	end = overlay->to.len > 0 ? overlay->to : range->stop;
 	MemoryContext caller = MemoryContextSwitchTo(overlay->context);
@@ -260,16 +268,17 @@ gather_backward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 	MemoryContextSwitchTo(caller);
 	while (!reached)
 	{
-		HtableVisibleChange *seen = reserve_changes(gathered, MAX_BATCH_ROWS);
-		int			n = htable_pending_walk(overlay->pending, from, inclusive, overlay->before, MAX_BATCH_ROWS, seen);
+		HtableVisibleChange *seen = reserve_change_list_space(gathered, MAX_CHANGED_ROWS_PER_BATCH);
+		int			n = htable_pending_walk(overlay->pending, from, inclusive, overlay->before,
+											MAX_CHANGED_ROWS_PER_BATCH, seen);
 
 		int			kept = 0;
 
-		while (kept < n && is_below_stop(range, seen[kept].key) &&
+		while (kept < n && key_is_below_range_stop(range, seen[kept].key) &&
 			   (overlay->to.len == 0 || htable_bytes_compare(seen[kept].key, overlay->to) < 0))
 			kept++;
 		gathered->n += kept;
-		reached = kept < MAX_BATCH_ROWS;
+		reached = kept < MAX_CHANGED_ROWS_PER_BATCH;
 		if (!reached)
 			from = gathered->seen[gathered->n - 1].key;
 		inclusive = false;
@@ -286,39 +295,39 @@ gather_backward(Overlay *overlay, const rc_range *range, ChangeList *gathered)
 }
 
 static void
-gather_changes(Overlay *overlay, ChangeList *gathered)
+gather_next_changed_rows(UncommittedOverlay *overlay, ChangedRowList *gathered)
 {
 	while (overlay->next_key < overlay->nkeys && gathered->n < overlay->batch_limit)
-		gather_key(overlay, overlay->keys[overlay->next_key++], gathered);
+		gather_change_of_key(overlay, overlay->keys[overlay->next_key++], gathered);
 	while (overlay->keys == NULL && gathered->n < overlay->batch_limit && overlay->range >= 0 &&
 		   overlay->range < overlay->nranges)
 	{
 		const rc_range *range = &overlay->ranges[overlay->range];
 		bool		more = false;
 
-		if (is_point(range))
-			gather_key(overlay, range->start, gathered);
+		if (range_is_single_key(range))
+			gather_change_of_key(overlay, range->start, gathered);
 		else
-			more = overlay->reversed ? gather_backward(overlay, range, gathered) :
-				gather_forward(overlay, range, gathered);
+			more = overlay->reversed ? gather_changes_descending(overlay, range, gathered) :
+				gather_changes_ascending(overlay, range, gathered);
 		if (!more)
-			begin_range(overlay, overlay->range + (overlay->reversed ? -1 : 1));
+			set_current_key_range(overlay, overlay->range + (overlay->reversed ? -1 : 1));
 	}
 }
 
 /* Reads the next batch of changed rows.  Returns false if there are no more. */
 static bool
-read_batch(Overlay *overlay)
+read_changed_rows_batch(UncommittedOverlay *overlay)
 {
 	HtableScanDesc *desc = overlay->source.desc;
-	ChangeList	gathered = {NULL};
+	ChangedRowList gathered = {NULL};
 	MemoryContext caller;
 	rc_bytes   *keys;
 	rc_netrow **nets;
 
 	MemoryContextReset(overlay->batch_context);
 	caller = MemoryContextSwitchTo(overlay->batch_context);
-	gather_changes(overlay, &gathered);
+	gather_next_changed_rows(overlay, &gathered);
 	keys = palloc(sizeof(rc_bytes) * Max(gathered.n, 1));
 	nets = palloc(sizeof(rc_netrow *) * Max(gathered.n, 1));
 	for (int i = 0; i < gathered.n; i++)
@@ -326,18 +335,18 @@ read_batch(Overlay *overlay)
 		keys[i] = gathered.seen[i].key;
 		nets[i] = &gathered.seen[i].net;
 	}
-	overlay->batch = htable_rows_changed(desc->connection, desc->mapping, keys, nets, gathered.n, overlay->time_from,
-										 &desc->counters.stats);
+	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, keys, nets, gathered.n,
+												   overlay->time_from, &desc->counters.stats);
 	overlay->nbatch = gathered.n;
 	overlay->next = 0;
-	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_BATCH_ROWS);
+	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_CHANGED_ROWS_PER_BATCH);
 	MemoryContextSwitchTo(caller);
 	return gathered.n > 0;
 }
 
 /* Returns the next changed row that is not deleted, without consuming it; NULL at the end. */
 static const rc_row *
-next_changed(Overlay *overlay)
+peek_next_changed_row(UncommittedOverlay *overlay)
 {
 	for (;;)
 	{
@@ -345,15 +354,15 @@ next_changed(Overlay *overlay)
 			overlay->next++;
 		if (overlay->next < overlay->nbatch)
 			return &overlay->batch[overlay->next];
-		if (!read_batch(overlay))
+		if (!read_changed_rows_batch(overlay))
 			return NULL;
 	}
 }
 
 static bool
-overlay_next(HtableSource *source, HtableSourceRow *row)
+overlay_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
-	Overlay    *overlay = (Overlay *) source;
+	UncommittedOverlay *overlay = (UncommittedOverlay *) source;
 	const rc_row *changed;
 	int			cmp;
 
@@ -368,9 +377,9 @@ overlay_next(HtableSource *source, HtableSourceRow *row)
 		if (row->awaited != NULL)
 			return false;
 	}
-	changed = overlay->stored != NULL && overlay->any_order ? NULL : next_changed(overlay);
+	changed = overlay->stored != NULL && overlay->any_order ? NULL : peek_next_changed_row(overlay);
 	cmp = changed == NULL ? -1 :
-		overlay->stored == NULL ? 1 : compare_keys(&overlay->stored->key, &changed->key, overlay);
+		overlay->stored == NULL ? 1 : compare_keys_ignoring_salt(&overlay->stored->key, &changed->key, overlay);
 	if (overlay->reversed && overlay->stored != NULL && changed != NULL)
 		cmp = -cmp;
 	row->recheck = cmp > 0;
@@ -383,5 +392,5 @@ overlay_next(HtableSource *source, HtableSourceRow *row)
 }
 
 const HtableSourceOps htable_overlay_stage = {
-	sizeof(Overlay),.begin = overlay_begin,.open = overlay_open,.next = overlay_next
+	sizeof(UncommittedOverlay),.begin = overlay_stage_begin,.open = overlay_stage_open,.next = overlay_stage_next_row
 };

@@ -7,7 +7,7 @@
 typedef struct ReadStage
 {
 	HtableSource source;
-	bool		checks_mob;		/* The filter of this run relies on mob_check.c. */
+	bool		checks_mob;		/* The read's filter assumes non-MOB families, which must be verified when it ends. */
 } ReadStage;
 
 /*
@@ -15,7 +15,7 @@ typedef struct ReadStage
  * order.
  */
 static void
-fill_ranges(const HtableScanDesc *desc, HtableRequest *request)
+set_read_key_ranges(const HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableRangeSet *set = request->ranges;
 	rc_read    *read = &request->read;
@@ -28,7 +28,10 @@ fill_ranges(const HtableScanDesc *desc, HtableRequest *request)
 	{
 		read->more_ranges = request->feed->next;
 		read->more_ctx = request->feed;
-		/* Other processes cannot take the ranges that this one has in flight. */
+		/*
+		 * Divide the concurrency among the parallel processes, since none can take over a range that another has in
+		 * flight.
+		 */
 		read->scan_concurrency = Max(read->scan_concurrency / request->feed->processes, 1);
 		read->scan_width = request->feed->share;
 		return;
@@ -38,20 +41,23 @@ fill_ranges(const HtableScanDesc *desc, HtableRequest *request)
 	read->nranges = set->nranges;
 }
 
-/* Is this run expected to stay within HTABLE_SHORT_READ rows, including those of earlier runs? */
+/* Is the scan expected to read at most HTABLE_SHORT_READ rows, including those of earlier rescans? */
 static bool
-is_short_read(const HtableScanDesc *desc, const HtableRequest *request)
+expects_few_rows(const HtableScanDesc *desc, const HtableRequest *request)
 {
 	if (desc->counters.stats.rows + request->read.nranges > HTABLE_SHORT_READ)
 		return false;
-	/* A filter may pass over any number of rows. */
+	/* A LIMIT bounds the rows read only without a filter, which may skip any number of rows. */
 	return htable_plan_flag(desc, HTABLE_PRIVATE_SHORT) ||
 		(request->limit > 0 && request->limit <= HTABLE_SHORT_READ && request->test == NULL);
 }
 
-/* In shape cells, the LIMIT also bounds the cells of each row, if every cell that HBase sends is returned. */
+/*
+ * In a table with one SQL row per cell, applies the LIMIT to the cells of each row too, if every cell that HBase sends
+ * is returned.
+ */
 static void
-limit_cells(const HtableScanDesc *desc, HtableRequest *request)
+apply_limit_to_cells_per_row(const HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableTableOptions *options = desc->mapping->options;
 
@@ -61,12 +67,12 @@ limit_cells(const HtableScanDesc *desc, HtableRequest *request)
 		return;
 	/* Older servers may send cells that fail the test (htable_filterplan_keeps_cell). */
 	if (request->test == NULL ||
-		htable_releases_filter_exactly(desc->connection, desc->mapping->table_name, &request->read))
+		htable_servers_filter_correctly(desc->connection, desc->mapping->table_name, &request->read))
 		request->read.store_limit = (uint32) request->limit;
 }
 
 static bool
-read_open(HtableSource *source, HtableRequest *request)
+read_stage_open(HtableSource *source, HtableRequest *request)
 {
 	ReadStage  *stage = (ReadStage *) source;
 	const HtableScanDesc *desc = source->desc;
@@ -75,15 +81,15 @@ read_open(HtableSource *source, HtableRequest *request)
 		return false;
 	stage->checks_mob = htable_mob_check_begin(desc, desc->node->ss.ps.plan->total_cost);
 	htable_request_fill_read(desc, request, stage->checks_mob);
-	fill_ranges(desc, request);
+	set_read_key_ranges(desc, request);
 	htable_releases_fit_read(desc->connection, desc->mapping->table_name, &request->read);
-	limit_cells(desc, request);
-	request->read.cache_blocks = request->read.cache_blocks || is_short_read(desc, request);
+	apply_limit_to_cells_per_row(desc, request);
+	request->read.cache_blocks = request->read.cache_blocks || expects_few_rows(desc, request);
 	return htable_source_open(source->input, request);
 }
 
 static void
-read_close(HtableSource *source, HtableClose how)
+read_stage_close(HtableSource *source, HtableClose how)
 {
 	ReadStage  *stage = (ReadStage *) source;
 
@@ -93,4 +99,4 @@ read_close(HtableSource *source, HtableClose how)
 	htable_mob_check_end(source->desc);
 }
 
-const HtableSourceOps htable_read_stage = {sizeof(ReadStage),.open = read_open,.close = read_close};
+const HtableSourceOps htable_read_stage = {sizeof(ReadStage),.open = read_stage_open,.close = read_stage_close};

@@ -10,7 +10,7 @@
 #include "optimizer/optimizer.h"
 
 HtableValues
-htable_request_values(const HtableScanDesc *desc)
+htable_request_evaluate_operands(const HtableScanDesc *desc)
 {
 	ExprContext *econtext = desc->node->ss.ps.ps_ExprContext;
 	HtableValues values = {0};
@@ -47,7 +47,7 @@ htable_request_computed(const HtableScanDesc *desc)
 
 /* Returns LIMIT + OFFSET in rows, 0 if there is no limit, or -1 if no row is wanted. */
 static int64
-evaluate_limit(const HtableScanDesc *desc, const HtableValues *values)
+evaluate_limit_plus_offset(const HtableScanDesc *desc, const HtableValues *values)
 {
 	List	   *positions = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
 	int64		sum = 0;
@@ -65,7 +65,8 @@ evaluate_limit(const HtableScanDesc *desc, const HtableValues *values)
 			return 0;
 		value = DatumGetInt64(values->values[position]);
 		if (value < 0 || sum > PG_INT64_MAX - value)
-			return 0;			/* The Limit node raises an error, or the limit is never reached. */
+			/* No limit to push down: the Limit node raises an error, or the limit is never reached. */
+			return 0;
 		if (i == 0 && value == 0)
 			return -1;
 		sum += value;
@@ -75,7 +76,7 @@ evaluate_limit(const HtableScanDesc *desc, const HtableValues *values)
 
 /* Returns why a qual on the first key column gives no key range, or NULL if there is no such qual. */
 static const char *
-unused_key_qual(const HtableScanDesc *desc)
+why_key_qual_gives_no_range(const HtableScanDesc *desc)
 {
 	const Scan *plan = (Scan *) desc->node->ss.ps.plan;
 	ListCell   *qual;
@@ -94,7 +95,10 @@ unused_key_qual(const HtableScanDesc *desc)
 	return NULL;
 }
 
-/* A scan with a LIMIT is no full scan, unless a filter may skip any number of rows. */
+/*
+ * Applies the option full_scan. A scan with a LIMIT does not count as a full scan, unless a filter may skip any number
+ * of rows.
+ */
 void
 htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *request)
 {
@@ -106,7 +110,7 @@ htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *reques
 		desc->full_scan_warned || !(request->gave_up || htable_pushdown_is_all(request->ranges, mapping)))
 		return;
 	desc->full_scan_warned = true;
-	reason = mapping->nkeys > 0 ? unused_key_qual(desc) : NULL;
+	reason = mapping->nkeys > 0 ? why_key_qual_gives_no_range(desc) : NULL;
 	ereport(refuse ? ERROR : WARNING,
 			(errcode(refuse ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WARNING),
 			 errmsg(refuse ? "full scan of HBase table \"%s\" is not allowed"
@@ -122,7 +126,7 @@ htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *reques
 
 /* Raises an error or warns if the read is not allowed, or may return incomplete results. */
 static void
-check_read(HtableScanDesc *desc, const HtableRequest *request)
+check_read_is_allowed(HtableScanDesc *desc, const HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
 	const HtableTargetRel *target = desc->decoder->target;
@@ -140,15 +144,15 @@ check_read(HtableScanDesc *desc, const HtableRequest *request)
 						"rows read with as_of from foreign table \"%s\" cannot be locked"
 						: "rows read with as_of from foreign table \"%s\" cannot be changed", mapping->relname),
 				 errdetail("The statement reads the table as of a moment.")));
-	/* Phoenix's catalog has been checked before the key ranges were built. */
-	htable_check_read(desc->connection, mapping, &request->as_of, HTABLE_WAIVE_PHOENIX);
+	/* Skip the comparison with Phoenix's catalog, which was done before the key ranges were built. */
+	htable_check_table_is_readable(desc->connection, mapping, &request->as_of, HTABLE_SKIP_PHOENIX_CHECK);
 }
 
 /*
  * Returns the ranges of the key conditions.  Tight bounds are not used if rescans or lists would multiply their ranges.
  */
 static HtableRangeSet *
-ranges_of_conditions(HtableScanDesc *desc, HtableValues values)
+key_ranges_from_conditions(HtableScanDesc *desc, HtableValues values)
 {
 	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS);
 
@@ -162,7 +166,7 @@ ranges_of_conditions(HtableScanDesc *desc, HtableValues values)
  * processes.
  */
 static void
-resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
+compute_request_key_ranges(HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
 	bool		is_given = request->ranges != NULL;
@@ -174,24 +178,29 @@ resolve_ranges(HtableScanDesc *desc, HtableRequest *request)
 		request->by_time = request->feed->by_time;
 		return;
 	}
-	/* An outdated type can make a request look empty. */
+	/*
+	 * Compare the declaration with Phoenix's catalog in any case, since an outdated column type can make it seem that
+	 * no row matches.
+	 */
 	htable_phoenix_check_read(desc->connection, mapping,
 							  request->as_of.time_to > 0 ? request->as_of.time_to : PG_INT64_MAX);
 	if (!is_given)
-		request->ranges = ranges_of_conditions(desc, request->values);
+		request->ranges = key_ranges_from_conditions(desc, request->values);
 	/* A skip scan's probes have read the table even if they found no ranges, so check the read then, too. */
 	if (!request->is_empty &&
 		(request->ranges->nranges > 0 || (is_given && htable_plan_item(desc, HTABLE_PRIVATE_SKIP) != NULL)))
 	{
-		check_read(desc, request);
+		check_read_is_allowed(desc, request);
 		if (!is_given)
-			request->ranges = htable_skip_ranges(desc, &request->values, request->ranges, &request->gave_up);
+			request->ranges = htable_skip_scan_key_ranges(desc, &request->values, request->ranges, &request->gave_up);
 		if (!by_index)
 			htable_request_check_full_scan(desc, request);
 	}
 	request->is_empty = request->is_empty || request->ranges->nranges == 0;
 	request->nranges = request->is_empty ? request->ranges->nranges : htable_salt_count(mapping, request->ranges);
-	/* Single keys need no search by time range, since the scan node tests their rows. */
+	/*
+	 * Search for row keys by their cells' timestamps, except in reads of single keys, whose rows the scan node tests.
+	 */
 	request->by_time = mapping->options->shape == HTABLE_SHAPE_ROW && request->time_from > 0 && !by_index &&
 		!htable_ranges_are_points(request->ranges);
 }
@@ -204,8 +213,8 @@ htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
 	const List *unsent = htable_plan_item(desc, HTABLE_PRIVATE_UNSENT);
 
 	if (request->values.values == NULL)
-		request->values = htable_request_values(desc);
-	request->limit = evaluate_limit(desc, values);
+		request->values = htable_request_evaluate_operands(desc);
+	request->limit = evaluate_limit_plus_offset(desc, values);
 	request->conds = request->sent_conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
 	if (unsent != NIL)
 		request->sent_conds = list_copy_head(request->conds, list_length(request->conds) - linitial_int(unsent));
@@ -216,7 +225,7 @@ htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
 		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), mapping, desc->as_of_setting,
 							 values, &request->as_of) ||
 		request->time_from >= request->as_of.time_to;
-	resolve_ranges(desc, request);
+	compute_request_key_ranges(desc, request);
 }
 
 HtableRangeSet *
@@ -229,7 +238,7 @@ htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request
 }
 
 static void
-fill_columns(const HtableScanDesc *desc, HtableRequest *request)
+choose_columns_to_read(const HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
 	HtableHost *host = htable_session_host(desc->connection);
@@ -259,7 +268,10 @@ htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, boo
 	request->sent = !checks_mob && list_length(request->sent_conds) == list_length(request->conds) ? request->test :
 		htable_filterplan_make(request->sent_conds, desc->mapping, &request->values, &is_empty);
 	read->table = htable_text_bytes(desc->mapping->table_name);
-	/* In shape row, a time range would omit the older cells of a matching row. */
+	/*
+	 * With one SQL row per HBase row, a time range would omit the older cells of a matching row; so set it only in a
+	 * search for row keys.
+	 */
 	read->time_from = options->shape != HTABLE_SHAPE_ROW || request->by_time ? request->time_from : 0;
 	read->time_to = request->as_of.time_to;
 	read->max_versions = desc->mapping->max_versions;
@@ -272,5 +284,5 @@ htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, boo
 	read->reversed = htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED);
 	read->filter_ranges = htable_enable_range_filter && options->can->filters;
 	read->limit = (uint64) request->limit;
-	fill_columns(desc, request);
+	choose_columns_to_read(desc, request);
 }

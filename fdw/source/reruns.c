@@ -16,7 +16,7 @@
 
 /* Plan tree walker: does the node's row estimate depend on anything but analyzed tables and constants? */
 static bool
-lacks_statistics(PlanState *node, PlanState *parent)
+estimate_lacks_statistics(PlanState *node, PlanState *parent)
 {
 	if (parent != NULL && htable_plan_subselect(parent, node) != NULL)
 		return false;
@@ -45,12 +45,12 @@ lacks_statistics(PlanState *node, PlanState *parent)
 				!(IsA(node, CustomScanState) && ((CustomScanState *) node)->custom_ps != NIL))
 				return true;
 	}
-	return planstate_tree_walker(node, lacks_statistics, node);
+	return planstate_tree_walker(node, estimate_lacks_statistics, node);
 }
 
 /* Returns the fraction of its children's rows that a node fetches to produce `fraction` of its own rows. */
 static double
-fraction_below(const Plan *plan, double fraction)
+fraction_of_child_rows_fetched(const Plan *plan, double fraction)
 {
 	if (IsA(plan, Limit))
 		return fraction * Min(plan->plan_rows / Max(outerPlan(plan)->plan_rows, 1), 1);
@@ -62,11 +62,11 @@ fraction_below(const Plan *plan, double fraction)
 /* ---- loops ---- */
 
 /*
- * Multiplies `runs` by the rows of a loop that sets `params`.  If one of these parameters is in `fixed`, each iteration
- * makes the scan read different rows, so neither this loop nor the enclosing ones count.
+ * Returns `runs` times the iterations of a loop around the scan that sets `params`. If the scan's key ranges depend on
+ * one of these (`fixed`), each iteration reads different rows, so neither this loop nor the enclosing ones count.
  */
 static double
-multiply_runs(double runs, PlanState *loop, double fraction, const List *params, const Bitmapset *fixed)
+multiply_runs_by_loop_rows(double runs, PlanState *loop, double fraction, const List *params, const Bitmapset *fixed)
 {
 	ListCell   *lc;
 
@@ -75,11 +75,11 @@ multiply_runs(double runs, PlanState *loop, double fraction, const List *params,
 		if (bms_is_member(IsA(params, IntList) ? lfirst_int(lc) : lfirst_node(NestLoopParam, lc)->paramno, fixed))
 			return 1;
 	}
-	return lacks_statistics(loop, NULL) ? runs : runs * Max(loop->plan->plan_rows * fraction, 1);
+	return estimate_lacks_statistics(loop, NULL) ? runs : runs * Max(loop->plan->plan_rows * fraction, 1);
 }
 
 double
-htable_reruns_planned(const ForeignScanState *node, const Bitmapset *fixed)
+htable_estimate_scan_executions(const ForeignScanState *node, const Bitmapset *fixed)
 {
 	List	   *lineage = htable_plan_lineage(&node->ss.ps);
 	double		runs = 1;
@@ -92,12 +92,12 @@ htable_reruns_planned(const ForeignScanState *node, const Bitmapset *fixed)
 		const SubPlan *sub = htable_plan_subselect(parent, child);
 
 		if (sub != NULL && sub->parParam != NIL)
-			runs = multiply_runs(runs, parent, fraction, sub->parParam, fixed);
+			runs = multiply_runs_by_loop_rows(runs, parent, fraction, sub->parParam, fixed);
 		else if (IsA(parent, NestLoopState) && child == innerPlanState(parent))
-			runs = multiply_runs(runs, outerPlanState(parent), fraction,
-								 ((const NestLoop *) parent->plan)->nestParams, fixed);
+			runs = multiply_runs_by_loop_rows(runs, outerPlanState(parent), fraction,
+											  ((const NestLoop *) parent->plan)->nestParams, fixed);
 		if (sub == NULL)
-			fraction = fraction_below(parent->plan, fraction);
+			fraction = fraction_of_child_rows_fetched(parent->plan, fraction);
 		else
 			fraction = sub->subLinkType == EXISTS_SUBLINK || sub->subLinkType == CTE_SUBLINK ? 0 : 1;
 	}

@@ -15,7 +15,7 @@
 #include "executor/executor.h"
 #include "utils/memutils.h"
 
-typedef struct RowMarks
+typedef struct RowLockStage
 {
 	HtableSource source;
 	const HtableMapping *mapping;
@@ -23,19 +23,20 @@ typedef struct RowMarks
 	Oid			userid;
 	ExecRowMark *mark;			/* Row mark of the locking clause; NULL for UPDATE and DELETE. */
 	HtableDecoder *decoder;		/* Decodes locked rows without disturbing the scan's own decoder. */
-	bool		reserves_early;		/* Rows that are found by their keys are reserved before they are read. */
-	bool		all_reserved;	/* All rows read so far were reserved beforehand. */
-	uint64		reservation;	/* ID of the reservation that covers the first row read. */
-} RowMarks;
+	/* Rows that are found by their keys are locked provisionally (reserved) before they are read. */
+	bool		reserves_early;
+	bool		all_reserved;	/* All rows read so far were provisionally locked (reserved) before they were read. */
+	uint64		reservation;	/* ID of the provisional lock (reservation) that covers the first row read. */
+} RowLockStage;
 
 /* ---- reservations ---- */
 
 /*
- * Returns the address that identifies the reservation of a statement's locking clauses.  The reservation of UPDATE and
- * DELETE is identified by the EState itself.
+ * Returns the address that identifies the provisional row locks (reservation) of a statement's FOR UPDATE or FOR SHARE
+ * clauses. Those of UPDATE and DELETE are identified by the EState itself.
  */
 static const void *
-marks_owner(const EState *estate)
+locking_clause_owner_id(const EState *estate)
 {
 	return estate->es_rowmarks;
 }
@@ -43,17 +44,17 @@ marks_owner(const EState *estate)
 void
 htable_row_marks_release(const EState *estate)
 {
-	htable_rowlock_end_reservation(marks_owner(estate));
+	htable_rowlock_end_reservation(locking_clause_owner_id(estate));
 	htable_rowlock_end_reservation(estate);
 }
 
 /*
- * Returns why a locking clause cannot reserve its rows early and so read them only once, or NULL.  With NOWAIT or SKIP
- * LOCKED, workers that share a queue would skip each other's candidates.  A row's timestamp depends on all its cells,
- * which the first read does not keep.
+ * Returns why SELECT ... FOR UPDATE or FOR SHARE cannot lock its rows before reading them, which saves a second read;
+ * NULL if it can. With NOWAIT or SKIP LOCKED, workers that share a queue would skip each other's candidates. A row's
+ * timestamp depends on all its cells, which the first read does not keep.
  */
 static const char *
-early_lock_obstacle(const HtableMapping *mapping, const ExecRowMark *mark)
+why_cannot_lock_before_read(const HtableMapping *mapping, const ExecRowMark *mark)
 {
 	if (!htable_enable_early_lock)
 		return "\"htable_fdw.enable_early_lock\" is off.";
@@ -71,15 +72,16 @@ htable_row_marks_explain(const HtableScanDesc *desc, ExplainState *es)
 	if (!htable_plan_flag(desc, HTABLE_PRIVATE_LOCKED))
 		return;
 	obstacle = !htable_plan_flag(desc, HTABLE_PRIVATE_POINTS) ? "The conditions do not list the row keys." :
-		early_lock_obstacle(desc->mapping, ExecFindRowMark(node->state, ((Scan *) node->plan)->scanrelid, false));
+		why_cannot_lock_before_read(desc->mapping,
+									ExecFindRowMark(node->state, ((Scan *) node->plan)->scanrelid, false));
 	if (obstacle != NULL)
 		ExplainPropertyText("No Early Lock", obstacle, es);
 }
 
 static void
-row_marks_begin(HtableSource *source)
+row_lock_stage_begin(HtableSource *source)
 {
-	RowMarks   *marks = (RowMarks *) source;
+	RowLockStage *marks = (RowLockStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
 	bool		locked = htable_plan_flag(desc, HTABLE_PRIVATE_LOCKED);
@@ -111,11 +113,11 @@ row_marks_begin(HtableSource *source)
 		marks->decoder = htable_decoder_make(desc->mapping, htable_plan_item(desc, HTABLE_PRIVATE_ATTNOS), NIL);
 	}
 	marks->reserves_early = marks->all_reserved = writes_at_commit &&
-		(!locked || (marks->mark != NULL && early_lock_obstacle(desc->mapping, marks->mark) == NULL));
+		(!locked || (marks->mark != NULL && why_cannot_lock_before_read(desc->mapping, marks->mark) == NULL));
 }
 
 static int
-lock_mode(const RowMarks *marks)
+row_lock_mode(const RowLockStage *marks)
 {
 	if (marks->mark == NULL)
 		return marks->source.desc->decoder->target->operation == CMD_DELETE ? HTABLE_LOCK_UPDATE :
@@ -134,19 +136,20 @@ lock_mode(const RowMarks *marks)
 }
 
 static HtableRowId
-row_id(const RowMarks *marks, rc_bytes key)
+make_row_lock_id(const RowLockStage *marks, rc_bytes key)
 {
 	return htable_rowlock_id(marks->source.desc->connection, marks->mapping->table_name, key);
 }
 
 /*
- * Reserves the rows of a read that lists single keys.  Returns false unless all are reserved.  UPDATE and DELETE wait
- * here, since they do not read a row again; locking clauses wait later, and only for the rows that they return.
+ * Provisionally locks (reserves) the rows of a read that lists single keys. Returns false unless all are reserved.
+ * UPDATE and DELETE wait for locks here, since they do not read a row again; FOR UPDATE and FOR SHARE wait later, and
+ * only for the rows that they return.
  */
 static bool
-reserve_keys(const RowMarks *marks, const rc_read *read)
+reserve_row_locks_for_keys(const RowLockStage *marks, const rc_read *read)
 {
-	const void *owner = marks->mark != NULL ? marks_owner(marks->estate) : marks->estate;
+	const void *owner = marks->mark != NULL ? locking_clause_owner_id(marks->estate) : marks->estate;
 
 	for (size_t i = 0; i < read->nranges; i++)
 	{
@@ -157,44 +160,45 @@ reserve_keys(const RowMarks *marks, const rc_read *read)
 	}
 	for (size_t i = 0; i < read->nranges; i++)
 	{
-		if (!htable_rowlock_reserve(owner, row_id(marks, read->ranges[i].start), lock_mode(marks), marks->mark != NULL))
+		if (!htable_rowlock_reserve(owner, make_row_lock_id(marks, read->ranges[i].start), row_lock_mode(marks),
+									marks->mark != NULL))
 			return false;
 	}
 	return true;
 }
 
 static bool
-row_marks_open(HtableSource *source, HtableRequest *request)
+row_lock_stage_open(HtableSource *source, HtableRequest *request)
 {
-	RowMarks   *marks = (RowMarks *) source;
+	RowLockStage *marks = (RowLockStage *) source;
 
 	if (marks->decoder != NULL)
 		marks->decoder->as_of = request->as_of;
 	if (marks->reserves_early)
-		marks->all_reserved = reserve_keys(marks, &request->read) && marks->all_reserved;
+		marks->all_reserved = reserve_row_locks_for_keys(marks, &request->read) && marks->all_reserved;
 	if (marks->reserves_early && marks->mark != NULL && marks->reservation == 0)
-		marks->reservation = htable_rowlock_reservation(marks_owner(marks->estate));
+		marks->reservation = htable_rowlock_reservation(locking_clause_owner_id(marks->estate));
 	return htable_source_open(source->input, request);
 }
 
 static void
-row_marks_close(HtableSource *source, HtableClose how)
+row_lock_stage_close(HtableSource *source, HtableClose how)
 {
 	if (how == HTABLE_CLOSE_SCAN)
-		htable_row_marks_release(((RowMarks *) source)->estate);
+		htable_row_marks_release(((RowLockStage *) source)->estate);
 }
 
 const HtableSourceOps htable_row_mark_stage = {
-	sizeof(RowMarks),.begin = row_marks_begin,.open = row_marks_open,.close = row_marks_close
+	sizeof(RowLockStage),.begin = row_lock_stage_begin,.open = row_lock_stage_open,.close = row_lock_stage_close
 };
 
-/* Has the row been reserved ever since it was read? */
+/* Has the statement held a provisional lock (reservation) on the row ever since it read the row? */
 static bool
-is_reserved(const RowMarks *marks, HtableRowId row)
+row_reserved_since_read(const RowLockStage *marks, HtableRowId row)
 {
 	return marks->all_reserved && marks->reservation != 0 &&
-		marks->reservation == htable_rowlock_reservation(marks_owner(marks->estate)) &&
-		htable_rowlock_is_held(row, lock_mode(marks));
+		marks->reservation == htable_rowlock_reservation(locking_clause_owner_id(marks->estate)) &&
+		htable_rowlock_is_held(row, row_lock_mode(marks));
 }
 
 /* ---- the conditions of COMMIT ---- */
@@ -204,7 +208,7 @@ is_reserved(const RowMarks *marks, HtableRowId row)
  * number.
  */
 static size_t
-collect_compared_columns(const RowMarks *marks, const rc_row *row, int64 since, rc_net_compared **found)
+collect_compared_columns(const RowLockStage *marks, const rc_row *row, int64 since, rc_net_compared **found)
 {
 	rc_net_compared *columns = palloc0(sizeof(rc_net_compared) * (marks->decoder->nwanted + row->ncells + 1));
 	size_t		n = 0;
@@ -282,7 +286,8 @@ htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int6
 
 /* Makes the row's existence and values a condition of COMMIT.  FOR KEY SHARE requires only its existence. */
 static void
-add_conditions(const RowMarks *marks, const rc_row *row, int64 since, const rc_net_compared *columns, size_t n)
+add_commit_conditions_for_row(const RowLockStage *marks, const rc_row *row, int64 since,
+							  const rc_net_compared *columns, size_t n)
 {
 	const HtableMapping *mapping = marks->mapping;
 	HtableWriter writer = {marks->userid, mapping->relid, mapping->options->durability,.only_locks = true};
@@ -323,19 +328,23 @@ htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength)
 }
 
 /*
- * Reserves a row that is to be read again, and may turn out to be deleted.  Returns false if the row is locked by
- * another transaction, and the statement must skip it.
+ * Provisionally locks a row that is to be read again, and may turn out to be deleted. Returns false if another
+ * transaction has locked the row, and the statement must skip it.
  */
 static bool
-reserve_row(const RowMarks *marks, HtableRowId row)
+reserve_row_lock(const RowLockStage *marks, HtableRowId row)
 {
 	LockWaitPolicy policy = marks->mark->waitPolicy;
 
-	/* The statement must not wait while it holds rows that it may never return. */
-	htable_rowlock_end_reservation(marks_owner(marks->estate));
+	/*
+	 * Release the provisional row locks first: the statement must not wait while it locks rows that it may never
+	 * return.
+	 */
+	htable_rowlock_end_reservation(locking_clause_owner_id(marks->estate));
 	if (policy != LockWaitBlock)
-		htable_rowlock_check_limit(row, lock_mode(marks));
-	if (htable_rowlock_reserve(marks_owner(marks->estate), row, lock_mode(marks), policy != LockWaitBlock))
+		htable_rowlock_check_limit(row, row_lock_mode(marks));
+	if (htable_rowlock_reserve(locking_clause_owner_id(marks->estate), row, row_lock_mode(marks),
+							   policy != LockWaitBlock))
 		return true;
 	if (policy == LockWaitError)
 		ereport(ERROR,
@@ -346,19 +355,19 @@ reserve_row(const RowMarks *marks, HtableRowId row)
 
 /* Reads the current version of the row into the decoder.  A row without cells has been deleted. */
 static void
-read_again(RowMarks *marks, rc_bytes key)
+reread_row_into_decoder(RowLockStage *marks, rc_bytes key)
 {
 	HtableScanDesc *desc = marks->source.desc;
 
-	htable_decoder_load(marks->decoder, htable_rows_seen(desc->connection, desc->mapping,
-														 htable_pending_find(desc->mapping->serverid,
-																			 desc->mapping->table_name),
-														 marks->estate->es_snapshot->curcid, &key, 1,
-														 &desc->counters.stats));
+	htable_decoder_load(marks->decoder, htable_read_rows_as_of_command(desc->connection, desc->mapping,
+																	   htable_pending_find(desc->mapping->serverid,
+																						   desc->mapping->table_name),
+																	   marks->estate->es_snapshot->curcid, &key, 1,
+																	   &desc->counters.stats));
 }
 
 static void
-store_row_in_slot(RowMarks *marks, TupleTableSlot *slot)
+store_row_in_slot(RowLockStage *marks, TupleTableSlot *slot)
 {
 	TupleTableSlot *values = MakeSingleTupleTableSlot(slot->tts_tupleDescriptor, &TTSOpsVirtual);
 
@@ -370,7 +379,7 @@ store_row_in_slot(RowMarks *marks, TupleTableSlot *slot)
 
 /* Has this transaction changed the row since the statement began?  PostgreSQL skips such rows. */
 static bool
-is_self_modified(const RowMarks *marks, rc_bytes key)
+row_changed_by_own_transaction(const RowLockStage *marks, rc_bytes key)
 {
 	const HtablePending *pending = htable_pending_find(marks->mapping->serverid, marks->mapping->table_name);
 
@@ -379,26 +388,26 @@ is_self_modified(const RowMarks *marks, rc_bytes key)
 
 /* Locks the row and stores its current version in the slot.  Leaves the slot empty if the row must be skipped. */
 static void
-refetch(RowMarks *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bool *updated)
+lock_and_refetch_row(RowLockStage *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bool *updated)
 {
-	HtableRowId id = row_id(marks, stored->key);
+	HtableRowId id = make_row_lock_id(marks, stored->key);
 	rc_row		before = {.key = stored->key,.cells = stored->cells,.ncells = (size_t) stored->nputs};
 	const rc_row *row = &before;
 	int64		since = stored->since;
-	bool		reserved = is_reserved(marks, id);
+	bool		reserved = row_reserved_since_read(marks, id);
 	rc_net_compared *columns;
 	size_t		n = collect_compared_columns(marks, row, since, &columns);
 
-	if (is_self_modified(marks, stored->key) || (!reserved && !reserve_row(marks, id)))
+	if (row_changed_by_own_transaction(marks, stored->key) || (!reserved && !reserve_row_lock(marks, id)))
 		return;
 	if (reserved)
-		htable_decoder_load_live(marks->decoder, row);
+		htable_decoder_load_unexpired_row(marks->decoder, row);
 	else
 	{
 		rc_net_compared *old = columns;
 		size_t		nold = n;
 
-		read_again(marks, stored->key);
+		reread_row_into_decoder(marks, stored->key);
 		row = marks->decoder->row;
 		since = marks->decoder->live_since;
 		n = collect_compared_columns(marks, row, since, &columns);
@@ -410,15 +419,15 @@ refetch(RowMarks *marks, const HtableStoredRow *stored, TupleTableSlot *slot, bo
 		if (row->ncells == 0)
 			return;
 	}
-	htable_rowlock_acquire(id, lock_mode(marks));
-	add_conditions(marks, row, since, columns, n);
+	htable_rowlock_acquire(id, row_lock_mode(marks));
+	add_commit_conditions_for_row(marks, row, since, columns, n);
 	store_row_in_slot(marks, slot);
 }
 
 void
 htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum rowid, TupleTableSlot *slot, bool *updated)
 {
-	RowMarks   *marks = erm->ermExtra;
+	RowLockStage *marks = erm->ermExtra;
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw locked row",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -426,7 +435,7 @@ htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum rowid, TupleTabl
 												 (ItemPointer) DatumGetPointer(rowid));
 
 	ExecClearTuple(slot);
-	refetch(marks, &stored, slot, updated);
+	lock_and_refetch_row(marks, &stored, slot, updated);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);
 }

@@ -7,7 +7,7 @@
 
 #include "source.h"
 
-/* Releases the rows that a statement has reserved, but has neither changed nor returned. */
+/* Releases a statement's provisional locks on the rows that it has neither changed nor returned. */
 extern void htable_row_marks_release(const EState *estate);
 
 /*

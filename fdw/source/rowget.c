@@ -9,7 +9,7 @@
  * empty qualifier passes the delete markers of families.
  */
 static rc_bytes
-filter_columns(const HtableGet *get)
+make_qualifier_filter(const HtableGet *get)
 {
 	const rc_host *host = &htable_arena;
 	rc_filter **arms = palloc(sizeof(rc_filter *) * (get->nqualifiers + 1));
@@ -30,7 +30,7 @@ filter_columns(const HtableGet *get)
  * filters that accept it.
  */
 static rc_bytes
-filter_other_values(rc_bytes qualifier)
+make_value_stripping_filter(rc_bytes qualifier)
 {
 	const rc_host *host = &htable_arena;
 	rc_filter  *others[] = {rc_filter_qualifier(host, RC_NOT_EQUAL, qualifier), rc_filter_key_only(host)};
@@ -42,7 +42,7 @@ filter_other_values(rc_bytes qualifier)
 }
 
 static void
-fill_read(const HtableGet *get, rc_read *read)
+fill_read_from_get(const HtableGet *get, rc_read *read)
 {
 	rc_column  *columns = palloc0(sizeof(rc_column) * Max(get->nfamilies, 1));
 	rc_range   *ranges = palloc_extended(sizeof(rc_range) * get->nkeys, MCXT_ALLOC_HUGE);
@@ -70,15 +70,16 @@ fill_read(const HtableGet *get, rc_read *read)
 	read->ranges = ranges;
 	read->nranges = get->nkeys;
 	if (get->no_values && get->but_value_of != NULL)
-		read->filter = filter_other_values(*get->but_value_of);
+		read->filter = make_value_stripping_filter(*get->but_value_of);
 	else if (get->no_values)
-		read->filter = get->nqualifiers > 0 ? filter_columns(get) : htable_fetch_no_values_filter(get->connection);
+		read->filter = get->nqualifiers > 0 ? make_qualifier_filter(get) :
+			htable_fetch_no_values_filter(get->connection);
 	htable_releases_fit_read(get->connection, get->table_name, read);
 }
 
 /* Passes each fetched row to get->take.  Rows arrive in key order, and keys without a row are skipped. */
 static void
-deliver_rows(const HtableGet *get, HtableFetch *fetch)
+pass_rows_to_callback(const HtableGet *get, HtableFetch *fetch)
 {
 	const rc_row *row;
 	int			at = 0;
@@ -100,11 +101,11 @@ htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
 
 	if (get->nkeys == 0)
 		return;
-	fill_read(get, &read);
+	fill_read_from_get(get, &read);
 	PG_TRY();
 	{
 		htable_fetch_open(&fetch, &read);
-		deliver_rows(get, &fetch);
+		pass_rows_to_callback(get, &fetch);
 	}
 	PG_FINALLY();
 	{
@@ -122,7 +123,7 @@ typedef struct RequestedRow
 	rc_row	   *row;
 } RequestedRow;
 
-/* The copy has each cell's family and qualifier adjacent in memory, as in rows from a scanner. */
+/* Copies a row's cells. Each cell's family and qualifier are adjacent in memory, as in rows from a scanner. */
 void
 htable_row_copy_cells(rc_row *copy, const rc_row *row)
 {
@@ -149,7 +150,7 @@ htable_row_copy_cells(rc_row *copy, const rc_row *row)
 }
 
 static void
-copy_row(void *ctx, int key_index, const rc_row *row)
+copy_row_to_requested_slot(void *ctx, int key_index, const rc_row *row)
 {
 	htable_row_copy_cells(((RequestedRow *) ctx)[key_index].row, row);
 }
@@ -159,7 +160,7 @@ copy_row(void *ctx, int key_index, const rc_row *row)
  * row_ttl for the row marker.  Otherwise the versions that the table shows suffice.
  */
 static int
-versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
+cell_versions_to_read(const HtableMapping *mapping, rc_netrow *const *nets, int n)
 {
 	for (int i = 0; i < n; i++)
 	{
@@ -170,8 +171,8 @@ versions_needed(const HtableMapping *mapping, rc_netrow *const *nets, int n)
 }
 
 static void
-apply_net_change(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored,
-				 const rc_net_families *families, int64 time_from, rc_row *shown)
+apply_uncommitted_change(const HtableMapping *mapping, const rc_netrow *net, const rc_row *stored,
+						 const rc_net_families *families, int64 time_from, rc_row *shown)
 {
 	if (mapping->row_ttl > 0)
 		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0,
@@ -183,10 +184,10 @@ apply_net_change(const HtableMapping *mapping, const rc_netrow *net, const rc_ro
 												   time_from, PG_INT64_MAX, shown));
 }
 
-/* Rows that their uncommitted change determines completely are not read from HBase. */
+/* Skips the read from HBase for rows whose contents follow entirely from their uncommitted changes. */
 rc_row *
-htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
-					rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total)
+htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
+							  rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total)
 {
 	rc_net_families families = htable_declared_families(mapping);
 	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
@@ -198,10 +199,10 @@ htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, 
 		.families = mapping->families,
 		.nfamilies = mapping->nfamilies,
 		.keys = asked_keys,
-		.max_versions = versions_needed(mapping, nets, n),
+		.max_versions = cell_versions_to_read(mapping, nets, n),
 		.cache_blocks = mapping->options->cache_blocks,
 		.options = mapping->options,
-		.take = copy_row,
+		.take = copy_row_to_requested_slot,
 		.ctx = asked
 	};
 
@@ -220,7 +221,8 @@ htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, 
 		rc_row		stored = rows[i];
 
 		if (nets[i] != NULL)
-			apply_net_change(mapping, nets[i], stored.ncells > 0 ? &stored : NULL, &families, time_from, &rows[i]);
+			apply_uncommitted_change(mapping, nets[i], stored.ncells > 0 ? &stored : NULL, &families,
+									 time_from, &rows[i]);
 		if (mapping->row_ttl == 0)
 			continue;
 		htable_row_keep_marker_versions(mapping, &rows[i]);
@@ -231,8 +233,8 @@ htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, 
 }
 
 rc_row *
-htable_rows_seen(HtableConnection *connection, const HtableMapping *mapping, const HtablePending *pending,
-				 CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total)
+htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping, const HtablePending *pending,
+							   CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total)
 {
 	rc_netrow **nets = palloc0(sizeof(rc_netrow *) * Max(n, 1));
 
@@ -243,5 +245,5 @@ htable_rows_seen(HtableConnection *connection, const HtableMapping *mapping, con
 		if (htable_pending_get(pending, keys[i], before, net))
 			nets[i] = net;
 	}
-	return htable_rows_changed(connection, mapping, keys, nets, n, 0, total);
+	return htable_read_rows_with_changes(connection, mapping, keys, nets, n, 0, total);
 }

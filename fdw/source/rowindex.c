@@ -14,43 +14,43 @@
 #include "port/pg_bswap.h"
 #include "utils/typcache.h"
 
-/* Maximum hash bits that index the directory, which must fit into one allocation. */
-#define MAX_DIRECTORY_BITS	26
+/* Maximum number of hash bits that index the table of file offsets, which must fit into one allocation. */
+#define MAX_HASH_BUCKET_BITS	26
 
 /* Header of a row's record.  It must have no padding, since records are sorted as bytes. */
-typedef struct RowHeader
+typedef struct StoredRowHeader
 {
 	uint32		hash;			/* Hash value, big-endian. */
 	uint8		number[8];		/* Sequence number of the row, big-endian. */
 	uint32		len;			/* Bytes of the whole record. */
 	uint32		key_len;
 	uint32		ncells;
-} RowHeader;
+} StoredRowHeader;
 
 /* Header of a cell in a record, followed by the family, qualifier and value. */
-typedef struct CellHeader
+typedef struct StoredCellHeader
 {
 	uint64		timestamp;
 	uint32		value_len;
 	uint32		qualifier_len;
 	uint8		family_len;
 	uint8		type;
-} CellHeader;
+} StoredCellHeader;
 
-#define CELL_HEADER_BYTES	(offsetof(CellHeader, type) + sizeof(uint8))
+#define CELL_HEADER_BYTES	(offsetof(StoredCellHeader, type) + sizeof(uint8))
 
-/* Position in the log of the next row with a given hash value. */
-typedef struct Cursor
+/* Position of the next stored row with a given hash value, in the sorted temporary file. */
+typedef struct HashMatchCursor
 {
 	uint32		hash;
 	uint64		offset;
 	bool		has_row;
-	RowHeader	head;
-} Cursor;
+	StoredRowHeader head;
+} HashMatchCursor;
 
 struct HtableRowIndex
 {
-	Tuplesortstate *sort;		/* NULL once all rows have been moved to the log. */
+	Tuplesortstate *sort;		/* Sorts the added rows by hash value; NULL once all have been written to the file. */
 	uint64		nrows;
 	uint64		bytes;
 	size_t		max_row_cells;	/* Number of cells of the largest row. */
@@ -58,9 +58,10 @@ struct HtableRowIndex
 	int			bits;
 	uint64	   *directory;
 
-	Cursor		first_of_any;	/* First row with the hash value HTABLE_HASH_ANY. */
-	Cursor		any;			/* The lookup's next row with HTABLE_HASH_ANY. */
-	Cursor		found;			/* The lookup's next row with the requested hash value. */
+	/* First row that was added with the wildcard hash value HTABLE_WILDCARD_HASH. */
+	HashMatchCursor first_of_any;
+	HashMatchCursor any;			/* The lookup's next row with HTABLE_WILDCARD_HASH. */
+	HashMatchCursor found;			/* The lookup's next row with the requested hash value. */
 	StringInfoData record;		/* Buffer for one record, as large as the largest. */
 	rc_cell    *cells;
 	rc_row		row;
@@ -69,21 +70,21 @@ struct HtableRowIndex
 /* ---- reading ---- */
 
 static uint64
-bucket_of(const HtableRowIndex *index, uint32 hash)
+hash_bucket_number(const HtableRowIndex *index, uint32 hash)
 {
 	return (uint64) hash >> (32 - index->bits);
 }
 
-/* Returns a cursor at the first row with this hash value at or after a log offset. */
-static Cursor
-cursor_at(HtableRowIndex *index, uint32 hash, uint64 offset)
+/* Returns a cursor at the first row with this hash value at or after an offset of the sorted temporary file. */
+static HashMatchCursor
+first_row_with_hash(HtableRowIndex *index, uint32 hash, uint64 offset)
 {
-	Cursor		cursor = {hash, offset, false};
+	HashMatchCursor cursor = {hash, offset, false};
 
 	for (; cursor.offset < index->bytes; cursor.offset += cursor.head.len)
 	{
 		CHECK_FOR_INTERRUPTS();
-		htable_temp_read(index->log, cursor.offset, &cursor.head, sizeof(RowHeader));
+		htable_temp_read(index->log, cursor.offset, &cursor.head, sizeof(StoredRowHeader));
 		cursor.has_row = pg_ntoh32(cursor.head.hash) == hash;
 		if (pg_ntoh32(cursor.head.hash) >= hash)
 			break;
@@ -92,28 +93,28 @@ cursor_at(HtableRowIndex *index, uint32 hash, uint64 offset)
 }
 
 void
-htable_rowindex_find(HtableRowIndex *index, uint32 hash)
+htable_rowindex_start_lookup(HtableRowIndex *index, uint32 hash)
 {
 	Assert(index->sort == NULL);
 	index->any = index->first_of_any;
 	index->found.has_row = false;
-	if (hash != HTABLE_HASH_ANY)
-		index->found = cursor_at(index, hash, index->directory[bucket_of(index, hash)]);
+	if (hash != HTABLE_WILDCARD_HASH)
+		index->found = first_row_with_hash(index, hash, index->directory[hash_bucket_number(index, hash)]);
 }
 
 static void
-read_row(HtableRowIndex *index, const Cursor *cursor)
+load_row_at_cursor(HtableRowIndex *index, const HashMatchCursor *cursor)
 {
 	const uint8_t *at = (const uint8_t *) index->record.data;
 
-	htable_temp_read(index->log, cursor->offset + sizeof(RowHeader), index->record.data,
-					 cursor->head.len - sizeof(RowHeader));
+	htable_temp_read(index->log, cursor->offset + sizeof(StoredRowHeader), index->record.data,
+					 cursor->head.len - sizeof(StoredRowHeader));
 	index->row = (rc_row) {{at, cursor->head.key_len}, index->cells, cursor->head.ncells};
 	at += cursor->head.key_len;
 	for (size_t i = 0; i < index->row.ncells; i++)
 	{
 		rc_cell    *cell = &index->cells[i];
-		CellHeader	head;
+		StoredCellHeader head;
 
 		memcpy(&head, at, CELL_HEADER_BYTES);
 		cell->row = index->row.key;
@@ -127,17 +128,17 @@ read_row(HtableRowIndex *index, const Cursor *cursor)
 }
 
 const rc_row *
-htable_rowindex_next(HtableRowIndex *index)
+htable_rowindex_next_match(HtableRowIndex *index)
 {
-	Cursor	   *cursor = &index->found;
+	HashMatchCursor *cursor = &index->found;
 
 	if (index->any.has_row &&
 		(!cursor->has_row || memcmp(index->any.head.number, cursor->head.number, sizeof(cursor->head.number)) < 0))
 		cursor = &index->any;
 	if (!cursor->has_row)
 		return NULL;
-	read_row(index, cursor);
-	*cursor = cursor_at(index, cursor->hash, cursor->offset + cursor->head.len);
+	load_row_at_cursor(index, cursor);
+	*cursor = first_row_with_hash(index, cursor->hash, cursor->offset + cursor->head.len);
 	return &index->row;
 }
 
@@ -163,10 +164,10 @@ append_bytes(StringInfo record, const void *data, size_t len)
 }
 
 uint64
-htable_rowindex_add(HtableRowIndex *index, uint32 hash, const rc_row *row)
+htable_rowindex_add_row(HtableRowIndex *index, uint32 hash, const rc_row *row)
 {
 	StringInfo	record = &index->record;
-	RowHeader	head = {.hash = pg_hton32(hash),.key_len = row->key.len,.ncells = row->ncells};
+	StoredRowHeader head = {.hash = pg_hton32(hash),.key_len = row->key.len,.ncells = row->ncells};
 	uint64		number = pg_hton64(index->nrows);
 
 	Assert(index->sort != NULL);
@@ -176,7 +177,9 @@ htable_rowindex_add(HtableRowIndex *index, uint32 hash, const rc_row *row)
 	for (size_t i = 0; i < row->ncells; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
-		CellHeader	cell_head = {cell->timestamp, cell->value.len, cell->qualifier.len, cell->family.len, cell->type};
+		StoredCellHeader cell_head = {
+			cell->timestamp, cell->value.len, cell->qualifier.len, cell->family.len, cell->type
+		};
 
 		append_bytes(record, &cell_head, CELL_HEADER_BYTES);
 		append_bytes(record, cell->family.data, cell->family.len);
@@ -195,22 +198,22 @@ htable_rowindex_add(HtableRowIndex *index, uint32 hash, const rc_row *row)
 }
 
 void
-htable_rowindex_finish(HtableRowIndex *index)
+htable_rowindex_finish_adding(HtableRowIndex *index)
 {
 	uint64		most = Min(index->nrows + 1, (uint64) work_mem * 1024 / sizeof(uint64));
 	uint64		bucket = 0;
 	Datum		sorted;
 
-	index->bits = Min(pg_leftmost_one_pos64(most), MAX_DIRECTORY_BITS);
+	index->bits = Min(pg_leftmost_one_pos64(most), MAX_HASH_BUCKET_BITS);
 	index->directory = MemoryContextAlloc(GetMemoryChunkContext(index), sizeof(uint64) << index->bits);
 	index->cells = MemoryContextAllocHuge(GetMemoryChunkContext(index), sizeof(rc_cell) * index->max_row_cells);
 	tuplesort_performsort(index->sort);
 	while (compat_sorted_datum(index->sort, &sorted))
 	{
-		RowHeader  *head = (RowHeader *) VARDATA(DatumGetPointer(sorted));
+		StoredRowHeader *head = (StoredRowHeader *) VARDATA(DatumGetPointer(sorted));
 
 		CHECK_FOR_INTERRUPTS();
-		while (bucket <= bucket_of(index, pg_ntoh32(head->hash)))
+		while (bucket <= hash_bucket_number(index, pg_ntoh32(head->hash)))
 			index->directory[bucket++] = htable_temp_length(index->log);
 		htable_temp_append(index->log, head, head->len);
 		pfree(DatumGetPointer(sorted));
@@ -219,7 +222,7 @@ htable_rowindex_finish(HtableRowIndex *index)
 		index->directory[bucket++] = index->bytes;
 	tuplesort_end(index->sort);
 	index->sort = NULL;
-	index->first_of_any = cursor_at(index, HTABLE_HASH_ANY, 0);
+	index->first_of_any = first_row_with_hash(index, HTABLE_WILDCARD_HASH, 0);
 }
 
 void

@@ -18,28 +18,31 @@
 #include "utils/memutils.h"
 
 /* Maximum rows of one read for DISTINCT.  The limit doubles with each read in which no row passes the quals. */
-#define MAX_BATCH_ROWS	8192
+#define MAX_ROWS_PER_DISTINCT_READ	8192
 
-/* Maximum rows that a probe reads; work_mem limits them, too. */
-#define MAX_PROBED_ROWS	1000
+/* Maximum number of rows that are read ahead and sorted in memory to find a key prefix; work_mem limits them, too. */
+#define MAX_READ_AHEAD_ROWS	1000
 
-/* Number of rows that take as long as one more read.  Each read fetches one extra row for each uncommitted change. */
-#define ROWS_PER_READ	100
+/*
+ * Number of rows whose transfer takes as long as opening one more read. Each read also fetches one extra row for each
+ * uncommitted change.
+ */
+#define EXTRA_READ_COST_IN_ROWS	100
 
 /* An interval of keys that is still to be read, as far as the request's ranges cover it. */
-typedef struct Piece
+typedef struct UnreadKeyInterval
 {
 	HtableRangeSet *keys;		/* One range, or none. */
-	/* Number of signed key parts for which all these keys have the same sign and leading parts. */
+	/* Number of signed key parts in which all keys of this interval agree in sign and in the preceding parts. */
 	int			level;
-} Piece;
+} UnreadKeyInterval;
 
-typedef struct ProbedRow
+typedef struct ReadAheadRow
 {
 	HtableBytes sort_key;		/* The key without its salt, and with the sign bits inverted. */
 	rc_row		row;
 	bool		recheck;
-} ProbedRow;
+} ReadAheadRow;
 
 typedef struct SeekStage
 {
@@ -47,28 +50,30 @@ typedef struct SeekStage
 	HtableRequest request;
 	bool		reversed;
 	const List *signed_parts;
-	int			levels;			/* Number of signed key parts that the stage returns in value order. */
-	int			group_parts;	/* Key parts of a DISTINCT group (HTABLE_SEEK_DISTINCT); 0 after giving up. */
-	int64		budget;			/* Reads that remain before the stage gives up skipping DISTINCT groups. */
+	int			nsigned_parts;			/* Number of signed key parts that the stage returns in value order. */
+	int			group_parts;	/* Leading key parts that form a DISTINCT group; 0 if groups are no longer skipped. */
+	int64		reads_left_to_skip;			/* Reads that remain before the stage gives up skipping DISTINCT groups. */
 
-	MemoryContext contexts[2];	/* [0] contains the pieces and the current read; swapped before each read. */
-	Piece	   *pieces;			/* Stack of key intervals to read; the top one is read next. */
+	/* Two contexts, swapped before each read; [0] has the key intervals and the current read. */
+	MemoryContext contexts[2];
+	UnreadKeyInterval *pieces;			/* Stack of key intervals to read; the top one is read next. */
 	int			npieces;
 
-	ProbedRow  *probed;			/* Rows from a probe, in ascending order, to return before any piece. */
-	int			nprobed;
+	/* Rows that were read ahead and sorted in memory, to return before any further read. */
+	ReadAheadRow *read_ahead_rows;
+	int			nread_ahead_rows;
 
-	bool		is_open;		/* The input stage is reading the top piece. */
+	bool		is_open;		/* The input stage is reading the key interval on top of `pieces`. */
 	int64		batch;			/* For DISTINCT: the row limit of a read. */
-	/* With DISTINCT, rows of the current read; otherwise rows of the run that count toward its limit. */
+	/* Rows returned: with DISTINCT, from the current read; otherwise from the whole scan, to compare with its limit. */
 	int64		rows_returned;
 	HtableBytes last;			/* Key of the row that was returned last, without its salt. */
 } SeekStage;
 
 /* ---- pieces ---- */
 
-static Piece *
-top_piece(const SeekStage *seek)
+static UnreadKeyInterval *
+top_key_interval(const SeekStage *seek)
 {
 	Assert(seek->npieces > 0);
 	return &seek->pieces[seek->npieces - 1];
@@ -76,7 +81,7 @@ top_piece(const SeekStage *seek)
 
 /* Returns the subset of `keys` that follows `range` in the direction of the scan. */
 static HtableRangeSet *
-keys_after(const SeekStage *seek, const HtableRangeSet *keys, const HtableRange *range)
+keys_after_range(const SeekStage *seek, const HtableRangeSet *keys, const HtableRange *range)
 {
 	if (seek->reversed)
 		return htable_ranges_intersect(keys, htable_ranges_compare(range->lower_inclusive ? HTABLE_LT : HTABLE_LE,
@@ -89,7 +94,7 @@ keys_after(const SeekStage *seek, const HtableRangeSet *keys, const HtableRange 
 
 /* Frees all memory of earlier reads, and switches to the context for the next. */
 static void
-swap_contexts(SeekStage *seek)
+swap_read_memory_contexts(SeekStage *seek)
 {
 	MemoryContext old = seek->contexts[0];
 
@@ -110,7 +115,7 @@ swap_contexts(SeekStage *seek)
 }
 
 static bool
-open_input(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
+open_input_for_ranges(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
 {
 	HtableRequest request = seek->request;
 	List	   *later = NIL;
@@ -130,7 +135,7 @@ open_input(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
  * matter, since it is never returned.
  */
 static HtableBytes
-sort_key_of(const SeekStage *seek, HtableBytes key)
+key_with_sign_bits_flipped(const SeekStage *seek, HtableBytes key)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
 	HtableBytes copy = htable_bytes_copy(key);
@@ -147,49 +152,51 @@ sort_key_of(const SeekStage *seek, HtableBytes key)
 }
 
 /*
- * Reads the first rows of the ranges, and keeps those whose head (first nparts key parts) was read completely.  Returns
- * false if it has read all rows.  Otherwise *key is the last key read, whose head remains to be read.
+ * Reads the first rows of the ranges, and buffers those whose key prefix (first nparts key parts) was read completely.
+ * Returns false if it has read all rows. Otherwise *key is the last key read, whose prefix remains to be read.
  */
 static bool
-probe(SeekStage *seek, HtableRangeSet *ranges, int nparts, HtableBytes *key)
+buffer_complete_key_prefixes(SeekStage *seek, HtableRangeSet *ranges, int nparts, HtableBytes *key)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
-	int64		wanted = seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : MAX_PROBED_ROWS;
-	int			most = seek->group_parts > 0 ? 1 : (int) Min(wanted, MAX_PROBED_ROWS);
+	int64		wanted = seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) :
+		MAX_READ_AHEAD_ROWS;
+	int			most = seek->group_parts > 0 ? 1 : (int) Min(wanted, MAX_READ_AHEAD_ROWS);
 	HtableSourceRow row = {0};
-	bool		has_more = open_input(seek, ranges, most);
+	bool		has_more = open_input_for_ranges(seek, ranges, most);
 	const HtableRangeSet *head;
 	int			n = 0;
 
-	seek->probed = palloc_array(ProbedRow, most);
+	seek->read_ahead_rows = palloc_array(ReadAheadRow, most);
 	while (has_more && (has_more = htable_source_next(seek->source.input, &row)))
 	{
-		ProbedRow  *probed = &seek->probed[n++];
+		ReadAheadRow *read_ahead_rows = &seek->read_ahead_rows[n++];
 
-		htable_row_copy_cells(&probed->row, row.cells);
-		probed->row.key = htable_bytes_copy(row.cells->key);
-		probed->recheck = row.recheck;
-		*key = htable_salt_skip(mapping, probed->row.key);
-		probed->sort_key = sort_key_of(seek, *key);
+		htable_row_copy_cells(&read_ahead_rows->row, row.cells);
+		read_ahead_rows->row.key = htable_bytes_copy(row.cells->key);
+		read_ahead_rows->recheck = row.recheck;
+		*key = htable_salt_skip(mapping, read_ahead_rows->row.key);
+		read_ahead_rows->sort_key = key_with_sign_bits_flipped(seek, *key);
 		if (n == most || MemoryContextMemAllocated(CurrentMemoryContext, false) / 1024 > (Size) work_mem)
 			break;
 	}
 	htable_source_each(seek->source.input, close, HTABLE_CLOSE_RUN);
 	head = has_more ? htable_pushdown_head(mapping, *key, nparts) : NULL;
 	n -= has_more;
-	while (head != NULL && n > 0 && htable_ranges_contain(head, htable_salt_skip(mapping, seek->probed[n - 1].row.key)))
+	while (head != NULL && n > 0 &&
+		   htable_ranges_contain(head, htable_salt_skip(mapping, seek->read_ahead_rows[n - 1].row.key)))
 		n--;
-	qsort(seek->probed, n, sizeof(ProbedRow), htable_bytes_order);
-	seek->nprobed = n;
+	qsort(seek->read_ahead_rows, n, sizeof(ReadAheadRow), htable_bytes_order);
+	seek->nread_ahead_rows = n;
 	return has_more;
 }
 
 /*
- * Returns the range of the head (first nparts key parts) that all keys of the scan's first range share, or NULL if they
- * may differ.
+ * If all keys of the scan's first range agree in their first nparts key parts, returns the range of all keys with that
+ * prefix; otherwise NULL.
  */
 static HtableRangeSet *
-known_head(const SeekStage *seek, const HtableRangeSet *ranges, int nparts)
+common_key_prefix_range(const SeekStage *seek, const HtableRangeSet *ranges, int nparts)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
 	HtableRangeSet first = {1, &ranges->ranges[seek->reversed ? ranges->nranges - 1 : 0]};
@@ -202,24 +209,26 @@ known_head(const SeekStage *seek, const HtableRangeSet *ranges, int nparts)
 }
 
 /*
- * Removes the first head from the top piece, whose ranges are given, and pushes its negative and non-negative keys as
- * two pieces.
+ * Takes the keys with the first key prefix out of the interval on top of the stack, whose ranges are given. Pushes them
+ * as two intervals: those in which the next key part is negative, and the others.
  */
 static void
-split_top_piece(SeekStage *seek, HtableRangeSet *ranges)
+split_top_interval_by_sign(SeekStage *seek, HtableRangeSet *ranges)
 {
 	static const uint8_t sign_bit[] = {0x80};
-	Piece		whole = *top_piece(seek);
+	UnreadKeyInterval whole = *top_key_interval(seek);
 	int			nparts = list_nth_int(seek->signed_parts, whole.level);
-	/* For a long list of ranges, probes are faster than separate reads for each small head. */
+	/*
+	 * For a long list of ranges, reading rows ahead and sorting them is faster than separate reads for each key prefix.
+	 */
 	HtableRangeSet *head = nparts == 0 || seek->group_parts > 0 || ranges->nranges <= 2 ?
-		known_head(seek, ranges, nparts) : NULL;
+		common_key_prefix_range(seek, ranges, nparts) : NULL;
 	HtableBytes key = {NULL, 0};
 	HtableBytes least_negative;
 
-	/* The stack has at most two pieces of each level, which is what seek_open allocates for. */
+	/* The stack has at most two key intervals for each signed key part, which is what seek_stage_open allocates. */
 	Assert(seek->npieces <= 1 + 2 * whole.level);
-	if (head == NULL && !probe(seek, ranges, nparts, &key))
+	if (head == NULL && !buffer_complete_key_prefixes(seek, ranges, nparts, &key))
 	{
 		seek->npieces--;
 		return;
@@ -227,11 +236,11 @@ split_top_piece(SeekStage *seek, HtableRangeSet *ranges)
 	if (head == NULL && (head = htable_pushdown_head(seek->source.desc->mapping, key, nparts)) == NULL)
 	{
 		/* The key is malformed; the decoder will report or skip it. */
-		top_piece(seek)->keys = keys_after(seek, whole.keys, htable_ranges_point(key)->ranges);
-		seek->pieces[seek->npieces++] = (Piece) {htable_ranges_point(key), seek->levels};
+		top_key_interval(seek)->keys = keys_after_range(seek, whole.keys, htable_ranges_point(key)->ranges);
+		seek->pieces[seek->npieces++] = (UnreadKeyInterval) {htable_ranges_point(key), seek->nsigned_parts};
 		return;
 	}
-	top_piece(seek)->keys = keys_after(seek, whole.keys, head->ranges);
+	top_key_interval(seek)->keys = keys_after_range(seek, whole.keys, head->ranges);
 	whole.keys = htable_ranges_intersect(whole.keys, head);
 	least_negative = htable_bytes_join(head->ranges->lower, (HtableBytes) {sign_bit, sizeof(sign_bit)});
 	for (int is_first = 0; is_first < 2; is_first++)
@@ -239,17 +248,20 @@ split_top_piece(SeekStage *seek, HtableRangeSet *ranges)
 		HtableRangeSet *half = htable_ranges_compare(is_first != seek->reversed ? HTABLE_GE : HTABLE_LT,
 													 least_negative);
 
-		seek->pieces[seek->npieces++] = (Piece) {htable_ranges_intersect(whole.keys, half), whole.level + 1};
+		seek->pieces[seek->npieces++] = (UnreadKeyInterval) {
+			htable_ranges_intersect(whole.keys, half), whole.level + 1
+		};
 	}
 }
 
 /* ---- DISTINCT ---- */
 
 static void
-give_up_distinct(SeekStage *seek)
+stop_skipping_distinct_groups(SeekStage *seek)
 {
 	seek->group_parts = 0;
-	seek->levels = intVal(list_nth(htable_plan_item(seek->source.desc, HTABLE_PRIVATE_SEEK), HTABLE_SEEK_PROMISED));
+	seek->nsigned_parts = intVal(list_nth(htable_plan_item(seek->source.desc, HTABLE_PRIVATE_SEEK),
+										  HTABLE_SEEK_PROMISED));
 }
 
 /*
@@ -257,7 +269,7 @@ give_up_distinct(SeekStage *seek)
  * DISTINCT group.
  */
 static void
-end_batch(SeekStage *seek, bool has_passed)
+end_read_and_skip_read_keys(SeekStage *seek, bool has_passed)
 {
 	MemoryContext caller = MemoryContextSwitchTo(seek->contexts[0]);
 	HtableBytes last = htable_bytes_copy(seek->last);
@@ -266,44 +278,48 @@ end_batch(SeekStage *seek, bool has_passed)
 
 	htable_source_each(seek->source.input, close, HTABLE_CLOSE_RUN);
 	seek->is_open = false;
-	top_piece(seek)->keys = keys_after(seek, top_piece(seek)->keys, htable_ranges_point(last)->ranges);
+	top_key_interval(seek)->keys = keys_after_range(seek, top_key_interval(seek)->keys,
+													htable_ranges_point(last)->ranges);
 	for (int i = 0; group != NULL && i < seek->npieces; i++)
 	{
 		if (htable_ranges_intersect(seek->pieces[i].keys, group)->nranges > 0)
-			seek->pieces[i].keys = keys_after(seek, seek->pieces[i].keys, group->ranges);
+			seek->pieces[i].keys = keys_after_range(seek, seek->pieces[i].keys, group->ranges);
 	}
-	/* Groups tend to be alike, so the next group starts with half the limit of this group's last read. */
-	seek->batch = has_passed ? Max(seek->batch / 2, 1) : Min(seek->batch * 2, MAX_BATCH_ROWS);
+	/* DISTINCT groups tend to be alike, so the next group starts with half the row limit of this group's last read. */
+	seek->batch = has_passed ? Max(seek->batch / 2, 1) : Min(seek->batch * 2, MAX_ROWS_PER_DISTINCT_READ);
 	MemoryContextSwitchTo(caller);
 }
 
 /* ---- the stage ---- */
 
-/* Opens the input for the next piece.  Returns false if none is left, or if probed rows come first. */
+/*
+ * Opens the input stage for the next key interval. Returns false if none is left, or if rows that were read ahead must
+ * be returned first.
+ */
 static bool
-open_piece(SeekStage *seek)
+open_next_key_interval(SeekStage *seek)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
-	while (!seek->is_open && seek->nprobed == 0 && seek->npieces > 0)
+	while (!seek->is_open && seek->nread_ahead_rows == 0 && seek->npieces > 0)
 	{
 		HtableRangeSet *ranges;
 
 		CHECK_FOR_INTERRUPTS();
-		swap_contexts(seek);
-		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top_piece(seek)->keys));
-		if (ranges->nranges > 0 && seek->group_parts > 0 && seek->budget-- <= 0)
-			give_up_distinct(seek);
-		if (ranges->nranges > 0 && top_piece(seek)->level < seek->levels)
+		swap_read_memory_contexts(seek);
+		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top_key_interval(seek)->keys));
+		if (ranges->nranges > 0 && seek->group_parts > 0 && seek->reads_left_to_skip-- <= 0)
+			stop_skipping_distinct_groups(seek);
+		if (ranges->nranges > 0 && top_key_interval(seek)->level < seek->nsigned_parts)
 		{
-			split_top_piece(seek, ranges);
+			split_top_interval_by_sign(seek, ranges);
 			continue;
 		}
 		if (seek->group_parts > 0)
 			seek->rows_returned = 0;
 		seek->is_open = ranges->nranges > 0 &&
-			open_input(seek, ranges, seek->group_parts > 0 ? seek->batch :
-					   seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : 0);
+			open_input_for_ranges(seek, ranges, seek->group_parts > 0 ? seek->batch :
+								  seek->request.limit > 0 ? Max(seek->request.limit - seek->rows_returned, 1) : 0);
 		seek->npieces -= !seek->is_open;
 	}
 	MemoryContextSwitchTo(caller);
@@ -311,7 +327,7 @@ open_piece(SeekStage *seek)
 }
 
 static bool
-seek_open(HtableSource *source, HtableRequest *request)
+seek_stage_open(HtableSource *source, HtableRequest *request)
 {
 	SeekStage  *seek = (SeekStage *) source;
 	const HtableScanDesc *desc = source->desc;
@@ -323,43 +339,43 @@ seek_open(HtableSource *source, HtableRequest *request)
 		*source, *request, htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED),
 		list_nth(planned, HTABLE_SEEK_SIGNED),.batch = 1
 	};
-	seek->levels = list_length(seek->signed_parts);
+	seek->nsigned_parts = list_length(seek->signed_parts);
 	seek->group_parts = htable_plan_distinct_parts(desc);
-	seek->budget = intVal(list_nth(planned, HTABLE_SEEK_BUDGET));
+	seek->reads_left_to_skip = intVal(list_nth(planned, HTABLE_SEEK_BUDGET));
 	if (desc->pending != NULL)
-		seek->budget /= 1 + htable_pending_count(desc->pending) / ROWS_PER_READ;
+		seek->reads_left_to_skip /= 1 + htable_pending_count(desc->pending) / EXTRA_READ_COST_IN_ROWS;
 	for (int i = 0; i < 2; i++)
 		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan",
 												  ALLOCSET_DEFAULT_SIZES);
-	seek->pieces = palloc_array(Piece, 1 + 2 * seek->levels);
-	seek->pieces[seek->npieces++] = (Piece) {htable_ranges_all(), 0};
+	seek->pieces = palloc_array(UnreadKeyInterval, 1 + 2 * seek->nsigned_parts);
+	seek->pieces[seek->npieces++] = (UnreadKeyInterval) {htable_ranges_all(), 0};
 	return true;
 }
 
 static bool
-next_probed(SeekStage *seek, HtableSourceRow *row)
+next_read_ahead_row(SeekStage *seek, HtableSourceRow *row)
 {
-	const ProbedRow *probed;
+	const ReadAheadRow *read_ahead_rows;
 
-	if (seek->nprobed == 0)
+	if (seek->nread_ahead_rows == 0)
 		return false;
-	seek->nprobed--;
-	probed = seek->reversed ? &seek->probed[seek->nprobed] : seek->probed++;
-	row->cells = &probed->row;
-	row->recheck = probed->recheck;
+	seek->nread_ahead_rows--;
+	read_ahead_rows = seek->reversed ? &seek->read_ahead_rows[seek->nread_ahead_rows] : seek->read_ahead_rows++;
+	row->cells = &read_ahead_rows->row;
+	row->recheck = read_ahead_rows->recheck;
 	seek->rows_returned += !row->recheck;
 	return true;
 }
 
 static bool
-seek_next(HtableSource *source, HtableSourceRow *row)
+seek_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
 	SeekStage  *seek = (SeekStage *) source;
 
 	if (seek->is_open && seek->group_parts > 0 && (row->has_passed || seek->rows_returned == seek->batch))
-		end_batch(seek, row->has_passed);
+		end_read_and_skip_read_keys(seek, row->has_passed);
 	row->has_passed = false;
-	while (seek->is_open || open_piece(seek))
+	while (seek->is_open || open_next_key_interval(seek))
 	{
 		if (htable_source_next(source->input, row))
 		{
@@ -373,7 +389,7 @@ seek_next(HtableSource *source, HtableSourceRow *row)
 		seek->is_open = false;
 		seek->npieces--;
 	}
-	return next_probed(seek, row);
+	return next_read_ahead_row(seek, row);
 }
 
-const HtableSourceOps htable_seek_stage = {sizeof(SeekStage),.open = seek_open,.next = seek_next};
+const HtableSourceOps htable_seek_stage = {sizeof(SeekStage),.open = seek_stage_open,.next = seek_stage_next_row};

@@ -5,16 +5,16 @@
 #include "source.h"
 
 /* How long EXPLAIN waits for the master to describe a table's column families. */
-#define DESCRIBE_TIMEOUT_MS	1000
+#define DESCRIBE_TABLE_TIMEOUT_MS	1000
 
 static HtableConnection *
-server_connect(const HtableMapping *mapping, Oid userid)
+connect_to_region_servers(const HtableMapping *mapping, Oid userid)
 {
 	return htable_session_acquire(mapping->serverid, userid);
 }
 
 static int
-server_watch(HtableSource *source)
+scanner_fd_to_wait_for(HtableSource *source)
 {
 	const HtableFetch *fetch = &((HtableFetchSource *) source)->fetch;
 	int			fd;
@@ -27,7 +27,7 @@ server_watch(HtableSource *source)
 
 /* Returns the column families of the table, or NULL if the master does not describe them in time. */
 static const HtableFamilies *
-learn_families(const HtableScanDesc *desc)
+fetch_column_families(const HtableScanDesc *desc)
 {
 	Oid			user = compat_scan_user(desc->node);
 	const HtableFamilies *families = NULL;
@@ -38,14 +38,14 @@ learn_families(const HtableScanDesc *desc)
 		return NULL;
 	connection = htable_session_acquire(desc->mapping->serverid, user);
 	htable_session_own(connection);
-	families = htable_families_learn(connection, desc->mapping->table_name, DESCRIBE_TIMEOUT_MS, &err);
+	families = htable_families_learn(connection, desc->mapping->table_name, DESCRIBE_TABLE_TIMEOUT_MS, &err);
 	htable_session_release_owned(connection);
 	return families;
 }
 
 /* Adds to EXPLAIN the filtered columns that are in MOB families, where filters can test only short values. */
 static void
-explain_mob(const HtableScanDesc *desc, ExplainState *es)
+explain_filtered_mob_columns(const HtableScanDesc *desc, ExplainState *es)
 {
 	List	   *conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
 	const HtableFamilies *families;
@@ -54,7 +54,7 @@ explain_mob(const HtableScanDesc *desc, ExplainState *es)
 
 	if (conds == NIL || desc->mapping->options->shape != HTABLE_SHAPE_ROW)
 		return;
-	families = learn_families(desc);
+	families = fetch_column_families(desc);
 	if (families == NULL)
 		return;
 	initStringInfo(&out);
@@ -69,16 +69,18 @@ explain_mob(const HtableScanDesc *desc, ExplainState *es)
 }
 
 static void
-server_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+explain_region_server_scan(HtableSource *source, HtableExplainSection part, const HtableCounters *counters,
+						   ExplainState *es)
 {
 	HtableConnection *connection = source->desc->connection;
 	char	   *security;
 
 	if (part == HTABLE_EXPLAIN_QUALS)
-		explain_mob(source->desc, es);
-	/* Only a scan that has run knows how it is connected. */
+		explain_filtered_mob_columns(source->desc, es);
+	/* The connection's security can be shown only if the scan has run. */
 	if (part == HTABLE_EXPLAIN_CONNECTION && connection != NULL &&
-		(security = htable_secure_show(htable_session_options(connection), htable_session_client(connection))) != NULL)
+		(security = htable_describe_connection_security(htable_session_options(connection),
+														htable_session_client(connection))) != NULL)
 		ExplainPropertyText("HBase Security", security, es);
 	if (part != HTABLE_EXPLAIN_COUNTERS)
 		return;
@@ -94,8 +96,8 @@ server_explain(HtableSource *source, HtableExplainPart part, const HtableCounter
 const HtableSourceMethods htable_server_source = {
 	.scan = {
 		sizeof(HtableFetchSource),.open = htable_fetch_source_open,.next = htable_fetch_source_next,
-		.close = htable_fetch_source_close,.count = htable_fetch_source_count,.explain = server_explain,
-		.prefetch = htable_fetch_source_prefetch,.watch = server_watch
+		.close = htable_fetch_source_close,.count = htable_fetch_source_count,.explain = explain_region_server_scan,
+		.prefetch = htable_fetch_source_prefetch,.watch = scanner_fd_to_wait_for
 	},
-	.connect = server_connect
+	.connect = connect_to_region_servers
 };

@@ -16,40 +16,43 @@
 #include "utils/hsearch.h"
 #include "utils/memutils.h"
 
-/* Size at which the cache of probe results is emptied. */
-#define PROBE_CACHE_MAX_BYTES	(1024 * 1024)
+/* Size at which the skip scan's cache of first keys in key ranges is emptied. */
+#define FIRST_KEY_CACHE_MAX_BYTES	(1024 * 1024)
 
-/* A scan's cache of probe results, since the rescans of a join repeat the same probes. */
-typedef struct HtableProbes
+/*
+ * A skip scan's cache of the first row key in given key ranges, since the rescans of a join repeat the same searches.
+ */
+typedef struct HtableFirstKeyCache
 {
 	MemoryContext context;
 	HTAB	   *results;		/* Hash table of Probe entries. */
-} HtableProbes;
+} HtableFirstKeyCache;
 
-typedef struct Probe
+typedef struct FirstKeyCacheEntry
 {
 	HtableBytes cache_key;		/* The read's upper time bound and range bounds, serialized. */
 	HtableBytes key;			/* First row key in the ranges; empty if they contain no row. */
-} Probe;
+} FirstKeyCacheEntry;
 
-typedef struct SkipSearch
+typedef struct SkipScanRangeSearch
 {
 	HtableScanDesc *desc;
 	const HtableValues *values;
 	List	   *conds;			/* All conditions on the row key. */
-	List	   *levels;			/* For each level of probes, the last key part of its prefix. */
+	/* For each nested search for distinct key prefixes, the last key part of the prefix. */
+	List	   *prefix_end_parts;
 	int64		time_to;
-	int			budget;			/* Number of probes that may still be made. */
+	int			key_reads_left;			/* Number of single-key reads that the search may still make. */
 	int			nranges;
 	bool		gave_up;
-	List	   *sets;			/* Result: HtableRangeSets whose union the scan reads. */
-} SkipSearch;
+	List	   *result_range_sets;			/* Result: HtableRangeSets whose union the scan reads. */
+} SkipScanRangeSearch;
 
 /* ---- probes ---- */
 
 /* Returns the first row key in the ranges without its salt, or an empty key if there is no row. */
 static HtableBytes
-read_first_key(SkipSearch *search, const HtableRangeSet *set)
+read_first_key_in_ranges(SkipScanRangeSearch *search, const HtableRangeSet *set)
 {
 	HtableScanDesc *desc = search->desc;
 	const HtableMapping *mapping = desc->mapping;
@@ -72,7 +75,7 @@ read_first_key(SkipSearch *search, const HtableRangeSet *set)
 		const rc_row *row;
 
 		htable_fetch_open(&fetch, &declared);
-		/* The scan itself may not need a family that the table lacks. */
+		/* If the table lacks a requested family, read all families: the scan itself may not need the missing one. */
 		fetch.otherwise = &all;
 		row = htable_fetch_next(&fetch);
 		if (row != NULL)
@@ -102,7 +105,7 @@ compare_cache_keys(const void *a, const void *b, Size size)
 }
 
 static void
-append_bound(StringInfo out, HtableBytes bound, int32 flags)
+serialize_range_bound(StringInfo out, HtableBytes bound, int32 flags)
 {
 	int32		head[] = {(int32) bound.len, flags};
 
@@ -112,7 +115,7 @@ append_bound(StringInfo out, HtableBytes bound, int32 flags)
 }
 
 static HtableBytes
-make_cache_key(const SkipSearch *search, const HtableRangeSet *set)
+make_cache_key_of_ranges(const SkipScanRangeSearch *search, const HtableRangeSet *set)
 {
 	StringInfoData out;
 
@@ -120,28 +123,29 @@ make_cache_key(const SkipSearch *search, const HtableRangeSet *set)
 	appendBinaryStringInfo(&out, (const char *) &search->time_to, sizeof(search->time_to));
 	for (int i = 0; i < set->nranges; i++)
 	{
-		append_bound(&out, set->ranges[i].lower, set->ranges[i].lower_inclusive);
+		serialize_range_bound(&out, set->ranges[i].lower, set->ranges[i].lower_inclusive);
 		if (set->ranges[i].has_upper)
-			append_bound(&out, set->ranges[i].upper, set->ranges[i].upper_inclusive);
+			serialize_range_bound(&out, set->ranges[i].upper, set->ranges[i].upper_inclusive);
 	}
 	return (HtableBytes) {(const uint8_t *) out.data, out.len};
 }
 
-static HtableProbes *
-get_probe_cache(HtableScanDesc *desc)
+static HtableFirstKeyCache *
+get_first_key_cache(HtableScanDesc *desc)
 {
 	HASHCTL		control = {
-		.keysize = sizeof(HtableBytes),.entrysize = sizeof(Probe),.hash = hash_cache_key,.match = compare_cache_keys
+		.keysize = sizeof(HtableBytes),.entrysize = sizeof(FirstKeyCacheEntry),.hash = hash_cache_key,
+		.match = compare_cache_keys
 	};
 
-	if (desc->probes != NULL && MemoryContextMemAllocated(desc->probes->context, true) < PROBE_CACHE_MAX_BYTES)
+	if (desc->probes != NULL && MemoryContextMemAllocated(desc->probes->context, true) < FIRST_KEY_CACHE_MAX_BYTES)
 		return desc->probes;
 	if (desc->probes != NULL)
 		MemoryContextDelete(desc->probes->context);
 	desc->probes = NULL;
 	control.hcxt = AllocSetContextCreate(desc->node->ss.ps.state->es_query_cxt, "htable_fdw skip scan",
 										 ALLOCSET_SMALL_SIZES);
-	desc->probes = MemoryContextAlloc(control.hcxt, sizeof(HtableProbes));
+	desc->probes = MemoryContextAlloc(control.hcxt, sizeof(HtableFirstKeyCache));
 	desc->probes->context = control.hcxt;
 	desc->probes->results = hash_create("htable_fdw probes", 16, &control,
 										HASH_ELEM | HASH_FUNCTION | HASH_COMPARE | HASH_CONTEXT);
@@ -149,18 +153,18 @@ get_probe_cache(HtableScanDesc *desc)
 }
 
 static HtableBytes
-cached_first_key(SkipSearch *search, const HtableRangeSet *set)
+first_key_in_ranges_cached(SkipScanRangeSearch *search, const HtableRangeSet *set)
 {
-	const HtableProbes *probes = get_probe_cache(search->desc);
-	HtableBytes cache_key = make_cache_key(search, set);
-	Probe	   *probe = hash_search(probes->results, &cache_key, HASH_FIND, NULL);
+	const HtableFirstKeyCache *probes = get_first_key_cache(search->desc);
+	HtableBytes cache_key = make_cache_key_of_ranges(search, set);
+	FirstKeyCacheEntry *probe = hash_search(probes->results, &cache_key, HASH_FIND, NULL);
 	HtableBytes key;
 	HtableBytes kept;
 	MemoryContext caller;
 
 	if (probe != NULL)
 		return htable_bytes_copy(probe->key);
-	key = read_first_key(search, set);
+	key = read_first_key_in_ranges(search, set);
 	if (search->gave_up)
 		return key;
 	caller = MemoryContextSwitchTo(probes->context);
@@ -175,24 +179,24 @@ cached_first_key(SkipSearch *search, const HtableRangeSet *set)
 /* ---- the search ---- */
 
 static void
-keep_ranges(SkipSearch *search, HtableRangeSet *set)
+add_ranges_to_result(SkipScanRangeSearch *search, HtableRangeSet *set)
 {
-	search->sets = lappend(search->sets, set);
+	search->result_range_sets = lappend(search->result_range_sets, set);
 	search->nranges += set->nranges;
 }
 
 /* Adds to the result the subranges of `keys` that may match, by probing for each distinct key prefix at this level. */
 static void
-narrow_ranges(SkipSearch *search, HtableRangeSet *keys, int level)
+narrow_ranges_by_key_prefixes(SkipScanRangeSearch *search, HtableRangeSet *keys, int level)
 {
 	int			nparts;
 
-	if (level == list_length(search->levels))
+	if (level == list_length(search->prefix_end_parts))
 	{
-		keep_ranges(search, keys);
+		add_ranges_to_result(search, keys);
 		return;
 	}
-	nparts = list_nth_int(search->levels, level) + 1;
+	nparts = list_nth_int(search->prefix_end_parts, level) + 1;
 	while (keys->nranges > 0 && !search->gave_up)
 	{
 		HtableBytes key;
@@ -200,8 +204,8 @@ narrow_ranges(SkipSearch *search, HtableRangeSet *keys, int level)
 		const HtableRange *head;
 
 		CHECK_FOR_INTERRUPTS();
-		search->gave_up = search->budget-- < 0 || search->nranges > HTABLE_KEY_RANGES_MAX;
-		key = search->gave_up ? (HtableBytes) {NULL, 0} : cached_first_key(search, keys);
+		search->gave_up = search->key_reads_left-- < 0 || search->nranges > HTABLE_KEY_RANGES_MAX;
+		key = search->gave_up ? (HtableBytes) {NULL, 0} : first_key_in_ranges_cached(search, keys);
 		if (key.len == 0)
 			break;
 		same = htable_pushdown_head(search->desc->mapping, key, nparts);
@@ -210,24 +214,24 @@ narrow_ranges(SkipSearch *search, HtableRangeSet *keys, int level)
 			break;
 		head = same->ranges;
 		if (search->desc->pending != NULL)
-			keep_ranges(search, htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_LT, head->lower)));
-		narrow_ranges(search,
-					  htable_ranges_intersect(keys, htable_pushdown_ranges_behind(search->conds, search->desc->mapping,
-																				  search->values, key, nparts)),
-					  level + 1);
+			add_ranges_to_result(search, htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_LT, head->lower)));
+		narrow_ranges_by_key_prefixes(search,
+									  htable_ranges_intersect(keys,
+				htable_pushdown_ranges_behind(search->conds, search->desc->mapping, search->values, key, nparts)),
+									  level + 1);
 		keys = head->has_upper ? htable_ranges_intersect(keys, htable_ranges_compare(HTABLE_GE, head->upper)) :
 			htable_ranges_none();
 	}
 	/* The transaction may have inserted rows between and after the key prefixes that HBase has. */
 	if (search->gave_up || search->desc->pending != NULL)
-		keep_ranges(search, keys);
+		add_ranges_to_result(search, keys);
 }
 
 HtableRangeSet *
-htable_skip_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRangeSet *keys, bool *gave_up)
+htable_skip_scan_key_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRangeSet *keys, bool *gave_up)
 {
 	List	   *planned = htable_plan_item(desc, HTABLE_PRIVATE_SKIP);
-	SkipSearch	search = {desc, values};
+	SkipScanRangeSearch search = {desc, values};
 	HtableAsOf	as_of;
 
 	if (planned == NIL ||
@@ -236,11 +240,11 @@ htable_skip_ranges(HtableScanDesc *desc, const HtableValues *values, HtableRange
 		return keys;
 	search.conds = list_concat_copy(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS),
 									list_nth(planned, HTABLE_SKIP_CONDS));
-	search.levels = list_nth(planned, HTABLE_SKIP_LEVELS);
-	search.budget = intVal(list_nth(planned, HTABLE_SKIP_BUDGET));
+	search.prefix_end_parts = list_nth(planned, HTABLE_SKIP_LEVELS);
+	search.key_reads_left = intVal(list_nth(planned, HTABLE_SKIP_BUDGET));
 	search.time_to = as_of.time_to;
 	keys = htable_ranges_intersect(keys, htable_pushdown_ranges(search.conds, desc->mapping, values));
-	narrow_ranges(&search, keys, 0);
+	narrow_ranges_by_key_prefixes(&search, keys, 0);
 	*gave_up = *gave_up || (search.gave_up && htable_pushdown_is_all(keys, desc->mapping));
-	return htable_ranges_union(search.sets);
+	return htable_ranges_union(search.result_range_sets);
 }

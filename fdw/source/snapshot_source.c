@@ -18,13 +18,13 @@
 /* ---- the connection ---- */
 
 static rc_snapshot *
-snapshot_of(HtableConnection *connection)
+snapshot_of_connection(HtableConnection *connection)
 {
 	return rc_client_snapshot(htable_session_client(connection));
 }
 
 static uint32_t
-checksum(const void *data, size_t len)
+compute_crc32c(const void *data, size_t len)
 {
 	pg_crc32c	crc;
 
@@ -35,13 +35,13 @@ checksum(const void *data, size_t len)
 }
 
 static void
-load_manifest(HtableConnection *connection, const char *name)
+load_snapshot_manifest(HtableConnection *connection, const char *name)
 {
 	rc_status	status;
 	rc_error	err;
 
 	htable_session_set_deadline(connection);
-	while ((status = rc_snapshot_load(snapshot_of(connection), &err)) == RC_INTERRUPTED)
+	while ((status = rc_snapshot_load(snapshot_of_connection(connection), &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK)
 		htable_raise(connection, name, &err);
@@ -56,7 +56,7 @@ open_snapshot(HtableConnection *storage, Oid userid, const char *name, bool rows
 		.name = htable_option_snapshot(name),
 		/* Cells expire at the same moment for all scans and workers of a statement. */
 		.now = htable_instant_floor(GetCurrentStatementStartTimestamp()),
-		.crc32c = checksum,
+		.crc32c = compute_crc32c,
 		.uses_cache = htable_enable_file_cache,
 		.uses_bloom_filters = htable_enable_bloom_filter,
 		.rows_expire = rows_expire
@@ -73,10 +73,13 @@ htable_snapshot_connect(Oid serverid, Oid userid, const char *name, bool rows_ex
 
 	PG_TRY();
 	{
-		/* The statements of a query string or function cannot be told apart by their start. */
+		/*
+		 * Read the credentials again on every connect, since the statements of a query string or function cannot be
+		 * told apart by their start time.
+		 */
 		rc_storage_renew(htable_session_client(storage));
 		connection = open_snapshot(storage, userid, name, rows_expire);
-		load_manifest(connection, name);
+		load_snapshot_manifest(connection, name);
 	}
 	PG_CATCH();
 	{
@@ -95,7 +98,7 @@ snapshot_connect(const HtableMapping *mapping, Oid userid)
 {
 	HtableConnection *connection = htable_snapshot_connect(mapping->serverid, userid, mapping->options->snapshot,
 														   mapping->row_ttl > 0);
-	rc_bytes	table = rc_snapshot_about(snapshot_of(connection))->table;
+	rc_bytes	table = rc_snapshot_about(snapshot_of_connection(connection))->table;
 	char	   *other;
 
 	if (rc_bytes_equal(table, htable_text_bytes(mapping->table_name)))
@@ -111,11 +114,11 @@ snapshot_connect(const HtableMapping *mapping, Oid userid)
 
 /* Returns the time at which the snapshot was taken. */
 static int64
-snapshot_identify(const HtableScanDesc *desc, int64 expected)
+get_and_check_snapshot_time(const HtableScanDesc *desc, int64 expected)
 {
 	HtableConnection *connection = desc->connection != NULL ? desc->connection :
 		snapshot_connect(desc->mapping, compat_scan_user(desc->node));
-	int64		taken = rc_snapshot_about(snapshot_of(connection))->taken;
+	int64		taken = rc_snapshot_about(snapshot_of_connection(connection))->taken;
 
 	if (desc->connection == NULL)
 		htable_session_release(connection);
@@ -129,14 +132,14 @@ snapshot_identify(const HtableScanDesc *desc, int64 expected)
 /* ---- the indexes ---- */
 
 /* Number of regions whose files are requested concurrently for an estimate. */
-#define PREFETCH_REGIONS	8
+#define CONCURRENT_REGION_PREFETCHES	8
 
 /* The intersection of one region with the range to estimate, and its size. */
-typedef struct RegionShare
+typedef struct RegionRangeSize
 {
 	rc_range	range;
 	rc_size_estimate	weight;
-} RegionShare;
+} RegionRangeSize;
 
 static HtableBytes
 clamp_to_range(const rc_range *range, HtableBytes key)
@@ -150,7 +153,8 @@ clamp_to_range(const rc_range *range, HtableBytes key)
  * Returns true if the call that returned `status` was interrupted and must be repeated.  Raises an error for a failure.
  */
 static bool
-is_interrupted(rc_status status, const rc_error *err, HtableConnection *connection, const HtableMapping *mapping)
+must_retry_after_interrupt(rc_status status, const rc_error *err, HtableConnection *connection,
+						   const HtableMapping *mapping)
 {
 	CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK && status != RC_INTERRUPTED)
@@ -162,19 +166,19 @@ is_interrupted(rc_status status, const rc_error *err, HtableConnection *connecti
  * Chooses at most `most` evenly spaced regions of the range, including the first and last.  Sets *n to their number,
  * and *all to the number of regions that overlap the range.
  */
-static RegionShare *
-choose_shares(const rc_snapshot *snapshot, const HtableRange *range, int most, size_t *n, size_t *all)
+static RegionRangeSize *
+choose_regions_to_sample(const rc_snapshot *snapshot, const HtableRange *range, int most, size_t *n, size_t *all)
 {
 	size_t		first = rc_snapshot_find(snapshot, range->lower);
 	size_t		last = range->has_upper ? rc_snapshot_find(snapshot, range->upper) :
 		rc_snapshot_about(snapshot)->nregions - 1;
-	RegionShare *shares;
+	RegionRangeSize *shares;
 
 	if (last > first && range->has_upper && rc_bytes_equal(rc_snapshot_region(snapshot, last)->start, range->upper))
 		last--;
 	*all = last - first + 1;
 	*n = Min(*all, (size_t) most);
-	shares = palloc(sizeof(RegionShare) * *n);
+	shares = palloc(sizeof(RegionRangeSize) * *n);
 	for (size_t i = 0; i < *n; i++)
 	{
 		rc_range	region = *rc_snapshot_region(snapshot, first + (last - first) * i / Max(*n - 1, 1));
@@ -188,16 +192,16 @@ choose_shares(const rc_snapshot *snapshot, const HtableRange *range, int most, s
 }
 
 static HtableRangeEstimate
-snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range,
-				  int most_regions, int parts)
+estimate_snapshot_range_size(HtableConnection *connection, const HtableMapping *mapping, const HtableRange *range,
+							 int most_regions, int parts)
 {
-	rc_snapshot *snapshot = snapshot_of(connection);
+	rc_snapshot *snapshot = snapshot_of_connection(connection);
 	HtableRangeEstimate estimate = {.keys = palloc(sizeof(HtableBytes) * (parts + 1))};
 	rc_read		read = {.time_to = PG_INT64_MAX,.raw = mapping->options->raw,.nranges = 1};
 	size_t		n;
 	size_t		all;
-	RegionShare *share = choose_shares(snapshot, range, most_regions, &n, &all);
-	const RegionShare *last = NULL; /* The last sampled region that has cells. */
+	RegionRangeSize *share = choose_regions_to_sample(snapshot, range, most_regions, &n, &all);
+	const RegionRangeSize *last = NULL; /* The most recently examined region that has cells. */
 	size_t		next_prefetch = 1;
 	double		before = 0;
 	rc_error	err;
@@ -206,14 +210,14 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 	for (size_t i = 0; i < n; i++)
 	{
 		/* Prefetching starts after the first region, which reveals the directory of the files. */
-		for (; i > 0 && next_prefetch < Min(i + PREFETCH_REGIONS, n); next_prefetch++)
+		for (; i > 0 && next_prefetch < Min(i + CONCURRENT_REGION_PREFETCHES, n); next_prefetch++)
 		{
 			read.ranges = &share[next_prefetch].range;
 			rc_snapshot_prefetch(snapshot, &read);
 		}
 		read.ranges = &share[i].range;
-		while (is_interrupted(rc_snapshot_estimate_size(snapshot, &read, &share[i].weight, &err), &err,
-							  connection, mapping))
+		while (must_retry_after_interrupt(rc_snapshot_estimate_size(snapshot, &read, &share[i].weight, &err), &err,
+										  connection, mapping))
 			;
 		estimate.weight.partial |= share[i].weight.partial;
 		estimate.weight.cells += share[i].weight.cells;
@@ -230,8 +234,8 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 		for (; share < last && cell >= before + share->weight.cells; share++)
 			before += share->weight.cells;
 		read.ranges = &share->range;
-		while (is_interrupted(rc_snapshot_key_at_cell(snapshot, &read, cell - before, &key, &err), &err,
-							  connection, mapping))
+		while (must_retry_after_interrupt(rc_snapshot_key_at_cell(snapshot, &read, cell - before, &key, &err), &err,
+										  connection, mapping))
 			;
 		estimate.keys[estimate.nkeys] = htable_bytes_copy(clamp_to_range(&share->range, key));
 	}
@@ -242,21 +246,21 @@ snapshot_estimate(HtableConnection *connection, const HtableMapping *mapping, co
 }
 
 static void
-snapshot_skim(HtableConnection *connection, int timeout_ms)
+limit_connection_to_estimates(HtableConnection *connection, int timeout_ms)
 {
-	rc_snapshot_limit_to_estimates(snapshot_of(connection), timeout_ms);
+	rc_snapshot_limit_to_estimates(snapshot_of_connection(connection), timeout_ms);
 }
 
 static uint64
-snapshot_serial(HtableConnection *connection)
+snapshot_data_version(HtableConnection *connection)
 {
-	return rc_snapshot_serial(snapshot_of(connection));
+	return rc_snapshot_serial(snapshot_of_connection(connection));
 }
 
 /* ---- scans ---- */
 
 static bool
-decodes_value(const void *arg, const rc_cell *cell)
+decoder_needs_cell_value(const void *arg, const rc_cell *cell)
 {
 	const HtableDecoder *decoder = arg;
 
@@ -273,38 +277,38 @@ decodes_value(const void *arg, const rc_cell *cell)
  * decode those values.
  */
 static bool
-snapshot_open(HtableSource *source, HtableRequest *request)
+open_snapshot_scan(HtableSource *source, HtableRequest *request)
 {
 	const HtableScanDesc *desc = source->desc;
 
 	if (htable_enable_projection && request->conds == NIL && htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER) == NIL &&
 		htable_plan_item(desc, HTABLE_PRIVATE_SPOOL) == NIL)
 	{
-		request->read.uses_value = decodes_value;
+		request->read.uses_value = decoder_needs_cell_value;
 		request->read.uses_value_ctx = desc->decoder;
 	}
 	return htable_fetch_source_open(source, request);
 }
 
 static void
-snapshot_count(HtableSource *source, rc_scanner_stats *stats)
+add_snapshot_scan_statistics(HtableSource *source, rc_scanner_stats *stats)
 {
 	htable_fetch_source_count(source, stats);
 	if (source->desc->connection == NULL)
 		return;
 	/* A scan may have several sources, which share its connection. */
 	stats->storage_requests = source->desc->counters.stats.storage_requests +
-		rc_snapshot_traffic(snapshot_of(source->desc->connection))->requests;
+		rc_snapshot_traffic(snapshot_of_connection(source->desc->connection))->requests;
 	stats->storage_bytes = source->desc->counters.stats.storage_bytes +
-		rc_snapshot_traffic(snapshot_of(source->desc->connection))->bytes;
+		rc_snapshot_traffic(snapshot_of_connection(source->desc->connection))->bytes;
 }
 
 static void
-snapshot_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+explain_snapshot_scan(HtableSource *source, HtableExplainSection part, const HtableCounters *counters, ExplainState *es)
 {
 	if (part == HTABLE_EXPLAIN_ORIGIN)
 	{
-		Datum		taken = htable_instant_show(TIMESTAMPTZOID, snapshot_identify(source->desc, 0));
+		Datum		taken = htable_instant_show(TIMESTAMPTZOID, get_and_check_snapshot_time(source->desc, 0));
 
 		ExplainPropertyText("HBase Snapshot", psprintf("%s, taken %s", source->desc->mapping->options->snapshot,
 													   DatumGetCString(DirectFunctionCall1(timestamptz_out, taken))),
@@ -325,12 +329,12 @@ snapshot_explain(HtableSource *source, HtableExplainPart part, const HtableCount
 
 const HtableSourceMethods htable_snapshot_source = {
 	.scan = {
-		sizeof(HtableFetchSource),.open = snapshot_open,.next = htable_fetch_source_next,
-		.close = htable_fetch_source_close,.count = snapshot_count,.explain = snapshot_explain
+		sizeof(HtableFetchSource),.open = open_snapshot_scan,.next = htable_fetch_source_next,
+		.close = htable_fetch_source_close,.count = add_snapshot_scan_statistics,.explain = explain_snapshot_scan
 	},
 	.connect = snapshot_connect,
-	.identify = snapshot_identify,
-	.estimate = snapshot_estimate,
-	.skim = snapshot_skim,
-	.serial = snapshot_serial
+	.identify = get_and_check_snapshot_time,
+	.estimate = estimate_snapshot_range_size,
+	.skim = limit_connection_to_estimates,
+	.serial = snapshot_data_version
 };

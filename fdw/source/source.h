@@ -14,7 +14,7 @@
 /* ---- what the plan says ---- */
 
 /* Approximate microseconds for one unit of planner cost. */
-#define HTABLE_COST_US		10
+#define HTABLE_MICROSECS_PER_COST_UNIT		10
 
 /*
  * Maximum number of rows of a "short" read, which leaves its blocks in the region servers' block cache, as reads of
@@ -25,8 +25,8 @@
 /* Maximum number of scans of an asynchronous Append that run concurrently. */
 #define HTABLE_ASYNC_SCANS	8
 
-/* Items of ForeignScan.fdw_private.  All are copyable nodes, and none depends on the role. */
-typedef enum HtablePrivate
+/* Positions of the items in ForeignScan.fdw_private. All items are copyable nodes, and none depends on the role. */
+typedef enum HtableFdwPrivateIndex
 {
 	HTABLE_PRIVATE_KEY_CONDS,	/* List of ANDed conditions on the row key. */
 	HTABLE_PRIVATE_TIME_CONDS,	/* List of ANDed conditions on the timestamp column. */
@@ -38,7 +38,7 @@ typedef enum HtablePrivate
 	 */
 	HTABLE_PRIVATE_UNSENT,
 	HTABLE_PRIVATE_ATTNOS,		/* IntList: the columns to decode. */
-	HTABLE_PRIVATE_MARKER,		/* Integer: the HtableMarkerRule. */
+	HTABLE_PRIVATE_MARKER,		/* Integer: an HtableMarkerRule, which says what is read to detect that a row exists. */
 	HTABLE_PRIVATE_MARKER_ATTNO,	/* Integer: the NOT NULL column that is read to detect rows; 0 for row_marker. */
 	HTABLE_PRIVATE_LIMIT,		/* IntList: the positions of LIMIT and OFFSET in fdw_exprs. */
 	HTABLE_PRIVATE_PUSHED_REASONS,	/* Explanations for EXPLAIN: one String for each of fdw_recheck_quals. */
@@ -46,43 +46,47 @@ typedef enum HtablePrivate
 	HTABLE_PRIVATE_MAP_KEYS,	/* The map keys that the query uses, from htable_mapuse_find. */
 	HTABLE_PRIVATE_MAP_MEMBERS,	/* Result of htable_map_members. */
 
-	/* Boolean items. */
+	/* The following items of fdw_private are Booleans. */
 	HTABLE_PRIVATE_REVERSED,	/* The scan runs in descending key order. */
 	HTABLE_PRIVATE_WHOLE,		/* The query is expected to fetch all rows of the scan. */
 	HTABLE_PRIVATE_ANY_ORDER,	/* The query accepts the rows in any order. */
-	HTABLE_PRIVATE_MERGED,		/* The buckets of salted keys are merged. */
-	HTABLE_PRIVATE_POINTS,		/* The conditions fix the row keys. */
+	HTABLE_PRIVATE_MERGED,		/* The salt buckets of the row key are merged, to return rows in unsalted key order. */
+	HTABLE_PRIVATE_POINTS,		/* The conditions specify whole row keys, rather than ranges. */
 	HTABLE_PRIVATE_SHORT,		/* The ranges seem to hold no more than HTABLE_SHORT_READ rows. */
 	HTABLE_PRIVATE_LOCKED,		/* FOR UPDATE, FOR SHARE or another locking clause names the relation. */
 
 	/* Optional items, which are NIL unless they apply. */
-	HTABLE_PRIVATE_TARGET,		/* Result of htable_target_plan, if the rows are changed or locked. */
-	HTABLE_PRIVATE_DIRECT,		/* An HtableDirectPlan, if the rows are changed without being read. */
-	HTABLE_PRIVATE_SPOOL,		/* float8 Consts by HtableSpoolEstimate, if the scan may be repeated over many rows. */
-	HTABLE_PRIVATE_PREFILTER,	/* HtableMarkerRule and columns of the first read of a two-step scan. */
+	HTABLE_PRIVATE_TARGET,		/* The cells to save for rows that are changed or locked (htable_target_plan). */
+	/* An HtableDirectUpdatePlanItem list, if an UPDATE changes the rows without scanning them. */
+	HTABLE_PRIVATE_DIRECT,
+	/* Estimates for caching the rows across rescans: float8 Consts, indexed by HtableSpoolEstimate. */
+	HTABLE_PRIVATE_SPOOL,
+	/* HtableMarkerRule and columns of a cheap first read that only finds the keys of matching rows. */
+	HTABLE_PRIVATE_PREFILTER,
 	HTABLE_PRIVATE_SKIP,		/* Further conditions that narrow the key ranges; see HtableSkipPrivate. */
-	HTABLE_PRIVATE_SEEK,		/* The key ranges are read in pieces; see HtableSeekPrivate. */
+	/* The ranges are read piecewise, for DISTINCT or signed key order; see HtableSeekPrivate. */
+	HTABLE_PRIVATE_SEEK,
 	HTABLE_PRIVATE_INDEX,		/* A secondary index supplies the row keys; see HtableIndexPrivate. */
 	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join; see HtableLookupPrivate. */
-} HtablePrivate;
+} HtableFdwPrivateIndex;
 
 #define HTABLE_PRIVATES		(HTABLE_PRIVATE_LOOKUP + 1)
 
-/* Start of an item of HTABLE_PRIVATE_LOCAL_REASONS whose qual does not narrow the scan. */
+/* Prefix of EXPLAIN's explanation for a qual that is evaluated only locally, and does not narrow the scan. */
 #define HTABLE_REASON_LOCAL	"local, "
 
 /* EXPLAIN's reason for not pushing down a qual that is no comparison of a plain column. */
 #define HTABLE_REASON_NO_COLUMN	"no condition on the row key or a cell"
 
-/* Items of the List HTABLE_PRIVATE_SPOOL. */
+/* Positions in the List of the planner's estimates for caching rows across rescans (HTABLE_PRIVATE_SPOOL). */
 typedef enum HtableSpoolEstimate
 {
-	HTABLE_SPOOL_RUN_COST,		/* Cost of fetching the rows of one run. */
-	HTABLE_SPOOL_COPY_COST,		/* Cost of fetching and caching the rows for all runs. */
+	HTABLE_SPOOL_RUN_COST,		/* Cost of fetching the rows from HBase for one rescan. */
+	HTABLE_SPOOL_COPY_COST,		/* Cost of fetching and caching the rows for all rescans at once. */
 	HTABLE_SPOOL_BYTES			/* Size of the cached rows in bytes. */
 } HtableSpoolEstimate;
 
-/* Items of the List HTABLE_PRIVATE_SKIP. */
+/* Positions in the List of fdw_private that describes a skip scan (HTABLE_PRIVATE_SKIP). */
 typedef enum HtableSkipPrivate
 {
 	HTABLE_SKIP_CONDS,			/* Further conditions on the row key, whose clauses are also checked locally. */
@@ -90,13 +94,16 @@ typedef enum HtableSkipPrivate
 	HTABLE_SKIP_BUDGET			/* Integer: the maximum number of distinct values that are worth probing for. */
 } HtableSkipPrivate;
 
-/* Items of the List HTABLE_PRIVATE_SEEK. */
+/*
+ * Positions in the List of fdw_private that describes a scan whose ranges are read piecewise, for DISTINCT or for the
+ * order of signed key parts (HTABLE_PRIVATE_SEEK).
+ */
 typedef enum HtableSeekPrivate
 {
 	HTABLE_SEEK_SIGNED,			/* IntList of the signed key parts that are read in the order of their values. */
 	HTABLE_SEEK_PROMISED,		/* Integer: the number of signed key parts that the plan's sort order relies on. */
 	HTABLE_SEEK_DISTINCT,		/* Integer: the number of leading key parts that form a DISTINCT group, or 0. */
-	HTABLE_SEEK_BUDGET			/* Integer: the number of reads after which the remaining rows are all read. */
+	HTABLE_SEEK_BUDGET			/* Integer: the number of reads after which skipping of DISTINCT groups stops. */
 } HtableSeekPrivate;
 
 typedef struct HtableCounters
@@ -118,22 +125,22 @@ typedef struct HtableScanDesc
 	HtableConnection *connection;	/* NULL during the stages' `begin`, and under EXPLAIN without ANALYZE. */
 	HtablePending *pending;		/* The transaction's uncommitted changes that the scan shows, or NULL. */
 	CommandId	command;		/* The scan sees the changes of commands before this command ID. */
-	int64		as_of_setting;	/* Result of htable_asof_setting, unless a predicate gives the as_of time. */
+	int64		as_of_setting;	/* Time-travel timestamp from the setting as_of; unused if a predicate gives one. */
 	HtableCounters counters;
 	bool		full_scan_warned;
-	bool		is_rescan;		/* The key conditions have been evaluated in an earlier run. */
-	struct HtableProbes *probes;	/* Cached probe results; private to skip.c. */
+	bool		is_rescan;		/* The key conditions have already been evaluated for an earlier execution. */
+	struct HtableFirstKeyCache *probes;	/* A skip scan's cache of first keys in key ranges; private to skip.c. */
 	struct HtableIndex *index;	/* The secondary index to read, or NULL; set by index_stage.c. */
 } HtableScanDesc;
 
 static inline void *
-htable_plan_item(const HtableScanDesc *desc, HtablePrivate item)
+htable_plan_item(const HtableScanDesc *desc, HtableFdwPrivateIndex item)
 {
 	return list_nth(desc->private, item);
 }
 
 static inline bool
-htable_plan_flag(const HtableScanDesc *desc, HtablePrivate item)
+htable_plan_flag(const HtableScanDesc *desc, HtableFdwPrivateIndex item)
 {
 	return boolVal(htable_plan_item(desc, item));
 }
@@ -155,23 +162,24 @@ typedef struct HtableRangeFeed
 	void		(*rewind) (void *feed); /* Makes `next` repeat the ranges that this process has received. */
 	int			processes;
 	int			share;			/* Approximate limit on the ranges that one process has in flight. */
-	int			nranges;		/* Copy of HtableRequest.nranges of the leader. */
-	bool		by_time;		/* Copy of HtableRequest.by_time of the leader. */
+	int			nranges;		/* Number of key ranges of the whole scan, as the leader has computed it. */
+	bool		by_time;		/* The leader's HtableRequest.by_time: rows are found by their cells' timestamps. */
 } HtableRangeFeed;
 
 /*
- * Parameters of one run of a scan.  The struct lives until `open` returns, and the data that it points to until the run
- * ends.  Stages may modify it.
+ * Parameters of one execution ("run") of a scan, from its start or a rescan to the next rescan. The struct lives until
+ * `open` returns, and the data that it points to until the run ends. Stages may modify it.
  */
 typedef struct HtableRequest
 {
 	/* htable_request_resolve computes `values` and `ranges` unless the caller has set them. */
 	HtableValues values;
 	HtableRangeSet *ranges;		/* Key ranges without salt; NULL if `feed` supplies the ranges. */
-	HtableRangeSet *later;		/* Ranges that this run reads by further requests, or NULL. */
+	/* Key ranges that the scan will read by further requests before its next rescan, or NULL. */
+	HtableRangeSet *later;
 	HtableRangeFeed *feed;
 	HtableRangeSet *entries;	/* Ranges of the index's keys; NULL to compute them from `values`. */
-	bool		has_too_many;	/* Output: the row keys of `entries` exceed work_mem, so nothing was opened. */
+	bool		has_too_many;	/* Output: the row keys that the index lists exceed work_mem, so no read was opened. */
 	bool		gave_up;		/* The skip scan that computed `ranges` gave up while it searched the whole table. */
 	bool		takes_all;		/* All rows will be fetched, regardless of the plan's expectation. */
 
@@ -180,7 +188,7 @@ typedef struct HtableRequest
 	int			nranges;		/* Number of key ranges, for EXPLAIN. */
 	int64		limit;			/* LIMIT + OFFSET, or 0 for all rows. */
 	int64		time_from;		/* Lower bound on cell timestamps, in ms. */
-	bool		by_time;		/* Rows are found by having a cell from time_from on, and then read whole. */
+	bool		by_time;		/* Row keys are found by a cell at or after time_from; then the rows are read whole. */
 	HtableAsOf	as_of;
 	List	   *conds;			/* Conditions on cells. */
 	List	   *sent_conds;		/* The subset of `conds` that is worth sending to HBase as a filter. */
@@ -193,7 +201,7 @@ typedef struct HtableRequest
 } HtableRequest;
 
 /* Evaluates fdw_exprs.  Like the other htable_request functions, it allocates in the current memory context. */
-extern HtableValues htable_request_values(const HtableScanDesc *desc);
+extern HtableValues htable_request_evaluate_operands(const HtableScanDesc *desc);
 
 /* Returns the plan's conditions that compute key parts. */
 extern List *htable_request_computed(const HtableScanDesc *desc);
@@ -209,34 +217,39 @@ extern void htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
  */
 extern void htable_request_check_full_scan(HtableScanDesc *desc, const HtableRequest *request);
 
-/* Returns the ranges of a resolved request with their salt, unless the buckets are merged. */
+/* Returns the HBase key ranges of a resolved request: with salt prefixes, unless the scan merges the salt buckets. */
 extern HtableRangeSet *htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request);
 
 /*
- * Fills in request->read of a resolved request, except for its ranges.  `checks_mob` is the result of
- * htable_mob_check_begin.
+ * Fills in request->read of a resolved request, except for its ranges. `checks_mob` says that the filter may assume
+ * non-MOB families, since htable_mob_check_begin has returned true.
  */
 extern void htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, bool checks_mob);
 
 /* ---- skip.c: the key ranges of a skip scan ---- */
 
 /*
- * Narrows `keys`, the ranges of the plan's key conditions, by probing HBase.  May set *gave_up, as described at
- * HtableRequest.gave_up.
+ * Narrows `keys`, the ranges of the plan's key conditions, for a skip scan, by finding the distinct key prefixes in
+ * HBase. Sets *gave_up if it stops early in a search of the whole table.
  */
-extern HtableRangeSet *htable_skip_ranges(HtableScanDesc *desc, const HtableValues *values,
-										  HtableRangeSet *keys, bool *gave_up);
+extern HtableRangeSet *htable_skip_scan_key_ranges(HtableScanDesc *desc, const HtableValues *values,
+												   HtableRangeSet *keys, bool *gave_up);
 
 /* ---- source.c: the interface ---- */
 
 typedef struct HtableSource HtableSource;
 
-/* Argument and result of `next`.  The caller passes the same struct throughout a run, with `awaited` cleared. */
+/*
+ * Argument and result of a stage's `next` callback. The caller passes the same struct for all rows, with `awaited`
+ * cleared.
+ */
 typedef struct HtableSourceRow
 {
 	bool		no_wait;		/* The caller accepts "no row yet" as an answer. */
 	HtableSource *awaited;		/* The source that returned "no row yet", or NULL. */
-	/* The HBase row, valid until the next call.  Above the decode stage, the row is in the node's slot. */
+	/*
+	 * The HBase row, valid until the next call. Stages that come after decoding find the row in the scan node's slot.
+	 */
 	const rc_row *cells;
 	bool		recheck;		/* The pushed-down quals have not been tested on this row. */
 	bool		has_passed;		/* For DISTINCT: the previous row has passed all quals. */
@@ -244,21 +257,21 @@ typedef struct HtableSourceRow
 
 typedef enum HtableClose
 {
-	HTABLE_CLOSE_RUN,			/* This run needs no more rows. */
-	HTABLE_CLOSE_SCAN,			/* No other run follows. */
+	HTABLE_CLOSE_RUN,			/* The current execution needs no more rows, but a rescan may follow. */
+	HTABLE_CLOSE_SCAN,			/* The scan has ended; no rescan follows. */
 	HTABLE_CLOSE_ABORT			/* The query has failed, and its child contexts are gone.  Nothing may wait or raise. */
 } HtableClose;
 
 /* Sections of a scan's EXPLAIN output, in order, to which the stages may add lines. */
-typedef enum HtableExplainPart
+typedef enum HtableExplainSection
 {
 	HTABLE_EXPLAIN_ORIGIN,
 	HTABLE_EXPLAIN_QUALS,
-	HTABLE_EXPLAIN_CONNECTION,	/* Only with VERBOSE. */
-	HTABLE_EXPLAIN_SEARCH,		/* Only with VERBOSE. */
-	HTABLE_EXPLAIN_REUSE,		/* Only with ANALYZE; gets the counters of all processes. */
-	HTABLE_EXPLAIN_COUNTERS		/* Only with ANALYZE; gets the counters of all processes. */
-} HtableExplainPart;
+	HTABLE_EXPLAIN_CONNECTION,	/* Lines about the connection; shown only with VERBOSE. */
+	HTABLE_EXPLAIN_SEARCH,		/* Lines about how the rows are searched for; shown only with VERBOSE. */
+	HTABLE_EXPLAIN_REUSE,		/* Lines about cached rows; only with ANALYZE, from the counters of all processes. */
+	HTABLE_EXPLAIN_COUNTERS		/* Lines with statistics; only with ANALYZE, from the counters of all processes. */
+} HtableExplainSection;
 
 /*
  * Callbacks of a stage.  Any may be NULL: `open` and `next` are then passed to the input, and the others are skipped.
@@ -269,12 +282,12 @@ typedef struct HtableSourceOps
 	void		(*begin) (HtableSource *source);
 
 	/*
-	 * Starts a run in a memory context that lasts until the rescan.  If no row can come, it opens nothing and
-	 * returns false.
+	 * Starts an execution of the scan, in a memory context that lasts until the next rescan. Returns false, and opens
+	 * nothing, if no row can match.
 	 */
 	bool		(*open) (HtableSource *source, HtableRequest *request);
 
-	/* Returns false at the end of the run, and with row->awaited if there is no row yet. */
+	/* Fetches the next row. Returns false at the end, or, with row->awaited set, if no row has arrived yet. */
 	bool		(*next) (HtableSource *source, HtableSourceRow *row);
 
 	/*
@@ -285,7 +298,7 @@ typedef struct HtableSourceOps
 	void		(*rescan) (HtableSource *source, const Bitmapset *changed_params);
 	/* Adds the statistics of reads that are still open. */
 	void		(*count) (HtableSource *source, rc_scanner_stats *stats);
-	void		(*explain) (HtableSource *source, HtableExplainPart part, const HtableCounters *counters,
+	void		(*explain) (HtableSource *source, HtableExplainSection part, const HtableCounters *counters,
 							ExplainState *es);
 
 	/*
@@ -303,7 +316,7 @@ struct HtableSource
 	HtableSource *input;		/* The stage below this one; NULL at the bottom of the pipeline. */
 };
 
-/* Only pipeline.c names the stages. */
+/* The stages of a scan's pipeline. Only pipeline.c, which assembles them, refers to these. */
 extern const HtableSourceOps htable_lookup_stage, htable_decode_stage, htable_spool_stage, htable_seek_stage,
 	htable_read_stage, htable_open_scan_stage, htable_row_mark_stage, htable_overlay_stage, htable_index_stage,
 	htable_two_step_stage;
@@ -373,8 +386,8 @@ extern const HtableSourceMethods htable_server_source, htable_snapshot_source;
 extern const HtableSourceMethods *htable_source_methods(const HtableMapping *mapping);
 
 /*
- * Opens the current state of a snapshot.  The session caches only the connection to its storage.  `rows_expire` says
- * that the table has the option row_ttl.
+ * Returns a connection that reads the named HBase snapshot as it is now. The session caches only the connection to its
+ * storage. `rows_expire` says that the table has the option row_ttl.
  */
 extern HtableConnection *htable_snapshot_connect(Oid serverid, Oid userid, const char *name, bool rows_expire);
 
@@ -392,7 +405,7 @@ typedef struct HtableFetch
 	rc_scanner *scanner;
 	const rc_read *otherwise;	/* Fallback read if the table lacks a requested family; NULL makes that an error. */
 	HtableRangeFeed *feed;
-	bool		peeked;			/* The peeked_* fields contain the scanner's next result. */
+	bool		peeked;			/* The scanner's next result has been fetched ahead into the peeked_* fields. */
 	rc_status	peeked_status;
 	const rc_row *peeked_row;
 	rc_error	peeked_error;
@@ -448,10 +461,11 @@ typedef struct HtableGet
 	bool		raw;			/* Delete markers and the cells that they hide are read, too. */
 	int			max_versions;	/* Versions to read of each column; 0 means 1. */
 	bool		no_values;
-	const rc_bytes *but_value_of;	/* With no_values and all columns: a qualifier that keeps its value, or NULL. */
-	bool		references;		/* See rc_read.references. */
+	/* With no_values and all columns: the qualifier whose value is still read, or NULL. */
+	const rc_bytes *but_value_of;
+	bool		references;		/* MOB cells are read as references; see rc_read.references. */
 	bool		cache_blocks;	/* Use the block cache even for more than HTABLE_SHORT_READ keys. */
-	bool	   *denied;			/* See HtableFetch.denied. */
+	bool	   *denied;			/* If not NULL, a denial of access sets *denied instead of raising an error. */
 	const HtableTableOptions *options;	/* Supplies scan_window and scan_concurrency. */
 
 	/* Called for each row that exists, with the index of its key in `keys`. */
@@ -469,13 +483,14 @@ extern void htable_row_copy_cells(rc_row *copy, const rc_row *row);
  * Reads n rows by key and applies their uncommitted changes; nets[i] may be NULL.  A returned row without cells does
  * not exist.
  */
-extern rc_row *htable_rows_changed(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
-								   rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total);
+extern rc_row *htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping *mapping,
+											 const rc_bytes *keys,
+											 rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total);
 
-/* Like htable_rows_changed, with the changes of the commands before `before`.  `pending` may be NULL. */
-extern rc_row *htable_rows_seen(HtableConnection *connection, const HtableMapping *mapping,
-								const HtablePending *pending,
-								CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total);
+/* Like htable_read_rows_with_changes, with the changes of the commands before `before`.  `pending` may be NULL. */
+extern rc_row *htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping,
+											  const HtablePending *pending,
+											  CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total);
 
 /* ---- pieces.c and keycut.c: ranges that several processes can share ---- */
 
@@ -490,8 +505,8 @@ extern void htable_past_check(HtableConnection *connection, const HtableMapping 
 /* ---- mob_check.c: whether filters see all values ---- */
 
 /*
- * If a scan of this cost justifies asking the master, sets never_mob in the columns of non-MOB families.  Returns true
- * if it has marked any column.
+ * Asks the master, if the scan's cost justifies it, which column families are not MOB families, and sets never_mob in
+ * their columns. Returns true if it has marked any column.
  */
 extern bool htable_mob_check_begin(const HtableScanDesc *desc, Cost cost);
 

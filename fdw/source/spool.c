@@ -31,52 +31,58 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
-/* Runs that end early fill the cache only after they have taken this multiple of the estimated time for filling it. */
-#define CACHE_TIME_FACTOR	3
+/*
+ * Rescans that stop early, as below a LIMIT, start caching rows only after they have taken this multiple of the
+ * estimated time for filling the cache.
+ */
+#define MIN_SPENT_TO_FILL_TIME_RATIO	3
 
 /* Costs within this factor count as equal, as in the planner's add_path. */
-#define COST_FUZZ		1.01
+#define EQUAL_COST_FUZZ_FACTOR		1.01
 
 /* Fraction of temp_file_limit for cached rows, which are on disk twice while they are sorted. */
-#define TEMP_FILE_FRACTION	0.25
+#define MAX_SHARE_OF_TEMP_FILE_LIMIT	0.25
 
-/* A hash key of the cache: a column that is compared for equality with an expression that changes between runs. */
-typedef struct SpoolKey
+/*
+ * A hash key of the row cache: a column that is compared for equality with an expression that changes between rescans.
+ */
+typedef struct CacheHashKey
 {
 	int			index;			/* The column's attnum - 1. */
-	ExprState  *other;
+	ExprState  *compared_expr;
 	FmgrInfo	hash_column;
 	FmgrInfo	hash_other;
 	Oid			collation;
-} SpoolKey;
+} CacheHashKey;
 
-typedef struct Spool
+typedef struct RescanCacheStage
 {
 	HtableSource source;
-	bool		has_rerun;		/* Until a rescan follows a run, the stage only passes rows on. */
-	Bitmapset  *fixed;			/* Parameters on which the key ranges and time bounds depend. */
-	Bitmapset  *changing;		/* Other parameters that have changed in rescans. */
+	bool		has_rerun;		/* The scan has been executed and rescanned; until then, no rows are cached. */
+	Bitmapset  *key_range_params;			/* Parameters on which the key ranges and time bounds depend. */
+	Bitmapset  *changing_params;		/* Other parameters that have changed in rescans. */
 	bool		is_uncacheable;	/* The key ranges or time bounds depend on a sub-select. */
 	bool		too_large;		/* The cached rows would exceed a size limit. */
-	double		planned_runs;	/* Runs that the plan expects over the same keys; 0 until first needed. */
-	double		runs;			/* Runs so far over the current keys. */
-	double		complete_runs;	/* Number of those runs that fetched all their rows. */
-	double		spent_us;		/* Total time that those runs have waited for rows. */
+	double		planned_runs;	/* Executions that the plan expects with the same key ranges; 0 until first needed. */
+	double		runs;			/* Executions of the scan so far with the current key ranges. */
+	double		complete_runs;	/* Executions with the current key ranges that fetched all their rows. */
+	double		spent_us;		/* Time that executions with the current key ranges have waited for rows. */
 	double		expected_us;	/* Estimated time for filling the cache. */
-	bool		by_time;		/* The cache is filled because of spent_us, and for at most that time. */
+	/* Filling the cache was triggered by the time spent_us, and may take at most that long. */
+	bool		by_time;
 
 	MemoryContext context;		/* Memory of the cache's fields below; NULL if no rows are cached. */
 	HtableRowIndex *index;
 	uint64		bytes;			/* Size of the cached rows. */
-	List	   *keys;			/* Hash keys of the cache, as SpoolKey pointers. */
-	bool		recheck;		/* Some cached rows need HtableSourceRow.recheck, so all get it. */
+	List	   *keys;			/* Hash keys of the cache, as CacheHashKey pointers. */
+	bool		recheck;		/* The pushed-down quals must be rechecked on some cached rows, and so are on all. */
 
-	/* State of the current run. */
+	/* State of the current execution of the scan, which ends with a rescan. */
 	bool		opened;
 	bool		ended;
-	TimestampTz waits_since;	/* When the input was asked for the row that is awaited, or 0. */
+	TimestampTz waits_since;	/* Time at which the wait for the input's next row began; 0 if not waiting. */
 	rc_read		read;			/* Only its `accept` callback is used, to filter cached rows. */
-} Spool;
+} RescanCacheStage;
 
 /* Bytes of the rows that all scans of this process have cached. */
 static uint64 total_cached_bytes = 0;
@@ -84,23 +90,23 @@ static uint64 total_cached_bytes = 0;
 /* ---- changing parameters ---- */
 
 static const ForeignScan *
-plan_of(const Spool *spool)
+foreign_scan_plan(const RescanCacheStage *spool)
 {
 	return (const ForeignScan *) spool->source.desc->node->ss.ps.plan;
 }
 
 /*
- * Returns one of the planner's estimates.  If the plan has none, the rows are few, and caching them costs as much as
- * one run.
+ * Returns one of the planner's estimates for caching rows. If the plan has none, the rows are few, and caching them
+ * costs as much as one execution of the scan.
  */
 static double
-plan_estimate(const Spool *spool, HtableSpoolEstimate what)
+planned_cache_estimate(const RescanCacheStage *spool, HtableSpoolEstimate what)
 {
 	List	   *estimates = htable_plan_item(spool->source.desc, HTABLE_PRIVATE_SPOOL);
 	const HtableIndex *index = spool->source.desc->index;
 
 	if (estimates == NIL || (what == HTABLE_SPOOL_RUN_COST && index != NULL && !index->is_lost))
-		return what == HTABLE_SPOOL_BYTES ? 0 : plan_of(spool)->scan.plan.total_cost;
+		return what == HTABLE_SPOOL_BYTES ? 0 : foreign_scan_plan(spool)->scan.plan.total_cost;
 	return DatumGetFloat8(list_nth_node(Const, estimates, what)->constvalue);
 }
 
@@ -109,26 +115,26 @@ plan_estimate(const Spool *spool, HtableSpoolEstimate what)
  * unpredictable.
  */
 static bool
-find_params(Node *node, Bitmapset **params)
+collect_exec_params(Node *node, Bitmapset **params)
 {
 	if (node == NULL)
 		return false;
 	if (IsA(node, Param) && ((Param *) node)->paramkind == PARAM_EXEC)
 		*params = bms_add_member(*params, ((Param *) node)->paramid);
-	return IsA(node, SubPlan) || expression_tree_walker(node, find_params, params);
+	return IsA(node, SubPlan) || expression_tree_walker(node, collect_exec_params, params);
 }
 
 static bool
-expr_may_change(const Spool *spool, Node *expr)
+expr_may_change_on_rescan(const RescanCacheStage *spool, Node *expr)
 {
 	Bitmapset  *params = NULL;
 
-	return find_params(expr, &params) || bms_overlap(params, spool->changing);
+	return collect_exec_params(expr, &params) || bms_overlap(params, spool->changing_params);
 }
 
-/* Returns the conditions on cells whose operands are the same in every run. */
+/* Returns the conditions on cells whose operands are the same in every rescan. */
 static List *
-invariant_conds(const Spool *spool, List *conds)
+conds_unchanged_by_rescans(const RescanCacheStage *spool, List *conds)
 {
 	List	   *steady = NIL;
 	ListCell   *lc;
@@ -138,7 +144,8 @@ invariant_conds(const Spool *spool, List *conds)
 		Bitmapset  *positions = htable_filterplan_places(list_make1(lfirst(lc)));
 		int			position = bms_next_member(positions, -1);
 
-		while (position >= 0 && !expr_may_change(spool, list_nth(plan_of(spool)->fdw_exprs, position)))
+		while (position >= 0 &&
+			   !expr_may_change_on_rescan(spool, list_nth(foreign_scan_plan(spool)->fdw_exprs, position)))
 			position = bms_next_member(positions, position);
 		if (position < 0)
 			steady = lappend(steady, lfirst(lc));
@@ -147,7 +154,7 @@ invariant_conds(const Spool *spool, List *conds)
 }
 
 static void
-find_fixed_params(Spool *spool)
+find_params_of_key_ranges(RescanCacheStage *spool)
 {
 	const HtableScanDesc *desc = spool->source.desc;
 	List	   *limit = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
@@ -155,22 +162,22 @@ find_fixed_params(Spool *spool)
 	List	   *index = htable_plan_item(desc, HTABLE_PRIVATE_INDEX);
 	/* The operands for a secondary index come last in fdw_exprs, and the cache is filled without the index. */
 	int			nexprs = index != NIL ? intVal(list_nth(index, HTABLE_INDEX_FIRST_EXPR)) :
-		list_length(plan_of(spool)->fdw_exprs);
+		list_length(foreign_scan_plan(spool)->fdw_exprs);
 
-	spool->expected_us = plan_estimate(spool, HTABLE_SPOOL_COPY_COST) * HTABLE_COST_US;
-	/* In shape cells, conditions on cells select cells rather than rows. */
+	spool->expected_us = planned_cache_estimate(spool, HTABLE_SPOOL_COPY_COST) * HTABLE_MICROSECS_PER_COST_UNIT;
+	/* In a table with one SQL row per cell, conditions on cells select cells rather than rows. */
 	if (desc->mapping->options->shape == HTABLE_SHAPE_ROW)
 		tested = htable_filterplan_places(htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS));
 	for (int i = 0; i < nexprs; i++)
 	{
 		if (!bms_is_member(i, tested) && !list_member_int(limit, i) &&
-			find_params(list_nth(plan_of(spool)->fdw_exprs, i), &spool->fixed))
+			collect_exec_params(list_nth(foreign_scan_plan(spool)->fdw_exprs, i), &spool->key_range_params))
 			spool->is_uncacheable = true;
 	}
 }
 
 static void
-drop_rows(Spool *spool)
+drop_cached_rows(RescanCacheStage *spool)
 {
 	if (spool->context == NULL)
 		return;
@@ -180,30 +187,30 @@ drop_rows(Spool *spool)
 }
 
 static void
-note_changed_params(Spool *spool, const Bitmapset *changed)
+note_changed_params(RescanCacheStage *spool, const Bitmapset *changed)
 {
-	if (bms_overlap(changed, spool->fixed))
+	if (bms_overlap(changed, spool->key_range_params))
 	{
-		drop_rows(spool);
+		drop_cached_rows(spool);
 		spool->runs = spool->complete_runs = spool->spent_us = 0;
 		return;
 	}
 	spool->runs += spool->opened;
 	spool->complete_runs += spool->ended;
-	if (bms_is_subset(changed, spool->changing))
+	if (bms_is_subset(changed, spool->changing_params))
 		return;
-	drop_rows(spool);
-	spool->changing = bms_add_members(spool->changing, changed);
+	drop_cached_rows(spool);
+	spool->changing_params = bms_add_members(spool->changing_params, changed);
 }
 
 static void
-spool_rescan(HtableSource *source, const Bitmapset *changed)
+rescan_cache_on_rescan(HtableSource *source, const Bitmapset *changed)
 {
-	Spool	   *spool = (Spool *) source;
+	RescanCacheStage *spool = (RescanCacheStage *) source;
 	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(spool));
 
 	if (spool->opened && !spool->has_rerun)
-		find_fixed_params(spool);
+		find_params_of_key_ranges(spool);
 	spool->has_rerun = spool->has_rerun || spool->opened;
 	if (spool->has_rerun)
 		note_changed_params(spool, changed);
@@ -216,51 +223,52 @@ spool_rescan(HtableSource *source, const Bitmapset *changed)
 
 /* Would the cached rows of this process exceed a size limit if they grew by `bytes`? */
 static bool
-exceeds_limit(double bytes)
+cache_would_exceed_size_limit(double bytes)
 {
 	double		kb = (total_cached_bytes + bytes) / 1024;
 
 	return (htable_keep_rows_limit >= 0 && kb > htable_keep_rows_limit) ||
-		(temp_file_limit >= 0 && kb > TEMP_FILE_FRACTION * Max(temp_file_limit, work_mem));
+		(temp_file_limit >= 0 && kb > MAX_SHARE_OF_TEMP_FILE_LIMIT * Max(temp_file_limit, work_mem));
 }
 
-/* Are the remaining runs, including this one, expected to cost at least as much as filling the cache? */
+/* Are the remaining rescans, including this one, expected to cost at least as much as filling the row cache? */
 static bool
-copy_is_cheaper(Spool *spool)
+caching_beats_rescanning(RescanCacheStage *spool)
 {
 	double		remaining;
 
 	if (spool->complete_runs == 0)
 		return false;
 	if (spool->planned_runs == 0)
-		spool->planned_runs = htable_reruns_planned(spool->source.desc->node, spool->fixed);
+		spool->planned_runs = htable_estimate_scan_executions(spool->source.desc->node, spool->key_range_params);
 	remaining = spool->runs < spool->planned_runs ? spool->planned_runs - spool->runs : spool->runs;
-	return remaining * spool->complete_runs / spool->runs * plan_estimate(spool, HTABLE_SPOOL_RUN_COST) * COST_FUZZ >
-		plan_estimate(spool, HTABLE_SPOOL_COPY_COST);
+	return remaining * spool->complete_runs / spool->runs * planned_cache_estimate(spool, HTABLE_SPOOL_RUN_COST) *
+		EQUAL_COST_FUZZ_FACTOR >
+		planned_cache_estimate(spool, HTABLE_SPOOL_COPY_COST);
 }
 
-/* Decides whether the current run fills the cache. */
+/* Should this execution of the scan read all rows into the cache, for later rescans? */
 static bool
-should_fill_cache(Spool *spool)
+should_fill_cache(RescanCacheStage *spool)
 {
 	if (!spool->has_rerun || spool->context != NULL || spool->is_uncacheable || spool->too_large)
 		return false;
-	spool->by_time = !copy_is_cheaper(spool);
+	spool->by_time = !caching_beats_rescanning(spool);
 	if (spool->by_time &&
-		(spool->complete_runs == spool->runs || spool->spent_us <= CACHE_TIME_FACTOR * spool->expected_us))
+		(spool->complete_runs == spool->runs || spool->spent_us <= MIN_SPENT_TO_FILL_TIME_RATIO * spool->expected_us))
 		return false;
-	spool->too_large = exceeds_limit(plan_estimate(spool, HTABLE_SPOOL_BYTES));
+	spool->too_large = cache_would_exceed_size_limit(planned_cache_estimate(spool, HTABLE_SPOOL_BYTES));
 	return !spool->too_large;
 }
 
 /* ---- hash keys of the cache ---- */
 
 /*
- * Returns the cell or key column that an operand refers to, if its bad values can be detected without an error;
- * otherwise NULL.
+ * Returns the cell or key column that an operand refers to, if undecodable values of that column can be detected
+ * without an error; otherwise NULL.
  */
 static HtableColumn *
-hashable_column(const HtableMapping *mapping, Node *side)
+hashable_column_of_operand(const HtableMapping *mapping, Node *side)
 {
 	HtableColumn *column;
 
@@ -282,15 +290,15 @@ hashable_column(const HtableMapping *mapping, Node *side)
  * nondeterministic one only text and char(n) do.  Fields of records have collations of their own.
  */
 static bool
-hashes_as_compared(Oid type, Oid collation)
+equal_values_hash_equally(Oid type, Oid collation)
 {
 	type = getBaseType(type);
 	if (OidIsValid(get_element_type(type)))
-		return hashes_as_compared(get_element_type(type), collation);
+		return equal_values_hash_equally(get_element_type(type), collation);
 	if (type_is_multirange(type))
-		return hashes_as_compared(get_multirange_range(type), collation);
+		return equal_values_hash_equally(get_multirange_range(type), collation);
 	if (type_is_range(type))
-		return hashes_as_compared(get_range_subtype(type), get_range_collation(type));
+		return equal_values_hash_equally(get_range_subtype(type), get_range_collation(type));
 	if (OidIsValid(collation) && !get_collation_isdeterministic(collation))
 		return type == TEXTOID || type == VARCHAROID || type == BPCHAROID;
 	return !type_is_rowtype(type);
@@ -300,29 +308,31 @@ hashes_as_compared(Oid type, Oid collation)
  * Returns the hash key for an equality clause whose argument number `side` is a column, or NULL if the clause is
  * unsuitable.
  */
-static SpoolKey *
-make_spool_key(const Spool *spool, const OpExpr *op, int side)
+static CacheHashKey *
+make_hash_key_from_clause(const RescanCacheStage *spool, const OpExpr *op, int side)
 {
 	const HtableColumn *column;
-	Node	   *other;
+	Node	   *compared_expr;
 	RegProcedure hashes[2];
-	SpoolKey   *key;
+	CacheHashKey *key;
 
 	if (!IsA(op, OpExpr) || list_length(op->args) != 2)
 		return NULL;
-	column = hashable_column(spool->source.desc->mapping, list_nth(op->args, side));
-	other = list_nth(op->args, 1 - side);
-	if (column == NULL || contain_var_clause(other) || contain_subplans(other) || contain_volatile_functions(other) ||
-		!expr_may_change(spool, other) || !op_strict(op->opno) ||
+	column = hashable_column_of_operand(spool->source.desc->mapping, list_nth(op->args, side));
+	compared_expr = list_nth(op->args, 1 - side);
+	if (column == NULL || contain_var_clause(compared_expr) || contain_subplans(compared_expr) ||
+		contain_volatile_functions(compared_expr) ||
+		!expr_may_change_on_rescan(spool, compared_expr) || !op_strict(op->opno) ||
 		!op_hashjoinable(op->opno, exprType(linitial(op->args))) ||
 		!get_op_hash_functions(op->opno, &hashes[0], &hashes[1]) ||
-		!hashes_as_compared(exprType(linitial(op->args)), op->inputcollid) ||
-		!hashes_as_compared(exprType(lsecond(op->args)), op->inputcollid))
+		!equal_values_hash_equally(exprType(linitial(op->args)), op->inputcollid) ||
+		!equal_values_hash_equally(exprType(lsecond(op->args)), op->inputcollid))
 		return NULL;
-	key = palloc(sizeof(SpoolKey));
+	key = palloc(sizeof(CacheHashKey));
 	key->index = column->attnum - 1;
 	/* Use no parent node, or JIT would compile the expression again whenever the cache is filled. */
-	key->other = ExecInitExprWithParams((Expr *) other, spool->source.desc->node->ss.ps.state->es_param_list_info);
+	key->compared_expr = ExecInitExprWithParams((Expr *) compared_expr,
+												spool->source.desc->node->ss.ps.state->es_param_list_info);
 	key->collation = op->inputcollid;
 	fmgr_info(hashes[side], &key->hash_column);
 	fmgr_info(hashes[1 - side], &key->hash_other);
@@ -330,18 +340,18 @@ make_spool_key(const Spool *spool, const OpExpr *op, int side)
 }
 
 static List *
-find_keys(const Spool *spool)
+find_cache_hash_keys(const RescanCacheStage *spool)
 {
 	List	   *keys = NIL;
 	ListCell   *lc;
 
 	if (spool->source.desc->mapping->options->shape != HTABLE_SHAPE_ROW)
 		return NIL;
-	foreach(lc, list_concat_copy(plan_of(spool)->fdw_recheck_quals, plan_of(spool)->scan.plan.qual))
+	foreach(lc, list_concat_copy(foreign_scan_plan(spool)->fdw_recheck_quals, foreign_scan_plan(spool)->scan.plan.qual))
 	{
 		for (int side = 0; side < 2; side++)
 		{
-			SpoolKey   *key = make_spool_key(spool, lfirst(lc), side);
+			CacheHashKey *key = make_hash_key_from_clause(spool, lfirst(lc), side);
 
 			if (key != NULL)
 				keys = lappend(keys, key);
@@ -352,7 +362,7 @@ find_keys(const Spool *spool)
 
 /* Returns a decoder of only the hash key columns, which counts bad values instead of raising errors. */
 static HtableDecoder *
-make_decoder(const Spool *spool)
+make_hash_key_decoder(const RescanCacheStage *spool)
 {
 	HtableMapping *mapping = htable_mapping_make(spool->source.desc->mapping->relid);
 	HtableDecoder *decoder;
@@ -361,7 +371,7 @@ make_decoder(const Spool *spool)
 
 	foreach(lc, spool->keys)
 	{
-		HtableColumn *column = mapping->columns[((SpoolKey *) lfirst(lc))->index];
+		HtableColumn *column = mapping->columns[((CacheHashKey *) lfirst(lc))->index];
 
 		column->on_bad = HTABLE_ON_BAD_NULL;
 		attnos = lappend_int(attnos, column->attnum);
@@ -371,33 +381,33 @@ make_decoder(const Spool *spool)
 	return decoder;
 }
 
-/* Combines `hash` with the hash of another value.  The result is never HTABLE_HASH_ANY. */
+/* Combines `hash` with the hash of another value.  The result is never HTABLE_WILDCARD_HASH. */
 static uint32
-add_hash(uint32 hash, FmgrInfo *function, Oid collation, Datum value)
+combine_hash_with_value(uint32 hash, FmgrInfo *function, Oid collation, Datum value)
 {
 	return murmurhash32(hash_combine(hash, DatumGetUInt32(FunctionCall1Coll(function, collation, value)))) | 1;
 }
 
 /*
- * Computes the row's hash value.  Returns false if a key column is NULL, so that the row matches nothing.  A row with a
- * bad value gets HTABLE_HASH_ANY, so that each run decides how to treat it.
+ * Computes the row's hash value. Returns false if a hash key column is NULL, so that the row matches nothing. A row
+ * with an undecodable value gets the wildcard HTABLE_WILDCARD_HASH, so that each rescan decides how to treat it.
  */
 static bool
-hash_row(const Spool *spool, HtableDecoder *decoder, TupleTableSlot *slot, const rc_row *row, uint32 *hash)
+hash_row(const RescanCacheStage *spool, HtableDecoder *decoder, TupleTableSlot *slot, const rc_row *row, uint32 *hash)
 {
 	ListCell   *lc;
 
-	*hash = HTABLE_HASH_ANY;
+	*hash = HTABLE_WILDCARD_HASH;
 	decoder->bad_values = 0;
 	if (spool->keys == NIL || !htable_decode_row(decoder, row, slot) || decoder->bad_values > 0)
 		return true;
 	foreach(lc, spool->keys)
 	{
-		SpoolKey   *key = lfirst(lc);
+		CacheHashKey *key = lfirst(lc);
 
 		if (slot->tts_isnull[key->index])
 			return false;
-		*hash = add_hash(*hash, &key->hash_column, key->collation, slot->tts_values[key->index]);
+		*hash = combine_hash_with_value(*hash, &key->hash_column, key->collation, slot->tts_values[key->index]);
 	}
 	return true;
 }
@@ -406,7 +416,7 @@ hash_row(const Spool *spool, HtableDecoder *decoder, TupleTableSlot *slot, const
 
 /* Returns the row without the cells that the decoder does not need, in the current memory context. */
 static rc_row
-used_cells(const HtableDecoder *decoder, const rc_row *row)
+row_with_only_decoded_cells(const HtableDecoder *decoder, const rc_row *row)
 {
 	rc_cell    *cells;
 	size_t		n = 0;
@@ -428,10 +438,10 @@ used_cells(const HtableDecoder *decoder, const rc_row *row)
  * caller's memory context current.
  */
 static bool
-cache_input_rows(Spool *spool)
+cache_input_rows(RescanCacheStage *spool)
 {
 	HtableScanDesc *desc = spool->source.desc;
-	HtableDecoder *decoder = make_decoder(spool);
+	HtableDecoder *decoder = make_hash_key_decoder(spool);
 	TupleTableSlot *slot = spool->source.desc->node->ss.ss_ScanTupleSlot;
 	MemoryContext of_row = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw row to keep",
 												 ALLOCSET_DEFAULT_SIZES);
@@ -447,29 +457,29 @@ cache_input_rows(Spool *spool)
 		CHECK_FOR_INTERRUPTS();
 		if (hash_row(spool, decoder, slot, row.cells, &hash))
 		{
-			rc_row		used = used_cells(desc->decoder, row.cells);
-			uint64		bytes = htable_rowindex_add(spool->index, hash, &used);
+			rc_row		used = row_with_only_decoded_cells(desc->decoder, row.cells);
+			uint64		bytes = htable_rowindex_add_row(spool->index, hash, &used);
 
 			nrows++;
 			spool->recheck = spool->recheck || row.recheck;
 			total_cached_bytes += bytes - spool->bytes;
 			spool->bytes = bytes;
-			spool->too_large = exceeds_limit(0);
+			spool->too_large = cache_would_exceed_size_limit(0);
 		}
 		if (spool->too_large || (spool->by_time && GetCurrentTimestamp() > until))
 			return false;
 		MemoryContextReset(of_row);
 	}
-	htable_rowindex_finish(spool->index);
+	htable_rowindex_finish_adding(spool->index);
 	desc->counters.spooled_rows += nrows;
 	return true;
 }
 
 /* Subtracts the cache's size from the process total.  As a memory context callback, it also runs after an error. */
 static void
-release_bytes(void *arg)
+subtract_cache_size_from_total(void *arg)
 {
-	Spool	   *spool = arg;
+	RescanCacheStage *spool = arg;
 
 	Assert(total_cached_bytes >= spool->bytes);
 	total_cached_bytes -= spool->bytes;
@@ -477,29 +487,29 @@ release_bytes(void *arg)
 }
 
 /*
- * Reads the rows for this and all later runs, without the conditions that change.  Leaves no cache if a limit is
- * exceeded.
+ * Caches the rows for this and all later rescans, by reading them without the conditions whose operands change. Leaves
+ * no cache if a size or time limit is exceeded.
  */
 static void
-fill_cache(Spool *spool, HtableRequest request)
+fill_row_cache(RescanCacheStage *spool, HtableRequest request)
 {
 	MemoryContext caller;
 	bool		all;
 
 	request.limit = 0;
 	request.takes_all = true;
-	request.conds = invariant_conds(spool, request.conds);
-	request.sent_conds = invariant_conds(spool, request.sent_conds);
+	request.conds = conds_unchanged_by_rescans(spool, request.conds);
+	request.sent_conds = conds_unchanged_by_rescans(spool, request.sent_conds);
 	request.test = htable_filterplan_make(request.conds, spool->source.desc->mapping, &request.values,
 										  &request.is_empty);
 	if (!htable_source_open(spool->source.input, &request))
 		return;
 	spool->context = AllocSetContextCreate(spool->source.desc->node->ss.ps.state->es_query_cxt, "htable_fdw kept rows",
 										   ALLOCSET_DEFAULT_SIZES);
-	htable_at_reset(spool->context, release_bytes, spool);
+	htable_at_reset(spool->context, subtract_cache_size_from_total, spool);
 	caller = MemoryContextSwitchTo(spool->context);
 	spool->index = htable_rowindex_make();
-	spool->keys = find_keys(spool);
+	spool->keys = find_cache_hash_keys(spool);
 	spool->recheck = false;
 	all = cache_input_rows(spool);
 	MemoryContextSwitchTo(caller);
@@ -507,40 +517,42 @@ fill_cache(Spool *spool, HtableRequest request)
 	if (all)
 		return;
 	spool->expected_us = spool->spent_us;
-	drop_rows(spool);
+	drop_cached_rows(spool);
 }
 
 /* ---- the rows of one (re)scan ---- */
 
 static bool
-spool_open(HtableSource *source, HtableRequest *request)
+rescan_cache_open(HtableSource *source, HtableRequest *request)
 {
-	Spool	   *spool = (Spool *) source;
-	uint32		hash = HTABLE_HASH_ANY;
+	RescanCacheStage *spool = (RescanCacheStage *) source;
+	uint32		hash = HTABLE_WILDCARD_HASH;
 	ListCell   *lc;
 
 	spool->opened = true;
-	/* A read of just the first rows is no full scan, and must not become one. */
+	/*
+	 * Do not fill the cache for a LIMIT without a filter, since that would turn a read of a few rows into a full scan.
+	 */
 	if (!request->is_empty && should_fill_cache(spool) && (request->limit == 0 || request->test != NULL))
-		fill_cache(spool, *request);
+		fill_row_cache(spool, *request);
 	if (request->is_empty || spool->context == NULL)
 		return htable_source_open(source->input, request);
 	foreach(lc, spool->keys)
 	{
-		SpoolKey   *key = lfirst(lc);
+		CacheHashKey *key = lfirst(lc);
 		bool		isnull;
-		Datum		value = ExecEvalExpr(key->other, spool->source.desc->node->ss.ps.ps_ExprContext, &isnull);
+		Datum		value = ExecEvalExpr(key->compared_expr, spool->source.desc->node->ss.ps.ps_ExprContext, &isnull);
 
 		if (isnull)
 		{
-			hash = HTABLE_HASH_ANY;
+			hash = HTABLE_WILDCARD_HASH;
 			break;
 		}
-		hash = add_hash(hash, &key->hash_other, key->collation, value);
+		hash = combine_hash_with_value(hash, &key->hash_other, key->collation, value);
 	}
 	spool->read = (rc_read) {.time_to = request->as_of.time_to};
 	htable_columnset_accept(&spool->read, source->desc->mapping, request->test);
-	htable_rowindex_find(spool->index, hash);
+	htable_rowindex_start_lookup(spool->index, hash);
 	return true;
 }
 
@@ -549,14 +561,14 @@ spool_open(HtableSource *source, HtableRequest *request)
  * input.
  */
 static pg_noinline bool
-next_of_rerun(Spool *spool, HtableSourceRow *row)
+next_row_of_rescan(RescanCacheStage *spool, HtableSourceRow *row)
 {
 	bool		found;
 
 	if (spool->context != NULL)
 	{
 		do
-			row->cells = htable_rowindex_next(spool->index);
+			row->cells = htable_rowindex_next_match(spool->index);
 		while (row->cells != NULL && spool->read.accept != NULL &&
 			   !spool->read.accept(spool->read.accept_ctx, row->cells));
 		row->recheck = spool->recheck;
@@ -574,33 +586,33 @@ next_of_rerun(Spool *spool, HtableSourceRow *row)
 }
 
 static bool
-spool_next(HtableSource *source, HtableSourceRow *row)
+rescan_cache_next_row(HtableSource *source, HtableSourceRow *row)
 {
-	Spool	   *spool = (Spool *) source;
+	RescanCacheStage *spool = (RescanCacheStage *) source;
 
-	if (likely(!spool->has_rerun) ? htable_source_next(source->input, row) : next_of_rerun(spool, row))
+	if (likely(!spool->has_rerun) ? htable_source_next(source->input, row) : next_row_of_rescan(spool, row))
 		return true;
 	spool->ended = row->awaited == NULL;
 	return false;
 }
 
 static void
-spool_close(HtableSource *source, HtableClose how)
+rescan_cache_close(HtableSource *source, HtableClose how)
 {
 	if (how == HTABLE_CLOSE_SCAN)
-		drop_rows((Spool *) source);
+		drop_cached_rows((RescanCacheStage *) source);
 }
 
 static void
-spool_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+rescan_cache_explain(HtableSource *source, HtableExplainSection part, const HtableCounters *counters, ExplainState *es)
 {
 	if (part == HTABLE_EXPLAIN_REUSE && counters->spooled_rows > 0)
 		ExplainPropertyUInteger("Kept Rows", NULL, counters->spooled_rows, es);
-	if (part == HTABLE_EXPLAIN_REUSE && ((Spool *) source)->too_large)
+	if (part == HTABLE_EXPLAIN_REUSE && ((RescanCacheStage *) source)->too_large)
 		ExplainPropertyBool("Too Large to Keep", true, es);
 }
 
 const HtableSourceOps htable_spool_stage = {
-	sizeof(Spool),.open = spool_open,.next = spool_next,.close = spool_close,.rescan = spool_rescan,
-	.explain = spool_explain
+	sizeof(RescanCacheStage),.open = rescan_cache_open,.next = rescan_cache_next_row,.close = rescan_cache_close,
+	.rescan = rescan_cache_on_rescan,.explain = rescan_cache_explain
 };

@@ -8,6 +8,6 @@
 #include "source.h"
 
 /* Returns how often the plan expects to run the scan while these parameters stay the same; at least once. */
-extern double htable_reruns_planned(const ForeignScanState *node, const Bitmapset *fixed);
+extern double htable_estimate_scan_executions(const ForeignScanState *node, const Bitmapset *fixed);
 
 #endif							/* HTABLE_SPOOL_H */

@@ -17,38 +17,42 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/* The second read fetches rows in growing batches.  The first is small, since a LIMIT may need no more. */
-#define FIRST_BATCH_ROWS	32
-#define MAX_BATCH_ROWS		1024
+/*
+ * Number of whole rows that are fetched by key in the first batch. Later batches grow; the first is small, since a
+ * LIMIT may need no more.
+ */
+#define FIRST_BATCH_ROW_KEYS	32
+#define MAX_ROW_KEYS_PER_BATCH		1024
 
-typedef struct TwoStep
+typedef struct KeysThenRowsStage
 {
-	HtableSource source;		/* source.input runs the first read. */
-	HtableSource *second;		/* Another source of the same kind, which runs the second read. */
+	HtableSource source;		/* source.input runs the first read, which finds the row keys. */
+	HtableSource *row_source;		/* Another source of the same kind, which fetches the whole rows by key. */
 
-	/* State for testing the scan node's quals on the rows of the first read; NULL if they are not prefiltered. */
+	/* State for testing the scan node's quals while row keys are collected; NULL if they are not tested then. */
 	HtableDecoder *decoder;
 	ExprContext *econtext;
 
-	/* State of the current run. */
-	bool		is_used;		/* This run has two steps; if false, the input's rows are passed through. */
-	bool		second_is_open;
+	/* State of the current execution of the scan, which ends with a rescan. */
+	/* Keys are found first, then rows fetched; if false, the input's rows are passed through. */
+	bool		finds_keys_first;
+	bool		row_source_is_open;
 	HtableRequest whole;		/* Request for the second read, which fetches whole rows. */
 	rc_range   *keys;
 	MemoryContext keys_context;
-	int			batch;			/* Number of keys to collect for the next second read. */
+	int			batch;			/* Number of row keys to collect before their whole rows are fetched. */
 	int			nfound;
-} TwoStep;
+} KeysThenRowsStage;
 
 static void
-two_step_begin(HtableSource *source)
+two_step_stage_begin(HtableSource *source)
 {
-	TwoStep    *step = (TwoStep *) source;
+	KeysThenRowsStage *step = (KeysThenRowsStage *) source;
 	HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
 	List	   *prefilter = htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER);
 
-	step->second = htable_source_make(source->input->ops, desc, NULL);
+	step->row_source = htable_source_make(source->input->ops, desc, NULL);
 	if (prefilter == NIL)
 		return;
 	step->decoder = htable_decoder_make(desc->mapping, lsecond(prefilter),
@@ -59,9 +63,9 @@ two_step_begin(HtableSource *source)
 	step->econtext->ecxt_scantuple->tts_tableOid = desc->mapping->relid;
 }
 
-/* Narrows the read to the cells that the first step needs. */
+/* Narrows the read that finds the row keys to the cells that it needs for that. */
 static void
-narrow_read(TwoStep *step, HtableRequest *request)
+narrow_read_to_key_search(KeysThenRowsStage *step, HtableRequest *request)
 {
 	const HtableScanDesc *desc = step->source.desc;
 	rc_read    *read = &request->read;
@@ -84,31 +88,31 @@ narrow_read(TwoStep *step, HtableRequest *request)
 }
 
 static bool
-two_step_open(HtableSource *source, HtableRequest *request)
+two_step_stage_open(HtableSource *source, HtableRequest *request)
 {
-	TwoStep    *step = (TwoStep *) source;
+	KeysThenRowsStage *step = (KeysThenRowsStage *) source;
 	rc_read    *whole = &step->whole.read;
 
-	step->is_used = step->decoder != NULL || request->by_time;
-	if (!step->is_used)
+	step->finds_keys_first = step->decoder != NULL || request->by_time;
+	if (!step->finds_keys_first)
 		return htable_source_open(source->input, request);
 	*whole = request->read;
 	whole->time_from = 0;
 	whole->more_ranges = NULL;
-	/* The first read finds the keys in their unsalted order, which the second must keep. */
+	/* With salt buckets, keys are found in their unsalted order, so their rows must be fetched in the order listed. */
 	whole->as_listed = whole->salt_buckets > 0;
 	whole->salt_buckets = 0;
-	step->second_is_open = false;
-	step->batch = FIRST_BATCH_ROWS;
+	step->row_source_is_open = false;
+	step->batch = FIRST_BATCH_ROW_KEYS;
 	step->nfound = 0;
-	step->keys = palloc(sizeof(rc_range) * MAX_BATCH_ROWS);
+	step->keys = palloc(sizeof(rc_range) * MAX_ROW_KEYS_PER_BATCH);
 	step->keys_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw found keys", ALLOCSET_DEFAULT_SIZES);
-	narrow_read(step, request);
+	narrow_read_to_key_search(step, request);
 	return htable_source_open(source->input, request);
 }
 
 static bool
-passes_quals(TwoStep *step, const rc_row *row)
+row_passes_local_quals(KeysThenRowsStage *step, const rc_row *row)
 {
 	const HtableScanDesc *desc = step->source.desc;
 	MemoryContext caller;
@@ -126,9 +130,12 @@ passes_quals(TwoStep *step, const rc_row *row)
 	return false;
 }
 
-/* Opens the second read for the next keys.  It returns false if there are none, or none yet. */
+/*
+ * Collects the next batch of row keys, and opens the read of their whole rows. Returns false if no keys are left, or
+ * none have arrived yet.
+ */
 static bool
-open_batch(TwoStep *step, HtableSourceRow *row)
+open_next_whole_row_batch(KeysThenRowsStage *step, HtableSourceRow *row)
 {
 	rc_read    *whole = &step->whole.read;
 	int			n = step->nfound;
@@ -140,65 +147,66 @@ open_batch(TwoStep *step, HtableSourceRow *row)
 		MemoryContext caller;
 		rc_bytes	key;
 
-		if (step->decoder != NULL && !passes_quals(step, row->cells))
+		if (step->decoder != NULL && !row_passes_local_quals(step, row->cells))
 			continue;
 		caller = MemoryContextSwitchTo(step->keys_context);
 		key = htable_bytes_copy(row->cells->key);
 		MemoryContextSwitchTo(caller);
 		/* rc_read needs its keys in ascending order, even for a reversed read. */
-		step->keys[whole->reversed ? MAX_BATCH_ROWS - ++n : n++] = (rc_range) {key, key, true, true};
+		step->keys[whole->reversed ? MAX_ROW_KEYS_PER_BATCH - ++n : n++] = (rc_range) {key, key, true, true};
 	}
 	step->nfound = row->awaited != NULL ? n : 0;
 	if (n == 0 || row->awaited != NULL)
 		return false;
-	/* An unordered first read may interleave the keys of several regions. */
+	/* An unordered scan may interleave the keys of several regions, so they need sorting. */
 	if (whole->any_order)
 		qsort(step->keys, n, sizeof(rc_range), htable_bytes_order);
-	whole->ranges = whole->reversed ? &step->keys[MAX_BATCH_ROWS - n] : step->keys;
+	whole->ranges = whole->reversed ? &step->keys[MAX_ROW_KEYS_PER_BATCH - n] : step->keys;
 	whole->nranges = n;
-	step->batch = Min(step->batch * 4, MAX_BATCH_ROWS);
-	return htable_source_open(step->second, &step->whole);
+	step->batch = Min(step->batch * 4, MAX_ROW_KEYS_PER_BATCH);
+	return htable_source_open(step->row_source, &step->whole);
 }
 
 static bool
-two_step_next(HtableSource *source, HtableSourceRow *row)
+two_step_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
-	TwoStep    *step = (TwoStep *) source;
+	KeysThenRowsStage *step = (KeysThenRowsStage *) source;
 
-	if (!step->is_used)
+	if (!step->finds_keys_first)
 		return htable_source_next(source->input, row);
-	while (step->second_is_open || (step->second_is_open = open_batch(step, row)))
+	while (step->row_source_is_open || (step->row_source_is_open = open_next_whole_row_batch(step, row)))
 	{
-		if (htable_source_next(step->second, row) || row->awaited != NULL)
+		if (htable_source_next(step->row_source, row) || row->awaited != NULL)
 			return row->awaited == NULL;
-		htable_source_each(step->second, close, HTABLE_CLOSE_RUN);
-		step->second_is_open = false;
+		htable_source_each(step->row_source, close, HTABLE_CLOSE_RUN);
+		step->row_source_is_open = false;
 	}
 	return false;
 }
 
 static void
-two_step_close(HtableSource *source, HtableClose how)
+two_step_stage_close(HtableSource *source, HtableClose how)
 {
-	htable_source_each(((TwoStep *) source)->second, close, how);
+	htable_source_each(((KeysThenRowsStage *) source)->row_source, close, how);
 }
 
 static void
-two_step_count(HtableSource *source, rc_scanner_stats *stats)
+two_step_stage_add_stats(HtableSource *source, rc_scanner_stats *stats)
 {
-	htable_source_each(((TwoStep *) source)->second, count, stats);
+	htable_source_each(((KeysThenRowsStage *) source)->row_source, count, stats);
 }
 
 static void
-two_step_explain(HtableSource *source, HtableExplainPart part, const HtableCounters *counters, ExplainState *es)
+two_step_stage_explain(HtableSource *source, HtableExplainSection part, const HtableCounters *counters,
+					   ExplainState *es)
 {
 	if (part == HTABLE_EXPLAIN_SEARCH)
-		ExplainPropertyText("Row Search", ((TwoStep *) source)->decoder != NULL ?
+		ExplainPropertyText("Row Search", ((KeysThenRowsStage *) source)->decoder != NULL ?
 							"found by the columns of the conditions, then read by key" :
 							"found by time range, then read by key", es);
 }
 
 const HtableSourceOps htable_two_step_stage = {
-	sizeof(TwoStep),.begin = two_step_begin,.open = two_step_open,.next = two_step_next,.close = two_step_close,
-	.count = two_step_count,.explain = two_step_explain
+	sizeof(KeysThenRowsStage),.begin = two_step_stage_begin,.open = two_step_stage_open,.next = two_step_stage_next_row,
+	.close = two_step_stage_close,.count = two_step_stage_add_stats,.explain = two_step_stage_explain
 };

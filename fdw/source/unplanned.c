@@ -32,7 +32,7 @@ htable_unplanned_decoder(HtableMapping *mapping, List *attnos)
 }
 
 void
-htable_unplanned_fill(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read)
+htable_unplanned_fill_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read)
 {
 	const HtableMapping *mapping = decoder->mapping;
 	HtableHost *host = htable_session_host(connection);
@@ -51,12 +51,13 @@ htable_unplanned_fill(HtableConnection *connection, const HtableDecoder *decoder
 }
 
 void
-htable_check_read(HtableConnection *connection, const HtableMapping *mapping, const HtableAsOf *as_of, int waived)
+htable_check_table_is_readable(HtableConnection *connection, const HtableMapping *mapping,
+							   const HtableAsOf *as_of, int waived)
 {
-	if (!(waived & HTABLE_WAIVE_PHOENIX))
+	if (!(waived & HTABLE_SKIP_PHOENIX_CHECK))
 		htable_phoenix_check_read(connection, mapping, as_of->time_to);
-	htable_rights_check(connection, mapping, false);
-	if (!(waived & HTABLE_WAIVE_RETENTION))
+	htable_check_read_permissions(connection, mapping, false);
+	if (!(waived & HTABLE_SKIP_RETENTION_CHECK))
 		htable_past_check(connection, mapping, as_of);
 }
 
@@ -81,11 +82,11 @@ htable_unplanned_open(HtableDecoder *decoder, Oid userid, const char *action, in
 	table->connection = htable_session_hold(htable_source_methods(mapping)->connect(mapping, userid));
 	table->fetch = (HtableFetch) {table->connection, mapping->table_name, &table->stats};
 	htable_at_reset(context, cancel_fetch, &table->fetch);
-	htable_check_read(table->connection, mapping, &decoder->as_of, waived);
+	htable_check_table_is_readable(table->connection, mapping, &decoder->as_of, waived);
 	htable_before_unplanned_read(mapping);
 	table->read.ranges = htable_fetch_ranges(htable_ranges_prefix(mapping->key_prefix));
 	table->read.nranges = 1;
-	htable_unplanned_fill(table->connection, decoder, &table->read);
+	htable_unplanned_fill_read(table->connection, decoder, &table->read);
 	MemoryContextSwitchTo(caller);
 	return table;
 }

@@ -7,10 +7,10 @@
 
 #include "source.h"
 
-/* Flags for the checks that a reader may waive.  HBase's permissions are always checked. */
-#define HTABLE_WAIVE_LOADS		0x01	/* No bulk load of the table waits for this transaction's COMMIT (55006). */
-#define HTABLE_WAIVE_PHOENIX	0x02	/* The declaration matches Phoenix's catalog (55000). */
-#define HTABLE_WAIVE_RETENTION	0x04	/* HBase still has the versions that as_of needs (option past_reads). */
+/* Flags by which a reader skips checks before a read. HBase's permissions are always checked. */
+#define HTABLE_WAIVE_LOADS		0x01	/* Skip the check for a bulk load that waits for COMMIT (55006). */
+#define HTABLE_SKIP_PHOENIX_CHECK	0x02	/* Skip the comparison of the declaration with Phoenix's catalog (55000). */
+#define HTABLE_SKIP_RETENTION_CHECK	0x04	/* Skip the check that HBase still has the versions that as_of needs. */
 
 /* An open read of a foreign table without a plan.  The caller may change `read` before it fetches rows. */
 typedef struct HtableUnplanned
@@ -32,11 +32,14 @@ extern HtableDecoder *htable_unplanned_decoder(HtableMapping *mapping, List *att
 extern List *htable_stored_attnos(const HtableMapping *mapping);
 
 /* Sets the table, columns, versions and time range of a read for the decoder. */
-extern void htable_unplanned_fill(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
+extern void htable_unplanned_fill_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
 
-/* Runs the checks that need a connection, except for the waived ones.  Scans call this, too. */
-extern void htable_check_read(HtableConnection *connection, const HtableMapping *mapping, const HtableAsOf *as_of,
-							  int waived);
+/*
+ * Runs the checks before a read that need a connection, except for those in `waived` (HTABLE_WAIVE_* flags). Planned
+ * scans call this, too.
+ */
+extern void htable_check_table_is_readable(HtableConnection *connection, const HtableMapping *mapping,
+										   const HtableAsOf *as_of, int waived);
 
 /*
  * Connects, runs all checks except for the waived ones, and prepares the read.  `action` is the verb for the error
