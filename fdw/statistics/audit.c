@@ -17,13 +17,13 @@
 #include "utils/lsyscache.h"
 #include "utils/typcache.h"
 
-#define CONSTRAINT_HINT	"Drop the constraint, or correct these rows."
+#define VIOLATED_CONSTRAINT_HINT	"Drop the constraint, or correct these rows."
 
 /* ---- the assumptions ---- */
 
 /*
- * Only Phoenix's tables and moved tables are known to have no writer that omits the row marker.  The option row_ttl
- * depends on the marker in any case.
+ * May every row be assumed to have the row marker cell? Only Phoenix's tables and those made by htable_move are known
+ * to have no writer that omits it. The option row_ttl depends on the marker in any case.
  */
 bool
 htable_marker_is_trusted(const HtableMapping *mapping)
@@ -36,7 +36,7 @@ htable_marker_is_trusted(const HtableMapping *mapping)
 }
 
 HtableAssumption *
-htable_audit_add(HtableAudit *audit, HtableAssumptionKind kind, const char *subject, const char *hint)
+htable_audit_add_assumption(HtableAudit *audit, HtableAssumptionKind kind, const char *subject, const char *hint)
 {
 	HtableAssumption *assumption = palloc(sizeof(HtableAssumption));
 
@@ -46,16 +46,17 @@ htable_audit_add(HtableAudit *audit, HtableAssumptionKind kind, const char *subj
 }
 
 static void
-set_column(HtableAssumption *assumption, const HtableColumn *column)
+attach_column_to_assumption(HtableAssumption *assumption, const HtableColumn *column)
 {
 	assumption->column = column;
 	assumption->attnos = bms_add_member(assumption->attnos, column->attnum);
 }
 
 static HtableAssumption *
-add_constraint(HtableAudit *audit, HtableConstraint *constraint, const char *hint)
+add_constraint_to_audit(HtableAudit *audit, HtableConstraint *constraint, const char *hint)
 {
-	HtableAssumption *assumption = htable_audit_add(audit, HTABLE_ASSUME_CONDITION, constraint->subject, hint);
+	HtableAssumption *assumption = htable_audit_add_assumption(audit, HTABLE_ASSUME_CONDITION,
+															   constraint->subject, hint);
 
 	assumption->constraint = constraint;
 	assumption->attnos = bms_copy(constraint->attnos);
@@ -67,7 +68,7 @@ add_constraint(HtableAudit *audit, HtableConstraint *constraint, const char *hin
  * there is a cell.  The cast of NULL raises an error if the domain forbids it.
  */
 static void
-add_domain(HtableAudit *audit, const HtableColumn *column, Var *var)
+add_domain_null_check(HtableAudit *audit, const HtableColumn *column, Var *var)
 {
 	int32		typmod = column->typmod;
 	Oid			base = getBaseTypeAndTypmod(column->typid, &typmod);
@@ -78,12 +79,13 @@ add_domain(HtableAudit *audit, const HtableColumn *column, Var *var)
 	char	   *subject = psprintf("the not-null constraint of domain %s in column \"%s\"",
 								   format_type_be(column->typid), column->name);
 
-	set_column(add_constraint(audit, htable_constraint_make(audit->rel, allowed, subject),
-							  "Give the column a type that allows NULL, or correct these rows."), column);
+	attach_column_to_assumption(add_constraint_to_audit(audit, htable_constraint_make(audit->rel, allowed, subject),
+														"Give the column a type that allows NULL, "
+														"or correct these rows."), column);
 }
 
 static void
-add_generated_part(HtableAudit *audit, const HtableColumn *column, Var *var)
+add_generated_key_part_check(HtableAudit *audit, const HtableColumn *column, Var *var)
 {
 	Oid			equals = lookup_type_cache(column->typid, TYPECACHE_EQ_OPR)->eq_opr;
 	char	   *subject = psprintf("the generation expression of key column \"%s\"", column->name);
@@ -94,36 +96,41 @@ add_generated_part(HtableAudit *audit, const HtableColumn *column, Var *var)
 	differs = make_opclause(equals, BOOLOID, false, (Expr *) var,
 							(Expr *) build_column_default(audit->rel, column->attnum), InvalidOid, column->collation);
 	NodeSetTag(differs, T_DistinctExpr);
-	set_column(add_constraint(audit, htable_constraint_make(audit->rel, make_notclause(differs), subject),
-							  "Correct the expression, or remove it with ALTER COLUMN ... DROP EXPRESSION."), column);
+	attach_column_to_assumption(add_constraint_to_audit(audit, htable_constraint_make(audit->rel,
+																					  make_notclause(differs), subject),
+														"Correct the expression, or remove it with ALTER COLUMN ... "
+														"DROP EXPRESSION."), column);
 }
 
 static void
-add_column(HtableAudit *audit, Form_pg_attribute att)
+add_checks_for_column(HtableAudit *audit, Form_pg_attribute att)
 {
 	const HtableColumn *column = audit->mapping->columns[att->attnum - 1];
 	Var		   *var = makeVar(1, att->attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
-	HtableConstraint *not_null = htable_constraint_not_null(audit->rel, att->attnum);
+	HtableConstraint *not_null = htable_not_null_constraint(audit->rel, att->attnum);
 
 	if (column == NULL)
 	{
 		if (not_null != NULL)
-			add_constraint(audit, not_null, CONSTRAINT_HINT);
+			add_constraint_to_audit(audit, not_null, VIOLATED_CONSTRAINT_HINT);
 		return;
 	}
 	if (not_null != NULL && column->kind != HTABLE_COLUMN_KEY)
-		set_column(htable_audit_add(audit, HTABLE_ASSUME_NOT_NULL, not_null->subject, CONSTRAINT_HINT), column);
+		attach_column_to_assumption(htable_audit_add_assumption(audit, HTABLE_ASSUME_NOT_NULL, not_null->subject,
+																VIOLATED_CONSTRAINT_HINT), column);
 	else if (not_null == NULL && get_typtype(column->typid) == TYPTYPE_DOMAIN)
-		add_domain(audit, column, var);
+		add_domain_null_check(audit, column, var);
 	if (column->kind != HTABLE_COLUMN_KEY)
 		return;
 	if (column->generated)
-		add_generated_part(audit, column, var);
+		add_generated_key_part_check(audit, column, var);
 	if (!column->codec->canonical)
-		set_column(htable_audit_add(audit, HTABLE_ASSUME_SPELLING,
-									psprintf("the spelling of key column \"%s\"", column->name),
-									"Declare the stored spelling with the option \"format\", "
-									"or use a type that keeps it, such as text or bytea."), column);
+		attach_column_to_assumption(htable_audit_add_assumption(audit, HTABLE_ASSUME_SPELLING,
+																psprintf("the spelling of key column \"%s\"",
+																		 column->name),
+														"Declare the stored spelling with the option \"format\", "
+																"or use a type that keeps it, such as text or bytea."),
+									column);
 }
 
 HtableAudit *
@@ -139,44 +146,44 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 												 ALLOCSET_DEFAULT_SIZES);
 	if (htable_marker_is_trusted(mapping) &&
 		(mapping->row_ttl > 0 || htable_mapping_reads_family(mapping, mapping->marker_family)))
-		htable_audit_add(audit, HTABLE_ASSUME_MARKER, "the option \"row_marker\"",
-						 psprintf("Drop the option, or write the cell \"%s\" into these rows.",
-								  mapping->options->row_marker));
+		htable_audit_add_assumption(audit, HTABLE_ASSUME_MARKER, "the option \"row_marker\"",
+									psprintf("Drop the option, or write the cell \"%s\" into these rows.",
+											 mapping->options->row_marker));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped)
-			add_column(audit, TupleDescAttr(desc, i));
+			add_checks_for_column(audit, TupleDescAttr(desc, i));
 	}
 	foreach(lc, htable_constraints_list(rel))
 	{
 		if (((HtableConstraint *) lfirst(lc))->name != NULL)
-			add_constraint(audit, lfirst(lc), CONSTRAINT_HINT);
+			add_constraint_to_audit(audit, lfirst(lc), VIOLATED_CONSTRAINT_HINT);
 	}
 	if (bound != NULL)
-		add_constraint(audit, bound, "Attach the partition with a bound that fits, or move these rows.");
+		add_constraint_to_audit(audit, bound, "Attach the partition with a bound that fits, or move these rows.");
 	return audit;
 }
 
 /* ---- one row ---- */
 
 /* Arguments and result of testing one assumption on one row. */
-typedef struct RowCheck
+typedef struct RowAssumptionCheck
 {
 	HtableAudit *audit;
 	HtableAssumption *assumption;
 	TupleTableSlot *slot;
-	bool		holds;
+	bool		is_satisfied;
 	StringInfoData bytes;
-} RowCheck;
+} RowAssumptionCheck;
 
 /*
  * Evaluates the constraint as the table's owner.  Runs in a subtransaction, whose abort restores the user and the
  * settings.
  */
 static void *
-evaluate_as_owner(void *arg)
+evaluate_constraint_as_owner(void *arg)
 {
-	RowCheck   *check = arg;
+	RowAssumptionCheck *check = arg;
 	List	   *constraints = list_make1(check->assumption->constraint);
 	Oid			owner = check->audit->rel->rd_rel->relowner;
 	int			level = NewGUCNestLevel();
@@ -190,7 +197,7 @@ evaluate_as_owner(void *arg)
 						  true, 0, false);
 	if (check->assumption->constraint->state == NULL)
 		htable_constraints_prepare(constraints, check->audit->estate);
-	check->holds = htable_constraints_test(constraints, check->audit->estate, check->slot) == NULL;
+	check->is_satisfied = htable_constraints_test(constraints, check->audit->estate, check->slot) == NULL;
 	AtEOXact_GUC(false, level);
 	SetUserIdAndSecContext(user, security);
 	return check;
@@ -198,19 +205,19 @@ evaluate_as_owner(void *arg)
 
 /* Tests a constraint.  An error about the value counts as a violation, since INSERT would refuse the row. */
 static bool
-condition_holds(RowCheck *check)
+row_satisfies_constraint(RowAssumptionCheck *check)
 {
 	char		rejected;
-	void	   *outcome = htable_attempt_value(evaluate_as_owner, check, false, &rejected);
+	void	   *outcome = htable_attempt_value(evaluate_constraint_as_owner, check, false, &rejected);
 
 	check->assumption->is_abandoned = outcome != check;
-	return outcome == NULL || check->holds;
+	return outcome == NULL || check->is_satisfied;
 }
 
 static void *
-encode_part(void *arg)
+encode_checked_key_part(void *arg)
 {
-	RowCheck   *check = arg;
+	RowAssumptionCheck *check = arg;
 	const HtableColumn *column = check->assumption->column;
 
 	initStringInfo(&check->bytes);
@@ -223,13 +230,13 @@ encode_part(void *arg)
  * create a duplicate of it.
  */
 static bool
-spelling_holds(RowCheck *check, rc_bytes key)
+key_part_encoded_as_insert_does(RowAssumptionCheck *check, rc_bytes key)
 {
 	HtableAssumption *assumption = check->assumption;
 	rc_bytes	stored = htable_key_parts(check->audit->mapping, key)[assumption->column->part];
 
 	if (check->slot->tts_isnull[assumption->column->attnum - 1] ||
-		htable_attempt_value(encode_part, check, false, NULL) == NULL ||
+		htable_attempt_value(encode_checked_key_part, check, false, NULL) == NULL ||
 		rc_bytes_equal(stored, (rc_bytes) {(const uint8_t *) check->bytes.data, check->bytes.len}))
 		return true;
 	if (assumption->example == NULL)
@@ -241,7 +248,7 @@ spelling_holds(RowCheck *check, rc_bytes key)
 }
 
 static bool
-assumption_holds(RowCheck *check, const rc_row *row)
+row_satisfies_assumption(RowAssumptionCheck *check, const rc_row *row)
 {
 	const HtableMapping *mapping = check->audit->mapping;
 
@@ -252,11 +259,11 @@ assumption_holds(RowCheck *check, const rc_row *row)
 		case HTABLE_ASSUME_NOT_NULL:
 			return !check->slot->tts_isnull[check->assumption->column->attnum - 1];
 		case HTABLE_ASSUME_CONDITION:
-			return condition_holds(check);
+			return row_satisfies_constraint(check);
 		case HTABLE_ASSUME_SPELLING:
-			return spelling_holds(check, row->key);
+			return key_part_encoded_as_insert_does(check, row->key);
 		case HTABLE_ASSUME_INDEX:
-			htable_audit_expect_entry(check->audit, check->assumption, row->key, check->slot);
+			htable_audit_queue_index_check(check->audit, check->assumption, row->key, check->slot);
 			return true;
 	}
 	pg_unreachable();
@@ -282,12 +289,12 @@ htable_audit_row(HtableAudit *audit, const rc_row *row, TupleTableSlot *slot, co
 	foreach(lc, audit->assumptions)
 	{
 		HtableAssumption *assumption = lfirst(lc);
-		RowCheck	check = {audit, assumption, slot};
+		RowAssumptionCheck check = {audit, assumption, slot};
 
 		if (assumption->is_abandoned || bms_overlap(assumption->attnos, unknown))
 			continue;
 		assumption->tested++;
-		if (!assumption_holds(&check, row))
+		if (!row_satisfies_assumption(&check, row))
 			htable_audit_note_violation(audit, assumption, row->key);
 	}
 }

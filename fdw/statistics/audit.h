@@ -32,8 +32,9 @@ typedef struct HtableAssumption
 	const HtableColumn *column;	/* The column that the assumption is about, or NULL. */
 	HtableConstraint *constraint;
 	HtableIndex *index;
-	List	   *unconfirmed;	/* Rows whose index entries are yet to be looked up. */
-	bool		is_abandoned;	/* The condition has raised an error, or the index cannot be read. */
+	List	   *unconfirmed;	/* Rows whose entries in the secondary index are yet to be looked up. */
+	/* No longer tested, since the condition has raised an error or the index cannot be read. */
+	bool		is_abandoned;
 
 	int64		tested;
 	int64		violations;
@@ -48,18 +49,21 @@ typedef struct HtableAudit
 	HtableConnection *connection;
 	List	   *assumptions;	/* HtableAssumptions to test; the caller may remove some before the first row. */
 	EState	   *estate;			/* Evaluates the conditions; its memory context contains the results. */
-	MemoryContext batch_context;	/* Memory of the rows in HtableAssumption.unconfirmed. */
+	MemoryContext batch_context;	/* Memory of the rows whose index entries are yet to be looked up. */
 	int			batch_size;
-	bool		has_failed;		/* A row has violated an assumption other than HTABLE_ASSUME_SPELLING. */
+	bool		has_failed;		/* A row has violated an assumption, other than that about the encoding of key parts. */
 } HtableAudit;
 
 /* ---- audit.c ---- */
 
-/* Starts an audit with all assumptions except those about indexes.  Does not contact HBase. */
+/*
+ * Starts testing rows against what the table's declaration assumes of them, except for index entries. Does not contact
+ * HBase.
+ */
 extern HtableAudit *htable_audit_begin(Relation rel, const HtableMapping *mapping);
 
-extern HtableAssumption *htable_audit_add(HtableAudit *audit, HtableAssumptionKind kind, const char *subject,
-										  const char *hint);
+extern HtableAssumption *htable_audit_add_assumption(HtableAudit *audit, HtableAssumptionKind kind, const char *subject,
+													 const char *hint);
 extern void htable_audit_note_violation(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key);
 
 /*
@@ -69,22 +73,22 @@ extern void htable_audit_note_violation(HtableAudit *audit, HtableAssumption *as
 extern void htable_audit_row(HtableAudit *audit, const rc_row *row, TupleTableSlot *slot, const Bitmapset *unknown);
 
 /*
- * Reports each violated assumption at `elevel` (23502, 23514), and frees the audit's results.  HTABLE_ASSUME_SPELLING
- * gives at most a warning.
+ * Reports each violated assumption at `elevel` (23502, 23514), and frees the audit's results. A key part that INSERT
+ * would encode differently gives at most a warning.
  */
 extern void htable_audit_end(HtableAudit *audit, int elevel);
 
 /* ---- audit_index.c ---- */
 
 /*
- * Adds assumptions for the indexes in the option "indexes", and with `all` also for Phoenix's.  The connection must
- * last until the final htable_audit_flush.
+ * Makes the audit test that each row has an entry in the indexes of the option "indexes", and with `all` also in
+ * Phoenix's. The connection must last until the final htable_audit_flush.
  */
 extern void htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid userid, bool all);
 
 /* Queues a row for the lookup of its index entry, and flushes the queue when it is full. */
-extern void htable_audit_expect_entry(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key,
-									  const TupleTableSlot *slot);
+extern void htable_audit_queue_index_check(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key,
+										   const TupleTableSlot *slot);
 
 /* Looks up the index entries of the queued rows.  Must be called after the last row. */
 extern void htable_audit_flush(HtableAudit *audit);

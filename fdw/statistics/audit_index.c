@@ -11,14 +11,14 @@
 #include "utils/lsyscache.h"
 
 /* Number of rows whose entries are looked up by one read of the index, as in a batch of a lookup join. */
-#define BATCH_ROWS	10000
+#define ROWS_PER_INDEX_LOOKUP	10000
 
-typedef struct ExpectedEntry
+typedef struct ExpectedIndexEntry
 {
 	rc_bytes	key;
 	HtableRangeSet *ranges;		/* Unsalted key ranges of the index in which the row's entry must lie. */
 	bool		is_found;
-} ExpectedEntry;
+} ExpectedIndexEntry;
 
 void
 htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid userid, bool all)
@@ -37,12 +37,12 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 
 		if (!all && htable_option_key_place(table->options->indexes, index->name) < 0)
 			continue;
-		assumption = htable_audit_add(audit, HTABLE_ASSUME_INDEX, psprintf("index \"%s\"", index->name),
-									  !OidIsValid(index->relid) ? "Rebuild the index in Apache Phoenix." :
-									  "Write and commit the missing entries, "
-									  "or remove the index from the option \"indexes\".");
+		assumption = htable_audit_add_assumption(audit, HTABLE_ASSUME_INDEX, psprintf("index \"%s\"", index->name),
+												 !OidIsValid(index->relid) ? "Rebuild the index in Apache Phoenix." :
+												 "Write and commit the missing entries, "
+												 "or remove the index from the option \"indexes\".");
 		assumption->index = index;
-		assumption->is_abandoned = htable_index_obstacle(connection, table, index) != NULL;
+		assumption->is_abandoned = htable_why_index_is_unreadable(connection, table, index) != NULL;
 		for (int i = 0; i < index->entries->nkeys; i++)
 			assumption->attnos = bms_add_member(assumption->attnos, index->entries->keys[i].column->attnum);
 	}
@@ -53,7 +53,7 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
  * no query would search for it.
  */
 static Bitmapset *
-searched_parts(const HtableMapping *table, const HtableMapping *entries, const TupleTableSlot *slot)
+index_key_parts_to_search(const HtableMapping *table, const HtableMapping *entries, const TupleTableSlot *slot)
 {
 	Bitmapset  *parts = NULL;
 	bool		narrows = true;
@@ -74,32 +74,34 @@ searched_parts(const HtableMapping *table, const HtableMapping *entries, const T
 }
 
 void
-htable_audit_expect_entry(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key, const TupleTableSlot *slot)
+htable_audit_queue_index_check(HtableAudit *audit, HtableAssumption *assumption, rc_bytes key,
+							   const TupleTableSlot *slot)
 {
 	const HtableMapping *table = audit->mapping;
 	const HtablePending *pending = htable_pending_find(table->serverid, table->table_name);
-	Bitmapset  *parts = searched_parts(table, assumption->index->entries, slot);
+	Bitmapset  *parts = index_key_parts_to_search(table, assumption->index->entries, slot);
 	MemoryContext caller;
-	ExpectedEntry *expected;
+	ExpectedIndexEntry *expected;
 
 	/* An uncommitted row need not have its index entry yet. */
 	if (parts == NULL || (pending != NULL && htable_pending_has(pending, key, HTABLE_NEWEST)))
 		return;
 	caller = MemoryContextSwitchTo(audit->batch_context);
-	expected = palloc(sizeof(ExpectedEntry));
-	*expected = (ExpectedEntry) {
+	expected = palloc(sizeof(ExpectedIndexEntry));
+	*expected = (ExpectedIndexEntry) {
 		htable_bytes_copy(key), htable_index_ranges_of_row(assumption->index, table, parts, slot)
 	};
 	assumption->unconfirmed = lappend(assumption->unconfirmed, expected);
 	MemoryContextSwitchTo(caller);
-	if (++audit->batch_size >= BATCH_ROWS)
+	if (++audit->batch_size >= ROWS_PER_INDEX_LOOKUP)
 		htable_audit_flush(audit);
 }
 
 static int
-compare_expected(const ListCell *a, const ListCell *b)
+compare_expected_by_row_key(const ListCell *a, const ListCell *b)
 {
-	return htable_bytes_compare(((const ExpectedEntry *) lfirst(a))->key, ((const ExpectedEntry *) lfirst(b))->key);
+	return htable_bytes_compare(((const ExpectedIndexEntry *) lfirst(a))->key,
+								((const ExpectedIndexEntry *) lfirst(b))->key);
 }
 
 /*
@@ -107,7 +109,7 @@ compare_expected(const ListCell *a, const ListCell *b)
  * row twice.
  */
 static void
-mark_entry_found(List *rows, rc_bytes key, rc_bytes entry)
+mark_rows_having_index_entry(List *rows, rc_bytes key, rc_bytes entry)
 {
 	int			low = 0;
 
@@ -115,14 +117,14 @@ mark_entry_found(List *rows, rc_bytes key, rc_bytes entry)
 	{
 		int			middle = (low + high) / 2;
 
-		if (htable_bytes_compare(((const ExpectedEntry *) list_nth(rows, middle))->key, key) < 0)
+		if (htable_bytes_compare(((const ExpectedIndexEntry *) list_nth(rows, middle))->key, key) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
 	for (; low < list_length(rows); low++)
 	{
-		ExpectedEntry *expected = list_nth(rows, low);
+		ExpectedIndexEntry *expected = list_nth(rows, low);
 
 		if (!rc_bytes_equal(expected->key, key))
 			break;
@@ -131,7 +133,7 @@ mark_entry_found(List *rows, rc_bytes key, rc_bytes entry)
 }
 
 static void
-confirm_entries(const HtableAudit *audit, HtableAssumption *assumption, HtableFetch *fetch)
+match_index_entries_to_rows(const HtableAudit *audit, HtableAssumption *assumption, HtableFetch *fetch)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch = AllocSetContextCreate(caller, "htable_fdw audited entry", ALLOCSET_DEFAULT_SIZES);
@@ -146,19 +148,19 @@ confirm_entries(const HtableAudit *audit, HtableAssumption *assumption, HtableFe
 		if (entry == NULL)
 			return;
 		MemoryContextSwitchTo(scratch);
-		if (htable_index_row_key(assumption->index, audit->mapping, entry->key, &key))
-			mark_entry_found(assumption->unconfirmed, (rc_bytes) {(const uint8_t *) key.data, key.len},
-							 htable_salt_skip(assumption->index->entries, entry->key));
+		if (htable_row_key_from_index_entry(assumption->index, audit->mapping, entry->key, &key))
+			mark_rows_having_index_entry(assumption->unconfirmed, (rc_bytes) {(const uint8_t *) key.data, key.len},
+										 htable_salt_skip(assumption->index->entries, entry->key));
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(scratch);
 	}
-	if (!htable_index_is_unreadable(err.status))
+	if (!htable_status_means_index_unreadable(err.status))
 		htable_raise(audit->connection, fetch->table_name, &err);
 	assumption->is_abandoned = true;
 }
 
 static void
-read_entries(const HtableAudit *audit, HtableAssumption *assumption, const HtableRangeSet *ranges)
+scan_index_for_queued_rows(const HtableAudit *audit, HtableAssumption *assumption, const HtableRangeSet *ranges)
 {
 	const HtableMapping *entries = assumption->index->entries;
 	rc_scanner_stats ignored = {0};
@@ -175,7 +177,7 @@ read_entries(const HtableAudit *audit, HtableAssumption *assumption, const Htabl
 	htable_fetch_open(&fetch, &read);
 	PG_TRY();
 	{
-		confirm_entries(audit, assumption, &fetch);
+		match_index_entries_to_rows(audit, assumption, &fetch);
 	}
 	PG_FINALLY();
 	{
@@ -185,21 +187,21 @@ read_entries(const HtableAudit *audit, HtableAssumption *assumption, const Htabl
 }
 
 static void
-look_up_entries(HtableAudit *audit, HtableAssumption *assumption)
+verify_queued_rows_are_indexed(HtableAudit *audit, HtableAssumption *assumption)
 {
 	List	   *sets = NIL;
 	const HtableRangeSet *ranges;
 	ListCell   *lc;
 
-	list_sort(assumption->unconfirmed, compare_expected);
+	list_sort(assumption->unconfirmed, compare_expected_by_row_key);
 	foreach(lc, assumption->unconfirmed)
-		sets = lappend(sets, ((ExpectedEntry *) lfirst(lc))->ranges);
+		sets = lappend(sets, ((ExpectedIndexEntry *) lfirst(lc))->ranges);
 	ranges = htable_salt_ranges(assumption->index->entries, htable_ranges_union(sets));
 	if (ranges->nranges > 0)
-		read_entries(audit, assumption, ranges);
+		scan_index_for_queued_rows(audit, assumption, ranges);
 	foreach(lc, assumption->unconfirmed)
 	{
-		const ExpectedEntry *expected = lfirst(lc);
+		const ExpectedIndexEntry *expected = lfirst(lc);
 
 		if (!expected->is_found && !assumption->is_abandoned)
 			htable_audit_note_violation(audit, assumption, expected->key);
@@ -216,7 +218,7 @@ htable_audit_flush(HtableAudit *audit)
 	foreach(lc, audit->assumptions)
 	{
 		if (((HtableAssumption *) lfirst(lc))->unconfirmed != NIL)
-			look_up_entries(audit, lfirst(lc));
+			verify_queued_rows_are_indexed(audit, lfirst(lc));
 	}
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(audit->batch_context);

@@ -13,7 +13,7 @@
 #include "utils/memutils.h"
 
 /* Changed rows are fetched in batches of this size, as in scans. */
-#define BATCH_ROWS		512
+#define CHANGED_ROWS_PER_BATCH		512
 
 HtablePending *
 htable_changed_find(const HtableMapping *mapping)
@@ -31,14 +31,14 @@ htable_changed_find(const HtableMapping *mapping)
  * number.
  */
 static int
-next_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last, rc_bytes *keys)
+next_batch_of_changed_keys(const HtableMapping *mapping, HtablePending *pending, StringInfo last, rc_bytes *keys)
 {
-	HtableVisibleChange *seen = palloc_array(HtableVisibleChange, BATCH_ROWS);
+	HtableVisibleChange *seen = palloc_array(HtableVisibleChange, CHANGED_ROWS_PER_BATCH);
 	rc_bytes	prefix = mapping->key_prefix;
 	rc_bytes	from = {(const uint8_t *) last->data, last->len};
 	bool		first = last->len == 0;
 	int			found = htable_pending_walk(pending, first && prefix.len > 0 ? prefix : from, first,
-											HTABLE_NEWEST, BATCH_ROWS, seen);
+											HTABLE_NEWEST, CHANGED_ROWS_PER_BATCH, seen);
 	int			n = 0;
 
 	CHECK_FOR_INTERRUPTS();
@@ -64,8 +64,8 @@ htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chanc
 	while (goes_on)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(context);
-		rc_bytes   *keys = palloc_array(rc_bytes, BATCH_ROWS);
-		int			n = next_keys(table->mapping, pending, last, keys);
+		rc_bytes   *keys = palloc_array(rc_bytes, CHANGED_ROWS_PER_BATCH);
+		int			n = next_batch_of_changed_keys(table->mapping, pending, last, keys);
 		int			nchosen = 0;
 		const rc_row *rows;
 
@@ -74,8 +74,8 @@ htable_changed_walk(HtableUnplanned *table, HtablePending *pending, double chanc
 			if (pg_prng_double(&pg_global_prng_state) < chance)
 				keys[nchosen++] = keys[i];
 		}
-		rows = htable_rows_seen(table->connection, table->mapping, pending, HTABLE_NEWEST, keys, nchosen,
-								&table->stats);
+		rows = htable_read_rows_as_of_command(table->connection, table->mapping, pending, HTABLE_NEWEST, keys, nchosen,
+											  &table->stats);
 		MemoryContextSwitchTo(caller);
 		goes_on = n > 0;
 		for (int i = 0; i < nchosen && goes_on; i++)
@@ -97,7 +97,7 @@ htable_changed_count(const HtableMapping *mapping, HtablePending *pending)
 	double		count = 0;
 	int			n;
 
-	while ((n = next_keys(mapping, pending, last, palloc_array(rc_bytes, BATCH_ROWS))) > 0)
+	while ((n = next_batch_of_changed_keys(mapping, pending, last, palloc_array(rc_bytes, CHANGED_ROWS_PER_BATCH))) > 0)
 	{
 		count += n;
 		MemoryContextReset(context);

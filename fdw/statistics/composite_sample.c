@@ -10,25 +10,29 @@
 
 #include "common/pg_prng.h"
 
-/* Number of row keys that are read at each sample point. */
-#define KEYS_PER_POINT	32
+/* Number of consecutive row keys that are read from each random start key, to choose one for ANALYZE's sample. */
+#define CANDIDATE_KEYS_PER_SAMPLED_ROW	32
 
 /* Size of a cell without its value and row key. */
-#define EMPTY_CELL_BYTES	32
+#define CELL_OVERHEAD_BYTES	32
 
-typedef struct KeyChoice
+typedef struct RandomKeyChooser
 {
 	size_t		next_range;		/* 1 + the index of the range from which `keys` were read. */
-	int			npoints;		/* Sample points that lead to `keys`, including preceding ranges without rows. */
-	HtableBytes keys[KEYS_PER_POINT];
+	/* Number of random start keys that lead to `keys`, including those of preceding ranges without rows. */
+	int			npoints;
+	HtableBytes keys[CANDIDATE_KEYS_PER_SAMPLED_ROW];
 	int			nkeys;
 	rc_range   *chosen;
 	int			nchosen;
-} KeyChoice;
+} RandomKeyChooser;
 
-/* Chooses one of the collected keys for each sample point, uniformly at random, and keeps them in key order. */
+/*
+ * Chooses one of the collected row keys for each random start key that led to them, uniformly at random, and keeps the
+ * chosen keys in order.
+ */
 static void
-choose_keys(KeyChoice *choice)
+choose_random_collected_keys(RandomKeyChooser *choice)
 {
 	for (int i = 0; i < choice->nkeys; i++)
 	{
@@ -42,17 +46,17 @@ choose_keys(KeyChoice *choice)
 }
 
 static bool
-take_key(void *arg, size_t range, const rc_row *row)
+collect_candidate_row_key(void *arg, size_t range, const rc_row *row)
 {
-	KeyChoice  *choice = arg;
+	RandomKeyChooser *choice = arg;
 
 	if (range >= choice->next_range)
 	{
-		choose_keys(choice);
+		choose_random_collected_keys(choice);
 		choice->npoints = (int) (range + 1 - choice->next_range);
 		choice->next_range = range + 1;
 	}
-	if (choice->nkeys < KEYS_PER_POINT)
+	if (choice->nkeys < CANDIDATE_KEYS_PER_SAMPLED_ROW)
 		choice->keys[choice->nkeys++] = htable_bytes_copy(row->key);
 	return true;
 }
@@ -60,24 +64,26 @@ take_key(void *arg, size_t range, const rc_row *row)
 double
 htable_composite_sample_bytes(const HtableSpread *spread)
 {
-	return KEYS_PER_POINT * (EMPTY_CELL_BYTES + (spread->nsegments > 0 ? spread->segments[0].first.len : 0));
+	return CANDIDATE_KEYS_PER_SAMPLED_ROW * (CELL_OVERHEAD_BYTES +
+											 (spread->nsegments > 0 ? spread->segments[0].first.len : 0));
 }
 
 rc_range *
 htable_composite_sample_keys(const HtableSpread *spread, rc_range *ranges, int *n)
 {
-	KeyChoice	choice = {.chosen = palloc_array(rc_range, *n)};
+	RandomKeyChooser choice = {.chosen = palloc_array(rc_range, *n)};
 	rc_read		read = *spread->read;
 	rc_error	err;
 
 	read.ranges = ranges;
 	read.nranges = *n;
-	read.limit = KEYS_PER_POINT;
+	read.limit = CANDIDATE_KEYS_PER_SAMPLED_ROW;
 	read.filter = htable_fetch_key_filter(spread->connection);
 	read.accept = NULL;
-	if (*n > 0 && htable_probe_rows(spread->connection, &read, take_key, &choice, spread->stats, &err) != RC_OK)
+	if (*n > 0 &&
+		htable_probe_rows(spread->connection, &read, collect_candidate_row_key, &choice, spread->stats, &err) != RC_OK)
 		htable_raise(spread->connection, spread->table_name, &err);
-	choose_keys(&choice);
+	choose_random_collected_keys(&choice);
 	*n = choice.nchosen;
 	return choice.chosen;
 }

@@ -39,7 +39,7 @@ htable_null_test(void *arg, NullTestType type)
 }
 
 HtableConstraint *
-htable_constraint_not_null(Relation rel, AttrNumber attnum)
+htable_not_null_constraint(Relation rel, AttrNumber attnum)
 {
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(rel), attnum - 1);
 	Var		   *var = makeVar(1, attnum, att->atttypid, att->atttypmod, att->attcollation, 0);
@@ -70,7 +70,7 @@ htable_constraints_list(Relation rel)
 
 	for (int attnum = 1; attnum <= desc->natts; attnum++)
 	{
-		if ((constraint = htable_constraint_not_null(rel, attnum)) != NULL)
+		if ((constraint = htable_not_null_constraint(rel, attnum)) != NULL)
 			constraints = lappend(constraints, constraint);
 	}
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)

@@ -27,7 +27,7 @@ extern HtableConstraint *htable_constraint_make(Relation rel, Expr *condition, c
 extern Expr *htable_null_test(void *arg, NullTestType type);
 
 /* Returns the valid NOT NULL constraint of a column, or NULL if it has none. */
-extern HtableConstraint *htable_constraint_not_null(Relation rel, AttrNumber attnum);
+extern HtableConstraint *htable_not_null_constraint(Relation rel, AttrNumber attnum);
 
 /* Returns the partition constraint, or NULL if there is none. */
 extern HtableConstraint *htable_constraint_bound(Relation rel);

@@ -11,16 +11,16 @@
 #include "utils/memutils.h"
 
 /* Maximum number of regions that are examined for the planner's estimate. */
-#define PLAN_REGIONS	8
+#define MAX_REGIONS_FOR_PLANNING	8
 
-/* Number of sample points at which rows are read for the planner's estimate. */
-#define PLAN_SAMPLE_POINTS	8
+/* Number of evenly spaced positions in the table at which rows are read for the planner's size estimate. */
+#define PLANNER_SAMPLE_POSITIONS	8
 
-/* Approximate number of cells that are read at each sample point. */
-#define PLAN_CELLS_PER_POINT	256
+/* Approximate number of cells that the planner's size estimate reads at each sampled position. */
+#define PLANNER_CELLS_PER_POSITION	256
 
 /* How long the planner's estimate waits for the storage. */
-#define PLAN_TIMEOUT_MS	2000
+#define PLANNER_ESTIMATE_TIMEOUT_MS	2000
 
 /* Assumed number of cells in a row if no row could be read. */
 #define DEFAULT_CELLS_PER_ROW	4
@@ -29,12 +29,12 @@
 #define SIZE_CACHE_SLOTS	1024
 
 /* Maximum number of regions that ANALYZE examines. */
-#define SAMPLE_REGIONS	1000
+#define MAX_REGIONS_FOR_ANALYZE	1000
 
-/* Bytes that ANALYZE reads at each sample point: about one block. */
-#define SAMPLE_POINT_BYTES	(64 * 1024)
+/* Bytes that ANALYZE reads at each sampled position in the table: about one HFile block. */
+#define ANALYZE_BYTES_PER_POSITION	(64 * 1024)
 
-typedef struct Sampler
+typedef struct FileRowSampler
 {
 	HtableConnection *connection;
 	const HtableDecoder *decoder;
@@ -42,9 +42,9 @@ typedef struct Sampler
 	void	   *arg;
 	rc_scanner_stats *stats;
 	double		rows;			/* SQL rows counted in the current part of the table. */
-} Sampler;
+} FileRowSampler;
 
-/* After an error, the scanner is freed together with the connection. */
+/* Needs no PG_TRY: after an error, the scanner is freed together with the connection. */
 void
 htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
 				  rc_scanner_stats *stats)
@@ -78,7 +78,7 @@ htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg)
 /* ---- samples ---- */
 
 static HtableRangeEstimate
-estimate_table(HtableConnection *connection, const HtableMapping *mapping, int most_regions, int parts)
+estimate_size_from_file_indexes(HtableConnection *connection, const HtableMapping *mapping, int most_regions, int parts)
 {
 	return htable_source_methods(mapping)->estimate(connection, mapping,
 													htable_ranges_prefix(mapping->key_prefix)->ranges,
@@ -88,24 +88,24 @@ estimate_table(HtableConnection *connection, const HtableMapping *mapping, int m
 double
 htable_files_bytes(HtableConnection *connection, const HtableMapping *mapping)
 {
-	return estimate_table(connection, mapping, SAMPLE_REGIONS, 0).weight.bytes;
+	return estimate_size_from_file_indexes(connection, mapping, MAX_REGIONS_FOR_ANALYZE, 0).weight.bytes;
 }
 
 static bool
-take_row(void *arg, size_t range, const rc_row *row)
+pass_row_to_sampler(void *arg, size_t range, const rc_row *row)
 {
-	Sampler    *sampler = arg;
+	FileRowSampler *sampler = arg;
 
 	sampler->rows += sampler->take(sampler->arg, row);
 	return true;
 }
 
 /*
- * Reads about `cells` cells of each part of the table, or only of the first part.  Returns the estimated SQL rows of
- * all parts.
+ * Reads about `cells` cells from each key interval of `index`, or only from the first. Returns the estimated number of
+ * SQL rows in all intervals.
  */
 static double
-read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, bool only_first)
+sample_each_key_interval(FileRowSampler *sampler, const HtableRangeEstimate *index, double cells, bool only_first)
 {
 	const rc_range *all = htable_fetch_ranges(htable_ranges_prefix(sampler->decoder->mapping->key_prefix));
 	int			parts = index->nkeys - 1;
@@ -116,13 +116,13 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 	double		density = 0;	/* SQL rows per cell, summed over the parts that were read. */
 	int			seen = 0;
 
-	htable_unplanned_fill(sampler->connection, sampler->decoder, &read);
+	htable_unplanned_fill_read(sampler->connection, sampler->decoder, &read);
 	for (int i = 0, next; i < parts; i = next)
 	{
 		uint64		before = sampler->stats->cells;
 		double		passed;
 
-		/* Parts that begin in the same block are read as one. */
+		/* Key intervals that begin in the same HFile block are read as one. */
 		for (next = i + 1; next < parts && rc_bytes_equal(index->keys[next], index->keys[i]);)
 			next++;
 		if (only_first && seen > 0)
@@ -135,7 +135,7 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 		};
 		read.most_cells = (uint64) (cells * (next - i)) + 1;
 		sampler->rows = 0;
-		htable_files_rows(sampler->connection, &read, take_row, sampler, sampler->stats);
+		htable_files_rows(sampler->connection, &read, pass_row_to_sampler, sampler, sampler->stats);
 		passed = (double) (sampler->stats->cells - before);
 		counted += sampler->rows;
 		whole = whole && passed < (double) read.most_cells;
@@ -152,35 +152,36 @@ read_parts(Sampler *sampler, const HtableRangeEstimate *index, double cells, boo
 double
 htable_files_sample(HtableUnplanned *table, double budget, int (*take) (void *arg, const rc_row *row), void *arg)
 {
-	int			parts = (int) Max(budget / SAMPLE_POINT_BYTES, 1);
-	HtableRangeEstimate index = estimate_table(table->connection, table->mapping, SAMPLE_REGIONS, parts);
-	Sampler		sampler = {table->connection, table->decoder, take, arg, &table->stats};
+	int			parts = (int) Max(budget / ANALYZE_BYTES_PER_POSITION, 1);
+	HtableRangeEstimate index = estimate_size_from_file_indexes(table->connection, table->mapping,
+																MAX_REGIONS_FOR_ANALYZE, parts);
+	FileRowSampler sampler = {table->connection, table->decoder, take, arg, &table->stats};
 
-	return read_parts(&sampler, &index, index.weight.bytes <= budget ? budget :
-					  budget / index.weight.bytes * index.weight.cells / parts, false);
+	return sample_each_key_interval(&sampler, &index, index.weight.bytes <= budget ? budget :
+									budget / index.weight.bytes * index.weight.cells / parts, false);
 }
 
 /* ---- plans ---- */
 
 static int
-count_row(void *mapping, const rc_row *row)
+count_sql_rows_of_row(void *mapping, const rc_row *row)
 {
 	return htable_probe_sql_rows(mapping, row);
 }
 
 /* Cached size estimate of a foreign table.  The bytes of the keys follow the struct in the same allocation. */
-typedef struct CachedSize
+typedef struct CachedTableSize
 {
 	uint64		serial;			/* Identifies the files that were measured. */
-	uint64		declaration;	/* Hash of the options that affect the estimate. */
+	uint64		options_hash;	/* Hash of the options that affect the estimate. */
 	double		rows;
 	double		bytes;
 	int			nkeys;
-	HtableBytes keys[PLAN_SAMPLE_POINTS + 1];
-} CachedSize;
+	HtableBytes keys[PLANNER_SAMPLE_POSITIONS + 1];
+} CachedTableSize;
 
 static uint64
-hash_declaration(const HtableMapping *mapping)
+hash_size_relevant_options(const HtableMapping *mapping)
 {
 	const int64 numbers[] = {mapping->options->shape, mapping->options->raw, mapping->max_versions, mapping->row_ttl};
 	uint64		hash = hash_bytes_extended((const unsigned char *) numbers, sizeof(numbers), mapping->relid);
@@ -191,23 +192,25 @@ hash_declaration(const HtableMapping *mapping)
 	return hash;
 }
 
-static CachedSize *
-measure_table(HtableConnection *connection, const HtableMapping *mapping)
+static CachedTableSize *
+measure_table_size(HtableConnection *connection, const HtableMapping *mapping)
 {
 	HtableDecoder *decoder = htable_unplanned_decoder(unconstify(HtableMapping *, mapping), NIL);
-	HtableRangeEstimate index = estimate_table(connection, mapping, PLAN_REGIONS, PLAN_SAMPLE_POINTS);
+	HtableRangeEstimate index = estimate_size_from_file_indexes(connection, mapping, MAX_REGIONS_FOR_PLANNING,
+																PLANNER_SAMPLE_POSITIONS);
 	rc_scanner_stats stats = {0};
-	Sampler		sampler = {connection, decoder, count_row, decoder->mapping, &stats};
-	double		rows = read_parts(&sampler, &index, PLAN_CELLS_PER_POINT, mapping->options->can->seeks_slowly);
-	Size		size = sizeof(CachedSize);
-	CachedSize *kept;
+	FileRowSampler sampler = {connection, decoder, count_sql_rows_of_row, decoder->mapping, &stats};
+	double		rows = sample_each_key_interval(&sampler, &index, PLANNER_CELLS_PER_POSITION,
+												mapping->options->can->seeks_slowly);
+	Size		size = sizeof(CachedTableSize);
+	CachedTableSize *kept;
 	uint8	   *bytes;
 
 	for (int i = 0; i < index.nkeys; i++)
 		size += index.keys[i].len;
 	kept = MemoryContextAlloc(TopMemoryContext, size);
-	*kept = (CachedSize) {
-		htable_source_methods(mapping)->serial(connection), hash_declaration(mapping), rows,
+	*kept = (CachedTableSize) {
+		htable_source_methods(mapping)->serial(connection), hash_size_relevant_options(mapping), rows,
 		index.weight.bytes, index.nkeys
 	};
 	bytes = (uint8 *) (kept + 1);
@@ -223,15 +226,16 @@ measure_table(HtableConnection *connection, const HtableMapping *mapping)
 static HtableTableSize *
 get_cached_size(HtableConnection *connection, const HtableMapping *mapping)
 {
-	static CachedSize *cache[SIZE_CACHE_SLOTS];
-	CachedSize **slot = &cache[murmurhash32(mapping->relid) % SIZE_CACHE_SLOTS];
+	static CachedTableSize *cache[SIZE_CACHE_SLOTS];
+	CachedTableSize **slot = &cache[murmurhash32(mapping->relid) % SIZE_CACHE_SLOTS];
 	uint64		serial = htable_source_methods(mapping)->serial(connection);
-	HtableBytes keys[PLAN_SAMPLE_POINTS + 1];
+	HtableBytes keys[PLANNER_SAMPLE_POSITIONS + 1];
 	HtableTableSize *size;
 
-	if (*slot == NULL || serial == 0 || (*slot)->serial != serial || (*slot)->declaration != hash_declaration(mapping))
+	if (*slot == NULL || serial == 0 || (*slot)->serial != serial ||
+		(*slot)->options_hash != hash_size_relevant_options(mapping))
 	{
-		CachedSize *kept = measure_table(connection, mapping);
+		CachedTableSize *kept = measure_table_size(connection, mapping);
 
 		if (*slot != NULL)
 			pfree(*slot);
@@ -241,7 +245,7 @@ get_cached_size(HtableConnection *connection, const HtableMapping *mapping)
 		keys[i] = htable_bytes_copy((*slot)->keys[i]);
 	size = htable_tablesize_of_keys(keys, (*slot)->nkeys, (*slot)->rows);
 	size->bytes = (*slot)->bytes / Max((*slot)->rows, 1);
-	/* No row lies before the first key, however many parts begin there. */
+	/* No row lies before the first key, even if several key intervals begin at that key. */
 	if (size->nlandmarks >= 2)
 		size->landmarks[0].rows = 0;
 	else
@@ -251,13 +255,13 @@ get_cached_size(HtableConnection *connection, const HtableMapping *mapping)
 
 /* Failures to read files are ignored, since the query may not need the files that the estimate examines. */
 HtableTableSize *
-htable_files_size(const HtableMapping *mapping, Oid userid)
+htable_estimate_size_from_files(const HtableMapping *mapping, Oid userid)
 {
 	HtableConnection *connection = htable_source_methods(mapping)->connect(mapping, userid);
 	HtableTableSize *size = NULL;
 
 	htable_session_own(connection);
-	htable_source_methods(mapping)->skim(connection, PLAN_TIMEOUT_MS);
+	htable_source_methods(mapping)->skim(connection, PLANNER_ESTIMATE_TIMEOUT_MS);
 	size = get_cached_size(connection, mapping);
 	htable_session_release_owned(connection);
 	return size;

@@ -22,8 +22,8 @@
 #include "utils/tuplestore.h"
 #include "utils/typcache.h"
 
-/* Ratio to the average size from which an indivisible range causes a warning. */
-#define MAX_RANGE_SKEW	1.5
+/* A key range that cannot be divided causes a warning if it is this many times the average size. */
+#define WARN_RANGE_TO_AVERAGE_RATIO	1.5
 
 PG_FUNCTION_INFO_V1(htable_key_ranges);
 
@@ -36,36 +36,38 @@ static const char *const output_settings[][2] = {
 };
 
 /* A key part that the predicates may compare. */
-typedef struct RangePart
+typedef struct ComparableKeyPart
 {
 	AttrNumber	attnum;
 	TypeCacheEntry *type;		/* Type cache entry of the column's base type. */
 	const char *operand;		/* SQL text for the column, with COLLATE if it needs that. */
 	bool		by_pattern_ops;	/* The column is compared by the operators of text_pattern_ops, such as ~<~. */
 	bool		nullable;
-} RangePart;
+} ComparableKeyPart;
 
-typedef struct Division
+typedef struct ComparableKeyParts
 {
 	TupleDesc	desc;
-	RangePart  *parts;			/* The leading key parts that predicates can compare. */
+	ComparableKeyPart *parts;			/* The leading key parts that predicates can compare. */
 	int			nparts;
 	/* Sentence that says why the remaining key parts are unusable; NULL if all are usable. */
 	const char *obstacle;
-} Division;
+} ComparableKeyParts;
 
 /* A boundary between two ranges: the values of the first nparts key parts of `row`.  The last value is never NULL. */
-typedef struct Cut
+typedef struct RangeBoundary
 {
 	HeapTuple	row;			/* NULL at either end of the table. */
 	int			nparts;
-} Cut;
+} RangeBoundary;
 
 /* ---- the usable parts ---- */
 
-/* Returns why comparisons of a part give no key ranges once the earlier parts are fixed, or NULL. */
+/*
+ * Returns why comparisons of the i-th key part give no key ranges even if the earlier parts are fixed; NULL if they do.
+ */
 static const char *
-part_obstacle(const HtableMapping *mapping, int i)
+why_key_part_gives_no_range(const HtableMapping *mapping, int i)
 {
 	const HtableColumn *column = mapping->keys[i].column;
 	HtableKeyOrder order = column->codec->key_order;
@@ -92,12 +94,12 @@ part_obstacle(const HtableMapping *mapping, int i)
  * Strings are compared by their bytes, since a collation of the same name may differ on another server.  The
  * operators of text_pattern_ops are preferred to COLLATE, which postgres_fdw does not send.
  */
-static RangePart
-make_part(const HtableKeyPart *key, bool has_children)
+static ComparableKeyPart
+make_comparable_key_part(const HtableKeyPart *key, bool has_children)
 {
 	const HtableColumn *column = key->column;
 	Oid			type = getBaseType(column->typid);
-	RangePart	part = {
+	ComparableKeyPart part = {
 		.attnum = column->attnum,
 		.type = lookup_type_cache(type == VARCHAROID ? TEXTOID : type, TYPECACHE_CMP_PROC_FINFO),
 		.operand = quote_identifier(column->name),
@@ -113,11 +115,14 @@ make_part(const HtableKeyPart *key, bool has_children)
 	return part;
 }
 
-/* Raises 42501 unless the role may read the key, and 0A000 if no part is usable. */
-static Division
-begin_division(Relation relation, const HtableMapping *mapping)
+/*
+ * Finds the key parts by which the table can be divided. Raises 42501 unless the role may read the key, and 0A000 if no
+ * part is usable.
+ */
+static ComparableKeyParts
+find_comparable_key_parts(Relation relation, const HtableMapping *mapping)
 {
-	Division	division = {RelationGetDescr(relation), palloc_array(RangePart, mapping->nkeys)};
+	ComparableKeyParts key_parts = {RelationGetDescr(relation), palloc_array(ComparableKeyPart, mapping->nkeys)};
 
 	if (!htable_may_read_key(mapping))
 		ereport(ERROR,
@@ -125,16 +130,17 @@ begin_division(Relation relation, const HtableMapping *mapping)
 				 errmsg("permission denied for the row key of foreign table \"%s\"", mapping->relname),
 				 errdetail("Key ranges show row keys, so they need "
 						   "SELECT on all key columns, without row-level security.")));
-	for (int i = 0; i < mapping->nkeys && (division.obstacle = part_obstacle(mapping, i)) == NULL; i++)
-		division.parts[division.nparts++] = make_part(&mapping->keys[i], relation->rd_rel->relhassubclass);
-	if (division.nparts == 0)
+	for (int i = 0; i < mapping->nkeys && (key_parts.obstacle = why_key_part_gives_no_range(mapping, i)) == NULL; i++)
+		key_parts.parts[key_parts.nparts++] = make_comparable_key_part(&mapping->keys[i],
+																	   relation->rd_rel->relhassubclass);
+	if (key_parts.nparts == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot divide foreign table \"%s\" into key ranges", mapping->relname),
-				 errdetail_internal("%s", mapping->nkeys > 0 ? division.obstacle : "It has no key column."),
+				 errdetail_internal("%s", mapping->nkeys > 0 ? key_parts.obstacle : "It has no key column."),
 				 errhint("Divide a foreign table that declares the whole row key as one column of type "
 						 "bytea in encoding \"binary\".")));
-	return division;
+	return key_parts;
 }
 
 /* ---- predicates ---- */
@@ -144,7 +150,7 @@ begin_division(Relation relation, const HtableMapping *mapping)
  * standard_conforming_strings and backslash_quote.
  */
 static char *
-quote_portably(const char *string)
+quote_as_ascii_literal(const char *string)
 {
 	StringInfo	out = makeStringInfo();
 
@@ -160,7 +166,7 @@ quote_portably(const char *string)
 }
 
 static char *
-make_comparison(const RangePart *part, const char *operator, Datum value)
+make_comparison_sql(const ComparableKeyPart *part, const char *operator, Datum value)
 {
 	Oid			output;
 	bool		is_varlena;
@@ -168,21 +174,22 @@ make_comparison(const RangePart *part, const char *operator, Datum value)
 	getTypeOutputInfo(part->type->type_id, &output, &is_varlena);
 	if (part->by_pattern_ops && strcmp(operator, "=") != 0)
 		operator = psprintf("~%s~", operator);
-	return psprintf("%s %s %s::%s", part->operand, operator, quote_portably(OidOutputFunctionCall(output, value)),
+	return psprintf("%s %s %s::%s", part->operand, operator,
+					quote_as_ascii_literal(OidOutputFunctionCall(output, value)),
 					format_type_with_typemod(part->type->type_id, -1));
 }
 
 /*
- * Returns an SQL condition that the key parts from the i-th on sort below the cut, or its negation if `below` is false.
- * A top-level OR is parenthesized.
+ * Returns an SQL condition that the key parts from the i-th on sort below the range boundary `cut`, or its negation if
+ * `below` is false. A top-level OR is parenthesized.
  */
 static char *
-side_of_cut(const Division *division, Cut cut, int i, bool below)
+boundary_condition_sql(const ComparableKeyParts *key_parts, RangeBoundary cut, int i, bool below)
 {
-	const RangePart *part = &division->parts[i];
+	const ComparableKeyPart *part = &key_parts->parts[i];
 	bool		isnull;
-	Datum		value = heap_getattr(cut.row, part->attnum, division->desc, &isnull);
-	const char *rest = i + 1 < cut.nparts ? side_of_cut(division, cut, i + 1, below) : NULL;
+	Datum		value = heap_getattr(cut.row, part->attnum, key_parts->desc, &isnull);
+	const char *rest = i + 1 < cut.nparts ? boundary_condition_sql(key_parts, cut, i + 1, below) : NULL;
 	bool		takes_nulls = below && part->nullable;
 	char	   *condition;
 
@@ -192,19 +199,19 @@ side_of_cut(const Division *division, Cut cut, int i, bool below)
 		condition = psprintf("%s IS NULL AND %s", part->operand, rest);
 		return below ? condition : psprintf("(%s IS NOT NULL OR %s)", part->operand, condition);
 	}
-	condition = make_comparison(part, below ? "<" : rest != NULL ? ">" : ">=", value);
+	condition = make_comparison_sql(part, below ? "<" : rest != NULL ? ">" : ">=", value);
 	if (takes_nulls)
 		condition = psprintf("%s IS NULL OR %s", part->operand, condition);
 	if (rest != NULL)
-		condition = psprintf("%s OR %s AND %s", condition, make_comparison(part, "=", value), rest);
+		condition = psprintf("%s OR %s AND %s", condition, make_comparison_sql(part, "=", value), rest);
 	return takes_nulls || rest != NULL ? psprintf("(%s)", condition) : condition;
 }
 
 static void
-put_range(const Division *division, Cut from, Cut to, ReturnSetInfo *result)
+emit_range_predicate(const ComparableKeyParts *key_parts, RangeBoundary from, RangeBoundary to, ReturnSetInfo *result)
 {
-	const char *lower = from.row != NULL ? side_of_cut(division, from, 0, false) : NULL;
-	const char *upper = to.row != NULL ? side_of_cut(division, to, 0, true) : NULL;
+	const char *lower = from.row != NULL ? boundary_condition_sql(key_parts, from, 0, false) : NULL;
+	const char *upper = to.row != NULL ? boundary_condition_sql(key_parts, to, 0, true) : NULL;
 	Datum		predicate;
 	bool		isnull = false;
 
@@ -217,20 +224,23 @@ put_range(const Division *division, Cut from, Cut to, ReturnSetInfo *result)
 
 /* ---- cuts ---- */
 
-/* Compares two HeapTuples.  The magnitude of the result is the number of parts that it takes to tell them apart. */
+/*
+ * Compares two HeapTuples by their key parts. The magnitude of the result is the number of key parts that it takes to
+ * tell them apart.
+ */
 static int
-compare_rows(const void *a, const void *b, void *arg)
+compare_rows_by_key_parts(const void *a, const void *b, void *arg)
 {
-	const Division *division = arg;
+	const ComparableKeyParts *key_parts = arg;
 
 	CHECK_FOR_INTERRUPTS();
-	for (int i = 0; i < division->nparts; i++)
+	for (int i = 0; i < key_parts->nparts; i++)
 	{
-		const RangePart *part = &division->parts[i];
+		const ComparableKeyPart *part = &key_parts->parts[i];
 		bool		x_is_null;
 		bool		y_is_null;
-		Datum		x = heap_getattr(*(const HeapTuple *) a, part->attnum, division->desc, &x_is_null);
-		Datum		y = heap_getattr(*(const HeapTuple *) b, part->attnum, division->desc, &y_is_null);
+		Datum		x = heap_getattr(*(const HeapTuple *) a, part->attnum, key_parts->desc, &x_is_null);
+		Datum		y = heap_getattr(*(const HeapTuple *) b, part->attnum, key_parts->desc, &y_is_null);
 		int			order = x_is_null || y_is_null ? (int) y_is_null - (int) x_is_null :
 			DatumGetInt32(FunctionCall2Coll(&part->type->cmp_proc_finfo, C_COLLATION_OID, x, y));
 
@@ -242,19 +252,19 @@ compare_rows(const void *a, const void *b, void *arg)
 
 /* Returns a sorted sample of rows, in which only the usable key parts are set. */
 static HeapTuple *
-sample_rows(Division *division, HtableMapping *mapping, int n, int *nrows)
+sample_sorted_key_rows(ComparableKeyParts *key_parts, HtableMapping *mapping, int n, int *nrows)
 {
-	TupleTableSlot *slot = MakeSingleTupleTableSlot(division->desc, &TTSOpsVirtual);
+	TupleTableSlot *slot = MakeSingleTupleTableSlot(key_parts->desc, &TTSOpsVirtual);
 	List	   *attnos = NIL;
 	HtableDecoder *decoder;
 	rc_bytes   *keys;
 	int			nkeys;
 	HeapTuple  *rows;
 
-	for (int i = 0; i < division->nparts; i++)
-		attnos = lappend_int(attnos, division->parts[i].attnum);
+	for (int i = 0; i < key_parts->nparts; i++)
+		attnos = lappend_int(attnos, key_parts->parts[i].attnum);
 	decoder = htable_unplanned_decoder(mapping, attnos);
-	keys = htable_key_sample(decoder, n, &nkeys);
+	keys = htable_sample_row_keys(decoder, n, &nkeys);
 	rows = palloc_array(HeapTuple, nkeys);
 	*nrows = 0;
 	for (int i = 0; i < nkeys; i++)
@@ -263,7 +273,7 @@ sample_rows(Division *division, HtableMapping *mapping, int n, int *nrows)
 			rows[(*nrows)++] = ExecCopySlotHeapTuple(slot);
 	}
 	ExecDropSingleTupleTableSlot(slot);
-	qsort_arg(rows, *nrows, sizeof(HeapTuple), compare_rows, division);
+	qsort_arg(rows, *nrows, sizeof(HeapTuple), compare_rows_by_key_parts, key_parts);
 	return rows;
 }
 
@@ -272,52 +282,52 @@ sample_rows(Division *division, HtableMapping *mapping, int n, int *nrows)
  * the share of the current one.  Returns the length of the longest run.
  */
 static int
-put_ranges(Division *division, HeapTuple *rows, int nrows, int n, ReturnSetInfo *result)
+emit_predicates_from_sample(ComparableKeyParts *key_parts, HeapTuple *rows, int nrows, int n, ReturnSetInfo *result)
 {
-	Cut			from = {NULL};
+	RangeBoundary from = {NULL};
 	int			first = 0;
 	int			longest = 0;
 
 	for (int run = 0, end; run < nrows; run = end)
 	{
-		for (end = run + 1; end < nrows && compare_rows(&rows[run], &rows[end], division) == 0;)
+		for (end = run + 1; end < nrows && compare_rows_by_key_parts(&rows[run], &rows[end], key_parts) == 0;)
 			end++;
 		longest = Max(longest, end - run);
 		if (run > first && (run + end) / 2.0 - first > (double) (nrows - first) / n)
 		{
-			Cut			to = {rows[run], compare_rows(&rows[run], &rows[run - 1], division)};
+			RangeBoundary to = {rows[run], compare_rows_by_key_parts(&rows[run], &rows[run - 1], key_parts)};
 
-			put_range(division, from, to, result);
+			emit_range_predicate(key_parts, from, to, result);
 			from = to;
 			first = run;
 			n--;
 		}
 	}
-	put_range(division, from, (Cut) {NULL}, result);
+	emit_range_predicate(key_parts, from, (RangeBoundary) {NULL}, result);
 	return longest;
 }
 
 static void
-divide_table(Relation relation, int n, ReturnSetInfo *result)
+divide_table_into_key_ranges(Relation relation, int n, ReturnSetInfo *result)
 {
 	HtableMapping *mapping = htable_mapping_make(RelationGetRelid(relation));
-	Division	division = begin_division(relation, mapping);
+	ComparableKeyParts key_parts = find_comparable_key_parts(relation, mapping);
 	int			nrows = 0;
-	HeapTuple  *rows = n > 1 ? sample_rows(&division, mapping, n, &nrows) : NULL;
+	HeapTuple  *rows = n > 1 ? sample_sorted_key_rows(&key_parts, mapping, n, &nrows) : NULL;
 	int			level = NewGUCNestLevel();
 	int			longest;
 
 	for (size_t i = 0; i < lengthof(output_settings); i++)
 		set_config_option(output_settings[i][0], output_settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE,
 						  true, 0, false);
-	longest = put_ranges(&division, rows, nrows, n, result);
+	longest = emit_predicates_from_sample(&key_parts, rows, nrows, n, result);
 	AtEOXact_GUC(true, level);
-	if (division.obstacle != NULL && longest > 1 && longest >= MAX_RANGE_SKEW * nrows / n)
+	if (key_parts.obstacle != NULL && longest > 1 && longest >= WARN_RANGE_TO_AVERAGE_RATIO * nrows / n)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
 				 errmsg("about %.0f%% of the rows of foreign table \"%s\" cannot be divided further",
 						100.0 * longest / nrows, RelationGetRelationName(relation)),
-				 errdetail_internal("%s", division.obstacle)));
+				 errdetail_internal("%s", key_parts.obstacle)));
 }
 
 Datum
@@ -325,7 +335,10 @@ htable_key_ranges(PG_FUNCTION_ARGS)
 {
 	Relation	relation;
 
-	/* A strict function would return no predicates, and a report over them no rows. */
+	/*
+	 * The function is not strict, since a NULL argument would then silently give no predicates, and a query built from
+	 * them no rows.
+	 */
 	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
 		ereport(ERROR,
 				(errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED),
@@ -336,7 +349,7 @@ htable_key_ranges(PG_FUNCTION_ARGS)
 				 errmsg("\"%s\" must be greater than 0", "n")));
 	relation = htable_open_relation(PG_GETARG_OID(0));
 	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
-	divide_table(relation, PG_GETARG_INT32(1), (ReturnSetInfo *) fcinfo->resultinfo);
+	divide_table_into_key_ranges(relation, PG_GETARG_INT32(1), (ReturnSetInfo *) fcinfo->resultinfo);
 	relation_close(relation, NoLock);
 	return (Datum) 0;
 }

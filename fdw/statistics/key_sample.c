@@ -11,27 +11,27 @@
 #include "miscadmin.h"
 
 /*
- * Capacity of the sample for each requested range, and its bounds, which limit the memory.  All three are even, so that
- * a full sample can be halved.
+ * Number of keys that the sample holds for each requested range, and the bounds of their total, which limit the memory.
+ * All three are even, so that a full sample can be halved.
  */
-#define KEYS_PER_RANGE	64
+#define SAMPLE_KEYS_PER_OUTPUT_RANGE	64
 #define MIN_SAMPLE_KEYS	4096
 #define MAX_SAMPLE_KEYS	65536
 
-/* Sample points for each range and salt bucket, if the table is not scanned. */
-#define POINTS_PER_RANGE	16
+/* Positions at which keys are sampled for each requested range and salt bucket, if the table is not scanned. */
+#define SAMPLE_POSITIONS_PER_RANGE	16
 
-/* Bytes read at each sample point of a snapshot (HConstants.DEFAULT_BLOCKSIZE). */
-#define BLOCK_BYTES			65536.0
+/* Bytes read at each sampled position of a snapshot: one HFile block (HConstants.DEFAULT_BLOCKSIZE). */
+#define HFILE_BLOCK_BYTES			65536.0
 
-/* Maximum number of sample points in a snapshot, which amounts to 1 GB. */
+/* Maximum number of HFile blocks that are sampled in a snapshot, which amounts to 1 GB. */
 #define MAX_SAMPLE_BLOCKS	16384
 
 /*
  * Tables up to this multiple of analyze_size are scanned.  The factor allows for deleted cells, which region sizes
  * include.
  */
-#define MAX_SCAN_SIZE_FACTOR	128
+#define MAX_SCAN_TO_ANALYZE_SIZE_RATIO	128
 
 /*
  * Region boundaries suffice if each range gets at least this many regions of each salt bucket.  No range then exceeds
@@ -40,17 +40,18 @@
 #define MIN_REGIONS_PER_RANGE	2
 
 /* Maximum number of servers that are asked for the sizes of a batch of regions.  Other regions count as average. */
-#define SIZING_SERVERS		256
+#define MAX_SERVERS_ASKED_FOR_SIZES		256
 
 typedef struct KeySample
 {
 	HtableUnplanned *table;
-	double	   *run_bytes;		/* Size of each range of the read, if the ranges are runs of adjacent regions. */
+	/* Size of each range of the read, if the ranges are runs of adjacent regions. */
+	double	   *region_group_bytes;
 
-	rc_bytes   *keys;			/* keys[i] is preceded by a total weight of i * stride. */
+	rc_bytes   *keys;			/* Sampled keys; the data before keys[i] has a total weight of i * stride. */
 	int			nkeys;
 	int			capacity;
-	double		stride;
+	double		weight_between_keys;
 	double		weight;			/* Total weight of all keys seen so far. */
 } KeySample;
 
@@ -59,7 +60,7 @@ halve_sample(KeySample *sample)
 {
 	Assert(sample->nkeys % 2 == 0);
 	sample->nkeys /= 2;
-	sample->stride *= 2;
+	sample->weight_between_keys *= 2;
 	for (int i = 0; i < sample->nkeys; i++)
 	{
 		pfree((void *) sample->keys[2 * i + 1].data);
@@ -72,7 +73,7 @@ add_weighted_key(KeySample *sample, rc_bytes key, double weight)
 {
 	CHECK_FOR_INTERRUPTS();
 	sample->weight += weight;
-	while (sample->nkeys * sample->stride < sample->weight)
+	while (sample->nkeys * sample->weight_between_keys < sample->weight)
 	{
 		if (sample->nkeys == sample->capacity)
 			halve_sample(sample);
@@ -95,10 +96,10 @@ add_sampled_row(void *arg, const rc_row *row)
 
 /* Returns every HtableRegion with keys of the foreign table, or NIL if HBase does not tell their sizes. */
 static List *
-list_regions(const KeySample *sample)
+list_regions_with_sizes(const KeySample *sample)
 {
 	rc_sizing_request request = {
-		sample->table->read.table,.servers = SIZING_SERVERS,.patience = HTABLE_ANALYZE_PATIENCE
+		sample->table->read.table,.servers = MAX_SERVERS_ASKED_FOR_SIZES,.patience = HTABLE_ANALYZE_PATIENCE
 	};
 	List	   *regions = NIL;
 
@@ -126,11 +127,11 @@ list_regions(const KeySample *sample)
 }
 
 static bool
-add_first_key_of_run(void *arg, size_t range, const rc_row *row)
+add_first_key_of_region_group(void *arg, size_t range, const rc_row *row)
 {
 	KeySample  *sample = arg;
 
-	add_weighted_key(sample, row->key, sample->run_bytes[range]);
+	add_weighted_key(sample, row->key, sample->region_group_bytes[range]);
 	return true;
 }
 
@@ -138,13 +139,13 @@ add_first_key_of_run(void *arg, size_t range, const rc_row *row)
  * Groups adjacent regions into runs of at least min_bytes, and adds each run's first key with the run's size as weight.
  */
 static void
-sample_region_runs(KeySample *sample, List *regions, double min_bytes)
+sample_adjacent_region_groups(KeySample *sample, List *regions, double min_bytes)
 {
 	rc_range   *ranges = palloc_array(rc_range, list_length(regions));
 	HtableRegion run = {0};
 	ListCell   *lc;
 
-	sample->run_bytes = palloc_array(double, list_length(regions));
+	sample->region_group_bytes = palloc_array(double, list_length(regions));
 	sample->table->read.nranges = 0;
 	foreach(lc, regions)
 	{
@@ -155,12 +156,12 @@ sample_region_runs(KeySample *sample, List *regions, double min_bytes)
 		if (run.bytes < min_bytes && lnext(regions, lc) != NULL)
 			continue;
 		if (htable_probe_range(sample->table->mapping, &run, &ranges[sample->table->read.nranges]))
-			sample->run_bytes[sample->table->read.nranges++] = run.bytes;
+			sample->region_group_bytes[sample->table->read.nranges++] = run.bytes;
 		run = (HtableRegion) {.start = region->end};
 	}
 	sample->table->read.ranges = ranges;
 	sample->table->read.limit = 1;
-	htable_probe_table(sample->table, add_first_key_of_run, sample);
+	htable_probe_table(sample->table, add_first_key_of_region_group, sample);
 }
 
 /*
@@ -183,9 +184,9 @@ declares_all_families(const KeySample *sample)
  * pieces, or their sizes include undeclared families.
  */
 static bool
-sample_regions(KeySample *sample, double pieces)
+sample_keys_by_region_sizes(KeySample *sample, double nintervals)
 {
-	List	   *regions = list_regions(sample);
+	List	   *regions = list_regions_with_sizes(sample);
 	double		total = 0;
 	double		largest = 0;
 	ListCell   *lc;
@@ -197,17 +198,17 @@ sample_regions(KeySample *sample, double pieces)
 		total += region->least;
 		largest = Max(largest, region->most);
 	}
-	if (total <= (double) MAX_SCAN_SIZE_FACTOR * sample->table->mapping->options->analyze_size ||
-		largest * MIN_REGIONS_PER_RANGE > total / pieces || !declares_all_families(sample))
+	if (total <= (double) MAX_SCAN_TO_ANALYZE_SIZE_RATIO * sample->table->mapping->options->analyze_size ||
+		largest * MIN_REGIONS_PER_RANGE > total / nintervals || !declares_all_families(sample))
 		return false;
-	sample_region_runs(sample, regions, total / pieces / POINTS_PER_RANGE);
+	sample_adjacent_region_groups(sample, regions, total / nintervals / SAMPLE_POSITIONS_PER_RANGE);
 	return true;
 }
 
 /* ---- by all keys ---- */
 
 static void
-sample_servers(KeySample *sample, double pieces)
+sample_keys_from_region_servers(KeySample *sample, double nintervals)
 {
 	HtableUnplanned *table = sample->table;
 	bool		one_cell_suffices = table->mapping->options->shape == HTABLE_SHAPE_ROW && table->mapping->row_ttl == 0;
@@ -215,7 +216,7 @@ sample_servers(KeySample *sample, double pieces)
 	if (table->read.filter.len == 0)
 		table->read.filter = one_cell_suffices ? htable_fetch_key_filter(table->connection) :
 			htable_fetch_no_values_filter(table->connection);
-	if (sample_regions(sample, pieces))
+	if (sample_keys_by_region_sizes(sample, nintervals))
 		return;
 	table->read.whole = table->read.any_order = true;
 	table->read.cache_blocks = false;
@@ -225,23 +226,24 @@ sample_servers(KeySample *sample, double pieces)
 }
 
 rc_bytes *
-htable_key_sample(HtableDecoder *decoder, int n, int *nkeys)
+htable_sample_row_keys(HtableDecoder *decoder, int n, int *nkeys)
 {
 	const HtableMapping *mapping = decoder->mapping;
-	double		pieces = (double) n * Max(mapping->options->salt_buckets, 1);
-	double		file_bytes = Max(Min(pieces * POINTS_PER_RANGE, MAX_SAMPLE_BLOCKS) * BLOCK_BYTES,
+	double		nintervals = (double) n * Max(mapping->options->salt_buckets, 1);
+	double		file_bytes = Max(Min(nintervals * SAMPLE_POSITIONS_PER_RANGE, MAX_SAMPLE_BLOCKS) * HFILE_BLOCK_BYTES,
 								 mapping->options->analyze_size);
 	KeySample	sample = {
-		.stride = 1,.capacity = (int) Min(Max((int64) n * KEYS_PER_RANGE, MIN_SAMPLE_KEYS), MAX_SAMPLE_KEYS)
+		.weight_between_keys = 1,
+		.capacity = (int) Min(Max((int64) n * SAMPLE_KEYS_PER_OUTPUT_RANGE, MIN_SAMPLE_KEYS), MAX_SAMPLE_KEYS)
 	};
 
 	/* The ranges cover all keys whatever the sample is, so rows missing from the sample only make them less even. */
-	sample.table = htable_unplanned_open(decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS | HTABLE_WAIVE_RETENTION);
+	sample.table = htable_unplanned_open(decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS | HTABLE_SKIP_RETENTION_CHECK);
 	sample.keys = palloc_array(rc_bytes, sample.capacity);
 	if (mapping->options->can->has_index)
 		htable_files_sample(sample.table, file_bytes, add_sampled_row, &sample);
 	else
-		sample_servers(&sample, pieces);
+		sample_keys_from_region_servers(&sample, nintervals);
 	htable_unplanned_close(sample.table);
 	*nkeys = sample.nkeys;
 	return sample.keys;

@@ -11,6 +11,6 @@
  * Reads, as the current user, enough committed row keys to divide the decoder's table into n ranges.  The keys are
  * unsorted, and a key that represents much data is repeated.
  */
-extern rc_bytes *htable_key_sample(HtableDecoder *decoder, int n, int *nkeys);
+extern rc_bytes *htable_sample_row_keys(HtableDecoder *decoder, int n, int *nkeys);
 
 #endif							/* HTABLE_KEY_SAMPLE_H */

@@ -36,7 +36,7 @@ int
 htable_sampled_merge(HtableSampledRow *rows, int n, double total, HtableSampledRow *others, int nothers,
 					 double other_total, int target)
 {
-	/* Both parts are reduced to the lower of their sampling rates. */
+	/* Both samples are thinned to the lower of their sampling rates. */
 	double		rate = Min(target / Max(total + other_total, 1), 1);
 	int			wanted;
 	int			others_wanted;

@@ -20,23 +20,26 @@
 #define POLL_INTERVAL_MS	10
 
 /* Minimum number of rows that a write must change to drop a shared size.  Smaller writes do not take the lock. */
-#define INVALIDATE_MIN_ROWS	100
+#define MIN_CHANGED_ROWS_TO_INVALIDATE	100
 
 /* Fraction of the table's rows that a write must exceed to drop a shared size. */
-#define INVALIDATE_MIN_FRACTION	0.1
+#define MIN_CHANGED_SHARE_TO_INVALIDATE	0.1
 
-/* Which sessions may use a shared size. */
-typedef enum Audience
+/* Which sessions may use a table size estimate in shared memory. */
+typedef enum SizeSharingScope
 {
-	FOR_NOBODY,					/* Each session asks by itself. */
-	FOR_USER,					/* Each user has an entry under a key of its own. */
-	FOR_READERS					/* This entry contains the size, for all sessions that know its key. */
-} Audience;
+	SIZE_NOT_SHARED,					/* Nothing is shared; each session asks HBase by itself. */
+	SIZE_SHARED_PER_USER,					/* Each HBase user has a separate entry, under a key of its own. */
+	SIZE_IN_THIS_ENTRY					/* This entry contains the size, for all sessions that know its key. */
+} SizeSharingScope;
 
-/* An HtableTableSize in shared memory.  Each landmark is serialized as its rows, the length of its key, and the key. */
-typedef struct SizeAnswer
+/*
+ * An HtableTableSize in shared memory. Each point of its key distribution (landmark) is serialized as its row count,
+ * the length of its key, and the key.
+ */
+typedef struct SerializedTableSize
 {
-	Audience	audience;
+	SizeSharingScope scope;
 	int64		until;			/* Expiry time, in ms of the connections' clock, which all processes share. */
 	double		keys;
 	double		sql_rows;
@@ -44,15 +47,15 @@ typedef struct SizeAnswer
 	uint32		seen[HTABLE_KEYSPACE_DEPTH][8];
 	int			nlandmarks;
 	char		landmarks[FLEXIBLE_ARRAY_MEMBER];
-} SizeAnswer;
+} SerializedTableSize;
 
-#define LANDMARK_HEADER_BYTES	(sizeof(double) + sizeof(uint32))
+#define DISTRIBUTION_POINT_HEADER_BYTES	(sizeof(double) + sizeof(uint32))
 
 /* ---- keys ---- */
 
 /* Writes to `key` the prefix of all shared-memory keys for an HBase table.  Returns false if nothing can be shared. */
 static bool
-table_key(HtableConnection *connection, const char *table_name, char *key)
+make_table_cache_key_prefix(HtableConnection *connection, const char *table_name, char *key)
 {
 	uint64		cluster = htable_host_cluster_number(htable_session_host(connection));
 
@@ -62,25 +65,25 @@ table_key(HtableConnection *connection, const char *table_name, char *key)
 
 /* Returns the key, or NULL if it is too long for shared memory. */
 static char *
-key_if_fits(char *key)
+cache_key_or_null_if_too_long(char *key)
 {
 	return strlen(key) < HTABLE_SHARED_KEY ? key : NULL;
 }
 
 static char *
-common_key(HtableConnection *connection, const HtableMapping *mapping, Oid relid)
+cache_key_for_all_users(HtableConnection *connection, const HtableMapping *mapping, Oid relid)
 {
 	char		table[HTABLE_SHARED_KEY];
 
-	if (!htable_enable_shared_cache || !table_key(connection, mapping->table_name, table))
+	if (!htable_enable_shared_cache || !make_table_cache_key_prefix(connection, mapping->table_name, table))
 		return NULL;
-	return key_if_fits(psprintf("%s%u|%u|%d|%d|%u", table, MyDatabaseId, relid, mapping->options->shape,
-								mapping->options->salt_buckets,
-								hash_bytes(mapping->key_prefix.data, (int) mapping->key_prefix.len)));
+	return cache_key_or_null_if_too_long(psprintf("%s%u|%u|%d|%d|%u", table, MyDatabaseId, relid,
+												  mapping->options->shape, mapping->options->salt_buckets,
+												  hash_bytes(mapping->key_prefix.data, (int) mapping->key_prefix.len)));
 }
 
 static char *
-user_key(HtableConnection *connection, const char *common)
+cache_key_for_hbase_user(HtableConnection *connection, const char *common)
 {
 	const HtableServerOptions *options = htable_session_options(connection);
 	const char *parts[] = {options->user, options->principal, options->keytab, options->tls_cert, options->tls_key};
@@ -90,23 +93,26 @@ user_key(HtableConnection *connection, const char *common)
 	appendStringInfoString(&key, common);
 	for (int i = 0; i < lengthof(parts); i++)
 		appendStringInfo(&key, "|%zu:%s", parts[i] != NULL ? strlen(parts[i]) : 0, parts[i] != NULL ? parts[i] : "");
-	return key_if_fits(key.data);
+	return cache_key_or_null_if_too_long(key.data);
 }
 
 /* ---- answers ---- */
 
-/* Is the i-th landmark kept when only every step-th is?  The first and the last always are. */
+/* Is the i-th point of the key distribution kept when only every step-th is? The first and the last always are. */
 static bool
-is_landmark_kept(const HtableTableSize *size, int i, int step)
+keeps_distribution_point(const HtableTableSize *size, int i, int step)
 {
 	return i % step == 0 || i == size->nlandmarks - 1;
 }
 
-/* Writes every step-th landmark, and returns the length of the answer, or 0 if they do not fit. */
+/*
+ * Serializes every step-th point of the key distribution into `answer`. Returns the answer's length, or 0 if they do
+ * not fit.
+ */
 static Size
-put_landmarks(SizeAnswer *answer, const HtableTableSize *size, int step)
+serialize_key_distribution(SerializedTableSize *answer, const HtableTableSize *size, int step)
 {
-	Size		len = offsetof(SizeAnswer, landmarks);
+	Size		len = offsetof(SerializedTableSize, landmarks);
 
 	answer->nlandmarks = 0;
 	for (int i = 0; i < size->nlandmarks; i++)
@@ -115,25 +121,25 @@ put_landmarks(SizeAnswer *answer, const HtableTableSize *size, int step)
 		uint32		key_len = (uint32) landmark->key.len;
 		char	   *at = (char *) answer + len;
 
-		if (!is_landmark_kept(size, i, step))
+		if (!keeps_distribution_point(size, i, step))
 			continue;
-		len += LANDMARK_HEADER_BYTES + key_len;
+		len += DISTRIBUTION_POINT_HEADER_BYTES + key_len;
 		if (len > HTABLE_SHARED_SIZE_BYTES)
 			return 0;
 		memcpy(at, &landmark->rows, sizeof(double));
 		memcpy(at + sizeof(double), &key_len, sizeof(uint32));
-		memcpy(at + LANDMARK_HEADER_BYTES, landmark->key.data, key_len);
+		memcpy(at + DISTRIBUTION_POINT_HEADER_BYTES, landmark->key.data, key_len);
 		answer->nlandmarks++;
 	}
 	return len;
 }
 
 /*
- * Serializes a size into `answer`, with as many landmarks as fit.  Returns its length in bytes, or 0 if not even two
- * fit.
+ * Serializes a table size into `answer`, with as many points of its key distribution as fit. Returns its length in
+ * bytes, or 0 if not even two points fit.
  */
 static Size
-put_size(SizeAnswer *answer, const HtableTableSize *size)
+serialize_table_size(SerializedTableSize *answer, const HtableTableSize *size)
 {
 	Size		len = 0;
 
@@ -142,12 +148,12 @@ put_size(SizeAnswer *answer, const HtableTableSize *size)
 	answer->bytes = size->bytes;
 	memcpy(answer->seen, size->space->seen, sizeof(answer->seen));
 	for (int step = 1; len == 0 && step <= 2 * size->nlandmarks + 1; step += (step + 3) / 4)
-		len = put_landmarks(answer, size, step);
+		len = serialize_key_distribution(answer, size, step);
 	return len;
 }
 
 static HtableTableSize *
-get_size(const SizeAnswer *answer)
+deserialize_table_size(const SerializedTableSize *answer)
 {
 	HtableTableSize *size = palloc(sizeof(HtableTableSize));
 	const char *at = answer->landmarks;
@@ -161,9 +167,9 @@ get_size(const SizeAnswer *answer)
 
 		memcpy(&size->landmarks[i].rows, at, sizeof(double));
 		memcpy(&key_len, at + sizeof(double), sizeof(uint32));
-		size->landmarks[i].key = htable_bytes_copy((HtableBytes) {(const uint8_t *) at + LANDMARK_HEADER_BYTES,
-																  key_len});
-		at += LANDMARK_HEADER_BYTES + key_len;
+		size->landmarks[i].key =
+			htable_bytes_copy((HtableBytes) {(const uint8_t *) at + DISTRIBUTION_POINT_HEADER_BYTES, key_len});
+		at += DISTRIBUTION_POINT_HEADER_BYTES + key_len;
 	}
 	return size;
 }
@@ -171,11 +177,11 @@ get_size(const SizeAnswer *answer)
 /* ---- taking and giving ---- */
 
 /*
- * Looks up an unexpired answer.  If another session is asking HBase, waits until the deadline, and then returns
- * RC_SHARED_PENDING.
+ * Looks up an unexpired table size in shared memory. If another session is asking HBase for it, waits; returns
+ * RC_SHARED_PENDING if the deadline passes.
  */
 static rc_shared
-wait_for_answer(HtableConnection *connection, const char *key, SizeAnswer *answer, int64 deadline)
+wait_for_shared_table_size(HtableConnection *connection, const char *key, SerializedTableSize *answer, int64 deadline)
 {
 	uint64		outdated = 0;
 
@@ -195,31 +201,31 @@ wait_for_answer(HtableConnection *connection, const char *key, SizeAnswer *answe
 }
 
 HtableTableSize *
-htable_shared_size_lookup(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid,
+htable_shared_size_lookup(HtableSharedSizeLookup *shared, const HtableMapping *mapping, Oid relid,
 						  int timeout_ms, int64 *until)
 {
 	HtableConnection *connection = shared->connection;
 	int64		deadline = htable_session_now(connection) + timeout_ms;
-	char	   *key = common_key(connection, mapping, relid);
+	char	   *key = cache_key_for_all_users(connection, mapping, relid);
 	HtableTableSize *size = NULL;
-	SizeAnswer *answer;
+	SerializedTableSize *answer;
 	rc_shared	found;
 
 	if (key == NULL)
 		return NULL;
 	answer = palloc(HTABLE_SHARED_SIZE_BYTES);
-	shared->user_key = user_key(connection, key);
-	found = wait_for_answer(connection, key, answer, deadline);
+	shared->user_key = cache_key_for_hbase_user(connection, key);
+	found = wait_for_shared_table_size(connection, key, answer, deadline);
 	if (found == RC_SHARED_UNKNOWN)
 		shared->common_key = key;
-	if (found == RC_SHARED_KNOWN && answer->audience == FOR_USER && shared->user_key != NULL)
+	if (found == RC_SHARED_KNOWN && answer->scope == SIZE_SHARED_PER_USER && shared->user_key != NULL)
 	{
-		found = wait_for_answer(connection, shared->user_key, answer, deadline);
+		found = wait_for_shared_table_size(connection, shared->user_key, answer, deadline);
 		shared->claims_user_key = found == RC_SHARED_UNKNOWN;
 	}
-	if (found == RC_SHARED_KNOWN && answer->audience == FOR_READERS)
+	if (found == RC_SHARED_KNOWN && answer->scope == SIZE_IN_THIS_ENTRY)
 	{
-		size = get_size(answer);
+		size = deserialize_table_size(answer);
 		*until = answer->until;
 	}
 	pfree(answer);
@@ -227,7 +233,7 @@ htable_shared_size_lookup(HtableSharedSize *shared, const HtableMapping *mapping
 }
 
 static bool
-cluster_is_public(HtableConnection *connection, int timeout_ms)
+cluster_has_no_access_control(HtableConnection *connection, int timeout_ms)
 {
 	const HtableServerOptions *options = htable_session_options(connection);
 
@@ -236,45 +242,46 @@ cluster_is_public(HtableConnection *connection, int timeout_ms)
 }
 
 static void
-publish(const char *key, SizeAnswer *answer, Audience audience, Size len)
+publish_table_size(const char *key, SerializedTableSize *answer, SizeSharingScope scope, Size len)
 {
 	uint64		generation;
 
-	answer->audience = audience;
-	htable_shared_publish(&htable_shared_sizes, key, answer, audience == FOR_READERS ? len : offsetof(SizeAnswer, keys),
-						  &generation);
+	answer->scope = scope;
+	htable_shared_publish(&htable_shared_sizes, key, answer,
+						  scope == SIZE_IN_THIS_ENTRY ? len : offsetof(SerializedTableSize, keys), &generation);
 }
 
 HtableTableSize *
-htable_shared_size_publish(HtableSharedSize *shared, HtableTableSize *size, bool is_large, int timeout_ms, int64 until)
+htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size, bool is_large,
+						   int timeout_ms, int64 until)
 {
-	SizeAnswer *answer;
+	SerializedTableSize *answer;
 	Size		len;
-	Audience	audience;
+	SizeSharingScope scope;
 
 	if (shared->common_key == NULL && !shared->claims_user_key)
 		return size;
 	answer = palloc(HTABLE_SHARED_SIZE_BYTES);
 	answer->until = until;
-	len = is_large && size != NULL ? put_size(answer, size) : 0;
-	if (len > 0 && shared->common_key != NULL && cluster_is_public(shared->connection, timeout_ms))
-		audience = FOR_READERS;
+	len = is_large && size != NULL ? serialize_table_size(answer, size) : 0;
+	if (len > 0 && shared->common_key != NULL && cluster_has_no_access_control(shared->connection, timeout_ms))
+		scope = SIZE_IN_THIS_ENTRY;
 	else
-		audience = is_large || size == NULL ? FOR_USER : FOR_NOBODY;
-	if ((audience == FOR_USER || shared->claims_user_key) && shared->user_key != NULL)
-		publish(shared->user_key, answer, len > 0 ? FOR_READERS : FOR_NOBODY, len);
+		scope = is_large || size == NULL ? SIZE_SHARED_PER_USER : SIZE_NOT_SHARED;
+	if ((scope == SIZE_SHARED_PER_USER || shared->claims_user_key) && shared->user_key != NULL)
+		publish_table_size(shared->user_key, answer, len > 0 ? SIZE_IN_THIS_ENTRY : SIZE_NOT_SHARED, len);
 	if (shared->common_key != NULL)
-		publish(shared->common_key, answer, audience, len);
+		publish_table_size(shared->common_key, answer, scope, len);
 	shared->common_key = NULL;
 	shared->claims_user_key = false;
 	if (len > 0)
-		size = get_size(answer);
+		size = deserialize_table_size(answer);
 	pfree(answer);
 	return size;
 }
 
 void
-htable_shared_size_release_claims(HtableSharedSize *shared)
+htable_shared_size_release_claims(HtableSharedSizeLookup *shared)
 {
 	if (shared->common_key != NULL)
 		htable_shared_publish(&htable_shared_sizes, shared->common_key, NULL, 0, NULL);
@@ -283,18 +290,19 @@ htable_shared_size_release_claims(HtableSharedSize *shared)
 }
 
 static bool
-is_outdated(const void *answer, double changed_rows)
+shared_size_is_outdated(const void *answer, double changed_rows)
 {
-	const SizeAnswer *known = answer;
+	const SerializedTableSize *known = answer;
 
-	return known->audience == FOR_READERS ? changed_rows > known->keys * INVALIDATE_MIN_FRACTION : isinf(changed_rows);
+	return known->scope == SIZE_IN_THIS_ENTRY ? changed_rows > known->keys * MIN_CHANGED_SHARE_TO_INVALIDATE :
+		isinf(changed_rows);
 }
 
 void
-htable_shared_size_change(HtableConnection *connection, const char *table_name, double rows)
+htable_shared_size_drop_outdated(HtableConnection *connection, const char *table_name, double rows)
 {
 	char		key[HTABLE_SHARED_KEY];
 
-	if (fabs(rows) >= INVALIDATE_MIN_ROWS && table_key(connection, table_name, key))
-		htable_shared_forget(&htable_shared_sizes, key, is_outdated, fabs(rows));
+	if (fabs(rows) >= MIN_CHANGED_ROWS_TO_INVALIDATE && make_table_cache_key_prefix(connection, table_name, key))
+		htable_shared_drop_outdated(&htable_shared_sizes, key, shared_size_is_outdated, fabs(rows));
 }

@@ -8,7 +8,8 @@
  * session writes meanwhile are added without asking HBase.  For large tables, one session asks on behalf of all
  * (shared_size.c).
  *
- * Planning one statement waits at most PLANNING_BUDGET_MS for answers, and only a query cancel raises an error here.
+ * Planning one statement waits at most ESTIMATE_BUDGET_PER_STATEMENT_MS for answers, and only a query cancel raises
+ * an error here.
  */
 #include "statistics.h"
 
@@ -17,31 +18,31 @@
 #include "utils/memutils.h"
 
 /* Total time that planning one statement may spend on size estimates. */
-#define PLANNING_BUDGET_MS	1000
+#define ESTIMATE_BUDGET_PER_STATEMENT_MS	1000
 
 /* How long to wait for a region server that the estimate can do without. */
-#define SERVER_TIMEOUT_MS	300
+#define REGION_SERVER_TIMEOUT_MS	300
 
 /* How long to wait for another session that is asking HBase for the same size. */
-#define SHARED_WAIT_MS	500
+#define WAIT_FOR_SHARED_SIZE_MS	500
 
 /* Maximum number of region servers that are asked for region sizes. */
-#define MAX_SIZING_SERVERS	8
+#define MAX_SERVERS_ASKED_FOR_SIZES	8
 
 /* A table's size is shared between sessions if it has more regions than this, or several servers. */
-#define MAX_UNSHARED_REGIONS	64
+#define MAX_REGIONS_OF_UNSHARED_SIZE	64
 
 /* How long a size estimate is cached. */
-#define SIZE_LIFETIME_MS	60000
+#define SIZE_CACHE_TTL_MS	60000
 
 /* How long a failure to get a size is cached. */
-#define FAILURE_LIFETIME_MS	30000
+#define FAILED_ESTIMATE_CACHE_TTL_MS	30000
 
 /* Maximum number of foreign tables of one HBase table that are estimated individually. */
-#define MAX_OWN_ESTIMATES	8
+#define MAX_ESTIMATES_PER_HBASE_TABLE	8
 
 /* Cached size of a foreign table. */
-typedef struct SizeEntry
+typedef struct ForeignTableSizeEntry
 {
 	Oid			relid;			/* InvalidOid for the entry that covers the whole HBase table. */
 	HtableShape shape;
@@ -49,46 +50,46 @@ typedef struct SizeEntry
 	int64		until;			/* Expiry time, in ms of the connection's clock. */
 	HtableTableSize *size;		/* NULL if no estimate could be made. */
 	double		measured_rows;	/* size->keys when it was estimated, before this session's later writes. */
-} SizeEntry;
+} ForeignTableSizeEntry;
 
 /* Cached regions of an HBase table, and the sizes of its foreign tables. */
-typedef struct TableEntry
+typedef struct HBaseTableSizeCache
 {
 	char	   *name;			/* Must be the first field, for htable_cache_enter. */
-	List	   *sizes;			/* List of SizeEntry pointers. */
+	List	   *sizes;			/* List of ForeignTableSizeEntry pointers. */
 	MemoryContext context;		/* Memory of `regions`. */
 	int64		until;			/* Expiry time of `regions`, in ms of the connection's clock. */
 	HtableRegionSizes regions;
-} TableEntry;
+} HBaseTableSizeCache;
 
 /* A connection's state for size estimates that is common to all tables. */
-typedef struct SizingState
+typedef struct SizeEstimationState
 {
 	char	   *name;			/* Must be the first field, for htable_cache_enter. */
-	MemoryContext outdated;		/* Parent of replaced estimates, which the statement may still reference. */
+	MemoryContext replaced_estimates;		/* Parent of replaced estimates, which the statement may still reference. */
 	int64		unreachable_until;	/* The cluster did not answer, and is not asked again before this time. */
 	TimestampTz statement;		/* Start time of the statement that asked last. */
 	int64		spent_ms;		/* Time that this statement's planning has spent on estimates. */
-} SizingState;
+} SizeEstimationState;
 
 /* ---- entries ---- */
 
-static SizingState *
+static SizeEstimationState *
 get_sizing_state(HtableConnection *connection)
 {
-	SizingState *sizes = htable_cache_enter(connection, HTABLE_CACHE_SIZING, "", sizeof(SizingState));
+	SizeEstimationState *sizes = htable_cache_enter(connection, HTABLE_CACHE_SIZING, "", sizeof(SizeEstimationState));
 
-	if (sizes->outdated == NULL)
-		sizes->outdated = AllocSetContextCreate(htable_session_context(connection), "htable_fdw outdated table sizes",
-												ALLOCSET_SMALL_SIZES);
+	if (sizes->replaced_estimates == NULL)
+		sizes->replaced_estimates = AllocSetContextCreate(htable_session_context(connection),
+														  "htable_fdw outdated table sizes", ALLOCSET_SMALL_SIZES);
 	return sizes;
 }
 
 /* Returns the entry of a foreign table, or for InvalidOid of the whole HBase table.  Creates it if necessary. */
-static SizeEntry *
-entry_of(HtableConnection *connection, TableEntry *table, Oid relid, HtableShape shape)
+static ForeignTableSizeEntry *
+find_or_add_size_entry(HtableConnection *connection, HBaseTableSizeCache *table, Oid relid, HtableShape shape)
 {
-	SizeEntry  *entry;
+	ForeignTableSizeEntry *entry;
 	MemoryContext caller;
 	ListCell   *lc;
 
@@ -99,7 +100,7 @@ entry_of(HtableConnection *connection, TableEntry *table, Oid relid, HtableShape
 			return entry;
 	}
 	caller = MemoryContextSwitchTo(htable_session_context(connection));
-	entry = palloc0(sizeof(SizeEntry));
+	entry = palloc0(sizeof(ForeignTableSizeEntry));
 	entry->relid = relid;
 	entry->shape = shape;
 	table->sizes = lappend(table->sizes, entry);
@@ -108,18 +109,19 @@ entry_of(HtableConnection *connection, TableEntry *table, Oid relid, HtableShape
 }
 
 /*
- * Is the foreign table one of the few that are estimated individually?  It may take over the entry of an expired one.
+ * Is the foreign table among the MAX_ESTIMATES_PER_HBASE_TABLE of its HBase table whose size is estimated individually?
+ * It may take over the cache entry of an expired estimate.
  */
 static bool
-gets_own_estimate(TableEntry *table, const HtableMapping *mapping, int64 now)
+is_estimated_individually(HBaseTableSizeCache *table, const HtableMapping *mapping, int64 now)
 {
-	SizeEntry  *outdated = NULL;
+	ForeignTableSizeEntry *replaced_estimates = NULL;
 	int			alone = 0;
 	ListCell   *lc;
 
 	foreach(lc, table->sizes)
 	{
-		SizeEntry  *entry = lfirst(lc);
+		ForeignTableSizeEntry *entry = lfirst(lc);
 
 		if (entry->relid == mapping->relid)
 			return true;
@@ -127,15 +129,15 @@ gets_own_estimate(TableEntry *table, const HtableMapping *mapping, int64 now)
 			continue;
 		alone++;
 		if (now >= entry->until)
-			outdated = entry;
+			replaced_estimates = entry;
 	}
-	if (alone < MAX_OWN_ESTIMATES)
+	if (alone < MAX_ESTIMATES_PER_HBASE_TABLE)
 		return true;
-	if (outdated == NULL)
+	if (replaced_estimates == NULL)
 		return false;
-	outdated->relid = mapping->relid;
-	outdated->shape = mapping->options->shape;
-	outdated->until = 0;
+	replaced_estimates->relid = mapping->relid;
+	replaced_estimates->shape = mapping->options->shape;
+	replaced_estimates->until = 0;
 	return true;
 }
 
@@ -143,10 +145,10 @@ gets_own_estimate(TableEntry *table, const HtableMapping *mapping, int64 now)
  * Replaces *old by `context`.  The old context is kept until a later statement, since this one may still reference it.
  */
 static void
-replace_context(HtableConnection *connection, MemoryContext *old, MemoryContext context)
+replace_context_keeping_old(HtableConnection *connection, MemoryContext *old, MemoryContext context)
 {
 	if (*old != NULL)
-		MemoryContextSetParent(*old, get_sizing_state(connection)->outdated);
+		MemoryContextSetParent(*old, get_sizing_state(connection)->replaced_estimates);
 	MemoryContextSetParent(context, htable_session_context(connection));
 	*old = context;
 }
@@ -158,31 +160,31 @@ replace_context(HtableConnection *connection, MemoryContext *old, MemoryContext 
  * take as long.
  */
 static bool
-is_table_error(rc_status status)
+error_concerns_only_this_table(rc_status status)
 {
 	return status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED ||
 		status == RC_ACCESS_DENIED || status == RC_FAMILY_MISSING || status == RC_TOO_LARGE;
 }
 
 static MemoryContext
-make_context(void)
+make_size_memory_context(void)
 {
 	return AllocSetContextCreate(CurrentMemoryContext, "htable_fdw table size",
 								 ALLOCSET_SMALL_SIZES);
 }
 
 static rc_sizing_request
-request_for(const char *table_name)
+make_region_size_request(const char *table_name)
 {
 	return (rc_sizing_request) {
-		htable_text_bytes(table_name),.servers = MAX_SIZING_SERVERS,.patience = SERVER_TIMEOUT_MS
+		htable_text_bytes(table_name),.servers = MAX_SERVERS_ASKED_FOR_SIZES,.patience = REGION_SERVER_TIMEOUT_MS
 	};
 }
 
 static rc_status
-ask_regions(HtableConnection *connection, TableEntry *table, rc_error *err)
+refresh_cached_region_sizes(HtableConnection *connection, HBaseTableSizeCache *table, rc_error *err)
 {
-	rc_sizing_request request = request_for(table->name);
+	rc_sizing_request request = make_region_size_request(table->name);
 	MemoryContext context;
 	MemoryContext caller;
 	HtableRegionSizes regions;
@@ -190,26 +192,28 @@ ask_regions(HtableConnection *connection, TableEntry *table, rc_error *err)
 
 	if (htable_session_now(connection) < table->until)
 		return RC_OK;
-	context = make_context();
+	context = make_size_memory_context();
 	caller = MemoryContextSwitchTo(context);
 	status = htable_probe_regions(connection, &request, &regions, err);
 	MemoryContextSwitchTo(caller);
 	if (status != RC_OK)
 	{
-		if (regions.listed == 0 && !is_table_error(status))
-			get_sizing_state(connection)->unreachable_until = htable_session_now(connection) + FAILURE_LIFETIME_MS;
+		if (regions.listed == 0 && !error_concerns_only_this_table(status))
+			get_sizing_state(connection)->unreachable_until =
+				htable_session_now(connection) + FAILED_ESTIMATE_CACHE_TTL_MS;
 		MemoryContextDelete(context);
 		return status;
 	}
-	replace_context(connection, &table->context, context);
+	replace_context_keeping_old(connection, &table->context, context);
 	table->regions = regions;
-	table->until = htable_session_now(connection) + SIZE_LIFETIME_MS;
+	table->until = htable_session_now(connection) + SIZE_CACHE_TTL_MS;
 	return RC_OK;
 }
 
 /* Estimates the size by probing HBase.  Returns NULL after a failure, or if there is no answer within timeout_ms. */
 static HtableTableSize *
-ask_hbase(HtableConnection *connection, TableEntry *table, const HtableMapping *mapping, int timeout_ms)
+estimate_size_from_hbase(HtableConnection *connection, HBaseTableSizeCache *table, const HtableMapping *mapping,
+						 int timeout_ms)
 {
 	HtableTableSize *size = NULL;
 	HtableRegionSizes regions;
@@ -217,18 +221,18 @@ ask_hbase(HtableConnection *connection, TableEntry *table, const HtableMapping *
 	rc_status	status;
 
 	htable_session_hurry(connection, timeout_ms);
-	status = ask_regions(connection, table, &err);
+	status = refresh_cached_region_sizes(connection, table, &err);
 	regions = table->regions;
 	/* A sample of the regions may include none with the foreign table's key prefix. */
 	if (status == RC_OK && regions.n > regions.listed && mapping->key_prefix.len > 0)
 	{
-		rc_sizing_request request = request_for(table->name);
+		rc_sizing_request request = make_region_size_request(table->name);
 
 		htable_probe_own_keys(mapping, &request);
 		status = htable_probe_regions(connection, &request, &regions, &err);
 	}
 	if (status == RC_OK)
-		status = htable_tablesize_ask(connection, mapping, &regions, SERVER_TIMEOUT_MS, &size, &err);
+		status = htable_tablesize_ask(connection, mapping, &regions, REGION_SERVER_TIMEOUT_MS, &size, &err);
 	htable_session_set_deadline(connection);
 	if (status == RC_OK)
 		return size;
@@ -239,41 +243,42 @@ ask_hbase(HtableConnection *connection, TableEntry *table, const HtableMapping *
 }
 
 static HtableTableSize *
-ask_or_take(HtableSharedSize *shared, TableEntry *table, const HtableMapping *mapping, Oid relid,
-			int64 deadline, int64 *until)
+get_shared_size_or_ask_hbase(HtableSharedSizeLookup *shared, HBaseTableSizeCache *table, const HtableMapping *mapping,
+							 Oid relid, int64 deadline, int64 *until)
 {
 	HtableConnection *connection = shared->connection;
 	int64		left = deadline - htable_session_now(connection);
 	HtableTableSize *size = htable_shared_size_lookup(shared, mapping, relid,
-													  (int) Min(left / 2, SHARED_WAIT_MS), until);
+													  (int) Min(left / 2, WAIT_FOR_SHARED_SIZE_MS), until);
 	int64		now;
 
 	if (size != NULL)
 		return size;
-	size = ask_hbase(connection, table, mapping, (int) (deadline - htable_session_now(connection)));
+	size = estimate_size_from_hbase(connection, table, mapping, (int) (deadline - htable_session_now(connection)));
 	now = htable_session_now(connection);
-	*until = now + (size != NULL ? SIZE_LIFETIME_MS : FAILURE_LIFETIME_MS);
+	*until = now + (size != NULL ? SIZE_CACHE_TTL_MS : FAILED_ESTIMATE_CACHE_TTL_MS);
 	return htable_shared_size_publish(shared, size,
-									  table->regions.n > MAX_UNSHARED_REGIONS || table->regions.servers > 1,
-								   (int) Min(deadline - now, SERVER_TIMEOUT_MS), *until);
+									  table->regions.n > MAX_REGIONS_OF_UNSHARED_SIZE || table->regions.servers > 1,
+								   (int) Min(deadline - now, REGION_SERVER_TIMEOUT_MS), *until);
 }
 
 static void
-refresh_entry(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
-			  const HtableMapping *mapping)
+refresh_size_estimate(HtableConnection *connection, HBaseTableSizeCache *table, ForeignTableSizeEntry *entry,
+					  const HtableMapping *mapping)
 {
-	SizingState *sizes = get_sizing_state(connection);
+	SizeEstimationState *sizes = get_sizing_state(connection);
 	int64		began = htable_session_now(connection);
-	MemoryContext context = make_context();
+	MemoryContext context = make_size_memory_context();
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableSharedSize *shared = palloc0(sizeof(HtableSharedSize));
+	HtableSharedSizeLookup *shared = palloc0(sizeof(HtableSharedSizeLookup));
 	HtableTableSize *volatile size = NULL;
 	int64		until;
 
 	shared->connection = connection;
 	PG_TRY();
 	{
-		size = ask_or_take(shared, table, mapping, entry->relid, began + PLANNING_BUDGET_MS - sizes->spent_ms, &until);
+		size = get_shared_size_or_ask_hbase(shared, table, mapping, entry->relid,
+											began + ESTIMATE_BUDGET_PER_STATEMENT_MS - sizes->spent_ms, &until);
 	}
 	PG_FINALLY();
 	{
@@ -282,7 +287,7 @@ refresh_entry(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
 	PG_END_TRY();
 	sizes->spent_ms += htable_session_now(connection) - began;
 	MemoryContextSwitchTo(caller);
-	replace_context(connection, &entry->context, context);
+	replace_context_keeping_old(connection, &entry->context, context);
 	entry->size = size;
 	entry->measured_rows = size != NULL ? size->keys : 0;
 	entry->until = until;
@@ -290,35 +295,36 @@ refresh_entry(HtableConnection *connection, TableEntry *table, SizeEntry *entry,
 
 /* Has the statement time left for estimates?  The budget covers all its tables, and is reset for a new statement. */
 static bool
-has_planning_time(SizingState *sizes)
+has_time_left_for_estimates(SizeEstimationState *sizes)
 {
 	if (sizes->statement != GetCurrentStatementStartTimestamp())
 	{
 		sizes->statement = GetCurrentStatementStartTimestamp();
 		sizes->spent_ms = 0;
-		MemoryContextReset(sizes->outdated);
+		MemoryContextReset(sizes->replaced_estimates);
 	}
-	return sizes->spent_ms < PLANNING_BUDGET_MS;
+	return sizes->spent_ms < ESTIMATE_BUDGET_PER_STATEMENT_MS;
 }
 
 static HtableTableSize *
 get_table_size(HtableConnection *connection, const HtableMapping *mapping)
 {
-	SizingState *sizes = get_sizing_state(connection);
-	TableEntry *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, mapping->table_name, sizeof(TableEntry));
+	SizeEstimationState *sizes = get_sizing_state(connection);
+	HBaseTableSizeCache *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, mapping->table_name,
+													sizeof(HBaseTableSizeCache));
 	int64		now = htable_session_now(connection);
-	bool		alone = gets_own_estimate(table, mapping, now);
-	SizeEntry  *entry = entry_of(connection, table, alone ? mapping->relid : InvalidOid,
-								 mapping->options->shape);
+	bool		alone = is_estimated_individually(table, mapping, now);
+	ForeignTableSizeEntry *entry = find_or_add_size_entry(connection, table, alone ? mapping->relid : InvalidOid,
+														   mapping->options->shape);
 	HtableMapping whole = *mapping;
 
 	if (!alone)
 		whole.key_prefix.len = 0;
 	if (now >= entry->until)
 	{
-		if (now < sizes->unreachable_until || !has_planning_time(sizes))
+		if (now < sizes->unreachable_until || !has_time_left_for_estimates(sizes))
 			return NULL;
-		refresh_entry(connection, table, entry, &whole);
+		refresh_size_estimate(connection, table, entry, &whole);
 	}
 	return alone || entry->size == NULL ? entry->size
 		: htable_tablesize_below(entry->size, mapping->key_prefix);
@@ -331,7 +337,7 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 	HtableConnection *connection;
 
 	if (mapping->options->can->has_index)
-		return htable_files_size(mapping, userid);
+		return htable_estimate_size_from_files(mapping, userid);
 	if (!htable_session_can_connect(mapping->serverid, userid))
 		return NULL;
 	connection = htable_session_acquire(mapping->serverid, userid);
@@ -344,18 +350,19 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 double
 htable_sizes_of_region(HtableConnection *connection, const char *table_name, const HtableRangeSet *ranges)
 {
-	TableEntry *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, table_name, sizeof(TableEntry));
-	rc_sizing_request request = request_for(table_name);
+	HBaseTableSizeCache *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, table_name,
+													sizeof(HBaseTableSizeCache));
+	rc_sizing_request request = make_region_size_request(table_name);
 	HtableRegionSizes regions;
 	rc_status	status;
 	rc_error	err;
 
 	request.start = ranges->ranges[0].lower;
 	request.stop = htable_ranges_end(ranges);
-	htable_session_hurry(connection, PLANNING_BUDGET_MS);
+	htable_session_hurry(connection, ESTIMATE_BUDGET_PER_STATEMENT_MS);
 	if (htable_session_now(connection) < table->until || (request.start.len == 0 && request.stop.len == 0))
 	{
-		status = ask_regions(connection, table, &err);
+		status = refresh_cached_region_sizes(connection, table, &err);
 		regions = table->regions;
 	}
 	else
@@ -371,17 +378,17 @@ htable_sizes_forget(HtableConnection *connection, const char *table_name)
 {
 	HtableConnection *sibling = NULL;
 
-	htable_shared_size_change(connection, table_name, get_float8_infinity());
+	htable_shared_size_drop_outdated(connection, table_name, get_float8_infinity());
 	while ((sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
-		TableEntry *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
+		HBaseTableSizeCache *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
 		ListCell   *lc;
 
 		if (table == NULL)
 			continue;
 		table->until = 0;
 		foreach(lc, table->sizes)
-			((SizeEntry *) lfirst(lc))->until = 0;
+			((ForeignTableSizeEntry *) lfirst(lc))->until = 0;
 	}
 }
 
@@ -391,7 +398,7 @@ htable_sizes_forget(HtableConnection *connection, const char *table_name)
  * distribution to compute their shares.
  */
 static void
-add_rows(SizeEntry *entry, double rows)
+add_written_rows_to_estimate(ForeignTableSizeEntry *entry, double rows)
 {
 	entry->size->keys = Max(entry->size->keys + rows, 0);
 	if (entry->size->keys <= 2 * entry->measured_rows)
@@ -406,21 +413,21 @@ htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid
 {
 	HtableConnection *sibling = NULL;
 
-	htable_shared_size_change(connection, table_name, rows);
+	htable_shared_size_drop_outdated(connection, table_name, rows);
 	while (rows != 0 && (sibling = htable_session_sibling(connection, sibling)) != NULL)
 	{
-		TableEntry *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
+		HBaseTableSizeCache *table = htable_cache_find(sibling, HTABLE_CACHE_SIZES, table_name);
 		ListCell   *lc;
 
 		if (table == NULL)
 			continue;
 		foreach(lc, table->sizes)
 		{
-			SizeEntry  *entry = lfirst(lc);
+			ForeignTableSizeEntry *entry = lfirst(lc);
 
 			if (entry->size != NULL &&
 				(entry->relid == relid || !OidIsValid(entry->relid)))
-				add_rows(entry, rows);
+				add_written_rows_to_estimate(entry, rows);
 		}
 	}
 }

@@ -18,19 +18,19 @@ typedef struct HtableSpan
 	HtableBytes last;			/* Last existing row key in the span. */
 } HtableSpan;
 
-/* The keys from one sample point to the next in the same span. */
+/* The key interval from one of ANALYZE's sampled start keys to the next, within one HtableSpan. */
 typedef struct HtableSegment
 {
 	int			span;
-	HtableBytes lower;			/* The sample point at which the segment begins. */
-	/* Rows read at `lower`; if fewer than HtableSpread.cluster, the segment has no others. */
+	HtableBytes lower;			/* The sampled start key at which the segment begins. */
+	/* Rows read from `lower` on; if fewer than were requested (HtableSpread.cluster), the segment has no others. */
 	int			n;
 	HtableBytes first;
 	HtableBytes last;
 	double		weight;
 } HtableSegment;
 
-/* A sample point, and the index of the segment that contains it. */
+/* A key at which ANALYZE starts to read rows, and the index of the HtableSegment that contains it. */
 typedef struct HtablePlace
 {
 	HtableBytes key;
@@ -48,14 +48,15 @@ typedef struct HtableSpread
 	pg_prng_state *random;		/* Random number generator; NULL for the session's. */
 
 	/* Results of htable_spread_look. */
-	bool		crowded;		/* Rows are closer to each other than to random keys. */
+	bool		crowded;		/* The row keys are clustered: closer to each other than to random keys. */
 	double		rows;			/* Estimated number of rows. */
-	double		missing;		/* Fraction of the spans that is left out, because their servers were skipped. */
+	/* Fraction of the regions' key ranges that is left out, because their servers were skipped. */
+	double		missing;
 	double		sampled_rows;
 	double		sampled_bytes;
 
 	/* Fields private to spread.c. */
-	int			cluster;		/* Number of consecutive rows that are read at each sample point. */
+	int			cluster;		/* Number of consecutive rows that are read from each sampled start key. */
 	HtableKeySpace *space;
 	HtableSpan *spans;
 	int			nspans;

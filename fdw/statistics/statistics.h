@@ -43,8 +43,8 @@ typedef struct HtableRegionSizes
 #define HTABLE_MANY_SERVERS		4
 
 /*
- * Finds the regions that a request names, and their sizes; the array is palloc'd.  After an error, `listed` is 0 if
- * hbase:meta has returned no region.
+ * Finds the regions that a request names, and their sizes; the array is palloc'd. After an error, regions->listed is 0
+ * if hbase:meta has returned no region.
  */
 extern rc_status htable_probe_regions(HtableConnection *connection, const rc_sizing_request *request,
 									  HtableRegionSizes *regions, rc_error *err);
@@ -121,37 +121,37 @@ extern double htable_tablesize_part(const HtableTableSize *size, const HtableRan
 /* ---- shared_size.c: sizes that sessions share ---- */
 
 /* State of one lookup of a shared table size.  The caller sets `connection`, and zeroes the rest. */
-typedef struct HtableSharedSize
+typedef struct HtableSharedSizeLookup
 {
 	HtableConnection *connection;
 	char	   *common_key;		/* Key of the entry for all users if this session has claimed it; else NULL. */
 	char	   *user_key;		/* Key of the entry for this session's HBase user and login, or NULL. */
 	bool		claims_user_key;	/* Other sessions wait for this one to publish under user_key. */
-} HtableSharedSize;
+} HtableSharedSizeLookup;
 
 /*
  * Returns the size that another session has published, and its expiry time in *until, after waiting at most timeout_ms.
  * If the result is NULL, the caller must ask HBase and then call htable_shared_size_publish or
  * htable_shared_size_release_claims.  `relid` is InvalidOid for the whole HBase table.
  */
-extern HtableTableSize *htable_shared_size_lookup(HtableSharedSize *shared, const HtableMapping *mapping, Oid relid,
-												int timeout_ms, int64 *until);
+extern HtableTableSize *htable_shared_size_lookup(HtableSharedSizeLookup *shared, const HtableMapping *mapping,
+												  Oid relid, int timeout_ms, int64 *until);
 
 /* Publishes a size, or NULL if none was found, and returns it as other sessions will see it.  May ask the master. */
-extern HtableTableSize *htable_shared_size_publish(HtableSharedSize *shared, HtableTableSize *size, bool is_large,
+extern HtableTableSize *htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size, bool is_large,
 												int timeout_ms, int64 until);
 
 /*
- * Releases this session's claims, if it has not published a size, so that another session can ask HBase.  Raises no
- * error.
+ * Gives up this session's claim to fetch a table size for all sessions, unless it has published one, so that another
+ * session can ask HBase. Raises no error.
  */
-extern void htable_shared_size_release_claims(HtableSharedSize *shared);
+extern void htable_shared_size_release_claims(HtableSharedSizeLookup *shared);
 
 /*
  * Drops the shared sizes of an HBase table that a change by `rows` rows makes outdated; infinity drops all.  Raises no
  * error.
  */
-extern void htable_shared_size_change(HtableConnection *connection, const char *table_name, double rows);
+extern void htable_shared_size_drop_outdated(HtableConnection *connection, const char *table_name, double rows);
 
 /* ---- sizes.c: the session's cache of table sizes ---- */
 
@@ -176,15 +176,18 @@ extern void htable_sizes_add(HtableConnection *connection, const char *table_nam
 
 /* ---- filestats.c: sources with file indexes; these functions raise their errors ---- */
 
-/* Works as htable_probe_rows does, but on one range at a time. */
+/*
+ * Passes the first rows of each range of `read` to `take`, like htable_probe_rows, but reads files, one range at a
+ * time.
+ */
 extern void htable_files_rows(HtableConnection *connection, const rc_read *read, HtableProbeRow take, void *arg,
 							  rc_scanner_stats *stats);
 
 /* Calls htable_files_rows or htable_probe_rows for an open read, as its source requires, and raises any error. */
 extern void htable_probe_table(HtableUnplanned *table, HtableProbeRow take, void *arg);
 
-/* Like htable_sizes_get, but the result is in the current memory context. */
-extern HtableTableSize *htable_files_size(const HtableMapping *mapping, Oid userid);
+/* Returns the estimated size of a foreign table that is read from files, in the current memory context. */
+extern HtableTableSize *htable_estimate_size_from_files(const HtableMapping *mapping, Oid userid);
 /* Returns the estimated size of a foreign table in bytes. */
 extern double htable_files_bytes(HtableConnection *connection, const HtableMapping *mapping);
 
@@ -227,7 +230,7 @@ extern bool htable_marker_is_trusted(const HtableMapping *mapping);
 /* Opens the argument of an SQL function, which must be a foreign table over HBase.  Errors: 42P01, 42809. */
 extern Relation htable_open_relation(Oid relid);
 
-/* Gives a notice unless sessions preload the library. */
+/* Gives a NOTICE that recommends preloading the library, unless sessions already preload it. */
 extern void htable_tell_of_preloading(void);
 
 /* ---- analyze.c ---- */
