@@ -10,7 +10,7 @@
 /* ---- columns ---- */
 
 static int
-compare_wanted(const void *a, const void *b)
+compare_wanted_by_column_name(const void *a, const void *b)
 {
 	const HtableColumn *x = ((const HtableWanted *) a)->column;
 	const HtableColumn *y = ((const HtableWanted *) b)->column;
@@ -19,8 +19,8 @@ compare_wanted(const void *a, const void *b)
 }
 
 /*
- * Key parts with conditions must be decoded, since no condition is true of a malformed part.  If on_bad_key skips rows,
- * all parts must be, since a bad key is skipped whether or not the query uses it.
+ * Key parts with conditions must be decoded, since no condition is true of a malformed part. If the option on_bad_key
+ * skips rows, all parts must be, since a malformed key is skipped whether or not the query uses it.
  */
 Bitmapset *
 htable_decoder_checked_parts(const HtableMapping *mapping, List *key_conds)
@@ -31,7 +31,7 @@ htable_decoder_checked_parts(const HtableMapping *mapping, List *key_conds)
 }
 
 static void
-add_wanted_cell(HtableDecoder *decoder, HtableColumn *column, int index)
+add_cell_to_decode(HtableDecoder *decoder, HtableColumn *column, int index)
 {
 	HtableWanted *wanted = &decoder->wanted[decoder->nwanted++];
 	size_t		family = column->family.len;
@@ -49,8 +49,8 @@ add_wanted_cell(HtableDecoder *decoder, HtableColumn *column, int index)
 }
 
 /*
- * Shape versions looks for every declared cell, since a timestamp in any of them yields a row.  Cells that the query
- * does not use are located but not decoded (index -1).
+ * A table with one SQL row per version looks for every declared cell, since a timestamp in any of them yields a row.
+ * Cells that the query does not use are located but not decoded (index -1).
  */
 HtableDecoder *
 htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
@@ -88,13 +88,13 @@ htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 				decoder->maps[decoder->nmaps++] = (HtableWanted) {.column = column, .index = i};
 		}
 		else if (wanted || mapping->options->shape == HTABLE_SHAPE_VERSIONS)
-			add_wanted_cell(decoder, column, wanted ? i : -1);
+			add_cell_to_decode(decoder, column, wanted ? i : -1);
 	}
 	if (mapping->options->shape != HTABLE_SHAPE_CELLS)
-		qsort(decoder->wanted, decoder->nwanted, sizeof(HtableWanted), compare_wanted);
+		qsort(decoder->wanted, decoder->nwanted, sizeof(HtableWanted), compare_wanted_by_column_name);
 	for (int i = 0; i < decoder->nwanted; i++)
 		decoder->wanted[i].is_shared = i + 1 < decoder->nwanted &&
-			compare_wanted(&decoder->wanted[i], &decoder->wanted[i + 1]) == 0;
+			compare_wanted_by_column_name(&decoder->wanted[i], &decoder->wanted[i + 1]) == 0;
 	decoder->unreadable = htable_unreadable_columns(mapping);
 	decoder->withholds_key = decoder->unreadable != NULL && !htable_may_read_key(mapping);
 	return decoder;
@@ -148,12 +148,12 @@ decode_error_context(void *arg)
 	else
 		errcontext("foreign table \"%s\", row key \"%s\"%s", decoder->mapping->relname, key.data,
 				   htable_key_literal(bytes));
-	htable_hint_at_declaration(decoder);
+	htable_add_column_declaration_hint(decoder);
 }
 
 /* Raises the current error again without its text, if that may quote a value that the role must not see. */
 static void
-withhold_value(const HtableDecoder *decoder)
+rethrow_error_without_value(const HtableDecoder *decoder)
 {
 	const HtableColumn *column = decoder->decoding;
 	ErrorData  *error;
@@ -174,7 +174,7 @@ withhold_value(const HtableDecoder *decoder)
 }
 
 static inline bool
-decode_by_shape(HtableDecoder *decoder, TupleTableSlot *slot)
+decode_by_table_shape(HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	if (unlikely(decoder->row == &decoder->key_only))
 	{
@@ -189,19 +189,19 @@ decode_by_shape(HtableDecoder *decoder, TupleTableSlot *slot)
 }
 
 static pg_noinline bool
-decode_unreadable(HtableDecoder *decoder, TupleTableSlot *slot)
+decode_hiding_values_in_errors(HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	volatile bool found = false;
 
 	PG_TRY();
 	{
-		found = decode_by_shape(decoder, slot);
+		found = decode_by_table_shape(decoder, slot);
 	}
 	PG_CATCH();
 	{
 		MemoryContextSwitchTo(caller);
-		withhold_value(decoder);
+		rethrow_error_without_value(decoder);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -219,7 +219,8 @@ htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
 	decoder->has_more = false;
 	ExecClearTuple(slot);
 	error_context_stack = &callback;
-	found = likely(decoder->unreadable == NULL) ? decode_by_shape(decoder, slot) : decode_unreadable(decoder, slot);
+	found = likely(decoder->unreadable == NULL) ? decode_by_table_shape(decoder, slot) :
+		decode_hiding_values_in_errors(decoder, slot);
 	error_context_stack = callback.previous;
 	if (found)
 		ExecStoreVirtualTuple(slot);
@@ -230,7 +231,7 @@ htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot)
  * Returns the row without the cells left over from an earlier row with this key that has expired by the option row_ttl.
  */
 static pg_noinline const rc_row *
-live_row(HtableDecoder *decoder, const rc_row *row)
+row_without_expired_cells(HtableDecoder *decoder, const rc_row *row)
 {
 	rc_row	   *live = &decoder->live;
 
@@ -261,12 +262,13 @@ live_row(HtableDecoder *decoder, const rc_row *row)
 void
 htable_decoder_load(HtableDecoder *decoder, const rc_row *row)
 {
-	htable_decoder_load_live(decoder,
-							 likely(decoder->mapping->row_ttl == 0) || row->ncells == 0 ? row : live_row(decoder, row));
+	htable_decoder_load_unexpired_row(decoder,
+									  likely(decoder->mapping->row_ttl == 0) || row->ncells == 0 ? row :
+									  row_without_expired_cells(decoder, row));
 }
 
 void
-htable_decoder_load_live(HtableDecoder *decoder, const rc_row *row)
+htable_decoder_load_unexpired_row(HtableDecoder *decoder, const rc_row *row)
 {
 	decoder->row = row;
 	decoder->has_more = true;

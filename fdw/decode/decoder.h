@@ -42,11 +42,11 @@ typedef struct HtableDecoder
 	struct HtableTargetRel *target; /* If the statement changes rows: the cells to save in `store`. */
 	struct HtableRowStore *store;
 
-	/* Optional callback for each bad value or key.  `bad` is NULL for the members of a map. */
+	/* Optional callback for each value or key that does not decode. `bad` is NULL for the members of a map. */
 	void		(*note_bad) (void *arg, const HtableColumn *column, const HtableBadValue *bad);
 	void	   *note_arg;
 
-	/* Numbers of bad values and keys that on_bad_value and on_bad_key have tolerated. */
+	/* Numbers of undecodable values and keys that the options on_bad_value and on_bad_key have tolerated. */
 	int64		bad_values;
 	int64		bad_keys;
 
@@ -71,7 +71,9 @@ typedef struct HtableDecoder
 	int			max_versions;
 	int			next_version;
 
-	/* State for shape cells.  The texts for ':type' in type_words are built on first use. */
+	/*
+	 * State for tables with one SQL row per cell. The texts for the column ':type' (type_words) are built on first use.
+	 */
 	size_t		next_cell;
 	Datum		type_words[5];
 } HtableDecoder;
@@ -85,7 +87,7 @@ extern Bitmapset *htable_decoder_checked_parts(const HtableMapping *mapping, Lis
 /* Makes an HBase row the decoder's current row, without the cells that have expired by the option row_ttl. */
 extern void htable_decoder_load(HtableDecoder *decoder, const rc_row *row);
 /* Like htable_decoder_load, for a row whose expired cells have already been removed. */
-extern void htable_decoder_load_live(HtableDecoder *decoder, const rc_row *row);
+extern void htable_decoder_load_unexpired_row(HtableDecoder *decoder, const rc_row *row);
 
 /*
  * Stores the next SQL row of the current HBase row in the slot, or returns false.  Datums are made in
@@ -93,7 +95,10 @@ extern void htable_decoder_load_live(HtableDecoder *decoder, const rc_row *row);
  */
 extern bool htable_decoder_next(HtableDecoder *decoder, TupleTableSlot *slot);
 
-/* Loads and decodes one row in shape row.  Returns false if on_bad_key skips the row. */
+/*
+ * Decodes an HBase row into the slot, for a table with one SQL row per HBase row. Returns false if the key is malformed
+ * and the option on_bad_key skips the row.
+ */
 static inline bool
 htable_decode_row(HtableDecoder *decoder, const rc_row *row, TupleTableSlot *slot)
 {
@@ -106,10 +111,13 @@ htable_decode_row(HtableDecoder *decoder, const rc_row *row, TupleTableSlot *slo
  */
 extern bool htable_decode_key(HtableDecoder *decoder, rc_bytes key, TupleTableSlot *slot);
 
-/* Warns of the bad values and keys that were counted, and resets the counters. */
+/* Warns of the undecodable values and keys that were counted, and resets the counters. */
 extern void htable_decoder_report(HtableDecoder *decoder);
 
-/* Adds a hint to the error that is being reported, if the bytes suggest another declaration. */
-extern void htable_hint_at_declaration(const HtableDecoder *decoder);
+/*
+ * Adds a hint to the decoding error that is being reported, if the bytes suggest another type or encoding for the
+ * column.
+ */
+extern void htable_add_column_declaration_hint(const HtableDecoder *decoder);
 
 #endif							/* HTABLE_DECODER_H */

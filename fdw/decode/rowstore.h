@@ -32,8 +32,8 @@ typedef struct HtableStoredRow
 } HtableStoredRow;
 
 /*
- * Returns the store of a range table entry in the query that `owner` belongs to.  If there is none, creates it with
- * `make`, and otherwise returns NULL.
+ * Returns the row store of a range table entry in the query that `owner` belongs to. If there is none, creates it if
+ * `make` is true, and otherwise returns NULL.
  */
 extern HtableRowStore *htable_rowstore_find(MemoryContext owner, Index rti, bool make);
 

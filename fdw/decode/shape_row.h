@@ -34,7 +34,7 @@ htable_shape_store_timestamp(const HtableDecoder *decoder, int64 time, TupleTabl
 }
 
 static inline bool
-htable_cell_is(const rc_cell *cell, const HtableWanted *wanted)
+htable_cell_matches_column(const rc_cell *cell, const HtableWanted *wanted)
 {
 	rc_bytes	name = {cell->family.data, cell->family.len + cell->qualifier.len};
 
@@ -48,7 +48,7 @@ htable_cell_is(const rc_cell *cell, const HtableWanted *wanted)
 static inline int
 htable_shape_find(const HtableDecoder *decoder, const rc_cell *cell, int guess)
 {
-	if (likely(guess < decoder->nwanted && htable_cell_is(cell, &decoder->wanted[guess])))
+	if (likely(guess < decoder->nwanted && htable_cell_matches_column(cell, &decoder->wanted[guess])))
 		return guess;
 	return htable_shape_search(decoder, cell);
 }

@@ -6,7 +6,7 @@
 #include "target.h"
 
 static int
-compare_cells(const void *a, const void *b)
+compare_cells_by_column_name(const void *a, const void *b)
 {
 	const HtableTargetCell *x = a;
 	const HtableTargetCell *y = b;
@@ -20,13 +20,13 @@ merge_duplicate_cells(HtableTargetRel *target)
 {
 	int			kept = 0;
 
-	qsort(target->cells, target->ncells, sizeof(HtableTargetCell), compare_cells);
+	qsort(target->cells, target->ncells, sizeof(HtableTargetCell), compare_cells_by_column_name);
 	for (int i = 0; i < target->ncells; i++)
 	{
 		HtableTargetCell *cell = &target->cells[i];
 		HtableTargetCell *last = kept > 0 ? &target->cells[kept - 1] : NULL;
 
-		if (last != NULL && compare_cells(last, cell) == 0)
+		if (last != NULL && compare_cells_by_column_name(last, cell) == 0)
 		{
 			last->compared = last->compared || cell->compared;
 			last->written = last->written || cell->written;
@@ -43,7 +43,7 @@ merge_duplicate_cells(HtableTargetRel *target)
  * their names.
  */
 static void
-add_map_members(HtableTargetRel *target, const HtableMapping *mapping, List *use)
+add_compared_map_members(HtableTargetRel *target, const HtableMapping *mapping, List *use)
 {
 	HtableColumn *map = mapping->columns[intVal(linitial(use)) - 1];
 
@@ -58,7 +58,7 @@ add_map_members(HtableTargetRel *target, const HtableMapping *mapping, List *use
 }
 
 static void
-add_column(HtableTargetRel *target, const HtableColumn *column)
+add_column_if_compared_or_written(HtableTargetRel *target, const HtableColumn *column)
 {
 	HtableTargetCell cell = {column->family, column->qualifier, column,
 		bms_is_member(column->attnum, target->compared),
@@ -94,11 +94,11 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 	target->cells = palloc(sizeof(HtableTargetCell) * capacity);
 	target->maps = palloc(sizeof(HtableTargetCell) * (mapping->natts + 1));
 	foreach(lc, members)
-		add_map_members(target, mapping, lfirst(lc));
+		add_compared_map_members(target, mapping, lfirst(lc));
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		if (mapping->columns[i] != NULL)
-			add_column(target, mapping->columns[i]);
+			add_column_if_compared_or_written(target, mapping->columns[i]);
 	}
 	if (mapping->has_marker && target->operation == CMD_UPDATE)
 		target->cells[target->ncells++] = (HtableTargetCell)

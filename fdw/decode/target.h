@@ -29,7 +29,7 @@ typedef struct HtableTargetRel
 	int			ncells;
 	HtableTargetCell *maps;
 	int			nmaps;
-	bool		values;			/* In shape cells, the values are compared. */
+	bool		values;			/* With one SQL row per cell: the write is conditional on the cell's value. */
 } HtableTargetRel;
 
 /* Builds an HtableTargetRel from the result of htable_target_plan, in the current memory context. */
@@ -37,9 +37,11 @@ extern HtableTargetRel *htable_target_make(const HtableMapping *mapping, List *p
 
 /* ---- target_feed.c: saves the rows of a scan in the row store ---- */
 
-/* Saves the decoder's current row in the row store, in shape row. */
+/* Saves the decoder's current row in the row store, for a table with one SQL row per HBase row. */
 extern void htable_feed_row(const HtableDecoder *decoder, TupleTableSlot *slot);
-/* In the other shapes, begin, cell and finish save the cells that make up one SQL row. */
+/*
+ * For tables with an SQL row per version or cell, htable_feed_begin, _cell and _finish save the cells of one SQL row.
+ */
 extern void htable_feed_begin(const HtableDecoder *decoder);
 extern void htable_feed_cell(const HtableDecoder *decoder, const rc_cell *cell);
 extern void htable_feed_finish(const HtableDecoder *decoder, TupleTableSlot *slot);

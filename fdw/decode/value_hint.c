@@ -7,7 +7,7 @@
 #include "catalog/pg_type.h"
 
 static void
-hint_at_type(const HtableColumn *column, rc_bytes value)
+add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 {
 	const HtableCodec *codec = column->codec;
 	bool		is_binary = codec->encoding == HTABLE_ENCODING_BINARY || codec->encoding == HTABLE_ENCODING_HIVE_BINARY;
@@ -42,7 +42,7 @@ hint_at_type(const HtableColumn *column, rc_bytes value)
 }
 
 void
-htable_hint_at_declaration(const HtableDecoder *decoder)
+htable_add_column_declaration_hint(const HtableDecoder *decoder)
 {
 	const HtableColumn *column = decoder->decoding;
 
@@ -58,5 +58,5 @@ htable_hint_at_declaration(const HtableDecoder *decoder)
 			 column->kind == HTABLE_COLUMN_QUALIFIER ||
 			 (column->kind == HTABLE_COLUMN_KEY &&
 			  column == decoder->mapping->keys[decoder->mapping->nkeys - 1].column))
-		hint_at_type(column, decoder->decoded);
+		add_hint_suggesting_type(column, decoder->decoded);
 }
