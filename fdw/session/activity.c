@@ -21,23 +21,23 @@
 #include "utils/tuplestore.h"
 
 /* Maximum number of servers with statistics in shared memory. */
-#define MAX_SHARED_SERVERS	2048
+#define MAX_SERVERS_IN_SHARED_STATS	2048
 
 /* Maximum number of servers with statistics in a session that has no shared memory. */
-#define MAX_LOCAL_SERVERS	100
+#define MAX_SERVERS_IN_LOCAL_STATS	100
 
 /* Size of the session's hash table of servers, which is thus at most half full. */
-#define KNOWN_SLOTS		(2 * MAX_SHARED_SERVERS)
+#define SERVER_HASH_TABLE_SLOTS		(2 * MAX_SERVERS_IN_SHARED_STATS)
 
 /* After a session has found the statistics table full, it does not search for a free entry for this time. */
-#define FULL_RETRY_MS	10000
+#define FULL_STATS_TABLE_RETRY_MS	10000
 
-#define LOCK_NAME		"htable_fdw"
+#define LWLOCK_TRANCHE_NAME		"htable_fdw"
 
 /* Length of a region's encoded name, which HBase's logs and web pages show. */
-#define ENCODED_NAME_LENGTH	32
+#define ENCODED_REGION_NAME_LENGTH	32
 
-typedef enum Counter
+typedef enum ServerCounter
 {
 	CONNECTIONS,				/* Number of connections that are currently open. */
 	CONNECTS,
@@ -54,7 +54,7 @@ typedef enum Counter
 	WRITE_MS,
 	OTHER_MS,
 	COUNTERS
-} Counter;
+} ServerCounter;
 
 typedef struct ServerStats
 {
@@ -62,34 +62,35 @@ typedef struct ServerStats
 	Oid			serverid;
 	rc_server_name server;
 	int			sessions;		/* Number of sessions that update this entry. */
-	uint64		last_lookup;	/* Activity.last_lookup when a session last looked it up, for LRU eviction. */
+	uint64		last_lookup;	/* Value of the logical clock at the entry's last lookup, for LRU eviction. */
 	pg_atomic_uint64 counters[COUNTERS];
 	TimestampTz error_at;		/* Time of the last error, or 0. */
 	char		error[512];
 } ServerStats;
 
-typedef struct Activity
+typedef struct ServerStatsTable
 {
 	LWLock		lock;			/* Protects everything except the atomic counters. */
 	int			n;
 	uint64		last_lookup;	/* Logical clock, incremented by each lookup of an entry. */
 	ServerStats stats[FLEXIBLE_ARRAY_MEMBER];
-} Activity;
+} ServerStatsTable;
 
-#define ACTIVITY_SIZE(n)		(offsetof(Activity, stats) + sizeof(ServerStats) * (n))
+#define ACTIVITY_SIZE(n)		(offsetof(ServerStatsTable, stats) + sizeof(ServerStats) * (n))
 
 /* A server whose statistics this session updates. */
-typedef struct SessionServer
+typedef struct SessionServerStats
 {
 	ServerStats *stats;
 	int			connections;	/* This session's open connections to the server. */
-} SessionServer;
+} SessionServerStats;
 
-static Activity *activity;		/* NULL before attaching, and after the session has begun to exit. */
+/* The statistics of all servers; NULL before attaching, and once the session exits. */
+static ServerStatsTable *activity;
 static bool is_shared;
-static SessionServer known[MAX_SHARED_SERVERS];
+static SessionServerStats known[MAX_SERVERS_IN_SHARED_STATS];
 static int	nknown;
-static uint16 slots[KNOWN_SLOTS];	/* Hash table: each slot is an index into `known` plus 1, or 0. */
+static uint16 slots[SERVER_HASH_TABLE_SLOTS];	/* Hash table: each slot is an index into `known` plus 1, or 0. */
 static TimestampTz full_until = 0;
 
 PG_FUNCTION_INFO_V1(htable_stat_servers);
@@ -106,9 +107,9 @@ clear_stats(ServerStats *stats)
 }
 
 static void
-init_activity(Activity *new, int n)
+init_stats_table(ServerStatsTable *new, int n)
 {
-	compat_lwlock_init(&new->lock, LOCK_NAME);
+	compat_lwlock_init(&new->lock, LWLOCK_TRANCHE_NAME);
 	new->n = n;
 	new->last_lookup = 0;
 	for (int i = 0; i < n; i++)
@@ -116,14 +117,14 @@ init_activity(Activity *new, int n)
 }
 
 static void
-init_shared(void *new)
+init_shared_stats_table(void *new)
 {
-	init_activity(new, MAX_SHARED_SERVERS);
+	init_stats_table(new, MAX_SERVERS_IN_SHARED_STATS);
 }
 
 /* Exit callback: subtracts this session's open connections from the statistics, and releases its entries. */
 static void
-detach_activity(int code, Datum arg)
+release_stats_at_exit(int code, Datum arg)
 {
 	if (activity == NULL)
 		return;
@@ -143,27 +144,28 @@ void
 htable_activity_attach(void)
 {
 	static bool exit_hook_set = false;
-	Activity   *found = NULL;
+	ServerStatsTable *found = NULL;
 
 	if (activity != NULL || !htable_track_calls)
 		return;
 	if (IsUnderPostmaster)
-		found = compat_shared_segment("htable_fdw activity 2", ACTIVITY_SIZE(MAX_SHARED_SERVERS), init_shared);
+		found = compat_shared_segment("htable_fdw activity 2", ACTIVITY_SIZE(MAX_SERVERS_IN_SHARED_STATS),
+									  init_shared_stats_table);
 	is_shared = found != NULL;
 	if (!is_shared)
 	{
-		found = MemoryContextAlloc(TopMemoryContext, ACTIVITY_SIZE(MAX_LOCAL_SERVERS));
-		init_activity(found, MAX_LOCAL_SERVERS);
+		found = MemoryContextAlloc(TopMemoryContext, ACTIVITY_SIZE(MAX_SERVERS_IN_LOCAL_STATS));
+		init_stats_table(found, MAX_SERVERS_IN_LOCAL_STATS);
 	}
-	compat_lwlock_attach(&found->lock, LOCK_NAME);
+	compat_lwlock_attach(&found->lock, LWLOCK_TRANCHE_NAME);
 	if (!exit_hook_set)
-		before_shmem_exit(detach_activity, (Datum) 0);
+		before_shmem_exit(release_stats_at_exit, (Datum) 0);
 	exit_hook_set = true;
 	activity = found;
 }
 
 static bool
-is_for_server(const ServerStats *stats, Oid serverid, const rc_server_name *server)
+stats_belong_to_server(const ServerStats *stats, Oid serverid, const rc_server_name *server)
 {
 	return stats->serverid == serverid && stats->database == MyDatabaseId &&
 		stats->server.port == server->port && strcmp(stats->server.host, server->host) == 0;
@@ -183,7 +185,7 @@ find_or_assign_stats(Oid serverid, const rc_server_name *server)
 	{
 		ServerStats *stats = &activity->stats[i];
 
-		if (is_for_server(stats, serverid, server))
+		if (stats_belong_to_server(stats, serverid, server))
 			return stats;
 		/* Entries are assigned in order, so all entries after an unused one are unused. */
 		if (stats->last_lookup == 0)
@@ -207,7 +209,7 @@ find_or_assign_stats(Oid serverid, const rc_server_name *server)
  * Returns the session's entry for a server, and creates it if necessary.  Returns NULL if the server's calls are not
  * counted.
  */
-static SessionServer *
+static SessionServerStats *
 find_session_server(Oid serverid, const rc_server_name *server)
 {
 	ServerStats *stats;
@@ -216,10 +218,10 @@ find_session_server(Oid serverid, const rc_server_name *server)
 	if (activity == NULL || !htable_track_calls)
 		return NULL;
 	slot = hash_combine(hash_bytes((const unsigned char *) server->host, (int) strlen(server->host)),
-						murmurhash32(serverid ^ server->port)) % KNOWN_SLOTS;
-	for (; slots[slot] != 0; slot = (slot + 1) % KNOWN_SLOTS)
+						murmurhash32(serverid ^ server->port)) % SERVER_HASH_TABLE_SLOTS;
+	for (; slots[slot] != 0; slot = (slot + 1) % SERVER_HASH_TABLE_SLOTS)
 	{
-		if (is_for_server(known[slots[slot] - 1].stats, serverid, server))
+		if (stats_belong_to_server(known[slots[slot] - 1].stats, serverid, server))
 			return &known[slots[slot] - 1];
 	}
 	if (full_until != 0 && GetCurrentTimestamp() < full_until)
@@ -230,18 +232,18 @@ find_session_server(Oid serverid, const rc_server_name *server)
 	{
 		stats->sessions++;
 		stats->last_lookup = ++activity->last_lookup;
-		known[nknown++] = (SessionServer) {stats, 0};
+		known[nknown++] = (SessionServerStats) {stats, 0};
 		slots[slot] = (uint16) nknown;
 	}
 	LWLockRelease(&activity->lock);
-	full_until = stats == NULL ? TimestampTzPlusMilliseconds(GetCurrentTimestamp(), FULL_RETRY_MS) : 0;
+	full_until = stats == NULL ? TimestampTzPlusMilliseconds(GetCurrentTimestamp(), FULL_STATS_TABLE_RETRY_MS) : 0;
 	return stats == NULL ? NULL : &known[nknown - 1];
 }
 
 /* ---- reports from the client ---- */
 
-static Counter
-wait_counter(rc_wait_kind kind)
+static ServerCounter
+counter_for_wait_kind(rc_wait_kind kind)
 {
 	switch (kind)
 	{
@@ -258,7 +260,7 @@ wait_counter(rc_wait_kind kind)
 }
 
 static void
-add_to_counter(SessionServer *to, Counter counter, uint64 n)
+add_to_counter(SessionServerStats *to, ServerCounter counter, uint64 n)
 {
 	if (n > 0)
 		pg_atomic_fetch_add_u64(&to->stats->counters[counter], n);
@@ -278,28 +280,28 @@ record_error(ServerStats *stats, const rc_error *error)
  * are shown.
  */
 static void
-describe_region(rc_bytes region, char *text, size_t size)
+describe_region_for_log(rc_bytes region, char *text, size_t size)
 {
 	const char *name = (const char *) region.data;
 	const char *comma = region.len > 0 ? memchr(name, ',', region.len) : NULL;
 
 	if (comma == NULL)
 		text[0] = '\0';
-	else if (region.len > ENCODED_NAME_LENGTH + 1 && name[region.len - 1] == '.')
-		snprintf(text, size, ", region %.*s of table \"%.*s\"", ENCODED_NAME_LENGTH,
-				 name + region.len - 1 - ENCODED_NAME_LENGTH, (int) (comma - name), name);
+	else if (region.len > ENCODED_REGION_NAME_LENGTH + 1 && name[region.len - 1] == '.')
+		snprintf(text, size, ", region %.*s of table \"%.*s\"", ENCODED_REGION_NAME_LENGTH,
+				 name + region.len - 1 - ENCODED_REGION_NAME_LENGTH, (int) (comma - name), name);
 	else
 		snprintf(text, size, ", table \"%.*s\"", (int) (comma - name), name);
 }
 
 static void
-log_call(const rc_call_report *report)
+log_rpc_duration(const rc_call_report *report)
 {
 	char		region[512];
 	char		message[HTABLE_LOG_LINE];
 	char		detail[HTABLE_LOG_LINE];
 
-	describe_region(report->region, region, sizeof(region));
+	describe_region_for_log(report->region, region, sizeof(region));
 	snprintf(message, sizeof(message), "HBase server \"%s:%u\" took %lld ms for %s",
 			 report->server->host, report->server->port, (long long) report->waited, report->method);
 	snprintf(detail, sizeof(detail), "%llu rows, %zu bytes sent, %zu bytes received%s%s%s.",
@@ -323,7 +325,7 @@ htable_activity_expect(rc_status failure)
  * coprocessor endpoint has a fallback, and scans work without table descriptors and sizes.
  */
 static bool
-answers_probe(const rc_call_report *report)
+is_expected_probe_failure(const rc_call_report *report)
 {
 	rc_status	status = report->error->status;
 
@@ -333,9 +335,9 @@ answers_probe(const rc_call_report *report)
 }
 
 void
-htable_activity_call(Oid serverid, const rc_call_report *report)
+htable_activity_count_rpc(Oid serverid, const rc_call_report *report)
 {
-	SessionServer *entry = find_session_server(serverid, report->server);
+	SessionServerStats *entry = find_session_server(serverid, report->server);
 
 	if (entry != NULL)
 	{
@@ -343,21 +345,21 @@ htable_activity_call(Oid serverid, const rc_call_report *report)
 		add_to_counter(entry, report->kind == RC_WAIT_WRITE ? ROWS_WRITTEN : ROWS_READ, report->rows);
 		add_to_counter(entry, BYTES_SENT, report->sent);
 		add_to_counter(entry, BYTES_RECEIVED, report->received);
-		add_to_counter(entry, wait_counter(report->kind), report->waited);
-		if (report->error != NULL && !answers_probe(report))
+		add_to_counter(entry, counter_for_wait_kind(report->kind), report->waited);
+		if (report->error != NULL && !is_expected_probe_failure(report))
 		{
 			add_to_counter(entry, report->again ? RETRIES : ERRORS, 1);
 			record_error(entry->stats, report->error);
 		}
 	}
 	if (htable_log_min_duration >= 0 && report->waited >= htable_log_min_duration)
-		log_call(report);
+		log_rpc_duration(report);
 }
 
 void
-htable_activity_link(Oid serverid, const rc_server_name *server, bool up, int64 waited)
+htable_activity_count_connection(Oid serverid, const rc_server_name *server, bool up, int64 waited)
 {
-	SessionServer *entry = find_session_server(serverid, server);
+	SessionServerStats *entry = find_session_server(serverid, server);
 
 	if (entry == NULL || (!up && entry->connections == 0))
 		return;
@@ -379,7 +381,7 @@ htable_activity_link(Oid serverid, const rc_server_name *server, bool up, int64 
 
 /* May the current role see the last errors?  HBase's messages may contain row keys, including those of other users. */
 static bool
-may_see_errors(void)
+role_may_see_last_errors(void)
 {
 	return !is_shared || has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_STATS);
 }
@@ -396,7 +398,7 @@ put_stats_row(ReturnSetInfo *rsinfo, const ServerStats *stats, const char *serve
 	values[n++] = Int32GetDatum(stats->server.port);
 	for (int i = 0; i < COUNTERS; i++)
 		values[n++] = Int64GetDatum((int64) pg_atomic_read_u64((pg_atomic_uint64 *) &stats->counters[i]));
-	nulls[n] = nulls[n + 1] = stats->error_at == 0 || !may_see_errors();
+	nulls[n] = nulls[n + 1] = stats->error_at == 0 || !role_may_see_last_errors();
 	if (!nulls[n])
 	{
 		values[n] = CStringGetTextDatum(htable_host_text(stats->error));

@@ -12,15 +12,15 @@
 #include "storage/fd.h"
 
 /* Number of file descriptors left to PostgreSQL and other extensions; at most half of the external descriptors. */
-#define RESERVED_FDS	32
+#define FDS_RESERVED_FOR_POSTGRES	32
 
 /* Time without a call after which a connection is closed, as hbase.ipc.client.connection.minIdleTimeBeforeClose. */
-#define IDLE_TIMEOUT_MS	120000
+#define IDLE_CONNECTION_TIMEOUT_MS	120000
 
 static dlist_head holders = DLIST_STATIC_INIT(holders);
 
 void
-htable_descriptors_join(HtableDescriptorHolder *holder, rc_client *client)
+htable_descriptors_register_client(HtableFdHolder *holder, rc_client *client)
 {
 	Assert(holder->client == NULL);
 	holder->client = client;
@@ -28,7 +28,7 @@ htable_descriptors_join(HtableDescriptorHolder *holder, rc_client *client)
 }
 
 void
-htable_descriptors_leave(HtableDescriptorHolder *holder)
+htable_descriptors_unregister_client(HtableFdHolder *holder)
 {
 	if (holder->client != NULL)
 		dlist_delete(&holder->node);
@@ -36,13 +36,13 @@ htable_descriptors_leave(HtableDescriptorHolder *holder)
 }
 
 /*
- * Is a descriptor free beyond the reserve?  PostgreSQL does not tell how many are left, so they are acquired and
- * released.
+ * Is a file descriptor free beyond those reserved for PostgreSQL? It does not tell how many are left, so they are
+ * acquired and released to find out.
  */
 static bool
-has_reserve(void)
+has_free_fd_beyond_reserve(void)
 {
-	int			wanted = Min(RESERVED_FDS, max_safe_fds / 3 / 2) + 1;
+	int			wanted = Min(FDS_RESERVED_FOR_POSTGRES, max_safe_fds / 3 / 2) + 1;
 	int			taken = 0;
 
 	while (taken < wanted && AcquireExternalFD())
@@ -54,14 +54,14 @@ has_reserve(void)
 
 /* Returns the client with the longest-idle connection, or NULL if no connection became idle before this time. */
 static rc_client *
-longest_idle(int64 before)
+client_with_longest_idle_socket(int64 before)
 {
 	rc_client  *found = NULL;
 	dlist_iter	iter;
 
 	dlist_foreach(iter, &holders)
 	{
-		rc_client  *client = dlist_container(HtableDescriptorHolder, node, iter.cur)->client;
+		rc_client  *client = dlist_container(HtableFdHolder, node, iter.cur)->client;
 
 		if (rc_client_idle_since(client) < before)
 		{
@@ -73,19 +73,19 @@ longest_idle(int64 before)
 }
 
 static bool
-close_longest_idle(int64 before)
+close_longest_idle_connection(int64 before)
 {
-	rc_client  *client = longest_idle(before);
+	rc_client  *client = client_with_longest_idle_socket(before);
 
 	return client != NULL && rc_client_close_idle(client);
 }
 
 /*
- * Reads the outstanding responses of the other clients.  The connections of a paused cursor stay busy until that is
- * done.
+ * Reads the outstanding responses of all clients but `asker`, so that their connections become idle and can be closed.
+ * Those of a paused cursor would otherwise stay busy.
  */
 static void
-drain_others(const HtableDescriptorHolder *asker)
+drain_responses_of_other_clients(const HtableFdHolder *asker)
 {
 	static bool draining = false;
 	dlist_iter	iter;
@@ -96,19 +96,19 @@ drain_others(const HtableDescriptorHolder *asker)
 	dlist_foreach(iter, &holders)
 	{
 		if (asker == NULL || iter.cur != &asker->node)
-			rc_client_drain(dlist_container(HtableDescriptorHolder, node, iter.cur)->client);
+			rc_client_drain(dlist_container(HtableFdHolder, node, iter.cur)->client);
 	}
 	draining = false;
 }
 
 bool
-htable_descriptors_acquire(const HtableDescriptorHolder *asker, bool can_wait)
+htable_descriptors_acquire(const HtableFdHolder *asker, bool can_wait)
 {
-	while (!has_reserve())
+	while (!has_free_fd_beyond_reserve())
 	{
-		if (longest_idle(PG_INT64_MAX) == NULL)
-			drain_others(asker);
-		if (!close_longest_idle(PG_INT64_MAX))
+		if (client_with_longest_idle_socket(PG_INT64_MAX) == NULL)
+			drain_responses_of_other_clients(asker);
+		if (!close_longest_idle_connection(PG_INT64_MAX))
 			return !can_wait && AcquireExternalFD();
 	}
 	return AcquireExternalFD();
@@ -117,6 +117,6 @@ htable_descriptors_acquire(const HtableDescriptorHolder *asker, bool can_wait)
 void
 htable_descriptors_close_unused(int64 now)
 {
-	while (close_longest_idle(now - IDLE_TIMEOUT_MS))
+	while (close_longest_idle_connection(now - IDLE_CONNECTION_TIMEOUT_MS))
 		;
 }

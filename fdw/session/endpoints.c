@@ -10,7 +10,7 @@
 #include "miscadmin.h"
 
 /* How long the presence or absence of an endpoint is cached. */
-#define ENDPOINT_LIFETIME_MS	60000
+#define ENDPOINT_CACHE_TTL_MS	60000
 
 struct HtableEndpoint
 {
@@ -18,16 +18,17 @@ struct HtableEndpoint
 	int64		until;			/* Expiry time, in ms of the connection's clock. */
 };
 
-typedef struct EndpointsEntry
+typedef struct TableEndpointCacheEntry
 {
 	char	   *table_name;		/* Must be the first field, for htable_cache_enter. */
 	struct HtableEndpoint endpoints[HTABLE_ENDPOINT_KINDS];
-} EndpointsEntry;
+} TableEndpointCacheEntry;
 
 static struct HtableEndpoint *
-find_endpoint(HtableConnection *connection, const char *table_name, HtableEndpointKind kind)
+find_cached_endpoint_state(HtableConnection *connection, const char *table_name, HtableEndpointKind kind)
 {
-	EndpointsEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_ENDPOINTS, table_name, sizeof(EndpointsEntry));
+	TableEndpointCacheEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_ENDPOINTS, table_name,
+														sizeof(TableEndpointCacheEntry));
 
 	return &entry->endpoints[kind];
 }
@@ -35,7 +36,7 @@ find_endpoint(HtableConnection *connection, const char *table_name, HtableEndpoi
 bool
 htable_endpoint_is_known(HtableConnection *connection, const char *table_name, HtableEndpointKind kind, bool *there)
 {
-	const struct HtableEndpoint *endpoint = find_endpoint(connection, table_name, kind);
+	const struct HtableEndpoint *endpoint = find_cached_endpoint_state(connection, table_name, kind);
 
 	*there = endpoint->there;
 	return htable_session_now(connection) < endpoint->until;
@@ -44,25 +45,25 @@ htable_endpoint_is_known(HtableConnection *connection, const char *table_name, H
 void
 htable_endpoint_learn(HtableConnection *connection, const char *table_name, HtableEndpointKind kind, bool there)
 {
-	struct HtableEndpoint *endpoint = find_endpoint(connection, table_name, kind);
+	struct HtableEndpoint *endpoint = find_cached_endpoint_state(connection, table_name, kind);
 
 	endpoint->there = there;
-	endpoint->until = htable_session_now(connection) + ENDPOINT_LIFETIME_MS;
+	endpoint->until = htable_session_now(connection) + ENDPOINT_CACHE_TTL_MS;
 }
 
 void
 htable_endpoint_forget(HtableConnection *connection, const char *table_name, HtableEndpointKind kind)
 {
-	find_endpoint(connection, table_name, kind)->until = 0;
+	find_cached_endpoint_state(connection, table_name, kind)->until = 0;
 }
 
 /*
- * Sends actions that change nothing, and sets *failure to the error of one that fails.
- * Returns what is known of the endpoint.
+ * Sends actions that change nothing, and sets *failure to the error of one that fails. Returns whether they have shown
+ * the coprocessor endpoint to be present or absent.
  */
 static rc_endpoint_state
-probe_by_actions(HtableConnection *connection, const char *table_name, const rc_action *actions, int n,
-				 rc_error *failure)
+probe_endpoint_by_noop_actions(HtableConnection *connection, const char *table_name, const rc_action *actions, int n,
+							   rc_error *failure)
 {
 	volatile rc_endpoint_state endpoint = RC_ENDPOINT_UNKNOWN;
 	const rc_result *result;
@@ -91,7 +92,10 @@ probe_by_actions(HtableConnection *connection, const char *table_name, const rc_
 	return endpoint;
 }
 
-/* Given two adjacent actions without mutations to join atomically, the writer sends only its probe for the endpoint. */
+/*
+ * Passes two empty actions that must be applied atomically, so that the writer only tests for HBase's MultiRowMutation
+ * endpoint, and writes nothing.
+ */
 bool
 htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
 {
@@ -101,7 +105,8 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
 	};
 	rc_error	ignored;
 
-	return probe_by_actions(connection, table_name, actions, lengthof(actions), &ignored) == RC_ENDPOINT_ABSENT;
+	return probe_endpoint_by_noop_actions(connection, table_name, actions, lengthof(actions),
+										  &ignored) == RC_ENDPOINT_ABSENT;
 }
 
 /*
@@ -120,6 +125,6 @@ htable_write_is_refused(HtableConnection *connection, const char *table_name, rc
 		.value = htable_text_bytes("may this be written?"),.time_from = PG_INT64_MAX - 1,.time_to = PG_INT64_MAX
 	};
 	why->status = RC_OK;
-	(void) probe_by_actions(connection, table_name, &action, 1, why);
+	(void) probe_endpoint_by_noop_actions(connection, table_name, &action, 1, why);
 	return why->status != RC_OK;
 }

@@ -27,8 +27,8 @@ struct HtableHost
 	int			set_fd;			/* The epoll descriptor that `set` contains, or -1. */
 	Oid			serverid;
 	const char *shared_key;		/* Key of the cluster's location in shared memory; NULL if it is not shared. */
-	uint64		cluster_number; /* See htable_host_cluster_number. */
-	HtableDescriptorHolder descriptors;
+	uint64		cluster_number; /* Number that identifies the cluster in shared memory; 0 if nothing is shared. */
+	HtableFdHolder descriptors;
 	const char *login_key;		/* Key of the Kerberos tickets in shared memory; NULL if they are not shared. */
 	bool		has_cluster;	/* Without shared_key: `cluster` was located here, or received from another process. */
 	rc_cluster	cluster;
@@ -38,7 +38,7 @@ struct HtableHost
 static uint32 wait_events[RC_WAIT_KINDS];
 
 static void
-name_wait_events(void)
+register_wait_event_names(void)
 {
 	if (wait_events[RC_WAIT_QUORUM] != 0)
 		return;
@@ -83,7 +83,7 @@ host_realloc(void *ctx, void *ptr, size_t size)
 }
 
 static int64_t
-host_now(void *ctx)
+host_clock_ms(void *ctx)
 {
 	instr_time	now;
 
@@ -162,7 +162,7 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 
 	if (until != INT64_MAX)
 	{
-		int64		left = until - host_now(ctx);
+		int64		left = until - host_clock_ms(ctx);
 
 		timeout = left <= 0 ? 0 : (long) Min(left, INT_MAX);
 	}
@@ -187,8 +187,8 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 			ResetLatch(MyLatch);
 
 			/*
-			 * A scan of files must seek its row again after an interrupt, and parallel queries set the
-			 * latch all the time.
+			 * Interrupt a wait for file storage only for a real interrupt: the scan would have to seek its row again,
+			 * and parallel queries set the latch all the time.
 			 */
 			return kind != RC_WAIT_STORAGE || InterruptPending ? RC_INTERRUPTED : RC_OK;
 		}
@@ -196,13 +196,13 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 	return RC_OK;
 }
 
-/* Sleeps until a time in ms of host_now.  Only interrupts raise errors. */
+/* Sleeps until a time in ms of host_clock_ms.  Only interrupts raise errors. */
 void
 htable_host_pause(HtableHost *host, int64 until)
 {
 	int64		left;
 
-	while ((left = until - host_now(host)) > 0)
+	while ((left = until - host_clock_ms(host)) > 0)
 	{
 		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
 						 (long) Min(left, INT_MAX), wait_events[RC_WAIT_BACKOFF]);
@@ -242,7 +242,7 @@ htable_host_run_aggregate(rc_aggregate *aggregate, rc_error *err)
 }
 
 static rc_shared
-host_shared_look(void *ctx, uint64_t stale, rc_cluster *cluster, uint64_t *generation)
+host_look_up_cluster_location(void *ctx, uint64_t stale, rc_cluster *cluster, uint64_t *generation)
 {
 	HtableHost *host = ctx;
 	uint64		found = 0;
@@ -262,7 +262,7 @@ host_shared_look(void *ctx, uint64_t stale, rc_cluster *cluster, uint64_t *gener
 }
 
 static void
-host_shared_publish(void *ctx, const rc_cluster *cluster, uint64_t *generation)
+host_publish_cluster_location(void *ctx, const rc_cluster *cluster, uint64_t *generation)
 {
 	HtableHost *host = ctx;
 	uint64		given = *generation;
@@ -278,7 +278,7 @@ host_shared_publish(void *ctx, const rc_cluster *cluster, uint64_t *generation)
 }
 
 static rc_shared
-host_login_look(void *ctx, uint64_t stale, char **text, uint64_t *generation)
+host_look_up_kerberos_tickets(void *ctx, uint64_t stale, char **text, uint64_t *generation)
 {
 	HtableHost *host = ctx;
 	uint64		found;
@@ -292,7 +292,7 @@ host_login_look(void *ctx, uint64_t stale, char **text, uint64_t *generation)
 }
 
 static void
-host_login_publish(void *ctx, const char *text, uint64_t *generation)
+host_publish_kerberos_tickets(void *ctx, const char *text, uint64_t *generation)
 {
 	HtableHost *host = ctx;
 	uint64		given = *generation;
@@ -303,29 +303,29 @@ host_login_publish(void *ctx, const char *text, uint64_t *generation)
 }
 
 static void *
-host_cache_lock(void *ctx, bool exclusive, uint64_t *cluster)
+host_lock_region_cache(void *ctx, bool exclusive, uint64_t *cluster)
 {
 	*cluster = ((HtableHost *) ctx)->cluster_number;
 	return *cluster != 0 ? htable_shared_regions_lock(exclusive) : NULL;
 }
 
 static void
-host_cache_unlock(void *ctx)
+host_unlock_region_cache(void *ctx)
 {
 	(void) ctx;
 	htable_shared_regions_unlock();
 }
 
 static void
-host_call_over(void *ctx, const rc_call_report *report)
+host_count_finished_rpc(void *ctx, const rc_call_report *report)
 {
-	htable_activity_call(((HtableHost *) ctx)->serverid, report);
+	htable_activity_count_rpc(((HtableHost *) ctx)->serverid, report);
 }
 
 static void
-host_link_changed(void *ctx, const rc_server_name *server, bool up, int64_t waited)
+host_count_connection_change(void *ctx, const rc_server_name *server, bool up, int64_t waited)
 {
-	htable_activity_link(((HtableHost *) ctx)->serverid, server, up, waited);
+	htable_activity_count_connection(((HtableHost *) ctx)->serverid, server, up, waited);
 }
 
 void
@@ -349,7 +349,7 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 {
 	HtableHost *host = MemoryContextAllocZero(context, sizeof(HtableHost));
 
-	name_wait_events();
+	register_wait_event_names();
 	htable_activity_attach();
 	host->serverid = serverid;
 	host->context = context;
@@ -359,7 +359,7 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.realloc = host_realloc;
 	host->hooks.free = htable_memory_free;
 	host->hooks.wait = host_wait;
-	host->hooks.now = host_now;
+	host->hooks.now = host_clock_ms;
 	host->hooks.log = host_log;
 	host->hooks.fd_acquire = host_fd_acquire;
 	host->hooks.fd_release = host_fd_release;
@@ -367,16 +367,16 @@ htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions 
 	host->hooks.file_read = host_file_read;
 	host->hooks.file_close = host_file_close;
 	host->shared_key = options->storage == NULL ? htable_shared_cluster_key(options) : NULL;
-	host->hooks.shared_look = host_shared_look;
-	host->hooks.shared_publish = host_shared_publish;
+	host->hooks.shared_look = host_look_up_cluster_location;
+	host->hooks.shared_publish = host_publish_cluster_location;
 	host->cluster_number = options->storage == NULL ? htable_shared_regions_attach(host->shared_key) : 0;
-	host->hooks.cache_lock = host_cache_lock;
-	host->hooks.cache_unlock = host_cache_unlock;
+	host->hooks.cache_lock = host_lock_region_cache;
+	host->hooks.cache_unlock = host_unlock_region_cache;
 	host->login_key = htable_shared_login_key(options);
-	host->hooks.login_look = host_login_look;
-	host->hooks.login_publish = host_login_publish;
-	host->hooks.call_over = host_call_over;
-	host->hooks.link_changed = host_link_changed;
+	host->hooks.login_look = host_look_up_kerberos_tickets;
+	host->hooks.login_publish = host_publish_kerberos_tickets;
+	host->hooks.call_over = host_count_finished_rpc;
+	host->hooks.link_changed = host_count_connection_change;
 	return host;
 }
 
@@ -390,9 +390,9 @@ void
 htable_host_set_client(HtableHost *host, rc_client *client)
 {
 	if (client != NULL)
-		htable_descriptors_join(&host->descriptors, client);
+		htable_descriptors_register_client(&host->descriptors, client);
 	else
-		htable_descriptors_leave(&host->descriptors);
+		htable_descriptors_unregister_client(&host->descriptors);
 }
 
 uint64

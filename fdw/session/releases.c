@@ -42,7 +42,7 @@ htable_servers_can(HtableConnection *connection, const char *table_name, rc_capa
 
 /* Returns the start key of each range.  A range without a lower bound begins with the smallest possible row key. */
 static rc_bytes *
-first_keys(const rc_range *ranges, size_t n)
+start_keys_of_ranges(const rc_range *ranges, size_t n)
 {
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * Max(n, 1), MCXT_ALLOC_HUGE);
 
@@ -52,12 +52,12 @@ first_keys(const rc_range *ranges, size_t n)
 }
 
 bool
-htable_releases_filter_exactly(HtableConnection *connection, const char *table_name, const rc_read *read)
+htable_servers_filter_correctly(HtableConnection *connection, const char *table_name, const rc_read *read)
 {
 	int			n = Max((int) read->nranges, 1);
 
 	return memchr(htable_servers_can(connection, table_name, RC_CAN_FILTER_CONDITIONS,
-									 first_keys(read->ranges, read->nranges), n), false, n) == NULL;
+									 start_keys_of_ranges(read->ranges, read->nranges), n), false, n) == NULL;
 }
 
 /*
@@ -69,7 +69,7 @@ htable_releases_fit_read(HtableConnection *connection, const char *table_name, r
 {
 	if (!read->raw || read->max_versions == 1 ||
 		(read->filter.len == 0 && (!read->filter_ranges || read->nranges == 1)) ||
-		htable_releases_filter_exactly(connection, table_name, read))
+		htable_servers_filter_correctly(connection, table_name, read))
 		return;
 	read->filter = (rc_bytes) {NULL, 0};
 	read->filter_ranges = false;
@@ -78,8 +78,8 @@ htable_releases_fit_read(HtableConnection *connection, const char *table_name, r
 /* ---- the report ---- */
 
 static void
-report_regions(HtableConnection *connection, const char *table_name, rc_capability capability, const rc_bytes *keys,
-			   int n, const char *effect)
+notice_regions_on_old_servers(HtableConnection *connection, const char *table_name, rc_capability capability,
+							  const rc_bytes *keys, int n, const char *effect)
 {
 	const bool *present = htable_servers_can(connection, table_name, capability, keys, n);
 	int			lacking = 0;
@@ -94,7 +94,7 @@ report_regions(HtableConnection *connection, const char *table_name, rc_capabili
 }
 
 static rc_status
-ask_snapshot_ttl(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
+ask_if_snapshot_ttl_supported(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
 {
 	return rc_admin_can(admin, RC_CAN_SNAPSHOT_TTL, present, err);
 }
@@ -102,21 +102,23 @@ ask_snapshot_ttl(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
 void
 htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n)
 {
-	const rc_bytes *keys = first_keys(ranges, n);
+	const rc_bytes *keys = start_keys_of_ranges(ranges, n);
 	bool		present;
 	rc_error	ignored;
 
-	report_regions(connection, table_name, RC_CAN_FILTER_CONDITIONS, keys, n,
-				   htable_session_options(connection)->weak_write_check ?
-				   "They test one cell for each write. By the option \"weak_write_check\", "
-				   "an UPDATE or DELETE that compares several cells or a NULL can overwrite concurrent changes." :
-				   "They test one cell for each write. An UPDATE or DELETE that compares several cells "
-				   "or a NULL is refused, unless the server option \"weak_write_check\" is on.");
-	report_regions(connection, table_name, RC_CAN_BATCH_CONDITIONS, keys, n,
-				   "Each row with a condition takes a call of its own, counters are read before they are written, "
-				   "and COMMIT cannot write the rows of a region atomically.");
+	notice_regions_on_old_servers(connection, table_name, RC_CAN_FILTER_CONDITIONS, keys, n,
+								  htable_session_options(connection)->weak_write_check ?
+								  "They test one cell for each write. By the option \"weak_write_check\", "
+								  "an UPDATE or DELETE that compares several cells or a NULL can overwrite "
+								  "concurrent changes." :
+								  "They test one cell for each write. An UPDATE or DELETE that compares several cells "
+								  "or a NULL is refused, unless the server option \"weak_write_check\" is on.");
+	notice_regions_on_old_servers(connection, table_name, RC_CAN_BATCH_CONDITIONS, keys, n,
+								  "Each row with a condition takes a call of its own, counters are read "
+								  "before they are written, and COMMIT cannot write the rows of a region atomically.");
 	/* Tables are read and written without the master, so the check does not wait long for it. */
-	if (htable_master_ask(connection, ask_snapshot_ttl, NULL, htable_session_connect_timeout(connection), &present,
+	if (htable_master_ask(connection, ask_if_snapshot_ttl_supported, NULL,
+						  htable_session_connect_timeout(connection), &present,
 						  &ignored) == RC_OK && !present)
 		ereport(NOTICE,
 				(errmsg("the master is of a release before HBase %s", rc_capability_release(RC_CAN_SNAPSHOT_TTL)),

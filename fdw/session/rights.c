@@ -18,10 +18,10 @@
 #include "access/xact.h"
 
 /* How long the master's answer is cached if it showed no missing permission. */
-#define PERMISSION_LIFETIME_MS	(5 * 60 * 1000)
+#define PERMISSION_CACHE_TTL_MS	(5 * 60 * 1000)
 
 /* Time after which an unresponsive master is asked again, by callers that can do without an answer. */
-#define MASTER_RETRY_MS	30000
+#define MASTER_RETRY_INTERVAL_MS	30000
 
 /* A connection's cached HBase permissions for one foreign table, or for the cluster. */
 struct HtableRights
@@ -29,8 +29,8 @@ struct HtableRights
 	struct HtableRights *next;
 	Oid			relid;			/* The foreign table; InvalidOid in the entry for the cluster. */
 	bool		may_hide_cells;	/* Only in the cluster's entry: HBase may hide cells from users. */
-	char	   *hidden;			/* Text that names the unreadable families; NULL if all are readable. */
-	bool		unknown;		/* The master did not answer. */
+	char	   *unreadable_families;			/* Text that names the unreadable families; NULL if all are readable. */
+	bool		master_was_silent;		/* The master did not answer. */
 	int64		asked_at;		/* Time of the last request, in ms of the connection's clock. */
 	TimestampTz statement;		/* Start time of the statement that asked; 0 if the entry is invalid. */
 };
@@ -43,11 +43,11 @@ typedef struct PermissionQuery
 	rc_column  *columns;
 	bool	   *permitted;
 	int			n;
-	bool		unknown;		/* The master did not answer, so `permitted` is assumed to be all true. */
+	bool		master_was_silent;		/* The master did not answer, so `permitted` is assumed to be all true. */
 } PermissionQuery;
 
 static void
-init_query(PermissionQuery *q, HtableConnection *connection, const HtableMapping *mapping)
+init_permission_query(PermissionQuery *q, HtableConnection *connection, const HtableMapping *mapping)
 {
 	int			capacity = Max(mapping->natts, mapping->nfamilies) + 2;
 
@@ -56,12 +56,12 @@ init_query(PermissionQuery *q, HtableConnection *connection, const HtableMapping
 	q->columns = palloc0(sizeof(rc_column) * capacity);
 	q->permitted = palloc0(sizeof(bool) * capacity);
 	q->n = 0;
-	q->unknown = false;
+	q->master_was_silent = false;
 }
 
 /* Asks the master for the permissions.  No answer is an error if partial_reads is "error", and otherwise a warning. */
 static void
-run_query(PermissionQuery *q)
+ask_master_for_permissions(PermissionQuery *q)
 {
 	rc_error	err;
 
@@ -74,18 +74,19 @@ run_query(PermissionQuery *q)
 			 errmsg("it is not known whether HBase shows the user all of table \"%s\"", q->mapping->table_name),
 			 errdetail_internal("%s", htable_host_text(err.message))));
 	memset(q->permitted, true, sizeof(bool) * q->n);
-	q->unknown = true;
+	q->master_was_silent = true;
 }
 
 /* May the user read all declared columns of the family, and the row marker, which every row has? */
 static bool
-columns_suffice(HtableConnection *connection, const HtableMapping *mapping, rc_bytes family, bool *unknown)
+may_read_all_declared_columns(HtableConnection *connection, const HtableMapping *mapping,
+							  rc_bytes family, bool *master_was_silent)
 {
 	PermissionQuery q;
 
 	if (!mapping->has_marker || mapping->options->shape != HTABLE_SHAPE_ROW)
 		return false;
-	init_query(&q, connection, mapping);
+	init_permission_query(&q, connection, mapping);
 	q.columns[q.n++] = (rc_column) {.family = mapping->marker_family,.qualifier = mapping->marker_qualifier};
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -98,8 +99,8 @@ columns_suffice(HtableConnection *connection, const HtableMapping *mapping, rc_b
 		if (column->kind == HTABLE_COLUMN_CELL)
 			q.columns[q.n++] = (rc_column) {.family = family,.qualifier = column->qualifier};
 	}
-	run_query(&q);
-	*unknown |= q.unknown;
+	ask_master_for_permissions(&q);
+	*master_was_silent |= q.master_was_silent;
 	for (int i = 0; i < q.n; i++)
 	{
 		if (!q.permitted[i])
@@ -115,19 +116,20 @@ fetch_permissions(struct HtableRights *rights, HtableConnection *connection, con
 	StringInfoData words;
 	PermissionQuery q;
 
-	init_query(&q, connection, mapping);
+	init_permission_query(&q, connection, mapping);
 	for (int i = 0; i < mapping->nfamilies; i++)
 		q.columns[q.n++] = (rc_column) {.family = mapping->families[i],.any_qualifier = true};
 	/* A foreign table that declares no column family shows all of them. */
 	if (q.n == 0)
 		q.columns[q.n++] = (rc_column) {.any_qualifier = true};
-	run_query(&q);
+	ask_master_for_permissions(&q);
 	initStringInfo(&words);
 	for (int i = 0; i < q.n; i++)
 	{
 		rc_bytes	family = q.columns[i].family;
 
-		if (q.permitted[i] || (family.len > 0 && columns_suffice(connection, mapping, family, &q.unknown)))
+		if (q.permitted[i] ||
+			(family.len > 0 && may_read_all_declared_columns(connection, mapping, family, &q.master_was_silent)))
 			continue;
 		if (words.len > 0)
 			appendStringInfoString(&words, ", ");
@@ -136,16 +138,17 @@ fetch_permissions(struct HtableRights *rights, HtableConnection *connection, con
 		else
 			appendStringInfo(&words, "column family \"%s\"", htable_show_bytes((const char *) family.data, family.len));
 	}
-	if (rights->hidden != NULL)
-		pfree(rights->hidden);
-	rights->hidden = words.len > 0 ? MemoryContextStrdup(htable_session_context(connection), words.data) : NULL;
-	rights->unknown = q.unknown;
+	if (rights->unreadable_families != NULL)
+		pfree(rights->unreadable_families);
+	rights->unreadable_families = words.len > 0 ?
+		MemoryContextStrdup(htable_session_context(connection), words.data) : NULL;
+	rights->master_was_silent = q.master_was_silent;
 	rights->asked_at = htable_session_now(connection);
 	rights->statement = GetCurrentStatementStartTimestamp();
 }
 
 static struct HtableRights *
-get_rights(HtableConnection *connection, Oid relid)
+find_or_add_permission_entry(HtableConnection *connection, Oid relid)
 {
 	struct HtableRights **all = htable_session_rights(connection);
 	struct HtableRights *rights = *all;
@@ -174,34 +177,35 @@ htable_rights_forget(struct HtableRights *rights, Oid relid)
  * since.
  */
 static bool
-is_cache_valid(const struct HtableRights *rights, HtableConnection *connection)
+cached_permissions_are_valid(const struct HtableRights *rights, HtableConnection *connection)
 {
-	if (rights->statement == 0 || htable_session_now(connection) - rights->asked_at > PERMISSION_LIFETIME_MS)
+	if (rights->statement == 0 || htable_session_now(connection) - rights->asked_at > PERMISSION_CACHE_TTL_MS)
 		return false;
-	return rights->statement == GetCurrentStatementStartTimestamp() || (rights->hidden == NULL && !rights->unknown);
+	return rights->statement == GetCurrentStatementStartTimestamp() ||
+		(rights->unreadable_families == NULL && !rights->master_was_silent);
 }
 
 bool
 htable_cluster_may_hide_cells(HtableConnection *connection, int timeout)
 {
-	struct HtableRights *cluster = get_rights(connection, InvalidOid);
+	struct HtableRights *cluster = find_or_add_permission_entry(connection, InvalidOid);
 	int64		age = htable_session_now(connection) - cluster->asked_at;
 	rc_error	ignored;
 
 	if (cluster->statement != 0 &&
-		(cluster->unknown ? cluster->statement == GetCurrentStatementStartTimestamp() ||
-		 (timeout > 0 && age <= MASTER_RETRY_MS) :
-		 age <= PERMISSION_LIFETIME_MS))
+		(cluster->master_was_silent ? cluster->statement == GetCurrentStatementStartTimestamp() ||
+		 (timeout > 0 && age <= MASTER_RETRY_INTERVAL_MS) :
+		 age <= PERMISSION_CACHE_TTL_MS))
 		return cluster->may_hide_cells;
 	cluster->may_hide_cells = true;
-	cluster->unknown = !htable_master_hides_cells(connection, timeout, &cluster->may_hide_cells, &ignored);
+	cluster->master_was_silent = !htable_master_hides_cells(connection, timeout, &cluster->may_hide_cells, &ignored);
 	cluster->asked_at = htable_session_now(connection);
 	cluster->statement = GetCurrentStatementStartTimestamp();
 	return cluster->may_hide_cells;
 }
 
 void
-htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, bool decides)
+htable_check_read_permissions(HtableConnection *connection, const HtableMapping *mapping, bool decides)
 {
 	bool		refuse = decides || mapping->options->partial_reads == HTABLE_PARTIAL_READS_ERROR;
 	struct HtableRights *rights;
@@ -213,17 +217,17 @@ htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, 
 		(mapping->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW && !decides) ||
 		!htable_cluster_may_hide_cells(connection, 0))
 		return;
-	rights = get_rights(connection, mapping->relid);
-	known = is_cache_valid(rights, connection);
+	rights = find_or_add_permission_entry(connection, mapping->relid);
+	known = cached_permissions_are_valid(rights, connection);
 	if (!known)
 		fetch_permissions(rights, connection, mapping);
 	/* A join may rescan the table for each outer row, but one WARNING is enough. */
-	if (rights->hidden == NULL || (known && !refuse))
+	if (rights->unreadable_families == NULL || (known && !refuse))
 		return;
 	ereport(refuse ? ERROR : WARNING,
 			(errcode(refuse ? ERRCODE_INSUFFICIENT_PRIVILEGE : ERRCODE_WARNING),
 			 errmsg("HBase does not show the user all of table \"%s\"", mapping->table_name),
-			 errdetail("There is no permission to read %s.", rights->hidden),
+			 errdetail("There is no permission to read %s.", rights->unreadable_families),
 			 decides ? errhint("Grant the read permission in HBase. "
 							   "Without it, cells that the user cannot see would be overwritten.") :
 			 errhint("Grant the permission in HBase. Set the option \"partial_reads\" to \"allow\" to read only "

@@ -9,7 +9,7 @@
 
 /* Loads the library htable_secure on first use.  Raises 58P01 if its file is missing. */
 static const struct rc_secure_library *
-load_library(void)
+load_security_library(void)
 {
 	static const struct rc_secure_library *library;
 
@@ -32,7 +32,7 @@ htable_secure_config(const HtableServerOptions *options, rc_security *security)
 	if (!kerberos && !options->tls)
 		return false;
 	*security = (rc_security) {
-		.library = load_library(),
+		.library = load_security_library(),
 		.kerberos = kerberos,
 		.keytab = options->keytab,
 		.principal = options->principal,
@@ -50,7 +50,7 @@ htable_secure_config(const HtableServerOptions *options, rc_security *security)
 
 /* Appends the connection's HBase user and Kerberos principal. */
 static void
-show_user(StringInfo out, const HtableServerOptions *options)
+append_user_and_principal(StringInfo out, const HtableServerOptions *options)
 {
 	if (options->user != NULL)
 		appendStringInfo(out, "user %s", options->user);
@@ -59,7 +59,7 @@ show_user(StringInfo out, const HtableServerOptions *options)
 }
 
 char *
-htable_secure_show(const HtableServerOptions *options, const rc_client *client)
+htable_describe_connection_security(const HtableServerOptions *options, const rc_client *client)
 {
 	rc_security_state state;
 	StringInfoData out;
@@ -67,7 +67,7 @@ htable_secure_show(const HtableServerOptions *options, const rc_client *client)
 	if (options->auth == HTABLE_AUTH_SIMPLE && !options->tls)
 		return NULL;
 	initStringInfo(&out);
-	show_user(&out, options);
+	append_user_and_principal(&out, options);
 	/* The first connection represents all of the client's, which differ only in their tickets. */
 	if (!rc_client_describe_link(client, 0, &state))
 		return out.data;

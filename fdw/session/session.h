@@ -46,23 +46,23 @@ extern void htable_shared_regions_unlock(void);
 
 /* ---- descriptors.c: the file descriptors of all clients of this backend ---- */
 
-typedef struct HtableDescriptorHolder
+typedef struct HtableFdHolder
 {
 	dlist_node	node;
-	rc_client  *client;			/* NULL unless the holder is registered by htable_descriptors_join. */
-} HtableDescriptorHolder;
+	rc_client  *client;			/* NULL unless the holder is registered by htable_descriptors_register_client. */
+} HtableFdHolder;
 
 /*
  * Register and unregister a client, whose idle connections may meanwhile be closed to free descriptors for other
  * clients.  These functions neither raise errors nor wait.
  */
-extern void htable_descriptors_join(HtableDescriptorHolder *holder, rc_client *client);
-extern void htable_descriptors_leave(HtableDescriptorHolder *holder);
+extern void htable_descriptors_register_client(HtableFdHolder *holder, rc_client *client);
+extern void htable_descriptors_unregister_client(HtableFdHolder *holder);
 
 /*
  * Reserves a file descriptor, as rc_host.fd_acquire.  `asker` may be NULL.  ReleaseExternalFD releases the descriptor.
  */
-extern bool htable_descriptors_acquire(const HtableDescriptorHolder *asker, bool can_wait);
+extern bool htable_descriptors_acquire(const HtableFdHolder *asker, bool can_wait);
 
 /* Closes the connections that have been idle for too long.  `now` is in ms of the clock rc_host.now. */
 extern void htable_descriptors_close_unused(int64 now);
@@ -75,8 +75,8 @@ extern void htable_activity_attach(void);
 /*
  * Count a finished call, and an opened or closed connection.  As hooks of rc_host, they neither raise errors nor wait.
  */
-extern void htable_activity_call(Oid serverid, const rc_call_report *report);
-extern void htable_activity_link(Oid serverid, const rc_server_name *server, bool up, int64 waited);
+extern void htable_activity_count_rpc(Oid serverid, const rc_call_report *report);
+extern void htable_activity_count_connection(Oid serverid, const rc_server_name *server, bool up, int64 waited);
 
 /* Stops counting calls that fail with this status as errors, until it is called again with RC_OK. */
 extern void htable_activity_expect(rc_status failure);
@@ -85,7 +85,10 @@ extern void htable_activity_expect(rc_status failure);
 
 typedef struct HtableHost HtableHost;
 
-/* Makes the host for a foreign server.  All memory of its client lies in a child of `context`. */
+/*
+ * Creates the hooks (memory, clock, waiting) that regionclient needs for one foreign server. All memory of the client
+ * lies in a child of `context`.
+ */
 extern HtableHost *htable_host_make(MemoryContext context, Oid serverid, const HtableServerOptions *options);
 extern const rc_host *htable_host_hooks(HtableHost *host);
 extern void htable_host_free(HtableHost *host);
@@ -108,8 +111,9 @@ extern rc_status htable_host_run_aggregate(rc_aggregate *aggregate, rc_error *er
 extern void htable_host_pause(HtableHost *host, int64 until);
 
 /*
- * Pass a cluster's location from the leader to a parallel worker, where sessions share no memory (before PostgreSQL
- * 17).  htable_host_get_cluster returns false if this process has not located the cluster, or shares the location.
+ * These pass a cluster's location from the leader to a parallel worker, where sessions share no memory (before
+ * PostgreSQL 17). htable_host_get_cluster returns false if this process has not located the cluster, or shares the
+ * location.
  */
 extern void htable_host_set_cluster(HtableHost *host, const rc_cluster *cluster);
 extern bool htable_host_get_cluster(const HtableHost *host, rc_cluster *cluster);
@@ -148,16 +152,16 @@ extern void htable_host_log(int elevel, int sqlstate, char *message, char *detai
 /* Returns a palloc'd copy of a server's text, in which bytes that are not valid text in this database are replaced. */
 extern char *htable_host_text(const char *text);
 
-/* Returns the words for a table in messages, or for a namespace, which is given as "name:". */
+/* Returns the phrase that names an HBase table in messages, or a namespace if `name` has the form "name:". */
 extern char *htable_host_subject(const char *name);
 
-/* Raises err as an ERROR with the SQLSTATE and words of docs/problems.md. */
+/* Raises a regionclient error as an ERROR, with the SQLSTATE and message that docs/problems.md lists. */
 extern void htable_host_raise(const rc_error *err, const char *server_name,
 							  const char *table_name) pg_attribute_noreturn();
 
 /* ---- session.c: connections of this backend ---- */
 
-/* Minimum default number of rows in a batch. */
+/* Lower bound of the default number of rows that are looked up or written in one batch. */
 #define HTABLE_LEAST_BATCH	1000
 
 typedef struct HtableConnection HtableConnection;
@@ -191,8 +195,9 @@ extern bool htable_session_can_connect(Oid serverid, Oid userid);
 extern void htable_session_release(HtableConnection *connection);
 
 /*
- * A function that needs an acquired connection only until it returns calls these around its work.  After an error
- * in between, the abort of the (sub)transaction releases the connection.  The calls must nest.
+ * A function that needs an acquired connection only until it returns calls htable_session_own before its work, and
+ * htable_session_release_owned after it. After an error in between, the abort of the (sub)transaction releases the
+ * connection. The calls must nest.
  */
 extern void htable_session_own(HtableConnection *connection);
 extern void htable_session_release_owned(HtableConnection *connection);
@@ -223,7 +228,7 @@ extern int	htable_session_connect_timeout(const HtableConnection *connection);
 /* Sets the client's deadline to shortly after statement_timeout expires. */
 extern void htable_session_set_deadline(HtableConnection *connection);
 
-/* Calls htable_host_raise with the connection's foreign server. */
+/* Raises a regionclient error as an ERROR that names the table and the connection's foreign server. */
 extern void htable_raise(const HtableConnection *connection, const char *table_name,
 						 const rc_error *err) pg_attribute_noreturn();
 
@@ -239,12 +244,12 @@ extern void htable_session_hurry(HtableConnection *connection, int timeout_ms);
 /* Kinds of entries that a connection caches for each HBase table.  The named file defines the entry and its expiry. */
 typedef enum HtableCacheKind
 {
-	HTABLE_CACHE_FAMILIES,		/* tablefamilies.c */
-	HTABLE_CACHE_ENDPOINTS,		/* endpoints.c */
-	HTABLE_CACHE_INDEXES,		/* index.c */
-	HTABLE_CACHE_SIZES,			/* sizes.c */
-	HTABLE_CACHE_SIZING,		/* sizes.c: one entry for the whole cluster, named "" */
-	HTABLE_CACHE_PHOENIX,		/* definition_cache.c */
+	HTABLE_CACHE_FAMILIES,		/* Column family descriptors (tablefamilies.c). */
+	HTABLE_CACHE_ENDPOINTS,		/* Which coprocessor endpoints the table has (endpoints.c). */
+	HTABLE_CACHE_INDEXES,		/* Whether a secondary index may be read (index.c). */
+	HTABLE_CACHE_SIZES,			/* Regions and size estimates (sizes.c). */
+	HTABLE_CACHE_SIZING,		/* State of size estimation for the whole cluster, named "" (sizes.c). */
+	HTABLE_CACHE_PHOENIX,		/* The table's definition in Phoenix's catalog (definition_cache.c). */
 	HTABLE_CACHE_KINDS
 } HtableCacheKind;
 
@@ -272,7 +277,7 @@ extern bool htable_session_transaction_has_written(void);
 /* Notes that a statement has written rows, so that a ROLLBACK reports that they remain in HBase. */
 extern void htable_session_leaves_rows(void);
 
-/* Test and clear the flag that htable_session_leaves_rows sets. */
+/* These test and clear the flag that the transaction has written rows that a ROLLBACK leaves in HBase. */
 extern bool htable_session_has_left_rows(void);
 extern void htable_session_forget_left_rows(void);
 
@@ -300,7 +305,10 @@ typedef enum HtableEndpointKind
 #define HTABLE_ROWS_CLASS		"org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint"
 #define HTABLE_AGGREGATE_CLASS	"org.apache.hadoop.hbase.coprocessor.AggregateImplementation"
 
-/* Probes the table's first region.  Returns true only if the user certainly cannot call HTABLE_ENDPOINT_ROWS there. */
+/*
+ * Probes the table's first region. Returns true only if the user certainly cannot call HBase's MultiRowMutationService
+ * there.
+ */
 extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name);
 
 /*
@@ -336,7 +344,7 @@ extern bool *htable_servers_can(HtableConnection *connection, const char *table_
 extern void htable_releases_fit_read(HtableConnection *connection, const char *table_name, rc_read *read);
 
 /* Do the ranges of a read begin on servers of HBase 2.3 or later, whose filters have no known faults? */
-extern bool htable_releases_filter_exactly(HtableConnection *connection, const char *table_name, const rc_read *read);
+extern bool htable_servers_filter_correctly(HtableConnection *connection, const char *table_name, const rc_read *read);
 
 /* Reports in NOTICEs which capabilities the master lacks, and the region servers on which these ranges begin. */
 extern void htable_releases_report(HtableConnection *connection, const char *table_name, const rc_range *ranges, int n);
@@ -394,8 +402,8 @@ extern bool htable_master_hides_cells(HtableConnection *connection, int timeout,
 extern rc_server_list *htable_master_servers(HtableConnection *connection);
 
 /*
- * A change of a table that the master carries out.  `run` makes one attempt, as an HtableQuestion does.  An error comes
- * with the WARNING remains[stage], unless that is NULL, which describes the state in which the table may be left.
+ * A DDL operation on a table, which the master carries out. `run` makes one attempt at it. If it fails at some stage,
+ * the WARNING remains[stage], unless NULL, describes the state in which the table may be left.
  */
 typedef struct HtableTableChange
 {
@@ -406,8 +414,8 @@ typedef struct HtableTableChange
 } HtableTableChange;
 
 /*
- * Carries out a change.  Errors name the table, or the namespace if it is given as "name:", and come with the change's
- * WARNING.
+ * Has the master carry out a DDL operation. Errors name the table, or the namespace if it is given as "name:", and may
+ * come with a WARNING about the state in which it is left.
  */
 extern void htable_master_change(HtableConnection *connection, const char *table_name,
 								 const HtableTableChange *change, void *what);
@@ -426,7 +434,7 @@ extern bool htable_secure_config(const HtableServerOptions *options, rc_security
 /*
  * Returns a text for EXPLAIN with the client's HBase user and transport protection, or NULL without Kerberos and TLS.
  */
-extern char *htable_secure_show(const HtableServerOptions *options, const rc_client *client);
+extern char *htable_describe_connection_security(const HtableServerOptions *options, const rc_client *client);
 
 /* ---- storage_config.c: HDFS and S3 ---- */
 
@@ -442,7 +450,7 @@ extern rc_storage_config *htable_storage_config(const HtableServerOptions *optio
  * Always raises an error if `decides`, which means that a write depends on the read.  Errors: 42501, and failures of
  * the request to the master.
  */
-extern void htable_rights_check(HtableConnection *connection, const HtableMapping *mapping, bool decides);
+extern void htable_check_read_permissions(HtableConnection *connection, const HtableMapping *mapping, bool decides);
 
 /* Raises 42501 if the user may not write all of these columns. */
 extern void htable_rights_check_write(HtableConnection *connection, const char *table_name,

@@ -3,9 +3,9 @@
  *		Caches in shared memory, through which one session passes answers from HBase on to the others.
  *
  * A session that finds no answer claims the entry.  The claim ends when the answer is published, the session ends, or
- * CLAIM_TIMEOUT_MS have passed; a claim for a cluster's location also ends with a query cancel.  So a stuck session
- * delays the others by at most that time, and at most their own connect_timeout.  Entries are few and of fixed size;
- * the least recently used one is evicted, which costs its users one request.
+ * WAIT_FOR_OTHER_SESSION_MAX_MS have passed; a claim for a cluster's location also ends with a query cancel.  So a
+ * stuck session delays the others by at most that time, and at most their own connect_timeout.  Entries are few and of
+ * fixed size; the least recently used one is evicted, which costs its users one request.
  *
  * The lock is held only for copying: nothing here raises an error or waits while holding it.
  */
@@ -17,13 +17,13 @@
 #include "storage/lwlock.h"
 #include "utils/timestamp.h"
 
-/* Maximum time that other sessions wait for the session that has claimed an entry. */
-#define CLAIM_TIMEOUT_MS	10000
+/* Maximum time that other sessions wait for the session that is asking HBase to fill a shared cache entry. */
+#define WAIT_FOR_OTHER_SESSION_MAX_MS	10000
 
-typedef struct SharedEntry
+typedef struct SharedCacheEntry
 {
 	char		key[HTABLE_SHARED_KEY]; /* Empty string if the entry is free. */
-	/* ID of the key; random, since other segments that store it may outlive this segment. */
+	/* Number that stands for the key; random, since other segments that store it may outlive this segment. */
 	uint64		number;
 	Size		len;			/* Bytes in `answer`; 0 if there is none. */
 	uint64		generation;		/* Version of the answer; unique, and never 0. */
@@ -31,41 +31,41 @@ typedef struct SharedEntry
 	TimestampTz claimed_until;
 	uint64		last_used;		/* SharedState.clock at the last use, for LRU eviction. */
 	char		answer[FLEXIBLE_ARRAY_MEMBER];	/* Is 8-byte aligned, because it follows a uint64. */
-} SharedEntry;
+} SharedCacheEntry;
 
 typedef struct SharedState
 {
 	LWLock		lock;
 	uint64		generation;		/* The last generation that was assigned to an answer. */
-	uint64		clock;			/* Logical clock for SharedEntry.last_used. */
+	uint64		clock;			/* Logical clock for SharedCacheEntry.last_used. */
 	char		entries[FLEXIBLE_ARRAY_MEMBER];
 } SharedState;
 
-#define ENTRIES_OFFSET	MAXALIGN(offsetof(SharedState, entries))
+#define FIRST_ENTRY_OFFSET_BYTES	MAXALIGN(offsetof(SharedState, entries))
 
-/* The cache whose segment is being attached; serves as an argument of state_init. */
+/* The cache whose segment is being attached; serves as an argument of init_shared_cache_segment. */
 static const HtableShared *attaching;
 
 static Size
 size_of_entry(const HtableShared *shared)
 {
-	return MAXALIGN(offsetof(SharedEntry, answer) + shared->size);
+	return MAXALIGN(offsetof(SharedCacheEntry, answer) + shared->size);
 }
 
 static Size
 segment_size(const HtableShared *shared)
 {
-	return ENTRIES_OFFSET + shared->nentries * size_of_entry(shared);
+	return FIRST_ENTRY_OFFSET_BYTES + shared->nentries * size_of_entry(shared);
 }
 
-static SharedEntry *
+static SharedCacheEntry *
 entry_at(const HtableShared *shared, int i)
 {
-	return (SharedEntry *) ((char *) shared->state + ENTRIES_OFFSET + i * size_of_entry(shared));
+	return (SharedCacheEntry *) ((char *) shared->state + FIRST_ENTRY_OFFSET_BYTES + i * size_of_entry(shared));
 }
 
 static void
-state_init(void *ptr)
+init_shared_cache_segment(void *ptr)
 {
 	SharedState *new = ptr;
 
@@ -73,9 +73,12 @@ state_init(void *ptr)
 	compat_lwlock_init(&new->lock, "htable_fdw");
 }
 
-/* Exit callback: releases this session's claims, since shared memory is detached before connections are closed. */
+/*
+ * Exit callback: gives up the entries that this session was about to fill, since shared memory is detached before
+ * connections are closed.
+ */
 static void
-detach(int code, Datum arg)
+release_claims_at_exit(int code, Datum arg)
 {
 	HtableShared *shared = (HtableShared *) DatumGetPointer(arg);
 
@@ -97,16 +100,16 @@ htable_shared_attach(HtableShared *shared)
 	if (!IsUnderPostmaster || shared->state != NULL)
 		return shared->state != NULL;
 	attaching = shared;
-	shared->state = compat_shared_segment(shared->name, segment_size(shared), state_init);
+	shared->state = compat_shared_segment(shared->name, segment_size(shared), init_shared_cache_segment);
 	if (shared->state == NULL)
 		return false;
 	compat_lwlock_attach(&shared->state->lock, "htable_fdw");
-	before_shmem_exit(detach, PointerGetDatum(shared));
+	before_shmem_exit(release_claims_at_exit, PointerGetDatum(shared));
 	return true;
 }
 
 /* Returns the entry with this key, or NULL.  The caller must hold the lock. */
-static SharedEntry *
+static SharedCacheEntry *
 find_entry(const HtableShared *shared, const char *key)
 {
 	Assert(LWLockHeldByMe(&shared->state->lock));
@@ -119,10 +122,10 @@ find_entry(const HtableShared *shared, const char *key)
 }
 
 /* Returns the entry with this key, and evicts the least recently used entry to create it if necessary. */
-static SharedEntry *
+static SharedCacheEntry *
 find_or_make_entry(const HtableShared *shared, const char *key)
 {
-	SharedEntry *entry = find_entry(shared, key);
+	SharedCacheEntry *entry = find_entry(shared, key);
 
 	if (entry != NULL)
 		return entry;
@@ -144,7 +147,7 @@ htable_shared_look(HtableShared *shared, const char *key, uint64 stale, void *an
 	SharedState *state = shared->state;
 	TimestampTz now = GetCurrentTimestamp();
 	rc_shared	result;
-	SharedEntry *entry;
+	SharedCacheEntry *entry;
 
 	if (state == NULL)
 		return RC_SHARED_UNKNOWN;
@@ -162,7 +165,7 @@ htable_shared_look(HtableShared *shared, const char *key, uint64 stale, void *an
 	else
 	{
 		entry->claimer_pid = MyProcPid;
-		entry->claimed_until = TimestampTzPlusMilliseconds(now, CLAIM_TIMEOUT_MS);
+		entry->claimed_until = TimestampTzPlusMilliseconds(now, WAIT_FOR_OTHER_SESSION_MAX_MS);
 		result = RC_SHARED_UNKNOWN;
 	}
 	LWLockRelease(&state->lock);
@@ -173,7 +176,7 @@ void
 htable_shared_publish(HtableShared *shared, const char *key, const void *answer, Size len, uint64 *generation)
 {
 	SharedState *state = shared->state;
-	SharedEntry *entry;
+	SharedCacheEntry *entry;
 
 	Assert(answer == NULL || len <= shared->size);
 	if (state == NULL)
@@ -197,7 +200,7 @@ htable_shared_publish(HtableShared *shared, const char *key, const void *answer,
 uint64
 htable_shared_number(HtableShared *shared, const char *key)
 {
-	SharedEntry *entry;
+	SharedCacheEntry *entry;
 	uint64		number;
 
 	if (shared->state == NULL)
@@ -211,15 +214,15 @@ htable_shared_number(HtableShared *shared, const char *key)
 }
 
 void
-htable_shared_forget(HtableShared *shared, const char *prefix, bool (*is_outdated) (const void *answer, double arg),
-					 double arg)
+htable_shared_drop_outdated(HtableShared *shared, const char *prefix,
+							bool (*is_outdated) (const void *answer, double arg), double arg)
 {
 	if (shared->state == NULL)
 		return;
 	LWLockAcquire(&shared->state->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < shared->nentries; i++)
 	{
-		SharedEntry *entry = entry_at(shared, i);
+		SharedCacheEntry *entry = entry_at(shared, i);
 
 		if (entry->len == 0 || strncmp(entry->key, prefix, strlen(prefix)) != 0 || !is_outdated(entry->answer, arg))
 			continue;

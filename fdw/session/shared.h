@@ -22,8 +22,8 @@ typedef struct HtableShared
 } HtableShared;
 
 /*
- * Maximum size of a shared table size (statistics/shared_size.c).  That cache is attached together with the clusters',
- * so that an abort can drop entries.
+ * Maximum bytes of one table size estimate in shared memory (statistics/shared_size.c). That cache is attached together
+ * with the cache of cluster locations, so that an abort can drop entries.
  */
 #define HTABLE_SHARED_SIZE_BYTES	(32 * 1024)
 
@@ -42,8 +42,8 @@ extern void htable_shared_publish(HtableShared *shared, const char *key, const v
 								  uint64 *generation);
 
 /*
- * Returns a number that stands for the key as long as it has an entry, and never for another.
- * 0 means that nothing is shared.
+ * Returns a number that identifies the key as long as it has a cache entry, and is never reused for another key.
+ * Returns 0 if nothing is shared.
  */
 extern uint64 htable_shared_number(HtableShared *shared, const char *key);
 
@@ -51,7 +51,7 @@ extern uint64 htable_shared_number(HtableShared *shared, const char *key);
  * Drops the answers whose keys begin with `prefix` and for which is_outdated returns true.  Neither function may raise
  * an error.
  */
-extern void htable_shared_forget(HtableShared *shared, const char *prefix,
-								 bool (*is_outdated) (const void *answer, double arg), double arg);
+extern void htable_shared_drop_outdated(HtableShared *shared, const char *prefix,
+										bool (*is_outdated) (const void *answer, double arg), double arg);
 
 #endif							/* HTABLE_SHARED_H */

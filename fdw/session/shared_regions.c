@@ -15,18 +15,18 @@
 #include "storage/lwlock.h"
 
 /* Size of the shared cache, enough for about 140 000 regions with keys of 12 bytes. */
-#define CACHE_BYTES		((Size) 16 * 1024 * 1024)
+#define REGION_CACHE_BYTES		((Size) 16 * 1024 * 1024)
 
-#define LOCK_NAME		"htable_fdw regions"
-#define CACHE_OFFSET	MAXALIGN(sizeof(LWLock))
+#define LWLOCK_TRANCHE_NAME		"htable_fdw regions"
+#define CACHE_OFFSET_IN_SEGMENT	MAXALIGN(sizeof(LWLock))
 
 static LWLock *lock = NULL;		/* Start of the segment, followed by the cache; NULL unless attached. */
 
 static void
-init_segment(void *memory)
+init_region_cache_segment(void *memory)
 {
-	compat_lwlock_init(memory, LOCK_NAME);
-	rc_shared_cache_init((char *) memory + CACHE_OFFSET, CACHE_BYTES - CACHE_OFFSET);
+	compat_lwlock_init(memory, LWLOCK_TRANCHE_NAME);
+	rc_shared_cache_init((char *) memory + CACHE_OFFSET_IN_SEGMENT, REGION_CACHE_BYTES - CACHE_OFFSET_IN_SEGMENT);
 }
 
 /*
@@ -34,7 +34,7 @@ init_segment(void *memory)
  * cache.
  */
 static void
-detach(int code, Datum arg)
+detach_region_cache_at_exit(int code, Datum arg)
 {
 	lock = NULL;
 }
@@ -46,11 +46,11 @@ htable_shared_regions_attach(const char *cluster_key)
 		return 0;
 	if (lock == NULL)
 	{
-		lock = compat_shared_segment("htable_fdw_regions", CACHE_BYTES, init_segment);
+		lock = compat_shared_segment("htable_fdw_regions", REGION_CACHE_BYTES, init_region_cache_segment);
 		if (lock == NULL)
 			return 0;
-		compat_lwlock_attach(lock, LOCK_NAME);
-		on_shmem_exit(detach, (Datum) 0);
+		compat_lwlock_attach(lock, LWLOCK_TRANCHE_NAME);
+		on_shmem_exit(detach_region_cache_at_exit, (Datum) 0);
 	}
 	return htable_shared_cluster_number(cluster_key);
 }
@@ -61,7 +61,7 @@ htable_shared_regions_lock(bool exclusive)
 	if (lock == NULL || !htable_enable_shared_cache)
 		return NULL;
 	LWLockAcquire(lock, exclusive ? LW_EXCLUSIVE : LW_SHARED);
-	return (char *) lock + CACHE_OFFSET;
+	return (char *) lock + CACHE_OFFSET_IN_SEGMENT;
 }
 
 void

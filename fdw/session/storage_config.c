@@ -10,7 +10,7 @@
 
 /* Loads the library htable_http on first use.  Raises 58P01 if its file is missing. */
 static const struct rc_http_library *
-load_library(void)
+load_http_library(void)
 {
 	static const struct rc_http_library *library;
 
@@ -44,7 +44,7 @@ htable_storage_config(const HtableServerOptions *options)
 		.tls_ca = options->tls_ca,
 		.tls_cert = options->tls_cert,
 		.tls_key = options->tls_key,
-		.http = remote ? load_library() : NULL
+		.http = remote ? load_http_library() : NULL
 	};
 	return config;
 }

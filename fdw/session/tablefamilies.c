@@ -12,21 +12,21 @@
 #include "session.h"
 
 /* Time after which an unresponsive master is asked again, by callers that can do without an answer. */
-#define MASTER_RETRY_MS	30000
+#define MASTER_RETRY_INTERVAL_MS	30000
 
 /* A connection's cached column families of one table. */
-typedef struct FamiliesEntry
+typedef struct FamilyCacheEntry
 {
 	char	   *table_name;		/* Must be the first field, for htable_cache_enter. */
 	const HtableFamilies *families; /* NULL if the families are not cached. */
 	rc_error	err;			/* Error of the last request; RC_OK if none was made. */
 	int64		asked_at;		/* Time of the last request, in ms of the connection's clock. */
 	bool		was_described;	/* The last request to the master succeeded. */
-} FamiliesEntry;
+} FamilyCacheEntry;
 
 /* Fetches the families from the master into `context`.  On failure returns NULL and sets entry->err. */
 static const HtableFamilies *
-fetch_families(HtableConnection *connection, FamiliesEntry *entry, int timeout, MemoryContext context)
+fetch_families_from_master(HtableConnection *connection, FamilyCacheEntry *entry, int timeout, MemoryContext context)
 {
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	rc_table_desc *desc = NULL;
@@ -34,7 +34,10 @@ fetch_families(HtableConnection *connection, FamiliesEntry *entry, int timeout, 
 
 	if (entry->was_described)
 		desc = htable_master_try_families(connection, entry->table_name, timeout, &entry->err);
-	/* The faster request reports a missing table as RC_ACCESS_DENIED, so confirm a denial by the full one. */
+	/*
+	 * The faster request for the families alone reports a missing table as RC_ACCESS_DENIED, so confirm a denial by
+	 * requesting the full descriptor.
+	 */
 	if (!entry->was_described || (desc == NULL && entry->err.status == RC_ACCESS_DENIED))
 		desc = htable_master_try_describe(connection, entry->table_name, timeout, &entry->err);
 	MemoryContextSwitchTo(caller);
@@ -52,7 +55,7 @@ fetch_families(HtableConnection *connection, FamiliesEntry *entry, int timeout, 
  * moment.
  */
 static bool
-worth_asking(HtableConnection *connection, const FamiliesEntry *entry)
+should_ask_master_again(HtableConnection *connection, const FamilyCacheEntry *entry)
 {
 	switch (entry->err.status)
 	{
@@ -62,7 +65,7 @@ worth_asking(HtableConnection *connection, const FamiliesEntry *entry)
 		case RC_ACCESS_DENIED:
 			return false;
 		default:
-			return htable_session_now(connection) >= entry->asked_at + MASTER_RETRY_MS;
+			return htable_session_now(connection) >= entry->asked_at + MASTER_RETRY_INTERVAL_MS;
 	}
 }
 
@@ -70,10 +73,11 @@ const HtableFamilies *
 htable_families_learn(HtableConnection *connection, const char *table_name, int timeout,
 					  rc_error *err)
 {
-	FamiliesEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name, sizeof(FamiliesEntry));
+	FamilyCacheEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name,
+												 sizeof(FamilyCacheEntry));
 
-	if (entry->families == NULL && (timeout == 0 || worth_asking(connection, entry)))
-		entry->families = fetch_families(connection, entry, timeout, htable_session_context(connection));
+	if (entry->families == NULL && (timeout == 0 || should_ask_master_again(connection, entry)))
+		entry->families = fetch_families_from_master(connection, entry, timeout, htable_session_context(connection));
 	if (entry->families == NULL)
 		*err = entry->err;
 	return entry->families;
@@ -83,11 +87,12 @@ const HtableFamilies *
 htable_families_now(HtableConnection *connection, const char *table_name, int timeout,
 					rc_error *err)
 {
-	FamiliesEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name, sizeof(FamiliesEntry));
+	FamilyCacheEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name,
+												 sizeof(FamilyCacheEntry));
 	const HtableFamilies *families = NULL;
 
-	if (timeout == 0 || worth_asking(connection, entry))
-		families = fetch_families(connection, entry, timeout, CurrentMemoryContext);
+	if (timeout == 0 || should_ask_master_again(connection, entry))
+		families = fetch_families_from_master(connection, entry, timeout, CurrentMemoryContext);
 	if (families == NULL)
 		*err = entry->err;
 	return families;
@@ -107,7 +112,7 @@ htable_families_find(const HtableFamilies *families, rc_bytes name)
 void
 htable_families_forget(HtableConnection *connection, const char *table_name)
 {
-	FamiliesEntry *entry = htable_cache_find(connection, HTABLE_CACHE_FAMILIES, table_name);
+	FamilyCacheEntry *entry = htable_cache_find(connection, HTABLE_CACHE_FAMILIES, table_name);
 
 	/* The old families are freed only with the connection; they are small, and few tables are altered. */
 	if (entry != NULL)
