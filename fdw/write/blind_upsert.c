@@ -21,7 +21,7 @@
 
 /* Is each assignment "c = EXCLUDED.c"? */
 static bool
-sets_only_excluded(const ModifyTable *plan)
+assigns_only_from_excluded(const ModifyTable *plan)
 {
 	ListCell   *lc;
 	ListCell   *lc2;
@@ -41,7 +41,7 @@ sets_only_excluded(const ModifyTable *plan)
  * parent, of a view and of an identity column.
  */
 static bool
-proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableColumn *column)
+column_always_inserted_as_null(const HtableModify *modify, const ModifyTable *plan, const HtableColumn *column)
 {
 	Oid			top = exec_rt_fetch(linitial_int(plan->resultRelations), modify->estate)->relid;
 	const TargetEntry *entry = get_tle_by_resno(outerPlan(plan)->targetlist, get_attnum(top, column->name));
@@ -51,14 +51,16 @@ proposes_null(const HtableModify *modify, const ModifyTable *plan, const HtableC
 }
 
 /*
- * Can a blind upsert skip this column, which is not in SET?  It cannot skip a row marker, nor a NULL in a column with
- * the option `missing`.  Nor can MERGE skip a NOT NULL column: when it updates a row, it does not check the row that it
- * would have inserted.
+ * Can an upsert that does not read the row ignore this column, which is not in SET? It cannot ignore a row marker, nor
+ * a NULL in a column with the option `missing`. Nor can MERGE ignore a NOT NULL column: when it updates a row, it does
+ * not check the row that it would have inserted.
  */
 static bool
-can_skip_column(const HtableModify *modify, const ModifyTableState *state, List *returning, const HtableColumn *column)
+upsert_can_ignore_column(const HtableModify *modify, const ModifyTableState *state, List *returning,
+						 const HtableColumn *column)
 {
-	return column->missing.data == NULL && proposes_null(modify, (const ModifyTable *) state->ps.plan, column) &&
+	return column->missing.data == NULL &&
+		column_always_inserted_as_null(modify, (const ModifyTable *) state->ps.plan, column) &&
 		!htable_returns_column(returning, column->attnum) &&
 		!(modify->mapping->has_marker && column == modify->sentinel.column) &&
 		!(htable_conflict_is_merge(state) &&
@@ -66,11 +68,12 @@ can_skip_column(const HtableModify *modify, const ModifyTableState *state, List 
 }
 
 /*
- * Returns a column that prevents a blind upsert, or NULL.  Allowed are key columns, plain cells in SET, and columns
- * that can be skipped.
+ * Returns a column that forces the upsert to read the existing row, or NULL. Key columns, plain cells in SET, and
+ * columns that can be ignored do not.
  */
 static const HtableColumn *
-find_obstacle_column(const HtableModify *modify, const ModifyTableState *state, List *returning, const Bitmapset *set)
+find_column_needing_old_row(const HtableModify *modify, const ModifyTableState *state, List *returning,
+							const Bitmapset *set)
 {
 	const HtableMapping *mapping = modify->mapping;
 
@@ -82,7 +85,7 @@ find_obstacle_column(const HtableModify *modify, const ModifyTableState *state, 
 			continue;
 		if (column->element > 0 ||
 			!(bms_is_member(i + 1, set) ? column->kind == HTABLE_COLUMN_CELL :
-			  can_skip_column(modify, state, returning, column)))
+			  upsert_can_ignore_column(modify, state, returning, column)))
 			return column;
 	}
 	return NULL;
@@ -93,7 +96,7 @@ find_obstacle_column(const HtableModify *modify, const ModifyTableState *state, 
  * True if SET has all or none of the constraint's non-key columns.
  */
 static bool
-keeps_partition(const HtableModify *modify, const Bitmapset *set)
+update_stays_in_partition(const HtableModify *modify, const Bitmapset *set)
 {
 	const HtableMapping *mapping = modify->mapping;
 	Bitmapset  *offsets = NULL;
@@ -124,16 +127,16 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 		return "\"htable_fdw.enable_blind_upsert\" is off.";
 	if (plan->onConflictWhere != NULL || plan->withCheckOptionLists != NIL)
 		return "DO UPDATE has a WHERE clause, a policy or a check option.";
-	if (!sets_only_excluded(plan) || htable_merge_defers(plan))
+	if (!assigns_only_from_excluded(plan) || htable_merge_defers(plan))
 		return "SET assigns something other than a column's EXCLUDED value.";
 	if (modify->mapping->row_ttl > 0 || has_row_triggers(modify->relinfo->ri_TrigDesc) ||
 		!htable_columns_are_independent(modify->relinfo->ri_RelationDesc))
 		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
-	if ((column = find_obstacle_column(modify, state, returning, set)) != NULL)
+	if ((column = find_column_needing_old_row(modify, state, returning, set)) != NULL)
 		return psprintf(column->element > 0 || bms_is_member(column->attnum, set) ?
 						"Column \"%s\" is not a cell of its own." :
 						"Column \"%s\" is inserted or returned, but not in SET.", column->name);
-	if (!keeps_partition(modify, set))
+	if (!update_stays_in_partition(modify, set))
 		return "SET changes a part of the partition key.";
 	/* Whether a row may be upserted depends on whether a data-modifying WITH has deleted or updated it. */
 	return htable_route_meets_other_parts(modify) ? "The statement has a data-modifying WITH." : NULL;
@@ -142,13 +145,13 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 /* ---- keeping the stored bytes of unchanged values ---- */
 
 bool
-htable_write_may_respell(const HtableColumn *column)
+htable_write_may_change_encoding(const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 
 	/*
-	 * No other program writes encoding "postgres".  Floating-point numbers that are equal but differ in bits count as
-	 * different values.
+	 * Encoding "postgres" has one form per value, since no other program writes it. Floating-point numbers that are
+	 * equal but differ in bits count as different values.
 	 */
 	return column->kind == HTABLE_COLUMN_CELL && !codec->canonical && codec->encoding != HTABLE_ENCODING_POSTGRES &&
 		codec->key_order != HTABLE_KEY_FLOAT && codec->key_order != HTABLE_KEY_ORDERED_FLOAT &&
@@ -163,7 +166,7 @@ htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapse
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
-		bool		keeps = column != NULL && bms_is_member(i + 1, set) && htable_write_may_respell(column);
+		bool		keeps = column != NULL && bms_is_member(i + 1, set) && htable_write_may_change_encoding(column);
 
 		/* Two columns that map to the same cell must agree on its bytes, as in encoder.c. */
 		for (int j = 0; j < mapping->natts && keeps; j++)
@@ -178,7 +181,7 @@ htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapse
 
 /* Replaces the row's new bytes for a column with the stored bytes, if both decode to the same value. */
 static void
-keep_spelling(const HtableColumn *column, HtableRow *row, const rc_row *stored)
+keep_stored_bytes_if_same_value(const HtableColumn *column, HtableRow *row, const rc_row *stored)
 {
 	const rc_cell *old = rc_net_find_stored(stored, column->family, column->qualifier);
 	int			cell_index = old != NULL ? htable_row_find(row, column->family, column->qualifier) : -1;
@@ -203,21 +206,22 @@ typedef struct ProposedRows
 } ProposedRows;
 
 static void
-keep_spellings(void *ctx, int i, const rc_row *stored)
+keep_stored_bytes_of_row(void *ctx, int i, const rc_row *stored)
 {
 	const ProposedRows *proposed = ctx;
 	ListCell   *lc;
 
 	foreach(lc, proposed->insert->spelled)
-		keep_spelling(lfirst(lc), &proposed->insert->rows.rows[proposed->row_indexes[i]], stored);
+		keep_stored_bytes_if_same_value(lfirst(lc), &proposed->insert->rows.rows[proposed->row_indexes[i]], stored);
 }
 
 /*
- * The read needs neither a lock nor a condition: whatever happens meanwhile, the bytes decode to the proposed value.
- * If the HBase user lacks the read permission, the rows are written with their new bytes.
+ * Reads the stored rows, to keep the bytes of unchanged values. The read needs neither a lock nor a condition: whatever
+ * happens meanwhile, the bytes decode to the proposed value. If the HBase user may not read, the rows are written with
+ * their new bytes.
  */
 void
-htable_blind_upsert_keep_spellings(HtableModify *modify, const int *row_indexes, int n)
+htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, int n)
 {
 	const HtableInsert *insert = modify->insert;
 	rc_bytes   *keys = palloc_array(rc_bytes, n);
@@ -227,7 +231,7 @@ htable_blind_upsert_keep_spellings(HtableModify *modify, const int *row_indexes,
 	bool		denied = false;
 	HtableGet	get = {
 		.connection = modify->apply->connection,.table_name = modify->mapping->table_name,.columns = columns,
-		.keys = keys,.denied = &denied,.options = modify->mapping->options,.take = keep_spellings,
+		.keys = keys,.denied = &denied,.options = modify->mapping->options,.take = keep_stored_bytes_of_row,
 		.ctx = &(ProposedRows) {insert, distinct}
 	};
 	ListCell   *lc;

@@ -18,26 +18,27 @@ typedef struct HtableChosenColumns
 } HtableChosenColumns;
 
 /*
- * Whether a statement in mode "through" must use single-cell conditions; decided by the region server of its first row.
+ * Whether a statement that writes immediately (mode "through") is limited to conditions on a single cell, as older
+ * region servers are; decided by the server of its first row.
  */
-typedef enum HtableOneCell
+typedef enum HtableSingleCellConditionMode
 {
 	HTABLE_ONE_CELL_UNDECIDED,
 	HTABLE_ONE_CELL_NO,			/* The server accepts filters as conditions, or one cell is always enough. */
 	HTABLE_ONE_CELL_YES
-} HtableOneCell;
+} HtableSingleCellConditionMode;
 
 /* State of an UPDATE or DELETE on one relation. */
 struct HtableChange
 {
 	HtableTargetRel *target;
 	HtableRowStore *store;		/* rows as they were read; NULL if none was read, and under EXPLAIN */
-	AttrNumber	place_attno;	/* junk column "ctid" of the subplan: the row's position in `store` */
+	AttrNumber	place_attno;	/* junk column "ctid" of the subplan: the old row's position in the row store */
 	AttrNumber	row_attno;		/* junk column "wholerow"; InvalidAttrNumber if the row itself is passed */
 	bool		joined;			/* The subplan is a join, and may return a row several times. */
 	bool		awaits;			/* Wait for each row's outcome before processing the next row. */
 	rc_net_families families;	/* families in which a row must have a cell to exist */
-	HtableOneCell one_cell;
+	HtableSingleCellConditionMode one_cell;
 
 	/* UPDATE only: */
 	Bitmapset  *set;			/* columns that the statement assigns */
@@ -53,15 +54,15 @@ struct HtableChange
 	int			batch_size;
 	HtableStoredRow *stored;
 	HtableEncoder **encoders;
-	bool		unclear;		/* The batch's rows need a lookup of their delete markers. */
+	bool		unclear;		/* The delete markers of the batch's rows must be looked up before writing. */
 
 	/* DELETE in shapes "versions" and "cells": the SQL rows ("parts") collected for one HBase row. */
 	HtableStoredRow *parts;
 	int			nparts;
 	int			max_parts;
 	int			part_cells;		/* total number of cells in `parts` */
-	Size		part_bytes;		/* total size of the values that their conditions compare */
-	uint64		group;			/* rc_action.group for parts that are sent as separate changes */
+	Size		part_bytes;		/* total size of the values that the conditions of `parts` compare */
+	uint64		group;			/* rc_action.group shared by the SQL rows of one HBase row that are sent separately */
 };
 
 /* ---- route.c ---- */
@@ -70,8 +71,11 @@ struct HtableChange
 extern void htable_route_add_read(HtableModify *modify, const HtableStoredRow *stored,
 								  HtableRowChange *change, int added);
 
-/* Is the write mode "through", and is this row on a region server that accepts no filter as a condition? */
-extern bool htable_route_tests_one_cell(const HtableModify *modify, rc_bytes key);
+/*
+ * Does the statement write immediately (mode "through"), to a region server that can test only one cell of this row as
+ * a condition?
+ */
+extern bool htable_server_tests_only_one_cell(const HtableModify *modify, rc_bytes key);
 
 /* ---- change.c ---- */
 
@@ -97,8 +101,9 @@ extern void htable_change_raise_conflict(const HtableModify *modify, rc_bytes ke
 /* ---- postpone.c ---- */
 
 /*
- * Raises 0A000 if the row's region server tests only one cell, and that does not cover what the statement has read.
- * Starts postponing rows to the end of the statement if a later row might be refused for that reason.
+ * Raises 0A000 if the row's region server can test only one cell as a condition, and that does not cover all that the
+ * statement has read. If a later row might be refused for that reason, starts postponing writes to the end of the
+ * statement.
  */
 extern void htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row);
 

@@ -17,7 +17,9 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *exi
 	int64		removed_at = row->has_own_time ? row->timestamp : -1;
 	int			n = 0;
 
-	/* Until it is written, the transaction's reads see the change with a timestamp later than the stored cells'. */
+	/*
+	 * Until the change is written, the transaction's own reads show it with a timestamp later than the stored cells'.
+	 */
 	for (int i = 0; i < nexisting; i++)
 		now = Max(now, (int64) Min(existing[i].timestamp, (uint64) PG_INT64_MAX - 1) + 1);
 	for (int i = 0; i < row->ncells + row->nnulls; i++)
@@ -88,7 +90,7 @@ htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker)
 }
 
 static int
-compare_versions(const void *a, const void *b)
+compare_by_column_newest_first(const void *a, const void *b)
 {
 	const rc_net_version *x = a;
 	const rc_net_version *y = b;
@@ -100,7 +102,7 @@ compare_versions(const void *a, const void *b)
 static int
 compare_versions_conditions_first(const void *a, const void *b)
 {
-	int			cmp = compare_versions(a, b);
+	int			cmp = compare_by_column_newest_first(a, b);
 
 	return cmp != 0 ? cmp : (int) ((const rc_net_version *) b)->compared - (int) ((const rc_net_version *) a)->compared;
 }
@@ -110,5 +112,5 @@ htable_net_versions(rc_net_version *versions, int n, rc_netrow *change)
 {
 	qsort(versions, n, sizeof(rc_net_version), compare_versions_conditions_first);
 	change->versions = versions;
-	change->nversions = qunique(versions, n, sizeof(rc_net_version), compare_versions);
+	change->nversions = qunique(versions, n, sizeof(rc_net_version), compare_by_column_newest_first);
 }

@@ -26,10 +26,12 @@ struct HtableConflict
 	HtableDecoder *decoder;		/* decodes existing rows, and stores what their UPDATE needs */
 	TupleTableSlot *existing;
 	int			lock_modes;
-	bool		batches;		/* Rows can be looked up in batches: no function or trigger can change them. */
+	/* Existing rows can be looked up in batches, since no function or trigger can change them. */
+	bool		batches;
 	bool		has_after_insert_triggers;	/* The relation has AFTER INSERT row triggers. */
-	bool		is_merge;			/* The statement is a MERGE, which proposes no row if one exists. */
-	bool		defers_values;			/* The MERGE computes some values only for the action that it takes. */
+	bool		is_merge;			/* The statement is a MERGE, which computes no row to insert if one exists. */
+	/* The MERGE evaluates some expressions only once it knows whether it inserts or updates. */
+	bool		defers_values;
 
 	/* The current batch of the executor: */
 	MemoryContext context;
@@ -51,7 +53,7 @@ htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set)
 
 /* Returns the columns that the statement reads and writes in existing rows, as htable_target_list describes them. */
 static List *
-make_update_target(const HtableModify *modify, const ModifyTable *plan)
+list_columns_used_by_update(const HtableModify *modify, const ModifyTable *plan)
 {
 	const HtableMapping *mapping = modify->mapping;
 	Index		top = linitial_int(plan->resultRelations);
@@ -72,7 +74,7 @@ make_update_target(const HtableModify *modify, const ModifyTable *plan)
 
 /* May rows be looked up in batches?  Only if no volatile function or trigger can write between two rows. */
 static bool
-can_batch_lookups(const HtableModify *modify, const ModifyTable *plan)
+can_batch_conflict_lookups(const HtableModify *modify, const ModifyTable *plan)
 {
 	const TriggerDesc *triggers = modify->relinfo->ri_TrigDesc;
 
@@ -104,7 +106,7 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 				 errhint("Set the option \"write_mode\" to \"transaction\".")));
 	conflict->state = state;
 	conflict->defers_values = htable_merge_defers((ModifyTable *) state->ps.plan);
-	conflict->batches = !conflict->defers_values && can_batch_lookups(modify, (ModifyTable *) state->ps.plan);
+	conflict->batches = !conflict->defers_values && can_batch_conflict_lookups(modify, (ModifyTable *) state->ps.plan);
 	conflict->is_merge = htable_conflict_is_merge(state);
 	conflict->lock_modes = htable_conflict_lock_modes(modify->mapping,
 													  htable_conflict_set_columns(modify,
@@ -116,7 +118,8 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 	update->policy = WCO_RLS_UPDATE_CHECK;
 	update->temp = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows to update",
 										 ALLOCSET_DEFAULT_SIZES);
-	htable_change_begin(update, NULL, make_update_target(modify, (ModifyTable *) state->ps.plan), returning, NULL);
+	htable_change_begin(update, NULL, list_columns_used_by_update(modify, (ModifyTable *) state->ps.plan),
+						returning, NULL);
 	modify->insert->conflict = conflict;
 	if (modify->apply == NULL)
 		return;
@@ -137,7 +140,7 @@ lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 {
 	qsort(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	*n = (int) qunique(keys, *n, sizeof(rc_bytes), htable_bytes_order);
-	htable_rights_check(modify->apply->connection, modify->mapping, true);
+	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
 	for (int i = 0; i < *n; i++)
 		htable_route_lock(modify, keys[i], modify->insert->conflict->lock_modes);
 	return htable_modify_read(modify, keys, *n);
@@ -161,7 +164,7 @@ htable_conflict_look(HtableModify *modify, TupleTableSlot **slots, int n)
 
 /* Decodes the row that has the proposed row's key into conflict->existing.  Returns false if there is no such row. */
 static bool
-find_existing(HtableModify *modify, TupleTableSlot *proposed)
+decode_conflicting_row(HtableModify *modify, TupleTableSlot *proposed)
 {
 	HtableConflict *conflict = modify->insert->conflict;
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, proposed);
@@ -171,9 +174,12 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
 
 	if (row == NULL || htable_route_has_changed(modify, key))
 		row = lock_and_read_rows(modify, &key, &one);
-	/* An upsert may insert a row that another part of the statement has deleted; a MERGE still matches it. */
+	/*
+	 * A row that a data-modifying WITH of this statement has deleted is absent for an upsert, but a MERGE still matches
+	 * it.
+	 */
 	if (row->ncells > 0 || conflict->is_merge)
-		htable_conflict_refuse_second(modify, key);
+		htable_refuse_row_written_twice(modify, key);
 	if (row->ncells == 0)
 		return false;
 	htable_rowstore_reuse(conflict->decoder->store);
@@ -188,7 +194,7 @@ find_existing(HtableModify *modify, TupleTableSlot *proposed)
  * Returns NULL if a BEFORE trigger skips the row.
  */
 static TupleTableSlot *
-update_existing(HtableConflict *conflict, TupleTableSlot *slot)
+update_conflicting_row(HtableConflict *conflict, TupleTableSlot *slot)
 {
 	HtableModify *update = &conflict->update;
 	ResultRelInfo *relinfo = update->relinfo;
@@ -206,7 +212,7 @@ update_existing(HtableConflict *conflict, TupleTableSlot *slot)
 		!compat_before_update(update->estate, &conflict->state->mt_epqstate, relinfo, old, slot))
 		return NULL;
 	/* A function in SET or WHERE, or a trigger, may have changed the row since it was read. */
-	htable_conflict_refuse_second(update, key);
+	htable_refuse_row_written_twice(update, key);
 	if (constr != NULL && constr->has_generated_stored)
 		ExecComputeStoredGenerated(relinfo, update->estate, slot, CMD_UPDATE);
 	slot = htable_change_found(update, slot, &place, conflict->existing);
@@ -220,7 +226,7 @@ update_existing(HtableConflict *conflict, TupleTableSlot *slot)
 
 /* Computes the values that a MERGE evaluates only once its action, INSERT or UPDATE, is known. */
 static void
-compute_deferred(HtableModify *modify, TupleTableSlot *proposed, bool inserts)
+evaluate_merge_action_values(HtableModify *modify, TupleTableSlot *proposed, bool inserts)
 {
 	const HtableConflict *conflict = modify->insert->conflict;
 
@@ -244,10 +250,10 @@ htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTabl
 		relinfo->ri_TrigDesc->trig_insert_after_row = true;
 	if (!conflict->is_merge)
 		htable_modify_check_row(modify, proposed);
-	found = find_existing(modify, proposed);
+	found = decode_conflicting_row(modify, proposed);
 	if (conflict->is_merge && !found)
 	{
-		compute_deferred(modify, proposed, true);
+		evaluate_merge_action_values(modify, proposed, true);
 		htable_modify_check_row(modify, proposed);
 	}
 	*changed = NULL;
@@ -261,8 +267,8 @@ htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTabl
 			ExecWithCheckOptions(WCO_RLS_CONFLICT_CHECK, relinfo, conflict->existing, modify->estate);
 		if (ExecQual(action->oc_WhereClause, econtext))
 		{
-			compute_deferred(modify, proposed, false);
-			*changed = update_existing(conflict, ExecProject(action->oc_ProjInfo));
+			evaluate_merge_action_values(modify, proposed, false);
+			*changed = update_conflicting_row(conflict, ExecProject(action->oc_ProjInfo));
 		}
 		else
 			InstrCountFiltered1(&conflict->state->ps, 1);

@@ -13,7 +13,7 @@
 /* ---- begin and end ---- */
 
 static bool
-key_refused(void *ctx, uint64 number, const rc_result *result)
+mark_rejected_key_for_lookup(void *ctx, uint64 number, const rc_result *result)
 {
 	((HtableDirect *) ctx)->keys[number].state = HTABLE_KEY_OPEN;
 	return true;
@@ -30,7 +30,8 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	htableBeginForeignScan(node, eflags);
 	scan = node->fdw_state;
 	planned = htable_plan_item(&scan->desc, HTABLE_PRIVATE_DIRECT);
-	direct = intVal(list_nth(planned, HTABLE_DIRECT_SIGN)) == 0 ? htable_overwrite_make() : htable_increment_make();
+	direct = intVal(list_nth(planned, HTABLE_DIRECT_SIGN)) == 0 ? htable_make_direct_overwrite() :
+		htable_increment_make();
 	scan->direct = direct;
 	direct->modify = htable_modify_begin(estate, node->resultRelInfo, CMD_UPDATE, false,
 										 (eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0, NULL);
@@ -42,11 +43,14 @@ htableBeginDirectModify(ForeignScanState *node, int eflags)
 	direct->slot = node->ss.ss_ScanTupleSlot;
 	direct->sign = intVal(list_nth(planned, HTABLE_DIRECT_SIGN));
 	direct->sets_tag = boolVal(list_nth(planned, HTABLE_DIRECT_SET_TAG));
-	/* Phoenix does not index an Increment, and would index a Put that is hidden by a cell with a future timestamp. */
+	/*
+	 * With a Phoenix index, read each row before writing: Phoenix does not index an Increment, and would index a Put
+	 * that is hidden by a cell with a future timestamp.
+	 */
 	direct->tries_blindly = direct->modify->mode == HTABLE_WRITE_THROUGH &&
 		(direct->modify->apply == NULL || direct->modify->apply->phoenix->index == NULL);
 	direct->listener = (HtableListener) {
-		.ctx = direct,.refused = key_refused,.applied = direct->way->applied,.has_older_form = true
+		.ctx = direct,.refused = mark_rejected_key_for_lookup,.applied = direct->way->applied,.has_older_form = true
 	};
 	direct->context = AllocSetContextCreate(estate->es_query_cxt, "htable_fdw keys of rows to change",
 											ALLOCSET_DEFAULT_SIZES);
@@ -84,7 +88,7 @@ find_predicate_columns(HtableScan *scan, HtableDirect *direct)
 }
 
 static void
-list_keys(ForeignScanState *node, HtableDirect *direct)
+list_row_keys_to_update(ForeignScanState *node, HtableDirect *direct)
 {
 	HtableScan *scan = node->fdw_state;
 	HtableRequest request = {0};
@@ -112,7 +116,7 @@ list_keys(ForeignScanState *node, HtableDirect *direct)
 
 /* Sends the conditional Put or Increment for every key, without reading the rows, if the statement allows that. */
 static void
-send_blindly(HtableDirect *direct)
+send_mutations_without_reading(HtableDirect *direct)
 {
 	rc_action	action = {.nmutations = 1,.want_result = true};
 
@@ -129,11 +133,11 @@ send_blindly(HtableDirect *direct)
 }
 
 /*
- * Waits for the mutations sent, then looks up and changes the rows in state HTABLE_KEY_OPEN.
+ * Waits for the mutations sent, then looks up and updates the rows whose outcome is still open (HTABLE_KEY_OPEN).
  * Returns false if there are none.
  */
 static bool
-change_open_rows(HtableDirect *direct)
+look_up_and_update_remaining(HtableDirect *direct)
 {
 	HtableDirectKey **rest = palloc_extended(sizeof(HtableDirectKey *) * direct->nkeys, MCXT_ALLOC_HUGE);
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * direct->nkeys, MCXT_ALLOC_HUGE);
@@ -154,17 +158,17 @@ change_open_rows(HtableDirect *direct)
 	return n > 0;
 }
 
-/* Changes the rows of all keys.  Every key is reserved meanwhile, but only the changed rows stay locked. */
+/* Updates the rows of all keys. Every key is locked provisionally meanwhile, but only the updated rows stay locked. */
 static void
-change_rows(HtableDirect *direct)
+update_all_listed_rows(HtableDirect *direct)
 {
 	direct->way->evaluate(direct);
 	for (int i = 0; i < direct->nkeys; i++)
 		(void) htable_route_reserve(direct->modify, direct, direct->keys[i].key, HTABLE_LOCK_NO_KEY_UPDATE, false);
 	if (direct->tries_blindly)
-		send_blindly(direct);
-	/* A sum is computed again if its cell has changed, so that counters never conflict. */
-	while (change_open_rows(direct))
+		send_mutations_without_reading(direct);
+	/* Repeat for counters that were changed concurrently, so that increments never fail with a conflict. */
+	while (look_up_and_update_remaining(direct))
 		CHECK_FOR_INTERRUPTS();
 	for (int i = 0; i < direct->nkeys; i++)
 	{
@@ -179,7 +183,7 @@ change_rows(HtableDirect *direct)
 
 /* Stores a changed row's key columns and new value in the slot, for RETURNING. */
 static void
-store_row(HtableScan *scan, const HtableDirectKey *key, TupleTableSlot *slot)
+store_returning_row(HtableScan *scan, const HtableDirectKey *key, TupleTableSlot *slot)
 {
 	int			column_index = scan->direct->column->attnum - 1;
 
@@ -190,7 +194,7 @@ store_row(HtableScan *scan, const HtableDirectKey *key, TupleTableSlot *slot)
 }
 
 static void
-count_rows(ForeignScanState *node, HtableDirect *direct)
+count_updated_rows(ForeignScanState *node, HtableDirect *direct)
 {
 	int64		n = 0;
 
@@ -216,13 +220,13 @@ htableIterateDirectModify(ForeignScanState *node)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(direct->context);
 
-		list_keys(node, direct);
+		list_row_keys_to_update(node, direct);
 		direct->done = true;
 		if (direct->nkeys > 0)
-			change_rows(direct);
+			update_all_listed_rows(direct);
 		MemoryContextSwitchTo(caller);
 		if (returning == NULL)
-			count_rows(node, direct);
+			count_updated_rows(node, direct);
 	}
 	while (direct->next < direct->nkeys)
 	{
@@ -230,7 +234,7 @@ htableIterateDirectModify(ForeignScanState *node)
 
 		if (key->state != HTABLE_KEY_DONE)
 			continue;
-		store_row(scan, key, slot);
+		store_returning_row(scan, key, slot);
 		if (direct->sets_tag)
 			node->ss.ps.state->es_processed++;
 		returning->pi_exprContext->ecxt_scantuple = slot;
@@ -256,7 +260,8 @@ htableExplainDirectModify(ForeignScanState *node, ExplainState *es)
 	initStringInfo(&column);
 	htable_append_column(&column, direct->column->family, direct->column->qualifier);
 	ExplainPropertyText("HBase Mutation",
-						direct->tries_blindly && (direct->sign != 0 || !htable_write_may_respell(direct->column)) ?
+						direct->tries_blindly &&
+						(direct->sign != 0 || !htable_write_may_change_encoding(direct->column)) ?
 						psprintf("%s if %s has a value", direct->way->mutation, column.data) : "Put after a look", es);
 	if (!es->analyze || !es->verbose || direct->modify->apply == NULL)
 		return;

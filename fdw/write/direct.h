@@ -13,13 +13,13 @@
 /* ---- direct_plan.c: recognizing a direct UPDATE ---- */
 
 /* Indexes into the list that a direct UPDATE's plan has as HTABLE_PRIVATE_DIRECT. */
-typedef enum HtableDirectPlan
+typedef enum HtableDirectUpdatePlanItem
 {
 	HTABLE_DIRECT_ATTNO,		/* Integer: attribute number of the updated column */
 	HTABLE_DIRECT_SIGN,			/* Integer: 1 for SET n = n + k, -1 for n - k, 0 for SET c = value */
 	HTABLE_DIRECT_EXPR_INDEX,	/* Integer: index in fdw_exprs of the increment or the new value */
 	HTABLE_DIRECT_SET_TAG		/* Boolean: the rows count for the command tag (canSetTag) */
-} HtableDirectPlan;
+} HtableDirectUpdatePlanItem;
 
 /* Returns the reason why an UPDATE was planned with a scan instead of as a direct UPDATE. */
 extern const char *htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti,
@@ -34,17 +34,17 @@ extern Expr *htable_increment_amount(PlannerInfo *root, const HtableColumn *colu
 
 /* ---- direct.c ---- */
 
-typedef enum HtableKeyState
+typedef enum HtableKeyUpdateState
 {
 	HTABLE_KEY_OPEN,			/* The key's row has yet to be looked up. */
 	HTABLE_KEY_DONE,			/* The row has been changed. */
-	HTABLE_KEY_MISSING			/* No matching row has been changed. */
-} HtableKeyState;
+	HTABLE_KEY_MISSING			/* The key has no row that satisfies the predicates, so nothing was changed. */
+} HtableKeyUpdateState;
 
 typedef struct HtableDirectKey
 {
 	rc_bytes	key;
-	HtableKeyState state;
+	HtableKeyUpdateState state;
 
 	/* Used only by increment.c: */
 	bool		isnull;
@@ -74,7 +74,7 @@ typedef struct HtableDirectWay
 	 */
 	void		(*applied) (void *ctx, uint64 number, const rc_result *result);
 
-	/* Name of the mutation that blind_action builds, for EXPLAIN. */
+	/* Name of the HBase mutation that is sent without a lookup, for EXPLAIN. */
 	const char *mutation;
 } HtableDirectWay;
 
@@ -110,6 +110,6 @@ extern void htableExplainDirectModify(ForeignScanState *node, ExplainState *es);
 
 /* Each allocates the state for its kind of direct UPDATE in the current memory context. */
 extern HtableDirect *htable_increment_make(void);
-extern HtableDirect *htable_overwrite_make(void);
+extern HtableDirect *htable_make_direct_overwrite(void);
 
 #endif							/* HTABLE_DIRECT_H */

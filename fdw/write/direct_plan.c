@@ -20,7 +20,7 @@
 
 /* Returns NULL if the subplan is a plain foreign scan of row keys that the statement lists; otherwise the reason. */
 static const char *
-scan_obstacle(PlannerInfo *root, const ForeignScan *scan, Index rti)
+why_scan_bars_direct_update(PlannerInfo *root, const ForeignScan *scan, Index rti)
 {
 	if (root->parse->resultRelation != (int) rti)
 		return "The statement names a parent of the table.";
@@ -40,7 +40,7 @@ scan_obstacle(PlannerInfo *root, const ForeignScan *scan, Index rti)
 
 /* Returns NULL if a new value of one column is valid regardless of the rest of the row; otherwise the reason. */
 static const char *
-table_obstacle(const HtableMapping *mapping)
+why_table_bars_direct_update(const HtableMapping *mapping)
 {
 	Relation	rel = table_open(mapping->relid, NoLock);
 	bool		independent = htable_columns_are_independent(rel);
@@ -80,7 +80,7 @@ returns_only_key_and_column(const ModifyTable *plan, Index rti, const HtableMapp
  * functions listed here.
  */
 static bool
-function_needs_row(Oid function, void *context)
+function_may_read_or_write(Oid function, void *context)
 {
 	switch (function)
 	{
@@ -95,9 +95,9 @@ function_needs_row(Oid function, void *context)
 	}
 }
 
-/* Does the node compute its value only from its arguments, by functions that it names? */
+/* Does the expression node compute its value only from its arguments, by functions whose OIDs it contains? */
 static bool
-is_plain_node(const Node *node)
+node_depends_only_on_arguments(const Node *node)
 {
 	switch (nodeTag(node))
 	{
@@ -136,17 +136,18 @@ is_plain_node(const Node *node)
  * Immutable expressions do not count: the planner evaluates them whether or not a row exists.
  */
 static bool
-needs_row(Node *node, void *context)
+expr_must_run_per_row(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
-	return !is_plain_node(node) || check_functions_in_node(node, function_needs_row, context) ||
-		expression_tree_walker(node, needs_row, context);
+	return !node_depends_only_on_arguments(node) ||
+		check_functions_in_node(node, function_may_read_or_write, context) ||
+		expression_tree_walker(node, expr_must_run_per_row, context);
 }
 
 /* Are all predicates on non-key columns equality tests of cells?  HBase tests those again when it writes. */
 static bool
-tests_equality(const ForeignScan *scan, const HtableMapping *mapping)
+cell_quals_are_all_equalities(const ForeignScan *scan, const HtableMapping *mapping)
 {
 	ListCell   *lc;
 
@@ -180,7 +181,7 @@ equality_fixes_row_key(const HtableMapping *mapping)
 
 /* Replaces the assigned expressions in the scan's target list with NULLs, since a direct UPDATE does not use them. */
 static void
-clear_assignments(ForeignScan *scan)
+replace_assignments_with_nulls(ForeignScan *scan)
 {
 	ListCell   *lc;
 
@@ -199,14 +200,16 @@ clear_assignments(ForeignScan *scan)
  * increment or value.
  */
 static const char *
-find_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping, int *sign, Expr **expr)
+why_update_needs_scan(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMapping *mapping,
+					  int *sign, Expr **expr)
 {
 	ForeignScan *scan = (ForeignScan *) outerPlan(plan);
 	const char *obstacle;
 	const HtableColumn *column;
 	Expr	   *assigned;
 
-	if ((obstacle = scan_obstacle(root, scan, rti)) != NULL || (obstacle = table_obstacle(mapping)) != NULL)
+	if ((obstacle = why_scan_bars_direct_update(root, scan, rti)) != NULL ||
+		(obstacle = why_table_bars_direct_update(mapping)) != NULL)
 		return obstacle;
 	if (list_length(root->update_colnos) != 1)
 		return "The statement sets several columns.";
@@ -223,9 +226,9 @@ find_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const HtableMappi
 		return htable_enable_increment ? NULL : "\"htable_fdw.enable_increment\" is off.";
 	*expr = assigned;
 	*sign = 0;
-	if (needs_row((Node *) assigned, NULL))
+	if (expr_must_run_per_row((Node *) assigned, NULL))
 		return "The new value must be computed for each row, and is not an addition to a counter.";
-	if (!tests_equality(scan, mapping))
+	if (!cell_quals_are_all_equalities(scan, mapping))
 		return "A condition on a cell is not a plain equality.";
 	if (!equality_fixes_row_key(mapping))
 		return "One value of the key may be several row keys.";
@@ -237,7 +240,7 @@ htable_direct_obstacle(PlannerInfo *root, ModifyTable *plan, Index rti, const Ht
 {
 	Expr	   *expr;
 	int			sign;
-	const char *obstacle = find_obstacle(root, plan, rti, mapping, &sign, &expr);
+	const char *obstacle = why_update_needs_scan(root, plan, rti, mapping, &sign, &expr);
 
 	/* If there is no obstacle here, PostgreSQL has not called PlanDirectModify, for one of these reasons. */
 	return obstacle != NULL ? obstacle : "A trigger, a check option, or OLD or NEW in RETURNING needs the row.";
@@ -255,7 +258,7 @@ htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti, int subp
 		return false;
 	mapping = htable_mapping_make(planner_rt_fetch(rti, root)->relid);
 	htable_modify_check(mapping, CMD_UPDATE);
-	if (find_obstacle(root, plan, rti, mapping, &sign, &expr) != NULL)
+	if (why_update_needs_scan(root, plan, rti, mapping, &sign, &expr) != NULL)
 		return false;
 	scan->operation = CMD_UPDATE;
 	scan->resultRelation = rti;
@@ -264,6 +267,6 @@ htablePlanDirectModify(PlannerInfo *root, ModifyTable *plan, Index rti, int subp
 	lfirst(list_nth_cell(scan->fdw_private, HTABLE_PRIVATE_DIRECT)) =
 		list_make4(makeInteger(linitial_int(root->update_colnos)), makeInteger(sign),
 				   makeInteger(list_length(scan->fdw_exprs) - 1), makeBoolean(plan->canSetTag));
-	clear_assignments(scan);
+	replace_assignments_with_nulls(scan);
 	return true;
 }

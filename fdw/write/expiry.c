@@ -17,7 +17,7 @@
 
 /* Returns the descriptor of a column family, or NULL if it is unknown.  Asks the master at most once per statement. */
 static const HtableFamily *
-family_of(HtableModify *modify, rc_bytes name)
+find_family_descriptor(HtableModify *modify, rc_bytes name)
 {
 	if (!modify->families_asked)
 	{
@@ -47,15 +47,15 @@ refuse_expired_row(const HtableModify *modify, const HtableRow *row, const char 
 }
 
 static bool
-has_expired(const HtableFamily *family, int64 time, int64 clock)
+timestamp_exceeds_family_ttl(const HtableFamily *family, int64 time, int64 clock)
 {
 	return family != NULL && family->ttl != RC_TTL_FOREVER && time < clock - family->ttl * INT64CONST(1000);
 }
 
 void
-htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes name)
+htable_refuse_expired_row(HtableModify *modify, const HtableRow *row, rc_bytes name)
 {
-	const HtableFamily *family = family_of(modify, name);
+	const HtableFamily *family = find_family_descriptor(modify, name);
 
 	refuse_expired_row(modify, row, psprintf("column family \"%s\" keeps cells for %d s (TTL)",
 											 htable_show_bytes((const char *) family->name.data, family->name.len),
@@ -63,7 +63,7 @@ htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes name)
 }
 
 static void
-check_row(HtableModify *modify, const HtableRow *row, int64 clock)
+check_row_not_expired(HtableModify *modify, const HtableRow *row, int64 clock)
 {
 	const HtableFamily *family = NULL;
 
@@ -74,9 +74,9 @@ check_row(HtableModify *modify, const HtableRow *row, int64 clock)
 	for (int i = 0; i < row->ncells; i++)
 	{
 		if (i == 0 || !rc_bytes_equal(row->cells[i].family, row->cells[i - 1].family))
-			family = family_of(modify, row->cells[i].family);
-		if (has_expired(family, row->timestamp, clock) && family->min_versions == 0)
-			htable_expiry_refuse(modify, row, row->cells[i].family);
+			family = find_family_descriptor(modify, row->cells[i].family);
+		if (timestamp_exceeds_family_ttl(family, row->timestamp, clock) && family->min_versions == 0)
+			htable_refuse_expired_row(modify, row, row->cells[i].family);
 	}
 }
 
@@ -93,7 +93,7 @@ htable_expiry_check(HtableModify *modify, const HtableRows *rows)
 			continue;
 		if (clock < 0)
 			clock = htable_instant_now();
-		check_row(modify, &rows->rows[i], clock);
+		check_row_not_expired(modify, &rows->rows[i], clock);
 	}
 }
 
@@ -105,6 +105,6 @@ htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes
 
 	if (row->timestamp < 0 || row->timestamp >= clock - MIN_FAMILY_TTL_MS)
 		return INT_MAX;
-	family = family_of(modify, name);
-	return has_expired(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
+	family = find_family_descriptor(modify, name);
+	return timestamp_exceeds_family_ttl(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
 }

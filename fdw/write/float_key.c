@@ -38,7 +38,7 @@ is_float4(const HtableColumn *column)
 }
 
 static double
-value_of(const TupleTableSlot *row, const HtableColumn *column)
+column_value_as_double(const TupleTableSlot *row, const HtableColumn *column)
 {
 	Datum		datum = row->tts_values[column->attnum - 1];
 
@@ -46,7 +46,7 @@ value_of(const TupleTableSlot *row, const HtableColumn *column)
 }
 
 static Datum
-datum_of(const HtableColumn *column, double value)
+double_to_column_datum(const HtableColumn *column, double value)
 {
 	return is_float4(column) ? Float4GetDatum((float4) value) : Float8GetDatum(value);
 }
@@ -55,12 +55,12 @@ datum_of(const HtableColumn *column, double value)
 static rc_bytes
 row_key_with_value(const HtableModify *modify, TupleTableSlot *row, const HtableColumn *column, double value)
 {
-	row->tts_values[column->attnum - 1] = datum_of(column, value);
+	row->tts_values[column->attnum - 1] = double_to_column_datum(column, value);
 	return htable_encode_slot_key(modify->mapping, row);
 }
 
 static void
-refuse_ambiguous_key(const HtableModify *modify, const char *detail)
+refuse_ambiguous_float_key(const HtableModify *modify, const char *detail)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -74,7 +74,7 @@ refuse_ambiguous_key(const HtableModify *modify, const char *detail)
  * combination of signs; in `own` all are positive.
  */
 static void
-refuse_sign_variants(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *signed_parts)
+refuse_if_other_sign_key_exists(HtableModify *modify, TupleTableSlot *row, rc_bytes own, List *signed_parts)
 {
 	for (uint64 signs = 1; signs < (UINT64CONST(1) << Min(list_length(signed_parts), 63)); signs++)
 	{
@@ -84,18 +84,18 @@ refuse_sign_variants(HtableModify *modify, TupleTableSlot *row, rc_bytes own, Li
 		CHECK_FOR_INTERRUPTS();
 		foreach(lc, signed_parts)
 			twin = row_key_with_value(modify, row, lfirst(lc),
-									  copysign(value_of(row, lfirst(lc)),
+									  copysign(column_value_as_double(row, lfirst(lc)),
 											   (signs >> foreach_current_index(lc)) & 1 ? -1 : 1));
 		if (!rc_bytes_equal(twin, own) &&
 			htable_modify_read(modify, &twin, 1)->ncells > 0)
-			refuse_ambiguous_key(modify, "A row has an equal key with a negative zero or NaN, "
-								 "which is another row key in HBase.");
+			refuse_ambiguous_float_key(modify, "A row has an equal key with a negative zero or NaN, "
+									   "which is another row key in HBase.");
 	}
 }
 
 /* Returns the columns of the key that are zero or NaN. */
 static List *
-find_signed_parts(const HtableModify *modify, TupleTableSlot *row)
+find_zero_or_nan_key_columns(const HtableModify *modify, TupleTableSlot *row)
 {
 	List	   *parts = NIL;
 	const ListCell *lc;
@@ -108,7 +108,7 @@ find_signed_parts(const HtableModify *modify, TupleTableSlot *row)
 
 		if (row->tts_isnull[column->attnum - 1])
 			continue;
-		value = value_of(row, column);
+		value = column_value_as_double(row, column);
 		if (value == 0 || isnan(value))
 			parts = lappend(parts, column);
 	}
@@ -117,7 +117,7 @@ find_signed_parts(const HtableModify *modify, TupleTableSlot *row)
 
 /* Raises an error if the proposed key has -0 or a nonstandard NaN, or if a row has an equal key with other signs. */
 static void
-check_signed_parts(HtableModify *modify, TupleTableSlot *proposed, List *signed_parts)
+check_zero_and_nan_key_parts(HtableModify *modify, TupleTableSlot *proposed, List *signed_parts)
 {
 	rc_bytes	own = htable_encode_slot_key(modify->mapping, proposed);
 	TupleTableSlot *row = MakeSingleTupleTableSlot(proposed->tts_tupleDescriptor, &TTSOpsVirtual);
@@ -129,12 +129,12 @@ check_signed_parts(HtableModify *modify, TupleTableSlot *proposed, List *signed_
 		const HtableColumn *column = lfirst(lc);
 
 		if (!rc_bytes_equal(own, row_key_with_value(modify, row, column,
-													value_of(row, column) == 0 ? 0.0 : get_float8_nan())))
-			refuse_ambiguous_key(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, "
-												  "which equals a value with another row key.",
-												  column->name));
+													column_value_as_double(row, column) == 0 ? 0.0 : get_float8_nan())))
+			refuse_ambiguous_float_key(modify, psprintf("Column \"%s\" is a negative zero or an unusual NaN, "
+														"which equals a value with another row key.",
+														column->name));
 	}
-	refuse_sign_variants(modify, row, own, signed_parts);
+	refuse_if_other_sign_key_exists(modify, row, own, signed_parts);
 	ExecDropSingleTupleTableSlot(row);
 }
 
@@ -142,9 +142,9 @@ void
 htable_float_key_check(HtableModify *modify, TupleTableSlot *proposed)
 {
 	MemoryContext caller = MemoryContextSwitchTo(GetPerTupleMemoryContext(modify->estate));
-	List	   *signed_parts = find_signed_parts(modify, proposed);
+	List	   *signed_parts = find_zero_or_nan_key_columns(modify, proposed);
 
 	if (signed_parts != NIL)
-		check_signed_parts(modify, proposed, signed_parts);
+		check_zero_and_nan_key_parts(modify, proposed, signed_parts);
 	MemoryContextSwitchTo(caller);
 }

@@ -18,18 +18,18 @@ struct HtableInsert
 	bool		upsert;
 	bool		skips;			/* The statement has ON CONFLICT DO NOTHING. */
 	bool		awaits;			/* Wait for each row's outcome before processing the next row. */
-	bool		stamps;			/* RETURNING shows the timestamp */
-	HtableConflict *conflict;	/* state of ON CONFLICT DO UPDATE; NULL without it, or for a blind upsert */
-	List	   *spelled;		/* columns that a blind upsert reads, to keep the bytes of unchanged values */
-	bool		once;			/* DO UPDATE runs as a blind upsert, so a row key may occur only once. */
-	int			lock_modes;		/* row lock modes of a blind upsert */
+	bool		stamps;			/* RETURNING shows the timestamp, so the statement must choose it. */
+	HtableConflict *conflict;	/* state of ON CONFLICT DO UPDATE; NULL without it, or if rows are written unread */
+	List	   *spelled;		/* columns whose stored bytes an upsert reads, to keep them if the value is unchanged */
+	bool		once;			/* DO UPDATE writes rows without reading them, so a row key may occur only once. */
+	int			lock_modes;		/* row lock modes of a DO UPDATE that writes rows without reading them */
 	bool		looks_later;	/* The lookup for duplicate keys is deferred to COMMIT. */
 	List	   *float_keys;		/* with ON CONFLICT: the floating-point columns of the key */
 	List	   *column_groups;	/* columns linked by a constraint or generation expression (upsert_columns.c) */
 
 	/*
-	 * The statement reads the stored rows to verify HtableRow.assumed_nulls.  A bulk load does so only for map columns,
-	 * and leaves the others to COMMIT.
+	 * The statement reads the stored rows, to verify that unwritten columns that constraints took as NULL are NULL
+	 * (HtableRow.assumed_nulls). A bulk load does so only for map columns, and leaves the others to COMMIT.
 	 */
 	bool		reads_kept;
 	HtableEncoder *encoder;
@@ -37,7 +37,7 @@ struct HtableInsert
 	bool	   *lost;			/* for each row of the batch: skipped because its key exists */
 	int			max_lost;		/* capacity of `lost` */
 	keymap_hash *keys;			/* row keys written or postponed, if needed to detect repeats; or NULL */
-	bool		releasing;		/* postponed rows are being written */
+	bool		releasing;		/* The statement has ended, and the rows postponed until then are being written. */
 	List	   *obstacles;		/* for EXPLAIN: label and reason for each optimization that does not apply */
 	int64		conflicts;
 };
@@ -68,14 +68,21 @@ extern Bitmapset *htable_conflict_set_columns(const HtableModify *modify, const 
 extern void htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitmapset *named,
 										List *returning);
 
-/* Returns the columns that the upsert of this row leaves unchanged but assumes to be NULL (HtableRow.assumed_nulls). */
+/*
+ * Returns the columns that the upsert of this row does not write, but that a constraint or generated column has
+ * evaluated as NULL.
+ */
 extern Bitmapset *htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot);
 
-/* Raises 0A000 if the stored row has a value in a column of row->assumed_nulls.  Otherwise sets row->assumed. */
-extern void htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_row *stored);
+/*
+ * Raises 0A000 if the stored row has a value in a column that the upsert took as NULL (row->assumed_nulls). Otherwise
+ * sets row->assumed to the conditions that these columns stay NULL.
+ */
+extern void htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, const rc_row *stored);
 
 /* Raises 0A000 for a column that an upsert has assumed to be NULL, but that has a stored value. */
-extern void htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, const HtableColumn *kept);
+extern void htable_upsert_refuse_stored_value(const HtableModify *modify, const HtableRow *row,
+											  const HtableColumn *kept);
 
 /* ---- route.c ---- */
 
@@ -83,16 +90,16 @@ extern void htable_upsert_refuse_kept(const HtableModify *modify, const HtableRo
 extern bool htable_route_repeats_key(HtableModify *modify, rc_bytes key);
 
 /* Raises 21000 if the command has already written this row key. */
-extern void htable_conflict_refuse_second(HtableModify *modify, rc_bytes key);
+extern void htable_refuse_row_written_twice(HtableModify *modify, rc_bytes key);
 
 /*
- * Can a data-modifying WITH of the statement see its changes before it ends?
- * Never in mode "through", which postpones them.
+ * Can a data-modifying WITH of the statement see this relation's changes before the statement ends? Never in write mode
+ * "through", which postpones them.
  */
 extern bool htable_route_meets_other_parts(const HtableModify *modify);
 
 /* Must the stored row be looked up to know which cells this upsert deletes? */
-extern bool htable_route_needs_state(const HtableModify *modify, const HtableRow *row);
+extern bool htable_upsert_needs_row_lookup(const HtableModify *modify, const HtableRow *row);
 
 /* Should the stored row be looked up, at least if the HBase user may read it? */
 extern bool htable_route_wants_state(const HtableModify *modify, const HtableRow *row);
@@ -118,7 +125,7 @@ extern List *htable_blind_upsert_spelled_columns(const HtableMapping *mapping, c
  * Reads the given rows of the batch, in ascending key order, and keeps the stored bytes of cells whose
  * value is unchanged.
  */
-extern void htable_blind_upsert_keep_spellings(HtableModify *modify, const int *row_indexes, int n);
+extern void htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, int n);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
@@ -152,11 +159,11 @@ extern void htable_upsert_batch(HtableModify *modify, int *order, int n);
 
 extern void htable_upsert_row(HtableModify *modify, int row_index, const HtableRowState *state);
 
-/* Handles a row of the batch whose key exists: skips it (DO NOTHING) or raises an error. */
+/* Skips a row of the batch whose key exists (DO NOTHING), or raises a duplicate-key error. */
 extern void htable_insert_conflict(HtableModify *modify, int row_index);
 
 /* Raises 55000 for a row of the batch that a delete marker with timestamp `marker` would hide. */
-extern void htable_insert_refuse_hidden(const HtableModify *modify, int row_index, int64 marker);
+extern void htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker);
 
 /* ---- changed_cells.c: the net change of a row ---- */
 
@@ -189,7 +196,8 @@ extern void htable_load_begin(HtableModify *modify, OnConflictAction on_conflict
 extern void htable_load_check_row(const HtableModify *modify, const HtableRow *row);
 
 /* Adds a row to the bulk load, with delete markers for the versions that it replaces. */
-extern void htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes);
+extern void htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row,
+										const rc_cell *deletes, int ndeletes);
 
 /* ---- insert_versions.c ---- */
 

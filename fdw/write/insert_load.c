@@ -10,22 +10,22 @@
 #include "utils/rls.h"
 
 static void
-refuse_load(const HtableModify *modify, const char *reason)
+refuse_bulk_load(const HtableModify *modify, const char *reason)
 {
-	htable_bulk_refuse(modify->mapping->table_name, reason, NULL);
+	htable_bulk_refuse_load(modify->mapping->table_name, reason, NULL);
 }
 
 static void
-refuse_column(const HtableModify *modify, const HtableColumn *column)
+refuse_map_or_ttl_column(const HtableModify *modify, const HtableColumn *column)
 {
-	refuse_load(modify, psprintf(column->kind == HTABLE_COLUMN_MAP ?
-								 "Column \"%s\" is a map, which replaces cells that are not known beforehand." :
-								 "Column \"%s\" gives cells a TTL of their own.", column->name));
+	refuse_bulk_load(modify, psprintf(column->kind == HTABLE_COLUMN_MAP ?
+									  "Column \"%s\" is a map, which replaces cells that are not known beforehand." :
+									  "Column \"%s\" gives cells a TTL of their own.", column->name));
 }
 
 /* Does the relation have a trigger or rule on UPDATE, and does the role lack the privileges of its owner? */
 static bool
-has_owner_update_hooks(Relation rel, Oid role)
+would_bypass_update_triggers(Relation rel, Oid role)
 {
 	const TriggerDesc *triggers = rel->trigdesc;
 	bool		guards = triggers != NULL && (triggers->trig_update_before_row || triggers->trig_update_after_row ||
@@ -43,7 +43,7 @@ has_owner_update_hooks(Relation rel, Oid role)
  * that the statement names, and must bypass no trigger or rule.
  */
 static void
-check_may_overwrite(const HtableModify *modify)
+check_role_may_overwrite_rows(const HtableModify *modify)
 {
 	const ResultRelInfo *named = modify->relinfo->ri_RootResultRelInfo != NULL ?
 		modify->relinfo->ri_RootResultRelInfo : modify->relinfo;
@@ -57,8 +57,8 @@ check_may_overwrite(const HtableModify *modify)
 	{
 		if (pg_class_aclcheck(relid, roles[i], ACL_UPDATE) != ACLCHECK_OK ||
 			check_enable_rls(relid, roles[i], true) == RLS_ENABLED ||
-			has_owner_update_hooks(named->ri_RelationDesc, roles[i]) ||
-			has_owner_update_hooks(modify->relinfo->ri_RelationDesc, roles[i]))
+			would_bypass_update_triggers(named->ri_RelationDesc, roles[i]) ||
+			would_bypass_update_triggers(modify->relinfo->ri_RelationDesc, roles[i]))
 			ereport(ERROR,
 					(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 					 errmsg("permission denied to load table \"%s\" in bulk",
@@ -77,21 +77,21 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 	TupleDesc	desc = RelationGetDescr(modify->relinfo->ri_RelationDesc);
 
 	if (on_conflict != ONCONFLICT_NONE)
-		refuse_load(modify, "ON CONFLICT and MERGE need to know which rows exist.");
+		refuse_bulk_load(modify, "ON CONFLICT and MERGE need to know which rows exist.");
 	if (modify->insert->stamps)
-		refuse_load(modify, psprintf("RETURNING cannot show column \"%s\", since COMMIT chooses the timestamp.",
-									 mapping->timestamp->name));
+		refuse_bulk_load(modify, psprintf("RETURNING cannot show column \"%s\", since COMMIT chooses the timestamp.",
+										  mapping->timestamp->name));
 	if (mapping->options->shape != HTABLE_SHAPE_ROW && mapping->timestamp == NULL)
-		refuse_load(modify, "Versions and cells need a column \":timestamp\".");
+		refuse_bulk_load(modify, "Versions and cells need a column \":timestamp\".");
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
 		if (column != NULL && (column->kind == HTABLE_COLUMN_MAP || column == mapping->ttl) &&
 			(bms_is_member(column->attnum, named) || TupleDescAttr(desc, i)->atthasdef))
-			refuse_column(modify, column);
+			refuse_map_or_ttl_column(modify, column);
 	}
-	check_may_overwrite(modify);
+	check_role_may_overwrite_rows(modify);
 	if (modify->apply != NULL)
 		modify->load = htable_bulk_begin(modify->apply->connection, mapping, modify->userid);
 }
@@ -105,20 +105,20 @@ htable_load_check_row(const HtableModify *modify, const HtableRow *row)
 	const HtableMapping *mapping = modify->mapping;
 
 	if (row->ttl > 0)
-		refuse_column(modify, mapping->ttl);
+		refuse_map_or_ttl_column(modify, mapping->ttl);
 	if (row->replaced != 0)
-		refuse_load(modify, "The row has a map, which replaces cells that are not known beforehand.");
+		refuse_bulk_load(modify, "The row has a map, which replaces cells that are not known beforehand.");
 	if (row->timestamp < 0 && mapping->options->shape != HTABLE_SHAPE_ROW)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),
 				 errmsg("column \"%s\" of foreign table \"%s\" must not be null in a bulk load",
 						mapping->timestamp->name, mapping->relname),
 				 errdetail("Versions and cells need a time of their own.")));
-	htable_insert_check_time(modify, row);
+	htable_insert_check_timestamp(modify, row);
 }
 
 void
-htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
+htable_add_row_to_bulk_load(HtableModify *modify, const HtableRow *row, const rc_cell *deletes, int ndeletes)
 {
 	rc_cell    *kept = row->assumed_nulls != NULL ?
 		palloc(sizeof(rc_cell) * bms_num_members(row->assumed_nulls)) : NULL;
@@ -152,5 +152,5 @@ htable_load_row(HtableModify *modify, const HtableRow *row, const rc_cell *delet
 		}
 		kept[bulk.nkept++] = (rc_cell) {.family = column->family,.qualifier = column->qualifier,.value = value};
 	}
-	htable_bulk_add(modify->load, &bulk);
+	htable_bulk_add_row(modify->load, &bulk);
 }

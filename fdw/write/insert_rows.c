@@ -16,7 +16,7 @@
  * Returns true if DO NOTHING skips the row.
  */
 static bool
-row_refused(void *ctx, uint64 number, const rc_result *result)
+skip_duplicate_if_do_nothing(void *ctx, uint64 number, const rc_result *result)
 {
 	HtableModify *modify = ctx;
 	HtableInsert *insert = modify->insert;
@@ -46,13 +46,13 @@ raise_key_exists(void *ctx, uint64 number, rc_bytes key)
 HtableListener
 htable_insert_listener(HtableModify *modify)
 {
-	return (HtableListener) {.ctx = modify,.refused = row_refused,.raise = raise_key_exists};
+	return (HtableListener) {.ctx = modify,.refused = skip_duplicate_if_do_nothing,.raise = raise_key_exists};
 }
 
 void
 htable_insert_conflict(HtableModify *modify, int row_index)
 {
-	if (row_refused(modify, row_index, NULL))
+	if (skip_duplicate_if_do_nothing(modify, row_index, NULL))
 		return;
 	htable_sender_halt(modify->apply->sender);
 	raise_key_exists(modify, row_index, modify->insert->rows.rows[row_index].key);
@@ -60,7 +60,7 @@ htable_insert_conflict(HtableModify *modify, int row_index)
 
 /* An explicit timestamp cannot be raised above that of a delete marker, so the row is refused. */
 void
-htable_insert_refuse_hidden(const HtableModify *modify, int row_index, int64 marker)
+htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker)
 {
 	htable_sender_halt(modify->apply->sender);
 	ereport(ERROR,
@@ -75,7 +75,7 @@ htable_insert_refuse_hidden(const HtableModify *modify, int row_index, int64 mar
 
 /* Returns the change that inserts or upserts a row, in the current memory context. */
 static HtableRowChange
-make_change(HtableModify *modify, int row_index, const HtableRowState *state)
+make_insert_change(HtableModify *modify, int row_index, const HtableRowState *state)
 {
 	const HtableMapping *mapping = modify->mapping;
 	HtableInsert *insert = modify->insert;
@@ -83,7 +83,7 @@ make_change(HtableModify *modify, int row_index, const HtableRowState *state)
 	HtableRowChange change = {row->key,.state = *state,.number = row_index};
 	rc_net_compared *sentinel;
 
-	/* COMMIT verifies the NULLs that an upsert has assumed. */
+	/* Make it a condition of COMMIT that the unwritten columns that the upsert took as NULL are still NULL. */
 	if (modify->mode == HTABLE_WRITE_TRANSACTION && row->assumed != NULL)
 		change.net = *row->assumed;
 	change.net.exact = insert->once || (insert->stamps && !row->has_own_time);
@@ -97,9 +97,15 @@ make_change(HtableModify *modify, int row_index, const HtableRowState *state)
 		change.net.emptied = htable_declared_families(mapping);
 	else
 		change.net.absent = htable_declared_families(mapping);
-	/* DO UPDATE fails with 40001 instead of 23505, since it finds the new row when it is run again. */
+	/*
+	 * Do not defer DO UPDATE's duplicate check: it must fail with 40001 instead of 23505, since it finds the new row
+	 * when it is run again.
+	 */
 	change.net.unchecked = insert->looks_later && insert->conflict == NULL;
-	/* Without a sentinel column to test, only a lookup just before the write finds concurrent inserts. */
+	/*
+	 * Without a column that every row has, HBase cannot test for absence, so only a lookup just before the write finds
+	 * concurrent inserts.
+	 */
 	if (!modify->sentinel.exists)
 		return change;
 	sentinel = palloc(sizeof(rc_net_compared));
@@ -117,7 +123,7 @@ make_change(HtableModify *modify, int row_index, const HtableRowState *state)
  * as they are, which saves building a net change.
  */
 static void
-send_put(HtableModify *modify, HtableRow *row)
+send_row_as_plain_put(HtableModify *modify, HtableRow *row)
 {
 	rc_mutation put = {RC_PUT, row->cells, row->ncells, row->ttl};
 	rc_action	action = {.row = row->key,.mutations = &put,.nmutations = 1,.resend = row->timestamp >= 0};
@@ -130,7 +136,7 @@ send_put(HtableModify *modify, HtableRow *row)
 
 /* Writes one row of the batch according to the write mode: adds it to the bulk load, sends it, or buffers it. */
 static void
-write_row(HtableModify *modify, int row_index, const HtableRowState *state)
+write_row_by_write_mode(HtableModify *modify, int row_index, const HtableRowState *state)
 {
 	HtableRow  *row = &modify->insert->rows.rows[row_index];
 	bool		at_once = modify->mode == HTABLE_WRITE_THROUGH;
@@ -138,22 +144,25 @@ write_row(HtableModify *modify, int row_index, const HtableRowState *state)
 
 	if (modify->insert->stamps)
 		htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
-	/* Otherwise COMMIT or the region server chooses the timestamp. */
+	/*
+	 * Choose the timestamp here only for RETURNING, or to exceed a delete marker; otherwise COMMIT or the region server
+	 * chooses it.
+	 */
 	if (modify->insert->stamps || (at_once && state->newest_marker >= 0))
 	{
 		if (row->timestamp < 0)
 			row->timestamp = Max(htable_instant_now(), state->newest_marker + 1);
-		htable_insert_check_time(modify, row);
+		htable_insert_check_timestamp(modify, row);
 	}
 	if (modify->mode == HTABLE_WRITE_BULK)
-		htable_load_row(modify, row, NULL, 0);
+		htable_add_row_to_bulk_load(modify, row, NULL, 0);
 	else if (at_once && modify->insert->upsert && !removes && modify->apply->phoenix->index == NULL)
-		send_put(modify, row);
+		send_row_as_plain_put(modify, row);
 	else
 	{
-		HtableRowChange change = make_change(modify, row_index, state);
+		HtableRowChange change = make_insert_change(modify, row_index, state);
 
-		/* By the time of a second attempt, others may have inserted and deleted the row at a later timestamp. */
+		/* Do not resend such an insert: by then, others may have inserted and deleted the row at a later timestamp. */
 		change.sent_once = !modify->insert->upsert && !row->has_own_time;
 		htable_route_add(modify, &change, 1);
 	}
@@ -163,7 +172,7 @@ write_row(HtableModify *modify, int row_index, const HtableRowState *state)
 
 /* Reads the given rows of the batch into `states`, with their values, including the transaction's own changes. */
 static void
-read_rows(const HtableModify *modify, const int *row_indexes, int n, HtableRowState *states)
+read_existing_rows(const HtableModify *modify, const int *row_indexes, int n, HtableRowState *states)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
 	rc_row	   *rows;
@@ -198,7 +207,7 @@ look_up_newest_timestamps(const HtableModify *modify, const int *row_indexes, in
  * row_ttl counts as absent; its remaining cells are deleted when its key is inserted again.
  */
 static void
-check_absent(HtableModify *modify, int row_index, HtableRowState *state)
+check_row_key_is_unused(HtableModify *modify, int row_index, HtableRowState *state)
 {
 	const HtableMapping *mapping = modify->mapping;
 	int64		timestamp = modify->insert->rows.rows[row_index].timestamp;
@@ -210,7 +219,7 @@ check_absent(HtableModify *modify, int row_index, HtableRowState *state)
 	if (state->visible.ncells > 0 && !has_ended)
 		htable_insert_conflict(modify, row_index);
 	else if (timestamp >= 0 && timestamp <= state->newest_marker)
-		htable_insert_refuse_hidden(modify, row_index, state->newest_marker);
+		htable_refuse_row_hidden_by_marker(modify, row_index, state->newest_marker);
 }
 
 void
@@ -235,24 +244,24 @@ htable_insert_find_conflicts(HtableModify *modify, const int *order, int n, Htab
 		else if (!modify->insert->looks_later)
 			others[nothers++] = order[i];
 	}
-	read_rows(modify, changed, nchanged, states);
+	read_existing_rows(modify, changed, nchanged, states);
 	for (int i = 0; i < nchanged; i++)
-		check_absent(modify, changed[i], &states[changed[i]]);
+		check_row_key_is_unused(modify, changed[i], &states[changed[i]]);
 	look_up_newest_timestamps(modify, changed, nchanged, states);
 	found = htable_look_up_rows(modify, rows, others, nothers, NULL, NULL);
 	for (int i = 0; i < nothers; i++)
 	{
 		states[others[i]] = found[i];
-		check_absent(modify, others[i], &states[others[i]]);
+		check_row_key_is_unused(modify, others[i], &states[others[i]]);
 	}
 }
 
 /*
- * Reserves leading keys of `order` for DO NOTHING, and returns their number.  They are reserved rather than locked,
- * since skipped rows must not stay locked.  Only the first key is waited for, so no reservation is held during a wait.
+ * Provisionally locks leading keys of `order` for DO NOTHING, and returns their number. The locks are provisional,
+ * since skipped rows must not stay locked. Only the first key is waited for, so no such lock is held during a wait.
  */
 static int
-reserve_leading_keys(HtableModify *modify, const int *order, int n)
+reserve_locks_on_leading_keys(HtableModify *modify, const int *order, int n)
 {
 	int			got = 0;
 
@@ -269,15 +278,18 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 	HtableInsert *insert = modify->insert;
 	HtableRowState *states = palloc(sizeof(HtableRowState) * n);
 
-	htable_rights_check(modify->apply->connection, modify->mapping, true);
-	/* Without a sentinel column there is no condition, so earlier rows must be written before the lookup. */
+	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
+	/*
+	 * Without a column that every row has, HBase cannot test for absence, so earlier rows must be written before the
+	 * lookup.
+	 */
 	if (!modify->sentinel.exists)
 		htable_apply_flush(modify->apply);
 	for (int i = 0; i < n && !insert->skips; i++)
 		htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
 	while (n > 0)
 	{
-		int			some = insert->skips ? reserve_leading_keys(modify, order, n) : n;
+		int			some = insert->skips ? reserve_locks_on_leading_keys(modify, order, n) : n;
 
 		htable_insert_find_conflicts(modify, order, some, states);
 		for (int i = 0; i < some; i++)
@@ -286,7 +298,7 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 				continue;
 			if (insert->skips)
 				htable_route_lock(modify, insert->rows.rows[order[i]].key, HTABLE_LOCKS_OF_INSERT);
-			write_row(modify, order[i], &states[order[i]]);
+			write_row_by_write_mode(modify, order[i], &states[order[i]]);
 		}
 		htable_rowlock_end_reservation(insert);
 		order += some;
@@ -296,21 +308,21 @@ htable_insert_batch(HtableModify *modify, const int *order, int n)
 
 /* ---- mode upsert ---- */
 
-typedef struct UpsertLookup
+typedef struct DeletedCellsLookup
 {
 	HtableInsert *insert;
 	const int  *order;
 	HtableRowState *states;
-} UpsertLookup;
+} DeletedCellsLookup;
 
 /*
  * Copies the stored cells that an upsert deletes into the row's state.  Overwritten cells are left out, so that the Put
  * gets the server's timestamp, as it does without a lookup.
  */
 static void
-collect_removed_cells(void *ctx, int i, const rc_row *visible)
+collect_cells_upsert_deletes(void *ctx, int i, const rc_row *visible)
 {
-	const UpsertLookup *upserts = ctx;
+	const DeletedCellsLookup *upserts = ctx;
 	HtableInsert *insert = upserts->insert;
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * visible->ncells, MCXT_ALLOC_HUGE);
 	rc_row	   *removed = &upserts->states[upserts->order[i]].visible;
@@ -327,13 +339,13 @@ collect_removed_cells(void *ctx, int i, const rc_row *visible)
 
 /* Looks up the cells that upserts delete, in mode "through".  The row keys must be distinct. */
 static void
-look_up_removed_cells(HtableModify *modify, const int *order, int n, HtableRowState *states)
+look_up_cells_upserts_delete(HtableModify *modify, const int *order, int n, HtableRowState *states)
 {
-	UpsertLookup		upserts = {modify->insert, order, states};
+	DeletedCellsLookup upserts = {modify->insert, order, states};
 	const HtableRowState *found;
 
 	htable_apply_flush(modify->apply);
-	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, collect_removed_cells, &upserts);
+	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, collect_cells_upsert_deletes, &upserts);
 	for (int i = 0; i < n; i++)
 		states[order[i]] = (HtableRowState) {
 			states[order[i]].visible, found[i].newest_marker, found[i].newest, found[i].denied
@@ -341,11 +353,11 @@ look_up_removed_cells(HtableModify *modify, const int *order, int n, HtableRowSt
 }
 
 /*
- * Reads the stored rows that buffered upserts depend on.  Only the stored row tells which members of a map are deleted,
- * and whether a row of NULLs keeps a cell.
+ * Reads the stored rows that upserts buffered for COMMIT depend on. Only the stored row tells which members of a map
+ * are deleted, and whether a row of NULLs keeps a cell.
  */
 static void
-read_for_commit(HtableModify *modify, const int *order, int n, HtableRowState *states)
+read_rows_for_buffered_upserts(HtableModify *modify, const int *order, int n, HtableRowState *states)
 {
 	int		   *wanted = palloc(sizeof(int) * n);
 	int			nwanted = 0;
@@ -359,7 +371,7 @@ read_for_commit(HtableModify *modify, const int *order, int n, HtableRowState *s
 		if (row->replaced != 0 || row->ncells == 0)
 			wanted[nwanted++] = order[i];
 	}
-	read_rows(modify, wanted, nwanted, states);
+	read_existing_rows(modify, wanted, nwanted, states);
 	look_up_newest_timestamps(modify, order, n, states);
 }
 
@@ -373,13 +385,13 @@ htable_upsert_row(HtableModify *modify, int row_index, const HtableRowState *sta
 	if (insert->once)
 	{
 		htable_route_lock(modify, row->key, insert->lock_modes);
-		htable_conflict_refuse_second(modify, row->key);
+		htable_refuse_row_written_twice(modify, row->key);
 	}
 	for (size_t i = 0; !has_cell && i < state->visible.ncells; i++)
 		has_cell = !htable_encoder_removes(insert->encoder, row, &state->visible.cells[i]);
 	if (!has_cell)
 		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
-	write_row(modify, row_index, state);
+	write_row_by_write_mode(modify, row_index, state);
 }
 
 /* The lookup of a row must see earlier writes to it, so a repeated key is left for the next round of the loop. */
@@ -395,13 +407,13 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 
 	for (int i = 0; i < n && !needs_state; i++)
 	{
-		needs_state = htable_route_needs_state(modify, &rows->rows[i]);
+		needs_state = htable_upsert_needs_row_lookup(modify, &rows->rows[i]);
 		looks_up |= htable_route_wants_state(modify, &rows->rows[i]);
 	}
 	if (needs_state || modify->insert->reads_kept)
-		htable_rights_check(modify->apply->connection, modify->mapping, true);
+		htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
 	if (modify->insert->spelled != NIL)
-		htable_blind_upsert_keep_spellings(modify, order, n);
+		htable_upsert_keep_stored_bytes(modify, order, n);
 	while (n > 0)
 	{
 		int			nround = 0;
@@ -418,18 +430,18 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 		if (modify->insert->reads_kept)
 		{
 			htable_apply_flush(modify->apply);
-			read_rows(modify, round, nround, states);
+			read_existing_rows(modify, round, nround, states);
 			for (int i = 0; i < nround; i++)
 			{
-				htable_upsert_check_stored(modify, &rows->rows[round[i]], &states[round[i]].visible);
+				htable_upsert_check_stored_nulls(modify, &rows->rows[round[i]], &states[round[i]].visible);
 				states[round[i]] = HTABLE_NO_STATE;
 			}
 		}
-		/* Rows that were batched only to keep stored bytes or to verify assumed NULLs need no second lookup. */
+		/* Look up the cells to delete, except if the rows were batched only to keep stored bytes or to verify NULLs. */
 		if (looks_up && modify->mode == HTABLE_WRITE_THROUGH)
-			look_up_removed_cells(modify, round, nround, states);
+			look_up_cells_upserts_delete(modify, round, nround, states);
 		else if (looks_up)
-			read_for_commit(modify, round, nround, states);
+			read_rows_for_buffered_upserts(modify, round, nround, states);
 		for (int i = 0; i < nround; i++)
 		{
 			htable_upsert_row(modify, round[i], &states[round[i]]);

@@ -16,19 +16,19 @@
 #include "insert_common.h"
 
 /* The SQL rows of the batch that belong to one HBase row. */
-typedef struct HBaseRowParts
+typedef struct SqlRowsOfHBaseRow
 {
 	const int  *row_indexes;			/* indexes into the batch */
 	int			n;
 	HtableHistory *history;		/* cells and markers of the HBase row; NULL if not looked up */
-} HBaseRowParts;
+} SqlRowsOfHBaseRow;
 
 /* Delete markers for the stored cells that one SQL row sets to NULL.  They are collected before any row is sent. */
-typedef struct PartDeletes
+typedef struct SqlRowDeleteMarkers
 {
 	rc_cell    *deletes;
 	int			ndeletes;
-} PartDeletes;
+} SqlRowDeleteMarkers;
 
 /* ---- existing versions ---- */
 
@@ -38,9 +38,9 @@ add_row_to_history(void *histories, int row_index, const rc_row *raw)
 	htable_history_add_row(((HtableHistory **) histories)[row_index], raw);
 }
 
-/* Adds the transaction's buffered changes of the row to its history. */
+/* Adds the transaction's uncommitted changes of a row to `history`, the row's known versions and delete markers. */
 static void
-add_buffered(const HtablePending *pending, rc_bytes key, HtableHistory *history)
+add_uncommitted_to_history(const HtablePending *pending, rc_bytes key, HtableHistory *history)
 {
 	int64		newest = htable_history_newest(history);
 	rc_netrow	net;
@@ -73,7 +73,7 @@ add_buffered(const HtablePending *pending, rc_bytes key, HtableHistory *history)
 
 /* Does the SQL row exist?  In shape "cells" its cell must exist; otherwise a declared column with its timestamp. */
 static bool
-part_exists(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
+version_or_cell_exists(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
 {
 	const HtableMapping *mapping = modify->mapping;
 
@@ -97,7 +97,7 @@ part_exists(const HtableModify *modify, const HtableHistory *history, const Htab
 
 /* Raises an error if a delete marker would hide a cell of the row. */
 static void
-check_hidden(const HtableModify *modify, const HtableHistory *history, int row_index)
+check_not_hidden_by_marker(const HtableModify *modify, const HtableHistory *history, int row_index)
 {
 	const HtableRow *row = &modify->insert->rows.rows[row_index];
 
@@ -107,13 +107,13 @@ check_hidden(const HtableModify *modify, const HtableHistory *history, int row_i
 													  row->cells[i].qualifier, row->timestamp);
 
 		if (marker >= 0)
-			htable_insert_refuse_hidden(modify, row_index, marker);
+			htable_refuse_row_hidden_by_marker(modify, row_index, marker);
 	}
 }
 
 /* Raises an error if a cell of the row has expired, and is not among the newest versions that MIN_VERSIONS keeps. */
 static void
-check_expiry(HtableModify *modify, const HtableHistory *history, const HtableRow *row)
+check_version_not_expired(HtableModify *modify, const HtableHistory *history, const HtableRow *row)
 {
 	for (int i = 0; i < row->ncells; i++)
 	{
@@ -122,16 +122,17 @@ check_expiry(HtableModify *modify, const HtableHistory *history, const HtableRow
 
 		if (kept != INT_MAX &&
 			htable_history_count_newer(history, cell->family, cell->qualifier, row->timestamp) >= kept)
-			htable_expiry_refuse(modify, row, cell->family);
+			htable_refuse_expired_row(modify, row, cell->family);
 	}
 }
 
 /*
- * Raises an error if a column that is assumed to be NULL has a cell at the row's timestamp.  The history has no values
- * and cannot identify the members of a map, so with a map column the row must be the newest version.
+ * Raises an error if a column that the upsert does not write, but took as NULL, has a cell at the row's timestamp. The
+ * history has no values and cannot identify the members of a map, so with a map column the row must be the newest
+ * version.
  */
 static void
-check_assumed_nulls(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
+check_unwritten_columns_null(const HtableModify *modify, const HtableHistory *history, const HtableRow *row)
 {
 	for (int attnum = -1; (attnum = bms_next_member(row->assumed_nulls, attnum)) >= 0;)
 	{
@@ -139,13 +140,13 @@ check_assumed_nulls(const HtableModify *modify, const HtableHistory *history, co
 
 		if (column->kind == HTABLE_COLUMN_MAP ? htable_history_newest(history) >= row->timestamp :
 			htable_history_is_visible(history, column->family, column->qualifier, row->timestamp))
-			htable_upsert_refuse_kept(modify, row, column);
+			htable_upsert_refuse_stored_value(modify, row, column);
 	}
 }
 
 /* Collects delete markers for an upsert's NULL columns that have a stored cell with the row's timestamp. */
 static void
-collect_deletes(HtableHistory *history, const HtableRow *row, PartDeletes *part_deletes)
+collect_markers_for_nulls(HtableHistory *history, const HtableRow *row, SqlRowDeleteMarkers *part_deletes)
 {
 	part_deletes->deletes = palloc(sizeof(rc_cell) * Max(row->nnulls, 1));
 	for (int i = row->ncells; i < row->ncells + row->nnulls; i++)
@@ -165,41 +166,43 @@ collect_deletes(HtableHistory *history, const HtableRow *row, PartDeletes *part_
 
 /*
  * Returns a timestamp later than everything in the HBase row.  In shape "versions" each SQL row gets its own.  In shape
- * "cells", different columns share the timestamp `common`, and only a repeated column gets a later one.
+ * "cells", different columns share the timestamp `shared_timestamp`, and only a repeated column gets a later one.
  */
 static int64
-choose_time(const HtableModify *modify, const HtableHistory *history, const HtableRow *row, int64 common)
+choose_newer_timestamp(const HtableModify *modify, const HtableHistory *history, const HtableRow *row,
+					   int64 shared_timestamp)
 {
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS &&
-		!htable_history_is_visible(history, row->cells[0].family, row->cells[0].qualifier, common))
-		return common;
-	return Max(common, htable_history_newest(history) + 1);
+		!htable_history_is_visible(history, row->cells[0].family, row->cells[0].qualifier, shared_timestamp))
+		return shared_timestamp;
+	return Max(shared_timestamp, htable_history_newest(history) + 1);
 }
 
 /* Chooses an SQL row's timestamp or checks the given one, collects its delete markers, and adds it to the history. */
 static void
-prepare_part(HtableModify *modify, HBaseRowParts *hbase_row, int row_index, int64 common, PartDeletes *part_deletes)
+prepare_sql_row_for_write(HtableModify *modify, SqlRowsOfHBaseRow *hbase_row, int row_index, int64 shared_timestamp,
+						  SqlRowDeleteMarkers *part_deletes)
 {
 	HtableInsert *insert = modify->insert;
 	HtableRow  *row = &insert->rows.rows[row_index];
 
 	if (row->timestamp < 0)
 	{
-		row->timestamp = choose_time(modify, hbase_row->history, row, common);
-		htable_insert_check_time(modify, row);
+		row->timestamp = choose_newer_timestamp(modify, hbase_row->history, row, shared_timestamp);
+		htable_insert_check_timestamp(modify, row);
 	}
-	else if (!insert->upsert && part_exists(modify, hbase_row->history, row))
+	else if (!insert->upsert && version_or_cell_exists(modify, hbase_row->history, row))
 	{
 		htable_insert_conflict(modify, row_index);
 		return;
 	}
 	else
 	{
-		check_assumed_nulls(modify, hbase_row->history, row);
+		check_unwritten_columns_null(modify, hbase_row->history, row);
 		if (insert->upsert)
-			collect_deletes(hbase_row->history, row, part_deletes);
-		check_hidden(modify, hbase_row->history, row_index);
-		check_expiry(modify, hbase_row->history, row);
+			collect_markers_for_nulls(hbase_row->history, row, part_deletes);
+		check_not_hidden_by_marker(modify, hbase_row->history, row_index);
+		check_version_not_expired(modify, hbase_row->history, row);
 	}
 	for (int i = 0; i < row->ncells; i++)
 		htable_history_add(hbase_row->history, row->cells[i].family, row->cells[i].qualifier,
@@ -210,7 +213,7 @@ prepare_part(HtableModify *modify, HBaseRowParts *hbase_row, int row_index, int6
 
 /* Adds the row's cells and delete markers to `seen`.  Returns true if none of them was in it before. */
 static bool
-add_if_disjoint(HtableHistory *seen, const HtableRow *row, const PartDeletes *part_deletes)
+record_cells_if_none_repeats(HtableHistory *seen, const HtableRow *row, const SqlRowDeleteMarkers *part_deletes)
 {
 	bool		apart = true;
 
@@ -225,7 +228,8 @@ add_if_disjoint(HtableHistory *seen, const HtableRow *row, const PartDeletes *pa
 
 /* Returns how many leading rows can be sent as one change.  A row that writes a cell again needs a later change. */
 static int
-count_parts_in_change(const HtableRows *rows, const int *row_indexes, int n, const PartDeletes *deletes_by_row)
+count_rows_fitting_one_change(const HtableRows *rows, const int *row_indexes, int n,
+							  const SqlRowDeleteMarkers *deletes_by_row)
 {
 	HtableHistory *seen;
 	int			together = 1;
@@ -233,16 +237,17 @@ count_parts_in_change(const HtableRows *rows, const int *row_indexes, int n, con
 	if (n == 1)
 		return 1;
 	seen = htable_history_make(false);
-	add_if_disjoint(seen, &rows->rows[row_indexes[0]], &deletes_by_row[row_indexes[0]]);
+	record_cells_if_none_repeats(seen, &rows->rows[row_indexes[0]], &deletes_by_row[row_indexes[0]]);
 	while (together < n &&
-		   add_if_disjoint(seen, &rows->rows[row_indexes[together]], &deletes_by_row[row_indexes[together]]))
+		   record_cells_if_none_repeats(seen, &rows->rows[row_indexes[together]],
+										&deletes_by_row[row_indexes[together]]))
 		together++;
 	return together;
 }
 
 /* Is this the cell whose absence HBase tests, as the condition for inserting an SQL row? */
 static bool
-is_sentinel(const HtableModify *modify, const rc_cell *cell)
+is_existence_test_cell(const HtableModify *modify, const rc_cell *cell)
 {
 	return !htable_insert_is_one_change(modify) &&
 		(modify->mapping->options->shape == HTABLE_SHAPE_CELLS ||
@@ -250,12 +255,12 @@ is_sentinel(const HtableModify *modify, const rc_cell *cell)
 }
 
 /*
- * Builds one change from n SQL rows of the same HBase row.  In insert_mode "insert" its condition is that the sentinel
- * cell is absent, or with compares_all that every cell is.
+ * Builds one change from n SQL rows of the same HBase row. In insert_mode "insert" its condition is that the cell of a
+ * column that every row has is absent, or with compares_all that every written cell is.
  */
 static HtableRowChange
-make_change(const HtableModify *modify, const int *row_indexes, int n, const rc_cell *deletes, int ndeletes,
-			bool compares_all)
+make_change_from_sql_rows(const HtableModify *modify, const int *row_indexes, int n, const rc_cell *deletes,
+						  int ndeletes, bool compares_all)
 {
 	const HtableRow *rows = modify->insert->rows.rows;
 	HtableRowChange change = {rows[row_indexes[0]].key,.state = HTABLE_NO_STATE,.number = row_indexes[0],.sql_rows = n};
@@ -281,7 +286,7 @@ make_change(const HtableModify *modify, const int *row_indexes, int n, const rc_
 				.timestamp = row->timestamp >= 0 ? row->timestamp : RC_TIMESTAMP_LATEST,
 				.value = row->cells[j].value,
 				.ttl = row->ttl,
-				.compared = compares_all || is_sentinel(modify, &row->cells[j])
+				.compared = compares_all || is_existence_test_cell(modify, &row->cells[j])
 			};
 	}
 	htable_net_versions(versions, nversions, &change.net);
@@ -294,7 +299,8 @@ make_change(const HtableModify *modify, const int *row_indexes, int n, const rc_
  * checks the other versions; in mode "through", each SQL row that has a condition is a separate change.
  */
 static void
-write_parts(HtableModify *modify, const int *row_indexes, int n, const rc_cell *deletes, int ndeletes, uint64 group)
+write_sql_rows_of_one_key(HtableModify *modify, const int *row_indexes, int n, const rc_cell *deletes,
+						  int ndeletes, uint64 group)
 {
 	bool		apart = modify->mode == HTABLE_WRITE_THROUGH && !htable_insert_is_one_change(modify);
 	bool		compares_all = modify->mode == HTABLE_WRITE_TRANSACTION && !modify->insert->upsert;
@@ -302,13 +308,15 @@ write_parts(HtableModify *modify, const int *row_indexes, int n, const rc_cell *
 	if (modify->mode == HTABLE_WRITE_BULK)
 	{
 		for (int i = 0; i < n; i++)
-			htable_load_row(modify, &modify->insert->rows.rows[row_indexes[i]], deletes, i == 0 ? ndeletes : 0);
+			htable_add_row_to_bulk_load(modify, &modify->insert->rows.rows[row_indexes[i]], deletes,
+										i == 0 ? ndeletes : 0);
 		return;
 	}
 	Assert(!apart || ndeletes == 0);
 	for (int i = 0; i < (apart ? n : 1); i++)
 	{
-		HtableRowChange change = make_change(modify, &row_indexes[i], apart ? 1 : n, deletes, ndeletes, compares_all);
+		HtableRowChange change = make_change_from_sql_rows(modify, &row_indexes[i], apart ? 1 : n, deletes,
+														   ndeletes, compares_all);
 
 		change.group = apart ? group : 0;
 		htable_route_add(modify, &change, 0);
@@ -317,7 +325,7 @@ write_parts(HtableModify *modify, const int *row_indexes, int n, const rc_cell *
 
 /* Returns the delete markers of the given rows in one array, or NULL if there are none. */
 static rc_cell *
-gather_deletes(const int *row_indexes, int n, const PartDeletes *deletes_by_row, int *ndeletes)
+concatenate_delete_markers(const int *row_indexes, int n, const SqlRowDeleteMarkers *deletes_by_row, int *ndeletes)
 {
 	rc_cell    *deletes;
 
@@ -339,7 +347,8 @@ gather_deletes(const int *row_indexes, int n, const PartDeletes *deletes_by_row,
 }
 
 static void
-write_hbase_row(HtableModify *modify, const HBaseRowParts *hbase_row, const PartDeletes *deletes_by_row, uint64 group)
+write_hbase_row(HtableModify *modify, const SqlRowsOfHBaseRow *hbase_row, const SqlRowDeleteMarkers *deletes_by_row,
+				uint64 group)
 {
 	int		   *row_indexes = palloc(sizeof(int) * hbase_row->n);
 	int			left = 0;
@@ -351,11 +360,11 @@ write_hbase_row(HtableModify *modify, const HBaseRowParts *hbase_row, const Part
 	}
 	while (left > 0)
 	{
-		int			n = count_parts_in_change(&modify->insert->rows, row_indexes, left, deletes_by_row);
+		int			n = count_rows_fitting_one_change(&modify->insert->rows, row_indexes, left, deletes_by_row);
 		int			ndeletes;
-		const rc_cell *deletes = gather_deletes(row_indexes, n, deletes_by_row, &ndeletes);
+		const rc_cell *deletes = concatenate_delete_markers(row_indexes, n, deletes_by_row, &ndeletes);
 
-		write_parts(modify, row_indexes, n, deletes, ndeletes, group);
+		write_sql_rows_of_one_key(modify, row_indexes, n, deletes, ndeletes, group);
 		row_indexes += n;
 		left -= n;
 	}
@@ -363,7 +372,10 @@ write_hbase_row(HtableModify *modify, const HBaseRowParts *hbase_row, const Part
 
 /* ---- batches ---- */
 
-/* SQL rows that have a condition must be sent as separate changes; upserts and rows without a sentinel have none. */
+/*
+ * SQL rows that have a condition must be sent as separate changes. Upserts have none, nor do inserts into a table
+ * without a column that every row has.
+ */
 bool
 htable_insert_is_one_change(const HtableModify *modify)
 {
@@ -374,7 +386,7 @@ htable_insert_is_one_change(const HtableModify *modify)
 
 /* Groups the sorted rows of the batch by row key, and returns the number of groups. */
 static int
-group_by_row_key(const HtableRows *rows, const int *order, int n, HBaseRowParts *hbase_rows)
+group_by_row_key(const HtableRows *rows, const int *order, int n, SqlRowsOfHBaseRow *hbase_rows)
 {
 	int			nhbase_rows = 0;
 
@@ -382,18 +394,19 @@ group_by_row_key(const HtableRows *rows, const int *order, int n, HBaseRowParts 
 	{
 		Assert(i == 0 || htable_bytes_compare(rows->rows[order[i - 1]].key, rows->rows[order[i]].key) <= 0);
 		if (i == 0 || !htable_rows_same_key(rows, order[i], order[i - 1]))
-			hbase_rows[nhbase_rows++] = (HBaseRowParts) {&order[i], 0, NULL};
+			hbase_rows[nhbase_rows++] = (SqlRowsOfHBaseRow) {&order[i], 0, NULL};
 		hbase_rows[nhbase_rows - 1].n++;
 	}
 	return nhbase_rows;
 }
 
 /*
- * Must the history of this HBase row be looked up?  An upsert needs it only if it deletes cells, assumes NULLs, has
- * expired but may be kept by MIN_VERSIONS, or needs its timestamp now: for RETURNING, or to be buffered.
+ * Must the stored versions and delete markers of this HBase row be looked up? An upsert needs them only if it deletes
+ * cells, takes unwritten columns as NULL, has expired but may be kept by MIN_VERSIONS, or needs its timestamp now: for
+ * RETURNING, or to be buffered.
  */
 static bool
-needs_history(HtableModify *modify, const HBaseRowParts *hbase_row)
+needs_stored_versions(HtableModify *modify, const SqlRowsOfHBaseRow *hbase_row)
 {
 	const HtableInsert *insert = modify->insert;
 	const HtablePending *pending = htable_route_pending(modify);
@@ -413,7 +426,7 @@ needs_history(HtableModify *modify, const HBaseRowParts *hbase_row)
 }
 
 static void
-look_up_histories(HtableModify *modify, HBaseRowParts *hbase_rows, int nhbase_rows)
+look_up_stored_versions(HtableModify *modify, SqlRowsOfHBaseRow *hbase_rows, int nhbase_rows)
 {
 	HtableInsert *insert = modify->insert;
 	bool		by_time = modify->mapping->options->shape == HTABLE_SHAPE_VERSIONS &&
@@ -425,22 +438,22 @@ look_up_histories(HtableModify *modify, HBaseRowParts *hbase_rows, int nhbase_ro
 
 	for (int i = 0; i < nhbase_rows; i++)
 	{
-		if (!needs_history(modify, &hbase_rows[i]))
+		if (!needs_stored_versions(modify, &hbase_rows[i]))
 			continue;
 		histories[n] = hbase_rows[i].history = htable_history_make(by_time);
 		keys[n++] = insert->rows.rows[hbase_rows[i].row_indexes[0]].key;
 	}
 	if (n == 0)
 		return;
-	htable_rights_check(modify->apply->connection, modify->mapping, true);
+	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
 	htable_apply_flush(modify->apply);
-	get = htable_modify_lookup(modify, keys, n);
+	get = htable_modify_make_raw_get(modify, keys, n);
 	get.max_versions = RC_ALL_VERSIONS;
 	get.take = add_row_to_history;
 	get.ctx = histories;
 	htable_row_states(&get, 0, &modify->apply->lookups);
 	for (int i = 0; i < n; i++)
-		add_buffered(htable_route_pending(modify), keys[i], histories[i]);
+		add_uncommitted_to_history(htable_route_pending(modify), keys[i], histories[i]);
 }
 
 /*
@@ -451,23 +464,23 @@ void
 htable_insert_versions(HtableModify *modify, const int *order, int n)
 {
 	HtableInsert *insert = modify->insert;
-	PartDeletes   *deletes_by_row = palloc0(sizeof(PartDeletes) * n);
-	HBaseRowParts	   *hbase_rows = palloc(sizeof(HBaseRowParts) * n);
+	SqlRowDeleteMarkers *deletes_by_row = palloc0(sizeof(SqlRowDeleteMarkers) * n);
+	SqlRowsOfHBaseRow *hbase_rows = palloc(sizeof(SqlRowsOfHBaseRow) * n);
 	uint64		group = htable_sender_new_group(modify->apply->sender);
 	int			nhbase_rows = group_by_row_key(&insert->rows, order, n, hbase_rows);
 
-	look_up_histories(modify, hbase_rows, nhbase_rows);
+	look_up_stored_versions(modify, hbase_rows, nhbase_rows);
 	for (int i = 0; i < nhbase_rows; i++)
 	{
-		HBaseRowParts	   *hbase_row = &hbase_rows[i];
-		int64		common;
+		SqlRowsOfHBaseRow *hbase_row = &hbase_rows[i];
+		int64		shared_timestamp;
 
 		if (hbase_row->history == NULL)
 			continue;
-		common = Max(htable_instant_now(), htable_history_newest(hbase_row->history) + 1);
+		shared_timestamp = Max(htable_instant_now(), htable_history_newest(hbase_row->history) + 1);
 		for (int j = 0; j < hbase_row->n; j++)
-			prepare_part(modify, hbase_row, hbase_row->row_indexes[j], common,
-						 &deletes_by_row[hbase_row->row_indexes[j]]);
+			prepare_sql_row_for_write(modify, hbase_row, hbase_row->row_indexes[j], shared_timestamp,
+									  &deletes_by_row[hbase_row->row_indexes[j]]);
 	}
 	for (int i = 0; i < nhbase_rows; i++)
 		write_hbase_row(modify, &hbase_rows[i], deletes_by_row, group);

@@ -40,7 +40,8 @@ typedef struct HtableRow
 	uint64		replaced;		/* Bit n is set if the row replaces all cells of the encoder's n-th map. */
 	/* Columns that an upsert does not write, but that a constraint or generated column has evaluated as NULL. */
 	Bitmapset  *assumed_nulls;
-	rc_netrow  *assumed;		/* conditions that assumed_nulls are NULL; set once the stored row is read */
+	/* conditions that the columns assumed_nulls are NULL; set once the stored row is read */
+	rc_netrow  *assumed;
 	int			first_cell;		/* index of the first cell in HtableRows.cells; used until htable_rows_fix */
 	int		   *order;			/* indexes of the cells sorted by column; built on demand by htable_row_find */
 } HtableRow;
@@ -127,8 +128,8 @@ typedef struct HtableSingleCell
 	rc_bytes	family;
 	rc_bytes	qualifier;
 	List	   *columns;		/* the HtableColumn structs stored in this cell */
-	Bitmapset  *written;		/* element numbers of those columns */
-	int			elements;		/* highest element number in `written` */
+	Bitmapset  *written;		/* positions of those columns in the cell's array of values */
+	int			elements;		/* highest array position that is written */
 } HtableSingleCell;
 
 /* Adds the column to its HtableSingleCell in the list, creating that if needed, and returns it. */
@@ -181,7 +182,7 @@ typedef struct HtableModify
 	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
 	bool		locks_table;	/* The statement holds the lock of the HBase table. */
 	int64		yields_at;		/* time of the next check for waiters on the table lock (htable_session_now) */
-	bool		is_exclusive;	/* The table's declaration allows exclusive writes. */
+	bool		is_exclusive;	/* The table has the option `exclusive`, and that option applies. */
 	uint64		epoch;			/* Result of htable_table_await_loads before the statement's first read. */
 	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */
 	HtablePostponed *postponed; /* rows kept until the statement ends; NULL if rows are written at once */
@@ -216,7 +217,8 @@ extern bool htable_statement_has_triggers(EState *estate);
 /* ---- route.c: sending or buffering changes, by write mode ---- */
 
 /*
- * Chooses a statement's write mode.  Raises 55006 if the table has buffered changes that the statement would overtake.
+ * Chooses a statement's write mode. Raises 55006 if the table has changes buffered for COMMIT that the statement's
+ * writes would overtake.
  */
 extern void htable_route_begin(HtableModify *modify, bool may_load, bool explain_only);
 extern void htable_route_end(HtableModify *modify);
@@ -230,10 +232,16 @@ extern void htable_route_lock_table(HtableModify *modify);
 /* Shows the write mode in EXPLAIN. */
 extern void htable_route_explain(const HtableModify *modify, ExplainState *es);
 
-/* Notes that the statement might read what it writes, which in mode "through" postpones its writes. */
+/*
+ * Notes that the statement might read what it writes. If it writes immediately (mode "through"), its writes are then
+ * postponed to its end.
+ */
 extern void htable_route_rereads(HtableModify *modify);
 
-/* Like htable_rowlock_acquire and htable_rowlock_reserve in mode "transaction".  The other modes lock no rows. */
+/*
+ * These lock a row, until COMMIT or provisionally, if writes are buffered for COMMIT (mode "transaction"). The other
+ * write modes lock no rows.
+ */
 extern void htable_route_lock(const HtableModify *modify, rc_bytes key, int modes);
 extern bool htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait);
 
@@ -241,7 +249,7 @@ extern bool htable_route_reserve(const HtableModify *modify, const void *owner, 
 extern const HtablePending *htable_route_pending(const HtableModify *modify);
 
 /* Returns a raw Get of these row keys in the declared families, without values, to be run by htable_row_states. */
-extern HtableGet htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n);
+extern HtableGet htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int n);
 
 /* Reads the rows of these keys with their values, including the transaction's buffered changes. */
 extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n);
@@ -298,11 +306,11 @@ extern int	htable_modify_batch_size(const HtableModify *modify);
 /* Checks what the executor leaves to foreign-data wrappers: NOT NULL, CHECK, partition bounds, policies and views. */
 extern void htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot);
 
-/* Raises 23502 if the column is NOT NULL.  For an UPDATE that sets it to NULL. */
+/* Raises 23502 if the column, which an UPDATE sets to NULL, is declared NOT NULL. */
 extern void htable_modify_check_null(const HtableModify *modify, const HtableColumn *column);
 
 /* Raises 55000 if the row's timestamp is RC_TIMESTAMP_LATEST, which HBase would replace with the current time. */
-extern void htable_insert_check_time(const HtableModify *modify, const HtableRow *row);
+extern void htable_insert_check_timestamp(const HtableModify *modify, const HtableRow *row);
 
 /* Is every constraint a NOT NULL of a stored column, and no stored column computed from others? */
 extern bool htable_columns_are_independent(Relation rel);
@@ -326,7 +334,8 @@ extern void htable_expiry_check(HtableModify *modify, const HtableRows *rows);
 extern int	htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes family);
 
 /* Raises 55000 for a row that has expired by the TTL of the family. */
-extern void htable_expiry_refuse(HtableModify *modify, const HtableRow *row, rc_bytes family) pg_attribute_noreturn();
+extern void htable_refuse_expired_row(HtableModify *modify, const HtableRow *row,
+									  rc_bytes family) pg_attribute_noreturn();
 
 /* ---- explain_modify.c ---- */
 
@@ -374,6 +383,6 @@ extern void htable_conflict_begin(HtableModify *modify, ModifyTableState *state,
  * Could writing the column without reading it replace another program's encoding of the same value with
  * different bytes?
  */
-extern bool htable_write_may_respell(const HtableColumn *column);
+extern bool htable_write_may_change_encoding(const HtableColumn *column);
 
 #endif							/* HTABLE_MODIFY_H */

@@ -13,18 +13,18 @@
 static const rc_net_families all_families = {.all = true};
 
 /* A row with the cells of all families, whichever the foreign table declares. */
-typedef struct WholeRow
+typedef struct RowWithAllFamilies
 {
 	rc_row		stored;			/* the cells in HBase */
 	rc_row		alive;			/* the cells that the command sees, without those that row_ttl hides */
-} WholeRow;
+} RowWithAllFamilies;
 
 /*
  * Applies row_ttl to row->alive: removes the cells of the declared families that belong to an earlier row of this key,
  * or all of those families' cells if the row has expired.
  */
 static void
-drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, WholeRow *row)
+drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, RowWithAllFamilies *row)
 {
 	rc_net_families declared = htable_declared_families(mapping);
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * (row->alive.ncells + 1), MCXT_ALLOC_HUGE);
@@ -50,13 +50,13 @@ drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, WholeRow 
 }
 
 /* Reads all families of a row, with the transaction's changes before the command `before`. */
-static WholeRow
+static RowWithAllFamilies
 read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 {
 	HtableMapping whole = *modify->mapping;
 	const HtablePending *pending = htable_pending_find(whole.serverid, whole.table_name);
 	rc_netrow	net = {.ncells = 0};
-	WholeRow	row = {.alive = {key}};
+	RowWithAllFamilies row = {.alive = {key}};
 
 	whole.families = NULL;
 	whole.nfamilies = 0;
@@ -65,7 +65,8 @@ read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 		(void) htable_pending_get(pending, key, before, &net);
 	if (net.nversions > 0 || modify->mapping->row_ttl > 0)
 		whole.max_versions = RC_ALL_VERSIONS;
-	row.stored = *htable_rows_seen(modify->apply->connection, &whole, NULL, before, &key, 1, &modify->apply->lookups);
+	row.stored = *htable_read_rows_as_of_command(modify->apply->connection, &whole, NULL, before, &key,
+												 1, &modify->apply->lookups);
 	htable_arena_check(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0,
 											   PG_INT64_MAX, &row.alive));
 	if (modify->mapping->row_ttl > 0)
@@ -77,7 +78,7 @@ read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
  * Makes the change delete all of the row's cells, on the condition that HBase still has exactly the cells of `stored`.
  */
 static void
-empty_row_if_unchanged(const HtableModify *modify, const rc_row *stored, rc_netrow *change)
+delete_all_cells_if_unchanged(const HtableModify *modify, const rc_row *stored, rc_netrow *change)
 {
 	rc_net_compared *compared = palloc_extended(sizeof(rc_net_compared) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
 	rc_net_name *known = palloc_extended(sizeof(rc_net_name) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
@@ -120,7 +121,7 @@ is_unchanged_since_read(const HtableModify *modify, const HtableStoredRow *store
  * Sets change->cells to the complete new row: the written cells, and the old cells that are not overwritten or deleted.
  */
 static void
-add_unchanged_cells(const rc_row *old, rc_netrow *change)
+copy_unchanged_cells_to_new_row(const rc_row *old, rc_netrow *change)
 {
 	rc_net_cell *cells;
 	int64		now = htable_instant_now();
@@ -146,7 +147,7 @@ add_unchanged_cells(const rc_row *old, rc_netrow *change)
 
 /* Returns the entry for a key to which the statement has moved a row, or NULL. */
 static HtableKeyEntry *
-find_moved(const HtableChange *change, rc_bytes key)
+find_row_moved_to_key(const HtableChange *change, rc_bytes key)
 {
 	return change->moved != NULL ? keymap_lookup(change->moved, key) : NULL;
 }
@@ -154,17 +155,17 @@ find_moved(const HtableChange *change, rc_bytes key)
 bool
 htable_move_came(const HtableModify *modify, rc_bytes key)
 {
-	const HtableKeyEntry *entry = find_moved(modify->change, key);
+	const HtableKeyEntry *entry = find_row_moved_to_key(modify->change, key);
 
 	return entry != NULL && DatumGetBool(entry->value);
 }
 
 /*
- * If the new key keeps another program's encoding of a value, locks and records the equal key that INSERT would write,
- * which no row may have.
+ * If the new row key keeps another program's encoding of a value, also locks the key that INSERT would write for that
+ * value, and records it for the check that no row has it.
  */
 static void
-lock_equal_key(HtableModify *modify, const TupleTableSlot *slot, rc_bytes key)
+lock_canonical_form_of_key(HtableModify *modify, const TupleTableSlot *slot, rc_bytes key)
 {
 	const HtableMapping *mapping = modify->mapping;
 	rc_bytes   *parts = htable_key_parts(mapping, key);
@@ -196,12 +197,12 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	HtableRowChange change = {0};
 	HtableRowChange gone = {stored.key};
 	HtableRows	rows;
-	WholeRow	old;
-	WholeRow	there;
+	RowWithAllFamilies old;
+	RowWithAllFamilies there;
 
 	slot_getallattrs(slot);
 	change.key = key = htable_key_of_slot(modify->mapping, slot, htable_key_parts(modify->mapping, stored.key));
-	htable_rights_check(connection, modify->mapping, true);
+	htable_check_read_permissions(connection, modify->mapping, true);
 	htable_rows_init(&rows);
 	htable_encode_changes(encoder, slot, &stored, &rows);
 	htable_rows_fix(&rows);
@@ -211,22 +212,22 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 	htable_net_make(encoder, &rows.rows[0], old.alive.cells, (int) old.alive.ncells, &change.net);
 	if (rows.rows[0].has_own_time)
 		htable_update_check_visible(modify, &change.net, &old.alive, -1);
-	add_unchanged_cells(&old.alive, &change.net);
+	copy_unchanged_cells_to_new_row(&old.alive, &change.net);
 	if (change.net.ncells == 0)
 		htable_modify_refuse_empty(modify->mapping, CMD_INSERT);
 	htable_route_lock(modify, key, HTABLE_LOCKS_OF_DELETE);
-	lock_equal_key(modify, slot, key);
+	lock_canonical_form_of_key(modify, slot, key);
 	there = read_all_families(modify, key, HTABLE_NEWEST);
-	empty_row_if_unchanged(modify, &there.stored, &change.net);
+	delete_all_cells_if_unchanged(modify, &there.stored, &change.net);
 	if (!htable_keymap_add(&modify->change->moved, modify->estate->es_query_cxt, key,
 						   BoolGetDatum(there.alive.ncells > 0)))
 		htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, key);
 	htable_route_add(modify, &change, 0);
 	/* If another row has already moved to the old key, that move has deleted this row's cells. */
-	left = find_moved(modify->change, stored.key);
+	left = find_row_moved_to_key(modify->change, stored.key);
 	if (left == NULL)
 	{
-		empty_row_if_unchanged(modify, &old.stored, &gone.net);
+		delete_all_cells_if_unchanged(modify, &old.stored, &gone.net);
 		htable_route_add(modify, &gone, 0);
 	}
 	else
@@ -237,7 +238,7 @@ htable_move_row(HtableModify *modify, TupleTableSlot *slot, const ItemPointerDat
 
 /* Raises 23505 if a row exists under another encoding of one of the new row keys. */
 static void
-check_equal_keys(HtableModify *modify)
+check_canonical_keys_unused(HtableModify *modify)
 {
 	MemoryContext caller = MemoryContextSwitchTo(modify->temp);
 	keymap_iterator iterator;
@@ -268,6 +269,6 @@ htable_move_end(HtableModify *modify)
 			htable_raise_duplicate(modify->relinfo->ri_RelationDesc, modify->mapping, entry->key);
 	}
 	if (modify->change->twins != NULL)
-		check_equal_keys(modify);
+		check_canonical_keys_unused(modify);
 	modify->change->moved = modify->change->twins = NULL;
 }

@@ -20,18 +20,18 @@
 
 #include "executor/executor.h"
 
-typedef struct HtableOverwrite
+typedef struct HtableDirectOverwrite
 {
 	HtableDirect direct;
 	Datum		value;
 	bool		isnull;
 	rc_action	put;			/* Put to send after the first lookup; without mutations if there is none */
-} HtableOverwrite;
+} HtableDirectOverwrite;
 
 /* ---- rows that are changed without a lookup ---- */
 
 static void
-key_applied(void *ctx, uint64 number, const rc_result *result)
+mark_key_as_updated(void *ctx, uint64 number, const rc_result *result)
 {
 	((HtableDirect *) ctx)->keys[number].state = HTABLE_KEY_DONE;
 }
@@ -71,7 +71,7 @@ make_put_condition(const HtableDirect *direct, const rc_mutation *put)
  * one plain Put.
  */
 static bool
-encode_shared_put(const HtableDirect *direct, rc_mutation **put)
+encode_put_for_all_rows(const HtableDirect *direct, rc_mutation **put)
 {
 	HtableModify *modify = direct->modify;
 	Bitmapset  *column = bms_make_singleton(direct->column->attnum);
@@ -94,19 +94,22 @@ encode_shared_put(const HtableDirect *direct, rc_mutation **put)
 	return n == 1 && ((*put)->ncells > 1 || !modify->mapping->has_marker || (*put)->cells[0].value.len > 0);
 }
 
-/* Implements HtableDirectWay.blind_action.  If the value has several encodings, saves the Put for after the lookup. */
+/*
+ * Builds the Put that is sent for every key without a lookup. If the value has several encodings, saves the Put for
+ * after the lookup instead.
+ */
 static bool
-make_put(HtableDirect *direct, rc_action *action)
+make_conditional_put(HtableDirect *direct, rc_action *action)
 {
-	HtableOverwrite *overwrite = (HtableOverwrite *) direct;
+	HtableDirectOverwrite *overwrite = (HtableDirectOverwrite *) direct;
 	rc_mutation *put;
 
 	if (overwrite->isnull || (direct->test != NULL && !htable_filterplan_has_only_equalities(direct->test)) ||
-		!encode_shared_put(direct, &put))
+		!encode_put_for_all_rows(direct, &put))
 		return false;
 	action->mutations = put;
 	action->condition = make_put_condition(direct, put);
-	if (htable_write_may_respell(direct->column))
+	if (htable_write_may_change_encoding(direct->column))
 		overwrite->put = *action;
 	return overwrite->put.mutations == NULL;
 }
@@ -114,17 +117,17 @@ make_put(HtableDirect *direct, rc_action *action)
 /* ---- rows that are changed after a lookup ---- */
 
 /* A key whose row is being looked up. */
-typedef struct KeyLookup
+typedef struct RowKeyLookup
 {
 	HtableDirect *direct;
 	HtableDirectKey *key;
 	ItemPointerData place;		/* position in the row store; invalid if the row is absent or fails a predicate */
-} KeyLookup;
+} RowKeyLookup;
 
 static void
-store_row(void *ctx, int i, const rc_row *row)
+save_row_if_it_matches(void *ctx, int i, const rc_row *row)
 {
-	KeyLookup	   *lookup = &((KeyLookup *) ctx)[i];
+	RowKeyLookup *lookup = &((RowKeyLookup *) ctx)[i];
 	const HtableDirect *direct = lookup->direct;
 	const HtableChange *change = direct->modify->change;
 	const HtableDecoder shown = {.row = row,.target = change->target,.store = change->store};
@@ -140,27 +143,28 @@ store_row(void *ctx, int i, const rc_row *row)
  * not looked up.
  */
 static void
-update_stored_row(const KeyLookup *lookup, const HtableRowState *state)
+update_stored_row(const RowKeyLookup *lookup, const HtableRowState *state)
 {
 	HtableDirect *direct = lookup->direct;
 
 	if (!ItemPointerIsValid(&lookup->place))
 		return;
 	lookup->key->state = HTABLE_KEY_DONE;
-	if (((HtableOverwrite *) direct)->isnull)
+	if (((HtableDirectOverwrite *) direct)->isnull)
 		htable_modify_check_null(direct->modify, direct->column);
 	htable_update_seen(direct->modify, direct->slot, &lookup->place, state != NULL ? state->newest_marker : -1,
 					   state != NULL);
 }
 
 /*
- * Sends the saved Put if the row has the column's cell, and that is not another encoding of the new value.  Whatever
- * happens meanwhile, the Put's bytes decode to that value.  Returns false if the row needs a normal UPDATE instead.
+ * Sends the Put that was built for all rows, if this row has the column's cell, and that is not another encoding of the
+ * new value. Whatever happens meanwhile, the Put's bytes decode to that value. Returns false if the row needs a normal
+ * UPDATE instead.
  */
 static bool
-send_saved_put(const KeyLookup *lookup)
+try_send_prebuilt_put(const RowKeyLookup *lookup)
 {
-	HtableOverwrite *overwrite = (HtableOverwrite *) lookup->direct;
+	HtableDirectOverwrite *overwrite = (HtableDirectOverwrite *) lookup->direct;
 	HtableDirect *direct = lookup->direct;
 	const HtableColumn *column = direct->column;
 	const rc_mutation *put = overwrite->put.mutations;
@@ -188,7 +192,7 @@ send_saved_put(const KeyLookup *lookup)
 
 /* Does a buffered change prove that the row exists, by a cell that it writes or that COMMIT will verify? */
 static bool
-proves_row_exists(const HtableMapping *mapping, const rc_netrow *net)
+change_proves_row_exists(const HtableMapping *mapping, const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -205,15 +209,16 @@ proves_row_exists(const HtableMapping *mapping, const rc_netrow *net)
 
 /* Updates a row that the transaction has changed before.  Reads the row only if the buffered change is not enough. */
 static void
-update_buffered_row(KeyLookup *lookup, const rc_netrow *net)
+update_row_with_pending_change(RowKeyLookup *lookup, const rc_netrow *net)
 {
 	HtableDirect *direct = lookup->direct;
 	HtableModify *modify = direct->modify;
 
 	/* If the cell may be deleted, the row must be read to check that another cell remains. */
-	if (((HtableOverwrite *) direct)->isnull || htable_codec_empty_is_null(direct->column->codec) ||
-		direct->test != NULL || htable_write_may_respell(direct->column) || !proves_row_exists(modify->mapping, net))
-		store_row(lookup, 0, htable_modify_read(modify, &lookup->key->key, 1));
+	if (((HtableDirectOverwrite *) direct)->isnull || htable_codec_empty_is_null(direct->column->codec) ||
+		direct->test != NULL || htable_write_may_change_encoding(direct->column) ||
+		!change_proves_row_exists(modify->mapping, net))
+		save_row_if_it_matches(lookup, 0, htable_modify_read(modify, &lookup->key->key, 1));
 	else
 	{
 		htable_rowstore_begin(modify->change->store, lookup->key->key);
@@ -224,13 +229,13 @@ update_buffered_row(KeyLookup *lookup, const rc_netrow *net)
 
 /* Implements HtableDirectWay.change: looks the rows up, and updates those that exist. */
 static void
-look_up_and_update(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n)
+look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n)
 {
 	HtableModify *modify = direct->modify;
 	const HtablePending *pending = htable_route_pending(modify);
-	KeyLookup	   *lookup = palloc_extended(sizeof(KeyLookup) * n, MCXT_ALLOC_HUGE);
+	RowKeyLookup *lookup = palloc_extended(sizeof(RowKeyLookup) * n, MCXT_ALLOC_HUGE);
 	rc_bytes   *unchanged = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
-	HtableGet	get = htable_modify_lookup(modify, unchanged, 0);
+	HtableGet	get = htable_modify_make_raw_get(modify, unchanged, 0);
 	const HtableRowState *states;
 
 	htable_change_begin(modify, NULL,
@@ -240,34 +245,34 @@ look_up_and_update(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes 
 	{
 		rc_netrow	net;
 
-		lookup[get.nkeys] = (KeyLookup) {direct, rest[i]};
+		lookup[get.nkeys] = (RowKeyLookup) {direct, rest[i]};
 		if (pending != NULL && htable_pending_get(pending, keys[i], HTABLE_NEWEST, &net))
-			update_buffered_row(&lookup[get.nkeys], &net);
+			update_row_with_pending_change(&lookup[get.nkeys], &net);
 		else
 			unchanged[get.nkeys++] = keys[i];
 	}
 	get.no_values = direct->test == NULL;
 	get.but_value_of = direct->column->codec->canonical &&
-		!(((HtableOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
+		!(((HtableDirectOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
 		NULL : &direct->column->qualifier;
-	get.take = store_row;
+	get.take = save_row_if_it_matches;
 	get.ctx = lookup;
 	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);
 	for (int i = 0; i < get.nkeys; i++)
 	{
-		if (!send_saved_put(&lookup[i]))
+		if (!try_send_prebuilt_put(&lookup[i]))
 			update_stored_row(&lookup[i], &states[i]);
 	}
-	((HtableOverwrite *) direct)->put.mutations = NULL;
+	((HtableDirectOverwrite *) direct)->put.mutations = NULL;
 	htable_rowstore_end(modify->change->store);
 }
 
 /* ---- HtableDirectWay ---- */
 
 static void
-evaluate_value(HtableDirect *direct)
+evaluate_assigned_value(HtableDirect *direct)
 {
-	HtableOverwrite *overwrite = (HtableOverwrite *) direct;
+	HtableDirectOverwrite *overwrite = (HtableDirectOverwrite *) direct;
 	TupleTableSlot *slot = direct->slot;
 
 	overwrite->value = ExecEvalExpr(direct->expr, direct->econtext, &overwrite->isnull);
@@ -278,19 +283,22 @@ evaluate_value(HtableDirect *direct)
 }
 
 static Datum
-given_value(const HtableDirect *direct, const HtableDirectKey *key, bool *isnull)
+assigned_value_for_returning(const HtableDirect *direct, const HtableDirectKey *key, bool *isnull)
 {
-	const HtableOverwrite *overwrite = (const HtableOverwrite *) direct;
+	const HtableDirectOverwrite *overwrite = (const HtableDirectOverwrite *) direct;
 
 	*isnull = overwrite->isnull;
 	return overwrite->value;
 }
 
 HtableDirect *
-htable_overwrite_make(void)
+htable_make_direct_overwrite(void)
 {
-	static const HtableDirectWay way = {evaluate_value, make_put, look_up_and_update, given_value, key_applied, "Put"};
-	HtableOverwrite *overwrite = palloc0(sizeof(HtableOverwrite));
+	static const HtableDirectWay way = {
+		evaluate_assigned_value, make_conditional_put, look_up_and_update_rows, assigned_value_for_returning,
+		mark_key_as_updated, "Put"
+	};
+	HtableDirectOverwrite *overwrite = palloc0(sizeof(HtableDirectOverwrite));
 
 	overwrite->direct.way = &way;
 	return &overwrite->direct;

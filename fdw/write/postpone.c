@@ -18,12 +18,12 @@ struct HtablePostponed
 };
 
 /* Header of a postponed row in the temporary file.  The attribute numbers and the MinimalTuple follow it. */
-typedef struct RecordHeader
+typedef struct PostponedRowHeader
 {
 	uint32		tuple_len;
 	uint16		nattnos;
 	ItemPointerData place;
-} RecordHeader;
+} PostponedRowHeader;
 
 void
 htable_postpone_begin(HtableModify *modify)
@@ -43,7 +43,7 @@ htable_postpone_row(HtableModify *modify, const HtablePostponedRow *row)
 {
 	HtableTempFile *log = modify->postponed->log;
 	MinimalTuple tuple = row->slot != NULL ? ExecCopySlotMinimalTuple(row->slot) : NULL;
-	RecordHeader	head = {tuple != NULL ? tuple->t_len : 0, bms_num_members(row->attnos), row->place};
+	PostponedRowHeader head = {tuple != NULL ? tuple->t_len : 0, bms_num_members(row->attnos), row->place};
 
 	htable_temp_append(log, &head, sizeof(head));
 	for (int attno = -1; (attno = bms_next_member(row->attnos, attno)) >= 0;)
@@ -56,7 +56,7 @@ htable_postpone_row(HtableModify *modify, const HtablePostponedRow *row)
 }
 
 static void *
-read_next(HtablePostponed *postponed, void *into, Size len)
+read_next_postponed_bytes(HtablePostponed *postponed, void *into, Size len)
 {
 	htable_temp_read(postponed->log, postponed->next, into, len);
 	postponed->next += len;
@@ -74,15 +74,17 @@ htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modif
 	while (postponed->next < htable_temp_length(postponed->log))
 	{
 		HtablePostponedRow row = {NULL};
-		RecordHeader	head;
+		PostponedRowHeader head;
 		int			attno;
 
-		read_next(postponed, &head, sizeof(head));
+		read_next_postponed_bytes(postponed, &head, sizeof(head));
 		row.place = head.place;
 		for (int i = 0; i < head.nattnos; i++)
-			row.attnos = bms_add_member(row.attnos, *(int *) read_next(postponed, &attno, sizeof(attno)));
+			row.attnos = bms_add_member(row.attnos,
+										*(int *) read_next_postponed_bytes(postponed, &attno, sizeof(attno)));
 		if (head.tuple_len > 0)
-			row.slot = ExecStoreMinimalTuple(read_next(postponed, palloc(head.tuple_len), head.tuple_len),
+			row.slot = ExecStoreMinimalTuple(read_next_postponed_bytes(postponed, palloc(head.tuple_len),
+																	   head.tuple_len),
 											 postponed->slot, true);
 		write(modify, &row);
 		bms_free(row.attnos);
@@ -100,7 +102,7 @@ htable_postpone_release(HtableModify *modify, void (*write) (HtableModify *modif
 
 /* Might a row of the statement have conditions that a test of a single cell cannot express exactly? */
 static bool
-one_cell_may_be_inexact(const HtableTargetRel *target)
+may_need_multi_cell_condition(const HtableTargetRel *target)
 {
 	int			compared = 0;
 
@@ -130,10 +132,10 @@ htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
 
 	if (change->one_cell == HTABLE_ONE_CELL_NO)
 		return;
-	at_risk = one_cell_may_be_inexact(change->target) &&
+	at_risk = may_need_multi_cell_condition(change->target) &&
 		!htable_session_options(modify->apply->connection)->weak_write_check;
 	if (change->one_cell == HTABLE_ONE_CELL_UNDECIDED)
-		change->one_cell = (at_risk || change->target->values) && htable_route_tests_one_cell(modify, row->key) ?
+		change->one_cell = (at_risk || change->target->values) && htable_server_tests_only_one_cell(modify, row->key) ?
 			HTABLE_ONE_CELL_YES : HTABLE_ONE_CELL_NO;
 	if (!at_risk || change->one_cell == HTABLE_ONE_CELL_NO)
 		return;
@@ -141,7 +143,7 @@ htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
 	gap = net.ncompared > 0 ? htable_cell_check_choose(&net, NULL).gap : NULL;
 	if (gap == NULL && !can_postpone)
 		gap = "The statement writes row by row, and may come to rely on a NULL or on several cells.";
-	if (gap != NULL && htable_route_tests_one_cell(modify, row->key))
+	if (gap != NULL && htable_server_tests_only_one_cell(modify, row->key))
 		htable_cell_check_allow(modify->apply->connection, modify->mapping->table_name, gap);
 	if (can_postpone && modify->postponed == NULL)
 		htable_postpone_begin(modify);

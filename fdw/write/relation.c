@@ -14,7 +14,7 @@
 
 /* Returns why the table's declaration allows no writes, and possibly sets a hint.  Returns NULL if it is writable. */
 static const char *
-find_obstacle(const HtableMapping *mapping, const char **hint)
+why_table_is_not_writable(const HtableMapping *mapping, const char **hint)
 {
 	*hint = NULL;
 	if (mapping->nkeys == 0)
@@ -38,7 +38,7 @@ find_obstacle(const HtableMapping *mapping, const char **hint)
 
 /* Does the table have the columns, or a row marker, from which INSERT can build a cell? */
 static bool
-has_cells(const HtableMapping *mapping)
+insert_can_produce_a_cell(const HtableMapping *mapping)
 {
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
 		return htable_encoder_missing_part(mapping) == NULL;
@@ -61,11 +61,11 @@ htableIsForeignRelUpdatable(Relation rel)
 	if (mapping == NULL)
 		return !htable_is_file_table(RelationGetRelid(rel)) && htable_table_options(RelationGetRelid(rel))->updatable ?
 			events : 0;
-	if (!mapping->options->updatable || find_obstacle(mapping, &hint) != NULL)
+	if (!mapping->options->updatable || why_table_is_not_writable(mapping, &hint) != NULL)
 		return 0;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		events &= ~(1 << CMD_UPDATE);
-	if (!has_cells(mapping))
+	if (!insert_can_produce_a_cell(mapping))
 		events &= ~(1 << CMD_INSERT);
 	return events;
 }
@@ -108,11 +108,11 @@ htable_modify_check(const HtableMapping *mapping, CmdType operation)
 
 	htable_modify_refuse_read_only(mapping->relname, mapping->options);
 	if (!mapping->options->updatable)
-		return;					/* PostgreSQL reports this itself. */
-	obstacle = find_obstacle(mapping, &hint);
+		return;					/* PostgreSQL itself raises the error for this case. */
+	obstacle = why_table_is_not_writable(mapping, &hint);
 	if (obstacle != NULL)
 		refuse_write(mapping->relname, obstacle, hint);
-	if (operation == CMD_INSERT && !has_cells(mapping))
+	if (operation == CMD_INSERT && !insert_can_produce_a_cell(mapping))
 	{
 		if (mapping->options->shape == HTABLE_SHAPE_CELLS)
 			htable_encoder_refuse_part(mapping, htable_encoder_missing_part(mapping));
@@ -150,7 +150,7 @@ htable_modify_check_row(HtableModify *modify, TupleTableSlot *slot)
 void
 htable_modify_check_null(const HtableModify *modify, const HtableColumn *column)
 {
-	/* The message is the same as PostgreSQL's. */
+	/* Raise the same error as PostgreSQL does for a local table. */
 	if (column->not_null)
 		ereport(ERROR,
 				(errcode(ERRCODE_NOT_NULL_VIOLATION),
@@ -160,7 +160,7 @@ htable_modify_check_null(const HtableModify *modify, const HtableColumn *column)
 }
 
 void
-htable_insert_check_time(const HtableModify *modify, const HtableRow *row)
+htable_insert_check_timestamp(const HtableModify *modify, const HtableRow *row)
 {
 	if (row->timestamp != RC_TIMESTAMP_LATEST)
 		return;

@@ -8,7 +8,7 @@
 #include "change_common.h"
 
 /* Minimum interval between a statement's checks for sessions that wait for its table lock. */
-#define LOCK_YIELD_INTERVAL_MS	10
+#define TABLE_LOCK_YIELD_INTERVAL_MS	10
 
 static const HtableApplyPolicy policy_of_statement = {.resolves_lost_responses = false,.applies_to_current_row = false};
 
@@ -32,7 +32,10 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	else if (modify->mode == HTABLE_WRITE_TRANSACTION)
 	{
 		htable_loads_refuse(mapping->serverid, mapping->table_name, "change");
-		/* A statement that read the rows before a committing load would only fail at its own COMMIT. */
+		/*
+		 * Wait for bulk loads that are being committed: a statement that read the rows before them would fail at its
+		 * own COMMIT.
+		 */
 		modify->epoch = htable_table_await_loads(mapping->table_name, modify->is_exclusive);
 		modify->command = htable_pending_command(modify->estate);
 	}
@@ -50,8 +53,8 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 }
 
 /*
- * The lock is yielded because a COPY may run forever, and all writers would queue behind a load or COMMIT
- * that waits for it.
+ * Yields the table lock at intervals, because a COPY may run forever, and all writers would queue behind a bulk load or
+ * COMMIT that waits for the lock.
  */
 void
 htable_route_lock_table(HtableModify *modify)
@@ -69,7 +72,7 @@ htable_route_lock_table(HtableModify *modify)
 	if (!modify->locks_table)
 		htable_table_lock(table_name, false);
 	modify->locks_table = true;
-	modify->yields_at = htable_session_now(modify->apply->connection) + LOCK_YIELD_INTERVAL_MS;
+	modify->yields_at = htable_session_now(modify->apply->connection) + TABLE_LOCK_YIELD_INTERVAL_MS;
 }
 
 void
@@ -87,7 +90,7 @@ htable_route_rereads(HtableModify *modify)
 }
 
 static const char *
-exclusive_obstacle(const HtableModify *modify)
+why_writes_are_not_exclusive(const HtableModify *modify)
 {
 	const HtableMapping *mapping = modify->mapping;
 	const char *obstacle = modify->mode != HTABLE_WRITE_TRANSACTION ? "The write mode is not \"transaction\"." :
@@ -102,7 +105,7 @@ exclusive_obstacle(const HtableModify *modify)
 void
 htable_route_explain(const HtableModify *modify, ExplainState *es)
 {
-	const char *obstacle = exclusive_obstacle(modify);
+	const char *obstacle = why_writes_are_not_exclusive(modify);
 	const char *mode = modify->mode == HTABLE_WRITE_BULK ? "bulk" :
 		obstacle == NULL ? "transaction, exclusive" : "transaction";
 
@@ -116,7 +119,7 @@ htable_route_explain(const HtableModify *modify, ExplainState *es)
 /* ---- row locks ---- */
 
 static HtableRowId
-row_id(const HtableModify *modify, rc_bytes key)
+make_row_lock_id(const HtableModify *modify, rc_bytes key)
 {
 	return htable_rowlock_id(modify->apply->connection, modify->mapping->table_name, key);
 }
@@ -125,14 +128,14 @@ void
 htable_route_lock(const HtableModify *modify, rc_bytes key, int modes)
 {
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
-		htable_rowlock_acquire(row_id(modify, key), modes);
+		htable_rowlock_acquire(make_row_lock_id(modify, key), modes);
 }
 
 bool
 htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait)
 {
 	return modify->mode != HTABLE_WRITE_TRANSACTION ||
-		htable_rowlock_reserve(owner, row_id(modify, key), modes, no_wait);
+		htable_rowlock_reserve(owner, make_row_lock_id(modify, key), modes, no_wait);
 }
 
 /* ---- earlier changes ---- */
@@ -162,7 +165,7 @@ htable_route_repeats_key(HtableModify *modify, rc_bytes key)
 }
 
 void
-htable_conflict_refuse_second(HtableModify *modify, rc_bytes key)
+htable_refuse_row_written_twice(HtableModify *modify, rc_bytes key)
 {
 	bool		merges = modify->estate->es_plannedstmt->commandType == CMD_MERGE;
 
@@ -187,7 +190,7 @@ htable_route_meets_other_parts(const HtableModify *modify)
 /* ---- lookups ---- */
 
 HtableGet
-htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n)
+htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int n)
 {
 	const HtableMapping *mapping = modify->mapping;
 
@@ -208,17 +211,17 @@ htable_modify_lookup(const HtableModify *modify, const rc_bytes *keys, int n)
 rc_row *
 htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n)
 {
-	return htable_rows_seen(modify->apply->connection, modify->mapping, htable_route_pending(modify),
-							HTABLE_NEWEST, keys, n, &modify->apply->lookups);
+	return htable_read_rows_as_of_command(modify->apply->connection, modify->mapping, htable_route_pending(modify),
+										  HTABLE_NEWEST, keys, n, &modify->apply->lookups);
 }
 
 /*
- * A delete marker gets the timestamp of the cell that it deletes, since a marker of the current time would hide the
- * puts of the same millisecond.  A row with an explicit timestamp needs no lookup, nor does a bulk load.  In a table
- * with a Phoenix index, a cell with a future timestamp would hide a put that the index shows.
+ * Deleting a cell needs a lookup: its delete marker gets the cell's timestamp, since a marker of the current time would
+ * hide the puts of the same millisecond. A row with an explicit timestamp needs no lookup, nor does a bulk load. In a
+ * table with a Phoenix index, a cell with a future timestamp would hide a put that the index shows.
  */
 bool
-htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
+htable_upsert_needs_row_lookup(const HtableModify *modify, const HtableRow *row)
 {
 	return (row->nnulls > 0 && row->timestamp < 0 && modify->mode != HTABLE_WRITE_BULK) || row->replaced != 0 ||
 		row->ncells == 0 || (modify->mode == HTABLE_WRITE_THROUGH && modify->apply->phoenix->index != NULL);
@@ -230,7 +233,7 @@ htable_route_needs_state(const HtableModify *modify, const HtableRow *row)
 bool
 htable_route_wants_state(const HtableModify *modify, const HtableRow *row)
 {
-	return htable_route_needs_state(modify, row) || (row->nnulls > 0 && modify->mode == HTABLE_WRITE_THROUGH);
+	return htable_upsert_needs_row_lookup(modify, row) || (row->nnulls > 0 && modify->mode == HTABLE_WRITE_THROUGH);
 }
 
 HtableRowState *
@@ -238,7 +241,7 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 					void (*take) (void *ctx, int row_index, const rc_row *row), void *ctx)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
-	HtableGet	get = htable_modify_lookup(modify, keys, n);
+	HtableGet	get = htable_modify_make_raw_get(modify, keys, n);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
 
@@ -251,7 +254,7 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 		keys[i] = row->key;
 		if (row->has_own_time)
 			earliest = Min(earliest, row->timestamp);
-		if (get.denied != NULL && htable_route_needs_state(modify, row))
+		if (get.denied != NULL && htable_upsert_needs_row_lookup(modify, row))
 			get.denied = NULL;
 	}
 	get.take = take;
@@ -266,7 +269,7 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
  * timestamp do not count: they are versions, which a concurrent version may follow.
  */
 static bool
-sets_unread_cell(const HtableRowChange *change)
+writes_cell_without_condition(const HtableRowChange *change)
 {
 	const rc_netrow *net = &change->net;
 
@@ -280,30 +283,30 @@ sets_unread_cell(const HtableRowChange *change)
 }
 
 /*
- * Does the change need a guard on the row's timestamps, because a concurrent cell could survive or hide it although its
- * conditions are true?  There is no guard if the statement writes the table twice, since it might find its own cells.
- * Nor is there for an UPDATE on an old server, where the guard would write each cell twice, or of very many columns,
- * where it needs the timestamps of whole families.
+ * Does the change need an extra condition on the row's timestamps (a guard), because a concurrent cell could survive or
+ * hide it although its other conditions are true? There is no guard if the statement writes the table twice, since it
+ * might find its own cells. Nor is there for an UPDATE on an old server, where the guard would write each cell twice,
+ * or of very many columns, where it needs the timestamps of whole families.
  */
 static bool
-wants_guard(const HtableModify *modify, const HtableRowChange *change)
+needs_timestamp_condition(const HtableModify *modify, const HtableRowChange *change)
 {
 	if (modify->operation == CMD_INSERT || modify->mapping->options->shape != HTABLE_SHAPE_ROW || modify->writes_twice)
 		return false;
 	return modify->operation == CMD_DELETE ||
 		(change->net.ncells <= HTABLE_MAX_GUARDED_COLUMNS &&
-		 (sets_unread_cell(change) || htable_apply_may_use_endpoint(modify->apply)) &&
-		 !htable_route_tests_one_cell(modify, change->key));
+		 (writes_cell_without_condition(change) || htable_apply_may_use_endpoint(modify->apply)) &&
+		 !htable_server_tests_only_one_cell(modify, change->key));
 }
 
 /*
- * Adds the current cells of undeclared families that the change empties to its state.
- * The statement has read only the declared ones.
+ * Looks up the cells of column families that the change deletes but the foreign table does not declare, and adds them
+ * to the row's known state. The statement has read only the declared families.
  */
 static void
-look_up_other_families(const HtableModify *modify, HtableRowChange *change)
+look_up_undeclared_families(const HtableModify *modify, HtableRowChange *change)
 {
-	HtableGet	get = htable_modify_lookup(modify, &change->key, 1);
+	HtableGet	get = htable_modify_make_raw_get(modify, &change->key, 1);
 	const rc_row *declared = &change->state.visible;
 	const rc_row *found;
 	rc_cell    *cells;
@@ -351,11 +354,11 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		return;
 	}
 	if (empties_more)
-		look_up_other_families(modify, change);
+		look_up_undeclared_families(modify, change);
 	if (has_marker)
 		htable_change_find_marker(change, mapping->marker_family, mapping->marker_qualifier);
 	change->may_be_stale = true;
-	change->unguarded = !wants_guard(modify, change);
+	change->unguarded = !needs_timestamp_condition(modify, change);
 	if (change->listener == NULL)
 		change->listener = &modify->listener;
 	htable_apply_add(modify->apply, change);
@@ -374,7 +377,7 @@ htable_route_add_read(HtableModify *modify, const HtableStoredRow *stored, Htabl
 }
 
 bool
-htable_route_tests_one_cell(const HtableModify *modify, rc_bytes key)
+htable_server_tests_only_one_cell(const HtableModify *modify, rc_bytes key)
 {
 	return modify->mode == HTABLE_WRITE_THROUGH &&
 		!htable_servers_can(modify->apply->connection, modify->mapping->table_name,

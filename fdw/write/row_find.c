@@ -11,7 +11,7 @@
 #define MAX_LINEAR_SEARCH_CELLS	16
 
 static int
-compare_cells_by_index(const void *a, const void *b, void *arg)
+compare_cell_indexes_by_column(const void *a, const void *b, void *arg)
 {
 	const rc_cell *x = &((const rc_cell *) arg)[*(const int *) a];
 	const rc_cell *y = &((const rc_cell *) arg)[*(const int *) b];
@@ -20,7 +20,7 @@ compare_cells_by_index(const void *a, const void *b, void *arg)
 }
 
 static int
-find_linearly(const HtableRow *row, int n, rc_bytes family, rc_bytes qualifier)
+find_cell_by_linear_search(const HtableRow *row, int n, rc_bytes family, rc_bytes qualifier)
 {
 	for (int i = 0; i < n; i++)
 	{
@@ -39,13 +39,13 @@ htable_row_find(HtableRow *row, rc_bytes family, rc_bytes qualifier)
 	int			high = n;
 
 	if (n <= MAX_LINEAR_SEARCH_CELLS)
-		return find_linearly(row, n, family, qualifier);
+		return find_cell_by_linear_search(row, n, family, qualifier);
 	if (row->order == NULL)
 	{
 		row->order = palloc(sizeof(int) * n);
 		for (int i = 0; i < n; i++)
 			row->order[i] = i;
-		qsort_arg(row->order, n, sizeof(int), compare_cells_by_index, row->cells);
+		qsort_arg(row->order, n, sizeof(int), compare_cell_indexes_by_column, row->cells);
 	}
 	while (low < high)
 	{

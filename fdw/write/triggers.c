@@ -56,7 +56,7 @@ may_have_triggers(Oid relid)
  * rows, which are harmless.
  */
 static bool
-has_trigger(Oid relid, int events)
+has_trigger_for_events(Oid relid, int events)
 {
 	Relation	rel = may_have_triggers(relid) ? try_relation_open(relid, AccessShareLock) : NULL;
 	bool		found = false;
@@ -94,7 +94,7 @@ htable_statement_has_triggers(EState *estate)
 		foreach(lc2, is_partitioned && (events & TRIGGER_TYPE_INSERT) ? find_all_inheritors(rte->relid, NoLock, NULL) :
 				list_make1_oid(rte->relid))
 		{
-			if (has_trigger(lfirst_oid(lc2), events))
+			if (has_trigger_for_events(lfirst_oid(lc2), events))
 				return true;
 		}
 	}

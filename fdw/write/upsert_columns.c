@@ -22,16 +22,16 @@
  * The input columns of one constraint or generation expression.  If an upsert writes any of them, the others that it
  * leaves unchanged must be NULL in HBase.
  */
-typedef struct ColumnGroup
+typedef struct ExprInputColumns
 {
-	Bitmapset  *unnamed;		/* attribute numbers of the columns that the statement does not name */
+	Bitmapset  *unwritten_attnos;		/* attribute numbers of the columns that the statement does not name */
 	bool		needs_all;		/* The statement names another column of the group, or uses the generated value. */
 	AttrNumber	generated;		/* stored generated column, left unchanged if its inputs are; or 0 */
-} ColumnGroup;
+} ExprInputColumns;
 
 /* Adds to `attnos` the cell and map columns that an expression reads, directly or through generated columns. */
 static Bitmapset *
-add_inputs(const HtableModify *modify, Node *expr, Bitmapset *attnos)
+add_columns_read_by_expr(const HtableModify *modify, Node *expr, Bitmapset *attnos)
 {
 	Relation	rel = modify->relinfo->ri_RelationDesc;
 	Bitmapset  *read = NULL;
@@ -50,7 +50,7 @@ add_inputs(const HtableModify *modify, Node *expr, Bitmapset *attnos)
 		if (!bms_is_member(i + 1, read) && !bms_is_member(InvalidAttrNumber, read))
 			continue;
 		if (TupleDescAttr(RelationGetDescr(rel), i)->attgenerated != '\0')
-			attnos = add_inputs(modify, build_column_default(rel, i + 1), attnos);
+			attnos = add_columns_read_by_expr(modify, build_column_default(rel, i + 1), attnos);
 		else if (column != NULL && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP))
 			attnos = bms_add_member(attnos, i + 1);
 	}
@@ -93,7 +93,7 @@ htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan)
 
 /* Refuses RETURNING of a column that the upsert does not name: it keeps its stored value, which is unknown. */
 static void
-check_returning(const HtableModify *modify, Bitmapset *named, List *returning)
+refuse_returning_unwritten(const HtableModify *modify, Bitmapset *named, List *returning)
 {
 	for (int i = 0; i < modify->mapping->natts; i++)
 	{
@@ -114,24 +114,24 @@ check_returning(const HtableModify *modify, Bitmapset *named, List *returning)
 }
 
 static void
-add_group(HtableModify *modify, Node *expr, Bitmapset *named, ColumnGroup group)
+add_expr_input_column_group(HtableModify *modify, Node *expr, Bitmapset *named, ExprInputColumns group)
 {
-	Bitmapset  *inputs = add_inputs(modify, expr, NULL);
+	Bitmapset  *inputs = add_columns_read_by_expr(modify, expr, NULL);
 
-	group.unnamed = bms_difference(inputs, named);
+	group.unwritten_attnos = bms_difference(inputs, named);
 	group.needs_all |= bms_overlap(inputs, named);
-	if (!bms_is_empty(group.unnamed))
+	if (!bms_is_empty(group.unwritten_attnos))
 		modify->insert->column_groups = lappend(modify->insert->column_groups,
 												memcpy(palloc(sizeof(group)), &group, sizeof(group)));
 }
 
 static void
-add_constraint(HtableModify *modify, List *conditions, Bitmapset *named)
+add_constraint_column_groups(HtableModify *modify, List *conditions, Bitmapset *named)
 {
 	ListCell   *lc;
 
 	foreach(lc, conditions)
-		add_group(modify, lfirst(lc), named, (ColumnGroup) {0});
+		add_expr_input_column_group(modify, lfirst(lc), named, (ExprInputColumns) {0});
 }
 
 void
@@ -142,18 +142,18 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	List	   *check_options = modify->relinfo->ri_WithCheckOptions;
 	ListCell   *lc;
 
-	check_returning(modify, named, returning);
+	refuse_returning_unwritten(modify, named, returning);
 	htable_singlecell_check_upsert(modify->mapping, named);
-	add_constraint(modify, RelationGetPartitionQual(rel), named);
+	add_constraint_column_groups(modify, RelationGetPartitionQual(rel), named);
 	/* PostgreSQL has translated the check options for a partition, but sets those of the target relation only later. */
 	if (check_options == NIL && plan != NULL && plan->operation == CMD_INSERT && plan->withCheckOptionLists != NIL)
 		check_options = linitial(plan->withCheckOptionLists);
 	foreach(lc, check_options)
-		add_constraint(modify, (List *) lfirst_node(WithCheckOption, lc)->qual, named);
+		add_constraint_column_groups(modify, (List *) lfirst_node(WithCheckOption, lc)->qual, named);
 	for (int i = 0; desc->constr != NULL && i < desc->constr->num_check; i++)
 	{
 		if (compat_check_is_enforced(&desc->constr->check[i]))
-			add_constraint(modify, make_ands_implicit(stringToNode(desc->constr->check[i].ccbin)), named);
+			add_constraint_column_groups(modify, make_ands_implicit(stringToNode(desc->constr->check[i].ccbin)), named);
 	}
 	for (int i = 1; i <= desc->natts; i++)
 	{
@@ -162,7 +162,7 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 
 		if (att->attgenerated == '\0' || (column == NULL && !att->attnotnull))
 			continue;
-		add_group(modify, build_column_default(rel, i), named, (ColumnGroup) {
+		add_expr_input_column_group(modify, build_column_default(rel, i), named, (ExprInputColumns) {
 			.needs_all = column != NULL && (column->kind == HTABLE_COLUMN_MAP || htable_returns_column(returning, i)),
 			.generated = column != NULL ? i : 0
 		});
@@ -184,12 +184,12 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 		return NULL;
 	foreach(lc, modify->insert->column_groups)
 	{
-		const ColumnGroup *group = lfirst(lc);
+		const ExprInputColumns *group = lfirst(lc);
 		bool		writes = group->needs_all || (group->generated > 0 && !slot->tts_isnull[group->generated - 1]);
 
-		for (int attnum = -1; (attnum = bms_next_member(group->unnamed, attnum)) >= 0;)
+		for (int attnum = -1; (attnum = bms_next_member(group->unwritten_attnos, attnum)) >= 0;)
 			writes |= !slot->tts_isnull[attnum - 1];
-		for (int attnum = -1; writes && (attnum = bms_next_member(group->unnamed, attnum)) >= 0;)
+		for (int attnum = -1; writes && (attnum = bms_next_member(group->unwritten_attnos, attnum)) >= 0;)
 		{
 			if (!slot->tts_isnull[attnum - 1])
 				continue;
@@ -201,14 +201,15 @@ htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 	}
 	foreach(lc, modify->mapping->options->shape == HTABLE_SHAPE_ROW ? modify->insert->column_groups : NIL)
 	{
-		for (int attnum = -1; (attnum = bms_next_member(((ColumnGroup *) lfirst(lc))->unnamed, attnum)) >= 0;)
+		for (int attnum = -1;
+			 (attnum = bms_next_member(((ExprInputColumns *) lfirst(lc))->unwritten_attnos, attnum)) >= 0;)
 			htable_encoder_set_cleared(modify->insert->encoder, attnum, is_timed && bms_is_member(attnum, assumed));
 	}
 	return assumed;
 }
 
 void
-htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, const HtableColumn *kept)
+htable_upsert_refuse_stored_value(const HtableModify *modify, const HtableRow *row, const HtableColumn *kept)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -221,7 +222,7 @@ htable_upsert_refuse_kept(const HtableModify *modify, const HtableRow *row, cons
 }
 
 void
-htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_row *stored)
+htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, const rc_row *stored)
 {
 	int64		since = modify->mapping->row_ttl > 0 ?
 		Max(htable_row_now(PG_INT64_MAX) - modify->mapping->row_ttl, 0) : 0;
@@ -243,7 +244,7 @@ htable_upsert_check_stored(const HtableModify *modify, HtableRow *row, const rc_
 			};
 		if (column->kind == HTABLE_COLUMN_MAP ? scopes[assumed->nscopes - 1].nknown > 0 :
 			cell != NULL && !htable_codec_is_null(column->codec, cell->value))
-			htable_upsert_refuse_kept(modify, row, column);
+			htable_upsert_refuse_stored_value(modify, row, column);
 	}
 	qsort(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
 	assumed->ncompared = qunique(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
