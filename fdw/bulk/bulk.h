@@ -14,7 +14,8 @@
 /*
  * Raises 0A000 for a bulk load whose result could differ from an upsert's.  `reason` is a sentence; `hint` may be NULL.
  */
-extern void htable_bulk_refuse(const char *table_name, const char *reason, const char *hint) pg_attribute_noreturn();
+extern void htable_bulk_refuse_load(const char *table_name, const char *reason,
+									const char *hint) pg_attribute_noreturn();
 
 /* Checks that the foreign table's HBase table can be bulk loaded, and returns the transaction's load for that table. */
 extern HtableLoad *htable_bulk_begin(HtableConnection *connection, const HtableMapping *mapping, Oid userid);
@@ -45,7 +46,7 @@ typedef struct HtableBulkRow
  * Adds a row to a bulk load, allocating in the current memory context.  Errors: 22023 for an empty or too long row key,
  * 54000 for a too large cell, and those of htable_bulk_begin.
  */
-extern void htable_bulk_add(HtableLoad *load, const HtableBulkRow *row);
+extern void htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row);
 
 /* The steps of COMMIT, in order.  The later steps run only if the first returns true. */
 

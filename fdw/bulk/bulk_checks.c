@@ -18,7 +18,7 @@
 #define PHOENIX_CLASS_PREFIX	"org.apache.phoenix."
 
 void
-htable_bulk_refuse(const char *table_name, const char *reason, const char *hint)
+htable_bulk_refuse_load(const char *table_name, const char *reason, const char *hint)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
@@ -29,7 +29,7 @@ htable_bulk_refuse(const char *table_name, const char *reason, const char *hint)
 
 /* The owner of the storage server decides where files are written, and therefore needs pg_write_server_files. */
 Oid
-htable_bulk_storage(HtableConnection *connection)
+htable_bulk_storage_server_oid(HtableConnection *connection)
 {
 	const HtableServerOptions *options = htable_session_options(connection);
 	ForeignServer *server;
@@ -59,31 +59,31 @@ htable_bulk_storage(HtableConnection *connection)
 /* ---- attributes ---- */
 
 static char *
-text_of(rc_bytes bytes)
+bytes_to_message_text(rc_bytes bytes)
 {
 	return htable_host_text(pnstrdup((const char *) bytes.data, bytes.len));
 }
 
 /* Returns the value of the named attribute, or "" if it is not set. */
 static const char *
-attribute_of(const rc_attribute *attributes, size_t n, const char *name)
+find_attribute_value(const rc_attribute *attributes, size_t n, const char *name)
 {
 	for (size_t i = 0; i < n; i++)
 	{
 		if (rc_bytes_equal(attributes[i].name, htable_text_bytes(name)))
-			return text_of(attributes[i].value);
+			return bytes_to_message_text(attributes[i].value);
 	}
 	return "";
 }
 
 static const char *
-family_attribute(const rc_family_desc *family, const char *name)
+family_attribute_value(const rc_family_desc *family, const char *name)
 {
-	return attribute_of(family->attributes, family->nattributes, name);
+	return find_attribute_value(family->attributes, family->nattributes, name);
 }
 
 const rc_family_desc *
-htable_bulk_family(const rc_table_desc *desc, rc_bytes name)
+htable_bulk_family_descriptor(const rc_table_desc *desc, rc_bytes name)
 {
 	for (size_t i = 0; i < desc->nfamilies; i++)
 	{
@@ -92,32 +92,35 @@ htable_bulk_family(const rc_table_desc *desc, rc_bytes name)
 	}
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_COLUMN_NAME_NOT_FOUND),
-			 errmsg("column family \"%s\" of HBase table \"%s\" does not exist", text_of(name), text_of(desc->name))));
+			 errmsg("column family \"%s\" of HBase table \"%s\" does not exist",
+					bytes_to_message_text(name), bytes_to_message_text(desc->name))));
 }
 
 /* ---- Phoenix ---- */
 
 /* Refuses a Phoenix table that has an index or is transactional, or whose catalog entry cannot be read. */
 static void
-check_phoenix(HtableConnection *connection, const char *table_name)
+check_phoenix_allows_bulk_load(HtableConnection *connection, const char *table_name)
 {
 	const HtablePhoenixDefinition *definition =
 		htable_index_refuse_bypass(connection, table_name, "A bulk load would bypass it.");
 	rc_error	err;
 
 	if (definition == NULL && htable_catalogue_open(connection, &err) == NULL)
-		htable_bulk_refuse(table_name,
-						   "It belongs to Apache Phoenix, whose catalog cannot be read to see whether it has indexes.",
-						   NULL);
+		htable_bulk_refuse_load(table_name,
+								"It belongs to Apache Phoenix, "
+								"whose catalog cannot be read to see whether it has indexes.",
+								NULL);
 	if (definition != NULL && definition->table->transactional)
-		htable_bulk_refuse(table_name, "Apache Phoenix writes it by transactions.", "Use Phoenix's own bulk loader.");
+		htable_bulk_refuse_load(table_name, "Apache Phoenix writes it by transactions.",
+								"Use Phoenix's own bulk loader.");
 }
 
 /* ---- the table ---- */
 
 /* Is the coprocessor a known endpoint?  Endpoints serve only their own RPCs, and do not observe writes. */
 static bool
-is_endpoint(const char *coprocessor)
+is_known_endpoint_coprocessor(const char *coprocessor)
 {
 	return strstr(coprocessor, HTABLE_ROWS_CLASS) != NULL ||
 		strstr(coprocessor, HTABLE_AGGREGATE_CLASS) != NULL ||
@@ -133,31 +136,32 @@ htable_bulk_check_table(HtableConnection *connection, const char *table_name, co
 		htable_host_raise(&(rc_error) {.status = RC_TABLE_DISABLED}, htable_session_server_name(connection),
 						  table_name);
 	if (strncmp(table_name, "hbase:", strlen("hbase:")) == 0)
-		htable_bulk_refuse(table_name, "The namespace \"hbase\" is for HBase's own tables.", NULL);
-	/* HBase itself would load the files. */
-	if (pg_strcasecmp(attribute_of(desc->attributes, desc->nattributes, "READONLY"), "true") == 0)
+		htable_bulk_refuse_load(table_name, "The namespace \"hbase\" is for HBase's own tables.", NULL);
+	/* Refuse a READONLY table here, since HBase would accept a bulk load into it. */
+	if (pg_strcasecmp(find_attribute_value(desc->attributes, desc->nattributes, "READONLY"), "true") == 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("HBase table \"%s\" is read-only", htable_host_text(table_name))));
 	for (size_t i = 0; i < desc->nattributes; i++)
 	{
-		const char *value = text_of(desc->attributes[i].value);
+		const char *value = bytes_to_message_text(desc->attributes[i].value);
 
-		if (pg_strncasecmp(text_of(desc->attributes[i].name), COPROCESSOR_ATTRIBUTE_PREFIX,
-						   strlen(COPROCESSOR_ATTRIBUTE_PREFIX)) != 0 || is_endpoint(value))
+		if (pg_strncasecmp(bytes_to_message_text(desc->attributes[i].name), COPROCESSOR_ATTRIBUTE_PREFIX,
+						   strlen(COPROCESSOR_ATTRIBUTE_PREFIX)) != 0 || is_known_endpoint_coprocessor(value))
 			continue;
 		if (strstr(value, PHOENIX_CLASS_PREFIX) == NULL)
-			htable_bulk_refuse(table_name, psprintf("Its coprocessor \"%s\" would not see the rows.", value), NULL);
+			htable_bulk_refuse_load(table_name, psprintf("Its coprocessor \"%s\" would not see the rows.", value),
+									NULL);
 		is_phoenix_table = true;
 	}
 	if (is_phoenix_table)
-		check_phoenix(connection, table_name);
+		check_phoenix_allows_bulk_load(connection, table_name);
 }
 
 /* ---- families ---- */
 
 static rc_status
-list_peers(rc_admin *admin, rc_bytes name, void *peers, rc_error *err)
+list_replication_peers(rc_admin *admin, rc_bytes name, void *peers, rc_error *err)
 {
 	return rc_admin_list_peers(admin, peers, err);
 }
@@ -167,49 +171,52 @@ list_peers(rc_admin *admin, rc_bytes name, void *peers, rc_error *err)
  * exempt, since the write observer passes the rows to them.
  */
 static void
-check_peers(HtableConnection *connection, const char *table_name, const rc_family_desc *family)
+check_no_peer_misses_rows(HtableConnection *connection, const char *table_name, const rc_family_desc *family)
 {
 	static const char hint[] = "If peers need not get the rows, or hbase.replication.bulkload.enabled is on, "
 		"set the option \"bulk_skips_peers\".";
 	const char *own = htable_write_observer != NULL ? htable_write_observer->own_peer() : NULL;
 	rc_peers   *peers = NULL;
 	rc_error	err;
-	rc_status	status = htable_master_ask(connection, list_peers, NULL, 0, &peers, &err);
+	rc_status	status = htable_master_ask(connection, list_replication_peers, NULL, 0, &peers, &err);
 	char		other[NAMEDATALEN * 4] = "";
 	const char *receiving_peer;
 
 	if (status == RC_ACCESS_DENIED)
-		htable_bulk_refuse(table_name, psprintf("Column family \"%s\" is replicated, and HBase does "
-												"not tell this user to which peers.", text_of(family->name)), hint);
+		htable_bulk_refuse_load(table_name, psprintf("Column family \"%s\" is replicated, and HBase does "
+													 "not tell this user to which peers.",
+													 bytes_to_message_text(family->name)), hint);
 	if (status != RC_OK)
 		htable_raise(connection, table_name, &err);
 	if ((receiving_peer = rc_peers_find_receiver(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
 		strlcpy(other, receiving_peer, sizeof(other));
 	rc_peers_free(peers);
 	if (receiving_peer != NULL)
-		htable_bulk_refuse(table_name,
-						   psprintf("Column family \"%s\" is replicated to peer \"%s\", which would miss the rows.",
-									text_of(family->name), htable_host_text(other)), hint);
+		htable_bulk_refuse_load(table_name,
+								psprintf("Column family \"%s\" is replicated to peer \"%s\", "
+										 "which would miss the rows.",
+										 bytes_to_message_text(family->name), htable_host_text(other)), hint);
 }
 
 /* Refuses a column family with MOB, encryption or NEW_VERSION_BEHAVIOR, or one that is replicated to a peer. */
 static void
-check_family(HtableConnection *connection, const HtableLoad *load, const rc_family_desc *family)
+check_family_allows_bulk_load(HtableConnection *connection, const HtableLoad *load, const rc_family_desc *family)
 {
-	const char *scope = family_attribute(family, "REPLICATION_SCOPE");
+	const char *scope = family_attribute_value(family, "REPLICATION_SCOPE");
 	const char *what = family->is_mob ? "keeps long values in MOB files" :
-		family_attribute(family, "ENCRYPTION")[0] != '\0' ? "is encrypted" :
-		pg_strcasecmp(family_attribute(family, "NEW_VERSION_BEHAVIOR"), "true") == 0 ?
+		family_attribute_value(family, "ENCRYPTION")[0] != '\0' ? "is encrypted" :
+		pg_strcasecmp(family_attribute_value(family, "NEW_VERSION_BEHAVIOR"), "true") == 0 ?
 		"has NEW_VERSION_BEHAVIOR, which depends on the order of writes" : NULL;
 
 	if (what != NULL)
-		htable_bulk_refuse(load->table_name, psprintf("Column family \"%s\" %s.", text_of(family->name), what), NULL);
+		htable_bulk_refuse_load(load->table_name,
+								psprintf("Column family \"%s\" %s.", bytes_to_message_text(family->name), what), NULL);
 	if (scope[0] != '\0' && strcmp(scope, "0") != 0 && !load->skips_peers)
-		check_peers(connection, load->table_name, family);
+		check_no_peer_misses_rows(connection, load->table_name, family);
 }
 
 const rc_table_desc *
-htable_bulk_describe(HtableConnection *connection, const HtableLoad *load)
+htable_bulk_describe_checked_table(HtableConnection *connection, const HtableLoad *load)
 {
 	rc_error	err;
 	rc_table_desc *desc = htable_master_try_describe(connection, load->table_name, 0, &err);
@@ -219,14 +226,14 @@ htable_bulk_describe(HtableConnection *connection, const HtableLoad *load)
 		htable_raise(connection, load->table_name, &err);
 	htable_bulk_check_table(connection, load->table_name, desc);
 	foreach(lc, load->families)
-		check_family(connection, load, htable_bulk_family(desc, *(rc_bytes *) lfirst(lc)));
+		check_family_allows_bulk_load(connection, load, htable_bulk_family_descriptor(desc, *(rc_bytes *) lfirst(lc)));
 	return desc;
 }
 
 /* ---- the beginning of a statement ---- */
 
 static int
-find_family(const List *families, rc_bytes name)
+family_position_in_list(const List *families, rc_bytes name)
 {
 	for (int i = 0; i < list_length(families); i++)
 	{
@@ -241,7 +248,8 @@ find_family(const List *families, rc_bytes name)
  * statement must not fail the COMMIT.
  */
 static void
-add_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *names, int n, bool skips_peers)
+check_and_add_load_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *names, int n,
+							bool skips_peers)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk checks",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -250,14 +258,14 @@ add_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *nam
 
 	for (int i = 0; i < n; i++)
 		checked.families = lappend(checked.families, unconstify(rc_bytes *, &names[i]));
-	htable_bulk_describe(connection, &checked);
+	htable_bulk_describe_checked_table(connection, &checked);
 	MemoryContextSwitchTo(TopTransactionContext);
 	MemoryContextDelete(context);
 	for (int i = 0; i < n; i++)
 	{
 		rc_bytes   *copy;
 
-		if (find_family(load->families, names[i]) >= 0)
+		if (family_position_in_list(load->families, names[i]) >= 0)
 			continue;
 		copy = palloc(sizeof(rc_bytes));
 		*copy = htable_bytes_copy(names[i]);
@@ -266,18 +274,20 @@ add_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *nam
 	MemoryContextSwitchTo(caller);
 }
 
-/* A family can be new here only for a table of shape "cells" that declares no family. */
+/*
+ * Usually the family is known already; only a table with one SQL row per cell and no declared family can add one here.
+ */
 int
 htable_bulk_family_index(HtableLoad *load, rc_bytes name)
 {
-	int			family_index = find_family(load->families, name);
+	int			family_index = family_position_in_list(load->families, name);
 	HtableConnection *connection;
 
 	if (likely(family_index >= 0))
 		return family_index;
 	connection = htable_session_acquire(load->serverid, load->userid);
 	htable_session_own(connection);
-	add_families(connection, load, &name, 1, load->skips_peers);
+	check_and_add_load_families(connection, load, &name, 1, load->skips_peers);
 	htable_session_release_owned(connection);
 	return list_length(load->families) - 1;
 }
@@ -289,12 +299,13 @@ htable_bulk_begin(HtableConnection *connection, const HtableMapping *mapping, Oi
 	HtableLoad *load = htable_load_find(mapping->serverid, mapping->table_name);
 	MemoryContext caller;
 
-	htable_storage_options(htable_bulk_storage(connection), userid);
+	htable_storage_options(htable_bulk_storage_server_oid(connection), userid);
 	if (load == NULL)
 		load = htable_load_make(mapping->serverid, mapping->table_name);
 	if (list_member_oid(load->relids, mapping->relid))
 		return load;
-	add_families(connection, load, mapping->families, mapping->nfamilies, mapping->options->bulk_skips_peers);
+	check_and_add_load_families(connection, load, mapping->families, mapping->nfamilies,
+								mapping->options->bulk_skips_peers);
 	caller = MemoryContextSwitchTo(TopTransactionContext);
 	load->relids = lappend_oid(load->relids, mapping->relid);
 	load->skips_peers |= mapping->options->bulk_skips_peers;

@@ -10,17 +10,20 @@
 
 #include "storage/ipc.h"
 
-/* Maximum number of consecutive hand-over attempts in which no further key range gets loaded. */
-#define MAX_HAND_OVER_ATTEMPTS			10
+/*
+ * Maximum number of consecutive attempts to have region servers load the staged files, in which no further key range
+ * gets loaded.
+ */
+#define MAX_LOAD_TRIES_WITHOUT_PROGRESS			10
 
 /* Timeout for removing the staged files of a load that has succeeded. */
-#define CLEANUP_TIMEOUT_MS			60000
+#define FILE_CLEANUP_TIMEOUT_MS			60000
 
 /* Timeout for removing the staged files while an error or a cancel waits to be reported. */
-#define ERROR_CLEANUP_TIMEOUT_MS	5000
+#define CLEANUP_ON_ERROR_TIMEOUT_MS	5000
 
 /* Maximum number of key ranges per table that an error message lists. */
-#define MAX_REPORTED_RANGES			20
+#define MAX_KEY_RANGES_IN_MESSAGE			20
 
 /* Maximum length of a row key in HBase (HConstants.MAX_ROW_LENGTH). */
 #define MAX_ROW_KEY_BYTES		PG_INT16_MAX
@@ -28,7 +31,7 @@
 typedef struct BulkCommit
 {
 	MemoryContext context;
-	List	   *stagings;		/* one HtableStaging per load */
+	List	   *stagings;		/* one HtableStagedLoad per load */
 } BulkCommit;
 
 /* State of the bulk loads that are being committed; NULL outside the steps of COMMIT. */
@@ -37,19 +40,22 @@ static BulkCommit *running = NULL;
 /* ---- staging ---- */
 
 static void
-close_staging(void *arg)
+close_staged_files(void *arg)
 {
-	HtableStaging *staging = arg;
+	HtableStagedLoad *staging = arg;
 
 	rc_bulkload_close(staging->files);
 	staging->files = NULL;
 }
 
-/* Opens the connections to HBase and to the storage for one load, and checks the table again unless this is a trial. */
-static HtableStaging *
-begin_staging(HtableLoad *load, bool is_trial)
+/*
+ * Opens the connections to HBase and to the storage for one load. Checks the table again, unless this is only a test
+ * that the storage is writable (is_trial).
+ */
+static HtableStagedLoad *
+open_load_connections(HtableLoad *load, bool is_trial)
 {
-	HtableStaging *staging = palloc0(sizeof(HtableStaging));
+	HtableStagedLoad *staging = palloc0(sizeof(HtableStagedLoad));
 	rc_bytes	table = htable_text_bytes(load->table_name);
 	rc_error	err;
 	rc_status	status;
@@ -60,15 +66,15 @@ begin_staging(HtableLoad *load, bool is_trial)
 	staging->load = load;
 	staging->connection = htable_session_acquire(load->serverid, load->userid);
 	htable_session_hold(staging->connection);
-	staging->storage = htable_file_storage(htable_bulk_storage(staging->connection), load->userid);
-	staging->desc = is_trial ? NULL : htable_bulk_describe(staging->connection, load);
+	staging->storage = htable_file_storage(htable_bulk_storage_server_oid(staging->connection), load->userid);
+	staging->desc = is_trial ? NULL : htable_bulk_describe_checked_table(staging->connection, load);
 	if (htable_write_observer != NULL && !is_trial)
 		staging->observer_state = htable_write_observer->begin(load->table_name, true);
-	htable_at_reset(CurrentMemoryContext, close_staging, staging);
+	htable_at_reset(CurrentMemoryContext, close_staged_files, staging);
 	status = rc_bulkload_open(htable_session_client(staging->connection),
 							  htable_session_client(staging->storage->connection), table,
 							  htable_session_options(staging->connection)->bulk_url, &staging->files, &err);
-	htable_bulk_check_status(staging, status, &err);
+	htable_bulk_raise_unless_ok(staging, status, &err);
 	return staging;
 }
 
@@ -77,7 +83,7 @@ begin_staging(HtableLoad *load, bool is_trial)
  * in case a crash leaves the directory behind.
  */
 static void
-prepare_directory(HtableStaging *staging)
+create_staging_directory(HtableStagedLoad *staging)
 {
 	rc_error	err;
 	rc_status	status;
@@ -94,7 +100,7 @@ prepare_directory(HtableStaging *staging)
 						htable_session_server_name(staging->storage->connection)),
 				 errdetail_internal("%s", htable_host_text(err.message)),
 				 errhint("Let \"storage\" contain HBase's root directory, or set the option \"bulk_url\".")));
-	htable_bulk_check_status(staging, status, &err);
+	htable_bulk_raise_unless_ok(staging, status, &err);
 	ereport(LOG_SERVER_ONLY,
 			(errmsg("bulk load of HBase table \"%s\" stages its files in \"%s\"",
 					htable_host_text(staging->load->table_name),
@@ -102,7 +108,7 @@ prepare_directory(HtableStaging *staging)
 }
 
 static int
-count_pieces(const HtableStaging *staging, rc_bulk_state state)
+count_key_ranges_in_state(const HtableStagedLoad *staging, rc_bulk_state state)
 {
 	int			n = 0;
 
@@ -111,36 +117,40 @@ count_pieces(const HtableStaging *staging, rc_bulk_state state)
 	return n;
 }
 
-/* Stages a load's HFiles, verifies the rows that depend on stored cells, and stages again what that has changed. */
+/*
+ * Writes and uploads a load's HFiles, and compares the rows that depend on stored cells with HBase. Writes those files
+ * again that the comparison has changed.
+ */
 static void
-stage_load(HtableStaging *staging)
+write_and_verify_hfiles(HtableStagedLoad *staging)
 {
 	const HtableLoad *load = staging->load;
 
-	prepare_directory(staging);
-	htable_bulk_choose_time(staging);
+	create_staging_directory(staging);
+	htable_bulk_choose_load_timestamp(staging);
 	htable_bulk_stage_files(staging);
 	staging->timestamps_may_collide = load->latest >= 0 &&
-		htable_bulk_may_have_cells(staging, load->earliest, load->latest + 1);
-	if ((staging->has_type[HTABLE_BULK_TIMED_NULL] && staging->timestamps_may_collide) ||
-		(staging->has_type[HTABLE_BULK_KEPT] && htable_bulk_may_have_cells(staging, 0, PG_INT64_MAX)))
-		htable_bulk_verify(staging, RC_BULK_STAGED);
-	if (count_pieces(staging, RC_BULK_RESTAGE) > 0)
+		htable_bulk_table_may_have_cells(staging, load->earliest, load->latest + 1);
+	if ((staging->has_type[HTABLE_BULK_NULL_WITH_TIMESTAMP] && staging->timestamps_may_collide) ||
+		(staging->has_type[HTABLE_BULK_CELL_MUST_BE_NULL] &&
+		 htable_bulk_table_may_have_cells(staging, 0, PG_INT64_MAX)))
+		htable_bulk_verify_against_table(staging, RC_BULK_STAGED);
+	if (count_key_ranges_in_state(staging, RC_BULK_RESTAGE) > 0)
 		htable_bulk_stage_files(staging);
 }
 
 /* Uploads an empty file, which is the only way to find out whether the storage is writable. */
 static void
-stage_empty_file(HtableStaging *staging)
+upload_empty_test_file(HtableStagedLoad *staging)
 {
 	uint64_t	number;
 	rc_error	err;
 	rc_status	status;
 
-	prepare_directory(staging);
+	create_staging_directory(staging);
 	while ((status = rc_bulkload_upload(staging->files, 0, NULL, NULL, &number, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
-	htable_bulk_check_status(staging, status, &err);
+	htable_bulk_raise_unless_ok(staging, status, &err);
 }
 
 /* ---- the journal ---- */
@@ -152,7 +162,7 @@ htable_bulk_record(void)
 
 	foreach(lc, running->stagings)
 	{
-		HtableStaging *staging = lfirst(lc);
+		HtableStagedLoad *staging = lfirst(lc);
 		const HtableLoad *load = staging->load;
 		HtableWriter writer = {load->userid, list_length(load->relids) == 1 ? linitial_oid(load->relids) : InvalidOid};
 		rc_bytes   *keys = staging->journal_keys = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
@@ -169,7 +179,7 @@ htable_bulk_record(void)
 }
 
 static rc_journal_progress
-journal_state_of(const rc_bulk_piece *piece)
+journal_state_of_key_range(const rc_bulk_piece *piece)
 {
 	if (piece->state == RC_BULK_LOADED)
 		return RC_JOURNAL_WRITTEN;
@@ -177,41 +187,44 @@ journal_state_of(const rc_bulk_piece *piece)
 }
 
 /*
- * Records the state of each key range in the journal; "unknown" for all unless has_outcomes.  A range that was staged
- * again may consist of several pieces, and is unknown if their states differ.
+ * Records in the commit journal whether each key range was loaded; "unknown" for all unless has_outcomes. A range that
+ * was staged again may have been split, and is unknown if its parts differ.
  */
 static void
-journal_range_states(const HtableStaging *staging, bool has_outcomes)
+record_range_states_in_journal(const HtableStagedLoad *staging, bool has_outcomes)
 {
 	const rc_bytes *keys = staging->journal_keys;
 
 	for (int i = 0; i < staging->njournal_ranges; i++, keys += 2)
 	{
-		const rc_bulk_piece *piece = htable_bulk_piece_of(staging, keys[0]);
-		const rc_bulk_piece *last = htable_bulk_piece_of(staging, keys[1]);
+		const rc_bulk_piece *piece = htable_bulk_key_range_of_row(staging, keys[0]);
+		const rc_bulk_piece *last = htable_bulk_key_range_of_row(staging, keys[1]);
 
-		while (piece < last && journal_state_of(piece) == journal_state_of(last))
+		while (piece < last && journal_state_of_key_range(piece) == journal_state_of_key_range(last))
 			piece++;
 		htable_journal_mark(staging->first_journal_item + i,
-							has_outcomes && piece == last ? journal_state_of(last) : RC_JOURNAL_UNKNOWN);
+							has_outcomes && piece == last ? journal_state_of_key_range(last) : RC_JOURNAL_UNKNOWN);
 	}
 }
 
 /* ---- handing over ---- */
 
 static void
-show_hand_over_progress(const HtableStaging *staging)
+show_hfile_load_progress(const HtableStagedLoad *staging)
 {
 	char		text[NAMEDATALEN * 2];
 
-	snprintf(text, sizeof(text), "handing over %d/%d of %s", count_pieces(staging, RC_BULK_LOADED), staging->npieces,
-			 staging->load->table_name);
+	snprintf(text, sizeof(text), "handing over %d/%d of %s", count_key_ranges_in_state(staging, RC_BULK_LOADED),
+			 staging->npieces, staging->load->table_name);
 	htable_progress_show(text);
 }
 
-/* Has the region servers load all pieces, and stages pieces again where a split, flush or lost response requires it. */
+/*
+ * Has the region servers load all staged HFiles, and writes files again where a split, flush or lost response requires
+ * it.
+ */
 static void
-hand_over(HtableStaging *staging)
+have_servers_load_hfiles(HtableStagedLoad *staging)
 {
 	for (int rounds = 1, loaded = 0;; rounds++)
 	{
@@ -224,42 +237,42 @@ hand_over(HtableStaging *staging)
 		htable_session_set_deadline(staging->storage->connection);
 		do
 		{
-			show_hand_over_progress(staging);
+			show_hfile_load_progress(staging);
 			htable_bulk_check_interrupts();
 		} while ((status = rc_bulkload_hand_over(staging->files, staging->pieces, staging->npieces,
 												 &err)) == RC_INTERRUPTED);
-		htable_bulk_check_status(staging, status, &err);
-		if (staging->timestamps_may_collide && count_pieces(staging, RC_BULK_RESTAGE) == 0)
-			htable_bulk_verify(staging, RC_BULK_LOADED);
-		if (count_pieces(staging, RC_BULK_RESTAGE) == 0)
+		htable_bulk_raise_unless_ok(staging, status, &err);
+		if (staging->timestamps_may_collide && count_key_ranges_in_state(staging, RC_BULK_RESTAGE) == 0)
+			htable_bulk_verify_against_table(staging, RC_BULK_LOADED);
+		if (count_key_ranges_in_state(staging, RC_BULK_RESTAGE) == 0)
 			return;
-		rounds = count_pieces(staging, RC_BULK_LOADED) > loaded ? 0 : rounds;
-		loaded = Max(loaded, count_pieces(staging, RC_BULK_LOADED));
-		if (rounds >= MAX_HAND_OVER_ATTEMPTS)
+		rounds = count_key_ranges_in_state(staging, RC_BULK_LOADED) > loaded ? 0 : rounds;
+		loaded = Max(loaded, count_key_ranges_in_state(staging, RC_BULK_LOADED));
+		if (rounds >= MAX_LOAD_TRIES_WITHOUT_PROGRESS)
 			ereport(ERROR,
 					(errcode(ERRCODE_CONNECTION_FAILURE),
 					 errmsg("files for HBase table \"%s\" were not loaded in %d attempts",
-							htable_host_text(staging->load->table_name), MAX_HAND_OVER_ATTEMPTS),
+							htable_host_text(staging->load->table_name), MAX_LOAD_TRIES_WITHOUT_PROGRESS),
 					 errdetail("Each time a response was lost, or a region was split or flushed.")));
 		htable_bulk_stage_files(staging);
 	}
 }
 
 /*
- * Reports the loaded row keys to the write observer.  A mirror that is created before this call finds the rows in
- * its initial copy.
+ * Reports the loaded row keys to the hook that keeps mirror tables current. A mirror that is created before this call
+ * finds the rows in its initial copy.
  */
 static void
-notify_write_observer(const HtableStaging *staging)
+report_loaded_keys_to_observer(const HtableStagedLoad *staging)
 {
 	HtableBulkReader *reader = htable_bulk_reader_open(staging->load);
 	StringInfoData buffer;
 	const bytea *record;
 
 	initStringInfo(&buffer);
-	while ((record = htable_bulk_next(reader)) != NULL)
+	while ((record = htable_bulk_read_next_record(reader)) != NULL)
 	{
-		htable_write_observer->wrote(staging->observer_state, htable_bulk_key(record, &buffer), true);
+		htable_write_observer->wrote(staging->observer_state, htable_bulk_record_row_key(record, &buffer), true);
 		htable_write_observer->flush(staging->observer_state, false);
 	}
 	htable_write_observer->flush(staging->observer_state, true);
@@ -268,14 +281,14 @@ notify_write_observer(const HtableStaging *staging)
 /* ---- failures ---- */
 
 static const char *
-outcome_text(const rc_bulk_piece *piece)
+key_range_outcome_text(const rc_bulk_piece *piece)
 {
-	return journal_state_of(piece) == RC_JOURNAL_WRITTEN ? "loaded" :
-		journal_state_of(piece) == RC_JOURNAL_UNKNOWN ? "unknown" : "not loaded";
+	return journal_state_of_key_range(piece) == RC_JOURNAL_WRITTEN ? "loaded" :
+		journal_state_of_key_range(piece) == RC_JOURNAL_UNKNOWN ? "unknown" : "not loaded";
 }
 
 static bool
-may_read_keys(const HtableLoad *load)
+role_may_see_row_keys(const HtableLoad *load)
 {
 	ListCell   *lc;
 
@@ -289,22 +302,22 @@ may_read_keys(const HtableLoad *load)
 
 /* Appends the outcomes of a load's key ranges, and returns whether any may have been loaded. */
 static bool
-describe_ranges(StringInfo out, const HtableStaging *staging)
+describe_key_range_outcomes(StringInfo out, const HtableStagedLoad *staging)
 {
 	const rc_bulk_piece *pieces = staging->pieces;
-	bool		shows_keys = may_read_keys(staging->load);
+	bool		shows_keys = role_may_see_row_keys(staging->load);
 	bool		touched = false;
 	int			ranges = 0;
 
 	appendStringInfo(out, "HBase table \"%s\":", htable_host_text(staging->load->table_name));
 	for (int from = 0, to; from < staging->npieces; from = to)
 	{
-		const char *outcome = outcome_text(&pieces[from]);
+		const char *outcome = key_range_outcome_text(&pieces[from]);
 
-		for (to = from + 1; to < staging->npieces && strcmp(outcome_text(&pieces[to]), outcome) == 0;)
+		for (to = from + 1; to < staging->npieces && strcmp(key_range_outcome_text(&pieces[to]), outcome) == 0;)
 			to++;
 		touched |= strcmp(outcome, "not loaded") != 0;
-		if (ranges++ >= MAX_REPORTED_RANGES)
+		if (ranges++ >= MAX_KEY_RANGES_IN_MESSAGE)
 			continue;
 		if (shows_keys)
 			appendStringInfo(out, "%s \"%s\" to \"%s\" %s", from > 0 ? "," : "",
@@ -314,8 +327,8 @@ describe_ranges(StringInfo out, const HtableStaging *staging)
 		else
 			appendStringInfo(out, "%s %d regions %s", from > 0 ? "," : "", to - from, outcome);
 	}
-	if (ranges > MAX_REPORTED_RANGES)
-		appendStringInfo(out, ", and %d more ranges", ranges - MAX_REPORTED_RANGES);
+	if (ranges > MAX_KEY_RANGES_IN_MESSAGE)
+		appendStringInfo(out, ", and %d more ranges", ranges - MAX_KEY_RANGES_IN_MESSAGE);
 	appendStringInfoString(out, ".\n");
 	return touched;
 }
@@ -325,7 +338,7 @@ describe_ranges(StringInfo out, const HtableStaging *staging)
  * message.  Returns NULL if HBase is unchanged.
  */
 static char *
-describe_outcome(const BulkCommit *commit)
+journal_and_describe_failure(const BulkCommit *commit)
 {
 	bool		touched = false;
 	StringInfoData detail;
@@ -334,21 +347,21 @@ describe_outcome(const BulkCommit *commit)
 	initStringInfo(&detail);
 	foreach(lc, commit->stagings)
 	{
-		journal_range_states(lfirst(lc), true);
-		touched |= describe_ranges(&detail, lfirst(lc));
+		record_range_states_in_journal(lfirst(lc), true);
+		touched |= describe_key_range_outcomes(&detail, lfirst(lc));
 	}
 	return touched ? detail.data : NULL;
 }
 
 /* Removes the staged files of all loads.  A failure is only a WARNING. */
 static void
-clean_up(BulkCommit *commit, int timeout_ms)
+remove_staged_files(BulkCommit *commit, int timeout_ms)
 {
 	ListCell   *lc;
 
 	foreach(lc, commit->stagings)
 	{
-		HtableStaging *staging = lfirst(lc);
+		HtableStagedLoad *staging = lfirst(lc);
 		const char *directory = staging->files != NULL ? rc_bulkload_directory(staging->files) : NULL;
 		char		name[MAXPGPATH];
 		rc_error	err;
@@ -362,15 +375,15 @@ clean_up(BulkCommit *commit, int timeout_ms)
 					(errmsg("could not remove the staged files in \"%s\"", htable_host_text(name)),
 					 errdetail_internal("%s", htable_host_text(err.message))));
 			/* Shorten the timeout, since the other loads would wait for the same server. */
-			timeout_ms = Min(timeout_ms, ERROR_CLEANUP_TIMEOUT_MS) / 5 + 1;
+			timeout_ms = Min(timeout_ms, CLEANUP_ON_ERROR_TIMEOUT_MS) / 5 + 1;
 		}
-		close_staging(staging);
+		close_staged_files(staging);
 	}
 	htable_progress_show(NULL);
 }
 
 static void
-clean_up_at_exit(int code, Datum arg)
+remove_staged_files_at_exit(int code, Datum arg)
 {
 	BulkCommit *commit = running;
 	char	   *outcome;
@@ -378,13 +391,13 @@ clean_up_at_exit(int code, Datum arg)
 	if (commit == NULL)
 		return;
 	running = NULL;
-	outcome = describe_outcome(commit);
+	outcome = journal_and_describe_failure(commit);
 	if (outcome != NULL)
 		ereport(WARNING,
 				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 				 errmsg("the bulk load was written to HBase in part"),
 				 errdetail_internal("%sThe session ends.", outcome)));
-	clean_up(commit, ERROR_CLEANUP_TIMEOUT_MS);
+	remove_staged_files(commit, CLEANUP_ON_ERROR_TIMEOUT_MS);
 }
 
 void
@@ -400,8 +413,8 @@ htable_bulk_fail(void)
 	MemoryContextSwitchTo(commit->context);
 	reason = CopyErrorData();
 	FlushErrorState();
-	outcome = describe_outcome(commit);
-	clean_up(commit, ERROR_CLEANUP_TIMEOUT_MS);
+	outcome = journal_and_describe_failure(commit);
+	remove_staged_files(commit, CLEANUP_ON_ERROR_TIMEOUT_MS);
 	if (outcome == NULL)
 		ReThrowError(reason);
 	ereport(ERROR,
@@ -423,22 +436,22 @@ htable_bulk_hand_over(void)
 
 	foreach(lc, running->stagings)
 	{
-		HtableStaging *staging = lfirst(lc);
+		HtableStagedLoad *staging = lfirst(lc);
 
-		journal_range_states(staging, false);
+		record_range_states_in_journal(staging, false);
 		if (staging->njournal_ranges > 0)
 			htable_journal_save();
-		hand_over(staging);
-		journal_range_states(staging, true);
+		have_servers_load_hfiles(staging);
+		record_range_states_in_journal(staging, true);
 		htable_sizes_forget(staging->connection, staging->load->table_name);
 		if (staging->observer_state != NULL)
-			notify_write_observer(staging);
+			report_loaded_keys_to_observer(staging);
 	}
 	MemoryContextSwitchTo(caller);
 }
 
 static void
-stage_all(List *loads, bool is_trial)
+stage_hfiles_of_all_loads(List *loads, bool is_trial)
 {
 	static bool cleans_at_exit = false;
 	MemoryContext caller;
@@ -450,13 +463,13 @@ stage_all(List *loads, bool is_trial)
 	running = palloc0(sizeof(BulkCommit));
 	running->context = CurrentMemoryContext;
 	foreach(lc, loads)
-		running->stagings = lappend(running->stagings, begin_staging(lfirst(lc), is_trial));
-	/* Registered after the connections' exit callbacks, so that it runs before them. */
+		running->stagings = lappend(running->stagings, open_load_connections(lfirst(lc), is_trial));
+	/* Register the cleanup after the connections' exit callbacks, so that it runs before them. */
 	if (!cleans_at_exit)
-		before_shmem_exit(clean_up_at_exit, (Datum) 0);
+		before_shmem_exit(remove_staged_files_at_exit, (Datum) 0);
 	cleans_at_exit = true;
 	foreach(lc, running->stagings)
-		(is_trial ? stage_empty_file : stage_load) (lfirst(lc));
+		(is_trial ? upload_empty_test_file : write_and_verify_hfiles) (lfirst(lc));
 	MemoryContextSwitchTo(caller);
 }
 
@@ -473,7 +486,7 @@ htable_bulk_stage_loads(List *loads)
 	}
 	if (filled == NIL)
 		return false;
-	stage_all(filled, false);
+	stage_hfiles_of_all_loads(filled, false);
 	return true;
 }
 
@@ -484,23 +497,24 @@ htable_bulk_finish(void)
 	ListCell   *lc;
 
 	running = NULL;
-	clean_up(commit, CLEANUP_TIMEOUT_MS);
+	remove_staged_files(commit, FILE_CLEANUP_TIMEOUT_MS);
 	foreach(lc, commit->stagings)
-		htable_bulk_wait_for_clocks(lfirst(lc));
+		htable_bulk_wait_for_server_clocks(lfirst(lc));
 	MemoryContextDelete(commit->context);
 }
 
 /* ---- before COMMIT ---- */
 
 /*
- * Runs the steps of COMMIT for one load.  A trial loads nothing; it only raises the storage errors that COMMIT would.
+ * Runs the steps of COMMIT for one load. With is_trial nothing is loaded; only the storage errors that COMMIT would
+ * meet are raised.
  */
 static void
 run_commit_steps(HtableLoad *load, bool is_trial)
 {
 	PG_TRY();
 	{
-		stage_all(list_make1(load), is_trial);
+		stage_hfiles_of_all_loads(list_make1(load), is_trial);
 		if (!is_trial)
 		{
 			htable_wal_flush();
@@ -520,19 +534,19 @@ run_commit_steps(HtableLoad *load, bool is_trial)
  * not do so.
  */
 void
-htable_bulk_add(HtableLoad *load, const HtableBulkRow *row)
+htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row)
 {
 	if (unlikely(row->key.len == 0 || row->key.len > MAX_ROW_KEY_BYTES))
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("a row key must have between 1 and %d bytes", MAX_ROW_KEY_BYTES)));
 	if (unlikely(row->userid != load->userid) && htable_temp_length(load->rows) > 0)
-		htable_bulk_refuse(load->table_name, "The transaction loads it as another role, too.",
-						   "End the transaction first.");
+		htable_bulk_refuse_load(load->table_name, "The transaction loads it as another role, too.",
+								"End the transaction first.");
 	load->userid = row->userid;
 	if (unlikely(load->sequence == 0))
 		run_commit_steps(load, true);
-	htable_bulk_append(load, row);
+	htable_bulk_write_row_to_temp_file(load, row);
 }
 
 void

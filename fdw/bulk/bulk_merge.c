@@ -16,22 +16,22 @@ typedef struct ColumnChanges
 } ColumnChanges;
 
 static inline int
-compare_columns(const HtableBulkChange *a, const HtableBulkChange *b)
+compare_family_and_qualifier(const HtableBulkChange *a, const HtableBulkChange *b)
 {
 	return a->family != b->family ? a->family - b->family : htable_bytes_compare(a->cell.qualifier, b->cell.qualifier);
 }
 
 static inline int
-compare_changes(const HtableBulkChange *a, const HtableBulkChange *b)
+compare_by_column_then_order(const HtableBulkChange *a, const HtableBulkChange *b)
 {
-	int			cmp = compare_columns(a, b);
+	int			cmp = compare_family_and_qualifier(a, b);
 
 	return cmp != 0 ? cmp : a->order - b->order;
 }
 
 #define ST_SORT sort_changes
 #define ST_ELEMENT_TYPE HtableBulkChange
-#define ST_COMPARE(a, b) compare_changes(a, b)
+#define ST_COMPARE(a, b) compare_by_column_then_order(a, b)
 #define ST_SCOPE static
 #define ST_DEFINE
 #include "lib/sort_template.h"
@@ -41,7 +41,7 @@ compare_changes(const HtableBulkChange *a, const HtableBulkChange *b)
  * Of equal cells, the one written last comes first.
  */
 static int
-compare_cells(const void *x, const void *y)
+compare_cells_newest_first(const void *x, const void *y)
 {
 	const HtableBulkChange *a = x;
 	const HtableBulkChange *b = y;
@@ -68,16 +68,16 @@ append_cell(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type
 }
 
 void
-htable_bulk_check_kept(const HtableLoad *load, rc_bytes family, const rc_cell *kept, rc_bytes value)
+htable_bulk_check_value_is_null(const HtableLoad *load, rc_bytes family, const rc_cell *kept, rc_bytes value)
 {
 	if (kept->value.len > 0 && rc_bytes_equal((rc_bytes) {kept->value.data + 1, kept->value.len - 1}, value))
 		return;
-	htable_bulk_refuse(load->table_name,
-					   psprintf("A row would keep its value in \"%s:%s\", which a constraint, "
-								"policy or generated column needs.",
-								htable_show_bytes((const char *) family.data, family.len),
-								htable_show_bytes((const char *) kept->qualifier.data, kept->qualifier.len)),
-					   "Name the column, or use UPDATE.");
+	htable_bulk_refuse_load(load->table_name,
+							psprintf("A row would keep its value in \"%s:%s\", which a constraint, "
+									 "policy or generated column needs.",
+									 htable_show_bytes((const char *) family.data, family.len),
+									 htable_show_bytes((const char *) kept->qualifier.data, kept->qualifier.len)),
+							"Name the column, or use UPDATE.");
 }
 
 /*
@@ -88,7 +88,7 @@ htable_bulk_check_kept(const HtableLoad *load, rc_bytes family, const rc_cell *k
  * timestamp becomes a marker 1 ms before that timestamp, so that a later value of the same timestamp is visible.
  */
 static void
-merge_column(const HtableLoad *load, const ColumnChanges *column, HtableBulkChanges *cells)
+merge_changes_of_column(const HtableLoad *load, const ColumnChanges *column, HtableBulkChanges *cells)
 {
 	const HtableBulkChange *last_put = NULL;	/* last Put at the load's timestamp, unless deleted since */
 	const HtableBulkChange *untimed_null = NULL;	/* last NULL without a timestamp */
@@ -103,11 +103,11 @@ merge_column(const HtableLoad *load, const ColumnChanges *column, HtableBulkChan
 
 		if (type == RC_CELL_PUT && uses_load_timestamp(change))
 			last_put = change;
-		else if (type == HTABLE_BULK_KEPT && uses_load_timestamp(change))
+		else if (type == HTABLE_BULK_CELL_MUST_BE_NULL && uses_load_timestamp(change))
 		{
 			if (last_put != NULL || newest >= 0)
-				htable_bulk_check_kept(load, *(rc_bytes *) list_nth(load->families, change->family), &change->cell,
-									   (last_put != NULL ? last_put : newest_put)->cell.value);
+				htable_bulk_check_value_is_null(load, *(rc_bytes *) list_nth(load->families, change->family),
+												&change->cell, (last_put != NULL ? last_put : newest_put)->cell.value);
 			if (untimed_null == NULL && last_put == NULL)
 				append_cell(cells, change, type, timestamp);
 		}
@@ -122,13 +122,13 @@ merge_column(const HtableLoad *load, const ColumnChanges *column, HtableBulkChan
 		else
 		{
 			if (type == RC_CELL_PUT && untimed_null != NULL && timestamp <= column->now)
-				htable_bulk_refuse(load->table_name, "A row without a timestamp sets a column to NULL, "
-								   "and a later row of that key writes it at an earlier time.",
-								   "Give all rows a timestamp, or none.");
+				htable_bulk_refuse_load(load->table_name, "A row without a timestamp sets a column to NULL, "
+										"and a later row of that key writes it at an earlier time.",
+										"Give all rows a timestamp, or none.");
 			newest_put = type == RC_CELL_PUT && timestamp >= newest ? change : newest_put;
 			newest = type == RC_CELL_PUT ? Max(newest, timestamp) : newest;
 			append_cell(cells, change, type, timestamp);
-			if (type == HTABLE_BULK_TIMED_NULL && timestamp > 0)
+			if (type == HTABLE_BULK_NULL_WITH_TIMESTAMP && timestamp > 0)
 				append_cell(cells, change, RC_CELL_DELETE_COLUMN, timestamp - 1);
 		}
 	}
@@ -142,14 +142,15 @@ merge_column(const HtableLoad *load, const ColumnChanges *column, HtableBulkChan
 }
 
 /*
- * Turns each NULL that follows a Put into a delete marker, and checks kept columns against the preceding Put.  The
- * cells have one column and one timestamp, and the last Put written comes first among the Puts.
+ * Turns each NULL that follows a Put into a delete marker, and checks that a column that an upsert took as NULL was not
+ * set by the preceding Put. The cells have one column and one timestamp, and the last Put written comes first among the
+ * Puts.
  */
 static void
-resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
+turn_nulls_into_delete_markers(const HtableLoad *load, HtableBulkChange *cells, int n)
 {
 	int			first_put = INT_MAX;
-	const HtableBulkChange *put = cells;	/* last Put written before a kept column */
+	const HtableBulkChange *put = cells;	/* last Put written before an upsert took the column as NULL */
 
 	for (int i = 0; i < n; i++)
 	{
@@ -158,31 +159,32 @@ resolve_removals(const HtableLoad *load, HtableBulkChange *cells, int n)
 	}
 	for (int i = 0; i < n; i++)
 	{
-		if (cells[i].cell.type == HTABLE_BULK_KEPT && cells[i].order > first_put)
+		if (cells[i].cell.type == HTABLE_BULK_CELL_MUST_BE_NULL && cells[i].order > first_put)
 		{
 			while (put->cell.type != RC_CELL_PUT || put->order > cells[i].order)
 				put++;
-			htable_bulk_check_kept(load, *(rc_bytes *) list_nth(load->families, cells[i].family), &cells[i].cell,
-								   put->cell.value);
+			htable_bulk_check_value_is_null(load, *(rc_bytes *) list_nth(load->families, cells[i].family),
+											&cells[i].cell, put->cell.value);
 		}
 		if (cells[i].cell.type < RC_CELL_PUT && cells[i].order > first_put)
-			cells[i].cell.type = cells[i].cell.type == HTABLE_BULK_TIMED_NULL ? RC_CELL_DELETE_COLUMN : RC_CELL_DELETE;
+			cells[i].cell.type = cells[i].cell.type == HTABLE_BULK_NULL_WITH_TIMESTAMP ?
+				RC_CELL_DELETE_COLUMN : RC_CELL_DELETE;
 	}
-	qsort(cells, n, sizeof(HtableBulkChange), compare_cells);
+	qsort(cells, n, sizeof(HtableBulkChange), compare_cells_newest_first);
 }
 
 /* Sorts the cells of one column and keeps one for each timestamp and type.  Returns the number of cells left. */
 static int
-deduplicate_column(const HtableLoad *load, HtableBulkChange *cells, int n)
+deduplicate_cells_of_column(const HtableLoad *load, HtableBulkChange *cells, int n)
 {
 	int			kept = 0;
 
-	qsort(cells, n, sizeof(HtableBulkChange), compare_cells);
+	qsort(cells, n, sizeof(HtableBulkChange), compare_cells_newest_first);
 	for (int from = 0, to; from < n; from = to)
 	{
 		for (to = from + 1; to < n && cells[to].cell.timestamp == cells[from].cell.timestamp;)
 			to++;
-		resolve_removals(load, cells + from, to - from);
+		turn_nulls_into_delete_markers(load, cells + from, to - from);
 	}
 	for (int i = 0; i < n; i++)
 	{
@@ -196,7 +198,7 @@ deduplicate_column(const HtableLoad *load, HtableBulkChange *cells, int n)
 }
 
 void
-htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells)
+htable_bulk_merge_row_changes(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells)
 {
 	sort_changes(changes->items, changes->n);
 	cells->n = 0;
@@ -205,11 +207,12 @@ htable_bulk_merge(const HtableLoad *load, int64 now, HtableBulkChanges *changes,
 		ColumnChanges		column = {&changes->items[from], 1, now};
 		int			first = cells->n;
 
-		while (from + column.n < changes->n && compare_columns(column.changes, column.changes + column.n) == 0)
+		while (from + column.n < changes->n &&
+			   compare_family_and_qualifier(column.changes, column.changes + column.n) == 0)
 			column.n++;
-		merge_column(load, &column, cells);
+		merge_changes_of_column(load, &column, cells);
 		if (cells->n > first + 1 || (cells->n > first && cells->items[first].cell.type == HTABLE_BULK_REMOVE_VERSION))
-			cells->n = first + deduplicate_column(load, cells->items + first, cells->n - first);
+			cells->n = first + deduplicate_cells_of_column(load, cells->items + first, cells->n - first);
 		from += column.n;
 	}
 }

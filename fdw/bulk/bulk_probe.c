@@ -9,11 +9,11 @@
 #include "fdw/source/source.h"
 
 /* Timeout of a search for existing cells, which might otherwise scan the whole table in vain. */
-#define SEARCH_TIMEOUT_MS		1000
+#define EXISTING_CELL_SEARCH_TIMEOUT_MS		1000
 
 rc_status
-htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void *ctx, const rc_row *row),
-				 void *ctx, rc_error *err)
+htable_bulk_scan_target_table(const HtableStagedLoad *staging, rc_read *read,
+							  void (*take) (void *ctx, const rc_row *row), void *ctx, rc_error *err)
 {
 	List	   *families = staging->load->families;
 	rc_scanner *scanner;
@@ -29,8 +29,8 @@ htable_bulk_scan(const HtableStaging *staging, rc_read *read, void (*take) (void
 		read->columns = columns;
 	}
 	read->table = htable_text_bytes(staging->load->table_name);
-	htable_bulk_check_status(staging, rc_scanner_open(htable_session_client(staging->connection), read, &scanner, err),
-							 err);
+	htable_bulk_raise_unless_ok(staging,
+								rc_scanner_open(htable_session_client(staging->connection), read, &scanner, err), err);
 	PG_TRY();
 	{
 		const rc_row *row;
@@ -53,7 +53,8 @@ copy_row_key(void *key, const rc_row *row)
 }
 
 rc_status
-htable_bulk_search(const HtableStaging *staging, rc_range range, int64 from, int64 to, rc_bytes *key, rc_error *err)
+htable_bulk_find_first_stored_row(const HtableStagedLoad *staging, rc_range range, int64 from, int64 to,
+								  rc_bytes *key, rc_error *err)
 {
 	rc_read		read = {
 		.filter = htable_fetch_key_filter(staging->connection),.time_from = from,.time_to = to,
@@ -62,30 +63,30 @@ htable_bulk_search(const HtableStaging *staging, rc_range range, int64 from, int
 	rc_status	status;
 
 	key->len = 0;
-	htable_session_hurry(staging->connection, SEARCH_TIMEOUT_MS);
-	status = htable_bulk_scan(staging, &read, copy_row_key, key, err);
+	htable_session_hurry(staging->connection, EXISTING_CELL_SEARCH_TIMEOUT_MS);
+	status = htable_bulk_scan_target_table(staging, &read, copy_row_key, key, err);
 	htable_session_set_deadline(staging->connection);
 	return status;
 }
 
 bool
-htable_bulk_may_have_cells(const HtableStaging *staging, int64 from, int64 to)
+htable_bulk_table_may_have_cells(const HtableStagedLoad *staging, int64 from, int64 to)
 {
 	rc_range	range = staging->npieces == 0 ? (rc_range) {.start_inclusive = true} :
 		(rc_range) {staging->pieces[0].first_row, staging->pieces[staging->npieces - 1].last_row, true, true};
 	rc_bytes	key;
 	rc_error	err;
-	rc_status	status = htable_bulk_search(staging, range, from, to, &key, &err);
+	rc_status	status = htable_bulk_find_first_stored_row(staging, range, from, to, &key, &err);
 
 	if (status == RC_ACCESS_DENIED && staging->npieces > 0)
-		htable_bulk_check_status(staging, status, &err);
+		htable_bulk_raise_unless_ok(staging, status, &err);
 	return status != RC_OK || key.len > 0;
 }
 
 /* ---- the load's timestamp ---- */
 
 void
-htable_bulk_wait_for_clocks(const HtableStaging *staging)
+htable_bulk_wait_for_server_clocks(const HtableStagedLoad *staging)
 {
 	int64		left = RC_MAX_CLOCK_SKEW_MS + 2 - Max(htable_instant_now() - staging->now, -1);
 
@@ -99,22 +100,24 @@ htable_bulk_wait_for_clocks(const HtableStaging *staging)
  * before it happened, so such a timestamp is used only if the families keep a single version.
  */
 void
-htable_bulk_choose_time(HtableStaging *staging)
+htable_bulk_choose_load_timestamp(HtableStagedLoad *staging)
 {
 	const HtableLoad *load = staging->load;
 	int64		passed = htable_instant_now() - RC_MAX_CLOCK_SKEW_MS - 2;
 	bool		has_history = false;
 
 	for (int i = 0; i < list_length(load->families); i++)
-		has_history |= htable_bulk_family(staging->desc, *(rc_bytes *) list_nth(load->families, i))->max_versions > 1;
+		has_history |= htable_bulk_family_descriptor(staging->desc,
+													 *(rc_bytes *) list_nth(load->families, i))->max_versions > 1;
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
 	if (load->needs_time && !has_history && load->latest < passed &&
-		!htable_bulk_may_have_cells(staging, passed, staging->now + RC_MAX_CLOCK_SKEW_MS))
+		!htable_bulk_table_may_have_cells(staging, passed, staging->now + RC_MAX_CLOCK_SKEW_MS))
 		staging->now = passed;
-	else if (load->needs_time && htable_bulk_may_have_cells(staging, staging->now, staging->now + RC_MAX_CLOCK_SKEW_MS))
+	else if (load->needs_time &&
+			 htable_bulk_table_may_have_cells(staging, staging->now, staging->now + RC_MAX_CLOCK_SKEW_MS))
 	{
-		htable_bulk_wait_for_clocks(staging);
+		htable_bulk_wait_for_server_clocks(staging);
 		staging->now = htable_instant_now() + 1;
 	}
 }

@@ -19,14 +19,14 @@
 #define READ_CHUNK_BYTES		(256 * 1024)
 
 /* Header of a change in a record.  It is followed by the timestamp (if has_timestamp), the qualifier and the value. */
-typedef struct StoredChange
+typedef struct StoredCellChangeHeader
 {
 	uint32		qualifier_len;
 	uint32		value_len;
 	uint16		family;
 	uint8		type;
 	bool		has_timestamp;
-} StoredChange;
+} StoredCellChangeHeader;
 
 struct HtableBulkReader
 {
@@ -38,7 +38,7 @@ struct HtableBulkReader
 /* ---- writing ---- */
 
 static void
-append_key(StringInfo out, rc_bytes key)
+append_escaped_row_key(StringInfo out, rc_bytes key)
 {
 	const uint8 *zero;
 
@@ -55,9 +55,9 @@ append_key(StringInfo out, rc_bytes key)
 }
 
 static void
-append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cell, uint8 type, int64 timestamp)
+serialize_cell_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cell, uint8 type, int64 timestamp)
 {
-	StoredChange change = {
+	StoredCellChangeHeader change = {
 		cell->qualifier.len, type <= RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_index(load, cell->family),
 		type, timestamp >= 0
 	};
@@ -85,9 +85,9 @@ append_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cel
  * In the file, each record has its length in its varlena header, and is padded so that the next record is int-aligned.
  */
 void
-htable_bulk_append(HtableLoad *load, const HtableBulkRow *row)
+htable_bulk_write_row_to_temp_file(HtableLoad *load, const HtableBulkRow *row)
 {
-	uint8		removal = row->is_version ? HTABLE_BULK_REMOVE_VERSION : HTABLE_BULK_TIMED_NULL;
+	uint8		removal = row->is_version ? HTABLE_BULK_REMOVE_VERSION : HTABLE_BULK_NULL_WITH_TIMESTAMP;
 	uint64		number = pg_hton64(load->sequence);
 	StringInfoData out;
 
@@ -99,17 +99,19 @@ htable_bulk_append(HtableLoad *load, const HtableBulkRow *row)
 	}
 	initStringInfo(&out);
 	out.len = VARHDRSZ;
-	append_key(&out, row->key);
+	append_escaped_row_key(&out, row->key);
 	appendBinaryStringInfo(&out, (const char *) &number, sizeof(number));
 	for (int i = 0; i < row->nmarkers; i++)
-		append_change(&out, load, row->key, &row->markers[i], row->markers[i].type, (int64) row->markers[i].timestamp);
+		serialize_cell_change(&out, load, row->key, &row->markers[i], row->markers[i].type,
+							  (int64) row->markers[i].timestamp);
 	for (int i = 0; i < row->nkept; i++)
-		append_change(&out, load, row->key, &row->kept[i], HTABLE_BULK_KEPT, row->is_version ? row->timestamp : -1);
+		serialize_cell_change(&out, load, row->key, &row->kept[i], HTABLE_BULK_CELL_MUST_BE_NULL,
+							  row->is_version ? row->timestamp : -1);
 	for (int i = 0; i < row->nnulls; i++)
-		append_change(&out, load, row->key, &row->nulls[i], row->timestamp < 0 ? RC_CELL_DELETE_COLUMN : removal,
-					  row->timestamp);
+		serialize_cell_change(&out, load, row->key, &row->nulls[i],
+							  row->timestamp < 0 ? RC_CELL_DELETE_COLUMN : removal, row->timestamp);
 	for (int i = 0; i < row->ncells; i++)
-		append_change(&out, load, row->key, &row->cells[i], RC_CELL_PUT, row->timestamp);
+		serialize_cell_change(&out, load, row->key, &row->cells[i], RC_CELL_PUT, row->timestamp);
 	SET_VARSIZE(out.data, out.len);
 	appendBinaryStringInfo(&out, "\0\0", INTALIGN(out.len) - out.len);
 	htable_load_append(load, out.data, out.len);
@@ -140,7 +142,7 @@ htable_bulk_reader_open(const HtableLoad *load)
 
 /* Reads from the file until the buffer has at least `wanted` unread bytes. */
 static void
-fill_buffer(HtableBulkReader *reader, Size wanted)
+fill_read_buffer(HtableBulkReader *reader, Size wanted)
 {
 	StringInfo	buffer = &reader->buffer;
 	Size		left = buffer->len - buffer->cursor;
@@ -163,29 +165,29 @@ fill_buffer(HtableBulkReader *reader, Size wanted)
 }
 
 const bytea *
-htable_bulk_next(HtableBulkReader *reader)
+htable_bulk_read_next_record(HtableBulkReader *reader)
 {
 	StringInfo	buffer = &reader->buffer;
 	Size		len;
 
 	if (buffer->cursor == buffer->len && reader->offset == htable_temp_length(reader->file))
 		return NULL;
-	fill_buffer(reader, VARHDRSZ);
+	fill_read_buffer(reader, VARHDRSZ);
 	len = INTALIGN(VARSIZE(buffer->data + buffer->cursor));
-	fill_buffer(reader, len);
+	fill_read_buffer(reader, len);
 	buffer->cursor += (int) len;
 	return (const bytea *) (buffer->data + buffer->cursor - len);
 }
 
 int
-htable_bulk_percent(const HtableBulkReader *reader)
+htable_bulk_percent_read(const HtableBulkReader *reader)
 {
 	return (int) (reader->offset * 100 / Max(htable_temp_length(reader->file), 1));
 }
 
 /* Returns a pointer to the two zero bytes that terminate a record's row key. */
 static const uint8 *
-end_of_key(const bytea *record, bool *has_zeros)
+find_row_key_terminator(const bytea *record, bool *has_zeros)
 {
 	const uint8 *at = (const uint8 *) VARDATA(record);
 
@@ -195,11 +197,11 @@ end_of_key(const bytea *record, bool *has_zeros)
 }
 
 rc_bytes
-htable_bulk_key(const bytea *record, StringInfo buffer)
+htable_bulk_record_row_key(const bytea *record, StringInfo buffer)
 {
 	const uint8 *at = (const uint8 *) VARDATA(record);
 	bool		has_zeros;
-	const uint8 *end = end_of_key(record, &has_zeros);
+	const uint8 *end = find_row_key_terminator(record, &has_zeros);
 
 	if (!has_zeros)
 		return (rc_bytes) {at, end - at};
@@ -223,16 +225,16 @@ htable_bulk_changes_append(HtableBulkChanges *changes)
 }
 
 void
-htable_bulk_unpack(const bytea *record, HtableBulkChanges *changes)
+htable_bulk_unpack_record(const bytea *record, HtableBulkChanges *changes)
 {
 	bool		ignored;
-	const uint8 *at = end_of_key(record, &ignored) + 2 + sizeof(uint64);
+	const uint8 *at = find_row_key_terminator(record, &ignored) + 2 + sizeof(uint64);
 	const uint8 *end = (const uint8 *) record + VARSIZE(record);
 
 	while (at < end)
 	{
 		HtableBulkChange *change = htable_bulk_changes_append(changes);
-		StoredChange stored;
+		StoredCellChangeHeader stored;
 		int64		timestamp = RC_TIMESTAMP_LATEST;
 
 		memcpy(&stored, at, sizeof(stored));

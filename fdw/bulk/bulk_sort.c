@@ -8,14 +8,14 @@
 #include "catalog/pg_type.h"
 
 /* Number of records between two updates of the process title. */
-#define PROGRESS_INTERVAL_RECORDS	50000
+#define RECORDS_PER_PROGRESS_UPDATE	50000
 
 /* Lower bound of the memory limit for the changes of one row key; it applies if maintenance_work_mem is smaller. */
-#define MIN_ROW_MEMORY_BYTES	(64 * 1024 * 1024)
+#define MIN_MEMORY_LIMIT_PER_ROW_BYTES	(64 * 1024 * 1024)
 
 struct HtableBulkSort
 {
-	const HtableStaging *staging;
+	const HtableStagedLoad *staging;
 	const char *phase;
 	Tuplesortstate *sort;
 	uint64		count;			/* records put into the sort */
@@ -28,7 +28,7 @@ struct HtableBulkSort
 };
 
 rc_bulk_piece *
-htable_bulk_piece_of(const HtableStaging *staging, rc_bytes key)
+htable_bulk_key_range_of_row(const HtableStagedLoad *staging, rc_bytes key)
 {
 	int			piece_index = HTABLE_COUNT_BELOW(staging->pieces, staging->npieces - 1, rc_bulk_piece,
 												 last_row, key, false);
@@ -38,7 +38,7 @@ htable_bulk_piece_of(const HtableStaging *staging, rc_bytes key)
 }
 
 static void
-show_progress(const HtableBulkSort *sort, const char *phase, int percent)
+show_sort_progress(const HtableBulkSort *sort, const char *phase, int percent)
 {
 	char		text[NAMEDATALEN * 2];
 
@@ -51,15 +51,15 @@ fetch_next_record(HtableBulkSort *sort)
 {
 	Datum		record;
 
-	if (sort->done++ % PROGRESS_INTERVAL_RECORDS == 0)
-		show_progress(sort, sort->phase, (int) (sort->done * 100 / (sort->count + 1)));
+	if (sort->done++ % RECORDS_PER_PROGRESS_UPDATE == 0)
+		show_sort_progress(sort, sort->phase, (int) (sort->done * 100 / (sort->count + 1)));
 	if (unlikely(INTERRUPTS_PENDING_CONDITION()))
 		htable_bulk_check_interrupts();
 	sort->next_record = compat_sorted_datum(sort->sort, &record) ? (bytea *) DatumGetPointer(record) : NULL;
 }
 
 HtableBulkSort *
-htable_bulk_sort(const HtableStaging *staging, rc_bulk_state state, const char *phase)
+htable_bulk_sort_rows(const HtableStagedLoad *staging, rc_bulk_state state, const char *phase)
 {
 	HtableBulkSort *sort = palloc0(sizeof(HtableBulkSort));
 	HtableBulkReader *reader = htable_bulk_reader_open(staging->load);
@@ -72,25 +72,25 @@ htable_bulk_sort(const HtableStaging *staging, rc_bulk_state state, const char *
 	sort->records = list_make1(NULL);
 	initStringInfo(&sort->keys[0]);
 	initStringInfo(&sort->keys[1]);
-	while ((record = htable_bulk_next(reader)) != NULL)
+	while ((record = htable_bulk_read_next_record(reader)) != NULL)
 	{
 		if (staging->npieces > 0 &&
-			htable_bulk_piece_of(staging, htable_bulk_key(record, &sort->keys[0]))->state != state)
+			htable_bulk_key_range_of_row(staging, htable_bulk_record_row_key(record, &sort->keys[0]))->state != state)
 			continue;
-		if (sort->count++ % PROGRESS_INTERVAL_RECORDS == 0)
-			show_progress(sort, "sorting", htable_bulk_percent(reader));
+		if (sort->count++ % RECORDS_PER_PROGRESS_UPDATE == 0)
+			show_sort_progress(sort, "sorting", htable_bulk_percent_read(reader));
 		tuplesort_putdatum(sort->sort, PointerGetDatum(record), false);
 	}
-	show_progress(sort, "sorting", 100);
+	show_sort_progress(sort, "sorting", 100);
 	tuplesort_performsort(sort->sort);
 	fetch_next_record(sort);
 	return sort;
 }
 
 const HtableBulkChanges *
-htable_bulk_sorted_row(HtableBulkSort *sort, rc_bytes *key)
+htable_bulk_next_sorted_row(HtableBulkSort *sort, rc_bytes *key)
 {
-	Size		limit = Max((Size) maintenance_work_mem * 1024, MIN_ROW_MEMORY_BYTES);
+	Size		limit = Max((Size) maintenance_work_mem * 1024, MIN_MEMORY_LIMIT_PER_ROW_BYTES);
 	Size		bytes = 0;
 
 	for (int i = 1; i < list_length(sort->records); i++)
@@ -101,12 +101,12 @@ htable_bulk_sorted_row(HtableBulkSort *sort, rc_bytes *key)
 		tuplesort_end(sort->sort);
 		return NULL;
 	}
-	*key = htable_bulk_key(sort->next_record, &sort->keys[0]);
+	*key = htable_bulk_record_row_key(sort->next_record, &sort->keys[0]);
 	sort->changes.n = 0;
 	do
 	{
 		sort->records = lappend(sort->records, sort->next_record);
-		htable_bulk_unpack(sort->next_record, &sort->changes);
+		htable_bulk_unpack_record(sort->next_record, &sort->changes);
 		bytes += VARSIZE(sort->next_record);
 		if (unlikely(bytes + 2 * sort->changes.n * sizeof(HtableBulkChange) > limit))
 			ereport(ERROR,
@@ -115,7 +115,8 @@ htable_bulk_sorted_row(HtableBulkSort *sort, rc_bytes *key)
 							htable_host_text(sort->staging->load->table_name), limit),
 					 errhint("Raise maintenance_work_mem, or load them in several transactions.")));
 		fetch_next_record(sort);
-	} while (sort->next_record != NULL && rc_bytes_equal(*key, htable_bulk_key(sort->next_record, &sort->keys[1])));
-	htable_bulk_merge(sort->staging->load, sort->staging->now, &sort->changes, &sort->cells);
+	} while (sort->next_record != NULL &&
+			 rc_bytes_equal(*key, htable_bulk_record_row_key(sort->next_record, &sort->keys[1])));
+	htable_bulk_merge_row_changes(sort->staging->load, sort->staging->now, &sort->changes, &sort->cells);
 	return &sort->cells;
 }

@@ -8,48 +8,48 @@
 #include "bulk_parts.h"
 
 /*
- * File size at which a region's rows continue in a new piece.  A region server may copy the files while
- * its caller waits.
+ * Size at which a region's rows continue in a new set of HFiles. It is limited, since a region server may copy the
+ * files while its caller waits.
  */
-#define MAX_PIECE_BYTES	(UINT64CONST(1024) * 1024 * 1024)
+#define MAX_HFILE_BYTES_PER_KEY_RANGE	(UINT64CONST(1024) * 1024 * 1024)
 
 /*
- * Number of optional delete markers that are written between two searches for existing rows within a piece.  A search
- * costs about as much as writing that number of markers.
+ * Number of delete markers, needed only for existing rows, that are written before HBase is searched again for the next
+ * existing row. A search costs about as much as writing that number of markers.
  */
-#define MARKERS_PER_SEARCH	5000
+#define DELETE_MARKERS_PER_ROW_SEARCH	5000
 
-typedef struct FamilyFile
+typedef struct FamilyHFile
 {
-	rc_hfile_writer *writer;	/* NULL until the piece has a cell of this family */
+	rc_hfile_writer *writer;	/* NULL until the current key range has a cell of this family */
 	HtableTempFile *file;
-} FamilyFile;
+} FamilyHFile;
 
 /* State of one pass that writes and uploads HFiles. */
-typedef struct StagingPass
+typedef struct HFileWritingPass
 {
-	HtableStaging *staging;
-	MemoryContext result_context;		/* memory context of the finished pieces */
+	HtableStagedLoad *staging;
+	MemoryContext result_context;		/* memory context of the finished key ranges */
 	MemoryContext piece_context;
 	rc_regionwalk *walk;
 	List	   *pieces;			/* the rc_bulk_piece structs that this pass has made */
 	bool		search_failed;
 
-	/* The piece that is being written: */
-	FamilyFile *families;
-	rc_bytes	first_row;		/* first row key; empty while no piece is open */
+	/* State of the key range whose HFiles are being written: */
+	FamilyHFile *families;
+	rc_bytes	first_row;		/* first row key; empty while no HFiles are being written */
 	StringInfoData last_row;
 	rc_bytes	region_end;
-	const rc_bulk_piece *replaced;	/* piece that is being staged again, or NULL */
+	const rc_bulk_piece *restaged_piece;	/* key range whose HFiles are being written again, or NULL */
 	uint64		size;			/* bytes written to the files */
 
 	/* First row key that the last search found in HBase; empty if there is none up to the region's end. */
 	rc_bytes	next_existing_key;
-	int			markers_until_search;	/* number of optional markers to write before the next search */
-} StagingPass;
+	int			markers_until_search;	/* delete markers to write before the next search for existing rows */
+} HFileWritingPass;
 
 static void
-begin_piece(StagingPass *stage, rc_bytes key, const rc_bulk_piece *replaced)
+begin_hfiles_of_key_range(HFileWritingPass *stage, rc_bytes key, const rc_bulk_piece *restaged_piece)
 {
 	MemoryContext caller = MemoryContextSwitchTo(stage->piece_context);
 	const rc_bytes *start;
@@ -57,15 +57,15 @@ begin_piece(StagingPass *stage, rc_bytes key, const rc_bulk_piece *replaced)
 	rc_status	status;
 
 	htable_session_set_deadline(stage->staging->connection);
-	htable_bulk_check_status(stage->staging, rc_regionwalk_seek(stage->walk, key, (rc_bytes) {key.data, 0}, &err),
-							 &err);
+	htable_bulk_raise_unless_ok(stage->staging, rc_regionwalk_seek(stage->walk, key, (rc_bytes) {key.data, 0}, &err),
+								&err);
 	while ((status = rc_regionwalk_next(stage->walk, &start, &err)) == RC_INTERRUPTED)
 		htable_bulk_check_interrupts();
-	htable_bulk_check_status(stage->staging, status, &err);
+	htable_bulk_raise_unless_ok(stage->staging, status, &err);
 	stage->region_end = htable_bytes_copy(rc_regionwalk_end(stage->walk));
 	stage->first_row = htable_bytes_copy(key);
-	stage->families = palloc0(list_length(stage->staging->load->families) * sizeof(FamilyFile));
-	stage->replaced = replaced;
+	stage->families = palloc0(list_length(stage->staging->load->families) * sizeof(FamilyHFile));
+	stage->restaged_piece = restaged_piece;
 	stage->size = 0;
 	stage->markers_until_search = 0;
 	MemoryContextSwitchTo(caller);
@@ -73,7 +73,7 @@ begin_piece(StagingPass *stage, rc_bytes key, const rc_bulk_piece *replaced)
 
 /* Moves the bytes that the HFile writer has produced to the family's temporary file. */
 static void
-drain_hfile_writer(StagingPass *stage, FamilyFile *family)
+drain_hfile_writer(HFileWritingPass *stage, FamilyHFile *family)
 {
 	rc_bytes	bytes = rc_hfile_writer_take(family->writer);
 
@@ -85,26 +85,26 @@ drain_hfile_writer(StagingPass *stage, FamilyFile *family)
 
 /* Finishes and uploads a family's HFile, and returns its number in the staging directory. */
 static uint64
-upload(StagingPass *stage, FamilyFile *family)
+finish_and_upload_hfile(HFileWritingPass *stage, FamilyHFile *family)
 {
-	HtableStaging *staging = stage->staging;
+	HtableStagedLoad *staging = stage->staging;
 	uint64_t	number;
 	rc_error	err;
 	rc_status	status;
 
-	htable_bulk_check_status(staging, rc_hfile_writer_finish(family->writer, &err), &err);
+	htable_bulk_raise_unless_ok(staging, rc_hfile_writer_finish(family->writer, &err), &err);
 	drain_hfile_writer(stage, family);
 	htable_session_set_deadline(staging->storage->connection);
 	while ((status = rc_bulkload_upload(staging->files, htable_temp_length(family->file), htable_temp_try_read,
 										family->file, &number, &err)) == RC_INTERRUPTED)
 		htable_bulk_check_interrupts();
-	htable_bulk_check_status(staging, status, &err);
+	htable_bulk_raise_unless_ok(staging, status, &err);
 	htable_temp_close(family->file);
 	return number;
 }
 
 static void
-end_piece(StagingPass *stage)
+finish_hfiles_of_key_range(HFileWritingPass *stage)
 {
 	List	   *names = stage->staging->load->families;
 	MemoryContext caller = MemoryContextSwitchTo(stage->result_context);
@@ -115,14 +115,14 @@ end_piece(StagingPass *stage)
 	piece->last_row = htable_bytes_copy((rc_bytes) {(const uint8 *) stage->last_row.data, stage->last_row.len});
 	piece->files = files;
 	piece->state = RC_BULK_STAGED;
-	piece->may_be_loaded = stage->replaced != NULL && stage->replaced->may_be_loaded;
+	piece->may_be_loaded = stage->restaged_piece != NULL && stage->restaged_piece->may_be_loaded;
 	stage->pieces = lappend(stage->pieces, piece);
 	MemoryContextSwitchTo(stage->piece_context);
 	for (int i = 0; i < list_length(names); i++)
 	{
 		if (stage->families[i].writer != NULL)
 			files[piece->nfiles++] = (rc_bulk_file) {
-				*(rc_bytes *) list_nth(names, i), upload(stage, &stage->families[i])
+				*(rc_bytes *) list_nth(names, i), finish_and_upload_hfile(stage, &stage->families[i])
 			};
 	}
 	MemoryContextSwitchTo(caller);
@@ -131,11 +131,11 @@ end_piece(StagingPass *stage)
 }
 
 /*
- * Can the row's optional delete markers be omitted, because HBase does not have the row?  A row that has no other cell
- * keeps them, so that its piece has a file.
+ * Can the delete markers for the row's NULLs be omitted, because HBase does not have the row? A row that has no other
+ * cell keeps them, so that its key range has an HFile.
  */
 static bool
-can_omit_markers(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
+can_omit_delete_markers(HFileWritingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
 	int			n = 0;
 
@@ -145,9 +145,10 @@ can_omit_markers(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cell
 		return false;
 	if (stage->markers_until_search <= 0)
 	{
-		stage->search_failed = htable_bulk_search(stage->staging, (rc_range) {key, stage->region_end, true, false},
-												  0, PG_INT64_MAX, &stage->next_existing_key, &(rc_error) {0}) != RC_OK;
-		stage->markers_until_search = MARKERS_PER_SEARCH;
+		stage->search_failed =
+			htable_bulk_find_first_stored_row(stage->staging, (rc_range) {key, stage->region_end, true, false},
+											  0, PG_INT64_MAX, &stage->next_existing_key, &(rc_error) {0}) != RC_OK;
+		stage->markers_until_search = DELETE_MARKERS_PER_ROW_SEARCH;
 	}
 	if (!stage->search_failed &&
 		(stage->next_existing_key.len == 0 || htable_bytes_compare(key, stage->next_existing_key) < 0))
@@ -157,25 +158,26 @@ can_omit_markers(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cell
 }
 
 static void
-write_row(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
+write_row_to_hfiles(HFileWritingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
-	HtableStaging *staging = stage->staging;
-	const rc_bulk_piece *replaced = staging->npieces > 0 ? htable_bulk_piece_of(staging, key) : NULL;
+	HtableStagedLoad *staging = stage->staging;
+	const rc_bulk_piece *restaged_piece = staging->npieces > 0 ? htable_bulk_key_range_of_row(staging, key) : NULL;
 	MemoryContext caller;
 	bool		omits;
 	rc_error	err;
 
 	Assert(htable_bytes_compare(htable_bytes_view(stage->last_row.data, stage->last_row.len), key) < 0);
-	if (stage->first_row.len > 0 && (stage->size >= MAX_PIECE_BYTES || replaced != stage->replaced ||
-									 (stage->region_end.len > 0 && htable_bytes_compare(key, stage->region_end) >= 0)))
-		end_piece(stage);
+	if (stage->first_row.len > 0 &&
+		(stage->size >= MAX_HFILE_BYTES_PER_KEY_RANGE || restaged_piece != stage->restaged_piece ||
+		 (stage->region_end.len > 0 && htable_bytes_compare(key, stage->region_end) >= 0)))
+		finish_hfiles_of_key_range(stage);
 	if (stage->first_row.len == 0)
-		begin_piece(stage, key, replaced);
+		begin_hfiles_of_key_range(stage, key, restaged_piece);
 	caller = MemoryContextSwitchTo(stage->piece_context);
-	omits = can_omit_markers(stage, key, cells);
+	omits = can_omit_delete_markers(stage, key, cells);
 	for (const HtableBulkChange *cell = cells->items; cell < cells->items + cells->n; cell++)
 	{
-		FamilyFile *family = &stage->families[cell->family];
+		FamilyHFile *family = &stage->families[cell->family];
 
 		staging->has_type[cell->cell.type] = true;
 		if ((omits && cell->is_optional) || cell->cell.type < RC_CELL_PUT)
@@ -183,13 +185,13 @@ write_row(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 		if (unlikely(family->writer == NULL))
 		{
 			rc_bytes   *name = list_nth(staging->load->families, cell->family);
-			const rc_family_desc *desc = htable_bulk_family(staging->desc, *name);
+			const rc_family_desc *desc = htable_bulk_family_descriptor(staging->desc, *name);
 			rc_status	status = rc_hfile_writer_open(&htable_codec_host, desc, staging->now, &family->writer, &err);
 
-			htable_bulk_check_status(staging, status, &err);
+			htable_bulk_raise_unless_ok(staging, status, &err);
 			family->file = htable_temp_open(CurTransactionResourceOwner, HTABLE_TEMP_BUFFER_BYTES);
 		}
-		htable_bulk_check_status(staging, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
+		htable_bulk_raise_unless_ok(staging, rc_hfile_writer_add(family->writer, key, &cell->cell, &err), &err);
 		drain_hfile_writer(stage, family);
 	}
 	MemoryContextSwitchTo(caller);
@@ -198,13 +200,13 @@ write_row(StagingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 }
 
 static int
-compare_pieces(const void *a, const void *b)
+compare_pieces_by_first_row(const void *a, const void *b)
 {
 	return htable_bytes_compare(((const rc_bulk_piece *) a)->first_row, ((const rc_bulk_piece *) b)->first_row);
 }
 
 static void
-replace_pieces(HtableStaging *staging, List *added)
+replace_restaged_key_ranges(HtableStagedLoad *staging, List *added)
 {
 	rc_bulk_piece *pieces = palloc_extended((staging->npieces + list_length(added)) * sizeof(rc_bulk_piece),
 											MCXT_ALLOC_HUGE);
@@ -218,7 +220,7 @@ replace_pieces(HtableStaging *staging, List *added)
 	}
 	foreach(lc, added)
 		pieces[n++] = *(rc_bulk_piece *) lfirst(lc);
-	qsort(pieces, n, sizeof(rc_bulk_piece), compare_pieces);
+	qsort(pieces, n, sizeof(rc_bulk_piece), compare_pieces_by_first_row);
 	staging->pieces = pieces;
 	staging->npieces = n;
 }
@@ -226,17 +228,17 @@ replace_pieces(HtableStaging *staging, List *added)
 static void
 close_region_walk(void *arg)
 {
-	rc_regionwalk_close(((StagingPass *) arg)->walk);
+	rc_regionwalk_close(((HFileWritingPass *) arg)->walk);
 }
 
 /* After an error the memory context is not deleted, since an upload may still refer to a file in it. */
 void
-htable_bulk_stage_files(HtableStaging *staging)
+htable_bulk_stage_files(HtableStagedLoad *staging)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk staging",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext result_context = MemoryContextSwitchTo(context);
-	StagingPass	   *stage = palloc0(sizeof(StagingPass));
+	HFileWritingPass *stage = palloc0(sizeof(HFileWritingPass));
 	rc_client  *client = htable_session_client(staging->connection);
 	rc_bytes	table = htable_text_bytes(staging->load->table_name);
 	HtableBulkSort *sort;
@@ -248,14 +250,14 @@ htable_bulk_stage_files(HtableStaging *staging)
 	stage->result_context = result_context;
 	stage->piece_context = AllocSetContextCreate(context, "htable_fdw HFiles", ALLOCSET_DEFAULT_SIZES);
 	initStringInfo(&stage->last_row);
-	sort = htable_bulk_sort(staging, RC_BULK_RESTAGE, "uploading");
+	sort = htable_bulk_sort_rows(staging, RC_BULK_RESTAGE, "uploading");
 	htable_at_reset(context, close_region_walk, stage);
-	htable_bulk_check_status(staging, rc_regionwalk_open(client, table, &stage->walk, &err), &err);
-	while ((cells = htable_bulk_sorted_row(sort, &key)) != NULL)
-		write_row(stage, key, cells);
+	htable_bulk_raise_unless_ok(staging, rc_regionwalk_open(client, table, &stage->walk, &err), &err);
+	while ((cells = htable_bulk_next_sorted_row(sort, &key)) != NULL)
+		write_row_to_hfiles(stage, key, cells);
 	if (stage->first_row.len > 0)
-		end_piece(stage);
+		finish_hfiles_of_key_range(stage);
 	MemoryContextSwitchTo(result_context);
-	replace_pieces(staging, stage->pieces);
+	replace_restaged_key_ranges(staging, stage->pieces);
 	MemoryContextDelete(context);
 }

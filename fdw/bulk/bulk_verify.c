@@ -15,18 +15,21 @@
 #include "lib/qunique.h"
 
 /* Maximum number of rows that are read back in one batch. */
-#define VERIFY_BATCH_ROWS		2000
+#define MAX_ROWS_PER_VERIFY_BATCH		2000
 
 /* Size of the expected cells at which a batch is read back. */
-#define VERIFY_BATCH_BYTES		(4 * 1024 * 1024)
+#define MAX_BYTES_PER_VERIFY_BATCH		(4 * 1024 * 1024)
 
 /*
  * Each Get requests all columns of its batch.  If that exceeds this number of column names per expected cell, whole
  * families are read instead.
  */
-#define MAX_COLUMN_NAMES_PER_CELL	8
+#define MAX_GET_COLUMNS_PER_EXPECTED_CELL	8
 
-/* A cell of the load to compare with HBase: a Put or a NULL with an explicit timestamp, or a kept column. */
+/*
+ * A cell of the load to compare with HBase: a Put or a NULL with an explicit timestamp, or a column that an upsert took
+ * as NULL.
+ */
 typedef struct ExpectedCell
 {
 	rc_bytes	key;
@@ -35,8 +38,8 @@ typedef struct ExpectedCell
 
 typedef struct VerifyBatch
 {
-	HtableStaging *staging;
-	bool		is_loaded;		/* The comparison runs after the hand-over. */
+	HtableStagedLoad *staging;
+	bool		is_loaded;		/* The comparison runs after the region servers have loaded the files. */
 	ExpectedCell   *cells;
 	int			n;
 	int			capacity;
@@ -45,7 +48,7 @@ typedef struct VerifyBatch
 } VerifyBatch;
 
 static int
-compare_cells(const void *x, const void *y)
+compare_by_row_column_and_time(const void *x, const void *y)
 {
 	const rc_cell *a = &((const ExpectedCell *) x)->cell;
 	const rc_cell *b = &((const ExpectedCell *) y)->cell;
@@ -56,7 +59,7 @@ compare_cells(const void *x, const void *y)
 }
 
 static int
-compare_columns(const void *x, const void *y)
+compare_family_and_qualifier(const void *x, const void *y)
 {
 	const rc_column *a = x;
 	const rc_column *b = y;
@@ -65,15 +68,15 @@ compare_columns(const void *x, const void *y)
 }
 
 /*
- * Compares a row read from HBase with the batch, and marks its piece for staging again where needed.  A loaded cell
+ * Compares a row read from HBase with the batch, and marks its key range for writing again where needed. A loaded cell
  * that is missing is no error: a delete marker or newer versions hide it, as they would after an upsert.
  */
 static void
-compare_stored_row(void *ctx, const rc_row *row)
+check_stored_row_against_load(void *ctx, const rc_row *row)
 {
 	VerifyBatch	   *batch = ctx;
 	HtableLoad *load = batch->staging->load;
-	rc_bulk_piece *piece = htable_bulk_piece_of(batch->staging, row->key);
+	rc_bulk_piece *piece = htable_bulk_key_range_of_row(batch->staging, row->key);
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{
@@ -81,21 +84,22 @@ compare_stored_row(void *ctx, const rc_row *row)
 		ExpectedCell	column = {
 			row->key, {.family = found.cell.family,.qualifier = found.cell.qualifier,.timestamp = RC_TIMESTAMP_LATEST}
 		};
-		const ExpectedCell *tied = bsearch(&found, batch->cells, batch->n, sizeof(ExpectedCell), compare_cells);
-		const ExpectedCell *kept = tied != NULL && tied->cell.type == HTABLE_BULK_KEPT ? tied :
-			bsearch(&column, batch->cells, batch->n, sizeof(ExpectedCell), compare_cells);
+		const ExpectedCell *tied = bsearch(&found, batch->cells, batch->n, sizeof(ExpectedCell),
+										   compare_by_row_column_and_time);
+		const ExpectedCell *kept = tied != NULL && tied->cell.type == HTABLE_BULK_CELL_MUST_BE_NULL ? tied :
+			bsearch(&column, batch->cells, batch->n, sizeof(ExpectedCell), compare_by_row_column_and_time);
 		bool		is_newest = i == 0 ||
 			htable_name_compare(found.cell.family, found.cell.qualifier, row->cells[i - 1].family,
 								row->cells[i - 1].qualifier) != 0;
 
 		if (kept != NULL && (kept == tied || is_newest))
-			htable_bulk_check_kept(load, kept->cell.family, &kept->cell, found.cell.value);
+			htable_bulk_check_value_is_null(load, kept->cell.family, &kept->cell, found.cell.value);
 		if (tied == NULL || tied == kept || (batch->is_loaded && rc_bytes_equal(tied->cell.value, found.cell.value)))
 			continue;
 		found.cell.type = RC_CELL_DELETE_COLUMN;
 		if (!batch->is_loaded)
-			htable_bulk_append(load, &(HtableBulkRow) {load->userid, row->key, found.cell.timestamp,
-							   .markers = &found.cell,.nmarkers = 1});
+			htable_bulk_write_row_to_temp_file(load, &(HtableBulkRow) {load->userid, row->key, found.cell.timestamp,
+											   .markers = &found.cell,.nmarkers = 1});
 		piece->state = RC_BULK_RESTAGE;
 		piece->may_be_loaded = batch->is_loaded;
 	}
@@ -106,9 +110,9 @@ compare_stored_row(void *ctx, const rc_row *row)
  * request or a row is too large.
  */
 static void
-read_cells(VerifyBatch *batch, const ExpectedCell *cells, int n)
+read_and_verify_cells(VerifyBatch *batch, const ExpectedCell *cells, int n)
 {
-	const HtableStaging *staging = batch->staging;
+	const HtableStagedLoad *staging = batch->staging;
 	const HtableTableOptions *options = &htable_session_options(staging->connection)->tables;
 	rc_range   *ranges = palloc(batch->nrows * sizeof(rc_range));
 	rc_column  *columns = palloc_extended(n * sizeof(rc_column), MCXT_ALLOC_HUGE);
@@ -129,26 +133,26 @@ read_cells(VerifyBatch *batch, const ExpectedCell *cells, int n)
 		read.time_from = Min(read.time_from, any_time ? 0 : (int64) cells[i].cell.timestamp);
 		read.time_to = Max(read.time_to, any_time ? PG_INT64_MAX : (int64) cells[i].cell.timestamp + 1);
 	}
-	qsort(columns, n, sizeof(rc_column), compare_columns);
-	read.ncolumns = qunique(columns, n, sizeof(rc_column), compare_columns);
-	if (read.ncolumns * read.nranges > (size_t) n * MAX_COLUMN_NAMES_PER_CELL)
+	qsort(columns, n, sizeof(rc_column), compare_family_and_qualifier);
+	read.ncolumns = qunique(columns, n, sizeof(rc_column), compare_family_and_qualifier);
+	if (read.ncolumns * read.nranges > (size_t) n * MAX_GET_COLUMNS_PER_EXPECTED_CELL)
 		read.ncolumns = 0;
 	htable_session_set_deadline(staging->connection);
-	status = htable_bulk_scan(staging, &read, compare_stored_row, batch, &err);
+	status = htable_bulk_scan_target_table(staging, &read, check_stored_row_against_load, batch, &err);
 	pfree(ranges);
 	pfree(columns);
 	if ((status == RC_TOO_LARGE || status == RC_REQUEST_TOO_LARGE) && n > 1)
 	{
-		read_cells(batch, cells, n / 2);
-		read_cells(batch, cells + n / 2, n - n / 2);
+		read_and_verify_cells(batch, cells, n / 2);
+		read_and_verify_cells(batch, cells + n / 2, n - n / 2);
 	}
 	else
-		htable_bulk_check_status(staging, status, &err);
+		htable_bulk_raise_unless_ok(staging, status, &err);
 }
 
 /* Adds those cells of a row to the batch that must be compared with HBase. */
 static void
-add_expected_row(VerifyBatch *batch, rc_bytes key, const HtableBulkChanges *cells)
+queue_row_for_verification(VerifyBatch *batch, rc_bytes key, const HtableBulkChanges *cells)
 {
 	int			first = batch->n;
 
@@ -173,17 +177,17 @@ add_expected_row(VerifyBatch *batch, rc_bytes key, const HtableBulkChanges *cell
 	}
 	batch->bytes += key.len;
 	batch->nrows++;
-	qsort(batch->cells + first, batch->n - first, sizeof(ExpectedCell), compare_cells);
+	qsort(batch->cells + first, batch->n - first, sizeof(ExpectedCell), compare_by_row_column_and_time);
 }
 
 void
-htable_bulk_verify(HtableStaging *staging, rc_bulk_state state)
+htable_bulk_verify_against_table(HtableStagedLoad *staging, rc_bulk_state state)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk verification",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext batch_context = AllocSetContextCreate(context, "htable_fdw rows read back", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableBulkSort *sort = htable_bulk_sort(staging, state, "verifying");
+	HtableBulkSort *sort = htable_bulk_sort_rows(staging, state, "verifying");
 	VerifyBatch	   *batch = palloc0(sizeof(VerifyBatch));
 	const HtableBulkChanges *cells;
 	rc_bytes	key;
@@ -194,14 +198,14 @@ htable_bulk_verify(HtableStaging *staging, rc_bulk_state state)
 	batch->cells = palloc(sizeof(ExpectedCell));
 	do
 	{
-		cells = htable_bulk_sorted_row(sort, &key);
+		cells = htable_bulk_next_sorted_row(sort, &key);
 		MemoryContextSwitchTo(batch_context);
 		if (cells != NULL)
-			add_expected_row(batch, key, cells);
-		if (cells == NULL || batch->nrows == VERIFY_BATCH_ROWS || batch->bytes >= VERIFY_BATCH_BYTES)
+			queue_row_for_verification(batch, key, cells);
+		if (cells == NULL || batch->nrows == MAX_ROWS_PER_VERIFY_BATCH || batch->bytes >= MAX_BYTES_PER_VERIFY_BATCH)
 		{
 			if (batch->n > 0)
-				read_cells(batch, batch->cells, batch->n);
+				read_and_verify_cells(batch, batch->cells, batch->n);
 			batch->n = batch->nrows = batch->bytes = 0;
 			MemoryContextReset(batch_context);
 		}
