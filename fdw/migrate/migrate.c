@@ -32,7 +32,7 @@ run_catalog_query(const char *query)
 }
 
 static Datum
-get_result_value(uint64 row, int column)
+get_spi_result_value(uint64 row, int column)
 {
 	bool		is_null;
 
@@ -52,7 +52,7 @@ relations_affected_by(Oid relid)
 	run_catalog_query(psprintf("SELECT oid FROM pg_catalog.pg_class "
 							   "WHERE reloftype OPERATOR(pg_catalog.=) %u::pg_catalog.oid", get_rel_type_id(relid)));
 	for (uint64 i = 0; i < SPI_processed; i++)
-		typed = lappend_oid(typed, DatumGetObjectId(get_result_value(i, 1)));
+		typed = lappend_oid(typed, DatumGetObjectId(get_spi_result_value(i, 1)));
 	foreach(lc, typed)
 		found = list_concat_unique_oid(found, find_all_inheritors(lfirst_oid(lc), NoLock, NULL));
 	return found;
@@ -60,13 +60,13 @@ relations_affected_by(Oid relid)
 
 /* Returns the DDL commands that the statement has executed, as a list of CollectedCommand. */
 static List *
-collected_commands(void)
+executed_ddl_commands(void)
 {
 	List	   *commands = NIL;
 
 	run_catalog_query("SELECT command FROM pg_catalog.pg_event_trigger_ddl_commands()");
 	for (uint64 i = 0; i < SPI_processed; i++)
-		commands = lappend(commands, DatumGetPointer(get_result_value(i, 1)));
+		commands = lappend(commands, DatumGetPointer(get_spi_result_value(i, 1)));
 	return commands;
 }
 
@@ -86,7 +86,7 @@ warn_of_remapped_column(const RenameStmt *stmt, Oid relid, AttrNumber attnum)
 }
 
 static void
-rename_column(const RenameStmt *stmt, Oid renamed)
+adjust_options_to_column_rename(const RenameStmt *stmt, Oid renamed)
 {
 	ListCell   *lc;
 
@@ -95,27 +95,27 @@ rename_column(const RenameStmt *stmt, Oid renamed)
 		Oid			relid = lfirst_oid(lc);
 		AttrNumber	attnum = get_attnum(relid, stmt->newname);
 
-		if (attnum <= 0 || !htable_migrate_is_of_wrapper(relid))
+		if (attnum <= 0 || !htable_table_uses_our_wrapper(relid))
 			continue;
-		htable_migrate_rename_in_key(relid, stmt->subname, stmt->newname);
+		htable_rename_column_in_key_option(relid, stmt->subname, stmt->newname);
 
 		/* A virtual column has no cell. */
 		if (get_attgenerated(relid, attnum) != '\0' && get_attgenerated(relid, attnum) != ATTRIBUTE_GENERATED_STORED)
 			continue;
-		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE && !htable_migrate_is_moved(relid))
+		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE && !htable_table_was_moved_to_hbase(relid))
 			warn_of_remapped_column(stmt, relid, attnum);
 		else if (htable_is_file_table(relid))
-			htable_migrate_renamed_field(relid, attnum, stmt->subname);
+			htable_keep_file_field_after_rename(relid, attnum, stmt->subname);
 		else
-			htable_migrate_renamed_column(relid, attnum, stmt->subname);
+			htable_keep_cell_after_rename(relid, attnum, stmt->subname);
 	}
 }
 
 static void
-rename_table(const RenameStmt *stmt, Oid relid)
+adjust_options_to_table_rename(const RenameStmt *stmt, Oid relid)
 {
-	if (stmt->renameType != OBJECT_FOREIGN_TABLE || htable_migrate_is_moved(relid))
-		htable_migrate_renamed_table(relid, stmt->relation->relname);
+	if (stmt->renameType != OBJECT_FOREIGN_TABLE || htable_table_was_moved_to_hbase(relid))
+		htable_keep_hbase_table_after_rename(relid, stmt->relation->relname);
 	else if (htable_migrate_option(relid, 0, "table_name") == NULL)
 		ereport(WARNING,
 				(errmsg("foreign table \"%s\" no longer shows the HBase table \"%s\"",
@@ -124,22 +124,22 @@ rename_table(const RenameStmt *stmt, Oid relid)
 }
 
 static void
-after_rename(const RenameStmt *stmt)
+migrate_after_rename(const RenameStmt *stmt)
 {
 	ListCell   *lc;
 
-	foreach(lc, collected_commands())
+	foreach(lc, executed_ddl_commands())
 	{
 		const CollectedCommand *command = lfirst(lc);
 		Oid			renamed = command->type == SCT_Simple ? command->d.simple.address.objectId : InvalidOid;
 
 		/* PostgreSQL lets ALTER VIEW rename a column, and ALTER INDEX a table. */
 		if ((stmt->renameType == OBJECT_COLUMN || stmt->renameType == OBJECT_ATTRIBUTE) && OidIsValid(renamed))
-			rename_column(stmt, renamed);
+			adjust_options_to_column_rename(stmt, renamed);
 		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX ||
 				  stmt->renameType == OBJECT_FOREIGN_TABLE) &&
 				 htable_migrate_is_our_table(renamed))
-			rename_table(stmt, renamed);
+			adjust_options_to_table_rename(stmt, renamed);
 	}
 }
 
@@ -147,7 +147,7 @@ after_rename(const RenameStmt *stmt)
 
 /* Does the ALTER TABLE sub-command affect neither the existing rows nor the constraints that they must satisfy? */
 static bool
-subcommand_is_harmless(const AlterTableCmd *command)
+subcommand_cannot_affect_rows(const AlterTableCmd *command)
 {
 	switch (command->subtype)
 	{
@@ -238,14 +238,14 @@ collect_subcommands(AlterTableSummary *summary, const CollectedCommand *command)
 
 /* Returns the number of the column that a sub-command alters, or 0 if the table lacks it by now. */
 static AttrNumber
-altered_column(const HtableMigration *migration, const AlterTableCmd *command)
+attnum_of_altered_column(const HtableMigration *migration, const AlterTableCmd *command)
 {
 	return get_attnum(RelationGetRelid(migration->rel), command->name);
 }
 
 /* Returns the number of an added column, or 0 if the table already had the column before its parent got it. */
 static AttrNumber
-added_column(const HtableMigration *migration, const ColumnDef *definition)
+attnum_of_added_column(const HtableMigration *migration, const ColumnDef *definition)
 {
 	AttrNumber	attnum = get_attnum(RelationGetRelid(migration->rel), definition->colname);
 
@@ -253,46 +253,51 @@ added_column(const HtableMigration *migration, const ColumnDef *definition)
 }
 
 /*
- * Determines whether the statement only redeclares stored bytes, and for which columns.  On a moved table, ALTER
- * FOREIGN TABLE alone does not count as such: no other program defines that table's bytes, and tools such as pgAdmin
- * always write ALTER FOREIGN TABLE.
+ * Determines whether the statement only changes how stored bytes are read (a redeclaration), and for which columns. On
+ * a table made by htable_move, ALTER FOREIGN TABLE alone does not count as such: no other program defines that table's
+ * bytes, and tools such as pgAdmin always write ALTER FOREIGN TABLE.
  */
 static void
-find_redeclared(HtableMigration *migration, const AlterTableSummary *summary)
+find_columns_with_new_options(HtableMigration *migration, const AlterTableSummary *summary)
 {
-	bool		is_moved = htable_migrate_is_moved(summary->relid) ||
-		htable_migrate_is_moved(RelationGetRelid(migration->rel));
+	bool		is_moved = htable_table_was_moved_to_hbase(summary->relid) ||
+		htable_table_was_moved_to_hbase(RelationGetRelid(migration->rel));
 	ListCell   *lc;
 
 	migration->may_skip_backfill = summary->stmt->objtype == OBJECT_FOREIGN_TABLE;
-	migration->redeclares = migration->may_skip_backfill && (!is_moved || htable_migrate_sets_options(summary->stmt));
+	migration->redeclares = migration->may_skip_backfill &&
+		(!is_moved || htable_statement_sets_any_option(summary->stmt));
 	foreach(lc, summary->stmt->cmds)
 	{
 		const AlterTableCmd *command = lfirst(lc);
 
 		if (command->subtype == AT_AlterColumnGenericOptions)
-			migration->redeclared = bms_add_member(migration->redeclared, altered_column(migration, command));
+			migration->redeclared = bms_add_member(migration->redeclared, attnum_of_altered_column(migration, command));
 	}
 	foreach(lc, summary->added)
 	{
 		if (lfirst_node(ColumnDef, lc)->fdwoptions != NIL)
-			migration->redeclared = bms_add_member(migration->redeclared, added_column(migration, lfirst(lc)));
+			migration->redeclared = bms_add_member(migration->redeclared,
+												   attnum_of_added_column(migration, lfirst(lc)));
 	}
 	migration->redeclared = bms_del_member(migration->redeclared, 0);
 }
 
-/* Assigns cells to the added columns.  Returns true if some added column is more than a redeclaration. */
+/*
+ * Assigns cells to the added columns. Returns true if some added column is new data, rather than a declaration of
+ * existing cells.
+ */
 static bool
-assign_added_cells(HtableMigration *migration, const AlterTableSummary *summary)
+assign_cells_to_added_columns(HtableMigration *migration, const AlterTableSummary *summary)
 {
 	bool		any = false;
 	ListCell   *lc;
 
 	foreach(lc, summary->added)
 	{
-		AttrNumber	attnum = added_column(migration, lfirst(lc));
+		AttrNumber	attnum = attnum_of_added_column(migration, lfirst(lc));
 
-		if (attnum > 0 && htable_migration_is_redeclared(migration, attnum))
+		if (attnum > 0 && htable_column_is_only_reinterpreted(migration, attnum))
 			htable_migrate_check_shared_cell(migration, attnum);
 		else if (attnum > 0)
 		{
@@ -305,25 +310,25 @@ assign_added_cells(HtableMigration *migration, const AlterTableSummary *summary)
 
 /* Checks the cells of the added columns, and gives existing rows the columns' defaults. */
 static void
-fill_added_columns(HtableMigration *migration, const AlterTableSummary *summary)
+apply_defaults_of_added_columns(HtableMigration *migration, const AlterTableSummary *summary)
 {
 	ListCell   *lc;
 
 	foreach(lc, summary->added)
 	{
-		AttrNumber	attnum = added_column(migration, lfirst(lc));
+		AttrNumber	attnum = attnum_of_added_column(migration, lfirst(lc));
 
 		if (attnum == 0)
 			continue;
 		if (bms_is_member(attnum, migration->redeclared))
 		{
-			htable_migrate_warn_of_default(migration, attnum, lfirst(lc));
+			htable_warn_default_not_applied(migration, attnum, lfirst(lc));
 			continue;
 		}
 		if (!migration->redeclares)
 		{
 			htable_migrate_check_cell_unused(migration, attnum);
-			htable_migrate_check_same_rows(migration, attnum);
+			htable_check_column_adds_no_rows(migration, attnum);
 		}
 		htable_migrate_apply_default(migration, attnum, lfirst(lc));
 	}
@@ -341,9 +346,10 @@ check_altered_columns(HtableMigration *migration, const AlterTableSummary *summa
 	{
 		const AlterTableCmd *command = lfirst(lc);
 		bool		sets_type = command->subtype == AT_AlterColumnType;
-		AttrNumber	attnum = sets_type || compat_sets_expression(command) ? altered_column(migration, command) : 0;
+		AttrNumber	attnum = sets_type || compat_sets_expression(command) ?
+			attnum_of_altered_column(migration, command) : 0;
 
-		if (attnum == 0 || htable_migration_is_redeclared(migration, attnum))
+		if (attnum == 0 || htable_column_is_only_reinterpreted(migration, attnum))
 			continue;
 		if (sets_type)
 			retyped = list_append_unique_int(retyped, attnum);
@@ -352,11 +358,11 @@ check_altered_columns(HtableMigration *migration, const AlterTableSummary *summa
 	}
 	htable_migrate_verify_types(migration, retyped);
 	foreach(lc, recomputed)
-		htable_migrate_set_expression(migration, lfirst_int(lc));
+		htable_migrate_check_set_expression(migration, lfirst_int(lc));
 }
 
 static void
-lock_new_types(const HtableMigration *migration)
+lock_new_column_types(const HtableMigration *migration)
 {
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
 	{
@@ -368,7 +374,7 @@ lock_new_types(const HtableMigration *migration)
 }
 
 static void
-warn_of_new_references(const HtableMigration *migration)
+warn_of_new_object_references(const HtableMigration *migration)
 {
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
 	{
@@ -381,42 +387,42 @@ warn_of_new_references(const HtableMigration *migration)
 
 /* Migrates one foreign table after ALTER TABLE.  Options are set first, because later steps read rows with them. */
 static void
-migrate_table(Oid relid, const AlterTableSummary *summary)
+migrate_altered_table(Oid relid, const AlterTableSummary *summary)
 {
 	HtableMigration *migration = htable_migration_begin(relid, summary->start);
 
-	if (htable_migrate_is_moved(relid))
-		lock_new_types(migration);
-	find_redeclared(migration, summary);
-	htable_migrate_dropped_columns(migration);
+	if (htable_table_was_moved_to_hbase(relid))
+		lock_new_column_types(migration);
+	find_columns_with_new_options(migration, summary);
+	htable_migrate_record_dropped_columns(migration);
 
 	/* A new column must not invalidate a valid declaration; htable_mapping_make raises the error if it does. */
-	if (assign_added_cells(migration, summary) && migration->redeclared == NULL &&
+	if (assign_cells_to_added_columns(migration, summary) && migration->redeclared == NULL &&
 		htable_mapping_try_as(relid, migration->before) != NULL)
 		htable_mapping_make(relid);
 	check_altered_columns(migration, summary);
-	fill_added_columns(migration, summary);
-	htable_migrate_nullable_columns(migration);
+	apply_defaults_of_added_columns(migration, summary);
+	htable_clear_missing_if_nullable(migration);
 	htable_migrate_verify_constraints(migration);
 	/* Children do not inherit a change of options. */
 	if (relid == summary->relid)
 		htable_migrate_verify_options(migration, summary->stmt);
-	if (relid == summary->relid || !htable_migrate_sets_options(summary->stmt))
+	if (relid == summary->relid || !htable_statement_sets_any_option(summary->stmt))
 		htable_migrate_notice_changes(migration, summary->stmt);
-	if (htable_migrate_is_moved(relid))
-		warn_of_new_references(migration);
+	if (htable_table_was_moved_to_hbase(relid))
+		warn_of_new_object_references(migration);
 	htable_migration_end(migration);
 }
 
 static void
-after_alter(const AlterTableStmt *stmt, CommandId start)
+migrate_after_alter_table(const AlterTableStmt *stmt, CommandId start)
 {
 	AlterTableSummary summary = {
 		.stmt = stmt,.start = start,.recurses = stmt->relation->inh || stmt->objtype == OBJECT_TYPE
 	};
 	ListCell   *lc;
 
-	foreach(lc, collected_commands())
+	foreach(lc, executed_ddl_commands())
 	{
 		const CollectedCommand *command = lfirst(lc);
 
@@ -431,7 +437,7 @@ after_alter(const AlterTableStmt *stmt, CommandId start)
 		{
 			htable_migrate_check_row_type(lfirst_oid(lc), start);
 			if (htable_migrate_is_our_table(lfirst_oid(lc)))
-				migrate_table(lfirst_oid(lc), &summary);
+				migrate_altered_table(lfirst_oid(lc), &summary);
 		}
 	}
 }
@@ -440,24 +446,24 @@ after_alter(const AlterTableStmt *stmt, CommandId start)
 
 /* Can the statement change the meaning of a type's stored values? */
 static bool
-changes_type(const Node *stmt)
+statement_redefines_a_type(const Node *stmt)
 {
 	if (IsA(stmt, AlterEnumStmt))
 		return ((const AlterEnumStmt *) stmt)->oldVal != NULL;
 
 	/* The harmless subtypes are SET DEFAULT, DROP NOT NULL and DROP CONSTRAINT. */
 	if (IsA(stmt, AlterDomainStmt))
-		return strchr("TNX", ((const AlterDomainStmt *) stmt)->subtype) == NULL && !htable_migrate_is_restoring();
+		return strchr("TNX", ((const AlterDomainStmt *) stmt)->subtype) == NULL && !htable_dump_is_being_restored();
 	return IsA(stmt, ViewStmt) && ((const ViewStmt *) stmt)->replace;
 }
 
 static void
-after_type_change(const Node *stmt, CommandId start)
+check_columns_after_type_change(const Node *stmt, CommandId start)
 {
 	const char *label = IsA(stmt, AlterEnumStmt) ? ((const AlterEnumStmt *) stmt)->oldVal : NULL;
 	ListCell   *lc;
 
-	foreach(lc, collected_commands())
+	foreach(lc, executed_ddl_commands())
 	{
 		const CollectedCommand *command = lfirst(lc);
 
@@ -477,11 +483,11 @@ creates_table_or_server(const Node *stmt)
 }
 
 static void
-after_create(void)
+give_notices_after_create(void)
 {
 	ListCell   *lc;
 
-	foreach(lc, collected_commands())
+	foreach(lc, executed_ddl_commands())
 	{
 		const CollectedCommand *command = lfirst(lc);
 		Oid			created = command->type == SCT_Simple ? command->d.simple.address.objectId : InvalidOid;
@@ -498,7 +504,7 @@ after_create(void)
 
 /* Records the columns that a DROP has removed along with their type, collation or generating function. */
 static void
-after_drop(CommandId start)
+record_columns_lost_by_drop(CommandId start)
 {
 	List	   *tables = NIL;
 	ListCell   *lc;
@@ -506,8 +512,9 @@ after_drop(CommandId start)
 	run_catalog_query("SELECT classid, objid, objsubid FROM pg_catalog.pg_event_trigger_dropped_objects()");
 	for (uint64 i = 0; i < SPI_processed; i++)
 	{
-		if (DatumGetObjectId(get_result_value(i, 1)) == RelationRelationId && DatumGetInt32(get_result_value(i, 3)) > 0)
-			tables = list_append_unique_oid(tables, DatumGetObjectId(get_result_value(i, 2)));
+		if (DatumGetObjectId(get_spi_result_value(i, 1)) == RelationRelationId &&
+			DatumGetInt32(get_spi_result_value(i, 3)) > 0)
+			tables = list_append_unique_oid(tables, DatumGetObjectId(get_spi_result_value(i, 2)));
 	}
 	foreach(lc, tables)
 	{
@@ -517,7 +524,7 @@ after_drop(CommandId start)
 		if (!htable_migrate_is_our_table(lfirst_oid(lc)))
 			continue;
 		migration = htable_migration_begin(lfirst_oid(lc), start);
-		htable_migrate_dropped_columns(migration);
+		htable_migrate_record_dropped_columns(migration);
 		htable_migration_end(migration);
 	}
 }
@@ -541,12 +548,12 @@ event_may_affect_tables(const EventTriggerData *event, bool is_drop)
 	if (creates_table_or_server(event->parsetree))
 		return htable_migrate_gives_notices();
 	if (!IsA(event->parsetree, AlterTableStmt))
-		return IsA(event->parsetree, RenameStmt) || changes_type(event->parsetree);
+		return IsA(event->parsetree, RenameStmt) || statement_redefines_a_type(event->parsetree);
 	if (event->tag == CMDTAG_ALTER_INDEX)
 		return false;
 	foreach(lc, ((const AlterTableStmt *) event->parsetree)->cmds)
 	{
-		if (!subcommand_is_harmless(lfirst(lc)))
+		if (!subcommand_cannot_affect_rows(lfirst(lc)))
 			return true;
 	}
 	return false;
@@ -567,7 +574,7 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 	if (strcmp(event->event, "ddl_command_start") == 0)
 	{
 		if (IsA(event->parsetree, AlterTableStmt))
-			htable_migrate_remove_using((AlterTableStmt *) event->parsetree);
+			htable_migrate_remove_using_clauses((AlterTableStmt *) event->parsetree);
 		PG_RETURN_NULL();
 	}
 	is_drop = strcmp(event->event, "sql_drop") == 0;
@@ -578,15 +585,15 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 	start = GetActiveSnapshot()->curcid;
 	SPI_connect();
 	if (is_drop)
-		after_drop(start);
+		record_columns_lost_by_drop(start);
 	else if (creates_table_or_server(event->parsetree))
-		after_create();
+		give_notices_after_create();
 	else if (IsA(event->parsetree, RenameStmt))
-		after_rename((const RenameStmt *) event->parsetree);
+		migrate_after_rename((const RenameStmt *) event->parsetree);
 	else if (IsA(event->parsetree, AlterTableStmt))
-		after_alter((const AlterTableStmt *) event->parsetree, start);
+		migrate_after_alter_table((const AlterTableStmt *) event->parsetree, start);
 	else
-		after_type_change(event->parsetree, start);
+		check_columns_after_type_change(event->parsetree, start);
 	SPI_finish();
 	PG_RETURN_NULL();
 }

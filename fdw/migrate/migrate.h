@@ -31,8 +31,8 @@ typedef struct HtableMigration
 	Relation	rel;
 
 	/*
-	 * The statement only redeclares the bytes in HBase, so rows are not verified.  True for ALTER FOREIGN TABLE; on a
-	 * table made by htable_move, only if the statement sets options.
+	 * The statement only changes how the bytes in HBase are read, so rows are not verified. True for ALTER FOREIGN
+	 * TABLE; on a table made by htable_move, only if the statement sets options.
 	 */
 	bool		redeclares;
 	/* True for ALTER FOREIGN TABLE, which may leave existing rows without a column's default or generated value. */
@@ -46,9 +46,9 @@ typedef struct HtableMigration
 	List	   *valid_checks;	/* OIDs of the CHECK constraints that were valid before the statement. */
 } HtableMigration;
 
-/* Does the statement only redeclare the column's stored bytes, so that existing rows are not checked against it? */
+/* Does the statement only change how the column's stored bytes are read, so that existing rows are not verified? */
 static inline bool
-htable_migration_is_redeclared(const HtableMigration *migration, AttrNumber attnum)
+htable_column_is_only_reinterpreted(const HtableMigration *migration, AttrNumber attnum)
 {
 	return migration->redeclares || bms_is_member(attnum, migration->redeclared);
 }
@@ -65,24 +65,27 @@ htable_migration_attribute(const HtableMigration *migration, AttrNumber attnum)
 extern List *htable_migrate_tables_in_tree(Oid relid);
 
 /* Is the relation a foreign table of htable_fdw?  Unlike htable_has_relation, tolerates a wrapper without handler. */
-extern bool htable_migrate_is_of_wrapper(Oid relid);
+extern bool htable_table_uses_our_wrapper(Oid relid);
 
 /* Is the relation a foreign table on an HBase table or snapshot? */
 extern bool htable_migrate_is_our_table(Oid relid);
 
 /* Is the relation a foreign table that htable_move has made from a local table? */
-extern bool htable_migrate_is_moved(Oid relid);
+extern bool htable_table_was_moved_to_hbase(Oid relid);
 
 /* Does the statement set options of a foreign table or its columns? */
-extern bool htable_migrate_sets_options(const AlterTableStmt *stmt);
+extern bool htable_statement_sets_any_option(const AlterTableStmt *stmt);
 
 /* Does the statement add, set or drop one of the table options in the comma-separated list `names`? */
-extern bool htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names);
+extern bool htable_statement_sets_named_option(const AlterTableStmt *stmt, const char *names);
 
-extern bool htable_migrate_is_restoring(void);
+extern bool htable_dump_is_being_restored(void);
 
-/* Returns the hint for a refused migration: `unless_moved`, or for a moved table the advice to move it back first. */
-extern const char *htable_migrate_hint(Oid relid, const char *unless_moved);
+/*
+ * Returns the hint for a refused ALTER TABLE: `unless_moved`, or for a table made by htable_move the advice to move it
+ * back first.
+ */
+extern const char *htable_migrate_refusal_hint(Oid relid, const char *unless_moved);
 
 /* Opens the table, and reads its columns and constraints as they were before the command ID `start`. */
 extern HtableMigration *htable_migration_begin(Oid relid, CommandId start);
@@ -116,7 +119,7 @@ typedef struct HtableRowSearch
 } HtableRowSearch;
 
 /* Scans the table, and returns true if some row matches the search.  Raises the errors of a scan. */
-extern bool htable_migrate_find_row(Relation rel, const HtableRowSearch *search);
+extern bool htable_migrate_any_row_matches(Relation rel, const HtableRowSearch *search);
 
 /* Returns the altered table's mapping without its new NOT NULL constraints.  Raises an error if it is invalid. */
 extern HtableMapping *htable_migration_mapping(const HtableMigration *migration);
@@ -124,13 +127,13 @@ extern HtableMapping *htable_migration_mapping(const HtableMigration *migration)
 extern bool htable_migration_has_rows(const HtableMigration *migration);
 
 /* Does some row lack the column's cell? */
-extern bool htable_migration_lacks_cell(const HtableMigration *migration, AttrNumber attnum);
+extern bool htable_migration_any_row_lacks_cell(const HtableMigration *migration, AttrNumber attnum);
 
 /* Does some row have the column's cell? */
-extern bool htable_migration_has_cell(const HtableMigration *migration, AttrNumber attnum);
+extern bool htable_migration_any_row_has_cell(const HtableMigration *migration, AttrNumber attnum);
 
 /* Returns the role whose user mapping is used to read the table's rows. */
-extern Oid	htable_migrate_reading_user(Relation rel, Oid serverid);
+extern Oid	htable_migrate_role_for_reading(Relation rel, Oid serverid);
 
 /* Returns the connection with which a migration reads the table, or NULL if no user mapping allows one. */
 extern HtableConnection *htable_migrate_try_connect(Relation rel);
@@ -138,15 +141,15 @@ extern HtableConnection *htable_migrate_try_connect(Relation rel);
 /* ---- migrate_cells.c ---- */
 
 /* After a rename, these set options so that the table or column keeps its HBase table, file field or cell. */
-extern void htable_migrate_renamed_table(Oid relid, const char *old_name);
-extern void htable_migrate_renamed_field(Oid relid, AttrNumber attnum, const char *old_name);
-extern void htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name);
+extern void htable_keep_hbase_table_after_rename(Oid relid, const char *old_name);
+extern void htable_keep_file_field_after_rename(Oid relid, AttrNumber attnum, const char *old_name);
+extern void htable_keep_cell_after_rename(Oid relid, AttrNumber attnum, const char *old_name);
 
 /* Renames a column in the option `key`, or removes it from there if the new name is NULL. */
-extern void htable_migrate_rename_in_key(Oid relid, const char *old_name, const char *new_name);
+extern void htable_rename_column_in_key_option(Oid relid, const char *old_name, const char *new_name);
 
 /* Records the cells of the dropped columns in the option `former_columns`.  Errors: 0A000. */
-extern void htable_migrate_dropped_columns(HtableMigration *migration);
+extern void htable_migrate_record_dropped_columns(HtableMigration *migration);
 
 /* Chooses the cell and the encoding of an added column.  Errors: 0A000. */
 extern void htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum);
@@ -154,10 +157,13 @@ extern void htable_migrate_assign_cell(HtableMigration *migration, AttrNumber at
 /* For a column added without verification: warns, or picks another cell, if its name maps to another column's cell. */
 extern void htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum);
 
-/* Refuses an added column that would give the table more rows (0A000). */
-extern void htable_migrate_check_same_rows(HtableMigration *migration, AttrNumber attnum);
+/* Raises 0A000 if an added column would make further HBase rows appear in the foreign table. */
+extern void htable_check_column_adds_no_rows(HtableMigration *migration, AttrNumber attnum);
 
-/* Refuses an added column whose cell may hold the values of an unrecorded dropped column (55000). */
+/*
+ * Raises 55000 if an added column's cell may still hold the values of a dropped column that the option former_columns
+ * does not list.
+ */
 extern void htable_migrate_check_cell_unused(HtableMigration *migration, AttrNumber attnum);
 
 /* ---- migrate_values.c ---- */
@@ -166,16 +172,19 @@ extern void htable_migrate_check_cell_unused(HtableMigration *migration, AttrNum
 extern void htable_migrate_apply_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
 
 /* Warns if a NOT NULL column was added with options and a default, which rows that lack its cell do not get. */
-extern void htable_migrate_warn_of_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
+extern void htable_warn_default_not_applied(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition);
 
-/* Handles ALTER COLUMN ... SET EXPRESSION, which cannot recompute the stored values.  Errors: 0A000. */
-extern void htable_migrate_set_expression(HtableMigration *migration, AttrNumber attnum);
+/*
+ * Checks ALTER COLUMN ... SET EXPRESSION, which cannot recompute stored values: raises 0A000 if the table has rows, or
+ * for ALTER FOREIGN TABLE gives a NOTICE.
+ */
+extern void htable_migrate_check_set_expression(HtableMigration *migration, AttrNumber attnum);
 
 /* Removes the option `missing` from columns that have become nullable.  Errors: 55000. */
-extern void htable_migrate_nullable_columns(HtableMigration *migration);
+extern void htable_clear_missing_if_nullable(HtableMigration *migration);
 
 /* Sets the option `missing` to a value.  Returns false if the encoding stores the value as NULL. */
-extern bool htable_migrate_set_missing(Oid relid, const HtableColumn *column, Datum value);
+extern bool htable_migrate_set_missing_option(Oid relid, const HtableColumn *column, Datum value);
 
 /* ---- migrate_types.c ---- */
 
@@ -190,7 +199,7 @@ extern void htable_migrate_verify_types(HtableMigration *migration, List *attnos
 /*
  * Removes the USING clauses that only cast a foreign column, before the statement runs.  Errors: 42809 for all others.
  */
-extern void htable_migrate_remove_using(AlterTableStmt *stmt);
+extern void htable_migrate_remove_using_clauses(AlterTableStmt *stmt);
 
 /* ---- migrate_stored_types.c ---- */
 
@@ -212,7 +221,7 @@ extern void htable_migrate_lock_type(Oid typid);
 /* Does the partition of a value of this type depend on OIDs, which a restore changes? */
 extern bool htable_migrate_routes_by_oid(Oid typid, char strategy);
 
-/* Warns if the values of a moved table's column can refer to objects of the database. */
+/* Warns if the values of a column, in a table made by htable_move, can refer to objects of the database. */
 extern void htable_migrate_warn_of_references(Oid relid, AttrNumber attnum);
 
 /* ---- migrate_constraints.c ---- */
@@ -242,7 +251,7 @@ extern void htable_migrate_init(void);
 extern bool htable_migrate_gives_notices(void);
 
 /* Returns the table's mapping, or NULL on any error in its declaration, which a later statement may complete. */
-extern HtableMapping *htable_migrate_valid_mapping(Oid relid);
+extern HtableMapping *htable_mapping_or_null_if_invalid(Oid relid);
 
 /* Gives a NOTICE that the table's rows were not verified against `what`, unless such notices are off. */
 extern void htable_migrate_notice_unverified(Relation rel, const char *what);

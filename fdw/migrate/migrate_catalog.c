@@ -34,12 +34,12 @@
 #include "utils/syscache.h"
 
 /* The contype of a NOT NULL constraint; the catalog has them since PostgreSQL 18. */
-#define NOT_NULL_CONSTRAINT 'n'
+#define CONTYPE_NOT_NULL 'n'
 
 /* ---- tables and statements ---- */
 
 bool
-htable_migrate_is_of_wrapper(Oid relid)
+htable_table_uses_our_wrapper(Oid relid)
 {
 	const ForeignServer *server;
 
@@ -52,19 +52,19 @@ htable_migrate_is_of_wrapper(Oid relid)
 bool
 htable_migrate_is_our_table(Oid relid)
 {
-	return htable_migrate_is_of_wrapper(relid) && !htable_is_file_table(relid);
+	return htable_table_uses_our_wrapper(relid) && !htable_is_file_table(relid);
 }
 
 bool
-htable_migrate_is_moved(Oid relid)
+htable_table_was_moved_to_hbase(Oid relid)
 {
 	return htable_migrate_is_our_table(relid) && htable_migrate_option(relid, 0, "local_definition") != NULL;
 }
 
 const char *
-htable_migrate_hint(Oid relid, const char *unless_moved)
+htable_migrate_refusal_hint(Oid relid, const char *unless_moved)
 {
-	return !htable_migrate_is_moved(relid) ? unless_moved :
+	return !htable_table_was_moved_to_hbase(relid) ? unless_moved :
 		"For any change, you can call htable_move_back(), commit, repeat the statement, drop the HBase table, "
 		"and call htable_move().";
 }
@@ -84,7 +84,7 @@ htable_migrate_tables_in_tree(Oid relid)
 }
 
 bool
-htable_migrate_sets_options(const AlterTableStmt *stmt)
+htable_statement_sets_any_option(const AlterTableStmt *stmt)
 {
 	ListCell   *lc;
 
@@ -100,7 +100,7 @@ htable_migrate_sets_options(const AlterTableStmt *stmt)
 }
 
 bool
-htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names)
+htable_statement_sets_named_option(const AlterTableStmt *stmt, const char *names)
 {
 	ListCell   *lc;
 	ListCell   *option;
@@ -124,7 +124,7 @@ htable_migrate_sets_option(const AlterTableStmt *stmt, const char *names)
  * off and empty search_path; migration tools often do only the first.
  */
 bool
-htable_migrate_is_restoring(void)
+htable_dump_is_being_restored(void)
 {
 	return !check_function_bodies && namespace_search_path[0] == '\0';
 }
@@ -133,8 +133,8 @@ htable_migrate_is_restoring(void)
 
 /* Calls `visit` for each row of a catalog whose `column`, the first column of `index`, equals the table's OID. */
 static void
-scan_catalog(HtableMigration *migration, Oid catalog, Oid index, AttrNumber column, Snapshot snapshot,
-			 void (*visit) (HtableMigration *, HeapTuple))
+visit_catalog_rows_of_table(HtableMigration *migration, Oid catalog, Oid index, AttrNumber column, Snapshot snapshot,
+							void (*visit) (HtableMigration *, HeapTuple))
 {
 	Relation	rel = table_open(catalog, AccessShareLock);
 	ScanKeyData key;
@@ -180,7 +180,7 @@ record_old_constraint(HtableMigration *migration, HeapTuple tuple)
 
 	if (constraint->contype == CONSTRAINT_CHECK && constraint->convalidated)
 		migration->valid_checks = lappend_oid(migration->valid_checks, constraint->oid);
-	else if (constraint->contype == NOT_NULL_CONSTRAINT && !constraint->convalidated)
+	else if (constraint->contype == CONTYPE_NOT_NULL && !constraint->convalidated)
 	{
 		bool		is_null;
 		ArrayType  *columns = DatumGetArrayTypeP(SysCacheGetAttr(CONSTROID, tuple,
@@ -202,10 +202,10 @@ htable_migration_begin(Oid relid, CommandId start)
 	PushCopiedSnapshot(GetLatestSnapshot());
 	before = GetActiveSnapshot();
 	before->curcid = start;
-	scan_catalog(migration, AttributeRelationId, AttributeRelidNumIndexId, Anum_pg_attribute_attrelid,
-				 before, record_old_attribute);
-	scan_catalog(migration, ConstraintRelationId, ConstraintRelidTypidNameIndexId, Anum_pg_constraint_conrelid,
-				 before, record_old_constraint);
+	visit_catalog_rows_of_table(migration, AttributeRelationId, AttributeRelidNumIndexId, Anum_pg_attribute_attrelid,
+								before, record_old_attribute);
+	visit_catalog_rows_of_table(migration, ConstraintRelationId, ConstraintRelidTypidNameIndexId,
+								Anum_pg_constraint_conrelid, before, record_old_constraint);
 	PopActiveSnapshot();
 	return migration;
 }
@@ -219,7 +219,7 @@ htable_migration_end(HtableMigration *migration)
 /* ---- options ---- */
 
 static List *
-options_of(Oid relid, AttrNumber attnum)
+table_or_column_options(Oid relid, AttrNumber attnum)
 {
 	return attnum == 0 ? GetForeignTable(relid)->options : GetForeignColumnOptions(relid, attnum);
 }
@@ -235,7 +235,7 @@ htable_migrate_option_value(List *options, const char *name)
 const char *
 htable_migrate_option(Oid relid, AttrNumber attnum, const char *name)
 {
-	return htable_migrate_option_value(options_of(relid, attnum), name);
+	return htable_migrate_option_value(table_or_column_options(relid, attnum), name);
 }
 
 static ArrayBuildState *
@@ -265,7 +265,7 @@ replace_option(List *options, const char *name, const char *value)
 void
 htable_migrate_set_option(Oid relid, AttrNumber attnum, const char *name, const char *value)
 {
-	ArrayBuildState *array = replace_option(options_of(relid, attnum), name, value);
+	ArrayBuildState *array = replace_option(table_or_column_options(relid, attnum), name, value);
 	Relation	catalog = table_open(attnum == 0 ? ForeignTableRelationId : AttributeRelationId, RowExclusiveLock);
 	int			column = attnum == 0 ? Anum_pg_foreign_table_ftoptions : Anum_pg_attribute_attfdwoptions;
 	HeapTuple	tuple = attnum == 0 ? SearchSysCacheCopy1(FOREIGNTABLEREL, ObjectIdGetDatum(relid)) :

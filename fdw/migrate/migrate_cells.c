@@ -35,7 +35,7 @@ typedef struct CellSpec
 
 /* Returns a column's name as a qualifier in the syntax of the option `column`, with colons escaped. */
 static char *
-escaped_name(const char *name)
+name_as_escaped_qualifier(const char *name)
 {
 	StringInfoData escaped;
 
@@ -52,7 +52,7 @@ escaped_name(const char *name)
 
 /* Adds the table's family to a plain qualifier.  The result always has a colon. */
 static const char *
-with_family(Oid relid, const char *column)
+prefix_with_default_family(Oid relid, const char *column)
 {
 	const char *family = htable_migrate_option(relid, 0, "family");
 
@@ -75,7 +75,7 @@ parse_cell_spec(const char *column)
 }
 
 static bool
-is_in_key(Oid relid, const char *name)
+column_is_in_key_option(Oid relid, const char *name)
 {
 	return htable_option_key_place(htable_migrate_option(relid, 0, "key"), name) >= 0;
 }
@@ -86,25 +86,25 @@ cell_spec_of_column(Oid relid, const char *name, List *options)
 {
 	const char *column = htable_migrate_option_value(options, "column");
 
-	if (column == NULL && is_in_key(relid, name))
+	if (column == NULL && column_is_in_key_option(relid, name))
 		return ":key";
 
 	/* A plain qualifier is never a map, even if it ends with an asterisk. */
 	if (column != NULL && strchr(column, ':') == NULL)
 		column = htable_declare_qualifier(htable_option_bytes(column));
-	return with_family(relid, column != NULL ? column : escaped_name(name));
+	return prefix_with_default_family(relid, column != NULL ? column : name_as_escaped_qualifier(name));
 }
 
-/* Does the spec name this cell, or a map that includes it? */
+/* Does the parsed `column` option `spec` name this cell, or a map that includes it? */
 static bool
-spec_covers(CellSpec spec, CellSpec cell)
+cell_spec_covers_cell(CellSpec spec, CellSpec cell)
 {
 	if (spec.is_map)
 		cell.qualifier.len = Min(cell.qualifier.len, spec.qualifier.len);
 	return rc_bytes_equal(spec.family, cell.family) && rc_bytes_equal(spec.qualifier, cell.qualifier);
 }
 
-/* Returns the cell specs of all stored columns but the column `except`, as strings. */
+/* Returns the cells ("family:qualifier" or the like) of all stored columns but the column `except`, as strings. */
 static List *
 cell_specs_in_use(const HtableMigration *migration, AttrNumber except)
 {
@@ -125,13 +125,13 @@ cell_specs_in_use(const HtableMigration *migration, AttrNumber except)
 /* ---- lists in options ---- */
 
 static List *
-option_entries(Oid relid, const char *option)
+split_table_option_into_list(Oid relid, const char *option)
 {
 	return htable_option_entries(htable_migrate_option(relid, 0, option));
 }
 
 static void
-append_entry(Oid relid, const char *option, const char *entry)
+append_to_list_option(Oid relid, const char *option, const char *entry)
 {
 	const char *before = htable_migrate_option(relid, 0, option);
 	StringInfoData list;
@@ -149,15 +149,18 @@ append_entry(Oid relid, const char *option, const char *entry)
 	htable_migrate_set_option(relid, 0, option, list.data);
 }
 
-/* Does one of the cell specs in this list of strings cover the cell? */
+/*
+ * Does one of the strings in `specs`, which have the syntax of the option `column`, name the cell or a map that
+ * includes it?
+ */
 static bool
-any_spec_covers(Oid relid, List *specs, CellSpec cell)
+any_cell_spec_covers_cell(Oid relid, List *specs, CellSpec cell)
 {
 	ListCell   *lc;
 
 	foreach(lc, specs)
 	{
-		if (spec_covers(parse_cell_spec(with_family(relid, lfirst(lc))), cell))
+		if (cell_spec_covers_cell(parse_cell_spec(prefix_with_default_family(relid, lfirst(lc))), cell))
 			return true;
 	}
 	return false;
@@ -165,23 +168,24 @@ any_spec_covers(Oid relid, List *specs, CellSpec cell)
 
 /* Adds a column's old name to former_columns, unless `cell_spec` or an existing entry covers that name's cell. */
 static void
-record_former_name(Oid relid, const char *name, const char *cell_spec)
+record_former_column_name(Oid relid, const char *name, const char *cell_spec)
 {
 	CellSpec	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
 
-	if (!any_spec_covers(relid, lappend(option_entries(relid, "former_columns"), pstrdup(cell_spec)), cell))
-		append_entry(relid, "former_columns", escaped_name(name));
+	if (!any_cell_spec_covers_cell(relid, lappend(split_table_option_into_list(relid, "former_columns"),
+												  pstrdup(cell_spec)), cell))
+		append_to_list_option(relid, "former_columns", name_as_escaped_qualifier(name));
 }
 
 /* ---- RENAME ---- */
 
 void
-htable_migrate_rename_in_key(Oid relid, const char *old_name, const char *new_name)
+htable_rename_column_in_key_option(Oid relid, const char *old_name, const char *new_name)
 {
 	StringInfoData key;
 	ListCell   *lc;
 
-	if (!is_in_key(relid, old_name))
+	if (!column_is_in_key_option(relid, old_name))
 		return;
 	initStringInfo(&key);
 	foreach(lc, htable_option_key_names(htable_migrate_option(relid, 0, "key")))
@@ -195,7 +199,7 @@ htable_migrate_rename_in_key(Oid relid, const char *old_name, const char *new_na
 }
 
 void
-htable_migrate_renamed_table(Oid relid, const char *old_name)
+htable_keep_hbase_table_after_rename(Oid relid, const char *old_name)
 {
 	const char *ignored;
 
@@ -204,34 +208,35 @@ htable_migrate_renamed_table(Oid relid, const char *old_name)
 }
 
 void
-htable_migrate_renamed_column(Oid relid, AttrNumber attnum, const char *old_name)
+htable_keep_cell_after_rename(Oid relid, AttrNumber attnum, const char *old_name)
 {
 	List	   *options = GetForeignColumnOptions(relid, attnum);
 	const char *family = htable_migrate_option(relid, 0, "family");
 	const char *cell = htable_declare_qualifier(htable_mapping_name(old_name));
 
-	if (is_in_key(relid, get_attname(relid, attnum, false)))
-		record_former_name(relid, old_name, ":key");
+	if (column_is_in_key_option(relid, get_attname(relid, attnum, false)))
+		record_former_column_name(relid, old_name, ":key");
 	else if (htable_migrate_option_value(options, "column") != NULL)
-		record_former_name(relid, old_name, cell_spec_of_column(relid, old_name, options));
+		record_former_column_name(relid, old_name, cell_spec_of_column(relid, old_name, options));
 	else if (strchr(cell, ':') == NULL)
 		htable_migrate_set_option(relid, attnum, "column", cell);
 	else
 		htable_migrate_set_option(relid, attnum, "column",
-								  family != NULL ? psprintf("%s:%s", family, cell) : escaped_name(old_name));
+								  family != NULL ? psprintf("%s:%s", family, cell) :
+								  name_as_escaped_qualifier(old_name));
 }
 
 void
-htable_migrate_renamed_field(Oid relid, AttrNumber attnum, const char *old_name)
+htable_keep_file_field_after_rename(Oid relid, AttrNumber attnum, const char *old_name)
 {
 	if (attnum > 0 && htable_migrate_option(relid, attnum, "column") == NULL)
-		htable_migrate_set_option(relid, attnum, "column", escaped_name(old_name));
+		htable_migrate_set_option(relid, attnum, "column", name_as_escaped_qualifier(old_name));
 }
 
 /* ---- DROP COLUMN ---- */
 
 static bool
-has_shape(Oid relid, const char *shape)
+table_has_shape_option(Oid relid, const char *shape)
 {
 	const char *given = htable_migrate_option(relid, 0, "shape");
 
@@ -240,11 +245,11 @@ has_shape(Oid relid, const char *shape)
 
 /* Refuses to drop a row key column, or a column with a cell in shape "versions" (0A000). */
 static void
-check_droppable(const HtableMigration *migration, const char *name, const char *cell_spec)
+check_column_may_be_dropped(const HtableMigration *migration, const char *name, const char *cell_spec)
 {
 	bool		is_key = strcmp(cell_spec, ":key") == 0;
 
-	if (is_key || (cell_spec[0] != ':' && has_shape(RelationGetRelid(migration->rel), "versions")))
+	if (is_key || (cell_spec[0] != ':' && table_has_shape_option(RelationGetRelid(migration->rel), "versions")))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot drop column \"%s\" of foreign table \"%s\"",
@@ -252,13 +257,13 @@ check_droppable(const HtableMigration *migration, const char *name, const char *
 				 is_key ? errdetail("The column is part of the row key, which HBase cannot change.") :
 				 errdetail("In shape \"versions\" the rows that have only this column's cell would disappear."),
 				 errhint("Copy the rows into a new table with INSERT ... SELECT. %s",
-						 htable_migrate_hint(RelationGetRelid(migration->rel), "To declare the same "
-											 "bytes without the column, use ALTER FOREIGN TABLE."))));
+						 htable_migrate_refusal_hint(RelationGetRelid(migration->rel), "To declare the same "
+													 "bytes without the column, use ALTER FOREIGN TABLE."))));
 }
 
 /* Does HBase confirm that the table lacks the family?  Users drop a column of such a family to fix the declaration. */
 static bool
-lacks_family(const HtableMigration *migration, rc_bytes family)
+hbase_table_lacks_family(const HtableMigration *migration, rc_bytes family)
 {
 	const HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
 	HtableConnection *connection = mapping != NULL ? htable_migrate_try_connect(migration->rel) : NULL;
@@ -278,7 +283,7 @@ lacks_family(const HtableMigration *migration, rc_bytes family)
  * would disappear, and DELETE would leave cells behind.
  */
 static void
-keep_family(const HtableMigration *migration, const char *cell_spec)
+keep_dropped_family_declared(const HtableMigration *migration, const char *cell_spec)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	char	   *name = pnstrdup(cell_spec, strcspn(cell_spec, ":"));
@@ -286,24 +291,24 @@ keep_family(const HtableMigration *migration, const char *cell_spec)
 	rc_bytes	family = htable_option_bytes(name);
 	ListCell   *lc;
 
-	if (family.len == 0 || !has_shape(relid, "row"))
+	if (family.len == 0 || !table_has_shape_option(relid, "row"))
 		return;
 	foreach(lc, cell_specs_in_use(migration, 0))
 	{
 		if (rc_bytes_equal(parse_cell_spec(lfirst(lc)).family, family))
 			return;
 	}
-	foreach(lc, option_entries(relid, "extra_families"))
+	foreach(lc, split_table_option_into_list(relid, "extra_families"))
 	{
 		if (rc_bytes_equal(htable_option_bytes(lfirst(lc)), family))
 			return;
 	}
-	if ((default_family != NULL && strcmp(default_family, name) == 0) || !lacks_family(migration, family))
-		append_entry(relid, "extra_families", name);
+	if ((default_family != NULL && strcmp(default_family, name) == 0) || !hbase_table_lacks_family(migration, family))
+		append_to_list_option(relid, "extra_families", name);
 }
 
 void
-htable_migrate_dropped_columns(HtableMigration *migration)
+htable_migrate_record_dropped_columns(HtableMigration *migration)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	ListCell   *lc;
@@ -315,12 +320,12 @@ htable_migrate_dropped_columns(HtableMigration *migration)
 
 		if (!migration->redeclares && !column->is_virtual)
 		{
-			check_droppable(migration, column->name, cell_spec);
-			keep_family(migration, cell_spec);
+			check_column_may_be_dropped(migration, column->name, cell_spec);
+			keep_dropped_family_declared(migration, cell_spec);
 		}
-		htable_migrate_rename_in_key(relid, column->name, NULL);
-		append_entry(relid, "former_columns", cell_spec);
-		record_former_name(relid, column->name, cell_spec);
+		htable_rename_column_in_key_option(relid, column->name, NULL);
+		append_to_list_option(relid, "former_columns", cell_spec);
+		record_former_column_name(relid, column->name, cell_spec);
 	}
 }
 
@@ -332,7 +337,7 @@ choose_default_family(Oid relid, List *specs)
 {
 	ListCell   *lc;
 
-	foreach(lc, list_concat_copy(specs, option_entries(relid, "extra_families")))
+	foreach(lc, list_concat_copy(specs, split_table_option_into_list(relid, "extra_families")))
 	{
 		const char *spec = lfirst(lc);
 
@@ -346,18 +351,18 @@ choose_default_family(Oid relid, List *specs)
  * table, an earlier declaration or another program has written, so the suffix is random.
  */
 static char *
-unused_qualifier(const char *name)
+make_random_unused_qualifier(const char *name)
 {
 	uint32		suffix;
 
 	if (!pg_strong_random(&suffix, sizeof(suffix)))
 		elog(ERROR, "could not generate a random qualifier");
-	return psprintf("%s_%08x", escaped_name(name), suffix);
+	return psprintf("%s_%08x", name_as_escaped_qualifier(name), suffix);
 }
 
 /* Refuses a new column whose cell lies within a map column (0A000). */
 static void
-check_outside_maps(const HtableMigration *migration, const char *name, List *specs, CellSpec cell)
+check_cell_not_in_map_column(const HtableMigration *migration, const char *name, List *specs, CellSpec cell)
 {
 	ListCell   *lc;
 
@@ -365,7 +370,7 @@ check_outside_maps(const HtableMigration *migration, const char *name, List *spe
 	{
 		CellSpec	spec = parse_cell_spec(lfirst(lc));
 
-		if (spec.is_map && spec_covers(spec, cell))
+		if (spec.is_map && cell_spec_covers_cell(spec, cell))
 			ereport(ERROR,
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("column \"%s\" of foreign table \"%s\" would share its cell with a map",
@@ -378,7 +383,7 @@ check_outside_maps(const HtableMigration *migration, const char *name, List *spe
 
 /* Gives an added column the encoding "text" if the table's encoding does not support its type. */
 static void
-choose_encoding(const HtableMigration *migration, AttrNumber attnum)
+choose_added_column_encoding(const HtableMigration *migration, AttrNumber attnum)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
@@ -400,20 +405,23 @@ htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum)
 	List	   *specs;
 	CellSpec	cell;
 
-	if (compat_attribute_is_virtual(att) || has_shape(relid, "cells") || is_in_key(relid, name))
+	if (compat_attribute_is_virtual(att) || table_has_shape_option(relid, "cells") ||
+		column_is_in_key_option(relid, name))
 		return;
 	choose_default_family(relid, cell_specs_in_use(migration, attnum));
 	specs = cell_specs_in_use(migration, attnum);
 	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
-	if (any_spec_covers(relid, specs, cell) || any_spec_covers(relid, option_entries(relid, "former_columns"), cell) ||
-		(marker != NULL && any_spec_covers(relid, list_make1(pstrdup(marker)), cell)))
+	if (any_cell_spec_covers_cell(relid, specs, cell) ||
+		any_cell_spec_covers_cell(relid, split_table_option_into_list(relid, "former_columns"), cell) ||
+		(marker != NULL && any_cell_spec_covers_cell(relid, list_make1(pstrdup(marker)), cell)))
 	{
-		char	   *qualifier = unused_qualifier(name);
+		char	   *qualifier = make_random_unused_qualifier(name);
 
-		check_outside_maps(migration, name, specs, parse_cell_spec(with_family(relid, qualifier)));
+		check_cell_not_in_map_column(migration, name, specs,
+									 parse_cell_spec(prefix_with_default_family(relid, qualifier)));
 		htable_migrate_set_option(relid, attnum, "column", qualifier);
 	}
-	choose_encoding(migration, attnum);
+	choose_added_column_encoding(migration, attnum);
 }
 
 /* Every INSERT writes a stored generated column, so it gets a cell of its own, unless a map covers that cell too. */
@@ -425,15 +433,15 @@ htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum)
 	const char *name = pstrdup(NameStr(att->attname));
 	CellSpec	cell = parse_cell_spec(cell_spec_of_column(relid, name, NIL));
 	List	   *specs = cell_specs_in_use(migration, attnum);
-	bool		is_shared = any_spec_covers(relid, specs, cell);
+	bool		is_shared = any_cell_spec_covers_cell(relid, specs, cell);
 	const char *own_qualifier;
 
 	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL ||
-		is_in_key(relid, name))
+		column_is_in_key_option(relid, name))
 		return;
-	own_qualifier = unused_qualifier(name);
+	own_qualifier = make_random_unused_qualifier(name);
 	if (is_shared && att->attgenerated != '\0' &&
-		!any_spec_covers(relid, specs, parse_cell_spec(with_family(relid, own_qualifier))))
+		!any_cell_spec_covers_cell(relid, specs, parse_cell_spec(prefix_with_default_family(relid, own_qualifier))))
 		htable_migrate_set_option(relid, attnum, "column", own_qualifier);
 	else if (is_shared)
 		ereport(WARNING,
@@ -446,7 +454,7 @@ htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum)
 
 /* Is the added column's family new to the foreign table, and does HBase have rows in that family? */
 static bool
-family_adds_rows(const HtableMigration *migration, HtableMapping *mapping, HtableColumn *column)
+new_family_would_add_rows(const HtableMigration *migration, HtableMapping *mapping, HtableColumn *column)
 {
 	const HtableMapping *before = htable_mapping_try_as(mapping->relid, migration->before);
 	HtableRowSearch search = {.mapping = mapping};
@@ -455,18 +463,19 @@ family_adds_rows(const HtableMigration *migration, HtableMapping *mapping, Htabl
 		return false;
 	mapping->families = &column->family;
 	mapping->nfamilies = 1;
-	return htable_migrate_find_row(migration->rel, &search);
+	return htable_migrate_any_row_matches(migration->rel, &search);
 }
 
 void
-htable_migrate_check_same_rows(HtableMigration *migration, AttrNumber attnum)
+htable_check_column_adds_no_rows(HtableMigration *migration, AttrNumber attnum)
 {
 	HtableMapping *mapping = htable_mapping_try(RelationGetRelid(migration->rel));
 	HtableColumn *column = mapping != NULL ? mapping->columns[attnum - 1] : NULL;
 	bool		of_versions = mapping != NULL && mapping->options->shape == HTABLE_SHAPE_VERSIONS;
 
 	if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
-		(of_versions ? htable_migration_has_cell(migration, attnum) : family_adds_rows(migration, mapping, column)))
+		(of_versions ? htable_migration_any_row_has_cell(migration, attnum) :
+		 new_family_would_add_rows(migration, mapping, column)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("column \"%s\" may add rows to foreign table \"%s\"", column->name, mapping->relname),
@@ -478,14 +487,14 @@ htable_migrate_check_same_rows(HtableMigration *migration, AttrNumber attnum)
 }
 
 static bool
-has_unrecorded_drops(const HtableMigration *migration)
+has_unrecorded_dropped_columns(const HtableMigration *migration)
 {
 	int			unrecorded = 0;
 	ListCell   *lc;
 
 	for (int attnum = 1; attnum <= RelationGetNumberOfAttributes(migration->rel); attnum++)
 		unrecorded += htable_migration_attribute(migration, attnum)->attisdropped ? 1 : 0;
-	foreach(lc, option_entries(RelationGetRelid(migration->rel), "former_columns"))
+	foreach(lc, split_table_option_into_list(RelationGetRelid(migration->rel), "former_columns"))
 		unrecorded -= strchr(lfirst(lc), ':') != NULL ? 1 : 0;
 	return unrecorded > 0;
 }
@@ -496,9 +505,10 @@ htable_migrate_check_cell_unused(HtableMigration *migration, AttrNumber attnum)
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
 	/* Columns that were dropped before htable_move have no cells in HBase. */
-	if (!compat_attribute_is_virtual(att) && !htable_migrate_is_moved(att->attrelid) &&
-		has_unrecorded_drops(migration) &&
-		htable_migrate_option(att->attrelid, attnum, "column") == NULL && htable_migration_has_cell(migration, attnum))
+	if (!compat_attribute_is_virtual(att) && !htable_table_was_moved_to_hbase(att->attrelid) &&
+		has_unrecorded_dropped_columns(migration) &&
+		htable_migrate_option(att->attrelid, attnum, "column") == NULL &&
+		htable_migration_any_row_has_cell(migration, attnum))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("column \"%s\" of foreign table \"%s\" may show the values of a dropped column",

@@ -40,22 +40,25 @@ row_violates_constraint(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier
 
 /* Returns a constraint that some row violates, or NULL.  One scan tests them all. */
 static const HtableConstraint *
-find_violation(Relation rel, HtableMapping *mapping, List *constraints)
+find_violated_constraint(Relation rel, HtableMapping *mapping, List *constraints)
 {
 	ConstraintScan scan = {constraints, CreateExecutorState()};
 	HtableRowSearch search = {.mapping = mapping,.matches = row_violates_constraint,.arg = &scan};
 
 	search.attnos = htable_constraints_prepare(constraints, scan.estate);
-	htable_migrate_find_row(rel, &search);
+	htable_migrate_any_row_matches(rel, &search);
 	FreeExecutorState(scan.estate);
 	return scan.violated;
 }
 
 /* ---- NOT NULL and CHECK ---- */
 
-/* Has the statement made the constraint valid, without redeclaring its columns? */
+/*
+ * Must the rows be verified against the constraint? True if the statement has made it valid, without changing how its
+ * columns are read.
+ */
 static bool
-needs_verification(const HtableMigration *migration, const HtableConstraint *constraint)
+constraint_needs_verification(const HtableMigration *migration, const HtableConstraint *constraint)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	const HtableColumnType *before;
@@ -78,11 +81,11 @@ htable_migrate_verify_constraints(HtableMigration *migration)
 	const HtableConstraint *violated;
 	ListCell   *lc;
 
-	if (htable_migrate_is_restoring())
+	if (htable_dump_is_being_restored())
 		return;
 	foreach(lc, htable_constraints_list(rel))
 	{
-		if (needs_verification(migration, lfirst(lc)))
+		if (constraint_needs_verification(migration, lfirst(lc)))
 			constraints = lappend(constraints, lfirst(lc));
 	}
 	if (constraints == NIL)
@@ -93,7 +96,7 @@ htable_migrate_verify_constraints(HtableMigration *migration)
 										 "its new check constraint" : "its new NOT NULL constraint");
 		return;
 	}
-	violated = find_violation(rel, htable_migration_mapping(migration), constraints);
+	violated = find_violated_constraint(rel, htable_migration_mapping(migration), constraints);
 	if (violated != NULL && violated->name != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_CHECK_VIOLATION),
@@ -113,7 +116,7 @@ htable_migrate_verify_constraints(HtableMigration *migration)
 
 /* Verifies the rows of the foreign tables against a partition bound that refers to the columns of `ancestor`. */
 static void
-verify_bound(List *tables, List *bound, Relation ancestor, bool is_default)
+verify_rows_in_partition_bound(List *tables, List *bound, Relation ancestor, bool is_default)
 {
 	ListCell   *lc;
 
@@ -127,7 +130,7 @@ verify_bound(List *tables, List *bound, Relation ancestor, bool is_default)
 		HtableConstraint *constraint = htable_constraint_make(rel, linitial(mapped), NULL);
 
 		if (!PartConstraintImpliedByRelConstraint(rel, mapped) &&
-			find_violation(rel, htable_mapping_make(lfirst_oid(lc)), list_make1(constraint)) != NULL)
+			find_violated_constraint(rel, htable_mapping_make(lfirst_oid(lc)), list_make1(constraint)) != NULL)
 			ereport(ERROR,
 					(errcode(ERRCODE_CHECK_VIOLATION),
 					 is_default ?
@@ -141,7 +144,7 @@ verify_bound(List *tables, List *bound, Relation ancestor, bool is_default)
 }
 
 static PartitionBoundSpec *
-bound_of(Oid partition)
+partition_bound_of(Oid partition)
 {
 	HeapTuple	tuple = SearchSysCacheCopy1(RELOID, ObjectIdGetDatum(partition));
 	bool		is_null;
@@ -174,7 +177,7 @@ htable_migrate_find_partition_key(Oid relid, bool (*test) (Oid typid, char strat
 
 /* Can the partition of a value of this type depend on the database's encoding or collation? */
 static bool
-routes_by_locale(Oid typid, char strategy)
+partitioning_depends_on_locale(Oid typid, char strategy)
 {
 	return strategy != PARTITION_STRATEGY_LIST && htable_contains_type(typid, type_is_collatable);
 }
@@ -196,13 +199,14 @@ was_moved_in_other_locale(Oid relid)
  * verifies local rows again, but the rows in HBase stay in their partition.
  */
 static void
-check_bound_is_portable(Oid relid)
+check_bound_survives_restore(Oid relid)
 {
 	bool		by_oid = OidIsValid(htable_migrate_find_partition_key(relid, htable_migrate_routes_by_oid));
 
-	if (htable_migrate_is_restoring() &&
+	if (htable_dump_is_being_restored() &&
 		(by_oid ||
-		 (OidIsValid(htable_migrate_find_partition_key(relid, routes_by_locale)) && was_moved_in_other_locale(relid))))
+		 (OidIsValid(htable_migrate_find_partition_key(relid, partitioning_depends_on_locale)) &&
+		  was_moved_in_other_locale(relid))))
 		ereport(WARNING,
 				(errmsg("rows of foreign table \"%s\" may violate its partition bound in this database",
 						get_rel_name(relid)),
@@ -210,7 +214,7 @@ check_bound_is_portable(Oid relid)
 						   by_oid ? "OIDs" : "the encoding or collation"),
 				 errhint("Detach the partition and attach it again, which verifies its rows.")));
 	else if (by_oid)
-		ereport(htable_migrate_is_moved(relid) ? ERROR : WARNING,
+		ereport(htable_table_was_moved_to_hbase(relid) ? ERROR : WARNING,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("the partition bound of foreign table \"%s\" would not hold after a restore",
 						get_rel_name(relid)),
@@ -227,13 +231,13 @@ htable_migrate_verify_partition(Oid parent, Oid attached)
 	ListCell   *lc;
 
 	foreach(lc, tables)
-		check_bound_is_portable(lfirst_oid(lc));
-	if (htable_migrate_is_restoring())
+		check_bound_survives_restore(lfirst_oid(lc));
+	if (htable_dump_is_being_restored())
 		return;
 	if (tables != NIL)
 	{
 		rel = table_open(attached, NoLock);
-		verify_bound(tables, RelationGetPartitionQual(rel), rel, false);
+		verify_rows_in_partition_bound(tables, RelationGetPartitionQual(rel), rel, false);
 		table_close(rel, NoLock);
 	}
 	tables = OidIsValid(default_partition) && default_partition != attached ?
@@ -241,8 +245,8 @@ htable_migrate_verify_partition(Oid parent, Oid attached)
 	if (tables != NIL)
 	{
 		rel = table_open(parent, NoLock);
-		verify_bound(tables, get_proposed_default_constraint(get_qual_from_partbound(rel, bound_of(attached))),
-					 rel, true);
+		verify_rows_in_partition_bound(tables,
+				get_proposed_default_constraint(get_qual_from_partbound(rel, partition_bound_of(attached))), rel, true);
 		table_close(rel, NoLock);
 	}
 }

@@ -27,26 +27,26 @@ htable_migrate_init(void)
 bool
 htable_migrate_gives_notices(void)
 {
-	return ddl_notices && !htable_migrate_is_restoring();
+	return ddl_notices && !htable_dump_is_being_restored();
 }
 
 static void *
-read_mapping(void *relid)
+read_table_mapping(void *relid)
 {
 	return htable_mapping_read(*(Oid *) relid);
 }
 
 HtableMapping *
-htable_migrate_valid_mapping(Oid relid)
+htable_mapping_or_null_if_invalid(Oid relid)
 {
-	return htable_attempt_value(read_mapping, &relid, false, NULL);
+	return htable_attempt_value(read_table_mapping, &relid, false, NULL);
 }
 
 /* ---- row keys ---- */
 
 /* Can predicates on a key column with this codec narrow a scan? */
 static bool
-is_searchable(const HtableCodec *codec)
+key_codec_can_narrow_scan(const HtableCodec *codec)
 {
 	return codec->key_order != HTABLE_KEY_OPAQUE && codec->key_order != HTABLE_KEY_BOOL;
 }
@@ -71,18 +71,18 @@ notice_unsearchable_key(const HtableMapping *mapping, HtableColumn *column)
 			 errdetail("A value of type %s has several spellings in encoding \"%s\", "
 					   "so predicates on the column do not narrow a scan.",
 					   format_type_be(column->typid), htable_encoding_name(column->codec->encoding)),
-			 canonical != NULL && is_searchable(canonical) ?
+			 canonical != NULL && key_codec_can_narrow_scan(canonical) ?
 			 errhint("Give the column the option format 'canonical', or the format of the existing keys, such "
 					 "as '00000' or 'YYYYMMDD'. Keys made by Bytes.toBytes() of a number need encoding 'binary'.") :
 			 errhint("Declare existing keys as text or bytea. In a new table, use encoding 'postgres'.")));
 }
 
 static void
-notice_key_column(const HtableMapping *mapping, HtableColumn *column)
+notice_key_column_pitfalls(const HtableMapping *mapping, HtableColumn *column)
 {
 	bool		is_deterministic = !OidIsValid(column->collation) || get_collation_isdeterministic(column->collation);
 
-	if (!is_searchable(column->codec))
+	if (!key_codec_can_narrow_scan(column->codec))
 		notice_unsearchable_key(mapping, column);
 	else if (!is_deterministic ||
 			 (OidIsValid(column->collation) && !column->generated && !column->codec->equality_only &&
@@ -118,9 +118,9 @@ notice_hive_notation(Oid relid, AttrNumber attnum)
 
 /* Gives the notices for these columns, and with `whole_key` for all parts of the row key. */
 static void
-notice_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
+give_notices_for_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
 {
-	const HtableMapping *mapping = htable_migrate_valid_mapping(relid);
+	const HtableMapping *mapping = htable_mapping_or_null_if_invalid(relid);
 
 	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
 		notice_hive_notation(relid, attnum);
@@ -129,7 +129,7 @@ notice_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		if (whole_key || bms_is_member(mapping->keys[i].column->attnum, attnos))
-			notice_key_column(mapping, mapping->keys[i].column);
+			notice_key_column_pitfalls(mapping, mapping->keys[i].column);
 	}
 	if (whole_key && mapping->nkeys == 0)
 		ereport(NOTICE,
@@ -145,7 +145,7 @@ htable_migrate_notice_new_table(Oid relid)
 
 	for (AttrNumber attnum = 1; get_attname(relid, attnum, true) != NULL; attnum++)
 		attnos = bms_add_member(attnos, attnum);
-	notice_columns(relid, attnos, true);
+	give_notices_for_columns(relid, attnos, true);
 }
 
 void
@@ -153,7 +153,7 @@ htable_migrate_notice_changes(const HtableMigration *migration, const AlterTable
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	Bitmapset  *attnos = bms_copy(migration->redeclared);
-	bool		whole_key = htable_migrate_sets_option(stmt, "key, encoding");
+	bool		whole_key = htable_statement_sets_named_option(stmt, "key, encoding");
 
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
 	{
@@ -164,7 +164,7 @@ htable_migrate_notice_changes(const HtableMigration *migration, const AlterTable
 			attnos = bms_add_member(attnos, i + 1);
 	}
 	if (htable_migrate_gives_notices() && (whole_key || !bms_is_empty(attnos)))
-		notice_columns(relid, attnos, whole_key);
+		give_notices_for_columns(relid, attnos, whole_key);
 }
 
 void

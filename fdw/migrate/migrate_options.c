@@ -13,11 +13,14 @@
 typedef struct VerificationScope
 {
 	Bitmapset  *attnos;			/* Numbers of the columns to verify. */
-	bool		marker;			/* Verify the option row_marker. */
+	bool		checks_row_marker;			/* Verify the option row_marker. */
 	bool		indexes;		/* Verify the option indexes. */
 } VerificationScope;
 
-/* Are all columns of some column family redeclared?  Such a family may be new to the table, and add rows to it. */
+/*
+ * Does the statement set options of all columns of some column family? Such a family may be new to the table, and add
+ * rows to it.
+ */
 static bool
 may_have_new_family(const HtableMigration *migration, const HtableMapping *mapping)
 {
@@ -38,16 +41,16 @@ may_have_new_family(const HtableMigration *migration, const HtableMapping *mappi
 
 /* Returns the parts to verify.  Table options not listed here change neither the set of rows nor their values. */
 static VerificationScope
-find_scope(const HtableMigration *migration, const HtableMapping *mapping, const AlterTableStmt *stmt)
+find_what_needs_verification(const HtableMigration *migration, const HtableMapping *mapping, const AlterTableStmt *stmt)
 {
-	bool		all = htable_migrate_sets_option(stmt, "table_name, snapshot, family, extra_families, "
-												 "key_prefix, shape, max_versions, as_of, raw, "
-												 "row_ttl, encoding, map_encoding, null, on_bad_value, key");
-	bool		key = htable_migrate_sets_option(stmt, "salt_buckets, on_bad_key");
+	bool		all = htable_statement_sets_named_option(stmt, "table_name, snapshot, family, extra_families, "
+														 "key_prefix, shape, max_versions, as_of, raw, "
+														 "row_ttl, encoding, map_encoding, null, on_bad_value, key");
+	bool		key = htable_statement_sets_named_option(stmt, "salt_buckets, on_bad_key");
 	bool		adds_rows = may_have_new_family(migration, mapping);
 	VerificationScope scope = {
-		NULL, all || adds_rows || htable_migrate_sets_option(stmt, "row_marker, local_definition"),
-		htable_migrate_sets_option(stmt, "indexes")
+		NULL, all || adds_rows || htable_statement_sets_named_option(stmt, "row_marker, local_definition"),
+		htable_statement_sets_named_option(stmt, "indexes")
 	};
 
 	for (int i = 0; i < mapping->nkeys; i++)
@@ -62,14 +65,14 @@ find_scope(const HtableMigration *migration, const HtableMapping *mapping, const
 			(all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))
 			scope.attnos = bms_add_member(scope.attnos, i + 1);
 	}
-	scope.marker = scope.marker && htable_marker_is_trusted(mapping);
+	scope.checks_row_marker = scope.checks_row_marker && htable_marker_is_trusted(mapping);
 	scope.indexes = scope.indexes && mapping->options->indexes != NULL;
 	return scope;
 }
 
 /* Removes the audit's assumptions that lie outside the scope, and returns the columns to decode. */
 static List *
-narrow_audit(HtableAudit *audit, const VerificationScope *scope)
+restrict_audit_to_scope(HtableAudit *audit, const VerificationScope *scope)
 {
 	Bitmapset  *attnos = scope->attnos;
 	ListCell   *lc;
@@ -79,7 +82,7 @@ narrow_audit(HtableAudit *audit, const VerificationScope *scope)
 		const HtableAssumption *assumption = lfirst(lc);
 
 		if (bms_overlap(assumption->attnos, scope->attnos) ||
-			(assumption->kind == HTABLE_ASSUME_MARKER && scope->marker) ||
+			(assumption->kind == HTABLE_ASSUME_MARKER && scope->checks_row_marker) ||
 			(assumption->kind == HTABLE_ASSUME_INDEX && scope->indexes))
 			attnos = bms_union(attnos, assumption->attnos);
 		else
@@ -90,9 +93,9 @@ narrow_audit(HtableAudit *audit, const VerificationScope *scope)
 
 /* Verifies all rows, and raises an error on a violation.  Returns false if no user mapping allows a connection. */
 static bool
-verify_rows(Relation rel, HtableMapping *mapping, const VerificationScope *scope)
+verify_rows_against_options(Relation rel, HtableMapping *mapping, const VerificationScope *scope)
 {
-	Oid			userid = htable_migrate_reading_user(rel, mapping->serverid);
+	Oid			userid = htable_migrate_role_for_reading(rel, mapping->serverid);
 	HtableRowSearch search = {.mapping = mapping};
 	HtableConnection *connection;
 
@@ -102,8 +105,8 @@ verify_rows(Relation rel, HtableMapping *mapping, const VerificationScope *scope
 	htable_session_own(connection);
 	search.audit = htable_audit_begin(rel, mapping);
 	htable_audit_add_indexes(search.audit, connection, userid, false);
-	search.attnos = narrow_audit(search.audit, scope);
-	htable_migrate_find_row(rel, &search);
+	search.attnos = restrict_audit_to_scope(search.audit, scope);
+	htable_migrate_any_row_matches(rel, &search);
 	htable_audit_flush(search.audit);
 	htable_session_release_owned(connection);
 	htable_audit_end(search.audit, ERROR);
@@ -116,18 +119,19 @@ htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *
 	HtableMapping *mapping;
 	VerificationScope scope;
 
-	if (htable_migrate_is_restoring() || !htable_migrate_sets_options(stmt))
+	if (htable_dump_is_being_restored() || !htable_statement_sets_any_option(stmt))
 		return;
-	mapping = htable_migrate_valid_mapping(RelationGetRelid(migration->rel));
+	mapping = htable_mapping_or_null_if_invalid(RelationGetRelid(migration->rel));
 	if (mapping == NULL)
 	{
 		htable_migrate_notice_unverified(migration->rel, "its new options, since the declaration is not valid yet");
 		return;
 	}
-	scope = find_scope(migration, mapping, stmt);
-	if (scope.attnos == NULL && !scope.marker && !scope.indexes)
+	scope = find_what_needs_verification(migration, mapping, stmt);
+	if (scope.attnos == NULL && !scope.checks_row_marker && !scope.indexes)
 		return;
-	if (migration->redeclares || !verify_rows(migration->rel, mapping, &scope))
+	if (migration->redeclares || !verify_rows_against_options(migration->rel, mapping, &scope))
 		htable_migrate_notice_unverified(migration->rel, scope.attnos != NULL ? "its new options" :
-										 scope.marker ? "the option \"row_marker\"" : "the option \"indexes\"");
+										 scope.checks_row_marker ? "the option \"row_marker\"" :
+										 "the option \"indexes\"");
 }

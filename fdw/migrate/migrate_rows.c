@@ -11,8 +11,8 @@
 
 #include "catalog/pg_type.h"
 
-/* State of one scan by htable_migrate_find_row. */
-typedef struct RowReader
+/* State of one scan by htable_migrate_any_row_matches. */
+typedef struct RowSearchState
 {
 	Relation	rel;
 	const HtableRowSearch *search;
@@ -22,13 +22,13 @@ typedef struct RowReader
 	TupleTableSlot *earlier_slot;
 	HtablePending *pending;		/* The transaction's uncommitted changes of the table; NULL if there are none. */
 	bool		found;			/* A matching row has been found. */
-} RowReader;
+} RowSearchState;
 
 /* ---- the connection ---- */
 
 /* An administrator without a user mapping borrows that of the table's owner, as ANALYZE does. */
 Oid
-htable_migrate_reading_user(Relation rel, Oid serverid)
+htable_migrate_role_for_reading(Relation rel, Oid serverid)
 {
 	Oid			owner = rel->rd_rel->relowner;
 
@@ -40,7 +40,7 @@ HtableConnection *
 htable_migrate_try_connect(Relation rel)
 {
 	Oid			serverid = GetForeignServerIdByRelId(RelationGetRelid(rel));
-	Oid			userid = htable_migrate_reading_user(rel, serverid);
+	Oid			userid = htable_migrate_role_for_reading(rel, serverid);
 
 	return htable_session_can_connect(serverid, userid) ? htable_session_acquire(serverid, userid) : NULL;
 }
@@ -49,7 +49,7 @@ htable_migrate_try_connect(Relation rel)
 
 /* Decodes the next SQL row of the current HBase row into the slot.  Returns the slot, or NULL if no row is left. */
 static TupleTableSlot *
-next_slot(const RowReader *reader, HtableDecoder *decoder, TupleTableSlot *slot)
+decode_next_sql_row(const RowSearchState *reader, HtableDecoder *decoder, TupleTableSlot *slot)
 {
 	if (decoder == NULL || !htable_decoder_next(decoder, slot))
 		return NULL;
@@ -58,7 +58,7 @@ next_slot(const RowReader *reader, HtableDecoder *decoder, TupleTableSlot *slot)
 }
 
 static bool
-row_matches(const RowReader *reader, const rc_row *row)
+row_matches_search(const RowSearchState *reader, const rc_row *row)
 {
 	const HtableRowSearch *search = reader->search;
 	MemoryContext caller = MemoryContextSwitchTo(reader->table->row_context);
@@ -70,8 +70,8 @@ row_matches(const RowReader *reader, const rc_row *row)
 		htable_decoder_load(reader->earlier_decoder, row);
 	do
 	{
-		TupleTableSlot *slot = next_slot(reader, reader->table->decoder, reader->slot);
-		TupleTableSlot *earlier = next_slot(reader, reader->earlier_decoder, reader->earlier_slot);
+		TupleTableSlot *slot = decode_next_sql_row(reader, reader->table->decoder, reader->slot);
+		TupleTableSlot *earlier = decode_next_sql_row(reader, reader->earlier_decoder, reader->earlier_slot);
 
 		if (slot == NULL && earlier == NULL)
 			break;
@@ -89,7 +89,7 @@ row_matches(const RowReader *reader, const rc_row *row)
 
 /* Returns the first row, or NULL if there is none or the HBase table does not exist. */
 static const rc_row *
-first_row(HtableUnplanned *table)
+first_row_if_table_exists(HtableUnplanned *table)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	const rc_row *volatile row = NULL;
@@ -112,7 +112,7 @@ first_row(HtableUnplanned *table)
 
 /* Is it enough to read the wanted cells, and the first cell as proof that the row exists? */
 static bool
-needs_few_cells(const HtableDecoder *decoder)
+can_skip_undecoded_cells(const HtableDecoder *decoder)
 {
 	const HtableMapping *mapping = decoder->mapping;
 
@@ -122,20 +122,20 @@ needs_few_cells(const HtableDecoder *decoder)
 
 /* Does a row in HBase match?  Skips the rows that this transaction has changed. */
 static bool
-find_stored_row(RowReader *reader)
+any_unchanged_row_matches(RowSearchState *reader)
 {
 	HtableUnplanned *table = reader->table;
 
 	table->read.any_order = true;
-	if (reader->search->audit == NULL && needs_few_cells(table->decoder))
+	if (reader->search->audit == NULL && can_skip_undecoded_cells(table->decoder))
 		htable_columnset_fill(&table->read, table->mapping, HTABLE_MARKER_FILTER, table->decoder->attnos, 0, NULL,
 							  htable_session_host(table->connection));
-	for (const rc_row *row = first_row(table); row != NULL; row = htable_fetch_next(&table->fetch))
+	for (const rc_row *row = first_row_if_table_exists(table); row != NULL; row = htable_fetch_next(&table->fetch))
 	{
 		bool		is_changed = reader->pending != NULL &&
 			htable_pending_has(reader->pending, row->key, HTABLE_NEWEST);
 
-		if (!is_changed && row_matches(reader, row))
+		if (!is_changed && row_matches_search(reader, row))
 			return true;
 	}
 	return false;
@@ -143,17 +143,17 @@ find_stored_row(RowReader *reader)
 
 /* Callback for htable_changed_walk: tests a row that this transaction has changed, and stops at a match. */
 static bool
-test_changed_row(void *arg, const rc_row *row)
+test_uncommitted_row(void *arg, const rc_row *row)
 {
-	RowReader  *reader = arg;
+	RowSearchState *reader = arg;
 
-	reader->found = row_matches(reader, row);
+	reader->found = row_matches_search(reader, row);
 	return !reader->found;
 }
 
 /* Makes a decoder for these columns.  Unlike htable_unplanned_decoder, ignores the setting htable_fdw.as_of. */
 static HtableDecoder *
-make_decoder(HtableMapping *mapping, List *attnos)
+make_decoder_ignoring_as_of(HtableMapping *mapping, List *attnos)
 {
 	HtableDecoder *decoder = htable_decoder_make(mapping, attnos, NIL);
 
@@ -172,27 +172,28 @@ search_error_context(void *relname)
  * user corrects a declaration that differs from that catalog, and how the option as_of is set.
  */
 bool
-htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
+htable_migrate_any_row_matches(Relation rel, const HtableRowSearch *search)
 {
 	HtableMapping *mapping = search->mapping;
 	ErrorContextCallback callback = {error_context_stack, search_error_context, mapping->relname};
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(caller, "htable_fdw verification", ALLOCSET_DEFAULT_SIZES);
-	RowReader	reader = {.rel = rel,.search = search};
+	RowSearchState reader = {.rel = rel,.search = search};
 
 	MemoryContextSwitchTo(context);
 	error_context_stack = &callback;
-	reader.table = htable_unplanned_open(make_decoder(mapping, search->attnos),
-										 htable_migrate_reading_user(rel, mapping->serverid), "verify the rows of",
-										 HTABLE_WAIVE_PHOENIX | HTABLE_WAIVE_RETENTION);
-	reader.earlier_decoder = search->earlier != NULL ? make_decoder(search->earlier, search->attnos) : NULL;
+	reader.table = htable_unplanned_open(make_decoder_ignoring_as_of(mapping, search->attnos),
+										 htable_migrate_role_for_reading(rel, mapping->serverid), "verify the rows of",
+										 HTABLE_SKIP_PHOENIX_CHECK | HTABLE_SKIP_RETENTION_CHECK);
+	reader.earlier_decoder = search->earlier != NULL ?
+		make_decoder_ignoring_as_of(search->earlier, search->attnos) : NULL;
 	reader.slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	reader.earlier_slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	if (mapping->as_of_option < 0 && !mapping->options->raw)
 		reader.pending = htable_pending_find(mapping->serverid, mapping->table_name);
-	reader.found = find_stored_row(&reader);
+	reader.found = any_unchanged_row_matches(&reader);
 	if (!reader.found && reader.pending != NULL)
-		htable_changed_walk(reader.table, reader.pending, 1, test_changed_row, &reader);
+		htable_changed_walk(reader.table, reader.pending, 1, test_uncommitted_row, &reader);
 	error_context_stack = callback.previous;
 	ExecDropSingleTupleTableSlot(reader.slot);
 	ExecDropSingleTupleTableSlot(reader.earlier_slot);
@@ -204,7 +205,7 @@ htable_migrate_find_row(Relation rel, const HtableRowSearch *search)
 /* ---- common searches ---- */
 
 static HtableColumnType *
-new_types(const HtableMigration *migration)
+column_types_after_alter(const HtableMigration *migration)
 {
 	int			natts = RelationGetNumberOfAttributes(migration->rel);
 	HtableColumnType *types = palloc(sizeof(HtableColumnType) * Max(natts, 1));
@@ -222,7 +223,7 @@ HtableMapping *
 htable_migration_mapping(const HtableMigration *migration)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
-	HtableMapping *mapping = htable_mapping_try_as(relid, new_types(migration));
+	HtableMapping *mapping = htable_mapping_try_as(relid, column_types_after_alter(migration));
 
 	return mapping != NULL ? mapping : htable_mapping_read(relid);
 }
@@ -232,45 +233,47 @@ htable_migration_has_rows(const HtableMigration *migration)
 {
 	HtableRowSearch search = {.mapping = htable_migration_mapping(migration)};
 
-	return htable_migrate_find_row(migration->rel, &search);
+	return htable_migrate_any_row_matches(migration->rel, &search);
 }
 
-typedef struct CellSearch
+typedef struct CellPresenceSearch
 {
 	AttrNumber	attnum;
 	bool		present;
-} CellSearch;
+} CellPresenceSearch;
 
 static bool
-cell_matches(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
+cell_presence_matches(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
-	const CellSearch *wanted = arg;
+	const CellPresenceSearch *wanted = arg;
 
 	return slot->tts_isnull[wanted->attnum - 1] != wanted->present;
 }
 
 /* Does some row have (`present`) or lack the column's cell?  Reads raw bytes, so an undecodable cell counts too. */
 static bool
-find_cell(const HtableMigration *migration, AttrNumber attnum, bool present)
+any_row_has_or_lacks_cell(const HtableMigration *migration, AttrNumber attnum, bool present)
 {
 	HtableColumnOptions raw = {.encoding = HTABLE_ENCODING_BINARY};
-	CellSearch	wanted = {attnum, present};
-	HtableRowSearch search = {htable_migration_mapping(migration), NULL, list_make1_int(attnum), cell_matches, &wanted};
+	CellPresenceSearch wanted = {attnum, present};
+	HtableRowSearch search = {
+		htable_migration_mapping(migration), NULL, list_make1_int(attnum), cell_presence_matches, &wanted
+	};
 	HtableColumn *column = search.mapping->columns[attnum - 1];
 
 	column->codec = htable_codec_make(&raw, BYTEAOID, -1, column->name);
 	column->missing.data = NULL;
-	return htable_migrate_find_row(migration->rel, &search);
+	return htable_migrate_any_row_matches(migration->rel, &search);
 }
 
 bool
-htable_migration_lacks_cell(const HtableMigration *migration, AttrNumber attnum)
+htable_migration_any_row_lacks_cell(const HtableMigration *migration, AttrNumber attnum)
 {
-	return find_cell(migration, attnum, false);
+	return any_row_has_or_lacks_cell(migration, attnum, false);
 }
 
 bool
-htable_migration_has_cell(const HtableMigration *migration, AttrNumber attnum)
+htable_migration_any_row_has_cell(const HtableMigration *migration, AttrNumber attnum)
 {
-	return find_cell(migration, attnum, true);
+	return any_row_has_or_lacks_cell(migration, attnum, true);
 }

@@ -24,7 +24,7 @@
 #include "utils/syscache.h"
 
 /* The characters that can surround a label in the text of an array, a range or a composite value. */
-#define LABEL_DELIMITERS	"{}()[],\"\\"
+#define ENUM_LABEL_DELIMITERS	"{}()[],\"\\"
 
 /* A foreign column that contains the altered type. */
 typedef struct DependentColumn
@@ -52,7 +52,7 @@ typedef struct TypeChange
 /* ---- the columns ---- */
 
 static SysScanDesc
-scan_dependents(Relation catalog, Oid typid)
+begin_scan_of_type_dependents(Relation catalog, Oid typid)
 {
 	ScanKeyData keys[2];
 
@@ -66,7 +66,7 @@ static List *
 add_dependent_columns(List *columns, Oid typid, bool is_nested)
 {
 	Relation	catalog = table_open(DependRelationId, AccessShareLock);
-	SysScanDesc scan = scan_dependents(catalog, typid);
+	SysScanDesc scan = begin_scan_of_type_dependents(catalog, typid);
 	HeapTuple	tuple;
 
 	check_stack_depth();
@@ -131,14 +131,14 @@ mapping_with_builtin_types(Relation rel)
  * that equals the label, and for any value if the label would need escaping.
  */
 static bool
-may_contain_label(const char *text, const char *label)
+text_may_contain_enum_label(const char *text, const char *label)
 {
 	if (label[0] == '\0' || strpbrk(label, "\"\\") != NULL)
 		return true;
 	for (const char *at = strstr(text, label); at != NULL; at = strstr(at + 1, label))
 	{
-		if (at > text && strchr(LABEL_DELIMITERS, at[-1]) != NULL &&
-			strchr(LABEL_DELIMITERS, at[strlen(label)]) != NULL)
+		if (at > text && strchr(ENUM_LABEL_DELIMITERS, at[-1]) != NULL &&
+			strchr(ENUM_LABEL_DELIMITERS, at[strlen(label)]) != NULL)
 			return true;
 	}
 	return false;
@@ -159,7 +159,7 @@ value_to_text(const TypeChange *change, Datum value)
  * error.  As in PostgreSQL, the constraints of a nested domain are not tested: any non-null value counts as affected.
  */
 static bool
-value_is_affected(TypeChange *change, Datum value, bool is_null)
+type_change_affects_value(TypeChange *change, Datum value, bool is_null)
 {
 	if (change->is_domain && !change->dependent->is_nested)
 	{
@@ -171,24 +171,25 @@ value_is_affected(TypeChange *change, Datum value, bool is_null)
 	}
 	if (is_null || change->label == NULL)
 		return !is_null;
-	return change->dependent->is_nested ? may_contain_label(value_to_text(change, value), change->label) :
+	return change->dependent->is_nested ? text_may_contain_enum_label(value_to_text(change, value), change->label) :
 		strcmp(value_to_text(change, value), change->label) == 0;
 }
 
 static bool
-row_is_affected(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
+type_change_affects_row(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
 	TypeChange *change = arg;
 
-	return value_is_affected(change, slot->tts_values[change->dependent->attnum - 1],
-							 slot->tts_isnull[change->dependent->attnum - 1]);
+	return type_change_affects_value(change, slot->tts_values[change->dependent->attnum - 1],
+									 slot->tts_isnull[change->dependent->attnum - 1]);
 }
 
 static bool
-column_is_affected(TypeChange *change, Relation rel)
+type_change_affects_column(TypeChange *change, Relation rel)
 {
 	HtableRowSearch search = {
-		mapping_with_builtin_types(rel), NULL, list_make1_int(change->dependent->attnum), row_is_affected, change
+		mapping_with_builtin_types(rel), NULL, list_make1_int(change->dependent->attnum),
+		type_change_affects_row, change
 	};
 	const HtableColumn *column = search.mapping != NULL ? search.mapping->columns[change->dependent->attnum - 1] : NULL;
 	Datum		missing;
@@ -199,8 +200,8 @@ column_is_affected(TypeChange *change, Relation rel)
 	change->is_in_missing = column->missing.data != NULL && !htable_codec_is_null(column->codec, column->missing) &&
 		column->codec->decode(column->codec, (const char *) column->missing.data, column->missing.len,
 							  &missing, NULL) &&
-		value_is_affected(change, missing, false);
-	return change->is_in_missing || htable_migrate_find_row(rel, &search);
+		type_change_affects_value(change, missing, false);
+	return change->is_in_missing || htable_migrate_any_row_matches(rel, &search);
 }
 
 /* ---- the changes ---- */
@@ -244,34 +245,37 @@ type_change_detail(const TypeChange *change)
 		"HBase keeps the former fields of composite values, which are then unreadable or shifted.";
 }
 
-/* Refuses the type change if it affects a stored value of a moved table; for other foreign tables, only warns. */
+/*
+ * Refuses the type change if it affects a stored value of a table made by htable_move; for other foreign tables, only
+ * warns.
+ */
 static void
 check_dependent_column(TypeChange *change, const DependentColumn *dependent)
 {
 	/* The lock waits for transactions that have encoded values with the former type. */
 	Relation	rel = try_table_open(dependent->relid,
-									 htable_migrate_is_moved(dependent->relid) ? ShareLock : AccessShareLock);
+									 htable_table_was_moved_to_hbase(dependent->relid) ? ShareLock : AccessShareLock);
 	const char *column;
 
 	if (rel == NULL)
 		return;
 	column = get_attname(dependent->relid, dependent->attnum, false);
 	change->dependent = dependent;
-	if (htable_migrate_is_our_table(dependent->relid) && !htable_migrate_is_moved(dependent->relid))
+	if (htable_migrate_is_our_table(dependent->relid) && !htable_table_was_moved_to_hbase(dependent->relid))
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" may have values that no longer fit type %s",
 						column, RelationGetRelationName(rel), format_type_be(change->typid)),
 				 errdetail_internal("%s", type_change_detail(change)),
 				 errhint("Find them with htable_check_table(), or undo the change.")));
-	else if (htable_migrate_is_moved(dependent->relid) && column_is_affected(change, rel))
+	else if (htable_table_was_moved_to_hbase(dependent->relid) && type_change_affects_column(change, rel))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot alter type %s because column \"%s\" of foreign table \"%s\" stores its values",
 						format_type_be(change->typid), column, RelationGetRelationName(rel)),
 				 errdetail_internal("%s", type_change_detail(change)),
-				 errhint("%s %s", type_change_hint(change), htable_migrate_hint(dependent->relid, ""))));
+				 errhint("%s %s", type_change_hint(change), htable_migrate_refusal_hint(dependent->relid, ""))));
 	/* The altered row type may have new fields, whose types must be locked too. */
-	if (htable_migrate_is_moved(dependent->relid) && get_typtype(change->typid) == TYPTYPE_COMPOSITE)
+	if (htable_table_was_moved_to_hbase(dependent->relid) && get_typtype(change->typid) == TYPTYPE_COMPOSITE)
 		htable_migrate_lock_type(change->typid);
 	table_close(rel, NoLock);
 }
@@ -291,10 +295,10 @@ htable_migrate_check_altered_type(Oid typid, const char *label)
 
 /* Does any object depend on the row type, or on its array type? */
 static bool
-has_dependents(Oid typid)
+row_type_has_dependents(Oid typid)
 {
 	Relation	catalog = table_open(DependRelationId, AccessShareLock);
-	SysScanDesc scan = scan_dependents(catalog, typid);
+	SysScanDesc scan = begin_scan_of_type_dependents(catalog, typid);
 	bool		found = false;
 	HeapTuple	tuple;
 
@@ -303,7 +307,7 @@ has_dependents(Oid typid)
 		Form_pg_depend depend = (Form_pg_depend) GETSTRUCT(tuple);
 
 		found = depend->deptype == DEPENDENCY_NORMAL ||
-			(depend->classid == TypeRelationId && has_dependents(depend->objid));
+			(depend->classid == TypeRelationId && row_type_has_dependents(depend->objid));
 	}
 	systable_endscan(scan);
 	table_close(catalog, AccessShareLock);
@@ -322,7 +326,7 @@ htable_migrate_check_row_type(Oid relid, CommandId start)
 		return;
 	/* Lock before looking for dependents: another transaction may not have committed the first one yet. */
 	LockDatabaseObject(TypeRelationId, typid, 0, RowExclusiveLock);
-	if (!has_dependents(typid))
+	if (!row_type_has_dependents(typid))
 		return;
 	migration = htable_migration_begin(relid, start);
 	differs = migration->dropped != NIL;

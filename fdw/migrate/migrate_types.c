@@ -21,7 +21,7 @@
 #include "utils/datum.h"
 #include "utils/lsyscache.h"
 
-#define REDECLARE_HINT	"To read the same bytes as the new type, use ALTER FOREIGN TABLE."
+#define USE_ALTER_FOREIGN_TABLE_HINT	"To read the same bytes as the new type, use ALTER FOREIGN TABLE."
 
 /* One column before and after ALTER COLUMN TYPE. */
 typedef struct ColumnTypeChange
@@ -32,7 +32,7 @@ typedef struct ColumnTypeChange
 } ColumnTypeChange;
 
 /* State of the scan that compares each row as decoded with the old and with the new column types. */
-typedef struct TypeComparison
+typedef struct OldAndNewTypeScan
 {
 	const HtableMigration *migration;
 	HtableMapping *before;
@@ -40,11 +40,11 @@ typedef struct TypeComparison
 	List	   *changes;		/* The column changes that need the scan. */
 	const ColumnTypeChange *key_change;	/* One of the changes of key columns, or NULL. */
 	ExprContext *econtext;
-	const ColumnTypeChange *failed;	/* The first change for which a row differs, or NULL. */
-} TypeComparison;
+	const ColumnTypeChange *first_differing;	/* The first change for which a row differs, or NULL. */
+} OldAndNewTypeScan;
 
 static void
-refuse_type_change(const TypeComparison *comparison, const ColumnTypeChange *change)
+refuse_type_change(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change)
 {
 	const HtableColumn *column = change->after;
 
@@ -58,26 +58,26 @@ refuse_type_change(const TypeComparison *comparison, const ColumnTypeChange *cha
 			 errhint("%s %s", column->kind == HTABLE_COLUMN_KEY ?
 					 "Copy the rows into a new table with INSERT ... SELECT." :
 					 "Add a column of the new type, fill it with UPDATE, drop the old column, and rename the new one.",
-					 htable_migrate_hint(comparison->after->relid, REDECLARE_HINT))));
+					 htable_migrate_refusal_hint(comparison->after->relid, USE_ALTER_FOREIGN_TABLE_HINT))));
 }
 
 /* ---- changes that need no scan ---- */
 
 static bool
-is_string(Oid typid)
+is_string_type(Oid typid)
 {
 	return typid == TEXTOID || typid == VARCHAROID;
 }
 
 static bool
-is_integer(Oid typid)
+is_integer_type(Oid typid)
 {
 	return typid == INT2OID || typid == INT4OID || typid == INT8OID;
 }
 
 /* Does every value of the old type keep its bytes and fit the new type? */
 static bool
-keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const HtableColumn *after)
+new_type_keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const HtableColumn *after)
 {
 	int32		typmod = before->typmod;
 	Oid			typid = getBaseTypeAndTypmod(before->typid, &typmod);
@@ -91,9 +91,9 @@ keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const
 		return false;
 	if (typid == after->typid && typmod == after->typmod)
 		return true;
-	if (is_string(typid) && is_string(after->typid))
+	if (is_string_type(typid) && is_string_type(after->typid))
 		return after->typmod < 0 || (typmod >= 0 && after->typmod >= typmod);
-	if (after->codec == NULL || !is_integer(typid) || !is_integer(after->typid) ||
+	if (after->codec == NULL || !is_integer_type(typid) || !is_integer_type(after->typid) ||
 		get_typlen(after->typid) < get_typlen(typid))
 		return false;
 	encoding = after->codec->encoding;
@@ -102,7 +102,7 @@ keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const
 
 /* Refuses a key column whose equal values could become different row keys. */
 static void
-check_key_stays_unique(const TypeComparison *comparison, const ColumnTypeChange *change)
+check_key_stays_unique(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change)
 {
 	const HtableColumn *before = change->before;
 	const HtableColumn *after = change->after;
@@ -117,14 +117,14 @@ check_key_stays_unique(const TypeComparison *comparison, const ColumnTypeChange 
 						after->name, comparison->after->relname),
 				 errdetail("Equal values of type %s may be different row keys, so the key would no longer be unique.",
 						   format_type_with_typemod(after->typid, after->typmod)),
-				 errhint("%s", htable_migrate_hint(comparison->after->relid, REDECLARE_HINT))));
+				 errhint("%s", htable_migrate_refusal_hint(comparison->after->relid, USE_ALTER_FOREIGN_TABLE_HINT))));
 }
 
 /* ---- casts ---- */
 
 /* Returns the assignment cast that a local table would apply.  Errors: 42804. */
 static Expr *
-make_cast(Oid relid, const HtableColumn *before, const HtableColumn *after)
+make_assignment_cast(Oid relid, const HtableColumn *before, const HtableColumn *after)
 {
 	CaseTestExpr *operand = makeNode(CaseTestExpr);
 	Node	   *cast;
@@ -140,14 +140,14 @@ make_cast(Oid relid, const HtableColumn *before, const HtableColumn *after)
 				 errmsg("column \"%s\" cannot be cast automatically to type %s",
 						after->name, format_type_be(after->typid)),
 				 errhint("Add a column of the new type, and fill it with UPDATE. %s",
-						 htable_migrate_hint(relid, REDECLARE_HINT))));
+						 htable_migrate_refusal_hint(relid, USE_ALTER_FOREIGN_TABLE_HINT))));
 	assign_expr_collations(NULL, cast);
 	return (Expr *) cast;
 }
 
 /* Casts a value in place. */
 static void
-apply_cast(const TypeComparison *comparison, const ColumnTypeChange *change, Datum *value, bool *is_null)
+apply_cast(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change, Datum *value, bool *is_null)
 {
 	comparison->econtext->caseValue_datum = *value;
 	comparison->econtext->caseValue_isNull = *is_null;
@@ -158,7 +158,7 @@ apply_cast(const TypeComparison *comparison, const ColumnTypeChange *change, Dat
 
 /* Re-encodes the option `missing` for the column's new type.  Returns false if the value would be stored as NULL. */
 static bool
-convert_missing(const TypeComparison *comparison, const ColumnTypeChange *change)
+recode_missing_option(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change)
 {
 	const HtableColumn *before = change->before;
 	bool		is_null = false;
@@ -168,32 +168,35 @@ convert_missing(const TypeComparison *comparison, const ColumnTypeChange *change
 		return true;
 	before->codec->decode(before->codec, (const char *) before->missing.data, before->missing.len, &value, NULL);
 	apply_cast(comparison, change, &value, &is_null);
-	return !is_null && htable_migrate_set_missing(comparison->after->relid, change->after, value);
+	return !is_null && htable_migrate_set_missing_option(comparison->after->relid, change->after, value);
 }
 
-/* Arguments and result of convert_missing, for a call through htable_attempt. */
-typedef struct MissingConversion
+/* Arguments and result of recode_missing_option, for a call through htable_attempt. */
+typedef struct MissingOptionRecoding
 {
-	const TypeComparison *comparison;
+	const OldAndNewTypeScan *comparison;
 	const ColumnTypeChange *change;
 	bool		succeeded;
-} MissingConversion;
+} MissingOptionRecoding;
 
 static bool
-run_conversion(void *arg)
+recode_missing_option_callback(void *arg)
 {
-	MissingConversion *conversion = arg;
+	MissingOptionRecoding *conversion = arg;
 
-	conversion->succeeded = convert_missing(conversion->comparison, conversion->change);
+	conversion->succeeded = recode_missing_option(conversion->comparison, conversion->change);
 	return true;
 }
 
-/* Works as convert_missing, but returns false also if the new type does not accept the value. */
+/*
+ * Re-encodes the option `missing` for the column's new type. Returns false, rather than raising an error, if the new
+ * type does not accept the value, or stores it as NULL.
+ */
 static bool
-try_convert_missing(const TypeComparison *comparison, const ColumnTypeChange *change)
+try_recode_missing_option(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change)
 {
-	MissingConversion conversion = {comparison, change, false};
-	ErrorData  *error = htable_attempt(run_conversion, &conversion, true);
+	MissingOptionRecoding conversion = {comparison, change, false};
+	ErrorData  *error = htable_attempt(recode_missing_option_callback, &conversion, true);
 
 	if (error != NULL && ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_DATA_EXCEPTION &&
 		ERRCODE_TO_CATEGORY(error->sqlerrcode) != ERRCODE_INTEGRITY_CONSTRAINT_VIOLATION)
@@ -206,29 +209,29 @@ try_convert_missing(const TypeComparison *comparison, const ColumnTypeChange *ch
  * may need it.  It is removed only if the new type does not accept its value and every row has the cell.
  */
 static void
-migrate_missing_option(const TypeComparison *comparison, const ColumnTypeChange *change)
+migrate_missing_option(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change)
 {
 	Oid			relid = comparison->after->relid;
 	AttrNumber	attnum = change->after->attnum;
 
-	if (try_convert_missing(comparison, change))
+	if (try_recode_missing_option(comparison, change))
 		comparison->after->columns[attnum - 1]->missing =
 			htable_option_bytes(htable_migrate_option(relid, attnum, "missing"));
-	else if (!htable_migration_lacks_cell(comparison->migration, attnum))
+	else if (!htable_migration_any_row_lacks_cell(comparison->migration, attnum))
 	{
 		htable_migrate_set_option(relid, attnum, "missing", NULL);
 		comparison->before->columns[attnum - 1]->missing.data =
 			comparison->after->columns[attnum - 1]->missing.data = NULL;
 	}
-	else if (!convert_missing(comparison, change))
+	else if (!recode_missing_option(comparison, change))
 		refuse_type_change(comparison, change);
 }
 
 /* ---- rows ---- */
 
 static bool
-value_differs(const TypeComparison *comparison, const ColumnTypeChange *change, TupleTableSlot *slot,
-			  TupleTableSlot *earlier)
+value_differs_after_type_change(const OldAndNewTypeScan *comparison, const ColumnTypeChange *change,
+								TupleTableSlot *slot, TupleTableSlot *earlier)
 {
 	int			i = change->after->attnum - 1;
 	Form_pg_attribute att = htable_migration_attribute(comparison->migration, i + 1);
@@ -243,23 +246,24 @@ value_differs(const TypeComparison *comparison, const ColumnTypeChange *change, 
 }
 
 static bool
-row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
+row_differs_after_type_change(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
 {
-	TypeComparison *comparison = arg;
+	OldAndNewTypeScan *comparison = arg;
 	ListCell   *lc;
 
 	ResetExprContext(comparison->econtext);
 	foreach(lc, earlier != NULL ? comparison->changes : NIL)
 	{
-		if (value_differs(comparison, lfirst(lc), slot, earlier) && comparison->failed == NULL && slot != NULL)
-			comparison->failed = lfirst(lc);
+		if (value_differs_after_type_change(comparison, lfirst(lc), slot, earlier) &&
+			comparison->first_differing == NULL && slot != NULL)
+			comparison->first_differing = lfirst(lc);
 	}
-	if (comparison->failed == NULL && comparison->key_change != NULL &&
+	if (comparison->first_differing == NULL && comparison->key_change != NULL &&
 		(slot == NULL || earlier == NULL ||
 		 !rc_bytes_equal(htable_key_of_slot(comparison->before, earlier, NULL),
 						 htable_key_of_slot(comparison->after, slot, NULL))))
-		comparison->failed = comparison->key_change;
-	return comparison->failed != NULL;
+		comparison->first_differing = comparison->key_change;
+	return comparison->first_differing != NULL;
 }
 
 /*
@@ -267,9 +271,9 @@ row_differs(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier)
  * become NULL or a skipped row, which counts as a difference.
  */
 static void
-compare_rows(TypeComparison *comparison)
+verify_rows_read_same_as_cast(OldAndNewTypeScan *comparison)
 {
-	HtableRowSearch search = {comparison->after, comparison->before, NIL, row_differs, comparison};
+	HtableRowSearch search = {comparison->after, comparison->before, NIL, row_differs_after_type_change, comparison};
 	ListCell   *lc;
 
 	foreach(lc, comparison->changes)
@@ -288,13 +292,13 @@ compare_rows(TypeComparison *comparison)
 	/* With on_bad_key 'skip', a scan decodes all parts of the row key. */
 	if (comparison->key_change != NULL)
 		comparison->before->options->on_bad_key = comparison->after->options->on_bad_key = HTABLE_ON_BAD_SKIP;
-	if (htable_migrate_find_row(comparison->migration->rel, &search))
-		refuse_type_change(comparison, comparison->failed);
+	if (htable_migrate_any_row_matches(comparison->migration->rel, &search))
+		refuse_type_change(comparison, comparison->first_differing);
 }
 
 /* Returns the current mapping with the old types of the columns `attnos`, or NULL if that is invalid. */
 static HtableMapping *
-earlier_mapping(const HtableMigration *migration, const HtableMapping *after, List *attnos)
+mapping_with_old_column_types(const HtableMigration *migration, const HtableMapping *after, List *attnos)
 {
 	HtableColumnType *types = palloc0(sizeof(HtableColumnType) * after->natts);
 
@@ -313,14 +317,14 @@ earlier_mapping(const HtableMigration *migration, const HtableMapping *after, Li
 void
 htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 {
-	TypeComparison comparison = {.migration = migration};
+	OldAndNewTypeScan comparison = {.migration = migration};
 	EState	   *estate;
 	ListCell   *lc;
 
 	if (attnos == NIL)
 		return;
 	comparison.after = htable_migration_mapping(migration);
-	comparison.before = earlier_mapping(migration, comparison.after, attnos);
+	comparison.before = mapping_with_old_column_types(migration, comparison.after, attnos);
 
 	/* The table could not be read with the earlier types, so it had no values to keep. */
 	if (comparison.before == NULL)
@@ -337,14 +341,15 @@ htable_migrate_verify_types(HtableMigration *migration, List *attnos)
 		/* A virtual generated column has no bytes. */
 		if (change->after == NULL)
 			continue;
-		if (!keeps_all_values(comparison.after, change->before, change->after))
+		if (!new_type_keeps_all_values(comparison.after, change->before, change->after))
 		{
-			change->cast = ExecPrepareExpr(make_cast(comparison.after->relid, change->before, change->after), estate);
+			change->cast = ExecPrepareExpr(make_assignment_cast(comparison.after->relid, change->before, change->after),
+										   estate);
 			comparison.changes = lappend(comparison.changes, change);
 		}
 		check_key_stays_unique(&comparison, change);
 	}
 	if (comparison.changes != NIL)
-		compare_rows(&comparison);
+		verify_rows_read_same_as_cast(&comparison);
 	FreeExecutorState(estate);
 }

@@ -14,14 +14,14 @@
 #include "utils/lsyscache.h"
 
 static bool
-is_column(const Node *node, const char *name)
+is_reference_to_column(const Node *node, const char *name)
 {
 	return IsA(node, ColumnRef) && equal(((const ColumnRef *) node)->fields, list_make1(makeString(pstrdup(name))));
 }
 
 /* Is the USING clause only the column itself, or its cast to the new type, and is that cast allowed in assignments? */
 static bool
-is_assignment_cast(const AlterTableCmd *command, Oid old_type)
+using_is_only_assignment_cast(const AlterTableCmd *command, Oid old_type)
 {
 	const ColumnDef *definition = castNode(ColumnDef, command->def);
 	Node	   *operand = definition->raw_default;
@@ -39,11 +39,11 @@ is_assignment_cast(const AlterTableCmd *command, Oid old_type)
 			return false;
 		operand = ((TypeCast *) operand)->arg;
 	}
-	return is_column(operand, command->name) && can_coerce_type(1, &old_type, &type, COERCION_ASSIGNMENT);
+	return is_reference_to_column(operand, command->name) && can_coerce_type(1, &old_type, &type, COERCION_ASSIGNMENT);
 }
 
 static void
-remove_using(AlterTableStmt *stmt, AlterTableCmd *command)
+remove_or_refuse_using_clause(AlterTableStmt *stmt, AlterTableCmd *command)
 {
 	Oid			relid = AlterTableLookupRelation(stmt, AccessExclusiveLock);
 	AttrNumber	attnum = get_attnum(relid, command->name);
@@ -52,10 +52,10 @@ remove_using(AlterTableStmt *stmt, AlterTableCmd *command)
 	if (tables == NIL)
 		return;
 
-	/* A statement that only redeclares the stored bytes would not apply the cast. */
-	if (htable_migrate_sets_options(stmt) ||
-		(stmt->objtype == OBJECT_FOREIGN_TABLE && !htable_migrate_is_moved(relid)) ||
-		!is_assignment_cast(command, get_atttype(relid, attnum)))
+	/* Refuse USING if the statement only changes how the stored bytes are read, since the cast would not be applied. */
+	if (htable_statement_sets_any_option(stmt) ||
+		(stmt->objtype == OBJECT_FOREIGN_TABLE && !htable_table_was_moved_to_hbase(relid)) ||
+		!using_is_only_assignment_cast(command, get_atttype(relid, attnum)))
 		ereport(ERROR,
 				(errcode(ERRCODE_WRONG_OBJECT_TYPE),
 				 errmsg("cannot apply USING to column \"%s\" of foreign table \"%s\"",
@@ -63,12 +63,12 @@ remove_using(AlterTableStmt *stmt, AlterTableCmd *command)
 				 errdetail("USING may only be the column's assignment cast, in an ALTER TABLE that sets no options."),
 				 errhint("Add a column of the new type, fill it with UPDATE, drop the old column, "
 						 "and rename the new one. %s",
-						 htable_migrate_hint(linitial_oid(tables), "Or leave out USING."))));
+						 htable_migrate_refusal_hint(linitial_oid(tables), "Or leave out USING."))));
 	castNode(ColumnDef, command->def)->raw_default = NULL;
 }
 
 void
-htable_migrate_remove_using(AlterTableStmt *stmt)
+htable_migrate_remove_using_clauses(AlterTableStmt *stmt)
 {
 	ListCell   *lc;
 
@@ -77,6 +77,6 @@ htable_migrate_remove_using(AlterTableStmt *stmt)
 		AlterTableCmd *command = lfirst(lc);
 
 		if (command->subtype == AT_AlterColumnType && castNode(ColumnDef, command->def)->raw_default != NULL)
-			remove_using(stmt, command);
+			remove_or_refuse_using_clause(stmt, command);
 	}
 }

@@ -20,13 +20,13 @@
 #include "utils/lsyscache.h"
 
 /* Why existing rows cannot have the value that a local table would give them. */
-typedef enum FillObstacle
+typedef enum BackfillObstacle
 {
 	OBSTACLE_PER_ROW,
 	OBSTACLE_GENERATED,
 	OBSTACLE_NULLABLE,
 	OBSTACLE_SHAPE
-} FillObstacle;
+} BackfillObstacle;
 
 static const struct
 {
@@ -53,7 +53,7 @@ static const struct
 };
 
 static void
-refuse_if_table_has_rows(const HtableMigration *migration, AttrNumber attnum, FillObstacle obstacle)
+refuse_if_table_has_rows(const HtableMigration *migration, AttrNumber attnum, BackfillObstacle obstacle)
 {
 	if (htable_migration_has_rows(migration))
 		ereport(ERROR,
@@ -67,7 +67,7 @@ refuse_if_table_has_rows(const HtableMigration *migration, AttrNumber attnum, Fi
 
 /* Reports that existing rows cannot get an added column's default: as an error, a warning or a notice. */
 static void
-report_unfilled_column(const HtableMigration *migration, AttrNumber attnum, FillObstacle obstacle)
+report_default_not_applied(const HtableMigration *migration, AttrNumber attnum, BackfillObstacle obstacle)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *relname = RelationGetRelationName(migration->rel);
@@ -91,7 +91,7 @@ report_unfilled_column(const HtableMigration *migration, AttrNumber attnum, Fill
 }
 
 bool
-htable_migrate_set_missing(Oid relid, const HtableColumn *column, Datum value)
+htable_migrate_set_missing_option(Oid relid, const HtableColumn *column, Datum value)
 {
 	StringInfoData buffer;
 	rc_bytes	bytes;
@@ -113,7 +113,7 @@ htable_migrate_set_missing(Oid relid, const HtableColumn *column, Datum value)
  * a default gets a NULL cast to the domain, so that evaluating it checks the domain's constraints.
  */
 static Node *
-initial_default(Form_pg_attribute att, const ColumnDef *definition, bool checks_null)
+default_given_in_add_column(Form_pg_attribute att, const ColumnDef *definition, bool checks_null)
 {
 	Node	   *value;
 
@@ -131,7 +131,7 @@ initial_default(Form_pg_attribute att, const ColumnDef *definition, bool checks_
 
 /* Stores an added column's constant default in its option `missing`, or reports why that is not possible. */
 static void
-set_default_as_missing(HtableMigration *migration, AttrNumber attnum, Datum value)
+store_default_in_missing_option(HtableMigration *migration, AttrNumber attnum, Datum value)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	const HtableMapping *mapping = migration->redeclares ? htable_mapping_try(relid) : htable_mapping_make(relid);
@@ -139,17 +139,17 @@ set_default_as_missing(HtableMigration *migration, AttrNumber attnum, Datum valu
 	if (mapping == NULL)
 		return;
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
-		report_unfilled_column(migration, attnum, OBSTACLE_SHAPE);
+		report_default_not_applied(migration, attnum, OBSTACLE_SHAPE);
 	else if (!mapping->columns[attnum - 1]->not_null)
-		report_unfilled_column(migration, attnum, OBSTACLE_NULLABLE);
-	else if (!htable_migrate_set_missing(relid, mapping->columns[attnum - 1], value) && !migration->redeclares)
+		report_default_not_applied(migration, attnum, OBSTACLE_NULLABLE);
+	else if (!htable_migrate_set_missing_option(relid, mapping->columns[attnum - 1], value) && !migration->redeclares)
 	{
 		/*
 		 * Encoding "phoenix" stores an empty string as NULL.  Encoding "text" keeps it, and has the same
 		 * bytes otherwise.
 		 */
 		htable_migrate_set_option(relid, attnum, "encoding", "text");
-		htable_migrate_set_missing(relid, htable_mapping_make(relid)->columns[attnum - 1], value);
+		htable_migrate_set_missing_option(relid, htable_mapping_make(relid)->columns[attnum - 1], value);
 	}
 }
 
@@ -166,17 +166,17 @@ htable_migrate_apply_default(HtableMigration *migration, AttrNumber attnum, cons
 		return;
 	if (definition->generated != '\0' || definition->identity != '\0')
 	{
-		report_unfilled_column(migration, attnum,
-							   definition->generated != '\0' ? OBSTACLE_GENERATED : OBSTACLE_PER_ROW);
+		report_default_not_applied(migration, attnum,
+								   definition->generated != '\0' ? OBSTACLE_GENERATED : OBSTACLE_PER_ROW);
 		return;
 	}
-	expression = initial_default(att, definition, !migration->redeclares);
+	expression = default_given_in_add_column(att, definition, !migration->redeclares);
 	if (expression == NULL)
 		return;
 	expression = (Node *) expression_planner((Expr *) expression);
 	if (contain_volatile_functions(expression))
 	{
-		report_unfilled_column(migration, attnum, OBSTACLE_PER_ROW);
+		report_default_not_applied(migration, attnum, OBSTACLE_PER_ROW);
 		return;
 	}
 
@@ -187,12 +187,12 @@ htable_migrate_apply_default(HtableMigration *migration, AttrNumber attnum, cons
 	value = ExecEvalExprSwitchContext(ExecPrepareExpr((Expr *) expression, estate),
 									  GetPerTupleExprContext(estate), &is_null);
 	if (!is_null)
-		set_default_as_missing(migration, attnum, value);
+		store_default_in_missing_option(migration, attnum, value);
 	FreeExecutorState(estate);
 }
 
 void
-htable_migrate_warn_of_default(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
+htable_warn_default_not_applied(HtableMigration *migration, AttrNumber attnum, const ColumnDef *definition)
 {
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 
@@ -210,7 +210,7 @@ htable_migrate_warn_of_default(HtableMigration *migration, AttrNumber attnum, co
 /* ---- SET EXPRESSION, DROP NOT NULL ---- */
 
 void
-htable_migrate_set_expression(HtableMigration *migration, AttrNumber attnum)
+htable_migrate_check_set_expression(HtableMigration *migration, AttrNumber attnum)
 {
 	/* A virtual column's values change immediately, so have its NOT NULL constraint verified again. */
 	if (compat_attribute_is_virtual(htable_migration_attribute(migration, attnum)))
@@ -225,7 +225,7 @@ htable_migrate_set_expression(HtableMigration *migration, AttrNumber attnum)
 }
 
 void
-htable_migrate_nullable_columns(HtableMigration *migration)
+htable_clear_missing_if_nullable(HtableMigration *migration)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 
@@ -235,10 +235,10 @@ htable_migrate_nullable_columns(HtableMigration *migration)
 		const char *name = NameStr(att->attname);
 
 		if (!migration->before[attnum - 1].not_null || att->attnotnull || compat_attribute_is_virtual(att) ||
-			htable_migration_is_redeclared(migration, attnum) ||
+			htable_column_is_only_reinterpreted(migration, attnum) ||
 			htable_migrate_option(relid, attnum, "missing") == NULL)
 			continue;
-		if (htable_migration_lacks_cell(migration, attnum))
+		if (htable_migration_any_row_lacks_cell(migration, attnum))
 			ereport(ERROR,
 					(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 					 errmsg("cannot allow NULL in column \"%s\" of foreign table \"%s\"",
