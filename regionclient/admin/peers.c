@@ -143,7 +143,7 @@ put_cluster_key_prefix(rc_buf *out, const char *quorum)
 		if (*p != ' ')
 			rc_buf_put_u8(out, (uint8_t) *p);
 	}
-	rc_buf_put(out, ":" RC_PEER_ZNODES, strlen(":" RC_PEER_ZNODES));
+	rc_buf_put(out, ":" RC_PEER_PARENT_ZNODE, strlen(":" RC_PEER_PARENT_ZNODE));
 }
 
 static const char *
@@ -436,8 +436,8 @@ rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed)
 static bool
 is_sink(const peer_config *config)
 {
-	return (config->clusterkey != NULL && strstr(config->clusterkey, ":" RC_PEER_ZNODES) != NULL) ||
-		strstr(find_note(config, CLUSTER_NOTE), ":" RC_PEER_ZNODES) != NULL;
+	return (config->clusterkey != NULL && strstr(config->clusterkey, ":" RC_PEER_PARENT_ZNODE) != NULL) ||
+		strstr(find_note(config, CLUSTER_NOTE), ":" RC_PEER_PARENT_ZNODE) != NULL;
 }
 
 const char *
@@ -552,7 +552,7 @@ rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_erro
 	{
 		rc_quorum_init(&admin->quorum, admin->client);
 		admin->abandon = end_announcement;
-		snprintf(parent, sizeof(parent), RC_PEER_ZNODES "%s", peer->id);
+		snprintf(parent, sizeof(parent), RC_PEER_PARENT_ZNODE "%s", peer->id);
 		status = rc_quorum_announce(&admin->quorum, parent, there ? format_sink_name(peer, sink) : "", err);
 	}
 	while (status == RC_OK && (status = rc_quorum_poll(&admin->quorum, NULL, err)) == RC_AGAIN)

@@ -27,9 +27,9 @@ ask_status(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error
 		return rc_admin_unanswered(admin, status);
 	for (size_t i = 0; i < n && status == RC_OK; i++)
 	{
-		status = rc_backlog_take_status(watches[i], admin->call->response.message,
-										rc_capabilities_have(&admin->can, RC_CAN_CLAIM_IN_PROCEDURE),
-										rc_client_now(admin->client), err);
+		status = rc_backlog_apply_cluster_status(watches[i], admin->call->response.message,
+												 rc_capabilities_have(&admin->can, RC_CAN_CLAIM_IN_PROCEDURE),
+												 rc_client_now(admin->client), err);
 		if (rc_backlog_wants_procedures(watches[i]))
 			next = ADMIN_PROCEDURES;
 	}
@@ -46,7 +46,7 @@ ask_procedures(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_e
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
 	for (size_t i = 0; i < n && status == RC_OK; i++)
-		status = rc_backlog_take_procedures(watches[i], admin->call->response.message, err);
+		status = rc_backlog_apply_procedure_list(watches[i], admin->call->response.message, err);
 	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
 }
 

@@ -156,7 +156,7 @@ decompress_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *out, r
 }
 
 rc_status
-rc_avro_codec_run(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *out, rc_error *err)
+rc_avro_codec_decompress(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *out, rc_error *err)
 {
 	rc_status	status;
 
@@ -196,5 +196,5 @@ rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err)
 			return RC_OK;
 		}
 	}
-	return rc_avro_error_naming(err, RC_UNSUPPORTED, "Avro codec \"%s\" is not supported", name);
+	return rc_avro_set_error_with_name(err, RC_UNSUPPORTED, "Avro codec \"%s\" is not supported", name);
 }

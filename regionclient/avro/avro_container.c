@@ -132,7 +132,7 @@ read_varint(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
 	{
 		uint8_t		byte = *consume(input, 1).data;
 
-		if (file->shift == RC_AVRO_LAST_SHIFT && byte > 1)
+		if (file->shift == RC_AVRO_VARINT_MAX_SHIFT && byte > 1)
 			return damaged(err, "a number has more than 64 bits");
 		file->bits |= (uint64_t) (byte & 0x7F) << file->shift;
 		file->shift += 7;
@@ -317,7 +317,7 @@ decompress_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
 	rc_status	status = RC_OK;
 
 	if (file->count > 0 || file->run_size > 0)
-		status = rc_avro_codec_run(&file->codec, &file->block_data, file->limit, &file->plain, err);
+		status = rc_avro_codec_decompress(&file->codec, &file->block_data, file->limit, &file->plain, err);
 	if (status != RC_OK)
 		return status;
 	block->count = file->count;

@@ -37,7 +37,7 @@ read_long(rc_avro_cursor *cursor)
 	{
 		uint8_t		byte = *at++;
 
-		if (shift == RC_AVRO_LAST_SHIFT && byte > 1)
+		if (shift == RC_AVRO_VARINT_MAX_SHIFT && byte > 1)
 		{
 			fail(cursor, RC_FILE_DAMAGED, "a number has more than 64 bits");
 			return 0;

@@ -8,7 +8,7 @@
 #include "regionclient/base/bytes.h"
 
 /* Bit shift of a varint's tenth and last byte, which may contribute only one bit. */
-#define RC_AVRO_LAST_SHIFT	63
+#define RC_AVRO_VARINT_MAX_SHIFT	63
 
 static inline int64_t
 rc_avro_unzigzag(uint64_t bits)
@@ -21,7 +21,7 @@ rc_avro_unzigzag(uint64_t bits)
 extern void rc_avro_schema_set_calendar(rc_avro_schema *schema, rc_avro_calendar calendar);
 
 /* Fills in err from a printf format, whose single "%s" receives `name`, truncated and reduced to ASCII. */
-extern rc_status rc_avro_error_naming(rc_error *err, rc_status status, const char *format, rc_bytes name);
+extern rc_status rc_avro_set_error_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name);
 
 /* ---- avro_codecs.c ---- */
 
@@ -37,7 +37,8 @@ typedef struct rc_avro_codec
  * Replaces *data by its decompressed bytes, which may be stored in `out`.  After RC_INTERRUPTED, repeat the call to
  * continue.  Other statuses: RC_FILE_DAMAGED, RC_FILE_TOO_LARGE, RC_NO_MEMORY.
  */
-extern rc_status rc_avro_codec_run(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_buf *out, rc_error *err);
+extern rc_status rc_avro_codec_decompress(rc_avro_codec *codec, rc_bytes *data, size_t limit,
+										  rc_buf *out, rc_error *err);
 
 /* Finds a codec by its name.  Status: RC_UNSUPPORTED. */
 extern rc_status rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err);

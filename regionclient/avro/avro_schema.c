@@ -118,7 +118,7 @@ allocate(schema_parser *p, size_t size)
 }
 
 rc_status
-rc_avro_error_naming(rc_error *err, rc_status status, const char *format, rc_bytes name)
+rc_avro_set_error_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name)
 {
 	char		shown[MAX_NAME_IN_MESSAGE + 1] = "";
 
@@ -130,7 +130,7 @@ rc_avro_error_naming(rc_error *err, rc_status status, const char *format, rc_byt
 static void *
 invalid(schema_parser *p, const char *format, rc_bytes name)
 {
-	p->status = rc_avro_error_naming(p->err, RC_INVALID, format, name);
+	p->status = rc_avro_set_error_with_name(p->err, RC_INVALID, format, name);
 	return NULL;
 }
 
@@ -149,7 +149,7 @@ is_text(const rc_json_node *node, const char *text)
 static const rc_json_node *
 required_member(schema_parser *p, const rc_json_node *object, const char *name, rc_json_node_kind kind)
 {
-	const rc_json_node *node = rc_json_member(object, name);
+	const rc_json_node *node = rc_json_find_member(object, name);
 
 	return node != NULL && node->kind == kind ? node : invalid_attribute(p, name);
 }
@@ -207,7 +207,7 @@ static bool
 define_named_type(schema_parser *p, const rc_json_node *object, const rc_avro_type *type, rc_bytes *space)
 {
 	const rc_json_node *given = required_member(p, object, "name", RC_JSON_STRING);
-	const rc_json_node *own = rc_json_member(object, "namespace");
+	const rc_json_node *own = rc_json_find_member(object, "namespace");
 	full_name	name;
 	named_type **link;
 
@@ -251,8 +251,8 @@ type_named(schema_parser *p, rc_bytes name, rc_bytes space)
 static bool
 parse_decimal(const rc_json_node *object, rc_avro_type *type)
 {
-	const rc_json_node *given_scale = rc_json_member(object, "scale");
-	int32_t		precision = number_of(rc_json_member(object, "precision"));
+	const rc_json_node *given_scale = rc_json_find_member(object, "scale");
+	int32_t		precision = number_of(rc_json_find_member(object, "precision"));
 	int32_t		scale = given_scale == NULL ? 0 : number_of(given_scale);
 
 	if (precision < 1 || scale < 0 || scale > precision)
@@ -267,7 +267,7 @@ parse_decimal(const rc_json_node *object, rc_avro_type *type)
 static void
 parse_logical_type(const rc_json_node *object, rc_avro_type *type)
 {
-	const rc_json_node *name = rc_json_member(object, "logicalType");
+	const rc_json_node *name = rc_json_find_member(object, "logicalType");
 
 	for (size_t i = 0; i < LENGTH_OF(logical_types); i++)
 	{
@@ -298,7 +298,7 @@ allocate_parts(schema_parser *p, rc_avro_type *type, int32_t count)
 static const rc_avro_type *
 parse_attribute(schema_parser *p, const rc_json_node *object, const char *name, rc_bytes space)
 {
-	const rc_json_node *node = rc_json_member(object, name);
+	const rc_json_node *node = rc_json_find_member(object, name);
 
 	return node != NULL ? parse_type(p, node, space) : invalid_attribute(p, name);
 }
@@ -306,8 +306,8 @@ parse_attribute(schema_parser *p, const rc_json_node *object, const char *name, 
 static bool
 has_alias_or_default(const rc_json_node *field)
 {
-	const rc_json_node *aliases = rc_json_member(field, "aliases");
-	const rc_json_node *value = rc_json_member(field, "default");
+	const rc_json_node *aliases = rc_json_find_member(field, "aliases");
+	const rc_json_node *value = rc_json_find_member(field, "default");
 
 	return (aliases != NULL && aliases->count > 0) ||
 		(value != NULL && !(value->kind == RC_JSON_WORD && rc_bytes_equal(value->text, rc_bytes_cstr("null"))));
@@ -360,7 +360,7 @@ parse_attributes(schema_parser *p, const rc_json_node *object, rc_avro_type *typ
 		case RC_AVRO_ENUM:
 			return define_named_type(p, object, type, &space) && parse_symbols(p, object, type);
 		case RC_AVRO_FIXED:
-			type->size = number_of(rc_json_member(object, "size"));
+			type->size = number_of(rc_json_find_member(object, "size"));
 			return type->size >= 0 ? define_named_type(p, object, type, &space) : invalid_attribute(p, "size") != NULL;
 		case RC_AVRO_ARRAY:
 		case RC_AVRO_MAP:
@@ -375,7 +375,7 @@ parse_attributes(schema_parser *p, const rc_json_node *object, rc_avro_type *typ
 static const rc_avro_type *
 parse_object(schema_parser *p, const rc_json_node *object, rc_bytes space)
 {
-	const rc_json_node *name = rc_json_member(object, "type");
+	const rc_json_node *name = rc_json_find_member(object, "type");
 	size_t		kind = 0;
 	rc_avro_type *type;
 

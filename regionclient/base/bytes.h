@@ -229,7 +229,7 @@ rc_reader_u64(rc_reader *r)
 
 /* Consumes the string `word` and returns true if the input continues with it. */
 static inline bool
-rc_reader_accept(rc_reader *r, const char *word)
+rc_reader_skip_if_next(rc_reader *r, const char *word)
 {
 	size_t		len = strlen(word);
 

@@ -47,13 +47,13 @@ record_answer(rc_link *link, rc_call *call)
 }
 
 rc_status
-rc_detect_send(rc_link *link, rc_capability wanted, const rc_region *region, const rc_cell *cell,
-			   int64_t expires, int64_t deadline, rc_call **call, rc_error *err)
+rc_detect_send_probe(rc_link *link, rc_capability wanted, const rc_region *region, const rc_cell *cell,
+					 int64_t expires, int64_t deadline, rc_call **call, rc_error *err)
 {
 	rc_client  *client = region->server->client;
 	rc_capabilities *can = rc_link_capabilities(link);
 	rc_request	request = {.method = "Multi",.kind = RC_WAIT_WRITE,.region = region->name,.deadline = deadline};
-	rc_capability probe = rc_detection_next(can, wanted);
+	rc_capability probe = rc_detection_next_probe(can, wanted);
 	uint64_t	nonce_group;
 	rc_buf		message;
 	rc_status	status;
@@ -64,7 +64,7 @@ rc_detect_send(rc_link *link, rc_capability wanted, const rc_region *region, con
 	nonce_group = (uint64_t) rc_client_random(client) << 32;
 	nonce_group |= rc_client_random(client);
 	rc_buf_init(&message, &client->host);
-	rc_detection_put(&message, probe, region->name, cell, nonce_group);
+	rc_detection_put_probe(&message, probe, region->name, cell, nonce_group);
 	request.packed = rc_bytes_of(message.data, message.len);
 	status = message.failed ? rc_no_memory(err) :
 		rc_link_send(link, &request, expires, call, err);
@@ -204,8 +204,8 @@ visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 	status = rc_link_get(query->client, region->server->name.host, region->server->name.port, RC_CLIENT_SERVICE,
 						 &link, err);
 	if (status == RC_OK)
-		status = rc_detect_send(link, query->capability, region, &cell, rc_retry_call_expires(&query->retry),
-								rc_retry_deadline(&query->retry), &probe->call, err);
+		status = rc_detect_send_probe(link, query->capability, region, &cell, rc_retry_call_expires(&query->retry),
+									  rc_retry_deadline(&query->retry), &probe->call, err);
 	if (status != RC_OK)
 		return count_failure(query, region, err, err);
 	if (probe->call != NULL)

@@ -36,7 +36,7 @@ end_prefetch(rc_prefetch *prefetch)
 	*at = prefetch->next;
 	rc_metascan_end(prefetch->scan);
 	prefetch->scan = NULL;
-	rc_shared_cache_release(prefetch->client, rc_buf_bytes(&prefetch->table));
+	rc_shared_cache_release_claim(prefetch->client, rc_buf_bytes(&prefetch->table));
 }
 
 void

@@ -565,7 +565,7 @@ rc_shared_cache_claim(rc_client *client, rc_bytes table)
 }
 
 void
-rc_shared_cache_release(rc_client *client, rc_bytes table)
+rc_shared_cache_release_claim(rc_client *client, rc_bytes table)
 {
 	table_view	v;
 	claim	   *c;

@@ -39,6 +39,6 @@ extern void rc_shared_cache_doubt(const rc_server *server);
  * so.  A claim that is not released expires after a second.
  */
 extern bool rc_shared_cache_claim(rc_client *client, rc_bytes table);
-extern void rc_shared_cache_release(rc_client *client, rc_bytes table);
+extern void rc_shared_cache_release_claim(rc_client *client, rc_bytes table);
 
 #endif							/* RC_SHARED_CACHE_H */

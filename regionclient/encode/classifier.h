@@ -26,11 +26,11 @@ typedef struct rc_value_set
 	rc_name_kind name;
 } rc_value_set;
 
-extern size_t rc_values_count(const rc_value_set *set, bool (*test) (rc_bytes));
-extern bool rc_values_all(const rc_value_set *set, bool (*test) (rc_bytes));
+extern size_t rc_values_count_matching(const rc_value_set *set, bool (*test) (rc_bytes));
+extern bool rc_values_all_match(const rc_value_set *set, bool (*test) (rc_bytes));
 
 /* Classifies 64-bit integers as plain integers or as epoch milliseconds. */
-extern void rc_classify_longs(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_class *found);
+extern void rc_classify_int64_or_epoch_ms(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_class *found);
 
 extern void rc_classify_binary(const rc_value_set *set, rc_value_class *found);
 extern void rc_classify_text(const rc_value_set *set, rc_value_class *found);

@@ -72,7 +72,7 @@ kind_of_name(rc_bytes name, bool *is_version)
 /* ---- sets of values ---- */
 
 size_t
-rc_values_count(const rc_value_set *set, bool (*test) (rc_bytes))
+rc_values_count_matching(const rc_value_set *set, bool (*test) (rc_bytes))
 {
 	size_t		count = 0;
 
@@ -82,7 +82,7 @@ rc_values_count(const rc_value_set *set, bool (*test) (rc_bytes))
 }
 
 bool
-rc_values_all(const rc_value_set *set, bool (*test) (rc_bytes))
+rc_values_all_match(const rc_value_set *set, bool (*test) (rc_bytes))
 {
 	for (size_t i = 0; i < set->n; i++)
 		if (!test(set->values[i]))
@@ -154,7 +154,7 @@ is_text(rc_bytes value)
  * day.
  */
 void
-rc_classify_longs(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_class *found)
+rc_classify_int64_or_epoch_ms(const rc_value_set *set, int64_t (*read) (rc_bytes), rc_value_class *found)
 {
 	int64_t		least = INT64_MAX;
 	int64_t		greatest = INT64_MIN;
@@ -191,7 +191,7 @@ rc_classify(rc_bytes *values, size_t n, rc_bytes name)
 		return found;
 	set = distinct_values(values, n);
 	set.name = kind_of_name(name, &is_version);
-	found.form = rc_values_all(&set, is_text) ? RC_FORM_TEXT : RC_FORM_BINARY;
+	found.form = rc_values_all_match(&set, is_text) ? RC_FORM_TEXT : RC_FORM_BINARY;
 	null = remove_null(&set, found.form == RC_FORM_TEXT);
 	if (set.n == 0)
 		return found;

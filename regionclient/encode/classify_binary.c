@@ -278,8 +278,8 @@ are_measurements(const rc_value_set *set)
 static bool
 are_floats(const rc_value_set *set)
 {
-	size_t		plausible = rc_values_count(set, is_plausible_float);
-	size_t		others = set->n - plausible - rc_values_count(set, is_special_float);
+	size_t		plausible = rc_values_count_matching(set, is_plausible_float);
+	size_t		others = set->n - plausible - rc_values_count_matching(set, is_special_float);
 
 	/* Outliers may be huge or tiny, but a small integer means that the column mixes types. */
 	for (size_t i = 0; i < set->n; i++)
@@ -290,45 +290,45 @@ are_floats(const rc_value_set *set)
 	/* 2.0 alone may be the integer 2^30 or 2^62. */
 	if (plausible == 1 && magnitude_of(floats_of_one_sign(set).values[0]) == 2)
 		return false;
-	if (rc_values_count(set, is_very_round) >= plausible ||
-		(plausible >= MIN_VALUES_STRONG_TEST && rc_values_count(set, is_round) * 4 >= plausible * 3))
+	if (rc_values_count_matching(set, is_very_round) >= plausible ||
+		(plausible >= MIN_VALUES_STRONG_TEST && rc_values_count_matching(set, is_round) * 4 >= plausible * 3))
 		return true;
-	return rc_values_count(set, is_word) * 2 < set->n && are_measurements(set);
+	return rc_values_count_matching(set, is_word) * 2 < set->n && are_measurements(set);
 }
 
 static bool
 are_integers(const rc_value_set *set)
 {
-	size_t		n = set->n - rc_values_count(set, is_integer_limit);
-	size_t		moderate = rc_values_count(set, is_moderate_integer);
+	size_t		n = set->n - rc_values_count_matching(set, is_integer_limit);
+	size_t		moderate = rc_values_count_matching(set, is_moderate_integer);
 	uint8_t		first = set->values[0].data[0];
 
-	if (set->width > 2 && rc_values_all(set, is_special_float))
+	if (set->width > 2 && rc_values_all_match(set, is_special_float))
 		return false;
-	if (rc_values_count(set, is_small_integer) == n)
+	if (rc_values_count_matching(set, is_small_integer) == n)
 		return true;
 	/* Protobuf records often begin with the tag 0x08 or 0x0A, and private IPv4 addresses with 0x0A. */
 	if (share_prefix(set, 1) && (first == 0x08 || first == 0x0A))
 		return false;
 	if (set->width == 2)
 		return moderate > 0;
-	if (n < MIN_VALUES_STRONG_TEST || rc_values_count(set, is_hugely_negative) > 0 ||
-		rc_values_count(set, is_round) * 2 > n || rc_values_count(set, is_word) * 2 > n)
+	if (n < MIN_VALUES_STRONG_TEST || rc_values_count_matching(set, is_hugely_negative) > 0 ||
+		rc_values_count_matching(set, is_round) * 2 > n || rc_values_count_matching(set, is_word) * 2 > n)
 		return false;
 	if (moderate == n)
 		return true;
 	/* Large integers may also look like plausible floats, but not more often than by chance. */
-	return n >= MIN_VALUES_WEAK_TEST && (moderate * 8 >= n || rc_values_all(set, is_recent_second)) &&
-		rc_values_count(set, is_plausible_float) * 3 <= (n - moderate) * 2;
+	return n >= MIN_VALUES_WEAK_TEST && (moderate * 8 >= n || rc_values_all_match(set, is_recent_second)) &&
+		rc_values_count_matching(set, is_plausible_float) * 3 <= (n - moderate) * 2;
 }
 
 static bool
 are_decimals(const rc_value_set *set)
 {
-	if (!rc_values_all(set, is_decimal) || rc_values_count(set, is_integer_and_string) * 4 > set->n * 3)
+	if (!rc_values_all_match(set, is_decimal) || rc_values_count_matching(set, is_integer_and_string) * 4 > set->n * 3)
 		return false;
 	if (!share_prefix(set, SCALE_BYTES))
-		return set->width < 8 && !rc_values_all(set, has_length_prefix);
+		return set->width < 8 && !rc_values_all_match(set, has_length_prefix);
 	/* Records of Confluent's serializers begin with a zero byte and a schema id, and so resemble a decimal. */
 	return scale_of(set->values[0]) != 0 || (set->width != 8 && !share_prefix(set, SCALE_BYTES + 1));
 }
@@ -370,7 +370,7 @@ classify_ordered(const rc_value_set *set, rc_value_class *found)
 			(header != kinds[i].header && header + kinds[i].header != 0xFF))
 			continue;
 		if ((kinds[i].type == RC_VALUE_FLOAT || kinds[i].type == RC_VALUE_DOUBLE) &&
-			!rc_values_all(set, is_ordered_float))
+			!rc_values_all_match(set, is_ordered_float))
 			return false;
 		found->type = kinds[i].type;
 		found->form = header == kinds[i].header ? RC_FORM_ORDERED : RC_FORM_ORDERED_DESCENDING;
@@ -403,7 +403,7 @@ candidate_types_hint(const rc_value_set *set)
 		case 16:
 			return "binary uuid?";
 		default:
-			return set->n > 1 && rc_values_all(set, is_ordered) ? "encoding ordered?" : NULL;
+			return set->n > 1 && rc_values_all_match(set, is_ordered) ? "encoding ordered?" : NULL;
 	}
 }
 
@@ -412,12 +412,13 @@ classify_eight_bytes(const rc_value_set *set, rc_value_class *found)
 {
 	if (are_decimals(set))
 		found->doubt = "binary bigint or numeric?";
-	else if (set->name != RC_NAME_TIME && rc_values_all(set, is_integer_pair) && scale_of(set->values[set->n / 2]) > 0)
+	else if (set->name != RC_NAME_TIME && rc_values_all_match(set, is_integer_pair) &&
+			 scale_of(set->values[set->n / 2]) > 0)
 		found->doubt = "binary bigint, or two integers?";
 	else if (are_floats(set))
 		found->type = RC_VALUE_DOUBLE;
 	else if (are_integers(set))
-		rc_classify_longs(set, integer_of, found);
+		rc_classify_int64_or_epoch_ms(set, integer_of, found);
 }
 
 void
@@ -425,9 +426,9 @@ rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 {
 	if (classify_ordered(set, found))
 		return;
-	if (rc_values_all(set, is_zero))
+	if (rc_values_all_match(set, is_zero))
 		found->type = RC_VALUE_UNKNOWN;
-	else if (rc_values_all(set, is_boolean))
+	else if (rc_values_all_match(set, is_boolean))
 		found->type = RC_VALUE_BOOLEAN;
 	else if (set->width == 2 && are_integers(set))
 		found->type = RC_VALUE_INT16;
@@ -435,7 +436,7 @@ rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 		found->type = are_floats(set) ? RC_VALUE_FLOAT : are_integers(set) ? RC_VALUE_INT32 : RC_VALUE_UNKNOWN;
 	else if (set->width == 8)
 		classify_eight_bytes(set, found);
-	else if (set->n >= MIN_VALUES_STRONG_TEST && rc_values_all(set, is_uuid) && !share_prefix(set, 7))
+	else if (set->n >= MIN_VALUES_STRONG_TEST && rc_values_all_match(set, is_uuid) && !share_prefix(set, 7))
 		found->type = RC_VALUE_UUID;
 	else if (are_decimals(set))
 		found->type = RC_VALUE_DECIMAL;

@@ -187,14 +187,14 @@ classify_numbers(const rc_value_set *set, rc_value_class *found)
 {
 	bool		fills_width = set->width >= MIN_CODE_DIGITS && set->values[0].data[0] == '1' &&
 		set->values[set->n - 1].data[0] == '9';
-	bool		are_longs = rc_values_all(set, is_long);
+	bool		are_longs = rc_values_all_match(set, is_long);
 
 	if (set->name == RC_NAME_CODE ||
-		(are_longs ? fills_width && set->name != RC_NAME_NUMBER : rc_values_count(set, has_fraction) == 0))
+		(are_longs ? fills_width && set->name != RC_NAME_NUMBER : rc_values_count_matching(set, has_fraction) == 0))
 		found->doubt = "codes or numbers?";
 	else if (are_longs)
 	{
-		rc_classify_longs(set, integer_of, found);
+		rc_classify_int64_or_epoch_ms(set, integer_of, found);
 		set_class(found, found->type, found->is_epoch ? "epoch_milliseconds" : "canonical");
 	}
 	else if (may_be_versions(set))
@@ -297,7 +297,7 @@ classify_times(const rc_value_set *set, rc_value_class *found)
 		else if (strcmp(other.format, found->format) != 0)
 			found->format[0] = '\0';
 	}
-	if (found->type == RC_VALUE_LOCAL_TIME && found->format[0] == '\0' && rc_values_all(set, is_canonical_time))
+	if (found->type == RC_VALUE_LOCAL_TIME && found->format[0] == '\0' && rc_values_all_match(set, is_canonical_time))
 		set_class(found, RC_VALUE_LOCAL_TIME, "canonical");
 }
 
@@ -330,19 +330,19 @@ has_brackets(rc_bytes value)
 void
 rc_classify_text(const rc_value_set *set, rc_value_class *found)
 {
-	if (rc_values_all(set, is_boolean))
+	if (rc_values_all_match(set, is_boolean))
 		set_class(found, RC_VALUE_BOOLEAN, "canonical");
-	else if (rc_values_all(set, is_uuid))
+	else if (rc_values_all_match(set, is_uuid))
 		set_class(found, RC_VALUE_UUID, "canonical");
-	else if (rc_values_all(set, has_brackets))
+	else if (rc_values_all_match(set, has_brackets))
 		set_class(found, RC_VALUE_JSON, "");
-	else if (rc_values_all(set, is_date))
+	else if (rc_values_all_match(set, is_date))
 		set_class(found, RC_VALUE_DATE, "YYYY-MM-DD");
-	else if (set->name == RC_NAME_TIME && rc_values_all(set, is_compact_date))
+	else if (set->name == RC_NAME_TIME && rc_values_all_match(set, is_compact_date))
 		set_class(found, RC_VALUE_DATE, "YYYYMMDD");
-	else if (rc_values_all(set, is_decimal))
+	else if (rc_values_all_match(set, is_decimal))
 		classify_numbers(set, found);
-	else if (rc_values_all(set, is_java_double) && rc_values_count(set, has_fraction) > 0)
+	else if (rc_values_all_match(set, is_java_double) && rc_values_count_matching(set, has_fraction) > 0)
 		set_class(found, RC_VALUE_DOUBLE, "");
 	else
 		classify_times(set, found);

@@ -167,7 +167,7 @@ rc_link_fail(rc_link *link, const rc_error *err)
 	link->state = LINK_DEAD;
 	rc_login_end(link);
 	rc_client_fd_close(link->client, &link->source);
-	rc_link_retire(link);
+	rc_link_unregister(link);
 	while (link->calls != NULL)
 		rc_link_fail_call(link, link->calls, err);
 }

@@ -82,7 +82,7 @@ extern void rc_link_begin(rc_link *link);
 /* Register a new connection, move one to the busy list, and unregister a closed one. */
 extern void rc_link_add(rc_link *link);
 extern void rc_link_set_busy(rc_link *link);
-extern void rc_link_retire(rc_link *link);
+extern void rc_link_unregister(rc_link *link);
 
 /* Reserves a descriptor for the connection.  Returns RC_OK, RC_AGAIN if it was queued, or RC_NO_DESCRIPTORS. */
 extern rc_status rc_link_take_descriptor(rc_link *link);

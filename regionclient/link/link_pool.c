@@ -56,7 +56,7 @@ rc_link_set_busy(rc_link *link)
 }
 
 void
-rc_link_retire(rc_link *link)
+rc_link_unregister(rc_link *link)
 {
 	rc_link   **at = &link->server->links;
 

@@ -107,7 +107,7 @@ rc_login_expect(rc_client *client, bool soon)
 	if (!rc_login_by_kerberos(client))
 		return;
 	if (soon)
-		rc_tickets_begin(client->login->tickets);
+		rc_tickets_begin_early_login(client->login->tickets);
 	else
 		rc_tickets_cancel_early_login(client->login->tickets);
 }
@@ -116,7 +116,7 @@ void
 rc_login_tick(rc_client *client, int64_t now)
 {
 	if (rc_login_by_kerberos(client))
-		rc_tickets_tick(client->login->tickets, now);
+		rc_tickets_enforce_timeout(client->login->tickets, now);
 }
 
 int64_t
@@ -165,7 +165,7 @@ expect_host(rc_client *client, const char *host, const char *service)
 	char		principal[PRINCIPAL_BUFFER_SIZE];
 
 	server_principal(client, host, service, principal, sizeof(principal));
-	rc_tickets_expect(client->login->tickets, principal);
+	rc_tickets_note_needed_soon(client->login->tickets, principal);
 }
 
 static rc_status
@@ -181,7 +181,7 @@ get_ticket(rc_link *link, rc_ticket *ticket, rc_error *err)
 }
 
 rc_status
-rc_login_negotiate(rc_client *client, const char *host, unsigned *run, rc_buf *token, rc_error *err)
+rc_login_append_http_token(rc_client *client, const char *host, unsigned *run, rc_buf *token, rc_error *err)
 {
 	char		principal[PRINCIPAL_BUFFER_SIZE];
 	rc_ticket	ticket;
@@ -240,7 +240,7 @@ begin_sasl(rc_link *link, rc_error *err)
 static void
 append_clock_skew(const rc_login *login, rc_error *err)
 {
-	int			skew = rc_tickets_skew(login->tickets);
+	int			skew = rc_tickets_clock_skew_secs(login->tickets);
 	size_t		len = strlen(err->message);
 
 	if (skew != 0)
@@ -281,7 +281,7 @@ rc_login_wait_kind(const rc_link *link)
 {
 	if (!rc_login_wants_ticket(link))
 		return RC_WAIT_CONNECT;
-	return rc_tickets_await_others(link->client->login->tickets) ? RC_WAIT_SHARED : RC_WAIT_TICKET;
+	return rc_tickets_is_awaiting_others(link->client->login->tickets) ? RC_WAIT_SHARED : RC_WAIT_TICKET;
 }
 
 void
@@ -301,7 +301,7 @@ rc_login_again(rc_link *link, rc_status status)
 	if ((status != RC_LOGIN_REFUSED && status != RC_NO_TICKET) || link->login_again)
 		return false;
 	server_principal(link->client, link->server->name.host, link->service, principal, sizeof(principal));
-	link->login_again = rc_tickets_refused(link->client->login->tickets, principal);
+	link->login_again = rc_tickets_discard_refused(link->client->login->tickets, principal);
 	link->ticket_run = 0;
 	return link->login_again;
 }

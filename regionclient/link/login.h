@@ -25,7 +25,8 @@ extern void rc_login_expect(rc_client *client, bool soon);
  * Appends the Kerberos token that authenticates an HTTP request to a host.  Returns RC_AGAIN while a ticket is being
  * fetched.  *run is state of the attempt, initially 0.
  */
-extern rc_status rc_login_negotiate(rc_client *client, const char *host, unsigned *run, rc_buf *token, rc_error *err);
+extern rc_status rc_login_append_http_token(rc_client *client, const char *host, unsigned *run,
+											rc_buf *token, rc_error *err);
 
 /* Starts fetching the ticket for a new connection, while TCP connects. */
 extern void rc_login_prepare(struct rc_link *link);

@@ -414,7 +414,7 @@ request_tickets(rc_tickets *tickets, rc_error *err)
 }
 
 void
-rc_tickets_begin(rc_tickets *tickets)
+rc_tickets_begin_early_login(rc_tickets *tickets)
 {
 	rc_error	ignored;
 
@@ -557,7 +557,7 @@ rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticke
 }
 
 void
-rc_tickets_expect(rc_tickets *tickets, const char *service)
+rc_tickets_note_needed_soon(rc_tickets *tickets, const char *service)
 {
 	ticket_entry	   *e = tickets->nentries < MAX_PREFETCHED_TICKETS ? find_or_add_entry(tickets, service) : NULL;
 
@@ -566,7 +566,7 @@ rc_tickets_expect(rc_tickets *tickets, const char *service)
 }
 
 bool
-rc_tickets_refused(rc_tickets *tickets, const char *service)
+rc_tickets_discard_refused(rc_tickets *tickets, const char *service)
 {
 	const ticket_entry *e = find_entry(tickets, service);
 	int64_t		age = e != NULL ? rc_client_now(tickets->client) - e->since : 0;
@@ -578,19 +578,19 @@ rc_tickets_refused(rc_tickets *tickets, const char *service)
 }
 
 int
-rc_tickets_skew(const rc_tickets *tickets)
+rc_tickets_clock_skew_secs(const rc_tickets *tickets)
 {
 	return tickets->skew;
 }
 
 bool
-rc_tickets_await_others(const rc_tickets *tickets)
+rc_tickets_is_awaiting_others(const rc_tickets *tickets)
 {
 	return tickets->shared_deadline != 0;
 }
 
 void
-rc_tickets_tick(rc_tickets *tickets, int64_t now)
+rc_tickets_enforce_timeout(rc_tickets *tickets, int64_t now)
 {
 	rc_helper_tick(&tickets->helper, now);
 }

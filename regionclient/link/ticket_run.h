@@ -29,29 +29,29 @@ extern rc_status rc_tickets_get(rc_tickets *tickets, const char *service, unsign
 								rc_ticket *ticket, rc_error *err);
 
 /* Notes that a ticket for this principal may be needed soon, so that it is fetched along with the next ticket. */
-extern void rc_tickets_expect(rc_tickets *tickets, const char *service);
+extern void rc_tickets_note_needed_soon(rc_tickets *tickets, const char *service);
 
 /*
- * rc_tickets_begin starts the login at the KDC before the first server is known.  rc_tickets_cancel_early_login cancels
- * it if no server has been named yet.
+ * rc_tickets_begin_early_login starts the login at the KDC before the first server is known.
+ * rc_tickets_cancel_early_login cancels it if no server has been named yet.
  */
-extern void rc_tickets_begin(rc_tickets *tickets);
+extern void rc_tickets_begin_early_login(rc_tickets *tickets);
 extern void rc_tickets_cancel_early_login(rc_tickets *tickets);
 
 /*
  * Discards the tickets after a server refused one, which may predate the server's key.  Returns false, and keeps them,
  * if the ticket was fetched just now, since a new one would be no better.
  */
-extern bool rc_tickets_refused(rc_tickets *tickets, const char *service);
+extern bool rc_tickets_discard_refused(rc_tickets *tickets, const char *service);
 
 /* Returns the seconds by which the local clock is behind the KDC's (negative if ahead), or 0 if within tolerance. */
-extern int	rc_tickets_skew(const rc_tickets *tickets);
+extern int	rc_tickets_clock_skew_secs(const rc_tickets *tickets);
 
 /* Returns whether this client is waiting for another client's request to the KDC. */
-extern bool rc_tickets_await_others(const rc_tickets *tickets);
+extern bool rc_tickets_is_awaiting_others(const rc_tickets *tickets);
 
 /* Enforce the timeout of a running htable_ticket, and return when it is due. */
-extern void rc_tickets_tick(rc_tickets *tickets, int64_t now);
+extern void rc_tickets_enforce_timeout(rc_tickets *tickets, int64_t now);
 extern int64_t rc_tickets_next_tick(const rc_tickets *tickets);
 
 /* Parses the output of htable_ticket, modifying the string.  Exported for tests. */

@@ -199,7 +199,7 @@ send_request(rc_region_call *rpc, rc_error *err)
 		return RC_AGAIN;
 	fill_scan(&a->spec, (range_slot *) rpc, &scan);
 	rc_buf_reset(&a->message);
-	rc_aggregation_put(&a->message, rpc->region->name, a->kind, &scan);
+	rc_aggregation_put_request(&a->message, rpc->region->name, a->kind, &scan);
 	request.packed = rc_buf_bytes(&a->message);
 	if (a->message.failed)
 		rc_no_memory(&rpc->failure);
@@ -243,7 +243,7 @@ handle_response(rc_aggregate *a, range_slot *s, rc_error *err)
 	rc_aggregation_answer answer;
 
 	a->stats.bytes += s->rpc.call->size;
-	if (!rc_aggregation_parse(s->rpc.call->response.message, a->kind, &answer))
+	if (!rc_aggregation_parse_response(s->rpc.call->response.message, a->kind, &answer))
 		return rc_region_blame(s->rpc.region, "answer of AggregateService", err);
 	if (answer.any)
 		a->take(a->ctx, answer.value);

@@ -70,7 +70,7 @@ rc_credential_release(rc_credential *credential)
 
 /* Creates the token for an HTTP request.  Hadoop accepts a plain Kerberos token instead of a SPNEGO token. */
 rc_status
-rc_credential_negotiate(rc_credential *credential, const char *principal, rc_buf *token, rc_error *err)
+rc_credential_make_http_token(rc_credential *credential, const char *principal, rc_buf *token, rc_error *err)
 {
 	gss_buffer_desc name = {strlen(principal), (void *) principal};
 	gss_buffer_desc ours = GSS_C_EMPTY_BUFFER;

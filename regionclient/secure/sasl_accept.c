@@ -95,10 +95,11 @@ rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *e
 }
 
 rc_status
-rc_acceptor_protect(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
-					rc_transport **transport, rc_error *err)
+rc_acceptor_add_sasl_transport(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
+							   rc_transport **transport, rc_error *err)
 {
-	rc_transport *above = rc_sasl_adopt(host, *transport, acceptor->context, acceptor->protection, max_unit);
+	rc_transport *above = rc_sasl_transport_from_context(host, *transport, acceptor->context,
+														 acceptor->protection, max_unit);
 
 	if (above == NULL)
 		return rc_no_memory(err);

@@ -422,7 +422,7 @@ find_unit(const sasl *s, rc_bytes *unit, size_t *need, rc_error *err)
 {
 	rc_bytes	have = unread(s);
 	size_t		len = 0;
-	rc_status	status = rc_sasl_unit(have, s->max_received, &len, err);
+	rc_status	status = rc_sasl_read_wrapped_length(have, s->max_received, &len, err);
 
 	*need = status == RC_OK ? 4 + len : 4;
 	if (status != RC_OK || have.len < *need)
@@ -562,7 +562,8 @@ sasl_make(const rc_host *host, size_t max_unit)
 }
 
 rc_transport *
-rc_sasl_adopt(const rc_host *host, rc_transport *below, gss_ctx_id_t context, rc_protection protection, size_t max_unit)
+rc_sasl_transport_from_context(const rc_host *host, rc_transport *below, gss_ctx_id_t context, rc_protection protection,
+							   size_t max_unit)
 {
 	sasl	   *s = sasl_make(host, max_unit);
 

@@ -25,8 +25,8 @@ struct rc_credential
 extern rc_status rc_credential_open(const rc_host *host, rc_bytes exported,
 									rc_credential **credential, rc_error *err);
 extern void rc_credential_release(rc_credential *credential);
-extern rc_status rc_credential_negotiate(rc_credential *credential, const char *principal,
-										 rc_buf *token, rc_error *err);
+extern rc_status rc_credential_make_http_token(rc_credential *credential, const char *principal,
+											   rc_buf *token, rc_error *err);
 
 /* Sets an error whose message is `what`, followed by the Kerberos or GSSAPI text for a failed call. */
 extern rc_status rc_gss_error(rc_error *err, rc_status status, const char *what, OM_uint32 major, OM_uint32 minor);
@@ -37,8 +37,8 @@ extern rc_status rc_sasl_begin(const rc_host *host, rc_transport *below, const r
 							   rc_transport **transport, rc_error *err);
 
 /* Creates a SASL transport for a completed login, taking ownership of `context`.  Returns NULL if out of memory. */
-extern rc_transport *rc_sasl_adopt(const rc_host *host, rc_transport *below, gss_ctx_id_t context,
-								   rc_protection protection, size_t max_unit);
+extern rc_transport *rc_sasl_transport_from_context(const rc_host *host, rc_transport *below, gss_ctx_id_t context,
+													rc_protection protection, size_t max_unit);
 
 /* ----- sasl_accept.c: a server's side of a login ----- */
 
@@ -57,8 +57,8 @@ extern rc_status rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *
 extern rc_status rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *err);
 
 /* Stacks the SASL transport of the completed login on *transport. */
-extern rc_status rc_acceptor_protect(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
-									 rc_transport **transport, rc_error *err);
+extern rc_status rc_acceptor_add_sasl_transport(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
+												rc_transport **transport, rc_error *err);
 extern void rc_acceptor_end(rc_acceptor *acceptor);
 
 /* ----- tls_context.c, tls_transport.c ----- */

@@ -76,7 +76,7 @@ serve_connection(void *arg)
 	connection	   *c = arg;
 	rc_error	err;
 
-	if (rc_sink_serve(c->fd, store_changes, &err) != RC_OK)
+	if (rc_sink_serve_connection(c->fd, store_changes, &err) != RC_OK)
 	{
 		rc_error_set(&err, err.status, "connection from %s: %s", c->host, err.message);
 		send_to_parent(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
@@ -198,7 +198,8 @@ main(int argc, char **argv)
 	set_limit(RLIMIT_DATA, MEMORY_LIMIT);
 	set_limit(RLIMIT_NOFILE, MAX_DESCRIPTORS);
 	set_limit(RLIMIT_CORE, 0);
-	if (rc_sink_prepare(&config, &err) != RC_OK || listen_at(&config.listen, &watched[1], &listeners, &err) != RC_OK)
+	if (rc_sink_load_credentials(&config, &err) != RC_OK ||
+		listen_at(&config.listen, &watched[1], &listeners, &err) != RC_OK)
 	{
 		send_to_parent(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
 		return 1;

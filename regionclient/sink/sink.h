@@ -32,12 +32,12 @@ typedef enum rc_sink_argument
 /* ----- sink_talk.c: one connection ----- */
 
 /* Loads keys and certificates; call it before the first connection.  *config must remain valid. */
-extern rc_status rc_sink_prepare(const rc_sink_config *config, rc_error *err);
+extern rc_status rc_sink_load_credentials(const rc_sink_config *config, rc_error *err);
 
 /*
  * Serves a blocking socket until the connection ends; returns RC_OK for a normal end.  `keep` receives the changes of
  * each call, and returns whether they are safely stored.
  */
-extern rc_status rc_sink_serve(int fd, bool (*keep) (rc_bytes changes), rc_error *err);
+extern rc_status rc_sink_serve_connection(int fd, bool (*keep) (rc_bytes changes), rc_error *err);
 
 #endif							/* RC_SINK_H */

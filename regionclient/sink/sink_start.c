@@ -73,7 +73,7 @@ rc_peer_start_keeper(const char *program, const char *quorum, const char *id, in
 	char	   *argv[] = {"htable_quorum", empty_if_null(quorum), parent, ms, RC_PEER_POSITION, NULL};
 	rc_helper_run run = {.program = program,.argv = argv};
 
-	snprintf(parent, sizeof(parent), RC_PEER_ZNODES "%s", id);
+	snprintf(parent, sizeof(parent), RC_PEER_PARENT_ZNODE "%s", id);
 	snprintf(ms, sizeof(ms), "%d", timeout);
 	return spawn_with_socket(&run, pid, line, err);
 }

@@ -149,7 +149,7 @@ log_in(sink_connection *t, rc_error *err)
 		   (status = rc_acceptor_step(&acceptor, rc_buf_bytes(&t->in), &t->out, err)) == RC_AGAIN)
 		status = send_out(t, err);
 	if (status == RC_OK)
-		status = rc_acceptor_protect(&acceptor, &rc_host_standalone, MAX_CALL_BYTES, &t->transport, err);
+		status = rc_acceptor_add_sasl_transport(&acceptor, &rc_host_standalone, MAX_CALL_BYTES, &t->transport, err);
 	rc_acceptor_end(&acceptor);
 	return status;
 }
@@ -176,12 +176,12 @@ run_handshake(sink_connection *t, rc_error *err)
 		status = receive_frame(t, RC_SASL_MAX_TOKEN, err);
 	if (status != RC_OK)
 		return status;
-	t->wants_master = rc_peer_master_is_wanted(rc_buf_bytes(&t->in));
-	return t->wants_master ? RC_OK : rc_replication_greeting(rc_buf_bytes(&t->in), err);
+	t->wants_master = rc_header_names_master_service(rc_buf_bytes(&t->in));
+	return t->wants_master ? RC_OK : rc_replication_check_header(rc_buf_bytes(&t->in), err);
 }
 
 rc_status
-rc_sink_prepare(const rc_sink_config *given, rc_error *err)
+rc_sink_load_credentials(const rc_sink_config *given, rc_error *err)
 {
 	rc_security files = {.tls_cert = given->tls_cert,.tls_key = given->tls_key};
 	rc_acceptor acceptor;
@@ -215,14 +215,14 @@ answer_call(sink_connection *t, bool (*keep) (rc_bytes changes), rc_error *err)
 	bool		kept;
 
 	if (status == RC_OK)
-		status = rc_replication_call(rc_buf_bytes(&t->in), &id, &t->out, err);
+		status = rc_replication_parse_call(rc_buf_bytes(&t->in), &id, &t->out, err);
 	if (status != RC_OK)
 		return status;
 	rc_buf_free(&t->in);
 	t->transport->ops->trim(t->transport);
 	kept = t->out.len == 0 || keep(rc_buf_bytes(&t->out));
 	rc_buf_reset(&t->out);
-	rc_replication_answer(&t->out, id, kept ? NULL : "PostgreSQL cannot keep these changes at present");
+	rc_replication_put_response(&t->out, id, kept ? NULL : "PostgreSQL cannot keep these changes at present");
 	return send_out(t, err);
 }
 
@@ -237,7 +237,7 @@ answer_as_master(sink_connection *t, rc_error *err)
 }
 
 rc_status
-rc_sink_serve(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
+rc_sink_serve_connection(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
 {
 	static const int on = 1;
 	rc_plain	plain;

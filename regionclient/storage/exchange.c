@@ -158,7 +158,7 @@ on_body(void *ctx, rc_bytes data)
 	{
 		memcpy(transfer->to + transfer->received, data.data, data.len);
 		transfer->received += data.len;
-		rc_transfer_progress(transfer);
+		rc_transfer_record_progress(transfer);
 	}
 	return true;
 }
@@ -261,7 +261,7 @@ append_addresses(rc_storage *storage, rc_origin origin, rc_buf *out, rc_error *e
 }
 
 const char *
-rc_exchange_address(const rc_transfer *transfer, size_t *len)
+rc_exchange_server_address(const rc_transfer *transfer, size_t *len)
 {
 	const rc_dns_entry *resolved = transfer->file->storage->resolved;
 	const char *address = transfer->exchange.origin.host;
@@ -426,7 +426,7 @@ rc_exchange_error(const rc_transfer *transfer, rc_status status, rc_buf *words, 
 }
 
 rc_status
-rc_exchange_status(int code)
+rc_status_from_http_code(int code)
 {
 	switch (code)
 	{

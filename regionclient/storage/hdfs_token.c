@@ -29,11 +29,11 @@ append_base64(rc_buf *out, rc_bytes bytes)
 }
 
 rc_status
-rc_hdfs_token_negotiate(rc_transfer *transfer, rc_error *err)
+rc_hdfs_add_negotiate_header(rc_transfer *transfer, rc_error *err)
 {
 	rc_exchange *exchange = &transfer->exchange;
-	rc_status	status = rc_login_negotiate(transfer->file->storage->client, exchange->origin.host,
-											&transfer->ticket_run, &exchange->text, err);
+	rc_status	status = rc_login_append_http_token(transfer->file->storage->client, exchange->origin.host,
+													&transfer->ticket_run, &exchange->text, err);
 
 	if (status != RC_AGAIN)
 		transfer->ticket_run = 0;
@@ -56,7 +56,7 @@ close_token_transfer(rc_hdfs_state *hdfs)
 }
 
 rc_status
-rc_hdfs_token_need(rc_transfer *transfer, rc_error *err)
+rc_hdfs_ensure_token(rc_transfer *transfer, rc_error *err)
 {
 	rc_hdfs_state *hdfs = &transfer->file->storage->hdfs;
 	rc_status	status = hdfs->token_transfer != NULL ? hdfs->token_transfer->status : RC_OK;
@@ -83,7 +83,7 @@ rc_hdfs_token_need(rc_transfer *transfer, rc_error *err)
 }
 
 void
-rc_hdfs_token_stop(rc_storage *storage)
+rc_hdfs_stop_token_request(rc_storage *storage)
 {
 	if (storage->hdfs.token_transfer != NULL)
 		close_token_transfer(&storage->hdfs);

@@ -217,7 +217,7 @@ write_file(rc_transfer *transfer, rc_error *err)
 }
 
 rc_status
-rc_local_run(rc_transfer *transfer, rc_error *err)
+rc_local_run_transfer(rc_transfer *transfer, rc_error *err)
 {
 	switch (transfer->operation)
 	{

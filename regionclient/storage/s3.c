@@ -170,7 +170,7 @@ prepare(rc_transfer *transfer, rc_error *err)
 		return RC_OK;
 	if (rc_s3_keys_load(storage, err) != RC_OK)
 		return err->status;
-	if (storage->keys.command.len > 0 && (status = rc_s3_program_need(transfer, err)) != RC_OK)
+	if (storage->keys.command.len > 0 && (status = rc_s3_program_ensure_keys(transfer, err)) != RC_OK)
 		return status;
 	transfer->token_number = storage->program_answers;
 	rc_s3_sign(exchange, &storage->keys, region_of(storage), time(NULL));
@@ -190,7 +190,7 @@ static rc_status
 record_object_status(rc_transfer *transfer, uint64_t size, rc_error *err)
 {
 	rc_file_status *known = &transfer->file->status;
-	rc_file_status status = {.size = size,.modified = rc_listing_http_time(transfer->exchange.modified)};
+	rc_file_status status = {.size = size,.modified = rc_listing_parse_http_time(transfer->exchange.modified)};
 
 	snprintf(status.version, sizeof(status.version), "%s %s", transfer->exchange.etag, transfer->exchange.modified);
 	if (transfer->operation == RC_FILE_READ && known->version[0] != '\0' &&
@@ -256,7 +256,7 @@ status_of_error(rc_bytes name, int code)
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
 		if (rc_bytes_equal(name, rc_bytes_cstr(known[i].name)))
 			return known[i].status;
-	return code / 100 == 2 ? RC_STORAGE_FAILED : rc_exchange_status(code);
+	return code / 100 == 2 ? RC_STORAGE_FAILED : rc_status_from_http_code(code);
 }
 
 /*
@@ -309,7 +309,7 @@ handle_error_response(rc_transfer *transfer, rc_error *err)
 	else if (name.len > 0 && rc_xml_find(error, "Message", &message))
 	{
 		rc_text_append(&words, ": ");
-		rc_xml_text(message, &words);
+		rc_xml_decode_text(message, &words);
 	}
 	status = status_of_error(name, exchange->code);
 	if (status == RC_STORAGE_LOGIN ? retry_with_new_keys(transfer, name) : retry_lost_upload(transfer, name))
@@ -331,7 +331,7 @@ handle_write_response(rc_transfer *transfer, rc_error *err)
 	if (transfer->phase == RC_WRITE_BEGINS)
 	{
 		if (!rc_xml_find(body, "InitiateMultipartUploadResult", &body) || !rc_xml_find(body, "UploadId", &body) ||
-			body.len == 0 || !rc_xml_text(body, &transfer->cursor))
+			body.len == 0 || !rc_xml_decode_text(body, &transfer->cursor))
 			return malformed_response_error(err);
 	}
 	else if (exchange->etag[0] == '\0' || strpbrk(exchange->etag, "<&") != NULL)
@@ -343,7 +343,7 @@ handle_write_response(rc_transfer *transfer, rc_error *err)
 		transfer->written += exchange->body_size;
 	}
 	transfer->phase = transfer->written < transfer->size ? RC_WRITE_SENDS : RC_WRITE_PUBLISHES;
-	rc_transfer_progress(transfer);
+	rc_transfer_record_progress(transfer);
 	return RC_AGAIN;
 }
 
@@ -365,8 +365,9 @@ interpret_response(rc_transfer *transfer, rc_error *err)
 		case RC_FILE_READ:
 			return handle_read_response(transfer, err);
 		case RC_FILE_LIST:
-			return rc_transfer_take_page(transfer, rc_listing_s3(&transfer->listing, body,
-																 rc_buf_bytes(&transfer->parts), &exchange->text), err);
+			return rc_transfer_finish_list_page(transfer, rc_listing_add_s3_page(&transfer->listing, body,
+																				 rc_buf_bytes(&transfer->parts),
+																				 &exchange->text), err);
 		case RC_FILE_WRITE:
 			return handle_write_response(transfer, err);
 		default:

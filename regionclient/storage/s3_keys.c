@@ -75,7 +75,7 @@ is_section(rc_bytes title, const char *profile)
 
 	rc_reader_init(&r, title);
 	return rc_bytes_equal(title, rc_bytes_cstr(profile)) ||
-		(rc_reader_accept(&r, "profile ") && rc_bytes_equal(trim(r.at, r.end), rc_bytes_cstr(profile)));
+		(rc_reader_skip_if_next(&r, "profile ") && rc_bytes_equal(trim(r.at, r.end), rc_bytes_cstr(profile)));
 }
 
 bool

@@ -41,7 +41,7 @@ parse_key(rc_bytes answer, const char *name, rc_buf *key)
 	rc_bytes	value;
 
 	key->len = 0;
-	if (find_member(answer, name, &value) && !rc_json_string(value, key))
+	if (find_member(answer, name, &value) && !rc_json_decode_string(value, key))
 		return false;
 	rc_text_append_bytes(key, rc_bytes_cstr(""));
 	return !key->failed && rc_s3_is_header_safe(rc_buf_bytes(key));
@@ -59,7 +59,7 @@ rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now)
 		!parse_key(answer, "SessionToken", &keys->session) || keys->id.len == 0 || keys->secret.len == 0)
 		return "no valid AccessKeyId, SecretAccessKey or SessionToken";
 	if (find_member(answer, "Expiration", &value) &&
-		(value.len < 2 || !rc_listing_iso_time(rc_bytes_of(value.data + 1, value.len - 2), &expires)))
+		(value.len < 2 || !rc_listing_parse_iso_time(rc_bytes_of(value.data + 1, value.len - 2), &expires)))
 		return "an Expiration that is not a time of RFC 3339";
 	expires /= 1000;
 	if (expires <= now)
@@ -103,7 +103,7 @@ handle_program_output(rc_storage *storage, const char *output, rc_error *err)
 }
 
 rc_status
-rc_s3_program_need(rc_transfer *transfer, rc_error *err)
+rc_s3_program_ensure_keys(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	char	   *output;

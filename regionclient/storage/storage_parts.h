@@ -255,15 +255,15 @@ extern rc_transfer *rc_transfer_begin(rc_file *file, const rc_transfer *model);
 extern void rc_transfer_mark_awaited(rc_transfer *transfer);
 
 /* Records that the transfer has made progress, which resets its timeouts and failure counts. */
-extern void rc_transfer_progress(rc_transfer *transfer);
+extern void rc_transfer_record_progress(rc_transfer *transfer);
 
 /* Finishes a page of a listing.  The page's parser must have left the token of the next page in exchange.text. */
-extern rc_status rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err);
+extern rc_status rc_transfer_finish_list_page(rc_transfer *transfer, bool well_formed, rc_error *err);
 
 /* ----- local_files.c ----- */
 
 /* Runs a transfer of a local file; call again after RC_INTERRUPTED.  Error messages give only the reason. */
-extern rc_status rc_local_run(rc_transfer *transfer, rc_error *err);
+extern rc_status rc_local_run_transfer(rc_transfer *transfer, rc_error *err);
 extern void rc_local_close(rc_file *file);
 
 /* ----- exchange.c ----- */
@@ -274,7 +274,7 @@ extern void rc_exchange_add_header(rc_exchange *exchange, const char *name, cons
 extern rc_status rc_exchange_send(rc_transfer *transfer, rc_error *err);
 
 /* Returns the IPv4 address of the request's server if it is known, else its name.  *len is the length of the text. */
-extern const char *rc_exchange_address(const rc_transfer *transfer, size_t *len);
+extern const char *rc_exchange_server_address(const rc_transfer *transfer, size_t *len);
 
 /* Ends a request, whether in flight or done.  The response stays available. */
 extern void rc_exchange_end(rc_transfer *transfer);
@@ -284,18 +284,18 @@ extern void rc_exchange_free(rc_transfer *transfer);
 extern rc_status rc_exchange_error(const rc_transfer *transfer, rc_status status, rc_buf *words, rc_error *err);
 
 /* Maps an HTTP status code to an rc_status, for responses whose body gives no better reason. */
-extern rc_status rc_exchange_status(int code);
+extern rc_status rc_status_from_http_code(int code);
 
 /* ----- hdfs_token.c ----- */
 
 /* Returns RC_OK once the storage has a delegation token.  If that fails, transfer->status is set to the failure. */
-extern rc_status rc_hdfs_token_need(rc_transfer *transfer, rc_error *err);
+extern rc_status rc_hdfs_ensure_token(rc_transfer *transfer, rc_error *err);
 
 /* Adds the header that authenticates a request by Kerberos. */
-extern rc_status rc_hdfs_token_negotiate(rc_transfer *transfer, rc_error *err);
+extern rc_status rc_hdfs_add_negotiate_header(rc_transfer *transfer, rc_error *err);
 
 /* Ends the request for a token, if there is one. */
-extern void rc_hdfs_token_stop(rc_storage *storage);
+extern void rc_hdfs_stop_token_request(rc_storage *storage);
 
 /* ----- s3_headers.c ----- */
 
@@ -311,7 +311,7 @@ extern void rc_s3_add_headers(rc_exchange *exchange, const char *text, bool crea
 /* ----- s3_program.c ----- */
 
 /* Returns RC_OK once the storage has unexpired keys from its command, and RC_AGAIN until then. */
-extern rc_status rc_s3_program_need(rc_transfer *transfer, rc_error *err);
+extern rc_status rc_s3_program_ensure_keys(rc_transfer *transfer, rc_error *err);
 extern void rc_s3_program_stop(rc_storage *storage);
 
 /*

@@ -93,7 +93,7 @@ rc_transfer_mark_awaited(rc_transfer *transfer)
 }
 
 void
-rc_transfer_progress(rc_transfer *transfer)
+rc_transfer_record_progress(rc_transfer *transfer)
 {
 	transfer->progress_at = transfer->heard_at = rc_client_now(storage_of(transfer)->client);
 	transfer->failures = transfer->server_failures = transfer->refused_logins = 0;
@@ -187,7 +187,7 @@ handle_response(rc_transfer *transfer, rc_error *err)
 }
 
 rc_status
-rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err)
+rc_transfer_finish_list_page(rc_transfer *transfer, bool well_formed, rc_error *err)
 {
 	const rc_buf *next = &transfer->exchange.text;
 	size_t		entries = RC_COUNT(transfer->listing.entries, rc_file_entry);
@@ -200,7 +200,7 @@ rc_transfer_take_page(rc_transfer *transfer, bool well_formed, rc_error *err)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "it has too many entries");
 	/* Empty pages are no progress, so that an endless series of them times out. */
 	if (entries > transfer->listed)
-		rc_transfer_progress(transfer);
+		rc_transfer_record_progress(transfer);
 	transfer->listed = entries;
 	transfer->cursor.len = 0;
 	rc_text_append_bytes(&transfer->cursor, rc_buf_bytes(next));
@@ -344,7 +344,7 @@ rc_transfer_await_bytes(rc_transfer *transfer, size_t bytes, int64_t until, rc_e
 		status = await_remote(transfer, bytes, until, err);
 	else if (transfer->status == RC_AGAIN)
 	{
-		status = rc_local_run(transfer, &transfer->error);
+		status = rc_local_run_transfer(transfer, &transfer->error);
 		if (status == RC_INTERRUPTED)
 			return rc_error_set(err, status, "interrupted");
 		finish_transfer(transfer, status);

@@ -121,9 +121,9 @@ authenticate(rc_transfer *transfer, rc_error *err)
 	{
 		if (user.len > 0)
 			add_parameter(&transfer->exchange, "doas", user);
-		status = rc_hdfs_token_negotiate(transfer, err);
+		status = rc_hdfs_add_negotiate_header(transfer, err);
 	}
-	else if ((status = rc_hdfs_token_need(transfer, err)) == RC_OK)
+	else if ((status = rc_hdfs_ensure_token(transfer, err)) == RC_OK)
 	{
 		add_parameter(&transfer->exchange, "delegation", rc_buf_bytes(&storage->hdfs.token));
 		transfer->token_number = storage->hdfs.token_number;
@@ -158,7 +158,7 @@ failed(rc_transfer *transfer)
 	rc_storage *storage = transfer->file->storage;
 	bool		avoids = transfer->exchange.redirected && transfer->excluded[0] == '\0';
 	size_t		len;
-	const char *address = rc_exchange_address(transfer, &len);
+	const char *address = rc_exchange_server_address(transfer, &len);
 
 	snprintf(transfer->excluded, sizeof(transfer->excluded), "%.*s", avoids ? (int) len : 0, address);
 	if (!transfer->exchange.redirected && storage->hdfs.namenode == transfer->namenode)
@@ -234,7 +234,7 @@ status_of_exception(rc_bytes name, rc_bytes message, int code)
 		return rc_bytes_equal(name, rc_bytes_cstr("\"IOException\"")) || rc_bytes_contain(name, "BlockMissing") ||
 			rc_bytes_contain(name, "Connect") || rc_bytes_contain(name, "Socket") ?
 			RC_STORAGE_FAILED : RC_FILE_UNREADABLE;
-	return rc_exchange_status(code);
+	return rc_status_from_http_code(code);
 }
 
 static rc_status
@@ -249,7 +249,7 @@ handle_exception(rc_transfer *transfer, rc_error *err)
 
 	if (rc_json_find(body, "RemoteException.exception", &name) &&
 		rc_json_find(body, "RemoteException.message", &message))
-		rc_json_string(message, &words);
+		rc_json_decode_string(message, &words);
 	status = status_of_exception(name, rc_buf_bytes(&words), transfer->exchange.code);
 	/* A forbidden token request means that the principal is not allowed to impersonate the user. */
 	if (status == RC_FILE_FORBIDDEN && is_token_request(transfer))
@@ -275,7 +275,7 @@ handle_status_response(rc_transfer *transfer, rc_error *err)
 	rc_bytes	id;
 
 	if (!rc_json_find(rc_buf_bytes(&transfer->exchange.body), "FileStatus", &object) ||
-		!rc_listing_webhdfs_status(object, &entry))
+		!rc_listing_parse_webhdfs_status(object, &entry))
 		return malformed_response_error(err);
 	if (entry.is_directory)
 		return rc_error_set(err, RC_FILE_DAMAGED, "it is no regular file");
@@ -326,7 +326,7 @@ handle_token_response(rc_transfer *transfer, rc_error *err)
 	rc_buf_reset(&hdfs->token);
 	hdfs->token_number++;
 	if (rc_json_find(rc_buf_bytes(&transfer->exchange.body), "Token.urlString", &token) &&
-		rc_json_string(token, &hdfs->token) && !hdfs->token.failed && hdfs->token.len > 0)
+		rc_json_decode_string(token, &hdfs->token) && !hdfs->token.failed && hdfs->token.len > 0)
 		return RC_OK;
 	hdfs->token.len = 0;
 	return hdfs->token.failed ? rc_no_memory(err) :
@@ -363,8 +363,9 @@ interpret_response(rc_transfer *transfer, rc_error *err)
 		case RC_FILE_READ:
 			return handle_read_response(transfer, err);
 		case RC_FILE_LIST:
-			return rc_transfer_take_page(transfer, rc_listing_webhdfs(&transfer->listing, rc_buf_bytes(&exchange->body),
-																	  &exchange->text), err);
+			return rc_transfer_finish_list_page(transfer, rc_listing_add_webhdfs_page(&transfer->listing,
+																					  rc_buf_bytes(&exchange->body),
+																					  &exchange->text), err);
 		case RC_FILE_WRITE:
 			return handle_write_response(transfer, redirected, err);
 		case RC_FILE_MAKE_DIRECTORY:

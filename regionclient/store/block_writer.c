@@ -166,12 +166,12 @@ finish_block(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t p
 	if (sum == NULL)
 		return false;
 	memcpy(header, magics[kind], MAGIC_SIZE);
-	rc_store_u32(header + HEADER_STORED_SIZE, (uint32_t) (checked - BLOCK_HEADER_SIZE + sums_size));
-	rc_store_u32(header + HEADER_PLAIN_SIZE, (uint32_t) plain_size);
-	rc_store_u64(header + HEADER_PREVIOUS_BLOCK, (uint64_t) blocks->previous[kind]);
-	header[HEADER_CHECKSUM_TYPE] = CHECKSUM_CRC32;
-	rc_store_u32(header + HEADER_CHUNK_SIZE, BYTES_PER_CHECKSUM);
-	rc_store_u32(header + HEADER_CHECKED_SIZE, (uint32_t) checked);
+	rc_store_u32(header + HEADER_STORED_SIZE_OFFSET, (uint32_t) (checked - BLOCK_HEADER_SIZE + sums_size));
+	rc_store_u32(header + HEADER_PLAIN_SIZE_OFFSET, (uint32_t) plain_size);
+	rc_store_u64(header + HEADER_PREVIOUS_BLOCK_OFFSET, (uint64_t) blocks->previous[kind]);
+	header[HEADER_CHECKSUM_TYPE_OFFSET] = CHECKSUM_CRC32;
+	rc_store_u32(header + HEADER_CHUNK_SIZE_OFFSET, BYTES_PER_CHECKSUM);
+	rc_store_u32(header + HEADER_CHECKED_SIZE_OFFSET, (uint32_t) checked);
 	for (size_t at = 0; at < checked; at += BYTES_PER_CHECKSUM, sum += sizeof(uint32_t))
 		rc_store_u32(sum,
 					 (uint32_t) crc32(0, header + at,

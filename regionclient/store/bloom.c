@@ -80,8 +80,8 @@ rc_bloom_load(rc_hfile *file, rc_error *err)
 {
 	if (file->facts.bloom_offset == 0 || !file->snapshot->config.uses_bloom_filters)
 		return RC_OK;
-	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.bloom_offset}, MAGIC_BLOOM_META,
-						 parse_index, &file->bloom_index, err);
+	return rc_hfile_get_parsed_block(file, &(rc_index_entry) {.offset = file->facts.bloom_offset}, MAGIC_BLOOM_META,
+									 parse_index, &file->bloom_index, err);
 }
 
 static bool
@@ -92,7 +92,7 @@ chunk_may_contain(const rc_part *chunk, uint32_t hashes, rc_bytes row)
 
 	for (uint32_t i = 0; i < hashes; i++, hash += step)
 	{
-		int			bit = rc_bloom_bit(hash, chunk->memory.len);
+		int			bit = rc_bloom_bit_for_hash(hash, chunk->memory.len);
 
 		if ((chunk->memory.data[bit / 8] >> bit % 8 & 1) == 0)
 			return false;
@@ -101,7 +101,7 @@ chunk_may_contain(const rc_part *chunk, uint32_t hashes, rc_bytes row)
 }
 
 rc_status
-rc_bloom_test(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
+rc_bloom_test_row(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
 {
 	const rc_index_entry *entries;
 	size_t		low = 0;
@@ -120,7 +120,8 @@ rc_bloom_test(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
 	}
 	if (rc_bytes_compare(row, entries[low].row) < 0)
 		*may_have = false;
-	else if (rc_hfile_part(file, &entries[low], MAGIC_BLOOM_CHUNK, parse_chunk, &file->bloom_chunk, err) != RC_OK)
+	else if (rc_hfile_get_parsed_block(file, &entries[low], MAGIC_BLOOM_CHUNK, parse_chunk,
+									   &file->bloom_chunk, err) != RC_OK)
 		return err->status;
 	else
 		*may_have = chunk_may_contain(file->bloom_chunk,

@@ -63,7 +63,7 @@ rc_bloom_writer_add(rc_bloom_writer *bloom, rc_block_writer *blocks, rc_bytes ro
 	}
 	for (int i = 0; i < HASH_COUNT; i++, hash += step)
 	{
-		unsigned	bit = (unsigned) rc_bloom_bit(hash, CHUNK_SIZE);
+		unsigned	bit = (unsigned) rc_bloom_bit_for_hash(hash, CHUNK_SIZE);
 
 		bloom->bits.data[bit / 8] |= (uint8_t) (1 << bit % 8);
 	}

@@ -21,8 +21,9 @@ enum
 static rc_status
 malformed_cell_error(const rc_hfile *file, rc_error *err)
 {
-	return rc_store_damaged(err, file->path, "the block at %" PRIu64 " has a cell that is malformed or out of place",
-							file->block.offset);
+	return rc_store_damaged_file_error(err, file->path,
+									   "the block at %" PRIu64 " has a cell that is malformed or out of place",
+									   file->block.offset);
 }
 
 /* ----- blocks ----- */
@@ -61,10 +62,10 @@ enter_block(rc_hfile *file, uint64_t offset, int64_t previous, rc_error *err)
 	for (file->rest.len = 0; file->rest.len == 0 && offset < file->stop_offset; offset = file->block.end)
 	{
 		if ((file->block.end == 0 || file->block.offset != offset) &&
-			rc_hfile_read(file, offset, NULL, &file->block, err) != RC_OK)
+			rc_hfile_read_block(file, offset, NULL, &file->block, err) != RC_OK)
 			return err->status;
 		if (!block_is_at_expected_offset(file, previous))
-			return rc_store_damaged(err, file->path, "the block at %" PRIu64 " is out of place", offset);
+			return rc_store_damaged_file_error(err, file->path, "the block at %" PRIu64 " is out of place", offset);
 		file->rest = file->block.data;
 	}
 	return RC_OK;
@@ -181,7 +182,7 @@ vlong_size(rc_bytes rest)
 }
 
 uint64_t
-rc_cursor_sequence(const rc_hfile *file, const rc_cell *cell)
+rc_cursor_cell_sequence_id(const rc_hfile *file, const rc_cell *cell)
 {
 	const uint8_t *at = cell->value.data + cell->value.len;
 	rc_reader	r;
@@ -194,7 +195,7 @@ rc_cursor_sequence(const rc_hfile *file, const rc_cell *cell)
 }
 
 bool
-rc_cursor_is_reference(const rc_cell *cell, rc_bytes *table)
+rc_cursor_is_mob_reference(const rc_cell *cell, rc_bytes *table)
 {
 	const uint8_t *at = cell->value.data + cell->value.len;
 	const uint8_t *end = at + 2 + rc_load_u16(at);
@@ -276,7 +277,7 @@ rc_cursor_read_row(rc_hfile *file, rc_error *err)
 		{
 			file->paused = file->stop_offset < file->facts.data_end;
 			return file->paused || rc_bytes_equal(key, file->facts.last_row) ?
-				RC_OK : rc_store_damaged(err, file->path, "it lacks its last row");
+				RC_OK : rc_store_damaged_file_error(err, file->path, "it lacks its last row");
 		}
 		if (!peek_row_key(file->rest, &row))
 			return malformed_cell_error(file, err);
@@ -301,13 +302,13 @@ find_start(rc_hfile *file, const rc_range *range, uint64_t *offset, rc_error *er
 	rc_index_entry entry = {.offset = file->facts.data_end};
 
 	if (may_have && range->start.len > 0 && rc_bytes_equal(range->start, range->stop) &&
-		rc_bloom_test(file, range->start, &may_have, err) != RC_OK)
+		rc_bloom_test_row(file, range->start, &may_have, err) != RC_OK)
 		return err->status;
 	/* A scan from the beginning needs no leaf of the index. */
 	if (may_have && file->facts.nlevels > 1 &&
 		rc_bytes_compare(range->start, RC_ITEMS(file->levels[0]->entries, rc_index_entry)->row) <= 0)
 		entry.offset = 0;
-	else if (may_have && rc_index_find(file, range->start, &entry, err) != RC_OK)
+	else if (may_have && rc_index_find_block_of_row(file, range->start, &entry, err) != RC_OK)
 		return err->status;
 	*offset = entry.offset;
 	return RC_OK;
@@ -336,10 +337,10 @@ rc_cursor_prepare_seek(rc_hfile *file, const rc_range *range, bool onward, bool 
 	if (!file->snapshot->remote)
 		return RC_OK;
 	file->stop_offset = file->facts.data_end;
-	if (range->stop.len > 0 && rc_index_end(file, range->stop, &file->stop_offset, err) != RC_OK)
+	if (range->stop.len > 0 && rc_index_find_offset_after_row(file, range->stop, &file->stop_offset, err) != RC_OK)
 		return err->status;
-	rc_ahead_expect(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset,
-					file->stop_offset, eager);
+	rc_ahead_announce_range(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset,
+							file->stop_offset, eager);
 	return RC_OK;
 }
 

@@ -55,7 +55,7 @@ rc_reader_vlong(rc_reader *r)
 }
 
 bool
-rc_key_row(rc_bytes key, rc_bytes *row)
+rc_row_of_cell_key(rc_bytes key, rc_bytes *row)
 {
 	rc_reader	r;
 
@@ -84,7 +84,7 @@ fill_key(decoder *d, uint8_t *key, size_t *at, size_t to)
 static bool
 fill_names(decoder *d, uint8_t *key, size_t at)
 {
-	size_t		end = d->key_len - KEY_SUFFIX_SIZE;
+	size_t		end = d->key_len - KEY_TIME_AND_TYPE_BYTES;
 	size_t		row_end;
 
 	fill_key(d, key, &at, 2);
@@ -119,9 +119,9 @@ read_timestamp(decoder *d, uint8_t flags)
 	}
 	for (size_t i = 0; i < bytes.len; i++)
 		time |= (uint64_t) bytes.data[i] << 8 * i;
-	if (flags & DIFF_TIME_NEGATIVE)
+	if (flags & DIFF_FLAG_TIME_NEGATIVE)
 		time = -time;
-	return flags & DIFF_TIME_IS_DIFF ? d->timestamp - time : time;
+	return flags & DIFF_FLAG_TIME_IS_DELTA ? d->timestamp - time : time;
 }
 
 /* Decodes a cell's lengths, key and value into `out`.  Returns false if it is malformed or out->failed. */
@@ -129,17 +129,17 @@ static bool
 put_cell(decoder *d, rc_buf *out)
 {
 	uint8_t		flags = d->encoding == PREFIX ? 0 : rc_reader_u8(&d->in);
-	uint8_t		same = d->encoding == FAST_DIFF ? flags >> FAST_FLAG_SHIFT : flags;
-	bool		same_value = d->encoding == FAST_DIFF && (flags & FAST_SAME_VALUE);
-	uint64_t	key_len = same & SAME_KEY_LENGTH ? d->key_len : rc_field_varint(&d->in);
-	uint64_t	value_len = same & SAME_VALUE_LENGTH ? d->value.len : rc_field_varint(&d->in);
+	uint8_t		same = d->encoding == FAST_DIFF ? flags >> FAST_DIFF_FLAG_SHIFT : flags;
+	bool		same_value = d->encoding == FAST_DIFF && (flags & FAST_DIFF_FLAG_SAME_VALUE);
+	uint64_t	key_len = same & DIFF_FLAG_SAME_KEY_LENGTH ? d->key_len : rc_field_varint(&d->in);
+	uint64_t	value_len = same & DIFF_FLAG_SAME_VALUE_LENGTH ? d->value.len : rc_field_varint(&d->in);
 	size_t		common = rc_field_varint(&d->in);
 	size_t		left = (size_t) (d->in.end - d->in.at);
 	uint8_t    *key;
 
 	key_len += d->encoding == PREFIX ? common : 0;
 	if (common > d->key_len || common > key_len || key_len < KEY_FIXED ||
-		key_len > common + left + d->family.len + KEY_SUFFIX_SIZE ||
+		key_len > common + left + d->family.len + KEY_TIME_AND_TYPE_BYTES ||
 		(same_value ? value_len != d->value.len : value_len > left) ||
 		(key = rc_buf_reserve(out, RC_CELL_HEADER_SIZE + key_len + value_len)) == NULL)
 		return false;
@@ -155,8 +155,8 @@ put_cell(decoder *d, rc_buf *out)
 		if (!fill_names(d, key, common))
 			return false;
 		d->timestamp = read_timestamp(d, flags);
-		rc_store_u64(key + key_len - KEY_SUFFIX_SIZE, d->timestamp);
-		key[key_len - 1] = d->type = same & SAME_TYPE ? d->type : rc_reader_u8(&d->in);
+		rc_store_u64(key + key_len - KEY_TIME_AND_TYPE_BYTES, d->timestamp);
+		key[key_len - 1] = d->type = same & DIFF_FLAG_SAME_TYPE ? d->type : rc_reader_u8(&d->in);
 	}
 	if (!same_value)
 		d->value = rc_reader_bytes(&d->in, value_len);
@@ -213,7 +213,7 @@ put_compressed_tags(decoder *d, rc_buf *out)
 
 /* Copies the tags and the sequence ID that follow a cell's value. */
 static bool
-put_tags_and_sequence(decoder *d, rc_cell_form form, rc_buf *out)
+put_tags_and_sequence(decoder *d, rc_cell_optional_fields form, rc_buf *out)
 {
 	const uint8_t *from = d->in.at;
 
@@ -239,7 +239,7 @@ put_tags_and_sequence(decoder *d, rc_cell_form form, rc_buf *out)
 }
 
 static bool
-decode_delta_block(decoder *d, rc_cell_form form, size_t limit, rc_buf *out)
+decode_delta_block(decoder *d, rc_cell_optional_fields form, size_t limit, rc_buf *out)
 {
 	/* Skip the unencoded size of the cells, which HBase ignores, too. */
 	rc_reader_u32(&d->in);
@@ -263,7 +263,7 @@ decode_row_index_block(decoder *d, rc_buf *out)
 }
 
 rc_status
-rc_block_decode(rc_bytes block, rc_cell_form form, size_t limit, rc_buf *out, rc_error *err)
+rc_block_decode(rc_bytes block, rc_cell_optional_fields form, size_t limit, rc_buf *out, rc_error *err)
 {
 	decoder		d = {.key_len = 0};
 	bool		good;

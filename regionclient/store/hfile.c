@@ -28,20 +28,20 @@ read_local(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *e
 		rc_transfer_close(transfer);
 		if (status == RC_OK)
 			break;
-		if (!rc_search_next(&file->search, status) || rc_search_open(file, err) != RC_OK)
+		if (!rc_search_next_directory(&file->search, status) || rc_search_open_in_directory(file, err) != RC_OK)
 			return err->status;
 	}
-	rc_search_found(file);
+	rc_search_record_directory(file);
 	return rc_hfile_check_size(file, err);
 }
 
 rc_status
-rc_hfile_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_error *err)
+rc_hfile_read_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_error *err)
 {
 	uint8_t    *to;
 
 	if (offset > file->facts.size || len > file->facts.size - offset)
-		return rc_store_damaged(err, file->path, "it ends before one of its parts");
+		return rc_store_damaged_file_error(err, file->path, "it ends before one of its parts");
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if ((to = rc_buf_reserve(out, len)) == NULL)
@@ -65,9 +65,9 @@ has_magic(const rc_block *block, const char *magic)
 static bool
 checksums_match(const rc_hfile *file, rc_bytes stored)
 {
-	uint8_t		type = stored.data[HEADER_CHECKSUM_TYPE];
-	uint64_t	chunk = rc_load_u32(stored.data + HEADER_CHUNK_SIZE);
-	uint64_t	checked = rc_load_u32(stored.data + HEADER_CHECKED_SIZE);
+	uint8_t		type = stored.data[HEADER_CHECKSUM_TYPE_OFFSET];
+	uint64_t	chunk = rc_load_u32(stored.data + HEADER_CHUNK_SIZE_OFFSET);
+	uint64_t	checked = rc_load_u32(stored.data + HEADER_CHECKED_SIZE_OFFSET);
 
 	if (type > CHECKSUM_CRC32C || chunk == 0 || checked < BLOCK_HEADER_SIZE ||
 		stored.len != checked + (checked + chunk - 1) / chunk * 4)
@@ -100,10 +100,10 @@ static rc_status
 decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 {
 	const uint8_t *header = block->memory.data;
-	size_t		len = rc_load_u32(header + HEADER_PLAIN_SIZE);
+	size_t		len = rc_load_u32(header + HEADER_PLAIN_SIZE_OFFSET);
 
 	block->data = rc_bytes_of(header + BLOCK_HEADER_SIZE,
-							  rc_load_u32(header + HEADER_CHECKED_SIZE) - BLOCK_HEADER_SIZE);
+							  rc_load_u32(header + HEADER_CHECKED_SIZE_OFFSET) - BLOCK_HEADER_SIZE);
 	rc_buf_reset(&file->scratch);
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
@@ -111,8 +111,9 @@ decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 		return rc_no_memory(err);
 	if (file->facts.codec == CODEC_NONE ? block->data.len != len :
 		!rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
-		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " does not decompress, or needs a dictionary",
-								block->offset);
+		return rc_store_damaged_file_error(err, file->path,
+										   "the block at %" PRIu64 " does not decompress, or needs a dictionary",
+										   block->offset);
 	if (file->facts.codec != CODEC_NONE)
 	{
 		file->scratch.len = len;
@@ -134,7 +135,7 @@ has_no_cells(const rc_block *block)
 }
 
 rc_status
-rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *block, rc_error *err)
+rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char *magic, rc_block *block, rc_error *err)
 {
 	rc_buf	   *memory = &block->memory;
 	rc_status	status;
@@ -143,22 +144,22 @@ rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *bloc
 	*block = (rc_block) {.memory = *memory,.offset = offset};
 	rc_buf_reset(memory);
 	file->ahead.reading_cells = magic == NULL;
-	status = rc_hfile_bytes(file, offset, BLOCK_HEADER_SIZE, memory, err);
+	status = rc_hfile_read_bytes(file, offset, BLOCK_HEADER_SIZE, memory, err);
 	if (status == RC_OK)
-		status = rc_hfile_bytes(file, offset + BLOCK_HEADER_SIZE, rc_load_u32(memory->data + HEADER_STORED_SIZE),
-								memory, err);
+		status = rc_hfile_read_bytes(file, offset + BLOCK_HEADER_SIZE,
+									 rc_load_u32(memory->data + HEADER_STORED_SIZE_OFFSET), memory, err);
 	if (status != RC_OK)
 		return status;
 	file->stats->blocks++;
 	if (!checksums_match(file, rc_buf_bytes(memory)))
-		return rc_store_damaged(err, file->path, "the block at %" PRIu64 " has a wrong checksum", offset);
+		return rc_store_damaged_file_error(err, file->path, "the block at %" PRIu64 " has a wrong checksum", offset);
 	end = offset + memory->len;
 	block->magic = rc_load_u64(memory->data);
-	block->previous = (int64_t) rc_load_u64(memory->data + HEADER_PREVIOUS_BLOCK);
+	block->previous = (int64_t) rc_load_u64(memory->data + HEADER_PREVIOUS_BLOCK_OFFSET);
 	if (magic != NULL ? has_magic(block, magic) : has_magic(block, MAGIC_DATA) || has_magic(block, MAGIC_ENCODED_DATA))
 		status = decompress_and_decode(file, block, err);
 	else if (magic != NULL || !has_no_cells(block))
-		status = rc_store_damaged(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);
+		status = rc_store_damaged_file_error(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);
 	block->end = status == RC_OK ? end : 0;
 	return status;
 }
@@ -185,14 +186,15 @@ make_part(rc_hfile *file, const rc_block *block, rc_part_parser parse, rc_part *
 	if (part->entries.failed)
 		rc_no_memory(err);
 	else
-		rc_store_damaged(err, file->path, "its %s is malformed", block->magic >> 56 == 'B' ? "Bloom filter" : "index");
+		rc_store_damaged_file_error(err, file->path, "its %s is malformed",
+									block->magic >> 56 == 'B' ? "Bloom filter" : "index");
 	rc_part_release(holder);
 	return err->status;
 }
 
 rc_status
-rc_hfile_part(rc_hfile *file, const rc_index_entry *block, const char *magic, rc_part_parser parse,
-			  rc_part **holder, rc_error *err)
+rc_hfile_get_parsed_block(rc_hfile *file, const rc_index_entry *block, const char *magic, rc_part_parser parse,
+						  rc_part **holder, rc_error *err)
 {
 	rc_block	read = {.memory.host = file->snapshot->host};
 	rc_status	status;
@@ -204,11 +206,11 @@ rc_hfile_part(rc_hfile *file, const rc_index_entry *block, const char *magic, rc
 		(*holder)->magic == rc_load_u64((const uint8_t *) magic))
 		return RC_OK;
 	rc_part_release(holder);
-	rc_ahead_fetch(file, block->offset, block->size);
-	status = rc_hfile_read(file, block->offset, magic, &read, err);
+	rc_ahead_prefetch_range(file, block->offset, block->size);
+	status = rc_hfile_read_block(file, block->offset, magic, &read, err);
 	if (status == RC_OK)
 	{
-		rc_ahead_forget(file, read.offset, read.end);
+		rc_ahead_free_range(file, read.offset, read.end);
 		status = make_part(file, &read, parse, holder, err);
 	}
 	rc_buf_free(&read.memory);

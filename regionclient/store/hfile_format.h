@@ -29,12 +29,12 @@
 
 /* HFileBlock: the size of a block's header, and the byte offsets of its fields. */
 #define BLOCK_HEADER_SIZE		33
-#define HEADER_STORED_SIZE		8		/* size of the block on disk, with checksums but without header */
-#define HEADER_PLAIN_SIZE		12
-#define HEADER_PREVIOUS_BLOCK	16		/* file offset of the previous block of the same kind, or -1 */
-#define HEADER_CHECKSUM_TYPE	24
-#define HEADER_CHUNK_SIZE		25
-#define HEADER_CHECKED_SIZE		29		/* number of bytes that the checksums cover: header and contents */
+#define HEADER_STORED_SIZE_OFFSET		8		/* size of the block on disk, with checksums but without header */
+#define HEADER_PLAIN_SIZE_OFFSET		12
+#define HEADER_PREVIOUS_BLOCK_OFFSET	16		/* file offset of the previous block of the same kind, or -1 */
+#define HEADER_CHECKSUM_TYPE_OFFSET	24
+#define HEADER_CHUNK_SIZE_OFFSET		25
+#define HEADER_CHECKED_SIZE_OFFSET		29		/* number of bytes that the checksums cover: header and contents */
 
 /* ChecksumType */
 enum
@@ -59,42 +59,42 @@ enum
 
 /*
  * DiffKeyDeltaEncoder, FastDiffDeltaEncoder: flags in the first byte of an encoded cell.  FAST_DIFF shifts the first
- * three left by FAST_FLAG_SHIFT.
+ * three left by FAST_DIFF_FLAG_SHIFT.
  */
-#define SAME_KEY_LENGTH		0x01
-#define SAME_VALUE_LENGTH	0x02
-#define SAME_TYPE			0x04
-#define DIFF_TIME_IS_DIFF	0x08
-#define DIFF_TIME_NEGATIVE	0x80
-#define FAST_SAME_VALUE		0x40
-#define FAST_FLAG_SHIFT		3
+#define DIFF_FLAG_SAME_KEY_LENGTH		0x01
+#define DIFF_FLAG_SAME_VALUE_LENGTH	0x02
+#define DIFF_FLAG_SAME_TYPE			0x04
+#define DIFF_FLAG_TIME_IS_DELTA	0x08
+#define DIFF_FLAG_TIME_NEGATIVE	0x80
+#define FAST_DIFF_FLAG_SAME_VALUE		0x40
+#define FAST_DIFF_FLAG_SHIFT		3
 
 /* KeyValue: bytes of the timestamp and type at the end of a key. */
-#define KEY_SUFFIX_SIZE		9
+#define KEY_TIME_AND_TYPE_BYTES		9
 
 /* HFileBlockIndex: bytes of the block offset and block size that precede the key of an index entry. */
-#define INDEX_ENTRY_OVERHEAD		12
+#define INDEX_ENTRY_OVERHEAD_BYTES		12
 
 /* FixedFileTrailer: bytes of the trailer in HFile version 3. */
-#define TRAILER_SIZE_3	4096
+#define V3_TRAILER_BYTES	4096
 
 /* Field numbers of FileTrailerProto */
-#define TRAILER_INFO		1
-#define TRAILER_INDEX		2
-#define TRAILER_INDEX_BYTES	3
-#define TRAILER_PLAIN_BYTES	4
-#define TRAILER_ENTRIES		5
-#define TRAILER_META_BLOCKS	6
-#define TRAILER_CELLS		7
-#define TRAILER_LEVELS		8
-#define TRAILER_FIRST_BLOCK	9
-#define TRAILER_LAST_BLOCK	10
-#define TRAILER_COMPARATOR	11
-#define TRAILER_CODEC		12
-#define TRAILER_KEY			13
+#define TRAILER_FILE_INFO_OFFSET_FIELD		1
+#define TRAILER_ROOT_INDEX_OFFSET_FIELD		2
+#define TRAILER_INDEX_BYTES_FIELD	3
+#define TRAILER_PLAIN_BYTES_FIELD	4
+#define TRAILER_INDEX_ENTRIES_FIELD		5
+#define TRAILER_META_BLOCKS_FIELD	6
+#define TRAILER_CELL_COUNT_FIELD		7
+#define TRAILER_INDEX_LEVELS_FIELD		8
+#define TRAILER_FIRST_BLOCK_FIELD	9
+#define TRAILER_LAST_BLOCK_FIELD	10
+#define TRAILER_COMPARATOR_FIELD	11
+#define TRAILER_CODEC_FIELD		12
+#define TRAILER_ENCRYPTION_KEY_FIELD			13
 
 /* Field numbers of FileInfoProto and BytesBytesPair */
-#define INFO_PAIR		1
+#define FILE_INFO_PAIR_FIELD		1
 #define PAIR_NAME		1
 #define PAIR_VALUE		2
 
@@ -107,7 +107,7 @@ extern uint32_t rc_bloom_hash(rc_bytes key, uint32_t seed);
 
 /* BloomFilterUtil: returns the number of the bit that a hash selects in a chunk of chunk_size bytes. */
 static inline int
-rc_bloom_bit(uint32_t hash, size_t chunk_size)
+rc_bloom_bit_for_hash(uint32_t hash, size_t chunk_size)
 {
 	return abs((int32_t) hash % (int32_t) (chunk_size * 8));
 }

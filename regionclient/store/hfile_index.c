@@ -25,7 +25,8 @@ read_entry(const rc_hfile *file, rc_reader *r, size_t key_len, rc_buf *entries)
 	rc_index_entry entry = {.offset = rc_reader_u64(r)};
 
 	entry.size = rc_reader_u32(r);
-	if (!rc_key_row(rc_reader_bytes(r, key_len != SIZE_MAX ? key_len : (size_t) rc_reader_vlong(r)), &entry.row) ||
+	if (!rc_row_of_cell_key(rc_reader_bytes(r, key_len != SIZE_MAX ? key_len : (size_t) rc_reader_vlong(r)),
+							&entry.row) ||
 		entry.offset >= file->facts.data_end ||
 		(last != NULL && (entry.offset <= last->offset || rc_bytes_compare(entry.row, last->row) < 0)))
 		r->failed = true;
@@ -48,8 +49,8 @@ parse_root(const rc_hfile *file, rc_part *part)
 rc_status
 rc_index_load(rc_hfile *file, rc_error *err)
 {
-	return rc_hfile_part(file, &(rc_index_entry) {.offset = file->facts.data_end}, MAGIC_ROOT_INDEX,
-						 parse_root, &file->levels[0], err);
+	return rc_hfile_get_parsed_block(file, &(rc_index_entry) {.offset = file->facts.data_end}, MAGIC_ROOT_INDEX,
+									 parse_root, &file->levels[0], err);
 }
 
 /* Parses a non-root index block: the number of entries, their start offsets and the final end offset, the entries. */
@@ -65,7 +66,8 @@ parse_level(const rc_hfile *file, rc_part *part)
 	offsets = rc_reader_bytes(&r, 4 * (count + 1));
 	for (size_t i = 0; i < count && !r.failed; i++)
 		read_entry(file, &r,
-				   rc_load_u32(offsets.data + 4 * i + 4) - rc_load_u32(offsets.data + 4 * i) - INDEX_ENTRY_OVERHEAD,
+				   rc_load_u32(offsets.data + 4 * i + 4) - rc_load_u32(offsets.data + 4 * i) -
+				   INDEX_ENTRY_OVERHEAD_BYTES,
 				   &part->entries);
 	return !r.failed && count > 0 && rc_reader_left(&r) == 0;
 }
@@ -73,8 +75,9 @@ parse_level(const rc_hfile *file, rc_part *part)
 static rc_status
 load_level(rc_hfile *file, uint64_t depth, const rc_index_entry *block, rc_error *err)
 {
-	return rc_hfile_part(file, block, depth + 1 == file->facts.nlevels ? MAGIC_LEAF_INDEX : MAGIC_INNER_INDEX,
-						 parse_level, &file->levels[depth], err);
+	return rc_hfile_get_parsed_block(file, block,
+									 depth + 1 == file->facts.nlevels ? MAGIC_LEAF_INDEX : MAGIC_INNER_INDEX,
+									 parse_level, &file->levels[depth], err);
 }
 
 /* Replaces *entry by the entry of the last leaf block below it.  That leaf follows all data blocks of the subtree. */
@@ -128,19 +131,19 @@ search_index(rc_hfile *file, const rc_bytes *row, bool last, uint64_t offset, rc
 }
 
 rc_status
-rc_index_find(rc_hfile *file, rc_bytes row, rc_index_entry *found, rc_error *err)
+rc_index_find_block_of_row(rc_hfile *file, rc_bytes row, rc_index_entry *found, rc_error *err)
 {
 	return search_index(file, &row, false, 0, found, err);
 }
 
 rc_status
-rc_index_at(rc_hfile *file, uint64_t offset, rc_index_entry *found, rc_error *err)
+rc_index_find_block_at_offset(rc_hfile *file, uint64_t offset, rc_index_entry *found, rc_error *err)
 {
 	return search_index(file, NULL, false, offset, found, err);
 }
 
 rc_status
-rc_index_end(rc_hfile *file, rc_bytes row, uint64_t *end, rc_error *err)
+rc_index_find_offset_after_row(rc_hfile *file, rc_bytes row, uint64_t *end, rc_error *err)
 {
 	rc_index_entry found;
 

@@ -87,8 +87,8 @@ parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 	rc_reader_init(&r, info->data);
 	r.failed |= !consume_magic(&r, MAGIC_PROTOBUF);
 	pairs = rc_reader_delimited(&r);
-	if (r.failed || !rc_field_find_bytes(pairs, INFO_PAIR, &value))
-		return rc_store_damaged(err, file->path, "its file info is malformed");
+	if (r.failed || !rc_field_find_bytes(pairs, FILE_INFO_PAIR_FIELD, &value))
+		return rc_store_damaged_file_error(err, file->path, "its file info is malformed");
 	value = info_value(pairs, "INDEX_BLOCK_ENCODING");
 	if (value.len > 0 && !rc_bytes_equal(value, rc_bytes_cstr("NONE")))
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has an encoded index, which only HBase reads",
@@ -99,7 +99,7 @@ parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 		info_number(pairs, "hfile.TAGS_COMPRESSED") != 0;
 	file->facts.cell_bytes = CELL_OVERHEAD_BYTES + (double) info_number(pairs, "hfile.AVG_KEY_LEN") +
 		(double) info_number(pairs, "hfile.AVG_VALUE_LEN");
-	rc_key_row(info_value(pairs, "hfile.LASTKEY"), &file->facts.last_row);
+	rc_row_of_cell_key(info_value(pairs, "hfile.LASTKEY"), &file->facts.last_row);
 	/* HBase 2.0 wrote TIMERANGE as protobuf, and a tool may leave it at its initial, empty value.  Ignore both. */
 	value = info_value(pairs, "TIMERANGE");
 	has_times = value.len == 16 && memcmp(value.data, MAGIC_PROTOBUF, 4) != 0 &&
@@ -121,12 +121,12 @@ parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 static rc_status
 read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 {
-	size_t		len = file->facts.size < TRAILER_SIZE_3 ? file->facts.size : TRAILER_SIZE_3;
+	size_t		len = file->facts.size < V3_TRAILER_BYTES ? file->facts.size : V3_TRAILER_BYTES;
 	uint32_t	major;
 	rc_reader	r;
 
 	rc_buf_reset(&file->scratch);
-	if (rc_hfile_bytes(file, file->facts.size - len, len, &file->scratch, err) != RC_OK)
+	if (rc_hfile_read_bytes(file, file->facts.size - len, len, &file->scratch, err) != RC_OK)
 		return err->status;
 	major = len >= 4 ? rc_load_u32(file->scratch.data + len - 4) & 0xFFFFFF : 0;
 	if (major == 4 || (major == 2 && file->scratch.data[len - 4] < MIN_MINOR_VERSION_2))
@@ -138,7 +138,7 @@ read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 	r.failed |= !consume_magic(&r, MAGIC_TRAILER);
 	*message = rc_reader_delimited(&r);
 	return (major == 2 || major == 3) && !r.failed ? RC_OK :
-		rc_store_damaged(err, file->path, "it does not end as a store file does");
+		rc_store_damaged_file_error(err, file->path, "it does not end as a store file does");
 }
 
 static rc_status
@@ -150,21 +150,21 @@ parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
 
 	if (read_trailer(file, &trailer, err) != RC_OK)
 		return err->status;
-	if (!rc_field_find_varint(trailer, TRAILER_INFO, info_offset) ||
-		!rc_field_find_varint(trailer, TRAILER_INDEX, &facts->data_end) ||
-		!rc_field_find_varint(trailer, TRAILER_ENTRIES, &facts->nroot_entries) ||
-		!rc_field_find_varint(trailer, TRAILER_CELLS, &facts->ncells) ||
-		!rc_field_find_varint(trailer, TRAILER_LEVELS, &facts->nlevels) ||
-		!rc_field_find_varint(trailer, TRAILER_CODEC, &facts->codec) ||
-		!rc_field_find_bytes(trailer, TRAILER_KEY, &key) || facts->nlevels < 1 ||
+	if (!rc_field_find_varint(trailer, TRAILER_FILE_INFO_OFFSET_FIELD, info_offset) ||
+		!rc_field_find_varint(trailer, TRAILER_ROOT_INDEX_OFFSET_FIELD, &facts->data_end) ||
+		!rc_field_find_varint(trailer, TRAILER_INDEX_ENTRIES_FIELD, &facts->nroot_entries) ||
+		!rc_field_find_varint(trailer, TRAILER_CELL_COUNT_FIELD, &facts->ncells) ||
+		!rc_field_find_varint(trailer, TRAILER_INDEX_LEVELS_FIELD, &facts->nlevels) ||
+		!rc_field_find_varint(trailer, TRAILER_CODEC_FIELD, &facts->codec) ||
+		!rc_field_find_bytes(trailer, TRAILER_ENCRYPTION_KEY_FIELD, &key) || facts->nlevels < 1 ||
 		facts->nlevels > RC_MAX_INDEX_LEVELS || facts->data_end >= facts->size)
-		return rc_store_damaged(err, file->path, "its trailer is malformed");
+		return rc_store_damaged_file_error(err, file->path, "its trailer is malformed");
 	if (key.len > 0)
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is encrypted, and only HBase has the key", file->path);
 	if (rc_unsupported_codec_name(facts->codec) != NULL)
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" is compressed by %s, which only HBase reads",
 							file->path, rc_unsupported_codec_name(facts->codec));
-	rc_ahead_fetch(file, facts->data_end, facts->size - facts->data_end);
+	rc_ahead_prefetch_range(file, facts->data_end, facts->size - facts->data_end);
 	return RC_OK;
 }
 
@@ -178,7 +178,7 @@ confirm_bloom_filter(rc_hfile *file, rc_error *err)
 
 	rc_buf_reset(&file->scratch);
 	if (file->facts.bloom_offset != 0 &&
-		rc_hfile_bytes(file, file->facts.bloom_offset, strlen(magic), &file->scratch, err) != RC_OK)
+		rc_hfile_read_bytes(file, file->facts.bloom_offset, strlen(magic), &file->scratch, err) != RC_OK)
 		return err->status;
 	if (!rc_bytes_equal(rc_buf_bytes(&file->scratch), rc_bytes_cstr(magic)))
 		file->facts.bloom_offset = 0;
@@ -192,7 +192,7 @@ copy_facts(rc_hfile *file, rc_error *err)
 	rc_bytes	last_row = file->facts.last_row;
 	rc_hfile_metadata *copy;
 
-	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_PART_FACTS,
+	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_METADATA_PSEUDO_OFFSET,
 									 sizeof(rc_hfile_metadata) + last_row.len)) == NULL)
 		return rc_no_memory(err);
 	copy = RC_ITEMS(file->info->memory, rc_hfile_metadata);
@@ -210,7 +210,8 @@ read_facts(rc_hfile *file, rc_error *err)
 	rc_block	info = {.memory.host = file->snapshot->host};
 	uint64_t	offset = 0;
 	bool		good = parse_trailer(file, &offset, err) == RC_OK &&
-		rc_hfile_read(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK && parse_info(file, &info, err) == RC_OK &&
+		rc_hfile_read_block(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK &&
+		parse_info(file, &info, err) == RC_OK &&
 		confirm_bloom_filter(file, err) == RC_OK && copy_facts(file, err) == RC_OK;
 
 	rc_buf_free(&info.memory);

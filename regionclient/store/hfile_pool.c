@@ -21,7 +21,7 @@ free_file(rc_hfile *file)
 	const rc_host *host = file->snapshot->host;
 	rc_buf	   *buffers[] = {&file->scratch, &file->block.memory, &file->held, &file->spare, &file->cells};
 
-	rc_ahead_keep_only(file, 0, 0);
+	rc_ahead_free_outside_range(file, 0, 0);
 	rc_transfer_close(file->stat);
 	rc_file_close(file->handle);
 	rc_cursor_release(file);
@@ -53,12 +53,12 @@ make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *lis
 		.search.directory = directory == RC_DIR_ARCHIVE ? directory : RC_DIR_DATA,
 		.scratch = empty,.block.memory = empty,.held = empty,.spare = empty,.cells = empty
 	};
-	if (rc_search_open(file, err) != RC_OK)
+	if (rc_search_open_in_directory(file, err) != RC_OK)
 	{
 		free_file(file);
 		return NULL;
 	}
-	if ((file->info = rc_part_find(listed, RC_PART_FACTS)) != NULL && snapshot->remote)
+	if ((file->info = rc_part_find(listed, RC_METADATA_PSEUDO_OFFSET)) != NULL && snapshot->remote)
 		file->facts = *RC_ITEMS(file->info->memory, rc_hfile_metadata);
 	else if (snapshot->remote && listed->size == 0)
 		file->stat = rc_file_stat(file->handle);
@@ -71,7 +71,7 @@ fetch_tail(rc_hfile *file)
 	uint64_t	len = file->facts.size < TAIL_PREFETCH_BYTES ? file->facts.size : TAIL_PREFETCH_BYTES;
 
 	if (file->info == NULL)
-		rc_ahead_fetch(file, file->facts.size - len, len);
+		rc_ahead_prefetch_range(file, file->facts.size - len, len);
 }
 
 rc_status
@@ -81,8 +81,8 @@ rc_hfile_check_size(const rc_hfile *file, rc_error *err)
 
 	if (size == RC_SIZE_UNKNOWN || size == file->facts.size)
 		return RC_OK;
-	return rc_store_damaged(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, size,
-							file->facts.size);
+	return rc_store_damaged_file_error(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, size,
+									   file->facts.size);
 }
 
 /* Locates the file, and gets its size if the manifest omits it. */
@@ -101,10 +101,10 @@ stat_file(rc_hfile *file, rc_error *err)
 		file->stat = NULL;
 		if (status == RC_OK)
 			break;
-		if (!rc_search_next(&file->search, status) || rc_search_open(file, err) != RC_OK)
+		if (!rc_search_next_directory(&file->search, status) || rc_search_open_in_directory(file, err) != RC_OK)
 			return err->status;
 	}
-	rc_search_found(file);
+	rc_search_record_directory(file);
 	if (file->facts.size == 0)
 		file->facts.size = rc_file_about(file->handle)->size;
 	return rc_hfile_check_size(file, err);
@@ -149,7 +149,7 @@ push_file(rc_hfile **list, rc_hfile *file)
 }
 
 void
-rc_hfile_prepare(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, uint64_t head)
+rc_hfile_prefetch(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, uint64_t head)
 {
 	rc_hfile   *file;
 	rc_error	ignored;
@@ -164,12 +164,12 @@ rc_hfile_prepare(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefi
 	push_file(&snapshot->prepared, file);
 	if (head < file->facts.size)
 		fetch_tail(file);
-	rc_ahead_fetch(file, 0, head);
+	rc_ahead_prefetch_range(file, 0, head);
 }
 
 rc_status
-rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_scanner_stats *stats,
-			  rc_hfile **taken, rc_error *err)
+rc_hfile_acquire(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_scanner_stats *stats,
+				 rc_hfile **taken, rc_error *err)
 {
 	rc_hfile   *file = unlink_file(&snapshot->idle, listed);
 	bool		loaded = file != NULL;
@@ -187,7 +187,7 @@ rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile 
 		return err->status;
 	}
 	snapshot->files_in_use++;
-	rc_store_cache_usage(snapshot->manifest->cache)->files_in_use++;
+	rc_store_cache_read_ahead_usage(snapshot->manifest->cache)->files_in_use++;
 	*taken = file;
 	return RC_OK;
 }
@@ -207,13 +207,13 @@ truncate_file_list(rc_hfile **link, int keep)
 }
 
 void
-rc_hfile_trim(rc_snapshot *snapshot, int keep)
+rc_hfile_trim_idle_files(rc_snapshot *snapshot, int keep)
 {
 	truncate_file_list(&snapshot->idle, keep);
 }
 
 void
-rc_hfile_drop_prepared(rc_snapshot *snapshot)
+rc_hfile_drop_prefetched(rc_snapshot *snapshot)
 {
 	truncate_file_list(&snapshot->prepared, 0);
 }
@@ -223,22 +223,22 @@ end_use(rc_hfile *file, rc_hfile **list)
 {
 	RC_ASSERT(file->snapshot->files_in_use > 0);
 	file->snapshot->files_in_use--;
-	rc_store_cache_usage(file->snapshot->manifest->cache)->files_in_use--;
+	rc_store_cache_read_ahead_usage(file->snapshot->manifest->cache)->files_in_use--;
 	push_file(list, file);
 }
 
 void
-rc_hfile_set_aside(rc_hfile *file)
+rc_hfile_release_for_resume(rc_hfile *file)
 {
 	end_use(file, &file->snapshot->prepared);
 }
 
 void
-rc_hfile_give_back(rc_hfile *file)
+rc_hfile_release(rc_hfile *file)
 {
-	rc_ahead_keep_only(file, 0, 0);
+	rc_ahead_free_outside_range(file, 0, 0);
 	file->ahead = (rc_ahead) {0};
 	rc_cursor_release(file);
 	end_use(file, &file->snapshot->idle);
-	rc_hfile_trim(file->snapshot, MAX_IDLE_FILES);
+	rc_hfile_trim_idle_files(file->snapshot, MAX_IDLE_FILES);
 }

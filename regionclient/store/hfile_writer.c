@@ -225,13 +225,13 @@ row_of(const rc_buf *key)
 static inline uint64_t
 timestamp_of(const rc_buf *key)
 {
-	return rc_load_u64(key->data + key->len - KEY_SUFFIX_SIZE);
+	return rc_load_u64(key->data + key->len - KEY_TIME_AND_TYPE_BYTES);
 }
 
 static bool
 make_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
 {
-	size_t		len = KEY_ROW_OFFSET + row.len + family_size(writer) + cell->qualifier.len + KEY_SUFFIX_SIZE;
+	size_t		len = KEY_ROW_OFFSET + row.len + family_size(writer) + cell->qualifier.len + KEY_TIME_AND_TYPE_BYTES;
 	uint8_t    *to;
 
 	writer->key.len = 0;
@@ -242,7 +242,7 @@ make_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
 	to = copy_bytes(to, writer->family, family_size(writer));
 	to = copy_bytes(to, cell->qualifier.data, cell->qualifier.len);
 	rc_store_u64(to, cell->timestamp);
-	to[KEY_SUFFIX_SIZE - 1] = cell->type;
+	to[KEY_TIME_AND_TYPE_BYTES - 1] = cell->type;
 	writer->key.len = len;
 	return true;
 }
@@ -254,7 +254,7 @@ follows_in_row(const rc_hfile_writer *writer, const rc_cell *cell)
 	const rc_buf *last = &writer->last_key;
 	size_t		at = KEY_ROW_OFFSET + row_of(last).len + family_size(writer);
 	int			order = rc_bytes_compare(cell->qualifier,
-										 rc_bytes_of(last->data + at, last->len - KEY_SUFFIX_SIZE - at));
+										 rc_bytes_of(last->data + at, last->len - KEY_TIME_AND_TYPE_BYTES - at));
 
 	if (order != 0)
 		return order > 0;
@@ -367,7 +367,7 @@ store_names(const rc_hfile_writer *writer, uint8_t *to)
 	const rc_buf *key = &writer->key;
 	size_t		row_end = KEY_ROW_OFFSET + row_of(key).len;
 	size_t		at = shared_prefix(key->data, writer->last_key.data,
-								   rc_min(key->len, writer->last_key.len) - KEY_SUFFIX_SIZE);
+								   rc_min(key->len, writer->last_key.len) - KEY_TIME_AND_TYPE_BYTES);
 
 	to = store_varint(to, at);
 	if (at < row_end)
@@ -375,29 +375,31 @@ store_names(const rc_hfile_writer *writer, uint8_t *to)
 		to = copy_bytes(to, key->data + at, row_end - at);
 		at = row_end + family_size(writer);
 	}
-	return copy_bytes(to, key->data + at, key->len - KEY_SUFFIX_SIZE - at);
+	return copy_bytes(to, key->data + at, key->len - KEY_TIME_AND_TYPE_BYTES - at);
 }
 
 /* Stores a later cell of an encoded block as its difference from the previous cell. */
 static uint8_t *
 store_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
-	const uint8_t *tail = writer->key.data + writer->key.len - KEY_SUFFIX_SIZE;
-	const uint8_t *last_tail = writer->last_key.data + writer->last_key.len - KEY_SUFFIX_SIZE;
+	const uint8_t *tail = writer->key.data + writer->key.len - KEY_TIME_AND_TYPE_BYTES;
+	const uint8_t *last_tail = writer->last_key.data + writer->last_key.len - KEY_TIME_AND_TYPE_BYTES;
 	size_t		shared_time = shared_prefix(tail, last_tail, MAX_SHARED_TIME_BYTES);
 	bool		same_value =
 		rc_bytes_equal(value, rc_bytes_of(writer->block.data + writer->last_value_at, writer->last_value_len));
-	int			same = (writer->key.len == writer->last_key.len ? SAME_KEY_LENGTH : 0) |
-		(value.len == writer->last_value_len ? SAME_VALUE_LENGTH : 0) |
-		(tail[KEY_SUFFIX_SIZE - 1] == last_tail[KEY_SUFFIX_SIZE - 1] ? SAME_TYPE : 0);
+	int			same = (writer->key.len == writer->last_key.len ? DIFF_FLAG_SAME_KEY_LENGTH : 0) |
+		(value.len == writer->last_value_len ? DIFF_FLAG_SAME_VALUE_LENGTH : 0) |
+		(tail[KEY_TIME_AND_TYPE_BYTES - 1] == last_tail[KEY_TIME_AND_TYPE_BYTES - 1] ? DIFF_FLAG_SAME_TYPE : 0);
 
-	*to++ = (uint8_t) ((size_t) same << FAST_FLAG_SHIFT | (same_value ? FAST_SAME_VALUE : 0) | shared_time);
-	if (!(same & SAME_KEY_LENGTH))
+	*to++ = (uint8_t) ((size_t) same << FAST_DIFF_FLAG_SHIFT | (same_value ? FAST_DIFF_FLAG_SAME_VALUE : 0) |
+					   shared_time);
+	if (!(same & DIFF_FLAG_SAME_KEY_LENGTH))
 		to = store_varint(to, writer->key.len);
-	if (!(same & SAME_VALUE_LENGTH))
+	if (!(same & DIFF_FLAG_SAME_VALUE_LENGTH))
 		to = store_varint(to, value.len);
 	to = store_names(writer, to);
-	to = copy_bytes(to, tail + shared_time, (same & SAME_TYPE ? KEY_SUFFIX_SIZE - 1 : KEY_SUFFIX_SIZE) - shared_time);
+	to = copy_bytes(to, tail + shared_time,
+					(same & DIFF_FLAG_SAME_TYPE ? KEY_TIME_AND_TYPE_BYTES - 1 : KEY_TIME_AND_TYPE_BYTES) - shared_time);
 	return same_value ? to : store_encoded_value(writer, to, value);
 }
 
@@ -523,7 +525,7 @@ rc_hfile_writer_take(rc_hfile_writer *writer)
 static void
 put_pair(rc_buf *out, const char *name, rc_bytes value)
 {
-	size_t		pair = rc_field_begin(out, INFO_PAIR);
+	size_t		pair = rc_field_begin(out, FILE_INFO_PAIR_FIELD);
 
 	rc_field_put_bytes(out, PAIR_NAME, rc_bytes_cstr(name));
 	rc_field_put_bytes(out, PAIR_VALUE, value);
@@ -577,8 +579,8 @@ static void
 write_trailer(rc_hfile_writer *writer, uint64_t info_offset)
 {
 	rc_buf	   *out = &writer->blocks.ready;
-	uint8_t    *trailer = rc_buf_reserve(out, TRAILER_SIZE_3);
-	size_t		end = out->len + TRAILER_SIZE_3;
+	uint8_t    *trailer = rc_buf_reserve(out, V3_TRAILER_BYTES);
+	size_t		end = out->len + V3_TRAILER_BYTES;
 	size_t		message = out->len + MAGIC_SIZE;
 
 	if (trailer == NULL)
@@ -587,18 +589,18 @@ write_trailer(rc_hfile_writer *writer, uint64_t info_offset)
 		return;
 	}
 	rc_buf_put(out, MAGIC_TRAILER, MAGIC_SIZE);
-	rc_field_put_varint(out, TRAILER_INFO, info_offset);
-	rc_field_put_varint(out, TRAILER_INDEX, writer->index.root_offset);
-	rc_field_put_varint(out, TRAILER_INDEX_BYTES, writer->index.plain_bytes);
-	rc_field_put_varint(out, TRAILER_PLAIN_BYTES, writer->blocks.plain_bytes + TRAILER_SIZE_3);
-	rc_field_put_varint(out, TRAILER_ENTRIES, writer->index.nroot_entries);
-	rc_field_put_varint(out, TRAILER_META_BLOCKS, 0);
-	rc_field_put_varint(out, TRAILER_CELLS, writer->ncells);
-	rc_field_put_varint(out, TRAILER_LEVELS, writer->index.nlevels);
-	rc_field_put_varint(out, TRAILER_FIRST_BLOCK, 0);
-	rc_field_put_varint(out, TRAILER_LAST_BLOCK, writer->last_block_offset);
-	rc_field_put_bytes(out, TRAILER_COMPARATOR, rc_bytes_cstr(COMPARATOR));
-	rc_field_put_varint(out, TRAILER_CODEC, (uint64_t) writer->blocks.codec);
+	rc_field_put_varint(out, TRAILER_FILE_INFO_OFFSET_FIELD, info_offset);
+	rc_field_put_varint(out, TRAILER_ROOT_INDEX_OFFSET_FIELD, writer->index.root_offset);
+	rc_field_put_varint(out, TRAILER_INDEX_BYTES_FIELD, writer->index.plain_bytes);
+	rc_field_put_varint(out, TRAILER_PLAIN_BYTES_FIELD, writer->blocks.plain_bytes + V3_TRAILER_BYTES);
+	rc_field_put_varint(out, TRAILER_INDEX_ENTRIES_FIELD, writer->index.nroot_entries);
+	rc_field_put_varint(out, TRAILER_META_BLOCKS_FIELD, 0);
+	rc_field_put_varint(out, TRAILER_CELL_COUNT_FIELD, writer->ncells);
+	rc_field_put_varint(out, TRAILER_INDEX_LEVELS_FIELD, writer->index.nlevels);
+	rc_field_put_varint(out, TRAILER_FIRST_BLOCK_FIELD, 0);
+	rc_field_put_varint(out, TRAILER_LAST_BLOCK_FIELD, writer->last_block_offset);
+	rc_field_put_bytes(out, TRAILER_COMPARATOR_FIELD, rc_bytes_cstr(COMPARATOR));
+	rc_field_put_varint(out, TRAILER_CODEC_FIELD, (uint64_t) writer->blocks.codec);
 	rc_field_end(out, message);
 	memset(out->data + out->len, 0, end - out->len);
 	rc_store_u32(out->data + end - sizeof(uint32_t), FILE_VERSION);

@@ -50,7 +50,7 @@ chunk_block(const rc_index_chunk *chunk, size_t i)
 static rc_bytes
 chunk_key(const rc_index_chunk *chunk, size_t i)
 {
-	size_t		start = chunk_start(chunk, i) + INDEX_ENTRY_OVERHEAD;
+	size_t		start = chunk_start(chunk, i) + INDEX_ENTRY_OVERHEAD_BYTES;
 
 	return rc_bytes_of(chunk->entries.data + start, chunk_start(chunk, i + 1) - start);
 }

@@ -64,7 +64,7 @@ split_at_last(rc_bytes *rest, char sign)
 }
 
 bool
-rc_name_is_table(rc_bytes table, char sign)
+rc_name_is_safe_table_name(rc_bytes table, char sign)
 {
 	bool		plain = rc_name_is_path_safe(table);
 	bool		has_other_sign = plain && memchr(table.data, sign == ':' ? '=' : ':', table.len) != NULL;
@@ -88,7 +88,7 @@ parse_name(rc_bytes name, bool is_reference, rc_storefile *file)
 	}
 	if (file->table.len > 0)
 		file->region = split_at_last(&file->name, '-');
-	return rc_name_is_path_safe(file->name) && (file->table.len == 0 || rc_name_is_table(file->table, '=')) &&
+	return rc_name_is_path_safe(file->name) && (file->table.len == 0 || rc_name_is_safe_table_name(file->table, '=')) &&
 		((file->table.len == 0 && !is_reference) || rc_name_is_path_safe(file->region));
 }
 
@@ -212,9 +212,9 @@ rc_manifest_parse_description(rc_manifest *manifest, const char *path, rc_error 
 
 	if (!rc_field_find_bytes(message, SNAPSHOT_TABLE, &table) ||
 		!rc_field_find_varint(message, SNAPSHOT_TAKEN, &taken) ||
-		!rc_field_find(message, SNAPSHOT_LAYOUT, RC_FIELD_VARINT, &layout) || !rc_name_is_table(table, ':') ||
+		!rc_field_find(message, SNAPSHOT_LAYOUT, RC_FIELD_VARINT, &layout) || !rc_name_is_safe_table_name(table, ':') ||
 		taken > INT64_MAX)
-		return rc_store_damaged(err, path, "it describes no snapshot");
+		return rc_store_damaged_file_error(err, path, "it describes no snapshot");
 	if (layout.value != SUPPORTED_LAYOUT)
 		return rc_error_set(err, RC_UNSUPPORTED,
 							"file \"%s\" does not name the layout that snapshots have since HBase 1.0", path);
@@ -246,17 +246,17 @@ rc_manifest_parse(rc_manifest *manifest, size_t limit, const char *path, rc_erro
 	if (status == RC_NO_MEMORY)
 		return status;
 	if (status != RC_OK || !has_only_known_fields(message, MANIFEST_REGION))
-		return rc_store_damaged(err, path, "it is no whole manifest of the snapshot's table");
+		return rc_store_damaged_file_error(err, path, "it is no whole manifest of the snapshot's table");
 	for (rc_reader_init(&r, message); rc_field_next(&r, &f);)
 		if (f.number == MANIFEST_REGION && !parse_region(manifest, f.bytes))
-			return rc_store_damaged(err, path, "a region is malformed");
+			return rc_store_damaged_file_error(err, path, "a region is malformed");
 	if (manifest->regions.failed || manifest->files.failed)
 		return rc_no_memory(err);
 	if (manifest->mob_region.nfiles > 0)
 		qsort(RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file, manifest->mob_region.nfiles,
 			  sizeof(rc_storefile), compare_files);
 	return sort_and_check_regions(manifest) ? RC_OK :
-		rc_store_damaged(err, path, "its regions leave a gap, or overlap");
+		rc_store_damaged_file_error(err, path, "its regions leave a gap, or overlap");
 }
 
 rc_storefile *

@@ -55,7 +55,8 @@ compare_stored(const void *a, const void *b)
 
 	if ((cmp = rc_bytes_compare(x->cell->qualifier, y->cell->qualifier)) != 0 || (cmp = compare_times(a, b)) != 0 ||
 		(cmp = DESCENDING(x->cell->type, y->cell->type)) != 0 ||
-		(cmp = DESCENDING(rc_cursor_sequence(x->file, x->cell), rc_cursor_sequence(y->file, y->cell))) != 0 ||
+		(cmp = DESCENDING(rc_cursor_cell_sequence_id(x->file, x->cell),
+						  rc_cursor_cell_sequence_id(y->file, y->cell))) != 0 ||
 		(cmp = DESCENDING(x->file->facts.sequence, y->file->facts.sequence)) != 0 ||
 		(cmp = DESCENDING(y->file->facts.size, x->file->facts.size)) != 0 ||
 		(cmp = DESCENDING(x->file->facts.written_for_bulk, y->file->facts.written_for_bulk)) != 0)
@@ -65,7 +66,7 @@ compare_stored(const void *a, const void *b)
 
 /* Both arrays are sorted, and are merged in place from their ends. */
 void
-rc_merge_add(rc_buf *stored, const rc_hfile *file)
+rc_merge_add_file_row(rc_buf *stored, const rc_hfile *file)
 {
 	size_t		have = RC_COUNT(*stored, stored_cell);
 	size_t		more = RC_COUNT(file->cells, rc_cell);
@@ -171,7 +172,7 @@ rc_merge_visible_cells(rc_buf *stored, const rc_selection *selection, const rc_f
 
 			/* A major compaction of older releases gives delete markers the tag of a reference, but no value. */
 			if (all[i].file->has_references && !selection->references && cell->type == RC_CELL_PUT &&
-				rc_cursor_is_reference(cell, &reference.table) &&
+				rc_cursor_is_mob_reference(cell, &reference.table) &&
 				(selection->uses_value == NULL || selection->uses_value(selection->uses_value_ctx, cell)))
 				rc_buf_put(references, &reference, sizeof(reference));
 			*out++ = *cell;

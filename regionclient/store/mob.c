@@ -65,7 +65,7 @@ find_unlisted(rc_snapshot *snapshot, const rc_family_desc *family, rc_bytes tabl
 void
 rc_mob_close(rc_mob_reader *reader)
 {
-	rc_selection_give_back(&reader->files);
+	rc_selection_release_files(&reader->files);
 	rc_buf_free(&reader->values);
 }
 
@@ -85,10 +85,10 @@ open_mob_file(rc_mob_reader *reader, rc_storefile *listed, rc_error *err)
 		link = &(*link)->next;
 	}
 	if (*link != NULL && (*link)->listed != listed)
-		rc_selection_give_back(link);
+		rc_selection_release_files(link);
 	if ((file = *link) != NULL)
 		*link = file->next;
-	else if (rc_hfile_take(snapshot, &snapshot->manifest->mob_region, listed, reader->stats, &file, err) != RC_OK)
+	else if (rc_hfile_acquire(snapshot, &snapshot->manifest->mob_region, listed, reader->stats, &file, err) != RC_OK)
 		return err->status;
 	else
 	{
@@ -129,8 +129,8 @@ resolve_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_c
 	rc_storefile *listed = rc_manifest_find_mob(reader->snapshot->manifest, from->listed->family, name);
 	const rc_hfile *file;
 
-	if (listed == NULL && !(rc_name_is_path_safe(name) && rc_name_is_table(reference->table, ':')))
-		return rc_store_damaged(err, from->path, "a reference to a MOB file is malformed");
+	if (listed == NULL && !(rc_name_is_path_safe(name) && rc_name_is_safe_table_name(reference->table, ':')))
+		return rc_store_damaged_file_error(err, from->path, "a reference to a MOB file is malformed");
 	if (listed == NULL && (listed = find_unlisted(reader->snapshot, from->listed->family,
 												  rc_table_name_bare(reference->table), name)) == NULL)
 		return rc_no_memory(err);
@@ -148,7 +148,7 @@ resolve_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_c
 		rc_buf_put(&reader->values, found->value.data, found->value.len);
 		return RC_OK;
 	}
-	return rc_store_damaged(err, file->path, "it lacks a value that a store file points to");
+	return rc_store_damaged_file_error(err, file->path, "it lacks a value that a store file points to");
 }
 
 rc_status
@@ -161,7 +161,7 @@ rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references, rc_cell *cells, 
 	for (size_t i = 0; i < n; i++)
 	{
 		if (cells[all[i].cell].value.len <= MOB_NAME_OFFSET)
-			return rc_store_damaged(err, all[i].file->path, "a reference to a MOB file is malformed");
+			return rc_store_damaged_file_error(err, all[i].file->path, "a reference to a MOB file is malformed");
 		if ((bytes += rc_load_u32(cells[all[i].cell].value.data)) > reader->snapshot->limit)
 			return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", all[i].file->path);
 	}

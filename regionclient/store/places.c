@@ -23,7 +23,7 @@
 #define MAX_SEARCH_STEPS	5
 
 rc_status
-rc_store_damaged(rc_error *err, const char *path, const char *reason,...)
+rc_store_damaged_file_error(rc_error *err, const char *path, const char *reason,...)
 {
 	char		words[160];
 	va_list		args;
@@ -51,7 +51,7 @@ encode_region(rc_bytes table, const rc_storeregion *region, char *hash)
 }
 
 rc_status
-rc_search_open(rc_hfile *file, rc_error *err)
+rc_search_open_in_directory(rc_hfile *file, rc_error *err)
 {
 	const rc_manifest *manifest = file->snapshot->manifest;
 	const rc_storefile *listed = file->listed;
@@ -80,7 +80,7 @@ rc_search_open(rc_hfile *file, rc_error *err)
 
 /* If the file is found nowhere, the last attempt goes to a directory that denied access, so that the error names it. */
 bool
-rc_search_next(rc_file_search *search, rc_status failure)
+rc_search_next_directory(rc_file_search *search, rc_status failure)
 {
 	if ((failure != RC_FILE_MISSING && failure != RC_FILE_FORBIDDEN) || search->steps == MAX_SEARCH_STEPS)
 		return false;
@@ -109,7 +109,7 @@ rc_search_next(rc_file_search *search, rc_status failure)
 }
 
 void
-rc_search_found(rc_hfile *file)
+rc_search_record_directory(rc_hfile *file)
 {
 	file->search = (rc_file_search) {.directory = file->search.directory};
 	file->listed->directory = file->snapshot->manifest->directory = file->search.directory;

@@ -11,7 +11,10 @@
 #define MIN_PIECE_SIZE	((uint64_t) 128 * 1024)
 #define MAX_PIECE_SIZE	((uint64_t) 8 * 1024 * 1024)
 
-/* Read-ahead memory shared by all files in use on one storage.  RC_PREPARED_BYTES come on top, for the next regions. */
+/*
+ * Read-ahead memory shared by all files in use on one storage.  RC_MAX_PREFETCHED_BYTES come on top, for
+ * the next regions.
+ */
 #define READ_AHEAD_BYTES			((uint64_t) 48 * 1024 * 1024)
 
 /* Pieces that an eager scan requests in advance; it consumes a piece faster than WebHDFS starts sending one. */
@@ -36,10 +39,10 @@ typedef struct rc_piece
 	uint8_t		data[];
 } rc_piece;
 
-static rc_ahead_usage *
+static rc_read_ahead_usage *
 usage_of(const rc_snapshot *snapshot)
 {
-	return rc_store_cache_usage(snapshot->manifest->cache);
+	return rc_store_cache_read_ahead_usage(snapshot->manifest->cache);
 }
 
 /* ----- pieces ----- */
@@ -47,7 +50,7 @@ usage_of(const rc_snapshot *snapshot)
 bool
 rc_ahead_within_budget(const rc_snapshot *snapshot)
 {
-	return usage_of(snapshot)->piece_bytes < READ_AHEAD_BYTES + RC_PREPARED_BYTES;
+	return usage_of(snapshot)->piece_bytes < READ_AHEAD_BYTES + RC_MAX_PREFETCHED_BYTES;
 }
 
 void
@@ -80,7 +83,7 @@ drop_piece(rc_hfile *file, rc_piece **link)
 }
 
 void
-rc_ahead_keep_only(rc_hfile *file, uint64_t from, uint64_t to)
+rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t to)
 {
 	for (rc_piece **link = &file->ahead.pieces; *link != NULL;)
 	{
@@ -122,7 +125,7 @@ piece_at(rc_hfile *file, uint64_t offset, uint64_t end)
 }
 
 void
-rc_ahead_fetch(rc_hfile *file, uint64_t offset, uint64_t len)
+rc_ahead_prefetch_range(rc_hfile *file, uint64_t offset, uint64_t len)
 {
 	/* An allocation failure is reported later, when the bytes are needed. */
 	if (file->snapshot->remote && offset < file->facts.size && len > 0)
@@ -130,7 +133,7 @@ rc_ahead_fetch(rc_hfile *file, uint64_t offset, uint64_t len)
 }
 
 void
-rc_ahead_forget(rc_hfile *file, uint64_t offset, uint64_t end)
+rc_ahead_free_range(rc_hfile *file, uint64_t offset, uint64_t end)
 {
 	for (rc_piece **link = &file->ahead.pieces; *link != NULL; link = &(*link)->next)
 		if ((*link)->offset == offset && (*link)->end <= end)
@@ -151,13 +154,13 @@ refetch_from_next_directory(rc_hfile *file, rc_error *err)
 		rc_transfer_close(piece->transfer);
 		piece->transfer = NULL;
 	}
-	status = rc_search_open(file, err);
+	status = rc_search_open_in_directory(file, err);
 	for (rc_piece *piece = file->ahead.pieces; piece != NULL && status == RC_OK; piece = piece->next)
 		if (!piece->complete && (piece->transfer = rc_file_read(file->handle, piece->offset, piece->end - piece->offset,
 																piece->data)) == NULL)
 			status = rc_no_memory(err);
 	if (status != RC_OK)
-		rc_ahead_keep_only(file, 0, 0);
+		rc_ahead_free_outside_range(file, 0, 0);
 	return status;
 }
 
@@ -175,11 +178,11 @@ await_piece(rc_hfile *file, rc_piece *piece, uint64_t end, rc_error *err)
 			piece->complete = rc_transfer_status(piece->transfer) == RC_OK;
 			/* Only a complete piece ends the search, so that a server that fails midway cannot make it endless. */
 			if (piece->complete || file->search.steps == 0)
-				rc_search_found(file);
+				rc_search_record_directory(file);
 			file->snapshot->manifest->directory = file->search.directory;
 			return rc_hfile_check_size(file, err);
 		}
-		if (!rc_search_next(&file->search, status))
+		if (!rc_search_next_directory(&file->search, status))
 			return status;
 		if (refetch_from_next_directory(file, err) != RC_OK)
 			return err->status;
@@ -216,7 +219,7 @@ expected_piece(rc_hfile *file, uint64_t offset)
 }
 
 void
-rc_ahead_expect(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
+rc_ahead_announce_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 {
 	rc_ahead   *ahead = &file->ahead;
 	bool		follows = from >= ahead->from && from <= ahead->to + STRAY_PIECE_SIZE && ahead->to > 0;
@@ -225,8 +228,8 @@ rc_ahead_expect(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 	ahead->from = ahead->needed_from = from;
 	ahead->to = rc_max(from, to);
 	ahead->eager = eager;
-	rc_ahead_keep_only(file, rc_min(from, file->block.end != 0 && follows ? file->block.offset : from),
-					   follows ? ahead->to + MAX_PIECE_SIZE : ahead->to);
+	rc_ahead_free_outside_range(file, rc_min(from, file->block.end != 0 && follows ? file->block.offset : from),
+								follows ? ahead->to + MAX_PIECE_SIZE : ahead->to);
 	if (from < to && from < file->facts.size)
 		expected_piece(file, from);
 }
@@ -250,7 +253,7 @@ rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error
 		size_t		n;
 
 		if (expected)
-			rc_ahead_keep_only(file, ahead->needed_from, UINT64_MAX);
+			rc_ahead_free_outside_range(file, ahead->needed_from, UINT64_MAX);
 		if ((piece = expected ? expected_piece(file, offset) :
 			 piece_at(file, offset, rc_max(end, offset + STRAY_PIECE_SIZE))) == NULL)
 			return rc_no_memory(err);

@@ -207,7 +207,7 @@ should_open_file(const rc_selection *selection, const rc_family_selection *selec
 }
 
 uint64_t
-rc_selection_prepare(const rc_selection *selection, size_t region, bool from_start)
+rc_selection_prefetch_files(const rc_selection *selection, size_t region, bool from_start)
 {
 	const rc_storeregion *in;
 	rc_storefile *files = files_of(selection, region, &in);
@@ -220,13 +220,14 @@ rc_selection_prepare(const rc_selection *selection, size_t region, bool from_sta
 			/* Without the file's metadata, a time range may exclude it, and the start of its upper half is unknown. */
 			bool		is_read = from_start && !files[i].top && selection->time_from == 0 &&
 				selection->time_to == INT64_MAX && selected->alive_from <= 0;
-			uint64_t	head = is_read ? RC_PREPARED_BYTES / 2 / in->nfiles : 0;
+			uint64_t	head = is_read ? RC_MAX_PREFETCHED_BYTES / 2 / in->nfiles : 0;
 
 			if (!should_open_file(selection, selected, files, in->nfiles, i))
 				continue;
 			head = head < files[i].size ? head : files[i].size;
-			rc_hfile_prepare(selection->snapshot, in, &files[i], head);
-			bytes += head > RC_PREPARED_BYTES / RC_PREPARED_FILES ? head : RC_PREPARED_BYTES / RC_PREPARED_FILES;
+			rc_hfile_prefetch(selection->snapshot, in, &files[i], head);
+			bytes += head > RC_MAX_PREFETCHED_BYTES / RC_MAX_PREFETCHED_FILES ?
+				head : RC_MAX_PREFETCHED_BYTES / RC_MAX_PREFETCHED_FILES;
 		}
 	return bytes;
 }
@@ -237,7 +238,7 @@ add_file(const rc_selection *selection, const rc_family_selection *selected, rc_
 {
 	if (!overlaps_time_range(file, selection, selected))
 	{
-		rc_hfile_give_back(file);
+		rc_hfile_release(file);
 		return;
 	}
 	file->selected = selected;
@@ -248,8 +249,8 @@ add_file(const rc_selection *selection, const rc_family_selection *selected, rc_
 }
 
 rc_status
-rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats, rc_hfile **files,
-				   rc_coverage *coverage, rc_error *err)
+rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats, rc_hfile **files,
+						rc_opened_file_sizes *coverage, rc_error *err)
 {
 	rc_snapshot *snapshot = selection->snapshot;
 	const rc_storeregion *in;
@@ -257,7 +258,7 @@ rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stat
 	bool		prepared = false;
 
 	*files = NULL;
-	*coverage = (rc_coverage) {0, 0};
+	*coverage = (rc_opened_file_sizes) {0, 0};
 	for (size_t f = selection->nfamilies; f > 0; f--)
 		for (size_t i = 0; i < in->nfiles; i++)
 		{
@@ -268,8 +269,8 @@ rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stat
 			if (!should_open_file(selection, selected, listed, in->nfiles, i))
 				continue;
 			if (!prepared && (prepared = snapshot->manifest->directory != RC_DIR_UNKNOWN))
-				rc_selection_prepare(selection, region, false);
-			if (rc_hfile_take(snapshot, in, &listed[i], stats, &file, err) == RC_OK)
+				rc_selection_prefetch_files(selection, region, false);
+			if (rc_hfile_acquire(snapshot, in, &listed[i], stats, &file, err) == RC_OK)
 			{
 				coverage->seen += (double) listed[i].size + 1;
 				add_file(selection, selected, file, files);
@@ -281,13 +282,13 @@ rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stat
 }
 
 void
-rc_selection_give_back(rc_hfile **files)
+rc_selection_release_files(rc_hfile **files)
 {
 	while (*files != NULL)
 	{
 		rc_hfile   *file = *files;
 
 		*files = file->next;
-		rc_hfile_give_back(file);
+		rc_hfile_release(file);
 	}
 }

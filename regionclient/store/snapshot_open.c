@@ -67,8 +67,8 @@ rc_snapshot_free(rc_snapshot *snapshot)
 	if (snapshot == NULL)
 		return;
 	end_loading(snapshot);
-	rc_hfile_trim(snapshot, 0);
-	rc_hfile_drop_prepared(snapshot);
+	rc_hfile_trim_idle_files(snapshot, 0);
+	rc_hfile_drop_prefetched(snapshot);
 	rc_ahead_free_spare(snapshot);
 	rc_mob_forget_unlisted(snapshot);
 	rc_manifest_release(snapshot->manifest);

@@ -41,17 +41,17 @@ typedef struct rc_file_search
  * Points the file's handle and path to the directory that its search has reached, without I/O.  The transfers of the
  * old handle must be closed.
  */
-extern rc_status rc_search_open(rc_hfile *file, rc_error *err);
+extern rc_status rc_search_open_in_directory(rc_hfile *file, rc_error *err);
 
 /* Chooses the next directory to try after a failure, or returns false if the failure is final. */
-extern bool rc_search_next(rc_file_search *search, rc_status failure);
+extern bool rc_search_next_directory(rc_file_search *search, rc_status failure);
 
 /* Ends the search, and records the directory as the first to try for this file and for others. */
-extern void rc_search_found(rc_hfile *file);
+extern void rc_search_record_directory(rc_hfile *file);
 
 /* Sets and returns the error RC_FILE_DAMAGED.  `reason` is a printf format. */
-extern rc_status rc_store_damaged(rc_error *err, const char *path, const char *reason,
-								  ...) __attribute__((format(printf, 3, 4)));
+extern rc_status rc_store_damaged_file_error(rc_error *err, const char *path, const char *reason,
+											 ...) __attribute__((format(printf, 3, 4)));
 
 /* ----- manifest.c ----- */
 
@@ -101,7 +101,7 @@ typedef struct rc_manifest
 extern bool rc_name_is_path_safe(rc_bytes name);
 
 /* Returns whether `table` is "table" or "namespace<sign>table", and each part is safe as a path component. */
-extern bool rc_name_is_table(rc_bytes table, char sign);
+extern bool rc_name_is_safe_table_name(rc_bytes table, char sign);
 
 /* Parse manifest->description and manifest->message; call them in this order.  `path` is for error messages. */
 extern rc_status rc_manifest_parse_description(rc_manifest *manifest, const char *path, rc_error *err);
@@ -128,14 +128,14 @@ typedef struct rc_part
 } rc_part;
 
 /* Use of read-ahead memory, which all snapshots of one storage share. */
-typedef struct rc_ahead_usage
+typedef struct rc_read_ahead_usage
 {
 	size_t		files_in_use;
 	uint64_t	piece_bytes;
-} rc_ahead_usage;
+} rc_read_ahead_usage;
 
 /* Pseudo-offset under which a file's rc_hfile_metadata are cached. */
-#define RC_PART_FACTS	UINT64_MAX
+#define RC_METADATA_PSEUDO_OFFSET	UINT64_MAX
 
 /*
  * Returns the cache of a storage client, creating it on first use.  Like the other constructors below, returns NULL if
@@ -143,7 +143,7 @@ typedef struct rc_ahead_usage
  */
 extern rc_store_cache *rc_store_cache_of(rc_client *client);
 extern void rc_store_cache_free(rc_client *client);
-extern rc_ahead_usage *rc_store_cache_usage(rc_store_cache *cache);
+extern rc_read_ahead_usage *rc_store_cache_read_ahead_usage(rc_store_cache *cache);
 
 /* Create and find return a part with a reference for the caller.  An inserted part must not change. */
 extern rc_part *rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size);
@@ -203,21 +203,22 @@ extern const char *rc_unsupported_codec_name(uint64_t codec);
 extern bool rc_inflate(uint64_t codec, rc_bytes in, uint8_t *out, size_t len);
 
 /* The optional fields that follow the value of each cell in a file. */
-typedef struct rc_cell_form
+typedef struct rc_cell_optional_fields
 {
 	bool		tags;
 	bool		compressed_tags;
 	bool		sequence;
-} rc_cell_form;
+} rc_cell_optional_fields;
 
 /* Appends the cells of an encoded block in unencoded format.  Error messages lack the leading file name. */
-extern rc_status rc_block_decode(rc_bytes block, rc_cell_form form, size_t limit, rc_buf *out, rc_error *err);
+extern rc_status rc_block_decode(rc_bytes block, rc_cell_optional_fields form, size_t limit,
+								 rc_buf *out, rc_error *err);
 
 /* Reads a variable-length integer in the format of Hadoop's WritableUtils. */
 extern int64_t rc_reader_vlong(rc_reader *r);
 
 /* Extracts the row key from a cell's key.  Returns false if the key is too short. */
-extern bool rc_key_row(rc_bytes key, rc_bytes *row);
+extern bool rc_row_of_cell_key(rc_bytes key, rc_bytes *row);
 
 /* ----- hfile.c ----- */
 
@@ -249,7 +250,7 @@ typedef struct rc_hfile_metadata
 	uint64_t	data_end;		/* offset at which the data blocks have ended */
 	uint64_t	ncells;
 	double		cell_bytes;		/* average size of a cell */
-	rc_cell_form form;
+	rc_cell_optional_fields form;
 	int64_t		oldest;			/* timestamp range of the cells and of what delete markers cover */
 	int64_t		newest;
 	uint64_t	sequence;		/* sequence ID; higher in newer files */
@@ -316,69 +317,70 @@ struct rc_hfile
 };
 
 /* Appends `len` bytes of the file, starting at `offset`, to `out`. */
-extern rc_status rc_hfile_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_error *err);
+extern rc_status rc_hfile_read_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc_error *err);
 
 /*
  * Reads and verifies the block at `offset`.  `magic` is the required kind of block; NULL accepts any, but then
  * block->data is set only for a data block.
  */
-extern rc_status rc_hfile_read(rc_hfile *file, uint64_t offset, const char *magic, rc_block *block, rc_error *err);
+extern rc_status rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char *magic,
+									 rc_block *block, rc_error *err);
 
 /* Fills in the entries of a part, or returns false if it is malformed. */
 typedef bool (*rc_part_parser) (const rc_hfile *file, rc_part *part);
 
 /* Sets *holder to the parsed block, from the cache or from the file.  block->size is 0 if it is unknown. */
-extern rc_status rc_hfile_part(rc_hfile *file, const rc_index_entry *block, const char *magic, rc_part_parser parse,
-							   rc_part **holder, rc_error *err);
+extern rc_status rc_hfile_get_parsed_block(rc_hfile *file, const rc_index_entry *block, const char *magic,
+										   rc_part_parser parse, rc_part **holder, rc_error *err);
 
 /* ----- hfile_pool.c ----- */
 
 /* Approximate limits, in bytes and in files, for prefetching the next regions of a scan. */
-#define RC_PREPARED_BYTES	((uint64_t) 16 * 1024 * 1024)
-#define RC_PREPARED_FILES	32
+#define RC_MAX_PREFETCHED_BYTES	((uint64_t) 16 * 1024 * 1024)
+#define RC_MAX_PREFETCHED_FILES	32
 
-/* Prefetches the metadata of a remote file and its first `head` bytes.  Failures are reported by rc_hfile_take. */
-extern void rc_hfile_prepare(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, uint64_t head);
-extern void rc_hfile_drop_prepared(rc_snapshot *snapshot);
+/* Prefetches the metadata of a remote file and its first `head` bytes.  Failures are reported by rc_hfile_acquire. */
+extern void rc_hfile_prefetch(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, uint64_t head);
+extern void rc_hfile_drop_prefetched(rc_snapshot *snapshot);
 
-/* Opens a file of a region for the caller's use until rc_hfile_give_back.  Its reads are counted in *stats. */
-extern rc_status rc_hfile_take(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed,
-							   rc_scanner_stats *stats, rc_hfile **taken, rc_error *err);
-extern void rc_hfile_give_back(rc_hfile *file);
+/* Opens a file of a region for the caller's use until rc_hfile_release.  Its reads are counted in *stats. */
+extern rc_status rc_hfile_acquire(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed,
+								  rc_scanner_stats *stats, rc_hfile **taken, rc_error *err);
+extern void rc_hfile_release(rc_hfile *file);
 
 /* Releases a file but keeps its requests in flight, for an interrupted caller that will acquire it again. */
-extern void rc_hfile_set_aside(rc_hfile *file);
+extern void rc_hfile_release_for_resume(rc_hfile *file);
 
 /* Frees all idle files except the `keep` most recently used. */
-extern void rc_hfile_trim(rc_snapshot *snapshot, int keep);
+extern void rc_hfile_trim_idle_files(rc_snapshot *snapshot, int keep);
 
 /* Fails if the size that the storage reported differs from the file's expected size. */
 extern rc_status rc_hfile_check_size(const rc_hfile *file, rc_error *err);
 
-/* ----- read_ahead.c: except for rc_ahead_expect and rc_ahead_read, these do nothing for a local file ----- */
+/* ----- read_ahead.c: except for rc_ahead_announce_range and rc_ahead_read, these do nothing for a local file ----- */
 
 /* Requests bytes that will be read soon. */
-extern void rc_ahead_fetch(rc_hfile *file, uint64_t offset, uint64_t len);
+extern void rc_ahead_prefetch_range(rc_hfile *file, uint64_t offset, uint64_t len);
 
-/* Frees the piece that rc_ahead_fetch requested for this byte range. */
-extern void rc_ahead_forget(rc_hfile *file, uint64_t offset, uint64_t end);
+/* Frees the piece that rc_ahead_prefetch_range requested for this byte range. */
+extern void rc_ahead_free_range(rc_hfile *file, uint64_t offset, uint64_t end);
 
 /* Returns whether the storage's read-ahead buffers are within their memory budget. */
 extern bool rc_ahead_within_budget(const rc_snapshot *snapshot);
 extern void rc_ahead_free_spare(rc_snapshot *snapshot);
 
 /* Frees the file's pieces that do not overlap the byte range [from, to). */
-extern void rc_ahead_keep_only(rc_hfile *file, uint64_t from, uint64_t to);
+extern void rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t to);
 
 /* Announces the byte range that the cursor will read.  Unless `eager`, the cursor may stop early. */
-extern void rc_ahead_expect(rc_hfile *file, uint64_t from, uint64_t to, bool eager);
+extern void rc_ahead_announce_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager);
 extern rc_status rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err);
 
 /* ----- bloom.c ----- */
 
 /* Loads the index of the file's Bloom filter, if it has one and Bloom filters are enabled. */
 extern rc_status rc_bloom_load(rc_hfile *file, rc_error *err);
-extern rc_status rc_bloom_test(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err);
+extern rc_status rc_bloom_test_row(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err);
 
 /* ----- hfile_info.c, hfile_index.c ----- */
 
@@ -386,14 +388,15 @@ extern rc_status rc_hfile_load_info(rc_hfile *file, rc_error *err);
 extern rc_status rc_index_load(rc_hfile *file, rc_error *err);
 
 /*
- * rc_index_find finds the data block in which a row would begin, rc_index_at the data block at or next to an offset.
- * found->row is valid until the next call.  For an empty file found->offset is data_end.
+ * rc_index_find_block_of_row finds the data block in which a row would begin, rc_index_find_block_at_offset the
+ * data block at or next to an offset.  found->row is valid until the next call.  For an empty file
+ * found->offset is data_end.
  */
-extern rc_status rc_index_find(rc_hfile *file, rc_bytes row, rc_index_entry *found, rc_error *err);
-extern rc_status rc_index_at(rc_hfile *file, uint64_t offset, rc_index_entry *found, rc_error *err);
+extern rc_status rc_index_find_block_of_row(rc_hfile *file, rc_bytes row, rc_index_entry *found, rc_error *err);
+extern rc_status rc_index_find_block_at_offset(rc_hfile *file, uint64_t offset, rc_index_entry *found, rc_error *err);
 
 /* Finds an offset after which the file has no cell of this row or of an earlier row. */
-extern rc_status rc_index_end(rc_hfile *file, rc_bytes row, uint64_t *end, rc_error *err);
+extern rc_status rc_index_find_offset_after_row(rc_hfile *file, rc_bytes row, uint64_t *end, rc_error *err);
 
 /* ----- cursor.c ----- */
 
@@ -411,13 +414,13 @@ extern rc_status rc_cursor_read_row(rc_hfile *file, rc_error *err);
 extern void rc_cursor_release(rc_hfile *file);
 
 /* Returns the sequence ID of a cell of the current row.  Of two cells with equal keys, the higher ID is newer. */
-extern uint64_t rc_cursor_sequence(const rc_hfile *file, const rc_cell *cell);
+extern uint64_t rc_cursor_cell_sequence_id(const rc_hfile *file, const rc_cell *cell);
 
 /*
  * Returns whether a cell refers to a MOB file; call it only if file->has_references.  *table is set to the MOB file's
  * table, or empty.
  */
-extern bool rc_cursor_is_reference(const rc_cell *cell, rc_bytes *table);
+extern bool rc_cursor_is_mob_reference(const rc_cell *cell, rc_bytes *table);
 
 /* ----- selection.c: the families, columns, versions and files that a read needs ----- */
 
@@ -451,30 +454,30 @@ typedef struct rc_selection
 extern rc_status rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **selection, rc_error *err);
 
 /* Total size in bytes, according to the manifest, of all files of a selection and of those that were opened. */
-typedef struct rc_coverage
+typedef struct rc_opened_file_sizes
 {
 	double		all;
 	double		seen;
-} rc_coverage;
+} rc_opened_file_sizes;
 
 /*
  * Opens the files of a region that may contain selected cells, and lists them in *files by family.  The caller must
  * release the list even after an error.
  */
-extern rc_status rc_selection_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats,
-									rc_hfile **files, rc_coverage *coverage, rc_error *err);
+extern rc_status rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats,
+										 rc_hfile **files, rc_opened_file_sizes *coverage, rc_error *err);
 
 /*
  * Prefetches the selected files of a region; with from_start also their first blocks.  Returns about how many bytes of
  * memory that takes.
  */
-extern uint64_t rc_selection_prepare(const rc_selection *selection, size_t region, bool from_start);
-extern void rc_selection_give_back(rc_hfile **files);
+extern uint64_t rc_selection_prefetch_files(const rc_selection *selection, size_t region, bool from_start);
+extern void rc_selection_release_files(rc_hfile **files);
 
 /* ----- merge.c ----- */
 
 /* Merges the file's current row into `stored`, the sorted cells from other files of the same family. */
-extern void rc_merge_add(rc_buf *stored, const rc_hfile *file);
+extern void rc_merge_add_file_row(rc_buf *stored, const rc_hfile *file);
 
 /* A cell that refers to a MOB file: its index in the row, its store file, and the MOB file's table. */
 typedef struct rc_mob_reference

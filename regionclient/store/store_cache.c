@@ -18,7 +18,7 @@ struct rc_store_cache
 	rc_part    *oldest;			/* ends of the LRU list of unreferenced parts */
 	rc_part    *newest;
 	size_t		bytes;
-	rc_ahead_usage load;
+	rc_read_ahead_usage load;
 };
 
 rc_store_cache *
@@ -40,8 +40,8 @@ rc_store_cache_free(rc_client *client)
 	client->store_cache = NULL;
 }
 
-rc_ahead_usage *
-rc_store_cache_usage(rc_store_cache *cache)
+rc_read_ahead_usage *
+rc_store_cache_read_ahead_usage(rc_store_cache *cache)
 {
 	return &cache->load;
 }

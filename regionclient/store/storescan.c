@@ -68,7 +68,7 @@ rc_storescan_create(const rc_selection *selection, rc_scanner_stats *stats)
 static void
 leave_region(rc_storescan *scan)
 {
-	rc_selection_give_back(&scan->files);
+	rc_selection_release_files(&scan->files);
 	scan->region = SIZE_MAX;
 	scan->nfiles = 0;
 }
@@ -82,7 +82,7 @@ rc_storescan_rest(rc_storescan *scan)
 	rc_mob_close(&scan->mob);
 	if (snapshot->scans > 1)
 		return;
-	rc_hfile_drop_prepared(snapshot);
+	rc_hfile_drop_prefetched(snapshot);
 	rc_ahead_free_spare(snapshot);
 }
 
@@ -142,25 +142,26 @@ prepare_regions(rc_storescan *scan)
 	if (!snapshot->remote || !scan->eager || snapshot->scans > 1)
 		return;
 	for (size_t region = scan->region + 1;
-		 region < snapshot->manifest->info.nregions && region <= scan->region + RC_PREPARED_FILES; region++)
+		 region < snapshot->manifest->info.nregions && region <= scan->region + RC_MAX_PREFETCHED_FILES; region++)
 	{
 		const rc_range *bounds = rc_snapshot_region(snapshot, region);
 
-		if (bytes >= RC_PREPARED_BYTES / 2 || !rc_ahead_within_budget(snapshot) ||
+		if (bytes >= RC_MAX_PREFETCHED_BYTES / 2 || !rc_ahead_within_budget(snapshot) ||
 			ends_before(&scan->range, bounds->start))
 			break;
-		bytes += rc_selection_prepare(scan->selection, region, scan->range.stop.len == 0 ||
-									  (bounds->stop.len > 0 && rc_bytes_compare(bounds->stop, scan->range.stop) <= 0));
+		bytes += rc_selection_prefetch_files(scan->selection, region, scan->range.stop.len == 0 ||
+											 (bounds->stop.len > 0 &&
+											  rc_bytes_compare(bounds->stop, scan->range.stop) <= 0));
 	}
 }
 
 static rc_status
 enter_region(rc_storescan *scan, size_t region, rc_error *err)
 {
-	rc_coverage ignored;
+	rc_opened_file_sizes ignored;
 
 	leave_region(scan);
-	if (rc_selection_files(scan->selection, region, scan->stats, &scan->files, &ignored, err) != RC_OK)
+	if (rc_selection_open_files(scan->selection, region, scan->stats, &scan->files, &ignored, err) != RC_OK)
 		return err->status;
 	for (const rc_hfile *file = scan->files; file != NULL; file = file->next)
 		scan->nfiles++;
@@ -230,14 +231,14 @@ merge_row(rc_storescan *scan, rc_hfile *first, rc_error *err)
 	rc_buf_reset(&scan->cells);
 	rc_buf_reset(&scan->stored);
 	rc_buf_reset(&scan->references);
-	rc_merge_add(&scan->stored, first);
+	rc_merge_add_file_row(&scan->stored, first);
 	for (rc_hfile *file = first; file != NULL; file = file->next)
 	{
 		if (rc_bytes_equal(file->key, scan->row.key))
 		{
 			if (read_file_row(scan, file, err) != RC_OK)
 				return err->status;
-			rc_merge_add(&scan->stored, file);
+			rc_merge_add_file_row(&scan->stored, file);
 		}
 		if (file->next == NULL || file->next->selected != file->selected)
 			rc_merge_visible_cells(&scan->stored, scan->selection, file->selected, &scan->cells, &scan->references);

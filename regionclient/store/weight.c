@@ -28,9 +28,9 @@ find_extent(rc_hfile *file, const rc_range *range, extent *found, rc_error *err)
 	*found = (extent) {.cells = 0};
 	if (file->facts.last_row.len == 0 || rc_bytes_compare(file->facts.last_row, range->start) < 0)
 		return RC_OK;
-	if (rc_index_find(file, range->start, &first, err) != RC_OK ||
-		(range->stop.len > 0 ? rc_index_find(file, range->stop, &last, err) :
-		 rc_index_at(file, file->facts.data_end, &last, err)) != RC_OK)
+	if (rc_index_find_block_of_row(file, range->start, &first, err) != RC_OK ||
+		(range->stop.len > 0 ? rc_index_find_block_of_row(file, range->stop, &last, err) :
+		 rc_index_find_block_at_offset(file, file->facts.data_end, &last, err)) != RC_OK)
 		return err->status;
 	found->from = first.offset;
 	found->bytes = (double) last.offset + last.size - (double) first.offset;
@@ -66,7 +66,7 @@ sum_extents(rc_hfile *files, const rc_range *range, double cell, rc_size_estimat
 		if (cell < sum->cells + e.cells)
 		{
 			part = (cell - sum->cells) / e.cells;
-			if (rc_index_at(file, e.from + (uint64_t) (part * e.bytes), &entry, err) != RC_OK)
+			if (rc_index_find_block_at_offset(file, e.from + (uint64_t) (part * e.bytes), &entry, err) != RC_OK)
 				return err->status;
 			file->snapshot->sample_key.len = 0;
 			keep_greater_key(&file->snapshot->sample_key, entry.row);
@@ -83,7 +83,7 @@ static rc_status
 estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_estimate *sum, rc_error *err)
 {
 	rc_scanner_stats ignored = {0};
-	rc_coverage coverage = {0, 0};
+	rc_opened_file_sizes coverage = {0, 0};
 	rc_selection *selection;
 	rc_hfile   *files = NULL;
 	rc_status	status = rc_selection_make(snapshot, read, &selection, err);
@@ -92,8 +92,8 @@ estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_
 	*sum = (rc_size_estimate) {0, 0, false};
 	rc_buf_reset(&snapshot->sample_key);
 	if (status == RC_OK)
-		status = rc_selection_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored,
-									&files, &coverage, err);
+		status = rc_selection_open_files(selection, rc_snapshot_find(snapshot, read->ranges->start), &ignored,
+										 &files, &coverage, err);
 	scale = coverage.seen > 0 ? coverage.all / coverage.seen : 1;
 	if (status == RC_OK)
 		status = sum_extents(files, read->ranges, cell / scale, sum, err);
@@ -106,9 +106,9 @@ estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_
 		*sum = (rc_size_estimate) {sum->cells * scale, sum->bytes * scale, coverage.seen < coverage.all};
 	else
 		*sum = (rc_size_estimate) {coverage.all / ASSUMED_CELL_BYTES, coverage.all, coverage.all > 0};
-	for (rc_hfile *file; status == RC_INTERRUPTED && (file = files) != NULL; rc_hfile_set_aside(file))
+	for (rc_hfile *file; status == RC_INTERRUPTED && (file = files) != NULL; rc_hfile_release_for_resume(file))
 		files = file->next;
-	rc_selection_give_back(&files);
+	rc_selection_release_files(&files);
 	snapshot->host->free(snapshot->host->ctx, selection);
 	return status == RC_OK && snapshot->sample_key.failed ? rc_no_memory(err) : status;
 }
@@ -121,7 +121,7 @@ rc_snapshot_prefetch(rc_snapshot *snapshot, const rc_read *read)
 
 	if (!snapshot->remote || rc_selection_make(snapshot, read, &selection, &ignored) != RC_OK)
 		return;
-	rc_selection_prepare(selection, rc_snapshot_find(snapshot, read->ranges->start), false);
+	rc_selection_prefetch_files(selection, rc_snapshot_find(snapshot, read->ranges->start), false);
 	snapshot->host->free(snapshot->host->ctx, selection);
 }
 

@@ -240,7 +240,7 @@ refuses_nonsense(void)
 	rc_aggregation_answer answer;
 	rc_bytes	message = golden_exact(rc_bytes_of(wrong, sizeof(wrong)));
 
-	ok(!rc_aggregation_parse(message, RC_AGGREGATE_ROWS, &answer), "a number of rows has eight bytes");
+	ok(!rc_aggregation_parse_response(message, RC_AGGREGATE_ROWS, &answer), "a number of rows has eight bytes");
 	golden_free(message);
 }
 

@@ -98,7 +98,7 @@ after(int seconds)
 			cluster.made_at = STARTED_MS + now;
 		rc_buf_init(&out, &test_host);
 		put_status(&out);
-		if (rc_backlog_take_status(watch, rc_bytes_of(out.data, out.len), !cluster.is_old, now, &err) != RC_OK)
+		if (rc_backlog_apply_cluster_status(watch, rc_bytes_of(out.data, out.len), !cluster.is_old, now, &err) != RC_OK)
 			ok(false, "a status is taken");
 		rc_buf_reset(&out);
 		procedure = rc_field_begin(&out, 1);
@@ -106,7 +106,7 @@ after(int seconds)
 		rc_field_put_varint(&out, 6, cluster.crash_runs ? 3 : 6);
 		rc_field_end(&out, procedure);
 		if (rc_backlog_wants_procedures(watch) &&
-			rc_backlog_take_procedures(watch, rc_bytes_of(out.data, out.len), &err) != RC_OK)
+			rc_backlog_apply_procedure_list(watch, rc_bytes_of(out.data, out.len), &err) != RC_OK)
 			ok(false, "procedures are taken");
 		rc_buf_free(&out);
 	}

@@ -144,7 +144,7 @@ has_rows(rc_hfile *file, const form *f, size_t first, size_t count)
 	bool		may_have;
 
 	for (size_t number = first; good && number < first + count; number++)
-		good = file->key.len > 0 && rc_bloom_test(file, file->key, &may_have, &err) == RC_OK && may_have &&
+		good = file->key.len > 0 && rc_bloom_test_row(file, file->key, &may_have, &err) == RC_OK && may_have &&
 			rc_cursor_read_row(file, &err) == RC_OK && has_row(file, f, number);
 	return good && (file->key.len == 0) == (first + count == f->rows);
 }
@@ -159,7 +159,7 @@ read_back(const form *f, rc_hfile_metadata *facts)
 	rc_snapshot_config config = {.name = "s",.uses_bloom_filters = true};
 	rc_read		read = {.time_to = INT64_MAX,.max_versions = RC_ALL_VERSIONS,.raw = true};
 	rc_scanner_stats stats = {0};
-	rc_coverage coverage = {0};
+	rc_opened_file_sizes coverage = {0};
 	rc_snapshot *snapshot;
 	rc_selection *selection;
 	rc_hfile   *file = NULL;
@@ -177,12 +177,12 @@ read_back(const form *f, rc_hfile_metadata *facts)
 	rc_buf_put(&snapshot->manifest->regions, &(rc_storeregion) {.nfiles = 1}, sizeof(rc_storeregion));
 	if (rc_selection_make(snapshot, &read, &selection, &err) != RC_OK)
 		bail_out("%s", err.message);
-	good = rc_selection_files(selection, 0, &stats, &file, &coverage, &err) == RC_OK && file != NULL &&
+	good = rc_selection_open_files(selection, 0, &stats, &file, &coverage, &err) == RC_OK && file != NULL &&
 		has_rows(file, f, 0, f->rows);
 	for (size_t number = 0; good && number < f->rows; number += 1 + f->rows / 10)
 		good = has_rows(file, f, number, 1);
 	*facts = good ? file->facts : (rc_hfile_metadata) {0};
-	rc_selection_give_back(&file);
+	rc_selection_release_files(&file);
 	free(selection);
 	snapshot->manifest->desc = NULL;
 	rc_snapshot_free(snapshot);

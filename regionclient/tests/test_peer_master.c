@@ -102,7 +102,7 @@ test_refusals(void)
 	for (size_t len = 0; len < call.len; len++)
 		refused &= is_refused(rc_bytes_of(call.data, len));
 	ok(refused, "a call that is cut anywhere is refused");
-	ok(rc_replication_call(call, &id, &out, &err) == RC_PROTOCOL,
+	ok(rc_replication_parse_call(call, &id, &out, &err) == RC_PROTOCOL,
 	   "the region server does not serve the master's methods");
 }
 
@@ -111,12 +111,13 @@ test_finding(void)
 {
 	rc_server_name found;
 
-	ok(rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0d" "MasterService")),
+	ok(rc_header_names_master_service(rc_bytes_cstr("\x12\x0d" "MasterService")),
 	   "a connection to MasterService is for the master");
-	ok(!rc_peer_master_is_wanted(golden_line("replication", '=', 0)) &&
-	   !rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0b" "HbckService")),
+	ok(!rc_header_names_master_service(golden_line("replication", '=', 0)) &&
+	   !rc_header_names_master_service(rc_bytes_cstr("\x12\x0b" "HbckService")),
 	   "one to another service is not");
-	ok(!rc_peer_master_is_wanted(rc_bytes_cstr("\x12\x0d" "MasterService\x1a")), "nor is one with a malformed header");
+	ok(!rc_header_names_master_service(rc_bytes_cstr("\x12\x0d" "MasterService\x1a")),
+	   "nor is one with a malformed header");
 	rc_buf_reset(&out);
 	rc_peer_master_znode(&out, &sink);
 	ok(has_written("50425546 0a0b" SINK_HEX) &&

@@ -27,7 +27,7 @@ changes_of(rc_bytes frame)
 
 	shown[0] = '\0';
 	rc_buf_init(&out, &test_host);
-	status = rc_replication_call(exact, &id, &out, &err);
+	status = rc_replication_parse_call(exact, &id, &out, &err);
 	for (rc_bytes rest = rc_bytes_of(out.data, out.len); status == RC_OK && rc_changes_next(&rest, &c);
 		 fputs(";", text))
 	{
@@ -91,9 +91,10 @@ test_captured(void)
 	bool		refused = true;
 	long		n = 0;
 
-	ok(rc_replication_greeting(golden_line("replication", '=', 0), &err) == RC_OK,
+	ok(rc_replication_check_header(golden_line("replication", '=', 0), &err) == RC_OK,
 	   "a region server's greeting is taken");
-	ok(rc_replication_greeting(rc_bytes_cstr("\x12\x0d" "ClientService"), &err) == RC_PROTOCOL, "a client's is not");
+	ok(rc_replication_check_header(rc_bytes_cstr("\x12\x0d" "ClientService"), &err) == RC_PROTOCOL,
+	   "a client's is not");
 	ok(strstr(changes_of(call), " 2: r1 r2;") != NULL, "a region server's call gives each of its rows once");
 	for (size_t len = 0; len < call.len; len++)
 		refused &= strcmp(changes_of(rc_bytes_of(call.data, len)), "RC_PROTOCOL") == 0;

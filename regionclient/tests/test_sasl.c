@@ -67,12 +67,13 @@ units(void)
 	rc_error	err;
 	size_t		len;
 
-	ok(rc_sasl_unit(rc_bytes_of("\0\0\1", 3), 1000, &len, &err) == RC_AGAIN, "a length that is cut is waited for");
-	ok(rc_sasl_unit(rc_bytes_of("\0\0\1\0", 4), 1000, &len, &err) == RC_OK && len == 256, "a length");
-	ok(rc_sasl_unit(rc_bytes_of("\0\0\4\0", 4), 1000, &len, &err) == RC_TOO_LARGE, "a unit above the limit: %s",
-	   err.message);
-	ok(rc_sasl_unit(rc_bytes_of("\377\0\0\0", 4), 1000, &len, &err) == RC_PROTOCOL, "a negative length: %s",
-	   err.message);
+	ok(rc_sasl_read_wrapped_length(rc_bytes_of("\0\0\1", 3), 1000, &len, &err) == RC_AGAIN,
+	   "a length that is cut is waited for");
+	ok(rc_sasl_read_wrapped_length(rc_bytes_of("\0\0\1\0", 4), 1000, &len, &err) == RC_OK && len == 256, "a length");
+	ok(rc_sasl_read_wrapped_length(rc_bytes_of("\0\0\4\0", 4), 1000, &len, &err) == RC_TOO_LARGE,
+	   "a unit above the limit: %s", err.message);
+	ok(rc_sasl_read_wrapped_length(rc_bytes_of("\377\0\0\0", 4), 1000, &len, &err) == RC_PROTOCOL,
+	   "a negative length: %s", err.message);
 }
 
 int

@@ -268,7 +268,7 @@ between_clients(void)
 
 	ok(rc_shared_cache_claim(one, t) && !rc_shared_cache_claim(other, t) && rc_shared_cache_claim(stranger, t),
 	   "one client of a cluster has the claim of a table");
-	rc_shared_cache_release(other, t);
+	rc_shared_cache_release_claim(other, t);
 	ok(!rc_shared_cache_claim(other, t), "another cannot release it");
 	clock_now += 1000;
 	ok(rc_shared_cache_claim(other, t), "it ends by itself");

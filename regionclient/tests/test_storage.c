@@ -64,8 +64,8 @@ parse_page(bool of_s3, rc_bytes page)
 	static char text[200];
 	rc_listing	listing = {.entries = empty};
 	rc_buf		next = empty;
-	bool		good = of_s3 ? rc_listing_s3(&listing, page, rc_bytes_cstr("p/"), &next) :
-		rc_listing_webhdfs(&listing, page, &next);
+	bool		good = of_s3 ? rc_listing_add_s3_page(&listing, page, rc_bytes_cstr("p/"), &next) :
+		rc_listing_add_webhdfs_page(&listing, page, &next);
 	const rc_file_entry *entries = RC_ITEMS(listing.entries, rc_file_entry);
 
 	text[0] = '\0';

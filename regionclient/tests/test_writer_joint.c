@@ -217,7 +217,7 @@ message(void)
 	rc_action_put_mutations(&encoded, &action, RC_DURABILITY_SKIP_WAL, 0);
 	rc_action_put_condition(&condition, &action);
 	call = rc_mutate_rows_begin(&out, rc_bytes_cstr("R"), action.row);
-	rc_mutate_rows_put(&out, rc_buf_bytes(&encoded), rc_bytes_of(cells, size), rc_buf_bytes(&condition), NULL);
+	rc_mutate_rows_put_action(&out, rc_buf_bytes(&encoded), rc_bytes_of(cells, size), rc_buf_bytes(&condition), NULL);
 	rc_endpoint_end(&out, &call);
 	rc_buf_free(&encoded);
 	rc_buf_free(&condition);

@@ -26,7 +26,7 @@ static const char *const methods[] = {
 };
 
 void
-rc_aggregation_put(rc_buf *out, rc_bytes region, rc_aggregate_kind kind, const Htable__Wire__Scan *scan)
+rc_aggregation_put_request(rc_buf *out, rc_bytes region, rc_aggregate_kind kind, const Htable__Wire__Scan *scan)
 {
 	rc_bytes	row = rc_bytes_of(scan->start_row.data, scan->start_row.len);
 	rc_endpoint_call call = rc_endpoint_begin(out, region, row, "AggregateService", methods[kind]);
@@ -59,14 +59,14 @@ parse_value(rc_bytes part, rc_aggregate_kind kind, int64_t *value)
 }
 
 bool
-rc_aggregation_parse(rc_bytes message, rc_aggregate_kind kind, rc_aggregation_answer *answer)
+rc_aggregation_parse_response(rc_bytes message, rc_aggregate_kind kind, rc_aggregation_answer *answer)
 {
 	rc_bytes	own;
 	rc_bytes	part;
 	rc_reader	r;
 
 	*answer = (rc_aggregation_answer) {0};
-	if (!rc_endpoint_answer(message, &own))
+	if (!rc_endpoint_parse_response(message, &own))
 		return false;
 	rc_reader_init(&r, own);
 	while (rc_field_next_bytes(&r, RESPONSE_FIRST, &part))

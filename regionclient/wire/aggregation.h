@@ -9,7 +9,8 @@
 #include "regionclient/wire/wire.pb-c.h"
 
 /* Appends a CoprocessorServiceRequest for a method of AggregateService. */
-extern void rc_aggregation_put(rc_buf *out, rc_bytes region, rc_aggregate_kind kind, const Htable__Wire__Scan *scan);
+extern void rc_aggregation_put_request(rc_buf *out, rc_bytes region, rc_aggregate_kind kind,
+									   const Htable__Wire__Scan *scan);
 
 typedef struct rc_aggregation_answer
 {
@@ -18,6 +19,6 @@ typedef struct rc_aggregation_answer
 } rc_aggregation_answer;
 
 /* Parses the response of an AggregateService method.  Returns false if it is malformed. */
-extern bool rc_aggregation_parse(rc_bytes message, rc_aggregate_kind kind, rc_aggregation_answer *answer);
+extern bool rc_aggregation_parse_response(rc_bytes message, rc_aggregate_kind kind, rc_aggregation_answer *answer);
 
 #endif							/* RC_AGGREGATION_H */

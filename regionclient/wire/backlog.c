@@ -345,7 +345,8 @@ drop_dead_servers(rc_backlog_watch *watch)
 }
 
 rc_status
-rc_backlog_take_status(rc_backlog_watch *watch, rc_bytes message, bool claims_in_procedure, int64_t now, rc_error *err)
+rc_backlog_apply_cluster_status(rc_backlog_watch *watch, rc_bytes message, bool claims_in_procedure,
+								int64_t now, rc_error *err)
 {
 	rc_bytes	status;
 	bool		good = rc_field_find_bytes(message, RESPONSE_STATUS, &status);
@@ -393,7 +394,7 @@ ends_with(rc_bytes bytes, rc_bytes suffix)
 }
 
 rc_status
-rc_backlog_take_procedures(rc_backlog_watch *watch, rc_bytes message, rc_error *err)
+rc_backlog_apply_procedure_list(rc_backlog_watch *watch, rc_bytes message, rc_error *err)
 {
 	rc_reader	reader;
 	rc_field	f;

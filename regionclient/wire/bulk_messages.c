@@ -127,21 +127,21 @@ rc_hadoop_token_decode(rc_bytes text, rc_buf *memory, rc_hadoop_token *token)
 /* ----- requests ----- */
 
 void
-rc_bulk_put_prepare(rc_buf *out, rc_bytes table, rc_bytes region)
+rc_bulk_put_prepare_request(rc_buf *out, rc_bytes table, rc_bytes region)
 {
 	rc_table_name_put(out, 1, table);
 	rc_field_put_region(out, 2, region);
 }
 
 void
-rc_bulk_put_cleanup(rc_buf *out, rc_bytes bulk_token, rc_bytes region)
+rc_bulk_put_cleanup_request(rc_buf *out, rc_bytes bulk_token, rc_bytes region)
 {
 	rc_field_put_bytes(out, 1, bulk_token);
 	rc_field_put_region(out, 2, region);
 }
 
 void
-rc_bulk_begin_load(rc_buf *out, rc_bytes region)
+rc_bulk_begin_load_request(rc_buf *out, rc_bytes region)
 {
 	rc_field_put_region(out, 1, region);
 }
@@ -162,7 +162,7 @@ rc_bulk_put_file(rc_buf *out, rc_bytes family, rc_bytes directory, const char *n
 }
 
 void
-rc_bulk_end_load(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_token, bool copy_file)
+rc_bulk_end_load_request(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_token, bool copy_file)
 {
 	/* Set assign_seq_num, so that loaded cells win over earlier cells with the same timestamp. */
 	rc_field_put_varint(out, 3, true);
@@ -183,7 +183,7 @@ rc_bulk_end_load(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_tok
 /* ----- responses ----- */
 
 bool
-rc_bulk_parse_prepared(rc_bytes message, rc_bytes *bulk_token)
+rc_bulk_parse_prepare_response(rc_bytes message, rc_bytes *bulk_token)
 {
 	rc_hadoop_url url;
 
@@ -191,7 +191,7 @@ rc_bulk_parse_prepared(rc_bytes message, rc_bytes *bulk_token)
 }
 
 bool
-rc_bulk_parse_loaded(rc_bytes message, bool *loaded)
+rc_bulk_parse_load_response(rc_bytes message, bool *loaded)
 {
 	rc_field	field;
 	bool		good = rc_field_find(message, 1, RC_FIELD_VARINT, &field);

@@ -30,16 +30,16 @@ typedef struct rc_hadoop_token
 extern bool rc_hadoop_token_decode(rc_bytes text, rc_buf *memory, rc_hadoop_token *token);
 
 /* Append a PrepareBulkLoad request and a CleanupBulkLoad request, respectively. */
-extern void rc_bulk_put_prepare(rc_buf *out, rc_bytes table, rc_bytes region);
-extern void rc_bulk_put_cleanup(rc_buf *out, rc_bytes bulk_token, rc_bytes region);
+extern void rc_bulk_put_prepare_request(rc_buf *out, rc_bytes table, rc_bytes region);
+extern void rc_bulk_put_cleanup_request(rc_buf *out, rc_bytes bulk_token, rc_bytes region);
 
 /* Build a BulkLoadHFile request: call begin, put_file for each file, then end. fs_token may be NULL. */
-extern void rc_bulk_begin_load(rc_buf *out, rc_bytes region);
+extern void rc_bulk_begin_load_request(rc_buf *out, rc_bytes region);
 extern void rc_bulk_put_file(rc_buf *out, rc_bytes family, rc_bytes directory, const char *name);
-extern void rc_bulk_end_load(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_token, bool copy_file);
+extern void rc_bulk_end_load_request(rc_buf *out, const rc_hadoop_token *fs_token, rc_bytes bulk_token, bool copy_file);
 
 /* Parse the responses to PrepareBulkLoad and BulkLoadHFile.  Both return false if the response is malformed. */
-extern bool rc_bulk_parse_prepared(rc_bytes message, rc_bytes *bulk_token);
-extern bool rc_bulk_parse_loaded(rc_bytes message, bool *loaded);
+extern bool rc_bulk_parse_prepare_response(rc_bytes message, rc_bytes *bulk_token);
+extern bool rc_bulk_parse_load_response(rc_bytes message, bool *loaded);
 
 #endif							/* RC_BULK_MESSAGES_H */

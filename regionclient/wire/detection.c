@@ -20,7 +20,7 @@
 #define NONCE	1
 
 rc_capability
-rc_detection_next(const rc_capabilities *can, rc_capability wanted)
+rc_detection_next_probe(const rc_capabilities *can, rc_capability wanted)
 {
 	return rc_capabilities_know(can, RC_CAN_BATCH_CONDITIONS) ? wanted : RC_CAN_BATCH_CONDITIONS;
 }
@@ -80,7 +80,7 @@ put_repeated_nonce(rc_buf *out, rc_bytes region, const rc_cell *counter, uint64_
 }
 
 void
-rc_detection_put(rc_buf *out, rc_capability probe, rc_bytes region, const rc_cell *cell, uint64_t nonce_group)
+rc_detection_put_probe(rc_buf *out, rc_capability probe, rc_bytes region, const rc_cell *cell, uint64_t nonce_group)
 {
 	if (probe == RC_CAN_BATCH_CONDITIONS)
 		put_empty_action(out, region);

@@ -55,7 +55,8 @@ rc_mutate_rows_begin(rc_buf *out, rc_bytes region, rc_bytes row)
 }
 
 void
-rc_mutate_rows_put(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition, const rc_write_gate *gate)
+rc_mutate_rows_put_action(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition,
+						  const rc_write_gate *gate)
 {
 	rc_mutations_put_whole(out, ROWS_MUTATION, mutations, cells, gate);
 	if (condition.len > 0)
@@ -74,7 +75,7 @@ rc_mutate_rows_put_probe(rc_buf *out, rc_bytes region, const rc_action *action)
 }
 
 bool
-rc_endpoint_answer(rc_bytes message, rc_bytes *answer)
+rc_endpoint_parse_response(rc_bytes message, rc_bytes *answer)
 {
 	rc_bytes	pair;
 
@@ -86,7 +87,7 @@ rc_mutate_rows_answer(rc_bytes message, bool *tested, bool *held)
 {
 	rc_bytes	answer;
 	rc_field	f = {.number = 0};
-	bool		good = rc_endpoint_answer(message, &answer) &&
+	bool		good = rc_endpoint_parse_response(message, &answer) &&
 		rc_field_find(answer, ROWS_PROCESSED, RC_FIELD_VARINT, &f);
 
 	*tested = f.number != 0;

@@ -23,15 +23,15 @@ extern rc_endpoint_call rc_endpoint_begin(rc_buf *out, rc_bytes region, rc_bytes
 extern void rc_endpoint_end(rc_buf *out, const rc_endpoint_call *call);
 
 /* Extracts the method's own response, which may be empty.  Returns false if the enclosing message is malformed. */
-extern bool rc_endpoint_answer(rc_bytes message, rc_bytes *answer);
+extern bool rc_endpoint_parse_response(rc_bytes message, rc_bytes *answer);
 
 /*
  * Begins a call of MultiRowMutationService.MutateRows, and adds an action to it, whose parts are
  * encoded as for a Multi (mutation.h) and may be empty.
  */
 extern rc_endpoint_call rc_mutate_rows_begin(rc_buf *out, rc_bytes region, rc_bytes row);
-extern void rc_mutate_rows_put(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition,
-							   const rc_write_gate *gate);
+extern void rc_mutate_rows_put_action(rc_buf *out, rc_bytes mutations, rc_bytes cells, rc_bytes condition,
+									  const rc_write_gate *gate);
 
 /* Appends a complete MutateRows call with the action's condition and no mutations. */
 extern void rc_mutate_rows_put_probe(rc_buf *out, rc_bytes region, const rc_action *action);

@@ -86,7 +86,7 @@ find_number(rc_bytes object, const char *path, uint64_t *number)
 }
 
 bool
-rc_listing_webhdfs_status(rc_bytes status, rc_file_entry *entry)
+rc_listing_parse_webhdfs_status(rc_bytes status, rc_file_entry *entry)
 {
 	rc_bytes	type;
 	uint64_t	modified;
@@ -100,7 +100,7 @@ rc_listing_webhdfs_status(rc_bytes status, rc_file_entry *entry)
 }
 
 bool
-rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
+rc_listing_add_webhdfs_page(rc_listing *listing, rc_bytes page, rc_buf *next)
 {
 	rc_bytes	value;
 	rc_reader	items;
@@ -110,7 +110,7 @@ rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
 	if (rc_json_find(page, "DirectoryListing", &value) &&
 		(!find_number(value, "remainingEntries", &remaining) || !rc_json_find(value, "partialListing", &page)))
 		return false;
-	if (!rc_json_find(page, "FileStatuses.FileStatus", &value) || !rc_json_items(value, &items))
+	if (!rc_json_find(page, "FileStatuses.FileStatus", &value) || !rc_json_begin_items(value, &items))
 		return false;
 	while (rc_json_next_item(&items, &value))
 	{
@@ -118,8 +118,8 @@ rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next)
 		rc_bytes	name;
 
 		rc_buf_reset(next);
-		if (!rc_listing_webhdfs_status(value, &entry) || !rc_json_find(value, "pathSuffix", &name) ||
-			!rc_json_string(name, next))
+		if (!rc_listing_parse_webhdfs_status(value, &entry) || !rc_json_find(value, "pathSuffix", &name) ||
+			!rc_json_decode_string(name, next))
 			return false;
 		listing->entries.failed |= next->failed;
 		/* Listing a plain file returns one entry, with an empty name. */
@@ -159,7 +159,7 @@ parse_time(rc_bytes text, int64_t *ms)
 }
 
 bool
-rc_listing_iso_time(rc_bytes text, int64_t *ms)
+rc_listing_parse_iso_time(rc_bytes text, int64_t *ms)
 {
 	size_t		zone = text.len - strlen("+00:00");
 	uint64_t	hours;
@@ -177,7 +177,7 @@ rc_listing_iso_time(rc_bytes text, int64_t *ms)
 }
 
 int64_t
-rc_listing_http_time(const char *text)
+rc_listing_parse_http_time(const char *text)
 {
 	static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
 	char		iso[32];
@@ -224,7 +224,7 @@ add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encode
 	if (is_directory && listing->is_flat)
 		return false;
 	rc_buf_reset(key);
-	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_text(text, key) ||
+	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_decode_text(text, key) ||
 		(encoded && !decode_key(key)))
 		return false;
 	listing->entries.failed |= key->failed;
@@ -240,7 +240,7 @@ add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encode
 }
 
 bool
-rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next)
+rc_listing_add_s3_page(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next)
 {
 	rc_bytes	truncated;
 	rc_bytes	name;
@@ -251,7 +251,7 @@ rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next)
 	if (!rc_xml_find(page, "ListBucketResult", &page) || !rc_xml_find(page, "IsTruncated", &truncated))
 		return false;
 	encoded = rc_xml_find(page, "EncodingType", &content) && rc_bytes_is(content, "url");
-	for (rc_reader_init(&r, page); rc_xml_next(&r, &name, &content);)
+	for (rc_reader_init(&r, page); rc_xml_next_element(&r, &name, &content);)
 		if ((rc_bytes_is(name, "Contents") || rc_bytes_is(name, "CommonPrefixes")) &&
 			!add_object(listing, content, !rc_bytes_is(name, "Contents"), encoded, prefix, next))
 			return false;
@@ -259,5 +259,5 @@ rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next)
 	if (!rc_bytes_is(truncated, "true"))
 		return !r.failed && rc_bytes_is(truncated, "false");
 	return !r.failed && rc_xml_find(page, "NextContinuationToken", &content) &&
-		rc_xml_text(content, next) && next->len > 0;
+		rc_xml_decode_text(content, next) && next->len > 0;
 }

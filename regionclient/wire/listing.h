@@ -25,16 +25,16 @@ extern void rc_listing_free(rc_listing *listing);
  * Add the entries of one page, and return false if it is malformed.  *next receives the continuation token, which is
  * empty after the last page.  S3 keys must begin with `prefix`, which is stripped.
  */
-extern bool rc_listing_webhdfs(rc_listing *listing, rc_bytes page, rc_buf *next);
-extern bool rc_listing_s3(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next);
+extern bool rc_listing_add_webhdfs_page(rc_listing *listing, rc_bytes page, rc_buf *next);
+extern bool rc_listing_add_s3_page(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_buf *next);
 
 /* Reads a FileStatus of WebHDFS, except for its name. */
-extern bool rc_listing_webhdfs_status(rc_bytes status, rc_file_entry *entry);
+extern bool rc_listing_parse_webhdfs_status(rc_bytes status, rc_file_entry *entry);
 
 /* Reads a time of RFC 3339, which ends in "Z" or an offset, in ms since 1970. */
-extern bool rc_listing_iso_time(rc_bytes text, int64_t *ms);
+extern bool rc_listing_parse_iso_time(rc_bytes text, int64_t *ms);
 
 /* Returns a time of the form "Sun, 06 Nov 1994 08:49:37 GMT" (RFC 9110) in ms since 1970, or 0 if it is malformed. */
-extern int64_t rc_listing_http_time(const char *text);
+extern int64_t rc_listing_parse_http_time(const char *text);
 
 #endif							/* RC_LISTING_H */

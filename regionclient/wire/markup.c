@@ -68,7 +68,7 @@ skip_any(rc_reader *r, const char *set)
 static void
 skip_past(rc_reader *r, const char *word)
 {
-	while (!rc_reader_accept(r, word) && !r->failed)
+	while (!rc_reader_skip_if_next(r, word) && !r->failed)
 		rc_reader_u8(r);
 }
 
@@ -106,9 +106,9 @@ json_skip_space(json_parser *p)
 
 	for (skip_blanks(r); !p->strict && r->at < r->end && *r->at == '/'; skip_blanks(r))
 	{
-		if (rc_reader_accept(r, "/*"))
+		if (rc_reader_skip_if_next(r, "/*"))
 			skip_past(r, "*/");
-		else if (!rc_reader_accept(r, "//"))
+		else if (!rc_reader_skip_if_next(r, "//"))
 			return;
 		else
 			while (r->at < r->end && *r->at != '\n')
@@ -120,7 +120,7 @@ static inline bool
 json_accept(json_parser *p, const char *sign)
 {
 	json_skip_space(p);
-	return rc_reader_accept(&p->in, sign);
+	return rc_reader_skip_if_next(&p->in, sign);
 }
 
 static bool
@@ -140,7 +140,8 @@ json_word(json_parser *p)
 		while (r->at < r->end && is_in_word(*r->at))
 			r->at++;
 	}
-	else if (!rc_reader_accept(r, "true") && !rc_reader_accept(r, "false") && !rc_reader_accept(r, "null"))
+	else if (!rc_reader_skip_if_next(r, "true") && !rc_reader_skip_if_next(r, "false") &&
+			 !rc_reader_skip_if_next(r, "null"))
 		skip_any(r, "0123456789+-.eE");
 	r->failed |= r->at == from;
 	return consumed_since(r, from);
@@ -156,7 +157,7 @@ json_quoted(json_parser *p, rc_json_node *node)
 	for (uint8_t c; (c = rc_reader_u8(&p->in)) != '"' && !p->in.failed;)
 		if (c == '\\')
 			rc_reader_u8(&p->in);
-	if (!p->strict && !p->in.failed && rc_json_string(consumed_since(&p->in, from), p->strings))
+	if (!p->strict && !p->in.failed && rc_json_decode_string(consumed_since(&p->in, from), p->strings))
 	{
 		node->kind = RC_JSON_STRING;
 		node->text = rc_bytes_of(p->strings->data + before, p->strings->len - before);
@@ -214,9 +215,9 @@ json_value(json_parser *p, int depth)
 	p->in.failed |= p->too_deep || (!p->strict && p->nodes->failed);
 	json_skip_space(p);
 	from = p->in.at;
-	if (rc_reader_accept(&p->in, "{") || rc_reader_accept(&p->in, "["))
+	if (rc_reader_skip_if_next(&p->in, "{") || rc_reader_skip_if_next(&p->in, "["))
 		json_children(p, &node, depth + 1);
-	else if (rc_reader_accept(&p->in, "\""))
+	else if (rc_reader_skip_if_next(&p->in, "\""))
 		json_quoted(p, &node);
 	else if (!p->in.failed)
 		node.text = json_word(p);
@@ -249,7 +250,7 @@ rc_json_parse(rc_bytes text, int max_depth, rc_buf *nodes, rc_buf *strings, rc_e
 	if (rc_buf_reserve(strings, text.len) == NULL)
 		return rc_no_memory(err);
 	rc_reader_init(&p.in, text);
-	rc_reader_accept(&p.in, BYTE_ORDER_MARK);
+	rc_reader_skip_if_next(&p.in, BYTE_ORDER_MARK);
 	if (json_document(&p))
 		return RC_OK;
 	if (nodes->failed)
@@ -260,7 +261,7 @@ rc_json_parse(rc_bytes text, int max_depth, rc_buf *nodes, rc_buf *strings, rc_e
 }
 
 const rc_json_node *
-rc_json_member(const rc_json_node *object, const char *name)
+rc_json_find_member(const rc_json_node *object, const char *name)
 {
 	const rc_json_node *key = object + 1;
 	const rc_json_node *found = NULL;
@@ -286,10 +287,10 @@ rc_json_find(rc_bytes object, const char *path, rc_bytes *value)
 }
 
 bool
-rc_json_items(rc_bytes array, rc_reader *items)
+rc_json_begin_items(rc_bytes array, rc_reader *items)
 {
 	rc_reader_init(items, array);
-	return rc_reader_accept(items, "[");
+	return rc_reader_skip_if_next(items, "[");
 }
 
 bool
@@ -316,7 +317,8 @@ json_character(rc_reader *r, rc_buf *out)
 		return false;
 	if (c >= 0xD800 && c <= 0xDBFF)
 	{
-		if (!rc_reader_accept(r, "\\u") || !parse_hex(rc_reader_bytes(r, 4), &low) || low < 0xDC00 || low > 0xDFFF)
+		if (!rc_reader_skip_if_next(r, "\\u") || !parse_hex(rc_reader_bytes(r, 4), &low) ||
+			low < 0xDC00 || low > 0xDFFF)
 			return false;
 		c = 0x10000 + ((c - 0xD800) << 10) + (low - 0xDC00);
 	}
@@ -324,14 +326,14 @@ json_character(rc_reader *r, rc_buf *out)
 }
 
 bool
-rc_json_string(rc_bytes value, rc_buf *out)
+rc_json_decode_string(rc_bytes value, rc_buf *out)
 {
 	static const char escapes[] = "\"\\/bfnrt";
 	static const char meanings[] = "\"\\/\b\f\n\r\t";
 	rc_reader	r;
 
 	rc_reader_init(&r, value);
-	r.failed |= !rc_reader_accept(&r, "\"");
+	r.failed |= !rc_reader_skip_if_next(&r, "\"");
 	for (uint8_t c; (c = rc_reader_u8(&r)) != '"' && !r.failed;)
 	{
 		if (c != '\\')
@@ -356,9 +358,9 @@ xml_skip_text(rc_reader *r)
 	{
 		if (*r->at != '<')
 			r->at++;
-		else if (rc_reader_accept(r, "<?"))
+		else if (rc_reader_skip_if_next(r, "<?"))
 			skip_past(r, "?>");
-		else if (rc_reader_accept(r, "<!--"))
+		else if (rc_reader_skip_if_next(r, "<!--"))
 			skip_past(r, "-->");
 		else
 			return;
@@ -380,7 +382,7 @@ xml_name(rc_reader *r)
 static bool
 xml_attributes(rc_reader *r)
 {
-	while (!r->failed && !rc_reader_accept(r, "/>"))
+	while (!r->failed && !rc_reader_skip_if_next(r, "/>"))
 	{
 		uint8_t		c = rc_reader_u8(r);
 
@@ -399,7 +401,7 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	rc_bytes	inner_name;
 	rc_bytes	inner;
 
-	r->failed |= depth > MAX_NESTING_DEPTH || !rc_reader_accept(r, "<");
+	r->failed |= depth > MAX_NESTING_DEPTH || !rc_reader_skip_if_next(r, "<");
 	*name = xml_name(r);
 	*content = rc_bytes_of(r->at, 0);
 	if (!xml_attributes(r))
@@ -408,18 +410,18 @@ xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 	{
 		xml_skip_text(r);
 		*content = consumed_since(r, from);
-		if (rc_reader_accept(r, "</"))
+		if (rc_reader_skip_if_next(r, "</"))
 		{
 			r->failed |= !rc_bytes_equal(xml_name(r), *name);
 			skip_blanks(r);
-			r->failed |= !rc_reader_accept(r, ">");
+			r->failed |= !rc_reader_skip_if_next(r, ">");
 			return;
 		}
 	}
 }
 
 bool
-rc_xml_next(rc_reader *r, rc_bytes *name, rc_bytes *content)
+rc_xml_next_element(rc_reader *r, rc_bytes *name, rc_bytes *content)
 {
 	xml_skip_text(r);
 	if (r->failed || r->at == r->end)
@@ -434,7 +436,7 @@ rc_xml_find(rc_bytes parent, const char *name, rc_bytes *content)
 	rc_bytes	found;
 	rc_reader	r;
 
-	for (rc_reader_init(&r, parent); rc_xml_next(&r, &found, content);)
+	for (rc_reader_init(&r, parent); rc_xml_next_element(&r, &found, content);)
 		if (rc_bytes_equal(found, rc_bytes_cstr(name)))
 			return true;
 	*content = rc_bytes_of(NULL, 0);
@@ -452,20 +454,20 @@ xml_reference(rc_reader *r, rc_buf *out)
 	uint64_t	c;
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (rc_reader_accept(r, names[i]))
+		if (rc_reader_skip_if_next(r, names[i]))
 			return put_utf8(out, (uint8_t) "<>&\"'"[i]);
-	if (!rc_reader_accept(r, "#"))
+	if (!rc_reader_skip_if_next(r, "#"))
 		return false;
-	is_hex = rc_reader_accept(r, "x");
+	is_hex = rc_reader_skip_if_next(r, "x");
 	from = r->at;
 	skip_any(r, "0123456789abcdefABCDEF");
 	digits = consumed_since(r, from);
-	return rc_reader_accept(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) &&
+	return rc_reader_skip_if_next(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) &&
 		put_utf8(out, c);
 }
 
 bool
-rc_xml_text(rc_bytes content, rc_buf *out)
+rc_xml_decode_text(rc_bytes content, rc_buf *out)
 {
 	rc_reader	r;
 

@@ -16,11 +16,11 @@ extern int	rc_text_hex_digit(uint8_t c);
 extern bool rc_json_find(rc_bytes object, const char *path, rc_bytes *value);
 
 /* Iterate over the items of an array that rc_json_find has found. */
-extern bool rc_json_items(rc_bytes array, rc_reader *items);
+extern bool rc_json_begin_items(rc_bytes array, rc_reader *items);
 extern bool rc_json_next_item(rc_reader *items, rc_bytes *value);
 
 /* Decodes a quoted JSON string, and appends it in UTF-8. */
-extern bool rc_json_string(rc_bytes value, rc_buf *out);
+extern bool rc_json_decode_string(rc_bytes value, rc_buf *out);
 
 typedef enum rc_json_node_kind
 {
@@ -46,15 +46,15 @@ typedef struct rc_json_node
 extern rc_status rc_json_parse(rc_bytes text, int max_depth, rc_buf *nodes, rc_buf *strings, rc_error *err);
 
 /* Returns the value of a member, or NULL if there is none or the node is no object. */
-extern const rc_json_node *rc_json_member(const rc_json_node *object, const char *name);
+extern const rc_json_node *rc_json_find_member(const rc_json_node *object, const char *name);
 
 /* Reads the next child element from an element's content.  Returns false at the end, or with r->failed if malformed. */
-extern bool rc_xml_next(rc_reader *r, rc_bytes *name, rc_bytes *content);
+extern bool rc_xml_next_element(rc_reader *r, rc_bytes *name, rc_bytes *content);
 
 /* Finds the first element of a name in a document, or in the content of an element. */
 extern bool rc_xml_find(rc_bytes parent, const char *name, rc_bytes *content);
 
 /* Appends the content of an element that has only text. */
-extern bool rc_xml_text(rc_bytes content, rc_buf *out);
+extern bool rc_xml_decode_text(rc_bytes content, rc_buf *out);
 
 #endif							/* RC_MARKUP_H */

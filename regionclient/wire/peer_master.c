@@ -51,11 +51,11 @@ rc_peer_master_znode(rc_buf *out, const rc_server_name *sink)
 }
 
 bool
-rc_peer_master_is_wanted(rc_bytes header)
+rc_header_names_master_service(rc_bytes header)
 {
 	rc_bytes	service;
 
-	return rc_field_find_bytes(header, RC_GREETING_SERVICE, &service) &&
+	return rc_field_find_bytes(header, RC_CONN_HEADER_SERVICE_FIELD, &service) &&
 		rc_bytes_equal(service, rc_bytes_cstr("MasterService"));
 }
 

@@ -17,7 +17,7 @@
 #define RC_PEER_START_CODE	1
 
 /* Parent znode of all peers; each peer's znodes are under this path plus its id. */
-#define RC_PEER_ZNODES		"/htable_fdw/"
+#define RC_PEER_PARENT_ZNODE		"/htable_fdw/"
 
 /* Name of the znode of rc_peer_start_keeper, and the htable_quorum argument that selects it. */
 #define RC_PEER_POSITION	"position"
@@ -26,7 +26,7 @@
 extern void rc_peer_master_znode(rc_buf *out, const rc_server_name *sink);
 
 /* Says whether this ConnectionHeader is well formed and asks for the master's service. */
-extern bool rc_peer_master_is_wanted(rc_bytes header);
+extern bool rc_header_names_master_service(rc_bytes header);
 
 /*
  * Reads a call to the master (without its 4 length bytes), and appends the whole frame of the

@@ -46,15 +46,15 @@ malformed(rc_error *err)
 }
 
 rc_status
-rc_replication_greeting(rc_bytes header, rc_error *err)
+rc_replication_check_header(rc_bytes header, rc_error *err)
 {
 	rc_bytes	service;
 	rc_bytes	codec;
 	rc_bytes	compressor;
 
-	if (!rc_field_find_bytes(header, RC_GREETING_SERVICE, &service) ||
-		!rc_field_find_bytes(header, RC_GREETING_CODEC, &codec) ||
-		!rc_field_find_bytes(header, RC_GREETING_COMPRESSOR, &compressor))
+	if (!rc_field_find_bytes(header, RC_CONN_HEADER_SERVICE_FIELD, &service) ||
+		!rc_field_find_bytes(header, RC_CONN_HEADER_CODEC_FIELD, &codec) ||
+		!rc_field_find_bytes(header, RC_CONN_HEADER_COMPRESSOR_FIELD, &compressor))
 		return malformed(err);
 	if (!rc_bytes_equal(service, rc_bytes_cstr("AdminService")))
 		return rc_error_set(err, RC_PROTOCOL, "only replication is served here");
@@ -227,7 +227,7 @@ put_entries(entry *entries, size_t n, rc_buf *out)
 /* ----- calls ----- */
 
 rc_status
-rc_replication_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error *err)
+rc_replication_parse_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error *err)
 {
 	rc_served_call call;
 	rc_buf		entries;
@@ -250,7 +250,7 @@ rc_replication_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error
 }
 
 void
-rc_replication_answer(rc_buf *out, uint32_t call_id, const char *refusal)
+rc_replication_put_response(rc_buf *out, uint32_t call_id, const char *refusal)
 {
 	if (refusal != NULL)
 		rc_served_call_refuse(out, call_id, refusal);

@@ -11,15 +11,15 @@
 #define RC_REPLICATION_CODEC	"org.apache.hadoop.hbase.codec.KeyValueCodec"
 
 /* Checks that a ConnectionHeader is from a region server that will replicate its WAL.  Returns RC_PROTOCOL if not. */
-extern rc_status rc_replication_greeting(rc_bytes header, rc_error *err);
+extern rc_status rc_replication_check_header(rc_bytes header, rc_error *err);
 
 /*
  * Parses a ReplicateWALEntry call (without its 4 length bytes), and appends the changed row keys in the format that
  * rc_changes_next reads.  Fails with RC_PROTOCOL or RC_NO_MEMORY.
  */
-extern rc_status rc_replication_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error *err);
+extern rc_status rc_replication_parse_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc_error *err);
 
 /* Appends a complete response frame: an exception if `refusal` is not NULL, after which HBase resends the entries. */
-extern void rc_replication_answer(rc_buf *out, uint32_t call_id, const char *refusal);
+extern void rc_replication_put_response(rc_buf *out, uint32_t call_id, const char *refusal);
 
 #endif							/* RC_REPLICATION_H */

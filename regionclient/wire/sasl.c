@@ -91,7 +91,7 @@ rc_sasl_parse_layers(rc_bytes in, rc_sasl_layers *layers, rc_error *err)
 }
 
 rc_status
-rc_sasl_unit(rc_bytes in, size_t max, size_t *len, rc_error *err)
+rc_sasl_read_wrapped_length(rc_bytes in, size_t max, size_t *len, rc_error *err)
 {
 	if (in.len < 4)
 		return RC_AGAIN;

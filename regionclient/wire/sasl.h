@@ -44,6 +44,6 @@ extern rc_status rc_sasl_parse_layers(rc_bytes in, rc_sasl_layers *layers, rc_er
  * Reads the length of the wrapped SASL message at the start of `in`, excluding its 4 length bytes.  Returns RC_AGAIN
  * if those have not arrived, and RC_TOO_LARGE or RC_PROTOCOL if the length is unacceptable.
  */
-extern rc_status rc_sasl_unit(rc_bytes in, size_t max, size_t *len, rc_error *err);
+extern rc_status rc_sasl_read_wrapped_length(rc_bytes in, size_t max, size_t *len, rc_error *err);
 
 #endif							/* RC_SASL_H */

@@ -8,9 +8,9 @@
 #include "regionclient/base/bytes.h"
 
 /* Field numbers of ConnectionHeader */
-#define RC_GREETING_SERVICE		2
-#define RC_GREETING_CODEC		3
-#define RC_GREETING_COMPRESSOR	4
+#define RC_CONN_HEADER_SERVICE_FIELD		2
+#define RC_CONN_HEADER_CODEC_FIELD		3
+#define RC_CONN_HEADER_COMPRESSOR_FIELD	4
 
 /* A parsed incoming RPC.  Its byte strings point into the frame. */
 typedef struct rc_served_call

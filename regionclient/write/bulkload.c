@@ -32,7 +32,7 @@ rc_bulk_lane_reset(rc_bulk_lane *lane)
 }
 
 void
-rc_bulk_send(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t expires)
+rc_bulk_send_to_region(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t expires)
 {
 	const rc_server_name *server = &rpc->region->server->name;
 	rc_request	request = {
@@ -67,7 +67,7 @@ rc_bulkload_open(rc_client *cluster, rc_client *storage, rc_bytes table, const c
 	new->table = new->message = new->control_key = new->bulk_token = new->url = new->directory = new->path =
 		new->sizes = empty;
 	rc_region_call_init(&new->control, cluster, new);
-	for (int i = 0; i < RC_BULK_LANES; i++)
+	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_region_call_init(&new->lanes[i].rpc, cluster, new);
 	rc_text_append_bytes(&new->table, rc_table_name_bare(table));
 	if (url != NULL)
@@ -89,7 +89,7 @@ rc_bulkload_close(rc_bulkload *load)
 		return;
 	rc_bulk_close_file(load);
 	reset_call(&load->control);
-	for (int i = 0; i < RC_BULK_LANES; i++)
+	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_bulk_lane_reset(&load->lanes[i]);
 	rc_buf_free(&load->table);
 	rc_buf_free(&load->message);
@@ -114,10 +114,11 @@ send_control(rc_region_call *rpc, rc_error *err)
 	(void) err;
 	rc_buf_reset(&load->message);
 	if (prepares)
-		rc_bulk_put_prepare(&load->message, rc_buf_bytes(&load->table), rpc->region->name);
+		rc_bulk_put_prepare_request(&load->message, rc_buf_bytes(&load->table), rpc->region->name);
 	else
-		rc_bulk_put_cleanup(&load->message, rc_buf_bytes(&load->bulk_token), rpc->region->name);
-	rc_bulk_send(load, rpc, prepares ? "PrepareBulkLoad" : "CleanupBulkLoad", rc_retry_call_expires(&rpc->retry));
+		rc_bulk_put_cleanup_request(&load->message, rc_buf_bytes(&load->bulk_token), rpc->region->name);
+	rc_bulk_send_to_region(load, rpc, prepares ? "PrepareBulkLoad" : "CleanupBulkLoad",
+						   rc_retry_call_expires(&rpc->retry));
 	return RC_OK;
 }
 
@@ -143,7 +144,7 @@ save_bulk_token(rc_bulkload *load, rc_error *err)
 {
 	rc_bytes	token;
 
-	if (!rc_bulk_parse_prepared(load->control.call->response.message, &token))
+	if (!rc_bulk_parse_prepare_response(load->control.call->response.message, &token))
 		return rc_region_blame(load->control.region, "response to PrepareBulkLoad", err);
 	rc_buf_put(&load->bulk_token, token.data, token.len);
 	return load->bulk_token.failed ? rc_no_memory(err) : RC_OK;
@@ -192,8 +193,8 @@ await_calls_in_flight(rc_bulkload *load, int64_t until)
 	const rc_call *prepare = load->control.call;
 	rc_error	ignored;
 
-	for (int i = 0; i <= RC_BULK_LANES; i++)
-		while (is_in_flight(i < RC_BULK_LANES ? &load->lanes[i].rpc : &load->control) &&
+	for (int i = 0; i <= RC_BULK_MAX_CONCURRENT_LOADS; i++)
+		while (is_in_flight(i < RC_BULK_MAX_CONCURRENT_LOADS ? &load->lanes[i].rpc : &load->control) &&
 			   rc_client_now(load->cluster) < until)
 		{
 			rc_client_want(load->cluster, until, RC_WAIT_WRITE);
@@ -202,7 +203,7 @@ await_calls_in_flight(rc_bulkload *load, int64_t until)
 	if (prepare != NULL && prepare->done && prepare->status == RC_OK)
 		save_bulk_token(load, &ignored);
 	reset_call(&load->control);
-	for (int i = 0; i < RC_BULK_LANES; i++)
+	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_bulk_lane_reset(&load->lanes[i]);
 }
 

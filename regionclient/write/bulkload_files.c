@@ -66,13 +66,13 @@ has_other_owner(const rc_bulkload *load)
 /* ----- names ----- */
 
 static rc_status
-make_random_name(char name[RC_BULK_RANDOM_SIZE], rc_error *err)
+make_random_name(char name[RC_BULK_RANDOM_NAME_SIZE], rc_error *err)
 {
 	uint64_t	bits[2];
 
 	if (getentropy(bits, sizeof(bits)) != 0)
 		return rc_error_set(err, RC_FILE_UNREADABLE, "could not choose a random file name: %s", strerror(errno));
-	snprintf(name, RC_BULK_RANDOM_SIZE, "%016" PRIx64 "%016" PRIx64, bits[0], bits[1]);
+	snprintf(name, RC_BULK_RANDOM_NAME_SIZE, "%016" PRIx64 "%016" PRIx64, bits[0], bits[1]);
 	return RC_OK;
 }
 
@@ -81,9 +81,9 @@ make_random_name(char name[RC_BULK_RANDOM_SIZE], rc_error *err)
  * (StoreFileInfo.HFILE_NAME_REGEX).
  */
 static void
-name_file(const rc_bulkload *load, uint64_t number, char name[RC_BULK_NAME_SIZE])
+name_file(const rc_bulkload *load, uint64_t number, char name[RC_BULK_FILE_NAME_SIZE])
 {
-	snprintf(name, RC_BULK_NAME_SIZE, "%s%08" PRIx64, load->prefix, number);
+	snprintf(name, RC_BULK_FILE_NAME_SIZE, "%s%08" PRIx64, load->prefix, number);
 }
 
 /* Opens the load's file with this number.  Returns NULL if out of memory. */
@@ -91,7 +91,7 @@ static rc_file *
 open_file(const rc_bulkload *load, uint64_t number)
 {
 	rc_buf		path = {.host = &load->cluster->host};
-	char		name[RC_BULK_NAME_SIZE];
+	char		name[RC_BULK_FILE_NAME_SIZE];
 	rc_file    *file;
 
 	name_file(load, number, name);
@@ -182,7 +182,7 @@ use_staging_directory(rc_bulkload *load, rc_error *err)
 static rc_status
 use_own_directory(rc_bulkload *load, rc_error *err)
 {
-	char		name[RC_BULK_RANDOM_SIZE];
+	char		name[RC_BULK_RANDOM_NAME_SIZE];
 	rc_status	status = make_random_name(name, err);
 
 	if (status != RC_OK)
@@ -278,8 +278,8 @@ end_request(rc_bulkload *load, rc_error *err)
 	 * user's file, whose mode only its owner can change.
 	 */
 	if (good)
-		rc_bulk_end_load(&load->message, has_token ? &token : NULL, rc_buf_bytes(&load->bulk_token),
-						 load->url.len > 0 || has_other_owner(load));
+		rc_bulk_end_load_request(&load->message, has_token ? &token : NULL, rc_buf_bytes(&load->bulk_token),
+								 load->url.len > 0 || has_other_owner(load));
 	lacks_memory = decoded.failed || service.failed;
 	rc_buf_free(&decoded);
 	rc_buf_free(&service);
@@ -294,11 +294,11 @@ rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes re
 {
 	*bytes = 0;
 	rc_buf_reset(&load->message);
-	rc_bulk_begin_load(&load->message, region);
+	rc_bulk_begin_load_request(&load->message, region);
 	for (size_t i = 0; i < piece->nfiles; i++)
 	{
 		const rc_bulk_file *file = &piece->files[i];
-		char		name[RC_BULK_NAME_SIZE];
+		char		name[RC_BULK_FILE_NAME_SIZE];
 
 		if (file->number >= RC_COUNT(load->sizes, uint64_t))
 			return rc_error_set(err, RC_INVALID, "a file of the bulk load has not been uploaded");

@@ -47,7 +47,7 @@ set_piece_state(rc_bulk_lane *lane, rc_bulk_state state)
 static void
 restart_timeouts(rc_bulkload *load)
 {
-	for (int i = 0; i < RC_BULK_LANES; i++)
+	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_retry_alive(&load->lanes[i].rpc.retry);
 }
 
@@ -118,7 +118,7 @@ handle_refusal(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 static void
 relocate_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *why)
 {
-	for (int i = 0; i < RC_BULK_LANES; i++)
+	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 	{
 		rc_bulk_lane *lane = &load->lanes[i];
 
@@ -159,7 +159,7 @@ handle_response(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 	if (lane->rpc.call->status != RC_OK)
 		return handle_failure(load, lane, err);
 	restart_timeouts(load);
-	if (rc_bulk_parse_loaded(lane->rpc.call->response.message, &loaded))
+	if (rc_bulk_parse_load_response(lane->rpc.call->response.message, &loaded))
 		return loaded ? handle_loaded(load, lane) : handle_refusal(load, lane, err);
 	lane->piece->may_be_loaded = true;
 	set_piece_state(lane, RC_BULK_RESTAGE);
@@ -211,7 +211,7 @@ server_has_capacity(const rc_bulkload *load, const rc_server *server)
 {
 	int			calls = 0;
 
-	for (int i = 0; i < RC_BULK_LANES; i++)
+	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		calls += load->lanes[i].rpc.call != NULL && load->lanes[i].rpc.region->server == server;
 	return calls < MAX_CALLS_PER_SERVER;
 }
@@ -237,7 +237,7 @@ send_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 	RC_ASSERT(lane->piece->state == RC_BULK_STAGED && rc_region_holds(lane->rpc.region, lane->piece->last_row));
 	if (rc_bulk_build_request(load, lane->piece, lane->rpc.region->name, &bytes, err) != RC_OK)
 		return err->status;
-	rc_bulk_send(load, &lane->rpc, "BulkLoadHFile", call_expires(load->cluster, bytes));
+	rc_bulk_send_to_region(load, &lane->rpc, "BulkLoadHFile", call_expires(load->cluster, bytes));
 	if (lane->rpc.call != NULL)
 	{
 		lane->piece->state = RC_BULK_SENT;
@@ -313,7 +313,7 @@ run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 	while (moved)
 	{
 		moved = busy = false;
-		for (int i = 0; i < RC_BULK_LANES; i++)
+		for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		{
 			rc_bulk_lane *lane = &load->lanes[i];
 

@@ -13,14 +13,14 @@
 #include "regionclient/wire/bulk_messages.h"
 
 /* Maximum number of pieces in progress at a time; enough to keep sixteen servers busy. */
-#define RC_BULK_LANES		32
+#define RC_BULK_MAX_CONCURRENT_LOADS		32
 
 /*
  * Buffer sizes for a random name (128 bits in hexadecimal), and for a file name (a random name plus the file's
  * number).
  */
-#define RC_BULK_RANDOM_SIZE	33
-#define RC_BULK_NAME_SIZE	(RC_BULK_RANDOM_SIZE + 16)
+#define RC_BULK_RANDOM_NAME_SIZE	33
+#define RC_BULK_FILE_NAME_SIZE	(RC_BULK_RANDOM_NAME_SIZE + 16)
 
 /* A lane hands one piece over to the region of its first row. */
 typedef struct rc_bulk_lane
@@ -47,13 +47,13 @@ struct rc_bulkload
 	rc_buf		url;			/* the storage's URL as region servers see it, or empty */
 	rc_buf		directory;		/* URL of the files' directory as region servers see it */
 	rc_buf		path;			/* path of that directory relative to the storage */
-	char		prefix[RC_BULK_RANDOM_SIZE];	/* random prefix of the file names */
+	char		prefix[RC_BULK_RANDOM_NAME_SIZE];	/* random prefix of the file names */
 	rc_buf		sizes;			/* uint64_t size of each file whose upload was started */
 	rc_file    *file;
 	rc_transfer *transfer;		/* transfer that was interrupted or has failed, or NULL */
 
 	/* State of rc_bulkload_hand_over. */
-	rc_bulk_lane lanes[RC_BULK_LANES];
+	rc_bulk_lane lanes[RC_BULK_MAX_CONCURRENT_LOADS];
 	bool		interrupted;
 	size_t		next;			/* index of the next piece to assign to a lane */
 	rc_error	failure;		/* first error; once set, only calls in flight are awaited */
@@ -69,7 +69,7 @@ struct rc_bulkload
 extern void rc_bulk_lane_reset(rc_bulk_lane *lane);
 
 /* Sends load->message to the located region.  Sets rpc->call, or else rpc->failure. */
-extern void rc_bulk_send(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t expires);
+extern void rc_bulk_send_to_region(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t expires);
 
 /* ----- bulkload_files.c ----- */
 

@@ -58,7 +58,7 @@ rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 	{
 		size_t		middle = low + (high - low) / 2;
 		const rc_net_cell *cell = &net->cells[middle];
-		int			cmp = net_compare(cell->family, cell->qualifier, family, qualifier);
+		int			cmp = net_compare_columns(cell->family, cell->qualifier, family, qualifier);
 
 		if (cmp == 0)
 			return cell;
@@ -88,7 +88,7 @@ stays_visible(const rc_net_cell *old, const rc_net_cell *new)
 {
 	if (old->value.data == NULL)
 		return new->timestamp >= 0 && (old->timestamp < 0 ? new->value.data == NULL : old->timestamp > new->timestamp);
-	return net_is_older(new, net_cell_timestamp(old));
+	return net_has_older_explicit_time(new, net_cell_timestamp(old));
 }
 
 /*
@@ -114,7 +114,7 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		const rc_net_cell *old = &before->cells[i];
 		const rc_net_cell *new = &change->cells[j];
 		int			cmp = i == before->ncells ? 1 : j == change->ncells ? -1 :
-			net_compare(old->family, old->qualifier, new->family, new->qualifier);
+			net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
 
 		/* A put that replaces a pending delete must hide the cell that was to be deleted. */
 		bool		must_cover = cmp == 0 && old->value.data == NULL && old->timestamp < 0 && new->timestamp >= 0;
@@ -134,7 +134,7 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_replace_cell(change, old))
 		{
 			cells[after->ncells] = *old;
-			if (old->timestamp < 0 && time > old->shown && !rc_net_versions_above(before, old))
+			if (old->timestamp < 0 && time > old->shown && !rc_net_has_version_above(before, old))
 				cells[after->ncells].shown = time;
 			after->ncells++;
 		}
@@ -153,7 +153,7 @@ absent_to_emptied(const rc_netrow *before, const rc_netrow *change)
 	bool		had = change->absent.all && before->nversions > 0;
 
 	for (size_t i = 0; i < change->absent.n; i++)
-		had = had || rc_net_versions_in_family(before, change->absent.names[i]);
+		had = had || rc_net_has_versions_in_family(before, change->absent.names[i]);
 	if (had)
 	{
 		same.emptied = change->absent;
@@ -176,9 +176,9 @@ rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 		change = &emptying;
 	}
 	memset(after, 0, sizeof(*after));
-	return rc_net_conditions_join(host, before, change, after) &&
+	return rc_net_merge_conditions(host, before, change, after) &&
 		join_emptied(host, &before->emptied, &change->emptied, after, &after->emptied) &&
-		join_cells(host, before, change, after) && rc_net_versions_join(host, before, change, after);
+		join_cells(host, before, change, after) && rc_net_merge_versions(host, before, change, after);
 }
 
 bool
@@ -188,7 +188,7 @@ rc_netrow_writes(const rc_netrow *net)
 		if (net->cells[i].value.data != NULL || net->cells[i].timestamp >= 0 ||
 			!rc_netrow_has_family(&net->absent, net->cells[i].family))
 			return true;
-	return net->emptied.n > 0 || (net->emptied.all && !net->absent.all) || rc_net_versions_write(net);
+	return net->emptied.n > 0 || (net->emptied.all && !net->absent.all) || rc_net_has_version_writes(net);
 }
 
 /* ----- reading ----- */
@@ -226,11 +226,12 @@ rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 		const rc_cell *old = nstored > 0 ? &stored->cells[i] : NULL;
 		const rc_net_cell *new = &net->cells[j];
 		int			cmp = i == nstored ? 1 : j == net->ncells ? -1 :
-			net_compare(old->family, old->qualifier, new->family, new->qualifier);
+			net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
 
 		i += cmp <= 0;
 		j += cmp >= 0;
-		if (cmp == 0 && net_is_older(new, (int64_t) old->timestamp) && !net_hides_stored_family(net, old->family))
+		if (cmp == 0 && net_has_older_explicit_time(new, (int64_t) old->timestamp) &&
+			!net_hides_stored_family(net, old->family))
 			cmp = -1;
 		if (cmp >= 0 && new->value.data != NULL && rc_netrow_has_family(families, new->family))
 			cells[shown->ncells++] = shown_cell(new, shown->key);
@@ -251,12 +252,13 @@ rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier)
 	{
 		size_t		middle = low + (high - low) / 2;
 
-		if (net_compare(stored->cells[middle].family, stored->cells[middle].qualifier, family, qualifier) < 0)
+		if (net_compare_columns(stored->cells[middle].family, stored->cells[middle].qualifier, family, qualifier) < 0)
 			low = middle + 1;
 		else
 			high = middle;
 	}
-	if (low == end || net_compare(stored->cells[low].family, stored->cells[low].qualifier, family, qualifier) != 0)
+	if (low == end ||
+		net_compare_columns(stored->cells[low].family, stored->cells[low].qualifier, family, qualifier) != 0)
 		return NULL;
 	return &stored->cells[low];
 }
@@ -284,7 +286,7 @@ rc_netrow_is_done(const rc_netrow *net, const rc_row *stored)
 			!rc_net_versions_of_column(net, cell->family, cell->qualifier))
 			return false;
 	}
-	return rc_net_versions_are_done(net, stored);
+	return rc_net_versions_are_applied(net, stored);
 }
 
 static bool
@@ -403,7 +405,7 @@ timestamp_to_exceed(const rc_netrow *net, const rc_net_cell *cell, const rc_row 
 {
 	const rc_cell *old = rc_net_find_stored(stored, cell->family, cell->qualifier);
 	int64_t		time = old != NULL ? (int64_t) old->timestamp : newest_marker;
-	int64_t		version = rc_net_versions_below(net, cell);
+	int64_t		version = rc_net_newest_version_not_above(net, cell);
 
 	if (version > time)
 		time = version;
@@ -442,7 +444,7 @@ rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_m
 			gone = newest_family_timestamp(stored, cell->family);
 		old = emptied ? NULL : rc_net_find_stored(stored, cell->family, cell->qualifier);
 		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) || cell->shown == RC_MAY_BE_HIDDEN ||
-			rc_net_versions_above(net, cell))
+			rc_net_has_version_above(net, cell))
 			continue;
 		*by = old != NULL ? (int64_t) old->timestamp : newest_marker;
 		if (emptied && gone > *by)
@@ -476,7 +478,7 @@ assign_timestamps(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, 
 }
 
 void
-rc_net_add_put(const rc_cell *put, int64_t ttl, rc_mutation *mutations, size_t *n)
+rc_net_add_put_mutation(const rc_cell *put, int64_t ttl, rc_mutation *mutations, size_t *n)
 {
 	rc_mutation *last = *n > 0 ? &mutations[*n - 1] : NULL;
 
@@ -512,15 +514,15 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 		if (cell->value.data == NULL)
 			continue;
 		puts[nputs] = shown_cell(cell, rc_bytes_of(NULL, 0));
-		if (cell->timestamp < 0 && !rc_net_versions_above(net, cell))
+		if (cell->timestamp < 0 && !rc_net_has_version_above(net, cell))
 			puts[nputs].timestamp = (uint64_t) RC_TIMESTAMP_LATEST;
 		covered[nputs] = timestamp_to_exceed(net, cell, stored, newest_marker, markers, nmarkers, now);
-		rc_net_add_put(&puts[nputs++], cell->ttl, *mutations, n);
+		rc_net_add_put_mutation(&puts[nputs++], cell->ttl, *mutations, n);
 	}
 	if (nputs > 0 && !assign_timestamps(puts, covered, nputs, now, gives_times))
 		for (size_t i = 0; i < nputs; i++)
 			*resend = *resend && puts[i].timestamp != (uint64_t) RC_TIMESTAMP_LATEST;
 	for (size_t i = 0; i < net->nversions; i++)
 		*resend = *resend && net->versions[i].timestamp != RC_TIMESTAMP_LATEST;
-	return net->nversions == 0 || rc_net_versions_mutations(host, net, *mutations, n);
+	return net->nversions == 0 || rc_net_add_version_mutations(host, net, *mutations, n);
 }

@@ -156,7 +156,7 @@ join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 		const rc_net_compared *old = &before->compared[i];
 		const rc_net_compared *new = &change->compared[j];
 		int			cmp = i == before->ncompared ? 1 : j == change->ncompared ? -1 :
-			net_compare(old->family, old->qualifier, new->family, new->qualifier);
+			net_compare_columns(old->family, old->qualifier, new->family, new->qualifier);
 
 		i += cmp <= 0;
 		j += cmp >= 0;
@@ -197,7 +197,7 @@ compare_names(const void *a, const void *b)
 	const rc_net_name *x = a;
 	const rc_net_name *y = b;
 
-	return net_compare(x->family, x->qualifier, y->family, y->qualifier);
+	return net_compare_columns(x->family, x->qualifier, y->family, y->qualifier);
 }
 
 /*
@@ -253,7 +253,7 @@ join_scopes(const rc_host *host, const rc_netrow *before, const rc_netrow *chang
 }
 
 bool
-rc_net_conditions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+rc_net_merge_conditions(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
 	after->unchecked = before->unchecked || change->unchecked;
 	after->contradicted = before->contradicted || change->contradicted;
@@ -303,8 +303,8 @@ has_only_known(const rc_row *stored, const rc_net_scope *scope)
 		if (!is_in_scope(scope, cell->family, cell->qualifier) || (int64_t) cell->timestamp < scope->since)
 			continue;
 		while (at < scope->nknown &&
-			   (cmp = net_compare(scope->known[at].family, scope->known[at].qualifier, cell->family,
-								  cell->qualifier)) < 0)
+			   (cmp = net_compare_columns(scope->known[at].family, scope->known[at].qualifier, cell->family,
+										  cell->qualifier)) < 0)
 			at++;
 		if (cmp != 0)
 			return false;

@@ -19,7 +19,7 @@ net_alloc_array(const rc_host *host, size_t n, size_t size)
 }
 
 static inline int
-net_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, rc_bytes other_qualifier)
+net_compare_columns(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, rc_bytes other_qualifier)
 {
 	int			cmp = rc_bytes_compare(family, other_family);
 
@@ -42,7 +42,7 @@ net_cell_timestamp(const rc_net_cell *cell)
 
 /* Returns true if the cell has an explicit timestamp older than `time`, so a version at `time` stays visible. */
 static inline bool
-net_is_older(const rc_net_cell *cell, int64_t time)
+net_has_older_explicit_time(const rc_net_cell *cell, int64_t time)
 {
 	return cell->timestamp >= 0 && cell->timestamp < time;
 }
@@ -50,42 +50,42 @@ net_is_older(const rc_net_cell *cell, int64_t time)
 /* ----- rowchange.c ----- */
 
 /* Adds a cell to the last of *n mutations if that is a Put of the preceding cell with the same ttl; else adds a Put. */
-extern void rc_net_add_put(const rc_cell *put, int64_t ttl, rc_mutation *mutations, size_t *n);
+extern void rc_net_add_put_mutation(const rc_cell *put, int64_t ttl, rc_mutation *mutations, size_t *n);
 
 /* ----- rowchange_conditions.c ----- */
 
 /* Merges the conditions of both changes into `after`, which must be zeroed.  Returns false if out of memory. */
-extern bool rc_net_conditions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
-								   rc_netrow *after);
+extern bool rc_net_merge_conditions(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
+									rc_netrow *after);
 
 /* ----- rowchange_versions.c ----- */
 
 /* Returns whether the change puts or deletes a single version in the family. */
-extern bool rc_net_versions_in_family(const rc_netrow *net, rc_bytes family);
+extern bool rc_net_has_versions_in_family(const rc_netrow *net, rc_bytes family);
 
 /* Returns whether the change puts or deletes exactly the version that a pending cell would create. */
 extern bool rc_net_versions_replace_cell(const rc_netrow *change, const rc_net_cell *cell);
 
 /* Returns the timestamp of the newest changed version in the cell's column that is not newer than the cell, or -1. */
-extern int64_t rc_net_versions_below(const rc_netrow *net, const rc_net_cell *cell);
+extern int64_t rc_net_newest_version_not_above(const rc_netrow *net, const rc_net_cell *cell);
 
 /* Returns whether a changed version in the cell's column is newer than the cell. */
-extern bool rc_net_versions_above(const rc_netrow *net, const rc_net_cell *cell);
+extern bool rc_net_has_version_above(const rc_netrow *net, const rc_net_cell *cell);
 
 /* Merges the versions of both changes into after->versions.  Returns false if out of memory. */
-extern bool rc_net_versions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
-								 rc_netrow *after);
+extern bool rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
+								  rc_netrow *after);
 
 /* Is there a version to be put, or to be removed? */
-extern bool rc_net_versions_write(const rc_netrow *net);
+extern bool rc_net_has_version_writes(const rc_netrow *net);
 
 /* Returns whether the stored row, read with all its versions, already reflects the change's versions. */
-extern bool rc_net_versions_are_done(const rc_netrow *net, const rc_row *stored);
+extern bool rc_net_versions_are_applied(const rc_netrow *net, const rc_row *stored);
 
 /*
  * Appends the mutations for the change's versions: at most one Delete, and one Put per version.  False: out of
  * memory.
  */
-extern bool rc_net_versions_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n);
+extern bool rc_net_add_version_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n);
 
 #endif							/* RC_ROWCHANGE_PARTS_H */

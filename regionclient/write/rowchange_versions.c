@@ -13,7 +13,7 @@
 static int
 compare_versions(const rc_net_version *version, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
-	int			cmp = net_compare(version->family, version->qualifier, family, qualifier);
+	int			cmp = net_compare_columns(version->family, version->qualifier, family, qualifier);
 
 	return cmp != 0 ? cmp : (version->timestamp < time) - (version->timestamp > time);
 }
@@ -48,7 +48,7 @@ find_version(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t 
 }
 
 bool
-rc_net_versions_in_family(const rc_netrow *net, rc_bytes family)
+rc_net_has_versions_in_family(const rc_netrow *net, rc_bytes family)
 {
 	size_t		pos = lower_bound(net, family, rc_bytes_of(NULL, 0), INT64_MAX);
 
@@ -61,7 +61,7 @@ rc_net_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualif
 	size_t		pos = lower_bound(net, family, qualifier, INT64_MAX);
 
 	return pos < net->nversions &&
-		net_compare(net->versions[pos].family, net->versions[pos].qualifier, family, qualifier) == 0;
+		net_compare_columns(net->versions[pos].family, net->versions[pos].qualifier, family, qualifier) == 0;
 }
 
 bool
@@ -72,18 +72,19 @@ rc_net_versions_replace_cell(const rc_netrow *change, const rc_net_cell *cell)
 }
 
 int64_t
-rc_net_versions_below(const rc_netrow *net, const rc_net_cell *cell)
+rc_net_newest_version_not_above(const rc_netrow *net, const rc_net_cell *cell)
 {
 	size_t		pos = lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
 
 	if (pos == net->nversions ||
-		net_compare(net->versions[pos].family, net->versions[pos].qualifier, cell->family, cell->qualifier) != 0)
+		net_compare_columns(net->versions[pos].family, net->versions[pos].qualifier, cell->family,
+							cell->qualifier) != 0)
 		return -1;
 	return net->versions[pos].timestamp;
 }
 
 bool
-rc_net_versions_above(const rc_netrow *net, const rc_net_cell *cell)
+rc_net_has_version_above(const rc_netrow *net, const rc_net_cell *cell)
 {
 	size_t		pos = lower_bound(net, cell->family, cell->qualifier, INT64_MAX);
 
@@ -96,7 +97,8 @@ rc_net_versions_above(const rc_netrow *net, const rc_net_cell *cell)
 static bool
 replaces(const rc_net_cell *cell, int64_t time)
 {
-	return cell != NULL && (cell->value.data == NULL ? !net_is_older(cell, time) : net_cell_timestamp(cell) == time);
+	return cell != NULL &&
+		(cell->value.data == NULL ? !net_has_older_explicit_time(cell, time) : net_cell_timestamp(cell) == time);
 }
 
 /* Returns whether a later change deletes or overwrites this version through its column or family. */
@@ -121,7 +123,7 @@ drop_implied_condition(const rc_netrow *before, const rc_net_version *new)
 }
 
 bool
-rc_net_versions_join(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
 	rc_net_version *versions;
 	size_t		i = 0;
@@ -177,7 +179,7 @@ compare_cells(const void *a, const void *b)
 {
 	const rc_cell *x = a;
 	const rc_cell *y = b;
-	int			cmp = net_compare(x->family, x->qualifier, y->family, y->qualifier);
+	int			cmp = net_compare_columns(x->family, x->qualifier, y->family, y->qualifier);
 
 	return cmp != 0 ? cmp : (x->timestamp < y->timestamp) - (x->timestamp > y->timestamp);
 }
@@ -191,8 +193,8 @@ keep_newest(rc_cell *cells, size_t n, size_t most, int64_t time_from, int64_t ti
 
 	for (size_t i = 0; i < n; i++)
 	{
-		if (kept == 0 || net_compare(cells[kept - 1].family, cells[kept - 1].qualifier,
-									 cells[i].family, cells[i].qualifier) != 0)
+		if (kept == 0 || net_compare_columns(cells[kept - 1].family, cells[kept - 1].qualifier,
+											 cells[i].family, cells[i].qualifier) != 0)
 			of_column = 0;
 		if (of_column == most || (int64_t) cells[i].timestamp < time_from || (int64_t) cells[i].timestamp >= time_to)
 			continue;
@@ -252,7 +254,7 @@ was_absent(const rc_net_version *version)
 }
 
 bool
-rc_net_versions_write(const rc_netrow *net)
+rc_net_has_version_writes(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->nversions; i++)
 		if (net->versions[i].value.data != NULL || !was_absent(&net->versions[i]))
@@ -261,7 +263,7 @@ rc_net_versions_write(const rc_netrow *net)
 }
 
 bool
-rc_net_versions_are_done(const rc_netrow *net, const rc_row *stored)
+rc_net_versions_are_applied(const rc_netrow *net, const rc_row *stored)
 {
 	size_t		found = 0;
 	size_t		wanted = 0;
@@ -291,7 +293,7 @@ cell_of(const rc_net_version *version, uint8_t type)
 }
 
 bool
-rc_net_versions_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n)
+rc_net_add_version_mutations(const rc_host *host, const rc_netrow *net, rc_mutation *mutations, size_t *n)
 {
 	rc_cell    *markers = net_alloc_array(host, net->nversions, sizeof(rc_cell));
 	rc_cell    *puts = net_alloc_array(host, net->nversions, sizeof(rc_cell));
@@ -309,7 +311,7 @@ rc_net_versions_mutations(const rc_host *host, const rc_netrow *net, rc_mutation
 		if (net->versions[i].value.data == NULL)
 			continue;
 		*puts = cell_of(&net->versions[i], RC_CELL_PUT);
-		rc_net_add_put(puts++, net->versions[i].ttl, mutations, n);
+		rc_net_add_put_mutation(puts++, net->versions[i].ttl, mutations, n);
 	}
 	return true;
 }

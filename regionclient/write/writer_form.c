@@ -60,11 +60,11 @@ rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capa
 
 	(void) rc_cell_read(&cells, &first);
 	if (needed == RC_CAN_ENDPOINT_CONDITIONS)
-		status = rc_write_joint_probe(writer, link, lane, &why);
+		status = rc_write_send_endpoint_probe(writer, link, lane, &why);
 	else
-		status = rc_detect_send(link, needed, lane->region, &first, rc_write_call_expires(writer->client),
-								rc_client_deadline(writer->client, rc_client_now(writer->client)),
-								&target->probe, &why);
+		status = rc_detect_send_probe(link, needed, lane->region, &first, rc_write_call_expires(writer->client),
+									  rc_client_deadline(writer->client, rc_client_now(writer->client)),
+									  &target->probe, &why);
 	if (status != RC_OK)
 	{
 		rc_write_probe_failed(writer, target, lane->region, &why);
@@ -85,7 +85,8 @@ rc_write_take_probes(rc_writer *writer)
 
 		if (probe == NULL || !probe->done)
 			continue;
-		if (probe->probe == RC_CAN_ENDPOINT_CONDITIONS ? !rc_write_joint_probed(writer, probe) : probe->status != RC_OK)
+		if (probe->probe == RC_CAN_ENDPOINT_CONDITIONS ? !rc_write_process_endpoint_probe(writer, probe) :
+			probe->status != RC_OK)
 		{
 			rc_link_blame(writer->client, target->server->name.host, target->server->name.port, &probe->error);
 			rc_write_probe_failed(writer, target, target->probed, &probe->error);

@@ -136,7 +136,8 @@ rc_write_joint_request(rc_writer *writer, const write_batch *batch)
 	{
 		const write_action *action = batch->actions[i];
 
-		rc_mutate_rows_put(&writer->scratch, action->mutations, action->cells, action->condition, writer->config.gate);
+		rc_mutate_rows_put_action(&writer->scratch, action->mutations, action->cells, action->condition,
+								  writer->config.gate);
 	}
 	rc_endpoint_end(&writer->scratch, &call);
 }
@@ -172,7 +173,7 @@ record_answer(rc_link *link, rc_call *call)
 }
 
 rc_status
-rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_error *err)
+rc_write_send_endpoint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_error *err)
 {
 	rc_request	request = {.method = "ExecService",.kind = RC_WAIT_WRITE,.region = lane->region->name};
 	rc_call   **probe = &lane->target->probe;
@@ -196,7 +197,7 @@ rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, r
 
 /* An endpoint that the user is not allowed to call is treated as absent. */
 bool
-rc_write_joint_probed(rc_writer *writer, const rc_call *probe)
+rc_write_process_endpoint_probe(rc_writer *writer, const rc_call *probe)
 {
 	writer->is_asking = false;
 	if (probe->status == RC_OK && writer->config.endpoint == RC_ENDPOINT_UNKNOWN)

@@ -460,10 +460,10 @@ extern bool rc_write_joint_lacks_rows(const rc_writer *writer, const write_lane 
 extern void rc_write_joint_request(rc_writer *writer, const write_batch *batch);
 
 /* Sends the RC_CAN_ENDPOINT_CONDITIONS probe to the lane's target, unless another server's probe is awaited. */
-extern rc_status rc_write_joint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_error *err);
+extern rc_status rc_write_send_endpoint_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_error *err);
 
 /* Processes a finished endpoint probe.  Returns false if it failed without revealing whether the endpoint exists. */
-extern bool rc_write_joint_probed(rc_writer *writer, const rc_call *probe);
+extern bool rc_write_process_endpoint_probe(rc_writer *writer, const rc_call *probe);
 
 /* ----- answers: writer_answer.c ----- */
 

@@ -17,7 +17,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	kind = data[0] % 4;
 	message = golden_exact(rc_bytes_of(data + 1, size - 1));
-	if (rc_aggregation_parse(message, kind, &answer))
+	if (rc_aggregation_parse_response(message, kind, &answer))
 		must(kind != RC_AGGREGATE_ROWS || answer.value >= 0);
 	golden_free(message);
 	return 0;

@@ -15,9 +15,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	for (int i = 0; i < 4; i++)
 	{
-		if (rc_backlog_take_status(watch, answers[i % 2], size % 2 == 0, 1 + i * 3000, &err) != RC_OK)
+		if (rc_backlog_apply_cluster_status(watch, answers[i % 2], size % 2 == 0, 1 + i * 3000, &err) != RC_OK)
 			fuzz_check_error(&err, RC_PROTOCOL);
-		if (rc_backlog_take_procedures(watch, answers[i % 2], &err) != RC_OK)
+		if (rc_backlog_apply_procedure_list(watch, answers[i % 2], &err) != RC_OK)
 			fuzz_check_error(&err, RC_PROTOCOL);
 		must(rc_backlog_watch_result(watch).age >= 0);
 	}

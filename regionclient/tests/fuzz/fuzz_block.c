@@ -25,7 +25,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (rc_unsupported_codec_name(data[0]) == NULL && data[0] != CODEC_NONE)
 		rc_inflate(data[0], block, plain, rc_load_u16(data + 1));
 	free(plain);
-	status = rc_block_decode(block, (rc_cell_form) {.tags = data[0] & 1,.sequence = data[0] & 2},
+	status = rc_block_decode(block, (rc_cell_optional_fields) {.tags = data[0] & 1,.sequence = data[0] & 2},
 							 MAX_DECODED_BYTES, &cells, &err);
 	if (status == RC_OK)
 		must(cells.len <= MAX_DECODED_BYTES);

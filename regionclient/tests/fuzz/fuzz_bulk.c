@@ -16,8 +16,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_bytes	directory;
 	bool		loaded;
 
-	rc_bulk_parse_loaded(input, &loaded);
-	if (rc_bulk_parse_prepared(input, &directory))
+	rc_bulk_parse_load_response(input, &loaded);
+	if (rc_bulk_parse_prepare_response(input, &directory))
 		must(directory.len > 0 && memchr(directory.data, '\0', directory.len) == NULL);
 	if (rc_hadoop_url_parse(input, &url))
 		must(url.path.len == 0 || (url.path.data[0] == '/' && !rc_bytes_contain(url.path, "/../")));

@@ -54,10 +54,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_buf		buffer = {.host = &rc_host_standalone};
 	rc_listing	listing = {.entries = buffer};
 
-	check_listing(&listing, rc_listing_webhdfs(&listing, text, &buffer));
-	check_listing(&listing, rc_listing_s3(&listing, text, rc_bytes_cstr("p/"), &buffer));
+	check_listing(&listing, rc_listing_add_webhdfs_page(&listing, text, &buffer));
+	check_listing(&listing, rc_listing_add_s3_page(&listing, text, rc_bytes_cstr("p/"), &buffer));
 	listing.is_flat = true;
-	check_listing(&listing, rc_listing_s3(&listing, text, rc_bytes_cstr("p/"), &buffer));
+	check_listing(&listing, rc_listing_add_s3_page(&listing, text, rc_bytes_cstr("p/"), &buffer));
 	check_keys(text);
 	rc_buf_reset(&buffer);
 	rc_text_append_bytes(&buffer, text);

@@ -40,7 +40,7 @@ check_master(rc_bytes in)
 		must(out.len == 0);
 	}
 	rc_buf_free(&out);
-	must(!rc_peer_master_is_wanted(in) || rc_replication_greeting(in, &err) != RC_OK);
+	must(!rc_header_names_master_service(in) || rc_replication_check_header(in, &err) != RC_OK);
 }
 
 int
@@ -52,12 +52,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	uint32_t	id;
 
 	rc_buf_init(&out, &rc_host_standalone);
-	if (rc_replication_call(in, &id, &out, &err) == RC_OK)
+	if (rc_replication_parse_call(in, &id, &out, &err) == RC_OK)
 		check_changes(rc_bytes_of(out.data, out.len));
 	else
 		fuzz_check_error(&err, RC_PROTOCOL);
 	rc_buf_free(&out);
-	if (rc_replication_greeting(in, &err) != RC_OK)
+	if (rc_replication_check_header(in, &err) != RC_OK)
 		fuzz_check_error(&err, RC_PROTOCOL);
 	check_master(in);
 	return 0;

@@ -31,7 +31,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	else if (status != RC_AGAIN)
 		fuzz_check_error(&err, status);
-	status = rc_sasl_unit(said, MAX_UNIT_BYTES, &len, &err);
+	status = rc_sasl_read_wrapped_length(said, MAX_UNIT_BYTES, &len, &err);
 	if (status == RC_OK)
 		must(len <= MAX_UNIT_BYTES);
 	else if (status != RC_AGAIN)
