@@ -72,7 +72,7 @@ struct rc_admin
 	uint64_t	procedure;
 	int64_t		ask_at;			/* time of the next poll of the procedure */
 	int64_t		pause;
-	rc_error	why;			/* the failure after which the table is enabled again */
+	rc_error	why;			/* the error to report once the disabled table has been enabled again */
 
 	/* Non-blocking cleanup to run when the admin is closed, or NULL. */
 	void		(*abandon) (rc_admin *admin);
@@ -130,7 +130,9 @@ extern void rc_admin_go_on(rc_admin *admin, admin_phase phase);
 /* Waits until admin->ask_at. */
 extern rc_status rc_admin_keep_pause(rc_admin *admin, rc_error *err);
 
-/* Poll the master for completion: rc_admin_poll is rc_admin_ask after a delay that grows with each call. */
+/*
+ * Poll the master until a request has completed. rc_admin_poll is rc_admin_ask after a delay that grows with each call.
+ */
 extern void rc_admin_begin_polls(rc_admin *admin);
 extern rc_status rc_admin_poll(rc_admin *admin, const rc_question *q, rc_error *err);
 

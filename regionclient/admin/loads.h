@@ -13,7 +13,7 @@
 /* Maximum number of servers queried concurrently. */
 #define RC_LOADS_SERVERS	64
 
-/* A region whose load is wanted. */
+/* A region whose load metrics (sizes and request counts) are to be fetched from its server. */
 typedef struct rc_loads_region
 {
 	rc_region  *region;
@@ -27,7 +27,7 @@ typedef struct rc_loads
 	rc_client  *client;
 	rc_buf		table;
 	rc_retry	retry;			/* used only for its deadline */
-	int			patience;		/* as in rc_sizing_request */
+	int			patience;		/* total ms to wait for the other servers after the first response; 0: no limit */
 	void		(*take) (void *ctx, size_t place, const rc_region_load *load);
 	/* receives loads of regions that were not added; may be NULL */
 	void		(*take_other) (void *ctx, const rc_region_load *load);

@@ -16,12 +16,12 @@
 #include "regionclient/wire/wire.pb-c.h"
 
 /* Security features that can hide cells: values of SecurityCapabilitiesResponse.Capability in Master.proto. */
-#define AUTHORIZATION		2
-#define CELL_AUTHORIZATION	3
-#define CELL_VISIBILITY		4
+#define SECURITY_CAP_AUTHORIZATION		2
+#define SECURITY_CAP_CELL_AUTHORIZATION	3
+#define SECURITY_CAP_CELL_VISIBILITY	4
 
 /* Field number of CheckPermissionsRequest in AccessControl.proto */
-#define CHECK_PERMISSION	1
+#define CHECK_REQUEST_PERMISSION_FIELD	1
 
 /* The protobuf messages for the permission to be checked on one column. */
 typedef struct column_permission
@@ -34,7 +34,7 @@ static Htable__Wire__TablePermission__Action read_action = HTABLE__WIRE__TABLE_P
 static Htable__Wire__TablePermission__Action write_action = HTABLE__WIRE__TABLE_PERMISSION__ACTION__WRITE;
 
 static void
-init_permission(column_permission *r, Htable__Wire__TableName *table, const rc_column *column, bool write)
+init_column_permission(column_permission *r, Htable__Wire__TableName *table, const rc_column *column, bool write)
 {
 	r->permission = (Htable__Wire__Permission) HTABLE__WIRE__PERMISSION__INIT;
 	r->permission.type = HTABLE__WIRE__PERMISSION__TYPE__TABLE;
@@ -50,7 +50,7 @@ init_permission(column_permission *r, Htable__Wire__TableName *table, const rc_c
 }
 
 static rc_status
-parse_permissions(rc_admin *admin, bool *may, size_t n, rc_error *err)
+parse_permissions_response(rc_admin *admin, bool *may, size_t n, rc_error *err)
 {
 	ProtobufCAllocator allocator = rc_protobuf_allocator(&admin->client->host);
 	rc_bytes	message = admin->call->response.message;
@@ -65,7 +65,7 @@ parse_permissions(rc_admin *admin, bool *may, size_t n, rc_error *err)
 }
 
 static rc_status
-parse_capabilities(rc_admin *admin, bool *hides, rc_error *err)
+parse_security_capabilities(rc_admin *admin, bool *hides, rc_error *err)
 {
 	ProtobufCAllocator allocator = rc_protobuf_allocator(&admin->client->host);
 	rc_bytes	message = admin->call->response.message;
@@ -74,8 +74,9 @@ parse_capabilities(rc_admin *admin, bool *hides, rc_error *err)
 
 	*hides = false;
 	for (size_t i = 0; answer != NULL && i < answer->n_capabilities; i++)
-		*hides = *hides || answer->capabilities[i] == AUTHORIZATION ||
-			answer->capabilities[i] == CELL_AUTHORIZATION || answer->capabilities[i] == CELL_VISIBILITY;
+		*hides = *hides || answer->capabilities[i] == SECURITY_CAP_AUTHORIZATION ||
+			answer->capabilities[i] == SECURITY_CAP_CELL_AUTHORIZATION ||
+			answer->capabilities[i] == SECURITY_CAP_CELL_VISIBILITY;
 	if (answer == NULL)
 		return rc_error_set(err, RC_PROTOCOL, "malformed answer about the cluster's security");
 	htable__wire__security_capabilities_response__free_unpacked(answer, &allocator);
@@ -93,7 +94,7 @@ rc_admin_hides_cells(rc_admin *admin, bool *hides, rc_error *err)
 	status = rc_admin_ask(admin, &q, err);
 	if (status != RC_OK)
 		return rc_admin_unanswered(admin, status);
-	status = parse_capabilities(admin, hides, err);
+	status = parse_security_capabilities(admin, hides, err);
 	return rc_admin_answered(admin, status, ADMIN_IDLE, err);
 }
 
@@ -108,7 +109,7 @@ typedef struct permission_check
 } permission_check;
 
 static rc_status
-send_check(rc_region_call *rpc, rc_error *err)
+send_check_permissions_rpc(rc_region_call *rpc, rc_error *err)
 {
 	const permission_check *asked = rpc->owner;
 	const rc_region *region = rpc->region;
@@ -119,7 +120,7 @@ send_check(rc_region_call *rpc, rc_error *err)
 	rc_buf_reset(out);
 	call = rc_endpoint_begin(out, region->name, region->start, "AccessControlService", "CheckPermissions");
 	for (size_t i = 0; i < asked->n; i++)
-		rc_frame_put_field(out, CHECK_PERMISSION, &asked->wanted[i].permission.base);
+		rc_frame_put_field(out, CHECK_REQUEST_PERMISSION_FIELD, &asked->wanted[i].permission.base);
 	rc_endpoint_end(out, &call);
 	if (out->failed)
 		return rc_no_memory(err);
@@ -130,9 +131,10 @@ send_check(rc_region_call *rpc, rc_error *err)
 
 /* Checks whether the user has all n permissions.  Returns RC_AGAIN to wait. */
 static rc_status
-step_check(rc_admin *admin, rc_bytes table, const column_permission *wanted, size_t n, bool *allowed, rc_error *err)
+step_check_permissions_rpc(rc_admin *admin, rc_bytes table, const column_permission *wanted, size_t n,
+						   bool *allowed, rc_error *err)
 {
-	static const rc_region_call_ops ops = {.send = send_check};
+	static const rc_region_call_ops ops = {.send = send_check_permissions_rpc};
 	rc_region_call *rpc = &admin->at_region;
 	permission_check asked = {&admin->built, wanted, n};
 	rc_status	status;
@@ -148,13 +150,15 @@ step_check(rc_admin *admin, rc_bytes table, const column_permission *wanted, siz
 
 /* Checks all columns together, and each column separately only if that check is refused. */
 static rc_status
-check_at_region(rc_admin *admin, rc_bytes table, const column_permission *wanted, size_t n, bool *may, rc_error *err)
+check_permissions_at_region(rc_admin *admin, rc_bytes table, const column_permission *wanted, size_t n,
+							bool *may, rc_error *err)
 {
 	while (admin->columns_checked < n)
 	{
 		size_t		count = admin->by_column ? 1 : n;
 		bool		allowed = false;
-		rc_status	status = step_check(admin, table, wanted + admin->columns_checked, count, &allowed, err);
+		rc_status	status = step_check_permissions_rpc(admin, table, wanted + admin->columns_checked,
+														count, &allowed, err);
 
 		if (status == RC_AGAIN && (status = rc_client_wait(admin->client, err)) == RC_OK)
 			continue;
@@ -173,8 +177,8 @@ check_at_region(rc_admin *admin, rc_bytes table, const column_permission *wanted
 /* ----- all releases ----- */
 
 static rc_status
-ask_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__HasUserPermissionsRequest *request,
-				const column_permission *wanted, bool *may, rc_error *err)
+ask_master_for_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__HasUserPermissionsRequest *request,
+						   const column_permission *wanted, bool *may, rc_error *err)
 {
 	rc_question	q = {
 		.method = "HasUserPermissions",.param = &request->base,.needs = RC_CAN_TELL_PERMISSIONS,.may_be_unknown = true
@@ -185,7 +189,8 @@ ask_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__HasUserPerm
 	{
 		status = rc_admin_ask(admin, &q, err);
 		if (status == RC_OK)
-			return rc_admin_answered(admin, parse_permissions(admin, may, request->n_permission, err), ADMIN_IDLE, err);
+			return rc_admin_answered(admin, parse_permissions_response(admin, may, request->n_permission, err),
+									 ADMIN_IDLE, err);
 		if (status != RC_TOO_OLD)
 			return status;
 		admin->phase = ADMIN_REGION_PERMISSIONS;
@@ -194,7 +199,7 @@ ask_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__HasUserPerm
 		admin->columns_checked = 0;
 		admin->by_column = false;
 	}
-	return check_at_region(admin, rc_table_name_bare(table), wanted, request->n_permission, may, err);
+	return check_permissions_at_region(admin, rc_table_name_bare(table), wanted, request->n_permission, may, err);
 }
 
 rc_status
@@ -216,12 +221,12 @@ rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *colum
 		rc_table_name_set(&name, table);
 		for (size_t i = 0; i < ncolumns; i++)
 		{
-			init_permission(&wanted[i], &name, &columns[i], write);
+			init_column_permission(&wanted[i], &name, &columns[i], write);
 			permissions[i] = &wanted[i].permission;
 		}
 		request.n_permission = ncolumns;
 		request.permission = permissions;
-		status = ask_permissions(admin, table, &request, wanted, may, err);
+		status = ask_master_for_permissions(admin, table, &request, wanted, may, err);
 	}
 	rc_client_free(client, wanted);
 	rc_client_free(client, permissions);

@@ -26,13 +26,13 @@
 #include "regionclient/wire/tablename.h"
 
 /* Field numbers of ReplicationPeer and TableCF.  Name-value pairs use fields 1 and 2. */
-#define PEER_CLUSTER	1
-#define PEER_DATA		3
-#define PEER_SETTING	4
-#define PEER_TABLE		5
-#define PEER_ALL		8
-#define TABLE_NAME		1
-#define TABLE_FAMILY	2
+#define PEER_CLUSTER_KEY_FIELD		1
+#define PEER_DATA_FIELD				3
+#define PEER_CONFIGURATION_FIELD	4
+#define PEER_TABLE_CFS_FIELD		5
+#define PEER_REPLICATE_ALL_FIELD	8
+#define TABLE_CF_NAME_FIELD			1
+#define TABLE_CF_FAMILY_FIELD		2
 
 /*
  * Wait after adding or updating a peer on older releases, since nothing signals that region servers have started it.
@@ -42,16 +42,16 @@
 #define PEER_START_WAIT_MS	2000
 
 /* Buffer size for the key or value of a peer data entry: a table with a family, or an address. */
-#define NOTE_SIZE		1024
-#define SINK_NOTE		"sink"
-#define CLUSTER_NOTE	"cluster"
-#define SECURITY_NOTE	"security"
+#define PEER_DATA_BUFFER_SIZE	1024
+#define PEER_DATA_KEY_SINK		"sink"
+#define PEER_DATA_KEY_CLUSTER	"cluster"
+#define PEER_DATA_KEY_SECURITY	"security"
 
 /*
  * Key of the entry that says the sink reports its identity.  The value names the sink, because the entry survives an
  * update by an earlier release.
  */
-#define IDENTITY_NOTE	"identifies"
+#define PEER_DATA_KEY_IDENTITY	"identifies"
 
 /* Name of the cluster key in the HBase shell. */
 #define CLUSTER_KEY_NAME	"CLUSTER_KEY"
@@ -76,31 +76,31 @@ struct rc_peers
 
 /* ----- the configuration of a sink's peer ----- */
 
-typedef enum setting_kind
+typedef enum peer_setting_kind
 {
 	SETTING_TUNING,				/* The sink works with any value. */
 	SETTING_FIXED,				/* The sink needs this value, which all our peers are added with. */
 	SETTING_SECURITY			/* The sink needs this value, which follows from the rc_peer. */
-} setting_kind;
+} peer_setting_kind;
 
-typedef struct setting
+typedef struct peer_setting
 {
-	setting_kind kind;
+	peer_setting_kind kind;
 	const char *name;
 	const char *value;			/* NULL leaves the cluster's own value in effect */
 	const char *alternative;	/* another value that the sink accepts, or NULL */
 	bool		ignores_case;	/* HBase reads the value without regard to case. */
-} setting;
+} peer_setting;
 
 /*
  * Gets the n-th peer setting, which overrides hbase-site.xml for connections to the sink.  Returns false past the
  * last.
  */
 static bool
-nth_setting(const rc_peer *peer, size_t n, setting *found)
+get_nth_peer_setting(const rc_peer *peer, size_t n, peer_setting *found)
 {
 	bool		kerberos = peer->principal != NULL;
-	const setting all[] = {
+	const peer_setting all[] = {
 		{SETTING_FIXED, "hbase.replication.rpc.codec", RC_REPLICATION_CODEC, RC_REPLICATION_CODEC "WithTags", false},
 		{SETTING_FIXED, "hbase.client.rpc.compressor", "", NULL, false},
 		/* HBase uses this encryption only after a Kerberos login. */
@@ -149,7 +149,8 @@ put_cluster_key_prefix(rc_buf *out, const char *quorum)
 static const char *
 format_feed_key(const rc_feed *feed, char *out)
 {
-	snprintf(out, NOTE_SIZE, "%s %.*s", feed->table, (int) feed->family.len, (const char *) feed->family.data);
+	snprintf(out, PEER_DATA_BUFFER_SIZE, "%s %.*s", feed->table, (int) feed->family.len,
+			 (const char *) feed->family.data);
 	return out;
 }
 
@@ -157,14 +158,14 @@ format_feed_key(const rc_feed *feed, char *out)
 static const char *
 format_sink_name(const rc_peer *peer, char *out)
 {
-	snprintf(out, NOTE_SIZE, "%s,%u,%d", peer->sink.host, peer->sink.port, RC_PEER_START_CODE);
+	snprintf(out, PEER_DATA_BUFFER_SIZE, "%s,%u,%d", peer->sink.host, peer->sink.port, RC_PEER_START_CODE);
 	return out;
 }
 
 static const char *
-format_security(const rc_peer *peer, char *out)
+format_security_note(const rc_peer *peer, char *out)
 {
-	snprintf(out, NOTE_SIZE, "tls=%s principal=%s", peer->tls ? "on" : "off",
+	snprintf(out, PEER_DATA_BUFFER_SIZE, "tls=%s principal=%s", peer->tls ? "on" : "off",
 			 peer->principal != NULL ? peer->principal : "");
 	return out;
 }
@@ -180,43 +181,43 @@ put_cluster_key(rc_buf *out, uint32_t number, const char *quorum, const rc_peer 
 }
 
 static void
-put_pair(rc_buf *out, uint32_t number, const char *name, const char *value)
+put_name_value_pair(rc_buf *out, uint32_t number, const char *name, const char *value)
 {
 	rc_field_put_pair(out, number, rc_bytes_cstr(name), rc_bytes_cstr(value));
 }
 
 static void
-put_tables(rc_buf *out, const rc_peer *peer)
+put_replicated_tables(rc_buf *out, const rc_peer *peer)
 {
 	for (size_t i = 0; i < peer->nfeeds;)
 	{
 		const char *table = peer->feeds[i].table;
-		size_t		whole = rc_field_begin(out, PEER_TABLE);
+		size_t		whole = rc_field_begin(out, PEER_TABLE_CFS_FIELD);
 
-		rc_table_name_put(out, TABLE_NAME, rc_bytes_cstr(table));
+		rc_table_name_put(out, TABLE_CF_NAME_FIELD, rc_bytes_cstr(table));
 		for (; i < peer->nfeeds && strcmp(peer->feeds[i].table, table) == 0; i++)
-			rc_field_put_bytes(out, TABLE_FAMILY, peer->feeds[i].family);
+			rc_field_put_bytes(out, TABLE_CF_FAMILY_FIELD, peer->feeds[i].family);
 		rc_field_end(out, whole);
 	}
 }
 
 static void
-put_notes(rc_buf *out, const char *quorum, const rc_peer *peer)
+put_peer_data_entries(rc_buf *out, const char *quorum, const rc_peer *peer)
 {
-	size_t		begin = rc_field_begin(out, PEER_DATA);
-	char		name[NOTE_SIZE];
-	char		value[NOTE_SIZE];
+	size_t		begin = rc_field_begin(out, PEER_DATA_FIELD);
+	char		name[PEER_DATA_BUFFER_SIZE];
+	char		value[PEER_DATA_BUFFER_SIZE];
 
-	rc_field_put_bytes(out, 1, rc_bytes_cstr(CLUSTER_NOTE));
+	rc_field_put_bytes(out, 1, rc_bytes_cstr(PEER_DATA_KEY_CLUSTER));
 	put_cluster_key(out, 2, quorum, peer);
 	rc_field_end(out, begin);
-	put_pair(out, PEER_DATA, SECURITY_NOTE, format_security(peer, value));
-	put_pair(out, PEER_DATA, SINK_NOTE, format_sink_name(peer, value));
-	put_pair(out, PEER_DATA, IDENTITY_NOTE, format_sink_name(peer, value));
+	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_SECURITY, format_security_note(peer, value));
+	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_SINK, format_sink_name(peer, value));
+	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_IDENTITY, format_sink_name(peer, value));
 	for (size_t i = 0; i < peer->nfeeds; i++)
 	{
 		snprintf(value, sizeof(value), "%" PRIu64, peer->feeds[i].mark);
-		put_pair(out, PEER_DATA, format_feed_key(&peer->feeds[i], name), value);
+		put_name_value_pair(out, PEER_DATA_FIELD, format_feed_key(&peer->feeds[i], name), value);
 	}
 }
 
@@ -225,17 +226,17 @@ put_notes(rc_buf *out, const char *quorum, const rc_peer *peer)
  * replace an override in the master's list, hiding it while region servers still obey it.
  */
 static void
-put_config(rc_buf *out, const char *quorum, const rc_peer *peer, rc_peer_change change)
+put_peer_config(rc_buf *out, const char *quorum, const rc_peer *peer, rc_peer_change change)
 {
-	setting		s;
+	peer_setting s;
 
-	put_cluster_key(out, PEER_CLUSTER, quorum, peer);
-	put_notes(out, quorum, peer);
-	for (size_t i = 0; change == RC_PEER_ADD && nth_setting(peer, i, &s); i++)
+	put_cluster_key(out, PEER_CLUSTER_KEY_FIELD, quorum, peer);
+	put_peer_data_entries(out, quorum, peer);
+	for (size_t i = 0; change == RC_PEER_ADD && get_nth_peer_setting(peer, i, &s); i++)
 		if (s.value != NULL)
-			put_pair(out, PEER_SETTING, s.name, s.value);
-	put_tables(out, peer);
-	rc_field_put_varint(out, PEER_ALL, false);
+			put_name_value_pair(out, PEER_CONFIGURATION_FIELD, s.name, s.value);
+	put_replicated_tables(out, peer);
+	rc_field_put_varint(out, PEER_REPLICATE_ALL_FIELD, false);
 }
 
 /* ----- the list ----- */
@@ -304,7 +305,7 @@ find_peer(const rc_peers *peers, const char *id)
 
 /* Returns the value of the pair with this name, or "" if there is none. */
 static const char *
-find_value(Htable__Wire__NameStringPair *const *pairs, size_t n, const char *name)
+find_pair_value(Htable__Wire__NameStringPair *const *pairs, size_t n, const char *name)
 {
 	for (size_t i = 0; i < n; i++)
 		if (strcmp(pairs[i]->name, name) == 0)
@@ -313,7 +314,7 @@ find_value(Htable__Wire__NameStringPair *const *pairs, size_t n, const char *nam
 }
 
 static bool
-is_among(ProtobufCBinaryData name, const ProtobufCBinaryData *names, size_t n)
+is_name_in_array(ProtobufCBinaryData name, const ProtobufCBinaryData *names, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (rc_bytes_equal(rc_bytes_of(name.data, name.len), rc_bytes_of(names[i].data, names[i].len)))
@@ -322,13 +323,14 @@ is_among(ProtobufCBinaryData name, const ProtobufCBinaryData *names, size_t n)
 }
 
 static bool
-is_listed(const Htable__Wire__TableName *name, rc_bytes family, Htable__Wire__TableCF *const *tables, size_t n)
+is_family_in_table_cfs(const Htable__Wire__TableName *name, rc_bytes family,
+					   Htable__Wire__TableCF *const *tables, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (is_among(name->namespace_, &tables[i]->table_name->namespace_, 1) &&
-			is_among(name->qualifier, &tables[i]->table_name->qualifier, 1))
+		if (is_name_in_array(name->namespace_, &tables[i]->table_name->namespace_, 1) &&
+			is_name_in_array(name->qualifier, &tables[i]->table_name->qualifier, 1))
 			return tables[i]->n_families == 0 ||
-				is_among(rc_binary_data(family), tables[i]->families, tables[i]->n_families);
+				is_name_in_array(rc_binary_data(family), tables[i]->families, tables[i]->n_families);
 	return false;
 }
 
@@ -340,33 +342,33 @@ replicates_feed(const peer_config *config, const rc_feed *feed)
 
 	rc_table_name_set(&name, rc_bytes_cstr(feed->table));
 	if (config->replicate_all)
-		return !is_among(name.namespace_, config->exclude_namespaces, config->n_exclude_namespaces) &&
-			!is_listed(&name, feed->family, config->exclude_table_cfs, config->n_exclude_table_cfs);
-	return is_among(name.namespace_, config->namespaces, config->n_namespaces) ||
-		is_listed(&name, feed->family, config->table_cfs, config->n_table_cfs);
+		return !is_name_in_array(name.namespace_, config->exclude_namespaces, config->n_exclude_namespaces) &&
+			!is_family_in_table_cfs(&name, feed->family, config->exclude_table_cfs, config->n_exclude_table_cfs);
+	return is_name_in_array(name.namespace_, config->namespaces, config->n_namespaces) ||
+		is_family_in_table_cfs(&name, feed->family, config->table_cfs, config->n_table_cfs);
 }
 
 static const char *
-find_note(const peer_config *config, const char *name)
+find_peer_data_value(const peer_config *config, const char *name)
 {
-	return find_value(config->data, config->n_data, name);
+	return find_pair_value(config->data, config->n_data, name);
 }
 
 static const char *
-find_setting(const peer_config *config, const char *name)
+find_peer_setting(const peer_config *config, const char *name)
 {
-	return find_value(config->configuration, config->n_configuration, name);
+	return find_pair_value(config->configuration, config->n_configuration, name);
 }
 
 static bool
-is_cluster_key(const rc_peers *peers, const rc_peer *peer, const char *key)
+is_expected_cluster_key(const rc_peers *peers, const rc_peer *peer, const char *key)
 {
 	return key != NULL && strncmp(key, (const char *) peers->cluster.data, peers->cluster.len) == 0 &&
 		strcmp(key + peers->cluster.len, peer->id) == 0;
 }
 
 static bool
-is_acceptable_value(const setting *s, const char *value)
+sink_accepts_setting_value(const peer_setting *s, const char *value)
 {
 	return s->kind == SETTING_TUNING || s->value == NULL ||
 		(s->ignores_case ? strcasecmp : strcmp) (value, s->value) == 0 ||
@@ -378,25 +380,26 @@ is_acceptable_value(const setting *s, const char *value)
  * correctly but the master has overridden it, *overridden names the first such setting.
  */
 static bool
-is_up_to_date(const rc_peers *peers, const rc_peer *peer, const peer_config *config, const char **overridden)
+is_peer_config_up_to_date(const rc_peers *peers, const rc_peer *peer, const peer_config *config,
+						  const char **overridden)
 {
-	const char *noted = find_note(config, SECURITY_NOTE);
-	char		security[NOTE_SIZE];
-	setting		s;
+	const char *noted = find_peer_data_value(config, PEER_DATA_KEY_SECURITY);
+	char		security[PEER_DATA_BUFFER_SIZE];
+	peer_setting s;
 
-	if (!peers->has_registry_class && noted[0] == '\0' && find_setting(config, REGISTRY_SETTING)[0] != '\0')
+	if (!peers->has_registry_class && noted[0] == '\0' && find_peer_setting(config, REGISTRY_SETTING)[0] != '\0')
 		return false;
-	if (!is_cluster_key(peers, peer, config->clusterkey))
+	if (!is_expected_cluster_key(peers, peer, config->clusterkey))
 	{
-		if (!is_cluster_key(peers, peer, find_note(config, CLUSTER_NOTE)))
+		if (!is_expected_cluster_key(peers, peer, find_peer_data_value(config, PEER_DATA_KEY_CLUSTER)))
 			return false;
 		*overridden = CLUSTER_KEY_NAME;
 	}
-	for (size_t i = 0; nth_setting(peer, i, &s); i++)
+	for (size_t i = 0; get_nth_peer_setting(peer, i, &s); i++)
 	{
-		if (is_acceptable_value(&s, find_setting(config, s.name)))
+		if (sink_accepts_setting_value(&s, find_peer_setting(config, s.name)))
 			continue;
-		if (s.kind == SETTING_SECURITY && strcmp(noted, format_security(peer, security)) != 0)
+		if (s.kind == SETTING_SECURITY && strcmp(noted, format_security_note(peer, security)) != 0)
 			return false;
 		if (*overridden == NULL)
 			*overridden = s.name;
@@ -414,7 +417,7 @@ rc_peers_view(const rc_peers *peers, const rc_peer *peer)
 	if (desc == NULL)
 		return view;
 	view.enabled = !desc->state->disabled;
-	view.fits = is_up_to_date(peers, peer, desc->config, &overridden);
+	view.fits = is_peer_config_up_to_date(peers, peer, desc->config, &overridden);
 	view.overridden = view.fits ? overridden : NULL;
 	for (size_t i = 0; i < desc->config->n_table_cfs; i++)
 		view.nfeeds += desc->config->table_cfs[i]->n_families;
@@ -425,19 +428,19 @@ uint64_t
 rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed)
 {
 	const peer_desc *desc = find_peer(peers, peer->id);
-	char		note[NOTE_SIZE];
+	char		note[PEER_DATA_BUFFER_SIZE];
 
 	if (desc == NULL || !replicates_feed(desc->config, feed) ||
-		strcmp(find_note(desc->config, SINK_NOTE), format_sink_name(peer, note)) != 0)
+		strcmp(find_peer_data_value(desc->config, PEER_DATA_KEY_SINK), format_sink_name(peer, note)) != 0)
 		return 0;
-	return strtoull(find_note(desc->config, format_feed_key(feed, note)), NULL, 10);
+	return strtoull(find_peer_data_value(desc->config, format_feed_key(feed, note)), NULL, 10);
 }
 
 static bool
-is_sink(const peer_config *config)
+is_config_of_sink_peer(const peer_config *config)
 {
 	return (config->clusterkey != NULL && strstr(config->clusterkey, ":" RC_PEER_PARENT_ZNODE) != NULL) ||
-		strstr(find_note(config, CLUSTER_NOTE), ":" RC_PEER_PARENT_ZNODE) != NULL;
+		strstr(find_peer_data_value(config, PEER_DATA_KEY_CLUSTER), ":" RC_PEER_PARENT_ZNODE) != NULL;
 }
 
 const char *
@@ -447,7 +450,7 @@ rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed)
 	{
 		const peer_desc *desc = peers->list->peer_desc[i];
 
-		if (replicates_feed(desc->config, feed) && !is_sink(desc->config))
+		if (replicates_feed(desc->config, feed) && !is_config_of_sink_peer(desc->config))
 			return desc->id;
 	}
 	return NULL;
@@ -480,14 +483,14 @@ rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found)
 	while (*cursor < peers->list->n_peer_desc)
 	{
 		const peer_desc *desc = peers->list->peer_desc[(*cursor)++];
-		const char *note = find_note(desc->config, SINK_NOTE);
+		const char *note = find_peer_data_value(desc->config, PEER_DATA_KEY_SINK);
 		size_t		len = strcspn(note, ",");
 
-		if (!is_sink(desc->config) || note[len] != ',' || len >= sizeof(found->sink.host))
+		if (!is_config_of_sink_peer(desc->config) || note[len] != ',' || len >= sizeof(found->sink.host))
 			continue;
 		*found = (rc_sink_peer) {.id = desc->id,.sink = {.port = (uint16_t) strtoul(note + len + 1, NULL, 10)}};
 		memcpy(found->sink.host, note, len);
-		found->tells_identity = strcmp(find_note(desc->config, IDENTITY_NOTE), note) == 0;
+		found->tells_identity = strcmp(find_peer_data_value(desc->config, PEER_DATA_KEY_IDENTITY), note) == 0;
 		return true;
 	}
 	return false;
@@ -496,7 +499,7 @@ rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found)
 /* ----- changing peers ----- */
 
 static rc_status
-request_change(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
+request_peer_change(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err)
 {
 	static const char *const methods[] = {"AddReplicationPeer", "UpdateReplicationPeerConfig", "RemoveReplicationPeer"};
 	Htable__Wire__PeerRequest request = HTABLE__WIRE__PEER_REQUEST__INIT;
@@ -508,7 +511,7 @@ request_change(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_e
 	request.peer_id = (char *) peer->id;
 	request.has_peer_config = change != RC_PEER_REMOVE;
 	if (request.has_peer_config)
-		put_config(&admin->built, admin->client->config.quorum, peer, change);
+		put_peer_config(&admin->built, admin->client->config.quorum, peer, change);
 	if (admin->built.failed)
 		return rc_admin_unanswered(admin, rc_no_memory(err));
 	request.peer_config = rc_binary_data(rc_bytes_of(admin->built.data, admin->built.len));
@@ -521,7 +524,7 @@ rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer
 {
 	if (admin->phase != ADMIN_PEER_STARTING)
 	{
-		rc_status	status = request_change(admin, change, peer, err);
+		rc_status	status = request_peer_change(admin, change, peer, err);
 
 		if (status != RC_OK || change == RC_PEER_REMOVE ||
 			rc_capabilities_have(&admin->can, RC_CAN_STOP_STARTING_PEERS))
@@ -542,8 +545,8 @@ end_announcement(rc_admin *admin)
 rc_status
 rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_error *err)
 {
-	char		parent[NOTE_SIZE];
-	char		sink[NOTE_SIZE];
+	char		parent[PEER_DATA_BUFFER_SIZE];
+	char		sink[PEER_DATA_BUFFER_SIZE];
 	rc_status	status = RC_OK;
 
 	if (admin->client->config.quorum == NULL)

@@ -8,14 +8,17 @@
 #include "regionclient/wire/tablename.h"
 
 /* Value of the enum Option in ClusterStatus.proto */
-#define LIVE_SERVERS	2
+#define STATUS_OPTION_LIVE_SERVERS	2
 
-/* Feeds the cluster status to the watches.  Moves to ADMIN_PROCEDURES if a watch needs the master's procedures. */
+/*
+ * Fetches the cluster status from the master, and updates the backlog watches from it. Moves to ADMIN_PROCEDURES if a
+ * watch also needs the list of the master's procedures.
+ */
 static rc_status
-ask_status(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error *err)
+fetch_cluster_status(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error *err)
 {
 	Htable__Wire__GetClusterStatusRequest request = HTABLE__WIRE__GET_CLUSTER_STATUS_REQUEST__INIT;
-	uint32_t	option = LIVE_SERVERS;
+	uint32_t	option = STATUS_OPTION_LIVE_SERVERS;
 	rc_question q = {.method = "GetClusterStatus",.param = &request.base,.checks_version = true};
 	admin_phase next = ADMIN_IDLE;
 	rc_status	status;
@@ -37,7 +40,7 @@ ask_status(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error
 }
 
 static rc_status
-ask_procedures(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error *err)
+fetch_master_procedures(rc_admin *admin, rc_backlog_watch *const *watches, size_t n, rc_error *err)
 {
 	Htable__Wire__GetProceduresRequest request = HTABLE__WIRE__GET_PROCEDURES_REQUEST__INIT;
 	rc_question q = {.method = "GetProcedures",.param = &request.base};
@@ -57,6 +60,7 @@ rc_admin_watch_backlog(rc_admin *admin, rc_backlog_watch *const *watches, size_t
 
 	rc_admin_begin(admin, ADMIN_SERVERS);
 	if (admin->phase == ADMIN_SERVERS)
-		status = ask_status(admin, watches, n, err);
-	return status == RC_OK && admin->phase == ADMIN_PROCEDURES ? ask_procedures(admin, watches, n, err) : status;
+		status = fetch_cluster_status(admin, watches, n, err);
+	return status == RC_OK && admin->phase == ADMIN_PROCEDURES ?
+		fetch_master_procedures(admin, watches, n, err) : status;
 }

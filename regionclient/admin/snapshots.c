@@ -11,8 +11,8 @@
 #include "regionclient/wire/tablename.h"
 
 /* Field numbers of SnapshotResponse and IsSnapshotDoneResponse */
-#define ANSWER_PROCEDURE	2
-#define ANSWER_DONE			1
+#define SNAPSHOT_RESPONSE_PROC_ID_FIELD	2
+#define IS_SNAPSHOT_DONE_FIELD			1
 
 /* Reads a varint field of the response, and moves to the phase that waits for completion. */
 static rc_status
@@ -49,14 +49,14 @@ rc_admin_take_snapshot(rc_admin *admin, rc_bytes table, const char *name, int64_
 	create.needs = snapshot.has_ttl ? RC_CAN_SNAPSHOT_TTL : RC_CAN_HBASE_2;
 	if (admin->phase == ADMIN_CHANGE && (status = rc_admin_ask(admin, &create, err)) == RC_OK)
 	{
-		status = read_response_field(admin, ANSWER_PROCEDURE, &admin->procedure, err);
+		status = read_response_field(admin, SNAPSHOT_RESPONSE_PROC_ID_FIELD, &admin->procedure, err);
 		rc_admin_begin_polls(admin);
 	}
 	snapshot.has_ttl = false;
 	if (status == RC_OK && admin->procedure != 0)
 		return rc_admin_unanswered(admin, rc_admin_procedure_end(admin, err));
 	for (uint64_t done = 0; status == RC_OK && done == 0 && (status = rc_admin_poll(admin, &is_done, err)) == RC_OK;)
-		status = read_response_field(admin, ANSWER_DONE, &done, err);
+		status = read_response_field(admin, IS_SNAPSHOT_DONE_FIELD, &done, err);
 	return rc_admin_unanswered(admin, status);
 }
 
