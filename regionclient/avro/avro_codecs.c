@@ -15,7 +15,7 @@
 #include <zstd_errors.h>
 
 /* Initial size of the output buffer.  Writers end a block at about 64 kB by default, so most blocks fit at once. */
-#define INITIAL_BUFFER_BYTES	((size_t) 128 * 1024)
+#define INITIAL_OUTPUT_BUFFER_BYTES	((size_t) 128 * 1024)
 
 /* Bytes of a CRC-32 or Adler-32 checksum. */
 #define CHECKSUM_SIZE	4
@@ -24,32 +24,32 @@
 #define SNAPPY_MAX_EXPANSION	22
 
 static rc_status
-too_large(size_t limit, rc_error *err)
+block_too_large_error(size_t limit, rc_error *err)
 {
 	return rc_error_set(err, RC_FILE_TOO_LARGE, "a block has more than %zu bytes when it is decompressed", limit);
 }
 
 static rc_status
-malformed(const char *codec, rc_error *err)
+malformed_block_error(const char *codec, rc_error *err)
 {
 	return rc_error_set(err, RC_FILE_DAMAGED, "the %s data of a block is malformed", codec);
 }
 
 static rc_status
-wrong_checksum(rc_error *err)
+wrong_checksum_error(rc_error *err)
 {
 	return rc_error_set(err, RC_FILE_DAMAGED, "the checksum of a block does not match its data");
 }
 
 /* Inflates until the stream ends, fails, or has given more than the limit, and returns zlib's last result. */
 static int
-inflate_all(z_stream *z, size_t limit, rc_buf *out)
+inflate_up_to_limit(z_stream *z, size_t limit, rc_buf *out)
 {
 	int			result = Z_OK;
 
 	while (result == Z_OK && out->len <= limit)
 	{
-		z->next_out = rc_buf_reserve(out, out->len == 0 ? INITIAL_BUFFER_BYTES : 1);
+		z->next_out = rc_buf_reserve(out, out->len == 0 ? INITIAL_OUTPUT_BUFFER_BYTES : 1);
 		if (z->next_out == NULL)
 			return Z_MEM_ERROR;
 		z->avail_out = (uInt) rc_min(out->cap - out->len, limit + 1 - out->len);
@@ -67,20 +67,20 @@ decompress_deflate(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 	int			result = inflateInit2(&z, -MAX_WBITS);
 
 	if (result == Z_OK)
-		result = inflate_all(&z, limit, out);
+		result = inflate_up_to_limit(&z, limit, out);
 	inflateEnd(&z);
 	if (result == Z_MEM_ERROR)
 		return rc_no_memory(err);
 	if (out->len > limit)
-		return too_large(limit, err);
+		return block_too_large_error(limit, err);
 	if (result != Z_STREAM_END || z.avail_in > CHECKSUM_SIZE)
-		return malformed("deflate", err);
+		return malformed_block_error("deflate", err);
 	if (z.avail_in == 0)
 		return RC_OK;
 
 	/* Python writers cut the block out of a zlib stream, and leave the first bytes of its checksum at the end. */
 	rc_store_u32(checksum, (uint32_t) adler32(adler32(0, NULL, 0), out->data, (uInt) out->len));
-	return memcmp(z.next_in, checksum, z.avail_in) == 0 ? RC_OK : wrong_checksum(err);
+	return memcmp(z.next_in, checksum, z.avail_in) == 0 ? RC_OK : wrong_checksum_error(err);
 }
 
 static rc_status
@@ -92,15 +92,15 @@ decompress_snappy(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 
 	if (in.len < CHECKSUM_SIZE || snappy_uncompressed_length(data, len, &plain) != SNAPPY_OK ||
 		plain / SNAPPY_MAX_EXPANSION > len)
-		return malformed("snappy", err);
+		return malformed_block_error("snappy", err);
 	if (plain > limit)
-		return too_large(limit, err);
+		return block_too_large_error(limit, err);
 	if (rc_buf_reserve(out, plain) == NULL)
 		return rc_no_memory(err);
 	if (snappy_uncompress(data, len, (char *) out->data, &plain) != SNAPPY_OK)
-		return malformed("snappy", err);
+		return malformed_block_error("snappy", err);
 	out->len = plain;
-	return crc32(0, out->data, (uInt) plain) == rc_load_u32(in.data + len) ? RC_OK : wrong_checksum(err);
+	return crc32(0, out->data, (uInt) plain) == rc_load_u32(in.data + len) ? RC_OK : wrong_checksum_error(err);
 }
 
 /*
@@ -111,7 +111,7 @@ decompress_snappy(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 static rc_status
 decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 {
-	for (size_t capacity = INITIAL_BUFFER_BYTES;; capacity = out->cap + 1)
+	for (size_t capacity = INITIAL_OUTPUT_BUFFER_BYTES;; capacity = out->cap + 1)
 	{
 		size_t		result;
 
@@ -128,14 +128,14 @@ decompress_zstandard(rc_bytes in, size_t limit, rc_buf *out, rc_error *err)
 		if (ZSTD_getErrorCode(result) == ZSTD_error_memory_allocation)
 			return rc_no_memory(err);
 		if (ZSTD_getErrorCode(result) != ZSTD_error_dstSize_tooSmall)
-			return malformed("zstandard", err);
+			return malformed_block_error("zstandard", err);
 		if (out->cap >= limit)
-			return too_large(limit, err);
+			return block_too_large_error(limit, err);
 	}
 }
 
 static rc_status
-decompress_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *out, rc_error *err)
+decompress_block_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *out, rc_error *err)
 {
 	const char *name = rc_compression_name(codec->in_steps);
 	rc_bytes	plain;
@@ -146,13 +146,13 @@ decompress_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *out, r
 	if (rc_decompressor_step(codec->decompressor, in, &plain, err) != RC_OK)
 		return rc_error_set(err, err->status, "could not decompress a block by %s: %s", name, err->message);
 	if (plain.len > limit - out->len)
-		return too_large(limit, err);
+		return block_too_large_error(limit, err);
 	if (rc_buf_reserve(out, plain.len) == NULL)
 		return rc_no_memory(err);
 	rc_buf_put(out, plain.data, plain.len);
 	if (plain.len > 0 || in->len > 0)
 		return RC_INTERRUPTED;
-	return rc_decompressor_may_end(codec->decompressor) ? RC_OK : malformed(name, err);
+	return rc_decompressor_may_end(codec->decompressor) ? RC_OK : malformed_block_error(name, err);
 }
 
 rc_status
@@ -165,7 +165,7 @@ rc_avro_codec_decompress(rc_avro_codec *codec, rc_bytes *data, size_t limit, rc_
 	if (codec->decompressor == NULL)
 		rc_buf_reset(out);
 	status = codec->at_once != NULL ? codec->at_once(*data, limit, out, err) :
-		decompress_step(codec, data, limit, out, err);
+		decompress_block_step(codec, data, limit, out, err);
 	if (status == RC_INTERRUPTED)
 		return status;
 	rc_decompressor_close(codec->decompressor);

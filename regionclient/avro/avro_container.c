@@ -10,14 +10,14 @@
  */
 #include "avro_parts.h"
 
-#define MAGIC			"Obj\x01"
-#define MAGIC_SIZE		4
-#define SYNC_SIZE		16
+#define MAGIC				"Obj\x01"
+#define MAGIC_SIZE			4
+#define SYNC_MARKER_SIZE	16
 
 /* Upper bound of the size limit, because zlib counts bytes in 32 bits. */
-#define MAX_SIZE_LIMIT	((size_t) INT32_MAX)
+#define MAX_BLOCK_LIMIT_BYTES	((size_t) INT32_MAX)
 
-typedef enum file_state
+typedef enum container_parse_state
 {
 	AT_MAGIC,
 	AT_ENTRY_COUNT,				/* This state and the next five parse the metadata map. */
@@ -30,9 +30,9 @@ typedef enum file_state
 	AT_BLOCK_COUNT,
 	AT_BLOCK_SIZE,
 	AT_BLOCK					/* the block's data and the sync marker after it */
-} file_state;
+} container_parse_state;
 
-typedef enum entry_kind
+typedef enum metadata_entry_kind
 {
 	SCHEMA_ENTRY,
 	CODEC_ENTRY,
@@ -42,7 +42,7 @@ typedef enum entry_kind
 	HIVE_PROLEPTIC_ENTRY,
 	HIVE_ZONE_ENTRY,
 	OTHER_ENTRY
-} entry_kind;
+} metadata_entry_kind;
 
 /* Metadata keys defined by the specification, Spark's AvroOutputWriter and Hive's AvroSerDe. */
 static const char *const entry_keys[OTHER_ENTRY] = {
@@ -55,7 +55,7 @@ struct rc_avro_file
 {
 	const rc_host *host;
 	size_t		limit;
-	file_state	state;
+	container_parse_state state;
 
 	/* The part of a varint or byte string received so far. */
 	uint64_t	bits;
@@ -65,14 +65,14 @@ struct rc_avro_file
 
 	size_t		header_size;
 	uint64_t	entries_left;
-	entry_kind	entry;
+	metadata_entry_kind entry;
 	bool		is_hybrid;
 	bool		is_utc;
 
 	rc_avro_schema *schema;
 	rc_bytes	block_data;		/* part of the current block that the codec has not yet consumed */
 	rc_avro_codec codec;
-	uint8_t		sync[SYNC_SIZE];
+	uint8_t		sync[SYNC_MARKER_SIZE];
 	int64_t		count;
 	rc_buf		plain;
 };
@@ -84,7 +84,7 @@ rc_avro_file_open(const rc_host *host, size_t limit)
 
 	if (file == NULL)
 		return NULL;
-	*file = (rc_avro_file) {.host = host,.limit = limit < MAX_SIZE_LIMIT ? limit : MAX_SIZE_LIMIT};
+	*file = (rc_avro_file) {.host = host,.limit = limit < MAX_BLOCK_LIMIT_BYTES ? limit : MAX_BLOCK_LIMIT_BYTES};
 	rc_buf_init(&file->partial_run, host);
 	rc_buf_init(&file->plain, host);
 	return file;
@@ -111,13 +111,13 @@ rc_avro_file_may_end(const rc_avro_file *file)
 /* ---- numbers and runs ---- */
 
 static rc_status
-damaged(rc_error *err, const char *fault)
+damaged_file_error(rc_error *err, const char *fault)
 {
 	return rc_error_set(err, RC_FILE_DAMAGED, "%s", fault);
 }
 
 static rc_bytes
-consume(rc_bytes *input, size_t len)
+consume_input_bytes(rc_bytes *input, size_t len)
 {
 	rc_bytes	taken = rc_bytes_of(input->data, len);
 
@@ -130,10 +130,10 @@ read_varint(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
 {
 	while (input->len > 0)
 	{
-		uint8_t		byte = *consume(input, 1).data;
+		uint8_t		byte = *consume_input_bytes(input, 1).data;
 
 		if (file->shift == RC_AVRO_VARINT_MAX_SHIFT && byte > 1)
-			return damaged(err, "a number has more than 64 bits");
+			return damaged_file_error(err, "a number has more than 64 bits");
 		file->bits |= (uint64_t) (byte & 0x7F) << file->shift;
 		file->shift += 7;
 		if (byte < 0x80)
@@ -149,7 +149,7 @@ read_varint(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
 
 /* Reads the length of the next byte string, and advances to the state that reads the string. */
 static rc_status
-read_size(rc_avro_file *file, rc_bytes *input, rc_error *err)
+read_byte_string_length(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	int64_t		size = 0;
 	rc_status	status = read_varint(file, input, &size, err);
@@ -157,7 +157,7 @@ read_size(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	if (size < 0)
-		return damaged(err, "a length is negative");
+		return damaged_file_error(err, "a length is negative");
 	if ((uint64_t) size > file->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "the header or a block has more than %zu bytes", file->limit);
 	file->run_size = (size_t) size;
@@ -167,11 +167,11 @@ read_size(rc_avro_file *file, rc_bytes *input, rc_error *err)
 
 /* Reads a byte string of the given size, buffering it only if it spans several inputs. */
 static rc_status
-read_run(rc_avro_file *file, rc_bytes *input, size_t size, rc_bytes *run, rc_error *err)
+read_byte_string(rc_avro_file *file, rc_bytes *input, size_t size, rc_bytes *run, rc_error *err)
 {
 	size_t		missing = size - file->partial_run.len;
 
-	*run = consume(input, missing < input->len ? missing : input->len);
+	*run = consume_input_bytes(input, missing < input->len ? missing : input->len);
 	if (run->len == size)
 		return RC_OK;
 	rc_buf_put(&file->partial_run, run->data, run->len);
@@ -193,7 +193,7 @@ read_magic(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	{
 		if (input->len == 0)
 			return RC_AGAIN;
-		if (*consume(input, 1).data != (uint8_t) MAGIC[i])
+		if (*consume_input_bytes(input, 1).data != (uint8_t) MAGIC[i])
 			return rc_error_set(err, RC_PROTOCOL, "the file does not begin as an Avro container file does");
 	}
 	file->state = AT_ENTRY_COUNT;
@@ -201,7 +201,7 @@ read_magic(rc_avro_file *file, rc_bytes *input, rc_error *err)
 }
 
 static rc_status
-read_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
+read_metadata_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	int64_t		count = 0;
 	rc_status	status = read_varint(file, input, &count, err);
@@ -213,10 +213,10 @@ read_entry_count(rc_avro_file *file, rc_bytes *input, rc_error *err)
 	return RC_OK;
 }
 
-static entry_kind
-entry_of(rc_bytes key)
+static metadata_entry_kind
+metadata_kind_of_key(rc_bytes key)
 {
-	entry_kind	entry = SCHEMA_ENTRY;
+	metadata_entry_kind entry = SCHEMA_ENTRY;
 
 	while (entry < OTHER_ENTRY && !rc_bytes_equal(key, rc_bytes_cstr(entry_keys[entry])))
 		entry++;
@@ -225,7 +225,7 @@ entry_of(rc_bytes key)
 
 /* Records the calendar and time zone that a metadata entry implies.  Spark 2 has only the hybrid calendar. */
 static void
-record_calendar(rc_avro_file *file, rc_bytes value)
+set_calendar_from_metadata(rc_avro_file *file, rc_bytes value)
 {
 	static const char *const utc[] = {"UTC", "Etc/UTC", "GMT", "Etc/GMT", "Z", "+00:00", NULL};
 
@@ -241,51 +241,52 @@ static rc_status
 apply_metadata_value(rc_avro_file *file, rc_bytes value, rc_error *err)
 {
 	file->state = --file->entries_left > 0 ? AT_KEY_SIZE : AT_ENTRY_COUNT;
-	record_calendar(file, value);
+	set_calendar_from_metadata(file, value);
 	if (file->entry == CODEC_ENTRY)
 		return rc_avro_codec_find(value, &file->codec, err);
 	if (file->entry != SCHEMA_ENTRY)
 		return RC_OK;
 	if (file->schema != NULL)
-		return damaged(err, "the header has two schemas");
+		return damaged_file_error(err, "the header has two schemas");
 	return rc_avro_schema_parse(file->host, value, &file->schema, err);
 }
 
 static rc_status
-read_header_run(rc_avro_file *file, rc_bytes *input, rc_error *err)
+read_header_byte_string(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	rc_bytes	run;
-	rc_status	status = read_run(file, input, file->state == AT_SYNC ? SYNC_SIZE : file->run_size, &run, err);
+	rc_status	status = read_byte_string(file, input, file->state == AT_SYNC ? SYNC_MARKER_SIZE : file->run_size,
+										  &run, err);
 
 	if (status != RC_OK)
 		return status;
 	if (file->state == AT_VALUE)
 		return apply_metadata_value(file, run, err);
 	if (file->state == AT_KEY)
-		file->entry = entry_of(run);
+		file->entry = metadata_kind_of_key(run);
 	else if (file->schema == NULL)
-		return damaged(err, "the header has no schema");
+		return damaged_file_error(err, "the header has no schema");
 	else
-		memcpy(file->sync, run.data, SYNC_SIZE);
+		memcpy(file->sync, run.data, SYNC_MARKER_SIZE);
 	file->state++;
 	return RC_OK;
 }
 
 static rc_status
-header_step(rc_avro_file *file, rc_bytes *input, rc_error *err)
+parse_next_header_part(rc_avro_file *file, rc_bytes *input, rc_error *err)
 {
 	switch (file->state)
 	{
 		case AT_MAGIC:
 			return read_magic(file, input, err);
 		case AT_ENTRY_COUNT:
-			return read_entry_count(file, input, err);
+			return read_metadata_entry_count(file, input, err);
 		case AT_ENTRIES_SIZE:
 		case AT_KEY_SIZE:
 		case AT_VALUE_SIZE:
-			return read_size(file, input, err);
+			return read_byte_string_length(file, input, err);
 		default:
-			return read_header_run(file, input, err);
+			return read_header_byte_string(file, input, err);
 	}
 }
 
@@ -295,7 +296,7 @@ rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **ro
 	while (file->state < AT_BLOCK_COUNT)
 	{
 		size_t		before = input->len;
-		rc_status	status = header_step(file, input, err);
+		rc_status	status = parse_next_header_part(file, input, err);
 
 		file->header_size += before - input->len;
 		if (file->header_size > file->limit)
@@ -323,9 +324,9 @@ decompress_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
 	block->count = file->count;
 	block->data = file->block_data;
 	if (block->count < 0)
-		return damaged(err, "a block has a negative count of records");
+		return damaged_file_error(err, "a block has a negative count of records");
 	if (block->count > (int64_t) block->data.len + RC_AVRO_MAX_EMPTY_VALUES)
-		return damaged(err, "a block counts more records than it can hold");
+		return damaged_file_error(err, "a block counts more records than it can hold");
 	file->state = AT_BLOCK_COUNT;
 	return RC_OK;
 }
@@ -345,13 +346,13 @@ rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc
 			return status;
 		file->state = AT_BLOCK_SIZE;
 	}
-	if (file->state == AT_BLOCK_SIZE && (status = read_size(file, input, err)) != RC_OK)
+	if (file->state == AT_BLOCK_SIZE && (status = read_byte_string_length(file, input, err)) != RC_OK)
 		return status;
-	status = read_run(file, input, file->run_size + SYNC_SIZE, &run, err);
+	status = read_byte_string(file, input, file->run_size + SYNC_MARKER_SIZE, &run, err);
 	if (status != RC_OK)
 		return status;
-	file->block_data = consume(&run, file->run_size);
-	if (memcmp(run.data, file->sync, SYNC_SIZE) != 0)
-		return damaged(err, "a block does not end with the sync marker of the file");
+	file->block_data = consume_input_bytes(&run, file->run_size);
+	if (memcmp(run.data, file->sync, SYNC_MARKER_SIZE) != 0)
+		return damaged_file_error(err, "a block does not end with the sync marker of the file");
 	return decompress_block(file, block, err);
 }

@@ -12,12 +12,12 @@
 #define AS_TEXT(x)			#x
 #define NUMBER_TEXT(x)		AS_TEXT(x)
 
-#define BEYOND_BLOCK		"a record extends beyond the end of its block"
+#define BEYOND_BLOCK_MESSAGE	"a record extends beyond the end of its block"
 
 static const rc_avro_type null_type = {.kind = RC_AVRO_NULL};
 
 static void __attribute__((cold))
-fail(rc_avro_cursor *cursor, rc_status status, const char *fault)
+set_cursor_error(rc_avro_cursor *cursor, rc_status status, const char *fault)
 {
 	if (cursor->status == RC_OK)
 	{
@@ -39,7 +39,7 @@ read_long(rc_avro_cursor *cursor)
 
 		if (shift == RC_AVRO_VARINT_MAX_SHIFT && byte > 1)
 		{
-			fail(cursor, RC_FILE_DAMAGED, "a number has more than 64 bits");
+			set_cursor_error(cursor, RC_FILE_DAMAGED, "a number has more than 64 bits");
 			return 0;
 		}
 		bits |= (uint64_t) (byte & 0x7F) << shift;
@@ -49,7 +49,7 @@ read_long(rc_avro_cursor *cursor)
 			return rc_avro_unzigzag(bits);
 		}
 	}
-	fail(cursor, RC_FILE_DAMAGED, BEYOND_BLOCK);
+	set_cursor_error(cursor, RC_FILE_DAMAGED, BEYOND_BLOCK_MESSAGE);
 	return 0;
 }
 
@@ -60,7 +60,7 @@ read_bytes(rc_avro_cursor *cursor, int64_t len)
 
 	if (len < 0 || len > cursor->end - from)
 	{
-		fail(cursor, RC_FILE_DAMAGED, len < 0 ? "a length is negative" : BEYOND_BLOCK);
+		set_cursor_error(cursor, RC_FILE_DAMAGED, len < 0 ? "a length is negative" : BEYOND_BLOCK_MESSAGE);
 		len = 0;
 	}
 	cursor->at += len;
@@ -69,13 +69,13 @@ read_bytes(rc_avro_cursor *cursor, int64_t len)
 
 /* Reads the index of a union branch or enum symbol.  Returns -1 if it is out of range. */
 static inline int32_t
-read_index(rc_avro_cursor *cursor, int32_t count, const char *fault)
+read_branch_or_symbol_index(rc_avro_cursor *cursor, int32_t count, const char *fault)
 {
 	int64_t		index = read_long(cursor);
 
 	if (index >= 0 && index < count)
 		return (int32_t) index;
-	fail(cursor, RC_FILE_DAMAGED, fault);
+	set_cursor_error(cursor, RC_FILE_DAMAGED, fault);
 	return -1;
 }
 
@@ -86,7 +86,7 @@ load_little_endian(const uint8_t *p)
 }
 
 static inline double
-read_real(rc_avro_cursor *cursor, bool single)
+read_float_or_double(rc_avro_cursor *cursor, bool single)
 {
 	rc_bytes	bytes = read_bytes(cursor, single ? sizeof(float) : sizeof(double));
 	uint32_t	low;
@@ -108,12 +108,12 @@ read_real(rc_avro_cursor *cursor, bool single)
 }
 
 static inline void
-count_empty(rc_avro_cursor *cursor)
+count_zero_size_value(rc_avro_cursor *cursor)
 {
 	if (cursor->empty_left > 0)
 		cursor->empty_left--;
 	else
-		fail(cursor, RC_TOO_LARGE, "a record holds too many nested records and values of size zero");
+		set_cursor_error(cursor, RC_TOO_LARGE, "a record holds too many nested records and values of size zero");
 }
 
 static inline void
@@ -127,19 +127,19 @@ read_scalar(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *val
 			value->bytes = read_bytes(cursor, 1);
 			value->integer = value->bytes.len > 0 ? value->bytes.data[0] : 0;
 			if (value->integer > 1)
-				fail(cursor, RC_FILE_DAMAGED, "a boolean is neither 0 nor 1");
+				set_cursor_error(cursor, RC_FILE_DAMAGED, "a boolean is neither 0 nor 1");
 			break;
 		case RC_AVRO_INT:
 			value->integer = read_long(cursor);
 			if (value->integer < INT32_MIN || value->integer > INT32_MAX)
-				fail(cursor, RC_FILE_DAMAGED, "an int has more than 32 bits");
+				set_cursor_error(cursor, RC_FILE_DAMAGED, "an int has more than 32 bits");
 			break;
 		case RC_AVRO_LONG:
 			value->integer = read_long(cursor);
 			break;
 		case RC_AVRO_FLOAT:
 		case RC_AVRO_DOUBLE:
-			value->real = read_real(cursor, type->kind == RC_AVRO_FLOAT);
+			value->real = read_float_or_double(cursor, type->kind == RC_AVRO_FLOAT);
 			break;
 		case RC_AVRO_BYTES:
 		case RC_AVRO_STRING:
@@ -148,10 +148,10 @@ read_scalar(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *val
 		case RC_AVRO_FIXED:
 			value->bytes = read_bytes(cursor, type->size);
 			if (type->size == 0)
-				count_empty(cursor);
+				count_zero_size_value(cursor);
 			break;
 		case RC_AVRO_ENUM:
-			index = read_index(cursor, type->count, "an enum has no symbol of that number");
+			index = read_branch_or_symbol_index(cursor, type->count, "an enum has no symbol of that number");
 			if (index >= 0)
 				value->bytes = type->names[index];
 			break;
@@ -166,11 +166,11 @@ rc_avro_enter(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *v
 	value->branch = 0;
 	if (type->kind == RC_AVRO_UNION)
 	{
-		value->branch = read_index(cursor, type->count, "a union has no branch of that number");
+		value->branch = read_branch_or_symbol_index(cursor, type->count, "a union has no branch of that number");
 		type = value->branch >= 0 ? type->parts[value->branch] : &null_type;
 	}
 	else if (type->kind == RC_AVRO_NULL || type->kind == RC_AVRO_RECORD)
-		count_empty(cursor);
+		count_zero_size_value(cursor);
 	read_scalar(cursor, type, value);
 	value->type = cursor->status == RC_OK ? type : &null_type;
 }
@@ -182,7 +182,7 @@ rc_avro_next_item(rc_avro_cursor *cursor, int64_t *left, rc_bytes *key)
 	if (*left == 0 && (*left = read_long(cursor)) < 0)
 	{
 		if (*left == INT64_MIN || read_long(cursor) < 0)
-			fail(cursor, RC_FILE_DAMAGED, "a length is negative");
+			set_cursor_error(cursor, RC_FILE_DAMAGED, "a length is negative");
 		else
 			*left = -*left;
 	}
@@ -195,7 +195,7 @@ rc_avro_next_item(rc_avro_cursor *cursor, int64_t *left, rc_bytes *key)
 }
 
 static void
-skip_parts(rc_avro_cursor *cursor, const rc_avro_type *type, int depth)
+skip_nested_values(rc_avro_cursor *cursor, const rc_avro_type *type, int depth)
 {
 	bool		is_record = type->kind == RC_AVRO_RECORD;
 	int64_t		left = 0;
@@ -203,14 +203,15 @@ skip_parts(rc_avro_cursor *cursor, const rc_avro_type *type, int depth)
 	rc_avro_value part;
 
 	if (depth > RC_AVRO_MAX_DEPTH)
-		fail(cursor, RC_TOO_LARGE, "a value is nested more than " NUMBER_TEXT(RC_AVRO_MAX_DEPTH) " levels deep");
+		set_cursor_error(cursor, RC_TOO_LARGE,
+						 "a value is nested more than " NUMBER_TEXT(RC_AVRO_MAX_DEPTH) " levels deep");
 	while (cursor->status == RC_OK &&
 		   (is_record ? field < type->count :
 			rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &part.bytes : NULL)))
 	{
 		rc_avro_enter(cursor, type->parts[is_record ? field++ : 0], &part);
 		if (part.type->kind >= RC_AVRO_RECORD)
-			skip_parts(cursor, part.type, depth + 1);
+			skip_nested_values(cursor, part.type, depth + 1);
 	}
 }
 
@@ -223,7 +224,7 @@ rc_avro_read(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *va
 	if (value->type->kind < RC_AVRO_RECORD)
 		return;
 	from = cursor->at;
-	skip_parts(cursor, value->type, 1);
+	skip_nested_values(cursor, value->type, 1);
 	value->bytes = rc_bytes_of(from, (size_t) (cursor->at - from));
 	if (cursor->status != RC_OK)
 		value->type = &null_type;

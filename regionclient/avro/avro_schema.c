@@ -15,10 +15,10 @@
  * Maximum length of a full type name.  Each reference to a type hashes the enclosing namespace, so it must be
  * bounded.
  */
-#define MAX_NAME_LENGTH	1024
+#define MAX_TYPE_NAME_LENGTH	1024
 
 /* Maximum bytes of a name shown in an error message. */
-#define MAX_NAME_IN_MESSAGE	80
+#define MAX_NAME_BYTES_IN_MESSAGE	80
 
 #define LOG10_OF_2		0.30102999566398120
 
@@ -102,7 +102,7 @@ static const struct
 
 /* Allocates zeroed memory that is freed with the schema. */
 static void *
-allocate(schema_parser *p, size_t size)
+allocate_in_schema(schema_parser *p, size_t size)
 {
 	const rc_host *host = p->schema->host;
 	allocation *made = host->alloc(host->ctx, sizeof(allocation) + size);
@@ -120,28 +120,28 @@ allocate(schema_parser *p, size_t size)
 rc_status
 rc_avro_set_error_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name)
 {
-	char		shown[MAX_NAME_IN_MESSAGE + 1] = "";
+	char		shown[MAX_NAME_BYTES_IN_MESSAGE + 1] = "";
 
-	for (size_t i = 0; i < name.len && i < MAX_NAME_IN_MESSAGE; i++)
+	for (size_t i = 0; i < name.len && i < MAX_NAME_BYTES_IN_MESSAGE; i++)
 		shown[i] = name.data[i] >= ' ' && name.data[i] <= '~' ? (char) name.data[i] : '?';
 	return rc_error_set(err, status, format, shown);
 }
 
 static void *
-invalid(schema_parser *p, const char *format, rc_bytes name)
+fail_invalid_schema(schema_parser *p, const char *format, rc_bytes name)
 {
 	p->status = rc_avro_set_error_with_name(p->err, RC_INVALID, format, name);
 	return NULL;
 }
 
 static void *
-invalid_attribute(schema_parser *p, const char *name)
+fail_invalid_attribute(schema_parser *p, const char *name)
 {
-	return invalid(p, "an attribute \"%s\" is missing or malformed", rc_bytes_cstr(name));
+	return fail_invalid_schema(p, "an attribute \"%s\" is missing or malformed", rc_bytes_cstr(name));
 }
 
 static bool
-is_text(const rc_json_node *node, const char *text)
+json_string_equals(const rc_json_node *node, const char *text)
 {
 	return node != NULL && node->kind == RC_JSON_STRING && rc_bytes_equal(node->text, rc_bytes_cstr(text));
 }
@@ -151,12 +151,12 @@ required_member(schema_parser *p, const rc_json_node *object, const char *name, 
 {
 	const rc_json_node *node = rc_json_find_member(object, name);
 
-	return node != NULL && node->kind == kind ? node : invalid_attribute(p, name);
+	return node != NULL && node->kind == kind ? node : fail_invalid_attribute(p, name);
 }
 
 /* Returns the value of a node that is a non-negative int, or else -1. */
 static int32_t
-number_of(const rc_json_node *node)
+nonnegative_int_of_node(const rc_json_node *node)
 {
 	uint64_t	number;
 
@@ -180,7 +180,7 @@ resolve_name(rc_bytes space, rc_bytes name)
 }
 
 static uint64_t
-hash_more(uint64_t hash, rc_bytes text)
+add_text_to_hash(uint64_t hash, rc_bytes text)
 {
 	hash = rc_bytes_hash(hash, text);
 	return (hash ^ hash >> 32) * RC_FNV_PRIME;
@@ -188,10 +188,10 @@ hash_more(uint64_t hash, rc_bytes text)
 
 /* Returns the tree link that points to the named type, or the NULL link where it would be inserted. */
 static named_type **
-find_link(schema_parser *p, full_name name)
+find_named_type_slot(schema_parser *p, full_name name)
 {
 	named_type **link = &p->named;
-	uint64_t	path = hash_more(hash_more(RC_FNV_BASIS, name.space), name.simple);
+	uint64_t	path = add_text_to_hash(add_text_to_hash(RC_FNV_BASIS, name.space), name.simple);
 
 	for (; *link != NULL; path <<= 1)
 	{
@@ -214,12 +214,12 @@ define_named_type(schema_parser *p, const rc_json_node *object, const rc_avro_ty
 	if (given == NULL)
 		return false;
 	name = resolve_name(own != NULL && own->kind == RC_JSON_STRING ? own->text : *space, given->text);
-	if (name.space.len + name.simple.len > MAX_NAME_LENGTH)
-		return invalid(p, "the full name of type \"%s\" is too long", given->text) != NULL;
-	link = find_link(p, name);
+	if (name.space.len + name.simple.len > MAX_TYPE_NAME_LENGTH)
+		return fail_invalid_schema(p, "the full name of type \"%s\" is too long", given->text) != NULL;
+	link = find_named_type_slot(p, name);
 	if (*link != NULL)
-		return invalid(p, "type \"%s\" is defined twice", given->text) != NULL;
-	if ((*link = allocate(p, sizeof(named_type))) == NULL)
+		return fail_invalid_schema(p, "type \"%s\" is defined twice", given->text) != NULL;
+	if ((*link = allocate_in_schema(p, sizeof(named_type))) == NULL)
 		return false;
 	(*link)->name = name;
 	(*link)->type = type;
@@ -228,7 +228,7 @@ define_named_type(schema_parser *p, const rc_json_node *object, const rc_avro_ty
 }
 
 static const rc_avro_type *
-type_named(schema_parser *p, rc_bytes name, rc_bytes space)
+resolve_type_name(schema_parser *p, rc_bytes name, rc_bytes space)
 {
 	named_type *found;
 
@@ -237,23 +237,23 @@ type_named(schema_parser *p, rc_bytes name, rc_bytes space)
 		if (rc_bytes_equal(name, rc_bytes_cstr(kind_names[i])))
 			return &primitives[i];
 	}
-	found = *find_link(p, resolve_name(space, name));
+	found = *find_named_type_slot(p, resolve_name(space, name));
 
 	/* Java refers to a type without a namespace by its simple name, also from inside a namespace. */
 	if (found == NULL)
-		found = *find_link(p, resolve_name(rc_bytes_of(NULL, 0), name));
-	return found != NULL ? found->type : invalid(p, "type \"%s\" is not defined", name);
+		found = *find_named_type_slot(p, resolve_name(rc_bytes_of(NULL, 0), name));
+	return found != NULL ? found->type : fail_invalid_schema(p, "type \"%s\" is not defined", name);
 }
 
 /* ---- logical types ---- */
 
 /* Sets the precision and the scale, if they are valid for the type. */
 static bool
-parse_decimal(const rc_json_node *object, rc_avro_type *type)
+parse_precision_and_scale(const rc_json_node *object, rc_avro_type *type)
 {
 	const rc_json_node *given_scale = rc_json_find_member(object, "scale");
-	int32_t		precision = number_of(rc_json_find_member(object, "precision"));
-	int32_t		scale = given_scale == NULL ? 0 : number_of(given_scale);
+	int32_t		precision = nonnegative_int_of_node(rc_json_find_member(object, "precision"));
+	int32_t		scale = given_scale == NULL ? 0 : nonnegative_int_of_node(given_scale);
 
 	if (precision < 1 || scale < 0 || scale > precision)
 		return false;
@@ -271,9 +271,9 @@ parse_logical_type(const rc_json_node *object, rc_avro_type *type)
 
 	for (size_t i = 0; i < LENGTH_OF(logical_types); i++)
 	{
-		if (logical_types[i].kind != type->kind || !is_text(name, logical_types[i].name) ||
+		if (logical_types[i].kind != type->kind || !json_string_equals(name, logical_types[i].name) ||
 			(logical_types[i].size != 0 && logical_types[i].size != type->size) ||
-			(logical_types[i].logical == RC_AVRO_DECIMAL && !parse_decimal(object, type)))
+			(logical_types[i].logical == RC_AVRO_DECIMAL && !parse_precision_and_scale(object, type)))
 			continue;
 		type->logical = logical_types[i].logical;
 		type->per_second = logical_types[i].per_second;
@@ -285,22 +285,22 @@ parse_logical_type(const rc_json_node *object, rc_avro_type *type)
 static const rc_avro_type *parse_type(schema_parser *p, const rc_json_node *node, rc_bytes space);
 
 static bool
-allocate_parts(schema_parser *p, rc_avro_type *type, int32_t count)
+allocate_child_types(schema_parser *p, rc_avro_type *type, int32_t count)
 {
 	type->count = count;
 	if (type->kind == RC_AVRO_RECORD || type->kind == RC_AVRO_ENUM)
-		type->names = allocate(p, (size_t) count * sizeof(type->names[0]));
+		type->names = allocate_in_schema(p, (size_t) count * sizeof(type->names[0]));
 	if (type->kind != RC_AVRO_ENUM)
-		type->parts = allocate(p, (size_t) count * sizeof(type->parts[0]));
+		type->parts = allocate_in_schema(p, (size_t) count * sizeof(type->parts[0]));
 	return p->status == RC_OK;
 }
 
 static const rc_avro_type *
-parse_attribute(schema_parser *p, const rc_json_node *object, const char *name, rc_bytes space)
+parse_type_in_attribute(schema_parser *p, const rc_json_node *object, const char *name, rc_bytes space)
 {
 	const rc_json_node *node = rc_json_find_member(object, name);
 
-	return node != NULL ? parse_type(p, node, space) : invalid_attribute(p, name);
+	return node != NULL ? parse_type(p, node, space) : fail_invalid_attribute(p, name);
 }
 
 static bool
@@ -314,18 +314,18 @@ has_alias_or_default(const rc_json_node *field)
 }
 
 static bool
-parse_fields(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
+parse_record_fields(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
 {
 	const rc_json_node *field = required_member(p, object, "fields", RC_JSON_ARRAY);
 
-	if (field == NULL || !allocate_parts(p, type, field->count))
+	if (field == NULL || !allocate_child_types(p, type, field->count))
 		return false;
 	field++;
 	for (int32_t i = 0; i < type->count; i++, field += field->span)
 	{
 		const rc_json_node *name = required_member(p, field, "name", RC_JSON_STRING);
 
-		if (name == NULL || (type->parts[i] = parse_attribute(p, field, "type", space)) == NULL)
+		if (name == NULL || (type->parts[i] = parse_type_in_attribute(p, field, "type", space)) == NULL)
 			return false;
 		type->names[i] = name->text;
 		if (has_alias_or_default(field))
@@ -335,60 +335,61 @@ parse_fields(schema_parser *p, const rc_json_node *object, rc_avro_type *type, r
 }
 
 static bool
-parse_symbols(schema_parser *p, const rc_json_node *object, rc_avro_type *type)
+parse_enum_symbols(schema_parser *p, const rc_json_node *object, rc_avro_type *type)
 {
 	const rc_json_node *symbols = required_member(p, object, "symbols", RC_JSON_ARRAY);
 
-	if (symbols == NULL || !allocate_parts(p, type, symbols->count))
+	if (symbols == NULL || !allocate_child_types(p, type, symbols->count))
 		return false;
 	for (int32_t i = 0; i < type->count; i++)
 	{
 		if (symbols[1 + i].kind != RC_JSON_STRING)
-			return invalid_attribute(p, "symbols") != NULL;
+			return fail_invalid_attribute(p, "symbols") != NULL;
 		type->names[i] = symbols[1 + i].text;
 	}
 	return true;
 }
 
 static bool
-parse_attributes(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
+parse_type_attributes(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
 {
 	switch (type->kind)
 	{
 		case RC_AVRO_RECORD:
-			return define_named_type(p, object, type, &space) && parse_fields(p, object, type, space);
+			return define_named_type(p, object, type, &space) && parse_record_fields(p, object, type, space);
 		case RC_AVRO_ENUM:
-			return define_named_type(p, object, type, &space) && parse_symbols(p, object, type);
+			return define_named_type(p, object, type, &space) && parse_enum_symbols(p, object, type);
 		case RC_AVRO_FIXED:
-			type->size = number_of(rc_json_find_member(object, "size"));
-			return type->size >= 0 ? define_named_type(p, object, type, &space) : invalid_attribute(p, "size") != NULL;
+			type->size = nonnegative_int_of_node(rc_json_find_member(object, "size"));
+			return type->size >= 0 ? define_named_type(p, object, type, &space) :
+				fail_invalid_attribute(p, "size") != NULL;
 		case RC_AVRO_ARRAY:
 		case RC_AVRO_MAP:
-			return allocate_parts(p, type, 1) &&
-				(type->parts[0] = parse_attribute(p, object, type->kind == RC_AVRO_MAP ? "values" : "items",
-												  space)) != NULL;
+			return allocate_child_types(p, type, 1) &&
+				(type->parts[0] = parse_type_in_attribute(p, object, type->kind == RC_AVRO_MAP ? "values" : "items",
+														  space)) != NULL;
 		default:
 			return true;
 	}
 }
 
 static const rc_avro_type *
-parse_object(schema_parser *p, const rc_json_node *object, rc_bytes space)
+parse_type_from_object(schema_parser *p, const rc_json_node *object, rc_bytes space)
 {
 	const rc_json_node *name = rc_json_find_member(object, "type");
 	size_t		kind = 0;
 	rc_avro_type *type;
 
-	while (kind < LENGTH_OF(kind_names) && !is_text(name, kind_names[kind]))
+	while (kind < LENGTH_OF(kind_names) && !json_string_equals(name, kind_names[kind]))
 		kind++;
-	if (is_text(name, "error"))
+	if (json_string_equals(name, "error"))
 		kind = RC_AVRO_RECORD;
 	if (kind == LENGTH_OF(kind_names))
-		return parse_attribute(p, object, "type", space);
-	if ((type = allocate(p, sizeof(*type))) == NULL)
+		return parse_type_in_attribute(p, object, "type", space);
+	if ((type = allocate_in_schema(p, sizeof(*type))) == NULL)
 		return NULL;
 	type->kind = (rc_avro_kind) kind;
-	if (!parse_attributes(p, object, type, space))
+	if (!parse_type_attributes(p, object, type, space))
 		return NULL;
 	parse_logical_type(object, type);
 	if (type->logical != RC_AVRO_PLAIN)
@@ -399,20 +400,20 @@ parse_object(schema_parser *p, const rc_json_node *object, rc_bytes space)
 static const rc_avro_type *
 parse_union(schema_parser *p, const rc_json_node *array, rc_bytes space)
 {
-	rc_avro_type *type = allocate(p, sizeof(*type));
+	rc_avro_type *type = allocate_in_schema(p, sizeof(*type));
 	const rc_json_node *branch = array + 1;
 
 	if (type == NULL)
 		return NULL;
 	type->kind = RC_AVRO_UNION;
-	if (!allocate_parts(p, type, array->count))
+	if (!allocate_child_types(p, type, array->count))
 		return NULL;
 	for (int32_t i = 0; i < type->count; i++, branch += branch->span)
 	{
 		if ((type->parts[i] = parse_type(p, branch, space)) == NULL)
 			return NULL;
 		if (type->parts[i]->kind == RC_AVRO_UNION)
-			return invalid(p, "a union has a %s as a branch", rc_bytes_cstr("union"));
+			return fail_invalid_schema(p, "a union has a %s as a branch", rc_bytes_cstr("union"));
 	}
 	return type;
 }
@@ -423,13 +424,13 @@ parse_type(schema_parser *p, const rc_json_node *node, rc_bytes space)
 	switch (node->kind)
 	{
 		case RC_JSON_OBJECT:
-			return parse_object(p, node, space);
+			return parse_type_from_object(p, node, space);
 		case RC_JSON_ARRAY:
 			return parse_union(p, node, space);
 		case RC_JSON_STRING:
-			return type_named(p, node->text, space);
+			return resolve_type_name(p, node->text, space);
 		default:
-			return invalid(p, "%s is not a type", node->text);
+			return fail_invalid_schema(p, "%s is not a type", node->text);
 	}
 }
 
