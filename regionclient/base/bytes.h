@@ -93,7 +93,7 @@ rc_store_u64(uint8_t *p, uint64_t v)
 }
 
 extern void rc_buf_init(rc_buf *buf, const rc_host *host);
-extern void rc_buf_reset(rc_buf *buf);	/* len = 0, keeps memory, clears failed */
+extern void rc_buf_reset(rc_buf *buf);	/* empties the buffer and clears `failed`, but keeps its memory */
 extern void rc_buf_free(rc_buf *buf);
 /* Makes space for `more` bytes after the contents, without changing len.  Returns that space, or NULL on failure. */
 extern uint8_t *rc_buf_reserve(rc_buf *buf, size_t more);

@@ -75,7 +75,7 @@ parse_version(const char *text, unsigned long numbers[3])
 }
 
 static bool
-is_at_least(const unsigned long has[3], const unsigned long needs[3])
+is_version_at_least(const unsigned long has[3], const unsigned long needs[3])
 {
 	int			i = 0;
 
@@ -96,6 +96,6 @@ rc_capabilities_set_version(rc_capabilities *can, const char *version)
 		unsigned long needs[3];
 
 		if (table[i].by_version && parse_version(table[i].release, needs))
-			rc_capabilities_set(can, (rc_capability) i, is_at_least(has, needs));
+			rc_capabilities_set(can, (rc_capability) i, is_version_at_least(has, needs));
 	}
 }

@@ -17,7 +17,7 @@ struct rc_prefetch;
 struct rc_regions;
 struct rc_registry;
 
-/* A descriptor in the client's epoll set; fd < 0 once it is closed. */
+/* A file descriptor in the client's epoll set, with its event callback; fd < 0 once it is closed. */
 typedef struct rc_source
 {
 	int			fd;
@@ -80,7 +80,8 @@ struct rc_client
 	/* Calls `visit` with the host name and the service of each known server. */
 	void		(*each_host) (rc_client *client,
 							  void (*visit) (rc_client *client, const char *host, const char *service));
-	void		(*share_doubt) (const rc_server *server);	/* passes rc_server_doubt on to other clients */
+	/* tells other clients, through the shared cache, that a server did not respond */
+	void		(*share_doubt) (const rc_server *server);
 	int64_t		deadline;		/* set by rc_client_set_deadline; 0 if there is none */
 	int64_t		active_at;		/* when received bytes were last processed */
 	uint64_t	random;			/* state of the generator for jitter */
@@ -88,7 +89,7 @@ struct rc_client
 	/* Wake-up time and wait event requested by the current step. */
 	int64_t		want_until;
 	rc_wait_kind want_kind;
-	bool		stirred;		/* a call ended unnoticed during a step, so skip the next wait */
+	bool		stirred;		/* an RPC completed during a step, unnoticed by its operation, so skip the next wait */
 
 	/* Timer in the epoll set, for hosts that do the waiting themselves. */
 	rc_source	timer;
@@ -97,11 +98,11 @@ struct rc_client
 
 	rc_server  *servers[RC_SERVER_BUCKETS];
 	size_t		region_servers; /* number of servers that host a known region */
-	uint64_t	marks;			/* counter that supplies rc_server.mark and probed_at */
+	uint64_t	marks;			/* counter that supplies unique, increasing values for rc_server.mark and probed_at */
 	rc_link_list busy;			/* connections that have calls or have ended (link_pool.c) */
-	rc_link_list idle;			/* the other connections, longest idle first */
+	rc_link_list idle;			/* connections without calls, longest idle first */
 	size_t		queued;			/* number of connections waiting for a file descriptor */
-	bool		pumping;		/* rc_client_pump is running. */
+	bool		pumping;		/* received bytes are being processed (rc_client_pump is running) */
 	struct rc_login *login;		/* NULL if connections need no login */
 	rc_trouble *troubles;
 	struct rc_regions *regions;

@@ -28,21 +28,21 @@
 #include <unistd.h>
 
 /* Bytes requested by each read() of the program's output. */
-#define READ_SIZE		((size_t) 4096)
+#define OUTPUT_READ_BYTES	((size_t) 4096)
 
 /*
  * How long to wait for a killed program to exit.  That takes under a millisecond unless the process is blocked in the
  * kernel, for example on an unresponsive file server.  It is then reaped later, together with another program.
  */
-#define EXIT_WAIT_MS	20
+#define KILLED_EXIT_WAIT_MS	20
 
 /* Maximum number of killed programs that this process remembers for reaping later. */
-#define MAX_UNREAPED	16
-static pid_t unreaped[MAX_UNREAPED];
+#define MAX_UNREAPED_PROCESSES	16
+static pid_t unreaped[MAX_UNREAPED_PROCESSES];
 
 /* Reaps a program and the children in its process group.  Returns false if one of them is still running. */
 static bool
-reap_group(pid_t pid, int *wstatus)
+reap_process_group(pid_t pid, int *wstatus)
 {
 	int			status;
 	pid_t		done;
@@ -54,17 +54,17 @@ reap_group(pid_t pid, int *wstatus)
 }
 
 static void
-reap_leftovers(void)
+reap_earlier_killed_programs(void)
 {
-	for (int i = 0; i < MAX_UNREAPED; i++)
-		if (unreaped[i] > 0 && reap_group(unreaped[i], NULL))
+	for (int i = 0; i < MAX_UNREAPED_PROCESSES; i++)
+		if (unreaped[i] > 0 && reap_process_group(unreaped[i], NULL))
 			unreaped[i] = 0;
 }
 
 static void
-remember_unreaped(pid_t pid)
+remember_unreaped_pid(pid_t pid)
 {
-	for (int i = 0; i < MAX_UNREAPED; i++)
+	for (int i = 0; i < MAX_UNREAPED_PROCESSES; i++)
 		if (unreaped[i] == 0)
 		{
 			unreaped[i] = pid;
@@ -74,34 +74,34 @@ remember_unreaped(pid_t pid)
 
 /* Reaps a program that was killed or has closed its output.  Returns its wait status, or -1 if it is still running. */
 static int
-reap(rc_helper *helper)
+reap_helper_process(rc_helper *helper)
 {
 	pid_t		pid = helper->pid;
 	int			wstatus = 0;
 
 	helper->pid = 0;
-	reap_leftovers();
+	reap_earlier_killed_programs();
 	if (pid <= 0)
 		return 0;
-	for (int i = 0; i <= EXIT_WAIT_MS * 10; i++)
+	for (int i = 0; i <= KILLED_EXIT_WAIT_MS * 10; i++)
 	{
 		static const struct timespec tenth_ms = {0, 100000};
 
-		if (reap_group(pid, &wstatus))
+		if (reap_process_group(pid, &wstatus))
 			return wstatus;
 		nanosleep(&tenth_ms, NULL);
 	}
 	kill(-pid, SIGKILL);
-	remember_unreaped(pid);
+	remember_unreaped_pid(pid);
 	return -1;
 }
 
 static void
-end_process(rc_helper *helper)
+kill_helper_process(rc_helper *helper)
 {
 	if (helper->pid > 0)
 		kill(-helper->pid, SIGKILL);
-	reap(helper);
+	reap_helper_process(helper);
 }
 
 static void
@@ -125,21 +125,21 @@ close_descriptors(rc_helper *helper)
 
 /* Fails the run with the given status, and kills the program. */
 static void
-run_abort(rc_helper *helper, rc_status status, const char *reason)
+abort_helper_run(rc_helper *helper, rc_status status, const char *reason)
 {
 	close_descriptors(helper);
 	helper->status = rc_error_set(&helper->error, status, "%s %s", helper->name, reason);
-	end_process(helper);
+	kill_helper_process(helper);
 }
 
 /* Handles end of file before the "end" line, by reporting how the program exited. */
 static void
-run_died(rc_helper *helper)
+report_premature_exit(rc_helper *helper)
 {
 	int			wstatus;
 
 	close_descriptors(helper);
-	wstatus = reap(helper);
+	wstatus = reap_helper_process(helper);
 	if (wstatus >= 0 && WIFSIGNALED(wstatus) && WTERMSIG(wstatus) == SIGALRM)
 		/* the programs also enforce the timeout themselves */
 		helper->status = rc_error_set(&helper->error, RC_RPC_TIMEOUT, "%s gave no answer in time", helper->name);
@@ -154,10 +154,10 @@ run_died(rc_helper *helper)
 
 /* Completes a successful run.  The program has printed all its output, so killing it loses nothing. */
 static void
-run_finish(rc_helper *helper)
+finish_successful_run(rc_helper *helper)
 {
 	close_descriptors(helper);
-	end_process(helper);
+	kill_helper_process(helper);
 	rc_buf_put_u8(&helper->output, '\0');
 	if (helper->output.failed)
 		helper->status = rc_error_set(&helper->error, RC_NO_MEMORY, "out of memory");
@@ -166,43 +166,43 @@ run_finish(rc_helper *helper)
 }
 
 static bool
-output_complete(const rc_buf *output)
+output_has_end_line(const rc_buf *output)
 {
 	return output->len >= 4 && memcmp(output->data + output->len - 4, "end\n", 4) == 0 &&
 		(output->len == 4 || output->data[output->len - 5] == '\n');
 }
 
 static void
-helper_ready(rc_source *source, uint32_t events)
+on_helper_output_readable(rc_source *source, uint32_t events)
 {
 	rc_helper  *helper = (rc_helper *) source;
 
 	(void) events;
 	for (;;)
 	{
-		uint8_t    *to = rc_buf_reserve(&helper->output, READ_SIZE);
+		uint8_t    *to = rc_buf_reserve(&helper->output, OUTPUT_READ_BYTES);
 		ssize_t		n;
 
 		if (to == NULL || helper->output.len > helper->max_output)
 		{
-			run_abort(helper, to == NULL ? RC_NO_MEMORY : RC_HELPER_FAILED,
-					  to == NULL ? "found no memory for its answer" : "gave too long an answer");
+			abort_helper_run(helper, to == NULL ? RC_NO_MEMORY : RC_HELPER_FAILED,
+							 to == NULL ? "found no memory for its answer" : "gave too long an answer");
 			return;
 		}
-		n = read(source->fd, to, READ_SIZE);
+		n = read(source->fd, to, OUTPUT_READ_BYTES);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0 && (errno == EAGAIN || errno == EWOULDBLOCK))
 			return;
 		if (n <= 0)
 		{
-			run_died(helper);
+			report_premature_exit(helper);
 			return;
 		}
 		helper->output.len += (size_t) n;
-		if (output_complete(&helper->output))
+		if (output_has_end_line(&helper->output))
 		{
-			run_finish(helper);
+			finish_successful_run(helper);
 			return;
 		}
 	}
@@ -212,7 +212,7 @@ helper_ready(rc_source *source, uint32_t events)
 
 /* Sets up the program's descriptors: stdin from `input`, stdout to `output`, stderr to /dev/null, and no others. */
 static int
-add_file_actions(posix_spawn_file_actions_t *actions, int input, int output)
+add_spawn_file_actions(posix_spawn_file_actions_t *actions, int input, int output)
 {
 	int			error = posix_spawn_file_actions_adddup2(actions, output, STDOUT_FILENO);
 
@@ -232,7 +232,7 @@ add_file_actions(posix_spawn_file_actions_t *actions, int input, int output)
 
 /* Resets the signal mask and handlers that the program would inherit from the host. */
 static int
-set_attributes(posix_spawnattr_t *attributes)
+set_spawn_attributes(posix_spawnattr_t *attributes)
 {
 	sigset_t	all;
 	sigset_t	none;
@@ -253,19 +253,19 @@ set_attributes(posix_spawnattr_t *attributes)
  */
 static const char *const inherited[] = {"LD_LIBRARY_PATH=", "KRB5_CONFIG="};
 
-#define NINHERITED	(sizeof(inherited) / sizeof(inherited[0]))
+#define NUM_INHERITED_ENV_VARS	(sizeof(inherited) / sizeof(inherited[0]))
 
 int
 rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid)
 {
-	char		values[NINHERITED][2100];
-	char	   *envp[2 + NINHERITED] = {"LC_ALL=C"};
+	char		values[NUM_INHERITED_ENV_VARS][2100];
+	char	   *envp[2 + NUM_INHERITED_ENV_VARS] = {"LC_ALL=C"};
 	int			n = 1;
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
 	int			error;
 
-	for (size_t i = 0; i < NINHERITED; i++)
+	for (size_t i = 0; i < NUM_INHERITED_ENV_VARS; i++)
 	{
 		char		name[32];
 		const char *value;
@@ -283,9 +283,9 @@ rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid)
 	error = posix_spawnattr_init(&attributes);
 	if (error == 0)
 	{
-		error = add_file_actions(&actions, input, output);
+		error = add_spawn_file_actions(&actions, input, output);
 		if (error == 0)
-			error = set_attributes(&attributes);
+			error = set_spawn_attributes(&attributes);
 		if (error == 0)
 			error = posix_spawn(pid, run->program, &actions, &attributes, run->argv, envp);
 		posix_spawnattr_destroy(&attributes);
@@ -452,7 +452,7 @@ void
 rc_helper_tick(rc_helper *helper, int64_t now)
 {
 	if (helper->running && now >= helper->expires)
-		run_abort(helper, RC_RPC_TIMEOUT, "gave no answer in time");
+		abort_helper_run(helper, RC_RPC_TIMEOUT, "gave no answer in time");
 }
 
 int64_t
@@ -465,7 +465,7 @@ void
 rc_helper_stop(rc_helper *helper)
 {
 	if (helper->running)
-		run_abort(helper, RC_INTERRUPTED, "was stopped");
+		abort_helper_run(helper, RC_INTERRUPTED, "was stopped");
 }
 
 void
@@ -473,7 +473,7 @@ rc_helper_init(rc_helper *helper, rc_client *client, const char *name)
 {
 	memset(helper, 0, sizeof(*helper));
 	helper->source.fd = -1;
-	helper->source.ready = helper_ready;
+	helper->source.ready = on_helper_output_readable;
 	helper->input_fd = -1;
 	helper->client = client;
 	helper->name = name;
@@ -484,7 +484,7 @@ void
 rc_helper_free(rc_helper *helper)
 {
 	close_descriptors(helper);
-	end_process(helper);
+	kill_helper_process(helper);
 	rc_helper_wipe_output(helper);
 }
 

@@ -21,14 +21,14 @@ typedef struct rc_helper_run
 	rc_bytes	input;			/* standard input of the program; may be empty */
 	bool		more_input;		/* rc_helper_send_input will send the rest of the input */
 	int64_t		timeout;		/* ms after which the program is killed */
-	size_t		max_output;		/* bytes */
+	size_t		max_output;		/* limit on the program's output, in bytes */
 } rc_helper_run;
 
 typedef struct rc_helper
 {
 	rc_source	source;			/* output pipe; must be first, as its callback casts it to rc_helper */
 	rc_client  *client;
-	const char *name;			/* for messages */
+	const char *name;			/* name of the program, for error messages */
 	pid_t		pid;			/* 0 if there is no process to reap */
 	int			input_fd;		/* socket for sending the rest of the input, or -1 */
 	bool		running;		/* the program's output is still awaited */

@@ -19,7 +19,7 @@ typedef struct rc_retry
 	int64_t		deadline;
 	int64_t		wake;			/* earliest time of the next attempt; 0 means immediately */
 	int			tries;			/* failures since the last progress */
-	int			few;			/* of `tries`, failures that allow only a few retries */
+	int			few;			/* how many of `tries` were failures that allow only a few retries */
 	int			moves;			/* of `tries`, failures that are retried without backoff */
 	int			not_serving;	/* of `tries`, failures that may indicate a disabled table */
 	int			holes;			/* of `tries`, holes found in hbase:meta (locate.c) */

@@ -12,7 +12,7 @@ typedef enum rc_remedy
 	RC_SURFACE,					/* do not retry; return the error to the caller */
 	/* retry without backoff a few times (region moved to a known server, or partial response) */
 	RC_RETRY_NOW,
-	RC_RETRY_HERE,				/* back off, same location */
+	RC_RETRY_HERE,				/* back off, then retry on the same server */
 	RC_RELOCATE,				/* drop the cached location, back off, locate again */
 	RC_REOPEN,					/* scanner errors: reopen the scanner at the resume point */
 	RC_FEW_TRIES				/* back off, but give up after a few tries without progress */
