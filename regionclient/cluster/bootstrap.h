@@ -14,7 +14,7 @@ typedef struct rc_bootstrap rc_bootstrap;
 extern rc_bootstrap *rc_bootstrap_create(rc_client *client, rc_error *err);
 extern void rc_bootstrap_destroy(rc_bootstrap *bootstrap);
 
-/* Starts a lookup at the server after the one that was asked last. */
+/* Starts looking up hbase:meta and the master, at the bootstrap server after the one that was asked last. */
 extern void rc_bootstrap_begin(rc_bootstrap *bootstrap);
 
 /*

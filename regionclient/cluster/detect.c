@@ -23,7 +23,7 @@
 
 /* Records a probe's result in the connection, and replaces the call's RPC status by the probe's status. */
 static void
-record_answer(rc_link *link, rc_call *call)
+record_probe_result(rc_link *link, rc_call *call)
 {
 	rc_capabilities *can = rc_link_capabilities(link);
 	rc_error	err;
@@ -73,7 +73,7 @@ rc_detect_send_probe(rc_link *link, rc_capability wanted, const rc_region *regio
 	{
 		can->probing = true;
 		(*call)->probe = probe;
-		(*call)->on_done = record_answer;
+		(*call)->on_done = record_probe_result;
 	}
 	return status;
 }
@@ -107,7 +107,7 @@ struct rc_capability_query
 };
 
 static void
-query_release(rc_child *child)
+release_capability_query(rc_child *child)
 {
 	rc_capability_query *query = (rc_capability_query *) child;
 
@@ -124,7 +124,7 @@ rc_capability_query_open(rc_client *client, rc_bytes table, rc_capability capabi
 						 const rc_bytes *keys, bool *present, size_t n,
 						 rc_capability_query **query, rc_error *err)
 {
-	rc_capability_query *new = rc_child_alloc(client, sizeof(rc_capability_query), query_release);
+	rc_capability_query *new = rc_child_alloc(client, sizeof(rc_capability_query), release_capability_query);
 
 	*query = new;
 	if (new == NULL)
@@ -150,7 +150,7 @@ rc_capability_query_close(rc_capability_query *query)
 
 /* Records a failed probe.  Returns RC_OK if it will be retried; the next region lookup applies the backoff. */
 static rc_status
-count_failure(rc_capability_query *query, const rc_region *region, const rc_error *why, rc_error *err)
+record_probe_failure(rc_capability_query *query, const rc_region *region, const rc_error *why, rc_error *err)
 {
 	rc_error	copy = *why;
 	rc_status	status;
@@ -164,7 +164,7 @@ count_failure(rc_capability_query *query, const rc_region *region, const rc_erro
 
 /* Returns a server's known capabilities, from its connection or from a probe made since the query began. */
 static rc_capabilities
-known_capabilities(const rc_capability_query *query, const rc_server *server)
+known_server_capabilities(const rc_capability_query *query, const rc_server *server)
 {
 	rc_link    *link = rc_link_find(query->client, server->name.host, server->name.port, RC_CLIENT_SERVICE);
 
@@ -176,11 +176,11 @@ known_capabilities(const rc_capability_query *query, const rc_server *server)
 
 /* Answers the query for the current key and the following keys in its region, or probes the region's server. */
 static rc_status
-visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
+answer_keys_or_probe_server(rc_capability_query *query, rc_region *region, rc_error *err)
 {
 	rc_cell		cell = {.row = query->keys[query->next_key]};
 	pending_probe *probe = &query->probes[query->nprobes];
-	rc_capabilities can = known_capabilities(query, region->server);
+	rc_capabilities can = known_server_capabilities(query, region->server);
 	rc_link    *link;
 	rc_status	status;
 
@@ -207,7 +207,7 @@ visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 		status = rc_detect_send_probe(link, query->capability, region, &cell, rc_retry_call_expires(&query->retry),
 									  rc_retry_deadline(&query->retry), &probe->call, err);
 	if (status != RC_OK)
-		return count_failure(query, region, err, err);
+		return record_probe_failure(query, region, err, err);
 	if (probe->call != NULL)
 	{
 		probe->region = rc_region_ref(region);
@@ -218,7 +218,7 @@ visit_region(rc_capability_query *query, rc_region *region, rc_error *err)
 
 /* Removes the finished probes from the query, and records their failures. */
 static rc_status
-collect_probes(rc_capability_query *query, rc_error *err)
+collect_finished_probes(rc_capability_query *query, rc_error *err)
 {
 	rc_status	status = RC_OK;
 
@@ -230,7 +230,7 @@ collect_probes(rc_capability_query *query, rc_error *err)
 			continue;
 		query->changed = true;
 		if (probe.call->status != RC_OK)
-			status = count_failure(query, probe.region, &probe.call->error, err);
+			status = record_probe_failure(query, probe.region, &probe.call->error, err);
 		rc_call_free(probe.call);
 		rc_region_unref(probe.region);
 		query->probes[i] = query->probes[--query->nprobes];
@@ -238,11 +238,13 @@ collect_probes(rc_capability_query *query, rc_error *err)
 	return status;
 }
 
-/* Continues the current pass over the keys. */
+/*
+ * Continues the pass over the query's row keys, answering each from its server's capabilities or probing that server.
+ */
 static rc_status
-visit_keys(rc_capability_query *query, rc_error *err)
+continue_pass_over_keys(rc_capability_query *query, rc_error *err)
 {
-	rc_status	status = query->next_key == query->nanswered ? collect_probes(query, err) : RC_OK;
+	rc_status	status = query->next_key == query->nanswered ? collect_finished_probes(query, err) : RC_OK;
 
 	while (query->next_key < query->n && status == RC_OK)
 	{
@@ -251,7 +253,7 @@ visit_keys(rc_capability_query *query, rc_error *err)
 		status = rc_locate_step(&query->locate, query->table, query->keys[query->next_key], RC_LOCATE_AT, &query->retry,
 								&region, err);
 		if (status == RC_OK)
-			status = visit_region(query, region, err);
+			status = answer_keys_or_probe_server(query, region, err);
 		rc_region_unref(region);
 	}
 	return status;
@@ -259,15 +261,15 @@ visit_keys(rc_capability_query *query, rc_error *err)
 
 /* Repeats the pass from the first unanswered key until all keys are answered.  Returns RC_AGAIN to wait. */
 static rc_status
-step_query(rc_capability_query *query, rc_error *err)
+step_capability_query(rc_capability_query *query, rc_error *err)
 {
 	rc_status	status;
 
-	while ((status = visit_keys(query, err)) == RC_OK && query->incomplete)
+	while ((status = continue_pass_over_keys(query, err)) == RC_OK && query->incomplete)
 	{
 		bool		changed;
 
-		status = collect_probes(query, err);
+		status = collect_finished_probes(query, err);
 		changed = query->changed;
 		query->next_key = query->nanswered;
 		query->incomplete = query->changed = false;
@@ -287,7 +289,7 @@ rc_capability_query_run(rc_capability_query *query, rc_error *err)
 {
 	rc_status	status;
 
-	while ((status = step_query(query, err)) == RC_AGAIN)
+	while ((status = step_capability_query(query, err)) == RC_AGAIN)
 	{
 		status = rc_client_wait(query->client, err);
 		if (status != RC_OK)

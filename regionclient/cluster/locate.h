@@ -12,7 +12,7 @@ typedef enum rc_locate_mode
 {
 	RC_LOCATE_AT,				/* find the region that contains the key */
 	RC_LOCATE_BEFORE,			/* find the region just before the key; an empty key means the last region */
-	RC_LOCATE_RUN				/* like AT for a region's start key; also caches the following regions */
+	RC_LOCATE_RUN				/* like RC_LOCATE_AT for a region's start key; also caches the following regions */
 } rc_locate_mode;
 
 typedef enum rc_locate_phase
@@ -56,7 +56,10 @@ typedef struct rc_locate
 	rc_buf		from;			/* row of hbase:meta after which the scan continues, or empty */
 	int			prefetches;		/* number of prefetches started for this key */
 	int64_t		deferred_at;	/* start of the wait for other clients' prefetches; 0 if not waiting */
-	/* Time from which a suspect cached location is used, unless the client's meta_answers has changed. */
+	/*
+	 * Time from which a cached location on an unresponsive server is used after all, unless hbase:meta has answered
+	 * meanwhile (see meta_answers).
+	 */
 	int64_t		falls_back_at;
 	uint64_t	meta_answers;
 	rc_prefetch *prefetch;

@@ -37,8 +37,8 @@ rc_region_name_is_of(rc_bytes name, rc_bytes table)
 }
 
 /*
- * Given a region that starts early enough, tests whether it contains the key, or with `before` the keys just before
- * it.
+ * Tests whether a region with this end key extends far enough to contain `key`, or with `before` the keys just before
+ * it. The caller checks the region's start key.
  */
 static inline bool
 rc_region_end_reaches(rc_bytes end, rc_bytes key, bool before)
@@ -54,7 +54,10 @@ rc_region_end_reaches(rc_bytes end, rc_bytes key, bool before)
  */
 #define RC_GAP_END_MIN_REGIONS	64
 
-/* Maximum number of cached regions examined to find a gap's end; one RPC reads no more rows than this. */
+/*
+ * Maximum number of cached regions examined to find where a range of uncached regions (a gap) ends. One RPC to
+ * hbase:meta reads no more rows than this.
+ */
 #define RC_GAP_MAX_REGIONS	1000
 
 typedef struct rc_gap
@@ -70,8 +73,8 @@ typedef struct rc_gap
 } rc_gap;
 
 /*
- * Feeds the next cached region after the key to the search for the gap's end.  Its keys must stay valid until the end
- * is found.  Returns false if no more regions are needed.
+ * Feeds the next cached region to the search for the end of a range of uncached regions (a gap). The region's keys must
+ * stay valid until the end is found. Returns false if no more regions are needed.
  */
 static inline bool
 rc_gap_extend(rc_gap *gap, rc_bytes start, rc_bytes end, bool doubted)

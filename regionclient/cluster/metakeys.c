@@ -15,7 +15,7 @@
 
 /* Returns the longest prefix of the key that could be part of a table name. */
 static rc_bytes
-name_part(rc_bytes key)
+table_name_prefix_of_key(rc_bytes key)
 {
 	size_t		n = 0;
 
@@ -27,10 +27,10 @@ name_part(rc_bytes key)
 rc_range
 rc_metakeys_cover(const rc_range *range, rc_buf *stop)
 {
-	rc_bytes	name = name_part(range->stop);
+	rc_bytes	name = table_name_prefix_of_key(range->stop);
 	rc_range	cover = *range;
 
-	cover.start = name_part(range->start);
+	cover.start = table_name_prefix_of_key(range->start);
 	cover.start_inclusive = true;
 	if (name.len == range->stop.len)
 		return cover;

@@ -18,14 +18,14 @@
 #include "regionclient/wire/tablename.h"
 
 /* Bounds below and above every region id.  Ids are times in ms, and currently have 13 digits. */
-#define LOWEST_ID		"00000000000000"
-#define HIGHEST_ID		"99999999999999"
+#define LOWEST_REGION_ID	"00000000000000"
+#define HIGHEST_REGION_ID	"99999999999999"
 
 /* Maximum size of a response as the server counts it, however long the keys are. */
 #define MAX_RESPONSE_BYTES	((size_t) 8 * 1024 * 1024)
 
 /* Wait for the primary replica before asking the others.  The planner allows one second for several lookups. */
-#define PRIMARY_WAIT_MS	250
+#define PRIMARY_REPLICA_WAIT_MS	250
 
 /*
  * Returns how long to wait for the primary replica, in ms.  A failure may be due to a secondary replica's stale row,
@@ -33,20 +33,20 @@
  * primary.
  */
 static int64_t
-primary_wait_ms(const rc_retry *retry)
+primary_replica_wait_ms(const rc_retry *retry)
 {
 	if (retry->tries == 0)
-		return rc_registry_meta_is_late(retry->client->registry) ? 0 : PRIMARY_WAIT_MS;
-	return (int64_t) PRIMARY_WAIT_MS << 2 * (retry->tries < 4 ? retry->tries : 4);
+		return rc_registry_meta_is_late(retry->client->registry) ? 0 : PRIMARY_REPLICA_WAIT_MS;
+	return (int64_t) PRIMARY_REPLICA_WAIT_MS << 2 * (retry->tries < 4 ? retry->tries : 4);
 }
 
 /* ----- requests ----- */
 
 /* Appends the hbase:meta row key "<table>,<key>,<id>", truncating `key` to fit the maximum row length. */
 static void
-put_row(rc_buf *out, rc_bytes table, rc_bytes key, const char *id)
+put_meta_row_key(rc_buf *out, rc_bytes table, rc_bytes key, const char *id)
 {
-	size_t		max_key_len = MAX_ROW - table.len - 2 - (sizeof(HIGHEST_ID) - 1);
+	size_t		max_key_len = MAX_ROW - table.len - 2 - (sizeof(HIGHEST_REGION_ID) - 1);
 
 	rc_buf_put(out, table.data, table.len);
 	rc_buf_put_u8(out, ',');
@@ -56,14 +56,14 @@ put_row(rc_buf *out, rc_bytes table, rc_bytes key, const char *id)
 }
 
 static void
-put_bound(rc_buf *out, rc_bytes table, rc_meta_bound bound, bool is_start, bool reversed)
+put_meta_scan_bound(rc_buf *out, rc_bytes table, rc_meta_bound bound, bool is_start, bool reversed)
 {
 	if (bound.place == RC_META_AT_ROW)
 		rc_buf_put(out, bound.key.data, bound.key.len);
 	else if (bound.place == RC_META_BEHIND_KEY)
-		put_row(out, table, bound.key, HIGHEST_ID);
+		put_meta_row_key(out, table, bound.key, HIGHEST_REGION_ID);
 	else if (bound.place == RC_META_BEFORE_KEY)
-		put_row(out, table, bound.key, is_start && reversed ? LOWEST_ID : "");
+		put_meta_row_key(out, table, bound.key, is_start && reversed ? LOWEST_REGION_ID : "");
 	else
 	{
 		/* Both suffixes sort before any character with which another table's name could continue. */
@@ -92,7 +92,8 @@ rc_meta_send(rc_client *client, const rc_server_name *server, const char *region
 }
 
 static void
-send_scan(rc_metascan *scan, const rc_server_name *server, int replica_id, rc_call **call, rc_error *err)
+send_meta_scan_to_replica(rc_metascan *scan, const rc_server_name *server, int replica_id,
+						  rc_call **call, rc_error *err)
 {
 	Htable__Wire__ScanRequest request = HTABLE__WIRE__SCAN_REQUEST__INIT;
 	Htable__Wire__RegionSpecifier region;
@@ -144,8 +145,8 @@ rc_metascan_begin(const rc_server_name *server, const rc_meta_query *query, rc_r
 	rc_scan_answer_init(&scan->parsed, &client->host);
 	rc_buf_init(&scan->start, &client->host);
 	rc_buf_init(&scan->stop, &client->host);
-	put_bound(&scan->start, query->table, query->start, true, query->reversed);
-	put_bound(&scan->stop, query->table, query->stop, false, query->reversed);
+	put_meta_scan_bound(&scan->start, query->table, query->start, true, query->reversed);
+	put_meta_scan_bound(&scan->stop, query->table, query->stop, false, query->reversed);
 	if (scan->start.failed || scan->stop.failed)
 	{
 		rc_metascan_end(scan);
@@ -158,9 +159,9 @@ rc_metascan_begin(const rc_server_name *server, const rc_meta_query *query, rc_r
 	scan->deadline = rc_retry_deadline(retry);
 	scan->replicas_at = INT64_MAX;
 	if (rc_registry_meta_replicas(client->registry)->server.port != 0)
-		scan->replicas_at = rc_client_now(client) + primary_wait_ms(retry);
+		scan->replicas_at = rc_client_now(client) + primary_replica_wait_ms(retry);
 	client->stats.meta_lookups++;
-	send_scan(scan, server, 0, &scan->call, &scan->send_error);
+	send_meta_scan_to_replica(scan, server, 0, &scan->call, &scan->send_error);
 	return scan;
 }
 
@@ -182,7 +183,7 @@ rc_metascan_end(rc_metascan *scan)
 /* ----- waiting ----- */
 
 static rc_status
-parse_response(rc_metascan *scan, const rc_call *call, rc_error *err)
+parse_meta_scan_response(rc_metascan *scan, const rc_call *call, rc_error *err)
 {
 	scan->client->meta_answers++;
 	scan->of_replica = call != scan->call;
@@ -191,19 +192,19 @@ parse_response(rc_metascan *scan, const rc_call *call, rc_error *err)
 }
 
 static void
-ask_replicas(rc_metascan *scan)
+ask_secondary_replicas(rc_metascan *scan)
 {
 	const rc_meta_replica *replicas = rc_registry_meta_replicas(scan->client->registry);
 	rc_error	ignored;
 
 	scan->replicas_at = INT64_MAX;
 	for (int i = 0; i < RC_META_REPLICAS && replicas[i].server.port != 0; i++)
-		send_scan(scan, &replicas[i].server, replicas[i].id, &scan->replica_calls[i], &ignored);
+		send_meta_scan_to_replica(scan, &replicas[i].server, replicas[i].id, &scan->replica_calls[i], &ignored);
 }
 
 /* Returns true if a secondary replica has answered.  Sets *awaited to a replica's call that is still in flight. */
 static bool
-step_replicas(rc_metascan *scan, const rc_call **awaited)
+poll_secondary_replicas(rc_metascan *scan, const rc_call **awaited)
 {
 	rc_error	ignored;
 
@@ -221,7 +222,7 @@ step_replicas(rc_metascan *scan, const rc_call **awaited)
 		rc_call_free(scan->replica_answer);
 		scan->replica_answer = call;
 		scan->replica_calls[i] = NULL;
-		if (call->status == RC_OK && parse_response(scan, call, &ignored) == RC_OK)
+		if (call->status == RC_OK && parse_meta_scan_response(scan, call, &ignored) == RC_OK)
 		{
 			rc_registry_note_meta_late(scan->client->registry, &scan->server);
 			return true;
@@ -238,10 +239,10 @@ rc_metascan_step(rc_metascan *scan, rc_error *err)
 	bool		has_ended = call == NULL || call->done;
 
 	if (call != NULL && call->done && call->status == RC_OK)
-		return parse_response(scan, call, err);
+		return parse_meta_scan_response(scan, call, err);
 	if (scan->replicas_at != INT64_MAX && (has_ended || rc_client_now(scan->client) >= scan->replicas_at))
-		ask_replicas(scan);
-	if (step_replicas(scan, &awaited))
+		ask_secondary_replicas(scan);
+	if (poll_secondary_replicas(scan, &awaited))
 		return RC_OK;
 	if (!has_ended || awaited != NULL)
 	{

@@ -10,7 +10,10 @@
 #include "regions.h"
 #include "shared_cache.h"
 
-/* Factor by which the row limit grows after a partial prefetch. */
+/*
+ * Factor by which the number of hbase:meta rows to prefetch grows after a prefetch that stopped short of its key
+ * range's end.
+ */
 #define PREFETCH_GROWTH_FACTOR	4
 
 rc_prefetch *
@@ -81,7 +84,7 @@ rc_prefetch_begin(const rc_server_name *server, const rc_meta_query *query, rc_r
 }
 
 static bool
-is_complete(const rc_prefetch *prefetch, const rc_meta_row *last)
+has_prefetch_reached_bound(const rc_prefetch *prefetch, const rc_meta_row *last)
 {
 	const rc_metascan *scan = prefetch->scan;
 	rc_bytes	bound = rc_bytes_of(prefetch->bound.data, prefetch->bound.len);
@@ -94,7 +97,7 @@ is_complete(const rc_prefetch *prefetch, const rc_meta_row *last)
 }
 
 static rc_prefetch_outcome
-cache_response(rc_prefetch *prefetch)
+cache_prefetched_regions(rc_prefetch *prefetch)
 {
 	const rc_metascan *scan = prefetch->scan;
 	rc_meta_row last = {.has_info = false};
@@ -107,11 +110,11 @@ cache_response(rc_prefetch *prefetch)
 		return RC_PREFETCH_FAILED;
 	if (overlap)
 		return RC_PREFETCH_OVERLAP;
-	return is_complete(prefetch, &last) ? RC_PREFETCH_COMPLETE : RC_PREFETCH_PARTIAL;
+	return has_prefetch_reached_bound(prefetch, &last) ? RC_PREFETCH_COMPLETE : RC_PREFETCH_PARTIAL;
 }
 
 static void
-set_next_size(const rc_prefetch *prefetch)
+set_next_prefetch_row_limit(const rc_prefetch *prefetch)
 {
 	rc_read_ahead *ahead = rc_regions_read_ahead(prefetch->client->regions, rc_buf_bytes(&prefetch->table));
 	uint32_t	more = prefetch->rows * PREFETCH_GROWTH_FACTOR;
@@ -134,7 +137,7 @@ rc_prefetch_step(rc_prefetch *prefetch)
 		if (status == RC_AGAIN)
 			break;
 		if (status == RC_OK)
-			outcome = cache_response(prefetch);
+			outcome = cache_prefetched_regions(prefetch);
 		else if (scan->call_failed)
 			outcome = RC_PREFETCH_CALL_FAILED;
 		/* Only the primary replica is trusted to report a problem. */
@@ -143,7 +146,7 @@ rc_prefetch_step(rc_prefetch *prefetch)
 		if (outcome == RC_PREFETCH_FAILED && err->status != RC_NO_MEMORY)
 			rc_link_blame(prefetch->client, scan->server.host, scan->server.port, err);
 		prefetch->outcome = outcome;
-		set_next_size(prefetch);
+		set_next_prefetch_row_limit(prefetch);
 		end_prefetch(prefetch);
 	}
 	return prefetch->outcome;

@@ -8,10 +8,10 @@
 #include "regionclient/wire/server_name.h"
 #include "regionclient/base/helper.h"
 
-/* rc_helper_stop, rc_helper_tick and rc_helper_free apply to the initialized helper. */
+/* Initializes the helper that runs htable_quorum. Manage it with rc_helper_stop, rc_helper_tick and rc_helper_free. */
 extern void rc_quorum_init(rc_helper *quorum, rc_client *client);
 
-/* Starts the program; none must be running. */
+/* Starts htable_quorum to look up hbase:meta and the master; it must not be running already. */
 extern rc_status rc_quorum_begin(rc_helper *quorum, rc_error *err);
 
 /* Starts htable_quorum to write the znodes of a cluster with this one region server, or to delete them if it is "". */

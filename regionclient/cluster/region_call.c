@@ -58,9 +58,9 @@ rc_region_blame(const rc_region *region, const char *subject, rc_error *err)
 	return RC_PROTOCOL;
 }
 
-/* Returns RC_OK if the RPC is to be tried again. */
+/* Processes the failure of the RPC. Returns RC_OK if the RPC is to be tried again. */
 static rc_status
-handle_failure(rc_region_call *rpc, const rc_region_call_ops *ops, rc_error *err)
+prepare_retry_after_failure(rc_region_call *rpc, const rc_region_call_ops *ops, rc_error *err)
 {
 	bool		is_final;
 
@@ -97,7 +97,7 @@ rc_region_call_step(rc_region_call *rpc, const rc_region_call_ops *ops, rc_bytes
 		else if (rpc->call != NULL && rpc->call->status == RC_OK)
 			break;
 		else
-			status = handle_failure(rpc, ops, err);
+			status = prepare_retry_after_failure(rpc, ops, err);
 	}
 	return status;
 }

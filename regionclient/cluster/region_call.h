@@ -46,7 +46,10 @@ extern void rc_region_call_leave(rc_region_call *rpc, const rc_error *why);
 /* Drops the call, the region and the lookup, and frees their memory.  The struct may be reused. */
 extern void rc_region_call_reset(rc_region_call *rpc);
 
-/* Sets `call`, or else `failure`; returns whether the request was sent. */
+/*
+ * Sends the request to the located region, and returns whether it was sent. Sets rpc->call if so, and else
+ * rpc->failure.
+ */
 extern bool rc_region_call_send(rc_region_call *rpc, const char *service, rc_request *request);
 
 /* Sends a request to the region's server, with the timeouts of `retry`. */

@@ -35,7 +35,7 @@ typedef struct rc_region
 extern rc_region *rc_region_create(rc_client *client, const rc_location *from);
 extern rc_location rc_region_location(const rc_region *region);
 extern rc_region *rc_region_ref(rc_region *region);
-extern void rc_region_unref(rc_region *region); /* NULL is fine */
+extern void rc_region_unref(rc_region *region); /* releases a reference; NULL is allowed */
 
 /* Does the key lie between the region's bounds? */
 static inline bool
@@ -68,11 +68,11 @@ extern void rc_regions_each_host(rc_client *client,
 
 /* Maximum number of regions, of about 300 bytes each, in a client's cache.  The least recently used are evicted. */
 #define RC_REGIONS_MAX			131072
-/* Lower maximum for a client that can get evicted regions back from the shared cache. */
+/* Maximum number of regions in the cache of a client that can get evicted regions back from the shared cache. */
 #define RC_REGIONS_MAX_SHARED	20480
 
 extern rc_regions *rc_regions_create(rc_client *client);
-extern void rc_regions_destroy(rc_regions *regions);	/* NULL is fine */
+extern void rc_regions_destroy(rc_regions *regions);	/* frees the cache; NULL is allowed */
 
 /*
  * Cache lookups.  They return NULL on a miss, or a region without a reference, valid until the next lookup.

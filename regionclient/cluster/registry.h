@@ -42,7 +42,10 @@ extern bool rc_registry_meta_is_late(const rc_registry *registry);
 /* Abandons the running lookup, if any, because no operation waits for it. */
 extern void rc_registry_stop(rc_registry *registry);
 
-/* For client.c: rc_registry_tick handles expired timeouts, and rc_registry_next_tick returns the next one. */
+/*
+ * rc_registry_tick enforces the timeouts of the running lookup, and rc_registry_next_tick returns when the next one
+ * expires.
+ */
 extern void rc_registry_tick(rc_registry *registry, int64_t now);
 extern int64_t rc_registry_next_tick(const rc_registry *registry);
 

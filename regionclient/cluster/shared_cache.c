@@ -17,39 +17,39 @@
 
 #define PAGE_BYTES		4096
 
-/* Hash slots for suspect servers.  A collision costs an extra lookup. */
+/* Hash slots that record which servers have failed to respond. A collision costs an extra lookup in hbase:meta. */
 #define SUSPECT_SERVER_SLOTS	4096
-/* Hash slots for claims on tables.  A collision costs a lookup or a short wait. */
-#define CLAIM_SLOTS	64
+/* Hash slots that record which client is prefetching a table's regions. A collision costs a lookup or a short wait. */
+#define PREFETCH_CLAIM_SLOTS	64
 
-/* Time after which a claim expires if it is not released. */
-#define CLAIM_TIMEOUT_MS	1000
+/* Time after which a client's exclusive right to prefetch a table's regions expires, if it is not released. */
+#define PREFETCH_CLAIM_TIMEOUT_MS	1000
 
-typedef struct claim
+typedef struct prefetch_claim
 {
 	uint64_t	table;			/* hash of the cluster and the table name */
 	uint64_t	owner;
 	int64_t		until;
-} claim;
+} prefetch_claim;
 
-typedef struct page
+typedef struct cache_page
 {
 	uint64_t	cluster;
 	uint16_t	table_len;		/* length of the table name, with which `data` begins */
 	uint16_t	len;
 	uint8_t		data[PAGE_BYTES - 12];
-} page;
+} cache_page;
 
 /* Header of the shared memory.  It is followed by each page's time of last use, the directory, and the pages. */
-typedef struct cache
+typedef struct shared_cache_header
 {
 	size_t		npages;
 	size_t		nused;
 	uint64_t	clock;			/* logical clock, advanced by every change */
 	uint64_t	doubted_at[SUSPECT_SERVER_SLOTS];
-	claim		claims[CLAIM_SLOTS];
+	prefetch_claim claims[PREFETCH_CLAIM_SLOTS];
 	uint64_t	used_at[];
-} cache;
+} shared_cache_header;
 
 /* Unaligned record header, followed by the region name without "<table>,", the end key and the host name. */
 typedef struct __attribute__((packed)) record_head
@@ -64,7 +64,7 @@ typedef struct __attribute__((packed)) record_head
 	uint8_t		host_len;
 } record_head;
 
-typedef struct record
+typedef struct region_record
 {
 	record_head head;
 	rc_bytes	name;
@@ -72,14 +72,14 @@ typedef struct record
 	rc_bytes	end;
 	rc_bytes	host;
 	size_t		size;
-} record;
+} region_record;
 
 /* Handle to the locked cache, for access to one table of one cluster. */
 typedef struct table_view
 {
-	cache	   *cache;
+	shared_cache_header *cache;
 	uint32_t   *directory;
-	page	   *pages;
+	cache_page *pages;
 	uint64_t	cluster;
 	rc_bytes	table;
 } table_view;
@@ -97,7 +97,7 @@ static void
 set_view_pointers(table_view *v)
 {
 	v->directory = (uint32_t *) (v->cache->used_at + v->cache->npages);
-	v->pages = (page *) (v->directory + v->cache->npages);
+	v->pages = (cache_page *) (v->directory + v->cache->npages);
 }
 
 void
@@ -105,16 +105,17 @@ rc_shared_cache_init(void *memory, size_t size)
 {
 	table_view	v = {.cache = memory};
 
-	memset(memory, 0, sizeof(cache));
+	memset(memory, 0, sizeof(shared_cache_header));
 	/* An even number keeps the pages aligned. */
-	v.cache->npages = (size - sizeof(cache)) / (sizeof(page) + sizeof(uint64_t) + sizeof(uint32_t)) / 2 * 2;
+	v.cache->npages =
+		(size - sizeof(shared_cache_header)) / (sizeof(cache_page) + sizeof(uint64_t) + sizeof(uint32_t)) / 2 * 2;
 	set_view_pointers(&v);
 	for (size_t i = 0; i < v.cache->npages; i++)
 		v.directory[i] = (uint32_t) i;
 }
 
 static bool
-lock(rc_client *client, rc_bytes table, bool exclusive, table_view *v)
+lock_table_view(rc_client *client, rc_bytes table, bool exclusive, table_view *v)
 {
 	const rc_host *host = &client->host;
 
@@ -129,31 +130,31 @@ lock(rc_client *client, rc_bytes table, bool exclusive, table_view *v)
 }
 
 static void
-unlock(rc_client *client)
+unlock_shared_cache(rc_client *client)
 {
 	client->host.cache_unlock(client->host.ctx);
 }
 
 /* ----- pages and records ----- */
 
-static page *
-page_at(const table_view *v, size_t i)
+static cache_page *
+page_at_directory_index(const table_view *v, size_t i)
 {
 	return &v->pages[v->directory[i]];
 }
 
 /* Marks a page as recently used.  The store is atomic because readers have only a shared lock. */
 static void
-touch(const table_view *v, size_t i)
+mark_page_recently_used(const table_view *v, size_t i)
 {
 	__atomic_store_n(&v->cache->used_at[v->directory[i]], v->cache->clock, __ATOMIC_RELAXED);
 }
 
-static record
-record_at(const page *p, size_t offset)
+static region_record
+decode_record_in_page(const cache_page *p, size_t offset)
 {
 	const uint8_t *at = p->data + offset;
-	record		r;
+	region_record r;
 
 	memcpy(&r.head, at, sizeof(record_head));
 	r.name = rc_bytes_of(at + sizeof(record_head), r.head.name_len);
@@ -164,26 +165,26 @@ record_at(const page *p, size_t offset)
 	return r;
 }
 
-static record
-record_of(const table_view *v, record_pos at)
+static region_record
+decode_record_at_position(const table_view *v, record_pos at)
 {
-	return record_at(page_at(v, at.page), at.offset);
+	return decode_record_in_page(page_at_directory_index(v, at.page), at.offset);
 }
 
 static uint16_t
-server_slot(const table_view *v, uint32_t server_hash)
+suspect_slot_of_server(const table_view *v, uint32_t server_hash)
 {
 	return (uint16_t) ((server_hash + v->cluster * 977) % SUSPECT_SERVER_SLOTS);
 }
 
 static bool
-is_doubted(const table_view *v, const record *r)
+is_record_server_suspect(const table_view *v, const region_record *r)
 {
 	return v->cache->doubted_at[r->head.doubt] > r->head.learned_at;
 }
 
 static int
-compare_table(const table_view *v, const page *p)
+compare_view_and_page_table(const table_view *v, const cache_page *p)
 {
 	if (p->cluster != v->cluster)
 		return p->cluster < v->cluster ? -1 : 1;
@@ -193,34 +194,37 @@ compare_table(const table_view *v, const page *p)
 static bool
 is_page_of_table(const table_view *v, size_t i)
 {
-	return i < v->cache->nused && compare_table(v, page_at(v, i)) == 0;
+	return i < v->cache->nused && compare_view_and_page_table(v, page_at_directory_index(v, i)) == 0;
 }
 
 /*
  * Tests whether the record starts at or before the key.  With `before`: strictly before, and an empty key is the end.
  */
 static bool
-starts_by(const record *r, rc_bytes key, bool before)
+record_starts_by_key(const region_record *r, rc_bytes key, bool before)
 {
 	return before ? key.len == 0 || rc_bytes_compare(r->start, key) < 0 : rc_bytes_compare(r->start, key) <= 0;
 }
 
-/* Finds the last record that satisfies starts_by.  If none does, at->page is where the table's pages begin. */
+/*
+ * Finds the table's last record that starts at or before the key (with `before`: strictly before). If there is none,
+ * returns false, and at->page is where the table's pages begin.
+ */
 static bool
-seek(const table_view *v, rc_bytes key, bool before, record_pos *at)
+seek_record_for_key(const table_view *v, rc_bytes key, bool before, record_pos *at)
 {
 	size_t		low = 0;
 	size_t		high = v->cache->nused;
-	const page *p;
-	record		r;
+	const cache_page *p;
+	region_record r;
 
 	while (low < high)
 	{
 		size_t		middle = low + (high - low) / 2;
-		int			cmp = compare_table(v, p = page_at(v, middle));
+		int			cmp = compare_view_and_page_table(v, p = page_at_directory_index(v, middle));
 
-		r = record_at(p, p->table_len);
-		if (cmp < 0 || (cmp == 0 && starts_by(&r, key, before)))
+		r = decode_record_in_page(p, p->table_len);
+		if (cmp < 0 || (cmp == 0 && record_starts_by_key(&r, key, before)))
 			low = middle + 1;
 		else
 			high = middle;
@@ -228,11 +232,11 @@ seek(const table_view *v, rc_bytes key, bool before, record_pos *at)
 	*at = (record_pos) {low, v->table.len};
 	if (low == 0 || !is_page_of_table(v, low - 1))
 		return false;
-	p = page_at(v, --at->page);
+	p = page_at_directory_index(v, --at->page);
 	for (size_t offset = at->offset; offset < p->len; offset += r.size)
 	{
-		r = record_at(p, offset);
-		if (!starts_by(&r, key, before))
+		r = decode_record_in_page(p, offset);
+		if (!record_starts_by_key(&r, key, before))
 			break;
 		at->offset = offset;
 	}
@@ -241,17 +245,17 @@ seek(const table_view *v, rc_bytes key, bool before, record_pos *at)
 
 /* Advances to the table's next record.  Returns false if there is none. */
 static bool
-advance(const table_view *v, record_pos *at)
+advance_to_next_record(const table_view *v, record_pos *at)
 {
-	at->offset += record_of(v, *at).size;
-	if (at->offset < page_at(v, at->page)->len)
+	at->offset += decode_record_at_position(v, *at).size;
+	if (at->offset < page_at_directory_index(v, at->page)->len)
 		return true;
 	*at = (record_pos) {at->page + 1, v->table.len};
 	return is_page_of_table(v, at->page);
 }
 
 static void
-page_drop(table_view *v, size_t i)
+free_page_at_index(table_view *v, size_t i)
 {
 	uint32_t	number = v->directory[i];
 
@@ -261,11 +265,11 @@ page_drop(table_view *v, size_t i)
 }
 
 /* Allocates a free page to the table, and inserts it into the directory at index i. */
-static page *
-page_add(table_view *v, size_t i)
+static cache_page *
+add_page_at_index(table_view *v, size_t i)
 {
 	uint32_t	number = v->directory[v->cache->nused];
-	page	   *p = &v->pages[number];
+	cache_page *p = &v->pages[number];
 
 	memmove(v->directory + i + 1, v->directory + i, (v->cache->nused - i) * sizeof(uint32_t));
 	v->directory[i] = number;
@@ -273,7 +277,7 @@ page_add(table_view *v, size_t i)
 	p->cluster = v->cluster;
 	p->len = p->table_len = (uint16_t) v->table.len;
 	memcpy(p->data, v->table.data, v->table.len);
-	touch(v, i);
+	mark_page_recently_used(v, i);
 	return p;
 }
 
@@ -285,25 +289,25 @@ drop_oldest_page(table_view *v)
 	for (size_t i = 1; i < v->cache->nused; i++)
 		if (v->cache->used_at[v->directory[i]] < v->cache->used_at[v->directory[oldest]])
 			oldest = i;
-	page_drop(v, oldest);
+	free_page_at_index(v, oldest);
 }
 
 static void
 record_remove(table_view *v, record_pos at)
 {
-	page	   *p = page_at(v, at.page);
-	size_t		size = record_of(v, at).size;
+	cache_page *p = page_at_directory_index(v, at.page);
+	size_t		size = decode_record_at_position(v, at).size;
 
 	p->len = (uint16_t) (p->len - size);
 	memmove(p->data + at.offset, p->data + at.offset + size, p->len - at.offset);
 	if (p->len == p->table_len)
-		page_drop(v, at.page);
+		free_page_at_index(v, at.page);
 }
 
 static bool
 page_has_space(const table_view *v, size_t i, size_t size)
 {
-	return is_page_of_table(v, i) && page_at(v, i)->len + size <= sizeof(v->pages->data);
+	return is_page_of_table(v, i) && page_at_directory_index(v, i)->len + size <= sizeof(v->pages->data);
 }
 
 /*
@@ -313,21 +317,22 @@ page_has_space(const table_view *v, size_t i, size_t size)
 static uint8_t *
 make_record_space(table_view *v, record_pos at, size_t size)
 {
-	page	   *p;
+	cache_page *p;
 
-	if (at.offset > v->table.len && !page_has_space(v, at.page, size) && at.offset < page_at(v, at.page)->len)
+	if (at.offset > v->table.len && !page_has_space(v, at.page, size) &&
+		at.offset < page_at_directory_index(v, at.page)->len)
 	{
-		page	   *tail = page_add(v, at.page + 1);
+		cache_page	   *tail = add_page_at_index(v, at.page + 1);
 
-		p = page_at(v, at.page);
+		p = page_at_directory_index(v, at.page);
 		memcpy(tail->data + tail->len, p->data + at.offset, p->len - at.offset);
 		tail->len = (uint16_t) (tail->len + p->len - at.offset);
 		p->len = (uint16_t) at.offset;
 	}
 	if (at.offset > v->table.len && !page_has_space(v, at.page, size))
 		at = (record_pos) {at.page + 1, v->table.len};
-	p = page_has_space(v, at.page, size) ? page_at(v, at.page) : page_add(v, at.page);
-	touch(v, at.page);
+	p = page_has_space(v, at.page, size) ? page_at_directory_index(v, at.page) : add_page_at_index(v, at.page);
+	mark_page_recently_used(v, at.page);
 	RC_ASSERT(at.offset <= p->len && p->len + size <= sizeof(p->data));
 	memmove(p->data + at.offset + size, p->data + at.offset, p->len - at.offset);
 	p->len = (uint16_t) (p->len + size);
@@ -337,7 +342,7 @@ make_record_space(table_view *v, record_pos at, size_t size)
 /* ----- lookups ----- */
 
 static void
-copy_out(const table_view *v, const record *r, rc_shared_location *found)
+copy_record_to_location(const table_view *v, const region_record *r, rc_shared_location *found)
 {
 	rc_location *to = &found->location;
 	uint8_t    *name = rc_bytes_append(rc_bytes_append(found->bytes, v->table), rc_bytes_cstr(","));
@@ -360,20 +365,20 @@ rc_shared_cache_find(rc_client *client, rc_bytes table, rc_bytes key, bool befor
 	record_pos	at;
 	bool		known = false;
 
-	if (!lock(client, table, false, &v))
+	if (!lock_table_view(client, table, false, &v))
 		return false;
-	if (seek(&v, key, before, &at))
+	if (seek_record_for_key(&v, key, before, &at))
 	{
-		record		r = record_of(&v, at);
+		region_record r = decode_record_at_position(&v, at);
 
-		known = rc_region_end_reaches(r.end, key, before) && !is_doubted(&v, &r);
+		known = rc_region_end_reaches(r.end, key, before) && !is_record_server_suspect(&v, &r);
 		if (known)
 		{
-			copy_out(&v, &r, found);
-			touch(&v, at.page);
+			copy_record_to_location(&v, &r, found);
+			mark_page_recently_used(&v, at.page);
 		}
 	}
-	unlock(client);
+	unlock_shared_cache(client);
 	return known;
 }
 
@@ -382,28 +387,28 @@ rc_shared_cache_gap(rc_client *client, rc_bytes table, rc_bytes key, rc_gap *gap
 {
 	table_view	v;
 	record_pos	at;
-	record		r;
+	region_record r;
 	bool		more;
 
-	if (!lock(client, table, false, &v))
+	if (!lock_table_view(client, table, false, &v))
 		return false;
-	if (seek(&v, key, false, &at))
+	if (seek_record_for_key(&v, key, false, &at))
 	{
 		rc_bytes	start;
 
-		r = record_of(&v, at);
+		r = decode_record_at_position(&v, at);
 		start = rc_region_end_reaches(r.end, key, false) ? r.start : r.end;
 		rc_buf_put(&gap->start, start.data, start.len);
-		more = advance(&v, &at);
+		more = advance_to_next_record(&v, &at);
 	}
 	else
 		more = is_page_of_table(&v, at.page);
 	while (more)
 	{
-		r = record_of(&v, at);
-		more = rc_gap_extend(gap, r.start, r.end, is_doubted(&v, &r)) && advance(&v, &at);
+		r = decode_record_at_position(&v, at);
+		more = rc_gap_extend(gap, r.start, r.end, is_record_server_suspect(&v, &r)) && advance_to_next_record(&v, &at);
 	}
-	unlock(client);
+	unlock_shared_cache(client);
 	return true;
 }
 
@@ -411,13 +416,13 @@ rc_shared_cache_gap(rc_client *client, rc_bytes table, rc_bytes key, rc_gap *gap
 
 /* Returns the name without "<table>,". */
 static rc_bytes
-short_name(const rc_location *location)
+region_name_without_table(const rc_location *location)
 {
 	return rc_bytes_of(location->name.data + location->table.len + 1, location->name.len - location->table.len - 1);
 }
 
 static bool
-can_share(const rc_location *location)
+location_fits_shared_cache(const rc_location *location)
 {
 	return rc_region_name_is_of(location->name, location->table) &&
 		rc_bytes_equal(rc_region_name_start(location->name, location->table.len), location->start) &&
@@ -428,18 +433,19 @@ can_share(const rc_location *location)
  * Removes the records that overlap a location, and sets *at to its position.  Returns false if a newer one is cached.
  */
 static bool
-remove_overlapping(table_view *v, const rc_location *location, record_pos *at)
+remove_overlapping_records(table_view *v, const rc_location *location, record_pos *at)
 {
-	while (seek(v, location->end, true, at))
+	while (seek_record_for_key(v, location->end, true, at))
 	{
-		record		r = record_of(v, *at);
+		region_record r = decode_record_at_position(v, *at);
 
 		if (!rc_region_end_reaches(r.end, location->start, false))
 		{
 			at->offset += r.size;
 			break;
 		}
-		if (r.head.seqnum > location->seqnum && rc_bytes_equal(r.name, short_name(location)) && !is_doubted(v, &r))
+		if (r.head.seqnum > location->seqnum && rc_bytes_equal(r.name, region_name_without_table(location)) &&
+			!is_record_server_suspect(v, &r))
 			return false;
 		record_remove(v, *at);
 	}
@@ -447,15 +453,15 @@ remove_overlapping(table_view *v, const rc_location *location, record_pos *at)
 }
 
 static void
-insert(table_view *v, const rc_location *location)
+insert_location_record(table_view *v, const rc_location *location)
 {
 	const rc_server_name *server = &location->server;
-	rc_bytes	name = short_name(location);
+	rc_bytes	name = region_name_without_table(location);
 	rc_bytes	host = rc_bytes_cstr(server->host);
 	record_head head = {
 		.seqnum = location->seqnum,
 		.learned_at = v->cache->clock,
-		.doubt = server_slot(v, rc_server_hash(server->host, server->port)),
+		.doubt = suspect_slot_of_server(v, rc_server_hash(server->host, server->port)),
 		.port = server->port,
 		.name_len = (uint16_t) name.len,
 		.start_len = (uint16_t) location->start.len,
@@ -467,7 +473,7 @@ insert(table_view *v, const rc_location *location)
 
 	while (v->cache->nused + 2 > v->cache->npages)
 		drop_oldest_page(v);
-	if (!remove_overlapping(v, location, &at))
+	if (!remove_overlapping_records(v, location, &at))
 		return;
 	dest = make_record_space(v, at, sizeof(head) + name.len + location->end.len + host.len);
 	dest = rc_bytes_append(dest, rc_bytes_of(&head, sizeof(head)));
@@ -481,10 +487,10 @@ rc_shared_cache_insert(rc_client *client, const rc_location *location)
 {
 	table_view	v;
 
-	if (!can_share(location) || !lock(client, location->table, true, &v))
+	if (!location_fits_shared_cache(location) || !lock_table_view(client, location->table, true, &v))
 		return false;
-	insert(&v, location);
-	unlock(client);
+	insert_location_record(&v, location);
+	unlock_shared_cache(client);
 	return true;
 }
 
@@ -494,18 +500,18 @@ rc_shared_cache_evict(rc_client *client, const rc_location *location)
 	table_view	v;
 	record_pos	at;
 
-	if (!can_share(location) || !lock(client, location->table, true, &v))
+	if (!location_fits_shared_cache(location) || !lock_table_view(client, location->table, true, &v))
 		return;
-	if (seek(&v, location->start, false, &at))
+	if (seek_record_for_key(&v, location->start, false, &at))
 	{
-		record		r = record_of(&v, at);
+		region_record r = decode_record_at_position(&v, at);
 
 		/* Another client may already have cached a newer location. */
-		if (rc_bytes_equal(r.name, short_name(location)) && r.head.seqnum <= location->seqnum &&
+		if (rc_bytes_equal(r.name, region_name_without_table(location)) && r.head.seqnum <= location->seqnum &&
 			r.head.port == location->server.port && rc_bytes_equal(r.host, rc_bytes_cstr(location->server.host)))
 			record_remove(&v, at);
 	}
-	unlock(client);
+	unlock_shared_cache(client);
 }
 
 void
@@ -514,11 +520,11 @@ rc_shared_cache_forget(rc_client *client, rc_bytes table)
 	table_view	v;
 	record_pos	at;
 
-	if (!lock(client, table, true, &v))
+	if (!lock_table_view(client, table, true, &v))
 		return;
-	while (seek(&v, rc_bytes_of(NULL, 0), true, &at))
-		page_drop(&v, at.page);
-	unlock(client);
+	while (seek_record_for_key(&v, rc_bytes_of(NULL, 0), true, &at))
+		free_page_at_index(&v, at.page);
+	unlock_shared_cache(client);
 }
 
 void
@@ -526,22 +532,22 @@ rc_shared_cache_doubt(const rc_server *server)
 {
 	table_view	v;
 
-	if (!lock(server->client, rc_bytes_of(NULL, 0), true, &v))
+	if (!lock_table_view(server->client, rc_bytes_of(NULL, 0), true, &v))
 		return;
-	v.cache->doubted_at[server_slot(&v, server->hash)] = v.cache->clock;
-	unlock(server->client);
+	v.cache->doubted_at[suspect_slot_of_server(&v, server->hash)] = v.cache->clock;
+	unlock_shared_cache(server->client);
 }
 
 /* ----- claims ----- */
 
 static uint64_t
-hash_table(const table_view *v)
+hash_cluster_and_table(const table_view *v)
 {
 	return rc_bytes_hash(RC_FNV_BASIS ^ v->cluster, v->table);
 }
 
 static uint64_t
-owner_of(const rc_client *client)
+claim_owner_id_of_client(const rc_client *client)
 {
 	return (uint64_t) getpid() << 40 ^ (uint64_t) (uintptr_t) client;
 }
@@ -551,16 +557,18 @@ rc_shared_cache_claim(rc_client *client, rc_bytes table)
 {
 	int64_t		now = rc_client_now(client);
 	table_view	v;
-	claim	   *c;
+	prefetch_claim *c;
 	bool		granted;
 
-	if (!lock(client, table, true, &v))
+	if (!lock_table_view(client, table, true, &v))
 		return true;
-	c = &v.cache->claims[hash_table(&v) % CLAIM_SLOTS];
-	granted = c->table != hash_table(&v) || c->until <= now || c->owner == owner_of(client);
+	c = &v.cache->claims[hash_cluster_and_table(&v) % PREFETCH_CLAIM_SLOTS];
+	granted = c->table != hash_cluster_and_table(&v) || c->until <= now || c->owner == claim_owner_id_of_client(client);
 	if (granted)
-		*c = (claim) {hash_table(&v), owner_of(client), now + CLAIM_TIMEOUT_MS};
-	unlock(client);
+		*c = (prefetch_claim) {
+			hash_cluster_and_table(&v), claim_owner_id_of_client(client), now + PREFETCH_CLAIM_TIMEOUT_MS
+		};
+	unlock_shared_cache(client);
 	return granted;
 }
 
@@ -568,12 +576,12 @@ void
 rc_shared_cache_release_claim(rc_client *client, rc_bytes table)
 {
 	table_view	v;
-	claim	   *c;
+	prefetch_claim *c;
 
-	if (!lock(client, table, true, &v))
+	if (!lock_table_view(client, table, true, &v))
 		return;
-	c = &v.cache->claims[hash_table(&v) % CLAIM_SLOTS];
-	if (c->table == hash_table(&v) && c->owner == owner_of(client))
+	c = &v.cache->claims[hash_cluster_and_table(&v) % PREFETCH_CLAIM_SLOTS];
+	if (c->table == hash_cluster_and_table(&v) && c->owner == claim_owner_id_of_client(client))
 		c->until = 0;
-	unlock(client);
+	unlock_shared_cache(client);
 }
