@@ -11,17 +11,17 @@
 #include <string.h>
 
 /* Epoch milliseconds of 1973, 2000 and 2100. */
-#define EARLIEST_MS	INT64_C(100000000000)
-#define RECENT_MS	INT64_C(946684800000)
-#define LATEST_MS	INT64_C(4102444800000)
-#define DAY_MS		86400000
+#define EPOCH_MS_OF_1973	INT64_C(100000000000)
+#define EPOCH_MS_OF_2000	INT64_C(946684800000)
+#define EPOCH_MS_OF_2100	INT64_C(4102444800000)
+#define DAY_MS				86400000
 
 /* Minimum number of distinct values, all whole seconds, that suggests timestamps rather than coincidence. */
 #define MIN_WHOLE_SECOND_VALUES	8
 
 /* ---- names ---- */
 
-#define MAX_WORD_LENGTH	16
+#define MAX_NAME_WORD_LENGTH	16
 
 static const char *const name_words[] = {
 	[RC_NAME_TIME] = " at on ts tm dt time timestamp stamp date datetime day epoch millis ms when since until"
@@ -47,16 +47,16 @@ is_letter(uint8_t c)
 
 /* Classifies a snake_case or camelCase column name by its last known word, except that "phone_number" is a code. */
 static rc_name_kind
-kind_of_name(rc_bytes name, bool *is_version)
+guess_kind_from_column_name(rc_bytes name, bool *is_version)
 {
 	rc_name_kind kind = RC_NAME_NEUTRAL;
 
 	for (size_t at = 0; at < name.len;)
 	{
-		char		word[MAX_WORD_LENGTH + 3] = " ";
+		char		word[MAX_NAME_WORD_LENGTH + 3] = " ";
 		size_t		len = 1;
 
-		while (at < name.len && len <= MAX_WORD_LENGTH && is_letter(name.data[at]) &&
+		while (at < name.len && len <= MAX_NAME_WORD_LENGTH && is_letter(name.data[at]) &&
 			   (len == 1 || !is_upper(name.data[at]) || is_upper(name.data[at - 1])))
 			word[len++] = (char) (name.data[at++] | 0x20);
 		at += len == 1;
@@ -91,7 +91,7 @@ rc_values_all_match(const rc_value_set *set, bool (*test) (rc_bytes))
 }
 
 static int
-compare_values(const void *a, const void *b)
+compare_values_bytewise(const void *a, const void *b)
 {
 	return rc_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
 }
@@ -101,7 +101,7 @@ distinct_values(rc_bytes *values, size_t n)
 {
 	rc_value_set set = {.values = values};
 
-	qsort(values, n, sizeof(rc_bytes), compare_values);
+	qsort(values, n, sizeof(rc_bytes), compare_values_bytewise);
 	for (size_t i = 0; i < n; i++)
 		if (set.n == 0 || !rc_bytes_equal(values[i], values[set.n - 1]))
 			values[set.n++] = values[i];
@@ -110,14 +110,14 @@ distinct_values(rc_bytes *values, size_t n)
 
 /* Removes the first of the usual spellings of NULL that the set has, and returns it. */
 static const char *
-remove_null(rc_value_set *set, bool is_text)
+remove_null_spelling(rc_value_set *set, bool is_text)
 {
 	static const char *const spellings[] = {"", "null", "\\N"};
 
 	for (size_t i = 0; i < (is_text ? sizeof(spellings) / sizeof(*spellings) : 1); i++)
 	{
 		rc_bytes	null = {(const uint8_t *) spellings[i], strlen(spellings[i])};
-		rc_bytes   *at = bsearch(&null, set->values, set->n, sizeof(rc_bytes), compare_values);
+		rc_bytes   *at = bsearch(&null, set->values, set->n, sizeof(rc_bytes), compare_values_bytewise);
 
 		if (at == NULL)
 			continue;
@@ -130,7 +130,7 @@ remove_null(rc_value_set *set, bool is_text)
 
 /* Tests for valid UTF-8 (RFC 3629, section 4) without ASCII control characters other than tab, LF and CR. */
 static bool
-is_text(rc_bytes value)
+is_printable_utf8(rc_bytes value)
 {
 	for (size_t at = 0; at < value.len;)
 	{
@@ -169,9 +169,9 @@ rc_classify_int64_or_epoch_ms(const rc_value_set *set, int64_t (*read) (rc_bytes
 		whole_seconds &= number % 1000 == 0;
 	}
 	found->type = RC_VALUE_INT64;
-	if (least < (set->name == RC_NAME_TIME ? EARLIEST_MS : RECENT_MS) || greatest >= LATEST_MS)
+	if (least < (set->name == RC_NAME_TIME ? EPOCH_MS_OF_1973 : EPOCH_MS_OF_2000) || greatest >= EPOCH_MS_OF_2100)
 		return;
-	found->is_epoch = (set->name == RC_NAME_TIME && greatest >= RECENT_MS) ||
+	found->is_epoch = (set->name == RC_NAME_TIME && greatest >= EPOCH_MS_OF_2000) ||
 		(set->name == RC_NAME_NEUTRAL && whole_seconds && greatest - least > DAY_MS);
 	if (found->is_epoch)
 		found->type = RC_VALUE_INSTANT;
@@ -190,9 +190,9 @@ rc_classify(rc_bytes *values, size_t n, rc_bytes name)
 	if (n == 0)
 		return found;
 	set = distinct_values(values, n);
-	set.name = kind_of_name(name, &is_version);
-	found.form = rc_values_all_match(&set, is_text) ? RC_FORM_TEXT : RC_FORM_BINARY;
-	null = remove_null(&set, found.form == RC_FORM_TEXT);
+	set.name = guess_kind_from_column_name(name, &is_version);
+	found.form = rc_values_all_match(&set, is_printable_utf8) ? RC_FORM_TEXT : RC_FORM_BINARY;
+	null = remove_null_spelling(&set, found.form == RC_FORM_TEXT);
 	if (set.n == 0)
 		return found;
 	set.width = values[0].len;

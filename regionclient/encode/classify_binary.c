@@ -14,20 +14,20 @@
 
 /* Distinct values needed to rule out coincidence, if each passes a test by chance a few percent of the time. */
 #define MIN_VALUES_STRONG_TEST	4
-/* Distinct values needed if each has a fair chance of passing by coincidence. */
+/* Distinct values needed to trust a type test that each value has a fair chance of passing by coincidence. */
 #define MIN_VALUES_WEAK_TEST	24
 
 /* Bytes.toBytes(BigDecimal) begins with the scale.  The limits cover new BigDecimal(double). */
-#define SCALE_BYTES			4
+#define DECIMAL_SCALE_BYTES	4
 #define MIN_DECIMAL_SCALE	(-20)
 #define MAX_DECIMAL_SCALE	80
 #define MAX_DECIMAL_BYTES	40
 
 /* Amount by which a float's bit pattern increases when its value doubles. */
-#define FLOAT_OCTAVE	(INT64_C(1) << (FLT_MANT_DIG - 1))
+#define FLOAT_BITS_STEP_PER_DOUBLING	(INT64_C(1) << (FLT_MANT_DIG - 1))
 
 /* Doubles whose bit patterns are closer than this agree in six digits, and are more likely a sequence of integers. */
-#define DOUBLE_SPREAD	(INT64_C(1) << 32)
+#define MIN_DOUBLE_BITS_SPREAD	(INT64_C(1) << 32)
 
 /* The square of a Kolmogorov-Smirnov statistic that uniform values exceed once in 100 000 samples. */
 #define KS_SQUARED_THRESHOLD	6.0
@@ -35,7 +35,7 @@
 /* ---- single values ---- */
 
 static int64_t
-integer_of(rc_bytes value)
+decode_as_integer(rc_bytes value)
 {
 	uint64_t	bits = value.data[0] & 0x80 ? UINT64_MAX : 0;
 
@@ -45,7 +45,7 @@ integer_of(rc_bytes value)
 }
 
 static double
-magnitude_of(rc_bytes value)
+magnitude_as_float(rc_bytes value)
 {
 	float		single;
 	double		number = 0;
@@ -79,14 +79,14 @@ is_boolean(rc_bytes value)
 
 /* Tests for an integer that would be implausible as a float: below 1e-19 in magnitude, or below -1e19. */
 static bool
-is_moderate_integer(rc_bytes value)
+is_int_implausible_as_float(rc_bytes value)
 {
 	return value.data[0] < 0x20 || value.data[0] >= 0xE0;
 }
 
 /* Tests for Java's MIN_VALUE or MAX_VALUE, or a reversed long (MAX_VALUE minus a value). */
 static bool
-is_integer_limit(rc_bytes value)
+is_near_integer_limit(rc_bytes value)
 {
 	return (value.data[0] == 0x7F && value.data[1] == 0xFF) ||
 		(value.data[0] == 0x80 && is_zero((rc_bytes) {value.data + 1, value.len - 1}));
@@ -94,22 +94,22 @@ is_integer_limit(rc_bytes value)
 
 /* Tests for the most negative eighth of the range, which contains many hashes but hardly any real number. */
 static bool
-is_hugely_negative(rc_bytes value)
+is_in_lowest_eighth_of_range(rc_bytes value)
 {
-	return value.data[0] >= 0x80 && value.data[0] < 0xA0 && !is_integer_limit(value);
+	return value.data[0] >= 0x80 && value.data[0] < 0xA0 && !is_near_integer_limit(value);
 }
 
 /* Tests for 4-byte epoch seconds from 2014 on, or zero. */
 static bool
-is_recent_second(rc_bytes value)
+is_recent_epoch_second(rc_bytes value)
 {
-	return value.len == 4 && (is_zero(value) || integer_of(value) >= 1400000000);
+	return value.len == 4 && (is_zero(value) || decode_as_integer(value) >= 1400000000);
 }
 
 static bool
 is_plausible_float(rc_bytes value)
 {
-	double		number = magnitude_of(value);
+	double		number = magnitude_as_float(value);
 
 	return value.len == 4 ? number > 1e-9 && number < 1e12 : number > 1e-30 && number < 1e30;
 }
@@ -118,7 +118,7 @@ is_plausible_float(rc_bytes value)
 static bool
 is_special_float(rc_bytes value)
 {
-	double		number = magnitude_of(value);
+	double		number = magnitude_as_float(value);
 
 	if (isnan(number))
 		return value.data[1] == (value.len == 4 ? 0xC0 : 0xF8) && is_zero((rc_bytes) {value.data + 2, value.len - 2});
@@ -126,9 +126,9 @@ is_special_float(rc_bytes value)
 }
 
 static bool
-has_digits(rc_bytes value, int digits)
+float_fits_decimal_digits(rc_bytes value, int digits)
 {
-	double		number = magnitude_of(value);
+	double		number = magnitude_as_float(value);
 	char		text[32];
 
 	if (is_small_integer(value) || is_special_float(value))
@@ -139,21 +139,21 @@ has_digits(rc_bytes value, int digits)
 
 /* Tests for a float with very few decimal digits, as at most one in 3000 random values has. */
 static bool
-is_very_round(rc_bytes value)
+is_float_with_very_few_digits(rc_bytes value)
 {
-	return has_digits(value, value.len == 4 ? 4 : 12);
+	return float_fits_decimal_digits(value, value.len == 4 ? 4 : 12);
 }
 
 /* Tests for a float with few decimal digits, as about one in 30 random values has. */
 static bool
-is_round(rc_bytes value)
+is_float_with_few_digits(rc_bytes value)
 {
-	return has_digits(value, value.len == 4 ? 6 : 14);
+	return float_fits_decimal_digits(value, value.len == 4 ? 6 : 14);
 }
 
 /* Tests for a word that is padded with zero bytes, or has one Latin-1 letter. */
 static bool
-is_word(rc_bytes value)
+looks_like_short_text(rc_bytes value)
 {
 	size_t		len = value.len;
 	size_t		foreign = 0;
@@ -173,35 +173,35 @@ is_word(rc_bytes value)
 }
 
 static int64_t
-scale_of(rc_bytes value)
+big_decimal_scale_of(rc_bytes value)
 {
-	return integer_of((rc_bytes) {value.data, SCALE_BYTES});
+	return decode_as_integer((rc_bytes) {value.data, DECIMAL_SCALE_BYTES});
 }
 
 /* Tests for the output of Bytes.toBytes(BigDecimal).  BigInteger.toByteArray writes no redundant sign byte. */
 static bool
-is_decimal(rc_bytes value)
+is_big_decimal(rc_bytes value)
 {
-	if (value.len <= SCALE_BYTES || value.len > MAX_DECIMAL_BYTES || scale_of(value) < MIN_DECIMAL_SCALE ||
-		scale_of(value) > MAX_DECIMAL_SCALE)
+	if (value.len <= DECIMAL_SCALE_BYTES || value.len > MAX_DECIMAL_BYTES ||
+		big_decimal_scale_of(value) < MIN_DECIMAL_SCALE || big_decimal_scale_of(value) > MAX_DECIMAL_SCALE)
 		return false;
-	return value.len == SCALE_BYTES + 1 ||
-		value.data[SCALE_BYTES] != (value.data[SCALE_BYTES + 1] & 0x80 ? 0xFF : 0x00);
+	return value.len == DECIMAL_SCALE_BYTES + 1 ||
+		value.data[DECIMAL_SCALE_BYTES] != (value.data[DECIMAL_SCALE_BYTES + 1] & 0x80 ? 0xFF : 0x00);
 }
 
 static bool
 is_integer_and_string(rc_bytes value)
 {
-	for (size_t i = SCALE_BYTES; i < value.len; i++)
+	for (size_t i = DECIMAL_SCALE_BYTES; i < value.len; i++)
 		if (value.data[i] < ' ' || value.data[i] > '~')
 			return false;
-	return value.len > SCALE_BYTES + 1;
+	return value.len > DECIMAL_SCALE_BYTES + 1;
 }
 
 static bool
 has_length_prefix(rc_bytes value)
 {
-	return scale_of(value) == (int64_t) value.len - SCALE_BYTES;
+	return big_decimal_scale_of(value) == (int64_t) value.len - DECIMAL_SCALE_BYTES;
 }
 
 static bool
@@ -220,7 +220,7 @@ is_uuid(rc_bytes value)
 /* ---- sets ---- */
 
 static bool
-share_prefix(const rc_value_set *set, size_t len)
+all_values_share_prefix(const rc_value_set *set, size_t len)
 {
 	return rc_bytes_equal((rc_bytes) {set->values[0].data, len}, (rc_bytes) {set->values[set->n - 1].data, len});
 }
@@ -246,27 +246,27 @@ floats_of_one_sign(const rc_value_set *set)
  * of measurements crowd into the last few powers of two of their range.
  */
 static bool
-are_measurements(const rc_value_set *set)
+are_distributed_like_floats(const rc_value_set *set)
 {
 	rc_value_set run = floats_of_one_sign(set);
-	int64_t		first = integer_of(run.values[0]);
-	int64_t		last = integer_of(run.values[run.n - 1]);
+	int64_t		first = decode_as_integer(run.values[0]);
+	int64_t		last = decode_as_integer(run.values[run.n - 1]);
 
 	if (set->width == 8)
-		return set->n >= MIN_VALUES_STRONG_TEST && last - first > DOUBLE_SPREAD;
-	if (set->name == RC_NAME_TIME || last - first < FLOAT_OCTAVE ||
-		last - integer_of(run.values[run.n / 2]) > 6 * FLOAT_OCTAVE)
+		return set->n >= MIN_VALUES_STRONG_TEST && last - first > MIN_DOUBLE_BITS_SPREAD;
+	if (set->name == RC_NAME_TIME || last - first < FLOAT_BITS_STEP_PER_DOUBLING ||
+		last - decode_as_integer(run.values[run.n / 2]) > 6 * FLOAT_BITS_STEP_PER_DOUBLING)
 		return false;
 	/* A wide gap in the middle separates blocks of identifiers or addresses. */
 	for (size_t i = run.n / 8 + 1; i < run.n - run.n / 8; i++)
-		if (integer_of(run.values[i]) - integer_of(run.values[i - 1]) > (last - first) / 4)
+		if (decode_as_integer(run.values[i]) - decode_as_integer(run.values[i - 1]) > (last - first) / 4)
 			return false;
 	/* Integers of both signs would not avoid the neighborhood of zero. */
 	if (set->n >= MIN_VALUES_WEAK_TEST && run.n * 4 <= set->n * 3)
 		return true;
 	for (size_t i = 0; i < run.n; i++)
 	{
-		double		distance = (double) (integer_of(run.values[i]) - first) / (double) (last - first) -
+		double		distance = (double) (decode_as_integer(run.values[i]) - first) / (double) (last - first) -
 			(double) i / (double) run.n;
 
 		if (distance * distance * (double) run.n > KS_SQUARED_THRESHOLD)
@@ -276,7 +276,7 @@ are_measurements(const rc_value_set *set)
 }
 
 static bool
-are_floats(const rc_value_set *set)
+values_look_like_floats(const rc_value_set *set)
 {
 	size_t		plausible = rc_values_count_matching(set, is_plausible_float);
 	size_t		others = set->n - plausible - rc_values_count_matching(set, is_special_float);
@@ -288,19 +288,20 @@ are_floats(const rc_value_set *set)
 	if (plausible == 0 || others * MIN_VALUES_WEAK_TEST > plausible)
 		return false;
 	/* 2.0 alone may be the integer 2^30 or 2^62. */
-	if (plausible == 1 && magnitude_of(floats_of_one_sign(set).values[0]) == 2)
+	if (plausible == 1 && magnitude_as_float(floats_of_one_sign(set).values[0]) == 2)
 		return false;
-	if (rc_values_count_matching(set, is_very_round) >= plausible ||
-		(plausible >= MIN_VALUES_STRONG_TEST && rc_values_count_matching(set, is_round) * 4 >= plausible * 3))
+	if (rc_values_count_matching(set, is_float_with_very_few_digits) >= plausible ||
+		(plausible >= MIN_VALUES_STRONG_TEST &&
+		 rc_values_count_matching(set, is_float_with_few_digits) * 4 >= plausible * 3))
 		return true;
-	return rc_values_count_matching(set, is_word) * 2 < set->n && are_measurements(set);
+	return rc_values_count_matching(set, looks_like_short_text) * 2 < set->n && are_distributed_like_floats(set);
 }
 
 static bool
-are_integers(const rc_value_set *set)
+values_look_like_integers(const rc_value_set *set)
 {
-	size_t		n = set->n - rc_values_count_matching(set, is_integer_limit);
-	size_t		moderate = rc_values_count_matching(set, is_moderate_integer);
+	size_t		n = set->n - rc_values_count_matching(set, is_near_integer_limit);
+	size_t		moderate = rc_values_count_matching(set, is_int_implausible_as_float);
 	uint8_t		first = set->values[0].data[0];
 
 	if (set->width > 2 && rc_values_all_match(set, is_special_float))
@@ -308,29 +309,32 @@ are_integers(const rc_value_set *set)
 	if (rc_values_count_matching(set, is_small_integer) == n)
 		return true;
 	/* Protobuf records often begin with the tag 0x08 or 0x0A, and private IPv4 addresses with 0x0A. */
-	if (share_prefix(set, 1) && (first == 0x08 || first == 0x0A))
+	if (all_values_share_prefix(set, 1) && (first == 0x08 || first == 0x0A))
 		return false;
 	if (set->width == 2)
 		return moderate > 0;
-	if (n < MIN_VALUES_STRONG_TEST || rc_values_count_matching(set, is_hugely_negative) > 0 ||
-		rc_values_count_matching(set, is_round) * 2 > n || rc_values_count_matching(set, is_word) * 2 > n)
+	if (n < MIN_VALUES_STRONG_TEST || rc_values_count_matching(set, is_in_lowest_eighth_of_range) > 0 ||
+		rc_values_count_matching(set, is_float_with_few_digits) * 2 > n ||
+		rc_values_count_matching(set, looks_like_short_text) * 2 > n)
 		return false;
 	if (moderate == n)
 		return true;
 	/* Large integers may also look like plausible floats, but not more often than by chance. */
-	return n >= MIN_VALUES_WEAK_TEST && (moderate * 8 >= n || rc_values_all_match(set, is_recent_second)) &&
+	return n >= MIN_VALUES_WEAK_TEST && (moderate * 8 >= n || rc_values_all_match(set, is_recent_epoch_second)) &&
 		rc_values_count_matching(set, is_plausible_float) * 3 <= (n - moderate) * 2;
 }
 
 static bool
-are_decimals(const rc_value_set *set)
+values_look_like_decimals(const rc_value_set *set)
 {
-	if (!rc_values_all_match(set, is_decimal) || rc_values_count_matching(set, is_integer_and_string) * 4 > set->n * 3)
+	if (!rc_values_all_match(set, is_big_decimal) ||
+		rc_values_count_matching(set, is_integer_and_string) * 4 > set->n * 3)
 		return false;
-	if (!share_prefix(set, SCALE_BYTES))
+	if (!all_values_share_prefix(set, DECIMAL_SCALE_BYTES))
 		return set->width < 8 && !rc_values_all_match(set, has_length_prefix);
 	/* Records of Confluent's serializers begin with a zero byte and a schema id, and so resemble a decimal. */
-	return scale_of(set->values[0]) != 0 || (set->width != 8 && !share_prefix(set, SCALE_BYTES + 1));
+	return big_decimal_scale_of(set->values[0]) != 0 ||
+		(set->width != 8 && !all_values_share_prefix(set, DECIMAL_SCALE_BYTES + 1));
 }
 
 /*
@@ -346,11 +350,11 @@ is_ordered_float(rc_bytes value)
 	/* Descending order changes only the sign of the decoded value. */
 	for (size_t i = 0; i < plain.len; i++)
 		bits[i] = value.data[1] & 0x80 ? value.data[i + 1] : (uint8_t) ~value.data[i + 1];
-	return is_plausible_float(plain) || (is_special_float(plain) && !isnan(magnitude_of(plain)));
+	return is_plausible_float(plain) || (is_special_float(plain) && !isnan(magnitude_as_float(plain)));
 }
 
 static bool
-classify_ordered(const rc_value_set *set, rc_value_class *found)
+classify_as_ordered_bytes(const rc_value_set *set, rc_value_class *found)
 {
 	static const struct
 	{
@@ -366,7 +370,7 @@ classify_ordered(const rc_value_set *set, rc_value_class *found)
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
 	{
-		if (set->width != kinds[i].width || !share_prefix(set, 1) ||
+		if (set->width != kinds[i].width || !all_values_share_prefix(set, 1) ||
 			(header != kinds[i].header && header + kinds[i].header != 0xFF))
 			continue;
 		if ((kinds[i].type == RC_VALUE_FLOAT || kinds[i].type == RC_VALUE_DOUBLE) &&
@@ -380,7 +384,7 @@ classify_ordered(const rc_value_set *set, rc_value_class *found)
 }
 
 static bool
-is_ordered(rc_bytes value)
+is_ordered_bytes_value(rc_bytes value)
 {
 	bool		descending;
 
@@ -403,42 +407,43 @@ candidate_types_hint(const rc_value_set *set)
 		case 16:
 			return "binary uuid?";
 		default:
-			return set->n > 1 && rc_values_all_match(set, is_ordered) ? "encoding ordered?" : NULL;
+			return set->n > 1 && rc_values_all_match(set, is_ordered_bytes_value) ? "encoding ordered?" : NULL;
 	}
 }
 
 static void
-classify_eight_bytes(const rc_value_set *set, rc_value_class *found)
+infer_type_of_8_byte_values(const rc_value_set *set, rc_value_class *found)
 {
-	if (are_decimals(set))
+	if (values_look_like_decimals(set))
 		found->doubt = "binary bigint or numeric?";
 	else if (set->name != RC_NAME_TIME && rc_values_all_match(set, is_integer_pair) &&
-			 scale_of(set->values[set->n / 2]) > 0)
+			 big_decimal_scale_of(set->values[set->n / 2]) > 0)
 		found->doubt = "binary bigint, or two integers?";
-	else if (are_floats(set))
+	else if (values_look_like_floats(set))
 		found->type = RC_VALUE_DOUBLE;
-	else if (are_integers(set))
-		rc_classify_int64_or_epoch_ms(set, integer_of, found);
+	else if (values_look_like_integers(set))
+		rc_classify_int64_or_epoch_ms(set, decode_as_integer, found);
 }
 
 void
 rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 {
-	if (classify_ordered(set, found))
+	if (classify_as_ordered_bytes(set, found))
 		return;
 	if (rc_values_all_match(set, is_zero))
 		found->type = RC_VALUE_UNKNOWN;
 	else if (rc_values_all_match(set, is_boolean))
 		found->type = RC_VALUE_BOOLEAN;
-	else if (set->width == 2 && are_integers(set))
+	else if (set->width == 2 && values_look_like_integers(set))
 		found->type = RC_VALUE_INT16;
 	else if (set->width == 4)
-		found->type = are_floats(set) ? RC_VALUE_FLOAT : are_integers(set) ? RC_VALUE_INT32 : RC_VALUE_UNKNOWN;
+		found->type = values_look_like_floats(set) ? RC_VALUE_FLOAT :
+			values_look_like_integers(set) ? RC_VALUE_INT32 : RC_VALUE_UNKNOWN;
 	else if (set->width == 8)
-		classify_eight_bytes(set, found);
-	else if (set->n >= MIN_VALUES_STRONG_TEST && rc_values_all_match(set, is_uuid) && !share_prefix(set, 7))
+		infer_type_of_8_byte_values(set, found);
+	else if (set->n >= MIN_VALUES_STRONG_TEST && rc_values_all_match(set, is_uuid) && !all_values_share_prefix(set, 7))
 		found->type = RC_VALUE_UUID;
-	else if (are_decimals(set))
+	else if (values_look_like_decimals(set))
 		found->type = RC_VALUE_DECIMAL;
 	if (found->type == RC_VALUE_UNKNOWN && found->doubt == NULL)
 		found->doubt = candidate_types_hint(set);

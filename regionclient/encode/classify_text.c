@@ -20,16 +20,16 @@
  * Minimum digits of fixed-width numbers that may be codes (such as postal codes), with leading zeros outside the
  * sample.
  */
-#define MIN_CODE_DIGITS	5
+#define MIN_DIGITS_OF_NUMERIC_CODE	5
 
 /* PostgreSQL keeps microseconds, and offsets of up to 15 hours. */
-#define MAX_FRACTION_DIGITS	6
-#define MAX_OFFSET_HOURS	15
+#define MAX_SECOND_FRACTION_DIGITS	6
+#define MAX_ZONE_OFFSET_HOURS		15
 
 /* ---- scanning: each function consumes what it matches ---- */
 
 static bool
-consume(rc_bytes *rest, const char *word)
+consume_literal(rc_bytes *rest, const char *word)
 {
 	size_t		len = strlen(word);
 
@@ -40,7 +40,7 @@ consume(rc_bytes *rest, const char *word)
 }
 
 static size_t
-consume_any(rc_bytes *rest, const char *characters)
+consume_characters_in_set(rc_bytes *rest, const char *characters)
 {
 	size_t		n = 0;
 
@@ -53,12 +53,12 @@ consume_any(rc_bytes *rest, const char *characters)
 static size_t
 consume_digits(rc_bytes *rest)
 {
-	return consume_any(rest, "0123456789");
+	return consume_characters_in_set(rest, "0123456789");
 }
 
 /* Consumes exactly `digits` digits and returns their value, or -1 if they are missing or exceed `greatest`. */
 static int
-consume_field(rc_bytes *rest, int digits, int greatest)
+consume_fixed_width_number(rc_bytes *rest, int digits, int greatest)
 {
 	int			number = 0;
 
@@ -72,13 +72,13 @@ consume_field(rc_bytes *rest, int digits, int greatest)
 }
 
 static bool
-is_word(rc_bytes value, const char *word)
+value_equals_word(rc_bytes value, const char *word)
 {
-	return consume(&value, word) && value.len == 0;
+	return consume_literal(&value, word) && value.len == 0;
 }
 
 static void
-set_class(rc_value_class *found, rc_value_type type, const char *format)
+set_type_and_format(rc_value_class *found, rc_value_type type, const char *format)
 {
 	found->type = type;
 	snprintf(found->format, sizeof(found->format), "%s", format);
@@ -92,17 +92,17 @@ consume_decimal(rc_bytes *rest)
 {
 	size_t		scale;
 
-	consume(rest, "-");
-	if (rest->len >= MAX_NUMBER_LENGTH || (!consume(rest, "0") && consume_digits(rest) == 0))
+	consume_literal(rest, "-");
+	if (rest->len >= MAX_NUMBER_LENGTH || (!consume_literal(rest, "0") && consume_digits(rest) == 0))
 		return -1;
-	if (!consume(rest, "."))
+	if (!consume_literal(rest, "."))
 		return 0;
 	scale = consume_digits(rest);
 	return scale > 0 ? (int) scale : -1;
 }
 
 static int
-scale_of(rc_bytes value)
+decimal_scale_of_text(rc_bytes value)
 {
 	return consume_decimal(&value);
 }
@@ -114,17 +114,17 @@ is_decimal(rc_bytes value)
 	rc_bytes	zero = value;
 
 	return consume_decimal(&value) >= 0 && value.len == 0 &&
-		!(consume(&zero, "-") && consume_any(&zero, "0.") > 0 && zero.len == 0);
+		!(consume_literal(&zero, "-") && consume_characters_in_set(&zero, "0.") > 0 && zero.len == 0);
 }
 
 static bool
 has_fraction(rc_bytes value)
 {
-	return scale_of(value) > 0;
+	return decimal_scale_of_text(value) > 0;
 }
 
 static int64_t
-integer_of(rc_bytes value)
+parse_integer_text(rc_bytes value)
 {
 	char		text[MAX_NUMBER_LENGTH + 1] = "";
 
@@ -133,12 +133,12 @@ integer_of(rc_bytes value)
 }
 
 static bool
-is_long(rc_bytes value)
+is_int64_text(rc_bytes value)
 {
 	if (!is_decimal(value) || has_fraction(value))
 		return false;
 	errno = 0;
-	(void) integer_of(value);
+	(void) parse_integer_text(value);
 	return errno == 0;
 }
 
@@ -151,13 +151,14 @@ is_java_double(rc_bytes value)
 	rc_bytes	rest = value;
 	int			digits = 0;
 
-	if (is_word(value, "NaN") || is_word(value, "Infinity") || is_word(value, "-Infinity"))
+	if (value_equals_word(value, "NaN") || value_equals_word(value, "Infinity") ||
+		value_equals_word(value, "-Infinity"))
 		return true;
 	if (consume_decimal(&rest) <= 0)
 		return false;
 	for (const uint8_t *c = value.data; c < rest.data; c++)
 		digits += *c >= (digits > 0 ? '0' : '1');
-	if ((consume(&rest, "E") && consume_decimal(&rest) != 0) || rest.len > 0 || digits > DBL_DIG + 2)
+	if ((consume_literal(&rest, "E") && consume_decimal(&rest) != 0) || rest.len > 0 || digits > DBL_DIG + 2)
 		return false;
 	memcpy(text, value.data, value.len);
 	errno = 0;
@@ -165,9 +166,12 @@ is_java_double(rc_bytes value)
 	return errno == 0 && strtold(again, NULL) == strtold(text, NULL);
 }
 
-/* Versions have both 1.9 and 1.10, whereas numbers have one scale or no trailing zeros. */
+/*
+ * Tests whether decimal values may be version numbers: those have both 1.9 and 1.10, whereas real numbers have one
+ * scale or no trailing zeros.
+ */
 static bool
-may_be_versions(const rc_value_set *set)
+may_be_version_numbers(const rc_value_set *set)
 {
 	bool		scales_differ = false;
 	bool		has_trailing_zero = false;
@@ -176,31 +180,31 @@ may_be_versions(const rc_value_set *set)
 	{
 		if (value->data[0] == '-')
 			return false;
-		scales_differ |= scale_of(*value) == 1;
-		has_trailing_zero |= scale_of(*value) > 1 && value->data[value->len - 1] == '0';
+		scales_differ |= decimal_scale_of_text(*value) == 1;
+		has_trailing_zero |= decimal_scale_of_text(*value) > 1 && value->data[value->len - 1] == '0';
 	}
 	return scales_differ && has_trailing_zero;
 }
 
 static void
-classify_numbers(const rc_value_set *set, rc_value_class *found)
+infer_number_type_from_text(const rc_value_set *set, rc_value_class *found)
 {
-	bool		fills_width = set->width >= MIN_CODE_DIGITS && set->values[0].data[0] == '1' &&
+	bool		fills_width = set->width >= MIN_DIGITS_OF_NUMERIC_CODE && set->values[0].data[0] == '1' &&
 		set->values[set->n - 1].data[0] == '9';
-	bool		are_longs = rc_values_all_match(set, is_long);
+	bool		are_longs = rc_values_all_match(set, is_int64_text);
 
 	if (set->name == RC_NAME_CODE ||
 		(are_longs ? fills_width && set->name != RC_NAME_NUMBER : rc_values_count_matching(set, has_fraction) == 0))
 		found->doubt = "codes or numbers?";
 	else if (are_longs)
 	{
-		rc_classify_int64_or_epoch_ms(set, integer_of, found);
-		set_class(found, found->type, found->is_epoch ? "epoch_milliseconds" : "canonical");
+		rc_classify_int64_or_epoch_ms(set, parse_integer_text, found);
+		set_type_and_format(found, found->type, found->is_epoch ? "epoch_milliseconds" : "canonical");
 	}
-	else if (may_be_versions(set))
+	else if (may_be_version_numbers(set))
 		found->doubt = "versions or numbers?";
 	else
-		set_class(found, RC_VALUE_DECIMAL, "");
+		set_type_and_format(found, RC_VALUE_DECIMAL, "");
 }
 
 /* ---- times ---- */
@@ -209,12 +213,12 @@ static bool
 consume_date(rc_bytes *rest, const char *separator)
 {
 	static const int days[] = {31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31};
-	int			year = consume_field(rest, 4, 9999);
-	int			month = consume(rest, separator) ? consume_field(rest, 2, 12) : -1;
+	int			year = consume_fixed_width_number(rest, 4, 9999);
+	int			month = consume_literal(rest, separator) ? consume_fixed_width_number(rest, 2, 12) : -1;
 	bool		is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
 
-	return year > 0 && month > 0 && consume(rest, separator) &&
-		consume_field(rest, 2, days[month - 1] + (month == 2 && is_leap)) > 0;
+	return year > 0 && month > 0 && consume_literal(rest, separator) &&
+		consume_fixed_width_number(rest, 2, days[month - 1] + (month == 2 && is_leap)) > 0;
 }
 
 static bool
@@ -228,21 +232,22 @@ is_compact_date(rc_bytes value)
 {
 	rc_bytes	century = value;
 
-	return (consume(&century, "19") || consume(&century, "20")) && consume_date(&value, "") && value.len == 0;
+	return (consume_literal(&century, "19") || consume_literal(&century, "20")) && consume_date(&value, "") &&
+		value.len == 0;
 }
 
 /* Consumes a time zone offset, after its sign. */
 static bool
-consume_offset(rc_bytes *rest)
+consume_time_zone_offset(rc_bytes *rest)
 {
-	if (consume_field(rest, 2, MAX_OFFSET_HOURS) < 0)
+	if (consume_fixed_width_number(rest, 2, MAX_ZONE_OFFSET_HOURS) < 0)
 		return false;
-	return (!consume(rest, ":") && rest->len == 0) || consume_field(rest, 2, 59) >= 0;
+	return (!consume_literal(rest, ":") && rest->len == 0) || consume_fixed_width_number(rest, 2, 59) >= 0;
 }
 
 /* Classifies one time of ISO 8601.  Java omits seconds that are zero. */
 static rc_value_class
-class_of_time(rc_bytes rest)
+classify_iso8601_timestamp(rc_bytes rest)
 {
 	rc_value_class found = {.form = RC_FORM_TEXT};
 	bool		has_t;
@@ -253,19 +258,20 @@ class_of_time(rc_bytes rest)
 
 	if (!consume_date(&rest, "-"))
 		return found;
-	has_t = consume(&rest, "T");
-	if (!(has_t || consume(&rest, " ")) || consume_field(&rest, 2, 23) < 0 || !consume(&rest, ":") ||
-		consume_field(&rest, 2, 59) < 0)
+	has_t = consume_literal(&rest, "T");
+	if (!(has_t || consume_literal(&rest, " ")) || consume_fixed_width_number(&rest, 2, 23) < 0 ||
+		!consume_literal(&rest, ":") || consume_fixed_width_number(&rest, 2, 59) < 0)
 		return found;
-	has_seconds = consume(&rest, ":");
+	has_seconds = consume_literal(&rest, ":");
 	if (has_seconds &&
-		(consume_field(&rest, 2, 59) < 0 || (consume(&rest, ".") && (digits = consume_digits(&rest)) == 0)))
+		(consume_fixed_width_number(&rest, 2, 59) < 0 ||
+		 (consume_literal(&rest, ".") && (digits = consume_digits(&rest)) == 0)))
 		return found;
-	has_z = consume(&rest, "Z");
-	has_offset = !has_z && (consume(&rest, "+") || consume(&rest, "-"));
-	if ((has_offset && !consume_offset(&rest)) || rest.len > 0)
+	has_z = consume_literal(&rest, "Z");
+	has_offset = !has_z && (consume_literal(&rest, "+") || consume_literal(&rest, "-"));
+	if ((has_offset && !consume_time_zone_offset(&rest)) || rest.len > 0)
 		return found;
-	if (digits > MAX_FRACTION_DIGITS)
+	if (digits > MAX_SECOND_FRACTION_DIGITS)
 		return (rc_value_class) {.form = RC_FORM_TEXT,.doubt = "times with nanoseconds?"};
 	found.type = has_z || has_offset ? RC_VALUE_INSTANT : RC_VALUE_LOCAL_TIME;
 	if (!has_offset && digits % 3 == 0)
@@ -276,7 +282,7 @@ class_of_time(rc_bytes rest)
 
 /* Tests for PostgreSQL's and Hive's timestamp format: with a space, and no trailing zeros in the fraction. */
 static bool
-is_canonical_time(rc_bytes value)
+is_sql_style_timestamp(rc_bytes value)
 {
 	size_t		whole = strlen("2000-01-01 00:00:00");
 
@@ -285,20 +291,21 @@ is_canonical_time(rc_bytes value)
 }
 
 static void
-classify_times(const rc_value_set *set, rc_value_class *found)
+infer_timestamp_type_from_text(const rc_value_set *set, rc_value_class *found)
 {
-	*found = class_of_time(set->values[0]);
+	*found = classify_iso8601_timestamp(set->values[0]);
 	for (size_t i = 1; i < set->n && found->type != RC_VALUE_UNKNOWN; i++)
 	{
-		rc_value_class other = class_of_time(set->values[i]);
+		rc_value_class other = classify_iso8601_timestamp(set->values[i]);
 
 		if (other.type != found->type)
 			*found = (rc_value_class) {.form = RC_FORM_TEXT,.doubt = other.doubt};
 		else if (strcmp(other.format, found->format) != 0)
 			found->format[0] = '\0';
 	}
-	if (found->type == RC_VALUE_LOCAL_TIME && found->format[0] == '\0' && rc_values_all_match(set, is_canonical_time))
-		set_class(found, RC_VALUE_LOCAL_TIME, "canonical");
+	if (found->type == RC_VALUE_LOCAL_TIME && found->format[0] == '\0' &&
+		rc_values_all_match(set, is_sql_style_timestamp))
+		set_type_and_format(found, RC_VALUE_LOCAL_TIME, "canonical");
 }
 
 /* ---- others ---- */
@@ -306,7 +313,7 @@ classify_times(const rc_value_set *set, rc_value_class *found)
 static bool
 is_boolean(rc_bytes value)
 {
-	return is_word(value, "true") || is_word(value, "false");
+	return value_equals_word(value, "true") || value_equals_word(value, "false");
 }
 
 static bool
@@ -315,35 +322,36 @@ is_uuid(rc_bytes value)
 	static const size_t groups[] = {8, 4, 4, 4, 12};
 
 	for (size_t i = 0; i < sizeof(groups) / sizeof(*groups); i++)
-		if ((i > 0 && !consume(&value, "-")) || consume_any(&value, "0123456789abcdef") != groups[i])
+		if ((i > 0 && !consume_literal(&value, "-")) ||
+			consume_characters_in_set(&value, "0123456789abcdef") != groups[i])
 			return false;
 	return value.len == 0;
 }
 
 static bool
-has_brackets(rc_bytes value)
+starts_with_json_bracket(rc_bytes value)
 {
-	consume_any(&value, " \t\r\n");
-	return consume(&value, "{") || consume(&value, "[");
+	consume_characters_in_set(&value, " \t\r\n");
+	return consume_literal(&value, "{") || consume_literal(&value, "[");
 }
 
 void
 rc_classify_text(const rc_value_set *set, rc_value_class *found)
 {
 	if (rc_values_all_match(set, is_boolean))
-		set_class(found, RC_VALUE_BOOLEAN, "canonical");
+		set_type_and_format(found, RC_VALUE_BOOLEAN, "canonical");
 	else if (rc_values_all_match(set, is_uuid))
-		set_class(found, RC_VALUE_UUID, "canonical");
-	else if (rc_values_all_match(set, has_brackets))
-		set_class(found, RC_VALUE_JSON, "");
+		set_type_and_format(found, RC_VALUE_UUID, "canonical");
+	else if (rc_values_all_match(set, starts_with_json_bracket))
+		set_type_and_format(found, RC_VALUE_JSON, "");
 	else if (rc_values_all_match(set, is_date))
-		set_class(found, RC_VALUE_DATE, "YYYY-MM-DD");
+		set_type_and_format(found, RC_VALUE_DATE, "YYYY-MM-DD");
 	else if (set->name == RC_NAME_TIME && rc_values_all_match(set, is_compact_date))
-		set_class(found, RC_VALUE_DATE, "YYYYMMDD");
+		set_type_and_format(found, RC_VALUE_DATE, "YYYYMMDD");
 	else if (rc_values_all_match(set, is_decimal))
-		classify_numbers(set, found);
+		infer_number_type_from_text(set, found);
 	else if (rc_values_all_match(set, is_java_double) && rc_values_count_matching(set, has_fraction) > 0)
-		set_class(found, RC_VALUE_DOUBLE, "");
+		set_type_and_format(found, RC_VALUE_DOUBLE, "");
 	else
-		classify_times(set, found);
+		infer_timestamp_type_from_text(set, found);
 }

@@ -15,16 +15,16 @@
 #include <zstd.h>
 
 /* Maximum input and output bytes of one step, so that the host can check for interrupts. */
-#define STEP_SIZE		((size_t) 128 * 1024)
+#define MAX_BYTES_PER_STEP	((size_t) 128 * 1024)
 
 /* Added to zlib's windowBits to select the gzip format. */
-#define GZIP_HEADER		16
+#define ZLIB_GZIP_WINDOW_BITS_FLAG	16
 
 /* xz's highest preset needs 65 MB.  zstd's library has the same limit by default. */
 #define XZ_MEMORY_LIMIT	((uint64_t) 128 * 1024 * 1024)
 
 /* Bytes of a length in Hadoop's Snappy format: a block is its uncompressed length, then length-prefixed chunks. */
-#define LENGTH_SIZE		4
+#define SNAPPY_LENGTH_PREFIX_BYTES	4
 
 struct rc_decompressor
 {
@@ -47,7 +47,7 @@ struct rc_decompressor
 };
 
 static rc_status
-damaged(const char *reason, rc_error *err)
+damaged_input_error(const char *reason, rc_error *err)
 {
 	return rc_error_set(err, RC_FILE_DAMAGED, "%s", reason);
 }
@@ -55,7 +55,7 @@ damaged(const char *reason, rc_error *err)
 /* ----- the libraries' memory ----- */
 
 static void *
-allocate(void *opaque, size_t count, size_t size)
+allocate_from_host(void *opaque, size_t count, size_t size)
 {
 	const rc_host *host = opaque;
 
@@ -65,17 +65,17 @@ allocate(void *opaque, size_t count, size_t size)
 static void *
 allocate_for_zlib(void *opaque, uInt count, uInt size)
 {
-	return allocate(opaque, count, size);
+	return allocate_from_host(opaque, count, size);
 }
 
 static void *
 allocate_for_bzip2(void *opaque, int count, int size)
 {
-	return allocate(opaque, (size_t) count, (size_t) size);
+	return allocate_from_host(opaque, (size_t) count, (size_t) size);
 }
 
 static void
-release(void *opaque, void *memory)
+free_to_host(void *opaque, void *memory)
 {
 	const rc_host *host = opaque;
 
@@ -86,23 +86,24 @@ release(void *opaque, void *memory)
 /* ----- the steps ----- */
 
 static rc_status
-step_zlib(rc_decompressor *d, rc_bytes *input, rc_error *err)
+decompress_zlib_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 {
 	z_stream   *z = &d->zlib;
 	int			result;
 
 	if (z->state == NULL &&
-		inflateInit2(z, MAX_WBITS + (d->compression == RC_COMPRESSION_GZIP ? GZIP_HEADER : 0)) != Z_OK)
+		inflateInit2(z, MAX_WBITS + (d->compression == RC_COMPRESSION_GZIP ? ZLIB_GZIP_WINDOW_BITS_FLAG : 0)) != Z_OK)
 		return rc_no_memory(err);
 	z->next_in = (Bytef *) input->data;
 	z->avail_in = (uInt) input->len;
 	z->next_out = d->plain.data;
-	z->avail_out = STEP_SIZE;
+	z->avail_out = MAX_BYTES_PER_STEP;
 	result = inflate(z, Z_NO_FLUSH);
 	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
-		return result == Z_MEM_ERROR ? rc_no_memory(err) : damaged(z->msg != NULL ? z->msg : zError(result), err);
+		return result == Z_MEM_ERROR ? rc_no_memory(err) :
+			damaged_input_error(z->msg != NULL ? z->msg : zError(result), err);
 	*input = rc_bytes_after(*input, input->len - z->avail_in);
-	d->plain.len = STEP_SIZE - z->avail_out;
+	d->plain.len = MAX_BYTES_PER_STEP - z->avail_out;
 	d->between_streams = result == Z_STREAM_END;
 	if (d->between_streams)
 		inflateReset(z);
@@ -110,17 +111,17 @@ step_zlib(rc_decompressor *d, rc_bytes *input, rc_error *err)
 }
 
 static rc_status
-step_zstd(rc_decompressor *d, rc_bytes *input, rc_error *err)
+decompress_zstd_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 {
 	ZSTD_inBuffer in = {input->data, input->len, 0};
-	ZSTD_outBuffer out = {d->plain.data, STEP_SIZE, 0};
+	ZSTD_outBuffer out = {d->plain.data, MAX_BYTES_PER_STEP, 0};
 	size_t		result;
 
 	if (d->zstd == NULL && (d->zstd = ZSTD_createDStream()) == NULL)
 		return rc_no_memory(err);
 	result = ZSTD_decompressStream(d->zstd, &out, &in);
 	if (ZSTD_isError(result))
-		return damaged(ZSTD_getErrorName(result), err);
+		return damaged_input_error(ZSTD_getErrorName(result), err);
 	*input = rc_bytes_after(*input, in.pos);
 	d->plain.len = out.pos;
 	d->between_streams = result == 0;
@@ -128,7 +129,7 @@ step_zstd(rc_decompressor *d, rc_bytes *input, rc_error *err)
 }
 
 static rc_status
-step_bzip2(rc_decompressor *d, rc_bytes *input, rc_error *err)
+decompress_bzip2_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 {
 	bz_stream  *bz = &d->bzip2;
 	int			result;
@@ -138,12 +139,12 @@ step_bzip2(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	bz->next_in = (char *) input->data;
 	bz->avail_in = (unsigned) input->len;
 	bz->next_out = (char *) d->plain.data;
-	bz->avail_out = STEP_SIZE;
+	bz->avail_out = MAX_BYTES_PER_STEP;
 	result = BZ2_bzDecompress(bz);
 	if (result != BZ_OK && result != BZ_STREAM_END)
-		return result == BZ_MEM_ERROR ? rc_no_memory(err) : damaged("invalid data or checksum", err);
+		return result == BZ_MEM_ERROR ? rc_no_memory(err) : damaged_input_error("invalid data or checksum", err);
 	*input = rc_bytes_after(*input, input->len - bz->avail_in);
-	d->plain.len = STEP_SIZE - bz->avail_out;
+	d->plain.len = MAX_BYTES_PER_STEP - bz->avail_out;
 	d->between_streams = result == BZ_STREAM_END;
 	if (d->between_streams)
 		BZ2_bzDecompressEnd(bz);
@@ -151,7 +152,7 @@ step_bzip2(rc_decompressor *d, rc_bytes *input, rc_error *err)
 }
 
 static rc_status
-step_xz(rc_decompressor *d, rc_bytes *input, rc_error *err)
+decompress_xz_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 {
 	lzma_stream *xz = &d->xz;
 	lzma_ret	result;
@@ -161,34 +162,35 @@ step_xz(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	xz->next_in = input->data;
 	xz->avail_in = input->len;
 	xz->next_out = d->plain.data;
-	xz->avail_out = STEP_SIZE;
+	xz->avail_out = MAX_BYTES_PER_STEP;
 	result = lzma_code(xz, LZMA_RUN);
 	if (result == LZMA_MEM_ERROR)
 		return rc_no_memory(err);
 	if (result != LZMA_OK && result != LZMA_STREAM_END && result != LZMA_BUF_ERROR)
-		return damaged(result == LZMA_MEMLIMIT_ERROR ? "the dictionary is too large" : "invalid data or checksum", err);
+		return damaged_input_error(result == LZMA_MEMLIMIT_ERROR ? "the dictionary is too large" :
+								   "invalid data or checksum", err);
 	*input = rc_bytes_after(*input, input->len - xz->avail_in);
-	d->plain.len = STEP_SIZE - xz->avail_out;
+	d->plain.len = MAX_BYTES_PER_STEP - xz->avail_out;
 	d->between_streams = result == LZMA_STREAM_END;
 	return RC_OK;
 }
 
 static rc_status
-chunk_too_large(const rc_decompressor *d, rc_error *err)
+chunk_too_large_error(const rc_decompressor *d, rc_error *err)
 {
 	return rc_error_set(err, RC_FILE_TOO_LARGE, "a chunk has more than %zu bytes", d->limit);
 }
 
 static rc_status
-handle_snappy_length(rc_decompressor *d, size_t length, rc_error *err)
+set_snappy_block_or_chunk_size(rc_decompressor *d, size_t length, rc_error *err)
 {
 	if (d->block_left == 0)
 		d->block_left = length;
 	else if (length == 0 || length > snappy_max_compressed_length(d->block_left))
-		return damaged("invalid length of a chunk", err);
+		return damaged_input_error("invalid length of a chunk", err);
 	else
 		d->chunk_size = length;
-	return d->chunk_size > d->limit ? chunk_too_large(d, err) : RC_OK;
+	return d->chunk_size > d->limit ? chunk_too_large_error(d, err) : RC_OK;
 }
 
 static rc_status
@@ -198,13 +200,13 @@ decompress_snappy_chunk(rc_decompressor *d, rc_error *err)
 	size_t		len;
 
 	if (snappy_uncompressed_length(chunk, d->chunk_size, &len) != SNAPPY_OK || len > d->block_left)
-		return damaged("a chunk does not fit its block", err);
+		return damaged_input_error("a chunk does not fit its block", err);
 	if (len > d->limit)
-		return chunk_too_large(d, err);
+		return chunk_too_large_error(d, err);
 	if (rc_buf_reserve(&d->plain, len) == NULL)
 		return rc_no_memory(err);
 	if (snappy_uncompress(chunk, d->chunk_size, (char *) d->plain.data, &len) != SNAPPY_OK)
-		return damaged("invalid data", err);
+		return damaged_input_error("invalid data", err);
 	d->plain.len = len;
 	d->block_left -= len;
 	d->chunk_size = 0;
@@ -212,9 +214,9 @@ decompress_snappy_chunk(rc_decompressor *d, rc_error *err)
 }
 
 static rc_status
-step_snappy(rc_decompressor *d, rc_bytes *input, rc_error *err)
+decompress_snappy_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 {
-	size_t		missing = (d->chunk_size > 0 ? d->chunk_size : LENGTH_SIZE) - d->partial_input.len;
+	size_t		missing = (d->chunk_size > 0 ? d->chunk_size : SNAPPY_LENGTH_PREFIX_BYTES) - d->partial_input.len;
 	size_t		taken = rc_min(missing, input->len);
 	rc_status	status;
 
@@ -226,7 +228,7 @@ step_snappy(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	if (taken < missing)
 		return RC_OK;
 	status = d->chunk_size > 0 ? decompress_snappy_chunk(d, err) :
-		handle_snappy_length(d, rc_load_u32(d->partial_input.data), err);
+		set_snappy_block_or_chunk_size(d, rc_load_u32(d->partial_input.data), err);
 	d->partial_input.len = 0;
 	d->between_streams = d->block_left == 0;
 	return status;
@@ -240,12 +242,12 @@ static const struct
 	rc_status	(*step) (rc_decompressor *d, rc_bytes *input, rc_error *err);
 	bool		padded;			/* Zeros may follow a stream. */
 }			formats[] = {
-	[RC_COMPRESSION_GZIP] = {"gzip", step_zlib, true},
-	[RC_COMPRESSION_DEFLATE] = {"deflate", step_zlib, false},
-	[RC_COMPRESSION_ZSTD] = {"zstd", step_zstd, false},
-	[RC_COMPRESSION_BZIP2] = {"bzip2", step_bzip2, false},
-	[RC_COMPRESSION_XZ] = {"xz", step_xz, true},
-	[RC_COMPRESSION_SNAPPY] = {"snappy", step_snappy, false}
+	[RC_COMPRESSION_GZIP] = {"gzip", decompress_zlib_step, true},
+	[RC_COMPRESSION_DEFLATE] = {"deflate", decompress_zlib_step, false},
+	[RC_COMPRESSION_ZSTD] = {"zstd", decompress_zstd_step, false},
+	[RC_COMPRESSION_BZIP2] = {"bzip2", decompress_bzip2_step, false},
+	[RC_COMPRESSION_XZ] = {"xz", decompress_xz_step, true},
+	[RC_COMPRESSION_SNAPPY] = {"snappy", decompress_snappy_step, false}
 };
 
 const char *
@@ -263,9 +265,9 @@ rc_decompressor_open(const rc_host *host, rc_compression compression, size_t lim
 		return NULL;
 	*d = (rc_decompressor) {
 		.host = *host,.compression = compression,.limit = limit,.plain.host = &d->host,.partial_input.host = &d->host,
-		.zlib = {.zalloc = allocate_for_zlib,.zfree = release,.opaque = &d->host},
-		.bzip2 = {.bzalloc = allocate_for_bzip2,.bzfree = release,.opaque = &d->host},
-		.xz.allocator = &d->xz_allocator,.xz_allocator = {allocate, release, &d->host}
+		.zlib = {.zalloc = allocate_for_zlib,.zfree = free_to_host,.opaque = &d->host},
+		.bzip2 = {.bzalloc = allocate_for_bzip2,.bzfree = free_to_host,.opaque = &d->host},
+		.xz.allocator = &d->xz_allocator,.xz_allocator = {allocate_from_host, free_to_host, &d->host}
 	};
 	return d;
 }
@@ -282,18 +284,18 @@ rc_decompressor_close(rc_decompressor *d)
 	lzma_end(&d->xz);
 	rc_buf_free(&d->plain);
 	rc_buf_free(&d->partial_input);
-	release(&d->host, d);
+	free_to_host(&d->host, d);
 }
 
 rc_status
 rc_decompressor_step(rc_decompressor *d, rc_bytes *input, rc_bytes *plain, rc_error *err)
 {
-	size_t		offered = rc_min(input->len, STEP_SIZE);
+	size_t		offered = rc_min(input->len, MAX_BYTES_PER_STEP);
 	rc_bytes	front = rc_bytes_of(input->data, offered);
 	rc_status	status = RC_OK;
 
 	d->plain.len = 0;
-	if (rc_buf_reserve(&d->plain, STEP_SIZE) == NULL)
+	if (rc_buf_reserve(&d->plain, MAX_BYTES_PER_STEP) == NULL)
 		return rc_no_memory(err);
 	while (d->between_streams && formats[d->compression].padded && front.len > 0 && front.data[0] == 0)
 		front = rc_bytes_after(front, 1);
