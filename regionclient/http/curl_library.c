@@ -27,9 +27,9 @@
 #define DEFAULT_PROXY_PORT	80
 
 /* Maximum bytes read from a socket at a time. */
-#define RECEIVE_SIZE		(256 * 1024)
+#define RECEIVE_BUFFER_BYTES	(256 * 1024)
 
-/* Maximum polls of the sockets in one call of drive, so that a fast server cannot keep it running. */
+/* Maximum polls of the sockets in one call of run_curl_transfers, so that a fast server cannot keep it running. */
 #define MAX_POLL_ROUNDS		8
 #define MAX_EVENTS_PER_POLL	32
 
@@ -83,7 +83,7 @@ watch_socket(CURL *easy, curl_socket_t fd, int what, void *arg, void *of_socket)
 }
 
 static int
-set_timer(CURLM *multi, long ms, void *arg)
+on_curl_timer_change(CURLM *multi, long ms, void *arg)
 {
 	rc_http    *http = arg;
 
@@ -113,7 +113,7 @@ on_body(char *data, size_t size, size_t n, void *arg)
 }
 
 static size_t
-on_upload(char *to, size_t size, size_t n, void *arg)
+supply_upload_bytes(char *to, size_t size, size_t n, void *arg)
 {
 	const rc_http_call *call = arg;
 	size_t		len = size * n;
@@ -124,7 +124,7 @@ on_upload(char *to, size_t size, size_t n, void *arg)
 /* ----- calls ----- */
 
 static bool
-append(struct curl_slist **list, const char *line)
+append_to_curl_list(struct curl_slist **list, const char *line)
 {
 	struct curl_slist *longer = curl_slist_append(*list, line);
 
@@ -134,14 +134,14 @@ append(struct curl_slist **list, const char *line)
 }
 
 static bool
-make_lists(rc_http_call *call, const rc_http_request *request)
+build_header_and_address_lists(rc_http_call *call, const rc_http_request *request)
 {
 	/* An empty "Expect:" removes the header that makes an upload wait for "100 Continue". */
-	bool		good = append(&call->headers, "Expect:") &&
-		(request->addresses == NULL || append(&call->addresses, request->addresses));
+	bool		good = append_to_curl_list(&call->headers, "Expect:") &&
+		(request->addresses == NULL || append_to_curl_list(&call->addresses, request->addresses));
 
 	for (size_t at = 0; at < request->headers.len && good; at += strlen((const char *) request->headers.data + at) + 1)
-		good = append(&call->headers, (const char *) request->headers.data + at);
+		good = append_to_curl_list(&call->headers, (const char *) request->headers.data + at);
 	return good;
 }
 
@@ -171,7 +171,7 @@ set_string_options(rc_http_call *call, const rc_http_request *request)
 }
 
 static void
-set_other_options(rc_http_call *call, const rc_http_request *request)
+set_non_string_options(rc_http_call *call, const rc_http_request *request)
 {
 	CURL	   *easy = call->easy;
 
@@ -191,11 +191,11 @@ set_other_options(rc_http_call *call, const rc_http_request *request)
 	curl_easy_setopt(easy, CURLOPT_HEADERDATA, call);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, call);
-	curl_easy_setopt(easy, CURLOPT_READFUNCTION, on_upload);
+	curl_easy_setopt(easy, CURLOPT_READFUNCTION, supply_upload_bytes);
 	curl_easy_setopt(easy, CURLOPT_READDATA, call);
 	if (request->expected > CURL_MAX_WRITE_SIZE)
 		curl_easy_setopt(easy, CURLOPT_BUFFERSIZE,
-						 (long) (request->expected < RECEIVE_SIZE ? request->expected : RECEIVE_SIZE));
+						 (long) (request->expected < RECEIVE_BUFFER_BYTES ? request->expected : RECEIVE_BUFFER_BYTES));
 	if (request->has_body)
 	{
 		curl_easy_setopt(easy, CURLOPT_UPLOAD, 1L);
@@ -204,7 +204,7 @@ set_other_options(rc_http_call *call, const rc_http_request *request)
 }
 
 static void
-end_call(rc_http *http, rc_http_call *call)
+end_http_call(rc_http *http, rc_http_call *call)
 {
 	if (call->easy != NULL)
 	{
@@ -218,7 +218,7 @@ end_call(rc_http *http, rc_http_call *call)
 }
 
 static rc_status
-begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, rc_error *err)
+begin_http_call(rc_http *http, const rc_http_request *request, rc_http_call **call, rc_error *err)
 {
 	rc_http_call *new = rc_client_alloc(http->client, sizeof(rc_http_call));
 
@@ -230,21 +230,21 @@ begin_call(rc_http *http, const rc_http_request *request, rc_http_call **call, r
 		return rc_error_set(err, RC_NO_DESCRIPTORS, "too many open files");
 	}
 	*new = (rc_http_call) {.http = http,.easy = curl_easy_init(),.callbacks = request->callbacks,.ctx = request->ctx};
-	if (new->easy != NULL && make_lists(new, request) && set_string_options(new, request))
+	if (new->easy != NULL && build_header_and_address_lists(new, request) && set_string_options(new, request))
 	{
-		set_other_options(new, request);
+		set_non_string_options(new, request);
 		if (curl_multi_add_handle(http->multi, new->easy) == CURLM_OK)
 		{
 			*call = new;
 			return RC_OK;
 		}
 	}
-	end_call(http, new);
+	end_http_call(http, new);
 	return rc_no_memory(err);
 }
 
 static rc_status
-status_of(CURLcode code)
+status_of_curl_code(CURLcode code)
 {
 	switch (code)
 	{
@@ -272,7 +272,7 @@ status_of(CURLcode code)
 }
 
 static void
-report_finished(rc_http *http)
+report_finished_requests(rc_http *http)
 {
 	const CURLMsg *message;
 	int			left;
@@ -285,13 +285,13 @@ report_finished(rc_http *http)
 
 		curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &private);
 		call = (rc_http_call *) private;
-		call->callbacks->done(call->ctx, status_of(code),
+		call->callbacks->done(call->ctx, status_of_curl_code(code),
 							  call->reason[0] != '\0' ? call->reason : curl_easy_strerror(code));
 	}
 }
 
 static void
-drive(rc_http *http)
+run_curl_transfers(rc_http *http)
 {
 	struct epoll_event events[MAX_EVENTS_PER_POLL];
 	int			running;
@@ -308,18 +308,18 @@ drive(rc_http *http)
 		for (int i = 0; i < n; i++)
 			curl_multi_socket_action(http->multi, events[i].data.fd, 0, &running);
 	}
-	report_finished(http);
+	report_finished_requests(http);
 }
 
 static int64_t
-next_tick(const rc_http *http)
+next_curl_timer_time(const rc_http *http)
 {
 	return http->timer;
 }
 
 /* ----- the connections ----- */
 
-/* Event callback that does nothing, because the client's tick calls drive after every wait. */
+/* Event callback that does nothing, because the client calls run_curl_transfers after every wait anyway. */
 static void
 ignore_events(rc_source *source, uint32_t events)
 {
@@ -363,11 +363,13 @@ open_http(rc_client *client, const rc_storage_config *config, rc_http **http, rc
 	}
 	curl_multi_setopt(new->multi, CURLMOPT_SOCKETFUNCTION, watch_socket);
 	curl_multi_setopt(new->multi, CURLMOPT_SOCKETDATA, new);
-	curl_multi_setopt(new->multi, CURLMOPT_TIMERFUNCTION, set_timer);
+	curl_multi_setopt(new->multi, CURLMOPT_TIMERFUNCTION, on_curl_timer_change);
 	curl_multi_setopt(new->multi, CURLMOPT_TIMERDATA, new);
 	curl_multi_setopt(new->multi, CURLMOPT_MAXCONNECTS, (long) MAX_IDLE_CONNECTIONS);
 	*http = new;
 	return RC_OK;
 }
 
-const rc_http_library rc_http_curl = {open_http, close_http, begin_call, end_call, drive, next_tick};
+const rc_http_library rc_http_curl = {
+	open_http, close_http, begin_http_call, end_http_call, run_curl_transfers, next_curl_timer_time
+};
