@@ -20,17 +20,17 @@ typedef struct rc_call rc_call;
 struct rc_call
 {
 	rc_client  *client;
-	rc_link    *link;			/* NULL once done */
+	rc_link    *link;			/* the connection that carries the call; NULL once the call is done */
 	rc_call    *next;
 	rc_call   **prev;			/* the pointer that points to this call */
 	uint32_t	id;
 	uint64_t	ends;			/* stream position after the request's last byte (outbox.h) */
-	bool		once;			/* as in rc_request */
-	const char *method;			/* as in rc_request */
+	bool		once;			/* copy of rc_request.once */
+	const char *method;			/* name of the RPC method */
 	rc_wait_kind kind;
 	rc_bytes	region;
 	rc_server_name server;
-	size_t		request_size;	/* bytes */
+	size_t		request_size;	/* size of the request in bytes */
 	int64_t		sent;
 	int64_t		expires;
 	int64_t		deadline;		/* replaces `expires` while the connection awaits a descriptor */
@@ -119,7 +119,10 @@ extern void rc_link_blame(rc_client *client, const char *host, uint16_t port, rc
 /* Closes the connection to a service that will not be needed soon, unless it has calls. */
 extern void rc_link_close_if_idle(rc_client *client, const rc_server_name *server, const char *service);
 
-/* For client.c: list traversal, timeouts, and cleanup. */
+/*
+ * Functions for the client's event loop (client.c), which walk the list of connections, enforce their timeouts and free
+ * them.
+ */
 extern rc_link *rc_link_after(const rc_link *link);
 extern void rc_link_tick(rc_link *link, int64_t now);
 extern int64_t rc_link_next_tick(const rc_link *link);

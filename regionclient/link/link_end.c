@@ -13,7 +13,7 @@
 #include "trouble.h"
 
 /* After this number of consecutive connections closed without a response, the server is taken to refuse them. */
-#define MAX_EARLY_ENDS	3
+#define MAX_CLOSES_WITHOUT_RESPONSE	3
 
 /* Minimum silence before a call that ends without a response makes its server suspect (rc_server_doubt). */
 #define SUSPECT_SILENCE_MS			100
@@ -24,7 +24,7 @@
  * have moved.
  */
 static void
-doubt_server_if_silent(rc_link *link, const rc_call *call)
+mark_server_suspect_if_silent(rc_link *link, const rc_call *call)
 {
 	int64_t		since = call->sent > link->heard_at ? call->sent : link->heard_at;
 
@@ -35,7 +35,7 @@ doubt_server_if_silent(rc_link *link, const rc_call *call)
 }
 
 static void
-call_unlink(rc_link *link, rc_call *call)
+remove_call_from_link(rc_link *link, rc_call *call)
 {
 	*call->prev = call->next;
 	if (call->next != NULL)
@@ -57,7 +57,7 @@ rc_link_finish_call(rc_link *link, rc_call *call, rc_status status)
 	int64_t		begin = call->sent > link->up_at ? call->sent : link->up_at;
 
 	RC_ASSERT(call->link == link && !call->done);
-	call_unlink(link, call);
+	remove_call_from_link(link, call);
 	call->done = true;
 	call->status = status;
 	call->waited = link->up_at == 0 ? 0 : rc_client_now(link->client) - begin;
@@ -75,7 +75,7 @@ rc_link_finish_call(rc_link *link, rc_call *call, rc_status status)
 void
 rc_link_fail_call(rc_link *link, rc_call *call, const rc_error *err)
 {
-	doubt_server_if_silent(link, call);
+	mark_server_suspect_if_silent(link, call);
 	call->error = *err;
 	call->undelivered = link->state == LINK_DEAD && !rc_link_has_sent(link, call);
 	if (call->error.server[0] == '\0')
@@ -139,7 +139,7 @@ rc_call_abandon(rc_call *call, void (*orphan) (rc_link *link, rc_call *call))
 	if (call->done)
 		rc_call_free(call);
 	else
-		doubt_server_if_silent(call->link, call);
+		mark_server_suspect_if_silent(call->link, call);
 }
 
 void
@@ -193,7 +193,7 @@ rc_link_ended(rc_link *link)
 		return;
 	}
 	t = rc_trouble_get(link->client, link->name);
-	if (t != NULL && ++t->early_ends >= MAX_EARLY_ENDS)
+	if (t != NULL && ++t->early_ends >= MAX_CLOSES_WITHOUT_RESPONSE)
 	{
 		t->early_ends = 0;
 		rc_link_fail_with(link, RC_CONNECTION_REFUSED_BY_SERVER,

@@ -54,7 +54,7 @@ struct rc_link
 	rc_plain	plain;			/* transport of the bare socket */
 	rc_transport *transport;	/* topmost transport: `plain`, TLS or SASL */
 	login_phase login_at;
-	unsigned	ticket_run;		/* see rc_tickets_get */
+	unsigned	ticket_run;		/* identifies the run of htable_ticket that the login waits for; 0 at first */
 	bool		login_again;	/* the login is being retried with a new ticket */
 	int64_t		ticket_end;		/* expiry of the ticket, in seconds since 1970 */
 
@@ -64,7 +64,7 @@ struct rc_link
 	int64_t		used_at;
 	bool		heard;			/* a byte has arrived */
 	int64_t		heard_at;		/* time at which the last byte arrived */
-	bool		doubted;		/* rc_server_doubt was called for the silence since heard_at */
+	bool		doubted;		/* the server has been marked as unresponsive for its silence since heard_at */
 
 	rc_outbox	out;
 	bool		watch_out;

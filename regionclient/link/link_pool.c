@@ -99,7 +99,7 @@ link_free(rc_link *link)
 
 /* Returns whether a connection has no calls, and is either established or not yet started. */
 static bool
-is_idle(const rc_link *link)
+is_link_idle(const rc_link *link)
 {
 	return link->calls == NULL && (link->state == LINK_UP || (link->source.fd < 0 && !link->queued));
 }
@@ -114,7 +114,7 @@ rc_link_reap(rc_client *client)
 		next = link->next;
 		if (link->state == LINK_DEAD)
 			link_free(link);
-		else if (is_idle(link))
+		else if (is_link_idle(link))
 		{
 			link->idle_since = client->active_at;
 			list_remove(link);
@@ -151,7 +151,7 @@ rc_link_take_descriptor(rc_link *link)
 }
 
 static bool
-has_wanted_call(const rc_link *link)
+has_unabandoned_call(const rc_link *link)
 {
 	const rc_call *call = link->calls;
 
@@ -167,7 +167,7 @@ rc_link_resume(rc_client *client)
 	{
 		if (!link->queued)
 			continue;
-		if (has_wanted_call(link))
+		if (has_unabandoned_call(link))
 			rc_link_begin(link);
 		else
 			rc_link_fail_with(link, RC_DISCONNECTED, "no longer needed");

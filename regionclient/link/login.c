@@ -18,10 +18,10 @@
 #include "ticket_run.h"
 
 /* HBase's own placeholder in names of principals (SecurityUtil.HOSTNAME_PATTERN). */
-#define HOST_PATTERN	"_HOST"
+#define PRINCIPAL_HOST_PLACEHOLDER	"_HOST"
 
 /* Bytes by which a wrapped SASL message may exceed max_response_size, for the headers. */
-#define SASL_HEADER_ALLOWANCE		((size_t) 128 * 1024)
+#define SASL_HEADER_ALLOWANCE_BYTES	((size_t) 128 * 1024)
 
 /* Buffer size for a principal: service name, host name and realm. */
 #define PRINCIPAL_BUFFER_SIZE	800
@@ -37,7 +37,7 @@ struct rc_login
 
 /* Collects pointers to all string fields of an rc_security, for copying or freeing. */
 static void
-strings_of(rc_security *security, const char **strings[8])
+collect_security_string_fields(rc_security *security, const char **strings[8])
 {
 	strings[0] = &security->keytab;
 	strings[1] = &security->principal;
@@ -64,7 +64,7 @@ rc_login_create(rc_client *client, const rc_security *security, rc_error *err)
 	if (login == NULL)
 		return rc_no_memory(err);
 	login->security = *security;
-	strings_of(&login->security, strings);
+	collect_security_string_fields(&login->security, strings);
 	for (int i = 0; i < 8; i++)
 		if (*strings[i] != NULL)
 			copied &= (*strings[i] = rc_client_copy_string(client, *strings[i])) != NULL;
@@ -88,7 +88,7 @@ rc_login_destroy(rc_client *client)
 	rc_tickets_destroy(login->tickets);
 	if (login->tls != NULL)
 		login->security.library->tls_close(login->tls);
-	strings_of(&login->security, strings);
+	collect_security_string_fields(&login->security, strings);
 	for (int i = 0; i < 8; i++)
 		rc_client_free(client, (char *) *strings[i]);
 	rc_client_free(client, login);
@@ -138,20 +138,21 @@ is_master_service(const char *service)
 static void
 expand_principal(const char *pattern, const char *host, char *principal, size_t size)
 {
-	const char *at = strstr(pattern, HOST_PATTERN);
+	const char *at = strstr(pattern, PRINCIPAL_HOST_PLACEHOLDER);
 	int			before = at != NULL ? (int) (at - pattern) : (int) strlen(pattern);
 	int			len = snprintf(principal, size, "%.*s%s%s", before, pattern,
-							   at != NULL ? host : "", at != NULL ? at + strlen(HOST_PATTERN) : "");
+							   at != NULL ? host : "", at != NULL ? at + strlen(PRINCIPAL_HOST_PLACEHOLDER) : "");
 
 	for (int i = before; at != NULL && i < before + (int) strlen(host) && i < len && (size_t) i < size - 1; i++)
 		principal[i] = (char) tolower((unsigned char) principal[i]);
 }
 
 static void
-server_principal(const rc_client *client, const char *host, const char *service, char *principal, size_t size)
+format_server_principal(const rc_client *client, const char *host, const char *service, char *principal, size_t size)
 {
 	const rc_security *security = &client->login->security;
-	const char *pattern = security->service_principal ? security->service_principal : "hbase/" HOST_PATTERN;
+	const char *pattern = security->service_principal ? security->service_principal :
+		"hbase/" PRINCIPAL_HOST_PLACEHOLDER;
 
 	if (is_master_service(service) && security->master_principal != NULL)
 		pattern = security->master_principal;
@@ -160,11 +161,11 @@ server_principal(const rc_client *client, const char *host, const char *service,
 
 /* Notes a known server's principal, so that one run of htable_ticket fetches the tickets for all servers. */
 static void
-expect_host(rc_client *client, const char *host, const char *service)
+note_ticket_needed_for_host(rc_client *client, const char *host, const char *service)
 {
 	char		principal[PRINCIPAL_BUFFER_SIZE];
 
-	server_principal(client, host, service, principal, sizeof(principal));
+	format_server_principal(client, host, service, principal, sizeof(principal));
 	rc_tickets_note_needed_soon(client->login->tickets, principal);
 }
 
@@ -175,8 +176,8 @@ get_ticket(rc_link *link, rc_ticket *ticket, rc_error *err)
 	char		principal[PRINCIPAL_BUFFER_SIZE];
 
 	if (link->ticket_run == 0 && client->each_host != NULL)
-		client->each_host(client, expect_host);
-	server_principal(client, link->server->name.host, link->service, principal, sizeof(principal));
+		client->each_host(client, note_ticket_needed_for_host);
+	format_server_principal(client, link->server->name.host, link->service, principal, sizeof(principal));
 	return rc_tickets_get(client->login->tickets, principal, &link->ticket_run, ticket, err);
 }
 
@@ -187,7 +188,7 @@ rc_login_append_http_token(rc_client *client, const char *host, unsigned *run, r
 	rc_ticket	ticket;
 	rc_status	status;
 
-	server_principal(client, host, "HTTP", principal, sizeof(principal));
+	format_server_principal(client, host, "HTTP", principal, sizeof(principal));
 	status = rc_tickets_get(client->login->tickets, principal, run, &ticket, err);
 	return status == RC_OK ?
 		client->login->security.library->negotiate(ticket.credential, ticket.principal, token, err) : status;
@@ -222,7 +223,7 @@ begin_sasl(rc_link *link, rc_error *err)
 	const rc_security *security = &client->login->security;
 	rc_sasl_login sasl = {
 		.protection = security->protection,
-		.max_unit = client->config.max_response_size + SASL_HEADER_ALLOWANCE
+		.max_unit = client->config.max_response_size + SASL_HEADER_ALLOWANCE_BYTES
 	};
 	rc_ticket	ticket;
 	rc_status	status = get_ticket(link, &ticket, err);
@@ -300,7 +301,7 @@ rc_login_again(rc_link *link, rc_status status)
 
 	if ((status != RC_LOGIN_REFUSED && status != RC_NO_TICKET) || link->login_again)
 		return false;
-	server_principal(link->client, link->server->name.host, link->service, principal, sizeof(principal));
+	format_server_principal(link->client, link->server->name.host, link->service, principal, sizeof(principal));
 	link->login_again = rc_tickets_discard_refused(link->client->login->tickets, principal);
 	link->ticket_run = 0;
 	return link->login_again;

@@ -18,7 +18,10 @@ extern void rc_login_destroy(rc_client *client);
 /* Returns whether the client authenticates with Kerberos. */
 extern bool rc_login_by_kerberos(const rc_client *client);
 
-/* With `soon`, starts the KDC login while the first server is still being located.  Without, cancels that. */
+/*
+ * If `soon` is true, starts the Kerberos login while the first server is still being located. If false, cancels that
+ * early login.
+ */
 extern void rc_login_expect(rc_client *client, bool soon);
 
 /*

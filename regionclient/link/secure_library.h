@@ -16,7 +16,7 @@ typedef struct rc_tls rc_tls;
 typedef struct rc_sasl_login
 {
 	rc_credential *credential;	/* referenced until the login has ended */
-	const char *principal;		/* the server's, with its realm */
+	const char *principal;		/* the server's Kerberos principal, with its realm */
 	rc_protection protection;	/* weakest acceptable protection */
 	size_t		max_unit;		/* maximum bytes of a wrapped SASL message from the server */
 } rc_sasl_login;

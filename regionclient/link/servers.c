@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
-/* How long a silent server is skipped; longer than an ANALYZE takes. */
+/* How long reads with a short timeout skip a server that did not respond; longer than an ANALYZE takes. */
 #define SERVER_SKIP_MS		30000
 
 /* Hashes host and port with FNV-1a. */

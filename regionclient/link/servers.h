@@ -24,11 +24,11 @@ struct rc_server
 
 	/* Count of rc_server_doubt calls.  Region locations learned before the last one must be confirmed. */
 	uint32_t	doubts;
-	int64_t		skipped_until;	/* time until which impatient reads skip it; see rc_server_skip */
-	int64_t		skipped_after;	/* ms that the read had waited before skipping it */
+	int64_t		skipped_until;	/* time until which reads with a short timeout skip this server; see rc_server_skip */
+	int64_t		skipped_after;	/* ms that a read had waited before it gave up on this server */
 	rc_capabilities probed;		/* result of the last capability probe on any connection */
-	uint64_t	probed_at;		/* value of rc_client.marks for that probe; 0 if there was none */
-	size_t		unpaced;		/* bytes of conditional actions sent since that probe */
+	uint64_t	probed_at;		/* value of rc_client.marks at the last capability probe; 0 if there was none */
+	size_t		unpaced;		/* bytes of conditional actions sent since the last capability probe */
 	uint64_t	mark;			/* set to a new rc_client.marks value to count distinct servers */
 	int			tally;			/* scratch counter for the code that set `mark` */
 };

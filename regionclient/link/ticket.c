@@ -47,7 +47,7 @@ static krb5_context context;
 
 /* Classifies a Kerberos error.  The caller's reaction to a failure depends only on this class. */
 static const char *
-error_class(krb5_error_code code)
+kerberos_error_class(krb5_error_code code)
 {
 	switch (code)
 	{
@@ -78,11 +78,11 @@ error_class(krb5_error_code code)
 }
 
 static void
-print_reason(krb5_error_code code)
+print_kerberos_error_text(krb5_error_code code)
 {
 	const char *text = krb5_get_error_message(context, code);
 
-	printf("%s ", error_class(code));
+	printf("%s ", kerberos_error_class(code));
 	for (const char *c = text; *c != '\0'; c++)
 		putchar(*c == '\n' ? ' ' : *c);
 	putchar('\n');
@@ -103,7 +103,7 @@ exit_on_error(krb5_error_code code)
 	if (code == 0)
 		return;
 	printf("error ");
-	print_reason(code);
+	print_kerberos_error_text(code);
 	end_output_and_exit();
 }
 
@@ -121,7 +121,7 @@ exit_on_gss_error(OM_uint32 major, OM_uint32 minor)
 /* ----- the login ----- */
 
 static krb5_ccache
-new_cache(krb5_principal client)
+create_credential_cache(krb5_principal client)
 {
 	krb5_ccache cache;
 
@@ -131,7 +131,7 @@ new_cache(krb5_principal client)
 }
 
 static krb5_ccache
-login(const char *keytab_path, krb5_principal client)
+login_with_keytab(const char *keytab_path, krb5_principal client)
 {
 	krb5_get_init_creds_opt *options;
 	krb5_keytab keytab;
@@ -147,7 +147,7 @@ login(const char *keytab_path, krb5_principal client)
 	krb5_get_init_creds_opt_set_forwardable(options, 0);
 	krb5_get_init_creds_opt_set_proxiable(options, 0);
 	exit_on_error(krb5_get_init_creds_keytab(context, &creds, client, keytab, 0, NULL, options));
-	cache = new_cache(client);
+	cache = create_credential_cache(client);
 	exit_on_error(krb5_cc_store_cred(context, cache, &creds));
 	return cache;
 }
@@ -159,7 +159,7 @@ login(const char *keytab_path, krb5_principal client)
  * is never taken from DNS.
  */
 static krb5_error_code
-parse_service(const char *name, krb5_principal client, krb5_principal *service)
+parse_service_principal(const char *name, krb5_principal client, krb5_principal *service)
 {
 	krb5_error_code code = krb5_parse_name(context, name, service);
 	char	  **realms = NULL;
@@ -192,7 +192,7 @@ get_ticket(krb5_ccache cache, krb5_principal client, const char *name)
 
 	memset(&wanted, 0, sizeof(wanted));
 	wanted.client = client;
-	code = parse_service(name, client, &wanted.server);
+	code = parse_service_principal(name, client, &wanted.server);
 	if (code == 0)
 		code = krb5_get_credentials(context, 0, cache, &wanted, &got);
 	if (code == 0)
@@ -207,7 +207,7 @@ get_ticket(krb5_ccache cache, krb5_principal client, const char *name)
 
 /* Prints the start and end time of the login, taken from the ticket-granting ticket. */
 static void
-print_login(krb5_ccache cache, krb5_principal client)
+print_login_times(krb5_ccache cache, krb5_principal client)
 {
 	krb5_creds	wanted;
 	krb5_creds	found;
@@ -254,7 +254,7 @@ import_credential(char *hex, krb5_principal client)
 {
 	gss_buffer_desc token = {0, hex};
 	gss_cred_id_t cred;
-	krb5_ccache cache = new_cache(client);
+	krb5_ccache cache = create_credential_cache(client);
 	OM_uint32	minor;
 	OM_uint32	major;
 
@@ -269,7 +269,7 @@ import_credential(char *hex, krb5_principal client)
 
 /* Limits the program's lifetime, and disables core dumps. */
 static void
-set_limits(long timeout)
+limit_lifetime_and_core_dumps(long timeout)
 {
 	struct rlimit core = {0, 0};
 
@@ -295,7 +295,7 @@ main(int argc, char **argv)
 		fprintf(stderr, "usage: htable_ticket KEYTAB PRINCIPAL TIMEOUT_MS\n");
 		return 2;
 	}
-	set_limits(timeout);
+	limit_lifetime_and_core_dumps(timeout);
 	exit_on_error(krb5_init_context(&context));
 	exit_on_error(krb5_parse_name(context, argv[2], &client));
 	while (getline(&line, &size, stdin) > 0 && strcmp(line, "end\n") != 0)
@@ -304,27 +304,27 @@ main(int argc, char **argv)
 		if (strncmp(line, "credential ", 11) == 0)
 			cache = import_credential(line + 11, client);
 		else if (strcmp(line, "login") == 0 && cache == NULL)
-			cache = login(argv[1], client);
+			cache = login_with_keytab(argv[1], client);
 		else if (strncmp(line, "service ", 8) == 0)
 		{
 			krb5_error_code code;
 
 			if (cache == NULL)
-				cache = login(argv[1], client);
+				cache = login_with_keytab(argv[1], client);
 			code = get_ticket(cache, client, line + 8);
 			/* An unreachable KDC would not answer the remaining requests either, so stop. */
-			if (strcmp(error_class(code), "kdc") == 0)
+			if (strcmp(kerberos_error_class(code), "kdc") == 0)
 				exit_on_error(code);
 			if (code != 0)
 			{
 				printf("missing %s ", line + 8);
-				print_reason(code);
+				print_kerberos_error_text(code);
 			}
 		}
 	}
 	if (cache == NULL)
-		cache = login(argv[1], client);
-	print_login(cache, client);
+		cache = login_with_keytab(argv[1], client);
+	print_login_times(cache, client);
 	print_credential(cache);
 	end_output_and_exit();
 }

@@ -31,22 +31,28 @@
 #define MAX_OUTPUT_BYTES		((size_t) 16 * 1024 * 1024)
 
 /* Time after the program's own timeout at which it is considered stuck. */
-#define PROGRAM_GRACE_MS			1000
+#define PROGRAM_TIMEOUT_GRACE_MS	1000
 
 /* A ticket with no more time left than this may expire before the server sees it. */
 #define EXPIRY_MARGIN_SECS	2
 
-/* A program that has waited longer for the server names is replaced, as it might time out before it has all tickets. */
-#define MAX_EARLY_START_MS		1000
+/*
+ * Longest time that a running htable_ticket may have waited for the server names. After that it is restarted, as it
+ * might time out before it has all tickets.
+ */
+#define MAX_WAIT_FOR_SERVER_NAMES_MS	1000
 
 /* Maximum number of servers for which tickets are prefetched. */
 #define MAX_PREFETCHED_TICKETS	1000
 
-/* A ticket that is refused at a lower age is not fetched again, since a new one would be refused, too. */
+/*
+ * A ticket that a server refuses while it is younger than this is not fetched again, since a new one would be refused,
+ * too.
+ */
 #define MIN_REFETCH_AGE_MS			5000
 
 /* Interval for checking whether another client has obtained tickets. */
-#define SHARED_POLL_MS		20
+#define SHARED_TICKETS_POLL_MS	20
 
 /* Kerberos' own tolerance for clock skew. */
 #define MAX_CLOCK_SKEW_SECS		300
@@ -60,7 +66,7 @@ typedef struct ticket_entry
 	int64_t		end;
 	int64_t		since;			/* when the ticket arrived, in ms of the client's clock */
 	bool		wanted;			/* a ticket is needed, or expected to be needed soon */
-	unsigned	run;			/* number of the last program run that requested it */
+	unsigned	run;			/* number of the last run of htable_ticket that requested this ticket */
 	rc_status	status;			/* RC_OK, or why there is no ticket */
 	char		reason[300];
 } ticket_entry;
@@ -86,7 +92,7 @@ struct rc_tickets
 	rc_status	status;			/* result of the last run */
 	rc_error	error;
 
-	uint64_t	generation;		/* generation of the last shared output, or 0 */
+	uint64_t	generation;		/* version of the tickets last shared between clients, or 0 */
 	bool		claimed;		/* other clients are waiting for this client's output */
 	int64_t		shared_deadline;	/* deadline for waiting for another client; 0 if not waiting */
 };
@@ -94,7 +100,7 @@ struct rc_tickets
 /* ----- entries ----- */
 
 static ticket_entry *
-find_entry(rc_tickets *tickets, const char *service)
+find_ticket_entry(rc_tickets *tickets, const char *service)
 {
 	ticket_entry	   *e = tickets->entries;
 
@@ -104,10 +110,10 @@ find_entry(rc_tickets *tickets, const char *service)
 }
 
 static ticket_entry *
-find_or_add_entry(rc_tickets *tickets, const char *service)
+find_or_add_ticket_entry(rc_tickets *tickets, const char *service)
 {
 	rc_client  *client = tickets->client;
-	ticket_entry	   *e = find_entry(tickets, service);
+	ticket_entry	   *e = find_ticket_entry(tickets, service);
 
 	if (e != NULL)
 		return e;
@@ -153,7 +159,7 @@ forget_credential(rc_tickets *tickets)
 /* ----- the program's answer ----- */
 
 static rc_status
-status_of_kind(const char *kind)
+status_of_error_kind(const char *kind)
 {
 	static const struct
 	{
@@ -187,7 +193,7 @@ next_word(char **line)
 static rc_status
 parse_ticket_line(rc_tickets *tickets, char *line, rc_error *err)
 {
-	ticket_entry	   *e = find_or_add_entry(tickets, next_word(&line));
+	ticket_entry	   *e = find_or_add_ticket_entry(tickets, next_word(&line));
 	char	   *principal = e != NULL ? rc_client_copy_string(tickets->client, next_word(&line)) : NULL;
 
 	if (principal == NULL)
@@ -203,14 +209,14 @@ parse_ticket_line(rc_tickets *tickets, char *line, rc_error *err)
 }
 
 static void
-parse_missing_line(rc_tickets *tickets, char *line)
+parse_missing_ticket_line(rc_tickets *tickets, char *line)
 {
-	ticket_entry	   *e = find_entry(tickets, next_word(&line));
+	ticket_entry	   *e = find_ticket_entry(tickets, next_word(&line));
 
 	if (e == NULL)
 		return;
 	e->wanted = false;
-	e->status = status_of_kind(next_word(&line));
+	e->status = status_of_error_kind(next_word(&line));
 	snprintf(e->reason, sizeof(e->reason), "%s", line);
 }
 
@@ -258,13 +264,13 @@ rc_tickets_parse_output(rc_tickets *tickets, char *output, rc_error *err)
 
 		if (strcmp(what, "error") == 0)
 		{
-			status = status_of_kind(next_word(&line));
+			status = status_of_error_kind(next_word(&line));
 			rc_error_set(err, status, "%s", line);
 		}
 		else if (strcmp(what, "ticket") == 0)
 			status = parse_ticket_line(tickets, line, err);
 		else if (strcmp(what, "missing") == 0)
-			parse_missing_line(tickets, line);
+			parse_missing_ticket_line(tickets, line);
 		else if (strcmp(what, "login") == 0)
 			parse_login_line(tickets, line);
 		else if (strcmp(what, "credential") == 0)
@@ -281,7 +287,7 @@ rc_tickets_parse_output(rc_tickets *tickets, char *output, rc_error *err)
 
 /* Shares the program's output with other clients.  NULL reports a failure, so that a waiting client tries itself. */
 static void
-publish_output(rc_tickets *tickets, const char *output)
+share_tickets_with_clients(rc_tickets *tickets, const char *output)
 {
 	const rc_host *host = &tickets->client->host;
 
@@ -292,7 +298,7 @@ publish_output(rc_tickets *tickets, const char *output)
 
 /* Adopts output that another client has shared, if it is new.  RC_SHARED_UNKNOWN: this client must ask the KDC. */
 static rc_shared
-adopt_shared_output(rc_tickets *tickets)
+adopt_shared_tickets(rc_tickets *tickets)
 {
 	const rc_host *host = &tickets->client->host;
 	rc_shared	shared = RC_SHARED_UNKNOWN;
@@ -334,7 +340,7 @@ has_expired(const rc_tickets *tickets, int64_t end)
 
 /* Builds the program's input: the credential unless it expires soon, and all principals in use or wanted. */
 static void
-put_input(rc_tickets *tickets, rc_buf *input)
+build_ticket_program_input(rc_tickets *tickets, rc_buf *input)
 {
 	static const char digits[] = "0123456789abcdef";
 
@@ -360,9 +366,9 @@ put_input(rc_tickets *tickets, rc_buf *input)
 	rc_buf_put(input, "end\n", 4);
 }
 
-/* Starts the program.  With `early`, more input follows later. */
+/* Starts htable_ticket with the given input. With `early`, the rest of the input is sent later. */
 static rc_status
-start_program(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
+start_ticket_program(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
 {
 	const rc_security *security = tickets->security;
 	int			timeout_ms = tickets->client->config.connect_timeout;
@@ -373,7 +379,7 @@ start_program(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
 		.argv = argv,
 		.input = input,
 		.more_input = early,
-		.timeout = (int64_t) timeout_ms + PROGRAM_GRACE_MS,
+		.timeout = (int64_t) timeout_ms + PROGRAM_TIMEOUT_GRACE_MS,
 		.max_output = MAX_OUTPUT_BYTES
 	};
 	rc_status	status;
@@ -390,26 +396,27 @@ start_program(rc_tickets *tickets, rc_bytes input, bool early, rc_error *err)
 static rc_status
 request_tickets(rc_tickets *tickets, rc_error *err)
 {
-	bool		waits = tickets->early && rc_client_now(tickets->client) - tickets->began < MAX_EARLY_START_MS;
+	bool		waits = tickets->early &&
+		rc_client_now(tickets->client) - tickets->began < MAX_WAIT_FOR_SERVER_NAMES_MS;
 	rc_status	status = RC_OK;
 	rc_buf		input;
 
 	tickets->early = false;
 	tickets->runs++;
 	rc_buf_init(&input, &tickets->client->host);
-	put_input(tickets, &input);
+	build_ticket_program_input(tickets, &input);
 	if (input.failed)
 		status = rc_no_memory(err);
 	else if (!waits || !rc_helper_send_input(&tickets->helper, rc_bytes_of(input.data, input.len)))
 	{
 		rc_helper_stop(&tickets->helper);
-		status = start_program(tickets, rc_bytes_of(input.data, input.len), false, err);
+		status = start_ticket_program(tickets, rc_bytes_of(input.data, input.len), false, err);
 	}
 	if (input.data != NULL)
 		explicit_bzero(input.data, input.cap);
 	rc_buf_free(&input);
 	if (status != RC_OK)
-		publish_output(tickets, NULL);
+		share_tickets_with_clients(tickets, NULL);
 	return status;
 }
 
@@ -418,9 +425,9 @@ rc_tickets_begin_early_login(rc_tickets *tickets)
 {
 	rc_error	ignored;
 
-	if (tickets->credential == NULL && !tickets->asking && adopt_shared_output(tickets) == RC_SHARED_UNKNOWN &&
-		start_program(tickets, rc_bytes_of("login\n", 6), true, &ignored) != RC_OK)
-		publish_output(tickets, NULL);
+	if (tickets->credential == NULL && !tickets->asking && adopt_shared_tickets(tickets) == RC_SHARED_UNKNOWN &&
+		start_ticket_program(tickets, rc_bytes_of("login\n", 6), true, &ignored) != RC_OK)
+		share_tickets_with_clients(tickets, NULL);
 }
 
 void
@@ -431,12 +438,12 @@ rc_tickets_cancel_early_login(rc_tickets *tickets)
 	rc_helper_stop(&tickets->helper);
 	rc_helper_wipe_output(&tickets->helper);
 	tickets->early = tickets->asking = false;
-	publish_output(tickets, NULL);
+	share_tickets_with_clients(tickets, NULL);
 }
 
 /* Processes the program's output if it is complete.  Returns false while the output is still awaited. */
 static bool
-collect_output(rc_tickets *tickets)
+collect_ticket_program_output(rc_tickets *tickets)
 {
 	char	   *output;
 	rc_status	status;
@@ -447,7 +454,7 @@ collect_output(rc_tickets *tickets)
 	if (status == RC_AGAIN)
 		return false;
 	/* Publish first, since parsing modifies the output. */
-	publish_output(tickets, status == RC_OK && strncmp(output, "error ", 6) != 0 ? output : NULL);
+	share_tickets_with_clients(tickets, status == RC_OK && strncmp(output, "error ", 6) != 0 ? output : NULL);
 	if (status == RC_OK)
 		status = rc_tickets_parse_output(tickets, output, &tickets->error);
 	else if (status == RC_RPC_TIMEOUT)
@@ -485,7 +492,7 @@ missing_ticket_error(const rc_tickets *tickets, const ticket_entry *e, rc_error 
  * is asking the KDC, but only for half the timeout, which leaves time for a request of this client's own.
  */
 static rc_shared
-await_others(rc_tickets *tickets, const ticket_entry *e)
+await_tickets_of_other_clients(rc_tickets *tickets, const ticket_entry *e)
 {
 	const rc_config *config = &tickets->client->config;
 	int64_t		timeout_ms = config->connect_timeout < config->rpc_timeout ? config->connect_timeout :
@@ -494,13 +501,13 @@ await_others(rc_tickets *tickets, const ticket_entry *e)
 	rc_shared	shared;
 
 	do
-		shared = adopt_shared_output(tickets);
+		shared = adopt_shared_tickets(tickets);
 	while (shared == RC_SHARED_KNOWN && !has_valid_ticket(tickets, e));
 	if (shared == RC_SHARED_PENDING && tickets->shared_deadline == 0)
 		tickets->shared_deadline = now + timeout_ms / 2;
 	if (shared == RC_SHARED_PENDING && now < tickets->shared_deadline)
 	{
-		rc_client_want(tickets->client, now + SHARED_POLL_MS, RC_WAIT_SHARED);
+		rc_client_want(tickets->client, now + SHARED_TICKETS_POLL_MS, RC_WAIT_SHARED);
 		return shared;
 	}
 	tickets->shared_deadline = 0;
@@ -510,7 +517,7 @@ await_others(rc_tickets *tickets, const ticket_entry *e)
 rc_status
 rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticket *ticket, rc_error *err)
 {
-	ticket_entry	   *e = find_or_add_entry(tickets, service);
+	ticket_entry	   *e = find_or_add_ticket_entry(tickets, service);
 	rc_shared	shared = RC_SHARED_UNKNOWN;
 	rc_error	ignored;
 	rc_status	status;
@@ -518,13 +525,13 @@ rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticke
 
 	if (e == NULL)
 		return rc_no_memory(err);
-	done = collect_output(tickets);
+	done = collect_ticket_program_output(tickets);
 	/* Renew in the background while the ticket is still valid; an unreachable KDC does no harm yet. */
 	if (done && has_valid_ticket(tickets, e) && login_expires_soon(tickets) &&
-		adopt_shared_output(tickets) == RC_SHARED_UNKNOWN)
+		adopt_shared_tickets(tickets) == RC_SHARED_UNKNOWN)
 		request_tickets(tickets, &ignored);
 	else if (done && !has_valid_ticket(tickets, e) && (*run == 0 || e->run < *run))
-		shared = await_others(tickets, e);
+		shared = await_tickets_of_other_clients(tickets, e);
 	if (has_valid_ticket(tickets, e))
 	{
 		ticket->principal = e->principal;
@@ -552,14 +559,15 @@ rc_tickets_get(rc_tickets *tickets, const char *service, unsigned *run, rc_ticke
 	if (status != RC_OK)
 		return status;
 	*run = tickets->runs;
-	collect_output(tickets);	/* registers the wait with the client */
+	collect_ticket_program_output(tickets);	/* registers the wait with the client */
 	return RC_AGAIN;
 }
 
 void
 rc_tickets_note_needed_soon(rc_tickets *tickets, const char *service)
 {
-	ticket_entry	   *e = tickets->nentries < MAX_PREFETCHED_TICKETS ? find_or_add_entry(tickets, service) : NULL;
+	ticket_entry	   *e = tickets->nentries < MAX_PREFETCHED_TICKETS ?
+		find_or_add_ticket_entry(tickets, service) : NULL;
 
 	if (e != NULL && e->principal == NULL)
 		e->wanted = true;
@@ -568,7 +576,7 @@ rc_tickets_note_needed_soon(rc_tickets *tickets, const char *service)
 bool
 rc_tickets_discard_refused(rc_tickets *tickets, const char *service)
 {
-	const ticket_entry *e = find_entry(tickets, service);
+	const ticket_entry *e = find_ticket_entry(tickets, service);
 	int64_t		age = e != NULL ? rc_client_now(tickets->client) - e->since : 0;
 
 	if (age < MIN_REFETCH_AGE_MS || tickets->asking)
@@ -622,7 +630,7 @@ rc_tickets_destroy(rc_tickets *tickets)
 	if (tickets == NULL)
 		return;
 	client = tickets->client;
-	publish_output(tickets, NULL);
+	share_tickets_with_clients(tickets, NULL);
 	rc_helper_free(&tickets->helper);
 	forget_credential(tickets);
 	while (tickets->entries != NULL)

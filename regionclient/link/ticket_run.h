@@ -13,9 +13,9 @@ typedef struct rc_tickets rc_tickets;
 /* A ticket for one server. */
 typedef struct rc_ticket
 {
-	const char *principal;		/* the server's, with its realm */
+	const char *principal;		/* the server's Kerberos principal, with its realm */
 	int64_t		end;			/* expiry, in seconds since 1970 */
-	rc_credential *credential;	/* the client's; valid until the next request for tickets */
+	rc_credential *credential;	/* the client's credential; valid until the next request for tickets */
 } rc_ticket;
 
 extern rc_tickets *rc_tickets_create(rc_client *client, const rc_security *security);

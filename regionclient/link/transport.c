@@ -11,7 +11,7 @@
 #include "regionclient/base/bytes.h"
 
 static rc_status
-plain_step(rc_transport *transport, rc_error *err)
+plain_socket_handshake(rc_transport *transport, rc_error *err)
 {
 	(void) transport;
 	(void) err;
@@ -20,7 +20,7 @@ plain_step(rc_transport *transport, rc_error *err)
 
 /* Converts errno after a failed socket call to RC_AGAIN or an error. */
 static rc_status
-socket_error(rc_error *err)
+status_from_socket_errno(rc_error *err)
 {
 	if (errno == EAGAIN || errno == EWOULDBLOCK)
 		return RC_AGAIN;
@@ -28,7 +28,7 @@ socket_error(rc_error *err)
 }
 
 static rc_status
-plain_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
+plain_socket_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 {
 	ssize_t		n;
 
@@ -36,13 +36,13 @@ plain_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 		n = send(((rc_plain *) transport)->fd, bytes.data, bytes.len, MSG_NOSIGNAL);
 	while (n < 0 && errno == EINTR);
 	if (n < 0)
-		return socket_error(err);
+		return status_from_socket_errno(err);
 	*sent = (size_t) n;
 	return RC_OK;
 }
 
 static rc_status
-plain_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bool *drained, rc_error *err)
+plain_socket_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bool *drained, rc_error *err)
 {
 	ssize_t		n;
 
@@ -50,46 +50,46 @@ plain_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, b
 		n = recv(((rc_plain *) transport)->fd, to, capacity, 0);
 	while (n < 0 && errno == EINTR);
 	if (n < 0)
-		return socket_error(err);
+		return status_from_socket_errno(err);
 	*got = (size_t) n;
 	*drained = *got < capacity;
 	return RC_OK;
 }
 
 static bool
-plain_wants_out(const rc_transport *transport)
+plain_socket_has_pending_output(const rc_transport *transport)
 {
 	(void) transport;
 	return false;
 }
 
 static void
-plain_trim(rc_transport *transport)
+plain_socket_trim_buffers(rc_transport *transport)
 {
 	(void) transport;
 }
 
 static void
-plain_describe(const rc_transport *transport, rc_security_state *state)
+plain_socket_describe_security(const rc_transport *transport, rc_security_state *state)
 {
 	(void) transport;
 	(void) state;
 }
 
 static void
-plain_free(rc_transport *transport)
+plain_socket_free(rc_transport *transport)
 {
 	(void) transport;
 }
 
 static const rc_transport_ops plain_ops = {
-	.step = plain_step,
-	.send = plain_send,
-	.recv = plain_recv,
-	.wants_out = plain_wants_out,
-	.trim = plain_trim,
-	.describe = plain_describe,
-	.free = plain_free,
+	.step = plain_socket_handshake,
+	.send = plain_socket_send,
+	.recv = plain_socket_recv,
+	.wants_out = plain_socket_has_pending_output,
+	.trim = plain_socket_trim_buffers,
+	.describe = plain_socket_describe_security,
+	.free = plain_socket_free,
 };
 
 void
