@@ -25,14 +25,14 @@
 #define MAX_RANGES_IN_FLIGHT	256
 
 /* A key range being aggregated, and the progress within it. */
-typedef struct range_slot
+typedef struct range_in_progress
 {
 	rc_region_call rpc;
 	bool		busy;
 	rc_range	range;
 	rc_buf		resume_key;		/* next row key to request; valid if past_first_region */
 	bool		past_first_region;
-} range_slot;
+} range_in_progress;
 
 struct rc_aggregate
 {
@@ -47,7 +47,7 @@ struct rc_aggregate
 	bool		interrupted;	/* the previous rc_aggregate_run returned RC_INTERRUPTED */
 	rc_scanner_stats stats;
 	size_t		nslots;
-	range_slot	slots[];
+	range_in_progress slots[];
 };
 
 static void
@@ -69,7 +69,8 @@ aggregate_release(rc_child *child)
  * scan, and reads all of a family that is left without columns.  So a dummy column that no row has is put first.
  */
 static rc_status
-init_spec(rc_readspec *spec, rc_client *client, const rc_read *read, rc_aggregate_kind kind, rc_error *err)
+init_aggregate_readspec(rc_readspec *spec, rc_client *client, const rc_read *read,
+						rc_aggregate_kind kind, rc_error *err)
 {
 	rc_read		changed = *read;
 	rc_column  *columns;
@@ -108,7 +109,8 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 	size_t		servers = client->region_servers < MAX_RANGES_IN_FLIGHT ? client->region_servers : MAX_RANGES_IN_FLIGHT;
 	size_t		nslots = servers > MIN_RANGES_IN_FLIGHT && read->nranges > MIN_RANGES_IN_FLIGHT ?
 		servers : MIN_RANGES_IN_FLIGHT;
-	rc_aggregate *a = rc_child_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(range_slot), aggregate_release);
+	rc_aggregate *a = rc_child_alloc(client, sizeof(rc_aggregate) + nslots * sizeof(range_in_progress),
+									 aggregate_release);
 	rc_status	status;
 
 	*aggregate = NULL;
@@ -116,7 +118,7 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 		return rc_no_memory(err);
 	a->spec.client = client;
 	rc_buf_init(&a->message, &client->host);
-	status = init_spec(&a->spec, client, read, kind, err);
+	status = init_aggregate_readspec(&a->spec, client, read, kind, err);
 	if (status != RC_OK)
 	{
 		rc_child_free(client, &a->child);
@@ -141,13 +143,13 @@ rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind
 /* ----- requests ----- */
 
 static rc_bytes
-current_key(const range_slot *s)
+next_key_to_aggregate(const range_in_progress *s)
 {
 	return s->past_first_region ? rc_bytes_of(s->resume_key.data, s->resume_key.len) : s->range.start;
 }
 
 static void
-fill_scan(const rc_readspec *spec, const range_slot *s, Htable__Wire__Scan *scan)
+fill_scan_for_range(const rc_readspec *spec, const range_in_progress *s, Htable__Wire__Scan *scan)
 {
 	bool		last = rc_region_ends_range(s->rpc.region, &s->range);
 
@@ -160,7 +162,7 @@ fill_scan(const rc_readspec *spec, const range_slot *s, Htable__Wire__Scan *scan
 	scan->has_cache_blocks = true;
 	scan->cache_blocks = spec->cache_blocks;
 	scan->has_start_row = scan->has_stop_row = true;
-	scan->start_row = rc_binary_data(current_key(s));
+	scan->start_row = rc_binary_data(next_key_to_aggregate(s));
 	scan->stop_row = rc_binary_data(last ? s->range.stop : s->rpc.region->end);
 	scan->has_include_start_row = scan->has_include_stop_row = true;
 	scan->include_start_row = s->past_first_region || s->range.start_inclusive || s->range.start.len == 0;
@@ -177,7 +179,7 @@ is_server_busy(const rc_aggregate *a, const rc_server *server)
 
 	for (size_t i = 0; i < a->nslots; i++)
 	{
-		const range_slot *s = &a->slots[i];
+		const range_in_progress *s = &a->slots[i];
 
 		calls += s->rpc.call != NULL && s->rpc.region->server == server;
 	}
@@ -185,7 +187,7 @@ is_server_busy(const rc_aggregate *a, const rc_server *server)
 }
 
 static rc_status
-send_request(rc_region_call *rpc, rc_error *err)
+send_aggregate_request(rc_region_call *rpc, rc_error *err)
 {
 	rc_aggregate *a = rpc->owner;
 	Htable__Wire__Scan scan = HTABLE__WIRE__SCAN__INIT;
@@ -197,7 +199,7 @@ send_request(rc_region_call *rpc, rc_error *err)
 	/* another range's call is in flight to this server, and its response ends the wait */
 	if (is_server_busy(a, rpc->region->server))
 		return RC_AGAIN;
-	fill_scan(&a->spec, (range_slot *) rpc, &scan);
+	fill_scan_for_range(&a->spec, (range_in_progress *) rpc, &scan);
 	rc_buf_reset(&a->message);
 	rc_aggregation_put_request(&a->message, rpc->region->name, a->kind, &scan);
 	request.packed = rc_buf_bytes(&a->message);
@@ -214,7 +216,7 @@ send_request(rc_region_call *rpc, rc_error *err)
 /* ----- answers ----- */
 
 static bool
-note_failure(rc_region_call *rpc)
+record_aggregate_failure(rc_region_call *rpc)
 {
 	rc_aggregate *a = rpc->owner;
 
@@ -225,7 +227,7 @@ note_failure(rc_region_call *rpc)
 
 /* Moves the range past the region that has just answered. */
 static rc_status
-advance_past_region(range_slot *s, rc_error *err)
+advance_past_region(range_in_progress *s, rc_error *err)
 {
 	bool		good = true;
 
@@ -238,7 +240,7 @@ advance_past_region(range_slot *s, rc_error *err)
 }
 
 static rc_status
-handle_response(rc_aggregate *a, range_slot *s, rc_error *err)
+deliver_partial_aggregate(rc_aggregate *a, range_in_progress *s, rc_error *err)
 {
 	rc_aggregation_answer answer;
 
@@ -254,16 +256,16 @@ handle_response(rc_aggregate *a, range_slot *s, rc_error *err)
 
 /* Advances one range.  Returns RC_OK when one more of its regions is done. */
 static rc_status
-step_range(rc_aggregate *a, range_slot *s, rc_error *err)
+step_range_aggregation(rc_aggregate *a, range_in_progress *s, rc_error *err)
 {
-	static const rc_region_call_ops ops = {.send = send_request,.note_failure = note_failure};
-	rc_status	status = rc_region_call_step(&s->rpc, &ops, a->spec.table, current_key(s), err);
+	static const rc_region_call_ops ops = {.send = send_aggregate_request,.note_failure = record_aggregate_failure};
+	rc_status	status = rc_region_call_step(&s->rpc, &ops, a->spec.table, next_key_to_aggregate(s), err);
 
-	return status == RC_OK ? handle_response(a, s, err) : status;
+	return status == RC_OK ? deliver_partial_aggregate(a, s, err) : status;
 }
 
 static void
-begin_range(rc_aggregate *a, range_slot *s)
+assign_next_range_to_slot(rc_aggregate *a, range_in_progress *s)
 {
 	s->busy = true;
 	s->range = a->spec.ranges[a->nstarted++];
@@ -273,20 +275,20 @@ begin_range(rc_aggregate *a, range_slot *s)
 
 /* Advances all ranges.  Returns RC_AGAIN if any is unfinished. */
 static rc_status
-step_all(rc_aggregate *a, rc_error *err)
+step_all_ranges(rc_aggregate *a, rc_error *err)
 {
 	bool		waits = false;
 
 	for (size_t i = 0; i < a->nslots; i++)
 	{
-		range_slot *s = &a->slots[i];
+		range_in_progress *s = &a->slots[i];
 		rc_status	status = RC_OK;
 
 		while (status == RC_OK && (s->busy || a->nstarted < a->spec.nranges))
 		{
 			if (!s->busy)
-				begin_range(a, s);
-			status = step_range(a, s, err);
+				assign_next_range_to_slot(a, s);
+			status = step_range_aggregation(a, s, err);
 		}
 		if (status != RC_OK && status != RC_AGAIN)
 			return status;
@@ -295,9 +297,11 @@ step_all(rc_aggregate *a, rc_error *err)
 	return waits ? RC_AGAIN : RC_OK;
 }
 
-/* Repeats step_all until there is no progress, since a response may free a server for a range stepped earlier. */
+/*
+ * Repeats step_all_ranges until there is no progress, since a response may free a server for a range stepped earlier.
+ */
 static rc_status
-step_until_blocked(rc_aggregate *a, rc_error *err)
+step_ranges_until_blocked(rc_aggregate *a, rc_error *err)
 {
 	uint64_t	arrivals;
 	uint64_t	calls;
@@ -307,7 +311,7 @@ step_until_blocked(rc_aggregate *a, rc_error *err)
 	{
 		arrivals = a->client->arrivals;
 		calls = a->stats.rpcs;
-		status = step_all(a, err);
+		status = step_all_ranges(a, err);
 	} while (status == RC_AGAIN && (arrivals != a->client->arrivals || calls != a->stats.rpcs));
 	return status;
 }
@@ -322,7 +326,7 @@ rc_aggregate_run(rc_aggregate *a, rc_error *err)
 		if (a->slots[i].busy)
 			rc_retry_restart(&a->slots[i].rpc.retry);
 	}
-	while ((status = step_until_blocked(a, err)) == RC_AGAIN)
+	while ((status = step_ranges_until_blocked(a, err)) == RC_AGAIN)
 	{
 		status = rc_client_wait(a->client, err);
 		if (status != RC_OK)

@@ -11,8 +11,8 @@
 typedef struct rc_getrun rc_getrun;
 
 /*
- * Returns how many consecutive ranges, starting at index `at` in read order, can be read as one run.  Returns 0 if
- * the range at `at` must be read by itself.
+ * Returns how many consecutive ranges, starting at index `at` in read order, one rc_getrun can read together. Returns 0
+ * if the range at `at` must be read by itself.
  */
 extern size_t rc_getrun_reach(const rc_readspec *spec, size_t at);
 

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 
 static int
-compare_keys(const void *a, const void *b)
+compare_row_keys(const void *a, const void *b)
 {
 	return rc_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
 }
@@ -20,7 +20,8 @@ compare_keys(const void *a, const void *b)
  * is set.
  */
 static size_t
-count_servers(const rc_readspec *spec, const rc_range *points, size_t n, rc_bytes *missing, size_t *nmissing)
+count_servers_of_cached_keys(const rc_readspec *spec, const rc_range *points, size_t n, rc_bytes *missing,
+							 size_t *nmissing)
 {
 	uint64_t	mark = ++spec->client->marks;
 	const rc_region *region = NULL;
@@ -52,14 +53,14 @@ rc_keylocate_step(rc_keylocate *keys, const rc_range *points, size_t n, rc_retry
 
 	if (keys->missing == NULL)
 	{
-		*servers = count_servers(spec, points, n, NULL, &keys->nmissing);
+		*servers = count_servers_of_cached_keys(spec, points, n, NULL, &keys->nmissing);
 		if (keys->nmissing == 0)
 			return RC_OK;
 		keys->missing = rc_client_alloc(spec->client, n * sizeof(rc_bytes));
 		if (keys->missing == NULL)
 			return rc_no_memory(err);
-		count_servers(spec, points, n, keys->missing, &keys->nmissing);
-		qsort(keys->missing, keys->nmissing, sizeof(rc_bytes), compare_keys);
+		count_servers_of_cached_keys(spec, points, n, keys->missing, &keys->nmissing);
+		qsort(keys->missing, keys->nmissing, sizeof(rc_bytes), compare_row_keys);
 	}
 	for (; keys->at < keys->nmissing; keys->at++)
 	{
@@ -72,7 +73,7 @@ rc_keylocate_step(rc_keylocate *keys, const rc_range *points, size_t n, rc_retry
 		rc_region_unref(region);
 		rc_retry_progress(retry);
 	}
-	*servers = count_servers(spec, points, n, NULL, &keys->nmissing);
+	*servers = count_servers_of_cached_keys(spec, points, n, NULL, &keys->nmissing);
 	rc_keylocate_reset(keys);
 	return RC_OK;
 }

@@ -24,7 +24,7 @@ extern rc_overlap *rc_overlap_create(const rc_readspec *spec,
  */
 extern rc_status rc_overlap_step(rc_overlap *overlap, bool fresh, const rc_row **row, rc_error *err);
 
-/* See rc_scanner_close.  NULL is allowed. */
+/* Frees the reader without waiting; `cancelled` is as in rc_scanner_close. NULL is allowed. */
 extern void rc_overlap_close(rc_overlap *overlap, bool cancelled);
 
 #endif							/* RC_OVERLAP_H */

@@ -22,16 +22,16 @@
 /* Failed attempts after which a region counts as unresponsive; enough to get past a stale location. */
 #define MAX_REGION_ATTEMPTS	3
 
-/* ScanResponse.mvcc_read_point */
-#define READ_POINT		11
+/* Field number of mvcc_read_point in ScanResponse. */
+#define MVCC_READ_POINT_FIELD	11
 
-typedef struct point_lane
+typedef struct read_point_slot
 {
 	rc_region_call rpc;
 	size_t		from;			/* [from, to) in `sorted`: one region's changes; empty if the lane is free */
 	size_t		to;
-	rc_bytes	key;			/* row of the first of those changes */
-} point_lane;
+	rc_bytes	key;			/* row key by which the region is located, from its first change */
+} read_point_slot;
 
 typedef struct indexed_changes
 {
@@ -43,7 +43,7 @@ struct rc_readpoints
 {
 	rc_child	child;			/* must be first; the client may be closed before this object */
 	rc_client  *client;
-	point_lane	lanes[MAX_REGIONS_IN_FLIGHT];
+	read_point_slot lanes[MAX_REGIONS_IN_FLIGHT];
 	int			patience;
 	rc_visibility *verdicts;
 	rc_server_name timed_out_server;		/* server that has timed out; port 0 if none has */
@@ -53,7 +53,7 @@ struct rc_readpoints
 };
 
 static void
-points_release(rc_child *child)
+release_readpoints(rc_child *child)
 {
 	rc_readpoints *points = (rc_readpoints *) child;
 
@@ -62,7 +62,7 @@ points_release(rc_child *child)
 }
 
 static int
-compare_regions(const void *a, const void *b)
+compare_changes_by_region(const void *a, const void *b)
 {
 	return rc_bytes_compare(((const indexed_changes *) a)->changes->region,
 							((const indexed_changes *) b)->changes->region);
@@ -72,7 +72,7 @@ rc_status
 rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int patience, rc_visibility *verdicts,
 				   rc_readpoints **points, rc_error *err)
 {
-	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(indexed_changes), points_release);
+	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(indexed_changes), release_readpoints);
 
 	*points = new;
 	if (new == NULL)
@@ -86,7 +86,7 @@ rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int p
 		if (changes[i].region.len > 0)
 			new->sorted[new->n++] = (indexed_changes) {&changes[i], i};
 	}
-	qsort(new->sorted, new->n, sizeof(indexed_changes), compare_regions);
+	qsort(new->sorted, new->n, sizeof(indexed_changes), compare_changes_by_region);
 	for (int i = 0; i < MAX_REGIONS_IN_FLIGHT; i++)
 		rc_region_call_init(&new->lanes[i].rpc, client, new);
 	return RC_OK;
@@ -112,7 +112,7 @@ send_empty_scan(rc_region_call *rpc, rc_error *err)
 	if (rc_server_name_equal(&rpc->region->server->name, &points->timed_out_server))
 		return rc_error_set(err, RC_OPERATION_TIMEOUT, "no answer in time");
 	scan.has_start_row = scan.has_stop_row = scan.has_include_stop_row = scan.include_stop_row = true;
-	scan.start_row = scan.stop_row = rc_binary_data(((point_lane *) rpc)->key);
+	scan.start_row = scan.stop_row = rc_binary_data(((read_point_slot *) rpc)->key);
 	param.region = &region;
 	param.scan = &scan;
 	param.has_number_of_rows = param.has_close_scanner = param.close_scanner = true;
@@ -132,11 +132,11 @@ has_encoded_name(const rc_region *region, rc_bytes encoded)
 }
 
 static rc_status
-handle_response(rc_readpoints *points, point_lane *lane, rc_error *err)
+set_verdicts_from_read_point(rc_readpoints *points, read_point_slot *lane, rc_error *err)
 {
 	uint64_t	point;
 
-	if (!rc_field_find_varint(lane->rpc.call->response.message, READ_POINT, &point))
+	if (!rc_field_find_varint(lane->rpc.call->response.message, MVCC_READ_POINT_FIELD, &point))
 		return rc_region_blame(lane->rpc.region, "answer to a scan", err);
 	for (; lane->from < lane->to; lane->from++)
 	{
@@ -150,7 +150,7 @@ handle_response(rc_readpoints *points, point_lane *lane, rc_error *err)
 }
 
 static rc_status
-mark_unresponsive(rc_readpoints *points, point_lane *lane)
+mark_region_unresponsive(rc_readpoints *points, read_point_slot *lane)
 {
 	for (; lane->from < lane->to; lane->from++)
 		points->verdicts[points->sorted[lane->from].index] = RC_REGION_SILENT;
@@ -159,7 +159,7 @@ mark_unresponsive(rc_readpoints *points, point_lane *lane)
 }
 
 static bool
-note_failure(rc_region_call *rpc)
+record_read_point_failure(rc_region_call *rpc)
 {
 	rc_readpoints *points = rpc->owner;
 
@@ -172,12 +172,15 @@ note_failure(rc_region_call *rpc)
 	return false;
 }
 
-/* Advances a lane.  Returns RC_OK once its changes have their verdicts, or RC_AGAIN to wait. */
+/*
+ * Advances the request for one region's read point. Returns RC_OK once the visibility of that region's changes is
+ * known, or RC_AGAIN to wait.
+ */
 static rc_status
-step_lane(rc_readpoints *points, point_lane *lane, rc_error *err)
+step_read_point_request(rc_readpoints *points, read_point_slot *lane, rc_error *err)
 {
 	static const rc_region_call_ops ops = {
-		.send = send_empty_scan,.note_failure = note_failure,.most_tries = MAX_REGION_ATTEMPTS
+		.send = send_empty_scan,.note_failure = record_read_point_failure,.most_tries = MAX_REGION_ATTEMPTS
 	};
 	const rc_changes *changes = points->sorted[lane->from].changes;
 	rc_bytes	keys = changes->keys;
@@ -187,18 +190,19 @@ step_lane(rc_readpoints *points, point_lane *lane, rc_error *err)
 		return rc_error_set(err, RC_INVALID, "changes without a row");
 	status = rc_region_call_step(&lane->rpc, &ops, changes->table, lane->key, err);
 	if (status == RC_OPERATION_TIMEOUT)
-		return mark_unresponsive(points, lane);
-	return status == RC_OK ? handle_response(points, lane, err) : status;
+		return mark_region_unresponsive(points, lane);
+	return status == RC_OK ? set_verdicts_from_read_point(points, lane, err) : status;
 }
 
-/* Assigns the next region's changes to the lane if it is free.  Returns false if the lane has no work. */
+/* Assigns the next region's changes to the request slot `lane` if it is free. Returns false if the slot has no work. */
 static bool
-assign_region(rc_readpoints *points, point_lane *lane)
+assign_next_region_to_slot(rc_readpoints *points, read_point_slot *lane)
 {
 	if (lane->from < lane->to)
 		return true;
 	lane->from = points->next;
-	while (points->next < points->n && compare_regions(&points->sorted[lane->from], &points->sorted[points->next]) == 0)
+	while (points->next < points->n &&
+		   compare_changes_by_region(&points->sorted[lane->from], &points->sorted[points->next]) == 0)
 		points->next++;
 	lane->to = points->next;
 	rc_retry_init(&lane->rpc.retry, points->client);
@@ -216,8 +220,8 @@ rc_readpoints_run(rc_readpoints *points, rc_error *err)
 
 		for (int i = 0; i < MAX_REGIONS_IN_FLIGHT; i++)
 		{
-			for (status = RC_OK; status == RC_OK && assign_region(points, &points->lanes[i]);)
-				status = step_lane(points, &points->lanes[i], err);
+			for (status = RC_OK; status == RC_OK && assign_next_region_to_slot(points, &points->lanes[i]);)
+				status = step_read_point_request(points, &points->lanes[i], err);
 			if (status != RC_OK && status != RC_AGAIN)
 				return status;
 			waits |= status == RC_AGAIN;

@@ -18,7 +18,7 @@ typedef struct rc_readspec
 	bool		meta;			/* the table is hbase:meta, whose rows have an order of their own */
 	rc_range   *ranges;			/* non-empty ranges, with keys truncated to the legal length */
 	size_t		nranges;
-	bool		(*more_ranges) (void *ctx, rc_range *range);	/* see rc_read */
+	bool		(*more_ranges) (void *ctx, rc_range *range);	/* optional callback that supplies further ranges */
 	void	   *more_ctx;
 	bool		reversed;
 	uint64_t	limit;			/* maximum total rows; 0 means no limit */
@@ -39,7 +39,7 @@ typedef struct rc_readspec
 	bool		filtered;
 	bool		filter_ranges;	/* lists of ranges may be put into a filter */
 	bool		jumps;			/* the filter skips far ahead, so the server should not read ahead */
-	bool		(*accept) (void *ctx, const rc_row *row);	/* see rc_read */
+	bool		(*accept) (void *ctx, const rc_row *row);	/* optional client-side row filter */
 	void	   *accept_ctx;
 
 	/* Prebuilt fields of Scan and Get requests. */

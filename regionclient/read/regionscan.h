@@ -54,7 +54,7 @@ extern size_t rc_regionscan_load(const rc_regionscan *scan);
 /* Attributes an error that the caller found in the last row to its source, like errors that the scan finds itself. */
 extern void rc_regionscan_blame(rc_regionscan *scan, rc_error *err);
 
-/* See rc_scanner_close. */
+/* Frees the scan without waiting; `cancelled` is as in rc_scanner_close. */
 extern void rc_regionscan_close(rc_regionscan *scan, bool cancelled);
 
 #endif							/* RC_REGIONSCAN_H */

@@ -21,7 +21,7 @@ extern rc_salted *rc_salted_create(const rc_readspec *spec, rc_scanner_stats *st
  */
 extern rc_status rc_salted_step(rc_salted *salted, bool fresh, const rc_row **row, rc_error *err);
 
-/* See rc_scanner_close.  NULL is allowed. */
+/* Frees the reader without waiting; `cancelled` is as in rc_scanner_close. NULL is allowed. */
 extern void rc_salted_close(rc_salted *salted, bool cancelled);
 
 #endif							/* RC_SALTED_H */

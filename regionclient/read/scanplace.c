@@ -13,7 +13,7 @@
 #include "scanplace.h"
 
 static bool
-set_position(rc_scanplace *place, rc_bytes key, bool inclusive)
+set_scan_position(rc_scanplace *place, rc_bytes key, bool inclusive)
 {
 	place->unbounded = false;
 	place->inclusive = inclusive;
@@ -32,7 +32,7 @@ rc_scanplace_init(rc_scanplace *place, const rc_readspec *spec, const rc_range *
 	rc_buf_init(&place->seen, &spec->client->host);
 	place->unbounded = from.len == 0;
 	return place->unbounded ||
-		set_position(place, from, spec->reversed ? range->stop_inclusive : range->start_inclusive);
+		set_scan_position(place, from, spec->reversed ? range->stop_inclusive : range->start_inclusive);
 }
 
 void
@@ -87,7 +87,7 @@ rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *over)
 	*over = border.key.len == 0 || rc_scanplace_is_end(place, &border);
 	if (*over)
 		return true;
-	if (!set_position(place, border.key, border.inclusive))
+	if (!set_scan_position(place, border.key, border.inclusive))
 		return false;
 	place->starts_region = !reversed;
 	return true;

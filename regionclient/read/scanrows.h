@@ -26,7 +26,7 @@ typedef struct rc_scanrows_item
 typedef struct rc_scanrows
 {
 	const rc_readspec *spec;
-	const rc_range *range;		/* rows must lie in it */
+	const rc_range *range;		/* the key range in which returned rows must lie */
 	bool		picks;			/* rows outside `range` are skipped, not errors (rc_readspec_picks) */
 	rc_scanner_stats *stats;	/* receives the counts of rows and cells */
 	rc_scanrows_item *items;	/* queued responses; the first is being read if `begun` */

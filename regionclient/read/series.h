@@ -21,7 +21,7 @@ extern rc_series *rc_series_create(const rc_readspec *spec, rc_scanner_stats *st
  */
 extern rc_status rc_series_step(rc_series *series, bool fresh, const rc_row **row, rc_error *err);
 
-/* See rc_scanner_close.  NULL is allowed. */
+/* Frees the reader without waiting; `cancelled` is as in rc_scanner_close. NULL is allowed. */
 extern void rc_series_close(rc_series *series, bool cancelled);
 
 #endif							/* RC_SERIES_H */
