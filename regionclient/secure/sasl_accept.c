@@ -20,7 +20,10 @@
 rc_status
 rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error *err)
 {
-	/* No replay cache is needed: a client that replays a ticket cannot wrap its choice of protection. */
+	/*
+	 * No Kerberos replay cache is needed: a client that replays a ticket lacks the session key, and so cannot finish
+	 * the login.
+	 */
 	gss_key_value_element_desc elements[] = {{"keytab", config->keytab}, {"rcache", "none:"}};
 	gss_key_value_set_desc store = {2, elements};
 	gss_buffer_desc text = {strlen(config->principal), (void *) config->principal};

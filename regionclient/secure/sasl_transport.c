@@ -20,10 +20,10 @@
 #include "regionclient/wire/sasl.h"
 
 /* Maximum bytes of a wrapped message sent; the size that servers offer to accept. */
-#define MAX_SENT_UNIT	((size_t) 64 * 1024)
+#define MAX_SENT_WRAPPED_BYTES	((size_t) 64 * 1024)
 
 /* Bytes read at a time while the size of the next message is unknown. */
-#define READ_SIZE		((size_t) 16 * 1024)
+#define MIN_READ_BYTES	((size_t) 16 * 1024)
 
 /* Largest buffer that an idle connection keeps. */
 #define MAX_IDLE_BUFFER_BYTES			((size_t) 64 * 1024)
@@ -35,9 +35,9 @@ typedef enum sasl_phase
 	SASL_UP
 } sasl_phase;
 
-typedef struct sasl
+typedef struct sasl_connection
 {
-	rc_transport transport;		/* first member */
+	rc_transport transport;		/* must be first: the callbacks cast it to this struct */
 	const rc_host *host;
 	rc_transport *below;
 	rc_credential *credential;	/* released after the login */
@@ -47,26 +47,26 @@ typedef struct sasl
 	rc_protection min_protection;
 	rc_protection protection;
 	size_t		max_received;
-	OM_uint32	max_plain;		/* maximum plaintext bytes in one outgoing unit */
+	OM_uint32	max_plain;		/* maximum plaintext bytes in one outgoing wrapped message */
 
-	rc_buf		out;			/* tokens or a wrapped unit, waiting to be written */
+	rc_buf		out;			/* login tokens or a wrapped message, waiting to be written */
 	size_t		out_at;
-	size_t		unit;			/* plaintext bytes of the unit in `out` */
+	size_t		unit;			/* plaintext bytes of the wrapped message in `out` */
 
 	rc_buf		in;				/* received bytes; the unread ones start at in_at */
 	size_t		in_at;
-	bool		below_drained;	/* the transport below is drained */
+	bool		below_drained;	/* another read from the underlying transport would return nothing now */
 	rc_bytes	plain;			/* plaintext in `in` that the caller has not received yet */
 	uint64_t	next_number;	/* highest sequence number received, plus 1; 0 if unknown */
-	bool		had_partial_frame;	/* some unit was not exactly one RPC frame */
-	bool		had_disorder;	/* some unit arrived out of order */
-} sasl;
+	bool		had_partial_frame;	/* some wrapped message was not exactly one RPC frame */
+	bool		had_disorder;	/* some wrapped message arrived out of order */
+} sasl_connection;
 
 /* ----- I/O on the transport below ----- */
 
 /* Writes s->out to the transport below.  Returns RC_AGAIN if some of it is left. */
 static rc_status
-flush(sasl *s, rc_error *err)
+flush_output_buffer(sasl_connection *s, rc_error *err)
 {
 	while (s->out_at < s->out.len)
 	{
@@ -84,32 +84,32 @@ flush(sasl *s, rc_error *err)
 }
 
 static rc_bytes
-unread(const sasl *s)
+unread_input_bytes(const sasl_connection *s)
 {
 	return s->in.len == 0 ? rc_bytes_of(NULL, 0) : rc_bytes_of(s->in.data + s->in_at, s->in.len - s->in_at);
 }
 
 /*
  * Returns the size of the next read when `need` bytes are wanted in total.  It is limited to the buffer's free
- * capacity or to the bytes received so far, whichever is more, but the limit is never below READ_SIZE.
+ * capacity or to the bytes received so far, whichever is more, but the limit is never below MIN_READ_BYTES.
  */
 static size_t
-next_read_size(const sasl *s, size_t need)
+next_read_size(const sasl_connection *s, size_t need)
 {
 	size_t		most = s->in.cap - s->in.len;
 
 	if (most < s->in.len)
 		most = s->in.len;
-	if (need < s->in.len + READ_SIZE || most < READ_SIZE)
-		return READ_SIZE;
+	if (need < s->in.len + MIN_READ_BYTES || most < MIN_READ_BYTES)
+		return MIN_READ_BYTES;
 	return need - s->in.len < most ? need - s->in.len : most;
 }
 
 /* Reads once toward a total of `need` buffered bytes.  Sets *ended at end of file. */
 static rc_status
-receive(sasl *s, size_t need, bool *ended, rc_error *err)
+receive_into_buffer(sasl_connection *s, size_t need, bool *ended, rc_error *err)
 {
-	rc_bytes	have = unread(s);
+	rc_bytes	have = unread_input_bytes(s);
 	size_t		capacity;
 	size_t		got;
 	uint8_t    *to;
@@ -137,7 +137,7 @@ receive(sasl *s, size_t need, bool *ended, rc_error *err)
 /* ----- the login ----- */
 
 static rc_status
-put_token(sasl *s, const void *token, size_t len, rc_error *err)
+queue_login_token(sasl_connection *s, const void *token, size_t len, rc_error *err)
 {
 	rc_buf_put_u32(&s->out, (uint32_t) len);
 	rc_buf_put(&s->out, token, len);
@@ -146,7 +146,7 @@ put_token(sasl *s, const void *token, size_t len, rc_error *err)
 
 /* Processes the server's context token, which is empty in the first call, and queues the reply. */
 static rc_status
-exchange_context_token(sasl *s, rc_bytes token, rc_error *err)
+exchange_context_token(sasl_connection *s, rc_bytes token, rc_error *err)
 {
 	gss_buffer_desc theirs = {token.len, (void *) token.data};
 	gss_buffer_desc ours = GSS_C_EMPTY_BUFFER;
@@ -169,7 +169,7 @@ exchange_context_token(sasl *s, rc_bytes token, rc_error *err)
 			rc_gss_error(err, RC_PROTOCOL, "the server did not prove who it is", major, minor);
 	}
 	/* Send the token even if it is empty, because the server waits for it. */
-	status = put_token(s, ours.value, ours.length, err);
+	status = queue_login_token(s, ours.value, ours.length, err);
 	gss_release_buffer(&ignored, &ours);
 	if (status == RC_OK && major == GSS_S_COMPLETE)
 	{
@@ -182,7 +182,7 @@ exchange_context_token(sasl *s, rc_bytes token, rc_error *err)
 
 /* Chooses the weakest protection that is both offered and acceptable, since stronger ones cost more. */
 static rc_status
-choose_protection(sasl *s, const rc_sasl_layers *offer, rc_error *err)
+choose_protection(sasl_connection *s, const rc_sasl_layers *offer, rc_error *err)
 {
 	for (int p = s->min_protection; p <= RC_PROTECTION_PRIVACY; p++)
 		if (offer->layers & (RC_SASL_LAYER_AUTH << p))
@@ -196,7 +196,7 @@ choose_protection(sasl *s, const rc_sasl_layers *offer, rc_error *err)
 
 /* Processes the server's offer of protections, and queues the client's choice. */
 static rc_status
-answer_protection_offer(sasl *s, rc_bytes token, rc_error *err)
+answer_protection_offer(sasl_connection *s, rc_bytes token, rc_error *err)
 {
 	gss_buffer_desc theirs = {token.len, (void *) token.data};
 	gss_buffer_desc plain = GSS_C_EMPTY_BUFFER;
@@ -223,26 +223,26 @@ answer_protection_offer(sasl *s, rc_bytes token, rc_error *err)
 
 	/* The maximum message size has no meaning without protection, and stays 0. */
 	if (s->protection != RC_PROTECTION_AUTHENTICATION)
-		rc_store_u32(choice, (uint32_t) MAX_SENT_UNIT);
+		rc_store_u32(choice, (uint32_t) MAX_SENT_WRAPPED_BYTES);
 	choice[0] = (uint8_t) (RC_SASL_LAYER_AUTH << s->protection);
 	plain = (gss_buffer_desc) {sizeof(choice), choice};
 	major = gss_wrap(&minor, s->context, 0, GSS_C_QOP_DEFAULT, &plain, NULL, &ours);
 	if (major == GSS_S_COMPLETE && s->protection != RC_PROTECTION_AUTHENTICATION)
 		major = gss_wrap_size_limit(&minor, s->context, s->protection == RC_PROTECTION_PRIVACY,
 									GSS_C_QOP_DEFAULT,
-									offer.max_size > 0 && offer.max_size < MAX_SENT_UNIT ?
-									offer.max_size : MAX_SENT_UNIT, &s->max_plain);
+									offer.max_size > 0 && offer.max_size < MAX_SENT_WRAPPED_BYTES ?
+									offer.max_size : MAX_SENT_WRAPPED_BYTES, &s->max_plain);
 	if (major != GSS_S_COMPLETE || (s->protection != RC_PROTECTION_AUTHENTICATION && s->max_plain == 0))
 		status = rc_gss_error(err, RC_PROTOCOL, "could not agree upon a protection", major, minor);
 	else
-		status = put_token(s, ours.value, ours.length, err);
+		status = queue_login_token(s, ours.value, ours.length, err);
 	gss_release_buffer(&ignored, &ours);
 	s->phase = SASL_UP;
 	return status;
 }
 
 static void
-release_login_state(sasl *s)
+release_login_state(sasl_connection *s)
 {
 	OM_uint32	minor;
 
@@ -253,13 +253,13 @@ release_login_state(sasl *s)
 }
 
 static rc_status
-sasl_step(rc_transport *transport, rc_error *err)
+step_sasl_login(rc_transport *transport, rc_error *err)
 {
-	sasl	   *s = (sasl *) transport;
+	sasl_connection *s = (sasl_connection *) transport;
 
 	for (;;)
 	{
-		rc_status	status = flush(s, err);
+		rc_status	status = flush_output_buffer(s, err);
 		rc_error	unsent = {0};
 		rc_sasl_answer answer;
 		bool		ended = false;
@@ -272,12 +272,12 @@ sasl_step(rc_transport *transport, rc_error *err)
 		else if (s->phase == SASL_UP)
 		{
 			release_login_state(s);
-			return unread(s).len == 0 ? RC_OK :
+			return unread_input_bytes(s).len == 0 ? RC_OK :
 				rc_error_set(err, RC_PROTOCOL, "the server speaks before it is asked");
 		}
-		while ((status = rc_sasl_parse(unread(s), &answer, err)) == RC_AGAIN)
+		while ((status = rc_sasl_parse(unread_input_bytes(s), &answer, err)) == RC_AGAIN)
 		{
-			status = receive(s, 0, &ended, err);
+			status = receive_into_buffer(s, 0, &ended, err);
 			if (ended)
 				return rc_error_set(err, RC_DISCONNECTED, "server closed the connection during the login");
 			if (status != RC_OK)
@@ -298,9 +298,9 @@ sasl_step(rc_transport *transport, rc_error *err)
 
 /* ----- the protected byte stream ----- */
 
-/* Wraps up to max_plain of the bytes into one unit in s->out. */
+/* Signs or encrypts up to s->max_plain of the bytes, as one length-prefixed message in s->out. */
 static rc_status
-wrap(sasl *s, rc_bytes bytes, rc_error *err)
+wrap_outgoing_message(sasl_connection *s, rc_bytes bytes, rc_error *err)
 {
 	bool		encrypt = s->protection == RC_PROTECTION_PRIVACY;
 	gss_buffer_desc plain = {bytes.len < s->max_plain ? bytes.len : s->max_plain, (void *) bytes.data};
@@ -315,7 +315,7 @@ wrap(sasl *s, rc_bytes bytes, rc_error *err)
 	if (major != GSS_S_COMPLETE || (encrypt && !encrypted))
 		status = rc_gss_error(err, RC_DISCONNECTED, "could not protect a request", major, minor);
 	else
-		status = put_token(s, wrapped.value, wrapped.length, err);
+		status = queue_login_token(s, wrapped.value, wrapped.length, err);
 	gss_release_buffer(&ignored, &wrapped);
 	s->unit = plain.length;
 	return status;
@@ -324,16 +324,16 @@ wrap(sasl *s, rc_bytes bytes, rc_error *err)
 static rc_status
 sasl_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 {
-	sasl	   *s = (sasl *) transport;
+	sasl_connection *s = (sasl_connection *) transport;
 	rc_status	status = RC_OK;
 
 	if (s->protection == RC_PROTECTION_AUTHENTICATION)
 		return s->below->ops->send(s->below, bytes, sent, err);
 	RC_ASSERT(s->unit <= bytes.len);
 	if (s->unit == 0)
-		status = wrap(s, bytes, err);
+		status = wrap_outgoing_message(s, bytes, err);
 	if (status == RC_OK)
-		status = flush(s, err);
+		status = flush_output_buffer(s, err);
 	if (status != RC_OK)
 		return status;
 	*sent = s->unit;
@@ -342,20 +342,20 @@ sasl_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 }
 
 static bool
-is_whole_frame(rc_bytes plain)
+is_one_whole_rpc_frame(rc_bytes plain)
 {
 	return plain.len >= 4 && rc_load_u32(plain.data) == plain.len - 4;
 }
 
 /* Returns the sequence number of a Wrap token (RFC 4121, section 4.2.6.2), or 0 for the older formats. */
 static uint64_t
-sequence_number(rc_bytes unit)
+wrap_token_sequence_number(rc_bytes unit)
 {
 	return unit.len >= 16 && rc_load_u16(unit.data) == 0x0504 ? rc_load_u64(unit.data + 8) : 0;
 }
 
 static OM_uint32
-unwrap_in_place(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint32 *minor)
+unwrap_in_place(sasl_connection *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint32 *minor)
 {
 	gss_iov_buffer_desc iov[2] = {
 		{.type = GSS_IOV_BUFFER_TYPE_STREAM,.buffer = {unit.len, (void *) unit.data}},
@@ -372,7 +372,7 @@ unwrap_in_place(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint
  * shorter than the unit, and is copied over it.
  */
 static OM_uint32
-unwrap_by_copy(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint32 *minor)
+unwrap_by_copy(sasl_connection *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint32 *minor)
 {
 	gss_buffer_desc wrapped = {unit.len, (void *) unit.data};
 	gss_buffer_desc copy = GSS_C_EMPTY_BUFFER;
@@ -392,9 +392,9 @@ unwrap_by_copy(sasl *s, rc_bytes unit, rc_bytes *plain, int *encrypted, OM_uint3
  * names its call, and no call accepts a second response.
  */
 static rc_status
-unwrap(sasl *s, rc_bytes unit, rc_error *err)
+unwrap_and_check_message(sasl_connection *s, rc_bytes unit, rc_error *err)
 {
-	uint64_t	number = sequence_number(unit);
+	uint64_t	number = wrap_token_sequence_number(unit);
 	int			encrypted = 0;
 	rc_bytes	plain;
 	OM_uint32	minor;
@@ -406,7 +406,7 @@ unwrap(sasl *s, rc_bytes unit, rc_error *err)
 		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", major, minor);
 	if (number >= s->next_number)
 		s->next_number = number + 1;
-	s->had_partial_frame = s->had_partial_frame || !is_whole_frame(plain);
+	s->had_partial_frame = s->had_partial_frame || !is_one_whole_rpc_frame(plain);
 	s->had_disorder = s->had_disorder || major != GSS_S_COMPLETE;
 	if (s->had_partial_frame && s->had_disorder)
 		return rc_gss_error(err, RC_PROTOCOL, "invalid protected unit", GSS_S_UNSEQ_TOKEN, 0);
@@ -416,11 +416,14 @@ unwrap(sasl *s, rc_bytes unit, rc_error *err)
 	return RC_OK;
 }
 
-/* Finds the next complete unit in the buffer, or returns RC_AGAIN.  *need is the number of bytes it requires. */
+/*
+ * Finds the next complete wrapped SASL message in the receive buffer, or returns RC_AGAIN. *need is the number of bytes
+ * that the message requires.
+ */
 static rc_status
-find_unit(const sasl *s, rc_bytes *unit, size_t *need, rc_error *err)
+find_whole_wrapped_message(const sasl_connection *s, rc_bytes *unit, size_t *need, rc_error *err)
 {
-	rc_bytes	have = unread(s);
+	rc_bytes	have = unread_input_bytes(s);
 	size_t		len = 0;
 	rc_status	status = rc_sasl_read_wrapped_length(have, s->max_received, &len, err);
 
@@ -431,30 +434,30 @@ find_unit(const sasl *s, rc_bytes *unit, size_t *need, rc_error *err)
 	return RC_OK;
 }
 
-/* Reads until a complete unit is buffered, and unwraps it. */
+/* Reads until a complete wrapped SASL message is buffered, and unwraps it. */
 static rc_status
-next_unit(sasl *s, bool *ended, rc_error *err)
+read_and_unwrap_message(sasl_connection *s, bool *ended, rc_error *err)
 {
 	rc_bytes	unit;
 	size_t		need;
 	rc_status	status;
 
-	while ((status = find_unit(s, &unit, &need, err)) == RC_AGAIN)
+	while ((status = find_whole_wrapped_message(s, &unit, &need, err)) == RC_AGAIN)
 	{
-		status = receive(s, need, ended, err);
+		status = receive_into_buffer(s, need, ended, err);
 		if (status != RC_OK || *ended)
 			return status;
 	}
 	if (status != RC_OK)
 		return status;
 	s->in_at += need;
-	return unwrap(s, unit, err);
+	return unwrap_and_check_message(s, unit, err);
 }
 
 static rc_status
 sasl_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bool *drained, rc_error *err)
 {
-	sasl	   *s = (sasl *) transport;
+	sasl_connection *s = (sasl_connection *) transport;
 	rc_bytes	ignored;
 	size_t		need;
 
@@ -464,7 +467,7 @@ sasl_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bo
 	while (s->plain.len == 0)
 	{
 		bool		ended = false;
-		rc_status	status = next_unit(s, &ended, err);
+		rc_status	status = read_and_unwrap_message(s, &ended, err);
 
 		if (status != RC_OK || ended)
 			return status;
@@ -472,24 +475,24 @@ sasl_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, bo
 	*got = s->plain.len < capacity ? s->plain.len : capacity;
 	memcpy(to, s->plain.data, *got);
 	s->plain = rc_bytes_of(s->plain.data + *got, s->plain.len - *got);
-	*drained = s->below_drained && s->plain.len == 0 && find_unit(s, &ignored, &need, err) == RC_AGAIN;
+	*drained = s->below_drained && s->plain.len == 0 && find_whole_wrapped_message(s, &ignored, &need, err) == RC_AGAIN;
 	return RC_OK;
 }
 
 static bool
-sasl_wants_out(const rc_transport *transport)
+sasl_has_pending_output(const rc_transport *transport)
 {
-	const sasl *s = (const sasl *) transport;
+	const sasl_connection *s = (const sasl_connection *) transport;
 
 	return s->out.len > 0 || s->below->ops->wants_out(s->below);
 }
 
 static void
-sasl_trim(rc_transport *transport)
+sasl_trim_buffers(rc_transport *transport)
 {
-	sasl	   *s = (sasl *) transport;
+	sasl_connection *s = (sasl_connection *) transport;
 
-	if (s->plain.len == 0 && unread(s).len == 0 && s->in.cap > MAX_IDLE_BUFFER_BYTES)
+	if (s->plain.len == 0 && unread_input_bytes(s).len == 0 && s->in.cap > MAX_IDLE_BUFFER_BYTES)
 	{
 		rc_buf_free(&s->in);
 		s->in_at = 0;
@@ -500,9 +503,9 @@ sasl_trim(rc_transport *transport)
 }
 
 static void
-sasl_describe(const rc_transport *transport, rc_security_state *state)
+sasl_describe_security(const rc_transport *transport, rc_security_state *state)
 {
-	const sasl *s = (const sasl *) transport;
+	const sasl_connection *s = (const sasl_connection *) transport;
 
 	state->kerberos = true;
 	state->protection = s->protection;
@@ -512,7 +515,7 @@ sasl_describe(const rc_transport *transport, rc_security_state *state)
 static void
 sasl_free(rc_transport *transport)
 {
-	sasl	   *s = (sasl *) transport;
+	sasl_connection *s = (sasl_connection *) transport;
 	OM_uint32	minor;
 
 	release_login_state(s);
@@ -526,17 +529,17 @@ sasl_free(rc_transport *transport)
 }
 
 static const rc_transport_ops sasl_ops = {
-	.step = sasl_step,
+	.step = step_sasl_login,
 	.send = sasl_send,
 	.recv = sasl_recv,
-	.wants_out = sasl_wants_out,
-	.trim = sasl_trim,
-	.describe = sasl_describe,
+	.wants_out = sasl_has_pending_output,
+	.trim = sasl_trim_buffers,
+	.describe = sasl_describe_security,
 	.free = sasl_free,
 };
 
 static rc_status
-import_server_name(sasl *s, const char *principal, rc_error *err)
+import_server_name(sasl_connection *s, const char *principal, rc_error *err)
 {
 	gss_buffer_desc name = {strlen(principal), (void *) principal};
 	OM_uint32	minor;
@@ -545,10 +548,10 @@ import_server_name(sasl *s, const char *principal, rc_error *err)
 	return major == GSS_S_COMPLETE ? RC_OK : rc_gss_error(err, RC_NO_TICKET, "invalid principal", major, minor);
 }
 
-static sasl *
-sasl_make(const rc_host *host, size_t max_unit)
+static sasl_connection *
+create_sasl_transport(const rc_host *host, size_t max_unit)
 {
-	sasl	   *s = host->alloc(host->ctx, sizeof(sasl));
+	sasl_connection *s = host->alloc(host->ctx, sizeof(sasl_connection));
 
 	if (s == NULL)
 		return NULL;
@@ -565,7 +568,7 @@ rc_transport *
 rc_sasl_transport_from_context(const rc_host *host, rc_transport *below, gss_ctx_id_t context, rc_protection protection,
 							   size_t max_unit)
 {
-	sasl	   *s = sasl_make(host, max_unit);
+	sasl_connection *s = create_sasl_transport(host, max_unit);
 
 	if (s == NULL)
 		return NULL;
@@ -573,7 +576,7 @@ rc_sasl_transport_from_context(const rc_host *host, rc_transport *below, gss_ctx
 	s->context = context;
 	s->phase = SASL_UP;
 	s->protection = protection;
-	s->max_plain = MAX_SENT_UNIT / 2;
+	s->max_plain = MAX_SENT_WRAPPED_BYTES / 2;
 	return &s->transport;
 }
 
@@ -581,7 +584,7 @@ rc_status
 rc_sasl_begin(const rc_host *host, rc_transport *below, const rc_sasl_login *login,
 			  rc_transport **transport, rc_error *err)
 {
-	sasl	   *s = sasl_make(host, login->max_unit);
+	sasl_connection *s = create_sasl_transport(host, login->max_unit);
 	rc_status	status;
 
 	if (s == NULL)

@@ -58,7 +58,7 @@ rc_tls_error(rc_error *err, rc_status status, const char *what)
 
 /* Updates the files' stamps, and returns whether any has changed. */
 static bool
-files_changed(rc_tls *tls)
+have_tls_files_changed(rc_tls *tls)
 {
 	bool		changed = false;
 
@@ -82,7 +82,7 @@ files_changed(rc_tls *tls)
 }
 
 static rc_status
-file_error(rc_error *err, const char *what, const char *path)
+tls_file_error(rc_error *err, const char *what, const char *path)
 {
 	char		text[300];
 
@@ -91,7 +91,7 @@ file_error(rc_error *err, const char *what, const char *path)
 }
 
 static rc_status
-configure_context(rc_tls *tls, SSL_CTX *context, rc_error *err)
+configure_ssl_context(rc_tls *tls, SSL_CTX *context, rc_error *err)
 {
 	const char *ca = tls->paths[FILE_CA];
 	const char *cert = tls->paths[FILE_CERT];
@@ -109,19 +109,19 @@ configure_context(rc_tls *tls, SSL_CTX *context, rc_error *err)
 	SSL_CTX_set_default_read_buffer_len(context, 64 * 1024);
 	if (ca == NULL ? SSL_CTX_set_default_verify_paths(context) != 1 :
 		SSL_CTX_load_verify_locations(context, ca, NULL) != 1)
-		return file_error(err, "authorities", ca ? ca : "the system's directory");
+		return tls_file_error(err, "authorities", ca ? ca : "the system's directory");
 	if (cert != NULL && SSL_CTX_use_certificate_chain_file(context, cert) != 1)
-		return file_error(err, "certificate", cert);
+		return tls_file_error(err, "certificate", cert);
 	if (key != NULL && SSL_CTX_use_PrivateKey_file(context, key, SSL_FILETYPE_PEM) != 1)
-		return file_error(err, "private key", key);
+		return tls_file_error(err, "private key", key);
 	if (key != NULL && SSL_CTX_check_private_key(context) != 1)
-		return file_error(err, "private key for the certificate", key);
+		return tls_file_error(err, "private key for the certificate", key);
 	return RC_OK;
 }
 
 /* A key with a passphrase is refused: OpenSSL would ask the terminal for it. */
 static int
-no_passphrase(char *buf, int size, int rwflag, void *userdata)
+refuse_passphrase_prompt(char *buf, int size, int rwflag, void *userdata)
 {
 	(void) buf;
 	(void) size;
@@ -136,7 +136,7 @@ rc_tls_context(rc_tls *tls, rc_error *err)
 	SSL_CTX    *context;
 
 	ERR_clear_error();
-	if (!files_changed(tls) && tls->context != NULL)
+	if (!have_tls_files_changed(tls) && tls->context != NULL)
 		return tls->context;
 	context = SSL_CTX_new(TLS_method());
 	if (context == NULL)
@@ -144,11 +144,11 @@ rc_tls_context(rc_tls *tls, rc_error *err)
 		rc_tls_error(err, RC_NO_MEMORY, "could not begin with TLS");
 		return NULL;
 	}
-	SSL_CTX_set_default_passwd_cb(context, no_passphrase);
-	if (configure_context(tls, context, err) != RC_OK)
+	SSL_CTX_set_default_passwd_cb(context, refuse_passphrase_prompt);
+	if (configure_ssl_context(tls, context, err) != RC_OK)
 	{
 		SSL_CTX_free(context);
-		/* Invalidate the stamps, so that the files are read again next time. */
+		/* Forget the files' inodes, sizes and times, so that the files are read again next time. */
 		memset(tls->stamps, 0xFF, sizeof(tls->stamps));
 		return NULL;
 	}
@@ -158,7 +158,7 @@ rc_tls_context(rc_tls *tls, rc_error *err)
 }
 
 static bool
-copy_path(rc_tls *tls, int file, const char *path)
+copy_tls_file_path(rc_tls *tls, int file, const char *path)
 {
 	rc_bytes	copy;
 
@@ -179,8 +179,9 @@ rc_tls_open(const rc_host *host, const rc_security *security, rc_tls **tls, rc_e
 		return rc_no_memory(err);
 	memset(new, 0, sizeof(*new));
 	new->host = host;
-	if (!copy_path(new, FILE_CA, security->tls_ca) || !copy_path(new, FILE_CERT, security->tls_cert) ||
-		!copy_path(new, FILE_KEY, security->tls_key))
+	if (!copy_tls_file_path(new, FILE_CA, security->tls_ca) ||
+		!copy_tls_file_path(new, FILE_CERT, security->tls_cert) ||
+		!copy_tls_file_path(new, FILE_KEY, security->tls_key))
 	{
 		rc_tls_close(new);
 		return rc_no_memory(err);

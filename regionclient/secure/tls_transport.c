@@ -19,12 +19,12 @@
 
 typedef struct tls_link
 {
-	rc_transport transport;		/* first member */
+	rc_transport transport;		/* must be first: the callbacks cast it to this struct */
 	const rc_host *host;
 	rc_transport *below;
 	SSL		   *ssl;
 	bool		up;
-	bool		below_drained;	/* the transport below is drained */
+	bool		below_drained;	/* another read from the underlying transport would return nothing now */
 	bool		ended;			/* the transport below has reached end of file */
 	rc_error	error;			/* error of the transport below; status RC_OK if none */
 } tls_link;
@@ -32,7 +32,7 @@ typedef struct tls_link
 /* ----- a BIO that connects OpenSSL to the transport below ----- */
 
 static int
-below_write(BIO *bio, const char *data, int len)
+bio_write_to_transport(BIO *bio, const char *data, int len)
 {
 	tls_link   *t = BIO_get_data(bio);
 	size_t		sent;
@@ -47,7 +47,7 @@ below_write(BIO *bio, const char *data, int len)
 }
 
 static int
-below_read(BIO *bio, char *data, int len)
+bio_read_from_transport(BIO *bio, char *data, int len)
 {
 	tls_link   *t = BIO_get_data(bio);
 	size_t		got;
@@ -67,7 +67,7 @@ below_read(BIO *bio, char *data, int len)
 }
 
 static long
-below_ctrl(BIO *bio, int command, long number, void *pointer)
+bio_control(BIO *bio, int command, long number, void *pointer)
 {
 	(void) bio;
 	(void) number;
@@ -76,7 +76,7 @@ below_ctrl(BIO *bio, int command, long number, void *pointer)
 }
 
 static BIO *
-open_bio(tls_link *t)
+create_transport_bio(tls_link *t)
 {
 	static BIO_METHOD *method;
 	BIO		   *bio;
@@ -84,8 +84,8 @@ open_bio(tls_link *t)
 	if (method == NULL)
 	{
 		method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "transport");
-		if (method == NULL || !BIO_meth_set_write(method, below_write) ||
-			!BIO_meth_set_read(method, below_read) || !BIO_meth_set_ctrl(method, below_ctrl))
+		if (method == NULL || !BIO_meth_set_write(method, bio_write_to_transport) ||
+			!BIO_meth_set_read(method, bio_read_from_transport) || !BIO_meth_set_ctrl(method, bio_control))
 			return NULL;
 	}
 	bio = BIO_new(method);
@@ -100,7 +100,7 @@ open_bio(tls_link *t)
 
 /* Converts the `result` of a failed OpenSSL call to RC_AGAIN or an error. */
 static rc_status
-ssl_call_error(tls_link *t, int result, rc_error *err)
+status_of_failed_ssl_call(tls_link *t, int result, rc_error *err)
 {
 	int			code = SSL_get_error(t->ssl, result);
 	unsigned long first = ERR_peek_error();
@@ -136,7 +136,7 @@ ssl_call_error(tls_link *t, int result, rc_error *err)
 /* ----- the transport ----- */
 
 static rc_status
-tls_step(rc_transport *transport, rc_error *err)
+step_tls_handshake(rc_transport *transport, rc_error *err)
 {
 	tls_link   *t = (tls_link *) transport;
 	int			result;
@@ -146,7 +146,7 @@ tls_step(rc_transport *transport, rc_error *err)
 	ERR_clear_error();
 	result = SSL_do_handshake(t->ssl);
 	if (result != 1)
-		return ssl_call_error(t, result, err);
+		return status_of_failed_ssl_call(t, result, err);
 	t->up = true;
 	return RC_OK;
 }
@@ -159,7 +159,7 @@ tls_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 
 	ERR_clear_error();
 	result = SSL_write_ex(t->ssl, bytes.data, bytes.len, sent);
-	return result == 1 ? RC_OK : ssl_call_error(t, result, err);
+	return result == 1 ? RC_OK : status_of_failed_ssl_call(t, result, err);
 }
 
 static rc_status
@@ -179,14 +179,14 @@ tls_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t *got, boo
 			ERR_clear_error();
 			return RC_OK;
 		}
-		return ssl_call_error(t, result, err);
+		return status_of_failed_ssl_call(t, result, err);
 	}
 	*drained = t->below_drained && !SSL_has_pending(t->ssl);
 	return RC_OK;
 }
 
 static bool
-tls_wants_out(const rc_transport *transport)
+tls_has_pending_output(const rc_transport *transport)
 {
 	const tls_link *t = (const tls_link *) transport;
 
@@ -195,7 +195,7 @@ tls_wants_out(const rc_transport *transport)
 
 /* Trims only the transport below; OpenSSL frees its own buffers (SSL_MODE_RELEASE_BUFFERS). */
 static void
-tls_trim(rc_transport *transport)
+tls_trim_buffers(rc_transport *transport)
 {
 	tls_link   *t = (tls_link *) transport;
 
@@ -203,7 +203,7 @@ tls_trim(rc_transport *transport)
 }
 
 static void
-tls_describe(const rc_transport *transport, rc_security_state *state)
+tls_describe_security(const rc_transport *transport, rc_security_state *state)
 {
 	const tls_link *t = (const tls_link *) transport;
 
@@ -224,12 +224,12 @@ tls_free(rc_transport *transport)
 }
 
 static const rc_transport_ops tls_ops = {
-	.step = tls_step,
+	.step = step_tls_handshake,
 	.send = tls_send,
 	.recv = tls_recv,
-	.wants_out = tls_wants_out,
-	.trim = tls_trim,
-	.describe = tls_describe,
+	.wants_out = tls_has_pending_output,
+	.trim = tls_trim_buffers,
+	.describe = tls_describe_security,
 	.free = tls_free,
 };
 
@@ -272,7 +272,7 @@ rc_tls_begin(rc_tls *tls, rc_transport *below, const char *host, rc_transport **
 	t->transport.ops = &tls_ops;
 	t->host = memory;
 	t->ssl = SSL_new(context);
-	bio = t->ssl != NULL ? open_bio(t) : NULL;
+	bio = t->ssl != NULL ? create_transport_bio(t) : NULL;
 	if (bio != NULL)
 		SSL_set_bio(t->ssl, bio, bio);
 	if (bio == NULL || !set_expected_peer(t->ssl, host))
