@@ -21,8 +21,8 @@
 #include "regionclient/link/address.h"
 
 /* Limit on heap and stacks, in bytes.  HBase resends a call that fails for lack of memory. */
-#define MEMORY_LIMIT	((rlim_t) 2048 * 1024 * 1024)
-#define STACK_SIZE		((size_t) 256 * 1024)
+#define MEMORY_LIMIT_BYTES	((rlim_t) 2048 * 1024 * 1024)
+#define THREAD_STACK_BYTES	((size_t) 256 * 1024)
 
 /*
  * Limit on open files.  A region server has up to two connections, and as many for each dead server whose WAL it
@@ -33,11 +33,11 @@
 /* Delay after accept() fails, as it does when descriptors run out. */
 #define ACCEPT_RETRY_MS	100
 
-typedef struct connection
+typedef struct accepted_connection
 {
 	int			fd;
 	char		host[64];
-} connection;
+} accepted_connection;
 
 static pthread_mutex_t parent_lock = PTHREAD_MUTEX_INITIALIZER;
 
@@ -63,7 +63,7 @@ send_to_parent(rc_sink_message_type says, rc_bytes what)
 }
 
 static bool
-store_changes(rc_bytes changes)
+pass_changes_to_parent(rc_bytes changes)
 {
 	return send_to_parent(RC_SINK_CHANGES, changes);
 }
@@ -73,10 +73,10 @@ store_changes(rc_bytes changes)
 static void *
 serve_connection(void *arg)
 {
-	connection	   *c = arg;
+	accepted_connection *c = arg;
 	rc_error	err;
 
-	if (rc_sink_serve_connection(c->fd, store_changes, &err) != RC_OK)
+	if (rc_sink_serve_connection(c->fd, pass_changes_to_parent, &err) != RC_OK)
 	{
 		rc_error_set(&err, err.status, "connection from %s: %s", c->host, err.message);
 		send_to_parent(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
@@ -92,14 +92,14 @@ accept_connection(int listener, const pthread_attr_t *attributes)
 	rc_address	from = {.len = sizeof(from.sa)};
 	int			fd = accept(listener, (struct sockaddr *) &from.sa, &from.len);
 	pthread_t	thread;
-	connection	   *c;
+	accepted_connection *c;
 
 	if (fd < 0)
 	{
 		poll(NULL, 0, ACCEPT_RETRY_MS);
 		return;
 	}
-	c = calloc(1, sizeof(connection));
+	c = calloc(1, sizeof(accepted_connection));
 	if (c != NULL)
 	{
 		c->fd = fd;
@@ -114,7 +114,7 @@ accept_connection(int listener, const pthread_attr_t *attributes)
 
 /* Listens on every address of the host name that belongs to this machine. */
 static rc_status
-listen_at(const rc_server_name *name, struct pollfd *listeners, nfds_t *n, rc_error *err)
+listen_on_host_addresses(const rc_server_name *name, struct pollfd *listeners, nfds_t *n, rc_error *err)
 {
 	static const int on = 1;
 	rc_addresses found;
@@ -146,17 +146,17 @@ null_if_empty(const char *argument)
 }
 
 static void
-read_address(const char *host, const char *port, rc_server_name *address)
+parse_host_and_port(const char *host, const char *port, rc_server_name *address)
 {
 	snprintf(address->host, sizeof(address->host), "%s", host);
 	address->port = (uint16_t) strtoul(port, NULL, 10);
 }
 
 static void
-read_arguments(char *const *argv, rc_sink_config *config)
+parse_program_arguments(char *const *argv, rc_sink_config *config)
 {
-	read_address(argv[RC_SINK_HOST], argv[RC_SINK_PORT], &config->listen);
-	read_address(argv[RC_SINK_ANNOUNCED_HOST], argv[RC_SINK_ANNOUNCED_PORT], &config->address);
+	parse_host_and_port(argv[RC_SINK_HOST], argv[RC_SINK_PORT], &config->listen);
+	parse_host_and_port(argv[RC_SINK_ANNOUNCED_HOST], argv[RC_SINK_ANNOUNCED_PORT], &config->address);
 	config->principal = null_if_empty(argv[RC_SINK_PRINCIPAL]);
 	config->keytab = argv[RC_SINK_KEYTAB];
 	while (config->protection < RC_PROTECTION_PRIVACY &&
@@ -168,7 +168,7 @@ read_arguments(char *const *argv, rc_sink_config *config)
 }
 
 static void
-set_limit(int resource, rlim_t max_value)
+set_resource_limit(int resource, rlim_t max_value)
 {
 	struct rlimit limit;
 
@@ -193,20 +193,20 @@ main(int argc, char **argv)
 				"ANNOUNCED_PORT [IDENTITY]\n");
 		return 2;
 	}
-	read_arguments(argv, &config);
+	parse_program_arguments(argv, &config);
 	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	set_limit(RLIMIT_DATA, MEMORY_LIMIT);
-	set_limit(RLIMIT_NOFILE, MAX_DESCRIPTORS);
-	set_limit(RLIMIT_CORE, 0);
+	set_resource_limit(RLIMIT_DATA, MEMORY_LIMIT_BYTES);
+	set_resource_limit(RLIMIT_NOFILE, MAX_DESCRIPTORS);
+	set_resource_limit(RLIMIT_CORE, 0);
 	if (rc_sink_load_credentials(&config, &err) != RC_OK ||
-		listen_at(&config.listen, &watched[1], &listeners, &err) != RC_OK)
+		listen_on_host_addresses(&config.listen, &watched[1], &listeners, &err) != RC_OK)
 	{
 		send_to_parent(RC_SINK_TROUBLE, rc_bytes_cstr(err.message));
 		return 1;
 	}
 	pthread_attr_init(&attributes);
 	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
-	pthread_attr_setstacksize(&attributes, STACK_SIZE);
+	pthread_attr_setstacksize(&attributes, THREAD_STACK_BYTES);
 	send_to_parent(RC_SINK_LISTENS, rc_bytes_cstr(""));
 	/* Accept connections until the parent closes its socket. */
 	while (poll(watched, 1 + listeners, -1) > 0 && watched[0].revents == 0)

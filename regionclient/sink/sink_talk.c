@@ -28,14 +28,14 @@
  * Maximum size of a replication call.  HBase never splits a WAL entry, which contains a client's request of up to 256
  * MB, with the row key repeated in each cell.
  */
-#define MAX_CALL_BYTES		((size_t) 512 * 1024 * 1024)
+#define MAX_REPLICATION_CALL_BYTES	((size_t) 512 * 1024 * 1024)
 
 /* Maximum size of a call to the master.  These have about 50 bytes; the rest allows for tracing and attributes. */
 #define MAX_MASTER_CALL_BYTES ((size_t) 64 * 1024)
 
-#define READ_SIZE		((size_t) 256 * 1024)
+#define READ_CHUNK_BYTES	((size_t) 256 * 1024)
 
-/* As RC_SASL_PREAMBLE, with AuthMethod.SIMPLE. */
+/* Connection preamble without Kerberos: "HBas", RPC version 0, and AuthMethod.SIMPLE. */
 #define SIMPLE_AUTH_PREAMBLE	"HBas\0\x50"
 
 typedef struct sink_connection
@@ -54,12 +54,12 @@ static pthread_mutex_t tls_lock = PTHREAD_MUTEX_INITIALIZER;
 
 /* Reads exactly `len` bytes into t->in, replacing its contents. */
 static rc_status
-receive(sink_connection *t, size_t len, rc_error *err)
+receive_exact_bytes(sink_connection *t, size_t len, rc_error *err)
 {
 	rc_buf_free(&t->in);
 	while (t->in.len < len)
 	{
-		size_t		read_size = len - t->in.len < READ_SIZE ? len - t->in.len : READ_SIZE;
+		size_t		read_size = len - t->in.len < READ_CHUNK_BYTES ? len - t->in.len : READ_CHUNK_BYTES;
 		uint8_t    *to = rc_buf_reserve(&t->in, read_size);
 		size_t		got;
 		bool		drained;
@@ -79,18 +79,18 @@ receive(sink_connection *t, size_t len, rc_error *err)
 static rc_status
 receive_frame(sink_connection *t, size_t max_size, rc_error *err)
 {
-	rc_status	status = receive(t, 4, err);
+	rc_status	status = receive_exact_bytes(t, 4, err);
 	size_t		len;
 
 	if (status != RC_OK)
 		return status;
 	len = rc_load_u32(t->in.data);
-	return len <= max_size ? receive(t, len, err) :
+	return len <= max_size ? receive_exact_bytes(t, len, err) :
 		rc_error_set(err, RC_TOO_LARGE, "a message of %zu bytes is too large", len);
 }
 
 static rc_status
-send_out(sink_connection *t, rc_error *err)
+send_output_buffer(sink_connection *t, rc_error *err)
 {
 	rc_status	status = t->out.failed ? rc_no_memory(err) : RC_OK;
 
@@ -101,7 +101,7 @@ send_out(sink_connection *t, rc_error *err)
 }
 
 static void
-set_timeout(int fd, int seconds)
+set_socket_timeout(int fd, int seconds)
 {
 	struct timeval timeout = {.tv_sec = seconds};
 
@@ -140,16 +140,17 @@ begin_tls(rc_transport **transport, rc_error *err)
 }
 
 static rc_status
-log_in(sink_connection *t, rc_error *err)
+accept_kerberos_login(sink_connection *t, rc_error *err)
 {
 	rc_acceptor acceptor;
 	rc_status	status = rc_acceptor_begin(&acceptor, config, err);
 
 	while (status == RC_OK && (status = receive_frame(t, RC_SASL_MAX_TOKEN, err)) == RC_OK &&
 		   (status = rc_acceptor_step(&acceptor, rc_buf_bytes(&t->in), &t->out, err)) == RC_AGAIN)
-		status = send_out(t, err);
+		status = send_output_buffer(t, err);
 	if (status == RC_OK)
-		status = rc_acceptor_add_sasl_transport(&acceptor, &rc_host_standalone, MAX_CALL_BYTES, &t->transport, err);
+		status = rc_acceptor_add_sasl_transport(&acceptor, &rc_host_standalone, MAX_REPLICATION_CALL_BYTES,
+												&t->transport, err);
 	rc_acceptor_end(&acceptor);
 	return status;
 }
@@ -163,7 +164,7 @@ run_handshake(sink_connection *t, rc_error *err)
 	if (status == RC_OK)
 		status = t->transport->ops->step(t->transport, err);
 	if (status == RC_OK)
-		status = receive(t, RC_SASL_PREAMBLE_LEN, err);
+		status = receive_exact_bytes(t, RC_SASL_PREAMBLE_LEN, err);
 	if (status != RC_OK)
 		return status;
 	if (!rc_bytes_equal(rc_buf_bytes(&t->in),
@@ -171,7 +172,7 @@ run_handshake(sink_connection *t, rc_error *err)
 		return rc_error_set(err, RC_PROTOCOL, "it does not speak HBase's RPC %s Kerberos",
 							kerberos ? "with" : "without");
 	if (kerberos)
-		status = log_in(t, err);
+		status = accept_kerberos_login(t, err);
 	if (status == RC_OK)
 		status = receive_frame(t, RC_SASL_MAX_TOKEN, err);
 	if (status != RC_OK)
@@ -208,9 +209,9 @@ rc_sink_load_credentials(const rc_sink_config *given, rc_error *err)
 /* ----- calls ----- */
 
 static rc_status
-answer_call(sink_connection *t, bool (*keep) (rc_bytes changes), rc_error *err)
+answer_replication_call(sink_connection *t, bool (*keep) (rc_bytes changes), rc_error *err)
 {
-	rc_status	status = receive_frame(t, MAX_CALL_BYTES, err);
+	rc_status	status = receive_frame(t, MAX_REPLICATION_CALL_BYTES, err);
 	uint32_t	id = 0;
 	bool		kept;
 
@@ -223,17 +224,17 @@ answer_call(sink_connection *t, bool (*keep) (rc_bytes changes), rc_error *err)
 	kept = t->out.len == 0 || keep(rc_buf_bytes(&t->out));
 	rc_buf_reset(&t->out);
 	rc_replication_put_response(&t->out, id, kept ? NULL : "PostgreSQL cannot keep these changes at present");
-	return send_out(t, err);
+	return send_output_buffer(t, err);
 }
 
 static rc_status
-answer_as_master(sink_connection *t, rc_error *err)
+answer_call_to_peer_master(sink_connection *t, rc_error *err)
 {
 	rc_status	status = receive_frame(t, MAX_MASTER_CALL_BYTES, err);
 
 	if (status == RC_OK)
 		status = rc_peer_master_answer(rc_buf_bytes(&t->in), &config->address, &t->out, err);
-	return status == RC_OK ? send_out(t, err) : status;
+	return status == RC_OK ? send_output_buffer(t, err) : status;
 }
 
 rc_status
@@ -248,11 +249,11 @@ rc_sink_serve_connection(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
 	rc_buf_init(&t.in, &rc_host_standalone);
 	rc_buf_init(&t.out, &rc_host_standalone);
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-	set_timeout(fd, LOGIN_TIMEOUT_SECS);
+	set_socket_timeout(fd, LOGIN_TIMEOUT_SECS);
 	status = await_first_byte(fd) ? run_handshake(&t, err) : RC_DISCONNECTED;
-	set_timeout(fd, IDLE_TIMEOUT_SECS);
+	set_socket_timeout(fd, IDLE_TIMEOUT_SECS);
 	while (status == RC_OK)
-		status = t.wants_master ? answer_as_master(&t, err) : answer_call(&t, keep, err);
+		status = t.wants_master ? answer_call_to_peer_master(&t, err) : answer_replication_call(&t, keep, err);
 	t.transport->ops->free(t.transport);
 	rc_buf_free(&t.in);
 	rc_buf_free(&t.out);
