@@ -18,7 +18,7 @@
  * Maximum size of a buffered response body.  A listing page has 1000 entries, whose names in S3 have up to 1024 bytes
  * and may be percent-encoded.
  */
-#define MAX_BODY_BYTES		((size_t) 16 * 1024 * 1024)
+#define MAX_BUFFERED_BODY_BYTES	((size_t) 16 * 1024 * 1024)
 
 /* How long resolved addresses are cached; the same as in Java's resolver. */
 #define DNS_CACHE_MS	30000
@@ -35,14 +35,14 @@ abort_request(rc_exchange *exchange, rc_status status, const char *reason)
 }
 
 static void
-record_activity(rc_transfer *transfer)
+record_transfer_activity(rc_transfer *transfer)
 {
 	transfer->heard_at = rc_client_now(transfer->file->storage->client);
 }
 
 /* Returns whether the line is the header `name`, and if so sets *value to its trimmed value. */
 static bool
-is_header(rc_bytes line, const char *name, rc_bytes *value)
+match_header_line(rc_bytes line, const char *name, rc_bytes *value)
 {
 	size_t		len = strlen(name);
 
@@ -85,7 +85,7 @@ parse_content_range(rc_exchange *exchange, rc_bytes value)
 }
 
 static bool
-end_headers(rc_transfer *transfer)
+finish_response_headers(rc_transfer *transfer)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	rc_error	err;
@@ -108,7 +108,7 @@ on_header(void *ctx, rc_bytes line)
 	rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	value = line;
 
-	record_activity(transfer);
+	record_transfer_activity(transfer);
 	transfer->file->storage->server_responded = true;
 	/* Ignore trailer fields, which follow the body of a chunked response. */
 	if (exchange->body_is_content || exchange->body.len > 0)
@@ -119,19 +119,19 @@ on_header(void *ctx, rc_bytes line)
 		value.len = value.len < 3 ? value.len : 3;
 		exchange->code = (int) (consume_number(&value, ' ') % 1000);
 	}
-	else if (is_header(line, "Content-Length", &value))
+	else if (match_header_line(line, "Content-Length", &value))
 		exchange->length = consume_number(&value, '\0');
-	else if (is_header(line, "Content-Range", &value))
+	else if (match_header_line(line, "Content-Range", &value))
 		parse_content_range(exchange, value);
-	else if (is_header(line, "Location", &value) && exchange->location.len == 0)
+	else if (match_header_line(line, "Location", &value) && exchange->location.len == 0)
 		rc_text_append_bytes(&exchange->location, value);
-	else if (is_header(line, "ETag", &value))
+	else if (match_header_line(line, "ETag", &value))
 		rc_text_copy(exchange->etag, sizeof(exchange->etag), value);
-	else if (is_header(line, "Last-Modified", &value))
+	else if (match_header_line(line, "Last-Modified", &value))
 		rc_text_copy(exchange->modified, sizeof(exchange->modified), value);
-	else if (is_header(line, "x-amz-bucket-region", &value))
+	else if (match_header_line(line, "x-amz-bucket-region", &value))
 		rc_text_copy(exchange->bucket_region, sizeof(exchange->bucket_region), value);
-	return line.len > 2 || end_headers(transfer);
+	return line.len > 2 || finish_response_headers(transfer);
 }
 
 static bool
@@ -140,7 +140,7 @@ on_body(void *ctx, rc_bytes data)
 	rc_transfer *transfer = ctx;
 	rc_exchange *exchange = &transfer->exchange;
 
-	record_activity(transfer);
+	record_transfer_activity(transfer);
 	if (transfer->file->traffic != NULL && (exchange->body_is_content || transfer->operation == RC_FILE_LIST))
 		transfer->file->traffic->bytes += data.len;
 	if (!exchange->body_is_content)
@@ -148,7 +148,7 @@ on_body(void *ctx, rc_bytes data)
 		rc_text_append_bytes(&exchange->body, data);
 		if (exchange->body.failed)
 			return abort_request(exchange, RC_NO_MEMORY, "out of memory");
-		return exchange->body.len <= MAX_BODY_BYTES ||
+		return exchange->body.len <= MAX_BUFFERED_BODY_BYTES ||
 			(transfer->unpaged && exchange->body.len <= transfer->file->storage->client->config.max_response_size) ||
 			abort_request(exchange, RC_STORAGE_PROTOCOL, "the response is too large");
 	}
@@ -179,7 +179,7 @@ on_upload(void *ctx, uint8_t *to, size_t *len)
 	else if (!transfer->source(transfer->source_ctx, exchange->body_offset + exchange->sent, to, *len))
 		return abort_request(exchange, RC_FILE_UNREADABLE, "its content could not be read");
 	exchange->sent += *len;
-	record_activity(transfer);
+	record_transfer_activity(transfer);
 	/* New bytes count as progress, so that a long upload does not time out; resent bytes do not. */
 	if (exchange->text.len == 0 && exchange->body_offset + exchange->sent > transfer->max_sent)
 	{
@@ -190,7 +190,7 @@ on_upload(void *ctx, uint8_t *to, size_t *len)
 }
 
 static void
-end_response(void *ctx, rc_status status, const char *reason)
+on_request_done(void *ctx, rc_status status, const char *reason)
 {
 	rc_transfer *transfer = ctx;
 	rc_exchange *exchange = &transfer->exchange;
@@ -209,12 +209,12 @@ end_response(void *ctx, rc_status status, const char *reason)
 			 exchange->origin.host, exchange->origin.port, text);
 }
 
-static const rc_http_callbacks callbacks = {on_header, on_body, on_upload, end_response};
+static const rc_http_callbacks callbacks = {on_header, on_body, on_upload, on_request_done};
 
 /* ----- addresses ----- */
 
 static rc_status
-resolve(rc_client *client, rc_dns_entry *entry, rc_error *err)
+resolve_into_dns_entry(rc_client *client, rc_dns_entry *entry, rc_error *err)
 {
 	rc_addresses found;
 	size_t		len = 0;
@@ -238,7 +238,7 @@ resolve(rc_client *client, rc_dns_entry *entry, rc_error *err)
 
 /* Appends "host:port:address,..." for the server, or the proxy if there is one, unless its name is an IPv6 address. */
 static rc_status
-append_addresses(rc_storage *storage, rc_origin origin, rc_buf *out, rc_error *err)
+append_resolved_addresses(rc_storage *storage, rc_origin origin, rc_buf *out, rc_error *err)
 {
 	rc_dns_entry *entry = &storage->resolved[0];
 	const char *rest;
@@ -253,7 +253,7 @@ append_addresses(rc_storage *storage, rc_origin origin, rc_buf *out, rc_error *e
 	if (strcmp(entry->origin.host, origin.host) != 0 || entry->until <= rc_client_now(storage->client))
 	{
 		*entry = (rc_dns_entry) {.origin = origin};
-		if (resolve(storage->client, entry, err) != RC_OK)
+		if (resolve_into_dns_entry(storage->client, entry, err) != RC_OK)
 			return err->status;
 	}
 	rc_text_append(out, "%s:%u:%s", origin.host, origin.port, entry->addresses);
@@ -313,7 +313,7 @@ reset_response(rc_transfer *transfer)
 }
 
 static rc_status
-begin_call(rc_transfer *transfer, const rc_buf *url, const rc_buf *addresses, rc_error *err)
+begin_http_call(rc_transfer *transfer, const rc_buf *url, const rc_buf *addresses, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	rc_exchange *exchange = &transfer->exchange;
@@ -347,16 +347,16 @@ rc_exchange_send(rc_transfer *transfer, rc_error *err)
 	rc_exchange *exchange = &transfer->exchange;
 	rc_buf		url = {.host = exchange->target.host};
 	rc_buf		addresses = url;
-	rc_status	status = append_addresses(transfer->file->storage, exchange->origin, &addresses, err);
+	rc_status	status = append_resolved_addresses(transfer->file->storage, exchange->origin, &addresses, err);
 
 	RC_ASSERT(exchange->call == NULL);
 	reset_response(transfer);
-	record_activity(transfer);
+	record_transfer_activity(transfer);
 	rc_text_append(&url, "%s://", exchange->origin.tls ? "https" : "http");
 	rc_url_append_authority(&url, &exchange->origin);
 	rc_text_append_bytes(&url, rc_buf_bytes(&exchange->target));
 	if (status == RC_OK)
-		status = begin_call(transfer, &url, &addresses, err);
+		status = begin_http_call(transfer, &url, &addresses, err);
 	rc_buf_free(&url);
 	rc_buf_free(&addresses);
 	return status;

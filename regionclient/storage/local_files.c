@@ -16,7 +16,7 @@
 #include <unistd.h>
 
 /* Opening a pipe without O_NONBLOCK would wait for ever. */
-#define READ_FLAGS		(O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
+#define OPEN_FLAGS_FOR_READING	(O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
 
 /* Bytes written before control returns to the host. */
 #define WRITE_CHUNK_BYTES	((size_t) 1024 * 1024)
@@ -25,7 +25,7 @@
 #define FILE_CLOCK_TICK_MS		20
 
 static rc_status
-errno_error(rc_error *err)
+file_error_from_errno(rc_error *err)
 {
 	rc_status	status = errno == ENOENT || errno == ENOTDIR || errno == ESTALE ? RC_FILE_MISSING :
 		errno == EACCES ? RC_FILE_FORBIDDEN : RC_FILE_UNREADABLE;
@@ -34,7 +34,7 @@ errno_error(rc_error *err)
 }
 
 static int64_t
-milliseconds(struct timespec time)
+timespec_to_ms(struct timespec time)
 {
 	return (int64_t) time.tv_sec * 1000 + time.tv_nsec / 1000000;
 }
@@ -52,9 +52,9 @@ set_file_status(rc_file *file, const struct stat *about)
 	int64_t		age;
 
 	clock_gettime(CLOCK_REALTIME, &now);
-	age = milliseconds(now) - milliseconds(about->st_ctim);
+	age = timespec_to_ms(now) - timespec_to_ms(about->st_ctim);
 	file->status.size = (uint64_t) about->st_size;
-	file->status.modified = milliseconds(about->st_mtim);
+	file->status.modified = timespec_to_ms(about->st_mtim);
 	snprintf(file->status.version, sizeof(file->status.version), "%llu %lld %lld.%ld %u",
 			 (unsigned long long) about->st_ino,
 			 (long long) about->st_size, (long long) about->st_ctim.tv_sec, about->st_ctim.tv_nsec,
@@ -81,10 +81,10 @@ open_file(rc_file *file, rc_error *err)
 	int			fd;
 
 	rc_local_close(file);
-	file->handle = host->file_open != NULL ? host->file_open(host->ctx, file->name, READ_FLAGS, &fd) :
-		(fd = open(file->name, READ_FLAGS));
+	file->handle = host->file_open != NULL ? host->file_open(host->ctx, file->name, OPEN_FLAGS_FOR_READING, &fd) :
+		(fd = open(file->name, OPEN_FLAGS_FOR_READING));
 	if (file->handle < 0)
-		return errno_error(err);
+		return file_error_from_errno(err);
 	if (fstat(fd, &about) != 0 || !S_ISREG(about.st_mode))
 	{
 		rc_local_close(file);
@@ -113,7 +113,7 @@ read_file(rc_transfer *transfer, rc_error *err)
 		if (n == 0)
 			return transfer->may_be_short ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
 		if (n < 0 && errno != EINTR)
-			return errno_error(err);
+			return file_error_from_errno(err);
 		transfer->received += n > 0 ? (size_t) n : 0;
 	}
 	return RC_OK;
@@ -123,18 +123,18 @@ read_file(rc_transfer *transfer, rc_error *err)
 
 /* Adds a directory entry to the listing, unless it has vanished or is neither a file nor a directory. */
 static rc_status
-list_entry(rc_listing *listing, DIR *directory, const char *name, rc_error *err)
+add_entry_to_listing(rc_listing *listing, DIR *directory, const char *name, rc_error *err)
 {
 	struct stat about;
 
 	if (strcmp(name, ".") == 0 || strcmp(name, "..") == 0)
 		return RC_OK;
 	if (fstatat(dirfd(directory), name, &about, 0) != 0)
-		return errno == ENOENT || errno == ELOOP ? RC_OK : errno_error(err);
+		return errno == ENOENT || errno == ELOOP ? RC_OK : file_error_from_errno(err);
 	if (S_ISREG(about.st_mode) || S_ISDIR(about.st_mode))
 		rc_listing_add(listing, rc_bytes_cstr(name),
 					   (rc_file_entry) {NULL, S_ISDIR(about.st_mode), (uint64_t) about.st_size,
-										milliseconds(about.st_mtim)});
+										timespec_to_ms(about.st_mtim)});
 	return RC_OK;
 }
 
@@ -146,11 +146,11 @@ list_directory(rc_transfer *transfer, rc_error *err)
 	rc_status	status = RC_OK;
 
 	if (directory == NULL)
-		return errno_error(err);
+		return file_error_from_errno(err);
 	for (errno = 0; status == RC_OK && (entry = readdir(directory)) != NULL; errno = 0)
-		status = list_entry(&transfer->listing, directory, entry->d_name, err);
+		status = add_entry_to_listing(&transfer->listing, directory, entry->d_name, err);
 	if (status == RC_OK && errno != 0)
-		status = errno_error(err);
+		status = file_error_from_errno(err);
 	closedir(directory);
 	return status;
 }
@@ -159,7 +159,7 @@ list_directory(rc_transfer *transfer, rc_error *err)
 
 /* Creates the parent directories of a path.  Errors are ignored here, since opening the file reports them. */
 static void
-make_directories(char *path)
+make_parent_directories(char *path)
 {
 	for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/')
 	{
@@ -169,7 +169,7 @@ make_directories(char *path)
 }
 
 static rc_status
-write_some(rc_transfer *transfer, int fd, rc_error *err)
+write_next_chunk(rc_transfer *transfer, int fd, rc_error *err)
 {
 	rc_buf	   *bytes = &transfer->parts;
 	size_t		len = transfer->size - transfer->written < WRITE_CHUNK_BYTES ? transfer->size - transfer->written :
@@ -181,11 +181,11 @@ write_some(rc_transfer *transfer, int fd, rc_error *err)
 	if (len > 0 && !transfer->source(transfer->source_ctx, transfer->written, bytes->data, len))
 		return rc_error_set(err, RC_FILE_UNREADABLE, "its content could not be read");
 	if ((n = pwrite(fd, bytes->data, len, (off_t) transfer->written)) < 0 && errno != EINTR)
-		return errno_error(err);
+		return file_error_from_errno(err);
 	transfer->written += n > 0 ? (uint64_t) n : 0;
 	if (transfer->written < transfer->size)
 		return RC_INTERRUPTED;
-	return fsync(fd) == 0 ? RC_OK : errno_error(err);
+	return fsync(fd) == 0 ? RC_OK : file_error_from_errno(err);
 }
 
 static rc_status
@@ -203,17 +203,17 @@ write_file(rc_transfer *transfer, rc_error *err)
 		return rc_no_memory(err);
 	temporary = (const char *) transfer->cursor.data;
 	if (transfer->phase == RC_WRITE_CLEANS_UP)
-		return unlink(temporary) == 0 || errno == ENOENT ? RC_OK : errno_error(err);
+		return unlink(temporary) == 0 || errno == ENOENT ? RC_OK : file_error_from_errno(err);
 	if (begins)
-		make_directories((char *) transfer->cursor.data);
+		make_parent_directories((char *) transfer->cursor.data);
 	if ((fd = open(temporary, O_WRONLY | O_CLOEXEC | (begins ? O_CREAT | O_EXCL : 0), 0666)) < 0)
-		return errno_error(err);
-	status = begins && file->mode != 0 && fchmod(fd, file->mode) != 0 ? errno_error(err) :
-		write_some(transfer, fd, err);
+		return file_error_from_errno(err);
+	status = begins && file->mode != 0 && fchmod(fd, file->mode) != 0 ? file_error_from_errno(err) :
+		write_next_chunk(transfer, fd, err);
 	if (close(fd) != 0 && (status == RC_OK || status == RC_INTERRUPTED))
-		return errno_error(err);
+		return file_error_from_errno(err);
 	rc_local_close(file);
-	return status != RC_OK || rename(temporary, file->name) == 0 ? status : errno_error(err);
+	return status != RC_OK || rename(temporary, file->name) == 0 ? status : file_error_from_errno(err);
 }
 
 rc_status
@@ -231,9 +231,9 @@ rc_local_run_transfer(rc_transfer *transfer, rc_error *err)
 			return write_file(transfer, err);
 		case RC_FILE_MAKE_DIRECTORY:
 			return mkdir(transfer->file->name, 0700) == 0 && chmod(transfer->file->name, transfer->file->mode) == 0 ?
-				RC_OK : errno_error(err);
+				RC_OK : file_error_from_errno(err);
 		default:
 			rc_local_close(transfer->file);
-			return remove(transfer->file->name) == 0 || errno == ENOENT ? RC_OK : errno_error(err);
+			return remove(transfer->file->name) == 0 || errno == ENOENT ? RC_OK : file_error_from_errno(err);
 	}
 }

@@ -14,30 +14,31 @@
 
 #include "regionclient/wire/markup.h"
 
-#define DEFAULT_REGION	"us-east-1"
+#define DEFAULT_AWS_REGION	"us-east-1"
 
 /*
- * A file larger than PART_SIZE is uploaded in parts of that size, or in larger parts if needed to stay within
- * MAX_PARTS.
+ * A file larger than UPLOAD_PART_BYTES is uploaded in parts of that size, or in larger parts if needed to stay within
+ * MAX_PARTS_PER_UPLOAD.
  */
-#define PART_SIZE	((uint64_t) 16 * 1024 * 1024)
-#define MAX_PARTS	10000
+#define UPLOAD_PART_BYTES		((uint64_t) 16 * 1024 * 1024)
+#define MAX_PARTS_PER_UPLOAD	10000
 
 static const char *
-region_of(const rc_storage *storage)
+aws_region_of(const rc_storage *storage)
 {
-	return storage->config.region != NULL ? storage->config.region : DEFAULT_REGION;
+	return storage->config.region != NULL ? storage->config.region : DEFAULT_AWS_REGION;
 }
 
 static uint64_t
-part_size(const rc_transfer *transfer)
+upload_part_size(const rc_transfer *transfer)
 {
-	return transfer->size / MAX_PARTS < PART_SIZE ? PART_SIZE : transfer->size / MAX_PARTS + 1;
+	return transfer->size / MAX_PARTS_PER_UPLOAD < UPLOAD_PART_BYTES ? UPLOAD_PART_BYTES :
+		transfer->size / MAX_PARTS_PER_UPLOAD + 1;
 }
 
 /* Appends the key prefix of the objects in a directory. */
 static void
-append_prefix(rc_buf *out, const rc_file *directory)
+append_directory_key_prefix(rc_buf *out, const rc_file *directory)
 {
 	rc_text_append(out, "%s%s", directory->path + 1, directory->path[strlen(directory->path) - 1] != '/' ? "/" : "");
 }
@@ -49,7 +50,7 @@ append_prefix(rc_buf *out, const rc_file *directory)
  * dot.
  */
 static void
-address_object(rc_transfer *transfer, const char *path)
+set_request_host_and_path(rc_transfer *transfer, const char *path)
 {
 	const rc_storage *storage = transfer->file->storage;
 	rc_exchange *exchange = &transfer->exchange;
@@ -72,8 +73,8 @@ address_object(rc_transfer *transfer, const char *path)
 	{
 		exchange->origin = (rc_origin) {.port = 443,.tls = true};
 		snprintf(exchange->origin.host, sizeof(exchange->origin.host), "%.*s%ss3.%s.amazonaws.com%s",
-				 in_host ? (int) bucket.len : 0, (const char *) bucket.data, in_host ? "." : "", region_of(storage),
-				 strncmp(region_of(storage), "cn-", 3) == 0 ? ".cn" : "");
+				 in_host ? (int) bucket.len : 0, (const char *) bucket.data, in_host ? "." : "", aws_region_of(storage),
+				 strncmp(aws_region_of(storage), "cn-", 3) == 0 ? ".cn" : "");
 	}
 	if (!in_host)
 		rc_text_append(&exchange->target, "/%.*s", RC_TEXT(bucket));
@@ -82,7 +83,7 @@ address_object(rc_transfer *transfer, const char *path)
 
 /* Adds the Range header.  A stat reads the first byte, because a failed HEAD has no body that gives the reason. */
 static void
-request_range(rc_transfer *transfer)
+add_range_header(rc_transfer *transfer)
 {
 	uint64_t	last = transfer->operation == RC_FILE_READ ? transfer->offset + transfer->len - 1 : 0;
 	char		range[64];
@@ -92,7 +93,7 @@ request_range(rc_transfer *transfer)
 }
 
 static void
-request_page(rc_transfer *transfer)
+build_list_page_request(rc_transfer *transfer)
 {
 	rc_exchange *exchange = &transfer->exchange;
 
@@ -101,7 +102,7 @@ request_page(rc_transfer *transfer)
 	rc_text_append(&exchange->target, "%s%sencoding-type=url&list-type=2&prefix=", transfer->cursor.len > 0 ? "&" : "",
 				   transfer->listing.is_flat ? "" : "delimiter=%2F&");
 	rc_buf_reset(&transfer->parts);
-	append_prefix(&transfer->parts, transfer->file);
+	append_directory_key_prefix(&transfer->parts, transfer->file);
 	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->parts), false);
 	if (transfer->listing.is_flat && transfer->after[0] != '\0' && transfer->cursor.len == 0)
 	{
@@ -112,27 +113,27 @@ request_page(rc_transfer *transfer)
 }
 
 static void
-request_write(rc_transfer *transfer)
+build_upload_request(rc_transfer *transfer)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	uint64_t	left = transfer->size - transfer->written;
 
 	exchange->has_body = transfer->phase != RC_WRITE_CLEANS_UP;
 	exchange->method = !exchange->has_body ? "DELETE" :
-		transfer->size <= PART_SIZE || transfer->phase == RC_WRITE_SENDS ? "PUT" : "POST";
+		transfer->size <= UPLOAD_PART_BYTES || transfer->phase == RC_WRITE_SENDS ? "PUT" : "POST";
 	if (strcmp(exchange->method, "PUT") == 0)
 	{
 		exchange->body_offset = transfer->written;
-		exchange->body_size = left < part_size(transfer) ? left : part_size(transfer);
+		exchange->body_size = left < upload_part_size(transfer) ? left : upload_part_size(transfer);
 	}
 	if (transfer->phase == RC_WRITE_BEGINS)
 	{
-		rc_text_append(&exchange->target, "%s", transfer->size <= PART_SIZE ? "" : "?uploads=");
+		rc_text_append(&exchange->target, "%s", transfer->size <= UPLOAD_PART_BYTES ? "" : "?uploads=");
 		return;
 	}
 	if (transfer->phase == RC_WRITE_SENDS)
 		rc_text_append(&exchange->target, "?partNumber=%" PRIu64 "&uploadId=",
-					   transfer->written / part_size(transfer) + 1);
+					   transfer->written / upload_part_size(transfer) + 1);
 	else
 		rc_text_append(&exchange->target, "?uploadId=");
 	rc_url_append_encoded(&exchange->target, rc_buf_bytes(&transfer->cursor), false);
@@ -145,22 +146,22 @@ request_write(rc_transfer *transfer)
 }
 
 static rc_status
-prepare(rc_transfer *transfer, rc_error *err)
+build_next_s3_request(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	rc_exchange *exchange = &transfer->exchange;
 	rc_status	status;
 
 	rc_exchange_reset(transfer);
-	address_object(transfer, transfer->operation == RC_FILE_LIST ? "" : transfer->file->path);
+	set_request_host_and_path(transfer, transfer->operation == RC_FILE_LIST ? "" : transfer->file->path);
 	if (transfer->operation == RC_FILE_LIST)
-		request_page(transfer);
+		build_list_page_request(transfer);
 	else if (transfer->operation == RC_FILE_WRITE)
-		request_write(transfer);
+		build_upload_request(transfer);
 	else if (transfer->operation == RC_FILE_DELETE)
 		exchange->method = "DELETE";
 	else
-		request_range(transfer);
+		add_range_header(transfer);
 	if (storage->config.headers != NULL)
 		rc_s3_add_headers(exchange, storage->config.headers,
 						  transfer->operation == RC_FILE_WRITE && transfer->phase == RC_WRITE_BEGINS);
@@ -173,7 +174,7 @@ prepare(rc_transfer *transfer, rc_error *err)
 	if (storage->keys.command.len > 0 && (status = rc_s3_program_ensure_keys(transfer, err)) != RC_OK)
 		return status;
 	transfer->token_number = storage->program_answers;
-	rc_s3_sign(exchange, &storage->keys, region_of(storage), time(NULL));
+	rc_s3_sign(exchange, &storage->keys, aws_region_of(storage), time(NULL));
 	return RC_OK;
 }
 
@@ -201,7 +202,7 @@ record_object_status(rc_transfer *transfer, uint64_t size, rc_error *err)
 }
 
 static rc_status
-check_headers(rc_transfer *transfer, rc_error *err)
+check_s3_response_headers(rc_transfer *transfer, rc_error *err)
 {
 	const rc_exchange *exchange = &transfer->exchange;
 	bool		whole = exchange->code != 206;
@@ -215,7 +216,7 @@ check_headers(rc_transfer *transfer, rc_error *err)
 }
 
 static rc_status
-handle_read_response(rc_transfer *transfer, rc_error *err)
+finish_object_read(rc_transfer *transfer, rc_error *err)
 {
 	if (transfer->received == transfer->len)
 		return RC_OK;
@@ -227,7 +228,7 @@ handle_read_response(rc_transfer *transfer, rc_error *err)
 
 /* Handles HTTP 416: the range starts at or after the object's end.  If it starts at 0, the object is empty. */
 static rc_status
-handle_empty_range(rc_transfer *transfer, rc_error *err)
+interpret_unsatisfiable_range(rc_transfer *transfer, rc_error *err)
 {
 	if (transfer->offset + transfer->received > 0 || (transfer->operation == RC_FILE_READ && !transfer->may_be_short))
 		return rc_error_set(err, RC_FILE_DAMAGED, "it is cut short");
@@ -236,7 +237,7 @@ handle_empty_range(rc_transfer *transfer, rc_error *err)
 }
 
 static rc_status
-status_of_error(rc_bytes name, int code)
+status_of_s3_error_code(rc_bytes name, int code)
 {
 	static const struct
 	{
@@ -281,7 +282,7 @@ retry_with_new_keys(rc_transfer *transfer, rc_bytes error)
  * completion whose response was lost may not be repeatable.
  */
 static bool
-retry_lost_upload(rc_transfer *transfer, rc_bytes error)
+restart_forgotten_upload(rc_transfer *transfer, rc_bytes error)
 {
 	if (transfer->phase != RC_WRITE_PUBLISHES || transfer->restarted || !rc_bytes_contain(error, "NoSuchUpload"))
 		return false;
@@ -293,7 +294,7 @@ retry_lost_upload(rc_transfer *transfer, rc_bytes error)
 
 /* Converts an S3 error response.  Only Code and Message are used: other elements echo the request's credentials. */
 static rc_status
-handle_error_response(rc_transfer *transfer, rc_error *err)
+convert_s3_error_response(rc_transfer *transfer, rc_error *err)
 {
 	const rc_exchange *exchange = &transfer->exchange;
 	rc_buf		words = {.host = exchange->body.host};
@@ -304,30 +305,32 @@ handle_error_response(rc_transfer *transfer, rc_error *err)
 
 	if (rc_xml_find(rc_buf_bytes(&exchange->body), "Error", &error) && rc_xml_find(error, "Code", &name))
 		rc_text_append_bytes(&words, name);
-	if (exchange->bucket_region[0] != '\0' && strcmp(exchange->bucket_region, region_of(transfer->file->storage)) != 0)
+	if (exchange->bucket_region[0] != '\0' &&
+		strcmp(exchange->bucket_region, aws_region_of(transfer->file->storage)) != 0)
 		rc_text_append(&words, "%sthe bucket is in region \"%s\"", words.len > 0 ? ": " : "", exchange->bucket_region);
 	else if (name.len > 0 && rc_xml_find(error, "Message", &message))
 	{
 		rc_text_append(&words, ": ");
 		rc_xml_decode_text(message, &words);
 	}
-	status = status_of_error(name, exchange->code);
-	if (status == RC_STORAGE_LOGIN ? retry_with_new_keys(transfer, name) : retry_lost_upload(transfer, name))
+	status = status_of_s3_error_code(name, exchange->code);
+	if (status == RC_STORAGE_LOGIN ? retry_with_new_keys(transfer, name) : restart_forgotten_upload(transfer, name))
 		status = RC_STORAGE_FAILED;
 	return rc_exchange_error(transfer, status, &words, err);
 }
 
 static rc_status
-handle_write_response(rc_transfer *transfer, rc_error *err)
+advance_upload_after_response(rc_transfer *transfer, rc_error *err)
 {
 	const rc_exchange *exchange = &transfer->exchange;
 	rc_bytes	body = rc_buf_bytes(&exchange->body);
 
-	if (transfer->size <= PART_SIZE || transfer->phase == RC_WRITE_CLEANS_UP)
+	if (transfer->size <= UPLOAD_PART_BYTES || transfer->phase == RC_WRITE_CLEANS_UP)
 		return RC_OK;
 	/* The completion of an upload can fail after the server has sent the code 200. */
 	if (transfer->phase == RC_WRITE_PUBLISHES)
-		return rc_xml_find(body, "CompleteMultipartUploadResult", &body) ? RC_OK : handle_error_response(transfer, err);
+		return rc_xml_find(body, "CompleteMultipartUploadResult", &body) ?
+			RC_OK : convert_s3_error_response(transfer, err);
 	if (transfer->phase == RC_WRITE_BEGINS)
 	{
 		if (!rc_xml_find(body, "InitiateMultipartUploadResult", &body) || !rc_xml_find(body, "UploadId", &body) ||
@@ -339,7 +342,7 @@ handle_write_response(rc_transfer *transfer, rc_error *err)
 	else
 	{
 		rc_text_append(&transfer->parts, "<Part><PartNumber>%" PRIu64 "</PartNumber><ETag>%s</ETag></Part>",
-					   transfer->written / part_size(transfer) + 1, exchange->etag);
+					   transfer->written / upload_part_size(transfer) + 1, exchange->etag);
 		transfer->written += exchange->body_size;
 	}
 	transfer->phase = transfer->written < transfer->size ? RC_WRITE_SENDS : RC_WRITE_PUBLISHES;
@@ -355,24 +358,24 @@ interpret_response(rc_transfer *transfer, rc_error *err)
 	rc_bytes	error;
 
 	if (exchange->code == 416 && (transfer->operation == RC_FILE_STAT || transfer->operation == RC_FILE_READ))
-		return handle_empty_range(transfer, err);
+		return interpret_unsatisfiable_range(transfer, err);
 	if (exchange->code == 404 && strcmp(exchange->method, "DELETE") == 0)
 		return RC_OK;
 	if (exchange->code / 100 != 2 || (transfer->operation == RC_FILE_WRITE && rc_xml_find(body, "Error", &error)))
-		return handle_error_response(transfer, err);
+		return convert_s3_error_response(transfer, err);
 	switch (transfer->operation)
 	{
 		case RC_FILE_READ:
-			return handle_read_response(transfer, err);
+			return finish_object_read(transfer, err);
 		case RC_FILE_LIST:
 			return rc_transfer_finish_list_page(transfer, rc_listing_add_s3_page(&transfer->listing, body,
 																				 rc_buf_bytes(&transfer->parts),
 																				 &exchange->text), err);
 		case RC_FILE_WRITE:
-			return handle_write_response(transfer, err);
+			return advance_upload_after_response(transfer, err);
 		default:
 			return RC_OK;
 	}
 }
 
-const rc_backend rc_s3 = {prepare, check_headers, interpret_response, NULL};
+const rc_backend rc_s3 = {build_next_s3_request, check_s3_response_headers, interpret_response, NULL};

@@ -26,8 +26,8 @@ static const struct
 	{"x-amz-tagging", false}
 };
 
-#define NALLOWED	(sizeof(allowed) / sizeof(allowed[0]))
-#define BLANKS		" \t\r\n"
+#define NUM_ALLOWED_HEADERS	(sizeof(allowed) / sizeof(allowed[0]))
+#define BLANKS				" \t\r\n"
 
 bool
 rc_s3_is_header_safe(rc_bytes text)
@@ -50,7 +50,7 @@ consume_word(const char **at, const char *ends)
 }
 
 static const char *
-parse_headers(const char *at, rc_bytes values[NALLOWED])
+parse_user_header_list(const char *at, rc_bytes values[NUM_ALLOWED_HEADERS])
 {
 	do
 	{
@@ -59,10 +59,10 @@ parse_headers(const char *at, rc_bytes values[NALLOWED])
 
 		if (*at++ != ':')
 			return "A header has no colon.";
-		while (i < NALLOWED && (strlen(allowed[i].name) != name.len ||
-								strncasecmp(allowed[i].name, (const char *) name.data, name.len) != 0))
+		while (i < NUM_ALLOWED_HEADERS && (strlen(allowed[i].name) != name.len ||
+										   strncasecmp(allowed[i].name, (const char *) name.data, name.len) != 0))
 			i++;
-		if (i == NALLOWED)
+		if (i == NUM_ALLOWED_HEADERS)
 			return "Only the x-amz- headers for server-side-encryption without a customer's key, acl, "
 				"storage-class, tagging, request-payer and expected-bucket-owner are allowed.";
 		if (values[i].len > 0)
@@ -77,18 +77,18 @@ parse_headers(const char *at, rc_bytes values[NALLOWED])
 const char *
 rc_storage_check_headers(const char *text)
 {
-	rc_bytes	values[NALLOWED] = {{NULL, 0}};
+	rc_bytes	values[NUM_ALLOWED_HEADERS] = {{NULL, 0}};
 
-	return parse_headers(text, values);
+	return parse_user_header_list(text, values);
 }
 
 void
 rc_s3_add_headers(rc_exchange *exchange, const char *text, bool creates)
 {
-	rc_bytes	values[NALLOWED] = {{NULL, 0}};
+	rc_bytes	values[NUM_ALLOWED_HEADERS] = {{NULL, 0}};
 
-	parse_headers(text, values);
-	for (size_t i = 0; i < NALLOWED; i++)
+	parse_user_header_list(text, values);
+	for (size_t i = 0; i < NUM_ALLOWED_HEADERS; i++)
 	{
 		if (values[i].len == 0 || !(creates || allowed[i].in_every_request))
 			continue;

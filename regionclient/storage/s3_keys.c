@@ -17,7 +17,7 @@
 #define MAX_CREDENTIALS_FILE_BYTES	((size_t) 1024 * 1024)
 
 static rc_bytes
-trim(const uint8_t *from, const uint8_t *to)
+trim_blanks(const uint8_t *from, const uint8_t *to)
 {
 	while (from < to && *from <= ' ')
 		from++;
@@ -37,10 +37,10 @@ equals_ignoring_case(rc_bytes text, const char *name)
  * follow.
  */
 static bool
-parse_setting(rc_s3_keys *keys, rc_bytes line)
+parse_credentials_line(rc_s3_keys *keys, rc_bytes line)
 {
 	const uint8_t *sign = memchr(line.data, '=', line.len);
-	rc_bytes	name = trim(line.data, sign != NULL ? sign : line.data);
+	rc_bytes	name = trim_blanks(line.data, sign != NULL ? sign : line.data);
 	rc_buf	   *key = equals_ignoring_case(name, "aws_access_key_id") ? &keys->id :
 		equals_ignoring_case(name, "aws_secret_access_key") ? &keys->secret :
 		equals_ignoring_case(name, "aws_session_token") ? &keys->session : NULL;
@@ -51,14 +51,14 @@ parse_setting(rc_s3_keys *keys, rc_bytes line)
 	if (equals_ignoring_case(name, "credential_process"))
 	{
 		keys->command.len = 0;
-		rc_text_append_bytes(&keys->command, trim(sign + 1, line.data + line.len));
+		rc_text_append_bytes(&keys->command, trim_blanks(sign + 1, line.data + line.len));
 	}
 	if (key == NULL)
 		return true;
-	value = trim(sign + 1, line.data + line.len);
+	value = trim_blanks(sign + 1, line.data + line.len);
 	while (len < value.len && value.data[len] > ' ' && value.data[len] < 0x7F)
 		len++;
-	rest = trim(value.data + len, value.data + value.len);
+	rest = trim_blanks(value.data + len, value.data + value.len);
 	key->len = 0;
 	rc_text_append_bytes(key, rc_bytes_of(value.data, len));
 	return rest.len == 0 || rest.data[0] == '#' || rest.data[0] == ';';
@@ -69,13 +69,13 @@ parse_setting(rc_s3_keys *keys, rc_bytes line)
  * "profile NAME".
  */
 static bool
-is_section(rc_bytes title, const char *profile)
+is_section_of_profile(rc_bytes title, const char *profile)
 {
 	rc_reader	r;
 
 	rc_reader_init(&r, title);
 	return rc_bytes_equal(title, rc_bytes_cstr(profile)) ||
-		(rc_reader_skip_if_next(&r, "profile ") && rc_bytes_equal(trim(r.at, r.end), rc_bytes_cstr(profile)));
+		(rc_reader_skip_if_next(&r, "profile ") && rc_bytes_equal(trim_blanks(r.at, r.end), rc_bytes_cstr(profile)));
 }
 
 bool
@@ -89,12 +89,12 @@ rc_s3_keys_parse(rc_s3_keys *keys, rc_bytes text, const char *profile)
 	while (at < end)
 	{
 		const uint8_t *line_end = memchr(at, '\n', (size_t) (end - at));
-		rc_bytes	line = trim(at, line_end != NULL ? line_end : end);
+		rc_bytes	line = trim_blanks(at, line_end != NULL ? line_end : end);
 		const uint8_t *bracket = line.len > 0 && line.data[0] == '[' ? memchr(line.data, ']', line.len) : NULL;
 
 		if (bracket != NULL)
-			inside = is_section(trim(line.data + 1, bracket), profile);
-		else if (inside && !parse_setting(keys, line))
+			inside = is_section_of_profile(trim_blanks(line.data + 1, bracket), profile);
+		else if (inside && !parse_credentials_line(keys, line))
 			return false;
 		at = line_end != NULL ? line_end + 1 : end;
 	}
@@ -125,7 +125,7 @@ rc_s3_keys_free(rc_s3_keys *keys)
 
 /* Reads a file.  Returns NULL, or the reason for failure.  *is_protected: only root and this user can change it. */
 static const char *
-read_text(int fd, rc_buf *text, bool *is_protected)
+read_credentials_file(int fd, rc_buf *text, bool *is_protected)
 {
 	struct stat about;
 	ssize_t		n = 1;
@@ -145,7 +145,7 @@ read_text(int fd, rc_buf *text, bool *is_protected)
 
 /* Installs newly read keys, but keeps a program's keys if its command is unchanged.  Leaves the unused set in *read. */
 static void
-adopt_keys(rc_storage *storage, rc_s3_keys *read)
+install_newly_read_keys(rc_storage *storage, rc_s3_keys *read)
 {
 	rc_s3_keys	old = storage->keys;
 
@@ -172,7 +172,7 @@ rc_s3_keys_load(rc_storage *storage, rc_error *err)
 	if (storage->keys.current)
 		return RC_OK;
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-	reason = read_text(fd, &text, &is_protected);
+	reason = read_credentials_file(fd, &text, &is_protected);
 	if (fd >= 0)
 		close(fd);
 	if (reason != NULL)
@@ -185,7 +185,7 @@ rc_s3_keys_load(rc_storage *storage, rc_error *err)
 		rc_error_set(err, RC_STORAGE_LOGIN, "credentials file \"%s\" has a credential_process, "
 					 "so only root or the server's user may own and write it", path);
 	else
-		adopt_keys(storage, &keys);
+		install_newly_read_keys(storage, &keys);
 	wipe_and_free(&text);
 	rc_s3_keys_free(&keys);
 	return storage->keys.current ? RC_OK : RC_STORAGE_LOGIN;

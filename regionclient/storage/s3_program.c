@@ -18,15 +18,15 @@
 #define MAX_OUTPUT_BYTES		((size_t) 64 * 1024)
 
 /* Keys are renewed this long before they expire, or after half their lifetime if that is later. */
-#define RENEWAL_MARGIN_SECS	300
+#define KEY_RENEWAL_MARGIN_SECS	300
 
 /* The wrapper script appends the exit code, and the line "end" that terminates a helper program's output. */
-#define SHELL			"/bin/sh"
-#define SCRIPT			SHELL " -c \"$0\"; printf '\\n%03d\\nend\\n' $?"
-#define TRAILER_SIZE	(sizeof("\n000\nend\n") - 1)
+#define SHELL					"/bin/sh"
+#define WRAPPER_SCRIPT			SHELL " -c \"$0\"; printf '\\n%03d\\nend\\n' $?"
+#define WRAPPER_TRAILER_BYTES	(sizeof("\n000\nend\n") - 1)
 
 static bool
-find_member(rc_bytes answer, const char *name, rc_bytes *value)
+find_json_member(rc_bytes answer, const char *name, rc_bytes *value)
 {
 	return rc_json_find(answer, name, value) && !rc_bytes_equal(*value, rc_bytes_cstr("null"));
 }
@@ -36,12 +36,12 @@ find_member(rc_bytes answer, const char *name, rc_bytes *value)
  * invalid.
  */
 static bool
-parse_key(rc_bytes answer, const char *name, rc_buf *key)
+copy_key_from_json(rc_bytes answer, const char *name, rc_buf *key)
 {
 	rc_bytes	value;
 
 	key->len = 0;
-	if (find_member(answer, name, &value) && !rc_json_decode_string(value, key))
+	if (find_json_member(answer, name, &value) && !rc_json_decode_string(value, key))
 		return false;
 	rc_text_append_bytes(key, rc_bytes_cstr(""));
 	return !key->failed && rc_s3_is_header_safe(rc_buf_bytes(key));
@@ -53,26 +53,27 @@ rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now)
 	rc_bytes	value;
 	int64_t		expires = INT64_MAX;
 
-	if (!find_member(answer, "Version", &value) || !rc_bytes_equal(value, rc_bytes_cstr("1")))
+	if (!find_json_member(answer, "Version", &value) || !rc_bytes_equal(value, rc_bytes_cstr("1")))
 		return "no JSON object with \"Version\": 1";
-	if (!parse_key(answer, "AccessKeyId", &keys->id) || !parse_key(answer, "SecretAccessKey", &keys->secret) ||
-		!parse_key(answer, "SessionToken", &keys->session) || keys->id.len == 0 || keys->secret.len == 0)
+	if (!copy_key_from_json(answer, "AccessKeyId", &keys->id) ||
+		!copy_key_from_json(answer, "SecretAccessKey", &keys->secret) ||
+		!copy_key_from_json(answer, "SessionToken", &keys->session) || keys->id.len == 0 || keys->secret.len == 0)
 		return "no valid AccessKeyId, SecretAccessKey or SessionToken";
-	if (find_member(answer, "Expiration", &value) &&
+	if (find_json_member(answer, "Expiration", &value) &&
 		(value.len < 2 || !rc_listing_parse_iso_time(rc_bytes_of(value.data + 1, value.len - 2), &expires)))
 		return "an Expiration that is not a time of RFC 3339";
 	expires /= 1000;
 	if (expires <= now)
 		return "keys that have expired";
-	keys->renew_at = expires - (int64_t) rc_min(RENEWAL_MARGIN_SECS, (uint64_t) (expires - now) / 2);
+	keys->renew_at = expires - (int64_t) rc_min(KEY_RENEWAL_MARGIN_SECS, (uint64_t) (expires - now) / 2);
 	return NULL;
 }
 
 static rc_status
-start_program(rc_storage *storage, rc_error *err)
+start_credential_process(rc_storage *storage, rc_error *err)
 {
 	const rc_config *config = &storage->client->config;
-	char	   *argv[] = {"sh", "-c", SCRIPT, (char *) storage->keys.command.data, NULL};
+	char	   *argv[] = {"sh", "-c", WRAPPER_SCRIPT, (char *) storage->keys.command.data, NULL};
 	rc_helper_run run = {
 		.program = SHELL,.argv = argv,.timeout = (int64_t) rc_min(config->rpc_timeout, config->operation_timeout),
 		.max_output = MAX_OUTPUT_BYTES
@@ -88,9 +89,9 @@ start_program(rc_storage *storage, rc_error *err)
 }
 
 static rc_status
-handle_program_output(rc_storage *storage, const char *output, rc_error *err)
+take_keys_from_program_output(rc_storage *storage, const char *output, rc_error *err)
 {
-	size_t		len = strlen(output) - rc_min(strlen(output), TRAILER_SIZE);
+	size_t		len = strlen(output) - rc_min(strlen(output), WRAPPER_TRAILER_BYTES);
 	long		code = output[len] == '\n' ? strtol(output + len, NULL, 10) : 0;
 	const char *fault;
 
@@ -113,14 +114,14 @@ rc_s3_program_ensure_keys(rc_transfer *transfer, rc_error *err)
 		return RC_OK;
 	if (!transfer->awaited)
 		return RC_AGAIN;
-	if (!storage->program_started && start_program(storage, err) != RC_OK)
+	if (!storage->program_started && start_credential_process(storage, err) != RC_OK)
 		return err->status;
 	rc_helper_tick(&storage->program, rc_client_now(storage->client));
 	status = rc_helper_poll(&storage->program, RC_WAIT_STORAGE, &output, err);
 	if (status == RC_AGAIN)
 		return status;
 	if (status == RC_OK)
-		status = handle_program_output(storage, output, err);
+		status = take_keys_from_program_output(storage, output, err);
 	else if (status != RC_NO_MEMORY)
 		status = err->status = RC_STORAGE_LOGIN;
 	rc_s3_program_stop(storage);

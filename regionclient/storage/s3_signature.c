@@ -11,7 +11,7 @@
 #include <stdio.h>
 #include <time.h>
 
-#define ALGORITHM	"AWS4-HMAC-SHA256"
+#define SIGNATURE_ALGORITHM	"AWS4-HMAC-SHA256"
 
 static void
 sha256(rc_bytes first, rc_bytes second, uint8_t *digest)
@@ -26,7 +26,7 @@ sha256(rc_bytes first, rc_bytes second, uint8_t *digest)
 
 /* Computes HMAC-SHA256.  `digest` may overlap the key. */
 static void
-hmac(rc_bytes key, rc_bytes message, uint8_t *digest)
+hmac_sha256(rc_bytes key, rc_bytes message, uint8_t *digest)
 {
 	uint8_t		pad[SHA256_BLOCK_LENGTH] = {0};
 
@@ -44,7 +44,7 @@ hmac(rc_bytes key, rc_bytes message, uint8_t *digest)
 }
 
 static const char *
-to_hex(const uint8_t *digest, char *text)
+digest_to_hex(const uint8_t *digest, char *text)
 {
 	for (size_t i = 0; i < SHA256_DIGEST_LENGTH; i++)
 		snprintf(text + 2 * i, 3, "%02x", digest[i]);
@@ -52,12 +52,12 @@ to_hex(const uint8_t *digest, char *text)
 }
 
 static const char *
-hex_hash(rc_bytes bytes, char *text)
+sha256_as_hex(rc_bytes bytes, char *text)
 {
 	uint8_t		digest[SHA256_DIGEST_LENGTH];
 
 	sha256(bytes, rc_bytes_cstr(""), digest);
-	return to_hex(digest, text);
+	return digest_to_hex(digest, text);
 }
 
 /* Intermediate values of a signature. */
@@ -71,14 +71,14 @@ typedef struct signature_parts
 
 /* Orders headers of the form "name: value" by their names. */
 static bool
-header_precedes(const char *a, const char *b)
+header_name_precedes(const char *a, const char *b)
 {
 	return rc_bytes_compare(rc_bytes_of(a, strcspn(a, ":")), rc_bytes_of(b, strcspn(b, ":"))) < 0;
 }
 
 /* Returns the x-amz- header that follows `previous` in the order of names, or NULL. */
 static const char *
-next_signed(const rc_buf *headers, const char *previous)
+next_amz_header_by_name(const rc_buf *headers, const char *previous)
 {
 	const char *next = NULL;
 	const char *line;
@@ -86,8 +86,8 @@ next_signed(const rc_buf *headers, const char *previous)
 	for (size_t at = 0; !headers->failed && at < headers->len; at += strlen(line) + 1)
 	{
 		line = (const char *) headers->data + at;
-		if (strncmp(line, "x-amz-", strlen("x-amz-")) == 0 && header_precedes(previous, line) &&
-			(next == NULL || header_precedes(line, next)))
+		if (strncmp(line, "x-amz-", strlen("x-amz-")) == 0 && header_name_precedes(previous, line) &&
+			(next == NULL || header_name_precedes(line, next)))
 			next = line;
 	}
 	return next;
@@ -103,7 +103,7 @@ append_canonical_request(rc_buf *out, const rc_exchange *exchange, signature_par
 				   target + path_len + (target[path_len] != '\0'));
 	rc_url_append_authority(out, &exchange->origin);
 	rc_text_append(&s->names, "host");
-	for (const char *line = ""; (line = next_signed(&exchange->headers, line)) != NULL;)
+	for (const char *line = ""; (line = next_amz_header_by_name(&exchange->headers, line)) != NULL;)
 	{
 		int			len = (int) strcspn(line, ":");
 
@@ -115,7 +115,7 @@ append_canonical_request(rc_buf *out, const rc_exchange *exchange, signature_par
 
 /* Derives the signing key from the secret, by an HMAC with each part of the scope in turn.  `text` is scratch space. */
 static void
-derive_key(const rc_s3_keys *keys, const char *scope, rc_buf *text, uint8_t *digest)
+derive_signing_key(const rc_s3_keys *keys, const char *scope, rc_buf *text, uint8_t *digest)
 {
 	rc_bytes	key;
 
@@ -124,7 +124,7 @@ derive_key(const rc_s3_keys *keys, const char *scope, rc_buf *text, uint8_t *dig
 	key = rc_buf_bytes(text);
 	for (size_t len; (len = strcspn(scope, "/")) > 0; scope += len + (scope[len] != '\0'))
 	{
-		hmac(key, rc_bytes_of(scope, len), digest);
+		hmac_sha256(key, rc_bytes_of(scope, len), digest);
 		key = rc_bytes_of(digest, SHA256_DIGEST_LENGTH);
 	}
 	if (text->len > 0)
@@ -146,19 +146,19 @@ rc_s3_sign(rc_exchange *exchange, const rc_s3_keys *keys, const char *region, in
 	strftime(s.time, sizeof(s.time), "%Y%m%dT%H%M%SZ", gmtime_r(&seconds, &parts));
 	snprintf(s.scope, sizeof(s.scope), "%.8s/%s/s3/aws4_request", s.time, region);
 	s.content = exchange->body_size > exchange->text.len ? "UNSIGNED-PAYLOAD" :
-		hex_hash(rc_buf_bytes(&exchange->text), content);
+		sha256_as_hex(rc_buf_bytes(&exchange->text), content);
 	rc_exchange_add_header(exchange, "x-amz-content-sha256", s.content);
 	rc_exchange_add_header(exchange, "x-amz-date", s.time);
 	if (keys->session.len > 0)
 		rc_exchange_add_header(exchange, "x-amz-security-token", (const char *) keys->session.data);
 	append_canonical_request(&text, exchange, &s);
-	hex_hash(rc_buf_bytes(&text), hex);
-	derive_key(keys, s.scope, &text, digest);
-	rc_text_append(&text, ALGORITHM "\n%s\n%s\n%s", s.time, s.scope, hex);
-	hmac(rc_bytes_of(digest, sizeof(digest)), rc_buf_bytes(&text), digest);
+	sha256_as_hex(rc_buf_bytes(&text), hex);
+	derive_signing_key(keys, s.scope, &text, digest);
+	rc_text_append(&text, SIGNATURE_ALGORITHM "\n%s\n%s\n%s", s.time, s.scope, hex);
+	hmac_sha256(rc_bytes_of(digest, sizeof(digest)), rc_buf_bytes(&text), digest);
 	rc_text_append(&exchange->headers,
-				   "Authorization: " ALGORITHM " Credential=%.*s/%s, SignedHeaders=%.*s, Signature=%s",
-				   RC_TEXT(keys->id), s.scope, RC_TEXT(s.names), to_hex(digest, hex));
+				   "Authorization: " SIGNATURE_ALGORITHM " Credential=%.*s/%s, SignedHeaders=%.*s, Signature=%s",
+				   RC_TEXT(keys->id), s.scope, RC_TEXT(s.names), digest_to_hex(digest, hex));
 	rc_buf_put_u8(&exchange->headers, '\0');
 	exchange->headers.failed |= text.failed || s.names.failed;
 	rc_buf_free(&s.names);

@@ -86,7 +86,10 @@ rc_storage_idle_since(const rc_client *client)
 {
 	const rc_storage *storage = client->storage;
 
-	/* While the client handles events, these may point to the connections, which must then stay open. */
+	/*
+	 * Report no idle time while the client handles events: these may point to the HTTP connections, which must then
+	 * stay open.
+	 */
 	return storage != NULL && storage->http != NULL && storage->requests == 0 && !client->pumping ?
 		storage->idle_since : INT64_MAX;
 }

@@ -59,7 +59,7 @@ typedef enum rc_operation
 	RC_FILE_WRITE,
 	RC_FILE_DELETE,
 	RC_FILE_MAKE_DIRECTORY,		/* uses rc_file.mode; S3 has no directories */
-	RC_FILE_GET_TOKEN,			/* gets an HDFS delegation token; the next cancels it */
+	RC_FILE_GET_TOKEN,			/* gets an HDFS delegation token; RC_FILE_CANCEL_TOKEN cancels it */
 	RC_FILE_CANCEL_TOKEN
 } rc_operation;
 
@@ -204,7 +204,7 @@ struct rc_transfer
 	int64_t		heard_at;		/* time of the last traffic, or of the start of the wait */
 	int64_t		retry_at;		/* earliest time of the next attempt */
 	int			failures;		/* failed attempts since the last progress */
-	int			server_failures;	/* those of them with RC_STORAGE_FAILED */
+	int			server_failures;	/* how many of `failures` had the status RC_STORAGE_FAILED */
 	int			refused_logins;
 	size_t		namenode;
 	char		excluded[256];	/* address of a DataNode that the NameNode is asked to avoid */

@@ -11,14 +11,14 @@
 #define MAX_REQUESTS_IN_FLIGHT		16
 
 /* Maximum attempts that fail with RC_STORAGE_FAILED without progress in between. */
-#define MAX_SERVER_FAILURES	8
+#define MAX_SERVER_ERRORS_IN_A_ROW	8
 
 /* The delay before a retry doubles from the minimum to the maximum. */
 #define MIN_RETRY_DELAY_MS	50
 #define MAX_RETRY_DELAY_MS	1000
 
 static int64_t
-earlier(int64_t a, int64_t b)
+earlier_time(int64_t a, int64_t b)
 {
 	return a < b ? a : b;
 }
@@ -32,7 +32,7 @@ storage_of(const rc_transfer *transfer)
 /* ----- the end of a transfer ----- */
 
 static void
-stop_running(rc_transfer *transfer)
+remove_from_running_list(rc_transfer *transfer)
 {
 	rc_transfer **link = &storage_of(transfer)->running;
 
@@ -46,7 +46,7 @@ stop_running(rc_transfer *transfer)
 
 /* Puts the operation and the file in front of the reason of a failure. */
 static void
-describe_failure(const rc_transfer *transfer, rc_error *err)
+prefix_error_with_file_name(const rc_transfer *transfer, rc_error *err)
 {
 	static const char *const attempts[] = {
 		[RC_FILE_STAT] = "read file",[RC_FILE_READ] = "read file",[RC_FILE_LIST] = "list directory",
@@ -72,14 +72,14 @@ finish_transfer(rc_transfer *transfer, rc_status status)
 {
 	rc_error   *err = &transfer->error;
 
-	stop_running(transfer);
+	remove_from_running_list(transfer);
 	if (status == RC_OK && transfer->listing.entries.failed)
 		status = rc_no_memory(err);
 	if (status == RC_OK && !transfer->listing.is_flat && !rc_listing_sort(&transfer->listing))
 		status = rc_error_set(err, RC_STORAGE_PROTOCOL, "the listing has a name twice");
 	transfer->status = status;
 	if (status != RC_OK)
-		describe_failure(transfer, err);
+		prefix_error_with_file_name(transfer, err);
 }
 
 /* ----- retries ----- */
@@ -101,13 +101,13 @@ rc_transfer_record_progress(rc_transfer *transfer)
 
 /* Returns the number of attempts made without delay: one for each NameNode, and at least two. */
 static int
-immediate_attempts(const rc_storage *storage)
+count_attempts_without_delay(const rc_storage *storage)
 {
 	return storage->url.norigins > 2 ? (int) storage->url.norigins : 2;
 }
 
 static int64_t
-deadline_of(const rc_transfer *transfer)
+transfer_deadline(const rc_transfer *transfer)
 {
 	return rc_client_deadline(storage_of(transfer)->client, transfer->progress_at);
 }
@@ -121,10 +121,10 @@ should_stop_retrying(const rc_transfer *transfer, int64_t now)
 {
 	const rc_storage *storage = storage_of(transfer);
 
-	if (transfer->server_failures >= MAX_SERVER_FAILURES)
+	if (transfer->server_failures >= MAX_SERVER_ERRORS_IN_A_ROW)
 		return true;
 	return transfer->awaited && !storage->server_responded && transfer->error.status == RC_STORAGE_UNREACHABLE &&
-		transfer->failures >= immediate_attempts(storage) &&
+		transfer->failures >= count_attempts_without_delay(storage) &&
 		now - transfer->progress_at >= storage->client->config.connect_timeout;
 }
 
@@ -136,9 +136,9 @@ retry_or_fail(rc_transfer *transfer, int64_t now)
 	rc_status	status = transfer->error.status;
 	bool		is_transient = status == RC_STORAGE_UNREACHABLE || status == RC_STORAGE_BUSY ||
 		status == RC_STORAGE_FAILED;
-	int			pauses = ++transfer->failures - immediate_attempts(storage);
+	int			pauses = ++transfer->failures - count_attempts_without_delay(storage);
 	int64_t		pause = pauses < 0 ? 0 :
-		pauses > 5 ? MAX_RETRY_DELAY_MS : earlier(MIN_RETRY_DELAY_MS << pauses, MAX_RETRY_DELAY_MS);
+		pauses > 5 ? MAX_RETRY_DELAY_MS : earlier_time(MIN_RETRY_DELAY_MS << pauses, MAX_RETRY_DELAY_MS);
 
 	transfer->server_failures += status == RC_STORAGE_FAILED;
 	if (!(is_transient || (status == RC_NO_DESCRIPTORS && !transfer->awaited)) || should_stop_retrying(transfer, now))
@@ -172,7 +172,7 @@ fail_with_timeout(rc_transfer *transfer, int64_t now)
 /* ----- remote transfers ----- */
 
 static rc_status
-handle_response(rc_transfer *transfer, rc_error *err)
+process_finished_request(rc_transfer *transfer, rc_error *err)
 {
 	rc_exchange *exchange = &transfer->exchange;
 	bool		done = exchange->done;
@@ -208,13 +208,13 @@ rc_transfer_finish_list_page(rc_transfer *transfer, bool well_formed, rc_error *
 }
 
 static bool
-may_send(const rc_transfer *transfer, int64_t now)
+may_send_request_now(const rc_transfer *transfer, int64_t now)
 {
 	const rc_storage *storage = storage_of(transfer);
 
 	return now >= transfer->retry_at &&
 		(transfer->awaited ||
-		 (storage->requests < MAX_REQUESTS_IN_FLIGHT && transfer->failures < immediate_attempts(storage)));
+		 (storage->requests < MAX_REQUESTS_IN_FLIGHT && transfer->failures < count_attempts_without_delay(storage)));
 }
 
 static int64_t
@@ -230,14 +230,14 @@ advance_transfer(rc_transfer *transfer, int64_t now)
 	rc_status	status = RC_AGAIN;
 
 	if (exchange->call != NULL && (exchange->done || now >= response_deadline(transfer)))
-		status = handle_response(transfer, &transfer->error);
+		status = process_finished_request(transfer, &transfer->error);
 	if (status == RC_OK)
 		finish_transfer(transfer, status);
 	else if (status != RC_AGAIN)
 		retry_or_fail(transfer, now);
-	if (transfer->status == RC_AGAIN && transfer->awaited && now >= deadline_of(transfer))
+	if (transfer->status == RC_AGAIN && transfer->awaited && now >= transfer_deadline(transfer))
 		fail_with_timeout(transfer, now);
-	while (transfer->status == RC_AGAIN && exchange->call == NULL && may_send(transfer, now))
+	while (transfer->status == RC_AGAIN && exchange->call == NULL && may_send_request_now(transfer, now))
 	{
 		transfer->retry_at = 0;
 		status = storage_of(transfer)->backend->prepare(transfer, &transfer->error);
@@ -247,7 +247,7 @@ advance_transfer(rc_transfer *transfer, int64_t now)
 			break;
 		/* The request for a delegation token has failed, and was already retried and described. */
 		if (transfer->status == status)
-			stop_running(transfer);
+			remove_from_running_list(transfer);
 		else
 			retry_or_fail(transfer, now);
 	}
@@ -299,17 +299,17 @@ next_wakeup_time(const rc_storage *storage)
 	{
 		if (!transfer->awaited)
 			continue;
-		until = earlier(until, deadline_of(transfer));
+		until = earlier_time(until, transfer_deadline(transfer));
 		if (transfer->exchange.call != NULL)
-			until = earlier(until, response_deadline(transfer));
+			until = earlier_time(until, response_deadline(transfer));
 		else if (transfer->retry_at > 0)
-			until = earlier(until, transfer->retry_at);
+			until = earlier_time(until, transfer->retry_at);
 	}
 	return until;
 }
 
 static rc_status
-await_remote(rc_transfer *transfer, size_t bytes, int64_t until, rc_error *err)
+await_remote_transfer(rc_transfer *transfer, size_t bytes, int64_t until, rc_error *err)
 {
 	rc_storage *storage = storage_of(transfer);
 	rc_client  *client = storage->client;
@@ -323,7 +323,7 @@ await_remote(rc_transfer *transfer, size_t bytes, int64_t until, rc_error *err)
 			status = rc_error_set(err, RC_OPERATION_TIMEOUT, "no response in time");
 			break;
 		}
-		rc_client_want(client, earlier(until, next_wakeup_time(storage)), RC_WAIT_STORAGE);
+		rc_client_want(client, earlier_time(until, next_wakeup_time(storage)), RC_WAIT_STORAGE);
 		if (client->wait(client, err) != RC_OK)
 			return err->status;
 	}
@@ -341,7 +341,7 @@ rc_transfer_await_bytes(rc_transfer *transfer, size_t bytes, int64_t until, rc_e
 	if (transfer->received >= bytes)
 		return RC_OK;
 	if (transfer->status == RC_AGAIN && storage_of(transfer)->backend != NULL)
-		status = await_remote(transfer, bytes, until, err);
+		status = await_remote_transfer(transfer, bytes, until, err);
 	else if (transfer->status == RC_AGAIN)
 	{
 		status = rc_local_run_transfer(transfer, &transfer->error);
@@ -363,7 +363,7 @@ rc_transfer_await(rc_transfer *transfer, rc_error *err)
 }
 
 static void
-start_running(rc_transfer *transfer)
+add_to_running_list(rc_transfer *transfer)
 {
 	rc_transfer **link = &storage_of(transfer)->running;
 
@@ -390,7 +390,7 @@ rc_transfer_begin(rc_file *file, const rc_transfer *model)
 	exchange = &transfer->exchange;
 	transfer->parts = transfer->cursor = transfer->listing.entries = empty;
 	exchange->target = exchange->headers = exchange->text = exchange->body = exchange->location = empty;
-	start_running(transfer);
+	add_to_running_list(transfer);
 	return transfer;
 }
 
@@ -433,7 +433,7 @@ rc_transfer_next_page(rc_transfer *transfer)
 		return false;
 	rc_listing_free(&transfer->listing);
 	transfer->listed = transfer->listing.bytes = 0;
-	start_running(transfer);
+	add_to_running_list(transfer);
 	return true;
 }
 
@@ -477,14 +477,14 @@ rc_transfer_abandon(rc_transfer *transfer)
 	bool		has_leftovers = transfer->operation == RC_FILE_WRITE && transfer->status != RC_OK &&
 		transfer->cursor.len > 0;
 
-	stop_running(transfer);
+	remove_from_running_list(transfer);
 	transfer->status = RC_OK;
 	if (!has_leftovers)
 		return;
 	transfer->phase = RC_WRITE_CLEANS_UP;
 	transfer->awaited = transfer->exchange.redirected = false;
 	transfer->retry_at = transfer->failures = transfer->server_failures = transfer->refused_logins = 0;
-	start_running(transfer);
+	add_to_running_list(transfer);
 }
 
 void
@@ -495,7 +495,7 @@ rc_transfer_close(rc_transfer *transfer)
 	if (transfer == NULL)
 		return;
 	storage = storage_of(transfer);
-	stop_running(transfer);
+	remove_from_running_list(transfer);
 	rc_exchange_free(transfer);
 	rc_listing_free(&transfer->listing);
 	rc_buf_free(&transfer->parts);

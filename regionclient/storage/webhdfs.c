@@ -29,7 +29,7 @@ is_upload(const rc_transfer *transfer)
 /* ----- requests ----- */
 
 static void
-add_parameter(rc_exchange *exchange, const char *name, rc_bytes value)
+add_query_parameter(rc_exchange *exchange, const char *name, rc_bytes value)
 {
 	rc_text_append(&exchange->target, "&%s=", name);
 	rc_url_append_encoded(&exchange->target, value, false);
@@ -49,7 +49,7 @@ begin_request(rc_transfer *transfer, const char *method, const char *operation)
 }
 
 static void
-request_write(rc_transfer *transfer)
+build_write_request(rc_transfer *transfer)
 {
 	if (transfer->cursor.len == 0)
 		rc_text_append(&transfer->cursor, "%s", transfer->file->path);
@@ -64,7 +64,7 @@ request_write(rc_transfer *transfer)
 }
 
 static void
-request_operation(rc_transfer *transfer)
+build_request_for_operation(rc_transfer *transfer)
 {
 	rc_exchange *exchange = &transfer->exchange;
 
@@ -82,10 +82,10 @@ request_operation(rc_transfer *transfer)
 			transfer->unpaged = transfer->file->storage->hdfs.lacks_pages && transfer->cursor.len == 0;
 			begin_request(transfer, "GET", transfer->unpaged ? "LISTSTATUS" : "LISTSTATUS_BATCH");
 			if (transfer->cursor.len > 0)
-				add_parameter(exchange, "startAfter", rc_buf_bytes(&transfer->cursor));
+				add_query_parameter(exchange, "startAfter", rc_buf_bytes(&transfer->cursor));
 			break;
 		case RC_FILE_WRITE:
-			request_write(transfer);
+			build_write_request(transfer);
 			break;
 		case RC_FILE_DELETE:
 			begin_request(transfer, "DELETE", "DELETE");
@@ -99,7 +99,7 @@ request_operation(rc_transfer *transfer)
 			break;
 		case RC_FILE_CANCEL_TOKEN:
 			begin_request(transfer, "PUT", "CANCELDELEGATIONTOKEN");
-			add_parameter(exchange, "token", rc_buf_bytes(&transfer->file->storage->hdfs.token));
+			add_query_parameter(exchange, "token", rc_buf_bytes(&transfer->file->storage->hdfs.token));
 			break;
 	}
 }
@@ -109,30 +109,30 @@ request_operation(rc_transfer *transfer)
  * would make the NameNode issue a new token.
  */
 static rc_status
-authenticate(rc_transfer *transfer, rc_error *err)
+add_user_or_credentials(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	rc_bytes	user = rc_bytes_cstr(storage->client->config.user);
 	rc_status	status = RC_OK;
 
 	if (!rc_login_by_kerberos(storage->client))
-		add_parameter(&transfer->exchange, "user.name", user);
+		add_query_parameter(&transfer->exchange, "user.name", user);
 	else if (is_token_request(transfer))
 	{
 		if (user.len > 0)
-			add_parameter(&transfer->exchange, "doas", user);
+			add_query_parameter(&transfer->exchange, "doas", user);
 		status = rc_hdfs_add_negotiate_header(transfer, err);
 	}
 	else if ((status = rc_hdfs_ensure_token(transfer, err)) == RC_OK)
 	{
-		add_parameter(&transfer->exchange, "delegation", rc_buf_bytes(&storage->hdfs.token));
+		add_query_parameter(&transfer->exchange, "delegation", rc_buf_bytes(&storage->hdfs.token));
 		transfer->token_number = storage->hdfs.token_number;
 	}
 	return status;
 }
 
 static rc_status
-prepare(rc_transfer *transfer, rc_error *err)
+build_next_webhdfs_request(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	rc_exchange *exchange = &transfer->exchange;
@@ -142,10 +142,10 @@ prepare(rc_transfer *transfer, rc_error *err)
 	rc_exchange_reset(transfer);
 	transfer->namenode = storage->hdfs.namenode;
 	exchange->origin = storage->url.origins[transfer->namenode];
-	request_operation(transfer);
+	build_request_for_operation(transfer);
 	if (transfer->excluded[0] != '\0')
-		add_parameter(exchange, "excludedatanodes", rc_bytes_cstr(transfer->excluded));
-	return transfer->cursor.failed ? rc_no_memory(err) : authenticate(transfer, err);
+		add_query_parameter(exchange, "excludedatanodes", rc_bytes_cstr(transfer->excluded));
+	return transfer->cursor.failed ? rc_no_memory(err) : add_user_or_credentials(transfer, err);
 }
 
 /*
@@ -153,7 +153,7 @@ prepare(rc_transfer *transfer, rc_error *err)
  * lasts one attempt, since the DataNode may have the only replica.
  */
 static void
-failed(rc_transfer *transfer)
+switch_server_after_failure(rc_transfer *transfer)
 {
 	rc_storage *storage = transfer->file->storage;
 	bool		avoids = transfer->exchange.redirected && transfer->excluded[0] == '\0';
@@ -238,7 +238,7 @@ status_of_exception(rc_bytes name, rc_bytes message, int code)
 }
 
 static rc_status
-handle_exception(rc_transfer *transfer, rc_error *err)
+convert_remote_exception(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	rc_bytes	body = rc_buf_bytes(&transfer->exchange.body);
@@ -267,7 +267,7 @@ handle_exception(rc_transfer *transfer, rc_error *err)
 }
 
 static rc_status
-handle_status_response(rc_transfer *transfer, rc_error *err)
+parse_file_status_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_file_status *status = &transfer->file->status;
 	rc_file_entry entry;
@@ -290,7 +290,7 @@ handle_status_response(rc_transfer *transfer, rc_error *err)
 
 /* Finishes a read, or returns RC_AGAIN for the rest.  If the file is too short, the next request reports that. */
 static rc_status
-handle_read_response(rc_transfer *transfer, rc_error *err)
+finish_or_continue_read(rc_transfer *transfer, rc_error *err)
 {
 	if (transfer->received == transfer->len || transfer->may_be_short)
 		return RC_OK;
@@ -299,7 +299,7 @@ handle_read_response(rc_transfer *transfer, rc_error *err)
 }
 
 static rc_status
-handle_write_response(rc_transfer *transfer, bool redirected, rc_error *err)
+check_upload_was_redirected(rc_transfer *transfer, bool redirected, rc_error *err)
 {
 	if (is_upload(transfer) && !redirected)
 		return rc_error_set(err, RC_STORAGE_PROTOCOL, "the server does not say where to send the content");
@@ -307,7 +307,7 @@ handle_write_response(rc_transfer *transfer, bool redirected, rc_error *err)
 }
 
 static rc_status
-handle_boolean_response(rc_transfer *transfer, rc_error *err)
+check_boolean_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_bytes	done;
 
@@ -318,7 +318,7 @@ handle_boolean_response(rc_transfer *transfer, rc_error *err)
 }
 
 static rc_status
-handle_token_response(rc_transfer *transfer, rc_error *err)
+store_token_from_response(rc_transfer *transfer, rc_error *err)
 {
 	rc_hdfs_state *hdfs = &transfer->file->storage->hdfs;
 	rc_bytes	token;
@@ -353,25 +353,25 @@ interpret_response(rc_transfer *transfer, rc_error *err)
 		return RC_AGAIN;
 	}
 	if (exchange->code / 100 != 2)
-		return handle_exception(transfer, err);
+		return convert_remote_exception(transfer, err);
 	exchange->redirected = false;
 	transfer->excluded[0] = '\0';
 	switch (transfer->operation)
 	{
 		case RC_FILE_STAT:
-			return handle_status_response(transfer, err);
+			return parse_file_status_response(transfer, err);
 		case RC_FILE_READ:
-			return handle_read_response(transfer, err);
+			return finish_or_continue_read(transfer, err);
 		case RC_FILE_LIST:
 			return rc_transfer_finish_list_page(transfer, rc_listing_add_webhdfs_page(&transfer->listing,
 																					  rc_buf_bytes(&exchange->body),
 																					  &exchange->text), err);
 		case RC_FILE_WRITE:
-			return handle_write_response(transfer, redirected, err);
+			return check_upload_was_redirected(transfer, redirected, err);
 		case RC_FILE_MAKE_DIRECTORY:
-			return handle_boolean_response(transfer, err);
+			return check_boolean_response(transfer, err);
 		case RC_FILE_GET_TOKEN:
-			return handle_token_response(transfer, err);
+			return store_token_from_response(transfer, err);
 		default:
 			return RC_OK;
 	}
@@ -379,7 +379,7 @@ interpret_response(rc_transfer *transfer, rc_error *err)
 
 /* Checks Content-Range if the response has it.  WebHDFS itself does not say which bytes it sends. */
 static rc_status
-check_headers(rc_transfer *transfer, rc_error *err)
+check_content_range(rc_transfer *transfer, rc_error *err)
 {
 	uint64_t	start = transfer->exchange.range_start;
 
@@ -388,4 +388,6 @@ check_headers(rc_transfer *transfer, rc_error *err)
 	return RC_OK;
 }
 
-const rc_backend rc_webhdfs = {prepare, check_headers, interpret_response, failed};
+const rc_backend rc_webhdfs = {
+	build_next_webhdfs_request, check_content_range, interpret_response, switch_server_after_failure
+};
