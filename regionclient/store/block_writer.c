@@ -92,7 +92,7 @@ create_deflater(const rc_host *host)
 }
 
 static bool
-put_gzip(rc_block_writer *blocks, rc_bytes plain)
+append_gzip_compressed(rc_block_writer *blocks, rc_bytes plain)
 {
 	z_stream   *z;
 
@@ -110,7 +110,7 @@ put_gzip(rc_block_writer *blocks, rc_bytes plain)
 }
 
 static bool
-put_chunk(rc_block_writer *blocks, const char *plain, size_t len)
+append_compressed_chunk(rc_block_writer *blocks, const char *plain, size_t len)
 {
 	size_t		size = blocks->codec == CODEC_LZ4 ? (size_t) LZ4_compressBound((int) len) :
 		snappy_max_compressed_length(len);
@@ -129,24 +129,24 @@ put_chunk(rc_block_writer *blocks, const char *plain, size_t len)
 
 /* Compresses a block in BlockCompressorStream format.  An empty stream is just an uncompressed length of 0. */
 static bool
-put_chunks(rc_block_writer *blocks, rc_bytes plain)
+append_compressed_stream(rc_block_writer *blocks, rc_bytes plain)
 {
 	if (plain.len == 0)
 		rc_buf_put_u32(&blocks->ready, 0);
 	for (size_t at = 0; at < plain.len; at += CODEC_CHUNK_SIZE)
-		if (!put_chunk(blocks, (const char *) plain.data + at,
-					   plain.len - at < CODEC_CHUNK_SIZE ? plain.len - at : CODEC_CHUNK_SIZE))
+		if (!append_compressed_chunk(blocks, (const char *) plain.data + at,
+									 plain.len - at < CODEC_CHUNK_SIZE ? plain.len - at : CODEC_CHUNK_SIZE))
 			return false;
 	return !blocks->ready.failed;
 }
 
 static bool
-put_contents(rc_block_writer *blocks, rc_bytes plain)
+append_block_contents(rc_block_writer *blocks, rc_bytes plain)
 {
 	if (blocks->codec == CODEC_GZ)
-		return put_gzip(blocks, plain);
+		return append_gzip_compressed(blocks, plain);
 	if (blocks->codec != CODEC_NONE)
-		return put_chunks(blocks, plain);
+		return append_compressed_stream(blocks, plain);
 	rc_buf_put(&blocks->ready, plain.data, plain.len);
 	return !blocks->ready.failed;
 }
@@ -155,7 +155,7 @@ put_contents(rc_block_writer *blocks, rc_bytes plain)
 
 /* Fills in the header of the block at offset `start` of blocks->ready, and appends its checksums. */
 static bool
-finish_block(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t plain_size)
+add_header_and_checksums(rc_block_writer *blocks, rc_block_kind kind, size_t start, size_t plain_size)
 {
 	size_t		checked = blocks->ready.len - start;
 	size_t		sums_size = (checked + BYTES_PER_CHECKSUM - 1) / BYTES_PER_CHECKSUM * sizeof(uint32_t);
@@ -188,8 +188,8 @@ rc_block_write(rc_block_writer *blocks, rc_block_kind kind, rc_buf *contents)
 	size_t		start = blocks->ready.len;
 
 	rc_buf_put(&blocks->ready, blank_header, BLOCK_HEADER_SIZE);
-	blocks->failed = blocks->failed || contents->failed || !put_contents(blocks, rc_buf_bytes(contents)) ||
-		!finish_block(blocks, kind, start, contents->len);
+	blocks->failed = blocks->failed || contents->failed || !append_block_contents(blocks, rc_buf_bytes(contents)) ||
+		!add_header_and_checksums(blocks, kind, start, contents->len);
 	block.size = (uint32_t) (blocks->ready.len - start);
 	blocks->previous[kind] = (int64_t) block.offset;
 	blocks->offset += block.size;

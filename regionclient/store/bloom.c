@@ -9,10 +9,10 @@
 #include "hfile_format.h"
 
 /* Offset of the number of hash functions in the Bloom filter's meta block. */
-#define HASH_COUNT_OFFSET	12
+#define META_HASH_COUNT_OFFSET	12
 
 /* Filters with more hash functions are ignored.  An error rate of one in a billion needs only 30. */
-#define MAX_HASH_COUNT		64
+#define MAX_BLOOM_HASH_FUNCTIONS	64
 
 #define MURMUR_FACTOR	0x5BD1E995u
 
@@ -39,7 +39,7 @@ rc_bloom_hash(rc_bytes key, uint32_t seed)
 
 /* Parses the Bloom filter's meta block.  An unsupported kind of filter yields no entries. */
 static bool
-parse_index(const rc_hfile *file, rc_part *part)
+parse_bloom_meta_block(const rc_hfile *file, rc_part *part)
 {
 	rc_reader	r;
 	uint32_t	version;
@@ -54,7 +54,8 @@ parse_index(const rc_hfile *file, rc_part *part)
 	hash = rc_reader_u32(&r);
 	rc_reader_bytes(&r, 16);
 	chunks = rc_reader_u32(&r);
-	if (version != BLOOM_VERSION || hash != HASH_MURMUR || hashes > MAX_HASH_COUNT || rc_reader_vlong(&r) != 0)
+	if (version != BLOOM_VERSION || hash != HASH_MURMUR || hashes > MAX_BLOOM_HASH_FUNCTIONS ||
+		rc_reader_vlong(&r) != 0)
 		return true;
 	for (uint32_t i = 0; i < chunks && !r.failed; i++)
 	{
@@ -69,7 +70,7 @@ parse_index(const rc_hfile *file, rc_part *part)
 }
 
 static bool
-parse_chunk(const rc_hfile *file, rc_part *part)
+parse_bloom_chunk(const rc_hfile *file, rc_part *part)
 {
 	(void) file;
 	return part->memory.len > 0 && part->memory.len <= INT32_MAX / 8;
@@ -81,11 +82,11 @@ rc_bloom_load(rc_hfile *file, rc_error *err)
 	if (file->facts.bloom_offset == 0 || !file->snapshot->config.uses_bloom_filters)
 		return RC_OK;
 	return rc_hfile_get_parsed_block(file, &(rc_index_entry) {.offset = file->facts.bloom_offset}, MAGIC_BLOOM_META,
-									 parse_index, &file->bloom_index, err);
+									 parse_bloom_meta_block, &file->bloom_index, err);
 }
 
 static bool
-chunk_may_contain(const rc_part *chunk, uint32_t hashes, rc_bytes row)
+bloom_chunk_may_contain_row(const rc_part *chunk, uint32_t hashes, rc_bytes row)
 {
 	uint32_t	hash = rc_bloom_hash(row, 0);
 	uint32_t	step = rc_bloom_hash(row, hash);
@@ -120,11 +121,11 @@ rc_bloom_test_row(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
 	}
 	if (rc_bytes_compare(row, entries[low].row) < 0)
 		*may_have = false;
-	else if (rc_hfile_get_parsed_block(file, &entries[low], MAGIC_BLOOM_CHUNK, parse_chunk,
+	else if (rc_hfile_get_parsed_block(file, &entries[low], MAGIC_BLOOM_CHUNK, parse_bloom_chunk,
 									   &file->bloom_chunk, err) != RC_OK)
 		return err->status;
 	else
-		*may_have = chunk_may_contain(file->bloom_chunk,
-									  rc_load_u32(file->bloom_index->memory.data + HASH_COUNT_OFFSET), row);
+		*may_have = bloom_chunk_may_contain_row(file->bloom_chunk,
+									  rc_load_u32(file->bloom_index->memory.data + META_HASH_COUNT_OFFSET), row);
 	return RC_OK;
 }

@@ -7,15 +7,15 @@
 #include "hfile_output.h"
 
 /*
- * CHUNK_SIZE is the default of io.storefile.bloom.block.size.  BloomFilterUtil derives the rows per chunk and the
- * number of hash functions from it and from the default error rate of 1%.
+ * BLOOM_CHUNK_BYTES is the default of io.storefile.bloom.block.size.  BloomFilterUtil derives the rows per chunk and
+ * the number of hash functions from it and from the default error rate of 1%.
  */
-#define CHUNK_SIZE		(128 * 1024)
-#define ROWS_PER_CHUNK	109306
-#define HASH_COUNT		7
+#define BLOOM_CHUNK_BYTES			(128 * 1024)
+#define MAX_ROWS_PER_BLOOM_CHUNK	109306
+#define BLOOM_HASH_FUNCTIONS		7
 
 /* A smaller chunk would save little beside its header, and its hashes would often select the same bits. */
-#define MIN_CHUNK_SIZE	64
+#define MIN_BLOOM_CHUNK_BYTES	64
 
 void
 rc_bloom_writer_init(rc_bloom_writer *bloom, const rc_host *host)
@@ -34,18 +34,18 @@ rc_bloom_writer_free(rc_bloom_writer *bloom)
 bool
 rc_bloom_writer_is_full(const rc_bloom_writer *bloom)
 {
-	return bloom->chunk_rows == ROWS_PER_CHUNK;
+	return bloom->chunk_rows == MAX_ROWS_PER_BLOOM_CHUNK;
 }
 
 static bool
-begin_chunk(rc_bloom_writer *bloom, rc_bytes row)
+begin_bloom_chunk(rc_bloom_writer *bloom, rc_bytes row)
 {
 	rc_buf_reset(&bloom->first_row);
 	rc_buf_put(&bloom->first_row, row.data, row.len);
-	if (bloom->first_row.failed || rc_buf_reserve(&bloom->bits, CHUNK_SIZE) == NULL)
+	if (bloom->first_row.failed || rc_buf_reserve(&bloom->bits, BLOOM_CHUNK_BYTES) == NULL)
 		return false;
-	memset(bloom->bits.data, 0, CHUNK_SIZE);
-	bloom->bits.len = CHUNK_SIZE;
+	memset(bloom->bits.data, 0, BLOOM_CHUNK_BYTES);
+	bloom->bits.len = BLOOM_CHUNK_BYTES;
 	return true;
 }
 
@@ -56,14 +56,14 @@ rc_bloom_writer_add(rc_bloom_writer *bloom, rc_block_writer *blocks, rc_bytes ro
 	uint32_t	step = rc_bloom_hash(row, hash);
 
 	RC_ASSERT(!rc_bloom_writer_is_full(bloom));
-	if (bloom->chunk_rows == 0 && !begin_chunk(bloom, row))
+	if (bloom->chunk_rows == 0 && !begin_bloom_chunk(bloom, row))
 	{
 		blocks->failed = true;
 		return;
 	}
-	for (int i = 0; i < HASH_COUNT; i++, hash += step)
+	for (int i = 0; i < BLOOM_HASH_FUNCTIONS; i++, hash += step)
 	{
-		unsigned	bit = (unsigned) rc_bloom_bit_for_hash(hash, CHUNK_SIZE);
+		unsigned	bit = (unsigned) rc_bloom_bit_for_hash(hash, BLOOM_CHUNK_BYTES);
 
 		bloom->bits.data[bit / 8] |= (uint8_t) (1 << bit % 8);
 	}
@@ -75,11 +75,11 @@ rc_bloom_writer_add(rc_bloom_writer *bloom, rc_block_writer *blocks, rc_bytes ro
  * numbers are hashes modulo the size, so the upper half can be ORed into the lower.
  */
 static uint32_t
-fold_chunk(rc_buf *bits, uint32_t rows)
+shrink_bloom_chunk_to_fit(rc_buf *bits, uint32_t rows)
 {
-	uint32_t	capacity = ROWS_PER_CHUNK;
+	uint32_t	capacity = MAX_ROWS_PER_BLOOM_CHUNK;
 
-	for (; capacity / 2 >= rows && bits->len > MIN_CHUNK_SIZE; capacity /= 2)
+	for (; capacity / 2 >= rows && bits->len > MIN_BLOOM_CHUNK_BYTES; capacity /= 2)
 	{
 		bits->len /= 2;
 		for (size_t i = 0; i < bits->len; i++)
@@ -92,7 +92,7 @@ void
 rc_bloom_write_chunk(rc_bloom_writer *bloom, rc_block_writer *blocks)
 {
 	RC_ASSERT(bloom->chunk_rows > 0);
-	bloom->capacity += fold_chunk(&bloom->bits, bloom->chunk_rows);
+	bloom->capacity += shrink_bloom_chunk_to_fit(&bloom->bits, bloom->chunk_rows);
 	bloom->bytes += bloom->bits.len;
 	bloom->rows += bloom->chunk_rows;
 	bloom->nchunks++;
@@ -109,7 +109,7 @@ rc_bloom_write_meta(rc_bloom_writer *bloom, rc_block_writer *blocks)
 
 	rc_buf_put_u32(&meta, BLOOM_VERSION);
 	rc_buf_put_u64(&meta, bloom->bytes);
-	rc_buf_put_u32(&meta, HASH_COUNT);
+	rc_buf_put_u32(&meta, BLOOM_HASH_FUNCTIONS);
 	rc_buf_put_u32(&meta, HASH_MURMUR);
 	rc_buf_put_u64(&meta, bloom->rows);
 	rc_buf_put_u64(&meta, bloom->capacity);

@@ -57,7 +57,7 @@ block_is_at_expected_offset(const rc_hfile *file, int64_t previous)
 
 /* Loads the first data block at or after `offset`.  file->rest is empty if there is none. */
 static rc_status
-enter_block(rc_hfile *file, uint64_t offset, int64_t previous, rc_error *err)
+load_data_block_from(rc_hfile *file, uint64_t offset, int64_t previous, rc_error *err)
 {
 	for (file->rest.len = 0; file->rest.len == 0 && offset < file->stop_offset; offset = file->block.end)
 	{
@@ -73,7 +73,7 @@ enter_block(rc_hfile *file, uint64_t offset, int64_t previous, rc_error *err)
 
 /* Moves to the next block in mid-row, retaining the current one.  *held sums the blocks that the row fills. */
 static rc_status
-next_block(rc_hfile *file, size_t *held, rc_error *err)
+continue_row_in_next_block(rc_hfile *file, size_t *held, rc_error *err)
 {
 	uint64_t	offset = file->block.end;
 	int64_t		previous = (int64_t) file->block.offset;
@@ -90,7 +90,7 @@ next_block(rc_hfile *file, size_t *held, rc_error *err)
 		return rc_no_memory(err);
 	file->block = (rc_block) {.memory = file->spare};
 	rc_buf_init(&file->spare, file->snapshot->host);
-	return enter_block(file, offset, previous, err);
+	return load_data_block_from(file, offset, previous, err);
 }
 
 /* ----- cells ----- */
@@ -110,7 +110,7 @@ peek_row_key(rc_bytes rest, rc_bytes *row)
  * malformed.
  */
 static inline size_t
-read_cell(rc_bytes rest, rc_bytes row, rc_bytes family, rc_cell *cell)
+parse_cell_through_value(rc_bytes rest, rc_bytes row, rc_bytes family, rc_cell *cell)
 {
 	uint64_t	key_len = rc_load_u32(rest.data);
 	uint64_t	size = RC_CELL_HEADER_SIZE + key_len + rc_load_u32(rest.data + 4);
@@ -132,7 +132,7 @@ read_cell(rc_bytes rest, rc_bytes row, rc_bytes family, rc_cell *cell)
 
 /* Acts on a cell's tags: applies a TTL, notes a MOB reference, and rejects ACLs and visibility labels. */
 static rc_status
-apply_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
+apply_cell_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc_error *err)
 {
 	bool		has_ttl = false;
 	rc_reader	r;
@@ -161,7 +161,7 @@ apply_tags(rc_hfile *file, rc_bytes tags, const rc_cell *cell, bool *expired, rc
 
 /* Consumes a cell's tags, with their length prefix, from the start of file->rest. */
 static rc_status
-read_tags(rc_hfile *file, const rc_cell *cell, bool *expired, rc_error *err)
+consume_cell_tags(rc_hfile *file, const rc_cell *cell, bool *expired, rc_error *err)
 {
 	rc_bytes	rest = file->rest;
 	size_t		size = 2 + (rest.len >= 2 ? rc_load_u16(rest.data) : 0);
@@ -169,7 +169,7 @@ read_tags(rc_hfile *file, const rc_cell *cell, bool *expired, rc_error *err)
 	if (size > rest.len)
 		return malformed_cell_error(file, err);
 	file->rest = rc_bytes_of(rest.data + size, rest.len - size);
-	return size > 2 ? apply_tags(file, rc_bytes_of(rest.data + 2, size - 2), cell, expired, err) : RC_OK;
+	return size > 2 ? apply_cell_tags(file, rc_bytes_of(rest.data + 2, size - 2), cell, expired, err) : RC_OK;
 }
 
 /* Returns the size of the vlong at the start of `rest`, without decoding it: most rows never need its value. */
@@ -231,11 +231,11 @@ append_next_cell(rc_hfile *file, rc_bytes row, rc_bytes family, rc_error *err)
 	if (cells->cap - cells->len < sizeof(rc_cell) && rc_buf_reserve(cells, sizeof(rc_cell)) == NULL)
 		return rc_no_memory(err);
 	cell = (rc_cell *) (cells->data + cells->len);
-	size = read_cell(file->rest, row, family, cell);
+	size = parse_cell_through_value(file->rest, row, family, cell);
 	if (size == 0)
 		return malformed_cell_error(file, err);
 	file->rest = rc_bytes_of(file->rest.data + size, file->rest.len - size);
-	if (file->facts.form.tags && read_tags(file, cell, &expired, err) != RC_OK)
+	if (file->facts.form.tags && consume_cell_tags(file, cell, &expired, err) != RC_OK)
 		return err->status;
 	size = file->facts.form.sequence ? vlong_size(file->rest) : 0;
 	if (size > file->rest.len)
@@ -271,7 +271,7 @@ rc_cursor_read_row(rc_hfile *file, rc_error *err)
 	{
 		file->ncells_read++;
 		if (append_next_cell(file, row, family, err) != RC_OK ||
-			(file->rest.len == 0 && next_block(file, &held, err) != RC_OK))
+			(file->rest.len == 0 && continue_row_in_next_block(file, &held, err) != RC_OK))
 			return err->status;
 		if (file->rest.len == 0)
 		{
@@ -296,7 +296,7 @@ is_before_range_start(const rc_hfile *file, const rc_range *range)
 
 /* Finds the block in which the range begins.  *offset is data_end if the file has no row of the range. */
 static rc_status
-find_start(rc_hfile *file, const rc_range *range, uint64_t *offset, rc_error *err)
+find_first_block_of_range(rc_hfile *file, const rc_range *range, uint64_t *offset, rc_error *err)
 {
 	bool		may_have = file->facts.last_row.len > 0 && rc_bytes_compare(range->start, file->facts.last_row) <= 0;
 	rc_index_entry entry = {.offset = file->facts.data_end};
@@ -323,7 +323,8 @@ rc_cursor_prepare_seek(rc_hfile *file, const rc_range *range, bool onward, bool 
 	file->target = UINT64_MAX;
 	if (onward && file->key.len == 0)
 		return RC_OK;
-	if ((!onward || is_before_range_start(file, range)) && find_start(file, range, &offset, err) != RC_OK)
+	if ((!onward || is_before_range_start(file, range)) &&
+		find_first_block_of_range(file, range, &offset, err) != RC_OK)
 		return err->status;
 	if ((file->paused = offset == file->facts.data_end))
 	{
@@ -352,7 +353,7 @@ rc_cursor_seek(rc_hfile *file, const rc_range *range, rc_error *err)
 	if (file->target != UINT64_MAX)
 	{
 		file->key.len = 0;
-		if (enter_block(file, file->target, -1, err) != RC_OK)
+		if (load_data_block_from(file, file->target, -1, err) != RC_OK)
 			return err->status;
 		file->paused = file->target >= file->stop_offset;
 		if (!file->paused && !peek_row_key(file->rest, &file->key))

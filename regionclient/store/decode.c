@@ -12,20 +12,23 @@
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
 
-/* A compressed tag is either TAG_IS_NEW, a length and the tag's bytes, or a two-byte index into the dictionary. */
-#define TAG_IS_NEW			0xFF
-#define DICTIONARY_SIZE		127
+/*
+ * A compressed tag is either TAG_NOT_IN_DICTIONARY, a length and the tag's bytes, or a two-byte index into
+ * the dictionary.
+ */
+#define TAG_NOT_IN_DICTIONARY	0xFF
+#define MAX_DICTIONARY_TAGS		127
 
 /* The tag dictionary of one block.  When it is full, a new tag replaces the least recently used one. */
-typedef struct dictionary
+typedef struct lru_tag_dictionary
 {
-	rc_bytes	tags[DICTIONARY_SIZE];
-	uint64_t	used[DICTIONARY_SIZE];
+	rc_bytes	tags[MAX_DICTIONARY_TAGS];
+	uint64_t	used[MAX_DICTIONARY_TAGS];
 	uint64_t	uses;
 	size_t		n;
-} dictionary;
+} lru_tag_dictionary;
 
-typedef struct decoder
+typedef struct block_decoder
 {
 	rc_reader	in;
 	int			encoding;
@@ -37,8 +40,8 @@ typedef struct decoder
 	rc_bytes	value;
 	uint64_t	timestamp;
 	uint8_t		type;
-	dictionary	tag_dictionary;
-} decoder;
+	lru_tag_dictionary tag_dictionary;
+} block_decoder;
 
 int64_t
 rc_reader_vlong(rc_reader *r)
@@ -66,7 +69,7 @@ rc_row_of_cell_key(rc_bytes key, rc_bytes *row)
 
 /* Copies input bytes into key[*at .. to), and advances *at. */
 static inline void
-fill_key(decoder *d, uint8_t *key, size_t *at, size_t to)
+copy_input_into_key(block_decoder *d, uint8_t *key, size_t *at, size_t to)
 {
 	if (*at >= to)
 		return;
@@ -82,17 +85,17 @@ fill_key(decoder *d, uint8_t *key, size_t *at, size_t to)
 
 /* Completes the row, family and qualifier after the `at` shared bytes.  A block stores the family only once. */
 static bool
-fill_names(decoder *d, uint8_t *key, size_t at)
+decode_row_and_column_names(block_decoder *d, uint8_t *key, size_t at)
 {
 	size_t		end = d->key_len - KEY_TIME_AND_TYPE_BYTES;
 	size_t		row_end;
 
-	fill_key(d, key, &at, 2);
+	copy_input_into_key(d, key, &at, 2);
 	if (d->in.failed || at > end || (row_end = 2 + (size_t) rc_load_u16(key)) > end)
 		return false;
 	if (at < row_end)
 	{
-		fill_key(d, key, &at, row_end);
+		copy_input_into_key(d, key, &at, row_end);
 		if (d->family.len == 0 && rc_reader_left(&d->in) > 0)
 			d->family = rc_reader_bytes(&d->in, 1 + (size_t) *d->in.at);
 		if (d->family.len == 0 || d->family.len > end - at)
@@ -100,12 +103,12 @@ fill_names(decoder *d, uint8_t *key, size_t at)
 		memcpy(key + at, d->family.data, d->family.len);
 		at += d->family.len;
 	}
-	fill_key(d, key, &at, end);
+	copy_input_into_key(d, key, &at, end);
 	return true;
 }
 
 static uint64_t
-read_timestamp(decoder *d, uint8_t flags)
+read_timestamp(block_decoder *d, uint8_t flags)
 {
 	rc_bytes	bytes = rc_reader_bytes(&d->in, d->encoding == DIFF ? 1 + (flags >> 4 & 7) : 8 - (flags & 7));
 	uint64_t	time = 0;
@@ -126,7 +129,7 @@ read_timestamp(decoder *d, uint8_t flags)
 
 /* Decodes a cell's lengths, key and value into `out`.  Returns false if it is malformed or out->failed. */
 static bool
-put_cell(decoder *d, rc_buf *out)
+decode_next_cell(block_decoder *d, rc_buf *out)
 {
 	uint8_t		flags = d->encoding == PREFIX ? 0 : rc_reader_u8(&d->in);
 	uint8_t		same = d->encoding == FAST_DIFF ? flags >> FAST_DIFF_FLAG_SHIFT : flags;
@@ -149,10 +152,10 @@ put_cell(decoder *d, rc_buf *out)
 	d->key_at = out->len + RC_CELL_HEADER_SIZE;
 	d->key_len = key_len;
 	if (d->encoding == PREFIX)
-		fill_key(d, key, &common, key_len);
+		copy_input_into_key(d, key, &common, key_len);
 	else
 	{
-		if (!fill_names(d, key, common))
+		if (!decode_row_and_column_names(d, key, common))
 			return false;
 		d->timestamp = read_timestamp(d, flags);
 		rc_store_u64(key + key_len - KEY_TIME_AND_TYPE_BYTES, d->timestamp);
@@ -167,12 +170,12 @@ put_cell(decoder *d, rc_buf *out)
 }
 
 static rc_bytes
-read_compressed_tag(decoder *d)
+read_compressed_tag(block_decoder *d)
 {
-	dictionary *tag_dictionary = &d->tag_dictionary;
+	lru_tag_dictionary *tag_dictionary = &d->tag_dictionary;
 	size_t		slot = rc_reader_u8(&d->in);
 
-	if (slot != TAG_IS_NEW)
+	if (slot != TAG_NOT_IN_DICTIONARY)
 	{
 		slot = slot << 8 | rc_reader_u8(&d->in);
 		d->in.failed |= slot >= tag_dictionary->n;
@@ -181,7 +184,7 @@ read_compressed_tag(decoder *d)
 	}
 	else
 	{
-		slot = tag_dictionary->n < DICTIONARY_SIZE ? tag_dictionary->n++ : 0;
+		slot = tag_dictionary->n < MAX_DICTIONARY_TAGS ? tag_dictionary->n++ : 0;
 		for (size_t i = 0; i < tag_dictionary->n; i++)
 			slot = tag_dictionary->used[i] < tag_dictionary->used[slot] ? i : slot;
 		tag_dictionary->tags[slot] = rc_reader_delimited(&d->in);
@@ -192,7 +195,7 @@ read_compressed_tag(decoder *d)
 
 /* Decompresses a cell's tags into `out`.  Their length prefix gives the uncompressed size. */
 static bool
-put_compressed_tags(decoder *d, rc_buf *out)
+decompress_cell_tags(block_decoder *d, rc_buf *out)
 {
 	uint64_t	left = rc_field_varint(&d->in);
 
@@ -213,13 +216,13 @@ put_compressed_tags(decoder *d, rc_buf *out)
 
 /* Copies the tags and the sequence ID that follow a cell's value. */
 static bool
-put_tags_and_sequence(decoder *d, rc_cell_optional_fields form, rc_buf *out)
+copy_tags_and_sequence_id(block_decoder *d, rc_cell_optional_fields form, rc_buf *out)
 {
 	const uint8_t *from = d->in.at;
 
 	if (form.tags && form.compressed_tags)
 	{
-		if (!put_compressed_tags(d, out))
+		if (!decompress_cell_tags(d, out))
 			return false;
 		from = d->in.at;
 	}
@@ -239,21 +242,21 @@ put_tags_and_sequence(decoder *d, rc_cell_optional_fields form, rc_buf *out)
 }
 
 static bool
-decode_delta_block(decoder *d, rc_cell_optional_fields form, size_t limit, rc_buf *out)
+decode_delta_block(block_decoder *d, rc_cell_optional_fields form, size_t limit, rc_buf *out)
 {
 	/* Skip the unencoded size of the cells, which HBase ignores, too. */
 	rc_reader_u32(&d->in);
 	if (d->encoding == DIFF && rc_reader_left(&d->in) > 0)
 		d->family = rc_reader_bytes(&d->in, 1 + (size_t) *d->in.at);
 	while (!d->in.failed && d->in.at < d->in.end)
-		if (!put_cell(d, out) || !put_tags_and_sequence(d, form, out) || out->len > limit)
+		if (!decode_next_cell(d, out) || !copy_tags_and_sequence_id(d, form, out) || out->len > limit)
 			return false;
 	return !d->in.failed;
 }
 
 /* Decodes ROW_INDEX_V1: unencoded cells, the number of rows, an offset for each row, and the size of the cells. */
 static bool
-decode_row_index_block(decoder *d, rc_buf *out)
+decode_row_index_block(block_decoder *d, rc_buf *out)
 {
 	rc_bytes	cells = rc_reader_bytes(&d->in, rc_reader_left(&d->in) >= 4 ? rc_load_u32(d->in.end - 4) : 4);
 	uint64_t	rows = rc_reader_u32(&d->in);
@@ -265,7 +268,7 @@ decode_row_index_block(decoder *d, rc_buf *out)
 rc_status
 rc_block_decode(rc_bytes block, rc_cell_optional_fields form, size_t limit, rc_buf *out, rc_error *err)
 {
-	decoder		d = {.key_len = 0};
+	block_decoder d = {.key_len = 0};
 	bool		good;
 
 	rc_reader_init(&d.in, block);

@@ -18,7 +18,7 @@
  * and the search for the file resumes.
  */
 static rc_status
-read_local(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err)
+read_local_file_bytes(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err)
 {
 	for (;;)
 	{
@@ -47,7 +47,7 @@ rc_hfile_read_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc
 	if ((to = rc_buf_reserve(out, len)) == NULL)
 		return rc_no_memory(err);
 	if (len > 0 && (file->snapshot->remote ? rc_ahead_read(file, offset, len, to, err) :
-					read_local(file, offset, len, to, err)) != RC_OK)
+					read_local_file_bytes(file, offset, len, to, err)) != RC_OK)
 		return err->status;
 	out->len += len;
 	file->stats->bytes += len;
@@ -57,7 +57,7 @@ rc_hfile_read_bytes(rc_hfile *file, uint64_t offset, size_t len, rc_buf *out, rc
 /* ----- blocks ----- */
 
 static bool
-has_magic(const rc_block *block, const char *magic)
+block_has_magic(const rc_block *block, const char *magic)
 {
 	return block->magic == rc_load_u64((const uint8_t *) magic);
 }
@@ -119,7 +119,7 @@ decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 		file->scratch.len = len;
 		swap_in_scratch(file, block);
 	}
-	if (!has_magic(block, MAGIC_ENCODED_DATA))
+	if (!block_has_magic(block, MAGIC_ENCODED_DATA))
 		return RC_OK;
 	if (rc_block_decode(block->data, file->facts.form, file->snapshot->limit, &file->scratch, err) != RC_OK)
 		return rc_error_set(err, err->status, "file \"%s\" %s", file->path, err->message);
@@ -130,8 +130,8 @@ decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 static bool
 has_no_cells(const rc_block *block)
 {
-	return has_magic(block, MAGIC_LEAF_INDEX) || has_magic(block, MAGIC_BLOOM_CHUNK) ||
-		has_magic(block, MAGIC_INNER_INDEX) || has_magic(block, MAGIC_META);
+	return block_has_magic(block, MAGIC_LEAF_INDEX) || block_has_magic(block, MAGIC_BLOOM_CHUNK) ||
+		block_has_magic(block, MAGIC_INNER_INDEX) || block_has_magic(block, MAGIC_META);
 }
 
 rc_status
@@ -156,7 +156,8 @@ rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char *magic, rc_block
 	end = offset + memory->len;
 	block->magic = rc_load_u64(memory->data);
 	block->previous = (int64_t) rc_load_u64(memory->data + HEADER_PREVIOUS_BLOCK_OFFSET);
-	if (magic != NULL ? has_magic(block, magic) : has_magic(block, MAGIC_DATA) || has_magic(block, MAGIC_ENCODED_DATA))
+	if (magic != NULL ? block_has_magic(block, magic) :
+		block_has_magic(block, MAGIC_DATA) || block_has_magic(block, MAGIC_ENCODED_DATA))
 		status = decompress_and_decode(file, block, err);
 	else if (magic != NULL || !has_no_cells(block))
 		status = rc_store_damaged_file_error(err, file->path, "the block at %" PRIu64 " is of the wrong kind", offset);
@@ -167,7 +168,8 @@ rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char *magic, rc_block
 /* ----- parts ----- */
 
 static rc_status
-make_part(rc_hfile *file, const rc_block *block, rc_part_parser parse, rc_part **holder, rc_error *err)
+parse_block_into_cache_part(rc_hfile *file, const rc_block *block, rc_part_parser parse,
+							rc_part **holder, rc_error *err)
 {
 	rc_part    *part = *holder = rc_part_create(file->snapshot->manifest->cache, block->offset, block->data.len);
 	bool		good;
@@ -211,7 +213,7 @@ rc_hfile_get_parsed_block(rc_hfile *file, const rc_index_entry *block, const cha
 	if (status == RC_OK)
 	{
 		rc_ahead_free_range(file, read.offset, read.end);
-		status = make_part(file, &read, parse, holder, err);
+		status = parse_block_into_cache_part(file, &read, parse, holder, err);
 	}
 	rc_buf_free(&read.memory);
 	return status;

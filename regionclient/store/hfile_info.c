@@ -11,8 +11,8 @@
 #include "regionclient/wire/field.h"
 
 /* HFile version 2 has a shorter trailer and no tags.  Its trailer is protobuf from version 2.2 (HBase 0.96) on. */
-#define TRAILER_SIZE_2		212
-#define MIN_MINOR_VERSION_2	2
+#define V2_TRAILER_BYTES		212
+#define V2_MIN_MINOR_VERSION	2
 
 /* Bytes of a cell besides key and value: their two lengths, and the shortest sequence ID. */
 #define CELL_OVERHEAD_BYTES		9
@@ -24,7 +24,7 @@
 
 /* Returns the value of a file info entry; its data is NULL if there is no such entry. */
 static rc_bytes
-info_value(rc_bytes pairs, const char *name)
+find_file_info_value(rc_bytes pairs, const char *name)
 {
 	rc_bytes	first;
 	rc_bytes	second;
@@ -39,9 +39,9 @@ info_value(rc_bytes pairs, const char *name)
 }
 
 static uint64_t
-info_number(rc_bytes pairs, const char *name)
+find_file_info_number(rc_bytes pairs, const char *name)
 {
-	rc_bytes	value = info_value(pairs, name);
+	rc_bytes	value = find_file_info_value(pairs, name);
 	uint64_t	number = 0;
 
 	for (size_t i = 0; i < value.len; i++)
@@ -55,21 +55,21 @@ consume_magic(rc_reader *r, const char *magic)
 	return rc_bytes_equal(rc_reader_bytes(r, strlen(magic)), rc_bytes_cstr(magic));
 }
 
-/* Sets the file's sequence ID and bulk load facts, from its name and file info. */
+/* Sets the file's sequence ID, and whether and when it was written for a bulk load, from its name and file info. */
 static void
 set_sequence_id(rc_hfile *file, rc_bytes pairs)
 {
 	rc_bytes	name = file->listed->name;
 	size_t		at = strlen(SEQ_ID_PREFIX);
-	bool		keeps_own = info_number(pairs, "SKIP_RESET_SEQ_ID") != 0;
+	bool		keeps_own = find_file_info_number(pairs, "SKIP_RESET_SEQ_ID") != 0;
 	bool		in_bulk;
 
 	while (at < name.len && memcmp(name.data + at - strlen(SEQ_ID_PREFIX), SEQ_ID_PREFIX, strlen(SEQ_ID_PREFIX)) != 0)
 		at++;
-	in_bulk = at < name.len || info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0;
-	file->facts.written_for_bulk = info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0 ?
-		(int64_t) info_number(pairs, "BULKLOAD_TIMESTAMP") : INT64_MAX;
-	file->facts.sequence = at < name.len ? 0 : info_number(pairs, "MAX_SEQ_ID_KEY");
+	in_bulk = at < name.len || find_file_info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0;
+	file->facts.written_for_bulk = find_file_info_value(pairs, "BULKLOAD_TIMESTAMP").len > 0 ?
+		(int64_t) find_file_info_number(pairs, "BULKLOAD_TIMESTAMP") : INT64_MAX;
+	file->facts.sequence = at < name.len ? 0 : find_file_info_number(pairs, "MAX_SEQ_ID_KEY");
 	for (; at < name.len && name.data[at] != '_'; at++)
 		file->facts.sequence = file->facts.sequence * 10 + (uint8_t) (name.data[at] - '0');
 	file->facts.sequence += file->listed->top + (in_bulk && keeps_own);
@@ -77,7 +77,7 @@ set_sequence_id(rc_hfile *file, rc_bytes pairs)
 }
 
 static rc_status
-parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
+parse_file_info_block(rc_hfile *file, const rc_block *info, rc_error *err)
 {
 	rc_bytes	pairs;
 	rc_bytes	value;
@@ -89,26 +89,26 @@ parse_info(rc_hfile *file, const rc_block *info, rc_error *err)
 	pairs = rc_reader_delimited(&r);
 	if (r.failed || !rc_field_find_bytes(pairs, FILE_INFO_PAIR_FIELD, &value))
 		return rc_store_damaged_file_error(err, file->path, "its file info is malformed");
-	value = info_value(pairs, "INDEX_BLOCK_ENCODING");
+	value = find_file_info_value(pairs, "INDEX_BLOCK_ENCODING");
 	if (value.len > 0 && !rc_bytes_equal(value, rc_bytes_cstr("NONE")))
 		return rc_error_set(err, RC_UNSUPPORTED, "file \"%s\" has an encoded index, which only HBase reads",
 							file->path);
-	file->facts.form.sequence = info_number(pairs, "KEY_VALUE_VERSION") == 1;
-	file->facts.form.tags = info_value(pairs, "hfile.MAX_TAGS_LEN").len > 0;
-	file->facts.form.compressed_tags = info_number(pairs, "hfile.MAX_TAGS_LEN") > 0 &&
-		info_number(pairs, "hfile.TAGS_COMPRESSED") != 0;
-	file->facts.cell_bytes = CELL_OVERHEAD_BYTES + (double) info_number(pairs, "hfile.AVG_KEY_LEN") +
-		(double) info_number(pairs, "hfile.AVG_VALUE_LEN");
-	rc_row_of_cell_key(info_value(pairs, "hfile.LASTKEY"), &file->facts.last_row);
+	file->facts.form.sequence = find_file_info_number(pairs, "KEY_VALUE_VERSION") == 1;
+	file->facts.form.tags = find_file_info_value(pairs, "hfile.MAX_TAGS_LEN").len > 0;
+	file->facts.form.compressed_tags = find_file_info_number(pairs, "hfile.MAX_TAGS_LEN") > 0 &&
+		find_file_info_number(pairs, "hfile.TAGS_COMPRESSED") != 0;
+	file->facts.cell_bytes = CELL_OVERHEAD_BYTES + (double) find_file_info_number(pairs, "hfile.AVG_KEY_LEN") +
+		(double) find_file_info_number(pairs, "hfile.AVG_VALUE_LEN");
+	rc_row_of_cell_key(find_file_info_value(pairs, "hfile.LASTKEY"), &file->facts.last_row);
 	/* HBase 2.0 wrote TIMERANGE as protobuf, and a tool may leave it at its initial, empty value.  Ignore both. */
-	value = info_value(pairs, "TIMERANGE");
+	value = find_file_info_value(pairs, "TIMERANGE");
 	has_times = value.len == 16 && memcmp(value.data, MAGIC_PROTOBUF, 4) != 0 &&
 		(int64_t) rc_load_u64(value.data) <= (int64_t) rc_load_u64(value.data + 8) &&
 		(int64_t) rc_load_u64(value.data) >= 0;
 	file->facts.oldest = has_times ? (int64_t) rc_load_u64(value.data) : 0;
 	file->facts.newest = has_times ? (int64_t) rc_load_u64(value.data + 8) : INT64_MAX;
 	set_sequence_id(file, pairs);
-	file->facts.bloom_offset = rc_bytes_equal(info_value(pairs, "BLOOM_FILTER_TYPE"), rc_bytes_cstr("ROW")) ?
+	file->facts.bloom_offset = rc_bytes_equal(find_file_info_value(pairs, "BLOOM_FILTER_TYPE"), rc_bytes_cstr("ROW")) ?
 		info->end : 0;
 	return RC_OK;
 }
@@ -129,12 +129,12 @@ read_trailer(rc_hfile *file, rc_bytes *message, rc_error *err)
 	if (rc_hfile_read_bytes(file, file->facts.size - len, len, &file->scratch, err) != RC_OK)
 		return err->status;
 	major = len >= 4 ? rc_load_u32(file->scratch.data + len - 4) & 0xFFFFFF : 0;
-	if (major == 4 || (major == 2 && file->scratch.data[len - 4] < MIN_MINOR_VERSION_2))
+	if (major == 4 || (major == 2 && file->scratch.data[len - 4] < V2_MIN_MINOR_VERSION))
 		return rc_error_set(err, RC_UNSUPPORTED,
 							"file \"%s\" has version %u.%u of the HFile format, which only HBase reads", file->path,
 							major, file->scratch.data[len - 4]);
 	rc_reader_init(&r, rc_buf_bytes(&file->scratch));
-	rc_reader_bytes(&r, major == 2 ? len - TRAILER_SIZE_2 : 0);
+	rc_reader_bytes(&r, major == 2 ? len - V2_TRAILER_BYTES : 0);
 	r.failed |= !consume_magic(&r, MAGIC_TRAILER);
 	*message = rc_reader_delimited(&r);
 	return (major == 2 || major == 3) && !r.failed ? RC_OK :
@@ -185,9 +185,12 @@ confirm_bloom_filter(rc_hfile *file, rc_error *err)
 	return RC_OK;
 }
 
-/* Copies file->facts, followed by the bytes of the last row key, into the new part file->info. */
+/*
+ * Copies the file's metadata (file->facts), followed by the bytes of its last row key, into a new cacheable part,
+ * file->info.
+ */
 static rc_status
-copy_facts(rc_hfile *file, rc_error *err)
+copy_metadata_to_cache_part(rc_hfile *file, rc_error *err)
 {
 	rc_bytes	last_row = file->facts.last_row;
 	rc_hfile_metadata *copy;
@@ -205,14 +208,14 @@ copy_facts(rc_hfile *file, rc_error *err)
 }
 
 static rc_status
-read_facts(rc_hfile *file, rc_error *err)
+read_hfile_metadata(rc_hfile *file, rc_error *err)
 {
 	rc_block	info = {.memory.host = file->snapshot->host};
 	uint64_t	offset = 0;
 	bool		good = parse_trailer(file, &offset, err) == RC_OK &&
 		rc_hfile_read_block(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK &&
-		parse_info(file, &info, err) == RC_OK &&
-		confirm_bloom_filter(file, err) == RC_OK && copy_facts(file, err) == RC_OK;
+		parse_file_info_block(file, &info, err) == RC_OK &&
+		confirm_bloom_filter(file, err) == RC_OK && copy_metadata_to_cache_part(file, err) == RC_OK;
 
 	rc_buf_free(&info.memory);
 	file->facts.last_row = rc_bytes_of(NULL, 0);
@@ -228,7 +231,7 @@ rc_hfile_load_info(rc_hfile *file, rc_error *err)
 {
 	bool		is_new = file->info == NULL || file->info->owner == NULL;
 
-	if (file->info == NULL && read_facts(file, err) != RC_OK)
+	if (file->info == NULL && read_hfile_metadata(file, err) != RC_OK)
 		return err->status;
 	file->facts = *RC_ITEMS(file->info->memory, rc_hfile_metadata);
 	file->stop_offset = file->facts.data_end;

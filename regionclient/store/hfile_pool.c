@@ -37,7 +37,7 @@ free_file(rc_hfile *file)
 
 /* Allocates an rc_hfile.  Requests a remote file's status if neither the cache nor the manifest has its size. */
 static rc_hfile *
-make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_error *err)
+allocate_hfile(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_error *err)
 {
 	rc_hfile   *file = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_hfile));
 	rc_buf		empty = {.host = snapshot->host};
@@ -66,7 +66,7 @@ make_file(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *lis
 }
 
 static void
-fetch_tail(rc_hfile *file)
+prefetch_end_of_file(rc_hfile *file)
 {
 	uint64_t	len = file->facts.size < TAIL_PREFETCH_BYTES ? file->facts.size : TAIL_PREFETCH_BYTES;
 
@@ -87,7 +87,7 @@ rc_hfile_check_size(const rc_hfile *file, rc_error *err)
 
 /* Locates the file, and gets its size if the manifest omits it. */
 static rc_status
-stat_file(rc_hfile *file, rc_error *err)
+locate_file_and_get_size(rc_hfile *file, rc_error *err)
 {
 	for (;;)
 	{
@@ -112,11 +112,11 @@ stat_file(rc_hfile *file, rc_error *err)
 
 /* Loads a file's metadata.  A local file is always opened: that is cheap, and shows whether the cache is stale. */
 static rc_status
-load_file(rc_hfile *file, rc_error *err)
+load_file_metadata(rc_hfile *file, rc_error *err)
 {
 	bool		local = !file->snapshot->remote;
 
-	if ((local || file->facts.size == 0) && stat_file(file, err) != RC_OK)
+	if ((local || file->facts.size == 0) && locate_file_and_get_size(file, err) != RC_OK)
 		return err->status;
 	if (local && file->info != NULL &&
 		strcmp(RC_ITEMS(file->info->memory, rc_hfile_metadata)->version, rc_file_about(file->handle)->version) != 0)
@@ -124,13 +124,13 @@ load_file(rc_hfile *file, rc_error *err)
 		rc_part_release(&file->info);
 		rc_parts_evict(file->listed);
 	}
-	fetch_tail(file);
+	prefetch_end_of_file(file);
 	return rc_hfile_load_info(file, err);
 }
 
 /* Removes and returns the list's file for a manifest entry, or NULL if there is none. */
 static rc_hfile *
-unlink_file(rc_hfile **link, const rc_storefile *listed)
+remove_file_from_list(rc_hfile **link, const rc_storefile *listed)
 {
 	rc_hfile   *file;
 
@@ -142,7 +142,7 @@ unlink_file(rc_hfile **link, const rc_storefile *listed)
 }
 
 static void
-push_file(rc_hfile **list, rc_hfile *file)
+push_file_onto_list(rc_hfile **list, rc_hfile *file)
 {
 	file->next = *list;
 	*list = file;
@@ -157,13 +157,13 @@ rc_hfile_prefetch(rc_snapshot *snapshot, const rc_storeregion *region, rc_storef
 	/* Until one file has been found, every prefetch might go to the wrong directory. */
 	if (!snapshot->remote || snapshot->manifest->directory == RC_DIR_UNKNOWN)
 		return;
-	if ((file = unlink_file(&snapshot->idle, listed)) == NULL &&
-		(file = unlink_file(&snapshot->prepared, listed)) == NULL &&
-		(file = make_file(snapshot, region, listed, &ignored)) == NULL)
+	if ((file = remove_file_from_list(&snapshot->idle, listed)) == NULL &&
+		(file = remove_file_from_list(&snapshot->prepared, listed)) == NULL &&
+		(file = allocate_hfile(snapshot, region, listed, &ignored)) == NULL)
 		return;
-	push_file(&snapshot->prepared, file);
+	push_file_onto_list(&snapshot->prepared, file);
 	if (head < file->facts.size)
-		fetch_tail(file);
+		prefetch_end_of_file(file);
 	rc_ahead_prefetch_range(file, 0, head);
 }
 
@@ -171,17 +171,17 @@ rc_status
 rc_hfile_acquire(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile *listed, rc_scanner_stats *stats,
 				 rc_hfile **taken, rc_error *err)
 {
-	rc_hfile   *file = unlink_file(&snapshot->idle, listed);
+	rc_hfile   *file = remove_file_from_list(&snapshot->idle, listed);
 	bool		loaded = file != NULL;
 
-	if (file == NULL && (file = unlink_file(&snapshot->prepared, listed)) == NULL &&
-		(file = make_file(snapshot, region, listed, err)) == NULL)
+	if (file == NULL && (file = remove_file_from_list(&snapshot->prepared, listed)) == NULL &&
+		(file = allocate_hfile(snapshot, region, listed, err)) == NULL)
 		return err->status;
 	file->stats = stats;
-	if (!loaded && load_file(file, err) != RC_OK)
+	if (!loaded && load_file_metadata(file, err) != RC_OK)
 	{
 		if (err->status == RC_INTERRUPTED)
-			push_file(&snapshot->prepared, file);
+			push_file_onto_list(&snapshot->prepared, file);
 		else
 			free_file(file);
 		return err->status;
@@ -219,18 +219,18 @@ rc_hfile_drop_prefetched(rc_snapshot *snapshot)
 }
 
 static void
-end_use(rc_hfile *file, rc_hfile **list)
+release_file_to_list(rc_hfile *file, rc_hfile **list)
 {
 	RC_ASSERT(file->snapshot->files_in_use > 0);
 	file->snapshot->files_in_use--;
 	rc_store_cache_read_ahead_usage(file->snapshot->manifest->cache)->files_in_use--;
-	push_file(list, file);
+	push_file_onto_list(list, file);
 }
 
 void
 rc_hfile_release_for_resume(rc_hfile *file)
 {
-	end_use(file, &file->snapshot->prepared);
+	release_file_to_list(file, &file->snapshot->prepared);
 }
 
 void
@@ -239,6 +239,6 @@ rc_hfile_release(rc_hfile *file)
 	rc_ahead_free_outside_range(file, 0, 0);
 	file->ahead = (rc_ahead) {0};
 	rc_cursor_release(file);
-	end_use(file, &file->snapshot->idle);
+	release_file_to_list(file, &file->snapshot->idle);
 	rc_hfile_trim_idle_files(file->snapshot, MAX_IDLE_FILES);
 }

@@ -32,10 +32,10 @@
 #define KEY_ROW_OFFSET				2
 
 /* KeyValue.Type.Maximum sorts before all other types. */
-#define TYPE_MAXIMUM		255
+#define KEYVALUE_TYPE_MAXIMUM	255
 
 /* BufferedDataBlockEncoder: offset of the cells' unencoded size in an encoded block, after the encoding ID. */
-#define CELLS_SIZE_OFFSET		2
+#define UNENCODED_SIZE_OFFSET	2
 
 /* Maximum bytes of a FAST_DIFF cell besides its key and value: the flags and three varints. */
 #define FAST_DIFF_MAX_OVERHEAD		(1 + 3 * 5)
@@ -47,12 +47,12 @@
  * FixedFileTrailer: a file ends with its minor version, which is HFileReaderImpl.MAX_MINOR_VERSION, and its
  * major version.
  */
-#define FILE_VERSION		(3 << 24 | 3)
+#define HFILE_VERSION_3_3	(3 << 24 | 3)
 
 /* FixedFileTrailer writes and accepts this name for the comparator of user tables in every release. */
-#define COMPARATOR			"org.apache.hadoop.hbase.KeyValue$KVComparator"
+#define COMPARATOR_CLASS_NAME	"org.apache.hadoop.hbase.KeyValue$KVComparator"
 
-/* Bytes.toBytes(boolean) */
+/* The byte that HBase's Bytes.toBytes(boolean) writes for false. */
 #define JAVA_FALSE			0x00
 
 struct rc_hfile_writer
@@ -94,7 +94,7 @@ struct rc_hfile_writer
 
 /* Returns the value of a family's attribute, or an empty value if it is not set. */
 static rc_bytes
-attribute_of(const rc_family_desc *family, const char *name)
+family_attribute_value(const rc_family_desc *family, const char *name)
 {
 	for (size_t i = 0; i < family->nattributes; i++)
 		if (rc_bytes_equal(family->attributes[i].name, rc_bytes_cstr(name)))
@@ -119,9 +119,9 @@ is_unset_or_none(rc_bytes value)
  * whose framing differs among servers.
  */
 static int
-codec_of(const rc_family_desc *family)
+choose_codec_for_family(const rc_family_desc *family)
 {
-	rc_bytes	name = attribute_of(family, "COMPRESSION");
+	rc_bytes	name = family_attribute_value(family, "COMPRESSION");
 
 	if (is_unset_or_none(name))
 		return CODEC_NONE;
@@ -133,7 +133,7 @@ codec_of(const rc_family_desc *family)
 static size_t
 block_size_of(const rc_family_desc *family)
 {
-	rc_bytes	digits = attribute_of(family, "BLOCKSIZE");
+	rc_bytes	digits = family_attribute_value(family, "BLOCKSIZE");
 	size_t		size = 0;
 
 	for (size_t i = 0; i < digits.len; i++)
@@ -161,12 +161,12 @@ rc_hfile_writer_open(const rc_host *host, const rc_family_desc *family, int64_t 
 		return rc_no_memory(err);
 	*w = (rc_hfile_writer) {.host = host,.now = now,.key = empty,.last_key = empty,.block = empty,.index_key = empty};
 	w->block_size = block_size_of(family);
-	w->uses_fast_diff = !is_unset_or_none(attribute_of(family, "DATA_BLOCK_ENCODING"));
-	w->has_bloom_filter = !equals_ignoring_case(attribute_of(family, "BLOOMFILTER"), "NONE");
+	w->uses_fast_diff = !is_unset_or_none(family_attribute_value(family, "DATA_BLOCK_ENCODING"));
+	w->has_bloom_filter = !equals_ignoring_case(family_attribute_value(family, "BLOOMFILTER"), "NONE");
 	w->oldest = w->earliest_put = INT64_MAX;
 	w->family[0] = (uint8_t) family->name.len;
 	memcpy(w->family + 1, family->name.data, family->name.len);
-	rc_block_writer_init(&w->blocks, host, codec_of(family));
+	rc_block_writer_init(&w->blocks, host, choose_codec_for_family(family));
 	rc_index_writer_init(&w->index, host);
 	rc_bloom_writer_init(&w->bloom, host);
 	*writer = w;
@@ -199,7 +199,7 @@ copy_bytes(uint8_t *to, const uint8_t *from, size_t len)
 }
 
 static inline size_t
-shared_prefix(const uint8_t *a, const uint8_t *b, size_t limit)
+shared_prefix_length(const uint8_t *a, const uint8_t *b, size_t limit)
 {
 	size_t		n = 0;
 
@@ -211,27 +211,28 @@ shared_prefix(const uint8_t *a, const uint8_t *b, size_t limit)
 }
 
 static inline size_t
-family_size(const rc_hfile_writer *writer)
+family_bytes_in_key(const rc_hfile_writer *writer)
 {
 	return 1 + (size_t) writer->family[0];
 }
 
 static inline rc_bytes
-row_of(const rc_buf *key)
+row_of_cell_key(const rc_buf *key)
 {
 	return rc_bytes_of(key->data + KEY_ROW_OFFSET, rc_load_u16(key->data));
 }
 
 static inline uint64_t
-timestamp_of(const rc_buf *key)
+timestamp_of_cell_key(const rc_buf *key)
 {
 	return rc_load_u64(key->data + key->len - KEY_TIME_AND_TYPE_BYTES);
 }
 
 static bool
-make_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
+build_cell_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
 {
-	size_t		len = KEY_ROW_OFFSET + row.len + family_size(writer) + cell->qualifier.len + KEY_TIME_AND_TYPE_BYTES;
+	size_t		len = KEY_ROW_OFFSET + row.len + family_bytes_in_key(writer) + cell->qualifier.len +
+		KEY_TIME_AND_TYPE_BYTES;
 	uint8_t    *to;
 
 	writer->key.len = 0;
@@ -239,7 +240,7 @@ make_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
 		return false;
 	rc_store_u16(to, (uint16_t) row.len);
 	to = copy_bytes(to + KEY_ROW_OFFSET, row.data, row.len);
-	to = copy_bytes(to, writer->family, family_size(writer));
+	to = copy_bytes(to, writer->family, family_bytes_in_key(writer));
 	to = copy_bytes(to, cell->qualifier.data, cell->qualifier.len);
 	rc_store_u64(to, cell->timestamp);
 	to[KEY_TIME_AND_TYPE_BYTES - 1] = cell->type;
@@ -249,17 +250,17 @@ make_key(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell)
 
 /* Returns whether a cell sorts after the previous cell of the same row.  Timestamps and types sort descending. */
 static bool
-follows_in_row(const rc_hfile_writer *writer, const rc_cell *cell)
+sorts_after_previous_cell(const rc_hfile_writer *writer, const rc_cell *cell)
 {
 	const rc_buf *last = &writer->last_key;
-	size_t		at = KEY_ROW_OFFSET + row_of(last).len + family_size(writer);
+	size_t		at = KEY_ROW_OFFSET + row_of_cell_key(last).len + family_bytes_in_key(writer);
 	int			order = rc_bytes_compare(cell->qualifier,
 										 rc_bytes_of(last->data + at, last->len - KEY_TIME_AND_TYPE_BYTES - at));
 
 	if (order != 0)
 		return order > 0;
-	if (cell->timestamp != timestamp_of(last))
-		return cell->timestamp < timestamp_of(last);
+	if (cell->timestamp != timestamp_of_cell_key(last))
+		return cell->timestamp < timestamp_of_cell_key(last);
 	return cell->type < last->data[last->len - 1];
 }
 
@@ -278,16 +279,16 @@ make_index_key(rc_hfile_writer *writer, bool begins_row)
 	rc_buf_reset(out);
 	if (begins_row && writer->ncells > 0)
 	{
-		rc_bytes	row = row_of(&writer->key);
-		rc_bytes	last = row_of(&writer->last_key);
-		size_t		len = shared_prefix(row.data, last.data, rc_min(row.len, last.len)) + 1;
+		rc_bytes	row = row_of_cell_key(&writer->key);
+		rc_bytes	last = row_of_cell_key(&writer->last_key);
+		size_t		len = shared_prefix_length(row.data, last.data, rc_min(row.len, last.len)) + 1;
 
 		RC_ASSERT(rc_bytes_compare(last, row) < 0 && len <= row.len);
 		rc_buf_put_u16(out, (uint16_t) len);
 		rc_buf_put(out, row.data, len);
 		rc_buf_put_u8(out, 0);
 		rc_buf_put_u64(out, INT64_MAX);
-		rc_buf_put_u8(out, TYPE_MAXIMUM);
+		rc_buf_put_u8(out, KEYVALUE_TYPE_MAXIMUM);
 	}
 	else
 		rc_buf_put(out, writer->key.data, writer->key.len);
@@ -295,7 +296,7 @@ make_index_key(rc_hfile_writer *writer, bool begins_row)
 }
 
 static void
-begin_block(rc_hfile_writer *writer, bool begins_row)
+begin_data_block(rc_hfile_writer *writer, bool begins_row)
 {
 	make_index_key(writer, begins_row);
 	if (writer->uses_fast_diff)
@@ -306,13 +307,13 @@ begin_block(rc_hfile_writer *writer, bool begins_row)
 }
 
 static void
-end_block(rc_hfile_writer *writer)
+end_data_block(rc_hfile_writer *writer)
 {
 	rc_block_extent block;
 
 	RC_ASSERT(writer->block_cells_size > 0);
 	if (writer->uses_fast_diff)
-		rc_store_u32(writer->block.data + CELLS_SIZE_OFFSET, (uint32_t) writer->block_cells_size);
+		rc_store_u32(writer->block.data + UNENCODED_SIZE_OFFSET, (uint32_t) writer->block_cells_size);
 	block = rc_block_write(&writer->blocks, writer->uses_fast_diff ? RC_BLOCK_ENCODED_DATA : RC_BLOCK_DATA,
 						   &writer->block);
 	rc_index_writer_add(&writer->index, &writer->blocks, block, rc_buf_bytes(&writer->index_key));
@@ -334,7 +335,7 @@ store_varint(uint8_t *to, size_t value)
  * the new end of the block.
  */
 static uint8_t *
-store_plain(const rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
+store_unencoded_cell(const rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
 	rc_store_u64(to, (uint64_t) writer->key.len << 32 | value.len);
 	to = copy_bytes(to + RC_CELL_HEADER_SIZE, writer->key.data, writer->key.len);
@@ -351,7 +352,7 @@ store_encoded_value(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 
 /* Stores the first cell of an encoded block, which has no flags and shares no prefix. */
 static uint8_t *
-store_first_encoded(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
+store_first_encoded_cell(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
 	*to++ = 0;
 	to = store_varint(to, writer->key.len);
@@ -362,29 +363,29 @@ store_first_encoded(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 
 /* Stores the row and qualifier, without the prefix shared with the previous key.  The family is never repeated. */
 static uint8_t *
-store_names(const rc_hfile_writer *writer, uint8_t *to)
+store_row_and_qualifier(const rc_hfile_writer *writer, uint8_t *to)
 {
 	const rc_buf *key = &writer->key;
-	size_t		row_end = KEY_ROW_OFFSET + row_of(key).len;
-	size_t		at = shared_prefix(key->data, writer->last_key.data,
-								   rc_min(key->len, writer->last_key.len) - KEY_TIME_AND_TYPE_BYTES);
+	size_t		row_end = KEY_ROW_OFFSET + row_of_cell_key(key).len;
+	size_t		at = shared_prefix_length(key->data, writer->last_key.data,
+										  rc_min(key->len, writer->last_key.len) - KEY_TIME_AND_TYPE_BYTES);
 
 	to = store_varint(to, at);
 	if (at < row_end)
 	{
 		to = copy_bytes(to, key->data + at, row_end - at);
-		at = row_end + family_size(writer);
+		at = row_end + family_bytes_in_key(writer);
 	}
 	return copy_bytes(to, key->data + at, key->len - KEY_TIME_AND_TYPE_BYTES - at);
 }
 
 /* Stores a later cell of an encoded block as its difference from the previous cell. */
 static uint8_t *
-store_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
+store_cell_as_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
 	const uint8_t *tail = writer->key.data + writer->key.len - KEY_TIME_AND_TYPE_BYTES;
 	const uint8_t *last_tail = writer->last_key.data + writer->last_key.len - KEY_TIME_AND_TYPE_BYTES;
-	size_t		shared_time = shared_prefix(tail, last_tail, MAX_SHARED_TIME_BYTES);
+	size_t		shared_time = shared_prefix_length(tail, last_tail, MAX_SHARED_TIME_BYTES);
 	bool		same_value =
 		rc_bytes_equal(value, rc_bytes_of(writer->block.data + writer->last_value_at, writer->last_value_len));
 	int			same = (writer->key.len == writer->last_key.len ? DIFF_FLAG_SAME_KEY_LENGTH : 0) |
@@ -397,25 +398,25 @@ store_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 		to = store_varint(to, writer->key.len);
 	if (!(same & DIFF_FLAG_SAME_VALUE_LENGTH))
 		to = store_varint(to, value.len);
-	to = store_names(writer, to);
+	to = store_row_and_qualifier(writer, to);
 	to = copy_bytes(to, tail + shared_time,
 					(same & DIFF_FLAG_SAME_TYPE ? KEY_TIME_AND_TYPE_BYTES - 1 : KEY_TIME_AND_TYPE_BYTES) - shared_time);
 	return same_value ? to : store_encoded_value(writer, to, value);
 }
 
 static bool
-put_cell(rc_hfile_writer *writer, rc_bytes value)
+add_cell_to_block(rc_hfile_writer *writer, rc_bytes value)
 {
 	uint8_t    *to = rc_buf_reserve(&writer->block, FAST_DIFF_MAX_OVERHEAD + writer->key.len + value.len);
 
 	if (to == NULL)
 		return false;
 	if (!writer->uses_fast_diff)
-		to = store_plain(writer, to, value);
+		to = store_unencoded_cell(writer, to, value);
 	else if (writer->block_cells_size == 0)
-		to = store_first_encoded(writer, to, value);
+		to = store_first_encoded_cell(writer, to, value);
 	else
-		to = store_difference(writer, to, value);
+		to = store_cell_as_difference(writer, to, value);
 	writer->block.len = (size_t) (to - writer->block.data);
 	RC_ASSERT(writer->block.len <= writer->block.cap);
 	writer->block_cells_size += RC_CELL_HEADER_SIZE + writer->key.len + value.len;
@@ -425,7 +426,7 @@ put_cell(rc_hfile_writer *writer, rc_bytes value)
 /* ----- cells ----- */
 
 static rc_status
-check_writer(const rc_hfile_writer *writer, rc_error *err)
+check_writer_is_usable(const rc_hfile_writer *writer, rc_error *err)
 {
 	if (writer->blocks.failed)
 		return rc_no_memory(err);
@@ -434,7 +435,7 @@ check_writer(const rc_hfile_writer *writer, rc_error *err)
 
 /* Validates a cell.  The timestamp Long.MAX_VALUE ("use the server's time") is refused: a bulk load would keep it. */
 static rc_status
-check_cell(rc_bytes row, const rc_cell *cell, rc_error *err)
+validate_cell(rc_bytes row, const rc_cell *cell, rc_error *err)
 {
 	if (row.len == 0 || row.len > MAX_ROW)
 		return rc_error_set(err, RC_INVALID, "a row key must have 1 to %d bytes", MAX_ROW);
@@ -452,7 +453,7 @@ check_cell(rc_bytes row, const rc_cell *cell, rc_error *err)
  * down to 0, as in TimeRangeTracker.
  */
 static void
-count_cell(rc_hfile_writer *writer, const rc_cell *cell)
+update_file_statistics(rc_hfile_writer *writer, const rc_cell *cell)
 {
 	uint64_t	affects_from = cell->type == RC_CELL_DELETE_COLUMN || cell->type == RC_CELL_DELETE_FAMILY ?
 		0 : cell->timestamp;
@@ -477,19 +478,19 @@ append_cell(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, bool beg
 	bool		ends_chunk = enters_filter && rc_bloom_writer_is_full(&writer->bloom);
 	rc_buf		spare = writer->last_key;
 
-	if (!make_key(writer, row, cell))
+	if (!build_cell_key(writer, row, cell))
 		return false;
 	if (ends_chunk || writer->block_cells_size >= writer->block_size)
-		end_block(writer);
+		end_data_block(writer);
 	if (ends_chunk)
 		rc_bloom_write_chunk(&writer->bloom, &writer->blocks);
 	if (enters_filter)
 		rc_bloom_writer_add(&writer->bloom, &writer->blocks, row);
 	if (writer->block_cells_size == 0)
-		begin_block(writer, begins_row);
-	if (!put_cell(writer, cell->value))
+		begin_data_block(writer, begins_row);
+	if (!add_cell_to_block(writer, cell->value))
 		return false;
-	count_cell(writer, cell);
+	update_file_statistics(writer, cell);
 	writer->last_key = writer->key;
 	writer->key = spare;
 	return true;
@@ -498,13 +499,13 @@ append_cell(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, bool beg
 rc_status
 rc_hfile_writer_add(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, rc_error *err)
 {
-	rc_status	status = check_writer(writer, err);
+	rc_status	status = check_writer_is_usable(writer, err);
 	int			order;
 
-	if (status != RC_OK || (status = check_cell(row, cell, err)) != RC_OK)
+	if (status != RC_OK || (status = validate_cell(row, cell, err)) != RC_OK)
 		return status;
-	order = writer->ncells > 0 ? rc_bytes_compare(row, row_of(&writer->last_key)) : 1;
-	if (order < 0 || (order == 0 && !follows_in_row(writer, cell)))
+	order = writer->ncells > 0 ? rc_bytes_compare(row, row_of_cell_key(&writer->last_key)) : 1;
+	if (order < 0 || (order == 0 && !sorts_after_previous_cell(writer, cell)))
 		return rc_error_set(err, RC_INVALID, "a cell of an HFile does not sort after the one before it");
 	if (!append_cell(writer, row, cell, order > 0))
 		writer->blocks.failed = true;
@@ -523,7 +524,7 @@ rc_hfile_writer_take(rc_hfile_writer *writer)
 /* ----- the end of the file ----- */
 
 static void
-put_pair(rc_buf *out, const char *name, rc_bytes value)
+put_file_info_entry(rc_buf *out, const char *name, rc_bytes value)
 {
 	size_t		pair = rc_field_begin(out, FILE_INFO_PAIR_FIELD);
 
@@ -534,12 +535,12 @@ put_pair(rc_buf *out, const char *name, rc_bytes value)
 
 /* Appends a file info entry with an integer.  `size` is the width of its Java type in bytes. */
 static void
-put_number(rc_buf *out, const char *name, uint64_t number, size_t size)
+put_file_info_number(rc_buf *out, const char *name, uint64_t number, size_t size)
 {
 	uint8_t		bytes[sizeof(uint64_t)];
 
 	rc_store_u64(bytes, number);
-	put_pair(out, name, rc_bytes_of(bytes + sizeof(bytes) - size, size));
+	put_file_info_entry(out, name, rc_bytes_of(bytes + sizeof(bytes) - size, size));
 }
 
 /* Builds the file info.  The entry names are those of HStoreFile, HFileInfo and HFileDataBlockEncoder. */
@@ -555,23 +556,23 @@ put_file_info(const rc_hfile_writer *writer, rc_buf *out)
 	message = out->len;
 	if (writer->has_bloom_filter)
 	{
-		put_pair(out, "BLOOM_FILTER_TYPE", rc_bytes_cstr("ROW"));
-		put_pair(out, "LAST_BLOOM_KEY", row_of(&writer->last_key));
+		put_file_info_entry(out, "BLOOM_FILTER_TYPE", rc_bytes_cstr("ROW"));
+		put_file_info_entry(out, "LAST_BLOOM_KEY", row_of_cell_key(&writer->last_key));
 	}
 	if (writer->uses_fast_diff)
-		put_pair(out, "DATA_BLOCK_ENCODING", rc_bytes_cstr("FAST_DIFF"));
-	put_pair(out, "BULKLOAD_SOURCE_TASK", rc_bytes_cstr("regionclient"));
-	put_number(out, "BULKLOAD_TIMESTAMP", (uint64_t) writer->now, sizeof(int64_t));
-	put_number(out, "DELETE_FAMILY_COUNT", writer->family_markers, sizeof(int64_t));
-	put_number(out, "EARLIEST_PUT_TS", writer->earliest_put, sizeof(int64_t));
-	put_number(out, "EXCLUDE_FROM_MINOR_COMPACTION", JAVA_FALSE, 1);
+		put_file_info_entry(out, "DATA_BLOCK_ENCODING", rc_bytes_cstr("FAST_DIFF"));
+	put_file_info_entry(out, "BULKLOAD_SOURCE_TASK", rc_bytes_cstr("regionclient"));
+	put_file_info_number(out, "BULKLOAD_TIMESTAMP", (uint64_t) writer->now, sizeof(int64_t));
+	put_file_info_number(out, "DELETE_FAMILY_COUNT", writer->family_markers, sizeof(int64_t));
+	put_file_info_number(out, "EARLIEST_PUT_TS", writer->earliest_put, sizeof(int64_t));
+	put_file_info_number(out, "EXCLUDE_FROM_MINOR_COMPACTION", JAVA_FALSE, 1);
 	/* Otherwise periodic major compactions would skip a store with only this file, and keep its markers and codec. */
-	put_number(out, "MAJOR_COMPACTION_KEY", JAVA_FALSE, 1);
-	put_pair(out, "TIMERANGE", rc_bytes_of(time_range, sizeof(time_range)));
-	put_number(out, "hfile.AVG_KEY_LEN", writer->key_bytes / writer->ncells, sizeof(int32_t));
-	put_number(out, "hfile.AVG_VALUE_LEN", writer->value_bytes / writer->ncells, sizeof(int32_t));
-	put_number(out, "hfile.CREATE_TIME_TS", (uint64_t) writer->now, sizeof(int64_t));
-	put_pair(out, "hfile.LASTKEY", rc_buf_bytes(&writer->last_key));
+	put_file_info_number(out, "MAJOR_COMPACTION_KEY", JAVA_FALSE, 1);
+	put_file_info_entry(out, "TIMERANGE", rc_bytes_of(time_range, sizeof(time_range)));
+	put_file_info_number(out, "hfile.AVG_KEY_LEN", writer->key_bytes / writer->ncells, sizeof(int32_t));
+	put_file_info_number(out, "hfile.AVG_VALUE_LEN", writer->value_bytes / writer->ncells, sizeof(int32_t));
+	put_file_info_number(out, "hfile.CREATE_TIME_TS", (uint64_t) writer->now, sizeof(int64_t));
+	put_file_info_entry(out, "hfile.LASTKEY", rc_buf_bytes(&writer->last_key));
 	rc_field_end(out, message);
 }
 
@@ -599,11 +600,11 @@ write_trailer(rc_hfile_writer *writer, uint64_t info_offset)
 	rc_field_put_varint(out, TRAILER_INDEX_LEVELS_FIELD, writer->index.nlevels);
 	rc_field_put_varint(out, TRAILER_FIRST_BLOCK_FIELD, 0);
 	rc_field_put_varint(out, TRAILER_LAST_BLOCK_FIELD, writer->last_block_offset);
-	rc_field_put_bytes(out, TRAILER_COMPARATOR_FIELD, rc_bytes_cstr(COMPARATOR));
+	rc_field_put_bytes(out, TRAILER_COMPARATOR_FIELD, rc_bytes_cstr(COMPARATOR_CLASS_NAME));
 	rc_field_put_varint(out, TRAILER_CODEC_FIELD, (uint64_t) writer->blocks.codec);
 	rc_field_end(out, message);
 	memset(out->data + out->len, 0, end - out->len);
-	rc_store_u32(out->data + end - sizeof(uint32_t), FILE_VERSION);
+	rc_store_u32(out->data + end - sizeof(uint32_t), HFILE_VERSION_3_3);
 	out->len = end;
 }
 
@@ -611,7 +612,7 @@ rc_status
 rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err)
 {
 	rc_block_writer *blocks = &writer->blocks;
-	rc_status	status = check_writer(writer, err);
+	rc_status	status = check_writer_is_usable(writer, err);
 	rc_block_extent info;
 
 	if (status != RC_OK)
@@ -619,7 +620,7 @@ rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err)
 	if (writer->ncells == 0)
 		return rc_error_set(err, RC_INVALID, "an HFile must have a cell");
 	writer->finished = true;
-	end_block(writer);
+	end_data_block(writer);
 	if (writer->has_bloom_filter)
 		rc_bloom_write_chunk(&writer->bloom, blocks);
 	if (blocks->failed)

@@ -15,48 +15,48 @@
  * Default of hfile.index.block.min.entries.  The minimum makes each level smaller than the one below, however long the
  * keys are.
  */
-#define MIN_ENTRIES_PER_BLOCK		16
+#define MIN_ENTRIES_PER_INDEX_BLOCK	16
 
 /*
- * WritableUtils: a vint up to VINT_ONE_BYTE is one byte.  A larger one follows a byte that is VINT_LENGTH_BASE minus
- * its length.
+ * WritableUtils: a vint up to MAX_ONE_BYTE_VINT is one byte.  A larger one follows a byte that is VINT_LENGTH_BASE
+ * minus its length.
  */
-#define VINT_ONE_BYTE		127
+#define MAX_ONE_BYTE_VINT	127
 #define VINT_LENGTH_BASE	(-112)
 
 /* ----- lists of entries ----- */
 
 static size_t
-chunk_count(const rc_index_chunk *chunk)
+chunk_entry_count(const rc_index_chunk *chunk)
 {
 	return RC_COUNT(chunk->ends, size_t);
 }
 
 /* Returns the offset of entry i.  If i is the number of entries, returns the end of the last entry. */
 static size_t
-chunk_start(const rc_index_chunk *chunk, size_t i)
+chunk_entry_offset(const rc_index_chunk *chunk, size_t i)
 {
 	return i > 0 ? RC_ITEMS(chunk->ends, size_t)[i - 1] : 0;
 }
 
 static rc_block_extent
-chunk_block(const rc_index_chunk *chunk, size_t i)
+chunk_entry_block_extent(const rc_index_chunk *chunk, size_t i)
 {
-	const uint8_t *entry = chunk->entries.data + chunk_start(chunk, i);
+	const uint8_t *entry = chunk->entries.data + chunk_entry_offset(chunk, i);
 
 	return (rc_block_extent) {rc_load_u64(entry), rc_load_u32(entry + sizeof(uint64_t))};
 }
 
 static rc_bytes
-chunk_key(const rc_index_chunk *chunk, size_t i)
+chunk_entry_key(const rc_index_chunk *chunk, size_t i)
 {
-	size_t		start = chunk_start(chunk, i) + INDEX_ENTRY_OVERHEAD_BYTES;
+	size_t		start = chunk_entry_offset(chunk, i) + INDEX_ENTRY_OVERHEAD_BYTES;
 
-	return rc_bytes_of(chunk->entries.data + start, chunk_start(chunk, i + 1) - start);
+	return rc_bytes_of(chunk->entries.data + start, chunk_entry_offset(chunk, i + 1) - start);
 }
 
 static void
-chunk_add(rc_index_chunk *chunk, rc_block_writer *blocks, rc_block_extent block, rc_bytes key)
+chunk_add_entry(rc_index_chunk *chunk, rc_block_writer *blocks, rc_block_extent block, rc_bytes key)
 {
 	rc_buf_put_u64(&chunk->entries, block.offset);
 	rc_buf_put_u32(&chunk->entries, block.size);
@@ -85,7 +85,7 @@ chunk_swap(rc_index_chunk *a, rc_index_chunk *b)
 /* ----- blocks ----- */
 
 static rc_block_extent
-write_scratch(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kind)
+write_scratch_as_block(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kind)
 {
 	index->plain_bytes += index->scratch.len;
 	return rc_block_write(blocks, kind, &index->scratch);
@@ -93,43 +93,44 @@ write_scratch(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kin
 
 /* Writes the entries [first, end) as a non-root index block, and adds an entry for that block to `parent`. */
 static void
-write_entries(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kind, const rc_index_chunk *chunk,
-			  size_t first, size_t end, rc_index_chunk *parent)
+write_non_root_index_block(rc_index_writer *index, rc_block_writer *blocks, rc_block_kind kind,
+						   const rc_index_chunk *chunk, size_t first, size_t end, rc_index_chunk *parent)
 {
-	size_t		base = chunk_start(chunk, first);
+	size_t		base = chunk_entry_offset(chunk, first);
 
-	RC_ASSERT(first < end && end <= chunk_count(chunk));
+	RC_ASSERT(first < end && end <= chunk_entry_count(chunk));
 	rc_buf_put_u32(&index->scratch, (uint32_t) (end - first));
 	for (size_t i = first; i <= end; i++)
-		rc_buf_put_u32(&index->scratch, (uint32_t) (chunk_start(chunk, i) - base));
-	rc_buf_put(&index->scratch, chunk->entries.data + base, chunk_start(chunk, end) - base);
-	chunk_add(parent, blocks, write_scratch(index, blocks, kind), chunk_key(chunk, first));
+		rc_buf_put_u32(&index->scratch, (uint32_t) (chunk_entry_offset(chunk, i) - base));
+	rc_buf_put(&index->scratch, chunk->entries.data + base, chunk_entry_offset(chunk, end) - base);
+	chunk_add_entry(parent, blocks, write_scratch_as_block(index, blocks, kind), chunk_entry_key(chunk, first));
 }
 
 static void
-write_leaf(rc_index_writer *index, rc_block_writer *blocks)
+write_leaf_index_block(rc_index_writer *index, rc_block_writer *blocks)
 {
-	uint64_t	before = index->nblocks - chunk_count(&index->leaf);
+	uint64_t	before = index->nblocks - chunk_entry_count(&index->leaf);
 
 	rc_buf_put(&index->leaf_starts, &before, sizeof(before));
 	blocks->failed |= index->leaf_starts.failed;
-	write_entries(index, blocks, RC_BLOCK_LEAF_INDEX, &index->leaf, 0, chunk_count(&index->leaf), &index->upper);
+	write_non_root_index_block(index, blocks, RC_BLOCK_LEAF_INDEX, &index->leaf, 0, chunk_entry_count(&index->leaf),
+							   &index->upper);
 	chunk_reset(&index->leaf);
 }
 
 /* Writes index->upper as intermediate blocks, and replaces it by their entries.  index->leaf must be empty. */
 static void
-write_level(rc_index_writer *index, rc_block_writer *blocks)
+write_intermediate_index_level(rc_index_writer *index, rc_block_writer *blocks)
 {
 	const rc_index_chunk *level = &index->upper;
-	size_t		count = chunk_count(level);
+	size_t		count = chunk_entry_count(level);
 
-	RC_ASSERT(chunk_count(&index->leaf) == 0);
+	RC_ASSERT(chunk_entry_count(&index->leaf) == 0);
 	for (size_t first = 0, end = 1; end <= count; end++)
-		if (end == count || (end - first >= MIN_ENTRIES_PER_BLOCK &&
-							 chunk_start(level, end) - chunk_start(level, first) >= INDEX_BLOCK_SIZE))
+		if (end == count || (end - first >= MIN_ENTRIES_PER_INDEX_BLOCK &&
+							 chunk_entry_offset(level, end) - chunk_entry_offset(level, first) >= INDEX_BLOCK_SIZE))
 		{
-			write_entries(index, blocks, RC_BLOCK_INNER_INDEX, level, first, end, &index->leaf);
+			write_non_root_index_block(index, blocks, RC_BLOCK_INNER_INDEX, level, first, end, &index->leaf);
 			first = end;
 		}
 	chunk_swap(&index->upper, &index->leaf);
@@ -146,7 +147,7 @@ rc_index_put_root_entry(rc_buf *out, rc_block_extent block, rc_bytes key)
 		length_bytes++;
 	rc_buf_put_u64(out, block.offset);
 	rc_buf_put_u32(out, block.size);
-	if (key.len > VINT_ONE_BYTE)
+	if (key.len > MAX_ONE_BYTE_VINT)
 		rc_buf_put_u8(out, (uint8_t) (VINT_LENGTH_BASE - length_bytes));
 	while (length_bytes-- > 0)
 		rc_buf_put_u8(out, (uint8_t) (key.len >> 8 * length_bytes));
@@ -155,16 +156,16 @@ rc_index_put_root_entry(rc_buf *out, rc_block_extent block, rc_bytes key)
 
 /* Finds the leaf and its entry for the middle data block, at whose key HBase splits the region. */
 static rc_block_extent
-find_middle(const rc_index_writer *index, uint32_t *entry)
+find_leaf_of_middle_block(const rc_index_writer *index, uint32_t *entry)
 {
 	const uint64_t *starts = RC_ITEMS(index->leaf_starts, uint64_t);
 	uint64_t	middle = (index->nblocks - 1) / 2;
-	size_t		leaf = chunk_count(&index->upper) - 1;
+	size_t		leaf = chunk_entry_count(&index->upper) - 1;
 
 	while (starts[leaf] > middle)
 		leaf--;
 	*entry = (uint32_t) (middle - starts[leaf]);
-	return chunk_block(&index->upper, leaf);
+	return chunk_entry_block_extent(&index->upper, leaf);
 }
 
 /* ----- the index ----- */
@@ -193,10 +194,10 @@ rc_index_writer_free(rc_index_writer *index)
 void
 rc_index_writer_add(rc_index_writer *index, rc_block_writer *blocks, rc_block_extent block, rc_bytes key)
 {
-	chunk_add(&index->leaf, blocks, block, key);
+	chunk_add_entry(&index->leaf, blocks, block, key);
 	index->nblocks++;
 	if (!blocks->failed && index->leaf.entries.len >= INDEX_BLOCK_SIZE)
-		write_leaf(index, blocks);
+		write_leaf_index_block(index, blocks);
 }
 
 void
@@ -207,27 +208,28 @@ rc_index_writer_finish(rc_index_writer *index, rc_block_writer *blocks)
 	uint32_t	middle_entry = 0;
 
 	RC_ASSERT(index->nblocks > 0);
-	if (chunk_count(root) == 0)
+	if (chunk_entry_count(root) == 0)
 		chunk_swap(root, &index->leaf);
 	else
 	{
-		if (chunk_count(&index->leaf) > 0)
-			write_leaf(index, blocks);
+		if (chunk_entry_count(&index->leaf) > 0)
+			write_leaf_index_block(index, blocks);
 		if (blocks->failed)
 			return;
-		middle_leaf = find_middle(index, &middle_entry);
+		middle_leaf = find_leaf_of_middle_block(index, &middle_entry);
 		index->nlevels++;
-		while (!blocks->failed && root->entries.len > INDEX_BLOCK_SIZE && chunk_count(root) > MIN_ENTRIES_PER_BLOCK)
-			write_level(index, blocks);
+		while (!blocks->failed && root->entries.len > INDEX_BLOCK_SIZE &&
+			   chunk_entry_count(root) > MIN_ENTRIES_PER_INDEX_BLOCK)
+			write_intermediate_index_level(index, blocks);
 	}
-	index->nroot_entries = chunk_count(root);
+	index->nroot_entries = chunk_entry_count(root);
 	for (size_t i = 0; i < index->nroot_entries; i++)
-		rc_index_put_root_entry(&index->scratch, chunk_block(root, i), chunk_key(root, i));
+		rc_index_put_root_entry(&index->scratch, chunk_entry_block_extent(root, i), chunk_entry_key(root, i));
 	if (index->nlevels > 1)
 	{
 		rc_buf_put_u64(&index->scratch, middle_leaf.offset);
 		rc_buf_put_u32(&index->scratch, middle_leaf.size);
 		rc_buf_put_u32(&index->scratch, middle_entry);
 	}
-	index->root_offset = write_scratch(index, blocks, RC_BLOCK_ROOT_INDEX).offset;
+	index->root_offset = write_scratch_as_block(index, blocks, RC_BLOCK_ROOT_INDEX).offset;
 }

@@ -35,7 +35,7 @@ gunzip(rc_bytes in, uint8_t *out, size_t len)
 
 /* Decompresses one chunk and returns its size.  A result above `capacity` means that the chunk is malformed. */
 static size_t
-inflate_chunk(uint64_t codec, rc_bytes in, uint8_t *out, size_t capacity)
+decompress_one_chunk(uint64_t codec, rc_bytes in, uint8_t *out, size_t capacity)
 {
 	if (codec == CODEC_ZSTD)
 		return ZSTD_decompress(out, capacity, in.data, in.len);
@@ -47,7 +47,7 @@ inflate_chunk(uint64_t codec, rc_bytes in, uint8_t *out, size_t capacity)
 
 /* Decompresses a BlockCompressorStream: parts, each an uncompressed length followed by length-prefixed chunks. */
 static bool
-inflate_stream(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
+decompress_hadoop_block_stream(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
 {
 	rc_reader	r;
 
@@ -61,7 +61,7 @@ inflate_stream(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
 		while (part > 0)
 		{
 			rc_bytes	chunk = rc_reader_bytes(&r, rc_reader_u32(&r));
-			size_t		n = r.failed ? SIZE_MAX : inflate_chunk(codec, chunk, out + at, part);
+			size_t		n = r.failed ? SIZE_MAX : decompress_one_chunk(codec, chunk, out + at, part);
 
 			if (n > part)
 				return false;
@@ -79,6 +79,6 @@ rc_inflate(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
 		return gunzip(in, out, len);
 	/* Hadoop's ZSTD codec writes a bare frame; HBase's own codec writes a block stream. */
 	if (codec == CODEC_ZSTD && in.len >= 4 && rc_load_u32(in.data) == ZSTD_FRAME_MAGIC)
-		return inflate_chunk(codec, in, out, len) == len;
-	return inflate_stream(codec, in, out, len);
+		return decompress_one_chunk(codec, in, out, len) == len;
+	return decompress_hadoop_block_stream(codec, in, out, len);
 }

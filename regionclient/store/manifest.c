@@ -17,28 +17,28 @@
 #include "regionclient/wire/tablename.h"
 
 /* Field numbers of SnapshotDescription, and the supported value of its layout version */
-#define SNAPSHOT_TABLE		2
-#define SNAPSHOT_TAKEN		3
-#define SNAPSHOT_LAYOUT		5
-#define SUPPORTED_LAYOUT	2
+#define SNAPSHOT_TABLE_FIELD			2
+#define SNAPSHOT_CREATION_TIME_FIELD	3
+#define SNAPSHOT_VERSION_FIELD			5
+#define SUPPORTED_LAYOUT_VERSION		2
 
 /* Field numbers of SnapshotDataManifest, SnapshotRegionManifest, FamilyFiles, StoreFile and Reference */
-#define MANIFEST_REGION		2
-#define REGION_INFO			2
-#define REGION_FAMILY		3
-#define FAMILY_NAME			1
-#define FAMILY_FILE			2
-#define FILE_NAME			1
-#define FILE_REFERENCE		2
-#define FILE_SIZE			3
-#define REFERENCE_BOTTOM	2
+#define MANIFEST_REGION_FIELD		2
+#define REGION_INFO_FIELD			2
+#define REGION_FAMILY_FILES_FIELD	3
+#define FAMILY_NAME_FIELD			1
+#define FAMILY_STORE_FILE_FIELD		2
+#define STORE_FILE_NAME_FIELD		1
+#define STORE_FILE_REFERENCE_FIELD	2
+#define STORE_FILE_SIZE_FIELD		3
+#define REFERENCE_RANGE_FIELD		2
 
 /* Field numbers of RegionInfo */
-#define INFO_ID				1
-#define INFO_START			3
-#define INFO_END			4
-#define INFO_SPLIT			6
-#define INFO_REPLICA		7
+#define REGION_INFO_ID_FIELD			1
+#define REGION_INFO_START_KEY_FIELD		3
+#define REGION_INFO_END_KEY_FIELD		4
+#define REGION_INFO_SPLIT_FIELD			6
+#define REGION_INFO_REPLICA_ID_FIELD	7
 
 /* ----- names ----- */
 
@@ -77,7 +77,7 @@ rc_name_is_safe_table_name(rc_bytes table, char sign)
 
 /* Parses a store file's name: [[NAMESPACE=]TABLE=REGION-]HASH, followed by .PARENT for a reference file. */
 static bool
-parse_name(rc_bytes name, bool is_reference, rc_storefile *file)
+parse_store_file_name(rc_bytes name, bool is_reference, rc_storefile *file)
 {
 	file->table = split_at_last(&name, '=');
 	file->name = name;
@@ -109,17 +109,19 @@ has_only_known_fields(rc_bytes message, uint32_t last)
 }
 
 static bool
-parse_file(rc_manifest *manifest, const rc_family_desc *family, rc_bytes message)
+parse_store_file_message(rc_manifest *manifest, const rc_family_desc *family, rc_bytes message)
 {
 	rc_storefile file = {.family = family};
 	rc_bytes	name;
 	rc_bytes	reference;
 	uint64_t	bottom;
 
-	if (family == NULL || !has_only_known_fields(message, FILE_SIZE) ||
-		!rc_field_find_bytes(message, FILE_NAME, &name) || !rc_field_find_bytes(message, FILE_REFERENCE, &reference) ||
-		!rc_field_find_varint(message, FILE_SIZE, &file.size) ||
-		!rc_field_find_varint(reference, REFERENCE_BOTTOM, &bottom) || !parse_name(name, reference.len > 0, &file))
+	if (family == NULL || !has_only_known_fields(message, STORE_FILE_SIZE_FIELD) ||
+		!rc_field_find_bytes(message, STORE_FILE_NAME_FIELD, &name) ||
+		!rc_field_find_bytes(message, STORE_FILE_REFERENCE_FIELD, &reference) ||
+		!rc_field_find_varint(message, STORE_FILE_SIZE_FIELD, &file.size) ||
+		!rc_field_find_varint(reference, REFERENCE_RANGE_FIELD, &bottom) ||
+		!parse_store_file_name(name, reference.len > 0, &file))
 		return false;
 	file.top = reference.len > 0 && bottom == 0;
 	rc_buf_put(&manifest->files, &file, sizeof(file));
@@ -127,27 +129,27 @@ parse_file(rc_manifest *manifest, const rc_family_desc *family, rc_bytes message
 }
 
 static bool
-parse_family(rc_manifest *manifest, rc_bytes message)
+parse_family_files_message(rc_manifest *manifest, rc_bytes message)
 {
 	const rc_family_desc *family = NULL;
 	rc_bytes	name;
 	rc_reader	r;
 	rc_field	f;
 
-	if (!has_only_known_fields(message, FAMILY_FILE) || !rc_field_find_bytes(message, FAMILY_NAME, &name) ||
-		!rc_name_is_path_safe(name))
+	if (!has_only_known_fields(message, FAMILY_STORE_FILE_FIELD) ||
+		!rc_field_find_bytes(message, FAMILY_NAME_FIELD, &name) || !rc_name_is_path_safe(name))
 		return false;
 	for (size_t i = 0; i < manifest->desc->nfamilies; i++)
 		if (rc_bytes_equal(manifest->desc->families[i].name, name))
 			family = &manifest->desc->families[i];
 	for (rc_reader_init(&r, message); rc_field_next(&r, &f);)
-		if (f.number == FAMILY_FILE && !parse_file(manifest, family, f.bytes))
+		if (f.number == FAMILY_STORE_FILE_FIELD && !parse_store_file_message(manifest, family, f.bytes))
 			return false;
 	return family != NULL;
 }
 
 static bool
-parse_region(rc_manifest *manifest, rc_bytes message)
+parse_region_manifest(rc_manifest *manifest, rc_bytes message)
 {
 	rc_storeregion region = {.range.start_inclusive = true,.first_file = RC_COUNT(manifest->files, rc_storefile)};
 	rc_bytes	info;
@@ -156,17 +158,20 @@ parse_region(rc_manifest *manifest, rc_bytes message)
 	rc_reader	r;
 	rc_field	f;
 
-	if (!has_only_known_fields(message, REGION_FAMILY) || !rc_field_find_bytes(message, REGION_INFO, &info) ||
-		!has_only_known_fields(info, INFO_REPLICA) || !rc_field_find_varint(info, INFO_ID, &region.id) ||
-		!rc_field_find_bytes(info, INFO_START, &region.range.start) ||
-		!rc_field_find_bytes(info, INFO_END, &region.range.stop) || !rc_field_find_varint(info, INFO_SPLIT, &split) ||
-		!rc_field_find_varint(info, INFO_REPLICA, &replica))
+	if (!has_only_known_fields(message, REGION_FAMILY_FILES_FIELD) ||
+		!rc_field_find_bytes(message, REGION_INFO_FIELD, &info) ||
+		!has_only_known_fields(info, REGION_INFO_REPLICA_ID_FIELD) ||
+		!rc_field_find_varint(info, REGION_INFO_ID_FIELD, &region.id) ||
+		!rc_field_find_bytes(info, REGION_INFO_START_KEY_FIELD, &region.range.start) ||
+		!rc_field_find_bytes(info, REGION_INFO_END_KEY_FIELD, &region.range.stop) ||
+		!rc_field_find_varint(info, REGION_INFO_SPLIT_FIELD, &split) ||
+		!rc_field_find_varint(info, REGION_INFO_REPLICA_ID_FIELD, &replica))
 		return false;
 	/* Skip replicas and split parents; the daughters of a parent are listed, too. */
 	if (split != 0 || replica != 0)
 		return true;
 	for (rc_reader_init(&r, message); rc_field_next(&r, &f);)
-		if (f.number == REGION_FAMILY && !parse_family(manifest, f.bytes))
+		if (f.number == REGION_FAMILY_FILES_FIELD && !parse_family_files_message(manifest, f.bytes))
 			return false;
 	region.nfiles = RC_COUNT(manifest->files, rc_storefile) - region.first_file;
 	if (region.id == 0 && rc_bytes_equal(region.range.start, manifest->mob_region.range.start))
@@ -177,7 +182,7 @@ parse_region(rc_manifest *manifest, rc_bytes message)
 }
 
 static int
-compare_regions(const void *a, const void *b)
+compare_regions_by_start_key(const void *a, const void *b)
 {
 	return rc_bytes_compare(((const rc_storeregion *) a)->range.start, ((const rc_storeregion *) b)->range.start);
 }
@@ -192,9 +197,9 @@ sort_and_check_regions(rc_manifest *manifest)
 	if (n == 0)
 		return false;
 	manifest->info.nregions = n;
-	qsort(regions, n, sizeof(rc_storeregion), compare_regions);
+	qsort(regions, n, sizeof(rc_storeregion), compare_regions_by_start_key);
 	for (size_t i = 1; i < n; i++)
-		if (compare_regions(&regions[i - 1], &regions[i]) == 0 ||
+		if (compare_regions_by_start_key(&regions[i - 1], &regions[i]) == 0 ||
 			!rc_bytes_equal(regions[i - 1].range.stop, regions[i].range.start))
 			return false;
 	return regions[0].range.start.len == 0 && regions[n - 1].range.stop.len == 0;
@@ -210,12 +215,12 @@ rc_manifest_parse_description(rc_manifest *manifest, const char *path, rc_error 
 	rc_field	layout;
 	uint64_t	taken;
 
-	if (!rc_field_find_bytes(message, SNAPSHOT_TABLE, &table) ||
-		!rc_field_find_varint(message, SNAPSHOT_TAKEN, &taken) ||
-		!rc_field_find(message, SNAPSHOT_LAYOUT, RC_FIELD_VARINT, &layout) || !rc_name_is_safe_table_name(table, ':') ||
-		taken > INT64_MAX)
+	if (!rc_field_find_bytes(message, SNAPSHOT_TABLE_FIELD, &table) ||
+		!rc_field_find_varint(message, SNAPSHOT_CREATION_TIME_FIELD, &taken) ||
+		!rc_field_find(message, SNAPSHOT_VERSION_FIELD, RC_FIELD_VARINT, &layout) ||
+		!rc_name_is_safe_table_name(table, ':') || taken > INT64_MAX)
 		return rc_store_damaged_file_error(err, path, "it describes no snapshot");
-	if (layout.value != SUPPORTED_LAYOUT)
+	if (layout.value != SUPPORTED_LAYOUT_VERSION)
 		return rc_error_set(err, RC_UNSUPPORTED,
 							"file \"%s\" does not name the layout that snapshots have since HBase 1.0", path);
 	manifest->info.table = rc_table_name_bare(table);
@@ -224,7 +229,7 @@ rc_manifest_parse_description(rc_manifest *manifest, const char *path, rc_error 
 }
 
 static int
-compare_files(const void *a, const void *b)
+compare_files_by_family_and_name(const void *a, const void *b)
 {
 	const rc_storefile *x = a;
 	const rc_storefile *y = b;
@@ -245,16 +250,16 @@ rc_manifest_parse(rc_manifest *manifest, size_t limit, const char *path, rc_erro
 	manifest->mob_region.range.start = rc_bytes_cstr(".mob");
 	if (status == RC_NO_MEMORY)
 		return status;
-	if (status != RC_OK || !has_only_known_fields(message, MANIFEST_REGION))
+	if (status != RC_OK || !has_only_known_fields(message, MANIFEST_REGION_FIELD))
 		return rc_store_damaged_file_error(err, path, "it is no whole manifest of the snapshot's table");
 	for (rc_reader_init(&r, message); rc_field_next(&r, &f);)
-		if (f.number == MANIFEST_REGION && !parse_region(manifest, f.bytes))
+		if (f.number == MANIFEST_REGION_FIELD && !parse_region_manifest(manifest, f.bytes))
 			return rc_store_damaged_file_error(err, path, "a region is malformed");
 	if (manifest->regions.failed || manifest->files.failed)
 		return rc_no_memory(err);
 	if (manifest->mob_region.nfiles > 0)
 		qsort(RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file, manifest->mob_region.nfiles,
-			  sizeof(rc_storefile), compare_files);
+			  sizeof(rc_storefile), compare_files_by_family_and_name);
 	return sort_and_check_regions(manifest) ? RC_OK :
 		rc_store_damaged_file_error(err, path, "its regions leave a gap, or overlap");
 }
@@ -267,5 +272,5 @@ rc_manifest_find_mob(const rc_manifest *manifest, const rc_family_desc *family, 
 	if (manifest->mob_region.nfiles == 0)
 		return NULL;
 	return bsearch(&wanted, RC_ITEMS(manifest->files, rc_storefile) + manifest->mob_region.first_file,
-				   manifest->mob_region.nfiles, sizeof(rc_storefile), compare_files);
+				   manifest->mob_region.nfiles, sizeof(rc_storefile), compare_files_by_family_and_name);
 }

@@ -39,7 +39,7 @@ typedef struct row_matcher
 } row_matcher;
 
 static int
-compare_times(const void *a, const void *b)
+compare_cells_newest_first(const void *a, const void *b)
 {
 	return DESCENDING((int64_t) ((const stored_cell *) a)->cell->timestamp,
 					  (int64_t) ((const stored_cell *) b)->cell->timestamp);
@@ -47,14 +47,14 @@ compare_times(const void *a, const void *b)
 
 /* Compares cells in HBase's order.  Of cells with equal keys, the one written last comes first. */
 static int
-compare_stored(const void *a, const void *b)
+compare_cells_in_hbase_order(const void *a, const void *b)
 {
 	const stored_cell *x = a;
 	const stored_cell *y = b;
 	int			cmp;
 
-	if ((cmp = rc_bytes_compare(x->cell->qualifier, y->cell->qualifier)) != 0 || (cmp = compare_times(a, b)) != 0 ||
-		(cmp = DESCENDING(x->cell->type, y->cell->type)) != 0 ||
+	if ((cmp = rc_bytes_compare(x->cell->qualifier, y->cell->qualifier)) != 0 ||
+		(cmp = compare_cells_newest_first(a, b)) != 0 || (cmp = DESCENDING(x->cell->type, y->cell->type)) != 0 ||
 		(cmp = DESCENDING(rc_cursor_cell_sequence_id(x->file, x->cell),
 						  rc_cursor_cell_sequence_id(y->file, y->cell))) != 0 ||
 		(cmp = DESCENDING(x->file->facts.sequence, y->file->facts.sequence)) != 0 ||
@@ -64,7 +64,7 @@ compare_stored(const void *a, const void *b)
 	return rc_bytes_compare(y->file->listed->name, x->file->listed->name);
 }
 
-/* Both arrays are sorted, and are merged in place from their ends. */
+/* Merges the file's current row into `stored`. Both cell arrays are sorted, and are merged in place from their ends. */
 void
 rc_merge_add_file_row(rc_buf *stored, const rc_hfile *file)
 {
@@ -80,7 +80,7 @@ rc_merge_add_file_row(rc_buf *stored, const rc_hfile *file)
 	{
 		stored_cell last = {&RC_ITEMS(file->cells, rc_cell)[more - 1], file};
 
-		for (; have > 0 && compare_stored(&all[have - 1], &last) > 0; have--)
+		for (; have > 0 && compare_cells_in_hbase_order(&all[have - 1], &last) > 0; have--)
 			all[have + more - 1] = all[have - 1];
 		all[have + more - 1] = last;
 	}
@@ -100,7 +100,7 @@ begin_column(row_matcher *s, rc_bytes qualifier)
 }
 
 static bool
-is_too_new(const row_matcher *s, const rc_cell *cell)
+is_newer_than_time_range(const row_matcher *s, const rc_cell *cell)
 {
 	return (int64_t) cell->timestamp >= s->selection->time_to && s->selection->time_to != INT64_MAX;
 }
@@ -108,7 +108,7 @@ is_too_new(const row_matcher *s, const rc_cell *cell)
 static void
 apply_delete_marker(row_matcher *s, stored_cell marker)
 {
-	if (s->selected->keeps_deleted && is_too_new(s, marker.cell))
+	if (s->selected->keeps_deleted && is_newer_than_time_range(s, marker.cell))
 		return;
 	if (marker.cell->type == RC_CELL_DELETE)
 		s->version_deleted = marker.cell;
@@ -121,16 +121,17 @@ apply_delete_marker(row_matcher *s, stored_cell marker)
 }
 
 static bool
-is_deleted(const row_matcher *s, const stored_cell *put)
+is_hidden_by_delete_marker(const row_matcher *s, const stored_cell *put)
 {
 	return (s->family_deleted != NULL && put->cell->timestamp <= s->family_deleted->timestamp) ||
 		(s->version_deleted != NULL && put->cell->timestamp == s->version_deleted->timestamp) ||
-		bsearch(put, s->versions_deleted, s->nversions_deleted, sizeof(stored_cell), compare_times) != NULL;
+		bsearch(put, s->versions_deleted, s->nversions_deleted, sizeof(stored_cell),
+				compare_cells_newest_first) != NULL;
 }
 
 /* Counts a version, and returns whether the limits on versions and the TTL let the read see it. */
 static bool
-count_version(row_matcher *s, const rc_cell *cell)
+count_version_if_visible(row_matcher *s, const rc_cell *cell)
 {
 	int32_t		min_versions = s->selected->family->min_versions;
 	bool		expired = (int64_t) cell->timestamp < s->selected->alive_from;
@@ -165,8 +166,8 @@ rc_merge_visible_cells(rc_buf *stored, const rc_selection *selection, const rc_f
 			begin_column(&s, cell->qualifier);
 		if (cell->type != RC_CELL_PUT && !selection->raw)
 			apply_delete_marker(&s, all[i]);
-		else if (!s.done && (int64_t) cell->timestamp >= selection->time_from && !is_too_new(&s, cell) &&
-				 !is_deleted(&s, &all[i]) && count_version(&s, cell))
+		else if (!s.done && (int64_t) cell->timestamp >= selection->time_from && !is_newer_than_time_range(&s, cell) &&
+				 !is_hidden_by_delete_marker(&s, &all[i]) && count_version_if_visible(&s, cell))
 		{
 			rc_mob_reference reference = {.cell = RC_COUNT(*cells, rc_cell),.file = all[i].file};
 

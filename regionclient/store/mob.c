@@ -38,9 +38,12 @@ rc_mob_forget_unlisted(rc_snapshot *snapshot)
 	}
 }
 
-/* Finds or creates the entry of an unlisted MOB file, and moves it to the front.  Returns NULL if out of memory. */
+/*
+ * Finds or creates the entry of a MOB file that the manifest omits, and moves it to the front of the snapshot's list.
+ * Returns NULL if out of memory.
+ */
 static rc_storefile *
-find_unlisted(rc_snapshot *snapshot, const rc_family_desc *family, rc_bytes table, rc_bytes name)
+find_or_add_unlisted_mob_file(rc_snapshot *snapshot, const rc_family_desc *family, rc_bytes table, rc_bytes name)
 {
 	rc_unlisted_file **link = &snapshot->unlisted;
 	rc_unlisted_file *found;
@@ -122,7 +125,7 @@ read_mob_row(rc_hfile *file, rc_bytes row, rc_error *err)
 }
 
 static rc_status
-resolve_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_cell *cell, rc_error *err)
+fetch_value_of_mob_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_cell *cell, rc_error *err)
 {
 	const rc_hfile *from = reference->file;
 	rc_bytes	name = rc_bytes_of(cell->value.data + MOB_NAME_OFFSET, cell->value.len - MOB_NAME_OFFSET);
@@ -131,8 +134,8 @@ resolve_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_c
 
 	if (listed == NULL && !(rc_name_is_path_safe(name) && rc_name_is_safe_table_name(reference->table, ':')))
 		return rc_store_damaged_file_error(err, from->path, "a reference to a MOB file is malformed");
-	if (listed == NULL && (listed = find_unlisted(reader->snapshot, from->listed->family,
-												  rc_table_name_bare(reference->table), name)) == NULL)
+	if (listed == NULL && (listed = find_or_add_unlisted_mob_file(reader->snapshot, from->listed->family,
+																  rc_table_name_bare(reference->table), name)) == NULL)
 		return rc_no_memory(err);
 	if (open_mob_file(reader, listed, err) != RC_OK || read_mob_row(reader->files, cell->row, err) != RC_OK)
 		return err->status;
@@ -165,12 +168,12 @@ rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references, rc_cell *cells, 
 		if ((bytes += rc_load_u32(cells[all[i].cell].value.data)) > reader->snapshot->limit)
 			return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", all[i].file->path);
 	}
-	/* The values must not move once cells point to them. */
+	/* Cells will point into this buffer, so it must not be reallocated once they do. */
 	rc_buf_reset(&reader->values);
 	if (rc_buf_reserve(&reader->values, bytes) == NULL)
 		return rc_no_memory(err);
 	for (size_t i = 0; i < n; i++)
-		if (resolve_reference(reader, &all[i], &cells[all[i].cell], err) != RC_OK)
+		if (fetch_value_of_mob_reference(reader, &all[i], &cells[all[i].cell], err) != RC_OK)
 			return err->status;
 	return RC_OK;
 }

@@ -14,13 +14,13 @@
 #include <stdio.h>
 
 /* Size of the path buffer.  The names in a path come from the manifest, so the length must be checked. */
-#define PATH_SIZE	4096
+#define PATH_BUFFER_BYTES	4096
 
 /*
  * Maximum steps of a search.  A file may move from `data` through `.tmp` to `archive` at any time, and come back by a
  * restore.
  */
-#define MAX_SEARCH_STEPS	5
+#define MAX_DIRECTORIES_TRIED	5
 
 rc_status
 rc_store_damaged_file_error(rc_error *err, const char *path, const char *reason,...)
@@ -36,7 +36,7 @@ rc_store_damaged_file_error(rc_error *err, const char *path, const char *reason,
 
 /* Returns a region's encoded name, the MD5 of "table,start,id", in the buffer `hash`. */
 static rc_bytes
-encode_region(rc_bytes table, const rc_storeregion *region, char *hash)
+compute_encoded_region_name(rc_bytes table, const rc_storeregion *region, char *hash)
 {
 	char		id[24];
 	MD5_CTX		md5;
@@ -56,11 +56,12 @@ rc_search_open_in_directory(rc_hfile *file, rc_error *err)
 	const rc_manifest *manifest = file->snapshot->manifest;
 	const rc_storefile *listed = file->listed;
 	char		hash[MD5_DIGEST_STRING_LENGTH];
-	char		path[PATH_SIZE];
+	char		path[PATH_BUFFER_BYTES];
 	rc_bytes	table = listed->table.len > 0 ? listed->table : manifest->info.table;
 	const uint8_t *sign = memchr(table.data, memchr(table.data, '=', table.len) != NULL ? '=' : ':', table.len);
 	rc_bytes	name_space = sign != NULL ? rc_bytes_of(table.data, sign - table.data) : rc_bytes_cstr("default");
-	rc_bytes	encoded = listed->region.len > 0 ? listed->region : encode_region(table, file->region, hash);
+	rc_bytes	encoded = listed->region.len > 0 ? listed->region :
+		compute_encoded_region_name(table, file->region, hash);
 	const char *directory = file->search.directory == RC_DIR_ARCHIVE ? "archive/" :
 		file->search.directory == RC_DIR_TEMPORARY ? ".tmp/" : file->region == &manifest->mob_region ? "mobdir/" : "";
 	rc_file    *handle;
@@ -68,7 +69,8 @@ rc_search_open_in_directory(rc_hfile *file, rc_error *err)
 	if (sign != NULL)
 		table = rc_bytes_of(sign + 1, table.len - name_space.len - 1);
 	if (snprintf(path, sizeof(path), "%sdata/%.*s/%.*s/%.*s/%.*s/%.*s", directory, RC_TEXT(name_space),
-				 RC_TEXT(table), RC_TEXT(encoded), RC_TEXT(listed->family->name), RC_TEXT(listed->name)) >= PATH_SIZE)
+				 RC_TEXT(table), RC_TEXT(encoded), RC_TEXT(listed->family->name),
+				 RC_TEXT(listed->name)) >= PATH_BUFFER_BYTES)
 		return rc_error_set(err, RC_FILE_UNREADABLE, "could not read file \"%.200s...\": File name too long", path);
 	if ((handle = rc_file_open(file->snapshot->config.storage, path, &file->snapshot->traffic)) == NULL)
 		return rc_no_memory(err);
@@ -82,7 +84,7 @@ rc_search_open_in_directory(rc_hfile *file, rc_error *err)
 bool
 rc_search_next_directory(rc_file_search *search, rc_status failure)
 {
-	if ((failure != RC_FILE_MISSING && failure != RC_FILE_FORBIDDEN) || search->steps == MAX_SEARCH_STEPS)
+	if ((failure != RC_FILE_MISSING && failure != RC_FILE_FORBIDDEN) || search->steps == MAX_DIRECTORIES_TRIED)
 		return false;
 	if (failure == RC_FILE_FORBIDDEN && (search->denied == RC_DIR_UNKNOWN || search->directory == RC_DIR_ARCHIVE))
 		search->denied = search->directory;

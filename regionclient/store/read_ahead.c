@@ -15,19 +15,22 @@
  * Read-ahead memory shared by all files in use on one storage.  RC_MAX_PREFETCHED_BYTES come on top, for
  * the next regions.
  */
-#define READ_AHEAD_BYTES			((uint64_t) 48 * 1024 * 1024)
+#define READ_AHEAD_BUDGET_BYTES	((uint64_t) 48 * 1024 * 1024)
 
-/* Pieces that an eager scan requests in advance; it consumes a piece faster than WebHDFS starts sending one. */
-#define PIECES_AHEAD	2
+/*
+ * Number of byte ranges that a scan of all rows requests in advance; it consumes one faster than WebHDFS starts sending
+ * the next.
+ */
+#define PIECES_REQUESTED_AHEAD	2
 
 /*
  * An expected range up to this size is fetched in one request, such as a lookup's blocks with a Bloom chunk between
  * them.
  */
-#define SINGLE_FETCH_BYTES	((uint64_t) 320 * 1024)
+#define MAX_SINGLE_FETCH_BYTES	((uint64_t) 320 * 1024)
 
-/* Bytes fetched for a block outside the expected range. */
-#define STRAY_PIECE_SIZE		((uint64_t) 64 * 1024)
+/* Bytes fetched for a block outside the byte range that the cursor has announced it will read. */
+#define UNEXPECTED_READ_FETCH_BYTES	((uint64_t) 64 * 1024)
 
 typedef struct rc_piece
 {
@@ -40,7 +43,7 @@ typedef struct rc_piece
 } rc_piece;
 
 static rc_read_ahead_usage *
-usage_of(const rc_snapshot *snapshot)
+read_ahead_usage_of(const rc_snapshot *snapshot)
 {
 	return rc_store_cache_read_ahead_usage(snapshot->manifest->cache);
 }
@@ -50,14 +53,14 @@ usage_of(const rc_snapshot *snapshot)
 bool
 rc_ahead_within_budget(const rc_snapshot *snapshot)
 {
-	return usage_of(snapshot)->piece_bytes < READ_AHEAD_BYTES + RC_MAX_PREFETCHED_BYTES;
+	return read_ahead_usage_of(snapshot)->piece_bytes < READ_AHEAD_BUDGET_BYTES + RC_MAX_PREFETCHED_BYTES;
 }
 
 void
 rc_ahead_free_spare(rc_snapshot *snapshot)
 {
 	if (snapshot->spare_piece != NULL)
-		usage_of(snapshot)->piece_bytes -= MAX_PIECE_SIZE;
+		read_ahead_usage_of(snapshot)->piece_bytes -= MAX_PIECE_SIZE;
 	snapshot->host->free(snapshot->host->ctx, snapshot->spare_piece);
 	snapshot->spare_piece = NULL;
 }
@@ -69,7 +72,7 @@ drop_piece(rc_hfile *file, rc_piece **link)
 	rc_snapshot *snapshot = file->snapshot;
 	rc_piece   *piece = *link;
 
-	RC_ASSERT(usage_of(snapshot)->piece_bytes >= piece->end - piece->offset);
+	RC_ASSERT(read_ahead_usage_of(snapshot)->piece_bytes >= piece->end - piece->offset);
 	*link = piece->next;
 	rc_transfer_close(piece->transfer);
 	if (snapshot->spare_piece == NULL && piece->end - piece->offset == MAX_PIECE_SIZE &&
@@ -78,7 +81,7 @@ drop_piece(rc_hfile *file, rc_piece **link)
 		snapshot->spare_piece = piece;
 		return;
 	}
-	usage_of(snapshot)->piece_bytes -= piece->end - piece->offset;
+	read_ahead_usage_of(snapshot)->piece_bytes -= piece->end - piece->offset;
 	snapshot->host->free(snapshot->host->ctx, piece);
 }
 
@@ -96,7 +99,7 @@ rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t to)
 
 /* Returns the piece that contains `offset`, requesting one up to `end` or to the next piece if there is none. */
 static rc_piece *
-piece_at(rc_hfile *file, uint64_t offset, uint64_t end)
+find_or_request_piece(rc_hfile *file, uint64_t offset, uint64_t end)
 {
 	rc_snapshot *snapshot = file->snapshot;
 	rc_piece  **link = &file->ahead.pieces;
@@ -115,7 +118,7 @@ piece_at(rc_hfile *file, uint64_t offset, uint64_t end)
 	else if ((piece = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_piece) + (end - offset))) == NULL)
 		return NULL;
 	else
-		usage_of(snapshot)->piece_bytes += end - offset;
+		read_ahead_usage_of(snapshot)->piece_bytes += end - offset;
 	*piece = (rc_piece) {*link, offset, end, rc_file_read(file->handle, offset, end - offset, piece->data), false};
 	*link = piece;
 	if (piece->transfer != NULL)
@@ -129,7 +132,7 @@ rc_ahead_prefetch_range(rc_hfile *file, uint64_t offset, uint64_t len)
 {
 	/* An allocation failure is reported later, when the bytes are needed. */
 	if (file->snapshot->remote && offset < file->facts.size && len > 0)
-		piece_at(file, offset, offset + rc_min(len, MAX_PIECE_SIZE));
+		find_or_request_piece(file, offset, offset + rc_min(len, MAX_PIECE_SIZE));
 }
 
 void
@@ -196,33 +199,37 @@ static uint64_t
 piece_size_limit(const rc_hfile *file)
 {
 	uint64_t	share =
-		rc_min(READ_AHEAD_BYTES / (1 + PIECES_AHEAD) / rc_max(usage_of(file->snapshot)->files_in_use, 1),
+		rc_min(READ_AHEAD_BUDGET_BYTES / (1 + PIECES_REQUESTED_AHEAD) /
+			   rc_max(read_ahead_usage_of(file->snapshot)->files_in_use, 1),
 			   MAX_PIECE_SIZE);
 
-	/* Scans that started alone and are now paused may still occupy more than their share. */
+	/* Scans that started alone and are now paused may still occupy more than their share of the read-ahead memory. */
 	return rc_max(rc_ahead_within_budget(file->snapshot) ? share : rc_min(share, MAX_PIECE_SIZE / 8), MIN_PIECE_SIZE);
 }
 
-/* Returns the piece at an offset of the expected range, requesting it if necessary. */
+/*
+ * Returns the read-ahead buffer for an offset within the byte range that the cursor has announced, requesting its bytes
+ * if necessary.
+ */
 static rc_piece *
-expected_piece(rc_hfile *file, uint64_t offset)
+get_piece_of_expected_range(rc_hfile *file, uint64_t offset)
 {
 	rc_ahead   *ahead = &file->ahead;
 	uint64_t	size = ahead->eager ? piece_size_limit(file) :
 		rc_min(rc_max(2 * (offset - rc_min(offset, ahead->from)), MIN_PIECE_SIZE), piece_size_limit(file));
-	uint64_t	end = ahead->to - offset <= SINGLE_FETCH_BYTES ? ahead->to : rc_min(offset + size, ahead->to);
+	uint64_t	end = ahead->to - offset <= MAX_SINGLE_FETCH_BYTES ? ahead->to : rc_min(offset + size, ahead->to);
 
 	/* If ranges have been nearly adjacent, as with a dense key list, assume that the next ones will be, too. */
-	if (ahead->adjacent_bytes > SINGLE_FETCH_BYTES)
+	if (ahead->adjacent_bytes > MAX_SINGLE_FETCH_BYTES)
 		end = rc_max(end, offset + rc_min(ahead->adjacent_bytes, piece_size_limit(file)));
-	return piece_at(file, offset, end);
+	return find_or_request_piece(file, offset, end);
 }
 
 void
 rc_ahead_announce_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 {
 	rc_ahead   *ahead = &file->ahead;
-	bool		follows = from >= ahead->from && from <= ahead->to + STRAY_PIECE_SIZE && ahead->to > 0;
+	bool		follows = from >= ahead->from && from <= ahead->to + UNEXPECTED_READ_FETCH_BYTES && ahead->to > 0;
 
 	ahead->adjacent_bytes = follows ? ahead->adjacent_bytes + (to - rc_min(to, ahead->to)) : 0;
 	ahead->from = ahead->needed_from = from;
@@ -231,14 +238,14 @@ rc_ahead_announce_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 	rc_ahead_free_outside_range(file, rc_min(from, file->block.end != 0 && follows ? file->block.offset : from),
 								follows ? ahead->to + MAX_PIECE_SIZE : ahead->to);
 	if (from < to && from < file->facts.size)
-		expected_piece(file, from);
+		get_piece_of_expected_range(file, from);
 }
 
 static void
-request_more(rc_hfile *file, const rc_piece *piece, int n)
+request_following_pieces(rc_hfile *file, const rc_piece *piece, int n)
 {
 	for (; n > 0 && piece != NULL && piece->end < file->ahead.to; n--)
-		piece = expected_piece(file, piece->end);
+		piece = get_piece_of_expected_range(file, piece->end);
 }
 
 rc_status
@@ -254,11 +261,11 @@ rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error
 
 		if (expected)
 			rc_ahead_free_outside_range(file, ahead->needed_from, UINT64_MAX);
-		if ((piece = expected ? expected_piece(file, offset) :
-			 piece_at(file, offset, rc_max(end, offset + STRAY_PIECE_SIZE))) == NULL)
+		if ((piece = expected ? get_piece_of_expected_range(file, offset) :
+			 find_or_request_piece(file, offset, rc_max(end, offset + UNEXPECTED_READ_FETCH_BYTES))) == NULL)
 			return rc_no_memory(err);
 		if (expected)
-			request_more(file, piece, ahead->eager ? PIECES_AHEAD : piece->offset > ahead->from);
+			request_following_pieces(file, piece, ahead->eager ? PIECES_REQUESTED_AHEAD : piece->offset > ahead->from);
 		n = rc_min(end, piece->end) - offset;
 		if (await_piece(file, piece, offset + n, err) != RC_OK)
 			return err->status;

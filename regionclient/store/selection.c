@@ -8,7 +8,7 @@
 #include <strings.h>
 
 /* For estimates, only this number of the largest files is opened per family and region. */
-#define MAX_SAMPLED_FILES	3
+#define MAX_SAMPLED_FILES_PER_STORE	3
 
 const char *
 rc_snapshot_obstacle(const rc_family_desc *family)
@@ -32,7 +32,7 @@ rc_snapshot_obstacle(const rc_family_desc *family)
  * BaseScannerRegionObserver.preStoreScannerOpen.
  */
 static bool
-is_read_by_phoenix(const rc_snapshot *snapshot)
+ignores_ttl_as_phoenix_does(const rc_snapshot *snapshot)
 {
 	const rc_table_desc *desc = snapshot->manifest->desc;
 
@@ -44,7 +44,7 @@ is_read_by_phoenix(const rc_snapshot *snapshot)
 }
 
 static int
-compare_columns(const void *a, const void *b)
+compare_columns_by_name(const void *a, const void *b)
 {
 	const rc_column *x = a;
 	const rc_column *y = b;
@@ -54,7 +54,7 @@ compare_columns(const void *a, const void *b)
 }
 
 static int
-compare_families(const void *a, const void *b)
+compare_families_by_name(const void *a, const void *b)
 {
 	return rc_bytes_compare(((const rc_family_selection *) a)->family->name,
 							((const rc_family_selection *) b)->family->name);
@@ -62,7 +62,7 @@ compare_families(const void *a, const void *b)
 
 /* Copies the read's columns into `columns` and sorts them.  The qualifiers' bytes are stored after the array. */
 static rc_status
-copy_columns(const rc_snapshot *snapshot, const rc_read *read, rc_column *columns, rc_error *err)
+copy_and_sort_columns(const rc_snapshot *snapshot, const rc_read *read, rc_column *columns, rc_error *err)
 {
 	const rc_table_desc *desc = snapshot->manifest->desc;
 	uint8_t    *bytes = (uint8_t *) (columns + read->ncolumns);
@@ -83,19 +83,19 @@ copy_columns(const rc_snapshot *snapshot, const rc_read *read, rc_column *column
 			memcpy(bytes, c->qualifier.data, c->qualifier.len);
 		bytes += c->qualifier.len;
 	}
-	qsort(columns, read->ncolumns, sizeof(rc_column), compare_columns);
+	qsort(columns, read->ncolumns, sizeof(rc_column), compare_columns_by_name);
 	return RC_OK;
 }
 
 static rc_status
-select_family(rc_selection *selection, const rc_read *read, const rc_column *columns,
-			  const rc_family_desc *family, rc_error *err)
+add_family_to_selection(rc_selection *selection, const rc_read *read, const rc_column *columns,
+						const rc_family_desc *family, rc_error *err)
 {
 	rc_family_selection one = {
 		.family = family,.max_versions = read->max_versions > 0 ? read->max_versions : 1,.alive_from = INT64_MIN
 	};
 	bool		whole = read->ncolumns == 0;
-	bool		ignores_limits = is_read_by_phoenix(selection->snapshot);
+	bool		ignores_limits = ignores_ttl_as_phoenix_does(selection->snapshot);
 
 	for (size_t i = 0; i < read->ncolumns; i++)
 	{
@@ -146,10 +146,10 @@ rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **sel
 		.uses_value_ctx = read->uses_value_ctx,.most_cells = read->most_cells > 0 ? read->most_cells : UINT64_MAX
 	};
 	columns = (rc_column *) &new->families[desc->nfamilies];
-	status = copy_columns(snapshot, read, columns, err);
+	status = copy_and_sort_columns(snapshot, read, columns, err);
 	for (size_t i = 0; i < desc->nfamilies && status == RC_OK; i++)
-		status = select_family(new, read, columns, &desc->families[i], err);
-	qsort(new->families, new->nfamilies, sizeof(rc_family_selection), compare_families);
+		status = add_family_to_selection(new, read, columns, &desc->families[i], err);
+	qsort(new->families, new->nfamilies, sizeof(rc_family_selection), compare_families_by_name);
 	if (status == RC_OK)
 		*selection = new;
 	else
@@ -172,7 +172,7 @@ overlaps_time_range(const rc_hfile *file, const rc_selection *selection, const r
 }
 
 static bool
-is_all_wanted(const rc_hfile *file, const rc_selection *selection, const rc_family_selection *selected)
+read_wants_every_cell_of_file(const rc_hfile *file, const rc_selection *selection, const rc_family_selection *selected)
 {
 	return selected->ncolumns == 0 && file->facts.oldest >= selection->time_from &&
 		file->facts.oldest >= selected->alive_from &&
@@ -180,7 +180,7 @@ is_all_wanted(const rc_hfile *file, const rc_selection *selection, const rc_fami
 }
 
 static rc_storefile *
-files_of(const rc_selection *selection, size_t region, const rc_storeregion **in)
+store_files_of_region(const rc_selection *selection, size_t region, const rc_storeregion **in)
 {
 	const rc_manifest *manifest = selection->snapshot->manifest;
 
@@ -197,20 +197,20 @@ should_open_file(const rc_selection *selection, const rc_family_selection *selec
 
 	if (files[i].family != selected->family)
 		return false;
-	for (size_t j = 0; j < n && selection->snapshot->estimates_only && larger < MAX_SAMPLED_FILES; j++)
+	for (size_t j = 0; j < n && selection->snapshot->estimates_only && larger < MAX_SAMPLED_FILES_PER_STORE; j++)
 	{
 		bool		wins_ties = j < i;
 
 		larger += files[j].family == selected->family && files[j].size + wins_ties > files[i].size;
 	}
-	return larger < MAX_SAMPLED_FILES;
+	return larger < MAX_SAMPLED_FILES_PER_STORE;
 }
 
 uint64_t
 rc_selection_prefetch_files(const rc_selection *selection, size_t region, bool from_start)
 {
 	const rc_storeregion *in;
-	rc_storefile *files = files_of(selection, region, &in);
+	rc_storefile *files = store_files_of_region(selection, region, &in);
 	uint64_t	bytes = 0;
 
 	for (const rc_family_selection *selected = selection->families;
@@ -234,7 +234,8 @@ rc_selection_prefetch_files(const rc_selection *selection, size_t region, bool f
 
 /* Adds the file to the list, or releases it if its time range excludes it. */
 static void
-add_file(const rc_selection *selection, const rc_family_selection *selected, rc_hfile *file, rc_hfile **files)
+add_file_if_in_time_range(const rc_selection *selection, const rc_family_selection *selected, rc_hfile *file,
+						  rc_hfile **files)
 {
 	if (!overlaps_time_range(file, selection, selected))
 	{
@@ -242,7 +243,7 @@ add_file(const rc_selection *selection, const rc_family_selection *selected, rc_
 		return;
 	}
 	file->selected = selected;
-	file->all_wanted = is_all_wanted(file, selection, selected);
+	file->all_wanted = read_wants_every_cell_of_file(file, selection, selected);
 	file->next = *files;
 	*files = file;
 	file->stats->files++;
@@ -254,7 +255,7 @@ rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner
 {
 	rc_snapshot *snapshot = selection->snapshot;
 	const rc_storeregion *in;
-	rc_storefile *listed = files_of(selection, region, &in);
+	rc_storefile *listed = store_files_of_region(selection, region, &in);
 	bool		prepared = false;
 
 	*files = NULL;
@@ -273,7 +274,7 @@ rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner
 			if (rc_hfile_acquire(snapshot, in, &listed[i], stats, &file, err) == RC_OK)
 			{
 				coverage->seen += (double) listed[i].size + 1;
-				add_file(selection, selected, file, files);
+				add_file_if_in_time_range(selection, selected, file, files);
 			}
 			else if (!rc_snapshot_ignores_failure(snapshot, err->status))
 				return err->status;

@@ -103,7 +103,7 @@ begin_loading(rc_snapshot *snapshot, rc_error *err)
 
 /* Uses a cached manifest if its files are unchanged, and otherwise evicts it. */
 static rc_status
-check_cached(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
+use_cached_manifest_if_current(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
 {
 	const rc_loading *loading = snapshot->loading;
 	bool		same = true;
@@ -133,9 +133,9 @@ description_size_limit(const rc_snapshot *snapshot)
 	return snapshot->limit < MAX_DESCRIPTION_BYTES ? snapshot->limit : MAX_DESCRIPTION_BYTES;
 }
 
-/* Requests both files, so that they are fetched concurrently.  read_message reports a missing manifest. */
+/* Requests both files, so that they are fetched concurrently.  read_data_manifest reports a missing manifest. */
 static rc_status
-request_files(rc_snapshot *snapshot, rc_error *err)
+request_snapshot_metadata(rc_snapshot *snapshot, rc_error *err)
 {
 	rc_loading *loading = snapshot->loading;
 	rc_buf	   *message = &loading->manifest->message;
@@ -162,7 +162,7 @@ request_files(rc_snapshot *snapshot, rc_error *err)
 }
 
 static rc_status
-read_description(rc_snapshot *snapshot, rc_error *err)
+read_snapshot_description(rc_snapshot *snapshot, rc_error *err)
 {
 	const rc_loading *loading = snapshot->loading;
 	const char *path = rc_file_name(loading->files[DESCRIPTION]);
@@ -179,7 +179,7 @@ read_description(rc_snapshot *snapshot, rc_error *err)
 }
 
 static rc_status
-read_message(const rc_snapshot *snapshot, rc_error *err)
+read_data_manifest(const rc_snapshot *snapshot, rc_error *err)
 {
 	const rc_loading *loading = snapshot->loading;
 
@@ -192,14 +192,14 @@ read_message(const rc_snapshot *snapshot, rc_error *err)
 
 /* Reads and parses both files: the description first, because a snapshot of an older layout has no manifest. */
 static rc_status
-read_files(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
+read_description_and_manifest(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 {
 	rc_loading *loading = snapshot->loading;
 
 	if (loading->manifest == NULL && (loading->manifest = rc_manifest_create(cache, snapshot->config.name)) == NULL)
 		return rc_no_memory(err);
-	if (request_files(snapshot, err) != RC_OK || read_description(snapshot, err) != RC_OK ||
-		read_message(snapshot, err) != RC_OK ||
+	if (request_snapshot_metadata(snapshot, err) != RC_OK || read_snapshot_description(snapshot, err) != RC_OK ||
+		read_data_manifest(snapshot, err) != RC_OK ||
 		rc_manifest_parse(loading->manifest, snapshot->limit, rc_file_name(loading->files[MANIFEST]), err) != RC_OK)
 		return err->status;
 	for (int i = DESCRIPTION; i <= MANIFEST; i++)
@@ -226,9 +226,9 @@ rc_snapshot_load(rc_snapshot *snapshot, rc_error *err)
 	if (snapshot->loading == NULL)
 		status = begin_loading(snapshot, err);
 	if (status == RC_OK && cached != NULL)
-		status = check_cached(snapshot, cached, err);
+		status = use_cached_manifest_if_current(snapshot, cached, err);
 	if (status == RC_OK && snapshot->manifest == NULL)
-		status = read_files(snapshot, cache, err);
+		status = read_description_and_manifest(snapshot, cache, err);
 	if (status != RC_INTERRUPTED)
 		end_loading(snapshot);
 	return status;

@@ -172,7 +172,7 @@ struct rc_snapshot
 	rc_traffic	traffic;
 	rc_buf		sample_key;		/* buffer for the key that rc_snapshot_key_at_cell returns */
 
-	bool		omits_unsupported;	/* set by rc_snapshot_omit_refused */
+	bool		omits_unsupported;	/* omit families that only HBase can read; set by rc_snapshot_omit_refused */
 
 	/* State for estimates; see rc_snapshot_limit_to_estimates. */
 	bool		estimates_only;	/* only the largest files are read, and failures are ignored */
@@ -286,7 +286,7 @@ struct rc_hfile
 	rc_scanner_stats *stats;
 	rc_file_search search;
 	rc_file    *handle;
-	const char *path;			/* rc_file_name(handle) */
+	const char *path;			/* the file's path or URL, for messages */
 	rc_transfer *stat;
 	rc_ahead	ahead;
 	rc_buf		scratch;
@@ -297,7 +297,7 @@ struct rc_hfile
 	rc_part    *bloom_index;
 	rc_part    *bloom_chunk;
 
-	/* Set by selection.c */
+	/* Fields that selection.c sets when it opens the file for a read. */
 	const struct rc_family_selection *selected;
 	bool		all_wanted;		/* the read's columns and time range exclude no cell of this file */
 
@@ -362,14 +362,14 @@ extern rc_status rc_hfile_check_size(const rc_hfile *file, rc_error *err);
 /* Requests bytes that will be read soon. */
 extern void rc_ahead_prefetch_range(rc_hfile *file, uint64_t offset, uint64_t len);
 
-/* Frees the piece that rc_ahead_prefetch_range requested for this byte range. */
+/* Frees the read-ahead buffer that rc_ahead_prefetch_range requested for this byte range. */
 extern void rc_ahead_free_range(rc_hfile *file, uint64_t offset, uint64_t end);
 
 /* Returns whether the storage's read-ahead buffers are within their memory budget. */
 extern bool rc_ahead_within_budget(const rc_snapshot *snapshot);
 extern void rc_ahead_free_spare(rc_snapshot *snapshot);
 
-/* Frees the file's pieces that do not overlap the byte range [from, to). */
+/* Frees the file's read-ahead buffers that do not overlap the byte range [from, to). */
 extern void rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t to);
 
 /* Announces the byte range that the cursor will read.  Unless `eager`, the cursor may stop early. */

@@ -10,17 +10,18 @@
 #include "store.h"
 
 /* Blocks read before control returns to the host, even if they yielded no row. */
-#define BLOCKS_PER_YIELD	16
+#define MAX_BLOCKS_BETWEEN_YIELDS	16
 
 /*
  * A merge of salted keys has a scan for each bucket, and each cursor pins a block.  While the other scans have
- * QUEUEING_MIN_FILES files in use, a scan copies rows up to its share of MAX_QUEUED_BYTES, and releases its files.
+ * MIN_FILES_FOR_ROW_QUEUEING files in use, a scan copies rows up to its share of MAX_QUEUED_BYTES, and
+ * releases its files.
  */
-#define QUEUEING_MIN_FILES	256
-#define MAX_QUEUED_BYTES	((size_t) 32 * 1024 * 1024)
+#define MIN_FILES_FOR_ROW_QUEUEING	256
+#define MAX_QUEUED_BYTES			((size_t) 32 * 1024 * 1024)
 
 /* Bytes of rows in a scan's first queue, if the caller may need only the first rows. */
-#define FIRST_QUEUED_BYTES	((size_t) 8 * 1024)
+#define FIRST_ROW_QUEUE_BYTES	((size_t) 8 * 1024)
 
 struct rc_storescan
 {
@@ -106,7 +107,7 @@ rc_storescan_close(rc_storescan *scan)
 }
 
 static inline bool
-ends_before(const rc_range *range, rc_bytes key)
+range_ends_before_key(const rc_range *range, rc_bytes key)
 {
 	return range->stop.len > 0 && rc_bytes_compare(range->stop, key) < (range->stop_inclusive ? 0 : 1);
 }
@@ -114,7 +115,7 @@ ends_before(const rc_range *range, rc_bytes key)
 void
 rc_storescan_begin(rc_storescan *scan, const rc_range *range)
 {
-	scan->onward = ends_before(&scan->range, range->start);
+	scan->onward = range_ends_before_key(&scan->range, range->start);
 	scan->range = *range;
 	scan->positioned = false;
 	scan->eager = scan->selection->whole;
@@ -122,7 +123,7 @@ rc_storescan_begin(rc_storescan *scan, const rc_range *range)
 
 /* Makes the rest of the range begin at a key. */
 static rc_status
-resume_at(rc_storescan *scan, rc_bytes key, bool inclusive, rc_error *err)
+restart_range_at_key(rc_storescan *scan, rc_bytes key, bool inclusive, rc_error *err)
 {
 	scan->resume.len = 0;
 	rc_buf_put(&scan->resume, key.data, key.len);
@@ -134,7 +135,7 @@ resume_at(rc_storescan *scan, rc_bytes key, bool inclusive, rc_error *err)
 
 /* Prefetches the start of the next regions.  Concurrent scans of one snapshot skip this, to save memory. */
 static void
-prepare_regions(rc_storescan *scan)
+prefetch_next_regions(rc_storescan *scan)
 {
 	rc_snapshot *snapshot = scan->selection->snapshot;
 	uint64_t	bytes = 0;
@@ -147,7 +148,7 @@ prepare_regions(rc_storescan *scan)
 		const rc_range *bounds = rc_snapshot_region(snapshot, region);
 
 		if (bytes >= RC_MAX_PREFETCHED_BYTES / 2 || !rc_ahead_within_budget(snapshot) ||
-			ends_before(&scan->range, bounds->start))
+			range_ends_before_key(&scan->range, bounds->start))
 			break;
 		bytes += rc_selection_prefetch_files(scan->selection, region, scan->range.stop.len == 0 ||
 											 (bounds->stop.len > 0 &&
@@ -180,7 +181,7 @@ seek_range_start(rc_storescan *scan, rc_error *err)
 	bool		onward = scan->onward && region == scan->region;
 	rc_status	status = RC_OK;
 
-	scan->is_last = bounds->stop.len == 0 || ends_before(&scan->range, bounds->stop);
+	scan->is_last = bounds->stop.len == 0 || range_ends_before_key(&scan->range, bounds->stop);
 	scan->part = scan->range;
 	if (!scan->is_last)
 		scan->part = (rc_range) {scan->range.start, bounds->stop, scan->range.start_inclusive, false};
@@ -190,7 +191,7 @@ seek_range_start(rc_storescan *scan, rc_error *err)
 	for (rc_hfile *file = scan->files; file != NULL && status == RC_OK; file = file->next)
 		status = rc_cursor_prepare_seek(file, &scan->part, onward, scan->eager, err);
 	if (status == RC_OK && !scan->is_last)
-		prepare_regions(scan);
+		prefetch_next_regions(scan);
 	for (rc_hfile *file = scan->files; file != NULL && status == RC_OK; file = file->next)
 		status = rc_cursor_seek(file, &scan->part, err);
 	scan->positioned = status == RC_OK;
@@ -199,7 +200,7 @@ seek_range_start(rc_storescan *scan, rc_error *err)
 
 /* Returns the first file with the lowest row key, or NULL if none has rows.  *alone: no other file has that key. */
 static inline rc_hfile *
-find_lowest_key(rc_hfile *files, bool *alone)
+find_file_with_lowest_key(rc_hfile *files, bool *alone)
 {
 	rc_hfile   *least = NULL;
 
@@ -226,7 +227,7 @@ read_file_row(rc_storescan *scan, rc_hfile *file, rc_error *err)
 
 /* Merges the current row of `first` with the cells that the other files have of the same row. */
 static rc_status
-merge_row(rc_storescan *scan, rc_hfile *first, rc_error *err)
+merge_row_from_all_files(rc_storescan *scan, rc_hfile *first, rc_error *err)
 {
 	rc_buf_reset(&scan->cells);
 	rc_buf_reset(&scan->stored);
@@ -260,12 +261,12 @@ read_row(rc_storescan *scan, rc_hfile *first, bool alone, rc_error *err)
 	status = read_file_row(scan, first, err);
 	if (status == RC_OK && !(alone && first->is_simple_row && first->all_wanted))
 	{
-		status = merge_row(scan, first, err);
+		status = merge_row_from_all_files(scan, first, err);
 		cells = &scan->cells;
 	}
 	scan->row.cells = RC_ITEMS(*cells, rc_cell);
 	scan->row.ncells = RC_COUNT(*cells, rc_cell);
-	if (status == RC_INTERRUPTED && resume_at(scan, scan->row.key, true, err) != RC_OK)
+	if (status == RC_INTERRUPTED && restart_range_at_key(scan, scan->row.key, true, err) != RC_OK)
 		return err->status;
 	return status;
 }
@@ -279,7 +280,7 @@ next_row(rc_storescan *scan, const rc_row **row, rc_error *err)
 		bool		alone = true;
 		rc_hfile   *first;
 
-		if (scan->stats->blocks - scan->blocks >= BLOCKS_PER_YIELD)
+		if (scan->stats->blocks - scan->blocks >= MAX_BLOCKS_BETWEEN_YIELDS)
 		{
 			scan->blocks = scan->stats->blocks;
 			rc_storage_poll(scan->selection->snapshot->config.storage);
@@ -289,8 +290,8 @@ next_row(rc_storescan *scan, const rc_row **row, rc_error *err)
 			return RC_OK;
 		if (!scan->positioned && seek_range_start(scan, err) != RC_OK)
 			return err->status;
-		first = find_lowest_key(scan->files, &alone);
-		if (first == NULL || ends_before(&scan->part, first->key))
+		first = find_file_with_lowest_key(scan->files, &alone);
+		if (first == NULL || range_ends_before_key(&scan->part, first->key))
 		{
 			if (scan->is_last)
 				return RC_OK;
@@ -298,7 +299,7 @@ next_row(rc_storescan *scan, const rc_row **row, rc_error *err)
 			scan->range.start_inclusive = true;
 			scan->positioned = false;
 			scan->eager = scan->selection->most_cells == UINT64_MAX &&
-				(scan->eager || scan->stats->blocks > BLOCKS_PER_YIELD);
+				(scan->eager || scan->stats->blocks > MAX_BLOCKS_BETWEEN_YIELDS);
 		}
 		else if (read_row(scan, first, alone, err) != RC_OK)
 			return err->status;
@@ -309,13 +310,13 @@ next_row(rc_storescan *scan, const rc_row **row, rc_error *err)
 }
 
 static rc_status
-fill_queue(rc_storescan *scan, rc_error *err)
+fill_row_queue(rc_storescan *scan, rc_error *err)
 {
 	const rc_row *row = NULL;
 	size_t		max_bytes = MAX_QUEUED_BYTES / scan->selection->snapshot->scans;
 
-	if (!scan->selection->whole && !scan->has_queued && max_bytes > FIRST_QUEUED_BYTES)
-		max_bytes = FIRST_QUEUED_BYTES;
+	if (!scan->selection->whole && !scan->has_queued && max_bytes > FIRST_ROW_QUEUE_BYTES)
+		max_bytes = FIRST_ROW_QUEUE_BYTES;
 	scan->filling = true;
 	do
 	{
@@ -326,7 +327,7 @@ fill_queue(rc_storescan *scan, rc_error *err)
 	} while (row != NULL && scan->queue.bytes < max_bytes);
 	scan->filling = false;
 	scan->has_queued = true;
-	if (row != NULL && resume_at(scan, row->key, false, err) != RC_OK)
+	if (row != NULL && restart_range_at_key(scan, row->key, false, err) != RC_OK)
 		return err->status;
 	rc_storescan_rest(scan);
 	return RC_OK;
@@ -341,9 +342,9 @@ rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err)
 	*row = NULL;
 	if (scan->queue.given != NULL && (*row = rc_row_queue_next(&scan->queue)) != NULL)
 		return RC_OK;
-	if (!scan->filling && (snapshot->scans == 1 || snapshot->files_in_use - scan->nfiles < QUEUEING_MIN_FILES))
+	if (!scan->filling && (snapshot->scans == 1 || snapshot->files_in_use - scan->nfiles < MIN_FILES_FOR_ROW_QUEUEING))
 		status = next_row(scan, row, err);
-	else if ((status = fill_queue(scan, err)) == RC_OK)
+	else if ((status = fill_row_queue(scan, err)) == RC_OK)
 		*row = rc_row_queue_next(&scan->queue);
 	if (status == RC_OK || !rc_snapshot_ignores_failure(snapshot, status))
 		return status;

@@ -12,20 +12,20 @@
 #define ASSUMED_CELL_BYTES	64
 
 /* The blocks of one file that overlap a key range. */
-typedef struct extent
+typedef struct blocks_in_range
 {
 	uint64_t	from;
 	double		bytes;
 	double		cells;
-} extent;
+} blocks_in_range;
 
 static rc_status
-find_extent(rc_hfile *file, const rc_range *range, extent *found, rc_error *err)
+find_blocks_in_range(rc_hfile *file, const rc_range *range, blocks_in_range *found, rc_error *err)
 {
 	rc_index_entry first;
 	rc_index_entry last;
 
-	*found = (extent) {.cells = 0};
+	*found = (blocks_in_range) {.cells = 0};
 	if (file->facts.last_row.len == 0 || rc_bytes_compare(file->facts.last_row, range->start) < 0)
 		return RC_OK;
 	if (rc_index_find_block_of_row(file, range->start, &first, err) != RC_OK ||
@@ -53,15 +53,15 @@ keep_greater_key(rc_buf *sample_key, rc_bytes key)
  * snapshot->sample_key.
  */
 static rc_status
-sum_extents(rc_hfile *files, const rc_range *range, double cell, rc_size_estimate *sum, rc_error *err)
+sum_file_sizes_in_range(rc_hfile *files, const rc_range *range, double cell, rc_size_estimate *sum, rc_error *err)
 {
 	for (rc_hfile *file = files; file != NULL; file = file->next)
 	{
 		rc_index_entry entry;
-		extent		e;
+		blocks_in_range e;
 		double		part;
 
-		if (find_extent(file, range, &e, err) != RC_OK)
+		if (find_blocks_in_range(file, range, &e, err) != RC_OK)
 			return err->status;
 		if (cell < sum->cells + e.cells)
 		{
@@ -80,7 +80,7 @@ sum_extents(rc_hfile *files, const rc_range *range, double cell, rc_size_estimat
 }
 
 static rc_status
-estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_estimate *sum, rc_error *err)
+estimate_range_size(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_estimate *sum, rc_error *err)
 {
 	rc_scanner_stats ignored = {0};
 	rc_opened_file_sizes coverage = {0, 0};
@@ -96,7 +96,7 @@ estimate_range(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_
 										 &files, &coverage, err);
 	scale = coverage.seen > 0 ? coverage.all / coverage.seen : 1;
 	if (status == RC_OK)
-		status = sum_extents(files, read->ranges, cell / scale, sum, err);
+		status = sum_file_sizes_in_range(files, read->ranges, cell / scale, sum, err);
 	if (rc_snapshot_ignores_failure(snapshot, status))
 	{
 		status = RC_OK;
@@ -128,14 +128,14 @@ rc_snapshot_prefetch(rc_snapshot *snapshot, const rc_read *read)
 rc_status
 rc_snapshot_estimate_size(rc_snapshot *snapshot, const rc_read *read, rc_size_estimate *weight, rc_error *err)
 {
-	return estimate_range(snapshot, read, INFINITY, weight, err);
+	return estimate_range_size(snapshot, read, INFINITY, weight, err);
 }
 
 rc_status
 rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell, rc_bytes *key, rc_error *err)
 {
 	rc_size_estimate	ignored;
-	rc_status	status = estimate_range(snapshot, read, cell, &ignored, err);
+	rc_status	status = estimate_range_size(snapshot, read, cell, &ignored, err);
 
 	*key = rc_buf_bytes(&snapshot->sample_key);
 	return status;
