@@ -12,7 +12,7 @@
 
 /* Returns the serialized MutateRowsRequest inside a coprocessor call. */
 static rc_bytes
-rows_of(const fake_request *request)
+mutate_rows_request_of(const fake_request *request)
 {
 	return fake_field(fake_field(request->param, 2, NULL), 4, NULL);
 }
@@ -20,11 +20,11 @@ rows_of(const fake_request *request)
 bool
 fake_endpoint_writes(const fake_request *request)
 {
-	return fake_field(rows_of(request), 1, NULL).len > 0;
+	return fake_field(mutate_rows_request_of(request), 1, NULL).len > 0;
 }
 
 static void
-apply(rc_bytes mutation)
+apply_mutation_to_store(rc_bytes mutation)
 {
 	rc_bytes	key = fake_field(mutation, 1, NULL);
 	uint64_t	type = 0;
@@ -49,7 +49,7 @@ apply(rc_bytes mutation)
 void
 fake_answer_endpoint(const fake_server *server, const fake_request *request, rc_buf *message)
 {
-	rc_bytes	rows = rows_of(request);
+	rc_bytes	rows = mutate_rows_request_of(request);
 	bool		tests = !fake_is_before(server, 2, 4, 4);
 	bool		held = true;
 	rc_buf		answer;
@@ -65,7 +65,7 @@ fake_answer_endpoint(const fake_server *server, const fake_request *request, rc_
 	while (held && rc_field_next(&r, &f))
 		if (f.number == 1)
 		{
-			apply(f.bytes);
+			apply_mutation_to_store(f.bytes);
 			fake_written.unconditional += !tests;
 		}
 	fake_buf(&answer);

@@ -21,7 +21,7 @@ fake_is_before(const fake_server *server, int major, int minor, int patch)
 }
 
 static void
-end_connections(fake_server *server, bool second)
+close_server_connections(fake_server *server, bool second)
 {
 	for (int i = 0; i < FAKE_MAX_CONNS; i++)
 		if (server->conns[i].fd >= 0 && server->conns[i].second == second)
@@ -34,14 +34,14 @@ fake_start_second(fake_server *server, int release)
 	if (server->second_listener < 0)
 		server->second_listener = fake_listen(&server->second_port);
 	server->second_release = release;
-	end_connections(server, true);
+	close_server_connections(server, true);
 }
 
 void
 fake_set_release(fake_server *server, int release)
 {
 	server->release = release;
-	end_connections(server, false);
+	close_server_connections(server, false);
 }
 
 void
@@ -54,7 +54,7 @@ fake_move_region(fake_server *server, int region, bool second)
 /* ----- calls that a release cannot parse ----- */
 
 static bool
-is_unreadable(const fake_server *server, const fake_request *request)
+old_release_cannot_parse(const fake_server *server, const fake_request *request)
 {
 	rc_bytes	condition = fake_field(request->param, 3, NULL);
 
@@ -70,7 +70,7 @@ is_unreadable(const fake_server *server, const fake_request *request)
 bool
 fake_refuses_call(fake_server *server, fake_request *request)
 {
-	if (!is_unreadable(server, request))
+	if (!old_release_cannot_parse(server, request))
 		return false;
 	fake_fail(request, JAVA("DoNotRetryIOException"),
 			  "127.0.0.1 is unable to read call parameter from client 127.0.0.1");
@@ -114,7 +114,7 @@ put_region_exception(rc_buf *message, const char *java_class, const char *text)
 }
 
 static void
-put_processed(const fake_server *server, rc_buf *message)
+put_processed_field(const fake_server *server, rc_buf *message)
 {
 	rc_buf		result;
 
@@ -141,7 +141,7 @@ answer_probe(const fake_server *server, const fake_request *request, rc_buf *mes
 	else if (has_condition)
 		put_region_exception(message, JAVA("DoNotRetryIOException"), "java.lang.reflect.InvocationTargetException");
 	else
-		put_processed(server, message);
+		put_processed_field(server, message);
 	if (nonce_group == 0)
 		return;
 	if (fake_is_before(server, 2, 4, 0))
@@ -149,7 +149,7 @@ answer_probe(const fake_server *server, const fake_request *request, rc_buf *mes
 	if (fake_is_before(server, 2, 4, 4))
 		put_region_exception(message, JAVA("DoNotRetryIOException"), "Field is not a long, it's 1 bytes wide");
 	else
-		put_processed(server, message);
+		put_processed_field(server, message);
 }
 
 void
@@ -176,7 +176,7 @@ fake_serve_probe(fake_server *server, fake_request *request)
  * Appends HasUserPermissionsResponse for the Permissions in the field of that number.  Returns whether all are granted.
  */
 static bool
-check_permissions(const fake_server *server, rc_bytes request, uint32_t number, rc_buf *answer)
+put_permission_results(const fake_server *server, rc_bytes request, uint32_t number, rc_buf *answer)
 {
 	bool		all = true;
 	rc_reader	r;
@@ -209,8 +209,8 @@ fake_serve_permissions(fake_server *server, fake_request *request)
 		return false;
 	fake_buf(&answer);
 	if (of_master)
-		(void) check_permissions(server, request->param, 2, &answer);
-	if (of_master || check_permissions(server, fake_field(call, 4, NULL), 1, &answer))
+		(void) put_permission_results(server, request->param, 2, &answer);
+	if (of_master || put_permission_results(server, fake_field(call, 4, NULL), 1, &answer))
 		fake_reply_bytes(request, rc_bytes_of(answer.data, of_master ? answer.len : 0));
 	else
 		fake_fail(request, JAVA("security.AccessDeniedException"), "Insufficient permissions");

@@ -21,13 +21,13 @@ static rc_config config;
 static rc_error err;
 
 static bool
-from_input(void *ctx, uint64_t offset, uint8_t *to, size_t len)
+read_range_from_stdin(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 {
 	return offset + len <= *(uint64_t *) ctx && pread(STDIN_FILENO, to, len, (off_t) offset) == (ssize_t) len;
 }
 
 static rc_status
-await(rc_transfer *transfer)
+await_despite_interrupts(rc_transfer *transfer)
 {
 	rc_status	status;
 
@@ -37,9 +37,9 @@ await(rc_transfer *transfer)
 }
 
 static rc_status
-run_to_end(rc_transfer *transfer)
+await_and_close_transfer(rc_transfer *transfer)
 {
-	rc_status	status = await(transfer);
+	rc_status	status = await_despite_interrupts(transfer);
 
 	rc_transfer_close(transfer);
 	return status;
@@ -50,7 +50,7 @@ print_file(rc_file *file)
 {
 	size_t		size = rc_file_about(file)->size;
 	uint8_t    *bytes = malloc(size + 1);
-	rc_status	status = size > 0 ? run_to_end(rc_file_read(file, 0, size, bytes)) : RC_OK;
+	rc_status	status = size > 0 ? await_and_close_transfer(rc_file_read(file, 0, size, bytes)) : RC_OK;
 
 	if (status == RC_OK)
 		fwrite(bytes, 1, size, stdout);
@@ -62,7 +62,7 @@ static rc_status
 print_listing(rc_file *file)
 {
 	rc_transfer *transfer = rc_file_list(file);
-	rc_status	status = await(transfer);
+	rc_status	status = await_despite_interrupts(transfer);
 	size_t		n = 0;
 	const rc_file_entry *entries = status == RC_OK ? rc_transfer_entries(transfer, &n) : NULL;
 
@@ -78,23 +78,23 @@ write_file(rc_file *file, bool abandons)
 {
 	uint64_t	size = (uint64_t) lseek(STDIN_FILENO, 0, SEEK_END);
 	uint64_t	readable = abandons ? size / 4 * 3 : size;
-	rc_transfer *transfer = rc_file_write(file, size, from_input, &readable);
+	rc_transfer *transfer = rc_file_write(file, size, read_range_from_stdin, &readable);
 
-	if (abandons && await(transfer) == RC_FILE_UNREADABLE)
+	if (abandons && await_despite_interrupts(transfer) == RC_FILE_UNREADABLE)
 		rc_transfer_abandon(transfer);
-	return run_to_end(transfer);
+	return await_and_close_transfer(transfer);
 }
 
 static rc_status
-run(rc_file *file, const char *operation)
+run_file_operation(rc_file *file, const char *operation)
 {
 	if (strcmp(operation, "list") == 0)
 		return print_listing(file);
 	if (strcmp(operation, "write") == 0 || strcmp(operation, "abandon") == 0)
 		return write_file(file, strcmp(operation, "abandon") == 0);
 	if (strcmp(operation, "delete") == 0)
-		return run_to_end(rc_file_delete(file));
-	if (run_to_end(rc_file_stat(file)) != RC_OK)
+		return await_and_close_transfer(rc_file_delete(file));
+	if (await_and_close_transfer(rc_file_stat(file)) != RC_OK)
 		return err.status;
 	if (strcmp(operation, "read") == 0)
 		return print_file(file);
@@ -103,7 +103,7 @@ run(rc_file *file, const char *operation)
 }
 
 static bool
-take_option(const char *name, const char *value)
+apply_command_line_option(const char *name, const char *value)
 {
 	const struct
 	{
@@ -132,7 +132,7 @@ main(int argc, char **argv)
 
 	tool_defaults(&config, "rc_files");
 	for (int i = 4; i < argc && good; i += 2)
-		good = take_option(argv[i], argv[i + 1]);
+		good = apply_command_line_option(argv[i], argv[i + 1]);
 	if (!good)
 	{
 		fprintf(stderr, "usage: rc_files URL stat|read|list|write|abandon|delete PATH [options]\n");
@@ -145,7 +145,7 @@ main(int argc, char **argv)
 	status = rc_client_open(&rc_host_standalone, &config, &client, &err);
 	if (status == RC_OK)
 	{
-		status = run(file = rc_file_open(client, argv[3], NULL), argv[2]);
+		status = run_file_operation(file = rc_file_open(client, argv[3], NULL), argv[2]);
 		rc_storage_cancel_token(client, config.connect_timeout);
 	}
 	rc_file_close(file);

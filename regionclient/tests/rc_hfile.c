@@ -17,7 +17,7 @@
 #define WRITTEN_AT_MS		1700000000000
 
 static void __attribute__((noreturn))
-fail(const char *message)
+exit_with_message(const char *message)
 {
 	fprintf(stderr, "rc_hfile: %s\n", message);
 	exit(1);
@@ -31,20 +31,20 @@ read_file(const char *path, rc_buf *out)
 	while (file != NULL && !feof(file) && !ferror(file) && rc_buf_reserve(out, READ_SIZE) != NULL)
 		out->len += fread(out->data + out->len, 1, READ_SIZE, file);
 	if (file == NULL || !feof(file) || fclose(file) != 0)
-		fail("cannot read the cells");
+		exit_with_message("cannot read the cells");
 }
 
 static void
-drain(rc_hfile_writer *writer, FILE *file)
+drain_writer_to_file(rc_hfile_writer *writer, FILE *file)
 {
 	rc_bytes	ready = rc_hfile_writer_take(writer);
 
 	if (ready.len > 0 && fwrite(ready.data, 1, ready.len, file) != ready.len)
-		fail("cannot write the HFile");
+		exit_with_message("cannot write the HFile");
 }
 
 static void
-write_cells(rc_bytes cells, rc_family_desc *family, FILE *file)
+write_cells_as_hfile(rc_bytes cells, rc_family_desc *family, FILE *file)
 {
 	rc_hfile_writer *writer = NULL;
 	rc_error	err;
@@ -53,17 +53,17 @@ write_cells(rc_bytes cells, rc_family_desc *family, FILE *file)
 	do
 	{
 		if (!rc_cell_read(&cells, &cell))
-			fail("a cell is malformed");
+			exit_with_message("a cell is malformed");
 		family->name = cell.family;
 		if ((writer == NULL &&
 			 rc_hfile_writer_open(&rc_host_standalone, family, WRITTEN_AT_MS, &writer, &err) != RC_OK) ||
 			rc_hfile_writer_add(writer, cell.row, &cell, &err) != RC_OK)
-			fail(err.message);
-		drain(writer, file);
+			exit_with_message(err.message);
+		drain_writer_to_file(writer, file);
 	} while (cells.len > 0);
 	if (rc_hfile_writer_finish(writer, &err) != RC_OK)
-		fail(err.message);
-	drain(writer, file);
+		exit_with_message(err.message);
+	drain_writer_to_file(writer, file);
 	rc_hfile_writer_close(writer);
 }
 
@@ -76,23 +76,23 @@ main(int argc, char **argv)
 	FILE	   *file;
 
 	if (argc < 3 || argc > 3 + MAX_ATTRIBUTES)
-		fail("usage: rc_hfile CELLS HFILE [ATTRIBUTE=VALUE...]");
+		exit_with_message("usage: rc_hfile CELLS HFILE [ATTRIBUTE=VALUE...]");
 	for (int i = 3; i < argc; i++)
 	{
 		const char *sign = strchr(argv[i], '=');
 
 		if (sign == NULL)
-			fail("an attribute has no value");
+			exit_with_message("an attribute has no value");
 		attributes[family.nattributes++] = (rc_attribute) {
 			rc_bytes_of(argv[i], (size_t) (sign - argv[i])), rc_bytes_cstr(sign + 1)
 		};
 	}
 	read_file(argv[1], &cells);
 	if ((file = fopen(argv[2], "wb")) == NULL)
-		fail("cannot create the HFile");
-	write_cells(rc_buf_bytes(&cells), &family, file);
+		exit_with_message("cannot create the HFile");
+	write_cells_as_hfile(rc_buf_bytes(&cells), &family, file);
 	if (fclose(file) != 0)
-		fail("cannot write the HFile");
+		exit_with_message("cannot write the HFile");
 	rc_buf_free(&cells);
 	return 0;
 }

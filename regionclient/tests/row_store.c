@@ -42,14 +42,14 @@ arena_reset(void)
 /* ----- a row of HBase, with its versions and markers ----- */
 
 static int
-rank(const rc_cell *cell)
+cell_type_sort_rank(const rc_cell *cell)
 {
 	return -(int) cell->type;
 }
 
 /* Compares cells in HBase's order: by column, then newest first, then delete markers first. */
 static int
-compare_entries(const void *a, const void *b)
+compare_cells_in_hbase_order(const void *a, const void *b)
 {
 	const rc_cell *x = a;
 	const rc_cell *y = b;
@@ -59,12 +59,12 @@ compare_entries(const void *a, const void *b)
 		cmp = strcmp((const char *) x->qualifier.data, (const char *) y->qualifier.data);
 	if (cmp == 0)
 		cmp = x->timestamp > y->timestamp ? -1 : x->timestamp < y->timestamp;
-	return cmp != 0 ? cmp : rank(x) - rank(y);
+	return cmp != 0 ? cmp : cell_type_sort_rank(x) - cell_type_sort_rank(y);
 }
 
 /* Returns the string in `among` that equals b.  Unlike b, it is static and NUL-terminated. */
 static rc_bytes
-lasting(rc_bytes b, const char *const *among, size_t n)
+find_equal_static_string(rc_bytes b, const char *const *among, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (rc_bytes_equal(b, bytes(among[i])))
@@ -78,9 +78,9 @@ write_cell(store *s, rc_cell cell, uint8_t type, int64_t now)
 	if (cell.timestamp == (uint64_t) RC_TIMESTAMP_LATEST)
 		cell.timestamp = (uint64_t) now;
 	cell.type = type;
-	cell.family = lasting(cell.family, families, FAMILIES);
-	cell.qualifier = lasting(cell.qualifier, qualifiers, COLUMNS);
-	cell.value = lasting(cell.value, values, VALUES);
+	cell.family = find_equal_static_string(cell.family, families, FAMILIES);
+	cell.qualifier = find_equal_static_string(cell.qualifier, qualifiers, COLUMNS);
+	cell.value = find_equal_static_string(cell.value, values, VALUES);
 	/* A version with the same timestamp is overwritten. */
 	for (int i = 0; i < s->n; i++)
 		if (s->entries[i].type == type && s->entries[i].timestamp == cell.timestamp &&
@@ -91,7 +91,7 @@ write_cell(store *s, rc_cell cell, uint8_t type, int64_t now)
 			return;
 		}
 	s->entries[s->n++] = cell;
-	qsort(s->entries, (size_t) s->n, sizeof(rc_cell), compare_entries);
+	qsort(s->entries, (size_t) s->n, sizeof(rc_cell), compare_cells_in_hbase_order);
 }
 
 void

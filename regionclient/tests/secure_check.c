@@ -25,19 +25,19 @@ static rc_credential *credential;
 static char principal[300];
 
 /* One connection: the client's transport, and the server's socket and GSSAPI context. */
-typedef struct pair
+typedef struct connection_ends
 {
 	int			server;
 	rc_plain	plain;
 	rc_transport *ours;
 	gss_ctx_id_t context;
 	rc_error	err;
-} pair;
+} connection_ends;
 
 /* ----- tickets ----- */
 
 static void
-take_tickets(const char *keytabs, const char *program)
+obtain_kerberos_tickets(const char *keytabs, const char *program)
 {
 	char		command[1000];
 	char	   *line = NULL;
@@ -69,42 +69,42 @@ take_tickets(const char *keytabs, const char *program)
 /* ----- the server's end ----- */
 
 static void
-say(pair *p, const void *bytes, size_t len)
+server_send(connection_ends *p, const void *bytes, size_t len)
 {
 	if (send(p->server, bytes, len, MSG_NOSIGNAL) != (ssize_t) len)
 		bail_out("the server cannot send %zu bytes", len);
 }
 
 static void
-say_token(pair *p, const void *token, size_t len)
+server_send_token(connection_ends *p, const void *token, size_t len)
 {
 	uint8_t		head[8] = {0};
 
 	rc_store_u32(head + 4, (uint32_t) len);
-	say(p, head, sizeof(head));
-	say(p, token, len);
+	server_send(p, head, sizeof(head));
+	server_send(p, token, len);
 }
 
 /* Receives exactly len bytes from the client. */
 static void
-hear(pair *p, void *to, size_t len)
+server_receive(connection_ends *p, void *to, size_t len)
 {
 	if (len > 0 && recv(p->server, to, len, MSG_WAITALL) != (ssize_t) len)
 		bail_out("the client has not said enough");
 }
 
 static size_t
-hear_token(pair *p, void *to)
+server_receive_token(connection_ends *p, void *to)
 {
 	uint8_t		len[4];
 
-	hear(p, len, sizeof(len));
-	hear(p, to, rc_load_u32(len));
+	server_receive(p, len, sizeof(len));
+	server_receive(p, to, rc_load_u32(len));
 	return rc_load_u32(len);
 }
 
 static void
-wrap(pair *p, const void *bytes, size_t len, bool encrypt, gss_buffer_t out)
+server_wrap_message(connection_ends *p, const void *bytes, size_t len, bool encrypt, gss_buffer_t out)
 {
 	gss_buffer_desc in = {len, (void *) bytes};
 	OM_uint32	minor;
@@ -115,43 +115,43 @@ wrap(pair *p, const void *bytes, size_t len, bool encrypt, gss_buffer_t out)
 
 /* Accepts the client's Kerberos token, and sends the server's token. */
 static void
-accept_client(pair *p)
+accept_client(connection_ends *p)
 {
 	char		token[65536];
 	gss_buffer_desc in = {0, token};
 	gss_buffer_desc out = GSS_C_EMPTY_BUFFER;
 	OM_uint32	minor;
 
-	hear(p, token, 6);
-	in.length = hear_token(p, token);
+	server_receive(p, token, 6);
+	in.length = server_receive_token(p, token);
 	if (gss_accept_sec_context(&minor, &p->context, GSS_C_NO_CREDENTIAL, &in, GSS_C_NO_CHANNEL_BINDINGS,
 							   NULL, NULL, &out, NULL, NULL, NULL) != GSS_S_COMPLETE)
 		bail_out("gss_accept_sec_context");
-	say_token(p, out.value, out.length);
+	server_send_token(p, out.value, out.length);
 	gss_release_buffer(&minor, &out);
 }
 
 static void
-offer(pair *p, const char *layers)
+server_offer_protections(connection_ends *p, const char *layers)
 {
 	gss_buffer_desc out;
 	OM_uint32	minor;
 
-	wrap(p, layers, 4, false, &out);
-	say_token(p, out.value, out.length);
+	server_wrap_message(p, layers, 4, false, &out);
+	server_send_token(p, out.value, out.length);
 	gss_release_buffer(&minor, &out);
 }
 
 /* ----- connections ----- */
 
 static rc_status
-step(pair *p)
+step_client_login(connection_ends *p)
 {
 	return p->ours->ops->step(p->ours, &p->err);
 }
 
 static void
-open_pair(pair *p, rc_protection protection)
+open_pair(connection_ends *p, rc_protection protection)
 {
 	rc_sasl_login login = {credential, principal, protection, MAX_UNIT_BYTES};
 	int			ends[2];
@@ -164,12 +164,12 @@ open_pair(pair *p, rc_protection protection)
 	rc_plain_init(&p->plain, ends[0]);
 	if (rc_sasl_begin(host, &p->plain.transport, &login, &p->ours, &p->err) != RC_OK)
 		bail_out("%s", p->err.message);
-	if (step(p) != RC_AGAIN)
+	if (step_client_login(p) != RC_AGAIN)
 		bail_out("no answer is waited for");
 }
 
 static void
-close_pair(pair *p)
+close_pair(connection_ends *p)
 {
 	OM_uint32	minor;
 
@@ -181,7 +181,7 @@ close_pair(pair *p)
 
 /* Opens a connection and completes the login with this protection. */
 static void
-open_up(pair *p, rc_protection protection)
+open_and_log_in(connection_ends *p, rc_protection protection)
 {
 	char		token[65536];
 	gss_buffer_desc choice = {0, token};
@@ -190,12 +190,12 @@ open_up(pair *p, rc_protection protection)
 
 	open_pair(p, protection);
 	accept_client(p);
-	if (step(p) != RC_AGAIN || hear_token(p, token) != 0)
+	if (step_client_login(p) != RC_AGAIN || server_receive_token(p, token) != 0)
 		bail_out("the client's last word is no empty token");
-	offer(p, "\7\1\0\0");
-	if (step(p) != RC_OK)
+	server_offer_protections(p, "\7\1\0\0");
+	if (step_client_login(p) != RC_OK)
 		bail_out("no login: %s", p->err.message);
-	choice.length = hear_token(p, token);
+	choice.length = server_receive_token(p, token);
 	if (gss_unwrap(&minor, p->context, &choice, &plain, NULL, NULL) != GSS_S_COMPLETE || plain.length != 4 ||
 		((char *) plain.value)[0] != 1 << protection)
 		bail_out("another protection is chosen");
@@ -204,7 +204,7 @@ open_up(pair *p, rc_protection protection)
 
 /* Receives the next bytes through the client's transport. */
 static rc_status
-receive(pair *p, char *to, size_t room, size_t *got)
+client_receive(connection_ends *p, char *to, size_t room, size_t *got)
 {
 	bool		drained;
 
@@ -212,36 +212,36 @@ receive(pair *p, char *to, size_t room, size_t *got)
 }
 
 static void
-say_unit(pair *p, const void *bytes, size_t len)
+server_send_wrapped(connection_ends *p, const void *bytes, size_t len)
 {
 	uint8_t		head[4];
 
 	rc_store_u32(head, (uint32_t) len);
-	say(p, head, sizeof(head));
-	say(p, bytes, len);
+	server_send(p, head, sizeof(head));
+	server_send(p, bytes, len);
 }
 
 /* ----- lies ----- */
 
 static void
-login_lie(const char *name, const char *bytes, size_t len, rc_status status)
+test_bad_login_response(const char *name, const char *bytes, size_t len, rc_status status)
 {
-	pair		p;
+	connection_ends p;
 	rc_status	found;
 
 	open_pair(&p, RC_PROTECTION_AUTHENTICATION);
-	say(&p, bytes, len);
-	found = step(&p);
+	server_send(&p, bytes, len);
+	found = step_client_login(&p);
 	ok(found == status, "%s: %s (%s)", name, rc_status_name(found), p.err.message);
 	close_pair(&p);
 }
 
-#define LOGIN_LIE(name, bytes, status)	login_lie(name, bytes, sizeof(bytes) - 1, status)
+#define LOGIN_LIE(name, bytes, status)	test_bad_login_response(name, bytes, sizeof(bytes) - 1, status)
 
 static void
-logins(void)
+test_faulty_logins(void)
 {
-	pair		p;
+	connection_ends p;
 
 	LOGIN_LIE("a token of 2 GB", "\0\0\0\0\177\377\377\377", RC_PROTOCOL);
 	LOGIN_LIE("a token that is none", "\0\0\0\0\0\0\0\3abc", RC_PROTOCOL);
@@ -249,19 +249,19 @@ logins(void)
 	LOGIN_LIE("a server without Kerberos", "\0\0\0\0\377\377\377\250", RC_NO_KERBEROS);
 	open_pair(&p, RC_PROTECTION_AUTHENTICATION);
 	shutdown(p.server, SHUT_WR);
-	ok(step(&p) == RC_DISCONNECTED, "a server that hangs up: %s", p.err.message);
+	ok(step_client_login(&p) == RC_DISCONNECTED, "a server that hangs up: %s", p.err.message);
 	close_pair(&p);
 
 	open_pair(&p, RC_PROTECTION_PRIVACY);
 	accept_client(&p);
-	ok(step(&p) == RC_AGAIN, "a login that never ends is waited for, by whoever looks at the clock");
-	offer(&p, "\3\1\0\0");
-	ok(step(&p) == RC_NO_PROTECTION, "an offer without our protection: %s", p.err.message);
+	ok(step_client_login(&p) == RC_AGAIN, "a login that never ends is waited for, by whoever looks at the clock");
+	server_offer_protections(&p, "\3\1\0\0");
+	ok(step_client_login(&p) == RC_NO_PROTECTION, "an offer without our protection: %s", p.err.message);
 	close_pair(&p);
 }
 
 static void
-units(rc_protection protection)
+test_wrapped_messages(rc_protection protection)
 {
 	const char *name = rc_protection_name(protection);
 	bool		encrypt = protection == RC_PROTECTION_PRIVACY;
@@ -270,67 +270,68 @@ units(rc_protection protection)
 	OM_uint32	minor;
 	char		to[100];
 	size_t		got;
-	pair		p;
+	connection_ends p;
 
-	open_up(&p, protection);
-	wrap(&p, "hello", 5, encrypt, &one);
-	say_unit(&p, one.value, one.length);
-	ok(receive(&p, to, 2, &got) == RC_OK && got == 2 && receive(&p, to + 2, 98, &got) == RC_OK && got == 3 &&
-	   memcmp(to, "hello", 5) == 0, "%s: a unit comes in parts, as there is room", name);
-	say_unit(&p, one.value, one.length);
-	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "... once: %s", p.err.message);
+	open_and_log_in(&p, protection);
+	server_wrap_message(&p, "hello", 5, encrypt, &one);
+	server_send_wrapped(&p, one.value, one.length);
+	ok(client_receive(&p, to, 2, &got) == RC_OK && got == 2 && client_receive(&p, to + 2, 98, &got) == RC_OK &&
+	   got == 3 && memcmp(to, "hello", 5) == 0, "%s: a unit comes in parts, as there is room", name);
+	server_send_wrapped(&p, one.value, one.length);
+	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "... once: %s", p.err.message);
 	close_pair(&p);
 	gss_release_buffer(&minor, &one);
 
-	open_up(&p, protection);
-	wrap(&p, "one", 3, encrypt, &one);
-	wrap(&p, "two", 3, encrypt, &two);
-	say_unit(&p, two.value, two.length);
-	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "%s: units out of order: %s", name, p.err.message);
+	open_and_log_in(&p, protection);
+	server_wrap_message(&p, "one", 3, encrypt, &one);
+	server_wrap_message(&p, "two", 3, encrypt, &two);
+	server_send_wrapped(&p, two.value, two.length);
+	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "%s: units out of order: %s", name, p.err.message);
 	close_pair(&p);
 	gss_release_buffer(&minor, &one);
 	gss_release_buffer(&minor, &two);
 
-	open_up(&p, protection);
-	wrap(&p, "\0\0\0\1x", 5, encrypt, &one);
-	wrap(&p, "\0\0\0\1y", 5, encrypt, &two);
-	say_unit(&p, two.value, two.length);
-	say_unit(&p, one.value, one.length);
-	ok(receive(&p, to, 100, &got) == RC_OK && to[4] == 'y' && receive(&p, to, 100, &got) == RC_OK && to[4] == 'x',
+	open_and_log_in(&p, protection);
+	server_wrap_message(&p, "\0\0\0\1x", 5, encrypt, &one);
+	server_wrap_message(&p, "\0\0\0\1y", 5, encrypt, &two);
+	server_send_wrapped(&p, two.value, two.length);
+	server_send_wrapped(&p, one.value, one.length);
+	ok(client_receive(&p, to, 100, &got) == RC_OK && to[4] == 'y' && client_receive(&p, to, 100, &got) == RC_OK &&
+	   to[4] == 'x',
 	   "%s: whole frames may overtake each other", name);
-	say_unit(&p, one.value, one.length);
-	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "... but not come twice: %s", p.err.message);
+	server_send_wrapped(&p, one.value, one.length);
+	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "... but not come twice: %s", p.err.message);
 	close_pair(&p);
 	gss_release_buffer(&minor, &one);
 	gss_release_buffer(&minor, &two);
 
-	open_up(&p, protection);
-	wrap(&p, "one", 3, encrypt, &one);
+	open_and_log_in(&p, protection);
+	server_wrap_message(&p, "one", 3, encrypt, &one);
 	((char *) one.value)[one.length / 2] ^= 1;
-	say_unit(&p, one.value, one.length);
-	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "%s: a unit that was changed: %s", name, p.err.message);
+	server_send_wrapped(&p, one.value, one.length);
+	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "%s: a unit that was changed: %s", name, p.err.message);
 	close_pair(&p);
 	gss_release_buffer(&minor, &one);
 
-	open_up(&p, protection);
-	say(&p, "\177\377\377\377", 4);
-	ok(receive(&p, to, 100, &got) == RC_TOO_LARGE, "%s: a unit of 2 GB: %s", name, p.err.message);
+	open_and_log_in(&p, protection);
+	server_send(&p, "\177\377\377\377", 4);
+	ok(client_receive(&p, to, 100, &got) == RC_TOO_LARGE, "%s: a unit of 2 GB: %s", name, p.err.message);
 	close_pair(&p);
 }
 
 static void
-signed_only(void)
+test_signed_only_message(void)
 {
 	gss_buffer_desc one;
 	OM_uint32	minor;
 	char		to[100];
 	size_t		got;
-	pair		p;
+	connection_ends p;
 
-	open_up(&p, RC_PROTECTION_PRIVACY);
-	wrap(&p, "one", 3, false, &one);
-	say_unit(&p, one.value, one.length);
-	ok(receive(&p, to, 100, &got) == RC_PROTOCOL, "a unit that is only signed, where it should be encrypted: %s",
+	open_and_log_in(&p, RC_PROTECTION_PRIVACY);
+	server_wrap_message(&p, "one", 3, false, &one);
+	server_send_wrapped(&p, one.value, one.length);
+	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "a unit that is only signed, where it should be encrypted: %s",
 	   p.err.message);
 	close_pair(&p);
 	gss_release_buffer(&minor, &one);
@@ -338,7 +339,7 @@ signed_only(void)
 
 /* Tests that bytes count as sent only when their whole wrapped unit has been sent. */
 static void
-sending(void)
+test_partial_send_counting(void)
 {
 	static uint8_t bytes[300000];
 	uint8_t		unit[100000];
@@ -347,9 +348,9 @@ sending(void)
 	size_t		total = 0;
 	int			small = 4096;
 	rc_status	status = RC_OK;
-	pair		p;
+	connection_ends p;
 
-	open_up(&p, RC_PROTECTION_PRIVACY);
+	open_and_log_in(&p, RC_PROTECTION_PRIVACY);
 	setsockopt(p.plain.fd, SOL_SOCKET, SO_SNDBUF, &small, sizeof(small));
 	for (size_t i = 0; i < sizeof(bytes); i++)
 		bytes[i] = (uint8_t) (i * 7 + i / 256);
@@ -371,7 +372,7 @@ sending(void)
 			continue;
 		if (total + 65536 < heard)
 			bail_out("more was heard than sent");
-		hear(&p, len, 4);
+		server_receive(&p, len, 4);
 		while (in.length < rc_load_u32(len))
 		{
 			ssize_t		n = recv(p.server, unit + in.length, rc_load_u32(len) - in.length, MSG_DONTWAIT);
@@ -405,12 +406,12 @@ main(int argc, char **argv)
 	}
 	snprintf(keytab, sizeof(keytab), "%s/hbase.keytab", argv[1]);
 	setenv("KRB5_KTNAME", keytab, 1);
-	take_tickets(argv[1], argv[2]);
-	logins();
-	units(RC_PROTECTION_INTEGRITY);
-	units(RC_PROTECTION_PRIVACY);
-	signed_only();
-	sending();
+	obtain_kerberos_tickets(argv[1], argv[2]);
+	test_faulty_logins();
+	test_wrapped_messages(RC_PROTECTION_INTEGRITY);
+	test_wrapped_messages(RC_PROTECTION_PRIVACY);
+	test_signed_only_message();
+	test_partial_send_counting();
 	rc_credential_release(credential);
 	return tap_done();
 }

@@ -9,10 +9,10 @@
 #include "regionclient/wire/aggregation.h"
 #include "scan_check.h"
 
-#define ROWS	100
+#define TABLE_ROWS	100
 
 /* Value of `failure` for a call that gets no response. */
-#define SILENCE	""
+#define FAILURE_NO_RESPONSE	""
 
 static fake_server server;
 static rc_client *client;
@@ -38,7 +38,7 @@ row_number(rc_bytes key, int otherwise)
 
 /* Computes the scan's rows in a region: the number of the first row, and one past the last. */
 static void
-bounds(const fake_region *region, rc_bytes scan, int *first, int *last)
+scanned_rows_in_region(const fake_region *region, rc_bytes scan, int *first, int *last)
 {
 	uint64_t	with_start = 1;
 	uint64_t	with_stop = 0;
@@ -47,15 +47,15 @@ bounds(const fake_region *region, rc_bytes scan, int *first, int *last)
 	fake_field(scan, 21, &with_start);
 	fake_field(scan, 22, &with_stop);
 	*first = row_number(fake_field(scan, 3, NULL), 0) + (with_start == 0);
-	*last = row_number(fake_field(scan, 4, NULL), ROWS - 1 + (with_stop == 0)) + (with_stop != 0);
-	to = region->end[0] != '\0' ? atoi(region->end + 1) : ROWS;
+	*last = row_number(fake_field(scan, 4, NULL), TABLE_ROWS - 1 + (with_stop == 0)) + (with_stop != 0);
+	to = region->end[0] != '\0' ? atoi(region->end + 1) : TABLE_ROWS;
 	if (region->start[0] != '\0' && *first < atoi(region->start + 1))
 		*first = atoi(region->start + 1);
 	*last = *last < to ? *last : to;
 }
 
 static void
-put_number(rc_buf *answer, rc_bytes method, int64_t number)
+put_aggregate_value(rc_buf *answer, rc_bytes method, int64_t number)
 {
 	rc_buf		value;
 
@@ -69,7 +69,7 @@ put_number(rc_buf *answer, rc_bytes method, int64_t number)
 }
 
 static void
-compute(const fake_region *region, fake_request *request)
+answer_aggregate_call(const fake_region *region, fake_request *request)
 {
 	rc_bytes	call = fake_field(request->param, 2, NULL);
 	rc_bytes	method = fake_field(call, 3, NULL);
@@ -81,14 +81,14 @@ compute(const fake_region *region, fake_request *request)
 	rc_buf		pair;
 	rc_buf		message;
 
-	bounds(region, fake_field(fake_field(call, 4, NULL), 2, NULL), &first, &last);
+	scanned_rows_in_region(region, fake_field(fake_field(call, 4, NULL), 2, NULL), &first, &last);
 	for (int i = first; i < last; i++)
 		number += counts ? 1 : i;
 	fake_buf(&answer);
 	fake_buf(&pair);
 	fake_buf(&message);
 	if (counts || first < last)
-		put_number(&answer, method, number);
+		put_aggregate_value(&answer, method, number);
 	fake_put_message(&pair, 2, &answer);
 	fake_put_message(&message, 2, &pair);
 	fake_reply_bytes(request, rc_bytes_of(message.data, message.len));
@@ -98,7 +98,7 @@ compute(const fake_region *region, fake_request *request)
 }
 
 static bool
-serve(fake_server *s, fake_request *request)
+aggregate_endpoint_hook(fake_server *s, fake_request *request)
 {
 	rc_bytes	name;
 	ProtobufCBinaryData region;
@@ -120,7 +120,7 @@ serve(fake_server *s, fake_request *request)
 	else if (s->count[FAKE_ENDPOINT] == fail_at)
 		return true;
 	else
-		compute(&s->regions[place], request);
+		answer_aggregate_call(&s->regions[place], request);
 	return true;
 }
 
@@ -134,7 +134,7 @@ add_to_sum(void *ctx, int64_t value)
 }
 
 static rc_status
-run(rc_aggregate_kind kind, const rc_range *ranges, size_t nranges)
+run_aggregate(rc_aggregate_kind kind, const rc_range *ranges, size_t nranges)
 {
 	rc_read		read = {
 		.table = rc_bytes_cstr("t"),.ranges = ranges,.nranges = nranges,.time_to = INT64_MAX,.scan_concurrency = 2
@@ -153,17 +153,17 @@ run(rc_aggregate_kind kind, const rc_range *ranges, size_t nranges)
 }
 
 static void
-begin(int nregions)
+start_server_and_client(int nregions)
 {
-	fake_start(&server, ROWS, nregions);
-	server.hook = serve;
+	fake_start(&server, TABLE_ROWS, nregions);
+	server.hook = aggregate_endpoint_hook;
 	fail_at = split_at = 0;
 	failure = NULL;
 	client = check_open(&server);
 }
 
 static void
-end(void)
+stop_server_and_client(void)
 {
 	rc_client_close(client);
 	fake_stop(&server);
@@ -176,37 +176,39 @@ range_of(const char *start, const char *stop, bool inclusive)
 }
 
 static void
-counts_rows(void)
+test_row_counts(void)
 {
 	rc_range	all = range_of("", "", true);
 	rc_range	some[2] = {range_of("r0010", "r0020", true), range_of("r0030", "r0070", false)};
 
-	begin(4);
-	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == ROWS, "all rows are counted");
+	start_server_and_client(4);
+	ok(run_aggregate(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == TABLE_ROWS, "all rows are counted");
 	ok(stats.rpcs == 4, "... by one call a region");
-	ok(run(RC_AGGREGATE_ROWS, some, 2) == RC_OK && sum == 11 + 39,
+	ok(run_aggregate(RC_AGGREGATE_ROWS, some, 2) == RC_OK && sum == 11 + 39,
 	   "rows of ranges are counted, with their ends or without");
-	ok(run(RC_AGGREGATE_SUM, &all, 1) == RC_OK && sum == ROWS * (ROWS - 1) / 2, "numbers are summed");
+	ok(run_aggregate(RC_AGGREGATE_SUM, &all, 1) == RC_OK && sum == TABLE_ROWS * (TABLE_ROWS - 1) / 2,
+	   "numbers are summed");
 	server.interrupt_every = 2;
-	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == ROWS && interrupts > 0, "... also with interruptions");
-	end();
+	ok(run_aggregate(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == TABLE_ROWS && interrupts > 0,
+	   "... also with interruptions");
+	stop_server_and_client();
 }
 
 static void
-gives_up_in_time(void)
+test_gives_up_in_time(void)
 {
 	rc_range	all = range_of("", "", true);
 
-	begin(3);
+	start_server_and_client(3);
 	fail_at = 2;
-	failure = SILENCE;
-	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_RPC_TIMEOUT && stats.retries == 1,
+	failure = FAILURE_NO_RESPONSE;
+	ok(run_aggregate(RC_AGGREGATE_ROWS, &all, 1) == RC_RPC_TIMEOUT && stats.retries == 1,
 	   "a call without an answer in time is the end");
-	end();
+	stop_server_and_client();
 }
 
 static void
-survives_failures(void)
+test_survives_failures(void)
 {
 	static const char *const passing[] = {
 		NULL, "org.apache.hadoop.hbase.NotServingRegionException", "org.apache.hadoop.hbase.CallQueueTooBigException"
@@ -215,26 +217,26 @@ survives_failures(void)
 
 	for (int f = 0; f < 3; f++)
 	{
-		begin(4);
+		start_server_and_client(4);
 		fail_at = 3;
 		failure = passing[f];
-		ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == ROWS && stats.retries == 1,
+		ok(run_aggregate(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == TABLE_ROWS && stats.retries == 1,
 		   "each row counts once when a call fails (%s)", failure != NULL ? failure : "cut");
-		end();
+		stop_server_and_client();
 	}
-	begin(4);
+	start_server_and_client(4);
 	split_at = 3;
-	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == ROWS, "... and when regions split");
-	end();
-	begin(2);
+	ok(run_aggregate(RC_AGGREGATE_ROWS, &all, 1) == RC_OK && sum == TABLE_ROWS, "... and when regions split");
+	stop_server_and_client();
+	start_server_and_client(2);
 	fail_at = 1;
 	failure = "org.apache.hadoop.hbase.exceptions.UnknownProtocolException";
-	ok(run(RC_AGGREGATE_ROWS, &all, 1) == RC_NO_SUCH_SERVICE, "a table without the endpoint says so");
-	end();
+	ok(run_aggregate(RC_AGGREGATE_ROWS, &all, 1) == RC_NO_SUCH_SERVICE, "a table without the endpoint says so");
+	stop_server_and_client();
 }
 
 static void
-refuses_nonsense(void)
+test_malformed_responses(void)
 {
 	static const uint8_t wrong[] = {0x12, 5, 0x12, 3, 0x0A, 1, 7};
 	rc_aggregation_answer answer;
@@ -249,9 +251,9 @@ main(int argc, char **argv)
 {
 	golden_init(argc, argv);
 	test_host_fail(-1);
-	counts_rows();
-	gives_up_in_time();
-	survives_failures();
-	refuses_nonsense();
+	test_row_counts();
+	test_gives_up_in_time();
+	test_survives_failures();
+	test_malformed_responses();
 	return tap_done();
 }

@@ -11,9 +11,9 @@
 #include "regionclient/base/bytes.h"
 #include "tap.h"
 
-#define SYNC		"0123456789abcdef"
-#define PLAIN_SIZE	300000
-#define NAMED \
+#define SYNC_MARKER					"0123456789abcdef"
+#define UNCOMPRESSED_BLOCK_BYTES	300000
+#define SCHEMA_WITH_NAMED_TYPES \
 	"{'type':'record','name':'a.r','fields':[{'name':'x','type':{'type':'fixed','name':'f','size':1}}," \
 	"{'name':'y','type':{'type':'fixed','name':'f','namespace':'b','size':2}},{'name':'z','type':['f','b.f','r']}]}"
 
@@ -38,7 +38,7 @@ static rc_avro_schema *schema;
 
 /* Parses a schema that has apostrophes for quotes.  The result is NULL, or valid until the next call. */
 static const rc_avro_type *
-parse(const char *text)
+parse_test_schema(const char *text)
 {
 	char		json[512];
 	size_t		len = strlen(text);
@@ -60,22 +60,23 @@ test_schemas(void)
 		"{'type':'enum','name':'e','symbols':[[]]}", "{'type':'record','name':'r','fields':[1]}", "'int' /*",
 		"[{'type':'fixed','name':'f','size':1},{'type':'fixed','name':'f','size':2}]"
 	};
-	const rc_avro_type *root = parse(NAMED);
+	const rc_avro_type *root = parse_test_schema(SCHEMA_WITH_NAMED_TYPES);
 	const rc_avro_type **branches = root->parts[2]->parts;
 	int			failures = 0;
 
 	ok(branches[0]->size == 1 && branches[1]->size == 2 && branches[2] == root,
 	   "names are resolved in their namespaces");
-	ok(parse("{'type':'fixed','name':'f','size':4,'logicalType':'decimal','precision':9}")->logical ==
+	ok(parse_test_schema("{'type':'fixed','name':'f','size':4,'logicalType':'decimal','precision':9}")->logical ==
 	   RC_AVRO_DECIMAL &&
-	   parse("{'type':'fixed','name':'f','size':4,'logicalType':'decimal','precision':10}")->logical == RC_AVRO_PLAIN &&
-	   parse("{'type':'fixed','name':'f','size':4,'logicalType':'uuid'}")->logical == RC_AVRO_PLAIN,
+	   parse_test_schema("{'type':'fixed','name':'f','size':4,'logicalType':'decimal','precision':10}")->logical ==
+	   RC_AVRO_PLAIN &&
+	   parse_test_schema("{'type':'fixed','name':'f','size':4,'logicalType':'uuid'}")->logical == RC_AVRO_PLAIN,
 	   "an invalid logical type falls back to the underlying type");
 	for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
-		ok(parse(invalid[i]) == NULL, "the schema <%s> is refused", invalid[i]);
+		ok(parse_test_schema(invalid[i]) == NULL, "the schema <%s> is refused", invalid[i]);
 	do
 		allocations_left = failures++;
-	while (parse(NAMED) == NULL);
+	while (parse_test_schema(SCHEMA_WITH_NAMED_TYPES) == NULL);
 	ok(failures > 10 && allocations_left == 0, "each allocation of the parser may fail");
 	allocations_left = -1;
 }
@@ -86,7 +87,7 @@ decode(const char *type, const char *data, size_t len)
 	rc_avro_cursor cursor = rc_avro_cursor_of(rc_bytes_of(data, len));
 	rc_avro_value value;
 
-	rc_avro_read(&cursor, parse(type), &value);
+	rc_avro_read(&cursor, parse_test_schema(type), &value);
 	return cursor.status;
 }
 
@@ -117,9 +118,9 @@ put_sized(rc_buf *out, const void *data, size_t len)
 	rc_buf_put(out, data, len);
 }
 
-/* Reads a file with one block of PLAIN_SIZE zeros, a byte at a time. */
+/* Reads a file with one block of UNCOMPRESSED_BLOCK_BYTES zeros, a byte at a time. */
 static rc_status
-read_block(const char *codec, const void *data, size_t len, size_t limit)
+read_file_with_one_block(const char *codec, const void *data, size_t len, size_t limit)
 {
 	static const char start[] = "Obj\x01\x04\x16" "avro.schema\x0a\"int\"\x14" "avro.codec";
 	rc_avro_file *file = rc_avro_file_open(&host, limit);
@@ -132,10 +133,10 @@ read_block(const char *codec, const void *data, size_t len, size_t limit)
 	rc_buf_init(&bytes, &host);
 	rc_buf_put(&bytes, start, strlen(start));
 	put_sized(&bytes, codec, strlen(codec));
-	rc_buf_put(&bytes, "\0" SYNC, 1 + strlen(SYNC));
-	rc_buf_put_varint(&bytes, 2 * PLAIN_SIZE);
+	rc_buf_put(&bytes, "\0" SYNC_MARKER, 1 + strlen(SYNC_MARKER));
+	rc_buf_put_varint(&bytes, 2 * UNCOMPRESSED_BLOCK_BYTES);
 	put_sized(&bytes, data, len);
-	rc_buf_put(&bytes, SYNC, strlen(SYNC));
+	rc_buf_put(&bytes, SYNC_MARKER, strlen(SYNC_MARKER));
 	for (size_t i = 0; i < bytes.len && (status == RC_AGAIN || status == RC_OK); i++)
 	{
 		rc_bytes	input = rc_bytes_of(bytes.data + i, 1);
@@ -143,7 +144,8 @@ read_block(const char *codec, const void *data, size_t len, size_t limit)
 		status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) :
 			rc_avro_file_block(file, &input, &block, &err);
 	}
-	if (status == RC_OK && (block.count != PLAIN_SIZE || block.data.len != PLAIN_SIZE || !rc_avro_file_may_end(file)))
+	if (status == RC_OK && (block.count != UNCOMPRESSED_BLOCK_BYTES || block.data.len != UNCOMPRESSED_BLOCK_BYTES ||
+							!rc_avro_file_may_end(file)))
 		status = RC_INVALID;
 	rc_avro_file_close(file);
 	rc_buf_free(&bytes);
@@ -153,35 +155,40 @@ read_block(const char *codec, const void *data, size_t len, size_t limit)
 static void
 test_codec(const char *codec, const void *data, size_t len)
 {
-	ok(read_block(codec, data, len, PLAIN_SIZE) == RC_OK, "%s: a block may be as large as the limit", codec);
-	ok(read_block(codec, data, len, PLAIN_SIZE - 1) == RC_FILE_TOO_LARGE, "%s: it may not be larger", codec);
+	ok(read_file_with_one_block(codec, data, len, UNCOMPRESSED_BLOCK_BYTES) == RC_OK,
+	   "%s: a block may be as large as the limit", codec);
+	ok(read_file_with_one_block(codec, data, len, UNCOMPRESSED_BLOCK_BYTES - 1) == RC_FILE_TOO_LARGE,
+	   "%s: it may not be larger", codec);
 }
 
 static void
 test_codecs(void)
 {
-	static char plain[PLAIN_SIZE];
-	static char packed[2 * PLAIN_SIZE];
+	static char plain[UNCOMPRESSED_BLOCK_BYTES];
+	static char packed[2 * UNCOMPRESSED_BLOCK_BYTES];
 	uLongf		deflated = sizeof(packed);
 	size_t		len = sizeof(packed);
 
-	test_codec("null", plain, PLAIN_SIZE);
+	test_codec("null", plain, UNCOMPRESSED_BLOCK_BYTES);
 
 	/* zlib's format has 2 bytes before the stream and 4 behind it. */
-	compress((Bytef *) packed, &deflated, (Bytef *) plain, PLAIN_SIZE);
+	compress((Bytef *) packed, &deflated, (Bytef *) plain, UNCOMPRESSED_BLOCK_BYTES);
 	test_codec("deflate", packed + 2, deflated - 6);
-	ok(read_block("deflate", packed + 2, deflated - 7, PLAIN_SIZE) == RC_FILE_DAMAGED, "deflate: the stream must end");
+	ok(read_file_with_one_block("deflate", packed + 2, deflated - 7, UNCOMPRESSED_BLOCK_BYTES) == RC_FILE_DAMAGED,
+	   "deflate: the stream must end");
 
-	snappy_compress(plain, PLAIN_SIZE, packed, &len);
-	rc_store_u32((uint8_t *) packed + len, (uint32_t) crc32(0, (Bytef *) plain, PLAIN_SIZE));
+	snappy_compress(plain, UNCOMPRESSED_BLOCK_BYTES, packed, &len);
+	rc_store_u32((uint8_t *) packed + len, (uint32_t) crc32(0, (Bytef *) plain, UNCOMPRESSED_BLOCK_BYTES));
 	test_codec("snappy", packed, len + 4);
 	packed[len] ^= 1;
-	ok(read_block("snappy", packed, len + 4, PLAIN_SIZE) == RC_FILE_DAMAGED, "snappy: the checksum must match");
+	ok(read_file_with_one_block("snappy", packed, len + 4, UNCOMPRESSED_BLOCK_BYTES) == RC_FILE_DAMAGED,
+	   "snappy: the checksum must match");
 
-	len = ZSTD_compress(packed, sizeof(packed), plain, PLAIN_SIZE, 1);
+	len = ZSTD_compress(packed, sizeof(packed), plain, UNCOMPRESSED_BLOCK_BYTES, 1);
 	test_codec("zstandard", packed, len);
-	ok(read_block("zstandard", packed, len - 1, PLAIN_SIZE) == RC_FILE_DAMAGED, "zstandard: the frame must end");
-	ok(read_block("lz4", "", 0, PLAIN_SIZE) == RC_UNSUPPORTED, "another codec is refused");
+	ok(read_file_with_one_block("zstandard", packed, len - 1, UNCOMPRESSED_BLOCK_BYTES) == RC_FILE_DAMAGED,
+	   "zstandard: the frame must end");
+	ok(read_file_with_one_block("lz4", "", 0, UNCOMPRESSED_BLOCK_BYTES) == RC_UNSUPPORTED, "another codec is refused");
 }
 
 int

@@ -8,7 +8,7 @@
 #include "regionclient/wire/backlog.h"
 #include "regionclient/wire/field.h"
 
-#define STARTED_MS		INT64_C(1700000000000)
+#define SERVER_START_TIME_MS	INT64_C(1700000000000)
 #define REPORT_PERIOD_MS		3000
 
 /* The state that the single region server reports next. */
@@ -34,7 +34,7 @@ static rc_backlog_watch *watch;
 static int64_t now;
 
 static void
-put_region(rc_buf *out, const char *name, uint64_t writes)
+put_region_load(rc_buf *out, const char *name, uint64_t writes)
 {
 	size_t		region = rc_field_begin(out, 5);
 	size_t		specifier = rc_field_begin(out, 1);
@@ -46,7 +46,7 @@ put_region(rc_buf *out, const char *name, uint64_t writes)
 }
 
 static void
-put_source(rc_buf *out, const char *peer, uint64_t lag, bool recovered)
+put_replication_source_load(rc_buf *out, const char *peer, uint64_t lag, bool recovered)
 {
 	size_t		source = rc_field_begin(out, 10);
 
@@ -62,7 +62,7 @@ put_source(rc_buf *out, const char *peer, uint64_t lag, bool recovered)
 }
 
 static void
-put_status(rc_buf *out)
+put_cluster_status(rc_buf *out)
 {
 	size_t		status = rc_field_begin(out, 1);
 	size_t		live = rc_field_begin(out, 2);
@@ -71,13 +71,13 @@ put_status(rc_buf *out)
 	rc_field_put_varint(out, 3, cluster.started);
 	rc_field_end(out, part);
 	part = rc_field_begin(out, 2);
-	put_region(out, cluster.region, cluster.writes);
-	put_region(out, "t2,,1.b.", cluster.other_writes);
+	put_region_load(out, cluster.region, cluster.writes);
+	put_region_load(out, "t2,,1.b.", cluster.other_writes);
 	rc_field_put_varint(out, 8, cluster.made_at);
-	put_source(out, "p", cluster.lag, false);
-	put_source(out, "another", 50000, true);
+	put_replication_source_load(out, "p", cluster.lag, false);
+	put_replication_source_load(out, "another", 50000, true);
 	if (cluster.recovers)
-		put_source(out, "p", 0, true);
+		put_replication_source_load(out, "p", 0, true);
 	rc_field_end(out, part);
 	rc_field_end(out, live);
 	rc_field_end(out, status);
@@ -85,7 +85,7 @@ put_status(rc_buf *out)
 
 /* Advances the clock by `seconds`, passing on a status report every REPORT_PERIOD_MS, and returns the backlog. */
 static rc_backlog
-after(int seconds)
+backlog_after_seconds(int seconds)
 {
 	for (int64_t end = now + seconds * 1000; now < end;)
 	{
@@ -95,9 +95,9 @@ after(int seconds)
 
 		now += REPORT_PERIOD_MS;
 		if (!cluster.is_mute)
-			cluster.made_at = STARTED_MS + now;
+			cluster.made_at = SERVER_START_TIME_MS + now;
 		rc_buf_init(&out, &test_host);
-		put_status(&out);
+		put_cluster_status(&out);
 		if (rc_backlog_apply_cluster_status(watch, rc_bytes_of(out.data, out.len), !cluster.is_old, now, &err) != RC_OK)
 			ok(false, "a status is taken");
 		rc_buf_reset(&out);
@@ -114,14 +114,14 @@ after(int seconds)
 }
 
 static void
-begin(bool all_families)
+start_backlog_watch(bool all_families)
 {
 	if (watch != NULL)
 		rc_backlog_watch_free(watch);
 	watch = rc_backlog_watch_create(&test_host, "p", "t");
 	rc_backlog_watch_expect_all(watch, all_families);
 	memset(&cluster, 0, sizeof(cluster));
-	cluster.started = STARTED_MS;
+	cluster.started = SERVER_START_TIME_MS;
 	cluster.region = "t,,1.a.";
 	now = 300000;
 }
@@ -131,86 +131,88 @@ test_unread_writes(void)
 {
 	rc_backlog	backlog;
 
-	begin(true);
-	after(3);
+	start_backlog_watch(true);
+	backlog_after_seconds(3);
 	cluster.writes = 100;
-	ok(after(9).cause == RC_BACKLOG_NONE, "writes from before the watch began are not waited for");
-	after(300);
+	ok(backlog_after_seconds(9).cause == RC_BACKLOG_NONE, "writes from before the watch began are not waited for");
+	backlog_after_seconds(300);
 	cluster.writes += 2;
-	ok(after(3).cause == RC_BACKLOG_NONE, "a write has one report's time to be shipped");
-	backlog = after(21);
+	ok(backlog_after_seconds(3).cause == RC_BACKLOG_NONE, "a write has one report's time to be shipped");
+	backlog = backlog_after_seconds(21);
 	ok(backlog.cause == RC_BACKLOG_UNREAD && backlog.rows == 2 && backlog.age == 21000,
 	   "writes count while a quiet server sleeps");
-	cluster.shipped_at = STARTED_MS + now - REPORT_PERIOD_MS;
-	ok(after(3).cause == RC_BACKLOG_NONE, "... until it ships");
+	cluster.shipped_at = SERVER_START_TIME_MS + now - REPORT_PERIOD_MS;
+	ok(backlog_after_seconds(3).cause == RC_BACKLOG_NONE, "... until it ships");
 	cluster.other_writes += 5;
-	ok(after(9).cause == RC_BACKLOG_NONE, "writes to another table do not count");
+	ok(backlog_after_seconds(9).cause == RC_BACKLOG_NONE, "writes to another table do not count");
 	cluster.region = "t,,2.c.";
 	cluster.writes += 50;
-	ok(after(9).cause == RC_BACKLOG_NONE, "nor does the count that a region brings along");
+	ok(backlog_after_seconds(9).cause == RC_BACKLOG_NONE, "nor does the count that a region brings along");
 	cluster.writes++;
-	ok(after(6).cause == RC_BACKLOG_UNREAD && after(60).cause == RC_BACKLOG_NONE,
+	ok(backlog_after_seconds(6).cause == RC_BACKLOG_UNREAD && backlog_after_seconds(60).cause == RC_BACKLOG_NONE,
 	   "a write that is not in the WAL stops counting");
 
-	begin(false);
+	start_backlog_watch(false);
 	for (int i = 0; i < 30; i++, cluster.writes++)
-		backlog = after(3);
+		backlog = backlog_after_seconds(3);
 	ok(backlog.cause == RC_BACKLOG_NONE, "steady writes to a family that is not replicated are no backlog");
 }
 
 static void
 test_lag(void)
 {
-	begin(true);
+	start_backlog_watch(true);
 	cluster.lag = 40000;
-	ok(after(3).cause == RC_BACKLOG_UNSENT && after(0).age == 40000, "the lag that a server reports counts");
-	cluster.lag = STARTED_MS;
-	ok(after(3).cause == RC_BACKLOG_NONE, "a lag that began before the server does not");
+	ok(backlog_after_seconds(3).cause == RC_BACKLOG_UNSENT && backlog_after_seconds(0).age == 40000,
+	   "the lag that a server reports counts");
+	cluster.lag = SERVER_START_TIME_MS;
+	ok(backlog_after_seconds(3).cause == RC_BACKLOG_NONE, "a lag that began before the server does not");
 	cluster.shipped_age = 30000;
-	ok(after(9).cause == RC_BACKLOG_NONE,
+	ok(backlog_after_seconds(9).cause == RC_BACKLOG_NONE,
 	   "nor does the age of what it has shipped, which may be that of an earlier stall");
 
 	cluster.logs = 1;
 	cluster.lag = 90000;
-	ok(after(3).cause == RC_BACKLOG_NONE && after(0).unsent_age == 0,
+	ok(backlog_after_seconds(3).cause == RC_BACKLOG_NONE && backlog_after_seconds(0).unsent_age == 0,
 	   "nor does the idle time that HBase 2.0 reports as lag");
 	cluster.shipped_age = 89000;
-	ok(after(3).age == 89000, "... unless it keeps trying to ship");
+	ok(backlog_after_seconds(3).age == 89000, "... unless it keeps trying to ship");
 	cluster.shipped_age = 10;
 	cluster.logs = 2;
-	ok(after(3).age == 90000, "... or has an older WAL to ship");
+	ok(backlog_after_seconds(3).age == 90000, "... or has an older WAL to ship");
 	cluster.logs = 1;
 	cluster.names_queue = true;
-	ok(after(3).age == 90000, "later releases report true lag also with one WAL");
+	ok(backlog_after_seconds(3).age == 90000, "later releases report true lag also with one WAL");
 }
 
 static void
 test_dead_server(void)
 {
-	begin(true);
-	after(9);
+	start_backlog_watch(true);
+	backlog_after_seconds(9);
 	cluster.is_mute = true;
-	ok(after(30).cause == RC_BACKLOG_SILENT && after(0).age == 30000, "a server that stops reporting counts");
+	ok(backlog_after_seconds(30).cause == RC_BACKLOG_SILENT && backlog_after_seconds(0).age == 30000,
+	   "a server that stops reporting counts");
 	cluster.is_mute = false;
 	cluster.started++;
 	cluster.crash_runs = true;
-	ok(after(90).cause == RC_BACKLOG_DEAD && after(0).age == 120000,
+	ok(backlog_after_seconds(90).cause == RC_BACKLOG_DEAD && backlog_after_seconds(0).age == 120000,
 	   "a dead server's WAL counts while the master's procedure runs");
 	cluster.crash_runs = false;
-	after(3);
+	backlog_after_seconds(3);
 	cluster.recovers = true;
-	ok(after(60).age == 183000, "... and while another server ships it");
+	ok(backlog_after_seconds(60).age == 183000, "... and while another server ships it");
 	cluster.recovers = false;
-	ok(after(3).cause == RC_BACKLOG_NONE, "... and no longer");
+	ok(backlog_after_seconds(3).cause == RC_BACKLOG_NONE, "... and no longer");
 
 	cluster.is_old = true;
 	cluster.started++;
-	ok(after(60).cause == RC_BACKLOG_DEAD && after(30).cause == RC_BACKLOG_NONE,
+	ok(backlog_after_seconds(60).cause == RC_BACKLOG_DEAD && backlog_after_seconds(30).cause == RC_BACKLOG_NONE,
 	   "before HBase 2.5 it counts until the longest failover has passed");
 
-	begin(true);
+	start_backlog_watch(true);
 	cluster.crash_runs = true;
-	ok(after(3).cause == RC_BACKLOG_DEAD, "a death from before the watch began counts too");
+	ok(backlog_after_seconds(3).cause == RC_BACKLOG_DEAD, "a death from before the watch began counts too");
 }
 
 int

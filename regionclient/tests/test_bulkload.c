@@ -10,7 +10,7 @@
 #include "regionclient/wire/field.h"
 #include "scan_check.h"
 
-#define REGIONS		4
+#define TABLE_REGIONS	4
 #define MAX_PIECES		20000
 
 static fake_server server;
@@ -36,7 +36,7 @@ reply_loaded(fake_request *request, bool loaded)
 }
 
 static bool
-serve_bulk(fake_server *unused, fake_request *request)
+bulk_load_server_hook(fake_server *unused, fake_request *request)
 {
 	rc_buf		message = {.host = &rc_host_standalone};
 
@@ -62,7 +62,7 @@ serve_bulk(fake_server *unused, fake_request *request)
 }
 
 static bool
-give_zeros(void *ctx, uint64_t offset, uint8_t *to, size_t len)
+zero_file_source(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 {
 	(void) ctx;
 	(void) offset;
@@ -72,9 +72,9 @@ give_zeros(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 
 /* Prepares a load, for which the server names this directory below the storage. */
 static rc_status
-begin(const char *directory, const char *own_url)
+prepare_bulk_load(const char *directory, const char *own_url)
 {
-	static const char *const keys[REGIONS][2] = {
+	static const char *const keys[TABLE_REGIONS][2] = {
 		{"r0000", "r0019"}, {"r0020", "r0039"}, {"r0040", "r0059"}, {"r0060", "r0079"}
 	};
 	rc_storage_config files = {.url = url};
@@ -84,12 +84,13 @@ begin(const char *directory, const char *own_url)
 	};
 
 	snprintf(token, sizeof(token), "file:%s%s", root, directory);
-	fake_start(&server, 80, REGIONS);
-	server.hook = serve_bulk;
+	fake_start(&server, 80, TABLE_REGIONS);
+	server.hook = bulk_load_server_hook;
 	loads = cleanups = 0;
 	for (int i = 0; i < MAX_PIECES; i++)
 		pieces[i] = (rc_bulk_piece) {
-			rc_bytes_cstr(keys[i % REGIONS][0]), rc_bytes_cstr(keys[i % REGIONS][1]), &file, 1, RC_BULK_STAGED, false
+			rc_bytes_cstr(keys[i % TABLE_REGIONS][0]), rc_bytes_cstr(keys[i % TABLE_REGIONS][1]), &file,
+			1, RC_BULK_STAGED, false
 		};
 	client = check_open(&server);
 	if (rc_client_open(&rc_host_standalone, &config, &storage, &error) != RC_OK ||
@@ -99,16 +100,16 @@ begin(const char *directory, const char *own_url)
 }
 
 static void
-stage(void (*answer) (fake_request *request))
+stage_test_files(void (*answer) (fake_request *request))
 {
-	if (begin("/staging/x", url) != RC_OK ||
-		rc_bulkload_upload(load, 10, give_zeros, NULL, &file.number, &error) != RC_OK)
+	if (prepare_bulk_load("/staging/x", url) != RC_OK ||
+		rc_bulkload_upload(load, 10, zero_file_source, NULL, &file.number, &error) != RC_OK)
 		bail_out("the file cannot be staged: %s", error.message);
 	answer_load = answer;
 }
 
 static rc_status
-hand_over(size_t n)
+load_staged_pieces(size_t n)
 {
 	rc_status	status;
 
@@ -118,7 +119,7 @@ hand_over(size_t n)
 }
 
 static void
-end(void)
+close_bulk_load(void)
 {
 	rc_bulkload_clean(load, 1000, &error);
 	rc_bulkload_close(load);
@@ -128,48 +129,48 @@ end(void)
 }
 
 static void
-test_directories(void)
+test_staging_directories(void)
 {
 	struct stat about;
 
-	ok(begin("/../etc", NULL) == RC_PROTOCOL,
+	ok(prepare_bulk_load("/../etc", NULL) == RC_PROTOCOL,
 	   "a staging directory that leads out of the storage is a protocol violation");
-	end();
+	close_bulk_load();
 	ok(cleanups == 0, "... and is not removed");
-	ok(begin("x/staging", NULL) == RC_INVALID && strstr(error.message, token) != NULL,
+	ok(prepare_bulk_load("x/staging", NULL) == RC_INVALID && strstr(error.message, token) != NULL,
 	   "one beside the storage is refused by name");
-	end();
+	close_bulk_load();
 	ok(cleanups == 1, "... and is removed");
-	ok(begin("/missing", NULL) == RC_INVALID, "one that the storage lacks is refused");
-	end();
-	stage(NULL);
+	ok(prepare_bulk_load("/missing", NULL) == RC_INVALID, "one that the storage lacks is refused");
+	close_bulk_load();
+	stage_test_files(NULL);
 	ok(stat(rc_bulkload_directory(load) + strlen("file://"), &about) == 0 && (about.st_mode & 0777) == 0711,
 	   "other users can enter a local directory despite the umask, but cannot list it");
-	end();
+	close_bulk_load();
 }
 
 static void
-refuse(fake_request *request)
+answer_not_loaded(fake_request *request)
 {
 	reply_loaded(request, false);
 }
 
 static void
-refuse_and_reopen(fake_request *request)
+refuse_load_and_reopen_region(fake_request *request)
 {
-	fake_set_regions(&server, REGIONS, 2);
-	refuse(request);
+	fake_set_regions(&server, TABLE_REGIONS, 2);
+	answer_not_loaded(request);
 }
 
 static void
-refuse_and_split(fake_request *request)
+refuse_load_and_split_region(fake_request *request)
 {
-	fake_set_regions(&server, 2 * REGIONS, 2);
-	refuse(request);
+	fake_set_regions(&server, 2 * TABLE_REGIONS, 2);
+	answer_not_loaded(request);
 }
 
 static void
-be_busy_at_first(fake_request *request)
+answer_busy_at_first(fake_request *request)
 {
 	if (loads <= 10)
 		fake_fail(request, "org.apache.hadoop.hbase.CallQueueTooBigException", "full");
@@ -178,29 +179,31 @@ be_busy_at_first(fake_request *request)
 }
 
 static void
-be_silent(fake_request *request)
+send_no_answer(fake_request *request)
 {
 	(void) request;
 }
 
 static void
-test_refusals(void)
+test_refused_loads(void)
 {
-	stage(refuse);
-	ok(hand_over(1) == RC_LOAD_REFUSED && pieces[0].state == RC_BULK_STAGED && !pieces[0].may_be_loaded,
+	stage_test_files(answer_not_loaded);
+	ok(load_staged_pieces(1) == RC_LOAD_REFUSED && pieces[0].state == RC_BULK_STAGED && !pieces[0].may_be_loaded,
 	   "a region that stays open and refuses a file ends the load");
-	end();
-	stage(refuse_and_reopen);
-	ok(hand_over(1) == RC_OK && pieces[0].state == RC_BULK_RESTAGE && pieces[0].may_be_loaded,
+	close_bulk_load();
+	stage_test_files(refuse_load_and_reopen_region);
+	ok(load_staged_pieces(1) == RC_OK && pieces[0].state == RC_BULK_RESTAGE && pieces[0].may_be_loaded,
 	   "one that was closing gets new files");
-	end();
-	stage(refuse_and_split);
-	ok(hand_over(1) == RC_OK && pieces[0].state == RC_BULK_RESTAGE && loads == 1, "one that was splitting does, too");
-	end();
-	stage(be_busy_at_first);
-	ok(hand_over(REGIONS) == RC_OK && pieces[REGIONS - 1].state == RC_BULK_LOADED && loads == 10 + REGIONS,
+	close_bulk_load();
+	stage_test_files(refuse_load_and_split_region);
+	ok(load_staged_pieces(1) == RC_OK && pieces[0].state == RC_BULK_RESTAGE && loads == 1,
+	   "one that was splitting does, too");
+	close_bulk_load();
+	stage_test_files(answer_busy_at_first);
+	ok(load_staged_pieces(TABLE_REGIONS) == RC_OK && pieces[TABLE_REGIONS - 1].state == RC_BULK_LOADED &&
+	   loads == 10 + TABLE_REGIONS,
 	   "a busy server gets the same files again");
-	end();
+	close_bulk_load();
 }
 
 static void
@@ -208,21 +211,21 @@ test_limits(void)
 {
 	int64_t		began;
 
-	stage(be_silent);
+	stage_test_files(send_no_answer);
 	began = server.clock;
-	ok(hand_over(MAX_PIECES) != RC_OK && loads == 4 && pieces[0].may_be_loaded,
+	ok(load_staged_pieces(MAX_PIECES) != RC_OK && loads == 4 && pieces[0].may_be_loaded,
 	   "a silent server gets two calls at a time, until the load fails");
 	ok(server.clock - began >= server.config.operation_timeout, "... and a call may take longer than rpc_timeout");
-	end();
-	stage(NULL);
+	close_bulk_load();
+	stage_test_files(NULL);
 	server.interrupt_every = 7;
-	ok(hand_over(MAX_PIECES) == RC_OK && loads == MAX_PIECES && pieces[MAX_PIECES - 1].state == RC_BULK_LOADED,
+	ok(load_staged_pieces(MAX_PIECES) == RC_OK && loads == MAX_PIECES && pieces[MAX_PIECES - 1].state == RC_BULK_LOADED,
 	   "each of many pieces is sent once, despite interrupts");
-	end();
+	close_bulk_load();
 }
 
 static void
-test_tokens(void)
+test_delegation_tokens(void)
 {
 	rc_buf		memory = {.host = &rc_host_standalone};
 	rc_hadoop_token parts;
@@ -242,10 +245,10 @@ main(void)
 	if (mkdtemp(root) == NULL)
 		bail_out("no temporary directory");
 	snprintf(url, sizeof(url), "file://%s", root);
-	test_directories();
-	test_refusals();
+	test_staging_directories();
+	test_refused_loads();
 	test_limits();
-	test_tokens();
+	test_delegation_tokens();
 	ok(rmdir(root) == 0, "no load has left anything");
 	return tap_done();
 }

@@ -11,15 +11,15 @@
 #include "regionclient/store/hfile_format.h"
 #include "regionclient/wire/cells.h"
 
-#define NOW				1700000000000
+#define NOW_MS			1700000000000
 #define CELLS_PER_ROW	3
-#define LONGEST_VALUE	300000
+#define MAX_VALUE_BYTES	300000
 
 /* The reader looks for the file "h" of table "t", region "r" and family "f" here. */
 #define FILE_PATH		"/data/default/t/r/f/h"
 
 /* Parameters of a test file.  Each cell's content is computed from the cell's number. */
-typedef struct form
+typedef struct file_params
 {
 	const char *compression;
 	const char *encoding;
@@ -28,11 +28,11 @@ typedef struct form
 	size_t		rows;
 	size_t		row_len;		/* length of a row key, at least 4 bytes */
 	size_t		value_len;		/* maximum length of a value, in bytes */
-} form;
+} file_params;
 
 static char root[] = "/tmp/test_hfile_writer_XXXXXX";
 static char path[sizeof(root) + sizeof(FILE_PATH)];
-static uint8_t noise[LONGEST_VALUE + CELLS_PER_ROW];
+static uint8_t noise[MAX_VALUE_BYTES + CELLS_PER_ROW];
 static rc_error err;
 static size_t largest_buffer;
 static void *(*test_realloc) (void *ctx, void *block, size_t size);
@@ -44,12 +44,12 @@ static void *(*test_realloc) (void *ctx, void *block, size_t size);
  * has a delete marker, a Put with the same timestamp, and another column.
  */
 static rc_cell
-cell_of(const form *f, size_t n)
+nth_test_cell(const file_params *f, size_t n)
 {
 	static uint8_t row[MAX_ROW];
 	size_t		number = n / CELLS_PER_ROW;
 	size_t		place = n % CELLS_PER_ROW;
-	rc_cell		cell = {.row = {row, f->row_len},.timestamp = NOW + number % 5 * 1000 + place / 2};
+	rc_cell		cell = {.row = {row, f->row_len},.timestamp = NOW_MS + number % 5 * 1000 + place / 2};
 
 	memset(row, 0xFE, f->row_len);
 	rc_store_u32(row + f->row_len - 4, (uint32_t) (number * 131));
@@ -60,7 +60,7 @@ cell_of(const form *f, size_t n)
 }
 
 static rc_status
-open_writer(const form *f, rc_hfile_writer **writer)
+open_writer(const file_params *f, rc_hfile_writer **writer)
 {
 	rc_attribute attributes[] = {
 		{rc_bytes_cstr("COMPRESSION"), rc_bytes_cstr(f->compression)},
@@ -72,11 +72,11 @@ open_writer(const form *f, rc_hfile_writer **writer)
 		.name = rc_bytes_cstr("f"),.attributes = attributes,.nattributes = sizeof(attributes) / sizeof(attributes[0])
 	};
 
-	return rc_hfile_writer_open(&test_host, &family, NOW, writer, &err);
+	return rc_hfile_writer_open(&test_host, &family, NOW_MS, writer, &err);
 }
 
 static void
-drain(rc_hfile_writer *writer, rc_buf *out)
+drain_writer_to_buffer(rc_hfile_writer *writer, rc_buf *out)
 {
 	rc_bytes	ready = rc_hfile_writer_take(writer);
 
@@ -85,7 +85,7 @@ drain(rc_hfile_writer *writer, rc_buf *out)
 
 /* Writes the file's cells into `out`, draining the writer after every take_every cells. */
 static rc_status
-write_cells(const form *f, size_t take_every, rc_buf *out)
+write_cells(const file_params *f, size_t take_every, rc_buf *out)
 {
 	rc_hfile_writer *writer;
 	rc_status	status = open_writer(f, &writer);
@@ -93,20 +93,20 @@ write_cells(const form *f, size_t take_every, rc_buf *out)
 	rc_buf_reset(out);
 	for (size_t n = 0; status == RC_OK && n < f->rows * CELLS_PER_ROW; n++)
 	{
-		rc_cell		cell = cell_of(f, n);
+		rc_cell		cell = nth_test_cell(f, n);
 
 		status = rc_hfile_writer_add(writer, cell.row, &cell, &err);
 		if (n % take_every == 0)
-			drain(writer, out);
+			drain_writer_to_buffer(writer, out);
 	}
 	if (status == RC_OK && (status = rc_hfile_writer_finish(writer, &err)) == RC_OK)
-		drain(writer, out);
+		drain_writer_to_buffer(writer, out);
 	rc_hfile_writer_close(writer);
 	return status;
 }
 
 static void
-save(const rc_buf *bytes)
+save_as_hfile(const rc_buf *bytes)
 {
 	FILE	   *file = fopen(path, "wb");
 
@@ -117,14 +117,14 @@ save(const rc_buf *bytes)
 /* ----- reading ----- */
 
 static bool
-has_row(const rc_hfile *file, const form *f, size_t number)
+next_row_is_expected(const rc_hfile *file, const file_params *f, size_t number)
 {
 	if (RC_COUNT(file->cells, rc_cell) != CELLS_PER_ROW)
 		return false;
 	for (size_t i = 0; i < CELLS_PER_ROW; i++)
 	{
 		const rc_cell *found = &RC_ITEMS(file->cells, rc_cell)[i];
-		rc_cell		right = cell_of(f, number * CELLS_PER_ROW + i);
+		rc_cell		right = nth_test_cell(f, number * CELLS_PER_ROW + i);
 
 		if (!rc_bytes_equal(found->row, right.row) || !rc_bytes_equal(found->family, rc_bytes_cstr("f")) ||
 			!rc_bytes_equal(found->qualifier, right.qualifier) || !rc_bytes_equal(found->value, right.value) ||
@@ -136,22 +136,22 @@ has_row(const rc_hfile *file, const form *f, size_t number)
 
 /* Seeks row `first`, and compares `count` rows from there on.  Each must pass the Bloom filter. */
 static bool
-has_rows(rc_hfile *file, const form *f, size_t first, size_t count)
+file_has_expected_rows(rc_hfile *file, const file_params *f, size_t first, size_t count)
 {
-	rc_range	range = {.start = cell_of(f, first * CELLS_PER_ROW).row,.start_inclusive = true};
+	rc_range	range = {.start = nth_test_cell(f, first * CELLS_PER_ROW).row,.start_inclusive = true};
 	bool		good = rc_cursor_prepare_seek(file, &range, false, true, &err) == RC_OK &&
 		rc_cursor_seek(file, &range, &err) == RC_OK;
 	bool		may_have;
 
 	for (size_t number = first; good && number < first + count; number++)
 		good = file->key.len > 0 && rc_bloom_test_row(file, file->key, &may_have, &err) == RC_OK && may_have &&
-			rc_cursor_read_row(file, &err) == RC_OK && has_row(file, f, number);
+			rc_cursor_read_row(file, &err) == RC_OK && next_row_is_expected(file, f, number);
 	return good && (file->key.len == 0) == (first + count == f->rows);
 }
 
-/* Returns whether the saved file has just the cells of the form. */
+/* Returns whether the saved file has exactly the cells that the parameters `f` describe. */
 static bool
-read_back(const form *f, rc_hfile_metadata *facts)
+saved_file_has_expected_cells(const file_params *f, rc_hfile_metadata *facts)
 {
 	char		url[sizeof("file://") + sizeof(root)];
 	rc_family_desc family = {.name = rc_bytes_cstr("f"),.max_versions = 1,.ttl = RC_TTL_FOREVER};
@@ -178,9 +178,9 @@ read_back(const form *f, rc_hfile_metadata *facts)
 	if (rc_selection_make(snapshot, &read, &selection, &err) != RC_OK)
 		bail_out("%s", err.message);
 	good = rc_selection_open_files(selection, 0, &stats, &file, &coverage, &err) == RC_OK && file != NULL &&
-		has_rows(file, f, 0, f->rows);
+		file_has_expected_rows(file, f, 0, f->rows);
 	for (size_t number = 0; good && number < f->rows; number += 1 + f->rows / 10)
-		good = has_rows(file, f, number, 1);
+		good = file_has_expected_rows(file, f, number, 1);
 	*facts = good ? file->facts : (rc_hfile_metadata) {0};
 	rc_selection_release_files(&file);
 	free(selection);
@@ -191,20 +191,20 @@ read_back(const form *f, rc_hfile_metadata *facts)
 }
 
 static bool
-round_trip(const form *f, rc_hfile_metadata *facts)
+write_and_read_back(const file_params *f, rc_hfile_metadata *facts)
 {
 	rc_buf		bytes = {.host = &rc_host_standalone};
 	bool		written = write_cells(f, 1, &bytes) == RC_OK;
 
-	save(&bytes);
+	save_as_hfile(&bytes);
 	rc_buf_free(&bytes);
-	return written && read_back(f, facts) && facts->ncells == f->rows * CELLS_PER_ROW;
+	return written && saved_file_has_expected_cells(f, facts) && facts->ncells == f->rows * CELLS_PER_ROW;
 }
 
 /* ----- tests ----- */
 
 static void
-test_forms(void)
+test_file_parameters(void)
 {
 	static const struct
 	{
@@ -220,26 +220,30 @@ test_forms(void)
 	{
 		const char *name = codecs[i].name;
 
-		ok(round_trip(&(form) {name, "NONE", "700", "ROW", 200, 7, 40}, &facts) && facts.codec == codecs[i].codec,
+		ok(write_and_read_back(&(file_params) {name, "NONE", "700", "ROW", 200, 7, 40}, &facts) &&
+		   facts.codec == codecs[i].codec,
 		   "%s: plain cells are read back", name);
-		ok(round_trip(&(form) {name, "DIFF", "700", "ROW", 200, 7, 200}, &facts), "... and encoded ones");
-		ok(round_trip(&(form) {name, "FAST_DIFF", "", "ROW", 1, 4, LONGEST_VALUE}, &facts),
+		ok(write_and_read_back(&(file_params) {name, "DIFF", "700", "ROW", 200, 7, 200}, &facts),
+		   "... and encoded ones");
+		ok(write_and_read_back(&(file_params) {name, "FAST_DIFF", "", "ROW", 1, 4, MAX_VALUE_BYTES}, &facts),
 		   "... and values of several chunks");
 	}
-	ok(round_trip(&(form) {"", "", "many", "NONE", 9, 5, 9}, &facts) && facts.bloom_offset == 0 && facts.nlevels == 1,
+	ok(write_and_read_back(&(file_params) {"", "", "many", "NONE", 9, 5, 9}, &facts) && facts.bloom_offset == 0 &&
+	   facts.nlevels == 1,
 	   "a family may have no Bloom filter");
-	ok(facts.oldest == NOW && facts.newest == NOW + 4001 && facts.written_for_bulk == NOW,
+	ok(facts.oldest == NOW_MS && facts.newest == NOW_MS + 4001 && facts.written_for_bulk == NOW_MS,
 	   "the file info has the time range and the time of writing");
-	ok(round_trip(&(form) {"", "", "1", "", 2000, 6, 1}, &facts) && facts.nlevels == 2 && facts.bloom_offset != 0,
+	ok(write_and_read_back(&(file_params) {"", "", "1", "", 2000, 6, 1}, &facts) && facts.nlevels == 2 &&
+	   facts.bloom_offset != 0,
 	   "many blocks get leaf index blocks");
-	ok(round_trip(&(form) {"LZ4", "PREFIX", "1", "", 40, MAX_ROW, 1}, &facts) && facts.nlevels == 3,
+	ok(write_and_read_back(&(file_params) {"LZ4", "PREFIX", "1", "", 40, MAX_ROW, 1}, &facts) && facts.nlevels == 3,
 	   "the longest rows get intermediate index blocks");
-	ok(round_trip(&(form) {"", "", "99999999999999999999", "", 109400, 5, 0}, &facts),
+	ok(write_and_read_back(&(file_params) {"", "", "99999999999999999999", "", 109400, 5, 0}, &facts),
 	   "a Bloom filter of two chunks passes every row");
 }
 
 static rc_status
-add(rc_hfile_writer *writer, const char *row, const char *qualifier, uint64_t timestamp, uint8_t type)
+add_test_cell(rc_hfile_writer *writer, const char *row, const char *qualifier, uint64_t timestamp, uint8_t type)
 {
 	return rc_hfile_writer_add(writer, rc_bytes_cstr(row),
 							   &(rc_cell) {.qualifier = rc_bytes_cstr(qualifier),.timestamp = timestamp,.type = type},
@@ -247,37 +251,40 @@ add(rc_hfile_writer *writer, const char *row, const char *qualifier, uint64_t ti
 }
 
 static void
-test_refusals(void)
+test_invalid_cells_refused(void)
 {
 	rc_cell		huge = {.value = {noise, (size_t) 1 << 31},.type = RC_CELL_PUT};
 	rc_hfile_writer *w;
 
-	ok(rc_hfile_writer_open(&test_host, &(rc_family_desc) {.name = {noise, MAX_FAMILY + 1}}, NOW, &w,
+	ok(rc_hfile_writer_open(&test_host, &(rc_family_desc) {.name = {noise, MAX_FAMILY + 1}}, NOW_MS, &w,
 							&err) == RC_INVALID && w == NULL,
 	   "a family's name may be too long");
-	open_writer(&(form) {"", "", "", "", 0, 0, 0}, &w);
+	open_writer(&(file_params) {"", "", "", "", 0, 0, 0}, &w);
 	ok(rc_hfile_writer_finish(w, &err) == RC_INVALID, "a file without cells is refused");
-	ok(add(w, "", "q", 5, RC_CELL_PUT) == RC_INVALID, "an empty row is refused");
+	ok(add_test_cell(w, "", "q", 5, RC_CELL_PUT) == RC_INVALID, "an empty row is refused");
 	ok(rc_hfile_writer_add(w, rc_bytes_of(noise, MAX_ROW + 1), &(rc_cell) {.type = RC_CELL_PUT}, &err) == RC_INVALID,
 	   "... and one that is too long");
-	ok(add(w, "r", "q", INT64_MAX, RC_CELL_PUT) == RC_INVALID &&
-	   add(w, "r", "q", UINT64_MAX, RC_CELL_PUT) == RC_INVALID,
+	ok(add_test_cell(w, "r", "q", INT64_MAX, RC_CELL_PUT) == RC_INVALID &&
+	   add_test_cell(w, "r", "q", UINT64_MAX, RC_CELL_PUT) == RC_INVALID,
 	   "... and the latest timestamp, and negative ones");
-	ok(add(w, "r", "q", 5, 0) == RC_INVALID, "... and an unknown type");
+	ok(add_test_cell(w, "r", "q", 5, 0) == RC_INVALID, "... and an unknown type");
 	ok(rc_hfile_writer_add(w, rc_bytes_cstr("r"), &huge, &err) == RC_TOO_LARGE,
 	   "... and a cell that no block can hold");
-	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_OK, "a refusal leaves the writer usable");
-	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_INVALID, "the same key is refused");
-	ok(add(w, "rq", "z", 1, RC_CELL_PUT) == RC_INVALID && add(w, "r", "z", 1, RC_CELL_PUT) == RC_INVALID,
+	ok(add_test_cell(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_OK, "a refusal leaves the writer usable");
+	ok(add_test_cell(w, "rr", "qq", 5, RC_CELL_DELETE) == RC_INVALID, "the same key is refused");
+	ok(add_test_cell(w, "rq", "z", 1, RC_CELL_PUT) == RC_INVALID &&
+	   add_test_cell(w, "r", "z", 1, RC_CELL_PUT) == RC_INVALID,
 	   "... and an earlier row");
-	ok(add(w, "rr", "qp", 1, RC_CELL_PUT) == RC_INVALID && add(w, "rr", "q", 1, RC_CELL_PUT) == RC_INVALID,
+	ok(add_test_cell(w, "rr", "qp", 1, RC_CELL_PUT) == RC_INVALID &&
+	   add_test_cell(w, "rr", "q", 1, RC_CELL_PUT) == RC_INVALID,
 	   "... and an earlier qualifier");
-	ok(add(w, "rr", "qq", 6, RC_CELL_PUT) == RC_INVALID, "... and a newer version");
-	ok(add(w, "rr", "qq", 5, RC_CELL_DELETE_COLUMN) == RC_INVALID, "... and a higher type");
-	ok(add(w, "rr", "qq", 5, RC_CELL_PUT) == RC_OK && add(w, "rr", "qq", 4, RC_CELL_DELETE) == RC_OK &&
-	   add(w, "rr", "\x80", 9, RC_CELL_PUT) == RC_OK &&
-	   add(w, "\x80", "", 9, RC_CELL_PUT) == RC_OK, "types and timestamps descend, and bytes are unsigned");
-	ok(rc_hfile_writer_finish(w, &err) == RC_OK && add(w, "\xFF", "", 1, RC_CELL_PUT) == RC_INVALID &&
+	ok(add_test_cell(w, "rr", "qq", 6, RC_CELL_PUT) == RC_INVALID, "... and a newer version");
+	ok(add_test_cell(w, "rr", "qq", 5, RC_CELL_DELETE_COLUMN) == RC_INVALID, "... and a higher type");
+	ok(add_test_cell(w, "rr", "qq", 5, RC_CELL_PUT) == RC_OK &&
+	   add_test_cell(w, "rr", "qq", 4, RC_CELL_DELETE) == RC_OK &&
+	   add_test_cell(w, "rr", "\x80", 9, RC_CELL_PUT) == RC_OK &&
+	   add_test_cell(w, "\x80", "", 9, RC_CELL_PUT) == RC_OK, "types and timestamps descend, and bytes are unsigned");
+	ok(rc_hfile_writer_finish(w, &err) == RC_OK && add_test_cell(w, "\xFF", "", 1, RC_CELL_PUT) == RC_INVALID &&
 	   rc_hfile_writer_finish(w, &err) == RC_INVALID,
 	   "a finished file takes nothing more");
 	rc_hfile_writer_close(w);
@@ -285,7 +292,7 @@ test_refusals(void)
 
 /* After a failure the later allocations succeed, so that a failure that is overlooked leads to a wrong file. */
 static void *
-watched_realloc(void *ctx, void *block, size_t size)
+realloc_failing_once(void *ctx, void *block, size_t size)
 {
 	void	   *result = test_realloc(ctx, block, size);
 
@@ -297,7 +304,7 @@ watched_realloc(void *ctx, void *block, size_t size)
 }
 
 static void
-test_scarcity(const form *f)
+test_allocation_failures(const file_params *f)
 {
 	rc_buf		right = {.host = &rc_host_standalone};
 	rc_buf		bytes = {.host = &rc_host_standalone};
@@ -321,8 +328,8 @@ test_steady_memory(void)
 	rc_buf		bytes = {.host = &rc_host_standalone};
 
 	largest_buffer = 0;
-	ok(write_cells(&(form) {"", "", "1000", "", 30000, 8, 100}, 1, &bytes) == RC_OK && largest_buffer <= 256 * 1024 &&
-	   bytes.len > 20 * largest_buffer,
+	ok(write_cells(&(file_params) {"", "", "1000", "", 30000, 8, 100}, 1, &bytes) == RC_OK &&
+	   largest_buffer <= 256 * 1024 && bytes.len > 20 * largest_buffer,
 	   "buffers do not grow with the file: the largest has %zu bytes, the file %zu", largest_buffer, bytes.len);
 	rc_buf_free(&bytes);
 }
@@ -340,14 +347,14 @@ main(void)
 	snprintf(command, sizeof(command), "mkdir -p $(dirname %s)", path);
 	if (system(command) != 0)
 		bail_out("cannot create the directory of %s", path);
-	test_forms();
-	test_refusals();
+	test_file_parameters();
+	test_invalid_cells_refused();
 	test_realloc = test_host.realloc;
-	test_host.realloc = watched_realloc;
+	test_host.realloc = realloc_failing_once;
 	test_steady_memory();
-	test_scarcity(&(form) {"GZ", "FAST_DIFF", "300", "ROW", 20, 300, 40});
-	test_scarcity(&(form) {"SNAPPY", "NONE", "300", "ROW", 20, 300, 40});
-	test_scarcity(&(form) {"NONE", "NONE", "1", "ROW", 23, MAX_ROW, 1});
+	test_allocation_failures(&(file_params) {"GZ", "FAST_DIFF", "300", "ROW", 20, 300, 40});
+	test_allocation_failures(&(file_params) {"SNAPPY", "NONE", "300", "ROW", 20, 300, 40});
+	test_allocation_failures(&(file_params) {"NONE", "NONE", "1", "ROW", 23, MAX_ROW, 1});
 	snprintf(command, sizeof(command), "rm -r %s", root);
 	ok(system(command) == 0, "the files are removed");
 	return tap_done();

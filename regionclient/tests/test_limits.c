@@ -4,23 +4,23 @@
  */
 #include "scan_check.h"
 
-#define PIECES	3
+#define PARTIAL_RESULTS_PER_ROW	3
 
 static fake_server server;
 static rc_range all;
 
 /* An event that happens once, before a next() call that continues, or may continue, a partial row. */
-typedef enum event
+typedef enum mid_row_event
 {
 	NOTHING,
 	SPLIT,						/* the regions change */
 	PAUSE						/* an empty response follows a complete row that was flagged as partial */
-} event;
+} mid_row_event;
 
-static event next_event;
+static mid_row_event next_event;
 
 static bool
-give_event(fake_server *s, fake_request *r)
+inject_event_hook(fake_server *s, fake_request *r)
 {
 	for (int i = 0; i < FAKE_MAX_SCANNERS && r->kind == FAKE_NEXT; i++)
 	{
@@ -49,7 +49,7 @@ give_event(fake_server *s, fake_request *r)
 
 /* Tests a limit with both ways to flag partial results, and with few and many rows per response. */
 static void
-limited(const char *name, uint64_t limit, bool reversed, event what, bool heartbeats)
+test_scan_with_limit(const char *name, uint64_t limit, bool reversed, mid_row_event what, bool heartbeats)
 {
 	static const int sizes[] = {1, 2, 50};
 	static const char filter[] = "\x0a\x01" "F";
@@ -61,9 +61,9 @@ limited(const char *name, uint64_t limit, bool reversed, event what, bool heartb
 			check		c;
 
 			fake_start(&server, 40, 2);
-			server.hook = give_event;
+			server.hook = inject_event_hook;
 			server.ahead = heartbeats;
-			server.pieces = PIECES;
+			server.pieces = PARTIAL_RESULTS_PER_ROW;
 			server.duplicate_flags = flags == 1;
 			server.max_rows = sizes[i];
 			next_event = what;
@@ -74,8 +74,8 @@ limited(const char *name, uint64_t limit, bool reversed, event what, bool heartb
 			check_fresh(&c, &server, &read, reversed ? 39 : 0);
 			/* The scanner is closed only once the server has read the close request. */
 			fake_serve_all(&server);
-			ok(c.status == RC_OK && c.rows == (int) limit && c.cells == (int) limit * PIECES && c.in_order &&
-			   server.open_scanners == 0 && (next_event == NOTHING || what == PAUSE),
+			ok(c.status == RC_OK && c.rows == (int) limit && c.cells == (int) limit * PARTIAL_RESULTS_PER_ROW &&
+			   c.in_order && server.open_scanners == 0 && (next_event == NOTHING || what == PAUSE),
 			   "%s, limit %d, %d rows an answer%s: %d rows of %d cells (%s)", name, (int) limit, sizes[i],
 			   flags ? ", the last piece says there are more" : "", c.rows, c.cells,
 			   c.status == RC_OK ? "no error" : c.err.message);
@@ -85,7 +85,7 @@ limited(const char *name, uint64_t limit, bool reversed, event what, bool heartb
 
 /* A hook that ends a scan in the middle of a row, before its limit is reached. */
 static bool
-end_early(fake_server *s, fake_request *r)
+end_scan_mid_row_hook(fake_server *s, fake_request *r)
 {
 	/* more_results = false */
 	static const uint8_t over[] = {3 << 3, 0};
@@ -98,7 +98,7 @@ end_early(fake_server *s, fake_request *r)
 }
 
 static void
-lies(void)
+test_misbehaving_server(void)
 {
 	for (int limit = 0; limit < 4; limit += 3)
 	{
@@ -106,8 +106,8 @@ lies(void)
 		check		c;
 
 		fake_start(&server, 40, 2);
-		server.hook = end_early;
-		server.pieces = PIECES;
+		server.hook = end_scan_mid_row_hook;
+		server.pieces = PARTIAL_RESULTS_PER_ROW;
 		read.limit = (uint64_t) limit;
 		check_fresh(&c, &server, &read, 0);
 		ok(c.status == RC_PROTOCOL && c.rows == 0, "a scan that ends within a row, limit %d, is an error (%s)",
@@ -124,13 +124,13 @@ main(void)
 	all = check_range("", true, "", false);
 	for (int i = 0; i < 6; i++)
 	{
-		limited("rows in pieces", limits[i], false, NOTHING, false);
-		limited("reversed", limits[i], true, NOTHING, false);
-		limited("a region that is split within a row", limits[i], false, SPLIT, false);
-		limited("an answer that says nothing", limits[i], false, PAUSE, false);
-		limited("heartbeats within rows", limits[i], false, NOTHING, true);
-		limited("heartbeats and a split", limits[i], false, SPLIT, true);
+		test_scan_with_limit("rows in pieces", limits[i], false, NOTHING, false);
+		test_scan_with_limit("reversed", limits[i], true, NOTHING, false);
+		test_scan_with_limit("a region that is split within a row", limits[i], false, SPLIT, false);
+		test_scan_with_limit("an answer that says nothing", limits[i], false, PAUSE, false);
+		test_scan_with_limit("heartbeats within rows", limits[i], false, NOTHING, true);
+		test_scan_with_limit("heartbeats and a split", limits[i], false, SPLIT, true);
 	}
-	lies();
+	test_misbehaving_server();
 	return tap_done();
 }

@@ -30,13 +30,13 @@ struct rc_credential
 	int			references;
 };
 
-typedef struct passage
+typedef struct stub_sasl
 {
 	rc_transport transport;
 	rc_transport *below;
 	rc_credential *credential;
 	bool		greeted;
-} passage;
+} stub_sasl;
 
 static rc_status
 open_credential(const rc_host *host, rc_bytes exported, rc_credential **credential, rc_error *err)
@@ -61,9 +61,9 @@ release_credential(rc_credential *credential)
 }
 
 static rc_status
-passage_step(rc_transport *transport, rc_error *err)
+stub_sasl_step(rc_transport *transport, rc_error *err)
 {
-	passage    *p = (passage *) transport;
+	stub_sasl    *p = (stub_sasl *) transport;
 	size_t		sent;
 
 	if (refusals > 0)
@@ -78,45 +78,45 @@ passage_step(rc_transport *transport, rc_error *err)
 }
 
 static rc_status
-passage_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
+stub_sasl_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_error *err)
 {
-	passage    *p = (passage *) transport;
+	stub_sasl    *p = (stub_sasl *) transport;
 
 	return p->below->ops->send(p->below, bytes, sent, err);
 }
 
 static rc_status
-passage_recv(rc_transport *transport, uint8_t *to, size_t room, size_t *got, bool *drained, rc_error *err)
+stub_sasl_recv(rc_transport *transport, uint8_t *to, size_t room, size_t *got, bool *drained, rc_error *err)
 {
-	passage    *p = (passage *) transport;
+	stub_sasl    *p = (stub_sasl *) transport;
 
 	return p->below->ops->recv(p->below, to, room, got, drained, err);
 }
 
 static bool
-passage_wants_out(const rc_transport *transport)
+stub_sasl_has_pending_output(const rc_transport *transport)
 {
 	(void) transport;
 	return false;
 }
 
 static void
-passage_trim(rc_transport *transport)
+stub_sasl_trim(rc_transport *transport)
 {
 	(void) transport;
 }
 
 static void
-passage_describe(const rc_transport *transport, rc_security_state *state)
+stub_sasl_describe(const rc_transport *transport, rc_security_state *state)
 {
 	(void) transport;
 	state->kerberos = true;
 }
 
 static void
-passage_free(rc_transport *transport)
+stub_sasl_free(rc_transport *transport)
 {
-	passage    *p = (passage *) transport;
+	stub_sasl    *p = (stub_sasl *) transport;
 
 	release_credential(p->credential);
 	p->below->ops->free(p->below);
@@ -124,20 +124,20 @@ passage_free(rc_transport *transport)
 }
 
 static const rc_transport_ops passage_ops = {
-	.step = passage_step,
-	.send = passage_send,
-	.recv = passage_recv,
-	.wants_out = passage_wants_out,
-	.trim = passage_trim,
-	.describe = passage_describe,
-	.free = passage_free,
+	.step = stub_sasl_step,
+	.send = stub_sasl_send,
+	.recv = stub_sasl_recv,
+	.wants_out = stub_sasl_has_pending_output,
+	.trim = stub_sasl_trim,
+	.describe = stub_sasl_describe,
+	.free = stub_sasl_free,
 };
 
 static rc_status
-begin_passage(const rc_host *host, rc_transport *below, const rc_sasl_login *login,
-			  rc_transport **transport, rc_error *err)
+stub_sasl_begin(const rc_host *host, rc_transport *below, const rc_sasl_login *login,
+				rc_transport **transport, rc_error *err)
 {
-	passage    *p = calloc(1, sizeof(passage));
+	stub_sasl    *p = calloc(1, sizeof(stub_sasl));
 
 	(void) host;
 	(void) err;
@@ -154,7 +154,7 @@ begin_passage(const rc_host *host, rc_transport *below, const rc_sasl_login *log
 static const rc_secure_library library = {
 	.credential_open = open_credential,
 	.credential_release = release_credential,
-	.sasl_begin = begin_passage,
+	.sasl_begin = stub_sasl_begin,
 };
 
 /* ----- the program ----- */
@@ -170,7 +170,7 @@ static const char tickets[] =
 	"echo login $now $until; echo credential 6162; echo $again$asked >>%s; echo end\n";
 
 static void
-write_script(const char *text)
+write_ticket_script(const char *text)
 {
 	FILE	   *f = fopen(script, "w");
 
@@ -182,18 +182,18 @@ write_script(const char *text)
 }
 
 static void
-give_tickets(int life)
+issue_tickets_with_lifetime(int life)
 {
 	char		text[1000];
 
 	snprintf(text, sizeof(text), tickets, life, log_file);
-	write_script(text);
+	write_ticket_script(text);
 	unlink(log_file);
 }
 
 /* Returns how often the ticket program ran, and copies its last log line into `last`. */
 static int
-runs(char *last, size_t size)
+count_ticket_program_runs(char *last, size_t size)
 {
 	FILE	   *f = fopen(log_file, "r");
 	int			n = 0;
@@ -219,7 +219,7 @@ static struct
 } shared;
 
 static rc_shared
-look(void *ctx, uint64_t stale, char **text, uint64_t *generation)
+look_up_shared_tickets(void *ctx, uint64_t stale, char **text, uint64_t *generation)
 {
 	(void) ctx;
 	if (shared.text[0] != '\0' && shared.generation != stale)
@@ -237,7 +237,7 @@ look(void *ctx, uint64_t stale, char **text, uint64_t *generation)
 }
 
 static void
-publish(void *ctx, const char *text, uint64_t *generation)
+publish_shared_tickets(void *ctx, const char *text, uint64_t *generation)
 {
 	(void) ctx;
 	if (text == NULL)
@@ -260,7 +260,7 @@ static rc_security security = {
 };
 
 static void
-begin(void)
+set_up_login_test(void)
 {
 	fake_start(&server, 100, 2);
 	security.ticket_program = script;
@@ -270,7 +270,7 @@ begin(void)
 }
 
 static void
-one_login(void)
+test_single_login(void)
 {
 	rc_read		read = check_read(&all, 1);
 	rc_client  *client;
@@ -278,12 +278,12 @@ one_login(void)
 	char		asked[1000];
 	check		c;
 
-	begin();
-	give_tickets(3600);
+	set_up_login_test();
+	issue_tickets_with_lifetime(3600);
 	client = check_open(&server);
 	check_scan(&c, client, &read, 0, -1);
 	ok(c.status == RC_OK && c.rows == 100 && c.in_order, "rows come after a login: %s", c.err.message);
-	ok(runs(asked, sizeof(asked)) == 1 && strcmp(asked, "hbase/127.0.0.1") == 0,
+	ok(count_ticket_program_runs(asked, sizeof(asked)) == 1 && strcmp(asked, "hbase/127.0.0.1") == 0,
 	   "one ticket is fetched once (%s)", asked);
 	ok(strcmp(last_principal, "hbase/127.0.0.1@R") == 0, "the server is asked for by the name that HBase publishes");
 	ok(rc_client_describe_link(client, 0, &state) && state.kerberos && state.ticket_end > time(NULL) + 3000 &&
@@ -294,42 +294,43 @@ one_login(void)
 }
 
 static void
-short_tickets(void)
+test_short_lived_tickets(void)
 {
 	rc_read		read = check_read(&all, 1);
 	rc_client  *client;
 	char		asked[1000];
 	check		c;
 
-	begin();
-	give_tickets(4);
+	set_up_login_test();
+	issue_tickets_with_lifetime(4);
 	client = check_open(&server);
 	check_scan(&c, client, &read, 0, -1);
 	sleep(3);
 	check_scan(&c, client, &read, 0, -1);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 1, "a connection lives on after its ticket");
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 1,
+	   "a connection lives on after its ticket");
 	fake_refuse(&server, true);
 	fake_refuse(&server, false);
 	for (int i = 0; i < FAKE_MAX_CONNS; i++)
 		if (server.conns[i].fd >= 0)
 			fake_reset(&server.conns[i]);
 	check_scan(&c, client, &read, 0, -1);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 2, "... and the next one gets another (%s, %d)",
-	   c.err.message, runs(asked, sizeof(asked)));
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 2,
+	   "... and the next one gets another (%s, %d)", c.err.message, count_ticket_program_runs(asked, sizeof(asked)));
 	rc_client_close(client);
 	fake_stop(&server);
 }
 
 static void
-refused(void)
+test_refused_login(void)
 {
 	rc_read		read = check_read(&all, 1);
 	rc_client  *client;
 	char		asked[1000];
 	check		c;
 
-	begin();
-	give_tickets(3600);
+	set_up_login_test();
+	issue_tickets_with_lifetime(3600);
 	client = check_open(&server);
 	refusals = 1;
 	check_scan(&c, client, &read, 0, -1);
@@ -343,7 +344,7 @@ refused(void)
 			fake_reset(&server.conns[i]);
 	refusals = 1;
 	check_scan(&c, client, &read, 0, -1);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 2,
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 2,
 	   "an old ticket may be of the server's old key: another is tried (%s)", c.err.message);
 	rc_client_close(client);
 	ok(credentials == 0, "... and nothing of the tickets is left");
@@ -351,50 +352,50 @@ refused(void)
 }
 
 static void
-shared_logins(void)
+test_shared_logins(void)
 {
 	rc_read		read = check_read(&all, 1);
 	char		asked[1000];
 	int64_t		before;
 	check		c;
 
-	begin();
+	set_up_login_test();
 	memset(&shared, 0, sizeof(shared));
-	server.host.login_look = look;
-	server.host.login_publish = publish;
-	give_tickets(3600);
+	server.host.login_look = look_up_shared_tickets;
+	server.host.login_publish = publish_shared_tickets;
+	issue_tickets_with_lifetime(3600);
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == RC_OK && shared.generation == 1, "a client tells the others of its tickets (%s)", c.err.message);
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && c.rows == 100 && runs(asked, sizeof(asked)) == 1, "... and the next one asks nobody (%s)",
-	   c.err.message);
+	ok(c.status == RC_OK && c.rows == 100 && count_ticket_program_runs(asked, sizeof(asked)) == 1,
+	   "... and the next one asks nobody (%s)", c.err.message);
 	refusals = 1;
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 2 && shared.generation == 2,
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 2 && shared.generation == 2,
 	   "tickets of another client that are refused are replaced, for all (%s)", c.err.message);
 	strcpy(strstr(shared.text, "hbase/"),
 		   "hbase/elsewhere hbase/elsewhere@R 1 9999999999\nlogin 1 9999999999\ncredential 6162\n");
 	shared.generation++;
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 3 && strncmp(asked, "again", 5) == 0 &&
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 3 && strncmp(asked, "again", 5) == 0 &&
 	   strstr(asked, "elsewhere") != NULL,
 	   "one more ticket costs no login, and is added to theirs (%s, %s)", c.err.message, asked);
 	shared.text[0] = '\0';
 	shared.pending_looks = 5;
 	before = server.clock;
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 4 && shared.pending_looks == 0,
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 4 && shared.pending_looks == 0,
 	   "a client waits while another one asks (%s, %d ms)", c.err.message, (int) (server.clock - before));
 	shared.text[0] = '\0';
 	shared.pending_looks = -1;
 	before = server.clock;
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 5 &&
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 5 &&
 	   server.clock - before <= 2 * server.config.connect_timeout,
 	   "... but not for ever (%s, %d ms)", c.err.message, (int) (server.clock - before));
 	shared.text[0] = '\0';
 	shared.pending_looks = shared.given_up = 0;
-	write_script("echo error kdc Cannot contact any KDC; echo end");
+	write_ticket_script("echo error kdc Cannot contact any KDC; echo end");
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == RC_NO_KDC && shared.given_up > 0 && shared.text[0] == '\0', "who gets nothing lets others try (%s)",
 	   c.err.message);
@@ -402,15 +403,15 @@ shared_logins(void)
 }
 
 static void
-clock_off(void)
+test_clock_skew(void)
 {
 	rc_read		read = check_read(&all, 1);
 	check		c;
 
-	begin();
-	write_script("now=$(($(date +%s) + 900)); until=$((now + 3600))\n"
-				 "echo login $now $until; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R $now $until; "
-				 "echo credential 6162; echo end\n");
+	set_up_login_test();
+	write_ticket_script("now=$(($(date +%s) + 900)); until=$((now + 3600))\n"
+						"echo login $now $until; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R $now $until; "
+						"echo credential 6162; echo end\n");
 	refusals = 1;
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == RC_LOGIN_REFUSED && strstr(c.err.message, "s behind the KDC's") != NULL,
@@ -420,7 +421,7 @@ clock_off(void)
 
 /* Puts lines before those of the program that stands in for htable_quorum. */
 static void
-before_quorum(const char *lines)
+prepend_to_quorum_script(const char *lines)
 {
 	char		text[4000];
 	FILE	   *f = fopen(server.program, "r");
@@ -436,7 +437,7 @@ before_quorum(const char *lines)
 }
 
 static void
-early_login(void)
+test_early_login(void)
 {
 	rc_read		read = check_read(&all, 1);
 	char		logged_in[80];
@@ -448,20 +449,21 @@ early_login(void)
 	snprintf(logged_in, sizeof(logged_in), "%s.in", log_file);
 	snprintf(lines, sizeof(lines), "for i in $(seq 500); do [ -e %s ] && break; sleep 0.01; done; [ -e %s ] || exit 1",
 			 logged_in, logged_in);
-	begin();
-	give_tickets(3600);
+	set_up_login_test();
+	issue_tickets_with_lifetime(3600);
 	snprintf(text, sizeof(text), "read first; echo $first >%s\n", logged_in);
 	snprintf(text + strlen(text), sizeof(text) - strlen(text), tickets, 3600, log_file);
-	write_script(text);
-	before_quorum(lines);
+	write_ticket_script(text);
+	prepend_to_quorum_script(lines);
 	check_fresh(&c, &server, &read, 0);
-	ok(c.status == RC_OK && runs(asked, sizeof(asked)) == 1 && strcmp(asked, "hbase/127.0.0.1") == 0,
+	ok(c.status == RC_OK && count_ticket_program_runs(asked, sizeof(asked)) == 1 &&
+	   strcmp(asked, "hbase/127.0.0.1") == 0,
 	   "the KDC and ZooKeeper are asked at the same time (%s, %s)", c.err.message, asked);
-	before_quorum("sleep 1.2");
+	prepend_to_quorum_script("sleep 1.2");
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == RC_OK && strcmp(asked, "hbase/127.0.0.1") == 0, "... also when ZooKeeper takes its time: %s",
 	   c.err.message);
-	before_quorum("exit 1");
+	prepend_to_quorum_script("exit 1");
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status != RC_OK && waitpid(-1, NULL, WNOHANG) < 0, "... and nothing waits for it when it fails: %s",
 	   c.err.message);
@@ -470,14 +472,14 @@ early_login(void)
 }
 
 static void
-failure(const char *name, const char *text, rc_status status)
+test_ticket_program_failure(const char *name, const char *text, rc_status status)
 {
 	rc_read		read = check_read(&all, 1);
 	int64_t		before;
 	check		c;
 
-	begin();
-	write_script(text);
+	set_up_login_test();
+	write_ticket_script(text);
 	before = server.clock;
 	check_fresh(&c, &server, &read, 0);
 	ok(c.status == status && logins == 0, "%s: %s (%s)", name, rc_status_name(c.status), c.err.message);
@@ -492,26 +494,27 @@ main(void)
 	all = check_range("", true, "", false);
 	snprintf(script, sizeof(script), "/tmp/test_login.%d", (int) getpid());
 	snprintf(log_file, sizeof(log_file), "/tmp/test_login.%d.log", (int) getpid());
-	one_login();
-	short_tickets();
-	refused();
-	shared_logins();
-	clock_off();
-	early_login();
-	failure("no KDC", "echo error kdc Cannot contact any KDC; echo end", RC_NO_KDC);
-	failure("a KDC that is silent", "exec sleep 1000", RC_NO_KDC);
-	failure("a bad keytab", "echo error keytab Key table entry not found; echo end", RC_BAD_KEYTAB);
-	failure("a clock that is off", "echo error clock Clock skew too great; echo end", RC_BAD_CLOCK);
-	failure("an unknown server",
-			"echo login 1 9999999999; echo missing hbase/127.0.0.1 service Server not found; "
-			"echo credential 6162; echo end",
-			RC_NO_SERVICE_PRINCIPAL);
-	failure("an answer without tickets", "echo end", RC_HELPER_FAILED);
-	failure("tickets that are no bytes", "echo credential xyz; echo end", RC_HELPER_FAILED);
-	failure("no answer", "exit 3", RC_HELPER_FAILED);
-	failure("a ticket that has ended",
-			"echo login 1 2; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R 1 2; echo credential 6162; echo end",
-			RC_NO_TICKET);
+	test_single_login();
+	test_short_lived_tickets();
+	test_refused_login();
+	test_shared_logins();
+	test_clock_skew();
+	test_early_login();
+	test_ticket_program_failure("no KDC", "echo error kdc Cannot contact any KDC; echo end", RC_NO_KDC);
+	test_ticket_program_failure("a KDC that is silent", "exec sleep 1000", RC_NO_KDC);
+	test_ticket_program_failure("a bad keytab", "echo error keytab Key table entry not found; echo end", RC_BAD_KEYTAB);
+	test_ticket_program_failure("a clock that is off", "echo error clock Clock skew too great; echo end", RC_BAD_CLOCK);
+	test_ticket_program_failure("an unknown server",
+								"echo login 1 9999999999; echo missing hbase/127.0.0.1 service Server not found; "
+								"echo credential 6162; echo end",
+								RC_NO_SERVICE_PRINCIPAL);
+	test_ticket_program_failure("an answer without tickets", "echo end", RC_HELPER_FAILED);
+	test_ticket_program_failure("tickets that are no bytes", "echo credential xyz; echo end", RC_HELPER_FAILED);
+	test_ticket_program_failure("no answer", "exit 3", RC_HELPER_FAILED);
+	test_ticket_program_failure("a ticket that has ended",
+								"echo login 1 2; echo ticket hbase/127.0.0.1 hbase/127.0.0.1@R 1 2; "
+								"echo credential 6162; echo end",
+								RC_NO_TICKET);
 	ok(credentials == 0, "nothing of any ticket is left");
 	unlink(script);
 	unlink(log_file);

@@ -21,7 +21,7 @@ typedef struct meta_key
 } meta_key;
 
 static meta_key
-parse(rc_bytes key)
+split_meta_key(rc_bytes key)
 {
 	meta_key	k = {.name = key};
 	size_t		first = 0;
@@ -43,10 +43,10 @@ parse(rc_bytes key)
 }
 
 static int
-compare(rc_bytes a, rc_bytes b)
+compare_in_meta_order(rc_bytes a, rc_bytes b)
 {
-	meta_key	x = parse(a);
-	meta_key	y = parse(b);
+	meta_key	x = split_meta_key(a);
+	meta_key	y = split_meta_key(b);
 	int			cmp = rc_bytes_compare(x.name, y.name);
 
 	if (cmp == 0)
@@ -58,10 +58,10 @@ compare(rc_bytes a, rc_bytes b)
 
 /* Returns whether the key is in the range, by hbase:meta's own key order. */
 static bool
-covers(const rc_range *range, rc_bytes key)
+range_contains_meta_key(const rc_range *range, rc_bytes key)
 {
-	int			start = range->start.len == 0 ? 1 : compare(key, range->start);
-	int			stop = range->stop.len == 0 ? -1 : compare(key, range->stop);
+	int			start = range->start.len == 0 ? 1 : compare_in_meta_order(key, range->start);
+	int			stop = range->stop.len == 0 ? -1 : compare_in_meta_order(key, range->stop);
 
 	return (start > 0 || (start == 0 && range->start_inclusive)) &&
 		(stop < 0 || (stop == 0 && range->stop_inclusive));
@@ -83,7 +83,7 @@ static const char *const bounds[] = {
 
 /* Returns how many keys of the range are missing from the request. */
 static int
-lost(rc_range range)
+count_keys_missing_from_request(rc_range range)
 {
 	int			n = 0;
 	rc_buf		stop;
@@ -95,7 +95,7 @@ lost(rc_range range)
 	{
 		rc_bytes	key = rc_bytes_cstr(keys[i]);
 
-		n += rc_range_holds(&range, key) && !covers(&cover, key);
+		n += rc_range_holds(&range, key) && !range_contains_meta_key(&cover, key);
 	}
 	rc_buf_free(&stop);
 	return n;
@@ -103,7 +103,7 @@ lost(rc_range range)
 
 /* Tests all ranges that begin at `start`. */
 static void
-ranges_from(const char *start)
+test_ranges_starting_at(const char *start)
 {
 	const char *last = "";
 	int			n = 0;
@@ -115,15 +115,15 @@ ranges_from(const char *start)
 
 			if (range.stop.len > 0 && rc_bytes_compare(range.start, range.stop) >= 0)
 				continue;
-			if (lost(range) > 0)
+			if (count_keys_missing_from_request(range) > 0)
 				last = bounds[i];
-			n += lost(range);
+			n += count_keys_missing_from_request(range);
 		}
 	ok(n == 0, "ranges from \"%s\" leave out no key (%d are, the last up to \"%s\")", start, n, last);
 }
 
 static void
-one_table(void)
+test_range_of_one_table(void)
 {
 	rc_range	range = {rc_bytes_cstr("t,"), rc_bytes_cstr("t-"), true, false};
 	rc_buf		stop;
@@ -140,7 +140,7 @@ int
 main(void)
 {
 	for (size_t i = 0; i < LENGTH(bounds); i++)
-		ranges_from(bounds[i]);
-	one_table();
+		test_ranges_starting_at(bounds[i]);
+	test_range_of_one_table();
 	return tap_done();
 }

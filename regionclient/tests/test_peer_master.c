@@ -14,10 +14,10 @@
 #include "regionclient/wire/replication.h"
 
 /* The serialized ServerName "pg1,17020,1". */
-#define SINK_HEX	"0a03706731 10fc8401 1801"
+#define SINK_SERVER_NAME_HEX	"0a03706731 10fc8401 1801"
 
 /* The text of RC_PEER_CLUSTER_ID, which the znodes of release 1.2 contain, too. */
-#define ID_HEX		"3638373436313632 2d 36633635 2d 34363634 2d 62373030 2d 303030303030303030303031"
+#define CLUSTER_ID_HEX	"3638373436313632 2d 36633635 2d 34363634 2d 62373030 2d 303030303030303030303031"
 
 static const rc_server_name sink = {"pg1", 17020};
 static rc_buf frame;
@@ -26,7 +26,7 @@ static rc_error err;
 
 /* Returns a call with ID 7, a request with one option, and a cell block of ncells bytes. */
 static rc_bytes
-call_of(const char *method, size_t ncells)
+build_master_call(const char *method, size_t ncells)
 {
 	size_t		meta;
 
@@ -44,7 +44,7 @@ call_of(const char *method, size_t ncells)
 }
 
 static rc_status
-answer(rc_bytes call)
+answer_as_peer_master(rc_bytes call)
 {
 	rc_bytes	exact = golden_exact(call);
 	rc_status	status;
@@ -57,38 +57,41 @@ answer(rc_bytes call)
 }
 
 static bool
-has_written(const char *hex)
+response_equals_hex(const char *hex)
 {
 	return rc_bytes_equal(rc_bytes_of(out.data, out.len), golden_hex(hex));
 }
 
 static bool
-is_refused(rc_bytes call)
+is_call_refused(rc_bytes call)
 {
-	return answer(call) == RC_PROTOCOL && out.len == 0;
+	return answer_as_peer_master(call) == RC_PROTOCOL && out.len == 0;
 }
 
 static void
-test_answers(void)
+test_served_methods(void)
 {
-	const char *status = "00000048 020807 44 0a42 2a26 0a24" ID_HEX "3a0b" SINK_HEX "5a0b" SINK_HEX;
+	const char *status = "00000048 020807 44 0a42 2a26 0a24" CLUSTER_ID_HEX "3a0b" SINK_SERVER_NAME_HEX
+		"5a0b" SINK_SERVER_NAME_HEX;
 	long		n = 0;
 
-	ok(answer(call_of("GetClusterStatus", 0)) == RC_OK && has_written(status),
+	ok(answer_as_peer_master(build_master_call("GetClusterStatus", 0)) == RC_OK && response_equals_hex(status),
 	   "the status has the cluster's id, and the sink as master and only region server");
-	ok(answer(call_of("ListDecommissionedRegionServers", 0)) == RC_OK && has_written("00000004 020807 00"),
+	ok(answer_as_peer_master(build_master_call("ListDecommissionedRegionServers", 0)) == RC_OK &&
+	   response_equals_hex("00000004 020807 00"),
 	   "no server is decommissioned");
-	ok(answer(call_of("IsMasterRunning", 0)) == RC_OK && has_written("00000006 020807 020801"),
+	ok(answer_as_peer_master(build_master_call("IsMasterRunning", 0)) == RC_OK &&
+	   response_equals_hex("00000006 020807 020801"),
 	   "the master says that it runs");
 	do
 		test_host_fail(n++);
-	while (answer(call_of("GetClusterStatus", 0)) == RC_NO_MEMORY);
+	while (answer_as_peer_master(build_master_call("GetClusterStatus", 0)) == RC_NO_MEMORY);
 	test_host_fail(-1);
-	ok(n > 1 && has_written(status), "without memory a call is refused, not answered in part");
+	ok(n > 1 && response_equals_hex(status), "without memory a call is refused, not answered in part");
 }
 
 static void
-test_refusals(void)
+test_refused_calls(void)
 {
 	static const char *const others[] = {"Shutdown", "GetTableNames", "ReplicateWALEntry", "GetClusterStatusX", ""};
 	rc_bytes	call;
@@ -96,18 +99,18 @@ test_refusals(void)
 	bool		refused = true;
 
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
-		ok(is_refused(call_of(others[i], 0)), "the master does not serve the method \"%s\"", others[i]);
-	ok(is_refused(call_of("GetClusterStatus", 1)), "a call with cells is refused");
-	call = call_of("GetClusterStatus", 0);
+		ok(is_call_refused(build_master_call(others[i], 0)), "the master does not serve the method \"%s\"", others[i]);
+	ok(is_call_refused(build_master_call("GetClusterStatus", 1)), "a call with cells is refused");
+	call = build_master_call("GetClusterStatus", 0);
 	for (size_t len = 0; len < call.len; len++)
-		refused &= is_refused(rc_bytes_of(call.data, len));
+		refused &= is_call_refused(rc_bytes_of(call.data, len));
 	ok(refused, "a call that is cut anywhere is refused");
 	ok(rc_replication_parse_call(call, &id, &out, &err) == RC_PROTOCOL,
 	   "the region server does not serve the master's methods");
 }
 
 static void
-test_finding(void)
+test_finding_the_master(void)
 {
 	rc_server_name found;
 
@@ -120,7 +123,7 @@ test_finding(void)
 	   "nor is one with a malformed header");
 	rc_buf_reset(&out);
 	rc_peer_master_znode(&out, &sink);
-	ok(has_written("50425546 0a0b" SINK_HEX) &&
+	ok(response_equals_hex("50425546 0a0b" SINK_SERVER_NAME_HEX) &&
 	   rc_quorum_parse_master(rc_bytes_of(out.data, out.len), &found, &err) == RC_OK &&
 	   rc_server_name_equal(&found, &sink), "the znode names the sink as that of a real master does");
 }
@@ -131,9 +134,9 @@ main(int argc, char **argv)
 	golden_init(argc, argv);
 	fake_buf(&frame);
 	rc_buf_init(&out, &test_host);
-	test_answers();
-	test_refusals();
-	test_finding();
+	test_served_methods();
+	test_refused_calls();
+	test_finding_the_master();
 	rc_buf_free(&frame);
 	rc_buf_free(&out);
 	return tap_done();

@@ -10,28 +10,28 @@
 
 #include "regionclient/wire/field.h"
 
-#define CODEC		"hbase.replication.rpc.codec"
-#define COMPRESSOR	"hbase.client.rpc.compressor"
-#define AES			"hbase.rpc.crypto.encryption.aes.enabled"
-#define TLS			"hbase.client.netty.tls.enabled"
-#define LOGIN		"hbase.security.authentication"
-#define PRINCIPAL	"hbase.regionserver.kerberos.principal"
-#define MASTERS		"hbase.master.kerberos.principal"
-#define REGISTRY	"hbase.client.registry.impl"
+#define CODEC_SETTING				"hbase.replication.rpc.codec"
+#define COMPRESSOR_SETTING			"hbase.client.rpc.compressor"
+#define AES_SETTING					"hbase.rpc.crypto.encryption.aes.enabled"
+#define TLS_SETTING					"hbase.client.netty.tls.enabled"
+#define AUTHENTICATION_SETTING		"hbase.security.authentication"
+#define SERVER_PRINCIPAL_SETTING	"hbase.regionserver.kerberos.principal"
+#define MASTER_PRINCIPAL_SETTING	"hbase.master.kerberos.principal"
+#define REGISTRY_SETTING			"hbase.client.registry.impl"
 
 /* Field numbers of the message ReplicationPeer. */
-#define PEER_CLUSTER	1
-#define PEER_DATA		3
-#define PEER_SETTING	4
+#define PEER_CLUSTER_KEY_FIELD		1
+#define PEER_DATA_FIELD				3
+#define PEER_CONFIGURATION_FIELD	4
 
 #define MAX_SETTINGS	16
 
-/* A value of NULL removes the setting. */
-typedef struct pair
+/* The name and value of a peer setting. A value of NULL removes the setting. */
+typedef struct setting_pair
 {
 	const char *name;
 	const char *value;
-} pair;
+} setting_pair;
 
 static const rc_feed feed = {"t", {(const uint8_t *) "f", 1}, 5};
 static const rc_peer open_peer = {"p", {"pg1", 17020}, NULL, false, &feed, 1};
@@ -44,7 +44,7 @@ static rc_error err;
 
 static struct
 {
-	pair		base;
+	setting_pair base;
 	const char *rewritten_key;	/* replaces the peer's cluster key; if NULL, the key is only trimmed */
 	bool		drops_notes;	/* store the peer as release 1.2 would have added it */
 	char		key[128];
@@ -65,7 +65,7 @@ copy_field(rc_bytes message, uint32_t number, char *to, size_t size)
 }
 
 static void
-set_setting(pair p)
+set_setting(setting_pair p)
 {
 	int			place = 0;
 
@@ -81,46 +81,46 @@ set_setting(pair p)
 }
 
 static void
-take_field(const rc_field *f)
+store_peer_field(const rc_field *f)
 {
 	char		name[64] = "";
 	char		value[64] = "";
 
-	if (f->number == PEER_DATA || f->number == PEER_SETTING)
+	if (f->number == PEER_DATA_FIELD || f->number == PEER_CONFIGURATION_FIELD)
 	{
 		copy_field(f->bytes, 1, name, sizeof(name));
 		copy_field(f->bytes, 2, value, sizeof(value));
 	}
-	if (f->number == PEER_SETTING)
-		set_setting((pair) {name, value});
+	if (f->number == PEER_CONFIGURATION_FIELD)
+		set_setting((setting_pair) {name, value});
 	else if (f->type == RC_FIELD_VARINT)
 		rc_field_put_varint(&master.rest, f->number, f->value);
-	else if (f->number != PEER_CLUSTER &&
+	else if (f->number != PEER_CLUSTER_KEY_FIELD &&
 			 !(master.drops_notes && (strcmp(name, "cluster") == 0 || strcmp(name, "security") == 0)))
 		rc_field_put_bytes(&master.rest, f->number, f->bytes);
 }
 
 static void
-take_peer(rc_bytes request, bool added)
+store_peer_from_request(rc_bytes request, bool added)
 {
 	rc_bytes	config;
 	rc_reader	r;
 	rc_field	f;
 
 	rc_field_find_bytes(request, 2, &config);
-	copy_field(config, PEER_CLUSTER, master.key, sizeof(master.key));
+	copy_field(config, PEER_CLUSTER_KEY_FIELD, master.key, sizeof(master.key));
 	if (added)
 		memset(master.names, 0, sizeof(master.names));
 	rc_buf_reset(&master.rest);
 	rc_reader_init(&r, config);
 	while (rc_field_next(&r, &f))
-		take_field(&f);
+		store_peer_field(&f);
 	if (added && master.base.name != NULL)
 		set_setting(master.base);
 }
 
 static void
-put_list(rc_buf *out)
+put_peer_list_response(rc_buf *out)
 {
 	const char *key = master.rewritten_key != NULL ? master.rewritten_key : master.key + strspn(master.key, " ");
 	size_t		description = rc_field_begin(out, 1);
@@ -129,14 +129,14 @@ put_list(rc_buf *out)
 	rc_field_put_bytes(out, 1, rc_bytes_cstr("p"));
 	rc_field_put_bytes(out, 2, rc_bytes_of("\x08\x00", 2));
 	config = rc_field_begin(out, 3);
-	rc_field_put_bytes(out, PEER_CLUSTER, rc_bytes_cstr(key));
+	rc_field_put_bytes(out, PEER_CLUSTER_KEY_FIELD, rc_bytes_cstr(key));
 	for (int i = 0; i < MAX_SETTINGS; i++)
 	{
 		size_t		setting;
 
 		if (master.names[i][0] == '\0')
 			continue;
-		setting = rc_field_begin(out, PEER_SETTING);
+		setting = rc_field_begin(out, PEER_CONFIGURATION_FIELD);
 		rc_field_put_bytes(out, 1, rc_bytes_cstr(master.names[i]));
 		rc_field_put_bytes(out, 2, rc_bytes_cstr(master.values[i]));
 		rc_field_end(out, setting);
@@ -158,11 +158,11 @@ serve_peers(fake_server *unused, fake_request *request)
 	fake_buf(&answer);
 	if (added || strcmp(request->method, "UpdateReplicationPeerConfig") == 0)
 	{
-		take_peer(request->param, added);
+		store_peer_from_request(request->param, added);
 		rc_field_put_varint(&answer, 1, 77);
 	}
 	else
-		put_list(&answer);
+		put_peer_list_response(&answer);
 	fake_reply_bytes(request, rc_bytes_of(answer.data, answer.len));
 	rc_buf_free(&answer);
 	return true;
@@ -171,7 +171,7 @@ serve_peers(fake_server *unused, fake_request *request)
 /* ----- the client ----- */
 
 static void
-connect_by(const char *quorum)
+connect_with_quorum(const char *quorum)
 {
 	if (client != NULL)
 		rc_client_close(client);
@@ -182,21 +182,21 @@ connect_by(const char *quorum)
 }
 
 static void
-change(rc_peer_change what, const rc_peer *peer)
+change_peer(rc_peer_change what, const rc_peer *peer)
 {
 	if (rc_admin_change_peer(admin, what, peer, &err) != RC_OK)
 		bail_out("rc_admin_change_peer: %s", err.message);
 }
 
 static void
-add_under(const rc_peer *peer, const char *name, const char *value)
+add_peer_with_base_setting(const rc_peer *peer, const char *name, const char *value)
 {
-	master.base = (pair) {name, value};
-	change(RC_PEER_ADD, peer);
+	master.base = (setting_pair) {name, value};
+	change_peer(RC_PEER_ADD, peer);
 }
 
 static rc_peers *
-list(void)
+list_peers(void)
 {
 	rc_peers   *peers;
 
@@ -210,9 +210,9 @@ list(void)
  * a peer that fits.
  */
 static bool
-is_seen_as(const rc_peer *peer, const char *verdict)
+peer_has_verdict(const rc_peer *peer, const char *verdict)
 {
-	rc_peers   *peers = list();
+	rc_peers   *peers = list_peers();
 	rc_peer_view view = rc_peers_view(peers, peer);
 	uint64_t	mark = rc_peers_mark(peers, peer, &feed);
 
@@ -227,31 +227,33 @@ is_seen_as(const rc_peer *peer, const char *verdict)
 static void
 test_overrides(void)
 {
-	static const pair harmless[] = {
+	static const setting_pair harmless[] = {
 		{"replication.source.maxretriesmultiplier", "60"}, {"replication.source.sleepforretries", NULL},
 		{"hbase.replication.source.maxthreads", "10"}, {"hbase.ipc.max.request.size", "1000000"},
-		{CODEC, "org.apache.hadoop.hbase.codec.KeyValueCodecWithTags"}, {TLS, "TRUE"}, {"some.other.setting", "1"}
+		{CODEC_SETTING, "org.apache.hadoop.hbase.codec.KeyValueCodecWithTags"}, {TLS_SETTING, "TRUE"},
+		{"some.other.setting", "1"}
 	};
-	static const pair harmful[] = {
-		{CODEC, "CellCodec"}, {CODEC, NULL}, {COMPRESSOR, "GzipCodec"}, {AES, "true"}, {TLS, "false"}, {TLS, NULL},
-		{LOGIN, "simple"}, {PRINCIPAL, "PG/pg1@R"}, {MASTERS, "hbase/_HOST@R"}
+	static const setting_pair harmful[] = {
+		{CODEC_SETTING, "CellCodec"}, {CODEC_SETTING, NULL}, {COMPRESSOR_SETTING, "GzipCodec"},
+		{AES_SETTING, "true"}, {TLS_SETTING, "false"}, {TLS_SETTING, NULL}, {AUTHENTICATION_SETTING, "simple"},
+		{SERVER_PRINCIPAL_SETTING, "PG/pg1@R"}, {MASTER_PRINCIPAL_SETTING, "hbase/_HOST@R"}
 	};
 
 	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
 	{
-		add_under(&secure_peer, harmless[i].name, harmless[i].value);
-		ok(is_seen_as(&secure_peer, "fits"), "a harmless override of %s is accepted", harmless[i].name);
+		add_peer_with_base_setting(&secure_peer, harmless[i].name, harmless[i].value);
+		ok(peer_has_verdict(&secure_peer, "fits"), "a harmless override of %s is accepted", harmless[i].name);
 	}
 	for (size_t i = 0; i < sizeof(harmful) / sizeof(harmful[0]); i++)
 	{
-		add_under(&secure_peer, harmful[i].name, harmful[i].value);
-		ok(is_seen_as(&secure_peer, harmful[i].name), "the %s of %s is reported, and the peer still fits",
+		add_peer_with_base_setting(&secure_peer, harmful[i].name, harmful[i].value);
+		ok(peer_has_verdict(&secure_peer, harmful[i].name), "the %s of %s is reported, and the peer still fits",
 		   harmful[i].value != NULL ? "override" : "removal", harmful[i].name);
 	}
-	change(RC_PEER_UPDATE, &secure_peer);
-	ok(is_seen_as(&secure_peer, MASTERS), "an update does not hide an override");
-	add_under(&open_peer, AES, "true");
-	ok(is_seen_as(&open_peer, "fits"), "without Kerberos the setting of its encryption does not matter");
+	change_peer(RC_PEER_UPDATE, &secure_peer);
+	ok(peer_has_verdict(&secure_peer, MASTER_PRINCIPAL_SETTING), "an update does not hide an override");
+	add_peer_with_base_setting(&open_peer, AES_SETTING, "true");
+	ok(peer_has_verdict(&open_peer, "fits"), "without Kerberos the setting of its encryption does not matter");
 }
 
 static void
@@ -259,16 +261,17 @@ test_own_changes(void)
 {
 	rc_peer		changed = secure_peer;
 
-	add_under(&open_peer, NULL, NULL);
-	ok(is_seen_as(&open_peer, "fits") && is_seen_as(&secure_peer, "unfit"), "a peer is unfit once we want security");
-	add_under(&secure_peer, CODEC, "CellCodec");
+	add_peer_with_base_setting(&open_peer, NULL, NULL);
+	ok(peer_has_verdict(&open_peer, "fits") && peer_has_verdict(&secure_peer, "unfit"),
+	   "a peer is unfit once we want security");
+	add_peer_with_base_setting(&secure_peer, CODEC_SETTING, "CellCodec");
 	changed.principal = "pg/pg2@R";
-	ok(is_seen_as(&changed, "unfit"), "... or another principal, also beside an override");
+	ok(peer_has_verdict(&changed, "unfit"), "... or another principal, also beside an override");
 	changed = secure_peer;
 	changed.tls = false;
-	ok(is_seen_as(&changed, "unfit"), "... or no TLS");
-	add_under(&changed, TLS, "true");
-	ok(is_seen_as(&changed, TLS) && is_seen_as(&secure_peer, "fits"),
+	ok(peer_has_verdict(&changed, "unfit"), "... or no TLS");
+	add_peer_with_base_setting(&changed, TLS_SETTING, "true");
+	ok(peer_has_verdict(&changed, TLS_SETTING) && peer_has_verdict(&secure_peer, "fits"),
 	   "a peer is kept when we come to want what the master has set");
 }
 
@@ -276,16 +279,16 @@ static void
 test_peers_without_notes(void)
 {
 	master.drops_notes = true;
-	add_under(&secure_peer, REGISTRY, "ZKConnectionRegistry");
-	ok(is_seen_as(&secure_peer, "fits"), "a peer of release 1.2 fits");
-	ok(is_seen_as(&open_peer, "unfit"), "... unless its security differs");
-	set_setting((pair) {CODEC, "CellCodec"});
-	ok(is_seen_as(&secure_peer, CODEC), "... and an override of its codec is reported");
+	add_peer_with_base_setting(&secure_peer, REGISTRY_SETTING, "ZKConnectionRegistry");
+	ok(peer_has_verdict(&secure_peer, "fits"), "a peer of release 1.2 fits");
+	ok(peer_has_verdict(&open_peer, "unfit"), "... unless its security differs");
+	set_setting((setting_pair) {CODEC_SETTING, "CellCodec"});
+	ok(peer_has_verdict(&secure_peer, CODEC_SETTING), "... and an override of its codec is reported");
 	master.drops_notes = false;
-	change(RC_PEER_UPDATE, &secure_peer);
-	set_setting((pair) {CODEC, "org.apache.hadoop.hbase.codec.KeyValueCodec"});
-	set_setting((pair) {TLS, "false"});
-	ok(is_seen_as(&secure_peer, TLS), "after an update, so is one of its security");
+	change_peer(RC_PEER_UPDATE, &secure_peer);
+	set_setting((setting_pair) {CODEC_SETTING, "org.apache.hadoop.hbase.codec.KeyValueCodec"});
+	set_setting((setting_pair) {TLS_SETTING, "false"});
+	ok(peer_has_verdict(&secure_peer, TLS_SETTING), "after an update, so is one of its security");
 }
 
 static void
@@ -293,32 +296,32 @@ test_cluster_key(void)
 {
 	rc_peers   *peers;
 
-	connect_by(" zk1, zk2:2182 ");
-	add_under(&open_peer, NULL, NULL);
-	ok(is_seen_as(&open_peer, "fits") && strcmp(master.key, "zk1:2181,zk2:2182:/htable_fdw/p") == 0,
+	connect_with_quorum(" zk1, zk2:2182 ");
+	add_peer_with_base_setting(&open_peer, NULL, NULL);
+	ok(peer_has_verdict(&open_peer, "fits") && strcmp(master.key, "zk1:2181,zk2:2182:/htable_fdw/p") == 0,
 	   "the cluster key has nothing that the master would trim");
 	master.rewritten_key = "hbase+zk://zk1:2181,zk2:2182/htable_fdw/p";
-	ok(is_seen_as(&open_peer, "CLUSTER_KEY"),
+	ok(peer_has_verdict(&open_peer, "CLUSTER_KEY"),
 	   "a key that the master has rewritten is reported, and the peer still fits");
-	peers = list();
+	peers = list_peers();
 	ok(rc_peers_find_foreign_receiver(peers, &feed) == NULL, "... and is not taken for the peer of another cluster");
 	rc_peers_free(peers);
 	master.rewritten_key = NULL;
-	connect_by("zk3");
-	ok(is_seen_as(&open_peer, "unfit"), "a peer is unfit once we have another quorum");
+	connect_with_quorum("zk3");
+	ok(peer_has_verdict(&open_peer, "unfit"), "a peer is unfit once we have another quorum");
 }
 
 static void
 test_registry_class(void)
 {
 	fake_set_release(&server, FAKE_RELEASE(2, 2, 7));
-	connect_by("zk1");
-	add_under(&open_peer, REGISTRY, "Other");
-	ok(is_seen_as(&open_peer, "fits"),
+	connect_with_quorum("zk1");
+	add_peer_with_base_setting(&open_peer, REGISTRY_SETTING, "Other");
+	ok(peer_has_verdict(&open_peer, "fits"),
 	   "before HBase 2.3 a registry that the master has set does not make a peer unfit");
 	master.drops_notes = true;
-	add_under(&open_peer, REGISTRY, "ZKConnectionRegistry");
-	ok(is_seen_as(&open_peer, "unfit"), "... but that of release 1.2 does");
+	add_peer_with_base_setting(&open_peer, REGISTRY_SETTING, "ZKConnectionRegistry");
+	ok(peer_has_verdict(&open_peer, "unfit"), "... but that of release 1.2 does");
 }
 
 int
@@ -327,7 +330,7 @@ main(void)
 	fake_start(&server, 10, 1);
 	server.hook = serve_peers;
 	fake_buf(&master.rest);
-	connect_by("zk1");
+	connect_with_quorum("zk1");
 	test_overrides();
 	test_own_changes();
 	test_peers_without_notes();

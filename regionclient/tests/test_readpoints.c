@@ -10,7 +10,7 @@ static int	closed_calls;		/* number of calls that the region starting at "r0050"
 
 /* A hook that reports server->step as each region's MVCC read point. */
 static bool
-tell_point(fake_server *asked_server, fake_request *asked)
+report_read_point_hook(fake_server *asked_server, fake_request *asked)
 {
 	uint8_t		message[] = {11 << 3, (uint8_t) asked_server->step};
 
@@ -24,7 +24,7 @@ tell_point(fake_server *asked_server, fake_request *asked)
 }
 
 static rc_changes
-change_of(const fake_region *region, const char *key, uint64_t sequence)
+make_change_in_region(const fake_region *region, const char *key, uint64_t sequence)
 {
 	return (rc_changes) {
 		rc_bytes_cstr("t"), rc_bytes_of(region->name, strlen(region->name) - 1), sequence, 0, 1, rc_bytes_cstr(key)
@@ -33,7 +33,7 @@ change_of(const fake_region *region, const char *key, uint64_t sequence)
 
 /* Returns whether the verdicts match `wanted`, which has a letter for each change: visible, not yet, or silent. */
 static bool
-verdicts_are(int point, int refusals, const char *wanted)
+visibility_verdicts_match(int point, int refusals, const char *wanted)
 {
 	rc_client  *client = check_open(&server);
 	rc_visibility verdicts[3];
@@ -56,19 +56,19 @@ int
 main(void)
 {
 	fake_start(&server, 100, 2);
-	server.hook = tell_point;
+	server.hook = report_read_point_hook;
 	server.interrupt_every = 2;
-	changes[0] = change_of(&server.regions[1], "\5r0070", 5);
-	changes[1] = change_of(&server.regions[0], "\5r0010", 8);
-	changes[2] = change_of(&server.regions[1], "\5r0080", 6);
-	ok(verdicts_are(4, 0, "nnn"), "nothing is read while regions lag behind their WAL");
-	ok(verdicts_are(7, 0, "vnv"), "each change is read as soon as its region shows it");
-	ok(verdicts_are(8, 1, "vvv"), "a region that has moved is asked again");
-	ok(verdicts_are(8, 1000, "svs"), "a closed region holds up only its own changes");
+	changes[0] = make_change_in_region(&server.regions[1], "\5r0070", 5);
+	changes[1] = make_change_in_region(&server.regions[0], "\5r0010", 8);
+	changes[2] = make_change_in_region(&server.regions[1], "\5r0080", 6);
+	ok(visibility_verdicts_match(4, 0, "nnn"), "nothing is read while regions lag behind their WAL");
+	ok(visibility_verdicts_match(7, 0, "vnv"), "each change is read as soon as its region shows it");
+	ok(visibility_verdicts_match(8, 1, "vvv"), "a region that has moved is asked again");
+	ok(visibility_verdicts_match(8, 1000, "svs"), "a closed region holds up only its own changes");
 	changes[1].region = rc_bytes_cstr("parent");
-	ok(verdicts_are(7, 0, "vvv"), "the successor of a region shows all its changes");
+	ok(visibility_verdicts_match(7, 0, "vvv"), "the successor of a region shows all its changes");
 	changes[0].region.len = 0;
-	ok(verdicts_are(7, 1000, "vvs"), "no region is asked for a change that names none");
+	ok(visibility_verdicts_match(7, 1000, "vvs"), "no region is asked for a change that names none");
 	fake_stop(&server);
 	return tap_done();
 }

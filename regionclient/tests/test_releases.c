@@ -19,12 +19,12 @@
 
 static const int supported[] = {HBASE_2_0, HBASE_2_2, HBASE_2_3, HBASE_2_4_2, HBASE_2_4_9, HBASE_2_6};
 
-#define NSUPPORTED	(sizeof(supported) / sizeof(supported[0]))
+#define NUM_SUPPORTED_RELEASES	(sizeof(supported) / sizeof(supported[0]))
 
 static rc_error err;
 
 static void
-begin_release(int release, int nregions)
+start_server_of_release(int release, int nregions)
 {
 	begin(nregions);
 	server.release = release;
@@ -43,9 +43,9 @@ insert_rows(int n)
 	write_flush(&w, writer);
 }
 
-/* The fake server passes a filter if the row is there, so any bytes will do. */
+/* Gives the action a filter condition. The fake server passes any filter if the row exists, so any bytes will do. */
 static rc_action *
-under_filter(rc_action *action)
+add_filter_condition(rc_action *action)
 {
 	action->condition = (rc_condition) {.kind = RC_CONDITION_FILTER,.filter = rc_bytes_cstr("filter")};
 	action->want_result = true;
@@ -55,11 +55,11 @@ under_filter(rc_action *action)
 /* ----- writes ----- */
 
 static void
-conditions_hold(int release)
+test_conditions_are_enforced(int release)
 {
 	one			o;
 
-	begin_release(release, 3);
+	start_server_of_release(release, 3);
 	put_rows(5, false);
 	write_flush(&w, writer);
 	ok(server.count[FAKE_PROBE] == 0, "%d: plain Puts need no probe", release);
@@ -92,25 +92,25 @@ conditions_hold(int release)
 }
 
 static void
-filters_and_counters(int release)
+test_filters_and_counters(int release)
 {
 	static const uint8_t hundred[8] = {0, 0, 0, 0, 0, 0, 0, 100};
 	bool		filters = release >= FAKE_RELEASE(2, 3, 0);
 	bool		counters = release >= FAKE_RELEASE(2, 4, 0);
 	one			o;
 
-	begin_release(release, 1);
+	start_server_of_release(release, 1);
 	fake_store_put(key(0), "f:n", hundred, 8);
 	for (int i = 0; i < 2; i++)
 	{
-		write_add(&w, writer, under_filter(one_put(&o, key(0), "v")));
+		write_add(&w, writer, add_filter_condition(one_put(&o, key(0), "v")));
 		write_flush(&w, writer);
 	}
 	ok(filters ? outcomes(2, 0, 0, 0) :
 	   outcomes(0, 0, 2, 0) && w.status == RC_TOO_OLD && strstr(w.message, "HBase 2.3") &&
 	   fake_written.delivered == 0, "%d: a filter is tested, or refused unsent with the release: %s", release, shown());
 	ok(server.count[FAKE_PROBE] == (counters ? 1 : 2), "... which takes a second probe before 2.4");
-	write_add(&w, writer, under_filter(one_increment(&o, key(0), 5)));
+	write_add(&w, writer, add_filter_condition(one_increment(&o, key(0), 5)));
 	write_flush(&w, writer);
 	ok(counters ? fake_write_number(key(0), "f:n") == 105 :
 	   fake_write_number(key(0), "f:n") == 100 && strstr(w.message, "HBase 2.4"),
@@ -119,15 +119,15 @@ filters_and_counters(int release)
 }
 
 static void
-lost_increment(int release, bool applied)
+test_lost_increment(int release, bool applied)
 {
 	static const uint8_t hundred[8] = {0, 0, 0, 0, 0, 0, 0, 100};
 	one			o;
 
-	begin_release(release, 1);
+	start_server_of_release(release, 1);
 	fake_store_put(key(0), "f:n", hundred, 8);
 	fault(FAULT_CUT_APPLIED, 1);
-	write_add(&w, writer, under_filter(one_increment(&o, key(0), 5)));
+	write_add(&w, writer, add_filter_condition(one_increment(&o, key(0), 5)));
 	write_flush(&w, writer);
 	ok(outcomes(applied, 0, 0, !applied) && fake_write_number(key(0), "f:n") == 105,
 	   "%d: an Increment whose answer was lost adds once: %s", release, shown());
@@ -135,7 +135,7 @@ lost_increment(int release, bool applied)
 }
 
 static void
-ignored_condition(void)
+test_ignored_condition(void)
 {
 	begin(1);
 	fault(FAULT_NO_PROCESSED, 1);
@@ -150,7 +150,7 @@ ignored_condition(void)
 static int	writes_before_move;
 
 static bool
-move_midway(fake_server *s, fake_request *request)
+move_region_midway_hook(fake_server *s, fake_request *request)
 {
 	if (request->kind == FAKE_WRITE && writes_before_move-- == 0)
 		for (int i = 0; i < s->nregions; i++)
@@ -159,17 +159,17 @@ move_midway(fake_server *s, fake_request *request)
 }
 
 static void
-regions_move(int first, int second)
+test_moves_between_releases(int first, int second)
 {
 	int			most;
 
-	begin_release(first, 2);
+	start_server_of_release(first, 2);
 	fake_start_second(&server, second);
 	fake_move_region(&server, 1, true);
 	for (int i = 0; i < 200; i += 10)
 		fake_store_put(key(i), "f:q", "old", 3);
 	writes_before_move = 2;
-	server.hook = move_midway;
+	server.hook = move_region_midway_hook;
 	server.interrupt_every = 7;
 	insert_rows(200);
 	ok(outcomes(180, 20, 0, 0) && count_rows(200, &most) == 200 && most == 1 && fake_written.unconditional == 0 &&
@@ -179,7 +179,7 @@ regions_move(int first, int second)
 }
 
 static void
-server_restarts(void)
+test_server_restart(void)
 {
 	begin(1);
 	insert_rows(1);
@@ -192,7 +192,7 @@ server_restarts(void)
 }
 
 static bool
-fail_probes(fake_server *s, fake_request *request)
+fail_probes_hook(fake_server *s, fake_request *request)
 {
 	if (request->kind != FAKE_PROBE || s->step == 0)
 		return false;
@@ -204,16 +204,16 @@ fail_probes(fake_server *s, fake_request *request)
 }
 
 static void
-probes_fail(void)
+test_failing_probes(void)
 {
-	begin_release(HBASE_2_2, 2);
-	server.hook = fail_probes;
+	start_server_of_release(HBASE_2_2, 2);
+	server.hook = fail_probes_hook;
 	server.step = 3;
 	insert_rows(200);
 	ok(outcomes(200, 0, 0, 0), "a probe that is unanswered, fails or is cut off is sent again: %s", shown());
 	end();
-	begin_release(HBASE_2_2, 2);
-	server.hook = fail_probes;
+	start_server_of_release(HBASE_2_2, 2);
+	server.hook = fail_probes_hook;
 	server.step = 3000;
 	insert_rows(200);
 	ok(outcomes(0, 0, 200, 0) && fake_written.delivered == 0,
@@ -222,7 +222,7 @@ probes_fail(void)
 }
 
 static rc_status
-query(rc_capability capability, bool present[2])
+run_capability_query(rc_capability capability, bool present[2])
 {
 	rc_bytes	keys[2] = {rc_bytes_cstr("r0000"), rc_bytes_cstr("r0199")};
 	rc_capability_query *q;
@@ -237,36 +237,38 @@ query(rc_capability capability, bool present[2])
 }
 
 static void
-queries(void)
+test_capability_queries(void)
 {
 	bool		present[2];
 	int			probes;
 
-	begin_release(HBASE_2_3, 2);
+	start_server_of_release(HBASE_2_3, 2);
 	fake_start_second(&server, HBASE_2_2);
 	fake_move_region(&server, 1, true);
-	server.hook = fail_probes;
+	server.hook = fail_probes_hook;
 	server.step = 3;
 	server.interrupt_every = 3;
-	ok(query(RC_CAN_FILTER_CONDITIONS, present) == RC_OK && present[0] && !present[1],
+	ok(run_capability_query(RC_CAN_FILTER_CONDITIONS, present) == RC_OK && present[0] && !present[1],
 	   "a query tells the servers of its keys apart");
 	probes = server.count[FAKE_PROBE];
-	ok(query(RC_CAN_BATCH_CONDITIONS, present) == RC_OK && !present[0] && !present[1], "... for each capability");
+	ok(run_capability_query(RC_CAN_BATCH_CONDITIONS, present) == RC_OK && !present[0] && !present[1],
+	   "... for each capability");
 	insert_rows(200);
 	ok(server.count[FAKE_PROBE] == probes, "... and neither the next query nor a writer probes again");
 	end();
-	begin_release(HBASE_2_2, 2);
+	start_server_of_release(HBASE_2_2, 2);
 	server.read_only = true;
-	ok(query(RC_CAN_FILTER_CONDITIONS, present) == RC_OK && !present[0], "a read-only table does not fail the probe");
+	ok(run_capability_query(RC_CAN_FILTER_CONDITIONS, present) == RC_OK && !present[0],
+	   "a read-only table does not fail the probe");
 	end();
 }
 
 static void
-endpoint(int release)
+test_multi_row_endpoint(int release)
 {
 	bool		is_old = release < FAKE_RELEASE(2, 4, 4);
 
-	begin_release(release, 1);
+	start_server_of_release(release, 1);
 	server.endpoint = true;
 	fake_store_put("r0001", "f:q", "old", 3);
 	for (int round = 0; round < 2; round++)
@@ -289,18 +291,18 @@ endpoint(int release)
 /* ----- the master ----- */
 
 static rc_admin *
-begin_admin(int release)
+open_admin_on_release(int release)
 {
 	rc_admin   *admin;
 
-	begin_release(release, 1);
+	start_server_of_release(release, 1);
 	if (rc_admin_open(client, 0, &admin, &err) != RC_OK)
 		bail_out("rc_admin_open: %s", err.message);
 	return admin;
 }
 
 static bool
-change_has(bool in_description, uint32_t number)
+last_request_has_field(bool in_description, uint32_t number)
 {
 	rc_bytes	message = rc_bytes_of(server.change, server.change_len);
 	rc_field	f;
@@ -310,9 +312,9 @@ change_has(bool in_description, uint32_t number)
 }
 
 static void
-master(int release)
+test_master_of_release(int release)
 {
-	rc_admin   *admin = begin_admin(release);
+	rc_admin   *admin = open_admin_on_release(release);
 	rc_bytes	table = rc_bytes_cstr("t");
 	rc_column	columns[] = {{rc_bytes_cstr("f"), {0}, true}, {rc_bytes_cstr("g"), {0}, true}};
 	rc_peer		peer = {.id = "p"};
@@ -321,12 +323,12 @@ master(int release)
 	int64_t		began;
 	rc_status	status;
 
-	ok(rc_admin_take_snapshot(admin, table, "s", 0, &err) == RC_OK && !change_has(true, 8) &&
-	   change_has(false, 3) == (release >= HBASE_2_6),
+	ok(rc_admin_take_snapshot(admin, table, "s", 0, &err) == RC_OK && !last_request_has_field(true, 8) &&
+	   last_request_has_field(false, 3) == (release >= HBASE_2_6),
 	   "%d: a snapshot is requested with the fields that the master knows", release);
 	server.change_len = 0;
 	status = rc_admin_take_snapshot(admin, table, "s", 60, &err);
-	ok(release >= HBASE_2_3 ? status == RC_OK && change_has(true, 8) :
+	ok(release >= HBASE_2_3 ? status == RC_OK && last_request_has_field(true, 8) :
 	   status == RC_TOO_OLD && strstr(err.message, "HBase 2.3") && server.change_len == 0,
 	   "... and its ttl is sent or refused");
 	began = server.clock;
@@ -350,12 +352,12 @@ master(int release)
 }
 
 static void
-small_regions(void)
+test_small_regions(void)
 {
 	const rc_table_sizes *sizes;
 	rc_sizing  *sizing;
 
-	begin_release(HBASE_2_4_9, 1);
+	start_server_of_release(HBASE_2_4_9, 1);
 	rc_sizing_open(client, &(rc_sizing_request) {.table = rc_bytes_cstr("t"),.servers = 8}, &sizing, &err);
 	ok(rc_sizing_read(sizing, &sizes, &err) == RC_OK && sizes->regions[0].stored_mb == 1,
 	   "a region with files of 0 MB is not empty");
@@ -364,7 +366,7 @@ small_regions(void)
 }
 
 static bool
-version_has(const char *version, rc_capability capability)
+version_has_capability(const char *version, rc_capability capability)
 {
 	rc_capabilities can = {.known = 0};
 
@@ -373,32 +375,36 @@ version_has(const char *version, rc_capability capability)
 }
 
 static void
-versions(void)
+test_version_parsing(void)
 {
-	ok(version_has("2.4.17.7.1.9.0-387", RC_CAN_SNAPSHOT_TTL) &&
-	   !version_has("2.2.3.7.1.7.0-551", RC_CAN_SNAPSHOT_TTL) && version_has("2.1.0-cdh6.3.2", RC_CAN_PEER_PROCEDURES),
+	ok(version_has_capability("2.4.17.7.1.9.0-387", RC_CAN_SNAPSHOT_TTL) &&
+	   !version_has_capability("2.2.3.7.1.7.0-551", RC_CAN_SNAPSHOT_TTL) &&
+	   version_has_capability("2.1.0-cdh6.3.2", RC_CAN_PEER_PROCEDURES),
 	   "a vendor's version counts as the release that it begins with");
-	ok(version_has("3.0.0-alpha-4", RC_CAN_SNAPSHOT_NONCES) && version_has("2.10.0", RC_CAN_SNAPSHOT_NONCES) &&
-	   version_has("2.4.13", RC_CAN_STOP_STARTING_PEERS) && !version_has("2.4.9", RC_CAN_STOP_STARTING_PEERS),
+	ok(version_has_capability("3.0.0-alpha-4", RC_CAN_SNAPSHOT_NONCES) &&
+	   version_has_capability("2.10.0", RC_CAN_SNAPSHOT_NONCES) &&
+	   version_has_capability("2.4.13", RC_CAN_STOP_STARTING_PEERS) &&
+	   !version_has_capability("2.4.9", RC_CAN_STOP_STARTING_PEERS),
 	   "releases compare as numbers");
-	ok(version_has("", RC_CAN_HBASE_2) && version_has("1x", RC_CAN_HBASE_2) &&
-	   !version_has("Unknown", RC_CAN_SNAPSHOT_TTL),
+	ok(version_has_capability("", RC_CAN_HBASE_2) && version_has_capability("1x", RC_CAN_HBASE_2) &&
+	   !version_has_capability("Unknown", RC_CAN_SNAPSHOT_TTL),
 	   "an unknown version gets what HBase 2.0 knows");
-	ok(!version_has("0.98.24", RC_CAN_HBASE_2) && !version_has("1.7.1", RC_CAN_HBASE_2), "older ones are not HBase 2");
+	ok(!version_has_capability("0.98.24", RC_CAN_HBASE_2) && !version_has_capability("1.7.1", RC_CAN_HBASE_2),
+	   "older ones are not HBase 2");
 }
 
 /* ----- HBase 1.x ----- */
 
 static bool
-is_refused_by_name(rc_status status)
+is_refusal_naming_release(rc_status status)
 {
 	return status == RC_TOO_OLD && strstr(err.message, "HBase 1.x") != NULL;
 }
 
 static void
-hbase_1(int release)
+test_hbase_1_is_refused(int release)
 {
-	rc_admin   *admin = begin_admin(release);
+	rc_admin   *admin = open_admin_on_release(release);
 	rc_bytes	table = rc_bytes_cstr("t");
 	const rc_table_state *state;
 	rc_tablestates *states;
@@ -411,12 +417,14 @@ hbase_1(int release)
 	ok(w.status == RC_TOO_OLD && strstr(w.message, "HBase 1.x") && fake_written.delivered == 0,
 	   "%d: no region is located: %s", release, shown());
 	server.table_state = -1;
-	ok(is_refused_by_name(query(RC_CAN_FILTER_CONDITIONS, present)), "... nor is a table called missing");
-	ok(is_refused_by_name(rc_admin_describe_table(admin, table, &desc, &err)), "... an unknown method is explained");
-	ok(is_refused_by_name(rc_admin_create_namespace(admin, table, &stage, &err)) && stage == RC_STAGE_UNTOUCHED,
+	ok(is_refusal_naming_release(run_capability_query(RC_CAN_FILTER_CONDITIONS, present)),
+	   "... nor is a table called missing");
+	ok(is_refusal_naming_release(rc_admin_describe_table(admin, table, &desc, &err)),
+	   "... an unknown method is explained");
+	ok(is_refusal_naming_release(rc_admin_create_namespace(admin, table, &stage, &err)) && stage == RC_STAGE_UNTOUCHED,
 	   "... nothing is changed");
 	rc_tablestates_open(client, &states, &err);
-	ok(is_refused_by_name(rc_tablestates_next(states, &state, &err)), "... and no tables are listed");
+	ok(is_refusal_naming_release(rc_tablestates_next(states, &state, &err)), "... and no tables are listed");
 	rc_tablestates_close(states);
 	rc_admin_close(admin);
 	end();
@@ -433,24 +441,24 @@ hbase_1(int release)
 int
 main(void)
 {
-	for (size_t i = 0; i < NSUPPORTED; i++)
+	for (size_t i = 0; i < NUM_SUPPORTED_RELEASES; i++)
 	{
-		conditions_hold(supported[i]);
-		filters_and_counters(supported[i]);
-		endpoint(supported[i]);
-		master(supported[i]);
+		test_conditions_are_enforced(supported[i]);
+		test_filters_and_counters(supported[i]);
+		test_multi_row_endpoint(supported[i]);
+		test_master_of_release(supported[i]);
 	}
-	lost_increment(HBASE_2_4_2, false);
-	lost_increment(HBASE_2_4_9, true);
-	ignored_condition();
-	regions_move(HBASE_2_6, HBASE_2_2);
-	regions_move(HBASE_2_2, HBASE_2_6);
-	server_restarts();
-	probes_fail();
-	queries();
-	small_regions();
-	versions();
-	hbase_1(HBASE_1_2);
-	hbase_1(HBASE_1_4);
+	test_lost_increment(HBASE_2_4_2, false);
+	test_lost_increment(HBASE_2_4_9, true);
+	test_ignored_condition();
+	test_moves_between_releases(HBASE_2_6, HBASE_2_2);
+	test_moves_between_releases(HBASE_2_2, HBASE_2_6);
+	test_server_restart();
+	test_failing_probes();
+	test_capability_queries();
+	test_small_regions();
+	test_version_parsing();
+	test_hbase_1_is_refused(HBASE_1_2);
+	test_hbase_1_is_refused(HBASE_1_4);
 	return tap_done();
 }

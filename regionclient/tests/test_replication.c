@@ -15,7 +15,7 @@ static char shown[512];
 
 /* Returns a call's changes as "table region sequence count: first keys; …", or the name of the failure. */
 static const char *
-changes_of(rc_bytes frame)
+describe_changes_in_call(rc_bytes frame)
 {
 	rc_bytes	exact = golden_exact(frame);
 	FILE	   *text = fmemopen(shown, sizeof(shown), "w");
@@ -47,7 +47,7 @@ changes_of(rc_bytes frame)
  * marker.
  */
 static void
-add_entry(const char *region, uint64_t sequence, const char *row, const char *family, uint64_t ncells)
+add_wal_entry(const char *region, uint64_t sequence, const char *row, const char *family, uint64_t ncells)
 {
 	size_t		entry = rc_field_begin(&request, 1);
 	size_t		key = rc_field_begin(&request, 1);
@@ -63,7 +63,7 @@ add_entry(const char *region, uint64_t sequence, const char *row, const char *fa
 
 /* Builds a call of the entries added so far, and returns whether its changes are `wanted`. */
 static bool
-call_gives(const char *method, const char *wanted)
+call_yields_changes(const char *method, const char *wanted)
 {
 	rc_buf		frame;
 	size_t		meta;
@@ -77,7 +77,7 @@ call_gives(const char *method, const char *wanted)
 	rc_field_end(&frame, 0);
 	fake_put_delimited(&frame, &request);
 	rc_buf_put(&frame, cells.data, cells.len);
-	same = strcmp(changes_of(rc_bytes_of(frame.data, frame.len)), wanted) == 0;
+	same = strcmp(describe_changes_in_call(rc_bytes_of(frame.data, frame.len)), wanted) == 0;
 	rc_buf_free(&frame);
 	rc_buf_free(&request);
 	rc_buf_free(&cells);
@@ -85,7 +85,7 @@ call_gives(const char *method, const char *wanted)
 }
 
 static void
-test_captured(void)
+test_captured_call(void)
 {
 	rc_bytes	call = golden_line("replication", '=', 1);
 	bool		refused = true;
@@ -95,44 +95,46 @@ test_captured(void)
 	   "a region server's greeting is taken");
 	ok(rc_replication_check_header(rc_bytes_cstr("\x12\x0d" "ClientService"), &err) == RC_PROTOCOL,
 	   "a client's is not");
-	ok(strstr(changes_of(call), " 2: r1 r2;") != NULL, "a region server's call gives each of its rows once");
+	ok(strstr(describe_changes_in_call(call), " 2: r1 r2;") != NULL,
+	   "a region server's call gives each of its rows once");
 	for (size_t len = 0; len < call.len; len++)
-		refused &= strcmp(changes_of(rc_bytes_of(call.data, len)), "RC_PROTOCOL") == 0;
+		refused &= strcmp(describe_changes_in_call(rc_bytes_of(call.data, len)), "RC_PROTOCOL") == 0;
 	ok(refused, "a call that is cut anywhere is refused");
 	do
 		test_host_fail(n++);
-	while (strcmp(changes_of(call), "RC_NO_MEMORY") == 0);
+	while (strcmp(describe_changes_in_call(call), "RC_NO_MEMORY") == 0);
 	ok(n > 1 && strstr(shown, " 2: r1 r2;") != NULL && test_host_live == 0,
 	   "without memory a call is refused, not shortened");
 	test_host_fail(-1);
 }
 
 static void
-test_entries(void)
+test_wal_entries(void)
 {
 	static const uint64_t lies[] = {0, 2, UINT64_MAX};
 	const char *method = "ReplicateWALEntry";
 
-	add_entry("B", 9, "x", "f", 1);
-	add_entry("A", 3, "y", "f", 1);
-	add_entry("B", 7, "x", "g", 1);
-	ok(call_gives(method, "t A 3 1: y;t B 9 2: x x;"), "entries are gathered by region, with their highest number");
-	add_entry("A", 3, "y", "METAFAMILY", 1);
-	ok(call_gives(method, ""), "markers change no row");
-	add_entry("A", 3, "loaded", "METAFAMILY", 1);
-	add_entry("B", 4, "loaded", "f", 1);
-	ok(call_gives(method, "t A 3 0: loaded;t B 4 1: loaded;"),
+	add_wal_entry("B", 9, "x", "f", 1);
+	add_wal_entry("A", 3, "y", "f", 1);
+	add_wal_entry("B", 7, "x", "g", 1);
+	ok(call_yields_changes(method, "t A 3 1: y;t B 9 2: x x;"),
+	   "entries are gathered by region, with their highest number");
+	add_wal_entry("A", 3, "y", "METAFAMILY", 1);
+	ok(call_yields_changes(method, ""), "markers change no row");
+	add_wal_entry("A", 3, "loaded", "METAFAMILY", 1);
+	add_wal_entry("B", 4, "loaded", "f", 1);
+	ok(call_yields_changes(method, "t A 3 0: loaded;t B 4 1: loaded;"),
 	   "the mark of a bulk load is handed on with a key of its region");
 	for (int i = 0; i <= RC_CHANGES_MAX_ROWS; i++)
-		add_entry("A", 1, "k", "f", 1);
-	ok(call_gives(method, "t A 1 10000: k k k;t A 1 1: k;"), "many rows come in parts");
+		add_wal_entry("A", 1, "k", "f", 1);
+	ok(call_yields_changes(method, "t A 1 10000: k k k;t A 1 1: k;"), "many rows come in parts");
 	for (int i = 0; i < 3; i++)
 	{
-		add_entry("A", 1, "k", "f", lies[i]);
-		ok(call_gives(method, "RC_PROTOCOL"), "an entry that lies about its cells is refused (%d)", i);
+		add_wal_entry("A", 1, "k", "f", lies[i]);
+		ok(call_yields_changes(method, "RC_PROTOCOL"), "an entry that lies about its cells is refused (%d)", i);
 	}
-	add_entry("A", 1, "k", "f", 1);
-	ok(call_gives("StopServer", "RC_PROTOCOL"), "no other method is confirmed");
+	add_wal_entry("A", 1, "k", "f", 1);
+	ok(call_yields_changes("StopServer", "RC_PROTOCOL"), "no other method is confirmed");
 }
 
 int
@@ -141,7 +143,7 @@ main(int argc, char **argv)
 	golden_init(argc, argv);
 	fake_buf(&request);
 	fake_buf(&cells);
-	test_captured();
-	test_entries();
+	test_captured_call();
+	test_wal_entries();
 	return tap_done();
 }

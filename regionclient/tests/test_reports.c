@@ -21,7 +21,7 @@ static struct
 }			told;
 
 static void
-call_over(void *ctx, const rc_call_report *report)
+record_call_report(void *ctx, const rc_call_report *report)
 {
 	(void) ctx;
 	told.calls++;
@@ -34,7 +34,7 @@ call_over(void *ctx, const rc_call_report *report)
 }
 
 static void
-link_changed(void *ctx, const rc_server_name *name, bool up, int64_t waited)
+record_connection_change(void *ctx, const rc_server_name *name, bool up, int64_t waited)
 {
 	(void) ctx;
 	told.up += up;
@@ -43,23 +43,23 @@ link_changed(void *ctx, const rc_server_name *name, bool up, int64_t waited)
 }
 
 static rc_client *
-open_watched(void)
+open_reporting_client(void)
 {
 	memset(&told, 0, sizeof(told));
-	server.host.call_over = call_over;
-	server.host.link_changed = link_changed;
+	server.host.call_over = record_call_report;
+	server.host.link_changed = record_connection_change;
 	return check_open(&server);
 }
 
 static void
-reading(void)
+test_reports_of_reads(void)
 {
 	rc_read		read = check_read(&all, 1);
 	rc_client  *client;
 	check		c;
 
 	fake_start(&server, 100, 4);
-	client = open_watched();
+	client = open_reporting_client();
 	check_scan(&c, client, &read, 0, -1);
 	ok(c.status == RC_OK && told.rows == 100, "the host is told of all rows of a scan (%llu)",
 	   (unsigned long long) told.rows);
@@ -73,7 +73,7 @@ reading(void)
 }
 
 static bool
-refuse(fake_server *s, fake_request *r)
+refuse_request_hook(fake_server *s, fake_request *r)
 {
 	if (r->kind != FAKE_OPEN || s->step == 0)
 		return false;
@@ -84,7 +84,7 @@ refuse(fake_server *s, fake_request *r)
 
 /* Reads `most` rows (-1 = all) from a new server with this hook, and then closes client and server. */
 static void
-scan_once(check *c, int nrows, bool (*hook) (fake_server *, fake_request *), int most)
+scan_new_server_and_close(check *c, int nrows, bool (*hook) (fake_server *, fake_request *), int most)
 {
 	rc_read		read = check_read(&all, 1);
 	rc_client  *client;
@@ -92,7 +92,7 @@ scan_once(check *c, int nrows, bool (*hook) (fake_server *, fake_request *), int
 	fake_start(&server, nrows, 1);
 	server.hook = hook;
 	server.step = 2;
-	client = open_watched();
+	client = open_reporting_client();
 	check_scan(c, client, &read, 0, most);
 	rc_client_close(client);
 	fake_stop(&server);
@@ -103,12 +103,12 @@ main(void)
 {
 	check		c;
 
-	reading();
-	scan_once(&c, 100, refuse, -1);
+	test_reports_of_reads();
+	scan_new_server_and_close(&c, 100, refuse_request_hook, -1);
 	ok(c.status == RC_OK && told.rows == 100 && told.again == 2 && told.final == 0,
 	   "calls that fail and are tried again are told as such");
 	/* A call is still pending when the client is closed. */
-	scan_once(&c, 1000, NULL, 1);
+	scan_new_server_and_close(&c, 1000, NULL, 1);
 	ok(told.again + told.final == 0, "calls that end with the client have not failed");
 	return tap_done();
 }

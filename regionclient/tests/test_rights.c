@@ -18,7 +18,7 @@ static rc_bytes param;
 static uint8_t param_bytes[256];
 
 static bool
-tell(fake_server *s, fake_request *request)
+send_canned_response_hook(fake_server *s, fake_request *request)
 {
 	(void) s;
 	if (request->kind != FAKE_MASTER)
@@ -31,28 +31,29 @@ tell(fake_server *s, fake_request *request)
 }
 
 static rc_status
-ask(const char *bytes, size_t len, bool *hides)
+ask_whether_cells_are_hidden(const char *bytes, size_t len, bool *hides)
 {
 	answer = rc_bytes_of(bytes, len);
 	return rc_admin_hides_cells(admin, hides, &err);
 }
 
 static void
-capabilities(void)
+test_security_capabilities(void)
 {
 	bool		hides = true;
 
-	ok(ask("\x08\x01", 2, &hides) == RC_OK && !hides, "a cluster with Kerberos only hides nothing");
+	ok(ask_whether_cells_are_hidden("\x08\x01", 2, &hides) == RC_OK && !hides,
+	   "a cluster with Kerberos only hides nothing");
 	ok(strcmp(method, "getSecurityCapabilities") == 0, "... says the master when it is asked for that");
-	ok(ask("", 0, &hides) == RC_OK && !hides, "... nor does one that has nothing");
-	ok(ask("\x08\x01\x08\x02", 4, &hides) == RC_OK && hides, "permissions may hide cells");
-	ok(ask("\x08\x00\x08\x03", 4, &hides) == RC_OK && hides, "... and those of single cells");
-	ok(ask("\x08\x00\x08\x04", 4, &hides) == RC_OK && hides, "... and labels");
-	ok(ask("\x08", 1, &hides) == RC_PROTOCOL, "an answer that is cut is none");
+	ok(ask_whether_cells_are_hidden("", 0, &hides) == RC_OK && !hides, "... nor does one that has nothing");
+	ok(ask_whether_cells_are_hidden("\x08\x01\x08\x02", 4, &hides) == RC_OK && hides, "permissions may hide cells");
+	ok(ask_whether_cells_are_hidden("\x08\x00\x08\x03", 4, &hides) == RC_OK && hides, "... and those of single cells");
+	ok(ask_whether_cells_are_hidden("\x08\x00\x08\x04", 4, &hides) == RC_OK && hides, "... and labels");
+	ok(ask_whether_cells_are_hidden("\x08", 1, &hides) == RC_PROTOCOL, "an answer that is cut is none");
 }
 
 static void
-actions(void)
+test_permission_checks(void)
 {
 	rc_column	column = {.family = rc_bytes_of("f", 1),.any_qualifier = true};
 	bool		may = false;
@@ -74,12 +75,12 @@ int
 main(void)
 {
 	fake_start(&server, 10, 1);
-	server.hook = tell;
+	server.hook = send_canned_response_hook;
 	if (rc_client_open(&server.host, &server.config, &client, &err) != RC_OK ||
 		rc_admin_open(client, 0, &admin, &err) != RC_OK)
 		bail_out("open: %s", err.message);
-	capabilities();
-	actions();
+	test_security_capabilities();
+	test_permission_checks();
 	rc_admin_close(admin);
 	rc_client_close(client);
 	fake_stop(&server);

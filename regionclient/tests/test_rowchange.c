@@ -8,10 +8,10 @@
 
 #include <string.h>
 
-#define ROUNDS		20000
+#define RANDOM_TEST_ROUNDS	20000
 
 static bool
-look(store *s, rc_row *visible, int64_t *marker)
+read_visible_row(store *s, rc_row *visible, int64_t *marker)
 {
 	rc_row		raw = {bytes("k"), s->entries, (size_t) s->n};
 	bool		unclear;
@@ -26,7 +26,7 @@ look(store *s, rc_row *visible, int64_t *marker)
 typedef const char *model[FAMILIES][COLUMNS];
 
 static void
-model_of(const rc_row *row, model m)
+fill_model_from_row(const rc_row *row, model m)
 {
 	memset(m, 0, sizeof(model));
 	for (size_t i = 0; i < row->ncells; i++)
@@ -40,7 +40,7 @@ model_of(const rc_row *row, model m)
 }
 
 static bool
-is_empty(model m, int family)
+is_model_family_empty(model m, int family)
 {
 	for (int q = 0; q < COLUMNS; q++)
 		if (m[family][q] != NULL)
@@ -49,15 +49,15 @@ is_empty(model m, int family)
 }
 
 /* The stored cells that, by HBase's rules, hide a write with the transaction's explicit timestamp. */
-typedef struct obstacles
+typedef struct hiding_cells
 {
 	bool		newer_cell[FAMILIES][COLUMNS];
-} obstacles;
+} hiding_cells;
 
-static obstacles
-obstacles_of(const rc_row *stored, int64_t time)
+static hiding_cells
+find_hiding_cells(const rc_row *stored, int64_t time)
 {
-	obstacles	found = {{{false}}};
+	hiding_cells found = {{{false}}};
 
 	for (int f = 0; f < FAMILIES && time >= 0; f++)
 		for (int q = 0; q < COLUMNS; q++)
@@ -74,7 +74,7 @@ obstacles_of(const rc_row *stored, int64_t time)
  * none.
  */
 static rc_netrow
-random_change(model m, int64_t time, obstacles *hiding)
+make_random_row_change(model m, int64_t time, hiding_cells *hiding)
 {
 	static rc_bytes emptied;
 	static rc_net_cell cells[FAMILIES * COLUMNS];
@@ -91,7 +91,7 @@ random_change(model m, int64_t time, obstacles *hiding)
 		}
 	if (gone < FAMILIES)
 	{
-		if (is_empty(m, gone))
+		if (is_model_family_empty(m, gone))
 			change.absent = (rc_net_families) {false, &emptied, 1};
 		else
 			change.emptied = (rc_net_families) {false, &emptied, 1};
@@ -118,7 +118,7 @@ random_change(model m, int64_t time, obstacles *hiding)
 
 /* Runs a random transaction: several changes, each followed by reads, and then the commit. */
 static bool
-transaction(store *s, int64_t now)
+run_random_transaction(store *s, int64_t now)
 {
 	static const rc_net_families everything = {.all = true};
 	rc_row		stored;
@@ -133,27 +133,27 @@ transaction(store *s, int64_t now)
 	int64_t		by;
 	model		m;
 	model		seen;
-	obstacles	hiding;
+	hiding_cells hiding;
 
-	look(s, &stored, &marker);
-	model_of(&stored, m);
-	hiding = obstacles_of(&stored, given);
+	read_visible_row(s, &stored, &marker);
+	fill_model_from_row(&stored, m);
+	hiding = find_hiding_cells(&stored, given);
 	for (int i = rand() % 5; i >= 0; i--)
 	{
-		rc_netrow	change = random_change(m, given, &hiding);
+		rc_netrow	change = make_random_row_change(m, given, &hiding);
 		rc_netrow	after;
 		rc_bytes	packed;
 
 		if (!rc_netrow_add(&arena, &net, &change, &after) || !rc_netrow_pack(&arena, &after, &packed) ||
 			!rc_netrow_unpack(&arena, packed, &net) || !rc_netrow_show(&arena, &net, &stored, &everything, &shown))
 			bail_out("no memory");
-		model_of(&shown, seen);
+		fill_model_from_row(&shown, seen);
 		if (memcmp(seen, m, sizeof(model)) != 0)
 			return false;
 	}
 	if (rc_netrow_is_hidden(&net, &stored, marker, &by))
 		return given >= 0 && by >= given;
-	/* An upsert may lie beneath a marker, which the model does not have. */
+	/* An upsert's cell may be hidden by a stored delete marker, which the test's model of the row does not track. */
 	for (size_t i = 0; i < net.ncells; i++)
 		has_upsert |= net.cells[i].shown == RC_MAY_BE_HIDDEN;
 	if (has_upsert && marker >= given)
@@ -164,24 +164,24 @@ transaction(store *s, int64_t now)
 	if (!rc_netrow_writes(&net) && n > 0)
 		return false;
 	store_apply(s, mutations, n, now);
-	look(s, &stored, &marker);
-	model_of(&stored, seen);
+	read_visible_row(s, &stored, &marker);
+	fill_model_from_row(&stored, seen);
 	return memcmp(seen, m, sizeof(model)) == 0 && (has_upsert || rc_netrow_is_done(&net, &stored));
 }
 
 static void
-random_transactions(void)
+test_random_transactions(void)
 {
 	store		s = {.n = 0};
 	int64_t		now = 1000000;
-	int			rounds = tap_rounds(ROUNDS);
+	int			rounds = tap_rounds(RANDOM_TEST_ROUNDS);
 	int			wrong = 0;
 
 	for (int i = 0; i < rounds; i++)
 	{
 		/* Simulate several transactions in one millisecond, and clocks that are behind. */
 		now += rand() % 3 == 0 ? rand() % 2000 : 0;
-		wrong += !transaction(&s, now - rand() % 2 * 500);
+		wrong += !run_random_transaction(&s, now - rand() % 2 * 500);
 		if (s.n > 300)
 			s.n = 0;
 		arena_reset();
@@ -191,7 +191,7 @@ random_transactions(void)
 
 /* Returns a change of one column from the value `from` (NULL if absent) to `to`. */
 static rc_netrow
-set(rc_net_cell *cell, rc_net_compared *compared, const char *from, const char *to)
+make_column_update(rc_net_cell *cell, rc_net_compared *compared, const char *from, const char *to)
 {
 	static const rc_net_families any = {.all = true};
 
@@ -202,7 +202,7 @@ set(rc_net_cell *cell, rc_net_compared *compared, const char *from, const char *
 }
 
 static void
-conditions(void)
+test_conditions(void)
 {
 	rc_cell		cell = {
 		.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3
@@ -214,8 +214,8 @@ conditions(void)
 	rc_net_cell second;
 	rc_net_compared was_1;
 	rc_net_compared was_2;
-	rc_netrow	to_2 = set(&first, &was_1, "1", "2");
-	rc_netrow	to_3 = set(&second, &was_2, "2", "3");
+	rc_netrow	to_2 = make_column_update(&first, &was_1, "1", "2");
+	rc_netrow	to_3 = make_column_update(&second, &was_2, "2", "3");
 	rc_netrow	insert = {.cells = &first,.ncells = 1,.absent = in_a};
 	rc_netrow	delete = {.emptied = in_a,.exists = &in_a,.nexists = 1};
 	rc_netrow	net;
@@ -244,7 +244,7 @@ conditions(void)
 }
 
 static rc_netrow
-sum_of(const rc_netrow *first, const rc_netrow *second)
+combine_row_changes(const rc_netrow *first, const rc_netrow *second)
 {
 	rc_netrow	one;
 	rc_netrow	both;
@@ -257,7 +257,7 @@ sum_of(const rc_netrow *first, const rc_netrow *second)
 }
 
 static void
-conditions_only_grow(void)
+test_conditions_accumulate(void)
 {
 	rc_cell		cells[] = {
 		{.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3},
@@ -275,34 +275,34 @@ conditions_only_grow(void)
 	rc_netrow	reads_1 = {.compared = &is_1,.ncompared = 1};
 	rc_netrow	reads_other = {.compared = &other,.ncompared = 1};
 	rc_netrow	copies = {.scopes = &whole,.nscopes = 1};
-	rc_netrow	net = sum_of(&reads_1, &reads_1);
+	rc_netrow	net = combine_row_changes(&reads_1, &reads_1);
 
 	ok(rc_netrow_conditions_match(&net, &only_a), "two conditions that agree hold");
-	net = sum_of(&reads_1, &reads_other);
+	net = combine_row_changes(&reads_1, &reads_other);
 	ok(!rc_netrow_conditions_match(&net, &only_a),
 	   "two values of one column are a conflict, even where the first is there");
 	other.value = (rc_bytes) {NULL, 0};
-	net = sum_of(&reads_1, &reads_other);
+	net = combine_row_changes(&reads_1, &reads_other);
 	ok(!rc_netrow_conditions_match(&net, &only_a), "... as are a value and none");
 	other.since = 4;
-	net = sum_of(&reads_other, &reads_1);
+	net = combine_row_changes(&reads_other, &reads_1);
 	ok(rc_netrow_conditions_match(&net, &only_a), "... unless the cell was too old for one of the readers");
 
-	net = sum_of(&(rc_netrow) {.exists = &in_a,.nexists = 1}, &(rc_netrow) {.exists = &in_b,.nexists = 1});
+	net = combine_row_changes(&(rc_netrow) {.exists = &in_a,.nexists = 1}, &(rc_netrow) {.exists = &in_b,.nexists = 1});
 	ok(rc_netrow_conditions_match(&net, &both) && !rc_netrow_conditions_match(&net, &only_a),
 	   "the row must be there in each set of families");
 
-	net = sum_of(&reads_1, &copies);
+	net = combine_row_changes(&reads_1, &copies);
 	ok(rc_netrow_conditions_match(&net, &only_a) && !rc_netrow_conditions_match(&net, &both),
 	   "a row that was read completely must have no new column");
-	net = sum_of(&(rc_netrow) {.cells = &own,.ncells = 1}, &copies);
+	net = combine_row_changes(&(rc_netrow) {.cells = &own,.ncells = 1}, &copies);
 	ok(rc_netrow_conditions_match(&net, &both), "... except one that the transaction had overwritten before");
 	arena_reset();
 }
 
 /* Tests that an explicit timestamp is hidden by newer stored cells, and by delete markers that are not older. */
 static void
-given_times(void)
+test_explicit_timestamps(void)
 {
 	rc_cell		cell = {
 		.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.type = RC_CELL_PUT,.timestamp = 3
@@ -328,9 +328,9 @@ int
 main(void)
 {
 	srand(11);
-	conditions();
-	conditions_only_grow();
-	given_times();
-	random_transactions();
+	test_conditions();
+	test_conditions_accumulate();
+	test_explicit_timestamps();
+	test_random_transactions();
 	return tap_done();
 }

@@ -6,32 +6,32 @@
 #include "row_store.h"
 #include "tap.h"
 
-#define ROUNDS		20000
+#define RANDOM_TEST_ROUNDS	20000
 #define MAX_VERSIONS		200
 
 /* The expected content of one cell version. */
-typedef struct version
+typedef struct model_version
 {
 	int			family;
 	int			qualifier;
 	int64_t		time;
 	const char *value;
 	bool		of_column;		/* written as a whole-column change, with the next COMMIT's timestamp */
-} version;
+} model_version;
 
 typedef struct model
 {
-	version		versions[MAX_VERSIONS];	/* by column, newest first */
+	model_version versions[MAX_VERSIONS];	/* by column, newest first */
 	int			n;
 } model;
 
 static const rc_net_families everything = {.all = true};
 
 static int
-compare_versions(const void *a, const void *b)
+compare_versions_in_hbase_order(const void *a, const void *b)
 {
-	const version *x = a;
-	const version *y = b;
+	const model_version *x = a;
+	const model_version *y = b;
 
 	if (x->family != y->family)
 		return x->family - y->family;
@@ -40,8 +40,8 @@ compare_versions(const void *a, const void *b)
 	return (x->time < y->time) - (x->time > y->time);
 }
 
-static version *
-find(model *m, int family, int qualifier, int64_t time)
+static model_version *
+find_model_version(model *m, int family, int qualifier, int64_t time)
 {
 	for (int i = 0; i < m->n; i++)
 		if (m->versions[i].family == family && m->versions[i].qualifier == qualifier &&
@@ -52,13 +52,13 @@ find(model *m, int family, int qualifier, int64_t time)
 
 /* Removes a version from the model; the whole column if time < 0, and the whole family if qualifier < 0. */
 static void
-take_out(model *m, int family, int qualifier, int64_t time)
+remove_model_versions(model *m, int family, int qualifier, int64_t time)
 {
 	int			kept = 0;
 
 	for (int i = 0; i < m->n; i++)
 	{
-		const version *v = &m->versions[i];
+		const model_version *v = &m->versions[i];
 
 		if (v->family != family || (qualifier >= 0 && v->qualifier != qualifier) || (time >= 0 && v->time != time))
 			m->versions[kept++] = *v;
@@ -67,11 +67,11 @@ take_out(model *m, int family, int qualifier, int64_t time)
 }
 
 static void
-put(model *m, int family, int qualifier, int64_t time, const char *value)
+put_model_version(model *m, int family, int qualifier, int64_t time, const char *value)
 {
-	take_out(m, family, qualifier, time);
-	m->versions[m->n++] = (version) {family, qualifier, time, value, false};
-	qsort(m->versions, (size_t) m->n, sizeof(version), compare_versions);
+	remove_model_versions(m, family, qualifier, time);
+	m->versions[m->n++] = (model_version) {family, qualifier, time, value, false};
+	qsort(m->versions, (size_t) m->n, sizeof(model_version), compare_versions_in_hbase_order);
 }
 
 /*
@@ -79,13 +79,13 @@ put(model *m, int family, int qualifier, int64_t time, const char *value)
  * timestamps.
  */
 static bool
-is_as(const model *m, const rc_row *row, bool times)
+row_matches_model(const model *m, const rc_row *row, bool times)
 {
 	if ((size_t) m->n != row->ncells)
 		return false;
 	for (int i = 0; i < m->n; i++)
 	{
-		const version *v = &m->versions[i];
+		const model_version *v = &m->versions[i];
 		const rc_cell *cell = &row->cells[i];
 
 		if (!rc_bytes_equal(cell->family, bytes(families[v->family])) ||
@@ -99,23 +99,23 @@ is_as(const model *m, const rc_row *row, bool times)
 /* ----- HBase's side ----- */
 
 static bool
-same(rc_bytes a, rc_bytes b)
+bytes_equal(rc_bytes a, rc_bytes b)
 {
 	return rc_bytes_equal(a, b);
 }
 
 static bool
-is_hidden(const store *s, rc_bytes family, rc_bytes qualifier, int64_t time)
+is_hidden_in_store(const store *s, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
 	for (int i = 0; i < s->n; i++)
 	{
 		const rc_cell *e = &s->entries[i];
 		int64_t		at = (int64_t) e->timestamp;
 
-		if (!same(e->family, family))
+		if (!bytes_equal(e->family, family))
 			continue;
 		if ((e->type == RC_CELL_DELETE_FAMILY && at >= time) ||
-			(same(e->qualifier, qualifier) &&
+			(bytes_equal(e->qualifier, qualifier) &&
 			 ((e->type == RC_CELL_DELETE_COLUMN && at >= time) || (e->type == RC_CELL_DELETE && at == time))))
 			return true;
 	}
@@ -123,17 +123,17 @@ is_hidden(const store *s, rc_bytes family, rc_bytes qualifier, int64_t time)
 }
 
 static void
-look(const store *s, rc_cell *cells, rc_row *row)
+read_visible_versions(const store *s, rc_cell *cells, rc_row *row)
 {
 	*row = (rc_row) {bytes("k"), cells, 0};
 	for (int i = 0; i < s->n; i++)
 		if (s->entries[i].type == RC_CELL_PUT &&
-			!is_hidden(s, s->entries[i].family, s->entries[i].qualifier, (int64_t) s->entries[i].timestamp))
+			!is_hidden_in_store(s, s->entries[i].family, s->entries[i].qualifier, (int64_t) s->entries[i].timestamp))
 			cells[row->ncells++] = s->entries[i];
 }
 
 static int64_t
-newest_of(const store *s)
+newest_stored_timestamp(const store *s)
 {
 	int64_t		newest = 0;
 
@@ -158,9 +158,9 @@ typedef struct transaction
 
 /* Adds, deletes or overwrites one random version. */
 static void
-change_version(transaction *t, int f, int q)
+change_random_version(transaction *t, int f, int q)
 {
-	version    *old = t->m.n > 0 && rand() % 2 == 0 ? &t->m.versions[rand() % t->m.n] : NULL;
+	model_version *old = t->m.n > 0 && rand() % 2 == 0 ? &t->m.versions[rand() % t->m.n] : NULL;
 	int64_t		time = rand() % 2 == 0 ? 1 + rand() % 50 : t->clock++;
 	const char *value = values[rand() % VALUES];
 
@@ -170,25 +170,25 @@ change_version(transaction *t, int f, int q)
 		q = old->qualifier;
 		time = old->time;
 	}
-	else if (is_hidden(t->s, bytes(families[f]), bytes(qualifiers[q]), time) || t->removed[f][q])
+	else if (is_hidden_in_store(t->s, bytes(families[f]), bytes(qualifiers[q]), time) || t->removed[f][q])
 		time = t->clock++;
-	old = find(&t->m, f, q, time);
+	old = find_model_version(&t->m, f, q, time);
 	t->version = (rc_net_version) {bytes(families[f]), bytes(qualifiers[q]), time,.compared = true};
 	if (old != NULL)
 		t->version.seen = bytes(old->value);
 	if (old != NULL && rand() % 2 == 0)
-		take_out(&t->m, f, q, time);
+		remove_model_versions(&t->m, f, q, time);
 	else
 	{
 		t->version.value = bytes(value);
 		t->version.ttl = rand() % 3 == 0 ? 5000 : 0;
-		put(&t->m, f, q, time, value);
+		put_model_version(&t->m, f, q, time, value);
 	}
 	t->change = (rc_netrow) {.versions = &t->version,.nversions = 1};
 }
 
 static void
-change_column(transaction *t, int f, int q)
+change_whole_column(transaction *t, int f, int q)
 {
 	const char *value = rand() % 3 == 0 ? NULL : values[rand() % VALUES];
 
@@ -199,17 +199,17 @@ change_column(transaction *t, int f, int q)
 	t->change = (rc_netrow) {.cells = &t->cell,.ncells = 1};
 	if (value == NULL)
 	{
-		take_out(&t->m, f, q, -1);
+		remove_model_versions(&t->m, f, q, -1);
 		t->removed[f][q] = true;
 	}
 	else
 	{
-		put(&t->m, f, q, t->cell.shown, value);
-		find(&t->m, f, q, t->cell.shown)->of_column = true;
+		put_model_version(&t->m, f, q, t->cell.shown, value);
+		find_model_version(&t->m, f, q, t->cell.shown)->of_column = true;
 		/* All whole-column changes share one timestamp, except those below a newer version. */
 		for (int i = 0; i < t->m.n; i++)
 			if (t->m.versions[i].of_column &&
-				find(&t->m, t->m.versions[i].family, t->m.versions[i].qualifier, -1) == &t->m.versions[i])
+				find_model_version(&t->m, t->m.versions[i].family, t->m.versions[i].qualifier, -1) == &t->m.versions[i])
 				t->m.versions[i].time = t->cell.shown;
 	}
 }
@@ -219,7 +219,7 @@ empty_family(transaction *t, int f)
 {
 	t->family = bytes(families[f]);
 	t->change = (rc_netrow) {.emptied = {false, &t->family, 1}};
-	take_out(&t->m, f, -1, -1);
+	remove_model_versions(&t->m, f, -1, -1);
 	for (int q = 0; q < COLUMNS; q++)
 		t->removed[f][q] = true;
 }
@@ -229,7 +229,7 @@ empty_family(transaction *t, int f)
  * versions.
  */
 static bool
-run(store *s, int64_t *now)
+run_random_transaction(store *s, int64_t *now)
 {
 	static rc_cell before[4000];
 	static rc_cell after[4000];
@@ -242,15 +242,15 @@ run(store *s, int64_t *now)
 	bool		set[FAMILIES][COLUMNS] = {{false}};
 	transaction t = {.s = s,.clock = *now};
 
-	look(s, before, &stored);
+	read_visible_versions(s, before, &stored);
 	for (size_t i = 0; i < stored.ncells; i++)
 		for (int f = 0; f < FAMILIES; f++)
 			for (int q = 0; q < COLUMNS; q++)
 				for (int v = 0; v < VALUES; v++)
-					if (same(stored.cells[i].family, bytes(families[f])) &&
-						same(stored.cells[i].qualifier, bytes(qualifiers[q])) &&
-						same(stored.cells[i].value, bytes(values[v])))
-						put(&t.m, f, q, (int64_t) stored.cells[i].timestamp, values[v]);
+					if (bytes_equal(stored.cells[i].family, bytes(families[f])) &&
+						bytes_equal(stored.cells[i].qualifier, bytes(qualifiers[q])) &&
+						bytes_equal(stored.cells[i].value, bytes(values[v])))
+						put_model_version(&t.m, f, q, (int64_t) stored.cells[i].timestamp, values[v]);
 	for (int i = rand() % 6; i >= 0; i--)
 	{
 		int			f = rand() % FAMILIES;
@@ -263,39 +263,39 @@ run(store *s, int64_t *now)
 		else if (rand() % 3 == 0 && !set[f][q])
 		{
 			set[f][q] = true;
-			change_column(&t, f, q);
+			change_whole_column(&t, f, q);
 		}
 		else
-			change_version(&t, f, q);
+			change_random_version(&t, f, q);
 		if (!rc_netrow_add(&arena, &net, &t.change, &next) || !rc_netrow_pack(&arena, &next, &packed) ||
 			!rc_netrow_unpack(&arena, packed, &net) ||
 			!rc_netrow_show_versions(&arena, &net, &stored, &everything, SIZE_MAX, 0, INT64_MAX, &shown))
 			bail_out("no memory");
-		if (!is_as(&t.m, &shown, false))
+		if (!row_matches_model(&t.m, &shown, false))
 			return false;
 	}
 	*now = t.clock + 1;
-	if (!rc_netrow_mutations(&arena, &net, &stored, newest_of(s), *now, false, &mutations, &n, &resend))
+	if (!rc_netrow_mutations(&arena, &net, &stored, newest_stored_timestamp(s), *now, false, &mutations, &n, &resend))
 		bail_out("no memory");
 	if (!rc_netrow_writes(&net) && n > 0)
 		return false;
 	store_apply(s, mutations, n, *now);
-	*now = newest_of(s) > *now ? newest_of(s) + 1 : *now + 1;
-	look(s, after, &stored);
-	return is_as(&t.m, &stored, false) && rc_netrow_is_done(&net, &stored);
+	*now = newest_stored_timestamp(s) > *now ? newest_stored_timestamp(s) + 1 : *now + 1;
+	read_visible_versions(s, after, &stored);
+	return row_matches_model(&t.m, &stored, false) && rc_netrow_is_done(&net, &stored);
 }
 
 static void
-random_transactions(void)
+test_random_transactions(void)
 {
 	static store s;
 	int64_t		now = 1000000;
-	int			rounds = tap_rounds(ROUNDS);
+	int			rounds = tap_rounds(RANDOM_TEST_ROUNDS);
 	int			wrong = 0;
 
 	for (int i = 0; i < rounds; i++)
 	{
-		wrong += !run(&s, &now);
+		wrong += !run_random_transaction(&s, &now);
 		if (s.n > 100)
 			s.n = 0;
 		arena_reset();
@@ -306,7 +306,7 @@ random_transactions(void)
 /* ----- what readers ask for ----- */
 
 static void
-readers(void)
+test_what_readers_see(void)
 {
 	rc_cell		cells[2] = {
 		{.family = bytes("a"),.qualifier = bytes("p"),.value = bytes("1"),.timestamp = 20,.type = RC_CELL_PUT},
@@ -337,7 +337,7 @@ int
 main(void)
 {
 	srand(5);
-	readers();
-	random_transactions();
+	test_what_readers_see();
+	test_random_transactions();
 	return tap_done();
 }

@@ -10,7 +10,7 @@
 #include "golden.h"
 
 static rc_status
-parse(const char *bytes, size_t len, rc_sasl_answer *answer, rc_error *err)
+parse_sasl_response(const char *bytes, size_t len, rc_sasl_answer *answer, rc_error *err)
 {
 	rc_bytes	exact = golden_exact(rc_bytes_of(bytes, len));
 	rc_status	status = rc_sasl_parse(exact, answer, err);
@@ -19,10 +19,10 @@ parse(const char *bytes, size_t len, rc_sasl_answer *answer, rc_error *err)
 	return status;
 }
 
-#define PARSE(bytes, answer, err)	parse(bytes, sizeof(bytes) - 1, answer, err)
+#define PARSE(bytes, answer, err)	parse_sasl_response(bytes, sizeof(bytes) - 1, answer, err)
 
 static void
-answers(void)
+test_login_responses(void)
 {
 	static const char whole[] = "\0\0\0\0\0\0\0\3abc";
 	static const char refusal[] = "\0\0\0\1\0\0\0\x21javax.security.sasl.SaslException\0\0\0\x13GSS initiate failed";
@@ -32,13 +32,13 @@ answers(void)
 
 	ok(PARSE(whole, &answer, &err) == RC_OK && answer.size == 11 && answer.token.len == 3, "a token");
 	for (cut = 0; cut < sizeof(whole) - 1; cut++)
-		if (parse(whole, cut, &answer, &err) != RC_AGAIN)
+		if (parse_sasl_response(whole, cut, &answer, &err) != RC_AGAIN)
 			break;
 	ok(cut == sizeof(whole) - 1, "a token that is cut anywhere is waited for (%zu)", cut);
 	ok(PARSE(refusal, &answer, &err) == RC_LOGIN_REFUSED && strcmp(err.message, "GSS initiate failed") == 0 &&
 	   strncmp(err.java_class, "javax.security.sasl", 19) == 0, "a refusal says why: %s", err.message);
 	for (cut = 0; cut < sizeof(refusal) - 1; cut++)
-		if (parse(refusal, cut, &answer, &err) != RC_AGAIN)
+		if (parse_sasl_response(refusal, cut, &answer, &err) != RC_AGAIN)
 			break;
 	ok(cut == sizeof(refusal) - 1, "a refusal that is cut anywhere is waited for (%zu)", cut);
 	ok(PARSE("\0\0\0\0\377\377\377\250", &answer, &err) == RC_NO_KERBEROS, "a server without Kerberos: %s",
@@ -49,7 +49,7 @@ answers(void)
 }
 
 static void
-layers(void)
+test_security_layer_offers(void)
 {
 	rc_sasl_layers offer;
 	rc_error	err;
@@ -62,7 +62,7 @@ layers(void)
 }
 
 static void
-units(void)
+test_wrapped_message_lengths(void)
 {
 	rc_error	err;
 	size_t		len;
@@ -79,8 +79,8 @@ units(void)
 int
 main(void)
 {
-	answers();
-	layers();
-	units();
+	test_login_responses();
+	test_security_layer_offers();
+	test_wrapped_message_lengths();
 	return tap_done();
 }

@@ -10,14 +10,14 @@
 #include "regionclient/cluster/shared_cache.h"
 #include "tap.h"
 
-#define KEYS		600
+#define NUM_TEST_KEYS	600
 
-typedef struct member
+typedef struct cache_user
 {
 	rc_host		host;
 	rc_client  *client;
 	uint64_t	cluster;
-} member;
+} cache_user;
 
 static void *memory;
 static int64_t clock_now = 1;
@@ -26,7 +26,7 @@ static void *
 cache_lock(void *ctx, bool exclusive, uint64_t *cluster)
 {
 	(void) exclusive;
-	*cluster = ((member *) ctx)->cluster;
+	*cluster = ((cache_user *) ctx)->cluster;
 	return memory;
 }
 
@@ -37,14 +37,14 @@ cache_unlock(void *ctx)
 }
 
 static int64_t
-now(void *ctx)
+fake_clock_now(void *ctx)
 {
 	(void) ctx;
 	return clock_now;
 }
 
 static void
-begin(size_t size)
+init_shared_cache(size_t size)
 {
 	free(memory);
 	memory = malloc(size);
@@ -52,7 +52,7 @@ begin(size_t size)
 }
 
 static rc_client *
-join(member *m, uint64_t cluster)
+open_client_of_cluster(cache_user *m, uint64_t cluster)
 {
 	rc_config	config = {.bootstrap = "127.0.0.1",.user = "tester",.quorum_program = ""};
 	rc_error	err;
@@ -60,7 +60,7 @@ join(member *m, uint64_t cluster)
 	m->cluster = cluster;
 	m->host = rc_host_standalone;
 	m->host.ctx = m;
-	m->host.now = now;
+	m->host.now = fake_clock_now;
 	m->host.cache_lock = cache_lock;
 	m->host.cache_unlock = cache_unlock;
 	rc_client_open(&m->host, &config, &m->client, &err);
@@ -72,93 +72,96 @@ join(member *m, uint64_t cluster)
  * the last key are empty.
  */
 static rc_bytes
-key(int number, char *text)
+nth_test_key(int number, char *text)
 {
-	if (number == 0 || number == KEYS)
+	if (number == 0 || number == NUM_TEST_KEYS)
 		return rc_bytes_of(NULL, 0);
 	snprintf(text, 700, "%06d%0*d", number, number % 37 == 0 ? 600 : number % 29, 0);
 	return rc_bytes_cstr(text);
 }
 
-typedef struct made
+typedef struct location_with_buffers
 {
 	rc_location location;
 	char		start[700];
 	char		end[700];
 	char		name[800];
-} made;
+} location_with_buffers;
 
 static const rc_location *
-make(made *m, const char *table, int from, int to, uint16_t port, uint64_t seqnum)
+make_test_location(location_with_buffers *m, const char *table, int from, int to, uint16_t port, uint64_t seqnum)
 {
 	m->start[0] = '\0';
-	m->location = (rc_location) {.table = rc_bytes_cstr(table),.start = key(from, m->start),.end = key(to, m->end),
-	.server = {"host", port},.seqnum = seqnum};
+	m->location = (rc_location) {
+		.table = rc_bytes_cstr(table),.start = nth_test_key(from, m->start),.end = nth_test_key(to, m->end),
+		.server = {"host", port},.seqnum = seqnum
+	};
 	snprintf(m->name, sizeof(m->name), "%s,%s,%d.", table, m->start, to);
 	m->location.name = rc_bytes_cstr(m->name);
 	return &m->location;
 }
 
 static void
-insert(rc_client *client, const char *table, int from, int to, uint16_t port, uint64_t seqnum)
+cache_test_region(rc_client *client, const char *table, int from, int to, uint16_t port, uint64_t seqnum)
 {
-	made		m;
+	location_with_buffers m;
 
-	rc_shared_cache_insert(client, make(&m, table, from, to, port, seqnum));
+	rc_shared_cache_insert(client, make_test_location(&m, table, from, to, port, seqnum));
 }
 
 /* Returns the port of the region that holds the key, or 0. */
 static int
-port_at(rc_client *client, const char *table, int number)
+cached_port_for_key(rc_client *client, const char *table, int number)
 {
 	rc_shared_location found;
 	char		text[700];
 
-	return rc_shared_cache_find(client, rc_bytes_cstr(table), key(number, text), false, &found) ?
+	return rc_shared_cache_find(client, rc_bytes_cstr(table), nth_test_key(number, text), false, &found) ?
 		found.location.server.port : 0;
 }
 
 /* ----- against a model ----- */
 
-typedef struct modelled
+typedef struct model_region
 {
 	int			from;
 	int			to;
 	uint16_t	port;			/* the region server's port; 0 if no region is known */
-} modelled;
+} model_region;
 
 static const char *const tables[] = {"t", "t2", "ns:t"};
-static modelled model[3][KEYS];
+static model_region model[3][NUM_TEST_KEYS];
 
 static void
-model_remove(modelled *regions, int at)
+remove_region_from_model(model_region *regions, int at)
 {
-	modelled	gone = regions[at];
+	model_region gone = regions[at];
 
 	for (int i = gone.from; gone.port != 0 && i < gone.to; i++)
 		regions[i].port = 0;
 }
 
 static void
-change_at_random(rc_client *client)
+change_cache_at_random(rc_client *client)
 {
 	int			table = rand() % 3;
-	modelled   *regions = model[table];
-	int			from = rand() % KEYS;
+	model_region *regions = model[table];
+	int			from = rand() % NUM_TEST_KEYS;
 	int			to = from + 1 + (rand() % 20 == 0 ? rand() % 100 : rand() % 2);
-	modelled	new = {from, to < KEYS ? to : KEYS, (uint16_t) (1 + rand() % 100)};
-	made		m;
+	model_region new = {from, to < NUM_TEST_KEYS ? to : NUM_TEST_KEYS, (uint16_t) (1 + rand() % 100)};
+	location_with_buffers m;
 
 	if (rand() % 5 == 0 && regions[from].port != 0)
 	{
 		rc_shared_cache_evict(client,
-							  make(&m, tables[table], regions[from].from, regions[from].to, regions[from].port, 1));
-		model_remove(regions, from);
+							  make_test_location(&m, tables[table], regions[from].from, regions[from].to,
+												 regions[from].port, 1));
+		remove_region_from_model(regions, from);
 		return;
 	}
-	insert(client, tables[table], new.from, new.to, new.port, 1);
+	cache_test_region(client, tables[table], new.from, new.to, new.port, 1);
 	for (int i = new.from; i < new.to; i++)
-		model_remove(regions, i);
+		remove_region_from_model(regions, i);
 	for (int i = new.from; i < new.to; i++)
 		regions[i] = new;
 }
@@ -168,38 +171,39 @@ change_at_random(rc_client *client)
  * missing.
  */
 static bool
-agrees(rc_client *client, int table, int number, bool before, bool may_lack)
+cache_agrees_with_model(rc_client *client, int table, int number, bool before, bool may_lack)
 {
-	const modelled *wanted = &model[table][number];
+	const model_region *wanted = &model[table][number];
 	rc_shared_location found;
 	char		text[700];
-	made		m;
+	location_with_buffers m;
 
-	if (!rc_shared_cache_find(client, rc_bytes_cstr(tables[table]), key(number + before, text), before, &found))
+	if (!rc_shared_cache_find(client, rc_bytes_cstr(tables[table]), nth_test_key(number + before, text),
+							  before, &found))
 		return may_lack || wanted->port == 0;
-	make(&m, tables[table], wanted->from, wanted->to, wanted->port, 1);
+	make_test_location(&m, tables[table], wanted->from, wanted->to, wanted->port, 1);
 	return found.location.server.port == wanted->port && rc_bytes_equal(found.location.name, m.location.name) &&
 		rc_bytes_equal(found.location.start, m.location.start) && rc_bytes_equal(found.location.end, m.location.end) &&
 		strcmp(found.location.server.host, "host") == 0;
 }
 
 static void
-random_changes(size_t size, bool may_lack, const char *name)
+test_random_changes(size_t size, bool may_lack, const char *name)
 {
-	member		m;
-	rc_client  *client = join(&m, 1);
+	cache_user		m;
+	rc_client  *client = open_client_of_cluster(&m, 1);
 	bool		good = true;
 
-	begin(size);
+	init_shared_cache(size);
 	memset(model, 0, sizeof(model));
 	srand(1);
 	for (int round = 0; round < 20; round++)
 	{
 		for (int i = 0; i < 500; i++)
-			change_at_random(client);
-		for (int i = 0; i < 3 * KEYS; i++)
-			good = good && agrees(client, i / KEYS, i % KEYS, false, may_lack) &&
-				agrees(client, i / KEYS, i % KEYS, true, may_lack);
+			change_cache_at_random(client);
+		for (int i = 0; i < 3 * NUM_TEST_KEYS; i++)
+			good = good && cache_agrees_with_model(client, i / NUM_TEST_KEYS, i % NUM_TEST_KEYS, false, may_lack) &&
+				cache_agrees_with_model(client, i / NUM_TEST_KEYS, i % NUM_TEST_KEYS, true, may_lack);
 	}
 	ok(good, "%s", name);
 	rc_client_close(client);
@@ -208,63 +212,66 @@ random_changes(size_t size, bool may_lack, const char *name)
 /* ----- single rules ----- */
 
 static void
-full_cache(bool descending)
+test_full_cache(bool descending)
 {
-	member		m;
-	rc_client  *client = join(&m, 1);
+	cache_user		m;
+	rc_client  *client = open_client_of_cluster(&m, 1);
 	int			known = 0;
 
-	begin(2 * RC_SHARED_CACHE_MIN_SIZE);
-	insert(client, "used", 0, KEYS, 1, 1);
-	insert(client, "unused", 0, KEYS, 1, 1);
-	for (int i = 0; i < 2 * KEYS; i++)
+	init_shared_cache(2 * RC_SHARED_CACHE_MIN_SIZE);
+	cache_test_region(client, "used", 0, NUM_TEST_KEYS, 1, 1);
+	cache_test_region(client, "unused", 0, NUM_TEST_KEYS, 1, 1);
+	for (int i = 0; i < 2 * NUM_TEST_KEYS; i++)
 	{
-		int			from = descending ? KEYS - 1 - i % KEYS : i % KEYS;
+		int			from = descending ? NUM_TEST_KEYS - 1 - i % NUM_TEST_KEYS : i % NUM_TEST_KEYS;
 
-		insert(client, i < KEYS ? "first" : "second", from, from + 1, 1, 1);
-		port_at(client, "used", 1);
+		cache_test_region(client, i < NUM_TEST_KEYS ? "first" : "second", from, from + 1, 1, 1);
+		cached_port_for_key(client, "used", 1);
 	}
-	for (int i = 0; i < KEYS; i++)
-		known += port_at(client, "second", i);
-	ok(port_at(client, "used", 1) == 1 && port_at(client, "unused", 1) == 0,
+	for (int i = 0; i < NUM_TEST_KEYS; i++)
+		known += cached_port_for_key(client, "second", i);
+	ok(cached_port_for_key(client, "used", 1) == 1 && cached_port_for_key(client, "unused", 1) == 0,
 	   "a full cache drops what was used longest ago");
-	ok(known > KEYS * 3 / 4, "regions in %s order fill their pages (%d)",
+	ok(known > NUM_TEST_KEYS * 3 / 4, "regions in %s order fill their pages (%d)",
 	   descending ? "descending" : "ascending", known);
 	rc_client_close(client);
 }
 
 static void
-between_clients(void)
+test_sharing_between_clients(void)
 {
-	member		members[3];
-	rc_client  *one = join(&members[0], 1);
-	rc_client  *other = join(&members[1], 1);
-	rc_client  *stranger = join(&members[2], 2);
+	cache_user		members[3];
+	rc_client  *one = open_client_of_cluster(&members[0], 1);
+	rc_client  *other = open_client_of_cluster(&members[1], 1);
+	rc_client  *stranger = open_client_of_cluster(&members[2], 2);
 	rc_bytes	t = rc_bytes_cstr("t");
 	rc_region  *region;
-	made		m;
+	location_with_buffers m;
 
-	begin(RC_SHARED_CACHE_MIN_SIZE);
-	rc_region_unref(rc_regions_learn(one->regions, make(&m, "t", 1, 2, 7, 5), true));
+	init_shared_cache(RC_SHARED_CACHE_MIN_SIZE);
+	rc_region_unref(rc_regions_learn(one->regions, make_test_location(&m, "t", 1, 2, 7, 5), true));
 	region = rc_regions_at(other->regions, t, m.location.start);
 	ok(region != NULL && region->server->name.port == 7 && region->seqnum == 5,
 	   "a client finds what another has learned");
-	ok(port_at(stranger, "t", 1) == 0, "one of another cluster does not");
-	insert(one, "t", 1, 2, 8, 4);
-	ok(port_at(other, "t", 1) == 7, "the greater seqnum wins");
-	rc_shared_cache_evict(one, make(&m, "t", 1, 2, 8, 5));
-	ok(port_at(other, "t", 1) == 7, "a failure at another server does not evict a location");
+	ok(cached_port_for_key(stranger, "t", 1) == 0, "one of another cluster does not");
+	cache_test_region(one, "t", 1, 2, 8, 4);
+	ok(cached_port_for_key(other, "t", 1) == 7, "the greater seqnum wins");
+	rc_shared_cache_evict(one, make_test_location(&m, "t", 1, 2, 8, 5));
+	ok(cached_port_for_key(other, "t", 1) == 7, "a failure at another server does not evict a location");
 
-	insert(one, "t", 2, 3, 7, 5);
-	insert(one, "t", 3, 4, 9, 5);
+	cache_test_region(one, "t", 2, 3, 7, 5);
+	cache_test_region(one, "t", 3, 4, 9, 5);
 	rc_server_doubt(region->server);
-	ok(port_at(one, "t", 1) == 0 && port_at(one, "t", 2) == 0 && port_at(one, "t", 3) == 9,
+	ok(cached_port_for_key(one, "t", 1) == 0 && cached_port_for_key(one, "t", 2) == 0 &&
+	   cached_port_for_key(one, "t", 3) == 9,
 	   "a doubt hides the regions of one server");
-	insert(one, "t", 2, 3, 7, 5);
-	ok(port_at(other, "t", 1) == 0 && port_at(other, "t", 2) == 7, "... until each is confirmed");
-	insert(one, "u", 3, 4, 9, 5);
+	cache_test_region(one, "t", 2, 3, 7, 5);
+	ok(cached_port_for_key(other, "t", 1) == 0 && cached_port_for_key(other, "t", 2) == 7,
+	   "... until each is confirmed");
+	cache_test_region(one, "u", 3, 4, 9, 5);
 	rc_client_forget_table(one, t);
-	ok(port_at(other, "t", 3) == 0 && port_at(other, "u", 3) == 9, "a table is forgotten for all, and no other");
+	ok(cached_port_for_key(other, "t", 3) == 0 && cached_port_for_key(other, "u", 3) == 9,
+	   "a table is forgotten for all, and no other");
 
 	ok(rc_shared_cache_claim(one, t) && !rc_shared_cache_claim(other, t) && rc_shared_cache_claim(stranger, t),
 	   "one client of a cluster has the claim of a table");
@@ -279,12 +286,12 @@ between_clients(void)
 int
 main(void)
 {
-	random_changes(1024 * 1024, false,
-				   "the cache holds exactly the regions that were inserted and not replaced or evicted");
-	random_changes(RC_SHARED_CACHE_MIN_SIZE, true, "one that is too small holds no others");
-	full_cache(false);
-	full_cache(true);
-	between_clients();
+	test_random_changes(1024 * 1024, false,
+						"the cache holds exactly the regions that were inserted and not replaced or evicted");
+	test_random_changes(RC_SHARED_CACHE_MIN_SIZE, true, "one that is too small holds no others");
+	test_full_cache(false);
+	test_full_cache(true);
+	test_sharing_between_clients();
 	free(memory);
 	return tap_done();
 }

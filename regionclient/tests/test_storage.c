@@ -8,7 +8,7 @@
 
 #include "regionclient/storage/storage_parts.h"
 
-#define CORPUS	"regionclient/tests/fuzz/corpus/listing/"
+#define LISTING_CORPUS_DIRECTORY	"regionclient/tests/fuzz/corpus/listing/"
 
 static const rc_buf empty = {.host = &rc_host_standalone};
 
@@ -59,7 +59,7 @@ test_signature(void)
 
 /* Returns the entries and the key of the next page as text, which is empty if the page is malformed. */
 static const char *
-parse_page(bool of_s3, rc_bytes page)
+listing_page_as_text(bool of_s3, rc_bytes page)
 {
 	static char text[200];
 	rc_listing	listing = {.entries = empty};
@@ -89,8 +89,9 @@ test_listing(const char *path, bool of_s3, const char *expected)
 
 	if (file != NULL)
 		fclose(file);
-	ok(strcmp(parse_page(of_s3, rc_bytes_of(page, len)), expected) == 0, "%s: a page gives its entries", path);
-	while (cut < len && parse_page(of_s3, rc_bytes_of(page, cut))[0] == '\0')
+	ok(strcmp(listing_page_as_text(of_s3, rc_bytes_of(page, len)), expected) == 0,
+	   "%s: a page gives its entries", path);
+	while (cut < len && listing_page_as_text(of_s3, rc_bytes_of(page, cut))[0] == '\0')
 		cut++;
 	ok(cut == len, "... and is malformed wherever it is cut");
 }
@@ -100,7 +101,7 @@ main(void)
 {
 	test_urls();
 	test_signature();
-	test_listing(CORPUS "webhdfs", false, "a \xC3\xA4\xF0\x9F\x98\x80\" 7 1798000000000, d/, d");
-	test_listing(CORPUS "s3", true, "a b+ 7 1798761599123, d/, a&A");
+	test_listing(LISTING_CORPUS_DIRECTORY "webhdfs", false, "a \xC3\xA4\xF0\x9F\x98\x80\" 7 1798000000000, d/, d");
+	test_listing(LISTING_CORPUS_DIRECTORY "s3", true, "a b+ 7 1798761599123, d/, a&A");
 	return tap_done();
 }

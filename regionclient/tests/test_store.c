@@ -43,7 +43,7 @@ crc32c(const void *data, size_t len)
 }
 
 static int
-open_counted(void *ctx, const char *path, int flags, int *fd)
+open_and_count_file(void *ctx, const char *path, int flags, int *fd)
 {
 	(void) ctx;
 	*fd = open(path, flags);
@@ -52,7 +52,7 @@ open_counted(void *ctx, const char *path, int flags, int *fd)
 }
 
 static void
-close_counted(void *ctx, int handle)
+close_counted_file(void *ctx, int handle)
 {
 	(void) ctx;
 	descriptors--;
@@ -61,7 +61,7 @@ close_counted(void *ctx, int handle)
 
 /* Adds the row's cells to the checksum.  A cell's key and value are contiguous in memory. */
 static uLong
-add_cells(uLong sum, const rc_row *row)
+add_cells_to_checksum(uLong sum, const rc_row *row)
 {
 	for (const rc_cell *c = row->cells; c < row->cells + row->ncells; c++)
 		sum = crc32(sum, c->row.data, (uInt) (c->value.data + c->value.len - c->row.data));
@@ -73,7 +73,7 @@ add_cells(uLong sum, const rc_row *row)
  * be detected.
  */
 static uLong
-scan_all(void)
+checksum_of_full_scan(void)
 {
 	static const rc_range all = {.start_inclusive = true};
 	rc_config	of_files = {.storage = &(rc_storage_config) {.url = url}};
@@ -93,14 +93,14 @@ scan_all(void)
 		status = rc_snapshot_load(rc_client_snapshot(client), &err);
 	if (status == RC_OK && (status = rc_scanner_open(client, &read, &scanner, &err)) == RC_OK)
 		while ((status = rc_scanner_next(scanner, &row, &err)) == RC_INTERRUPTED || (status == RC_OK && row != NULL))
-			sum = status == RC_OK ? add_cells(sum, row) : sum;
+			sum = status == RC_OK ? add_cells_to_checksum(sum, row) : sum;
 	rc_client_close(client);
 	rc_client_close(snapshot.storage);
 	return status == RC_OK ? sum : 0;
 }
 
 static void
-put_file(const char *path, const rc_buf *bytes, size_t len)
+write_file_bytes(const char *path, const rc_buf *bytes, size_t len)
 {
 	int			fd = open(path, O_WRONLY);
 
@@ -109,7 +109,7 @@ put_file(const char *path, const rc_buf *bytes, size_t len)
 }
 
 static rc_buf
-get_file(const char *path)
+read_file_bytes(const char *path)
 {
 	rc_buf		bytes = {.host = &rc_host_standalone};
 	int			fd = open(path, O_RDONLY);
@@ -123,9 +123,9 @@ get_file(const char *path)
 
 /* Flips random bits of the file or truncates it, `rounds` times.  Any error message must contain `named`. */
 static void
-test_damage(const char *path, const char *named, int rounds)
+test_damaged_file(const char *path, const char *named, int rounds)
 {
-	rc_buf		bytes = get_file(path);
+	rc_buf		bytes = read_file_bytes(path);
 	int			wrong = 0;
 	int			noticed = 0;
 
@@ -139,16 +139,16 @@ test_damage(const char *path, const char *named, int rounds)
 		if (named[0] != '\0' && at >= bytes.len - TRAILER_SIZE)
 			at = bytes.len - TRAILER_SIZE + at % 100;
 		bytes.data[at] ^= bit;
-		put_file(path, &bytes, bit != 0 ? bytes.len : at);
+		write_file_bytes(path, &bytes, bit != 0 ? bytes.len : at);
 		bytes.data[at] ^= bit;
-		sum = scan_all();
+		sum = checksum_of_full_scan();
 		noticed += sum == 0;
 		if (sum == 0 ? strstr(err.message, named) != NULL : sum == right)
 			continue;
 		printf("# byte %zu, bit %d: %s\n", at, bit, sum == 0 ? err.message : "other cells");
 		wrong++;
 	}
-	put_file(path, &bytes, bytes.len);
+	write_file_bytes(path, &bytes, bytes.len);
 	rc_buf_free(&bytes);
 	ok(wrong == 0 && noticed > 0, "%s: %d of %d wrong bits and cuts are errors, the rest is harmless",
 	   strrchr(path, '/') + 1, noticed, rounds);
@@ -159,34 +159,34 @@ test_damage(const char *path, const char *named, int rounds)
  * it overrides an earlier field of the same number.
  */
 static void
-test_refusal(const char *path, rc_bytes more, uint8_t version, const char *reason)
+test_unsupported_hfile(const char *path, rc_bytes more, uint8_t version, const char *reason)
 {
-	rc_buf		before = get_file(path);
-	rc_buf		bytes = get_file(path);
+	rc_buf		before = read_file_bytes(path);
+	rc_buf		bytes = read_file_bytes(path);
 	uint8_t    *length = bytes.data + bytes.len - TRAILER_SIZE + strlen("TRABLK\"$");
 
 	memcpy(length + 1 + *length, more.data, more.len);
 	*length += more.len;
 	bytes.data[bytes.len - 1] = version;
-	put_file(path, &bytes, bytes.len);
-	ok(scan_all() == 0 && err.status == RC_UNSUPPORTED && strstr(err.message, reason) != NULL,
+	write_file_bytes(path, &bytes, bytes.len);
+	ok(checksum_of_full_scan() == 0 && err.status == RC_UNSUPPORTED && strstr(err.message, reason) != NULL,
 	   "a file is refused with the reason: %s", reason);
-	put_file(path, &before, before.len);
+	write_file_bytes(path, &before, before.len);
 	rc_buf_free(&before);
 	rc_buf_free(&bytes);
 }
 
 static void
-test_scarcity(void)
+test_allocation_failures(void)
 {
 	long		n = 0;
 	uLong		sum;
 
-	right = scan_all();
+	right = checksum_of_full_scan();
 	ok(right > 1, "the files are read");
 	do
 		test_host_fail(n++);
-	while ((sum = scan_all()) == 0 && err.status == RC_NO_MEMORY);
+	while ((sum = checksum_of_full_scan()) == 0 && err.status == RC_NO_MEMORY);
 	test_host_fail(-1);
 	ok(n > 1 && sum == right, "without memory a scan fails, at each of %ld places", n - 1);
 }
@@ -205,7 +205,7 @@ test_frame(void)
 
 /* Returns the root directory between two strings; valid until the next call. */
 static const char *
-with_root(const char *before, const char *behind)
+surround_root_directory(const char *before, const char *behind)
 {
 	static char text[200];
 
@@ -219,23 +219,23 @@ main(void)
 	glob_t		files;
 
 	test_host.now = rc_host_standalone.now;
-	test_host.file_open = open_counted;
-	test_host.file_close = close_counted;
-	if (mkdtemp(root) == NULL || system(with_root("cp -r " FIXTURES "/. ", "")) != 0 ||
-		glob(with_root("", "/archive/data/*/[ak]*/*/*/*"), 0, NULL, &files) != 0)
+	test_host.file_open = open_and_count_file;
+	test_host.file_close = close_counted_file;
+	if (mkdtemp(root) == NULL || system(surround_root_directory("cp -r " FIXTURES "/. ", "")) != 0 ||
+		glob(surround_root_directory("", "/archive/data/*/[ak]*/*/*/*"), 0, NULL, &files) != 0)
 		bail_out("cannot copy " FIXTURES);
 	snprintf(url, sizeof(url), "file://%s", root);
-	test_scarcity();
+	test_allocation_failures();
 	test_frame();
 	for (size_t i = 0; i < files.gl_pathc; i++)
-		test_damage(files.gl_pathv[i], files.gl_pathv[i], tap_rounds(200));
-	test_damage(with_root("", "/.hbase-snapshot/kinds/data.manifest"), "", tap_rounds(3000));
-	test_damage(with_root("", "/.hbase-snapshot/kinds/.snapshotinfo"), "", tap_rounds(200));
-	test_refusal(files.gl_pathv[0], golden_hex("60 00"), 3, "LZO");
-	test_refusal(files.gl_pathv[0], golden_hex("60 05"), 3, "BZIP2");
-	test_refusal(files.gl_pathv[0], golden_hex("6a 01 2a"), 3, "encrypted");
-	test_refusal(files.gl_pathv[0], golden_hex(""), 4, "version 4");
+		test_damaged_file(files.gl_pathv[i], files.gl_pathv[i], tap_rounds(200));
+	test_damaged_file(surround_root_directory("", "/.hbase-snapshot/kinds/data.manifest"), "", tap_rounds(3000));
+	test_damaged_file(surround_root_directory("", "/.hbase-snapshot/kinds/.snapshotinfo"), "", tap_rounds(200));
+	test_unsupported_hfile(files.gl_pathv[0], golden_hex("60 00"), 3, "LZO");
+	test_unsupported_hfile(files.gl_pathv[0], golden_hex("60 05"), 3, "BZIP2");
+	test_unsupported_hfile(files.gl_pathv[0], golden_hex("6a 01 2a"), 3, "encrypted");
+	test_unsupported_hfile(files.gl_pathv[0], golden_hex(""), 4, "version 4");
 	ok(test_host_live == 0 && descriptors == 0, "no error leaves memory or descriptors behind");
 	globfree(&files);
-	return system(with_root("rm -r ", "")) == 0 ? tap_done() : 1;
+	return system(surround_root_directory("rm -r ", "")) == 0 ? tap_done() : 1;
 }

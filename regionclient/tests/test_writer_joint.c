@@ -7,14 +7,14 @@
 #include "regionclient/wire/mutation.h"
 #include "write_check.h"
 
-#define ROWS	8
+#define TEST_ROWS	8
 
 static fake_server server;
 static rc_client *client;
 static rc_writer *writer;
-static one	ones[ROWS];
-static rc_action actions[ROWS];
-static char keys[ROWS][16];
+static one	ones[TEST_ROWS];
+static rc_action actions[TEST_ROWS];
+static char keys[TEST_ROWS][16];
 static written w;
 
 /*
@@ -22,14 +22,14 @@ static written w;
  * row.
  */
 static void
-begin(int nregions)
+set_up_with_tiny_batches(int nregions)
 {
 	fake_start(&server, 80, nregions);
 	fake_write_reset();
 	server.endpoint = true;
 	client = write_open(&server, &(rc_writer_config) {.batch_actions = 1,.window_bytes = 1,.all_results = true},
 						&writer);
-	for (int i = 0; i < ROWS; i++)
+	for (int i = 0; i < TEST_ROWS; i++)
 	{
 		snprintf(keys[i], sizeof(keys[i]), "r%04d", i * 10);
 		actions[i] = *one_absent(&ones[i], keys[i], "new");
@@ -37,53 +37,53 @@ begin(int nregions)
 	}
 }
 
-/* Like begin(), but with the default sizes of batches and window. */
+/* Prepares eight rows and a writer with the default sizes of batches and window. */
 static void
-begin_wide(int nregions, rc_joining joining)
+set_up_with_default_batches(int nregions, rc_joining joining)
 {
-	begin(nregions);
+	set_up_with_tiny_batches(nregions);
 	write_close(client, writer);
 	client = write_open(&server, &(rc_writer_config) {.all_results = true}, &writer);
-	for (int i = 0; i < ROWS; i++)
+	for (int i = 0; i < TEST_ROWS; i++)
 		actions[i].joining = joining;
 }
 
 static void
-end(void)
+close_writer_and_server(void)
 {
 	write_close(client, writer);
 	fake_stop(&server);
 }
 
 static int
-there(void)
+count_stored_rows(void)
 {
 	int			n = 0;
 
-	for (int i = 0; i < ROWS; i++)
+	for (int i = 0; i < TEST_ROWS; i++)
 		n += fake_write_is(keys[i], "f:q", "new");
 	return n;
 }
 
 static void
-add_all(void)
+add_all_test_rows(void)
 {
 	memset(&w, 0, sizeof(w));
-	for (int i = 0; i < ROWS; i++)
+	for (int i = 0; i < TEST_ROWS; i++)
 		write_add(&w, writer, &actions[i]);
 }
 
 /* Writes all rows, and returns whether n of them have this outcome. */
 static bool
-writes(int n, rc_outcome wanted)
+write_gives_outcomes(int n, rc_outcome wanted)
 {
-	add_all();
+	add_all_test_rows();
 	write_flush(&w, writer);
-	return w.outcomes[wanted] == n && w.results == ROWS && w.invalid == 0;
+	return w.outcomes[wanted] == n && w.results == TEST_ROWS && w.invalid == 0;
 }
 
 static void
-throw_once(const char *java_class)
+fail_next_call_with(const char *java_class)
 {
 	fake_written.fault = FAULT_EXCEPTION;
 	fake_written.times = 1;
@@ -92,54 +92,58 @@ throw_once(const char *java_class)
 }
 
 static void
-finds_endpoint(void)
+test_endpoint_detection(void)
 {
-	begin(4);
+	set_up_with_tiny_batches(4);
 	server.endpoint = false;
 	actions[2].nmutations = 0;
-	ok(writes(ROWS, RC_APPLIED) && there() == ROWS - 1, "without the endpoint each row is written alone");
+	ok(write_gives_outcomes(TEST_ROWS, RC_APPLIED) && count_stored_rows() == TEST_ROWS - 1,
+	   "without the endpoint each row is written alone");
 	ok(rc_writer_endpoint(writer) == RC_ENDPOINT_ABSENT && server.count[FAKE_ENDPOINT] == 1, "... after one question");
-	end();
-	begin(1);
+	close_writer_and_server();
+	set_up_with_tiny_batches(1);
 	fake_store_put("r0050", "f:q", "old", 3);
-	ok(writes(ROWS, RC_REFUSED) && rc_writer_endpoint(writer) == RC_ENDPOINT_PRESENT, "the endpoint is found");
+	ok(write_gives_outcomes(TEST_ROWS, RC_REFUSED) && rc_writer_endpoint(writer) == RC_ENDPOINT_PRESENT,
+	   "the endpoint is found");
 	server.endpoint = false;
-	ok(writes(ROWS - 1, RC_APPLIED) && rc_writer_endpoint(writer) == RC_ENDPOINT_ABSENT,
+	ok(write_gives_outcomes(TEST_ROWS - 1, RC_APPLIED) && rc_writer_endpoint(writer) == RC_ENDPOINT_ABSENT,
 	   "... and rows are written alone once it is gone");
-	end();
-	begin_wide(ROWS, RC_JOIN_ATOMICALLY);
-	ok(writes(ROWS, RC_APPLIED) && server.count[FAKE_ENDPOINT] == 0 && w.stats.rpcs == 1,
+	close_writer_and_server();
+	set_up_with_default_batches(TEST_ROWS, RC_JOIN_ATOMICALLY);
+	ok(write_gives_outcomes(TEST_ROWS, RC_APPLIED) && server.count[FAKE_ENDPOINT] == 0 && w.stats.rpcs == 1,
 	   "rows that are alone in their regions share a Multi");
-	end();
+	close_writer_and_server();
 }
 
 static void
-writes_all_or_none(void)
+test_writes_all_or_none(void)
 {
-	begin(1);
-	ok(writes(ROWS, RC_APPLIED) && there() == ROWS, "all rows of a region are written");
+	set_up_with_tiny_batches(1);
+	ok(write_gives_outcomes(TEST_ROWS, RC_APPLIED) && count_stored_rows() == TEST_ROWS,
+	   "all rows of a region are written");
 	ok(server.count[FAKE_ENDPOINT] == 2,
 	   "... by one call, after the connection has asked whether conditions are tested");
-	end();
-	begin(1);
+	close_writer_and_server();
+	set_up_with_tiny_batches(1);
 	fake_store_put("r0050", "f:q", "old", 3);
-	ok(writes(ROWS, RC_REFUSED) && there() == 0, "none is, if the condition of one does not hold");
+	ok(write_gives_outcomes(TEST_ROWS, RC_REFUSED) && count_stored_rows() == 0,
+	   "none is, if the condition of one does not hold");
 	actions[5].nmutations = 0;
-	ok(writes(ROWS, RC_REFUSED) && there() == 0,
+	ok(write_gives_outcomes(TEST_ROWS, RC_REFUSED) && count_stored_rows() == 0,
 	   "... also of one that is not to be changed, and although the window is full");
 	fake_set_regions(&server, 2, 2);
-	ok(writes(4, RC_REFUSED) && there() == 4, "after a split that holds for each new region");
-	end();
+	ok(write_gives_outcomes(4, RC_REFUSED) && count_stored_rows() == 4, "after a split that holds for each new region");
+	close_writer_and_server();
 }
 
 static void
-goes_by_regions(void)
+test_one_call_per_region(void)
 {
 	rc_error	err;
 
-	begin_wide(4, RC_JOIN_ATOMICALLY);
+	set_up_with_default_batches(4, RC_JOIN_ATOMICALLY);
 	actions[2].nmutations = actions[3].nmutations = 0;
-	add_all();
+	add_all_test_rows();
 	server.interrupt_every = 2;
 	while (w.stats.in_flight == 0 && rc_writer_flush(writer, &err) == RC_INTERRUPTED)
 		write_take(&w, writer);
@@ -147,52 +151,55 @@ goes_by_regions(void)
 	ok(w.stats.in_flight == 6 && w.stats.rpcs == 3,
 	   "calls go to all regions at a time, but for one where nothing is to be changed");
 	write_flush(&w, writer);
-	ok(w.outcomes[RC_APPLIED] == ROWS && there() == 6, "... and a flush takes the answers");
-	end();
+	ok(w.outcomes[RC_APPLIED] == TEST_ROWS && count_stored_rows() == 6, "... and a flush takes the answers");
+	close_writer_and_server();
 }
 
 static void
-joins_for_speed(void)
+test_joining_for_speed(void)
 {
-	begin_wide(2, RC_JOIN_FOR_SPEED);
+	set_up_with_default_batches(2, RC_JOIN_FOR_SPEED);
 	fake_store_put("r0050", "f:q", "old", 3);
-	ok(writes(1, RC_REFUSED) && there() == ROWS - 1 && server.count[FAKE_ENDPOINT] == 1 + 2,
+	ok(write_gives_outcomes(1, RC_REFUSED) && count_stored_rows() == TEST_ROWS - 1 &&
+	   server.count[FAKE_ENDPOINT] == 1 + 2,
 	   "rows that are joined for speed keep their own outcomes");
-	end();
-	begin_wide(1, RC_JOIN_FOR_SPEED);
-	throw_once("org.apache.hadoop.hbase.security.AccessDeniedException");
-	ok(writes(ROWS, RC_APPLIED) && there() == ROWS, "... also if the endpoint refuses the call");
-	end();
+	close_writer_and_server();
+	set_up_with_default_batches(1, RC_JOIN_FOR_SPEED);
+	fail_next_call_with("org.apache.hadoop.hbase.security.AccessDeniedException");
+	ok(write_gives_outcomes(TEST_ROWS, RC_APPLIED) && count_stored_rows() == TEST_ROWS,
+	   "... also if the endpoint refuses the call");
+	close_writer_and_server();
 }
 
 static void
-loses_answers(void)
+test_lost_responses(void)
 {
-	begin(1);
+	set_up_with_tiny_batches(1);
 	fake_written.fault = FAULT_CUT_APPLIED;
 	fake_written.times = 1;
 	actions[0].resend = true;
-	ok(writes(ROWS, RC_UNKNOWN) && there() == ROWS && w.stats.rpcs == 1,
+	ok(write_gives_outcomes(TEST_ROWS, RC_UNKNOWN) && count_stored_rows() == TEST_ROWS && w.stats.rpcs == 1,
 	   "without an answer all rows are unknown, and none is sent again");
-	end();
-	begin(1);
-	throw_once("org.apache.hadoop.hbase.RegionTooBusyException");
-	ok(writes(ROWS, RC_APPLIED) && there() == ROWS && w.stats.rpcs == 2, "a busy region is asked again, for all rows");
-	end();
-	begin(1);
-	throw_once("org.apache.hadoop.hbase.security.AccessDeniedException");
-	ok(writes(ROWS, RC_FAILED) && there() == 0, "a final error fails all");
-	end();
-	begin(1);
+	close_writer_and_server();
+	set_up_with_tiny_batches(1);
+	fail_next_call_with("org.apache.hadoop.hbase.RegionTooBusyException");
+	ok(write_gives_outcomes(TEST_ROWS, RC_APPLIED) && count_stored_rows() == TEST_ROWS && w.stats.rpcs == 2,
+	   "a busy region is asked again, for all rows");
+	close_writer_and_server();
+	set_up_with_tiny_batches(1);
+	fail_next_call_with("org.apache.hadoop.hbase.security.AccessDeniedException");
+	ok(write_gives_outcomes(TEST_ROWS, RC_FAILED) && count_stored_rows() == 0, "a final error fails all");
+	close_writer_and_server();
+	set_up_with_tiny_batches(1);
 	server.interrupt_every = 2;
-	ok(writes(ROWS, RC_APPLIED) && w.interrupts > 0 && server.count[FAKE_ENDPOINT] == 1 + 1,
+	ok(write_gives_outcomes(TEST_ROWS, RC_APPLIED) && w.interrupts > 0 && server.count[FAKE_ENDPOINT] == 1 + 1,
 	   "waits can be interrupted");
-	end();
+	close_writer_and_server();
 }
 
 /* Tests the message fields of a Put, a Delete and a condition. */
 static void
-message(void)
+test_request_fields(void)
 {
 	rc_cell		put = {.family = rc_bytes_cstr("f"),.qualifier = rc_bytes_cstr("q"),.value = rc_bytes_cstr("v"),
 		.timestamp = RC_TIMESTAMP_LATEST};
@@ -243,11 +250,11 @@ main(int argc, char **argv)
 {
 	golden_init(argc, argv);
 	test_host_fail(-1);
-	message();
-	finds_endpoint();
-	joins_for_speed();
-	writes_all_or_none();
-	goes_by_regions();
-	loses_answers();
+	test_request_fields();
+	test_endpoint_detection();
+	test_joining_for_speed();
+	test_writes_all_or_none();
+	test_one_call_per_region();
+	test_lost_responses();
 	return tap_done();
 }

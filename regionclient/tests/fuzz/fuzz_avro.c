@@ -7,21 +7,21 @@
 #define MAX_BLOCK_BYTES			(256 * 1024)
 
 /* Maximum number of values read from an input.  A block may claim millions of records of size zero. */
-#define MAX_VALUES		20000
+#define MAX_VALUES_PER_INPUT	20000
 
 /* Replaces RC_AVRO_MAX_EMPTY_VALUES, which takes too long to reach with sanitizers. */
 #define MAX_EMPTY_VALUES		5000
 
-typedef struct outcome
+typedef struct decoding_outcome
 {
 	rc_status	status;
 	bool		may_end;
 	unsigned	values;
 	unsigned	sum;
-} outcome;
+} decoding_outcome;
 
 static void
-touch_scalar(const rc_avro_value *value, outcome *seen)
+add_scalar_to_checksum(const rc_avro_value *value, decoding_outcome *seen)
 {
 	const rc_avro_type *type = value->type;
 	char	   *text;
@@ -35,7 +35,7 @@ touch_scalar(const rc_avro_value *value, outcome *seen)
 
 /* Goes through a value that rc_avro_read has accepted. */
 static void
-walk(rc_avro_cursor *cursor, const rc_avro_type *type, outcome *seen)
+walk_nested_values(rc_avro_cursor *cursor, const rc_avro_type *type, decoding_outcome *seen)
 {
 	rc_avro_value value;
 	rc_bytes	key = {NULL, 0};
@@ -45,13 +45,13 @@ walk(rc_avro_cursor *cursor, const rc_avro_type *type, outcome *seen)
 	type = value.type;
 	seen->values++;
 	if (type->kind < RC_AVRO_RECORD)
-		touch_scalar(&value, seen);
+		add_scalar_to_checksum(&value, seen);
 	else if (type->kind == RC_AVRO_RECORD)
 	{
 		for (int32_t i = 0; i < type->count; i++)
 		{
 			seen->sum += fuzz_touch(type->names[i]);
-			walk(cursor, type->parts[i], seen);
+			walk_nested_values(cursor, type->parts[i], seen);
 		}
 	}
 	else
@@ -59,20 +59,20 @@ walk(rc_avro_cursor *cursor, const rc_avro_type *type, outcome *seen)
 		while (rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &key : NULL))
 		{
 			seen->sum += fuzz_touch(key);
-			walk(cursor, type->parts[0], seen);
+			walk_nested_values(cursor, type->parts[0], seen);
 		}
 	}
 }
 
 static void
-read_records(const rc_avro_type *root, const rc_avro_block *block, outcome *seen)
+read_records(const rc_avro_type *root, const rc_avro_block *block, decoding_outcome *seen)
 {
 	rc_bytes	data = golden_exact(block->data);
 	rc_avro_cursor cursor = rc_avro_cursor_of(data);
 
 	must(block->count >= 0 && data.len <= MAX_BLOCK_BYTES);
 	cursor.empty_left = MAX_EMPTY_VALUES;
-	for (int64_t i = 0; i < block->count && seen->values < MAX_VALUES; i++)
+	for (int64_t i = 0; i < block->count && seen->values < MAX_VALUES_PER_INPUT; i++)
 	{
 		rc_avro_cursor again = cursor;
 		rc_avro_value value;
@@ -84,18 +84,18 @@ read_records(const rc_avro_type *root, const rc_avro_block *block, outcome *seen
 			seen->values += MAX_EMPTY_VALUES - (unsigned) cursor.empty_left;
 			break;
 		}
-		walk(&again, root, seen);
+		walk_nested_values(&again, root, seen);
 		must(again.status == RC_OK && again.at == cursor.at);
 	}
 	golden_free(data);
 }
 
-static outcome
-read_file(rc_bytes whole, size_t piece_size)
+static decoding_outcome
+read_avro_file_in_pieces(rc_bytes whole, size_t piece_size)
 {
 	rc_avro_file *file = rc_avro_file_open(&rc_host_standalone, MAX_BLOCK_BYTES);
 	const rc_avro_type *root = NULL;
-	outcome		seen = {.status = RC_AGAIN};
+	decoding_outcome seen = {.status = RC_AGAIN};
 	rc_avro_block block;
 	rc_error	err;
 
@@ -125,8 +125,8 @@ read_file(rc_bytes whole, size_t piece_size)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	outcome		whole = read_file(rc_bytes_of(data, size), size);
-	outcome		pieces = read_file(rc_bytes_of(data, size), 1 + size % 13);
+	decoding_outcome whole = read_avro_file_in_pieces(rc_bytes_of(data, size), size);
+	decoding_outcome pieces = read_avro_file_in_pieces(rc_bytes_of(data, size), 1 + size % 13);
 	rc_avro_schema *schema;
 	rc_error	err;
 

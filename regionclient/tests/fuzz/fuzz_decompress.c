@@ -8,7 +8,7 @@
 
 /* Returns whether the data is whole, valid and below the limit. */
 static bool
-decompress(rc_compression compression, rc_bytes whole, size_t piece_size, uint64_t *hash)
+decompress_in_pieces(rc_compression compression, rc_bytes whole, size_t piece_size, uint64_t *hash)
 {
 	rc_decompressor *decompressor = rc_decompressor_open(&rc_host_standalone, compression, MAX_PLAIN_BYTES);
 	rc_status	status = RC_OK;
@@ -49,7 +49,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (size < 2 || data[0] == RC_COMPRESSION_NONE || data[0] > RC_COMPRESSION_SNAPPY)
 		return 0;
 	for (int i = 0; i < 2; i++)
-		valid[i] = decompress(data[0], rc_bytes_of(data + 1, size - 1), i == 0 ? size : 1 + size % 13, &hashes[i]);
+		valid[i] = decompress_in_pieces(data[0], rc_bytes_of(data + 1, size - 1),
+										i == 0 ? size : 1 + size % 13, &hashes[i]);
 
 	/* zlib and zstd do not check the declared window of a stream that they get whole. */
 	must(valid[0] == valid[1] || data[0] == RC_COMPRESSION_DEFLATE || data[0] == RC_COMPRESSION_ZSTD);

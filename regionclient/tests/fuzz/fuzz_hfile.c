@@ -12,22 +12,22 @@
 
 #include "regionclient/store/store.h"
 
-#define PREFIX_BYTES	2
-#define ROOT	"build-fuzz"
+#define INPUT_SELECTOR_BYTES	2
+#define SNAPSHOT_ROOT_DIRECTORY	"build-fuzz"
 
 static uint32_t
-no_sum(const void *data, size_t len)
+dummy_checksum(const void *data, size_t len)
 {
 	return fuzz_touch(rc_bytes_of(data, len)) & 1;
 }
 
 static void
-put_file(const char *family, rc_bytes bytes)
+write_hfile_to_disk(const char *family, rc_bytes bytes)
 {
 	char		path[64];
 	int			fd;
 
-	snprintf(path, sizeof(path), ROOT "/data/default/t/r/%s/h", family);
+	snprintf(path, sizeof(path), SNAPSHOT_ROOT_DIRECTORY "/data/default/t/r/%s/h", family);
 	for (char *slash = path; (slash = strchr(slash + 1, '/')) != NULL; *slash = '/')
 	{
 		*slash = '\0';
@@ -39,7 +39,7 @@ put_file(const char *family, rc_bytes bytes)
 }
 
 static rc_status
-read_range(rc_storescan *scan, const rc_range *range, rc_error *err)
+scan_key_range(rc_storescan *scan, const rc_range *range, rc_error *err)
 {
 	rc_buf		last = {.host = &rc_host_standalone};
 	const rc_row *row;
@@ -62,7 +62,7 @@ read_range(rc_storescan *scan, const rc_range *range, rc_error *err)
 }
 
 static rc_status
-read_point(rc_storescan *scan, const rc_range *point, rc_error *err)
+scan_single_key(rc_storescan *scan, const rc_range *point, rc_error *err)
 {
 	const rc_row *row;
 	rc_status	status;
@@ -93,9 +93,9 @@ read_snapshot(rc_snapshot *snapshot, uint8_t choice)
 	must(rc_selection_make(snapshot, &read, &selection, &err) == RC_OK);
 	scan = rc_storescan_create(selection, &stats);
 	for (int i = 0; i < 3 && status == RC_OK; i++)
-		status = read_range(scan, &ranges[i], &err);
+		status = scan_key_range(scan, &ranges[i], &err);
 	if (status == RC_OK)
-		status = read_point(scan, &point, &err);
+		status = scan_single_key(scan, &point, &err);
 	if (status != RC_OK)
 		fuzz_check_error(&err, status);
 	rc_storescan_close(scan);
@@ -108,17 +108,18 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	char		name[] = "f00";
 	rc_family_desc family = {.name = rc_bytes_cstr(name),.max_versions = 3,.ttl = 1,.min_versions = 1};
 	rc_storefile file = {.family = &family,.region = rc_bytes_cstr("r"),.name = rc_bytes_cstr("h")};
-	rc_snapshot_config config = {.name = "s",.now = 5000,.crc32c = no_sum,.uses_bloom_filters = true};
+	rc_snapshot_config config = {.name = "s",.now = 5000,.crc32c = dummy_checksum,.uses_bloom_filters = true};
 	rc_snapshot *snapshot;
 	rc_manifest *manifest;
 	rc_error	err;
 
-	if (size < PREFIX_BYTES)
+	if (size < INPUT_SELECTOR_BYTES)
 		return 0;
 	name[2] += data[0] % 8;
-	put_file(name, rc_bytes_of(data + PREFIX_BYTES, size - PREFIX_BYTES));
+	write_hfile_to_disk(name, rc_bytes_of(data + INPUT_SELECTOR_BYTES, size - INPUT_SELECTOR_BYTES));
 	must(rc_client_open(&rc_host_standalone,
-						&(rc_config) {.storage = &(rc_storage_config) {.url = "file:///proc/self/cwd/" ROOT}},
+						&(rc_config) {.storage =
+									  &(rc_storage_config) {.url = "file:///proc/self/cwd/" SNAPSHOT_ROOT_DIRECTORY}},
 						&config.storage, &err) == RC_OK);
 	snapshot = rc_snapshot_create(&rc_host_standalone, &config, 1 << 16);
 	manifest = snapshot->manifest = rc_manifest_create(rc_store_cache_of(config.storage), "s");

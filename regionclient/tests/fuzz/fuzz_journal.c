@@ -22,7 +22,7 @@ tracked_alloc(void *ctx, size_t size)
 }
 
 static size_t
-read_items(rc_bytes body)
+parse_journal_body_items(rc_bytes body)
 {
 	const rc_host host = {.alloc = tracked_alloc};
 	rc_journal_item item;
@@ -47,11 +47,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	memcpy(copy, data, size);
 	if (rc_journal_parse(copy, size, &entry) == RC_JOURNAL_OK)
-		must(read_items(rc_journal_body(&entry)) == entry.nitems);
+		must(parse_journal_body_items(rc_journal_body(&entry)) == entry.nitems);
 	else
 		must(entry.nitems == 0);
 	if (size > RC_JOURNAL_HEADER_SIZE)
-		read_items((rc_bytes) {data + RC_JOURNAL_HEADER_SIZE, size - RC_JOURNAL_HEADER_SIZE});
+		parse_journal_body_items((rc_bytes) {data + RC_JOURNAL_HEADER_SIZE, size - RC_JOURNAL_HEADER_SIZE});
 	free(copy);
 	return 0;
 }

@@ -21,7 +21,7 @@ check_listing(rc_listing *listing, bool well_formed)
 
 /* Checks that parsed S3 keys have no character that could end an HTTP header. */
 static void
-check_keys(rc_bytes text)
+check_parsed_s3_keys(rc_bytes text)
 {
 	rc_buf		empty = {.host = &rc_host_standalone};
 	rc_s3_keys	keys = {.id = empty,.secret = empty,.session = empty,.command = empty};
@@ -34,7 +34,7 @@ check_keys(rc_bytes text)
 }
 
 static void
-check_urls(const char *text)
+check_url_parsers(const char *text)
 {
 	rc_storage_url url;
 	rc_origin	origin;
@@ -58,10 +58,10 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	check_listing(&listing, rc_listing_add_s3_page(&listing, text, rc_bytes_cstr("p/"), &buffer));
 	listing.is_flat = true;
 	check_listing(&listing, rc_listing_add_s3_page(&listing, text, rc_bytes_cstr("p/"), &buffer));
-	check_keys(text);
+	check_parsed_s3_keys(text);
 	rc_buf_reset(&buffer);
 	rc_text_append_bytes(&buffer, text);
-	check_urls((const char *) buffer.data);
+	check_url_parsers((const char *) buffer.data);
 	rc_buf_free(&buffer);
 	return 0;
 }

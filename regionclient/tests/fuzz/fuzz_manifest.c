@@ -7,25 +7,25 @@
 #include "regionclient/store/store.h"
 
 static bool
-stays_inside(rc_bytes name)
+name_cannot_escape_directory(rc_bytes name)
 {
 	return name.len == 0 || (name.data[0] != '.' && memchr(name.data, '/', name.len) == NULL);
 }
 
 static void
-check(rc_manifest *manifest)
+check_manifest_invariants(rc_manifest *manifest)
 {
 	rc_snapshot snapshot = {.manifest = manifest};
 
-	must(stays_inside(manifest->info.table));
+	must(name_cannot_escape_directory(manifest->info.table));
 	for (size_t i = 0; i < manifest->info.nregions; i++)
 		must(rc_snapshot_find(&snapshot, rc_snapshot_region(&snapshot, i)->start) == i);
 	for (size_t i = 0; i < RC_COUNT(manifest->files, rc_storefile); i++)
 	{
 		const rc_storefile *file = &RC_ITEMS(manifest->files, rc_storefile)[i];
 
-		must(stays_inside(file->table) && stays_inside(file->region) && stays_inside(file->family->name) &&
-			 stays_inside(file->name));
+		must(name_cannot_escape_directory(file->table) && name_cannot_escape_directory(file->region) &&
+			 name_cannot_escape_directory(file->family->name) && name_cannot_escape_directory(file->name));
 		must(i - manifest->mob_region.first_file >= manifest->mob_region.nfiles ||
 			 rc_manifest_find_mob(manifest, file->family, file->name) != NULL);
 	}
@@ -53,7 +53,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (status == RC_OK)
 		status = rc_manifest_parse(manifest, 1 << 20, "manifest", &err);
 	if (status == RC_OK)
-		check(manifest);
+		check_manifest_invariants(manifest);
 	else
 		fuzz_check_error(&err, status);
 	rc_manifest_release(manifest);

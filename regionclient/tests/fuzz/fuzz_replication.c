@@ -8,7 +8,7 @@
 #include "regionclient/wire/replication.h"
 
 static void
-check_changes(rc_bytes rest)
+check_change_records(rc_bytes rest)
 {
 	rc_changes	changes;
 	rc_bytes	key;
@@ -25,7 +25,7 @@ check_changes(rc_bytes rest)
 
 /* Checks that the sink, acting as the peer's master, appends one whole frame or nothing. */
 static void
-check_master(rc_bytes in)
+check_peer_master_answer(rc_bytes in)
 {
 	static const rc_server_name sink = {"pg1", 17020};
 	rc_buf		out;
@@ -53,12 +53,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	rc_buf_init(&out, &rc_host_standalone);
 	if (rc_replication_parse_call(in, &id, &out, &err) == RC_OK)
-		check_changes(rc_bytes_of(out.data, out.len));
+		check_change_records(rc_bytes_of(out.data, out.len));
 	else
 		fuzz_check_error(&err, RC_PROTOCOL);
 	rc_buf_free(&out);
 	if (rc_replication_check_header(in, &err) != RC_OK)
 		fuzz_check_error(&err, RC_PROTOCOL);
-	check_master(in);
+	check_peer_master_answer(in);
 	return 0;
 }
