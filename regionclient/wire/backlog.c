@@ -14,49 +14,49 @@
 #include "field.h"
 
 /* Field numbers of GetClusterStatusResponse, ClusterStatus, LiveServerInfo and ServerName */
-#define RESPONSE_STATUS		1
-#define STATUS_LIVE			2
-#define LIVE_NAME			1
-#define LIVE_LOAD			2
-#define NAME_STARTED		3
+#define RESPONSE_CLUSTER_STATUS_FIELD	1
+#define STATUS_LIVE_SERVERS_FIELD		2
+#define LIVE_SERVER_NAME_FIELD			1
+#define LIVE_SERVER_LOAD_FIELD			2
+#define SERVER_NAME_START_CODE_FIELD	3
 
 /* Field numbers of ServerLoad, RegionLoad, RegionSpecifier and ReplicationLoadSource */
-#define LOAD_REGION			5
-#define LOAD_REPORTED		8
-#define LOAD_SOURCE			10
-#define REGION_SPECIFIER	1
-#define REGION_WRITES		9
-#define SPECIFIER_NAME		2
-#define SOURCE_PEER			1
-#define SOURCE_SHIPPED_AGE	2
-#define SOURCE_LOGS			3
-#define SOURCE_SHIPPED_AT	4
-#define SOURCE_LAG			5
-#define SOURCE_QUEUE		7
-#define SOURCE_RECOVERED	8
+#define SERVER_LOAD_REGION_FIELD		5
+#define SERVER_LOAD_REPORT_TIME_FIELD	8
+#define SERVER_LOAD_SOURCE_FIELD		10
+#define REGION_LOAD_SPECIFIER_FIELD		1
+#define REGION_LOAD_WRITES_FIELD		9
+#define REGION_SPECIFIER_VALUE_FIELD	2
+#define SOURCE_PEER_ID_FIELD			1
+#define SOURCE_SHIPPED_AGE_FIELD		2
+#define SOURCE_LOG_QUEUE_SIZE_FIELD		3
+#define SOURCE_SHIPPED_TIME_FIELD		4
+#define SOURCE_LAG_FIELD				5
+#define SOURCE_QUEUE_ID_FIELD			7
+#define SOURCE_RECOVERED_FIELD			8
 
 /* Field numbers of GetProceduresResponse and Procedure; the first final value of ProcedureState */
-#define RESPONSE_PROCEDURE	1
-#define PROCEDURE_CLASS		1
-#define PROCEDURE_STATE		6
-#define STATE_FIRST_FINAL	5
-#define CRASH_CLASS			"ServerCrashProcedure"
+#define RESPONSE_PROCEDURE_FIELD	1
+#define PROCEDURE_CLASS_FIELD		1
+#define PROCEDURE_STATE_FIELD		6
+#define FIRST_FINAL_PROCEDURE_STATE	5
+#define CRASH_PROCEDURE_CLASS		"ServerCrashProcedure"
 
 /* HBase's defaults for the increment and the maximum of an idle WAL reader's sleep. */
 #define READER_SLEEP_STEP_MS	1000
 #define MAX_READER_SLEEP_MS		300000
 
 /* Maximum delay until an event shows in a server's report, given HBase's default of one report every 3 s. */
-#define REPORT_DELAY_MS	10000
+#define MAX_REPORT_DELAY_MS	10000
 
 /* Before HBase 2.5, maximum delay between the crash procedure's end and the takeover of the dead server's WAL. */
 #define MAX_FAILOVER_MS	60000
 
 /* Replication lag up to this value is normal, and is not reported as a backlog. */
-#define NORMAL_LAG_MS	2500
+#define MAX_NORMAL_LAG_MS	2500
 
 /* One load report of a region server.  Its times are by that server's clock. */
-typedef struct report
+typedef struct load_report
 {
 	uint64_t	id;				/* hash of the server name, which includes the start time */
 	uint64_t	started;
@@ -69,23 +69,23 @@ typedef struct report
 	uint64_t	shipped_at;
 	uint64_t	lag;
 	uint64_t	logs;
-} report;
+} load_report;
 
 /* State kept for one region server between reports.  Its times are by the caller's clock. */
-typedef struct server
+typedef struct watched_server
 {
-	report		last;
+	load_report last;
 	bool		is_listed;
 	bool		has_baseline;	/* `last` was made after the watch began, so later writes are for the peer. */
 	int64_t		heard_at;
 	int64_t		period;			/* time between the server's last two reports */
 	int64_t		written_at;		/* when the server's WAL last grew */
-	int64_t		awake_by;		/* time by which its WAL reader will have woken and seen that write */
+	int64_t		awake_by;		/* time by which the server's WAL reader will have woken and seen the last write */
 	int64_t		unread_since;	/* time of the first unread write; 0 if there is none */
 	int64_t		unread_until;
 	uint64_t	unread_rows;
-	bool		is_confirmed;	/* a second report has also shown no shipment */
-} server;
+	bool		is_confirmed;	/* a second report has confirmed that the unread writes were not shipped */
+} watched_server;
 
 struct rc_backlog_watch
 {
@@ -140,14 +140,15 @@ rc_backlog_watch_expect_all(rc_backlog_watch *watch, bool all_families)
 /* ----- reading a report ----- */
 
 static bool
-read_region(const rc_backlog_watch *watch, rc_bytes load, report *r)
+parse_region_load(const rc_backlog_watch *watch, rc_bytes load, load_report *r)
 {
 	rc_bytes	specifier;
 	rc_bytes	name;
 	uint64_t	writes;
 
-	if (!rc_field_find_bytes(load, REGION_SPECIFIER, &specifier) ||
-		!rc_field_find_bytes(specifier, SPECIFIER_NAME, &name) || !rc_field_find_varint(load, REGION_WRITES, &writes))
+	if (!rc_field_find_bytes(load, REGION_LOAD_SPECIFIER_FIELD, &specifier) ||
+		!rc_field_find_bytes(specifier, REGION_SPECIFIER_VALUE_FIELD, &name) ||
+		!rc_field_find_varint(load, REGION_LOAD_WRITES_FIELD, &writes))
 		return false;
 	/* hbase:meta has a WAL of its own. */
 	if (!rc_bytes_start_with(name, rc_bytes_cstr("hbase:meta,")))
@@ -161,7 +162,7 @@ read_region(const rc_backlog_watch *watch, rc_bytes load, report *r)
 }
 
 static bool
-read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
+parse_replication_source_load(const rc_backlog_watch *watch, rc_bytes source, load_report *r)
 {
 	uint64_t	uptime = r->made_at - r->started;
 	rc_bytes	peer;
@@ -172,11 +173,13 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 	uint64_t	lag;
 	uint64_t	recovered;
 
-	if (!rc_field_find_bytes(source, SOURCE_PEER, &peer) || !rc_field_find_bytes(source, SOURCE_QUEUE, &queue) ||
-		!rc_field_find_varint(source, SOURCE_SHIPPED_AGE, &shipped_age) ||
-		!rc_field_find_varint(source, SOURCE_LOGS, &logs) ||
-		!rc_field_find_varint(source, SOURCE_SHIPPED_AT, &shipped_at) ||
-		!rc_field_find_varint(source, SOURCE_LAG, &lag) || !rc_field_find_varint(source, SOURCE_RECOVERED, &recovered))
+	if (!rc_field_find_bytes(source, SOURCE_PEER_ID_FIELD, &peer) ||
+		!rc_field_find_bytes(source, SOURCE_QUEUE_ID_FIELD, &queue) ||
+		!rc_field_find_varint(source, SOURCE_SHIPPED_AGE_FIELD, &shipped_age) ||
+		!rc_field_find_varint(source, SOURCE_LOG_QUEUE_SIZE_FIELD, &logs) ||
+		!rc_field_find_varint(source, SOURCE_SHIPPED_TIME_FIELD, &shipped_at) ||
+		!rc_field_find_varint(source, SOURCE_LAG_FIELD, &lag) ||
+		!rc_field_find_varint(source, SOURCE_RECOVERED_FIELD, &recovered))
 		return false;
 	if (!rc_bytes_equal(peer, rc_bytes_of(watch->peer.data, watch->peer.len)))
 		return true;
@@ -203,7 +206,7 @@ read_source(const rc_backlog_watch *watch, rc_bytes source, report *r)
 }
 
 static bool
-read_report(const rc_backlog_watch *watch, rc_bytes live, report *r)
+parse_live_server_report(const rc_backlog_watch *watch, rc_bytes live, load_report *r)
 {
 	rc_bytes	name;
 	rc_bytes	load;
@@ -211,9 +214,11 @@ read_report(const rc_backlog_watch *watch, rc_bytes live, report *r)
 	rc_field	f;
 	bool		good;
 
-	*r = (report) {.id = 0};
-	good = rc_field_find_bytes(live, LIVE_NAME, &name) && rc_field_find_varint(name, NAME_STARTED, &r->started) &&
-		rc_field_find_bytes(live, LIVE_LOAD, &load) && rc_field_find_varint(load, LOAD_REPORTED, &r->made_at);
+	*r = (load_report) {.id = 0};
+	good = rc_field_find_bytes(live, LIVE_SERVER_NAME_FIELD, &name) &&
+		rc_field_find_varint(name, SERVER_NAME_START_CODE_FIELD, &r->started) &&
+		rc_field_find_bytes(live, LIVE_SERVER_LOAD_FIELD, &load) &&
+		rc_field_find_varint(load, SERVER_LOAD_REPORT_TIME_FIELD, &r->made_at);
 	if (!good || r->made_at > INT64_MAX / 4)
 		return false;
 	r->id = rc_bytes_hash(RC_FNV_BASIS, name);
@@ -222,10 +227,10 @@ read_report(const rc_backlog_watch *watch, rc_bytes live, report *r)
 	rc_reader_init(&reader, load);
 	while (good && rc_field_next(&reader, &f))
 	{
-		if (f.number == LOAD_REGION)
-			good = read_region(watch, f.bytes, r);
-		else if (f.number == LOAD_SOURCE)
-			good = read_source(watch, f.bytes, r);
+		if (f.number == SERVER_LOAD_REGION_FIELD)
+			good = parse_region_load(watch, f.bytes, r);
+		else if (f.number == SERVER_LOAD_SOURCE_FIELD)
+			good = parse_replication_source_load(watch, f.bytes, r);
 	}
 	return good && !reader.failed;
 }
@@ -237,7 +242,7 @@ read_report(const rc_backlog_watch *watch, rc_bytes live, report *r)
  * last.
  */
 static int64_t
-sleep_after(int64_t quiet)
+wal_reader_sleep_ms(int64_t quiet)
 {
 	int64_t		sleep = READER_SLEEP_STEP_MS;
 
@@ -248,7 +253,7 @@ sleep_after(int64_t quiet)
 
 /* Updates a server's count of writes to the table that its WAL reader has not yet read. */
 static void
-track_unread_writes(const rc_backlog_watch *watch, server *s, const report *r)
+track_unread_writes(const rc_backlog_watch *watch, watched_server *s, const load_report *r)
 {
 	/* Write counts are comparable only if the set of regions is unchanged. */
 	bool		has_writes = s->has_baseline && r->regions == s->last.regions && r->table_writes > s->last.table_writes;
@@ -259,7 +264,7 @@ track_unread_writes(const rc_backlog_watch *watch, server *s, const report *r)
 	if (!has_writes || r->shipped_at != s->last.shipped_at)
 		return;
 	/* A write to another family is never shipped, so it counts only while the reader may sleep. */
-	if (!watch->all_families && s->awake_by < watch->now + REPORT_DELAY_MS / 2)
+	if (!watch->all_families && s->awake_by < watch->now + MAX_REPORT_DELAY_MS / 2)
 		return;
 	if (s->unread_since == 0)
 	{
@@ -267,18 +272,18 @@ track_unread_writes(const rc_backlog_watch *watch, server *s, const report *r)
 		s->unread_rows = 0;
 	}
 	s->unread_rows += r->table_writes - s->last.table_writes;
-	s->unread_until = s->awake_by + REPORT_DELAY_MS;
+	s->unread_until = s->awake_by + MAX_REPORT_DELAY_MS;
 }
 
 static void
-apply_report(const rc_backlog_watch *watch, server *s, const report *r)
+apply_load_report(const rc_backlog_watch *watch, watched_server *s, const load_report *r)
 {
 	s->is_listed = true;
 	if (r->made_at == s->last.made_at)
 		return;
 	if (r->all_writes != s->last.all_writes)
 	{
-		int64_t		awake_by = watch->now + sleep_after(watch->now - s->written_at);
+		int64_t		awake_by = watch->now + wal_reader_sleep_ms(watch->now - s->written_at);
 
 		s->awake_by = awake_by > s->awake_by ? awake_by : s->awake_by;
 		s->written_at = watch->now;
@@ -293,21 +298,21 @@ apply_report(const rc_backlog_watch *watch, server *s, const report *r)
 static size_t
 count_servers(const rc_backlog_watch *watch)
 {
-	return watch->servers.len / sizeof(server);
+	return watch->servers.len / sizeof(watched_server);
 }
 
 /* Finds or adds the report's server, and applies the report.  The order of servers is stable, so search from *hint. */
 static void
-update_server(rc_backlog_watch *watch, const report *r, size_t *hint)
+update_server_from_report(rc_backlog_watch *watch, const load_report *r, size_t *hint)
 {
-	server	   *servers = (server *) watch->servers.data;
+	watched_server *servers = (watched_server *) watch->servers.data;
 	size_t		n = count_servers(watch);
-	server		new = {.last = *r,.is_listed = true,.heard_at = watch->now};
+	watched_server new = {.last = *r,.is_listed = true,.heard_at = watch->now};
 
 	for (size_t i = 0; i < n; i++, (*hint)++)
 		if (servers[*hint % n].last.id == r->id)
 		{
-			apply_report(watch, &servers[*hint % n], r);
+			apply_load_report(watch, &servers[*hint % n], r);
 			return;
 		}
 	new.written_at = watch->now - (int64_t) (r->made_at - r->started);
@@ -326,12 +331,12 @@ record_dead_server(rc_backlog_watch *watch, int64_t since, int64_t until)
 static void
 drop_dead_servers(rc_backlog_watch *watch)
 {
-	server	   *servers = (server *) watch->servers.data;
+	watched_server *servers = (watched_server *) watch->servers.data;
 	size_t		kept = 0;
 
 	for (size_t i = 0; i < count_servers(watch); i++)
 	{
-		const server *s = &servers[i];
+		const watched_server *s = &servers[i];
 
 		if (s->is_listed && s->last.recovers)
 			record_dead_server(watch, watch->now, watch->now);
@@ -341,7 +346,7 @@ drop_dead_servers(rc_backlog_watch *watch)
 			record_dead_server(watch, s->unread_since != 0 ? s->unread_since : s->heard_at,
 							   watch->now + watch->failover);
 	}
-	watch->servers.len = kept * sizeof(server);
+	watch->servers.len = kept * sizeof(watched_server);
 }
 
 rc_status
@@ -349,23 +354,23 @@ rc_backlog_apply_cluster_status(rc_backlog_watch *watch, rc_bytes message, bool 
 								int64_t now, rc_error *err)
 {
 	rc_bytes	status;
-	bool		good = rc_field_find_bytes(message, RESPONSE_STATUS, &status);
+	bool		good = rc_field_find_bytes(message, RESPONSE_CLUSTER_STATUS_FIELD, &status);
 	size_t		hint = 0;
 	rc_reader	reader;
 	rc_field	f;
-	report		r;
+	load_report r;
 
 	/* A server's death does not expire until the master's procedures have been checked. */
 	if (watch->knows_procedures && watch->now > watch->dead_until)
 		watch->dead_since = 0;
 	watch->now = now;
-	watch->failover = REPORT_DELAY_MS + (claims_in_procedure ? 0 : MAX_FAILOVER_MS);
+	watch->failover = MAX_REPORT_DELAY_MS + (claims_in_procedure ? 0 : MAX_FAILOVER_MS);
 	for (size_t i = 0; i < count_servers(watch); i++)
-		((server *) watch->servers.data)[i].is_listed = false;
+		((watched_server *) watch->servers.data)[i].is_listed = false;
 	rc_reader_init(&reader, status);
 	while (good && rc_field_next(&reader, &f))
-		if (f.number == STATUS_LIVE && (good = read_report(watch, f.bytes, &r)))
-			update_server(watch, &r, &hint);
+		if (f.number == STATUS_LIVE_SERVERS_FIELD && (good = parse_live_server_report(watch, f.bytes, &r)))
+			update_server_from_report(watch, &r, &hint);
 	if (!good || reader.failed)
 		return rc_error_set(err, RC_PROTOCOL, "malformed answer of the master");
 	if (watch->servers.failed)
@@ -405,12 +410,12 @@ rc_backlog_apply_procedure_list(rc_backlog_watch *watch, rc_bytes message, rc_er
 		rc_bytes	class;
 		uint64_t	state;
 
-		if (f.number != RESPONSE_PROCEDURE)
+		if (f.number != RESPONSE_PROCEDURE_FIELD)
 			continue;
-		if (!rc_field_find_bytes(f.bytes, PROCEDURE_CLASS, &class) ||
-			!rc_field_find_varint(f.bytes, PROCEDURE_STATE, &state))
+		if (!rc_field_find_bytes(f.bytes, PROCEDURE_CLASS_FIELD, &class) ||
+			!rc_field_find_varint(f.bytes, PROCEDURE_STATE_FIELD, &state))
 			reader.failed = true;
-		else if (state < STATE_FIRST_FINAL && ends_with(class, rc_bytes_cstr(CRASH_CLASS)))
+		else if (state < FIRST_FINAL_PROCEDURE_STATE && ends_with(class, rc_bytes_cstr(CRASH_PROCEDURE_CLASS)))
 			record_dead_server(watch, watch->now, watch->now + watch->failover);
 	}
 	watch->knows_procedures = !reader.failed;
@@ -420,7 +425,7 @@ rc_backlog_apply_procedure_list(rc_backlog_watch *watch, rc_bytes message, rc_er
 /* ----- the result ----- */
 
 static void
-keep_oldest_cause(rc_backlog *backlog, rc_backlog_cause cause, int64_t age)
+keep_oldest_backlog_cause(rc_backlog *backlog, rc_backlog_cause cause, int64_t age)
 {
 	if (backlog->cause != RC_BACKLOG_NONE && age <= backlog->age)
 		return;
@@ -435,21 +440,21 @@ rc_backlog_watch_result(const rc_backlog_watch *watch)
 
 	for (size_t i = 0; i < count_servers(watch); i++)
 	{
-		const server *s = (const server *) watch->servers.data + i;
+		const watched_server *s = (const watched_server *) watch->servers.data + i;
 
 		backlog.logs = rc_max(backlog.logs, s->last.logs);
 		backlog.unsent_age = (int64_t) rc_max((uint64_t) backlog.unsent_age, s->last.lag);
-		if (s->last.lag > NORMAL_LAG_MS)
-			keep_oldest_cause(&backlog, RC_BACKLOG_UNSENT, (int64_t) s->last.lag + watch->now - s->heard_at);
-		if (s->last.regions != 0 && watch->now - s->heard_at > REPORT_DELAY_MS + s->period)
-			keep_oldest_cause(&backlog, RC_BACKLOG_SILENT, watch->now - s->heard_at);
+		if (s->last.lag > MAX_NORMAL_LAG_MS)
+			keep_oldest_backlog_cause(&backlog, RC_BACKLOG_UNSENT, (int64_t) s->last.lag + watch->now - s->heard_at);
+		if (s->last.regions != 0 && watch->now - s->heard_at > MAX_REPORT_DELAY_MS + s->period)
+			keep_oldest_backlog_cause(&backlog, RC_BACKLOG_SILENT, watch->now - s->heard_at);
 		if (s->unread_since != 0 && s->is_confirmed)
 		{
-			keep_oldest_cause(&backlog, RC_BACKLOG_UNREAD, watch->now - s->unread_since);
+			keep_oldest_backlog_cause(&backlog, RC_BACKLOG_UNREAD, watch->now - s->unread_since);
 			backlog.rows += s->unread_rows;
 		}
 	}
 	if (watch->dead_since != 0 && watch->now <= watch->dead_until)
-		keep_oldest_cause(&backlog, RC_BACKLOG_DEAD, watch->now - watch->dead_since);
+		keep_oldest_backlog_cause(&backlog, RC_BACKLOG_DEAD, watch->now - watch->dead_since);
 	return backlog;
 }

@@ -16,7 +16,7 @@
 /* ----- URLs ----- */
 
 static bool
-is_plain_path(rc_bytes path)
+has_only_safe_components(rc_bytes path)
 {
 	size_t		len = 0;
 	size_t		dots = 0;
@@ -59,7 +59,7 @@ rc_hadoop_url_parse(rc_bytes text, rc_hadoop_url *url)
 	url->path = rc_bytes_of(text.data + at, text.len - at);
 	while (url->path.len > 0 && url->path.data[url->path.len - 1] == '/')
 		url->path.len--;
-	return is_plain_path(url->path);
+	return has_only_safe_components(url->path);
 }
 
 /* ----- delegation tokens ----- */
@@ -107,7 +107,7 @@ read_length_prefixed(rc_reader *r)
 	return rc_reader_bytes(r, len);
 }
 
-/* Upstream: Token.write and Token.encodeToUrlString of Hadoop. */
+/* Decodes a Hadoop delegation token from its URL form. Upstream: Token.write and Token.encodeToUrlString. */
 bool
 rc_hadoop_token_decode(rc_bytes text, rc_buf *memory, rc_hadoop_token *token)
 {

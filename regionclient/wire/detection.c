@@ -17,7 +17,7 @@
 #include "regionclient/base/status.h"
 
 /* The nonce group is new for each probe, so any nonce but 0 will do. */
-#define NONCE	1
+#define PROBE_NONCE	1
 
 rc_capability
 rc_detection_next_probe(const rc_capabilities *can, rc_capability wanted)
@@ -29,7 +29,7 @@ rc_detection_next_probe(const rc_capabilities *can, rc_capability wanted)
 
 /* Builds an atomic RegionAction without actions.  The response's `processed` field moved to another message in 2.4. */
 static void
-put_empty_action(rc_buf *out, rc_bytes region)
+put_empty_action_probe(rc_buf *out, rc_bytes region)
 {
 	rc_region_action_end(out, rc_region_action_begin(out, region, true), rc_bytes_of(NULL, 0));
 }
@@ -39,7 +39,7 @@ put_empty_action(rc_buf *out, rc_bytes region)
  * The resulting exception shows which of the two the server looked at.
  */
 static void
-put_broken_condition(rc_buf *out, rc_bytes region, rc_bytes row)
+put_filter_condition_probe(rc_buf *out, rc_bytes region, rc_bytes row)
 {
 	static const char filter_class[] = "org.apache.hadoop.hbase.filter.KeyOnlyFilter";
 	rc_mutation nothing = {.kind = RC_PUT};
@@ -62,7 +62,7 @@ put_broken_condition(rc_buf *out, rc_bytes region, rc_bytes row)
  * invalid one-byte amount, so it fails unless the server recognizes the nonce and skips it.
  */
 static void
-put_repeated_nonce(rc_buf *out, rc_bytes region, const rc_cell *counter, uint64_t nonce_group)
+put_repeated_nonce_probe(rc_buf *out, rc_bytes region, const rc_cell *counter, uint64_t nonce_group)
 {
 	rc_cell		cell = {.family = counter->family,.qualifier = counter->qualifier,.value = rc_bytes_of("\0", 1),
 	.timestamp = RC_TIMESTAMP_LATEST};
@@ -73,7 +73,7 @@ put_repeated_nonce(rc_buf *out, rc_bytes region, const rc_cell *counter, uint64_
 	{
 		size_t		begin = rc_region_action_begin(out, region, true);
 
-		rc_region_action_put_whole(out, &action, NONCE);
+		rc_region_action_put_whole(out, &action, PROBE_NONCE);
 		rc_region_action_end(out, begin, rc_bytes_of(NULL, 0));
 	}
 	rc_multi_request_end(out, nonce_group);
@@ -83,26 +83,26 @@ void
 rc_detection_put_probe(rc_buf *out, rc_capability probe, rc_bytes region, const rc_cell *cell, uint64_t nonce_group)
 {
 	if (probe == RC_CAN_BATCH_CONDITIONS)
-		put_empty_action(out, region);
+		put_empty_action_probe(out, region);
 	else if (probe == RC_CAN_FILTER_CONDITIONS)
-		put_broken_condition(out, region, cell->row);
+		put_filter_condition_probe(out, region, cell->row);
 	else
-		put_repeated_nonce(out, region, cell, nonce_group);
+		put_repeated_nonce_probe(out, region, cell, nonce_group);
 }
 
 /* ----- answers ----- */
 
 /* Summary of a probe's response over all its RegionActions. */
-typedef struct summary
+typedef struct probe_summary
 {
 	size_t		nregions;
 	bool		region_processed;	/* The last RegionActionResult has `processed`. */
 	bool		multi_processed;	/* The MultiResponse itself has `processed`. */
 	rc_error	error;			/* first exception; status RC_OK if there was none */
-} summary;
+} probe_summary;
 
 static bool
-summarize(rc_bytes message, summary *s)
+summarize_probe_response(rc_bytes message, probe_summary *s)
 {
 	rc_multi_answer answer;
 	bool		ignored;
@@ -123,14 +123,14 @@ summarize(rc_bytes message, summary *s)
 
 /* Records the absence of all capabilities of region servers from `first` on. */
 static void
-set_absent_from(rc_capabilities *can, rc_capability first)
+mark_capabilities_absent_from(rc_capabilities *can, rc_capability first)
 {
 	for (int capability = first; capability <= RC_CAN_ENDPOINT_CONDITIONS; capability++)
 		rc_capabilities_set(can, (rc_capability) capability, false);
 }
 
 static bool
-read_empty_action(rc_capabilities *can, const summary *s)
+interpret_empty_action_probe(rc_capabilities *can, const probe_summary *s)
 {
 	if (s->error.status != RC_OK || (!s->region_processed && !s->multi_processed))
 		return false;
@@ -141,7 +141,7 @@ read_empty_action(rc_capabilities *can, const summary *s)
 		rc_capabilities_set(can, RC_CAN_BATCH_CONDITIONS, true);
 	}
 	else
-		set_absent_from(can, RC_CAN_BATCH_CONDITIONS);
+		mark_capabilities_absent_from(can, RC_CAN_BATCH_CONDITIONS);
 	return true;
 }
 
@@ -151,7 +151,7 @@ read_empty_action(rc_capabilities *can, const summary *s)
  * server.
  */
 static bool
-read_broken_condition(rc_capabilities *can, const summary *s)
+interpret_filter_probe(rc_capabilities *can, const probe_summary *s)
 {
 	bool		parsed = s->error.status == RC_SERVER_FINAL &&
 		strstr(s->error.message, "InvocationTargetException") != NULL;
@@ -167,7 +167,7 @@ read_broken_condition(rc_capabilities *can, const summary *s)
  * permissions.
  */
 static bool
-read_repeated_nonce(rc_capabilities *can, const summary *s)
+interpret_nonce_probe(rc_capabilities *can, const probe_summary *s)
 {
 	if (s->error.status != RC_OK && s->error.status != RC_SERVER_FINAL && s->error.status != RC_ACCESS_DENIED)
 		return false;
@@ -177,26 +177,26 @@ read_repeated_nonce(rc_capabilities *can, const summary *s)
 
 /* Interprets an exception of the whole call.  HBase 1.x throws one for an atomic RegionAction without actions. */
 static rc_status
-read_exception(rc_capabilities *can, rc_capability probe, const rc_response *response, rc_error *err)
+interpret_probe_exception(rc_capabilities *can, rc_capability probe, const rc_response *response, rc_error *err)
 {
 	if (rc_frame_exception(response, err) != RC_SERVER_IO || probe != RC_CAN_BATCH_CONDITIONS ||
 		!rc_bytes_contain(response->exception_text, "NullPointerException"))
 		return err->status;
-	set_absent_from(can, RC_CAN_HBASE_2);
+	mark_capabilities_absent_from(can, RC_CAN_HBASE_2);
 	return RC_OK;
 }
 
 rc_status
 rc_detection_read(rc_capabilities *can, rc_capability probe, const rc_response *response, rc_error *err)
 {
-	summary		s;
+	probe_summary s;
 
 	if (response->failed)
-		return read_exception(can, probe, response, err);
-	if (summarize(response->message, &s))
+		return interpret_probe_exception(can, probe, response, err);
+	if (summarize_probe_response(response->message, &s))
 	{
-		if (probe == RC_CAN_BATCH_CONDITIONS ? read_empty_action(can, &s) :
-			probe == RC_CAN_FILTER_CONDITIONS ? read_broken_condition(can, &s) : read_repeated_nonce(can, &s))
+		if (probe == RC_CAN_BATCH_CONDITIONS ? interpret_empty_action_probe(can, &s) :
+			probe == RC_CAN_FILTER_CONDITIONS ? interpret_filter_probe(can, &s) : interpret_nonce_probe(can, &s))
 			return RC_OK;
 		*err = s.error;
 		if (err->status != RC_OK)

@@ -14,11 +14,11 @@
 /* Maximum branches per filter list; each branch is evaluated for every cell that reaches the list. */
 #define MAX_FILTER_BRANCHES	8
 
-static rc_filter *build_tree(const rc_host *host, const rc_cell *cells, size_t n);
+static rc_filter *build_cell_filter_tree(const rc_host *host, const rc_cell *cells, size_t n);
 
 /* Builds the filter for some cells of one family: a test of their qualifier range, then a subtree. */
 static rc_filter *
-build_branch(const rc_host *host, const rc_cell *cells, size_t n)
+build_qualifier_range_branch(const rc_host *host, const rc_cell *cells, size_t n)
 {
 	rc_filter  *parts[3];
 
@@ -26,19 +26,19 @@ build_branch(const rc_host *host, const rc_cell *cells, size_t n)
 		return rc_filter_cell(host, cells->family, cells->qualifier, cells->value);
 	parts[0] = rc_filter_qualifier(host, RC_GREATER_OR_EQUAL, cells[0].qualifier);
 	parts[1] = rc_filter_qualifier(host, RC_LESS_OR_EQUAL, cells[n - 1].qualifier);
-	parts[2] = build_tree(host, cells, n);
+	parts[2] = build_cell_filter_tree(host, cells, n);
 	return rc_filter_list(host, true, parts, 3);
 }
 
 static rc_filter *
-build_tree(const rc_host *host, const rc_cell *cells, size_t n)
+build_cell_filter_tree(const rc_host *host, const rc_cell *cells, size_t n)
 {
 	rc_filter  *branches[MAX_FILTER_BRANCHES];
 	size_t		each = (n + MAX_FILTER_BRANCHES - 1) / MAX_FILTER_BRANCHES;
 	size_t		nbranches = 0;
 
 	for (size_t i = 0; i < n; i += each)
-		branches[nbranches++] = build_branch(host, cells + i, n - i < each ? n - i : each);
+		branches[nbranches++] = build_qualifier_range_branch(host, cells + i, n - i < each ? n - i : each);
 	return rc_filter_list(host, false, branches, nbranches);
 }
 
@@ -58,7 +58,7 @@ count_families(const rc_cell *cells, size_t n)
  * drops every cell and is never done.
  */
 static rc_filter *
-known_cells(const rc_host *host, const rc_cell *cells, size_t n)
+build_filter_passing_cells(const rc_host *host, const rc_cell *cells, size_t n)
 {
 	size_t		most = count_families(cells, n) + 1;
 	rc_filter **families = host->alloc(host->ctx, most * sizeof(rc_filter *));
@@ -71,7 +71,7 @@ known_cells(const rc_host *host, const rc_cell *cells, size_t n)
 	{
 		for (m = 1; i + m < n && rc_bytes_equal(cells[i + m].family, cells[i].family); m++)
 			;
-		families[nfamilies++] = build_branch(host, cells + i, m);
+		families[nfamilies++] = build_qualifier_range_branch(host, cells + i, m);
 	}
 	families[nfamilies++] = rc_filter_qualifier(host, RC_LESS, rc_bytes_of(NULL, 0));
 	list = rc_filter_list(host, false, families, nfamilies);
@@ -84,7 +84,7 @@ rc_filter_has_cells(const rc_host *host, const rc_cell *cells, size_t n)
 {
 	rc_filter  *parts[] = {
 		rc_filter_columns_after(host, 0),
-		known_cells(host, cells, n),
+		build_filter_passing_cells(host, cells, n),
 		rc_filter_columns_after(host, (int32_t) n - 1)
 	};
 

@@ -28,7 +28,7 @@ extern void rc_frame_put_header(rc_buf *out, const char *user, const char *servi
 typedef struct rc_request
 {
 	uint32_t	call_id;		/* 0 .. 2^31 - 1 */
-	const char *method;			/* "Get", "Scan", "Multi", ... */
+	const char *method;			/* name of the RPC method: "Get", "Scan", "Multi", ... */
 	const ProtobufCMessage *param;	/* request message; NULL to send `packed` instead */
 	rc_bytes	packed;			/* request message, already serialized */
 	const rc_bytes *cells;		/* parts of the cell block */
@@ -59,7 +59,7 @@ typedef struct rc_response
 	bool		failed;			/* the call threw an exception; only the exception fields are set */
 	rc_bytes	exception_class;
 	rc_bytes	exception_text; /* as sent: "class: message\n\tat ..." or the bare message */
-	rc_bytes	exception_host; /* set for RegionMoved */
+	rc_bytes	exception_host; /* new host of the region, set for RegionMovedException */
 	uint32_t	exception_port;
 	bool		do_not_retry;
 	bool		overloaded;

@@ -40,9 +40,12 @@ rc_listing_add(rc_listing *listing, rc_bytes name, rc_file_entry entry)
 	return true;
 }
 
-/* In S3 a file and a directory may have the same name. */
+/*
+ * Orders entries by name, and then by whether they are directories: in S3 a file and a directory may have the same
+ * name.
+ */
 static int
-compare_entries(const void *a, const void *b)
+compare_entries_by_name_and_kind(const void *a, const void *b)
 {
 	const rc_file_entry *x = a;
 	const rc_file_entry *y = b;
@@ -58,9 +61,9 @@ rc_listing_sort(rc_listing *listing)
 	size_t		n = RC_COUNT(listing->entries, rc_file_entry);
 
 	if (n > 0)
-		qsort(entries, n, sizeof(rc_file_entry), compare_entries);
+		qsort(entries, n, sizeof(rc_file_entry), compare_entries_by_name_and_kind);
 	for (size_t i = 1; i < n; i++)
-		if (compare_entries(&entries[i - 1], &entries[i]) == 0)
+		if (compare_entries_by_name_and_kind(&entries[i - 1], &entries[i]) == 0)
 			return false;
 	return true;
 }
@@ -78,7 +81,7 @@ rc_listing_free(rc_listing *listing)
 /* ----- WebHDFS ----- */
 
 static bool
-find_number(rc_bytes object, const char *path, uint64_t *number)
+find_json_number(rc_bytes object, const char *path, uint64_t *number)
 {
 	rc_bytes	value;
 
@@ -91,8 +94,8 @@ rc_listing_parse_webhdfs_status(rc_bytes status, rc_file_entry *entry)
 	rc_bytes	type;
 	uint64_t	modified;
 
-	if (!rc_json_find(status, "type", &type) || !find_number(status, "length", &entry->size) ||
-		!find_number(status, "modificationTime", &modified))
+	if (!rc_json_find(status, "type", &type) || !find_json_number(status, "length", &entry->size) ||
+		!find_json_number(status, "modificationTime", &modified))
 		return false;
 	entry->is_directory = rc_bytes_is(type, "\"DIRECTORY\"");
 	entry->modified = (int64_t) modified;
@@ -108,7 +111,7 @@ rc_listing_add_webhdfs_page(rc_listing *listing, rc_bytes page, rc_buf *next)
 
 	rc_buf_reset(next);
 	if (rc_json_find(page, "DirectoryListing", &value) &&
-		(!find_number(value, "remainingEntries", &remaining) || !rc_json_find(value, "partialListing", &page)))
+		(!find_json_number(value, "remainingEntries", &remaining) || !rc_json_find(value, "partialListing", &page)))
 		return false;
 	if (!rc_json_find(page, "FileStatuses.FileStatus", &value) || !rc_json_begin_items(value, &items))
 		return false;
@@ -137,7 +140,7 @@ rc_listing_add_webhdfs_page(rc_listing *listing, rc_bytes page, rc_buf *next)
 
 /* Reads a time of the form 2026-12-31T23:59:59[.999]Z. */
 static bool
-parse_time(rc_bytes text, int64_t *ms)
+parse_utc_timestamp(rc_bytes text, int64_t *ms)
 {
 	static const uint8_t starts[] = {0, 5, 8, 11, 14, 17, 20};
 	uint64_t	parts[7] = {0};
@@ -167,9 +170,10 @@ rc_listing_parse_iso_time(rc_bytes text, int64_t *ms)
 	char		local[48];
 
 	if (zone >= sizeof(local) - 1 || (text.data[zone] != '+' && text.data[zone] != '-'))
-		return parse_time(text, ms);
+		return parse_utc_timestamp(text, ms);
 	snprintf(local, sizeof(local), "%.*sZ", (int) zone, (const char *) text.data);
-	if (!parse_time(rc_bytes_cstr(local), ms) || !rc_text_number(rc_bytes_of(text.data + zone + 1, 2), &hours) ||
+	if (!parse_utc_timestamp(rc_bytes_cstr(local), ms) ||
+		!rc_text_number(rc_bytes_of(text.data + zone + 1, 2), &hours) ||
 		!rc_text_number(rc_bytes_of(text.data + zone + 4, 2), &minutes))
 		return false;
 	*ms += (int64_t) (hours * 60 + minutes) * (text.data[zone] == '+' ? -60000 : 60000);
@@ -188,14 +192,14 @@ rc_listing_parse_http_time(const char *text)
 		if (memcmp(text + 8, months + 3 * month, 3) != 0)
 			continue;
 		snprintf(iso, sizeof(iso), "%.4s-%02zu-%.2sT%.8sZ", text + 12, month + 1, text + 5, text + 17);
-		return parse_time(rc_bytes_cstr(iso), &ms) ? ms : 0;
+		return parse_utc_timestamp(rc_bytes_cstr(iso), &ms) ? ms : 0;
 	}
 	return 0;
 }
 
 /* Decodes a key of encoding-type=url in place.  That encoding writes a space as "+". */
 static bool
-decode_key(rc_buf *key)
+url_decode_object_key(rc_buf *key)
 {
 	size_t		len = 0;
 
@@ -216,7 +220,8 @@ decode_key(rc_buf *key)
 
 /* Adds the entry for a Contents or CommonPrefixes element.  `key` is a scratch buffer. */
 static bool
-add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encoded, rc_bytes prefix, rc_buf *key)
+add_s3_object_entry(rc_listing *listing, rc_bytes element, bool is_directory, bool encoded,
+					rc_bytes prefix, rc_buf *key)
 {
 	rc_file_entry entry = {.is_directory = is_directory};
 	rc_bytes	text;
@@ -225,14 +230,14 @@ add_object(rc_listing *listing, rc_bytes element, bool is_directory, bool encode
 		return false;
 	rc_buf_reset(key);
 	if (!rc_xml_find(element, is_directory ? "Prefix" : "Key", &text) || !rc_xml_decode_text(text, key) ||
-		(encoded && !decode_key(key)))
+		(encoded && !url_decode_object_key(key)))
 		return false;
 	listing->entries.failed |= key->failed;
 	if (key->len == 0 || key->len < prefix.len + is_directory ||
 		!rc_bytes_equal(rc_bytes_of(key->data, prefix.len), prefix) || (is_directory && key->data[key->len - 1] != '/'))
 		return false;
 	if (!is_directory && !(rc_xml_find(element, "Size", &text) && rc_text_number(text, &entry.size) &&
-						   rc_xml_find(element, "LastModified", &text) && parse_time(text, &entry.modified)))
+						   rc_xml_find(element, "LastModified", &text) && parse_utc_timestamp(text, &entry.modified)))
 		return false;
 	text = rc_bytes_of(key->data + prefix.len, key->len - prefix.len - is_directory);
 	/* Hadoop marks a directory by an object whose key is the prefix itself. */
@@ -253,7 +258,7 @@ rc_listing_add_s3_page(rc_listing *listing, rc_bytes page, rc_bytes prefix, rc_b
 	encoded = rc_xml_find(page, "EncodingType", &content) && rc_bytes_is(content, "url");
 	for (rc_reader_init(&r, page); rc_xml_next_element(&r, &name, &content);)
 		if ((rc_bytes_is(name, "Contents") || rc_bytes_is(name, "CommonPrefixes")) &&
-			!add_object(listing, content, !rc_bytes_is(name, "Contents"), encoded, prefix, next))
+			!add_s3_object_entry(listing, content, !rc_bytes_is(name, "Contents"), encoded, prefix, next))
 			return false;
 	rc_buf_reset(next);
 	if (!rc_bytes_is(truncated, "true"))

@@ -59,7 +59,7 @@ is_one_of(uint8_t c, const char *set)
 }
 
 static void
-skip_any(rc_reader *r, const char *set)
+skip_characters_in_set(rc_reader *r, const char *set)
 {
 	while (r->at < r->end && is_one_of(*r->at, set))
 		r->at++;
@@ -117,39 +117,39 @@ json_skip_space(json_parser *p)
 }
 
 static inline bool
-json_accept(json_parser *p, const char *sign)
+json_consume_if_next(json_parser *p, const char *sign)
 {
 	json_skip_space(p);
 	return rc_reader_skip_if_next(&p->in, sign);
 }
 
 static bool
-is_in_word(uint8_t c)
+is_json_word_character(uint8_t c)
 {
 	return (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') || c == '+' || c == '-' || c == '.';
 }
 
 static rc_bytes
-json_word(json_parser *p)
+json_read_unquoted_word(json_parser *p)
 {
 	rc_reader  *r = &p->in;
 	const uint8_t *from = r->at;
 
 	if (!p->strict)
 	{
-		while (r->at < r->end && is_in_word(*r->at))
+		while (r->at < r->end && is_json_word_character(*r->at))
 			r->at++;
 	}
 	else if (!rc_reader_skip_if_next(r, "true") && !rc_reader_skip_if_next(r, "false") &&
 			 !rc_reader_skip_if_next(r, "null"))
-		skip_any(r, "0123456789+-.eE");
+		skip_characters_in_set(r, "0123456789+-.eE");
 	r->failed |= r->at == from;
 	return consumed_since(r, from);
 }
 
 /* Reads a JSON string, after its opening quote. */
 static void
-json_quoted(json_parser *p, rc_json_node *node)
+json_read_quoted_string(json_parser *p, rc_json_node *node)
 {
 	const uint8_t *from = p->in.at - 1;
 	size_t		before = p->strict ? 0 : p->strings->len;
@@ -164,46 +164,46 @@ json_quoted(json_parser *p, rc_json_node *node)
 	}
 }
 
-static rc_bytes json_value(json_parser *p, int depth);
+static rc_bytes json_read_value(json_parser *p, int depth);
 
 static void
-json_member(json_parser *p, int depth)
+json_read_object_member(json_parser *p, int depth)
 {
 	rc_bytes	name;
 	rc_bytes	value;
 
 	json_skip_space(p);
 	p->in.failed |= p->in.at == p->in.end || *p->in.at != '"';
-	name = json_value(p, depth);
-	p->in.failed |= !json_accept(p, ":");
-	value = json_value(p, depth);
+	name = json_read_value(p, depth);
+	p->in.failed |= !json_consume_if_next(p, ":");
+	value = json_read_value(p, depth);
 	if (depth == 1 && !p->in.failed && rc_bytes_equal(rc_bytes_of(name.data + 1, name.len - 2), p->wanted))
 		p->found = value;
 }
 
 /* Reads the members of an object or the items of an array, after the opening bracket. */
 static void
-json_children(json_parser *p, rc_json_node *node, int depth)
+json_read_members_or_items(json_parser *p, rc_json_node *node, int depth)
 {
 	bool		is_object = p->in.at[-1] == '{';
 
 	node->kind = is_object ? RC_JSON_OBJECT : RC_JSON_ARRAY;
-	if (json_accept(p, is_object ? "}" : "]"))
+	if (json_consume_if_next(p, is_object ? "}" : "]"))
 		return;
 	do
 	{
 		if (is_object)
-			json_member(p, depth);
+			json_read_object_member(p, depth);
 		else
-			json_value(p, depth);
+			json_read_value(p, depth);
 		node->count++;
-	} while (json_accept(p, ","));
-	p->in.failed |= !json_accept(p, is_object ? "}" : "]");
+	} while (json_consume_if_next(p, ","));
+	p->in.failed |= !json_consume_if_next(p, is_object ? "}" : "]");
 }
 
 /* Returns the text of the next value, which is empty after a failure. */
 static rc_bytes
-json_value(json_parser *p, int depth)
+json_read_value(json_parser *p, int depth)
 {
 	size_t		index = p->strict ? 0 : RC_COUNT(*p->nodes, rc_json_node);
 	rc_json_node node = {.kind = RC_JSON_WORD};
@@ -216,11 +216,11 @@ json_value(json_parser *p, int depth)
 	json_skip_space(p);
 	from = p->in.at;
 	if (rc_reader_skip_if_next(&p->in, "{") || rc_reader_skip_if_next(&p->in, "["))
-		json_children(p, &node, depth + 1);
+		json_read_members_or_items(p, &node, depth + 1);
 	else if (rc_reader_skip_if_next(&p->in, "\""))
-		json_quoted(p, &node);
+		json_read_quoted_string(p, &node);
 	else if (!p->in.failed)
-		node.text = json_word(p);
+		node.text = json_read_unquoted_word(p);
 	if (!p->strict && !p->in.failed)
 	{
 		node.span = (int32_t) (RC_COUNT(*p->nodes, rc_json_node) - index);
@@ -231,9 +231,9 @@ json_value(json_parser *p, int depth)
 
 /* Returns whether the rest of the input is one well-formed value. */
 static bool
-json_document(json_parser *p)
+json_read_whole_document(json_parser *p)
 {
-	json_value(p, 0);
+	json_read_value(p, 0);
 	json_skip_space(p);
 	return !p->in.failed && p->in.at == p->in.end;
 }
@@ -251,7 +251,7 @@ rc_json_parse(rc_bytes text, int max_depth, rc_buf *nodes, rc_buf *strings, rc_e
 		return rc_no_memory(err);
 	rc_reader_init(&p.in, text);
 	rc_reader_skip_if_next(&p.in, BYTE_ORDER_MARK);
-	if (json_document(&p))
+	if (json_read_whole_document(&p))
 		return RC_OK;
 	if (nodes->failed)
 		return rc_no_memory(err);
@@ -282,7 +282,7 @@ rc_json_find(rc_bytes object, const char *path, rc_bytes *value)
 	json_parser p = {.strict = true,.max_depth = MAX_NESTING_DEPTH,.wanted = rc_bytes_of(path, strcspn(path, "."))};
 
 	rc_reader_init(&p.in, object);
-	*value = json_document(&p) ? p.found : rc_bytes_of(NULL, 0);
+	*value = json_read_whole_document(&p) ? p.found : rc_bytes_of(NULL, 0);
 	return value->len > 0 && (path[p.wanted.len] == '\0' || rc_json_find(*value, path + p.wanted.len + 1, value));
 }
 
@@ -298,17 +298,17 @@ rc_json_next_item(rc_reader *items, rc_bytes *value)
 {
 	json_parser p = {.in = *items,.strict = true,.max_depth = MAX_NESTING_DEPTH};
 
-	if (json_accept(&p, "]"))
+	if (json_consume_if_next(&p, "]"))
 		return false;
-	json_accept(&p, ",");
-	*value = json_value(&p, 1);
+	json_consume_if_next(&p, ",");
+	*value = json_read_value(&p, 1);
 	*items = p.in;
 	return !items->failed;
 }
 
 /* Decodes the digits after "\u", and the second half of a surrogate pair, and appends the character. */
 static bool
-json_character(rc_reader *r, rc_buf *out)
+json_decode_unicode_escape(rc_reader *r, rc_buf *out)
 {
 	uint64_t	c;
 	uint64_t	low;
@@ -339,7 +339,7 @@ rc_json_decode_string(rc_bytes value, rc_buf *out)
 		if (c != '\\')
 			rc_buf_put_u8(out, c);
 		else if ((c = rc_reader_u8(&r)) == 'u')
-			r.failed |= !json_character(&r, out);
+			r.failed |= !json_decode_unicode_escape(&r, out);
 		else if (is_one_of(c, escapes))
 			rc_buf_put_u8(out, (uint8_t) meanings[strchr(escapes, c) - escapes]);
 		else
@@ -368,7 +368,7 @@ xml_skip_text(rc_reader *r)
 }
 
 static rc_bytes
-xml_name(rc_reader *r)
+xml_read_name(rc_reader *r)
 {
 	const uint8_t *from = r->at;
 
@@ -380,7 +380,7 @@ xml_name(rc_reader *r)
 
 /* Skips the attributes and the end of a start tag.  Returns true if content follows. */
 static bool
-xml_attributes(rc_reader *r)
+xml_skip_attributes(rc_reader *r)
 {
 	while (!r->failed && !rc_reader_skip_if_next(r, "/>"))
 	{
@@ -395,24 +395,24 @@ xml_attributes(rc_reader *r)
 }
 
 static void
-xml_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
+xml_read_element(rc_reader *r, int depth, rc_bytes *name, rc_bytes *content)
 {
 	const uint8_t *from;
 	rc_bytes	inner_name;
 	rc_bytes	inner;
 
 	r->failed |= depth > MAX_NESTING_DEPTH || !rc_reader_skip_if_next(r, "<");
-	*name = xml_name(r);
+	*name = xml_read_name(r);
 	*content = rc_bytes_of(r->at, 0);
-	if (!xml_attributes(r))
+	if (!xml_skip_attributes(r))
 		return;
-	for (from = r->at; !r->failed; xml_element(r, depth + 1, &inner_name, &inner))
+	for (from = r->at; !r->failed; xml_read_element(r, depth + 1, &inner_name, &inner))
 	{
 		xml_skip_text(r);
 		*content = consumed_since(r, from);
 		if (rc_reader_skip_if_next(r, "</"))
 		{
-			r->failed |= !rc_bytes_equal(xml_name(r), *name);
+			r->failed |= !rc_bytes_equal(xml_read_name(r), *name);
 			skip_blanks(r);
 			r->failed |= !rc_reader_skip_if_next(r, ">");
 			return;
@@ -426,7 +426,7 @@ rc_xml_next_element(rc_reader *r, rc_bytes *name, rc_bytes *content)
 	xml_skip_text(r);
 	if (r->failed || r->at == r->end)
 		return false;
-	xml_element(r, 0, name, content);
+	xml_read_element(r, 0, name, content);
 	return !r->failed;
 }
 
@@ -445,7 +445,7 @@ rc_xml_find(rc_bytes parent, const char *name, rc_bytes *content)
 
 /* Decodes an entity or character reference after its "&", and appends the character. */
 static bool
-xml_reference(rc_reader *r, rc_buf *out)
+xml_decode_entity_reference(rc_reader *r, rc_buf *out)
 {
 	static const char *const names[] = {"lt;", "gt;", "amp;", "quot;", "apos;"};
 	const uint8_t *from;
@@ -460,7 +460,7 @@ xml_reference(rc_reader *r, rc_buf *out)
 		return false;
 	is_hex = rc_reader_skip_if_next(r, "x");
 	from = r->at;
-	skip_any(r, "0123456789abcdefABCDEF");
+	skip_characters_in_set(r, "0123456789abcdefABCDEF");
 	digits = consumed_since(r, from);
 	return rc_reader_skip_if_next(r, ";") && (is_hex ? parse_hex(digits, &c) : rc_text_number(digits, &c)) &&
 		put_utf8(out, c);
@@ -475,7 +475,7 @@ rc_xml_decode_text(rc_bytes content, rc_buf *out)
 	{
 		uint8_t		c = rc_reader_u8(&r);
 
-		if (c == '<' || (c == '&' && !xml_reference(&r, out)))
+		if (c == '<' || (c == '&' && !xml_decode_entity_reference(&r, out)))
 			return false;
 		if (c != '&')
 			rc_buf_put_u8(out, c);

@@ -16,7 +16,7 @@
 /* Field number of MultiRequest.condition, the only condition before HBase 2.4.  It applies to one RegionAction. */
 #define RC_MULTI_CONDITION			3
 
-/* Returns true if the gate currently blocks sending. */
+/* Returns true if the host's hook for approving write RPCs currently blocks sending. */
 static inline bool
 rc_gate_holds(const rc_write_gate *gate)
 {

@@ -17,7 +17,7 @@
 #define RC_PEER_START_CODE	1
 
 /* Parent znode of all peers; each peer's znodes are under this path plus its id. */
-#define RC_PEER_PARENT_ZNODE		"/htable_fdw/"
+#define RC_PEER_PARENT_ZNODE	"/htable_fdw/"
 
 /* Name of the znode of rc_peer_start_keeper, and the htable_quorum argument that selects it. */
 #define RC_PEER_POSITION	"position"

@@ -10,40 +10,40 @@
 #include "mutation.h"
 
 /* Field numbers of IndexMaintainer in ServerCachingService.proto */
-#define SALT_BUCKETS			1
-#define MULTI_TENANT			2
-#define COVERED_IN_TABLE		6
-#define COVERED_IN_INDEX		7
-#define IS_LOCAL				8
-#define HBASE_NAME				9
-#define ORDER_OPTIMIZABLE		10
-#define TABLE_MARKER_FAMILY		11
-#define MARKER_FAMILY			12
-#define EXPRESSIONS				13
-#define KEY_METADATA			14
-#define TABLE_FAMILIES			15
-#define WAL_DISABLED			16
-#define KEY_SIZE				17
-#define IMMUTABLE				18
-#define ENCODING_SCHEME			20
-#define STORAGE_SCHEME			21
-#define TABLE_KEY_PARTS			23
-#define PARENT_TYPE				24
-#define LOGICAL_NAME			25
-#define TABLE_ENCODING_SCHEME	26
-#define TABLE_STORAGE_SCHEME	27
-#define UNCOVERED				28
-#define TABLE_SALT_BUCKETS		32
+#define INDEX_SALT_BUCKETS_FIELD	1
+#define MULTI_TENANT_FIELD			2
+#define TABLE_COVERED_COLUMN_FIELD	6
+#define INDEX_COVERED_COLUMN_FIELD	7
+#define IS_LOCAL_INDEX_FIELD		8
+#define INDEX_HBASE_NAME_FIELD		9
+#define ORDER_OPTIMIZABLE_FIELD		10
+#define TABLE_MARKER_FAMILY_FIELD	11
+#define INDEX_MARKER_FAMILY_FIELD	12
+#define INDEXED_EXPRESSIONS_FIELD	13
+#define KEY_METADATA_FIELD			14
+#define TABLE_FAMILY_COUNT_FIELD	15
+#define WAL_DISABLED_FIELD			16
+#define ESTIMATED_KEY_SIZE_FIELD	17
+#define IMMUTABLE_ROWS_FIELD		18
+#define INDEX_ENCODING_SCHEME_FIELD	20
+#define INDEX_STORAGE_SCHEME_FIELD	21
+#define TABLE_KEY_PARTS_FIELD		23
+#define PARENT_TABLE_TYPE_FIELD		24
+#define LOGICAL_INDEX_NAME_FIELD	25
+#define TABLE_ENCODING_SCHEME_FIELD	26
+#define TABLE_STORAGE_SCHEME_FIELD	27
+#define IS_UNCOVERED_FIELD			28
+#define TABLE_SALT_BUCKETS_FIELD	32
 
-#define ONE_CELL_PER_COLUMN		1	/* ImmutableStorageScheme */
-#define KEY_VALUE_EXPRESSION	2	/* ExpressionType */
-#define ASCENDING				2	/* SortOrder */
-#define POSITION_OFFSET			127 /* IndexMaintainer.BYTE_OFFSET */
+#define ONE_CELL_PER_COLUMN			1	/* value of Phoenix's enum ImmutableStorageScheme */
+#define KEY_VALUE_EXPRESSION		2	/* value of Phoenix's enum ExpressionType */
+#define SORT_ORDER_ASCENDING		2	/* value of Phoenix's enum SortOrder */
+#define KEY_POSITION_BYTE_OFFSET	127 /* IndexMaintainer.BYTE_OFFSET */
 
 /* Estimated index key size in bytes.  The server uses it only to size a buffer. */
 #define ESTIMATED_KEY_SIZE		64
 
-/* PDataType.ordinal */
+/* Phoenix's PDataType.ordinal for each rc_phoenix_type. */
 static const int ordinals[] = {
 	[RC_PHOENIX_VARCHAR] = 0,[RC_PHOENIX_CHAR] = 1,[RC_PHOENIX_BIGINT] = 2,[RC_PHOENIX_INTEGER] = 3,
 	[RC_PHOENIX_SMALLINT] = 4,[RC_PHOENIX_TINYINT] = 5,[RC_PHOENIX_FLOAT] = 6,[RC_PHOENIX_DOUBLE] = 7,
@@ -55,7 +55,7 @@ static const int ordinals[] = {
 };
 
 static void
-put_number(rc_buf *out, uint64_t number, int width)
+put_big_endian_number(rc_buf *out, uint64_t number, int width)
 {
 	while (width-- > 0)
 		rc_buf_put_u8(out, (uint8_t) (number >> 8 * width));
@@ -74,7 +74,7 @@ put_vint(rc_buf *out, int number)
 	while ((number < -112 || number > 127) && magnitude >> 8 * width != 0)
 		width++;
 	rc_buf_put_u8(out, (uint8_t) (width == 0 ? number : (number < 0 ? -120 : -112) - width));
-	put_number(out, magnitude, width);
+	put_big_endian_number(out, magnitude, width);
 }
 
 static void
@@ -87,13 +87,13 @@ put_length_prefixed(rc_buf *out, rc_bytes bytes)
 static void
 put_bit_set(rc_buf *out, uint64_t bits, size_t capacity)
 {
-	put_number(out, bits, capacity <= 8 ? 1 : capacity <= 16 ? 2 : capacity <= 32 ? 4 : 8);
+	put_big_endian_number(out, bits, capacity <= 8 ? 1 : capacity <= 16 ? 2 : capacity <= 32 ? 4 : 8);
 }
 
 /* ---- the table's row key ---- */
 
 static int
-key_parts_with_salt(const rc_phoenix_layout *table)
+count_key_parts_with_salt(const rc_phoenix_layout *table)
 {
 	return (int) table->nkey + (table->salt_buckets > 0);
 }
@@ -110,8 +110,8 @@ put_key_part(rc_buf *out, const rc_phoenix_column *part)
 static void
 put_key_schema(rc_buf *out, const rc_phoenix_layout *table)
 {
-	put_vint(out, key_parts_with_salt(table));
-	put_vint(out, key_parts_with_salt(table) * (table->separates_by_order ? -1 : 1));
+	put_vint(out, count_key_parts_with_salt(table));
+	put_vint(out, count_key_parts_with_salt(table) * (table->separates_by_order ? -1 : 1));
 	if (table->salt_buckets > 0)
 		put_key_part(out, &(rc_phoenix_column) {.type = RC_PHOENIX_BINARY,.length = 1});
 	for (size_t i = 0; i < table->nkey; i++)
@@ -124,7 +124,7 @@ put_key_schema(rc_buf *out, const rc_phoenix_layout *table)
 static void
 put_marker_family(rc_buf *out, rc_bytes family)
 {
-	size_t		begin = rc_field_begin(out, MARKER_FAMILY);
+	size_t		begin = rc_field_begin(out, INDEX_MARKER_FAMILY_FIELD);
 
 	rc_field_put_bytes(out, 1, family);
 	rc_field_put_varint(out, 2, 0);
@@ -133,9 +133,9 @@ put_marker_family(rc_buf *out, rc_bytes family)
 }
 
 static void
-put_expressions(rc_buf *out, const rc_phoenix_layout *index)
+put_indexed_expressions(rc_buf *out, const rc_phoenix_layout *index)
 {
-	size_t		begin = rc_field_begin(out, EXPRESSIONS);
+	size_t		begin = rc_field_begin(out, INDEXED_EXPRESSIONS_FIELD);
 
 	for (const rc_phoenix_column *part = index->key; part < index->key + index->nkey; part++)
 	{
@@ -147,7 +147,7 @@ put_expressions(rc_buf *out, const rc_phoenix_layout *index)
 			put_vint(out, part->scale);
 		if (part->length >= 0)
 			put_vint(out, part->length);
-		put_vint(out, ASCENDING);
+		put_vint(out, SORT_ORDER_ASCENDING);
 		put_length_prefixed(out, part->family);
 		put_length_prefixed(out, part->qualifier);
 	}
@@ -161,7 +161,7 @@ put_expressions(rc_buf *out, const rc_phoenix_layout *index)
 static void
 put_key_metadata(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_layout *index)
 {
-	size_t		begin = rc_field_begin(out, KEY_METADATA);
+	size_t		begin = rc_field_begin(out, KEY_METADATA_FIELD);
 	int			tenant = table->multi_tenant;
 	size_t		n = index->nkey - (size_t) tenant;
 	uint8_t		positions[RC_PHOENIX_MAX_KEY_PARTS] = {0};
@@ -173,44 +173,45 @@ put_key_metadata(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_l
 
 		descending |= (uint64_t) part->descending << i;
 		if (part->key_part > tenant)
-			positions[part->key_part - 1 - tenant] = (uint8_t) (i - POSITION_OFFSET);
+			positions[part->key_part - 1 - tenant] = (uint8_t) (i - KEY_POSITION_BYTE_OFFSET);
 	}
 	put_bit_set(out, descending, n);
-	put_bit_set(out, 0, (size_t) key_parts_with_salt(table));
+	put_bit_set(out, 0, (size_t) count_key_parts_with_salt(table));
 	rc_buf_put(out, positions, n);
 	rc_field_end(out, begin);
 }
 
 static void
-put_maintainer(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_layout *index)
+put_index_maintainer(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_layout *index)
 {
-	rc_field_put_varint(out, SALT_BUCKETS, (uint64_t) index->salt_buckets);
-	rc_field_put_varint(out, MULTI_TENANT, table->multi_tenant);
+	rc_field_put_varint(out, INDEX_SALT_BUCKETS_FIELD, (uint64_t) index->salt_buckets);
+	rc_field_put_varint(out, MULTI_TENANT_FIELD, table->multi_tenant);
 	for (size_t i = 0; i < index->ncovered; i++)
-		rc_field_put_pair(out, COVERED_IN_TABLE, index->covered[i].family, index->covered[i].qualifier);
+		rc_field_put_pair(out, TABLE_COVERED_COLUMN_FIELD, index->covered[i].family, index->covered[i].qualifier);
 	for (size_t i = 0; i < index->ncovered && index->qualifier_bytes > 0; i++)
-		rc_field_put_pair(out, COVERED_IN_INDEX, index->covered[i].index_family, index->covered[i].index_qualifier);
-	rc_field_put_varint(out, IS_LOCAL, false);
-	rc_field_put_bytes(out, HBASE_NAME, index->hbase_name);
-	rc_field_put_varint(out, ORDER_OPTIMIZABLE, index->separates_by_order);
-	rc_field_put_bytes(out, TABLE_MARKER_FAMILY, table->marker_family);
+		rc_field_put_pair(out, INDEX_COVERED_COLUMN_FIELD, index->covered[i].index_family,
+						  index->covered[i].index_qualifier);
+	rc_field_put_varint(out, IS_LOCAL_INDEX_FIELD, false);
+	rc_field_put_bytes(out, INDEX_HBASE_NAME_FIELD, index->hbase_name);
+	rc_field_put_varint(out, ORDER_OPTIMIZABLE_FIELD, index->separates_by_order);
+	rc_field_put_bytes(out, TABLE_MARKER_FAMILY_FIELD, table->marker_family);
 	put_marker_family(out, index->marker_family);
-	put_expressions(out, index);
+	put_indexed_expressions(out, index);
 	put_key_metadata(out, table, index);
-	rc_field_put_varint(out, TABLE_FAMILIES, (uint64_t) table->nfamilies);
-	rc_field_put_varint(out, WAL_DISABLED, index->wal_disabled);
-	rc_field_put_varint(out, KEY_SIZE, ESTIMATED_KEY_SIZE);
-	rc_field_put_varint(out, IMMUTABLE, false);
-	rc_field_put_varint(out, ENCODING_SCHEME, (uint64_t) index->qualifier_bytes);
-	rc_field_put_varint(out, STORAGE_SCHEME, ONE_CELL_PER_COLUMN);
-	rc_field_put_varint(out, TABLE_KEY_PARTS, (uint64_t) key_parts_with_salt(table));
-	rc_field_put_bytes(out, PARENT_TYPE, rc_bytes_cstr("TABLE"));
-	rc_field_put_bytes(out, LOGICAL_NAME, index->name);
-	rc_field_put_varint(out, TABLE_ENCODING_SCHEME, (uint64_t) table->qualifier_bytes);
-	rc_field_put_varint(out, TABLE_STORAGE_SCHEME, ONE_CELL_PER_COLUMN);
-	rc_field_put_varint(out, UNCOVERED, index->uncovered);
+	rc_field_put_varint(out, TABLE_FAMILY_COUNT_FIELD, (uint64_t) table->nfamilies);
+	rc_field_put_varint(out, WAL_DISABLED_FIELD, index->wal_disabled);
+	rc_field_put_varint(out, ESTIMATED_KEY_SIZE_FIELD, ESTIMATED_KEY_SIZE);
+	rc_field_put_varint(out, IMMUTABLE_ROWS_FIELD, false);
+	rc_field_put_varint(out, INDEX_ENCODING_SCHEME_FIELD, (uint64_t) index->qualifier_bytes);
+	rc_field_put_varint(out, INDEX_STORAGE_SCHEME_FIELD, ONE_CELL_PER_COLUMN);
+	rc_field_put_varint(out, TABLE_KEY_PARTS_FIELD, (uint64_t) count_key_parts_with_salt(table));
+	rc_field_put_bytes(out, PARENT_TABLE_TYPE_FIELD, rc_bytes_cstr("TABLE"));
+	rc_field_put_bytes(out, LOGICAL_INDEX_NAME_FIELD, index->name);
+	rc_field_put_varint(out, TABLE_ENCODING_SCHEME_FIELD, (uint64_t) table->qualifier_bytes);
+	rc_field_put_varint(out, TABLE_STORAGE_SCHEME_FIELD, ONE_CELL_PER_COLUMN);
+	rc_field_put_varint(out, IS_UNCOVERED_FIELD, index->uncovered);
 	if (table->salt_buckets > 0)
-		rc_field_put_varint(out, TABLE_SALT_BUCKETS, (uint64_t) table->salt_buckets);
+		rc_field_put_varint(out, TABLE_SALT_BUCKETS_FIELD, (uint64_t) table->salt_buckets);
 }
 
 bool
@@ -227,7 +228,7 @@ rc_phoenix_index_metadata(const rc_host *host, const rc_phoenix_layout *table, c
 	put_key_schema(&metadata, table);
 	for (size_t i = 0; i < nindexes; i++)
 	{
-		put_maintainer(&out, table, &indexes[i]);
+		put_index_maintainer(&out, table, &indexes[i]);
 		put_length_prefixed(&metadata, rc_buf_bytes(&out));
 		failed |= out.failed;
 		rc_buf_reset(&out);

@@ -15,32 +15,32 @@
 #include "served_call.h"
 
 /* Field numbers of ReplicateWALEntryRequest, WALEntry and WALKey */
-#define REQUEST_ENTRY		1
-#define ENTRY_KEY			1
-#define ENTRY_OWN_CELLS		2
-#define ENTRY_CELL_COUNT	3
-#define KEY_REGION			1
-#define KEY_TABLE			2
-#define KEY_SEQUENCE		3
-#define KEY_WRITTEN			4
+#define REQUEST_WAL_ENTRY_FIELD			1
+#define WAL_ENTRY_KEY_FIELD				1
+#define WAL_ENTRY_INLINE_CELLS_FIELD	2
+#define WAL_ENTRY_CELL_COUNT_FIELD		3
+#define WAL_KEY_REGION_FIELD			1
+#define WAL_KEY_TABLE_FIELD				2
+#define WAL_KEY_SEQUENCE_FIELD			3
+#define WAL_KEY_WRITE_TIME_FIELD		4
 
 /* WALEdit.METAFAMILY: the family of markers for flushes and similar events, which change no row. */
-#define MARKER_FAMILY		"METAFAMILY"
+#define WAL_MARKER_FAMILY	"METAFAMILY"
 
 /* WALEdit.BULK_LOAD: the qualifier of a marker for a bulk load into the region that contains the marker's row. */
 #define BULK_LOAD_MARKER	"HBASE::BULK_LOAD"
 
 /* Maximum length of "namespace:table".  Each part is a directory name of at most 255 bytes. */
-#define MAX_NAME_LENGTH	511
+#define MAX_TABLE_NAME_LENGTH	511
 
-typedef struct entry
+typedef struct wal_entry
 {
 	rc_changes	header;			/* table, region, sequence number and write time; no keys */
 	rc_bytes	cells;
-} entry;
+} wal_entry;
 
 static rc_status
-malformed(rc_error *err)
+malformed_call_error(rc_error *err)
 {
 	return rc_error_set(err, RC_PROTOCOL, "malformed call of replication");
 }
@@ -55,7 +55,7 @@ rc_replication_check_header(rc_bytes header, rc_error *err)
 	if (!rc_field_find_bytes(header, RC_CONN_HEADER_SERVICE_FIELD, &service) ||
 		!rc_field_find_bytes(header, RC_CONN_HEADER_CODEC_FIELD, &codec) ||
 		!rc_field_find_bytes(header, RC_CONN_HEADER_COMPRESSOR_FIELD, &compressor))
-		return malformed(err);
+		return malformed_call_error(err);
 	if (!rc_bytes_equal(service, rc_bytes_cstr("AdminService")))
 		return rc_error_set(err, RC_PROTOCOL, "only replication is served here");
 	/* tags follow a cell's value and are skipped, so both codecs can be read */
@@ -68,46 +68,47 @@ rc_replication_check_header(rc_bytes header, rc_error *err)
 /* ----- entries ----- */
 
 static bool
-is_name(rc_bytes name)
+is_acceptable_name(rc_bytes name)
 {
-	return name.len > 0 && name.len <= MAX_NAME_LENGTH && memchr(name.data, '\0', name.len) == NULL;
+	return name.len > 0 && name.len <= MAX_TABLE_NAME_LENGTH && memchr(name.data, '\0', name.len) == NULL;
 }
 
 /* Parses a WALEntry, and consumes its cells from the start of *block. */
 static bool
-read_entry(rc_bytes message, rc_bytes *block, entry *e)
+parse_wal_entry(rc_bytes message, rc_bytes *block, wal_entry *e)
 {
 	rc_bytes	key;
 	rc_bytes	own;
 	rc_cell		cell;
 	uint64_t	ncells;
 
-	*e = (entry) {.cells = *block};
-	if (!rc_field_find_bytes(message, ENTRY_KEY, &key) || !rc_field_find_varint(message, ENTRY_CELL_COUNT, &ncells) ||
-		!rc_field_find_bytes(message, ENTRY_OWN_CELLS, &own) || own.len > 0 ||
-		!rc_field_find_bytes(key, KEY_REGION, &e->header.region) ||
-		!rc_field_find_bytes(key, KEY_TABLE, &e->header.table) ||
-		!rc_field_find_varint(key, KEY_SEQUENCE, &e->header.sequence) ||
-		!rc_field_find_varint(key, KEY_WRITTEN, &e->header.written))
+	*e = (wal_entry) {.cells = *block};
+	if (!rc_field_find_bytes(message, WAL_ENTRY_KEY_FIELD, &key) ||
+		!rc_field_find_varint(message, WAL_ENTRY_CELL_COUNT_FIELD, &ncells) ||
+		!rc_field_find_bytes(message, WAL_ENTRY_INLINE_CELLS_FIELD, &own) || own.len > 0 ||
+		!rc_field_find_bytes(key, WAL_KEY_REGION_FIELD, &e->header.region) ||
+		!rc_field_find_bytes(key, WAL_KEY_TABLE_FIELD, &e->header.table) ||
+		!rc_field_find_varint(key, WAL_KEY_SEQUENCE_FIELD, &e->header.sequence) ||
+		!rc_field_find_varint(key, WAL_KEY_WRITE_TIME_FIELD, &e->header.written))
 		return false;
 	for (; ncells > 0; ncells--)
 		if (!rc_cell_read(block, &cell))
 			return false;
 	e->cells.len -= block->len;
-	return is_name(e->header.table) && is_name(e->header.region);
+	return is_acceptable_name(e->header.table) && is_acceptable_name(e->header.region);
 }
 
 static bool
-read_entries(rc_bytes request, rc_bytes block, rc_buf *entries)
+parse_wal_entries(rc_bytes request, rc_bytes block, rc_buf *entries)
 {
 	rc_reader	r;
 	rc_bytes	message;
-	entry		e;
+	wal_entry	e;
 
 	rc_reader_init(&r, request);
-	while (rc_field_next_bytes(&r, REQUEST_ENTRY, &message))
+	while (rc_field_next_bytes(&r, REQUEST_WAL_ENTRY_FIELD, &message))
 	{
-		if (!read_entry(message, &block, &e))
+		if (!parse_wal_entry(message, &block, &e))
 			return false;
 		if (e.cells.len > 0)
 			rc_buf_put(entries, &e, sizeof(e));
@@ -116,10 +117,10 @@ read_entries(rc_bytes request, rc_bytes block, rc_buf *entries)
 }
 
 static int
-compare_regions(const void *a, const void *b)
+compare_entries_by_region(const void *a, const void *b)
 {
-	const rc_changes *x = &((const entry *) a)->header;
-	const rc_changes *y = &((const entry *) b)->header;
+	const rc_changes *x = &((const wal_entry *) a)->header;
+	const rc_changes *y = &((const wal_entry *) b)->header;
 	int			cmp = rc_bytes_compare(x->region, y->region);
 
 	return cmp != 0 ? cmp : rc_bytes_compare(x->table, y->table);
@@ -129,7 +130,7 @@ compare_regions(const void *a, const void *b)
 
 /* Appends the collected row keys, if any, as one rc_changes record, and resets the collection. */
 static void
-put_changes(rc_buf *out, rc_changes *changes, rc_buf *keys)
+flush_collected_row_keys(rc_buf *out, rc_changes *changes, rc_buf *keys)
 {
 	if (keys->len == 0 && !keys->failed)
 		return;
@@ -175,7 +176,7 @@ rc_changes_key(rc_bytes *rest, rc_bytes *key)
 
 /* Collects the row keys that a WAL entry changes.  A bulk load marker gets a record of its own. */
 static void
-collect_row_keys(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
+collect_row_keys(const wal_entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 {
 	rc_bytes	cells = e->cells;
 	rc_bytes	last = {NULL, 0};
@@ -183,14 +184,14 @@ collect_row_keys(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 
 	while (rc_cell_read(&cells, &cell))
 	{
-		bool		is_marker = rc_bytes_equal(cell.family, rc_bytes_cstr(MARKER_FAMILY));
+		bool		is_marker = rc_bytes_equal(cell.family, rc_bytes_cstr(WAL_MARKER_FAMILY));
 
 		if (is_marker && rc_bytes_equal(cell.qualifier, rc_bytes_cstr(BULK_LOAD_MARKER)))
 		{
-			put_changes(out, changes, keys);
+			flush_collected_row_keys(out, changes, keys);
 			*changes = e->header;
 			rc_buf_put_delimited(keys, cell.row);
-			put_changes(out, changes, keys);
+			flush_collected_row_keys(out, changes, keys);
 		}
 		if (is_marker || rc_bytes_equal(cell.row, last))
 			continue;
@@ -203,23 +204,23 @@ collect_row_keys(const entry *e, rc_changes *changes, rc_buf *keys, rc_buf *out)
 			changes->written = e->header.written;
 		rc_buf_put_delimited(keys, cell.row);
 		if (++changes->nkeys == RC_CHANGES_MAX_ROWS || keys->len >= RC_CHANGES_MAX_BYTES)
-			put_changes(out, changes, keys);
+			flush_collected_row_keys(out, changes, keys);
 	}
 }
 
 static void
-put_entries(entry *entries, size_t n, rc_buf *out)
+put_changes_of_wal_entries(wal_entry *entries, size_t n, rc_buf *out)
 {
 	rc_changes	changes = {.nkeys = 0};
 	rc_buf		keys;
 
 	rc_buf_init(&keys, out->host);
-	qsort(entries, n, sizeof(entry), compare_regions);
+	qsort(entries, n, sizeof(wal_entry), compare_entries_by_region);
 	for (size_t i = 0; i < n; i++)
 	{
 		collect_row_keys(&entries[i], &changes, &keys, out);
-		if (i + 1 == n || compare_regions(&entries[i], &entries[i + 1]) != 0)
-			put_changes(out, &changes, &keys);
+		if (i + 1 == n || compare_entries_by_region(&entries[i], &entries[i + 1]) != 0)
+			flush_collected_row_keys(out, &changes, &keys);
 	}
 	rc_buf_free(&keys);
 }
@@ -234,18 +235,18 @@ rc_replication_parse_call(rc_bytes frame, uint32_t *call_id, rc_buf *changes, rc
 	bool		good;
 
 	if (!rc_served_call_read(frame, &call))
-		return malformed(err);
+		return malformed_call_error(err);
 	if (!rc_bytes_equal(call.method, rc_bytes_cstr("ReplicateWALEntry")))
 		return rc_error_set(err, RC_PROTOCOL, "only replication is served here");
 	*call_id = call.id;
 	rc_buf_init(&entries, changes->host);
-	good = read_entries(call.request, call.cells, &entries);
+	good = parse_wal_entries(call.request, call.cells, &entries);
 	changes->failed |= entries.failed;
 	if (good && !entries.failed && entries.len > 0)
-		put_entries((entry *) entries.data, entries.len / sizeof(entry), changes);
+		put_changes_of_wal_entries((wal_entry *) entries.data, entries.len / sizeof(wal_entry), changes);
 	rc_buf_free(&entries);
 	if (!good)
-		return malformed(err);
+		return malformed_call_error(err);
 	return changes->failed ? rc_no_memory(err) : RC_OK;
 }
 

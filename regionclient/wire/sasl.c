@@ -9,9 +9,9 @@
 
 #include <string.h>
 
-/* SaslStatus */
-#define STATUS_SUCCESS	0
-#define STATUS_ERROR	1
+/* Values of HBase's SaslStatus, with which each response of the server begins. */
+#define SASL_STATUS_SUCCESS	0
+#define SASL_STATUS_ERROR	1
 
 /* SaslUtil.SWITCH_TO_SIMPLE_AUTH, in place of a length */
 #define SWITCH_TO_SIMPLE	((uint32_t) -88)
@@ -44,7 +44,7 @@ read_length_prefixed(rc_reader *r, rc_bytes *part, rc_error *err)
 }
 
 static rc_status
-read_refusal(rc_reader *r, rc_error *err)
+read_login_refusal(rc_reader *r, rc_error *err)
 {
 	rc_bytes	java_class;
 	rc_bytes	reason;
@@ -71,9 +71,9 @@ rc_sasl_parse(rc_bytes in, rc_sasl_answer *answer, rc_error *err)
 	if (in.len < 4)
 		return RC_AGAIN;
 	sasl_status = rc_reader_u32(&r);
-	if (sasl_status == STATUS_ERROR)
-		return read_refusal(&r, err);
-	if (sasl_status != STATUS_SUCCESS)
+	if (sasl_status == SASL_STATUS_ERROR)
+		return read_login_refusal(&r, err);
+	if (sasl_status != SASL_STATUS_SUCCESS)
 		return rc_error_set(err, RC_PROTOCOL, "the answer to the login is none of SASL's");
 	status = read_length_prefixed(&r, &answer->token, err);
 	answer->size = (size_t) (r.at - in.data);

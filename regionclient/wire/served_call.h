@@ -8,7 +8,7 @@
 #include "regionclient/base/bytes.h"
 
 /* Field numbers of ConnectionHeader */
-#define RC_CONN_HEADER_SERVICE_FIELD		2
+#define RC_CONN_HEADER_SERVICE_FIELD	2
 #define RC_CONN_HEADER_CODEC_FIELD		3
 #define RC_CONN_HEADER_COMPRESSOR_FIELD	4
 

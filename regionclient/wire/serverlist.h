@@ -9,7 +9,10 @@
 
 #include "regionclient/base/bytes.h"
 
-/* Reads a GetClusterStatusResponse.  RC_PROTOCOL, RC_TOO_LARGE. */
+/*
+ * Parses the list of servers from a GetClusterStatusResponse. Fails with RC_PROTOCOL, or RC_TOO_LARGE above `limit`
+ * bytes.
+ */
 extern rc_status rc_server_list_parse(const rc_host *host, size_t limit, rc_bytes message,
 									  rc_server_list **list, rc_error *err);
 
