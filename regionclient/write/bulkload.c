@@ -14,7 +14,7 @@
 /* ----- lanes ----- */
 
 static void
-reset_call(rc_region_call *rpc)
+reset_region_call(rc_region_call *rpc)
 {
 	rc_region_call_reset(rpc);
 	rc_retry_init(&rpc->retry, rpc->locate.client);
@@ -23,7 +23,7 @@ reset_call(rc_region_call *rpc)
 void
 rc_bulk_lane_reset(rc_bulk_lane *lane)
 {
-	reset_call(&lane->rpc);
+	reset_region_call(&lane->rpc);
 	rc_region_unref(lane->refusing_region);
 	lane->refusing_region = NULL;
 	lane->piece = NULL;
@@ -88,7 +88,7 @@ rc_bulkload_close(rc_bulkload *load)
 	if (load == NULL)
 		return;
 	rc_bulk_close_file(load);
-	reset_call(&load->control);
+	reset_region_call(&load->control);
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_bulk_lane_reset(&load->lanes[i]);
 	rc_buf_free(&load->table);
@@ -106,7 +106,7 @@ rc_bulkload_close(rc_bulkload *load)
 
 /* Sends PrepareBulkLoad if there is no bulk token yet, and otherwise CleanupBulkLoad. */
 static rc_status
-send_control(rc_region_call *rpc, rc_error *err)
+send_prepare_or_cleanup(rc_region_call *rpc, rc_error *err)
 {
 	rc_bulkload *load = rpc->owner;
 	bool		prepares = load->bulk_token.len == 0;
@@ -123,7 +123,7 @@ send_control(rc_region_call *rpc, rc_error *err)
 }
 
 static bool
-note_control_failure(rc_region_call *rpc)
+note_prepare_or_cleanup_failure(rc_region_call *rpc)
 {
 	if (rpc->failure.status == RC_UNREADABLE_CALL)
 		rc_capability_error(RC_CAN_HBASE_2, &rpc->region->server->name, &rpc->failure);
@@ -132,9 +132,11 @@ note_control_failure(rc_region_call *rpc)
 
 /* Advances the PrepareBulkLoad or CleanupBulkLoad call.  Returns RC_OK once it has a response, or RC_AGAIN to wait. */
 static rc_status
-step_control(rc_bulkload *load, rc_error *err)
+step_prepare_or_cleanup(rc_bulkload *load, rc_error *err)
 {
-	static const rc_region_call_ops ops = {.send = send_control,.note_failure = note_control_failure};
+	static const rc_region_call_ops ops = {
+		.send = send_prepare_or_cleanup,.note_failure = note_prepare_or_cleanup_failure
+	};
 
 	return rc_region_call_step(&load->control, &ops, rc_buf_bytes(&load->table), rc_buf_bytes(&load->control_key), err);
 }
@@ -157,12 +159,12 @@ rc_bulkload_prepare(rc_bulkload *load, rc_error *err)
 
 	if (load->bulk_token.len == 0)
 	{
-		while ((status = step_control(load, err)) == RC_AGAIN)
+		while ((status = step_prepare_or_cleanup(load, err)) == RC_AGAIN)
 			if (rc_client_wait(load->cluster, err) != RC_OK)
 				return err->status;
 		if (status == RC_OK)
 			status = save_bulk_token(load, err);
-		reset_call(&load->control);
+		reset_region_call(&load->control);
 		if (status != RC_OK)
 			return status;
 	}
@@ -202,7 +204,7 @@ await_calls_in_flight(rc_bulkload *load, int64_t until)
 		}
 	if (prepare != NULL && prepare->done && prepare->status == RC_OK)
 		save_bulk_token(load, &ignored);
-	reset_call(&load->control);
+	reset_region_call(&load->control);
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_bulk_lane_reset(&load->lanes[i]);
 }
@@ -216,10 +218,10 @@ remove_staging_directory(rc_bulkload *load, int64_t until, rc_error *err)
 	if (load->bulk_token.len == 0)
 		return RC_OK;
 	rc_client_set_deadline(load->cluster, until);
-	while ((status = step_control(load, err)) == RC_AGAIN)
+	while ((status = step_prepare_or_cleanup(load, err)) == RC_AGAIN)
 		rc_client_wait(load->cluster, err);
 	rc_client_set_deadline(load->cluster, deadline);
-	reset_call(&load->control);
+	reset_region_call(&load->control);
 	return status;
 }
 
@@ -228,7 +230,7 @@ remove_staging_directory(rc_bulkload *load, int64_t until, rc_error *err)
  * rest.
  */
 static int64_t
-halfway_to(const rc_bulkload *load, int64_t until)
+time_halfway_to_deadline(const rc_bulkload *load, int64_t until)
 {
 	int64_t		now = rc_client_now(load->cluster);
 
@@ -245,9 +247,9 @@ rc_bulkload_clean(rc_bulkload *load, int timeout_ms, rc_error *err)
 	rc_status	status;
 
 	rc_client_set_deadline(load->storage, 0);
-	upload = rc_bulk_abandon_upload(load, halfway_to(load, until), &other);
-	await_calls_in_flight(load, halfway_to(load, until));
-	status = remove_staging_directory(load, halfway_to(load, until), err);
+	upload = rc_bulk_abandon_upload(load, time_halfway_to_deadline(load, until), &other);
+	await_calls_in_flight(load, time_halfway_to_deadline(load, until));
+	status = remove_staging_directory(load, time_halfway_to_deadline(load, until), err);
 	/* If the table was disabled or dropped, no region can remove the directory, but the files can be deleted. */
 	if (status != RC_OK)
 		rc_bulk_remove_files(load, until, &other);

@@ -39,7 +39,7 @@ storage_url(const rc_bulkload *load)
 
 /* Returns true if the delegation token is from HttpFS.  Such tokens name no service, and NameNodes refuse them. */
 static bool
-has_gateway_token(const rc_bulkload *load)
+has_httpfs_token(const rc_bulkload *load)
 {
 	rc_buf		decoded = {.host = &load->cluster->host};
 	rc_hadoop_token token;
@@ -55,11 +55,11 @@ has_gateway_token(const rc_bulkload *load)
  * the owner only if it is given a NameNode's token.
  */
 static bool
-has_other_owner(const rc_bulkload *load)
+server_may_act_as_other_user(const rc_bulkload *load)
 {
 	if (storage_url(load)->kind != RC_STORAGE_HDFS)
 		return storage_url(load)->kind == RC_STORAGE_LOCAL;
-	return rc_login_by_kerberos(load->storage) ? has_gateway_token(load) :
+	return rc_login_by_kerberos(load->storage) ? has_httpfs_token(load) :
 		strcmp(load->storage->config.user, load->cluster->config.user) != 0;
 }
 
@@ -81,20 +81,20 @@ make_random_name(char name[RC_BULK_RANDOM_NAME_SIZE], rc_error *err)
  * (StoreFileInfo.HFILE_NAME_REGEX).
  */
 static void
-name_file(const rc_bulkload *load, uint64_t number, char name[RC_BULK_FILE_NAME_SIZE])
+format_staged_file_name(const rc_bulkload *load, uint64_t number, char name[RC_BULK_FILE_NAME_SIZE])
 {
 	snprintf(name, RC_BULK_FILE_NAME_SIZE, "%s%08" PRIx64, load->prefix, number);
 }
 
 /* Opens the load's file with this number.  Returns NULL if out of memory. */
 static rc_file *
-open_file(const rc_bulkload *load, uint64_t number)
+open_staged_file(const rc_bulkload *load, uint64_t number)
 {
 	rc_buf		path = {.host = &load->cluster->host};
 	char		name[RC_BULK_FILE_NAME_SIZE];
 	rc_file    *file;
 
-	name_file(load, number, name);
+	format_staged_file_name(load, number, name);
 	rc_text_append(&path, "%s/%s", (const char *) load->path.data, name);
 	file = path.failed ? NULL : rc_file_open(load->storage, (const char *) path.data, NULL);
 	rc_buf_free(&path);
@@ -117,7 +117,7 @@ rc_bulk_close_file(rc_bulkload *load)
  * be matched to a nameservice.
  */
 static bool
-is_below_storage(const rc_hadoop_url *url, const rc_storage_url *storage)
+is_url_below_storage_root(const rc_hadoop_url *url, const rc_storage_url *storage)
 {
 	bool		is_s3 = rc_bytes_is(url->scheme, "s3a") || rc_bytes_is(url->scheme, "s3") ||
 		rc_bytes_is(url->scheme, "s3n");
@@ -131,7 +131,7 @@ is_below_storage(const rc_hadoop_url *url, const rc_storage_url *storage)
 }
 
 static rc_status
-refuse_directory(const rc_bulkload *load, const char *reason, rc_error *err)
+unusable_directory_error(const rc_bulkload *load, const char *reason, rc_error *err)
 {
 	char		directory[280];
 
@@ -145,7 +145,7 @@ refuse_directory(const rc_bulkload *load, const char *reason, rc_error *err)
  * former with too permissive a mode, and the latter in a file system that is not HBase's.  S3 has no directories.
  */
 static rc_status
-ensure_directory(rc_bulkload *load, rc_error *err)
+create_or_check_directory(rc_bulkload *load, rc_error *err)
 {
 	bool		is_own = load->url.len > 0;
 	rc_status	status;
@@ -163,7 +163,7 @@ ensure_directory(rc_bulkload *load, rc_error *err)
 	status = rc_transfer_await(load->transfer, err);
 	if (status != RC_INTERRUPTED)
 		rc_bulk_close_file(load);
-	return status == RC_FILE_MISSING && !is_own ? refuse_directory(load, "does not exist in", err) : status;
+	return status == RC_FILE_MISSING && !is_own ? unusable_directory_error(load, "does not exist in", err) : status;
 }
 
 static rc_status
@@ -173,14 +173,15 @@ use_staging_directory(rc_bulkload *load, rc_error *err)
 	rc_hadoop_url url;
 
 	rc_text_append_bytes(&load->directory, rc_buf_bytes(&load->bulk_token));
-	if (!rc_hadoop_url_parse(rc_buf_bytes(&load->bulk_token), &url) || !is_below_storage(&url, storage_url(load)))
-		return refuse_directory(load, "does not lie below", err);
+	if (!rc_hadoop_url_parse(rc_buf_bytes(&load->bulk_token), &url) ||
+		!is_url_below_storage_root(&url, storage_url(load)))
+		return unusable_directory_error(load, "does not lie below", err);
 	rc_text_append_bytes(&load->path, rc_bytes_of(url.path.data + skipped, url.path.len - skipped));
-	return load->directory.failed || load->path.failed ? rc_no_memory(err) : ensure_directory(load, err);
+	return load->directory.failed || load->path.failed ? rc_no_memory(err) : create_or_check_directory(load, err);
 }
 
 static rc_status
-use_own_directory(rc_bulkload *load, rc_error *err)
+use_private_upload_directory(rc_bulkload *load, rc_error *err)
 {
 	char		name[RC_BULK_RANDOM_NAME_SIZE];
 	rc_status	status = make_random_name(name, err);
@@ -190,17 +191,17 @@ use_own_directory(rc_bulkload *load, rc_error *err)
 	/* Hadoop's tools, and foreign tables over files, skip names that begin with an underscore. */
 	rc_text_append(&load->path, "_htable_bulk_%s", name);
 	rc_text_append(&load->directory, "%s/_htable_bulk_%s", (const char *) load->url.data, name);
-	return load->path.failed || load->directory.failed ? rc_no_memory(err) : ensure_directory(load, err);
+	return load->path.failed || load->directory.failed ? rc_no_memory(err) : create_or_check_directory(load, err);
 }
 
 rc_status
 rc_bulk_choose_directory(rc_bulkload *load, rc_error *err)
 {
 	if (load->prefix[0] != '\0')
-		return load->transfer != NULL ? ensure_directory(load, err) : RC_OK;
+		return load->transfer != NULL ? create_or_check_directory(load, err) : RC_OK;
 	if (make_random_name(load->prefix, err) != RC_OK)
 		return err->status;
-	return load->url.len > 0 ? use_own_directory(load, err) : use_staging_directory(load, err);
+	return load->url.len > 0 ? use_private_upload_directory(load, err) : use_staging_directory(load, err);
 }
 
 /* ----- uploads ----- */
@@ -216,9 +217,9 @@ rc_bulkload_upload(rc_bulkload *load, uint64_t size, rc_file_source source, void
 	{
 		rc_bulk_close_file(load);
 		rc_buf_put(&load->sizes, &size, sizeof(size));
-		if (load->sizes.failed || (load->file = open_file(load, RC_COUNT(load->sizes, uint64_t) - 1)) == NULL)
+		if (load->sizes.failed || (load->file = open_staged_file(load, RC_COUNT(load->sizes, uint64_t) - 1)) == NULL)
 			return rc_no_memory(err);
-		load->file->mode = has_other_owner(load) ? SHARED_FILE_MODE : 0;
+		load->file->mode = server_may_act_as_other_user(load) ? SHARED_FILE_MODE : 0;
 		if ((load->transfer = rc_file_write(load->file, size, source, ctx)) == NULL)
 			return rc_no_memory(err);
 	}
@@ -251,14 +252,14 @@ is_nameservice(rc_bytes authority, const rc_storage_url *storage, rc_bytes *name
  * the RPC address of the issuing NameNode, which is correct unless there is a nameservice.
  */
 static rc_status
-end_request(rc_bulkload *load, rc_error *err)
+finish_request_with_token(rc_bulkload *load, rc_error *err)
 {
 	rc_buf		decoded = {.host = &load->cluster->host};
 	rc_buf		service = decoded;
 	rc_hadoop_token token;
 	rc_hadoop_url url;
 	rc_bytes	name;
-	bool		has_token = rc_storage_has_token(load->storage) && !has_gateway_token(load) &&
+	bool		has_token = rc_storage_has_token(load->storage) && !has_httpfs_token(load) &&
 		rc_hadoop_url_parse(rc_buf_bytes(&load->directory), &url) && rc_bytes_is(url.scheme, "hdfs");
 	bool		good = !has_token ||
 		rc_hadoop_token_decode(rc_buf_bytes(&load->storage->storage->hdfs.token), &decoded, &token);
@@ -279,7 +280,7 @@ end_request(rc_bulkload *load, rc_error *err)
 	 */
 	if (good)
 		rc_bulk_end_load_request(&load->message, has_token ? &token : NULL, rc_buf_bytes(&load->bulk_token),
-								 load->url.len > 0 || has_other_owner(load));
+								 load->url.len > 0 || server_may_act_as_other_user(load));
 	lacks_memory = decoded.failed || service.failed;
 	rc_buf_free(&decoded);
 	rc_buf_free(&service);
@@ -303,17 +304,17 @@ rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes re
 		if (file->number >= RC_COUNT(load->sizes, uint64_t))
 			return rc_error_set(err, RC_INVALID, "a file of the bulk load has not been uploaded");
 		*bytes += RC_ITEMS(load->sizes, uint64_t)[file->number];
-		name_file(load, file->number, name);
+		format_staged_file_name(load, file->number, name);
 		rc_bulk_put_file(&load->message, file->family, rc_buf_bytes(&load->directory), name);
 	}
-	return end_request(load, err);
+	return finish_request_with_token(load, err);
 }
 
 /* ----- removal ----- */
 
 /* Waits for a transfer until the given time, ignoring interrupts.  A NULL transfer is reported as out of memory. */
 static rc_status
-await_until(rc_transfer *transfer, int64_t until, rc_error *err)
+await_transfer_until(rc_transfer *transfer, int64_t until, rc_error *err)
 {
 	rc_status	status = RC_INTERRUPTED;
 
@@ -330,7 +331,7 @@ rc_bulk_abandon_upload(rc_bulkload *load, int64_t until, rc_error *err)
 	if (load->transfer != NULL)
 	{
 		rc_transfer_abandon(load->transfer);
-		status = await_until(load->transfer, until, err);
+		status = await_transfer_until(load->transfer, until, err);
 	}
 	rc_bulk_close_file(load);
 	return status;
@@ -348,7 +349,7 @@ delete_files(rc_file **files, size_t n, int64_t until, rc_error *err)
 	for (size_t i = 0; i < n; i++)
 	{
 		if (status == RC_OK)
-			status = await_until(transfers[i], until, err);
+			status = await_transfer_until(transfers[i], until, err);
 		rc_transfer_close(transfers[i]);
 		rc_file_close(files[i]);
 	}
@@ -367,7 +368,7 @@ rc_bulk_remove_files(rc_bulkload *load, int64_t until, rc_error *err)
 		size_t		n = 0;
 
 		while (n < MAX_CONCURRENT_DELETES && number < count)
-			files[n++] = open_file(load, number++);
+			files[n++] = open_staged_file(load, number++);
 		status = delete_files(files, n, until, err);
 	}
 	if (status != RC_OK || load->url.len == 0 || load->path.len == 0 || storage_url(load)->kind == RC_STORAGE_S3)

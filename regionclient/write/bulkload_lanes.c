@@ -17,7 +17,7 @@
 #include "regionclient/base/status.h"
 
 /* Maximum concurrent loads per server.  Each occupies an RPC handler while the region flushes and files are copied. */
-#define MAX_CALLS_PER_SERVER	2
+#define MAX_CONCURRENT_LOADS_PER_SERVER	2
 
 /* Slowest rate at which a server is expected to copy files (4 MB/s). */
 #define MIN_COPY_BYTES_PER_MS	4096
@@ -26,13 +26,18 @@
  * Maximum "not loaded" responses from a region that has not moved.  It may have been busy, or hbase:meta's replica
  * stale.
  */
-#define MAX_REFUSALS	3
+#define MAX_NOT_LOADED_RESPONSES	3
 
-/* Maximum consecutive hand-over rounds that lose a response and load nothing. */
+/*
+ * Maximum consecutive rounds of load requests (calls of rc_bulkload_hand_over) that lose a response and load nothing.
+ */
 #define MAX_LOST_RESPONSE_ROUNDS	8
 
-/* Initial backoff between such rounds, doubled each time: a proxy for a dead server loses every response at once. */
-#define INITIAL_BACKOFF_MS	125
+/*
+ * Initial backoff after a round of load requests that lost a response, doubled each time: a proxy for a dead server
+ * loses every response at once.
+ */
+#define LOST_RESPONSE_FIRST_BACKOFF_MS	125
 
 /* ----- outcomes of a piece ----- */
 
@@ -43,25 +48,31 @@ set_piece_state(rc_bulk_lane *lane, rc_bulk_state state)
 	return RC_OK;
 }
 
-/* Restarts the timeouts of all lanes, so that none expires because it waited for its turn or for a long call. */
+/*
+ * Restarts the timeouts of all concurrent region loads, so that none expires because it waited for its turn or for a
+ * long call.
+ */
 static void
-restart_timeouts(rc_bulkload *load)
+restart_all_lane_timeouts(rc_bulkload *load)
 {
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_retry_alive(&load->lanes[i].rpc.retry);
 }
 
 static rc_status
-handle_loaded(rc_bulkload *load, rc_bulk_lane *lane)
+mark_piece_loaded(rc_bulkload *load, rc_bulk_lane *lane)
 {
 	rc_buf_set(&load->control_key, lane->piece->first_row);
 	load->lost_in_round = 0;
 	return set_piece_state(lane, RC_BULK_LOADED);
 }
 
-/* Marks a piece as possibly loaded and to be staged again.  Fails if that has happened too often without progress. */
+/*
+ * Marks a region's files as possibly loaded and to be staged again, after their response was lost. Fails if that has
+ * happened too often without progress.
+ */
 static rc_status
-handle_lost_response(rc_bulkload *load, rc_bulk_lane *lane, const rc_error *why, rc_error *err)
+restage_after_lost_response(rc_bulkload *load, rc_bulk_lane *lane, const rc_error *why, rc_error *err)
 {
 	int64_t		now = rc_client_now(load->cluster);
 	uint64_t	rounds;
@@ -83,7 +94,7 @@ handle_lost_response(rc_bulkload *load, rc_bulk_lane *lane, const rc_error *why,
 }
 
 static void
-describe_refusal(const rc_region *region, rc_error *err)
+set_load_refused_error(const rc_region *region, rc_error *err)
 {
 	char		name[300];
 
@@ -97,7 +108,7 @@ describe_refusal(const rc_region *region, rc_error *err)
 
 /* Handles a "not loaded" response.  Returns RC_AGAIN if the region is to be looked up again after a backoff. */
 static rc_status
-handle_refusal(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+retry_after_not_loaded(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	rc_error	why;
 
@@ -109,12 +120,15 @@ handle_refusal(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 	lane->refusing_region = rc_region_ref(lane->rpc.region);
 	rc_regions_evict(load->cluster->regions, lane->rpc.region);
 	rc_region_call_leave(&lane->rpc, NULL);
-	describe_refusal(lane->refusing_region, &why);
+	set_load_refused_error(lane->refusing_region, &why);
 	why.status = RC_REGION_BUSY;
 	return rc_retry_failed(&lane->rpc.retry, &why, err);
 }
 
-/* Makes the lanes that are queued for a server look up their regions again, after that server has lost a response. */
+/*
+ * Makes the region loads that are queued for a server look up their regions again, after that server has lost a
+ * response.
+ */
 static void
 relocate_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *why)
 {
@@ -128,7 +142,7 @@ relocate_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_erro
 }
 
 static rc_status
-handle_failure(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+retry_or_restage_failed_load(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	rc_error	why = lane->rpc.call->error;
 	const rc_status_info *info = rc_status_lookup(why.status);
@@ -139,28 +153,31 @@ handle_failure(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 		rc_region_call_leave(&lane->rpc, &why);
 		return rc_retry_failed(&lane->rpc.retry, &why, err);
 	}
-	restart_timeouts(load);
+	restart_all_lane_timeouts(load);
 	relocate_waiting_lanes(load, lane->rpc.region->server, &why);
 	rc_region_call_leave(&lane->rpc, &why);
-	status = handle_lost_response(load, lane, &why, err);
+	status = restage_after_lost_response(load, lane, &why, err);
 	if (info->action != RC_SURFACE)
 		return status;
 	*err = why;
 	return why.status;
 }
 
-/* Processes a lane's finished call.  Returns RC_OK if the piece is done with its lane, or RC_AGAIN to retry. */
+/*
+ * Processes a finished BulkLoadHFile call. Returns RC_OK if no further call is to be made for these files, or RC_AGAIN
+ * to retry.
+ */
 static rc_status
-handle_response(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+process_load_response(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	bool		loaded;
 
 	lane->piece->state = RC_BULK_STAGED;
 	if (lane->rpc.call->status != RC_OK)
-		return handle_failure(load, lane, err);
-	restart_timeouts(load);
+		return retry_or_restage_failed_load(load, lane, err);
+	restart_all_lane_timeouts(load);
 	if (rc_bulk_parse_load_response(lane->rpc.call->response.message, &loaded))
-		return loaded ? handle_loaded(load, lane) : handle_refusal(load, lane, err);
+		return loaded ? mark_piece_loaded(load, lane) : retry_after_not_loaded(load, lane, err);
 	lane->piece->may_be_loaded = true;
 	set_piece_state(lane, RC_BULK_RESTAGE);
 	return rc_region_blame(lane->rpc.region, "response to BulkLoadHFile", err);
@@ -169,21 +186,24 @@ handle_response(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 /* ----- requests ----- */
 
 static bool
-is_same_opening(const rc_region *a, const rc_region *b)
+is_same_region_incarnation(const rc_region *a, const rc_region *b)
 {
 	return a->server == b->server && a->seqnum == b->seqnum && rc_bytes_equal(a->name, b->name);
 }
 
-/* Checks that the piece can be sent to the region just located.  Returns RC_AGAIN to go on, RC_OK to free the lane. */
+/*
+ * Checks that the staged files can be sent to the region just located. Returns RC_AGAIN to go on, or RC_OK if no call
+ * is to be made for them.
+ */
 static rc_status
-check_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+check_piece_fits_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	bool		fits = rc_region_holds(lane->rpc.region, lane->piece->last_row);
 	rc_error	why;
 
 	if (!fits && !lane->rechecked)
 	{
-		/* The piece may have been cut for a merged region that the cache does not know yet. */
+		/* The files may have been written for a merged region that the location cache does not know yet. */
 		lane->rechecked = true;
 		rc_regions_evict(load->cluster->regions, lane->rpc.region);
 		rc_region_call_leave(&lane->rpc, NULL);
@@ -193,11 +213,11 @@ check_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 		return set_piece_state(lane, RC_BULK_RESTAGE);
 	if (lane->refusing_region == NULL)
 		return RC_AGAIN;
-	describe_refusal(lane->refusing_region, &why);
+	set_load_refused_error(lane->refusing_region, &why);
 	/* A server that aborts in the middle of a load also answers "not loaded". */
-	if (!is_same_opening(lane->rpc.region, lane->refusing_region))
-		return handle_lost_response(load, lane, &why, err);
-	if (lane->refusals < MAX_REFUSALS)
+	if (!is_same_region_incarnation(lane->rpc.region, lane->refusing_region))
+		return restage_after_lost_response(load, lane, &why, err);
+	if (lane->refusals < MAX_NOT_LOADED_RESPONSES)
 		return RC_AGAIN;
 	lane->piece->may_be_loaded = !lane->trusts_refusal;
 	/* Close the connection: the server caches delegation tokens in it, and a wrong one would break later loads. */
@@ -213,7 +233,7 @@ server_has_capacity(const rc_bulkload *load, const rc_server *server)
 
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		calls += load->lanes[i].rpc.call != NULL && load->lanes[i].rpc.region->server == server;
-	return calls < MAX_CALLS_PER_SERVER;
+	return calls < MAX_CONCURRENT_LOADS_PER_SERVER;
 }
 
 /*
@@ -221,7 +241,7 @@ server_has_capacity(const rc_bulkload *load, const rc_server *server)
  * copy.  So it gets the whole operation_timeout for the region's lock and flush, plus the time to copy its files.
  */
 static int64_t
-call_expires(const rc_client *client, uint64_t bytes)
+load_call_deadline(const rc_client *client, uint64_t bytes)
 {
 	int64_t		expires = rc_client_now(client) + client->config.operation_timeout +
 		(int64_t) (bytes / MIN_COPY_BYTES_PER_MS);
@@ -230,14 +250,14 @@ call_expires(const rc_client *client, uint64_t bytes)
 }
 
 static rc_status
-send_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+send_load_request_for_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 {
 	uint64_t	bytes;
 
 	RC_ASSERT(lane->piece->state == RC_BULK_STAGED && rc_region_holds(lane->rpc.region, lane->piece->last_row));
 	if (rc_bulk_build_request(load, lane->piece, lane->rpc.region->name, &bytes, err) != RC_OK)
 		return err->status;
-	rc_bulk_send_to_region(load, &lane->rpc, "BulkLoadHFile", call_expires(load->cluster, bytes));
+	rc_bulk_send_to_region(load, &lane->rpc, "BulkLoadHFile", load_call_deadline(load->cluster, bytes));
 	if (lane->rpc.call != NULL)
 	{
 		lane->piece->state = RC_BULK_SENT;
@@ -249,7 +269,10 @@ send_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
 
 /* ----- lanes ----- */
 
-/* Advances a lane.  Returns RC_OK if its piece is done with it.  With RC_AGAIN, *waits says whether it is blocked. */
+/*
+ * Advances the load of one region's files. Returns RC_OK if that has ended. With RC_AGAIN, *waits says whether it is
+ * blocked.
+ */
 static rc_status
 step_lane(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
 {
@@ -262,7 +285,7 @@ step_lane(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
 		return RC_AGAIN;
 	}
 	if (lane->rpc.call != NULL)
-		return handle_response(load, lane, err);
+		return process_load_response(load, lane, err);
 	if (load->failure.status != RC_OK)
 		return RC_OK;
 	if (lane->rpc.region == NULL)
@@ -270,15 +293,18 @@ step_lane(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
 		status = rc_locate_step(&lane->rpc.locate, rc_buf_bytes(&load->table), lane->piece->first_row, RC_LOCATE_AT,
 								&lane->rpc.retry, &lane->rpc.region, err);
 		*waits = status == RC_AGAIN;
-		return status == RC_OK ? check_region(load, lane, err) : status;
+		return status == RC_OK ? check_piece_fits_region(load, lane, err) : status;
 	}
 	*waits = !server_has_capacity(load, lane->rpc.region->server);
-	return *waits ? RC_AGAIN : send_piece(load, lane, err);
+	return *waits ? RC_AGAIN : send_load_request_for_piece(load, lane, err);
 }
 
-/* Steps a lane until it blocks or ends.  Returns whether it made progress, which may unblock other lanes. */
+/*
+ * Steps the load of one region's files until it blocks or ends. Returns whether it made progress, which may unblock
+ * other loads.
+ */
 static bool
-run_lane(rc_bulkload *load, rc_bulk_lane *lane)
+run_lane_until_blocked(rc_bulkload *load, rc_bulk_lane *lane)
 {
 	rc_status	status = RC_AGAIN;
 	bool		waits = false;
@@ -296,16 +322,16 @@ run_lane(rc_bulkload *load, rc_bulk_lane *lane)
 }
 
 static rc_bulk_piece *
-next_piece(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
+next_staged_piece(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 {
 	while (load->next < n && pieces[load->next].state != RC_BULK_STAGED)
 		load->next++;
 	return load->next < n && load->failure.status == RC_OK ? &pieces[load->next++] : NULL;
 }
 
-/* Runs all lanes until they block.  Returns whether any lane still has a piece. */
+/* Runs all concurrent region loads until they block. Returns whether any is still unfinished. */
 static bool
-run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
+run_all_lanes_until_blocked(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 {
 	bool		moved = true;
 	bool		busy = false;
@@ -317,10 +343,10 @@ run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 		{
 			rc_bulk_lane *lane = &load->lanes[i];
 
-			if (lane->piece == NULL && (lane->piece = next_piece(load, pieces, n)) != NULL)
+			if (lane->piece == NULL && (lane->piece = next_staged_piece(load, pieces, n)) != NULL)
 				lane->rpc.retry.wake = load->resumes_at;
 			if (lane->piece != NULL)
-				moved |= run_lane(load, lane);
+				moved |= run_lane_until_blocked(load, lane);
 			busy |= lane->piece != NULL;
 		}
 	}
@@ -328,10 +354,10 @@ run_lanes(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 }
 
 static void
-begin_round(rc_bulkload *load)
+begin_hand_over_round(rc_bulkload *load)
 {
 	uint64_t	losing = load->lost_in_round != 0 ? load->round - load->lost_in_round : 0;
-	int64_t		pause = losing > 0 && losing < MAX_LOST_RESPONSE_ROUNDS ? INITIAL_BACKOFF_MS << losing : 0;
+	int64_t		pause = losing > 0 && losing < MAX_LOST_RESPONSE_ROUNDS ? LOST_RESPONSE_FIRST_BACKOFF_MS << losing : 0;
 	int64_t		most = load->cluster->config.operation_timeout / 4;
 
 	load->round++;
@@ -344,9 +370,9 @@ rc_status
 rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err)
 {
 	if (!load->interrupted)
-		begin_round(load);
+		begin_hand_over_round(load);
 	load->interrupted = true;
-	while (run_lanes(load, pieces, n))
+	while (run_all_lanes_until_blocked(load, pieces, n))
 		if (rc_client_wait(load->cluster, err) != RC_OK)
 			return err->status;
 	load->interrupted = false;

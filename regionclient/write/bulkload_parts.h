@@ -12,22 +12,22 @@
 #include "regionclient/cluster/region_call.h"
 #include "regionclient/wire/bulk_messages.h"
 
-/* Maximum number of pieces in progress at a time; enough to keep sixteen servers busy. */
-#define RC_BULK_MAX_CONCURRENT_LOADS		32
+/* Maximum number of regions whose files are being loaded at a time; enough to keep sixteen servers busy. */
+#define RC_BULK_MAX_CONCURRENT_LOADS	32
 
 /*
  * Buffer sizes for a random name (128 bits in hexadecimal), and for a file name (a random name plus the file's
  * number).
  */
 #define RC_BULK_RANDOM_NAME_SIZE	33
-#define RC_BULK_FILE_NAME_SIZE	(RC_BULK_RANDOM_NAME_SIZE + 16)
+#define RC_BULK_FILE_NAME_SIZE		(RC_BULK_RANDOM_NAME_SIZE + 16)
 
-/* A lane hands one piece over to the region of its first row. */
+/* A slot for one concurrent load: it hands one piece (the files for one region) over to the region of its first row. */
 typedef struct rc_bulk_lane
 {
 	rc_region_call rpc;
-	rc_bulk_piece *piece;		/* NULL if the lane is free */
-	bool		rechecked;		/* the region was looked up again because the piece did not fit it */
+	rc_bulk_piece *piece;		/* the files being loaded; NULL if this slot is free */
+	bool		rechecked;		/* the region was looked up again because the files did not fit its key range */
 	rc_region  *refusing_region;		/* region that responded "not loaded", or NULL */
 	int			refusals;
 	bool		trusts_refusal; /* "not loaded" is reliable, provided that the region stayed open */

@@ -11,12 +11,12 @@
 
 #include "regionclient/base/bytes.h"
 
-#define MAGIC					0x48544A4C	/* "HTJL" */
-#define VERSION					1
+#define JOURNAL_MAGIC			0x48544A4C	/* "HTJL" */
+#define JOURNAL_FORMAT_VERSION	1
 #define HEADER_CHECKSUM_OFFSET	(RC_JOURNAL_HEADER_SIZE - sizeof(uint32_t))
 
 static uint32_t
-checksum(uint32_t before, const uint8_t *data, size_t size)
+extend_crc32(uint32_t before, const uint8_t *data, size_t size)
 {
 	return (uint32_t) crc32_z(before, data, size);
 }
@@ -24,8 +24,8 @@ checksum(uint32_t before, const uint8_t *data, size_t size)
 static uint32_t
 trailer_checksum(const rc_journal_entry *entry)
 {
-	return checksum(rc_load_u32(entry->data + HEADER_CHECKSUM_OFFSET), rc_journal_trailer(entry),
-					rc_journal_trailer_size(entry) - sizeof(uint32_t));
+	return extend_crc32(rc_load_u32(entry->data + HEADER_CHECKSUM_OFFSET), rc_journal_trailer(entry),
+						rc_journal_trailer_size(entry) - sizeof(uint32_t));
 }
 
 static uint8_t *
@@ -80,7 +80,7 @@ rc_journal_next_item(rc_bytes *body, rc_journal_item *item)
 void
 rc_journal_seal_header(const rc_journal_entry *entry)
 {
-	uint8_t    *at = store_big_endian(store_big_endian(entry->data, MAGIC, 4), VERSION, 4);
+	uint8_t    *at = store_big_endian(store_big_endian(entry->data, JOURNAL_MAGIC, 4), JOURNAL_FORMAT_VERSION, 4);
 
 	at = store_big_endian(at, (uint64_t) entry->time, 8);
 	at = store_big_endian(at, entry->database, 4);
@@ -90,8 +90,8 @@ rc_journal_seal_header(const rc_journal_entry *entry)
 	at = store_big_endian(at, entry->xid_is_durable, 1);
 	at = store_big_endian(at, entry->nitems, 4);
 	at = store_big_endian(at, entry->body_size, 4);
-	at = store_big_endian(at, checksum(0, rc_journal_body(entry).data, entry->body_size), 4);
-	store_big_endian(at, checksum(0, entry->data, HEADER_CHECKSUM_OFFSET), 4);
+	at = store_big_endian(at, extend_crc32(0, rc_journal_body(entry).data, entry->body_size), 4);
+	store_big_endian(at, extend_crc32(0, entry->data, HEADER_CHECKSUM_OFFSET), 4);
 }
 
 void
@@ -112,7 +112,7 @@ body_is_valid(const rc_journal_entry *entry, size_t size, uint32_t sum)
 	uint32_t	n = 0;
 
 	if (entry->nitems > size || (uint64_t) RC_JOURNAL_HEADER_SIZE + body.len + rc_journal_trailer_size(entry) > size ||
-		checksum(0, body.data, body.len) != sum)
+		extend_crc32(0, body.data, body.len) != sum)
 		return false;
 	while (rc_journal_next_item(&body, &item))
 		n++;
@@ -127,11 +127,11 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 
 	*entry = (rc_journal_entry) {.data = data};
 	rc_reader_init(&in, rc_bytes_of(data, size));
-	if (size < RC_JOURNAL_HEADER_SIZE || rc_reader_u32(&in) != MAGIC)
+	if (size < RC_JOURNAL_HEADER_SIZE || rc_reader_u32(&in) != JOURNAL_MAGIC)
 		return RC_JOURNAL_BAD_HEADER;
-	if (rc_reader_u32(&in) != VERSION)
+	if (rc_reader_u32(&in) != JOURNAL_FORMAT_VERSION)
 		return RC_JOURNAL_OTHER_VERSION;
-	if (checksum(0, data, HEADER_CHECKSUM_OFFSET) != rc_load_u32(data + HEADER_CHECKSUM_OFFSET))
+	if (extend_crc32(0, data, HEADER_CHECKSUM_OFFSET) != rc_load_u32(data + HEADER_CHECKSUM_OFFSET))
 		return RC_JOURNAL_BAD_HEADER;
 	entry->time = (int64_t) rc_reader_u64(&in);
 	entry->database = rc_reader_u32(&in);

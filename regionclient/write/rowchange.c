@@ -28,8 +28,8 @@ rc_netrow_covers(const rc_netrow *net, const rc_net_families *families)
 
 /* Merges the families that two changes empty.  A family that is known to be absent in HBase need not be emptied. */
 static bool
-join_emptied(const rc_host *host, const rc_net_families *a, const rc_net_families *b, const rc_netrow *net,
-			 rc_net_families *to)
+merge_emptied_families(const rc_host *host, const rc_net_families *a, const rc_net_families *b, const rc_netrow *net,
+					   rc_net_families *to)
 {
 	rc_bytes   *names = net_alloc_array(host, a->n + b->n, sizeof(rc_bytes));
 
@@ -84,7 +84,7 @@ provisional_timestamp(const rc_netrow *change)
 
 /* Tests whether an earlier change to a column stays visible after a later one.  At equal timestamps the later wins. */
 static bool
-stays_visible(const rc_net_cell *old, const rc_net_cell *new)
+earlier_cell_stays_visible(const rc_net_cell *old, const rc_net_cell *new)
 {
 	if (old->value.data == NULL)
 		return new->timestamp >= 0 && (old->timestamp < 0 ? new->value.data == NULL : old->timestamp > new->timestamp);
@@ -96,7 +96,7 @@ stays_visible(const rc_net_cell *old, const rc_net_cell *new)
  * timestamp, so readers are shown one provisional timestamp too.
  */
 static bool
-join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+merge_changed_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
 	rc_net_cell *cells = net_alloc_array(host, before->ncells + change->ncells, sizeof(rc_net_cell));
 	int64_t		time = provisional_timestamp(change);
@@ -123,7 +123,8 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
 		j += cmp >= 0;
 		after->exact |= must_cover;
 		if (cmp > 0 || (cmp == 0 &&
-						(knows_row || rc_netrow_has_family(&change->emptied, old->family) || !stays_visible(old, new))))
+						(knows_row || rc_netrow_has_family(&change->emptied, old->family) ||
+						 !earlier_cell_stays_visible(old, new))))
 		{
 			cells[after->ncells] = *new;
 			must_cover |= cmp == 0 && old->shown != RC_MAY_BE_HIDDEN;
@@ -147,7 +148,7 @@ join_cells(const rc_host *host, const rc_netrow *before, const rc_netrow *change
  * transaction had deleted versions in them.  HBase still has those versions.
  */
 static rc_netrow
-absent_to_emptied(const rc_netrow *before, const rc_netrow *change)
+treat_absent_families_as_emptied(const rc_netrow *before, const rc_netrow *change)
 {
 	rc_netrow	same = *change;
 	bool		had = change->absent.all && before->nversions > 0;
@@ -172,13 +173,13 @@ rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 		before = &nothing;
 	if (before->nversions > 0)
 	{
-		emptying = absent_to_emptied(before, change);
+		emptying = treat_absent_families_as_emptied(before, change);
 		change = &emptying;
 	}
 	memset(after, 0, sizeof(*after));
 	return rc_net_merge_conditions(host, before, change, after) &&
-		join_emptied(host, &before->emptied, &change->emptied, after, &after->emptied) &&
-		join_cells(host, before, change, after) && rc_net_merge_versions(host, before, change, after);
+		merge_emptied_families(host, &before->emptied, &change->emptied, after, &after->emptied) &&
+		merge_changed_cells(host, before, change, after) && rc_net_merge_versions(host, before, change, after);
 }
 
 bool
@@ -194,7 +195,7 @@ rc_netrow_writes(const rc_netrow *net)
 /* ----- reading ----- */
 
 static rc_cell
-shown_cell(const rc_net_cell *net, rc_bytes key)
+cell_as_readers_see_it(const rc_net_cell *net, rc_bytes key)
 {
 	return (rc_cell) {
 		.row = key,
@@ -234,7 +235,7 @@ rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 			!net_hides_stored_family(net, old->family))
 			cmp = -1;
 		if (cmp >= 0 && new->value.data != NULL && rc_netrow_has_family(families, new->family))
-			cells[shown->ncells++] = shown_cell(new, shown->key);
+			cells[shown->ncells++] = cell_as_readers_see_it(new, shown->key);
 		else if (cmp < 0 && !net_hides_stored_family(net, old->family) && rc_netrow_has_family(families, old->family))
 			cells[shown->ncells++] = *old;
 	}
@@ -355,7 +356,7 @@ rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64
  * Builds delete markers for the emptied families that have cells, and for the deleted columns.  Returns their number.
  */
 static size_t
-make_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
+make_delete_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers)
 {
 	size_t		n = 0;
 
@@ -461,7 +462,7 @@ rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_m
  * the timestamps are left for the server to assign.
  */
 static bool
-assign_timestamps(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, bool given)
+assign_put_timestamps(rc_cell *puts, const int64_t *covered, size_t n, int64_t now, bool given)
 {
 	int64_t		common = now;
 
@@ -504,7 +505,7 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 		return false;
 	*n = 0;
 	*resend = true;
-	nmarkers = make_markers(net, stored, markers);
+	nmarkers = make_delete_markers(net, stored, markers);
 	if (nmarkers > 0)
 		(*mutations)[(*n)++] = (rc_mutation) {RC_DELETE, markers, nmarkers, 0};
 	for (size_t i = 0; i < net->ncells; i++)
@@ -513,13 +514,13 @@ rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *sto
 
 		if (cell->value.data == NULL)
 			continue;
-		puts[nputs] = shown_cell(cell, rc_bytes_of(NULL, 0));
+		puts[nputs] = cell_as_readers_see_it(cell, rc_bytes_of(NULL, 0));
 		if (cell->timestamp < 0 && !rc_net_has_version_above(net, cell))
 			puts[nputs].timestamp = (uint64_t) RC_TIMESTAMP_LATEST;
 		covered[nputs] = timestamp_to_exceed(net, cell, stored, newest_marker, markers, nmarkers, now);
 		rc_net_add_put_mutation(&puts[nputs++], cell->ttl, *mutations, n);
 	}
-	if (nputs > 0 && !assign_timestamps(puts, covered, nputs, now, gives_times))
+	if (nputs > 0 && !assign_put_timestamps(puts, covered, nputs, now, gives_times))
 		for (size_t i = 0; i < nputs; i++)
 			*resend = *resend && puts[i].timestamp != (uint64_t) RC_TIMESTAMP_LATEST;
 	for (size_t i = 0; i < net->nversions; i++)

@@ -14,7 +14,7 @@
 
 /* Has an earlier change written or removed columns of the family? */
 static bool
-has_cells(const rc_netrow *net, rc_bytes family)
+changes_cells_of_family(const rc_netrow *net, rc_bytes family)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 		if (rc_bytes_equal(net->cells[i].family, family))
@@ -24,7 +24,8 @@ has_cells(const rc_netrow *net, rc_bytes family)
 
 /* Merges the families that a change found empty, except those that earlier changes had emptied or written to. */
 static bool
-join_absent(const rc_host *host, const rc_netrow *before, const rc_net_families *found, rc_net_families *to)
+merge_absent_family_conditions(const rc_host *host, const rc_netrow *before, const rc_net_families *found,
+							   rc_net_families *to)
 {
 	rc_bytes   *names = net_alloc_array(host, before->absent.n + found->n, sizeof(rc_bytes));
 
@@ -36,7 +37,7 @@ join_absent(const rc_host *host, const rc_netrow *before, const rc_net_families 
 	for (size_t i = 0; i < before->absent.n; i++)
 		names[to->n++] = before->absent.names[i];
 	for (size_t i = 0; i < found->n; i++)
-		if (!net_hides_stored_family(before, found->names[i]) && !has_cells(before, found->names[i]))
+		if (!net_hides_stored_family(before, found->names[i]) && !changes_cells_of_family(before, found->names[i]))
 			names[to->n++] = found->names[i];
 	return true;
 }
@@ -45,7 +46,7 @@ join_absent(const rc_host *host, const rc_netrow *before, const rc_net_families 
 
 /* Does the transaction itself put a cell into one of the families? */
 static bool
-puts_into(const rc_netrow *net, const rc_net_families *families)
+puts_cell_into_families(const rc_netrow *net, const rc_net_families *families)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 		if (net->cells[i].value.data != NULL && rc_netrow_has_family(families, net->cells[i].family))
@@ -57,7 +58,7 @@ puts_into(const rc_netrow *net, const rc_net_families *families)
 }
 
 static bool
-is_subset(const rc_net_families *some, const rc_net_families *of)
+is_family_subset(const rc_net_families *some, const rc_net_families *of)
 {
 	for (size_t i = 0; i < some->n && !some->all; i++)
 		if (!rc_netrow_has_family(of, some->names[i]))
@@ -66,17 +67,17 @@ is_subset(const rc_net_families *some, const rc_net_families *of)
 }
 
 static bool
-is_implied(const rc_net_families *set, const rc_net_families *sets, size_t n)
+is_existence_implied(const rc_net_families *set, const rc_net_families *sets, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (is_subset(&sets[i], set))
+		if (is_family_subset(&sets[i], set))
 			return true;
 	return false;
 }
 
 /* Merges the conditions that the row exists.  A family that the transaction has emptied cannot satisfy them. */
 static bool
-join_exists(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+merge_row_exists_conditions(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
 	rc_net_families *sets = net_alloc_array(host, before->nexists + change->nexists, sizeof(rc_net_families));
 
@@ -96,7 +97,8 @@ join_exists(const rc_host *host, const rc_netrow *before, const rc_netrow *chang
 		for (size_t j = 0; j < found->n; j++)
 			if (!net_hides_stored_family(before, found->names[j]))
 				names[set.n++] = found->names[j];
-		if (!rc_netrow_covers(before, found) && !puts_into(before, found) && !is_implied(&set, sets, after->nexists))
+		if (!rc_netrow_covers(before, found) && !puts_cell_into_families(before, found) &&
+			!is_existence_implied(&set, sets, after->nexists))
 			sets[after->nexists++] = set;
 	}
 	return true;
@@ -122,7 +124,7 @@ was_read_from_hbase(const rc_netrow *before, const rc_net_compared *column)
  * visible to one read and too old for another.
  */
 static bool
-merge_condition(rc_net_compared *old, const rc_net_compared *new)
+merge_column_condition(rc_net_compared *old, const rc_net_compared *new)
 {
 	bool		had = old->value.data != NULL;
 	bool		has = new->value.data != NULL;
@@ -142,7 +144,7 @@ merge_condition(rc_net_compared *old, const rc_net_compared *new)
 }
 
 static bool
-join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+merge_column_value_conditions(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
 	rc_net_compared *compared = net_alloc_array(host, before->ncompared + change->ncompared, sizeof(rc_net_compared));
 	size_t		i = 0;
@@ -166,7 +168,7 @@ join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 			continue;
 		if (cmp > 0)
 			compared[after->ncompared++] = *new;
-		else if (!merge_condition(&compared[after->ncompared - 1], new))
+		else if (!merge_column_condition(&compared[after->ncompared - 1], new))
 			after->contradicted = true;
 	}
 	return true;
@@ -175,14 +177,14 @@ join_compared(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 /* ----- parts that were read completely ----- */
 
 static bool
-is_in_scope(const rc_net_scope *scope, rc_bytes family, rc_bytes qualifier)
+is_column_in_scope(const rc_net_scope *scope, rc_bytes family, rc_bytes qualifier)
 {
 	return (scope->family.len == 0 || rc_bytes_equal(scope->family, family)) &&
 		rc_bytes_start_with(qualifier, scope->prefix);
 }
 
 static bool
-has_scope(const rc_netrow *net, const rc_net_scope *scope)
+has_condition_on_scope(const rc_netrow *net, const rc_net_scope *scope)
 {
 	for (size_t i = 0; i < net->nscopes; i++)
 		if (rc_bytes_equal(net->scopes[i].family, scope->family) &&
@@ -192,7 +194,7 @@ has_scope(const rc_netrow *net, const rc_net_scope *scope)
 }
 
 static int
-compare_names(const void *a, const void *b)
+compare_column_names(const void *a, const void *b)
 {
 	const rc_net_name *x = a;
 	const rc_net_name *y = b;
@@ -201,11 +203,11 @@ compare_names(const void *a, const void *b)
 }
 
 /*
- * Adds the columns that the transaction has written to a scope's known columns, since reads do not see their stored
- * cells.
+ * Adds the columns that the transaction has written to those that a "no other columns" condition allows, since reads do
+ * not see their stored cells.
  */
 static bool
-add_own_columns(const rc_host *host, const rc_netrow *before, rc_net_scope *scope)
+add_written_columns_to_scope(const rc_host *host, const rc_netrow *before, rc_net_scope *scope)
 {
 	rc_net_name *known = net_alloc_array(host, scope->nknown + before->ncells + before->nversions, sizeof(rc_net_name));
 	size_t		n = 0;
@@ -219,18 +221,18 @@ add_own_columns(const rc_host *host, const rc_netrow *before, rc_net_scope *scop
 	for (size_t i = 0; i < before->nversions; i++)
 		known[n++] = (rc_net_name) {before->versions[i].family, before->versions[i].qualifier};
 	if (n > scope->nknown)
-		qsort(known, n, sizeof(rc_net_name), compare_names);
+		qsort(known, n, sizeof(rc_net_name), compare_column_names);
 	scope->known = known;
 	scope->nknown = n;
 	return true;
 }
 
 /*
- * Merges the scopes.  An all-families scope must list the stored columns even of families that the transaction
- * emptied.
+ * Merges the conditions that a part of the row has only known columns. One that covers all families must list the
+ * stored columns even of families that the transaction emptied.
  */
 static bool
-join_scopes(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+merge_known_column_conditions(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
 	rc_net_scope *scopes = net_alloc_array(host, before->nscopes + change->nscopes, sizeof(rc_net_scope));
 
@@ -243,9 +245,10 @@ join_scopes(const rc_host *host, const rc_netrow *before, const rc_netrow *chang
 	{
 		rc_net_scope scope = change->scopes[i];
 
-		if (has_scope(after, &scope) || (scope.family.len > 0 && net_hides_stored_family(before, scope.family)))
+		if (has_condition_on_scope(after, &scope) ||
+			(scope.family.len > 0 && net_hides_stored_family(before, scope.family)))
 			continue;
-		if (!add_own_columns(host, before, &scope))
+		if (!add_written_columns_to_scope(host, before, &scope))
 			return false;
 		scopes[after->nscopes++] = scope;
 	}
@@ -258,8 +261,10 @@ rc_net_merge_conditions(const rc_host *host, const rc_netrow *before, const rc_n
 	after->unchecked = before->unchecked || change->unchecked;
 	after->contradicted = before->contradicted || change->contradicted;
 	after->exact = before->exact || change->exact;
-	return join_absent(host, before, &change->absent, &after->absent) && join_exists(host, before, change, after) &&
-		join_compared(host, before, change, after) && join_scopes(host, before, change, after);
+	return merge_absent_family_conditions(host, before, &change->absent, &after->absent) &&
+		merge_row_exists_conditions(host, before, change, after) &&
+		merge_column_value_conditions(host, before, change, after) &&
+		merge_known_column_conditions(host, before, change, after);
 }
 
 /* ----- testing conditions ----- */
@@ -272,7 +277,7 @@ rc_netrow_has_conditions(const rc_netrow *net)
 }
 
 static bool
-has_cell_in(const rc_row *stored, const rc_net_families *families)
+row_has_cell_in_families(const rc_row *stored, const rc_net_families *families)
 {
 	for (size_t i = 0; stored != NULL && i < stored->ncells; i++)
 		if (rc_netrow_has_family(families, stored->cells[i].family))
@@ -281,7 +286,7 @@ has_cell_in(const rc_row *stored, const rc_net_families *families)
 }
 
 static bool
-has_value(const rc_row *stored, const rc_net_compared *column)
+row_has_expected_value(const rc_row *stored, const rc_net_compared *column)
 {
 	const rc_cell *cell = rc_net_find_stored(stored, column->family, column->qualifier);
 
@@ -291,7 +296,7 @@ has_value(const rc_row *stored, const rc_net_compared *column)
 }
 
 static bool
-has_only_known(const rc_row *stored, const rc_net_scope *scope)
+row_has_only_known_columns(const rc_row *stored, const rc_net_scope *scope)
 {
 	size_t		at = 0;
 
@@ -300,7 +305,7 @@ has_only_known(const rc_row *stored, const rc_net_scope *scope)
 		const rc_cell *cell = &stored->cells[i];
 		int			cmp = 1;
 
-		if (!is_in_scope(scope, cell->family, cell->qualifier) || (int64_t) cell->timestamp < scope->since)
+		if (!is_column_in_scope(scope, cell->family, cell->qualifier) || (int64_t) cell->timestamp < scope->since)
 			continue;
 		while (at < scope->nknown &&
 			   (cmp = net_compare_columns(scope->known[at].family, scope->known[at].qualifier, cell->family,
@@ -315,16 +320,16 @@ has_only_known(const rc_row *stored, const rc_net_scope *scope)
 bool
 rc_netrow_conditions_match(const rc_netrow *net, const rc_row *stored)
 {
-	if (net->contradicted || has_cell_in(stored, &net->absent))
+	if (net->contradicted || row_has_cell_in_families(stored, &net->absent))
 		return false;
 	for (size_t i = 0; i < net->nexists; i++)
-		if (!has_cell_in(stored, &net->exists[i]))
+		if (!row_has_cell_in_families(stored, &net->exists[i]))
 			return false;
 	for (size_t i = 0; i < net->ncompared; i++)
-		if (!has_value(stored, &net->compared[i]))
+		if (!row_has_expected_value(stored, &net->compared[i]))
 			return false;
 	for (size_t i = 0; i < net->nscopes; i++)
-		if (!has_only_known(stored, &net->scopes[i]))
+		if (!row_has_only_known_columns(stored, &net->scopes[i]))
 			return false;
 	return true;
 }

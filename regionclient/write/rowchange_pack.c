@@ -9,15 +9,15 @@
 #include <string.h>
 
 /* Value length that stands for "no cell". */
-#define NO_VALUE	UINT32_MAX
+#define LENGTH_OF_NO_CELL	UINT32_MAX
 
 /* Flag bits for the rc_netrow fields unchecked, contradicted and exact. */
-#define UNCHECKED		1
-#define CONTRADICTED	2
-#define EXACT			4
+#define NETROW_FLAG_UNCHECKED		1
+#define NETROW_FLAG_CONTRADICTED	2
+#define NETROW_FLAG_EXACT			4
 
 static void
-put_bytes(rc_buf *out, rc_bytes bytes)
+put_length_and_bytes(rc_buf *out, rc_bytes bytes)
 {
 	rc_buf_put_u32(out, (uint32_t) bytes.len);
 	rc_buf_put(out, bytes.data, bytes.len);
@@ -29,16 +29,16 @@ put_families(rc_buf *out, const rc_net_families *families)
 	rc_buf_put_u8(out, families->all);
 	rc_buf_put_u32(out, (uint32_t) families->n);
 	for (size_t i = 0; i < families->n; i++)
-		put_bytes(out, families->names[i]);
+		put_length_and_bytes(out, families->names[i]);
 }
 
 /* Appends the three lengths, then the family and qualifier contiguously, then the value. */
 static void
-put_column(rc_buf *out, rc_bytes family, rc_bytes qualifier, rc_bytes value)
+put_column_and_value(rc_buf *out, rc_bytes family, rc_bytes qualifier, rc_bytes value)
 {
 	rc_buf_put_u32(out, (uint32_t) family.len);
 	rc_buf_put_u32(out, (uint32_t) qualifier.len);
-	rc_buf_put_u32(out, value.data == NULL ? NO_VALUE : (uint32_t) value.len);
+	rc_buf_put_u32(out, value.data == NULL ? LENGTH_OF_NO_CELL : (uint32_t) value.len);
 	rc_buf_put(out, family.data, family.len);
 	rc_buf_put(out, qualifier.data, qualifier.len);
 	rc_buf_put(out, value.data, value.len);
@@ -49,14 +49,15 @@ put_conditions(rc_buf *out, const rc_netrow *net)
 {
 	put_families(out, &net->absent);
 	rc_buf_put_u8(out,
-				  (net->unchecked ? UNCHECKED : 0) | (net->contradicted ? CONTRADICTED : 0) | (net->exact ? EXACT : 0));
+				  (net->unchecked ? NETROW_FLAG_UNCHECKED : 0) | (net->contradicted ? NETROW_FLAG_CONTRADICTED : 0) |
+				  (net->exact ? NETROW_FLAG_EXACT : 0));
 	rc_buf_put_u32(out, (uint32_t) net->nexists);
 	for (size_t i = 0; i < net->nexists; i++)
 		put_families(out, &net->exists[i]);
 	rc_buf_put_u32(out, (uint32_t) net->ncompared);
 	for (size_t i = 0; i < net->ncompared; i++)
 	{
-		put_column(out, net->compared[i].family, net->compared[i].qualifier, net->compared[i].value);
+		put_column_and_value(out, net->compared[i].family, net->compared[i].qualifier, net->compared[i].value);
 		rc_buf_put_u64(out, (uint64_t) net->compared[i].since);
 		rc_buf_put_u64(out, (uint64_t) net->compared[i].timestamp);
 	}
@@ -65,14 +66,14 @@ put_conditions(rc_buf *out, const rc_netrow *net)
 	{
 		const rc_net_scope *scope = &net->scopes[i];
 
-		put_bytes(out, scope->family);
-		put_bytes(out, scope->prefix);
+		put_length_and_bytes(out, scope->family);
+		put_length_and_bytes(out, scope->prefix);
 		rc_buf_put_u64(out, (uint64_t) scope->since);
 		rc_buf_put_u32(out, (uint32_t) scope->nknown);
 		for (size_t j = 0; j < scope->nknown; j++)
 		{
-			put_bytes(out, scope->known[j].family);
-			put_bytes(out, scope->known[j].qualifier);
+			put_length_and_bytes(out, scope->known[j].family);
+			put_length_and_bytes(out, scope->known[j].qualifier);
 		}
 	}
 }
@@ -89,7 +90,7 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
 	{
 		const rc_net_cell *cell = &net->cells[i];
 
-		put_column(&out, cell->family, cell->qualifier, cell->value);
+		put_column_and_value(&out, cell->family, cell->qualifier, cell->value);
 		rc_buf_put_u64(&out, (uint64_t) cell->timestamp);
 		rc_buf_put_u64(&out, (uint64_t) cell->shown);
 		rc_buf_put_u64(&out, (uint64_t) cell->ttl);
@@ -99,11 +100,11 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
 	{
 		const rc_net_version *version = &net->versions[i];
 
-		put_column(&out, version->family, version->qualifier, version->value);
+		put_column_and_value(&out, version->family, version->qualifier, version->value);
 		rc_buf_put_u64(&out, (uint64_t) version->timestamp);
 		rc_buf_put_u64(&out, (uint64_t) version->ttl);
 		rc_buf_put_u8(&out, version->compared);
-		rc_buf_put_u32(&out, version->seen.data == NULL ? NO_VALUE : (uint32_t) version->seen.len);
+		rc_buf_put_u32(&out, version->seen.data == NULL ? LENGTH_OF_NO_CELL : (uint32_t) version->seen.len);
 		rc_buf_put(&out, version->seen.data, version->seen.len);
 	}
 	put_conditions(&out, net);
@@ -115,7 +116,7 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
  * Reads a count of items of at least `size` bytes each.  Fails the reader and returns 0 if they cannot fit the input.
  */
 static size_t
-read_count(rc_reader *in, size_t size)
+read_bounded_item_count(rc_reader *in, size_t size)
 {
 	size_t		n = rc_reader_u32(in);
 
@@ -130,7 +131,7 @@ read_families(const rc_host *host, rc_reader *in, rc_net_families *families)
 	rc_bytes   *names;
 
 	families->all = rc_reader_u8(in) != 0;
-	families->n = read_count(in, 4);
+	families->n = read_bounded_item_count(in, 4);
 	families->names = names = net_alloc_array(host, families->n, sizeof(rc_bytes));
 	if (names == NULL)
 		return false;
@@ -142,11 +143,11 @@ read_families(const rc_host *host, rc_reader *in, rc_net_families *families)
 static rc_bytes
 read_value(rc_reader *in, uint32_t len)
 {
-	return len == NO_VALUE ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
+	return len == LENGTH_OF_NO_CELL ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
 }
 
 static void
-read_column(rc_reader *in, rc_bytes *family, rc_bytes *qualifier, rc_bytes *value)
+read_column_and_value(rc_reader *in, rc_bytes *family, rc_bytes *qualifier, rc_bytes *value)
 {
 	size_t		family_len = rc_reader_u32(in);
 	size_t		qualifier_len = rc_reader_u32(in);
@@ -162,13 +163,13 @@ read_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
 {
 	rc_net_version *versions;
 
-	net->nversions = read_count(in, 33);
+	net->nversions = read_bounded_item_count(in, 33);
 	if (net->nversions == 0)
 		return true;
 	net->versions = versions = net_alloc_array(host, net->nversions, sizeof(rc_net_version));
 	for (size_t i = 0; i < net->nversions && versions != NULL; i++)
 	{
-		read_column(in, &versions[i].family, &versions[i].qualifier, &versions[i].value);
+		read_column_and_value(in, &versions[i].family, &versions[i].qualifier, &versions[i].value);
 		versions[i].timestamp = (int64_t) rc_reader_u64(in);
 		versions[i].ttl = (int64_t) rc_reader_u64(in);
 		versions[i].compared = rc_reader_u8(in) != 0;
@@ -178,14 +179,14 @@ read_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
 }
 
 static bool
-read_scope(const rc_host *host, rc_reader *in, rc_net_scope *scope)
+read_known_columns_condition(const rc_host *host, rc_reader *in, rc_net_scope *scope)
 {
 	rc_net_name *known;
 
 	scope->family = rc_reader_bytes(in, rc_reader_u32(in));
 	scope->prefix = rc_reader_bytes(in, rc_reader_u32(in));
 	scope->since = (int64_t) rc_reader_u64(in);
-	scope->nknown = read_count(in, 8);
+	scope->nknown = read_bounded_item_count(in, 8);
 	scope->known = known = net_alloc_array(host, scope->nknown, sizeof(rc_net_name));
 	for (size_t i = 0; i < scope->nknown && known != NULL; i++)
 	{
@@ -204,25 +205,25 @@ read_conditions(const rc_host *host, rc_reader *in, rc_netrow *net)
 	rc_net_compared *compared;
 	rc_net_scope *scopes;
 
-	net->unchecked = (flags & UNCHECKED) != 0;
-	net->contradicted = (flags & CONTRADICTED) != 0;
-	net->exact = (flags & EXACT) != 0;
-	net->nexists = read_count(in, 5);
+	net->unchecked = (flags & NETROW_FLAG_UNCHECKED) != 0;
+	net->contradicted = (flags & NETROW_FLAG_CONTRADICTED) != 0;
+	net->exact = (flags & NETROW_FLAG_EXACT) != 0;
+	net->nexists = read_bounded_item_count(in, 5);
 	net->exists = exists = net_alloc_array(host, net->nexists, sizeof(rc_net_families));
 	for (size_t i = 0; i < net->nexists && exists != NULL && good; i++)
 		good = read_families(host, in, &exists[i]);
-	net->ncompared = read_count(in, 28);
+	net->ncompared = read_bounded_item_count(in, 28);
 	net->compared = compared = net_alloc_array(host, net->ncompared, sizeof(rc_net_compared));
 	for (size_t i = 0; i < net->ncompared && compared != NULL; i++)
 	{
-		read_column(in, &compared[i].family, &compared[i].qualifier, &compared[i].value);
+		read_column_and_value(in, &compared[i].family, &compared[i].qualifier, &compared[i].value);
 		compared[i].since = (int64_t) rc_reader_u64(in);
 		compared[i].timestamp = (int64_t) rc_reader_u64(in);
 	}
-	net->nscopes = read_count(in, 20);
+	net->nscopes = read_bounded_item_count(in, 20);
 	net->scopes = scopes = net_alloc_array(host, net->nscopes, sizeof(rc_net_scope));
 	for (size_t i = 0; i < net->nscopes && scopes != NULL && good; i++)
-		good = read_scope(host, in, &scopes[i]);
+		good = read_known_columns_condition(host, in, &scopes[i]);
 	return good && exists != NULL && compared != NULL && scopes != NULL;
 }
 
@@ -236,11 +237,11 @@ rc_netrow_unpack(const rc_host *host, rc_bytes packed, rc_netrow *net)
 	rc_reader_init(&in, packed);
 	if (!read_families(host, &in, &net->emptied))
 		return false;
-	net->ncells = read_count(&in, 36);
+	net->ncells = read_bounded_item_count(&in, 36);
 	net->cells = cells = net_alloc_array(host, net->ncells, sizeof(rc_net_cell));
 	for (size_t i = 0; i < net->ncells && cells != NULL; i++)
 	{
-		read_column(&in, &cells[i].family, &cells[i].qualifier, &cells[i].value);
+		read_column_and_value(&in, &cells[i].family, &cells[i].qualifier, &cells[i].value);
 		cells[i].timestamp = (int64_t) rc_reader_u64(&in);
 		cells[i].shown = (int64_t) rc_reader_u64(&in);
 		cells[i].ttl = (int64_t) rc_reader_u64(&in);

@@ -76,7 +76,7 @@ extern bool rc_net_has_version_above(const rc_netrow *net, const rc_net_cell *ce
 extern bool rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
 								  rc_netrow *after);
 
-/* Is there a version to be put, or to be removed? */
+/* Returns whether the change puts or deletes any single version of a column. */
 extern bool rc_net_has_version_writes(const rc_netrow *net);
 
 /* Returns whether the stored row, read with all its versions, already reflects the change's versions. */

@@ -11,7 +11,7 @@
 
 /* Compares in HBase's order: by column, then newest first. */
 static int
-compare_versions(const rc_net_version *version, rc_bytes family, rc_bytes qualifier, int64_t time)
+compare_version_in_hbase_order(const rc_net_version *version, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
 	int			cmp = net_compare_columns(version->family, version->qualifier, family, qualifier);
 
@@ -20,7 +20,7 @@ compare_versions(const rc_net_version *version, rc_bytes family, rc_bytes qualif
 
 /* Returns the index of the first version that does not sort before the given column and timestamp. */
 static size_t
-lower_bound(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t time)
+version_lower_bound(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
 	size_t		low = 0;
 	size_t		high = net->nversions;
@@ -29,7 +29,7 @@ lower_bound(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t t
 	{
 		size_t		middle = low + (high - low) / 2;
 
-		if (compare_versions(&net->versions[middle], family, qualifier, time) < 0)
+		if (compare_version_in_hbase_order(&net->versions[middle], family, qualifier, time) < 0)
 			low = middle + 1;
 		else
 			high = middle;
@@ -40,9 +40,9 @@ lower_bound(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t t
 static const rc_net_version *
 find_version(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t time)
 {
-	size_t		pos = lower_bound(net, family, qualifier, time);
+	size_t		pos = version_lower_bound(net, family, qualifier, time);
 
-	if (pos == net->nversions || compare_versions(&net->versions[pos], family, qualifier, time) != 0)
+	if (pos == net->nversions || compare_version_in_hbase_order(&net->versions[pos], family, qualifier, time) != 0)
 		return NULL;
 	return &net->versions[pos];
 }
@@ -50,7 +50,7 @@ find_version(const rc_netrow *net, rc_bytes family, rc_bytes qualifier, int64_t 
 bool
 rc_net_has_versions_in_family(const rc_netrow *net, rc_bytes family)
 {
-	size_t		pos = lower_bound(net, family, rc_bytes_of(NULL, 0), INT64_MAX);
+	size_t		pos = version_lower_bound(net, family, rc_bytes_of(NULL, 0), INT64_MAX);
 
 	return pos < net->nversions && rc_bytes_equal(net->versions[pos].family, family);
 }
@@ -58,7 +58,7 @@ rc_net_has_versions_in_family(const rc_netrow *net, rc_bytes family)
 bool
 rc_net_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 {
-	size_t		pos = lower_bound(net, family, qualifier, INT64_MAX);
+	size_t		pos = version_lower_bound(net, family, qualifier, INT64_MAX);
 
 	return pos < net->nversions &&
 		net_compare_columns(net->versions[pos].family, net->versions[pos].qualifier, family, qualifier) == 0;
@@ -74,7 +74,7 @@ rc_net_versions_replace_cell(const rc_netrow *change, const rc_net_cell *cell)
 int64_t
 rc_net_newest_version_not_above(const rc_netrow *net, const rc_net_cell *cell)
 {
-	size_t		pos = lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
+	size_t		pos = version_lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
 
 	if (pos == net->nversions ||
 		net_compare_columns(net->versions[pos].family, net->versions[pos].qualifier, cell->family,
@@ -86,16 +86,16 @@ rc_net_newest_version_not_above(const rc_netrow *net, const rc_net_cell *cell)
 bool
 rc_net_has_version_above(const rc_netrow *net, const rc_net_cell *cell)
 {
-	size_t		pos = lower_bound(net, cell->family, cell->qualifier, INT64_MAX);
+	size_t		pos = version_lower_bound(net, cell->family, cell->qualifier, INT64_MAX);
 
-	return pos < lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
+	return pos < version_lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
 }
 
 /* ----- merging another change ----- */
 
 /* Does a change of a column, which may be NULL, remove or overwrite its version of this time? */
 static bool
-replaces(const rc_net_cell *cell, int64_t time)
+column_change_replaces_version(const rc_net_cell *cell, int64_t time)
 {
 	return cell != NULL &&
 		(cell->value.data == NULL ? !net_has_older_explicit_time(cell, time) : net_cell_timestamp(cell) == time);
@@ -103,11 +103,12 @@ replaces(const rc_net_cell *cell, int64_t time)
 
 /* Returns whether a later change deletes or overwrites this version through its column or family. */
 static bool
-is_superseded(const rc_netrow *change, const rc_net_version *version)
+is_version_superseded(const rc_netrow *change, const rc_net_version *version)
 {
 	const rc_net_cell *cell = rc_net_find_cell(change, version->family, version->qualifier);
 
-	return rc_netrow_has_family(&change->emptied, version->family) || replaces(cell, version->timestamp);
+	return rc_netrow_has_family(&change->emptied, version->family) ||
+		column_change_replaces_version(cell, version->timestamp);
 }
 
 /* Returns the version without its condition, if an earlier change of the column already determines its old value. */
@@ -117,7 +118,7 @@ drop_implied_condition(const rc_netrow *before, const rc_net_version *new)
 	const rc_net_cell *cell = rc_net_find_cell(before, new->family, new->qualifier);
 	rc_net_version version = *new;
 
-	if (net_hides_stored_family(before, new->family) || replaces(cell, new->timestamp))
+	if (net_hides_stored_family(before, new->family) || column_change_replaces_version(cell, new->timestamp))
 		version.compared = false;
 	return version;
 }
@@ -141,13 +142,13 @@ rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_net
 		const rc_net_version *old = &before->versions[i];
 		const rc_net_version *new = &change->versions[j];
 		int			cmp = i == before->nversions ? 1 : j == change->nversions ? -1 :
-			compare_versions(old, new->family, new->qualifier, new->timestamp);
+			compare_version_in_hbase_order(old, new->family, new->qualifier, new->timestamp);
 
 		i += cmp <= 0;
 		j += cmp >= 0;
 		if (cmp > 0)
 			versions[after->nversions++] = drop_implied_condition(before, new);
-		else if (cmp < 0 && !is_superseded(change, old))
+		else if (cmp < 0 && !is_version_superseded(change, old))
 			versions[after->nversions++] = *old;
 		else if (cmp == 0)
 		{
@@ -163,7 +164,7 @@ rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_net
 
 /* Returns whether the change deletes or overwrites a stored cell. */
 static bool
-is_replaced(const rc_netrow *net, const rc_cell *cell, size_t most)
+is_stored_cell_replaced(const rc_netrow *net, const rc_cell *cell, size_t most)
 {
 	const rc_net_cell *new = rc_net_find_cell(net, cell->family, cell->qualifier);
 
@@ -171,11 +172,12 @@ is_replaced(const rc_netrow *net, const rc_cell *cell, size_t most)
 		find_version(net, cell->family, cell->qualifier, (int64_t) cell->timestamp) != NULL)
 		return true;
 	/* a put into the column leaves its older versions visible */
-	return replaces(new, (int64_t) cell->timestamp) || (new != NULL && most == 1 && new->timestamp < 0);
+	return column_change_replaces_version(new, (int64_t) cell->timestamp) ||
+		(new != NULL && most == 1 && new->timestamp < 0);
 }
 
 static int
-compare_cells(const void *a, const void *b)
+compare_cells_in_hbase_order(const void *a, const void *b)
 {
 	const rc_cell *x = a;
 	const rc_cell *y = b;
@@ -186,7 +188,7 @@ compare_cells(const void *a, const void *b)
 
 /* Keeps at most `most` of each column's newest versions within the time range.  Returns the number of cells kept. */
 static size_t
-keep_newest(rc_cell *cells, size_t n, size_t most, int64_t time_from, int64_t time_to)
+keep_newest_versions(rc_cell *cells, size_t n, size_t most, int64_t time_from, int64_t time_to)
 {
 	size_t		kept = 0;
 	size_t		of_column = 0;
@@ -216,7 +218,8 @@ rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row 
 	if (cells == NULL)
 		return false;
 	for (size_t i = 0; i < nstored; i++)
-		if (rc_netrow_has_family(families, stored->cells[i].family) && !is_replaced(net, &stored->cells[i], most))
+		if (rc_netrow_has_family(families, stored->cells[i].family) &&
+			!is_stored_cell_replaced(net, &stored->cells[i], most))
 			cells[n++] = stored->cells[i];
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -238,9 +241,9 @@ rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row 
 			};
 	}
 	if (n > 1)
-		qsort(cells, n, sizeof(rc_cell), compare_cells);
+		qsort(cells, n, sizeof(rc_cell), compare_cells_in_hbase_order);
 	shown->cells = cells;
-	shown->ncells = keep_newest(cells, n, most, time_from, time_to);
+	shown->ncells = keep_newest_versions(cells, n, most, time_from, time_to);
 	return true;
 }
 
@@ -248,7 +251,7 @@ rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row 
 
 /* Returns true if the version is known not to exist in HBase, so there is nothing to delete. */
 static bool
-was_absent(const rc_net_version *version)
+is_version_known_absent(const rc_net_version *version)
 {
 	return version->compared && version->seen.data == NULL;
 }
@@ -257,7 +260,7 @@ bool
 rc_net_has_version_writes(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->nversions; i++)
-		if (net->versions[i].value.data != NULL || !was_absent(&net->versions[i]))
+		if (net->versions[i].value.data != NULL || !is_version_known_absent(&net->versions[i]))
 			return true;
 	return false;
 }
@@ -285,7 +288,7 @@ rc_net_versions_are_applied(const rc_netrow *net, const rc_row *stored)
 }
 
 static rc_cell
-cell_of(const rc_net_version *version, uint8_t type)
+cell_of_version(const rc_net_version *version, uint8_t type)
 {
 	return (rc_cell) {
 		rc_bytes_of(NULL, 0), version->family, version->qualifier, version->value, (uint64_t) version->timestamp, type
@@ -302,15 +305,15 @@ rc_net_add_version_mutations(const rc_host *host, const rc_netrow *net, rc_mutat
 	if (markers == NULL || puts == NULL)
 		return false;
 	for (size_t i = 0; i < net->nversions; i++)
-		if (net->versions[i].value.data == NULL && !was_absent(&net->versions[i]))
-			markers[nmarkers++] = cell_of(&net->versions[i], RC_CELL_DELETE);
+		if (net->versions[i].value.data == NULL && !is_version_known_absent(&net->versions[i]))
+			markers[nmarkers++] = cell_of_version(&net->versions[i], RC_CELL_DELETE);
 	if (nmarkers > 0)
 		mutations[(*n)++] = (rc_mutation) {RC_DELETE, markers, nmarkers, 0};
 	for (size_t i = 0; i < net->nversions; i++)
 	{
 		if (net->versions[i].value.data == NULL)
 			continue;
-		*puts = cell_of(&net->versions[i], RC_CELL_PUT);
+		*puts = cell_of_version(&net->versions[i], RC_CELL_PUT);
 		rc_net_add_put_mutation(puts++, net->versions[i].ttl, mutations, n);
 	}
 	return true;

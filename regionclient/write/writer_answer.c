@@ -6,7 +6,7 @@
  * their outcomes only after the whole response has been parsed.  An action that is reported twice, or not at all, has
  * an unknown outcome.
  *
- * A region that reports its load gets the backoff that the Java client would apply, up to MAX_BACKOFF_MS.
+ * A region that reports its load gets the backoff that the Java client would apply, up to MAX_BACKPRESSURE_BACKOFF_MS.
  * Upstream: AsyncRequestFutureImpl, RSRpcServices.multi, ResponseConverter.
  */
 #include "writer_parts.h"
@@ -20,13 +20,13 @@
 #include "regionclient/base/status.h"
 
 /* Maximum backoff for a region that reports load. */
-#define MAX_BACKOFF_MS	5000
+#define MAX_BACKPRESSURE_BACKOFF_MS	5000
 /* Backoff at full load: pressure p (0 to 1) gives 5 min * p^4, as in Java's ExponentialClientBackoffPolicy. */
 #define FULL_LOAD_BACKOFF_MS	300000.0
 
 /* Heap occupancy adds pressure from 0.1 at the low watermark to 1 at the high watermark. */
-#define HEAP_LOW_PERCENT	95
-#define HEAP_HIGH_PERCENT	98
+#define HEAP_LOW_WATERMARK_PERCENT	95
+#define HEAP_HIGH_WATERMARK_PERCENT	98
 
 /* ----- parsing a response ----- */
 
@@ -38,7 +38,7 @@ record_verdict(write_action *action, write_verdict said)
 }
 
 static void
-record_failure(rc_writer *writer, write_action *action, const rc_error *why, write_failures *failures)
+record_action_failure(rc_writer *writer, write_action *action, const rc_error *why, write_failures *failures)
 {
 	record_verdict(action, VERDICT_FAILED);
 	rc_write_error_set(writer, &action->said_why, rc_write_error(writer, why, failures));
@@ -46,7 +46,7 @@ record_failure(rc_writer *writer, write_action *action, const rc_error *why, wri
 
 /* Finds the action's own cell with the same family and qualifier as `cell`. */
 static bool
-find_column(const write_action *action, const rc_cell *cell, rc_cell *column)
+find_column_in_action(const write_action *action, const rc_cell *cell, rc_cell *column)
 {
 	rc_bytes	block = action->cells;
 
@@ -67,7 +67,7 @@ store_result_cell(write_action *action, const rc_cell *cell)
 	if (action->results == NULL)
 		return;
 	if (action->nresults == action->most_results || cell->value.len != RC_AMOUNT ||
-		!rc_bytes_equal(cell->row, action->row) || !find_column(action, cell, to))
+		!rc_bytes_equal(cell->row, action->row) || !find_column_in_action(action, cell, to))
 	{
 		action->said = VERDICT_INCONSISTENT;
 		return;
@@ -107,15 +107,15 @@ record_region_failure(rc_writer *writer, const write_batch *batch, const write_p
 {
 	for (size_t i = 0; i < part->n; i++)
 	{
-		record_failure(writer, batch->actions[part->first + i], why, failures);
+		record_action_failure(writer, batch->actions[part->first + i], why, failures);
 		batch->actions[part->first + i]->said_of_region = true;
 	}
 }
 
 /* Reads a RegionActionResult for non-atomic actions.  Returns false if it is malformed. */
 static bool
-read_plain_results(rc_writer *writer, const write_batch *batch, const write_part *part,
-				   rc_multi_answer *answer, rc_bytes *block, write_failures *failures)
+read_non_atomic_results(rc_writer *writer, const write_batch *batch, const write_part *part,
+						rc_multi_answer *answer, rc_bytes *block, write_failures *failures)
 {
 	const rc_multi_item *item = &answer->item;
 
@@ -132,7 +132,7 @@ read_plain_results(rc_writer *writer, const write_batch *batch, const write_part
 			return false;
 		action = batch->actions[part->first + item->index];
 		if (item->failed)
-			record_failure(writer, action, &item->error, failures);
+			record_action_failure(writer, action, &item->error, failures);
 		else
 			record_verdict(action, item->has_result ? VERDICT_APPLIED : VERDICT_INCONSISTENT);
 		if (!read_result_cells(action, item, block))
@@ -156,7 +156,7 @@ read_atomic_result(rc_writer *writer, write_action *action, rc_multi_answer *ans
 	while (rc_multi_answer_next_in_region(answer))
 	{
 		if (item->failed && !failed)
-			record_failure(writer, action, &item->error, failures);
+			record_action_failure(writer, action, &item->error, failures);
 		failed |= item->failed;
 		any = true;
 		if (!item->whole_region && item->index >= action->nmutations)
@@ -176,7 +176,7 @@ read_atomic_result(rc_writer *writer, write_action *action, rc_multi_answer *ans
 
 /* Records the response's verdict on each action.  Returns false if the response is inconsistent. */
 static bool
-read_answer(rc_writer *writer, write_batch *batch, write_failures *failures)
+read_multi_response(rc_writer *writer, write_batch *batch, write_failures *failures)
 {
 	const rc_response *response = &batch->call->response;
 	rc_bytes	block = response->cells;
@@ -196,7 +196,7 @@ read_answer(rc_writer *writer, write_batch *batch, write_failures *failures)
 		if (part->atomic)
 			good = read_atomic_result(writer, batch->actions[part->first], &answer, &block, failures);
 		else
-			good = read_plain_results(writer, batch, part, &answer, &block, failures);
+			good = read_non_atomic_results(writer, batch, part, &answer, &block, failures);
 		if (!good)
 			return false;
 	}
@@ -222,7 +222,7 @@ finish_as_unknown(rc_writer *writer, write_action *action, rc_status status, con
  * reported for all actions, even those already applied (HRegion.batchMutate, RSRpcServices.doNonAtomicBatchOp).
  */
 static write_doubt
-doubt_of(const write_part *part, const write_action *action, rc_status status)
+how_much_may_be_applied(const write_part *part, const write_action *action, rc_status status)
 {
 	bool		between = status == RC_REGION_BUSY || status == RC_NOT_SERVING || status == RC_SERVER_STOPPING;
 
@@ -232,7 +232,7 @@ doubt_of(const write_part *part, const write_action *action, rc_status status)
 }
 
 static void
-handle_reported_failure(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
+retry_or_finish_failed_action(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
 {
 	write_error *why = action->said_why;
 
@@ -243,12 +243,12 @@ handle_reported_failure(rc_writer *writer, const write_part *part, write_action 
 		return;
 	}
 	action->said_why = NULL;	/* `why` takes over the reference */
-	rc_write_failed(writer, action, &why->error, doubt_of(part, action, why->error.status), failures);
+	rc_write_failed(writer, action, &why->error, how_much_may_be_applied(part, action, why->error.status), failures);
 	rc_write_error_set(writer, &why, NULL);
 }
 
 static void
-resolve_action(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
+apply_verdict_to_action(rc_writer *writer, const write_part *part, write_action *action, write_failures *failures)
 {
 	write_verdict said = action->said;
 
@@ -261,7 +261,7 @@ resolve_action(rc_writer *writer, const write_part *part, write_action *action, 
 	else if (said == VERDICT_REFUSED)
 		rc_write_finish(writer, action, RC_REFUSED, NULL);
 	else if (said == VERDICT_FAILED)
-		handle_reported_failure(writer, part, action, failures);
+		retry_or_finish_failed_action(writer, part, action, failures);
 	else if (said == VERDICT_UNTESTED)
 		finish_as_unknown(writer, action, RC_CONDITION_IGNORED,
 						  "response to Multi does not say whether the condition of a row held", failures);
@@ -271,9 +271,9 @@ resolve_action(rc_writer *writer, const write_part *part, write_action *action, 
 				"response to Multi has results for a row that cannot be", failures);
 }
 
-/* Returns the first error that the response reports for an action of the part, or NULL. */
+/* Returns the first error that the response reports for the actions of one RegionAction, or NULL. */
 static const write_error *
-part_error(const write_batch *batch, const write_part *part)
+first_error_of_region_action(const write_batch *batch, const write_part *part)
 {
 	for (size_t i = 0; i < part->n; i++)
 		if (batch->actions[part->first + i]->said == VERDICT_FAILED)
@@ -281,9 +281,9 @@ part_error(const write_batch *batch, const write_part *part)
 	return NULL;
 }
 
-/* Updates the cached location and the lane of a region after a failure. */
+/* Updates a region's cached location, and requeues the actions waiting for it if that has changed, after a failure. */
 static void
-update_location(rc_writer *writer, const write_batch *batch, const write_part *part, const rc_error *why)
+update_location_after_failure(rc_writer *writer, const write_batch *batch, const write_part *part, const rc_error *why)
 {
 	write_action *action = batch->actions[part->first];
 
@@ -293,7 +293,7 @@ update_location(rc_writer *writer, const write_batch *batch, const write_part *p
 
 /* Pauses a busy, throttled or opening region until the backoff of its failed actions ends. */
 static void
-pause_lane(rc_writer *writer, const write_part *part, const rc_error *why, const write_failures *failures)
+pause_sending_to_region(rc_writer *writer, const write_part *part, const rc_error *why, const write_failures *failures)
 {
 	if (failures->fresh != NULL && (why->status == RC_REGION_BUSY || why->status == RC_THROTTLED ||
 									why->status == RC_REGION_OPENING))
@@ -301,34 +301,35 @@ pause_lane(rc_writer *writer, const write_part *part, const rc_error *why, const
 }
 
 static void
-resolve_part(rc_writer *writer, write_batch *batch, const write_part *part, write_failures *failures)
+apply_verdicts_of_region_action(rc_writer *writer, write_batch *batch, const write_part *part, write_failures *failures)
 {
-	const write_error *why = part_error(batch, part);
+	const write_error *why = first_error_of_region_action(batch, part);
 	rc_error	copy;
 
 	if (why != NULL)
 	{
 		copy = why->error;
-		update_location(writer, batch, part, &copy);
+		update_location_after_failure(writer, batch, part, &copy);
 	}
 	for (size_t i = 0; i < part->n; i++)
-		resolve_action(writer, part, batch->actions[part->first + i], failures);
+		apply_verdict_to_action(writer, part, batch->actions[part->first + i], failures);
 	if (why != NULL)
-		pause_lane(writer, part, &copy, failures);
+		pause_sending_to_region(writer, part, &copy, failures);
 }
 
 /* ----- pressure ----- */
 
 static double
-pressure_of(const rc_region_pressure *p)
+pressure_from_region_load(const rc_region_pressure *p)
 {
 	double		most = p->memstore > p->compaction ? p->memstore / 100.0 : p->compaction / 100.0;
 	double		heap = 0;
 
-	if (p->heap >= HEAP_HIGH_PERCENT)
+	if (p->heap >= HEAP_HIGH_WATERMARK_PERCENT)
 		heap = 1;
-	else if (p->heap >= HEAP_LOW_PERCENT)
-		heap = 0.1 + 0.9 * (p->heap - HEAP_LOW_PERCENT) / (HEAP_HIGH_PERCENT - HEAP_LOW_PERCENT);
+	else if (p->heap >= HEAP_LOW_WATERMARK_PERCENT)
+		heap = 0.1 +
+			0.9 * (p->heap - HEAP_LOW_WATERMARK_PERCENT) / (HEAP_HIGH_WATERMARK_PERCENT - HEAP_LOW_WATERMARK_PERCENT);
 	return heap > most ? heap : most;
 }
 
@@ -343,11 +344,12 @@ apply_backpressure(rc_writer *writer, rc_bytes message)
 	rc_multi_loads_begin(&loads, message);
 	while (rc_multi_loads_next(&loads, &region, &pressure))
 	{
-		double		p = pressure_of(&pressure);
+		double		p = pressure_from_region_load(&pressure);
 		double		pause = FULL_LOAD_BACKOFF_MS * p * p * p * p;
 
 		if (pause >= 1)
-			rc_write_lane_rest(writer, region, now + (int64_t) (pause < MAX_BACKOFF_MS ? pause : MAX_BACKOFF_MS));
+			rc_write_lane_rest(writer, region, now +
+							   (int64_t) (pause < MAX_BACKPRESSURE_BACKOFF_MS ? pause : MAX_BACKPRESSURE_BACKOFF_MS));
 	}
 }
 
@@ -370,10 +372,10 @@ requeue_batch(rc_writer *writer, write_batch *batch)
 	}
 }
 
-/* Handles the failure of a batch's whole call. */
+/* Retries or finishes the actions of a batch whose whole call has failed. */
 static void
-batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool untouched,
-			 write_failures *failures)
+retry_or_finish_failed_batch(rc_writer *writer, write_batch *batch, const rc_error *why, bool untouched,
+							 write_failures *failures)
 {
 	write_target *target = batch->target;
 
@@ -396,7 +398,7 @@ batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool un
 		return;
 	}
 	for (size_t i = 0; i < batch->nparts; i++)
-		update_location(writer, batch, &batch->parts[i], why);
+		update_location_after_failure(writer, batch, &batch->parts[i], why);
 	if (rc_region_is_doubted(batch->parts[0].region))
 		rc_write_lanes_doubt(writer);
 	for (size_t i = 0; i < batch->n; i++)
@@ -411,7 +413,8 @@ batch_failed(rc_writer *writer, write_batch *batch, const rc_error *why, bool un
 
 /* Gives all actions of a batch an unknown outcome after an invalid response, and blames the server. */
 static void
-reject_response(rc_writer *writer, write_batch *batch, rc_status status, const char *what, write_failures *failures)
+reject_invalid_response(rc_writer *writer, write_batch *batch, rc_status status, const char *what,
+						write_failures *failures)
 {
 	const rc_server_name *server = &batch->target->server->name;
 	rc_error	err;
@@ -423,17 +426,19 @@ reject_response(rc_writer *writer, write_batch *batch, rc_status status, const c
 }
 
 static void
-joint_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
+process_endpoint_response(rc_writer *writer, write_batch *batch, write_failures *failures)
 {
 	bool		tested;
 	bool		held;
 
 	if (!rc_mutate_rows_answer(batch->call->response.message, &tested, &held))
-		reject_response(writer, batch, RC_PROTOCOL, "malformed answer about rows that are written together", failures);
+		reject_invalid_response(writer, batch, RC_PROTOCOL, "malformed answer about rows that are written together",
+								failures);
 	else if (!tested)
-		reject_response(writer, batch, RC_CONDITION_IGNORED,
-						"answer about rows that are written together does not say whether their conditions held",
-						failures);
+		reject_invalid_response(writer, batch, RC_CONDITION_IGNORED,
+								"answer about rows that are written together does not say whether their "
+								"conditions held",
+								failures);
 	else if (!held && batch->actions[0]->joining == RC_JOIN_FOR_SPEED)
 		requeue_batch(writer, batch);
 	else
@@ -444,22 +449,22 @@ joint_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
 }
 
 static void
-batch_answered(rc_writer *writer, write_batch *batch, write_failures *failures)
+process_batch_response(rc_writer *writer, write_batch *batch, write_failures *failures)
 {
 	write_target *target = batch->target;
 
 	if (target->most_calls < writer->config.in_flight)
 		target->most_calls++;
 	if (batch->joint)
-		joint_answered(writer, batch, failures);
-	else if (read_answer(writer, batch, failures))
+		process_endpoint_response(writer, batch, failures);
+	else if (read_multi_response(writer, batch, failures))
 	{
 		apply_backpressure(writer, batch->call->response.message);
 		for (size_t i = 0; i < batch->nparts; i++)
-			resolve_part(writer, batch, &batch->parts[i], failures);
+			apply_verdicts_of_region_action(writer, batch, &batch->parts[i], failures);
 	}
 	else
-		reject_response(writer, batch, RC_PROTOCOL, "malformed response to Multi", failures);
+		reject_invalid_response(writer, batch, RC_PROTOCOL, "malformed response to Multi", failures);
 }
 
 static void
@@ -478,11 +483,11 @@ complete_batch(rc_writer *writer, write_batch *batch)
 		batch->actions[i]->nresults = 0;
 	}
 	if (batch->call == NULL)
-		batch_failed(writer, batch, &batch->send_error, true, &failures);
+		retry_or_finish_failed_batch(writer, batch, &batch->send_error, true, &failures);
 	else if (batch->call->status != RC_OK)
-		batch_failed(writer, batch, &batch->call->error, batch->call->undelivered, &failures);
+		retry_or_finish_failed_batch(writer, batch, &batch->call->error, batch->call->undelivered, &failures);
 	else
-		batch_answered(writer, batch, &failures);
+		process_batch_response(writer, batch, &failures);
 	rc_write_failures_end(writer, &failures);
 	if (batch->call != NULL)
 		rc_call_tell(batch->call, writer->stats.applied - applied);

@@ -21,10 +21,10 @@
  * Maximum rows in an endpoint call that need not be atomic.  A call locks all its rows, and one false condition
  * wastes it.
  */
-#define MAX_NONATOMIC_JOINT_ROWS	1000
+#define MAX_NONATOMIC_ENDPOINT_ROWS	1000
 
 /* Size of a memory block shared by several actions. */
-#define BLOCK_BYTES		((size_t) 64 * 1024)
+#define ACTION_BLOCK_BYTES	((size_t) 64 * 1024)
 
 /* ----- memory ----- */
 
@@ -39,13 +39,13 @@ rc_write_action_alloc(rc_writer *writer, size_t size)
 	write_action *action;
 
 	size += -size % _Alignof(write_action);
-	if (!write_is_gathering(writer) || writer->open_bytes < BLOCK_BYTES || size > BLOCK_BYTES / 8)
+	if (!write_is_gathering(writer) || writer->open_bytes < ACTION_BLOCK_BYTES || size > ACTION_BLOCK_BYTES / 8)
 	{
 		action = host->alloc(host->ctx, size);
 		return action != NULL ? memset(action, 0, sizeof(*action)) : NULL;
 	}
-	if (writer->block == NULL || writer->block->used + size > BLOCK_BYTES)
-		writer->block = rc_client_alloc(writer->client, sizeof(write_block) + BLOCK_BYTES);
+	if (writer->block == NULL || writer->block->used + size > ACTION_BLOCK_BYTES)
+		writer->block = rc_client_alloc(writer->client, sizeof(write_block) + ACTION_BLOCK_BYTES);
 	if (writer->block == NULL)
 		return NULL;
 	action = (write_action *) ((char *) (writer->block + 1) + writer->block->used);
@@ -76,7 +76,7 @@ size_t
 rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes)
 {
 	rc_joining	joining = lane->list.first->joining;
-	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_MAX_ROWS : MAX_NONATOMIC_JOINT_ROWS;
+	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_MAX_ROWS : MAX_NONATOMIC_ENDPOINT_ROWS;
 	size_t		most_bytes = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_MAX_BYTES : writer->config.batch_bytes;
 	size_t		bytes = 0;
 	size_t		n = 0;
@@ -146,7 +146,7 @@ rc_write_joint_request(rc_writer *writer, const write_batch *batch)
 
 /* Builds the probe request.  Its condition is always false, because no cell has an empty family name. */
 static void
-build_probe_request(rc_writer *writer, const write_lane *lane)
+build_endpoint_probe_request(rc_writer *writer, const write_lane *lane)
 {
 	rc_filter  *filter = rc_filter_family(&writer->client->host, RC_EQUAL, rc_bytes_of(NULL, 0));
 	rc_action	question = {.row = lane->list.first->row,.condition = {.kind = RC_CONDITION_FILTER}};
@@ -162,7 +162,7 @@ build_probe_request(rc_writer *writer, const write_lane *lane)
 
 /* Records the probe's result: the server evaluates conditions only if it reported this one as false. */
 static void
-record_answer(rc_link *link, rc_call *call)
+record_endpoint_probe_result(rc_link *link, rc_call *call)
 {
 	bool		tested;
 	bool		held;
@@ -181,7 +181,7 @@ rc_write_send_endpoint_probe(rc_writer *writer, rc_link *link, const write_lane 
 
 	if (writer->is_asking)
 		return RC_OK;
-	build_probe_request(writer, lane);
+	build_endpoint_probe_request(writer, lane);
 	if (writer->scratch.failed)
 		return rc_no_memory(err);
 	request.packed = rc_buf_bytes(&writer->scratch);
@@ -190,7 +190,7 @@ rc_write_send_endpoint_probe(rc_writer *writer, rc_link *link, const write_lane 
 	if (status != RC_OK)
 		return status;
 	(*probe)->probe = RC_CAN_ENDPOINT_CONDITIONS;
-	(*probe)->on_done = record_answer;
+	(*probe)->on_done = record_endpoint_probe_result;
 	writer->is_asking = writer->config.endpoint == RC_ENDPOINT_UNKNOWN;
 	return RC_OK;
 }

@@ -87,10 +87,10 @@ struct write_action
 	size_t		size;			/* total bytes allocated for the action */
 	write_retry *retry;			/* NULL if the action has never failed */
 	write_error *why;			/* error of the outcome, or the first that left it in doubt */
-	write_target *sent_to;		/* server to which an in-doubt action was sent */
+	write_target *sent_to;		/* server to which the action was sent, if it may have been applied */
 	uint64_t	sent_seqnum;	/* open sequence number of the region it was sent to */
 	uint64_t	tag;
-	uint64_t	joint_call;		/* as in rc_result */
+	uint64_t	joint_call;		/* number of the endpoint call that last carried the action, or 0 */
 	size_t		joint_bytes;	/* size counted against RC_JOINT_MAX_BYTES */
 	rc_joining	joining;
 	rc_outcome	outcome;
@@ -100,8 +100,8 @@ struct write_action
 	bool		conditional;
 	bool		filtered;		/* Its condition is a filter. */
 	bool		increments;		/* One of its mutations is an Increment. */
-	bool		too_old;		/* as in rc_result */
-	bool		resend;			/* as in rc_action */
+	bool		too_old;		/* failed because the server lacks a required capability */
+	bool		resend;			/* the action is idempotent, so it may be resent */
 	bool		nonce;			/* carries a nonce, so the server recognizes a resend */
 	bool		want_result;
 	bool		exposed;		/* counted as in flight */
@@ -137,12 +137,12 @@ struct write_target
 	write_target *next;
 	write_target *next_in_bucket;
 	rc_server  *server;			/* The target has a reference. */
-	int64_t		lanes_wake;		/* latest end of a backoff among the target's lanes */
-	write_lane *ready;			/* lanes with actions */
+	int64_t		lanes_wake;		/* latest end of a backoff among this server's regions */
+	write_lane *ready;			/* this server's per-region queues that have actions */
 	write_lane **ready_end;
-	size_t		n;				/* number of actions in the ready lanes */
+	size_t		n;				/* number of actions queued for this server */
 	size_t		bytes;
-	size_t		atomic;			/* number of those that need their own RegionAction */
+	size_t		atomic;			/* number of queued actions that need their own RegionAction */
 	int			load;			/* Sum of the weights of the batches in flight. */
 	int			most_calls;		/* limit on calls in flight; shrinks when the server is overloaded */
 	int64_t		wake;
@@ -230,15 +230,15 @@ struct rc_writer
 	size_t		nsorted;		/* number of leading `unplaced` actions that are sorted by row key */
 	size_t		lookups;		/* number of rows that missed the region cache */
 	size_t		nlanes;
-	size_t		most_lanes;		/* lane count at which empty lanes are dropped */
+	size_t		most_lanes;		/* number of per-region queues at which the empty ones are dropped */
 	size_t		lanes_cap;
-	write_lane **lanes;			/* sorted by region start key */
+	write_lane **lanes;			/* the per-region queues, sorted by region start key */
 	write_lane *last_lane;
 	write_target *targets;
 	write_target *target_buckets[WRITE_TARGET_BUCKETS];
 	int64_t		sent_at;		/* when the writer last checked for batches to send */
 	size_t		flying_bytes;	/* the part of open_bytes that is in flight */
-	bool		due;			/* a target has a full batch */
+	bool		due;			/* some server has enough queued actions for a full batch */
 	write_retry *retries;
 	write_batch *flying;
 	write_batch *spare;			/* batches for reuse */
@@ -345,7 +345,7 @@ extern bool rc_write_rows_enter_all(rc_writer *writer);
 /* Returns whether the actions queued for the server fill a batch. */
 extern bool rc_write_is_full(const rc_writer *writer, const write_target *target);
 
-/* Returns the lane of the key's region, or NULL. */
+/* Returns the queue of actions for the key's region, or NULL. */
 extern write_lane *rc_write_lane_find(rc_writer *writer, rc_bytes key);
 
 /* Queues an action in its region's lane, or in the list of actions whose region must be located. */
@@ -357,7 +357,7 @@ extern void rc_write_locate(rc_writer *writer);
 /* Returns whether rows are being located for the first time, with no failure so far. */
 extern bool rc_write_is_locating(const rc_writer *writer);
 
-/* Requeues the actions that wait for suspect servers. */
+/* Requeues the actions that wait for servers that have failed to respond. */
 extern void rc_write_lanes_doubt(rc_writer *writer);
 
 /* Requeues the actions of a region that failed to serve a call, if its cached location has changed. */
@@ -366,12 +366,12 @@ extern void rc_write_lane_doubt(rc_writer *writer, const rc_region *region);
 /* Pauses sending to the named region until the time `wake`. */
 extern void rc_write_lane_rest(rc_writer *writer, rc_bytes region, int64_t wake);
 
-/* Removes and returns the first action of a lane, or NULL. */
+/* Removes and returns the first action queued for a region, or NULL. */
 extern write_action *rc_write_lane_take(write_lane *lane);
-/* Takes a lane that has become empty off its target's ready list. */
+/* Takes a region's queue that has become empty off its server's list of queues with actions. */
 extern void rc_write_lane_unready(write_lane *lane);
 
-/* Removes and returns one action from any lane, or NULL if all lanes are empty. */
+/* Removes and returns one action from any region's queue, or NULL if all are empty. */
 extern write_action *rc_write_lanes_drain(rc_writer *writer);
 extern void rc_write_lanes_free(rc_writer *writer);
 
@@ -416,13 +416,16 @@ typedef enum write_form
 extern write_form rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_lane *lane,
 								rc_capability *needed);
 
-/* Probes the server for a capability that the lane's first action needs.  Returns false if the target must wait. */
+/*
+ * Probes the server for a capability that the first action queued for a region needs. Returns false if sending to the
+ * server must wait.
+ */
 extern bool rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *lane, rc_capability needed);
 
 /* Processes the finished probes. */
 extern void rc_write_take_probes(rc_writer *writer);
 
-/* Ends an action of FORM_NONE without sending it. */
+/* Finishes an action without sending it, because the server lacks the capability `needed`. */
 extern void rc_write_too_old(rc_writer *writer, const write_target *target, write_action *action,
 							 rc_capability needed);
 
@@ -435,7 +438,7 @@ write_joining(const rc_writer *writer, const write_action *action)
 		RC_JOIN_NEVER : action->joining;
 }
 
-/* May a lane still lack some of the actions that must be applied together? */
+/* Returns whether a region's queue may still lack some of the actions that must be applied together. */
 static inline bool
 write_is_gathering(const rc_writer *writer)
 {
@@ -521,7 +524,7 @@ write_are_peers(const write_action *a, const write_action *b)
 	return a->group != 0 && a->group == b->group;
 }
 
-/* Makes `action` a peer of another action on the same row. */
+/* Links `action` into the ring of actions on the same row that may be applied in any order, beside `beside`. */
 extern void rc_write_join(write_action *beside, write_action *action);
 
 /* Requeues the actions whose backoff has ended, and finishes those that have timed out. */
