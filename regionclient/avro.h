@@ -64,7 +64,7 @@ typedef enum rc_avro_calendar
 {
 	RC_AVRO_GREGORIAN,
 	RC_AVRO_HYBRID_UTC,
-	RC_AVRO_HYBRID_LOCAL		/* The writer's time zone is another one, or unknown. */
+	RC_AVRO_HYBRID_LOCAL		/* hybrid calendar, and the writer's time zone is not UTC, or unknown */
 } rc_avro_calendar;
 
 /* A node of a parsed schema.  The types of a recursive schema form cycles. */
@@ -84,7 +84,10 @@ typedef struct rc_avro_type
 
 typedef struct rc_avro_schema rc_avro_schema;
 
-/* The host must outlive the schema; the text need not.  Statuses: RC_INVALID, RC_TOO_LARGE, RC_NO_MEMORY. */
+/*
+ * Parses a schema from its JSON text. The host must outlive the schema; the text need not. Fails with RC_INVALID,
+ * RC_TOO_LARGE or RC_NO_MEMORY.
+ */
 extern rc_status rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err);
 extern const rc_avro_type *rc_avro_schema_root(const rc_avro_schema *schema);
 extern void rc_avro_schema_free(rc_avro_schema *schema);
@@ -141,7 +144,8 @@ typedef struct rc_avro_file rc_avro_file;
 typedef struct rc_avro_block
 {
 	int64_t		count;			/* exact number of records in `data`; may be 0 */
-	rc_bytes	data;			/* valid until the next call, and only while the input is */
+	/* encoded records; valid until the reader's next call, and only as long as the input bytes */
+	rc_bytes	data;
 } rc_avro_block;
 
 /*

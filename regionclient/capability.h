@@ -20,7 +20,8 @@ typedef enum rc_capability
 	/* Capabilities of a region server, detected by a probe request */
 	RC_CAN_FILTER_CONDITIONS,	/* The condition of a write may be a filter. */
 	RC_CAN_BATCH_CONDITIONS,	/* Each action of a Multi may have a condition, and may be an Increment. */
-	RC_CAN_ATOMIC_NONCES,		/* An Increment in such an action is deduplicated by its nonce when it is resent. */
+	/* An Increment in a conditional action of a Multi is deduplicated by its nonce when it is resent. */
+	RC_CAN_ATOMIC_NONCES,
 	RC_CAN_ENDPOINT_CONDITIONS, /* MultiRowMutationEndpoint tests conditions. */
 
 	/* Capabilities of the master, detected by its version or its refusal of a call */

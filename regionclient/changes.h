@@ -17,8 +17,8 @@ typedef struct rc_changes
 {
 	rc_bytes	table;			/* "table" or "namespace:table" */
 	rc_bytes	region;			/* the region's encoded name */
-	uint64_t	sequence;		/* WAL sequence ID of the last of these entries */
-	uint64_t	written;		/* write time of the first entry, in ms since 1970 */
+	uint64_t	sequence;		/* WAL sequence ID of the last WAL entry that changed these rows */
+	uint64_t	written;		/* write time of the first WAL entry, in ms since 1970 */
 	uint32_t	nkeys;			/* 0 reports a bulk load; `keys` then has one key of the region. */
 	rc_bytes	keys;			/* read with rc_changes_key; may contain duplicates */
 } rc_changes;
@@ -68,9 +68,9 @@ typedef enum rc_backlog_cause
 typedef struct rc_backlog
 {
 	rc_backlog_cause cause;		/* why the oldest pending change has not been shipped */
-	int64_t		age;			/* age of that change in ms, at the last update */
+	int64_t		age;			/* age in ms of the oldest change not yet shipped, at the last update */
 	int64_t		unsent_age;		/* highest lag in ms that a server reports itself */
-	uint64_t	rows;			/* number of writes known to be unread */
+	uint64_t	rows;			/* number of writes that replication is known not to have read from the WAL yet */
 	uint64_t	logs;			/* most WAL files that any one server keeps for the peer */
 } rc_backlog;
 

@@ -14,11 +14,11 @@
  * Scalars of HBase's Bytes (encoding "binary"), big-endian.  Readers return
  * false when the length is not the type's.
  */
-extern void rc_binary_put_int16(uint8_t *out, int16_t value);	/* 2 bytes */
-extern void rc_binary_put_int32(uint8_t *out, int32_t value);	/* 4 bytes */
-extern void rc_binary_put_int64(uint8_t *out, int64_t value);	/* 8 bytes */
-extern void rc_binary_put_float(uint8_t *out, float value); /* 4 bytes */
-extern void rc_binary_put_double(uint8_t *out, double value);	/* 8 bytes */
+extern void rc_binary_put_int16(uint8_t *out, int16_t value);	/* writes 2 bytes */
+extern void rc_binary_put_int32(uint8_t *out, int32_t value);	/* writes 4 bytes */
+extern void rc_binary_put_int64(uint8_t *out, int64_t value);	/* writes 8 bytes */
+extern void rc_binary_put_float(uint8_t *out, float value); /* writes 4 bytes */
+extern void rc_binary_put_double(uint8_t *out, double value);	/* writes 8 bytes */
 extern bool rc_binary_get_int16(rc_bytes in, int16_t *value);
 extern bool rc_binary_get_int32(rc_bytes in, int32_t *value);
 extern bool rc_binary_get_int64(rc_bytes in, int64_t *value);
@@ -69,9 +69,9 @@ extern void rc_ordered_flip(uint8_t *data, size_t len);
  */
 extern size_t rc_ordered_length(rc_bytes in, bool descending);
 
-extern void rc_ordered_put_int16(uint8_t *out, int16_t value);	/* 3 bytes */
-extern void rc_ordered_put_int32(uint8_t *out, int32_t value);	/* 5 bytes */
-extern void rc_ordered_put_int64(uint8_t *out, int64_t value);	/* 9 bytes */
+extern void rc_ordered_put_int16(uint8_t *out, int16_t value);	/* writes 3 bytes */
+extern void rc_ordered_put_int32(uint8_t *out, int32_t value);	/* writes 5 bytes */
+extern void rc_ordered_put_int64(uint8_t *out, int64_t value);	/* writes 9 bytes */
 extern void rc_ordered_put_float(uint8_t *out, float value);	/* 5 bytes; NaN is canonicalized */
 extern void rc_ordered_put_double(uint8_t *out, double value);	/* 9 bytes; NaN is canonicalized */
 extern bool rc_ordered_get_int16(rc_bytes in, int16_t *value);

@@ -230,14 +230,14 @@ typedef struct rc_call_report
 	rc_wait_kind kind;			/* the call's wait event */
 	rc_bytes	region;			/* name of the (first) region addressed, or empty */
 	int64_t		waited;			/* ms until the response, excluding connect and login */
-	size_t		sent;			/* bytes */
+	size_t		sent;			/* size of the request in bytes */
 	size_t		received;
 	uint64_t	rows;			/* rows returned or written */
 	const rc_error *error;		/* NULL if the call succeeded */
 	bool		again;			/* the failure is of a kind that is retried while time remains */
 } rc_call_report;
 
-/* Result of looking up information that the host's clients share. */
+/* Result of looking up the cluster's location or Kerberos tickets, which the host's clients share with each other. */
 typedef enum rc_shared
 {
 	RC_SHARED_UNKNOWN,			/* not available: this client must fetch and publish it */

@@ -25,8 +25,8 @@ typedef enum rc_journal_progress
 } rc_journal_progress;
 
 /*
- * Whether the host has looked up the items of unknown progress after their writer ended.  The values are stored on
- * disk; release 1.4 has only RC_JOURNAL_LOOKUP_NONE.
+ * Whether the host has checked in HBase, after the writing session ended, the items whose write had an unknown outcome.
+ * The values are stored on disk; release 1.4 has only RC_JOURNAL_LOOKUP_NONE.
  */
 typedef enum rc_journal_lookup
 {
@@ -48,7 +48,7 @@ typedef struct rc_journal_item
 	rc_bytes	table;
 	rc_bytes	key;
 	rc_bytes	last_key;		/* inclusive end of a range; empty for a single row, which uses the fields below */
-	rc_bytes	change;			/* A packed rc_netrow. */
+	rc_bytes	change;			/* the row's change, as a serialized rc_netrow */
 	/* A packed rc_netrow with the names and timestamps of the cells that the change replaces. */
 	rc_bytes	replaced;
 	int64_t		newest_marker;	/* timestamp of the row's newest delete marker before the change, or -1 */
@@ -70,7 +70,7 @@ typedef struct rc_journal_entry
 	bool		rolled_back;	/* this field and the next three are stored in the trailer */
 	bool		finishes_itself;	/* the commit is resumed automatically; never set by release 1.4 */
 	rc_journal_lookup lookup;
-	int64_t		ended_at;		/* A time by which its writer had stopped, or 0. */
+	int64_t		ended_at;		/* a time by which the session that wrote the entry had stopped, or 0 */
 } rc_journal_entry;
 
 typedef enum rc_journal_status

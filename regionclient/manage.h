@@ -40,7 +40,7 @@ typedef struct rc_family_desc
 	int32_t		ttl;			/* seconds, or RC_TTL_FOREVER */
 	rc_keep_deleted keep_deleted;
 	bool		is_mob;			/* values above mob_threshold are stored in MOB files */
-	int32_t		mob_threshold;	/* bytes */
+	int32_t		mob_threshold;	/* size in bytes above which a value is stored in a MOB file */
 	const rc_attribute *attributes;
 	size_t		nattributes;
 } rc_family_desc;
@@ -195,7 +195,7 @@ typedef enum rc_stage
 {
 	RC_STAGE_UNTOUCHED,			/* not requested, or refused: nothing has changed */
 	RC_STAGE_DISABLING,			/* the table has its rows, but is disabled, or about to be */
-	RC_STAGE_ASKED,				/* requested: it may be done, in progress, or never received */
+	RC_STAGE_ASKED,				/* the change was requested: it may be done, in progress, or never received */
 	RC_STAGE_DONE
 } rc_stage;
 
@@ -331,7 +331,7 @@ typedef struct rc_server_view
 	/* Load metrics, only for live region servers */
 	bool		has_load;
 	uint64_t	regions;
-	uint64_t	requests;		/* since it started */
+	uint64_t	requests;		/* requests served since the server started */
 	uint64_t	requests_per_second;
 	uint64_t	used_heap_mb;
 	uint64_t	max_heap_mb;

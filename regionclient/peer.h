@@ -132,7 +132,7 @@ extern rc_status rc_sink_start(const rc_sink_config *config, pid_t *pid, int *li
 typedef enum rc_sink_message_type
 {
 	RC_SINK_LISTENS = 'L',
-	RC_SINK_TROUBLE = 'T',		/* text: why the sink cannot listen, or has rejected a connection */
+	RC_SINK_TROUBLE = 'T',		/* payload is text: why the sink cannot listen, or has rejected a connection */
 	RC_SINK_CHANGES = 'C'		/* input for rc_changes_next; reply with a byte: 1 stored, 0 not */
 } rc_sink_message_type;
 

@@ -34,9 +34,9 @@ typedef struct rc_phoenix_layout
 	rc_bytes	hbase_name;
 	rc_bytes	marker_family;
 	int			salt_buckets;
-	int			qualifier_bytes;	/* ENCODING_SCHEME */
+	int			qualifier_bytes;	/* Phoenix's ENCODING_SCHEME for the table's column qualifiers */
 	int			nfamilies;
-	bool		separates_by_order; /* ROW_KEY_ORDER_OPTIMIZABLE */
+	bool		separates_by_order; /* Phoenix's ROW_KEY_ORDER_OPTIMIZABLE flag of the table */
 	bool		multi_tenant;
 	bool		wal_disabled;
 	bool		uncovered;
@@ -50,7 +50,10 @@ typedef struct rc_phoenix_layout
 extern bool rc_phoenix_index_metadata(const rc_host *host, const rc_phoenix_layout *table,
 									  const rc_phoenix_layout *indexes, size_t nindexes, rc_bytes *made);
 
-/* Builds the mutation attributes for rc_write_gate, which contain that metadata.  Returns false if out of memory. */
+/*
+ * Builds the mutation attributes for rc_write_gate, which contain Phoenix's serialized metadata of these indexes.
+ * Returns false if out of memory.
+ */
 extern bool rc_phoenix_index_attributes(const rc_host *host, const rc_phoenix_layout *table,
 										const rc_phoenix_layout *indexes, size_t nindexes, rc_bytes *attributes);
 

@@ -19,14 +19,14 @@ typedef struct rc_cell
 	rc_bytes	family;
 	rc_bytes	qualifier;
 	rc_bytes	value;
-	uint64_t	timestamp;		/* ms by convention */
-	uint8_t		type;			/* RC_CELL_PUT ... */
+	uint64_t	timestamp;		/* the cell's version; by convention, ms since 1970 */
+	uint8_t		type;			/* RC_CELL_PUT, or one of the RC_CELL_DELETE* marker types */
 } rc_cell;
 
 #define RC_CELL_PUT						4
-#define RC_CELL_DELETE					8	/* one version */
+#define RC_CELL_DELETE					8	/* delete marker for one version of a column */
 #define RC_CELL_DELETE_FAMILY_VERSION	10
-#define RC_CELL_DELETE_COLUMN			12	/* all versions of a column */
+#define RC_CELL_DELETE_COLUMN			12	/* delete marker for all versions of a column */
 #define RC_CELL_DELETE_FAMILY			14
 
 /* One row: its cells in HBase's order (family, qualifier, timestamp descending). */
@@ -159,7 +159,10 @@ typedef struct rc_read
 	/* If not 0, replaces operation_timeout: the read fails once a region has not responded for this number of ms. */
 	int			patience;
 
-	/* With rc_probes, a range whose region exceeds that timeout is ended and counted as skipped instead of failing. */
+	/*
+	 * With rc_probes, a range whose region does not respond within `patience` ms is ended and counted as skipped,
+	 * instead of failing the read.
+	 */
 	bool		skips_silent;
 
 	/*
@@ -245,7 +248,10 @@ extern rc_status rc_probes_next(rc_probes *probes, size_t *range, const rc_row *
 								rc_error *err);
 extern void rc_probes_get_stats(const rc_probes *probes, rc_scanner_stats *stats);
 
-/* As rc_scanner_close; NULL is allowed. */
+/*
+ * Frees the batch without waiting. `cancelled` drops connections with a call in flight, as in rc_scanner_close. NULL is
+ * allowed.
+ */
 extern void rc_probes_close(rc_probes *probes, bool cancelled);
 
 /*
@@ -278,7 +284,10 @@ extern rc_status rc_aggregate_open(rc_client *client, const rc_read *read, rc_ag
 extern rc_status rc_aggregate_run(rc_aggregate *aggregate, rc_error *err);
 extern void rc_aggregate_get_stats(const rc_aggregate *aggregate, rc_scanner_stats *stats);
 
-/* As rc_scanner_close; NULL is allowed. */
+/*
+ * Frees the aggregate without waiting. `cancelled` drops connections with a call in flight, as in rc_scanner_close.
+ * NULL is allowed.
+ */
 extern void rc_aggregate_close(rc_aggregate *aggregate, bool cancelled);
 
 /*

@@ -25,8 +25,8 @@ typedef struct rc_net_cell
 	rc_bytes	qualifier;
 	rc_bytes	value;			/* data is NULL if the cell is deleted */
 	int64_t		timestamp;		/* explicit timestamp, or -1 for the time of the write */
-	int64_t		shown;			/* timestamp that readers see until then, or RC_MAY_BE_HIDDEN */
-	int64_t		ttl;			/* ms; 0: none */
+	int64_t		shown;			/* timestamp that readers see until the write, or RC_MAY_BE_HIDDEN */
+	int64_t		ttl;			/* the cell's TTL in ms; 0 for none */
 } rc_net_cell;
 
 /*
@@ -65,7 +65,7 @@ typedef struct rc_net_scope
 	rc_bytes	prefix;			/* qualifier prefix */
 	const rc_net_name *known;	/* sorted by family and qualifier */
 	size_t		nknown;
-	int64_t		since;			/* as in rc_net_compared */
+	int64_t		since;			/* cells with a lower timestamp count as absent; 0: all count */
 } rc_net_scope;
 
 /* The state of one version of a column after the change. */
@@ -75,7 +75,7 @@ typedef struct rc_net_version
 	rc_bytes	qualifier;
 	int64_t		timestamp;		/* RC_TIMESTAMP_LATEST only for rc_netrow_mutations */
 	rc_bytes	value;			/* data is NULL if the version is deleted */
-	int64_t		ttl;			/* ms; 0: none */
+	int64_t		ttl;			/* the version's TTL in ms; 0 for none */
 	bool		compared;		/* the version must currently have the value `seen` in HBase */
 	rc_bytes	seen;			/* data is NULL if the version must not exist */
 } rc_net_version;
@@ -84,12 +84,12 @@ typedef struct rc_net_version
 typedef struct rc_netrow
 {
 	rc_net_families emptied;	/* first, all stored cells of these families are deleted */
-	const rc_net_cell *cells;	/* then these are written; sorted by family and qualifier */
+	const rc_net_cell *cells;	/* cells written after `emptied` is applied; sorted by family and qualifier */
 	size_t		ncells;
 	const rc_net_version *versions; /* written last; sorted by family and qualifier, newest first */
 	size_t		nversions;
 
-	/* conditions */
+	/* Conditions that the stored row must satisfy when the change is applied. */
 	rc_net_families absent;		/* families in which HBase must have no cell */
 	bool		unchecked;		/* `absent` has not been verified by a read yet */
 	const rc_net_families *exists;	/* HBase must have a cell in each of these sets */

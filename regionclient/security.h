@@ -25,13 +25,13 @@ typedef enum rc_protection
 /* Returns "authentication", "integrity" or "privacy". */
 extern const char *rc_protection_name(rc_protection protection);
 
-/* Part of rc_config; strings are copied, NULL where not given. */
+/* Kerberos and TLS settings, as part of rc_config. The client copies the strings; unset ones are NULL. */
 typedef struct rc_security
 {
 	const struct rc_secure_library *library;
 
 	bool		kerberos;
-	const char *keytab;			/* path */
+	const char *keytab;			/* path of the keytab file */
 	const char *principal;		/* client principal, whose key is in the keytab */
 	const char *service_principal;	/* principal of HBase's servers, e.g. "hbase/_HOST@REALM" */
 	const char *master_principal;	/* principal of the masters, if it differs */
@@ -51,7 +51,7 @@ typedef struct rc_security_state
 	const char *service;		/* "ClientService", ... */
 	bool		kerberos;
 	rc_protection protection;
-	int64_t		ticket_end;		/* seconds since 1970 */
+	int64_t		ticket_end;		/* expiry of the Kerberos ticket, in seconds since 1970 */
 	char		tls_version[16];	/* "" without TLS */
 	char		tls_cipher[64];
 } rc_security_state;

@@ -14,7 +14,7 @@
 #include "manage.h"
 #include "storage.h"
 
-/* The storage and the name must live as long as the client. */
+/* Settings of a client that reads a snapshot. The storage and the name must live as long as the client. */
 typedef struct rc_snapshot_config
 {
 	rc_client  *storage;		/* client whose URL is the directory that contains .hbase-snapshot */
@@ -57,7 +57,7 @@ extern void rc_snapshot_omit_refused(rc_snapshot *snapshot);
 typedef struct rc_snapshot_info
 {
 	rc_bytes	table;			/* "table" or "namespace:table" */
-	int64_t		taken;			/* ms since 1970 */
+	int64_t		taken;			/* when the snapshot was taken, in ms since 1970 */
 	size_t		nregions;		/* at least 1 */
 } rc_snapshot_info;
 
@@ -69,7 +69,10 @@ extern const rc_snapshot_info *rc_snapshot_about(const rc_snapshot *snapshot);
 extern const rc_range *rc_snapshot_region(const rc_snapshot *snapshot, size_t region);
 extern size_t rc_snapshot_find(const rc_snapshot *snapshot, rc_bytes key);
 
-/* As rc_admin_describe_table. */
+/*
+ * Gets the table's descriptor from the snapshot's manifest, allocated by `host`. The caller frees it with
+ * rc_table_desc_free.
+ */
 extern rc_status rc_snapshot_describe(const rc_snapshot *snapshot, const rc_host *host, rc_table_desc **desc,
 									  rc_error *err);
 

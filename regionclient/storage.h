@@ -28,13 +28,13 @@ typedef struct rc_storage_config
 {
 	const char *url;
 	const char *endpoint;		/* S3 server, http[s]://host[:port]; NULL means Amazon's for the region */
-	const char *region;			/* NULL means us-east-1. */
+	const char *region;			/* AWS region; NULL means us-east-1. */
 	bool		bucket_in_host; /* put the bucket's name before the endpoint's host, not in the path */
 	const char *headers;		/* additional S3 headers: "name: value, ..." */
 
 	/* File with S3 keys, or with a program to run for them.  If NULL, requests are not signed. */
 	const char *credentials_file;
-	const char *profile;		/* NULL means "default". */
+	const char *profile;		/* profile in credentials_file; NULL means "default". */
 	const char *proxy;			/* HTTP proxy, in the same form as `endpoint` */
 	const char *tls_ca;
 	const char *tls_cert;

@@ -53,9 +53,9 @@ typedef enum rc_condition_kind
 typedef struct rc_condition
 {
 	rc_condition_kind kind;
-	rc_bytes	family;			/* all kinds but FILTER */
+	rc_bytes	family;			/* the tested column's family; unused for RC_CONDITION_FILTER */
 	rc_bytes	qualifier;
-	rc_compare	op;				/* COMPARE */
+	rc_compare	op;				/* comparison operator, for RC_CONDITION_COMPARE */
 	rc_bytes	value;
 	rc_bytes	filter;			/* FILTER: encoded by rc_filter_encode */
 	int64_t		time_from;		/* only cells with time_from <= timestamp < time_to count */
@@ -71,7 +71,7 @@ typedef struct rc_condition
 typedef enum rc_joining
 {
 	RC_JOIN_NEVER,
-	RC_JOIN_FOR_SPEED,			/* If the call is refused, each action is sent again alone. */
+	RC_JOIN_FOR_SPEED,			/* Joined only to save RPCs: if the call is refused, each action is sent again alone. */
 
 	/*
 	 * The actions of a region share one outcome, up to RC_JOINT_MAX_ROWS and RC_JOINT_MAX_BYTES, and the first
