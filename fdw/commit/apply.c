@@ -12,15 +12,18 @@
 #include "utils/memutils.h"
 
 /* Shortest pause before the lookup of a row whose response was lost.  The pause doubles with each attempt. */
-#define LOST_PAUSE_MIN_MS	10
+#define LOST_RESPONSE_MIN_PAUSE_MS	10
 
 /* Longest pause before the lookup of a row whose response was lost. */
-#define LOST_PAUSE_MAX_MS	2000
+#define LOST_RESPONSE_MAX_PAUSE_MS	2000
 
-/* A copy of a streamed change, in one allocation.  The bytes of its key, net change and cell names follow `cells`. */
+/*
+ * A copy of a statement's row change, kept for a retry.  It is one allocation: the bytes of its key, net change and
+ * cell names follow `cells`.
+ */
 typedef struct RetainedChange
 {
-	HtableRowChange row;		/* row.net is valid only after `packed` has been unpacked. */
+	HtableRowChange row;		/* The change; row.net is valid only after `packed` has been unpacked. */
 	rc_bytes	packed;
 	rc_cell		cells[FLEXIBLE_ARRAY_MEMBER];
 } RetainedChange;
@@ -28,50 +31,51 @@ typedef struct RetainedChange
 /* ---- outcomes of the batch of htable_apply_start ---- */
 
 static HtableRowChange *
-row_of_action(void *apply, uint64 number)
+change_for_action_number(void *apply, uint64 number)
 {
 	return list_nth(((HtableApply *) apply)->rows, (int) number);
 }
 
 static void
-row_applied(void *apply, uint64 number, const rc_result *result)
+on_batch_row_applied(void *apply, uint64 number, const rc_result *result)
 {
-	htable_row_set_outcome(row_of_action(apply, number), RC_APPLIED);
+	htable_row_set_outcome(change_for_action_number(apply, number), RC_APPLIED);
 }
 
 static bool
-row_refused(void *apply, uint64 number, const rc_result *result)
+on_batch_row_refused(void *apply, uint64 number, const rc_result *result)
 {
-	row_of_action(apply, number)->one_cell |= result->too_old;
-	row_of_action(apply, number)->joint_call = result->joint_call;
-	htable_row_set_outcome(row_of_action(apply, number), RC_REFUSED);
+	change_for_action_number(apply, number)->one_cell |= result->too_old;
+	change_for_action_number(apply, number)->joint_call = result->joint_call;
+	htable_row_set_outcome(change_for_action_number(apply, number), RC_REFUSED);
 	return true;
 }
 
 /*
- * Marks a row as unknown.  A lookup may resolve that, unless the server ignored the condition: the row would then
- * look correctly written.
+ * Sender callback for a lost response: records that the row may or may not be written.  Returns true if a lookup is to
+ * find out which.  A lookup cannot if the server ignored the condition: the row would then look correctly written.
  */
 static bool
-row_lost(void *ctx, uint64 number, const rc_result *result)
+on_batch_row_response_lost(void *ctx, uint64 number, const rc_result *result)
 {
 	HtableApply *apply = ctx;
 
-	htable_row_set_outcome(row_of_action(apply, number), RC_UNKNOWN);
-	row_of_action(apply, number)->joint_call = result->joint_call;
+	htable_row_set_outcome(change_for_action_number(apply, number), RC_UNKNOWN);
+	change_for_action_number(apply, number)->joint_call = result->joint_call;
 	apply->lost = *result->error;
 	return apply->policy->resolves_lost_responses && result->error->status != RC_CONDITION_IGNORED;
 }
 
 /*
- * Retries a denied upsert without its guard.  Except through the coprocessor endpoint, a guard needs the permission
- * to read, which an upsert does not.
+ * Sender callback for a denied write: retries an upsert without its guard (the filter that tests that timestamps are
+ * unchanged).  Except through the coprocessor endpoint, a guard needs the permission to read, which an upsert does
+ * not.
  */
 static bool
-row_denied(void *ctx, uint64 number)
+on_batch_row_access_denied(void *ctx, uint64 number)
 {
 	HtableApply *apply = ctx;
-	HtableRowChange *row = row_of_action(apply, number);
+	HtableRowChange *row = change_for_action_number(apply, number);
 
 	if (row->unguarded || !row->net.exact || rc_netrow_has_conditions(&row->net) || row->stamped_at != 0 ||
 		apply->exclusive_at != 0 || (apply->by_region && htable_sender_may_join(apply->sender)))
@@ -82,7 +86,7 @@ row_denied(void *ctx, uint64 number)
 }
 
 static List *
-rows_with_outcome(const HtableApply *apply, HtableRowOutcome one, HtableRowOutcome other)
+rows_with_either_outcome(const HtableApply *apply, HtableRowOutcome one, HtableRowOutcome other)
 {
 	List	   *rows = NIL;
 	ListCell   *lc;
@@ -101,7 +105,7 @@ rows_with_outcome(const HtableApply *apply, HtableRowOutcome one, HtableRowOutco
 
 /* Sends the rows of the batch that are due for a first or a further attempt. */
 static void
-send_due_rows(HtableApply *apply)
+send_unsent_and_retried_rows(HtableApply *apply)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
@@ -115,7 +119,7 @@ send_due_rows(HtableApply *apply)
 
 		if (row->outcome != HTABLE_ROW_SENT && row->outcome != HTABLE_ROW_SENT_AGAIN)
 			continue;
-		action = htable_apply_action(apply, row);
+		action = htable_make_action_for_change(apply, row);
 		action.joining = joins ? RC_JOIN_ATOMICALLY : RC_JOIN_NEVER;
 		if (action.nmutations > 0 || (joins && apply->exclusive_at == 0))
 			htable_sender_send(apply->sender, &apply->window_listener, foreach_current_index(lc), &action);
@@ -132,7 +136,7 @@ send_due_rows(HtableApply *apply)
  * Unconditional changes need no lookup, since they may be applied twice.
  */
 static void
-resolve_lost_rows(HtableApply *apply, List *lost)
+resolve_lost_responses(HtableApply *apply, List *lost)
 {
 	HtableConnection *connection = apply->connection;
 	int64		now = htable_session_now(connection);
@@ -142,9 +146,10 @@ resolve_lost_rows(HtableApply *apply, List *lost)
 	Assert(apply->policy->resolves_lost_responses);
 	since = since != 0 ? since : now;
 	htable_sender_heed_interrupts(connection, since);
-	htable_host_pause(htable_session_host(connection), now + Min(LOST_PAUSE_MIN_MS + now - since, LOST_PAUSE_MAX_MS));
+	htable_host_pause(htable_session_host(connection),
+					  now + Min(LOST_RESPONSE_MIN_PAUSE_MS + now - since, LOST_RESPONSE_MAX_PAUSE_MS));
 	if (!htable_change_is_unconditional(apply, linitial(lost)))
-		htable_apply_find_written(apply, lost);
+		htable_find_written_after_loss(apply, lost);
 	foreach(lc, lost)
 	{
 		HtableRowChange *row = lfirst(lc);
@@ -153,8 +158,8 @@ resolve_lost_rows(HtableApply *apply, List *lost)
 		if (row->outcome == HTABLE_ROW_REFUSED_AGAIN || row->overtaken)
 		{
 			/*
-			 * In an exclusive table, the locks mean that the other client came first.  But a late INSERT could
-			 * succeed after a DELETE.
+			 * In an exclusive table (one that only this server writes), the locks mean that the other client wrote
+			 * before this change.  But a delayed INSERT could succeed after a DELETE.
 			 */
 			if (apply->exclusive_at != 0 && !row->overwritten && !htable_change_creates_row(row))
 			{
@@ -179,7 +184,7 @@ htable_apply_start(HtableApply *apply, List *rows, bool by_region)
 	Assert(apply->rows == NIL);
 	apply->rows = rows;
 	apply->by_region = by_region;
-	send_due_rows(apply);
+	send_unsent_and_retried_rows(apply);
 }
 
 void
@@ -191,28 +196,28 @@ htable_apply_finish(HtableApply *apply)
 		List	   *refused;
 
 		htable_sender_flush(apply->sender);
-		lost = rows_with_outcome(apply, HTABLE_ROW_UNKNOWN, HTABLE_ROW_REFUSED_AGAIN);
-		refused = rows_with_outcome(apply, HTABLE_ROW_REFUSED, HTABLE_ROW_REFUSED);
+		lost = rows_with_either_outcome(apply, HTABLE_ROW_UNKNOWN, HTABLE_ROW_REFUSED_AGAIN);
+		refused = rows_with_either_outcome(apply, HTABLE_ROW_REFUSED, HTABLE_ROW_REFUSED);
 		if (lost != NIL)
-			resolve_lost_rows(apply, lost);
+			resolve_lost_responses(apply, lost);
 		else if (refused != NIL)
-			htable_apply_recheck(apply, refused);
+			htable_apply_recheck_refused(apply, refused);
 		else
 			break;
-		send_due_rows(apply);
+		send_unsent_and_retried_rows(apply);
 	}
-	Assert(rows_with_outcome(apply, HTABLE_ROW_SENT, HTABLE_ROW_SENT_AGAIN) == NIL);
+	Assert(rows_with_either_outcome(apply, HTABLE_ROW_SENT, HTABLE_ROW_SENT_AGAIN) == NIL);
 	apply->rows = NIL;
 }
 
 /* ---- streamed changes ---- */
 
 /*
- * Copies a change without the values of its state's cells, which mutations do not need.  The writer's limit on
- * actions in flight bounds the number of copies.
+ * Copies a row change for a retry, without the values of the looked-up cells, which mutations do not need.  The
+ * rc_writer's limit on actions in flight bounds the number of copies.
  */
 static RetainedChange *
-copy_change(MemoryContext context, const HtableRowChange *row)
+copy_change_for_retry(MemoryContext context, const HtableRowChange *row)
 {
 	const rc_row *seen = &row->state.visible;
 	Size		size = sizeof(RetainedChange) + row->key.len;
@@ -241,9 +246,9 @@ copy_change(MemoryContext context, const HtableRowChange *row)
 
 /* Keeps a copy of the change while it is in flight, and returns the number for its action. */
 static int
-retain_change(HtableApply *apply, const HtableRowChange *row)
+retain_change_in_flight(HtableApply *apply, const HtableRowChange *row)
 {
-	RetainedChange *copy = copy_change(apply->context, row);
+	RetainedChange *copy = copy_change_for_retry(apply->context, row);
 	MemoryContext caller = MemoryContextSwitchTo(apply->context);
 	int			number = apply->free_numbers != NIL ? llast_int(apply->free_numbers) : list_length(apply->in_flight);
 
@@ -257,7 +262,7 @@ retain_change(HtableApply *apply, const HtableRowChange *row)
 }
 
 static void
-streamed_result(void *ctx, uint64 number, const rc_result *result)
+on_streamed_change_result(void *ctx, uint64 number, const rc_result *result)
 {
 	HtableApply *apply = ctx;
 	RetainedChange *copy = list_nth(apply->in_flight, (int) number);
@@ -273,15 +278,15 @@ streamed_result(void *ctx, uint64 number, const rc_result *result)
 }
 
 static bool
-streamed_refused(void *apply, uint64 number, const rc_result *result)
+on_streamed_change_refused(void *apply, uint64 number, const rc_result *result)
 {
-	streamed_result(apply, number, result);
+	on_streamed_change_result(apply, number, result);
 	return true;
 }
 
-/* Passes the rejected changes to the retry loop.  More rejections may arrive while it runs. */
+/* Looks up and resends the changes that HBase has rejected.  More rejections may arrive meanwhile. */
 static void
-retry_refused(HtableApply *apply)
+retry_refused_changes(HtableApply *apply)
 {
 	while (unlikely(apply->refused != NIL))
 	{
@@ -299,7 +304,7 @@ retry_refused(HtableApply *apply)
 			htable_arena_check(rc_netrow_unpack(&htable_arena, copy->packed, &copy->row.net));
 			copy->row.outcome = HTABLE_ROW_REFUSED;
 		}
-		htable_apply_recheck(apply, refused);
+		htable_apply_recheck_refused(apply, refused);
 		htable_apply_start(apply, refused, false);
 		htable_apply_finish(apply);
 		list_free_deep(refused);
@@ -316,7 +321,7 @@ htable_apply_add(HtableApply *apply, HtableRowChange *row)
 
 	Assert(row->listener != NULL && !apply->policy->resolves_lost_responses && !apply->policy->applies_to_current_row);
 	htable_apply_phoenix_prepare(apply, row);
-	action = htable_apply_action(apply, row);
+	action = htable_make_action_for_change(apply, row);
 	if (action.nmutations == 0)
 		return;
 	if (!htable_apply_may_use_endpoint(apply))
@@ -326,15 +331,15 @@ htable_apply_add(HtableApply *apply, HtableRowChange *row)
 	retains = action.condition.kind == RC_CONDITION_FILTER;
 	action.want_result = retains;
 	htable_sender_send(apply->sender, retains ? &apply->stream_listener : row->listener,
-					   retains ? retain_change(apply, row) : row->number, &action);
-	retry_refused(apply);
+					   retains ? retain_change_in_flight(apply, row) : row->number, &action);
+	retry_refused_changes(apply);
 }
 
 void
 htable_apply_flush(HtableApply *apply)
 {
 	htable_sender_flush(apply->sender);
-	retry_refused(apply);
+	retry_refused_changes(apply);
 	Assert(list_length(apply->free_numbers) == list_length(apply->in_flight));
 }
 
@@ -354,9 +359,11 @@ htable_apply_begin(MemoryContext owner, Oid serverid, Oid userid, const char *ta
 		**apply = (HtableApply) {
 			policy, sender, htable_sender_connection(sender), table_name, durability, owner,
 			htable_sender_phoenix(sender),
-			.window_listener = {*apply,.applied = row_applied,.refused = row_refused,.lost = row_lost,
-								.denied = row_denied,.has_older_form = true},
-			.stream_listener = {*apply,.applied = streamed_result,.refused = streamed_refused,.has_older_form = true}
+			.window_listener = {*apply,.applied = on_batch_row_applied,.refused = on_batch_row_refused,
+								.lost = on_batch_row_response_lost,
+								.denied = on_batch_row_access_denied,.has_older_form = true},
+			.stream_listener = {*apply,.applied = on_streamed_change_result,.refused = on_streamed_change_refused,
+								.has_older_form = true}
 		};
 	}
 	Assert((*apply)->policy == policy);

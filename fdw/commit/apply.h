@@ -44,8 +44,8 @@ htable_ignore_cells(void *ctx, int key_index, const rc_row *row)
 }
 
 /*
- * Copies a row's cells into the current memory context.  A long value is left out unless `net` compares it, so that
- * memory does not grow with what a change does not concern.  `net` may be NULL.
+ * Copies a row's cells into the current memory context.  A long value is left out unless the change `net` has a
+ * condition on it, so that memory does not grow with unrelated columns.  `net` may be NULL.
  */
 extern rc_cell *htable_cells_copy(const rc_row *row, const rc_netrow *net);
 
@@ -71,7 +71,7 @@ typedef enum HtableRowOutcome
 	HTABLE_ROW_REFUSED			/* Rejected by its condition. */
 } HtableRowOutcome;
 
-#define HTABLE_ROW_OUTCOMES	(HTABLE_ROW_REFUSED + 1)
+#define HTABLE_NUM_ROW_OUTCOMES	(HTABLE_ROW_REFUSED + 1)
 
 /* The change of one row, with the state of its attempts. */
 typedef struct HtableRowChange
@@ -80,7 +80,7 @@ typedef struct HtableRowChange
 	Oid			relid;			/* Foreign table whose privileges decide whether messages show the key. */
 	rc_netrow	net;
 	HtableRowState state;		/* Lookup result from which timestamps and delete markers are derived. */
-	bool		state_is_complete;	/* The statement has read all that COMMIT would look up. */
+	bool		state_is_complete;	/* The statement has read all cells and markers that COMMIT would look up. */
 	bool		may_be_stale;	/* `state` is older than a lookup just before the write would be. */
 	bool		unguarded;		/* HBase does not test that the cells of `state` keep their timestamps. */
 	int64		stamped_at;		/* Original time (ms) of a change that is written late, beneath newer ones; else 0. */
@@ -89,22 +89,23 @@ typedef struct HtableRowChange
 	/* 1-based index of the row marker in net.cells, or 0.  Every UPDATE writes that cell, so guards avoid it. */
 	size_t		row_marker;
 
-	/* These fields apply only to a change that its statement sends itself, before COMMIT. */
-	const HtableListener *listener; /* Receiver of a conflict, which gets `number`. */
-	uint64		number;			/* Identifies the change to `listener`. */
+	/* The fields from here to sql_rows apply only to a change that its statement sends itself, before COMMIT. */
+	const HtableListener *listener; /* Callbacks that report a write conflict; they are passed `number`. */
+	uint64		number;			/* Identifies the change in calls of `listener`. */
 	int64		since;			/* Cells with earlier timestamps do not count; see HtableStoredRow.since. */
 	uint64		group;			/* Passed on as rc_action.group. */
 	bool		sent_once;		/* Do not resend the change after a lost response. */
 	uint32		sql_rows;		/* Number of SQL rows that the change stands for (rc_action.rows). */
 
-	/* The engine's own fields, which begin as zero. */
+	/* The remaining fields track the attempts to write the change, and must begin as zero. */
 	HtableRowOutcome outcome;
 	int			refusals;		/* Number of times that HBase has rejected the change. */
 	int64		deleted_at;		/* Least timestamp for the markers that delete a row of a Phoenix table. */
 	uint64		joint_call;		/* Endpoint call that carried the change (rc_result.joint_call). */
 	int64		lost_at;		/* Time of the first lost response, by the connection's clock. */
 	bool		overtaken;		/* After a lost response, another client may have changed the row. */
-	bool		contended;		/* The guard failed too often, so markers are repeated at the server's time instead. */
+	/* The timestamp guard failed too often, so delete markers are repeated at the server's time instead. */
+	bool		contended;
 	bool		overwritten;	/* Another client wrote one of the columns, so puts are repeated at server time, too. */
 	bool		one_cell;		/* The row's region server can test only one cell, and no filter. */
 	rc_row		current;		/* Visible cells of the last lookup. */
@@ -146,7 +147,10 @@ typedef struct HtableApply
 	HtableIndexWrites *phoenix;	/* The sender's state for Phoenix's indexes. */
 	int			references;		/* Number of htable_apply_begin calls that have not been ended. */
 
-	/* COMMIT's time (ms) for an exclusive table, the least timestamp of its puts; else 0. */
+	/*
+	 * If the table is exclusive (written without conditions), COMMIT's time in ms, the least timestamp of its puts;
+	 * else 0.
+	 */
 	int64		exclusive_at;
 
 	bool		saw_change;		/* A lookup after a rejection has found a row changed. */
@@ -187,7 +191,10 @@ extern void htable_apply_end(HtableApply *apply);
 /* Sends a statement's change without waiting for its outcome.  May raise the errors of earlier changes. */
 extern void htable_apply_add(HtableApply *apply, HtableRowChange *row);
 
-/* May the next change share a call of the coprocessor endpoint with other rows?  An UPDATE then needs a guard. */
+/*
+ * May the next change share a call of the multi-row coprocessor endpoint with other rows?  An UPDATE then needs a
+ * guard, which tests that its cells' timestamps are unchanged.
+ */
 static inline bool
 htable_apply_may_use_endpoint(const HtableApply *apply)
 {

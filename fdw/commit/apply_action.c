@@ -10,7 +10,10 @@
  */
 #include "commit_parts.h"
 
-/* Maximum number of columns that are tested one by one for having no cell.  For more, a guard is cheaper. */
+/*
+ * Maximum number of columns that a condition tests one by one for having no cell.  For more, one filter on the row's
+ * timestamps (guard.c) is cheaper.
+ */
 #define MAX_ABSENT_COLUMN_TESTS	16
 
 /* Maximum number of rows in a batch whose conditions cost little compared with the RPC itself. */
@@ -18,7 +21,7 @@
 
 /* Does the change remove cells, or put them at a time that is not the region server's? */
 static bool
-depends_on_timestamps(const rc_netrow *net, const rc_action *action)
+change_depends_on_timestamps(const rc_netrow *net, const rc_action *action)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -34,7 +37,7 @@ depends_on_timestamps(const rc_netrow *net, const rc_action *action)
 }
 
 static bool
-has_many_absent_columns(const rc_netrow *net)
+tests_many_absent_columns(const rc_netrow *net)
 {
 	int			n = 0;
 
@@ -59,33 +62,33 @@ has_future_cell(const rc_row *seen, int64 now)
 }
 
 /*
- * Does the change need a guard?  An upsert of an absent row could be hidden by a conditional insert with a future
- * timestamp, which no serial order of the two explains.  But it is guarded only in small batches, since a guard
- * would make a load of new rows several times slower.
+ * Must HBase test that the row's timestamps are unchanged (the "guard")?  An upsert of an absent row could be hidden
+ * by a conditional insert with a future timestamp, which no serial order of the two explains.  But such an upsert is
+ * guarded only in small batches, since a guard would make a load of new rows several times slower.
  */
 static bool
-needs_guard(const HtableApply *apply, const HtableRowChange *row, const rc_action *action, int64 now)
+needs_timestamp_guard(const HtableApply *apply, const HtableRowChange *row, const rc_action *action, int64 now)
 {
 	const rc_netrow *net = &row->net;
 
-	if (action->nmutations == 0 || row->unguarded || !htable_change_is_exact(net))
+	if (action->nmutations == 0 || row->unguarded || !htable_change_detects_conflicts(net))
 		return false;
 	if (htable_change_creates_row(row) && !rc_netrow_has_any_family(&net->absent) &&
 		list_length(apply->rows) <= CHEAP_CONDITIONS_MAX_ROWS)
 		return true;
-	return row->may_be_stale || net->nscopes > 0 || depends_on_timestamps(net, action) ||
-		has_many_absent_columns(net) || has_future_cell(&row->state.visible, now);
+	return row->may_be_stale || net->nscopes > 0 || change_depends_on_timestamps(net, action) ||
+		tests_many_absent_columns(net) || has_future_cell(&row->state.visible, now);
 }
 
 /*
  * Builds the condition for a change of single versions.  HBase tests only one time range, so the condition covers
  * the compared versions with the newest timestamp.
  */
-static HtableCellCheck
+static HtableOneCellCondition
 condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_cell)
 {
 	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * net->nversions, MCXT_ALLOC_HUGE);
-	HtableCellCheck check = {.condition.kind = RC_CONDITION_NONE};
+	HtableOneCellCondition check = {.condition.kind = RC_CONDITION_NONE};
 	int64		time = -1;
 	bool		needs_cell = false;
 	int			n = 0;
@@ -121,7 +124,7 @@ condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_
 }
 
 const rc_netrow *
-htable_change_without_marker(const HtableRowChange *row)
+htable_change_without_row_marker(const HtableRowChange *row)
 {
 	const rc_net_cell *marker = row->row_marker > 0 ? &row->net.cells[row->row_marker - 1] : NULL;
 	rc_netrow  *rest;
@@ -138,11 +141,12 @@ htable_change_without_marker(const HtableRowChange *row)
 }
 
 /*
- * Returns the part of the change to guard: without the row marker, unless the change puts into an absent column.
- * Such a column may be written and deleted unseen, and then only the row marker shows that the put could be hidden.
+ * Returns the part of the change whose timestamps HBase must test.  The row marker (the cell that every UPDATE writes)
+ * is left out, unless the change puts into an absent column.  Such a column may be written and deleted unseen, and
+ * then only the row marker shows that the put could be hidden.
  */
 static const rc_netrow *
-guarded_part(const HtableRowChange *row)
+part_of_change_to_guard(const HtableRowChange *row)
 {
 	for (size_t i = 0; i < row->net.ncells; i++)
 	{
@@ -151,19 +155,19 @@ guarded_part(const HtableRowChange *row)
 		if (cell->value.data != NULL && rc_net_find_stored(&row->state.visible, cell->family, cell->qualifier) == NULL)
 			return &row->net;
 	}
-	return htable_change_without_marker(row);
+	return htable_change_without_row_marker(row);
 }
 
 /*
- * Builds the condition of a change, taking the compared values from `values`.  A region server that tests only one
- * cell gets no guard, except for a row without cells.
+ * Builds the condition of a change, taking the compared values from `values`.  A region server that can test only one
+ * cell gets no timestamp filter (guard.c), except for a row without cells.
  */
-static HtableCellCheck
+static HtableOneCellCondition
 condition_for_change(const HtableApply *apply, const HtableRowChange *row, const rc_netrow *values,
-					 HtableConditionForm form)
+					 HtableConditionInputs form)
 {
-	rc_netrow	net = form.guarded ? *guarded_part(row) : row->net;
-	HtableCellCheck check = {.gap = NULL};
+	rc_netrow	net = form.guarded ? *part_of_change_to_guard(row) : row->net;
+	HtableOneCellCondition check = {.gap = NULL};
 
 	net.compared = values->compared;
 	net.versions = values->versions;
@@ -181,17 +185,17 @@ const char *
 htable_apply_describe_unproven(const HtableApply *apply, const HtableRowChange *row)
 {
 	return row->one_cell && !htable_change_is_unconditional(apply, row) &&
-		htable_apply_action(apply, row).nmutations > 0 ?
-		condition_for_change(apply, row, &row->net, (HtableConditionForm) {&row->state.visible}).gap : NULL;
+		htable_make_action_for_change(apply, row).nmutations > 0 ?
+		condition_for_change(apply, row, &row->net, (HtableConditionInputs) {&row->state.visible}).gap : NULL;
 }
 
 /*
- * Does the coprocessor endpoint give the same result as checkAndMutate, which raises the server's time to that of
- * the tested cell?  It does if there is no such cell, or if a guard proves that its timestamp is the one that was
- * read.
+ * Does the coprocessor endpoint give the same result as checkAndMutate, which raises the puts' timestamp to that of
+ * the tested cell?  It does if there is no such cell, or if the condition proves that the cell still has the timestamp
+ * that was read.
  */
 static bool
-endpoint_is_equivalent(const HtableRowChange *row, const rc_action *action, bool guarded)
+endpoint_matches_check_and_mutate(const HtableRowChange *row, const rc_action *action, bool guarded)
 {
 	return row->group == 0 && row->net.nversions == 0 &&
 		(action->condition.kind == RC_CONDITION_ABSENT || (guarded && action->condition.kind == RC_CONDITION_FILTER));
@@ -199,7 +203,8 @@ endpoint_is_equivalent(const HtableRowChange *row, const rc_action *action, bool
 
 /*
  * Returns the timestamp of an action that only puts cells into a recently written row, all at one chosen timestamp;
- * otherwise 0.  Statements hold no row locks, so on such a hot row an exact guard would lose most races.
+ * otherwise 0. Statements hold no row locks, so on such a row a test for exactly unchanged timestamps would mostly
+ * fail.
  */
 static int64
 hot_row_put_timestamp(const HtableApply *apply, const HtableRowChange *row, const rc_action *action)
@@ -216,7 +221,7 @@ hot_row_put_timestamp(const HtableApply *apply, const HtableRowChange *row, cons
 
 		if (put->cells[i].timestamp != put->cells[0].timestamp)
 			return 0;
-		is_hot |= old != NULL && put->cells[i].timestamp - old->timestamp <= HTABLE_HOT_ROW_MS;
+		is_hot |= old != NULL && put->cells[i].timestamp - old->timestamp <= HTABLE_HOT_ROW_MAX_AGE_MS;
 	}
 	return is_hot ? (int64) put->cells[0].timestamp : 0;
 }
@@ -226,7 +231,8 @@ hot_row_put_timestamp(const HtableApply *apply, const HtableRowChange *row, cons
  * nearly all rows of a large write, but no row that is alone in its region.
  */
 static bool
-may_copy_time(const HtableApply *apply, const HtableRowChange *row, const rc_action *action, int64 now)
+puts_may_inherit_tested_timestamp(const HtableApply *apply, const HtableRowChange *row,
+								  const rc_action *action, int64 now)
 {
 	const rc_mutation *last = action->nmutations > 0 ? &action->mutations[action->nmutations - 1] : NULL;
 	bool		is_large = apply->by_region ? list_length(apply->rows) >= HTABLE_ENDPOINT_MIN_ROWS :
@@ -237,13 +243,13 @@ may_copy_time(const HtableApply *apply, const HtableRowChange *row, const rc_act
 }
 
 rc_action
-htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
+htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *row)
 {
 	rc_action	action = {.row = row->key,.group = row->group,.rows = row->sql_rows,.want_result = true};
 	rc_mutation *mutations;
 	int64		stamped_at = row->stamped_at != 0 ? row->stamped_at : apply->exclusive_at;
 	int64		now = stamped_at != 0 ? stamped_at : htable_instant_now();
-	HtableConditionForm form = {&row->state.visible,.sentinel = row->sentinel};
+	HtableConditionInputs form = {&row->state.visible,.sentinel = row->sentinel};
 
 	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, row->state.denied ? NULL : form.stored,
 										   row->state.newest_marker,
@@ -252,17 +258,18 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	htable_apply_phoenix_rewrite_markers(apply, row, &action, mutations);
 	if (htable_change_is_unconditional(apply, row))
 	{
-		/* The engine resends the change itself, since the writer cannot resend a call of the coprocessor endpoint. */
+		/* htable_apply_finish resends the change, since rc_writer cannot resend a call of the coprocessor endpoint. */
 		action.resend = false;
 		return action;
 	}
-	form.guarded = needs_guard(apply, row, &action, now);
+	form.guarded = needs_timestamp_guard(apply, row, &action, now);
 	form.tests_scopes = row->contended && row->net.nscopes > 0;
 	form.put_at = form.guarded ? hot_row_put_timestamp(apply, row, &action) : 0;
-	form.copies_time = may_copy_time(apply, row, &action, now);
+	form.copies_time = puts_may_inherit_tested_timestamp(apply, row, &action, now);
 
 	/*
-	 * A guard that accepts the action's own timestamp would let a second attempt undo a later write of that timestamp.
+	 * No automatic resend if the condition accepts cells with the action's own timestamp (put_at): a second attempt
+	 * could undo a later write with that timestamp.
 	 */
 	action.resend = action.resend && form.put_at == 0 && !row->sent_once &&
 		!(apply->policy->resolves_lost_responses && htable_change_creates_row(row));
@@ -273,7 +280,7 @@ htable_apply_action(const HtableApply *apply, const HtableRowChange *row)
 	if ((row->contended || (row->one_cell && form.guarded)) && row->current.ncells > 0 && row->net.nversions == 0 &&
 		row->stamped_at == 0)
 		htable_action_repeat_at_server_time(&action, &row->net, &row->current, row->one_cell || row->overwritten);
-	action.joining = endpoint_is_equivalent(row, &action, form.guarded) ? RC_JOIN_FOR_SPEED : RC_JOIN_NEVER;
+	action.joining = endpoint_matches_check_and_mutate(row, &action, form.guarded) ? RC_JOIN_FOR_SPEED : RC_JOIN_NEVER;
 	Assert(!row->one_cell || action.condition.kind != RC_CONDITION_FILTER);
 	return action;
 }

@@ -11,19 +11,22 @@
 #include "access/transam.h"
 
 /* Maximum attempts for a row that HBase rejects although its conditions are true at each lookup. */
-#define MAX_ROW_ATTEMPTS	20
+#define MAX_WRITE_ATTEMPTS_PER_ROW	20
 
-/* Number of rejections after which a change that can do without its guard is sent without it. */
-#define MAX_GUARDED_ATTEMPTS	8
+/*
+ * Number of rejections after which a change is sent without its test for unchanged timestamps (guard.c), if it can do
+ * without.
+ */
+#define MAX_TIMESTAMP_GUARD_ATTEMPTS	8
 
 /* A change with fewer bytes than this is within all limits of the writer, and needs no size check. */
-#define SMALL_CHANGE_BYTES	(1024 * 1024)
+#define SIZE_CHECK_MIN_CHANGE_BYTES	(1024 * 1024)
 
 /*
  * Versions per column in the lookup of a large DELETE.  HBase takes longer to skip a few versions than to send
  * their timestamps.
  */
-#define DELETE_LOOKUP_VERSIONS	4
+#define DELETE_LOOKUP_MAX_VERSIONS	4
 
 /* ---- conflicts ---- */
 
@@ -38,7 +41,7 @@ htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key)
 }
 
 static const char *
-show_key(const HtableRowChange *row)
+format_key_for_message(const HtableRowChange *row)
 {
 	return htable_may_read_key_of(row->relid) ?
 		psprintf("\"%s\"%s", htable_show_bytes((const char *) row->key.data, row->key.len),
@@ -48,7 +51,7 @@ show_key(const HtableRowChange *row)
 
 /* Has the row key only built-in types and enums?  Decoding any other user-defined type may run user code. */
 static bool
-has_builtin_key(const HtableMapping *mapping)
+row_key_has_only_builtin_types(const HtableMapping *mapping)
 {
 	for (int i = 0; i < mapping->nkeys; i++)
 		if (mapping->keys[i].column->typid >= FirstNormalObjectId && !type_is_enum(mapping->keys[i].column->typid))
@@ -61,17 +64,17 @@ has_builtin_key(const HtableMapping *mapping)
  * one that wrote, so no domain check and no other user code may run here.
  */
 static void
-raise_duplicate(const char *table_name, const HtableRowChange *row)
+raise_duplicate_key_at_commit(const char *table_name, const HtableRowChange *row)
 {
 	Relation	rel = try_relation_open(row->relid, AccessShareLock);
 	const HtableMapping *mapping = rel != NULL ? htable_mapping_without_domains(rel) : NULL;
 
-	if (mapping != NULL && has_builtin_key(mapping))
+	if (mapping != NULL && row_key_has_only_builtin_types(mapping))
 		htable_raise_duplicate(rel, mapping, row->key);
 	ereport(ERROR,
 			(errcode(ERRCODE_UNIQUE_VIOLATION),
 			 errmsg("duplicate row key in HBase table \"%s\"", table_name),
-			 errdetail("Key %s already exists.", show_key(row)),
+			 errdetail("Key %s already exists.", format_key_for_message(row)),
 			 rel != NULL ? errtable(rel) : 0));
 }
 
@@ -86,11 +89,12 @@ htable_apply_raise_conflict(const HtableApply *apply, const HtableRowChange *row
 		row->listener->raise(row->listener->ctx, row->number, row->key);
 	}
 	if (row->net.unchecked)
-		raise_duplicate(table_name, row);
+		raise_duplicate_key_at_commit(table_name, row);
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
 			 errmsg("could not commit changes of HBase table \"%s\" due to concurrent update", table_name),
-			 errdetail("The row with key %s was changed after the transaction had read or written it.", show_key(row)),
+			 errdetail("The row with key %s was changed after the transaction had read or written it.",
+					   format_key_for_message(row)),
 			 errhint("The transaction may succeed if it is run again.")));
 }
 
@@ -98,7 +102,7 @@ htable_apply_raise_conflict(const HtableApply *apply, const HtableRowChange *row
 
 /* Has the change a condition, or does it remove whatever cells the row has? */
 static bool
-relies_on_row(const rc_netrow *net)
+change_relies_on_stored_row(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -109,7 +113,7 @@ relies_on_row(const rc_netrow *net)
 }
 
 static bool
-compares_values(const rc_netrow *net)
+change_compares_cell_values(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncompared; i++)
 	{
@@ -126,7 +130,7 @@ compares_values(const rc_netrow *net)
 
 /* Returns the least timestamp that the user has given to a cell, or PG_INT64_MAX. */
 static int64
-earliest_given_timestamp(const rc_netrow *net)
+earliest_explicit_timestamp(const rc_netrow *net)
 {
 	int64		earliest = PG_INT64_MAX;
 
@@ -147,7 +151,7 @@ typedef struct NameSet
 } NameSet;
 
 static void
-add_name(NameSet *set, rc_bytes name)
+add_name_to_set(NameSet *set, rc_bytes name)
 {
 	for (int i = 0; i < set->n && !set->all; i++)
 	{
@@ -160,11 +164,11 @@ add_name(NameSet *set, rc_bytes name)
 }
 
 static void
-add_families(NameSet *set, const rc_net_families *families)
+add_families_to_set(NameSet *set, const rc_net_families *families)
 {
 	set->all = set->all || families->all;
 	for (size_t i = 0; i < families->n; i++)
-		add_name(set, families->names[i]);
+		add_name_to_set(set, families->names[i]);
 }
 
 /*
@@ -172,25 +176,25 @@ add_families(NameSet *set, const rc_net_families *families)
  * user.
  */
 static void
-add_affected_names(const rc_netrow *net, NameSet *families, NameSet *qualifiers)
+collect_families_and_qualifiers(const rc_netrow *net, NameSet *families, NameSet *qualifiers)
 {
 	qualifiers->all = qualifiers->all || rc_netrow_has_conditions(net) || rc_netrow_has_any_family(&net->emptied) ||
 		net->nversions > 0;
 	for (size_t i = 0; i < net->ncells; i++)
 	{
-		add_name(families, net->cells[i].family);
-		add_name(qualifiers, net->cells[i].qualifier);
+		add_name_to_set(families, net->cells[i].family);
+		add_name_to_set(qualifiers, net->cells[i].qualifier);
 	}
 	for (size_t i = 0; i < net->nversions; i++)
-		add_name(families, net->versions[i].family);
+		add_name_to_set(families, net->versions[i].family);
 	for (size_t i = 0; i < net->ncompared; i++)
-		add_name(families, net->compared[i].family);
+		add_name_to_set(families, net->compared[i].family);
 	for (size_t i = 0; i < net->nexists; i++)
-		add_families(families, &net->exists[i]);
+		add_families_to_set(families, &net->exists[i]);
 	for (size_t i = 0; i < net->nscopes; i++)
-		add_families(families, &(rc_net_families) {net->scopes[i].family.len == 0, &net->scopes[i].family, 1});
-	add_families(families, &net->absent);
-	add_families(families, &net->emptied);
+		add_families_to_set(families, &(rc_net_families) {net->scopes[i].family.len == 0, &net->scopes[i].family, 1});
+	add_families_to_set(families, &net->absent);
+	add_families_to_set(families, &net->emptied);
 }
 
 bool
@@ -198,12 +202,12 @@ htable_change_uses_family(const rc_netrow *net, rc_bytes family)
 {
 	NameSet		families = {.n = 0};
 
-	add_affected_names(net, &families, &(NameSet) {.all = true});
+	collect_families_and_qualifiers(net, &families, &(NameSet) {.all = true});
 	return rc_netrow_has_family(&(rc_net_families) {families.all, families.names, families.n}, family);
 }
 
 HtableGet
-htable_apply_make_get(const HtableApply *apply, List *rows)
+htable_make_get_for_changes(const HtableApply *apply, List *rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
 	NameSet	   *families = palloc0(sizeof(NameSet));
@@ -217,7 +221,7 @@ htable_apply_make_get(const HtableApply *apply, List *rows)
 
 		keys[foreach_current_index(lc)] = row->key;
 		has_versions |= row->net.nversions > 0;
-		add_affected_names(&row->net, families, qualifiers);
+		collect_families_and_qualifiers(&row->net, families, qualifiers);
 	}
 	qsort(families->names, families->n, sizeof(rc_bytes), htable_bytes_order);
 	return (HtableGet) {
@@ -239,17 +243,17 @@ htable_apply_make_get(const HtableApply *apply, List *rows)
 /* ---- columns ---- */
 
 /* Callback context for the lookup of columns. */
-typedef struct ColumnCheck
+typedef struct ColumnLookupContext
 {
 	const HtableApply *apply;
 	List	   *rows;
-} ColumnCheck;
+} ColumnLookupContext;
 
-/* Lookup callback: stores the row's visible cells, from `since` on, in its change's `current`. */
+/* Lookup callback: stores the row's visible cells, except those older than the change's `since`, in its `current`. */
 static void
 store_current_cells(void *ctx, int index, const rc_row *visible)
 {
-	const ColumnCheck *check = ctx;
+	const ColumnLookupContext *check = ctx;
 	HtableRowChange *row = list_nth(check->rows, index);
 	rc_cell    *cells = htable_cells_copy(visible, &row->net);
 
@@ -264,7 +268,7 @@ store_current_cells(void *ctx, int index, const rc_row *visible)
 
 /* Has a family a timestamp that it did not have in the change's state?  For a DELETE, only emptied families count. */
 static bool
-has_new_timestamp(const HtableRowChange *row)
+row_gained_timestamp_since_read(const HtableRowChange *row)
 {
 	const rc_row *seen = &row->state.visible;
 
@@ -298,24 +302,27 @@ htable_row_has_newer_cell(const HtableRowChange *change, const rc_netrow *net, c
 	return false;
 }
 
-/* Adopts the state from a lookup, and raises an error if a cell or marker there would hide the change. */
+/*
+ * Stores a lookup's result in the change, and raises an error if a stored cell or delete marker would hide the
+ * change.
+ */
 static void
-adopt_row_state(HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
+store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
 {
 	int64		by;
 
 	if (row->refusals > 0)
 	{
 		apply->saw_change |= state->newest_marker != row->state.newest_marker ||
-			row->current.ncells != row->state.visible.ncells || has_new_timestamp(row);
-		row->overwritten |= htable_row_has_newer_cell(row, htable_change_without_marker(row), &row->current);
+			row->current.ncells != row->state.visible.ncells || row_gained_timestamp_since_read(row);
+		row->overwritten |= htable_row_has_newer_cell(row, htable_change_without_row_marker(row), &row->current);
 	}
 	row->state = *state;
 	row->state.visible = row->current;
 	row->may_be_stale &= !apply->policy->applies_to_current_row;
-	/* A newer row marker does no harm. */
+	/* Ignore it if only the put of the row marker (the cell that every UPDATE writes) is hidden: that does no harm. */
 	if (!rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by) ||
-		!rc_netrow_is_hidden(htable_change_without_marker(row), &row->current, state->newest_marker, &by))
+		!rc_netrow_is_hidden(htable_change_without_row_marker(row), &row->current, state->newest_marker, &by))
 		return;
 	if (!apply->policy->applies_to_current_row)
 		htable_apply_raise_conflict(apply, row);
@@ -325,7 +332,7 @@ adopt_row_state(HtableApply *apply, HtableRowChange *row, const HtableRowState *
 					apply->table_name),
 			 errdetail("The row with key %s has a cell or delete marker at " INT64_FORMAT
 					   " ms, which hides what is written before.",
-					   show_key(row), by)));
+					   format_key_for_message(row), by)));
 }
 
 /*
@@ -333,9 +340,9 @@ adopt_row_state(HtableApply *apply, HtableRowChange *row, const HtableRowState *
  * HBase denies their lookup.  A statement's DELETE conflicts with any new cell.
  */
 static void
-check_columns(HtableApply *apply, List *rows)
+look_up_and_check_columns(HtableApply *apply, List *rows)
 {
-	HtableGet	get = htable_apply_make_get(apply, rows);
+	HtableGet	get = htable_make_get_for_changes(apply, rows);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
 	HtableRowState *states;
@@ -343,21 +350,21 @@ check_columns(HtableApply *apply, List *rows)
 
 	get.raw = get.no_values = true;
 	get.max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_ENDPOINT_MIN_ROWS ?
-		DELETE_LOOKUP_VERSIONS : 1;
+		DELETE_LOOKUP_MAX_VERSIONS : 1;
 	get.denied = &denied;
 	get.take = store_current_cells;
-	get.ctx = &(ColumnCheck) {apply, rows};
+	get.ctx = &(ColumnLookupContext) {apply, rows};
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
 		row->current.ncells = 0;
-		earliest = Min(earliest, earliest_given_timestamp(&row->net));
-		if (compares_values(&row->net) || (row->one_cell && row->net.nexists > 0))
+		earliest = Min(earliest, earliest_explicit_timestamp(&row->net));
+		if (change_compares_cell_values(&row->net) || (row->one_cell && row->net.nexists > 0))
 			get.no_values = false;
 		if (!get.no_values || row->net.ncells > 0)
 			get.max_versions = 1;
-		if (relies_on_row(&row->net))
+		if (change_relies_on_stored_row(&row->net))
 			get.denied = NULL;
 		if (htable_index_writes_check_row(apply->phoenix, row->key, &row->net, NULL))
 		{
@@ -374,27 +381,27 @@ check_columns(HtableApply *apply, List *rows)
 
 		row->unguarded |= denied;
 		if (!rc_netrow_conditions_match(&row->net, &row->current) ||
-			(deletes_as_read && !row->unguarded && has_new_timestamp(row)))
+			(deletes_as_read && !row->unguarded && row_gained_timestamp_since_read(row)))
 			htable_apply_raise_conflict(apply, row);
 		if (apply->policy->applies_to_current_row || (!deletes_as_read && !row->unguarded))
-			adopt_row_state(apply, row, &states[foreach_current_index(lc)]);
+			store_state_and_raise_if_hidden(apply, row, &states[foreach_current_index(lc)]);
 	}
 }
 
 /* ---- single versions: HBase tests those of one timestamp when it writes, and the others rely on this check ---- */
 
-typedef struct VersionCheck
+typedef struct VersionLookupContext
 {
 	const HtableApply *apply;
 	List	   *rows;
 	bool	   *checked;		/* For each of `rows`: has it been checked? */
 	HtableHistory *history;		/* History of the row `key`, which consecutive changes may share. */
 	rc_bytes	key;
-} VersionCheck;
+} VersionLookupContext;
 
 /* bsearch comparator of a version and a cell.  In a raw row, the markers of a timestamp come before its cell. */
 static int
-compare_version(const void *a, const void *b)
+compare_version_with_cell(const void *a, const void *b)
 {
 	const rc_net_version *version = a;
 	const rc_cell *cell = b;
@@ -409,17 +416,17 @@ compare_version(const void *a, const void *b)
 const rc_cell *
 htable_find_version(const rc_row *row, const rc_net_version *version)
 {
-	const rc_cell *cell = bsearch(version, row->cells, row->ncells, sizeof(rc_cell), compare_version);
+	const rc_cell *cell = bsearch(version, row->cells, row->ncells, sizeof(rc_cell), compare_version_with_cell);
 
-	while (cell != NULL && cell > row->cells && compare_version(version, cell - 1) == 0)
+	while (cell != NULL && cell > row->cells && compare_version_with_cell(version, cell - 1) == 0)
 		cell--;
 	return cell;
 }
 
-/* Is the version as it was read, and will the one that is put be visible? */
+/* Does the cell version still have the value that was read, and will a version that the change puts be visible? */
 static bool
-version_is_valid(const HtableApply *apply, const HtableHistory *history, const rc_row *raw,
-				 const rc_net_version *version)
+version_is_unchanged_and_writable(const HtableApply *apply, const HtableHistory *history, const rc_row *raw,
+								  const rc_net_version *version)
 {
 	bool		there = htable_history_is_visible(history, version->family, version->qualifier, version->timestamp);
 
@@ -434,9 +441,9 @@ version_is_valid(const HtableApply *apply, const HtableHistory *history, const r
 }
 
 static void
-check_history(void *ctx, int index, const rc_row *raw)
+check_versions_against_raw_row(void *ctx, int index, const rc_row *raw)
 {
-	VersionCheck *check = ctx;
+	VersionLookupContext *check = ctx;
 	const HtableRowChange *row = list_nth(check->rows, index);
 
 	check->checked[index] = true;
@@ -448,32 +455,32 @@ check_history(void *ctx, int index, const rc_row *raw)
 	}
 	for (size_t i = 0; i < row->net.nversions; i++)
 	{
-		if (!version_is_valid(check->apply, check->history, raw, &row->net.versions[i]))
+		if (!version_is_unchanged_and_writable(check->apply, check->history, raw, &row->net.versions[i]))
 			htable_apply_raise_conflict(check->apply, row);
 	}
 }
 
 static void
-check_versions(HtableApply *apply, List *rows)
+look_up_and_check_versions(HtableApply *apply, List *rows)
 {
-	VersionCheck check = {apply, rows, palloc0(sizeof(bool) * list_length(rows))};
-	HtableGet	get = htable_apply_make_get(apply, rows);
+	VersionLookupContext check = {apply, rows, palloc0(sizeof(bool) * list_length(rows))};
+	HtableGet	get = htable_make_get_for_changes(apply, rows);
 
 	get.raw = true;
-	get.take = check_history;
+	get.take = check_versions_against_raw_row;
 	get.ctx = &check;
 	htable_row_states(&get, 0, &apply->lookups);
 	for (int i = 0; i < list_length(rows); i++)
 	{
 		if (!check.checked[i])
-			check_history(&check, i, &(rc_row) {.ncells = 0});
+			check_versions_against_raw_row(&check, i, &(rc_row) {.ncells = 0});
 	}
 }
 
 /* ---- before COMMIT sends ---- */
 
 static void
-check_rows(HtableApply *apply, List *rows)
+look_up_and_check_conditions(HtableApply *apply, List *rows)
 {
 	List	   *with_columns = NIL;
 	List	   *with_versions = NIL;
@@ -485,7 +492,7 @@ check_rows(HtableApply *apply, List *rows)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if ((relies_on_row(&row->net) || row->net.ncells > 0) &&
+		if ((change_relies_on_stored_row(&row->net) || row->net.ncells > 0) &&
 			(row->refusals > 0 || !htable_commit_use_saved_state(apply, row)))
 			with_columns = lappend(with_columns, row);
 		/* A statement's DELETE of versions that compares no version relies only on the row's existence. */
@@ -493,9 +500,9 @@ check_rows(HtableApply *apply, List *rows)
 			with_versions = lappend(with_versions, row);
 	}
 	if (with_columns != NIL)
-		check_columns(apply, with_columns);
+		look_up_and_check_columns(apply, with_columns);
 	if (with_versions != NIL)
-		check_versions(apply, with_versions);
+		look_up_and_check_versions(apply, with_versions);
 	foreach(lc, rows)
 	{
 		htable_apply_phoenix_prepare(apply, lfirst(lc));
@@ -509,7 +516,7 @@ check_rows(HtableApply *apply, List *rows)
  * exact condition on every release, and get it if the writer finds their server too old.
  */
 static void
-find_old_servers(const HtableApply *apply, List *rows)
+flag_rows_on_filterless_servers(const HtableApply *apply, List *rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
 	List	   *may_need_filter = NIL;
@@ -521,7 +528,7 @@ find_old_servers(const HtableApply *apply, List *rows)
 		HtableRowChange *row = lfirst(lc);
 
 		keys[list_length(may_need_filter)] = row->key;
-		if (rc_netrow_writes(&row->net) && (row->net.nexists > 0 || compares_values(&row->net)))
+		if (rc_netrow_writes(&row->net) && (row->net.nexists > 0 || change_compares_cell_values(&row->net)))
 			may_need_filter = lappend(may_need_filter, row);
 	}
 	filters = htable_servers_can(apply->connection, apply->table_name, RC_CAN_FILTER_CONDITIONS, keys,
@@ -532,7 +539,7 @@ find_old_servers(const HtableApply *apply, List *rows)
 
 /* Raises an error for an oversized row in advance.  The writer would refuse it only after other rows have been sent. */
 static void
-check_size(const HtableApply *apply, const HtableRowChange *row)
+raise_if_change_too_large(const HtableApply *apply, const HtableRowChange *row)
 {
 	const rc_netrow *net = &row->net;
 	size_t		bytes = (net->ncells + net->nversions) * row->key.len;
@@ -544,19 +551,20 @@ check_size(const HtableApply *apply, const HtableRowChange *row)
 		bytes += net->versions[i].qualifier.len + net->versions[i].value.len + net->versions[i].seen.len;
 	for (size_t i = 0; i < net->ncompared; i++)
 		bytes += net->compared[i].value.len;
-	if (bytes >= SMALL_CHANGE_BYTES && (action = htable_apply_action(apply, row)).nmutations > 0)
+	if (bytes >= SIZE_CHECK_MIN_CHANGE_BYTES && (action = htable_make_action_for_change(apply, row)).nmutations > 0)
 		htable_sender_check(apply->sender, &action,
-							psprintf("The change of the row with key %s has %zu bytes.", show_key(row), bytes));
+							psprintf("The change of the row with key %s has %zu bytes.",
+									 format_key_for_message(row), bytes));
 }
 
 void
-htable_apply_check(HtableApply *apply, List *rows)
+htable_apply_check_conditions(HtableApply *apply, List *rows)
 {
 	if (apply->exclusive_at == 0 || htable_pending_change_count() == 1)
-		find_old_servers(apply, rows);
-	check_rows(apply, rows);
+		flag_rows_on_filterless_servers(apply, rows);
+	look_up_and_check_conditions(apply, rows);
 	for (int i = 0; i < list_length(rows); i++)
-		check_size(apply, list_nth(rows, i));
+		raise_if_change_too_large(apply, list_nth(rows, i));
 }
 
 /* ---- after HBase has rejected a change ---- */
@@ -598,19 +606,19 @@ store_mob_references(void *rows, int index, const rc_row *found)
 }
 
 /*
- * Should the change be sent without its guard?  A guard could lose against a busy writer for ever, although the
- * change's conditions are true.  If the lookup finds no row changed, the guard fails on cells that the user cannot
- * see, and those must not be deleted.
+ * Should the change be sent without its guard, the filter that tests for unchanged timestamps?  Against a busy writer
+ * a guard could fail for ever, although the change's conditions are true.  If the lookup finds no row changed, the
+ * guard fails on cells that the user cannot see, and those must not be deleted.
  */
 static bool
-should_drop_guard(const HtableApply *apply, const HtableRowChange *row)
+should_drop_timestamp_guard(const HtableApply *apply, const HtableRowChange *row)
 {
-	return row->refusals >= MAX_GUARDED_ATTEMPTS && !row->unguarded && row->stamped_at == 0 &&
+	return row->refusals >= MAX_TIMESTAMP_GUARD_ATTEMPTS && !row->unguarded && row->stamped_at == 0 &&
 		(apply->saw_change || !rc_netrow_has_any_family(&row->net.emptied));
 }
 
 void
-htable_apply_recheck(HtableApply *apply, List *refused)
+htable_apply_recheck_refused(HtableApply *apply, List *refused)
 {
 	List	   *comparing = NIL;
 	HtableGet	get;
@@ -621,23 +629,23 @@ htable_apply_recheck(HtableApply *apply, List *refused)
 		HtableRowChange *row = lfirst(lc);
 
 		Assert(row->outcome == HTABLE_ROW_REFUSED);
-		if (++row->refusals == MAX_ROW_ATTEMPTS)
+		if (++row->refusals == MAX_WRITE_ATTEMPTS_PER_ROW)
 			htable_apply_raise_conflict(apply, row);
-		if (compares_values(&row->net) && !row->one_cell)
+		if (change_compares_cell_values(&row->net) && !row->one_cell)
 			comparing = lappend(comparing, row);
 	}
-	/* The references are read before the values are checked, so that they are not those of newer values. */
-	get = htable_apply_make_get(apply, comparing);
+	/* Read the MOB references before checking the values, so that no reference belongs to a newer value. */
+	get = htable_make_get_for_changes(apply, comparing);
 	get.references = true;
 	get.take = store_mob_references;
 	htable_row_states(&get, 0, &apply->lookups);
 	apply->saw_change = false;
-	check_rows(apply, refused);
+	look_up_and_check_conditions(apply, refused);
 	foreach(lc, refused)
 	{
 		HtableRowChange *row = lfirst(lc);
 
-		if (should_drop_guard(apply, row))
+		if (should_drop_timestamp_guard(apply, row))
 			row->unguarded = row->contended = true;
 		if (row->outcome == HTABLE_ROW_REFUSED)
 			row->outcome = HTABLE_ROW_SENT;

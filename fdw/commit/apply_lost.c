@@ -5,16 +5,16 @@
 #include "commit_parts.h"
 
 /* A change with a lost response, whose row is searched for other clients' delete markers. */
-typedef struct MarkerLookup
+typedef struct DeleteMarkerLookup
 {
 	HtableRowChange *row;
 	const rc_cell *own_marker;	/* First column or family marker that the change has sent, or NULL. */
-} MarkerLookup;
+} DeleteMarkerLookup;
 
 static const rc_cell *
-first_marker_sent(const HtableApply *apply, const HtableRowChange *row)
+first_delete_marker_sent(const HtableApply *apply, const HtableRowChange *row)
 {
-	rc_action	action = htable_apply_action(apply, row);
+	rc_action	action = htable_make_action_for_change(apply, row);
 
 	/* With a Phoenix index, the region server has replaced the timestamp that would identify the marker. */
 	if (apply->phoenix->index != NULL)
@@ -30,10 +30,10 @@ first_marker_sent(const HtableApply *apply, const HtableRowChange *row)
  * client may have deleted a row that is gone, or a row that is still absent may have been written and deleted.
  */
 static void
-check_foreign_markers(void *marker_lookups, int index, const rc_row *raw)
+detect_other_clients_deletes(void *marker_lookups, int index, const rc_row *raw)
 {
-	HtableRowChange *row = ((MarkerLookup *) marker_lookups)[index].row;
-	const rc_cell *own = ((MarkerLookup *) marker_lookups)[index].own_marker;
+	HtableRowChange *row = ((DeleteMarkerLookup *) marker_lookups)[index].row;
+	const rc_cell *own = ((DeleteMarkerLookup *) marker_lookups)[index].own_marker;
 	bool		has_other = false;
 
 	for (size_t i = 0; i < raw->ncells; i++)
@@ -49,9 +49,9 @@ check_foreign_markers(void *marker_lookups, int index, const rc_row *raw)
 }
 
 static void
-find_overtaken(HtableApply *apply, List *lost, const bool *done)
+flag_rows_deleted_by_others(HtableApply *apply, List *lost, const bool *done)
 {
-	MarkerLookup *marker_lookups = palloc(sizeof(MarkerLookup) * list_length(lost));
+	DeleteMarkerLookup *marker_lookups = palloc(sizeof(DeleteMarkerLookup) * list_length(lost));
 	List	   *rows = NIL;
 	HtableGet	get;
 	ListCell   *lc;
@@ -59,23 +59,23 @@ find_overtaken(HtableApply *apply, List *lost, const bool *done)
 	foreach(lc, lost)
 	{
 		HtableRowChange *row = lfirst(lc);
-		const rc_cell *own = first_marker_sent(apply, row);
+		const rc_cell *own = first_delete_marker_sent(apply, row);
 
-		marker_lookups[list_length(rows)] = (MarkerLookup) {row, own};
-		if (done[foreach_current_index(lc)] ? htable_change_is_exact(&row->net) && own != NULL :
+		marker_lookups[list_length(rows)] = (DeleteMarkerLookup) {row, own};
+		if (done[foreach_current_index(lc)] ? htable_change_detects_conflicts(&row->net) && own != NULL :
 			htable_change_creates_row(row))
 			rows = lappend(rows, row);
 	}
-	get = htable_apply_make_get(apply, rows);
+	get = htable_make_get_for_changes(apply, rows);
 	get.raw = get.no_values = true;
 	get.max_versions = RC_ALL_VERSIONS;
-	get.take = check_foreign_markers;
+	get.take = detect_other_clients_deletes;
 	get.ctx = marker_lookups;
 	htable_row_states(&get, 0, &apply->lookups);
 }
 
 static bool
-puts_cells(const rc_netrow *net)
+change_puts_cells(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -86,18 +86,18 @@ puts_cells(const rc_netrow *net)
 }
 
 /*
- * Sets `overtaken` for the old rows of changed row keys, unless cells that were put in the same call prove the
- * write.  Another client may have deleted such a row with the same markers, and its copy would then undo that
- * DELETE.
+ * Sets `overtaken` (another client may have changed the row) for the rows that an UPDATE of the row key deletes,
+ * unless cells that were put in the same RPC prove the write.  Another client may have deleted such a row with the
+ * same markers, and the row under the new key would then undo that DELETE.
  */
 static void
-mark_moved_rows_overtaken(List *lost, const bool *done)
+flag_unproven_deletes_of_old_keys(List *lost, const bool *done)
 {
 	ListCell   *lc;
 
 	foreach(lc, lost)
 	{
-		if (done[foreach_current_index(lc)] && puts_cells(&((HtableRowChange *) lfirst(lc))->net))
+		if (done[foreach_current_index(lc)] && change_puts_cells(&((HtableRowChange *) lfirst(lc))->net))
 			return;
 	}
 	foreach(lc, lost)
@@ -105,19 +105,19 @@ mark_moved_rows_overtaken(List *lost, const bool *done)
 		HtableRowChange *row = lfirst(lc);
 
 		if (done[foreach_current_index(lc)] && row->net.emptied.all && row->state.visible.ncells > 0 &&
-			!puts_cells(&row->net))
+			!change_puts_cells(&row->net))
 			row->overtaken = true;
 	}
 }
 
 /*
- * Has the row all puts with the change's own timestamps?  In an exclusive table these are known, and distinguish
- * the puts from another writer's equal values.
+ * Does the stored row have all of the change's puts, with the timestamps that the change gave them?  In an exclusive
+ * table those timestamps are known, and distinguish the puts from another writer's equal values.
  */
 static bool
-has_own_timestamps(const HtableApply *apply, HtableRowChange *change, const rc_row *row)
+row_has_timestamps_of_change(const HtableApply *apply, HtableRowChange *change, const rc_row *row)
 {
-	rc_action	action = htable_apply_action(apply, change);
+	rc_action	action = htable_make_action_for_change(apply, change);
 	bool		has_all = true;
 
 	for (const rc_mutation *put = action.mutations; put < action.mutations + action.nmutations; put++)
@@ -133,41 +133,44 @@ has_own_timestamps(const HtableApply *apply, HtableRowChange *change, const rc_r
 	return has_all;
 }
 
-typedef struct LostRowComparison
+typedef struct LostResponseLookup
 {
 	const HtableApply *apply;
 	List	   *lost;
 	bool	   *done;			/* For each row of `lost`: does HBase show its change? */
-} LostRowComparison;
+} LostResponseLookup;
 
 static void
-compare_row(void *ctx, int index, const rc_row *row)
+check_row_shows_lost_change(void *ctx, int index, const rc_row *row)
 {
-	LostRowComparison *comparison = ctx;
+	LostResponseLookup *comparison = ctx;
 	HtableRowChange *change = list_nth(comparison->lost, index);
 
 	comparison->done[index] = (comparison->apply->exclusive_at == 0 ||
-							   has_own_timestamps(comparison->apply, change, row)) &&
+							   row_has_timestamps_of_change(comparison->apply, change, row)) &&
 		rc_netrow_is_done(&change->net, row);
 
 	/*
-	 * Without a guard, as on an old server, a retry would overwrite anything written after the first attempt.  And
-	 * any server would insert a row again that is deleted after this lookup.
+	 * Without a timestamp guard, as on an old server, a retry would overwrite anything written after the first
+	 * attempt.  And any server would insert a row again that is deleted after this lookup.
 	 */
 	if ((change->one_cell || change->contended || htable_change_creates_row(change)) && !comparison->done[index] &&
 		row != NULL && htable_row_has_newer_cell(change, &change->net, row))
 		change->overtaken = true;
 }
 
-/* Marks the rows of one atomic call as written if all of them show their change, and none is overtaken. */
+/*
+ * Marks the rows of one atomic multi-row RPC as written if HBase shows the change of each, and no other client may
+ * have changed one.
+ */
 static void
-resolve_atomic_call(const HtableApply *apply, List *rows, const bool *done)
+mark_atomic_rpc_written_if_proven(const HtableApply *apply, List *rows, const bool *done)
 {
 	bool		all = true;
 	ListCell   *lc;
 
 	if (apply->exclusive_at == 0)
-		mark_moved_rows_overtaken(rows, done);
+		flag_unproven_deletes_of_old_keys(rows, done);
 	foreach(lc, rows)
 		all = all && done[foreach_current_index(lc)] && !((HtableRowChange *) lfirst(lc))->overtaken;
 	foreach(lc, rows)
@@ -181,41 +184,44 @@ resolve_atomic_call(const HtableApply *apply, List *rows, const bool *done)
 }
 
 static uint64
-joint_call_of(const ListCell *row)
+endpoint_call_id_of_change(const ListCell *row)
 {
 	return ((const HtableRowChange *) lfirst(row))->joint_call;
 }
 
 static int
-compare_calls(const ListCell *a, const ListCell *b)
+compare_by_endpoint_call_id(const ListCell *a, const ListCell *b)
 {
-	return (joint_call_of(a) > joint_call_of(b)) - (joint_call_of(a) < joint_call_of(b));
+	return (endpoint_call_id_of_change(a) > endpoint_call_id_of_change(b)) -
+		(endpoint_call_id_of_change(a) < endpoint_call_id_of_change(b));
 }
 
 void
-htable_apply_find_written(HtableApply *apply, List *lost)
+htable_find_written_after_loss(HtableApply *apply, List *lost)
 {
 	int			n = list_length(lost);
-	LostRowComparison comparison = {apply, lost, palloc(sizeof(bool) * n)};
+	LostResponseLookup comparison = {apply, lost, palloc(sizeof(bool) * n)};
 	List	   *together = NIL;
 	HtableGet	get;
 	ListCell   *lc;
 
-	list_sort(lost, compare_calls);
-	get = htable_apply_make_get(apply, lost);
+	list_sort(lost, compare_by_endpoint_call_id);
+	get = htable_make_get_for_changes(apply, lost);
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < n; i++)
-		compare_row(&comparison, i, NULL);
-	get.take = compare_row;
+		check_row_shows_lost_change(&comparison, i, NULL);
+	get.take = check_row_shows_lost_change;
 	get.ctx = &comparison;
 	htable_row_states(&get, 0, &apply->lookups);
-	find_overtaken(apply, lost, comparison.done);
+	flag_rows_deleted_by_others(apply, lost, comparison.done);
 	foreach(lc, lost)
 	{
 		together = lappend(together, lfirst(lc));
-		if (joint_call_of(lc) != 0 && lnext(lost, lc) != NULL && joint_call_of(lnext(lost, lc)) == joint_call_of(lc))
+		if (endpoint_call_id_of_change(lc) != 0 && lnext(lost, lc) != NULL &&
+			endpoint_call_id_of_change(lnext(lost, lc)) == endpoint_call_id_of_change(lc))
 			continue;
-		resolve_atomic_call(apply, together, comparison.done + foreach_current_index(lc) + 1 - list_length(together));
+		mark_atomic_rpc_written_if_proven(apply, together,
+										  comparison.done + foreach_current_index(lc) + 1 - list_length(together));
 		together = NIL;
 	}
 }

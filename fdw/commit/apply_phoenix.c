@@ -13,7 +13,7 @@
 
 /* Returns the sorted union of these families and those of the Phoenix table. */
 static rc_net_families
-with_all_families(const HtablePhoenixDefinition *definition, const rc_net_families *some)
+union_with_phoenix_families(const HtablePhoenixDefinition *definition, const rc_net_families *some)
 {
 	rc_bytes   *names = palloc(sizeof(rc_bytes) * (some->n + definition->nfamilies));
 	size_t		n = 0;
@@ -35,7 +35,7 @@ htable_apply_empty_all_families(const HtableApply *apply, rc_netrow *net)
 	size_t		before = net->emptied.n;
 
 	if (htable_index_writes_by_row(apply->phoenix) && before > 0 && !net->emptied.all)
-		net->emptied = with_all_families(apply->phoenix->definition, &net->emptied);
+		net->emptied = union_with_phoenix_families(apply->phoenix->definition, &net->emptied);
 	return net->emptied.n > before;
 }
 
@@ -88,7 +88,7 @@ timestamp_after_all_cells(const HtableRowChange *row)
  * timestamp is as late as it can be without hiding a later put.
  */
 static rc_mutation
-delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutation *by_family)
+make_whole_row_delete(const HtableApply *apply, const HtableRowChange *row, const rc_mutation *by_family)
 {
 	rc_bytes   *marked = palloc(sizeof(rc_bytes) * by_family->ncells);
 	rc_net_families families = {false, marked, 0};
@@ -101,7 +101,7 @@ delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutati
 			marked[families.n++] = by_family->cells[i].family;
 		time = Max(time, by_family->cells[i].timestamp);
 	}
-	families = with_all_families(apply->phoenix->definition, &families);
+	families = union_with_phoenix_families(apply->phoenix->definition, &families);
 	markers = palloc(sizeof(rc_cell) * families.n);
 	for (size_t i = 0; i < families.n; i++)
 		markers[i] = (rc_cell) {.family = families.names[i],.timestamp = time,.type = RC_CELL_DELETE_FAMILY};
@@ -113,7 +113,7 @@ delete_row(const HtableApply *apply, const HtableRowChange *row, const rc_mutati
  * timestamp, since they would then hide later puts.
  */
 static rc_mutation
-delete_columns(const HtableRowChange *row, const rc_mutation *by_family)
+make_per_column_delete(const HtableRowChange *row, const rc_mutation *by_family)
 {
 	const rc_row *stored = &row->state.visible;
 	uint64		time = Min(timestamp_after_all_cells(row), (uint64) row->deleted_at + 2 * RC_MAX_CLOCK_SKEW_MS);
@@ -146,7 +146,7 @@ delete_columns(const HtableRowChange *row, const rc_mutation *by_family)
 
 /* Has the action a TTL?  An old version would outlive such a put.  The change is refused if an index appears. */
 static bool
-has_ttl(const rc_action *action)
+action_has_ttl(const rc_action *action)
 {
 	for (size_t i = 0; i < action->nmutations; i++)
 	{
@@ -162,12 +162,12 @@ htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const HtableRowCh
 {
 	if (!htable_index_writes_by_row(apply->phoenix))
 		return;
-	/* A second attempt would get a later timestamp. */
+	/* Never resend to an indexed table: the region server would give a second attempt a later timestamp. */
 	action->resend &= apply->phoenix->index == NULL;
-	if (row->net.nversions > 0 || action->nmutations == 0 || mutations[0].kind != RC_DELETE || has_ttl(action))
+	if (row->net.nversions > 0 || action->nmutations == 0 || mutations[0].kind != RC_DELETE || action_has_ttl(action))
 		return;
 	mutations[0] = action->nmutations == 1 && rc_netrow_has_any_family(&row->net.emptied) ?
-		delete_row(apply, row, mutations) : delete_columns(row, mutations);
+		make_whole_row_delete(apply, row, mutations) : make_per_column_delete(row, mutations);
 	if (mutations[0].ncells == 0)
 	{
 		action->mutations++;
@@ -176,7 +176,7 @@ htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const HtableRowCh
 }
 
 void
-htable_apply_check_times(const HtableApply *apply, const rc_netrow *net)
+htable_refuse_times_if_indexed(const HtableApply *apply, const rc_netrow *net)
 {
 	bool		has_times = net->nversions > 0;
 

@@ -10,30 +10,30 @@
 
 #include "common/hashfn.h"
 
-/* EntryKey.time of the entry that stands for the newest marker of a family or column. */
-#define ANY_TIME	(-1)
+/* HistoryKey.time of the entry that stands for the newest marker of a family or column. */
+#define NEWEST_MARKER_KEY_TIME	(-1)
 
-/* EntryKey.type of the entry that lists all cells with one timestamp. */
-#define TYPE_TIMESTAMP_LIST	0
+/* HistoryKey.type of the entry that lists all cells with one timestamp. */
+#define KEY_TYPE_PUTS_BY_TIMESTAMP	0
 
-typedef struct EntryKey
+typedef struct HistoryKey
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
 	int64		time;
 	uint8		type;
-} EntryKey;
+} HistoryKey;
 
 typedef struct Entry
 {
-	EntryKey	key;
-	/* Timestamp, or -1 if removed; for TYPE_TIMESTAMP_LIST, index of the last cell in `puts`. */
+	HistoryKey	key;
+	/* Timestamp, or -1 if removed; for KEY_TYPE_PUTS_BY_TIMESTAMP, index of the last cell in `puts`. */
 	int64		newest;
 	char		status;
 } Entry;
 
 static inline uint32
-hash_key(const EntryKey *key)
+hash_history_key(const HistoryKey *key)
 {
 	uint32		hash = hash_bytes(key->qualifier.data, (int) key->qualifier.len);
 
@@ -42,7 +42,7 @@ hash_key(const EntryKey *key)
 }
 
 static inline bool
-same_key(const EntryKey *a, const EntryKey *b)
+history_keys_equal(const HistoryKey *a, const HistoryKey *b)
 {
 	return a->time == b->time && a->type == b->type &&
 		rc_bytes_equal(a->qualifier, b->qualifier) && rc_bytes_equal(a->family, b->family);
@@ -50,29 +50,29 @@ same_key(const EntryKey *a, const EntryKey *b)
 
 #define SH_PREFIX entries
 #define SH_ELEMENT_TYPE Entry
-#define SH_KEY_TYPE EntryKey
+#define SH_KEY_TYPE HistoryKey
 #define SH_KEY key
-#define SH_HASH_KEY(tb, k) hash_key(&(k))
-#define SH_EQUAL(tb, a, b) same_key(&(a), &(b))
+#define SH_HASH_KEY(tb, k) hash_history_key(&(k))
+#define SH_EQUAL(tb, a, b) history_keys_equal(&(a), &(b))
 #define SH_SCOPE static inline
 #define SH_DECLARE
 #define SH_DEFINE
 #include "lib/simplehash.h"
 
 /* A cell in the linked list of the cells with one timestamp. */
-typedef struct TimestampPut
+typedef struct SameTimestampPutLink
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
 	int64		previous;		/* Index in `puts` of the previous cell with this timestamp, or -1. */
-} TimestampPut;
+} SameTimestampPutLink;
 
 struct HtableHistory
 {
 	struct entries_hash *entries;
 	int64		newest;
 	bool		by_time;
-	TimestampPut *puts;
+	SameTimestampPutLink *puts;
 	int64		nputs;
 	int64		max_puts;
 };
@@ -91,7 +91,7 @@ htable_history_make(bool by_time)
 }
 
 static bool
-is_family_marker(uint8 type)
+is_family_delete_marker(uint8 type)
 {
 	return type == RC_CELL_DELETE_FAMILY || type == RC_CELL_DELETE_FAMILY_VERSION;
 }
@@ -105,7 +105,7 @@ htable_history_newest(const HtableHistory *history)
 static void
 link_put_by_timestamp(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	EntryKey	key = {no_name, no_name, time, TYPE_TIMESTAMP_LIST};
+	HistoryKey	key = {no_name, no_name, time, KEY_TYPE_PUTS_BY_TIMESTAMP};
 	bool		found;
 	Entry	   *entry = entries_insert(history->entries, key, &found);
 
@@ -113,10 +113,10 @@ link_put_by_timestamp(HtableHistory *history, rc_bytes family, rc_bytes qualifie
 	{
 		history->max_puts = Max(2 * history->max_puts, 32);
 		history->puts = history->puts == NULL
-			? MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(TimestampPut) * history->max_puts)
-			: repalloc_huge(history->puts, sizeof(TimestampPut) * history->max_puts);
+			? MemoryContextAllocHuge(GetMemoryChunkContext(history), sizeof(SameTimestampPutLink) * history->max_puts)
+			: repalloc_huge(history->puts, sizeof(SameTimestampPutLink) * history->max_puts);
 	}
-	history->puts[history->nputs] = (TimestampPut) {family, qualifier, found ? entry->newest : -1};
+	history->puts[history->nputs] = (SameTimestampPutLink) {family, qualifier, found ? entry->newest : -1};
 	entry->newest = history->nputs++;
 }
 
@@ -124,7 +124,9 @@ bool
 htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
 {
 	bool		hides_before = type == RC_CELL_DELETE_FAMILY || type == RC_CELL_DELETE_COLUMN;
-	EntryKey	key = {family, is_family_marker(type) ? no_name : qualifier, hides_before ? ANY_TIME : time, type};
+	HistoryKey	key = {
+		family, is_family_delete_marker(type) ? no_name : qualifier, hides_before ? NEWEST_MARKER_KEY_TIME : time, type
+	};
 	bool		found;
 	Entry	   *entry = entries_insert(history->entries, key, &found);
 
@@ -156,7 +158,7 @@ htable_history_add_row(HtableHistory *history, const rc_row *raw)
 void
 htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	EntryKey	key = {family, qualifier, time, RC_CELL_PUT};
+	HistoryKey	key = {family, qualifier, time, RC_CELL_PUT};
 	Entry	   *entry = entries_lookup(history->entries, key);
 
 	if (entry != NULL)
@@ -165,9 +167,9 @@ htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifie
 
 /* Returns the `newest` field of an entry, or -1 if there is no such entry. */
 static int64
-find_entry_value(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
+lookup_newest_or_minus_one(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
 {
-	EntryKey	key = {family, qualifier, time, type};
+	HistoryKey	key = {family, qualifier, time, type};
 	const Entry *entry = entries_lookup(history->entries, key);
 
 	return entry != NULL ? entry->newest : -1;
@@ -176,19 +178,20 @@ find_entry_value(const HtableHistory *history, rc_bytes family, rc_bytes qualifi
 int64
 htable_history_hidden_by(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	int64		marker = Max(find_entry_value(history, family, no_name, ANY_TIME, RC_CELL_DELETE_FAMILY),
-							 find_entry_value(history, family, qualifier, ANY_TIME, RC_CELL_DELETE_COLUMN));
+	int64		marker =
+		Max(lookup_newest_or_minus_one(history, family, no_name, NEWEST_MARKER_KEY_TIME, RC_CELL_DELETE_FAMILY),
+			lookup_newest_or_minus_one(history, family, qualifier, NEWEST_MARKER_KEY_TIME, RC_CELL_DELETE_COLUMN));
 
 	if (marker >= time)
 		return marker;
-	return Max(find_entry_value(history, family, no_name, time, RC_CELL_DELETE_FAMILY_VERSION),
-			   find_entry_value(history, family, qualifier, time, RC_CELL_DELETE));
+	return Max(lookup_newest_or_minus_one(history, family, no_name, time, RC_CELL_DELETE_FAMILY_VERSION),
+			   lookup_newest_or_minus_one(history, family, qualifier, time, RC_CELL_DELETE));
 }
 
 bool
 htable_history_is_visible(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	return find_entry_value(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
+	return lookup_newest_or_minus_one(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
 		htable_history_hidden_by(history, family, qualifier, time) < 0;
 }
 
@@ -202,7 +205,7 @@ htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_byt
 	entries_start_iterate(history->entries, &at);
 	while ((entry = entries_iterate(history->entries, &at)) != NULL)
 	{
-		const EntryKey *key = &entry->key;
+		const HistoryKey *key = &entry->key;
 
 		n += key->type == RC_CELL_PUT && entry->newest >= 0 && key->time > time &&
 			rc_bytes_equal(key->qualifier, qualifier) && rc_bytes_equal(key->family, family) &&
@@ -214,7 +217,7 @@ htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_byt
 bool
 htable_history_any_is_visible(const HtableHistory *history, int64 time)
 {
-	int64		index = find_entry_value(history, no_name, no_name, time, TYPE_TIMESTAMP_LIST);
+	int64		index = lookup_newest_or_minus_one(history, no_name, no_name, time, KEY_TYPE_PUTS_BY_TIMESTAMP);
 
 	Assert(history->by_time);
 	for (; index >= 0; index = history->puts[index].previous)

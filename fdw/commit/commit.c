@@ -13,17 +13,20 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/* Rows per batch.  A transaction with fewer keeps them in memory for all three steps; a larger one rereads them. */
-#define BATCH_ROWS	10000
+/*
+ * Rows per batch of COMMIT.  A transaction with fewer keeps them in memory for locking, checking and writing; a larger
+ * one rereads them for each step.
+ */
+#define COMMIT_BATCH_MAX_ROWS	10000
 
 /* Rows per batch in the locking step of a large COMMIT; few enough to stay in the processor's cache. */
-#define LOCK_BATCH_ROWS	200
+#define LOCKING_BATCH_MAX_ROWS	200
 
-/* Memory for a batch and its states, besides the buffered changes. */
-#define BATCH_BYTES		(24 * 1024 * 1024)
+/* Memory limit for a batch of rows and their lookup results, besides the buffered changes. */
+#define COMMIT_BATCH_MAX_BYTES	(24 * 1024 * 1024)
 
 /* Buffer size for the looked-up row states, beyond which they are written to a temporary file. */
-#define STATES_BUFFER_BYTES	(4 * 1024 * 1024)
+#define ROW_STATES_BUFFER_BYTES	(4 * 1024 * 1024)
 
 static const HtableApplyPolicy commit_policy = {
 	.resolves_lost_responses = true,.applies_to_current_row = true,.wal_is_flushed = true
@@ -55,19 +58,23 @@ typedef struct HtableCommit
 	rc_bytes	from;			/* Key after which the next batch begins; empty at the start of a table. */
 	int64		nrows;			/* Number of rows in all batches so far. */
 	int64		written;		/* Number of rows in the batches that have been written. */
-	int64		count[HTABLE_ROW_OUTCOMES];	/* Rows of the failed batch, counted by outcome. */
+	int64		count[HTABLE_NUM_ROW_OUTCOMES];	/* Rows of the failed batch, counted by outcome. */
 	enum
 	{
 		NOT_RECORDED, AS_ROWS, AS_RANGES
-	}			recorded;		/* Form in the journal; a range covers the writes of one part of a batch. */
+	/* Form of the rows in the journal; a key range covers a batch's writes to one CommitPart. */
+	}			recorded;
 	int			first_item;		/* Index of the batch's first item in the journal entry. */
 } Commit;
 
 /* ---- collecting the rows into batches ---- */
 
-/* Falls back to conditional writes if the part's table cannot be written as an exclusive one. */
+/*
+ * Falls back to conditional writes if the table is declared exclusive, but cannot safely be written without
+ * conditions.
+ */
 static void
-check_exclusive(const CommitPart *part)
+revoke_exclusive_if_unsafe(const CommitPart *part)
 {
 	const char *obstacle = htable_exclusive_obstacle(part->apply->connection, part->apply->table_name,
 													 htable_pending_is_of_phoenix(part->pending),
@@ -81,7 +88,7 @@ check_exclusive(const CommitPart *part)
 }
 
 static CommitPart *
-find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
+find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 {
 	MemoryContext caller;
 	CommitPart *part;
@@ -101,7 +108,7 @@ find_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
 	part->apply = htable_apply_begin(commit->context, htable_pending_server(pending), writer->userid,
 									 htable_pending_table(pending), writer->durability, &commit_policy);
 	if (writer->is_exclusive && (commit->parts == NIL || ((CommitPart *) llast(commit->parts))->pending != pending))
-		check_exclusive(part);
+		revoke_exclusive_if_unsafe(part);
 	commit->parts = lappend(commit->parts, part);
 	MemoryContextSwitchTo(caller);
 	return part;
@@ -128,7 +135,7 @@ static void
 add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChange *row)
 {
 	const HtableWriter *writer = seen->writer;
-	CommitPart *part = find_part(commit, commit->pending, writer);
+	CommitPart *part = find_or_add_commit_part(commit, commit->pending, writer);
 
 	*row = (HtableRowChange) {seen->key, writer->relid, seen->net, HTABLE_NO_STATE,.sentinel = &writer->sentinel};
 	if (writer->has_marker)
@@ -138,9 +145,9 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_writes(&row->net) &&
 		!list_member_oid(part->checked, row->relid))
 		recheck_phoenix_catalog(commit, part, row->relid);
-	htable_apply_check_times(part->apply, &row->net);
+	htable_refuse_times_if_indexed(part->apply, &row->net);
 	if (htable_apply_empty_all_families(part->apply, &row->net))
-		htable_commit_forget_state();
+		htable_commit_forget_row_state();
 	Assert(part->rows == NIL || htable_bytes_compare(((HtableRowChange *) llast(part->rows))->key, row->key) < 0);
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_writes(&row->net))
@@ -149,7 +156,7 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 }
 
 static void
-begin_batches(Commit *commit)
+rewind_to_first_batch(Commit *commit)
 {
 	commit->pending = htable_pending_next(NULL);
 	commit->from = (rc_bytes) {(const uint8_t *) "", 0};
@@ -158,7 +165,7 @@ begin_batches(Commit *commit)
 
 /* Reads the next batch of rows into batch_context; returns false if there are no more. */
 static bool
-next_batch(Commit *commit)
+read_next_batch_of_changes(Commit *commit)
 {
 	int			n = 0;
 	ListCell   *lc;
@@ -200,12 +207,13 @@ typedef struct RowLock
 {
 	HtableRowId row;
 	int			modes;
-	bool		in_all_clusters;	/* A second lock on an exclusive table's row, for any spelling of "quorum". */
+	/* An extra lock on an exclusive table's row, whose ID omits the cluster, so that all foreign servers share it. */
+	bool		in_all_clusters;
 } RowLock;
 
 /* Orders the in_all_clusters locks last.  Only COMMITs take these, so in this order they cause no deadlock. */
 static inline int
-compare_locks(const RowLock *x, const RowLock *y)
+compare_by_row_lock_order(const RowLock *x, const RowLock *y)
 {
 	return x->in_all_clusters != y->in_all_clusters ? x->in_all_clusters - y->in_all_clusters :
 		(x->row > y->row) - (x->row < y->row);
@@ -213,7 +221,7 @@ compare_locks(const RowLock *x, const RowLock *y)
 
 #define ST_SORT sort_locks
 #define ST_ELEMENT_TYPE RowLock
-#define ST_COMPARE(a, b) compare_locks(a, b)
+#define ST_COMPARE(a, b) compare_by_row_lock_order(a, b)
 #define ST_SCOPE static
 #define ST_DEFINE
 #include "lib/sort_template.h"
@@ -225,7 +233,7 @@ compare_locks(const RowLock *x, const RowLock *y)
  * HTABLE_COMMIT_MAX_ROW_LOCKS it only waits for rows, and later locks an exclusive table as a whole.
  */
 static void
-lock_rows(Commit *commit)
+lock_all_changed_rows(Commit *commit)
 {
 	int64		count = htable_pending_total_rows();
 	int64		max_locks = count <= HTABLE_COMMIT_MAX_ROW_LOCKS ? 2 * count : HTABLE_COMMIT_MAX_ROW_LOCKS;
@@ -233,8 +241,8 @@ lock_rows(Commit *commit)
 	int			n = 0;
 	ListCell   *lc;
 
-	begin_batches(commit);
-	while (commit->pending != NULL && next_batch(commit))
+	rewind_to_first_batch(commit);
+	while (commit->pending != NULL && read_next_batch_of_changes(commit))
 	{
 		foreach(lc, commit->parts)
 		{
@@ -266,7 +274,7 @@ lock_rows(Commit *commit)
 	}
 	sort_locks(locks, n);
 	for (int i = 0; i < n; i++)
-		htable_rowlock_for_commit(commit->single_batch ? NULL : commit, locks[i].row, locks[i].modes);
+		htable_rowlock_acquire_for_commit(commit->single_batch ? NULL : commit, locks[i].row, locks[i].modes);
 	pfree(locks);
 }
 
@@ -275,17 +283,20 @@ lock_rows(Commit *commit)
  * since the buffer also counts rolled-back rows.
  */
 static void
-choose_batches(Commit *commit)
+size_and_read_first_batch(Commit *commit)
 {
-	commit->single_batch = commit->nrows < BATCH_ROWS;
-	commit->max_rows = BATCH_ROWS;
-	begin_batches(commit);
-	(void) next_batch(commit);
+	commit->single_batch = commit->nrows < COMMIT_BATCH_MAX_ROWS;
+	commit->max_rows = COMMIT_BATCH_MAX_ROWS;
+	rewind_to_first_batch(commit);
+	(void) read_next_batch_of_changes(commit);
 }
 
-/* Reads the clock for the exclusive tables.  This must happen after all locks are taken, and before the lookup. */
+/*
+ * Reads the clock, to timestamp the writes to exclusive tables.  This must happen after all locks are taken, and
+ * before the rows are looked up.
+ */
 static void
-begin_exclusive(Commit *commit)
+set_time_for_exclusive_tables(Commit *commit)
 {
 	int64		now = htable_instant_now();
 	int			exclusive = 0;
@@ -302,14 +313,14 @@ begin_exclusive(Commit *commit)
 	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_local_has_changes() :
 		TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if (exclusive > 0)
-		htable_journal_note_exclusive(now, exclusive == list_length(commit->parts) && !commit->has_local_changes);
+		htable_journal_set_exclusive_time(now, exclusive == list_length(commit->parts) && !commit->has_local_changes);
 }
 
 /* ---- the journal ---- */
 
 /* Does the COMMIT need a journal entry?  A single row is atomic, unless local changes or bulk loads go with it. */
 static bool
-needs_journal(const Commit *commit)
+commit_needs_journal_entry(const Commit *commit)
 {
 	int			writes = 0;
 	ListCell   *lc;
@@ -320,7 +331,7 @@ needs_journal(const Commit *commit)
 }
 
 static bool
-record_part(const Commit *commit, const CommitPart *part)
+add_part_to_journal(const Commit *commit, const CommitPart *part)
 {
 	rc_journal_item target = htable_journal_target(part->apply->connection, htable_pending_server(part->pending),
 												   part->apply->table_name, part->writer);
@@ -347,19 +358,19 @@ record_part(const Commit *commit, const CommitPart *part)
  * ranges.
  */
 static void
-record_batch(Commit *commit)
+add_batch_to_journal(Commit *commit)
 {
 	bool		fits = commit->single_batch;
 	ListCell   *lc;
 
 	commit->recorded = AS_ROWS;
 	foreach(lc, commit->parts)
-		fits = fits && record_part(commit, lfirst(lc));
+		fits = fits && add_part_to_journal(commit, lfirst(lc));
 	if (fits)
 		return;
 	commit->recorded = AS_RANGES;
 	foreach(lc, commit->parts)
-		record_part(commit, lfirst(lc));
+		add_part_to_journal(commit, lfirst(lc));
 }
 
 /*
@@ -367,7 +378,7 @@ record_batch(Commit *commit)
  * Returns the index of the next batch's first item.
  */
 static int
-mark_batch(const Commit *commit, bool has_outcomes)
+set_batch_progress_in_journal(const Commit *commit, bool has_outcomes)
 {
 	int			item = commit->first_item;
 	ListCell   *lc;
@@ -381,7 +392,8 @@ mark_batch(const Commit *commit, bool has_outcomes)
 		for (int i = 0; i < list_length(rows); i++)
 		{
 			const HtableRowChange *row = list_nth(rows, i);
-			rc_journal_progress of_row = has_outcomes ? htable_row_progress(row->outcome) : RC_JOURNAL_UNKNOWN;
+			rc_journal_progress of_row = has_outcomes ? htable_outcome_to_journal_progress(row->outcome) :
+				RC_JOURNAL_UNKNOWN;
 
 			of_range = i == 0 || of_row == of_range ? of_row : RC_JOURNAL_UNKNOWN;
 			if (commit->recorded == AS_ROWS)
@@ -396,7 +408,7 @@ mark_batch(const Commit *commit, bool has_outcomes)
 /* ---- failures: the sender has awaited all outcomes, unless a cancel ended the wait ---- */
 
 static void
-record_outcomes(Commit *commit)
+record_failed_batch_outcomes(Commit *commit)
 {
 	ListCell   *lc;
 
@@ -422,13 +434,13 @@ record_outcomes(Commit *commit)
 		htable_commit_report_add(part->apply, part->rows, true);
 	}
 	if (htable_journal_count() == 0)
-		record_batch(commit);
-	mark_batch(commit, true);
+		add_batch_to_journal(commit);
+	set_batch_progress_in_journal(commit, true);
 }
 
 /* If any row has or may have been written, replaces the current error by 40003, with the original as its detail. */
 static void
-raise_partly_written(const Commit *commit)
+raise_if_partly_written(const Commit *commit)
 {
 	int64		unknown = commit->count[HTABLE_ROW_UNKNOWN] + commit->count[HTABLE_ROW_SENT] +
 		commit->count[HTABLE_ROW_SENT_AGAIN] + commit->count[HTABLE_ROW_REFUSED_AGAIN];
@@ -462,7 +474,7 @@ raise_partly_written(const Commit *commit)
  * does not; so its failure is ignored if a read is denied, too.
  */
 static void
-check_writable(const HtableApply *apply, const HtableRowChange *row)
+probe_table_is_writable(const HtableApply *apply, const HtableRowChange *row)
 {
 	const rc_netrow *net = &row->net;
 	const rc_cell *old = row->state.visible.cells;
@@ -479,7 +491,7 @@ check_writable(const HtableApply *apply, const HtableRowChange *row)
 		(rc_column) {old->family, old->qualifier};
 	if (htable_write_is_refused(apply->connection, apply->table_name, row->key, column, &why))
 	{
-		HtableGet	get = htable_apply_make_get(apply, list_make1((void *) row));
+		HtableGet	get = htable_make_get_for_changes(apply, list_make1((void *) row));
 
 		get.columns = &column;
 		get.ncolumns = 1;
@@ -494,7 +506,7 @@ check_writable(const HtableApply *apply, const HtableRowChange *row)
 
 /* Looks up and checks the batch's rows.  A large transaction saves their states, since the rows leave memory. */
 static void
-check_batch(Commit *commit)
+check_conditions_of_batch(Commit *commit)
 {
 	ListCell   *lc;
 
@@ -502,24 +514,24 @@ check_batch(Commit *commit)
 	{
 		CommitPart *part = lfirst(lc);
 
-		htable_apply_check(part->apply, part->rows);
+		htable_apply_check_conditions(part->apply, part->rows);
 		if (part->writes != NIL && commit->first_writer == NULL)
 			commit->first_writer = part;
 		if (part->writes != NIL && (part != commit->first_writer || commit->first_item > 0))
-			check_writable(part->apply, linitial(part->writes));
+			probe_table_is_writable(part->apply, linitial(part->writes));
 		if (commit->states != NULL)
-			htable_states_store(commit->states, part->writes);
+			htable_row_states_write_to_file(commit->states, part->writes);
 	}
 }
 
 static void
-restore_batch(Commit *commit)
+load_spilled_states_of_batch(Commit *commit)
 {
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
-		htable_states_load(commit->states, &commit->states_read, ((CommitPart *) lfirst(lc))->apply,
-						   ((CommitPart *) lfirst(lc))->writes);
+		htable_row_states_read_from_file(commit->states, &commit->states_read, ((CommitPart *) lfirst(lc))->apply,
+										 ((CommitPart *) lfirst(lc))->writes);
 }
 
 static void
@@ -527,7 +539,7 @@ send_batch(Commit *commit)
 {
 	ListCell   *lc;
 
-	mark_batch(commit, false);
+	set_batch_progress_in_journal(commit, false);
 	htable_journal_save();
 	foreach(lc, commit->parts)
 	{
@@ -535,7 +547,7 @@ send_batch(Commit *commit)
 
 		for (int i = 0; i < list_length(part->rows); i++)
 			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
-		/* A row alone is atomic as it is. */
+		/* Ask for atomic writes per region only if there are several rows; a single row is atomic anyway. */
 		htable_apply_start(part->apply, part->rows, list_length(part->writes) > 1);
 		htable_apply_finish(part->apply);
 		if (part->writes != NIL)
@@ -544,7 +556,7 @@ send_batch(Commit *commit)
 	foreach(lc, commit->parts)
 		htable_commit_report_add(((CommitPart *) lfirst(lc))->apply, ((CommitPart *) lfirst(lc))->rows, false);
 	commit->written = commit->nrows;
-	commit->first_item = mark_batch(commit, true);
+	commit->first_item = set_batch_progress_in_journal(commit, true);
 }
 
 /* Processes interrupts between two batches.  If the session ends, first reports how many rows are written. */
@@ -561,23 +573,23 @@ process_interrupts_between_batches(const Commit *commit)
 }
 
 static void
-send_all(Commit *commit)
+send_all_batches(Commit *commit)
 {
 	PG_TRY();
 	{
 		if (commit->single_batch)
 			send_batch(commit);
-		while (!commit->single_batch && next_batch(commit))
+		while (!commit->single_batch && read_next_batch_of_changes(commit))
 		{
 			process_interrupts_between_batches(commit);
-			restore_batch(commit);
+			load_spilled_states_of_batch(commit);
 			send_batch(commit);
 		}
 	}
 	PG_CATCH();
 	{
-		record_outcomes(commit);
-		raise_partly_written(commit);
+		record_failed_batch_outcomes(commit);
+		raise_if_partly_written(commit);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -596,7 +608,7 @@ update_size_estimates(const Commit *commit)
 	{
 		const CommitPart *part = lfirst(lc);
 
-		for (int i = 0; part->pending != last && htable_pending_relation(part->pending, i, &relid, &rows); i++)
+		for (int i = 0; part->pending != last && htable_pending_writer_row_delta(part->pending, i, &relid, &rows); i++)
 			htable_sizes_add(part->apply->connection, htable_pending_table(part->pending), relid, rows);
 		last = part->pending;
 	}
@@ -613,13 +625,13 @@ htable_commit_lock(void)
 	int64		count = htable_pending_total_rows();
 
 	commit->context = context;
-	commit->single_batch = count < BATCH_ROWS;
-	htable_pending_seal(commit->single_batch ? 0 : BATCH_BYTES);
-	commit->max_rows = commit->single_batch ? (int) count + 1 : LOCK_BATCH_ROWS;
+	commit->single_batch = count < COMMIT_BATCH_MAX_ROWS;
+	htable_pending_make_read_only(commit->single_batch ? 0 : COMMIT_BATCH_MAX_BYTES);
+	commit->max_rows = commit->single_batch ? (int) count + 1 : LOCKING_BATCH_MAX_ROWS;
 	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_SMALL_BLOCK_SIZES);
-	lock_rows(commit);
+	lock_all_changed_rows(commit);
 	if (!commit->single_batch)
-		choose_batches(commit);
+		size_and_read_first_batch(commit);
 	MemoryContextSwitchTo(caller);
 	return commit->parts != NIL ? commit : NULL;
 }
@@ -630,19 +642,19 @@ htable_commit_check(HtableCommit *commit)
 	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 
 	commit->first_item = htable_journal_count();
-	begin_exclusive(commit);
+	set_time_for_exclusive_tables(commit);
 	if (!commit->single_batch)
-		commit->states = htable_temp_open(TopTransactionResourceOwner, STATES_BUFFER_BYTES);
+		commit->states = htable_temp_open(TopTransactionResourceOwner, ROW_STATES_BUFFER_BYTES);
 	MemoryContextSwitchTo(commit->batch_context);
 	do
 	{
-		check_batch(commit);
-		if (needs_journal(commit))
-			record_batch(commit);
+		check_conditions_of_batch(commit);
+		if (commit_needs_journal_entry(commit))
+			add_batch_to_journal(commit);
 		CHECK_FOR_INTERRUPTS();
-	} while (!commit->single_batch && next_batch(commit));
+	} while (!commit->single_batch && read_next_batch_of_changes(commit));
 	if (!commit->single_batch)
-		begin_batches(commit);
+		rewind_to_first_batch(commit);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -652,7 +664,7 @@ htable_commit_write(HtableCommit *commit)
 	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
 	ListCell   *lc;
 
-	send_all(commit);
+	send_all_batches(commit);
 	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_count());
 	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
 	update_size_estimates(commit);

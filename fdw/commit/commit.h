@@ -13,7 +13,7 @@
 
 /* ---- exclusive.c ---- */
 
-/* Returns why COMMIT must use conditions although a foreign table is declared exclusive, or NULL. */
+/* Returns why COMMIT must use conditional writes although the foreign table has the option "exclusive", or NULL. */
 extern const char *htable_exclusive_obstacle(HtableConnection *connection, const char *table_name,
 											 bool may_be_of_phoenix, bool has_several_rows);
 
@@ -58,7 +58,7 @@ extern void htable_commit_report_reset(void);
 extern void htable_commit_save_state(const HtableRowState *state, uint64 epoch);
 
 /* Discards the row state that htable_commit_save_state has saved, as at the end of the transaction. */
-extern void htable_commit_forget_state(void);
+extern void htable_commit_forget_row_state(void);
 
 /* ---- apply_check.c ---- */
 
@@ -82,19 +82,23 @@ extern bool htable_change_alters(const rc_netrow *net, const rc_cell *cell);
 extern bool htable_condition_needs_row(const rc_netrow *net);
 
 /* Inputs for building the condition of a change, besides the change itself. */
-typedef struct HtableConditionForm
+typedef struct HtableConditionInputs
 {
 	const rc_row *stored;		/* The row's cells as they were read. */
 	bool		guarded;		/* Also test that the affected cells keep their timestamps (guard.c). */
-	bool		tests_scopes;	/* Even without a guard, test that completely read parts have no new column. */
-	int64		put_at;			/* Timestamp of the puts, up to which a guard accepts new cells; 0 accepts none. */
+	/* Even if not `guarded`, test that the completely read parts of the row have no new column. */
+	bool		tests_scopes;
+	int64		put_at;			/* Timestamp of the puts; the filter accepts new cells up to it, or none if it is 0. */
 	/* checkAndMutate may give the puts the timestamp of the first cell that passes the condition. */
 	bool		copies_time;
 	const rc_net_name *sentinel;	/* Column that every row has (HtableWriter.sentinel), or NULL. */
-} HtableConditionForm;
+} HtableConditionInputs;
 
-/* Returns the HBase condition that tests the conditions of a change, and its guard if form->guarded is set. */
-extern rc_condition htable_condition_of_change(const rc_netrow *net, const HtableConditionForm *form);
+/*
+ * Returns the HBase condition that tests the conditions of a change and, with form->guarded, that its cells keep
+ * their timestamps.
+ */
+extern rc_condition htable_condition_of_change(const rc_netrow *net, const HtableConditionInputs *form);
 
 /* Makes a condition ignore cells with timestamps before `since` (ms); 0 means no limit. */
 static inline void
@@ -108,19 +112,22 @@ htable_condition_ignore_before(rc_condition *condition, int64 since)
 
 /* ---- condition_cell.c: conditions for region servers before HBase 2.3, which test one cell ---- */
 
-typedef struct HtableCellCheck
+typedef struct HtableOneCellCondition
 {
 	rc_condition condition;
 	const char *gap;			/* Sentence on what a test of one cell cannot prove; NULL if the test is exact. */
-} HtableCellCheck;
+} HtableOneCellCondition;
 
 /*
  * Chooses the one cell whose test proves most of the conditions of a change to an existing row.  If the change
  * compares no column, `stored` must have the row's cells with their values.
  */
-extern HtableCellCheck htable_cell_check_choose(const rc_netrow *net, const rc_row *stored);
+extern HtableOneCellCondition htable_cell_check_choose(const rc_netrow *net, const rc_row *stored);
 
-/* Raises 0A000 if `gap` (HtableCellCheck.gap) is not NULL, unless the option weak_write_check is on. */
+/*
+ * Raises 0A000 if an old region server cannot test the whole condition, which `gap` then describes, unless the option
+ * weak_write_check is on.
+ */
 extern void htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap);
 
 /* ---- server_time.c: the substitute for a guard on region servers before HBase 2.3 ---- */
@@ -134,26 +141,31 @@ extern void htable_action_repeat_at_server_time(rc_action *action, const rc_netr
 
 /* ---- guard.c: tests that the cells which a change removes or overwrites keep their timestamps ---- */
 
-/* A guard names at most this many columns of a family, since HBase tests each cell against each name. */
+/*
+ * A filter that tests for unchanged timestamps names at most this many columns of a family, since HBase tests each
+ * cell against each name.
+ */
 #define HTABLE_MAX_GUARDED_COLUMNS	64
 
-/* A row is "hot" if it was written within this many ms.  A guard can list each timestamp of that interval. */
-#define HTABLE_HOT_ROW_MS	250
+/* A row is "hot" if it was written within this many ms.  A write's filter can list each timestamp of that interval. */
+#define HTABLE_HOT_ROW_MAX_AGE_MS	250
 
 /* Combines one or more rc_filters with AND (must_pass_all) or with OR. */
 extern rc_filter *htable_filter_list(bool must_pass_all, const List *filters);
 
-typedef struct HtableGuard
+typedef struct HtableTimestampGuard
 {
 	List	   *filters;		/* rc_filters, each of which passes or drops the whole row. */
 	List	   *present;		/* rc_net_cells: the written columns in which the filters require a cell. */
-} HtableGuard;
+} HtableTimestampGuard;
 
 /*
- * Builds the guard of a change.  form->stored must have every timestamp of the families that the change empties or
- * has scopes in, and the cells that it overwrites.  Cells before `since` do not count.
+ * Builds the filters that make HBase refuse a change if the affected cells have new timestamps.  form->stored must
+ * have the cells that the change overwrites, and every timestamp of the families that it empties or has scopes
+ * (net->scopes) in.  Cells before `since` do not count.
  */
-extern HtableGuard htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 since);
+extern HtableTimestampGuard htable_make_timestamp_guard(const rc_netrow *net,
+														const HtableConditionInputs *form, int64 since);
 
 /* ---- cell_history.c: versions and delete markers of a row, by column and time ---- */
 

@@ -12,7 +12,7 @@
 #include "miscadmin.h"
 #include "storage/latch.h"
 
-/* Interval at which a wait wakes up to check for a cancel. */
+/* Interval at which COMMIT, while it waits for HBase, wakes up to check for a cancel. */
 #define CANCEL_CHECK_INTERVAL_MS	250
 
 /* The wake-up timer.  It is registered at first use, since backends do not inherit the postmaster's timeouts. */
@@ -23,7 +23,7 @@ static long statement_left_ms = -1;	/* Rest of the statement timeout; -1 if ther
 
 /* Timer handler: wakes the current wait, so that it checks for a cancel. */
 static void
-wake_waiter(void)
+wake_to_check_for_cancel(void)
 {
 	SetLatch(MyLatch);
 }
@@ -33,7 +33,7 @@ htable_commit_hold_interrupts(void)
 {
 	Assert(!holds_interrupts);
 	if (wake_timer == MAX_TIMEOUTS)
-		wake_timer = RegisterTimeout(USER_TIMEOUT, wake_waiter);
+		wake_timer = RegisterTimeout(USER_TIMEOUT, wake_to_check_for_cancel);
 	statement_left_ms = !get_timeout_active(STATEMENT_TIMEOUT) ? -1 :
 		TimestampDifferenceMilliseconds(GetCurrentTimestamp(), get_timeout_finish_time(STATEMENT_TIMEOUT));
 	disable_timeout(STATEMENT_TIMEOUT, true);

@@ -36,7 +36,7 @@ htable_row_set_outcome(HtableRowChange *row, rc_outcome outcome)
 
 /* Converts a row's outcome to the progress that the journal records. */
 static inline rc_journal_progress
-htable_row_progress(HtableRowOutcome outcome)
+htable_outcome_to_journal_progress(HtableRowOutcome outcome)
 {
 	if (outcome == HTABLE_ROW_NOT_SENT || outcome == HTABLE_ROW_REFUSED)
 		return RC_JOURNAL_NOT_WRITTEN;
@@ -45,7 +45,7 @@ htable_row_progress(HtableRowOutcome outcome)
 
 /* Must the write fail, or be retried, if another client writes the row between the lookup and the write? */
 static inline bool
-htable_change_is_exact(const rc_netrow *net)
+htable_change_detects_conflicts(const rc_netrow *net)
 {
 	return net->exact || rc_netrow_has_conditions(net);
 }
@@ -57,7 +57,7 @@ htable_change_is_exact(const rc_netrow *net)
 static inline bool
 htable_change_creates_row(const HtableRowChange *row)
 {
-	return row->state.visible.ncells == 0 && row->net.nexists == 0 && htable_change_is_exact(&row->net);
+	return row->state.visible.ncells == 0 && row->net.nexists == 0 && htable_change_detects_conflicts(&row->net);
 }
 
 /* Is the change sent without a condition?  That is so in an exclusive table, unless a single row skips its lookup. */
@@ -67,7 +67,7 @@ htable_change_is_unconditional(const HtableApply *apply, const HtableRowChange *
 	return apply->exclusive_at != 0 && !row->may_be_stale;
 }
 
-/* Returns the weakest row lock modes that a statement takes for such a change. */
+/* Returns the weakest row lock modes that a statement takes to make the change `net`. */
 static inline int
 htable_change_lock_modes(const rc_netrow *net)
 {
@@ -90,15 +90,18 @@ extern void htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const
 												 rc_action *action, rc_mutation *mutations);
 
 /* Raises 0A000 if the table is indexed, and a buffered change has timestamps or TTLs. */
-extern void htable_apply_check_times(const HtableApply *apply, const rc_netrow *net);
+extern void htable_refuse_times_if_indexed(const HtableApply *apply, const rc_netrow *net);
 
 /* ---- apply_action.c ---- */
 
-/* Returns the change without its row marker, unless the row lacks that cell. */
-extern const rc_netrow *htable_change_without_marker(const HtableRowChange *row);
+/*
+ * Returns the change without its put of the row marker (the cell that every UPDATE writes), unless the stored row
+ * lacks that cell.
+ */
+extern const rc_netrow *htable_change_without_row_marker(const HtableRowChange *row);
 
 /* Returns the action for a change, in the current memory context.  It has no mutations if there is nothing to write. */
-extern rc_action htable_apply_action(const HtableApply *apply, const HtableRowChange *row);
+extern rc_action htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *row);
 
 /* Returns a sentence on what the change's condition cannot prove on an old region server, or NULL if it is exact. */
 extern const char *htable_apply_describe_unproven(const HtableApply *apply, const HtableRowChange *row);
@@ -126,33 +129,40 @@ extern bool htable_row_has_newer_cell(const HtableRowChange *change, const rc_ne
 extern bool htable_change_uses_family(const rc_netrow *net, rc_bytes family);
 
 /* Returns a request for the visible cells that these changes concern.  Its callback context is `rows`. */
-extern HtableGet htable_apply_make_get(const HtableApply *apply, List *rows);
+extern HtableGet htable_make_get_for_changes(const HtableApply *apply, List *rows);
 
 /*
  * Looks up the states of the rows, and checks their conditions.  Errors: those of htable_apply_raise_conflict, 55000 if
  * a given timestamp is hidden, 0A000 if a region server is too old for a condition, 54000 if a row or an index entry
  * is too large.
  */
-extern void htable_apply_check(HtableApply *apply, List *rows);
+extern void htable_apply_check_conditions(HtableApply *apply, List *rows);
 
-/* Looks up and checks rows that HBase has rejected, as htable_apply_check does, and marks them to be sent again. */
-extern void htable_apply_recheck(HtableApply *apply, List *refused);
+/*
+ * Looks up and checks rows that HBase has rejected, as htable_apply_check_conditions does, and marks them to
+ * be sent again.
+ */
+extern void htable_apply_recheck_refused(HtableApply *apply, List *refused);
 
 /* ---- apply_lost.c ---- */
 
 /*
- * Looks up rows whose response was lost, and marks as written those that show their change.  Also sets `overtaken`,
- * and sorts the list.
+ * Looks up rows whose response was lost, and marks as written those that show their change.  Also sets `overtaken`
+ * where another client may have changed the row, and sorts the list.
  */
-extern void htable_apply_find_written(HtableApply *apply, List *lost);
+extern void htable_find_written_after_loss(HtableApply *apply, List *lost);
 
 /* ---- commit_states.c ---- */
 
 /* Appends the looked-up states of the rows to a temporary file. */
-extern void htable_states_store(HtableTempFile *file, const List *rows);
+extern void htable_row_states_write_to_file(HtableTempFile *file, const List *rows);
 
-/* Reads the states of the same rows back from the file, and advances *offset.  Errors: as for htable_apply_check. */
-extern void htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, const List *rows);
+/*
+ * Reads the states of the same rows back from the file, and advances *offset.
+ * Errors: as for htable_apply_check_conditions.
+ */
+extern void htable_row_states_read_from_file(HtableTempFile *file, uint64 *offset, HtableApply *apply,
+											 const List *rows);
 
 /* ---- commit_report.c ---- */
 

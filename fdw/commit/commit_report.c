@@ -13,7 +13,7 @@
 #include "utils/tuplestore.h"
 
 /* Maximum number of reported rows from successful batches. */
-#define MAX_REPORTED_ROWS	100000
+#define MAX_ROWS_IN_COMMIT_REPORT	100000
 
 typedef struct ReportedRow
 {
@@ -46,7 +46,10 @@ htable_commit_report_reset(void)
 	role = GetUserId();
 }
 
-/* May be called during error handling, so it omits rows if memory is short, and raises no error. */
+/*
+ * Adds rows to the report of htable_last_commit().  May be called during error handling, so it omits rows if memory is
+ * short, and raises no error.
+ */
 void
 htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed)
 {
@@ -59,7 +62,7 @@ htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed
 		return;
 	strcpy(names, server);
 	strcpy(table_name, table);
-	for (int i = 0; i < list_length(rows) && (failed || nrows < MAX_REPORTED_ROWS); i++)
+	for (int i = 0; i < list_length(rows) && (failed || nrows < MAX_ROWS_IN_COMMIT_REPORT); i++)
 	{
 		const HtableRowChange *change = list_nth(rows, i);
 		ReportedRow *row = MemoryContextAllocExtended(context, offsetof(ReportedRow, key) + change->key.len,
@@ -97,7 +100,7 @@ htable_last_commit(PG_FUNCTION_ARGS)
 		Datum		values[4] = {
 			CStringGetTextDatum(row->server), CStringGetTextDatum(htable_host_text(row->table)),
 			htable_bytes_datum(htable_bytes_view(row->key, row->key_len)),
-			CStringGetTextDatum(htable_journal_progress_name(htable_row_progress(row->outcome)))
+			CStringGetTextDatum(htable_journal_progress_name(htable_outcome_to_journal_progress(row->outcome)))
 		};
 		bool		nulls[4] = {false};
 

@@ -11,13 +11,16 @@
 
 #include "utils/memutils.h"
 
-/* Maximum age of a reused row state, since no guard detects a new delete marker on a column without a cell. */
-#define SAVED_STATE_MAX_AGE_MS	1000
+/*
+ * Maximum age of a statement's read that COMMIT reuses in place of a lookup.  It is short, since no write condition
+ * detects a new delete marker on a column without a cell.
+ */
+#define SAVED_ROW_STATE_MAX_AGE_MS	1000
 
 /* The row state of the transaction's first change, and when it was read.  saved_at is 0 if no state is saved. */
 static HtableRowState saved_state;
 static TimestampTz saved_at = 0;
-static uint64 saved_epoch;		/* An exclusive table's epoch at the time of the read, or 0. */
+static uint64 saved_epoch;		/* The exclusive table's htable_table_epoch at the time of the read, or 0. */
 
 void
 htable_commit_save_state(const HtableRowState *state, uint64 epoch)
@@ -36,7 +39,7 @@ htable_commit_save_state(const HtableRowState *state, uint64 epoch)
 
 /* Has the change any mutation?  Only the removal of columns that have no cell produces none. */
 static bool
-has_mutation(const HtableRowChange *row)
+change_produces_mutation(const HtableRowChange *row)
 {
 	for (size_t i = 0; i < row->net.ncells; i++)
 	{
@@ -53,7 +56,7 @@ has_mutation(const HtableRowChange *row)
  * be hidden by a newer marker.  A put above a future cell could meet a version marker, which scans do not see.
  */
 static bool
-may_be_hidden(const HtableApply *apply, const HtableRowChange *row)
+delete_marker_may_hide_change(const HtableApply *apply, const HtableRowChange *row)
 {
 	int64		now = htable_instant_now();
 
@@ -65,12 +68,12 @@ may_be_hidden(const HtableApply *apply, const HtableRowChange *row)
 	if (!htable_change_creates_row(row) || row->state.newest_marker < 0)
 		return false;
 	return apply->exclusive_at != 0 ? row->state.newest_marker >= now - RC_MAX_CLOCK_SKEW_MS :
-		htable_apply_action(apply, row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
+		htable_make_action_for_change(apply, row).mutations[0].cells[0].timestamp != (uint64) RC_TIMESTAMP_LATEST;
 }
 
-/* Returns why the guard of the transaction's only change would not prove what a lookup does, or NULL. */
+/* Returns why COMMIT must look up the transaction's only row again, or NULL if the write's condition proves as much. */
 static const char *
-single_row_obstacle(const HtableApply *apply, const HtableRowChange *row)
+why_single_row_needs_lookup(const HtableApply *apply, const HtableRowChange *row)
 {
 	const rc_netrow *net = &row->net;
 
@@ -82,13 +85,13 @@ single_row_obstacle(const HtableApply *apply, const HtableRowChange *row)
 		return "The region server tests only one cell.";
 	if (apply->exclusive_at != 0 && (saved_epoch == 0 || saved_epoch != htable_table_epoch(apply->table_name)))
 		return "A writer without the option \"exclusive\" has run since the row was read.";
-	if (TimestampDifferenceExceeds(saved_at, GetCurrentTimestamp(), SAVED_STATE_MAX_AGE_MS))
+	if (TimestampDifferenceExceeds(saved_at, GetCurrentTimestamp(), SAVED_ROW_STATE_MAX_AGE_MS))
 		return "The row was read more than a second ago.";
 	if (net->nscopes > 0 || net->nversions > 0 || net->ncells > HTABLE_MAX_GUARDED_COLUMNS)
 		return "The change concerns a whole map, single versions, or too many columns.";
-	if (!has_mutation(row))
+	if (!change_produces_mutation(row))
 		return "The change has no mutation that could carry its condition.";
-	return may_be_hidden(apply, row) ? "A new delete marker could hide the change." : NULL;
+	return delete_marker_may_hide_change(apply, row) ? "A new delete marker could hide the change." : NULL;
 }
 
 bool
@@ -102,7 +105,7 @@ htable_commit_use_saved_state(const HtableApply *apply, HtableRowChange *row)
 	with_saved_state = *row;
 	with_saved_state.state = saved_state;
 	with_saved_state.may_be_stale = true;
-	obstacle = single_row_obstacle(apply, &with_saved_state);
+	obstacle = why_single_row_needs_lookup(apply, &with_saved_state);
 	if (obstacle == NULL)
 		*row = with_saved_state;
 	else
@@ -112,7 +115,7 @@ htable_commit_use_saved_state(const HtableApply *apply, HtableRowChange *row)
 }
 
 void
-htable_commit_forget_state(void)
+htable_commit_forget_row_state(void)
 {
 	saved_at = 0;
 }

@@ -8,24 +8,24 @@
 #include "commit_parts.h"
 
 /* A row's state in the file.  Its cells follow, each with its family and qualifier. */
-typedef struct StoredState
+typedef struct SpilledRowState
 {
 	int64		newest_marker;
 	int64		newest;
 	uint32		ncells;
 	uint16		denied;			/* This flag and one_cell are 16 bits wide, so that the struct has no padding. */
 	uint16		one_cell;
-} StoredState;
+} SpilledRowState;
 
-typedef struct StoredCell
+typedef struct SpilledCellHeader
 {
 	uint64		timestamp;
 	uint32		family_len;
 	uint32		qualifier_len;
-} StoredCell;
+} SpilledCellHeader;
 
 void
-htable_states_store(HtableTempFile *file, const List *rows)
+htable_row_states_write_to_file(HtableTempFile *file, const List *rows)
 {
 	StringInfoData out;
 	const ListCell *lc;
@@ -37,15 +37,15 @@ htable_states_store(HtableTempFile *file, const List *rows)
 	{
 		const HtableRowChange *row = lfirst(lc);
 		const rc_row *seen = &row->state.visible;
-		StoredState state = {
+		SpilledRowState state = {
 			row->state.newest_marker, row->state.newest, seen->ncells, row->state.denied, row->one_cell
 		};
 
 		appendBinaryStringInfo(&out, (const char *) &state, sizeof(state));
 		for (const rc_cell *cell = seen->cells; cell < seen->cells + seen->ncells; cell++)
 		{
-			appendBinaryStringInfo(&out, (const char *) &(StoredCell) {cell->timestamp, cell->family.len,
-																	   cell->qualifier.len}, sizeof(StoredCell));
+			appendBinaryStringInfo(&out, (const char *) &(SpilledCellHeader) {cell->timestamp, cell->family.len,
+																	   cell->qualifier.len}, sizeof(SpilledCellHeader));
 			appendBinaryStringInfo(&out, (const char *) cell->family.data, (int) cell->family.len);
 			appendBinaryStringInfo(&out, (const char *) cell->qualifier.data, (int) cell->qualifier.len);
 		}
@@ -55,19 +55,19 @@ htable_states_store(HtableTempFile *file, const List *rows)
 }
 
 static void
-read_bytes(HtableTempFile *file, uint64 *offset, void *to, size_t len)
+read_and_advance_offset(HtableTempFile *file, uint64 *offset, void *to, size_t len)
 {
 	htable_temp_read(file, *offset, to, len);
 	*offset += len;
 }
 
 /*
- * Must the row be looked up again before it is sent?  HBase's condition cannot test single versions, several cells
- * on an old server, or the absence of a row without a sentinel column.  In a Phoenix table, the cells to read
- * depend on the current catalog.
+ * Must the row be looked up again before it is sent?  HBase's condition cannot test single versions, several cells on
+ * an old server, or the absence of a row in a table without a column that every row has.  In a Phoenix table, the
+ * cells to read depend on the current catalog.
  */
 static bool
-needs_second_lookup(const HtableApply *apply, const HtableRowChange *row)
+needs_lookup_again_before_send(const HtableApply *apply, const HtableRowChange *row)
 {
 	const rc_netrow *net = &row->net;
 
@@ -76,7 +76,7 @@ needs_second_lookup(const HtableApply *apply, const HtableRowChange *row)
 }
 
 void
-htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, const List *rows)
+htable_row_states_read_from_file(HtableTempFile *file, uint64 *offset, HtableApply *apply, const List *rows)
 {
 	List	   *again = NIL;
 	const ListCell *lc;
@@ -85,12 +85,12 @@ htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, con
 
 	if (rows == NIL)
 		return;
-	read_bytes(file, offset, &len, sizeof(len));
-	read_bytes(file, offset, at = palloc(len), len);
+	read_and_advance_offset(file, offset, &len, sizeof(len));
+	read_and_advance_offset(file, offset, at = palloc(len), len);
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
-		StoredState state;
+		SpilledRowState state;
 		rc_cell    *cells;
 
 		memcpy(&state, at, sizeof(state));
@@ -98,7 +98,7 @@ htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, con
 		cells = palloc_extended(sizeof(rc_cell) * state.ncells, MCXT_ALLOC_HUGE);
 		for (uint32 i = 0; i < state.ncells; i++)
 		{
-			StoredCell	cell;
+			SpilledCellHeader	cell;
 
 			memcpy(&cell, at, sizeof(cell));
 			at += sizeof(cell);
@@ -113,9 +113,9 @@ htable_states_load(HtableTempFile *file, uint64 *offset, HtableApply *apply, con
 		};
 		row->unguarded = state.denied;
 		row->one_cell = state.one_cell;
-		if (apply->exclusive_at == 0 && needs_second_lookup(apply, row))
+		if (apply->exclusive_at == 0 && needs_lookup_again_before_send(apply, row))
 			again = lappend(again, row);
 	}
 	if (again != NIL)
-		htable_apply_check(apply, again);
+		htable_apply_check_conditions(apply, again);
 }

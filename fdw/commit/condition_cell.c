@@ -11,7 +11,7 @@
 
 /* Returns how many of the change's existence conditions (net->exists) a cell in this family proves. */
 static size_t
-count_proven(const rc_netrow *net, rc_bytes family)
+count_existence_tests_proven(const rc_netrow *net, rc_bytes family)
 {
 	size_t		n = 0;
 
@@ -20,9 +20,12 @@ count_proven(const rc_netrow *net, rc_bytes family)
 	return n;
 }
 
-/* Ranks a column for the test: best if it is also written, next best if its cell also proves that the row exists. */
+/*
+ * Ranks a column as the one that an old server tests: best if the change also writes it, next best if its cell also
+ * proves that the row exists.
+ */
 static int
-rank_column(const rc_netrow *net, const HtableCompared *column)
+rank_column_for_condition(const rc_netrow *net, const HtableCompared *column)
 {
 	return 2 * (rc_net_find_cell(net, column->family, column->qualifier) != NULL) + (column->value.data != NULL);
 }
@@ -35,7 +38,7 @@ condition_on_best_column(const rc_netrow *net)
 
 	for (size_t i = 1; i < net->ncompared; i++)
 	{
-		if (rank_column(net, &net->compared[i]) > rank_column(net, &best))
+		if (rank_column_for_condition(net, &net->compared[i]) > rank_column_for_condition(net, &best))
 			best = net->compared[i];
 	}
 	if (best.value.data != NULL)
@@ -53,30 +56,30 @@ condition_on_best_column(const rc_netrow *net)
  * another change of the statement.
  */
 static int
-rank_witness(const rc_netrow *net, const rc_cell *cell)
+rank_as_existence_proof(const rc_netrow *net, const rc_cell *cell)
 {
 	return (rc_net_find_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell) +
 		rc_net_versions_of_column(net, cell->family, cell->qualifier);
 }
 
 static bool
-is_better_witness(const rc_netrow *net, const rc_cell *cell, const rc_cell *than)
+is_better_existence_proof(const rc_netrow *net, const rc_cell *cell, const rc_cell *than)
 {
-	if (count_proven(net, cell->family) != count_proven(net, than->family))
-		return count_proven(net, cell->family) > count_proven(net, than->family);
-	if (rank_witness(net, cell) != rank_witness(net, than))
-		return rank_witness(net, cell) > rank_witness(net, than);
+	if (count_existence_tests_proven(net, cell->family) != count_existence_tests_proven(net, than->family))
+		return count_existence_tests_proven(net, cell->family) > count_existence_tests_proven(net, than->family);
+	if (rank_as_existence_proof(net, cell) != rank_as_existence_proof(net, than))
+		return rank_as_existence_proof(net, cell) > rank_as_existence_proof(net, than);
 	return cell->timestamp < than->timestamp;
 }
 
 static rc_condition
-condition_on_best_witness(const rc_netrow *net, const rc_row *stored)
+condition_on_best_existing_cell(const rc_netrow *net, const rc_row *stored)
 {
 	const rc_cell *best = NULL;
 
 	for (size_t i = 0; i < stored->ncells; i++)
 	{
-		if (best == NULL || is_better_witness(net, &stored->cells[i], best))
+		if (best == NULL || is_better_existence_proof(net, &stored->cells[i], best))
 			best = &stored->cells[i];
 	}
 	if (best == NULL)
@@ -90,7 +93,7 @@ condition_on_best_witness(const rc_netrow *net, const rc_row *stored)
 
 /* Returns a sentence on what the one-cell condition does not prove, or NULL if it proves all conditions. */
 static const char *
-describe_unproven(const rc_netrow *net, const rc_condition *condition)
+describe_untested_conditions(const rc_netrow *net, const rc_condition *condition)
 {
 	if (net->nscopes > 0)
 		return "The change relies on all members of a map, or on all cells of a row whose key changes.";
@@ -98,19 +101,19 @@ describe_unproven(const rc_netrow *net, const rc_condition *condition)
 		return psprintf("The change relies on %zu cells of a row.", net->ncompared);
 	if (condition->kind == RC_CONDITION_ABSENT)
 		return "The change relies on a row that is there and a column that is NULL.";
-	if (count_proven(net, condition->family) < net->nexists)
+	if (count_existence_tests_proven(net, condition->family) < net->nexists)
 		return "The change relies on a row in several column families.";
 	return NULL;
 }
 
-HtableCellCheck
+HtableOneCellCondition
 htable_cell_check_choose(const rc_netrow *net, const rc_row *stored)
 {
-	HtableCellCheck check;
+	HtableOneCellCondition check;
 
 	Assert(net->ncompared > 0 || stored != NULL);
-	check.condition = net->ncompared > 0 ? condition_on_best_column(net) : condition_on_best_witness(net, stored);
-	check.gap = describe_unproven(net, &check.condition);
+	check.condition = net->ncompared > 0 ? condition_on_best_column(net) : condition_on_best_existing_cell(net, stored);
+	check.gap = describe_untested_conditions(net, &check.condition);
 	return check;
 }
 

@@ -18,7 +18,7 @@
 static const rc_host *const host = &htable_arena;
 
 static rc_condition
-all_must_pass(const List *filters)
+condition_from_all_filters(const List *filters)
 {
 	rc_condition condition = {.kind = RC_CONDITION_FILTER};
 
@@ -42,7 +42,7 @@ add_family_filter(List *filters, const rc_net_families *families)
 /* ---- tests that columns are unchanged ---- */
 
 static int
-compare_cells(const void *a, const void *b)
+compare_cells_in_hbase_order(const void *a, const void *b)
 {
 	const rc_cell *x = a;
 	const rc_cell *y = b;
@@ -52,7 +52,7 @@ compare_cells(const void *a, const void *b)
 
 /* Moves the columns that must have a value from `found` to a new array of cells, sorted in HBase's order. */
 static rc_cell *
-extract_valued_columns(HtableCompared *found, int *n, int *ncells)
+extract_columns_with_values(HtableCompared *found, int *n, int *ncells)
 {
 	rc_cell    *cells = palloc0(sizeof(rc_cell) * *n);
 	int			kept = 0;
@@ -70,7 +70,7 @@ extract_valued_columns(HtableCompared *found, int *n, int *ncells)
 		}
 	}
 	*n = kept;
-	qsort(cells, *ncells, sizeof(rc_cell), compare_cells);
+	qsort(cells, *ncells, sizeof(rc_cell), compare_cells_in_hbase_order);
 	return cells;
 }
 
@@ -82,7 +82,7 @@ add_column_filters(List *filters, HtableCompared *found, int n)
 	int			ncells = 0;
 
 	if (n >= FILTER_TREE_MIN_CELLS)
-		cells = extract_valued_columns(found, &n, &ncells);
+		cells = extract_columns_with_values(found, &n, &ncells);
 	for (int i = 0; i < n; i++)
 		filters = lappend(filters, found[i].value.data != NULL ?
 						  rc_filter_column_value(host, found[i].family, found[i].qualifier, RC_EQUAL,
@@ -95,7 +95,7 @@ rc_condition
 htable_condition_columns_are(HtableCompared *columns, int n)
 {
 	if (n > 1 || columns[0].value.data == NULL)
-		return all_must_pass(add_column_filters(NIL, columns, n));
+		return condition_from_all_filters(add_column_filters(NIL, columns, n));
 	return (rc_condition) {
 		.kind = columns[0].value.len > 0 ? RC_CONDITION_COMPARE : RC_CONDITION_EMPTY,
 		.op = RC_EQUAL,
@@ -117,12 +117,12 @@ htable_change_alters(const rc_netrow *net, const rc_cell *cell)
 }
 
 /*
- * Copies the columns that the filter must compare, and returns their number.  Omits absent columns that are written
- * under a guard, which already tests their absence.  Also omits absent columns with a later `since`: HBase takes
- * only one time range, in which they might have a cell that does not count.
+ * Copies the columns that the filter must compare, and returns their number.  With `guarded`, omits absent columns
+ * that are written, since the timestamp filter (guard.c) already tests their absence.  Also omits absent columns with
+ * a later `since`: HBase takes only one time range, in which they might have a cell that does not count.
  */
 static int
-choose_columns(const rc_netrow *net, int64 since, bool guarded, HtableCompared *columns)
+choose_columns_to_compare(const rc_netrow *net, int64 since, bool guarded, HtableCompared *columns)
 {
 	int			n = 0;
 
@@ -139,7 +139,7 @@ choose_columns(const rc_netrow *net, int64 since, bool guarded, HtableCompared *
 
 /* Do the compared values, or the guard, already prove that the row has a cell in these families? */
 static bool
-is_implied(const rc_net_families *families, const rc_netrow *net, const HtableGuard *guard)
+row_existence_is_implied(const rc_net_families *families, const rc_netrow *net, const HtableTimestampGuard *guard)
 {
 	const ListCell *lc;
 
@@ -158,7 +158,7 @@ is_implied(const rc_net_families *families, const rc_netrow *net, const HtableGu
 
 /* Returns a cell that was read in one of these families, and can thus prove the row's existence; or NULL. */
 static const rc_cell *
-find_witness(const rc_net_families *families, const rc_row *stored, int64 since)
+find_cell_proving_existence(const rc_net_families *families, const rc_row *stored, int64 since)
 {
 	for (size_t i = 0; i < stored->ncells; i++)
 	{
@@ -172,11 +172,11 @@ find_witness(const rc_net_families *families, const rc_row *stored, int64 since)
 }
 
 /*
- * Builds the condition for an absent row.  A row without cells passes no filter, so only one column can be tested.
- * The sentinel column is preferred, since every concurrent insert writes it.
+ * Builds the condition for an absent row.  A row without cells passes no filter, so only one column can be tested.  The
+ * column that every row has (form->sentinel) is preferred, since every concurrent insert writes it.
  */
 static rc_condition
-condition_of_absent(const rc_netrow *net, const HtableConditionForm *form)
+condition_for_absent_row(const rc_netrow *net, const HtableConditionInputs *form)
 {
 	rc_condition condition = {.kind = RC_CONDITION_ABSENT};
 
@@ -201,7 +201,7 @@ condition_of_absent(const rc_netrow *net, const HtableConditionForm *form)
 
 /* If some column must have a cell, appends a filter that drops all cells whose timestamp differs from that cell's. */
 static List *
-add_same_timestamp_filter(List *filters, const HtableGuard *guard, const HtableCompared *columns, int n)
+add_same_timestamp_filter(List *filters, const HtableTimestampGuard *guard, const HtableCompared *columns, int n)
 {
 	const rc_net_cell *cell = guard->present != NIL ? linitial(guard->present) : NULL;
 
@@ -220,24 +220,24 @@ add_same_timestamp_filter(List *filters, const HtableGuard *guard, const HtableC
  * families.  If the statement has kept no such column, the filter drops the other families instead.
  */
 static rc_condition
-condition_of_present(const rc_netrow *net, const HtableConditionForm *form, int64 since)
+condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *form, int64 since)
 {
-	HtableGuard guard = form->guarded || form->tests_scopes ? htable_guard_make(net, form, since) :
-		(HtableGuard) {NIL, NIL};
+	HtableTimestampGuard guard = form->guarded || form->tests_scopes ? htable_make_timestamp_guard(net, form, since) :
+		(HtableTimestampGuard) {NIL, NIL};
 	HtableCompared *columns = palloc_extended(sizeof(HtableCompared) * Max(net->ncompared, 1), MCXT_ALLOC_HUGE);
-	int			n = choose_columns(net, since, form->guarded, columns);
+	int			n = choose_columns_to_compare(net, since, form->guarded, columns);
 	const rc_net_families *unproven = NULL;
 	List	   *filters = guard.filters;
 
 	if (filters == NIL && n == 0 && net->nexists == 1)
-		return all_must_pass(lappend(add_family_filter(NIL, net->exists), rc_filter_first_key_only(host)));
+		return condition_from_all_filters(lappend(add_family_filter(NIL, net->exists), rc_filter_first_key_only(host)));
 	for (size_t i = 0; i < net->nexists; i++)
 	{
 		const rc_cell *witness;
 
-		if (is_implied(&net->exists[i], net, &guard))
+		if (row_existence_is_implied(&net->exists[i], net, &guard))
 			continue;
-		witness = find_witness(&net->exists[i], form->stored, since);
+		witness = find_cell_proving_existence(&net->exists[i], form->stored, since);
 		if (witness != NULL)
 			filters = lappend(filters, rc_filter_column_exists(host, witness->family, witness->qualifier, true));
 		else
@@ -248,7 +248,7 @@ condition_of_present(const rc_netrow *net, const HtableConditionForm *form, int6
 	filters = lappend(add_column_filters(filters, columns, n), rc_filter_columns_after(host, 0));
 	if (form->copies_time && unproven == NULL && n < FILTER_TREE_MIN_CELLS)
 		filters = add_same_timestamp_filter(filters, &guard, columns, n);
-	return all_must_pass(unproven != NULL ? add_family_filter(filters, unproven) : filters);
+	return condition_from_all_filters(unproven != NULL ? add_family_filter(filters, unproven) : filters);
 }
 
 bool
@@ -263,7 +263,7 @@ htable_condition_needs_row(const rc_netrow *net)
 }
 
 rc_condition
-htable_condition_of_change(const rc_netrow *net, const HtableConditionForm *form)
+htable_condition_of_change(const rc_netrow *net, const HtableConditionInputs *form)
 {
 	static const rc_net_families any = {.all = true};
 	int64		since = net->ncompared > 0 ? PG_INT64_MAX : 0;
@@ -271,9 +271,10 @@ htable_condition_of_change(const rc_netrow *net, const HtableConditionForm *form
 
 	for (size_t i = 0; i < net->ncompared; i++)
 		since = Min(since, net->compared[i].since);
-	if (!htable_condition_needs_row(net) && !(form->guarded && find_witness(&any, form->stored, since) != NULL))
-		return condition_of_absent(net, form);
-	condition = condition_of_present(net, form, since);
+	if (!htable_condition_needs_row(net) &&
+		!(form->guarded && find_cell_proving_existence(&any, form->stored, since) != NULL))
+		return condition_for_absent_row(net, form);
+	condition = condition_for_existing_row(net, form, since);
 	htable_condition_ignore_before(&condition, since);
 	return condition;
 }

@@ -11,14 +11,14 @@
 #include "commit_parts.h"
 
 /* Time limit for the master to describe the table's families. */
-#define FAMILIES_TIMEOUT_MS	1000
+#define DESCRIBE_FAMILIES_TIMEOUT_MS	1000
 
 /* Has a family NEW_VERSION_BEHAVIOR?  A delete marker then hides only earlier writes, and so not a late duplicate. */
 static bool
 has_new_version_behavior(HtableConnection *connection, const char *table_name)
 {
 	rc_error	ignored;
-	const HtableFamilies *known = htable_families_learn(connection, table_name, FAMILIES_TIMEOUT_MS, &ignored);
+	const HtableFamilies *known = htable_families_learn(connection, table_name, DESCRIBE_FAMILIES_TIMEOUT_MS, &ignored);
 
 	for (int i = 0; known != NULL && i < known->n; i++)
 	{
@@ -39,7 +39,7 @@ has_new_version_behavior(HtableConnection *connection, const char *table_name)
  * both writes, so neither write would notice the other.
  */
 static bool
-has_second_server(Oid serverid, const char *table_name)
+is_also_written_another_way(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
@@ -65,11 +65,11 @@ htable_exclusive_obstacle(HtableConnection *connection, const char *table_name, 
 
 	if (pending != NULL && !htable_pending_is_exclusive(pending))
 		return "The transaction also changes or locks rows of the HBase table without this shortcut.";
-	if (has_second_server(serverid, table_name))
+	if (is_also_written_another_way(serverid, table_name))
 		return "The transaction also writes an HBase table of this name through another foreign server, or in bulk.";
 	if (may_be_of_phoenix && htable_phoenix_definition(connection, table_name, NULL) != NULL)
 		return "Phoenix has the table, and its indexes replace timestamps.";
-	/* A single row is spared the master's RPCs, since conditions would not stop its late INSERT either. */
+	/* Skip the RPCs to the master for a single row: a conditional write would not stop its delayed INSERT either. */
 	if (has_several_rows && has_new_version_behavior(connection, table_name))
 		return "A column family has NEW_VERSION_BEHAVIOR, which depends on the order of writes.";
 	return NULL;

@@ -35,7 +35,7 @@ htable_filter_list(bool must_pass_all, const List *filters)
 
 /* Returns a filter which requires each cell of the row to be in another family, or to pass one of the tests. */
 static rc_filter *
-every_cell_of(rc_bytes family, List *tests)
+filter_every_cell_of_family(rc_bytes family, List *tests)
 {
 	tests = lappend(tests, rc_filter_family(host, RC_NOT_EQUAL, family));
 	return rc_filter_every_cell(host, htable_filter_list(false, tests));
@@ -45,12 +45,12 @@ every_cell_of(rc_bytes family, List *tests)
 
 /* Returns a filter which requires each cell of the family to have one of the timestamps that were read. */
 static rc_filter *
-guard_family(const FamilyCells *family)
+filter_family_timestamps_unchanged(const FamilyCells *family)
 {
 	int64	   *times = palloc_extended(sizeof(int64) * Max(family->nstored, 1), MCXT_ALLOC_HUGE);
 	size_t		n = htable_distinct_times(family->stored, family->nstored, times);
 
-	return every_cell_of(family->name, n > 0 ? list_make1(rc_filter_timestamps(host, times, n)) : NIL);
+	return filter_every_cell_of_family(family->name, n > 0 ? list_make1(rc_filter_timestamps(host, times, n)) : NIL);
 }
 
 /*
@@ -58,17 +58,17 @@ guard_family(const FamilyCells *family)
  * checkAndMutate may give a new column the future timestamp of an old one.
  */
 static rc_filter *
-forbid_new_columns(const FamilyCells *family)
+filter_rejecting_new_columns(const FamilyCells *family)
 {
 	List	   *known = NIL;
 
 	for (size_t i = 0; i < family->nstored; i++)
 		known = lappend(known, rc_filter_qualifier(host, RC_EQUAL, family->stored[i].qualifier));
-	return every_cell_of(family->name, known);
+	return filter_every_cell_of_family(family->name, known);
 }
 
 static rc_filter *
-forbid_new_families(const List *names)
+filter_rejecting_new_families(const List *names)
 {
 	List	   *known = NIL;
 	const ListCell *lc;
@@ -82,7 +82,7 @@ forbid_new_families(const List *names)
 
 /* Returns the stored timestamp of each written column, or -1 if the column has no cell from `since` on. */
 static int64 *
-stored_timestamps(const FamilyCells *family, int64 since)
+old_timestamps_of_written_columns(const FamilyCells *family, int64 since)
 {
 	int64	   *times = palloc(sizeof(int64) * family->nwritten);
 	size_t		at = 0;
@@ -100,14 +100,14 @@ stored_timestamps(const FamilyCells *family, int64 since)
 }
 
 /*
- * Returns a filter for the timestamp that was read.  On a hot row it also accepts later ones that cannot hide the
- * put.
+ * Returns a filter that accepts the timestamp that was read (`seen`).  If put_at is set, as for a recently written
+ * row, it also accepts later timestamps that cannot hide the put.
  */
 static rc_filter *
 accepted_timestamps_filter(int64 seen, int64 put_at)
 {
-	int64		times[HTABLE_HOT_ROW_MS + 1];
-	int			n = put_at > seen && put_at - seen <= HTABLE_HOT_ROW_MS ? (int) (put_at - seen) + 1 : 1;
+	int64		times[HTABLE_HOT_ROW_MAX_AGE_MS + 1];
+	int			n = put_at > seen && put_at - seen <= HTABLE_HOT_ROW_MAX_AGE_MS ? (int) (put_at - seen) + 1 : 1;
 
 	for (int i = 0; i < n; i++)
 		times[i] = seen + i;
@@ -115,13 +115,13 @@ accepted_timestamps_filter(int64 seen, int64 put_at)
 }
 
 /*
- * Guards the written columns of a family.  Columns with the same timestamp share a filter.  One of them must still
- * have its cell, or a delete marker might hide the put.
+ * Adds filters which test that the written columns of a family keep their timestamps.  Columns with the same timestamp
+ * share a filter.  One of them must still have its cell, or a delete marker might hide the put.
  */
 static void
-guard_columns(HtableGuard *guard, const FamilyCells *family, int64 since, int64 put_at)
+add_column_timestamp_filters(HtableTimestampGuard *guard, const FamilyCells *family, int64 since, int64 put_at)
 {
-	int64	   *times = stored_timestamps(family, since);
+	int64	   *times = old_timestamps_of_written_columns(family, since);
 	bool	   *done = palloc0(sizeof(bool) * family->nwritten);
 
 	Assert(family->nwritten <= HTABLE_MAX_GUARDED_COLUMNS);
@@ -147,14 +147,14 @@ guard_columns(HtableGuard *guard, const FamilyCells *family, int64 since, int64 
 									 rc_filter_column_exists(host, family->name, family->written[i].qualifier, true));
 			guard->present = lappend(guard->present, (void *) &family->written[i]);
 		}
-		guard->filters = lappend(guard->filters, every_cell_of(family->name, tests));
+		guard->filters = lappend(guard->filters, filter_every_cell_of_family(family->name, tests));
 	}
 }
 
 /* ---- a change ---- */
 
 static List *
-add_name(List *names, const rc_bytes *name)
+append_name_if_missing(List *names, const rc_bytes *name)
 {
 	const ListCell *lc;
 
@@ -167,23 +167,23 @@ add_name(List *names, const rc_bytes *name)
 }
 
 static List *
-list_families(const rc_netrow *net, const rc_row *stored)
+families_of_row_or_change(const rc_netrow *net, const rc_row *stored)
 {
 	List	   *names = NIL;
 
 	for (size_t i = 0; i < stored->ncells; i++)
-		names = add_name(names, &stored->cells[i].family);
+		names = append_name_if_missing(names, &stored->cells[i].family);
 	for (size_t i = 0; i < net->ncells; i++)
-		names = add_name(names, &net->cells[i].family);
+		names = append_name_if_missing(names, &net->cells[i].family);
 	for (size_t i = 0; i < net->emptied.n; i++)
-		names = add_name(names, &net->emptied.names[i]);
+		names = append_name_if_missing(names, &net->emptied.names[i]);
 	for (size_t i = 0; i < net->nscopes; i++)
-		names = add_name(names, &net->scopes[i].family);
+		names = append_name_if_missing(names, &net->scopes[i].family);
 	return names;
 }
 
 static FamilyCells
-find_family(const rc_netrow *net, const rc_row *stored, rc_bytes name)
+collect_cells_of_family(const rc_netrow *net, const rc_row *stored, rc_bytes name)
 {
 	FamilyCells family = {name};
 
@@ -201,7 +201,7 @@ find_family(const rc_netrow *net, const rc_row *stored, rc_bytes name)
 }
 
 static bool
-has_scope_in(const rc_netrow *net, rc_bytes family)
+change_has_scope_in_family(const rc_netrow *net, rc_bytes family)
 {
 	for (size_t i = 0; i < net->nscopes; i++)
 	{
@@ -211,29 +211,29 @@ has_scope_in(const rc_netrow *net, rc_bytes family)
 	return false;
 }
 
-HtableGuard
-htable_guard_make(const rc_netrow *net, const HtableConditionForm *form, int64 since)
+HtableTimestampGuard
+htable_make_timestamp_guard(const rc_netrow *net, const HtableConditionInputs *form, int64 since)
 {
-	HtableGuard guard = {NIL, NIL};
-	List	   *names = list_families(net, form->stored);
+	HtableTimestampGuard guard = {NIL, NIL};
+	List	   *names = families_of_row_or_change(net, form->stored);
 	const ListCell *lc;
 
 	foreach(lc, names)
 	{
-		FamilyCells family = find_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
-		bool		in_scope = has_scope_in(net, family.name);
+		FamilyCells family = collect_cells_of_family(net, form->stored, *(const rc_bytes *) lfirst(lc));
+		bool		in_scope = change_has_scope_in_family(net, family.name);
 		bool		names_columns = in_scope && family.nstored > 0 && family.nstored <= HTABLE_MAX_GUARDED_COLUMNS;
 		bool		as_whole = in_scope || rc_netrow_has_family(&net->emptied, family.name) ||
 			family.nwritten > HTABLE_MAX_GUARDED_COLUMNS;
 
 		if (form->guarded ? as_whole : in_scope && !names_columns)
-			guard.filters = lappend(guard.filters, guard_family(&family));
+			guard.filters = lappend(guard.filters, filter_family_timestamps_unchanged(&family));
 		else if (form->guarded && family.nwritten > 0)
-			guard_columns(&guard, &family, since, form->put_at);
+			add_column_timestamp_filters(&guard, &family, since, form->put_at);
 		if (names_columns)
-			guard.filters = lappend(guard.filters, forbid_new_columns(&family));
+			guard.filters = lappend(guard.filters, filter_rejecting_new_columns(&family));
 	}
 	if (net->emptied.all && names != NIL)
-		guard.filters = lappend(guard.filters, forbid_new_families(names));
+		guard.filters = lappend(guard.filters, filter_rejecting_new_families(names));
 	return guard;
 }

@@ -18,7 +18,7 @@
 #include "utils/memutils.h"
 
 /* Maximum size of an entry with rows, which is built in memory.  Larger transactions are recorded as key ranges. */
-#define MAX_ENTRY_BYTES	(64 * 1024 * 1024)
+#define MAX_JOURNAL_ENTRY_BYTES	(64 * 1024 * 1024)
 
 /* The entry of this transaction, in TopTransactionContext. */
 static struct
@@ -36,7 +36,7 @@ static HtableJournalSlot slot = {.fd = -1};
 /* ---- items ---- */
 
 uint32
-htable_journal_cluster(const HtableConnection *connection)
+htable_journal_cluster_checksum(const HtableConnection *connection)
 {
 	const HtableServerOptions *options = htable_session_options(connection);
 	const char *cluster = options->quorum != NULL ? options->quorum : options->bootstrap;
@@ -54,13 +54,13 @@ rc_journal_item
 htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name, const HtableWriter *writer)
 {
 	return (rc_journal_item) {
-		serverid, htable_journal_cluster(connection), writer->userid, writer->relid, writer->durability,
+		serverid, htable_journal_cluster_checksum(connection), writer->userid, writer->relid, writer->durability,
 		htable_text_bytes(table_name)
 	};
 }
 
 void
-htable_journal_note_exclusive(int64 time, bool alone)
+htable_journal_set_exclusive_time(int64 time, bool alone)
 {
 	Assert(running.entry.data == NULL && slot.fd < 0);
 	running.entry.time = time;
@@ -75,7 +75,7 @@ htable_journal_count(void)
 
 /* Switches to an empty memory context for one item, and returns the caller's context. */
 static MemoryContext
-begin_item(void)
+switch_to_item_context(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
 
@@ -91,9 +91,12 @@ begin_item(void)
 	return caller;
 }
 
-/* Appends an item, and reserves space for the trailer, so that htable_journal_mark cannot fail. */
+/*
+ * Appends a row or key range to the journal entry, and reserves space for the entry's trailer, so that
+ * htable_journal_mark cannot fail.
+ */
 static void
-append_item(const rc_journal_item *item)
+append_journal_item(const rc_journal_item *item)
 {
 	rc_journal_entry *entry = &running.entry;
 	rc_bytes	packed;
@@ -109,13 +112,13 @@ append_item(const rc_journal_item *item)
 void
 htable_journal_add_range(rc_journal_item target, rc_bytes first, rc_bytes last)
 {
-	MemoryContext caller = begin_item();
+	MemoryContext caller = switch_to_item_context();
 
 	/* Ranges precede all rows, so that the rows can be removed again. */
 	Assert(running.entry.nitems == running.without_rows.nitems);
 	target.key = first;
 	target.last_key = last;
-	append_item(&target);
+	append_journal_item(&target);
 	running.without_rows = running.entry;
 	MemoryContextSwitchTo(caller);
 }
@@ -123,7 +126,7 @@ htable_journal_add_range(rc_journal_item target, rc_bytes first, rc_bytes last)
 bool
 htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
 {
-	MemoryContext caller = begin_item();
+	MemoryContext caller = switch_to_item_context();
 	const rc_row *seen = &row->state.visible;
 	rc_net_cell *cells = palloc_extended(sizeof(rc_net_cell) * seen->ncells, MCXT_ALLOC_HUGE);
 	rc_netrow	replaced = {.cells = cells};
@@ -144,9 +147,9 @@ htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
 	target.newest_marker = row->state.newest_marker;
 	htable_arena_check(rc_netrow_pack(&htable_arena, &row->net, &target.change) &&
 					   rc_netrow_pack(&htable_arena, &replaced, &target.replaced));
-	fits = running.entry.body_size + target.change.len + target.replaced.len <= MAX_ENTRY_BYTES;
+	fits = running.entry.body_size + target.change.len + target.replaced.len <= MAX_JOURNAL_ENTRY_BYTES;
 	if (fits)
-		append_item(&target);
+		append_journal_item(&target);
 	else
 	{
 		running.entry.nitems = running.without_rows.nitems;
@@ -160,7 +163,7 @@ htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
 
 /* Sets the entry's header fields and trailer on the first call; afterwards no item can be added. */
 static rc_journal_entry *
-complete_entry(void)
+finalize_journal_entry(void)
 {
 	rc_journal_entry *entry = &running.entry;
 
@@ -182,10 +185,13 @@ htable_journal_mark(int item, rc_journal_progress progress)
 {
 	Assert(item < htable_journal_count());
 	Assert(progress != RC_JOURNAL_SUPERSEDED);
-	rc_journal_trailer(complete_entry())[item] = progress;
+	rc_journal_trailer(finalize_journal_entry())[item] = progress;
 }
 
-/* All WAL records of the transaction may precede its ID, as those of pruning do; so this logs one that has the ID. */
+/*
+ * Flushes the WAL.  All WAL records of the transaction may precede its ID, as those of pruning do; so this first logs
+ * a record that has the ID.
+ */
 void
 htable_journal_flush_wal(void)
 {
@@ -210,16 +216,19 @@ htable_journal_save(void)
 	if (running.entry.time == 0)
 		running.entry.time = htable_instant_now();
 	if (running.entry.nitems > 0 &&
-		!(slot.fd < 0 ? htable_journal_slot_store(&slot, complete_entry(), sync) :
+		!(slot.fd < 0 ? htable_journal_slot_store(&slot, finalize_journal_entry(), sync) :
 		  htable_journal_slot_update(&slot, &running.entry, sync)))
 		htable_journal_raise_file_error();
 }
 
-/* A failed update is harmless: the file keeps its earlier progress, and a lookup of the rows finds out the rest. */
+/*
+ * Records in the journal file that all rows are written.  A failed update is harmless: the file keeps its earlier
+ * progress, and a lookup of the rows finds out the rest.
+ */
 void
-htable_journal_written(void)
+htable_journal_mark_all_written(void)
 {
-	Assert(htable_journal_all_are(&running.entry, RC_JOURNAL_WRITTEN));
+	Assert(htable_journal_all_have_progress(&running.entry, RC_JOURNAL_WRITTEN));
 	if (slot.fd >= 0)
 		(void) htable_journal_slot_update(&slot, &running.entry, false);
 }
@@ -230,11 +239,14 @@ htable_journal_at_end(bool committed)
 	rc_journal_entry *entry = &running.entry;
 
 	Assert(slot.fd < 0 || entry->data != NULL);
-	Assert(!committed || entry->data == NULL || htable_journal_all_are(entry, RC_JOURNAL_WRITTEN));
-	if (!committed && entry->data != NULL && !htable_journal_all_are(entry, RC_JOURNAL_NOT_WRITTEN))
+	Assert(!committed || entry->data == NULL || htable_journal_all_have_progress(entry, RC_JOURNAL_WRITTEN));
+	if (!committed && entry->data != NULL && !htable_journal_all_have_progress(entry, RC_JOURNAL_NOT_WRITTEN))
 	{
 		entry->rolled_back = entry->xid != 0;
-		/* Other sessions continue with the rows as they are, so resume only if the postmaster's death ends them all. */
+		/*
+		 * Other sessions would continue with the partly written rows, so the COMMIT may be finished automatically
+		 * only if the postmaster's death ends them all.
+		 */
 		entry->finishes_itself &= proc_exit_inprogress && IsUnderPostmaster && !PostmasterIsAliveInternal();
 		/* A single row is recorded only when its outcome is unknown. */
 		if (slot.fd < 0 && !htable_journal_slot_store(&slot, entry, false) && slot.fd >= 0)

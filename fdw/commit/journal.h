@@ -14,7 +14,10 @@
 
 /* ---- local_changes.c ---- */
 
-/* Track local changes.  Called when the library is loaded, before a query or COPY starts, and before a query ends. */
+/*
+ * Hooks that track changes of local tables.  They are called, in this order, when the library is loaded, before a
+ * query or COPY starts, and before a query ends.
+ */
 extern void htable_local_init(void);
 extern void htable_local_before_query(void);
 extern void htable_local_after_query(const EState *estate);
@@ -43,7 +46,7 @@ extern bool htable_journal_slot_update(const HtableJournalSlot *slot, const rc_j
 /* Raises the error for a failed access to the journal, according to errno. */
 extern void htable_journal_raise_file_error(void) pg_attribute_noreturn();
 
-/* Empties and closes a slot, so that it is free.  Raises no error. */
+/* Empties and closes a journal file, so that another COMMIT can use it.  Raises no error. */
 extern void htable_journal_slot_clear(HtableJournalSlot *slot);
 
 /*
@@ -53,42 +56,45 @@ extern void htable_journal_slot_clear(HtableJournalSlot *slot);
 extern void htable_journal_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone);
 
 /* Do all items of the entry have this progress, apart from rows that are only locked? */
-extern bool htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progress);
+extern bool htable_journal_all_have_progress(const rc_journal_entry *entry, rc_journal_progress progress);
 
-/* Turns the slots that crashes have left into kept entries, unless another process is doing so.  Logs file errors. */
-extern void htable_journal_collect(void);
+/*
+ * Turns the journal files that crashed COMMITs have left into incomplete commits, unless another process is doing so.
+ * Logs file errors.
+ */
+extern void htable_journal_collect_crashed(void);
 
 /* The journal entry of an incomplete commit, as read from its file. */
-typedef struct HtableKeptEntry
+typedef struct HtableIncompleteCommit
 {
 	int64		id;
 	rc_journal_status status;
 	rc_journal_entry entry;
 	bool		is_finished;	/* All rows have been written since, and the file has been renamed. */
 	bool		is_copy;		/* The data directory has been copied or restored since the entry was written. */
-} HtableKeptEntry;
+} HtableIncompleteCommit;
 
 /*
  * Sets *ids to the incomplete commits of all databases, oldest first, and returns their number.  Reports file
  * errors at elevel.
  */
-extern int	htable_journal_list(int elevel, int64 **ids);
+extern int	htable_journal_list_incomplete(int elevel, int64 **ids);
 
 /* Reads an entry into the current memory context, or returns NULL.  for_update locks it until the transaction ends. */
-extern HtableKeptEntry *htable_journal_read(int64 id, bool for_update);
+extern HtableIncompleteCommit *htable_journal_read(int64 id, bool for_update);
 
 /*
- * Durably rewrite or remove an entry that the caller has locked.  htable_journal_conclude also marks the entry as
- * finished if all its items are written.
+ * Durably rewrite or remove an entry that the caller has locked.  htable_journal_update_or_finish also marks the entry
+ * as finished if all its items are written.
  */
-extern void htable_journal_update(const HtableKeptEntry *kept);
-extern void htable_journal_conclude(HtableKeptEntry *kept);
-extern void htable_journal_remove(const HtableKeptEntry *kept);
+extern void htable_journal_update(const HtableIncompleteCommit *kept);
+extern void htable_journal_update_or_finish(HtableIncompleteCommit *kept);
+extern void htable_journal_remove(const HtableIncompleteCommit *kept);
 
 /* ---- journal.c: the entry of the running COMMIT ---- */
 
 /* Returns the checksum by which items name the cluster of a connection. */
-extern uint32 htable_journal_cluster(const HtableConnection *connection);
+extern uint32 htable_journal_cluster_checksum(const HtableConnection *connection);
 
 /* Returns a template item with the server, cluster, table, role and durability with which rows are written. */
 extern rc_journal_item htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name,
@@ -98,7 +104,7 @@ extern rc_journal_item htable_journal_target(HtableConnection *connection, Oid s
  * Records the timestamp (ms) that COMMIT uses for exclusive tables.  `alone` means that the transaction changes no
  * other rows, not even local ones.
  */
-extern void htable_journal_note_exclusive(int64 time, bool alone);
+extern void htable_journal_set_exclusive_time(int64 time, bool alone);
 
 /* Returns the number of items in the running COMMIT's entry, which is also the index of the next item. */
 extern int	htable_journal_count(void);
@@ -120,7 +126,7 @@ extern void htable_journal_flush_wal(void);
 extern void htable_journal_save(void);
 
 /* Records in the slot that all items are written.  Raises no error. */
-extern void htable_journal_written(void);
+extern void htable_journal_mark_all_written(void);
 
 /*
  * Discards the entry at the transaction's end, or keeps it if the transaction aborts and an item may have been
@@ -132,7 +138,7 @@ extern void htable_journal_at_end(bool committed);
 
 typedef struct HtableJournalRow
 {
-	HtableRowChange change;		/* Must be first, since the engine's lists point to it.  Unset for a key range. */
+	HtableRowChange change;		/* Must be first, since lists of HtableRowChange point to it.  Unset for a key range. */
 	rc_journal_item item;
 	rc_netrow	recorded;		/* The complete change from the journal; `change` may omit cells of it. */
 	rc_netrow	replaced;		/* Names and timestamps of the cells that the change replaces. */
@@ -150,39 +156,45 @@ htable_journal_progress_name(rc_journal_progress progress)
 }
 
 static inline bool
-htable_journal_is_range(const rc_journal_item *item)
+htable_journal_item_is_key_range(const rc_journal_item *item)
 {
 	return item->last_key.len > 0;
 }
 
 /* Returns an HtableJournalRow for each item.  Their outcomes are the recorded progress, without a lookup. */
-extern List *htable_journal_rows(const HtableKeptEntry *kept);
+extern List *htable_journal_rows(const HtableIncompleteCommit *kept);
 
-/* Sets the rows' outcomes by reading HBase.  An unreadable table is reported at elevel, and its rows become unknown. */
-extern void htable_journal_look_up(List *rows, int elevel);
+/*
+ * Sets the rows' outcomes by reading HBase.  An unreadable table is reported at elevel, and its rows get the outcome
+ * "unknown".
+ */
+extern void htable_journal_look_up_outcomes(List *rows, int elevel);
 
 /*
  * Sets the rows' outcomes and writes the missing rows, unless that would write only a part of a transaction of
  * which nothing is written yet.
  */
-extern void htable_journal_finish(HtableKeptEntry *kept, List *rows);
+extern void htable_journal_finish(HtableIncompleteCommit *kept, List *rows);
 
 /* ---- journal_resume.c ---- */
 
-/* Must the entry, which may be NULL, be finished before its tables are used? */
-extern bool htable_journal_is_resumable(const HtableKeptEntry *kept);
+/* Is the entry, which may be NULL, an interrupted COMMIT that must be finished before its tables are used? */
+extern bool htable_journal_is_resumable(const HtableIncompleteCommit *kept);
 
-/* Finishes a resumable entry, or waits for the session that does.  Errors: those of HBase, and 55000. */
+/*
+ * Writes the missing rows of an interrupted COMMIT, or waits for the session that does.  Errors: those of HBase, and
+ * 55000.
+ */
 extern void htable_journal_resume(int64 id);
 
 /* ---- journal_tables.c ---- */
 
-/* Finishes the resumable entries that have rows of this table, before the table is read. */
+/* Finishes the interrupted COMMITs that have rows of this table and can be resumed, before the table is read. */
 extern void htable_journal_before_read(const HtableMapping *mapping);
 
 /*
- * Finishes the table's resumable entries.  Also stores the outcomes of the other entries that a crash has left,
- * before a write can obscure them.
+ * Finishes the table's interrupted COMMITs that can be resumed.  For other COMMITs that a crash has interrupted, looks
+ * up and stores which rows were written, before a new write can obscure that.
  */
 extern void htable_journal_before_write(Oid serverid, Oid userid, const char *table_name);
 

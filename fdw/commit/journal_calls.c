@@ -27,23 +27,23 @@ PG_FUNCTION_INFO_V1(htable_commit_finish);
 PG_FUNCTION_INFO_V1(htable_commit_forget);
 
 /* The columns of one foreign table that the current role may see. */
-typedef struct Visibility
+typedef struct VisibleColumns
 {
 	Oid			relid;
 	bool		shows_key;
 	const HtableMapping *mapping;	/* NULL if the foreign table is gone. */
 	Bitmapset  *unreadable;
-} Visibility;
+} VisibleColumns;
 
 static Datum
-table_name_of(const rc_journal_item *item)
+item_table_name_datum(const rc_journal_item *item)
 {
 	return CStringGetTextDatum(htable_host_text(pnstrdup((const char *) item->table.data, item->table.len)));
 }
 
 /* Returns why htable_commit_finish() refuses the entry, or NULL. */
 static const char *
-finish_obstacle(const HtableKeptEntry *kept)
+why_commit_cannot_be_finished(const HtableIncompleteCommit *kept)
 {
 	if (kept->status != RC_JOURNAL_OK)
 		return kept->status == RC_JOURNAL_OTHER_VERSION ? "The entry has the format of another release." :
@@ -55,7 +55,7 @@ finish_obstacle(const HtableKeptEntry *kept)
 
 /* Is the entry shown in this database?  One whose database is gone, or whose header is unreadable, shows in all. */
 static bool
-is_of_this_database(const HtableKeptEntry *kept)
+is_shown_in_this_database(const HtableIncompleteCommit *kept)
 {
 	return kept != NULL && (kept->entry.database == MyDatabaseId ||
 							!SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database)));
@@ -64,11 +64,11 @@ is_of_this_database(const HtableKeptEntry *kept)
 /* ---- the view ---- */
 
 static void
-emit_entry(const ReturnSetInfo *result, const HtableKeptEntry *kept)
+emit_incomplete_commit(const ReturnSetInfo *result, const HtableIncompleteCommit *kept)
 {
 	const rc_journal_entry *entry = &kept->entry;
 	const char *role = GetUserNameFromId(entry->role, true);
-	const char *obstacle = finish_obstacle(kept);
+	const char *obstacle = why_commit_cannot_be_finished(kept);
 	ArrayBuildState *tables = initArrayResult(TEXTOID, CurrentMemoryContext, false);
 	rc_bytes	body = rc_journal_body(entry);
 	rc_journal_item item;
@@ -81,8 +81,8 @@ emit_entry(const ReturnSetInfo *result, const HtableKeptEntry *kept)
 	for (rc_bytes last = {0}; rc_journal_next_item(&body, &item); last = item.table)
 	{
 		if (!rc_bytes_equal(item.table, last))
-			accumArrayResult(tables, table_name_of(&item), false, TEXTOID, CurrentMemoryContext);
-		if (obstacle == NULL && htable_journal_is_range(&item))
+			accumArrayResult(tables, item_table_name_datum(&item), false, TEXTOID, CurrentMemoryContext);
+		if (obstacle == NULL && htable_journal_item_is_key_range(&item))
 			obstacle = "The entry has key ranges in place of rows.";
 	}
 	values[2] = role != NULL ? CStringGetTextDatum(role) : 0;
@@ -97,7 +97,7 @@ Datum
 htable_incomplete_commits(PG_FUNCTION_ARGS)
 {
 	int64	   *ids;
-	int			n = htable_journal_list(ERROR, &ids);
+	int			n = htable_journal_list_incomplete(ERROR, &ids);
 	MemoryContext caller;
 
 	InitMaterializedSRF(fcinfo, 0);
@@ -105,10 +105,10 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 														 ALLOCSET_DEFAULT_SIZES));
 	for (int i = 0; i < n; i++)
 	{
-		const HtableKeptEntry *kept = htable_journal_read(ids[i], false);
+		const HtableIncompleteCommit *kept = htable_journal_read(ids[i], false);
 
-		if (is_of_this_database(kept) && !kept->is_finished && htable_session_may_see(kept->entry.role))
-			emit_entry((ReturnSetInfo *) fcinfo->resultinfo, kept);
+		if (is_shown_in_this_database(kept) && !kept->is_finished && htable_session_may_see(kept->entry.role))
+			emit_incomplete_commit((ReturnSetInfo *) fcinfo->resultinfo, kept);
 		MemoryContextReset(CurrentMemoryContext);
 		CHECK_FOR_INTERRUPTS();
 	}
@@ -118,14 +118,14 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 
 /* ---- rows ---- */
 
-static Visibility
-visibility_of(Oid relid)
+static VisibleColumns
+visible_columns_of_table(Oid relid)
 {
 	const HtableMapping *mapping;
 
 	LockRelationOid(relid, AccessShareLock);
 	mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
-	return (Visibility) {
+	return (VisibleColumns) {
 		relid, htable_may_read_key_of(relid), mapping, mapping != NULL ? htable_unreadable_columns(mapping) : NULL
 	};
 }
@@ -135,7 +135,7 @@ visibility_of(Oid relid)
  * Several columns may share one cell.
  */
 static bool
-may_see_cell(const Visibility *visibility, rc_bytes family, rc_bytes qualifier)
+may_see_cell(const VisibleColumns *visibility, rc_bytes family, rc_bytes qualifier)
 {
 	const HtableMapping *mapping = visibility->mapping;
 
@@ -158,7 +158,7 @@ may_see_cell(const Visibility *visibility, rc_bytes family, rc_bytes qualifier)
 
 /* Sets arrays[0] to the names, and arrays[1] to the values, of the cells that the role may see. */
 static void
-show_cells(const Visibility *visibility, const rc_netrow *net, Datum *arrays)
+make_visible_cell_arrays(const VisibleColumns *visibility, const rc_netrow *net, Datum *arrays)
 {
 	ArrayBuildState *names = initArrayResult(TEXTOID, CurrentMemoryContext, false);
 	ArrayBuildState *values = initArrayResult(BYTEAOID, CurrentMemoryContext, false);
@@ -185,7 +185,7 @@ show_cells(const Visibility *visibility, const rc_netrow *net, Datum *arrays)
 
 /* Returns the privilege that a statement would need for this change.  An upsert counts as INSERT. */
 static AclMode
-required_privilege(const rc_netrow *net)
+privilege_needed_for_change(const rc_netrow *net)
 {
 	bool		needs_row = net->nexists > 0;
 	bool		has_values = net->ncells > 0;
@@ -201,13 +201,13 @@ required_privilege(const rc_netrow *net)
 }
 
 static void
-emit_row(const ReturnSetInfo *result, const Visibility *visibility, const HtableJournalRow *row)
+emit_journal_row(const ReturnSetInfo *result, const VisibleColumns *visibility, const HtableJournalRow *row)
 {
 	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
-	bool		is_range = htable_journal_is_range(&row->item);
-	AclMode		operation = required_privilege(&row->recorded);
+	bool		is_range = htable_journal_item_is_key_range(&row->item);
+	AclMode		operation = privilege_needed_for_change(&row->recorded);
 	Datum		values[9] = {
-		server != NULL ? CStringGetTextDatum(server->servername) : 0, table_name_of(&row->item),
+		server != NULL ? CStringGetTextDatum(server->servername) : 0, item_table_name_datum(&row->item),
 		htable_bytes_datum(row->item.key),
 		CStringGetTextDatum(htable_journal_progress_name(row->outcome)), htable_bytes_datum(row->item.last_key),
 		BoolGetDatum(*row->progress == RC_JOURNAL_WRITTEN),
@@ -219,16 +219,16 @@ emit_row(const ReturnSetInfo *result, const Visibility *visibility, const Htable
 		*row->progress != RC_JOURNAL_WRITTEN && *row->progress != RC_JOURNAL_NOT_WRITTEN, is_range, is_range, is_range
 	};
 
-	show_cells(visibility, &row->recorded, &values[7]);
+	make_visible_cell_arrays(visibility, &row->recorded, &values[7]);
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
 static void
-emit_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
+emit_journal_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 {
 	MemoryContext row_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal row",
 													  ALLOCSET_DEFAULT_SIZES);
-	Visibility	visibility = visibility_of(InvalidOid);
+	VisibleColumns	visibility = visible_columns_of_table(InvalidOid);
 	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);
@@ -238,22 +238,22 @@ emit_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 		MemoryContext caller;
 
 		if (row->item.relation != visibility.relid)
-			visibility = visibility_of(row->item.relation);
+			visibility = visible_columns_of_table(row->item.relation);
 		caller = MemoryContextSwitchTo(row_context);
 		if (row->outcome != RC_JOURNAL_LOCKED && (!only_missing || row->outcome != RC_JOURNAL_WRITTEN))
-			emit_row((ReturnSetInfo *) fcinfo->resultinfo, &visibility, row);
+			emit_journal_row((ReturnSetInfo *) fcinfo->resultinfo, &visibility, row);
 		MemoryContextReset(MemoryContextSwitchTo(caller));
 	}
 }
 
 /* ---- the functions ---- */
 
-static HtableKeptEntry *
-open_entry(int64 id, bool for_update)
+static HtableIncompleteCommit *
+read_entry_checking_privileges(int64 id, bool for_update)
 {
-	HtableKeptEntry *kept = htable_journal_read(id, for_update);
+	HtableIncompleteCommit *kept = htable_journal_read(id, for_update);
 
-	if (!is_of_this_database(kept))
+	if (!is_shown_in_this_database(kept))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("incomplete commit %lld does not exist", (long long) id)));
 	if (!has_privs_of_role(GetUserId(), kept->entry.role))
@@ -265,7 +265,7 @@ open_entry(int64 id, bool for_update)
 }
 
 static List *
-read_rows(const HtableKeptEntry *kept)
+journal_rows_or_raise(const HtableIncompleteCommit *kept)
 {
 	if (kept->status != RC_JOURNAL_OK || kept->entry.database != MyDatabaseId)
 		ereport(ERROR,
@@ -273,12 +273,12 @@ read_rows(const HtableKeptEntry *kept)
 						 kept->status == RC_JOURNAL_OTHER_VERSION ? ERRCODE_FEATURE_NOT_SUPPORTED :
 						 ERRCODE_DATA_CORRUPTED),
 				 errmsg("cannot read incomplete commit %lld", (long long) kept->id),
-				 errdetail_internal("%s", finish_obstacle(kept))));
+				 errdetail_internal("%s", why_commit_cannot_be_finished(kept))));
 	return htable_journal_rows(kept);
 }
 
 static bool
-may_write(Oid relid, AclMode operation)
+role_may_write_table(Oid relid, AclMode operation)
 {
 	ListCell   *lc;
 
@@ -292,7 +292,7 @@ may_write(Oid relid, AclMode operation)
 }
 
 static void
-refuse_finish(const HtableKeptEntry *kept, int sqlstate, const char *reason)
+raise_cannot_finish_commit(const HtableIncompleteCommit *kept, int sqlstate, const char *reason)
 {
 	ereport(ERROR, (errcode(sqlstate), errmsg("cannot finish incomplete commit %lld", (long long) kept->id),
 					errdetail_internal("%s", reason)));
@@ -303,24 +303,25 @@ refuse_finish(const HtableKeptEntry *kept, int sqlstate, const char *reason)
  * blocks TRUNCATE and htable_move_back().
  */
 static void
-check_writable(const HtableKeptEntry *kept, const HtableJournalRow *row)
+check_role_may_write_row(const HtableIncompleteCommit *kept, const HtableJournalRow *row)
 {
 	Oid			relid = row->item.relation;
 	const char *name;
 
-	if (htable_journal_is_range(&row->item) || *row->progress >= RC_JOURNAL_WRITTEN)
+	if (htable_journal_item_is_key_range(&row->item) || *row->progress >= RC_JOURNAL_WRITTEN)
 		return;
 	LockRelationOid(relid, RowExclusiveLock);
 	name = get_rel_name(relid);
 	if (name != NULL && !htable_has_relation(relid))
-		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-					  psprintf("\"%s\" is no longer a foreign table of htable_fdw.", name));
+		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+								   psprintf("\"%s\" is no longer a foreign table of htable_fdw.", name));
 	if (name != NULL && !htable_table_options(relid)->updatable)
-		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
-					  psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
-	if (!superuser() && (name == NULL || !may_write(relid, required_privilege(&row->recorded))))
-		refuse_finish(kept, ERRCODE_INSUFFICIENT_PRIVILEGE,
-					  "It needs the INSERT, UPDATE or DELETE privilege for each missing row, or a superuser.");
+		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
+								   psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
+	if (!superuser() && (name == NULL || !role_may_write_table(relid, privilege_needed_for_change(&row->recorded))))
+		raise_cannot_finish_commit(kept, ERRCODE_INSUFFICIENT_PRIVILEGE,
+								   "It needs the INSERT, UPDATE or DELETE privilege for each missing row, "
+								   "or a superuser.");
 	htable_journal_before_write(row->item.server, row->item.user,
 								pnstrdup((const char *) row->item.table.data, row->item.table.len));
 }
@@ -328,51 +329,54 @@ check_writable(const HtableKeptEntry *kept, const HtableJournalRow *row)
 Datum
 htable_commit_rows(PG_FUNCTION_ARGS)
 {
-	List	   *rows = read_rows(open_entry(PG_GETARG_INT64(0), false));
+	List	   *rows = journal_rows_or_raise(read_entry_checking_privileges(PG_GETARG_INT64(0), false));
 
-	htable_journal_look_up(rows, WARNING);
-	emit_rows(fcinfo, rows, false);
+	htable_journal_look_up_outcomes(rows, WARNING);
+	emit_journal_rows(fcinfo, rows, false);
 	return (Datum) 0;
 }
 
 Datum
 htable_commit_finish(PG_FUNCTION_ARGS)
 {
-	HtableKeptEntry *kept;
+	HtableIncompleteCommit *kept;
 	List	   *rows;
 	ListCell   *lc;
 
 	PreventCommandIfReadOnly("htable_commit_finish()");
 	htable_refuse_if_read_only("htable_commit_finish()");
-	kept = open_entry(PG_GETARG_INT64(0), false);
-	rows = read_rows(kept);
-	if (finish_obstacle(kept) != NULL)
-		refuse_finish(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, finish_obstacle(kept));
+	kept = read_entry_checking_privileges(PG_GETARG_INT64(0), false);
+	rows = journal_rows_or_raise(kept);
+	if (why_commit_cannot_be_finished(kept) != NULL)
+		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE, why_commit_cannot_be_finished(kept));
 	foreach(lc, rows)
-		check_writable(kept, lfirst(lc));
+		check_role_may_write_row(kept, lfirst(lc));
 	/* TRUNCATE locks in the same order: its table, and then the entry. */
-	kept = open_entry(kept->id, true);
-	rows = read_rows(kept);
+	kept = read_entry_checking_privileges(kept->id, true);
+	rows = journal_rows_or_raise(kept);
 	htable_journal_finish(kept, rows);
 	if (kept->is_finished)
 		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"",
 										 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
 	if (kept->entry.rolled_back)
 		ereport(NOTICE, (errmsg("the local changes of commit %lld stay rolled back", (long long) kept->id)));
-	emit_rows(fcinfo, rows, true);
+	emit_journal_rows(fcinfo, rows, true);
 	return (Datum) 0;
 }
 
 Datum
 htable_commit_forget(PG_FUNCTION_ARGS)
 {
-	const HtableKeptEntry *kept;
+	const HtableIncompleteCommit *kept;
 
 	/* A standby has its own journal, and all its transactions are read-only. */
 	if (!RecoveryInProgress())
 		PreventCommandIfReadOnly("htable_commit_forget()");
-	kept = open_entry(PG_GETARG_INT64(0), true);
-	/* The caller has seen the entry unfinished, and would repeat its transaction. */
+	kept = read_entry_checking_privileges(PG_GETARG_INT64(0), true);
+	/*
+	 * Refuse if the COMMIT has finished itself meanwhile: the caller has seen it unfinished, and would repeat its
+	 * transaction.
+	 */
 	if (kept->is_finished && kept->entry.finishes_itself)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

@@ -8,7 +8,7 @@
  *
  * All names begin with PG_TEMP_FILE_PREFIX, which pg_basebackup and pg_rewind omit in every directory, while a
  * restart removes such files only from temporary directories.  Copies made by other means are recognized by
- * origin_of().
+ * file_origin_fingerprint().
  */
 #include "journal.h"
 
@@ -26,36 +26,39 @@
 #include "utils/xid8.h"
 
 #define DIRECTORY		HTABLE_JOURNAL_DIRECTORY
-#define SLOT_PREFIX		PG_TEMP_FILE_PREFIX ".slot."
-#define INCOMPLETE_PREFIX	PG_TEMP_FILE_PREFIX ".incomplete."
-#define FINISHED_PREFIX	PG_TEMP_FILE_PREFIX ".finished."
+#define SLOT_FILE_PREFIX	PG_TEMP_FILE_PREFIX ".slot."
+#define INCOMPLETE_FILE_PREFIX	PG_TEMP_FILE_PREFIX ".incomplete."
+#define FINISHED_FILE_PREFIX	PG_TEMP_FILE_PREFIX ".finished."
 
 /* Maximum number of slot files.  An entry's ID is a time in ms times this, plus the slot number, and thus unique. */
-#define MAX_SLOTS	10000
+#define MAX_JOURNAL_SLOT_FILES	10000
 
-/* Maximum number of kept entries.  Beyond it the finished entries are dropped first, and then the oldest. */
-#define MAX_KEPT_ENTRIES	1000
+/*
+ * Maximum number of incomplete commits in the journal.  Beyond it the finished ones are dropped first, and then the
+ * oldest.
+ */
+#define MAX_INCOMPLETE_COMMITS	1000
 
-/* Maximum total size of the kept entries, enforced in the same way as their number. */
-#define MAX_KEPT_BYTES	((int64) 512 * 1024 * 1024)
+/* Maximum total size of the files of incomplete commits; finished ones are dropped first, and then the oldest. */
+#define MAX_INCOMPLETE_TOTAL_BYTES	((int64) 512 * 1024 * 1024)
 
 /* Time for which a finished entry stays readable, for the repair of local tables. */
-#define FINISHED_RETENTION_SECS	SECS_PER_DAY
+#define FINISHED_ENTRY_RETENTION_SECS	SECS_PER_DAY
 
 /* Size to which a slot file is truncated when it is freed. */
-#define FREE_SLOT_MAX_BYTES	((off_t) 64 * 1024)
+#define FREE_SLOT_FILE_MAX_BYTES	((off_t) 64 * 1024)
 
 /* Maximum number of row keys of each table in the log message about an incomplete commit. */
-#define MAX_LOGGED_KEYS	10
+#define MAX_LOGGED_KEYS_PER_TABLE	10
 
-/* Maximum bytes of each row key in that log message. */
+/* Maximum bytes of each row key in the log message about an incomplete commit. */
 #define MAX_LOGGED_KEY_BYTES	64
 
-/* Advisory lock class for journal entries; the key is an entry's ID, or COLLECTOR_LOCK_KEY. */
-#define LOCK_CLASS		16
+/* Advisory lock class for journal entries; the key is an entry's ID, or SLOT_RECOVERY_LOCK_KEY. */
+#define JOURNAL_ADVISORY_LOCK_CLASS	16
 
-/* Lock key that serializes the collection of abandoned slots. */
-#define COLLECTOR_LOCK_KEY	0
+/* Advisory lock key that lets only one process at a time collect the journal files of crashed COMMITs. */
+#define SLOT_RECOVERY_LOCK_KEY	0
 
 typedef struct FilePath
 {
@@ -64,7 +67,7 @@ typedef struct FilePath
 
 /* Returns a journal file's path.  The number is zero-padded, so that names with one prefix sort by number. */
 static FilePath
-path_of(const char *prefix, int64 number)
+journal_file_path(const char *prefix, int64 number)
 {
 	FilePath	path;
 
@@ -74,7 +77,7 @@ path_of(const char *prefix, int64 number)
 
 /* Returns the number in a file's name, or -1 if the name does not have the prefix `prefix`. */
 static int64
-number_of(const char *prefix, const char *name)
+number_in_file_name(const char *prefix, const char *name)
 {
 	char	   *end = NULL;
 	int64		number = strncmp(name, prefix, strlen(prefix)) == 0 ? strtoi64(name + strlen(prefix), &end, 10) : -1;
@@ -83,20 +86,20 @@ number_of(const char *prefix, const char *name)
 }
 
 static LOCKTAG
-lock_tag(int64 id)
+journal_lock_tag(int64 id)
 {
 	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (id >> 32), (uint32) id, LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (id >> 32), (uint32) id, JOURNAL_ADVISORY_LOCK_CLASS);
 	return tag;
 }
 
 #ifdef USE_ASSERT_CHECKING
-/* Does this backend hold the lock on an entry's ID, or on COLLECTOR_LOCK_KEY? */
+/* Does this backend hold the lock on an entry's ID, or on SLOT_RECOVERY_LOCK_KEY? */
 static bool
 holds_journal_lock(int64 id)
 {
-	LOCKTAG		tag = lock_tag(id);
+	LOCKTAG		tag = journal_lock_tag(id);
 
 	return compat_lock_is_held(&tag, ExclusiveLock);
 }
@@ -105,13 +108,13 @@ holds_journal_lock(int64 id)
 /* ---- I/O that raises no error ---- */
 
 static int
-open_file(FilePath path, int flags)
+open_journal_file(FilePath path, int flags)
 {
 	return BasicOpenFile(path.text, O_CLOEXEC | flags);
 }
 
 static void
-close_file(int fd)
+close_preserving_errno(int fd)
 {
 	int			saved = errno;
 
@@ -126,12 +129,12 @@ sync_directory(const char *path)
 	int			fd = BasicOpenFile(path, O_RDONLY | O_CLOEXEC);
 	bool		synced = fd >= 0 && (pg_fsync(fd) == 0 || errno == EINVAL);
 
-	close_file(fd);
+	close_preserving_errno(fd);
 	return synced;
 }
 
 static bool
-write_at(int fd, const uint8 *data, size_t from, size_t size)
+write_range_at_same_offset(int fd, const uint8 *data, size_t from, size_t size)
 {
 	/* A short write sets no errno. */
 	errno = ENOSPC;
@@ -143,7 +146,7 @@ write_at(int fd, const uint8 *data, size_t from, size_t size)
  * and recovery from a snapshot of the volume renames a new backup label.
  */
 static uint64
-origin_of(int fd)
+file_origin_fingerprint(int fd)
 {
 	struct statx file = {0};
 	struct stat label = {0};
@@ -155,7 +158,7 @@ origin_of(int fd)
 }
 
 static bool
-read_entry(int fd, HtableKeptEntry *kept)
+read_journal_entry(int fd, HtableIncompleteCommit *kept)
 {
 	off_t		size = lseek(fd, 0, SEEK_END);
 	uint8	   *data = size >= 0 ? palloc_extended(size + RC_JOURNAL_HEADER_SIZE, MCXT_ALLOC_HUGE | MCXT_ALLOC_NO_OOM) :
@@ -164,7 +167,7 @@ read_entry(int fd, HtableKeptEntry *kept)
 	if (data == NULL || (size = pread(fd, data, size, 0)) < 0)
 		return false;
 	kept->status = rc_journal_parse(data, size, &kept->entry);
-	kept->is_copy = kept->entry.origin != origin_of(fd);
+	kept->is_copy = kept->entry.origin != file_origin_fingerprint(fd);
 	return true;
 }
 
@@ -173,7 +176,7 @@ read_entry(int fd, HtableKeptEntry *kept)
 static const uint8 free_header[RC_JOURNAL_HEADER_SIZE];
 
 static bool
-is_free(int fd)
+slot_file_is_free(int fd)
 {
 	uint8		header[RC_JOURNAL_HEADER_SIZE];
 	ssize_t		size = pread(fd, header, sizeof(header), 0);
@@ -183,24 +186,24 @@ is_free(int fd)
 
 /* Opens and locks a free slot.  A used slot is never locked here, since a lock on it must mean that its COMMIT runs. */
 static bool
-claim_slot(HtableJournalSlot *slot)
+claim_free_slot_file(HtableJournalSlot *slot)
 {
-	for (int tries = 0; tries < MAX_SLOTS; tries++)
+	for (int tries = 0; tries < MAX_JOURNAL_SLOT_FILES; tries++)
 	{
-		int			fd = open_file(path_of(SLOT_PREFIX, slot->number), O_RDWR | O_CREAT);
+		int			fd = open_journal_file(journal_file_path(SLOT_FILE_PREFIX, slot->number), O_RDWR | O_CREAT);
 
 		if (fd < 0 && errno == ENOENT && (MakePGDirectory(DIRECTORY) == 0 || errno == EEXIST))
-			fd = open_file(path_of(SLOT_PREFIX, slot->number), O_RDWR | O_CREAT);
+			fd = open_journal_file(journal_file_path(SLOT_FILE_PREFIX, slot->number), O_RDWR | O_CREAT);
 		if (fd < 0)
 			return false;
 		errno = EWOULDBLOCK;
-		if (is_free(fd) && flock(fd, LOCK_EX | LOCK_NB) == 0 && is_free(fd))
+		if (slot_file_is_free(fd) && flock(fd, LOCK_EX | LOCK_NB) == 0 && slot_file_is_free(fd))
 		{
 			slot->fd = fd;
-			/* A slot gets its first bytes only once its name is durable. */
+			/* Before an empty journal file gets its first bytes, sync the directories, so that its name is durable. */
 			return lseek(fd, 0, SEEK_END) > 0 || (sync_directory(DIRECTORY) && sync_directory("."));
 		}
-		close_file(fd);
+		close_preserving_errno(fd);
 		if (errno != EWOULDBLOCK)
 			return false;
 		slot->number = tries;
@@ -208,18 +211,23 @@ claim_slot(HtableJournalSlot *slot)
 	return false;
 }
 
-/* The header comes last, so that the slot is still free if the process dies in between. */
+/*
+ * Claims a free journal file and writes the entry to it.  The header comes last, so that the file is still free if the
+ * process dies in between.
+ */
 bool
 htable_journal_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool sync)
 {
 	Assert(slot->fd < 0 && entry->data != NULL && entry->nitems > 0);
-	if (!claim_slot(slot))
+	if (!claim_free_slot_file(slot))
 		return false;
-	entry->origin = origin_of(slot->fd);
+	entry->origin = file_origin_fingerprint(slot->fd);
 	rc_journal_seal_header(entry);
 	rc_journal_seal_trailer(entry);
-	return write_at(slot->fd, entry->data, RC_JOURNAL_HEADER_SIZE, entry->body_size + rc_journal_trailer_size(entry)) &&
-		write_at(slot->fd, entry->data, 0, RC_JOURNAL_HEADER_SIZE) && (!sync || pg_fdatasync(slot->fd) == 0);
+	return write_range_at_same_offset(slot->fd, entry->data, RC_JOURNAL_HEADER_SIZE,
+									  entry->body_size + rc_journal_trailer_size(entry)) &&
+		write_range_at_same_offset(slot->fd, entry->data, 0, RC_JOURNAL_HEADER_SIZE) &&
+		(!sync || pg_fdatasync(slot->fd) == 0);
 }
 
 bool
@@ -227,7 +235,8 @@ htable_journal_slot_update(const HtableJournalSlot *slot, const rc_journal_entry
 {
 	Assert(slot->fd >= 0);
 	rc_journal_seal_trailer(entry);
-	return write_at(slot->fd, entry->data, rc_journal_trailer(entry) - entry->data, rc_journal_trailer_size(entry)) &&
+	return write_range_at_same_offset(slot->fd, entry->data, rc_journal_trailer(entry) - entry->data,
+									  rc_journal_trailer_size(entry)) &&
 		(!sync || pg_fdatasync(slot->fd) == 0);
 }
 
@@ -239,7 +248,7 @@ htable_journal_raise_file_error(void)
 }
 
 static void
-log_failure(void)
+log_journal_file_error(void)
 {
 	htable_report_in_cleanup(LOG_SERVER_ONLY, errcode_for_file_access(),
 							 errmsg("could not access the commit journal in directory \"%s\": %m", DIRECTORY));
@@ -250,17 +259,18 @@ htable_journal_slot_clear(HtableJournalSlot *slot)
 {
 	off_t		size = lseek(slot->fd, 0, SEEK_END);
 
-	if (size > 0 && (!write_at(slot->fd, free_header, 0, sizeof(free_header)) ? ftruncate(slot->fd, 0) != 0 :
-					 size > FREE_SLOT_MAX_BYTES && ftruncate(slot->fd, FREE_SLOT_MAX_BYTES) != 0))
-		log_failure();
-	close_file(slot->fd);
+	if (size > 0 &&
+		(!write_range_at_same_offset(slot->fd, free_header, 0, sizeof(free_header)) ? ftruncate(slot->fd, 0) != 0 :
+		 size > FREE_SLOT_FILE_MAX_BYTES && ftruncate(slot->fd, FREE_SLOT_FILE_MAX_BYTES) != 0))
+		log_journal_file_error();
+	close_preserving_errno(slot->fd);
 	slot->fd = -1;
 }
 
 /* ---- keeping an entry, which happens in an abort ---- */
 
 static void
-append_quoted(char *line, const char *before, rc_bytes bytes, size_t max_bytes)
+append_quoted_bytes(char *line, const char *before, rc_bytes bytes, size_t max_bytes)
 {
 	strlcat(line, before, HTABLE_LOG_LINE);
 	strlcat(line, "\"", HTABLE_LOG_LINE);
@@ -271,7 +281,7 @@ append_quoted(char *line, const char *before, rc_bytes bytes, size_t max_bytes)
 }
 
 static void
-log_entry(int64 id, const rc_journal_entry *entry)
+log_incomplete_commit(int64 id, const rc_journal_entry *entry)
 {
 	char		line[HTABLE_LOG_LINE] = "";
 	rc_bytes	body = rc_journal_body(entry);
@@ -282,15 +292,15 @@ log_entry(int64 id, const rc_journal_entry *entry)
 	{
 		if (!rc_bytes_equal(item.table, table))
 		{
-			append_quoted(line, table.len > 0 ? "; HBase table " : "HBase table ", item.table, item.table.len);
+			append_quoted_bytes(line, table.len > 0 ? "; HBase table " : "HBase table ", item.table, item.table.len);
 			table = item.table;
 			keys = 0;
 		}
-		if (keys < MAX_LOGGED_KEYS)
-			append_quoted(line, keys > 0 ? ", " : ", keys ", item.key, MAX_LOGGED_KEY_BYTES);
-		if (keys < MAX_LOGGED_KEYS && htable_journal_is_range(&item))
-			append_quoted(line, " to ", item.last_key, MAX_LOGGED_KEY_BYTES);
-		if (keys == MAX_LOGGED_KEYS)
+		if (keys < MAX_LOGGED_KEYS_PER_TABLE)
+			append_quoted_bytes(line, keys > 0 ? ", " : ", keys ", item.key, MAX_LOGGED_KEY_BYTES);
+		if (keys < MAX_LOGGED_KEYS_PER_TABLE && htable_journal_item_is_key_range(&item))
+			append_quoted_bytes(line, " to ", item.last_key, MAX_LOGGED_KEY_BYTES);
+		if (keys == MAX_LOGGED_KEYS_PER_TABLE)
 			strlcat(line, " and more", sizeof(line));
 	}
 	htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN), errhidestmt(true),
@@ -316,16 +326,16 @@ enforce_retention_limits(void)
 
 	for (int n = scandir(DIRECTORY, &names, NULL, versionsort); n-- > 0; free(names[n]))
 	{
-		int64		id = number_of(INCOMPLETE_PREFIX, names[n]->d_name);
-		FilePath	path = id >= 0 ? path_of(INCOMPLETE_PREFIX, id) :
-			path_of(FINISHED_PREFIX, number_of(FINISHED_PREFIX, names[n]->d_name));
+		int64		id = number_in_file_name(INCOMPLETE_FILE_PREFIX, names[n]->d_name);
+		FilePath	path = id >= 0 ? journal_file_path(INCOMPLETE_FILE_PREFIX, id) :
+			journal_file_path(FINISHED_FILE_PREFIX, number_in_file_name(FINISHED_FILE_PREFIX, names[n]->d_name));
 		struct stat file;
 
 		if (stat(path.text, &file) != 0)
 			continue;
 		bytes += file.st_size;
-		if (++entries <= MAX_KEPT_ENTRIES && bytes <= MAX_KEPT_BYTES &&
-			(id >= 0 || time(NULL) - file.st_mtime < FINISHED_RETENTION_SECS))
+		if (++entries <= MAX_INCOMPLETE_COMMITS && bytes <= MAX_INCOMPLETE_TOTAL_BYTES &&
+			(id >= 0 || time(NULL) - file.st_mtime < FINISHED_ENTRY_RETENTION_SECS))
 			continue;
 		if (unlink(path.text) == 0 && id >= 0)
 			htable_report_in_cleanup(LOG_SERVER_ONLY, errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
@@ -336,23 +346,27 @@ enforce_retention_limits(void)
 	free(names);
 }
 
-/* Logs before it renames the file, so that a crash in between reports the entry twice rather than never. */
+/*
+ * Renames a journal file to keep its entry as an incomplete commit.  Logs first, so that a crash in between reports
+ * the entry twice rather than never.
+ */
 void
 htable_journal_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone)
 {
-	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MAX_SLOTS + slot->number;
+	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MAX_JOURNAL_SLOT_FILES + slot->number;
 
 	entry->ended_at = htable_instant_now();
 	entry->lookup = writer_is_gone ? RC_JOURNAL_LOOKUP_DUE : RC_JOURNAL_LOOKUP_NONE;
 	if (entry->nitems > 0 && (slot->fd < 0 || !htable_journal_slot_update(slot, entry, true)))
-		log_failure();
-	while (access(path_of(INCOMPLETE_PREFIX, id).text, F_OK) == 0)
-		id += MAX_SLOTS;
-	log_entry(id, entry);
-	if (slot->fd >= 0 && (rename(path_of(SLOT_PREFIX, slot->number).text, path_of(INCOMPLETE_PREFIX, id).text) != 0 ||
+		log_journal_file_error();
+	while (access(journal_file_path(INCOMPLETE_FILE_PREFIX, id).text, F_OK) == 0)
+		id += MAX_JOURNAL_SLOT_FILES;
+	log_incomplete_commit(id, entry);
+	if (slot->fd >= 0 && (rename(journal_file_path(SLOT_FILE_PREFIX, slot->number).text,
+								 journal_file_path(INCOMPLETE_FILE_PREFIX, id).text) != 0 ||
 						  !sync_directory(DIRECTORY)))
-		log_failure();
-	close_file(slot->fd);
+		log_journal_file_error();
+	close_preserving_errno(slot->fd);
 	slot->fd = -1;
 	enforce_retention_limits();
 }
@@ -360,7 +374,7 @@ htable_journal_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool 
 /* ---- after a crash ---- */
 
 bool
-htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progress)
+htable_journal_all_have_progress(const rc_journal_entry *entry, rc_journal_progress progress)
 {
 	for (uint32 i = 0; i < entry->nitems; i++)
 	{
@@ -375,13 +389,13 @@ htable_journal_all_are(const rc_journal_entry *entry, rc_journal_progress progre
  * for PostgreSQL to know.  A transaction ID that was not durable may be that of a later transaction by now.
  */
 static bool
-is_complete(rc_journal_entry *entry)
+commit_ended_or_wrote_nothing(rc_journal_entry *entry)
 {
 	LOCAL_FCINFO(call, 1);
-	bool		all_written = htable_journal_all_are(entry, RC_JOURNAL_WRITTEN);
+	bool		all_written = htable_journal_all_have_progress(entry, RC_JOURNAL_WRITTEN);
 	Datum		status;
 
-	if (htable_journal_all_are(entry, RC_JOURNAL_NOT_WRITTEN))
+	if (htable_journal_all_have_progress(entry, RC_JOURNAL_NOT_WRITTEN))
 		return true;
 	if (entry->xid == 0)
 		return all_written;
@@ -401,30 +415,30 @@ is_complete(rc_journal_entry *entry)
  * end, or rename the file, before the lock is granted.
  */
 static bool
-lock_if_abandoned(const HtableJournalSlot *slot)
+lock_slot_if_left_by_crash(const HtableJournalSlot *slot)
 {
 	struct stat opened;
 	struct stat named;
 
-	return !is_free(slot->fd) && flock(slot->fd, LOCK_EX | LOCK_NB) == 0 && !is_free(slot->fd) &&
+	return !slot_file_is_free(slot->fd) && flock(slot->fd, LOCK_EX | LOCK_NB) == 0 && !slot_file_is_free(slot->fd) &&
 		fstat(slot->fd, &opened) == 0 &&
-		stat(path_of(SLOT_PREFIX, slot->number).text, &named) == 0 && opened.st_ino == named.st_ino;
+		stat(journal_file_path(SLOT_FILE_PREFIX, slot->number).text, &named) == 0 && opened.st_ino == named.st_ino;
 }
 
 /* Frees or keeps the entry of a slot if a crash has left it.  Returns false, with errno set, on a file error. */
 static bool
-collect_slot(HtableJournalSlot *slot)
+free_or_keep_crashed_slot(HtableJournalSlot *slot)
 {
-	HtableKeptEntry left;
+	HtableIncompleteCommit left;
 
-	Assert(holds_journal_lock(COLLECTOR_LOCK_KEY));
+	Assert(holds_journal_lock(SLOT_RECOVERY_LOCK_KEY));
 	if (slot->fd < 0)
 		return errno == ENOENT;
-	if (!lock_if_abandoned(slot))
+	if (!lock_slot_if_left_by_crash(slot))
 		return true;
-	if (!read_entry(slot->fd, &left))
+	if (!read_journal_entry(slot->fd, &left))
 		return false;
-	if (left.status == RC_JOURNAL_OK && is_complete(&left.entry))
+	if (left.status == RC_JOURNAL_OK && commit_ended_or_wrote_nothing(&left.entry))
 		htable_journal_slot_clear(slot);
 	else
 		htable_journal_slot_keep(slot, &left.entry, true);
@@ -433,13 +447,13 @@ collect_slot(HtableJournalSlot *slot)
 }
 
 static int
-compare_numbers(const void *a, const void *b)
+compare_int64_ascending(const void *a, const void *b)
 {
 	return (*(const int64 *) a > *(const int64 *) b) - (*(const int64 *) a < *(const int64 *) b);
 }
 
 static int
-list_files(const char *prefix, int elevel, int64 **numbers)
+list_file_numbers_with_prefix(const char *prefix, int elevel, int64 **numbers)
 {
 	StringInfo	found = makeStringInfo();
 	DIR		   *directory = AllocateDir(DIRECTORY);
@@ -447,31 +461,31 @@ list_files(const char *prefix, int elevel, int64 **numbers)
 
 	while ((directory != NULL || errno != ENOENT) && (file = ReadDirExtended(directory, DIRECTORY, elevel)) != NULL)
 	{
-		int64		number = number_of(prefix, file->d_name);
+		int64		number = number_in_file_name(prefix, file->d_name);
 
 		if (number >= 0)
 			appendBinaryStringInfo(found, (const char *) &number, sizeof(number));
 	}
 	FreeDir(directory);
 	*numbers = (int64 *) found->data;
-	qsort(*numbers, found->len / sizeof(int64), sizeof(int64), compare_numbers);
+	qsort(*numbers, found->len / sizeof(int64), sizeof(int64), compare_int64_ascending);
 	return found->len / (int) sizeof(int64);
 }
 
 static void
-collect_file(int number, int elevel)
+recover_slot_file_if_crashed(int number, int elevel)
 {
 	HtableJournalSlot *slot = palloc(sizeof(HtableJournalSlot));
 
-	*slot = (HtableJournalSlot) {open_file(path_of(SLOT_PREFIX, number), O_RDWR), number};
+	*slot = (HtableJournalSlot) {open_journal_file(journal_file_path(SLOT_FILE_PREFIX, number), O_RDWR), number};
 	PG_TRY();
 	{
-		if (!collect_slot(slot))
-			(elevel == ERROR ? htable_journal_raise_file_error : log_failure) ();
+		if (!free_or_keep_crashed_slot(slot))
+			(elevel == ERROR ? htable_journal_raise_file_error : log_journal_file_error) ();
 	}
 	PG_FINALLY();
 	{
-		close_file(slot->fd);
+		close_preserving_errno(slot->fd);
 	}
 	PG_END_TRY();
 }
@@ -481,91 +495,91 @@ collect_file(int number, int elevel)
  * lock on a slot for that of a running COMMIT.
  */
 static void
-collect_slots(int elevel, bool waits)
+recover_crashed_slot_files(int elevel, bool waits)
 {
-	LOCKTAG		tag = lock_tag(COLLECTOR_LOCK_KEY);
+	LOCKTAG		tag = journal_lock_tag(SLOT_RECOVERY_LOCK_KEY);
 	int64	   *numbers;
-	int			n = list_files(SLOT_PREFIX, elevel, &numbers);
+	int			n = list_file_numbers_with_prefix(SLOT_FILE_PREFIX, elevel, &numbers);
 
 	if (n == 0 || LockAcquire(&tag, ExclusiveLock, false, !waits) == LOCKACQUIRE_NOT_AVAIL)
 		return;
 	for (int i = 0; i < n; i++)
-		collect_file((int) numbers[i], elevel);
+		recover_slot_file_if_crashed((int) numbers[i], elevel);
 	LockRelease(&tag, ExclusiveLock, false);
 }
 
 void
-htable_journal_collect(void)
+htable_journal_collect_crashed(void)
 {
-	collect_slots(LOG_SERVER_ONLY, false);
+	recover_crashed_slot_files(LOG_SERVER_ONLY, false);
 }
 
 /* ---- kept entries ---- */
 
 static FilePath
-path_of_kept(const HtableKeptEntry *kept)
+incomplete_commit_path(const HtableIncompleteCommit *kept)
 {
-	return path_of(kept->is_finished ? FINISHED_PREFIX : INCOMPLETE_PREFIX, kept->id);
+	return journal_file_path(kept->is_finished ? FINISHED_FILE_PREFIX : INCOMPLETE_FILE_PREFIX, kept->id);
 }
 
 int
-htable_journal_list(int elevel, int64 **ids)
+htable_journal_list_incomplete(int elevel, int64 **ids)
 {
 	if (elevel == ERROR)
 		enforce_retention_limits();
-	collect_slots(elevel, true);
-	return list_files(INCOMPLETE_PREFIX, elevel, ids);
+	recover_crashed_slot_files(elevel, true);
+	return list_file_numbers_with_prefix(INCOMPLETE_FILE_PREFIX, elevel, ids);
 }
 
-HtableKeptEntry *
+HtableIncompleteCommit *
 htable_journal_read(int64 id, bool for_update)
 {
-	HtableKeptEntry *kept = palloc0(sizeof(HtableKeptEntry));
-	LOCKTAG		tag = lock_tag(id);
+	HtableIncompleteCommit *kept = palloc0(sizeof(HtableIncompleteCommit));
+	LOCKTAG		tag = journal_lock_tag(id);
 	bool		is_read;
 	int			fd;
 
 	if (for_update)
 		(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	kept->id = id;
-	fd = open_file(path_of_kept(kept), O_RDONLY);
+	fd = open_journal_file(incomplete_commit_path(kept), O_RDONLY);
 	kept->is_finished = fd < 0 && errno == ENOENT;
 	if (kept->is_finished)
-		fd = open_file(path_of_kept(kept), O_RDONLY);
-	is_read = fd >= 0 && read_entry(fd, kept);
-	close_file(fd);
+		fd = open_journal_file(incomplete_commit_path(kept), O_RDONLY);
+	is_read = fd >= 0 && read_journal_entry(fd, kept);
+	close_preserving_errno(fd);
 	if (!is_read && errno != ENOENT)
 		htable_journal_raise_file_error();
 	return is_read ? kept : NULL;
 }
 
 void
-htable_journal_update(const HtableKeptEntry *kept)
+htable_journal_update(const HtableIncompleteCommit *kept)
 {
-	HtableJournalSlot file = {open_file(path_of_kept(kept), O_RDWR)};
+	HtableJournalSlot file = {open_journal_file(incomplete_commit_path(kept), O_RDWR)};
 	bool		updated = file.fd >= 0 && htable_journal_slot_update(&file, &kept->entry, true);
 
 	Assert(holds_journal_lock(kept->id));
-	close_file(file.fd);
+	close_preserving_errno(file.fd);
 	if (!updated)
 		htable_journal_raise_file_error();
 }
 
 void
-htable_journal_conclude(HtableKeptEntry *kept)
+htable_journal_update_or_finish(HtableIncompleteCommit *kept)
 {
-	FilePath	path = path_of_kept(kept);
+	FilePath	path = incomplete_commit_path(kept);
 
 	htable_journal_update(kept);
-	kept->is_finished = htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN);
-	if (kept->is_finished && (rename(path.text, path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY)))
+	kept->is_finished = htable_journal_all_have_progress(&kept->entry, RC_JOURNAL_WRITTEN);
+	if (kept->is_finished && (rename(path.text, incomplete_commit_path(kept).text) != 0 || !sync_directory(DIRECTORY)))
 		htable_journal_raise_file_error();
 }
 
 void
-htable_journal_remove(const HtableKeptEntry *kept)
+htable_journal_remove(const HtableIncompleteCommit *kept)
 {
 	Assert(holds_journal_lock(kept->id));
-	if (unlink(path_of_kept(kept).text) != 0 || !sync_directory(DIRECTORY))
+	if (unlink(incomplete_commit_path(kept).text) != 0 || !sync_directory(DIRECTORY))
 		htable_journal_raise_file_error();
 }

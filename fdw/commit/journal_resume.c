@@ -17,12 +17,12 @@
 #include "utils/syscache.h"
 
 /* Class of the advisory lock that lets only one session at a time start a worker. */
-#define LOCK_CLASS		17
+#define WORKER_START_LOCK_CLASS	17
 
 PGDLLEXPORT void htable_finisher_main(Datum database);
 
 bool
-htable_journal_is_resumable(const HtableKeptEntry *kept)
+htable_journal_is_resumable(const HtableIncompleteCommit *kept)
 {
 	return kept != NULL && kept->entry.finishes_itself && !kept->is_finished && !kept->is_copy &&
 		SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(kept->entry.database));
@@ -33,9 +33,9 @@ htable_journal_is_resumable(const HtableKeptEntry *kept)
  * locks.  Locks the foreign tables before the entry, in the same order as ALTER TABLE.
  */
 static bool
-finish_in_this_process(void *id)
+finish_commit_in_this_process(void *id)
 {
-	HtableKeptEntry *kept = htable_journal_read(*(int64 *) id, false);
+	HtableIncompleteCommit *kept = htable_journal_read(*(int64 *) id, false);
 	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
 	rc_journal_item item;
 
@@ -71,12 +71,12 @@ htable_finisher_main(Datum database)
 	BackgroundWorkerInitializeConnectionByOid(DatumGetObjectId(database), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
-	(void) finish_in_this_process(&id);
+	(void) finish_commit_in_this_process(&id);
 	CommitTransactionCommand();
 }
 
 static void
-finish_in_worker(const HtableKeptEntry *kept)
+finish_commit_in_bgworker(const HtableIncompleteCommit *kept)
 {
 	BackgroundWorker worker = {
 		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
@@ -88,7 +88,7 @@ finish_in_worker(const HtableKeptEntry *kept)
 	LOCKTAG		tag;
 
 	memcpy(worker.bgw_extra, &kept->id, sizeof(kept->id));
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, 0, LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, 0, WORKER_START_LOCK_CLASS);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
 	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)) &&
 		RegisterDynamicBackgroundWorker(&worker, &handle))
@@ -110,21 +110,24 @@ finish_error_context(void *id)
 	errcontext("finishing commit %lld, which a crash has interrupted", (long long) *(int64 *) id);
 }
 
-/* Uses a background worker in parallel mode, too, which allows no subtransaction. */
+/*
+ * Finishes an interrupted COMMIT.  Uses a background worker for another database, and in parallel mode, which allows
+ * no subtransaction.
+ */
 void
 htable_journal_resume(int64 id)
 {
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
 																	   ALLOCSET_DEFAULT_SIZES));
-	const HtableKeptEntry *kept = htable_journal_read(id, false);
+	const HtableIncompleteCommit *kept = htable_journal_read(id, false);
 	ErrorContextCallback context = {error_context_stack, finish_error_context, &id};
 	ErrorData  *error = NULL;
 
 	error_context_stack = &context;
 	if (htable_journal_is_resumable(kept) && (kept->entry.database != MyDatabaseId || IsInParallelMode()))
-		finish_in_worker(kept);
+		finish_commit_in_bgworker(kept);
 	else if (htable_journal_is_resumable(kept))
-		error = htable_attempt(finish_in_this_process, &id, true);
+		error = htable_attempt(finish_commit_in_this_process, &id, true);
 	error_context_stack = context.previous;
 	if (error != NULL && error->sqlerrcode != ERRCODE_QUERY_CANCELED && error->sqlerrcode != ERRCODE_LOCK_NOT_AVAILABLE)
 		error->hint = psprintf("%s%sEach statement tries again. If the commit can never be finished, "

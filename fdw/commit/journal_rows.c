@@ -13,25 +13,25 @@
 #include "utils/syscache.h"
 
 /* Age of an entry from which the markers of a deletion since its COMMIT may well have been compacted away. */
-#define OLD_ENTRY_AGE_MS	((int64) SECS_PER_HOUR * 1000)
+#define OLD_COMMIT_WARNING_AGE_MS	((int64) SECS_PER_HOUR * 1000)
 
 /* Bit mask of the progress values of rows that may still have to be written. */
 #define UNFINISHED_PROGRESS_MASK	(1 << RC_JOURNAL_NOT_WRITTEN | 1 << RC_JOURNAL_UNKNOWN)
 
 /* Specifies whether the rows of a table are only looked up, also locked and checked, or also written. */
-typedef struct TableVisit
+typedef struct TableRecoveryTask
 {
-	HtableKeptEntry *kept;		/* The rows' entry; NULL to only look them up, without locks and checks. */
+	HtableIncompleteCommit *kept;		/* The rows' entry; NULL to only look them up, without locks and checks. */
 	bool		writes;			/* Also write the missing rows. */
 	int			elevel;			/* Level of the message about a table that cannot be read. */
 	List	   *rows;
-} TableVisit;
+} TableRecoveryTask;
 
 /* ---- visible cells ---- */
 
 /* Returns the timestamp that a column had before the COMMIT, or -1 if the journal records no cell for it. */
 static int64
-replaced_time(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
+column_timestamp_before_commit(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
 {
 	const rc_net_cell *cell = rc_net_find_cell(&row->replaced, family, qualifier);
 
@@ -45,7 +45,7 @@ replaced_time(const HtableJournalRow *row, rc_bytes family, rc_bytes qualifier)
  * the entry's end.
  */
 static bool
-is_written(const HtableJournalRow *row, const rc_row *stored)
+stored_row_shows_commit(const HtableJournalRow *row, const rc_row *stored)
 {
 	bool		was_missing = *row->progress == RC_JOURNAL_NOT_WRITTEN;
 	int64		latest = Max(row->ended_at + (was_missing ? 0 : RC_MAX_CLOCK_SKEW_MS), row->item.newest_marker + 1);
@@ -60,7 +60,7 @@ is_written(const HtableJournalRow *row, const rc_row *stored)
 
 		if (cell == NULL || (int64) cell->timestamp == put->timestamp)
 			continue;
-		if ((int64) cell->timestamp == replaced_time(row, put->family, put->qualifier))
+		if ((int64) cell->timestamp == column_timestamp_before_commit(row, put->family, put->qualifier))
 			return false;
 		oldest = Min(oldest, (int64) cell->timestamp);
 	}
@@ -82,9 +82,9 @@ version_is_unchanged(const rc_net_version *version, const rc_row *stored)
 
 /* Did the cell's family have this timestamp before the COMMIT?  A DELETE may have recorded only distinct timestamps. */
 static bool
-had_timestamp(const HtableJournalRow *row, const rc_cell *cell)
+family_had_timestamp_before(const HtableJournalRow *row, const rc_cell *cell)
 {
-	bool		found = replaced_time(row, cell->family, cell->qualifier) == (int64) cell->timestamp;
+	bool		found = column_timestamp_before_commit(row, cell->family, cell->qualifier) == (int64) cell->timestamp;
 
 	for (size_t i = 0; i < row->replaced.ncells && !found; i++)
 		found = row->replaced.cells[i].timestamp == (int64) cell->timestamp &&
@@ -97,7 +97,7 @@ had_timestamp(const HtableJournalRow *row, const rc_cell *cell)
  * row marker is by every UPDATE, are accepted and removed from the change.
  */
 static bool
-cells_are_unchanged(HtableJournalRow *row)
+replaced_cells_are_unchanged(HtableJournalRow *row)
 {
 	rc_netrow  *net = &row->change.net;
 	rc_net_cell *rest = palloc_extended(sizeof(rc_net_cell) * net->ncells, MCXT_ALLOC_HUGE);
@@ -107,7 +107,7 @@ cells_are_unchanged(HtableJournalRow *row)
 	{
 		const rc_net_cell *put = &net->cells[i];
 		const rc_cell *cell = rc_net_find_stored(&row->change.current, put->family, put->qualifier);
-		int64		before = replaced_time(row, put->family, put->qualifier);
+		int64		before = column_timestamp_before_commit(row, put->family, put->qualifier);
 		bool		same_value = cell != NULL && put->value.data != NULL && !htable_cell_is_left_out(cell) &&
 			rc_bytes_equal(cell->value, put->value);
 
@@ -126,14 +126,15 @@ cells_are_unchanged(HtableJournalRow *row)
 }
 
 static bool
-is_unchanged(HtableJournalRow *row, const rc_row *stored)
+row_is_as_before_commit(HtableJournalRow *row, const rc_row *stored)
 {
 	const rc_netrow *net = &row->recorded;
 	const rc_row *newest = &row->change.current;
 
 	for (size_t i = 0; i < newest->ncells; i++)
 	{
-		if (rc_netrow_has_family(&net->emptied, newest->cells[i].family) && !had_timestamp(row, &newest->cells[i]))
+		if (rc_netrow_has_family(&net->emptied, newest->cells[i].family) &&
+			!family_had_timestamp_before(row, &newest->cells[i]))
 			return false;
 	}
 	for (size_t i = 0; i < net->nversions; i++)
@@ -141,7 +142,7 @@ is_unchanged(HtableJournalRow *row, const rc_row *stored)
 		if (!version_is_unchanged(&net->versions[i], stored))
 			return false;
 	}
-	return rc_netrow_conditions_match(net, newest) && cells_are_unchanged(row);
+	return rc_netrow_conditions_match(net, newest) && replaced_cells_are_unchanged(row);
 }
 
 /*
@@ -149,7 +150,7 @@ is_unchanged(HtableJournalRow *row, const rc_row *stored)
  * prevails, since another client may have written the same values, or undone them.
  */
 static void
-classify_by_visible_cells(void *rows, int index, const rc_row *stored)
+set_outcome_from_visible_cells(void *rows, int index, const rc_row *stored)
 {
 	HtableJournalRow *row = list_nth(rows, index);
 	rc_cell    *cells = htable_cells_copy(stored, &row->recorded);
@@ -164,10 +165,10 @@ classify_by_visible_cells(void *rows, int index, const rc_row *stored)
 	row->change.state.visible = row->change.current = (rc_row) {row->item.key, cells, n};
 	row->change.net = row->recorded;
 	if (*row->progress == RC_JOURNAL_LOCKED)
-		row->outcome = is_unchanged(row, stored) ? RC_JOURNAL_LOCKED : RC_JOURNAL_SUPERSEDED;
-	else if (is_written(row, stored))
+		row->outcome = row_is_as_before_commit(row, stored) ? RC_JOURNAL_LOCKED : RC_JOURNAL_SUPERSEDED;
+	else if (stored_row_shows_commit(row, stored))
 		row->outcome = RC_JOURNAL_WRITTEN;
-	else if (*row->progress != RC_JOURNAL_WRITTEN && is_unchanged(row, stored))
+	else if (*row->progress != RC_JOURNAL_WRITTEN && row_is_as_before_commit(row, stored))
 		row->outcome = RC_JOURNAL_NOT_WRITTEN;
 	else
 		row->outcome = RC_JOURNAL_SUPERSEDED;
@@ -176,11 +177,11 @@ classify_by_visible_cells(void *rows, int index, const rc_row *stored)
 /* ---- delete markers ---- */
 
 /*
- * Is this a new delete marker that covers the put?  The recorded newest marker may lie in the future, and then says
- * nothing about older ones.
+ * Is `marker` a delete marker that was written after the COMMIT's lookup and covers the put?  The recorded newest
+ * marker may lie in the future, and then says nothing about older ones.
  */
 static bool
-is_new_marker_over(const HtableJournalRow *row, const rc_cell *marker, const rc_net_cell *put)
+is_new_delete_marker_over_put(const HtableJournalRow *row, const rc_cell *marker, const rc_net_cell *put)
 {
 	int64		time = (int64) marker->timestamp;
 	bool		of_column = marker->type == RC_CELL_DELETE || marker->type == RC_CELL_DELETE_COLUMN;
@@ -188,12 +189,15 @@ is_new_marker_over(const HtableJournalRow *row, const rc_cell *marker, const rc_
 	return put->value.data != NULL && rc_bytes_equal(marker->family, put->family) &&
 		(!of_column || rc_bytes_equal(marker->qualifier, put->qualifier)) &&
 		time != row->item.newest_marker && time >= Min(row->item.newest_marker, row->change.stamped_at) &&
-		time > replaced_time(row, put->family, put->qualifier);
+		time > column_timestamp_before_commit(row, put->family, put->qualifier);
 }
 
-/* Lookup callback: marks a row as superseded if a delete marker covers a cell or version that it puts. */
+/*
+ * Lookup callback: marks a row as superseded (never to be written) if a delete marker covers a cell or version that
+ * it puts.
+ */
 static void
-classify_by_markers(void *rows, int index, const rc_row *raw)
+set_outcome_from_delete_markers(void *rows, int index, const rc_row *raw)
 {
 	HtableJournalRow *row = list_nth(rows, index);
 	const rc_netrow *net = &row->recorded;
@@ -203,7 +207,7 @@ classify_by_markers(void *rows, int index, const rc_row *raw)
 	for (size_t i = 0; i < raw->ncells; i++)
 	{
 		for (size_t j = 0; j < net->ncells && raw->cells[i].type != RC_CELL_PUT && !deleted; j++)
-			deleted = is_new_marker_over(row, &raw->cells[i], &net->cells[j]);
+			deleted = is_new_delete_marker_over_put(row, &raw->cells[i], &net->cells[j]);
 	}
 	if (history != NULL)
 		htable_history_add_row(history, raw);
@@ -220,9 +224,11 @@ classify_by_markers(void *rows, int index, const rc_row *raw)
 
 /* ---- the rows of one table ---- */
 
-/* Returns the rows that are not written, and gives the other rows a final outcome, so that the engine skips them. */
+/*
+ * Returns the rows that are still to be written, and gives the other rows a final outcome, so that they are not sent.
+ */
 static List *
-missing_rows(List *rows)
+select_unwritten_rows(List *rows)
 {
 	List	   *missing = NIL;
 	ListCell   *lc;
@@ -246,20 +252,20 @@ look_up_missing_rows(HtableApply *apply, List *rows)
 
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < list_length(rows); i++)
-		classify_by_visible_cells(rows, i, &(rc_row) {.cells = &(rc_cell) {.type = RC_CELL_PUT}});
-	get = htable_apply_make_get(apply, rows);
-	get.take = classify_by_visible_cells;
+		set_outcome_from_visible_cells(rows, i, &(rc_row) {.cells = &(rc_cell) {.type = RC_CELL_PUT}});
+	get = htable_make_get_for_changes(apply, rows);
+	get.take = set_outcome_from_visible_cells;
 	htable_row_states(&get, 0, &apply->lookups);
-	get = htable_apply_make_get(apply, missing_rows(rows));
+	get = htable_make_get_for_changes(apply, select_unwritten_rows(rows));
 	get.raw = get.no_values = true;
 	get.max_versions = RC_ALL_VERSIONS;
-	get.take = classify_by_markers;
+	get.take = set_outcome_from_delete_markers;
 	htable_row_states(&get, 0, &apply->lookups);
-	return missing_rows(rows);
+	return select_unwritten_rows(rows);
 }
 
 static void
-warn_if_old(const char *table_name, const List *missing)
+warn_if_commit_is_old(const char *table_name, const List *missing)
 {
 	const ListCell *lc;
 
@@ -267,7 +273,7 @@ warn_if_old(const char *table_name, const List *missing)
 	{
 		const HtableJournalRow *row = lfirst(lc);
 
-		if (row->replaced.ncells > 0 || htable_instant_now() - row->change.stamped_at < OLD_ENTRY_AGE_MS)
+		if (row->replaced.ncells > 0 || htable_instant_now() - row->change.stamped_at < OLD_COMMIT_WARNING_AGE_MS)
 			continue;
 		ereport(WARNING,
 				(errmsg("missing rows of HBase table \"%s\" may have been deleted since the incomplete commit",
@@ -278,11 +284,12 @@ warn_if_old(const char *table_name, const List *missing)
 }
 
 /*
- * Removes all halves of changed row keys from `missing` if any of them is superseded.  The old and the new row must
- * not be written without each other.  Both empty all families, but the entry does not say which rows are pairs.
+ * Removes from `missing` all old and new rows of UPDATEs of the row key, if a later write has superseded any of them.
+ * The old and the new row must not be written without each other.  Both empty all families, but the journal does not
+ * say which rows are pairs.
  */
 static List *
-without_moved_rows(List *missing, const List *rows)
+without_superseded_key_updates(List *missing, const List *rows)
 {
 	bool		lacks_half = false;
 	ListCell   *lc;
@@ -299,7 +306,7 @@ without_moved_rows(List *missing, const List *rows)
 }
 
 static void
-lock_and_check(HtableApply *apply, List *rows)
+lock_rows_and_check_conditions(HtableApply *apply, List *rows)
 {
 	ListCell   *lc;
 
@@ -309,27 +316,27 @@ lock_and_check(HtableApply *apply, List *rows)
 
 		/* An earlier lookup may have replaced the change by a shorter one, whose memory has been freed. */
 		row->net = ((HtableJournalRow *) lfirst(lc))->recorded;
-		htable_apply_check_times(apply, &row->net);
-		htable_rowlock_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key),
-								  htable_change_lock_modes(&row->net));
+		htable_refuse_times_if_indexed(apply, &row->net);
+		htable_rowlock_acquire_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key),
+										  htable_change_lock_modes(&row->net));
 	}
 	htable_table_lock(apply->table_name, false);
-	htable_apply_check(apply, rows);
+	htable_apply_check_conditions(apply, rows);
 }
 
 static void
-write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
+write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 {
-	List	   *missing = without_moved_rows(missing_rows(rows), rows);
+	List	   *missing = without_superseded_key_updates(select_unwritten_rows(rows), rows);
 	ListCell   *lc;
 
-	warn_if_old(apply->table_name, missing);
+	warn_if_commit_is_old(apply->table_name, missing);
 	foreach(lc, missing)
 	{
 		HtableJournalRow *row = lfirst(lc);
 
 		Assert(*row->progress != RC_JOURNAL_WRITTEN && *row->progress != RC_JOURNAL_LOCKED);
-		Assert(!htable_journal_is_range(&row->item));
+		Assert(!htable_journal_item_is_key_range(&row->item));
 		row->change.outcome = HTABLE_ROW_SENT;
 		*row->progress = RC_JOURNAL_UNKNOWN;
 	}
@@ -347,13 +354,13 @@ write_missing(HtableKeptEntry *kept, HtableApply *apply, List *rows)
 }
 
 static bool
-visit_table(void *arg)
+look_up_or_write_table_rows(void *arg)
 {
 	static const HtableApplyPolicy policy = {
 		.resolves_lost_responses = true,.applies_to_current_row = true,.wal_is_flushed = true,
 		.check = look_up_missing_rows
 	};
-	const TableVisit *visit = arg;
+	const TableRecoveryTask *visit = arg;
 	List	   *rows = visit->rows;
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal rows",
 																	   ALLOCSET_DEFAULT_SIZES));
@@ -365,7 +372,7 @@ visit_table(void *arg)
 		SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(item->user)) &&
 		htable_session_can_connect(item->server, item->user))
 		connection = htable_session_hold(htable_session_acquire(item->server, item->user));
-	if (connection == NULL || htable_journal_cluster(connection) != item->cluster)
+	if (connection == NULL || htable_journal_cluster_checksum(connection) != item->cluster)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("cannot reach HBase table \"%s\" as the incomplete commit did", htable_host_text(table_name)),
@@ -385,35 +392,35 @@ visit_table(void *arg)
 		}
 		if (mapping == NULL || htable_phoenix_is_candidate(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
-		lock_and_check(apply, rows);
+		lock_rows_and_check_conditions(apply, rows);
 		if (visit->writes)
-			write_missing(visit->kept, apply, rows);
+			write_missing_rows(visit->kept, apply, rows);
 		htable_apply_end(apply);
 		htable_table_unlock(table_name);
 		htable_sizes_forget(connection, table_name);
 	}
 	else if (look_up_missing_rows(&(HtableApply) {.connection = connection,.table_name = table_name}, rows) != NIL &&
 			 visit->elevel >= WARNING)
-		warn_if_old(table_name, missing_rows(rows));
+		warn_if_commit_is_old(table_name, select_unwritten_rows(rows));
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	return true;
 }
 
 /*
- * Visits a table, and reports errors at visit->elevel.  The keys and values of an unreadable table are still needed
- * for a manual repair.
+ * Looks up or writes one table's rows, and reports errors only at visit->elevel, since the keys and values of an
+ * unreadable table are still needed for a manual repair.
  */
 static void
-try_visit_table(TableVisit *visit)
+process_table_reporting_errors(TableRecoveryTask *visit)
 {
 	ErrorData  *error;
 
 	if (visit->elevel == ERROR)
 	{
-		(void) visit_table(visit);
+		(void) look_up_or_write_table_rows(visit);
 		return;
 	}
-	error = htable_attempt(visit_table, visit, true);
+	error = htable_attempt(look_up_or_write_table_rows, visit, true);
 	if (error == NULL)
 		return;
 	error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : visit->elevel;
@@ -425,15 +432,18 @@ try_visit_table(TableVisit *visit)
 /* ---- all rows ---- */
 
 static bool
-has_same_target(const rc_journal_item *a, const rc_journal_item *b)
+items_have_same_table_and_writer(const rc_journal_item *a, const rc_journal_item *b)
 {
 	return a->server == b->server && a->user == b->user && a->durability == b->durability &&
 		rc_bytes_equal(a->table, b->table);
 }
 
-/* Visits the rows whose progress is in the bit mask `wanted`, table by table in the order of the COMMIT. */
+/*
+ * Looks up or writes, as `visit` says, the rows whose progress is in the bit mask `wanted`, table by table in the
+ * order of the COMMIT.
+ */
 static void
-visit_tables(List *rows, int wanted, TableVisit visit)
+process_rows_table_by_table(List *rows, int wanted, TableRecoveryTask visit)
 {
 	ListCell   *lc;
 
@@ -441,31 +451,32 @@ visit_tables(List *rows, int wanted, TableVisit visit)
 	{
 		HtableJournalRow *row = lfirst(lc);
 
-		if (htable_journal_is_range(&row->item) || (wanted & 1 << *row->progress) == 0)
+		if (htable_journal_item_is_key_range(&row->item) || (wanted & 1 << *row->progress) == 0)
 			continue;
-		if (visit.rows != NIL && !has_same_target(&row->item, &((HtableJournalRow *) linitial(visit.rows))->item))
+		if (visit.rows != NIL &&
+			!items_have_same_table_and_writer(&row->item, &((HtableJournalRow *) linitial(visit.rows))->item))
 		{
-			try_visit_table(&visit);
+			process_table_reporting_errors(&visit);
 			visit.rows = NIL;
 		}
 		visit.rows = lappend(visit.rows, row);
 	}
 	if (visit.rows != NIL)
-		try_visit_table(&visit);
+		process_table_reporting_errors(&visit);
 }
 
 void
-htable_journal_look_up(List *rows, int elevel)
+htable_journal_look_up_outcomes(List *rows, int elevel)
 {
-	visit_tables(rows, ~(1 << RC_JOURNAL_SUPERSEDED), (TableVisit) {.elevel = elevel});
+	process_rows_table_by_table(rows, ~(1 << RC_JOURNAL_SUPERSEDED), (TableRecoveryTask) {.elevel = elevel});
 }
 
 /*
- * Returns the rows that may be written, given the state of changed row keys.  The old and the new row may have
- * different writers, so all are looked up before the first is written.
+ * Returns the rows that may be written, considering that an UPDATE of the row key must write both its old and its new
+ * row.  The two may have different writers, so all are looked up before the first is written.
  */
 static List *
-check_moved_rows(List *rows, bool is_exclusive)
+rows_writable_given_key_updates(List *rows, bool is_exclusive)
 {
 	List	   *moved = NIL;
 	bool		old_is_absent = false;
@@ -474,8 +485,8 @@ check_moved_rows(List *rows, bool is_exclusive)
 
 	foreach(lc, rows)
 		moved = ((HtableJournalRow *) lfirst(lc))->recorded.emptied.all ? lappend(moved, lfirst(lc)) : moved;
-	visit_tables(moved, UNFINISHED_PROGRESS_MASK, (TableVisit) {.elevel = ERROR});
-	foreach(lc, without_moved_rows(list_copy(moved), moved))
+	process_rows_table_by_table(moved, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {.elevel = ERROR});
+	foreach(lc, without_superseded_key_updates(list_copy(moved), moved))
 	{
 		const HtableJournalRow *row = lfirst(lc);
 
@@ -483,12 +494,12 @@ check_moved_rows(List *rows, bool is_exclusive)
 			(*row->progress == RC_JOURNAL_UNKNOWN || row->was_looked_up);
 		new_is_missing |= row->recorded.ncells > 0 && row->outcome == RC_JOURNAL_NOT_WRITTEN;
 	}
-	/* A later DELETE leaves the very markers that the COMMIT would have written. */
+	/* The old row's absence proves nothing: a later DELETE leaves the same markers as the COMMIT would have. */
 	if (old_is_absent && new_is_missing && !is_exclusive)
 		ereport(WARNING,
 				(errmsg("a row is written under its new key, and it is not known who deleted it under its old key"),
 				 errhint("If a later transaction has deleted or moved the row, delete it again.")));
-	return without_moved_rows(list_copy(rows), moved);
+	return without_superseded_key_updates(list_copy(rows), moved);
 }
 
 /*
@@ -496,16 +507,16 @@ check_moved_rows(List *rows, bool is_exclusive)
  * and a later DELETE leaves the very markers that the COMMIT would have written.
  */
 static bool
-shows_effect(const HtableJournalRow *row)
+row_proves_commit_had_effect(const HtableJournalRow *row)
 {
 	bool		was_acknowledged = *row->progress == RC_JOURNAL_WRITTEN && !row->was_looked_up;
-	bool		has_effect = htable_journal_is_range(&row->item) || row->recorded.nversions > 0 ||
+	bool		has_effect = htable_journal_item_is_key_range(&row->item) || row->recorded.nversions > 0 ||
 		(was_acknowledged && row->recorded.ncells == 0 && row->replaced.ncells > 0);
 
 	for (size_t i = 0; i < row->recorded.ncells; i++)
 	{
 		const rc_net_cell *cell = &row->recorded.cells[i];
-		int64		before = replaced_time(row, cell->family, cell->qualifier);
+		int64		before = column_timestamp_before_commit(row, cell->family, cell->qualifier);
 
 		has_effect |= cell->value.data != NULL ? cell->timestamp < 0 || cell->timestamp > before :
 			was_acknowledged && before >= 0;
@@ -515,20 +526,20 @@ shows_effect(const HtableJournalRow *row)
 
 /* Is it too late to write the item?  That is so for a superseded row, and for any key range that is not written. */
 static bool
-is_unwritable(const HtableJournalRow *row)
+is_too_late_to_write(const HtableJournalRow *row)
 {
 	return row->outcome == RC_JOURNAL_SUPERSEDED ||
-		(htable_journal_is_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN);
+		(htable_journal_item_is_key_range(&row->item) && row->outcome != RC_JOURNAL_WRITTEN);
 }
 
 static bool
 is_changed_locked_row(const HtableJournalRow *row)
 {
-	return *row->progress == RC_JOURNAL_LOCKED && is_unwritable(row);
+	return *row->progress == RC_JOURNAL_LOCKED && is_too_late_to_write(row);
 }
 
 static bool
-any_row(const List *rows, bool (*test) (const HtableJournalRow *))
+any_row_satisfies(const List *rows, bool (*test) (const HtableJournalRow *))
 {
 	for (int i = 0; i < list_length(rows); i++)
 	{
@@ -539,27 +550,30 @@ any_row(const List *rows, bool (*test) (const HtableJournalRow *))
 }
 
 /*
- * All writes rely on the rows that the transaction has only locked, so those are checked first.  If no row is known
- * to be written, the writes also rely on each other; then all are locked and checked before the first is sent, as
- * at COMMIT.
+ * Writes the missing rows of an incomplete commit.  All writes rely on the rows that the transaction has only locked,
+ * so those are checked first.  If no row is known to be written, the writes also rely on each other; then all are
+ * locked and checked before the first is sent, as at COMMIT.
  */
 void
-htable_journal_finish(HtableKeptEntry *kept, List *rows)
+htable_journal_finish(HtableIncompleteCommit *kept, List *rows)
 {
 	Assert(kept->status == RC_JOURNAL_OK && list_length(rows) == kept->entry.nitems);
-	if (!htable_journal_all_are(&kept->entry, RC_JOURNAL_WRITTEN))
-		visit_tables(rows, 1 << RC_JOURNAL_LOCKED | (any_row(rows, shows_effect) ? 0 : UNFINISHED_PROGRESS_MASK),
-					 (TableVisit) {kept, false, ERROR});
-	if (any_row(rows, is_changed_locked_row) || (any_row(rows, is_unwritable) && !any_row(rows, shows_effect)))
-		visit_tables(rows, UNFINISHED_PROGRESS_MASK, (TableVisit) {.elevel = ERROR});
+	if (!htable_journal_all_have_progress(&kept->entry, RC_JOURNAL_WRITTEN))
+		process_rows_table_by_table(rows, 1 << RC_JOURNAL_LOCKED |
+									(any_row_satisfies(rows, row_proves_commit_had_effect) ? 0 :
+									 UNFINISHED_PROGRESS_MASK),
+									(TableRecoveryTask) {kept, false, ERROR});
+	if (any_row_satisfies(rows, is_changed_locked_row) ||
+		(any_row_satisfies(rows, is_too_late_to_write) && !any_row_satisfies(rows, row_proves_commit_had_effect)))
+		process_rows_table_by_table(rows, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {.elevel = ERROR});
 	else
-		visit_tables(check_moved_rows(rows, kept->entry.finishes_itself), UNFINISHED_PROGRESS_MASK,
-					 (TableVisit) {kept, true, ERROR});
-	htable_journal_conclude(kept);
+		process_rows_table_by_table(rows_writable_given_key_updates(rows, kept->entry.finishes_itself),
+									UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {kept, true, ERROR});
+	htable_journal_update_or_finish(kept);
 }
 
 List *
-htable_journal_rows(const HtableKeptEntry *kept)
+htable_journal_rows(const HtableIncompleteCommit *kept)
 {
 	rc_bytes	body = rc_journal_body(&kept->entry);
 	List	   *rows = NIL;
@@ -573,7 +587,7 @@ htable_journal_rows(const HtableKeptEntry *kept)
 		htable_arena_check(rc_journal_next_item(&body, &row->item));
 		row->progress = &rc_journal_trailer(&kept->entry)[i];
 		row->outcome = *row->progress;
-		if (htable_journal_is_range(&row->item))
+		if (htable_journal_item_is_key_range(&row->item))
 			continue;
 		*change = (HtableRowChange) {
 			row->item.key, row->item.relation,.state.newest_marker = row->item.newest_marker,
@@ -581,7 +595,7 @@ htable_journal_rows(const HtableKeptEntry *kept)
 		};
 		htable_arena_check(rc_netrow_unpack(&htable_arena, row->item.change, &row->recorded) &&
 						   rc_netrow_unpack(&htable_arena, row->item.replaced, &row->replaced));
-		/* An upsert gets a guard, too. */
+		/* Make even an upsert fail if another client writes the row after the lookup. */
 		row->recorded.exact |= row->recorded.ncells > 0 || rc_netrow_has_any_family(&row->recorded.emptied);
 		change->net = row->recorded;
 		row->ended_at = kept->entry.ended_at;

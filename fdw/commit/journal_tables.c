@@ -18,34 +18,40 @@
 /* ---- tables that are used after a crash ---- */
 
 /* An HBase table with rows in an incomplete commit whose outcomes are yet to be looked up. */
-typedef struct DueTable
+typedef struct TableAwaitingLookup
 {
 	int64		id;
 	bool		is_resumable;
 	bool		has_warned;		/* This session has warned that it cannot resume the entry. */
 	char		name[FLEXIBLE_ARRAY_MEMBER];
-} DueTable;
+} TableAwaitingLookup;
 
-/* List of DueTable, in TopMemoryContext.  It is rebuilt when the journal directory's modification time changes. */
+/*
+ * List of TableAwaitingLookup, in TopMemoryContext.  It is rebuilt when the journal directory's
+ * modification time changes.
+ */
 static List *due_tables = NIL;
 static struct timespec listed_at;
 
-/* Only a crash makes resumable entries, so a process that has found none need not look again. */
+/*
+ * Only a crash leaves COMMITs that must be finished automatically, so a process that has found none need not look
+ * again.
+ */
 static bool may_have_resumable = true;
 
 /* The server and role of a write that must first look up the outcomes of entry `id`. */
-typedef struct WaitingWrite
+typedef struct OutcomeLookupRequest
 {
 	Oid			serverid;
 	Oid			userid;
 	int64		id;
-} WaitingWrite;
+} OutcomeLookupRequest;
 
-/* Adds the tables of an entry to due_tables if its lookup is due. */
+/* Adds the tables of an incomplete commit to due_tables if its rows are yet to be looked up in HBase. */
 static bool
-add_due_tables(void *write)
+add_tables_awaiting_lookup(void *write)
 {
-	const HtableKeptEntry *kept = htable_journal_read(((WaitingWrite *) write)->id, false);
+	const HtableIncompleteCommit *kept = htable_journal_read(((OutcomeLookupRequest *) write)->id, false);
 	rc_bytes	body = kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ?
 		rc_journal_body(&kept->entry) : htable_text_bytes("");
 	bool		is_resumable = htable_journal_is_resumable(kept);
@@ -54,11 +60,11 @@ add_due_tables(void *write)
 	MemoryContextSwitchTo(TopMemoryContext);
 	for (rc_bytes last = {0}; rc_journal_next_item(&body, &item); last = item.table)
 	{
-		DueTable   *due;
+		TableAwaitingLookup   *due;
 
 		if (rc_bytes_equal(item.table, last))
 			continue;
-		due = palloc0(sizeof(DueTable) + item.table.len + 1);
+		due = palloc0(sizeof(TableAwaitingLookup) + item.table.len + 1);
 		due->id = kept->id;
 		due->is_resumable = is_resumable;
 		memcpy(due->name, item.table.data, item.table.len);
@@ -68,17 +74,17 @@ add_due_tables(void *write)
 }
 
 /*
- * Looks up the entry's unknown rows, and stores their outcomes.  The entry's foreign server may be gone, or belong
- * to another database, so the new writer's server stands in for it.  A row that has been changed since stays
- * unknown.
+ * Looks up the rows of an incomplete commit that may or may not have been written, and stores their outcomes.  The
+ * commit's foreign server may be gone, or belong to another database, so the server of the statement that is about to
+ * write is used instead.  A row that has been changed since keeps the outcome "unknown".
  */
 static bool
-store_outcomes(void *arg)
+look_up_and_store_outcomes(void *arg)
 {
-	const WaitingWrite *write = arg;
+	const OutcomeLookupRequest *write = arg;
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(write->serverid, write->userid));
-	uint32		cluster = htable_journal_cluster(connection);
-	HtableKeptEntry *kept = htable_journal_read(write->id, true);
+	uint32		cluster = htable_journal_cluster_checksum(connection);
+	HtableIncompleteCommit *kept = htable_journal_read(write->id, true);
 	List	   *unknown = NIL;
 	bool		has_all = true;
 	ListCell   *lc;
@@ -90,7 +96,7 @@ store_outcomes(void *arg)
 		HtableJournalRow *row = lfirst(lc);
 		rc_journal_item *item = &row->item;
 
-		if (*row->progress != RC_JOURNAL_UNKNOWN || htable_journal_is_range(item))
+		if (*row->progress != RC_JOURNAL_UNKNOWN || htable_journal_item_is_key_range(item))
 			continue;
 		if (item->cluster == cluster)
 		{
@@ -101,7 +107,7 @@ store_outcomes(void *arg)
 		}
 		unknown = lappend(unknown, row);
 	}
-	htable_journal_look_up(unknown, LOG_SERVER_ONLY);
+	htable_journal_look_up_outcomes(unknown, LOG_SERVER_ONLY);
 	foreach(lc, unknown)
 	{
 		HtableJournalRow *row = lfirst(lc);
@@ -121,7 +127,7 @@ store_outcomes(void *arg)
  * all writers.
  */
 static void
-run_logging_errors(bool (*step) (void *), WaitingWrite *write)
+run_logging_errors(bool (*step) (void *), OutcomeLookupRequest *write)
 {
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
 																	   ALLOCSET_DEFAULT_SIZES));
@@ -135,7 +141,7 @@ run_logging_errors(bool (*step) (void *), WaitingWrite *write)
 }
 
 static void
-list_due_tables(void)
+list_tables_awaiting_lookup(void)
 {
 	struct stat directory = {0};
 	int64	   *ids;
@@ -146,24 +152,24 @@ list_due_tables(void)
 	{
 		list_free_deep(due_tables);
 		due_tables = NIL;
-		for (int n = htable_journal_list(LOG_SERVER_ONLY, &ids); n-- > 0;)
-			run_logging_errors(add_due_tables, &(WaitingWrite) {.id = ids[n]});
+		for (int n = htable_journal_list_incomplete(LOG_SERVER_ONLY, &ids); n-- > 0;)
+			run_logging_errors(add_tables_awaiting_lookup, &(OutcomeLookupRequest) {.id = ids[n]});
 		listed_at = directory.st_mtim;
 		may_have_resumable = false;
 		for (int i = 0; i < list_length(due_tables); i++)
-			may_have_resumable |= ((DueTable *) list_nth(due_tables, i))->is_resumable;
+			may_have_resumable |= ((TableAwaitingLookup *) list_nth(due_tables, i))->is_resumable;
 	}
 }
 
 static void
-resume_entries(const char *table_name)
+resume_commits_of_table(const char *table_name)
 {
 	ListCell   *lc;
 
-	list_due_tables();
+	list_tables_awaiting_lookup();
 	foreach(lc, due_tables)
 	{
-		DueTable   *due = lfirst(lc);
+		TableAwaitingLookup   *due = lfirst(lc);
 
 		if (!due->is_resumable || strcmp(due->name, table_name) != 0)
 			continue;
@@ -185,24 +191,24 @@ void
 htable_journal_before_read(const HtableMapping *mapping)
 {
 	if (unlikely(may_have_resumable) && mapping->options->can->kind == HTABLE_SOURCE_SERVERS)
-		resume_entries(mapping->table_name);
+		resume_commits_of_table(mapping->table_name);
 }
 
 void
 htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
 {
-	WaitingWrite write = {serverid, userid};
+	OutcomeLookupRequest write = {serverid, userid};
 	ListCell   *lc;
 
-	resume_entries(table_name);
+	resume_commits_of_table(table_name);
 	foreach(lc, due_tables)
 	{
-		DueTable   *due = lfirst(lc);
+		TableAwaitingLookup   *due = lfirst(lc);
 
 		if (due->is_resumable || strcmp(due->name, table_name) != 0)
 			continue;
 		write.id = due->id;
-		run_logging_errors(store_outcomes, &write);
+		run_logging_errors(look_up_and_store_outcomes, &write);
 		due_tables = foreach_delete_current(due_tables, lc);
 		pfree(due);
 	}
@@ -211,12 +217,12 @@ htable_journal_before_write(Oid serverid, Oid userid, const char *table_name)
 /* ---- emptied tables ---- */
 
 static bool
-uses_family(const rc_journal_item *item, rc_bytes family)
+item_uses_family(const rc_journal_item *item, rc_bytes family)
 {
 	rc_netrow	net;
 
-	return family.len == 0 || htable_journal_is_range(item) || !rc_netrow_unpack(&htable_arena, item->change, &net) ||
-		htable_change_uses_family(&net, family);
+	return family.len == 0 || htable_journal_item_is_key_range(item) ||
+		!rc_netrow_unpack(&htable_arena, item->change, &net) || htable_change_uses_family(&net, family);
 }
 
 /*
@@ -224,7 +230,7 @@ uses_family(const rc_journal_item *item, rc_bytes family)
  * names the cluster and the table.  An empty `family` stands for all families.
  */
 static bool
-supersede_items(const HtableKeptEntry *kept, const rc_journal_item *emptied, rc_bytes family)
+supersede_items_of_emptied_table(const HtableIncompleteCommit *kept, const rc_journal_item *emptied, rc_bytes family)
 {
 	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
 	rc_journal_item item;
@@ -235,7 +241,7 @@ supersede_items(const HtableKeptEntry *kept, const rc_journal_item *emptied, rc_
 		uint8	   *progress = &rc_journal_trailer(&kept->entry)[i];
 
 		if (item.cluster == emptied->cluster && rc_bytes_equal(item.table, emptied->table) &&
-			*progress < RC_JOURNAL_WRITTEN && uses_family(&item, family))
+			*progress < RC_JOURNAL_WRITTEN && item_uses_family(&item, family))
 		{
 			*progress = RC_JOURNAL_SUPERSEDED;
 			found = true;
@@ -249,15 +255,15 @@ static List *
 supersede_in_all_entries(const rc_journal_item *emptied, rc_bytes family)
 {
 	int64	   *ids;
-	int			n = htable_journal_list(ERROR, &ids);
+	int			n = htable_journal_list_incomplete(ERROR, &ids);
 	List	   *originals = NIL;
 	List	   *changed = NIL;
 	ListCell   *lc;
 
 	for (int i = 0; i < n; i++)
 	{
-		HtableKeptEntry *kept = htable_journal_read(ids[i], false);
-		bool		concerned = supersede_items(kept, emptied, family);
+		HtableIncompleteCommit *kept = htable_journal_read(ids[i], false);
+		bool		concerned = supersede_items_of_emptied_table(kept, emptied, family);
 
 		if (kept != NULL)
 			pfree(kept->entry.data);
@@ -268,17 +274,22 @@ supersede_in_all_entries(const rc_journal_item *emptied, rc_bytes family)
 	}
 	foreach(lc, changed)
 	{
-		if (supersede_items(lfirst(lc), emptied, family))
+		if (supersede_items_of_emptied_table(lfirst(lc), emptied, family))
 			htable_journal_update(lfirst(lc));
 	}
 	return originals;
 }
 
-/* The entries are marked first, since HBase completes the change even if this session fails meanwhile. */
+/*
+ * Runs a DDL change of an HBase table.  The rows of incomplete commits that it makes obsolete are marked first, since
+ * HBase completes the change even if this session fails meanwhile.
+ */
 void
 htable_table_change(HtableConnection *connection, const char *table_name, const HtableTableChange *change, void *what)
 {
-	rc_journal_item emptied = {.cluster = htable_journal_cluster(connection),.table = htable_text_bytes(table_name)};
+	rc_journal_item emptied = {
+		.cluster = htable_journal_cluster_checksum(connection),.table = htable_text_bytes(table_name)
+	};
 	List	   *volatile originals;
 
 	if (change->removes_rows)

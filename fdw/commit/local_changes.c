@@ -15,7 +15,7 @@
 #include "utils/rel.h"
 
 /* Minimum interval between reads of the WAL insert position, since all writers contend for its lock. */
-#define POSITION_INTERVAL_MS	10
+#define WAL_POSITION_READ_INTERVAL_MS	10
 
 /* Maximum WAL to scan.  If more was written during the transaction, a local change is assumed. */
 #define MAX_SCANNED_WAL_BYTES	(64 * 1024 * 1024)
@@ -42,7 +42,7 @@ htable_local_before_query(void)
 	TimestampTz now = Max(GetCurrentStatementStartTimestamp(), GetCurrentTransactionStartTimestamp());
 
 	if (TransactionIdIsValid(GetTopTransactionIdIfAny()) ||
-		!TimestampDifferenceExceeds(local.taken_at, now, POSITION_INTERVAL_MS) || RecoveryInProgress())
+		!TimestampDifferenceExceeds(local.taken_at, now, WAL_POSITION_READ_INTERVAL_MS) || RecoveryInProgress())
 		return;
 	local.before_xid = GetXLogInsertRecPtr();
 	local.taken_at = now;
@@ -50,7 +50,7 @@ htable_local_before_query(void)
 
 /* Is a target a local table, or a foreign table of another wrapper?  Partitioned tables and views only pass rows on. */
 static bool
-has_other_table(const List *targets)
+targets_include_non_hbase_table(const List *targets)
 {
 	const ListCell *lc;
 
@@ -68,13 +68,13 @@ has_other_table(const List *targets)
 void
 htable_local_after_query(const EState *estate)
 {
-	local.wrote_other_table |= has_other_table(estate->es_opened_result_relations) ||
-		has_other_table(estate->es_tuple_routing_result_relations);
+	local.wrote_other_table |= targets_include_non_hbase_table(estate->es_opened_result_relations) ||
+		targets_include_non_hbase_table(estate->es_tuple_routing_result_relations);
 }
 
 /* Is the record a data change of this transaction?  Ignores sequences, and the pruning and hint bits of mere reads. */
 static bool
-is_own_change(const XLogRecord *record)
+is_data_change_of_this_xact(const XLogRecord *record)
 {
 	return TransactionIdIsCurrentTransactionId(record->xl_xid) && record->xl_rmid != RM_SEQ_ID &&
 		record->xl_rmid != RM_XLOG_ID &&
@@ -86,7 +86,7 @@ is_own_change(const XLogRecord *record)
  * that WAL may have been removed.
  */
 static bool
-has_logged_changes(void)
+wal_shows_local_change(void)
 {
 	XLogReaderRoutine routine = {read_local_xlog_page, wal_segment_open, wal_segment_close};
 	XLogReaderState *reader;
@@ -102,7 +102,7 @@ has_logged_changes(void)
 	{
 		const XLogRecord *record = XLogReadRecord(reader, &ignored);
 
-		found = record == NULL || is_own_change(record);
+		found = record == NULL || is_data_change_of_this_xact(record);
 	} while (!found && reader->EndRecPtr < XactLastRecEnd);
 	XLogReaderFree(reader);
 	return found;
@@ -112,7 +112,8 @@ bool
 htable_local_has_changes(void)
 {
 	return local.wrote_other_table ||
-		(TransactionIdIsValid(GetTopTransactionIdIfAny()) && XactLastRecEnd > local.before_xid && has_logged_changes());
+		(TransactionIdIsValid(GetTopTransactionIdIfAny()) && XactLastRecEnd > local.before_xid &&
+		 wal_shows_local_change());
 }
 
 void

@@ -19,7 +19,7 @@
  * ends.
  */
 static XLogRecPtr
-end_of_last_record(void)
+end_of_last_wal_record(void)
 {
 	XLogRecPtr	lsn = GetXLogInsertRecPtr();
 
@@ -33,7 +33,7 @@ end_of_last_record(void)
  * transaction has committed, but this transaction can still fail.
  */
 static void
-renew_cancel(void *arg)
+restore_query_cancel(void *arg)
 {
 	errdetail("Rows that wait for it are not sent to HBase.");
 	QueryCancelPending = true;
@@ -42,13 +42,13 @@ renew_cancel(void *arg)
 void
 htable_wal_flush(void)
 {
-	ErrorContextCallback callback = {error_context_stack, renew_cancel};
+	ErrorContextCallback callback = {error_context_stack, restore_query_cancel};
 	XLogRecPtr	lsn;
 	int			level;
 
 	if (synchronous_commit == SYNCHRONOUS_COMMIT_OFF || RecoveryInProgress())
 		return;
-	lsn = end_of_last_record();
+	lsn = end_of_last_wal_record();
 	XLogFlush(lsn);
 	if (!SyncRepRequested() || SyncRepStandbyNames == NULL || SyncRepStandbyNames[0] == '\0')
 		return;

@@ -9,13 +9,13 @@
  */
 #include "commit_parts.h"
 
-/* A longer value is copied only if the change compares it. */
+/* Lookups copy a longer cell value only if the change has a condition on it. */
 #define MAX_COPIED_VALUE_BYTES	256
 
 /* Placeholder for the value of a copied cell whose real value was omitted. */
 static const uint8_t omitted_value[1];
 
-typedef struct StateLookup
+typedef struct RowStateLookup
 {
 	const HtableGet *get;
 	int64		earliest;
@@ -27,8 +27,8 @@ typedef struct StateLookup
 	/* The read in progress. */
 	const List *key_indexes;	/* Indexes in get->keys of the keys to read, sorted by key. */
 	int		   *first;			/* For each distinct key, its first index in `key_indexes`. */
-	void		(*on_row) (struct StateLookup *lookup, int key_index, const rc_row *row);
-} StateLookup;
+	void		(*on_row) (struct RowStateLookup *lookup, int key_index, const rc_row *row);
+} RowStateLookup;
 
 /* ---- copies ---- */
 
@@ -42,7 +42,7 @@ htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier
 }
 
 static bool
-keeps_value(const rc_cell *cell, const rc_netrow *net)
+should_copy_cell_value(const rc_cell *cell, const rc_netrow *net)
 {
 	return cell->value.len <= MAX_COPIED_VALUE_BYTES || htable_change_compares(net, cell->family, cell->qualifier);
 }
@@ -59,7 +59,7 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 		const rc_cell *cell = &row->cells[i];
 
 		size += sizeof(rc_cell) + cell->family.len + cell->qualifier.len +
-			(keeps_value(cell, net) ? cell->value.len : 0);
+			(should_copy_cell_value(cell, net) ? cell->value.len : 0);
 	}
 	cells = palloc_extended(size, MCXT_ALLOC_HUGE);
 	at = (char *) (cells + row->ncells);
@@ -70,7 +70,7 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 		cells[i] = *cell;
 		cells[i].family = htable_bytes_copy_to(&at, cell->family);
 		cells[i].qualifier = htable_bytes_copy_to(&at, cell->qualifier);
-		cells[i].value = keeps_value(cell, net) ? htable_bytes_copy_to(&at, cell->value) :
+		cells[i].value = should_copy_cell_value(cell, net) ? htable_bytes_copy_to(&at, cell->value) :
 			(rc_bytes) {omitted_value, sizeof(omitted_value)};
 	}
 	Assert(at == (char *) cells + size);
@@ -86,7 +86,7 @@ htable_cell_is_left_out(const rc_cell *cell)
 /* ---- callbacks that derive states from the rows read ---- */
 
 static void
-store_cells(StateLookup *lookup, int key_index, const rc_row *row)
+deliver_visible_cells(RowStateLookup *lookup, int key_index, const rc_row *row)
 {
 	const HtableGet *get = lookup->get;
 
@@ -97,7 +97,7 @@ store_cells(StateLookup *lookup, int key_index, const rc_row *row)
 }
 
 static void
-store_timestamps(StateLookup *lookup, int key_index, const rc_row *raw)
+store_newest_timestamps(RowStateLookup *lookup, int key_index, const rc_row *raw)
 {
 	HtableRowState *state = &lookup->states[key_index];
 
@@ -111,40 +111,43 @@ store_timestamps(StateLookup *lookup, int key_index, const rc_row *raw)
 }
 
 static void
-store_raw_row(StateLookup *lookup, int key_index, const rc_row *raw)
+derive_state_from_raw_row(RowStateLookup *lookup, int key_index, const rc_row *raw)
 {
 	HtableRowState *state = &lookup->states[key_index];
 	rc_row		visible;
 	int64		assumed;
 	bool		unclear;
 
-	store_timestamps(lookup, key_index, raw);
+	store_newest_timestamps(lookup, key_index, raw);
 	htable_arena_check(rc_netrow_visible(&htable_arena, raw, &visible, &assumed, &unclear));
-	/* A marker that is only assumed does no harm, unless it hides a given timestamp or lies in the future. */
+	/*
+	 * A family delete marker that a cell may conceal needs another read only if it could hide an explicit timestamp,
+	 * or lies in the future.
+	 */
 	if (assumed > state->newest_marker && (assumed >= lookup->earliest || assumed > htable_instant_now()))
 		lookup->assumed = lappend_int(lookup->assumed, key_index);
 	state->newest_marker = assumed;
 	if (unclear)
 		lookup->unclear = lappend_int(lookup->unclear, key_index);
 	else
-		store_cells(lookup, key_index, &visible);
+		deliver_visible_cells(lookup, key_index, &visible);
 	pfree(unconstify(rc_cell *, visible.cells));
 }
 
 /* ---- reads ---- */
 
 static void
-dispatch_to_equal_keys(void *ctx, int key, const rc_row *row)
+pass_row_to_all_equal_keys(void *ctx, int key, const rc_row *row)
 {
-	StateLookup *lookup = ctx;
+	RowStateLookup *lookup = ctx;
 
 	for (int i = lookup->first[key]; i < lookup->first[key + 1]; i++)
 		lookup->on_row(lookup, list_nth_int(lookup->key_indexes, i), row);
 }
 
 static void
-read_keys(StateLookup *lookup, const List *key_indexes, bool raw, int versions,
-		  void (*on_row) (StateLookup *, int, const rc_row *))
+read_rows_of_keys(RowStateLookup *lookup, const List *key_indexes, bool raw, int versions,
+				  void (*on_row) (RowStateLookup *, int, const rc_row *))
 {
 	int			n = list_length(key_indexes);
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
@@ -167,14 +170,14 @@ read_keys(StateLookup *lookup, const List *key_indexes, bool raw, int versions,
 	get.keys = keys;
 	get.raw = raw;
 	get.max_versions = versions;
-	get.no_values = get.no_values || on_row == store_timestamps;
-	get.take = dispatch_to_equal_keys;
+	get.no_values = get.no_values || on_row == store_newest_timestamps;
+	get.take = pass_row_to_all_equal_keys;
 	get.ctx = lookup;
 	htable_rows_get(&get, lookup->stats);
 }
 
 static int
-compare_key_indexes(const void *a, const void *b, void *arg)
+compare_indexes_by_row_key(const void *a, const void *b, void *arg)
 {
 	const rc_bytes *keys = arg;
 
@@ -184,7 +187,7 @@ compare_key_indexes(const void *a, const void *b, void *arg)
 HtableRowState *
 htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats)
 {
-	StateLookup lookup = {get, earliest, stats};
+	RowStateLookup lookup = {get, earliest, stats};
 	List	   *key_indexes = NIL;
 
 	if (get->nkeys == 0)
@@ -195,11 +198,12 @@ htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats)
 		lookup.states[i] = HTABLE_NO_STATE;
 		key_indexes = lappend_int(key_indexes, i);
 	}
-	qsort_arg(list_head(key_indexes), get->nkeys, sizeof(ListCell), compare_key_indexes, (void *) get->keys);
-	read_keys(&lookup, key_indexes, get->raw, get->max_versions,
-			  get->raw && get->max_versions != RC_ALL_VERSIONS ? store_raw_row : store_cells);
-	read_keys(&lookup, lookup.assumed, true, RC_ALL_VERSIONS, store_timestamps);
-	read_keys(&lookup, lookup.unclear, false, 1, store_cells);
+	qsort_arg(list_head(key_indexes), get->nkeys, sizeof(ListCell), compare_indexes_by_row_key, (void *) get->keys);
+	read_rows_of_keys(&lookup, key_indexes, get->raw, get->max_versions,
+					  get->raw && get->max_versions != RC_ALL_VERSIONS ? derive_state_from_raw_row :
+					  deliver_visible_cells);
+	read_rows_of_keys(&lookup, lookup.assumed, true, RC_ALL_VERSIONS, store_newest_timestamps);
+	read_rows_of_keys(&lookup, lookup.unclear, false, 1, deliver_visible_cells);
 	for (int i = 0; i < get->nkeys && get->denied != NULL; i++)
 		lookup.states[i].denied = *get->denied;
 	return lookup.states;

@@ -43,7 +43,7 @@ typedef struct HtableListener
 	bool		has_older_form;
 } HtableListener;
 
-/* Callbacks that report the rows which this backend writes.  Mirrors install them if the library is preloaded. */
+/* Callbacks that report the rows which this backend writes.  fdw/mirror installs them if the library is preloaded. */
 typedef struct HtableWriteObserver
 {
 	/*

@@ -21,7 +21,7 @@ is_same_column(const rc_cell *cell, rc_bytes family, rc_bytes qualifier)
 
 /* Does HBase refuse the action if this cell has got another value? */
 static bool
-is_compared(const rc_condition *condition, const rc_cell *cell)
+condition_compares_cell(const rc_condition *condition, const rc_cell *cell)
 {
 	return condition->kind != RC_CONDITION_NONE && condition->kind != RC_CONDITION_PRESENT &&
 		condition->kind != RC_CONDITION_FILTER && is_same_column(cell, condition->family, condition->qualifier);
@@ -29,7 +29,7 @@ is_compared(const rc_condition *condition, const rc_cell *cell)
 
 /* Strengthens a test that a cell exists to a comparison of its value, if the change alters that cell. */
 static void
-compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *stored)
+tighten_to_value_comparison(rc_condition *condition, const rc_netrow *net, const rc_row *stored)
 {
 	const rc_cell *witness;
 
@@ -47,7 +47,7 @@ compare_witness(rc_condition *condition, const rc_netrow *net, const rc_row *sto
 
 /* Did COMMIT choose the timestamp of this put or marker, and neither the user nor the region server? */
 static bool
-has_chosen_time(const rc_netrow *net, const rc_cell *put)
+timestamp_was_chosen_by_commit(const rc_netrow *net, const rc_cell *put)
 {
 	const rc_net_cell *cell = rc_net_find_cell(net, put->family, put->qualifier);
 
@@ -55,7 +55,7 @@ has_chosen_time(const rc_netrow *net, const rc_cell *put)
 }
 
 static bool
-may_be_hidden(const rc_action *action, const rc_netrow *net, const rc_row *stored)
+concurrent_write_may_hide_put(const rc_action *action, const rc_netrow *net, const rc_row *stored)
 {
 	for (size_t i = 0; i < action->nmutations; i++)
 	{
@@ -64,7 +64,7 @@ may_be_hidden(const rc_action *action, const rc_netrow *net, const rc_row *store
 			const rc_cell *put = &action->mutations[i].cells[j];
 			const rc_cell *old = rc_net_find_stored(stored, put->family, put->qualifier);
 
-			if (has_chosen_time(net, put) && !is_compared(&action->condition, put) &&
+			if (timestamp_was_chosen_by_commit(net, put) && !condition_compares_cell(&action->condition, put) &&
 				(old == NULL || htable_change_alters(net, old)))
 				return true;
 		}
@@ -73,14 +73,14 @@ may_be_hidden(const rc_action *action, const rc_netrow *net, const rc_row *store
 }
 
 static rc_mutation
-repeat_puts(const rc_mutation *puts, const rc_netrow *net)
+repeat_puts_at_server_time(const rc_mutation *puts, const rc_netrow *net)
 {
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * puts->ncells, MCXT_ALLOC_HUGE);
 	rc_mutation again = {RC_PUT, cells, 0, puts->ttl};
 
 	for (size_t i = 0; i < puts->ncells; i++)
 	{
-		if (!has_chosen_time(net, &puts->cells[i]))
+		if (!timestamp_was_chosen_by_commit(net, &puts->cells[i]))
 			continue;
 		cells[again.ncells] = puts->cells[i];
 		cells[again.ncells++].timestamp = RC_TIMESTAMP_LATEST;
@@ -91,7 +91,7 @@ repeat_puts(const rc_mutation *puts, const rc_netrow *net)
 /* ---- delete markers ---- */
 
 static bool
-puts_into(const rc_netrow *net, rc_bytes family)
+change_puts_into_family(const rc_netrow *net, rc_bytes family)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
@@ -102,11 +102,12 @@ puts_into(const rc_netrow *net, rc_bytes family)
 }
 
 /*
- * Returns the markers again, at the server's time.  A family marker would hide the action's own puts into that
- * family, so then each other column gets a column marker instead.
+ * Returns copies of the delete markers, to be stamped with the region server's time.  A family marker would hide the
+ * action's own puts into that family, so then each other column gets a column marker instead.
  */
 static rc_mutation
-repeat_markers(const rc_mutation *markers, const rc_condition *condition, const rc_netrow *net, const rc_row *stored)
+repeat_deletes_at_server_time(const rc_mutation *markers, const rc_condition *condition, const rc_netrow *net,
+							  const rc_row *stored)
 {
 	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * (markers->ncells + stored->ncells), MCXT_ALLOC_HUGE);
 	rc_mutation again = {RC_DELETE, cells, 0, 0};
@@ -116,9 +117,10 @@ repeat_markers(const rc_mutation *markers, const rc_condition *condition, const 
 		const rc_cell *marker = &markers->cells[i];
 
 		/* A NULL with a user-given timestamp removes only the cells up to that timestamp. */
-		if (marker->type == RC_CELL_DELETE_COLUMN && !has_chosen_time(net, marker))
+		if (marker->type == RC_CELL_DELETE_COLUMN && !timestamp_was_chosen_by_commit(net, marker))
 			continue;
-		if (marker->type == RC_CELL_DELETE_FAMILY ? !puts_into(net, marker->family) : !is_compared(condition, marker))
+		if (marker->type == RC_CELL_DELETE_FAMILY ? !change_puts_into_family(net, marker->family) :
+			!condition_compares_cell(condition, marker))
 			cells[again.ncells++] = *marker;
 		else if (marker->type == RC_CELL_DELETE_FAMILY)
 		{
@@ -147,15 +149,15 @@ htable_action_repeat_at_server_time(rc_action *action, const rc_netrow *net, con
 	bool		repeats_puts;
 
 	Assert(net->nversions == 0);
-	compare_witness(&action->condition, net, stored);
-	repeats_puts = with_puts && may_be_hidden(action, net, stored);
+	tighten_to_value_comparison(&action->condition, net, stored);
+	repeats_puts = with_puts && concurrent_write_may_hide_put(action, net, stored);
 	memcpy(all, action->mutations, sizeof(rc_mutation) * n);
 	for (size_t i = 0; i < action->nmutations; i++)
 	{
 		if (all[i].kind == RC_PUT && !repeats_puts)
 			continue;
-		all[n] = all[i].kind == RC_PUT ? repeat_puts(&all[i], net) :
-			repeat_markers(&all[i], &action->condition, net, stored);
+		all[n] = all[i].kind == RC_PUT ? repeat_puts_at_server_time(&all[i], net) :
+			repeat_deletes_at_server_time(&all[i], &action->condition, net, stored);
 		n += all[n].ncells > 0;
 	}
 	action->resend = action->resend && n == action->nmutations;
