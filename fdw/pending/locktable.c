@@ -11,7 +11,7 @@
  * The end of a transaction therefore needs no access to the table, which could fail.
  * Upstream: src/backend/access/heap/README.tuplock.
  *
- * Sessions of all releases with the same LOCK_PROTOCOL share the table.  Once a session is known
+ * Sessions of all releases with the same LOCK_PROTOCOL_VERSION share the table.  Once a session is known
  * to have locked rows in another way, no transaction may begin to lock until the server restarts.
  */
 #include "locktable.h"
@@ -21,14 +21,15 @@
 #include "utils/dsa.h"
 #include "utils/resowner.h"
 
-#define SEGMENT_NAME	"htable_fdw_row_locks"
+#define LOCK_TABLE_SEGMENT_NAME	"htable_fdw_row_locks"
 
 /*
  * Version of the locking protocol.  Increase it when the structs below, HtableRowId, the modes or the lock tags
- * change.  Release 1.3 has protocol 1, but does not record it: a later protocol must also retire SEGMENT_NAME.
+ * change.  Release 1.3 has protocol 1, but does not record it: a later protocol must also retire
+ * LOCK_TABLE_SEGMENT_NAME.
  */
-#define LOCK_PROTOCOL		1
-#define PROTOCOLS_MIXED 0		/* Recorded in place of a version once incompatible releases have run. */
+#define LOCK_PROTOCOL_VERSION	1
+#define PROTOCOL_VERSION_MIXED 0		/* Recorded in place of a version once incompatible releases have run. */
 
 /* Name of the shared segment with the server's protocol version (pg_atomic_uint32).  No release may change it. */
 #define PROTOCOL_SEGMENT_NAME	"htable_fdw_lock_protocol"
@@ -37,18 +38,18 @@
 static const char *const retired_names[] = {"htable_fdw", "htable_fdw_clusters"};
 
 /* Classes of advisory locks.  The SQL functions use 1 and 2. */
-#define LOCK_CLASS_RETIRED	3	/* Locked groups of rows before release 1.3. */
-#define LOCK_CLASS_QUEUE	4	/* Queues the waiters for one row. */
-#define LOCK_CLASS_GATE	5	/* Stands for a group of row locks; see HtableGate. */
+#define LOCK_CLASS_BEFORE_1_3	3	/* Class that locked groups of rows before release 1.3. */
+#define LOCK_CLASS_WAIT_QUEUE	4	/* Queues the waiters for one row. */
+#define LOCK_CLASS_GATE	5	/* One lock that stands for a group of row locks; see HtableGate. */
 
-typedef struct SharedState
+typedef struct LockTableSharedState
 {
 	LWLock		lock;			/* protects the next three fields */
 	bool		created;
 	dsa_handle	area;
 	dshash_table_handle rows;
 	pg_atomic_uint64 last_number;	/* Last number assigned to a gate or a session. */
-} SharedState;
+} LockTableSharedState;
 
 typedef struct LockedRow
 {
@@ -56,7 +57,7 @@ typedef struct LockedRow
 	dsa_pointer holders;		/* Head of a linked list of Holder. */
 } LockedRow;
 
-/* One session's lock on a row, under one gate. */
+/* One session's lock on a row.  It is valid while the session holds the heavyweight lock `gate`. */
 typedef struct Holder
 {
 	dsa_pointer next;
@@ -70,7 +71,7 @@ typedef struct Holder
 static struct
 {
 	pg_atomic_uint32 *protocol;
-	SharedState *shared;
+	LockTableSharedState *shared;
 	dsa_area   *area;
 	dshash_table *rows;
 	uint64		session;
@@ -79,11 +80,11 @@ static struct
 /* ---- shared memory ---- */
 
 static void
-init_shared(void *memory)
+init_lock_table_state(void *memory)
 {
-	SharedState *shared = memory;
+	LockTableSharedState *shared = memory;
 
-	compat_lwlock_init(&shared->lock, SEGMENT_NAME);
+	compat_lwlock_init(&shared->lock, LOCK_TABLE_SEGMENT_NAME);
 	shared->created = false;
 	pg_atomic_init_u64(&shared->last_number, 0);
 }
@@ -93,7 +94,7 @@ init_shared(void *memory)
  * attached.
  */
 static void
-attach_rows(SharedState *shared)
+attach_shared_row_hash(LockTableSharedState *shared)
 {
 	dshash_parameters parameters = compat_dshash_parameters(sizeof(HtableRowId), sizeof(LockedRow),
 															shared->lock.tranche);
@@ -125,13 +126,13 @@ attach_rows(SharedState *shared)
 }
 
 static void
-init_protocol(void *memory)
+init_protocol_version(void *memory)
 {
-	pg_atomic_init_u32(memory, LOCK_PROTOCOL);
+	pg_atomic_init_u32(memory, LOCK_PROTOCOL_VERSION);
 }
 
 static void *
-get_segment(const char *name, Size size, void (*init) (void *memory))
+get_named_shared_segment(const char *name, Size size, void (*init) (void *memory))
 {
 	void	   *memory = compat_shared_segment(name, size, init);
 
@@ -145,7 +146,7 @@ get_segment(const char *name, Size size, void (*init) (void *memory))
 /* ---- other releases ---- */
 
 static void
-refuse_mixed_protocols(void)
+raise_mixed_lock_protocols(void)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -157,7 +158,7 @@ refuse_mixed_protocols(void)
 
 /* Does a session hold a row lock of another release now?  This detects sessions whose segments cannot be found. */
 static bool
-has_unknown_locks(void)
+other_release_holds_row_locks(void)
 {
 	LockData   *data = GetLockStatusData();
 	uint64		last_gate = pg_atomic_read_u64(&table.shared->last_number);
@@ -168,7 +169,7 @@ has_unknown_locks(void)
 		uint64		number = (uint64) tag->locktag_field2 << 32 | tag->locktag_field3;
 
 		if (tag->locktag_type == LOCKTAG_ADVISORY && tag->locktag_field1 == InvalidOid &&
-			(tag->locktag_field4 == LOCK_CLASS_RETIRED ||
+			(tag->locktag_field4 == LOCK_CLASS_BEFORE_1_3 ||
 			 (tag->locktag_field4 == LOCK_CLASS_GATE && number > last_gate)))
 			return true;
 	}
@@ -187,31 +188,33 @@ has_incompatible_sessions(void)
 		if (htable_segment_exists(retired_names[i]))
 			return true;
 	}
-	return htable_segment_has_duplicate(table.shared) || (table.rows == NULL && has_unknown_locks());
+	return htable_segment_has_duplicate(table.shared) || (table.rows == NULL && other_release_holds_row_locks());
 }
 
 void
 htable_locktable_attach(void)
 {
 	if (table.protocol == NULL)
-		table.protocol = get_segment(PROTOCOL_SEGMENT_NAME, sizeof(pg_atomic_uint32), init_protocol);
-	if (pg_atomic_read_u32(table.protocol) != LOCK_PROTOCOL)
-		refuse_mixed_protocols();
+		table.protocol = get_named_shared_segment(PROTOCOL_SEGMENT_NAME, sizeof(pg_atomic_uint32),
+												  init_protocol_version);
+	if (pg_atomic_read_u32(table.protocol) != LOCK_PROTOCOL_VERSION)
+		raise_mixed_lock_protocols();
 	if (table.shared == NULL)
-		table.shared = get_segment(SEGMENT_NAME, sizeof(SharedState), init_shared);
+		table.shared = get_named_shared_segment(LOCK_TABLE_SEGMENT_NAME, sizeof(LockTableSharedState),
+												init_lock_table_state);
 	if (has_incompatible_sessions())
 	{
-		pg_atomic_write_u32(table.protocol, PROTOCOLS_MIXED);
-		refuse_mixed_protocols();
+		pg_atomic_write_u32(table.protocol, PROTOCOL_VERSION_MIXED);
+		raise_mixed_lock_protocols();
 	}
 	if (table.rows != NULL)
 		return;
 #ifdef COMPAT_SEGMENTS_BY_FILE
 
 	/*
-	 * With file-based segments, releases 1.0 and 1.1 have none, and the files of later releases may have been
-	 * deleted.  So an old library is trusted only if the table is in use.  The refusal ends with that library's
-	 * sessions.
+	 * With file-based shared memory, releases 1.0 and 1.1 have no segment, and the files of later releases may have
+	 * been deleted.  So while another release's library is loaded, locking is allowed only if the shared lock table
+	 * exists already.  The refusal ends with that library's sessions.
 	 */
 	if (!table.shared->created && htable_other_library_is_loaded())
 		ereport(ERROR,
@@ -220,15 +223,15 @@ htable_locktable_attach(void)
 				 errdetail("That version might not share its row locks."),
 				 errhint("Reconnect the sessions that began before the upgrade, or restart PostgreSQL.")));
 #endif
-	compat_lwlock_attach(&table.shared->lock, SEGMENT_NAME);
-	attach_rows(table.shared);
+	compat_lwlock_attach(&table.shared->lock, LOCK_TABLE_SEGMENT_NAME);
+	attach_shared_row_hash(table.shared);
 }
 
 /* ---- heavyweight locks ---- */
 
 /* Returns an advisory lock tag.  It names no database, since several databases may map the same HBase table. */
 static LOCKTAG
-make_tag(uint64 number, int class)
+make_advisory_lock_tag(uint64 number, int class)
 {
 	LOCKTAG		tag;
 
@@ -236,12 +239,15 @@ make_tag(uint64 number, int class)
 	return tag;
 }
 
-/* The gate's lock belongs to the subtransaction, not to the portal of the running statement. */
+/*
+ * Acquires a new heavyweight lock to stand for a group of row locks.  It belongs to the subtransaction, not to the
+ * portal of the running statement.
+ */
 HtableGate
 htable_locktable_open_gate(void)
 {
 	HtableGate	gate = pg_atomic_add_fetch_u64(&table.shared->last_number, 1);
-	LOCKTAG		tag = make_tag(gate, LOCK_CLASS_GATE);
+	LOCKTAG		tag = make_advisory_lock_tag(gate, LOCK_CLASS_GATE);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -253,7 +259,7 @@ htable_locktable_open_gate(void)
 void
 htable_locktable_close_gate(HtableGate gate)
 {
-	LOCKTAG		tag = make_tag(gate, LOCK_CLASS_GATE);
+	LOCKTAG		tag = make_advisory_lock_tag(gate, LOCK_CLASS_GATE);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -261,11 +267,14 @@ htable_locktable_close_gate(HtableGate gate)
 	CurrentResourceOwner = caller;
 }
 
-/* Waits until another session's gate is released.  Returns false if it is held and no_wait is set. */
+/*
+ * Waits for the heavyweight lock that stands for another session's row locks.  Returns false if it is held and no_wait
+ * is set.
+ */
 static bool
-await_gate(HtableGate gate, bool no_wait)
+wait_for_lock_group_release(HtableGate gate, bool no_wait)
 {
-	LOCKTAG		tag = make_tag(gate, LOCK_CLASS_GATE);
+	LOCKTAG		tag = make_advisory_lock_tag(gate, LOCK_CLASS_GATE);
 
 	if (LockAcquire(&tag, ShareLock, false, no_wait) == LOCKACQUIRE_NOT_AVAIL)
 		return false;
@@ -278,7 +287,7 @@ await_gate(HtableGate gate, bool no_wait)
  * NoLock means that they do not queue.
  */
 static LOCKMODE
-queue_mode(int modes)
+wait_queue_lock_mode(int modes)
 {
 	if (modes & HTABLE_LOCK_UPDATE)
 		return AccessExclusiveLock;
@@ -310,7 +319,7 @@ conflicting_modes(int modes)
 
 /* Are the held modes at least as strong as the wanted ones? */
 static bool
-modes_cover(int held, int wanted)
+held_modes_cover_wanted(int held, int wanted)
 {
 	return (conflicting_modes(wanted) & ~conflicting_modes(held)) == 0;
 }
@@ -323,9 +332,9 @@ holder_at(dsa_pointer pointer)
 	return dsa_get_address(table.area, pointer);
 }
 
-/* Returns the link that points to the gate's holder, or the link at the end of the list. */
+/* Returns the list link that points to the row's Holder with this gate, or else the link at the end of the list. */
 static dsa_pointer *
-find_link(LockedRow *entry, HtableGate gate)
+find_link_to_holder(LockedRow *entry, HtableGate gate)
 {
 	dsa_pointer *link = &entry->holders;
 
@@ -352,7 +361,7 @@ typedef struct HolderSummary
 } HolderSummary;
 
 static HolderSummary
-examine_holders(const LockedRow *entry, const HtableLockRequest *request)
+summarize_row_lock_holders(const LockedRow *entry, const HtableLockRequest *request)
 {
 	HolderSummary found = {0};
 
@@ -373,9 +382,9 @@ examine_holders(const LockedRow *entry, const HtableLockRequest *request)
 }
 
 static HtableLockResult
-add_holder(LockedRow *entry, const HtableLockRequest *request)
+add_row_lock_holder(LockedRow *entry, const HtableLockRequest *request)
 {
-	dsa_pointer *link = find_link(entry, request->gate);
+	dsa_pointer *link = find_link_to_holder(entry, request->gate);
 	dsa_pointer added;
 
 	if (DsaPointerIsValid(*link))
@@ -392,7 +401,7 @@ add_holder(LockedRow *entry, const HtableLockRequest *request)
 
 /* Grants the request unless another session has an entry that conflicts with it. */
 static HtableLockResult
-try_to_grant(const HtableLockRequest *request, HolderSummary *summary)
+grant_lock_unless_conflicting(const HtableLockRequest *request, HolderSummary *summary)
 {
 	HtableLockResult result = HTABLE_LOCK_GRANTED;
 	bool		found = true;
@@ -403,37 +412,40 @@ try_to_grant(const HtableLockRequest *request, HolderSummary *summary)
 		return result;
 	if (!found)
 		entry->holders = InvalidDsaPointer;
-	*summary = examine_holders(entry, request);
+	*summary = summarize_row_lock_holders(entry, request);
 	if (summary->blocker != 0)
 		result = HTABLE_LOCK_NOT_AVAILABLE;
-	else if (request->gate != 0 && !modes_cover(summary->lasting, request->modes))
-		result = add_holder(entry, request);
+	else if (request->gate != 0 && !held_modes_cover_wanted(summary->lasting, request->modes))
+		result = add_row_lock_holder(entry, request);
 	dshash_release_lock(table.rows, entry);
 	return result;
 }
 
-/* A session that holds the row already does not queue, since the sessions in the queue may be waiting for it. */
+/*
+ * Locks a row.  A session that holds the row already does not queue, since the sessions in the queue may be waiting
+ * for it.
+ */
 HtableLockResult
 htable_locktable_acquire(const HtableLockRequest *request)
 {
-	LOCKTAG		queue = make_tag(request->row, LOCK_CLASS_QUEUE);
-	LOCKMODE	mode = queue_mode(request->modes);
+	LOCKTAG		queue = make_advisory_lock_tag(request->row, LOCK_CLASS_WAIT_QUEUE);
+	LOCKMODE	mode = wait_queue_lock_mode(request->modes);
 	bool		queued = false;
 	HtableLockResult result;
 	HolderSummary summary;
 
 	Assert(table.rows != NULL && (request->gate != 0 || !request->reserves));
-	while ((result = try_to_grant(request, &summary)) == HTABLE_LOCK_NOT_AVAILABLE)
+	while ((result = grant_lock_unless_conflicting(request, &summary)) == HTABLE_LOCK_NOT_AVAILABLE)
 	{
 		Assert(summary.blocker != 0 && summary.blocker != request->gate);
-		if (await_gate(summary.blocker, true))
+		if (wait_for_lock_group_release(summary.blocker, true))
 			htable_locktable_remove(request->row, summary.blocker);
 		else if (request->no_wait)
 			break;
 		else if (!queued && summary.held == 0 && mode != NoLock)
 			queued = LockAcquire(&queue, mode, false, false) != LOCKACQUIRE_NOT_AVAIL;
 		else
-			(void) await_gate(summary.blocker, false);
+			(void) wait_for_lock_group_release(summary.blocker, false);
 	}
 	if (queued)
 		(void) LockRelease(&queue, mode, false);
@@ -449,9 +461,9 @@ htable_locktable_holds(HtableRowId row, int modes)
 
 	if (entry == NULL)
 		return false;
-	held = examine_holders(entry, &request).held;
+	held = summarize_row_lock_holders(entry, &request).held;
 	dshash_release_lock(table.rows, entry);
-	return modes_cover(held, modes);
+	return held_modes_cover_wanted(held, modes);
 }
 
 bool
@@ -464,8 +476,8 @@ htable_locktable_transfer(HtableRowId row, HtableGate from, HtableGate to)
 
 	if (entry == NULL)
 		return false;
-	old = find_link(entry, from);
-	new = find_link(entry, to);
+	old = find_link_to_holder(entry, from);
+	new = find_link_to_holder(entry, to);
 	if (DsaPointerIsValid(*old) && DsaPointerIsValid(*new))
 	{
 		holder_at(*new)->modes |= holder_at(*old)->modes;
@@ -488,7 +500,7 @@ htable_locktable_remove(HtableRowId row, HtableGate gate)
 
 	if (entry == NULL)
 		return;
-	link = find_link(entry, gate);
+	link = find_link_to_holder(entry, gate);
 	if (DsaPointerIsValid(*link))
 		unlink_holder(link);
 	if (DsaPointerIsValid(entry->holders))

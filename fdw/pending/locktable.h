@@ -35,7 +35,10 @@ typedef enum HtableLockResult
  */
 extern void htable_locktable_attach(void);
 
-/* Returns a new gate, which the current (sub)transaction holds until it aborts or closes the gate. */
+/*
+ * Returns a new gate (a heavyweight lock for a group of row locks), which the current (sub)transaction holds until it
+ * aborts or closes the gate.
+ */
 extern HtableGate htable_locktable_open_gate(void);
 extern void htable_locktable_close_gate(HtableGate gate);
 

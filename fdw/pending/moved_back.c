@@ -11,26 +11,26 @@
 #include "miscadmin.h"
 
 /* Advisory lock class, shared with move_target.c, which hashes names with the seed 0. */
-#define LOCK_CLASS		8
-#define TABLE_HASH_SEED		1
-#define SNAPSHOT_HASH_SEED	2
+#define MOVE_ADVISORY_LOCK_CLASS	8
+#define TABLE_NAME_HASH_SEED	1
+#define SNAPSHOT_NAME_HASH_SEED	2
 
 /* False until the session first moves a table back, so that ordinary writes look up no lock. */
 static bool has_protected = false;
 
 static LOCKTAG
-protection_tag(const char *name, bool is_snapshot)
+move_source_lock_tag(const char *name, bool is_snapshot)
 {
 	uint64		hash = hash_bytes_extended((const unsigned char *) name, (int) strlen(name),
-										   is_snapshot ? SNAPSHOT_HASH_SEED : TABLE_HASH_SEED);
+										   is_snapshot ? SNAPSHOT_NAME_HASH_SEED : TABLE_NAME_HASH_SEED);
 	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, MOVE_ADVISORY_LOCK_CLASS);
 	return tag;
 }
 
 static void
-raise_protected(const char *name, bool is_snapshot, const char *action)
+raise_move_source_in_use(const char *name, bool is_snapshot, const char *action)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_IN_USE),
@@ -43,7 +43,7 @@ raise_protected(const char *name, bool is_snapshot, const char *action)
 void
 htable_moved_back_protect(const char *name, bool is_snapshot)
 {
-	LOCKTAG		tag = protection_tag(name, is_snapshot);
+	LOCKTAG		tag = move_source_lock_tag(name, is_snapshot);
 
 	has_protected = true;
 	LockAcquire(&tag, ShareLock, false, false);
@@ -52,11 +52,11 @@ htable_moved_back_protect(const char *name, bool is_snapshot)
 void
 htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action)
 {
-	LOCKTAG		tag = protection_tag(name, is_snapshot);
+	LOCKTAG		tag = move_source_lock_tag(name, is_snapshot);
 
 	if (compat_lock_is_held(&tag, ShareLock) ||
 		LockAcquire(&tag, RowExclusiveLock, false, true) == LOCKACQUIRE_NOT_AVAIL)
-		raise_protected(name, is_snapshot, action);
+		raise_move_source_in_use(name, is_snapshot, action);
 	LockRelease(&tag, RowExclusiveLock, false);
 }
 
@@ -67,7 +67,7 @@ htable_moved_back_refuse_write(const char *table_name)
 
 	if (likely(!has_protected))
 		return;
-	tag = protection_tag(table_name, false);
+	tag = move_source_lock_tag(table_name, false);
 	if (compat_lock_is_held(&tag, ShareLock))
-		raise_protected(table_name, false, "write at once to");
+		raise_move_source_in_use(table_name, false, "write at once to");
 }

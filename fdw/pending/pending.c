@@ -28,8 +28,8 @@ static int	pending_memory = 64 * 1024;
  */
 typedef struct AbortedCommands
 {
-	CommandId	after;			/* Exclusive lower bound. */
-	CommandId	last;			/* Inclusive upper bound. */
+	CommandId	after;			/* Exclusive lower bound of the rolled-back command IDs. */
+	CommandId	last;			/* Inclusive upper bound of the rolled-back command IDs. */
 } AbortedCommands;
 
 /* The transaction's buffered changes.  All fields are zero when a transaction begins. */
@@ -140,7 +140,7 @@ init_rows_in_memory(HtablePending *pending)
 }
 
 static HtablePending *
-make_table(Oid serverid, const char *table_name)
+make_pending_table(Oid serverid, const char *table_name)
 {
 	MemoryContext caller = MemoryContextSwitchTo(xact.context);
 	HtablePending *pending = palloc0(sizeof(HtablePending));
@@ -160,7 +160,7 @@ make_table(Oid serverid, const char *table_name)
 /* ---- rows ---- */
 
 static HtablePendingRow *
-make_row(HtablePending *pending, rc_bytes key)
+make_pending_row(HtablePending *pending, rc_bytes key)
 {
 	HtablePendingRow *row = palloc0(sizeof(HtablePendingRow));
 	bool		found;
@@ -177,7 +177,7 @@ make_row(HtablePending *pending, rc_bytes key)
 }
 
 static int
-compare_rows(const void *a, const void *b)
+compare_rows_by_key(const void *a, const void *b)
 {
 	return htable_bytes_compare((*(HtablePendingRow *const *) a)->key, (*(HtablePendingRow *const *) b)->key);
 }
@@ -196,10 +196,10 @@ htable_pending_sort(HtablePending *pending)
 		return;
 	tail = palloc_extended(sizeof(HtablePendingRow *) * ntail, MCXT_ALLOC_HUGE);
 	memcpy(tail, pending->rows + pending->nsorted, sizeof(HtablePendingRow *) * ntail);
-	qsort(tail, ntail, sizeof(HtablePendingRow *), compare_rows);
+	qsort(tail, ntail, sizeof(HtablePendingRow *), compare_rows_by_key);
 	while (j >= 0)
 	{
-		if (i >= 0 && compare_rows(&pending->rows[i], &tail[j]) > 0)
+		if (i >= 0 && compare_rows_by_key(&pending->rows[i], &tail[j]) > 0)
 			pending->rows[to--] = pending->rows[i--];
 		else
 			pending->rows[to--] = tail[j--];
@@ -225,9 +225,9 @@ spill_row(HtableRun *run, const HtablePendingRow *row, StringInfo data)
 		htable_run_put(run, row->key, (rc_bytes) {(const uint8_t *) data->data, data->len});
 }
 
-/* Appends a run for each table to xact.runs. */
+/* Writes each table's buffered rows to a sorted temporary file (a run), and appends the runs to xact.runs. */
 static void
-write_runs(void)
+write_sorted_run_per_table(void)
 {
 	StringInfoData data;
 
@@ -244,15 +244,15 @@ write_runs(void)
 				CHECK_FOR_INTERRUPTS();
 			spill_row(run, pending->rows[i], &data);
 		}
-		if (htable_run_count(run) > 0)
+		if (htable_run_record_count(run) > 0)
 			htable_run_finish(run);
 	}
 	pfree(data.data);
 }
 
-/* Closes all runs but the first `kept`. */
+/* Closes the temporary files in xact.runs, except for the first `kept`. */
 static void
-close_runs(int kept)
+close_runs_after_first(int kept)
 {
 	while (list_length(xact.runs) > kept)
 	{
@@ -263,9 +263,12 @@ close_runs(int kept)
 	}
 }
 
-/* Spills the rows of all tables to runs.  A failed write changes nothing, and frees its temporary space. */
+/*
+ * Writes the buffered rows of all tables to sorted temporary files.  A failed write changes nothing, and frees its
+ * temporary space.
+ */
 static void
-spill_to_disk(void)
+spill_changes_to_disk(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(xact.context);
 	const int	before = list_length(xact.runs);
@@ -274,11 +277,11 @@ spill_to_disk(void)
 	Assert(xact.tables != NULL && !xact.tables->is_sealed);
 	PG_TRY();
 	{
-		write_runs();
+		write_sorted_run_per_table();
 	}
 	PG_CATCH();
 	{
-		close_runs(before);
+		close_runs_after_first(before);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -287,9 +290,9 @@ spill_to_disk(void)
 	{
 		HtableRun  *run = list_nth(xact.runs, next++);
 
-		if (htable_run_count(run) > 0)
+		if (htable_run_record_count(run) > 0)
 			pending->runs = lappend(pending->runs, run);
-		pending->nspilled += htable_run_count(run);
+		pending->nspilled += htable_run_record_count(run);
 	}
 	xact.newest_spilled = xact.newest_begun;
 	xact.last_made = NULL;
@@ -300,18 +303,18 @@ spill_to_disk(void)
 }
 
 void
-htable_pending_seal(Size headroom)
+htable_pending_make_read_only(Size headroom)
 {
 	Size		used = MemoryContextMemAllocated(xact.rows_context, true);
 
 	if (headroom > 0 && used > headroom && used + headroom > (Size) pending_memory * 1024)
-		spill_to_disk();
+		spill_changes_to_disk();
 	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
 		pending->is_sealed = true;
 }
 
 bool
-htable_pending_aborted(CommandId command)
+htable_command_was_rolled_back(CommandId command)
 {
 	for (int i = 0; i < xact.naborted; i++)
 	{
@@ -323,7 +326,10 @@ htable_pending_aborted(CommandId command)
 
 /* ---- changes ---- */
 
-/* COPY has no plan and thus no es_output_cid, so it gets the current command ID. */
+/*
+ * Returns the command ID for a query's changes.  COPY has no plan and thus no es_output_cid, so it gets the current
+ * command ID.
+ */
 CommandId
 htable_pending_command(const EState *estate)
 {
@@ -338,7 +344,7 @@ htable_pending_change_count(void)
 }
 
 bool
-htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double *rows)
+htable_pending_writer_row_delta(const HtablePending *pending, int i, Oid *relid, double *rows)
 {
 	const HtableWriterEntry *writer_entry;
 
@@ -412,7 +418,7 @@ get_writer_entry(HtablePending *pending, const HtableWriter *writer)
 }
 
 static bool
-has_other_roles(const HtablePending *pending, Oid userid)
+has_changes_by_other_roles(const HtablePending *pending, Oid userid)
 {
 	ListCell   *lc;
 
@@ -426,7 +432,8 @@ has_other_roles(const HtablePending *pending, Oid userid)
 
 /* Adds a row's newest version.  It is linked last, so that an error changes nothing. */
 static void
-add_version(HtablePendingRow *row, HtableWriterEntry *writer_entry, CommandId command, int rows, rc_bytes packed)
+add_newest_row_version(HtablePendingRow *row, HtableWriterEntry *writer_entry, CommandId command, int rows,
+					   rc_bytes packed)
 {
 	HtableVersion *version = palloc_extended(sizeof(HtableVersion) + packed.len, MCXT_ALLOC_HUGE);
 
@@ -446,7 +453,7 @@ add_version(HtablePendingRow *row, HtableWriterEntry *writer_entry, CommandId co
 }
 
 static void
-make_contexts(void)
+make_pending_memory_contexts(void)
 {
 	if (xact.context != NULL)
 		return;
@@ -467,14 +474,14 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 	MemoryContext caller;
 	HtableWriterEntry *writer_entry;
 
-	make_contexts();
+	make_pending_memory_contexts();
 	if (pending == NULL)
-		pending = make_table(serverid, table_name);
+		pending = make_pending_table(serverid, table_name);
 	if (MemoryContextMemAllocated(xact.rows_context, true) > (Size) pending_memory * 1024)
-		spill_to_disk();
-	if (has_other_roles(pending, writer->userid))
-		htable_pending_check_writers(pending, key, writer->userid);
-	row = htable_pending_row(pending, key);
+		spill_changes_to_disk();
+	if (has_changes_by_other_roles(pending, writer->userid))
+		htable_check_earlier_writer_acl(pending, key, writer->userid);
+	row = htable_pending_find_row_in_memory(pending, key);
 	if (row != NULL && row->newest != NULL)
 		htable_arena_check(rc_netrow_unpack(&htable_arena,
 											(rc_bytes) {(const uint8_t *) (row->newest + 1), row->newest->len},
@@ -488,8 +495,8 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 	writer_entry = get_writer_entry(pending, writer);
 	caller = MemoryContextSwitchTo(xact.rows_context);
 	if (row == NULL)
-		row = make_row(pending, key);
-	add_version(row, writer_entry, command, rows, packed);
+		row = make_pending_row(pending, key);
+	add_newest_row_version(row, writer_entry, command, rows, packed);
 	MemoryContextSwitchTo(caller);
 }
 
@@ -553,7 +560,7 @@ htable_pending_at_subcommit(int level)
 void
 htable_pending_close(void)
 {
-	close_runs(0);
+	close_runs_after_first(0);
 	htable_pending_at_end();
 }
 

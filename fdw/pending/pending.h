@@ -67,7 +67,10 @@ extern HtableWriteMode htable_write_mode(const HtableMapping *mapping, EState *e
 /* Are changes of the table buffered until COMMIT? */
 extern bool htable_writes_by_commit(const HtableMapping *mapping, EState *estate, Oid userid);
 
-/* Returns why COMMIT must use conditional writes for this foreign table, or NULL if it may treat it as exclusive. */
+/*
+ * Returns why COMMIT must use conditional writes for this foreign table, or NULL if its option "exclusive" lets
+ * COMMIT rely on locks alone.
+ */
 extern const char *htable_exclusive_declaration_obstacle(const HtableMapping *mapping);
 
 /* ---- waiting_loads.c: the rows of bulk loads, which wait for COMMIT ---- */
@@ -113,7 +116,7 @@ extern void htable_loads_at_end(void);
 /* Identifies a row for locking: a hash of cluster, HBase table and row key. */
 typedef uint64 HtableRowId;
 
-/* The first four are PostgreSQL's row lock modes. */
+/* Row lock modes.  The first four are PostgreSQL's own. */
 typedef enum HtableRowLockMode
 {
 	HTABLE_LOCK_KEY_SHARE = 1,
@@ -136,7 +139,10 @@ typedef enum HtableRowLockMode
 /* Passes a subtransaction's row locks to its parent.  Called before the subtransaction commits. */
 extern void htable_rowlock_pass_to_parent(int level);
 
-/* Raises 0A000 if the transaction has locked rows, and otherwise ends its reservations.  Called before PREPARE. */
+/*
+ * Raises 0A000 if the transaction has locked rows, and otherwise ends its temporary row locks (reservations).  Called
+ * before PREPARE.
+ */
 extern void htable_rowlock_before_prepare(void);
 
 /* Assigns the remaining locks of a committed subtransaction to its parent's nesting level.  Raises no error. */
@@ -163,8 +169,11 @@ extern void htable_rowlock_check_limit(HtableRowId row, int modes);
 /* Maximum number of rows that COMMIT locks.  They take 20 MB of shared memory, or 40 MB in exclusive tables. */
 #define HTABLE_COMMIT_MAX_ROW_LOCKS	200000
 
-/* Locks a row, or reserves it if `owner` is not NULL, ignoring the lock limit.  The caller bounds the row count. */
-extern void htable_rowlock_for_commit(const void *owner, HtableRowId row, int modes);
+/*
+ * Locks a row for COMMIT, ignoring the lock limit; the caller bounds the row count.  If `owner` is not NULL, the lock
+ * lasts only until htable_rowlock_end_reservation(owner).
+ */
+extern void htable_rowlock_acquire_for_commit(const void *owner, HtableRowId row, int modes);
 
 /*
  * Locks a row until `owner`, which may be any address, ends its reservation in the same subtransaction.  Beyond the
@@ -173,7 +182,10 @@ extern void htable_rowlock_for_commit(const void *owner, HtableRowId row, int mo
 extern bool htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wait);
 extern void htable_rowlock_end_reservation(const void *owner);
 
-/* Returns the unique number of the owner's reservation, or 0 if the owner has none. */
+/*
+ * Returns the unique number of the owner's group of temporary row locks (htable_rowlock_reserve), or 0 if it has
+ * none.
+ */
 extern uint64 htable_rowlock_reservation(const void *owner);
 
 /* Has this transaction locked or reserved the row in these modes? */
@@ -191,7 +203,8 @@ typedef struct HtableWriter
 	bool		of_phoenix;		/* Phoenix's catalog is consulted for the foreign table. */
 	bool		is_exclusive;	/* htable_exclusive_declaration_obstacle returns NULL for the foreign table. */
 	rc_net_name sentinel;		/* Column that every row has; its family is empty if there is none. */
-	bool		has_marker;		/* `sentinel` is a row marker that no column of the foreign table shows. */
+	/* `sentinel` is a cell that only marks the row's existence; no column of the foreign table shows it. */
+	bool		has_marker;
 } HtableWriter;
 
 /* The transaction's buffered changes of one HBase table. */
@@ -202,7 +215,10 @@ extern void htable_pending_init(void);
 /* Closes the temporary files and forgets the changes, once COMMIT has written them. */
 extern void htable_pending_close(void);
 
-/* Callbacks for a subtransaction at a nesting level, and for the transaction's end.  Only the first can raise. */
+/*
+ * Callbacks for a subtransaction at a nesting level, and for the transaction's end.  Only htable_pending_at_substart
+ * can raise an error.
+ */
 extern void htable_pending_at_substart(int level);
 extern void htable_pending_at_subcommit(int level);
 extern void htable_pending_at_subabort(int level);
@@ -218,8 +234,8 @@ extern bool htable_pending_is_of_phoenix(const HtablePending *pending);
 extern const char *htable_pending_table(const HtablePending *pending);
 
 /*
- * Does COMMIT write the table without conditions?  True if all its writers are exclusive, unless
- * htable_pending_require_conditions has been called.
+ * Does COMMIT write the table without conditions?  True if it was changed only through foreign tables with the option
+ * "exclusive", unless htable_pending_require_conditions has been called.
  */
 extern bool htable_pending_is_exclusive(const HtablePending *pending);
 extern void htable_pending_require_conditions(HtablePending *pending);
@@ -244,8 +260,11 @@ extern void htable_pending_add(Oid serverid, const char *table_name, const Htabl
 /* Returns the number of changes made in this transaction, including rolled-back ones. */
 extern int64 htable_pending_change_count(void);
 
-/* Returns the foreign table of the i-th writer, and its difference in row count; false if there is no such writer. */
-extern bool htable_pending_relation(const HtablePending *pending, int i, Oid *relid, double *rows);
+/*
+ * Sets the foreign table of the table's i-th HtableWriter, and the change in row count that it made; returns false if
+ * there is no such writer.
+ */
+extern bool htable_pending_writer_row_delta(const HtablePending *pending, int i, Oid *relid, double *rows);
 
 /* Returns the transaction's difference in a foreign table's row count, minus the part that `reltuples` includes. */
 extern double htable_pending_row_delta(const HtablePending *pending, Oid relid, float4 reltuples);
@@ -299,7 +318,7 @@ extern int64 htable_pending_total_rows(void);
  * Makes the buffered changes read-only, so that reads need not copy them.  First spills them to disk if they take
  * more than `headroom` bytes, and leave less than `headroom` bytes of htable_fdw.pending_memory.
  */
-extern void htable_pending_seal(Size headroom);
+extern void htable_pending_make_read_only(Size headroom);
 
 /*
  * Returns a key before `key` such that few changed rows lie between the two.  An empty `key` means the end of the
@@ -328,8 +347,8 @@ extern bool htable_table_has_waiters(const char *table_name);
 extern uint64 htable_table_epoch(const char *table_name);
 
 /*
- * Waits until no session has the table's Exclusive lock.  Returns the table's epoch if wants_epoch is set and no
- * writer that advances the epoch is running; otherwise 0.
+ * Waits until no bulk load or large COMMIT has locked the whole table.  Returns htable_table_epoch if wants_epoch is
+ * set and no writer that advances the epoch is running; otherwise 0.
  */
 extern uint64 htable_table_await_loads(const char *table_name, bool wants_epoch);
 
@@ -343,13 +362,16 @@ extern bool htable_table_is_locked(const char *table_name, bool is_exclusive);
 
 /* ---- moved_back.c ---- */
 
-/* Protects the HBase table or snapshot that htable_move_back reads, until the transaction ends.  `name` is UTF-8. */
+/*
+ * Keeps the HBase table or snapshot that htable_move_back reads from being changed or dropped until the transaction
+ * ends.  `name` is UTF-8.
+ */
 extern void htable_moved_back_protect(const char *name, bool is_snapshot);
 
-/* Raises 55006 if any transaction of the database protects this HBase table or snapshot. */
+/* Raises 55006 if this HBase table or snapshot is the source of an uncommitted htable_move_back in this database. */
 extern void htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action);
 
-/* Raises 55006 if the current transaction protects this HBase table. */
+/* Raises 55006 if this HBase table is the source of an htable_move_back in the current transaction. */
 extern void htable_moved_back_refuse_write(const char *table_name);
 
 #endif							/* HTABLE_PENDING_H */

@@ -29,7 +29,7 @@ typedef struct HtablePendingRow
 	HtableVersion *newest;		/* NULL if all changes of the row were rolled back. */
 } HtablePendingRow;
 
-/* One writer of a table, with its effect on the row count. */
+/* One combination of role, foreign table and options that has changed a table, with its effect on the row count. */
 typedef struct HtableWriterEntry
 {
 	HtableWriter writer;
@@ -44,7 +44,8 @@ struct HtablePending
 	HtablePending *next;
 	Oid			serverid;
 	bool		of_phoenix;		/* True if of_phoenix is set for any writer. */
-	bool		is_exclusive;	/* True if all writers are exclusive and COMMIT has found no obstacle. */
+	/* COMMIT may write without conditions: all writers are exclusive, and nothing rules it out. */
+	bool		is_exclusive;
 	bool		is_sealed;		/* The rows in memory will be neither changed nor spilled any more. */
 	char	   *table_name;
 	List	   *writers;		/* List of HtableWriterEntry. */
@@ -71,16 +72,16 @@ typedef struct HtableSpilledVersion
  * Raises 42501 if another role last changed the row, and that role's HBase user may not write those columns
  * (writer_privileges.c).
  */
-extern void htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid);
+extern void htable_check_earlier_writer_acl(HtablePending *pending, rc_bytes key, Oid userid);
 
 /* Was the command's subtransaction rolled back?  Its spilled versions stay on disk, and readers must skip them. */
-extern bool htable_pending_aborted(CommandId command);
+extern bool htable_command_was_rolled_back(CommandId command);
 
 /* Sorts the rows in memory by key. */
 extern void htable_pending_sort(HtablePending *pending);
 
 static inline HtablePendingRow *
-htable_pending_row(const HtablePending *pending, rc_bytes key)
+htable_pending_find_row_in_memory(const HtablePending *pending, rc_bytes key)
 {
 	const HtableKeyEntry *entry = keymap_lookup(pending->keys, key);
 

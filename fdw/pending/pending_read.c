@@ -7,19 +7,19 @@
 #include "pending_parts.h"
 
 /* Number of rows in memory that htable_pending_step_back steps back. */
-#define BOUND_STEP_ROWS	512
+#define ROWS_PER_BACKWARD_STEP	512
 
 /* Accumulates the net change of a row that is being read. */
-typedef struct ChangeSum
+typedef struct NetChangeAccumulator
 {
 	rc_netrow	net;
 	bool		found;
 	const HtableWriter *writer;
-} ChangeSum;
+} NetChangeAccumulator;
 
-/* Adds a packed change to the sum.  `bytes` must live as long as the sum. */
+/* Merges a packed change into the row's accumulated net change.  `bytes` must live as long as `sum`. */
 static void
-add_to_sum(ChangeSum *sum, rc_bytes bytes, const HtableWriter *writer)
+merge_into_net_change(NetChangeAccumulator *sum, rc_bytes bytes, const HtableWriter *writer)
 {
 	rc_netrow	change;
 	rc_netrow	after;
@@ -40,7 +40,7 @@ add_to_sum(ChangeSum *sum, rc_bytes bytes, const HtableWriter *writer)
 
 /* Returns the row's newest version from a command below `before`, or NULL. */
 static const HtableVersion *
-visible_version(const HtablePendingRow *row, CommandId before)
+newest_visible_version(const HtablePendingRow *row, CommandId before)
 {
 	const HtableVersion *version = row != NULL ? row->newest : NULL;
 
@@ -58,7 +58,7 @@ visible_spilled_version(rc_bytes data, CommandId before, HtableSpilledVersion *h
 		memcpy(head, data.data + at, sizeof(*head));
 		Assert(at + sizeof(*head) + head->len <= data.len);
 		*bytes = data.data + at + sizeof(*head);
-		if (head->command < before && !htable_pending_aborted(head->command))
+		if (head->command < before && !htable_command_was_rolled_back(head->command))
 			return true;
 	}
 	return false;
@@ -71,33 +71,35 @@ writer_at(const HtablePending *pending, int index)
 }
 
 static void
-add_spilled_version(const HtablePending *pending, ChangeSum *sum, rc_bytes data, CommandId before)
+merge_spilled_version(const HtablePending *pending, NetChangeAccumulator *sum, rc_bytes data, CommandId before)
 {
 	HtableSpilledVersion head;
 	const uint8_t *bytes;
 
 	if (visible_spilled_version(data, before, &head, &bytes))
-		add_to_sum(sum, htable_bytes_copy((rc_bytes) {bytes, head.len}), writer_at(pending, head.writer_index));
+		merge_into_net_change(sum, htable_bytes_copy((rc_bytes) {bytes, head.len}),
+							  writer_at(pending, head.writer_index));
 }
 
 static void
-add_memory_version(const HtablePending *pending, ChangeSum *sum, const HtablePendingRow *row, CommandId before)
+merge_in_memory_version(const HtablePending *pending, NetChangeAccumulator *sum, const HtablePendingRow *row,
+						CommandId before)
 {
-	const HtableVersion *version = visible_version(row, before);
+	const HtableVersion *version = newest_visible_version(row, before);
 	rc_bytes	packed;
 
 	if (version == NULL)
 		return;
 	packed = (rc_bytes) {(const uint8_t *) (version + 1), version->len};
 	/* Copy the change, since the row may be spilled while the reader still uses it. */
-	add_to_sum(sum, pending->is_sealed ? packed : htable_bytes_copy(packed), &version->writer_entry->writer);
+	merge_into_net_change(sum, pending->is_sealed ? packed : htable_bytes_copy(packed), &version->writer_entry->writer);
 }
 
 /* Looks the key up in a run; returns false if the run has no record for it. */
 static bool
-find_record(HtableRun *run, rc_bytes key, HtableRunRecord *record)
+find_key_in_run(HtableRun *run, rc_bytes key, HtableRunRecord *record)
 {
-	if (htable_run_lacks(run, key))
+	if (htable_run_surely_lacks_key(run, key))
 		return false;
 	htable_run_seek(run, key);
 	return htable_run_peek(run, record) && rc_bytes_equal(record->key, key);
@@ -110,7 +112,7 @@ htable_pending_has(const HtablePending *pending, rc_bytes key, CommandId before)
 {
 	ListCell   *lc;
 
-	if (visible_version(htable_pending_row(pending, key), before) != NULL)
+	if (newest_visible_version(htable_pending_find_row_in_memory(pending, key), before) != NULL)
 		return true;
 	foreach(lc, pending->runs)
 	{
@@ -118,28 +120,28 @@ htable_pending_has(const HtablePending *pending, rc_bytes key, CommandId before)
 		HtableSpilledVersion head;
 		const uint8_t *bytes;
 
-		if (find_record(lfirst(lc), key, &record) && visible_spilled_version(record.data, before, &head, &bytes))
+		if (find_key_in_run(lfirst(lc), key, &record) && visible_spilled_version(record.data, before, &head, &bytes))
 			return true;
 	}
 	return false;
 }
 
 /* Says whether a command, or a later one, has changed a row. */
-typedef struct RecentChanges
+typedef struct ChangesSinceCommand
 {
 	CommandId	command;
 	Oid			relid;
 	bool		by_command;		/* `command` has changed the row. */
 	bool		by_relation;	/* `command` has changed the row through the foreign table `relid`. */
 	bool		by_later;		/* A later command has changed the row. */
-} RecentChanges;
+} ChangesSinceCommand;
 
 /*
  * Records one change of a row; call it for the newest change first.  Returns false if older changes do not matter.
  * A cursor locks rows under the ID of the command that opened it, so locks are in no order.
  */
 static bool
-record_recent_change(RecentChanges *recent, CommandId made, const HtableWriter *writer)
+record_recent_change(ChangesSinceCommand *recent, CommandId made, const HtableWriter *writer)
 {
 	if (writer->only_locks)
 		return true;
@@ -149,12 +151,12 @@ record_recent_change(RecentChanges *recent, CommandId made, const HtableWriter *
 	return made >= recent->command;
 }
 
-static RecentChanges
+static ChangesSinceCommand
 find_recent_changes(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
 {
-	const HtablePendingRow *row = htable_pending_row(pending, key);
+	const HtablePendingRow *row = htable_pending_find_row_in_memory(pending, key);
 	const HtableVersion *version = row != NULL ? row->newest : NULL;
-	RecentChanges recent = {command, relid};
+	ChangesSinceCommand recent = {command, relid};
 	ListCell   *lc;
 
 	while (version != NULL && record_recent_change(&recent, version->command, &version->writer_entry->writer))
@@ -164,12 +166,12 @@ find_recent_changes(const HtablePending *pending, rc_bytes key, CommandId comman
 		HtableRunRecord record;
 		HtableSpilledVersion head;
 
-		if (!find_record(lfirst(lc), key, &record))
+		if (!find_key_in_run(lfirst(lc), key, &record))
 			continue;
 		for (Size at = 0; at < record.data.len; at += sizeof(head) + head.len)
 		{
 			memcpy(&head, record.data.data + at, sizeof(head));
-			if (!htable_pending_aborted(head.command) &&
+			if (!htable_command_was_rolled_back(head.command) &&
 				!record_recent_change(&recent, head.command, writer_at(pending, head.writer_index)))
 				break;
 		}
@@ -180,7 +182,7 @@ find_recent_changes(const HtablePending *pending, rc_bytes key, CommandId comman
 bool
 htable_pending_already_changed(const HtablePending *pending, rc_bytes key, CommandId command, Oid relid)
 {
-	RecentChanges recent = find_recent_changes(pending, key, command, relid);
+	ChangesSinceCommand recent = find_recent_changes(pending, key, command, relid);
 
 	if (recent.by_later)
 		ereport(ERROR,
@@ -196,7 +198,7 @@ htable_pending_already_changed(const HtablePending *pending, rc_bytes key, Comma
 bool
 htable_pending_changed_since(const HtablePending *pending, rc_bytes key, CommandId command)
 {
-	RecentChanges recent = find_recent_changes(pending, key, command, InvalidOid);
+	ChangesSinceCommand recent = find_recent_changes(pending, key, command, InvalidOid);
 
 	return recent.by_command || recent.by_later;
 }
@@ -204,17 +206,17 @@ htable_pending_changed_since(const HtablePending *pending, rc_bytes key, Command
 bool
 htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net)
 {
-	ChangeSum	sum = {.found = false};
+	NetChangeAccumulator	sum = {.found = false};
 	ListCell   *lc;
 
 	foreach(lc, pending->runs)
 	{
 		HtableRunRecord record;
 
-		if (find_record(lfirst(lc), key, &record))
-			add_spilled_version(pending, &sum, record.data, before);
+		if (find_key_in_run(lfirst(lc), key, &record))
+			merge_spilled_version(pending, &sum, record.data, before);
 	}
-	add_memory_version(pending, &sum, htable_pending_row(pending, key), before);
+	merge_in_memory_version(pending, &sum, htable_pending_find_row_in_memory(pending, key), before);
 	*net = sum.net;
 	return sum.found;
 }
@@ -223,7 +225,7 @@ htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before,
 
 /* Returns the index of the first row in memory whose key is not less than `key`.  The rows must be sorted. */
 static int
-lower_bound(const HtablePending *pending, rc_bytes key)
+first_row_index_at_or_after(const HtablePending *pending, rc_bytes key)
 {
 	int			low = 0;
 	int			high = pending->nrows;
@@ -243,7 +245,7 @@ lower_bound(const HtablePending *pending, rc_bytes key)
 
 /* Copies the least key that comes next in memory or in any run to the current context; returns false at the end. */
 static bool
-next_key(const HtablePending *pending, int index, rc_bytes *key)
+peek_least_next_key(const HtablePending *pending, int index, rc_bytes *key)
 {
 	rc_bytes	least = {NULL, 0};
 	ListCell   *lc;
@@ -274,12 +276,12 @@ htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, Comma
 	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	index = lower_bound(pending, from);
+	index = first_row_index_at_or_after(pending, from);
 	foreach(lc, pending->runs)
 		htable_run_seek(lfirst(lc), from);
-	while (n < max_rows && next_key(pending, index, &key))
+	while (n < max_rows && peek_least_next_key(pending, index, &key))
 	{
-		ChangeSum	sum = {.found = false};
+		NetChangeAccumulator	sum = {.found = false};
 
 		foreach(lc, pending->runs)
 		{
@@ -287,11 +289,11 @@ htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, Comma
 
 			if (!htable_run_peek(lfirst(lc), &record) || !rc_bytes_equal(record.key, key))
 				continue;
-			add_spilled_version(pending, &sum, record.data, before);
+			merge_spilled_version(pending, &sum, record.data, before);
 			htable_run_advance(lfirst(lc));
 		}
 		if (index < pending->nrows && rc_bytes_equal(pending->rows[index]->key, key))
-			add_memory_version(pending, &sum, pending->rows[index++], before);
+			merge_in_memory_version(pending, &sum, pending->rows[index++], before);
 		if (sum.found && (inclusive || !rc_bytes_equal(key, from)))
 			seen[n++] = (HtableVisibleChange) {key, sum.net, sum.writer};
 	}
@@ -322,14 +324,14 @@ htable_pending_step_back(HtablePending *pending, rc_bytes key)
 	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	index = (key.len == 0 ? pending->nrows : lower_bound(pending, key)) - BOUND_STEP_ROWS;
+	index = (key.len == 0 ? pending->nrows : first_row_index_at_or_after(pending, key)) - ROWS_PER_BACKWARD_STEP;
 	if (index > 0)
 		bound = pending->rows[index]->key;
 	foreach(lc, pending->runs)
 	{
 		rc_bytes	other;
 
-		if (htable_run_bound(lfirst(lc), key, &other) && htable_bytes_compare(other, bound) > 0)
+		if (htable_run_block_key_before(lfirst(lc), key, &other) && htable_bytes_compare(other, bound) > 0)
 			bound = other;
 	}
 	return htable_bytes_copy(bound);

@@ -20,10 +20,10 @@
 #include "storage/lock.h"
 
 /* Number of rows that any transaction may lock.  They take about 1 MB of shared memory. */
-#define BASE_ROW_LOCK_LIMIT	10000
+#define MIN_ROW_LOCK_LIMIT_PER_XACT	10000
 
-/* The row limit is at least "max_locks_per_transaction" times this factor. */
-#define ROWS_PER_LOCK	4
+/* A transaction may lock at least "max_locks_per_transaction" times this many rows. */
+#define ROW_LOCKS_PER_PG_LOCK_SLOT	4
 
 typedef struct LockGroup
 {
@@ -40,25 +40,26 @@ static struct
 {
 	dlist_head	held;			/* LockGroups whose gates are held. */
 	dlist_head	released;		/* LockGroups whose entries are yet to be removed from the shared table. */
-	bool		attached;		/* Attached in this transaction; so COMMIT is not refused between two batches. */
+	/* This transaction has attached to the lock table, so COMMIT is not refused between two batches. */
+	bool		attached;
 	bool		cleans_at_exit;
 }			groups = {DLIST_STATIC_INIT(groups.held), DLIST_STATIC_INIT(groups.released)};
 
 /* ---- groups ---- */
 
 /*
- * Moves a group to the released list; raises no error.  The caller, or the (sub)transaction's end, releases the
- * gate.
+ * Moves a group of row locks to the released list; raises no error.  The caller, or the (sub)transaction's end,
+ * releases the group's heavyweight lock.
  */
 static void
-mark_released(LockGroup *group)
+mark_lock_group_released(LockGroup *group)
 {
 	dlist_delete(&group->node);
 	dlist_push_tail(&groups.released, &group->node);
 }
 
 static void
-remove_released(void)
+remove_released_lock_entries(void)
 {
 	while (!dlist_is_empty(&groups.released))
 	{
@@ -74,12 +75,12 @@ remove_released(void)
 }
 
 static void
-release_group(LockGroup *group)
+release_lock_group(LockGroup *group)
 {
 	Assert(group->level == GetCurrentTransactionNestLevel());
 	htable_locktable_close_gate(group->gate);
-	mark_released(group);
-	remove_released();
+	mark_lock_group_released(group);
+	remove_released_lock_entries();
 }
 
 void
@@ -94,33 +95,33 @@ htable_rowlock_release_from(int level)
 		LockGroup  *group = dlist_container(LockGroup, node, iter.cur);
 
 		if (group->level >= level)
-			mark_released(group);
+			mark_lock_group_released(group);
 	}
 }
 
 static void
-clean_at_exit(int code, Datum arg)
+release_row_locks_at_exit(int code, Datum arg)
 {
 	LWLockReleaseAll();
 	htable_rowlock_release_from(0);
-	remove_released();
+	remove_released_lock_entries();
 }
 
 /* Attaches to the shared table, and removes this session's released entries from it. */
 static void
-prepare_lock_table(void)
+attach_and_purge_lock_table(void)
 {
 	if (!groups.attached)
 		htable_locktable_attach();
 	groups.attached = true;
 	if (!groups.cleans_at_exit)
-		before_shmem_exit(clean_at_exit, 0);
+		before_shmem_exit(release_row_locks_at_exit, 0);
 	groups.cleans_at_exit = true;
-	remove_released();
+	remove_released_lock_entries();
 }
 
 static LockGroup *
-find_group(const void *owner, int level)
+find_lock_group(const void *owner, int level)
 {
 	dlist_iter	iter;
 
@@ -135,10 +136,10 @@ find_group(const void *owner, int level)
 }
 
 static LockGroup *
-get_group(const void *owner)
+find_or_add_lock_group(const void *owner)
 {
 	int			level = GetCurrentTransactionNestLevel();
-	LockGroup  *group = find_group(owner, level);
+	LockGroup  *group = find_lock_group(owner, level);
 	HtableGate	gate;
 
 	if (group != NULL)
@@ -154,7 +155,7 @@ get_group(const void *owner)
 
 /* Grows the group's array before a lock entry is made, so that the group can record every entry. */
 static void
-reserve_row_capacity(LockGroup *group)
+grow_group_for_one_more_row(LockGroup *group)
 {
 	int			more = Max(2 * group->max_rows, 16);
 
@@ -179,13 +180,13 @@ htable_rowlock_id(HtableConnection *connection, const char *table_name, rc_bytes
 }
 
 static int64
-row_limit(void)
+max_row_locks_per_transaction(void)
 {
-	return Max(BASE_ROW_LOCK_LIMIT, (int64) max_locks_per_xact * ROWS_PER_LOCK);
+	return Max(MIN_ROW_LOCK_LIMIT_PER_XACT, (int64) max_locks_per_xact * ROW_LOCKS_PER_PG_LOCK_SLOT);
 }
 
 static int64
-count_locked(void)
+count_rows_locked_by_xact(void)
 {
 	int64		n = 0;
 	dlist_iter	iter;
@@ -201,14 +202,14 @@ count_locked(void)
 
 /* Locks a row for a group.  With a NULL group the request waits as usual, but leaves no lock. */
 static bool
-acquire_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
+lock_row_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 {
 	HtableLockRequest request = {row, modes,.no_wait = no_wait};
 	HtableLockResult result;
 
 	if (group == NULL)
 		return htable_locktable_acquire(&request) != HTABLE_LOCK_NOT_AVAILABLE;
-	reserve_row_capacity(group);
+	grow_group_for_one_more_row(group);
 	request.gate = group->gate;
 	request.reserves = group->owner != NULL;
 	result = htable_locktable_acquire(&request);
@@ -220,32 +221,34 @@ acquire_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 void
 htable_rowlock_acquire(HtableRowId row, int modes)
 {
-	prepare_lock_table();
-	(void) acquire_for_group(count_locked() < row_limit() ? get_group(NULL) : NULL, row, modes, false);
+	attach_and_purge_lock_table();
+	(void) lock_row_for_group(count_rows_locked_by_xact() < max_row_locks_per_transaction() ?
+							  find_or_add_lock_group(NULL) : NULL, row, modes, false);
 }
 
 void
 htable_rowlock_check_limit(HtableRowId row, int modes)
 {
-	prepare_lock_table();
-	if (count_locked() >= row_limit() && !htable_locktable_holds(row, modes))
+	attach_and_purge_lock_table();
+	if (count_rows_locked_by_xact() >= max_row_locks_per_transaction() && !htable_locktable_holds(row, modes))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting", row_limit()),
+				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting",
+						max_row_locks_per_transaction()),
 				 errhint("Lock fewer rows in a transaction.")));
 }
 
 void
-htable_rowlock_for_commit(const void *owner, HtableRowId row, int modes)
+htable_rowlock_acquire_for_commit(const void *owner, HtableRowId row, int modes)
 {
-	prepare_lock_table();
-	(void) acquire_for_group(get_group(owner), row, modes, false);
+	attach_and_purge_lock_table();
+	(void) lock_row_for_group(find_or_add_lock_group(owner), row, modes, false);
 }
 
 bool
 htable_rowlock_is_held(HtableRowId row, int modes)
 {
-	prepare_lock_table();
+	attach_and_purge_lock_table();
 	return htable_locktable_holds(row, modes);
 }
 
@@ -254,9 +257,9 @@ htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wa
 {
 	LockGroup  *group;
 
-	prepare_lock_table();
-	group = get_group(owner);
-	return acquire_for_group(group->nrows < row_limit() ? group : NULL, row, modes, no_wait);
+	attach_and_purge_lock_table();
+	group = find_or_add_lock_group(owner);
+	return lock_row_for_group(group->nrows < max_row_locks_per_transaction() ? group : NULL, row, modes, no_wait);
 }
 
 void
@@ -266,27 +269,27 @@ htable_rowlock_end_reservation(const void *owner)
 
 	if (likely(dlist_is_empty(&groups.held)) || owner == NULL)
 		return;
-	group = find_group(owner, GetCurrentTransactionNestLevel());
+	group = find_lock_group(owner, GetCurrentTransactionNestLevel());
 	if (group != NULL)
-		release_group(group);
+		release_lock_group(group);
 }
 
 uint64
 htable_rowlock_reservation(const void *owner)
 {
-	const LockGroup *group = find_group(owner, GetCurrentTransactionNestLevel());
+	const LockGroup *group = find_lock_group(owner, GetCurrentTransactionNestLevel());
 
 	return group != NULL ? group->gate : 0;
 }
 
 /* ---- ends of transactions ---- */
 
-/* The parent takes over the locks of a subtransaction that commits, so that gates do not pile up. */
+/* Passes the row locks of a committing subtransaction to its parent, so that heavyweight locks do not pile up. */
 void
 htable_rowlock_pass_to_parent(int level)
 {
-	LockGroup  *child = find_group(NULL, level);
-	LockGroup  *parent = find_group(NULL, level - 1);
+	LockGroup  *child = find_lock_group(NULL, level);
+	LockGroup  *parent = find_lock_group(NULL, level - 1);
 
 	if (child == NULL || parent == NULL)
 		return;
@@ -294,11 +297,11 @@ htable_rowlock_pass_to_parent(int level)
 	{
 		HtableRowId row = child->rows[child->nrows - 1];
 
-		reserve_row_capacity(parent);
+		grow_group_for_one_more_row(parent);
 		if (htable_locktable_transfer(row, child->gate, parent->gate))
 			parent->rows[parent->nrows++] = row;
 	}
-	release_group(child);
+	release_lock_group(child);
 }
 
 void
@@ -314,14 +317,17 @@ htable_rowlock_at_subcommit(int level)
 	}
 }
 
-/* A prepared transaction would keep its gate, but not the entries, which belong to the session. */
+/*
+ * Refuses PREPARE if rows are locked.  A prepared transaction would keep its heavyweight lock, but not the entries in
+ * the shared table, which belong to the session.
+ */
 void
 htable_rowlock_before_prepare(void)
 {
-	if (count_locked() > 0)
+	if (count_rows_locked_by_xact() > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot PREPARE a transaction that has locked rows of HBase tables")));
 	while (!dlist_is_empty(&groups.held))
-		release_group(dlist_head_element(LockGroup, node, &groups.held));
+		release_lock_group(dlist_head_element(LockGroup, node, &groups.held));
 }

@@ -11,11 +11,11 @@
 #include "lib/bloomfilter.h"
 #include "utils/memutils.h"
 
-#define BLOCK_SIZE	(64 * 1024)	/* Bytes after which a new block begins. */
+#define RUN_BLOCK_TARGET_BYTES	(64 * 1024)	/* Bytes after which a new block begins. */
 
 /* Minimum number of records for a Bloom filter.  A filter takes at least 1 MB, so smaller runs are just searched. */
-#define BLOOM_MIN_RECORDS	10000
-#define BLOOM_MAX_KB	4096	/* Memory limit of a Bloom filter. */
+#define BLOOM_FILTER_MIN_RECORDS	10000
+#define BLOOM_FILTER_MAX_KB	4096	/* Memory limit of a Bloom filter. */
 
 typedef struct RunBlock
 {
@@ -23,11 +23,11 @@ typedef struct RunBlock
 	int64		offset;
 } RunBlock;
 
-typedef struct RecordHead
+typedef struct RunRecordHeader
 {
 	uint32		key_len;
 	uint32		data_len;
-} RecordHead;
+} RunRecordHeader;
 
 struct HtableRun
 {
@@ -54,8 +54,8 @@ htable_run_make(int64 expected)
 	run->blocks = palloc(sizeof(RunBlock) * run->max_blocks);
 	run->block = -1;
 	initStringInfo(&run->buffer);
-	if (expected >= BLOOM_MIN_RECORDS)
-		run->filter = bloom_create(expected, BLOOM_MAX_KB, 0);
+	if (expected >= BLOOM_FILTER_MIN_RECORDS)
+		run->filter = bloom_create(expected, BLOOM_FILTER_MAX_KB, 0);
 	run->file = htable_temp_open(TopTransactionResourceOwner, 0);
 	return run;
 }
@@ -84,11 +84,11 @@ begin_block(HtableRun *run, rc_bytes key)
 void
 htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data)
 {
-	RecordHead	head = {(uint32) key.len, (uint32) data.len};
+	RunRecordHeader	head = {(uint32) key.len, (uint32) data.len};
 
 	Assert(run->block == -1);
 	Assert(run->nblocks == 0 || htable_bytes_compare(run->blocks[run->nblocks - 1].first_key, key) < 0);
-	if (run->buffer.len >= BLOCK_SIZE)
+	if (run->buffer.len >= RUN_BLOCK_TARGET_BYTES)
 		write_block(run);
 	if (run->buffer.len == 0)
 		begin_block(run, key);
@@ -102,35 +102,35 @@ htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data)
 
 /* Returns the key of the record at an offset in the buffer, and sets *head. */
 static rc_bytes
-key_at(const HtableRun *run, int offset, RecordHead *head)
+record_key_at_offset(const HtableRun *run, int offset, RunRecordHeader *head)
 {
-	Assert(offset + sizeof(RecordHead) <= run->buffer.len);
-	memcpy(head, run->buffer.data + offset, sizeof(RecordHead));
-	Assert(offset + sizeof(RecordHead) + head->key_len + head->data_len <= run->buffer.len);
-	return (rc_bytes) {(const uint8_t *) run->buffer.data + offset + sizeof(RecordHead), head->key_len};
+	Assert(offset + sizeof(RunRecordHeader) <= run->buffer.len);
+	memcpy(head, run->buffer.data + offset, sizeof(RunRecordHeader));
+	Assert(offset + sizeof(RunRecordHeader) + head->key_len + head->data_len <= run->buffer.len);
+	return (rc_bytes) {(const uint8_t *) run->buffer.data + offset + sizeof(RunRecordHeader), head->key_len};
 }
 
 void
 htable_run_finish(HtableRun *run)
 {
 	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(run));
-	RecordHead	head;
+	RunRecordHeader	head;
 
 	for (int offset = 0; offset < run->buffer.len; offset += sizeof(head) + head.key_len + head.data_len)
-		run->last_key = key_at(run, offset, &head);
+		run->last_key = record_key_at_offset(run, offset, &head);
 	run->last_key = htable_bytes_copy(run->last_key);
 	MemoryContextSwitchTo(caller);
 	write_block(run);
 }
 
 int64
-htable_run_count(const HtableRun *run)
+htable_run_record_count(const HtableRun *run)
 {
 	return run->count;
 }
 
 bool
-htable_run_lacks(const HtableRun *run, rc_bytes key)
+htable_run_surely_lacks_key(const HtableRun *run, rc_bytes key)
 {
 	return run->nblocks == 0 || htable_bytes_compare(key, run->blocks[0].first_key) < 0 ||
 		htable_bytes_compare(key, run->last_key) > 0 ||
@@ -162,7 +162,7 @@ read_block(HtableRun *run, int block)
 
 /* Returns the index of the last block whose first key is not greater than `key`, or -1. */
 static int
-find_block(const HtableRun *run, rc_bytes key)
+find_block_for_key(const HtableRun *run, rc_bytes key)
 {
 	return HTABLE_COUNT_BELOW(run->blocks, run->nblocks, RunBlock, first_key, key, true) - 1;
 }
@@ -170,8 +170,8 @@ find_block(const HtableRun *run, rc_bytes key)
 void
 htable_run_seek(HtableRun *run, rc_bytes key)
 {
-	int			block = Max(find_block(run, key), 0);
-	RecordHead	head;
+	int			block = Max(find_block_for_key(run, key), 0);
+	RunRecordHeader	head;
 
 	if (run->nblocks == 0)
 		return;
@@ -183,16 +183,18 @@ htable_run_seek(HtableRun *run, rc_bytes key)
 	}
 	if (run->block != block)
 		read_block(run, block);
-	else if (run->read_offset >= run->buffer.len || htable_bytes_compare(key_at(run, run->read_offset, &head), key) > 0)
+	else if (run->read_offset >= run->buffer.len ||
+			 htable_bytes_compare(record_key_at_offset(run, run->read_offset, &head), key) > 0)
 		run->read_offset = 0;
-	while (run->read_offset < run->buffer.len && htable_bytes_compare(key_at(run, run->read_offset, &head), key) < 0)
+	while (run->read_offset < run->buffer.len &&
+		   htable_bytes_compare(record_key_at_offset(run, run->read_offset, &head), key) < 0)
 		run->read_offset += sizeof(head) + head.key_len + head.data_len;
 }
 
 bool
 htable_run_peek(HtableRun *run, HtableRunRecord *record)
 {
-	RecordHead	head;
+	RunRecordHeader	head;
 
 	if (run->block < 0 || run->block >= run->nblocks)
 		return false;
@@ -202,7 +204,7 @@ htable_run_peek(HtableRun *run, HtableRunRecord *record)
 			return false;
 		read_block(run, run->block + 1);
 	}
-	record->key = key_at(run, run->read_offset, &head);
+	record->key = record_key_at_offset(run, run->read_offset, &head);
 	record->data = (rc_bytes) {record->key.data + head.key_len, head.data_len};
 	return true;
 }
@@ -210,16 +212,16 @@ htable_run_peek(HtableRun *run, HtableRunRecord *record)
 void
 htable_run_advance(HtableRun *run)
 {
-	RecordHead	head;
+	RunRecordHeader	head;
 
-	key_at(run, run->read_offset, &head);
+	record_key_at_offset(run, run->read_offset, &head);
 	run->read_offset += sizeof(head) + head.key_len + head.data_len;
 }
 
 bool
-htable_run_bound(const HtableRun *run, rc_bytes key, rc_bytes *bound)
+htable_run_block_key_before(const HtableRun *run, rc_bytes key, rc_bytes *bound)
 {
-	int			block = key.len == 0 ? run->nblocks - 1 : find_block(run, key);
+	int			block = key.len == 0 ? run->nblocks - 1 : find_block_for_key(run, key);
 
 	if (block >= 0 && key.len > 0 && htable_bytes_compare(run->blocks[block].first_key, key) == 0)
 		block--;

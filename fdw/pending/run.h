@@ -23,10 +23,10 @@ typedef struct HtableRunRecord
 extern HtableRun *htable_run_make(int64 expected);
 extern void htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data);
 extern void htable_run_finish(HtableRun *run);
-extern int64 htable_run_count(const HtableRun *run);
+extern int64 htable_run_record_count(const HtableRun *run);
 
 /* Returns true only if the key is not in the run.  Recognizes nearly all absent keys, without reading the file. */
-extern bool htable_run_lacks(const HtableRun *run, rc_bytes key);
+extern bool htable_run_surely_lacks_key(const HtableRun *run, rc_bytes key);
 
 /* Closes and removes the run's temporary file. */
 extern void htable_run_close(HtableRun *run);
@@ -42,6 +42,6 @@ extern void htable_run_advance(HtableRun *run);
  * Sets *bound to the greatest first key of a block that is less than `key`; an empty `key` means the end of the
  * run.  Returns false if there is no such block.
  */
-extern bool htable_run_bound(const HtableRun *run, rc_bytes key, rc_bytes *bound);
+extern bool htable_run_block_key_before(const HtableRun *run, rc_bytes key, rc_bytes *bound);
 
 #endif							/* HTABLE_RUN_H */

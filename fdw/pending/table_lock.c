@@ -15,9 +15,12 @@
 #include "common/hashfn.h"
 
 /* Advisory lock class of the table locks. */
-#define LOCK_CLASS		9
+#define TABLE_ADVISORY_LOCK_CLASS	9
 
-/* Number of shared epoch counters.  If two tables share one, a single-row COMMIT may do a needless lookup. */
+/*
+ * Number of shared counters for htable_table_epoch.  If two tables share one, a single-row COMMIT may do a needless
+ * lookup.
+ */
 #define NUM_EPOCH_COUNTERS	4096
 
 static LOCKTAG
@@ -26,14 +29,14 @@ table_lock_tag(const char *table_name)
 	uint64		hash = hash_bytes_extended((const unsigned char *) table_name, (int) strlen(table_name), 0);
 	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (hash >> 32), (uint32) hash, LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (hash >> 32), (uint32) hash, TABLE_ADVISORY_LOCK_CLASS);
 	return tag;
 }
 
 /* ---- counters of the locks that conflict with Share ---- */
 
 static void
-init_counters(void *counters)
+init_epoch_counters(void *counters)
 {
 	for (int i = 0; i < NUM_EPOCH_COUNTERS; i++)
 		pg_atomic_init_u64((pg_atomic_uint64 *) counters + i, 1);
@@ -41,13 +44,13 @@ init_counters(void *counters)
 
 /* Adds to a table's epoch counter, and returns the new value; 0 if there is no shared memory. */
 static uint64
-add_to_counter(const LOCKTAG *tag, int amount)
+add_to_table_epoch(const LOCKTAG *tag, int amount)
 {
 	static pg_atomic_uint64 *counters = NULL;
 
 	if (counters == NULL)
 		counters = compat_shared_segment("htable_fdw_table_epochs", sizeof(pg_atomic_uint64) * NUM_EPOCH_COUNTERS,
-										 init_counters);
+										 init_epoch_counters);
 	return counters != NULL ? pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % NUM_EPOCH_COUNTERS], amount) : 0;
 }
 
@@ -56,7 +59,7 @@ htable_table_epoch(const char *table_name)
 {
 	LOCKTAG		tag = table_lock_tag(table_name);
 
-	return add_to_counter(&tag, 0);
+	return add_to_table_epoch(&tag, 0);
 }
 
 /* ---- locks ---- */
@@ -82,7 +85,7 @@ acquire_table_lock(const char *table_name, LOCKMODE mode, bool no_wait)
 	error_context_stack = context.previous;
 	CurrentResourceOwner = caller;
 	if (mode == RowExclusiveLock || mode == ExclusiveLock)
-		(void) add_to_counter(&tag, 1);
+		(void) add_to_table_epoch(&tag, 1);
 	return acquired;
 }
 
@@ -109,7 +112,10 @@ htable_table_unlock(const char *table_name)
 	release_table_lock(table_name, RowExclusiveLock);
 }
 
-/* ShareLock is granted only while no writer that advances the epoch is running, and any later one advances it. */
+/*
+ * Waits for bulk loads into the table.  ShareLock is granted only while no writer that advances htable_table_epoch is
+ * running, and any later writer advances it.
+ */
 uint64
 htable_table_await_loads(const char *table_name, bool wants_epoch)
 {
@@ -148,7 +154,7 @@ typedef struct TableLockRequest
 } TableLockRequest;
 
 static List *
-add_request(List *requests, const char *table_name, LOCKMODE mode)
+add_table_lock_request(List *requests, const char *table_name, LOCKMODE mode)
 {
 	TableLockRequest *request = palloc(sizeof(TableLockRequest));
 
@@ -158,7 +164,7 @@ add_request(List *requests, const char *table_name, LOCKMODE mode)
 
 /* Orders by table name, then strongest mode first, since upgrading a held lock could cause a deadlock. */
 static int
-compare_requests(const ListCell *a, const ListCell *b)
+compare_by_table_then_mode(const ListCell *a, const ListCell *b)
 {
 	const TableLockRequest *x = lfirst(a);
 	const TableLockRequest *y = lfirst(b);
@@ -181,12 +187,13 @@ htable_table_lock_for_commit(void)
 		HtableLoad *load = lfirst(lc);
 
 		if (htable_temp_length(load->rows) > 0)
-			requests = add_request(requests, load->table_name, ExclusiveLock);
+			requests = add_table_lock_request(requests, load->table_name, ExclusiveLock);
 	}
 	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
-		requests = add_request(requests, htable_pending_table(pending),
-							   htable_pending_is_exclusive(pending) ? exclusive_table_mode : RowExclusiveLock);
-	list_sort(requests, compare_requests);
+		requests = add_table_lock_request(requests, htable_pending_table(pending),
+										  htable_pending_is_exclusive(pending) ? exclusive_table_mode :
+										  RowExclusiveLock);
+	list_sort(requests, compare_by_table_then_mode);
 	foreach(lc, requests)
 		(void) acquire_table_lock(((TableLockRequest *) lfirst(lc))->table_name,
 								  ((TableLockRequest *) lfirst(lc))->mode, false);

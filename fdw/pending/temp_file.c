@@ -118,7 +118,7 @@ htable_temp_truncate(HtableTempFile *file, uint64 length)
  * Reads up to `len` bytes from the part that is on disk.  Returns their number, which is not positive after a failure.
  */
 static int
-read_stored(HtableTempFile *file, uint64 offset, char *to, Size len)
+read_from_disk_part(HtableTempFile *file, uint64 offset, char *to, Size len)
 {
 	uint64		left = file->stored - offset;
 	int			n;
@@ -146,7 +146,7 @@ htable_temp_try_read(void *ctx, uint64_t offset, uint8_t *to, size_t len)
 		return false;
 	while (len > 0 && offset < file->stored)
 	{
-		int			n = read_stored(file, offset, (char *) to, len);
+		int			n = read_from_disk_part(file, offset, (char *) to, len);
 
 		if (n <= 0)
 			return false;

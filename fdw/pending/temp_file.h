@@ -23,7 +23,7 @@ typedef struct HtableTempFile
 	Size		block_len;
 } HtableTempFile;
 
-/* Buffer size for small appends.  A load into a thousand partitions has as many files. */
+/* Buffer size for small appends.  It is small, since a load into a thousand partitions has a thousand files. */
 #define HTABLE_TEMP_BUFFER_BYTES	(32 * 1024)
 
 /* Buffer size for the rows of a statement: work_mem, but well below the limit of a StringInfo. */

@@ -104,7 +104,7 @@ htable_loads_close(void)
 		htable_load_end(linitial(loads));
 }
 
-/* The rows of a subtransaction that commits become its parent's. */
+/* At a subtransaction's end, passes its bulk-loaded rows to the parent if it commits, and otherwise removes them. */
 void
 htable_loads_at_subend(int level, bool committed)
 {
@@ -127,7 +127,7 @@ htable_loads_at_subend(int level, bool committed)
 	}
 }
 
-/* PostgreSQL removes the files and frees the memory of a transaction that aborts. */
+/* Forgets the transaction's bulk loads.  After an abort, PostgreSQL removes their files and frees their memory. */
 void
 htable_loads_at_end(void)
 {

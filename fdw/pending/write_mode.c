@@ -9,26 +9,27 @@
 #include "utils/guc.h"
 
 /* Value of htable_fdw.write_mode that leaves the mode to the options.  Any other value is an HtableWriteMode. */
-#define MODE_FROM_OPTIONS	(-1)
+#define WRITE_MODE_FROM_OPTIONS	(-1)
 
 static const struct config_enum_entry mode_settings[] = {
-	{"options", MODE_FROM_OPTIONS},
+	{"options", WRITE_MODE_FROM_OPTIONS},
 	{"through", HTABLE_WRITE_THROUGH},
 	{"transaction", HTABLE_WRITE_TRANSACTION},
 	{"bulk", HTABLE_WRITE_BULK},
 	{NULL}
 };
 
-static int	mode_setting = MODE_FROM_OPTIONS;
+static int	mode_setting = WRITE_MODE_FROM_OPTIONS;
 static HtableRoleSetting setting;
 
 /*
- * Should another role's code take the caller's mode "transaction" in place of "through"?  Its writes are then rolled
- * back with the caller's, unless the options ask for "through".  Even those cannot overtake buffered changes, and a
- * mirror's worker must be able to roll a statement back and repeat it.
+ * Should code that runs as another role buffer its writes until COMMIT, as its caller does, instead of sending them
+ * at once (write_mode "through")?  It should, so that they roll back with the caller's, unless the options ask for
+ * "through".  Even then its writes cannot overtake buffered changes, and a mirror's worker must be able to roll a
+ * statement back and repeat it.
  */
 static bool
-joins_transaction(const HtableMapping *mapping)
+must_buffer_like_caller(const HtableMapping *mapping)
 {
 	return (MyBgworkerEntry != NULL && InSecurityRestrictedOperation()) ||
 		htable_pending_find(mapping->serverid, mapping->table_name) != NULL ||
@@ -43,9 +44,9 @@ htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid)
 
 	if (mode != setting.default_value && !htable_role_setting_applies_via_view(&setting, estate, userid))
 		mode = setting.default_value;
-	if (mode == MODE_FROM_OPTIONS)
+	if (mode == WRITE_MODE_FROM_OPTIONS)
 		mode = mapping->options->write_mode;
-	if (mode == HTABLE_WRITE_THROUGH && mode_setting == HTABLE_WRITE_TRANSACTION && joins_transaction(mapping))
+	if (mode == HTABLE_WRITE_THROUGH && mode_setting == HTABLE_WRITE_TRANSACTION && must_buffer_like_caller(mapping))
 		return HTABLE_WRITE_TRANSACTION;
 	return mode;
 }
@@ -67,13 +68,13 @@ htable_exclusive_declaration_obstacle(const HtableMapping *mapping)
 }
 
 static bool
-check_setting(int *value, void **extra, GucSource source)
+check_write_mode_guc(int *value, void **extra, GucSource source)
 {
 	return htable_role_setting_check(&setting, *value, extra, source);
 }
 
 static void
-assign_setting(int value, void *extra)
+assign_write_mode_guc(int value, void *extra)
 {
 	setting.current = extra;
 }
@@ -83,7 +84,7 @@ htable_write_mode_init(void)
 {
 	DefineCustomEnumVariable("htable_fdw.write_mode",
 							 "Overrides the option write_mode of foreign servers and tables.",
-							 NULL, &mode_setting, MODE_FROM_OPTIONS, mode_settings, PGC_USERSET, 0,
-							 check_setting, assign_setting, NULL);
+							 NULL, &mode_setting, WRITE_MODE_FROM_OPTIONS, mode_settings, PGC_USERSET, 0,
+							 check_write_mode_guc, assign_write_mode_guc, NULL);
 	htable_role_setting_defined(&setting, "htable_fdw.write_mode");
 }

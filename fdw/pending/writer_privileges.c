@@ -9,7 +9,7 @@
 #include "pending_parts.h"
 
 static rc_column *
-make_columns(const rc_netrow *net)
+alloc_column_array_for_change(const rc_netrow *net)
 {
 	return palloc0(sizeof(rc_column) * (net->emptied.n + net->ncells + net->nversions + 1));
 }
@@ -59,7 +59,7 @@ unpack_version(const HtableVersion *version)
  * number.
  */
 static int
-columns_of_last_role(const HtableVersion *last, rc_column **columns)
+columns_changed_by_last_role(const HtableVersion *last, rc_column **columns)
 {
 	const HtableVersion *before = last;
 	rc_netrow	net = unpack_version(last);
@@ -69,13 +69,13 @@ columns_of_last_role(const HtableVersion *last, rc_column **columns)
 		before = before->older;
 	if (before != NULL)
 		other = unpack_version(before);
-	*columns = make_columns(&net);
+	*columns = alloc_column_array_for_change(&net);
 	return changed_columns(&net, before != NULL ? &other : NULL, *columns);
 }
 
 /* Raises 42501 unless `role` has the same HBase user as `userid`, or one that may write these columns. */
 static void
-check_role(const HtablePending *pending, Oid role, Oid userid, const rc_column *columns, int n)
+check_role_may_write_columns(const HtablePending *pending, Oid role, Oid userid, const rc_column *columns, int n)
 {
 	HtableConnection *mine = htable_session_acquire(pending->serverid, userid);
 	HtableConnection *other;
@@ -90,9 +90,9 @@ check_role(const HtablePending *pending, Oid role, Oid userid, const rc_column *
 }
 
 void
-htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid)
+htable_check_earlier_writer_acl(HtablePending *pending, rc_bytes key, Oid userid)
 {
-	const HtablePendingRow *row = htable_pending_row(pending, key);
+	const HtablePendingRow *row = htable_pending_find_row_in_memory(pending, key);
 	rc_column  *columns = NULL;
 	Oid			role = userid;
 	int			n = 0;
@@ -101,15 +101,15 @@ htable_pending_check_writers(HtablePending *pending, rc_bytes key, Oid userid)
 	if (row != NULL && row->newest != NULL)
 	{
 		role = row->newest->writer_entry->writer.userid;
-		n = role != userid ? columns_of_last_role(row->newest, &columns) : 0;
+		n = role != userid ? columns_changed_by_last_role(row->newest, &columns) : 0;
 	}
 	else if (pending->runs != NIL && htable_pending_walk(pending, key, true, HTABLE_NEWEST, 1, &seen) == 1 &&
 			 rc_bytes_equal(seen.key, key))
 	{
 		role = seen.writer->userid;
-		columns = make_columns(&seen.net);
+		columns = alloc_column_array_for_change(&seen.net);
 		n = changed_columns(&seen.net, NULL, columns);
 	}
 	if (role != userid && n > 0)
-		check_role(pending, role, userid, columns, n);
+		check_role_may_write_columns(pending, role, userid, columns, n);
 }
