@@ -44,8 +44,11 @@ extern bool htable_mirror_has_address(const rc_server_name *name);
 /* Returns the address to which region servers ship changes.  Raises 55000 if the setting is missing. */
 extern rc_server_name htable_mirror_address(void);
 
-/* Returns the configuration of the htable_sink process.  Raises 55000 if a required setting is missing. */
-extern rc_sink_config htable_mirror_sink(const HtableServerOptions *options);
+/*
+ * Returns the configuration of htable_sink, the process that receives HBase's replication.  Raises 55000 if a required
+ * setting is missing.
+ */
+extern rc_sink_config htable_mirror_sink_config(const HtableServerOptions *options);
 
 /* ---- mirror_list.c: the table htable_mirror_list, and locks ---- */
 
@@ -62,9 +65,9 @@ typedef struct HtableMirror
 	const char *table_name;		/* name of the HBase table */
 	Bitmapset  *mirrored_columns;	/* attribute numbers of the local table's mirrored columns */
 	XLogRecPtr	applied;		/* id of the last queue entry that was applied */
-	uint64		source;			/* hash that changes after each gap in HBase's replication stream */
-	uint64		basis;			/* htable_mirror_basis_hash when the last full comparison began */
-	bool		comparing;		/* a comparison is running or waiting */
+	uint64		source;			/* hash that changes whenever HBase may have failed to ship some changes */
+	uint64		basis;			/* value of htable_mirror_basis_hash when the last full comparison began */
+	bool		comparing;		/* a comparison of the local table with HBase is running or waiting */
 	TimestampTz changed_at;		/* when a change last altered a local row; 0 means never */
 	TimestampTz compared_at;	/* when the last full comparison ended */
 	int64		repaired_rows;	/* rows that the last full comparison corrected */
@@ -73,7 +76,7 @@ typedef struct HtableMirror
 
 	/* Version 1.2 of the extension has no columns for the next two fields, which are then NULL and 0. */
 	const char *search_path;	/* search_path with which htable_mirror() was called */
-	uint64		spellings_hash; /* htable_mirror_declaration_hash for which htable_mirror_spellings is complete */
+	uint64		spellings_hash; /* htable_mirror_declaration_hash for which all non-canonical row keys are recorded */
 } HtableMirror;
 
 typedef enum HtableMirrorLock
@@ -118,16 +121,16 @@ extern bool htable_mirror_tables_exist(const HtableMirror *mirror);
 extern List *htable_mirror_all_intact(void);
 
 /* Returns true if the mirror is allowed to replicate `table_name`, which its foreign table now names. */
-extern bool htable_mirror_may_follow(const HtableMirror *mirror, const char *table_name);
+extern bool htable_mirror_may_replicate_table(const HtableMirror *mirror, const char *table_name);
 
 /* Inserts the mirror's row in htable_mirror_list, or updates it if it differs.  Needs HTABLE_LOCK_MIRROR. */
 extern void htable_mirror_store(const HtableMirror *mirror);
 
 /* Deletes the mirror's row from htable_mirror_list.  Needs HTABLE_LOCK_MIRROR. */
-extern void htable_mirror_unlist(HtableMirror *mirror);
+extern void htable_mirror_delete_list_row(HtableMirror *mirror);
 
 /* Returns a copy of the bytes of a bytea. */
-extern rc_bytes htable_mirror_bytes_of(Datum value);
+extern rc_bytes htable_mirror_copy_bytea(Datum value);
 
 /* ---- mirror_keyed.c: extension tables whose primary key is a mirror's OID followed by hashes ---- */
 
@@ -146,24 +149,24 @@ typedef struct HtableKeyedScan
 	Datum	   *values;			/* columns of the current row; none is ever NULL */
 } HtableKeyedScan;
 
-/* Returns a hash that is positive as a bigint. */
-extern uint64 htable_keyed_hash(rc_bytes bytes);
+/* Returns a 63-bit hash of the bytes, which is thus positive as a bigint. */
+extern uint64 htable_hash_to_positive_bigint(rc_bytes bytes);
 
 /* Begins a scan in primary key order.  `keys` has two scan keys on the primary key. */
-extern HtableKeyedScan htable_keyed_begin_at(Relation table, struct ScanKeyData *keys);
+extern HtableKeyedScan htable_keyed_scan_begin_with_keys(Relation table, struct ScanKeyData *keys);
 
 /* Begins a scan of a mirror's rows whose second column equals `hash`, or with `above` is greater than `hash`. */
-extern HtableKeyedScan htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above);
-extern bool htable_keyed_next(HtableKeyedScan *scan);
-extern void htable_keyed_end(const HtableKeyedScan *scan);
+extern HtableKeyedScan htable_keyed_scan_begin_at_hash(Relation table, Oid local, uint64 hash, bool above);
+extern bool htable_keyed_scan_next(HtableKeyedScan *scan);
+extern void htable_keyed_scan_end(const HtableKeyedScan *scan);
 
 /* Counts the rows of one mirror, stopping at `limit`. */
-extern int64 htable_keyed_count(Relation table, Oid local, int64 limit);
-extern bool htable_keyed_has_any(Relation table, Oid local);
-extern void htable_keyed_insert(Relation table, Datum *values);
+extern int64 htable_count_rows_of_mirror(Relation table, Oid local, int64 limit);
+extern bool htable_has_rows_of_mirror(Relation table, Oid local);
+extern void htable_extension_table_insert(Relation table, Datum *values);
 
 /* Deletes all rows of a mirror, and closes the table, which may be NULL. */
-extern void htable_keyed_clear(Relation table, Oid local);
+extern void htable_delete_rows_of_mirror(Relation table, Oid local);
 
 /* ---- mirror_queue.c: the table htable_mirror_queue ---- */
 
@@ -173,8 +176,11 @@ typedef struct HtableQueueEntry
 	ItemPointerData tid;		/* TID of the row */
 	XLogRecPtr	id;				/* PostgreSQL's WAL insert position when the entry was added */
 	TimestampTz received;		/* when the receiver queued the changes */
-	bool		was_read;		/* rows were read once, while their region did not show the changes yet */
-	/* If nkeys is 0, requests a comparison: of the region, or of all rows if `keys` is empty too. */
+	bool		was_read;		/* the rows were read once already, before their region showed the changes */
+	/*
+	 * The changed row keys.  If nkeys is 0, requests a comparison with HBase: of the region, or of all rows if `keys`
+	 * is empty too.
+	 */
 	rc_changes	changes;
 } HtableQueueEntry;
 
@@ -198,21 +204,21 @@ typedef enum HtablePrivateList
 /* Appends a key to the `keys` of rc_changes. */
 extern void htable_changes_add_key(StringInfo keys, rc_bytes key);
 
-/* Adds changes to the queue of their HBase table.  Only the receiver may call this. */
+/* Adds changed row keys to the queue of their HBase table.  Only the receiver (mirror_receiver.c) may call this. */
 extern void htable_queue_add(const rc_changes *changes, int n);
 
 /* Returns totals over the queue entries that the mirror has not applied, counting at most `limit` entries. */
-extern HtableQueueTotals htable_queue_count(const HtableMirror *mirror, int64 limit);
+extern HtableQueueTotals htable_queue_unapplied_totals(const HtableMirror *mirror, int64 limit);
 
 /* Returns the first batch of HtableQueueEntry that the mirror has not applied. */
-extern List *htable_queue_read(const HtableMirror *mirror);
+extern List *htable_queue_read_unapplied(const HtableMirror *mirror);
 
 /* Returns the id of the last entry that the mirror has not applied, or mirror->applied if there is none. */
-extern XLogRecPtr htable_queue_end(const HtableMirror *mirror);
+extern XLogRecPtr htable_queue_last_entry_id(const HtableMirror *mirror);
 
 /*
  * Count, read, append to and delete from a mirror's private lists.  Counting and reading work as in
- * htable_queue_count and htable_queue_read.  Changing a list needs HTABLE_LOCK_MIRROR.
+ * htable_queue_unapplied_totals and htable_queue_read_unapplied.  Changing a list needs HTABLE_LOCK_MIRROR.
  */
 extern HtableQueueTotals htable_private_list_count(Oid local, HtablePrivateList list, int64 limit);
 extern List *htable_private_list_read(Oid local, HtablePrivateList list);
@@ -221,13 +227,13 @@ extern void htable_private_list_delete(const List *entries);
 extern void htable_private_list_clear(Oid local, HtablePrivateList list);
 
 /* Returns a warning if the mirror's first queued entry is older than htable_fdw.mirror_warn_after, else NULL. */
-extern char *htable_queue_warning(const HtableMirror *mirror);
+extern char *htable_queue_lag_warning(const HtableMirror *mirror);
 
-/* Keeps htable_queue_sweep from deleting an HBase table's entries as unneeded, until the transaction ends. */
-extern void htable_queue_retain(const char *table_name);
+/* Keeps htable_queue_delete_unneeded from deleting an HBase table's entries as unneeded, until the transaction ends. */
+extern void htable_queue_block_deletion(const char *table_name);
 
 /* Deletes entries that no mirror needs, and replaces entries over the queue limit by a comparison request. */
-extern void htable_queue_sweep(void);
+extern void htable_queue_delete_unneeded(void);
 
 /* ---- mirror_regions.c: information from hbase:meta about a mirrored table ---- */
 
@@ -241,28 +247,31 @@ typedef struct HtableRegions
 extern HtableRegions htable_regions_list(HtableConnection *connection, const char *table_name, int timeout_ms);
 
 /* Returns the region that contains the key, or NULL if hbase:meta has a hole there. */
-extern const rc_region_view *htable_regions_find(const HtableRegions *regions, rc_bytes key);
+extern const rc_region_view *htable_regions_find_by_key(const HtableRegions *regions, rc_bytes key);
 extern rc_bytes htable_region_encoded_name(rc_bytes name);
 
 /* Returns the key range of the region that starts at `start`; it has no upper bound if the region no longer exists. */
-extern HtableRangeSet *htable_regions_range(const HtableRegions *regions, rc_bytes encoded_name, rc_bytes start);
+extern HtableRangeSet *htable_region_key_range(const HtableRegions *regions, rc_bytes encoded_name, rc_bytes start);
 
 /* Returns when a table was last enabled, as a timestamp of HBase. */
-extern uint64 htable_regions_enabled_at(HtableConnection *connection, const char *table_name);
+extern uint64 htable_table_last_enabled_at(HtableConnection *connection, const char *table_name);
 
 /*
  * Returns the key ranges of the regions that were truncated after *seen (ms since 1970), or NULL if there
  * are none, and advances *seen.  The result is allocated in `results`.
  */
-extern HtableRangeSet *htable_regions_truncated(HtableConnection *connection, const char *table_name,
-												int64 *seen, MemoryContext results);
+extern HtableRangeSet *htable_ranges_of_truncated_regions(HtableConnection *connection, const char *table_name,
+														  int64 *seen, MemoryContext results);
 
 /* ---- entry points for fdw/htable_fdw.c and fdw/hooks.c ---- */
 
-/* Does nothing unless the library is being preloaded.  Returns whether the server can have mirrors. */
+/*
+ * Sets up mirrors if the library is being preloaded, and otherwise does nothing.  Returns whether the server can have
+ * mirrors.
+ */
 extern bool htable_mirror_init(void);
 
-/* For shmem_request_hook and shmem_startup_hook. */
+/* Request and attach the mirrors' shared memory, in shmem_request_hook and shmem_startup_hook. */
 extern void htable_mirror_request_memory(void);
 extern void htable_mirror_attach_memory(void);
 

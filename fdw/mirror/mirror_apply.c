@@ -12,17 +12,17 @@
 #include "storage/ipc.h"
 #include "storage/lmgr.h"
 
-/* Delay before the next turn of a mirror that has nothing to do. */
-#define IDLE_DELAY_MS	1000
+/* Delay before a worker serves a mirror again that had nothing to do. */
+#define IDLE_MIRROR_RECHECK_MS	1000
 
-/* Delay before the next turn of a mirror that is locked. */
-#define LOCKED_DELAY_MS	100
+/* Delay before a worker serves a mirror again that was locked. */
+#define LOCKED_MIRROR_RECHECK_MS	100
 
 /* Bounds of the delay before postponed changes are retried; between them, the delay equals the changes' age. */
-#define POSTPONE_MIN_MS	5
-#define POSTPONE_MAX_MS	1000
+#define POSTPONED_RETRY_MIN_DELAY_MS	5
+#define POSTPONED_RETRY_MAX_DELAY_MS	1000
 
-/* Time that a region has to answer in a job's first attempt. */
+/* Time that a region has to answer in a mirror job's first attempt. */
 #define REGION_TIMEOUT_MS	1000
 
 /* Increase of the region timeout after each consecutive attempt that timed out. */
@@ -35,23 +35,23 @@
  * Age at which a change counts as visible although its region says otherwise.  Its sequence number is then
  * forged, or dates from before a restore.
  */
-#define VISIBILITY_TIMEOUT_MS	60000
+#define ASSUME_CHANGE_VISIBLE_AFTER_MS	60000
 
 /* Bounds of the delay between retries of conflicting rows, which doubles after each round. */
-#define RETRY_DELAY_MIN_MS	50
-#define RETRY_DELAY_MAX_MS	5000
+#define ROW_RETRY_MIN_DELAY_MS	50
+#define ROW_RETRY_MAX_DELAY_MS	5000
 
 /* Minimum delay between retry rounds, per row that failed again: each such row consumes a transaction ID. */
-#define RETRY_DELAY_PER_ROW_MS	10
+#define RETRY_DELAY_PER_FAILED_ROW_MS	10
 
 /* Maximum number of failed rows that are retried whenever other rows have changed; retries cost transaction IDs. */
-#define EAGER_RETRY_MAX_ROWS	100
+#define IMMEDIATE_RETRY_MAX_FAILED_ROWS	100
 
-/* A job that may fail again pauses for this multiple of its run time. */
-#define BACKOFF_FACTOR	3
+/* A mirror's job that may fail again pauses for this multiple of its run time. */
+#define BACKOFF_RUN_TIME_MULTIPLE	3
 
 /* Maximum delay after a job's error; the delay grows by one second with each consecutive error. */
-#define ERROR_DELAY_MAX_SECS	10
+#define JOB_ERROR_MAX_DELAY_SECS	10
 
 #define US_PER_MS		INT64CONST(1000)
 
@@ -59,7 +59,7 @@
 typedef struct ApplyTurn
 {
 	Oid			local;
-	HtableProgress progress;
+	HtableMirrorJobState progress;
 	bool		has_work[HTABLE_JOB_COUNT];
 	bool		has_more;		/* the queue may have another batch */
 	bool		is_blocked;		/* the mirror is locked or dropped, which ends the turn */
@@ -71,7 +71,7 @@ typedef struct ApplyTurn
 	bool		is_committing;	/* the job has written rows, and only COMMIT remains */
 	bool		region_timed_out;	/* a region did not answer */
 	TimestampTz next_run_at;	/* earliest time of the job's next run */
-	uint64		retry_cursor;	/* copied to progress.retry_cursor if the job commits */
+	uint64		retry_cursor;	/* hash of the last retried row; copied to progress.retry_cursor if the job commits */
 	const char *error;
 } ApplyTurn;
 
@@ -83,24 +83,25 @@ ms_from_now(int64 ms)
 	return GetCurrentTimestamp() + ms * US_PER_MS;
 }
 
-/* Returns the end of a pause of BACKOFF_FACTOR times the job's run time, but of at least `least_ms`. */
+/* Returns the end of a pause of BACKOFF_RUN_TIME_MULTIPLE times the job's run time, but of at least `least_ms`. */
 static TimestampTz
-backoff_until(const ApplyTurn *turn, int64 least_ms)
+backoff_end_time(const ApplyTurn *turn, int64 least_ms)
 {
-	return Max(ms_from_now(least_ms), GetCurrentTimestamp() + BACKOFF_FACTOR * (GetCurrentTimestamp() - turn->began));
+	return Max(ms_from_now(least_ms),
+			   GetCurrentTimestamp() + BACKOFF_RUN_TIME_MULTIPLE * (GetCurrentTimestamp() - turn->began));
 }
 
 /* ---- entries of the queue ---- */
 
 static void
-close_readpoints(void *points)
+close_readpoints_callback(void *points)
 {
 	rc_readpoints_close(points);
 }
 
 /* Asks each entry's region whether its changes are visible to reads yet.  Returns one verdict per entry. */
 static rc_visibility *
-check_visibility(const HtableMirrorRel *mrel, const List *entries)
+ask_if_changes_are_visible(const HtableMirrorRel *mrel, const List *entries)
 {
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId()));
 	rc_changes *changes = palloc(sizeof(rc_changes) * list_length(entries));
@@ -118,17 +119,17 @@ check_visibility(const HtableMirrorRel *mrel, const List *entries)
 	htable_session_set_deadline(connection);
 	status = rc_readpoints_open(htable_session_client(connection), changes, list_length(entries), mrel->timeout_ms,
 								verdicts, &points, &err);
-	htable_at_reset(CurrentMemoryContext, close_readpoints, points);
+	htable_at_reset(CurrentMemoryContext, close_readpoints_callback, points);
 	while (points != NULL && (status = rc_readpoints_run(points, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
 	if (status != RC_OK)
-		htable_mirror_raise(mrel, &err);
+		htable_mirror_raise_read_error(mrel, &err);
 	return verdicts;
 }
 
 /* Returns the entries' row keys that start with `prefix`, sorted and without duplicates. */
 static rc_bytes *
-changed_keys(rc_bytes prefix, const List *entries, int *n)
+sorted_changed_keys_with_prefix(rc_bytes prefix, const List *entries, int *n)
 {
 	rc_bytes   *keys;
 	int			capacity = 0;
@@ -151,9 +152,9 @@ changed_keys(rc_bytes prefix, const List *entries, int *n)
 	return keys;
 }
 
-/* Schedules the comparisons that entries without changed rows ask for. */
+/* Schedules a comparison with HBase for each queue entry that has no row keys, which is how one is requested. */
 static void
-request_comparisons(const HtableMirrorRel *mrel, const List *entries)
+schedule_requested_comparisons(const HtableMirrorRel *mrel, const List *entries)
 {
 	HtableRegions regions = {.n = -1};
 	List	   *ranges = NIL;
@@ -173,36 +174,36 @@ request_comparisons(const HtableMirrorRel *mrel, const List *entries)
 		}
 		if (regions.n < 0)
 			regions = htable_mirror_regions(mrel, 1);
-		ranges = lappend(ranges, htable_regions_range(&regions, changes.region, key));
+		ranges = lappend(ranges, htable_region_key_range(&regions, changes.region, key));
 	}
 	if (ranges != NIL)
 		htable_comparison_request(mrel->mirror, htable_ranges_union(ranges));
 }
 
 static int
-compare_key_cells(const ListCell *a, const ListCell *b)
+compare_list_cells_by_row_key(const ListCell *a, const ListCell *b)
 {
 	return htable_bytes_order(lfirst(a), lfirst(b));
 }
 
 /*
- * Adds keys to the mirror's postponed list, one entry per region, so that the next attempt need only ask
- * whether that region answers.  The entries take their times from `model`.
+ * Adds keys whose rows cannot be read yet to the mirror's list of postponed changes, one entry per region, so that
+ * the next attempt need only ask whether that region answers.  The entries take their times from `model`.
  */
 static void
-postpone_keys(const HtableMirrorRel *mrel, List *keys, HtableQueueEntry model)
+postpone_keys_by_region(const HtableMirrorRel *mrel, List *keys, HtableQueueEntry model)
 {
 	HtableRegions regions = htable_mirror_regions(mrel, 1);
 
-	list_sort(keys, compare_key_cells);
+	list_sort(keys, compare_list_cells_by_row_key);
 	for (int i = 0; i < list_length(keys);)
 	{
-		const rc_region_view *region = htable_regions_find(&regions, *(rc_bytes *) list_nth(keys, i));
+		const rc_region_view *region = htable_regions_find_by_key(&regions, *(rc_bytes *) list_nth(keys, i));
 		StringInfoData bytes;
 
 		initStringInfo(&bytes);
 		model.changes.nkeys = 0;
-		for (; i < list_length(keys) && htable_regions_find(&regions, *(rc_bytes *) list_nth(keys, i)) == region;
+		for (; i < list_length(keys) && htable_regions_find_by_key(&regions, *(rc_bytes *) list_nth(keys, i)) == region;
 			 i++, model.changes.nkeys++)
 			htable_changes_add_key(&bytes, *(rc_bytes *) list_nth(keys, i));
 		model.changes.region = region != NULL ? htable_region_encoded_name(region->name) : (rc_bytes) {NULL, 0};
@@ -216,9 +217,9 @@ postpone_keys(const HtableMirrorRel *mrel, List *keys, HtableQueueEntry model)
  * then turn out to be unreadable are postponed.  Sets *region_timed_out if a region did not answer.
  */
 static List *
-apply_entries(HtableMirrorRel *mrel, const List *entries, bool *region_timed_out)
+apply_visible_queue_entries(HtableMirrorRel *mrel, const List *entries, bool *region_timed_out)
 {
-	const rc_visibility *verdicts = check_visibility(mrel, entries);
+	const rc_visibility *verdicts = ask_if_changes_are_visible(mrel, entries);
 	HtableQueueEntry oldest = {.received = DT_NOEND,.changes.written = PG_UINT64_MAX};
 	List	   *taken = NIL;
 	List	   *left = NIL;
@@ -233,7 +234,7 @@ apply_entries(HtableMirrorRel *mrel, const List *entries, bool *region_timed_out
 		rc_visibility verdict = verdicts[foreach_current_index(lc)];
 
 		if (verdict == RC_NOT_YET_VISIBLE &&
-			TimestampDifferenceExceeds(entry->received, GetCurrentTimestamp(), VISIBILITY_TIMEOUT_MS))
+			TimestampDifferenceExceeds(entry->received, GetCurrentTimestamp(), ASSUME_CHANGE_VISIBLE_AFTER_MS))
 			verdict = RC_VISIBLE;
 		*region_timed_out |= verdict == RC_REGION_SILENT;
 		if (verdict != RC_VISIBLE)
@@ -246,11 +247,11 @@ apply_entries(HtableMirrorRel *mrel, const List *entries, bool *region_timed_out
 		oldest.received = Min(oldest.received, entry->received);
 		oldest.changes.written = Min(oldest.changes.written, entry->changes.written);
 	}
-	request_comparisons(mrel, taken);
-	keys = changed_keys(mrel->mapping->key_prefix, taken, &n);
-	unread = htable_mirror_refresh(mrel, keys, n);
+	schedule_requested_comparisons(mrel, taken);
+	keys = sorted_changed_keys_with_prefix(mrel->mapping->key_prefix, taken, &n);
+	unread = htable_mirror_reread_and_apply(mrel, keys, n);
 	if (unread != NIL)
-		postpone_keys(mrel, unread, oldest);
+		postpone_keys_by_region(mrel, unread, oldest);
 	*region_timed_out |= unread != NIL;
 	return left;
 }
@@ -258,7 +259,7 @@ apply_entries(HtableMirrorRel *mrel, const List *entries, bool *region_timed_out
 /* ---- the jobs ---- */
 
 static void
-postpone_entries(const HtableMirrorRel *mrel, const List *entries)
+add_entries_to_postponed_list(const HtableMirrorRel *mrel, const List *entries)
 {
 	ListCell   *lc;
 
@@ -268,21 +269,21 @@ postpone_entries(const HtableMirrorRel *mrel, const List *entries)
 
 /* Applies one batch of the queue, and determines which of the other jobs have work. */
 static void
-apply_queue(ApplyTurn *turn, HtableMirrorRel *mrel)
+apply_next_queue_batch(ApplyTurn *turn, HtableMirrorRel *mrel)
 {
 	HtableMirror *mirror = mrel->mirror;
-	List	   *entries = htable_queue_read(mirror);
+	List	   *entries = htable_queue_read_unapplied(mirror);
 	bool		region_timed_out = false;
 
 	if (entries != NIL)
 	{
-		postpone_entries(mrel, apply_entries(mrel, entries, &region_timed_out));
+		add_entries_to_postponed_list(mrel, apply_visible_queue_entries(mrel, entries, &region_timed_out));
 		mirror->applied = ((HtableQueueEntry *) llast(entries))->id;
 	}
 	turn->has_more = entries != NIL;
 	turn->has_work[HTABLE_JOB_POSTPONED] =
 		htable_private_list_count(mirror->local, HTABLE_LIST_POSTPONED, 1).entries > 0;
-	turn->has_work[HTABLE_JOB_RETRY] = htable_failures_read(mirror->local, 0, 1, false) != NIL;
+	turn->has_work[HTABLE_JOB_RETRY] = htable_failed_rows_read(mirror->local, 0, 1, false) != NIL;
 	turn->has_work[HTABLE_JOB_COMPARE] = mirror->comparing;
 	for (int job = HTABLE_JOB_QUEUE + 1; job < HTABLE_JOB_COUNT; job++)
 		if (!turn->has_work[job])
@@ -292,12 +293,12 @@ apply_queue(ApplyTurn *turn, HtableMirrorRel *mrel)
 		}
 	if (region_timed_out)
 		turn->progress.not_before[HTABLE_JOB_POSTPONED] = Max(turn->progress.not_before[HTABLE_JOB_POSTPONED],
-															  turn->began + IDLE_DELAY_MS * US_PER_MS);
+															  turn->began + IDLE_MIRROR_RECHECK_MS * US_PER_MS);
 }
 
 /* Applies a batch of postponed entries.  Unfinished entries move to the end of the list if others follow the batch. */
 static void
-apply_postponed(ApplyTurn *turn, HtableMirrorRel *mrel)
+apply_postponed_changes(ApplyTurn *turn, HtableMirrorRel *mrel)
 {
 	HtableQueueTotals all = htable_private_list_count(turn->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX);
 	List	   *entries = htable_private_list_read(turn->local, HTABLE_LIST_POSTPONED);
@@ -313,39 +314,45 @@ apply_postponed(ApplyTurn *turn, HtableMirrorRel *mrel)
 	}
 	if (entries == NIL)
 		return;
-	left = apply_entries(mrel, entries, &turn->region_timed_out);
+	left = apply_visible_queue_entries(mrel, entries, &turn->region_timed_out);
 	htable_private_list_delete(has_others ? entries : list_difference_ptr(entries, left));
 	if (has_others)
-		postpone_entries(mrel, left);
+		add_entries_to_postponed_list(mrel, left);
 	if (left != NIL)
-		turn->next_run_at = ms_from_now(Max(Min((GetCurrentTimestamp() - all.received) / US_PER_MS, POSTPONE_MAX_MS),
-											POSTPONE_MIN_MS));
+		turn->next_run_at = ms_from_now(Max(Min((GetCurrentTimestamp() - all.received) / US_PER_MS,
+												POSTPONED_RETRY_MAX_DELAY_MS),
+											POSTPONED_RETRY_MIN_DELAY_MS));
 }
 
-/* Retries the next batch of automatically retried rows.  At the end of a round, schedules the next round. */
+/*
+ * Retries the next batch of failed rows that are retried automatically.  After the last batch, schedules the next
+ * round.
+ */
 static void
-retry_failures(ApplyTurn *turn, HtableMirrorRel *mrel)
+retry_next_failed_rows(ApplyTurn *turn, HtableMirrorRel *mrel)
 {
-	HtableProgress *progress = &turn->progress;
-	List	   *failures = htable_failures_read(turn->local, progress->retry_cursor, HTABLE_RETRY_BATCH_ROWS, true);
+	HtableMirrorJobState *progress = &turn->progress;
+	List	   *failures = htable_failed_rows_read(turn->local, progress->retry_cursor,
+												   HTABLE_RETRY_BATCH_MAX_ROWS, true);
 
 	if (progress->retry_cursor == 0)
 		progress->retry_failed = 0;
 	if (failures == NIL)
 	{
-		progress->retry_pause = Min(Max(progress->retry_pause * 2, RETRY_DELAY_MIN_MS), RETRY_DELAY_MAX_MS);
+		progress->retry_pause = Min(Max(progress->retry_pause * 2, ROW_RETRY_MIN_DELAY_MS), ROW_RETRY_MAX_DELAY_MS);
 		turn->retry_cursor = 0;
-		turn->next_run_at = backoff_until(turn,
-										  Max(progress->retry_pause, progress->retry_failed * RETRY_DELAY_PER_ROW_MS));
-		progress->earliest_retry = Max(progress->earliest_retry, backoff_until(turn, RETRY_DELAY_MIN_MS));
+		turn->next_run_at = backoff_end_time(turn,
+											 Max(progress->retry_pause,
+												 progress->retry_failed * RETRY_DELAY_PER_FAILED_ROW_MS));
+		progress->earliest_retry = Max(progress->earliest_retry, backoff_end_time(turn, ROW_RETRY_MIN_DELAY_MS));
 		return;
 	}
-	mrel->is_isolated = ((HtableFailure *) linitial(failures))->retry == HTABLE_RETRY_ALONE;
-	turn->region_timed_out = !htable_failures_retry(mrel, failures);
+	mrel->is_isolated = ((HtableFailedRow *) linitial(failures))->retry == HTABLE_RETRY_ALONE;
+	turn->region_timed_out = !htable_failed_rows_retry(mrel, failures);
 	progress->retry_failed += mrel->failed;
-	turn->retry_cursor = ((HtableFailure *) llast(failures))->hash;
+	turn->retry_cursor = ((HtableFailedRow *) llast(failures))->hash;
 	if (!mrel->is_isolated && mrel->changed == 0)
-		turn->next_run_at = progress->earliest_retry = backoff_until(turn, 0);
+		turn->next_run_at = progress->earliest_retry = backoff_end_time(turn, 0);
 }
 
 static void
@@ -371,13 +378,13 @@ try_lock_mirror(ApplyTurn *turn)
 	turn->is_blocked = !has_lock || mirror == NULL || !ConditionalLockRelationOid(mirror->local, RowExclusiveLock) ||
 		!ConditionalLockRelationOid(mirror->foreign, AccessShareLock) || !htable_mirror_tables_exist(mirror);
 	if (has_lock && mirror == NULL)
-		htable_schedule_remove(turn->local);
+		htable_schedule_remove_mirror(turn->local);
 	htable_schedule_set_blocked(turn->is_blocked && mirror != NULL);
 	return turn->is_blocked ? NULL : mirror;
 }
 
 static bool
-other_job_fails(const ApplyTurn *turn)
+another_job_is_failing(const ApplyTurn *turn)
 {
 	for (int job = 0; job < HTABLE_JOB_COUNT; job++)
 		if (job != (int) turn->job && turn->progress.failures[job] > 0)
@@ -387,27 +394,27 @@ other_job_fails(const ApplyTurn *turn)
 
 /* Reschedules the retry of failed rows after a job, whose changes may have freed a unique value that they need. */
 static void
-reschedule_retry(ApplyTurn *turn, const HtableMirrorRel *mrel)
+reschedule_retry_of_failed_rows(ApplyTurn *turn, const HtableMirrorRel *mrel)
 {
-	HtableProgress *progress = &turn->progress;
+	HtableMirrorJobState *progress = &turn->progress;
 
 	if (mrel->has_conflicts)
 		progress->retry_pause = 0;
 	turn->has_work[HTABLE_JOB_RETRY] |= mrel->has_conflicts;
 	/* Many rows fail together during a large change in HBase, so wait for the rest of that change. */
-	if (turn->job != HTABLE_JOB_RETRY && mrel->has_conflicts && mrel->failed > EAGER_RETRY_MAX_ROWS)
-		progress->not_before[HTABLE_JOB_RETRY] = ms_from_now(IDLE_DELAY_MS);
+	if (turn->job != HTABLE_JOB_RETRY && mrel->has_conflicts && mrel->failed > IMMEDIATE_RETRY_MAX_FAILED_ROWS)
+		progress->not_before[HTABLE_JOB_RETRY] = ms_from_now(IDLE_MIRROR_RECHECK_MS);
 	else if (turn->job != HTABLE_JOB_RETRY && progress->failures[HTABLE_JOB_RETRY] == 0 &&
 			 progress->timeouts[HTABLE_JOB_RETRY] == 0 &&
-		(mrel->has_conflicts || (mrel->changed > 0 && progress->retry_failed <= EAGER_RETRY_MAX_ROWS)))
+		(mrel->has_conflicts || (mrel->changed > 0 && progress->retry_failed <= IMMEDIATE_RETRY_MAX_FAILED_ROWS)))
 		progress->not_before[HTABLE_JOB_RETRY] = Min(progress->not_before[HTABLE_JOB_RETRY], progress->earliest_retry);
 }
 
 static void
-job_transaction(void *arg)
+run_job_in_transaction(void *arg)
 {
 	static void (*const jobs[HTABLE_JOB_COUNT]) (ApplyTurn *, HtableMirrorRel *) = {
-		apply_queue, apply_postponed, retry_failures, run_comparison_step
+		apply_next_queue_batch, apply_postponed_changes, retry_next_failed_rows, run_comparison_step
 	};
 	ApplyTurn  *turn = arg;
 	HtableMirror *mirror = try_lock_mirror(turn);
@@ -423,12 +430,12 @@ job_transaction(void *arg)
 		Min(turn->progress.timeouts[turn->job],
 			REGION_TIMEOUT_MAX_EXTRA_MS / REGION_TIMEOUT_STEP_MS) * REGION_TIMEOUT_STEP_MS;
 	mrel->commit_error = turn->commit_error;
-	htable_comparison_check_due(mrel);
+	htable_comparison_request_if_due(mrel);
 	jobs[turn->job] (turn, mrel);
-	reschedule_retry(turn, mrel);
+	reschedule_retry_of_failed_rows(turn, mrel);
 	if (mrel->changed > 0 && turn->job != HTABLE_JOB_COMPARE)
 		mirror->changed_at = GetCurrentTimestamp();
-	if (!other_job_fails(turn))
+	if (!another_job_is_failing(turn))
 		mirror->error = NULL;
 	htable_mirror_store(mirror);
 	htable_mirror_rel_close_as_owner(mrel);
@@ -452,40 +459,40 @@ store_job_error(void *arg)
 }
 
 static ErrorData *
-try_job(ApplyTurn *turn, const ErrorData *commit_error)
+run_job_catching_error(ApplyTurn *turn, const ErrorData *commit_error)
 {
 	turn->commit_error = commit_error;
 	turn->is_committing = turn->region_timed_out = false;
 	turn->next_run_at = 0;
 	turn->retry_cursor = turn->progress.retry_cursor;
-	return htable_worker_transact(job_transaction, turn);
+	return htable_worker_run_in_transaction(run_job_in_transaction, turn);
 }
 
 /*
- * Runs a job, and schedules its next run.  A trigger's writes to a foreign table may fail only at COMMIT,
- * whose error does not identify the row.  The job then runs again, and sets all its rows aside to be retried
- * one by one.
+ * Runs one job of a mirror, and schedules its next run.  A trigger's writes to a foreign table may fail only at
+ * COMMIT, whose error does not identify the row.  The job then runs again, and records all its rows as failed, to be
+ * retried one by one.
  */
 static void
 run_and_reschedule_job(ApplyTurn *turn, HtableJob job)
 {
-	HtableProgress *progress = &turn->progress;
+	HtableMirrorJobState *progress = &turn->progress;
 	const ErrorData *error;
 
 	turn->job = job;
 	turn->began = GetCurrentTimestamp();
-	error = try_job(turn, NULL);
+	error = run_job_catching_error(turn, NULL);
 	if (error != NULL && turn->is_committing && !htable_error_is_transient(error))
-		error = try_job(turn, error);
+		error = run_job_catching_error(turn, error);
 	progress->lock_timed_out[job] = error != NULL && error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
 	if (progress->lock_timed_out[job])
-		progress->not_before[job] = backoff_until(turn, LOCKED_DELAY_MS);
+		progress->not_before[job] = backoff_end_time(turn, LOCKED_MIRROR_RECHECK_MS);
 	else if (error != NULL)
 	{
-		progress->failures[job] = Min(progress->failures[job] + 1, ERROR_DELAY_MAX_SECS);
+		progress->failures[job] = Min(progress->failures[job] + 1, JOB_ERROR_MAX_DELAY_SECS);
 		progress->not_before[job] = ms_from_now(progress->failures[job] * INT64CONST(1000));
 		turn->error = htable_mirror_format_error(error);
-		htable_worker_attempt(store_job_error, turn);
+		htable_worker_run_get_error_text(store_job_error, turn);
 	}
 	if (error != NULL || turn->is_blocked)
 		return;
@@ -494,17 +501,20 @@ run_and_reschedule_job(ApplyTurn *turn, HtableJob job)
 	progress->failures[job] = 0;
 	progress->timeouts[job] = turn->region_timed_out ? progress->timeouts[job] + 1 : 0;
 	progress->not_before[job] = turn->region_timed_out ?
-		Max(ms_from_now(IDLE_DELAY_MS), 2 * GetCurrentTimestamp() - turn->began) : turn->next_run_at;
+		Max(ms_from_now(IDLE_MIRROR_RECHECK_MS), 2 * GetCurrentTimestamp() - turn->began) : turn->next_run_at;
 	progress->retry_cursor = turn->retry_cursor;
 }
 
 /* ---- turns ---- */
 
-/* Runs the mirror's due jobs, and returns when its next turn is due.  The queue job sets has_work for the others. */
+/*
+ * Runs the mirror's due jobs, and returns when a worker should serve it next.  The queue job sets has_work for the
+ * other jobs.
+ */
 static TimestampTz
-run_turn(ApplyTurn *turn)
+run_due_jobs_of_mirror(ApplyTurn *turn)
 {
-	const HtableProgress *progress = &turn->progress;
+	const HtableMirrorJobState *progress = &turn->progress;
 	TimestampTz due;
 
 	turn->has_work[HTABLE_JOB_QUEUE] = true;
@@ -517,8 +527,8 @@ run_turn(ApplyTurn *turn)
 			return progress->not_before[HTABLE_JOB_QUEUE];
 	}
 	if (turn->is_blocked)
-		return ms_from_now(LOCKED_DELAY_MS);
-	due = ms_from_now(turn->has_more ? 0 : IDLE_DELAY_MS);
+		return ms_from_now(LOCKED_MIRROR_RECHECK_MS);
+	due = ms_from_now(turn->has_more ? 0 : IDLE_MIRROR_RECHECK_MS);
 	for (int job = HTABLE_JOB_QUEUE + 1; job < HTABLE_JOB_COUNT; job++)
 		if (turn->has_work[job])
 			due = Min(due, Max(progress->not_before[job], GetCurrentTimestamp()));
@@ -526,17 +536,17 @@ run_turn(ApplyTurn *turn)
 }
 
 long
-htable_apply_turn(void)
+htable_apply_next_due_mirror(void)
 {
 	ApplyTurn	turn = {.is_blocked = false};
 	TimestampTz due;
 	long		pause;
 
-	turn.local = htable_schedule_claim(&turn.progress, &pause);
+	turn.local = htable_schedule_claim_due_mirror(&turn.progress, &pause);
 	if (!OidIsValid(turn.local))
 		return pause;
-	due = run_turn(&turn);
-	htable_schedule_release(&turn.progress, due);
+	due = run_due_jobs_of_mirror(&turn);
+	htable_schedule_release_mirror(&turn.progress, due);
 	return 0;
 }
 
@@ -546,14 +556,14 @@ htable_apply_main(Datum arg)
 	TimestampTz idle_since = GetCurrentTimestamp();
 
 	htable_worker_connect();
-	if (!htable_schedule_join())
+	if (!htable_join_apply_worker_pool())
 		proc_exit(0);
-	while (!htable_schedule_should_exit(idle_since))
+	while (!htable_idle_worker_should_exit(idle_since))
 	{
 		long		pause;
 
 		MemoryContextReset(CurrentMemoryContext);
-		pause = htable_apply_turn();
+		pause = htable_apply_next_due_mirror();
 		if (pause == 0)
 			idle_since = GetCurrentTimestamp();
 		htable_worker_wait(pause, -1);

@@ -5,7 +5,7 @@
 #include "mirror_peer.h"
 
 /* Timeout for the master's answer, which reports on every region of the cluster. */
-#define MASTER_TIMEOUT_MS	5000
+#define BACKLOG_REQUEST_TIMEOUT_MS	5000
 
 /* Number of WAL files retained by one region server that causes a warning: 2.5 GB with HBase's defaults. */
 #define WAL_FILES_WARN_THRESHOLD	20
@@ -14,13 +14,13 @@ typedef struct WatchedTable
 {
 	char	   *table_name;
 	rc_backlog_watch *watch;
-	HtableUnshipped unshipped;	/* the value last published in the schedule */
+	HtableUnshippedBacklog unshipped;	/* the backlog as last published in shared memory */
 } WatchedTable;
 
 static List *watched = NIL;		/* List of WatchedTable, all in TopMemoryContext */
 
 static WatchedTable *
-watch_table(const HtableMirror *mirror)
+find_or_add_watched_table(const HtableMirror *mirror)
 {
 	MemoryContext caller;
 	WatchedTable *table;
@@ -40,7 +40,7 @@ watch_table(const HtableMirror *mirror)
 }
 
 static bool
-has_table(const List *mirrors, const char *table_name)
+any_mirror_has_table(const List *mirrors, const char *table_name)
 {
 	ListCell   *lc;
 
@@ -51,7 +51,7 @@ has_table(const List *mirrors, const char *table_name)
 }
 
 void
-htable_backlog_watch(List *mirrors, List *findings)
+htable_backlog_set_watched_tables(List *mirrors, List *findings)
 {
 	ListCell   *lc;
 
@@ -59,7 +59,7 @@ htable_backlog_watch(List *mirrors, List *findings)
 	{
 		WatchedTable *table = lfirst(lc);
 
-		if (has_table(mirrors, table->table_name))
+		if (any_mirror_has_table(mirrors, table->table_name))
 			continue;
 		rc_backlog_watch_free(table->watch);
 		pfree(table->table_name);
@@ -67,26 +67,29 @@ htable_backlog_watch(List *mirrors, List *findings)
 		watched = foreach_delete_current(watched, lc);
 	}
 	foreach(lc, findings)
-		rc_backlog_watch_expect_all(watch_table(((HtablePeerFinding *) lfirst(lc))->mirror)->watch,
-									((HtablePeerFinding *) lfirst(lc))->all_families);
+		rc_backlog_watch_expect_all(find_or_add_watched_table(((HtablePeerCheckResult *) lfirst(lc))->mirror)->watch,
+									((HtablePeerCheckResult *) lfirst(lc))->all_families);
 }
 
 static rc_status
-request_backlog(rc_admin *admin, rc_bytes name, void *watches, rc_error *err)
+request_backlog_from_master(rc_admin *admin, rc_bytes name, void *watches, rc_error *err)
 {
 	return rc_admin_watch_backlog(admin, watches, list_length(watched), err);
 }
 
-/* Copies a table's backlog to the schedule.  A disabled peer reads no WAL, so its backlog is never lowered. */
+/*
+ * Publishes a table's unshipped changes in shared memory.  A disabled replication peer reads no WAL, so its backlog is
+ * never lowered.
+ */
 static void
 publish_backlog(WatchedTable *table, const rc_backlog *backlog)
 {
-	HtableUnshipped now = {
+	HtableUnshippedBacklog now = {
 		backlog->cause, TimestampTzPlusMilliseconds(GetCurrentTimestamp(), -backlog->age),
 		(int64) Min(backlog->rows, PG_INT32_MAX)
 	};
 
-	if (table->unshipped.cause != RC_BACKLOG_NONE && htable_trouble_get(HTABLE_TROUBLE_DISABLED) != NULL)
+	if (table->unshipped.cause != RC_BACKLOG_NONE && htable_mirror_problem_get(HTABLE_TROUBLE_DISABLED) != NULL)
 		table->unshipped.rows = Max(table->unshipped.rows, now.rows);
 	else
 		table->unshipped = now;
@@ -119,11 +122,12 @@ htable_backlog_poll(List *mirrors, Oid role)
 	ListCell   *lc;
 
 	foreach(lc, mirrors)
-		watch_table(lfirst(lc));
+		find_or_add_watched_table(lfirst(lc));
 	watches = palloc(sizeof(rc_backlog_watch *) * list_length(watched));
 	foreach(lc, watched)
 		watches[foreach_current_index(lc)] = ((WatchedTable *) lfirst(lc))->watch;
-	if (htable_master_ask(connection, request_backlog, NULL, MASTER_TIMEOUT_MS, watches, &err) != RC_OK)
+	if (htable_master_ask(connection, request_backlog_from_master, NULL, BACKLOG_REQUEST_TIMEOUT_MS,
+						  watches, &err) != RC_OK)
 		htable_raise(connection, "", &err);
 	foreach(lc, watched)
 	{
@@ -133,5 +137,5 @@ htable_backlog_poll(List *mirrors, Oid role)
 		logs = Max(logs, backlog.logs);
 		unsent_age = Max(unsent_age, backlog.unsent_age);
 	}
-	htable_trouble_set(HTABLE_TROUBLE_BACKLOG, wal_retention_warning(first, unsent_age, logs));
+	htable_mirror_problem_set(HTABLE_TROUBLE_BACKLOG, wal_retention_warning(first, unsent_age, logs));
 }

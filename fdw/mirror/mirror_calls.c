@@ -23,20 +23,20 @@ PG_FUNCTION_INFO_V1(htable_mirror_end);
 
 /* Switches to a new memory context, whose deletion releases the HBase resources.  Returns the previous context. */
 static MemoryContext
-enter_context(void)
+enter_temp_memory_context(void)
 {
 	return MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirror",
 													   ALLOCSET_DEFAULT_SIZES));
 }
 
 static void
-leave_context(MemoryContext caller)
+leave_temp_memory_context(MemoryContext caller)
 {
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
 
 static void
-check_owner(Oid local)
+check_user_owns_table(Oid local)
 {
 	const char *name = get_rel_name(local);
 
@@ -52,7 +52,7 @@ find_owned_mirror(Oid local)
 {
 	HtableMirror *mirror;
 
-	check_owner(local);
+	check_user_owns_table(local);
 	htable_mirror_lock(HTABLE_LOCK_MIRROR, local, true);
 	mirror = htable_mirror_find(local);
 	return mirror != NULL && htable_mirror_tables_exist(mirror) ? mirror : NULL;
@@ -73,20 +73,20 @@ get_owned_mirror(Oid local)
 }
 
 static int64
-compare_all(HtableMirror *mirror, bool is_first)
+resync_all_rows_with_hbase(HtableMirror *mirror, bool is_first)
 {
 	HtableMirrorRel *mrel = htable_mirror_rel_open(mirror);
 
 	htable_comparison_run(mrel, is_first);
 	htable_mirror_rel_close(mrel);
-	htable_failures_warn(mirror->local);
+	htable_failed_rows_warn(mirror->local);
 	return mirror->repaired_rows;
 }
 
 /* ---- creating a mirror ---- */
 
 static void
-check_mirror_database(void)
+check_in_mirror_database(void)
 {
 	if (htable_mirror_database == NULL)
 		ereport(ERROR,
@@ -103,7 +103,7 @@ check_mirror_database(void)
 }
 
 static void
-check_server(const HtableMapping *mapping, List *others)
+check_mirrors_share_server(const HtableMapping *mapping, List *others)
 {
 	Oid			theirs = others != NIL ? ((HtableMirror *) linitial(others))->serverid : mapping->serverid;
 
@@ -116,9 +116,12 @@ check_server(const HtableMapping *mapping, List *others)
 	htable_session_release(htable_ddl_acquire(GetForeignServer(mapping->serverid)->servername));
 }
 
-/* Checks, before HBase is changed, that the local table can be a mirror.  The returned relations are closed. */
+/*
+ * Checks, before HBase is changed, that the local table can be a mirror.  The relations in the returned struct are
+ * already closed.
+ */
 static HtableMirrorRel *
-check_local_table(HtableMirror *mirror, bool is_new)
+check_table_can_be_mirror(HtableMirror *mirror, bool is_new)
 {
 	HtableMirror *ended;
 	HtableMirrorRel *mrel;
@@ -131,49 +134,52 @@ check_local_table(HtableMirror *mirror, bool is_new)
 		htable_mirror_delete(ended);
 	mrel = htable_mirror_rel_open(mirror);
 	if (!is_new)
-		htable_mirror_rel_same_key(mrel);
+		htable_mirror_key_join_sql(mrel);
 	htable_mirror_rel_close(mrel);
 	return mrel;
 }
 
-typedef struct FirstCopy
+typedef struct InitialCopy
 {
 	HtableMirror mirror;		/* a copy, so that a failure leaves the caller's struct unchanged */
 	int64		rows;
-} FirstCopy;
+} InitialCopy;
 
 /* Copies all rows and then adds the primary key, since building an index is faster than inserting into it. */
 static bool
-copy_into_new(void *arg)
+copy_rows_then_add_primary_key(void *arg)
 {
-	FirstCopy  *copy = arg;
+	InitialCopy  *copy = arg;
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw first copy",
 																	   ALLOCSET_DEFAULT_SIZES));
 	HtableMirrorRel *mrel = htable_mirror_rel_open(&copy->mirror);
 
-	copy->rows = htable_mirror_rel_copy(mrel);
+	copy->rows = htable_mirror_copy_initial_rows(mrel);
 	htable_comparison_note_complete(mrel);
 	htable_mirror_rel_close(mrel);
-	htable_mirror_rel_add_key(mrel->mapping, copy->mirror.local);
-	leave_context(caller);
+	htable_mirror_add_primary_key(mrel->mapping, copy->mirror.local);
+	leave_temp_memory_context(caller);
 	return true;
 }
 
-/* Fills a new local table.  If a row fails in the bulk copy, falls back to a comparison, which sets such rows aside. */
+/*
+ * Fills a new local table.  If a row fails in the bulk copy, falls back to a comparison with HBase, which records such
+ * rows as failed and continues.
+ */
 static int64
-fill_new_table(HtableMirrorRel *closed)
+fill_new_local_table(HtableMirrorRel *closed)
 {
 	HtableMirror *mirror = closed->mirror;
-	FirstCopy	copy = {*mirror};
-	ErrorData  *error = htable_mirror_try(copy_into_new, &copy);
+	InitialCopy	copy = {*mirror};
+	ErrorData  *error = htable_try_catching_row_error(copy_rows_then_add_primary_key, &copy);
 
-	/* Two row keys decode to the same value. */
+	/* A unique violation means that two row keys decode to the same value. */
 	if (error != NULL && htable_error_is_duplicate(error))
 		ReThrowError(error);
 	if (error != NULL)
-		htable_mirror_rel_add_key(closed->mapping, mirror->local);
+		htable_mirror_add_primary_key(closed->mapping, mirror->local);
 	if (error != NULL || copy.rows < 0)
-		return compare_all(mirror, true);
+		return resync_all_rows_with_hbase(mirror, true);
 	copy.mirror.table_name = mirror->table_name;
 	copy.mirror.mirrored_columns = mirror->mirrored_columns;
 	*mirror = copy.mirror;
@@ -184,7 +190,7 @@ fill_new_table(HtableMirrorRel *closed)
 Datum
 htable_mirror(PG_FUNCTION_ARGS)
 {
-	MemoryContext caller = enter_context();
+	MemoryContext caller = enter_temp_memory_context();
 	RangeVar   *name = makeRangeVarFromNameList(textToQualifiedNameList(PG_GETARG_TEXT_PP(1)));
 	HtableMirror mirror = {
 		.foreign = PG_GETARG_OID(0),.creator = GetUserId(),.forced = PG_GETARG_BOOL(2),
@@ -200,28 +206,28 @@ htable_mirror(PG_FUNCTION_ARGS)
 	htable_refuse_if_read_only("htable_mirror()");
 	mapping = htable_mirror_rel_mapping(mirror.foreign);
 	mirror.serverid = mapping->serverid;
-	check_mirror_database();
+	check_in_mirror_database();
 	htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);
 	others = htable_mirror_all_intact();
-	check_server(mapping, others);
+	check_mirrors_share_server(mapping, others);
 	mirror.peer = htable_peer_id(others);
 	mirror.local = RangeVarGetRelidExtended(name, RowExclusiveLock, RVR_MISSING_OK, RangeVarCallbackOwnsRelation, NULL);
 	is_new = !OidIsValid(mirror.local);
 	if (is_new)
 		mirror.local = htable_mirror_rel_create(mapping, name);
-	mrel = check_local_table(&mirror, is_new);
+	mrel = check_table_can_be_mirror(&mirror, is_new);
 
 	if (others == NIL)
-		htable_worker_need_checks(false);
+		htable_worker_require_gap_checks(false);
 	htable_session_has_written();
-	htable_queue_retain(mirror.table_name);
+	htable_queue_block_deletion(mirror.table_name);
 	htable_worker_start(HTABLE_FOLLOWER);
-	if (!htable_schedule_add(mirror.local, mirror.table_name, true))
+	if (!htable_schedule_add_mirror(mirror.local, mirror.table_name, true))
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("there are too many mirrors")));
-	htable_peer_extend(others, &mirror);
-	rows = is_new ? fill_new_table(mrel) : compare_all(&mirror, true);
+	htable_peer_add_mirror_families(others, &mirror);
+	rows = is_new ? fill_new_local_table(mrel) : resync_all_rows_with_hbase(&mirror, true);
 	htable_mirror_store(&mirror);
-	leave_context(caller);
+	leave_temp_memory_context(caller);
 	PG_RETURN_INT64(rows);
 }
 
@@ -231,47 +237,50 @@ htable_mirror(PG_FUNCTION_ARGS)
 Datum
 htable_mirror_compare(PG_FUNCTION_ARGS)
 {
-	MemoryContext caller = enter_context();
+	MemoryContext caller = enter_temp_memory_context();
 	HtableMirror *mirror;
 	int64		rows;
 
 	htable_ddl_check_writable("htable_mirror_compare()");
 	mirror = get_owned_mirror(PG_GETARG_OID(0));
-	rows = compare_all(mirror, false);
+	rows = resync_all_rows_with_hbase(mirror, false);
 	htable_mirror_store(mirror);
-	leave_context(caller);
+	leave_temp_memory_context(caller);
 	PG_RETURN_INT64(rows);
 }
 
-/* SQL function htable_mirror_retry(local_table): returns the number of rows that are still set aside. */
+/*
+ * SQL function htable_mirror_retry(local_table): retries the rows that could not be applied, and returns how many
+ * still fail.
+ */
 Datum
 htable_mirror_retry(PG_FUNCTION_ARGS)
 {
-	MemoryContext caller = enter_context();
+	MemoryContext caller = enter_temp_memory_context();
 	HtableMirror *mirror;
 	HtableMirrorRel *mrel;
 
 	htable_ddl_check_writable("htable_mirror_retry()");
 	mirror = get_owned_mirror(PG_GETARG_OID(0));
 	mrel = htable_mirror_rel_open(mirror);
-	htable_comparison_retry_all(mrel);
+	htable_mirror_retry_all_failed(mrel);
 	if (mrel->changed > 0)
 		mirror->changed_at = GetCurrentTimestamp();
 	htable_mirror_rel_close(mrel);
 	htable_mirror_store(mirror);
-	leave_context(caller);
-	PG_RETURN_INT64(htable_failures_count(PG_GETARG_OID(0)));
+	leave_temp_memory_context(caller);
+	PG_RETURN_INT64(htable_failed_rows_count(PG_GETARG_OID(0)));
 }
 
 /*
- * SQL function htable_mirror_end(local_table).  Ending the last mirror removes the peer at once, so that
- * the server can be stopped afterwards.  In a transaction block the removal is left to the follower, since
- * a ROLLBACK would then cost a comparison.
+ * SQL function htable_mirror_end(local_table).  Ending the last mirror removes the replication peer at once, so that
+ * the server can be stopped afterwards.  In a transaction block the removal is left to a background worker, since a
+ * ROLLBACK would then require comparing all rows with HBase.
  */
 Datum
 htable_mirror_end(PG_FUNCTION_ARGS)
 {
-	MemoryContext caller = enter_context();
+	MemoryContext caller = enter_temp_memory_context();
 	HtableMirror *mirror;
 	const char *failure = NULL;
 
@@ -279,7 +288,7 @@ htable_mirror_end(PG_FUNCTION_ARGS)
 	mirror = get_owned_mirror(PG_GETARG_OID(0));
 	htable_mirror_check_may_end("htable_mirror_end()");
 	htable_mirror_delete(mirror);
-	/* This server may be a copy of the one that the peer belongs to. */
+	/* This server may be a copy of the one that the replication peer belongs to. */
 	if (htable_mirror_all_intact() == NIL && !htable_is_mirror_database())
 		failure = psprintf("peer \"%s\" stays in HBase, since no workers run here; "
 						   "unless this server is a copy, remove it in the HBase shell", mirror->peer);
@@ -292,6 +301,6 @@ htable_mirror_end(PG_FUNCTION_ARGS)
 	if (failure != NULL)
 		ereport(WARNING, (errmsg_internal("%s", failure)));
 	htable_worker_wake(HTABLE_FOLLOWER);
-	leave_context(caller);
+	leave_temp_memory_context(caller);
 	PG_RETURN_VOID();
 }

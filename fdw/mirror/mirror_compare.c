@@ -16,20 +16,23 @@
 #include "libpq/pqformat.h"
 #include "utils/builtins.h"
 
-/* Maximum rows per comparison step in a session. */
-#define SESSION_STEP_ROWS	10000
+/* Maximum rows per step when a user's session compares a mirror with HBase. */
+#define SESSION_COMPARE_STEP_MAX_ROWS	10000
 
-/* Maximum rows per comparison step in a worker, where changes wait until the step ends. */
-#define WORKER_STEP_ROWS	5000
+/* Maximum rows per step when a worker compares a mirror with HBase; queued changes wait until the step ends. */
+#define WORKER_COMPARE_STEP_MAX_ROWS	5000
 
 /* A worker divides htable_fdw.mirror_compare_rate into this number of steps per second. */
-#define STEPS_PER_SECOND	10
+#define COMPARE_STEPS_PER_SECOND	10
 
 /* Local rows outside the compared ranges that count as one row for throttling, since they need no HBase lookup. */
-#define SKIPPED_ROWS_PER_COST_UNIT	10
+#define SKIPPED_ROWS_THROTTLED_AS_ONE	10
 
-/* A first copy fails if it sets aside more rows than this, since the foreign table's declaration must be wrong. */
-#define FIRST_COPY_MAX_FAILURES	1000
+/*
+ * A mirror's initial copy fails if more rows than this cannot be written, since the foreign table's declaration must
+ * then be wrong.
+ */
+#define INITIAL_COPY_MAX_FAILED_ROWS	1000
 
 /* Phases of a comparison.  The numbers are stored in the queue table, and must not change. */
 typedef enum ComparisonPhase
@@ -37,7 +40,7 @@ typedef enum ComparisonPhase
 	PHASE_WAITING = 0,			/* not started */
 	PHASE_HBASE = 1,			/* writing HBase's rows to the local table */
 	PHASE_LOCAL = 2,			/* deleting local rows that HBase lacks */
-	PHASE_FAILURES = 3,			/* retrying the rows that are set aside */
+	PHASE_FAILURES = 3,			/* retrying the rows that could not be applied earlier */
 	PHASE_DONE
 } ComparisonPhase;
 
@@ -49,7 +52,7 @@ typedef struct Comparison
 	HtableRangeSet *ranges;		/* key ranges to compare; NULL means all rows */
 	int64		repaired_rows;	/* local rows corrected so far */
 
-	/* Counters that are not stored, and so are meaningful only in a session. */
+	/* The next two counters are not stored, so they are meaningful only if one session runs all steps. */
 	int64		hbase_rows;		/* rows read from HBase */
 	int64		distinct_rows;	/* rows read from HBase that certainly have a local row of their own */
 
@@ -60,7 +63,7 @@ typedef struct Comparison
 /* ---- storing ---- */
 
 static void
-put_bytes(StringInfo out, rc_bytes bytes)
+append_length_prefixed_bytes(StringInfo out, rc_bytes bytes)
 {
 	pq_sendint32(out, (uint32) bytes.len);
 	if (bytes.len > 0)
@@ -69,7 +72,7 @@ put_bytes(StringInfo out, rc_bytes bytes)
 
 /* Reads a length-prefixed byte string into a new copy, which is aligned as a tuple must be. */
 static rc_bytes
-get_bytes(StringInfo in)
+read_length_prefixed_bytes(StringInfo in)
 {
 	int			len = (int) pq_getmsgint(in, sizeof(uint32));
 
@@ -78,7 +81,7 @@ get_bytes(StringInfo in)
 
 /* Replaces the comparison's queue entry by one at the end of the list, or deletes it if the comparison is done. */
 static void
-store_comparison(Oid local, const Comparison *comparison)
+save_comparison_progress(Oid local, const Comparison *comparison)
 {
 	HtableQueueEntry entry = {.received = GetCurrentTimestamp()};
 	StringInfoData out;
@@ -91,13 +94,13 @@ store_comparison(Oid local, const Comparison *comparison)
 	pq_sendbyte(&out, comparison->phase);
 	pq_sendbyte(&out, comparison->closes_gap);
 	pq_sendint64(&out, comparison->repaired_rows);
-	put_bytes(&out, comparison->position);
+	append_length_prefixed_bytes(&out, comparison->position);
 	for (int i = 0; comparison->ranges != NULL && i < comparison->ranges->nranges; i++)
 	{
 		const HtableRange *range = &comparison->ranges->ranges[i];
 
-		put_bytes(&out, range->lower);
-		put_bytes(&out, range->has_upper ? range->upper : (rc_bytes) {NULL, 0});
+		append_length_prefixed_bytes(&out, range->lower);
+		append_length_prefixed_bytes(&out, range->has_upper ? range->upper : (rc_bytes) {NULL, 0});
 		pq_sendbyte(&out, range->lower_inclusive);
 		pq_sendbyte(&out, range->has_upper);
 		pq_sendbyte(&out, range->upper_inclusive);
@@ -117,11 +120,11 @@ comparison_from_entry(HtableQueueEntry *entry)
 	comparison->phase = (ComparisonPhase) pq_getmsgbyte(&in);
 	comparison->closes_gap = pq_getmsgbyte(&in) != 0;
 	comparison->repaired_rows = pq_getmsgint64(&in);
-	comparison->position = get_bytes(&in);
+	comparison->position = read_length_prefixed_bytes(&in);
 	while (in.cursor < in.len)
 	{
-		rc_bytes	lower = get_bytes(&in);
-		rc_bytes	upper = get_bytes(&in);
+		rc_bytes	lower = read_length_prefixed_bytes(&in);
+		rc_bytes	upper = read_length_prefixed_bytes(&in);
 		bool		lower_inclusive = pq_getmsgbyte(&in) != 0;
 		bool		has_upper = pq_getmsgbyte(&in) != 0;
 
@@ -134,7 +137,7 @@ comparison_from_entry(HtableQueueEntry *entry)
 
 /* Returns the mirror's stored comparisons, the least recently advanced first. */
 static List *
-load_comparisons(Oid local)
+load_stored_comparisons(Oid local)
 {
 	List	   *comparisons = htable_private_list_read(local, HTABLE_LIST_COMPARISONS);
 	ListCell   *lc;
@@ -164,7 +167,7 @@ find_comparison(const List *comparisons, bool of_all_rows, bool waits)
 void
 htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges)
 {
-	List	   *comparisons = load_comparisons(mirror->local);
+	List	   *comparisons = load_stored_comparisons(mirror->local);
 	const Comparison *periodic = find_comparison(comparisons, true, false);
 	const Comparison *waiting = find_comparison(comparisons, ranges == NULL, true);
 	Comparison	wanted = {.entry = waiting != NULL ? waiting->entry : NULL,.closes_gap = true,.ranges = ranges};
@@ -178,12 +181,12 @@ htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges)
 	/* Version 1.2 stored no entry for a comparison in progress, so start a full one. */
 	if (ranges != NULL && mirror->comparing && comparisons == NIL)
 		wanted.ranges = NULL;
-	store_comparison(mirror->local, &wanted);
+	save_comparison_progress(mirror->local, &wanted);
 	mirror->comparing = true;
 }
 
 void
-htable_comparison_check_due(const HtableMirrorRel *mrel)
+htable_comparison_request_if_due(const HtableMirrorRel *mrel)
 {
 	HtableMirror *mirror = mrel->mirror;
 	uint64		basis = htable_mirror_basis_hash(mrel, mirror->source);
@@ -194,22 +197,22 @@ htable_comparison_check_due(const HtableMirrorRel *mrel)
 	/* A stored position may be invalid now, since the key's type may have changed. */
 	if (basis != mirror->basis)
 		htable_private_list_clear(mirror->local, HTABLE_LIST_COMPARISONS);
-	comparisons = mirror->comparing ? load_comparisons(mirror->local) : NIL;
+	comparisons = mirror->comparing ? load_stored_comparisons(mirror->local) : NIL;
 	if (basis != mirror->basis || (mirror->comparing && comparisons == NIL))
 		htable_comparison_request(mirror, NULL);
 	else if (is_time && find_comparison(comparisons, true, true) == NULL &&
 			 find_comparison(comparisons, true, false) == NULL)
 	{
-		store_comparison(mirror->local, &(Comparison) {.closes_gap = false});
+		save_comparison_progress(mirror->local, &(Comparison) {.closes_gap = false});
 		mirror->comparing = true;
 	}
 	mirror->basis = basis;
 }
 
 bool
-htable_comparison_closes_gap(Oid local)
+htable_is_comparing_after_gap(Oid local)
 {
-	List	   *comparisons = load_comparisons(local);
+	List	   *comparisons = load_stored_comparisons(local);
 	ListCell   *lc;
 
 	foreach(lc, comparisons)
@@ -219,7 +222,7 @@ htable_comparison_closes_gap(Oid local)
 }
 
 static void
-enter_phase(Comparison *comparison, ComparisonPhase phase)
+enter_comparison_phase(Comparison *comparison, ComparisonPhase phase)
 {
 	comparison->phase = phase;
 	comparison->position = (rc_bytes) {NULL, 0};
@@ -227,10 +230,10 @@ enter_phase(Comparison *comparison, ComparisonPhase phase)
 
 /* Returns true if the read succeeded, and false if a region timed out.  Raises any other failure. */
 static bool
-has_answered(const HtableMirrorRel *mrel, const HtableRowBatch *batch)
+read_succeeded_in_time(const HtableMirrorRel *mrel, const HtableRowBatch *batch)
 {
 	if (batch->failure != NULL && batch->failure->status != RC_OPERATION_TIMEOUT)
-		htable_mirror_raise(mrel, batch->failure);
+		htable_mirror_raise_read_error(mrel, batch->failure);
 	return batch->failure == NULL;
 }
 
@@ -239,43 +242,45 @@ has_answered(const HtableMirrorRel *mrel, const HtableRowBatch *batch)
 static HtableRangeSet *
 ranges_to_compare(const HtableMirrorRel *mrel, const Comparison *comparison)
 {
-	return comparison->ranges != NULL ? htable_ranges_intersect(htable_mirror_rel_all_keys(mrel), comparison->ranges) :
-		htable_mirror_rel_all_keys(mrel);
+	return comparison->ranges != NULL ?
+		htable_ranges_intersect(htable_mirror_full_key_range(mrel), comparison->ranges) :
+		htable_mirror_full_key_range(mrel);
 }
 
 /*
- * Reads only the next row keys, and refreshes their rows by key.  A scan cannot get past a row that HBase
- * refuses to read, but its key alone can be read, and htable_mirror_refresh finds the row and sets it aside.
+ * Reads only the next row keys, and then rereads and applies their rows by key.  A scan cannot get past a row that
+ * HBase refuses to read, but its key alone can be read, and htable_mirror_reread_and_apply then records the
+ * row as failed.
  */
 static HtableRowBatch
-refresh_by_keys(HtableMirrorRel *mrel, const HtableRangeSet *rest, int limit, bool *answered)
+refresh_next_rows_by_key(HtableMirrorRel *mrel, const HtableRangeSet *rest, int limit, bool *answered)
 {
-	HtableRowBatch batch = htable_mirror_read(mrel, rest, limit, HTABLE_READ_EXISTENCE);
+	HtableRowBatch batch = htable_mirror_read_key_ranges(mrel, rest, limit, HTABLE_READ_EXISTENCE);
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(batch.rows));
 	ListCell   *lc;
 
 	foreach(lc, batch.rows)
 		keys[foreach_current_index(lc)] = ((HtableMirrorRow *) lfirst(lc))->key;
-	*answered = has_answered(mrel, &batch);
-	if (htable_mirror_refresh(mrel, keys, list_length(batch.rows)) == NIL)
+	*answered = read_succeeded_in_time(mrel, &batch);
+	if (htable_mirror_reread_and_apply(mrel, keys, list_length(batch.rows)) == NIL)
 		return batch;
 	*answered = false;
 	return (HtableRowBatch) {.is_complete = false};
 }
 
-/* Applies the next rows of HBase.  Returns their number, or -1 if a region did not answer. */
+/* Writes the next rows of HBase to the local table.  Returns their number, or -1 if a region did not answer. */
 static int
-step_hbase(HtableMirrorRel *mrel, Comparison *comparison, int limit)
+apply_next_hbase_rows(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
 	const HtableRangeSet *rest = htable_ranges_after(ranges_to_compare(mrel, comparison), comparison->position);
-	HtableRowBatch batch = htable_mirror_read(mrel, rest, limit, HTABLE_READ_ROWS);
+	HtableRowBatch batch = htable_mirror_read_key_ranges(mrel, rest, limit, HTABLE_READ_ROWS);
 	bool		answered = batch.failure == NULL;
 	ListCell   *lc;
 
 	if (answered || batch.failure->status == RC_OPERATION_TIMEOUT)
-		htable_mirror_apply(mrel, batch.rows);
+		htable_mirror_apply_rows(mrel, batch.rows);
 	else
-		batch = refresh_by_keys(mrel, rest, limit, &answered);
+		batch = refresh_next_rows_by_key(mrel, rest, limit, &answered);
 	comparison->hbase_rows += list_length(batch.rows);
 	foreach(lc, batch.rows)
 	{
@@ -288,7 +293,7 @@ step_hbase(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 	if (batch.is_complete && comparison->ranges == NULL)
 		mrel->mirror->spellings_hash = htable_mirror_declaration_hash(mrel);
 	if (batch.is_complete)
-		enter_phase(comparison, PHASE_LOCAL);
+		enter_comparison_phase(comparison, PHASE_LOCAL);
 	return answered ? list_length(batch.rows) : -1;
 }
 
@@ -299,9 +304,9 @@ step_hbase(HtableMirrorRel *mrel, Comparison *comparison, int limit)
  * If `after` is NULL, starts at the first key.
  */
 static HtableQueryResult
-query_keys(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
+query_local_keys_after(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
 {
-	const HtableKeyColumn *key = htable_mirror_rel_key(mrel);
+	const HtableKeyColumn *key = htable_mirror_primary_key_columns(mrel);
 	MemoryContext caller = CurrentMemoryContext;
 	int			nparameters = after != NULL ? level + 1 : 0;
 	Datum		values[INDEX_MAX_KEYS];
@@ -312,7 +317,7 @@ query_keys(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "SELECT %s FROM %s",
 					 htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
-					 htable_mirror_rel_target(mrel));
+					 htable_mirror_local_table_sql(mrel));
 	for (int i = 0; i < nparameters; i++)
 	{
 		values[i] = heap_getattr(after, key[i].key_index + 1, mrel->keys, &isnull);
@@ -327,7 +332,7 @@ query_keys(const HtableMirrorRel *mrel, HeapTuple after, int level, int limit)
 	SPI_connect();
 	if (SPI_execute_with_args(sql.data, nparameters, types, values, NULL, false, 0) != SPI_OK_SELECT)
 		elog(ERROR, "could not run \"%s\"", sql.data);
-	return htable_mirror_take_result(caller);
+	return htable_copy_result_and_finish_spi(caller);
 }
 
 /*
@@ -342,7 +347,7 @@ next_local_keys(const HtableMirrorRel *mrel, rc_bytes position, int limit, HeapT
 
 	for (int level = position.len > 0 ? mrel->keys->natts - 1 : 0; level >= 0 && n < limit; level--)
 	{
-		HtableQueryResult some = query_keys(mrel, position.len > 0 ? &after : NULL, level, limit - n);
+		HtableQueryResult some = query_local_keys_after(mrel, position.len > 0 ? &after : NULL, level, limit - n);
 
 		memcpy(tuples + n, some.tuples, sizeof(HeapTuple) * some.n);
 		n += some.n;
@@ -352,12 +357,12 @@ next_local_keys(const HtableMirrorRel *mrel, rc_bytes position, int limit, HeapT
 
 /* Returns the local rows that have a row key in `ranges` as candidates for deletion, each with one such key. */
 static List *
-rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTuple *tuples, int n)
+local_rows_in_key_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTuple *tuples, int n)
 {
 	const rc_bytes *encoded = htable_mirror_encode_keys(mrel, tuples, n);
-	bool		has_spellings = !htable_spellings_are_impossible(mrel);
-	Relation	table = has_spellings ? htable_spellings_open() : NULL;
-	List	  **spellings = table != NULL ? htable_spellings_find(mrel, tuples, n) : NULL;
+	bool		has_spellings = !htable_row_keys_decode_uniquely(mrel);
+	Relation	table = has_spellings ? htable_noncanonical_keys_open() : NULL;
+	List	  **spellings = table != NULL ? htable_noncanonical_keys_find(mrel, tuples, n) : NULL;
 	List	   *rows = NIL;
 
 	/* Without the table htable_mirror_spellings, any row may have a non-canonical key in the ranges. */
@@ -388,7 +393,7 @@ rows_in_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, HeapTu
  * alike, the keys are adjacent in HBase too, and one scan finds them faster than Gets.
  */
 static bool
-keep_missing(const HtableMirrorRel *mrel, List **rows)
+keep_rows_missing_from_hbase(const HtableMirrorRel *mrel, List **rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(*rows));
 	List	   *missing = NIL;
@@ -407,37 +412,38 @@ keep_missing(const HtableMirrorRel *mrel, List **rows)
 	if (!ascend)
 		n = htable_mirror_sort_keys(keys, n);
 	else if (n > 1)
-		scanned = htable_mirror_read(mrel, htable_ranges_between(&keys[0], true, &keys[n - 1], true),
-									 2 * n, HTABLE_READ_EXISTENCE);
-	if (!has_answered(mrel, &scanned))
+		scanned = htable_mirror_read_key_ranges(mrel, htable_ranges_between(&keys[0], true, &keys[n - 1], true),
+												2 * n, HTABLE_READ_EXISTENCE);
+	if (!read_succeeded_in_time(mrel, &scanned))
 		return false;
-	while (covered < n && htable_batch_covers(&scanned, keys[covered]))
+	while (covered < n && htable_batch_read_reached_key(&scanned, keys[covered]))
 		covered++;
-	fetched = htable_mirror_get(mrel, keys + covered, n - covered, HTABLE_READ_EXISTENCE);
+	fetched = htable_mirror_read_rows_by_key(mrel, keys + covered, n - covered, HTABLE_READ_EXISTENCE);
 	foreach(lc, *rows)
 	{
 		rc_bytes	key = ((HtableMirrorRow *) lfirst(lc))->key;
 
-		if (key.len == 0 || (htable_batch_find(&scanned, key) == NULL && htable_batch_find(&fetched, key) == NULL))
+		if (key.len == 0 ||
+			(htable_batch_find_row(&scanned, key) == NULL && htable_batch_find_row(&fetched, key) == NULL))
 			missing = lappend(missing, lfirst(lc));
 	}
 	*rows = missing;
-	return has_answered(mrel, &fetched);
+	return read_succeeded_in_time(mrel, &fetched);
 }
 
 /* Deletes the next local rows that HBase lacks.  Returns the cost in rows, or -1 if a region did not answer. */
 static int
-step_local(HtableMirrorRel *mrel, Comparison *comparison, int limit)
+delete_next_stale_local_rows(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
 	HeapTuple  *tuples = palloc(sizeof(HeapTuple) * limit);
 	int			n = next_local_keys(mrel, comparison->position, limit, tuples);
-	List	   *rows = rows_in_ranges(mrel, comparison->ranges, tuples, n);
-	int			cost = list_length(rows) + (n - list_length(rows)) / SKIPPED_ROWS_PER_COST_UNIT;
+	List	   *rows = local_rows_in_key_ranges(mrel, comparison->ranges, tuples, n);
+	int			cost = list_length(rows) + (n - list_length(rows)) / SKIPPED_ROWS_THROTTLED_AS_ONE;
 
-	if (!keep_missing(mrel, &rows) || htable_mirror_apply(mrel, rows) != NIL)
+	if (!keep_rows_missing_from_hbase(mrel, &rows) || htable_mirror_apply_rows(mrel, rows) != NIL)
 		return -1;
 	if (n < limit)
-		enter_phase(comparison, PHASE_FAILURES);
+		enter_comparison_phase(comparison, PHASE_FAILURES);
 	else
 		comparison->position = (rc_bytes) {(const uint8_t *) tuples[n - 1]->t_data, tuples[n - 1]->t_len};
 	return cost;
@@ -446,19 +452,19 @@ step_local(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 /* ---- the rows that are set aside ---- */
 
 static int
-step_failures(HtableMirrorRel *mrel, Comparison *comparison, int step_limit)
+retry_next_failed_rows(HtableMirrorRel *mrel, Comparison *comparison, int step_limit)
 {
-	int			limit = mrel->timeout_ms == 0 ? HTABLE_RETRY_BATCH_ROWS : step_limit;
+	int			limit = mrel->timeout_ms == 0 ? HTABLE_RETRY_BATCH_MAX_ROWS : step_limit;
 	uint64		after = comparison->position.len > 0 ? *(const uint64 *) comparison->position.data : 0;
-	List	   *failures = htable_failures_read(mrel->mirror->local, after, limit, false);
+	List	   *failures = htable_failed_rows_read(mrel->mirror->local, after, limit, false);
 
-	if (!htable_failures_retry(mrel, failures))
+	if (!htable_failed_rows_retry(mrel, failures))
 		return -1;
 	if (list_length(failures) < limit)
-		enter_phase(comparison, PHASE_DONE);
+		enter_comparison_phase(comparison, PHASE_DONE);
 	else
 		comparison->position = (rc_bytes) {
-			(const uint8_t *) &((HtableFailure *) llast(failures))->hash, sizeof(uint64)
+			(const uint8_t *) &((HtableFailedRow *) llast(failures))->hash, sizeof(uint64)
 		};
 	return list_length(failures);
 }
@@ -466,28 +472,29 @@ step_failures(HtableMirrorRel *mrel, Comparison *comparison, int step_limit)
 /* ---- steps ---- */
 
 static int
-run_step(HtableMirrorRel *mrel, Comparison *comparison, int limit)
+run_comparison_step(HtableMirrorRel *mrel, Comparison *comparison, int limit)
 {
 	int64		before = mrel->changed;
 	int			rows;
 
 	if (comparison->phase == PHASE_WAITING)
 	{
-		enter_phase(comparison, PHASE_HBASE);
+		enter_comparison_phase(comparison, PHASE_HBASE);
 		if (comparison->ranges == NULL && mrel->mirror->spellings_hash != htable_mirror_declaration_hash(mrel))
 		{
-			htable_spellings_clear(mrel->mirror->local);
+			htable_noncanonical_keys_clear(mrel->mirror->local);
 			mrel->mirror->spellings_hash = 0;
 		}
 	}
-	rows = (comparison->phase == PHASE_HBASE ? step_hbase :
-			comparison->phase == PHASE_LOCAL ? step_local : step_failures) (mrel, comparison, limit);
+	rows = (comparison->phase == PHASE_HBASE ? apply_next_hbase_rows :
+			comparison->phase == PHASE_LOCAL ? delete_next_stale_local_rows :
+			retry_next_failed_rows) (mrel, comparison, limit);
 	comparison->repaired_rows += mrel->changed - before;
 	return rows;
 }
 
 static void
-report_end(HtableMirror *mirror, const Comparison *comparison)
+record_and_log_comparison_end(HtableMirror *mirror, const Comparison *comparison)
 {
 	if (comparison->ranges != NULL)
 	{
@@ -504,9 +511,10 @@ report_end(HtableMirror *mirror, const Comparison *comparison)
 int
 htable_comparison_step(HtableMirrorRel *mrel)
 {
-	List	   *comparisons = load_comparisons(mrel->mirror->local);
+	List	   *comparisons = load_stored_comparisons(mrel->mirror->local);
 	int			limit = htable_mirror_compare_rate > 0 ?
-		Max(Min(htable_mirror_compare_rate / STEPS_PER_SECOND, WORKER_STEP_ROWS), 1) : WORKER_STEP_ROWS;
+		Max(Min(htable_mirror_compare_rate / COMPARE_STEPS_PER_SECOND, WORKER_COMPARE_STEP_MAX_ROWS), 1) :
+		WORKER_COMPARE_STEP_MAX_ROWS;
 	ListCell   *lc;
 
 	foreach(lc, comparisons)
@@ -517,10 +525,10 @@ htable_comparison_step(HtableMirrorRel *mrel)
 		if (comparison->phase == PHASE_WAITING &&
 			find_comparison(comparisons, comparison->ranges == NULL, false) != NULL)
 			continue;
-		rows = run_step(mrel, comparison, limit);
-		store_comparison(mrel->mirror->local, comparison);
+		rows = run_comparison_step(mrel, comparison, limit);
+		save_comparison_progress(mrel->mirror->local, comparison);
 		if (comparison->phase == PHASE_DONE)
-			report_end(mrel->mirror, comparison);
+			record_and_log_comparison_end(mrel->mirror, comparison);
 		mrel->mirror->comparing = comparison->phase != PHASE_DONE || list_length(comparisons) > 1;
 		return rows;
 	}
@@ -543,12 +551,12 @@ htable_comparison_note_complete(const HtableMirrorRel *mrel)
 }
 
 static void
-raise_first_failure(const HtableMirrorRel *mrel)
+raise_error_of_first_failed_row(const HtableMirrorRel *mrel)
 {
-	List	   *failures = htable_failures_read(mrel->mirror->local, 0, 1, false);
+	List	   *failures = htable_failed_rows_read(mrel->mirror->local, 0, 1, false);
 
 	if (failures != NIL)
-		htable_failure_raise(linitial(failures));
+		htable_failed_row_raise_error(linitial(failures));
 }
 
 /* Returns true if the table or a partition has user-defined triggers, which may suppress a row or write others. */
@@ -575,7 +583,7 @@ has_user_triggers(const HtableMirrorRel *mrel)
  * distinct keys into the table, so if the table has exactly that number of rows, none is to be deleted.
  */
 static bool
-has_no_other_rows(const HtableMirrorRel *mrel, const Comparison *comparison)
+local_table_has_no_extra_rows(const HtableMirrorRel *mrel, const Comparison *comparison)
 {
 	bool		isnull;
 	int64		n;
@@ -583,7 +591,7 @@ has_no_other_rows(const HtableMirrorRel *mrel, const Comparison *comparison)
 	if (!htable_enable_mirror_row_count || !htable_key_equality_is_binary(mrel) || has_user_triggers(mrel))
 		return false;
 	SPI_connect();
-	if (SPI_execute(psprintf("SELECT pg_catalog.count(*) FROM %s", htable_mirror_rel_target(mrel)), false,
+	if (SPI_execute(psprintf("SELECT pg_catalog.count(*) FROM %s", htable_mirror_local_table_sql(mrel)), false,
 					0) != SPI_OK_SELECT)
 		elog(ERROR, "could not count the rows of mirror \"%s\"", RelationGetRelationName(mrel->local));
 	n = DatumGetInt64(SPI_getbinval(SPI_tuptable->vals[0], SPI_tuptable->tupdesc, 1, &isnull));
@@ -592,7 +600,7 @@ has_no_other_rows(const HtableMirrorRel *mrel, const Comparison *comparison)
 }
 
 static void
-run_to_end(HtableMirrorRel *mrel, Comparison *comparison, bool is_first)
+run_comparison_to_end(HtableMirrorRel *mrel, Comparison *comparison, bool is_first)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext scratch = AllocSetContextCreate(caller, "htable_fdw comparison", ALLOCSET_DEFAULT_SIZES);
@@ -600,11 +608,12 @@ run_to_end(HtableMirrorRel *mrel, Comparison *comparison, bool is_first)
 	while (comparison->phase != PHASE_DONE)
 	{
 		MemoryContextSwitchTo(scratch);
-		run_step(mrel, comparison, SESSION_STEP_ROWS);
-		if (comparison->phase == PHASE_LOCAL && comparison->position.len == 0 && has_no_other_rows(mrel, comparison))
-			enter_phase(comparison, PHASE_FAILURES);
-		if (is_first && mrel->failed - mrel->conflicts > FIRST_COPY_MAX_FAILURES)
-			raise_first_failure(mrel);
+		run_comparison_step(mrel, comparison, SESSION_COMPARE_STEP_MAX_ROWS);
+		if (comparison->phase == PHASE_LOCAL && comparison->position.len == 0 &&
+			local_table_has_no_extra_rows(mrel, comparison))
+			enter_comparison_phase(comparison, PHASE_FAILURES);
+		if (is_first && mrel->failed - mrel->conflicts > INITIAL_COPY_MAX_FAILED_ROWS)
+			raise_error_of_first_failed_row(mrel);
 		MemoryContextSwitchTo(caller);
 		if (comparison->position.len > 0)
 			comparison->position = htable_bytes_copy(comparison->position);
@@ -618,17 +627,17 @@ htable_comparison_run(HtableMirrorRel *mrel, bool is_first)
 {
 	Comparison	comparison = {.phase = PHASE_WAITING};
 
-	run_to_end(mrel, &comparison, is_first);
-	if (is_first && comparison.hbase_rows <= FIRST_COPY_MAX_FAILURES &&
-		list_length(htable_failures_read(mrel->mirror->local, 0, FIRST_COPY_MAX_FAILURES,
-										 false)) >= comparison.hbase_rows)
-		raise_first_failure(mrel);
+	run_comparison_to_end(mrel, &comparison, is_first);
+	if (is_first && comparison.hbase_rows <= INITIAL_COPY_MAX_FAILED_ROWS &&
+		list_length(htable_failed_rows_read(mrel->mirror->local, 0, INITIAL_COPY_MAX_FAILED_ROWS,
+											false)) >= comparison.hbase_rows)
+		raise_error_of_first_failed_row(mrel);
 	mrel->mirror->repaired_rows = comparison.repaired_rows;
 	htable_comparison_note_complete(mrel);
 }
 
 void
-htable_comparison_retry_all(HtableMirrorRel *mrel)
+htable_mirror_retry_all_failed(HtableMirrorRel *mrel)
 {
-	run_to_end(mrel, &(Comparison) {.phase = PHASE_FAILURES}, false);
+	run_comparison_to_end(mrel, &(Comparison) {.phase = PHASE_FAILURES}, false);
 }

@@ -9,13 +9,13 @@
 #include "access/xact.h"
 
 /* Maximum rows, and approximate maximum bytes, per call of table_multi_insert. */
-#define COPY_BATCH_ROWS		1000
-#define COPY_BATCH_BYTES	((Size) 1024 * 1024)
+#define COPY_BATCH_MAX_ROWS	1000
+#define COPY_BATCH_MAX_BYTES	((Size) 1024 * 1024)
 
 typedef struct CopyState
 {
 	HtableReader *reader;
-	Relation	spellings;		/* open table htable_mirror_spellings; NULL if no spellings are recorded */
+	Relation	spellings;		/* htable_mirror_spellings, for non-canonical row keys; NULL if none are recorded */
 	MemoryContext rows;			/* memory for the slots' values, reset after each batch */
 	TupleTableSlot **slots;
 	int		   *slot_indexes;	/* for each of mrel->columns, its index in a slot */
@@ -33,19 +33,19 @@ allows_bulk_insert(const HtableMirrorRel *mrel)
 
 /* Fills the slots with the next rows, and returns their number. */
 static int
-fill_slots(const CopyState *copy)
+fill_slots_from_hbase(const CopyState *copy)
 {
 	HtableReader *reader = copy->reader;
 	const rc_row *row;
 	int			n = 0;
 
-	while (n < COPY_BATCH_ROWS && (n == 0 || MemoryContextMemAllocated(copy->rows, false) < COPY_BATCH_BYTES) &&
+	while (n < COPY_BATCH_MAX_ROWS && (n == 0 || MemoryContextMemAllocated(copy->rows, false) < COPY_BATCH_MAX_BYTES) &&
 		   (row = htable_reader_next(reader)) != NULL)
 	{
 		if (!htable_reader_decode(reader, row))
 			continue;
-		if (copy->spellings != NULL && htable_reader_is_spelling(reader, row->key))
-			htable_spellings_add_new(reader->mrel, copy->spellings, reader, row->key);
+		if (copy->spellings != NULL && htable_reader_key_is_noncanonical(reader, row->key))
+			htable_noncanonical_keys_add(reader->mrel, copy->spellings, reader, row->key);
 		for (int i = 0; i < reader->mrel->columns->natts; i++)
 		{
 			copy->slots[n]->tts_values[copy->slot_indexes[i]] = reader->values[i];
@@ -57,18 +57,18 @@ fill_slots(const CopyState *copy)
 }
 
 static CopyState
-begin_copy(const HtableMirrorRel *mrel)
+begin_initial_copy(const HtableMirrorRel *mrel)
 {
 	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(mrel->local));
 	CopyState	copy = {
-		.reader = htable_reader_open(mrel, htable_mirror_rel_all_keys(mrel), 0, HTABLE_READ_ROWS, true),
-		.spellings = htable_spellings_are_impossible(mrel) ? NULL : htable_spellings_open(),
+		.reader = htable_reader_open(mrel, htable_mirror_full_key_range(mrel), 0, HTABLE_READ_ROWS, true),
+		.spellings = htable_row_keys_decode_uniquely(mrel) ? NULL : htable_noncanonical_keys_open(),
 		.rows = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirrored rows", ALLOCSET_DEFAULT_SIZES),
-		.slots = palloc(sizeof(TupleTableSlot *) * COPY_BATCH_ROWS),
+		.slots = palloc(sizeof(TupleTableSlot *) * COPY_BATCH_MAX_ROWS),
 		.slot_indexes = palloc(sizeof(int) * mrel->columns->natts)
 	};
 
-	for (int i = 0; i < COPY_BATCH_ROWS; i++)
+	for (int i = 0; i < COPY_BATCH_MAX_ROWS; i++)
 		copy.slots[i] = MakeSingleTupleTableSlot(desc, table_slot_callbacks(mrel->local));
 	for (int i = 0; i < mrel->columns->natts; i++)
 		copy.slot_indexes[i] = SPI_fnumber(desc, NameStr(TupleDescAttr(mrel->columns, i)->attname)) - 1;
@@ -76,7 +76,7 @@ begin_copy(const HtableMirrorRel *mrel)
 }
 
 int64
-htable_mirror_rel_copy(const HtableMirrorRel *mrel)
+htable_mirror_copy_initial_rows(const HtableMirrorRel *mrel)
 {
 	BulkInsertState bulk;
 	MemoryContext caller;
@@ -85,10 +85,10 @@ htable_mirror_rel_copy(const HtableMirrorRel *mrel)
 
 	if (!allows_bulk_insert(mrel))
 		return -1;
-	copy = begin_copy(mrel);
+	copy = begin_initial_copy(mrel);
 	bulk = GetBulkInsertState();
 	caller = MemoryContextSwitchTo(copy.rows);
-	for (int n; (n = fill_slots(&copy)) > 0; rows += n)
+	for (int n; (n = fill_slots_from_hbase(&copy)) > 0; rows += n)
 	{
 		table_multi_insert(mrel->local, copy.slots, n, GetCurrentCommandId(true), TABLE_INSERT_SKIP_FSM, bulk);
 		for (int i = 0; i < n; i++)

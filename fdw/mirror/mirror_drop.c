@@ -11,32 +11,35 @@
 #include "catalog/pg_database.h"
 #include "commands/dbcommands.h"
 
-/* Polls, 100 ms apart, for which DROP DATABASE waits for the peer's removal: as long as it waits for sessions. */
-#define DROP_DATABASE_POLLS	50
+/*
+ * Number of polls, 100 ms apart, for which DROP DATABASE waits for the replication peer's removal; PostgreSQL waits
+ * equally long for other sessions to exit.
+ */
+#define DROP_DATABASE_MAX_PEER_POLLS	50
 
 void
 htable_mirror_check_may_end(const char *what)
 {
-	if (htable_is_mirror_database() && !htable_peer_is_off_limits())
+	if (htable_is_mirror_database() && !htable_peer_must_not_be_changed())
 		htable_refuse_if_read_only(what);
 }
 
 void
 htable_mirror_delete(HtableMirror *mirror)
 {
-	htable_mirror_unlist(mirror);
+	htable_mirror_delete_list_row(mirror);
 	htable_private_list_clear(mirror->local, HTABLE_LIST_POSTPONED);
 	htable_private_list_clear(mirror->local, HTABLE_LIST_COMPARISONS);
-	htable_failures_clear(mirror->local);
-	htable_spellings_clear(mirror->local);
+	htable_failed_rows_clear(mirror->local);
+	htable_noncanonical_keys_clear(mirror->local);
 }
 
 /* Checks the drop of a table.  htable_mirror_list counts too, since DROP EXTENSION may drop it before the mirrors. */
 static void
-before_drop_table(Oid table)
+check_drop_of_mirrored_table(Oid table)
 {
 	bool		checks = htable_is_read_only();
-	bool		warns = get_rel_relkind(table) == RELKIND_FOREIGN_TABLE && htable_worker_runs(HTABLE_FOLLOWER);
+	bool		warns = get_rel_relkind(table) == RELKIND_FOREIGN_TABLE && htable_worker_is_running(HTABLE_FOLLOWER);
 	List	   *mirrors = checks || warns ? htable_mirror_all_intact() : NIL;
 	ListCell   *lc;
 
@@ -55,9 +58,9 @@ before_drop_table(Oid table)
 }
 
 static void
-refuse_if_peer_exists(void)
+refuse_drop_while_peer_exists(void)
 {
-	for (int i = 0; i < DROP_DATABASE_POLLS && htable_peer_file_exists(); i++)
+	for (int i = 0; i < DROP_DATABASE_MAX_PEER_POLLS && htable_peer_file_exists(); i++)
 		htable_worker_wait(100, -1);
 	if (htable_peer_file_exists())
 		ereport(ERROR,
@@ -70,7 +73,7 @@ void
 htable_mirror_before_drop(Oid class, Oid object)
 {
 	if (class == DatabaseRelationId && object == get_database_oid(htable_mirror_database, true))
-		refuse_if_peer_exists();
+		refuse_drop_while_peer_exists();
 	if (class == RelationRelationId)
-		before_drop_table(object);
+		check_drop_of_mirrored_table(object);
 }

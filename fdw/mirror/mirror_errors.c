@@ -16,14 +16,14 @@
 #include "utils/builtins.h"
 #include "utils/tuplestore.h"
 
-#define FAILURES_TABLE	"htable_mirror_failures"
+#define FAILURES_TABLE_NAME	"htable_mirror_failures"
 
 /* A stored error text begins with the SQLSTATE, a colon and a space. */
 #define SQLSTATE_LENGTH	5
-#define MESSAGE_OFFSET	(SQLSTATE_LENGTH + 2)
+#define ERROR_TEXT_MESSAGE_OFFSET	(SQLSTATE_LENGTH + 2)
 
 /* Failed rows that the view htable_mirror_errors reads at a time. */
-#define VIEW_BATCH_ROWS	1000
+#define ERRORS_VIEW_BATCH_ROWS	1000
 
 enum
 {
@@ -35,15 +35,15 @@ StaticAssertDecl(FAILURE_COLUMNS <= HTABLE_KEYED_MAX_COLUMNS, "the table has too
 PG_FUNCTION_INFO_V1(htable_mirror_errors);
 
 static Relation
-open_failures(LOCKMODE mode)
+open_failures_table(LOCKMODE mode)
 {
-	return htable_mirror_open_table(FAILURES_TABLE, FAILURE_COLUMNS, mode);
+	return htable_mirror_open_table(FAILURES_TABLE_NAME, FAILURE_COLUMNS, mode);
 }
 
 /* ---- writing ---- */
 
-static HtableRetry
-retry_mode_for(const HtableMirrorRel *mrel, const ErrorData *error)
+static HtableRetryMode
+retry_mode_for_error(const HtableMirrorRel *mrel, const ErrorData *error)
 {
 	if (error == mrel->commit_error)
 		return mrel->is_isolated ? HTABLE_RETRY_ON_CHANGE : HTABLE_RETRY_ALONE;
@@ -52,16 +52,16 @@ retry_mode_for(const HtableMirrorRel *mrel, const ErrorData *error)
 
 /* Returns true if the row's entry has this error and retry mode already.  Otherwise deletes the entry, if any. */
 static bool
-drop_unless_same(Relation table, Oid local, uint64 hash, const char *error, HtableRetry retry)
+delete_failure_unless_identical(Relation table, Oid local, uint64 hash, const char *error, HtableRetryMode retry)
 {
-	HtableKeyedScan scan = htable_keyed_begin(table, local, hash, false);
-	bool		found = htable_keyed_next(&scan);
+	HtableKeyedScan scan = htable_keyed_scan_begin_at_hash(table, local, hash, false);
+	bool		found = htable_keyed_scan_next(&scan);
 	bool		same = found && error != NULL && DatumGetChar(scan.values[FAILURE_RETRY]) == (char) retry &&
 		strcmp(TextDatumGetCString(scan.values[FAILURE_ERROR]), error) == 0;
 
 	if (found && !same)
 		CatalogTupleDelete(table, &scan.row->t_self);
-	htable_keyed_end(&scan);
+	htable_keyed_scan_end(&scan);
 	CommandCounterIncrement();
 	return same;
 }
@@ -71,10 +71,10 @@ static void
 record_failed_row(HtableMirrorRel *mrel, Relation table, const HtableMirrorRow *row)
 {
 	char	   *error = htable_mirror_format_error(row->error);
-	HtableRetry retry = retry_mode_for(mrel, row->error);
+	HtableRetryMode retry = retry_mode_for_error(mrel, row->error);
 	Datum		values[FAILURE_COLUMNS] = {
 		[FAILURE_LOCAL] = ObjectIdGetDatum(mrel->mirror->local),
-		[FAILURE_HASH] = UInt64GetDatum(htable_keyed_hash(row->key)),
+		[FAILURE_HASH] = UInt64GetDatum(htable_hash_to_positive_bigint(row->key)),
 		[FAILURE_KEY] = htable_bytes_datum(row->key),
 		[FAILURE_ERROR] = CStringGetTextDatum(error),
 		[FAILURE_AT] = TimestampTzGetDatum(GetCurrentTimestamp()),
@@ -83,19 +83,23 @@ record_failed_row(HtableMirrorRel *mrel, Relation table, const HtableMirrorRow *
 
 	mrel->failed++;
 	mrel->conflicts += htable_error_is_conflict(row->error);
-	if (drop_unless_same(table, mrel->mirror->local, htable_keyed_hash(row->key), error, retry))
+	if (delete_failure_unless_identical(table, mrel->mirror->local, htable_hash_to_positive_bigint(row->key),
+										error, retry))
 		return;
-	htable_keyed_insert(table, values);
+	htable_extension_table_insert(table, values);
 	CommandCounterIncrement();
 	mrel->has_conflicts |= retry != HTABLE_RETRY_ON_CHANGE;
-	/* Conflicts usually clear quickly, and a session reports its failed rows at the end, so neither is logged here. */
+	/*
+	 * Log only in a worker, and no conflicts: those usually clear quickly, and a session reports its failed rows at
+	 * the end.
+	 */
 	if (mrel->timeout_ms > 0 && mrel->failed == 1 && retry == HTABLE_RETRY_ON_CHANGE)
 		ereport(WARNING,
 				(errmsg("mirror \"%s\" has set aside a row: %s", RelationGetRelationName(mrel->local), error)));
 }
 
 static void
-refuse_without_table(const ErrorData *error)
+raise_without_failures_table(const ErrorData *error)
 {
 	ErrorData	copy = *error;
 
@@ -104,10 +108,10 @@ refuse_without_table(const ErrorData *error)
 }
 
 void
-htable_failures_update(HtableMirrorRel *mrel, const List *rows)
+htable_failed_rows_update(HtableMirrorRel *mrel, const List *rows)
 {
-	Relation	table = open_failures(RowExclusiveLock);
-	bool		has_any = table != NULL && htable_keyed_has_any(table, mrel->mirror->local);
+	Relation	table = open_failures_table(RowExclusiveLock);
+	bool		has_any = table != NULL && htable_has_rows_of_mirror(table, mrel->mirror->local);
 	ListCell   *lc;
 
 	foreach(lc, rows)
@@ -115,55 +119,56 @@ htable_failures_update(HtableMirrorRel *mrel, const List *rows)
 		const HtableMirrorRow *row = lfirst(lc);
 
 		if (row->error != NULL && table == NULL)
-			refuse_without_table(row->error);
+			raise_without_failures_table(row->error);
 		/* A local row whose key cannot be encoded could not be retried, so raise its error. */
 		if (row->error != NULL && row->key.len == 0)
 			ReThrowError(unconstify(ErrorData *, row->error));
 		if (row->error != NULL)
 			record_failed_row(mrel, table, row);
 		else if (has_any)
-			drop_unless_same(table, mrel->mirror->local, htable_keyed_hash(row->key), NULL, HTABLE_RETRY_ON_CHANGE);
+			delete_failure_unless_identical(table, mrel->mirror->local, htable_hash_to_positive_bigint(row->key),
+											NULL, HTABLE_RETRY_ON_CHANGE);
 	}
 	if (table != NULL)
 		table_close(table, NoLock);
 }
 
 void
-htable_failures_clear(Oid local)
+htable_failed_rows_clear(Oid local)
 {
-	htable_keyed_clear(open_failures(RowExclusiveLock), local);
+	htable_delete_rows_of_mirror(open_failures_table(RowExclusiveLock), local);
 }
 
 /* ---- reading ---- */
 
-static HtableFailure *
+static HtableFailedRow *
 failure_from_values(const Datum *values)
 {
-	HtableFailure *failure = palloc(sizeof(HtableFailure));
+	HtableFailedRow *failure = palloc(sizeof(HtableFailedRow));
 
-	*failure = (HtableFailure) {
+	*failure = (HtableFailedRow) {
 		.hash = DatumGetUInt64(values[FAILURE_HASH]),
-		.key = htable_mirror_bytes_of(values[FAILURE_KEY]),
+		.key = htable_mirror_copy_bytea(values[FAILURE_KEY]),
 		.error = TextDatumGetCString(values[FAILURE_ERROR]),
 		.failed_at = DatumGetTimestampTz(values[FAILURE_AT]),
-		.retry = (HtableRetry) DatumGetChar(values[FAILURE_RETRY])
+		.retry = (HtableRetryMode) DatumGetChar(values[FAILURE_RETRY])
 	};
 	return failure;
 }
 
 List *
-htable_failures_read(Oid local, uint64 after, int limit, bool automatic)
+htable_failed_rows_read(Oid local, uint64 after, int limit, bool automatic)
 {
-	Relation	table = open_failures(AccessShareLock);
+	Relation	table = open_failures_table(AccessShareLock);
 	List	   *failures = NIL;
 	HtableKeyedScan scan;
 
 	if (table == NULL)
 		return NIL;
-	scan = htable_keyed_begin(table, local, after, true);
-	while (list_length(failures) < limit && htable_keyed_next(&scan))
+	scan = htable_keyed_scan_begin_at_hash(table, local, after, true);
+	while (list_length(failures) < limit && htable_keyed_scan_next(&scan))
 	{
-		HtableRetry retry = (HtableRetry) DatumGetChar(scan.values[FAILURE_RETRY]);
+		HtableRetryMode retry = (HtableRetryMode) DatumGetChar(scan.values[FAILURE_RETRY]);
 		bool		is_alone = automatic && retry == HTABLE_RETRY_ALONE;
 
 		if ((!is_alone || failures == NIL) && (!automatic || retry != HTABLE_RETRY_ON_CHANGE))
@@ -171,28 +176,28 @@ htable_failures_read(Oid local, uint64 after, int limit, bool automatic)
 		if (is_alone)
 			break;
 	}
-	htable_keyed_end(&scan);
+	htable_keyed_scan_end(&scan);
 	table_close(table, NoLock);
 	return failures;
 }
 
 int64
-htable_failures_count(Oid local)
+htable_failed_rows_count(Oid local)
 {
-	Relation	table = open_failures(AccessShareLock);
+	Relation	table = open_failures_table(AccessShareLock);
 	int64		n;
 
 	if (table == NULL)
 		return 0;
-	n = htable_keyed_count(table, local, PG_INT64_MAX);
+	n = htable_count_rows_of_mirror(table, local, PG_INT64_MAX);
 	table_close(table, NoLock);
 	return n;
 }
 
 void
-htable_failures_warn(Oid local)
+htable_failed_rows_warn(Oid local)
 {
-	int64		n = htable_failures_count(local);
+	int64		n = htable_failed_rows_count(local);
 
 	if (n > 0)
 		ereport(WARNING,
@@ -202,23 +207,23 @@ htable_failures_warn(Oid local)
 }
 
 void
-htable_failure_raise(const HtableFailure *failure)
+htable_failed_row_raise_error(const HtableFailedRow *failure)
 {
 	const char *state = failure->error;
 
 	ereport(ERROR, (errcode(MAKE_SQLSTATE(state[0], state[1], state[2], state[3], state[4])),
-					errmsg_internal("%s", state + MESSAGE_OFFSET)));
+					errmsg_internal("%s", state + ERROR_TEXT_MESSAGE_OFFSET)));
 }
 
 /* ---- the view ---- */
 
 static void
-put_failure(const ReturnSetInfo *result, Oid local, const HtableFailure *failure)
+emit_failed_row(const ReturnSetInfo *result, Oid local, const HtableFailedRow *failure)
 {
 	Datum		values[] = {
 		ObjectIdGetDatum(local), htable_bytes_datum(failure->key),
 		PointerGetDatum(cstring_to_text_with_len(failure->error, SQLSTATE_LENGTH)),
-		CStringGetTextDatum(failure->error + MESSAGE_OFFSET), TimestampTzGetDatum(failure->failed_at),
+		CStringGetTextDatum(failure->error + ERROR_TEXT_MESSAGE_OFFSET), TimestampTzGetDatum(failure->failed_at),
 		BoolGetDatum(failure->retry != HTABLE_RETRY_ON_CHANGE)
 	};
 	bool		nulls[lengthof(values)] = {false};
@@ -227,19 +232,19 @@ put_failure(const ReturnSetInfo *result, Oid local, const HtableFailure *failure
 }
 
 static void
-put_failures(const ReturnSetInfo *result, Oid local)
+emit_failed_rows_of_mirror(const ReturnSetInfo *result, Oid local)
 {
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw errors",
 																	   ALLOCSET_DEFAULT_SIZES));
 	List	   *failures;
 	ListCell   *lc;
 
-	for (uint64 after = 0; (failures = htable_failures_read(local, after, VIEW_BATCH_ROWS, false)) != NIL;
+	for (uint64 after = 0; (failures = htable_failed_rows_read(local, after, ERRORS_VIEW_BATCH_ROWS, false)) != NIL;
 		 MemoryContextReset(CurrentMemoryContext))
 	{
 		foreach(lc, failures)
-			put_failure(result, local, lfirst(lc));
-		after = ((HtableFailure *) llast(failures))->hash;
+			emit_failed_row(result, local, lfirst(lc));
+		after = ((HtableFailedRow *) llast(failures))->hash;
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
@@ -254,6 +259,6 @@ htable_mirror_errors(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	foreach(lc, mirrors)
 		if (has_privs_of_role(GetUserId(), htable_mirror_owner(((HtableMirror *) lfirst(lc))->local)))
-			put_failures((ReturnSetInfo *) fcinfo->resultinfo, ((HtableMirror *) lfirst(lc))->local);
+			emit_failed_rows_of_mirror((ReturnSetInfo *) fcinfo->resultinfo, ((HtableMirror *) lfirst(lc))->local);
 	return (Datum) 0;
 }

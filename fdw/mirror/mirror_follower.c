@@ -11,31 +11,37 @@
 #include "utils/hsearch.h"
 
 /* Delay between two rounds of the follower's main loop. */
-#define IDLE_DELAY_MS	1000
+#define MAIN_LOOP_DELAY_MS	1000
 
-/* Delay between rounds while the first mirror is being copied, or the receiver is starting. */
-#define STARTUP_DELAY_MS	100
+/*
+ * Delay between rounds of the main loop while the first mirror is being copied, or the worker that receives changes
+ * is starting.
+ */
+#define STARTUP_LOOP_DELAY_MS	100
 
-/* Interval between two checks of the peer, each of which writes a line to the master's log. */
+/* Interval between two checks of the HBase replication peer, each of which writes a line to the master's log. */
 #define PEER_CHECK_INTERVAL_MS	5000
 
 /* Minimum interval between two queries for HBase's replication backlog. */
-#define BACKLOG_INTERVAL_MS	2000
+#define BACKLOG_POLL_MIN_INTERVAL_MS	2000
 
-/* Minimum interval between two calls of htable_queue_sweep. */
-#define SWEEP_INTERVAL_MS	2000
+/* Minimum interval between two calls of htable_queue_delete_unneeded. */
+#define QUEUE_CLEANUP_MIN_INTERVAL_MS	2000
 
-/* Backlog queries and sweeps pause for this multiple of their run time, which grows with the cluster and queue. */
-#define BACKOFF_FACTOR	20
+/*
+ * After a query for HBase's backlog, or a cleanup of the queue, pause for this multiple of its run time, which grows
+ * with the cluster and queue.
+ */
+#define BACKOFF_RUN_TIME_MULTIPLE	20
 
-/* Upper bound of the pause after a backlog query or sweep. */
+/* Upper bound of the pause after a query for HBase's backlog, or a cleanup of the queue. */
 #define BACKOFF_MAX_MS	60000
 
 /*
- * Assumed maximum duration of a comparison.  The last comparison may have missed the truncation of a region
- * up to this long before it ended.
+ * Assumed maximum duration of a comparison of a mirror with HBase.  The last comparison may have missed the truncation
+ * of a region up to this long before it ended.
  */
-#define MAX_COMPARISON_MS	(SECS_PER_DAY * INT64CONST(1000))
+#define MAX_COMPARISON_DURATION_MS	(SECS_PER_DAY * INT64CONST(1000))
 
 /* The follower's in-memory state for one mirror. */
 typedef struct TrackedMirror
@@ -62,7 +68,7 @@ typedef struct Follower
 	HTAB	   *tracked;		/* TrackedMirror by the OID of the local table */
 	MemoryContext round;		/* reset before each round of the main loop */
 	Oid			role;			/* role that the master accepted; InvalidOid if none yet */
-	List	   *news;			/* MirrorUpdate of the current peer check */
+	List	   *updates;			/* MirrorUpdate of the current peer check */
 	TimestampTz peer_check_at;	/* time of the next peer check */
 	TimestampTz backlog_check_at;	/* time of the next backlog query */
 	TimestampTz sweep_at;		/* time of the next queue sweep */
@@ -77,40 +83,44 @@ ms_from_now(int64 ms)
 }
 
 static TimestampTz
-backoff_until(TimestampTz began, int least_ms)
+backoff_end_time(TimestampTz began, int least_ms)
 {
-	return ms_from_now(Max(Min(TimestampDifferenceMilliseconds(began, GetCurrentTimestamp()) * BACKOFF_FACTOR,
+	return ms_from_now(Max(Min(TimestampDifferenceMilliseconds(began,
+															   GetCurrentTimestamp()) * BACKOFF_RUN_TIME_MULTIPLE,
 							   BACKOFF_MAX_MS), least_ms));
 }
 
 /* ---- the list of mirrors ---- */
 
 static TrackedMirror *
-track_mirror(Follower *follower, const HtableMirror *mirror)
+find_or_add_tracked_mirror(Follower *follower, const HtableMirror *mirror)
 {
 	bool		found;
 	TrackedMirror *tracked = hash_search(follower->tracked, &mirror->local, HASH_ENTER, &found);
 
 	if (!found)
 		*tracked = (TrackedMirror) {
-			mirror->local,.truncations_seen = htable_instant_floor(mirror->compared_at) - MAX_COMPARISON_MS
+			mirror->local,.truncations_seen = htable_instant_floor(mirror->compared_at) - MAX_COMPARISON_DURATION_MS
 		};
 	return tracked;
 }
 
 static void
-warn_of_queue(TrackedMirror *tracked, const HtableMirror *mirror)
+warn_if_queue_is_overdue(TrackedMirror *tracked, const HtableMirror *mirror)
 {
-	const char *warning = htable_queue_warning(mirror);
+	const char *warning = htable_queue_lag_warning(mirror);
 
 	if (warning != NULL && !tracked->queue_is_late)
 		ereport(WARNING, (errmsg("mirror \"%s\": %s", get_rel_name(mirror->local), warning)));
 	tracked->queue_is_late = warning != NULL;
 }
 
-/* Ends a mirror if one of its tables was dropped.  Only its lock ensures that the catalogs are as new as the list. */
+/*
+ * Ends a mirror if one of its tables was dropped.  Only the mirror's lock ensures that the catalogs are as new as
+ * htable_mirror_list.
+ */
 static void
-end_if_table_dropped(Oid local)
+end_mirror_if_table_dropped(Oid local)
 {
 	HtableMirror *mirror = htable_mirror_lock(HTABLE_LOCK_MIRROR, local, false) ? htable_mirror_find(local) : NULL;
 
@@ -118,9 +128,9 @@ end_if_table_dropped(Oid local)
 		htable_mirror_delete(mirror);
 }
 
-/* Brings the schedule and follower->tracked in line with htable_mirror_list. */
+/* Updates the shared schedule of mirrors and follower->tracked to match htable_mirror_list. */
 static void
-list_mirrors(void *arg)
+sync_schedule_with_mirror_list(void *arg)
 {
 	Follower   *follower = arg;
 	List	   *mirrors = htable_mirror_all();
@@ -130,15 +140,15 @@ list_mirrors(void *arg)
 	foreach(lc, mirrors)
 	{
 		const HtableMirror *mirror = lfirst(lc);
-		TrackedMirror *tracked = track_mirror(follower, mirror);
+		TrackedMirror *tracked = find_or_add_tracked_mirror(follower, mirror);
 
 		tracked->is_listed = htable_mirror_tables_exist(mirror);
 		if (!tracked->is_listed)
-			end_if_table_dropped(mirror->local);
-		else if (htable_schedule_add(mirror->local, mirror->table_name, false))
-			warn_of_queue(tracked, mirror);
+			end_mirror_if_table_dropped(mirror->local);
+		else if (htable_schedule_add_mirror(mirror->local, mirror->table_name, false))
+			warn_if_queue_is_overdue(tracked, mirror);
 	}
-	htable_schedule_set_complete();
+	htable_schedule_mark_all_loaded();
 	hash_seq_init(&walk, follower->tracked);
 	for (TrackedMirror *tracked; (tracked = hash_seq_search(&walk)) != NULL; tracked->is_listed = false)
 		if (!tracked->is_listed)
@@ -159,15 +169,15 @@ remove_peer_and_exit(void)
 {
 	const char *failure;
 
-	htable_schedule_remove(InvalidOid);
+	htable_schedule_remove_mirror(InvalidOid);
 	failure = htable_peer_remove();
 	if (failure != NULL)
 		ereport(ERROR, (errcode(ERRCODE_CONNECTION_FAILURE), errmsg_internal("%s", failure)));
-	htable_trouble_set(HTABLE_TROUBLE_PEER, NULL);
-	htable_trouble_set(HTABLE_TROUBLE_DISABLED, NULL);
-	htable_trouble_set(HTABLE_TROUBLE_BACKLOG, NULL);
-	htable_trouble_set(HTABLE_TROUBLE_PEER_TAKEN, NULL);
-	htable_trouble_set(HTABLE_TROUBLE_ABANDONED, NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_PEER, NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_DISABLED, NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_BACKLOG, NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_PEER_TAKEN, NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_ABANDONED, NULL);
 	proc_exit(0);
 }
 
@@ -177,32 +187,34 @@ is_same_text(const char *a, const char *b)
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* Adds a MirrorUpdate to follower->news if the mirror's source or warning has changed, or regions were truncated. */
+/* Adds a MirrorUpdate to follower->updates if the mirror's source or warning has changed, or regions were truncated. */
 static void
-collect_update(Follower *follower, const HtableMirror *found)
+collect_update_if_changed(Follower *follower, const HtableMirror *found)
 {
 	const HtableMirror *stored = htable_mirror_find(found->local);
-	MirrorUpdate news = {track_mirror(follower, found), found->foreign, found->source};
+	MirrorUpdate update = {find_or_add_tracked_mirror(follower, found), found->foreign, found->source};
 	MemoryContext caller;
 
-	news.truncations_seen = news.tracked->truncations_seen;
+	update.truncations_seen = update.tracked->truncations_seen;
 	if (found->warning == NULL)
-		news.truncated =
-			htable_regions_truncated(htable_session_hold(htable_session_acquire(found->serverid, follower->role)),
-									 found->table_name, &news.truncations_seen, follower->round);
-	if (news.truncated == NULL)
-		news.tracked->truncations_seen = news.truncations_seen;
+		update.truncated =
+			htable_ranges_of_truncated_regions(htable_session_hold(htable_session_acquire(found->serverid,
+																						  follower->role)),
+											   found->table_name, &update.truncations_seen, follower->round);
+	if (update.truncated == NULL)
+		update.tracked->truncations_seen = update.truncations_seen;
 	if (stored == NULL ||
-		(news.truncated == NULL && stored->source == found->source && is_same_text(stored->warning, found->warning)))
+		(update.truncated == NULL && stored->source == found->source && is_same_text(stored->warning, found->warning)))
 		return;
 	caller = MemoryContextSwitchTo(follower->round);
-	news.warning = found->warning != NULL ? pstrdup(found->warning) : NULL;
-	follower->news = lappend(follower->news, memcpy(palloc(sizeof(MirrorUpdate)), &news, sizeof(MirrorUpdate)));
+	update.warning = found->warning != NULL ? pstrdup(found->warning) : NULL;
+	follower->updates = lappend(follower->updates,
+								memcpy(palloc(sizeof(MirrorUpdate)), &update, sizeof(MirrorUpdate)));
 	MemoryContextSwitchTo(caller);
 }
 
 static void
-check_peer(void *arg)
+maintain_replication_peer(void *arg)
 {
 	Follower   *follower = arg;
 	bool		has_peer_lock = htable_mirror_lock(HTABLE_LOCK_PEER, 0, false);
@@ -215,122 +227,130 @@ check_peer(void *arg)
 	if (mirrors == NIL)
 	{
 		/* The first mirror is being copied, and is not committed yet. */
-		follower->peer_check_at = ms_from_now(STARTUP_DELAY_MS);
+		follower->peer_check_at = ms_from_now(STARTUP_LOOP_DELAY_MS);
 		return;
 	}
-	findings = htable_peer_maintain(mirrors, has_peer_lock, &follower->role);
-	htable_backlog_watch(mirrors, findings);
+	findings = htable_peer_check_and_repair(mirrors, has_peer_lock, &follower->role);
+	htable_backlog_set_watched_tables(mirrors, findings);
 	foreach(lc, findings)
-		collect_update(follower, ((HtablePeerFinding *) lfirst(lc))->mirror);
+		collect_update_if_changed(follower, ((HtablePeerCheckResult *) lfirst(lc))->mirror);
 }
 
-/* Stores a MirrorUpdate in the mirror's list row.  Waits up to lock_timeout for the mirror's apply turn to end. */
+/*
+ * Stores a MirrorUpdate in the mirror's row of htable_mirror_list.  Waits up to lock_timeout for a worker that is
+ * applying changes to the mirror.
+ */
 static void
-store_update(void *arg)
+store_mirror_update(void *arg)
 {
-	const MirrorUpdate *news = arg;
+	const MirrorUpdate *update = arg;
 	HtableMirror *mirror;
 
-	htable_mirror_lock(HTABLE_LOCK_MIRROR, news->tracked->local, true);
-	mirror = htable_mirror_find(news->tracked->local);
-	if (mirror == NULL || mirror->foreign != news->foreign)
+	htable_mirror_lock(HTABLE_LOCK_MIRROR, update->tracked->local, true);
+	mirror = htable_mirror_find(update->tracked->local);
+	if (mirror == NULL || mirror->foreign != update->foreign)
 		return;
-	if (news->warning != NULL && mirror->warning == NULL)
-		ereport(WARNING, (errmsg("mirror \"%s\": %s", get_rel_name(mirror->local), news->warning)));
-	mirror->source = news->source;
-	mirror->warning = news->warning;
-	if (news->truncated != NULL)
-		htable_comparison_request(mirror, news->truncated);
+	if (update->warning != NULL && mirror->warning == NULL)
+		ereport(WARNING, (errmsg("mirror \"%s\": %s", get_rel_name(mirror->local), update->warning)));
+	mirror->source = update->source;
+	mirror->warning = update->warning;
+	if (update->truncated != NULL)
+		htable_comparison_request(mirror, update->truncated);
 	htable_mirror_store(mirror);
 }
 
 /* Checks the peer, and stores the results.  A result that cannot be stored now is found again by the next check. */
 static void
-check_peer_and_store(Follower *follower)
+check_peer_and_store_results(Follower *follower)
 {
 	ListCell   *lc;
 
-	follower->news = NIL;
+	follower->updates = NIL;
 	follower->peer_check_at = DT_NOEND;
-	htable_trouble_set(HTABLE_TROUBLE_PEER, htable_worker_attempt(check_peer, follower));
-	foreach(lc, follower->news)
+	htable_mirror_problem_set(HTABLE_TROUBLE_PEER,
+							  htable_worker_run_get_error_text(maintain_replication_peer, follower));
+	foreach(lc, follower->updates)
 	{
-		MirrorUpdate *news = lfirst(lc);
+		MirrorUpdate *update = lfirst(lc);
 
-		if (htable_worker_attempt(store_update, news) == NULL)
-			news->tracked->truncations_seen = news->truncations_seen;
+		if (htable_worker_run_get_error_text(store_mirror_update, update) == NULL)
+			update->tracked->truncations_seen = update->truncations_seen;
 	}
-	htable_worker_note_check(HTABLE_FOLLOWER, false);
+	htable_worker_record_gap_check(HTABLE_FOLLOWER, false);
 	follower->peer_check_at = Min(follower->peer_check_at, ms_from_now(PEER_CHECK_INTERVAL_MS));
 }
 
 static void
-publish_read_only(Follower *follower)
+publish_read_only_warning(Follower *follower)
 {
-	if (!htable_is_read_only() && htable_trouble_get(HTABLE_TROUBLE_READ_ONLY) != NULL)
+	if (!htable_is_read_only() && htable_mirror_problem_get(HTABLE_TROUBLE_READ_ONLY) != NULL)
 	{
-		htable_worker_need_checks(true);
+		htable_worker_require_gap_checks(true);
 		follower->peer_check_at = 0;
 	}
-	htable_trouble_set(HTABLE_TROUBLE_READ_ONLY,
-					   !htable_is_read_only() || hash_get_num_entries(follower->tracked) == 0 ? NULL :
-					   "no changes arrive while \"htable_fdw.read_only\" is on. "
-					   "HBase keeps its logs unless another server has the peer.");
+	htable_mirror_problem_set(HTABLE_TROUBLE_READ_ONLY,
+							  !htable_is_read_only() || hash_get_num_entries(follower->tracked) == 0 ? NULL :
+							  "no changes arrive while \"htable_fdw.read_only\" is on. "
+							  "HBase keeps its logs unless another server has the peer.");
 }
 
 static void
-watch_backlog(void *arg)
+poll_replication_backlog(void *arg)
 {
 	List	   *mirrors = htable_mirror_all_intact();
 
-	if (htable_peer_is_off_limits())
-		htable_trouble_set(HTABLE_TROUBLE_BACKLOG, NULL);
+	if (htable_peer_must_not_be_changed())
+		htable_mirror_problem_set(HTABLE_TROUBLE_BACKLOG, NULL);
 	else if (mirrors != NIL)
 		htable_backlog_poll(mirrors, ((Follower *) arg)->role);
 }
 
 static void
-sweep_queue(void *arg)
+delete_unneeded_queue_entries(void *arg)
 {
-	htable_queue_sweep();
+	htable_queue_delete_unneeded();
 }
 
 /* ---- the other workers ---- */
 
 static void
-start_receiver(void *arg)
+start_receiver_worker(void *arg)
 {
 	htable_worker_start(HTABLE_RECEIVER);
 }
 
-/* Starts the receiver if a peer is recorded and the receiver is not running; at most once per IDLE_DELAY_MS. */
+/*
+ * Starts the worker that receives HBase's changes, if a replication peer is recorded and that worker is not running;
+ * at most once per MAIN_LOOP_DELAY_MS.
+ */
 static void
-ensure_receiver(void)
+ensure_receiver_is_running(void)
 {
 	static TimestampTz started = 0;
 	const char *error;
 
-	if (htable_worker_runs(HTABLE_RECEIVER) || !htable_peer_file_exists() ||
-		!TimestampDifferenceExceeds(started, GetCurrentTimestamp(), IDLE_DELAY_MS))
+	if (htable_worker_is_running(HTABLE_RECEIVER) || !htable_peer_file_exists() ||
+		!TimestampDifferenceExceeds(started, GetCurrentTimestamp(), MAIN_LOOP_DELAY_MS))
 		return;
 	started = GetCurrentTimestamp();
-	error = htable_worker_attempt(start_receiver, NULL);
+	error = htable_worker_run_get_error_text(start_receiver_worker, NULL);
 	if (error != NULL)
-		htable_trouble_set(HTABLE_TROUBLE_SINK, error);
+		htable_mirror_problem_set(HTABLE_TROUBLE_SINK, error);
 }
 
 /*
- * Runs an apply turn in this process if no apply worker can be started, and returns the ms until the next
- * round.  The receiver starts the apply workers, and so gets a worker slot before they do.
+ * Applies one mirror's changes in this process if no apply worker can be started, and returns the ms until the next
+ * round.  The receiver worker starts the apply workers, and so gets a worker slot before they do.
  */
 static long
-apply_if_no_workers(void)
+apply_changes_if_no_workers(void)
 {
 	if (htable_schedule_has_workers() ||
-		(htable_worker_runs(HTABLE_RECEIVER) && htable_trouble_get(HTABLE_TROUBLE_POOL) == NULL))
-		return IDLE_DELAY_MS;
-	return htable_trouble_get(HTABLE_TROUBLE_POOL) != NULL || htable_trouble_get(HTABLE_TROUBLE_SINK) != NULL ?
-		htable_apply_turn() : STARTUP_DELAY_MS;
+		(htable_worker_is_running(HTABLE_RECEIVER) && htable_mirror_problem_get(HTABLE_TROUBLE_POOL) == NULL))
+		return MAIN_LOOP_DELAY_MS;
+	return htable_mirror_problem_get(HTABLE_TROUBLE_POOL) != NULL ||
+		htable_mirror_problem_get(HTABLE_TROUBLE_SINK) != NULL ?
+		htable_apply_next_due_mirror() : STARTUP_LOOP_DELAY_MS;
 }
 
 void
@@ -348,27 +368,28 @@ htable_follower_main(Datum arg)
 		long		pause;
 
 		MemoryContextReset(follower.round);
-		ensure_receiver();
-		htable_worker_attempt(list_mirrors, &follower);
-		publish_read_only(&follower);
+		ensure_receiver_is_running();
+		htable_worker_run_get_error_text(sync_schedule_with_mirror_list, &follower);
+		publish_read_only_warning(&follower);
 		if ((began = GetCurrentTimestamp()) >= follower.sweep_at)
 		{
-			htable_trouble_set(HTABLE_TROUBLE_SWEEP, htable_worker_attempt(sweep_queue, NULL));
-			follower.sweep_at = backoff_until(began, SWEEP_INTERVAL_MS);
+			htable_mirror_problem_set(HTABLE_TROUBLE_SWEEP,
+									  htable_worker_run_get_error_text(delete_unneeded_queue_entries, NULL));
+			follower.sweep_at = backoff_end_time(began, QUEUE_CLEANUP_MIN_INTERVAL_MS);
 		}
 		if (GetCurrentTimestamp() >= follower.peer_check_at)
-			check_peer_and_store(&follower);
+			check_peer_and_store_results(&follower);
 		if ((began = GetCurrentTimestamp()) >= follower.backlog_check_at && OidIsValid(follower.role))
 		{
-			const char *error = htable_worker_attempt(watch_backlog, &follower);
+			const char *error = htable_worker_run_get_error_text(poll_replication_backlog, &follower);
 
 			if (error != NULL)
-				htable_trouble_set(HTABLE_TROUBLE_BACKLOG,
-								   psprintf("it is not known what HBase has yet to ship: %s", error));
+				htable_mirror_problem_set(HTABLE_TROUBLE_BACKLOG,
+										  psprintf("it is not known what HBase has yet to ship: %s", error));
 			follower.backlog_check_at = error != NULL ? ms_from_now(PEER_CHECK_INTERVAL_MS) :
-				backoff_until(began, BACKLOG_INTERVAL_MS);
+				backoff_end_time(began, BACKLOG_POLL_MIN_INTERVAL_MS);
 		}
-		pause = apply_if_no_workers();
+		pause = apply_changes_if_no_workers();
 		htable_worker_wait(Min(pause, TimestampDifferenceMilliseconds(GetCurrentTimestamp(), follower.peer_check_at)),
 						   -1);
 	}

@@ -16,7 +16,7 @@
 #include "utils/snapmgr.h"
 
 uint64
-htable_keyed_hash(rc_bytes bytes)
+htable_hash_to_positive_bigint(rc_bytes bytes)
 {
 	uint64		hash = hash_bytes_extended(bytes.data, (int) bytes.len, 0) >> 1;
 
@@ -24,7 +24,7 @@ htable_keyed_hash(rc_bytes bytes)
 }
 
 HtableKeyedScan
-htable_keyed_begin_at(Relation table, ScanKeyData *keys)
+htable_keyed_scan_begin_with_keys(Relation table, ScanKeyData *keys)
 {
 	HtableKeyedScan scan = {.table = table,.direction = ForwardScanDirection};
 
@@ -36,18 +36,18 @@ htable_keyed_begin_at(Relation table, ScanKeyData *keys)
 }
 
 HtableKeyedScan
-htable_keyed_begin(Relation table, Oid local, uint64 hash, bool above)
+htable_keyed_scan_begin_at_hash(Relation table, Oid local, uint64 hash, bool above)
 {
 	ScanKeyData keys[2];
 
 	ScanKeyInit(&keys[0], 1, BTEqualStrategyNumber, F_OIDEQ, ObjectIdGetDatum(local));
 	ScanKeyInit(&keys[1], 2, above ? BTGreaterStrategyNumber : BTEqualStrategyNumber, above ? F_INT8GT : F_INT8EQ,
 				UInt64GetDatum(hash));
-	return htable_keyed_begin_at(table, keys);
+	return htable_keyed_scan_begin_with_keys(table, keys);
 }
 
 bool
-htable_keyed_next(HtableKeyedScan *scan)
+htable_keyed_scan_next(HtableKeyedScan *scan)
 {
 	bool		nulls[HTABLE_KEYED_MAX_COLUMNS];
 
@@ -59,7 +59,7 @@ htable_keyed_next(HtableKeyedScan *scan)
 }
 
 void
-htable_keyed_end(const HtableKeyedScan *scan)
+htable_keyed_scan_end(const HtableKeyedScan *scan)
 {
 	systable_endscan_ordered(scan->scan);
 	UnregisterSnapshot(scan->snapshot);
@@ -68,25 +68,25 @@ htable_keyed_end(const HtableKeyedScan *scan)
 }
 
 int64
-htable_keyed_count(Relation table, Oid local, int64 limit)
+htable_count_rows_of_mirror(Relation table, Oid local, int64 limit)
 {
-	HtableKeyedScan scan = htable_keyed_begin(table, local, 0, true);
+	HtableKeyedScan scan = htable_keyed_scan_begin_at_hash(table, local, 0, true);
 	int64		n = 0;
 
-	while (n < limit && htable_keyed_next(&scan))
+	while (n < limit && htable_keyed_scan_next(&scan))
 		n++;
-	htable_keyed_end(&scan);
+	htable_keyed_scan_end(&scan);
 	return n;
 }
 
 bool
-htable_keyed_has_any(Relation table, Oid local)
+htable_has_rows_of_mirror(Relation table, Oid local)
 {
-	return htable_keyed_count(table, local, 1) > 0;
+	return htable_count_rows_of_mirror(table, local, 1) > 0;
 }
 
 void
-htable_keyed_insert(Relation table, Datum *values)
+htable_extension_table_insert(Relation table, Datum *values)
 {
 	bool		nulls[HTABLE_KEYED_MAX_COLUMNS] = {false};
 	HeapTuple	row = heap_form_tuple(RelationGetDescr(table), values, nulls);
@@ -96,16 +96,16 @@ htable_keyed_insert(Relation table, Datum *values)
 }
 
 void
-htable_keyed_clear(Relation table, Oid local)
+htable_delete_rows_of_mirror(Relation table, Oid local)
 {
 	HtableKeyedScan scan;
 
 	if (table == NULL)
 		return;
-	scan = htable_keyed_begin(table, local, 0, true);
-	while (htable_keyed_next(&scan))
+	scan = htable_keyed_scan_begin_at_hash(table, local, 0, true);
+	while (htable_keyed_scan_next(&scan))
 		CatalogTupleDelete(table, &scan.row->t_self);
-	htable_keyed_end(&scan);
+	htable_keyed_scan_end(&scan);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }

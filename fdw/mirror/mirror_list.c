@@ -30,7 +30,7 @@
 #include "utils/snapmgr.h"
 #include "utils/syscache.h"
 
-#define LIST_TABLE		"htable_mirror_list"
+#define MIRROR_LIST_TABLE_NAME	"htable_mirror_list"
 
 /* Advisory lock class of mirrors, distinct from those of rows (fdw/pending/locktable.c) and of shared memory. */
 #define ADVISORY_LOCK_CLASS	7
@@ -44,7 +44,7 @@ enum
 };
 
 /* Number of columns of htable_mirror_list in version 1.2 of the extension. */
-#define LIST_COLUMNS_1_2	LIST_SEARCH_PATH
+#define LIST_NCOLUMNS_IN_VERSION_1_2	LIST_SEARCH_PATH
 
 bool
 htable_mirror_lock(HtableMirrorLock kind, uint32 id, bool wait)
@@ -100,7 +100,7 @@ open_extension_table(const char *name, LOCKMODE mode)
 }
 
 static Relation
-check_columns(Relation table, int ncolumns)
+check_column_count(Relation table, int ncolumns)
 {
 	if (table != NULL && RelationGetNumberOfAttributes(table) != ncolumns)
 		ereport(ERROR,
@@ -112,16 +112,16 @@ check_columns(Relation table, int ncolumns)
 Relation
 htable_mirror_open_table(const char *name, int ncolumns, LOCKMODE mode)
 {
-	return check_columns(open_extension_table(name, mode), ncolumns);
+	return check_column_count(open_extension_table(name, mode), ncolumns);
 }
 
 static Relation
-try_open_list(LOCKMODE mode)
+try_open_mirror_list(LOCKMODE mode)
 {
-	Relation	table = open_extension_table(LIST_TABLE, mode);
+	Relation	table = open_extension_table(MIRROR_LIST_TABLE_NAME, mode);
 
-	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_COLUMNS_1_2 ?
-		table : check_columns(table, LIST_COLUMNS);
+	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_NCOLUMNS_IN_VERSION_1_2 ?
+		table : check_column_count(table, LIST_COLUMNS);
 }
 
 bool
@@ -129,11 +129,12 @@ htable_mirror_is_list(Oid table)
 {
 	const char *name = get_rel_name(table);
 
-	return name != NULL && strcmp(name, LIST_TABLE) == 0 && OidIsValid(getExtensionOfObject(RelationRelationId, table));
+	return name != NULL && strcmp(name, MIRROR_LIST_TABLE_NAME) == 0 &&
+		OidIsValid(getExtensionOfObject(RelationRelationId, table));
 }
 
 rc_bytes
-htable_mirror_bytes_of(Datum value)
+htable_mirror_copy_bytea(Datum value)
 {
 	const bytea *copy = DatumGetByteaPCopy(value);
 
@@ -203,9 +204,9 @@ mirror_from_tuple(HeapTuple row, TupleDesc desc)
 
 /* Returns a List with the mirror of table `local`, or with all mirrors in OID order if `local` is InvalidOid. */
 static List *
-read_list(Oid local)
+read_mirror_list(Oid local)
 {
-	Relation	table = try_open_list(AccessShareLock);
+	Relation	table = try_open_mirror_list(AccessShareLock);
 	List	   *mirrors = NIL;
 	Snapshot	snapshot;
 	ScanKeyData key;
@@ -230,13 +231,13 @@ read_list(Oid local)
 List *
 htable_mirror_all(void)
 {
-	return read_list(InvalidOid);
+	return read_mirror_list(InvalidOid);
 }
 
 HtableMirror *
 htable_mirror_find(Oid local)
 {
-	List	   *found = OidIsValid(local) ? read_list(local) : NIL;
+	List	   *found = OidIsValid(local) ? read_mirror_list(local) : NIL;
 
 	return found != NIL ? linitial(found) : NULL;
 }
@@ -260,11 +261,12 @@ htable_mirror_all_intact(void)
 }
 
 /*
- * The peer is maintained with the creator's permissions in HBase.  The foreign table's owner must not be able
- * to redirect these to another HBase table, unless that owner has the creator's privileges anyway.
+ * May the mirror replicate this HBase table?  The replication peer is maintained with the HBase permissions of the
+ * mirror's creator.  The foreign table's owner must not be able to redirect these to another HBase table, unless that
+ * owner has the creator's privileges anyway.
  */
 bool
-htable_mirror_may_follow(const HtableMirror *mirror, const char *table_name)
+htable_mirror_may_replicate_table(const HtableMirror *mirror, const char *table_name)
 {
 	return mirror->table_name == NULL || strcmp(mirror->table_name, table_name) == 0 ||
 		has_privs_of_role(htable_mirror_owner(mirror->foreign), mirror->creator);
@@ -314,20 +316,20 @@ mirror_to_tuple(const HtableMirror *mirror, TupleDesc desc)
 }
 
 static Relation
-open_list(void)
+open_mirror_list(void)
 {
-	Relation	table = try_open_list(RowExclusiveLock);
+	Relation	table = try_open_mirror_list(RowExclusiveLock);
 
 	if (table == NULL)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
-						errmsg("table \"%s\" of extension \"htable_fdw\" is missing", LIST_TABLE)));
+						errmsg("table \"%s\" of extension \"htable_fdw\" is missing", MIRROR_LIST_TABLE_NAME)));
 	return table;
 }
 
 void
 htable_mirror_store(const HtableMirror *mirror)
 {
-	Relation	table = open_list();
+	Relation	table = open_mirror_list();
 	HtableMirror *before = htable_mirror_find(mirror->local);
 	HeapTuple	row = mirror_to_tuple(mirror, RelationGetDescr(table));
 
@@ -341,9 +343,9 @@ htable_mirror_store(const HtableMirror *mirror)
 }
 
 void
-htable_mirror_unlist(HtableMirror *mirror)
+htable_mirror_delete_list_row(HtableMirror *mirror)
 {
-	Relation	table = open_list();
+	Relation	table = open_mirror_list();
 
 	CatalogTupleDelete(table, &mirror->tid);
 	table_close(table, NoLock);

@@ -26,24 +26,27 @@
 #define OUTBOX_TABLE	"htable_mirror_outbox"
 
 /* Keys or bytes at which an outbox entry is written.  Smaller entries have more exact acknowledgement times. */
-#define ENTRY_MAX_ROWS	1000
-#define ENTRY_MAX_BYTES	(256 * 1024)
+#define OUTBOX_ENTRY_MAX_KEYS	1000
+#define OUTBOX_ENTRY_MAX_BYTES	(256 * 1024)
 
 /*
- * Time that HBase gets to ship an entry's keys before the receiver queues them itself.  Queued sooner, they
- * would overtake earlier changes of other clients.
+ * Time that HBase gets to replicate this server's own writes, before their keys are moved from the outbox to the
+ * queue.  Queued sooner, they would overtake earlier changes of other clients.
  */
-#define SHIPPING_GRACE_MS	30000
+#define REPLICATION_GRACE_PERIOD_MS	30000
 
-/* Rows after which one scan of the outbox stops, so that the receiver answers region servers in time. */
-#define PASS_MAX_ROWS	200000
+/* Rows after which one scan of the outbox stops, so that the same worker can answer region servers in time. */
+#define OUTBOX_SCAN_MAX_ROWS	200000
 
-/* Size of the receiver's set-associative cache of shipped keys (16 MB).  The row of an evicted key is read twice. */
-#define SHIPPED_CACHE_BUCKETS	(1 << 18)
-#define SHIPPED_CACHE_WAYS		4
+/*
+ * Size of the set-associative cache of keys that HBase has replicated (16 MB).  The row of an evicted key is read
+ * twice.
+ */
+#define SHIPPED_KEY_CACHE_BUCKETS	(1 << 18)
+#define SHIPPED_KEYS_PER_CACHE_BUCKET	4
 
 /* Special acknowledgement time for bulk-loaded rows, which HBase never ships and which are queued at once. */
-#define LOADED_IN_BULK	(PG_INT64_MAX - 1)
+#define ACK_TIME_OF_BULK_LOAD	(PG_INT64_MAX - 1)
 
 enum
 {
@@ -51,27 +54,31 @@ enum
 };
 
 /* Row keys that one writer has collected for its next outbox entry. */
-typedef struct KeyCollector
+typedef struct WrittenKeyCollector
 {
 	const char *table_name;
 	StringInfoData keys;
 	int			nkeys;
 	bool		in_bulk;
-	bool		has_unknown;	/* a write may still take effect later, so a shipped key does not prove it was read */
-} KeyCollector;
+	/* a write's outcome is unknown: it may take effect after HBase has shipped the same key */
+	bool		has_unknown;
+} WrittenKeyCollector;
 
 /* Cache entry for a key that HBase has shipped. */
 typedef struct ShippedKey
 {
 	uint64		hash;			/* hash of the table name and row key */
-	int64		queued_at;		/* htable_outbox_clock just before the key was queued */
+	int64		queued_at;		/* htable_monotonic_clock_us just before the key was queued */
 } ShippedKey;
 
 static ShippedKey *shipped = NULL;	/* cache of shipped keys; allocated only in the receiver */
 
-/* CLOCK_MONOTONIC is shared by all processes of a machine, and never goes back. */
+/*
+ * Returns the time in microseconds by CLOCK_MONOTONIC, which all processes of a machine share, and which never goes
+ * back.
+ */
 int64
-htable_outbox_clock(void)
+htable_monotonic_clock_us(void)
 {
 	struct timespec now;
 
@@ -83,17 +90,20 @@ htable_outbox_clock(void)
 
 /* Opens the outbox.  Returns NULL if the HBase table has no mirror, or the extension is older than version 1.3. */
 static Relation
-open_outbox_for(const char *table_name)
+open_outbox_if_table_mirrored(const char *table_name)
 {
 	return htable_schedule_has_table(table_name) ?
 		htable_mirror_open_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock) : NULL;
 }
 
-/* Inserts an outbox entry.  A mirror that is not in the schedule yet needs none: its first copy sees the writes. */
+/*
+ * Inserts written row keys into the outbox.  A mirror that is still being created needs none: its initial copy sees
+ * the writes.
+ */
 static void
-add_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
+insert_outbox_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 {
-	Relation	table = open_outbox_for(table_name);
+	Relation	table = open_outbox_if_table_mirrored(table_name);
 	bool		nulls[OUTBOX_COLUMNS] = {false};
 	Datum		values[OUTBOX_COLUMNS];
 	HeapTuple	row;
@@ -115,12 +125,15 @@ add_entry(const char *table_name, rc_bytes keys, int nkeys, int64 acknowledged)
 	table_close(table, NoLock);
 }
 
-/* Creates a KeyCollector.  Locks the outbox now, so that no lock wait can fail the statement after HBase is written. */
+/*
+ * Creates a WrittenKeyCollector.  Locks the outbox now, so that no lock wait can fail the statement after
+ * HBase is written.
+ */
 static void *
-begin_collecting(const char *table_name, bool in_bulk)
+begin_collecting_written_keys(const char *table_name, bool in_bulk)
 {
-	KeyCollector *collector = palloc0(sizeof(KeyCollector));
-	Relation	table = open_outbox_for(table_name);
+	WrittenKeyCollector *collector = palloc0(sizeof(WrittenKeyCollector));
+	Relation	table = open_outbox_if_table_mirrored(table_name);
 
 	if (table != NULL)
 		table_close(table, NoLock);
@@ -131,9 +144,9 @@ begin_collecting(const char *table_name, bool in_bulk)
 }
 
 static void
-collect_key(void *state, rc_bytes key, bool is_known)
+collect_written_key(void *state, rc_bytes key, bool is_known)
 {
-	KeyCollector *collector = state;
+	WrittenKeyCollector *collector = state;
 
 	htable_changes_add_key(&collector->keys, key);
 	collector->nkeys++;
@@ -141,15 +154,17 @@ collect_key(void *state, rc_bytes key, bool is_known)
 }
 
 static void
-store_keys(void *state, bool all)
+flush_collected_keys_to_outbox(void *state, bool all)
 {
-	KeyCollector *collector = state;
+	WrittenKeyCollector *collector = state;
 
-	if (collector->nkeys == 0 || (!all && collector->nkeys < ENTRY_MAX_ROWS && collector->keys.len < ENTRY_MAX_BYTES))
+	if (collector->nkeys == 0 ||
+		(!all && collector->nkeys < OUTBOX_ENTRY_MAX_KEYS && collector->keys.len < OUTBOX_ENTRY_MAX_BYTES))
 		return;
-	add_entry(collector->table_name, (rc_bytes) {(const uint8_t *) collector->keys.data, collector->keys.len},
-			  collector->nkeys,
-			  collector->in_bulk ? LOADED_IN_BULK : collector->has_unknown ? PG_INT64_MAX : htable_outbox_clock());
+	insert_outbox_entry(collector->table_name, (rc_bytes) {(const uint8_t *) collector->keys.data, collector->keys.len},
+						collector->nkeys,
+						collector->in_bulk ? ACK_TIME_OF_BULK_LOAD : collector->has_unknown ? PG_INT64_MAX :
+						htable_monotonic_clock_us());
 	resetStringInfo(&collector->keys);
 	collector->nkeys = 0;
 	collector->has_unknown = false;
@@ -157,14 +172,14 @@ store_keys(void *state, bool all)
 
 /* Records a TRUNCATE as an outbox entry without keys, which requests a full comparison. */
 static void
-note_truncation(const char *table_name)
+record_truncate_in_outbox(const char *table_name)
 {
-	add_entry(table_name, (rc_bytes) {NULL, 0}, 0, PG_INT64_MAX);
+	insert_outbox_entry(table_name, (rc_bytes) {NULL, 0}, 0, PG_INT64_MAX);
 }
 
 /* Returns the peer's id, or NULL in a database other than the mirrors', whose writes do not reach the outbox. */
 static const char *
-own_peer(void)
+own_replication_peer_id(void)
 {
 	const HtablePeerRecord *record;
 
@@ -177,7 +192,10 @@ own_peer(void)
 void
 htable_outbox_init(void)
 {
-	static const HtableWriteObserver observer = {begin_collecting, collect_key, store_keys, note_truncation, own_peer};
+	static const HtableWriteObserver observer = {
+		begin_collecting_written_keys, collect_written_key, flush_collected_keys_to_outbox, record_truncate_in_outbox,
+		own_replication_peer_id
+	};
 
 	htable_write_observer = &observer;
 }
@@ -185,19 +203,19 @@ htable_outbox_init(void)
 /* ---- the receiver ---- */
 
 static uint64
-hash_key(rc_bytes key, uint64 table_hash)
+hash_table_and_row_key(rc_bytes key, uint64 table_hash)
 {
 	return hash_bytes_extended(key.data, (int) key.len, table_hash);
 }
 
 /* Returns the cache entry that has this hash, or else the oldest entry of its bucket. */
 static ShippedKey *
-find_cache_entry(uint64 hash)
+find_shipped_key_or_oldest_slot(uint64 hash)
 {
-	ShippedKey *bucket = &shipped[hash % SHIPPED_CACHE_BUCKETS * SHIPPED_CACHE_WAYS];
+	ShippedKey *bucket = &shipped[hash % SHIPPED_KEY_CACHE_BUCKETS * SHIPPED_KEYS_PER_CACHE_BUCKET];
 	ShippedKey *oldest = bucket;
 
-	for (int i = 0; i < SHIPPED_CACHE_WAYS; i++)
+	for (int i = 0; i < SHIPPED_KEYS_PER_CACHE_BUCKET; i++)
 	{
 		if (bucket[i].hash == hash)
 			return &bucket[i];
@@ -210,18 +228,18 @@ find_cache_entry(uint64 hash)
 void
 htable_outbox_note_shipped(const rc_changes *changes, int64 queued_at)
 {
-	uint64		table_hash = hash_key(changes->table, 0);
+	uint64		table_hash = hash_table_and_row_key(changes->table, 0);
 	rc_bytes	rest = changes->keys;
 	rc_bytes	key;
 
 	/* Unlike palloc0, this touches no page before it is used. */
 	if (shipped == NULL)
-		shipped = calloc((size_t) SHIPPED_CACHE_BUCKETS * SHIPPED_CACHE_WAYS, sizeof(ShippedKey));
+		shipped = calloc((size_t) SHIPPED_KEY_CACHE_BUCKETS * SHIPPED_KEYS_PER_CACHE_BUCKET, sizeof(ShippedKey));
 	while (shipped != NULL && changes->nkeys > 0 && rc_changes_key(&rest, &key))
 	{
-		uint64		hash = hash_key(key, table_hash);
+		uint64		hash = hash_table_and_row_key(key, table_hash);
 
-		*find_cache_entry(hash) = (ShippedKey) {hash, queued_at};
+		*find_shipped_key_or_oldest_slot(hash) = (ShippedKey) {hash, queued_at};
 	}
 }
 
@@ -230,9 +248,9 @@ htable_outbox_note_shipped(const rc_changes *changes, int64 queued_at)
  * stops at the first key that remains.
  */
 static void
-drop_shipped_keys(rc_changes *changes, int64 acknowledged, bool stop_at_first)
+drop_already_replicated_keys(rc_changes *changes, int64 acknowledged, bool stop_at_first)
 {
-	uint64		table_hash = hash_key(changes->table, 0);
+	uint64		table_hash = hash_table_and_row_key(changes->table, 0);
 	StringInfoData left;
 	rc_bytes	key;
 
@@ -240,8 +258,8 @@ drop_shipped_keys(rc_changes *changes, int64 acknowledged, bool stop_at_first)
 	changes->nkeys = 0;
 	while (!(stop_at_first && changes->nkeys > 0) && rc_changes_key(&changes->keys, &key))
 	{
-		uint64		hash = hash_key(key, table_hash);
-		const ShippedKey *found = shipped != NULL ? find_cache_entry(hash) : NULL;
+		uint64		hash = hash_table_and_row_key(key, table_hash);
+		const ShippedKey *found = shipped != NULL ? find_shipped_key_or_oldest_slot(hash) : NULL;
 
 		if (found != NULL && found->hash == hash && found->queued_at > acknowledged)
 			continue;
@@ -253,7 +271,7 @@ drop_shipped_keys(rc_changes *changes, int64 acknowledged, bool stop_at_first)
 
 /* Queues, deletes or keeps one outbox entry.  Returns the number of rows queued. */
 static int
-process_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
+queue_or_discard_outbox_entry(HtableOutboxScan *pass, Relation table, HeapTuple row)
 {
 	Datum		values[OUTBOX_COLUMNS];
 	bool		nulls[OUTBOX_COLUMNS];
@@ -263,14 +281,14 @@ process_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
 
 	heap_deform_tuple(row, RelationGetDescr(table), values, nulls);
 	changes = (rc_changes) {
-		.table = htable_mirror_bytes_of(values[OUTBOX_TABLE_NAME]),
+		.table = htable_mirror_copy_bytea(values[OUTBOX_TABLE_NAME]),
 		.written = DatumGetUInt64(values[OUTBOX_WRITTEN]),
-		.keys = htable_mirror_bytes_of(values[OUTBOX_KEYS])
+		.keys = htable_mirror_copy_bytea(values[OUTBOX_KEYS])
 	};
 	is_request = DatumGetInt32(values[OUTBOX_ROWS]) == 0;
-	is_due = is_request || pass->flush_all || DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]) == LOADED_IN_BULK ||
-		htable_instant_now() - (int64) changes.written > SHIPPING_GRACE_MS;
-	drop_shipped_keys(&changes, DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]), !is_due);
+	is_due = is_request || pass->flush_all || DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]) == ACK_TIME_OF_BULK_LOAD ||
+		htable_instant_now() - (int64) changes.written > REPLICATION_GRACE_PERIOD_MS;
+	drop_already_replicated_keys(&changes, DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]), !is_due);
 	if (changes.nkeys > 0 && !is_due)
 		return 0;
 	CatalogTupleDelete(table, &row->t_self);
@@ -284,7 +302,7 @@ process_entry(HtableOutboxPass *pass, Relation table, HeapTuple row)
 }
 
 void
-htable_outbox_pass(HtableOutboxPass *pass)
+htable_outbox_scan_and_queue(HtableOutboxScan *pass)
 {
 	Relation	table = htable_mirror_open_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock);
 	MemoryContext each = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw outbox entry", ALLOCSET_DEFAULT_SIZES);
@@ -299,10 +317,10 @@ htable_outbox_pass(HtableOutboxPass *pass)
 		return;
 	snapshot = RegisterSnapshot(GetLatestSnapshot());
 	scan = systable_beginscan(table, InvalidOid, false, snapshot, 0, NULL);
-	while ((pass->is_complete = rows < PASS_MAX_ROWS) && (row = systable_getnext(scan)) != NULL)
+	while ((pass->is_complete = rows < OUTBOX_SCAN_MAX_ROWS) && (row = systable_getnext(scan)) != NULL)
 	{
 		MemoryContextSwitchTo(each);
-		rows += process_entry(pass, table, row);
+		rows += queue_or_discard_outbox_entry(pass, table, row);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(each);
 	}

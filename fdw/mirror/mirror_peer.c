@@ -19,31 +19,31 @@
 #include "storage/lmgr.h"
 #include "utils/syscache.h"
 
-/* Timeout for the follower's listing of peers.  It is short, since rows can be read without the master. */
-#define MASTER_TIMEOUT_MS	2000
+/* Timeout for a background listing of replication peers.  It is short, since rows can be read without the master. */
+#define LIST_PEERS_TIMEOUT_MS	2000
 
-/* Interval at which the follower rewrites the peer's znodes, in case they were deleted. */
-#define ZNODE_REFRESH_MS	60000
+/* Interval at which the replication peer's znodes are rewritten, in case they were deleted. */
+#define ZNODE_REWRITE_INTERVAL_MS	60000
 
 /* A column family that the peer must replicate. */
-typedef struct FamilyFeed
+typedef struct ReplicatedFamily
 {
-	rc_feed		feed;			/* table, family and mark; mark 0 means that HBase does not ship the changes */
+	rc_feed		feed;			/* table, family and a random mark, which is 0 if HBase does not ship the changes */
 	bool		scoped;			/* the family has REPLICATION_SCOPE 1 */
 	List	   *mirrors;		/* the HtableMirror that read the family */
-} FamilyFeed;
+} ReplicatedFamily;
 
 /* State of one check or change of the peer. */
 typedef struct PeerCheck
 {
 	HtableConnection *connection;
-	const HtableMirror *added;	/* mirror being created, whose problems raise errors; NULL in the follower */
+	const HtableMirror *added;	/* mirror being created, whose problems raise errors; NULL in a background check */
 	rc_peer		peer;			/* our peer as it should be */
 	rc_peers   *peers;			/* all peers, as the master lists them */
 	rc_peer_view view;			/* how the listed peer compares with `peer` */
 	Oid			role;			/* role whose user mapping `connection` uses */
-	List	   *findings;		/* HtablePeerFinding, for htable_peer_maintain to return */
-	List	   *feeds;			/* FamilyFeed, grouped by HBase table */
+	List	   *findings;		/* HtablePeerCheckResult, for htable_peer_check_and_repair to return */
+	List	   *feeds;			/* ReplicatedFamily, grouped by HBase table */
 } PeerCheck;
 
 /* ---- requests to HBase ---- */
@@ -60,31 +60,31 @@ typedef struct PeerRequest
 } PeerRequest;
 
 static rc_status
-send_request(rc_admin *admin, rc_bytes name, void *request, rc_error *err)
+send_peer_command_to_master(rc_admin *admin, rc_bytes name, void *request, rc_error *err)
 {
-	PeerCheck  *t = ((PeerRequest *) request)->check;
+	PeerCheck  *check = ((PeerRequest *) request)->check;
 	PeerCommand command = ((PeerRequest *) request)->command;
 
 	if (command == PEER_LIST)
-		return rc_admin_list_peers(admin, &t->peers, err);
+		return rc_admin_list_peers(admin, &check->peers, err);
 	if (command == PEER_WRITE_ZNODES || command == PEER_DELETE_ZNODES)
-		return rc_admin_announce_peer(admin, &t->peer, command == PEER_WRITE_ZNODES, err);
+		return rc_admin_announce_peer(admin, &check->peer, command == PEER_WRITE_ZNODES, err);
 	return rc_admin_change_peer(admin,
 								command == PEER_ADD ? RC_PEER_ADD :
 								command == PEER_UPDATE ? RC_PEER_UPDATE : RC_PEER_REMOVE,
-								&t->peer, err);
+								&check->peer, err);
 }
 
 /* Returns true if the master answers, and does not list our peer. */
 static bool
-is_known_absent(const PeerCheck *t)
+master_confirms_peer_absent(const PeerCheck *check)
 {
-	PeerCheck	look = {.connection = t->connection,.peer = {.id = t->peer.id}};
+	PeerCheck	look = {.connection = check->connection,.peer = {.id = check->peer.id}};
 	PeerRequest request = {&look, PEER_LIST};
 	rc_error	ignored;
 	bool		exists;
 
-	if (htable_master_ask(t->connection, send_request, NULL, 0, &request, &ignored) != RC_OK)
+	if (htable_master_ask(check->connection, send_peer_command_to_master, NULL, 0, &request, &ignored) != RC_OK)
 		return false;
 	exists = rc_peers_view(look.peers, &look.peer).exists;
 	rc_peers_free(look.peers);
@@ -92,7 +92,7 @@ is_known_absent(const PeerCheck *t)
 }
 
 static rc_status
-ask_procedures(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
+ask_if_peer_procedures_exist(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
 {
 	return rc_admin_can(admin, RC_CAN_PEER_PROCEDURES, present, err);
 }
@@ -102,56 +102,56 @@ ask_procedures(rc_admin *admin, rc_bytes name, void *present, rc_error *err)
  * exception for that case, and the exception of HBase 2.0 would be retried until the timeout.
  */
 static bool
-remove_peer(PeerCheck *t, rc_error *err)
+remove_peer(PeerCheck *check, rc_error *err)
 {
-	PeerRequest request = {t, PEER_REMOVE};
+	PeerRequest request = {check, PEER_REMOVE};
 	bool		has_procedures;
 
-	if (htable_master_ask(t->connection, ask_procedures, NULL, 0, &has_procedures, err) != RC_OK)
+	if (htable_master_ask(check->connection, ask_if_peer_procedures_exist, NULL, 0, &has_procedures, err) != RC_OK)
 		return false;
-	if (!has_procedures && is_known_absent(t))
+	if (!has_procedures && master_confirms_peer_absent(check))
 		return true;
-	return htable_master_ask(t->connection, send_request, NULL, 0, &request, err) == RC_OK ||
+	return htable_master_ask(check->connection, send_peer_command_to_master, NULL, 0, &request, err) == RC_OK ||
 		strstr(err->java_class, "ReplicationPeerNotFoundException") != NULL ||
-		(err->status == RC_SERVER_FINAL && is_known_absent(t));
+		(err->status == RC_SERVER_FINAL && master_confirms_peer_absent(check));
 }
 
 static bool
-try_command(PeerCheck *t, PeerCommand command, rc_error *err)
+try_peer_command(PeerCheck *check, PeerCommand command, rc_error *err)
 {
-	PeerRequest request = {t, command};
-	bool		short_timeout = t->added == NULL && command == PEER_LIST;
+	PeerRequest request = {check, command};
+	bool		short_timeout = check->added == NULL && command == PEER_LIST;
 
 	if (command != PEER_LIST)
 		htable_refuse_if_read_only("a change to the replication peer");
 	if (command == PEER_REMOVE)
-		return remove_peer(t, err);
-	return htable_master_ask(t->connection, send_request, NULL, short_timeout ? MASTER_TIMEOUT_MS : 0,
-							 &request, err) == RC_OK;
+		return remove_peer(check, err);
+	return htable_master_ask(check->connection, send_peer_command_to_master, NULL,
+							 short_timeout ? LIST_PEERS_TIMEOUT_MS : 0, &request, err) == RC_OK;
 }
 
 static void
-raise_failure(const PeerCheck *t, const rc_error *err)
+raise_peer_command_failure(const PeerCheck *check, const rc_error *err)
 {
 	if (err->status == RC_ACCESS_DENIED)
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied by HBase for peers of its replication"),
-				 errdetail("User \"%s\" needs the global permission ADMIN.", htable_session_user(t->connection))));
-	htable_raise(t->connection, "", err);
+				 errdetail("User \"%s\" needs the global permission ADMIN.", htable_session_user(check->connection))));
+	htable_raise(check->connection, "", err);
 }
 
 static void
-run_command(PeerCheck *t, PeerCommand command)
+run_peer_command(PeerCheck *check, PeerCommand command)
 {
 	rc_error	err;
 
-	if (!try_command(t, command, &err))
-		raise_failure(t, &err);
+	if (!try_peer_command(check, command, &err))
+		raise_peer_command_failure(check, &err);
 }
 
 static rc_status
-set_scope(rc_admin *admin, rc_bytes table, void *family, rc_stage *stage, rc_error *err)
+enable_family_replication_scope(rc_admin *admin, rc_bytes table, void *family, rc_stage *stage, rc_error *err)
 {
 	rc_attribute scope = {htable_text_bytes("REPLICATION_SCOPE"), htable_text_bytes("1")};
 	rc_family_spec spec = {.name = *(rc_bytes *) family,.attributes = &scope,.nattributes = 1};
@@ -162,7 +162,7 @@ set_scope(rc_admin *admin, rc_bytes table, void *family, rc_stage *stage, rc_err
 /* ---- what the mirrors need ---- */
 
 static bool
-is_scoped(const rc_family_desc *family)
+family_has_replication_scope(const rc_family_desc *family)
 {
 	for (size_t i = 0; i < family->nattributes; i++)
 		if (rc_bytes_equal(family->attributes[i].name, htable_text_bytes("REPLICATION_SCOPE")))
@@ -170,17 +170,17 @@ is_scoped(const rc_family_desc *family)
 	return false;
 }
 
-/* Adds a column family to t->feeds unless it is there, and registers the mirror as its reader. */
+/* Adds a column family to check->feeds unless it is there, and registers the mirror as its reader. */
 static void
-require_feed(PeerCheck *t, HtableMirror *mirror, rc_feed wanted, bool scoped)
+add_family_to_replicate(PeerCheck *check, HtableMirror *mirror, rc_feed wanted, bool scoped)
 {
-	FamilyFeed *feed = NULL;
+	ReplicatedFamily *feed = NULL;
 	int			insert_at = 0;
 	ListCell   *lc;
 
-	foreach(lc, t->feeds)
+	foreach(lc, check->feeds)
 	{
-		FamilyFeed *other = lfirst(lc);
+		ReplicatedFamily *other = lfirst(lc);
 
 		if (strcmp(other->feed.table, wanted.table) != 0)
 			continue;
@@ -190,31 +190,34 @@ require_feed(PeerCheck *t, HtableMirror *mirror, rc_feed wanted, bool scoped)
 	}
 	if (feed == NULL)
 	{
-		feed = palloc(sizeof(FamilyFeed));
-		*feed = (FamilyFeed) {wanted, scoped, NIL};
-		feed->feed.mark = scoped && t->view.fits ? rc_peers_mark(t->peers, &t->peer, &wanted) : 0;
-		t->feeds = list_insert_nth(t->feeds, insert_at, feed);
+		feed = palloc(sizeof(ReplicatedFamily));
+		*feed = (ReplicatedFamily) {wanted, scoped, NIL};
+		feed->feed.mark = scoped && check->view.fits ? rc_peers_mark(check->peers, &check->peer, &wanted) : 0;
+		check->feeds = list_insert_nth(check->feeds, insert_at, feed);
 	}
 	feed->mirrors = lappend(feed->mirrors, mirror);
 }
 
-/* Adds a family to t->feeds, unless replicating it would also send it to another peer and the mirror is not forced. */
+/*
+ * Adds a family to check->feeds, unless replicating it would also send it to another peer and the mirror is not forced.
+ */
 static void
-require_family(PeerCheck *t, HtableMirror *mirror, const rc_family_desc *family)
+replicate_family_if_safe(PeerCheck *check, HtableMirror *mirror, const rc_family_desc *family)
 {
 	rc_feed		feed = {mirror->table_name, family->name, 0};
-	const char *other = is_scoped(family) || mirror->forced ? NULL : rc_peers_find_foreign_receiver(t->peers, &feed);
+	const char *other = family_has_replication_scope(family) || mirror->forced ?
+		NULL : rc_peers_find_foreign_receiver(check->peers, &feed);
 
 	if (other == NULL)
 	{
-		require_feed(t, mirror, feed, is_scoped(family));
+		add_family_to_replicate(check, mirror, feed, family_has_replication_scope(family));
 		return;
 	}
 	mirror->warning = htable_host_text(psprintf("column family \"%.*s\" of HBase table \"%s\" is not replicated, "
 												"and peer \"%s\" would get it, too",
 												(int) family->name.len, (const char *) family->name.data,
 												feed.table, other));
-	if (mirror == t->added)
+	if (mirror == check->added)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg_internal("%s", mirror->warning),
@@ -222,19 +225,20 @@ require_family(PeerCheck *t, HtableMirror *mirror, const rc_family_desc *family)
 				 errhint("Exclude the table from that peer, or pass \"force => true\".")));
 }
 
-/* For a mirror whose declaration cannot be read: keeps the family in t->feeds only if the peer already has it. */
+/* For a mirror whose declaration cannot be read: keeps the family in check->feeds only if the peer already has it. */
 static void
-keep_family(PeerCheck *t, HtableMirror *mirror, const rc_family_desc *family)
+keep_family_if_replicated(PeerCheck *check, HtableMirror *mirror, const rc_family_desc *family)
 {
 	rc_feed		feed = {mirror->table_name, family->name, 0};
 
-	if (is_scoped(family) && t->view.fits && rc_peers_mark(t->peers, &t->peer, &feed) != 0)
-		require_feed(t, mirror, feed, true);
+	if (family_has_replication_scope(family) && check->view.fits &&
+		rc_peers_mark(check->peers, &check->peer, &feed) != 0)
+		add_family_to_replicate(check, mirror, feed, true);
 }
 
 /* Returns the foreign table's mapping, or NULL if it is locked, gone or unusable, or names a disallowed HBase table. */
 static const HtableMapping *
-read_mapping(const HtableMirror *mirror)
+try_read_mirrored_mapping(const HtableMirror *mirror)
 {
 	const HtableMapping *mapping;
 
@@ -242,31 +246,32 @@ read_mapping(const HtableMirror *mirror)
 		return NULL;
 	mapping = htable_mirror_tables_exist(mirror) ? htable_mapping_try(mirror->foreign) : NULL;
 	if (mapping != NULL &&
-		(htable_mirror_rel_why_not(mapping) != NULL || !htable_mirror_may_follow(mirror, mapping->table_name)))
+		(htable_why_table_cannot_be_mirrored(mapping) != NULL ||
+		 !htable_mirror_may_replicate_table(mirror, mapping->table_name)))
 		mapping = NULL;
 	UnlockRelationOid(mirror->foreign, AccessShareLock);
 	return mapping;
 }
 
-/* Adds the column families that the mirror reads to t->feeds. */
+/* Adds the column families that the mirror reads to check->feeds. */
 static void
-require_table(PeerCheck *t, HtableMirror *mirror)
+replicate_families_of_mirror(PeerCheck *check, HtableMirror *mirror)
 {
-	const HtableMapping *mapping = read_mapping(mirror);
-	HtablePeerFinding *finding = palloc(sizeof(HtablePeerFinding));
+	const HtableMapping *mapping = try_read_mirrored_mapping(mirror);
+	HtablePeerCheckResult *finding = palloc(sizeof(HtablePeerCheckResult));
 	rc_table_desc *desc;
 	rc_error	err;
 
-	*finding = (HtablePeerFinding) {mirror, true};
+	*finding = (HtablePeerCheckResult) {mirror, true};
 	if (mapping != NULL)
 	{
 		mirror->warning = NULL;
 		mirror->table_name = mapping->table_name;
-		t->findings = lappend(t->findings, finding);
+		check->findings = lappend(check->findings, finding);
 	}
-	desc = htable_master_try_describe(t->connection, mirror->table_name, 0, &err);
-	if (desc == NULL && (mirror == t->added || (err.status != RC_TABLE_MISSING && err.status != RC_ACCESS_DENIED)))
-		htable_raise(t->connection, mirror->table_name, &err);
+	desc = htable_master_try_describe(check->connection, mirror->table_name, 0, &err);
+	if (desc == NULL && (mirror == check->added || (err.status != RC_TABLE_MISSING && err.status != RC_ACCESS_DENIED)))
+		htable_raise(check->connection, mirror->table_name, &err);
 	if (desc == NULL)
 	{
 		mirror->warning = htable_host_text(psprintf("HBase table \"%s\" %s", mirror->table_name,
@@ -277,9 +282,9 @@ require_table(PeerCheck *t, HtableMirror *mirror)
 	for (size_t i = 0; i < desc->nfamilies; i++)
 	{
 		if (mapping == NULL)
-			keep_family(t, mirror, &desc->families[i]);
+			keep_family_if_replicated(check, mirror, &desc->families[i]);
 		else if (htable_mapping_reads_family(mapping, desc->families[i].name))
-			require_family(t, mirror, &desc->families[i]);
+			replicate_family_if_safe(check, mirror, &desc->families[i]);
 		else
 			finding->all_families = false;
 	}
@@ -293,7 +298,7 @@ free_peers(void *peers)
 
 /* Returns the creators of the mirrors, and then their owners, who take over from a role that was dropped. */
 static List *
-roles_of(List *mirrors)
+creators_and_owners_of_mirrors(List *mirrors)
 {
 	List	   *roles = NIL;
 	ListCell   *lc;
@@ -306,45 +311,45 @@ roles_of(List *mirrors)
 }
 
 static void
-describe_peer(PeerCheck *t)
+fill_wanted_peer_config(PeerCheck *check)
 {
-	const HtableServerOptions *options = htable_session_options(t->connection);
-	rc_sink_config sink = htable_mirror_sink(options);
+	const HtableServerOptions *options = htable_session_options(check->connection);
+	rc_sink_config sink = htable_mirror_sink_config(options);
 
 	if (options->quorum == NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("mirrors need the option \"quorum\" of foreign server \"%s\"", options->server_name),
 				 errdetail("Region servers find their peers through ZooKeeper.")));
-	t->peer.sink = htable_mirror_address();
-	t->peer.principal = sink.principal;
-	t->peer.tls = sink.tls_cert != NULL;
+	check->peer.sink = htable_mirror_address();
+	check->peer.principal = sink.principal;
+	check->peer.tls = sink.tls_cert != NULL;
 }
 
 /* Connects and lists the peers, as the first of `roles` that has a user mapping and permission in HBase. */
 static void
-connect_as_any(PeerCheck *t, const HtableMirror *mirror, List *roles)
+connect_as_first_permitted_role(PeerCheck *check, const HtableMirror *mirror, List *roles)
 {
 	Oid			serverid = mirror->serverid;
 	rc_error	err = {.status = RC_OK};
 	ListCell   *lc;
 
-	t->peer.id = mirror->peer;
+	check->peer.id = mirror->peer;
 	foreach(lc, roles)
 	{
 		if (!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(lfirst_oid(lc))) ||
 			!htable_session_can_connect(serverid, lfirst_oid(lc)))
 			continue;
-		t->role = lfirst_oid(lc);
-		t->connection = htable_session_hold(htable_session_acquire(serverid, t->role));
-		describe_peer(t);
-		if (try_command(t, PEER_LIST, &err))
+		check->role = lfirst_oid(lc);
+		check->connection = htable_session_hold(htable_session_acquire(serverid, check->role));
+		fill_wanted_peer_config(check);
+		if (try_peer_command(check, PEER_LIST, &err))
 			return;
 		if (err.status != RC_ACCESS_DENIED && err.status != RC_NOT_IMPERSONATED)
 			break;
 	}
 	if (err.status != RC_OK)
-		raise_failure(t, &err);
+		raise_peer_command_failure(check, &err);
 	ereport(ERROR,
 			(errcode(ERRCODE_UNDEFINED_OBJECT),
 			 errmsg("no role that has begun or owns a mirror has a user mapping for server \"%s\"",
@@ -353,24 +358,24 @@ connect_as_any(PeerCheck *t, const HtableMirror *mirror, List *roles)
 }
 
 static void
-inspect_peer(PeerCheck *t, List *mirrors)
+compare_peer_with_mirrors(PeerCheck *check, List *mirrors)
 {
 	ListCell   *lc;
 
-	htable_at_reset(CurrentMemoryContext, free_peers, t->peers);
-	t->view = rc_peers_view(t->peers, &t->peer);
+	htable_at_reset(CurrentMemoryContext, free_peers, check->peers);
+	check->view = rc_peers_view(check->peers, &check->peer);
 	foreach(lc, mirrors)
-		require_table(t, lfirst(lc));
+		replicate_families_of_mirror(check, lfirst(lc));
 }
 
 /* ---- other servers ---- */
 
 /*
- * Returns true if another server's sink answers at the peer's address.  A listener at our own address that
- * sends no identity does not count: it may be a proxy in front of our sink.
+ * Returns true if the htable_sink of another PostgreSQL server answers at the replication peer's address.  A listener
+ * at our own address that sends no identity does not count: it may be a proxy in front of our htable_sink.
  */
 static bool
-is_served_elsewhere(const rc_sink_peer *peer)
+other_server_answers_for_peer(const rc_sink_peer *peer)
 {
 	HtableSinkOwner owner = htable_sink_probe(peer);
 
@@ -379,14 +384,14 @@ is_served_elsewhere(const rc_sink_peer *peer)
 
 /* Returns our peer as HBase lists it, or else `unlisted`. */
 static rc_sink_peer
-listed_peer(const PeerCheck *t, rc_sink_peer unlisted)
+listed_peer_or_default(const PeerCheck *check, rc_sink_peer unlisted)
 {
 	rc_sink_peer peer;
 
-	for (size_t cursor = 0; rc_peers_next_sink(t->peers, &cursor, &peer);)
-		if (strcmp(peer.id, t->peer.id) == 0)
+	for (size_t cursor = 0; rc_peers_next_sink(check->peers, &cursor, &peer);)
+		if (strcmp(peer.id, check->peer.id) == 0)
 			return peer;
-	unlisted.id = t->peer.id;
+	unlisted.id = check->peer.id;
 	return unlisted;
 }
 
@@ -395,13 +400,13 @@ listed_peer(const PeerCheck *t, rc_sink_peer unlisted)
  * remembered, since after remove_peer it is up to that server to add the peer again.
  */
 static char *
-why_taken(const PeerCheck *t)
+describe_other_user_of_peer(const PeerCheck *check)
 {
 	static rc_sink_peer holder = {0};
-	rc_sink_peer ours = listed_peer(t, holder);
+	rc_sink_peer ours = listed_peer_or_default(check, holder);
 
 	holder.sink.port = 0;
-	if (ours.sink.port == 0 || !is_served_elsewhere(&ours))
+	if (ours.sink.port == 0 || !other_server_answers_for_peer(&ours))
 		return NULL;
 	holder = (rc_sink_peer) {NULL, ours.sink, ours.tells_identity};
 	return psprintf("peer \"%s\" sends its changes to another server, which still answers at %s:%u",
@@ -410,26 +415,30 @@ why_taken(const PeerCheck *t)
 
 /* Returns true if the peer may belong to a server that this one replaced: it has our address or one of our families. */
 static bool
-may_be_predecessor(const PeerCheck *t, const rc_sink_peer *peer)
+may_be_peer_of_replaced_server(const PeerCheck *check, const rc_sink_peer *peer)
 {
 	ListCell   *lc;
 
-	foreach(lc, t->feeds)
-		if (rc_peers_receives(t->peers, peer->id, &((FamilyFeed *) lfirst(lc))->feed))
+	foreach(lc, check->feeds)
+		if (rc_peers_receives(check->peers, peer->id, &((ReplicatedFamily *) lfirst(lc))->feed))
 			return true;
 	return htable_mirror_has_address(&peer->sink);
 }
 
-/* Returns a warning about peers of unreachable predecessors, or NULL.  They stay, since their servers may come back. */
+/*
+ * Returns a warning about replication peers of unreachable servers that this one may have replaced, or NULL.  The
+ * peers stay, since their servers may come back.
+ */
 static char *
-find_abandoned(const PeerCheck *t)
+abandoned_peers_warning(const PeerCheck *check)
 {
 	StringInfoData out;
 	rc_sink_peer peer;
 
 	initStringInfo(&out);
-	for (size_t cursor = 0; rc_peers_next_sink(t->peers, &cursor, &peer);)
-		if (strcmp(peer.id, t->peer.id) != 0 && may_be_predecessor(t, &peer) && !is_served_elsewhere(&peer))
+	for (size_t cursor = 0; rc_peers_next_sink(check->peers, &cursor, &peer);)
+		if (strcmp(peer.id, check->peer.id) != 0 && may_be_peer_of_replaced_server(check, &peer) &&
+			!other_server_answers_for_peer(&peer))
 			appendStringInfo(&out, "%speer \"%s\" seems abandoned: its server does not answer at %s:%u. "
 							 "If that server is gone, "
 							 "HBase keeps its logs until you run remove_peer '%s' in the HBase shell.",
@@ -467,14 +476,14 @@ is_local_host(const char *host, bool loopback)
 
 /* Raises an error if the sink has a loopback address, but a region server runs on another machine. */
 static void
-check_reachable(const PeerCheck *t)
+check_sink_is_reachable(const PeerCheck *check)
 {
 	rc_server_list *list;
 	rc_server_name elsewhere = {.port = 0};
 
-	if (!is_local_host(t->peer.sink.host, true))
+	if (!is_local_host(check->peer.sink.host, true))
 		return;
-	list = htable_master_servers(t->connection);
+	list = htable_master_servers(check->connection);
 	for (size_t i = 0; i < list->n && elsewhere.port == 0; i++)
 		if (list->servers[i].role == RC_SERVER_REGION && !is_local_host(list->servers[i].name.host, false))
 			elsewhere = list->servers[i].name;
@@ -483,7 +492,7 @@ check_reachable(const PeerCheck *t)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("region server \"%s\" cannot reach \"%s\"", htable_host_text(elsewhere.host),
-						t->peer.sink.host),
+						check->peer.sink.host),
 				 errdetail("The setting \"htable_fdw.mirror_address\" is a loopback address.")));
 }
 
@@ -492,13 +501,13 @@ check_reachable(const PeerCheck *t)
  * that the foreign server pointed to earlier, that old peer is removed first.
  */
 static void
-record_peer(PeerCheck *t)
+record_peer_in_file(PeerCheck *check)
 {
-	HtablePeerRecord record = {t->peer.id, *htable_session_options(t->connection)};
+	HtablePeerRecord record = {check->peer.id, *htable_session_options(check->connection)};
 	const HtablePeerRecord *before = htable_peer_file_read();
 
 	if (before != NULL && (strcmp(before->id, record.id) != 0 ||
-						   (!t->view.exists && (strcmp(before->options.quorum, record.options.quorum) != 0 ||
+						   (!check->view.exists && (strcmp(before->options.quorum, record.options.quorum) != 0 ||
 												strcmp(before->options.znode_parent,
 													   record.options.znode_parent) != 0))))
 	{
@@ -510,79 +519,84 @@ record_peer(PeerCheck *t)
 	htable_peer_file_write(&record);
 }
 
-/* Copies t->feeds to t->peer, giving new feeds a mark.  Returns true if the peer in HBase must be changed. */
+/*
+ * Copies the column families in check->feeds to check->peer. A new one gets a random number (its mark), which makes its
+ * mirrors compare all rows.  Returns true if the peer in HBase must be changed.
+ */
 static bool
-mark_feeds(PeerCheck *t)
+copy_families_to_peer_config(PeerCheck *check)
 {
-	rc_feed    *feeds = palloc(sizeof(rc_feed) * list_length(t->feeds));
-	bool		differ = !t->view.fits || t->view.nfeeds != list_length(t->feeds);
+	rc_feed    *feeds = palloc(sizeof(rc_feed) * list_length(check->feeds));
+	bool		differ = !check->view.fits || check->view.nfeeds != list_length(check->feeds);
 	ListCell   *lc;
 
-	foreach(lc, t->feeds)
+	foreach(lc, check->feeds)
 	{
-		rc_feed    *feed = &((FamilyFeed *) lfirst(lc))->feed;
+		rc_feed    *feed = &((ReplicatedFamily *) lfirst(lc))->feed;
 
 		differ = differ || feed->mark == 0;
 		if (feed->mark == 0)
 			feed->mark = pg_prng_uint64_range(&pg_global_prng_state, 1, PG_INT64_MAX);
-		feeds[t->peer.nfeeds++] = *feed;
+		feeds[check->peer.nfeeds++] = *feed;
 	}
-	t->peer.feeds = feeds;
+	check->peer.feeds = feeds;
 	return differ;
 }
 
 /* Adds or updates the peer, and sets REPLICATION_SCOPE on the families that lack it. */
 static void
-repair_peer(PeerCheck *t)
+update_peer_and_family_scopes(PeerCheck *check)
 {
-	static const HtableTableChange scoping = {.run = set_scope};
+	static const HtableTableChange scoping = {.run = enable_family_replication_scope};
 	static TimestampTz announced = 0;
-	bool		differ = mark_feeds(t) || !listed_peer(t, (rc_sink_peer) {0}).tells_identity;
+	bool		differ = copy_families_to_peer_config(check) ||
+		!listed_peer_or_default(check, (rc_sink_peer) {0}).tells_identity;
 	ListCell   *lc;
 
 	if (differ)
-		check_reachable(t);
-	record_peer(t);
+		check_sink_is_reachable(check);
+	record_peer_in_file(check);
 	/* Do not add a removed peer again while no sink is listening for its changes. */
-	if (differ || t->added != NULL)
+	if (differ || check->added != NULL)
 		htable_worker_await_sink();
-	if (differ || TimestampDifferenceExceeds(announced, GetCurrentTimestamp(), ZNODE_REFRESH_MS))
+	if (differ || TimestampDifferenceExceeds(announced, GetCurrentTimestamp(), ZNODE_REWRITE_INTERVAL_MS))
 	{
-		run_command(t, PEER_WRITE_ZNODES);
+		run_peer_command(check, PEER_WRITE_ZNODES);
 		announced = GetCurrentTimestamp();
 	}
-	if (t->view.exists && !t->view.fits)
-		run_command(t, PEER_REMOVE);
+	if (check->view.exists && !check->view.fits)
+		run_peer_command(check, PEER_REMOVE);
 	if (differ)
 	{
-		run_command(t, t->view.fits ? PEER_UPDATE : PEER_ADD);
+		run_peer_command(check, check->view.fits ? PEER_UPDATE : PEER_ADD);
 		ereport(LOG,
-				(errmsg("htable_fdw has %s peer \"%s\" of HBase", t->view.fits ? "updated" : "added", t->peer.id)));
+				(errmsg("htable_fdw has %s peer \"%s\" of HBase", check->view.fits ? "updated" : "added",
+						check->peer.id)));
 	}
-	foreach(lc, t->feeds)
+	foreach(lc, check->feeds)
 	{
-		FamilyFeed *feed = lfirst(lc);
+		ReplicatedFamily *feed = lfirst(lc);
 
 		if (!feed->scoped)
-			htable_master_change(t->connection, feed->feed.table, &scoping, &feed->feed.family);
+			htable_master_change(check->connection, feed->feed.table, &scoping, &feed->feed.family);
 	}
 }
 
 /* ---- replication gaps ---- */
 
 /*
- * Computes mirror->source, whose change triggers a comparison.  Leaves it unchanged while the mirror has a
- * warning, since a comparison is useless as long as some changes are not shipped.
+ * Computes mirror->source, whose change triggers a comparison of all rows with HBase.  Leaves it unchanged while the
+ * mirror has a warning, since a comparison is useless as long as some changes are not shipped.
  */
 static void
-update_source_hash(const PeerCheck *t, HtableMirror *mirror)
+update_source_hash(const PeerCheck *check, HtableMirror *mirror)
 {
 	uint64		marks = 0;
 	ListCell   *lc;
 
-	foreach(lc, t->feeds)
+	foreach(lc, check->feeds)
 	{
-		const FamilyFeed *feed = lfirst(lc);
+		const ReplicatedFamily *feed = lfirst(lc);
 
 		if (!list_member_ptr(feed->mirrors, mirror))
 			continue;
@@ -591,22 +605,22 @@ update_source_hash(const PeerCheck *t, HtableMirror *mirror)
 			mirror->warning = "HBase does not send its changes; that is mended when no mirror is being added";
 	}
 	if (mirror->warning == NULL)
-		mirror->source = hash_combine64(marks, htable_regions_enabled_at(t->connection, mirror->table_name));
+		mirror->source = hash_combine64(marks, htable_table_last_enabled_at(check->connection, mirror->table_name));
 }
 
 /* Returns the reason why HBase ships no changes to the peer, or NULL if it does. */
 static char *
-why_idle(const PeerCheck *t)
+why_peer_gets_no_changes(const PeerCheck *check)
 {
-	if (t->view.fits && !t->view.enabled)
+	if (check->view.fits && !check->view.enabled)
 		return psprintf("peer \"%s\" is disabled, and HBase keeps all logs for it. "
 						"In HBase's shell say enable_peer '%s', or remove_peer.",
-						t->peer.id, t->peer.id);
-	if (t->view.overridden != NULL)
+						check->peer.id, check->peer.id);
+	if (check->view.overridden != NULL)
 		return psprintf("HBase's master has overridden \"%s\" of peer \"%s\", so region servers may "
 						"be unable to send their changes. Take it out of hbase.replication.peer.base.config, "
 						"restart the masters, and in HBase's shell say remove_peer '%s'.",
-						t->view.overridden, t->peer.id, t->peer.id);
+						check->view.overridden, check->peer.id, check->peer.id);
 	return NULL;
 }
 
@@ -630,64 +644,65 @@ htable_peer_id(List *mirrors)
 }
 
 void
-htable_peer_extend(List *mirrors, HtableMirror *added)
+htable_peer_add_mirror_families(List *mirrors, HtableMirror *added)
 {
-	PeerCheck	t = {.added = added};
+	PeerCheck	check = {.added = added};
 	const char *trouble;
 
-	connect_as_any(&t, added, list_make1_oid(added->creator));
-	inspect_peer(&t, lappend(list_copy(mirrors), added));
-	if ((trouble = why_taken(&t)) != NULL)
+	connect_as_first_permitted_role(&check, added, list_make1_oid(added->creator));
+	compare_peer_with_mirrors(&check, lappend(list_copy(mirrors), added));
+	if ((trouble = describe_other_user_of_peer(&check)) != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg_internal("%s", trouble),
 				 errhint("Stop that server, or end all mirrors here to get a new peer.")));
-	if (why_idle(&t) != NULL)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg_internal("%s", why_idle(&t))));
-	repair_peer(&t);
-	update_source_hash(&t, added);
-	if ((trouble = find_abandoned(&t)) != NULL)
+	if (why_peer_gets_no_changes(&check) != NULL)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg_internal("%s", why_peer_gets_no_changes(&check))));
+	update_peer_and_family_scopes(&check);
+	update_source_hash(&check, added);
+	if ((trouble = abandoned_peers_warning(&check)) != NULL)
 		ereport(WARNING, (errmsg_internal("%s", trouble)));
 }
 
 bool
-htable_peer_is_off_limits(void)
+htable_peer_must_not_be_changed(void)
 {
-	return htable_trouble_get(HTABLE_TROUBLE_READ_ONLY) != NULL ||
-		htable_trouble_get(HTABLE_TROUBLE_PEER_TAKEN) != NULL;
+	return htable_mirror_problem_get(HTABLE_TROUBLE_READ_ONLY) != NULL ||
+		htable_mirror_problem_get(HTABLE_TROUBLE_PEER_TAKEN) != NULL;
 }
 
 List *
-htable_peer_maintain(List *mirrors, bool repairs, Oid *role)
+htable_peer_check_and_repair(List *mirrors, bool repairs, Oid *role)
 {
-	PeerCheck	t = {.added = NULL};
+	PeerCheck	check = {.added = NULL};
 	const char *taken;
 	ListCell   *lc;
 
-	connect_as_any(&t, linitial(mirrors), roles_of(mirrors));
-	*role = t.role;
-	inspect_peer(&t, mirrors);
-	taken = why_taken(&t);
-	if (taken == NULL && htable_trouble_get(HTABLE_TROUBLE_PEER_TAKEN) != NULL)
-		htable_worker_need_checks(true);
-	htable_trouble_set(HTABLE_TROUBLE_PEER_TAKEN, taken);
-	if (htable_peer_is_off_limits())
+	connect_as_first_permitted_role(&check, linitial(mirrors), creators_and_owners_of_mirrors(mirrors));
+	*role = check.role;
+	compare_peer_with_mirrors(&check, mirrors);
+	taken = describe_other_user_of_peer(&check);
+	if (taken == NULL && htable_mirror_problem_get(HTABLE_TROUBLE_PEER_TAKEN) != NULL)
+		htable_worker_require_gap_checks(true);
+	htable_mirror_problem_set(HTABLE_TROUBLE_PEER_TAKEN, taken);
+	if (htable_peer_must_not_be_changed())
 	{
-		htable_trouble_set(HTABLE_TROUBLE_DISABLED, NULL);
-		htable_trouble_set(HTABLE_TROUBLE_ABANDONED, NULL);
+		htable_mirror_problem_set(HTABLE_TROUBLE_DISABLED, NULL);
+		htable_mirror_problem_set(HTABLE_TROUBLE_ABANDONED, NULL);
 		return NIL;
 	}
-	htable_trouble_set(HTABLE_TROUBLE_DISABLED, why_idle(&t));
-	htable_trouble_set(HTABLE_TROUBLE_ABANDONED, find_abandoned(&t));
+	htable_mirror_problem_set(HTABLE_TROUBLE_DISABLED, why_peer_gets_no_changes(&check));
+	htable_mirror_problem_set(HTABLE_TROUBLE_ABANDONED, abandoned_peers_warning(&check));
 	if (repairs)
-		repair_peer(&t);
-	foreach(lc, t.findings)
-		update_source_hash(&t, ((HtablePeerFinding *) lfirst(lc))->mirror);
-	return t.findings;
+		update_peer_and_family_scopes(&check);
+	foreach(lc, check.findings)
+		update_source_hash(&check, ((HtablePeerCheckResult *) lfirst(lc))->mirror);
+	return check.findings;
 }
 
 static char *
-removal_failure(const HtablePeerRecord *record, const rc_error *err)
+peer_removal_failure_message(const HtablePeerRecord *record, const rc_error *err)
 {
 	return psprintf("could not remove peer \"%s\" from the HBase at %s (%s); "
 					"remove_peer in its shell does, unless this server is a copy",
@@ -698,20 +713,20 @@ char *
 htable_peer_remove(void)
 {
 	HtablePeerRecord *record = htable_peer_file_read();
-	PeerCheck	t = {.added = NULL};
-	PeerRequest listing = {&t, PEER_LIST};
+	PeerCheck	check = {.added = NULL};
+	PeerRequest listing = {&check, PEER_LIST};
 	const char *taken;
 	rc_error	err;
 
 	if (record == NULL)
 		return NULL;
-	t.connection = htable_session_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options,
+	check.connection = htable_session_hold(htable_session_open(htable_session_begin(GetUserId()), &record->options,
 														   (rc_config) {0}, ""));
-	t.peer.id = record->id;
-	if (htable_master_ask(t.connection, send_request, NULL, 0, &listing, &err) != RC_OK)
-		return removal_failure(record, &err);
-	htable_at_reset(CurrentMemoryContext, free_peers, t.peers);
-	taken = why_taken(&t);
+	check.peer.id = record->id;
+	if (htable_master_ask(check.connection, send_peer_command_to_master, NULL, 0, &listing, &err) != RC_OK)
+		return peer_removal_failure_message(record, &err);
+	htable_at_reset(CurrentMemoryContext, free_peers, check.peers);
+	taken = describe_other_user_of_peer(&check);
 	if (taken == NULL && htable_is_read_only())
 		return psprintf("peer \"%s\" stays in HBase while \"htable_fdw.read_only\" is on; "
 						"on a copy of another server delete the file \"%s\"",
@@ -721,8 +736,9 @@ htable_peer_remove(void)
 	 * Remove the peer even if it is not listed: the master may still be adding it.  Delete its
 	 * znodes last, since a region server of HBase 3.0 aborts if a peer has none.
 	 */
-	if (taken == NULL && (!try_command(&t, PEER_REMOVE, &err) || !try_command(&t, PEER_DELETE_ZNODES, &err)))
-		return removal_failure(record, &err);
+	if (taken == NULL &&
+		(!try_peer_command(&check, PEER_REMOVE, &err) || !try_peer_command(&check, PEER_DELETE_ZNODES, &err)))
+		return peer_removal_failure_message(record, &err);
 	htable_peer_file_delete();
 	htable_worker_wake(HTABLE_RECEIVER);
 	if (taken != NULL)

@@ -26,7 +26,7 @@
 #define ZOOKEEPER_TIMEOUT_MS	4000
 
 static pid_t keeper_pid = 0;	/* the "keeper": the htable_quorum process with the ZooKeeper session; 0 if none */
-static int	keeper_fd = -1;		/* socket to the keeper */
+static int	keeper_fd = -1;		/* socket to the htable_quorum process that has the ZooKeeper session */
 static char *quorum = NULL;
 static char *peer = NULL;
 
@@ -54,7 +54,7 @@ htable_position_set_peer(const HtablePeerRecord *record)
 }
 
 static bool
-try_keeper(uint64 request, uint64 *answer)
+try_position_znode_request(uint64 request, uint64 *answer)
 {
 	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), ZOOKEEPER_TIMEOUT_MS);
 
@@ -66,23 +66,23 @@ try_keeper(uint64 request, uint64 *answer)
 }
 
 /*
- * Sets the znode to `request`, or reads it if `request` is 0.  An idle keeper may have lost its ZooKeeper
- * session, so after a failure a new keeper is tried once.
+ * Sets the position znode to `request`, or reads it if `request` is 0. An idle htable_quorum process may have lost
+ * its ZooKeeper session, so after a failure a new process is tried once.
  */
 static uint64
-ask_keeper(uint64 request)
+read_or_set_position_znode(uint64 request)
 {
 	uint64		answer = 0;
 	rc_error	err;
 
-	if (keeper_pid != 0 && try_keeper(request, &answer))
+	if (keeper_pid != 0 && try_position_znode_request(request, &answer))
 		return answer;
 	if (peer == NULL)
 		ereport(ERROR, (errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("could not read file \"%s\"", HTABLE_PEER_FILE)));
 	if (rc_peer_start_keeper(htable_install_path("htable_quorum"), quorum, peer, ZOOKEEPER_TIMEOUT_MS,
 							 &keeper_pid, &keeper_fd, &err) != RC_OK)
 		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg_internal("%s", err.message)));
-	if (!try_keeper(request, &answer))
+	if (!try_position_znode_request(request, &answer))
 		ereport(ERROR,
 				(errcode(ERRCODE_CONNECTION_FAILURE),
 				 errmsg("could not access the position of peer \"%s\" in ZooKeeper at %s", peer, quorum)));
@@ -92,7 +92,7 @@ ask_keeper(uint64 request)
 /* ---- the file: eight bytes, big-endian ---- */
 
 static int
-open_file(void)
+open_position_file(void)
 {
 	int			fd = OpenTransientFile(HTABLE_POSITION_FILE, O_RDWR | O_CREAT | PG_BINARY);
 
@@ -101,11 +101,11 @@ open_file(void)
 	return fd;
 }
 
-/* Returns the position in the file, or 0 if it has none, which is behind every znode. */
+/* Returns the position stored in HTABLE_POSITION_FILE, or 0, which is behind every znode, if the file has none. */
 static uint64
-read_file(void)
+read_position_file(void)
 {
-	int			fd = open_file();
+	int			fd = open_position_file();
 	uint64		stored;
 
 	if (read(fd, &stored, sizeof(stored)) != sizeof(stored))
@@ -115,9 +115,9 @@ read_file(void)
 }
 
 static void
-write_file(void *position)
+write_position_file(void *position)
 {
-	int			fd = open_file();
+	int			fd = open_position_file();
 	uint64		stored = pg_hton64(*(uint64 *) position);
 
 	errno = ENOSPC;				/* a short write does not set errno */
@@ -129,14 +129,14 @@ write_file(void *position)
 
 /* If the znode is ahead of the file, sets *ahead to its value, and queues a full comparison for each mirror. */
 static void
-find_gap(void *ahead)
+resync_if_znode_is_ahead(void *ahead)
 {
-	uint64		acknowledged = ask_keeper(0);
+	uint64		acknowledged = read_or_set_position_znode(0);
 	List	   *tables = NIL;
 	List	   *mirrors;
 	ListCell   *lc;
 
-	if (acknowledged <= read_file())
+	if (acknowledged <= read_position_file())
 		return;
 	set_config_option("synchronous_commit", "local", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
 	mirrors = htable_mirror_all_intact();
@@ -149,38 +149,41 @@ find_gap(void *ahead)
 }
 
 char *
-htable_position_check(void)
+htable_position_detect_restore(void)
 {
 	uint64		ahead = 0;
-	char	   *error = htable_worker_attempt(find_gap, &ahead);
+	char	   *error = htable_worker_run_get_error_text(resync_if_znode_is_ahead, &ahead);
 
 	if (error != NULL)
 		return error;
-	htable_worker_note_check(HTABLE_RECEIVER, ahead != 0);
+	htable_worker_record_gap_check(HTABLE_RECEIVER, ahead != 0);
 	if (ahead == 0)
 		return NULL;
 	ereport(LOG,
 			(errmsg("HBase has shipped changes that this data directory may lack, so all mirrors are compared"),
 			 errdetail("The directory was restored or copied, or another server has used peer \"%s\".", peer)));
-	return htable_worker_attempt(write_file, &ahead);
+	return htable_worker_run_get_error_text(write_position_file, &ahead);
 }
 
 static void
-advance_position(void *arg)
+advance_position_file_and_znode(void *arg)
 {
-	uint64		position = read_file() + 1;
+	uint64		position = read_position_file() + 1;
 
 	htable_refuse_if_read_only("a change to the replication peer");
 	position = Max(position, (uint64) htable_instant_now());
-	write_file(&position);
-	ask_keeper(position);
+	write_position_file(&position);
+	read_or_set_position_znode(position);
 }
 
-/* A virtual machine may be restored with its running processes, so check for a restore before every advance. */
+/*
+ * Records, in a file and in a znode, that more changes were committed.  A virtual machine may be restored with its
+ * running processes, so this checks for a restore each time.
+ */
 char *
 htable_position_advance(void)
 {
-	char	   *error = htable_position_check();
+	char	   *error = htable_position_detect_restore();
 
-	return error != NULL ? error : htable_worker_attempt(advance_position, NULL);
+	return error != NULL ? error : htable_worker_run_get_error_text(advance_position_file_and_znode, NULL);
 }

@@ -16,20 +16,20 @@
 #include "common/hashfn.h"
 
 /* Timeout for probing one IP address, long enough for one lost SYN. */
-#define PROBE_TIMEOUT_MS	1500
+#define SINK_PROBE_TIMEOUT_MS	1500
 
 /* Interval at which a non-blocking connect is polled. */
-#define CONNECT_POLL_MS	2
+#define CONNECT_POLL_INTERVAL_MS	2
 
 /* A sink's identity is hexadecimal: 8 digits for the hash of the peer's id, then 16 for the server instance. */
-#define PEER_HASH_DIGITS	8
-#define IDENTITY_DIGITS		(PEER_HASH_DIGITS + 16)
+#define PEER_HASH_HEX_DIGITS	8
+#define SINK_IDENTITY_HEX_DIGITS	(PEER_HASH_HEX_DIGITS + 16)
 
 char *
 htable_sink_identity(const char *peer)
 {
 	return psprintf("%08x%016llx", hash_bytes((const unsigned char *) peer, (int) strlen(peer)),
-					(unsigned long long) htable_worker_instance());
+					(unsigned long long) htable_server_instance_id());
 }
 
 static bool
@@ -39,31 +39,31 @@ try_connect(int fd, const struct addrinfo *address, TimestampTz deadline)
 	{
 		if ((errno != EINPROGRESS && errno != EALREADY && errno != EINTR) || GetCurrentTimestamp() >= deadline)
 			return false;
-		htable_worker_wait(CONNECT_POLL_MS, -1);
+		htable_worker_wait(CONNECT_POLL_INTERVAL_MS, -1);
 	}
 	return true;
 }
 
 static HtableSinkOwner
-ask_identity(int fd, const struct addrinfo *address, const rc_sink_peer *peer)
+ask_sink_for_identity(int fd, const struct addrinfo *address, const rc_sink_peer *peer)
 {
 	const char *ours = htable_sink_identity(peer->id);
-	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), PROBE_TIMEOUT_MS);
-	char		identity[IDENTITY_DIGITS];
+	TimestampTz deadline = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), SINK_PROBE_TIMEOUT_MS);
+	char		identity[SINK_IDENTITY_HEX_DIGITS];
 
 	if (!try_connect(fd, address, deadline))
 		return HTABLE_SINK_NONE;
 	shutdown(fd, SHUT_WR);
 	/* A proxy closes the connection if its sink is gone, whereas a timeout may mean that a sink is only slow. */
-	if (htable_worker_receive(fd, identity, IDENTITY_DIGITS, deadline) != IDENTITY_DIGITS)
+	if (htable_worker_receive(fd, identity, SINK_IDENTITY_HEX_DIGITS, deadline) != SINK_IDENTITY_HEX_DIGITS)
 		return peer->tells_identity && GetCurrentTimestamp() < deadline ? HTABLE_SINK_NONE : HTABLE_SINK_UNKNOWN;
-	if (memcmp(identity, ours, PEER_HASH_DIGITS) != 0)
+	if (memcmp(identity, ours, PEER_HASH_HEX_DIGITS) != 0)
 		return HTABLE_SINK_NONE;
-	return memcmp(identity, ours, IDENTITY_DIGITS) == 0 ? HTABLE_SINK_OURS : HTABLE_SINK_OTHER;
+	return memcmp(identity, ours, SINK_IDENTITY_HEX_DIGITS) == 0 ? HTABLE_SINK_OURS : HTABLE_SINK_OTHER;
 }
 
 static HtableSinkOwner
-probe_address(const struct addrinfo *address, const rc_sink_peer *peer)
+probe_sink_at_address(const struct addrinfo *address, const rc_sink_peer *peer)
 {
 	int			fd = socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	volatile HtableSinkOwner owner = HTABLE_SINK_NONE;
@@ -74,7 +74,7 @@ probe_address(const struct addrinfo *address, const rc_sink_peer *peer)
 		ereport(ERROR, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not create a socket: %m")));
 	PG_TRY();
 	{
-		owner = ask_identity(fd, address, peer);
+		owner = ask_sink_for_identity(fd, address, peer);
 	}
 	PG_FINALLY();
 	{
@@ -102,6 +102,6 @@ htable_sink_probe(const rc_sink_peer *peer)
 	htable_at_reset(CurrentMemoryContext, free_addresses, found);
 	for (const struct addrinfo *address = found; address != NULL && owner == HTABLE_SINK_NONE;
 		 address = address->ai_next)
-		owner = probe_address(address, peer);
+		owner = probe_sink_at_address(address, peer);
 	return owner;
 }

@@ -25,19 +25,19 @@
 
 #define QUEUE_TABLE		"htable_mirror_queue"
 
-/* First character in the names of a mirror's private lists. */
+/* First character in the names under which the queue table stores a mirror's postponed changes and comparisons. */
 #define PRIVATE_LIST_PREFIX	'#'
 
 /* Bit of the column "sequence" that stores HtableQueueEntry.was_read.  HBase's sequence numbers are never negative. */
 #define WAS_READ_BIT	(UINT64CONST(1) << 63)
 
 /* Limits of one batch read from the queue.  The entry that reaches a limit is the batch's last. */
-#define BATCH_ROWS		10000
-#define BATCH_BYTES		((size_t) 16 * 1024 * 1024)
-#define BATCH_ENTRIES	2000
+#define QUEUE_BATCH_MAX_ROWS	10000
+#define QUEUE_BATCH_MAX_BYTES	((size_t) 16 * 1024 * 1024)
+#define QUEUE_BATCH_MAX_ENTRIES	2000
 
 /* Number of locks that all queues share, so that forged table names cannot fill PostgreSQL's lock table. */
-#define QUEUE_LOCK_COUNT	64
+#define NUM_QUEUE_LOCK_STRIPES	64
 
 enum
 {
@@ -48,7 +48,7 @@ enum
 StaticAssertDecl(QUEUE_COLUMNS <= HTABLE_KEYED_MAX_COLUMNS, "the table has too many columns");
 
 static Relation
-open_queue(LOCKMODE mode)
+open_queue_table(LOCKMODE mode)
 {
 	Relation	table = htable_mirror_open_table(QUEUE_TABLE, QUEUE_COLUMNS, mode);
 
@@ -60,7 +60,7 @@ open_queue(LOCKMODE mode)
 
 /* ---- adding ---- */
 
-/* Each key is preceded by its length, as a Protocol Buffers varint. */
+/* Appends a row key, preceded by its length as a Protocol Buffers varint. */
 void
 htable_changes_add_key(StringInfo keys, rc_bytes key)
 {
@@ -73,7 +73,7 @@ htable_changes_add_key(StringInfo keys, rc_bytes key)
 }
 
 static HeapTuple
-entry_to_tuple(Relation table, rc_bytes name, const HtableQueueEntry *entry)
+queue_entry_to_tuple(Relation table, rc_bytes name, const HtableQueueEntry *entry)
 {
 	const rc_changes *changes = &entry->changes;
 	bool		nulls[QUEUE_COLUMNS] = {false};
@@ -93,21 +93,21 @@ entry_to_tuple(Relation table, rc_bytes name, const HtableQueueEntry *entry)
 }
 
 static void
-insert_entry(Relation table, rc_bytes name, HtableQueueEntry entry)
+insert_queue_entry(Relation table, rc_bytes name, HtableQueueEntry entry)
 {
 	entry.id = GetXLogInsertRecPtr();
-	CatalogTupleInsert(table, entry_to_tuple(table, name, &entry));
+	CatalogTupleInsert(table, queue_entry_to_tuple(table, name, &entry));
 }
 
 void
 htable_queue_add(const rc_changes *changes, int n)
 {
-	Relation	table = open_queue(RowExclusiveLock);
+	Relation	table = open_queue_table(RowExclusiveLock);
 	TimestampTz now = GetCurrentTimestamp();
 
 	for (int i = 0; i < n; i++)
 		if (changes[i].table.len > 0 && changes[i].table.data[0] != PRIVATE_LIST_PREFIX)
-			insert_entry(table, changes[i].table, (HtableQueueEntry) {.received = now,.changes = changes[i]});
+			insert_queue_entry(table, changes[i].table, (HtableQueueEntry) {.received = now,.changes = changes[i]});
 	table_close(table, NoLock);
 }
 
@@ -122,25 +122,25 @@ begin_queue_scan(const char *table_name, XLogRecPtr after, bool later_tables)
 	ScanKeyInit(&keys[0], QUEUE_TABLE_NAME + 1, later_tables ? BTGreaterStrategyNumber : BTEqualStrategyNumber,
 				later_tables ? F_BYTEAGT : F_BYTEAEQ, CStringGetTextDatum(table_name));
 	ScanKeyInit(&keys[1], QUEUE_ID + 1, BTGreaterStrategyNumber, F_PG_LSN_GT, LSNGetDatum(after));
-	return htable_keyed_begin_at(open_queue(AccessShareLock), keys);
+	return htable_keyed_scan_begin_with_keys(open_queue_table(AccessShareLock), keys);
 }
 
 static void
 end_queue_scan(const HtableKeyedScan *scan)
 {
-	htable_keyed_end(scan);
+	htable_keyed_scan_end(scan);
 	table_close(scan->table, NoLock);
 }
 
 /* ---- unapplied entries ---- */
 
 static HtableQueueTotals
-count_entries(const char *name, XLogRecPtr after, int64 limit)
+total_entries_after_id(const char *name, XLogRecPtr after, int64 limit)
 {
 	HtableKeyedScan scan = begin_queue_scan(name, after, false);
 	HtableQueueTotals waiting = {.oldest = DT_NOEND,.received = DT_NOEND,.unread = DT_NOEND};
 
-	for (; waiting.entries < limit && htable_keyed_next(&scan); waiting.entries++)
+	for (; waiting.entries < limit && htable_keyed_scan_next(&scan); waiting.entries++)
 	{
 		waiting.received = Min(waiting.received, DatumGetTimestampTz(scan.values[QUEUE_RECEIVED]));
 		if ((DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & WAS_READ_BIT) == 0)
@@ -153,14 +153,15 @@ count_entries(const char *name, XLogRecPtr after, int64 limit)
 }
 
 static List *
-read_batch(const char *name, XLogRecPtr after)
+read_entry_batch_after_id(const char *name, XLogRecPtr after)
 {
 	HtableKeyedScan scan = begin_queue_scan(name, after, false);
 	List	   *entries = NIL;
 	size_t		bytes = 0;
 	int64		rows = 0;
 
-	while (rows < BATCH_ROWS && bytes < BATCH_BYTES && list_length(entries) < BATCH_ENTRIES && htable_keyed_next(&scan))
+	while (rows < QUEUE_BATCH_MAX_ROWS && bytes < QUEUE_BATCH_MAX_BYTES &&
+		   list_length(entries) < QUEUE_BATCH_MAX_ENTRIES && htable_keyed_scan_next(&scan))
 	{
 		HtableQueueEntry *entry = palloc(sizeof(HtableQueueEntry));
 
@@ -171,12 +172,12 @@ read_batch(const char *name, XLogRecPtr after)
 			(DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & WAS_READ_BIT) != 0;
 		entry->changes = (rc_changes) {
 			.table = htable_text_bytes(name),
-			.region = htable_mirror_bytes_of(scan.values[QUEUE_REGION]),
+			.region = htable_mirror_copy_bytea(scan.values[QUEUE_REGION]),
 			.sequence = DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & ~WAS_READ_BIT,
 			.written = (uint64) ((DatumGetTimestampTz(scan.values[QUEUE_WRITTEN]) -
 								  htable_instant_timestamp(0)) / 1000),
 			.nkeys = DatumGetUInt32(scan.values[QUEUE_ROWS]),
-			.keys = htable_mirror_bytes_of(scan.values[QUEUE_KEYS])
+			.keys = htable_mirror_copy_bytea(scan.values[QUEUE_KEYS])
 		};
 		rows += entry->changes.nkeys;
 		bytes += entry->changes.keys.len;
@@ -187,33 +188,33 @@ read_batch(const char *name, XLogRecPtr after)
 }
 
 HtableQueueTotals
-htable_queue_count(const HtableMirror *mirror, int64 limit)
+htable_queue_unapplied_totals(const HtableMirror *mirror, int64 limit)
 {
-	return count_entries(mirror->table_name, mirror->applied, limit);
+	return total_entries_after_id(mirror->table_name, mirror->applied, limit);
 }
 
 List *
-htable_queue_read(const HtableMirror *mirror)
+htable_queue_read_unapplied(const HtableMirror *mirror)
 {
-	return read_batch(mirror->table_name, mirror->applied);
+	return read_entry_batch_after_id(mirror->table_name, mirror->applied);
 }
 
 XLogRecPtr
-htable_queue_end(const HtableMirror *mirror)
+htable_queue_last_entry_id(const HtableMirror *mirror)
 {
 	HtableKeyedScan scan = begin_queue_scan(mirror->table_name, mirror->applied, false);
 	XLogRecPtr	end;
 
 	scan.direction = BackwardScanDirection;
-	end = htable_keyed_next(&scan) ? DatumGetLSN(scan.values[QUEUE_ID]) : mirror->applied;
+	end = htable_keyed_scan_next(&scan) ? DatumGetLSN(scan.values[QUEUE_ID]) : mirror->applied;
 	end_queue_scan(&scan);
 	return end;
 }
 
 char *
-htable_queue_warning(const HtableMirror *mirror)
+htable_queue_lag_warning(const HtableMirror *mirror)
 {
-	HtableQueueTotals first = htable_queue_count(mirror, 1);
+	HtableQueueTotals first = htable_queue_unapplied_totals(mirror, 1);
 
 	if (first.entries == 0 ||
 		!TimestampDifferenceExceeds(first.received, GetCurrentTimestamp(), htable_mirror_warn_after * 1000))
@@ -232,21 +233,21 @@ private_list_name(Oid local, HtablePrivateList list)
 HtableQueueTotals
 htable_private_list_count(Oid local, HtablePrivateList list, int64 limit)
 {
-	return count_entries(private_list_name(local, list), InvalidXLogRecPtr, limit);
+	return total_entries_after_id(private_list_name(local, list), InvalidXLogRecPtr, limit);
 }
 
 List *
 htable_private_list_read(Oid local, HtablePrivateList list)
 {
-	return read_batch(private_list_name(local, list), InvalidXLogRecPtr);
+	return read_entry_batch_after_id(private_list_name(local, list), InvalidXLogRecPtr);
 }
 
 void
 htable_private_list_add(Oid local, HtablePrivateList list, const HtableQueueEntry *entry)
 {
-	Relation	table = open_queue(RowExclusiveLock);
+	Relation	table = open_queue_table(RowExclusiveLock);
 
-	insert_entry(table, htable_text_bytes(private_list_name(local, list)), *entry);
+	insert_queue_entry(table, htable_text_bytes(private_list_name(local, list)), *entry);
 	table_close(table, NoLock);
 	CommandCounterIncrement();
 }
@@ -254,7 +255,7 @@ htable_private_list_add(Oid local, HtablePrivateList list, const HtableQueueEntr
 void
 htable_private_list_delete(const List *entries)
 {
-	Relation	table = open_queue(RowExclusiveLock);
+	Relation	table = open_queue_table(RowExclusiveLock);
 	ListCell   *lc;
 
 	foreach(lc, entries)
@@ -265,12 +266,12 @@ htable_private_list_delete(const List *entries)
 
 /* Deletes the entries of a queue or private list up to and including id `last`. */
 static void
-delete_until(const char *name, XLogRecPtr last)
+delete_entries_through_id(const char *name, XLogRecPtr last)
 {
-	Relation	table = open_queue(RowExclusiveLock);
+	Relation	table = open_queue_table(RowExclusiveLock);
 	HtableKeyedScan scan = begin_queue_scan(name, InvalidXLogRecPtr, false);
 
-	while (htable_keyed_next(&scan) && DatumGetLSN(scan.values[QUEUE_ID]) <= last)
+	while (htable_keyed_scan_next(&scan) && DatumGetLSN(scan.values[QUEUE_ID]) <= last)
 		CatalogTupleDelete(table, &scan.row->t_self);
 	end_queue_scan(&scan);
 	table_close(table, NoLock);
@@ -280,7 +281,7 @@ delete_until(const char *name, XLogRecPtr last)
 void
 htable_private_list_clear(Oid local, HtablePrivateList list)
 {
-	delete_until(private_list_name(local, list), PG_UINT64_MAX);
+	delete_entries_through_id(private_list_name(local, list), PG_UINT64_MAX);
 }
 
 /* ---- deleting applied entries ---- */
@@ -289,18 +290,18 @@ static bool
 lock_queue(const char *table_name, bool wait)
 {
 	return htable_mirror_lock(HTABLE_LOCK_QUEUE, hash_bytes((const unsigned char *) table_name,
-															(int) strlen(table_name)) % QUEUE_LOCK_COUNT, wait);
+															(int) strlen(table_name)) % NUM_QUEUE_LOCK_STRIPES, wait);
 }
 
 void
-htable_queue_retain(const char *table_name)
+htable_queue_block_deletion(const char *table_name)
 {
 	lock_queue(table_name, true);
 }
 
-/* Returns the position of the table's mirror that is furthest behind. */
+/* Returns the id of the last queue entry that all mirrors of the HBase table have applied. */
 static XLogRecPtr
-applied_by_all(const char *table_name)
+last_id_applied_by_all_mirrors(const char *table_name)
 {
 	List	   *mirrors = htable_mirror_all();
 	XLogRecPtr	done = PG_UINT64_MAX;
@@ -317,36 +318,36 @@ applied_by_all(const char *table_name)
 }
 
 /*
- * If the queue exceeds its limit, replaces the oldest entries by one comparison request with the id of the
- * last of them.  The request thus reaches only the mirrors that are further behind, and needs no mirror's
- * lock.  Entries for half of the limit are kept, for the mirrors that are not behind.
+ * If the queue exceeds its limit, replaces the oldest entries by one request to compare all rows with HBase, which
+ * gets the id of the last of them.  The request thus reaches only the mirrors that are further behind, and needs no
+ * mirror's lock.  Entries for half of the limit are kept, for the mirrors that are not behind.
  */
 static void
-enforce_limit(Relation table, const char *table_name)
+enforce_queue_size_limit(Relation table, const char *table_name)
 {
-	HtableQueueTotals waiting = count_entries(table_name, InvalidXLogRecPtr, PG_INT64_MAX);
+	HtableQueueTotals waiting = total_entries_after_id(table_name, InvalidXLogRecPtr, PG_INT64_MAX);
 	HtableQueueEntry request = {.received = waiting.received};
 	HtableKeyedScan scan;
 
 	if (waiting.rows <= htable_mirror_queue_limit)
 		return;
 	scan = begin_queue_scan(table_name, InvalidXLogRecPtr, false);
-	while (waiting.rows > htable_mirror_queue_limit / 2 && htable_keyed_next(&scan))
+	while (waiting.rows > htable_mirror_queue_limit / 2 && htable_keyed_scan_next(&scan))
 	{
 		waiting.rows -= DatumGetInt32(scan.values[QUEUE_ROWS]);
 		request.id = DatumGetLSN(scan.values[QUEUE_ID]);
 	}
 	end_queue_scan(&scan);
-	delete_until(table_name, request.id);
+	delete_entries_through_id(table_name, request.id);
 	request.changes.written = (uint64) ((waiting.oldest - htable_instant_timestamp(0)) / 1000);
-	CatalogTupleInsert(table, entry_to_tuple(table, htable_text_bytes(table_name), &request));
+	CatalogTupleInsert(table, queue_entry_to_tuple(table, htable_text_bytes(table_name), &request));
 	ereport(LOG, (errmsg("the queue of HBase table \"%s\" has exceeded \"htable_fdw.mirror_queue_limit\"",
 						 htable_host_text(table_name)),
 				  errdetail("Mirrors that are this far behind will be compared with HBase.")));
 }
 
 void
-htable_queue_sweep(void)
+htable_queue_delete_unneeded(void)
 {
 	Relation	table = htable_mirror_open_table(QUEUE_TABLE, QUEUE_COLUMNS, RowExclusiveLock);
 
@@ -356,13 +357,13 @@ htable_queue_sweep(void)
 	{
 		HtableKeyedScan scan = begin_queue_scan(name, InvalidXLogRecPtr, true);
 
-		name = htable_keyed_next(&scan) ? TextDatumGetCString(scan.values[QUEUE_TABLE_NAME]) : NULL;
+		name = htable_keyed_scan_next(&scan) ? TextDatumGetCString(scan.values[QUEUE_TABLE_NAME]) : NULL;
 		end_queue_scan(&scan);
 		if (name == NULL || name[0] == PRIVATE_LIST_PREFIX)
 			continue;
 		if (lock_queue(name, false))
-			delete_until(name, applied_by_all(name));
-		enforce_limit(table, name);
+			delete_entries_through_id(name, last_id_applied_by_all_mirrors(name));
+		enforce_queue_size_limit(table, name);
 	}
 	table_close(table, NoLock);
 }

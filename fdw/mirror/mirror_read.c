@@ -12,15 +12,15 @@
 #include "miscadmin.h"
 
 /* Size of decoded tuples at which a batch ends, including the row that reaches it. */
-#define BATCH_BYTES		((Size) 32 * 1024 * 1024)
+#define DECODED_BATCH_MAX_BYTES	((Size) 32 * 1024 * 1024)
 
 /* Timeout of an RPC that reads rows, as a multiple of the timeout for checking whether a region answers. */
-#define READ_TIMEOUT_FACTOR	3
+#define READ_TO_PROBE_TIMEOUT_RATIO	3
 
 /* ---- reading row by row ---- */
 
 HtableRangeSet *
-htable_mirror_rel_all_keys(const HtableMirrorRel *mrel)
+htable_mirror_full_key_range(const HtableMirrorRel *mrel)
 {
 	return htable_ranges_keys(htable_ranges_prefix(mrel->mapping->key_prefix));
 }
@@ -33,7 +33,7 @@ htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key)
 }
 
 void
-htable_mirror_raise(const HtableMirrorRel *mrel, const rc_error *failure)
+htable_mirror_raise_read_error(const HtableMirrorRel *mrel, const rc_error *failure)
 {
 	htable_host_raise(failure, GetForeignServer(mrel->mapping->serverid)->servername, mrel->mapping->table_name);
 }
@@ -76,7 +76,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	table->read.whole = true;
 	table->read.any_order = any_order;
 	table->read.filter_ranges = htable_enable_range_filter;
-	table->read.patience = mrel->timeout_ms * READ_TIMEOUT_FACTOR;
+	table->read.patience = mrel->timeout_ms * READ_TO_PROBE_TIMEOUT_RATIO;
 	/* With row_ttl, the versions of the row marker decide whether a row exists, so they must be read. */
 	if (depth != HTABLE_READ_ROWS && mapping->row_ttl == 0)
 		htable_columnset_fill(&table->read, mapping, HTABLE_MARKER_FIRST_KEY, reader->decoder->attnos, 0, NULL,
@@ -107,14 +107,14 @@ htable_reader_next(HtableReader *reader)
 		CHECK_FOR_INTERRUPTS();
 	reader->failure.status = status;
 	if (status != RC_OK && (reader->mrel->timeout_ms == 0 || !is_region_or_row_error(status)))
-		htable_mirror_raise(reader->mrel, &reader->failure);
+		htable_mirror_raise_read_error(reader->mrel, &reader->failure);
 	if (status == RC_OK && row != NULL)
 		return row;
 	close_reader(reader);
 	return NULL;
 }
 
-/* If the row has no cells, only its key is decoded. */
+/* Decodes an HBase row into reader->values.  If the row has no cells, only its key is decoded. */
 bool
 htable_reader_decode(HtableReader *reader, const rc_row *row)
 {
@@ -131,7 +131,7 @@ htable_reader_decode(HtableReader *reader, const rc_row *row)
 }
 
 bool
-htable_reader_is_spelling(const HtableReader *reader, rc_bytes key)
+htable_reader_key_is_noncanonical(const HtableReader *reader, rc_bytes key)
 {
 	return !rc_bytes_equal(htable_key_of_slot(reader->mrel->mapping, reader->slot, NULL), key);
 }
@@ -139,13 +139,13 @@ htable_reader_is_spelling(const HtableReader *reader, rc_bytes key)
 /* ---- batches ---- */
 
 /* State of a loop over rows or keys, which resumes in a new subtransaction after each error. */
-typedef struct RowPass
+typedef struct ResumableRowLoop
 {
 	HtableReader *reader;
 	MemoryContext results;
 	MemoryContext scratch;		/* reset for each row */
 
-	/* Used only by htable_mirror_read. */
+	/* Used only by htable_mirror_read_key_ranges. */
 	HtableRowBatch batch;
 	HtableReadDepth depth;
 	bool		checks_spelling;
@@ -158,13 +158,13 @@ typedef struct RowPass
 	const List *rows;
 	HeapTuple  *tuples;
 	rc_bytes   *keys;
-} RowPass;
+} ResumableRowLoop;
 
-/* Switches to a temporary memory context, which end_pass deletes. */
-static RowPass
-begin_pass(void)
+/* Switches to a temporary memory context, which end_row_loop deletes. */
+static ResumableRowLoop
+begin_row_loop(void)
 {
-	RowPass		pass = {.results = CurrentMemoryContext};
+	ResumableRowLoop		pass = {.results = CurrentMemoryContext};
 
 	MemoryContextSwitchTo(AllocSetContextCreate(pass.results, "htable_fdw mirror reader", ALLOCSET_DEFAULT_SIZES));
 	pass.scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirrored row", ALLOCSET_DEFAULT_SIZES);
@@ -172,14 +172,14 @@ begin_pass(void)
 }
 
 static void
-end_pass(const RowPass *pass)
+end_row_loop(const ResumableRowLoop *pass)
 {
 	MemoryContextSwitchTo(pass->results);
 	MemoryContextDelete(MemoryContextGetParent(pass->scratch));
 }
 
 static void
-begin_row(const RowPass *pass)
+reset_per_row_memory(const ResumableRowLoop *pass)
 {
 	CHECK_FOR_INTERRUPTS();
 	MemoryContextReset(pass->scratch);
@@ -187,7 +187,7 @@ begin_row(const RowPass *pass)
 }
 
 static HeapTuple
-form_tuple(const RowPass *pass, TupleDesc desc)
+form_tuple_of_current_row(const ResumableRowLoop *pass, TupleDesc desc)
 {
 	MemoryContext caller = MemoryContextSwitchTo(pass->results);
 	HeapTuple	tuple = heap_form_tuple(desc, pass->reader->values, pass->reader->nulls);
@@ -197,12 +197,12 @@ form_tuple(const RowPass *pass, TupleDesc desc)
 }
 
 static bool
-read_rows(void *arg)
+read_and_decode_hbase_rows(void *arg)
 {
-	RowPass	   *pass = arg;
+	ResumableRowLoop	   *pass = arg;
 	const HtableMirrorRel *mrel = pass->reader->mrel;
 
-	while (pass->bytes < BATCH_BYTES)
+	while (pass->bytes < DECODED_BATCH_MAX_BYTES)
 	{
 		const rc_row *row;
 
@@ -213,29 +213,31 @@ read_rows(void *arg)
 		pass->current = palloc(sizeof(HtableMirrorRow));
 		*pass->current = (HtableMirrorRow) {.key = htable_bytes_copy(row->key),.exists = true};
 		pass->batch.rows = lappend(pass->batch.rows, pass->current);
-		begin_row(pass);
+		reset_per_row_memory(pass);
 		if (pass->depth == HTABLE_READ_EXISTENCE || !htable_reader_decode(pass->reader, row))
 			continue;
-		pass->current->tuple = form_tuple(pass, pass->depth == HTABLE_READ_ROWS ? mrel->columns : mrel->keys);
+		pass->current->tuple = form_tuple_of_current_row(pass,
+														 pass->depth == HTABLE_READ_ROWS ? mrel->columns : mrel->keys);
 		pass->bytes += pass->current->tuple->t_len;
-		/* The second statement raises an error if the key columns cannot be encoded; the first one then stands. */
+		/* Assume a non-canonical key first: the next statement raises an error if the key columns cannot be encoded. */
 		pass->current->is_spelling = pass->checks_spelling;
-		pass->current->is_spelling = pass->checks_spelling && htable_reader_is_spelling(pass->reader, row->key);
+		pass->current->is_spelling = pass->checks_spelling && htable_reader_key_is_noncanonical(pass->reader, row->key);
 	}
 	return true;
 }
 
 HtableRowBatch
-htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit, HtableReadDepth depth)
+htable_mirror_read_key_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit,
+							  HtableReadDepth depth)
 {
-	RowPass		pass = begin_pass();
+	ResumableRowLoop		pass = begin_row_loop();
 	ErrorData  *error;
 
 	pass.reader = htable_reader_open(mrel, ranges, limit, depth, false);
 	pass.depth = depth;
-	pass.checks_spelling = !htable_spellings_are_impossible(mrel);
+	pass.checks_spelling = !htable_row_keys_decode_uniquely(mrel);
 	MemoryContextSwitchTo(pass.results);
-	while ((error = htable_mirror_try(read_rows, &pass)) != NULL)
+	while ((error = htable_try_catching_row_error(read_and_decode_hbase_rows, &pass)) != NULL)
 	{
 		if (pass.current == NULL)
 			ReThrowError(error);
@@ -247,7 +249,7 @@ htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, in
 	pass.batch.is_complete = pass.reader->table->fetch.scanner == NULL && pass.batch.failure == NULL &&
 		(limit == 0 || list_length(pass.batch.rows) < limit);
 	close_reader(pass.reader);
-	end_pass(&pass);
+	end_row_loop(&pass);
 	return pass.batch;
 }
 
@@ -255,49 +257,50 @@ htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, in
 
 /* Calls `convert` until all keys are processed, skipping each key for which it raises an error. */
 static void
-convert_all(RowPass *pass, const HtableMirrorRel *mrel, HtableMapping *mapping, bool (*convert) (void *pass))
+convert_keys_skipping_errors(ResumableRowLoop *pass, const HtableMirrorRel *mrel, HtableMapping *mapping,
+							 bool (*convert) (void *pass))
 {
 	pass->reader = make_reader(mrel, mapping, HTABLE_READ_KEYS);
 	while (pass->next < pass->n)
-		htable_mirror_try(convert, pass);
-	end_pass(pass);
+		htable_try_catching_row_error(convert, pass);
+	end_row_loop(pass);
 }
 
 static bool
-decode_keys(void *arg)
+decode_remaining_row_keys(void *arg)
 {
-	RowPass	   *pass = arg;
+	ResumableRowLoop	   *pass = arg;
 
 	while (pass->next < pass->n)
 	{
 		HtableMirrorRow *row = list_nth(pass->rows, pass->next++);
 
-		begin_row(pass);
+		reset_per_row_memory(pass);
 		if (htable_reader_decode(pass->reader, &(rc_row) {.key = row->key}))
-			row->tuple = form_tuple(pass, pass->reader->mrel->keys);
+			row->tuple = form_tuple_of_current_row(pass, pass->reader->mrel->keys);
 	}
 	return true;
 }
 
 /*
- * A key that does not decode has never had a local row, so that is no error.  Domains are not
- * checked, since a row may be older than their constraints.
+ * Decodes each row's key into its key columns.  A key that does not decode has never had a local row, so that is no
+ * error.  Domains are not checked, since a row may be older than their constraints.
  */
 void
 htable_mirror_decode_keys(const HtableMirrorRel *mrel, const List *rows)
 {
-	RowPass		pass = begin_pass();
+	ResumableRowLoop		pass = begin_row_loop();
 	HtableMapping *unchecked = htable_mapping_without_domains(mrel->foreign);
 
 	pass.rows = rows;
 	pass.n = list_length(rows);
-	convert_all(&pass, mrel, unchecked != NULL ? unchecked : mrel->mapping, decode_keys);
+	convert_keys_skipping_errors(&pass, mrel, unchecked != NULL ? unchecked : mrel->mapping, decode_remaining_row_keys);
 }
 
 static bool
-encode_keys(void *arg)
+encode_remaining_row_keys(void *arg)
 {
-	RowPass	   *pass = arg;
+	ResumableRowLoop	   *pass = arg;
 	const HtableReader *reader = pass->reader;
 	ListCell   *lc;
 
@@ -306,7 +309,7 @@ encode_keys(void *arg)
 		int			i = pass->next++;
 		rc_bytes	key;
 
-		begin_row(pass);
+		reset_per_row_memory(pass);
 		heap_deform_tuple(pass->tuples[i], reader->mrel->keys, reader->values, reader->nulls);
 		foreach(lc, reader->attnos)
 		{
@@ -324,12 +327,12 @@ rc_bytes *
 htable_mirror_encode_keys(const HtableMirrorRel *mrel, HeapTuple *tuples, int n)
 {
 	rc_bytes   *keys = palloc0(sizeof(rc_bytes) * n);
-	RowPass		pass = begin_pass();
+	ResumableRowLoop		pass = begin_row_loop();
 
 	pass.tuples = tuples;
 	pass.keys = keys;
 	pass.n = n;
-	convert_all(&pass, mrel, mrel->mapping, encode_keys);
+	convert_keys_skipping_errors(&pass, mrel, mrel->mapping, encode_remaining_row_keys);
 	return keys;
 }
 
@@ -341,17 +344,17 @@ htable_mirror_sort_keys(rc_bytes *keys, int n)
 }
 
 HtableRowBatch
-htable_mirror_get(const HtableMirrorRel *mrel, const rc_bytes *keys, int n, HtableReadDepth depth)
+htable_mirror_read_rows_by_key(const HtableMirrorRel *mrel, const rc_bytes *keys, int n, HtableReadDepth depth)
 {
 	HtableRangeSet points = {n, palloc(sizeof(HtableRange) * n)};
 
 	for (int i = 0; i < n; i++)
 		points.ranges[i] = (HtableRange) {keys[i], keys[i], true, true, true};
-	return htable_mirror_read(mrel, &points, 0, depth);
+	return htable_mirror_read_key_ranges(mrel, &points, 0, depth);
 }
 
 HtableMirrorRow *
-htable_batch_find(const HtableRowBatch *batch, rc_bytes key)
+htable_batch_find_row(const HtableRowBatch *batch, rc_bytes key)
 {
 	for (int low = 0, high = list_length(batch->rows); low < high;)
 	{
@@ -370,7 +373,7 @@ htable_batch_find(const HtableRowBatch *batch, rc_bytes key)
 }
 
 bool
-htable_batch_covers(const HtableRowBatch *batch, rc_bytes key)
+htable_batch_read_reached_key(const HtableRowBatch *batch, rc_bytes key)
 {
 	return batch->is_complete ||
 		(batch->rows != NIL && htable_bytes_compare(key, ((HtableMirrorRow *) llast(batch->rows))->key) <= 0);

@@ -16,12 +16,15 @@
 #include "storage/ipc.h"
 
 /* Interval at which the peer file and the settings are checked, and a stopped sink is restarted. */
-#define POLL_INTERVAL_MS	1000
+#define RECEIVER_POLL_INTERVAL_MS	1000
 
-/* Interval at which the acknowledged position is checked while no changes arrive. */
-#define POSITION_CHECK_MS	5000
+/* Interval of the check for a restored data directory (mirror_position.c) while no changes arrive. */
+#define POSITION_CHECK_INTERVAL_MS	5000
 
-/* Outbox entries were queued.  HBase may never ship their keys (as after a bulk load), so the position must advance. */
+/*
+ * Keys of this server's own writes were queued.  HBase may never ship them (as after a bulk load), so
+ * htable_position_advance must be called.
+ */
 static bool has_queued_own_writes = false;
 
 static pid_t sink_pid = 0;		/* the htable_sink process; 0 if none is running */
@@ -47,21 +50,21 @@ stop_sink(int code, Datum arg)
 }
 
 static void
-stop_programs(int code, Datum arg)
+stop_helper_processes(int code, Datum arg)
 {
 	stop_sink(code, arg);
 	htable_position_stop();
 }
 
 static const char *
-or_empty(const char *text)
+empty_string_if_null(const char *text)
 {
 	return text != NULL ? text : "";
 }
 
-/* Starts the sink, or restarts it if its configuration has changed. */
+/* Starts the htable_sink process, or restarts it if its configuration has changed. */
 static void
-ensure_sink(void *arg)
+ensure_sink_is_running(void *arg)
 {
 	const HtablePeerRecord *record = htable_peer_file_read();
 	rc_sink_config config;
@@ -77,12 +80,12 @@ ensure_sink(void *arg)
 		stop_sink(0, 0);
 		return;
 	}
-	config = htable_mirror_sink(&record->options);
+	config = htable_mirror_sink_config(&record->options);
 	config.identity = htable_sink_identity(record->id);
 	wanted = psprintf("%s %s %u %s %u %s %s %d %s %s", config.identity, config.address.host, config.address.port,
-					  config.listen.host, config.listen.port, or_empty(config.principal),
-					  or_empty(config.keytab), (int) config.protection, or_empty(config.tls_cert),
-					  or_empty(config.tls_key));
+					  config.listen.host, config.listen.port, empty_string_if_null(config.principal),
+					  empty_string_if_null(config.keytab), (int) config.protection,
+					  empty_string_if_null(config.tls_cert), empty_string_if_null(config.tls_key));
 	if (sink_pid != 0 && strcmp(wanted, started_with) == 0)
 		return;
 	stop_sink(0, 0);
@@ -108,7 +111,7 @@ typedef struct Shipment
 } Shipment;
 
 static Shipment
-read_shipment(rc_bytes message)
+parse_change_batch(rc_bytes message)
 {
 	Shipment	shipment = {.n = 0};
 	rc_changes	some;
@@ -129,7 +132,7 @@ read_shipment(rc_bytes message)
  * wait for a standby, which may be down; after its promotion all rows are compared.
  */
 static void
-queue_shipment(void *arg)
+add_change_batch_to_queue(void *arg)
 {
 	const Shipment *shipment = arg;
 
@@ -138,14 +141,14 @@ queue_shipment(void *arg)
 }
 
 /*
- * Commits a batch and advances the position.  Returns NULL if the batch may be acknowledged, else the error.
- * The mirrors are woken first, so that they need not wait for ZooKeeper.
+ * Commits a batch of changes to the queue, and records that by htable_position_advance.  Returns NULL if the batch may
+ * be acknowledged to HBase, else the error.  The mirrors are woken first, so that they need not wait for ZooKeeper.
  */
 static const char *
-commit_shipment(Shipment *shipment)
+commit_change_batch(Shipment *shipment)
 {
-	int64		queued_at = htable_outbox_clock();
-	const char *error = htable_worker_attempt(queue_shipment, shipment);
+	int64		queued_at = htable_monotonic_clock_us();
+	const char *error = htable_worker_run_get_error_text(add_change_batch_to_queue, shipment);
 
 	if (error != NULL)
 		return error;
@@ -159,21 +162,24 @@ commit_shipment(Shipment *shipment)
 
 /* Commits a batch of changes, and tells the sink whether that succeeded.  Returns false if the sink is gone. */
 static bool
-handle_changes(rc_bytes message)
+commit_changes_and_reply(rc_bytes message)
 {
-	Shipment	shipment = read_shipment(message);
-	const char *error = commit_shipment(&shipment);
+	Shipment	shipment = parse_change_batch(message);
+	const char *error = commit_change_batch(&shipment);
 	uint8_t		kept = error == NULL;
 	bool		answered = send(sink_fd, &kept, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
 
-	htable_trouble_set(HTABLE_TROUBLE_QUEUE, kept ? NULL : psprintf("HBase must keep its changes: %s", error));
-	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_QUEUE, kept ? NULL : psprintf("HBase must keep its changes: %s", error));
+	htable_mirror_problem_set(HTABLE_TROUBLE_CALLER, NULL);
 	return answered;
 }
 
-/* Handles one message of the sink; sets *listens if it reports that it listens.  Returns false if it has exited. */
+/*
+ * Reads one message of htable_sink and acts on it; sets *listens if it reports that it is listening.  Returns false if
+ * htable_sink has exited.
+ */
 static bool
-handle_message(bool *listens)
+read_and_dispatch_sink_message(bool *listens)
 {
 	uint8_t		head[RC_SINK_HEADER_SIZE];
 	uint8_t    *body;
@@ -187,15 +193,15 @@ handle_message(bool *listens)
 	if (!read_from_sink(body, len))
 		return false;
 	if (head[0] == RC_SINK_CHANGES)
-		return handle_changes((rc_bytes) {body, len});
+		return commit_changes_and_reply((rc_bytes) {body, len});
 	if (head[0] == RC_SINK_TROUBLE)
-		htable_trouble_set(*listens ? HTABLE_TROUBLE_CALLER : HTABLE_TROUBLE_SINK,
-						   htable_host_text((const char *) body));
+		htable_mirror_problem_set(*listens ? HTABLE_TROUBLE_CALLER : HTABLE_TROUBLE_SINK,
+								  htable_host_text((const char *) body));
 	else
 	{
 		*listens = true;
 		htable_worker_set_listening(true);
-		htable_trouble_set(HTABLE_TROUBLE_SINK, NULL);
+		htable_mirror_problem_set(HTABLE_TROUBLE_SINK, NULL);
 	}
 	return true;
 }
@@ -203,52 +209,54 @@ handle_message(bool *listens)
 /* ---- the position ---- */
 
 /*
- * Checks or advances the position when due.  If another server uses the peer, its position grows, so check only once.
+ * Calls htable_position_detect_restore or htable_position_advance when due.  If another server uses the replication
+ * peer, that server keeps advancing the znode, so check only once.
  */
 static void
-maintain_position(void)
+check_or_advance_position(void)
 {
 	static TimestampTz check_at = 0;
-	bool		has_checked = htable_worker_checked_at() != DT_NOEND;
+	bool		has_checked = htable_worker_last_gap_check_time() != DT_NOEND;
 	bool		advances = has_checked && has_queued_own_writes;
 	const char *error = NULL;
 
-	if (GetCurrentTimestamp() < check_at && (!advances || htable_trouble_get(HTABLE_TROUBLE_POSITION) != NULL))
+	if (GetCurrentTimestamp() < check_at && (!advances || htable_mirror_problem_get(HTABLE_TROUBLE_POSITION) != NULL))
 		return;
-	if (!has_checked || !htable_peer_is_off_limits())
-		error = advances ? htable_position_advance() : htable_position_check();
+	if (!has_checked || !htable_peer_must_not_be_changed())
+		error = advances ? htable_position_advance() : htable_position_detect_restore();
 	if (advances && error == NULL)
 		has_queued_own_writes = false;
-	htable_trouble_set(HTABLE_TROUBLE_POSITION, error);
-	check_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), POSITION_CHECK_MS);
+	htable_mirror_problem_set(HTABLE_TROUBLE_POSITION, error);
+	check_at = TimestampTzPlusMilliseconds(GetCurrentTimestamp(), POSITION_CHECK_INTERVAL_MS);
 }
 
 /* ---- the outbox ---- */
 
 static void
-pass_outbox(void *pass)
+scan_outbox_callback(void *pass)
 {
-	htable_outbox_pass(pass);
+	htable_outbox_scan_and_queue(pass);
 }
 
 /* Scans the outbox once.  Returns false if another scan is needed at once; after an error, the next poll retries. */
 static bool
-empty_outbox(void)
+move_outbox_keys_to_queue(void)
 {
-	uint64		request = htable_worker_flush_wanted();
-	HtableOutboxPass pass = {.flush_all = request != 0,.context = CurrentMemoryContext};
-	const char *error = htable_worker_attempt(pass_outbox, &pass);
+	uint64		request = htable_outbox_pending_flush_id();
+	HtableOutboxScan pass = {.flush_all = request != 0,.context = CurrentMemoryContext};
+	const char *error = htable_worker_run_get_error_text(scan_outbox_callback, &pass);
 	ListCell   *lc;
 
-	htable_trouble_set(HTABLE_TROUBLE_OUTBOX,
-					   error != NULL ? psprintf("could not queue the writes of this database: %s", error) : NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_OUTBOX,
+							  error != NULL ? psprintf("could not queue the writes of this database: %s", error) :
+							  NULL);
 	if (error != NULL)
 		return true;
 	has_queued_own_writes |= pass.queued != NIL;
 	foreach(lc, pass.queued)
 		htable_schedule_make_due(htable_text_bytes(strVal(lfirst(lc))));
 	if (request != 0 && pass.is_complete)
-		htable_worker_answer_flush(request);
+		htable_outbox_mark_flush_done(request);
 	return pass.is_complete;
 }
 
@@ -260,35 +268,35 @@ htable_receiver_main(Datum arg)
 	bool		is_emptied = true;
 
 	htable_worker_begin(HTABLE_RECEIVER);
-	before_shmem_exit(stop_programs, 0);
-	htable_trouble_set(HTABLE_TROUBLE_CALLER, NULL);
-	htable_trouble_set(HTABLE_TROUBLE_QUEUE, NULL);
+	before_shmem_exit(stop_helper_processes, 0);
+	htable_mirror_problem_set(HTABLE_TROUBLE_CALLER, NULL);
+	htable_mirror_problem_set(HTABLE_TROUBLE_QUEUE, NULL);
 	while (htable_peer_file_exists())
 	{
 		long		pause;
 
 		MemoryContextReset(CurrentMemoryContext);
-		if (TimestampDifferenceExceeds(polled_at, GetCurrentTimestamp(), POLL_INTERVAL_MS))
+		if (TimestampDifferenceExceeds(polled_at, GetCurrentTimestamp(), RECEIVER_POLL_INTERVAL_MS))
 		{
 			pid_t		before = sink_pid;
-			const char *error = htable_worker_attempt(ensure_sink, NULL);
+			const char *error = htable_worker_run_get_error_text(ensure_sink_is_running, NULL);
 
 			listens = listens && sink_pid == before;
 			if (error != NULL || listens)
-				htable_trouble_set(HTABLE_TROUBLE_SINK, error);
+				htable_mirror_problem_set(HTABLE_TROUBLE_SINK, error);
 			polled_at = GetCurrentTimestamp();
 			is_emptied = false;
 		}
 		if (!is_emptied)
-			is_emptied = empty_outbox();
-		maintain_position();
-		if (htable_worker_flush_wanted() != 0 && htable_trouble_get(HTABLE_TROUBLE_OUTBOX) == NULL)
+			is_emptied = move_outbox_keys_to_queue();
+		check_or_advance_position();
+		if (htable_outbox_pending_flush_id() != 0 && htable_mirror_problem_get(HTABLE_TROUBLE_OUTBOX) == NULL)
 			is_emptied = false;
-		pause = htable_schedule_supervise();
-		if (htable_worker_wait(is_emptied ? pause : 0, sink_fd) && !handle_message(&listens))
+		pause = htable_start_apply_worker_if_needed();
+		if (htable_worker_wait(is_emptied ? pause : 0, sink_fd) && !read_and_dispatch_sink_message(&listens))
 		{
-			if (listens || htable_trouble_get(HTABLE_TROUBLE_SINK) == NULL)
-				htable_trouble_set(HTABLE_TROUBLE_SINK, "htable_sink has ended, and is started again");
+			if (listens || htable_mirror_problem_get(HTABLE_TROUBLE_SINK) == NULL)
+				htable_mirror_problem_set(HTABLE_TROUBLE_SINK, "htable_sink has ended, and is started again");
 			stop_sink(0, 0);
 			listens = false;
 		}

@@ -14,7 +14,7 @@
 
 #include "storage/fd.h"
 
-#define TEMP_PEER_FILE	HTABLE_PEER_FILE ".tmp"
+#define TEMP_PEER_FILE_PATH	HTABLE_PEER_FILE ".tmp"
 
 typedef enum FieldKind
 {
@@ -75,7 +75,7 @@ htable_peer_file_warn(void)
 /* ---- reading ---- */
 
 static void
-set_field(void *field, FieldKind kind, char *value)
+parse_into_field(void *field, FieldKind kind, char *value)
 {
 	if (kind == FIELD_TEXT)
 		*(char **) field = value;
@@ -88,7 +88,7 @@ set_field(void *field, FieldKind kind, char *value)
 }
 
 static bool
-is_complete(const HtablePeerRecord *record)
+record_has_required_fields(const HtablePeerRecord *record)
 {
 	const HtableServerOptions *o = &record->options;
 
@@ -115,8 +115,8 @@ htable_peer_file_read(void)
 	for (const ConfigVariable *line = first; line != NULL; line = line->next)
 		for (size_t i = 0; i < lengthof(fields); i++)
 			if (strcmp(line->name, fields[i].name) == 0)
-				set_field((char *) record + fields[i].offset, fields[i].kind, line->value);
-	if (!is_complete(record))
+				parse_into_field((char *) record + fields[i].offset, fields[i].kind, line->value);
+	if (!record_has_required_fields(record))
 		ereport(ERROR,
 				(errcode(ERRCODE_CONFIG_FILE_ERROR),
 				 errmsg("file \"%s\" is incomplete", HTABLE_PEER_FILE),
@@ -139,7 +139,7 @@ format_field(const void *field, FieldKind kind)
 }
 
 static char *
-format_record(const HtablePeerRecord *record)
+format_peer_file_contents(const HtablePeerRecord *record)
 {
 	StringInfoData out;
 
@@ -167,15 +167,15 @@ void
 htable_peer_file_write(const HtablePeerRecord *record)
 {
 	const HtablePeerRecord *before = htable_peer_file_read();
-	const char *text = format_record(record);
+	const char *text = format_peer_file_contents(record);
 	FILE	   *file;
 
-	if (before != NULL && strcmp(format_record(before), text) == 0)
+	if (before != NULL && strcmp(format_peer_file_contents(before), text) == 0)
 		return;
-	file = AllocateFile(TEMP_PEER_FILE, "w");
+	file = AllocateFile(TEMP_PEER_FILE_PATH, "w");
 	if (file == NULL || fputs(text, file) == EOF || FreeFile(file) != 0)
-		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", TEMP_PEER_FILE)));
-	durable_rename(TEMP_PEER_FILE, HTABLE_PEER_FILE, ERROR);
+		ereport(ERROR, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", TEMP_PEER_FILE_PATH)));
+	durable_rename(TEMP_PEER_FILE_PATH, HTABLE_PEER_FILE, ERROR);
 }
 
 void

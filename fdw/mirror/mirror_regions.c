@@ -10,16 +10,16 @@
 
 #define META_TABLE		"hbase:meta"
 
-/* Timeout for the follower's scans of hbase:meta. */
-#define META_TIMEOUT_MS	2000
+/* Timeout for background scans of hbase:meta. */
+#define META_SCAN_TIMEOUT_MS	2000
 
 /* Time for which a write to hbase:meta may be in flight, and so become visible after one with a later timestamp. */
-#define META_WRITE_DELAY_MS	200
+#define META_WRITE_MAX_IN_FLIGHT_MS	200
 
 /* ---- regions ---- */
 
 static void
-close_list(void *list)
+close_region_list(void *list)
 {
 	rc_regionlist_close(list);
 }
@@ -34,7 +34,7 @@ htable_regions_list(HtableConnection *connection, const char *table_name, int ti
 	rc_status	status = rc_regionlist_open(htable_session_client(connection),
 											htable_text_bytes(table_name), &list, &err);
 
-	htable_at_reset(CurrentMemoryContext, close_list, list);
+	htable_at_reset(CurrentMemoryContext, close_region_list, list);
 	htable_session_set_deadline(connection);
 	while (list != NULL && (status = rc_regionlist_read(list, timeout_ms, &regions, &n, &err)) == RC_INTERRUPTED)
 		CHECK_FOR_INTERRUPTS();
@@ -44,7 +44,7 @@ htable_regions_list(HtableConnection *connection, const char *table_name, int ti
 }
 
 const rc_region_view *
-htable_regions_find(const HtableRegions *regions, rc_bytes key)
+htable_regions_find_by_key(const HtableRegions *regions, rc_bytes key)
 {
 	int			begun = HTABLE_COUNT_BELOW(regions->regions, regions->n, rc_region_view, start, key, true);
 	const rc_region_view *found = begun > 0 ? &regions->regions[begun - 1] : NULL;
@@ -64,11 +64,14 @@ htable_region_encoded_name(rc_bytes name)
 	return (rc_bytes) {name.data + begin, end - begin};
 }
 
-/* If the region was split or merged meanwhile, its end key is unknown, so the range has no upper bound. */
+/*
+ * Returns a region's key range.  If the region was split or merged meanwhile, its end key is unknown, so the range has
+ * no upper bound.
+ */
 HtableRangeSet *
-htable_regions_range(const HtableRegions *regions, rc_bytes encoded_name, rc_bytes start)
+htable_region_key_range(const HtableRegions *regions, rc_bytes encoded_name, rc_bytes start)
 {
-	const rc_region_view *region = htable_regions_find(regions, start);
+	const rc_region_view *region = htable_regions_find_by_key(regions, start);
 	rc_bytes	lower = htable_bytes_copy(start);
 	rc_bytes	upper;
 
@@ -87,9 +90,12 @@ copy_cell_timestamp(void *time, int key_index, const rc_row *row)
 	*(uint64 *) time = row->cells[0].timestamp;
 }
 
-/* TRUNCATE and restoring a snapshot write no rows to the WAL, but both end by enabling the table. */
+/*
+ * Returns when the table was last enabled.  TRUNCATE and restoring a snapshot write no rows to HBase's WAL, but both
+ * end by enabling the table.
+ */
 uint64
-htable_regions_enabled_at(HtableConnection *connection, const char *table_name)
+htable_table_last_enabled_at(HtableConnection *connection, const char *table_name)
 {
 	rc_bytes	family = htable_text_bytes("table");
 	rc_bytes	key = htable_text_bytes(table_name);
@@ -109,30 +115,31 @@ htable_regions_enabled_at(HtableConnection *connection, const char *table_name)
 
 /* Scans the sequence numbers with which the table's regions were opened since `from` (ms), newest first per region. */
 static HtableFetch *
-scan_openings(HtableConnection *connection, const char *table_name, int64 from)
+scan_region_open_seqnums(HtableConnection *connection, const char *table_name, int64 from)
 {
 	rc_column	column = {htable_text_bytes("info"), htable_text_bytes("seqnumDuringOpen"), false};
 	const rc_range *range = htable_fetch_ranges(htable_ranges_prefix(htable_text_bytes(psprintf("%s,", table_name))));
 	rc_read		read = {
 		.table = htable_text_bytes(META_TABLE),.columns = &column,.ncolumns = 1,.time_from = Max(from, 0),
 		.time_to = PG_INT64_MAX,
-		.max_versions = RC_ALL_VERSIONS,.cache_blocks = true,.ranges = range,.nranges = 1,.patience = META_TIMEOUT_MS
+		.max_versions = RC_ALL_VERSIONS,.cache_blocks = true,.ranges = range,.nranges = 1,
+		.patience = META_SCAN_TIMEOUT_MS
 	};
 
 	return htable_fetch_make(connection, META_TABLE, &read);
 }
 
 static uint64
-sequence_of(const rc_cell *cell)
+open_seqnum_in_cell(const rc_cell *cell)
 {
 	return htable_get_big_endian(cell->value.data, (int) cell->value.len);
 }
 
 /* Returns the latest time (ms) at which a region of the table was opened since `from`, or 0 if none was. */
 static int64
-last_opening(HtableConnection *connection, const char *table_name, int64 from)
+last_region_open_time(HtableConnection *connection, const char *table_name, int64 from)
 {
-	HtableFetch *fetch = scan_openings(connection, table_name, from);
+	HtableFetch *fetch = scan_region_open_seqnums(connection, table_name, from);
 	int64		last = 0;
 
 	for (const rc_row *row; (row = htable_fetch_next(fetch)) != NULL;)
@@ -146,17 +153,17 @@ last_opening(HtableConnection *connection, const char *table_name, int64 from)
  * then writes the old number again instead of the lower one.
  */
 static bool
-was_truncated(const rc_row *row, int64 after, int64 until)
+region_was_truncated_between(const rc_row *row, int64 after, int64 until)
 {
 	for (size_t i = 0; i + 1 < row->ncells; i++)
 		if ((int64) row->cells[i].timestamp > after && (int64) row->cells[i].timestamp <= until &&
-			sequence_of(&row->cells[i]) <= sequence_of(&row->cells[i + 1]))
+			open_seqnum_in_cell(&row->cells[i]) <= open_seqnum_in_cell(&row->cells[i + 1]))
 			return true;
 	return false;
 }
 
 static rc_bytes
-start_key_of(rc_bytes name, const char *table_name)
+start_key_from_region_name(rc_bytes name, const char *table_name)
 {
 	size_t		begin = Min(strlen(table_name) + 1, name.len);
 	size_t		end = name.len;
@@ -167,9 +174,10 @@ start_key_of(rc_bytes name, const char *table_name)
 }
 
 HtableRangeSet *
-htable_regions_truncated(HtableConnection *connection, const char *table_name, int64 *seen, MemoryContext results)
+htable_ranges_of_truncated_regions(HtableConnection *connection, const char *table_name, int64 *seen,
+								   MemoryContext results)
 {
-	int64		until = last_opening(connection, table_name, *seen + 1);
+	int64		until = last_region_open_time(connection, table_name, *seen + 1);
 	MemoryContext caller = CurrentMemoryContext;
 	HtableRegions regions = {.n = -1};
 	HtableRangeSet *all = NULL;
@@ -178,17 +186,17 @@ htable_regions_truncated(HtableConnection *connection, const char *table_name, i
 
 	if (until == 0)
 		return NULL;
-	htable_host_pause(htable_session_host(connection), htable_session_now(connection) + META_WRITE_DELAY_MS);
-	fetch = scan_openings(connection, table_name, 0);
+	htable_host_pause(htable_session_host(connection), htable_session_now(connection) + META_WRITE_MAX_IN_FLIGHT_MS);
+	fetch = scan_region_open_seqnums(connection, table_name, 0);
 	for (const rc_row *row; (row = htable_fetch_next(fetch)) != NULL;)
 	{
-		if (!was_truncated(row, *seen, until))
+		if (!region_was_truncated_between(row, *seen, until))
 			continue;
 		if (regions.n < 0)
 			regions = htable_regions_list(connection, table_name, 1);
 		MemoryContextSwitchTo(results);
-		ranges = lappend(ranges, htable_regions_range(&regions, htable_region_encoded_name(row->key),
-													  start_key_of(row->key, table_name)));
+		ranges = lappend(ranges, htable_region_key_range(&regions, htable_region_encoded_name(row->key),
+														 start_key_from_region_name(row->key, table_name)));
 		MemoryContextSwitchTo(caller);
 	}
 	MemoryContextSwitchTo(results);

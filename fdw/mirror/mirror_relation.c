@@ -30,7 +30,7 @@
 /* ---- the foreign table ---- */
 
 const char *
-htable_mirror_rel_why_not(const HtableMapping *mapping)
+htable_why_table_cannot_be_mirrored(const HtableMapping *mapping)
 {
 	if (mapping->options->shape != HTABLE_SHAPE_ROW)
 		return "Only in shape \"row\" does a row key name one row.";
@@ -53,7 +53,7 @@ HtableMapping *
 htable_mirror_rel_mapping(Oid foreign)
 {
 	HtableMapping *mapping = htable_ddl_readable(foreign);
-	const char *reason = htable_mirror_rel_why_not(mapping);
+	const char *reason = htable_why_table_cannot_be_mirrored(mapping);
 
 	if (reason != NULL)
 		ereport(ERROR,
@@ -75,7 +75,7 @@ run_ddl(const char *sql)
 }
 
 static char *
-key_names(const HtableMapping *mapping)
+key_column_name_list(const HtableMapping *mapping)
 {
 	StringInfoData out;
 
@@ -85,7 +85,10 @@ key_names(const HtableMapping *mapping)
 	return out.data;
 }
 
-/* NOT NULL and CHECK constraints are not copied: HBase does not enforce them, so its rows could violate them. */
+/*
+ * Creates the local table.  NOT NULL and CHECK constraints are not copied: HBase does not enforce them, so its rows
+ * could violate them.
+ */
 Oid
 htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name)
 {
@@ -113,11 +116,11 @@ htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name)
 }
 
 void
-htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local)
+htable_mirror_add_primary_key(const HtableMapping *mapping, Oid local)
 {
 	run_ddl(psprintf("ALTER TABLE %s ADD PRIMARY KEY (%s)",
 					 quote_qualified_identifier(get_namespace_name(get_rel_namespace(local)), get_rel_name(local)),
-					 key_names(mapping)));
+					 key_column_name_list(mapping)));
 }
 
 /* ---- matching both tables ---- */
@@ -133,7 +136,7 @@ htable_mirror_rel_partitions(const HtableMirrorRel *mrel)
 }
 
 static void
-check_local(const HtableMirrorRel *mrel)
+check_local_table_is_permanent(const HtableMirrorRel *mrel)
 {
 	List	   *parts = htable_mirror_rel_partitions(mrel);
 	ListCell   *lc;
@@ -161,7 +164,7 @@ raise_wrong_primary_key(const HtableMirrorRel *mrel)
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_TABLE_DEFINITION),
 			 errmsg("primary key of mirror \"%s\" must be (%s)", RelationGetRelationName(mrel->local),
-					key_names(mrel->mapping)),
+					key_column_name_list(mrel->mapping)),
 			 errdetail("That is the row key of foreign table \"%s\".", mrel->mapping->relname)));
 }
 
@@ -187,7 +190,7 @@ find_local_column(const HtableMirrorRel *mrel, const HtableColumn *column)
 
 /* Returns a tuple descriptor for the first `n` local columns in `attnos`. */
 static TupleDesc
-describe_columns(const HtableMirrorRel *mrel, List *attnos, int n)
+tuple_desc_of_local_columns(const HtableMirrorRel *mrel, List *attnos, int n)
 {
 	TupleDesc	desc = CreateTemplateTupleDesc(n);
 
@@ -200,7 +203,7 @@ describe_columns(const HtableMirrorRel *mrel, List *attnos, int n)
 
 /* Fills mrel->attnos, mrel->columns and mrel->keys.  Returns the attribute numbers of the mirrored local columns. */
 static Bitmapset *
-pair_columns(HtableMirrorRel *mrel)
+match_foreign_and_local_columns(HtableMirrorRel *mrel)
 {
 	const HtableMapping *mapping = mrel->mapping;
 	Bitmapset  *mirrored_columns = NULL;
@@ -222,8 +225,8 @@ pair_columns(HtableMirrorRel *mrel)
 	}
 	if (nkeys != mapping->nkeys)
 		raise_wrong_primary_key(mrel);
-	mrel->columns = describe_columns(mrel, attnos, list_length(attnos));
-	mrel->keys = describe_columns(mrel, attnos, nkeys);
+	mrel->columns = tuple_desc_of_local_columns(mrel, attnos, list_length(attnos));
+	mrel->keys = tuple_desc_of_local_columns(mrel, attnos, nkeys);
 	return mirrored_columns;
 }
 
@@ -256,7 +259,7 @@ htable_mirror_rel_open(HtableMirror *mirror)
 
 	mrel->mirror = mirror;
 	mrel->local = relation_open(mirror->local, RowExclusiveLock);
-	check_local(mrel);
+	check_local_table_is_permanent(mrel);
 	GetUserIdAndSecContext(&mrel->saved_user, &mrel->saved_sec_context);
 	SetUserIdAndSecContext(mrel->local->rd_rel->relowner, mrel->saved_sec_context | SECURITY_RESTRICTED_OPERATION);
 	mrel->saved_guc_level = NewGUCNestLevel();
@@ -268,14 +271,14 @@ htable_mirror_rel_open(HtableMirror *mirror)
 	set_temporary_guc("htable_fdw.write_mode", "transaction");
 
 	mrel->mapping = htable_mirror_rel_mapping(mirror->foreign);
-	if (!htable_mirror_may_follow(mirror, mrel->mapping->table_name))
+	if (!htable_mirror_may_replicate_table(mirror, mrel->mapping->table_name))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("foreign table \"%s\" names another HBase table than mirror \"%s\" was made for",
 						mrel->mapping->relname, RelationGetRelationName(mrel->local)),
 				 errhint("Set its option \"table_name\" back, or end the mirror and call htable_mirror() again.")));
 	mrel->foreign = relation_open(mirror->foreign, NoLock);
-	mirrored_columns = pair_columns(mrel);
+	mirrored_columns = match_foreign_and_local_columns(mrel);
 	check_no_stale_columns(mrel, bms_difference(mirror->mirrored_columns, mirrored_columns));
 	mirror->mirrored_columns = mirrored_columns;
 	mirror->table_name = mrel->mapping->table_name;
@@ -298,7 +301,7 @@ htable_mirror_rel_close(HtableMirrorRel *mrel)
 }
 
 char *
-htable_mirror_rel_target(const HtableMirrorRel *mrel)
+htable_mirror_local_table_sql(const HtableMirrorRel *mrel)
 {
 	return psprintf("%s%s AS l", mrel->local->rd_rel->relkind == RELKIND_RELATION ? "ONLY " : "",
 					quote_qualified_identifier(get_namespace_name(RelationGetNamespace(mrel->local)),
@@ -306,7 +309,7 @@ htable_mirror_rel_target(const HtableMirrorRel *mrel)
 }
 
 HtableKeyColumn *
-htable_mirror_rel_key(const HtableMirrorRel *mrel)
+htable_mirror_primary_key_columns(const HtableMirrorRel *mrel)
 {
 	Oid			key = htable_mirror_primary_key(mrel->local);
 	HtableKeyColumn *columns = palloc(sizeof(HtableKeyColumn) * mrel->keys->natts);
@@ -337,9 +340,9 @@ htable_mirror_rel_key(const HtableMirrorRel *mrel)
 }
 
 char *
-htable_mirror_rel_same_key(const HtableMirrorRel *mrel)
+htable_mirror_key_join_sql(const HtableMirrorRel *mrel)
 {
-	const HtableKeyColumn *key = htable_mirror_rel_key(mrel);
+	const HtableKeyColumn *key = htable_mirror_primary_key_columns(mrel);
 	StringInfoData out;
 
 	initStringInfo(&out);
@@ -377,7 +380,7 @@ htable_key_equality_is_binary(const HtableMirrorRel *mrel)
 }
 
 bool
-htable_spellings_are_impossible(const HtableMirrorRel *mrel)
+htable_row_keys_decode_uniquely(const HtableMirrorRel *mrel)
 {
 	for (int i = 0; i < mrel->mapping->nkeys; i++)
 	{
@@ -403,7 +406,7 @@ append_options(StringInfo out, List *options)
 }
 
 static void
-append_declaration(StringInfo out, const HtableMirrorRel *mrel)
+append_table_declaration(StringInfo out, const HtableMirrorRel *mrel)
 {
 	const HtableMapping *mapping = mrel->mapping;
 	ListCell   *lc;
@@ -429,11 +432,14 @@ htable_mirror_declaration_hash(const HtableMirrorRel *mrel)
 	StringInfoData out;
 
 	initStringInfo(&out);
-	append_declaration(&out, mrel);
-	return htable_keyed_hash((rc_bytes) {(const uint8_t *) out.data, out.len});
+	append_table_declaration(&out, mrel);
+	return htable_hash_to_positive_bigint((rc_bytes) {(const uint8_t *) out.data, out.len});
 }
 
-/* Do not change how this hash is computed, or every mirror is compared after an upgrade. */
+/*
+ * Hashes everything whose change requires comparing the mirror with HBase.  Do not change how the hash is computed, or
+ * every mirror is compared after an upgrade.
+ */
 uint64
 htable_mirror_basis_hash(const HtableMirrorRel *mrel, uint64 source)
 {
@@ -446,7 +452,7 @@ htable_mirror_basis_hash(const HtableMirrorRel *mrel, uint64 source)
 	initStringInfo(&out);
 	appendStringInfo(&out, "%u " UINT64_FORMAT, GetWALInsertionTimeLine(),
 					 stat("PG_VERSION", &file) == 0 ? (uint64) file.st_ino : 0);
-	append_declaration(&out, mrel);
+	append_table_declaration(&out, mrel);
 	/* TRUNCATE gives a table a new relfilenode. */
 	foreach(lc, parts)
 	{

@@ -16,36 +16,36 @@ palloc_key(rc_bytes key)
 /* ---- deletes ---- */
 
 /* A local row that is to be deleted, unless HBase has it under another row key that decodes to the same value. */
-typedef struct PendingDelete
+typedef struct TentativeDelete
 {
 	HtableMirrorRow *gone;		/* the row that HBase lacks */
 	HeapTuple	stored;			/* its key columns as the local table stores them */
 	List	   *keys;			/* the other possible row keys (rc_bytes) */
-} PendingDelete;
+} TentativeDelete;
 
 /*
- * Returns a PendingDelete for each deleted row that may have other row keys.  These are derived from the local
- * row, whose key may equal HBase's without being binary equal, as with 1.00 and 1.0.
+ * Returns a TentativeDelete for each deleted row that HBase may still have under another row key of equal value.  Such
+ * keys are derived from the local row, whose key may equal HBase's without being binary equal, as with 1.00 and 1.0.
  */
 static List *
-find_pending_deletes(const HtableMirrorRel *mrel, const List *gone)
+find_deletes_with_equivalent_keys(const HtableMirrorRel *mrel, const List *gone)
 {
 	HtableQueryResult stored =
-		htable_mirror_query(htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
-							psprintf("h JOIN %s ON %s", htable_mirror_rel_target(mrel),
-									 htable_mirror_rel_same_key(mrel)),
-							gone, mrel->keys);
+		htable_query_over_rows(htable_mirror_column_list(mrel, "l.", bms_add_range(NULL, 0, mrel->keys->natts - 1)),
+							   psprintf("h JOIN %s ON %s", htable_mirror_local_table_sql(mrel),
+										htable_mirror_key_join_sql(mrel)),
+							   gone, mrel->keys);
 	rc_bytes   *encoded = htable_mirror_encode_keys(mrel, stored.tuples, stored.n);
-	List	  **spellings = htable_spellings_find(mrel, stored.tuples, stored.n);
+	List	  **spellings = htable_noncanonical_keys_find(mrel, stored.tuples, stored.n);
 	List	   *deletes = NIL;
 
 	for (int i = 0; i < stored.n; i++)
 	{
-		PendingDelete *pending = palloc(sizeof(PendingDelete));
+		TentativeDelete *pending = palloc(sizeof(TentativeDelete));
 		ListCell   *lc;
 
-		*pending = (PendingDelete) {
-			htable_result_row(&stored, i, gone), stored.tuples[i], lappend(spellings[i], &encoded[i])
+		*pending = (TentativeDelete) {
+			htable_source_row_of_result(&stored, i, gone), stored.tuples[i], lappend(spellings[i], &encoded[i])
 		};
 		foreach(lc, pending->keys)
 			if (((rc_bytes *) lfirst(lc))->len == 0 || rc_bytes_equal(*(rc_bytes *) lfirst(lc), pending->gone->key))
@@ -57,7 +57,7 @@ find_pending_deletes(const HtableMirrorRel *mrel, const List *gone)
 }
 
 static HtableRowBatch
-read_other_keys(const HtableMirrorRel *mrel, const List *deletes)
+read_rows_of_equivalent_keys(const HtableMirrorRel *mrel, const List *deletes)
 {
 	rc_bytes   *keys;
 	int			n = 0;
@@ -65,18 +65,18 @@ read_other_keys(const HtableMirrorRel *mrel, const List *deletes)
 	ListCell   *key;
 
 	foreach(lc, deletes)
-		n += list_length(((PendingDelete *) lfirst(lc))->keys);
+		n += list_length(((TentativeDelete *) lfirst(lc))->keys);
 	keys = palloc(sizeof(rc_bytes) * n);
 	n = 0;
 	foreach(lc, deletes)
-		foreach(key, ((PendingDelete *) lfirst(lc))->keys)
+		foreach(key, ((TentativeDelete *) lfirst(lc))->keys)
 			keys[n++] = *(rc_bytes *) lfirst(key);
-	return htable_mirror_get(mrel, keys, htable_mirror_sort_keys(keys, n), HTABLE_READ_ROWS);
+	return htable_mirror_read_rows_by_key(mrel, keys, htable_mirror_sort_keys(keys, n), HTABLE_READ_ROWS);
 }
 
 /* Cancels the delete if the row exists under another key, or if that is unknown.  Returns false if it is unknown. */
 static bool
-resolve_pending_delete(const HtableMirrorRel *mrel, const PendingDelete *pending, const HtableRowBatch *batch)
+cancel_delete_if_row_may_exist(const HtableMirrorRel *mrel, const TentativeDelete *pending, const HtableRowBatch *batch)
 {
 	bool		exists = false;
 	bool		is_known = true;
@@ -86,10 +86,10 @@ resolve_pending_delete(const HtableMirrorRel *mrel, const PendingDelete *pending
 	{
 		rc_bytes	key = *(rc_bytes *) lfirst(lc);
 
-		if (htable_batch_find(batch, key) != NULL)
+		if (htable_batch_find_row(batch, key) != NULL)
 			exists = true;
-		else if (htable_batch_covers(batch, key))
-			htable_spellings_forget(mrel, pending->stored, key);
+		else if (htable_batch_read_reached_key(batch, key))
+			htable_noncanonical_keys_remove(mrel, pending->stored, key);
 		else
 			is_known = false;
 	}
@@ -99,11 +99,11 @@ resolve_pending_delete(const HtableMirrorRel *mrel, const PendingDelete *pending
 }
 
 /*
- * Returns `rows` plus the rows that HBase has under other spellings of the deleted keys.  Adds to *unsettled
- * the deleted rows whose other keys could not be read.
+ * Returns `rows` plus the rows that HBase has under other row keys that decode to the same values as the deleted
+ * keys.  Adds to *unresolved the deleted rows whose other keys could not be read.
  */
 static List *
-check_other_keys(const HtableMirrorRel *mrel, List *rows, List **unresolved)
+add_rows_of_equivalent_keys(const HtableMirrorRel *mrel, List *rows, List **unresolved)
 {
 	List	   *gone = NIL;
 	List	   *deletes;
@@ -113,40 +113,40 @@ check_other_keys(const HtableMirrorRel *mrel, List *rows, List **unresolved)
 	foreach(lc, rows)
 		if (!((HtableMirrorRow *) lfirst(lc))->exists && ((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
 			gone = lappend(gone, lfirst(lc));
-	deletes = gone != NIL ? find_pending_deletes(mrel, gone) : NIL;
-	htable_spellings_update(mrel, rows);
+	deletes = gone != NIL ? find_deletes_with_equivalent_keys(mrel, gone) : NIL;
+	htable_noncanonical_keys_update(mrel, rows);
 	if (deletes == NIL)
 		return rows;
-	others = read_other_keys(mrel, deletes);
+	others = read_rows_of_equivalent_keys(mrel, deletes);
 	foreach(lc, deletes)
-		if (!resolve_pending_delete(mrel, lfirst(lc), &others))
-			*unresolved = lappend(*unresolved, ((PendingDelete *) lfirst(lc))->gone);
-	htable_spellings_update(mrel, others.rows);
+		if (!cancel_delete_if_row_may_exist(mrel, lfirst(lc), &others))
+			*unresolved = lappend(*unresolved, ((TentativeDelete *) lfirst(lc))->gone);
+	htable_noncanonical_keys_update(mrel, others.rows);
 	/* The later read of a key replaces the earlier one. */
 	foreach(lc, rows)
-		if (htable_batch_find(&others, ((HtableMirrorRow *) lfirst(lc))->key) != NULL)
+		if (htable_batch_find_row(&others, ((HtableMirrorRow *) lfirst(lc))->key) != NULL)
 			rows = foreach_delete_current(rows, lc);
 	return list_concat(rows, others.rows);
 }
 
 List *
-htable_mirror_apply(HtableMirrorRel *mrel, List *rows)
+htable_mirror_apply_rows(HtableMirrorRel *mrel, List *rows)
 {
 	List	   *unresolved = NIL;
 	ListCell   *lc;
 
 	if (rows == NIL)
 		return NIL;
-	if (!htable_spellings_are_impossible(mrel))
-		rows = check_other_keys(mrel, list_copy(rows), &unresolved);
+	if (!htable_row_keys_decode_uniquely(mrel))
+		rows = add_rows_of_equivalent_keys(mrel, list_copy(rows), &unresolved);
 	mrel->written += list_length(rows);
 	if (mrel->commit_error == NULL)
-		mrel->changed += htable_mirror_write(mrel, rows);
+		mrel->changed += htable_mirror_write_local_rows(mrel, rows);
 	else
 		foreach(lc, rows)
 			if (((HtableMirrorRow *) lfirst(lc))->tuple != NULL)
 				((HtableMirrorRow *) lfirst(lc))->error = mrel->commit_error;
-	htable_failures_update(mrel, list_difference_ptr(rows, unresolved));
+	htable_failed_rows_update(mrel, list_difference_ptr(rows, unresolved));
 	return unresolved;
 }
 
@@ -159,9 +159,10 @@ htable_mirror_regions(const HtableMirrorRel *mrel, int timeout_ms)
 							   mrel->mapping->table_name, timeout_ms);
 }
 
-/* Applies the leading keys that the batch covers, and returns their number. */
+/* Applies the leading `keys`, as far as the read that produced `batch` got, and returns their number. */
 static int
-apply_batch(HtableMirrorRel *mrel, const rc_bytes *keys, int n, const HtableRowBatch *batch, List **unresolved)
+apply_keys_covered_by_batch(HtableMirrorRel *mrel, const rc_bytes *keys, int n, const HtableRowBatch *batch,
+							List **unresolved)
 {
 	List	   *rows = NIL;
 	List	   *gone = NIL;
@@ -184,20 +185,20 @@ apply_batch(HtableMirrorRel *mrel, const rc_bytes *keys, int n, const HtableRowB
 	}
 	if (gone != NIL)
 		htable_mirror_decode_keys(mrel, gone);
-	*unresolved = htable_mirror_apply(mrel, rows);
+	*unresolved = htable_mirror_apply_rows(mrel, rows);
 	return i;
 }
 
-/* Sets aside a row that HBase refuses to read, for example because it is too large. */
+/* Records as failed a row that HBase refuses to read, for example because it is too large. */
 static void
-set_aside_unreadable(HtableMirrorRel *mrel, rc_bytes key, const rc_error *failure)
+record_unreadable_row_as_failed(HtableMirrorRel *mrel, rc_bytes key, const rc_error *failure)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	HtableMirrorRow *row = palloc0(sizeof(HtableMirrorRow));
 
 	PG_TRY();
 	{
-		htable_mirror_raise(mrel, failure);
+		htable_mirror_raise_read_error(mrel, failure);
 	}
 	PG_CATCH();
 	{
@@ -206,19 +207,19 @@ set_aside_unreadable(HtableMirrorRel *mrel, rc_bytes key, const rc_error *failur
 		FlushErrorState();
 	}
 	PG_END_TRY();
-	htable_mirror_apply(mrel, list_make1(row));
+	htable_mirror_apply_rows(mrel, list_make1(row));
 }
 
 /* Moves the keys of regions that do not answer to *unread, and returns how many are left. */
 static int
-drop_unreachable_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
+remove_keys_of_silent_regions(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
 {
 	HtableRegions regions = htable_mirror_regions(mrel, mrel->timeout_ms);
 	int			left = 0;
 
 	for (int i = 0; i < n; i++)
 	{
-		const rc_region_view *region = htable_regions_find(&regions, keys[i]);
+		const rc_region_view *region = htable_regions_find_by_key(&regions, keys[i]);
 
 		if (region != NULL && region->has_load)
 			keys[left++] = keys[i];
@@ -229,7 +230,7 @@ drop_unreachable_keys(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List *
 }
 
 List *
-htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
+htable_mirror_reread_and_apply(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 {
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirror batch",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -241,14 +242,14 @@ htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(scratch);
 		int			asked = Min(batch_size, n);
-		HtableRowBatch batch = htable_mirror_get(mrel, keys, asked, HTABLE_READ_ROWS);
+		HtableRowBatch batch = htable_mirror_read_rows_by_key(mrel, keys, asked, HTABLE_READ_ROWS);
 		bool		timed_out = batch.failure != NULL && batch.failure->status == RC_OPERATION_TIMEOUT;
 		List	   *unresolved;
-		int			done = apply_batch(mrel, keys, asked, &batch, &unresolved);
+		int			done = apply_keys_covered_by_batch(mrel, keys, asked, &batch, &unresolved);
 		ListCell   *lc;
 
 		if (batch.failure != NULL && !timed_out && asked - done == 1)
-			set_aside_unreadable(mrel, keys[done++], batch.failure);
+			record_unreadable_row_as_failed(mrel, keys[done++], batch.failure);
 		batch_size = batch.failure != NULL && !timed_out ? Max((asked - done) / 2, 1) : Min(batch_size * 2, n);
 		keys += done;
 		n -= done;
@@ -256,7 +257,7 @@ htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 		foreach(lc, unresolved)
 			unread = lappend(unread, palloc_key(((HtableMirrorRow *) lfirst(lc))->key));
 		if (timed_out && timeouts++ == 0)
-			n = drop_unreachable_keys(mrel, keys, n, &unread);
+			n = remove_keys_of_silent_regions(mrel, keys, n, &unread);
 	}
 	for (int i = 0; i < n; i++)
 		unread = lappend(unread, &keys[i]);
@@ -264,9 +265,12 @@ htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 	return unread;
 }
 
-/* The failure of a key outside the foreign table's current key_prefix is deleted without a retry. */
+/*
+ * Rereads and applies failed rows.  The entry of a key outside the foreign table's current key_prefix is deleted
+ * without a retry.
+ */
 bool
-htable_failures_retry(HtableMirrorRel *mrel, const List *failures)
+htable_failed_rows_retry(HtableMirrorRel *mrel, const List *failures)
 {
 	rc_bytes	prefix = mrel->mapping->key_prefix;
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(failures));
@@ -276,15 +280,15 @@ htable_failures_retry(HtableMirrorRel *mrel, const List *failures)
 
 	foreach(lc, failures)
 	{
-		HtableMirrorRow row = {.key = ((HtableFailure *) lfirst(lc))->key};
+		HtableMirrorRow row = {.key = ((HtableFailedRow *) lfirst(lc))->key};
 
 		if (rc_bytes_equal((rc_bytes) {row.key.data, Min(row.key.len, prefix.len)}, prefix))
 			keys[n++] = row.key;
 		else
-			htable_failures_update(mrel, list_make1(&row));
+			htable_failed_rows_update(mrel, list_make1(&row));
 	}
 	mrel->is_retrying = true;
-	unread = htable_mirror_refresh(mrel, keys, htable_mirror_sort_keys(keys, n));
+	unread = htable_mirror_reread_and_apply(mrel, keys, htable_mirror_sort_keys(keys, n));
 	mrel->is_retrying = false;
 	return unread == NIL;
 }

@@ -28,7 +28,10 @@ typedef struct HtableMirrorRel
 
 	/* The next three fields are set only in an apply worker, and are zero in a session. */
 	int			timeout_ms;		/* ms to wait for a region that does not answer */
-	/* If not NULL, the previous attempt failed at COMMIT with this error, so rows are set aside instead of written. */
+	/*
+	 * If not NULL, the previous attempt failed at COMMIT with this error, so rows are recorded as failed instead of
+	 * written.
+	 */
 	const ErrorData *commit_error;
 	bool		is_isolated;	/* the transaction has only one row, which therefore caused commit_error */
 
@@ -37,9 +40,9 @@ typedef struct HtableMirrorRel
 	/* Counters since htable_mirror_rel_open. */
 	int64		changed;		/* local rows inserted, updated or deleted */
 	int64		written;		/* rows passed to SQL statements, whose triggers may have run */
-	int64		failed;			/* rows set aside */
-	int64		conflicts;		/* rows set aside because they conflict with other rows */
-	bool		has_conflicts;	/* a row was newly set aside that will be retried automatically */
+	int64		failed;			/* rows recorded as failed */
+	int64		conflicts;		/* rows recorded as failed because they conflict with other rows */
+	bool		has_conflicts;	/* a row has newly failed that will be retried automatically */
 
 	/* The caller's role, security context and GUC nest level, which htable_mirror_rel_close restores. */
 	Oid			saved_user;
@@ -54,18 +57,18 @@ typedef struct HtableMirrorRow
 	bool		exists;			/* HBase has the row */
 	HeapTuple	tuple;			/* mrel->columns, or mrel->keys if deleted; NULL leaves the local row unchanged */
 	bool		is_spelling;	/* `key` is not canonical: encoding the key columns gives other bytes */
-	const ErrorData *error;		/* if not NULL, the row is to be set aside with this error */
+	const ErrorData *error;		/* if not NULL, the row is to be recorded as failed with this error */
 } HtableMirrorRow;
 
 /* Returns the reason why a foreign table cannot be mirrored, or NULL if it can. */
-extern const char *htable_mirror_rel_why_not(const HtableMapping *mapping);
+extern const char *htable_why_table_cannot_be_mirrored(const HtableMapping *mapping);
 
 /* Returns the declaration of a foreign table that can be mirrored.  Errors: 42809, 42501, 0A000. */
 extern HtableMapping *htable_mirror_rel_mapping(Oid foreign);
 
 /* Creates the local table with the foreign table's columns, but without a primary key yet. */
 extern Oid	htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name);
-extern void htable_mirror_rel_add_key(const HtableMapping *mapping, Oid local);
+extern void htable_mirror_add_primary_key(const HtableMapping *mapping, Oid local);
 
 /*
  * Opens both tables, and switches to the local table's owner and the mirror's search_path.  Sets
@@ -83,8 +86,8 @@ extern void htable_mirror_rel_close_as_owner(HtableMirrorRel *mrel);
 /* Returns the oids of the local table and its partitions. */
 extern List *htable_mirror_rel_partitions(const HtableMirrorRel *mrel);
 
-/* Returns "ONLY schema.table AS l". */
-extern char *htable_mirror_rel_target(const HtableMirrorRel *mrel);
+/* Returns the local table as the target of an SQL statement: "ONLY schema.table AS l". */
+extern char *htable_mirror_local_table_sql(const HtableMirrorRel *mrel);
 
 /* A column of the local table's primary key. */
 typedef struct HtableKeyColumn
@@ -97,16 +100,16 @@ typedef struct HtableKeyColumn
 } HtableKeyColumn;
 
 /* Returns the primary key columns in index order.  Raises 42P16 if the primary key is not the row key. */
-extern HtableKeyColumn *htable_mirror_rel_key(const HtableMirrorRel *mrel);
+extern HtableKeyColumn *htable_mirror_primary_key_columns(const HtableMirrorRel *mrel);
 
 /* Returns the join condition "l.key = h.key AND …" between local rows and HBase rows.  Errors: 42P16. */
-extern char *htable_mirror_rel_same_key(const HtableMirrorRel *mrel);
+extern char *htable_mirror_key_join_sql(const HtableMirrorRel *mrel);
 
 /* Returns true if equal values of the key columns are always binary equal in PostgreSQL (unlike 1.0 and 1.00). */
 extern bool htable_key_equality_is_binary(const HtableMirrorRel *mrel);
 
 /* Tells whether no two row keys decode to equal values. */
-extern bool htable_spellings_are_impossible(const HtableMirrorRel *mrel);
+extern bool htable_row_keys_decode_uniquely(const HtableMirrorRel *mrel);
 
 /* Returns a hash of the options, columns and owner that determine how the mirror's rows are decoded. */
 extern uint64 htable_mirror_declaration_hash(const HtableMirrorRel *mrel);
@@ -132,16 +135,19 @@ extern bool htable_error_is_duplicate(const ErrorData *error);
  * Runs work in a subtransaction, which is rolled back if it returns false or fails.  An error
  * that a row may have caused is returned; others are raised.
  */
-extern ErrorData *htable_mirror_try(bool (*work) (void *arg), void *arg);
+extern ErrorData *htable_try_catching_row_error(bool (*work) (void *arg), void *arg);
 
 /* Returns the list "<prefix>a, <prefix>b" of column names.  `columns` has indexes into mrel->columns. */
 extern char *htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const Bitmapset *columns);
 
-/* Returns an SQL condition that is true if the rows "l" and "h" differ in one of the columns. */
-extern char *htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns);
+/*
+ * Returns an SQL condition that is true if the local row (alias "l") and the HBase row ("h") differ in one of the
+ * columns.
+ */
+extern char *htable_mirror_rows_differ_sql(const HtableMirrorRel *mrel, const Bitmapset *columns);
 
 /* Runs a statement that reads the tuples of `rows` as the table "h".  Returns the number of rows changed. */
-extern int64 htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc);
+extern int64 htable_execute_sql_over_rows(const char *sql, const List *rows, TupleDesc desc);
 
 typedef struct HtableQueryResult
 {
@@ -151,13 +157,14 @@ typedef struct HtableQueryResult
 } HtableQueryResult;
 
 /* Runs "SELECT `columns` FROM `from`", with the tuples of `rows` as the table "h". */
-extern HtableQueryResult htable_mirror_query(const char *columns, const char *from, const List *rows, TupleDesc desc);
+extern HtableQueryResult htable_query_over_rows(const char *columns, const char *from, const List *rows,
+												TupleDesc desc);
 
-/* Returns the element of `rows` from which htable_mirror_query made result tuple `i`. */
-extern HtableMirrorRow *htable_result_row(const HtableQueryResult *result, int i, const List *rows);
+/* Returns the element of `rows` from which htable_query_over_rows made result tuple `i`. */
+extern HtableMirrorRow *htable_source_row_of_result(const HtableQueryResult *result, int i, const List *rows);
 
 /* Copies the result of SPI into the context, and finishes SPI. */
-extern HtableQueryResult htable_mirror_take_result(MemoryContext context);
+extern HtableQueryResult htable_copy_result_and_finish_spi(MemoryContext context);
 
 /* ---- mirror_read.c: rows of HBase, decoded ---- */
 
@@ -177,7 +184,7 @@ typedef struct HtableReader
 /* How much of each row a read decodes. */
 typedef enum HtableReadDepth
 {
-	HTABLE_READ_EXISTENCE,		/* nothing: rows get no tuple */
+	HTABLE_READ_EXISTENCE,		/* no columns: rows get no tuple */
 	HTABLE_READ_KEYS,			/* only the key columns, mrel->keys */
 	HTABLE_READ_ROWS			/* all of mrel->columns */
 } HtableReadDepth;
@@ -190,7 +197,7 @@ typedef struct HtableRowBatch
 } HtableRowBatch;
 
 /* Returns the range of row keys that belong to the foreign table: those with its key_prefix. */
-extern HtableRangeSet *htable_mirror_rel_all_keys(const HtableMirrorRel *mrel);
+extern HtableRangeSet *htable_mirror_full_key_range(const HtableMirrorRel *mrel);
 
 /* Returns the part of `ranges` that is greater than `key`.  An empty key excludes nothing. */
 extern HtableRangeSet *htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key);
@@ -204,15 +211,16 @@ extern const rc_row *htable_reader_next(HtableReader *reader);
 extern bool htable_reader_decode(HtableReader *reader, const rc_row *row);
 
 /* Tells whether the current row's key columns encode to other bytes than `key`.  Errors: those of encoding. */
-extern bool htable_reader_is_spelling(const HtableReader *reader, rc_bytes key);
+extern bool htable_reader_key_is_noncanonical(const HtableReader *reader, rc_bytes key);
 
 /*
  * Reads up to `limit` rows (0 means any number), and stops early at a memory limit.  A row that does not
  * decode is returned with its `error` set.
  */
-extern HtableRowBatch htable_mirror_read(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, int limit,
-										 HtableReadDepth depth);
-extern void htable_mirror_raise(const HtableMirrorRel *mrel, const rc_error *failure) pg_attribute_noreturn();
+extern HtableRowBatch htable_mirror_read_key_ranges(const HtableMirrorRel *mrel, const HtableRangeSet *ranges,
+													int limit, HtableReadDepth depth);
+extern void htable_mirror_raise_read_error(const HtableMirrorRel *mrel,
+										   const rc_error *failure) pg_attribute_noreturn();
 
 /* Sets each row's `tuple` to the key columns decoded from its row key.  Skips keys that do not decode. */
 extern void htable_mirror_decode_keys(const HtableMirrorRel *mrel, const List *rows);
@@ -224,14 +232,16 @@ extern rc_bytes *htable_mirror_encode_keys(const HtableMirrorRel *mrel, HeapTupl
 extern int	htable_mirror_sort_keys(rc_bytes *keys, int n);
 
 /* Reads the rows with the given keys, which must be sorted. */
-extern HtableRowBatch htable_mirror_get(const HtableMirrorRel *mrel, const rc_bytes *keys, int n,
-										HtableReadDepth depth);
+extern HtableRowBatch htable_mirror_read_rows_by_key(const HtableMirrorRel *mrel, const rc_bytes *keys, int n,
+													 HtableReadDepth depth);
 
-/* Returns the batch's row with this key, or NULL.  NULL proves absence only if htable_batch_covers is true. */
-extern HtableMirrorRow *htable_batch_find(const HtableRowBatch *batch, rc_bytes key);
+/*
+ * Returns the batch's row with this key, or NULL.  NULL proves absence only if htable_batch_read_reached_key is true.
+ */
+extern HtableMirrorRow *htable_batch_find_row(const HtableRowBatch *batch, rc_bytes key);
 
 /* Returns true if the read that produced the batch got as far as `key`. */
-extern bool htable_batch_covers(const HtableRowBatch *batch, rc_bytes key);
+extern bool htable_batch_read_reached_key(const HtableRowBatch *batch, rc_bytes key);
 
 /* ---- mirror_swap.c: rows that swap unique values ---- */
 
@@ -245,86 +255,89 @@ typedef enum HtableSwapMethod
 } HtableSwapMethod;
 
 /* Frees the unique values that the rows now have in the local table.  Returns false if the method cannot be used. */
-extern bool htable_swap_free_values(const HtableMirrorRel *mrel, const List *rows, HtableSwapMethod method);
+extern bool htable_release_unique_values(const HtableMirrorRel *mrel, const List *rows, HtableSwapMethod method);
 
 /*
  * Returns the subset of `rows` in which each row takes over a unique value from another row of the subset.
  * Values are compared by a hash of their bytes.
  */
-extern List *htable_swap_cyclic_rows(const HtableMirrorRel *mrel, const List *rows);
+extern List *htable_rows_swapping_unique_values(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_write.c: rows -> the local table ---- */
 
 /* Writes the rows that have a tuple, and sets `error` in those that fail.  Returns how many differed. */
-extern int64 htable_mirror_write(const HtableMirrorRel *mrel, const List *rows);
+extern int64 htable_mirror_write_local_rows(const HtableMirrorRel *mrel, const List *rows);
 
 /* ---- mirror_errors.c: the table htable_mirror_failures, of rows that are set aside ---- */
 
 /* Maximum number of failed rows retried together; only rows retried together can swap unique values. */
-#define HTABLE_RETRY_BATCH_ROWS	100000
+#define HTABLE_RETRY_BATCH_MAX_ROWS	100000
 
 /* When a failed row is retried. */
-typedef enum HtableRetry
+typedef enum HtableRetryMode
 {
 	HTABLE_RETRY_ON_CHANGE = 'c',	/* not automatically, but when it changes in HBase */
 	HTABLE_RETRY_SOON = 's',	/* automatically, since the failure depends on other rows or objects */
 	HTABLE_RETRY_ALONE = 'a'	/* in a transaction of its own, since it was in one whose COMMIT failed */
-} HtableRetry;
+} HtableRetryMode;
 
 /* A row of htable_mirror_failures: an HBase row that could not be applied and was set aside. */
-typedef struct HtableFailure
+typedef struct HtableFailedRow
 {
-	uint64		hash;			/* htable_keyed_hash of `key` */
+	uint64		hash;			/* htable_hash_to_positive_bigint of `key` */
 	rc_bytes	key;
 	const char *error;			/* error text, which begins with the SQLSTATE */
 	TimestampTz failed_at;
-	HtableRetry retry;
-} HtableFailure;
+	HtableRetryMode retry;
+} HtableFailedRow;
 
 /*
  * Records the rows that have an error in htable_mirror_failures, and deletes the entries of the other rows.
  * Before version 1.3 of the extension, which lacks that table, raises the error instead.
  */
-extern void htable_failures_update(HtableMirrorRel *mrel, const List *rows);
+extern void htable_failed_rows_update(HtableMirrorRel *mrel, const List *rows);
 
 /*
- * Returns up to `limit` HtableFailure whose hash is greater than `after`.  With `automatic`, returns only
+ * Returns up to `limit` HtableFailedRow whose hash is greater than `after`.  With `automatic`, returns only
  * those that are retried automatically, and returns one with HTABLE_RETRY_ALONE without any others.
  */
-extern List *htable_failures_read(Oid local, uint64 after, int limit, bool automatic);
-extern void htable_failures_clear(Oid local);
-extern void htable_failure_raise(const HtableFailure *failure) pg_attribute_noreturn();
+extern List *htable_failed_rows_read(Oid local, uint64 after, int limit, bool automatic);
+extern void htable_failed_rows_clear(Oid local);
+extern void htable_failed_row_raise_error(const HtableFailedRow *failure) pg_attribute_noreturn();
 
-/* Returns the number of the mirror's rows that are set aside. */
-extern int64 htable_failures_count(Oid local);
+/* Returns the number of the mirror's rows that could not be applied (htable_mirror_failures). */
+extern int64 htable_failed_rows_count(Oid local);
 
-/* Emits a WARNING with the number of rows that are set aside, if there are any. */
-extern void htable_failures_warn(Oid local);
+/* Emits a WARNING with the number of the mirror's rows that could not be applied, if there are any. */
+extern void htable_failed_rows_warn(Oid local);
 
 /* ---- mirror_spellings.c: spellings, which are non-canonical row keys such as "007" for 7 ---- */
 
 /* Records the non-canonical keys of existing rows, and removes those of deleted rows.  Call it before writing. */
-extern void htable_spellings_update(const HtableMirrorRel *mrel, const List *rows);
-extern void htable_spellings_forget(const HtableMirrorRel *mrel, HeapTuple tuple, rc_bytes key);
+extern void htable_noncanonical_keys_update(const HtableMirrorRel *mrel, const List *rows);
+extern void htable_noncanonical_keys_remove(const HtableMirrorRel *mrel, HeapTuple tuple, rc_bytes key);
 
 /* Opens htable_mirror_spellings.  Returns NULL before version 1.3 of the extension. */
-extern Relation htable_spellings_open(void);
+extern Relation htable_noncanonical_keys_open(void);
 
-/* Records `key` as a spelling of the reader's current row.  For the first copy: does not check for a duplicate. */
-extern void htable_spellings_add_new(const HtableMirrorRel *mrel, Relation table,
-									 const HtableReader *reader, rc_bytes key);
+/*
+ * Records `key` as a non-canonical row key of the reader's current row.  For the initial copy: does not check for a
+ * duplicate.
+ */
+extern void htable_noncanonical_keys_add(const HtableMirrorRel *mrel, Relation table,
+										 const HtableReader *reader, rc_bytes key);
 
 /* Returns a List of non-canonical row keys (rc_bytes) for each tuple, which has mrel->keys as stored locally. */
-extern List **htable_spellings_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
-extern void htable_spellings_clear(Oid local);
+extern List **htable_noncanonical_keys_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
+extern void htable_noncanonical_keys_clear(Oid local);
 
 /* ---- mirror_rows.c ---- */
 
 /*
- * Brings the local table up to date with these rows, and sets aside those that fail.  Returns the
- * HtableMirrorRow that HBase has deleted, but whose local rows had to stay because a region does not answer.
+ * Brings the local table up to date with these rows, and records those that fail in htable_mirror_failures.  Returns
+ * the HtableMirrorRow that HBase has deleted, but whose local rows had to stay because a region does not answer.
  */
-extern List *htable_mirror_apply(HtableMirrorRel *mrel, List *rows);
+extern List *htable_mirror_apply_rows(HtableMirrorRel *mrel, List *rows);
 
 /* As htable_regions_list, for the mirror's HBase table. */
 extern HtableRegions htable_mirror_regions(const HtableMirrorRel *mrel, int timeout_ms);
@@ -333,10 +346,10 @@ extern HtableRegions htable_mirror_regions(const HtableMirrorRel *mrel, int time
  * Rereads and applies the rows with the given sorted keys; may overwrite the array.  Returns the keys
  * (rc_bytes) that could not be read.
  */
-extern List *htable_mirror_refresh(HtableMirrorRel *mrel, rc_bytes *keys, int n);
+extern List *htable_mirror_reread_and_apply(HtableMirrorRel *mrel, rc_bytes *keys, int n);
 
-/* Rereads and applies the rows of a List of HtableFailure.  Returns false if a region did not answer. */
-extern bool htable_failures_retry(HtableMirrorRel *mrel, const List *failures);
+/* Rereads and applies the rows of a List of HtableFailedRow.  Returns false if a region did not answer. */
+extern bool htable_failed_rows_retry(HtableMirrorRel *mrel, const List *failures);
 
 /* ---- mirror_copy.c ---- */
 
@@ -344,7 +357,7 @@ extern bool htable_failures_retry(HtableMirrorRel *mrel, const List *failures);
  * Fills a table made by htable_mirror_rel_create, and returns the number of rows.  Returns -1 without
  * copying if an event trigger has altered the table.
  */
-extern int64 htable_mirror_rel_copy(const HtableMirrorRel *mrel);
+extern int64 htable_mirror_copy_initial_rows(const HtableMirrorRel *mrel);
 
 /* ---- mirror_compare.c ---- */
 
@@ -352,13 +365,16 @@ extern int64 htable_mirror_rel_copy(const HtableMirrorRel *mrel);
 extern void htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges);
 
 /* Schedules a full comparison if htable_mirror_basis_hash has changed or the comparison interval has elapsed. */
-extern void htable_comparison_check_due(const HtableMirrorRel *mrel);
+extern void htable_comparison_request_if_due(const HtableMirrorRel *mrel);
 
 /* Runs one step of a scheduled comparison.  Returns the rows examined, or -1 if a region did not answer. */
 extern int	htable_comparison_step(HtableMirrorRel *mrel);
 
-/* Returns true if a full comparison is running or waiting because of a replication gap, rather than the interval. */
-extern bool htable_comparison_closes_gap(Oid local);
+/*
+ * Returns true if a full comparison with HBase is running or waiting because changes may have been missed, and not
+ * just periodically.
+ */
+extern bool htable_is_comparing_after_gap(Oid local);
 
 /* Compares all rows in the current transaction.  With `is_first`, raises an error if too many rows fail. */
 extern void htable_comparison_run(HtableMirrorRel *mrel, bool is_first);
@@ -366,7 +382,7 @@ extern void htable_comparison_run(HtableMirrorRel *mrel, bool is_first);
 /* Updates mrel->mirror after a full copy or comparison, and cancels the scheduled comparisons. */
 extern void htable_comparison_note_complete(const HtableMirrorRel *mrel);
 
-/* Retries all rows that are set aside, in the current transaction. */
-extern void htable_comparison_retry_all(HtableMirrorRel *mrel);
+/* Retries all rows in htable_mirror_failures, in the current transaction. */
+extern void htable_mirror_retry_all_failed(HtableMirrorRel *mrel);
 
 #endif							/* HTABLE_MIRROR_ROWS_H */

@@ -13,25 +13,25 @@
 #include "storage/ipc.h"
 #include "storage/shmem.h"
 
-#define LOCK_NAME		"htable_fdw mirror schedule"
+#define SCHEDULE_LWLOCK_NAME	"htable_fdw mirror schedule"
 
 /* Maximum number of mirrors in the database. */
 #define MAX_MIRRORS		4096
 
 /* Time for which a mirror must be overdue before a worker other than the first claims it. */
-#define HELPER_CLAIM_DELAY_MS	5
+#define EXTRA_WORKER_CLAIM_DELAY_MS	5
 
 /* Time for which a mirror must be overdue before another apply worker is started. */
-#define POOL_GROW_DELAY_MS	50
+#define OVERDUE_MS_BEFORE_NEW_WORKER	50
 
 /* Time that a new apply worker has to join the pool before another start is attempted. */
 #define WORKER_START_RETRY_MS	1000
 
 /* Maximum time that a worker sleeps before it checks the schedule again. */
-#define MAX_SLEEP_MS	1000
+#define MAX_WORKER_SLEEP_MS	1000
 
 /* Idle time after which an apply worker other than the first exits. */
-#define WORKER_IDLE_EXIT_MS	300000
+#define WORKER_EXIT_AFTER_IDLE_MS	300000
 
 #define US_PER_MS		INT64CONST(1000)
 
@@ -40,16 +40,17 @@ typedef struct MirrorSlot
 	Oid			local;			/* the mirror's local table; InvalidOid if the slot is free */
 	uint64		table_hash;		/* hash of the name of the mirrored HBase table */
 	uint64		next_hash;		/* hash of the table name set by a transaction that may still abort */
-	bool		is_claimed;		/* a worker is running a turn; the slot is not reused until it is released */
-	TimestampTz due;			/* time of the next turn; during a turn only htable_schedule_make_due lowers it */
-	HtableScheduleStatus status;	/* the state that htable_schedule_read returns */
+	bool		is_claimed;		/* a worker is serving the mirror; the slot is not reused until it is released */
+	/* when a worker should serve the mirror next; while it is claimed, only htable_schedule_make_due lowers this */
+	TimestampTz due;
+	HtableScheduleStatus status;	/* the state that htable_schedule_mirror_status returns */
 } MirrorSlot;
 
-typedef struct PoolMember
+typedef struct ApplyWorkerSlot
 {
 	Latch	   *latch;			/* the worker's latch; NULL if no worker has this number */
 	bool		is_busy;
-} PoolMember;
+} ApplyWorkerSlot;
 
 typedef struct Schedule
 {
@@ -57,7 +58,7 @@ typedef struct Schedule
 	Oid			database;
 	bool		is_complete;	/* all mirrors that existed at server start have been added */
 	TimestampTz start_after;	/* earliest time at which another apply worker may be started */
-	PoolMember	members[HTABLE_MAX_APPLY_WORKERS];
+	ApplyWorkerSlot	members[HTABLE_MAX_APPLY_WORKERS];
 	int			nslots;			/* slots from this index on are unused */
 	MirrorSlot	slots[MAX_MIRRORS];
 } Schedule;
@@ -71,7 +72,7 @@ htable_mirror_request_memory(void)
 {
 	htable_worker_request_memory();
 	RequestAddinShmemSpace(sizeof(Schedule));
-	RequestNamedLWLockTranche(LOCK_NAME, 1);
+	RequestNamedLWLockTranche(SCHEDULE_LWLOCK_NAME, 1);
 }
 
 void
@@ -79,37 +80,37 @@ htable_mirror_attach_memory(void)
 {
 	bool		found;
 
-	htable_worker_attach();
-	schedule = ShmemInitStruct(LOCK_NAME, sizeof(Schedule), &found);
+	htable_worker_attach_memory();
+	schedule = ShmemInitStruct(SCHEDULE_LWLOCK_NAME, sizeof(Schedule), &found);
 	if (found)
 		return;
 	memset(schedule, 0, sizeof(Schedule));
-	schedule->lock = &GetNamedLWLockTranche(LOCK_NAME)->lock;
+	schedule->lock = &GetNamedLWLockTranche(SCHEDULE_LWLOCK_NAME)->lock;
 }
 
 /* ---- mirrors ---- */
 
 static uint64
-hash_of(rc_bytes table_name)
+hash_table_name_bytes(rc_bytes table_name)
 {
 	return hash_bytes_extended(table_name.data, (int) table_name.len, 0);
 }
 
 static uint64
-hash_of_name(const char *table_name)
+hash_table_name_string(const char *table_name)
 {
-	return hash_of(htable_text_bytes(table_name));
+	return hash_table_name_bytes(htable_text_bytes(table_name));
 }
 
 static bool
-is_of_table(const MirrorSlot *slot, uint64 hash)
+slot_mirrors_table(const MirrorSlot *slot, uint64 hash)
 {
 	return OidIsValid(slot->local) && (slot->table_hash == hash || slot->next_hash == hash);
 }
 
 /* Returns the mirror's slot, or a free slot if `local` is InvalidOid.  Returns NULL if there is none. */
 static MirrorSlot *
-find_slot(Oid local)
+find_mirror_slot(Oid local)
 {
 	for (int i = 0; i < schedule->nslots; i++)
 		if (schedule->slots[i].local == local && (OidIsValid(local) || !schedule->slots[i].is_claimed))
@@ -117,15 +118,18 @@ find_slot(Oid local)
 	return NULL;
 }
 
-/* Wakes the first idle apply worker other than this process, or the follower if there are no apply workers. */
+/*
+ * Wakes the first idle apply worker other than this process.  If there are no apply workers, wakes the follower
+ * worker, which then applies changes itself.
+ */
 static void
-wake_worker(void)
+wake_first_idle_worker(void)
 {
 	bool		any = false;
 
 	for (int i = 0; i < HTABLE_MAX_APPLY_WORKERS; i++)
 	{
-		const PoolMember *member = &schedule->members[i];
+		const ApplyWorkerSlot *member = &schedule->members[i];
 
 		any |= member->latch != NULL;
 		if (member->latch != NULL && !member->is_busy && i != my_number)
@@ -139,20 +143,20 @@ wake_worker(void)
 }
 
 bool
-htable_schedule_add(Oid local, const char *table_name, bool is_new)
+htable_schedule_add_mirror(Oid local, const char *table_name, bool is_new)
 {
-	uint64		hash = hash_of_name(table_name);
+	uint64		hash = hash_table_name_string(table_name);
 	MirrorSlot *slot;
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	schedule->database = MyDatabaseId;
-	slot = find_slot(local);
-	if (slot == NULL && (slot = find_slot(InvalidOid)) == NULL && schedule->nslots < MAX_MIRRORS)
+	slot = find_mirror_slot(local);
+	if (slot == NULL && (slot = find_mirror_slot(InvalidOid)) == NULL && schedule->nslots < MAX_MIRRORS)
 		slot = &schedule->slots[schedule->nslots++];
 	if (slot != NULL && slot->local != local)
 	{
 		*slot = (MirrorSlot) {.local = local,.table_hash = hash,.next_hash = hash,.due = GetCurrentTimestamp()};
-		wake_worker();
+		wake_first_idle_worker();
 	}
 	if (slot != NULL && is_new)
 		slot->next_hash = hash;
@@ -161,7 +165,7 @@ htable_schedule_add(Oid local, const char *table_name, bool is_new)
 }
 
 void
-htable_schedule_remove(Oid local)
+htable_schedule_remove_mirror(Oid local)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < schedule->nslots; i++)
@@ -174,7 +178,7 @@ htable_schedule_remove(Oid local)
 }
 
 void
-htable_schedule_set_complete(void)
+htable_schedule_mark_all_loaded(void)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	schedule->is_complete = true;
@@ -184,14 +188,14 @@ htable_schedule_set_complete(void)
 bool
 htable_schedule_has_table(const char *table_name)
 {
-	uint64		hash = hash_of_name(table_name);
+	uint64		hash = hash_table_name_string(table_name);
 	bool		found = false;
 	bool		is_complete;
 
 	LWLockAcquire(schedule->lock, LW_SHARED);
 	is_complete = schedule->is_complete;
 	for (int i = 0; i < schedule->nslots && !found && schedule->database == MyDatabaseId; i++)
-		found = is_of_table(&schedule->slots[i], hash);
+		found = slot_mirrors_table(&schedule->slots[i], hash);
 	LWLockRelease(schedule->lock);
 	return found || (!is_complete && htable_peer_file_exists() && htable_is_mirror_database());
 }
@@ -199,7 +203,7 @@ htable_schedule_has_table(const char *table_name)
 void
 htable_schedule_make_due(rc_bytes table_name)
 {
-	uint64		hash = hash_of(table_name);
+	uint64		hash = hash_table_name_bytes(table_name);
 	TimestampTz now = GetCurrentTimestamp();
 	bool		any = false;
 
@@ -208,18 +212,18 @@ htable_schedule_make_due(rc_bytes table_name)
 	{
 		MirrorSlot *slot = &schedule->slots[i];
 
-		if (!is_of_table(slot, hash) || slot->due <= now)
+		if (!slot_mirrors_table(slot, hash) || slot->due <= now)
 			continue;
 		slot->due = now;
 		any |= !slot->is_claimed;
 	}
 	if (any)
-		wake_worker();
+		wake_first_idle_worker();
 	LWLockRelease(schedule->lock);
 }
 
 HtableScheduleStatus
-htable_schedule_read(Oid local)
+htable_schedule_mirror_status(Oid local)
 {
 	HtableScheduleStatus status = {.is_blocked = false};
 	const MirrorSlot *slot;
@@ -227,7 +231,7 @@ htable_schedule_read(Oid local)
 	if (schedule == NULL)
 		return status;
 	LWLockAcquire(schedule->lock, LW_SHARED);
-	slot = schedule->database == MyDatabaseId ? find_slot(local) : NULL;
+	slot = schedule->database == MyDatabaseId ? find_mirror_slot(local) : NULL;
 	if (slot != NULL)
 		status = slot->status;
 	LWLockRelease(schedule->lock);
@@ -235,9 +239,9 @@ htable_schedule_read(Oid local)
 }
 
 void
-htable_schedule_set_unshipped(const char *table_name, HtableUnshipped unshipped)
+htable_schedule_set_unshipped(const char *table_name, HtableUnshippedBacklog unshipped)
 {
-	uint64		hash = hash_of_name(table_name);
+	uint64		hash = hash_table_name_string(table_name);
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < schedule->nslots; i++)
@@ -248,7 +252,7 @@ htable_schedule_set_unshipped(const char *table_name, HtableUnshipped unshipped)
 
 /* Returns the slot of the unclaimed mirror that is due first, or NULL if there is none. */
 static MirrorSlot *
-first_due(void)
+earliest_due_unclaimed_mirror(void)
 {
 	MirrorSlot *first = NULL;
 
@@ -265,14 +269,14 @@ first_due(void)
 static long
 ms_until(TimestampTz moment, TimestampTz now)
 {
-	return (long) Min(MAX_SLEEP_MS, Max(1, (moment - now + US_PER_MS - 1) / US_PER_MS));
+	return (long) Min(MAX_WORKER_SLEEP_MS, Max(1, (moment - now + US_PER_MS - 1) / US_PER_MS));
 }
 
 /* ---- the pool ---- */
 
 /* Returns the number of apply workers with numbers below `below`, and sets *idle to how many of them are idle. */
 static int
-count_members(int below, int *idle)
+count_apply_workers_below(int below, int *idle)
 {
 	int			n = 0;
 
@@ -292,46 +296,50 @@ htable_schedule_has_workers(void)
 	int			n;
 
 	LWLockAcquire(schedule->lock, LW_SHARED);
-	n = count_members(HTABLE_MAX_APPLY_WORKERS, &idle);
+	n = count_apply_workers_below(HTABLE_MAX_APPLY_WORKERS, &idle);
 	LWLockRelease(schedule->lock);
 	return n > 0;
 }
 
 long
-htable_schedule_supervise(void)
+htable_start_apply_worker_if_needed(void)
 {
 	TimestampTz now = GetCurrentTimestamp();
-	long		pause = MAX_SLEEP_MS;
+	long		pause = MAX_WORKER_SLEEP_MS;
 	bool		starts = false;
 	const MirrorSlot *first;
 	int			idle;
 	int			n;
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
-	first = first_due();
-	n = count_members(HTABLE_MAX_APPLY_WORKERS, &idle);
+	first = earliest_due_unclaimed_mirror();
+	n = count_apply_workers_below(HTABLE_MAX_APPLY_WORKERS, &idle);
 	if (first != NULL && n < htable_mirror_workers)
 	{
-		TimestampTz start_at = Max(n > 0 ? first->due + POOL_GROW_DELAY_MS * US_PER_MS : now, schedule->start_after);
+		TimestampTz start_at = Max(n > 0 ? first->due + OVERDUE_MS_BEFORE_NEW_WORKER * US_PER_MS : now,
+								   schedule->start_after);
 
 		starts = idle == 0 && start_at <= now;
-		pause = Max(ms_until(start_at, now), POOL_GROW_DELAY_MS / 2);
+		pause = Max(ms_until(start_at, now), OVERDUE_MS_BEFORE_NEW_WORKER / 2);
 	}
 	if (starts)
 		schedule->start_after = now + WORKER_START_RETRY_MS * US_PER_MS;
 	LWLockRelease(schedule->lock);
 	if (starts)
-		htable_trouble_set(HTABLE_TROUBLE_POOL, htable_worker_start_apply() ? NULL :
-						   "mirrors may hold each other up, "
-						   "since \"max_worker_processes\" leaves no room for an apply worker");
+		htable_mirror_problem_set(HTABLE_TROUBLE_POOL, htable_worker_start_apply() ? NULL :
+								  "mirrors may hold each other up, "
+								  "since \"max_worker_processes\" leaves no room for an apply worker");
 	else if (idle > 0)
-		htable_trouble_set(HTABLE_TROUBLE_POOL, NULL);
+		htable_mirror_problem_set(HTABLE_TROUBLE_POOL, NULL);
 	return pause;
 }
 
-/* Exit callback that leaves the pool.  Delays a claimed mirror, since its next turn may end a worker again. */
+/*
+ * Exit callback that leaves the pool of apply workers.  Delays the mirror that this worker was serving, since serving
+ * it may end the next worker, too.
+ */
 static void
-leave_pool(int code, Datum arg)
+leave_worker_pool(int code, Datum arg)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	if (my_slot != NULL)
@@ -345,26 +353,26 @@ leave_pool(int code, Datum arg)
 }
 
 static void
-leave_pool_at_exit(void)
+register_pool_exit_callback(void)
 {
 	static bool is_registered = false;
 
 	if (!is_registered)
-		on_shmem_exit(leave_pool, 0);
+		on_shmem_exit(leave_worker_pool, 0);
 	is_registered = true;
 }
 
 bool
-htable_schedule_join(void)
+htable_join_apply_worker_pool(void)
 {
-	leave_pool_at_exit();
+	register_pool_exit_callback();
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	for (int i = 0; i < htable_mirror_workers && my_number < 0; i++)
 		if (schedule->members[i].latch == NULL)
 			my_number = i;
 	if (my_number >= 0)
 	{
-		schedule->members[my_number] = (PoolMember) {MyLatch, false};
+		schedule->members[my_number] = (ApplyWorkerSlot) {MyLatch, false};
 		schedule->start_after = 0;
 	}
 	LWLockRelease(schedule->lock);
@@ -372,7 +380,7 @@ htable_schedule_join(void)
 }
 
 bool
-htable_schedule_should_exit(TimestampTz idle_since)
+htable_idle_worker_should_exit(TimestampTz idle_since)
 {
 	bool		has_mirrors = false;
 
@@ -381,11 +389,11 @@ htable_schedule_should_exit(TimestampTz idle_since)
 		has_mirrors = OidIsValid(schedule->slots[i].local);
 	LWLockRelease(schedule->lock);
 	return !has_mirrors || my_number >= htable_mirror_workers ||
-		(my_number > 0 && TimestampDifferenceExceeds(idle_since, GetCurrentTimestamp(), WORKER_IDLE_EXIT_MS));
+		(my_number > 0 && TimestampDifferenceExceeds(idle_since, GetCurrentTimestamp(), WORKER_EXIT_AFTER_IDLE_MS));
 }
 
 Oid
-htable_schedule_claim(HtableProgress *progress, long *pause)
+htable_schedule_claim_due_mirror(HtableMirrorJobState *progress, long *pause)
 {
 	TimestampTz now = GetCurrentTimestamp();
 	Oid			local = InvalidOid;
@@ -394,15 +402,15 @@ htable_schedule_claim(HtableProgress *progress, long *pause)
 	int			before;
 
 	Assert(my_slot == NULL);
-	leave_pool_at_exit();
+	register_pool_exit_callback();
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
-	first = first_due();
-	before = count_members(Max(my_number, 0), &idle_before);
-	*pause = MAX_SLEEP_MS;
+	first = earliest_due_unclaimed_mirror();
+	before = count_apply_workers_below(Max(my_number, 0), &idle_before);
+	*pause = MAX_WORKER_SLEEP_MS;
 	if (first != NULL && idle_before > 0)
-		wake_worker();
-	else if (first != NULL && first->due + (before > 0 ? HELPER_CLAIM_DELAY_MS * US_PER_MS : 0) > now)
-		*pause = ms_until(first->due + (before > 0 ? HELPER_CLAIM_DELAY_MS * US_PER_MS : 0), now);
+		wake_first_idle_worker();
+	else if (first != NULL && first->due + (before > 0 ? EXTRA_WORKER_CLAIM_DELAY_MS * US_PER_MS : 0) > now)
+		*pause = ms_until(first->due + (before > 0 ? EXTRA_WORKER_CLAIM_DELAY_MS * US_PER_MS : 0), now);
 	else if (first != NULL)
 	{
 		my_slot = first;
@@ -412,9 +420,9 @@ htable_schedule_claim(HtableProgress *progress, long *pause)
 		first->due = DT_NOEND;
 		if (my_number >= 0)
 			schedule->members[my_number].is_busy = true;
-		/* This turn may take long, so wake another worker to wait for the other mirrors. */
-		if (first_due() != NULL)
-			wake_worker();
+		/* Serving this mirror may take long, so wake another worker to wait for the other mirrors. */
+		if (earliest_due_unclaimed_mirror() != NULL)
+			wake_first_idle_worker();
 	}
 	LWLockRelease(schedule->lock);
 	return local;
@@ -431,7 +439,7 @@ htable_schedule_set_blocked(bool is_blocked)
 void
 htable_schedule_set_table(const char *stored, const char *declared)
 {
-	uint64		hashes[] = {hash_of_name(stored), hash_of_name(declared)};
+	uint64		hashes[] = {hash_table_name_string(stored), hash_table_name_string(declared)};
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	my_slot->table_hash = hashes[0];
@@ -440,7 +448,7 @@ htable_schedule_set_table(const char *stored, const char *declared)
 }
 
 void
-htable_schedule_release(const HtableProgress *progress, TimestampTz due)
+htable_schedule_release_mirror(const HtableMirrorJobState *progress, TimestampTz due)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	Assert(my_slot != NULL && my_slot->is_claimed);

@@ -12,16 +12,16 @@
 #include "commands/dbcommands.h"
 #include "miscadmin.h"
 
-#define DEFAULT_COMPARE_RATE	100000
-#define DEFAULT_WORKERS			4
-#define DEFAULT_QUEUE_LIMIT		10000000
+#define DEFAULT_COMPARE_ROWS_PER_SEC	100000
+#define DEFAULT_MAX_APPLY_WORKERS	4
+#define DEFAULT_QUEUE_MAX_ROWS	10000000
 
 char	   *htable_mirror_database = NULL;
 int			htable_mirror_compare_interval = SECS_PER_DAY;
-int			htable_mirror_compare_rate = DEFAULT_COMPARE_RATE;
+int			htable_mirror_compare_rate = DEFAULT_COMPARE_ROWS_PER_SEC;
 int			htable_mirror_warn_after = SECS_PER_MINUTE;
-int			htable_mirror_workers = DEFAULT_WORKERS;
-int			htable_mirror_queue_limit = DEFAULT_QUEUE_LIMIT;
+int			htable_mirror_workers = DEFAULT_MAX_APPLY_WORKERS;
+int			htable_mirror_queue_limit = DEFAULT_QUEUE_MAX_ROWS;
 bool		htable_enable_mirror_direct_delete = true;
 bool		htable_enable_mirror_row_count = true;
 
@@ -34,7 +34,7 @@ static char *tls_key;
 
 /* Parses "host:port".  IPv6 addresses are rejected, since HBase's server names cannot contain their colons. */
 static bool
-parse_address(const char *text, rc_server_name *name)
+parse_host_and_port(const char *text, rc_server_name *name)
 {
 	size_t		len = strspn(text, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_");
 	char	   *end;
@@ -49,18 +49,18 @@ parse_address(const char *text, rc_server_name *name)
 }
 
 static bool
-check_address(char **value, void **extra, GucSource source)
+check_mirror_address_guc(char **value, void **extra, GucSource source)
 {
 	rc_server_name ignored;
 
-	if (**value == '\0' || parse_address(*value, &ignored))
+	if (**value == '\0' || parse_host_and_port(*value, &ignored))
 		return true;
 	GUC_check_errdetail("An address is a host name or IPv4 address, a colon and a port.");
 	return false;
 }
 
 static void
-define_text(const char *name, const char *description, char **variable, GucStringCheckHook check)
+define_string_guc(const char *name, const char *description, char **variable, GucStringCheckHook check)
 {
 	DefineCustomStringVariable(name, description, NULL, variable, "", PGC_SIGHUP, GUC_SUPERUSER_ONLY,
 							   check, NULL, NULL);
@@ -71,16 +71,16 @@ htable_mirror_define_settings(void)
 {
 	DefineCustomStringVariable("htable_fdw.mirror_database", "The database that may have mirrors.", NULL,
 							   &htable_mirror_database, "", PGC_POSTMASTER, GUC_IS_NAME, NULL, NULL, NULL);
-	define_text("htable_fdw.mirror_address",
-				"Where region servers reach this machine, as host:port with a name or an IPv4 address.",
-				&address, check_address);
-	define_text("htable_fdw.mirror_listen",
-				"The address on which PostgreSQL listens for region servers, if that differs.",
-				&listen_address, check_address);
-	define_text("htable_fdw.mirror_principal", "The principal to which region servers log in.", &principal, NULL);
-	define_text("htable_fdw.mirror_keytab", "The keytab file of the mirrors' principal.", &keytab, NULL);
-	define_text("htable_fdw.mirror_tls_cert", "The certificate that region servers are shown.", &tls_cert, NULL);
-	define_text("htable_fdw.mirror_tls_key", "The private key file of the mirrors' certificate.", &tls_key, NULL);
+	define_string_guc("htable_fdw.mirror_address",
+					  "Where region servers reach this machine, as host:port with a name or an IPv4 address.",
+					  &address, check_mirror_address_guc);
+	define_string_guc("htable_fdw.mirror_listen",
+					  "The address on which PostgreSQL listens for region servers, if that differs.",
+					  &listen_address, check_mirror_address_guc);
+	define_string_guc("htable_fdw.mirror_principal", "The principal to which region servers log in.", &principal, NULL);
+	define_string_guc("htable_fdw.mirror_keytab", "The keytab file of the mirrors' principal.", &keytab, NULL);
+	define_string_guc("htable_fdw.mirror_tls_cert", "The certificate that region servers are shown.", &tls_cert, NULL);
+	define_string_guc("htable_fdw.mirror_tls_key", "The private key file of the mirrors' certificate.", &tls_key, NULL);
 	DefineCustomIntVariable("htable_fdw.mirror_compare_interval", "Time after which all rows of a mirror are compared.",
 							"0 is never.", &htable_mirror_compare_interval, SECS_PER_DAY, 0, INT_MAX,
 							PGC_SIGHUP, GUC_UNIT_S, NULL, NULL, NULL);
@@ -88,14 +88,14 @@ htable_mirror_define_settings(void)
 							NULL, &htable_mirror_warn_after, SECS_PER_MINUTE, 1, INT_MAX / 1000, PGC_SIGHUP,
 							GUC_UNIT_S, NULL, NULL, NULL);
 	DefineCustomIntVariable("htable_fdw.mirror_compare_rate", "Rows a second that a worker compares for one mirror.",
-							"0 is no limit.", &htable_mirror_compare_rate, DEFAULT_COMPARE_RATE, 0, INT_MAX,
+							"0 is no limit.", &htable_mirror_compare_rate, DEFAULT_COMPARE_ROWS_PER_SEC, 0, INT_MAX,
 							PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("htable_fdw.mirror_workers", "Maximum number of workers that apply changes to mirrors.",
-							NULL, &htable_mirror_workers, DEFAULT_WORKERS, 1, HTABLE_MAX_APPLY_WORKERS,
+							NULL, &htable_mirror_workers, DEFAULT_MAX_APPLY_WORKERS, 1, HTABLE_MAX_APPLY_WORKERS,
 							PGC_SIGHUP, 0, NULL, NULL, NULL);
 	DefineCustomIntVariable("htable_fdw.mirror_queue_limit",
 							"Changed rows that may wait for a mirror before a comparison replaces them.", NULL,
-							&htable_mirror_queue_limit, DEFAULT_QUEUE_LIMIT, 1, INT_MAX, PGC_SIGHUP,
+							&htable_mirror_queue_limit, DEFAULT_QUEUE_MAX_ROWS, 1, INT_MAX, PGC_SIGHUP,
 							0, NULL, NULL, NULL);
 	DefineCustomBoolVariable("htable_fdw.enable_mirror_direct_delete",
 							 "Deletes a mirror's row without a search for other row keys, where a value has only one.",
@@ -113,7 +113,7 @@ htable_is_mirror_database(void)
 }
 
 static void
-refuse_without(const char *setting, const char *reason)
+raise_missing_setting(const char *setting, const char *reason)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -126,9 +126,9 @@ htable_mirror_address(void)
 {
 	rc_server_name name = {.port = 0};
 
-	if (!parse_address(address, &name) || strcmp(name.host, "0.0.0.0") == 0)
-		refuse_without("htable_fdw.mirror_address",
-					   "It says at which host and port region servers reach this machine.");
+	if (!parse_host_and_port(address, &name) || strcmp(name.host, "0.0.0.0") == 0)
+		raise_missing_setting("htable_fdw.mirror_address",
+							  "It says at which host and port region servers reach this machine.");
 	return name;
 }
 
@@ -137,7 +137,7 @@ htable_mirror_has_address(const rc_server_name *name)
 {
 	rc_server_name ours;
 
-	return parse_address(address, &ours) && ours.port == name->port && strcmp(ours.host, name->host) == 0;
+	return parse_host_and_port(address, &ours) && ours.port == name->port && strcmp(ours.host, name->host) == 0;
 }
 
 static const char *
@@ -147,28 +147,29 @@ setting_or_option(const char *setting, const char *option)
 }
 
 rc_sink_config
-htable_mirror_sink(const HtableServerOptions *options)
+htable_mirror_sink_config(const HtableServerOptions *options)
 {
 	rc_sink_config config = {.program = htable_install_path("htable_sink"),.protection = options->protection};
 
 	config.address = htable_mirror_address();
-	if (!parse_address(listen_address, &config.listen))
+	if (!parse_host_and_port(listen_address, &config.listen))
 		config.listen = config.address;
 	if (options->auth == HTABLE_AUTH_KERBEROS)
 	{
 		config.principal = setting_or_option(principal, options->principal);
 		config.keytab = setting_or_option(keytab, options->keytab);
 		if (strchr(config.principal, '/') == NULL || strchr(config.principal, '@') == NULL)
-			refuse_without("htable_fdw.mirror_principal",
-						   "Region servers log in only to a principal of the form service/host@REALM.");
+			raise_missing_setting("htable_fdw.mirror_principal",
+								  "Region servers log in only to a principal of the form service/host@REALM.");
 	}
 	if (options->tls)
 	{
 		config.tls_cert = setting_or_option(tls_cert, options->tls_cert);
 		config.tls_key = setting_or_option(tls_key, options->tls_key);
 		if (config.tls_cert == NULL || config.tls_key == NULL)
-			refuse_without(config.tls_cert == NULL ? "htable_fdw.mirror_tls_cert" : "htable_fdw.mirror_tls_key",
-						   "The foreign server wants TLS, for which this machine shows region servers a certificate.");
+			raise_missing_setting(config.tls_cert == NULL ? "htable_fdw.mirror_tls_cert" : "htable_fdw.mirror_tls_key",
+								  "The foreign server wants TLS, "
+								  "for which this machine shows region servers a certificate.");
 	}
 	return config;
 }

@@ -11,16 +11,16 @@
 #include "utils/tuplestore.h"
 
 /*
- * Upper bound of the row estimate for table "h".  With more, the planner would scan the whole local
- * table for every batch, since it assumes that the index pages are not cached.
+ * Upper bound of the planner's row estimate for "h", the transient table of rows from HBase.  With more, the planner
+ * would scan the whole local table for every batch, since it assumes that the index pages are not cached.
  */
-#define MAX_ROW_ESTIMATE	100
+#define MAX_INPUT_ROWS_ESTIMATE	100
 
 /* ---- errors ---- */
 
 /* Returns true if the error's SQLSTATE class is in `classes`, a space-separated list. */
 static bool
-is_of_class(const ErrorData *error, const char *classes)
+sqlstate_is_in_classes(const ErrorData *error, const char *classes)
 {
 	const char *state = unpack_sql_state(error->sqlerrcode);
 
@@ -32,22 +32,27 @@ is_of_class(const ErrorData *error, const char *classes)
 
 /* Returns true for connection, transaction, resource, operator intervention, system and lock timeout errors. */
 static bool
-has_transient_state(const ErrorData *error)
+has_transient_sqlstate(const ErrorData *error)
 {
-	return is_of_class(error, "08 25 40 53 57 58 F0") || error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
+	return sqlstate_is_in_classes(error, "08 25 40 53 57 58 F0") || error->sqlerrcode == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
-/* An error from PL/pgSQL's RAISE counts as the rejection of a row, whatever its SQLSTATE. */
+/*
+ * Was the error caused by something other than a row?  An error from PL/pgSQL's RAISE counts as the rejection of a
+ * row, whatever its SQLSTATE.
+ */
 bool
 htable_error_is_transient(const ErrorData *error)
 {
-	return has_transient_state(error) && (error->funcname == NULL || strcmp(error->funcname, "exec_stmt_raise") != 0);
+	return has_transient_sqlstate(error) &&
+		(error->funcname == NULL || strcmp(error->funcname, "exec_stmt_raise") != 0);
 }
 
 bool
 htable_error_is_retriable(const ErrorData *error)
 {
-	return has_transient_state(error) || is_of_class(error, "0A 3F 42 55 HV XX") || htable_error_is_conflict(error);
+	return has_transient_sqlstate(error) || sqlstate_is_in_classes(error, "0A 3F 42 55 HV XX") ||
+		htable_error_is_conflict(error);
 }
 
 bool
@@ -64,7 +69,7 @@ htable_error_is_conflict(const ErrorData *error)
 }
 
 ErrorData *
-htable_mirror_try(bool (*work) (void *arg), void *arg)
+htable_try_catching_row_error(bool (*work) (void *arg), void *arg)
 {
 	ErrorData  *error = htable_attempt(work, arg, true);
 
@@ -87,9 +92,12 @@ htable_mirror_column_list(const HtableMirrorRel *mrel, const char *prefix, const
 	return out.data;
 }
 
-/* Values are compared by their bytes: some types have no "=", and 1.0 is not 1.00. */
+/*
+ * Returns SQL that tests whether two rows differ.  Values are compared by their bytes: some types have no "=", and 1.0
+ * is not 1.00.
+ */
 char *
-htable_mirror_differs(const HtableMirrorRel *mrel, const Bitmapset *columns)
+htable_mirror_rows_differ_sql(const HtableMirrorRel *mrel, const Bitmapset *columns)
 {
 	return psprintf("pg_catalog.record_image_ne(ROW(%s), ROW(%s))",
 					htable_mirror_column_list(mrel, "l.", columns), htable_mirror_column_list(mrel, "h.", columns));
@@ -104,7 +112,7 @@ execute_with_tuples(const char *sql, Tuplestorestate *tuples, TupleDesc desc)
 	table->md.name = "h";
 	table->md.tupdesc = desc;
 	table->md.enrtype = ENR_NAMED_TUPLESTORE;
-	table->md.enrtuples = (double) Min(tuplestore_tuple_count(tuples), MAX_ROW_ESTIMATE);
+	table->md.enrtuples = (double) Min(tuplestore_tuple_count(tuples), MAX_INPUT_ROWS_ESTIMATE);
 	table->reldata = tuples;
 	SPI_connect();
 	if (SPI_register_relation(table) < 0 || SPI_execute(sql, false, 0) < 0)
@@ -113,7 +121,7 @@ execute_with_tuples(const char *sql, Tuplestorestate *tuples, TupleDesc desc)
 }
 
 int64
-htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc)
+htable_execute_sql_over_rows(const char *sql, const List *rows, TupleDesc desc)
 {
 	Tuplestorestate *tuples = tuplestore_begin_heap(false, false, work_mem);
 	int64		changed;
@@ -127,11 +135,11 @@ htable_mirror_execute(const char *sql, const List *rows, TupleDesc desc)
 	return changed;
 }
 
-/* Name of the extra column of "h" that numbers its rows.  No user column can have a system column's name. */
+/* Name of the extra column that numbers the rows passed to a query.  No user column can have a system column's name. */
 #define ROW_NUMBER_COLUMN	"ctid"
 
 static Tuplestorestate *
-numbered_tuples(const List *rows, TupleDesc desc, TupleDesc *numbered)
+tuplestore_with_row_numbers(const List *rows, TupleDesc desc, TupleDesc *numbered)
 {
 	Tuplestorestate *tuples = tuplestore_begin_heap(false, false, work_mem);
 	Datum	   *values = palloc(sizeof(Datum) * (desc->natts + 1));
@@ -153,7 +161,7 @@ numbered_tuples(const List *rows, TupleDesc desc, TupleDesc *numbered)
 }
 
 HtableQueryResult
-htable_mirror_take_result(MemoryContext context)
+htable_copy_result_and_finish_spi(MemoryContext context)
 {
 	MemoryContext spi = MemoryContextSwitchTo(context);
 	HtableQueryResult result = {
@@ -174,18 +182,18 @@ htable_mirror_take_result(MemoryContext context)
 }
 
 HtableQueryResult
-htable_mirror_query(const char *columns, const char *from, const List *rows, TupleDesc desc)
+htable_query_over_rows(const char *columns, const char *from, const List *rows, TupleDesc desc)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	TupleDesc	numbered;
-	Tuplestorestate *tuples = numbered_tuples(rows, desc, &numbered);
+	Tuplestorestate *tuples = tuplestore_with_row_numbers(rows, desc, &numbered);
 
 	execute_with_tuples(psprintf("SELECT %s, h." ROW_NUMBER_COLUMN " FROM %s", columns, from), tuples, numbered);
-	return htable_mirror_take_result(caller);
+	return htable_copy_result_and_finish_spi(caller);
 }
 
 HtableMirrorRow *
-htable_result_row(const HtableQueryResult *result, int i, const List *rows)
+htable_source_row_of_result(const HtableQueryResult *result, int i, const List *rows)
 {
 	bool		isnull;
 

@@ -57,7 +57,7 @@ htable_starter_main(Datum arg)
 		htable_worker_start(HTABLE_FOLLOWER);
 	else
 	{
-		htable_schedule_set_complete();
+		htable_schedule_mark_all_loaded();
 		htable_peer_file_warn();
 	}
 	CommitTransactionCommand();

@@ -32,7 +32,7 @@ typedef struct SwapConstraints
  * Returns the attribute numbers, offset as by pull_varattnos, on which unique indexes and exclusion constraints depend.
  */
 static Bitmapset *
-unique_attributes(Relation part, SwapConstraints *rules)
+columns_of_unique_constraints(Relation part, SwapConstraints *rules)
 {
 	List	   *indexes = RelationGetIndexList(part);
 	Bitmapset  *attnos = NULL;
@@ -59,7 +59,7 @@ unique_attributes(Relation part, SwapConstraints *rules)
  * Updates `rules` for the table's triggers.  A foreign key's triggers on the referenced table name the index it uses.
  */
 static void
-add_triggers(Relation part, SwapConstraints *rules)
+collect_trigger_restrictions(Relation part, SwapConstraints *rules)
 {
 	for (int i = 0; part->trigdesc != NULL && i < part->trigdesc->numtriggers; i++)
 	{
@@ -72,12 +72,12 @@ add_triggers(Relation part, SwapConstraints *rules)
 }
 
 static void
-add_rules(const HtableMirrorRel *mrel, Relation part, SwapConstraints *rules)
+collect_swap_constraints(const HtableMirrorRel *mrel, Relation part, SwapConstraints *rules)
 {
 	TupleDesc	desc = RelationGetDescr(part);
-	const Bitmapset *unique = unique_attributes(part, rules);
+	const Bitmapset *unique = columns_of_unique_constraints(part, rules);
 
-	add_triggers(part, rules);
+	collect_trigger_restrictions(part, rules);
 	for (int i = 0; i < desc->natts; i++)
 	{
 		Form_pg_attribute column = TupleDescAttr(desc, i);
@@ -92,7 +92,7 @@ add_rules(const HtableMirrorRel *mrel, Relation part, SwapConstraints *rules)
 }
 
 static SwapConstraints
-rules_of(const HtableMirrorRel *mrel)
+swap_constraints_of_mirror(const HtableMirrorRel *mrel)
 {
 	List	   *parts = htable_mirror_rel_partitions(mrel);
 	SwapConstraints rules = {.unique = NULL};
@@ -102,7 +102,7 @@ rules_of(const HtableMirrorRel *mrel)
 	{
 		Relation	part = relation_open(lfirst_oid(lc), NoLock);
 
-		add_rules(mrel, part, &rules);
+		collect_swap_constraints(mrel, part, &rules);
 		relation_close(part, NoLock);
 	}
 	return rules;
@@ -112,48 +112,51 @@ rules_of(const HtableMirrorRel *mrel)
 
 /* Sets columns to the new values or to NULL, in the rows where one of them is about to change. */
 static void
-set_columns(const HtableMirrorRel *mrel, const List *rows, const Bitmapset *columns, const char *values)
+update_changing_unique_columns(const HtableMirrorRel *mrel, const List *rows, const Bitmapset *columns,
+							   const char *values)
 {
-	htable_mirror_execute(psprintf("UPDATE %s SET (%s) = ROW(%s) FROM h WHERE %s AND %s",
-								   htable_mirror_rel_target(mrel), htable_mirror_column_list(mrel, "", columns),
-								   values, htable_mirror_rel_same_key(mrel),
-								   htable_mirror_differs(mrel, columns)), rows, mrel->columns);
+	htable_execute_sql_over_rows(psprintf("UPDATE %s SET (%s) = ROW(%s) FROM h WHERE %s AND %s",
+										  htable_mirror_local_table_sql(mrel),
+										  htable_mirror_column_list(mrel, "", columns),
+										  values, htable_mirror_key_join_sql(mrel),
+										  htable_mirror_rows_differ_sql(mrel, columns)), rows, mrel->columns);
 }
 
 /* Returns the columns that differ in at least one row, so that UPDATE OF triggers do not fire for the others. */
 static Bitmapset *
-changing_columns(const HtableMirrorRel *mrel, const List *rows, const Bitmapset *columns)
+columns_that_differ_in_any_row(const HtableMirrorRel *mrel, const List *rows, const Bitmapset *columns)
 {
 	Bitmapset  *changing = NULL;
 
 	for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
-		if (htable_mirror_query("true", psprintf("h JOIN %s ON %s WHERE %s LIMIT 1",
-												 htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel),
-												 htable_mirror_differs(mrel, bms_make_singleton(i))),
-								rows, mrel->columns).n > 0)
+		if (htable_query_over_rows("true", psprintf("h JOIN %s ON %s WHERE %s LIMIT 1",
+													htable_mirror_local_table_sql(mrel),
+													htable_mirror_key_join_sql(mrel),
+													htable_mirror_rows_differ_sql(mrel, bms_make_singleton(i))),
+								   rows, mrel->columns).n > 0)
 			changing = bms_add_member(changing, i);
 	return changing;
 }
 
 bool
-htable_swap_free_values(const HtableMirrorRel *mrel, const List *rows, HtableSwapMethod method)
+htable_release_unique_values(const HtableMirrorRel *mrel, const List *rows, HtableSwapMethod method)
 {
-	SwapConstraints rules = rules_of(mrel);
+	SwapConstraints rules = swap_constraints_of_mirror(mrel);
 	const Bitmapset *columns = NULL;
 
 	if (method == HTABLE_SWAP_AT_ONCE && rules.is_deferrable &&
-		(columns = changing_columns(mrel, rows, rules.unique)) != NULL)
-		set_columns(mrel, rows, columns, htable_mirror_column_list(mrel, "h.", columns));
+		(columns = columns_that_differ_in_any_row(mrel, rows, rules.unique)) != NULL)
+		update_changing_unique_columns(mrel, rows, columns, htable_mirror_column_list(mrel, "h.", columns));
 	if (method == HTABLE_SWAP_BY_NULLS && !rules.has_references)
 	{
 		columns = bms_difference(rules.unique, rules.not_null);
 		for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
-			set_columns(mrel, rows, bms_make_singleton(i), "NULL");
+			update_changing_unique_columns(mrel, rows, bms_make_singleton(i), "NULL");
 	}
 	if (method != HTABLE_SWAP_BY_DELETING || rules.cannot_reinsert)
 		return !bms_is_empty(columns);
-	htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s", htable_mirror_rel_target(mrel),
-								   htable_mirror_rel_same_key(mrel)), rows, mrel->columns);
+	htable_execute_sql_over_rows(psprintf("DELETE FROM %s USING h WHERE %s", htable_mirror_local_table_sql(mrel),
+										  htable_mirror_key_join_sql(mrel)), rows, mrel->columns);
 	return true;
 }
 
@@ -176,7 +179,7 @@ typedef struct SwapRow
 } SwapRow;
 
 static UniqueValue *
-find_value(HTAB *values, int column, TupleDesc desc, HeapTuple tuple, int attno)
+find_or_add_unique_value(HTAB *values, int column, TupleDesc desc, HeapTuple tuple, int attno)
 {
 	Form_pg_attribute type = TupleDescAttr(desc, attno - 1);
 	bool		isnull;
@@ -192,15 +195,15 @@ find_value(HTAB *values, int column, TupleDesc desc, HeapTuple tuple, int attno)
 
 /* Records which unique values the row gives up and which it wants.  `old` has its current values. */
 static void
-link_values(const HtableMirrorRel *mrel, HTAB *values, const Bitmapset *columns, SwapRow *swapper,
-			HeapTuple old, TupleDesc desc)
+record_old_and_wanted_values(const HtableMirrorRel *mrel, HTAB *values, const Bitmapset *columns, SwapRow *swapper,
+							 HeapTuple old, TupleDesc desc)
 {
 	int			attno = 0;
 
 	for (int i = bms_next_member(columns, -1); i >= 0; i = bms_next_member(columns, i))
 	{
-		UniqueValue *given = find_value(values, i, desc, old, ++attno);
-		UniqueValue *taken = find_value(values, i, mrel->columns, swapper->row->tuple, i + 1);
+		UniqueValue *given = find_or_add_unique_value(values, i, desc, old, ++attno);
+		UniqueValue *taken = find_or_add_unique_value(values, i, mrel->columns, swapper->row->tuple, i + 1);
 
 		if (given == taken)
 			continue;
@@ -210,9 +213,12 @@ link_values(const HtableMirrorRel *mrel, HTAB *values, const Bitmapset *columns,
 	}
 }
 
-/* Adds `change` to `obtainable` of each row that wants the value, and appends rows that reach 0 to `stuck`. */
+/*
+ * Adds `change` to `obtainable` of each row that wants the unique value.  Appends rows that can then obtain no value
+ * to `stuck`.
+ */
 static List *
-adjust_obtainable(const UniqueValue *value, int change, List *stuck)
+adjust_obtainable_value_counts(const UniqueValue *value, int change, List *stuck)
 {
 	ListCell   *lc;
 
@@ -223,10 +229,11 @@ adjust_obtainable(const UniqueValue *value, int change, List *stuck)
 }
 
 /*
- * Computes `obtainable` for all rows.  A row with none is stuck and keeps its values, which can make other rows stuck.
+ * Computes `obtainable` for all rows.  A row that can obtain none of the values it wants keeps its old ones, which can
+ * block other rows in turn.
  */
 static void
-propagate_stuck(HTAB *values, SwapRow *swappers, int n)
+find_rows_that_cannot_swap(HTAB *values, SwapRow *swappers, int n)
 {
 	List	   *stuck = NIL;
 	HASH_SEQ_STATUS walk;
@@ -235,20 +242,20 @@ propagate_stuck(HTAB *values, SwapRow *swappers, int n)
 	hash_seq_init(&walk, values);
 	for (const UniqueValue *value; (value = hash_seq_search(&walk)) != NULL;)
 		if (value->holders > 0)
-			adjust_obtainable(value, 1, NIL);
+			adjust_obtainable_value_counts(value, 1, NIL);
 	for (int i = 0; i < n; i++)
 		if (swappers[i].obtainable == 0)
 			stuck = lappend(stuck, &swappers[i]);
 	for (int i = 0; i < list_length(stuck); i++)
 		foreach(lc, ((SwapRow *) list_nth(stuck, i))->old_values)
 			if (--((UniqueValue *) lfirst(lc))->holders == 0)
-				stuck = adjust_obtainable(lfirst(lc), -1, stuck);
+				stuck = adjust_obtainable_value_counts(lfirst(lc), -1, stuck);
 }
 
 List *
-htable_swap_cyclic_rows(const HtableMirrorRel *mrel, const List *rows)
+htable_rows_swapping_unique_values(const HtableMirrorRel *mrel, const List *rows)
 {
-	const Bitmapset *columns = rules_of(mrel).unique;
+	const Bitmapset *columns = swap_constraints_of_mirror(mrel).unique;
 	HASHCTL		table = {.keysize = sizeof(uint64),.entrysize = sizeof(UniqueValue),.hcxt = CurrentMemoryContext};
 	List	   *closed = NIL;
 	HtableQueryResult old;
@@ -257,17 +264,17 @@ htable_swap_cyclic_rows(const HtableMirrorRel *mrel, const List *rows)
 
 	if (columns == NULL)
 		return NIL;
-	old = htable_mirror_query(htable_mirror_column_list(mrel, "l.", columns),
-							  psprintf("h JOIN %s ON %s", htable_mirror_rel_target(mrel),
-									   htable_mirror_rel_same_key(mrel)), rows, mrel->keys);
+	old = htable_query_over_rows(htable_mirror_column_list(mrel, "l.", columns),
+								 psprintf("h JOIN %s ON %s", htable_mirror_local_table_sql(mrel),
+										  htable_mirror_key_join_sql(mrel)), rows, mrel->keys);
 	values = hash_create("htable_fdw unique values", Max(old.n, 1), &table, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	swappers = palloc0(sizeof(SwapRow) * old.n);
 	for (int i = 0; i < old.n; i++)
 	{
-		swappers[i].row = htable_result_row(&old, i, rows);
-		link_values(mrel, values, columns, &swappers[i], old.tuples[i], old.desc);
+		swappers[i].row = htable_source_row_of_result(&old, i, rows);
+		record_old_and_wanted_values(mrel, values, columns, &swappers[i], old.tuples[i], old.desc);
 	}
-	propagate_stuck(values, swappers, old.n);
+	find_rows_that_cannot_swap(values, swappers, old.n);
 	for (int i = 0; i < old.n; i++)
 		if (swappers[i].obtainable > 0)
 			closed = lappend(closed, swappers[i].row);

@@ -11,13 +11,13 @@
 #include "utils/tuplestore.h"
 
 /* Age of an unapplied change at which the state is "lagging", unless htable_fdw.mirror_warn_after is lower. */
-#define LAGGING_AFTER_MS	5000
+#define LAGGING_STATE_MIN_AGE_MS	5000
 
-/* Age at which the view reports changes that were postponed because of their region. */
-#define REPORT_POSTPONED_MS	1000
+/* Age at which the view reports changes that were postponed because their region could not be read. */
+#define POSTPONED_WARNING_MIN_AGE_MS	1000
 
 /* Maximum number of failed rows that the view searches for the latest error. */
-#define MAX_FAILURES_SEARCHED	1000
+#define MAX_FAILED_ROWS_TO_SEARCH	1000
 
 enum
 {
@@ -40,27 +40,27 @@ typedef struct MirrorStatus
 PG_FUNCTION_INFO_V1(htable_mirrors);
 
 static bool
-worker_runs_here(HtableWorker worker)
+worker_runs_in_this_database(HtableWorker worker)
 {
-	return htable_is_mirror_database() && htable_worker_runs(worker);
+	return htable_is_mirror_database() && htable_worker_is_running(worker);
 }
 
 static bool
-is_older(TimestampTz moment, int ms)
+is_older_than_ms(TimestampTz moment, int ms)
 {
 	return moment != DT_NOEND && TimestampDifferenceExceeds(moment, GetCurrentTimestamp(), ms);
 }
 
 static MirrorStatus
-status_of(const HtableMirror *mirror)
+gather_mirror_status(const HtableMirror *mirror)
 {
 	MirrorStatus status = {
 		.mirror = mirror,
 		.has_workers = !RecoveryInProgress(),
-		.scheduled = htable_schedule_read(mirror->local),
-		.queued = htable_queue_count(mirror, PG_INT64_MAX),
+		.scheduled = htable_schedule_mirror_status(mirror->local),
+		.queued = htable_queue_unapplied_totals(mirror, PG_INT64_MAX),
 		.postponed = htable_private_list_count(mirror->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX),
-		.failures = htable_failures_read(mirror->local, 0, MAX_FAILURES_SEARCHED, false)
+		.failures = htable_failed_rows_read(mirror->local, 0, MAX_FAILED_ROWS_TO_SEARCH, false)
 	};
 
 	status.oldest = Min(status.queued.oldest, status.postponed.oldest);
@@ -73,7 +73,7 @@ status_of(const HtableMirror *mirror)
 
 /* Returns true if a lock blocks the mirror.  Tests the lock again, since the worker may not have seen its release. */
 static bool
-is_blocked(const MirrorStatus *status)
+mirror_is_blocked_by_lock(const MirrorStatus *status)
 {
 	for (int job = 0; job < HTABLE_JOB_COUNT; job++)
 		if (status->scheduled.progress.lock_timed_out[job])
@@ -82,44 +82,44 @@ is_blocked(const MirrorStatus *status)
 }
 
 static bool
-changes_arrive(const MirrorStatus *status)
+changes_can_reach_mirror(const MirrorStatus *status)
 {
 	if (!status->has_workers)
 		return true;
 	for (int trouble = 0; trouble <= HTABLE_TROUBLE_DISABLED; trouble++)
-		if (htable_trouble_get(trouble) != NULL)
+		if (htable_mirror_problem_get(trouble) != NULL)
 			return false;
-	return worker_runs_here(HTABLE_RECEIVER) && status->mirror->warning == NULL;
+	return worker_runs_in_this_database(HTABLE_RECEIVER) && status->mirror->warning == NULL;
 }
 
 /*
- * Returns true if the mirror has had a turn or comparison since the workers last checked for missed changes.
- * Rereads the list row, since status->mirror may be older than that turn.
+ * Returns true if a worker has served the mirror, or it was compared with HBase, since the workers last checked for
+ * missed changes.  Rereads the mirror's list row, since status->mirror may be older than that.
  */
 static bool
-is_checked(const MirrorStatus *status)
+served_since_last_gap_check(const MirrorStatus *status)
 {
 	const HtableMirror *latest = htable_mirror_find(status->mirror->local);
 
 	return !status->has_workers || latest == NULL ||
-		(Max(status->scheduled.progress.checked_at, latest->compared_at) >= htable_worker_checked_at() &&
+		(Max(status->scheduled.progress.checked_at, latest->compared_at) >= htable_worker_last_gap_check_time() &&
 		 (status->mirror->comparing || !latest->comparing));
 }
 
 static const char *
-state_of(const MirrorStatus *status)
+mirror_state_name(const MirrorStatus *status)
 {
-	if (status->has_workers && !worker_runs_here(HTABLE_FOLLOWER))
+	if (status->has_workers && !worker_runs_in_this_database(HTABLE_FOLLOWER))
 		return "stopped";
 	if (status->mirror->error != NULL)
 		return "failed";
-	if (is_blocked(status))
+	if (mirror_is_blocked_by_lock(status))
 		return "blocked";
-	if (!changes_arrive(status) || status->scheduled.unshipped.cause != RC_BACKLOG_NONE ||
-		is_older(status->postponed.received, REPORT_POSTPONED_MS) ||
-		is_older(status->oldest, Min(LAGGING_AFTER_MS, htable_mirror_warn_after * 1000)))
+	if (!changes_can_reach_mirror(status) || status->scheduled.unshipped.cause != RC_BACKLOG_NONE ||
+		is_older_than_ms(status->postponed.received, POSTPONED_WARNING_MIN_AGE_MS) ||
+		is_older_than_ms(status->oldest, Min(LAGGING_STATE_MIN_AGE_MS, htable_mirror_warn_after * 1000)))
 		return "lagging";
-	if (!is_checked(status))
+	if (!served_since_last_gap_check(status))
 		return "lagging";
 	if (status->failures != NIL)
 		return "incomplete";
@@ -129,9 +129,9 @@ state_of(const MirrorStatus *status)
 const char *
 htable_mirror_state(const HtableMirror *mirror)
 {
-	MirrorStatus status = status_of(mirror);
+	MirrorStatus status = gather_mirror_status(mirror);
 
-	return state_of(&status);
+	return mirror_state_name(&status);
 }
 
 /* ---- warnings and errors ---- */
@@ -144,7 +144,7 @@ append_line(StringInfo out, const char *line)
 }
 
 static const char *
-warnings_of(const MirrorStatus *status)
+format_mirror_warnings(const MirrorStatus *status)
 {
 	static const char *const causes[] = {
 		[RC_BACKLOG_NONE] = NULL,
@@ -154,22 +154,22 @@ warnings_of(const MirrorStatus *status)
 		[RC_BACKLOG_DEAD] = "the WAL of a dead region server is not shipped yet"
 	};
 	const HtableMirror *mirror = status->mirror;
-	const HtableUnshipped *unshipped = &status->scheduled.unshipped;
+	const HtableUnshippedBacklog *unshipped = &status->scheduled.unshipped;
 	StringInfoData out;
 
 	initStringInfo(&out);
-	if (status->has_workers && !worker_runs_here(HTABLE_RECEIVER))
+	if (status->has_workers && !worker_runs_in_this_database(HTABLE_RECEIVER))
 		append_line(&out, psprintf("HBase keeps its logs, since no receiver runs, "
 								   "unless this server is a copy and its original serves peer \"%s\".",
 								   mirror->peer));
 	for (int trouble = 0; trouble < HTABLE_TROUBLE_COUNT && htable_is_mirror_database(); trouble++)
-		append_line(&out, htable_trouble_get(trouble));
+		append_line(&out, htable_mirror_problem_get(trouble));
 	append_line(&out, mirror->warning);
-	append_line(&out, htable_queue_warning(mirror));
-	/* An idle region server normally sleeps before it reads its WAL, so warn of that only after a while. */
-	if (unshipped->cause != RC_BACKLOG_UNREAD || is_older(unshipped->since, htable_mirror_warn_after * 1000))
+	append_line(&out, htable_queue_lag_warning(mirror));
+	/* An idle region server normally sleeps before it reads its WAL, so warn of unread WAL only after a while. */
+	if (unshipped->cause != RC_BACKLOG_UNREAD || is_older_than_ms(unshipped->since, htable_mirror_warn_after * 1000))
 		append_line(&out, causes[unshipped->cause]);
-	if (is_older(status->postponed.received, REPORT_POSTPONED_MS))
+	if (is_older_than_ms(status->postponed.received, POSTPONED_WARNING_MIN_AGE_MS))
 		append_line(&out, "changes wait for a region that does not answer, or does not show them yet");
 	if (mirror->comparing && status->scheduled.progress.timeouts[HTABLE_JOB_COMPARE] > 0)
 		append_line(&out, "the comparison waits for a region that does not answer");
@@ -179,31 +179,31 @@ warnings_of(const MirrorStatus *status)
 }
 
 static const char *
-last_error_of(const MirrorStatus *status)
+latest_error_of_mirror(const MirrorStatus *status)
 {
-	const HtableFailure *last = NULL;
+	const HtableFailedRow *last = NULL;
 	ListCell   *lc;
 
 	foreach(lc, status->failures)
-		if (last == NULL || ((HtableFailure *) lfirst(lc))->failed_at > last->failed_at)
+		if (last == NULL || ((HtableFailedRow *) lfirst(lc))->failed_at > last->failed_at)
 			last = lfirst(lc);
 	return status->mirror->error != NULL || last == NULL ? status->mirror->error : last->error;
 }
 
 static void
-put_mirror(const ReturnSetInfo *result, const HtableMirror *mirror)
+emit_mirror_view_row(const ReturnSetInfo *result, const HtableMirror *mirror)
 {
-	MirrorStatus status = status_of(mirror);
+	MirrorStatus status = gather_mirror_status(mirror);
 	Interval	delay = {.time = status.oldest != DT_NOEND ? Max(GetCurrentTimestamp() - status.oldest, 0) : 0};
-	const char *warnings = warnings_of(&status);
-	const char *error = last_error_of(&status);
+	const char *warnings = format_mirror_warnings(&status);
+	const char *error = latest_error_of_mirror(&status);
 	bool		nulls[VIEW_COLUMNS] = {
 		[VIEW_CHANGED] = mirror->changed_at == 0,[VIEW_WARNING] = warnings == NULL,[VIEW_ERROR] = error == NULL
 	};
 	Datum		values[VIEW_COLUMNS] = {
 		[VIEW_LOCAL] = ObjectIdGetDatum(mirror->local),
 		[VIEW_FOREIGN] = ObjectIdGetDatum(mirror->foreign),
-		[VIEW_STATE] = CStringGetTextDatum(state_of(&status)),
+		[VIEW_STATE] = CStringGetTextDatum(mirror_state_name(&status)),
 		[VIEW_WAITING] = Int64GetDatum(status.queued.rows + status.postponed.rows + status.scheduled.unshipped.rows),
 		[VIEW_DELAY] = PointerGetDatum(&delay),
 		[VIEW_CHANGED] = TimestampTzGetDatum(mirror->changed_at),
@@ -227,6 +227,6 @@ htable_mirrors(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	foreach(lc, mirrors)
 		if (htable_session_may_see(htable_mirror_owner(((HtableMirror *) lfirst(lc))->local)))
-			put_mirror((ReturnSetInfo *) fcinfo->resultinfo, lfirst(lc));
+			emit_mirror_view_row((ReturnSetInfo *) fcinfo->resultinfo, lfirst(lc));
 	return (Datum) 0;
 }

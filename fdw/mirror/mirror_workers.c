@@ -28,19 +28,19 @@
 #include "utils/snapmgr.h"
 
 /* Buffer size for the message of one HtableTrouble, in bytes. */
-#define TROUBLE_TEXT_BYTES	1024
+#define PROBLEM_MESSAGE_MAX_BYTES	1024
 
 /* Seconds after which the postmaster restarts a failed worker. */
-#define WORKER_RESTART_SECS	1
+#define WORKER_RESTART_DELAY_SECS	1
 
 /* Time to wait for htable_sink to start listening. */
 #define SINK_START_TIMEOUT_MS	30000
 
 /* Polling interval while waiting for the sink to listen, or for data on a socket. */
-#define SINK_POLL_MS	10
+#define SINK_POLL_INTERVAL_MS	10
 
 /* Minimum interval between two log messages about the same kind of problem. */
-#define TROUBLE_LOG_INTERVAL_MS	60000
+#define PROBLEM_LOG_MIN_INTERVAL_MS	60000
 
 /* Status of the receiver and the follower, in shared memory. */
 typedef struct WorkerStatus
@@ -48,12 +48,12 @@ typedef struct WorkerStatus
 	slock_t		lock;
 	Latch	   *workers[HTABLE_WORKER_COUNT];	/* each worker's latch; NULL if it is not running */
 	bool		listens;		/* htable_sink is listening */
-	uint64		instance;		/* see htable_worker_instance */
-	TimestampTz checked_at[HTABLE_WORKER_COUNT];	/* see htable_worker_note_check */
+	uint64		instance;		/* random number that distinguishes this server from its copies */
+	TimestampTz checked_at[HTABLE_WORKER_COUNT];	/* when each worker last checked for missed changes */
 	uint64		flush_requested;	/* number of the latest outbox flush request */
 	uint64		flush_answered; /* number of the latest completed flush request */
 	/* message for each kind of problem; empty if none */
-	char		troubles[HTABLE_TROUBLE_COUNT][TROUBLE_TEXT_BYTES];
+	char		troubles[HTABLE_TROUBLE_COUNT][PROBLEM_MESSAGE_MAX_BYTES];
 } WorkerStatus;
 
 static WorkerStatus *shared = NULL;
@@ -67,7 +67,7 @@ htable_worker_request_memory(void)
 }
 
 void
-htable_worker_attach(void)
+htable_worker_attach_memory(void)
 {
 	bool		found;
 
@@ -77,17 +77,17 @@ htable_worker_attach(void)
 	memset(shared, 0, sizeof(WorkerStatus));
 	SpinLockInit(&shared->lock);
 	shared->instance = pg_prng_uint64(&pg_global_prng_state);
-	htable_worker_need_checks(true);
+	htable_worker_require_gap_checks(true);
 }
 
 uint64
-htable_worker_instance(void)
+htable_server_instance_id(void)
 {
 	return shared->instance;
 }
 
 void
-htable_worker_note_check(HtableWorker worker, bool found_gap)
+htable_worker_record_gap_check(HtableWorker worker, bool found_gap)
 {
 	TimestampTz now = GetCurrentTimestamp();
 
@@ -98,7 +98,7 @@ htable_worker_note_check(HtableWorker worker, bool found_gap)
 }
 
 void
-htable_worker_need_checks(bool needed)
+htable_worker_require_gap_checks(bool needed)
 {
 	SpinLockAcquire(&shared->lock);
 	shared->checked_at[HTABLE_RECEIVER] = shared->checked_at[HTABLE_FOLLOWER] = needed ? DT_NOEND : 0;
@@ -106,7 +106,7 @@ htable_worker_need_checks(bool needed)
 }
 
 TimestampTz
-htable_worker_checked_at(void)
+htable_worker_last_gap_check_time(void)
 {
 	TimestampTz latest;
 
@@ -117,17 +117,17 @@ htable_worker_checked_at(void)
 }
 
 void
-htable_trouble_set(HtableTrouble trouble, const char *text)
+htable_mirror_problem_set(HtableTrouble trouble, const char *text)
 {
 	static TimestampTz logged[HTABLE_TROUBLE_COUNT];
-	int			len = text != NULL ? pg_mbcliplen(text, (int) strlen(text), TROUBLE_TEXT_BYTES - 1) : 0;
+	int			len = text != NULL ? pg_mbcliplen(text, (int) strlen(text), PROBLEM_MESSAGE_MAX_BYTES - 1) : 0;
 
 	SpinLockAcquire(&shared->lock);
 	strlcpy(shared->troubles[trouble], text != NULL ? text : "", len + 1);
 	SpinLockRelease(&shared->lock);
 	if (text == NULL)
 		logged[trouble] = 0;
-	else if (TimestampDifferenceExceeds(logged[trouble], GetCurrentTimestamp(), TROUBLE_LOG_INTERVAL_MS))
+	else if (TimestampDifferenceExceeds(logged[trouble], GetCurrentTimestamp(), PROBLEM_LOG_MIN_INTERVAL_MS))
 	{
 		logged[trouble] = GetCurrentTimestamp();
 		ereport(WARNING, (errmsg("mirrors of htable_fdw: %s", text)));
@@ -135,18 +135,18 @@ htable_trouble_set(HtableTrouble trouble, const char *text)
 }
 
 char *
-htable_trouble_get(HtableTrouble trouble)
+htable_mirror_problem_get(HtableTrouble trouble)
 {
-	char		text[TROUBLE_TEXT_BYTES];
+	char		text[PROBLEM_MESSAGE_MAX_BYTES];
 
 	SpinLockAcquire(&shared->lock);
-	strlcpy(text, shared->troubles[trouble], TROUBLE_TEXT_BYTES);
+	strlcpy(text, shared->troubles[trouble], PROBLEM_MESSAGE_MAX_BYTES);
 	SpinLockRelease(&shared->lock);
 	return text[0] != '\0' ? pstrdup(text) : NULL;
 }
 
 uint64
-htable_worker_request_flush(void)
+htable_outbox_request_flush(void)
 {
 	uint64		request;
 
@@ -158,7 +158,7 @@ htable_worker_request_flush(void)
 }
 
 bool
-htable_worker_has_flushed(uint64 request)
+htable_outbox_flush_is_done(uint64 request)
 {
 	bool		answered;
 
@@ -169,7 +169,7 @@ htable_worker_has_flushed(uint64 request)
 }
 
 uint64
-htable_worker_flush_wanted(void)
+htable_outbox_pending_flush_id(void)
 {
 	uint64		request;
 
@@ -180,7 +180,7 @@ htable_worker_flush_wanted(void)
 }
 
 void
-htable_worker_answer_flush(uint64 request)
+htable_outbox_mark_flush_done(uint64 request)
 {
 	SpinLockAcquire(&shared->lock);
 	Assert(shared->flush_answered < request && request <= shared->flush_requested);
@@ -191,7 +191,7 @@ htable_worker_answer_flush(uint64 request)
 /* ---- starting ---- */
 
 static BackgroundWorker
-describe_worker(const char *name, int restart)
+make_bgworker_definition(const char *name, int restart)
 {
 	BackgroundWorker description = {
 		.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
@@ -209,13 +209,13 @@ describe_worker(const char *name, int restart)
 void
 htable_worker_preload(void)
 {
-	BackgroundWorker starter = describe_worker("starter", WORKER_RESTART_SECS);
+	BackgroundWorker starter = make_bgworker_definition("starter", WORKER_RESTART_DELAY_SECS);
 
 	RegisterBackgroundWorker(&starter);
 }
 
 static Latch *
-latch_of(HtableWorker worker)
+latch_of_worker(HtableWorker worker)
 {
 	Latch	   *latch;
 
@@ -228,15 +228,15 @@ latch_of(HtableWorker worker)
 }
 
 bool
-htable_worker_runs(HtableWorker worker)
+htable_worker_is_running(HtableWorker worker)
 {
-	return latch_of(worker) != NULL;
+	return latch_of_worker(worker) != NULL;
 }
 
 bool
 htable_worker_wake(HtableWorker worker)
 {
-	Latch	   *latch = latch_of(worker);
+	Latch	   *latch = latch_of_worker(worker);
 
 	if (latch != NULL)
 		SetLatch(latch);
@@ -246,8 +246,9 @@ htable_worker_wake(HtableWorker worker)
 void
 htable_worker_start(HtableWorker worker)
 {
-	BackgroundWorker description = worker == HTABLE_FOLLOWER ? describe_worker("follower", WORKER_RESTART_SECS) :
-		describe_worker("receiver", BGW_NEVER_RESTART);
+	BackgroundWorker description = worker == HTABLE_FOLLOWER ?
+		make_bgworker_definition("follower", WORKER_RESTART_DELAY_SECS) :
+		make_bgworker_definition("receiver", BGW_NEVER_RESTART);
 
 	if (!htable_worker_wake(worker) && !RegisterDynamicBackgroundWorker(&description, NULL))
 		ereport(ERROR,
@@ -259,13 +260,13 @@ htable_worker_start(HtableWorker worker)
 bool
 htable_worker_start_apply(void)
 {
-	BackgroundWorker description = describe_worker("apply", BGW_NEVER_RESTART);
+	BackgroundWorker description = make_bgworker_definition("apply", BGW_NEVER_RESTART);
 
 	return RegisterDynamicBackgroundWorker(&description, NULL);
 }
 
 static bool
-sink_listens(void)
+sink_is_listening(void)
 {
 	bool		listens;
 
@@ -288,16 +289,16 @@ htable_worker_await_sink(void)
 {
 	const char *trouble = NULL;
 
-	htable_trouble_set(HTABLE_TROUBLE_SINK, NULL);
-	for (int waited = 0; waited < SINK_START_TIMEOUT_MS && trouble == NULL; waited += SINK_POLL_MS)
+	htable_mirror_problem_set(HTABLE_TROUBLE_SINK, NULL);
+	for (int waited = 0; waited < SINK_START_TIMEOUT_MS && trouble == NULL; waited += SINK_POLL_INTERVAL_MS)
 	{
 		/* Repeat the start every second: a receiver that was running may have been about to exit. */
 		if (waited % 1000 == 0)
 			htable_worker_start(HTABLE_RECEIVER);
-		if (sink_listens())
+		if (sink_is_listening())
 			return;
-		htable_worker_wait(SINK_POLL_MS, -1);
-		trouble = htable_trouble_get(HTABLE_TROUBLE_SINK);
+		htable_worker_wait(SINK_POLL_INTERVAL_MS, -1);
+		trouble = htable_mirror_problem_get(HTABLE_TROUBLE_SINK);
 	}
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -384,7 +385,7 @@ htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline)
 		if (n > 0)
 			at += n;
 		else if (n < 0 && (errno == EAGAIN || errno == EINTR) && GetCurrentTimestamp() < deadline)
-			htable_worker_wait(SINK_POLL_MS, fd);
+			htable_worker_wait(SINK_POLL_INTERVAL_MS, fd);
 		else
 			break;
 	}
@@ -409,7 +410,7 @@ htable_mirror_format_error(const ErrorData *error)
 
 /* Resets the session state that one mirror owner's code may have left, so that it cannot affect the next mirror. */
 static void
-restore_session(Oid user, int security)
+reset_session_state(Oid user, int security)
 {
 	SetUserIdAndSecContext(user, security);
 	ResetAllOptions();
@@ -418,7 +419,7 @@ restore_session(Oid user, int security)
 }
 
 ErrorData *
-htable_worker_transact(void (*work) (void *arg), void *arg)
+htable_worker_run_in_transaction(void (*work) (void *arg), void *arg)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	ErrorData  *volatile error = NULL;
@@ -449,7 +450,7 @@ htable_worker_transact(void (*work) (void *arg), void *arg)
 	}
 	PG_END_TRY();
 	MemoryContextSwitchTo(caller);
-	restore_session(user, security);
+	reset_session_state(user, security);
 	/* Autovacuum depends on these statistics. */
 	pgstat_report_stat(false);
 	pgstat_report_activity(STATE_IDLE, NULL);
@@ -457,9 +458,9 @@ htable_worker_transact(void (*work) (void *arg), void *arg)
 }
 
 char *
-htable_worker_attempt(void (*work) (void *arg), void *arg)
+htable_worker_run_get_error_text(void (*work) (void *arg), void *arg)
 {
-	const ErrorData *error = htable_worker_transact(work, arg);
+	const ErrorData *error = htable_worker_run_in_transaction(work, arg);
 
 	return error != NULL ? htable_mirror_format_error(error) : NULL;
 }

@@ -15,40 +15,43 @@
 #include "utils/builtins.h"
 
 /* Number of statements into which the rows of a failed statement are split. */
-#define SPLIT_FACTOR	8
+#define FAILED_STATEMENT_SPLIT_PARTS	8
 
 /* Maximum retries of conflicting rows within one batch; retrying stops earlier if no row succeeds. */
-#define MAX_CONFLICT_RETRIES	3
+#define MAX_CONFLICT_RETRIES_PER_BATCH	3
 
 /* Maximum attempts to swap unique values; each attempt leaves out the rows that failed in the previous one. */
-#define MAX_SWAP_ATTEMPTS	16
+#define MAX_UNIQUE_SWAP_ATTEMPTS	16
 
-/* Number of retried rows from which all are first tried as one swap, since splitting their statement is slow. */
+/*
+ * Minimum number of retried rows for first trying to write them all at once, as a swap of unique values, since
+ * splitting their statement is slow.
+ */
 #define BULK_SWAP_MIN_ROWS	100
 
-typedef struct Writer
+typedef struct LocalTableWriter
 {
 	const HtableMirrorRel *mrel;
-	const char *target;			/* from htable_mirror_rel_target */
-	const char *same_key;		/* join condition from htable_mirror_rel_same_key */
+	const char *target;			/* from htable_mirror_local_table_sql */
+	const char *same_key;		/* join condition from htable_mirror_key_join_sql */
 	Bitmapset  *all;			/* all indexes into mrel->columns */
 	Bitmapset  *watched;		/* columns of UPDATE OF triggers, set only if they change; NULL if none */
-} Writer;
+} LocalTableWriter;
 
 /* Rows that are written in one subtransaction.  They either all exist in HBase, or are all to be deleted. */
 typedef struct WriteAttempt
 {
-	const Writer *writer;
+	const LocalTableWriter *writer;
 	List	   *rows;
 	HtableSwapMethod method;	/* method of swapping unique values, if the attempt is a swap */
-	bool		fits;			/* that method can be used for this table */
+	bool		fits;			/* `method` can be used for this table */
 	int64		changed;
 } WriteAttempt;
 
 /* ---- which columns an UPDATE names ---- */
 
 static Bitmapset *
-add_watched(const Writer *writer, Bitmapset *watched, Relation part, const Trigger *trigger)
+add_update_of_trigger_columns(const LocalTableWriter *writer, Bitmapset *watched, Relation part, const Trigger *trigger)
 {
 	for (int i = 0; i < trigger->tgnattr; i++)
 	{
@@ -66,7 +69,7 @@ add_watched(const Writer *writer, Bitmapset *watched, Relation part, const Trigg
 
 /* Returns the columns of UPDATE OF triggers, which alone can notice that a column was set to its old value. */
 static Bitmapset *
-find_watched(const Writer *writer)
+find_update_of_trigger_columns(const LocalTableWriter *writer)
 {
 	List	   *parts = htable_mirror_rel_partitions(writer->mrel);
 	Bitmapset  *watched = NULL;
@@ -77,7 +80,7 @@ find_watched(const Writer *writer)
 		Relation	part = relation_open(lfirst_oid(lc), RowExclusiveLock);
 
 		for (int i = 0; part->trigdesc != NULL && i < part->trigdesc->numtriggers; i++)
-			watched = add_watched(writer, watched, part, &part->trigdesc->triggers[i]);
+			watched = add_update_of_trigger_columns(writer, watched, part, &part->trigdesc->triggers[i]);
 		relation_close(part, NoLock);
 	}
 	return watched;
@@ -87,7 +90,7 @@ find_watched(const Writer *writer)
 
 /* Runs a MERGE that updates the columns in `set`, which may be NULL if all rows are new.  Returns the rows changed. */
 static int64
-merge_rows(const Writer *writer, const List *rows, const Bitmapset *set, bool inserts)
+merge_rows_into_local_table(const LocalTableWriter *writer, const List *rows, const Bitmapset *set, bool inserts)
 {
 	const HtableMirrorRel *mrel = writer->mrel;
 	StringInfoData sql;
@@ -96,43 +99,43 @@ merge_rows(const Writer *writer, const List *rows, const Bitmapset *set, bool in
 	appendStringInfo(&sql, "MERGE INTO %s USING h ON %s", writer->target, writer->same_key);
 	if (set != NULL)
 		appendStringInfo(&sql, " WHEN MATCHED AND %s THEN UPDATE SET (%s) = ROW(%s)",
-						 htable_mirror_differs(mrel, writer->all),
+						 htable_mirror_rows_differ_sql(mrel, writer->all),
 						 htable_mirror_column_list(mrel, "", set), htable_mirror_column_list(mrel, "h.", set));
 	if (inserts)
 		appendStringInfo(&sql, " WHEN NOT MATCHED THEN INSERT (%s) VALUES (%s)",
 						 htable_mirror_column_list(mrel, "", writer->all),
 						 htable_mirror_column_list(mrel, "h.", writer->all));
-	return htable_mirror_execute(sql.data, rows, mrel->columns);
+	return htable_execute_sql_over_rows(sql.data, rows, mrel->columns);
 }
 
 /* Rows that can be written with one statement, because the same columns are to be set. */
-typedef struct RowGroup
+typedef struct SameColumnsRowGroup
 {
 	Bitmapset  *set;			/* columns to update; NULL if the rows are new */
 	List	   *rows;
-} RowGroup;
+} SameColumnsRowGroup;
 
 /*
  * Returns a boolean array for each row that differs: whether the row is new, then whether each watched column differs.
  */
 static HtableQueryResult
-query_changes(const Writer *writer, const List *rows)
+query_changed_columns_per_row(const LocalTableWriter *writer, const List *rows)
 {
 	StringInfoData flags;
 
 	initStringInfo(&flags);
 	appendStringInfoString(&flags, "ARRAY[l.tableoid IS NULL");
 	for (int i = bms_next_member(writer->watched, -1); i >= 0; i = bms_next_member(writer->watched, i))
-		appendStringInfo(&flags, ", %s", htable_mirror_differs(writer->mrel, bms_make_singleton(i)));
+		appendStringInfo(&flags, ", %s", htable_mirror_rows_differ_sql(writer->mrel, bms_make_singleton(i)));
 	appendStringInfoChar(&flags, ']');
-	return htable_mirror_query(flags.data, psprintf("h LEFT JOIN %s ON %s WHERE l.tableoid IS NULL OR %s",
-													writer->target, writer->same_key,
-													htable_mirror_differs(writer->mrel, writer->all)),
-							   rows, writer->mrel->columns);
+	return htable_query_over_rows(flags.data, psprintf("h LEFT JOIN %s ON %s WHERE l.tableoid IS NULL OR %s",
+													   writer->target, writer->same_key,
+													   htable_mirror_rows_differ_sql(writer->mrel, writer->all)),
+								  rows, writer->mrel->columns);
 }
 
 static Bitmapset *
-columns_to_set(const Writer *writer, HeapTuple tuple, TupleDesc desc)
+columns_to_set(const LocalTableWriter *writer, HeapTuple tuple, TupleDesc desc)
 {
 	bool		isnull;
 	const bool *flag = (const bool *) ARR_DATA_PTR(DatumGetArrayTypeP(heap_getattr(tuple, 1, desc, &isnull)));
@@ -148,9 +151,9 @@ columns_to_set(const Writer *writer, HeapTuple tuple, TupleDesc desc)
 }
 
 static List *
-add_to_group(List *groups, Bitmapset *set, HtableMirrorRow *row)
+add_row_to_column_set_group(List *groups, Bitmapset *set, HtableMirrorRow *row)
 {
-	RowGroup   *group;
+	SameColumnsRowGroup   *group;
 	ListCell   *lc;
 
 	foreach(lc, groups)
@@ -161,71 +164,71 @@ add_to_group(List *groups, Bitmapset *set, HtableMirrorRow *row)
 		group->rows = lappend(group->rows, row);
 		return groups;
 	}
-	group = palloc(sizeof(RowGroup));
-	*group = (RowGroup) {set, list_make1(row)};
+	group = palloc(sizeof(SameColumnsRowGroup));
+	*group = (SameColumnsRowGroup) {set, list_make1(row)};
 	return lappend(groups, group);
 }
 
 static int64
-merge_by_changed_columns(const Writer *writer, const List *rows)
+merge_by_changed_columns(const LocalTableWriter *writer, const List *rows)
 {
-	HtableQueryResult changes = query_changes(writer, rows);
+	HtableQueryResult changes = query_changed_columns_per_row(writer, rows);
 	List	   *groups = NIL;
 	int64		changed = 0;
 	ListCell   *lc;
 
 	for (int i = 0; i < changes.n; i++)
-		groups = add_to_group(groups, columns_to_set(writer, changes.tuples[i], changes.desc),
-							  htable_result_row(&changes, i, rows));
+		groups = add_row_to_column_set_group(groups, columns_to_set(writer, changes.tuples[i], changes.desc),
+											 htable_source_row_of_result(&changes, i, rows));
 	foreach(lc, groups)
 	{
-		const RowGroup *group = lfirst(lc);
+		const SameColumnsRowGroup *group = lfirst(lc);
 
-		changed += merge_rows(writer, group->rows, group->set, group->set == NULL);
+		changed += merge_rows_into_local_table(writer, group->rows, group->set, group->set == NULL);
 	}
 	return changed;
 }
 
 static bool
-write_attempt(void *arg)
+delete_or_merge_rows(void *arg)
 {
 	WriteAttempt *attempt = arg;
-	const Writer *writer = attempt->writer;
+	const LocalTableWriter *writer = attempt->writer;
 
 	Assert(((HtableMirrorRow *) linitial(attempt->rows))->exists ==
 		   ((HtableMirrorRow *) llast(attempt->rows))->exists);
 	if (!((HtableMirrorRow *) linitial(attempt->rows))->exists)
-		attempt->changed = htable_mirror_execute(psprintf("DELETE FROM %s USING h WHERE %s",
-														  writer->target, writer->same_key),
-												 attempt->rows, writer->mrel->keys);
+		attempt->changed = htable_execute_sql_over_rows(psprintf("DELETE FROM %s USING h WHERE %s",
+																 writer->target, writer->same_key),
+														attempt->rows, writer->mrel->keys);
 	else if (writer->watched != NULL)
 		attempt->changed = merge_by_changed_columns(writer, attempt->rows);
 	else
-		attempt->changed = merge_rows(writer, attempt->rows, writer->all, true);
+		attempt->changed = merge_rows_into_local_table(writer, attempt->rows, writer->all, true);
 	return true;
 }
 
 /* ---- rows that fail ---- */
 
-/* Runs write_attempt in its own memory context, since there may be a failed statement for every row. */
+/* Runs delete_or_merge_rows in its own memory context, since there may be a failed statement for every row. */
 static bool
-write_in_scratch(void *arg)
+write_rows_in_temp_context(void *arg)
 {
 	MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw mirror statement",
 												ALLOCSET_DEFAULT_SIZES));
-	write_attempt(arg);
+	delete_or_merge_rows(arg);
 	MemoryContextDelete(MemoryContextSwitchTo(CurTransactionContext));
 	return true;
 }
 
 /* Writes the rows, splitting them recursively after an error until single rows fail.  Returns the rows changed. */
 static int64
-write_or_split(const Writer *writer, List *rows)
+write_rows_splitting_on_error(const LocalTableWriter *writer, List *rows)
 {
 	WriteAttempt attempt = {writer, rows};
 	int			n = list_length(rows);
-	int			size = (n + SPLIT_FACTOR - 1) / SPLIT_FACTOR;
-	ErrorData  *error = n > 0 ? htable_mirror_try(write_in_scratch, &attempt) : NULL;
+	int			size = (n + FAILED_STATEMENT_SPLIT_PARTS - 1) / FAILED_STATEMENT_SPLIT_PARTS;
+	ErrorData  *error = n > 0 ? htable_try_catching_row_error(write_rows_in_temp_context, &attempt) : NULL;
 	int64		changed = 0;
 
 	if (n == 1)
@@ -238,13 +241,13 @@ write_or_split(const Writer *writer, List *rows)
 
 		for (int i = from; i < Min(from + size, n); i++)
 			part = lappend(part, list_nth(rows, i));
-		changed += write_or_split(writer, part);
+		changed += write_rows_splitting_on_error(writer, part);
 	}
 	return changed;
 }
 
 static int64
-write_round(const Writer *writer, const List *rows)
+write_deletes_then_upserts(const LocalTableWriter *writer, const List *rows)
 {
 	List	   *gone = NIL;
 	List	   *existing = NIL;
@@ -261,13 +264,13 @@ write_round(const Writer *writer, const List *rows)
 		else
 			gone = lappend(gone, row);
 	}
-	changed = write_or_split(writer, gone);
-	return changed + write_or_split(writer, existing);
+	changed = write_rows_splitting_on_error(writer, gone);
+	return changed + write_rows_splitting_on_error(writer, existing);
 }
 
 /* Returns the rows with a tuple whose error satisfies `is_of_kind`, or that have no error if `is_of_kind` is NULL. */
 static List *
-rows_with(const List *rows, bool (*is_of_kind) (const ErrorData *error))
+rows_with_error_kind(const List *rows, bool (*is_of_kind) (const ErrorData *error))
 {
 	List	   *found = NIL;
 	ListCell   *lc;
@@ -286,16 +289,16 @@ rows_with(const List *rows, bool (*is_of_kind) (const ErrorData *error))
 /* ---- rows that swap unique values ---- */
 
 static bool
-swap_attempt(void *arg)
+try_swap_of_unique_values(void *arg)
 {
 	WriteAttempt *attempt = arg;
 
-	attempt->fits = htable_swap_free_values(attempt->writer->mrel, attempt->rows, attempt->method);
+	attempt->fits = htable_release_unique_values(attempt->writer->mrel, attempt->rows, attempt->method);
 	if (!attempt->fits)
 		return false;
-	write_round(attempt->writer, attempt->rows);
+	write_deletes_then_upserts(attempt->writer, attempt->rows);
 	attempt->changed = list_length(attempt->rows);
-	return list_length(rows_with(attempt->rows, NULL)) == list_length(attempt->rows);
+	return list_length(rows_with_error_kind(attempt->rows, NULL)) == list_length(attempt->rows);
 }
 
 /*
@@ -303,7 +306,7 @@ swap_attempt(void *arg)
  * the attempt is rolled back and repeated without it.  Attempts work on copies, to preserve the rows' errors.
  */
 static int64
-swap_values(const Writer *writer, const List *rows, HtableSwapMethod method)
+write_swapping_unique_values(const LocalTableWriter *writer, const List *rows, HtableSwapMethod method)
 {
 	HtableMirrorRow *copies = palloc(sizeof(HtableMirrorRow) * list_length(rows));
 	WriteAttempt attempt = {writer,.method = method};
@@ -315,23 +318,28 @@ swap_values(const Writer *writer, const List *rows, HtableSwapMethod method)
 		if (((HtableMirrorRow *) lfirst(lc))->exists)
 			attempt.rows = lappend(attempt.rows, &copies[foreach_current_index(lc)]);
 	}
-	for (int tries = 0; tries < MAX_SWAP_ATTEMPTS && list_length(attempt.rows) > 1; tries++)
+	for (int tries = 0; tries < MAX_UNIQUE_SWAP_ATTEMPTS && list_length(attempt.rows) > 1; tries++)
 	{
 		List	   *written;
 
-		if (htable_mirror_try(swap_attempt, &attempt) != NULL)
+		if (htable_try_catching_row_error(try_swap_of_unique_values, &attempt) != NULL)
 		{
 			/* The error of a single statement does not identify the row that caused it. */
-			written = method == HTABLE_SWAP_AT_ONCE ? htable_swap_cyclic_rows(writer->mrel, attempt.rows) : NIL;
+			written = method == HTABLE_SWAP_AT_ONCE ?
+				htable_rows_swapping_unique_values(writer->mrel, attempt.rows) : NIL;
 			if (list_length(written) == list_length(attempt.rows))
 				break;
 		}
 		else
-			written = attempt.fits ? rows_with(attempt.rows, NULL) : NIL;
+			written = attempt.fits ? rows_with_error_kind(attempt.rows, NULL) : NIL;
 		if (list_length(written) < list_length(attempt.rows))
 		{
-			/* Drop all rows that depend on a stuck row at once; otherwise each attempt would drop only one. */
-			attempt.rows = tries == 1 && written != NIL ? htable_swap_cyclic_rows(writer->mrel, written) : written;
+			/*
+			 * Drop at once all rows that need a value which another row cannot give up; otherwise each attempt would
+			 * drop only one.
+			 */
+			attempt.rows = tries == 1 && written != NIL ?
+				htable_rows_swapping_unique_values(writer->mrel, written) : written;
 			continue;
 		}
 		foreach(lc, written)
@@ -342,17 +350,17 @@ swap_values(const Writer *writer, const List *rows, HtableSwapMethod method)
 }
 
 static bool
-bulk_swap_attempt(void *arg)
+try_swap_of_all_rows(void *arg)
 {
 	WriteAttempt *attempt = arg;
 
-	attempt->fits = htable_swap_free_values(attempt->writer->mrel, attempt->rows, attempt->method);
-	return attempt->fits && write_attempt(attempt);
+	attempt->fits = htable_release_unique_values(attempt->writer->mrel, attempt->rows, attempt->method);
+	return attempt->fits && delete_or_merge_rows(attempt);
 }
 
 /* Writes all rows or none, swapping unique values if necessary.  Returns the number of rows, or 0 on failure. */
 static int64
-swap_all(const Writer *writer, List *rows)
+write_all_or_none_with_swap(const LocalTableWriter *writer, List *rows)
 {
 	WriteAttempt attempt = {writer, rows};
 	ErrorData  *error;
@@ -361,40 +369,42 @@ swap_all(const Writer *writer, List *rows)
 	foreach(lc, rows)
 		if (!((HtableMirrorRow *) lfirst(lc))->exists)
 			return 0;
-	error = htable_mirror_try(write_in_scratch, &attempt);
+	error = htable_try_catching_row_error(write_rows_in_temp_context, &attempt);
 	for (int method = 0; method < HTABLE_SWAP_METHOD_COUNT && error != NULL && htable_error_is_duplicate(error);
 		 method++)
 	{
 		attempt.method = (HtableSwapMethod) method;
-		if (htable_mirror_try(bulk_swap_attempt, &attempt) == NULL && attempt.fits)
+		if (htable_try_catching_row_error(try_swap_of_all_rows, &attempt) == NULL && attempt.fits)
 			error = NULL;
 	}
 	return error == NULL ? list_length(rows) : 0;
 }
 
 int64
-htable_mirror_write(const HtableMirrorRel *mrel, const List *rows)
+htable_mirror_write_local_rows(const HtableMirrorRel *mrel, const List *rows)
 {
-	Writer		writer = {
-		mrel, htable_mirror_rel_target(mrel), htable_mirror_rel_same_key(mrel),
+	LocalTableWriter		writer = {
+		mrel, htable_mirror_local_table_sql(mrel), htable_mirror_key_join_sql(mrel),
 		bms_add_range(NULL, 0, mrel->columns->natts - 1)
 	};
-	List	   *left = rows_with(rows, NULL);
+	List	   *left = rows_with_error_kind(rows, NULL);
 	int64		changed = 0;
 
-	writer.watched = find_watched(&writer);
-	if (mrel->is_retrying && list_length(left) >= BULK_SWAP_MIN_ROWS && (changed = swap_all(&writer, left)) > 0)
+	writer.watched = find_update_of_trigger_columns(&writer);
+	if (mrel->is_retrying && list_length(left) >= BULK_SWAP_MIN_ROWS &&
+		(changed = write_all_or_none_with_swap(&writer, left)) > 0)
 		return changed;
-	for (int round = 0; left != NIL && round <= MAX_CONFLICT_RETRIES; round++)
+	for (int round = 0; left != NIL && round <= MAX_CONFLICT_RETRIES_PER_BATCH; round++)
 	{
 		int			before = list_length(left);
 
-		changed += write_round(&writer, left);
-		left = rows_with(left, htable_error_is_conflict);
+		changed += write_deletes_then_upserts(&writer, left);
+		left = rows_with_error_kind(left, htable_error_is_conflict);
 		if (list_length(left) == before)
 			break;
 	}
 	for (int method = 0; method < HTABLE_SWAP_METHOD_COUNT; method++)
-		changed += swap_values(&writer, rows_with(left, htable_error_is_duplicate), (HtableSwapMethod) method);
+		changed += write_swapping_unique_values(&writer, rows_with_error_kind(left, htable_error_is_duplicate),
+												(HtableSwapMethod) method);
 	return changed;
 }
