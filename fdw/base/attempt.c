@@ -43,7 +43,7 @@ htable_attempt(bool (*run) (void *), void *arg, bool in_subtransaction)
 /* ---- expressions that may reject a value ---- */
 
 static bool
-rejects_value(int sqlerrcode)
+sqlstate_is_value_rejection(int sqlerrcode)
 {
 	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
 
@@ -53,7 +53,7 @@ rejects_value(int sqlerrcode)
 
 /* Must this error end the query?  Cancels, conflicts and failures of the server are never caught. */
 static bool
-ends_query(int sqlerrcode)
+sqlstate_must_end_query(int sqlerrcode)
 {
 	int			category = ERRCODE_TO_CATEGORY(sqlerrcode);
 
@@ -70,7 +70,7 @@ typedef struct ValueCall
 } ValueCall;
 
 static bool
-make_call(void *arg)
+call_and_store_result(void *arg)
 {
 	ValueCall  *call = arg;
 
@@ -79,8 +79,9 @@ make_call(void *arg)
 }
 
 /*
- * Built-in functions leak nothing but memory when they reject a value.  Other functions need a subtransaction,
- * which a parallel query cannot start, so there their errors end the query.
+ * Evaluates an expression, and catches its rejection of a value.  Built-in functions leak nothing but memory when they
+ * reject one.  Other functions need a subtransaction, which a parallel query cannot start, so there their errors end
+ * the query.
  */
 void *
 htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
@@ -90,12 +91,12 @@ htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *i
 
 	if (!is_built_in && IsInParallelMode())
 		return run(arg);
-	error = htable_attempt(make_call, &call, !is_built_in);
+	error = htable_attempt(call_and_store_result, &call, !is_built_in);
 	if (error == NULL)
 		return call.result;
-	if (rejects_value(error->sqlerrcode))
+	if (sqlstate_is_value_rejection(error->sqlerrcode))
 		return if_rejected;
-	if (is_built_in || ends_query(error->sqlerrcode))
+	if (is_built_in || sqlstate_must_end_query(error->sqlerrcode))
 		ReThrowError(error);
 	return NULL;
 }

@@ -58,10 +58,10 @@ htable_name_compare(rc_bytes family, rc_bytes qualifier, rc_bytes other_family, 
  * than the key, or with or_equal the number not greater than the key.
  */
 #define HTABLE_COUNT_BELOW(array, n, type, field, key, or_equal) \
-	htable_count_below((const type *) {array}, n, sizeof(type), offsetof(type, field), key, or_equal)
+	htable_count_elements_below_key((const type *) {array}, n, sizeof(type), offsetof(type, field), key, or_equal)
 
 static inline int
-htable_count_below(const void *array, int n, Size size, Size offset, rc_bytes key, bool or_equal)
+htable_count_elements_below_key(const void *array, int n, Size size, Size offset, rc_bytes key, bool or_equal)
 {
 	int			low = 0;
 	int			high = n;
@@ -228,7 +228,7 @@ typedef struct HtableRoleSetting
 	GucSource	default_source;
 } HtableRoleSetting;
 
-/* Records who sets a value.  The setting's check hook must end with this call. */
+/* Records which role sets a setting's value.  The setting's GUC check hook must end with this call. */
 extern bool htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra, GucSource source);
 
 /* Completes the definition of a setting.  Call it right after DefineCustom...Variable. */

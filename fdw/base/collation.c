@@ -19,7 +19,7 @@
 
 /* Returns the C library's locale of a database or collation, or NULL if it has another provider. */
 static char *
-libc_locale(int cache, Oid oid, AttrNumber provider_attno, AttrNumber locale_attno)
+libc_locale_name_from_catalog(int cache, Oid oid, AttrNumber provider_attno, AttrNumber locale_attno)
 {
 	HeapTuple	tuple = SearchSysCache1(cache, ObjectIdGetDatum(oid));
 	char	   *name = NULL;
@@ -37,7 +37,7 @@ libc_locale(int cache, Oid oid, AttrNumber provider_attno, AttrNumber locale_att
 
 /* Is it a glibc locale without collation rules?  Loading a locale opens files, so the last answer is cached. */
 static bool
-has_no_rules(const char *name)
+locale_has_no_collation_rules(const char *name)
 {
 	static bool answer = false;
 #ifdef __GLIBC__
@@ -70,7 +70,9 @@ htable_collation_is_bytewise(Oid collation)
 	if (compat_collate_is_c(collation))
 		return true;
 	name = collation == DEFAULT_COLLATION_OID ?
-		libc_locale(DATABASEOID, MyDatabaseId, Anum_pg_database_datlocprovider, Anum_pg_database_datcollate) :
-		libc_locale(COLLOID, collation, Anum_pg_collation_collprovider, Anum_pg_collation_collcollate);
-	return name != NULL && strncmp(name, "C.", 2) == 0 && has_no_rules(name);
+		libc_locale_name_from_catalog(DATABASEOID, MyDatabaseId, Anum_pg_database_datlocprovider,
+									  Anum_pg_database_datcollate) :
+		libc_locale_name_from_catalog(COLLOID, collation, Anum_pg_collation_collprovider,
+									  Anum_pg_collation_collcollate);
+	return name != NULL && strncmp(name, "C.", 2) == 0 && locale_has_no_collation_rules(name);
 }

@@ -100,7 +100,10 @@ compat_wait_event(const char *name)
 #endif
 }
 
-/* Creates a wait event set for the session.  From PostgreSQL 17 on, a NULL resource owner says that. */
+/*
+ * Creates a wait event set that lasts for the session.  From PostgreSQL 17 on, a NULL resource owner gives it that
+ * lifetime.
+ */
 static inline WaitEventSet *
 compat_create_wait_event_set(int nevents)
 {
@@ -304,7 +307,7 @@ compat_eclass_members(EquivalenceClass *ec, const RelOptInfo *rel)
 
 /* Copies a subpath's count of disabled nodes.  Before PostgreSQL 18, disabled nodes were part of the cost. */
 static inline void
-compat_copy_disabled(Path *path, const Path *below)
+compat_copy_disabled_node_count(Path *path, const Path *below)
 {
 #if PG_VERSION_NUM >= 180000
 	path->disabled_nodes = below->disabled_nodes;
@@ -313,7 +316,7 @@ compat_copy_disabled(Path *path, const Path *below)
 
 /* Are nested loops enabled?  From PostgreSQL 19 on, each join has its own mask of allowed strategies. */
 static inline bool
-compat_wants_nestloop(const JoinPathExtraData *extra)
+compat_nestloop_is_enabled(const JoinPathExtraData *extra)
 {
 #if PG_VERSION_NUM >= 190000
 	return (extra->pgs_mask & PGS_NESTLOOP_PLAIN) != 0;

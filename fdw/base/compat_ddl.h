@@ -111,8 +111,8 @@ compat_let_relcache_discard(Relation rel)
 }
 
 /*
- * Are moves of tables tested on this version?  PostgreSQL does not expect a relation to change its kind, so raise
- * the bound only after t/move has passed with assertions.
+ * Is moving a table between PostgreSQL and HBase tested on this PostgreSQL version?  PostgreSQL does not expect a
+ * relation to change its kind, so raise the bound only after t/move has passed with assertions.
  */
 #define COMPAT_MOVE_IS_TESTED (PG_VERSION_NUM < 200000)
 

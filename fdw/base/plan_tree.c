@@ -23,7 +23,7 @@ typedef struct PlanRoot
 static dlist_head roots = DLIST_STATIC_INIT(roots);
 
 static void
-forget_root(void *root)
+unregister_plan_root(void *root)
 {
 	dlist_delete(&((PlanRoot *) root)->link);
 }
@@ -33,18 +33,18 @@ htable_plan_note_root(PlanState *node)
 {
 	PlanRoot   *root = MemoryContextAlloc(node->state->es_query_cxt, sizeof(PlanRoot));
 
-	*root = (PlanRoot) {.node = node,.at_end = {forget_root, root}};
+	*root = (PlanRoot) {.node = node,.at_end = {unregister_plan_root, root}};
 	MemoryContextRegisterResetCallback(node->state->es_query_cxt, &root->at_end);
 	dlist_push_head(&roots, &root->link);
 }
 
 /* Tree walker.  *lineage starts with the wanted node; if that node is in this tree, appends its ancestors. */
 static bool
-find_lineage(PlanState *node, List **lineage)
+collect_ancestors_walker(PlanState *node, List **lineage)
 {
 	if (node == linitial(*lineage))
 		return true;
-	if (!planstate_tree_walker(node, find_lineage, lineage))
+	if (!planstate_tree_walker(node, collect_ancestors_walker, lineage))
 		return false;
 	*lineage = lappend(*lineage, node);
 	return true;
@@ -60,7 +60,7 @@ htable_plan_lineage(const PlanState *node)
 	{
 		PlanState  *root = dlist_container(PlanRoot, link, iter.cur)->node;
 
-		if (root->state == node->state && find_lineage(root, &lineage))
+		if (root->state == node->state && collect_ancestors_walker(root, &lineage))
 			break;
 	}
 	return lineage;
@@ -81,7 +81,10 @@ htable_plan_subselect(const PlanState *parent, const PlanState *child)
 
 /* ---- EXPLAIN ---- */
 
-/* A SubPlan is an ancestor of its nodes, as in PostgreSQL's ExplainSubPlans. */
+/*
+ * Returns a scan's ancestors for ruleutils.c.  A SubPlan is an ancestor of its nodes, as in PostgreSQL's
+ * ExplainSubPlans.
+ */
 List *
 htable_explain_ancestors(ForeignScanState *node)
 {

@@ -6,7 +6,7 @@
 
 #include "utils/ps_status.h"
 
-#define SEPARATOR	" - "
+#define PROCESS_TITLE_SEPARATOR	" - "
 
 void
 htable_progress_show(const char *text)
@@ -19,11 +19,11 @@ htable_progress_show(const char *text)
 	if (!update_process_title)
 		return;
 	snprintf(title, sizeof(title), "%.*s", len, present);
-	if ((shown = strstr(title, SEPARATOR)) != NULL)
+	if ((shown = strstr(title, PROCESS_TITLE_SEPARATOR)) != NULL)
 		*shown = '\0';
 	else if (text == NULL)
 		return;
 	if (text != NULL)
-		snprintf(title + strlen(title), sizeof(title) - strlen(title), SEPARATOR "%s", text);
+		snprintf(title + strlen(title), sizeof(title) - strlen(title), PROCESS_TITLE_SEPARATOR "%s", text);
 	set_ps_display(title);
 }

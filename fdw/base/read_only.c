@@ -12,7 +12,7 @@
 #include "miscadmin.h"
 #include "utils/guc.h"
 
-#define SETTING_NAME	"htable_fdw.read_only"
+#define READ_ONLY_SETTING_NAME	"htable_fdw.read_only"
 
 static bool read_only = false;
 
@@ -37,22 +37,23 @@ record_value_source(bool *value, void **extra, GucSource source)
 static bool
 placeholder_has_initial_value(void)
 {
-	const char *initial = GetConfigOptionResetString(SETTING_NAME);
+	const char *initial = GetConfigOptionResetString(READ_ONLY_SETTING_NAME);
 
 	if (initial == NULL || initial[0] != '\0')
 		return initial != NULL;
 	/* GUC_ACTION_SAVE is the only action that is allowed in parallel mode. */
-	(void) set_config_option(SETTING_NAME, "off", PGC_SUSET, PGC_S_DEFAULT, GUC_ACTION_SAVE, true, ERROR, false);
-	return GetConfigOptionResetString(SETTING_NAME)[0] == '\0';
+	(void) set_config_option(READ_ONLY_SETTING_NAME, "off", PGC_SUSET, PGC_S_DEFAULT, GUC_ACTION_SAVE,
+							 true, ERROR, false);
+	return GetConfigOptionResetString(READ_ONLY_SETTING_NAME)[0] == '\0';
 }
 
 void
 htable_read_only_init(void)
 {
-	bool		has_initial_value = IsUnderPostmaster && GetConfigOption(SETTING_NAME, true, false) != NULL &&
+	bool		has_initial_value = IsUnderPostmaster && GetConfigOption(READ_ONLY_SETTING_NAME, true, false) != NULL &&
 		placeholder_has_initial_value();
 
-	DefineCustomBoolVariable(SETTING_NAME, "Refuses every change to HBase and its storage.", NULL, &read_only,
+	DefineCustomBoolVariable(READ_ONLY_SETTING_NAME, "Refuses every change to HBase and its storage.", NULL, &read_only,
 							 false, PGC_SUSET, 0, record_value_source, NULL, NULL);
 	has_lost_initial_value = has_initial_value && !has_taken_initial_value;
 }
@@ -69,7 +70,7 @@ htable_refuse_if_read_only(const char *what)
 	if (htable_is_read_only())
 		ereport(ERROR,
 				(errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION),
-				 errmsg("cannot execute %s while \"%s\" is on", what, SETTING_NAME),
+				 errmsg("cannot execute %s while \"%s\" is on", what, READ_ONLY_SETTING_NAME),
 				 read_only ? 0 :
 				 errdetail("The session began with a value that was rejected, which counts as \"on\".")));
 }

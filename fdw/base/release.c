@@ -16,10 +16,10 @@
 #include "storage/procarray.h"
 
 /*
- * Name of an empty memory mapping that marks a process which records its lock protocol.  Later releases must keep
- * it.
+ * Name of an empty memory mapping by which other sessions see, in /proc, that this process has release 1.4 or later,
+ * which records its row lock protocol.  Later releases must keep the name.
  */
-#define MARKER_MAPPING_NAME	"htable_fdw_records_protocol"
+#define RELEASE_MARKER_MMAP_NAME	"htable_fdw_records_protocol"
 
 ForeignScan *
 htable_plan_add_release(ForeignScan *plan)
@@ -45,14 +45,14 @@ htable_plan_check_release(const ForeignScan *plan)
 }
 
 /*
- * Maps the marker, since shared memory may not exist yet.  After a failure the process merely counts as an old
- * release.
+ * Creates the empty mapping RELEASE_MARKER_MMAP_NAME, since shared memory may not exist yet.  After a failure the
+ * process merely counts as an old release.
  */
 void
 htable_release_init(void)
 {
 #if defined(COMPAT_SEGMENTS_BY_FILE) && defined(MFD_CLOEXEC)
-	int			fd = memfd_create(MARKER_MAPPING_NAME, MFD_CLOEXEC);
+	int			fd = memfd_create(RELEASE_MARKER_MMAP_NAME, MFD_CLOEXEC);
 
 	if (fd < 0)
 		return;
@@ -63,7 +63,7 @@ htable_release_init(void)
 
 /* Returns the inode of the htable_fdw.so that a process has mapped, or 0.  See proc_pid_maps(5). */
 static unsigned long long
-library_inode(int pid, bool *has_marker)
+inode_of_library_in_process(int pid, bool *has_marker)
 {
 	char		line[2 * MAXPGPATH];
 	unsigned long long inode = 0;
@@ -76,7 +76,7 @@ library_inode(int pid, bool *has_marker)
 		return 0;
 	while (fgets(line, sizeof(line), maps) != NULL)
 	{
-		*has_marker |= strstr(line, MARKER_MAPPING_NAME) != NULL;
+		*has_marker |= strstr(line, RELEASE_MARKER_MMAP_NAME) != NULL;
 		if (inode == 0 && strstr(line, "/htable_fdw.so") != NULL)
 			(void) sscanf(line, "%*s %*s %*s %*s %llu", &inode);
 	}
@@ -88,7 +88,7 @@ bool
 htable_other_library_is_loaded(void)
 {
 	bool		has_marker;
-	unsigned long long own = library_inode(MyProcPid, &has_marker);
+	unsigned long long own = inode_of_library_in_process(MyProcPid, &has_marker);
 	DIR		   *processes = own != 0 ? AllocateDir("/proc") : NULL;
 	const struct dirent *entry;
 	bool		found = false;
@@ -98,7 +98,7 @@ htable_other_library_is_loaded(void)
 	while (!found && (entry = ReadDirExtended(processes, "/proc", DEBUG1)) != NULL)
 	{
 		int			pid = atoi(entry->d_name);
-		unsigned long long inode = IsBackendPid(pid) ? library_inode(pid, &has_marker) : 0;
+		unsigned long long inode = IsBackendPid(pid) ? inode_of_library_in_process(pid, &has_marker) : 0;
 
 		found = inode != 0 && inode != own && !has_marker;
 	}

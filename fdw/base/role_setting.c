@@ -23,7 +23,7 @@
 
 /* Returns the role of a running SECURITY DEFINER function or maintenance command, else InvalidOid. */
 static Oid
-switched_role(void)
+current_security_definer_role(void)
 {
 	return InLocalUserIdChange() || InSecurityRestrictedOperation() ? GetUserId() : InvalidOid;
 }
@@ -58,7 +58,7 @@ htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra,
 	*extra = new;
 	if (source == PGC_S_SESSION && is_defined && !InitializingParallelWorker)
 	{
-		new->role = switched_role();
+		new->role = current_security_definer_role();
 		new->trigger_depth = htable_trigger_depth();
 	}
 	else if (source <= PGC_S_DATABASE && rank >= setting->default_source && !only_validates)
@@ -70,7 +70,7 @@ htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra,
 }
 
 static bool
-has_set_clause(HeapTuple function, TupleDesc desc, const char *name)
+function_has_set_clause(HeapTuple function, TupleDesc desc, const char *name)
 {
 	bool		isnull;
 	Datum		clauses = heap_getattr(function, Anum_pg_proc_proconfig, desc, &isnull);
@@ -90,7 +90,7 @@ has_set_clause(HeapTuple function, TupleDesc desc, const char *name)
 
 /* May the function be on this call stack?  The stack shows a function as name(...) or "name", unless it is in C. */
 static bool
-may_be_running(Form_pg_proc function, const char *stack)
+function_may_be_on_call_stack(Form_pg_proc function, const char *stack)
 {
 	const char *name = NameStr(function->proname);
 
@@ -104,7 +104,7 @@ may_be_running(Form_pg_proc function, const char *stack)
  * the setting?  A caller can add names to the call stack, so all candidates must have such a clause.
  */
 static bool
-running_function_sets(Oid role, const char *name)
+running_function_sets_guc(Oid role, const char *name)
 {
 	const char *stack = GetErrorContextStack();
 	Relation	catalog = table_open(ProcedureRelationId, AccessShareLock);
@@ -118,9 +118,9 @@ running_function_sets(Oid role, const char *name)
 		bool		fits = OidIsValid(role) ? function->prosecdef && function->proowner == role :
 			function->prorettype == TRIGGEROID;
 
-		if (!fits || !may_be_running(function, stack))
+		if (!fits || !function_may_be_on_call_stack(function, stack))
 			continue;
-		sets = has_set_clause(tuple, RelationGetDescr(catalog), name);
+		sets = function_has_set_clause(tuple, RelationGetDescr(catalog), name);
 		if (!sets)
 			break;
 	}
@@ -130,8 +130,8 @@ running_function_sets(Oid role, const char *name)
 }
 
 /*
- * No hook has seen who set a value before the library was loaded.  Such a value counts as the session's, unless a
- * function's SET clause explains it.
+ * Completes a setting's definition.  No hook has seen who set a value before the library was loaded.  Such a value
+ * counts as the session's, unless a function's SET clause explains it.
  */
 void
 htable_role_setting_defined(HtableRoleSetting *setting, const char *name)
@@ -140,11 +140,11 @@ htable_role_setting_defined(HtableRoleSetting *setting, const char *name)
 
 	setting->name = name;
 	if (current->source != PGC_S_SESSION || InitializingParallelWorker ||
-		(!OidIsValid(switched_role()) && htable_trigger_depth() == 0))
+		(!OidIsValid(current_security_definer_role()) && htable_trigger_depth() == 0))
 		return;
-	if (!InSecurityRestrictedOperation() && running_function_sets(switched_role(), name))
+	if (!InSecurityRestrictedOperation() && running_function_sets_guc(current_security_definer_role(), name))
 	{
-		current->role = switched_role();
+		current->role = current_security_definer_role();
 		current->trigger_depth = htable_trigger_depth();
 	}
 	else
@@ -158,9 +158,9 @@ htable_role_setting_defined(HtableRoleSetting *setting, const char *name)
  * function has left behind.
  */
 static Oid
-setting_role(const HtableRoleValue *current)
+role_that_set_value(const HtableRoleValue *current)
 {
-	return OidIsValid(current->role) && OidIsValid(switched_role()) ? current->role : GetOuterUserId();
+	return OidIsValid(current->role) && OidIsValid(current_security_definer_role()) ? current->role : GetOuterUserId();
 }
 
 /* Could the role have run the statement itself, without the views and rules that it came from? */
@@ -190,7 +190,7 @@ htable_role_setting(const HtableRoleSetting *setting, Oid relid)
 
 	if (likely(current->value == setting->default_value))
 		return current->value;
-	role = setting_role(current);
+	role = role_that_set_value(current);
 	if (has_privs_of_role(role, GetUserId()) &&
 		(!OidIsValid(relid) || htable_trigger_depth() <= current->trigger_depth ||
 		 has_privs_of_role(role, GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid)))))
@@ -207,7 +207,7 @@ htable_role_setting(const HtableRoleSetting *setting, Oid relid)
 bool
 htable_role_setting_applies_via_view(const HtableRoleSetting *setting, EState *estate, Oid userid)
 {
-	Oid			role = setting_role(setting->current);
+	Oid			role = role_that_set_value(setting->current);
 
 	return has_privs_of_role(role, userid) || role_could_run_directly(role, estate);
 }

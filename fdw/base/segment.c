@@ -44,7 +44,7 @@ typedef struct SegmentHeader
 #define SEGMENT_HEADER_SIZE	MAXALIGN(sizeof(SegmentHeader))
 
 static SegmentHeader
-make_header(const char *name, Size size, dsm_handle handle)
+make_segment_header(const char *name, Size size, dsm_handle handle)
 {
 	SegmentHeader header;
 
@@ -105,11 +105,11 @@ write_handle_file(const char *name, const SegmentHeader *header)
 /* ---- the segment ---- */
 
 /*
- * Returns the segment's anchor; a new one refers to no segment.  NULL if PostgreSQL's lock table has taken all
- * spare memory.
+ * Returns the place in main shared memory that stores the segment's handle; a new one refers to no segment.  Returns
+ * NULL if PostgreSQL's lock table has taken all spare memory.
  */
 static dsm_handle *
-get_anchor(const char *name, Size size)
+get_handle_slot_in_main_shmem(const char *name, Size size)
 {
 	MemoryContext context = CurrentMemoryContext;
 	dsm_handle *volatile anchor = NULL;
@@ -134,7 +134,7 @@ get_anchor(const char *name, Size size)
 static dsm_segment *
 attach_segment(const char *name, Size size, dsm_handle handle)
 {
-	SegmentHeader header = make_header(name, size, handle);
+	SegmentHeader header = make_segment_header(name, size, handle);
 	dsm_segment *segment = handle == DSM_HANDLE_INVALID || dsm_find_mapping(handle) != NULL ? NULL : dsm_attach(handle);
 
 	if (segment == NULL)
@@ -146,9 +146,9 @@ attach_segment(const char *name, Size size, dsm_handle handle)
 	return NULL;
 }
 
-/* Attaches to an existing segment by its anchor or its handle file; returns NULL if there is none. */
+/* Attaches to an existing segment by the handle in *anchor or in the handle file; returns NULL if there is none. */
 static dsm_segment *
-find_segment(const char *name, Size size, const dsm_handle *anchor)
+attach_existing_segment(const char *name, Size size, const dsm_handle *anchor)
 {
 	dsm_segment *segment = anchor != NULL ? attach_segment(name, size, *anchor) : NULL;
 	SegmentHeader header;
@@ -174,11 +174,11 @@ htable_segment_exists(const char *name)
 }
 
 /*
- * Makes the handle file refer to this segment, unless it refers to another live one.  Returns whether it refers to
- * this.
+ * Makes the handle file refer to this segment, unless it refers to another live one.  Returns whether the file now
+ * refers to this segment.
  */
 static bool
-publish_handle(const SegmentHeader *header)
+publish_handle_in_file(const SegmentHeader *header)
 {
 	SegmentHeader found;
 
@@ -192,7 +192,7 @@ htable_segment_has_duplicate(const void *memory)
 {
 	const SegmentHeader *header = (const SegmentHeader *) ((const char *) memory - SEGMENT_HEADER_SIZE);
 
-	return !publish_handle(header) && htable_segment_exists(header->name);
+	return !publish_handle_in_file(header) && htable_segment_exists(header->name);
 }
 
 static dsm_segment *
@@ -205,10 +205,10 @@ create_segment(const char *name, Size size, void (*init) (void *ptr), bool has_a
 	if (segment == NULL)
 		return NULL;
 	memory = dsm_segment_address(segment);
-	header = make_header(name, size, dsm_segment_handle(segment));
+	header = make_segment_header(name, size, dsm_segment_handle(segment));
 	memcpy(memory, &header, sizeof(SegmentHeader));
 	init(memory + SEGMENT_HEADER_SIZE);
-	if (!publish_handle(&header) && !has_anchor)
+	if (!publish_handle_in_file(&header) && !has_anchor)
 	{
 		dsm_detach(segment);
 		return NULL;
@@ -227,13 +227,13 @@ try_get_segment(const char *name, Size size, void (*init) (void *ptr))
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner caller = CurrentResourceOwner;
 	ResourceOwner owner = ResourceOwnerCreate(caller, "htable_fdw shared memory");
-	dsm_handle *volatile anchor = get_anchor(name, size);
+	dsm_handle *volatile anchor = get_handle_slot_in_main_shmem(name, size);
 	dsm_segment *volatile segment = NULL;
 
 	CurrentResourceOwner = owner;
 	PG_TRY();
 	{
-		segment = find_segment(name, size, anchor);
+		segment = attach_existing_segment(name, size, anchor);
 		if (segment == NULL && init != NULL)
 			segment = create_segment(name, size, init, anchor != NULL);
 		if (segment != NULL && anchor != NULL)
@@ -283,7 +283,7 @@ compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 #else
 
 static void
-init_nothing(void *memory)
+noop_segment_initializer(void *memory)
 {
 }
 
@@ -299,7 +299,7 @@ htable_segment_exists(const char *name)
 
 	PG_TRY();
 	{
-		(void) compat_shared_segment(name, 1, init_nothing);
+		(void) compat_shared_segment(name, 1, noop_segment_initializer);
 	}
 	PG_CATCH();
 	{

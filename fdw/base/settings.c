@@ -43,7 +43,7 @@ bool		htable_track_calls = true;
 int			htable_log_min_duration = -1;
 
 static void
-define_switch(const char *name, const char *description, bool *variable)
+define_enable_guc(const char *name, const char *description, bool *variable)
 {
 	DefineCustomBoolVariable(name, description, NULL, variable, true, PGC_USERSET, 0,
 							 NULL, NULL, NULL);
@@ -69,8 +69,8 @@ ROLE_SWITCH(merge_as_upsert);
 ROLE_SWITCH(insert_buffer);
 
 static void
-define_role_switch(const char *name, const char *description, HtableRoleSetting *setting, bool *variable,
-				   GucBoolCheckHook check, GucBoolAssignHook assign)
+define_role_scoped_enable_guc(const char *name, const char *description, HtableRoleSetting *setting, bool *variable,
+							  GucBoolCheckHook check, GucBoolAssignHook assign)
 {
 	DefineCustomBoolVariable(name, description, NULL, variable, true, PGC_USERSET, 0, check, assign, NULL);
 	htable_role_setting_defined(setting, name);
@@ -79,86 +79,88 @@ define_role_switch(const char *name, const char *description, HtableRoleSetting 
 void
 htable_settings_init(void)
 {
-	define_switch("htable_fdw.enable_key_range",
-				  "Pushes predicates on the row key down as key ranges.",
-				  &htable_enable_key_range);
-	define_switch("htable_fdw.enable_time_range",
-				  "Pushes predicates on timestamps down as time ranges.", &htable_enable_time_range);
-	define_switch("htable_fdw.enable_value_filter",
-				  "Pushes predicates on cells down as filters.",
-				  &htable_enable_value_filter);
-	define_switch("htable_fdw.enable_projection",
-				  "Asks HBase only for the columns a query needs.", &htable_enable_projection);
-	define_switch("htable_fdw.enable_limit",
-				  "Lets HBase stop after the rows of a LIMIT.", &htable_enable_limit);
-	define_switch("htable_fdw.enable_key_order",
-				  "Takes the order of row keys as the order of rows.", &htable_enable_key_order);
-	define_switch("htable_fdw.enable_parallel",
-				  "Lets parallel workers read from HBase, and share scans.", &htable_enable_parallel);
-	define_switch("htable_fdw.enable_overlap",
-				  "Reads several regions at a time.", &htable_enable_overlap);
-	define_switch("htable_fdw.enable_any_order",
-				  "Takes rows of big scans from whichever region has some, where their order does not matter.",
-				  &htable_enable_any_order);
-	define_switch("htable_fdw.enable_range_filter",
-				  "Reads long lists of row keys and ranges by scans with a filter.",
-				  &htable_enable_range_filter);
-	define_switch("htable_fdw.enable_skip_scan",
-				  "Finds the values of leading row key parts, so that predicates on later parts give key ranges.",
-				  &htable_enable_skip_scan);
-	define_switch("htable_fdw.enable_index",
-				  "Finds rows by secondary indexes.",
-				  &htable_enable_index);
-	define_role_switch("htable_fdw.enable_computed_key",
-					   "Computes row key parts that are generated columns from predicates on other parts.",
-					   &htable_switch_computed_key, &computed_key, check_computed_key, assign_computed_key);
-	define_role_switch("htable_fdw.enable_increment",
-					   "Lets HBase add to numbers of rows whose keys an UPDATE fixes.",
-					   &htable_switch_increment, &increment, check_increment, assign_increment);
-	define_switch("htable_fdw.enable_overwrite",
-				  "Sets columns to given values without reading the rows whose keys an UPDATE fixes.",
-				  &htable_enable_overwrite);
-	define_role_switch("htable_fdw.enable_blind_upsert",
-					   "Writes the rows of an upsert that overwrites them without reading them first.",
-					   &htable_switch_blind_upsert, &blind_upsert, check_blind_upsert, assign_blind_upsert);
-	define_role_switch("htable_fdw.enable_merge_as_upsert",
-					   "Runs a MERGE as the INSERT ... ON CONFLICT that is equal to it.",
-					   &htable_switch_merge_as_upsert, &merge_as_upsert, check_merge_as_upsert, assign_merge_as_upsert);
-	define_switch("htable_fdw.enable_deferred_unique_check",
-				  "Leaves the lookup of inserted keys to COMMIT where the outcome is the same.",
-				  &htable_enable_deferred_unique_check);
-	define_role_switch("htable_fdw.enable_insert_buffer",
-					   "Collects inserted rows into batches where no trigger can miss them.",
-					   &htable_switch_insert_buffer, &insert_buffer, check_insert_buffer, assign_insert_buffer);
-	define_switch("htable_fdw.enable_early_lock",
-				  "Locks the keys that SELECT ... FOR UPDATE names before their rows are read.",
-				  &htable_enable_early_lock);
-	define_switch("htable_fdw.enable_single_row_commit",
-				  "Commits a change of one row without reading the row again.",
-				  &htable_enable_single_row_commit);
-	define_switch("htable_fdw.enable_exclusive",
-				  "Lets COMMIT write exclusive tables without conditions.", &htable_enable_exclusive);
-	define_switch("htable_fdw.enable_joint_writes",
-				  "Lets statements in mode through write several rows by one call of HBase's endpoint.",
-				  &htable_enable_joint_writes);
-	define_switch("htable_fdw.enable_lookup_join",
-				  "Looks up the keys of a join in batches.", &htable_enable_lookup_join);
-	define_switch("htable_fdw.enable_aggregate",
-				  "Pushes aggregates down where HBase's coprocessor endpoint for them is loaded.",
-				  &htable_enable_aggregate);
-	define_switch("htable_fdw.enable_keep_rows",
-				  "Caches the rows of a scan that is executed repeatedly.", &htable_enable_keep_rows);
-	define_switch("htable_fdw.enable_shared_cache",
-				  "Shares the locations of regions and the sizes of large tables with other sessions.",
-				  &htable_enable_shared_cache);
-	define_switch("htable_fdw.enable_bloom_filter",
-				  "Skips the files of a snapshot whose Bloom filters lack a row key.", &htable_enable_bloom_filter);
-	define_switch("htable_fdw.enable_file_cache",
-				  "Keeps the manifests, indexes and size estimates of snapshots between statements.",
-				  &htable_enable_file_cache);
-	define_switch("htable_fdw.enable_file_filter",
-				  "Skips landing files whose name, size, time or partition directory fails a predicate.",
-				  &htable_enable_file_filter);
+	define_enable_guc("htable_fdw.enable_key_range",
+					  "Pushes predicates on the row key down as key ranges.",
+					  &htable_enable_key_range);
+	define_enable_guc("htable_fdw.enable_time_range",
+					  "Pushes predicates on timestamps down as time ranges.", &htable_enable_time_range);
+	define_enable_guc("htable_fdw.enable_value_filter",
+					  "Pushes predicates on cells down as filters.",
+					  &htable_enable_value_filter);
+	define_enable_guc("htable_fdw.enable_projection",
+					  "Asks HBase only for the columns a query needs.", &htable_enable_projection);
+	define_enable_guc("htable_fdw.enable_limit",
+					  "Lets HBase stop after the rows of a LIMIT.", &htable_enable_limit);
+	define_enable_guc("htable_fdw.enable_key_order",
+					  "Takes the order of row keys as the order of rows.", &htable_enable_key_order);
+	define_enable_guc("htable_fdw.enable_parallel",
+					  "Lets parallel workers read from HBase, and share scans.", &htable_enable_parallel);
+	define_enable_guc("htable_fdw.enable_overlap",
+					  "Reads several regions at a time.", &htable_enable_overlap);
+	define_enable_guc("htable_fdw.enable_any_order",
+					  "Takes rows of big scans from whichever region has some, where their order does not matter.",
+					  &htable_enable_any_order);
+	define_enable_guc("htable_fdw.enable_range_filter",
+					  "Reads long lists of row keys and ranges by scans with a filter.",
+					  &htable_enable_range_filter);
+	define_enable_guc("htable_fdw.enable_skip_scan",
+					  "Finds the values of leading row key parts, so that predicates on later parts give key ranges.",
+					  &htable_enable_skip_scan);
+	define_enable_guc("htable_fdw.enable_index",
+					  "Finds rows by secondary indexes.",
+					  &htable_enable_index);
+	define_role_scoped_enable_guc("htable_fdw.enable_computed_key",
+								  "Computes row key parts that are generated columns from predicates on other parts.",
+								  &htable_switch_computed_key, &computed_key, check_computed_key, assign_computed_key);
+	define_role_scoped_enable_guc("htable_fdw.enable_increment",
+								  "Lets HBase add to numbers of rows whose keys an UPDATE fixes.",
+								  &htable_switch_increment, &increment, check_increment, assign_increment);
+	define_enable_guc("htable_fdw.enable_overwrite",
+					  "Sets columns to given values without reading the rows whose keys an UPDATE fixes.",
+					  &htable_enable_overwrite);
+	define_role_scoped_enable_guc("htable_fdw.enable_blind_upsert",
+								  "Writes the rows of an upsert that overwrites them without reading them first.",
+								  &htable_switch_blind_upsert, &blind_upsert, check_blind_upsert, assign_blind_upsert);
+	define_role_scoped_enable_guc("htable_fdw.enable_merge_as_upsert",
+								  "Runs a MERGE as the INSERT ... ON CONFLICT that is equal to it.",
+								  &htable_switch_merge_as_upsert, &merge_as_upsert, check_merge_as_upsert,
+								  assign_merge_as_upsert);
+	define_enable_guc("htable_fdw.enable_deferred_unique_check",
+					  "Leaves the lookup of inserted keys to COMMIT where the outcome is the same.",
+					  &htable_enable_deferred_unique_check);
+	define_role_scoped_enable_guc("htable_fdw.enable_insert_buffer",
+								  "Collects inserted rows into batches where no trigger can miss them.",
+								  &htable_switch_insert_buffer, &insert_buffer, check_insert_buffer,
+								  assign_insert_buffer);
+	define_enable_guc("htable_fdw.enable_early_lock",
+					  "Locks the keys that SELECT ... FOR UPDATE names before their rows are read.",
+					  &htable_enable_early_lock);
+	define_enable_guc("htable_fdw.enable_single_row_commit",
+					  "Commits a change of one row without reading the row again.",
+					  &htable_enable_single_row_commit);
+	define_enable_guc("htable_fdw.enable_exclusive",
+					  "Lets COMMIT write exclusive tables without conditions.", &htable_enable_exclusive);
+	define_enable_guc("htable_fdw.enable_joint_writes",
+					  "Lets statements in mode through write several rows by one call of HBase's endpoint.",
+					  &htable_enable_joint_writes);
+	define_enable_guc("htable_fdw.enable_lookup_join",
+					  "Looks up the keys of a join in batches.", &htable_enable_lookup_join);
+	define_enable_guc("htable_fdw.enable_aggregate",
+					  "Pushes aggregates down where HBase's coprocessor endpoint for them is loaded.",
+					  &htable_enable_aggregate);
+	define_enable_guc("htable_fdw.enable_keep_rows",
+					  "Caches the rows of a scan that is executed repeatedly.", &htable_enable_keep_rows);
+	define_enable_guc("htable_fdw.enable_shared_cache",
+					  "Shares the locations of regions and the sizes of large tables with other sessions.",
+					  &htable_enable_shared_cache);
+	define_enable_guc("htable_fdw.enable_bloom_filter",
+					  "Skips the files of a snapshot whose Bloom filters lack a row key.", &htable_enable_bloom_filter);
+	define_enable_guc("htable_fdw.enable_file_cache",
+					  "Keeps the manifests, indexes and size estimates of snapshots between statements.",
+					  &htable_enable_file_cache);
+	define_enable_guc("htable_fdw.enable_file_filter",
+					  "Skips landing files whose name, size, time or partition directory fails a predicate.",
+					  &htable_enable_file_filter);
 	DefineCustomIntVariable("htable_fdw.keep_rows_limit",
 							"Limits the size of the rows that a process caches for repeated scans.",
 							"-1 means no limit.", &htable_keep_rows_limit, DEFAULT_KEEP_ROWS_LIMIT_KB,

@@ -54,7 +54,10 @@ extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capa
 /* Maximum length of the column option "format"; an ISO timestamp needs half of it. */
 #define HTABLE_FORMAT_MAX		64
 
-/* Buffer size for a value in any format.  Only the fraction has more digits than its keyword has letters. */
+/*
+ * Buffer size for a value written in any "format".  Only the fraction of a second has more digits than its keyword has
+ * letters.
+ */
 #define HTABLE_SPELLING_SIZE	(HTABLE_FORMAT_MAX + 6)
 
 typedef enum HtableDateField
@@ -73,12 +76,12 @@ typedef struct HtableFormat
 	int			width;			/* Length in bytes of a value in a format of zeros or a date pattern. */
 
 	/* The remaining fields apply only to date patterns. */
-	char		text[HTABLE_SPELLING_SIZE];	/* Template of a value, with zeros in all fields. */
+	char		text[HTABLE_SPELLING_SIZE];	/* Template of a formatted date, with zeros in all fields. */
 	int			offsets[HTABLE_DATE_FIELDS];
 	int			digits[HTABLE_DATE_FIELDS];	/* Number of digits of each field; 0 if the field is absent. */
 	int			first;			/* Coarsest HtableDateField in the pattern. */
 	int			last;			/* Finest HtableDateField in the pattern. */
-	bool		is_unordered;	/* A field precedes a coarser one. */
+	bool		is_unordered;	/* A date field precedes a coarser one, so the text does not sort by time. */
 } HtableFormat;
 
 /* Parses the column option "format".  Returns why it is malformed, or NULL. */
@@ -207,7 +210,7 @@ typedef enum HtableMapEncoding
  */
 typedef struct HtableTableOptions
 {
-	const char *table_name;		/* HBase table name, without the namespace "default". */
+	const char *table_name;		/* HBase table name; the namespace "default" is omitted. */
 	char	   *family;
 	char	   *extra_families;	/* extra_families and former_columns are lists, as given. */
 	char	   *former_columns;

@@ -32,7 +32,7 @@ htable_check_pattern(const char *value, const char **must)
 
 /* Returns the number of a character set, or -1 if it is unknown.  Ignores case and punctuation, as PostgreSQL does. */
 static int
-charset_of(const char *name)
+charset_number_of_name(const char *name)
 {
 	char		bare[NAMEDATALEN];
 	Size		len = 0;
@@ -51,7 +51,7 @@ charset_of(const char *name)
 const char *
 htable_check_charset(const char *value, const char **must)
 {
-	int			charset = charset_of(value);
+	int			charset = charset_number_of_name(value);
 
 	*must = "a character set, such as \"utf8\", \"win1252\" or \"utf16le\"";
 	if (charset == -1)
@@ -125,7 +125,7 @@ htable_codec_suffix(const char *path)
 
 /* Returns the extension of a file name without that of its compression, such as ".csv", or "". */
 static const char *
-extension_of(const char *path)
+file_format_extension(const char *path)
 {
 	const char *dot = strrchr(path, '.');
 
@@ -135,7 +135,7 @@ extension_of(const char *path)
 }
 
 static HtableFileFormat
-format_of(const char *extension)
+file_format_of_extension(const char *extension)
 {
 	static const struct config_enum_entry known[] = {
 		{".jsonl", HTABLE_FORMAT_JSONL}, {".ndjson", HTABLE_FORMAT_JSONL}, {".json", HTABLE_FORMAT_JSON},
@@ -161,7 +161,7 @@ format_of(const char *extension)
 
 /* Returns why the options conflict with each other, or NULL.  The rules for CSV are those of COPY. */
 static const char *
-conflict_of(List *given, const HtableFileOptions *options)
+why_file_options_conflict(List *given, const HtableFileOptions *options)
 {
 	static const char *const csv_options[] = {"header", "delimiter", "quote", "escape", "null", NULL};
 	static const char *const text_options[] = {"encoding", "skip_lines", NULL};
@@ -186,7 +186,7 @@ conflict_of(List *given, const HtableFileOptions *options)
 }
 
 static char *
-in_utf8(char *value)
+option_value_to_utf8(char *value)
 {
 	return value != NULL ? pg_server_to_any(value, (int) strlen(value), PG_UTF8) : NULL;
 }
@@ -201,9 +201,9 @@ htable_file_options(List *given)
 	options->parallel_workers = -1;
 	options->null = "";
 	htable_option_resolve(HTABLE_FILE_CONTEXT, given, options);
-	extension = extension_of(options->path);
+	extension = file_format_extension(options->path);
 	if (options->format == HTABLE_FORMAT_UNKNOWN)
-		options->format = format_of(extension);
+		options->format = file_format_of_extension(extension);
 	if (options->delimiter == NULL)
 		options->delimiter = pg_strcasecmp(extension, ".tsv") == 0 ? "\t" : ",";
 	options->quote_is_given = htable_option_given(given, "quote") != NULL;
@@ -212,10 +212,10 @@ htable_file_options(List *given)
 		options->header == HTABLE_HEADER_OFF && strcmp(options->null, "\\N") == 0;
 	if (options->escape == NULL)
 		options->escape = options->quote;
-	options->charset = charset_of(options->encoding);
-	options->path = in_utf8(options->path);
-	options->null = in_utf8(options->null);
-	if ((conflict = conflict_of(given, options)) != NULL)
+	options->charset = charset_number_of_name(options->encoding);
+	options->path = option_value_to_utf8(options->path);
+	options->null = option_value_to_utf8(options->null);
+	if ((conflict = why_file_options_conflict(given, options)) != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg_internal("%s", conflict)));
@@ -277,7 +277,7 @@ htable_file_import_options(List *given)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"sample_rows\" has no meaning with \"schema_file\"")));
-	options->schema_file = in_utf8(options->schema_file);
+	options->schema_file = option_value_to_utf8(options->schema_file);
 	options->table = htable_file_options(options->of_table);
 	return options;
 }

@@ -25,7 +25,7 @@ static const struct
 
 /* Parses the keyword at *rest, and advances *rest.  Returns a description of the error, or NULL. */
 static const char *
-parse_field(const char **rest, HtableFormat *format)
+parse_date_keyword(const char **rest, HtableFormat *format)
 {
 	for (int i = 0; i < lengthof(keywords); i++)
 	{
@@ -51,7 +51,7 @@ parse_field(const char **rest, HtableFormat *format)
  * NULL.
  */
 static const char *
-check_fields(HtableFormat *format)
+check_date_fields_have_no_gap(HtableFormat *format)
 {
 	int			field = format->digits[HTABLE_DATE_YEAR] > 0 ? HTABLE_DATE_YEAR : HTABLE_DATE_HOUR;
 
@@ -71,7 +71,7 @@ check_fields(HtableFormat *format)
 
 /* Parses a date pattern.  Returns a description of the error, or NULL. */
 static const char *
-parse_pattern(const char *rest, HtableFormat *format)
+parse_date_pattern(const char *rest, HtableFormat *format)
 {
 	bool		quoted = false;
 	const char *reason;
@@ -89,10 +89,10 @@ parse_pattern(const char *rest, HtableFormat *format)
 			rest += rest[0] == '\\' && (quoted ? rest[1] != '\0' : rest[1] == '"');
 			format->text[format->width++] = *rest++;
 		}
-		else if ((reason = parse_field(&rest, format)) != NULL)
+		else if ((reason = parse_date_keyword(&rest, format)) != NULL)
 			return reason;
 	}
-	return quoted ? "A double quote is not closed." : check_fields(format);
+	return quoted ? "A double quote is not closed." : check_date_fields_have_no_gap(format);
 }
 
 const char *
@@ -117,7 +117,7 @@ htable_option_format(const char *value, HtableFormat *format)
 		format->width = (int) len;
 	}
 	else
-		return parse_pattern(value, format);
+		return parse_date_pattern(value, format);
 	return NULL;
 }
 

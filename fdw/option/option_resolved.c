@@ -18,7 +18,7 @@
 
 /* Is `user` the principal, or HBase's short name for it: the part before "/" and "@"? */
 static bool
-is_name_of(const char *user, const char *principal)
+user_name_matches_principal(const char *user, const char *principal)
 {
 	return strcmp(user, principal) == 0 ||
 		(strlen(user) == strcspn(principal, "/@") && strncmp(user, principal, strlen(user)) == 0);
@@ -47,7 +47,7 @@ check_kerberos_login(const ForeignServer *server, List *mapping, const HtableSer
 }
 
 static char *
-without_space(const char *list)
+list_without_white_space(const char *list)
 {
 	char	   *out = list != NULL ? palloc0(strlen(list) + 1) : NULL;
 
@@ -66,9 +66,9 @@ resolve_server_options(const ForeignServer *server)
 
 	options->server_name = server->servername;
 	htable_option_resolve(ForeignServerRelationId, server->options, options);
-	options->quorum = without_space(options->quorum);
-	options->bootstrap = without_space(options->bootstrap);
-	options->hosts = without_space(options->hosts);
+	options->quorum = list_without_white_space(options->quorum);
+	options->bootstrap = list_without_white_space(options->bootstrap);
+	options->hosts = list_without_white_space(options->hosts);
 	return options;
 }
 
@@ -107,7 +107,7 @@ check_credentials_file(const ForeignServer *server, const HtableServerOptions *o
 
 /* Determines the user name under which the role acts, from the options of its user mapping. */
 static void
-resolve_user(const ForeignServer *server, List *mapping, Oid userid, HtableServerOptions *options)
+resolve_hbase_user_name(const ForeignServer *server, List *mapping, Oid userid, HtableServerOptions *options)
 {
 	check_credentials_file(server, options);
 	if (options->auth == HTABLE_AUTH_KERBEROS)
@@ -120,7 +120,7 @@ resolve_user(const ForeignServer *server, List *mapping, Oid userid, HtableServe
 	if (options->user == NULL && !htable_option_given(mapping, "principal"))
 		options->user = GetUserNameFromId(userid, false);
 	else if (options->auth == HTABLE_AUTH_KERBEROS && options->user != NULL &&
-			 is_name_of(options->user, options->principal))
+			 user_name_matches_principal(options->user, options->principal))
 		options->user = NULL;	/* Otherwise HBase would treat the name as a different user. */
 }
 
@@ -143,7 +143,7 @@ htable_storage_options(Oid serverid, Oid userid)
 	htable_option_resolve(UserMappingRelationId, mapping, options);
 	if (htable_option_given(server->options, "service_principal") == NULL)
 		options->service_principal = "HTTP/_HOST";
-	resolve_user(server, mapping, userid, options);
+	resolve_hbase_user_name(server, mapping, userid, options);
 	return options;
 }
 
@@ -178,13 +178,13 @@ htable_server_options(Oid serverid, Oid userid)
 						 quote_identifier(server->servername))));
 	/* Only the default can exceed max_response_size; see htable_option_check_together. */
 	options->fetch_bytes = Min(options->fetch_bytes, options->max_response_size);
-	resolve_user(server, mapping->options, userid, options);
+	resolve_hbase_user_name(server, mapping->options, userid, options);
 	return options;
 }
 
 /* Removes the namespace "default" from a table name, as HBase does. */
 static const char *
-bare_table_name(const char *name)
+strip_default_namespace(const char *name)
 {
 	static const char prefix[] = "default:";
 
@@ -204,7 +204,7 @@ validated_table_option(const char *option, const char *value)
 const char *
 htable_option_table_name(const char *value)
 {
-	return bare_table_name(validated_table_option("table_name", value));
+	return strip_default_namespace(validated_table_option("table_name", value));
 }
 
 const char *
@@ -243,7 +243,7 @@ htable_table_options(Oid relid)
 		options->batch_size = 0;
 	if (options->table_name == NULL)
 		options->table_name = validated_table_option("table_name", get_rel_name(relid));
-	options->table_name = bare_table_name(options->table_name);
+	options->table_name = strip_default_namespace(options->table_name);
 	options->can = options->snapshot == NULL ? &htable_server_capabilities :
 		server_options.storage != NULL && htable_storage_kind(server_options.storage) != RC_STORAGE_LOCAL ?
 		&htable_remote_snapshot_capabilities : &htable_snapshot_capabilities;
@@ -258,7 +258,7 @@ htable_table_options(Oid relid)
 
 /* Returns the options of a column, with the `column ':key'` that the table's option `key` implies. */
 static List *
-given_for_column(Oid relid, AttrNumber attnum, const char *key)
+column_options_with_implied_key(Oid relid, AttrNumber attnum, const char *key)
 {
 	List	   *given = GetForeignColumnOptions(relid, attnum);
 	DefElem    *column = htable_option_given(given, "column");
@@ -293,7 +293,7 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 	options->encoding = table->encoding;
 	options->map_encoding = table->map_encoding;
 	options->on_bad_value = table->on_bad_value;
-	htable_option_resolve(AttributeRelationId, given_for_column(relid, attnum, table->key), options);
+	htable_option_resolve(AttributeRelationId, column_options_with_implied_key(relid, attnum, table->key), options);
 	if (options->force_null || options->force_not_null ||
 		(options->column != NULL && htable_file_special(options->column) >= 0))
 		ereport(ERROR,

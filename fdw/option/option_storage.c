@@ -123,7 +123,7 @@ static const char *const cluster_only_options[] = {
 };
 
 static bool
-has_tls(const char *endpoint)
+endpoint_uses_https(const char *endpoint)
 {
 	bool		tls;
 
@@ -138,7 +138,7 @@ htable_storage_uses_tls(const HtableServerOptions *server)
 	bool		tls;
 
 	rc_storage_check_url(server->storage, &kind, &tls);
-	return kind == RC_STORAGE_S3 ? server->endpoint == NULL || has_tls(server->endpoint) : tls;
+	return kind == RC_STORAGE_S3 ? server->endpoint == NULL || endpoint_uses_https(server->endpoint) : tls;
 }
 
 const char *
@@ -167,7 +167,7 @@ htable_storage_conflict(List *given, const HtableServerOptions *server)
 		return "\"auth\" needs \"storage\" to be in HDFS";
 	if (kind == RC_STORAGE_S3 && server->endpoint == NULL && server->region == NULL)
 		return "\"storage\" in S3 needs \"region\" or \"endpoint\"";
-	if (server->proxy != NULL && has_tls(server->proxy))
+	if (server->proxy != NULL && endpoint_uses_https(server->proxy))
 		return "\"proxy\" must begin with \"http://\"";
 	return NULL;
 }

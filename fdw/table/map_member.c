@@ -9,7 +9,10 @@
 #include "catalog/pg_type.h"
 #include "utils/memutils.h"
 
-/* Each item of `uses` is a list of a map's attribute number and its used keys, as htable_mapuse_find returns them. */
+/*
+ * Records which members of each map column the query uses.  Each item of `uses` is a list of a map's attribute number
+ * and its used keys, as htable_mapuse_find returns them.
+ */
 void
 htable_map_use(HtableMapping *mapping, List *uses)
 {
@@ -32,7 +35,7 @@ htable_map_use(HtableMapping *mapping, List *uses)
 	}
 }
 
-/* Reuses the member's pseudo-column if it exists, and otherwise appends one to mapping->columns. */
+/* Returns the pseudo-column for one member of a map column, and appends it to mapping->columns if it is new. */
 HtableColumn *
 htable_map_member(HtableMapping *mapping, const HtableColumn *map, const char *key)
 {
@@ -66,7 +69,7 @@ htable_map_member(HtableMapping *mapping, const HtableColumn *map, const char *k
 		member->codec = htable_codec_make(&text, TEXTOID, -1, map->name);
 		if (map->map_encoding == HTABLE_MAP_HEX)
 		{
-			/* Every cell has a valid value, but that value is its hex form and not its bytes. */
+			/* In a hex map every cell decodes, but the member's value is the hex form and not the cell's bytes. */
 			member->on_bad = HTABLE_ON_BAD_ERROR;
 			member->codec->key_order = HTABLE_KEY_OPAQUE;
 		}
@@ -80,7 +83,10 @@ htable_map_member(HtableMapping *mapping, const HtableColumn *map, const char *k
 	return member;
 }
 
-/* Returns a flat list of pairs for the plan: the map's attribute number, and the member's key. */
+/*
+ * Lists the map members that predicates test, for the plan, as flat pairs of the map's attribute number and the
+ * member's key.
+ */
 List *
 htable_map_members(const HtableMapping *mapping)
 {
@@ -96,7 +102,7 @@ htable_map_members(const HtableMapping *mapping)
 	return members;
 }
 
-/* Recreates the members in the order of the list, so that they get the same attribute numbers. */
+/* Recreates the pseudo-columns of map members in the order of the list, so that they get the same attribute numbers. */
 void
 htable_map_restore(HtableMapping *mapping, List *members)
 {

@@ -9,7 +9,12 @@
  * declaration that it began with.
  *
  * Rules kept here:
- *		PLACEHOLDER
+ *	- An invalidation callback evicts a declaration when a catalog entry that it was built from changes.
+ *	- Callbacks may run at any moment, even while a declaration is being built, or during an abort.  They raise no
+ *	  error and allocate no memory.
+ *	- A declaration depends on no role and no setting.  The functions of user-defined types are looked up for each
+ *	  copy.
+ *	- An invalid declaration raises its error each time, and is not cached.
  */
 #include "table.h"
 
@@ -28,10 +33,10 @@
  * Maximum total size of the cached declarations; beyond it the least recently used are evicted.  A table of five
  * columns takes 16 kB.
  */
-#define MAX_CACHE_BYTES	(16 * 1024 * 1024)
+#define MAX_MAPPING_CACHE_BYTES	(16 * 1024 * 1024)
 
 /* Maximum attempts to build a declaration without an invalidation arriving; after that it serves one query only. */
-#define MAX_BUILD_ATTEMPTS	5
+#define MAX_MAPPING_BUILD_ATTEMPTS	5
 
 typedef struct HtableCacheEntry
 {
@@ -94,7 +99,7 @@ evict_all(void)
 
 /* Reset callback of a memory context with a copy: drops its reference to the cache entry. */
 static void
-release_copy(void *arg)
+release_cache_entry_reference(void *arg)
 {
 	CacheEntry *cached = arg;
 
@@ -104,7 +109,7 @@ release_copy(void *arg)
 }
 
 static void
-relation_changed(Datum arg, Oid relid)
+relcache_invalidation_callback(Datum arg, Oid relid)
 {
 	dlist_mutable_iter iter;
 	HashEntry  *entry;
@@ -128,7 +133,7 @@ relation_changed(Datum arg, Oid relid)
 }
 
 static void
-type_changed(Datum arg, int cacheid, uint32 hashvalue)
+type_invalidation_callback(Datum arg, int cacheid, uint32 hashvalue)
 {
 	dlist_mutable_iter iter;
 
@@ -144,7 +149,7 @@ type_changed(Datum arg, int cacheid, uint32 hashvalue)
 
 /* Syscache callback for changes of a foreign table's or server's options, or of a column's statistics. */
 static void
-catalog_row_changed(Datum arg, int cacheid, uint32 hashvalue)
+syscache_invalidation_callback(Datum arg, int cacheid, uint32 hashvalue)
 {
 	dlist_mutable_iter iter;
 
@@ -167,11 +172,11 @@ init_cache(void)
 	HASHCTL		control = {.keysize = sizeof(Oid),.entrysize = sizeof(HashEntry),.hcxt = TopMemoryContext};
 
 	cache = hash_create("htable_fdw declarations", 128, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
-	CacheRegisterRelcacheCallback(relation_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(TYPEOID, type_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, catalog_row_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, catalog_row_changed, (Datum) 0);
-	CacheRegisterSyscacheCallback(STATRELATTINH, catalog_row_changed, (Datum) 0);
+	CacheRegisterRelcacheCallback(relcache_invalidation_callback, (Datum) 0);
+	CacheRegisterSyscacheCallback(TYPEOID, type_invalidation_callback, (Datum) 0);
+	CacheRegisterSyscacheCallback(FOREIGNTABLEREL, syscache_invalidation_callback, (Datum) 0);
+	CacheRegisterSyscacheCallback(FOREIGNSERVEROID, syscache_invalidation_callback, (Datum) 0);
+	CacheRegisterSyscacheCallback(STATRELATTINH, syscache_invalidation_callback, (Datum) 0);
 }
 
 static void add_type_dependency(CacheEntry *cached, Oid typid);
@@ -218,7 +223,7 @@ add_type_dependency(CacheEntry *cached, Oid typid)
 
 /* Builds a cache entry in a child of the caller's memory context, so that an error frees it. */
 static CacheEntry *
-make_entry(Oid relid)
+build_cache_entry(Oid relid)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = GenerationContextCreate(caller, "htable_fdw declaration", ALLOCSET_SMALL_SIZES);
@@ -248,12 +253,12 @@ make_entry(Oid relid)
 
 /* Updates an entry's size in the cache's total, and evicts other entries if that exceeds the limit. */
 static void
-account_and_evict(CacheEntry *cached)
+update_size_and_evict_lru(CacheEntry *cached)
 {
 	cache_bytes -= cached->bytes;
 	cached->bytes = MemoryContextMemAllocated(cached->context, false);
 	cache_bytes += cached->bytes;
-	while (cache_bytes > MAX_CACHE_BYTES && dlist_tail_element(CacheEntry, lru_node, &lru_list) != cached)
+	while (cache_bytes > MAX_MAPPING_CACHE_BYTES && dlist_tail_element(CacheEntry, lru_node, &lru_list) != cached)
 		evict_entry(dlist_tail_element(CacheEntry, lru_node, &lru_list));
 }
 
@@ -267,21 +272,21 @@ add_to_cache(CacheEntry *cached)
 	dlist_push_head(&lru_list, &cached->lru_node);
 	if (cached->types != NIL)
 		dlist_push_head(&with_types, &cached->types_node);
-	account_and_evict(cached);
+	update_size_and_evict_lru(cached);
 }
 
 /* Builds and caches an entry.  If an invalidation arrives meanwhile, the entry may be inconsistent, and is rebuilt. */
 static CacheEntry *
-make_current_entry(Oid relid)
+build_entry_retrying_if_invalidated(Oid relid)
 {
 	uint64		before = invalidation_count;
-	CacheEntry *cached = make_entry(relid);
+	CacheEntry *cached = build_cache_entry(relid);
 
-	for (int tries = 1; invalidation_count != before && tries < MAX_BUILD_ATTEMPTS; tries++)
+	for (int tries = 1; invalidation_count != before && tries < MAX_MAPPING_BUILD_ATTEMPTS; tries++)
 	{
 		MemoryContextDelete(cached->context);
 		before = invalidation_count;
-		cached = make_entry(relid);
+		cached = build_cache_entry(relid);
 	}
 	if (invalidation_count == before)
 		add_to_cache(cached);
@@ -293,7 +298,7 @@ make_current_entry(Oid relid)
 
 /* Returns the column of `copy` that corresponds to a column of the cached declaration, or NULL for NULL. */
 static HtableColumn *
-column_in_copy(const HtableMapping *copy, const HtableColumn *column)
+corresponding_column_in_copy(const HtableMapping *copy, const HtableColumn *column)
 {
 	return column == NULL ? NULL : copy->columns[column->attnum - 1];
 }
@@ -322,14 +327,14 @@ copy_mapping(const HtableMapping *mapping)
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		copy->keys[i] = mapping->keys[i];
-		copy->keys[i].column = column_in_copy(copy, mapping->keys[i].column);
+		copy->keys[i].column = corresponding_column_in_copy(copy, mapping->keys[i].column);
 	}
-	copy->timestamp = column_in_copy(copy, mapping->timestamp);
-	copy->as_of = column_in_copy(copy, mapping->as_of);
-	copy->ttl = column_in_copy(copy, mapping->ttl);
-	copy->family = column_in_copy(copy, mapping->family);
-	copy->qualifier = column_in_copy(copy, mapping->qualifier);
-	copy->type = column_in_copy(copy, mapping->type);
+	copy->timestamp = corresponding_column_in_copy(copy, mapping->timestamp);
+	copy->as_of = corresponding_column_in_copy(copy, mapping->as_of);
+	copy->ttl = corresponding_column_in_copy(copy, mapping->ttl);
+	copy->family = corresponding_column_in_copy(copy, mapping->family);
+	copy->qualifier = corresponding_column_in_copy(copy, mapping->qualifier);
+	copy->type = corresponding_column_in_copy(copy, mapping->type);
 	return copy;
 }
 
@@ -342,10 +347,10 @@ htable_mapping_make(Oid relid)
 	if (cache == NULL)
 		init_cache();
 	entry = hash_search(cache, &relid, HASH_FIND, NULL);
-	cached = entry != NULL ? entry->cached : make_current_entry(relid);
+	cached = entry != NULL ? entry->cached : build_entry_retrying_if_invalidated(relid);
 	if (cached->valid)
 		dlist_move_head(&lru_list, &cached->lru_node);
-	htable_at_reset(CurrentMemoryContext, release_copy, cached);
+	htable_at_reset(CurrentMemoryContext, release_cache_entry_reference, cached);
 	cached->references++;
 	return copy_mapping(cached->mapping);
 }
@@ -365,6 +370,6 @@ htable_mapping_histogram(HtableMapping *mapping,
 	CacheEntry *cached = mapping->cached;
 
 	if (cached->histogram == NULL && (cached->histogram = read(mapping, cached->context)) != NULL && cached->valid)
-		account_and_evict(cached);
+		update_size_and_evict_lru(cached);
 	return cached->histogram;
 }

@@ -17,7 +17,7 @@
 
 /* May the current role select the column `name`, or the whole table if `name` is NULL? */
 static bool
-may_select(Oid relid, const char *name)
+role_may_select_column(Oid relid, const char *name)
 {
 	if (check_enable_rls(relid, InvalidOid, true) == RLS_ENABLED)
 		return false;
@@ -26,15 +26,15 @@ may_select(Oid relid, const char *name)
 }
 
 static bool
-may_read(Oid relid, const char *name)
+may_select_via_table_or_ancestor(Oid relid, const char *name)
 {
 	ListCell   *lc;
 
-	if (may_select(relid, name))
+	if (role_may_select_column(relid, name))
 		return true;
 	foreach(lc, get_rel_relispartition(relid) ? get_partition_ancestors(relid) : NIL)
 	{
-		if (may_select(lfirst_oid(lc), name))
+		if (role_may_select_column(lfirst_oid(lc), name))
 			return true;
 	}
 	return false;
@@ -45,11 +45,11 @@ htable_unreadable_columns(const HtableMapping *mapping)
 {
 	Bitmapset  *attnos = NULL;
 
-	if (likely(may_read(mapping->relid, NULL)))
+	if (likely(may_select_via_table_or_ancestor(mapping->relid, NULL)))
 		return NULL;
 	for (int i = 0; i < mapping->natts; i++)
 	{
-		if (mapping->columns[i] != NULL && !may_read(mapping->relid, mapping->columns[i]->name))
+		if (mapping->columns[i] != NULL && !may_select_via_table_or_ancestor(mapping->relid, mapping->columns[i]->name))
 			attnos = bms_add_member(attnos, i + 1);
 	}
 	return attnos;
@@ -59,11 +59,11 @@ htable_unreadable_columns(const HtableMapping *mapping)
 bool
 htable_may_read_key(const HtableMapping *mapping)
 {
-	if (likely(may_read(mapping->relid, NULL)))
+	if (likely(may_select_via_table_or_ancestor(mapping->relid, NULL)))
 		return true;
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
-		if (!may_read(mapping->relid, mapping->keys[i].column->name))
+		if (!may_select_via_table_or_ancestor(mapping->relid, mapping->keys[i].column->name))
 			return false;
 	}
 	return mapping->nkeys > 0;
@@ -76,7 +76,7 @@ htable_may_read_key_of(Oid relid)
 
 	if (!SearchSysCacheExists1(RELOID, ObjectIdGetDatum(relid)))
 		return superuser();
-	if (may_read(relid, NULL))
+	if (may_select_via_table_or_ancestor(relid, NULL))
 		return true;
 	LockRelationOid(relid, AccessShareLock);
 	mapping = get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_try(relid) : NULL;

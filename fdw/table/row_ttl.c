@@ -20,7 +20,7 @@ htable_row_now(int64 time_to)
 	return time_to < PG_INT64_MAX ? time_to : htable_instant_floor(GetCurrentStatementStartTimestamp());
 }
 
-/* A row without a marker never expires, as in Phoenix. */
+/* Has the row expired by row_ttl?  A row without the row_marker cell never expires, as in Phoenix. */
 bool
 htable_row_has_ended(const HtableMapping *mapping, const rc_row *row, int64 now)
 {
@@ -37,8 +37,8 @@ htable_row_has_ended(const HtableMapping *mapping, const rc_row *row, int64 now)
 }
 
 /*
- * Walks back from the newest timestamp through the cells that are at most the TTL apart, and returns the last
- * reached.
+ * Returns the timestamp before which cells belong to an expired earlier row with this key, or 0. Walks back from the
+ * newest timestamp for as long as consecutive cells are at most the TTL apart.
  */
 int64
 htable_row_since(const HtableMapping *mapping, const rc_row *row)

@@ -47,7 +47,7 @@ typedef struct HtableColumn
 	const struct HtableColumn *map;	/* Map of which this column is a member, or NULL. */
 	char	   *key;			/* Name of the member, if `map` is set. */
 	HtableOnBad on_bad;			/* HTABLE_ON_BAD_ERROR or HTABLE_ON_BAD_NULL. */
-	rc_bytes	missing;		/* Value assumed for rows that lack the cell; data is NULL if there is none. */
+	rc_bytes	missing;		/* Bytes assumed for rows that lack the cell; data is NULL if there are none. */
 	bool		may_be_dead;	/* With the option row_ttl, the cell may belong to an expired row. */
 	bool		never_mob;		/* In this scan, filters see the real values, and never MOB references. */
 	HtableCodec *codec;			/* NULL for maps, :timestamp, :as_of and :type. */
@@ -82,7 +82,7 @@ typedef struct HtableKeyPart
 	bool		last;
 	bool		may_be_empty;	/* The part may have no bytes, as Phoenix's NULL or an empty rest of the key. */
 	bool		cuts;			/* A key may end here, since all later parts may be empty. */
-	/* In an index: the fixed-width column that this DECIMAL or VARCHAR stands for, or NULL. */
+	/* In a Phoenix index key: the fixed-width column that this DECIMAL or VARCHAR part stands for, or NULL. */
 	HtableColumn *narrow;
 } HtableKeyPart;
 
@@ -178,7 +178,7 @@ extern rc_bytes htable_mapping_name(const char *name);
 /* Converts an HBase table name, in any accepted form, to its UTF-8 form for HBase.  May raise 22023. */
 extern const char *htable_mapping_table_name(const char *given);
 
-/* May a cell with this qualifier be in the map? */
+/* May a cell with this qualifier be a member of the map column? */
 static inline bool
 htable_map_has(const HtableColumn *map, rc_bytes qualifier)
 {
@@ -237,7 +237,9 @@ extern bool htable_keypart_put(const HtableKeyPart *part, Datum value, bool isnu
 /* Delimits a key part whose value is already in `out` from `begin` on.  Sets *kept as htable_keypart_put does. */
 extern void htable_keypart_end(const HtableKeyPart *part, StringInfo out, int begin, int *kept);
 
-/* Returns the bytes that INSERT would write for a stored part's value, or `stored` if there is no other encoding. */
+/*
+ * Returns the bytes that INSERT would write for a stored key part's value, or `stored` if there is no other encoding.
+ */
 extern rc_bytes htable_keypart_usual_spelling(const HtableKeyPart *part, Datum value, rc_bytes stored);
 
 /*
@@ -256,7 +258,7 @@ extern bool htable_keypart_left_over(rc_bytes rest, HtableBadValue *bad);
  */
 extern bool htable_keypart_equality_fixes(const HtableKeyPart *part);
 
-/* Raises 22023 for a value that would end its part too early. */
+/* Raises 22023 for a value whose bytes would be read back as the end of its row key part. */
 extern void htable_keypart_refuse_early_end(const HtableKeyPart *part) pg_attribute_noreturn();
 
 /* ---- keypart_phoenix.c: where the parts of a row key end in encoding "phoenix" ---- */
