@@ -48,7 +48,7 @@ on_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo 
 {
 	if (next.join_paths != NULL)
 		next.join_paths(root, rel, outer, inner, type, extra);
-	htable_join_paths(root, rel, outer, inner, type, extra);
+	htable_add_lookup_join_paths(root, rel, outer, inner, type, extra);
 }
 
 /* UPPERREL_FINAL is reached once for each query, including those in WITH, before its plan is made. */
@@ -75,7 +75,7 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 
 /* Must the query run without parallel workers?  They cannot see the uncommitted changes in this session's memory. */
 static bool
-forbids_workers(const EState *estate)
+must_run_without_parallel_workers(const EState *estate)
 {
 	return htable_pending_next(NULL) != NULL || htable_loads() != NIL || htable_files_forbid_workers(estate) ||
 		htable_asof_forbids_workers(estate);
@@ -103,13 +103,13 @@ run_without_workers(COMPAT_EXECUTOR_RUN_PARAMS)
 static void
 on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
 {
-	if (queryDesc->plannedstmt->parallelModeNeeded && forbids_workers(queryDesc->estate))
+	if (queryDesc->plannedstmt->parallelModeNeeded && must_run_without_parallel_workers(queryDesc->estate))
 		run_without_workers(COMPAT_EXECUTOR_RUN_ARGS);
 	else
 		next.executor_run(COMPAT_EXECUTOR_RUN_ARGS);
 	/*
-	 * End the row reservations, so that a cursor keeps only its returned rows locked.  A data-modifying WITH
-	 * finishes later.
+	 * End the query's temporary row locks (reservations), so that a cursor keeps only its returned rows locked.  A
+	 * data-modifying WITH finishes later.
 	 */
 	if (!queryDesc->plannedstmt->hasModifyingCTE)
 		htable_row_marks_release(queryDesc->estate);

@@ -68,7 +68,7 @@ htable_dispatch_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptIn
 							RelOptInfo *output, void *extra)
 {
 	if (stage == UPPERREL_GROUP_AGG)
-		htable_compute_paths(root, input, output);
+		htable_add_aggregate_pushdown_path(root, input, output);
 	else if (stage == UPPERREL_FINAL)
 		htable_price_pages(root, output);
 }
@@ -79,17 +79,20 @@ htable_dispatch_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 {
 	return OidIsValid(relid) ?
 		htable_plan_add_release(htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan)) :
-		htable_compute_plan(path, tlist, outer_plan);
+		htable_aggregate_pushdown_plan(path, tlist, outer_plan);
 }
 
 void
 htable_dispatch_begin(ForeignScanState *node, int eflags)
 {
-	/* An aggregate scan has a scan of the table below it, whose release has been checked already. */
+	/*
+	 * An aggregate scan has a scan of the table below it, whose plan was already checked to be of this library's
+	 * version.
+	 */
 	if (!is_aggregate_scan(node))
 		htable_plan_check_release((const ForeignScan *) node->ss.ps.plan);
 	if (is_aggregate_scan(node))
-		htable_compute_begin(node);
+		htable_aggregate_scan_begin(node);
 	else if (is_file_table(RelationGetRelid(node->ss.ss_currentRelation)))
 		htable_files_begin(node, eflags);
 	else
@@ -103,14 +106,14 @@ htable_dispatch_begin(ForeignScanState *node, int eflags)
 TupleTableSlot *
 htable_dispatch_iterate(ForeignScanState *node)
 {
-	return is_aggregate_scan(node) ? htable_compute_next(node) : htableIterateForeignScan(node);
+	return is_aggregate_scan(node) ? htable_aggregate_scan_next(node) : htableIterateForeignScan(node);
 }
 
 void
 htable_dispatch_rescan(ForeignScanState *node)
 {
 	if (is_aggregate_scan(node))
-		htable_compute_rescan(node);
+		htable_aggregate_scan_rescan(node);
 	else
 		htableReScanForeignScan(node);
 }
@@ -122,7 +125,7 @@ htable_dispatch_rescan(ForeignScanState *node)
 bool
 htable_dispatch_recheck(ForeignScanState *node, TupleTableSlot *slot)
 {
-	return !is_aggregate_scan(node) || !TTS_EMPTY(htable_compute_next(node));
+	return !is_aggregate_scan(node) || !TTS_EMPTY(htable_aggregate_scan_next(node));
 }
 
 void
@@ -143,7 +146,7 @@ void
 htable_dispatch_explain(ForeignScanState *node, ExplainState *es)
 {
 	if (is_aggregate_scan(node))
-		htable_compute_explain(node, es);
+		htable_aggregate_scan_explain(node, es);
 	else
 		htableExplainForeignScan(node, es);
 }

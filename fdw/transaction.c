@@ -3,8 +3,8 @@
  *		The extension's only transaction callbacks: what COMMIT, PREPARE and ROLLBACK do, in order.
  *
  * HBase is written before the local commit, because an error after the commit record is a PANIC.
- * So all that can fail belongs in before_commit.  Functions that at_end calls, or that run at the end of a
- * subtransaction, must not raise an error, wait or read a catalog.
+ * So all that can fail belongs in before_commit.  Functions that release_at_transaction_end calls, or that run at the
+ * end of a subtransaction, must not raise an error, wait or read a catalog.
  */
 #include "fdw/bulk/bulk.h"
 #include "fdw/move/table_move.h"
@@ -20,7 +20,7 @@ static bool is_writing = false;
 /* ---- COMMIT ---- */
 
 static void
-write_to_hbase(void)
+write_transaction_to_hbase(void)
 {
 	HtableCommit *changes;
 	bool		has_loads;
@@ -52,12 +52,15 @@ write_to_hbase(void)
 	htable_commit_hold_interrupts();
 	is_writing = true;
 
-	/* 5. Hand the staged files over, and write the rows.  Both save the journal's entry before they send anything. */
+	/*
+	 * 5. Have HBase load the staged HFiles, and write the rows.  Both save the commit journal's entry before they send
+	 * anything.
+	 */
 	if (has_loads)
 		htable_bulk_hand_over();
 	if (changes != NULL)
 		htable_commit_write(changes);
-	htable_journal_written();
+	htable_journal_mark_all_written();
 	htable_commit_stop_wakeups();
 
 	/* 6. Remove the staged files. */
@@ -77,7 +80,7 @@ before_commit(void)
 	if (unlikely(!has_collected))
 	{
 		has_collected = true;
-		htable_journal_collect();
+		htable_journal_collect_crashed();
 	}
 	htable_session_before_end();
 	htable_move_complete();
@@ -85,7 +88,7 @@ before_commit(void)
 		return;
 	PG_TRY();
 	{
-		write_to_hbase();
+		write_transaction_to_hbase();
 	}
 	PG_CATCH();
 	{
@@ -99,14 +102,14 @@ before_commit(void)
 
 /* Releases what the transaction held.  PostgreSQL frees its memory, and after an abort removes its files. */
 static void
-at_end(bool committed)
+release_at_transaction_end(bool committed)
 {
 	htable_journal_at_end(committed);
 	htable_local_at_end();
 	htable_session_at_end();
 	htable_move_at_end(committed);
 	htable_commit_resume_interrupts(committed);
-	htable_commit_forget_state();
+	htable_commit_forget_row_state();
 	htable_rowlock_release_from(0);
 	htable_loads_at_end();
 	htable_pending_at_end();
@@ -133,7 +136,7 @@ before_prepare(void)
 }
 
 static void
-warn_of_written_rows(void)
+warn_of_rows_not_rolled_back(void)
 {
 	if (is_writing)
 		htable_report_in_cleanup(WARNING,
@@ -163,12 +166,12 @@ on_transaction(XactEvent event, void *arg)
 			break;
 		case XACT_EVENT_COMMIT:
 		case XACT_EVENT_PREPARE:
-			at_end(event == XACT_EVENT_COMMIT);
+			release_at_transaction_end(event == XACT_EVENT_COMMIT);
 			break;
 		case XACT_EVENT_ABORT:
 			if (htable_session_has_left_rows())
-				warn_of_written_rows();
-			at_end(false);
+				warn_of_rows_not_rolled_back();
+			release_at_transaction_end(false);
 			break;
 		case XACT_EVENT_PARALLEL_PRE_COMMIT:
 		case XACT_EVENT_PARALLEL_COMMIT:

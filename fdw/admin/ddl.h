@@ -38,7 +38,10 @@ extern HtableConnection *htable_ddl_acquire(const char *server_name);
  */
 extern HtableMapping *htable_ddl_readable(Oid foreign);
 
-/* Create or drop an HBase table, or change a family; the name is in UTF-8.  The caller must make the checks above. */
+/*
+ * Create or drop an HBase table, or change a family; table_name is in UTF-8. The caller must first make the
+ * htable_ddl_check_* checks.
+ */
 extern void htable_ddl_create_table(HtableConnection *connection, const char *table_name, rc_family_spec *families,
 									int nfamilies, ArrayType *split_keys);
 extern void htable_ddl_drop_table(HtableConnection *connection, const char *table_name, bool disable);

@@ -15,10 +15,10 @@
 #define META_TABLE		"hbase:meta"
 
 /* Entry of the argument "families" that requests the multi-row endpoint.  No column family can have this name. */
-#define MULTIROW_KEY	":multirow"
+#define MULTIROW_ENDPOINT_JSON_KEY	":multirow"
 
 /* Time limit for a region to answer a probe. */
-#define PROBE_TIMEOUT_MS	5000
+#define CLASS_PROBE_TIMEOUT_MS	5000
 
 /* ---- arguments ---- */
 
@@ -37,17 +37,18 @@ htable_endpoint_class(const char *name)
 Jsonb *
 htable_endpoint_take(Jsonb *families, const char **class)
 {
-	Datum		key = CStringGetTextDatum(MULTIROW_KEY);
+	Datum		key = CStringGetTextDatum(MULTIROW_ENDPOINT_JSON_KEY);
 	JsonbValue	value = {.type = jbvBool,.val.boolean = true};
 
 	if (JB_ROOT_IS_SCALAR(families) || !DatumGetBool(DirectFunctionCall2(jsonb_exists, JsonbPGetDatum(families), key)))
 		return families;
 	if (JB_ROOT_IS_OBJECT(families))
-		getKeyJsonValueFromContainer(&families->root, MULTIROW_KEY, strlen(MULTIROW_KEY), &value);
+		getKeyJsonValueFromContainer(&families->root, MULTIROW_ENDPOINT_JSON_KEY,
+									 strlen(MULTIROW_ENDPOINT_JSON_KEY), &value);
 	if (value.type != jbvBool)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("\"%s\" must be one of: %s", MULTIROW_KEY, "true, false")));
+				 errmsg("\"%s\" must be one of: %s", MULTIROW_ENDPOINT_JSON_KEY, "true, false")));
 	*class = value.val.boolean ? HTABLE_ROWS_CLASS : NULL;
 	return DatumGetJsonbP(DirectFunctionCall2(jsonb_delete, JsonbPGetDatum(families), key));
 }
@@ -55,7 +56,7 @@ htable_endpoint_take(Jsonb *families, const char **class)
 /* ---- the class paths of region servers ---- */
 
 static void
-refuse_class(const char *class, const char *detail)
+raise_cannot_add_coprocessor(const char *class, const char *detail)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
@@ -79,7 +80,7 @@ open_fetch(HtableConnection *connection, const char *table_name, rc_read read)
  * "".
  */
 static String *
-probe_class(HtableConnection *connection, const char *table_name, rc_bytes key, const char *class)
+probe_server_can_load_class(HtableConnection *connection, const char *table_name, rc_bytes key, const char *class)
 {
 	rc_range	range = {key, key, true, true};
 	HtableFetch *fetch;
@@ -89,30 +90,31 @@ probe_class(HtableConnection *connection, const char *table_name, rc_bytes key, 
 
 	htable_arena_check(rc_filter_encode_class(&htable_arena, class, &filter) == RC_OK);
 	fetch = open_fetch(connection, table_name,
-					   (rc_read) {.filter = filter,.ranges = &range,.patience = PROBE_TIMEOUT_MS});
+					   (rc_read) {.filter = filter,.ranges = &range,.patience = CLASS_PROBE_TIMEOUT_MS});
 	(void) htable_host_next_row(fetch->scanner, &row, &err);
 	htable_fetch_close(fetch, false);
 	if (strstr(err.message, "ClassNotFoundException") != NULL || strstr(err.message, "NoClassDefFoundError") != NULL)
-		refuse_class(class, psprintf("Region server %s does not have the class.", htable_host_text(err.server)));
+		raise_cannot_add_coprocessor(class, psprintf("Region server %s does not have the class.",
+													 htable_host_text(err.server)));
 	return makeString(strstr(err.message, "NoSuchMethodException") != NULL ? pstrdup(err.server) : "");
 }
 
 /* Probes the server of a region, whose name has the form "table,start key,id". */
 static String *
-probe_region(HtableConnection *connection, rc_bytes name, const char *class)
+probe_class_on_region_server(HtableConnection *connection, rc_bytes name, const char *class)
 {
 	const uint8 *first = memchr(name.data, ',', name.len);
 	const uint8 *last = memrchr(name.data, ',', name.len);
 
 	if (first == last)
 		return makeString("");
-	return probe_class(connection, pnstrdup((const char *) name.data, first - name.data),
-					   last > first + 1 ? htable_bytes_copy((rc_bytes) {first + 1, last - first - 1}) :
-					   htable_bytes_view("", 1), class);
+	return probe_server_can_load_class(connection, pnstrdup((const char *) name.data, first - name.data),
+									   last > first + 1 ? htable_bytes_copy((rc_bytes) {first + 1, last - first - 1}) :
+									   htable_bytes_view("", 1), class);
 }
 
 static List *
-live_servers(HtableConnection *connection)
+list_live_region_servers(HtableConnection *connection)
 {
 	rc_server_list *list = htable_master_servers(connection);
 	List	   *names = NIL;
@@ -139,7 +141,7 @@ htable_endpoint_require_class(HtableConnection *connection, const char *class)
 	/* The multi-row endpoint needs no probe: it is in the region server's own jar, and hbase:meta uses it. */
 	if (strcmp(class, HTABLE_ROWS_CLASS) == 0)
 		return;
-	unproven = live_servers(connection);
+	unproven = list_live_region_servers(connection);
 	regions = open_fetch(connection, META_TABLE,
 						 (rc_read) {.columns = columns,.ncolumns = lengthof(columns),.ranges = &all});
 	for (const rc_row *row; unproven != NIL && (row = htable_fetch_next(regions)) != NULL;)
@@ -147,14 +149,16 @@ htable_endpoint_require_class(HtableConnection *connection, const char *class)
 		if (row->ncells == lengthof(columns) && rc_bytes_equal(row->cells[1].value, htable_text_bytes("OPEN")) &&
 			list_member(unproven,
 						makeString(pnstrdup((const char *) row->cells[0].value.data, row->cells[0].value.len))))
-			unproven = list_delete(unproven, probe_region(connection, row->key, class));
+			unproven = list_delete(unproven, probe_class_on_region_server(connection, row->key, class));
 	}
 	htable_fetch_close(regions, false);
 	if (unproven != NIL)
-		unproven = list_delete(unproven, probe_class(connection, META_TABLE, htable_text_bytes(META_TABLE), class));
+		unproven = list_delete(unproven, probe_server_can_load_class(connection, META_TABLE,
+																	 htable_text_bytes(META_TABLE), class));
 	if (unproven != NIL)
-		refuse_class(class, psprintf("Region server %s cannot be asked for the class, since no region of it answers.",
-									 htable_host_text(strVal(linitial(unproven)))));
+		raise_cannot_add_coprocessor(class, psprintf("Region server %s cannot be asked for the class, "
+													 "since no region of it answers.",
+													 htable_host_text(strVal(linitial(unproven)))));
 }
 
 /* ---- effects ---- */

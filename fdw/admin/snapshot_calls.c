@@ -33,7 +33,7 @@ send_snapshot_request(rc_admin *admin, rc_bytes table, void *arg, rc_error *err)
 }
 
 static void
-raise_failure(rc_error *err, const char *server_name, const char *table_name, const SnapshotRequest *request)
+raise_snapshot_failure(rc_error *err, const char *server_name, const char *table_name, const SnapshotRequest *request)
 {
 	bool		of_snapshot = err->status == RC_SNAPSHOT_EXISTS || err->status == RC_SNAPSHOT_MISSING;
 
@@ -47,7 +47,7 @@ raise_failure(rc_error *err, const char *server_name, const char *table_name, co
 
 /* Asks the master to take a snapshot of the table, or to delete the snapshot if table_name is NULL. */
 static void
-run_snapshot_request(const char *server_name, const char *table_name, const char *snapshot, int64 ttl)
+take_or_delete_snapshot(const char *server_name, const char *table_name, const char *snapshot, int64 ttl)
 {
 	SnapshotRequest request = {snapshot, htable_option_snapshot(snapshot), ttl};
 	HtableConnection *connection = htable_ddl_acquire(server_name);
@@ -59,12 +59,12 @@ run_snapshot_request(const char *server_name, const char *table_name, const char
 		rc_table_desc_free(htable_master_describe_if_allowed(connection, table_name));
 	htable_session_has_written();
 	if (htable_master_ask(connection, send_snapshot_request, table_name, 0, &request, &err) != RC_OK)
-		raise_failure(&err, server_name, table_name, &request);
+		raise_snapshot_failure(&err, server_name, table_name, &request);
 	htable_session_release_owned(connection);
 }
 
 static int64
-seconds_of(Datum interval)
+interval_to_seconds(Datum interval)
 {
 	double		seconds = DatumGetFloat8(DirectFunctionCall2(interval_part, CStringGetTextDatum("epoch"), interval));
 
@@ -79,7 +79,7 @@ seconds_of(Datum interval)
  * "_-." and the letters and digits that fit into one Java char.  Without the locale C.UTF-8, any name is accepted.
  */
 static void
-check_new_name(const char *given)
+check_new_snapshot_name(const char *given)
 {
 	const unsigned char *name = (const unsigned char *) htable_option_snapshot(given);
 	locale_t	unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t) 0);
@@ -98,7 +98,7 @@ check_new_name(const char *given)
 				 errdetail("A name may have only letters, digits, \"_\", \"-\" and \".\".")));
 }
 
-/* htable_snapshot(foreign_table, name, ttl) */
+/* SQL function htable_snapshot(foreign_table, name, ttl): takes a snapshot of the foreign table's HBase table. */
 Datum
 htable_snapshot(PG_FUNCTION_ARGS)
 {
@@ -110,11 +110,12 @@ htable_snapshot(PG_FUNCTION_ARGS)
 	htable_ddl_check_writable("htable_snapshot()");
 	mapping = htable_ddl_readable(PG_GETARG_OID(0));
 	htable_ddl_check_not_system(mapping->table_name);
-	check_new_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	check_new_snapshot_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
 	htable_pending_refuse(mapping->serverid, mapping->table_name, "take a snapshot of");
 	htable_journal_before_read(mapping);
-	run_snapshot_request(GetForeignServer(mapping->serverid)->servername, mapping->table_name,
-						 text_to_cstring(PG_GETARG_TEXT_PP(1)), PG_ARGISNULL(2) ? 0 : seconds_of(PG_GETARG_DATUM(2)));
+	take_or_delete_snapshot(GetForeignServer(mapping->serverid)->servername, mapping->table_name,
+							text_to_cstring(PG_GETARG_TEXT_PP(1)),
+							PG_ARGISNULL(2) ? 0 : interval_to_seconds(PG_GETARG_DATUM(2)));
 	PG_RETURN_VOID();
 }
 
@@ -124,6 +125,6 @@ htable_drop_snapshot(PG_FUNCTION_ARGS)
 {
 	htable_ddl_check_writable("htable_drop_snapshot()");
 	htable_moved_back_refuse(htable_option_snapshot(text_to_cstring(PG_GETARG_TEXT_PP(1))), true, "drop");
-	run_snapshot_request(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
+	take_or_delete_snapshot(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
 	PG_RETURN_VOID();
 }

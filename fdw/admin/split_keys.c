@@ -23,13 +23,16 @@
 PG_FUNCTION_INFO_V1(htable_split_keys);
 
 /* Maximum number of regions; the extension is tested with clusters of this size. */
-#define MAX_REGIONS	100000
+#define MAX_PRESPLIT_REGIONS	100000
 
-/* Maximum sample keys per region; halving leaves at least half as many.  Region sizes then differ by about 2%. */
-#define SAMPLE_KEYS_PER_REGION	5000
+/*
+ * Maximum sampled keys per region; when a full sample is halved, at least half as many remain.  Region sizes then
+ * differ by about 2%.
+ */
+#define MAX_SAMPLE_KEYS_PER_REGION	5000
 
 /* Rows per fetch from the query's cursor.  Even with the longest keys they take only a few MB. */
-#define FETCH_ROWS			100
+#define ROWS_PER_CURSOR_FETCH	100
 
 /*
  * A uniform sample of row keys.  Each key is kept with the same probability, which is halved when the sample is
@@ -76,7 +79,7 @@ add_split_key(ArrayBuildState *result, const void *key, Size len)
  * than buckets.  A table without salt counts as one bucket.
  */
 static void
-divide_evenly(int regions, const HtableMapping *mapping, ArrayBuildState *result)
+add_evenly_spaced_split_keys(int regions, const HtableMapping *mapping, ArrayBuildState *result)
 {
 	int			buckets = mapping != NULL ? mapping->options->salt_buckets : 0;
 	StringInfoData key;
@@ -101,14 +104,14 @@ divide_evenly(int regions, const HtableMapping *mapping, ArrayBuildState *result
 /* ---- the sample ---- */
 
 /*
- * The seed is fixed, so that the same rows in the same order give the same split keys.  Small blocks keep the context
- * close to the size of its keys.
+ * Initializes a sample of row keys.  The random seed is fixed, so that the same rows in the same order give the same
+ * split keys.  Small memory blocks keep the context close to the size of its keys.
  */
 static void
 sample_init(KeySample *sample, int regions)
 {
 	*sample = (KeySample) {
-		.capacity = SAMPLE_KEYS_PER_REGION,.max_keys = (int64) regions * SAMPLE_KEYS_PER_REGION,.probability = 1
+		.capacity = MAX_SAMPLE_KEYS_PER_REGION,.max_keys = (int64) regions * MAX_SAMPLE_KEYS_PER_REGION,.probability = 1
 	};
 	sample->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw split keys", ALLOCSET_SMALL_SIZES);
 	sample->keys = MemoryContextAlloc(sample->context, sizeof(rc_bytes) * sample->capacity);
@@ -124,7 +127,7 @@ sampled_key_bytes(rc_bytes key)
 }
 
 static void
-sample_halve(KeySample *sample)
+discard_half_of_sample(KeySample *sample)
 {
 	int64		kept = 0;
 
@@ -158,11 +161,11 @@ sample_add_key(KeySample *sample, const char *key, Size len)
 	sample->keys[sample->nkeys++] = copy;
 	sample->bytes += sampled_key_bytes(copy);
 	while (sample->nkeys > sample->max_keys || sample->bytes > sample->max_bytes)
-		sample_halve(sample);
+		discard_half_of_sample(sample);
 }
 
 static int
-compare_keys(const void *a, const void *b)
+compare_keys_bytewise(const void *a, const void *b)
 {
 	CHECK_FOR_INTERRUPTS();
 	return htable_bytes_order(a, b);
@@ -173,11 +176,11 @@ compare_keys(const void *a, const void *b)
  * region would be empty.
  */
 static void
-add_quantiles(KeySample *sample, int regions, ArrayBuildState *result)
+add_quantiles_as_split_keys(KeySample *sample, int regions, ArrayBuildState *result)
 {
 	int64		last = 0;
 
-	qsort(sample->keys, sample->nkeys, sizeof(rc_bytes), compare_keys);
+	qsort(sample->keys, sample->nkeys, sizeof(rc_bytes), compare_keys_bytewise);
 	for (int i = 1; i < regions && sample->nkeys > 0; i++)
 	{
 		int64		at = i * sample->nkeys / regions;
@@ -192,7 +195,7 @@ add_quantiles(KeySample *sample, int regions, ArrayBuildState *result)
 
 /* Converts a column of the query to the type of a key column, as INSERT would. */
 static ExprState *
-prepare_cast(Form_pg_attribute from, const HtableColumn *to, EState *estate)
+prepare_cast_to_key_column(Form_pg_attribute from, const HtableColumn *to, EState *estate)
 {
 	Var		   *var = makeVar(1, from->attnum, from->atttypid, from->atttypmod, from->attcollation, 0);
 	Node	   *cast = coerce_to_target_type(NULL, (Node *) var, from->atttypid, to->typid, to->typmod,
@@ -209,7 +212,7 @@ prepare_cast(Form_pg_attribute from, const HtableColumn *to, EState *estate)
 }
 
 static void
-prepare_key_columns(KeyEncoder *encoder, TupleDesc desc)
+prepare_key_column_encoding(KeyEncoder *encoder, TupleDesc desc)
 {
 	const HtableMapping *mapping = encoder->mapping;
 
@@ -222,11 +225,12 @@ prepare_key_columns(KeyEncoder *encoder, TupleDesc desc)
 	encoder->values = palloc0(sizeof(Datum) * mapping->natts);
 	encoder->nulls = palloc0(sizeof(bool) * mapping->natts);
 	for (int i = 0; i < mapping->nkeys; i++)
-		encoder->casts[i] = prepare_cast(TupleDescAttr(desc, i), mapping->keys[i].column, encoder->estate);
+		encoder->casts[i] = prepare_cast_to_key_column(TupleDescAttr(desc, i), mapping->keys[i].column,
+													   encoder->estate);
 }
 
 static void
-prepare_raw_key(KeyEncoder *encoder, TupleDesc desc)
+prepare_raw_key_encoding(KeyEncoder *encoder, TupleDesc desc)
 {
 	Oid			type = desc->natts == 1 ? getBaseType(TupleDescAttr(desc, 0)->atttypid) : InvalidOid;
 
@@ -269,9 +273,12 @@ encode_raw_key(const KeyEncoder *encoder, StringInfo key)
 						errmsg("a row key must have between 1 and %d bytes", PG_INT16_MAX)));
 }
 
-/* Every row is encoded, so that an error does not depend on which rows the sample takes. */
+/*
+ * Encodes a query row as a row key.  Every row is encoded, so that an error does not depend on which rows the sample
+ * takes.
+ */
 static void
-encode_row(KeyEncoder *encoder, HeapTuple row, StringInfo key)
+encode_query_row_as_key(KeyEncoder *encoder, HeapTuple row, StringInfo key)
 {
 	ExprContext *econtext = GetPerTupleExprContext(encoder->estate);
 	MemoryContext before = MemoryContextSwitchTo(econtext->ecxt_per_tuple_memory);
@@ -290,7 +297,7 @@ encode_row(KeyEncoder *encoder, HeapTuple row, StringInfo key)
 /* ---- the query ---- */
 
 static void
-sample_rows(Portal cursor, const HtableMapping *mapping, KeySample *sample)
+sample_keys_from_cursor(Portal cursor, const HtableMapping *mapping, KeySample *sample)
 {
 	KeyEncoder	encoder = {.mapping = mapping,.estate = CreateExecutorState()};
 	StringInfoData key;
@@ -298,31 +305,34 @@ sample_rows(Portal cursor, const HtableMapping *mapping, KeySample *sample)
 
 	encoder.slot = MakeSingleTupleTableSlot(CreateTupleDescCopy(cursor->tupDesc), &TTSOpsHeapTuple);
 	if (mapping != NULL)
-		prepare_key_columns(&encoder, cursor->tupDesc);
+		prepare_key_column_encoding(&encoder, cursor->tupDesc);
 	else
-		prepare_raw_key(&encoder, cursor->tupDesc);
+		prepare_raw_key_encoding(&encoder, cursor->tupDesc);
 	initStringInfo(&key);
 	do
 	{
 		SPITupleTable *rows;
 
-		SPI_cursor_fetch(cursor, true, FETCH_ROWS);
+		SPI_cursor_fetch(cursor, true, ROWS_PER_CURSOR_FETCH);
 		rows = SPI_tuptable;
 		nrows = SPI_processed;
 		for (uint64 i = 0; i < nrows; i++)
 		{
-			encode_row(&encoder, rows->vals[i], &key);
+			encode_query_row_as_key(&encoder, rows->vals[i], &key);
 			sample_add_key(sample, key.data, key.len);
 		}
 		SPI_freetuptable(rows);
-	} while (nrows == FETCH_ROWS);
+	} while (nrows == ROWS_PER_CURSOR_FETCH);
 	ExecDropSingleTupleTableSlot(encoder.slot);
 	FreeExecutorState(encoder.estate);
 }
 
-/* The query runs as the caller, and read-only as in a STABLE function. */
+/*
+ * Adds split keys at the quantiles of a query's rows.  The query runs as the caller, and read-only as in a STABLE
+ * function.
+ */
 static void
-divide_by_query(int regions, const char *query, const HtableMapping *mapping, ArrayBuildState *result)
+add_split_keys_from_query(int regions, const char *query, const HtableMapping *mapping, ArrayBuildState *result)
 {
 	SPIParseOpenOptions options = {.cursorOptions = CURSOR_OPT_NO_SCROLL,.read_only = true};
 	KeySample	sample;
@@ -331,13 +341,13 @@ divide_by_query(int regions, const char *query, const HtableMapping *mapping, Ar
 	SPI_connect();
 	sample_init(&sample, regions);
 	cursor = SPI_cursor_parse_open(NULL, query, &options);
-	sample_rows(cursor, mapping, &sample);
+	sample_keys_from_cursor(cursor, mapping, &sample);
 	SPI_cursor_close(cursor);
-	add_quantiles(&sample, regions, result);
+	add_quantiles_as_split_keys(&sample, regions, result);
 	SPI_finish();
 }
 
-/* htable_split_keys(regions, query, foreign_table) */
+/* SQL function htable_split_keys(regions, query, foreign_table): returns the split keys for that number of regions. */
 Datum
 htable_split_keys(PG_FUNCTION_ARGS)
 {
@@ -349,13 +359,13 @@ htable_split_keys(PG_FUNCTION_ARGS)
 	if (PG_ARGISNULL(0))
 		ereport(ERROR, (errcode(ERRCODE_NULL_VALUE_NOT_ALLOWED), errmsg("\"%s\" must not be NULL", "regions")));
 	regions = PG_GETARG_INT32(0);
-	if (regions < 1 || regions > MAX_REGIONS)
+	if (regions < 1 || regions > MAX_PRESPLIT_REGIONS)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("\"%s\" must be between 1 and %d", "regions", MAX_REGIONS)));
+						errmsg("\"%s\" must be between 1 and %d", "regions", MAX_PRESPLIT_REGIONS)));
 	mapping = PG_ARGISNULL(2) ? NULL : htable_ddl_readable(PG_GETARG_OID(2));
 	if (PG_ARGISNULL(1))
-		divide_evenly(regions, mapping, result);
+		add_evenly_spaced_split_keys(regions, mapping, result);
 	else
-		divide_by_query(regions, text_to_cstring(PG_GETARG_TEXT_PP(1)), mapping, result);
+		add_split_keys_from_query(regions, text_to_cstring(PG_GETARG_TEXT_PP(1)), mapping, result);
 	return makeArrayResult(result, CurrentMemoryContext);
 }

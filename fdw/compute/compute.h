@@ -12,7 +12,7 @@
 #include "fdw/plan/plan.h"
 #include "fdw/scan/scan.h"
 
-typedef enum HtableComputeKind
+typedef enum HtableAggregateKind
 {
 	HTABLE_COMPUTE_ROWS,		/* count(*) */
 	HTABLE_COMPUTE_CELLS,		/* count(column) */
@@ -20,17 +20,17 @@ typedef enum HtableComputeKind
 	HTABLE_COMPUTE_MAX,
 	HTABLE_COMPUTE_SUM,
 	HTABLE_COMPUTE_AVG
-} HtableComputeKind;
+} HtableAggregateKind;
 
 /* ---- compute_plan.c ---- */
 
-extern void htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
+extern void htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output);
 
 /*
- * Makes the plan for a path of htable_compute_paths.  Its fdw_private has an IntList of HtableComputeKind and
- * attnum for each entry of fdw_scan_tlist.
+ * Makes the plan for a path of htable_add_aggregate_pushdown_path.  Its fdw_private has an IntList of
+ * HtableAggregateKind and attnum for each entry of fdw_scan_tlist.
  */
-extern ForeignScan *htable_compute_plan(const ForeignPath *path, List *tlist, Plan *fallback);
+extern ForeignScan *htable_aggregate_pushdown_plan(const ForeignPath *path, List *tlist, Plan *fallback);
 
 /* ---- pattern.c: regular expressions for bytes that decode ---- */
 
@@ -38,7 +38,7 @@ extern ForeignScan *htable_compute_plan(const ForeignPath *path, List *tlist, Pl
  * Returns a regular expression group that matches only bytes which the column's codec decodes, or NULL if its type
  * has no pattern.  `guard` is a lookahead that must match before each character of a string, or "".
  */
-extern char *htable_pattern_of_value(const HtableColumn *column, const char *guard);
+extern char *htable_regex_of_decodable_values(const HtableColumn *column, const char *guard);
 
 /* ---- validation.c: are there cells that do not decode? ---- */
 
@@ -46,22 +46,22 @@ extern char *htable_pattern_of_value(const HtableColumn *column, const char *gua
  * Sums are pushed down only for values below this magnitude, so that 2^31 of them fit into the endpoint's 8-byte
  * sum.
  */
-#define HTABLE_SUMMAND_LIMIT	(INT64CONST(1) << 32)
+#define HTABLE_SUM_OPERAND_ABS_LIMIT	(INT64CONST(1) << 32)
 
 /* Can a filter in HBase test whether the cells of this column decode? */
-extern bool htable_validation_is_possible(const HtableColumn *column);
+extern bool htable_filter_can_validate_column(const HtableColumn *column);
 
 /* Returns a filter for the rows whose cell does not decode or, if `sum` is set, is large enough to overflow a sum. */
-extern rc_bytes htable_validation_cell_filter(const HtableColumn *column, bool sum, HtableHost *host);
+extern rc_bytes htable_filter_for_invalid_cells(const HtableColumn *column, bool sum, HtableHost *host);
 
 /* Returns a filter for the rows whose cell is not NULL; it is empty if only a missing cell is NULL. */
 extern rc_bytes htable_not_null_filter(const HtableColumn *column, HtableHost *host);
 
 /* Returns the pattern of well-formed row keys in which these parts decode, or NULL if there is none. */
-extern char *htable_validation_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts);
+extern char *htable_regex_of_decodable_keys(const HtableMapping *mapping, const Bitmapset *decoded_parts);
 
-/* Returns a filter for the rows whose keys do not match a pattern from htable_validation_key_pattern. */
-extern rc_bytes htable_validation_key_filter(const char *pattern, HtableHost *host);
+/* Returns a filter for the rows whose keys do not match a pattern from htable_regex_of_decodable_keys. */
+extern rc_bytes htable_filter_for_invalid_keys(const char *pattern, HtableHost *host);
 
 /* ---- compute_endpoint.c ---- */
 
@@ -73,9 +73,9 @@ extern bool htable_has_aggregate_endpoint(const HtableMapping *mapping, Oid user
 
 /* ---- compute_scan.c: executes the foreign scan of pushed-down aggregates ---- */
 
-extern void htable_compute_begin(ForeignScanState *node);
-extern TupleTableSlot *htable_compute_next(ForeignScanState *node);
-extern void htable_compute_rescan(ForeignScanState *node);
-extern void htable_compute_explain(const ForeignScanState *node, ExplainState *es);
+extern void htable_aggregate_scan_begin(ForeignScanState *node);
+extern TupleTableSlot *htable_aggregate_scan_next(ForeignScanState *node);
+extern void htable_aggregate_scan_rescan(ForeignScanState *node);
+extern void htable_aggregate_scan_explain(const ForeignScanState *node, ExplainState *es);
 
 #endif							/* HTABLE_COMPUTE_H */

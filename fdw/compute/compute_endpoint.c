@@ -9,15 +9,15 @@
 #include "miscadmin.h"
 
 /* Maximum time for which the planner waits for the answer to a probe. */
-#define PROBE_TIMEOUT_MS	1000
+#define ENDPOINT_PROBE_TIMEOUT_MS	1000
 
 static void
-ignore_value(void *ctx, int64_t value)
+ignore_aggregate_result(void *ctx, int64_t value)
 {
 }
 
 static rc_status
-probe_endpoint(HtableConnection *connection, const char *table_name, rc_error *err)
+probe_aggregate_endpoint(HtableConnection *connection, const char *table_name, rc_error *err)
 {
 	static const uint8_t first[] = {0};
 	rc_range	range = {{first, 1}, {first, 1}, true, true};
@@ -30,11 +30,11 @@ probe_endpoint(HtableConnection *connection, const char *table_name, rc_error *e
 	rc_aggregate *volatile aggregate = NULL;
 	volatile rc_status status;
 
-	htable_session_hurry(connection, PROBE_TIMEOUT_MS);
+	htable_session_hurry(connection, ENDPOINT_PROBE_TIMEOUT_MS);
 	PG_TRY();
 	{
-		status = rc_aggregate_open(htable_session_client(connection), &read, RC_AGGREGATE_ROWS, ignore_value, NULL,
-								   (rc_aggregate **) &aggregate, err);
+		status = rc_aggregate_open(htable_session_client(connection), &read, RC_AGGREGATE_ROWS, ignore_aggregate_result,
+								   NULL, (rc_aggregate **) &aggregate, err);
 		if (status == RC_OK)
 			status = htable_host_run_aggregate(aggregate, err);
 	}
@@ -61,11 +61,11 @@ htable_has_aggregate_endpoint(const HtableMapping *mapping, Oid user)
 	connection = htable_session_acquire(mapping->serverid, user);
 	htable_session_own(connection);
 	/* The endpoint ignores HBase's permissions and labels, so it is not used where they exist. */
-	if (!htable_cluster_may_hide_cells(connection, PROBE_TIMEOUT_MS) &&
+	if (!htable_cluster_may_hide_cells(connection, ENDPOINT_PROBE_TIMEOUT_MS) &&
 		!htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint))
 	{
 		/* Errors are ignored here; the scan will report them. */
-		has_endpoint = probe_endpoint(connection, table_name, &err) == RC_OK;
+		has_endpoint = probe_aggregate_endpoint(connection, table_name, &err) == RC_OK;
 		htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_AGGREGATE, has_endpoint);
 	}
 	htable_session_release_owned(connection);

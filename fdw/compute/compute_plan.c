@@ -26,7 +26,7 @@
 
 /* Returns the column that is an aggregate's only argument, or NULL if the argument is anything else. */
 static const HtableColumn *
-argument_of(const Aggref *aggref, Index relid, const HtableMapping *mapping)
+aggregate_argument_column(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 {
 	Expr	   *arg = list_length(aggref->args) == 1 ? linitial_node(TargetEntry, aggref->args)->expr : NULL;
 	const Var  *var = (const Var *) arg;
@@ -38,7 +38,7 @@ argument_of(const Aggref *aggref, Index relid, const HtableMapping *mapping)
 
 /* Has ANALYZE seen a value in the column that is too large for the endpoint's sums? */
 static bool
-has_large_numbers(const HtableMapping *mapping, const HtableColumn *column)
+stats_show_values_too_large_to_sum(const HtableMapping *mapping, const HtableColumn *column)
 {
 	static const int kinds[] = {STATISTIC_KIND_HISTOGRAM, STATISTIC_KIND_MCV};
 	HeapTuple	statistics = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(mapping->relid),
@@ -57,7 +57,7 @@ has_large_numbers(const HtableMapping *mapping, const HtableColumn *column)
 		{
 			int64		value = DatumGetInt64(slot.values[j]);
 
-			found = found || value >= HTABLE_SUMMAND_LIMIT || value < -HTABLE_SUMMAND_LIMIT;
+			found = found || value >= HTABLE_SUM_OPERAND_ABS_LIMIT || value < -HTABLE_SUM_OPERAND_ABS_LIMIT;
 		}
 		free_attstatsslot(&slot);
 	}
@@ -67,29 +67,31 @@ has_large_numbers(const HtableMapping *mapping, const HtableColumn *column)
 
 /* Is count's argument never NULL: a constant, or a key column that HBase can validate? */
 static bool
-counts_every_row(const Aggref *aggref, const HtableMapping *mapping, const HtableColumn *column)
+count_argument_is_never_null(const Aggref *aggref, const HtableMapping *mapping, const HtableColumn *column)
 {
 	const Expr *arg = linitial_node(TargetEntry, aggref->args)->expr;
 
 	if (IsA(arg, Const))
 		return !((const Const *) arg)->constisnull;
 	return column != NULL && column->kind == HTABLE_COLUMN_KEY && !mapping->keys[column->part].nullable &&
-		htable_validation_key_pattern(mapping, bms_make_singleton(column->part)) != NULL;
+		htable_regex_of_decodable_keys(mapping, bms_make_singleton(column->part)) != NULL;
 }
 
 /* Can HBase compute this aggregate?  If so, sets its kind, and its column's attnum or 0. */
 static bool
-match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping, HtableComputeKind *kind, int *attnum)
+match_pushable_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
+						 HtableAggregateKind *kind, int *attnum)
 {
-	const HtableColumn *column = argument_of(aggref, relid, mapping);
+	const HtableColumn *column = aggregate_argument_column(aggref, relid, mapping);
 
 	*attnum = 0;
 	if (aggref->aggdistinct != NIL || aggref->aggorder != NIL || aggref->aggfilter != NULL || aggref->agglevelsup > 0)
 		return false;
 	*kind = HTABLE_COMPUTE_ROWS;
-	if (aggref->aggfnoid == F_COUNT_ || (aggref->aggfnoid == F_COUNT_ANY && counts_every_row(aggref, mapping, column)))
+	if (aggref->aggfnoid == F_COUNT_ ||
+		(aggref->aggfnoid == F_COUNT_ANY && count_argument_is_never_null(aggref, mapping, column)))
 		return true;
-	if (column == NULL || !htable_validation_is_possible(column))
+	if (column == NULL || !htable_filter_can_validate_column(column))
 		return false;
 	*attnum = column->attnum;
 	*kind = HTABLE_COMPUTE_CELLS;
@@ -107,10 +109,10 @@ match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
 			return true;
 		case F_SUM_INT8:
 			*kind = HTABLE_COMPUTE_SUM;
-			return !has_large_numbers(mapping, column);
+			return !stats_show_values_too_large_to_sum(mapping, column);
 		case F_AVG_INT8:
 			*kind = HTABLE_COMPUTE_AVG;
-			return !has_large_numbers(mapping, column);
+			return !stats_show_values_too_large_to_sum(mapping, column);
 		default:
 			return false;
 	}
@@ -118,7 +120,7 @@ match_aggregate(const Aggref *aggref, Index relid, const HtableMapping *mapping,
 
 /* Returns a PathTarget that has each aggregate of the query once. */
 static PathTarget *
-aggregates_of(PlannerInfo *root)
+distinct_aggregates_of_query(PlannerInfo *root)
 {
 	PathTarget *target = create_empty_pathtarget();
 
@@ -129,7 +131,7 @@ aggregates_of(PlannerInfo *root)
 
 /* Returns the requests to HBase that an aggregate needs, as a bit mask of 1 << rc_aggregate_kind. */
 static int
-requests_of(HtableComputeKind kind)
+hbase_requests_for_aggregate(HtableAggregateKind kind)
 {
 	switch (kind)
 	{
@@ -153,7 +155,7 @@ requests_of(HtableComputeKind kind)
  * *passes to the number of times that HBase scans the rows.
  */
 static List *
-match_aggregates(List *aggregates, Index relid, const HtableMapping *mapping, int *passes)
+match_all_pushable_aggregates(List *aggregates, Index relid, const HtableMapping *mapping, int *passes)
 {
 	int		   *asked = palloc0(sizeof(int) * (mapping->natts + 1));
 	List	   *matched = NIL;
@@ -163,12 +165,12 @@ match_aggregates(List *aggregates, Index relid, const HtableMapping *mapping, in
 	foreach(lc, aggregates)
 	{
 		Node	   *node = lfirst(lc);
-		HtableComputeKind kind;
+		HtableAggregateKind kind;
 		int			attnum;
 
-		if (!IsA(node, Aggref) || !match_aggregate((Aggref *) node, relid, mapping, &kind, &attnum))
+		if (!IsA(node, Aggref) || !match_pushable_aggregate((Aggref *) node, relid, mapping, &kind, &attnum))
 			return NIL;
-		asked[attnum] |= requests_of(kind);
+		asked[attnum] |= hbase_requests_for_aggregate(kind);
 		matched = lappend(matched, list_make2_int(kind, attnum));
 	}
 	for (int i = 0; i <= mapping->natts; i++)
@@ -187,7 +189,7 @@ match_aggregates(List *aggregates, Index relid, const HtableMapping *mapping, in
  * count(*).
  */
 static bool
-clauses_are_exact(const RelOptInfo *rel, List *matched)
+hbase_evaluates_all_quals_exactly(const RelOptInfo *rel, List *matched)
 {
 	const HtableClauses *result = &((const HtableRelInfo *) rel->fdw_private)->restrictions;
 	ListCell   *lc;
@@ -212,7 +214,7 @@ clauses_are_exact(const RelOptInfo *rel, List *matched)
 
 /* Returns the columns that clauses on cells test, as pull_varattnos does.  HBase must validate each of them. */
 static Bitmapset *
-tested_columns(const RelOptInfo *rel)
+columns_tested_by_cell_quals(const RelOptInfo *rel)
 {
 	const HtableClauses *result = &((const HtableRelInfo *) rel->fdw_private)->restrictions;
 	Bitmapset  *tested = NULL;
@@ -227,7 +229,7 @@ tested_columns(const RelOptInfo *rel)
 
 /* Can HBase validate all cells and key parts that the clauses test?  Otherwise the rows would be read in any case. */
 static bool
-can_validate(const RelOptInfo *rel, const Bitmapset *tested)
+hbase_can_validate_tested_columns(const RelOptInfo *rel, const Bitmapset *tested)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	List	   *key_conds = NIL;
@@ -237,7 +239,7 @@ can_validate(const RelOptInfo *rel, const Bitmapset *tested)
 	{
 		int			attnum = member + FirstLowInvalidHeapAttributeNumber;
 
-		if (attnum <= 0 || !htable_validation_is_possible(info->mapping->columns[attnum - 1]))
+		if (attnum <= 0 || !htable_filter_can_validate_column(info->mapping->columns[attnum - 1]))
 			return false;
 	}
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
@@ -246,14 +248,14 @@ can_validate(const RelOptInfo *rel, const Bitmapset *tested)
 			key_conds = lappend(key_conds, info->restrictions.clauses[i].cond);
 	}
 	parts = htable_decoder_checked_parts(info->mapping, key_conds);
-	return bms_is_empty(parts) || htable_validation_key_pattern(info->mapping, parts) != NULL;
+	return bms_is_empty(parts) || htable_regex_of_decodable_keys(info->mapping, parts) != NULL;
 }
 
 /* ---- the path ---- */
 
 /* Returns a copy of the cheapest ordinary AggPath, or NULL.  A copy is needed, since add_path frees dominated paths. */
 static Path *
-cheapest_fallback_path(const RelOptInfo *output)
+copy_cheapest_local_agg_path(const RelOptInfo *output)
 {
 	const Path *cheapest = NULL;
 	AggPath    *copy;
@@ -284,7 +286,7 @@ is_ungrouped_aggregate(const PlannerInfo *root, const RelOptInfo *input)
 }
 
 void
-htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
+htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 {
 	const HtableRelInfo *info = input->fdw_private;
 	Path	   *fallback;
@@ -300,20 +302,24 @@ htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 		info->mapping->options->shape != HTABLE_SHAPE_ROW || info->mapping->row_ttl > 0 ||
 		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR)
 		return;
-	fallback = cheapest_fallback_path(output);
+	fallback = copy_cheapest_local_agg_path(output);
 	if (fallback == NULL)
 		return;
-	fallback->pathtarget = aggregates_of(root);
-	matched = match_aggregates(fallback->pathtarget->exprs, input->relid, info->mapping, &passes);
-	tested = tested_columns(input);
-	if (matched == NIL || !clauses_are_exact(input, matched) || !can_validate(input, tested))
+	fallback->pathtarget = distinct_aggregates_of_query(root);
+	matched = match_all_pushable_aggregates(fallback->pathtarget->exprs, input->relid, info->mapping, &passes);
+	tested = columns_tested_by_cell_quals(input);
+	if (matched == NIL || !hbase_evaluates_all_quals_exactly(input, matched) ||
+		!hbase_can_validate_tested_columns(input, tested))
 		return;
 	htable_cost_compute(root, input, passes + bms_num_members(tested), &startup, &total);
 	if (total >= fallback->total_cost || !htable_has_aggregate_endpoint(info->mapping, input->userid))
 		return;
 	path = compat_create_foreign_upper_path(root, output, root->upper_targets[UPPERREL_GROUP_AGG], 1,
 											startup, total, fallback, matched);
-	/* The fallback path may be unsafe, since it has a Gather of its own or must warn only once. */
+	/*
+	 * The fallback path, which reads the rows, may be parallel-unsafe: it may have its own Gather, or must warn only
+	 * once.
+	 */
 	path->path.parallel_safe = path->path.parallel_safe && fallback->parallel_safe;
 	add_path(output, (Path *) path);
 }
@@ -321,7 +327,7 @@ htable_compute_paths(PlannerInfo *root, RelOptInfo *input, RelOptInfo *output)
 /* ---- the plan ---- */
 
 ForeignScan *
-htable_compute_plan(const ForeignPath *path, List *tlist, Plan *fallback)
+htable_aggregate_pushdown_plan(const ForeignPath *path, List *tlist, Plan *fallback)
 {
 	return make_foreignscan(tlist, NIL, 0, NIL, path->fdw_private, copyObject(fallback->targetlist), NIL, fallback);
 }

@@ -18,19 +18,19 @@
 #include "utils/numeric.h"
 
 /* Approximate number of rows for one call of the endpoint.  A server scans a few million rows in a second. */
-#define ROWS_PER_CALL	4000000.0
+#define TARGET_ROWS_PER_ENDPOINT_CALL	4000000.0
 
 /* Bytes that one call of the endpoint may scan for each ms of rpc_timeout: a tenth of a disk's throughput. */
-#define CALL_BYTES_PER_TIMEOUT_MS	25000.0
+#define SCAN_BYTES_PER_MS_OF_RPC_TIMEOUT	25000.0
 
 /* For bounded ranges with at most this many rows, asking for region sizes would cost more than the aggregate. */
-#define SMALL_SCAN_MAX_ROWS	100000.0
+#define MAX_ROWS_TO_SKIP_REGION_SIZING	100000.0
 
 /* Time limit for asking whether HBase has access control, which only decides between pushdown and fallback. */
 #define ACL_PROBE_TIMEOUT_MS	1000
 
 /* Maximum number of key ranges for pushdown.  With more, the fallback plan reads the rows. */
-#define MAX_PUSHDOWN_RANGES	1000
+#define MAX_AGGREGATE_KEY_RANGES	1000
 
 /* One aggregate, combined from the partial results for the pieces of a table. */
 typedef struct AggregateResult
@@ -46,7 +46,7 @@ typedef struct AggregateResult
 	int64		low;
 } AggregateResult;
 
-typedef struct ComputeState
+typedef struct AggregateScanState
 {
 	HtableScanDesc *desc;		/* Descriptor of the fallback scan below. */
 	bool		used_fallback;	/* The fallback plan has produced the result. */
@@ -60,7 +60,7 @@ typedef struct ComputeState
 	const char *key_pattern;	/* Pattern of the row keys that decode; NULL if the scan decodes no key. */
 	rc_aggregate *running;
 	List	   *results;		/* AggregateResults that HBase has returned so far. */
-} ComputeState;
+} AggregateScanState;
 
 static const char *const aggregate_names[] = {"count", "count", "min", "max", "sum", "avg"};
 
@@ -84,8 +84,8 @@ add_partial_result(void *ctx, int64_t value)
  * reports any lasting problem.  Raises all other failures.
  */
 static bool
-run_aggregate(ComputeState *compute, const HtableColumn *column, const rc_bytes *filter, rc_aggregate_kind kind,
-			  AggregateResult *result)
+request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *column, const rc_bytes *filter,
+							 rc_aggregate_kind kind, AggregateResult *result)
 {
 	HtableConnection *connection = compute->desc->connection;
 	const char *table_name = compute->desc->mapping->table_name;
@@ -139,7 +139,7 @@ run_aggregate(ComputeState *compute, const HtableColumn *column, const rc_bytes 
 
 /* Returns an aggregate of all non-NULL values, or NULL if HBase does not compute it.  Results are cached. */
 static const AggregateResult *
-get_aggregate(ComputeState *compute, const HtableColumn *column, rc_aggregate_kind kind)
+get_cached_or_new_aggregate(AggregateScanState *compute, const HtableColumn *column, rc_aggregate_kind kind)
 {
 	AggregateResult *result;
 	rc_bytes	not_null;
@@ -154,7 +154,7 @@ get_aggregate(ComputeState *compute, const HtableColumn *column, rc_aggregate_ki
 	result = palloc(sizeof(AggregateResult));
 	if (column != NULL)
 		not_null = htable_not_null_filter(column, htable_session_host(compute->desc->connection));
-	if (!run_aggregate(compute, column, column != NULL ? &not_null : NULL, kind, result))
+	if (!request_aggregate_from_hbase(compute, column, column != NULL ? &not_null : NULL, kind, result))
 		return NULL;
 	result->kind = kind;
 	result->column = column;
@@ -163,7 +163,7 @@ get_aggregate(ComputeState *compute, const HtableColumn *column, rc_aggregate_ki
 }
 
 static int64
-count_of(const AggregateResult *result)
+aggregate_result_as_count(const AggregateResult *result)
 {
 	return (result->high << 32) + result->low;
 }
@@ -172,15 +172,16 @@ count_of(const AggregateResult *result)
 
 /* Does HBase confirm that no row passes the filter? */
 static bool
-no_row_matches(ComputeState *compute, const HtableColumn *column, rc_bytes filter)
+hbase_confirms_no_row_matches(AggregateScanState *compute, const HtableColumn *column, rc_bytes filter)
 {
 	AggregateResult bad;
 
-	return run_aggregate(compute, column, &filter, RC_AGGREGATE_ROWS, &bad) && count_of(&bad) == 0;
+	return request_aggregate_from_hbase(compute, column, &filter, RC_AGGREGATE_ROWS, &bad) &&
+		aggregate_result_as_count(&bad) == 0;
 }
 
 static bool
-is_summed(List *matched, int attnum)
+column_is_summed_or_averaged(List *matched, int attnum)
 {
 	ListCell   *lc;
 
@@ -194,9 +195,12 @@ is_summed(List *matched, int attnum)
 	return false;
 }
 
-/* Can HBase validate all that the fallback scan decodes?  The planner expects so, but only the scan knows. */
+/*
+ * Returns whether HBase can check that all cells and keys would decode which the fallback scan (the one that reads
+ * the rows) needs.  The planner expects so, but only the scan knows.
+ */
 static bool
-prepare_validation(ComputeState *compute)
+prepare_decodability_check(AggregateScanState *compute)
 {
 	const HtableDecoder *decoder = compute->desc->decoder;
 	Bitmapset  *parts = NULL;
@@ -205,7 +209,7 @@ prepare_validation(ComputeState *compute)
 		return false;
 	for (int i = 0; i < decoder->nwanted; i++)
 	{
-		if (!htable_validation_is_possible(decoder->wanted[i].column))
+		if (!htable_filter_can_validate_column(decoder->wanted[i].column))
 			return false;
 	}
 	for (int i = 0; i < decoder->mapping->nkeys; i++)
@@ -213,13 +217,13 @@ prepare_validation(ComputeState *compute)
 		if (decoder->want_part[i])
 			parts = bms_add_member(parts, i);
 	}
-	compute->key_pattern = decoder->want_key ? htable_validation_key_pattern(decoder->mapping, parts) : NULL;
+	compute->key_pattern = decoder->want_key ? htable_regex_of_decodable_keys(decoder->mapping, parts) : NULL;
 	return !decoder->want_key || compute->key_pattern != NULL;
 }
 
 /* Does HBase confirm that the fallback scan could decode all cells and keys that it reads? */
 static bool
-validate_decoding(ComputeState *compute, List *matched)
+hbase_confirms_all_decodable(AggregateScanState *compute, List *matched)
 {
 	const HtableDecoder *decoder = compute->desc->decoder;
 	HtableHost *host = htable_session_host(compute->desc->connection);
@@ -228,28 +232,30 @@ validate_decoding(ComputeState *compute, List *matched)
 	{
 		const HtableColumn *column = decoder->wanted[i].column;
 
-		if (!no_row_matches(compute, column,
-							htable_validation_cell_filter(column, is_summed(matched, column->attnum), host)))
+		if (!hbase_confirms_no_row_matches(compute, column,
+										   htable_filter_for_invalid_cells(column,
+														column_is_summed_or_averaged(matched, column->attnum), host)))
 			return false;
 	}
 	return compute->key_pattern == NULL ||
-		no_row_matches(compute, NULL, htable_validation_key_filter(compute->key_pattern, host));
+		hbase_confirms_no_row_matches(compute, NULL, htable_filter_for_invalid_keys(compute->key_pattern, host));
 }
 
 /* ---- aggregates ---- */
 
 static Datum
-numeric_of(int64 value)
+int64_to_numeric_datum(int64 value)
 {
 	return NumericGetDatum(int64_to_numeric(value));
 }
 
 static Datum
-sum_of(const AggregateResult *result)
+aggregate_sum_as_numeric(const AggregateResult *result)
 {
-	Datum		high = DirectFunctionCall2(numeric_mul, numeric_of(result->high), numeric_of(INT64CONST(1) << 32));
+	Datum		high = DirectFunctionCall2(numeric_mul, int64_to_numeric_datum(result->high),
+										   int64_to_numeric_datum(INT64CONST(1) << 32));
 
-	return DirectFunctionCall2(numeric_add, high, numeric_of(result->low));
+	return DirectFunctionCall2(numeric_add, high, int64_to_numeric_datum(result->low));
 }
 
 /* The first request to HBase for each kind of aggregate.  AVG also needs a count. */
@@ -264,9 +270,10 @@ static const rc_aggregate_kind first_request[] = {
 
 /* Computes one aggregate's SQL value; returns false if HBase does not compute it. */
 static bool
-compute_one(ComputeState *compute, HtableComputeKind kind, const HtableColumn *column, Datum *value, bool *null)
+compute_one_aggregate_value(AggregateScanState *compute, HtableAggregateKind kind, const HtableColumn *column,
+							Datum *value, bool *null)
 {
-	const AggregateResult *result = get_aggregate(compute, column, first_request[kind]);
+	const AggregateResult *result = get_cached_or_new_aggregate(compute, column, first_request[kind]);
 	const AggregateResult *cells;
 
 	if (result == NULL)
@@ -276,7 +283,7 @@ compute_one(ComputeState *compute, HtableComputeKind kind, const HtableColumn *c
 	{
 		case HTABLE_COMPUTE_ROWS:
 		case HTABLE_COMPUTE_CELLS:
-			*value = Int64GetDatum(count_of(result));
+			*value = Int64GetDatum(aggregate_result_as_count(result));
 			break;
 		case HTABLE_COMPUTE_MIN:
 			*value = Int64GetDatum(result->least);
@@ -285,15 +292,16 @@ compute_one(ComputeState *compute, HtableComputeKind kind, const HtableColumn *c
 			*value = Int64GetDatum(result->greatest);
 			break;
 		case HTABLE_COMPUTE_SUM:
-			*value = sum_of(result);
+			*value = aggregate_sum_as_numeric(result);
 			break;
 		case HTABLE_COMPUTE_AVG:
-			cells = get_aggregate(compute, column, RC_AGGREGATE_ROWS);
+			cells = get_cached_or_new_aggregate(compute, column, RC_AGGREGATE_ROWS);
 			if (cells == NULL)
 				return false;
-			*null = *null || count_of(cells) == 0;
+			*null = *null || aggregate_result_as_count(cells) == 0;
 			if (!*null)
-				*value = DirectFunctionCall2(numeric_div, sum_of(result), numeric_of(count_of(cells)));
+				*value = DirectFunctionCall2(numeric_div, aggregate_sum_as_numeric(result),
+											 int64_to_numeric_datum(aggregate_result_as_count(cells)));
 			break;
 	}
 	return true;
@@ -304,7 +312,7 @@ compute_one(ComputeState *compute, HtableComputeKind kind, const HtableColumn *c
  * do more than return the rows that HBase sends.
  */
 static HtableRangeSet *
-describe_read(ComputeState *compute)
+build_read_from_fallback_scan(AggregateScanState *compute)
 {
 	HtableScanDesc *desc = compute->desc;
 	HtableRequest request = {0};
@@ -331,7 +339,7 @@ describe_read(ComputeState *compute)
  * run.
  */
 static bool
-begin_compute(ComputeState *compute)
+begin_aggregate_pushdown(AggregateScanState *compute)
 {
 	const HtableScanDesc *desc = compute->desc;
 	HtableConnection *connection = desc->connection;
@@ -341,10 +349,10 @@ begin_compute(ComputeState *compute)
 	bool		has_endpoint;
 
 	compute->results = NIL;
-	if (!prepare_validation(compute) || htable_cluster_may_hide_cells(connection, ACL_PROBE_TIMEOUT_MS) ||
+	if (!prepare_decodability_check(compute) || htable_cluster_may_hide_cells(connection, ACL_PROBE_TIMEOUT_MS) ||
 		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint) &&
 		 !has_endpoint) ||
-		(ranges = describe_read(compute)) == NULL || ranges->nranges > MAX_PUSHDOWN_RANGES)
+		(ranges = build_read_from_fallback_scan(compute)) == NULL || ranges->nranges > MAX_AGGREGATE_KEY_RANGES)
 		return false;
 	/* The endpoint would not see a column with an empty qualifier. */
 	for (size_t i = 0; i < compute->read.ncolumns; i++)
@@ -352,11 +360,13 @@ begin_compute(ComputeState *compute)
 		if (compute->read.columns[i].qualifier.len == 0 && !compute->read.columns[i].any_qualifier)
 			return false;
 	}
-	if (ranges->nranges > 0 && (rows > SMALL_SCAN_MAX_ROWS || compute->filters || htable_ranges_end(ranges).len == 0))
+	if (ranges->nranges > 0 &&
+		(rows > MAX_ROWS_TO_SKIP_REGION_SIZING || compute->filters || htable_ranges_end(ranges).len == 0))
 		calls = htable_sizes_of_region(connection, desc->mapping->table_name, ranges) /
-			(CALL_BYTES_PER_TIMEOUT_MS * htable_session_options(connection)->rpc_timeout);
+			(SCAN_BYTES_PER_MS_OF_RPC_TIMEOUT * htable_session_options(connection)->rpc_timeout);
 	if (ranges->nranges > 0)
-		ranges = htable_pieces_make(connection, desc->mapping, ranges, (int) Min(rows / ROWS_PER_CALL, 10000) + 1,
+		ranges = htable_pieces_make(connection, desc->mapping, ranges,
+									(int) Min(rows / TARGET_ROWS_PER_ENDPOINT_CALL, 10000) + 1,
 									(int) Min(calls, 1000) + 1);
 	compute->read.ranges = htable_fetch_ranges(ranges);
 	compute->read.nranges = ranges->nranges;
@@ -364,25 +374,26 @@ begin_compute(ComputeState *compute)
 }
 
 static bool
-compute_all(ForeignScanState *node, ComputeState *compute, TupleTableSlot *slot)
+compute_all_aggregates_in_hbase(ForeignScanState *node, AggregateScanState *compute, TupleTableSlot *slot)
 {
 	List	   *matched = ((ForeignScan *) node->ss.ps.plan)->fdw_private;
 	const HtableMapping *mapping = compute->desc->mapping;
 	int			i = 0;
 	ListCell   *lc;
 
-	if (!begin_compute(compute))
+	if (!begin_aggregate_pushdown(compute))
 		return false;
 	foreach(lc, matched)
 	{
 		int			attnum = lsecond_int(lfirst(lc));
 
-		if (!compute_one(compute, linitial_int(lfirst(lc)), attnum > 0 ? mapping->columns[attnum - 1] : NULL,
-						 &slot->tts_values[i], &slot->tts_isnull[i]))
+		if (!compute_one_aggregate_value(compute, linitial_int(lfirst(lc)),
+										 attnum > 0 ? mapping->columns[attnum - 1] : NULL,
+										 &slot->tts_values[i], &slot->tts_isnull[i]))
 			return false;
 		i++;
 	}
-	return validate_decoding(compute, matched);
+	return hbase_confirms_all_decodable(compute, matched);
 }
 
 /* ---- the foreign scan ---- */
@@ -403,7 +414,7 @@ find_fallback_scan(const ForeignScanState *node)
  * but pushdown evaluates the fallback scan's expressions without that, and their sub-selects must see the change.
  */
 static void
-rescan_changed(const ForeignScanState *node)
+rescan_nodes_with_changed_params(const ForeignScanState *node)
 {
 	for (PlanState *state = outerPlanState(node); state != NULL; state = outerPlanState(state))
 	{
@@ -413,18 +424,18 @@ rescan_changed(const ForeignScanState *node)
 }
 
 void
-htable_compute_begin(ForeignScanState *node)
+htable_aggregate_scan_begin(ForeignScanState *node)
 {
-	ComputeState *compute = palloc0(sizeof(ComputeState));
+	AggregateScanState *compute = palloc0(sizeof(AggregateScanState));
 
 	node->fdw_state = compute;
 	compute->desc = &((HtableScan *) find_fallback_scan(node)->fdw_state)->desc;
 }
 
 TupleTableSlot *
-htable_compute_next(ForeignScanState *node)
+htable_aggregate_scan_next(ForeignScanState *node)
 {
-	ComputeState *compute = node->fdw_state;
+	AggregateScanState *compute = node->fdw_state;
 	TupleTableSlot *slot = node->ss.ss_ScanTupleSlot;
 	TupleTableSlot *row;
 	MemoryContext caller;
@@ -434,10 +445,10 @@ htable_compute_next(ForeignScanState *node)
 		return slot;
 	compute->done = true;
 	caller = MemoryContextSwitchTo(node->ss.ps.state->es_query_cxt);
-	rescan_changed(node);
+	rescan_nodes_with_changed_params(node);
 	MemoryContextSwitchTo(caller);
 	compute->checks_mob = false;
-	compute->used_fallback = !compute_all(node, compute, slot);
+	compute->used_fallback = !compute_all_aggregates_in_hbase(node, compute, slot);
 	if (compute->checks_mob)
 		htable_mob_check_end(compute->desc);
 	if (!compute->used_fallback)
@@ -449,17 +460,17 @@ htable_compute_next(ForeignScanState *node)
 }
 
 void
-htable_compute_rescan(ForeignScanState *node)
+htable_aggregate_scan_rescan(ForeignScanState *node)
 {
-	ComputeState *compute = node->fdw_state;
+	AggregateScanState *compute = node->fdw_state;
 
 	compute->done = compute->used_fallback = false;
 }
 
 void
-htable_compute_explain(const ForeignScanState *node, ExplainState *es)
+htable_aggregate_scan_explain(const ForeignScanState *node, ExplainState *es)
 {
-	const ComputeState *compute = node->fdw_state;
+	const AggregateScanState *compute = node->fdw_state;
 	const HtableMapping *mapping = compute->desc->mapping;
 	List	   *shown = NIL;
 	ListCell   *lc;

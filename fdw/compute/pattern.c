@@ -25,14 +25,14 @@
 #define MAX_DATE_MS	((int64) (DATE_END_JULIAN - UNIX_EPOCH_JDATE) * MS_PER_DAY - 1)
 
 /* Minimum precision (fractional digits) with which a timestamp can show every millisecond. */
-#define MS_DIGITS			3
+#define MILLISECOND_FRACTION_DIGITS	3
 
 /* A DECIMAL of Phoenix is a header and pairs of digits; see regionclient/encode/encode_phoenix.c. */
-#define DECIMAL_ZERO		0x80
-#define DECIMAL_END			0x66
-#define DECIMAL_BIAS		0xC0
+#define DECIMAL_ZERO_BYTE	0x80
+#define DECIMAL_NEGATIVE_END_BYTE	0x66
+#define DECIMAL_EXPONENT_BIAS	0xC0
 #define DECIMAL_MAX_EXPONENT	62
-#define DECIMAL_MAX_PAIRS	20
+#define DECIMAL_MAX_DIGIT_PAIRS	20
 
 typedef struct Pattern
 {
@@ -43,14 +43,14 @@ typedef struct Pattern
 /* ---- bytes ---- */
 
 static void
-put_text(Pattern *pattern, const char *text)
+append_regex_text(Pattern *pattern, const char *text)
 {
 	appendStringInfoString(pattern->out, text);
 }
 
 /* Appends a character class for one byte between two inclusive bounds, which are given as for ascending order. */
 static void
-put_class(Pattern *pattern, int one_end, int other_end)
+append_byte_range_class(Pattern *pattern, int one_end, int other_end)
 {
 	int			a = one_end ^ pattern->flip;
 	int			b = other_end ^ pattern->flip;
@@ -63,29 +63,29 @@ put_class(Pattern *pattern, int one_end, int other_end)
 
 /* Appends a lookahead for byte strings that lie between `bound` and the string that repeats the byte `end`. */
 static void
-put_bound(Pattern *pattern, const uint8_t *bound, int width, int end)
+append_bound_lookahead(Pattern *pattern, const uint8_t *bound, int width, int end)
 {
-	put_text(pattern, "(?=");
+	append_regex_text(pattern, "(?=");
 	for (int i = 0; i < width; i++)
 	{
-		put_text(pattern, "(?:");
+		append_regex_text(pattern, "(?:");
 		if (bound[i] != end)
 		{
-			put_class(pattern, end > bound[i] ? bound[i] + 1 : bound[i] - 1, end);
-			put_text(pattern, "|");
+			append_byte_range_class(pattern, end > bound[i] ? bound[i] + 1 : bound[i] - 1, end);
+			append_regex_text(pattern, "|");
 		}
-		put_class(pattern, bound[i], bound[i]);
+		append_byte_range_class(pattern, bound[i], bound[i]);
 	}
 	for (int i = 0; i <= width; i++)
-		put_text(pattern, ")");
+		append_regex_text(pattern, ")");
 }
 
 /* Appends a pattern for the byte strings of a fixed width from `least` to `greatest`. */
 static void
-put_range(Pattern *pattern, const uint8_t *least, const uint8_t *greatest, int width)
+append_byte_string_range_regex(Pattern *pattern, const uint8_t *least, const uint8_t *greatest, int width)
 {
-	put_bound(pattern, least, width, 0xFF);
-	put_bound(pattern, greatest, width, 0x00);
+	append_bound_lookahead(pattern, least, width, 0xFF);
+	append_bound_lookahead(pattern, greatest, width, 0x00);
 	appendStringInfo(pattern->out, ".{%d}", width);
 }
 
@@ -109,60 +109,60 @@ static const struct
 };
 
 static bool
-put_string(Pattern *pattern, int32 typmod, const char *guard)
+append_utf8_string_regex(Pattern *pattern, int32 typmod, const char *guard)
 {
 	bool		limited = typmod >= (int32) VARHDRSZ;
 
 	if (GetDatabaseEncoding() != PG_UTF8)
 		return false;
 	appendStringInfo(pattern->out, "(?:%s(?:", guard);
-	put_class(pattern, 0x01, 0x7F);
+	append_byte_range_class(pattern, 0x01, 0x7F);
 	if (!limited && guard[0] == '\0')
-		put_text(pattern, "++");
+		append_regex_text(pattern, "++");
 	for (int i = 0; i < lengthof(sequences); i++)
 	{
-		put_text(pattern, "|");
-		put_class(pattern, sequences[i].first[0], sequences[i].first[1]);
-		put_class(pattern, sequences[i].second[0], sequences[i].second[1]);
+		append_regex_text(pattern, "|");
+		append_byte_range_class(pattern, sequences[i].first[0], sequences[i].first[1]);
+		append_byte_range_class(pattern, sequences[i].second[0], sequences[i].second[1]);
 		for (int j = 0; j < sequences[i].more; j++)
-			put_class(pattern, 0x80, 0xBF);
+			append_byte_range_class(pattern, 0x80, 0xBF);
 	}
-	put_text(pattern, limited ? psprintf(")){0,%d}+", typmod - VARHDRSZ) : "))*+");
+	append_regex_text(pattern, limited ? psprintf(")){0,%d}+", typmod - VARHDRSZ) : "))*+");
 	return true;
 }
 
 /* ---- offset binary ---- */
 
 static void
-put_offsets(Pattern *pattern, const HtableCodec *codec, int64 least, int64 greatest)
+append_offset_binary_range_regex(Pattern *pattern, const HtableCodec *codec, int64 least, int64 greatest)
 {
 	uint8_t		ends[2][sizeof(int64)];
 
 	htable_offset_put(codec, least, ends[0]);
 	htable_offset_put(codec, greatest, ends[1]);
-	put_range(pattern, ends[0], ends[1], codec->width);
+	append_byte_string_range_regex(pattern, ends[0], ends[1], codec->width);
 }
 
 /* ---- encoding "binary" ---- */
 
 static bool
-shows_milliseconds(const HtableCodec *codec)
+precision_keeps_milliseconds(const HtableCodec *codec)
 {
-	return codec->typmod < 0 || codec->typmod >= MS_DIGITS;
+	return codec->typmod < 0 || codec->typmod >= MILLISECOND_FRACTION_DIGITS;
 }
 
 static void
-put_binary_range(Pattern *pattern, int64 least, int64 greatest)
+append_binary_int64_range_regex(Pattern *pattern, int64 least, int64 greatest)
 {
 	uint8_t		ends[2][sizeof(int64)];
 
 	rc_binary_put_int64(ends[0], least);
 	rc_binary_put_int64(ends[1], greatest);
-	put_range(pattern, ends[0], ends[1], sizeof(int64));
+	append_byte_string_range_regex(pattern, ends[0], ends[1], sizeof(int64));
 }
 
 static bool
-put_binary(Pattern *pattern, const HtableCodec *codec)
+append_binary_encoding_regex(Pattern *pattern, const HtableCodec *codec)
 {
 	switch (codec->typid)
 	{
@@ -179,13 +179,13 @@ put_binary(Pattern *pattern, const HtableCodec *codec)
 		case TIMESTAMPTZOID:
 			if (codec->is_offset)
 			{
-				put_offsets(pattern, codec, MIN_TIMESTAMP_MS, HTABLE_FIRST_INFINITE_MS - 1);
-				return shows_milliseconds(codec);
+				append_offset_binary_range_regex(pattern, codec, MIN_TIMESTAMP_MS, HTABLE_FIRST_INFINITE_MS - 1);
+				return precision_keeps_milliseconds(codec);
 			}
-			put_binary_range(pattern, 0, HTABLE_FIRST_INFINITE_MS - 1);
-			put_text(pattern, "|");
-			put_binary_range(pattern, MIN_TIMESTAMP_MS, -1);
-			return shows_milliseconds(codec);
+			append_binary_int64_range_regex(pattern, 0, HTABLE_FIRST_INFINITE_MS - 1);
+			append_regex_text(pattern, "|");
+			append_binary_int64_range_regex(pattern, MIN_TIMESTAMP_MS, -1);
+			return precision_keeps_milliseconds(codec);
 		default:
 			return false;
 	}
@@ -198,63 +198,64 @@ put_binary(Pattern *pattern, const HtableCodec *codec)
  * `least`.
  */
 static void
-put_integers(Pattern *pattern, const HtableCodec *codec, int64 least, int64 greatest)
+append_phoenix_int_range_regex(Pattern *pattern, const HtableCodec *codec, int64 least, int64 greatest)
 {
 	uint8_t		ends[2][sizeof(int64)];
 
 	if (!rc_phoenix_put_integer(codec->phoenix_type, ends[0], least))
 		rc_phoenix_put_integer(codec->phoenix_type, ends[0], 0);
 	rc_phoenix_put_integer(codec->phoenix_type, ends[1], greatest);
-	put_range(pattern, ends[0], ends[1], codec->width);
+	append_byte_string_range_regex(pattern, ends[0], ends[1], codec->width);
 }
 
 static void
-put_all_integers(Pattern *pattern, const HtableCodec *codec)
+append_any_phoenix_int_regex(Pattern *pattern, const HtableCodec *codec)
 {
 	int64		greatest = PG_INT64_MAX >> (BITS_PER_BYTE * (sizeof(int64) - codec->width));
 
-	put_integers(pattern, codec, -greatest - 1, greatest);
+	append_phoenix_int_range_regex(pattern, codec, -greatest - 1, greatest);
 }
 
 static void
-put_floats(Pattern *pattern, const HtableCodec *codec)
+append_phoenix_float_regex(Pattern *pattern, const HtableCodec *codec)
 {
 	uint8_t		ends[2][sizeof(double)];
 
 	if (!rc_phoenix_put_real(codec->phoenix_type, ends[0], -INFINITY))
 		rc_phoenix_put_real(codec->phoenix_type, ends[0], 0);
 	rc_phoenix_put_real(codec->phoenix_type, ends[1], INFINITY);
-	put_range(pattern, ends[0], ends[1], codec->width);
-	put_text(pattern, "|");
+	append_byte_string_range_regex(pattern, ends[0], ends[1], codec->width);
+	append_regex_text(pattern, "|");
 	rc_phoenix_put_real(codec->phoenix_type, ends[0], NAN);
 	for (int i = 0; i < codec->width; i++)
-		put_class(pattern, ends[0][i], ends[0][i]);
+		append_byte_range_class(pattern, ends[0][i], ends[0][i]);
 }
 
 /* Appends a pattern for Phoenix's times: milliseconds, followed in a TIMESTAMP by nanoseconds. */
 static bool
-put_timestamps(Pattern *pattern, const HtableCodec *codec)
+append_phoenix_time_regex(Pattern *pattern, const HtableCodec *codec)
 {
 	uint8_t		ends[2][sizeof(int64) + sizeof(int32)];
 
 	if (codec->width == sizeof(int64))
 	{
-		put_integers(pattern, codec, MIN_TIMESTAMP_MS, HTABLE_FIRST_INFINITE_MS - 1);
-		return shows_milliseconds(codec);
+		append_phoenix_int_range_regex(pattern, codec, MIN_TIMESTAMP_MS, HTABLE_FIRST_INFINITE_MS - 1);
+		return precision_keeps_milliseconds(codec);
 	}
 	if (!rc_phoenix_put_timestamp(codec->phoenix_type, ends[0], MIN_TIMESTAMP_MS, 0))
 		rc_phoenix_put_timestamp(codec->phoenix_type, ends[0], 0, 0);
 	rc_phoenix_put_timestamp(codec->phoenix_type, ends[1], HTABLE_FIRST_INFINITE_MS - 1,
-							 codec->typmod == MS_DIGITS ? 0 : 999999);
-	put_range(pattern, ends[0], ends[1], sizeof(int64));
-	put_range(pattern, ends[0] + sizeof(int64), ends[1] + sizeof(int64), sizeof(int32));
-	return codec->typmod < 0 || codec->typmod == MS_DIGITS || codec->typmod == MAX_TIMESTAMP_PRECISION;
+							 codec->typmod == MILLISECOND_FRACTION_DIGITS ? 0 : 999999);
+	append_byte_string_range_regex(pattern, ends[0], ends[1], sizeof(int64));
+	append_byte_string_range_regex(pattern, ends[0] + sizeof(int64), ends[1] + sizeof(int64), sizeof(int32));
+	return codec->typmod < 0 || codec->typmod == MILLISECOND_FRACTION_DIGITS ||
+		codec->typmod == MAX_TIMESTAMP_PRECISION;
 }
 
 static void
-put_digit_pair_class(Pattern *pattern, bool negative, int least, int greatest)
+append_digit_pair_class(Pattern *pattern, bool negative, int least, int greatest)
 {
-	put_class(pattern, negative ? 101 - least : least + 1, negative ? 101 - greatest : greatest + 1);
+	append_byte_range_class(pattern, negative ? 101 - least : least + 1, negative ? 101 - greatest : greatest + 1);
 }
 
 /*
@@ -262,32 +263,34 @@ put_digit_pair_class(Pattern *pattern, bool negative, int least, int greatest)
  * first pair of digits is at most `first_pair`.  If `digits` is odd, the last pair may have only one digit.
  */
 static void
-put_decimal_form(Pattern *pattern, bool negative, int least_exponent, int greatest_exponent, int first_pair, int digits)
+append_one_sign_decimal_regex(Pattern *pattern, bool negative, int least_exponent, int greatest_exponent,
+							  int first_pair, int digits)
 {
 	int			mask = negative ? 0xFF : 0x00;
 
 	/* The longest negative numbers have another form, which is left out. */
-	digits = Min(digits, 2 * (DECIMAL_MAX_PAIRS - negative));
-	put_text(pattern, "|");
-	put_class(pattern, (DECIMAL_BIAS + least_exponent) ^ mask, (DECIMAL_BIAS + greatest_exponent) ^ mask);
-	put_text(pattern, "(?=");
-	put_digit_pair_class(pattern, negative, 1, first_pair);
-	put_text(pattern, ")");
-	put_digit_pair_class(pattern, negative, 0, 99);
+	digits = Min(digits, 2 * (DECIMAL_MAX_DIGIT_PAIRS - negative));
+	append_regex_text(pattern, "|");
+	append_byte_range_class(pattern, (DECIMAL_EXPONENT_BIAS + least_exponent) ^ mask,
+							(DECIMAL_EXPONENT_BIAS + greatest_exponent) ^ mask);
+	append_regex_text(pattern, "(?=");
+	append_digit_pair_class(pattern, negative, 1, first_pair);
+	append_regex_text(pattern, ")");
+	append_digit_pair_class(pattern, negative, 0, 99);
 	appendStringInfo(pattern->out, "{0,%d}+", digits / 2);
 	for (int pair = 10; pair < 100 && digits % 2 == 1; pair += 10)
 	{
-		put_text(pattern, pair == 10 ? "(?:" : "|");
-		put_digit_pair_class(pattern, negative, pair, pair);
-		put_text(pattern, pair == 90 ? ")?+" : "");
+		append_regex_text(pattern, pair == 10 ? "(?:" : "|");
+		append_digit_pair_class(pattern, negative, pair, pair);
+		append_regex_text(pattern, pair == 90 ? ")?+" : "");
 	}
-	put_text(pattern, "(?<=");
-	put_digit_pair_class(pattern, negative, 1, 99);
-	put_text(pattern, ")(?!");
-	put_digit_pair_class(pattern, negative, 0, 99);
-	put_text(pattern, ")");
+	append_regex_text(pattern, "(?<=");
+	append_digit_pair_class(pattern, negative, 1, 99);
+	append_regex_text(pattern, ")(?!");
+	append_digit_pair_class(pattern, negative, 0, 99);
+	append_regex_text(pattern, ")");
 	if (negative)
-		put_class(pattern, DECIMAL_END, DECIMAL_END);
+		append_byte_range_class(pattern, DECIMAL_NEGATIVE_END_BYTE, DECIMAL_NEGATIVE_END_BYTE);
 }
 
 /*
@@ -295,28 +298,28 @@ put_decimal_form(Pattern *pattern, bool negative, int least_exponent, int greate
  * point.
  */
 static bool
-put_decimals(Pattern *pattern, int32 typmod)
+append_phoenix_decimal_regex(Pattern *pattern, int32 typmod)
 {
 	int			scale = htable_numeric_scale(typmod);
 	int			whole_digits = htable_numeric_precision(typmod) - scale;
 
-	put_class(pattern, DECIMAL_ZERO, DECIMAL_ZERO);
+	append_byte_range_class(pattern, DECIMAL_ZERO_BYTE, DECIMAL_ZERO_BYTE);
 	for (int negative = 0; negative < 2; negative++)
 	{
 		if (typmod < 0)
-			put_decimal_form(pattern, negative, -DECIMAL_MAX_EXPONENT, DECIMAL_MAX_EXPONENT, 99, INT_MAX);
+			append_one_sign_decimal_regex(pattern, negative, -DECIMAL_MAX_EXPONENT, DECIMAL_MAX_EXPONENT, 99, INT_MAX);
 		for (int exponent = -DECIMAL_MAX_EXPONENT; typmod >= 0 && exponent <= DECIMAL_MAX_EXPONENT; exponent++)
 		{
 			if (2 * exponent + scale > 0 && 2 * exponent - 1 <= whole_digits)
-				put_decimal_form(pattern, negative, exponent, exponent, 2 * exponent > whole_digits ? 9 : 99,
-								 2 * exponent + scale);
+				append_one_sign_decimal_regex(pattern, negative, exponent, exponent,
+											  2 * exponent > whole_digits ? 9 : 99, 2 * exponent + scale);
 		}
 	}
 	return typmod < 0 || scale >= 0;
 }
 
 static bool
-put_phoenix(Pattern *pattern, const HtableColumn *column)
+append_phoenix_encoding_regex(Pattern *pattern, const HtableColumn *column)
 {
 	const HtableCodec *codec = column->codec;
 
@@ -325,28 +328,28 @@ put_phoenix(Pattern *pattern, const HtableColumn *column)
 		case INT2OID:
 		case INT4OID:
 		case INT8OID:
-			put_all_integers(pattern, codec);
+			append_any_phoenix_int_regex(pattern, codec);
 			return true;
 		case TIMEOID:
-			put_all_integers(pattern, codec);
-			return shows_milliseconds(codec);
+			append_any_phoenix_int_regex(pattern, codec);
+			return precision_keeps_milliseconds(codec);
 		case DATEOID:
-			put_integers(pattern, codec, MIN_TIMESTAMP_MS, MAX_DATE_MS);
+			append_phoenix_int_range_regex(pattern, codec, MIN_TIMESTAMP_MS, MAX_DATE_MS);
 			return true;
 		case TIMESTAMPOID:
 		case TIMESTAMPTZOID:
-			return put_timestamps(pattern, codec);
+			return append_phoenix_time_regex(pattern, codec);
 		case FLOAT4OID:
 		case FLOAT8OID:
-			put_floats(pattern, codec);
+			append_phoenix_float_regex(pattern, codec);
 			return true;
 		case NUMERICOID:
-			return put_decimals(pattern, codec->typmod);
+			return append_phoenix_decimal_regex(pattern, codec->typmod);
 		case BOOLOID:
-			put_class(pattern, 0x00, 0x01);
+			append_byte_range_class(pattern, 0x00, 0x01);
 			return true;
 		case BPCHAROID:
-			put_class(pattern, column->kind == HTABLE_COLUMN_KEY ? ' ' : 0x01, 0x7F);
+			append_byte_range_class(pattern, column->kind == HTABLE_COLUMN_KEY ? ' ' : 0x01, 0x7F);
 			appendStringInfo(pattern->out, "{%d}", codec->width);
 			return true;
 		default:
@@ -358,15 +361,15 @@ put_phoenix(Pattern *pattern, const HtableColumn *column)
 
 /* Appends a pattern for a range of dates or timestamps, and for the infinities: the least and the greatest integer. */
 static void
-put_datetime_range(Pattern *pattern, const HtableCodec *codec, int64 first, int64 last)
+append_datetime_range_regex(Pattern *pattern, const HtableCodec *codec, int64 first, int64 last)
 {
-	put_offsets(pattern, codec, first, last);
+	append_offset_binary_range_regex(pattern, codec, first, last);
 	appendStringInfo(pattern->out, "|\\x00{%d}|\\xFF{%d}", codec->width, codec->width);
 }
 
 /* Appends a pattern for floats.  It omits negative zero, which a row key must not have. */
 static void
-put_postgres_floats(Pattern *pattern, const HtableCodec *codec)
+append_postgres_float_regex(Pattern *pattern, const HtableCodec *codec)
 {
 	const double ranges[][2] = {
 		{-INFINITY, codec->width == sizeof(float) ? -FLT_MIN : -DBL_MIN}, {0, INFINITY}, {NAN, NAN}
@@ -377,13 +380,13 @@ put_postgres_floats(Pattern *pattern, const HtableCodec *codec)
 	{
 		htable_postgres_put_float(codec, ranges[i][0], ends[0]);
 		htable_postgres_put_float(codec, ranges[i][1], ends[1]);
-		put_text(pattern, i > 0 ? "|" : "");
-		put_range(pattern, ends[0], ends[1], codec->width);
+		append_regex_text(pattern, i > 0 ? "|" : "");
+		append_byte_string_range_regex(pattern, ends[0], ends[1], codec->width);
 	}
 }
 
 static bool
-put_postgres(Pattern *pattern, const HtableColumn *column, const char *guard)
+append_postgres_encoding_regex(Pattern *pattern, const HtableColumn *column, const char *guard)
 {
 	const HtableCodec *codec = column->codec;
 	bool		has_all_digits = codec->typmod < 0 || codec->typmod == MAX_TIMESTAMP_PRECISION;
@@ -391,7 +394,7 @@ put_postgres(Pattern *pattern, const HtableColumn *column, const char *guard)
 	switch (codec->typid)
 	{
 		case BOOLOID:
-			put_class(pattern, 0x00, 0x01);
+			append_byte_range_class(pattern, 0x00, 0x01);
 			return true;
 		case INT2OID:
 		case INT4OID:
@@ -402,26 +405,27 @@ put_postgres(Pattern *pattern, const HtableColumn *column, const char *guard)
 			return true;
 		case FLOAT4OID:
 		case FLOAT8OID:
-			put_postgres_floats(pattern, codec);
+			append_postgres_float_regex(pattern, codec);
 			return true;
 		case DATEOID:
-			put_datetime_range(pattern, codec, DATETIME_MIN_JULIAN - POSTGRES_EPOCH_JDATE,
-							   DATE_END_JULIAN - POSTGRES_EPOCH_JDATE - 1);
+			append_datetime_range_regex(pattern, codec, DATETIME_MIN_JULIAN - POSTGRES_EPOCH_JDATE,
+										DATE_END_JULIAN - POSTGRES_EPOCH_JDATE - 1);
 			return true;
 		case TIMEOID:
-			put_offsets(pattern, codec, 0, USECS_PER_DAY);
+			append_offset_binary_range_regex(pattern, codec, 0, USECS_PER_DAY);
 			return has_all_digits;
 		case TIMESTAMPOID:
 		case TIMESTAMPTZOID:
-			put_datetime_range(pattern, codec, MIN_TIMESTAMP, END_TIMESTAMP - 1);
+			append_datetime_range_regex(pattern, codec, MIN_TIMESTAMP, END_TIMESTAMP - 1);
 			return has_all_digits;
 		case BPCHAROID:
-			if (!put_string(pattern, codec->typmod, guard))
+			if (!append_utf8_string_regex(pattern, codec->typmod, guard))
 				return false;
-			put_text(pattern, "(?<!\\x20)");
+			append_regex_text(pattern, "(?<!\\x20)");
 			return true;
 		case BYTEAOID:
-			put_text(pattern, column->kind == HTABLE_COLUMN_KEY ? "(?:[\\x02-\\xFF]|\\x01[\\x01\\x02])*+" : ".*+");
+			append_regex_text(pattern,
+							  column->kind == HTABLE_COLUMN_KEY ? "(?:[\\x02-\\xFF]|\\x01[\\x01\\x02])*+" : ".*+");
 			return true;
 		default:
 			return false;
@@ -431,7 +435,7 @@ put_postgres(Pattern *pattern, const HtableColumn *column, const char *guard)
 /* ---- values ---- */
 
 char *
-htable_pattern_of_value(const HtableColumn *column, const char *guard)
+htable_regex_of_decodable_values(const HtableColumn *column, const char *guard)
 {
 	const HtableCodec *codec = column->codec;
 	Pattern		pattern = {makeStringInfo(), codec->descending ? 0xFF : 0x00};
@@ -443,14 +447,14 @@ htable_pattern_of_value(const HtableColumn *column, const char *guard)
 	if (codec->format != NULL)
 		return NULL;
 	if (codec->typid == TEXTOID || codec->typid == VARCHAROID)
-		known = put_string(&pattern, codec->typmod, guard);
+		known = append_utf8_string_regex(&pattern, codec->typmod, guard);
 	else if (codec->encoding == HTABLE_ENCODING_POSTGRES)
-		known = put_postgres(&pattern, column, guard);
+		known = append_postgres_encoding_regex(&pattern, column, guard);
 	else if (codec->typid == BYTEAOID)
-		put_text(&pattern, codec->width > 0 ? psprintf(".{%d}", codec->width) : psprintf("(?:%s.)*+", guard));
+		append_regex_text(&pattern, codec->width > 0 ? psprintf(".{%d}", codec->width) : psprintf("(?:%s.)*+", guard));
 	else if (codec->encoding == HTABLE_ENCODING_PHOENIX)
-		known = put_phoenix(&pattern, column);
+		known = append_phoenix_encoding_regex(&pattern, column);
 	else
-		known = codec->encoding == HTABLE_ENCODING_BINARY && put_binary(&pattern, codec);
+		known = codec->encoding == HTABLE_ENCODING_BINARY && append_binary_encoding_regex(&pattern, codec);
 	return known ? psprintf("(?:%s)", pattern.out->data) : NULL;
 }

@@ -10,11 +10,13 @@
 
 #include "catalog/pg_type.h"
 
-/* Pattern for an 8-byte integer from -HTABLE_SUMMAND_LIMIT up to, but excluding, HTABLE_SUMMAND_LIMIT. */
-#define SUMMAND_PATTERN	"(?:\\x00{4}|\\xFF{4}).{4}"
+/*
+ * Pattern for an 8-byte integer from -HTABLE_SUM_OPERAND_ABS_LIMIT up to, but excluding, HTABLE_SUM_OPERAND_ABS_LIMIT.
+ */
+#define SUMMABLE_INT64_REGEX	"(?:\\x00{4}|\\xFF{4}).{4}"
 
 static char *
-literal_pattern(rc_bytes bytes)
+regex_matching_literal_bytes(rc_bytes bytes)
 {
 	StringInfo	out = makeStringInfo();
 
@@ -26,55 +28,59 @@ literal_pattern(rc_bytes bytes)
 /* ---- cells ---- */
 
 bool
-htable_validation_is_possible(const HtableColumn *column)
+htable_filter_can_validate_column(const HtableColumn *column)
 {
 	/* In a MOB family, the reference that replaces the bytes of NULL would look like a valid bytea. */
 	if (column->typid == BYTEAOID && column->kind == HTABLE_COLUMN_CELL && column->codec->null_form.len > 0)
 		return false;
 	return column->kind == HTABLE_COLUMN_CELL && column->element == 0 && column->missing.data == NULL &&
-		column->qualifier.len > 0 && htable_pattern_of_value(column, "") != NULL;
+		column->qualifier.len > 0 && htable_regex_of_decodable_values(column, "") != NULL;
 }
 
 static rc_bytes
-filter_of_cell(const HtableColumn *column, const char *pattern, bool matches, HtableHost *host)
+make_cell_regex_filter(const HtableColumn *column, const char *pattern, bool matches, HtableHost *host)
 {
 	return htable_host_filter_encode(rc_filter_column_pattern(htable_host_hooks(host), column->family,
 															  column->qualifier, pattern, matches), host);
 }
 
 rc_bytes
-htable_validation_cell_filter(const HtableColumn *column, bool sum, HtableHost *host)
+htable_filter_for_invalid_cells(const HtableColumn *column, bool sum, HtableHost *host)
 {
-	const char *value = sum ? SUMMAND_PATTERN : htable_pattern_of_value(column, "");
+	const char *value = sum ? SUMMABLE_INT64_REGEX : htable_regex_of_decodable_values(column, "");
 
 	if (column->codec->null_form.len > 0)
-		value = psprintf("%s|%s", value, literal_pattern(column->codec->null_form));
-	return filter_of_cell(column, psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""),
-						  false, host);
+		value = psprintf("%s|%s", value, regex_matching_literal_bytes(column->codec->null_form));
+	return make_cell_regex_filter(column,
+								  psprintf("^(?:%s)%s\\z", value, htable_codec_empty_is_null(column->codec) ? "?" : ""),
+								  false, host);
 }
 
 rc_bytes
 htable_not_null_filter(const HtableColumn *column, HtableHost *host)
 {
 	if (column->codec->null_form.len > 0)
-		return filter_of_cell(column, psprintf("^%s\\z", literal_pattern(column->codec->null_form)), false, host);
-	return htable_codec_empty_is_null(column->codec) ? filter_of_cell(column, "^.", true, host) : (rc_bytes) {NULL, 0};
+		return make_cell_regex_filter(column,
+									  psprintf("^%s\\z", regex_matching_literal_bytes(column->codec->null_form)),
+									  false, host);
+	return htable_codec_empty_is_null(column->codec) ? make_cell_regex_filter(column, "^.", true, host) :
+		(rc_bytes) {NULL, 0};
 }
 
 /* ---- row keys ---- */
 
 /* Returns the pattern for a variable-length key part in which `end` does not occur, or NULL if there is no pattern. */
 static char *
-varying_part(const HtableKeyPart *part, bool decoded, const char *end)
+variable_length_key_part_regex(const HtableKeyPart *part, bool decoded, const char *end)
 {
 	const char *guard = end != NULL ? psprintf("(?!%s)", end) : "";
 
-	return decoded ? htable_pattern_of_value(part->column, guard) : psprintf("(?:%s.)*+", guard);
+	return decoded ? htable_regex_of_decodable_values(part->column, guard) : psprintf("(?:%s.)*+", guard);
 }
 
 /* Returns the pattern for a key part in Phoenix's encoding, by the rules of htable_phoenix_take_part; or NULL. */
 static char *
-phoenix_part(const HtableKeyPart *part, bool decoded)
+phoenix_key_part_regex(const HtableKeyPart *part, bool decoded)
 {
 	const char *null = part->last ? "\\z" : "\\z|\\x00";
 	const char *end;
@@ -84,7 +90,7 @@ phoenix_part(const HtableKeyPart *part, bool decoded)
 		end = part->last ? "\\xFF\\z" : "\\xFF";
 	else
 		end = null;
-	value = varying_part(part, decoded, end);
+	value = variable_length_key_part_regex(part, decoded, end);
 	if (value == NULL)
 		return NULL;
 	return psprintf("(?>(?!%s|%s)%s(?:%s)%s)", null, end, value, end,
@@ -93,7 +99,7 @@ phoenix_part(const HtableKeyPart *part, bool decoded)
 
 /* Returns the pattern for a key part without its terminator, as htable_keypart_take finds it; or NULL. */
 static char *
-pattern_of_part(const HtableKeyPart *part, bool decoded)
+key_part_regex(const HtableKeyPart *part, bool decoded)
 {
 	const HtableCodec *codec = part->column->codec;
 	char	   *value;
@@ -104,17 +110,17 @@ pattern_of_part(const HtableKeyPart *part, bool decoded)
 		case HTABLE_PART_PADDED:
 			if (!decoded)
 				return psprintf(".{%d}", part->length);
-			return codec->width == part->length ? htable_pattern_of_value(part->column, "") : NULL;
+			return codec->width == part->length ? htable_regex_of_decodable_values(part->column, "") : NULL;
 		case HTABLE_PART_REST:
-			value = varying_part(part, decoded, NULL);
+			value = variable_length_key_part_regex(part, decoded, NULL);
 			return value != NULL && htable_codec_empty_is_null(codec) ? psprintf("(?!\\z)%s", value) : value;
 		case HTABLE_PART_TERMINATED:
 			/* Only a terminator that begins with an ASCII byte cannot begin inside a character. */
 			if (codec->width > 0 || codec->null_form.data != NULL || IS_HIGHBIT_SET(part->terminator.data[0]))
 				return NULL;
-			return varying_part(part, decoded, literal_pattern(part->terminator));
+			return variable_length_key_part_regex(part, decoded, regex_matching_literal_bytes(part->terminator));
 		case HTABLE_PART_PHOENIX:
-			return phoenix_part(part, decoded);
+			return phoenix_key_part_regex(part, decoded);
 		case HTABLE_PART_ORDERED:
 		case HTABLE_PART_PREFIXED:
 			break;
@@ -123,28 +129,28 @@ pattern_of_part(const HtableKeyPart *part, bool decoded)
 }
 
 char *
-htable_validation_key_pattern(const HtableMapping *mapping, const Bitmapset *decoded_parts)
+htable_regex_of_decodable_keys(const HtableMapping *mapping, const Bitmapset *decoded_parts)
 {
 	StringInfo	out = makeStringInfo();
 
 	/* No pattern can test whether a salt byte matches its key. */
 	if (mapping->options->salt_buckets > 0)
 		return NULL;
-	appendStringInfo(out, "^%s", literal_pattern(mapping->key_prefix));
+	appendStringInfo(out, "^%s", regex_matching_literal_bytes(mapping->key_prefix));
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
-		const char *part = pattern_of_part(&mapping->keys[i], bms_is_member(i, decoded_parts));
+		const char *part = key_part_regex(&mapping->keys[i], bms_is_member(i, decoded_parts));
 
 		if (part == NULL)
 			return NULL;
-		appendStringInfo(out, "%s%s", part, literal_pattern(mapping->keys[i].terminator));
+		appendStringInfo(out, "%s%s", part, regex_matching_literal_bytes(mapping->keys[i].terminator));
 	}
 	appendStringInfoString(out, "\\z");
 	return out->data;
 }
 
 rc_bytes
-htable_validation_key_filter(const char *pattern, HtableHost *host)
+htable_filter_for_invalid_keys(const char *pattern, HtableHost *host)
 {
 	const rc_host *hooks = htable_host_hooks(host);
 	rc_filter  *both[2];

@@ -15,11 +15,11 @@
 #define HTABLE_MAX_READ_AHEAD_ROWS	10000
 
 /* Adds the lookup joins of two relations; the arguments are those of set_join_pathlist_hook. */
-extern void htable_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
-							  JoinPathExtraData *extra);
+extern void htable_add_lookup_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner,
+										 JoinType type, JoinPathExtraData *extra);
 
 /* Wraps the outer path in the read-ahead node; returns NULL if the node cannot pass on that path's columns. */
-extern Path *htable_ahead_path(Path *outer, HtableLookupPlan *lookup);
+extern Path *htable_read_ahead_path(Path *outer, HtableLookupPlan *lookup);
 extern void htable_ahead_init(void);
 
 #endif							/* HTABLE_JOIN_H */

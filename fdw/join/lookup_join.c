@@ -13,15 +13,15 @@
 #include "optimizer/paths.h"
 
 /*
- * Cost factor that just makes a lookup join cheaper than a plain nested loop.  For one outer row both make the same
- * call, but one row is also the planner's estimate where it knows least.
+ * Cost factor that makes a lookup join (which batches its lookups) barely cheaper than a plain nested loop.  For one
+ * outer row both make the same RPC, but one row is also the planner's estimate where it knows least.
  */
 #define NESTLOOP_COST_DISCOUNT	(1 - 1e-8)
 
 /* ---- the inner side ---- */
 
 static bool
-is_our_scan(const Path *path)
+is_htable_foreign_scan(const Path *path)
 {
 	return IsA(path, ForeignPath) && path->parent->fdwroutine != NULL && htable_is_ours(path->parent->fdwroutine);
 }
@@ -31,20 +31,20 @@ is_our_scan(const Path *path)
  * time.
  */
 static bool
-may_be_inner(const Path *path)
+may_be_lookup_join_inner(const Path *path)
 {
 	const List *scans = IsA(path, AppendPath) ? ((const AppendPath *) path)->subpaths : NIL;
 
-	return is_our_scan(scans != NIL ? linitial(scans) : path) && !bms_is_empty(PATH_REQ_OUTER(path));
+	return is_htable_foreign_scan(scans != NIL ? linitial(scans) : path) && !bms_is_empty(PATH_REQ_OUTER(path));
 }
 
 /* Returns the batched-lookup version of an inner scan's path, or NULL if the scan cannot read in batches. */
 static Path *
-inner_scan(const Path *path, HtableLookupPlan *lookup)
+batched_inner_scan_path(const Path *path, HtableLookupPlan *lookup)
 {
 	const HtableRelInfo *info;
 
-	if (!is_our_scan(path) || path->param_info == NULL)
+	if (!is_htable_foreign_scan(path) || path->param_info == NULL)
 		return NULL;
 	/* With an :as_of column, each outer row may ask for a different point in time. */
 	info = path->parent->fdw_private;
@@ -52,7 +52,7 @@ inner_scan(const Path *path, HtableLookupPlan *lookup)
 }
 
 static Path *
-inner_append(const AppendPath *path, HtableLookupPlan *lookup)
+batched_inner_append_path(const AppendPath *path, HtableLookupPlan *lookup)
 {
 	AppendPath *copy = makeNode(AppendPath);
 	ListCell   *lc;
@@ -61,7 +61,7 @@ inner_append(const AppendPath *path, HtableLookupPlan *lookup)
 	copy->subpaths = NIL;
 	foreach(lc, path->subpaths)
 	{
-		Path	   *scan = inner_scan(lfirst(lc), lookup);
+		Path	   *scan = batched_inner_scan_path(lfirst(lc), lookup);
 
 		if (scan == NULL)
 			return NULL;
@@ -71,9 +71,10 @@ inner_append(const AppendPath *path, HtableLookupPlan *lookup)
 }
 
 static Path *
-inner_path(const Path *path, HtableLookupPlan *lookup)
+batched_inner_path(const Path *path, HtableLookupPlan *lookup)
 {
-	return IsA(path, AppendPath) ? inner_append((const AppendPath *) path, lookup) : inner_scan(path, lookup);
+	return IsA(path, AppendPath) ? batched_inner_append_path((const AppendPath *) path, lookup) :
+		batched_inner_scan_path(path, lookup);
 }
 
 /* ---- the join ---- */
@@ -89,7 +90,7 @@ typedef struct JoinArguments
 } JoinArguments;
 
 static Cost
-lookup_cost(const Path *inner, double rows)
+batched_lookup_cost(const Path *inner, double rows)
 {
 	Cost		sum = 0;
 	ListCell   *lc;
@@ -103,7 +104,7 @@ lookup_cost(const Path *inner, double rows)
 
 /* Is the relation certain to have at most one row? */
 static bool
-is_one_row(const RelOptInfo *rel)
+has_at_most_one_row(const RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 
@@ -112,13 +113,13 @@ is_one_row(const RelOptInfo *rel)
 }
 
 static void
-add_join(const JoinArguments *join, Path *outer, const Path *found, bool partial)
+add_lookup_join_path(const JoinArguments *join, Path *outer, const Path *found, bool partial)
 {
 	HtableLookupPlan *lookup = palloc0(sizeof(HtableLookupPlan));
-	Path	   *inner = inner_path(found, lookup);
+	Path	   *inner = batched_inner_path(found, lookup);
 	JoinCostWorkspace workspace;
 	NestPath   *path;
-	Path	   *ahead = htable_ahead_path(outer, lookup);
+	Path	   *ahead = htable_read_ahead_path(outer, lookup);
 	Cost		nestloop_cost;
 	double		keys = partial ? join->outer->rows / htable_cost_servers_gain(Max(join->outer->rows / outer->rows, 1)) :
 		outer->rows;
@@ -133,9 +134,9 @@ add_join(const JoinArguments *join, Path *outer, const Path *found, bool partial
 								NULL);
 	nestloop_cost = path->jpath.path.total_cost;
 	path->jpath.path.startup_cost = outer->startup_cost + inner->startup_cost;
-	path->jpath.path.total_cost = outer->total_cost + lookup_cost(inner, keys) +
+	path->jpath.path.total_cost = outer->total_cost + batched_lookup_cost(inner, keys) +
 		outer->rows * inner->rows * cpu_tuple_cost + path->jpath.path.rows * join->rel->reltarget->cost.per_tuple;
-	if (!is_one_row(join->outer))
+	if (!has_at_most_one_row(join->outer))
 		path->jpath.path.total_cost = Min(path->jpath.path.total_cost, nestloop_cost * NESTLOOP_COST_DISCOUNT);
 	if (partial)
 		add_partial_path(join->rel, (Path *) path);
@@ -145,7 +146,7 @@ add_join(const JoinArguments *join, Path *outer, const Path *found, bool partial
 
 /* Adds a lookup join for each unparameterized outer path that supplies the inner path's parameters. */
 static void
-add_joins(const JoinArguments *join, const Path *inner, List *outers, bool partial)
+add_lookup_joins_per_outer_path(const JoinArguments *join, const Path *inner, List *outers, bool partial)
 {
 	ListCell   *lc;
 
@@ -154,12 +155,12 @@ add_joins(const JoinArguments *join, const Path *inner, List *outers, bool parti
 		Path	   *outer = lfirst(lc);
 
 		if (outer->param_info == NULL && bms_is_subset(PATH_REQ_OUTER(inner), outer->parent->relids))
-			add_join(join, outer, inner, partial);
+			add_lookup_join_path(join, outer, inner, partial);
 	}
 }
 
 static void
-add_joins_for_inner(JoinArguments *join, const Path *inner)
+add_lookup_joins_for_inner(JoinArguments *join, const Path *inner)
 {
 	if (join->type == JOIN_UNIQUE_OUTER)
 	{
@@ -168,34 +169,34 @@ add_joins_for_inner(JoinArguments *join, const Path *inner)
 		if (unique != NULL)
 		{
 			join->type = JOIN_INNER;
-			add_joins(join, inner, list_make1(unique), false);
+			add_lookup_joins_per_outer_path(join, inner, list_make1(unique), false);
 			join->type = JOIN_UNIQUE_OUTER;
 		}
 		return;
 	}
-	add_joins(join, inner, join->outer->pathlist, false);
+	add_lookup_joins_per_outer_path(join, inner, join->outer->pathlist, false);
 	if (join->rel->consider_parallel && inner->parallel_safe)
-		add_joins(join, inner, join->outer->partial_pathlist, true);
+		add_lookup_joins_per_outer_path(join, inner, join->outer->partial_pathlist, true);
 }
 
 void
-htable_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
-				  JoinPathExtraData *extra)
+htable_add_lookup_join_paths(PlannerInfo *root, RelOptInfo *rel, RelOptInfo *outer, RelOptInfo *inner, JoinType type,
+							 JoinPathExtraData *extra)
 {
 	JoinArguments join = {root, rel, outer, type, extra};
 	List	   *inners = NIL;
 	ListCell   *lc;
 
-	if (!htable_enable_lookup_join || !compat_wants_nestloop(extra) || !bms_is_empty(rel->lateral_relids) ||
+	if (!htable_enable_lookup_join || !compat_nestloop_is_enabled(extra) || !bms_is_empty(rel->lateral_relids) ||
 		(type != JOIN_INNER && type != JOIN_LEFT && type != JOIN_SEMI && type != JOIN_ANTI &&
 		 type != JOIN_UNIQUE_OUTER))
 		return;
 	/* Collect the candidates first, since adding paths may replace existing ones. */
 	foreach(lc, inner->pathlist)
 	{
-		if (may_be_inner(lfirst(lc)))
+		if (may_be_lookup_join_inner(lfirst(lc)))
 			inners = lappend(inners, lfirst(lc));
 	}
 	foreach(lc, inners)
-		add_joins_for_inner(&join, lfirst(lc));
+		add_lookup_joins_for_inner(&join, lfirst(lc));
 }

@@ -22,10 +22,10 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
-#define NODE_NAME			"HBase Lookup Join"
+#define CUSTOM_SCAN_NODE_NAME	"HBase Lookup Join"
 
 /* Number of rows in the first batch if the query may not need all rows. */
-#define FIRST_BATCH_ROWS	32
+#define FIRST_OUTER_BATCH_ROWS	32
 
 /* Factor by which each batch is larger than the previous one. */
 #define BATCH_GROWTH_FACTOR	8
@@ -40,7 +40,7 @@ typedef struct ValueType
 	bool		by_value;
 } ValueType;
 
-typedef struct AheadState
+typedef struct ReadAheadState
 {
 	CustomScanState css;
 	HtableOuterBatch ahead;
@@ -51,35 +51,36 @@ typedef struct AheadState
 	MemoryContext context;		/* Memory of the current batch. */
 	List	   *exprs;			/* ExprStates that compute the join values from an outer row. */
 	ValueType  *types;
-} AheadState;
+} ReadAheadState;
 
 /* ---- planning ---- */
 
-static Plan *plan_ahead(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses,
-						List *plans);
-static Node *create_state(CustomScan *plan);
+static Plan *plan_read_ahead_node(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses,
+								  List *plans);
+static Node *create_read_ahead_state(CustomScan *plan);
 
 static const CustomPathMethods path_methods = {
-	.CustomName = NODE_NAME,
-	.PlanCustomPath = plan_ahead
+	.CustomName = CUSTOM_SCAN_NODE_NAME,
+	.PlanCustomPath = plan_read_ahead_node
 };
 
 static const CustomScanMethods plan_methods = {
-	.CustomName = NODE_NAME,
-	.CreateCustomScanState = create_state
+	.CustomName = CUSTOM_SCAN_NODE_NAME,
+	.CreateCustomScanState = create_read_ahead_state
 };
 
 /* Is this a column by which UPDATE, DELETE or MERGE identifies the rows of any partition or child table? */
 static bool
-is_row_identity(const Node *node)
+is_row_identity_var(const Node *node)
 {
 	return IsA(node, Var) && ((const Var *) node)->varno == ROWID_VAR;
 }
 
 static bool
-has_row_identity(Node *node, void *context)
+contains_row_identity_var(Node *node, void *context)
 {
-	return node != NULL && (is_row_identity(node) || expression_tree_walker(node, has_row_identity, context));
+	return node != NULL &&
+		(is_row_identity_var(node) || expression_tree_walker(node, contains_row_identity_var, context));
 }
 
 #ifdef USE_ASSERT_CHECKING
@@ -91,7 +92,7 @@ static bool
 has_record_column(Node *node, void *context)
 {
 	if (node != NULL && IsA(node, Var))
-		return ((Var *) node)->vartype == RECORDOID && ((Var *) node)->varattno > 0 && !is_row_identity(node);
+		return ((Var *) node)->vartype == RECORDOID && ((Var *) node)->varattno > 0 && !is_row_identity_var(node);
 	return expression_tree_walker(node, has_record_column, context);
 }
 #endif
@@ -123,7 +124,7 @@ wrap_in_append(Path *scan)
 
 /* Replaces the row identity columns by placeholders, which setrefs.c cannot confuse with other columns. */
 static void
-rename_row_identity(PlannerInfo *root, CustomScan *scan)
+replace_row_identity_vars(PlannerInfo *root, CustomScan *scan)
 {
 	ListCell   *lc;
 
@@ -133,7 +134,7 @@ rename_row_identity(PlannerInfo *root, CustomScan *scan)
 		TargetEntry *output;
 		Var		   *shown;
 
-		if (!is_row_identity((Node *) input->expr))
+		if (!is_row_identity_var((Node *) input->expr))
 			continue;
 		output = tlist_member(input->expr, scan->scan.plan.targetlist);
 		shown = copyObject(list_nth_node(RowIdentityVarInfo, root->row_identity_vars,
@@ -147,7 +148,7 @@ rename_row_identity(PlannerInfo *root, CustomScan *scan)
 }
 
 Path *
-htable_ahead_path(Path *outer, HtableLookupPlan *lookup)
+htable_read_ahead_path(Path *outer, HtableLookupPlan *lookup)
 {
 	CustomPath *path = makeNode(CustomPath);
 
@@ -167,17 +168,18 @@ htable_ahead_path(Path *outer, HtableLookupPlan *lookup)
 		.total_cost = outer->total_cost,
 		.pathkeys = outer->pathkeys
 	};
-	compat_copy_disabled(&path->path, outer);
+	compat_copy_disabled_node_count(&path->path, outer);
 	path->flags = CUSTOMPATH_SUPPORT_PROJECTION;
 	path->custom_paths = list_make1(outer);
 	path->custom_private = list_make1(lookup);
 	path->methods = &path_methods;
-	return has_row_identity((Node *) outer->pathtarget->exprs, NULL) ? wrap_in_append(&path->path) : &path->path;
+	return contains_row_identity_var((Node *) outer->pathtarget->exprs, NULL) ?
+		wrap_in_append(&path->path) : &path->path;
 }
 
 /* Plans the read-ahead node.  It ignores `clauses`, since the path below already evaluates them. */
 static Plan *
-plan_ahead(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses, List *plans)
+plan_read_ahead_node(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, List *clauses, List *plans)
 {
 	HtableLookupPlan *lookup = linitial(path->custom_private);
 	CustomScan *scan = makeNode(CustomScan);
@@ -187,7 +189,7 @@ plan_ahead(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, Li
 	scan->scan.plan.targetlist = tlist;
 	scan->custom_plans = plans;
 	scan->custom_scan_tlist = copyObject(((Plan *) linitial(plans))->targetlist);
-	rename_row_identity(root, scan);
+	replace_row_identity_vars(root, scan);
 	scan->custom_private = list_make2(makeInteger(lookup->param), makeBoolean(htable_takes_whole(root)));
 	scan->flags = path->flags;
 	scan->methods = &plan_methods;
@@ -196,25 +198,25 @@ plan_ahead(PlannerInfo *root, RelOptInfo *rel, CustomPath *path, List *tlist, Li
 
 /* ---- running ---- */
 
-static void begin_ahead(CustomScanState *node, EState *estate, int eflags);
-static TupleTableSlot *next_ahead(CustomScanState *node);
-static void end_ahead(CustomScanState *node);
-static void rescan_ahead(CustomScanState *node);
-static void explain_ahead(CustomScanState *node, List *ancestors, ExplainState *es);
+static void begin_read_ahead_node(CustomScanState *node, EState *estate, int eflags);
+static TupleTableSlot *exec_read_ahead_node(CustomScanState *node);
+static void end_read_ahead_node(CustomScanState *node);
+static void rescan_read_ahead_node(CustomScanState *node);
+static void explain_read_ahead_node(CustomScanState *node, List *ancestors, ExplainState *es);
 
 static const CustomExecMethods exec_methods = {
-	.CustomName = NODE_NAME,
-	.BeginCustomScan = begin_ahead,
-	.ExecCustomScan = next_ahead,
-	.EndCustomScan = end_ahead,
-	.ReScanCustomScan = rescan_ahead,
-	.ExplainCustomScan = explain_ahead
+	.CustomName = CUSTOM_SCAN_NODE_NAME,
+	.BeginCustomScan = begin_read_ahead_node,
+	.ExecCustomScan = exec_read_ahead_node,
+	.EndCustomScan = end_read_ahead_node,
+	.ReScanCustomScan = rescan_read_ahead_node,
+	.ExplainCustomScan = explain_read_ahead_node
 };
 
 static Node *
-create_state(CustomScan *plan)
+create_read_ahead_state(CustomScan *plan)
 {
-	AheadState *state = palloc0(sizeof(AheadState));
+	ReadAheadState *state = palloc0(sizeof(ReadAheadState));
 
 	NodeSetTag(state, T_CustomScanState);
 	state->css.methods = &exec_methods;
@@ -222,17 +224,17 @@ create_state(CustomScan *plan)
 }
 
 static int
-first_batch_size(const AheadState *state)
+first_batch_size(const ReadAheadState *state)
 {
 	const CustomScan *plan = (const CustomScan *) state->css.ss.ps.plan;
 
-	return boolVal(lsecond(plan->custom_private)) ? HTABLE_MAX_READ_AHEAD_ROWS : FIRST_BATCH_ROWS;
+	return boolVal(lsecond(plan->custom_private)) ? HTABLE_MAX_READ_AHEAD_ROWS : FIRST_OUTER_BATCH_ROWS;
 }
 
 static void
-begin_ahead(CustomScanState *node, EState *estate, int eflags)
+begin_read_ahead_node(CustomScanState *node, EState *estate, int eflags)
 {
-	AheadState *state = (AheadState *) node;
+	ReadAheadState *state = (ReadAheadState *) node;
 	const CustomScan *plan = (const CustomScan *) node->ss.ps.plan;
 	int			param = intVal(linitial(plan->custom_private));
 	int			i = 0;
@@ -260,7 +262,7 @@ begin_ahead(CustomScanState *node, EState *estate, int eflags)
 
 /* Computes the join values of the outer row in the slot, and stores them in the batch. */
 static void
-store_join_values(AheadState *state, TupleTableSlot *slot, int row)
+store_join_values(ReadAheadState *state, TupleTableSlot *slot, int row)
 {
 	ExprContext *econtext = state->css.ss.ps.ps_ExprContext;
 	Size		index = (Size) row * state->ahead.nvalues;
@@ -281,7 +283,7 @@ store_join_values(AheadState *state, TupleTableSlot *slot, int row)
 }
 
 static bool
-read_batch(AheadState *state)
+read_next_outer_batch(ReadAheadState *state)
 {
 	PlanState  *outer = linitial(state->css.custom_ps);
 	HtableOuterBatch *ahead = &state->ahead;
@@ -318,14 +320,14 @@ read_batch(AheadState *state)
 }
 
 static TupleTableSlot *
-next_ahead(CustomScanState *node)
+exec_read_ahead_node(CustomScanState *node)
 {
-	AheadState *state = (AheadState *) node;
+	ReadAheadState *state = (ReadAheadState *) node;
 	TupleTableSlot *slot = node->ss.ss_ScanTupleSlot;
 
 	CHECK_FOR_INTERRUPTS();
 	ExecClearTuple(slot);
-	if (state->next == state->ahead.nrows && !read_batch(state))
+	if (state->next == state->ahead.nrows && !read_next_outer_batch(state))
 		return slot;
 	state->ahead.current = state->next++;
 	ExecForceStoreMinimalTuple(state->rows[state->ahead.current], slot, false);
@@ -337,15 +339,15 @@ next_ahead(CustomScanState *node)
 }
 
 static void
-end_ahead(CustomScanState *node)
+end_read_ahead_node(CustomScanState *node)
 {
 	ExecEndNode(linitial(node->custom_ps));
 }
 
 static void
-rescan_ahead(CustomScanState *node)
+rescan_read_ahead_node(CustomScanState *node)
 {
-	AheadState *state = (AheadState *) node;
+	ReadAheadState *state = (ReadAheadState *) node;
 	PlanState  *outer = linitial(node->custom_ps);
 
 	state->ahead.nrows = state->next = 0;
@@ -358,9 +360,9 @@ rescan_ahead(CustomScanState *node)
 }
 
 static void
-explain_ahead(CustomScanState *node, List *ancestors, ExplainState *es)
+explain_read_ahead_node(CustomScanState *node, List *ancestors, ExplainState *es)
 {
-	const HtableOuterBatch *ahead = &((AheadState *) node)->ahead;
+	const HtableOuterBatch *ahead = &((ReadAheadState *) node)->ahead;
 	int64		calls = 0;
 	ListCell   *lc;
 

@@ -28,7 +28,10 @@ extern Datum htable_fdw_version(PG_FUNCTION_ARGS);
 /* The first release with the current layout of rc_secure_library.  An earlier one would call the wrong functions. */
 #define MIN_CALLER_VERSION	"1.3"
 
-/* The caller may be an old main library, which was loaded before an upgrade replaced this file. */
+/*
+ * Returns the library's Kerberos and TLS functions.  The caller may be an old main library, which was loaded before an
+ * upgrade replaced this file.
+ */
 const struct rc_secure_library *
 htable_secure(void)
 {
