@@ -58,7 +58,7 @@ on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, Re
 	if (next.upper_paths != NULL)
 		next.upper_paths(root, stage, input, output, extra);
 	if (stage == UPPERREL_FINAL)
-		htable_conflict_plan(root);
+		htable_plan_on_conflict_target(root);
 }
 
 /* ---- the executor ---- */
@@ -66,7 +66,7 @@ on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, Re
 static void
 on_executor_start(QueryDesc *queryDesc, int flags)
 {
-	htable_move_check_plan(queryDesc->plannedstmt);
+	htable_move_reject_stale_plan(queryDesc->plannedstmt);
 	htable_local_before_query();
 	next.executor_start(queryDesc, flags);
 	if (queryDesc->planstate != NULL)

@@ -35,7 +35,7 @@ write_transaction_to_hbase(void)
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
 	has_loads = htable_bulk_stage_loads(htable_loads());
 	if (has_loads)
-		htable_bulk_record();
+		htable_bulk_journal_key_ranges();
 	htable_journal_flush_wal();
 
 	/* 2. Check that the changed rows are as the transaction has read them. */
@@ -57,7 +57,7 @@ write_transaction_to_hbase(void)
 	 * anything.
 	 */
 	if (has_loads)
-		htable_bulk_hand_over();
+		htable_bulk_load_staged_files();
 	if (changes != NULL)
 		htable_commit_write(changes);
 	htable_journal_mark_all_written();
@@ -83,7 +83,7 @@ before_commit(void)
 		htable_journal_collect_crashed();
 	}
 	htable_session_before_end();
-	htable_move_complete();
+	htable_move_mark_tables_complete();
 	if (htable_pending_next(NULL) == NULL && htable_loads() == NIL)
 		return;
 	PG_TRY();
@@ -93,7 +93,7 @@ before_commit(void)
 	PG_CATCH();
 	{
 		htable_commit_stop_wakeups();
-		htable_bulk_fail();
+		htable_bulk_clean_up_and_rethrow();
 	}
 	PG_END_TRY();
 	htable_loads_close();
@@ -107,7 +107,7 @@ release_at_transaction_end(bool committed)
 	htable_journal_at_end(committed);
 	htable_local_at_end();
 	htable_session_at_end();
-	htable_move_at_end(committed);
+	htable_move_at_transaction_end(committed);
 	htable_commit_resume_interrupts(committed);
 	htable_commit_forget_row_state();
 	htable_rowlock_release_from(0);

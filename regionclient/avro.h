@@ -93,7 +93,7 @@ extern const rc_avro_type *rc_avro_schema_root(const rc_avro_schema *schema);
 extern void rc_avro_schema_free(rc_avro_schema *schema);
 
 /* Returns the names of the fields, at any depth, that have aliases or a default other than null. */
-extern const rc_bytes *rc_avro_schema_evolved(const rc_avro_schema *schema, size_t *count);
+extern const rc_bytes *rc_avro_schema_evolved_fields(const rc_avro_schema *schema, size_t *count);
 
 /* ---- avro_decode.c ---- */
 
@@ -169,6 +169,6 @@ extern rc_status rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const 
 extern rc_status rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc_error *err);
 
 /* Returns whether the input consumed so far ends exactly after the header or a block. */
-extern bool rc_avro_file_may_end(const rc_avro_file *file);
+extern bool rc_avro_file_is_at_block_end(const rc_avro_file *file);
 
 #endif							/* REGIONCLIENT_AVRO_H */

@@ -85,7 +85,7 @@ extern rc_backlog_watch *rc_backlog_watch_create(const rc_host *host, const char
 extern void rc_backlog_watch_free(rc_backlog_watch *watch);
 
 /* Sets whether the peer replicates all column families of the table, so that every write must be shipped. */
-extern void rc_backlog_watch_expect_all(rc_backlog_watch *watch, bool all_families);
+extern void rc_backlog_watch_set_all_families(rc_backlog_watch *watch, bool all_families);
 extern rc_backlog rc_backlog_watch_result(const rc_backlog_watch *watch);
 
 /* Updates the watches from the master's current reports.  Requires the ADMIN permission. */

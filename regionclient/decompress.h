@@ -38,6 +38,6 @@ extern void rc_decompressor_close(rc_decompressor *decompressor);	/* NULL is all
 extern rc_status rc_decompressor_step(rc_decompressor *decompressor, rc_bytes *input, rc_bytes *plain, rc_error *err);
 
 /* Returns whether the input so far consists of one or more whole streams. */
-extern bool rc_decompressor_may_end(const rc_decompressor *decompressor);
+extern bool rc_decompressor_at_stream_end(const rc_decompressor *decompressor);
 
 #endif							/* REGIONCLIENT_DECOMPRESS_H */

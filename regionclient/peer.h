@@ -56,10 +56,10 @@ typedef struct rc_peer_view
 	const char *overridden;
 } rc_peer_view;
 
-extern rc_peer_view rc_peers_view(const rc_peers *peers, const rc_peer *peer);
+extern rc_peer_view rc_peers_compare_with_desired(const rc_peers *peers, const rc_peer *peer);
 
 /* Returns the mark stored with a peer's feed, or 0 if the peer lacks the feed or sends it to another sink. */
-extern uint64_t rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed);
+extern uint64_t rc_peers_mark_of_feed(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed);
 
 /* Returns the ID of a peer other than a sink that would receive the feed, or NULL. */
 extern const char *rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed);
@@ -79,7 +79,7 @@ typedef struct rc_sink_peer
 extern bool rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found);
 
 /* Returns whether the peer with this ID would receive the feed. */
-extern bool rc_peers_receives(const rc_peers *peers, const char *id, const rc_feed *feed);
+extern bool rc_peers_peer_receives_feed(const rc_peers *peers, const char *id, const rc_feed *feed);
 
 typedef enum rc_peer_change
 {

@@ -30,8 +30,8 @@ typedef struct rc_net_cell
 } rc_net_cell;
 
 /*
- * Value of rc_net_cell.shown that rc_netrow_add gives to an upsert's cells with an explicit timestamp, which may not
- * become the newest version.
+ * Value of rc_net_cell.shown that rc_netrow_combine_changes gives to an upsert's cells with an explicit timestamp,
+ * which may not become the newest version.
  */
 #define RC_MAY_BE_HIDDEN	(-1)
 
@@ -73,7 +73,7 @@ typedef struct rc_net_version
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-	int64_t		timestamp;		/* RC_TIMESTAMP_LATEST only for rc_netrow_mutations */
+	int64_t		timestamp;		/* RC_TIMESTAMP_LATEST only for rc_netrow_build_mutations */
 	rc_bytes	value;			/* data is NULL if the version is deleted */
 	int64_t		ttl;			/* the version's TTL in ms; 0 for none */
 	bool		compared;		/* the version must currently have the value `seen` in HBase */
@@ -106,27 +106,27 @@ typedef struct rc_netrow
  * Combines two changes of a row: *after is `before`, which may be NULL, followed by `change`.  Conditions of `change`
  * on data that `before` wrote are dropped.  All conditions of `before` are kept.
  */
-extern bool rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
-						  rc_netrow *after);
+extern bool rc_netrow_combine_changes(const rc_host *host, const rc_netrow *before, const rc_netrow *change,
+									  rc_netrow *after);
 
 /* Serialize and deserialize a change.  An unpacked change points into `packed`. */
 extern bool rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed);
 extern bool rc_netrow_unpack(const rc_host *host, rc_bytes packed, rc_netrow *net);
 
 /* Returns whether the change determines all contents of these families, regardless of what HBase has. */
-extern bool rc_netrow_covers(const rc_netrow *net, const rc_net_families *families);
+extern bool rc_netrow_determines_families(const rc_netrow *net, const rc_net_families *families);
 
 /*
  * Computes the row as readers see it: the change applied to `stored`, restricted to `families`.  `stored` is NULL if
  * HBase has no row; it has the newest version of each column, or all versions if the change has versions.  A result
  * without cells means that there is no row.  In the result, each qualifier directly follows its family in memory.
  */
-extern bool rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
-						   const rc_net_families *families, rc_row *shown);
+extern bool rc_netrow_apply_to_stored(const rc_host *host, const rc_netrow *net, const rc_row *stored,
+									  const rc_net_families *families, rc_row *shown);
 
 /*
- * Like rc_netrow_show, but returns up to max_versions of the newest versions of each column in [time_from, time_to).
- * `stored` must contain all versions that HBase has.
+ * Like rc_netrow_apply_to_stored, but returns up to max_versions of the newest versions of each column in [time_from,
+ * time_to).  `stored` must contain all versions that HBase has.
  */
 extern bool rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row *stored,
 									const rc_net_families *families, size_t max_versions, int64_t time_from,
@@ -154,19 +154,19 @@ rc_netrow_has_any_family(const rc_net_families *families)
 extern bool rc_netrow_conditions_match(const rc_netrow *net, const rc_row *stored);
 
 /* Returns whether the stored row (NULL if none) already reflects the whole change, including any single versions. */
-extern bool rc_netrow_is_done(const rc_netrow *net, const rc_row *stored);
+extern bool rc_netrow_is_already_applied(const rc_netrow *net, const rc_row *stored);
 
 /* Returns the change's write or deletion of this column, or NULL. */
 extern const rc_net_cell *rc_net_find_cell(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
 
 /* Returns whether the change writes or deletes single versions of this column. */
-extern bool rc_net_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+extern bool rc_net_has_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
 
 /* Returns the newest version of the column, or NULL.  stored may be NULL. */
 extern const rc_cell *rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier);
 
 /* Returns whether the change writes or deletes anything. */
-extern bool rc_netrow_writes(const rc_netrow *net);
+extern bool rc_netrow_has_writes(const rc_netrow *net);
 
 /*
  * Extracts the newest undeleted version of each column from the result of a raw scan.  *newest_marker is the timestamp
@@ -174,27 +174,28 @@ extern bool rc_netrow_writes(const rc_netrow *net);
  * unknown, or if a family marker may be missing after a cell with an empty qualifier; *newest_marker allows for such a
  * marker.
  */
-extern bool rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible,
-							  int64_t *newest_marker, bool *unclear);
+extern bool rc_netrow_visible_of_raw_row(const rc_host *host, const rc_row *raw, rc_row *visible,
+										 int64_t *newest_marker, bool *unclear);
 
 /*
  * Builds the mutations that apply the change to `stored`, which is NULL if the row is unknown and the change has no
- * conditions.  newest_marker comes from rc_netrow_visible, `now` is in ms since 1970, and *resend is as in rc_action.
+ * conditions.  newest_marker comes from rc_netrow_visible_of_raw_row, `now` is in ms since 1970, and *resend is
+ * as in rc_action.
  *
  * A delete marker gets the timestamp of the cell that it deletes, or an explicit one.  The latter is lowered by 1 ms
  * if HBase is known to have only older cells, so that a value with that timestamp can still be written.  A Put gets
  * the server's time, or a timestamp chosen here if the server's might be below an existing marker or cell, or if the
  * caller needs to know it (gives_times).
  */
-extern bool rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *stored,
-								int64_t newest_marker, int64_t now, bool gives_times,
-								rc_mutation **mutations, size_t *n, bool *resend);
+extern bool rc_netrow_build_mutations(const rc_host *host, const rc_netrow *net, const rc_row *stored,
+									  int64_t newest_marker, int64_t now, bool gives_times,
+									  rc_mutation **mutations, size_t *n, bool *resend);
 
 /*
  * Returns whether one of the change's writes or deletions would have no visible effect, because its explicit timestamp
  * is not newer than what HBase has or what the change deletes.  Overwriting a cell with the same timestamp is allowed.
  * *by is the timestamp that hides it; from INT64_MAX - 1 on, no later timestamp is possible.
  */
-extern bool rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_marker, int64_t *by);
+extern bool rc_netrow_has_hidden_write(const rc_netrow *net, const rc_row *stored, int64_t newest_marker, int64_t *by);
 
 #endif							/* REGIONCLIENT_ROWCHANGE_H */

@@ -46,7 +46,7 @@ extern const rc_traffic *rc_snapshot_traffic(const rc_snapshot *snapshot);
 extern void rc_snapshot_limit_to_estimates(rc_snapshot *snapshot, int timeout_ms);
 
 /* Returns a number that identifies the cached manifest, or 0 if it is not cached or a failure was ignored. */
-extern uint64_t rc_snapshot_serial(const rc_snapshot *snapshot);
+extern uint64_t rc_snapshot_manifest_serial(const rc_snapshot *snapshot);
 
 /* Returns the name of an attribute that makes the family readable only by HBase, or NULL. */
 extern const char *rc_snapshot_obstacle(const rc_family_desc *family);

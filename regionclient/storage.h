@@ -87,7 +87,7 @@ typedef struct rc_file_status
  */
 extern rc_file *rc_file_open(rc_client *client, const char *path, rc_traffic *traffic);
 extern void rc_file_close(rc_file *file);	/* NULL is allowed. */
-extern const rc_file_status *rc_file_about(const rc_file *file);
+extern const rc_file_status *rc_file_known_status(const rc_file *file);
 
 /* Returns the file's name for messages: its path if it is local, else its URL. */
 extern const char *rc_file_name(const rc_file *file);

@@ -31,7 +31,7 @@ htable_endpoint_class(const char *name)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" must be one of: %s", "endpoint", "multirow, aggregate")));
-	return HTABLE_AGGREGATE_CLASS;
+	return HTABLE_AGGREGATE_ENDPOINT_CLASS;
 }
 
 Jsonb *
@@ -88,7 +88,7 @@ probe_server_can_load_class(HtableConnection *connection, const char *table_name
 	const rc_row *row;
 	rc_error	err = {0};
 
-	htable_arena_check(rc_filter_encode_class(&htable_arena, class, &filter) == RC_OK);
+	htable_arena_raise_if_failed(rc_filter_encode_class(&htable_arena, class, &filter) == RC_OK);
 	fetch = open_fetch(connection, table_name,
 					   (rc_read) {.filter = filter,.ranges = &range,.patience = CLASS_PROBE_TIMEOUT_MS});
 	(void) htable_host_next_row(fetch->scanner, &row, &err);

@@ -84,7 +84,7 @@ call_and_store_result(void *arg)
  * the query.
  */
 void *
-htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
+htable_try_evaluate(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected)
 {
 	ValueCall	call = {run, arg};
 	ErrorData  *error;

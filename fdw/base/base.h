@@ -147,10 +147,10 @@ extern bool htable_column_name_is_taken(const List *names, const char *name);
 extern void htable_plan_note_root(PlanState *node);
 
 /* Returns the node and the PlanStates above it, innermost first.  A node of EvalPlanQual has no ancestors. */
-extern List *htable_plan_lineage(const PlanState *node);
+extern List *htable_plan_node_and_ancestors(const PlanState *node);
 
 /* Returns the SubPlan of `parent` whose top node is `child`, or NULL if `child` is an ordinary input of `parent`. */
-extern SubPlan *htable_plan_subselect(const PlanState *parent, const PlanState *child);
+extern SubPlan *htable_subplan_of_child(const PlanState *parent, const PlanState *child);
 
 /* Returns the scan's ancestor nodes, in the form that ruleutils.c needs to resolve parameters. */
 extern List *htable_explain_ancestors(ForeignScanState *node);
@@ -173,7 +173,7 @@ extern ErrorData *htable_attempt(bool (*run) (void *), void *arg, bool in_subtra
  * Calls `run`, which evaluates an expression, and returns its result.  Returns `if_rejected` if the expression
  * rejects a value with a data or constraint error, and NULL if this session cannot run it.
  */
-extern void *htable_attempt_value(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected);
+extern void *htable_try_evaluate(void *(*run) (void *), void *arg, bool is_built_in, void *if_rejected);
 
 /* ---- collation.c ---- */
 
@@ -205,7 +205,7 @@ extern Datum htable_instant_show(Oid type, int64 ms);
 /* ---- progress.c: the process title ---- */
 
 /* Appends a text to the command in the process title, replacing the previous text.  NULL removes it. */
-extern void htable_progress_show(const char *text);
+extern void htable_show_in_process_title(const char *text);
 
 /* ---- role_setting.c: settings that do not apply to another role's code ---- */
 
@@ -232,7 +232,7 @@ typedef struct HtableRoleSetting
 extern bool htable_role_setting_check(HtableRoleSetting *setting, int64 value, void **extra, GucSource source);
 
 /* Completes the definition of a setting.  Call it right after DefineCustom...Variable. */
-extern void htable_role_setting_defined(HtableRoleSetting *setting, const char *name);
+extern void htable_role_setting_finish_define(HtableRoleSetting *setting, const char *name);
 
 /*
  * Returns the setting's value for the running code.  If relid is valid, triggers count as code of that table's

@@ -615,7 +615,7 @@ compat_dshash_parameters(size_t key_size, size_t entry_size, int tranche)
 
 /* Fetches a copy of the next Datum of a sort without NULLs.  From PostgreSQL 16 on, the copy must be requested. */
 static inline bool
-compat_sorted_datum(Tuplesortstate *sort, Datum *value)
+compat_tuplesort_next_datum(Tuplesortstate *sort, Datum *value)
 {
 	bool		isnull;
 
@@ -707,7 +707,8 @@ compat_moment(Datum value, bool is_date, bool with_zone, int *overflow)
  * 18.
  */
 static inline bool
-compat_before_update(EState *estate, EPQState *epqstate, ResultRelInfo *relinfo, HeapTuple old, TupleTableSlot *slot)
+compat_fire_before_update_triggers(EState *estate, EPQState *epqstate, ResultRelInfo *relinfo, HeapTuple old,
+								   TupleTableSlot *slot)
 {
 #if PG_VERSION_NUM >= 180000
 	return ExecBRUpdateTriggers(estate, epqstate, relinfo, NULL, old, slot, NULL, NULL, false);
@@ -723,7 +724,7 @@ compat_before_update(EState *estate, EPQState *epqstate, ResultRelInfo *relinfo,
  * sub-selects.
  */
 static inline bool
-compat_returns_old(Node *node, void *context)
+compat_references_returning_old(Node *node, void *context)
 {
 #if PG_VERSION_NUM >= 180000
 	if (node == NULL)
@@ -733,8 +734,8 @@ compat_returns_old(Node *node, void *context)
 	if (IsA(node, ReturningExpr) && ((ReturningExpr *) node)->retold)
 		return true;
 	if (IsA(node, Query))
-		return query_tree_walker((Query *) node, compat_returns_old, context, 0);
-	return expression_tree_walker(node, compat_returns_old, context);
+		return query_tree_walker((Query *) node, compat_references_returning_old, context, 0);
+	return expression_tree_walker(node, compat_references_returning_old, context);
 #else
 	return false;
 #endif
@@ -767,7 +768,7 @@ compat_merge_condition(const Query *query)
 
 /* Is it a WHEN MATCHED action of MERGE?  PostgreSQL 17 added a third kind, NOT MATCHED BY SOURCE. */
 static inline bool
-compat_action_matched(const MergeAction *action)
+compat_is_when_matched_action(const MergeAction *action)
 {
 #if PG_VERSION_NUM >= 170000
 	return action->matchKind == MERGE_WHEN_MATCHED;
@@ -793,7 +794,7 @@ compat_uses_merge_action(Node *node, void *context)
 
 /* Clears the fields of a Query that only MERGE uses. */
 static inline void
-compat_forget_merge(Query *query)
+compat_clear_merge_fields(Query *query)
 {
 	query->mergeActionList = NIL;
 	query->jointree->quals = NULL;

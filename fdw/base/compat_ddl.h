@@ -14,7 +14,7 @@
 
 /* Is the subcommand ADD COLUMN?  Before PostgreSQL 16, the recursive form had a subtype of its own. */
 static inline bool
-compat_adds_column(const AlterTableCmd *command)
+compat_is_add_column_command(const AlterTableCmd *command)
 {
 #if PG_VERSION_NUM >= 160000
 	return command->subtype == AT_AddColumn;
@@ -25,7 +25,7 @@ compat_adds_column(const AlterTableCmd *command)
 
 /* Is the subcommand SET EXPRESSION of a generated column?  It exists from PostgreSQL 17 on. */
 static inline bool
-compat_sets_expression(const AlterTableCmd *command)
+compat_is_set_expression_command(const AlterTableCmd *command)
 {
 #if PG_VERSION_NUM >= 170000
 	return command->subtype == AT_SetExpression;
@@ -50,7 +50,7 @@ compat_expand_virtual_columns(Node *expression, Relation rel)
  * first of them initializes, and UPDATE omits some.
  */
 static inline void
-compat_generate_for_insert(ResultRelInfo *relinfo, EState *estate)
+compat_init_generated_for_insert(ResultRelInfo *relinfo, EState *estate)
 {
 #if PG_VERSION_NUM < 160000
 	if (relinfo->ri_GeneratedExprs == NULL)
@@ -63,7 +63,7 @@ compat_generate_for_insert(ResultRelInfo *relinfo, EState *estate)
 
 /* Resets a pg_class row's count of all-visible pages, and from PostgreSQL 18 on that of all-frozen pages. */
 static inline void
-compat_forget_visible_pages(Form_pg_class form)
+compat_reset_relallvisible(Form_pg_class form)
 {
 	form->relallvisible = 0;
 #if PG_VERSION_NUM >= 180000

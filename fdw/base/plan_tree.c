@@ -51,7 +51,7 @@ collect_ancestors_walker(PlanState *node, List **lineage)
 }
 
 List *
-htable_plan_lineage(const PlanState *node)
+htable_plan_node_and_ancestors(const PlanState *node)
 {
 	List	   *lineage = list_make1(unconstify(PlanState *, node));
 	dlist_iter	iter;
@@ -67,7 +67,7 @@ htable_plan_lineage(const PlanState *node)
 }
 
 SubPlan *
-htable_plan_subselect(const PlanState *parent, const PlanState *child)
+htable_subplan_of_child(const PlanState *parent, const PlanState *child)
 {
 	ListCell   *lc;
 
@@ -94,11 +94,11 @@ htable_explain_ancestors(ForeignScanState *node)
 	/* The search is slow when it is repeated for many partitions, and is needless without parameters. */
 	if (bms_is_empty(node->ss.ps.plan->allParam))
 		return NIL;
-	lineage = htable_plan_lineage(&node->ss.ps);
+	lineage = htable_plan_node_and_ancestors(&node->ss.ps);
 	for (int i = 1; i < list_length(lineage); i++)
 	{
 		const PlanState *parent = list_nth(lineage, i);
-		SubPlan    *subselect = htable_plan_subselect(parent, list_nth(lineage, i - 1));
+		SubPlan    *subselect = htable_subplan_of_child(parent, list_nth(lineage, i - 1));
 
 		if (subselect != NULL)
 			ancestors = lappend(ancestors, subselect);

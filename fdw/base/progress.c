@@ -9,7 +9,7 @@
 #define PROCESS_TITLE_SEPARATOR	" - "
 
 void
-htable_progress_show(const char *text)
+htable_show_in_process_title(const char *text)
 {
 	char		title[256];
 	int			len;

@@ -134,7 +134,7 @@ running_function_sets_guc(Oid role, const char *name)
  * counts as the session's, unless a function's SET clause explains it.
  */
 void
-htable_role_setting_defined(HtableRoleSetting *setting, const char *name)
+htable_role_setting_finish_define(HtableRoleSetting *setting, const char *name)
 {
 	HtableRoleValue *current = setting->current;
 

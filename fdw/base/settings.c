@@ -73,7 +73,7 @@ define_role_scoped_enable_guc(const char *name, const char *description, HtableR
 							  GucBoolCheckHook check, GucBoolAssignHook assign)
 {
 	DefineCustomBoolVariable(name, description, NULL, variable, true, PGC_USERSET, 0, check, assign, NULL);
-	htable_role_setting_defined(setting, name);
+	htable_role_setting_finish_define(setting, name);
 }
 
 void

@@ -54,10 +54,10 @@ extern void htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row);
 extern bool htable_bulk_stage_loads(List *loads);
 
 /* Adds the key ranges of the staged files to the commit journal. */
-extern void htable_bulk_record(void);
+extern void htable_bulk_journal_key_ranges(void);
 
 /* Has the region servers load the staged files. */
-extern void htable_bulk_hand_over(void);
+extern void htable_bulk_load_staged_files(void);
 
 /* Removes the staged files, and waits until the region servers' clocks have passed the load's timestamp. */
 extern void htable_bulk_finish(void);
@@ -66,7 +66,7 @@ extern void htable_bulk_finish(void);
  * Removes the staged files and rethrows the current error, as 40003 if any file may have been loaded.  To be called in
  * the PG_CATCH around the steps of COMMIT.
  */
-extern void htable_bulk_fail(void) pg_attribute_noreturn();
+extern void htable_bulk_clean_up_and_rethrow(void) pg_attribute_noreturn();
 
 /*
  * Runs the transaction's bulk load for an HBase table now, instead of at COMMIT; ROLLBACK does not undo it.  Raises the

@@ -123,7 +123,7 @@ static bool
 is_known_endpoint_coprocessor(const char *coprocessor)
 {
 	return strstr(coprocessor, HTABLE_ROWS_CLASS) != NULL ||
-		strstr(coprocessor, HTABLE_AGGREGATE_CLASS) != NULL ||
+		strstr(coprocessor, HTABLE_AGGREGATE_ENDPOINT_CLASS) != NULL ||
 		strstr(coprocessor, "org.apache.hadoop.hbase.coprocessor.Export") != NULL;
 }
 

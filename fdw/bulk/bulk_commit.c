@@ -156,7 +156,7 @@ upload_empty_test_file(HtableStagedLoad *staging)
 /* ---- the journal ---- */
 
 void
-htable_bulk_record(void)
+htable_bulk_journal_key_ranges(void)
 {
 	ListCell   *lc;
 
@@ -167,13 +167,13 @@ htable_bulk_record(void)
 		HtableWriter writer = {load->userid, list_length(load->relids) == 1 ? linitial_oid(load->relids) : InvalidOid};
 		rc_bytes   *keys = staging->journal_keys = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
 
-		staging->first_journal_item = htable_journal_count();
+		staging->first_journal_item = htable_journal_item_count();
 		for (; staging->njournal_ranges < staging->npieces; staging->njournal_ranges++, keys += 2)
 		{
 			keys[0] = htable_bytes_copy(staging->pieces[staging->njournal_ranges].first_row);
 			keys[1] = htable_bytes_copy(staging->pieces[staging->njournal_ranges].last_row);
-			htable_journal_add_range(htable_journal_target(staging->connection, load->serverid, load->table_name,
-														   &writer), keys[0], keys[1]);
+			htable_journal_add_range(htable_journal_item_template(staging->connection, load->serverid, load->table_name,
+																  &writer), keys[0], keys[1]);
 		}
 	}
 }
@@ -202,8 +202,9 @@ record_range_states_in_journal(const HtableStagedLoad *staging, bool has_outcome
 
 		while (piece < last && journal_state_of_key_range(piece) == journal_state_of_key_range(last))
 			piece++;
-		htable_journal_mark(staging->first_journal_item + i,
-							has_outcomes && piece == last ? journal_state_of_key_range(last) : RC_JOURNAL_UNKNOWN);
+		htable_journal_set_item_progress(staging->first_journal_item + i,
+										 has_outcomes && piece == last ? journal_state_of_key_range(last) :
+										 RC_JOURNAL_UNKNOWN);
 	}
 }
 
@@ -216,7 +217,7 @@ show_hfile_load_progress(const HtableStagedLoad *staging)
 
 	snprintf(text, sizeof(text), "handing over %d/%d of %s", count_key_ranges_in_state(staging, RC_BULK_LOADED),
 			 staging->npieces, staging->load->table_name);
-	htable_progress_show(text);
+	htable_show_in_process_title(text);
 }
 
 /*
@@ -379,7 +380,7 @@ remove_staged_files(BulkCommit *commit, int timeout_ms)
 		}
 		close_staged_files(staging);
 	}
-	htable_progress_show(NULL);
+	htable_show_in_process_title(NULL);
 }
 
 static void
@@ -401,7 +402,7 @@ remove_staged_files_at_exit(int code, Datum arg)
 }
 
 void
-htable_bulk_fail(void)
+htable_bulk_clean_up_and_rethrow(void)
 {
 	BulkCommit *commit = running;
 	ErrorData  *reason;
@@ -429,7 +430,7 @@ htable_bulk_fail(void)
 /* ---- the steps ---- */
 
 void
-htable_bulk_hand_over(void)
+htable_bulk_load_staged_files(void)
 {
 	MemoryContext caller = MemoryContextSwitchTo(running->context);
 	ListCell   *lc;
@@ -518,13 +519,13 @@ run_commit_steps(HtableLoad *load, bool is_trial)
 		if (!is_trial)
 		{
 			htable_wal_flush();
-			htable_bulk_hand_over();
+			htable_bulk_load_staged_files();
 		}
 		htable_bulk_finish();
 	}
 	PG_CATCH();
 	{
-		htable_bulk_fail();
+		htable_bulk_clean_up_and_rethrow();
 	}
 	PG_END_TRY();
 }

@@ -43,7 +43,7 @@ show_sort_progress(const HtableBulkSort *sort, const char *phase, int percent)
 	char		text[NAMEDATALEN * 2];
 
 	snprintf(text, sizeof(text), "%s %d%% of %s", phase, percent, sort->staging->load->table_name);
-	htable_progress_show(text);
+	htable_show_in_process_title(text);
 }
 
 static void
@@ -55,7 +55,7 @@ fetch_next_record(HtableBulkSort *sort)
 		show_sort_progress(sort, sort->phase, (int) (sort->done * 100 / (sort->count + 1)));
 	if (unlikely(INTERRUPTS_PENDING_CONDITION()))
 		htable_bulk_check_interrupts();
-	sort->next_record = compat_sorted_datum(sort->sort, &record) ? (bytea *) DatumGetPointer(record) : NULL;
+	sort->next_record = compat_tuplesort_next_datum(sort->sort, &record) ? (bytea *) DatumGetPointer(record) : NULL;
 }
 
 HtableBulkSort *

@@ -299,14 +299,14 @@ resolve_canonical_format(HtableFormatUnits *format_units, const HtableCodecState
 	if (is_integer_type(type))
 		format_units->format.kind = HTABLE_SPELL_DIGITS;
 	else if (type == DATEOID)
-		htable_option_format("YYYY-MM-DD", &format_units->format);
+		htable_parse_format_option("YYYY-MM-DD", &format_units->format);
 	else
 	{
 		format_units->trims_fraction = state->base_typmod != 0;
-		htable_option_format(psprintf("%sHH24:MI:SS%s%s", type == TIMEOID ? "" : "YYYY-MM-DD ",
-									  format_units->trims_fraction ? ".US" : "",
-									  type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT ? "+00" : ""),
-							 &format_units->format);
+		htable_parse_format_option(psprintf("%sHH24:MI:SS%s%s", type == TIMEOID ? "" : "YYYY-MM-DD ",
+											format_units->trims_fraction ? ".US" : "",
+											type == TIMESTAMPTZOID && encoding == HTABLE_ENCODING_TEXT ? "+00" : ""),
+								   &format_units->format);
 	}
 }
 
@@ -396,8 +396,8 @@ set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState
 		format->width = pg_lltoa(TYPICAL_UNIX_TIME_US / format->unit, digits);
 		least = power_of_ten(format->width - 1);
 	}
-	if (format->width > HTABLE_FORMAT_MAX)
-		return psprintf("Its \"length\" must be at most %d.", HTABLE_FORMAT_MAX);
+	if (format->width > HTABLE_FORMAT_OPTION_MAX_LEN)
+		return psprintf("Its \"length\" must be at most %d.", HTABLE_FORMAT_OPTION_MAX_LEN);
 	if (format->width > 0)
 		limit_to_stored_range(format_units, least,
 							  format->width > INT64_SAFE_DIGITS ? PG_INT64_MAX : power_of_ten(format->width) - 1);
@@ -443,7 +443,7 @@ choose_codec_kind_for_format(HtableCodecState *state, const HtableColumnOptions 
 	Oid			type = state->base_type;
 	bool		is_time = type == DATEOID || type == TIMEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID;
 
-	htable_option_format(options->format, format);
+	htable_parse_format_option(options->format, format);
 	format_units->type = type;
 	format_units->is_binary = encoding == HTABLE_ENCODING_BINARY || encoding == HTABLE_ENCODING_HIVE_BINARY;
 	if (encoding != HTABLE_ENCODING_TEXT && encoding != HTABLE_ENCODING_HIVE &&

@@ -225,7 +225,7 @@ copy_change_for_retry(MemoryContext context, const HtableRowChange *row)
 	rc_bytes	packed;
 	char	   *at;
 
-	htable_arena_check(rc_netrow_pack(&htable_arena, &row->net, &packed));
+	htable_arena_raise_if_failed(rc_netrow_pack(&htable_arena, &row->net, &packed));
 	for (size_t i = 0; i < seen->ncells; i++)
 		size += sizeof(rc_cell) + seen->cells[i].family.len + seen->cells[i].qualifier.len;
 	copy = MemoryContextAllocHuge(context, size + packed.len);
@@ -301,7 +301,7 @@ retry_refused_changes(HtableApply *apply)
 		{
 			RetainedChange *copy = lfirst(lc);
 
-			htable_arena_check(rc_netrow_unpack(&htable_arena, copy->packed, &copy->row.net));
+			htable_arena_raise_if_failed(rc_netrow_unpack(&htable_arena, copy->packed, &copy->row.net));
 			copy->row.outcome = HTABLE_ROW_REFUSED;
 		}
 		htable_apply_recheck_refused(apply, refused);

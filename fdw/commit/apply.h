@@ -173,7 +173,7 @@ typedef struct HtableApply
 
 /* Sets row->row_marker to the position of the given column in the change, or to 0 if the change does not write it. */
 static inline void
-htable_change_find_marker(HtableRowChange *row, rc_bytes family, rc_bytes qualifier)
+htable_change_locate_row_marker(HtableRowChange *row, rc_bytes family, rc_bytes qualifier)
 {
 	const rc_net_cell *marker = rc_net_find_cell(&row->net, family, qualifier);
 
@@ -216,6 +216,6 @@ extern void htable_apply_finish(HtableApply *apply);
 /* ---- apply_phoenix.c ---- */
 
 /* In a Phoenix table, extends a change that empties some families to all families.  Returns true if it added any. */
-extern bool htable_apply_empty_all_families(const HtableApply *apply, rc_netrow *net);
+extern bool htable_phoenix_empty_all_families(const HtableApply *apply, rc_netrow *net);
 
 #endif							/* HTABLE_APPLY_H */

@@ -4,8 +4,8 @@
  *
  * One rule gives timestamps to all changes, whichever statement made them: a put must be newer than every cell and
  * delete marker that could hide it.  If those are older than the allowed clock skew, the region server's time is
- * enough; otherwise rc_netrow_mutations chooses a timestamp.  That choice depends on the cells that were read, so a
- * guard tests that they are unchanged (guard.c).  A put at the region server's time needs no guard after a lookup:
+ * enough; otherwise rc_netrow_build_mutations chooses a timestamp.  That choice depends on the cells that were read, so
+ * a guard tests that they are unchanged (guard.c).  A put at the region server's time needs no guard after a lookup:
  * any write that hides it could as well have happened after it.
  */
 #include "commit_parts.h"
@@ -115,7 +115,7 @@ condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_
 			.kind = RC_CONDITION_ABSENT,.family = columns[0].family,.qualifier = columns[0].qualifier
 		};
 	else if (one_cell)
-		check = htable_cell_check_choose(&(rc_netrow) {.compared = columns,.ncompared = n}, NULL);
+		check = htable_choose_one_cell_condition(&(rc_netrow) {.compared = columns,.ncompared = n}, NULL);
 	else
 		check.condition = htable_condition_columns_are(columns, n);
 	check.condition.time_from = time;
@@ -173,7 +173,7 @@ condition_for_change(const HtableApply *apply, const HtableRowChange *row, const
 	net.versions = values->versions;
 	form.guarded &= !row->one_cell || form.stored->ncells == 0;
 	if (row->one_cell && htable_condition_needs_row(&net))
-		check = htable_cell_check_choose(&net, &row->current);
+		check = htable_choose_one_cell_condition(&net, &row->current);
 	else
 		check.condition = htable_condition_of_change(&net, &form);
 	htable_condition_ignore_before(&check.condition, row->since);
@@ -251,9 +251,11 @@ htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *r
 	int64		now = stamped_at != 0 ? stamped_at : htable_instant_now();
 	HtableConditionInputs form = {&row->state.visible,.sentinel = row->sentinel};
 
-	htable_arena_check(rc_netrow_mutations(&htable_arena, &row->net, row->state.denied ? NULL : form.stored,
-										   row->state.newest_marker,
-										   now, stamped_at != 0, &mutations, &action.nmutations, &action.resend));
+	htable_arena_raise_if_failed(rc_netrow_build_mutations(&htable_arena, &row->net,
+														   row->state.denied ? NULL : form.stored,
+														   row->state.newest_marker,
+														   now, stamped_at != 0, &mutations, &action.nmutations,
+														   &action.resend));
 	action.mutations = mutations;
 	htable_apply_phoenix_rewrite_markers(apply, row, &action, mutations);
 	if (htable_change_is_unconditional(apply, row))

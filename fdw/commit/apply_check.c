@@ -321,8 +321,8 @@ store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const 
 	row->state.visible = row->current;
 	row->may_be_stale &= !apply->policy->applies_to_current_row;
 	/* Ignore it if only the put of the row marker (the cell that every UPDATE writes) is hidden: that does no harm. */
-	if (!rc_netrow_is_hidden(&row->net, &row->current, state->newest_marker, &by) ||
-		!rc_netrow_is_hidden(htable_change_without_row_marker(row), &row->current, state->newest_marker, &by))
+	if (!rc_netrow_has_hidden_write(&row->net, &row->current, state->newest_marker, &by) ||
+		!rc_netrow_has_hidden_write(htable_change_without_row_marker(row), &row->current, state->newest_marker, &by))
 		return;
 	if (!apply->policy->applies_to_current_row)
 		htable_apply_raise_conflict(apply, row);
@@ -431,7 +431,7 @@ version_is_unchanged_and_writable(const HtableApply *apply, const HtableHistory 
 	bool		there = htable_history_is_visible(history, version->family, version->qualifier, version->timestamp);
 
 	if (version->value.data != NULL &&
-		htable_history_hidden_by(history, version->family, version->qualifier, version->timestamp) >= 0)
+		htable_history_hiding_marker_time(history, version->family, version->qualifier, version->timestamp) >= 0)
 		return false;
 	if (!version->compared)
 		return there || apply->policy->applies_to_current_row;
@@ -506,8 +506,8 @@ look_up_and_check_conditions(HtableApply *apply, List *rows)
 	foreach(lc, rows)
 	{
 		htable_apply_phoenix_prepare(apply, lfirst(lc));
-		htable_cell_check_allow(apply->connection, apply->table_name,
-								htable_apply_describe_unproven(apply, lfirst(lc)));
+		htable_refuse_weak_write_check(apply->connection, apply->table_name,
+									   htable_apply_describe_unproven(apply, lfirst(lc)));
 	}
 }
 
@@ -528,7 +528,7 @@ flag_rows_on_filterless_servers(const HtableApply *apply, List *rows)
 		HtableRowChange *row = lfirst(lc);
 
 		keys[list_length(may_need_filter)] = row->key;
-		if (rc_netrow_writes(&row->net) && (row->net.nexists > 0 || change_compares_cell_values(&row->net)))
+		if (rc_netrow_has_writes(&row->net) && (row->net.nexists > 0 || change_compares_cell_values(&row->net)))
 			may_need_filter = lappend(may_need_filter, row);
 	}
 	filters = htable_servers_can(apply->connection, apply->table_name, RC_CAN_FILTER_CONDITIONS, keys,

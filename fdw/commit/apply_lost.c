@@ -148,7 +148,7 @@ check_row_shows_lost_change(void *ctx, int index, const rc_row *row)
 
 	comparison->done[index] = (comparison->apply->exclusive_at == 0 ||
 							   row_has_timestamps_of_change(comparison->apply, change, row)) &&
-		rc_netrow_is_done(&change->net, row);
+		rc_netrow_is_already_applied(&change->net, row);
 
 	/*
 	 * Without a timestamp guard, as on an old server, a retry would overwrite anything written after the first

@@ -30,7 +30,7 @@ union_with_phoenix_families(const HtablePhoenixDefinition *definition, const rc_
 }
 
 bool
-htable_apply_empty_all_families(const HtableApply *apply, rc_netrow *net)
+htable_phoenix_empty_all_families(const HtableApply *apply, rc_netrow *net)
 {
 	size_t		before = net->emptied.n;
 
@@ -45,7 +45,7 @@ htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row)
 	int64		newest = Max(row->state.newest, row->state.newest_marker);
 	int64		now;
 
-	if (!htable_index_writes_by_row(apply->phoenix) || !rc_netrow_writes(&row->net))
+	if (!htable_index_writes_by_row(apply->phoenix) || !rc_netrow_has_writes(&row->net))
 		return;
 	now = htable_instant_now();
 	row->deleted_at = (row->stamped_at != 0 ? row->stamped_at : now) - RC_MAX_CLOCK_SKEW_MS - 1;

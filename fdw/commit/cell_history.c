@@ -97,7 +97,7 @@ is_family_delete_marker(uint8 type)
 }
 
 int64
-htable_history_newest(const HtableHistory *history)
+htable_history_newest_timestamp(const HtableHistory *history)
 {
 	return history->newest;
 }
@@ -156,7 +156,7 @@ htable_history_add_row(HtableHistory *history, const rc_row *raw)
 }
 
 void
-htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+htable_history_remove_cell(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	HistoryKey	key = {family, qualifier, time, RC_CELL_PUT};
 	Entry	   *entry = entries_lookup(history->entries, key);
@@ -176,7 +176,7 @@ lookup_newest_or_minus_one(const HtableHistory *history, rc_bytes family, rc_byt
 }
 
 int64
-htable_history_hidden_by(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+htable_history_hiding_marker_time(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	int64		marker =
 		Max(lookup_newest_or_minus_one(history, family, no_name, NEWEST_MARKER_KEY_TIME, RC_CELL_DELETE_FAMILY),
@@ -192,7 +192,7 @@ bool
 htable_history_is_visible(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	return lookup_newest_or_minus_one(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
-		htable_history_hidden_by(history, family, qualifier, time) < 0;
+		htable_history_hiding_marker_time(history, family, qualifier, time) < 0;
 }
 
 int
@@ -209,7 +209,7 @@ htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_byt
 
 		n += key->type == RC_CELL_PUT && entry->newest >= 0 && key->time > time &&
 			rc_bytes_equal(key->qualifier, qualifier) && rc_bytes_equal(key->family, family) &&
-			htable_history_hidden_by(history, family, qualifier, key->time) < 0;
+			htable_history_hiding_marker_time(history, family, qualifier, key->time) < 0;
 	}
 	return n;
 }

@@ -139,18 +139,18 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 
 	*row = (HtableRowChange) {seen->key, writer->relid, seen->net, HTABLE_NO_STATE,.sentinel = &writer->sentinel};
 	if (writer->has_marker)
-		htable_change_find_marker(row, writer->sentinel.family, writer->sentinel.qualifier);
-	if (rc_netrow_writes(&row->net))
+		htable_change_locate_row_marker(row, writer->sentinel.family, writer->sentinel.qualifier);
+	if (rc_netrow_has_writes(&row->net))
 		htable_refuse_if_read_only("COMMIT of changes to HBase");
-	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_writes(&row->net) &&
+	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_has_writes(&row->net) &&
 		!list_member_oid(part->checked, row->relid))
 		recheck_phoenix_catalog(commit, part, row->relid);
 	htable_refuse_times_if_indexed(part->apply, &row->net);
-	if (htable_apply_empty_all_families(part->apply, &row->net))
+	if (htable_phoenix_empty_all_families(part->apply, &row->net))
 		htable_commit_forget_row_state();
 	Assert(part->rows == NIL || htable_bytes_compare(((HtableRowChange *) llast(part->rows))->key, row->key) < 0);
 	part->rows = lappend(part->rows, row);
-	if (rc_netrow_writes(&row->net))
+	if (rc_netrow_has_writes(&row->net))
 		part->writes = lappend(part->writes, row);
 	commit->nrows++;
 }
@@ -182,8 +182,8 @@ read_next_batch_of_changes(Commit *commit)
 	{
 		int			max_rows = commit->max_rows - n;
 		HtableVisibleChange *seen = palloc(sizeof(HtableVisibleChange) * max_rows);
-		int			found = htable_pending_walk(commit->pending, commit->from, commit->from.len == 0,
-												HTABLE_NEWEST, max_rows, seen);
+		int			found = htable_pending_read_in_key_order(commit->pending, commit->from, commit->from.len == 0,
+															 HTABLE_NEWEST, max_rows, seen);
 		HtableRowChange *rows = palloc(sizeof(HtableRowChange) * found);
 
 		for (int i = 0; i < found; i++)
@@ -327,14 +327,14 @@ commit_needs_journal_entry(const Commit *commit)
 
 	foreach(lc, commit->parts)
 		writes += list_length(((CommitPart *) lfirst(lc))->writes);
-	return writes > (htable_journal_count() > 0 || commit->has_local_changes ? 0 : 1) || !commit->single_batch;
+	return writes > (htable_journal_item_count() > 0 || commit->has_local_changes ? 0 : 1) || !commit->single_batch;
 }
 
 static bool
 add_part_to_journal(const Commit *commit, const CommitPart *part)
 {
-	rc_journal_item target = htable_journal_target(part->apply->connection, htable_pending_server(part->pending),
-												   part->apply->table_name, part->writer);
+	rc_journal_item target = htable_journal_item_template(part->apply->connection, htable_pending_server(part->pending),
+														  part->apply->table_name, part->writer);
 	ListCell   *lc;
 
 	if (commit->recorded == AS_RANGES && part->writes != NIL)
@@ -397,10 +397,10 @@ set_batch_progress_in_journal(const Commit *commit, bool has_outcomes)
 
 			of_range = i == 0 || of_row == of_range ? of_row : RC_JOURNAL_UNKNOWN;
 			if (commit->recorded == AS_ROWS)
-				htable_journal_mark(item++, rc_netrow_writes(&row->net) ? of_row : RC_JOURNAL_LOCKED);
+				htable_journal_set_item_progress(item++, rc_netrow_has_writes(&row->net) ? of_row : RC_JOURNAL_LOCKED);
 		}
 		if (commit->recorded == AS_RANGES && rows != NIL)
-			htable_journal_mark(item++, of_range);
+			htable_journal_set_item_progress(item++, of_range);
 	}
 	return item;
 }
@@ -427,13 +427,13 @@ record_failed_batch_outcomes(Commit *commit)
 			if (row->outcome == HTABLE_ROW_SENT && stats.in_flight == 0)
 				row->outcome = HTABLE_ROW_NOT_SENT;
 			/* A row that was only locked does not make the transaction partly written. */
-			if (row->outcome == HTABLE_ROW_WRITTEN && !rc_netrow_writes(&row->net))
+			if (row->outcome == HTABLE_ROW_WRITTEN && !rc_netrow_has_writes(&row->net))
 				row->outcome = HTABLE_ROW_NOT_SENT;
 			commit->count[row->outcome]++;
 		}
 		htable_commit_report_add(part->apply, part->rows, true);
 	}
-	if (htable_journal_count() == 0)
+	if (htable_journal_item_count() == 0)
 		add_batch_to_journal(commit);
 	set_batch_progress_in_journal(commit, true);
 }
@@ -497,7 +497,7 @@ probe_table_is_writable(const HtableApply *apply, const HtableRowChange *row)
 		get.ncolumns = 1;
 		get.denied = &denied;
 		get.take = htable_ignore_cells;
-		htable_rows_get(&get, NULL);
+		htable_get_rows_by_key(&get, NULL);
 		if (!denied)
 			htable_raise(apply->connection, apply->table_name, &why);
 	}
@@ -641,7 +641,7 @@ htable_commit_check(HtableCommit *commit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 
-	commit->first_item = htable_journal_count();
+	commit->first_item = htable_journal_item_count();
 	set_time_for_exclusive_tables(commit);
 	if (!commit->single_batch)
 		commit->states = htable_temp_open(TopTransactionResourceOwner, ROW_STATES_BUFFER_BYTES);
@@ -665,7 +665,7 @@ htable_commit_write(HtableCommit *commit)
 	ListCell   *lc;
 
 	send_all_batches(commit);
-	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_count());
+	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_item_count());
 	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
 	update_size_estimates(commit);
 	foreach(lc, commit->parts)

@@ -55,9 +55,9 @@ extern void htable_commit_report_reset(void);
 /* ---- commit_seen.c ---- */
 
 /* Saves the row state that the statement has read for its change, so that a single-row COMMIT can skip its lookup. */
-extern void htable_commit_save_state(const HtableRowState *state, uint64 epoch);
+extern void htable_commit_save_row_state(const HtableRowState *state, uint64 epoch);
 
-/* Discards the row state that htable_commit_save_state has saved, as at the end of the transaction. */
+/* Discards the row state that htable_commit_save_row_state has saved, as at the end of the transaction. */
 extern void htable_commit_forget_row_state(void);
 
 /* ---- apply_check.c ---- */
@@ -122,13 +122,13 @@ typedef struct HtableOneCellCondition
  * Chooses the one cell whose test proves most of the conditions of a change to an existing row.  If the change
  * compares no column, `stored` must have the row's cells with their values.
  */
-extern HtableOneCellCondition htable_cell_check_choose(const rc_netrow *net, const rc_row *stored);
+extern HtableOneCellCondition htable_choose_one_cell_condition(const rc_netrow *net, const rc_row *stored);
 
 /*
  * Raises 0A000 if an old region server cannot test the whole condition, which `gap` then describes, unless the option
  * weak_write_check is on.
  */
-extern void htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap);
+extern void htable_refuse_weak_write_check(HtableConnection *connection, const char *table_name, const char *gap);
 
 /* ---- server_time.c: the substitute for a guard on region servers before HBase 2.3 ---- */
 
@@ -185,14 +185,14 @@ extern bool htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes
 extern void htable_history_add_row(HtableHistory *history, const rc_row *raw);
 
 /* Removes the cell with this column and timestamp from the history. */
-extern void htable_history_forget(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time);
+extern void htable_history_remove_cell(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time);
 
 /* Returns the newest timestamp of any cell or marker, or -1 if the history is empty. */
-extern int64 htable_history_newest(const HtableHistory *history);
+extern int64 htable_history_newest_timestamp(const HtableHistory *history);
 
 /* Returns the timestamp of a delete marker that hides a cell of this column and timestamp, or -1 if none does. */
-extern int64 htable_history_hidden_by(const HtableHistory *history, rc_bytes family,
-									  rc_bytes qualifier, int64 time);
+extern int64 htable_history_hiding_marker_time(const HtableHistory *history, rc_bytes family,
+											   rc_bytes qualifier, int64 time);
 
 /* Returns the number of visible versions of the column that are newer than `time`. */
 extern int	htable_history_count_newer(const HtableHistory *history, rc_bytes family,

@@ -75,7 +75,7 @@ htable_change_lock_modes(const rc_netrow *net)
 
 	if (inserts)
 		return HTABLE_LOCKS_OF_INSERT;
-	if (!rc_netrow_writes(net))
+	if (!rc_netrow_has_writes(net))
 		return net->ncompared > 0 ? HTABLE_LOCK_SHARE : HTABLE_LOCK_KEY_SHARE;
 	return rc_netrow_has_any_family(&net->emptied) ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE;
 }

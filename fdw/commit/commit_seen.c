@@ -23,7 +23,7 @@ static TimestampTz saved_at = 0;
 static uint64 saved_epoch;		/* The exclusive table's htable_table_epoch at the time of the read, or 0. */
 
 void
-htable_commit_save_state(const HtableRowState *state, uint64 epoch)
+htable_commit_save_row_state(const HtableRowState *state, uint64 epoch)
 {
 	MemoryContext caller;
 

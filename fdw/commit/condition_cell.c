@@ -59,7 +59,7 @@ static int
 rank_as_existence_proof(const rc_netrow *net, const rc_cell *cell)
 {
 	return (rc_net_find_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell) +
-		rc_net_versions_of_column(net, cell->family, cell->qualifier);
+		rc_net_has_versions_of_column(net, cell->family, cell->qualifier);
 }
 
 static bool
@@ -107,7 +107,7 @@ describe_untested_conditions(const rc_netrow *net, const rc_condition *condition
 }
 
 HtableOneCellCondition
-htable_cell_check_choose(const rc_netrow *net, const rc_row *stored)
+htable_choose_one_cell_condition(const rc_netrow *net, const rc_row *stored)
 {
 	HtableOneCellCondition check;
 
@@ -118,7 +118,7 @@ htable_cell_check_choose(const rc_netrow *net, const rc_row *stored)
 }
 
 void
-htable_cell_check_allow(HtableConnection *connection, const char *table_name, const char *gap)
+htable_refuse_weak_write_check(HtableConnection *connection, const char *table_name, const char *gap)
 {
 	if (gap == NULL || htable_session_options(connection)->weak_write_check)
 		return;

@@ -22,7 +22,7 @@ condition_from_all_filters(const List *filters)
 {
 	rc_condition condition = {.kind = RC_CONDITION_FILTER};
 
-	htable_arena_check(rc_filter_encode(htable_filter_list(true, filters), &condition.filter) == RC_OK);
+	htable_arena_raise_if_failed(rc_filter_encode(htable_filter_list(true, filters), &condition.filter) == RC_OK);
 	return condition;
 }
 

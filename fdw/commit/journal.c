@@ -51,7 +51,8 @@ htable_journal_cluster_checksum(const HtableConnection *connection)
 }
 
 rc_journal_item
-htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name, const HtableWriter *writer)
+htable_journal_item_template(HtableConnection *connection, Oid serverid, const char *table_name,
+							 const HtableWriter *writer)
 {
 	return (rc_journal_item) {
 		serverid, htable_journal_cluster_checksum(connection), writer->userid, writer->relid, writer->durability,
@@ -68,7 +69,7 @@ htable_journal_set_exclusive_time(int64 time, bool alone)
 }
 
 int
-htable_journal_count(void)
+htable_journal_item_count(void)
 {
 	return (int) running.entry.nitems;
 }
@@ -93,7 +94,7 @@ switch_to_item_context(void)
 
 /*
  * Appends a row or key range to the journal entry, and reserves space for the entry's trailer, so that
- * htable_journal_mark cannot fail.
+ * htable_journal_set_item_progress cannot fail.
  */
 static void
 append_journal_item(const rc_journal_item *item)
@@ -101,7 +102,7 @@ append_journal_item(const rc_journal_item *item)
 	rc_journal_entry *entry = &running.entry;
 	rc_bytes	packed;
 
-	htable_arena_check(rc_journal_pack_item(&htable_arena, item, &packed));
+	htable_arena_raise_if_failed(rc_journal_pack_item(&htable_arena, item, &packed));
 	running.bytes.len = RC_JOURNAL_HEADER_SIZE + (int) entry->body_size;
 	enlargeStringInfo(&running.bytes, (int) (packed.len + rc_journal_trailer_size(entry) + 1));
 	appendBinaryStringInfo(&running.bytes, (const char *) packed.data, (int) packed.len);
@@ -145,8 +146,8 @@ htable_journal_add_row(rc_journal_item target, const HtableRowChange *row)
 	target.relation = row->relid;
 	target.key = row->key;
 	target.newest_marker = row->state.newest_marker;
-	htable_arena_check(rc_netrow_pack(&htable_arena, &row->net, &target.change) &&
-					   rc_netrow_pack(&htable_arena, &replaced, &target.replaced));
+	htable_arena_raise_if_failed(rc_netrow_pack(&htable_arena, &row->net, &target.change) &&
+								 rc_netrow_pack(&htable_arena, &replaced, &target.replaced));
 	fits = running.entry.body_size + target.change.len + target.replaced.len <= MAX_JOURNAL_ENTRY_BYTES;
 	if (fits)
 		append_journal_item(&target);
@@ -181,9 +182,9 @@ finalize_journal_entry(void)
 }
 
 void
-htable_journal_mark(int item, rc_journal_progress progress)
+htable_journal_set_item_progress(int item, rc_journal_progress progress)
 {
-	Assert(item < htable_journal_count());
+	Assert(item < htable_journal_item_count());
 	Assert(progress != RC_JOURNAL_SUPERSEDED);
 	rc_journal_trailer(finalize_journal_entry())[item] = progress;
 }

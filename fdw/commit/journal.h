@@ -97,8 +97,8 @@ extern void htable_journal_remove(const HtableIncompleteCommit *kept);
 extern uint32 htable_journal_cluster_checksum(const HtableConnection *connection);
 
 /* Returns a template item with the server, cluster, table, role and durability with which rows are written. */
-extern rc_journal_item htable_journal_target(HtableConnection *connection, Oid serverid, const char *table_name,
-											 const HtableWriter *writer);
+extern rc_journal_item htable_journal_item_template(HtableConnection *connection, Oid serverid, const char *table_name,
+													const HtableWriter *writer);
 
 /*
  * Records the timestamp (ms) that COMMIT uses for exclusive tables.  `alone` means that the transaction changes no
@@ -107,7 +107,7 @@ extern rc_journal_item htable_journal_target(HtableConnection *connection, Oid s
 extern void htable_journal_set_exclusive_time(int64 time, bool alone);
 
 /* Returns the number of items in the running COMMIT's entry, which is also the index of the next item. */
-extern int	htable_journal_count(void);
+extern int	htable_journal_item_count(void);
 
 /*
  * Add a key range or a row to the entry in memory.  If a row would make the entry too large, htable_journal_add_row
@@ -117,7 +117,7 @@ extern void htable_journal_add_range(rc_journal_item target, rc_bytes first, rc_
 extern bool htable_journal_add_row(rc_journal_item target, const HtableRowChange *row);
 
 /* Sets the progress of an item in memory.  After the first call, no item can be added. */
-extern void htable_journal_mark(int item, rc_journal_progress progress);
+extern void htable_journal_set_item_progress(int item, rc_journal_progress progress);
 
 /* Calls htable_wal_flush, and makes sure that the transaction ID is not used again after a crash. */
 extern void htable_journal_flush_wal(void);

@@ -64,7 +64,7 @@ stored_row_shows_commit(const HtableJournalRow *row, const rc_row *stored)
 			return false;
 		oldest = Min(oldest, (int64) cell->timestamp);
 	}
-	return rc_netrow_is_done(&row->recorded, stored) &&
+	return rc_netrow_is_already_applied(&row->recorded, stored) &&
 		(!was_missing || (row->was_looked_up && oldest != PG_INT64_MAX)) &&
 		(oldest == PG_INT64_MAX || oldest <= latest || row->ended_at == 0 || *row->progress == RC_JOURNAL_WRITTEN);
 }
@@ -216,7 +216,7 @@ set_outcome_from_delete_markers(void *rows, int index, const rc_row *raw)
 		const rc_net_version *version = &net->versions[i];
 
 		deleted = version->value.data != NULL &&
-			htable_history_hidden_by(history, version->family, version->qualifier, version->timestamp) >= 0;
+			htable_history_hiding_marker_time(history, version->family, version->qualifier, version->timestamp) >= 0;
 	}
 	if (deleted)
 		row->outcome = RC_JOURNAL_SUPERSEDED;
@@ -390,7 +390,7 @@ look_up_or_write_table_rows(void *arg)
 			apply->exclusive_at = visit->kept->entry.time;
 			htable_sender_disown(apply->sender);
 		}
-		if (mapping == NULL || htable_phoenix_is_candidate(mapping))
+		if (mapping == NULL || htable_may_be_phoenix_table(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
 		lock_rows_and_check_conditions(apply, rows);
 		if (visit->writes)
@@ -584,7 +584,7 @@ htable_journal_rows(const HtableIncompleteCommit *kept)
 		HtableRowChange *change = &row->change;
 
 		rows = lappend(rows, row);
-		htable_arena_check(rc_journal_next_item(&body, &row->item));
+		htable_arena_raise_if_failed(rc_journal_next_item(&body, &row->item));
 		row->progress = &rc_journal_trailer(&kept->entry)[i];
 		row->outcome = *row->progress;
 		if (htable_journal_item_is_key_range(&row->item))
@@ -593,14 +593,14 @@ htable_journal_rows(const HtableIncompleteCommit *kept)
 			row->item.key, row->item.relation,.state.newest_marker = row->item.newest_marker,
 			.stamped_at = kept->entry.time
 		};
-		htable_arena_check(rc_netrow_unpack(&htable_arena, row->item.change, &row->recorded) &&
-						   rc_netrow_unpack(&htable_arena, row->item.replaced, &row->replaced));
+		htable_arena_raise_if_failed(rc_netrow_unpack(&htable_arena, row->item.change, &row->recorded) &&
+									 rc_netrow_unpack(&htable_arena, row->item.replaced, &row->replaced));
 		/* Make even an upsert fail if another client writes the row after the lookup. */
 		row->recorded.exact |= row->recorded.ncells > 0 || rc_netrow_has_any_family(&row->recorded.emptied);
 		change->net = row->recorded;
 		row->ended_at = kept->entry.ended_at;
 		row->was_looked_up = kept->entry.lookup == RC_JOURNAL_LOOKUP_DONE;
-		if (!rc_netrow_writes(&row->recorded))
+		if (!rc_netrow_has_writes(&row->recorded))
 			row->outcome = *row->progress = RC_JOURNAL_LOCKED;
 	}
 	return rows;

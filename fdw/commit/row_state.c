@@ -119,7 +119,7 @@ derive_state_from_raw_row(RowStateLookup *lookup, int key_index, const rc_row *r
 	bool		unclear;
 
 	store_newest_timestamps(lookup, key_index, raw);
-	htable_arena_check(rc_netrow_visible(&htable_arena, raw, &visible, &assumed, &unclear));
+	htable_arena_raise_if_failed(rc_netrow_visible_of_raw_row(&htable_arena, raw, &visible, &assumed, &unclear));
 	/*
 	 * A family delete marker that a cell may conceal needs another read only if it could hide an explicit timestamp,
 	 * or lies in the future.
@@ -173,7 +173,7 @@ read_rows_of_keys(RowStateLookup *lookup, const List *key_indexes, bool raw, int
 	get.no_values = get.no_values || on_row == store_newest_timestamps;
 	get.take = pass_row_to_all_equal_keys;
 	get.ctx = lookup;
-	htable_rows_get(&get, lookup->stats);
+	htable_get_rows_by_key(&get, lookup->stats);
 }
 
 static int

@@ -247,7 +247,7 @@ hbase_can_validate_tested_columns(const RelOptInfo *rel, const Bitmapset *tested
 		if (info->restrictions.clauses[i].target == HTABLE_TARGET_KEY)
 			key_conds = lappend(key_conds, info->restrictions.clauses[i].cond);
 	}
-	parts = htable_decoder_checked_parts(info->mapping, key_conds);
+	parts = htable_key_parts_to_validate(info->mapping, key_conds);
 	return bms_is_empty(parts) || htable_regex_of_decodable_keys(info->mapping, parts) != NULL;
 }
 

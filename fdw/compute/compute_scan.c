@@ -362,7 +362,7 @@ begin_aggregate_pushdown(AggregateScanState *compute)
 	}
 	if (ranges->nranges > 0 &&
 		(rows > MAX_ROWS_TO_SKIP_REGION_SIZING || compute->filters || htable_ranges_end(ranges).len == 0))
-		calls = htable_sizes_of_region(connection, desc->mapping->table_name, ranges) /
+		calls = htable_largest_region_bytes(connection, desc->mapping->table_name, ranges) /
 			(SCAN_BYTES_PER_MS_OF_RPC_TIMEOUT * htable_session_options(connection)->rpc_timeout);
 	if (ranges->nranges > 0)
 		ranges = htable_pieces_make(connection, desc->mapping, ranges,

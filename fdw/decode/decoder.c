@@ -23,7 +23,7 @@ compare_wanted_by_column_name(const void *a, const void *b)
  * skips rows, all parts must be, since a malformed key is skipped whether or not the query uses it.
  */
 Bitmapset *
-htable_decoder_checked_parts(const HtableMapping *mapping, List *key_conds)
+htable_key_parts_to_validate(const HtableMapping *mapping, List *key_conds)
 {
 	if (mapping->options->on_bad_key == HTABLE_ON_BAD_SKIP)
 		return bms_add_range(NULL, 0, mapping->nkeys - 1);
@@ -56,7 +56,7 @@ HtableDecoder *
 htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds)
 {
 	HtableDecoder *decoder = palloc0(sizeof(HtableDecoder));
-	Bitmapset  *checked = htable_decoder_checked_parts(mapping, key_conds);
+	Bitmapset  *checked = htable_key_parts_to_validate(mapping, key_conds);
 
 	decoder->mapping = mapping;
 	decoder->wanted = palloc(sizeof(HtableWanted) * Max(mapping->natts, 1));

@@ -82,7 +82,7 @@ typedef struct HtableDecoder
 extern HtableDecoder *htable_decoder_make(HtableMapping *mapping, List *attnos, List *key_conds);
 
 /* Returns the key parts that are decoded under these conditions, even if the query does not show them. */
-extern Bitmapset *htable_decoder_checked_parts(const HtableMapping *mapping, List *key_conds);
+extern Bitmapset *htable_key_parts_to_validate(const HtableMapping *mapping, List *key_conds);
 
 /* Makes an HBase row the decoder's current row, without the cells that have expired by the option row_ttl. */
 extern void htable_decoder_load(HtableDecoder *decoder, const rc_row *row);

@@ -608,7 +608,8 @@ add_path_if_file(FileSearchState *search, const char *path)
 	htable_file_set_transfer(handle, rc_file_stat(handle->file));
 	status = await_transfer(search, handle, RC_FILE_MISSING, RC_FILE_DAMAGED);
 	if (status == RC_OK)
-		add_file_to_result(search, path, rc_file_about(handle->file)->size, rc_file_about(handle->file)->modified);
+		add_file_to_result(search, path, rc_file_known_status(handle->file)->size,
+						   rc_file_known_status(handle->file)->modified);
 	htable_file_close(handle);
 	return status;
 }

@@ -76,7 +76,7 @@ raise_unsupported_file_format(const char *name, const char *hint)
 rc_compression
 htable_detect_file_compression(rc_bytes head, const char *path)
 {
-	const HtableCodecSuffix *suffix = htable_codec_suffix(path);
+	const HtableCodecSuffix *suffix = htable_compression_of_file_name(path);
 	rc_compression compression = compression_by_magic_number(head);
 
 	if (compression != RC_COMPRESSION_NONE || suffix == NULL)

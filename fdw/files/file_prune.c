@@ -208,9 +208,9 @@ evaluate_on_partition_values(HtablePruner *pruner, PruningCondition *condition, 
 	/* Run the InitPlans now: they keep resources, so they must not start in the subtransaction below. */
 	if (pruner->econtext->ecxt_param_exec_vals != NULL)
 		ExecSetParamPlanMulti(condition->parameters, pruner->econtext);
-	result = htable_attempt_value(evaluate_qual, condition,
-								  IsInParallelMode() && !expr_runs_user_defined_code((Node *) condition->expr, NULL),
-								  NULL);
+	result = htable_try_evaluate(evaluate_qual, condition,
+								 IsInParallelMode() && !expr_runs_user_defined_code((Node *) condition->expr, NULL),
+								 NULL);
 	return result == NULL ? QUAL_UNKNOWN : boolVal(result) ? QUAL_TRUE : QUAL_FALSE;
 }
 

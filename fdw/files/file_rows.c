@@ -123,7 +123,7 @@ show_progress_in_process_title(HtableFileRows *rows)
 	rows->next_progress_at = position + PROGRESS_INTERVAL_BYTES;
 	snprintf(text, sizeof(text), "file %d/%d " UINT64_FORMAT " MB", rows->file_index + 1, rows->file_count,
 			 (rows->bytes_before + position) / (1024 * 1024));
-	htable_progress_show(text);
+	htable_show_in_process_title(text);
 }
 
 /* ---- special columns ---- */
@@ -383,7 +383,7 @@ htable_file_rows_end(HtableFileRows *rows)
 {
 	htable_file_rows_open(rows, NULL, 0, 0);
 	htable_warn_of_missing_fields(rows->census);
-	htable_progress_show(NULL);
+	htable_show_in_process_title(NULL);
 	if (rows->tolerated > 0 && !rows->read.table->shows_errors)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),

@@ -83,7 +83,7 @@ raise_file_changed_error(const HtableFileStream *stream)
 static bool
 file_still_matches_listing(const HtableFileStream *stream)
 {
-	const rc_file_status *status = rc_file_about(stream->handle->file);
+	const rc_file_status *status = rc_file_known_status(stream->handle->file);
 	bool		in_s3 =
 		htable_storage_kind(htable_session_options(stream->storage->connection)->storage) == RC_STORAGE_S3;
 	int64		unit = in_s3 ? 1000 : 1;
@@ -183,7 +183,7 @@ decompress_next_bytes(HtableFileStream *stream)
 			raise_decompression_error(stream, &err);
 		if (stream->decompressed.len > 0 || stream->stored.len > 0 || await_next_chunk(stream))
 			continue;
-		if (!rc_decompressor_may_end(stream->decompressor))
+		if (!rc_decompressor_at_stream_end(stream->decompressor))
 			htable_raise_truncated_file("Its compressed data has no end.");
 		break;
 	}

@@ -229,7 +229,7 @@ advance_to_next_block(HtableFileReadState *read, AvroReader *reader)
 		reader->input = htable_stream_next(read->stream);
 		if (reader->input.len > 0)
 			continue;
-		if (!rc_avro_file_may_end(reader->file))
+		if (!rc_avro_file_is_at_block_end(reader->file))
 			htable_raise_truncated_file("The file ends inside an Avro block.");
 		return false;
 	}
@@ -392,7 +392,7 @@ static void
 warn_of_schema_evolution(const rc_avro_schema *schema)
 {
 	size_t		count;
-	const rc_bytes *names = rc_avro_schema_evolved(schema, &count);
+	const rc_bytes *names = rc_avro_schema_evolved_fields(schema, &count);
 
 	if (count > 0)
 		ereport(WARNING,

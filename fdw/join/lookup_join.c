@@ -48,7 +48,8 @@ batched_inner_scan_path(const Path *path, HtableLookupPlan *lookup)
 		return NULL;
 	/* With an :as_of column, each outer row may ask for a different point in time. */
 	info = path->parent->fdw_private;
-	return info->mapping->as_of != NULL ? NULL : (Path *) htable_lookup_path((const ForeignPath *) path, lookup);
+	return info->mapping->as_of != NULL ? NULL :
+		(Path *) htable_make_lookup_inner_path((const ForeignPath *) path, lookup);
 }
 
 static Path *

@@ -76,8 +76,8 @@ executed_ddl_commands(void)
 static void
 warn_of_remapped_column(const RenameStmt *stmt, Oid relid, AttrNumber attnum)
 {
-	if (htable_migrate_option(relid, attnum, "column") == NULL &&
-		htable_option_key_place(htable_migrate_option(relid, 0, "key"), stmt->newname) < 0)
+	if (htable_migrate_get_option(relid, attnum, "column") == NULL &&
+		htable_option_key_place(htable_migrate_get_option(relid, 0, "key"), stmt->newname) < 0)
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" no longer shows the %s \"%s\"",
 						stmt->newname, get_rel_name(relid), htable_is_file_table(relid) ? "field" : "cell",
@@ -116,7 +116,7 @@ adjust_options_to_table_rename(const RenameStmt *stmt, Oid relid)
 {
 	if (stmt->renameType != OBJECT_FOREIGN_TABLE || htable_table_was_moved_to_hbase(relid))
 		htable_keep_hbase_table_after_rename(relid, stmt->relation->relname);
-	else if (htable_migrate_option(relid, 0, "table_name") == NULL)
+	else if (htable_migrate_get_option(relid, 0, "table_name") == NULL)
 		ereport(WARNING,
 				(errmsg("foreign table \"%s\" no longer shows the HBase table \"%s\"",
 						stmt->newname, stmt->relation->relname),
@@ -226,7 +226,7 @@ collect_subcommands(AlterTableSummary *summary, const CollectedCommand *command)
 			continue;
 
 		/* ADD COLUMN IF NOT EXISTS has no address if the column exists, and ATTACH has none in PostgreSQL 15. */
-		if (compat_adds_column(subcommand) && OidIsValid(collected->address.objectId))
+		if (compat_is_add_column_command(subcommand) && OidIsValid(collected->address.objectId))
 			summary->added = lappend(summary->added, subcommand->def);
 		else if (subcommand->subtype == AT_AttachPartition)
 			summary->attached = RangeVarGetRelid(castNode(PartitionCmd, subcommand->def)->name, NoLock, false);
@@ -346,7 +346,7 @@ check_altered_columns(HtableMigration *migration, const AlterTableSummary *summa
 	{
 		const AlterTableCmd *command = lfirst(lc);
 		bool		sets_type = command->subtype == AT_AlterColumnType;
-		AttrNumber	attnum = sets_type || compat_sets_expression(command) ?
+		AttrNumber	attnum = sets_type || compat_is_set_expression_command(command) ?
 			attnum_of_altered_column(migration, command) : 0;
 
 		if (attnum == 0 || htable_column_is_only_reinterpreted(migration, attnum))
@@ -381,7 +381,7 @@ warn_of_new_object_references(const HtableMigration *migration)
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
 
 		if (!att->attisdropped && att->atttypid != migration->before[i].typid)
-			htable_migrate_warn_of_references(att->attrelid, att->attnum);
+			htable_warn_of_object_references(att->attrelid, att->attnum);
 	}
 }
 
@@ -546,7 +546,7 @@ event_may_affect_tables(const EventTriggerData *event, bool is_drop)
 		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE &&
 			event->tag != CMDTAG_ALTER_TYPE;
 	if (creates_table_or_server(event->parsetree))
-		return htable_migrate_gives_notices();
+		return htable_migrate_notices_enabled();
 	if (!IsA(event->parsetree, AlterTableStmt))
 		return IsA(event->parsetree, RenameStmt) || statement_redefines_a_type(event->parsetree);
 	if (event->tag == CMDTAG_ALTER_INDEX)

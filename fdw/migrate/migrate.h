@@ -95,7 +95,7 @@ extern void htable_migration_end(HtableMigration *migration);
 extern const char *htable_migrate_option_value(List *options, const char *name);
 
 /* Returns the value of a column's option, or of the table's if attnum is 0; NULL if the option is not set. */
-extern const char *htable_migrate_option(Oid relid, AttrNumber attnum, const char *name);
+extern const char *htable_migrate_get_option(Oid relid, AttrNumber attnum, const char *name);
 
 /* Sets a column's option in the catalog, or the table's if attnum is 0.  A NULL value removes the option. */
 extern void htable_migrate_set_option(Oid relid, AttrNumber attnum, const char *name, const char *value);
@@ -219,15 +219,15 @@ extern void htable_migrate_check_row_type(Oid relid, CommandId start);
 extern void htable_migrate_lock_type(Oid typid);
 
 /* Does the partition of a value of this type depend on OIDs, which a restore changes? */
-extern bool htable_migrate_routes_by_oid(Oid typid, char strategy);
+extern bool htable_partitioning_depends_on_oids(Oid typid, char strategy);
 
 /* Warns if the values of a column, in a table made by htable_move, can refer to objects of the database. */
-extern void htable_migrate_warn_of_references(Oid relid, AttrNumber attnum);
+extern void htable_warn_of_object_references(Oid relid, AttrNumber attnum);
 
 /* ---- migrate_constraints.c ---- */
 
 /* A subquery for the encoding and the default collation of the database.  It needs a safe search_path. */
-#define HTABLE_DATABASE_LOCALE \
+#define HTABLE_DATABASE_LOCALE_SUBQUERY \
 	"(SELECT concat_ws(' ', getdatabaseencoding(), datcollate, to_jsonb(db)->>'daticulocale', " \
 	"to_jsonb(db)->>'datlocale') FROM pg_database db WHERE datname = current_database())"
 
@@ -248,7 +248,7 @@ extern void htable_migrate_verify_options(HtableMigration *migration, const Alte
 /* ---- migrate_notices.c ---- */
 
 extern void htable_migrate_init(void);
-extern bool htable_migrate_gives_notices(void);
+extern bool htable_migrate_notices_enabled(void);
 
 /* Returns the table's mapping, or NULL on any error in its declaration, which a later statement may complete. */
 extern HtableMapping *htable_mapping_or_null_if_invalid(Oid relid);

@@ -58,7 +58,7 @@ htable_migrate_is_our_table(Oid relid)
 bool
 htable_table_was_moved_to_hbase(Oid relid)
 {
-	return htable_migrate_is_our_table(relid) && htable_migrate_option(relid, 0, "local_definition") != NULL;
+	return htable_migrate_is_our_table(relid) && htable_migrate_get_option(relid, 0, "local_definition") != NULL;
 }
 
 const char *
@@ -93,7 +93,7 @@ htable_statement_sets_any_option(const AlterTableStmt *stmt)
 		const AlterTableCmd *command = lfirst(lc);
 
 		if (command->subtype == AT_GenericOptions || command->subtype == AT_AlterColumnGenericOptions ||
-			(compat_adds_column(command) && castNode(ColumnDef, command->def)->fdwoptions != NIL))
+			(compat_is_add_column_command(command) && castNode(ColumnDef, command->def)->fdwoptions != NIL))
 			return true;
 	}
 	return false;
@@ -233,7 +233,7 @@ htable_migrate_option_value(List *options, const char *name)
 }
 
 const char *
-htable_migrate_option(Oid relid, AttrNumber attnum, const char *name)
+htable_migrate_get_option(Oid relid, AttrNumber attnum, const char *name)
 {
 	return htable_migrate_option_value(table_or_column_options(relid, attnum), name);
 }

@@ -54,7 +54,7 @@ name_as_escaped_qualifier(const char *name)
 static const char *
 prefix_with_default_family(Oid relid, const char *column)
 {
-	const char *family = htable_migrate_option(relid, 0, "family");
+	const char *family = htable_migrate_get_option(relid, 0, "family");
 
 	return strchr(column, ':') != NULL ? column : psprintf("%s:%s", family != NULL ? family : "", column);
 }
@@ -77,7 +77,7 @@ parse_cell_spec(const char *column)
 static bool
 column_is_in_key_option(Oid relid, const char *name)
 {
-	return htable_option_key_place(htable_migrate_option(relid, 0, "key"), name) >= 0;
+	return htable_option_key_place(htable_migrate_get_option(relid, 0, "key"), name) >= 0;
 }
 
 /* Returns the cell spec ("family:qualifier", ":key" or the like) of a column with this name and these options. */
@@ -127,13 +127,13 @@ cell_specs_in_use(const HtableMigration *migration, AttrNumber except)
 static List *
 split_table_option_into_list(Oid relid, const char *option)
 {
-	return htable_option_entries(htable_migrate_option(relid, 0, option));
+	return htable_option_entries(htable_migrate_get_option(relid, 0, option));
 }
 
 static void
 append_to_list_option(Oid relid, const char *option, const char *entry)
 {
-	const char *before = htable_migrate_option(relid, 0, option);
+	const char *before = htable_migrate_get_option(relid, 0, option);
 	StringInfoData list;
 
 	initStringInfo(&list);
@@ -188,7 +188,7 @@ htable_rename_column_in_key_option(Oid relid, const char *old_name, const char *
 	if (!column_is_in_key_option(relid, old_name))
 		return;
 	initStringInfo(&key);
-	foreach(lc, htable_option_key_names(htable_migrate_option(relid, 0, "key")))
+	foreach(lc, htable_option_key_names(htable_migrate_get_option(relid, 0, "key")))
 	{
 		const char *name = strcmp(lfirst(lc), old_name) == 0 ? new_name : lfirst(lc);
 
@@ -203,7 +203,8 @@ htable_keep_hbase_table_after_rename(Oid relid, const char *old_name)
 {
 	const char *ignored;
 
-	if (htable_migrate_option(relid, 0, "table_name") == NULL && htable_check_table_name(old_name, &ignored) == NULL)
+	if (htable_migrate_get_option(relid, 0, "table_name") == NULL &&
+		htable_check_table_name(old_name, &ignored) == NULL)
 		htable_migrate_set_option(relid, 0, "table_name", old_name);
 }
 
@@ -211,7 +212,7 @@ void
 htable_keep_cell_after_rename(Oid relid, AttrNumber attnum, const char *old_name)
 {
 	List	   *options = GetForeignColumnOptions(relid, attnum);
-	const char *family = htable_migrate_option(relid, 0, "family");
+	const char *family = htable_migrate_get_option(relid, 0, "family");
 	const char *cell = htable_declare_qualifier(htable_mapping_name(old_name));
 
 	if (column_is_in_key_option(relid, get_attname(relid, attnum, false)))
@@ -229,7 +230,7 @@ htable_keep_cell_after_rename(Oid relid, AttrNumber attnum, const char *old_name
 void
 htable_keep_file_field_after_rename(Oid relid, AttrNumber attnum, const char *old_name)
 {
-	if (attnum > 0 && htable_migrate_option(relid, attnum, "column") == NULL)
+	if (attnum > 0 && htable_migrate_get_option(relid, attnum, "column") == NULL)
 		htable_migrate_set_option(relid, attnum, "column", name_as_escaped_qualifier(old_name));
 }
 
@@ -238,7 +239,7 @@ htable_keep_file_field_after_rename(Oid relid, AttrNumber attnum, const char *ol
 static bool
 table_has_shape_option(Oid relid, const char *shape)
 {
-	const char *given = htable_migrate_option(relid, 0, "shape");
+	const char *given = htable_migrate_get_option(relid, 0, "shape");
 
 	return pg_strcasecmp(given != NULL ? given : "row", shape) == 0;
 }
@@ -287,7 +288,7 @@ keep_dropped_family_declared(const HtableMigration *migration, const char *cell_
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	char	   *name = pnstrdup(cell_spec, strcspn(cell_spec, ":"));
-	const char *default_family = htable_migrate_option(relid, 0, "family");
+	const char *default_family = htable_migrate_get_option(relid, 0, "family");
 	rc_bytes	family = htable_option_bytes(name);
 	ListCell   *lc;
 
@@ -341,7 +342,7 @@ choose_default_family(Oid relid, List *specs)
 	{
 		const char *spec = lfirst(lc);
 
-		if (spec[0] != ':' && htable_migrate_option(relid, 0, "family") == NULL)
+		if (spec[0] != ':' && htable_migrate_get_option(relid, 0, "family") == NULL)
 			htable_migrate_set_option(relid, 0, "family", pnstrdup(spec, strcspn(spec, ":")));
 	}
 }
@@ -401,7 +402,7 @@ htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum)
 	Oid			relid = RelationGetRelid(migration->rel);
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);
 	const char *name = pstrdup(NameStr(att->attname));
-	const char *marker = htable_migrate_option(relid, 0, "row_marker");
+	const char *marker = htable_migrate_get_option(relid, 0, "row_marker");
 	List	   *specs;
 	CellSpec	cell;
 
@@ -436,7 +437,7 @@ htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum)
 	bool		is_shared = any_cell_spec_covers_cell(relid, specs, cell);
 	const char *own_qualifier;
 
-	if (compat_attribute_is_virtual(att) || htable_migrate_option(relid, attnum, "column") != NULL ||
+	if (compat_attribute_is_virtual(att) || htable_migrate_get_option(relid, attnum, "column") != NULL ||
 		column_is_in_key_option(relid, name))
 		return;
 	own_qualifier = make_random_unused_qualifier(name);
@@ -507,7 +508,7 @@ htable_migrate_check_cell_unused(HtableMigration *migration, AttrNumber attnum)
 	/* Columns that were dropped before htable_move have no cells in HBase. */
 	if (!compat_attribute_is_virtual(att) && !htable_table_was_moved_to_hbase(att->attrelid) &&
 		has_unrecorded_dropped_columns(migration) &&
-		htable_migrate_option(att->attrelid, attnum, "column") == NULL &&
+		htable_migrate_get_option(att->attrelid, attnum, "column") == NULL &&
 		htable_migration_any_row_has_cell(migration, attnum))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),

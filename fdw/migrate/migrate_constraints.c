@@ -34,7 +34,7 @@ row_violates_constraint(void *arg, TupleTableSlot *slot, TupleTableSlot *earlier
 {
 	ConstraintScan *scan = arg;
 
-	scan->violated = htable_constraints_test(scan->constraints, scan->estate, slot);
+	scan->violated = htable_first_violated_constraint(scan->constraints, scan->estate, slot);
 	return scan->violated != NULL;
 }
 
@@ -70,7 +70,7 @@ constraint_needs_verification(const HtableMigration *migration, const HtableCons
 	if (before->not_null || bms_is_member(constraint->attnum, migration->redeclared))
 		return false;
 	/* The option `missing` gives every row of a new column a value. */
-	return OidIsValid(before->typid) || htable_migrate_option(relid, constraint->attnum, "missing") == NULL;
+	return OidIsValid(before->typid) || htable_migrate_get_option(relid, constraint->attnum, "missing") == NULL;
 }
 
 void
@@ -186,10 +186,10 @@ partitioning_depends_on_locale(Oid typid, char strategy)
 static bool
 was_moved_in_other_locale(Oid relid)
 {
-	const char *definition = htable_migrate_option(relid, 0, "local_definition");
+	const char *definition = htable_migrate_get_option(relid, 0, "local_definition");
 
 	return definition != NULL &&
-		SPI_execute(psprintf("SELECT WHERE substring(%s, '\"locale\": \"([^\"]*)') <> " HTABLE_DATABASE_LOCALE,
+		SPI_execute(psprintf("SELECT WHERE substring(%s, '\"locale\": \"([^\"]*)') <> " HTABLE_DATABASE_LOCALE_SUBQUERY,
 							 quote_literal_cstr(definition)),
 					true, 0) == SPI_OK_SELECT && SPI_processed > 0;
 }
@@ -201,7 +201,7 @@ was_moved_in_other_locale(Oid relid)
 static void
 check_bound_survives_restore(Oid relid)
 {
-	bool		by_oid = OidIsValid(htable_migrate_find_partition_key(relid, htable_migrate_routes_by_oid));
+	bool		by_oid = OidIsValid(htable_migrate_find_partition_key(relid, htable_partitioning_depends_on_oids));
 
 	if (htable_dump_is_being_restored() &&
 		(by_oid ||

@@ -25,7 +25,7 @@ htable_migrate_init(void)
 }
 
 bool
-htable_migrate_gives_notices(void)
+htable_migrate_notices_enabled(void)
 {
 	return ddl_notices && !htable_dump_is_being_restored();
 }
@@ -39,7 +39,7 @@ read_table_mapping(void *relid)
 HtableMapping *
 htable_mapping_or_null_if_invalid(Oid relid)
 {
-	return htable_attempt_value(read_table_mapping, &relid, false, NULL);
+	return htable_try_evaluate(read_table_mapping, &relid, false, NULL);
 }
 
 /* ---- row keys ---- */
@@ -64,7 +64,7 @@ make_canonical_codec(void *arg)
 static void
 notice_unsearchable_key(const HtableMapping *mapping, HtableColumn *column)
 {
-	const HtableCodec *canonical = htable_attempt_value(make_canonical_codec, column, false, NULL);
+	const HtableCodec *canonical = htable_try_evaluate(make_canonical_codec, column, false, NULL);
 
 	ereport(NOTICE,
 			(errmsg("key column \"%s\" of foreign table \"%s\" cannot be looked up", column->name, mapping->relname),
@@ -102,7 +102,7 @@ static void
 notice_hive_notation(Oid relid, AttrNumber attnum)
 {
 	const char *name = get_attname(relid, attnum, false);
-	const char *option = htable_migrate_option(relid, attnum, "column");
+	const char *option = htable_migrate_get_option(relid, attnum, "column");
 	const char *declaration = htable_option_from_hive(option != NULL ? option : name);
 
 	if (declaration != NULL)
@@ -163,7 +163,7 @@ htable_migrate_notice_changes(const HtableMigration *migration, const AlterTable
 			(att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i]))
 			attnos = bms_add_member(attnos, i + 1);
 	}
-	if (htable_migrate_gives_notices() && (whole_key || !bms_is_empty(attnos)))
+	if (htable_migrate_notices_enabled() && (whole_key || !bms_is_empty(attnos)))
 		give_notices_for_columns(relid, attnos, whole_key);
 }
 
@@ -195,7 +195,7 @@ htable_migrate_notice_unverified(Relation rel, const char *what)
 	const char *name = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)),
 												  RelationGetRelationName(rel));
 
-	if (htable_migrate_gives_notices())
+	if (htable_migrate_notices_enabled())
 		ereport(NOTICE,
 				(errmsg("the rows of foreign table \"%s\" were not verified against %s",
 						RelationGetRelationName(rel), what),

@@ -65,7 +65,7 @@ find_what_needs_verification(const HtableMigration *migration, const HtableMappi
 			(all || is_redeclared || (key && mapping->columns[i]->kind == HTABLE_COLUMN_KEY)))
 			scope.attnos = bms_add_member(scope.attnos, i + 1);
 	}
-	scope.checks_row_marker = scope.checks_row_marker && htable_marker_is_trusted(mapping);
+	scope.checks_row_marker = scope.checks_row_marker && htable_every_row_has_marker(mapping);
 	scope.indexes = scope.indexes && mapping->options->indexes != NULL;
 	return scope;
 }

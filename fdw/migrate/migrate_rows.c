@@ -96,7 +96,7 @@ first_row_if_table_exists(HtableUnplanned *table)
 
 	PG_TRY();
 	{
-		htable_unplanned_scan(table);
+		htable_unplanned_open_scanner(table);
 		row = htable_fetch_next(&table->fetch);
 	}
 	PG_CATCH();

@@ -359,14 +359,14 @@ is_hashed_by_oid(Oid typid)
 }
 
 bool
-htable_migrate_routes_by_oid(Oid typid, char strategy)
+htable_partitioning_depends_on_oids(Oid typid, char strategy)
 {
 	return strategy != PARTITION_STRATEGY_LIST &&
 		htable_contains_type(typid, strategy == PARTITION_STRATEGY_HASH ? is_hashed_by_oid : is_oid_alias_type);
 }
 
 void
-htable_migrate_warn_of_references(Oid relid, AttrNumber attnum)
+htable_warn_of_object_references(Oid relid, AttrNumber attnum)
 {
 	Oid			typid = get_atttype(relid, attnum);
 

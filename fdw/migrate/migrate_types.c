@@ -216,7 +216,7 @@ migrate_missing_option(const OldAndNewTypeScan *comparison, const ColumnTypeChan
 
 	if (try_recode_missing_option(comparison, change))
 		comparison->after->columns[attnum - 1]->missing =
-			htable_option_bytes(htable_migrate_option(relid, attnum, "missing"));
+			htable_option_bytes(htable_migrate_get_option(relid, attnum, "missing"));
 	else if (!htable_migration_any_row_lacks_cell(comparison->migration, attnum))
 	{
 		htable_migrate_set_option(relid, attnum, "missing", NULL);

@@ -198,7 +198,7 @@ htable_warn_default_not_applied(HtableMigration *migration, AttrNumber attnum, c
 
 	if (!migration->redeclares && att->attnotnull && !compat_attribute_is_virtual(att) &&
 		(definition->raw_default != NULL || get_typdefault(att->atttypid) != NULL) &&
-		htable_migrate_option(att->attrelid, attnum, "missing") == NULL)
+		htable_migrate_get_option(att->attrelid, attnum, "missing") == NULL)
 		ereport(WARNING,
 				(errmsg("existing rows of foreign table \"%s\" do not get the default of column \"%s\"",
 						RelationGetRelationName(migration->rel), NameStr(att->attname)),
@@ -236,7 +236,7 @@ htable_clear_missing_if_nullable(HtableMigration *migration)
 
 		if (!migration->before[attnum - 1].not_null || att->attnotnull || compat_attribute_is_virtual(att) ||
 			htable_column_is_only_reinterpreted(migration, attnum) ||
-			htable_migrate_option(relid, attnum, "missing") == NULL)
+			htable_migrate_get_option(relid, attnum, "missing") == NULL)
 			continue;
 		if (htable_migration_any_row_lacks_cell(migration, attnum))
 			ereport(ERROR,

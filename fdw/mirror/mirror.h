@@ -118,7 +118,7 @@ extern HtableMirror *htable_mirror_find(Oid local); /* returns NULL if the table
 extern bool htable_mirror_tables_exist(const HtableMirror *mirror);
 
 /* Returns the mirrors whose local and foreign tables both still exist. */
-extern List *htable_mirror_all_intact(void);
+extern List *htable_mirrors_with_both_tables(void);
 
 /* Returns true if the mirror is allowed to replicate `table_name`, which its foreign table now names. */
 extern bool htable_mirror_may_replicate_table(const HtableMirror *mirror, const char *table_name);

@@ -208,7 +208,7 @@ htable_mirror(PG_FUNCTION_ARGS)
 	mirror.serverid = mapping->serverid;
 	check_in_mirror_database();
 	htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);
-	others = htable_mirror_all_intact();
+	others = htable_mirrors_with_both_tables();
 	check_mirrors_share_server(mapping, others);
 	mirror.peer = htable_peer_id(others);
 	mirror.local = RangeVarGetRelidExtended(name, RowExclusiveLock, RVR_MISSING_OK, RangeVarCallbackOwnsRelation, NULL);
@@ -289,13 +289,13 @@ htable_mirror_end(PG_FUNCTION_ARGS)
 	htable_mirror_check_may_end("htable_mirror_end()");
 	htable_mirror_delete(mirror);
 	/* This server may be a copy of the one that the replication peer belongs to. */
-	if (htable_mirror_all_intact() == NIL && !htable_is_mirror_database())
+	if (htable_mirrors_with_both_tables() == NIL && !htable_is_mirror_database())
 		failure = psprintf("peer \"%s\" stays in HBase, since no workers run here; "
 						   "unless this server is a copy, remove it in the HBase shell", mirror->peer);
-	else if (htable_mirror_all_intact() == NIL && !IsTransactionBlock())
+	else if (htable_mirrors_with_both_tables() == NIL && !IsTransactionBlock())
 	{
 		htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);
-		if (htable_mirror_all_intact() == NIL)
+		if (htable_mirrors_with_both_tables() == NIL)
 			failure = htable_peer_remove();
 	}
 	if (failure != NULL)

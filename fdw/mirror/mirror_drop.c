@@ -40,7 +40,7 @@ check_drop_of_mirrored_table(Oid table)
 {
 	bool		checks = htable_is_read_only();
 	bool		warns = get_rel_relkind(table) == RELKIND_FOREIGN_TABLE && htable_worker_is_running(HTABLE_FOLLOWER);
-	List	   *mirrors = checks || warns ? htable_mirror_all_intact() : NIL;
+	List	   *mirrors = checks || warns ? htable_mirrors_with_both_tables() : NIL;
 	ListCell   *lc;
 
 	foreach(lc, mirrors)

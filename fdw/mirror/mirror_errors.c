@@ -253,7 +253,7 @@ emit_failed_rows_of_mirror(const ReturnSetInfo *result, Oid local)
 Datum
 htable_mirror_errors(PG_FUNCTION_ARGS)
 {
-	List	   *mirrors = htable_mirror_all_intact();
+	List	   *mirrors = htable_mirrors_with_both_tables();
 	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);

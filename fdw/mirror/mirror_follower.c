@@ -218,7 +218,7 @@ maintain_replication_peer(void *arg)
 {
 	Follower   *follower = arg;
 	bool		has_peer_lock = htable_mirror_lock(HTABLE_LOCK_PEER, 0, false);
-	List	   *mirrors = htable_mirror_all_intact();
+	List	   *mirrors = htable_mirrors_with_both_tables();
 	List	   *findings;
 	ListCell   *lc;
 
@@ -297,7 +297,7 @@ publish_read_only_warning(Follower *follower)
 static void
 poll_replication_backlog(void *arg)
 {
-	List	   *mirrors = htable_mirror_all_intact();
+	List	   *mirrors = htable_mirrors_with_both_tables();
 
 	if (htable_peer_must_not_be_changed())
 		htable_mirror_problem_set(HTABLE_TROUBLE_BACKLOG, NULL);

@@ -249,7 +249,7 @@ htable_mirror_tables_exist(const HtableMirror *mirror)
 }
 
 List *
-htable_mirror_all_intact(void)
+htable_mirrors_with_both_tables(void)
 {
 	List	   *mirrors = htable_mirror_all();
 	ListCell   *lc;

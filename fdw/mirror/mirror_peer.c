@@ -86,7 +86,7 @@ master_confirms_peer_absent(const PeerCheck *check)
 
 	if (htable_master_ask(check->connection, send_peer_command_to_master, NULL, 0, &request, &ignored) != RC_OK)
 		return false;
-	exists = rc_peers_view(look.peers, &look.peer).exists;
+	exists = rc_peers_compare_with_desired(look.peers, &look.peer).exists;
 	rc_peers_free(look.peers);
 	return !exists;
 }
@@ -192,7 +192,7 @@ add_family_to_replicate(PeerCheck *check, HtableMirror *mirror, rc_feed wanted, 
 	{
 		feed = palloc(sizeof(ReplicatedFamily));
 		*feed = (ReplicatedFamily) {wanted, scoped, NIL};
-		feed->feed.mark = scoped && check->view.fits ? rc_peers_mark(check->peers, &check->peer, &wanted) : 0;
+		feed->feed.mark = scoped && check->view.fits ? rc_peers_mark_of_feed(check->peers, &check->peer, &wanted) : 0;
 		check->feeds = list_insert_nth(check->feeds, insert_at, feed);
 	}
 	feed->mirrors = lappend(feed->mirrors, mirror);
@@ -232,7 +232,7 @@ keep_family_if_replicated(PeerCheck *check, HtableMirror *mirror, const rc_famil
 	rc_feed		feed = {mirror->table_name, family->name, 0};
 
 	if (family_has_replication_scope(family) && check->view.fits &&
-		rc_peers_mark(check->peers, &check->peer, &feed) != 0)
+		rc_peers_mark_of_feed(check->peers, &check->peer, &feed) != 0)
 		add_family_to_replicate(check, mirror, feed, true);
 }
 
@@ -363,7 +363,7 @@ compare_peer_with_mirrors(PeerCheck *check, List *mirrors)
 	ListCell   *lc;
 
 	htable_at_reset(CurrentMemoryContext, free_peers, check->peers);
-	check->view = rc_peers_view(check->peers, &check->peer);
+	check->view = rc_peers_compare_with_desired(check->peers, &check->peer);
 	foreach(lc, mirrors)
 		replicate_families_of_mirror(check, lfirst(lc));
 }
@@ -420,7 +420,7 @@ may_be_peer_of_replaced_server(const PeerCheck *check, const rc_sink_peer *peer)
 	ListCell   *lc;
 
 	foreach(lc, check->feeds)
-		if (rc_peers_receives(check->peers, peer->id, &((ReplicatedFamily *) lfirst(lc))->feed))
+		if (rc_peers_peer_receives_feed(check->peers, peer->id, &((ReplicatedFamily *) lfirst(lc))->feed))
 			return true;
 	return htable_mirror_has_address(&peer->sink);
 }

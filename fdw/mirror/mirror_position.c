@@ -139,7 +139,7 @@ resync_if_znode_is_ahead(void *ahead)
 	if (acknowledged <= read_position_file())
 		return;
 	set_config_option("synchronous_commit", "local", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
-	mirrors = htable_mirror_all_intact();
+	mirrors = htable_mirrors_with_both_tables();
 	foreach(lc, mirrors)
 		tables = list_append_unique(tables, makeString(pstrdup(((HtableMirror *) lfirst(lc))->table_name)));
 	foreach(lc, tables)

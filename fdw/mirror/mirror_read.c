@@ -69,7 +69,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	HtableUnplanned *table;
 
 	/* A mirror shows only committed rows, so ignore a pending bulk load; its rows arrive after COMMIT. */
-	table = reader->table = htable_unplanned_open(reader->decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS);
+	table = reader->table = htable_unplanned_open(reader->decoder, GetUserId(), NULL, HTABLE_SKIP_BULK_LOAD_CHECK);
 	table->read.ranges = htable_fetch_ranges(ranges);
 	table->read.nranges = ranges->nranges;
 	table->read.limit = limit;
@@ -82,7 +82,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 		htable_columnset_fill(&table->read, mapping, HTABLE_MARKER_FIRST_KEY, reader->decoder->attnos, 0, NULL,
 							  htable_session_host(table->connection));
 	if (ranges->nranges > 0)
-		htable_unplanned_scan(table);
+		htable_unplanned_open_scanner(table);
 	return reader;
 }
 

@@ -107,7 +107,7 @@ htable_table_last_enabled_at(HtableConnection *connection, const char *table_nam
 		.take = copy_cell_timestamp,.ctx = &time
 	};
 
-	htable_rows_get(&get, &stats);
+	htable_get_rows_by_key(&get, &stats);
 	return time;
 }
 

@@ -221,7 +221,7 @@ emit_mirror_view_row(const ReturnSetInfo *result, const HtableMirror *mirror)
 Datum
 htable_mirrors(PG_FUNCTION_ARGS)
 {
-	List	   *mirrors = htable_mirror_all_intact();
+	List	   *mirrors = htable_mirrors_with_both_tables();
 	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);

@@ -91,7 +91,7 @@ insert_spooled_rows_locally(const HtableTableMove *move, const SpooledRows *rows
 	TupleTableSlot *slot = MakeSingleTupleTableSlot(RelationGetDescr(rel), &TTSOpsVirtual);
 	BulkInsertState bulk = GetBulkInsertState();
 	List	   *constraints = htable_constraints_list(rel);
-	HtableConstraint *bound = htable_constraint_bound(rel);
+	HtableConstraint *bound = htable_partition_constraint(rel);
 	CommandId	command = GetCurrentCommandId(true);
 
 	if (bound != NULL)
@@ -111,7 +111,7 @@ insert_spooled_rows_locally(const HtableTableMove *move, const SpooledRows *rows
 			slot->tts_isnull[list_nth_int(rows->attnums, i) - 1] = stored->tts_isnull[i];
 		}
 		slot->tts_tableOid = move->relid;
-		if ((violated = htable_constraints_test(constraints, estate, slot)) != NULL)
+		if ((violated = htable_first_violated_constraint(constraints, estate, slot)) != NULL)
 			raise_constraint_violation(rel, violated);
 		table_tuple_insert(rel, slot, command, options, bulk);
 		MemoryContextSwitchTo(caller);
@@ -242,9 +242,10 @@ static void
 keep_hbase_table_until_durable(const HtableMapping *mapping)
 {
 	if (!mapping->options->can->has_servers)
-		htable_moved_back_protect(htable_option_snapshot(htable_migrate_option(mapping->relid, 0, "snapshot")), true);
+		htable_protect_move_back_source(htable_option_snapshot(htable_migrate_get_option(mapping->relid,
+																						 0, "snapshot")), true);
 	else if (!htable_move_is_uncommitted(mapping->relid, mapping->table_name))
-		htable_moved_back_protect(mapping->table_name, false);
+		htable_protect_move_back_source(mapping->table_name, false);
 	ForceSyncCommit();
 }
 
@@ -254,7 +255,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 {
 	HtableTableMove *move = htable_move_lock_and_begin(PG_GETARG_OID(0), "htable_move_back()");
 	const HtableMapping *mapping = htable_ddl_readable(move->relid);
-	const char *definition = htable_migrate_option(move->relid, 0, "local_definition");
+	const char *definition = htable_migrate_get_option(move->relid, 0, "local_definition");
 	List	   *key = NIL;
 	SpooledRows	rows;
 	int			level;

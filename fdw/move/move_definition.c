@@ -62,7 +62,7 @@ htable_move_local_definition(const HtableTableMove *move)
 										"CASE t.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' "
 										"  WHEN 'i' THEN "
 										"(SELECT 'index' FROM pg_index WHERE indrelid = $1 AND indisreplident) END, "
-										"'locale', " HTABLE_DATABASE_LOCALE ", "
+										"'locale', " HTABLE_DATABASE_LOCALE_SUBQUERY ", "
 										"'generated_key', nullif(cardinality(k) = 0, false), "
 										"'nullable', "
 										"(SELECT array_agg(array_position(k, attnum) ORDER BY attnum) "

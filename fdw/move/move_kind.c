@@ -132,7 +132,7 @@ set_relkind(Oid relid, Oid file)
 	form->relminmxid = is_local ? GetOldestMultiXactId() : InvalidMultiXactId;
 	form->relpages = 0;
 	form->reltuples = -1;
-	compat_forget_visible_pages(form);
+	compat_reset_relallvisible(form);
 	CatalogTupleUpdate(catalog, &tuple->t_self, tuple);
 	table_close(catalog, RowExclusiveLock);
 

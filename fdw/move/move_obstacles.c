@@ -348,7 +348,7 @@ find_large_object_columns(HtableTableMove *move)
 static void
 find_oid_based_partition_bound(HtableTableMove *move)
 {
-	Oid			ancestor = htable_migrate_find_partition_key(move->relid, htable_migrate_routes_by_oid);
+	Oid			ancestor = htable_migrate_find_partition_key(move->relid, htable_partitioning_depends_on_oids);
 
 	if (OidIsValid(ancestor))
 		collect_obstacles_from_query(move, psprintf("SELECT format('Table %%s is partitioned by the "
@@ -501,7 +501,7 @@ find_mirror_obstacles(HtableTableMove *move)
 	ListCell   *lc;
 	ListCell   *table;
 
-	foreach(lc, htable_mirror_all_intact())
+	foreach(lc, htable_mirrors_with_both_tables())
 	{
 		const HtableMirror *mirror = lfirst(lc);
 

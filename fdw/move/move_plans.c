@@ -24,7 +24,7 @@ htable_move_forbid_stale_plans(Oid relid)
 }
 
 void
-htable_move_check_plan(const PlannedStmt *plan)
+htable_move_reject_stale_plan(const PlannedStmt *plan)
 {
 	ListCell   *lc;
 

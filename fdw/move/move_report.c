@@ -65,7 +65,7 @@ htable_move_report_differences(const HtableTableMove *move)
 			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".",
 					   htable_host_text(mapping->table_name)),
 			 errhint("Back up the rows with htable_snapshot().")));
-	if (htable_migrate_gives_notices())
+	if (htable_migrate_notices_enabled())
 		ereport(NOTICE,
 				(errmsg("the option \"exclusive\" would make writes to table \"%s\" faster", move->relname),
 				 errhint("If only this PostgreSQL server writes the HBase table, run: "
@@ -73,6 +73,6 @@ htable_move_report_differences(const HtableTableMove *move)
 	for (int i = 0; i < mapping->nkeys; i++)
 		warn_if_key_sorts_differently(move, mapping->keys[i].column);
 	foreach(lc, htable_move_stored_columns(move->relid))
-		htable_migrate_warn_of_references(move->relid, lfirst_int(lc));
+		htable_warn_of_object_references(move->relid, lfirst_int(lc));
 	warn_of_missing_user_mappings(move, GetForeignServer(mapping->serverid));
 }

@@ -154,7 +154,7 @@ find_foreign_table_using(HtableConnection *connection, const char *hbase_name)
 
 		if (GetForeignServer(form->ftserver)->fdwid != wrapper)
 			continue;
-		given = htable_migrate_option(form->ftrelid, 0, "table_name");
+		given = htable_migrate_get_option(form->ftrelid, 0, "table_name");
 		given = given != NULL ? given : get_rel_name(form->ftrelid);
 		if (given != NULL &&
 			strcmp((const char *) htable_mapping_name(has_prefix(given, "default:") ? strchr(given, ':') + 1 :
@@ -293,7 +293,7 @@ connect_and_mark_move_complete(MoveAttempt *attempt)
 }
 
 void
-htable_move_complete(void)
+htable_move_mark_tables_complete(void)
 {
 	ListCell   *lc;
 
@@ -302,7 +302,7 @@ htable_move_complete(void)
 }
 
 void
-htable_move_at_end(bool committed)
+htable_move_at_transaction_end(bool committed)
 {
 	ListCell   *lc;
 

@@ -143,11 +143,11 @@ extern void htable_move_make_local(Oid relid);
 /* ---- move_plans.c ---- */
 
 /*
- * Makes htable_move_check_plan raise 55006, until the transaction ends, for plans made before the relation changed
- * between local and foreign.
+ * Makes htable_move_reject_stale_plan raise 55006, until the transaction ends, for plans made before the relation
+ * changed between local and foreign.
  */
 extern void htable_move_forbid_stale_plans(Oid relid);
-extern void htable_move_check_plan(const PlannedStmt *plan);
+extern void htable_move_reject_stale_plan(const PlannedStmt *plan);
 extern void htable_move_forget_moved_tables(void);
 
 /* ---- move_target.c: the HBase table ---- */
@@ -169,10 +169,10 @@ extern void htable_move_create_hbase_table(HtableConnection *connection, const H
 extern bool htable_move_is_uncommitted(Oid relid, const char *table_name);
 
 /* Marks the HBase tables of the transaction's moves as "complete", just before the local commit. */
-extern void htable_move_complete(void);
+extern void htable_move_mark_tables_complete(void);
 
 /* These forget the moves of an aborted subtransaction, and of an ended transaction.  Neither raises an error. */
 extern void htable_move_at_subabort(SubTransactionId id);
-extern void htable_move_at_end(bool committed);
+extern void htable_move_at_transaction_end(bool committed);
 
 #endif							/* HTABLE_TABLE_MOVE_H */

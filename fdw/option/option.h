@@ -52,13 +52,13 @@ extern const HtableCapabilities htable_server_capabilities, htable_snapshot_capa
 /* ---- option_format.c ---- */
 
 /* Maximum length of the column option "format"; an ISO timestamp needs half of it. */
-#define HTABLE_FORMAT_MAX		64
+#define HTABLE_FORMAT_OPTION_MAX_LEN		64
 
 /*
  * Buffer size for a value written in any "format".  Only the fraction of a second has more digits than its keyword has
  * letters.
  */
-#define HTABLE_SPELLING_SIZE	(HTABLE_FORMAT_MAX + 6)
+#define HTABLE_SPELLING_SIZE	(HTABLE_FORMAT_OPTION_MAX_LEN + 6)
 
 typedef enum HtableDateField
 {
@@ -85,7 +85,7 @@ typedef struct HtableFormat
 } HtableFormat;
 
 /* Parses the column option "format".  Returns why it is malformed, or NULL. */
-extern const char *htable_option_format(const char *value, HtableFormat *format);
+extern const char *htable_parse_format_option(const char *value, HtableFormat *format);
 
 /* ---- option_resolved.c ---- */
 
@@ -441,7 +441,7 @@ typedef struct HtableCodecSuffix
 } HtableCodecSuffix;
 
 /* Returns the compression codec that a file name's suffix stands for, or NULL. */
-extern const HtableCodecSuffix *htable_codec_suffix(const char *path);
+extern const HtableCodecSuffix *htable_compression_of_file_name(const char *path);
 
 typedef enum HtableFileHeader
 {

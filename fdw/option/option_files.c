@@ -105,7 +105,7 @@ htable_file_special(const char *word)
 /* ---- tables ---- */
 
 const HtableCodecSuffix *
-htable_codec_suffix(const char *path)
+htable_compression_of_file_name(const char *path)
 {
 	static const HtableCodecSuffix known[] = {
 		{".gz", RC_COMPRESSION_GZIP}, {".zst", RC_COMPRESSION_ZSTD}, {".deflate", RC_COMPRESSION_DEFLATE},
@@ -129,7 +129,7 @@ file_format_extension(const char *path)
 {
 	const char *dot = strrchr(path, '.');
 
-	if (htable_codec_suffix(path) != NULL)
+	if (htable_compression_of_file_name(path) != NULL)
 		dot = strrchr(pnstrdup(path, dot - path), '.');
 	return dot != NULL && strchr(dot, '/') == NULL ? dot : "";
 }

@@ -96,13 +96,13 @@ parse_date_pattern(const char *rest, HtableFormat *format)
 }
 
 const char *
-htable_option_format(const char *value, HtableFormat *format)
+htable_parse_format_option(const char *value, HtableFormat *format)
 {
 	Size		len = strlen(value);
 
 	*format = (HtableFormat) {.kind = HTABLE_SPELL_EPOCH,.unit = 1};
-	if (len == 0 || len > HTABLE_FORMAT_MAX || !pg_is_ascii(value))
-		return psprintf("It must have 1 to %d ASCII characters.", HTABLE_FORMAT_MAX);
+	if (len == 0 || len > HTABLE_FORMAT_OPTION_MAX_LEN || !pg_is_ascii(value))
+		return psprintf("It must have 1 to %d ASCII characters.", HTABLE_FORMAT_OPTION_MAX_LEN);
 	if (pg_strcasecmp(value, "canonical") == 0)
 		format->kind = HTABLE_SPELL_CANONICAL;
 	else if (pg_strcasecmp(value, "epoch_days") == 0)
@@ -127,5 +127,5 @@ htable_check_format(const char *value, const char **must)
 	HtableFormat ignored;
 
 	*must = "\"canonical\", zeros, a date pattern, \"epoch_days\", \"epoch_seconds\" or \"epoch_milliseconds\"";
-	return htable_option_format(value, &ignored);
+	return htable_parse_format_option(value, &ignored);
 }

@@ -21,7 +21,7 @@ arena_realloc(void *ctx, void *ptr, size_t size)
 const rc_host htable_arena = {.alloc = arena_alloc,.realloc = arena_realloc,.free = htable_memory_free};
 
 void
-htable_arena_check(bool succeeded)
+htable_arena_raise_if_failed(bool succeeded)
 {
 	if (!succeeded)
 		elog(ERROR, "a net change of a row is damaged");

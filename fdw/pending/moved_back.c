@@ -41,7 +41,7 @@ raise_move_source_in_use(const char *name, bool is_snapshot, const char *action)
 }
 
 void
-htable_moved_back_protect(const char *name, bool is_snapshot)
+htable_protect_move_back_source(const char *name, bool is_snapshot)
 {
 	LOCKTAG		tag = move_source_lock_tag(name, is_snapshot);
 

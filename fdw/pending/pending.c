@@ -119,7 +119,8 @@ htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *
 	HtableVisibleChange seen;
 
 	if (pending != NULL &&
-		htable_pending_walk(pending, (rc_bytes) {(const uint8_t *) "", 0}, true, HTABLE_NEWEST, 1, &seen) > 0)
+		htable_pending_read_in_key_order(pending, (rc_bytes) {(const uint8_t *) "", 0}, true,
+										 HTABLE_NEWEST, 1, &seen) > 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),
 				 errmsg("cannot %s HBase table \"%s\" because changes of it wait for COMMIT", action, table_name),
@@ -483,12 +484,14 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *wri
 		htable_check_earlier_writer_acl(pending, key, writer->userid);
 	row = htable_pending_find_row_in_memory(pending, key);
 	if (row != NULL && row->newest != NULL)
-		htable_arena_check(rc_netrow_unpack(&htable_arena,
-											(rc_bytes) {(const uint8_t *) (row->newest + 1), row->newest->len},
-											&before));
-	htable_arena_check(rc_netrow_add(&htable_arena, row != NULL && row->newest != NULL ? &before : NULL,
-									 change, &after));
-	htable_arena_check(rc_netrow_pack(&htable_arena, &after, &packed));
+		htable_arena_raise_if_failed(rc_netrow_unpack(&htable_arena,
+													  (rc_bytes) {(const uint8_t *) (row->newest + 1),
+																  row->newest->len},
+													  &before));
+	htable_arena_raise_if_failed(rc_netrow_combine_changes(&htable_arena,
+														   row != NULL && row->newest != NULL ? &before : NULL,
+														   change, &after));
+	htable_arena_raise_if_failed(rc_netrow_pack(&htable_arena, &after, &packed));
 	Assert(!pending->is_sealed);
 	pending->of_phoenix |= writer->of_phoenix;
 	pending->is_exclusive &= writer->is_exclusive;

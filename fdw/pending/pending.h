@@ -25,7 +25,7 @@
 extern const rc_host htable_arena;
 
 /* Raises an internal error unless a regionclient function that was given htable_arena has succeeded. */
-extern void htable_arena_check(bool succeeded);
+extern void htable_arena_raise_if_failed(bool succeeded);
 
 /* qsort comparator: orders rc_net_compared by family and qualifier. */
 static inline int
@@ -39,7 +39,7 @@ htable_compared_compare(const void *a, const void *b)
 
 /* qsort and bsearch comparator: orders rc_net_cell by family and qualifier. */
 static inline int
-htable_net_compare(const void *a, const void *b)
+htable_compare_cells_by_column(const void *a, const void *b)
 {
 	const rc_net_cell *x = a;
 	const rc_net_cell *y = b;
@@ -186,7 +186,7 @@ extern void htable_rowlock_end_reservation(const void *owner);
  * Returns the unique number of the owner's group of temporary row locks (htable_rowlock_reserve), or 0 if it has
  * none.
  */
-extern uint64 htable_rowlock_reservation(const void *owner);
+extern uint64 htable_rowlock_reservation_id(const void *owner);
 
 /* Has this transaction locked or reserved the row in these modes? */
 extern bool htable_rowlock_is_held(HtableRowId row, int modes);
@@ -307,8 +307,8 @@ typedef struct HtableVisibleChange
  * Fills `seen` with up to `max_rows` changed rows, starting at key `from`, in ascending key order and in the current
  * memory context.  Returns their number.
  */
-extern int	htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before,
-								int max_rows, HtableVisibleChange *seen);
+extern int	htable_pending_read_in_key_order(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before,
+											 int max_rows, HtableVisibleChange *seen);
 
 /* Return an upper bound on the number of changed rows, in one table and in all tables. */
 extern int64 htable_pending_count(const HtablePending *pending);
@@ -324,7 +324,7 @@ extern void htable_pending_make_read_only(Size headroom);
  * Returns a key before `key` such that few changed rows lie between the two.  An empty `key` means the end of the
  * table, and an empty result its start.
  */
-extern rc_bytes htable_pending_step_back(HtablePending *pending, rc_bytes key);
+extern rc_bytes htable_pending_key_shortly_before(HtablePending *pending, rc_bytes key);
 
 /* ---- table_lock.c ---- */
 
@@ -366,7 +366,7 @@ extern bool htable_table_is_locked(const char *table_name, bool is_exclusive);
  * Keeps the HBase table or snapshot that htable_move_back reads from being changed or dropped until the transaction
  * ends.  `name` is UTF-8.
  */
-extern void htable_moved_back_protect(const char *name, bool is_snapshot);
+extern void htable_protect_move_back_source(const char *name, bool is_snapshot);
 
 /* Raises 55006 if this HBase table or snapshot is the source of an uncommitted htable_move_back in this database. */
 extern void htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action);

@@ -6,7 +6,7 @@
  */
 #include "pending_parts.h"
 
-/* Number of rows in memory that htable_pending_step_back steps back. */
+/* Number of rows in memory that htable_pending_key_shortly_before steps back. */
 #define ROWS_PER_BACKWARD_STEP	512
 
 /* Accumulates the net change of a row that is being read. */
@@ -24,10 +24,10 @@ merge_into_net_change(NetChangeAccumulator *sum, rc_bytes bytes, const HtableWri
 	rc_netrow	change;
 	rc_netrow	after;
 
-	htable_arena_check(rc_netrow_unpack(&htable_arena, bytes, &change));
+	htable_arena_raise_if_failed(rc_netrow_unpack(&htable_arena, bytes, &change));
 	if (sum->found)
 	{
-		htable_arena_check(rc_netrow_add(&htable_arena, &sum->net, &change, &after));
+		htable_arena_raise_if_failed(rc_netrow_combine_changes(&htable_arena, &sum->net, &change, &after));
 		sum->net = after;
 	}
 	else
@@ -267,8 +267,8 @@ peek_least_next_key(const HtablePending *pending, int index, rc_bytes *key)
 }
 
 int
-htable_pending_walk(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before, int max_rows,
-					HtableVisibleChange *seen)
+htable_pending_read_in_key_order(HtablePending *pending, rc_bytes from, bool inclusive, CommandId before, int max_rows,
+								 HtableVisibleChange *seen)
 {
 	int			index;
 	int			n = 0;
@@ -317,7 +317,7 @@ htable_pending_total_rows(void)
 }
 
 rc_bytes
-htable_pending_step_back(HtablePending *pending, rc_bytes key)
+htable_pending_key_shortly_before(HtablePending *pending, rc_bytes key)
 {
 	rc_bytes	bound = {(const uint8_t *) "", 0};
 	int			index;

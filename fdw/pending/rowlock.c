@@ -275,7 +275,7 @@ htable_rowlock_end_reservation(const void *owner)
 }
 
 uint64
-htable_rowlock_reservation(const void *owner)
+htable_rowlock_reservation_id(const void *owner)
 {
 	const LockGroup *group = find_lock_group(owner, GetCurrentTransactionNestLevel());
 

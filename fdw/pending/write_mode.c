@@ -86,5 +86,5 @@ htable_write_mode_init(void)
 							 "Overrides the option write_mode of foreign servers and tables.",
 							 NULL, &mode_setting, WRITE_MODE_FROM_OPTIONS, mode_settings, PGC_USERSET, 0,
 							 check_write_mode_guc, assign_write_mode_guc, NULL);
-	htable_role_setting_defined(&setting, "htable_fdw.write_mode");
+	htable_role_setting_finish_define(&setting, "htable_fdw.write_mode");
 }

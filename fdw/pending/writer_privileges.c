@@ -49,8 +49,8 @@ unpack_version(const HtableVersion *version)
 {
 	rc_netrow	net;
 
-	htable_arena_check(rc_netrow_unpack(&htable_arena, (rc_bytes) {(const uint8_t *) (version + 1), version->len},
-										&net));
+	htable_arena_raise_if_failed(rc_netrow_unpack(&htable_arena,
+												  (rc_bytes) {(const uint8_t *) (version + 1), version->len}, &net));
 	return net;
 }
 
@@ -84,7 +84,7 @@ check_role_may_write_columns(const HtablePending *pending, Oid role, Oid userid,
 	other = htable_session_acquire(pending->serverid, role);
 	htable_session_own(other);
 	if (strcmp(htable_session_user(mine), htable_session_user(other)) != 0)
-		htable_rights_check_write(other, pending->table_name, columns, n);
+		htable_check_write_permissions(other, pending->table_name, columns, n);
 	htable_session_release_owned(other);
 	htable_session_release_owned(mine);
 }
@@ -103,7 +103,8 @@ htable_check_earlier_writer_acl(HtablePending *pending, rc_bytes key, Oid userid
 		role = row->newest->writer_entry->writer.userid;
 		n = role != userid ? columns_changed_by_last_role(row->newest, &columns) : 0;
 	}
-	else if (pending->runs != NIL && htable_pending_walk(pending, key, true, HTABLE_NEWEST, 1, &seen) == 1 &&
+	else if (pending->runs != NIL &&
+			 htable_pending_read_in_key_order(pending, key, true, HTABLE_NEWEST, 1, &seen) == 1 &&
 			 rc_bytes_equal(seen.key, key))
 	{
 		role = seen.writer->userid;

@@ -148,11 +148,11 @@ warn_of_unchecked_write(const HtablePhoenixCacheEntry *entry, const HtableMappin
 }
 
 const HtablePhoenixDefinition *
-htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping, bool writes)
+htable_phoenix_check_declaration(HtableConnection *connection, const HtableMapping *mapping, bool writes)
 {
 	const HtablePhoenixCacheEntry *entry;
 
-	if (!htable_phoenix_is_candidate(mapping))
+	if (!htable_may_be_phoenix_table(mapping))
 		return NULL;
 	entry = require_matching_declaration(connection, mapping, writes,
 										 !writes && mapping->as_of_option >= 0 ? mapping->as_of_option : PG_INT64_MAX);
@@ -166,6 +166,6 @@ htable_phoenix_check(HtableConnection *connection, const HtableMapping *mapping,
 void
 htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to)
 {
-	if (htable_phoenix_is_candidate(mapping))
+	if (htable_may_be_phoenix_table(mapping))
 		require_matching_declaration(connection, mapping, false, time_to);
 }

@@ -299,7 +299,7 @@ htable_phoenix_definition(HtableConnection *connection, const char *table_name, 
  * catalog is not read for a while; the cache entry named "" stores until when, for all tables.
  */
 const HtablePhoenixDefinition *
-htable_phoenix_definition_to_plan(HtableConnection *connection, const char *table_name)
+htable_phoenix_planner_definition(HtableConnection *connection, const char *table_name)
 {
 	HtablePhoenixCacheEntry *pause = htable_cache_enter(connection, HTABLE_CACHE_PHOENIX, "",
 														sizeof(HtablePhoenixCacheEntry));
@@ -343,7 +343,7 @@ name_is_all_upper_case(const char *name)
 }
 
 bool
-htable_phoenix_is_candidate(const HtableMapping *mapping)
+htable_may_be_phoenix_table(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 

@@ -166,7 +166,7 @@ htable_index_writes_renew(HtableIndexWrites *writes)
 	if (writes->used != NIL)
 		writes->used = lappend(writes->used, (HtablePhoenixDefinition *) writes->definition);
 	foreach(lc, writes->mappings)
-		htable_phoenix_check(writes->connection, lfirst(lc), true);
+		htable_phoenix_check_declaration(writes->connection, lfirst(lc), true);
 	maintained = list_indexes_to_maintain(writes->connection, writes->definition, writes->table_name, writes->obstacle);
 	writes->index = maintained != NIL ? ((HtablePhoenixIndex *) linitial(maintained))->name : NULL;
 	writes->attributes = (rc_bytes) {NULL, 0};
@@ -180,7 +180,7 @@ htable_index_writes_begin(HtableIndexWrites *writes, const HtableMapping *mappin
 	MemoryContext caller = MemoryContextSwitchTo(writes->context);
 
 	if (mapping != NULL)
-		htable_phoenix_check(writes->connection, mapping, true);
+		htable_phoenix_check_declaration(writes->connection, mapping, true);
 	htable_index_writes_renew(writes);
 	if (mapping != NULL)
 		writes->mappings = lappend(writes->mappings, (HtableMapping *) mapping);
@@ -235,7 +235,7 @@ check_index_entry_of_row(const HtablePhoenixIndex *index, rc_bytes key, const rc
 		rc_bytes	family = htable_mapping_name(column->family != NULL ? column->family : "");
 		const rc_net_cell *cell = rc_net_find_cell(change, family, column->qualifier);
 		bool		keeps = column->family != NULL && cell == NULL &&
-			!rc_netrow_covers(change, &(rc_net_families) {false, &family, 1});
+			!rc_netrow_determines_families(change, &(rc_net_families) {false, &family, 1});
 		const rc_cell *kept = keeps ? rc_net_find_stored(stored, family, column->qualifier) : NULL;
 
 		if (cell != NULL && cell->value.len > 0)

@@ -35,7 +35,7 @@ extern void htable_index_writes_begin(HtableIndexWrites *writes, const HtableMap
 
 /*
  * Refreshes Phoenix's table definition and the index metadata that is attached to mutations.  Raises 0A000 for an index
- * that the writes would leave stale, and the errors of htable_phoenix_check.
+ * that the writes would leave stale, and the errors of htable_phoenix_check_declaration.
  */
 extern void htable_index_writes_renew(HtableIndexWrites *writes);
 

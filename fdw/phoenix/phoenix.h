@@ -48,7 +48,7 @@ typedef struct HtablePhoenixDefinition
 } HtablePhoenixDefinition;
 
 /* Returns whether the declaration suggests a live Phoenix table, without I/O.  Only then is the catalog read. */
-extern bool htable_phoenix_is_candidate(const HtableMapping *mapping);
+extern bool htable_may_be_phoenix_table(const HtableMapping *mapping);
 
 /* Returns whether the option "row_marker" names a marker cell that Phoenix writes. */
 extern bool htable_phoenix_has_native_marker(const HtableMapping *mapping);
@@ -64,7 +64,7 @@ extern const HtablePhoenixDefinition *htable_phoenix_definition(HtableConnection
 																int64 *valid_until);
 
 /* Like htable_phoenix_definition, for the planner: waits only briefly, and on failure returns the cached definition. */
-extern const HtablePhoenixDefinition *htable_phoenix_definition_to_plan(HtableConnection *connection,
+extern const HtablePhoenixDefinition *htable_phoenix_planner_definition(HtableConnection *connection,
 																		const char *table_name);
 
 /* Expires a table's cached definition, so that the next lookup reads the catalog.  Never raises an error. */
@@ -78,12 +78,12 @@ extern void htable_phoenix_forget(HtableConnection *connection, const char *tabl
  * than indexes, and warns once per session if the catalog cannot be read.  Runs no user-defined code.  Without
  * `writes`, the result may lack the views' data, and is NULL while the catalog is disabled.
  */
-extern const HtablePhoenixDefinition *htable_phoenix_check(HtableConnection *connection,
-														   const HtableMapping *mapping, bool writes);
+extern const HtablePhoenixDefinition *htable_phoenix_check_declaration(HtableConnection *connection,
+																	   const HtableMapping *mapping, bool writes);
 
 /*
- * Like htable_phoenix_check, for reading cells older than `time_to` (ms).  An outdated declaration may still read a
- * point in time before the definition last changed.
+ * Like htable_phoenix_check_declaration, for reading cells older than `time_to` (ms).  An outdated declaration may
+ * still read a point in time before the definition last changed.
  */
 extern void htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to);
 

@@ -191,7 +191,7 @@ make_generated_key_part_cond(PlannerInfo *root, const HtableMapping *mapping, co
 		expr = (Node *) ((CoerceToDomain *) expr)->arg;
 	if (expr == NULL || expr_is_not_computable_walker(expr, &context))
 		return NIL;
-	expr = htable_attempt_value(simplify_generation_expr, expr, context.is_built_in, NULL);
+	expr = htable_try_evaluate(simplify_generation_expr, expr, context.is_built_in, NULL);
 	if (expr == NULL)
 		return NIL;
 	return htable_clause_cond(HTABLE_COND_COMPUTED, list_make4(makeInteger(column->part), context.sources,

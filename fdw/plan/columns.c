@@ -281,7 +281,7 @@ marker_rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clau
 	if (query_ignores_rows_without_cells(root, rel, mapping))
 		return HTABLE_MARKER_AGGREGATE;
 	*marker_attno = cheapest_not_null_column(mapping, wanted);
-	return htable_marker_is_trusted(mapping) || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
+	return htable_every_row_has_marker(mapping) || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
 }
 
 /*
@@ -333,11 +333,11 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	}
 	if (!mapping->options->can->filters)
 		return marker_rule_without_filters(root, rel, clauses, wanted, marker_attno);
-	if (nwanted == 0 && mapping->nfamilies <= 1 && !htable_marker_is_trusted(mapping))
+	if (nwanted == 0 && mapping->nfamilies <= 1 && !htable_every_row_has_marker(mapping))
 		return choose_first_cell_marker_rule(info);
 
 	*marker_attno = cheapest_not_null_column(mapping, wanted);
-	has_marker = htable_marker_is_trusted(mapping) || *marker_attno != 0;
+	has_marker = htable_every_row_has_marker(mapping) || *marker_attno != 0;
 	if (nwanted == 1 || unwanted_bytes > MAX_UNNEEDED_BYTES_PER_ROW ||
 		nunwanted * info->tests >= WASTED_COMPARISONS_PER_ROW_LIMIT)
 	{

@@ -80,7 +80,8 @@ accept_row_key_conflict_target(PlannerInfo *root, Oid relid)
 				 errmsg("ON CONFLICT (%s) is not supported for relation \"%s\"",
 						htable_unique_key_column_list(key), get_rel_name(relid)),
 				 errdetail_internal("%s", key->obstacle)));
-	if (conflict->action == ONCONFLICT_UPDATE && compat_returns_old((Node *) root->parse->returningList, NULL))
+	if (conflict->action == ONCONFLICT_UPDATE &&
+		compat_references_returning_old((Node *) root->parse->returningList, NULL))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("RETURNING cannot show what rows of foreign table \"%s\" were before ON CONFLICT DO UPDATE",
@@ -95,7 +96,7 @@ accept_row_key_conflict_target(PlannerInfo *root, Oid relid)
 }
 
 void
-htable_conflict_plan(PlannerInfo *root)
+htable_plan_on_conflict_target(PlannerInfo *root)
 {
 	const OnConflictExpr *conflict = root->parse->onConflict;
 

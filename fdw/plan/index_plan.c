@@ -32,7 +32,7 @@ static bool
 clauses_reject_null_in_column(const RelOptInfo *rel, const HtableColumn *column, List *rinfos)
 {
 	Var		   *var = makeVar(rel->relid, column->attnum, column->typid, column->typmod, column->collation, 0);
-	Expr	   *test = htable_null_test(var, IS_NOT_NULL);
+	Expr	   *test = htable_make_null_test(var, IS_NOT_NULL);
 
 	return predicate_implied_by(list_make1(test), extract_actual_clauses(rinfos, false), false);
 }
@@ -146,7 +146,7 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 		if (use == NULL)
 			continue;
 		use->entries = estimate_matching_index_entries(root, rel, use->rinfos);
-		if (use->entries * HTABLE_CANDIDATE_BYTES <= work_mem * 1024.0 &&
+		if (use->entries * HTABLE_INDEX_KEY_OVERHEAD_BYTES <= work_mem * 1024.0 &&
 			(best == NULL || use->entries < best->entries))
 			best = use;
 	}
@@ -192,7 +192,7 @@ htable_index_plan(const HtableIndexUse *use, const HtableMapping *table, List **
 	const HtableIndex *index = use->index;
 	List	   *identity = list_make3_int((int) index->relid, (int) (index->fingerprint >> 32),
 										  (int) index->fingerprint);
-	/* The list's members are in the order of the enum HtableIndexPrivate. */
+	/* The list's members are in the order of the enum HtableIndexPlanItem. */
 	List	   *planned = list_make5(makeString(pstrdup(index->name)), identity, index->layout, use->conds,
 									 makeInteger(list_length(*exprs)));
 

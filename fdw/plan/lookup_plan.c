@@ -13,7 +13,7 @@
 #include "optimizer/optimizer.h"
 
 ForeignPath *
-htable_lookup_path(const ForeignPath *path, HtableLookupPlan *lookup)
+htable_make_lookup_inner_path(const ForeignPath *path, HtableLookupPlan *lookup)
 {
 	ForeignPath *copy = makeNode(ForeignPath);
 
@@ -73,6 +73,6 @@ htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs)
 		lookup->ahead->custom_exprs = lappend(lookup->ahead->custom_exprs, expr);
 		expr_indexes = lappend_int(expr_indexes, i);
 	}
-	/* The list's members are in the order of the enum HtableLookupPrivate. */
+	/* The list's members are in the order of the enum HtableLookupJoinPlanItem. */
 	return list_make3(makeInteger(lookup->param), makeInteger(first), expr_indexes);
 }

@@ -148,7 +148,7 @@ find_insert_and_update_actions(HtableMerge *merge)
 
 		if (action->commandType == CMD_INSERT && action->qual == NULL)
 			merge->insert = action;
-		else if (action->commandType == CMD_UPDATE && compat_action_matched(action))
+		else if (action->commandType == CMD_UPDATE && compat_is_when_matched_action(action))
 			merge->update = action;
 	}
 	return list_length(merge->query->mergeActionList) == 2 && merge->insert != NULL && merge->update != NULL;
@@ -222,7 +222,7 @@ why_merge_is_not_an_upsert(HtableMerge *merge)
 	/* The RETURNING of an INSERT can reference only the source and the new row. */
 	if (compat_uses_merge_action((Node *) query->returningList, NULL))
 		return "It returns merge_action().";
-	if (compat_returns_old((Node *) query->returningList, NULL))
+	if (compat_references_returning_old((Node *) query->returningList, NULL))
 		return "It returns old values, and PostgreSQL takes only the new row from foreign tables.";
 	return htable_merge_defer_values(merge);
 }
@@ -263,7 +263,7 @@ convert_to_upsert(const HtableMerge *merge)
 	conflict->onConflictSet = merge->set;
 	conflict->onConflictWhere = merge->where;
 	add_excluded_range_table_entry(query, conflict);
-	compat_forget_merge(query);
+	compat_clear_merge_fields(query);
 	query->commandType = CMD_INSERT;
 	query->targetList = merge->insert->targetList;
 	if (merge->mismatches != NIL)

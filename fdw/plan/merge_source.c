@@ -106,7 +106,7 @@ create_merge_source_state(CustomScan *plan)
 }
 
 void
-htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts)
+htable_merge_compute_deferred_values(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts)
 {
 	const MergeSourceState *state = (const MergeSourceState *) outerPlanState(upsert);
 	TupleDesc	desc = proposed->tts_tupleDescriptor;
@@ -189,7 +189,7 @@ plan_deferred_insert_exprs(PlannedStmt *planned, List *deferred, List *targets)
 }
 
 bool
-htable_merge_defers(const ModifyTable *upsert)
+htable_merge_has_deferred_values(const ModifyTable *upsert)
 {
 	const CustomScan *scan = (const CustomScan *) outerPlan(upsert);
 

@@ -360,7 +360,7 @@ typedef struct HtableLookupPlan
 } HtableLookupPlan;
 
 /* Returns a copy of `path` that is marked as the inner side of the lookup join. */
-extern ForeignPath *htable_lookup_path(const ForeignPath *path, HtableLookupPlan *lookup);
+extern ForeignPath *htable_make_lookup_inner_path(const ForeignPath *path, HtableLookupPlan *lookup);
 /* Returns the lookup join whose inner side `path` is, or NULL. */
 extern HtableLookupPlan *htable_lookup_of_path(const ForeignPath *path);
 
@@ -404,18 +404,18 @@ extern const char *htable_unique_key_column_list(const HtableUniqueKey *key);
  * Returns whether the upsert is a rewritten MERGE that computes some inserted values only once it knows whether the row
  * exists.  These values are NULL in its proposed rows.
  */
-extern bool htable_merge_defers(const ModifyTable *upsert);
+extern bool htable_merge_has_deferred_values(const ModifyTable *upsert);
 
 /*
  * For a MERGE run as an upsert: computes into `proposed` the inserted values that were postponed until the row's action
  * was known.  Computes all of them if the row is inserted, and otherwise those that the UPDATE uses.
  */
-extern void htable_merge_compute(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts);
+extern void htable_merge_compute_deferred_values(ModifyTableState *upsert, TupleTableSlot *proposed, bool inserts);
 
 /* ---- conflict_plan.c: ON CONFLICT (key) ---- */
 
 /* Accepts the row key as the query's conflict target, if it has one, before PostgreSQL looks for a unique index. */
-extern void htable_conflict_plan(PlannerInfo *root);
+extern void htable_plan_on_conflict_target(PlannerInfo *root);
 
 /* Raises 0A000 if a trigger on the locked relation wants a transition table of inserted or updated rows. */
 extern void htable_conflict_refuse_transition_tables(Oid relid);

@@ -156,7 +156,7 @@ cost_of_seeking_all_groups(const Path *path, double groups, int reads)
 		(groups - 1 - cheap) * reads * rpc_cost_of_one_seek(path);
 }
 
-/* Stores the seek parameters in the path's fdw_private, in the order of HtableSeekPrivate. */
+/* Stores the seek parameters in the path's fdw_private, in the order of HtableSeekPlanItem. */
 static void
 store_seek_params_in_path(ForeignPath *path, List *signed_parts, int promised, int nparts, double budget)
 {

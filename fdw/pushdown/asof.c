@@ -86,7 +86,7 @@ htable_asof_init(void)
 							   "unless the query or the table sets another.",
 							   NULL, &setting_text, "", PGC_USERSET, 0,
 							   check_as_of_setting, assign_as_of_setting, NULL);
-	htable_role_setting_defined(&setting, "htable_fdw.as_of");
+	htable_role_setting_finish_define(&setting, "htable_fdw.as_of");
 }
 
 /* ---- the scans that the setting applies to ---- */
@@ -253,8 +253,8 @@ htable_asof_is_read(const HtableMapping *mapping, Datum value)
 
 /* Sets *as_of for this scan or rescan.  Returns false if the condition's value is NULL, so that no row matches. */
 bool
-htable_asof_resolve(List *conds, const HtableMapping *mapping, int64 setting_ms, const HtableValues *values,
-					HtableAsOf *as_of)
+htable_asof_resolve_for_scan(List *conds, const HtableMapping *mapping, int64 setting_ms, const HtableValues *values,
+							 HtableAsOf *as_of)
 {
 	int			expr_index;
 

@@ -92,5 +92,5 @@ htable_computation_run(HtableComputation *computation, HtableRangeSet *const *se
 		if (!param->isnull && !htable_codec_decode_key(codec, bytes, &param->value, &bad))
 			return htable_ranges_none();
 	}
-	return htable_attempt_value(evaluate_key_part, computation, computation->is_built_in, htable_ranges_none());
+	return htable_try_evaluate(evaluate_key_part, computation, computation->is_built_in, htable_ranges_none());
 }

@@ -160,8 +160,8 @@ extern bool htable_asof_forbids_workers(const EState *estate);
 
 /* Returns whether `value` is what ":as_of" shows in a scan without a condition.  A write ignores such a value. */
 extern bool htable_asof_is_read(const HtableMapping *mapping, Datum value);
-extern bool htable_asof_resolve(List *conds, const HtableMapping *mapping, int64 setting_ms,
-								const HtableValues *values, HtableAsOf *as_of);
+extern bool htable_asof_resolve_for_scan(List *conds, const HtableMapping *mapping, int64 setting_ms,
+										 const HtableValues *values, HtableAsOf *as_of);
 
 /* ---- pushdown.c: conditions and their values -> byte ranges, time range ---- */
 

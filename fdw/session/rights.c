@@ -235,7 +235,8 @@ htable_check_read_permissions(HtableConnection *connection, const HtableMapping 
 }
 
 void
-htable_rights_check_write(HtableConnection *connection, const char *table_name, const rc_column *columns, int ncolumns)
+htable_check_write_permissions(HtableConnection *connection, const char *table_name,
+							   const rc_column *columns, int ncolumns)
 {
 	bool	   *allowed = palloc0(sizeof(bool) * Max(ncolumns, 1));
 	rc_error	err;

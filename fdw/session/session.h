@@ -303,7 +303,7 @@ typedef enum HtableEndpointKind
 } HtableEndpointKind;
 
 #define HTABLE_ROWS_CLASS		"org.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint"
-#define HTABLE_AGGREGATE_CLASS	"org.apache.hadoop.hbase.coprocessor.AggregateImplementation"
+#define HTABLE_AGGREGATE_ENDPOINT_CLASS	"org.apache.hadoop.hbase.coprocessor.AggregateImplementation"
 
 /*
  * Probes the table's first region. Returns true only if the user certainly cannot call HBase's MultiRowMutationService
@@ -453,8 +453,8 @@ extern rc_storage_config *htable_storage_config(const HtableServerOptions *optio
 extern void htable_check_read_permissions(HtableConnection *connection, const HtableMapping *mapping, bool decides);
 
 /* Raises 42501 if the user may not write all of these columns. */
-extern void htable_rights_check_write(HtableConnection *connection, const char *table_name,
-									  const rc_column *columns, int ncolumns);
+extern void htable_check_write_permissions(HtableConnection *connection, const char *table_name,
+										   const rc_column *columns, int ncolumns);
 
 /* May HBase hide cells from any user?  Assumes so if the master does not answer within `timeout` ms. */
 extern bool htable_cluster_may_hide_cells(HtableConnection *connection, int timeout);

@@ -142,7 +142,7 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 
 	if (likely(table->options->indexes == NULL) || operation == CMD_DELETE)
 		return;
-	if (htable_phoenix_is_candidate(table))
+	if (htable_may_be_phoenix_table(table))
 	{
 		HtableConnection *connection = htable_session_acquire(table->serverid, userid);
 
@@ -204,7 +204,7 @@ static List *
 find_usable_indexes(HtableConnection *connection, const HtableMapping *table, List **relids)
 {
 	const HtablePhoenixDefinition *definition =
-		htable_phoenix_is_candidate(table) ? htable_phoenix_definition_to_plan(connection, table->table_name) : NULL;
+		htable_may_be_phoenix_table(table) ? htable_phoenix_planner_definition(connection, table->table_name) : NULL;
 	List	   *unnamed = definition != NULL ? list_copy(definition->indexes) : NIL;
 	List	   *indexes = NIL;
 	ListCell   *lc;
@@ -240,7 +240,7 @@ htable_indexes_find(const HtableMapping *table, Oid userid, List **relids)
 	HtableConnection *connection;
 	List	   *indexes;
 
-	if (!shows_current_rows_by_key(table) || (table->options->indexes == NULL && !htable_phoenix_is_candidate(table)) ||
+	if (!shows_current_rows_by_key(table) || (table->options->indexes == NULL && !htable_may_be_phoenix_table(table)) ||
 		!htable_session_can_connect(table->serverid, userid))
 		return NIL;
 	connection = htable_session_acquire(table->serverid, userid);
@@ -302,7 +302,7 @@ may_read_whole_index(HtableConnection *connection, const HtableMapping *table, c
 static bool
 index_is_active_in_phoenix(HtableConnection *connection, const HtableMapping *table, const HtableIndex *index)
 {
-	const HtablePhoenixDefinition *definition = htable_phoenix_check(connection, table, false);
+	const HtablePhoenixDefinition *definition = htable_phoenix_check_declaration(connection, table, false);
 	ListCell   *lc;
 
 	foreach(lc, definition != NULL ? definition->indexes : NIL)
@@ -326,7 +326,8 @@ is_dropped_phoenix_index(HtableConnection *connection, const HtableMapping *tabl
 {
 	const HtablePhoenixDefinition *own;
 
-	if (!htable_phoenix_is_candidate(index->entries) || htable_phoenix_check(connection, table, false) == NULL)
+	if (!htable_may_be_phoenix_table(index->entries) ||
+		htable_phoenix_check_declaration(connection, table, false) == NULL)
 		return false;
 	own = htable_phoenix_definition(connection, index->entries->table_name, NULL);
 	return own == NULL || (own->table->kind != HTABLE_PHOENIX_TABLE && own->table->kind != HTABLE_PHOENIX_VIEW);

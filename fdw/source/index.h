@@ -14,7 +14,7 @@
 #include "fdw/phoenix/phoenix.h"
 
 /* Approximate bytes of work_mem for each row key that an index lists, not counting the key's own bytes. */
-#define HTABLE_CANDIDATE_BYTES	(sizeof(rc_range) + 16)
+#define HTABLE_INDEX_KEY_OVERHEAD_BYTES	(sizeof(rc_range) + 16)
 
 typedef struct HtableIndex
 {
@@ -30,7 +30,7 @@ typedef struct HtableIndex
 } HtableIndex;
 
 /* Positions in the List of fdw_private that describes the secondary index of a scan (HTABLE_PRIVATE_INDEX). */
-typedef enum HtableIndexPrivate
+typedef enum HtableIndexPlanItem
 {
 	HTABLE_INDEX_NAME,			/* String: the name of the index. */
 	HTABLE_INDEX_IDENTITY,		/* IntList: relid, and the upper and lower half of the fingerprint. */
@@ -40,7 +40,7 @@ typedef enum HtableIndexPrivate
 	HTABLE_INDEX_FIRST_EXPR,
 	/* Boolean: each indexed cell has one value, so a matching row has one possible entry. */
 	HTABLE_INDEX_IS_FIXED
-} HtableIndexPrivate;
+} HtableIndexPlanItem;
 
 /* ---- index_layout.c ---- */
 

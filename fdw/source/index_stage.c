@@ -41,7 +41,7 @@ typedef struct IndexStage
 static const char too_many_keys[] = "The row keys exceed work_mem.";
 
 static void *
-index_plan_item(const HtableScanDesc *desc, HtableIndexPrivate item)
+index_plan_item(const HtableScanDesc *desc, HtableIndexPlanItem item)
 {
 	return list_nth(htable_plan_item(desc, HTABLE_PRIVATE_INDEX), item);
 }
@@ -151,7 +151,7 @@ add_candidate_row_key(IndexStage *stage, rc_bytes key)
 	}
 	key = htable_bytes_copy(key);
 	stage->keys[stage->nkeys++] = (rc_range) {key, key, true, true};
-	stage->bytes += HTABLE_CANDIDATE_BYTES + key.len;
+	stage->bytes += HTABLE_INDEX_KEY_OVERHEAD_BYTES + key.len;
 	return stage->bytes <= Min((Size) work_mem * 1024, MaxAllocSize);
 }
 

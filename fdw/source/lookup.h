@@ -28,11 +28,11 @@ typedef struct HtableOuterBatch
 } HtableOuterBatch;
 
 /* Positions in the List of fdw_private that describes the inner scan of a lookup join (HTABLE_PRIVATE_LOOKUP). */
-typedef enum HtableLookupPrivate
+typedef enum HtableLookupJoinPlanItem
 {
 	HTABLE_LOOKUP_PARAM,		/* Integer: ID of the executor parameter that points to the batch. */
 	HTABLE_LOOKUP_FIRST,		/* Integer: index of this scan's first value among an outer row's values. */
 	HTABLE_LOOKUP_EXPR_INDEXES		/* IntList: for each of this scan's values, its position in fdw_exprs. */
-} HtableLookupPrivate;
+} HtableLookupJoinPlanItem;
 
 #endif							/* HTABLE_LOOKUP_H */

@@ -126,8 +126,8 @@ collect_changed_salted_keys(UncommittedOverlay *overlay)
 	int			n;
 
 	overlay->keys = palloc_extended(sizeof(rc_bytes) * Max(htable_pending_count(overlay->pending), 1), MCXT_ALLOC_HUGE);
-	while ((n = htable_pending_walk(overlay->pending, from, from.len == 0, overlay->before,
-									MAX_CHANGED_ROWS_PER_BATCH, seen)) > 0)
+	while ((n = htable_pending_read_in_key_order(overlay->pending, from, from.len == 0, overlay->before,
+												 MAX_CHANGED_ROWS_PER_BATCH, seen)) > 0)
 	{
 		for (int i = 0; i < n; i++)
 		{
@@ -232,8 +232,8 @@ gather_changes_ascending(UncommittedOverlay *overlay, const rc_range *range, Cha
 {
 	int			most = overlay->batch_limit - gathered->n;
 	HtableVisibleChange *seen = reserve_change_list_space(gathered, most);
-	int			n = htable_pending_walk(overlay->pending, overlay->from, overlay->inclusive,
-										overlay->before, most, seen);
+	int			n = htable_pending_read_in_key_order(overlay->pending, overlay->from, overlay->inclusive,
+													 overlay->before, most, seen);
 	int			kept = 0;
 	MemoryContext caller;
 
@@ -258,7 +258,7 @@ gather_changes_descending(UncommittedOverlay *overlay, const rc_range *range, Ch
 {
 	rc_bytes	end = overlay->to.len > 0 ? overlay->to : range->stop;
 	MemoryContext caller = MemoryContextSwitchTo(overlay->context);
-	rc_bytes	bound = htable_pending_step_back(overlay->pending, end);
+	rc_bytes	bound = htable_pending_key_shortly_before(overlay->pending, end);
 	bool		more = htable_bytes_compare(bound, range->start) > 0;
 	rc_bytes	from = more ? bound : range->start;
 	bool		inclusive = more || range->start_inclusive;
@@ -269,8 +269,8 @@ gather_changes_descending(UncommittedOverlay *overlay, const rc_range *range, Ch
 	while (!reached)
 	{
 		HtableVisibleChange *seen = reserve_change_list_space(gathered, MAX_CHANGED_ROWS_PER_BATCH);
-		int			n = htable_pending_walk(overlay->pending, from, inclusive, overlay->before,
-											MAX_CHANGED_ROWS_PER_BATCH, seen);
+		int			n = htable_pending_read_in_key_order(overlay->pending, from, inclusive, overlay->before,
+														 MAX_CHANGED_ROWS_PER_BATCH, seen);
 
 		int			kept = 0;
 

@@ -222,8 +222,8 @@ htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
 	request->is_empty = request->is_empty || request->limit < 0 ||
 		!htable_pushdown_times(htable_plan_item(desc, HTABLE_PRIVATE_TIME_CONDS), mapping->timestamp,
 							   values, &request->time_from) ||
-		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), mapping, desc->as_of_setting,
-							 values, &request->as_of) ||
+		!htable_asof_resolve_for_scan(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), mapping, desc->as_of_setting,
+									  values, &request->as_of) ||
 		request->time_from >= request->as_of.time_to;
 	compute_request_key_ranges(desc, request);
 }

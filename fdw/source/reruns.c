@@ -18,7 +18,7 @@
 static bool
 estimate_lacks_statistics(PlanState *node, PlanState *parent)
 {
-	if (parent != NULL && htable_plan_subselect(parent, node) != NULL)
+	if (parent != NULL && htable_subplan_of_child(parent, node) != NULL)
 		return false;
 	switch (nodeTag(node->plan))
 	{
@@ -81,7 +81,7 @@ multiply_runs_by_loop_rows(double runs, PlanState *loop, double fraction, const 
 double
 htable_estimate_scan_executions(const ForeignScanState *node, const Bitmapset *fixed)
 {
-	List	   *lineage = htable_plan_lineage(&node->ss.ps);
+	List	   *lineage = htable_plan_node_and_ancestors(&node->ss.ps);
 	double		runs = 1;
 	double		fraction = 1;	/* Fraction of the parent's rows that will be fetched. */
 
@@ -89,7 +89,7 @@ htable_estimate_scan_executions(const ForeignScanState *node, const Bitmapset *f
 	{
 		PlanState  *parent = list_nth(lineage, i);
 		PlanState  *child = list_nth(lineage, i - 1);
-		const SubPlan *sub = htable_plan_subselect(parent, child);
+		const SubPlan *sub = htable_subplan_of_child(parent, child);
 
 		if (sub != NULL && sub->parParam != NIL)
 			runs = multiply_runs_by_loop_rows(runs, parent, fraction, sub->parParam, fixed);

@@ -177,7 +177,7 @@ row_lock_stage_open(HtableSource *source, HtableRequest *request)
 	if (marks->reserves_early)
 		marks->all_reserved = reserve_row_locks_for_keys(marks, &request->read) && marks->all_reserved;
 	if (marks->reserves_early && marks->mark != NULL && marks->reservation == 0)
-		marks->reservation = htable_rowlock_reservation(locking_clause_owner_id(marks->estate));
+		marks->reservation = htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate));
 	return htable_source_open(source->input, request);
 }
 
@@ -197,7 +197,7 @@ static bool
 row_reserved_since_read(const RowLockStage *marks, HtableRowId row)
 {
 	return marks->all_reserved && marks->reservation != 0 &&
-		marks->reservation == htable_rowlock_reservation(locking_clause_owner_id(marks->estate)) &&
+		marks->reservation == htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate)) &&
 		htable_rowlock_is_held(row, row_lock_mode(marks));
 }
 

@@ -21,7 +21,7 @@ make_qualifier_filter(const HtableGet *get)
 	arms[get->nqualifiers] = rc_filter_qualifier(host, RC_EQUAL, (rc_bytes) {NULL, 0});
 	both[0] = rc_filter_list(host, false, arms, get->nqualifiers + 1);
 	both[1] = rc_filter_key_only(host);
-	htable_arena_check(rc_filter_encode(rc_filter_list(host, true, both, 2), &encoded) == RC_OK);
+	htable_arena_raise_if_failed(rc_filter_encode(rc_filter_list(host, true, both, 2), &encoded) == RC_OK);
 	return encoded;
 }
 
@@ -37,7 +37,7 @@ make_value_stripping_filter(rc_bytes qualifier)
 	rc_filter  *arms[] = {rc_filter_qualifier(host, RC_EQUAL, qualifier), rc_filter_list(host, true, others, 2)};
 	rc_bytes	encoded;
 
-	htable_arena_check(rc_filter_encode(rc_filter_list(host, false, arms, 2), &encoded) == RC_OK);
+	htable_arena_raise_if_failed(rc_filter_encode(rc_filter_list(host, false, arms, 2), &encoded) == RC_OK);
 	return encoded;
 }
 
@@ -94,7 +94,7 @@ pass_rows_to_callback(const HtableGet *get, HtableFetch *fetch)
 }
 
 void
-htable_rows_get(const HtableGet *get, rc_scanner_stats *total)
+htable_get_rows_by_key(const HtableGet *get, rc_scanner_stats *total)
 {
 	HtableFetch fetch = {get->connection, get->table_name, total, get->denied};
 	rc_read		read = {0};
@@ -175,13 +175,14 @@ apply_uncommitted_change(const HtableMapping *mapping, const rc_netrow *net, con
 						 const rc_net_families *families, int64 time_from, rc_row *shown)
 {
 	if (mapping->row_ttl > 0)
-		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0,
-												   PG_INT64_MAX, shown));
+		htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0,
+															 PG_INT64_MAX, shown));
 	else if (mapping->options->shape == HTABLE_SHAPE_ROW)
-		htable_arena_check(rc_netrow_show(&htable_arena, net, stored, families, shown));
+		htable_arena_raise_if_failed(rc_netrow_apply_to_stored(&htable_arena, net, stored, families, shown));
 	else
-		htable_arena_check(rc_netrow_show_versions(&htable_arena, net, stored, families, (size_t) mapping->max_versions,
-												   time_from, PG_INT64_MAX, shown));
+		htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, net, stored, families,
+															 (size_t) mapping->max_versions,
+															 time_from, PG_INT64_MAX, shown));
 }
 
 /* Skips the read from HBase for rows whose contents follow entirely from their uncommitted changes. */
@@ -209,13 +210,13 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 	for (int i = 0; i < n; i++)
 	{
 		rows[i].key = keys[i];
-		if (nets[i] == NULL || !rc_netrow_covers(nets[i], &families))
+		if (nets[i] == NULL || !rc_netrow_determines_families(nets[i], &families))
 			asked[get.nkeys++] = (RequestedRow) {keys[i], &rows[i]};
 	}
 	qsort(asked, get.nkeys, sizeof(RequestedRow), htable_bytes_order);
 	for (int i = 0; i < get.nkeys; i++)
 		asked_keys[i] = asked[i].key;
-	htable_rows_get(&get, total);
+	htable_get_rows_by_key(&get, total);
 	for (int i = 0; i < n; i++)
 	{
 		rc_row		stored = rows[i];

@@ -208,7 +208,7 @@ htable_rowindex_finish_adding(HtableRowIndex *index)
 	index->directory = MemoryContextAlloc(GetMemoryChunkContext(index), sizeof(uint64) << index->bits);
 	index->cells = MemoryContextAllocHuge(GetMemoryChunkContext(index), sizeof(rc_cell) * index->max_row_cells);
 	tuplesort_performsort(index->sort);
-	while (compat_sorted_datum(index->sort, &sorted))
+	while (compat_tuplesort_next_datum(index->sort, &sorted))
 	{
 		StoredRowHeader *head = (StoredRowHeader *) VARDATA(DatumGetPointer(sorted));
 

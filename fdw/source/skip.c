@@ -235,8 +235,8 @@ htable_skip_scan_key_ranges(HtableScanDesc *desc, const HtableValues *values, Ht
 	HtableAsOf	as_of;
 
 	if (planned == NIL ||
-		!htable_asof_resolve(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), desc->mapping, desc->as_of_setting,
-							 values, &as_of))
+		!htable_asof_resolve_for_scan(htable_plan_item(desc, HTABLE_PRIVATE_AS_OF_CONDS), desc->mapping,
+									  desc->as_of_setting, values, &as_of))
 		return keys;
 	search.conds = list_concat_copy(htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS),
 									list_nth(planned, HTABLE_SKIP_CONDS));

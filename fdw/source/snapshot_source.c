@@ -254,7 +254,7 @@ limit_connection_to_estimates(HtableConnection *connection, int timeout_ms)
 static uint64
 snapshot_data_version(HtableConnection *connection)
 {
-	return rc_snapshot_serial(snapshot_of_connection(connection));
+	return rc_snapshot_manifest_serial(snapshot_of_connection(connection));
 }
 
 /* ---- scans ---- */

@@ -64,10 +64,10 @@ typedef enum HtableFdwPrivateIndex
 	/* HtableMarkerRule and columns of a cheap first read that only finds the keys of matching rows. */
 	HTABLE_PRIVATE_PREFILTER,
 	HTABLE_PRIVATE_SKIP,		/* Further conditions that narrow the key ranges; see HtableSkipPrivate. */
-	/* The ranges are read piecewise, for DISTINCT or signed key order; see HtableSeekPrivate. */
+	/* The ranges are read piecewise, for DISTINCT or signed key order; see HtableSeekPlanItem. */
 	HTABLE_PRIVATE_SEEK,
-	HTABLE_PRIVATE_INDEX,		/* A secondary index supplies the row keys; see HtableIndexPrivate. */
-	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join; see HtableLookupPrivate. */
+	HTABLE_PRIVATE_INDEX,		/* A secondary index supplies the row keys; see HtableIndexPlanItem. */
+	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join; see HtableLookupJoinPlanItem. */
 } HtableFdwPrivateIndex;
 
 #define HTABLE_PRIVATES		(HTABLE_PRIVATE_LOOKUP + 1)
@@ -98,13 +98,13 @@ typedef enum HtableSkipPrivate
  * Positions in the List of fdw_private that describes a scan whose ranges are read piecewise, for DISTINCT or for the
  * order of signed key parts (HTABLE_PRIVATE_SEEK).
  */
-typedef enum HtableSeekPrivate
+typedef enum HtableSeekPlanItem
 {
 	HTABLE_SEEK_SIGNED,			/* IntList of the signed key parts that are read in the order of their values. */
 	HTABLE_SEEK_PROMISED,		/* Integer: the number of signed key parts that the plan's sort order relies on. */
 	HTABLE_SEEK_DISTINCT,		/* Integer: the number of leading key parts that form a DISTINCT group, or 0. */
 	HTABLE_SEEK_BUDGET			/* Integer: the number of reads after which skipping of DISTINCT groups stops. */
-} HtableSeekPrivate;
+} HtableSeekPlanItem;
 
 typedef struct HtableCounters
 {
@@ -445,7 +445,7 @@ extern void htable_fetch_source_prefetch(HtableSource *source);
 
 /* ---- rowget.c: rows by their keys ---- */
 
-/* Parameters of htable_rows_get. */
+/* Parameters of htable_get_rows_by_key. */
 typedef struct HtableGet
 {
 	HtableConnection *connection;
@@ -474,7 +474,7 @@ typedef struct HtableGet
 } HtableGet;
 
 /* Reads the rows, and adds the scanner's statistics to *total.  Leaks into the current memory context. */
-extern void htable_rows_get(const HtableGet *get, rc_scanner_stats *total);
+extern void htable_get_rows_by_key(const HtableGet *get, rc_scanner_stats *total);
 
 /* Copies the cells of `row` into `copy`, in the current memory context. */
 extern void htable_row_copy_cells(rc_row *copy, const rc_row *row);

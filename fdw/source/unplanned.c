@@ -75,7 +75,7 @@ htable_unplanned_open(HtableDecoder *decoder, Oid userid, const char *action, in
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableUnplanned *table = palloc(sizeof(HtableUnplanned));
 
-	if (!(waived & HTABLE_WAIVE_LOADS))
+	if (!(waived & HTABLE_SKIP_BULK_LOAD_CHECK))
 		htable_loads_refuse(mapping->serverid, mapping->table_name, action);
 	*table = (HtableUnplanned) {.context = context,.decoder = decoder,.mapping = mapping};
 	table->row_context = AllocSetContextCreate(context, "htable_fdw row of a read", ALLOCSET_DEFAULT_SIZES);
@@ -92,7 +92,7 @@ htable_unplanned_open(HtableDecoder *decoder, Oid userid, const char *action, in
 }
 
 void
-htable_unplanned_scan(HtableUnplanned *table)
+htable_unplanned_open_scanner(HtableUnplanned *table)
 {
 	table->read.scan_window = table->mapping->options->scan_window;
 	table->read.scan_concurrency = table->mapping->options->scan_concurrency;

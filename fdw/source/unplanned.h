@@ -8,7 +8,7 @@
 #include "source.h"
 
 /* Flags by which a reader skips checks before a read. HBase's permissions are always checked. */
-#define HTABLE_WAIVE_LOADS		0x01	/* Skip the check for a bulk load that waits for COMMIT (55006). */
+#define HTABLE_SKIP_BULK_LOAD_CHECK		0x01	/* Skip the check for a bulk load that waits for COMMIT (55006). */
 #define HTABLE_SKIP_PHOENIX_CHECK	0x02	/* Skip the comparison of the declaration with Phoenix's catalog (55000). */
 #define HTABLE_SKIP_RETENTION_CHECK	0x04	/* Skip the check that HBase still has the versions that as_of needs. */
 
@@ -49,7 +49,7 @@ extern HtableUnplanned *htable_unplanned_open(HtableDecoder *decoder, Oid userid
 extern void htable_unplanned_close(HtableUnplanned *table);
 
 /* Opens the scanner of table->fetch, with the table's options for long scans. */
-extern void htable_unplanned_scan(HtableUnplanned *table);
+extern void htable_unplanned_open_scanner(HtableUnplanned *table);
 
 /* Hook that finishes the interrupted COMMITs of a table before it is read.  fdw/commit, a higher layer, provides it. */
 extern void (*htable_before_unplanned_read) (const HtableMapping *mapping);

@@ -26,7 +26,7 @@
  * to have no writer that omits it. The option row_ttl depends on the marker in any case.
  */
 bool
-htable_marker_is_trusted(const HtableMapping *mapping)
+htable_every_row_has_marker(const HtableMapping *mapping)
 {
 	const HtableTableOptions *options = mapping->options;
 
@@ -74,8 +74,8 @@ add_domain_null_check(HtableAudit *audit, const HtableColumn *column, Var *var)
 	Oid			base = getBaseTypeAndTypmod(column->typid, &typmod);
 	Node	   *cast = coerce_to_domain((Node *) makeNullConst(base, typmod, column->collation), base,
 										typmod, column->typid, COERCION_IMPLICIT, COERCE_IMPLICIT_CAST, -1, false);
-	Expr	   *allowed = make_orclause(list_make2(htable_null_test(var, IS_NOT_NULL),
-												   htable_null_test(cast, IS_NULL)));
+	Expr	   *allowed = make_orclause(list_make2(htable_make_null_test(var, IS_NOT_NULL),
+												   htable_make_null_test(cast, IS_NULL)));
 	char	   *subject = psprintf("the not-null constraint of domain %s in column \"%s\"",
 								   format_type_be(column->typid), column->name);
 
@@ -138,13 +138,13 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 {
 	HtableAudit *audit = palloc(sizeof(HtableAudit));
 	TupleDesc	desc = RelationGetDescr(rel);
-	HtableConstraint *bound = htable_constraint_bound(rel);
+	HtableConstraint *bound = htable_partition_constraint(rel);
 	ListCell   *lc;
 
 	*audit = (HtableAudit) {.rel = rel,.mapping = mapping,.estate = CreateExecutorState()};
 	audit->batch_context = AllocSetContextCreate(audit->estate->es_query_cxt, "htable_fdw expected entries",
 												 ALLOCSET_DEFAULT_SIZES);
-	if (htable_marker_is_trusted(mapping) &&
+	if (htable_every_row_has_marker(mapping) &&
 		(mapping->row_ttl > 0 || htable_mapping_reads_family(mapping, mapping->marker_family)))
 		htable_audit_add_assumption(audit, HTABLE_ASSUME_MARKER, "the option \"row_marker\"",
 									psprintf("Drop the option, or write the cell \"%s\" into these rows.",
@@ -197,7 +197,7 @@ evaluate_constraint_as_owner(void *arg)
 						  true, 0, false);
 	if (check->assumption->constraint->state == NULL)
 		htable_constraints_prepare(constraints, check->audit->estate);
-	check->is_satisfied = htable_constraints_test(constraints, check->audit->estate, check->slot) == NULL;
+	check->is_satisfied = htable_first_violated_constraint(constraints, check->audit->estate, check->slot) == NULL;
 	AtEOXact_GUC(false, level);
 	SetUserIdAndSecContext(user, security);
 	return check;
@@ -208,7 +208,7 @@ static bool
 row_satisfies_constraint(RowAssumptionCheck *check)
 {
 	char		rejected;
-	void	   *outcome = htable_attempt_value(evaluate_constraint_as_owner, check, false, &rejected);
+	void	   *outcome = htable_try_evaluate(evaluate_constraint_as_owner, check, false, &rejected);
 
 	check->assumption->is_abandoned = outcome != check;
 	return outcome == NULL || check->is_satisfied;
@@ -236,7 +236,7 @@ key_part_encoded_as_insert_does(RowAssumptionCheck *check, rc_bytes key)
 	rc_bytes	stored = htable_key_parts(check->audit->mapping, key)[assumption->column->part];
 
 	if (check->slot->tts_isnull[assumption->column->attnum - 1] ||
-		htable_attempt_value(encode_checked_key_part, check, false, NULL) == NULL ||
+		htable_try_evaluate(encode_checked_key_part, check, false, NULL) == NULL ||
 		rc_bytes_equal(stored, (rc_bytes) {(const uint8_t *) check->bytes.data, check->bytes.len}))
 		return true;
 	if (assumption->example == NULL)

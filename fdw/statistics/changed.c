@@ -37,8 +37,8 @@ next_batch_of_changed_keys(const HtableMapping *mapping, HtablePending *pending,
 	rc_bytes	prefix = mapping->key_prefix;
 	rc_bytes	from = {(const uint8_t *) last->data, last->len};
 	bool		first = last->len == 0;
-	int			found = htable_pending_walk(pending, first && prefix.len > 0 ? prefix : from, first,
-											HTABLE_NEWEST, CHANGED_ROWS_PER_BATCH, seen);
+	int			found = htable_pending_read_in_key_order(pending, first && prefix.len > 0 ? prefix : from, first,
+														 HTABLE_NEWEST, CHANGED_ROWS_PER_BATCH, seen);
 	int			n = 0;
 
 	CHECK_FOR_INTERRUPTS();

@@ -28,7 +28,7 @@ htable_constraint_make(Relation rel, Expr *condition, const char *subject)
 }
 
 Expr *
-htable_null_test(void *arg, NullTestType type)
+htable_make_null_test(void *arg, NullTestType type)
 {
 	NullTest   *test = makeNode(NullTest);
 
@@ -47,14 +47,14 @@ htable_not_null_constraint(Relation rel, AttrNumber attnum)
 
 	if (att->attisdropped || !compat_attribute_not_null(RelationGetDescr(rel), attnum - 1))
 		return NULL;
-	constraint = htable_constraint_make(rel, htable_null_test(var, IS_NOT_NULL), NULL);
+	constraint = htable_constraint_make(rel, htable_make_null_test(var, IS_NOT_NULL), NULL);
 	constraint->subject = psprintf("the NOT NULL constraint of column \"%s\"", NameStr(att->attname));
 	constraint->attnum = attnum;
 	return constraint;
 }
 
 HtableConstraint *
-htable_constraint_bound(Relation rel)
+htable_partition_constraint(Relation rel)
 {
 	List	   *bound = RelationGetPartitionQual(rel);
 
@@ -104,7 +104,7 @@ htable_constraints_prepare(List *constraints, EState *estate)
 }
 
 const HtableConstraint *
-htable_constraints_test(List *constraints, EState *estate, TupleTableSlot *slot)
+htable_first_violated_constraint(List *constraints, EState *estate, TupleTableSlot *slot)
 {
 	ExprContext *econtext = GetPerTupleExprContext(estate);
 	ListCell   *lc;

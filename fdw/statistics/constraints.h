@@ -24,13 +24,13 @@ typedef struct HtableConstraint
 } HtableConstraint;
 
 extern HtableConstraint *htable_constraint_make(Relation rel, Expr *condition, const char *subject);
-extern Expr *htable_null_test(void *arg, NullTestType type);
+extern Expr *htable_make_null_test(void *arg, NullTestType type);
 
 /* Returns the valid NOT NULL constraint of a column, or NULL if it has none. */
 extern HtableConstraint *htable_not_null_constraint(Relation rel, AttrNumber attnum);
 
 /* Returns the partition constraint, or NULL if there is none. */
-extern HtableConstraint *htable_constraint_bound(Relation rel);
+extern HtableConstraint *htable_partition_constraint(Relation rel);
 
 /* Lists the valid NOT NULL constraints, and then the valid CHECK constraints. */
 extern List *htable_constraints_list(Relation rel);
@@ -39,6 +39,7 @@ extern List *htable_constraints_list(Relation rel);
 extern List *htable_constraints_prepare(List *constraints, EState *estate);
 
 /* Returns the first of the prepared constraints that the row violates, or NULL. */
-extern const HtableConstraint *htable_constraints_test(List *constraints, EState *estate, TupleTableSlot *slot);
+extern const HtableConstraint *htable_first_violated_constraint(List *constraints, EState *estate,
+																TupleTableSlot *slot);
 
 #endif							/* HTABLE_CONSTRAINTS_H */

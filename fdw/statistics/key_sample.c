@@ -220,7 +220,7 @@ sample_keys_from_region_servers(KeySample *sample, double nintervals)
 		return;
 	table->read.whole = table->read.any_order = true;
 	table->read.cache_blocks = false;
-	htable_unplanned_scan(table);
+	htable_unplanned_open_scanner(table);
 	for (const rc_row *row; (row = htable_fetch_next(&table->fetch)) != NULL;)
 		add_sampled_row(sample, row);
 }
@@ -238,7 +238,8 @@ htable_sample_row_keys(HtableDecoder *decoder, int n, int *nkeys)
 	};
 
 	/* The ranges cover all keys whatever the sample is, so rows missing from the sample only make them less even. */
-	sample.table = htable_unplanned_open(decoder, GetUserId(), NULL, HTABLE_WAIVE_LOADS | HTABLE_SKIP_RETENTION_CHECK);
+	sample.table = htable_unplanned_open(decoder, GetUserId(), NULL,
+										 HTABLE_SKIP_BULK_LOAD_CHECK | HTABLE_SKIP_RETENTION_CHECK);
 	sample.keys = palloc_array(rc_bytes, sample.capacity);
 	if (mapping->options->can->has_index)
 		htable_files_sample(sample.table, file_bytes, add_sampled_row, &sample);

@@ -348,7 +348,7 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 }
 
 double
-htable_sizes_of_region(HtableConnection *connection, const char *table_name, const HtableRangeSet *ranges)
+htable_largest_region_bytes(HtableConnection *connection, const char *table_name, const HtableRangeSet *ranges)
 {
 	HBaseTableSizeCache *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, table_name,
 													sizeof(HBaseTableSizeCache));

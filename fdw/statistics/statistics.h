@@ -165,8 +165,8 @@ extern HtableTableSize *htable_sizes_get(const HtableMapping *mapping, Oid useri
  * Returns the size in bytes of the largest region in these ranges of an HBase table, or 0 if it is unknown.  `ranges`
  * must not be empty.
  */
-extern double htable_sizes_of_region(HtableConnection *connection, const char *table_name,
-									 const HtableRangeSet *ranges);
+extern double htable_largest_region_bytes(HtableConnection *connection, const char *table_name,
+										  const HtableRangeSet *ranges);
 
 /* Invalidates the cached and shared sizes of an HBase table.  Raises no error. */
 extern void htable_sizes_forget(HtableConnection *connection, const char *table_name);
@@ -225,7 +225,7 @@ extern double htable_changed_rows(const HtableMapping *mapping, double reltuples
 /* ---- audit.c and check.c ---- */
 
 /* May a query rely on each row having the cell that the option row_marker names? */
-extern bool htable_marker_is_trusted(const HtableMapping *mapping);
+extern bool htable_every_row_has_marker(const HtableMapping *mapping);
 
 /* Opens the argument of an SQL function, which must be a foreign table over HBase.  Errors: 42P01, 42809. */
 extern Relation htable_open_relation(Oid relid);

@@ -127,7 +127,7 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 		return "\"htable_fdw.enable_blind_upsert\" is off.";
 	if (plan->onConflictWhere != NULL || plan->withCheckOptionLists != NIL)
 		return "DO UPDATE has a WHERE clause, a policy or a check option.";
-	if (!assigns_only_from_excluded(plan) || htable_merge_defers(plan))
+	if (!assigns_only_from_excluded(plan) || htable_merge_has_deferred_values(plan))
 		return "SET assigns something other than a column's EXCLUDED value.";
 	if (modify->mapping->row_ttl > 0 || has_row_triggers(modify->relinfo->ri_TrigDesc) ||
 		!htable_columns_are_independent(modify->relinfo->ri_RelationDesc))
@@ -249,5 +249,5 @@ htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, in
 			continue;
 		get.nkeys += get.nkeys == 0 || !rc_bytes_equal(keys[get.nkeys], keys[get.nkeys - 1]);
 	}
-	htable_rows_get(&get, &modify->apply->lookups);
+	htable_get_rows_by_key(&get, &modify->apply->lookups);
 }

@@ -37,7 +37,7 @@ htable_net_make(const HtableEncoder *encoder, HtableRow *row, const rc_cell *exi
 			htable_encoder_removes(encoder, row, &existing[i]))
 			cells[n++] = (rc_net_cell) {existing[i].family, existing[i].qualifier, {NULL, 0}, removed_at, now, 0};
 	}
-	qsort(cells, n, sizeof(rc_net_cell), htable_net_compare);
+	qsort(cells, n, sizeof(rc_net_cell), htable_compare_cells_by_column);
 	change->cells = cells;
 	change->ncells = n;
 }
@@ -47,7 +47,7 @@ htable_update_check_visible(const HtableModify *modify, const rc_netrow *change,
 {
 	int64		last;
 
-	if (!rc_netrow_is_hidden(change, stored, marker, &last))
+	if (!rc_netrow_has_hidden_write(change, stored, marker, &last))
 		return;
 	if (last >= PG_INT64_MAX - 1)
 		ereport(ERROR,
@@ -71,15 +71,16 @@ htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker)
 	int64		newest = -1;
 
 	memcpy(cells, change->cells, sizeof(rc_net_cell) * change->ncells);
-	htable_arena_check(rc_netrow_mutations(&htable_arena, change, stored, newest_marker, htable_instant_now(), true,
-										   &mutations, &n, &ignored));
+	htable_arena_raise_if_failed(rc_netrow_build_mutations(&htable_arena, change, stored, newest_marker,
+														   htable_instant_now(), true, &mutations, &n, &ignored));
 	for (size_t i = 0; i < n; i++)
 	{
 		for (size_t j = 0; j < mutations[i].ncells && mutations[i].kind == RC_PUT; j++)
 		{
 			const rc_cell *put = &mutations[i].cells[j];
 			rc_net_cell look = {put->family, put->qualifier};
-			rc_net_cell *cell = bsearch(&look, cells, change->ncells, sizeof(rc_net_cell), htable_net_compare);
+			rc_net_cell *cell = bsearch(&look, cells, change->ncells, sizeof(rc_net_cell),
+										htable_compare_cells_by_column);
 
 			cell->timestamp = (int64) put->timestamp;
 			newest = Max(newest, cell->timestamp);

@@ -105,14 +105,14 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 						   htable_blind_upsert_obstacle(modify, state, returning)),
 				 errhint("Set the option \"write_mode\" to \"transaction\".")));
 	conflict->state = state;
-	conflict->defers_values = htable_merge_defers((ModifyTable *) state->ps.plan);
+	conflict->defers_values = htable_merge_has_deferred_values((ModifyTable *) state->ps.plan);
 	conflict->batches = !conflict->defers_values && can_batch_conflict_lookups(modify, (ModifyTable *) state->ps.plan);
 	conflict->is_merge = htable_conflict_is_merge(state);
 	conflict->lock_modes = htable_conflict_lock_modes(modify->mapping,
 													  htable_conflict_set_columns(modify,
 																				  (ModifyTable *) state->ps.plan));
 	conflict->has_after_insert_triggers = triggers != NULL && triggers->trig_insert_after_row;
-	compat_generate_for_insert(modify->relinfo, modify->estate);
+	compat_init_generated_for_insert(modify->relinfo, modify->estate);
 	*update = *modify;
 	update->operation = CMD_UPDATE;
 	update->policy = WCO_RLS_UPDATE_CHECK;
@@ -209,7 +209,7 @@ update_conflicting_row(HtableConflict *conflict, TupleTableSlot *slot)
 	if (triggers != NULL && (triggers->trig_update_before_row || triggers->trig_update_after_row))
 		old = ExecCopySlotHeapTuple(conflict->existing);
 	if (triggers != NULL && triggers->trig_update_before_row &&
-		!compat_before_update(update->estate, &conflict->state->mt_epqstate, relinfo, old, slot))
+		!compat_fire_before_update_triggers(update->estate, &conflict->state->mt_epqstate, relinfo, old, slot))
 		return NULL;
 	/* A function in SET or WHERE, or a trigger, may have changed the row since it was read. */
 	htable_refuse_row_written_twice(update, key);
@@ -233,7 +233,7 @@ evaluate_merge_action_values(HtableModify *modify, TupleTableSlot *proposed, boo
 	if (!conflict->defers_values)
 		return;
 	proposed->tts_tableOid = modify->mapping->relid;
-	htable_merge_compute(conflict->state, proposed, inserts);
+	htable_merge_compute_deferred_values(conflict->state, proposed, inserts);
 }
 
 bool

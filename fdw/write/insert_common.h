@@ -180,7 +180,7 @@ extern void htable_update_check_visible(const HtableModify *modify, const rc_net
 
 /*
  * Assigns timestamps to the cells that have none, later than the stored cells and markers (by the rules of
- * rc_netrow_mutations).  Returns the newest timestamp that is put, or -1.
+ * rc_netrow_build_mutations).  Returns the newest timestamp that is put, or -1.
  */
 extern int64 htable_net_stamp(rc_netrow *change, const rc_row *stored, int64 newest_marker);
 

@@ -42,7 +42,7 @@ add_row_to_history(void *histories, int row_index, const rc_row *raw)
 static void
 add_uncommitted_to_history(const HtablePending *pending, rc_bytes key, HtableHistory *history)
 {
-	int64		newest = htable_history_newest(history);
+	int64		newest = htable_history_newest_timestamp(history);
 	rc_netrow	net;
 
 	if (pending == NULL || !htable_pending_get(pending, key, HTABLE_NEWEST, &net))
@@ -67,7 +67,7 @@ add_uncommitted_to_history(const HtablePending *pending, rc_bytes key, HtableHis
 		if (version->value.data != NULL)
 			htable_history_add(history, version->family, version->qualifier, version->timestamp, RC_CELL_PUT);
 		else
-			htable_history_forget(history, version->family, version->qualifier, version->timestamp);
+			htable_history_remove_cell(history, version->family, version->qualifier, version->timestamp);
 	}
 }
 
@@ -103,8 +103,8 @@ check_not_hidden_by_marker(const HtableModify *modify, const HtableHistory *hist
 
 	for (int i = 0; i < row->ncells; i++)
 	{
-		int64		marker = htable_history_hidden_by(history, row->cells[i].family,
-													  row->cells[i].qualifier, row->timestamp);
+		int64		marker = htable_history_hiding_marker_time(history, row->cells[i].family,
+															   row->cells[i].qualifier, row->timestamp);
 
 		if (marker >= 0)
 			htable_refuse_row_hidden_by_marker(modify, row_index, marker);
@@ -138,7 +138,7 @@ check_unwritten_columns_null(const HtableModify *modify, const HtableHistory *hi
 	{
 		const HtableColumn *column = modify->mapping->columns[attnum - 1];
 
-		if (column->kind == HTABLE_COLUMN_MAP ? htable_history_newest(history) >= row->timestamp :
+		if (column->kind == HTABLE_COLUMN_MAP ? htable_history_newest_timestamp(history) >= row->timestamp :
 			htable_history_is_visible(history, column->family, column->qualifier, row->timestamp))
 			htable_upsert_refuse_stored_value(modify, row, column);
 	}
@@ -175,7 +175,7 @@ choose_newer_timestamp(const HtableModify *modify, const HtableHistory *history,
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS &&
 		!htable_history_is_visible(history, row->cells[0].family, row->cells[0].qualifier, shared_timestamp))
 		return shared_timestamp;
-	return Max(shared_timestamp, htable_history_newest(history) + 1);
+	return Max(shared_timestamp, htable_history_newest_timestamp(history) + 1);
 }
 
 /* Chooses an SQL row's timestamp or checks the given one, collects its delete markers, and adds it to the history. */
@@ -477,7 +477,7 @@ htable_insert_versions(HtableModify *modify, const int *order, int n)
 
 		if (hbase_row->history == NULL)
 			continue;
-		shared_timestamp = Max(htable_instant_now(), htable_history_newest(hbase_row->history) + 1);
+		shared_timestamp = Max(htable_instant_now(), htable_history_newest_timestamp(hbase_row->history) + 1);
 		for (int j = 0; j < hbase_row->n; j++)
 			prepare_sql_row_for_write(modify, hbase_row, hbase_row->row_indexes[j], shared_timestamp,
 									  &deletes_by_row[hbase_row->row_indexes[j]]);

@@ -33,8 +33,8 @@ drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, RowWithAl
 	bool		ended;
 	int64		since;
 
-	htable_arena_check(rc_netrow_show_versions(&htable_arena, net, &row->stored, &declared, SIZE_MAX,
-											   0, PG_INT64_MAX, &shown));
+	htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, net, &row->stored, &declared, SIZE_MAX,
+														 0, PG_INT64_MAX, &shown));
 	htable_row_keep_marker_versions(mapping, &shown);
 	ended = htable_row_has_ended(mapping, &shown, htable_row_now(PG_INT64_MAX));
 	since = htable_row_since(mapping, &shown);
@@ -67,8 +67,8 @@ read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 		whole.max_versions = RC_ALL_VERSIONS;
 	row.stored = *htable_read_rows_as_of_command(modify->apply->connection, &whole, NULL, before, &key,
 												 1, &modify->apply->lookups);
-	htable_arena_check(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0,
-											   PG_INT64_MAX, &row.alive));
+	htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0,
+														 PG_INT64_MAX, &row.alive));
 	if (modify->mapping->row_ttl > 0)
 		drop_expired_cells(modify->mapping, &net, &row);
 	return row;
@@ -137,10 +137,10 @@ copy_unchanged_cells_to_new_row(const rc_row *old, rc_netrow *change)
 	{
 		rc_net_cell cell = {old->cells[i].family, old->cells[i].qualifier, old->cells[i].value, -1, now, 0};
 
-		if (bsearch(&cell, change->cells, change->ncells, sizeof(rc_net_cell), htable_net_compare) == NULL)
+		if (bsearch(&cell, change->cells, change->ncells, sizeof(rc_net_cell), htable_compare_cells_by_column) == NULL)
 			cells[n++] = cell;
 	}
-	qsort(cells, n, sizeof(rc_net_cell), htable_net_compare);
+	qsort(cells, n, sizeof(rc_net_cell), htable_compare_cells_by_column);
 	change->cells = cells;
 	change->ncells = n;
 }

@@ -88,8 +88,8 @@ encode_put_for_all_rows(const HtableDirect *direct, rc_mutation **put)
 	if (rows.rows[0].nnulls > 0)
 		return false;
 	htable_net_make(encoder, &rows.rows[0], NULL, 0, &net);
-	htable_arena_check(rc_netrow_mutations(&htable_arena, &net, NULL, -1, htable_instant_now(), false,
-										   put, &n, &ignored));
+	htable_arena_raise_if_failed(rc_netrow_build_mutations(&htable_arena, &net, NULL, -1, htable_instant_now(), false,
+														   put, &n, &ignored));
 	/* A row marker with an empty value does not count as a marker. */
 	return n == 1 && ((*put)->ncells > 1 || !modify->mapping->has_marker || (*put)->cells[0].value.len > 0);
 }
@@ -199,7 +199,7 @@ change_proves_row_exists(const HtableMapping *mapping, const rc_netrow *net)
 		if (net->cells[i].value.data != NULL && htable_mapping_reads_family(mapping, net->cells[i].family))
 			return true;
 	}
-	for (size_t i = 0; i < net->ncompared && !rc_netrow_writes(net); i++)
+	for (size_t i = 0; i < net->ncompared && !rc_netrow_has_writes(net); i++)
 	{
 		if (net->compared[i].value.data != NULL && htable_mapping_reads_family(mapping, net->compared[i].family))
 			return true;

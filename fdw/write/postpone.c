@@ -140,11 +140,11 @@ htable_postpone_if_at_risk(HtableModify *modify, const HtableStoredRow *row)
 	if (!at_risk || change->one_cell == HTABLE_ONE_CELL_NO)
 		return;
 	htable_rely_on_row(modify, row, false, &net);
-	gap = net.ncompared > 0 ? htable_cell_check_choose(&net, NULL).gap : NULL;
+	gap = net.ncompared > 0 ? htable_choose_one_cell_condition(&net, NULL).gap : NULL;
 	if (gap == NULL && !can_postpone)
 		gap = "The statement writes row by row, and may come to rely on a NULL or on several cells.";
 	if (gap != NULL && htable_server_tests_only_one_cell(modify, row->key))
-		htable_cell_check_allow(modify->apply->connection, modify->mapping->table_name, gap);
+		htable_refuse_weak_write_check(modify->apply->connection, modify->mapping->table_name, gap);
 	if (can_postpone && modify->postponed == NULL)
 		htable_postpone_begin(modify);
 }

@@ -46,7 +46,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	}
 	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid,
 									   mapping->table_name, mapping->options->durability, &policy_of_statement);
-	if (htable_phoenix_is_candidate(mapping))
+	if (htable_may_be_phoenix_table(mapping))
 		htable_index_writes_begin(modify->apply->phoenix, mapping);
 	if (modify->operation != CMD_INSERT)
 		htable_route_lock_table(modify);
@@ -99,7 +99,7 @@ why_writes_are_not_exclusive(const HtableModify *modify)
 	if (obstacle != NULL || !htable_session_can_connect(mapping->serverid, modify->userid))
 		return obstacle;
 	return htable_exclusive_obstacle(htable_session_hold(htable_session_acquire(mapping->serverid, modify->userid)),
-									 mapping->table_name, htable_phoenix_is_candidate(mapping), true);
+									 mapping->table_name, htable_may_be_phoenix_table(mapping), true);
 }
 
 void
@@ -334,7 +334,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 {
 	const HtableMapping *mapping = modify->mapping;
 	bool		has_marker = mapping->has_marker && modify->sentinel.column == NULL;
-	bool		empties_more = htable_apply_empty_all_families(modify->apply, &change->net);
+	bool		empties_more = htable_phoenix_empty_all_families(modify->apply, &change->net);
 
 	Assert(modify->mode != HTABLE_WRITE_BULK);
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
@@ -350,13 +350,13 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key,
 						   &change->net, added);
 		if (change->state_is_complete && !empties_more)
-			htable_commit_save_state(&change->state, modify->epoch);
+			htable_commit_save_row_state(&change->state, modify->epoch);
 		return;
 	}
 	if (empties_more)
 		look_up_undeclared_families(modify, change);
 	if (has_marker)
-		htable_change_find_marker(change, mapping->marker_family, mapping->marker_qualifier);
+		htable_change_locate_row_marker(change, mapping->marker_family, mapping->marker_qualifier);
 	change->may_be_stale = true;
 	change->unguarded = !needs_timestamp_condition(modify, change);
 	if (change->listener == NULL)

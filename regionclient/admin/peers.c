@@ -408,7 +408,7 @@ is_peer_config_up_to_date(const rc_peers *peers, const rc_peer *peer, const peer
 }
 
 rc_peer_view
-rc_peers_view(const rc_peers *peers, const rc_peer *peer)
+rc_peers_compare_with_desired(const rc_peers *peers, const rc_peer *peer)
 {
 	const peer_desc *desc = find_peer(peers, peer->id);
 	rc_peer_view view = {.exists = desc != NULL};
@@ -425,7 +425,7 @@ rc_peers_view(const rc_peers *peers, const rc_peer *peer)
 }
 
 uint64_t
-rc_peers_mark(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed)
+rc_peers_mark_of_feed(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed)
 {
 	const peer_desc *desc = find_peer(peers, peer->id);
 	char		note[PEER_DATA_BUFFER_SIZE];
@@ -470,7 +470,7 @@ rc_peers_find_receiver(const rc_peers *peers, const rc_feed *feed, const char *e
 }
 
 bool
-rc_peers_receives(const rc_peers *peers, const char *id, const rc_feed *feed)
+rc_peers_peer_receives_feed(const rc_peers *peers, const char *id, const rc_feed *feed)
 {
 	const peer_desc *desc = find_peer(peers, id);
 

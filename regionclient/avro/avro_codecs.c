@@ -152,7 +152,7 @@ decompress_block_step(rc_avro_codec *codec, rc_bytes *in, size_t limit, rc_buf *
 	rc_buf_put(out, plain.data, plain.len);
 	if (plain.len > 0 || in->len > 0)
 		return RC_INTERRUPTED;
-	return rc_decompressor_may_end(codec->decompressor) ? RC_OK : malformed_block_error(name, err);
+	return rc_decompressor_at_stream_end(codec->decompressor) ? RC_OK : malformed_block_error(name, err);
 }
 
 rc_status

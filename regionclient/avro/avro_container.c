@@ -103,7 +103,7 @@ rc_avro_file_close(rc_avro_file *file)
 }
 
 bool
-rc_avro_file_may_end(const rc_avro_file *file)
+rc_avro_file_is_at_block_end(const rc_avro_file *file)
 {
 	return file->state == AT_BLOCK_COUNT && file->shift == 0;
 }

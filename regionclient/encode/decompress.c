@@ -307,7 +307,7 @@ rc_decompressor_step(rc_decompressor *d, rc_bytes *input, rc_bytes *plain, rc_er
 }
 
 bool
-rc_decompressor_may_end(const rc_decompressor *d)
+rc_decompressor_at_stream_end(const rc_decompressor *d)
 {
 	return d->between_streams;
 }

@@ -138,7 +138,7 @@ rc_file_close(rc_file *file)
 }
 
 const rc_file_status *
-rc_file_about(const rc_file *file)
+rc_file_known_status(const rc_file *file)
 {
 	return &file->status;
 }

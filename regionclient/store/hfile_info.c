@@ -203,7 +203,7 @@ copy_metadata_to_cache_part(rc_hfile *file, rc_error *err)
 	copy->last_row.data = (const uint8_t *) (copy + 1);
 	if (last_row.len > 0)
 		memcpy(copy + 1, last_row.data, last_row.len);
-	memcpy(copy->version, rc_file_about(file->handle)->version, RC_FILE_VERSION_SIZE);
+	memcpy(copy->version, rc_file_known_status(file->handle)->version, RC_FILE_VERSION_SIZE);
 	return RC_OK;
 }
 

@@ -77,7 +77,7 @@ prefetch_end_of_file(rc_hfile *file)
 rc_status
 rc_hfile_check_size(const rc_hfile *file, rc_error *err)
 {
-	uint64_t	size = rc_file_about(file->handle)->size;
+	uint64_t	size = rc_file_known_status(file->handle)->size;
 
 	if (size == RC_SIZE_UNKNOWN || size == file->facts.size)
 		return RC_OK;
@@ -106,7 +106,7 @@ locate_file_and_get_size(rc_hfile *file, rc_error *err)
 	}
 	rc_search_record_directory(file);
 	if (file->facts.size == 0)
-		file->facts.size = rc_file_about(file->handle)->size;
+		file->facts.size = rc_file_known_status(file->handle)->size;
 	return rc_hfile_check_size(file, err);
 }
 
@@ -119,7 +119,8 @@ load_file_metadata(rc_hfile *file, rc_error *err)
 	if ((local || file->facts.size == 0) && locate_file_and_get_size(file, err) != RC_OK)
 		return err->status;
 	if (local && file->info != NULL &&
-		strcmp(RC_ITEMS(file->info->memory, rc_hfile_metadata)->version, rc_file_about(file->handle)->version) != 0)
+		strcmp(RC_ITEMS(file->info->memory, rc_hfile_metadata)->version,
+			   rc_file_known_status(file->handle)->version) != 0)
 	{
 		rc_part_release(&file->info);
 		rc_parts_evict(file->listed);

@@ -115,7 +115,8 @@ use_cached_manifest_if_current(rc_snapshot *snapshot, rc_manifest *cached, rc_er
 		if (status != RC_OK && status != RC_FILE_MISSING)
 			return status;
 		same = status == RC_OK &&
-			(loading->stats[i] == NULL || strcmp(rc_file_about(loading->files[i])->version, cached->versions[i]) == 0);
+			(loading->stats[i] == NULL ||
+			 strcmp(rc_file_known_status(loading->files[i])->version, cached->versions[i]) == 0);
 	}
 	if (same)
 	{
@@ -151,7 +152,7 @@ request_snapshot_metadata(rc_snapshot *snapshot, rc_error *err)
 	status = rc_transfer_await(loading->stats[MANIFEST], err);
 	if (status != RC_OK)
 		return status == RC_FILE_MISSING ? RC_OK : status;
-	size = rc_file_about(loading->files[MANIFEST])->size;
+	size = rc_file_known_status(loading->files[MANIFEST])->size;
 	if (loading->reads[MANIFEST] != NULL || size == 0 || size > snapshot->limit)
 		return RC_OK;
 	if (rc_buf_reserve(message, size) == NULL ||
@@ -185,7 +186,7 @@ read_data_manifest(const rc_snapshot *snapshot, rc_error *err)
 
 	if (rc_transfer_await(loading->stats[MANIFEST], err) != RC_OK)
 		return err->status;
-	if (rc_file_about(loading->files[MANIFEST])->size > snapshot->limit)
+	if (rc_file_known_status(loading->files[MANIFEST])->size > snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", rc_file_name(loading->files[MANIFEST]));
 	return loading->reads[MANIFEST] != NULL ? rc_transfer_await(loading->reads[MANIFEST], err) : RC_OK;
 }
@@ -203,7 +204,7 @@ read_description_and_manifest(rc_snapshot *snapshot, rc_store_cache *cache, rc_e
 		rc_manifest_parse(loading->manifest, snapshot->limit, rc_file_name(loading->files[MANIFEST]), err) != RC_OK)
 		return err->status;
 	for (int i = DESCRIPTION; i <= MANIFEST; i++)
-		memcpy(loading->manifest->versions[i], rc_file_about(loading->files[i])->version, RC_FILE_VERSION_SIZE);
+		memcpy(loading->manifest->versions[i], rc_file_known_status(loading->files[i])->version, RC_FILE_VERSION_SIZE);
 	snapshot->manifest = loading->manifest;
 	loading->manifest = NULL;
 	if (snapshot->config.uses_cache)
@@ -312,7 +313,7 @@ rc_snapshot_ignores_failure(rc_snapshot *snapshot, rc_status status)
 }
 
 uint64_t
-rc_snapshot_serial(const rc_snapshot *snapshot)
+rc_snapshot_manifest_serial(const rc_snapshot *snapshot)
 {
 	return snapshot->config.uses_cache && !snapshot->ignored_failure ? snapshot->manifest->serial : 0;
 }

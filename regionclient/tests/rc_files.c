@@ -48,7 +48,7 @@ await_and_close_transfer(rc_transfer *transfer)
 static rc_status
 print_file(rc_file *file)
 {
-	size_t		size = rc_file_about(file)->size;
+	size_t		size = rc_file_known_status(file)->size;
 	uint8_t    *bytes = malloc(size + 1);
 	rc_status	status = size > 0 ? await_and_close_transfer(rc_file_read(file, 0, size, bytes)) : RC_OK;
 
@@ -98,7 +98,7 @@ run_file_operation(rc_file *file, const char *operation)
 		return err.status;
 	if (strcmp(operation, "read") == 0)
 		return print_file(file);
-	printf("%llu\n", (unsigned long long) rc_file_about(file)->size);
+	printf("%llu\n", (unsigned long long) rc_file_known_status(file)->size);
 	return RC_OK;
 }
 

@@ -145,7 +145,7 @@ read_file_with_one_block(const char *codec, const void *data, size_t len, size_t
 			rc_avro_file_block(file, &input, &block, &err);
 	}
 	if (status == RC_OK && (block.count != UNCOMPRESSED_BLOCK_BYTES || block.data.len != UNCOMPRESSED_BLOCK_BYTES ||
-							!rc_avro_file_may_end(file)))
+							!rc_avro_file_is_at_block_end(file)))
 		status = RC_INVALID;
 	rc_avro_file_close(file);
 	rc_buf_free(&bytes);

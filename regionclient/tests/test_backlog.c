@@ -119,7 +119,7 @@ start_backlog_watch(bool all_families)
 	if (watch != NULL)
 		rc_backlog_watch_free(watch);
 	watch = rc_backlog_watch_create(&test_host, "p", "t");
-	rc_backlog_watch_expect_all(watch, all_families);
+	rc_backlog_watch_set_all_families(watch, all_families);
 	memset(&cluster, 0, sizeof(cluster));
 	cluster.started = SERVER_START_TIME_MS;
 	cluster.region = "t,,1.a.";

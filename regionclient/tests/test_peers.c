@@ -213,8 +213,8 @@ static bool
 peer_has_verdict(const rc_peer *peer, const char *verdict)
 {
 	rc_peers   *peers = list_peers();
-	rc_peer_view view = rc_peers_view(peers, peer);
-	uint64_t	mark = rc_peers_mark(peers, peer, &feed);
+	rc_peer_view view = rc_peers_compare_with_desired(peers, peer);
+	uint64_t	mark = rc_peers_mark_of_feed(peers, peer, &feed);
 
 	rc_peers_free(peers);
 	if (!view.fits)

@@ -16,7 +16,7 @@ read_visible_row(store *s, rc_row *visible, int64_t *marker)
 	rc_row		raw = {bytes("k"), s->entries, (size_t) s->n};
 	bool		unclear;
 
-	if (!rc_netrow_visible(&arena, &raw, visible, marker, &unclear))
+	if (!rc_netrow_visible_of_raw_row(&arena, &raw, visible, marker, &unclear))
 		bail_out("no memory");
 	return visible->ncells > 0;
 }
@@ -144,14 +144,15 @@ run_random_transaction(store *s, int64_t now)
 		rc_netrow	after;
 		rc_bytes	packed;
 
-		if (!rc_netrow_add(&arena, &net, &change, &after) || !rc_netrow_pack(&arena, &after, &packed) ||
-			!rc_netrow_unpack(&arena, packed, &net) || !rc_netrow_show(&arena, &net, &stored, &everything, &shown))
+		if (!rc_netrow_combine_changes(&arena, &net, &change, &after) || !rc_netrow_pack(&arena, &after, &packed) ||
+			!rc_netrow_unpack(&arena, packed, &net) ||
+			!rc_netrow_apply_to_stored(&arena, &net, &stored, &everything, &shown))
 			bail_out("no memory");
 		fill_model_from_row(&shown, seen);
 		if (memcmp(seen, m, sizeof(model)) != 0)
 			return false;
 	}
-	if (rc_netrow_is_hidden(&net, &stored, marker, &by))
+	if (rc_netrow_has_hidden_write(&net, &stored, marker, &by))
 		return given >= 0 && by >= given;
 	/* An upsert's cell may be hidden by a stored delete marker, which the test's model of the row does not track. */
 	for (size_t i = 0; i < net.ncells; i++)
@@ -159,14 +160,14 @@ run_random_transaction(store *s, int64_t now)
 	if (has_upsert && marker >= given)
 		return true;
 	if (!rc_netrow_conditions_match(&net, &stored) ||
-		!rc_netrow_mutations(&arena, &net, &stored, marker, now, false, &mutations, &n, &resend))
+		!rc_netrow_build_mutations(&arena, &net, &stored, marker, now, false, &mutations, &n, &resend))
 		return false;
-	if (!rc_netrow_writes(&net) && n > 0)
+	if (!rc_netrow_has_writes(&net) && n > 0)
 		return false;
 	store_apply(s, mutations, n, now);
 	read_visible_row(s, &stored, &marker);
 	fill_model_from_row(&stored, seen);
-	return memcmp(seen, m, sizeof(model)) == 0 && (has_upsert || rc_netrow_is_done(&net, &stored));
+	return memcmp(seen, m, sizeof(model)) == 0 && (has_upsert || rc_netrow_is_already_applied(&net, &stored));
 }
 
 static void
@@ -221,24 +222,24 @@ test_conditions(void)
 	rc_netrow	net;
 	rc_netrow	more;
 
-	rc_netrow_add(&arena, NULL, &to_2, &net);
-	rc_netrow_add(&arena, &net, &to_3, &more);
+	rc_netrow_combine_changes(&arena, NULL, &to_2, &net);
+	rc_netrow_combine_changes(&arena, &net, &to_3, &more);
 	ok(rc_netrow_conditions_match(&more, &stored) && more.ncompared == 1,
 	   "what the transaction has set is compared no more");
 	cell.value = bytes("2");
 	ok(!rc_netrow_conditions_match(&more, &stored), "... and the first condition stays");
 	ok(!rc_netrow_conditions_match(&more, NULL), "a row that is to be there must be there");
 
-	rc_netrow_add(&arena, NULL, &insert, &net);
+	rc_netrow_combine_changes(&arena, NULL, &insert, &net);
 	ok(!rc_netrow_conditions_match(&net, &stored) && rc_netrow_conditions_match(&net, NULL),
 	   "a row that is inserted must not be there");
-	ok(rc_netrow_covers(&net, &in_a), "... and what it has is known without HBase");
-	rc_netrow_add(&arena, &net, &delete, &more);
-	ok(!rc_netrow_writes(&more), "INSERT and DELETE are nothing");
+	ok(rc_netrow_determines_families(&net, &in_a), "... and what it has is known without HBase");
+	rc_netrow_combine_changes(&arena, &net, &delete, &more);
+	ok(!rc_netrow_has_writes(&more), "INSERT and DELETE are nothing");
 
-	rc_netrow_add(&arena, NULL, &delete, &net);
-	rc_netrow_add(&arena, &net, &insert, &more);
-	ok(rc_netrow_conditions_match(&more, &stored) && rc_netrow_writes(&more), "DELETE and INSERT replace the row");
+	rc_netrow_combine_changes(&arena, NULL, &delete, &net);
+	rc_netrow_combine_changes(&arena, &net, &insert, &more);
+	ok(rc_netrow_conditions_match(&more, &stored) && rc_netrow_has_writes(&more), "DELETE and INSERT replace the row");
 	ok(!rc_netrow_conditions_match(&more, NULL), "... under the DELETE's condition");
 	arena_reset();
 }
@@ -250,7 +251,8 @@ combine_row_changes(const rc_netrow *first, const rc_netrow *second)
 	rc_netrow	both;
 	rc_bytes	packed;
 
-	if (!rc_netrow_add(&arena, NULL, first, &one) || !rc_netrow_add(&arena, &one, second, &both) ||
+	if (!rc_netrow_combine_changes(&arena, NULL, first, &one) ||
+		!rc_netrow_combine_changes(&arena, &one, second, &both) ||
 		!rc_netrow_pack(&arena, &both, &packed) || !rc_netrow_unpack(&arena, packed, &both))
 		bail_out("no memory");
 	return both;
@@ -312,15 +314,15 @@ test_explicit_timestamps(void)
 	rc_netrow	net = {.cells = &new,.ncells = 1};
 	int64_t		by;
 
-	ok(!rc_netrow_is_hidden(&net, &stored, -1, &by), "a cell may be overwritten at its own time");
+	ok(!rc_netrow_has_hidden_write(&net, &stored, -1, &by), "a cell may be overwritten at its own time");
 	new.timestamp = 2;
-	ok(rc_netrow_is_hidden(&net, &stored, -1, &by) && by == 3, "... and not at an earlier one");
+	ok(rc_netrow_has_hidden_write(&net, &stored, -1, &by) && by == 3, "... and not at an earlier one");
 	new.timestamp = 3;
 	net.emptied.all = true;
-	ok(rc_netrow_is_hidden(&net, &stored, -1, &by) && by == 3,
+	ok(rc_netrow_has_hidden_write(&net, &stored, -1, &by) && by == 3,
 	   "the marker of a row that goes hides what is put at its time");
 	new.timestamp = 4;
-	ok(!rc_netrow_is_hidden(&net, &stored, -1, &by) && rc_netrow_is_hidden(&net, &stored, 4, &by),
+	ok(!rc_netrow_has_hidden_write(&net, &stored, -1, &by) && rc_netrow_has_hidden_write(&net, &stored, 4, &by),
 	   "... and so do markers that are there");
 }
 

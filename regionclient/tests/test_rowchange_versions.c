@@ -267,7 +267,7 @@ run_random_transaction(store *s, int64_t *now)
 		}
 		else
 			change_random_version(&t, f, q);
-		if (!rc_netrow_add(&arena, &net, &t.change, &next) || !rc_netrow_pack(&arena, &next, &packed) ||
+		if (!rc_netrow_combine_changes(&arena, &net, &t.change, &next) || !rc_netrow_pack(&arena, &next, &packed) ||
 			!rc_netrow_unpack(&arena, packed, &net) ||
 			!rc_netrow_show_versions(&arena, &net, &stored, &everything, SIZE_MAX, 0, INT64_MAX, &shown))
 			bail_out("no memory");
@@ -275,14 +275,15 @@ run_random_transaction(store *s, int64_t *now)
 			return false;
 	}
 	*now = t.clock + 1;
-	if (!rc_netrow_mutations(&arena, &net, &stored, newest_stored_timestamp(s), *now, false, &mutations, &n, &resend))
+	if (!rc_netrow_build_mutations(&arena, &net, &stored, newest_stored_timestamp(s), *now, false,
+								   &mutations, &n, &resend))
 		bail_out("no memory");
-	if (!rc_netrow_writes(&net) && n > 0)
+	if (!rc_netrow_has_writes(&net) && n > 0)
 		return false;
 	store_apply(s, mutations, n, *now);
 	*now = newest_stored_timestamp(s) > *now ? newest_stored_timestamp(s) + 1 : *now + 1;
 	read_visible_versions(s, after, &stored);
-	return row_matches_model(&t.m, &stored, false) && rc_netrow_is_done(&net, &stored);
+	return row_matches_model(&t.m, &stored, false) && rc_netrow_is_already_applied(&net, &stored);
 }
 
 static void
@@ -319,11 +320,11 @@ test_what_readers_see(void)
 	rc_netrow	change = {.versions = &gone,.nversions = 1};
 	rc_netrow	net;
 
-	rc_netrow_add(&arena, NULL, &change, &net);
-	rc_netrow_show(&arena, &net, &stored, &everything, &shown);
+	rc_netrow_combine_changes(&arena, NULL, &change, &net);
+	rc_netrow_apply_to_stored(&arena, &net, &stored, &everything, &shown);
 	ok(shown.ncells == 1 && shown.cells[0].timestamp == 10, "without its newest version a column has the one below");
 	change = (rc_netrow) {.cells = &set,.ncells = 1};
-	rc_netrow_add(&arena, NULL, &change, &net);
+	rc_netrow_combine_changes(&arena, NULL, &change, &net);
 	rc_netrow_show_versions(&arena, &net, &stored, &everything, SIZE_MAX, 0, INT64_MAX, &shown);
 	ok(shown.ncells == 3 && shown.cells[0].timestamp == 30, "a column that is set has one version more");
 	rc_netrow_show_versions(&arena, &net, &stored, &everything, 2, 0, INT64_MAX, &shown);

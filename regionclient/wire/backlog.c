@@ -132,7 +132,7 @@ rc_backlog_watch_free(rc_backlog_watch *watch)
 }
 
 void
-rc_backlog_watch_expect_all(rc_backlog_watch *watch, bool all_families)
+rc_backlog_watch_set_all_families(rc_backlog_watch *watch, bool all_families)
 {
 	watch->all_families = all_families;
 }

@@ -16,7 +16,7 @@
 /* ----- families ----- */
 
 bool
-rc_netrow_covers(const rc_netrow *net, const rc_net_families *families)
+rc_netrow_determines_families(const rc_netrow *net, const rc_net_families *families)
 {
 	if (families->all)
 		return net->emptied.all || net->absent.all;
@@ -164,7 +164,7 @@ treat_absent_families_as_emptied(const rc_netrow *before, const rc_netrow *chang
 }
 
 bool
-rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
+rc_netrow_combine_changes(const rc_host *host, const rc_netrow *before, const rc_netrow *change, rc_netrow *after)
 {
 	static const rc_netrow nothing;
 	rc_netrow	emptying;
@@ -183,7 +183,7 @@ rc_netrow_add(const rc_host *host, const rc_netrow *before, const rc_netrow *cha
 }
 
 bool
-rc_netrow_writes(const rc_netrow *net)
+rc_netrow_has_writes(const rc_netrow *net)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 		if (net->cells[i].value.data != NULL || net->cells[i].timestamp >= 0 ||
@@ -208,8 +208,8 @@ cell_as_readers_see_it(const rc_net_cell *net, rc_bytes key)
 }
 
 bool
-rc_netrow_show(const rc_host *host, const rc_netrow *net, const rc_row *stored,
-			   const rc_net_families *families, rc_row *shown)
+rc_netrow_apply_to_stored(const rc_host *host, const rc_netrow *net, const rc_row *stored,
+						  const rc_net_families *families, rc_row *shown)
 {
 	size_t		nstored = stored != NULL ? stored->ncells : 0;
 	rc_cell    *cells = net_alloc_array(host, nstored + net->ncells, sizeof(rc_cell));
@@ -265,14 +265,14 @@ rc_net_find_stored(const rc_row *stored, rc_bytes family, rc_bytes qualifier)
 }
 
 bool
-rc_netrow_is_done(const rc_netrow *net, const rc_row *stored)
+rc_netrow_is_already_applied(const rc_netrow *net, const rc_row *stored)
 {
 	for (size_t i = 0; i < net->ncells; i++)
 	{
 		const rc_cell *cell = rc_net_find_stored(stored, net->cells[i].family, net->cells[i].qualifier);
 
 		/* skip a column with version changes, since one of those versions may be newer */
-		if (rc_net_versions_of_column(net, net->cells[i].family, net->cells[i].qualifier))
+		if (rc_net_has_versions_of_column(net, net->cells[i].family, net->cells[i].qualifier))
 			continue;
 		if ((cell == NULL) != (net->cells[i].value.data == NULL) ||
 			(cell != NULL && !rc_bytes_equal(cell->value, net->cells[i].value)))
@@ -284,7 +284,7 @@ rc_netrow_is_done(const rc_netrow *net, const rc_row *stored)
 
 		if (rc_netrow_has_family(&net->emptied, cell->family) &&
 			rc_net_find_cell(net, cell->family, cell->qualifier) == NULL &&
-			!rc_net_versions_of_column(net, cell->family, cell->qualifier))
+			!rc_net_has_versions_of_column(net, cell->family, cell->qualifier))
 			return false;
 	}
 	return rc_net_versions_are_applied(net, stored);
@@ -297,8 +297,8 @@ same_column(const rc_cell *a, const rc_cell *b)
 }
 
 bool
-rc_netrow_visible(const rc_host *host, const rc_row *raw, rc_row *visible, int64_t *newest_marker,
-				  bool *unclear)
+rc_netrow_visible_of_raw_row(const rc_host *host, const rc_row *raw, rc_row *visible, int64_t *newest_marker,
+							 bool *unclear)
 {
 	rc_cell    *cells = net_alloc_array(host, raw->ncells, sizeof(rc_cell));
 	int64_t		family_deleted = -1;
@@ -431,7 +431,7 @@ newest_family_timestamp(const rc_row *stored, rc_bytes family)
 }
 
 bool
-rc_netrow_is_hidden(const rc_netrow *net, const rc_row *stored, int64_t newest_marker, int64_t *by)
+rc_netrow_has_hidden_write(const rc_netrow *net, const rc_row *stored, int64_t newest_marker, int64_t *by)
 {
 	int64_t		gone = -1;		/* newest timestamp in the family being emptied */
 
@@ -490,8 +490,8 @@ rc_net_add_put_mutation(const rc_cell *put, int64_t ttl, rc_mutation *mutations,
 }
 
 bool
-rc_netrow_mutations(const rc_host *host, const rc_netrow *net, const rc_row *stored, int64_t newest_marker,
-					int64_t now, bool gives_times, rc_mutation **mutations, size_t *n, bool *resend)
+rc_netrow_build_mutations(const rc_host *host, const rc_netrow *net, const rc_row *stored, int64_t newest_marker,
+						  int64_t now, bool gives_times, rc_mutation **mutations, size_t *n, bool *resend)
 {
 	size_t		most = (stored != NULL ? stored->ncells : 0) + net->ncells;
 	rc_cell    *markers = net_alloc_array(host, most, sizeof(rc_cell));

@@ -97,7 +97,7 @@ merge_row_exists_conditions(const rc_host *host, const rc_netrow *before, const 
 		for (size_t j = 0; j < found->n; j++)
 			if (!net_hides_stored_family(before, found->names[j]))
 				names[set.n++] = found->names[j];
-		if (!rc_netrow_covers(before, found) && !puts_cell_into_families(before, found) &&
+		if (!rc_netrow_determines_families(before, found) && !puts_cell_into_families(before, found) &&
 			!is_existence_implied(&set, sets, after->nexists))
 			sets[after->nexists++] = set;
 	}
@@ -116,7 +116,7 @@ was_read_from_hbase(const rc_netrow *before, const rc_net_compared *column)
 	bool		was_hidden = own != NULL && own->timestamp >= 0 && column->timestamp > own->timestamp;
 
 	return !net_hides_stored_family(before, column->family) && (own == NULL || was_hidden) &&
-		!rc_net_versions_of_column(before, column->family, column->qualifier);
+		!rc_net_has_versions_of_column(before, column->family, column->qualifier);
 }
 
 /*

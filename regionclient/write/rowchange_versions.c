@@ -56,7 +56,7 @@ rc_net_has_versions_in_family(const rc_netrow *net, rc_bytes family)
 }
 
 bool
-rc_net_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
+rc_net_has_versions_of_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 {
 	size_t		pos = version_lower_bound(net, family, qualifier, INT64_MAX);
 

@@ -115,7 +115,7 @@ read_avro_file_in_pieces(rc_bytes whole, size_t piece_size)
 		golden_free(piece);
 	}
 	if (seen.status == RC_AGAIN)
-		seen.may_end = rc_avro_file_may_end(file);
+		seen.may_end = rc_avro_file_is_at_block_end(file);
 	else
 		fuzz_check_error(&err, seen.status);
 	rc_avro_file_close(file);

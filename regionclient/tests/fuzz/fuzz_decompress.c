@@ -35,7 +35,7 @@ decompress_in_pieces(rc_compression compression, rc_bytes whole, size_t piece_si
 	}
 	if (status != RC_OK)
 		fuzz_check_error(&err, status);
-	valid = status == RC_OK && total < MAX_PLAIN_BYTES && rc_decompressor_may_end(decompressor);
+	valid = status == RC_OK && total < MAX_PLAIN_BYTES && rc_decompressor_at_stream_end(decompressor);
 	rc_decompressor_close(decompressor);
 	return valid;
 }
