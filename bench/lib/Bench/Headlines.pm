@@ -32,7 +32,7 @@ sub line
 	my $row = first { $_->{name} eq $name } Bench::Report::rows_of($report, 'near')
 		or die "the results lack \"$name\"\n";
 
-	# The Java client sends conditional Puts in four threads.
+	# For inserts the Java client has only a four-thread result, so its one-thread column gets no ratio.
 	return [ $title,
 		map { ratio($row, $_) } $name =~ /insert|recommended/ ? (undef, 'java') : qw(java java4), 'phoenix' ];
 }

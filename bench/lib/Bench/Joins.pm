@@ -21,7 +21,7 @@ sub checks
 	return { name => '10 000 rows joined by key', tables => ['bench'], far => 1, work => \&compare };
 }
 
-# Creates the local table "wanted" with these keys.
+# Recreates the local table "wanted", with one row for each row key in @$keys.
 sub want
 {
 	my ($db, $keys) = @_;

@@ -23,14 +23,14 @@ sub read_limits
 		grep { !/^(?:#|$)/ } readline $in;
 }
 
-# Enables the limits if the argument is true.  They were measured at the default sizes, and are invalid for other sizes.
+# Enables the regression limits if the argument is true.  They hold only for the benchmarks' default data sizes.
 sub apply_if
 {
 	($applies) = @_;
 	return;
 }
 
-# Returns the limit as a number, and whether it is "most" or "least"; nothing if limits do not apply.
+# Returns the named figure's regression limit, and "most" (upper) or "least" (lower); nothing if limits are off.
 sub limit_of
 {
 	my ($name) = @_;
@@ -38,7 +38,7 @@ sub limit_of
 	return $applies ? ($limit, $kind) : ();
 }
 
-# Returns the text that follows the figure in a report, and counts a regression.
+# Returns the note on a figure's limit for the report.  A value beyond the limit is marked and counted as a regression.
 sub verdict
 {
 	my ($name, $value) = @_;

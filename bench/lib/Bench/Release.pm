@@ -6,7 +6,8 @@ use warnings;
 
 use HTableMirror;
 
-# Returns an HTableMirror with the database "app" and the foreign server "hbase".  The sandbox has built the release.
+# Starts a PostgreSQL server (an HTableMirror) with the database "app" and the foreign server "hbase", and returns it.
+# With $release, it uses the library that the sandbox has built for that release.
 sub server
 {
 	my ($release) = @_;
