@@ -45,7 +45,8 @@ sub survives
 	return is(leftovers(), '', '... and nothing stays staged');
 }
 
-# Cancels the load, and returns when the backend has received the signal; it then awaits the RPC held by the proxy.
+# Cancels the running bulk load, and returns once its backend has the signal; the backend then still waits for the RPC
+# that the proxy is holding back.
 sub cancel
 {
 	$other->do("SELECT pg_cancel_backend($db->{pg_pid})");

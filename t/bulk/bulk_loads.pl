@@ -78,8 +78,9 @@ my %values = (
 my %columns = (plain => 'k x? y? z? w?', timed => 'k at x? y? z?', versions => 'k at x y? z?', salted => 'n s x? z?',
 	cells => 'k at f q x');
 
-# A value with the timestamp of an earlier NULL is visible after a load, but after upserts only if that NULL met no
-# later cell.  So such a row gets the next free timestamp.  timed_upserts.pl tests the ties that both modes promise.
+# The rows and timestamps at which a NULL was written.  A value with the same timestamp is visible after a bulk load,
+# but after upserts only if that NULL met no later cell.  So such a row gets the next free timestamp.  timed_upserts.pl
+# tests the equal timestamps whose outcome both write modes guarantee.
 my %has_null;
 
 sub random_row

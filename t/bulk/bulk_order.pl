@@ -117,7 +117,7 @@ $far->do('CREATE EXTENSION htable_fdw');
 $t->make_server($far, 'hbase');
 declare($far, 'hbase');
 
-# A load gets no sequence number if another load is flushing its region.
+# Run two bulk loads at once: HBase gives a load no sequence number if another load is flushing the same region.
 my @loaders = ($early, $far);
 for my $round (1, 2)
 {

@@ -35,7 +35,8 @@ $db->do($_) for 'SET client_min_messages = error', 'SET timezone = UTC', 'SET sy
 	'SET plan_cache_mode = force_generic_plan', qq{SELECT htable_create_table('hbase', '$table', '"f"')},
 	map { "CREATE DOMAIN ${_}_domain AS $_" } qw(int8 float4 timestamp);
 
-# store() copies the rows of "offered" one by one, and keeps in "near" those that the foreign table has accepted.
+# store() inserts the rows of table "offered" into the foreign table one by one, and copies each accepted row to the
+# local table "near".
 $db->do(<<'SQL');
 CREATE FUNCTION store(target text) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
@@ -69,7 +70,8 @@ sub declare
 
 sub collated { my ($type) = @_; return $type =~ /text|char/ ? 'COLLATE "C"' : q{} }
 
-# Makes "far" and "near", each with the values as key k and cell c.  With $paired, n is a second part of the key.
+# Creates the foreign table "far" and the local table "near", with a type's edge values both as row key k and as cell c.
+# With $paired, the row number n is a second part of the key.
 sub load
 {
 	my ($layout, $paired) = @_;
@@ -243,7 +245,7 @@ foreach my $case (foreign_bytes())
 	none_of('... and no condition finds them where they are skipped or NULL', @found);
 }
 
-# A TIMESTAMP of the old form has the whole fraction of its second in the nanoseconds.
+# Old versions of Phoenix stored a TIMESTAMP's whole fraction of a second in its nanoseconds field.
 declare(q{k int OPTIONS (column ':key'), c bytea OPTIONS (column 'f:c'),}
 	. q{ at timestamp OPTIONS (column 'f:c', encoding 'phoenix')});
 $db->do(q{INSERT INTO far (k, c) VALUES (1, '\x80000000000001f41dcd6500'), (2, '\x80000000000000001dcd6500')});

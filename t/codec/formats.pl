@@ -88,7 +88,7 @@ my @cases = (
 	[ 'inet', q{'canonical'}, 0, '10.0.0.1', ['10.0.0.1/32'], [qw(10.0.0.1 9.0.0.1/8 ::1)], [] ],
 	[ 'mood', q{'canonical'}, 0, 'ok', ['OK'], [qw(ok sad glad)], [] ]);
 
-# Returns lists of operands, each of one type.
+# Returns values of other types to compare a column of $type with, as one list for each type.
 sub other_operands
 {
 	my ($type) = @_;

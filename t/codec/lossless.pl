@@ -93,7 +93,7 @@ is(outcome($db, "SELECT typname FROM pg_type WHERE typnamespace = 'pg_catalog'::
 my $has_xml = outcome($db, q{SELECT 'a'::xml}) eq 'a';
 $values{xml} = [] if !$has_xml;
 
-# Each type has a column, and so has its array.  Row n has the nth value of each.
+# The table has a column for each type, and one for an array of that type.  Row n has each type's nth test value.
 my @types = sort keys %values;
 my @columns = map { ("c$_ $types[$_]", $types[$_] =~ /\[/ ? () : "a$_ $types[$_]\[]") } 0 .. $#types;
 declare(join ', ', q{n int OPTIONS (column ':key')}, @columns);

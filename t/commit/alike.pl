@@ -28,7 +28,8 @@ sub fill
 		"INSERT INTO p VALUES (1, 1, 'x'), (101, 1, 'y'), (201, 1, 'z')";
 }
 
-# Runs the statements in both schemas; a list of one is tried in a transaction block, too.
+# Checks that the statements have the same outcomes on local tables (schema "near") and foreign ones (schema "far").  A
+# single statement is also tried in a transaction block.
 sub alike
 {
 	my ($name, @statements) = @_;

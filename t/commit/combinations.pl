@@ -165,7 +165,7 @@ sub both
 	return $1;
 }
 
-# Copies all tables of schema far to schema near, so that both are equal again.
+# Copies the tables of schema "far" (partly foreign) to schema "near" (all local), so that both are equal again.
 sub follow
 {
 	$_->do('ROLLBACK'), $_->do('RESET ROLE') for $near, $far;

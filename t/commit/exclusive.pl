@@ -50,8 +50,8 @@ sub begin_case
 	return $watcher->do(sql(q{INSERT INTO shared VALUES ('@a', 1, 'old'), ('@b', 1, 'old')}));
 }
 
-# Returns whether an RPC writes a row of this case.  A lookup names each key once, whereas a write repeats it in its
-# cells, or in the call of the endpoint.  Probes have no cell.
+# Returns whether an RPC writes a row of the current test case.  A read names each row key once, whereas a write repeats
+# it in its cells, or in the coprocessor call.  Requests that only probe the server have no cell.
 sub is_write
 {
 	my ($method, $request) = @_;
@@ -60,8 +60,8 @@ sub is_write
 		&& grep { ++$times{$_} > 1 } $request =~ /\Q$key\E(\w)/g;
 }
 
-# Runs SQL through the gate, and calls code before its first write.  Returns the SQLSTATE, and a letter for each
-# RPC: r for a read, w for a plain write, and c for one with a condition.
+# Runs SQL through the proxy $gate, and calls $before_write before the first writing RPC.  Returns the SQLSTATE, and a
+# letter for each RPC: r for a read, w for an unconditional write, and c for a conditional one.
 sub run
 {
 	my ($sql, $before_write) = @_;
@@ -225,7 +225,7 @@ $watcher->do('SELECT pg_advisory_unlock(1)');
 is(join('', map { result($_) } $other, $db, $neighbor) . rows(), 'a,6,old; b,11,old',
 	'... and all succeed in that order');
 
-# Each session has the option on one of two tables, and changes them in another order.
+# Two sessions write two HBase tables in opposite order; each uses the option "exclusive" for only one of them.
 $table = $t->table('plain');
 declare($db, @$_) for [ direct_2 => hbase => $exclusive ], [ shared_2 => hbase => "write_mode 'transaction'" ];
 $table = $t->table('atomic');
@@ -320,7 +320,7 @@ for my $count (12_000, how_many('HTABLE_TEST_BEYOND_LOCKS', 0, 1) ? 200_001 : ()
 		"$count 0", '... and a DELETE removes all their versions');
 }
 
-# The buffer counts rows that were rolled back until it spills, which happens here at COMMIT.
+# Rolled-back rows still count toward the size of the write buffer until it spills to disk, here during COMMIT.
 if (how_many('HTABLE_TEST_BEYOND_LOCKS', 0, 1))
 {
 	my $has_waited;

@@ -68,8 +68,9 @@ my $pattern = $ENV{HTABLE_TEST_FORMS} || '.';
 my $allowed_races = $ENV{HTABLE_TEST_RACES} || ($tests_one_cell ? '.' : 'INSERT');
 my @modes = split /,/, $ENV{HTABLE_TEST_MODES} || 'transaction,through,exclusive';
 
-# A workload runs its share of the mode's transactions, with the forms that match its pattern.
-# Each form and each of its "events" must occur in a workload.  If it has events, lost RPCs must occur too.
+# The workloads of each write mode.  A workload runs "share" of the mode's transactions, with the kinds of statements
+# whose names match "forms".  Each of those kinds and each of its "events" must occur.  If it has events, lost RPCs must
+# occur too.
 my %WORKLOADS = (
 	transaction => [ { name => 'transaction', share => 1, forms => qr/./,
 		events => [ '40001', '23505', 'ROLLBACK', 'ROLLBACK TO' ] } ],
@@ -108,7 +109,8 @@ for my $mode (@modes)
 }
 BAIL_OUT("no form of SQL statement that writes matches $pattern") if !@workloads;
 
-# A full second is the limit of what htable_fdw allows for, and smaller skews take other paths in it.
+# Clock skews in ms between PostgreSQL and HBase.  htable_fdw tolerates up to a second, and smaller skews take other
+# code paths.
 my @skews = split /,/, $ENV{HTABLE_TEST_SKEWS} // '1000,300,0,-300,-1000';
 
 # ---- the servers and the Java client ----
@@ -274,7 +276,8 @@ sub count
 	return;
 }
 
-# Returns the forms and events that have occurred too seldom.  A run restricted to some forms needs no conflicts.
+# Returns the kinds of statements and the events that a workload has had fewer than MIN_OCCURRENCES times.  A run that
+# HTABLE_TEST_FORMS restricts to some statements needs no conflicts.
 sub too_rare
 {
 	my ($workload) = @_;

@@ -70,7 +70,8 @@ sub begin_with
 sub kill_backend { my ($pid) = @_; return $pg->crash($pid) }
 sub terminate { my ($pid) = @_; return $pg->run("SELECT pg_terminate_backend($pid, 60000)") }
 
-# Ends the session at the first write behind the proxy for which the SQL condition `when` holds.  That write is lost.
+# Runs $sql in a transaction, and interrupts its COMMIT: $end ends the session at the first write through the proxy for
+# which the SQL condition $how{when} holds.  That write is lost.
 sub cut
 {
 	my ($sql, $end, %how) = @_;
@@ -262,7 +263,7 @@ for ([ q{UPDATE bare SET v = NULL WHERE k = 'c'}, \&kill_backend ],
 is(rows('rows', 'acknowledged::text'), 'false, false, false',
 	'a session that has written before stores the outcomes of a terminated one');
 
-# The cell stands for an RPC that HBase was still applying during the lookup.
+# The Java client's Put imitates an RPC of the killed COMMIT that HBase applies only after the rows were checked.
 begin_with(qw(a b));
 cut(q{UPDATE item SET n = n + 1}, \&kill_backend);
 $pg->run(q{INSERT INTO seen VALUES ('c')});

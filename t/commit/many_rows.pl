@@ -41,8 +41,8 @@ sub counts
 		@{ $other->selectcol_arrayref("SELECT count(*) || 'x' || n FROM seen @{[ here() ]} GROUP BY n ORDER BY n") };
 }
 
-# Runs SQL, and calls $code before the first RPC that has the given row and a condition.  The probe for a server's
-# capabilities has only a region's first row.
+# Runs SQL, and calls $code before the first conditional write of row $row.  The conditional request that probes a
+# server's capabilities is not mistaken for it, since that names only a region's first row.
 sub disturbed
 {
 	my ($sql, $row, $code) = @_;
@@ -121,7 +121,7 @@ for my $switch (qw(on off))
 	is(counts(), '4099x1 10000x2 1x9', '... which is written whole');
 }
 
-# Only reads name a key without the value that is written.
+# Count the reads of a row: they are the RPCs that contain its key but not the value being written.
 $db->do(q{SET htable_fdw.enable_range_filter = off; LOAD 'htable_fdw'; ALTER FOREIGN TABLE buffered ADD t text});
 $area += 2;
 for ([ INSERT => 'first', '' ], [ 'a blind upsert' => 'second', 'ON CONFLICT (k) DO UPDATE SET t = EXCLUDED.t' ])

@@ -82,7 +82,8 @@ for my $kind (qw(plain atomic))
 		is(versions($hot, 'b'), 'new', '... and stores its value once') if $sql =~ /SET b/;
 	}
 
-	# The other session rewrites a value, and adds a member to the map once COMMIT has dropped its timestamp guard.
+	# The other session rewrites a value before each attempt of COMMIT.  At the ninth, when COMMIT's condition no longer
+	# tests timestamps, it also adds a column to the map m.
 	for my $sql (q{UPDATE t SET k = k || '+' WHERE k = '@'}, q[DELETE FROM t WHERE k = '@' AND m <> '{}'])
 	{
 		$other->do('CREATE TEMP SEQUENCE attempt');
@@ -94,7 +95,7 @@ for my $kind (qw(plain atomic))
 	is((disturbed("$first; UPDATE t SET n = n + 1 WHERE k = '\@'", q{INSERT INTO stream (k, n) VALUES ('@', 7)}))[0],
 		'40003', "$kind table: a writer of a column that was read is still a conflict");
 
-	# The other statement has read the row at the same time, and its timestamp is the least that it can choose.
+	# $rival imitates a writer that has read the row at the same time, and writes just above the row's newest timestamp.
 	my $rival = q{INSERT INTO stream (k, at, n, a) SELECT k, max(at) + %d, 7, 'theirs' FROM history}
 		. q{ WHERE k = '@' GROUP BY k};
 	for my $set ('n = 5', "n = 5, a = 'mine'", "a = 'mine' WHERE k = '\@' RETURNING at --")

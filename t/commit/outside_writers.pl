@@ -23,7 +23,8 @@ $t->make_server($db, 'gated', hosts => $gate->hosts);
 $db->do(q{LOAD 'htable_fdw'});
 $gate->watch(qw(ExecService Multi Mutate Get Scan));
 
-# Writes two rows with old timestamps, or the given one, and returns the first key.  The second has a "+" appended.
+# Writes two new rows at timestamp $time, by default in 1970, and returns the first key.  The second key is the first
+# with "+" appended.
 sub old_rows
 {
 	my ($table, $time) = (@_, 1000);
@@ -41,7 +42,8 @@ for my $kind (qw(plain atomic))
 		OPTIONS (table_name '$table', family 'cf', row_marker 'cf:z', write_mode 'transaction')})
 		for [qw(t gated)], [qw(seen hbase)];
 
-	# COMMIT chooses a timestamp only for a recent row.  The write of an old one has no guard.
+	# Test absent, old and recent rows: COMMIT sets an explicit timestamp only for a recently written row, and does not
+	# guard the write of an old row.
 	my @upserts = map { sprintf $upsert, $_ } $one, $two;
 	my $update = q{UPDATE t SET a = 'mine', b = 'mine' WHERE k IN ('@', '@+')};
 	for my $form ((map { [ absent => $_ ] } @upserts), map { ([ old => $_ ], [ recent => $_ ]) } @upserts, $update)
@@ -61,7 +63,7 @@ for my $kind (qw(plain atomic))
 				. ($state eq 'old' ? 'counts as later than' : 'does not hide') . " $sql");
 	}
 
-	# Column A sorts first in its row.
+	# The unrelated column A, which has a future timestamp, is the first cell of its row.
 	for my $sql (release_is_before('2.3') ? ()
 		: (sprintf($upsert, $one), map { "UPDATE t SET a = a || 'y' WHERE k $_" } q{= '@'}, q{IN ('@', '@+')}))
 	{

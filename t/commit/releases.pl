@@ -74,7 +74,8 @@ my @exact = (
 	[ "DELETE FROM % WHERE k = 'r0004' RETURNING q", 1, 'r0004=-1,-' ],
 );
 
-# In the last statement only the last row has a NULL.
+# Statements whose write condition older HBase releases cannot test exactly, each with its row count and the rows that
+# it writes.  In the last statement only the last row has a NULL.
 my @inexact = (
 	[ "UPDATE % SET q = q || n WHERE k IN ('r0001', 'r0005')", 2, 'r0001=0,old0 r0005=0,old0' ],
 	[ "DELETE FROM % WHERE k = 'r0004' RETURNING q, n", 1, 'r0004=-1,-' ],

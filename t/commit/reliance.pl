@@ -219,7 +219,8 @@ $t->htool(cell('a', 'cf:note', 'dead', ago(200)), cell('a', 'cf:_', 'x', ago(1))
 is(commit_after([ "UPDATE ending SET k = '\@b' WHERE k = '\@a'" ]), 'ok: b.n=1',
 	'a row moves without its dead cells, to the key of one that has ended');
 
-# The versions of the marker show that the row has lived since its note was written.
+# Cells as [column, value, age].  The versions of the row marker cf:_ show that the row has existed without a break
+# since cf:note was written.
 my @long_lived = ([ 'cf:note', 'old', 100 ], [ 'cf:_', 'x', 100 ], [ 'cf:_', 'x', 50 ], [ 'cf:_', 'x', 1 ],
 	[ 'cf:n', 1, 1 ]);
 for my $try ([ "UPDATE ending SET k = '\@b' WHERE k = '\@a'", 'b.n=1 b.note=old' ],

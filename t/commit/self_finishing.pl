@@ -61,7 +61,8 @@ sub stored
 		map { (map { /^$round\tcf\tn\t.*\t(.*)$/ } $t->htool("dump\t$hbase{$_}"))[0] // '-' } qw(debit credit);
 }
 
-# Runs a transfer with further SQL, and ends its session before the second write arrives.
+# Runs a transaction that moves an amount between two tables and runs the SQL $more, and kills its session before
+# COMMIT's write to the second table reaches HBase.
 sub cut
 {
 	my ($more, %how) = @_;

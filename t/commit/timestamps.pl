@@ -95,7 +95,7 @@ for my $sql (@upserts, "UPDATE t SET v = 'new' WHERE k = '\@'", "UPDATE t SET v 
 	is(outcome($db, "SELECT v FROM t WHERE k = '$key'"), 'new', "over the marker of the next version: $sql");
 }
 
-# Before HBase 2.2 a filter would end the column after as many versions as the family keeps.
+# Before HBase 2.2, a raw scan with a filter would return only as many versions of a column as the family keeps.
 $db->do(q{CREATE FOREIGN TABLE raw_cells (k text OPTIONS (column ':key') COLLATE "C",}
 	. q{ q text OPTIONS (column ':qualifier') COLLATE "C")}
 	. " SERVER hbase OPTIONS (table_name '$table', shape 'cells', raw 'true')");

@@ -305,7 +305,7 @@ SKIP:
 	$t->htool("create\t$many\tcf");
 	declare('many', $columns, table_name => $many, insert_mode => 'upsert');
 
-	# The lookup cannot foresee that the transaction inserts a key through two foreign servers.
+	# Insert one key through two foreign servers: COMMIT's check for existing rows cannot foresee that conflict.
 	$t->make_server($db, 'second', write_mode => 'transaction');
 	$db->do("CREATE FOREIGN TABLE again ($columns)"
 		. " SERVER second OPTIONS (table_name '$many', family 'cf', row_marker 'cf:_')");
@@ -373,7 +373,7 @@ begin_anew();
 my %single = (INSERT => [ 2, "INSERT INTO acc VALUES ('d', 'x', 1)" ],
 	UPDATE => [ 2 + $lookup, "UPDATE acc SET t = 'y' WHERE id = 'a'" ],
 	DELETE => [ 2 + $lookup, "DELETE FROM acc WHERE id = 'b'" ],
-	# Whether the row exists must be known before COMMIT.
+	# This UPDATE needs a read before COMMIT, to know whether the row exists.
 	counter => [ 2 + $lookup, "UPDATE acc SET n = n + 1 WHERE id = 'a'" ]);
 for my $of (sort keys %single)
 {

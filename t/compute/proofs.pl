@@ -101,7 +101,8 @@ sub damaged
 
 my ($bad, $good) = (0, 0);
 
-# Writes damaged copies of the rows, each with an i of its own, and returns the queries whose answers differ.
+# Writes copies of the table's rows with corrupted bytes, each under a new value of the key part i.  Returns the
+# aggregate queries whose results then differ with and without pushdown.
 sub differing_on_damage
 {
 	my ($prefix, $aggregate, $flips_sign) = @_;

@@ -138,7 +138,7 @@ like($lake->outcome('FETCH ALL c'), qr/^40001 .*days\/3.jsonl/,
 $db->do('ROLLBACK');
 $lake->put('days/3.jsonl', records(3000, 3999));
 
-# The function runs between the listings of the two tables.
+# arrive() adds a file during a query, after one foreign table has listed the directory and before the other does.
 $db->do(<<"SQL");
 CREATE SERVER same FOREIGN DATA WRAPPER htable_fdw OPTIONS (storage 'file://$directory');
 CREATE FOREIGN TABLE listing (file text) SERVER same OPTIONS (path 'days/*.jsonl', format 'list');

@@ -23,7 +23,7 @@ sub content { local (@ARGV, $/) = "$home/$_[0]"; return scalar <> }
 
 # ---- open files ----
 
-# The listed file size is less than one piece of a read, exactly one piece, and more.
+# File sizes below, at and above the amount that one read request fetches.
 for my $size (100, (4 << 20) + 1, 5 << 20)
 {
 	$lake->declare('v text', "header 'off', path '" . $lake->put('open.csv', 'x' x $size) . "'", 'hdfs');

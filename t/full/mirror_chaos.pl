@@ -78,8 +78,8 @@ sub java_change
 
 sub some_keys { return sprintf "k BETWEEN '%s' AND '%s' AND u IS NULL", key_of($_[0]), key_of($_[0] + 100) }
 
-# The rows whose unique values move.  They are spread over all regions, and no other writer touches them.  Two rows
-# exchange their values by way of a third value, so HBase never has a duplicate.
+# Rows that keep exchanging their values of the uniquely indexed column U.  They are spread over all regions, and no
+# other writer touches them.  Two rows swap by way of a third value, so HBase never has a duplicate.
 my @seats = map { { key => key_of(int($_ * ROUNDS * $share / SEATS)) . ' seat', value => "value $_" } } 0 .. SEATS - 1;
 htool(map { put($table, $_->{key}, 'A', 'U', $_->{value}) } @seats);
 

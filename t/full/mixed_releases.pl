@@ -118,7 +118,8 @@ subtest 'entries of the journal of 1.4 are listed and finished' => sub {
 	$pg->run(qq{CREATE FOREIGN TABLE gated (k text OPTIONS (column ':key') COLLATE "C", n int)}
 		. qq{ SERVER gated OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
 
-	# The old release itself recovers the first journal entry, and leaves the second in its slot file for the new one.
+	# Crash two COMMITs.  The old release recovers the commit journal's entry of the first; that of the second stays in
+	# its slot file until the new release starts.
 	for my $key (qw(a z))
 	{
 		my ($db, $crashed) = $pg->session;
@@ -146,7 +147,7 @@ subtest 'sessions of 1.4 lose no update against an exclusive table' => sub {
 	$sessions[0]->do('SET htable_fdw.write_mode = through');
 	$_->do($row) for @sessions;
 
-	# The old sessions have a row each, so that they conflict only with the new ones.
+	# Each session of the old release updates its own row, so that it conflicts only with sessions of the new release.
 	my @keys = (q{'a'}, q{'z'}, q{'a', 'z'});
 	$sessions[$_]->do("DO \$\$BEGIN FOR i IN 1 .. 200 LOOP LOOP BEGIN UPDATE account SET n = n + 1"
 		. " WHERE k IN ($keys[$_]); EXIT;"

@@ -18,7 +18,7 @@ my $cluster = HTableCluster->new;
 my %port_of = reverse %{ $cluster->{parts} };
 my $t = HTableTest->begin('phoenix_cluster');
 
-# The tables lie on rs1, whose calls the proxy cuts.
+# The tables are on region server rs1; the proxy drops some of its requests and responses.
 my $proxy = HTableLossy->new($ENV{HTABLE_TEST_SEED} // 1, LOSS,
 	map { "127.0.0.1:$port_of{$_}" } qw(rs1 rs2 master1 master2 zookeeper));
 $t->make_server($t->connect, 'lossy', hosts => $proxy->hosts);

@@ -61,7 +61,7 @@ sub reads_right
 my @warnings;
 local $SIG{__WARN__} = sub { push @warnings, @_ };
 
-# The region server writes the entries with its own privileges.
+# alice needs no write permission on the indexes: the region server writes index entries with its own privileges.
 my $session = become('alice', @catalog, @indexes);
 $load->round('a user who may not write the indexes', TRANSACTIONS / 2);
 reads_right($session, 'that user');

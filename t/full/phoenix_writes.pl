@@ -125,7 +125,8 @@ declare('upserted', $columns, q{row_marker '0:_0', insert_mode 'upsert'});
 declare('timed', "$timed, ttl interval OPTIONS (column ':ttl')", q{row_marker '0:_0'});
 declare('version', $timed, q{shape 'versions'});
 
-# The sessions' rows wait while an index is created: in an open transaction, or in a running statement.
+# Create an index while sessions have rows that are not yet sent to HBase: in an open transaction, or in a running
+# statement.
 my $slow = $t->connect;
 $db->do(q{BEGIN; INSERT INTO t VALUES (1, 1, 'a'); SELECT FROM t FOR UPDATE; SELECT pg_advisory_xact_lock(1)});
 $other->do(q{BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; INSERT INTO t VALUES (8, 8);}

@@ -49,7 +49,7 @@ my @tables = ('orders', '"Sales"."Item"', 'event');
 my $mirror = "SELECT htable_mirror('orders', 'orders_here')";
 my $invalid = 'SELECT count(*) FROM pg_index WHERE NOT indisvalid';
 
-# Inserts more rows into each table than the values that a sequence writes to the WAL in advance.
+# Inserts 50 rows into each table, which is more than the 32 values that a sequence logs to the WAL in advance.
 sub add_rows { return $_[0]->run(map { "INSERT INTO $_ (n) SELECT generate_series(1, 50)" } @tables) }
 
 sub inserts

@@ -22,8 +22,8 @@ my $t = HTableTest->begin('storage');
 my $db = $t->connect;
 my $secure = $ENV{HTABLE_KEYTABS};
 
-# The test's tiny blocks take thousands of requests, which are slow over TLS.
-# The sandbox without Kerberos compares the large tables.
+# Use smaller tables with Kerberos: their tiny HFile blocks take thousands of requests, which are slow over TLS.  The
+# sandbox without Kerberos compares the large tables.
 $ENV{SNAPSHOT_CHANGES} //= 3000 if $secure;
 my $snapshots = HTableSnapshots->new($t, $db, 'tap_storage');
 my $ca = $secure && "$secure/ca.pem";

@@ -262,7 +262,8 @@ sub random_type
 	return pick(@SCALARS)->($around);
 }
 
-# Returns a random record type.  Its make_row returns the result of make, followed by the SQL of each field.
+# Returns a random Avro record type.  Its generator make_row returns a random record as the generator make does,
+# followed by the SQL for each field's expected value.
 sub random_record
 {
 	@defined = ();

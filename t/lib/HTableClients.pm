@@ -3,8 +3,9 @@
 #	run_sql($db, $maker, \@forms, $count, $mode)		runs $count transactions in an SQL session
 #	run_java($ask, $maker, \@forms, $skew, $goes_on)	runs operations of the Java client (tools/java/Rows.java)
 #
-# Both return their transactions.  $maker is an HTableStatements.  Each statement also has the field "form".  A
-# statement or transaction that failed has its SQLSTATE in the field "error".
+# Both clients return the transactions that they ran.  $maker is an HTableStatements, which generates the statements.
+# Each statement has its kind in the field "form".  A statement or transaction that failed has its SQLSTATE in the field
+# "error".
 package HTableClients;
 
 use strict;
@@ -108,7 +109,8 @@ sub _run
 	return ($record, $result);
 }
 
-# Sets the outcome of the transaction by the record of its COMMIT.
+# Sets the transaction's outcome (committed, aborted or unknown) from the SQLSTATE of its COMMIT.  If it is unknown,
+# also records each row's outcome from htable_last_commit().
 sub _ended
 {
 	my ($self, $commit) = @_;
@@ -249,7 +251,7 @@ sub run_sql
 		$note = $self->_switch($mode) if $number % 5 == 0;
 		my $form = pick(@forms);
 
-		# These forms seldom find their row unless the session has just seen it.
+		# Read all rows first: these kinds of statements seldom match a row unless the session knows its current values.
 		if ($form =~ /^move_|^delete_predicate|^update_if/ || rand() < 0.1)
 		{
 			$begin->();
@@ -282,14 +284,15 @@ sub _from_java
 	return %cells ? { map { $_ => $cells{$_} } @COLUMNS } : undef;
 }
 
-# Returns a Java command that changes the row if it is still as it was read, and its step.  A column without a cell is
-# left alone, since a delete marker in the future may hide a cell with the region server's time.
+# Returns a command for the Java client that changes the row if it is still as it was read, followed by the change as
+# HTableHistory records it.  A column without a cell is left alone, since a delete marker in the future may hide a cell
+# with the region server's time.
 sub _java_change
 {
 	my ($maker, $form, $row, $skew) = @_;
 	if ($form eq 'java_insert')
 	{
-		# The client takes the time from the region server's clock, or from PostgreSQL's.
+		# The Java client stamps the new row by the region server's clock or by PostgreSQL's, at random.
 		my $new = { %{ $maker->row }, c => undef };
 		my @cells = map { $_ => _to_java($_, $new->{$_}) } grep { $_ ne 'c' } @COLUMNS;
 		return ([ 'insert', pick(0, $skew), @cells, _ => 'x' ], do => 'insert', row => $new);
@@ -298,7 +301,8 @@ sub _java_change
 	my $column = pick(grep { defined $row->{$_} } qw(g a b c n)) // return;
 	my $old = $row->{$column};
 
-	# The factor keeps Java's sums distinct from a session's, which could mistake one for its own lost write.
+	# The factor keeps the Java client's values of n distinct from an SQL session's.  After a lost response, a session
+	# could otherwise mistake Java's write for its own.
 	my $new = $column eq 'n' ? $old + $maker->amount * 1_000_000 : $maker->value($column);
 	return ([ 'swap', $column, map { _to_java($column, $_) } $old, $new ],
 		do => 'update', needs => { $column => $old }, set => { $column => $new });

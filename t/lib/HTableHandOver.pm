@@ -33,7 +33,8 @@ sub new
 
 sub table { return $_[0]{table} }
 
-# Upserts new values into every row of the twin, and returns the same as a bulk load.  Each load has NULL in other rows.
+# Upserts new values into every row of table "twin", and returns the INSERT that bulk-loads the same values into table
+# "loaded".  Which rows have a NULL changes with each call.
 sub next_load
 {
 	my ($self) = @_;

@@ -72,7 +72,8 @@ sub _updated
 	return \%new;
 }
 
-# Applies the steps to a row.  Returns the new row as a list of one, or an empty list if the steps are impossible.
+# Applies a transaction's steps (inserts, updates, deletes) to a row.  Returns the new row as a list of one, or an empty
+# list if the row does not meet a step's precondition.
 sub _after
 {
 	my ($row, $steps) = @_;
@@ -156,13 +157,13 @@ sub _changes
 		my $is_transient = $change->{steps}[0]{row} && $change->{steps}[-1]{do} eq 'delete';
 		$change->{from} = $change->{began} if $is_transient;
 
-		# A COMMIT that failed says nothing for sure about rows that it need not write.
+		# After a failed COMMIT, a change that needed no write to HBase may or may not count as applied.
 		$change->{optional} ||= ($is_transient || !$change->{writes}) && $transaction->{outcome} ne 'committed';
 	}
 	return @changes{ sort keys %changes };
 }
 
-# Returns a transaction's reads.  A read of a row that it has changed before has those steps in the field "own".
+# Returns a transaction's reads.  If it has changed a row before reading it, the read lists those changes in "own".
 sub _reads
 {
 	my ($transaction) = @_;
@@ -188,8 +189,8 @@ sub _reads
 
 sub _name { return join "\t", $_[0]{done}, $_[0]{row} ? map { $_ // '' } @{ $_[0]{row} }{@COLUMNS} : () }
 
-# Returns the possible states when the operation $ending ends.  Other changes take effect only as far as they may have
-# to precede it.  A read takes effect as soon as it can, which rules out no order.
+# Returns the states that a row can have when the operation $ending ends.  Concurrent changes are applied only where
+# they may have to precede $ending.  A read is applied as soon as it matches the row, which rules out no order.
 sub _states_after
 {
 	my ($ending, $running, @states) = @_;

@@ -91,7 +91,8 @@ sub new
 	return $self;
 }
 
-# Runs shell commands as the server's user, in its directory, with PGDATA and PGHOST set; whether all succeeded.
+# Runs shell commands as the server's user, in its directory, with PGDATA and PGHOST set.  Returns whether all
+# succeeded.
 sub shell
 {
 	my ($self, $commands) = @_;

@@ -34,7 +34,8 @@ use constant {
 	FIRST_BALLAST_KEY => 1000,
 };
 
-# IndexTool compares histories.  Without a lookback age, a flush drops different parts of the table's and the index's.
+# Table option that keeps a day of old cell versions.  Phoenix's IndexTool compares these too, and without the option a
+# flush drops different versions from the table and from its index.
 my $HISTORY = '"phoenix.max.lookback.age.seconds"=86400';
 my %TABLES = (PLAIN => '', ATOMIC => ', COLUMN_ENCODED_BYTES=0', BARE => '');
 my @COLUMNS = qw(s n u m d);
@@ -243,7 +244,8 @@ sub _start
 	};
 }
 
-# Runs the writers and $event concurrently.  EOF on one pipe signals the event's end, on the other that of all sessions.
+# Runs the SQL sessions, Phoenix's writer and the code $event concurrently.  EOF on one pipe tells the sessions that
+# $event has ended; EOF on the other tells Phoenix's writer that the sessions have.
 sub round
 {
 	my ($self, $name, $count, $event) = @_;

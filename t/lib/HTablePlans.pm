@@ -83,7 +83,7 @@ sub make_tables
 	{
 		$db{$side}->do($_) for "CREATE SCHEMA $side", "SET search_path = $side, public", 'SET jit = off',
 			_schema($t, $side eq 'far'), map { "INSERT INTO $_ (k, n, m, s) " . _rows(@{ $rows{$_} }) } sort keys %rows;
-		# The other tables stay without statistics.
+		# Analyze only some tables, so that plans are also made without statistics.
 		$db{$side}->do('ANALYZE small, plain, large, composite, parted, local, local_parted');
 	}
 	$db{far}->do(q{CREATE FOREIGN TABLE landed (k int, n int, m int, s text COLLATE "C")}
@@ -190,8 +190,8 @@ sub _relation
 		"(SELECT (r).f1 AS k, (r).f2 AS n, m, s FROM (SELECT ROW(k, n) AS r, m, s $from OFFSET 0) records)");
 }
 
-# Adds an alias to the scope, and returns its JOIN clause.  No LIMIT is NULL: PostgreSQL's Incremental Sort
-# fails an assertion if it gets its first bound in a rescan, also without any table.
+# Adds an alias to the scope, and returns a random JOIN clause for it.  Its LIMIT never evaluates to NULL, since
+# PostgreSQL's Incremental Sort fails an assertion if it gets its first bound in a rescan, even without any table.
 sub _join
 {
 	my ($scope, $depth) = @_;

@@ -2,7 +2,7 @@
 #
 #	allow_race($name, \@transactions)	changes a history so that HTableHistory accepts the race $name of @RACES
 #
-# A race is allowed only for a write that overlaps in time with those that can cause it.
+# The history check excuses a write for one of these races only if it overlaps in time with writes that can cause it.
 #
 # hidden INSERT: HBase's conditions cannot see delete markers.  If the row is inserted and deleted
 # between the lookup and the write, that marker may hide the write.
@@ -23,7 +23,8 @@ our @EXPORT_OK = qw(allow_race @RACES);
 my %ALLOW = ('hidden INSERT' => \&_allow_hidden_insert, 'hidden UPDATE' => \&_allow_hidden_update);
 our @RACES = sort keys %ALLOW;
 
-# Each _allow_* function gets a step and the concurrent steps on its row, and returns further steps that may happen.
+# Each _allow_* function excuses one known race.  It gets a recorded write and the concurrent writes of the same row,
+# may mark the write as unsure, and returns any further changes that the race can cause.
 sub _allow_hidden_insert
 {
 	my ($transaction, $step, @others) = @_;

@@ -28,7 +28,7 @@ sub new
 	return $self;
 }
 
-# Returns the directory into which `take` copies the files.
+# Returns the directory into which take() copies a snapshot's files.
 sub directory { return "$_[0]{copy}" }
 
 sub use_storage

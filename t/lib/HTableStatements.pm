@@ -228,7 +228,7 @@ sub _counter
 	return ("n = t.n + $amount", add => { n => $amount });
 }
 
-# Returns columns for RETURNING: none, those that the step changes, or all.
+# Picks the columns for RETURNING at random: none, those that the change %step modifies, or all.
 sub _returned
 {
 	my (%step) = @_;
@@ -304,8 +304,9 @@ sub _update_locked
 	return { %{ _by_predicate($sql, [ _returned(%step) ], %step, do => 'update', group => $group) }, locks_more => 1 };
 }
 
-# Returns an UPDATE that changes a row key.  The caller gives "steps" the whole row as it was moved.  RETURNING cannot
-# show the old key, so a predicate names it too, in a way that the planner cannot use.
+# Returns an UPDATE that changes a row key.  The caller passes the whole moved row to the statement's "steps" callback.
+# RETURNING cannot show the old key, so with $by_predicate the WHERE clause fixes that key too, through reverse(), which
+# the planner cannot turn into a key lookup.
 sub _move
 {
 	my ($self, $by_predicate) = @_;
@@ -374,7 +375,7 @@ sub _copy
 		data => join(',', $key, map { $_ // '' } @$row{@COLUMNS}), duplicate => 1 };
 }
 
-# Returns an upsert statement.  It must change its row, so a missed key is fatal instead of a read.
+# Returns an upsert statement.  An upsert always changes its row, so the test dies if it reports no changed row.
 sub _upsert
 {
 	my ($sql, $key, $returned, %step) = @_;

@@ -28,8 +28,8 @@ my @RETENTIONS = ('VERSIONS=3', 'VERSIONS=1', 'VERSIONS=4,KEEP_DELETED_CELLS=TRU
 
 sub _pick { return $_[ rand @_ ] }
 
-# Returns the definition of family $n of 25; the first five cover each encoding and compression.  Small blocks make rows
-# span blocks, and give indexes of many levels.  Some families keep most values in MOB files.
+# Returns HTool's definition of the nth of 25 column families; the first five cover each block encoding and compression.
+# Small blocks make rows span blocks, and give indexes of many levels.  Some families keep most values in MOB files.
 sub family
 {
 	my ($n, $lacks_mob) = @_;

@@ -48,8 +48,8 @@ my %values = (
 my @types = sort keys %values;
 my @log;
 
-# Default of a new text column: '' where possible.  Encoding phoenix stores '' as NULL, and refuses that default, but
-# cannot do so where only the parent gets the column; it is 'x' there.
+# Default of a new text column: '' where possible.  Encoding phoenix stores '' as NULL, so ALTER TABLE refuses that
+# default.  It cannot refuse if only the parent table gets the column, so the default is 'x' in that case.
 my $empty_default;
 
 sub begin_series
@@ -192,7 +192,8 @@ sub migrate
 	my $sql = "ALTER TABLE t $change";
 	my ($far, $message) = attempt('far', $sql);
 
-	# PostgreSQL uses these SQLSTATEs too, but then the local table must give the same error.
+	# Recognize htable_fdw's refusals by their text too: PostgreSQL raises the same SQLSTATEs, and its errors must match
+	# the local table's.
 	if ($message =~ /^ERROR:.*(?:foreign table|encoding)/ && $far =~ /^SQLSTATE (0A000|55000|HV004)/)
 	{
 		push @log, "$sql -> refused, $far";

@@ -98,8 +98,9 @@ sub other_is_replicated
 		. " FROM htable_describe('hbase', '$other') AS d");
 }
 
-# Adds a stray local row, disables and enables the HBase table, and returns whether the row is removed.  The follower
-# has checked all mirrors once it has seen such a TRUNCATE, which bypasses the foreign tables.
+# Adds a stray row to a mirror's local table, disables and enables the HBase table, and returns whether the row is
+# removed.  The mirror worker takes that for a TRUNCATE that bypassed the foreign tables, and has checked all mirrors
+# once it has seen one.
 sub truncate_arrives
 {
 	my ($local) = @_;

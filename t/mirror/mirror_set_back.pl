@@ -23,7 +23,7 @@ sub change { return $t->htool(put($table, 'k' . ++$changes, 'a', 'n', $changes))
 
 $pg->save;
 
-# HBase ships the second change only after the first was acknowledged.
+# Replicate two changes: HBase ships the second only after it has the acknowledgment of the first.
 for (1 .. 2)
 {
 	change();

@@ -59,7 +59,7 @@ my %edges = (
 my @without_input = qw(gtsvector pg_brin_bloom_summary pg_brin_minmax_multi_summary pg_dependencies pg_mcv_list
 	pg_ndistinct pg_node_tree);
 
-# The same goes for xml in a server that was built without libxml.
+# A server that was built without libxml accepts no xml value, so xml counts among the types without input.
 if (state_of($db, q{SELECT ''::xml}) eq '0A000')
 {
 	delete $edges{xml};

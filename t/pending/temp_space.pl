@@ -48,7 +48,8 @@ $db->do($_) for 'INSERT INTO direct ' . rows('old', 600), 'CREATE TABLE journal 
 my $checksum = 'SELECT count(*), sum(n), sum(hashtext(v)) FROM direct';
 my $before = value($checksum);
 
-# A scan caches only rows that fit the limit, so a cursor takes most of the space first.
+# SQL that fills most of temp_file_limit by a cursor.  A scan caches only rows that fit the limit, and so would not
+# reach it alone.
 my $fill = q{SET LOCAL temp_file_limit = '4MB'; DECLARE filler CURSOR FOR SELECT *}
 	. q{ FROM unnest(array_fill(repeat('x', 1000), '{3900}')); MOVE filler};
 my @statements = (

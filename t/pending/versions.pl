@@ -53,7 +53,8 @@ my %new_of = (versions => sub { return (pick(qw(a b c)), ++$clock) },
 my %values_of = (versions => sub { return pick("'x'", "'y'", 'NULL') . ', ' . int rand 4 },
 	cells => sub { return pick("'x'", "'y'") });
 
-# Timestamps of versions that have had a cell p.  Once a row with NULL has replaced it, the version is not reused.
+# Timestamps of the row versions in which column p has been non-NULL.  Once p is NULL there, the test no longer writes
+# that version.
 my %had_cell;
 
 sub old_rows

@@ -91,7 +91,7 @@ sub needs
 		"$sql needs $rows rows: $on are sent, $off without $switch") || diag(@wrong, plan_of($sql));
 }
 
-# Compares the queries with all switches on, and with one off.
+# Checks that the queries give the local table's results, with all enable_* settings on, and with a random one off.
 sub all_same
 {
 	my ($name, @queries) = @_;

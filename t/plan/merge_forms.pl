@@ -139,7 +139,7 @@ same('a function in the source runs once for each row', table(show => $with_log)
 
 # ---- values that only new rows need ----
 
-# The first source row is matched, and no value can be computed for it.
+# A MERGE source whose first row matches a target row, and has values on which the INSERT expressions below would fail.
 my $bad_match = q{(VALUES (1, 0, 'x', '5'::jsonb, '{{1},{2}}'::int[]), (15, 4, '7', '{"x": 1}', '{1}'))}
 	. q{ AS s (k, n, note, j, a)};
 for my $value ('100 / s.n', 's.note::int', 'logged(s.n)', 'ln(s.n)', '(ARRAY[s.note]::int[])[1]',

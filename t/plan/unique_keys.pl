@@ -130,7 +130,7 @@ refused('partitions by an expression that tells equal keys apart',
 	{ columns => 'k numeric, n int', encoding => 'phoenix', by => 'LIST (scale(k))', layout => $two_years->('t') },
 	$decimal{'DO UPDATE'}, 'by an expression');
 
-# A local table cannot have a unique index here, but its MERGE needs none.
+# With these partition keys a local table cannot have a unique index on k, but MERGE into it needs none.
 for ([ 'an expression of the key', by => 'LIST ((k + 2024))', layout => $two_years->('t') ],
 	[ 'a single partition by another column', by => 'LIST (year)' ])
 {

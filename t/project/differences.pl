@@ -53,7 +53,8 @@ sub sql
 
 sub entry { return join "\n", 'test: one', 'kind: text', 'why: It is reworded.', @_, '' }
 
-# Returns the list entries that a verdict's output proposes, with their kind and reason filled in.
+# Returns the entries that tools/sandbox/differences proposes in its output for the list of permitted differences, with
+# their kind and reason filled in.
 sub drafts { return join('', $_[0] =~ /^# (.*\n)/mg) =~ s/^kind:$/kind: text/mgr =~ s/^why:$/why: So./mgr }
 
 my ($passes, $fails) = (qr/\Apasses\n(?!.*^not ok)/ms, qr/\Afails\n.*^not ok/ms);

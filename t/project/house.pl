@@ -40,7 +40,7 @@ sub put_file
 	return;
 }
 
-# Returns the complaints about a file with more lines in front.
+# Returns what tools/check-rooms reports when $lines are prepended to a copy of the source file $name.
 sub complaints_of
 {
 	my ($name, $lines) = @_;

@@ -167,7 +167,7 @@ is_same('mixed line ends', join '', map { $lines[$_] . ("\n", "\r\n", "\r")[ $_ 
 is_same('UTF-16 with a byte-order mark', $clean, undef, 'UTF-16');
 is_same('no line end at the end', $clean =~ s/\n\z//r);
 
-# Record numbers, in an array, of the two records that are valid JSON but no valid members.
+# Positions in the JSON array of the two records that are valid JSON, but that the load rejects.
 my $places = '101 300';
 is_same('an array in one line', $json->encode(\@records), $places);
 is_same('an array, a record a line', "[\n" . join(",\n", map { $json->encode($_) } @records) . "\n]\n", $places);

@@ -47,7 +47,7 @@ my %ADAPT = (
 	clients => sub { s/'with_htable'/'app'/ },
 	# The sandbox's HBase keeps its files locally.
 	loads => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
-	# The sandbox's older servers lack the codec.
+	# The sandbox's HBase before 2.5 lacks the SNAPPY codec.
 	operations => sub { s/SNAPPY/GZ/ if release_is_before('2.5') },
 	# This HBase has no Kerberos; t/secure/ logs in with these options.
 	security => sub { s/,\s*(?:auth|keytab|principal) '[^']*'//g },
@@ -55,7 +55,7 @@ my %ADAPT = (
 		s{///backup/hbase}{//$files/snapshot};
 		s/, ttl => '[^']*'// if release_is_before('2.3');
 	},
-	# One block shows only columns.
+	# One code block of this page shows only column definitions, so wrap it in CREATE FOREIGN TABLE.
 	tables => sub { s/\A( +\w+ +jsonb .*)/CREATE FOREIGN TABLE maps (\n$1) SERVER hbase;\n/s },
 );
 
@@ -174,7 +174,7 @@ sub check_page
 	my $name = $page =~ s{^docs/|\.md$}{}gr;
 	my @steps = steps_of($name, blocks_of($page)) or return;
 	prepare($name, @steps);
-	# The semicolon sends a statement that lacks its own.
+	# Append a semicolon to each code block, so that psql also runs a last statement that has none.
 	write_file("$files/script", "\\cd '$fixtures'\n", map { "$_->{sql};\n\\echo END OF BLOCK\n" } @steps);
 	open my $psql, '-|', 'sh', '-c', 'exec psql "$@" <"$0" 2>&1', "$files/script", qw(-Xq -U postgres -p 5432 -d app),
 		'-h', "$pg->{home}", '-v', "quorum=$ENV{HTABLE_QUORUM}", '-v', "page=$name/" or die "psql: $!\n";

@@ -201,7 +201,7 @@ foreach my $round (1 .. $rounds)
 			@statements;
 	my @wrong = map { difference($_) } @statements;
 
-	# The transaction's own rows have values that HBase does not know yet.
+	# Also compare inside a transaction, whose uncommitted rows have key values that are not in HBase yet.
 	$db->do('BEGIN');
 	both($later);
 	push @wrong, map { difference($_) } random_statements(@parts),

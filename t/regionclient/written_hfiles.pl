@@ -78,7 +78,8 @@ sub random_row
 	return $cells;
 }
 
-# Some rows are so long that both bytes of their length differ from a neighbor's.
+# Returns the encoded cells of up to $rows random rows, in key order.  Some row keys are so long that both bytes of
+# their length differ from a neighbor's.
 sub random_cells
 {
 	my ($rows) = @_;

@@ -100,7 +100,7 @@ $sim->command('region big 20 OPENING');
 expects('TABLE big', $all, 'a region that is being opened does not spoil the estimate');
 $sim->command('region big 20 OPEN');
 
-# This server is asked for sizes and for rows.
+# Silence a region server that the planner's estimate asks both for region sizes and for sample rows.
 my $silent = $sim->command('where big 99');
 $sim->command("server $silent silent");
 ($c, $db) = expects('TABLE big', $all, 'nor does a silent server');

@@ -36,7 +36,7 @@ my $update = "UPDATE big SET v = v || 'x' WHERE k = ANY (ARRAY(" . $sim->scatter
 is($sim->count_sql($db, "BEGIN; SET LOCAL htable_fdw.write_mode = 'transaction'; $update; COMMIT")->{written}, 2000,
 	'... also of changes with conditions, for which each server is probed');
 
-# The last of three waves of calls waits longer than rpc_timeout for its descriptors.
+# For lack of file descriptors the RPCs go out in three waves, the last of which waits longer than rpc_timeout.
 $sim->set_options("ADD rpc_timeout '2s'");
 $sim->command('delay 800');
 $c = $sim->count_sql($db, $sim->list_query(2000));

@@ -58,7 +58,8 @@ foreach my $short (
 	cmp_ok(blocks_after(many($short)), '>=', $statements, "fills the cache: $short");
 }
 
-# The limit for a long scan is not zero: HBase always caches index blocks, and a join begins like a short statement.
+# Number of blocks that a long scan may leave in the block cache.  It is not zero, since HBase always caches index
+# blocks, and a join begins like a short statement.
 my $some = $rows / 100;
 my @long = ('SELECT sum(n) FROM far', 'SELECT * FROM far WHERE n = -1', 'SELECT * FROM far WHERE n = -1 LIMIT 1',
 	'SELECT * FROM far LIMIT 10000', 'SELECT sum(n) FROM near JOIN far USING (k)');

@@ -142,7 +142,7 @@ same_after_waiting('SELECT q, next.* FROM generate_series(1, 12) AS q, LATERAL (
 same_after_waiting('UPDATE job SET seen = (SELECT count(*) FROM @ WHERE k > id) RETURNING id, seen',
 	'an aggregate in a recheck');
 
-# The parents have a dropped column.  Their children have other orders, and one has a column more.
+# The parent tables have a dropped column.  Their children order the columns differently, and one has an extra column.
 twins('_swapped', 'k int, b int, a int, s text');
 twins('_shifted', 's text, a int, k int, b int');
 twins('_child', 'more text, s text, b int, a int, k int');

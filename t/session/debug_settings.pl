@@ -34,7 +34,7 @@ sub outcome
 		$statement->{NUM_OF_FIELDS} ? @{ $statement->fetchall_arrayref } : () ];
 }
 
-# A line that begins with "far:" has no local counterpart.  The statements can be run twice.
+# The statements to compare; each can be run twice.  One that begins with "far:" runs only on the foreign tables.
 my $merge = 'MERGE INTO parted p USING (VALUES (20, 5)) v (k, n) ON p.k = v.k'
 	. ' WHEN MATCHED THEN UPDATE SET n = v.n WHEN NOT MATCHED THEN INSERT (k, n) VALUES (v.k, v.n)';
 my @statements = split /\n/, <<"SQL";

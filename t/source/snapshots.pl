@@ -30,7 +30,8 @@ sub differing { return $snapshots->differing(@_) }
 
 # ---- cells ----
 
-# The stages take turns in the kinds of storage.  t/full/storage.pl has each with real servers.
+# Each snapshot is read from another kind of storage: fake HDFS, fake S3, local files.  t/full/storage.pl reads all of
+# them from real servers.
 my $fake = HTableFakeStorage->start($storage);
 my @storages = ((map { $fake->options($_) } qw(hdfs s3)), "storage 'file://$storage'");
 $snapshots->each_stage(
@@ -49,7 +50,7 @@ my @tagged = ($tags, "$key, v text, at bigint OPTIONS (column ':timestamp'), lif
 $db->do(qq{SELECT htable_create_table('hbase', '$tags',}
 	. qq{ '{"a": {"DATA_BLOCK_ENCODING": "FAST_DIFF", "COMPRESS_TAGS": true}}')});
 declare(@tagged);
-# Every other TTL ends a few seconds after the flush, which would drop cells that have expired before.
+# Half of the cells get a TTL of a few seconds.  It must outlast the flush, which drops cells that have expired.
 $db->do(q{INSERT INTO live (k, v, life) SELECT md5(i::text), i,
 	CASE WHEN n % 2 = 0 THEN interval '1 day' ELSE interval '3 s' END + n * interval '1 ms'
 	FROM generate_series(1, 3000) AS i, abs(hashint4(i) % 200) AS n});

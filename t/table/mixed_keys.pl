@@ -42,8 +42,8 @@ my %values = (
 	'int4[]' => [ '{1}', '{1,2}', '{}', '{0}', '{-1}' ],
 	'text[]' => [ '{a}', '{a,b}', '{}', '{ab}', '{a,NULL}', '{a,""}', '{NULL}', '{""}' ]);
 
-# Kinds of key parts: the encoding, what ends a value, types, and further options.  A value ends by "itself", only with
-# the "key", or, if "open", by an option or with the key.
+# Kinds of row key parts: the encoding, how a value ends, types, and further options.  "itself": the encoding marks the
+# end; "key": the value runs to the end of the row key; "open": an option marks the end, or else as for "key".
 my @kinds = (
 	([ 'phoenix', 'itself', [qw(text text numeric)] ]) x 4,
 	([ 'phoenix', 'itself', [qw(int2 int4 float8 char(3) date timestamp timestamp(3))] ]) x 2,
@@ -98,7 +98,7 @@ sub declare
 
 # ---- random declarations ----
 
-# Returns a part of a key.  It is "ambiguous" if nothing shows where it ends.
+# Returns a random row key part for position $place.  It is marked "ambiguous" if nothing shows where its bytes end.
 sub random_part
 {
 	my ($place, $is_last) = @_;

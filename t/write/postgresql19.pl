@@ -81,7 +81,7 @@ like(explain_text($db, $sums, 'COSTS OFF'), qr/Join[\s\S]*Partial \w*Aggregate[\
 	'a foreign table is aggregated before it is joined');
 is(differing($sums), 0, '... with the sums of a local table');
 
-# A disabled node counts against a path wherever it is in that path's tree.
+# enable_seqscan = off must not change the plan: the disabled scan counts against every path that contains it.
 my $join = 'SELECT * FROM l_stay JOIN stay USING (id)';
 my $plan = explain_text($db, $join, 'COSTS OFF');
 $db->do('SET enable_seqscan = off');

@@ -77,7 +77,8 @@ for my $mode (qw(through transaction bulk))
 		$db->do('BEGIN');
 		upsert_random_rows($mode, $round > 1 ? 0.4 : 0, splice @times, 0, $_) for 1, 29, 30;
 
-		# Scans do not see stored delete markers, so a transaction shows its own cells beneath them until COMMIT.
+		# Before COMMIT a transaction sees its own cells even where a delete marker in HBase will hide them, since scans
+		# do not return markers.  So only the first rounds are compared here.
 		matches_model($mode, "round $round before COMMIT") if $mode ne 'bulk' && $round <= 2;
 		$db->do('COMMIT');
 		matches_model($mode, "round $round");
