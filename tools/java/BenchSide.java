@@ -21,7 +21,7 @@ import java.util.Set;
 abstract class BenchSide {
     private static final long SEED = 42;
 
-    /** The result of a query: the four aggregates that every side computes over its rows. */
+    /** The result of a benchmark query: four aggregates over its rows, by which the clients' results are compared. */
     static final class Found {
         private long rows;
         private long age;

@@ -114,7 +114,10 @@ final class Faults {
         admin.balancerSwitch(false, true);
     }
 
-    /** A secondary replica reads the files that exist when it opens, so the rows are flushed first. */
+    /**
+     * Sets the number of replicas of hbase:meta.  Flushes it first, since a secondary replica reads only the files that
+     * exist when it opens.
+     */
     private void metaReplicas(int count) throws Exception {
         TableName meta = TableName.META_TABLE_NAME;
         admin.flush(meta);

@@ -35,13 +35,16 @@ final class Grants {
         }
     }
 
-    /** MasterService has the call Grant since HBase 2.2. */
+    /** Returns whether the master has the RPC Grant, which came with HBase 2.2. */
     private static boolean masterCanGrant(Admin admin) throws IOException {
         return !admin.getClusterMetrics(EnumSet.of(ClusterMetrics.Option.HBASE_VERSION)).getHBaseVersion()
             .matches("2\\.[01]\\..*");
     }
 
-    /** This uses reflection because HTool must also compile with HBase 3, which lacks the unshaded protobuf classes. */
+    /**
+     * Grants privileges through the AccessControl coprocessor endpoint.  Uses reflection, because HTool must also
+     * compile with HBase 3, which lacks the unshaded protobuf classes.
+     */
     private static void grantByEndpoint(Table acl, String user, TableName name, byte[] family, byte[] qualifier,
             Permission.Action[] actions) throws ReflectiveOperationException {
         Object stub = Class.forName(SERVICE)

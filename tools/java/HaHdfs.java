@@ -114,7 +114,7 @@ public final class HaHdfs {
         return IDS[active];
     }
 
-    /** Both NameNodes are standby for a moment, as in the failover of a real cluster. */
+    /** Makes the other NameNode active.  Both are standby for a moment, as in the failover of a real cluster. */
     private synchronized void failover() throws IOException {
         nameNodes[active].getRpcServer().transitionToStandby(BY_USER);
         active = 1 - active;

@@ -90,15 +90,18 @@ final class Rows {
         return line.toString();
     }
 
-    /** HBase gives the Put a timestamp no earlier than that of the compared cell, so nothing hides it. */
+    /**
+     * Sets a column to `value` if it equals `old`.  HBase gives the Put a timestamp no earlier than that of the
+     * compared cell, so nothing hides the new value.
+     */
     private static String swap(Table table, byte[] row, byte[] qualifier, byte[] old, byte[] value) throws IOException {
         return send(table, CheckAndMutate.newBuilder(row).ifEquals(FAMILY, qualifier, old)
             .build(new Put(row).addColumn(FAMILY, qualifier, value)));
     }
 
     /**
-     * The delete marker gets the timestamp of the newest cell.  The condition refuses a row with any
-     * timestamp that was not read, so no cell can be newer than the marker.
+     * Deletes the row if the column has this value.  The delete marker gets the timestamp of the newest cell.  The
+     * condition refuses a row with any timestamp that was not read, so no cell can be newer than the marker.
      */
     private static String delete(Table table, byte[] row, byte[] qualifier, byte[] value) throws IOException {
         List<Long> timestamps = new ArrayList<>();
@@ -118,8 +121,9 @@ final class Rows {
     }
 
     /**
-     * The cells get a timestamp above all delete markers.  No condition can rule out that another
-     * marker comes meanwhile and hides them all, so the outcome is known only if the row is seen.
+     * Inserts the row if its first cell is absent, with a timestamp above all its delete markers.  No condition can
+     * rule out that another marker comes meanwhile and hides the cells, so the outcome is "unknown" unless the row is
+     * seen afterwards.
      */
     private static String insert(Table table, byte[] row, long skew, byte[][] cells) throws IOException {
         Put put = new Put(row, Math.max(System.currentTimeMillis() + skew, newestTimestamp(table, row) + 1));

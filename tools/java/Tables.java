@@ -202,7 +202,7 @@ final class Tables {
         }
     }
 
-    /** The method is called by its name, since the client of HBase 2.5 lacks it. */
+    /** Calls Admin.truncateRegion by reflection, since the client of HBase 2.5 lacks that method. */
     private void truncateRegion(byte[] region) throws IOException {
         try {
             Admin.class.getMethod("truncateRegion", byte[].class).invoke(admin, region);

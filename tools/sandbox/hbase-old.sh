@@ -11,7 +11,8 @@ OLD_JAVA_NEED_MB=800            # disk space for the download plus the unpacked 
 # Succeeds if this sandbox was set up with a release before 2.5.
 old_sandbox() { hbase_is_old "$(state_get hbase_version)"; }
 
-# A call that names no version keeps the old release, whose data a newer one would convert.
+# Keeps the sandbox on its HBase before 2.5 unless HTABLE_HBASE_VERSION is set, since a newer one would convert the
+# data.
 old_keep_version() {
     if [ -z "${HTABLE_HBASE_VERSION:-}" ] && old_sandbox; then
         versions_hbase "$(state_get hbase_version)"

@@ -39,8 +39,9 @@ parts_settings() {
         $1 !~ /^HTABLE_(SECURE|HBASE_VERSION|HBASE_RELEASE|TEST_SEED|TEST_ALL)$/' | LC_ALL=C sort
 }
 
-# Prints KEY, or fails if one of its inputs is unavailable.  A secured sandbox runs more checks if an open sandbox
-# runs beside it, so that is an input, too.
+# Prints the hash of what is tested (commit, working tree, releases, settings), under which results are recorded; fails
+# if an input is unavailable.  A secured sandbox runs more checks if an unsecured one runs beside it, so that is an
+# input, too.
 parts_key() {
     local config
     config=$(pg_config_origin) && [ -x "$config" ] && [ -e "$ROOT/.git" ] || return 1
@@ -57,8 +58,8 @@ parts_key() {
 
 # ---- recorded results ----
 
-# Finds the recorded results that are still valid, and changes nothing.  The stamp is taken first, so that it also
-# covers the time in which the key is computed.
+# Finds the recorded test results that are valid for this working tree, and changes no file. parts_stamp runs first, so
+# that an edit made while parts_key runs is noticed too.
 parts_recall() {
     local key
     [[ ${HTABLE_TEST_SEED:-0} =~ ^[0-9]+$ ]] || die "HTABLE_TEST_SEED must be a whole number, not $HTABLE_TEST_SEED"
@@ -102,7 +103,7 @@ parts_remember() {
 
 # ---- a run ----
 
-# parts_times PART: prints the path of the file that has the part's lines of logs/times once it has ended.
+# parts_times PART: prints the path of the file that gets the part's test results, in the format of logs/times.
 parts_times() { echo "$LOGS/parts/$1"; }
 
 # parts_begin PART...: chooses the seed, and finds which of these parts must run.  A part that

@@ -151,7 +151,8 @@ previous_program() {
     exec "${PREVIOUS_JUDGE[@]}" script "$1" "$output" "$code"
 }
 
-# An unused entry does not fail the run, since other versions of PostgreSQL or HBase may need it.
+# Reports the permitted differences in t/previous/ that did not occur.  They do not fail the run, since other versions
+# of PostgreSQL or HBase may need them.
 previous_report_unused() {
     local name
     while IFS=$'\t' read -r _ _ _ name; do

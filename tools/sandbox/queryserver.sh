@@ -18,7 +18,7 @@ queryserver_url() { echo "http://127.0.0.1:$(state_get queryserver_port)"; }
 
 queryserver_jar() { echo "$CACHE/phoenix-queryserver-$QUERYSERVER_VERSION.jar"; }
 
-# The driver needs gssapi, which pip would have to compile, so it comes from the system's Python packages.
+# Prints the missing system packages.  Phoenix's Python driver needs gssapi, which pip would have to compile.
 queryserver_packages_missing() {
     venv_packages_missing
     /usr/bin/python3 -c 'import gssapi' 2>/dev/null || echo python3-gssapi

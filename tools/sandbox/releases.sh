@@ -35,7 +35,8 @@ release_dir() {
     echo "$CACHE/release-${1:0:8}${OPTIMIZATION:-}-$("$PG_CONFIG" --version --configure | cksum | cut -d' ' -f1)"
 }
 
-# release_ensure COMMIT: builds it unless it is cached.  Only the benchmark sets OPTIMIZATION, which prolongs the build.
+# release_ensure COMMIT: builds the extension at that commit unless the build is cached.  Only the benchmark sets
+# OPTIMIZATION, which prolongs the build.
 release_ensure() {
     local dir new log=$LOGS/release.log
     dir=$(release_dir "$1")

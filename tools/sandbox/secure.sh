@@ -252,7 +252,7 @@ secure_has_tls() { ! old_sandbox && [[ $(hbase_version) != 2.5.* ]]; }
 # Prints the options that every JVM needs.
 secure_java() { if secure; then echo "-Djava.security.krb5.conf=$(secure_conf)"; fi; }
 
-# NAME=value lines for `sandbox env`.
+# Prints the Kerberos and TLS variables of a secure sandbox, as NAME=value lines for `sandbox env`.
 secure_env() {
     secure || return 0
     echo "HTABLE_SECURE=1"

@@ -22,7 +22,8 @@ s3a_ensure() {
     mv -T "$new" "$(s3a_dir)" 2>/dev/null || rm -rf "$new"
 }
 
-# The version is that of Hadoop in the default HBase's jars, which have all else that HttpFS needs.
+# Maven artifacts for HttpFS.  Its version is that of Hadoop in the default HBase's jars, which supply its other
+# dependencies.
 HTTPFS_ARTIFACTS=(org.apache.hadoop:hadoop-hdfs-httpfs:3.4.2 com.googlecode.json-simple:json-simple:1.1.1)
 
 httpfs_dir() { echo "$CACHE/jars-httpfs-${HTTPFS_ARTIFACTS[0]##*:}"; }
@@ -41,7 +42,8 @@ httpfs_ensure() {
     mv -T "$new" "$(httpfs_dir)" 2>/dev/null || rm -rf "$new"
 }
 
-# storage_for_hbase SERVER: starts it unless it runs.  The caller holds the sandbox's lock.
+# storage_for_hbase SERVER: starts that storage server (s3 or hdfs) unless it runs.  The caller holds the sandbox's
+# lock.
 storage_for_hbase() {
     if "$1_running"; then return; fi
     storage_up_locked "$1"
@@ -53,7 +55,8 @@ s3a_start() {
     storage_for_hbase s3
 }
 
-# The only provider of credentials is the one that reads these properties, so nothing asks for instance metadata.
+# Prints Hadoop's properties for the sandbox's S3 server.  They name a single credentials provider, which reads the keys
+# given here, so Hadoop never asks for instance metadata.
 s3a_properties() {
     secure_property fs.s3a.aws.credentials.provider org.apache.hadoop.fs.s3a.SimpleAWSCredentialsProvider
     secure_property fs.s3a.access.key "$S3_ACCESS_KEY"

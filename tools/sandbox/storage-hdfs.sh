@@ -109,7 +109,7 @@ hdfs_command() {
     echo "$result"
 }
 
-# hdfs_put DIRECTORY PATH [OWNER [MODE]]
+# hdfs_put DIRECTORY PATH [OWNER [MODE]]: replaces PATH in HDFS by a copy of the local directory.
 hdfs_put() {
     [[ ${4:-} =~ ^([01]?[0-7]{3})?$ ]] || die "the mode must be octal, such as 700: $4"
     hdfs_command put "$1" "/${2#/}" "${3:-}" "${4:-}" >/dev/null

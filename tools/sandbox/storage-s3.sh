@@ -77,8 +77,8 @@ s3_assigns() {
     s3_curl --max-time 10 "http://127.0.0.1:$(s3_port master)/dir/assign?collection=$S3_BUCKET" >/dev/null 2>&1
 }
 
-# The first object creates a volume.  From then until 15 s after its start, SeaweedFS's master
-# is "warming up" and assigns no space, so that uploads stall or fail.  This waits for the end.
+# Creates the bucket, and waits until uploads work.  The first object creates a volume.  From then until 15 s after its
+# start, SeaweedFS's master is "warming up" and assigns no space, so that uploads stall or fail.
 s3_wait() {
     local bucket
     bucket=$(s3_endpoint)/$S3_BUCKET
@@ -90,7 +90,7 @@ s3_wait() {
     touch "$S3_HOME/ready"
 }
 
-# SeaweedFS leaves Unix sockets in /tmp, which are named after its ports.
+# Stops SeaweedFS, and removes the Unix sockets that it would leave in /tmp, which are named after its ports.
 s3_stop() {
     local name
     if storage_alive s3; then

@@ -36,7 +36,8 @@ storage_log() { echo "$LOGS/storage-$1.log"; }
 
 storage_pid() { cat "$STORAGE_HOME/$1/pid" 2>/dev/null || true; }
 
-# A server's command line names its directory, which tells it from a process that reuses the pid.
+# storage_alive SERVER: succeeds if the server runs.  Its command line must name its directory, since another process
+# may have reused the pid.
 storage_alive() { process_is "$(storage_pid "$1")" "$STORAGE_HOME/$1/"; }
 
 # Kills a server.  Its files are discarded, so there is no reason to wait for an orderly shutdown.

@@ -105,7 +105,7 @@ test_show() {
     tail -n 15 "$1" >&2 || true
 }
 
-# Counts of TAP lines; SKIP passes, TODO never fails.
+# Print the number of passed and of failed checks in a TAP log.  SKIP and TODO checks count as passed.
 tap_passed() { grep -cE '^ok [0-9]+|^not ok [0-9]+.*# TODO' "$1" || true; }
 tap_failed() { grep -E '^not ok [0-9]+' "$1" | grep -cv '# TODO' || true; }
 

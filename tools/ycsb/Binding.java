@@ -18,7 +18,7 @@ abstract class Binding extends DB {
     static final AtomicLong inserted = new AtomicLong();
     static final AtomicReference<String> failure = new AtomicReference<>();
 
-    /** One operation.  done() returns false if the row is missing or incomplete. */
+    /** One YCSB operation. done() runs it, and returns false if the row is missing or incomplete. */
     private interface Work {
         boolean done() throws Exception;
     }

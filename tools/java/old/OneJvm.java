@@ -42,7 +42,10 @@ public final class OneJvm {
         System.exit(1);
     }
 
-    /** Returns when the master or the region server has ended.  Their shutdown hooks handle SIGTERM. */
+    /**
+     * Starts ZooKeeper, the master and the region server, and returns when one of the latter two has ended.  On SIGTERM
+     * their own shutdown hooks stop them.
+     */
     private static void run() throws Exception {
         Configuration conf = HBaseConfiguration.create();
         conf.setInt(HConstants.ZK_SESSION_TIMEOUT, SESSION_MS);
@@ -59,7 +62,10 @@ public final class OneJvm {
         }
     }
 
-    /** The constructor of HBase 1 also takes a CoordinatedStateManager, whose factory HBase 2 lacks. */
+    /**
+     * Creates the master by reflection: HBase 1's constructor also takes a CoordinatedStateManager, whose factory HBase
+     * 2 lacks.
+     */
     private static HMaster newMaster(Configuration conf) throws ReflectiveOperationException {
         if (!VersionInfo.getVersion().startsWith("1.")) {
             return HMaster.class.getConstructor(Configuration.class).newInstance(conf);
