@@ -67,8 +67,9 @@ htable_backlog_set_watched_tables(List *mirrors, List *findings)
 		watched = foreach_delete_current(watched, lc);
 	}
 	foreach(lc, findings)
-		rc_backlog_watch_set_all_families(find_or_add_watched_table(((HtablePeerCheckResult *) lfirst(lc))->mirror)->watch,
-										  ((HtablePeerCheckResult *) lfirst(lc))->all_families);
+		rc_backlog_watch_set_all_families(
+			find_or_add_watched_table(((HtablePeerCheckResult *) lfirst(lc))->mirror)->watch,
+			((HtablePeerCheckResult *) lfirst(lc))->all_families);
 }
 
 static rc_status
