@@ -238,7 +238,7 @@ extern void htable_role_setting_finish_define(HtableRoleSetting *setting, const 
  * Returns the setting's value for the running code.  If relid is valid, triggers count as code of that table's
  * owner.
  */
-extern int64 htable_role_setting(const HtableRoleSetting *setting, Oid relid);
+extern int64 htable_setting_for_current_role(const HtableRoleSetting *setting, Oid relid);
 
 /* Does the setting's value apply to a table that the statement accesses as userid, who may own a view or rule? */
 extern bool htable_role_setting_applies_via_view(const HtableRoleSetting *setting, EState *estate, Oid userid);
@@ -288,11 +288,11 @@ extern HtableRoleSetting htable_switch_blind_upsert;
 extern HtableRoleSetting htable_switch_merge_as_upsert;
 extern HtableRoleSetting htable_switch_insert_buffer;
 
-#define htable_enable_computed_key (htable_role_setting(&htable_switch_computed_key, InvalidOid) != 0)
-#define htable_enable_increment (htable_role_setting(&htable_switch_increment, InvalidOid) != 0)
-#define htable_enable_blind_upsert (htable_role_setting(&htable_switch_blind_upsert, InvalidOid) != 0)
-#define htable_enable_merge_as_upsert (htable_role_setting(&htable_switch_merge_as_upsert, InvalidOid) != 0)
-#define htable_enable_insert_buffer (htable_role_setting(&htable_switch_insert_buffer, InvalidOid) != 0)
+#define htable_enable_computed_key (htable_setting_for_current_role(&htable_switch_computed_key, InvalidOid) != 0)
+#define htable_enable_increment (htable_setting_for_current_role(&htable_switch_increment, InvalidOid) != 0)
+#define htable_enable_blind_upsert (htable_setting_for_current_role(&htable_switch_blind_upsert, InvalidOid) != 0)
+#define htable_enable_merge_as_upsert (htable_setting_for_current_role(&htable_switch_merge_as_upsert, InvalidOid) != 0)
+#define htable_enable_insert_buffer (htable_setting_for_current_role(&htable_switch_insert_buffer, InvalidOid) != 0)
 
 extern void htable_settings_init(void);
 

@@ -569,7 +569,7 @@ compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 #endif
 }
 #else
-#define COMPAT_SEGMENTS_BY_FILE 1
+#define COMPAT_LACKS_DSM_REGISTRY 1
 
 extern void *compat_shared_segment(const char *name, Size size, void (*init) (void *ptr));
 #endif

@@ -51,7 +51,7 @@ htable_plan_check_release(const ForeignScan *plan)
 void
 htable_release_init(void)
 {
-#if defined(COMPAT_SEGMENTS_BY_FILE) && defined(MFD_CLOEXEC)
+#if defined(COMPAT_LACKS_DSM_REGISTRY) && defined(MFD_CLOEXEC)
 	int			fd = memfd_create(RELEASE_MARKER_MMAP_NAME, MFD_CLOEXEC);
 
 	if (fd < 0)

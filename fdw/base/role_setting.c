@@ -165,7 +165,7 @@ role_that_set_value(const HtableRoleValue *current)
 
 /* Could the role have run the statement itself, without the views and rules that it came from? */
 static bool
-role_could_run_directly(Oid role, EState *estate)
+role_may_run_query_without_views(Oid role, EState *estate)
 {
 	ListCell   *lc;
 
@@ -183,7 +183,7 @@ role_could_run_directly(Oid role, EState *estate)
 }
 
 int64
-htable_role_setting(const HtableRoleSetting *setting, Oid relid)
+htable_setting_for_current_role(const HtableRoleSetting *setting, Oid relid)
 {
 	HtableRoleValue *current = setting->current;
 	Oid			role;
@@ -209,5 +209,5 @@ htable_role_setting_applies_via_view(const HtableRoleSetting *setting, EState *e
 {
 	Oid			role = role_that_set_value(setting->current);
 
-	return has_privs_of_role(role, userid) || role_could_run_directly(role, estate);
+	return has_privs_of_role(role, userid) || role_may_run_query_without_views(role, estate);
 }

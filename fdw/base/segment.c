@@ -14,7 +14,7 @@
  */
 #include "release.h"
 
-#ifdef COMPAT_SEGMENTS_BY_FILE
+#ifdef COMPAT_LACKS_DSM_REGISTRY
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -29,7 +29,7 @@
 #include "utils/resowner.h"
 
 /* Advisory lock class that serializes the creation of segments.  Row locks use others (fdw/pending/locktable.c). */
-#define LOCK_CLASS_SEGMENT	6
+#define SEGMENT_ADVISORY_LOCK_CLASS	6
 
 /* Identifies a segment.  It is both the content of the handle file and the header of the segment. */
 typedef struct SegmentHeader
@@ -268,7 +268,7 @@ compat_shared_segment(const char *name, Size size, void (*init) (void *ptr))
 
 		/* The lock ensures that only one of several concurrent sessions creates the segment. */
 		SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, hash_bytes((const unsigned char *) name, (int) strlen(name)),
-							 LOCK_CLASS_SEGMENT);
+							 SEGMENT_ADVISORY_LOCK_CLASS);
 		(void) LockAcquire(&tag, ExclusiveLock, false, false);
 		/* Parallel workers share their query's advisory locks, but a relation extension lock excludes them, too. */
 		SET_LOCKTAG_RELATION_EXTEND(among_workers, InvalidOid, InvalidOid);

@@ -154,7 +154,7 @@ extern bool htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *up
 extern int	htable_format_put(const HtableCodec *codec, int64 count, uint8_t *out);
 
 /* Do two codecs of one type have the same format, or both none? */
-extern bool htable_same_format(const HtableCodec *a, const HtableCodec *b);
+extern bool htable_codecs_have_same_format(const HtableCodec *a, const HtableCodec *b);
 
 /* ---- codec_offset.c and codec_postgres.c: number encodings, for pushdown ---- */
 

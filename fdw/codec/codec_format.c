@@ -27,7 +27,7 @@
 /* How a column with the option "format" maps its values to counts (whole numbers of units), and those to bytes. */
 struct HtableFormatUnits
 {
-	HtableFormat format;		/* The parsed option; its width is 0 for plain decimal numbers. */
+	HtableValueFormat format;	/* The parsed option; its width is 0 for plain decimal numbers. */
 	Oid			type;
 	bool		is_binary;
 	bool		trims_fraction; /* Whether fractional seconds are written without trailing zeros. */
@@ -92,7 +92,7 @@ split_into_datetime_fields(const HtableFormatUnits *format_units, int64 count, i
 static int
 format_by_date_pattern(const HtableFormatUnits *format_units, int64 count, char *out)
 {
-	const HtableFormat *format = &format_units->format;
+	const HtableValueFormat *format = &format_units->format;
 	int			fields[HTABLE_DATE_FIELDS];
 	int			end = format->offsets[HTABLE_DATE_FRACTION] + format->digits[HTABLE_DATE_FRACTION];
 	int			kept = end;
@@ -113,7 +113,7 @@ format_by_date_pattern(const HtableFormatUnits *format_units, int64 count, char 
 static int64
 parse_by_date_pattern(const HtableFormatUnits *format_units, const char *data, Size len)
 {
-	const HtableFormat *format = &format_units->format;
+	const HtableValueFormat *format = &format_units->format;
 	int			fields[HTABLE_DATE_FIELDS] = {2000, 1, 1};
 	int			missing_bytes = format->width - (int) Min(len, format->width);
 	int64		day;
@@ -182,7 +182,7 @@ parse_stored_unit_count(const HtableCodec *codec, const char *data, Size len)
  * month or year.
  */
 static bool
-is_unrepresentable_day(const HtableFormatUnits *format_units, int64 count)
+day_is_missing_from_date_pattern(const HtableFormatUnits *format_units, int64 count)
 {
 	int			fields[HTABLE_DATE_FIELDS];
 
@@ -204,7 +204,7 @@ htable_format_clip(const HtableCodec *codec, int64 *lower, int64 *upper)
 {
 	*lower = Max(*lower, codec->counting->least);
 	*upper = Min(*upper, codec->counting->greatest);
-	while (*lower <= *upper && is_unrepresentable_day(codec->counting, *lower))
+	while (*lower <= *upper && day_is_missing_from_date_pattern(codec->counting, *lower))
 		(*lower)++;
 	return *lower <= *upper;
 }
@@ -283,7 +283,8 @@ encode_formatted_value(HtableCodec *codec, Datum value, StringInfo out)
 	bool		is_in_range = count >= format_units->least && count <= format_units->greatest;
 	uint8_t		spelled[HTABLE_SPELLING_SIZE];
 
-	if (!is_in_range || number % format_units->datum_per_count != 0 || is_unrepresentable_day(format_units, count))
+	if (!is_in_range || number % format_units->datum_per_count != 0 ||
+		day_is_missing_from_date_pattern(format_units, count))
 		raise_value_not_in_format(codec, value, is_in_range);
 	appendBinaryStringInfo(out, (char *) spelled, htable_format_put(codec, count, spelled));
 }
@@ -317,7 +318,7 @@ set_unit_and_type_range(HtableFormatUnits *format_units, const HtableCodec *code
 	static const int64 units[] = {
 		USECS_PER_DAY, USECS_PER_DAY, USECS_PER_DAY, USECS_PER_HOUR, USECS_PER_MINUTE, USECS_PER_SEC, USECS_PER_SEC
 	};
-	HtableFormat *format = &format_units->format;
+	HtableValueFormat *format = &format_units->format;
 	Oid			type = format_units->type;
 
 	if (format->kind == HTABLE_SPELL_PATTERN)
@@ -384,7 +385,7 @@ static const char *
 set_decimal_format_width(HtableFormatUnits *format_units, const HtableCodecState *state,
 						 const HtableColumnOptions *options)
 {
-	HtableFormat *format = &format_units->format;
+	HtableValueFormat *format = &format_units->format;
 	char		digits[MAXINT8LEN + 1];
 	int64		least = 0;
 
@@ -410,7 +411,7 @@ init_integer_or_datetime_format(HtableCodecState *state, HtableFormatUnits *form
 								const HtableColumnOptions *options, HtableCodecKind *kind)
 {
 	HtableCodec *codec = &state->codec;
-	const HtableFormat *format = &format_units->format;
+	const HtableValueFormat *format = &format_units->format;
 	const char *reason = NULL;
 
 	set_unit_and_type_range(format_units, codec);
@@ -438,7 +439,7 @@ choose_codec_kind_for_format(HtableCodecState *state, const HtableColumnOptions 
 							 HtableCodecKind *kind)
 {
 	HtableFormatUnits *format_units = palloc0(sizeof(HtableFormatUnits));
-	HtableFormat *format = &format_units->format;
+	HtableValueFormat *format = &format_units->format;
 	HtableEncoding encoding = options->encoding;
 	Oid			type = state->base_type;
 	bool		is_time = type == DATEOID || type == TIMEOID || type == TIMESTAMPOID || type == TIMESTAMPTZOID;
@@ -484,7 +485,7 @@ htable_format_kind(HtableCodecState *state, const HtableColumnOptions *options, 
 }
 
 bool
-htable_same_format(const HtableCodec *a, const HtableCodec *b)
+htable_codecs_have_same_format(const HtableCodec *a, const HtableCodec *b)
 {
 	return a->format == NULL || b->format == NULL ? a->format == b->format :
 		strcmp(a->format, b->format) == 0 && a->typmod == b->typmod;

@@ -105,10 +105,10 @@ extern const HtableCodecKind *htable_binary_offset_kind(HtableCodecState *state,
 
 /*
  * These return the codec kind for encoding "postgres", and set fields of `state`.  htable_postgres_kind calls
- * htable_postgres_text_kind for strings and the types that are stored as text.
+ * htable_codec_kind_for_text_form for strings and the types that are stored as text.
  */
 extern const HtableCodecKind *htable_postgres_kind(HtableCodecState *state);
-extern const HtableCodecKind *htable_postgres_text_kind(HtableCodecState *state);
+extern const HtableCodecKind *htable_codec_kind_for_text_form(HtableCodecState *state);
 
 /* ---- codec_format.c and codec_canonical.c ---- */
 

@@ -415,5 +415,5 @@ htable_postgres_kind(HtableCodecState *state)
 		state->codec.is_offset = kinds[i].key_order == HTABLE_KEY_ORDERED_INTEGER;
 		return &kinds[i];
 	}
-	return htable_postgres_text_kind(state);
+	return htable_codec_kind_for_text_form(state);
 }

@@ -222,7 +222,7 @@ static const HtableCodecKind other_kind = {InvalidOid, htable_decode_other, enco
 static const HtableCodecKind xml_kind = {InvalidOid, htable_decode_other, encode_string, false, HTABLE_KEY_OPAQUE};
 
 const HtableCodecKind *
-htable_postgres_text_kind(HtableCodecState *state)
+htable_codec_kind_for_text_form(HtableCodecState *state)
 {
 	Oid			type = state->base_type;
 

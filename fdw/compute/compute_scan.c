@@ -21,10 +21,10 @@
 #define TARGET_ROWS_PER_ENDPOINT_CALL	4000000.0
 
 /* Bytes that one call of the endpoint may scan for each ms of rpc_timeout: a tenth of a disk's throughput. */
-#define SCAN_BYTES_PER_MS_OF_RPC_TIMEOUT	25000.0
+#define ASSUMED_SERVER_SCAN_BYTES_PER_MS	25000.0
 
 /* For bounded ranges with at most this many rows, asking for region sizes would cost more than the aggregate. */
-#define MAX_ROWS_TO_SKIP_REGION_SIZING	100000.0
+#define FETCH_REGION_SIZES_ABOVE_ROWS	100000.0
 
 /* Time limit for asking whether HBase has access control, which only decides between pushdown and fallback. */
 #define ACL_PROBE_TIMEOUT_MS	1000
@@ -312,7 +312,7 @@ compute_one_aggregate_value(AggregateScanState *compute, HtableAggregateKind kin
  * do more than return the rows that HBase sends.
  */
 static HtableRangeSet *
-build_read_from_fallback_scan(AggregateScanState *compute)
+copy_read_request_of_fallback_scan(AggregateScanState *compute)
 {
 	HtableScanDesc *desc = compute->desc;
 	HtableRequest request = {0};
@@ -352,7 +352,7 @@ begin_aggregate_pushdown(AggregateScanState *compute)
 	if (!prepare_decodability_check(compute) || htable_cluster_may_hide_cells(connection, ACL_PROBE_TIMEOUT_MS) ||
 		(htable_endpoint_is_known(connection, desc->mapping->table_name, HTABLE_ENDPOINT_AGGREGATE, &has_endpoint) &&
 		 !has_endpoint) ||
-		(ranges = build_read_from_fallback_scan(compute)) == NULL || ranges->nranges > MAX_AGGREGATE_KEY_RANGES)
+		(ranges = copy_read_request_of_fallback_scan(compute)) == NULL || ranges->nranges > MAX_AGGREGATE_KEY_RANGES)
 		return false;
 	/* The endpoint would not see a column with an empty qualifier. */
 	for (size_t i = 0; i < compute->read.ncolumns; i++)
@@ -361,9 +361,9 @@ begin_aggregate_pushdown(AggregateScanState *compute)
 			return false;
 	}
 	if (ranges->nranges > 0 &&
-		(rows > MAX_ROWS_TO_SKIP_REGION_SIZING || compute->filters || htable_ranges_end(ranges).len == 0))
+		(rows > FETCH_REGION_SIZES_ABOVE_ROWS || compute->filters || htable_ranges_end(ranges).len == 0))
 		calls = htable_largest_region_bytes(connection, desc->mapping->table_name, ranges) /
-			(SCAN_BYTES_PER_MS_OF_RPC_TIMEOUT * htable_session_options(connection)->rpc_timeout);
+			(ASSUMED_SERVER_SCAN_BYTES_PER_MS * htable_session_options(connection)->rpc_timeout);
 	if (ranges->nranges > 0)
 		ranges = htable_pieces_make(connection, desc->mapping, ranges,
 									(int) Min(rows / TARGET_ROWS_PER_ENDPOINT_CALL, 10000) + 1,

@@ -106,7 +106,7 @@ htable_field_census_create(const HtableFileTable *table, HtableFieldIndex *index
 }
 
 void
-htable_field_census_share(HtableFileCensus *census, void *memory)
+htable_move_field_counts_to_dsm(HtableFileCensus *census, void *memory)
 {
 	ScanFieldPresence	   *to = memory != NULL ? memory : census->local_tally;
 

@@ -327,7 +327,7 @@ sample_json_or_csv_records(FileImport *import, HtableFileRows *rows, int wanted)
  * longer numbers with a leading zero are codes, and "1.10" may be a version; these stay text.
  */
 static Oid
-infer_type_of_partition_value(FileImport *import, const HtablePartition *partition)
+infer_type_of_partition_value(FileImport *import, const HtableHivePartition *partition)
 {
 	const char *text = (const char *) partition->value.data;
 	const char *digits = text + (text[0] == '-');
@@ -372,7 +372,7 @@ add_partition_key_columns(FileImport *import, List *files)
 		CHECK_FOR_INTERRUPTS();
 		foreach(lc, htable_parse_path_partitions(((HtableFileEntry *) lfirst(file))->path))
 		{
-			const HtablePartition *partition = lfirst(lc);
+			const HtableHivePartition *partition = lfirst(lc);
 			const HtableFileField *known = find_field_ignoring_case(import->fields, partition->name);
 
 			if (known != NULL || find_field_ignoring_case(record_fields, partition->name) == NULL)

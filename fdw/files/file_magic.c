@@ -76,7 +76,7 @@ raise_unsupported_file_format(const char *name, const char *hint)
 rc_compression
 htable_detect_file_compression(rc_bytes head, const char *path)
 {
-	const HtableCodecSuffix *suffix = htable_compression_of_file_name(path);
+	const HtableCompressionSuffix *suffix = htable_compression_of_file_name(path);
 	rc_compression compression = compression_by_magic_number(head);
 
 	if (compression != RC_COMPRESSION_NONE || suffix == NULL)
@@ -107,12 +107,12 @@ htable_reject_binary_file(rc_bytes head)
 		Size		at;
 	}			known[] = {
 		{"Obj\x01", "Avro", "Set the option \"format\" to \"avro\", or choose the files by a pattern in \"path\"."},
-		{"PAR1\x15", "Parquet", HTABLE_CONVERSION_HINT},
-		{"PAR1", "Parquet", HTABLE_CONVERSION_HINT, true},
-		{"PARE", "Parquet", HTABLE_CONVERSION_HINT, true},
-		{"ORC", "ORC", HTABLE_CONVERSION_HINT, true},
-		{"RCF\x01", "RCFile", HTABLE_CONVERSION_HINT, true},
-		{"ARROW1", "Arrow", HTABLE_CONVERSION_HINT, true},
+		{"PAR1\x15", "Parquet", HTABLE_CONVERT_FILE_HINT},
+		{"PAR1", "Parquet", HTABLE_CONVERT_FILE_HINT, true},
+		{"PARE", "Parquet", HTABLE_CONVERT_FILE_HINT, true},
+		{"ORC", "ORC", HTABLE_CONVERT_FILE_HINT, true},
+		{"RCF\x01", "RCFile", HTABLE_CONVERT_FILE_HINT, true},
+		{"ARROW1", "Arrow", HTABLE_CONVERT_FILE_HINT, true},
 		{"SEQ\x06", "SequenceFile",
 		 "Convert it with \"hadoop fs -text\". Flume writes text with hdfs.fileType = DataStream.", true},
 		{"PK\x03\x04", "ZIP", "Unpack it. Save a spreadsheet as CSV."},

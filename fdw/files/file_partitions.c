@@ -17,7 +17,7 @@
 typedef struct PartitionColumn
 {
 	const HtableFileColumn *column;
-	const HtablePartition *partition;
+	const HtableHivePartition *partition;
 	bool		is_ambiguous;	/* Whether the path has several such directories with different values. */
 	/*
 	 * Whether is_valid_value, value and bad are set.  Conversion is lazy, because a directory's value may be invalid if
@@ -59,11 +59,11 @@ htable_parse_path_partitions(const char *path)
 	for (const char *end; (end = strchr(path, '/')) != NULL; path = end + 1)
 	{
 		const char *sign = memchr(path, '=', end - path);
-		HtablePartition *partition;
+		HtableHivePartition *partition;
 
 		if (sign == NULL || sign == path)
 			continue;
-		partition = palloc(sizeof(HtablePartition));
+		partition = palloc(sizeof(HtableHivePartition));
 		partition->name = decode_percent_escapes(path, sign);
 		partition->value = decode_percent_escapes(sign + 1, end);
 		partition->is_null = rc_bytes_equal(partition->value, htable_text_bytes(HIVE_NULL_PARTITION));
@@ -85,7 +85,7 @@ htable_column_is_partition_only(const HtableFileTable *table, int field)
  * counts only if no column has the exact name.
  */
 static bool
-partition_matches_column(const HtableFileTable *table, int field, const HtablePartition *partition)
+partition_matches_column(const HtableFileTable *table, int field, const HtableHivePartition *partition)
 {
 	bool		is_explicit = htable_column_is_partition_only(table, field);
 	rc_bytes	name = {table->field_names[field].data, table->field_names[field].len - is_explicit};
@@ -102,15 +102,15 @@ partition_matches_column(const HtableFileTable *table, int field, const HtablePa
 	return true;
 }
 
-const HtablePartition *
+const HtableHivePartition *
 htable_find_partition_of_column(const HtableFileTable *table, int field, const List *partitions, bool *is_ambiguous)
 {
-	const HtablePartition *found = NULL;
+	const HtableHivePartition *found = NULL;
 	ListCell   *lc;
 
 	foreach(lc, partitions)
 	{
-		const HtablePartition *partition = lfirst(lc);
+		const HtableHivePartition *partition = lfirst(lc);
 
 		if (!partition_matches_column(table, field, partition))
 			continue;
@@ -126,7 +126,7 @@ htable_find_partition_of_column(const HtableFileTable *table, int field, const L
 
 /* The option "decimal_separator" does not apply to directory names; it describes only the files' content. */
 bool
-htable_partition_to_datum(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
+htable_partition_to_datum(HtableFileType *type, const HtableHivePartition *partition, NullableDatum *value,
 						  HtableBadValue *bad)
 {
 	bool		is_number = type->kind == HTABLE_FILE_INTEGER || type->kind == HTABLE_FILE_FRACTION;

@@ -33,7 +33,7 @@
 #define REMOTE_FILE_OPEN_COST	2000.0
 
 /* Cost of parsing a record, in units of cpu_tuple_cost, as in file_fdw. */
-#define RECORD_PARSE_COST		10
+#define PARSE_COST_IN_CPU_TUPLE_COSTS		10
 
 typedef struct FileRelInfo
 {
@@ -169,7 +169,7 @@ estimate_file_count_and_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	MemoryContextSwitchTo(caller);
 	foreach(lc, rel->baserestrictinfo)
 	{
-		if (!htable_pruner_decided_qual(pruner, foreach_current_index(lc)))
+		if (!htable_qual_was_decided_by_path(pruner, foreach_current_index(lc)))
 			remaining = lappend(remaining, lfirst(lc));
 	}
 	FreeExecutorState(estate);
@@ -249,7 +249,7 @@ static Cost
 cost_of_reading_files(PlannerInfo *root, RelOptInfo *rel)
 {
 	const FileRelInfo *plan = rel->fdw_private;
-	Cost		cost = rel->tuples * (cpu_tuple_cost * RECORD_PARSE_COST + rel->baserestrictcost.per_tuple);
+	Cost		cost = rel->tuples * (cpu_tuple_cost * PARSE_COST_IN_CPU_TUPLE_COSTS + rel->baserestrictcost.per_tuple);
 	List	   *quals = NIL;
 	ListCell   *lc;
 

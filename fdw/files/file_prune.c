@@ -52,7 +52,7 @@ typedef struct PruningColumn
 	HtableFileType *type;		/* The base type; domain constraints are checked only on rows. */
 	bool		is_sampled;		/* Records have been sampled for this field, or need not be. */
 	bool		is_in_records;	/* Records may have this field, so the column must not prune. */
-	const HtablePartition *partition;	/* The column's partition in the directory being tested. */
+	const HtableHivePartition *partition;	/* The column's partition in the directory being tested. */
 	NullableDatum value;		/* That partition's value as a Datum. */
 } PruningColumn;
 
@@ -287,7 +287,7 @@ htable_pruner_tested_any_qual(const HtablePruner *pruner)
 }
 
 bool
-htable_pruner_decided_qual(const HtablePruner *pruner, int nth)
+htable_qual_was_decided_by_path(const HtablePruner *pruner, int nth)
 {
 	return ((PruningCondition *) list_nth(pruner->conditions, nth))->was_decided;
 }

@@ -47,18 +47,18 @@ typedef struct FileScan
 } FileScan;
 
 /* List entry for a running scan that catches invalid values by subtransactions (before PostgreSQL 17). */
-typedef struct TolerantScan
+typedef struct ErrorCatchingScanEntry
 {
 	dlist_node	node;
 	const EState *estate;
-} TolerantScan;
+} ErrorCatchingScanEntry;
 
 static dlist_head tolerant_scans = DLIST_STATIC_INIT(tolerant_scans);
 
 static void
 unregister_tolerant_scan(void *arg)
 {
-	dlist_delete(&((TolerantScan *) arg)->node);
+	dlist_delete(&((ErrorCatchingScanEntry *) arg)->node);
 }
 
 bool
@@ -68,7 +68,7 @@ htable_files_forbid_workers(const EState *estate)
 
 	dlist_foreach(iter, &tolerant_scans)
 	{
-		if (dlist_container(TolerantScan, node, iter.cur)->estate == estate)
+		if (dlist_container(ErrorCatchingScanEntry, node, iter.cur)->estate == estate)
 			return true;
 	}
 	return false;
@@ -87,9 +87,9 @@ htable_files_begin(ForeignScanState *node, int eflags)
 	htable_file_set_needed_columns(scan->table, linitial(private), lsecond(private));
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && scan->table->tolerates)
 	{
-		TolerantScan *tolerant = MemoryContextAlloc(scan->context, sizeof(TolerantScan));
+		ErrorCatchingScanEntry *tolerant = MemoryContextAlloc(scan->context, sizeof(ErrorCatchingScanEntry));
 
-		*tolerant = (TolerantScan) {.estate = node->ss.ps.state};
+		*tolerant = (ErrorCatchingScanEntry) {.estate = node->ss.ps.state};
 		htable_at_reset(scan->context, unregister_tolerant_scan, tolerant);
 		dlist_push_head(&tolerant_scans, &tolerant->node);
 	}
@@ -99,8 +99,9 @@ static void
 share_field_census_with_workers(FileScan *scan)
 {
 	if (scan->rows != NULL)
-		htable_field_census_share(htable_file_rows_census(scan->rows),
-								  scan->shared != NULL ? (char *) scan->shared + scan->shared->census_offset : NULL);
+		htable_move_field_counts_to_dsm(htable_file_rows_census(scan->rows),
+										scan->shared != NULL ? (char *) scan->shared + scan->shared->census_offset :
+										NULL);
 }
 
 /* Connects to the storage and lists the files, unless that is done.  A parallel worker uses the leader's list. */

@@ -249,13 +249,13 @@ extern void htable_check_any_field_matches(HtableFieldIndex *index);
 extern void htable_field_census_end_file(HtableFileCensus *census, bool is_whole);
 extern void htable_warn_of_missing_fields(const HtableFileCensus *census);
 
-/* Returns the bytes of shared memory that htable_field_census_share needs. */
+/* Returns the bytes of shared memory that htable_move_field_counts_to_dsm needs. */
 extern Size htable_field_census_shared_size(const HtableFileCensus *census);
 /*
  * Moves the scan's record of missing fields to shared `memory`, or back to local memory if that is NULL.  Only the
  * parallel leader copies the data.
  */
-extern void htable_field_census_share(HtableFileCensus *census, void *memory);
+extern void htable_move_field_counts_to_dsm(HtableFileCensus *census, void *memory);
 
 /* ---- file_storage.c: the connection, and waiting for its transfers ---- */
 

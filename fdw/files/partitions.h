@@ -13,12 +13,12 @@
 /* ---- file_partitions.c ---- */
 
 /* A directory "name=value", with its escapes resolved.  Both strings are zero-terminated. */
-typedef struct HtablePartition
+typedef struct HtableHivePartition
 {
 	rc_bytes	name;
 	rc_bytes	value;
 	bool		is_null;
-} HtablePartition;
+} HtableHivePartition;
 
 extern List *htable_parse_path_partitions(const char *path);
 
@@ -29,9 +29,9 @@ extern bool htable_column_is_partition_only(const HtableFileTable *table, int fi
  * Returns the outermost partition directory that matches a column, or NULL.  Sets *is_ambiguous, unless that is NULL,
  * if another matching directory has a different value.
  */
-extern const HtablePartition *htable_find_partition_of_column(const HtableFileTable *table, int field,
-															  const List *partitions, bool *is_ambiguous);
-extern bool htable_partition_to_datum(HtableFileType *type, const HtablePartition *partition, NullableDatum *value,
+extern const HtableHivePartition *htable_find_partition_of_column(const HtableFileTable *table, int field,
+																  const List *partitions, bool *is_ambiguous);
+extern bool htable_partition_to_datum(HtableFileType *type, const HtableHivePartition *partition, NullableDatum *value,
 									  HtableBadValue *bad);
 
 /* Matches the open file's partition directories to columns.  Call it once per file, in the file's memory context. */
@@ -87,7 +87,7 @@ extern bool htable_pruner_keeps_directory(void *pruner, const char *directory);
 /* Returns whether the pruner has tested a qual against any directory. */
 extern bool htable_pruner_tested_any_qual(const HtablePruner *pruner);
 /* Returns whether some directory's path had values for all columns of the nth qual. */
-extern bool htable_pruner_decided_qual(const HtablePruner *pruner, int nth);
+extern bool htable_qual_was_decided_by_path(const HtablePruner *pruner, int nth);
 
 /* Returns the table's files outside the pruned directories, and sets the columns' `prunes` flags. */
 extern List *htable_list_files_with_pruning(HtablePruner *pruner, HtableFileStorage *storage);

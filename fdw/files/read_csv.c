@@ -18,7 +18,7 @@
  * Number of leading lines (or all, if fewer) that must lack the trailing fields for a file to count as written before
  * those columns were added.
  */
-#define LINES_CHECKED_FOR_FEWER_FIELDS			20
+#define LINES_SAMPLED_FOR_FIELD_COUNT			20
 
 /* Maximum number of fields in a header.  Each takes 16 bytes, however short it is. */
 #define MAX_HEADER_FIELDS			(1 << 22)
@@ -505,14 +505,14 @@ read_csv_header(HtableFileReadState *read, CsvReader *reader)
  * that contains a line end.
  */
 static int
-field_count_of_older_file(CsvReader *reader)
+field_count_if_all_lines_are_short(CsvReader *reader)
 {
 	HtableFileTextBuffer *text = reader->text;
 	int			common = ~0;	/* Bitmask of the usual delimiter characters that occur in all lines seen so far. */
 	int			n = 0;
 	Size		from = 0;
 
-	for (int lines = 0; lines < LINES_CHECKED_FOR_FEWER_FIELDS;)
+	for (int lines = 0; lines < LINES_SAMPLED_FOR_FIELD_COUNT;)
 	{
 		Size		end = htable_text_find_any_char(text, from, "\r\n");
 		rc_bytes	line = {(const uint8 *) text->at + from, end - from};
@@ -561,7 +561,7 @@ init_positional_matching(HtableFileReadState *read, CsvReader *reader)
 	reader->nfields_with_partitions = htable_assign_field_positions(read, INT_MAX, reader->sources);
 	reader->nfields = htable_assign_field_positions(read, 0, reader->sources);
 	if ((reader->options->quote[0] == '\0' || reader->options->may_be_hive) &&
-		(n = field_count_of_older_file(reader)) > 0)
+		(n = field_count_if_all_lines_are_short(reader)) > 0)
 		match_columns_by_position(read, reader, n, true);
 }
 

@@ -16,7 +16,7 @@
  * Cost factor that makes a lookup join (which batches its lookups) barely cheaper than a plain nested loop.  For one
  * outer row both make the same RPC, but one row is also the planner's estimate where it knows least.
  */
-#define NESTLOOP_COST_DISCOUNT	(1 - 1e-8)
+#define LOOKUP_TO_NESTLOOP_MAX_COST_RATIO	(1 - 1e-8)
 
 /* ---- the inner side ---- */
 
@@ -138,7 +138,8 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, const Path *found, 
 	path->jpath.path.total_cost = outer->total_cost + batched_lookup_cost(inner, keys) +
 		outer->rows * inner->rows * cpu_tuple_cost + path->jpath.path.rows * join->rel->reltarget->cost.per_tuple;
 	if (!has_at_most_one_row(join->outer))
-		path->jpath.path.total_cost = Min(path->jpath.path.total_cost, nestloop_cost * NESTLOOP_COST_DISCOUNT);
+		path->jpath.path.total_cost = Min(path->jpath.path.total_cost,
+										  nestloop_cost * LOOKUP_TO_NESTLOOP_MAX_COST_RATIO);
 	if (partial)
 		add_partial_path(join->rel, (Path *) path);
 	else

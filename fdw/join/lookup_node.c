@@ -34,11 +34,11 @@
 #define MEMORY_CHECK_INTERVAL_ROWS	64
 
 /* Storage properties of a join value's type, for datumCopy. */
-typedef struct ValueType
+typedef struct TypeLenByVal
 {
 	int16		len;
 	bool		by_value;
-} ValueType;
+} TypeLenByVal;
 
 typedef struct ReadAheadState
 {
@@ -50,7 +50,7 @@ typedef struct ReadAheadState
 	bool		ended;			/* The outer plan has no more rows. */
 	MemoryContext context;		/* Memory of the current batch. */
 	List	   *exprs;			/* ExprStates that compute the join values from an outer row. */
-	ValueType  *types;
+	TypeLenByVal *types;
 } ReadAheadState;
 
 /* ---- planning ---- */
@@ -247,7 +247,7 @@ begin_read_ahead_node(CustomScanState *node, EState *estate, int eflags)
 	node->ss.ps.scanopsset = true;
 	state->exprs = ExecInitExprList(plan->custom_exprs, &node->ss.ps);
 	state->ahead.nvalues = list_length(state->exprs);
-	state->types = palloc(sizeof(ValueType) * Max(state->ahead.nvalues, 1));
+	state->types = palloc(sizeof(TypeLenByVal) * Max(state->ahead.nvalues, 1));
 	foreach(lc, plan->custom_exprs)
 	{
 		get_typlenbyval(exprType(lfirst(lc)), &state->types[i].len, &state->types[i].by_value);
@@ -272,7 +272,7 @@ store_join_values(ReadAheadState *state, TupleTableSlot *slot, int row)
 	econtext->ecxt_scantuple = slot;
 	foreach(lc, state->exprs)
 	{
-		const ValueType *type = &state->types[i++];
+		const TypeLenByVal *type = &state->types[i++];
 		Datum		value = ExecEvalExprSwitchContext(lfirst(lc), econtext, &state->ahead.nulls[index]);
 
 		state->ahead.values[index] = state->ahead.nulls[index] ? (Datum) 0 :

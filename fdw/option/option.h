@@ -66,7 +66,7 @@ typedef enum HtableDateField
 	HTABLE_DATE_FRACTION, HTABLE_DATE_FIELDS
 } HtableDateField;
 
-typedef struct HtableFormat
+typedef struct HtableValueFormat
 {
 	enum
 	{
@@ -82,10 +82,10 @@ typedef struct HtableFormat
 	int			first;			/* Coarsest HtableDateField in the pattern. */
 	int			last;			/* Finest HtableDateField in the pattern. */
 	bool		is_unordered;	/* A date field precedes a coarser one, so the text does not sort by time. */
-} HtableFormat;
+} HtableValueFormat;
 
 /* Parses the column option "format".  Returns why it is malformed, or NULL. */
-extern const char *htable_parse_format_option(const char *value, HtableFormat *format);
+extern const char *htable_parse_format_option(const char *value, HtableValueFormat *format);
 
 /* ---- option_resolved.c ---- */
 
@@ -431,17 +431,17 @@ typedef enum HtableFileFormat
 	HTABLE_FORMAT_LIST			/* Each file is one row. */
 } HtableFileFormat;
 
-#define HTABLE_CONVERSION_HINT	"Convert it to Avro, JSON or CSV, for example with Spark."
+#define HTABLE_CONVERT_FILE_HINT	"Convert it to Avro, JSON or CSV, for example with Spark."
 
-typedef struct HtableCodecSuffix
+typedef struct HtableCompressionSuffix
 {
 	const char *suffix;
 	rc_compression compression;	/* RC_COMPRESSION_NONE if the codec is not supported. */
 	const char *name;			/* Name of an unsupported codec, for messages. */
-} HtableCodecSuffix;
+} HtableCompressionSuffix;
 
 /* Returns the compression codec that a file name's suffix stands for, or NULL. */
-extern const HtableCodecSuffix *htable_compression_of_file_name(const char *path);
+extern const HtableCompressionSuffix *htable_compression_of_file_name(const char *path);
 
 typedef enum HtableFileHeader
 {

@@ -104,10 +104,10 @@ htable_file_special(const char *word)
 
 /* ---- tables ---- */
 
-const HtableCodecSuffix *
+const HtableCompressionSuffix *
 htable_compression_of_file_name(const char *path)
 {
-	static const HtableCodecSuffix known[] = {
+	static const HtableCompressionSuffix known[] = {
 		{".gz", RC_COMPRESSION_GZIP}, {".zst", RC_COMPRESSION_ZSTD}, {".deflate", RC_COMPRESSION_DEFLATE},
 		{".snappy", RC_COMPRESSION_SNAPPY}, {".bz2", RC_COMPRESSION_BZIP2},
 		{".lz4",.name = "LZ4"}, {".lzo",.name = "LZO"}, {".lzo_deflate",.name = "LZO"},
@@ -153,7 +153,7 @@ file_format_of_extension(const char *extension)
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 				 errmsg("the format %s is not supported", unsupported),
-				 errhint(HTABLE_CONVERSION_HINT)));
+				 errhint(HTABLE_CONVERT_FILE_HINT)));
 	ereport(ERROR,
 			(errcode(ERRCODE_FDW_OPTION_NAME_NOT_FOUND),
 			 errmsg("\"path\" needs \"format\" unless it ends in .jsonl, .ndjson, .json, .avro, .csv or .tsv")));

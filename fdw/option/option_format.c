@@ -25,7 +25,7 @@ static const struct
 
 /* Parses the keyword at *rest, and advances *rest.  Returns a description of the error, or NULL. */
 static const char *
-parse_date_keyword(const char **rest, HtableFormat *format)
+parse_date_keyword(const char **rest, HtableValueFormat *format)
 {
 	for (int i = 0; i < lengthof(keywords); i++)
 	{
@@ -51,7 +51,7 @@ parse_date_keyword(const char **rest, HtableFormat *format)
  * NULL.
  */
 static const char *
-check_date_fields_have_no_gap(HtableFormat *format)
+check_date_fields_have_no_gap(HtableValueFormat *format)
 {
 	int			field = format->digits[HTABLE_DATE_YEAR] > 0 ? HTABLE_DATE_YEAR : HTABLE_DATE_HOUR;
 
@@ -71,7 +71,7 @@ check_date_fields_have_no_gap(HtableFormat *format)
 
 /* Parses a date pattern.  Returns a description of the error, or NULL. */
 static const char *
-parse_date_pattern(const char *rest, HtableFormat *format)
+parse_date_pattern(const char *rest, HtableValueFormat *format)
 {
 	bool		quoted = false;
 	const char *reason;
@@ -96,11 +96,11 @@ parse_date_pattern(const char *rest, HtableFormat *format)
 }
 
 const char *
-htable_parse_format_option(const char *value, HtableFormat *format)
+htable_parse_format_option(const char *value, HtableValueFormat *format)
 {
 	Size		len = strlen(value);
 
-	*format = (HtableFormat) {.kind = HTABLE_SPELL_EPOCH,.unit = 1};
+	*format = (HtableValueFormat) {.kind = HTABLE_SPELL_EPOCH,.unit = 1};
 	if (len == 0 || len > HTABLE_FORMAT_OPTION_MAX_LEN || !pg_is_ascii(value))
 		return psprintf("It must have 1 to %d ASCII characters.", HTABLE_FORMAT_OPTION_MAX_LEN);
 	if (pg_strcasecmp(value, "canonical") == 0)
@@ -124,7 +124,7 @@ htable_parse_format_option(const char *value, HtableFormat *format)
 const char *
 htable_check_format(const char *value, const char **must)
 {
-	HtableFormat ignored;
+	HtableValueFormat ignored;
 
 	*must = "\"canonical\", zeros, a date pattern, \"epoch_days\", \"epoch_seconds\" or \"epoch_milliseconds\"";
 	return htable_parse_format_option(value, &ignored);

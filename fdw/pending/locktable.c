@@ -38,9 +38,9 @@
 static const char *const retired_names[] = {"htable_fdw", "htable_fdw_clusters"};
 
 /* Classes of advisory locks.  The SQL functions use 1 and 2. */
-#define LOCK_CLASS_BEFORE_1_3	3	/* Class that locked groups of rows before release 1.3. */
-#define LOCK_CLASS_WAIT_QUEUE	4	/* Queues the waiters for one row. */
-#define LOCK_CLASS_GATE	5	/* One lock that stands for a group of row locks; see HtableGate. */
+#define PRE_V1_3_ADVISORY_LOCK_CLASS	3	/* Class that locked groups of rows before release 1.3. */
+#define WAIT_QUEUE_ADVISORY_LOCK_CLASS	4	/* Queues the waiters for one row. */
+#define ROW_GROUP_ADVISORY_LOCK_CLASS	5	/* One lock that stands for a group of row locks; see HtableGate. */
 
 typedef struct LockTableSharedState
 {
@@ -54,18 +54,18 @@ typedef struct LockTableSharedState
 typedef struct LockedRow
 {
 	HtableRowId row;			/* the hash key */
-	dsa_pointer holders;		/* Head of a linked list of Holder. */
+	dsa_pointer holders;		/* Head of a linked list of RowLockHolder. */
 } LockedRow;
 
 /* One session's lock on a row.  It is valid while the session holds the heavyweight lock `gate`. */
-typedef struct Holder
+typedef struct RowLockHolder
 {
 	dsa_pointer next;
 	uint64		session;
 	HtableGate	gate;
 	int			modes;
 	bool		reserves;
-} Holder;
+} RowLockHolder;
 
 /* This backend's attachment to the shared lock table. */
 static struct
@@ -169,8 +169,8 @@ other_release_holds_row_locks(void)
 		uint64		number = (uint64) tag->locktag_field2 << 32 | tag->locktag_field3;
 
 		if (tag->locktag_type == LOCKTAG_ADVISORY && tag->locktag_field1 == InvalidOid &&
-			(tag->locktag_field4 == LOCK_CLASS_BEFORE_1_3 ||
-			 (tag->locktag_field4 == LOCK_CLASS_GATE && number > last_gate)))
+			(tag->locktag_field4 == PRE_V1_3_ADVISORY_LOCK_CLASS ||
+			 (tag->locktag_field4 == ROW_GROUP_ADVISORY_LOCK_CLASS && number > last_gate)))
 			return true;
 	}
 	return false;
@@ -209,7 +209,7 @@ htable_locktable_attach(void)
 	}
 	if (table.rows != NULL)
 		return;
-#ifdef COMPAT_SEGMENTS_BY_FILE
+#ifdef COMPAT_LACKS_DSM_REGISTRY
 
 	/*
 	 * With file-based shared memory, releases 1.0 and 1.1 have no segment, and the files of later releases may have
@@ -244,10 +244,10 @@ make_advisory_lock_tag(uint64 number, int class)
  * portal of the running statement.
  */
 HtableGate
-htable_locktable_open_gate(void)
+htable_acquire_lock_for_row_group(void)
 {
 	HtableGate	gate = pg_atomic_add_fetch_u64(&table.shared->last_number, 1);
-	LOCKTAG		tag = make_advisory_lock_tag(gate, LOCK_CLASS_GATE);
+	LOCKTAG		tag = make_advisory_lock_tag(gate, ROW_GROUP_ADVISORY_LOCK_CLASS);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -257,9 +257,9 @@ htable_locktable_open_gate(void)
 }
 
 void
-htable_locktable_close_gate(HtableGate gate)
+htable_release_lock_for_row_group(HtableGate gate)
 {
-	LOCKTAG		tag = make_advisory_lock_tag(gate, LOCK_CLASS_GATE);
+	LOCKTAG		tag = make_advisory_lock_tag(gate, ROW_GROUP_ADVISORY_LOCK_CLASS);
 	ResourceOwner caller = CurrentResourceOwner;
 
 	CurrentResourceOwner = CurTransactionResourceOwner;
@@ -274,7 +274,7 @@ htable_locktable_close_gate(HtableGate gate)
 static bool
 wait_for_lock_group_release(HtableGate gate, bool no_wait)
 {
-	LOCKTAG		tag = make_advisory_lock_tag(gate, LOCK_CLASS_GATE);
+	LOCKTAG		tag = make_advisory_lock_tag(gate, ROW_GROUP_ADVISORY_LOCK_CLASS);
 
 	if (LockAcquire(&tag, ShareLock, false, no_wait) == LOCKACQUIRE_NOT_AVAIL)
 		return false;
@@ -326,48 +326,50 @@ held_modes_cover_wanted(int held, int wanted)
 
 /* ---- entries ---- */
 
-static Holder *
-holder_at(dsa_pointer pointer)
+static RowLockHolder *
+lock_holder_address(dsa_pointer pointer)
 {
 	return dsa_get_address(table.area, pointer);
 }
 
-/* Returns the list link that points to the row's Holder with this gate, or else the link at the end of the list. */
+/*
+ * Returns the list link that points to the row's RowLockHolder with this gate, or else the link at the end of the list.
+ */
 static dsa_pointer *
-find_link_to_holder(LockedRow *entry, HtableGate gate)
+find_link_to_lock_holder(LockedRow *entry, HtableGate gate)
 {
 	dsa_pointer *link = &entry->holders;
 
-	while (DsaPointerIsValid(*link) && holder_at(*link)->gate != gate)
-		link = &holder_at(*link)->next;
+	while (DsaPointerIsValid(*link) && lock_holder_address(*link)->gate != gate)
+		link = &lock_holder_address(*link)->next;
 	return link;
 }
 
 static void
-unlink_holder(dsa_pointer *link)
+unlink_and_free_lock_holder(dsa_pointer *link)
 {
 	dsa_pointer gone = *link;
 
-	*link = holder_at(gone)->next;
+	*link = lock_holder_address(gone)->next;
 	dsa_free(table.area, gone);
 }
 
 /* Summary of a row's existing locks, relative to one request. */
-typedef struct HolderSummary
+typedef struct RowLockSummary
 {
 	HtableGate	blocker;		/* Gate of another session's conflicting lock; 0 if there is none. */
 	int			held;			/* Modes in which this session holds the row. */
 	int			lasting;		/* Subset of `held` that lasts at least as long as the requested lock. */
-} HolderSummary;
+} RowLockSummary;
 
-static HolderSummary
+static RowLockSummary
 summarize_row_lock_holders(const LockedRow *entry, const HtableLockRequest *request)
 {
-	HolderSummary found = {0};
+	RowLockSummary found = {0};
 
-	for (dsa_pointer at = entry->holders; DsaPointerIsValid(at); at = holder_at(at)->next)
+	for (dsa_pointer at = entry->holders; DsaPointerIsValid(at); at = lock_holder_address(at)->next)
 	{
-		const Holder *holder = holder_at(at);
+		const RowLockHolder *holder = lock_holder_address(at);
 
 		if (holder->session == table.session)
 		{
@@ -384,24 +386,26 @@ summarize_row_lock_holders(const LockedRow *entry, const HtableLockRequest *requ
 static HtableLockResult
 add_row_lock_holder(LockedRow *entry, const HtableLockRequest *request)
 {
-	dsa_pointer *link = find_link_to_holder(entry, request->gate);
+	dsa_pointer *link = find_link_to_lock_holder(entry, request->gate);
 	dsa_pointer added;
 
 	if (DsaPointerIsValid(*link))
 	{
-		Assert(holder_at(*link)->session == table.session);
-		holder_at(*link)->modes |= request->modes;
+		Assert(lock_holder_address(*link)->session == table.session);
+		lock_holder_address(*link)->modes |= request->modes;
 		return HTABLE_LOCK_GRANTED;
 	}
-	added = dsa_allocate(table.area, sizeof(Holder));
-	*holder_at(added) = (Holder) {InvalidDsaPointer, table.session, request->gate, request->modes, request->reserves};
+	added = dsa_allocate(table.area, sizeof(RowLockHolder));
+	*lock_holder_address(added) = (RowLockHolder) {
+		InvalidDsaPointer, table.session, request->gate, request->modes, request->reserves
+	};
 	*link = added;
 	return HTABLE_LOCK_ADDED;
 }
 
 /* Grants the request unless another session has an entry that conflicts with it. */
 static HtableLockResult
-grant_lock_unless_conflicting(const HtableLockRequest *request, HolderSummary *summary)
+grant_lock_unless_conflicting(const HtableLockRequest *request, RowLockSummary *summary)
 {
 	HtableLockResult result = HTABLE_LOCK_GRANTED;
 	bool		found = true;
@@ -428,11 +432,11 @@ grant_lock_unless_conflicting(const HtableLockRequest *request, HolderSummary *s
 HtableLockResult
 htable_locktable_acquire(const HtableLockRequest *request)
 {
-	LOCKTAG		queue = make_advisory_lock_tag(request->row, LOCK_CLASS_WAIT_QUEUE);
+	LOCKTAG		queue = make_advisory_lock_tag(request->row, WAIT_QUEUE_ADVISORY_LOCK_CLASS);
 	LOCKMODE	mode = wait_queue_lock_mode(request->modes);
 	bool		queued = false;
 	HtableLockResult result;
-	HolderSummary summary;
+	RowLockSummary summary;
 
 	Assert(table.rows != NULL && (request->gate != 0 || !request->reserves));
 	while ((result = grant_lock_unless_conflicting(request, &summary)) == HTABLE_LOCK_NOT_AVAILABLE)
@@ -476,16 +480,16 @@ htable_locktable_transfer(HtableRowId row, HtableGate from, HtableGate to)
 
 	if (entry == NULL)
 		return false;
-	old = find_link_to_holder(entry, from);
-	new = find_link_to_holder(entry, to);
+	old = find_link_to_lock_holder(entry, from);
+	new = find_link_to_lock_holder(entry, to);
 	if (DsaPointerIsValid(*old) && DsaPointerIsValid(*new))
 	{
-		holder_at(*new)->modes |= holder_at(*old)->modes;
-		unlink_holder(old);
+		lock_holder_address(*new)->modes |= lock_holder_address(*old)->modes;
+		unlink_and_free_lock_holder(old);
 	}
 	else if (DsaPointerIsValid(*old))
 	{
-		holder_at(*old)->gate = to;
+		lock_holder_address(*old)->gate = to;
 		added = true;
 	}
 	dshash_release_lock(table.rows, entry);
@@ -500,9 +504,9 @@ htable_locktable_remove(HtableRowId row, HtableGate gate)
 
 	if (entry == NULL)
 		return;
-	link = find_link_to_holder(entry, gate);
+	link = find_link_to_lock_holder(entry, gate);
 	if (DsaPointerIsValid(*link))
-		unlink_holder(link);
+		unlink_and_free_lock_holder(link);
 	if (DsaPointerIsValid(entry->holders))
 		dshash_release_lock(table.rows, entry);
 	else

@@ -39,8 +39,8 @@ extern void htable_locktable_attach(void);
  * Returns a new gate (a heavyweight lock for a group of row locks), which the current (sub)transaction holds until it
  * aborts or closes the gate.
  */
-extern HtableGate htable_locktable_open_gate(void);
-extern void htable_locktable_close_gate(HtableGate gate);
+extern HtableGate htable_acquire_lock_for_row_group(void);
+extern void htable_release_lock_for_row_group(HtableGate gate);
 
 /* Locks a row, and waits for conflicting locks unless no_wait is set.  Errors: 40P01, 55P03 (lock_timeout), 57014. */
 extern HtableLockResult htable_locktable_acquire(const HtableLockRequest *request);

@@ -223,7 +223,7 @@ spill_row(HtableRun *run, const HtablePendingRow *row, StringInfo data)
 		appendBinaryStringInfo(data, (const char *) (version + 1), (int) version->len);
 	}
 	if (data->len > 0)
-		htable_run_put(run, row->key, (rc_bytes) {(const uint8_t *) data->data, data->len});
+		htable_append_to_sorted_run(run, row->key, (rc_bytes) {(const uint8_t *) data->data, data->len});
 }
 
 /* Writes each table's buffered rows to a sorted temporary file (a run), and appends the runs to xact.runs. */
@@ -235,7 +235,7 @@ write_sorted_run_per_table(void)
 	initStringInfo(&data);
 	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
 	{
-		HtableRun  *run = htable_run_make(pending->nrows);
+		HtableRun  *run = htable_create_sorted_run(pending->nrows);
 
 		xact.runs = lappend(xact.runs, run);
 		htable_pending_sort(pending);
@@ -246,14 +246,14 @@ write_sorted_run_per_table(void)
 			spill_row(run, pending->rows[i], &data);
 		}
 		if (htable_run_record_count(run) > 0)
-			htable_run_finish(run);
+			htable_finish_writing_run(run);
 	}
 	pfree(data.data);
 }
 
 /* Closes the temporary files in xact.runs, except for the first `kept`. */
 static void
-close_runs_after_first(int kept)
+close_later_spill_files(int kept)
 {
 	while (list_length(xact.runs) > kept)
 	{
@@ -282,7 +282,7 @@ spill_changes_to_disk(void)
 	}
 	PG_CATCH();
 	{
-		close_runs_after_first(before);
+		close_later_spill_files(before);
 		PG_RE_THROW();
 	}
 	PG_END_TRY();
@@ -563,7 +563,7 @@ htable_pending_at_subcommit(int level)
 void
 htable_pending_close(void)
 {
-	close_runs_after_first(0);
+	close_later_spill_files(0);
 	htable_pending_at_end();
 }
 

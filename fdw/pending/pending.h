@@ -65,7 +65,7 @@ extern void htable_write_mode_init(void);
 extern HtableWriteMode htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid);
 
 /* Are changes of the table buffered until COMMIT? */
-extern bool htable_writes_by_commit(const HtableMapping *mapping, EState *estate, Oid userid);
+extern bool htable_buffers_until_commit(const HtableMapping *mapping, EState *estate, Oid userid);
 
 /*
  * Returns why COMMIT must use conditional writes for this foreign table, or NULL if its option "exclusive" lets
@@ -311,7 +311,7 @@ extern int	htable_pending_read_in_key_order(HtablePending *pending, rc_bytes fro
 											 int max_rows, HtableVisibleChange *seen);
 
 /* Return an upper bound on the number of changed rows, in one table and in all tables. */
-extern int64 htable_pending_count(const HtablePending *pending);
+extern int64 htable_count_changed_rows(const HtablePending *pending);
 extern int64 htable_pending_total_rows(void);
 
 /*
@@ -324,7 +324,7 @@ extern void htable_pending_make_read_only(Size headroom);
  * Returns a key before `key` such that few changed rows lie between the two.  An empty `key` means the end of the
  * table, and an empty result its start.
  */
-extern rc_bytes htable_pending_key_shortly_before(HtablePending *pending, rc_bytes key);
+extern rc_bytes htable_step_back_in_changed_keys(HtablePending *pending, rc_bytes key);
 
 /* ---- table_lock.c ---- */
 

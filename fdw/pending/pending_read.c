@@ -6,8 +6,8 @@
  */
 #include "pending_parts.h"
 
-/* Number of rows in memory that htable_pending_key_shortly_before steps back. */
-#define ROWS_PER_BACKWARD_STEP	512
+/* Number of rows in memory that htable_step_back_in_changed_keys steps back. */
+#define CHANGED_ROWS_PER_REVERSE_SCAN_STEP	512
 
 /* Accumulates the net change of a row that is being read. */
 typedef struct NetChangeAccumulator
@@ -301,7 +301,7 @@ htable_pending_read_in_key_order(HtablePending *pending, rc_bytes from, bool inc
 }
 
 int64
-htable_pending_count(const HtablePending *pending)
+htable_count_changed_rows(const HtablePending *pending)
 {
 	return pending->nrows + pending->nspilled;
 }
@@ -312,19 +312,20 @@ htable_pending_total_rows(void)
 	int64		count = 0;
 
 	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = pending->next)
-		count += htable_pending_count(pending);
+		count += htable_count_changed_rows(pending);
 	return count;
 }
 
 rc_bytes
-htable_pending_key_shortly_before(HtablePending *pending, rc_bytes key)
+htable_step_back_in_changed_keys(HtablePending *pending, rc_bytes key)
 {
 	rc_bytes	bound = {(const uint8_t *) "", 0};
 	int			index;
 	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	index = (key.len == 0 ? pending->nrows : first_row_index_at_or_after(pending, key)) - ROWS_PER_BACKWARD_STEP;
+	index = (key.len == 0 ? pending->nrows : first_row_index_at_or_after(pending, key)) -
+		CHANGED_ROWS_PER_REVERSE_SCAN_STEP;
 	if (index > 0)
 		bound = pending->rows[index]->key;
 	foreach(lc, pending->runs)

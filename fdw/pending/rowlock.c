@@ -78,7 +78,7 @@ static void
 release_lock_group(LockGroup *group)
 {
 	Assert(group->level == GetCurrentTransactionNestLevel());
-	htable_locktable_close_gate(group->gate);
+	htable_release_lock_for_row_group(group->gate);
 	mark_lock_group_released(group);
 	remove_released_lock_entries();
 }
@@ -144,7 +144,7 @@ find_or_add_lock_group(const void *owner)
 
 	if (group != NULL)
 		return group;
-	gate = htable_locktable_open_gate();
+	gate = htable_acquire_lock_for_row_group();
 	group = MemoryContextAllocZero(TopMemoryContext, sizeof(LockGroup));
 	group->owner = owner;
 	group->level = level;

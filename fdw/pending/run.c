@@ -46,7 +46,7 @@ struct HtableRun
 /* ---- writing ---- */
 
 HtableRun *
-htable_run_make(int64 expected)
+htable_create_sorted_run(int64 expected)
 {
 	HtableRun  *run = palloc0(sizeof(HtableRun));
 
@@ -82,7 +82,7 @@ begin_block(HtableRun *run, rc_bytes key)
 }
 
 void
-htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data)
+htable_append_to_sorted_run(HtableRun *run, rc_bytes key, rc_bytes data)
 {
 	RunRecordHeader	head = {(uint32) key.len, (uint32) data.len};
 
@@ -111,7 +111,7 @@ record_key_at_offset(const HtableRun *run, int offset, RunRecordHeader *head)
 }
 
 void
-htable_run_finish(HtableRun *run)
+htable_finish_writing_run(HtableRun *run)
 {
 	MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(run));
 	RunRecordHeader	head;

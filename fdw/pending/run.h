@@ -20,9 +20,9 @@ typedef struct HtableRunRecord
 } HtableRunRecord;
 
 /* Creates a run for about `expected` records in the current memory context.  Its file belongs to the transaction. */
-extern HtableRun *htable_run_make(int64 expected);
-extern void htable_run_put(HtableRun *run, rc_bytes key, rc_bytes data);
-extern void htable_run_finish(HtableRun *run);
+extern HtableRun *htable_create_sorted_run(int64 expected);
+extern void htable_append_to_sorted_run(HtableRun *run, rc_bytes key, rc_bytes data);
+extern void htable_finish_writing_run(HtableRun *run);
 extern int64 htable_run_record_count(const HtableRun *run);
 
 /* Returns true only if the key is not in the run.  Recognizes nearly all absent keys, without reading the file. */

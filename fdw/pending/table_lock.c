@@ -21,7 +21,7 @@
  * Number of shared counters for htable_table_epoch.  If two tables share one, a single-row COMMIT may do a needless
  * lookup.
  */
-#define NUM_EPOCH_COUNTERS	4096
+#define NUM_WRITER_START_COUNTERS	4096
 
 static LOCKTAG
 table_lock_tag(const char *table_name)
@@ -36,22 +36,24 @@ table_lock_tag(const char *table_name)
 /* ---- counters of the locks that conflict with Share ---- */
 
 static void
-init_epoch_counters(void *counters)
+init_writer_start_counters(void *counters)
 {
-	for (int i = 0; i < NUM_EPOCH_COUNTERS; i++)
+	for (int i = 0; i < NUM_WRITER_START_COUNTERS; i++)
 		pg_atomic_init_u64((pg_atomic_uint64 *) counters + i, 1);
 }
 
 /* Adds to a table's epoch counter, and returns the new value; 0 if there is no shared memory. */
 static uint64
-add_to_table_epoch(const LOCKTAG *tag, int amount)
+add_to_writer_start_counter(const LOCKTAG *tag, int amount)
 {
 	static pg_atomic_uint64 *counters = NULL;
 
 	if (counters == NULL)
-		counters = compat_shared_segment("htable_fdw_table_epochs", sizeof(pg_atomic_uint64) * NUM_EPOCH_COUNTERS,
-										 init_epoch_counters);
-	return counters != NULL ? pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % NUM_EPOCH_COUNTERS], amount) : 0;
+		counters = compat_shared_segment("htable_fdw_table_epochs",
+										 sizeof(pg_atomic_uint64) * NUM_WRITER_START_COUNTERS,
+										 init_writer_start_counters);
+	return counters != NULL ?
+		pg_atomic_add_fetch_u64(&counters[tag->locktag_field3 % NUM_WRITER_START_COUNTERS], amount) : 0;
 }
 
 uint64
@@ -59,7 +61,7 @@ htable_table_epoch(const char *table_name)
 {
 	LOCKTAG		tag = table_lock_tag(table_name);
 
-	return add_to_table_epoch(&tag, 0);
+	return add_to_writer_start_counter(&tag, 0);
 }
 
 /* ---- locks ---- */
@@ -85,7 +87,7 @@ acquire_table_lock(const char *table_name, LOCKMODE mode, bool no_wait)
 	error_context_stack = context.previous;
 	CurrentResourceOwner = caller;
 	if (mode == RowExclusiveLock || mode == ExclusiveLock)
-		(void) add_to_table_epoch(&tag, 1);
+		(void) add_to_writer_start_counter(&tag, 1);
 	return acquired;
 }
 

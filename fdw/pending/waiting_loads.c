@@ -9,11 +9,11 @@
 
 #include "access/xact.h"
 
-typedef struct Savepoint
+typedef struct BulkLoadSavepoint
 {
 	int			level;			/* Nesting level of a subtransaction that has added rows. */
 	uint64		length;			/* Length of the file in bytes before that subtransaction's first row. */
-} Savepoint;
+} BulkLoadSavepoint;
 
 static List *loads = NIL;
 
@@ -54,7 +54,7 @@ htable_load_make(Oid serverid, const char *table_name)
 	return load;
 }
 
-static Savepoint *
+static BulkLoadSavepoint *
 last_savepoint(const HtableLoad *load)
 {
 	return load->savepoints != NIL ? llast(load->savepoints) : NULL;
@@ -69,9 +69,9 @@ htable_load_append(HtableLoad *load, const void *data, Size len)
 	if (unlikely(level > 1) && (last_savepoint(load) == NULL || last_savepoint(load)->level < level))
 	{
 		MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-		Savepoint  *savepoint = palloc(sizeof(Savepoint));
+		BulkLoadSavepoint *savepoint = palloc(sizeof(BulkLoadSavepoint));
 
-		*savepoint = (Savepoint) {level, htable_temp_length(load->rows)};
+		*savepoint = (BulkLoadSavepoint) {level, htable_temp_length(load->rows)};
 		load->savepoints = lappend(load->savepoints, savepoint);
 		MemoryContextSwitchTo(caller);
 	}
@@ -113,14 +113,14 @@ htable_loads_at_subend(int level, bool committed)
 	foreach(lc, loads)
 	{
 		HtableLoad *load = lfirst(lc);
-		Savepoint  *savepoint = last_savepoint(load);
+		BulkLoadSavepoint *savepoint = last_savepoint(load);
 		int			n = list_length(load->savepoints);
 
 		if (savepoint == NULL || savepoint->level < level)
 			continue;
 		if (!committed)
 			htable_temp_truncate(load->rows, savepoint->length);
-		else if (--savepoint->level > (n > 1 ? ((Savepoint *) list_nth(load->savepoints, n - 2))->level : 1))
+		else if (--savepoint->level > (n > 1 ? ((BulkLoadSavepoint *) list_nth(load->savepoints, n - 2))->level : 1))
 			continue;
 		load->savepoints = list_delete_last(load->savepoints);
 		pfree(savepoint);

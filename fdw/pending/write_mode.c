@@ -29,7 +29,7 @@ static HtableRoleSetting setting;
  * statement back and repeat it.
  */
 static bool
-must_buffer_like_caller(const HtableMapping *mapping)
+other_role_must_buffer_writes(const HtableMapping *mapping)
 {
 	return (MyBgworkerEntry != NULL && InSecurityRestrictedOperation()) ||
 		htable_pending_find(mapping->serverid, mapping->table_name) != NULL ||
@@ -40,19 +40,20 @@ must_buffer_like_caller(const HtableMapping *mapping)
 HtableWriteMode
 htable_write_mode(const HtableMapping *mapping, EState *estate, Oid userid)
 {
-	int			mode = htable_role_setting(&setting, mapping->relid);
+	int			mode = htable_setting_for_current_role(&setting, mapping->relid);
 
 	if (mode != setting.default_value && !htable_role_setting_applies_via_view(&setting, estate, userid))
 		mode = setting.default_value;
 	if (mode == WRITE_MODE_FROM_OPTIONS)
 		mode = mapping->options->write_mode;
-	if (mode == HTABLE_WRITE_THROUGH && mode_setting == HTABLE_WRITE_TRANSACTION && must_buffer_like_caller(mapping))
+	if (mode == HTABLE_WRITE_THROUGH && mode_setting == HTABLE_WRITE_TRANSACTION &&
+		other_role_must_buffer_writes(mapping))
 		return HTABLE_WRITE_TRANSACTION;
 	return mode;
 }
 
 bool
-htable_writes_by_commit(const HtableMapping *mapping, EState *estate, Oid userid)
+htable_buffers_until_commit(const HtableMapping *mapping, EState *estate, Oid userid)
 {
 	return htable_write_mode(mapping, estate, userid) != HTABLE_WRITE_THROUGH;
 }

@@ -164,7 +164,7 @@ htable_phoenix_check_declaration(HtableConnection *connection, const HtableMappi
 }
 
 void
-htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to)
+htable_check_phoenix_table_for_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to)
 {
 	if (htable_may_be_phoenix_table(mapping))
 		require_matching_declaration(connection, mapping, false, time_to);

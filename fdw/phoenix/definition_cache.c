@@ -21,7 +21,7 @@
 #define MISSING_CATALOG_CACHE_TTL_MS 5000
 
 /* Timeout for getting the table descriptor from the HBase master; short, since reads and writes need no master. */
-#define MASTER_TIMEOUT_MS 2000
+#define MASTER_DESCRIBE_TIMEOUT_MS 2000
 
 /* Time for which the master is not asked again after a failure. */
 #define MASTER_BACKOFF_MS 30000
@@ -86,7 +86,7 @@ read_hbase_table_descriptor(HtableConnection *connection, HtablePhoenixCacheEntr
 	definition->has_old_indexer = entry->definition != NULL && entry->definition->has_old_indexer;
 	if (htable_session_now(connection) < entry->ask_master_at)
 		return;
-	desc = htable_master_try_families(connection, entry->table_name, MASTER_TIMEOUT_MS, &err);
+	desc = htable_master_try_families(connection, entry->table_name, MASTER_DESCRIBE_TIMEOUT_MS, &err);
 	htable_session_set_deadline(connection);
 	if (desc == NULL)
 	{
@@ -244,7 +244,8 @@ refresh_cached_definition(HtableConnection *connection, HtablePhoenixCacheEntry 
 	if (reading.has_unusable_index && reading.digest != entry->digest)
 		reading = read_definition_from_catalog(connection, entry);
 	/* If the RPCs were slow, the table's links to its indexes are too old for a writer, so read again. */
-	if (reading.definition != NULL && entry->with_views && htable_session_now(connection) - begun > MASTER_TIMEOUT_MS)
+	if (reading.definition != NULL && entry->with_views &&
+		htable_session_now(connection) - begun > MASTER_DESCRIBE_TIMEOUT_MS)
 		reading = read_definition_from_catalog(connection, entry);
 	MemoryContextSwitchTo(caller);
 	status = entry->failure.status;
@@ -324,7 +325,7 @@ htable_phoenix_forget(HtableConnection *connection, const char *table_name)
 }
 
 bool
-htable_phoenix_has_native_marker(const HtableMapping *mapping)
+htable_row_marker_is_phoenix_cell(const HtableMapping *mapping)
 {
 	return mapping->has_marker && (rc_bytes_equal(mapping->marker_qualifier, htable_text_bytes("_0")) ||
 								   rc_bytes_equal(mapping->marker_qualifier,
@@ -350,7 +351,7 @@ htable_may_be_phoenix_table(const HtableMapping *mapping)
 	if (options->can->kind != HTABLE_SOURCE_SERVERS)
 		return false;
 	if (options->encoding == HTABLE_ENCODING_PHOENIX || options->salt_buckets > 0 ||
-		htable_phoenix_has_native_marker(mapping) || name_is_all_upper_case(mapping->table_name))
+		htable_row_marker_is_phoenix_cell(mapping) || name_is_all_upper_case(mapping->table_name))
 		return true;
 	for (int i = 0; i < mapping->nfamilies; i++)
 		if (rc_bytes_equal(mapping->families[i], htable_text_bytes("0")))

@@ -366,7 +366,7 @@ describe_row_marker_mismatch(const DeclarationComparison *comparison, const Htab
 	const HtableMapping *mapping = comparison->mapping;
 	bool		is_numbered = table->base->qualifier_bytes > 0;
 
-	if (table->mapped || !htable_phoenix_has_native_marker(mapping) ||
+	if (table->mapped || !htable_row_marker_is_phoenix_cell(mapping) ||
 		(table->marks_otherwise && !comparison->as_imported))
 		return NULL;
 	if (rc_bytes_equal(mapping->marker_family, htable_mapping_name(table->marker_family)) &&
@@ -418,7 +418,7 @@ declaration_looks_imported(const HtableMapping *mapping)
 	const HtableTableOptions *options = mapping->options;
 
 	if (options->encoding != HTABLE_ENCODING_PHOENIX || options->shape != HTABLE_SHAPE_ROW || options->key != NULL ||
-		mapping->nkeys == 0 || !htable_phoenix_has_native_marker(mapping))
+		mapping->nkeys == 0 || !htable_row_marker_is_phoenix_cell(mapping))
 		return false;
 	for (int i = 0; i < mapping->natts; i++)
 	{
@@ -492,8 +492,8 @@ htable_phoenix_hash_declaration(const HtableMapping *mapping)
 }
 
 const HtablePhoenixColumn *
-htable_phoenix_column_of(const HtablePhoenixDefinition *definition, const HtableMapping *mapping,
-						 const HtableColumn *column)
+htable_matching_phoenix_column(const HtablePhoenixDefinition *definition, const HtableMapping *mapping,
+							   const HtableColumn *column)
 {
 	const HtablePhoenixTable *table = definition->table;
 	const HtablePhoenixColumn *phoenix_column = NULL;

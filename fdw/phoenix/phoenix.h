@@ -51,7 +51,7 @@ typedef struct HtablePhoenixDefinition
 extern bool htable_may_be_phoenix_table(const HtableMapping *mapping);
 
 /* Returns whether the option "row_marker" names a marker cell that Phoenix writes. */
-extern bool htable_phoenix_has_native_marker(const HtableMapping *mapping);
+extern bool htable_row_marker_is_phoenix_cell(const HtableMapping *mapping);
 
 /*
  * Returns the definition of an HBase table, which is at most about a second old, or NULL if the cluster has no
@@ -85,12 +85,14 @@ extern const HtablePhoenixDefinition *htable_phoenix_check_declaration(HtableCon
  * Like htable_phoenix_check_declaration, for reading cells older than `time_to` (ms).  An outdated declaration may
  * still read a point in time before the definition last changed.
  */
-extern void htable_phoenix_check_read(HtableConnection *connection, const HtableMapping *mapping, int64 time_to);
+extern void htable_check_phoenix_table_for_read(HtableConnection *connection, const HtableMapping *mapping,
+												int64 time_to);
 
 /* ---- difference.c ---- */
 
 /* Returns the base table's Phoenix column that a key or cell column shows with the same type and encoding, or NULL. */
-extern const HtablePhoenixColumn *htable_phoenix_column_of(const HtablePhoenixDefinition *definition,
-														   const HtableMapping *mapping, const HtableColumn *column);
+extern const HtablePhoenixColumn *htable_matching_phoenix_column(const HtablePhoenixDefinition *definition,
+																 const HtableMapping *mapping,
+																 const HtableColumn *column);
 
 #endif							/* HTABLE_PHOENIX_H */

@@ -97,7 +97,7 @@ text_form_ignores_settings(Oid type)
 
 /* Returns whether the node runs only functions that check_functions_in_node reports; a cast to a domain does not. */
 static bool
-node_has_only_checkable_calls(Node *node)
+node_has_no_hidden_function_calls(Node *node)
 {
 	switch (nodeTag(node))
 	{
@@ -147,7 +147,7 @@ expr_is_not_computable_walker(Node *node, GenerationExprContext *context)
 		context->sources = list_append_unique_int(context->sources, column->part);
 		return false;
 	}
-	return !node_has_only_checkable_calls(node) || check_functions_in_node(node, function_is_untrusted, context) ||
+	return !node_has_no_hidden_function_calls(node) || check_functions_in_node(node, function_is_untrusted, context) ||
 		expression_tree_walker(node, expr_is_not_computable_walker, context);
 }
 

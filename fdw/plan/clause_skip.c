@@ -19,16 +19,16 @@
 #define SKIP_SCAN_RPCS_PER_PREFIX		2.0
 
 /* Fraction of a skip scan's possible savings that it may spend on more key prefixes than the statistics predict. */
-#define SKIP_SCAN_RISKED_SAVINGS_SHARE			0.02
+#define SKIP_SCAN_TRIAL_BUDGET_FRACTION			0.02
 
 /*
- * Without statistics, a skip scan is tried only if SKIP_SCAN_RISKED_SAVINGS_SHARE of its possible savings pays for
+ * Without statistics, a skip scan is tried only if SKIP_SCAN_TRIAL_BUDGET_FRACTION of its possible savings pays for
  * finding at least this number of key prefixes.
  */
 #define SKIP_SCAN_MIN_TRIAL_PREFIXES			8
 
 /* A skip scan may enumerate this multiple of the number of key prefixes that the statistics predict. */
-#define SKIP_SCAN_PREFIX_LIMIT_FACTOR			4
+#define MAX_ACTUAL_TO_ESTIMATED_PREFIXES			4
 
 double
 htable_skip_distinct(PlannerInfo *root, RelOptInfo *rel, int part)
@@ -53,7 +53,7 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 	double		rows = rel->tuples * htable_selectivity_of_core(root, rel, deciding);
 	Cost		saved = rows * (1 - skip->part) * (info->row.read + info->row.send + cpu_tuple_cost);
 	Cost		cost_per_value = SKIP_SCAN_RPCS_PER_PREFIX * options->can->call_cost * Max(options->salt_buckets, 1);
-	double		trial = floor(SKIP_SCAN_RISKED_SAVINGS_SHARE * saved / cost_per_value);
+	double		trial = floor(SKIP_SCAN_TRIAL_BUDGET_FRACTION * saved / cost_per_value);
 
 	if (skip->levels == NIL)
 		return skip->part < 1 ? saved + cpu_tuple_cost : 0;
@@ -68,7 +68,7 @@ htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *skip, List *de
 	/* The extra half value stands for the last RPC, which finds that no key prefix is left. */
 	skip->cost = (values + 0.5) * cost_per_value;
 	skip->budget = (int) Min(info->analyzed ?
-							 Max(SKIP_SCAN_PREFIX_LIMIT_FACTOR * values + SKIP_SCAN_MIN_TRIAL_PREFIXES, trial) : trial,
-							 HTABLE_KEY_RANGES_MAX);
+							 Max(MAX_ACTUAL_TO_ESTIMATED_PREFIXES * values + SKIP_SCAN_MIN_TRIAL_PREFIXES, trial) :
+							 trial, HTABLE_KEY_RANGES_MAX);
 	return values <= skip->budget ? saved - skip->cost : 0;
 }

@@ -18,23 +18,23 @@
  * Unneeded bytes per row above which it is cheaper to request single columns than whole families.  Selecting columns
  * costs the server about 0.5 us per row.
  */
-#define MAX_UNNEEDED_BYTES_PER_ROW		400
+#define MAX_WASTED_BYTES_FOR_FAMILY_READ		400
 
 /*
  * Requesting single columns instead of whole families also pays once the unneeded cells per row, times the filter's
  * comparisons, reach this number.
  */
-#define WASTED_COMPARISONS_PER_ROW_LIMIT			12
+#define MIN_WASTED_TESTS_TO_SELECT_COLUMNS			12
 
 /* Size in bytes of a row's first cell above which a scan that needs no column requests that cell without its value. */
-#define MAX_FIRST_CELL_BYTES_WITH_VALUE		300
+#define OMIT_FIRST_CELL_VALUE_ABOVE_BYTES		300
 
 /*
  * An UPDATE or DELETE first finds its rows by reading only the columns of its conditions if it is expected to change at
  * most this fraction of the rows sent.  A wrong guess costs little: changing a row takes ten times as long as reading
  * it again.
  */
-#define PREFILTER_MAX_CHANGED_FRACTION		0.5
+#define TWO_STEP_READ_MAX_SELECTIVITY		0.5
 /*
  * Minimum number of rows sent for an UPDATE or DELETE to first find its rows by reading only the columns of its
  * conditions.
@@ -260,7 +260,7 @@ query_ignores_rows_without_cells(PlannerInfo *root, const RelOptInfo *rel, const
 static HtableMarkerRule
 choose_first_cell_marker_rule(const HtableRelInfo *info)
 {
-	return htable_cost_first_cell_bytes(info) > MAX_FIRST_CELL_BYTES_WITH_VALUE ? HTABLE_MARKER_FIRST_KEY
+	return htable_cost_first_cell_bytes(info) > OMIT_FIRST_CELL_VALUE_ABOVE_BYTES ? HTABLE_MARKER_FIRST_KEY
 		: HTABLE_MARKER_FIRST_CELL;
 }
 
@@ -319,7 +319,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 				return HTABLE_MARKER_FAMILIES;
 			if (bms_is_member(column->attnum, wanted))
 				nwanted += column->nkeys;
-			unwanted_bytes += MAX_UNNEEDED_BYTES_PER_ROW + 1;
+			unwanted_bytes += MAX_WASTED_BYTES_FOR_FAMILY_READ + 1;
 		}
 		if (column == NULL || column->kind != HTABLE_COLUMN_CELL)
 			continue;
@@ -338,17 +338,17 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 
 	*marker_attno = cheapest_not_null_column(mapping, wanted);
 	has_marker = htable_every_row_has_marker(mapping) || *marker_attno != 0;
-	if (nwanted == 1 || unwanted_bytes > MAX_UNNEEDED_BYTES_PER_ROW ||
-		nunwanted * info->tests >= WASTED_COMPARISONS_PER_ROW_LIMIT)
+	if (nwanted == 1 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
+		nunwanted * info->tests >= MIN_WASTED_TESTS_TO_SELECT_COLUMNS)
 	{
 		if (nwanted > 0 && clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted))
 			return HTABLE_MARKER_CLAUSE;
 		if (nwanted > 0 && query_ignores_rows_without_cells(root, rel, mapping))
 			return HTABLE_MARKER_AGGREGATE;
-		if (has_marker && (nwanted == 0 || unwanted_bytes > MAX_UNNEEDED_BYTES_PER_ROW ||
+		if (has_marker && (nwanted == 0 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
 						   bms_is_member(*marker_attno, wanted)))
 			return HTABLE_MARKER_COLUMN;
-		if (nwanted > 0 && unwanted_bytes > MAX_UNNEEDED_BYTES_PER_ROW)
+		if (nwanted > 0 && unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ)
 			return HTABLE_MARKER_FILTER;
 	}
 	return nwanted == 0 ? choose_first_cell_marker_rule(info) : HTABLE_MARKER_FAMILIES;
@@ -402,7 +402,7 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 		contain_volatile_functions((Node *) local) || has_per_row_subselect((Node *) local, NULL))
 		return NIL;
 	sent = htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
-	if (sent < PREFILTER_MIN_ROWS_SENT || rel->rows > ceil(PREFILTER_MAX_CHANGED_FRACTION * sent))
+	if (sent < PREFILTER_MIN_ROWS_SENT || rel->rows > ceil(TWO_STEP_READ_MAX_SELECTIVITY * sent))
 		return NIL;
 	pull_varattnos((Node *) deciding, rel->relid, &offsets);
 	wanted = varattnos_to_mapped_attnums(mapping, offsets);

@@ -12,7 +12,7 @@
 #include "optimizer/planner.h"
 
 /* A MERGE, and the pieces of the upsert that replaces it. */
-typedef struct HtableMerge
+typedef struct HtableMergeAsUpsert
 {
 	Query	   *query;
 	RangeTblEntry *target;
@@ -34,7 +34,7 @@ typedef struct HtableMerge
 	List	   *mismatches;
 	List	   *set;			/* the UPDATE's SET list, in terms of EXCLUDED */
 	Node	   *where;			/* the UPDATE's condition, in terms of EXCLUDED */
-} HtableMerge;
+} HtableMergeAsUpsert;
 
 /* ---- merge_plan.c ---- */
 
@@ -47,13 +47,13 @@ extern PlannedStmt *htable_merge_plan(planner_hook_type next_planner, COMPAT_PLA
  * Fills in merge->set and merge->where.  Returns NULL, or an error detail if the UPDATE uses a source value that is not
  * inserted.
  */
-extern const char *htable_merge_translate_update(HtableMerge *merge);
+extern const char *htable_merge_translate_update(HtableMergeAsUpsert *merge);
 
 /*
  * Moves the inserted values that could fail or have side effects to merge->deferred, so that they are not computed for
  * every source row.  Call it after htable_merge_translate_update.  Returns NULL, or the reason why that is impossible.
  */
-extern const char *htable_merge_defer_values(HtableMerge *merge);
+extern const char *htable_merge_defer_values(HtableMergeAsUpsert *merge);
 
 /* ---- merge_source.c: the plan node between the source and the INSERT ---- */
 
@@ -69,6 +69,6 @@ extern void htable_merge_source_init(void);
  * Inserts the node "HBase Merge Source" below the upsert's finished plan, if the plan has junk columns, or inserted
  * values that are computed only once the row's action is known.
  */
-extern void htable_merge_add_source_node(PlannedStmt *planned, const HtableMerge *merge);
+extern void htable_merge_add_source_node(PlannedStmt *planned, const HtableMergeAsUpsert *merge);
 
 #endif							/* HTABLE_MERGE_H */

@@ -36,7 +36,7 @@ htable_strip_relabels(Node *node)
 
 /* Returns the target column that `operand` is, provided that `op` is the equality of its type; otherwise NULL. */
 static Var *
-target_column_of_equality(const HtableMerge *merge, const OpExpr *op, Node *operand)
+target_column_of_equality(const HtableMergeAsUpsert *merge, const OpExpr *op, Node *operand)
 {
 	Node	   *node = htable_strip_relabels(operand);
 	bool		as_text = IsA(node, FuncExpr) && ((FuncExpr *) node)->funcid == F_TEXT_BPCHAR;
@@ -61,7 +61,7 @@ target_column_of_equality(const HtableMerge *merge, const OpExpr *op, Node *oper
 static Node *
 substitute_inserted_values(Node *node, void *context)
 {
-	const HtableMerge *merge = context;
+	const HtableMergeAsUpsert *merge = context;
 
 	if (node != NULL && IsA(node, Var) && ((Var *) node)->varno == merge->query->resultRelation)
 		return (Node *) copyObject(get_tle_by_resno(merge->insert->targetList, ((Var *) node)->varattno)->expr);
@@ -74,7 +74,7 @@ substitute_inserted_values(Node *node, void *context)
  * value, or if it is NULL in a nullable key part.
  */
 static void
-add_key_mismatch_test(HtableMerge *merge, const OpExpr *op, int target_side, BoolTestType type)
+add_key_mismatch_test(HtableMergeAsUpsert *merge, const OpExpr *op, int target_side, BoolTestType type)
 {
 	BooleanTest *test = makeNode(BooleanTest);
 	OpExpr	   *copy = (OpExpr *) copyObjectImpl(op);
@@ -89,7 +89,7 @@ add_key_mismatch_test(HtableMerge *merge, const OpExpr *op, int target_side, Boo
 
 /* If the condition is "target column = the value inserted into it", returns the column's name; otherwise NULL. */
 static String *
-column_joined_to_inserted_value(HtableMerge *merge, Node *condition)
+column_joined_to_inserted_value(HtableMergeAsUpsert *merge, Node *condition)
 {
 	OpExpr	   *op = (OpExpr *) condition;
 
@@ -118,7 +118,7 @@ column_joined_to_inserted_value(HtableMerge *merge, Node *condition)
 }
 
 static bool
-merge_joins_on_row_key(HtableMerge *merge)
+merge_joins_on_row_key(HtableMergeAsUpsert *merge)
 {
 	List	   *names = NIL;
 	const ListCell *lc;
@@ -138,7 +138,7 @@ merge_joins_on_row_key(HtableMerge *merge)
 
 /* Finds the actions, and returns whether they are just one unconditional INSERT and one UPDATE of matched rows. */
 static bool
-find_insert_and_update_actions(HtableMerge *merge)
+find_insert_and_update_actions(HtableMergeAsUpsert *merge)
 {
 	const ListCell *lc;
 
@@ -159,7 +159,7 @@ find_insert_and_update_actions(HtableMerge *merge)
  * with ONLY, and never to the children of plain inheritance.
  */
 static bool
-scans_same_tables_as_insert(const RangeTblEntry *target)
+merge_scans_same_tables_as_insert(const RangeTblEntry *target)
 {
 	if (target->relkind == RELKIND_PARTITIONED_TABLE)
 		return target->inh;
@@ -171,7 +171,7 @@ scans_same_tables_as_insert(const RangeTblEntry *target)
  * and a MERGE does not.  A WITH query whose result is not referenced runs after the main statement.
  */
 static bool
-cte_writes_target(const HtableMerge *merge)
+cte_writes_target(const HtableMergeAsUpsert *merge)
 {
 	const ListCell *lc;
 
@@ -196,7 +196,7 @@ cte_writes_target(const HtableMerge *merge)
  * *merge.  Otherwise returns a sentence that says what is different.
  */
 static const char *
-why_merge_is_not_an_upsert(HtableMerge *merge)
+why_merge_is_not_an_upsert(HtableMergeAsUpsert *merge)
 {
 	const Query *query = merge->query;
 	const char *obstacle;
@@ -205,7 +205,7 @@ why_merge_is_not_an_upsert(HtableMerge *merge)
 		return "The setting \"htable_fdw.enable_merge_as_upsert\" is off.";
 	if (merge->key->obstacle != NULL)
 		return merge->key->obstacle;
-	if (!scans_same_tables_as_insert(merge->target))
+	if (!merge_scans_same_tables_as_insert(merge->target))
 		return "The target has inheritance children, or is a partitioned table with ONLY.";
 	if (!find_insert_and_update_actions(merge))
 		return "It has other actions than one UPDATE, and one INSERT without a condition.";
@@ -253,7 +253,7 @@ add_junk_column(Query *query, Expr *expr, const char *name)
 }
 
 static void
-convert_to_upsert(const HtableMerge *merge)
+convert_to_upsert(const HtableMergeAsUpsert *merge)
 {
 	Query	   *query = merge->query;
 	OnConflictExpr *conflict = makeNode(OnConflictExpr);
@@ -282,7 +282,7 @@ convert_to_upsert(const HtableMerge *merge)
  * rows of its target are in foreign tables of htable_fdw.
  */
 static bool
-rewrite_merge_as_upsert(Query *query, HtableMerge *merge)
+rewrite_merge_as_upsert(Query *query, HtableMergeAsUpsert *merge)
 {
 	RangeTblEntry *target = rt_fetch(query->resultRelation, query->rtable);
 	const HtableUniqueKey *key = htable_describe_unique_row_key(target->relid);
@@ -290,7 +290,9 @@ rewrite_merge_as_upsert(Query *query, HtableMerge *merge)
 
 	if (key == NULL)
 		return false;
-	*merge = (HtableMerge) {.query = query,.target = target,.key = key,.excluded = list_length(query->rtable) + 1};
+	*merge = (HtableMergeAsUpsert) {
+		.query = query,.target = target,.key = key,.excluded = list_length(query->rtable) + 1
+	};
 	obstacle = why_merge_is_not_an_upsert(merge);
 	if (obstacle != NULL)
 		ereport(ERROR,
@@ -308,7 +310,7 @@ rewrite_merge_as_upsert(Query *query, HtableMerge *merge)
 PlannedStmt *
 htable_merge_plan(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS)
 {
-	HtableMerge merge;
+	HtableMergeAsUpsert merge;
 	PlannedStmt *planned;
 
 	if (likely(query->commandType != CMD_MERGE) || !rewrite_merge_as_upsert(query, &merge))

@@ -26,7 +26,7 @@ typedef struct MergeSourceState
 	CustomScanState css;
 	Oid			relid;			/* OID of the MERGE's target table, for messages */
 	AttrNumber	mismatch;		/* the junk column HTABLE_MERGE_MISMATCH_COLUMN, or InvalidAttrNumber */
-	List	   *deferred;		/* inserted values that are computed on demand, as in HtableMerge.deferred */
+	List	   *deferred;		/* inserted values that are computed on demand, as in HtableMergeAsUpsert.deferred */
 	List	   *values;			/* ExprState for each member of `deferred` */
 } MergeSourceState;
 
@@ -197,7 +197,7 @@ htable_merge_has_deferred_values(const ModifyTable *upsert)
 }
 
 void
-htable_merge_add_source_node(PlannedStmt *planned, const HtableMerge *merge)
+htable_merge_add_source_node(PlannedStmt *planned, const HtableMergeAsUpsert *merge)
 {
 	Oid			relid = merge->target->relid;
 	Plan	   *source;

@@ -55,7 +55,7 @@ name_is_in_list(const char *name, const char *const *list)
  * superusers create functions in C, so their names can be trusted.
  */
 static bool
-function_is_harmless(Oid function)
+function_is_safe_to_run_early(Oid function)
 {
 	HeapTuple	tuple = SearchSysCache1(PROCOID, ObjectIdGetDatum(function));
 	Form_pg_proc proc;
@@ -85,20 +85,20 @@ is_nonzero_constant(Node *node)
 }
 
 static bool
-operator_is_harmless(Oid operator, List *args)
+operator_is_safe_to_run_early(Oid operator, List *args)
 {
 	const char *name = get_opname(operator);
 	TYPCATEGORY result = TypeCategory(get_op_rettype(operator));
 
 	if (operator >= FirstNormalObjectId)
-		return function_is_harmless(get_opcode(operator));
+		return function_is_safe_to_run_early(get_opcode(operator));
 	if (strcmp(name, "/") == 0 || strcmp(name, "%") == 0)
 		return is_nonzero_constant(llast(args));
 	if (strcmp(name, "+") == 0 || strcmp(name, "-") == 0 || strcmp(name, "*") == 0)
 		return result == TYPCATEGORY_NUMERIC || result == TYPCATEGORY_DATETIME || result == TYPCATEGORY_TIMESPAN;
 	if (strcmp(name, "||") == 0)
 		return result == TYPCATEGORY_STRING;
-	return name_is_in_list(name, harmless_operators) || function_is_harmless(get_opcode(operator));
+	return name_is_in_list(name, harmless_operators) || function_is_safe_to_run_early(get_opcode(operator));
 }
 
 /*
@@ -106,14 +106,14 @@ operator_is_harmless(Oid operator, List *args)
  * numbers or times, since these parse no text.
  */
 static bool
-cast_is_harmless(Oid from, Oid to)
+cast_is_safe_to_run_early(Oid from, Oid to)
 {
 	return TypeCategory(to) == TYPCATEGORY_STRING || TypeCategory(to) == TypeCategory(from);
 }
 
 /* Returns whether a node, regardless of its arguments, is of a kind known to be safe to evaluate needlessly. */
 static bool
-node_is_harmless(Node *node)
+node_is_safe_to_run_early(Node *node)
 {
 	switch (nodeTag(node))
 	{
@@ -138,25 +138,26 @@ node_is_harmless(Node *node)
 		case T_ArrayExpr:
 			return !((ArrayExpr *) node)->multidims;
 		case T_ArrayCoerceExpr:
-			return cast_is_harmless(get_base_element_type(exprType((Node *) ((ArrayCoerceExpr *) node)->arg)),
-									get_base_element_type(exprType(node)));
+			return cast_is_safe_to_run_early(get_base_element_type(exprType((Node *) ((ArrayCoerceExpr *) node)->arg)),
+											 get_base_element_type(exprType(node)));
 		case T_CoerceViaIO:
 			return TypeCategory(exprType(node)) == TYPCATEGORY_STRING;
 		case T_OpExpr:
 		case T_DistinctExpr:
 		case T_NullIfExpr:
-			return operator_is_harmless(((OpExpr *) node)->opno, ((OpExpr *) node)->args);
+			return operator_is_safe_to_run_early(((OpExpr *) node)->opno, ((OpExpr *) node)->args);
 		case T_ScalarArrayOpExpr:
-			return operator_is_harmless(((ScalarArrayOpExpr *) node)->opno, ((ScalarArrayOpExpr *) node)->args);
+			return operator_is_safe_to_run_early(((ScalarArrayOpExpr *) node)->opno,
+												 ((ScalarArrayOpExpr *) node)->args);
 		case T_FuncExpr:
 			{
 				const FuncExpr *call = (const FuncExpr *) node;
 				bool		is_cast = call->funcformat == COERCE_IMPLICIT_CAST ||
 					call->funcformat == COERCE_EXPLICIT_CAST;
 
-				return function_is_harmless(call->funcid) ||
+				return function_is_safe_to_run_early(call->funcid) ||
 					(is_cast && call->funcid < FirstNormalObjectId &&
-					 cast_is_harmless(exprType(linitial(call->args)), call->funcresulttype));
+					 cast_is_safe_to_run_early(exprType(linitial(call->args)), call->funcresulttype));
 			}
 		default:
 			return false;
@@ -172,7 +173,7 @@ may_fail_or_have_side_effects(Node *node, void *context)
 {
 	if (node == NULL || (!contain_vars_of_level(node, 0) && !contain_volatile_functions(node)))
 		return false;
-	return !node_is_harmless(node) || expression_tree_walker(node, may_fail_or_have_side_effects, context);
+	return !node_is_safe_to_run_early(node) || expression_tree_walker(node, may_fail_or_have_side_effects, context);
 }
 
 /* ---- deferred values ---- */
@@ -203,7 +204,7 @@ has_conditional_subselect(Node *node, void *context)
 static Node *
 replace_inputs_by_outer_vars(Node *node, void *context)
 {
-	HtableMerge *merge = context;
+	HtableMergeAsUpsert *merge = context;
 
 	if (node == NULL)
 		return NULL;
@@ -215,7 +216,7 @@ replace_inputs_by_outer_vars(Node *node, void *context)
 }
 
 const char *
-htable_merge_defer_values(HtableMerge *merge)
+htable_merge_defer_values(HtableMergeAsUpsert *merge)
 {
 	const ListCell *lc;
 
@@ -251,7 +252,7 @@ htable_merge_defer_values(HtableMerge *merge)
 
 typedef struct UpdateTranslation
 {
-	HtableMerge *merge;
+	HtableMergeAsUpsert *merge;
 	/* whether the current expression is computed for exactly the updated rows */
 	bool		runs_for_updated_rows_only;
 	bool		has_missing_value;			/* whether the UPDATE uses a source value that is not inserted */
@@ -261,7 +262,7 @@ typedef struct UpdateTranslation
 static Node *
 make_excluded_column_ref(UpdateTranslation *translation, const TargetEntry *inserted)
 {
-	HtableMerge *merge = translation->merge;
+	HtableMergeAsUpsert *merge = translation->merge;
 	const Node *expr = (const Node *) inserted->expr;
 
 	if (translation->runs_for_updated_rows_only)
@@ -357,7 +358,7 @@ translate_update_set_entry(UpdateTranslation *translation, TargetEntry *target)
 }
 
 const char *
-htable_merge_translate_update(HtableMerge *merge)
+htable_merge_translate_update(HtableMergeAsUpsert *merge)
 {
 	UpdateTranslation translation = {.merge = merge};
 	const ListCell *lc;

@@ -19,14 +19,16 @@
  * milliseconds at most.  Groups grow after ANALYZE while their number stays, and a seek spares the region servers the
  * whole group.
  */
-#define MAX_GROUPS_COSTED_AS_ROWS		DEFAULT_NUM_DISTINCT
-/* Cost, in rows read, of seeking to one of the first MAX_GROUPS_COSTED_AS_ROWS groups of a DISTINCT scan. */
+#define MAX_DISTINCT_SEEKS_AT_LOW_COST		DEFAULT_NUM_DISTINCT
+/* Cost, in rows read, of seeking to one of the first MAX_DISTINCT_SEEKS_AT_LOW_COST groups of a DISTINCT scan. */
 #define GROUP_SEEK_COST_IN_ROWS	4
 
 /* A DISTINCT scan that seeks from group to group may make this multiple of the expected number of reads. */
-#define DISTINCT_READ_LIMIT_FACTOR			2
-/* Number of reads that a seeking DISTINCT scan may make beyond DISTINCT_READ_LIMIT_FACTOR times the expected number. */
-#define DISTINCT_READ_LIMIT_EXTRA			16
+#define MAX_ACTUAL_TO_ESTIMATED_READS			2
+/*
+ * Number of reads that a seeking DISTINCT scan may make beyond MAX_ACTUAL_TO_ESTIMATED_READS times the expected number.
+ */
+#define EXTRA_READS_ALLOWED_FOR_DISTINCT			16
 
 /* A seeking DISTINCT scan may always make as many reads as cost this fraction of reading all rows. */
 #define SEEK_BUDGET_SHARE_OF_FULL_SCAN			0.25
@@ -149,7 +151,7 @@ static Cost
 cost_of_seeking_all_groups(const Path *path, double groups, int reads)
 {
 	const HtableRelInfo *info = path->parent->fdw_private;
-	double		cheap = info->mapping->options->can->seeks_slowly ? 0 : Min(groups - 1, MAX_GROUPS_COSTED_AS_ROWS);
+	double		cheap = info->mapping->options->can->seeks_slowly ? 0 : Min(groups - 1, MAX_DISTINCT_SEEKS_AT_LOW_COST);
 
 	return cheap * GROUP_SEEK_COST_IN_ROWS * Max(info->mapping->options->salt_buckets,
 												 1) * (info->row.read + info->row.send) +
@@ -191,7 +193,7 @@ htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, L
 	Cost		all_rows = path->path.total_cost - startup;
 
 	store_seek_params_in_path(path, list_union_int(promised, within), list_length(promised), nparts,
-							  Max(DISTINCT_READ_LIMIT_FACTOR * groups * reads + DISTINCT_READ_LIMIT_EXTRA,
+							  Max(MAX_ACTUAL_TO_ESTIMATED_READS * groups * reads + EXTRA_READS_ALLOWED_FOR_DISTINCT,
 								  SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / rpc_cost_of_one_seek(&path->path)));
 	path->path.startup_cost = startup;
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads) +

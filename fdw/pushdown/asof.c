@@ -128,7 +128,7 @@ int64
 htable_asof_setting(ForeignScanState *node, const HtableMapping *mapping)
 {
 	EState	   *estate = node->ss.ps.state;
-	int64		ms = htable_role_setting(&setting, mapping->relid);
+	int64		ms = htable_setting_for_current_role(&setting, mapping->relid);
 	/*
 	 * Warn if the session's as_of is ignored for another role's code, except in a trigger, which is expected to read
 	 * current data.
@@ -238,7 +238,7 @@ htable_asof_with_setting(const HtableMapping *mapping, int64 setting_ms)
 HtableAsOf
 htable_asof_declared(const HtableMapping *mapping)
 {
-	return htable_asof_with_setting(mapping, htable_role_setting(&setting, mapping->relid));
+	return htable_asof_with_setting(mapping, htable_setting_for_current_role(&setting, mapping->relid));
 }
 
 bool

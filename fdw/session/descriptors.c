@@ -20,7 +20,7 @@
 static dlist_head holders = DLIST_STATIC_INIT(holders);
 
 void
-htable_descriptors_register_client(HtableFdHolder *holder, rc_client *client)
+htable_descriptors_register_client(HtableClientListNode *holder, rc_client *client)
 {
 	Assert(holder->client == NULL);
 	holder->client = client;
@@ -28,7 +28,7 @@ htable_descriptors_register_client(HtableFdHolder *holder, rc_client *client)
 }
 
 void
-htable_descriptors_unregister_client(HtableFdHolder *holder)
+htable_descriptors_unregister_client(HtableClientListNode *holder)
 {
 	if (holder->client != NULL)
 		dlist_delete(&holder->node);
@@ -61,7 +61,7 @@ client_with_longest_idle_socket(int64 before)
 
 	dlist_foreach(iter, &holders)
 	{
-		rc_client  *client = dlist_container(HtableFdHolder, node, iter.cur)->client;
+		rc_client  *client = dlist_container(HtableClientListNode, node, iter.cur)->client;
 
 		if (rc_client_idle_since(client) < before)
 		{
@@ -85,7 +85,7 @@ close_longest_idle_connection(int64 before)
  * Those of a paused cursor would otherwise stay busy.
  */
 static void
-drain_responses_of_other_clients(const HtableFdHolder *asker)
+drain_responses_of_other_clients(const HtableClientListNode *asker)
 {
 	static bool draining = false;
 	dlist_iter	iter;
@@ -96,13 +96,13 @@ drain_responses_of_other_clients(const HtableFdHolder *asker)
 	dlist_foreach(iter, &holders)
 	{
 		if (asker == NULL || iter.cur != &asker->node)
-			rc_client_drain(dlist_container(HtableFdHolder, node, iter.cur)->client);
+			rc_client_drain(dlist_container(HtableClientListNode, node, iter.cur)->client);
 	}
 	draining = false;
 }
 
 bool
-htable_descriptors_acquire(const HtableFdHolder *asker, bool can_wait)
+htable_descriptors_acquire(const HtableClientListNode *asker, bool can_wait)
 {
 	while (!has_free_fd_beyond_reserve())
 	{

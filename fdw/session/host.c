@@ -28,7 +28,7 @@ struct HtableHost
 	Oid			serverid;
 	const char *shared_key;		/* Key of the cluster's location in shared memory; NULL if it is not shared. */
 	uint64		cluster_number; /* Number that identifies the cluster in shared memory; 0 if nothing is shared. */
-	HtableFdHolder descriptors;
+	HtableClientListNode descriptors;
 	const char *login_key;		/* Key of the Kerberos tickets in shared memory; NULL if they are not shared. */
 	bool		has_cluster;	/* Without shared_key: `cluster` was located here, or received from another process. */
 	rc_cluster	cluster;

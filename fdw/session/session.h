@@ -46,23 +46,23 @@ extern void htable_shared_regions_unlock(void);
 
 /* ---- descriptors.c: the file descriptors of all clients of this backend ---- */
 
-typedef struct HtableFdHolder
+typedef struct HtableClientListNode
 {
 	dlist_node	node;
 	rc_client  *client;			/* NULL unless the holder is registered by htable_descriptors_register_client. */
-} HtableFdHolder;
+} HtableClientListNode;
 
 /*
  * Register and unregister a client, whose idle connections may meanwhile be closed to free descriptors for other
  * clients.  These functions neither raise errors nor wait.
  */
-extern void htable_descriptors_register_client(HtableFdHolder *holder, rc_client *client);
-extern void htable_descriptors_unregister_client(HtableFdHolder *holder);
+extern void htable_descriptors_register_client(HtableClientListNode *holder, rc_client *client);
+extern void htable_descriptors_unregister_client(HtableClientListNode *holder);
 
 /*
  * Reserves a file descriptor, as rc_host.fd_acquire.  `asker` may be NULL.  ReleaseExternalFD releases the descriptor.
  */
-extern bool htable_descriptors_acquire(const HtableFdHolder *asker, bool can_wait);
+extern bool htable_descriptors_acquire(const HtableClientListNode *asker, bool can_wait);
 
 /* Closes the connections that have been idle for too long.  `now` is in ms of the clock rc_host.now. */
 extern void htable_descriptors_close_unused(int64 now);

@@ -114,7 +114,7 @@ find_indexed_column(const HtableMapping *table, const HtablePhoenixDefinition *d
 			(phoenix_column->family != NULL && column->element == 0 &&
 			 !rc_bytes_equal(column->qualifier, phoenix_column->qualifier)))
 			continue;
-		if (htable_phoenix_column_of(definition, table, column) == phoenix_column &&
+		if (htable_matching_phoenix_column(definition, table, column) == phoenix_column &&
 			(column->codec->phoenix_type == type ||
 			 (column->kind == HTABLE_COLUMN_CELL && fits_variable_width_type(column, type))))
 			return column;
@@ -228,7 +228,7 @@ static bool
 codecs_write_same_bytes(const HtableCodec *a, const HtableCodec *b)
 {
 	return a->encoding == b->encoding && a->phoenix_type == b->phoenix_type && a->width == b->width &&
-		a->is_unsigned == b->is_unsigned && a->is_offset == b->is_offset && htable_same_format(a, b) &&
+		a->is_unsigned == b->is_unsigned && a->is_offset == b->is_offset && htable_codecs_have_same_format(a, b) &&
 		(a->descending == b->descending || a->encoding == HTABLE_ENCODING_PHOENIX);
 }
 

@@ -21,7 +21,7 @@
  * Index entries that were deleted within this time are still used to find rows. The time covers HBase's tolerance for
  * clock skew (hbase.master.maxclockskew), and a write that is slow to delete its old entry.
  */
-#define DELETED_ENTRY_GRACE_MS	60000
+#define USE_DELETED_INDEX_ENTRIES_FOR_MS	60000
 
 typedef struct IndexStage
 {
@@ -193,7 +193,7 @@ collect_row_keys_of_entries(IndexStage *stage, const HtableRangeSet *wanted, Mem
 	 * In an application's index, a delete marker may have the timestamp of the deleted cells rather than the time of
 	 * the deletion, so deleted entries of any age count.
 	 */
-	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - DELETED_ENTRY_GRACE_MS;
+	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - USE_DELETED_INDEX_ENTRIES_FOR_MS;
 	const rc_row *entry;
 	StringInfoData buffer;
 	rc_error	err;

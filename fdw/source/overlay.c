@@ -125,7 +125,8 @@ collect_changed_salted_keys(UncommittedOverlay *overlay)
 	rc_bytes	from = {(const uint8_t *) "", 0};
 	int			n;
 
-	overlay->keys = palloc_extended(sizeof(rc_bytes) * Max(htable_pending_count(overlay->pending), 1), MCXT_ALLOC_HUGE);
+	overlay->keys = palloc_extended(sizeof(rc_bytes) * Max(htable_count_changed_rows(overlay->pending), 1),
+									MCXT_ALLOC_HUGE);
 	while ((n = htable_pending_read_in_key_order(overlay->pending, from, from.len == 0, overlay->before,
 												 MAX_CHANGED_ROWS_PER_BATCH, seen)) > 0)
 	{
@@ -167,7 +168,7 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 	 * Accept unordered rows only if there are few uncommitted changes: each row from HBase is looked up among them,
 	 * which is fast only in key order.
 	 */
-	read->any_order = read->any_order && htable_pending_count(overlay->pending) < MAX_CHANGED_ROWS_PER_BATCH;
+	read->any_order = read->any_order && htable_count_changed_rows(overlay->pending) < MAX_CHANGED_ROWS_PER_BATCH;
 	overlay->ranges = read->ranges;
 	overlay->nranges = (int) read->nranges;
 	overlay->keys = NULL;
@@ -190,7 +191,7 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 	}
 	/* Raise the limit, since the rows that the transaction has changed are dropped from HBase's result here. */
 	if (read->limit > 0)
-		read->limit += (uint64) htable_pending_count(overlay->pending);
+		read->limit += (uint64) htable_count_changed_rows(overlay->pending);
 	return htable_source_open(source->input, request);
 }
 
@@ -258,7 +259,7 @@ gather_changes_descending(UncommittedOverlay *overlay, const rc_range *range, Ch
 {
 	rc_bytes	end = overlay->to.len > 0 ? overlay->to : range->stop;
 	MemoryContext caller = MemoryContextSwitchTo(overlay->context);
-	rc_bytes	bound = htable_pending_key_shortly_before(overlay->pending, end);
+	rc_bytes	bound = htable_step_back_in_changed_keys(overlay->pending, end);
 	bool		more = htable_bytes_compare(bound, range->start) > 0;
 	rc_bytes	from = more ? bound : range->start;
 	bool		inclusive = more || range->start_inclusive;

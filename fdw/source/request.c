@@ -182,8 +182,8 @@ compute_request_key_ranges(HtableScanDesc *desc, HtableRequest *request)
 	 * Compare the declaration with Phoenix's catalog in any case, since an outdated column type can make it seem that
 	 * no row matches.
 	 */
-	htable_phoenix_check_read(desc->connection, mapping,
-							  request->as_of.time_to > 0 ? request->as_of.time_to : PG_INT64_MAX);
+	htable_check_phoenix_table_for_read(desc->connection, mapping,
+										request->as_of.time_to > 0 ? request->as_of.time_to : PG_INT64_MAX);
 	if (!is_given)
 		request->ranges = key_ranges_from_conditions(desc, request->values);
 	/* A skip scan's probes have read the table even if they found no ranges, so check the read then, too. */

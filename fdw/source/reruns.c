@@ -66,7 +66,8 @@ fraction_of_child_rows_fetched(const Plan *plan, double fraction)
  * one of these (`fixed`), each iteration reads different rows, so neither this loop nor the enclosing ones count.
  */
 static double
-multiply_runs_by_loop_rows(double runs, PlanState *loop, double fraction, const List *params, const Bitmapset *fixed)
+scale_executions_by_outer_loop(double runs, PlanState *loop, double fraction, const List *params,
+							   const Bitmapset *fixed)
 {
 	ListCell   *lc;
 
@@ -92,10 +93,10 @@ htable_estimate_scan_executions(const ForeignScanState *node, const Bitmapset *f
 		const SubPlan *sub = htable_subplan_of_child(parent, child);
 
 		if (sub != NULL && sub->parParam != NIL)
-			runs = multiply_runs_by_loop_rows(runs, parent, fraction, sub->parParam, fixed);
+			runs = scale_executions_by_outer_loop(runs, parent, fraction, sub->parParam, fixed);
 		else if (IsA(parent, NestLoopState) && child == innerPlanState(parent))
-			runs = multiply_runs_by_loop_rows(runs, outerPlanState(parent), fraction,
-											  ((const NestLoop *) parent->plan)->nestParams, fixed);
+			runs = scale_executions_by_outer_loop(runs, outerPlanState(parent), fraction,
+												  ((const NestLoop *) parent->plan)->nestParams, fixed);
 		if (sub == NULL)
 			fraction = fraction_of_child_rows_fetched(parent->plan, fraction);
 		else

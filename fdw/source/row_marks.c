@@ -85,7 +85,7 @@ row_lock_stage_begin(HtableSource *source)
 	const HtableScanDesc *desc = source->desc;
 	EState	   *estate = desc->node->ss.ps.state;
 	bool		locked = htable_plan_flag(desc, HTABLE_PRIVATE_LOCKED);
-	bool		writes_at_commit = htable_writes_by_commit(desc->mapping, estate, compat_scan_user(desc->node)) &&
+	bool		writes_at_commit = htable_buffers_until_commit(desc->mapping, estate, compat_scan_user(desc->node)) &&
 		desc->mapping->options->shape == HTABLE_SHAPE_ROW;
 
 	marks->mapping = desc->mapping;
@@ -194,7 +194,7 @@ const HtableSourceOps htable_row_mark_stage = {
 
 /* Has the statement held a provisional lock (reservation) on the row ever since it read the row? */
 static bool
-row_reserved_since_read(const RowLockStage *marks, HtableRowId row)
+row_stayed_locked_since_read(const RowLockStage *marks, HtableRowId row)
 {
 	return marks->all_reserved && marks->reservation != 0 &&
 		marks->reservation == htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate)) &&
@@ -394,7 +394,7 @@ lock_and_refetch_row(RowLockStage *marks, const HtableStoredRow *stored, TupleTa
 	rc_row		before = {.key = stored->key,.cells = stored->cells,.ncells = (size_t) stored->nputs};
 	const rc_row *row = &before;
 	int64		since = stored->since;
-	bool		reserved = row_reserved_since_read(marks, id);
+	bool		reserved = row_stayed_locked_since_read(marks, id);
 	rc_net_compared *columns;
 	size_t		n = collect_compared_columns(marks, row, since, &columns);
 

@@ -58,9 +58,9 @@ struct HtableRowIndex
 	int			bits;
 	uint64	   *directory;
 
-	/* First row that was added with the wildcard hash value HTABLE_WILDCARD_HASH. */
+	/* First row that was added with the wildcard hash value HTABLE_HASH_MATCHING_ANY_LOOKUP. */
 	HashMatchCursor first_of_any;
-	HashMatchCursor any;			/* The lookup's next row with HTABLE_WILDCARD_HASH. */
+	HashMatchCursor any;			/* The lookup's next row with HTABLE_HASH_MATCHING_ANY_LOOKUP. */
 	HashMatchCursor found;			/* The lookup's next row with the requested hash value. */
 	StringInfoData record;		/* Buffer for one record, as large as the largest. */
 	rc_cell    *cells;
@@ -98,7 +98,7 @@ htable_rowindex_start_lookup(HtableRowIndex *index, uint32 hash)
 	Assert(index->sort == NULL);
 	index->any = index->first_of_any;
 	index->found.has_row = false;
-	if (hash != HTABLE_WILDCARD_HASH)
+	if (hash != HTABLE_HASH_MATCHING_ANY_LOOKUP)
 		index->found = first_row_with_hash(index, hash, index->directory[hash_bucket_number(index, hash)]);
 }
 
@@ -222,7 +222,7 @@ htable_rowindex_finish_adding(HtableRowIndex *index)
 		index->directory[bucket++] = index->bytes;
 	tuplesort_end(index->sort);
 	index->sort = NULL;
-	index->first_of_any = first_row_with_hash(index, HTABLE_WILDCARD_HASH, 0);
+	index->first_of_any = first_row_with_hash(index, HTABLE_HASH_MATCHING_ANY_LOOKUP, 0);
 }
 
 void

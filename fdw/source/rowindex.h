@@ -13,7 +13,7 @@
 typedef struct HtableRowIndex HtableRowIndex;
 
 /* Wildcard hash value: rows that are added with it are returned by every lookup. */
-#define HTABLE_WILDCARD_HASH		0
+#define HTABLE_HASH_MATCHING_ANY_LOOKUP		0
 
 /* Makes an index in the current memory context, which must live until htable_rowindex_end. */
 extern HtableRowIndex *htable_rowindex_make(void);

@@ -269,7 +269,7 @@ stop_skipping_distinct_groups(SeekStage *seek)
  * DISTINCT group.
  */
 static void
-end_read_and_skip_read_keys(SeekStage *seek, bool has_passed)
+close_input_and_advance_key_range(SeekStage *seek, bool has_passed)
 {
 	MemoryContext caller = MemoryContextSwitchTo(seek->contexts[0]);
 	HtableBytes last = htable_bytes_copy(seek->last);
@@ -343,7 +343,7 @@ seek_stage_open(HtableSource *source, HtableRequest *request)
 	seek->group_parts = htable_plan_distinct_parts(desc);
 	seek->reads_left_to_skip = intVal(list_nth(planned, HTABLE_SEEK_BUDGET));
 	if (desc->pending != NULL)
-		seek->reads_left_to_skip /= 1 + htable_pending_count(desc->pending) / EXTRA_READ_COST_IN_ROWS;
+		seek->reads_left_to_skip /= 1 + htable_count_changed_rows(desc->pending) / EXTRA_READ_COST_IN_ROWS;
 	for (int i = 0; i < 2; i++)
 		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan",
 												  ALLOCSET_DEFAULT_SIZES);
@@ -373,7 +373,7 @@ seek_stage_next_row(HtableSource *source, HtableSourceRow *row)
 	SeekStage  *seek = (SeekStage *) source;
 
 	if (seek->is_open && seek->group_parts > 0 && (row->has_passed || seek->rows_returned == seek->batch))
-		end_read_and_skip_read_keys(seek, row->has_passed);
+		close_input_and_advance_key_range(seek, row->has_passed);
 	row->has_passed = false;
 	while (seek->is_open || open_next_key_interval(seek))
 	{

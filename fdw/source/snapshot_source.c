@@ -246,7 +246,7 @@ estimate_snapshot_range_size(HtableConnection *connection, const HtableMapping *
 }
 
 static void
-limit_connection_to_estimates(HtableConnection *connection, int timeout_ms)
+restrict_snapshot_to_size_estimates(HtableConnection *connection, int timeout_ms)
 {
 	rc_snapshot_limit_to_estimates(snapshot_of_connection(connection), timeout_ms);
 }
@@ -335,6 +335,6 @@ const HtableSourceMethods htable_snapshot_source = {
 	.connect = snapshot_connect,
 	.identify = get_and_check_snapshot_time,
 	.estimate = estimate_snapshot_range_size,
-	.skim = limit_connection_to_estimates,
+	.skim = restrict_snapshot_to_size_estimates,
 	.serial = snapshot_data_version
 };

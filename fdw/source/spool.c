@@ -35,7 +35,7 @@
  * Rescans that stop early, as below a LIMIT, start caching rows only after they have taken this multiple of the
  * estimated time for filling the cache.
  */
-#define MIN_SPENT_TO_FILL_TIME_RATIO	3
+#define MIN_RESCAN_TO_CACHE_FILL_TIME_RATIO	3
 
 /* Costs within this factor count as equal, as in the planner's add_path. */
 #define EQUAL_COST_FUZZ_FACTOR		1.01
@@ -255,7 +255,8 @@ should_fill_cache(RescanCacheStage *spool)
 		return false;
 	spool->by_time = !caching_beats_rescanning(spool);
 	if (spool->by_time &&
-		(spool->complete_runs == spool->runs || spool->spent_us <= MIN_SPENT_TO_FILL_TIME_RATIO * spool->expected_us))
+		(spool->complete_runs == spool->runs ||
+		 spool->spent_us <= MIN_RESCAN_TO_CACHE_FILL_TIME_RATIO * spool->expected_us))
 		return false;
 	spool->too_large = cache_would_exceed_size_limit(planned_cache_estimate(spool, HTABLE_SPOOL_BYTES));
 	return !spool->too_large;
@@ -381,7 +382,7 @@ make_hash_key_decoder(const RescanCacheStage *spool)
 	return decoder;
 }
 
-/* Combines `hash` with the hash of another value.  The result is never HTABLE_WILDCARD_HASH. */
+/* Combines `hash` with the hash of another value.  The result is never HTABLE_HASH_MATCHING_ANY_LOOKUP. */
 static uint32
 combine_hash_with_value(uint32 hash, FmgrInfo *function, Oid collation, Datum value)
 {
@@ -390,14 +391,15 @@ combine_hash_with_value(uint32 hash, FmgrInfo *function, Oid collation, Datum va
 
 /*
  * Computes the row's hash value. Returns false if a hash key column is NULL, so that the row matches nothing. A row
- * with an undecodable value gets the wildcard HTABLE_WILDCARD_HASH, so that each rescan decides how to treat it.
+ * with an undecodable value gets the wildcard HTABLE_HASH_MATCHING_ANY_LOOKUP, so that each rescan decides
+ * how to treat it.
  */
 static bool
 hash_row(const RescanCacheStage *spool, HtableDecoder *decoder, TupleTableSlot *slot, const rc_row *row, uint32 *hash)
 {
 	ListCell   *lc;
 
-	*hash = HTABLE_WILDCARD_HASH;
+	*hash = HTABLE_HASH_MATCHING_ANY_LOOKUP;
 	decoder->bad_values = 0;
 	if (spool->keys == NIL || !htable_decode_row(decoder, row, slot) || decoder->bad_values > 0)
 		return true;
@@ -526,7 +528,7 @@ static bool
 rescan_cache_open(HtableSource *source, HtableRequest *request)
 {
 	RescanCacheStage *spool = (RescanCacheStage *) source;
-	uint32		hash = HTABLE_WILDCARD_HASH;
+	uint32		hash = HTABLE_HASH_MATCHING_ANY_LOOKUP;
 	ListCell   *lc;
 
 	spool->opened = true;
@@ -545,7 +547,7 @@ rescan_cache_open(HtableSource *source, HtableRequest *request)
 
 		if (isnull)
 		{
-			hash = HTABLE_WILDCARD_HASH;
+			hash = HTABLE_HASH_MATCHING_ANY_LOOKUP;
 			break;
 		}
 		hash = combine_hash_with_value(hash, &key->hash_other, key->collation, value);

@@ -32,7 +32,7 @@ htable_unplanned_decoder(HtableMapping *mapping, List *attnos)
 }
 
 void
-htable_unplanned_fill_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read)
+htable_init_read_from_decoder(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read)
 {
 	const HtableMapping *mapping = decoder->mapping;
 	HtableHost *host = htable_session_host(connection);
@@ -55,7 +55,7 @@ htable_check_table_is_readable(HtableConnection *connection, const HtableMapping
 							   const HtableAsOf *as_of, int waived)
 {
 	if (!(waived & HTABLE_SKIP_PHOENIX_CHECK))
-		htable_phoenix_check_read(connection, mapping, as_of->time_to);
+		htable_check_phoenix_table_for_read(connection, mapping, as_of->time_to);
 	htable_check_read_permissions(connection, mapping, false);
 	if (!(waived & HTABLE_SKIP_RETENTION_CHECK))
 		htable_past_check(connection, mapping, as_of);
@@ -86,7 +86,7 @@ htable_unplanned_open(HtableDecoder *decoder, Oid userid, const char *action, in
 	htable_before_unplanned_read(mapping);
 	table->read.ranges = htable_fetch_ranges(htable_ranges_prefix(mapping->key_prefix));
 	table->read.nranges = 1;
-	htable_unplanned_fill_read(table->connection, decoder, &table->read);
+	htable_init_read_from_decoder(table->connection, decoder, &table->read);
 	MemoryContextSwitchTo(caller);
 	return table;
 }

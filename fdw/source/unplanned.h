@@ -32,7 +32,7 @@ extern HtableDecoder *htable_unplanned_decoder(HtableMapping *mapping, List *att
 extern List *htable_stored_attnos(const HtableMapping *mapping);
 
 /* Sets the table, columns, versions and time range of a read for the decoder. */
-extern void htable_unplanned_fill_read(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
+extern void htable_init_read_from_decoder(HtableConnection *connection, const HtableDecoder *decoder, rc_read *read);
 
 /*
  * Runs the checks before a read that need a connection, except for those in `waived` (HTABLE_WAIVE_* flags). Planned

@@ -32,7 +32,7 @@ htable_every_row_has_marker(const HtableMapping *mapping)
 
 	return mapping->has_marker && options->shape == HTABLE_SHAPE_ROW &&
 		(mapping->row_ttl > 0 || options->local_definition != NULL ||
-		 (options->encoding == HTABLE_ENCODING_PHOENIX && htable_phoenix_has_native_marker(mapping)));
+		 (options->encoding == HTABLE_ENCODING_PHOENIX && htable_row_marker_is_phoenix_cell(mapping)));
 }
 
 HtableAssumption *

@@ -17,7 +17,7 @@
 #define PLANNER_SAMPLE_POSITIONS	8
 
 /* Approximate number of cells that the planner's size estimate reads at each sampled position. */
-#define PLANNER_CELLS_PER_POSITION	256
+#define PLANNER_CELLS_READ_PER_SAMPLE_POINT	256
 
 /* How long the planner's estimate waits for the storage. */
 #define PLANNER_ESTIMATE_TIMEOUT_MS	2000
@@ -116,7 +116,7 @@ sample_each_key_interval(FileRowSampler *sampler, const HtableRangeEstimate *ind
 	double		density = 0;	/* SQL rows per cell, summed over the parts that were read. */
 	int			seen = 0;
 
-	htable_unplanned_fill_read(sampler->connection, sampler->decoder, &read);
+	htable_init_read_from_decoder(sampler->connection, sampler->decoder, &read);
 	for (int i = 0, next; i < parts; i = next)
 	{
 		uint64		before = sampler->stats->cells;
@@ -200,7 +200,7 @@ measure_table_size(HtableConnection *connection, const HtableMapping *mapping)
 																PLANNER_SAMPLE_POSITIONS);
 	rc_scanner_stats stats = {0};
 	FileRowSampler sampler = {connection, decoder, count_sql_rows_of_row, decoder->mapping, &stats};
-	double		rows = sample_each_key_interval(&sampler, &index, PLANNER_CELLS_PER_POSITION,
+	double		rows = sample_each_key_interval(&sampler, &index, PLANNER_CELLS_READ_PER_SAMPLE_POINT,
 												mapping->options->can->seeks_slowly);
 	Size		size = sizeof(CachedTableSize);
 	CachedTableSize *kept;

@@ -31,13 +31,13 @@
  * Tables up to this multiple of analyze_size are scanned.  The factor allows for deleted cells, which region sizes
  * include.
  */
-#define MAX_SCAN_TO_ANALYZE_SIZE_RATIO	128
+#define FULL_SCAN_LIMIT_IN_ANALYZE_SIZES	128
 
 /*
  * Region boundaries suffice if each range gets at least this many regions of each salt bucket.  No range then exceeds
  * 1.5 times the average size.
  */
-#define MIN_REGIONS_PER_RANGE	2
+#define MIN_REGIONS_PER_OUTPUT_RANGE	2
 
 /* Maximum number of servers that are asked for the sizes of a batch of regions.  Other regions count as average. */
 #define MAX_SERVERS_ASKED_FOR_SIZES		256
@@ -169,7 +169,7 @@ sample_adjacent_region_groups(KeySample *sample, List *regions, double min_bytes
  * user, since a scan could take hours.
  */
 static bool
-declares_all_families(const KeySample *sample)
+foreign_table_has_all_families(const KeySample *sample)
 {
 	rc_net_families declared = htable_declared_families(sample->table->mapping);
 	rc_error	err;
@@ -198,8 +198,8 @@ sample_keys_by_region_sizes(KeySample *sample, double nintervals)
 		total += region->least;
 		largest = Max(largest, region->most);
 	}
-	if (total <= (double) MAX_SCAN_TO_ANALYZE_SIZE_RATIO * sample->table->mapping->options->analyze_size ||
-		largest * MIN_REGIONS_PER_RANGE > total / nintervals || !declares_all_families(sample))
+	if (total <= (double) FULL_SCAN_LIMIT_IN_ANALYZE_SIZES * sample->table->mapping->options->analyze_size ||
+		largest * MIN_REGIONS_PER_OUTPUT_RANGE > total / nintervals || !foreign_table_has_all_families(sample))
 		return false;
 	sample_adjacent_region_groups(sample, regions, total / nintervals / SAMPLE_POSITIONS_PER_RANGE);
 	return true;

@@ -100,7 +100,7 @@ cache_key_for_hbase_user(HtableConnection *connection, const char *common)
 
 /* Is the i-th point of the key distribution kept when only every step-th is? The first and the last always are. */
 static bool
-keeps_distribution_point(const HtableTableSize *size, int i, int step)
+histogram_point_survives_thinning(const HtableTableSize *size, int i, int step)
 {
 	return i % step == 0 || i == size->nlandmarks - 1;
 }
@@ -121,7 +121,7 @@ serialize_key_distribution(SerializedTableSize *answer, const HtableTableSize *s
 		uint32		key_len = (uint32) landmark->key.len;
 		char	   *at = (char *) answer + len;
 
-		if (!keeps_distribution_point(size, i, step))
+		if (!histogram_point_survives_thinning(size, i, step))
 			continue;
 		len += DISTRIBUTION_POINT_HEADER_BYTES + key_len;
 		if (len > HTABLE_SHARED_SIZE_BYTES)

@@ -30,7 +30,7 @@
 #define MAX_SERVERS_ASKED_FOR_SIZES	8
 
 /* A table's size is shared between sessions if it has more regions than this, or several servers. */
-#define MAX_REGIONS_OF_UNSHARED_SIZE	64
+#define SHARE_SIZE_ESTIMATE_ABOVE_REGIONS	64
 
 /* How long a size estimate is cached. */
 #define SIZE_CACHE_TTL_MS	60000
@@ -113,10 +113,10 @@ find_or_add_size_entry(HtableConnection *connection, HBaseTableSizeCache *table,
  * It may take over the cache entry of an expired estimate.
  */
 static bool
-is_estimated_individually(HBaseTableSizeCache *table, const HtableMapping *mapping, int64 now)
+try_claim_own_size_cache_entry(HBaseTableSizeCache *table, const HtableMapping *mapping, int64 now)
 {
-	ForeignTableSizeEntry *replaced_estimates = NULL;
-	int			alone = 0;
+	ForeignTableSizeEntry *expired_entry = NULL;
+	int			nentries = 0;
 	ListCell   *lc;
 
 	foreach(lc, table->sizes)
@@ -127,17 +127,17 @@ is_estimated_individually(HBaseTableSizeCache *table, const HtableMapping *mappi
 			return true;
 		if (!OidIsValid(entry->relid))
 			continue;
-		alone++;
+		nentries++;
 		if (now >= entry->until)
-			replaced_estimates = entry;
+			expired_entry = entry;
 	}
-	if (alone < MAX_ESTIMATES_PER_HBASE_TABLE)
+	if (nentries < MAX_ESTIMATES_PER_HBASE_TABLE)
 		return true;
-	if (replaced_estimates == NULL)
+	if (expired_entry == NULL)
 		return false;
-	replaced_estimates->relid = mapping->relid;
-	replaced_estimates->shape = mapping->options->shape;
-	replaced_estimates->until = 0;
+	expired_entry->relid = mapping->relid;
+	expired_entry->shape = mapping->options->shape;
+	expired_entry->until = 0;
 	return true;
 }
 
@@ -258,7 +258,8 @@ get_shared_size_or_ask_hbase(HtableSharedSizeLookup *shared, HBaseTableSizeCache
 	now = htable_session_now(connection);
 	*until = now + (size != NULL ? SIZE_CACHE_TTL_MS : FAILED_ESTIMATE_CACHE_TTL_MS);
 	return htable_shared_size_publish(shared, size,
-									  table->regions.n > MAX_REGIONS_OF_UNSHARED_SIZE || table->regions.servers > 1,
+									  table->regions.n > SHARE_SIZE_ESTIMATE_ABOVE_REGIONS ||
+									  table->regions.servers > 1,
 								   (int) Min(deadline - now, REGION_SERVER_TIMEOUT_MS), *until);
 }
 
@@ -313,7 +314,7 @@ get_table_size(HtableConnection *connection, const HtableMapping *mapping)
 	HBaseTableSizeCache *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, mapping->table_name,
 													sizeof(HBaseTableSizeCache));
 	int64		now = htable_session_now(connection);
-	bool		alone = is_estimated_individually(table, mapping, now);
+	bool		alone = try_claim_own_size_cache_entry(table, mapping, now);
 	ForeignTableSizeEntry *entry = find_or_add_size_entry(connection, table, alone ? mapping->relid : InvalidOid,
 														   mapping->options->shape);
 	HtableMapping whole = *mapping;

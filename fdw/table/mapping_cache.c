@@ -56,11 +56,11 @@ typedef struct HtableCacheEntry
 	dlist_node	types_node;		/* Link in with_types, if `types` is not empty. */
 } CacheEntry;
 
-typedef struct HashEntry
+typedef struct MappingHashEntry
 {
 	Oid			relid;
 	CacheEntry *cached;
-} HashEntry;
+} MappingHashEntry;
 
 /* The cached declarations by relid; NULL until the first is cached. */
 static HTAB *cache = NULL;
@@ -112,7 +112,7 @@ static void
 relcache_invalidation_callback(Datum arg, Oid relid)
 {
 	dlist_mutable_iter iter;
-	HashEntry  *entry;
+	MappingHashEntry *entry;
 
 	invalidation_count++;
 	if (!OidIsValid(relid))
@@ -169,7 +169,7 @@ syscache_invalidation_callback(Datum arg, int cacheid, uint32 hashvalue)
 static void
 init_cache(void)
 {
-	HASHCTL		control = {.keysize = sizeof(Oid),.entrysize = sizeof(HashEntry),.hcxt = TopMemoryContext};
+	HASHCTL		control = {.keysize = sizeof(Oid),.entrysize = sizeof(MappingHashEntry),.hcxt = TopMemoryContext};
 
 	cache = hash_create("htable_fdw declarations", 128, &control, HASH_ELEM | HASH_BLOBS | HASH_CONTEXT);
 	CacheRegisterRelcacheCallback(relcache_invalidation_callback, (Datum) 0);
@@ -265,7 +265,7 @@ update_size_and_evict_lru(CacheEntry *cached)
 static void
 add_to_cache(CacheEntry *cached)
 {
-	HashEntry  *entry = hash_search(cache, &cached->relid, HASH_ENTER, NULL);
+	MappingHashEntry *entry = hash_search(cache, &cached->relid, HASH_ENTER, NULL);
 
 	entry->cached = cached;
 	cached->valid = true;
@@ -341,7 +341,7 @@ copy_mapping(const HtableMapping *mapping)
 HtableMapping *
 htable_mapping_make(Oid relid)
 {
-	HashEntry  *entry;
+	MappingHashEntry *entry;
 	CacheEntry *cached;
 
 	if (cache == NULL)
@@ -358,7 +358,7 @@ htable_mapping_make(Oid relid)
 char *
 htable_mapping_cached_table(Oid relid)
 {
-	const HashEntry *entry = cache != NULL ? hash_search(cache, &relid, HASH_FIND, NULL) : NULL;
+	const MappingHashEntry *entry = cache != NULL ? hash_search(cache, &relid, HASH_FIND, NULL) : NULL;
 
 	return entry != NULL ? pstrdup(entry->cached->mapping->table_name) : NULL;
 }
