@@ -67,7 +67,7 @@ static void
 on_executor_start(QueryDesc *queryDesc, int flags)
 {
 	htable_move_reject_stale_plan(queryDesc->plannedstmt);
-	htable_local_before_query();
+	htable_save_wal_position_before_query();
 	next.executor_start(queryDesc, flags);
 	if (queryDesc->planstate != NULL)
 		htable_plan_note_root(queryDesc->planstate);
@@ -118,7 +118,7 @@ on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
 static void
 on_executor_end(QueryDesc *queryDesc)
 {
-	htable_local_after_query(queryDesc->estate);
+	htable_record_non_hbase_writes(queryDesc->estate);
 	next.executor_end(queryDesc);
 }
 

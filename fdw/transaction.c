@@ -29,7 +29,7 @@ write_transaction_to_hbase(void)
 	 * Rows are locked before tables, so that a bulk load does not keep writers out of its table while it waits for
 	 * a row that they hold.
 	 */
-	changes = htable_pending_next(NULL) != NULL ? htable_commit_lock() : NULL;
+	changes = htable_pending_next(NULL) != NULL ? htable_commit_begin_and_lock_rows() : NULL;
 	htable_table_lock_for_commit();
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
@@ -40,7 +40,7 @@ write_transaction_to_hbase(void)
 
 	/* 2. Check that the changed rows are as the transaction has read them. */
 	if (changes != NULL)
-		htable_commit_check(changes);
+		htable_commit_check_conditions(changes);
 	if (!has_loads && changes == NULL)
 		return;
 	htable_commit_report_reset();
@@ -59,7 +59,7 @@ write_transaction_to_hbase(void)
 	if (has_loads)
 		htable_bulk_load_staged_files();
 	if (changes != NULL)
-		htable_commit_write(changes);
+		htable_commit_write_to_hbase(changes);
 	htable_journal_mark_all_written();
 	htable_commit_stop_wakeups();
 
@@ -67,7 +67,7 @@ write_transaction_to_hbase(void)
 	if (has_loads)
 	{
 		htable_session_leaves_rows();
-		htable_bulk_finish();
+		htable_bulk_clean_up_after_load();
 	}
 }
 
@@ -80,7 +80,7 @@ before_commit(void)
 	if (unlikely(!has_collected))
 	{
 		has_collected = true;
-		htable_journal_collect_crashed();
+		htable_journal_recover_crashed_slots();
 	}
 	htable_session_before_end();
 	htable_move_mark_tables_complete();
@@ -104,8 +104,8 @@ before_commit(void)
 static void
 release_at_transaction_end(bool committed)
 {
-	htable_journal_at_end(committed);
-	htable_local_at_end();
+	htable_journal_at_xact_end(committed);
+	htable_local_changes_reset();
 	htable_session_at_end();
 	htable_move_at_transaction_end(committed);
 	htable_commit_resume_interrupts(committed);
@@ -211,7 +211,7 @@ on_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId pare
 void
 htable_transaction_init(void)
 {
-	htable_local_init();
+	htable_local_changes_init();
 	RegisterXactCallback(on_transaction, NULL);
 	RegisterSubXactCallback(on_subtransaction, NULL);
 }

@@ -58,10 +58,10 @@ extern PGDLLEXPORT Datum htable_split_keys(PG_FUNCTION_ARGS);
 extern const char *htable_endpoint_class(const char *name);
 
 /*
- * Returns the jsonb argument "families" without the entry ":multirow", and sets *class if that entry asks for the
- * coprocessor endpoint.
+ * Returns the jsonb argument "families" without the entry ":multirow", and sets *coprocessor_class if that entry asks
+ * for the coprocessor endpoint.
  */
-extern Jsonb *htable_endpoint_take(Jsonb *families, const char **class);
+extern Jsonb *htable_endpoint_take(Jsonb *families_json, const char **coprocessor_class);
 
 /* Raises 55000 unless a probe shows that every live region server can load the Java class. */
 extern void htable_endpoint_require_class(HtableConnection *connection, const char *class);

@@ -35,22 +35,23 @@ htable_endpoint_class(const char *name)
 }
 
 Jsonb *
-htable_endpoint_take(Jsonb *families, const char **class)
+htable_endpoint_take(Jsonb *families_json, const char **coprocessor_class)
 {
 	Datum		key = CStringGetTextDatum(MULTIROW_ENDPOINT_JSON_KEY);
 	JsonbValue	value = {.type = jbvBool,.val.boolean = true};
 
-	if (JB_ROOT_IS_SCALAR(families) || !DatumGetBool(DirectFunctionCall2(jsonb_exists, JsonbPGetDatum(families), key)))
-		return families;
-	if (JB_ROOT_IS_OBJECT(families))
-		getKeyJsonValueFromContainer(&families->root, MULTIROW_ENDPOINT_JSON_KEY,
+	if (JB_ROOT_IS_SCALAR(families_json) ||
+		!DatumGetBool(DirectFunctionCall2(jsonb_exists, JsonbPGetDatum(families_json), key)))
+		return families_json;
+	if (JB_ROOT_IS_OBJECT(families_json))
+		getKeyJsonValueFromContainer(&families_json->root, MULTIROW_ENDPOINT_JSON_KEY,
 									 strlen(MULTIROW_ENDPOINT_JSON_KEY), &value);
 	if (value.type != jbvBool)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("\"%s\" must be one of: %s", MULTIROW_ENDPOINT_JSON_KEY, "true, false")));
-	*class = value.val.boolean ? HTABLE_ROWS_CLASS : NULL;
-	return DatumGetJsonbP(DirectFunctionCall2(jsonb_delete, JsonbPGetDatum(families), key));
+	*coprocessor_class = value.val.boolean ? HTABLE_ROWS_CLASS : NULL;
+	return DatumGetJsonbP(DirectFunctionCall2(jsonb_delete, JsonbPGetDatum(families_json), key));
 }
 
 /* ---- the class paths of region servers ---- */
@@ -66,7 +67,7 @@ raise_cannot_add_coprocessor(const char *class, const char *detail)
 }
 
 static HtableFetch *
-open_fetch(HtableConnection *connection, const char *table_name, rc_read read)
+open_single_range_fetch(HtableConnection *connection, const char *table_name, rc_read read)
 {
 	read.table = htable_text_bytes(table_name);
 	read.time_to = PG_INT64_MAX;
@@ -89,8 +90,8 @@ probe_server_can_load_class(HtableConnection *connection, const char *table_name
 	rc_error	err = {0};
 
 	htable_arena_raise_if_failed(rc_filter_encode_class(&htable_arena, class, &filter) == RC_OK);
-	fetch = open_fetch(connection, table_name,
-					   (rc_read) {.filter = filter,.ranges = &range,.patience = CLASS_PROBE_TIMEOUT_MS});
+	fetch = open_single_range_fetch(connection, table_name,
+									(rc_read) {.filter = filter,.ranges = &range,.patience = CLASS_PROBE_TIMEOUT_MS});
 	(void) htable_host_next_row(fetch->scanner, &row, &err);
 	htable_fetch_close(fetch, false);
 	if (strstr(err.message, "ClassNotFoundException") != NULL || strstr(err.message, "NoClassDefFoundError") != NULL)
@@ -142,8 +143,8 @@ htable_endpoint_require_class(HtableConnection *connection, const char *class)
 	if (strcmp(class, HTABLE_ROWS_CLASS) == 0)
 		return;
 	unproven = list_live_region_servers(connection);
-	regions = open_fetch(connection, META_TABLE,
-						 (rc_read) {.columns = columns,.ncolumns = lengthof(columns),.ranges = &all});
+	regions = open_single_range_fetch(connection, META_TABLE,
+									  (rc_read) {.columns = columns,.ncolumns = lengthof(columns),.ranges = &all});
 	for (const rc_row *row; unproven != NIL && (row = htable_fetch_next(regions)) != NULL;)
 	{
 		if (row->ncells == lengthof(columns) && rc_bytes_equal(row->cells[1].value, htable_text_bytes("OPEN")) &&

@@ -18,7 +18,8 @@ extern void htable_bulk_refuse_load(const char *table_name, const char *reason,
 									const char *hint) pg_attribute_noreturn();
 
 /* Checks that the foreign table's HBase table can be bulk loaded, and returns the transaction's load for that table. */
-extern HtableLoad *htable_bulk_begin(HtableConnection *connection, const HtableMapping *mapping, Oid userid);
+extern HtableLoad *htable_bulk_find_or_begin_load(HtableConnection *connection,
+												  const HtableMapping *mapping, Oid userid);
 
 /* One row of INSERT or COPY, encoded for a bulk load. */
 typedef struct HtableBulkRow
@@ -44,7 +45,7 @@ typedef struct HtableBulkRow
 
 /*
  * Adds a row to a bulk load, allocating in the current memory context.  Errors: 22023 for an empty or too long row key,
- * 54000 for a too large cell, and those of htable_bulk_begin.
+ * 54000 for a too large cell, and those of htable_bulk_find_or_begin_load.
  */
 extern void htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row);
 
@@ -60,7 +61,7 @@ extern void htable_bulk_journal_key_ranges(void);
 extern void htable_bulk_load_staged_files(void);
 
 /* Removes the staged files, and waits until the region servers' clocks have passed the load's timestamp. */
-extern void htable_bulk_finish(void);
+extern void htable_bulk_clean_up_after_load(void);
 
 /*
  * Removes the staged files and rethrows the current error, as 40003 if any file may have been loaded.  To be called in

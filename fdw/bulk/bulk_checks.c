@@ -171,7 +171,7 @@ list_replication_peers(rc_admin *admin, rc_bytes name, void *peers, rc_error *er
  * exempt, since the write observer passes the rows to them.
  */
 static void
-check_no_peer_misses_rows(HtableConnection *connection, const char *table_name, const rc_family_desc *family)
+refuse_load_if_family_replicated(HtableConnection *connection, const char *table_name, const rc_family_desc *family)
 {
 	static const char hint[] = "If peers need not get the rows, or hbase.replication.bulkload.enabled is on, "
 		"set the option \"bulk_skips_peers\".";
@@ -212,7 +212,7 @@ check_family_allows_bulk_load(HtableConnection *connection, const HtableLoad *lo
 		htable_bulk_refuse_load(load->table_name,
 								psprintf("Column family \"%s\" %s.", bytes_to_message_text(family->name), what), NULL);
 	if (scope[0] != '\0' && strcmp(scope, "0") != 0 && !load->skips_peers)
-		check_no_peer_misses_rows(connection, load->table_name, family);
+		refuse_load_if_family_replicated(connection, load->table_name, family);
 }
 
 const rc_table_desc *
@@ -294,7 +294,7 @@ htable_bulk_family_index(HtableLoad *load, rc_bytes name)
 
 /* Each foreign table is checked by the transaction's first statement that loads it.  COMMIT repeats the checks. */
 HtableLoad *
-htable_bulk_begin(HtableConnection *connection, const HtableMapping *mapping, Oid userid)
+htable_bulk_find_or_begin_load(HtableConnection *connection, const HtableMapping *mapping, Oid userid)
 {
 	HtableLoad *load = htable_load_find(mapping->serverid, mapping->table_name);
 	MemoryContext caller;

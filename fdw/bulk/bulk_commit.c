@@ -441,7 +441,7 @@ htable_bulk_load_staged_files(void)
 
 		record_range_states_in_journal(staging, false);
 		if (staging->njournal_ranges > 0)
-			htable_journal_save();
+			htable_journal_save_current_entry();
 		have_servers_load_hfiles(staging);
 		record_range_states_in_journal(staging, true);
 		htable_sizes_forget(staging->connection, staging->load->table_name);
@@ -492,7 +492,7 @@ htable_bulk_stage_loads(List *loads)
 }
 
 void
-htable_bulk_finish(void)
+htable_bulk_clean_up_after_load(void)
 {
 	BulkCommit *commit = running;
 	ListCell   *lc;
@@ -511,7 +511,7 @@ htable_bulk_finish(void)
  * meet are raised.
  */
 static void
-run_commit_steps(HtableLoad *load, bool is_trial)
+stage_and_load_hfiles_now(HtableLoad *load, bool is_trial)
 {
 	PG_TRY();
 	{
@@ -521,7 +521,7 @@ run_commit_steps(HtableLoad *load, bool is_trial)
 			htable_wal_flush();
 			htable_bulk_load_staged_files();
 		}
-		htable_bulk_finish();
+		htable_bulk_clean_up_after_load();
 	}
 	PG_CATCH();
 	{
@@ -546,7 +546,7 @@ htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row)
 								"End the transaction first.");
 	load->userid = row->userid;
 	if (unlikely(load->sequence == 0))
-		run_commit_steps(load, true);
+		stage_and_load_hfiles_now(load, true);
 	htable_bulk_write_row_to_temp_file(load, row);
 }
 
@@ -560,6 +560,6 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	htable_session_has_written();
 	htable_table_lock(table_name, true);
 	if (htable_temp_length(load->rows) > 0)
-		run_commit_steps(load, false);
+		stage_and_load_hfiles_now(load, false);
 	htable_load_end(load);
 }

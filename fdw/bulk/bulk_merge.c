@@ -191,7 +191,7 @@ deduplicate_cells_of_column(const HtableLoad *load, HtableBulkChange *cells, int
 		bool		repeats = kept > 0 && cells[kept - 1].cell.timestamp == cells[i].cell.timestamp &&
 			cells[kept - 1].cell.type == cells[i].cell.type;
 
-		if (!repeats && cells[i].cell.type != HTABLE_BULK_REMOVE_VERSION)
+		if (!repeats && cells[i].cell.type != HTABLE_BULK_CELL_REMOVES_VERSION)
 			cells[kept++] = cells[i];
 	}
 	return kept;
@@ -211,7 +211,8 @@ htable_bulk_merge_row_changes(const HtableLoad *load, int64 now, HtableBulkChang
 			   compare_family_and_qualifier(column.changes, column.changes + column.n) == 0)
 			column.n++;
 		merge_changes_of_column(load, &column, cells);
-		if (cells->n > first + 1 || (cells->n > first && cells->items[first].cell.type == HTABLE_BULK_REMOVE_VERSION))
+		if (cells->n > first + 1 ||
+			(cells->n > first && cells->items[first].cell.type == HTABLE_BULK_CELL_REMOVES_VERSION))
 			cells->n = first + deduplicate_cells_of_column(load, cells->items + first, cells->n - first);
 		from += column.n;
 	}

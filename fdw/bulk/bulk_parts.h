@@ -46,7 +46,7 @@ extern int	htable_bulk_family_index(HtableLoad *load, rc_bytes name);
 #define HTABLE_BULK_CELL_MUST_BE_NULL			1
 
 /* Pseudo cell type that deletes a version that an earlier row of the same load has written. */
-#define HTABLE_BULK_REMOVE_VERSION	2
+#define HTABLE_BULK_CELL_REMOVES_VERSION	2
 
 /* A NULL with a timestamp.  It becomes a delete marker if the load or HBase has a cell with exactly that timestamp. */
 #define HTABLE_BULK_NULL_WITH_TIMESTAMP		3
@@ -75,7 +75,7 @@ extern HtableBulkChange *htable_bulk_changes_append(HtableBulkChanges *changes);
 
 /*
  * Appends a row to the load's temporary file; the caller has validated its key and role.  Errors: 54000 for a too large
- * cell, and those of htable_bulk_begin.
+ * cell, and those of htable_bulk_find_or_begin_load.
  */
 extern void htable_bulk_write_row_to_temp_file(HtableLoad *load, const HtableBulkRow *row);
 

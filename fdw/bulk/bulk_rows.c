@@ -87,7 +87,7 @@ serialize_cell_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_c
 void
 htable_bulk_write_row_to_temp_file(HtableLoad *load, const HtableBulkRow *row)
 {
-	uint8		removal = row->is_version ? HTABLE_BULK_REMOVE_VERSION : HTABLE_BULK_NULL_WITH_TIMESTAMP;
+	uint8		removal = row->is_version ? HTABLE_BULK_CELL_REMOVES_VERSION : HTABLE_BULK_NULL_WITH_TIMESTAMP;
 	uint64		number = pg_hton64(load->sequence);
 	StringInfoData out;
 

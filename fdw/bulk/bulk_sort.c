@@ -11,7 +11,7 @@
 #define RECORDS_PER_PROGRESS_UPDATE	50000
 
 /* Lower bound of the memory limit for the changes of one row key; it applies if maintenance_work_mem is smaller. */
-#define MIN_MEMORY_LIMIT_PER_ROW_BYTES	(64 * 1024 * 1024)
+#define ROW_MEMORY_LIMIT_FLOOR_BYTES	(64 * 1024 * 1024)
 
 struct HtableBulkSort
 {
@@ -90,7 +90,7 @@ htable_bulk_sort_rows(const HtableStagedLoad *staging, rc_bulk_state state, cons
 const HtableBulkChanges *
 htable_bulk_next_sorted_row(HtableBulkSort *sort, rc_bytes *key)
 {
-	Size		limit = Max((Size) maintenance_work_mem * 1024, MIN_MEMORY_LIMIT_PER_ROW_BYTES);
+	Size		limit = Max((Size) maintenance_work_mem * 1024, ROW_MEMORY_LIMIT_FLOOR_BYTES);
 	Size		bytes = 0;
 
 	for (int i = 1; i < list_length(sort->records); i++)

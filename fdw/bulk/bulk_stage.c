@@ -17,7 +17,7 @@
  * Number of delete markers, needed only for existing rows, that are written before HBase is searched again for the next
  * existing row. A search costs about as much as writing that number of markers.
  */
-#define DELETE_MARKERS_PER_ROW_SEARCH	5000
+#define MARKERS_BETWEEN_EXISTING_ROW_SCANS	5000
 
 typedef struct FamilyHFile
 {
@@ -148,7 +148,7 @@ can_omit_delete_markers(HFileWritingPass *stage, rc_bytes key, const HtableBulkC
 		stage->search_failed =
 			htable_bulk_find_first_stored_row(stage->staging, (rc_range) {key, stage->region_end, true, false},
 											  0, PG_INT64_MAX, &stage->next_existing_key, &(rc_error) {0}) != RC_OK;
-		stage->markers_until_search = DELETE_MARKERS_PER_ROW_SEARCH;
+		stage->markers_until_search = MARKERS_BETWEEN_EXISTING_ROW_SCANS;
 	}
 	if (!stage->search_failed &&
 		(stage->next_existing_key.len == 0 || htable_bytes_compare(key, stage->next_existing_key) < 0))

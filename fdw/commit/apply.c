@@ -28,7 +28,7 @@ typedef struct RetainedChange
 	rc_cell		cells[FLEXIBLE_ARRAY_MEMBER];
 } RetainedChange;
 
-/* ---- outcomes of the batch of htable_apply_start ---- */
+/* ---- outcomes of the batch of htable_apply_start_sending_rows ---- */
 
 static HtableRowChange *
 change_for_action_number(void *apply, uint64 number)
@@ -179,7 +179,7 @@ resolve_lost_responses(HtableApply *apply, List *lost)
 }
 
 void
-htable_apply_start(HtableApply *apply, List *rows, bool by_region)
+htable_apply_start_sending_rows(HtableApply *apply, List *rows, bool by_region)
 {
 	Assert(apply->rows == NIL);
 	apply->rows = rows;
@@ -305,7 +305,7 @@ retry_refused_changes(HtableApply *apply)
 			copy->row.outcome = HTABLE_ROW_REFUSED;
 		}
 		htable_apply_recheck_refused(apply, refused);
-		htable_apply_start(apply, refused, false);
+		htable_apply_start_sending_rows(apply, refused, false);
 		htable_apply_finish(apply);
 		list_free_deep(refused);
 		MemoryContextSwitchTo(caller);
@@ -314,13 +314,13 @@ retry_refused_changes(HtableApply *apply)
 }
 
 void
-htable_apply_add(HtableApply *apply, HtableRowChange *row)
+htable_apply_send_change(HtableApply *apply, HtableRowChange *row)
 {
 	rc_action	action;
 	bool		retains;
 
 	Assert(row->listener != NULL && !apply->policy->resolves_lost_responses && !apply->policy->applies_to_current_row);
-	htable_apply_phoenix_prepare(apply, row);
+	htable_prepare_change_for_phoenix(apply, row);
 	action = htable_make_action_for_change(apply, row);
 	if (action.nmutations == 0)
 		return;

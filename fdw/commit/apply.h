@@ -50,15 +50,15 @@ htable_ignore_cells(void *ctx, int key_index, const rc_row *row)
 extern rc_cell *htable_cells_copy(const rc_row *row, const rc_netrow *net);
 
 /* Is this column among the conditions of `net`, which may be NULL? */
-extern bool htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
+extern bool htable_change_compares_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier);
 
 /* Has htable_cells_copy omitted this cell's value?  An omitted value was never empty. */
-extern bool htable_cell_is_left_out(const rc_cell *cell);
+extern bool htable_cell_value_was_omitted(const rc_cell *cell);
 
 /* ---- apply.c ---- */
 
 /* Number of rows that a statement sends singly before it uses the coprocessor endpoint, which small ones never need. */
-#define HTABLE_ENDPOINT_MIN_ROWS	64
+#define HTABLE_MIN_ROWS_TO_USE_ENDPOINT	64
 
 typedef enum HtableRowOutcome
 {
@@ -156,15 +156,15 @@ typedef struct HtableApply
 	bool		saw_change;		/* A lookup after a rejection has found a row changed. */
 	rc_scanner_stats lookups;
 
-	/* The batch of changes that was passed to htable_apply_start. */
+	/* The batch of changes that was passed to htable_apply_start_sending_rows. */
 	List	   *rows;			/* HtableRowChanges, indexed by the numbers of their actions. */
 	bool		by_region;		/* The rows of each region are written atomically, if possible. */
 	rc_error	lost;			/* Error with which the last response was lost. */
 	HtableListener window_listener;
 
-	int64		streamed;		/* Number of changes that htable_apply_add has sent. */
+	int64		streamed;		/* Number of changes that htable_apply_send_change has sent. */
 
-	/* Copies of the changes of htable_apply_add that may need another attempt. */
+	/* Copies of the changes of htable_apply_send_change that may need another attempt. */
 	List	   *in_flight;		/* RetainedChanges, indexed by the numbers of their actions. */
 	List	   *free_numbers;	/* Unused indexes of in_flight. */
 	List	   *refused;		/* RetainedChanges that HBase has rejected, and that await a retry. */
@@ -189,7 +189,7 @@ extern HtableApply *htable_apply_begin(MemoryContext owner, Oid serverid, Oid us
 extern void htable_apply_end(HtableApply *apply);
 
 /* Sends a statement's change without waiting for its outcome.  May raise the errors of earlier changes. */
-extern void htable_apply_add(HtableApply *apply, HtableRowChange *row);
+extern void htable_apply_send_change(HtableApply *apply, HtableRowChange *row);
 
 /*
  * May the next change share a call of the multi-row coprocessor endpoint with other rows?  An UPDATE then needs a
@@ -198,24 +198,24 @@ extern void htable_apply_add(HtableApply *apply, HtableRowChange *row);
 static inline bool
 htable_apply_may_use_endpoint(const HtableApply *apply)
 {
-	return apply->streamed >= HTABLE_ENDPOINT_MIN_ROWS && htable_enable_joint_writes &&
+	return apply->streamed >= HTABLE_MIN_ROWS_TO_USE_ENDPOINT && htable_enable_joint_writes &&
 		apply->phoenix->definition == NULL && htable_sender_may_join(apply->sender);
 }
 
-/* Waits until all changes from htable_apply_add are applied, as htable_sender_flush does. */
+/* Waits until all changes from htable_apply_send_change are applied, as htable_sender_flush does. */
 extern void htable_apply_flush(HtableApply *apply);
 
 /*
- * htable_apply_start sends a list of changes, and htable_apply_finish waits for them and retries.  With by_region
- * the keys must ascend, and the rows of each region are written atomically if the table has the coprocessor
+ * htable_apply_start_sending_rows sends a list of changes, and htable_apply_finish waits for them and retries.  With
+ * by_region the keys must ascend, and the rows of each region are written atomically if the table has the coprocessor
  * endpoint.  After an error, each row's `outcome` says whether it was written.
  */
-extern void htable_apply_start(HtableApply *apply, List *rows, bool by_region);
+extern void htable_apply_start_sending_rows(HtableApply *apply, List *rows, bool by_region);
 extern void htable_apply_finish(HtableApply *apply);
 
 /* ---- apply_phoenix.c ---- */
 
 /* In a Phoenix table, extends a change that empties some families to all families.  Returns true if it added any. */
-extern bool htable_phoenix_empty_all_families(const HtableApply *apply, rc_netrow *net);
+extern bool htable_extend_delete_to_phoenix_families(const HtableApply *apply, rc_netrow *net);
 
 #endif							/* HTABLE_APPLY_H */

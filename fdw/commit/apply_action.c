@@ -17,7 +17,7 @@
 #define MAX_ABSENT_COLUMN_TESTS	16
 
 /* Maximum number of rows in a batch whose conditions cost little compared with the RPC itself. */
-#define CHEAP_CONDITIONS_MAX_ROWS	8
+#define MAX_BATCH_ROWS_TO_GUARD_UPSERTS	8
 
 /* Does the change remove cells, or put them at a time that is not the region server's? */
 static bool
@@ -74,7 +74,7 @@ needs_timestamp_guard(const HtableApply *apply, const HtableRowChange *row, cons
 	if (action->nmutations == 0 || row->unguarded || !htable_change_detects_conflicts(net))
 		return false;
 	if (htable_change_creates_row(row) && !rc_netrow_has_any_family(&net->absent) &&
-		list_length(apply->rows) <= CHEAP_CONDITIONS_MAX_ROWS)
+		list_length(apply->rows) <= MAX_BATCH_ROWS_TO_GUARD_UPSERTS)
 		return true;
 	return row->may_be_stale || net->nscopes > 0 || change_depends_on_timestamps(net, action) ||
 		tests_many_absent_columns(net) || has_future_cell(&row->state.visible, now);
@@ -117,7 +117,7 @@ condition_for_versions(const HtableApply *apply, const rc_netrow *net, bool one_
 	else if (one_cell)
 		check = htable_choose_one_cell_condition(&(rc_netrow) {.compared = columns,.ncompared = n}, NULL);
 	else
-		check.condition = htable_condition_columns_are(columns, n);
+		check.condition = htable_condition_on_column_values(columns, n);
 	check.condition.time_from = time;
 	check.condition.time_to = time + 1;
 	return check;
@@ -182,7 +182,7 @@ condition_for_change(const HtableApply *apply, const HtableRowChange *row, const
 }
 
 const char *
-htable_apply_describe_unproven(const HtableApply *apply, const HtableRowChange *row)
+htable_describe_untested_condition(const HtableApply *apply, const HtableRowChange *row)
 {
 	return row->one_cell && !htable_change_is_unconditional(apply, row) &&
 		htable_make_action_for_change(apply, row).nmutations > 0 ?
@@ -235,7 +235,7 @@ puts_may_inherit_tested_timestamp(const HtableApply *apply, const HtableRowChang
 								  const rc_action *action, int64 now)
 {
 	const rc_mutation *last = action->nmutations > 0 ? &action->mutations[action->nmutations - 1] : NULL;
-	bool		is_large = apply->by_region ? list_length(apply->rows) >= HTABLE_ENDPOINT_MIN_ROWS :
+	bool		is_large = apply->by_region ? list_length(apply->rows) >= HTABLE_MIN_ROWS_TO_USE_ENDPOINT :
 		apply->rows == NIL && htable_apply_may_use_endpoint(apply);
 
 	return last != NULL && last->kind == RC_PUT && last->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST &&

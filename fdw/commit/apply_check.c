@@ -349,7 +349,7 @@ look_up_and_check_columns(HtableApply *apply, List *rows)
 	ListCell   *lc;
 
 	get.raw = get.no_values = true;
-	get.max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_ENDPOINT_MIN_ROWS ?
+	get.max_versions = apply->exclusive_at != 0 && list_length(rows) > HTABLE_MIN_ROWS_TO_USE_ENDPOINT ?
 		DELETE_LOOKUP_MAX_VERSIONS : 1;
 	get.denied = &denied;
 	get.take = store_current_cells;
@@ -428,7 +428,8 @@ static bool
 version_is_unchanged_and_writable(const HtableApply *apply, const HtableHistory *history, const rc_row *raw,
 								  const rc_net_version *version)
 {
-	bool		there = htable_history_is_visible(history, version->family, version->qualifier, version->timestamp);
+	bool		there = htable_history_version_is_visible(history, version->family, version->qualifier,
+														  version->timestamp);
 
 	if (version->value.data != NULL &&
 		htable_history_hiding_marker_time(history, version->family, version->qualifier, version->timestamp) >= 0)
@@ -505,9 +506,9 @@ look_up_and_check_conditions(HtableApply *apply, List *rows)
 		look_up_and_check_versions(apply, with_versions);
 	foreach(lc, rows)
 	{
-		htable_apply_phoenix_prepare(apply, lfirst(lc));
+		htable_prepare_change_for_phoenix(apply, lfirst(lc));
 		htable_refuse_weak_write_check(apply->connection, apply->table_name,
-									   htable_apply_describe_unproven(apply, lfirst(lc)));
+									   htable_describe_untested_condition(apply, lfirst(lc)));
 	}
 }
 
@@ -516,7 +517,7 @@ look_up_and_check_conditions(HtableApply *apply, List *rows)
  * exact condition on every release, and get it if the writer finds their server too old.
  */
 static void
-flag_rows_on_filterless_servers(const HtableApply *apply, List *rows)
+flag_rows_limited_to_one_cell_test(const HtableApply *apply, List *rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
 	List	   *may_need_filter = NIL;
@@ -561,7 +562,7 @@ void
 htable_apply_check_conditions(HtableApply *apply, List *rows)
 {
 	if (apply->exclusive_at == 0 || htable_pending_change_count() == 1)
-		flag_rows_on_filterless_servers(apply, rows);
+		flag_rows_limited_to_one_cell_test(apply, rows);
 	look_up_and_check_conditions(apply, rows);
 	for (int i = 0; i < list_length(rows); i++)
 		raise_if_change_too_large(apply, list_nth(rows, i));

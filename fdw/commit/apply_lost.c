@@ -91,7 +91,7 @@ change_puts_cells(const rc_netrow *net)
  * same markers, and the row under the new key would then undo that DELETE.
  */
 static void
-flag_unproven_deletes_of_old_keys(List *lost, const bool *done)
+flag_old_key_deletes_as_uncertain(List *lost, const bool *done)
 {
 	ListCell   *lc;
 
@@ -170,7 +170,7 @@ mark_atomic_rpc_written_if_proven(const HtableApply *apply, List *rows, const bo
 	ListCell   *lc;
 
 	if (apply->exclusive_at == 0)
-		flag_unproven_deletes_of_old_keys(rows, done);
+		flag_old_key_deletes_as_uncertain(rows, done);
 	foreach(lc, rows)
 		all = all && done[foreach_current_index(lc)] && !((HtableRowChange *) lfirst(lc))->overtaken;
 	foreach(lc, rows)

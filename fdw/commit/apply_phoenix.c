@@ -30,7 +30,7 @@ union_with_phoenix_families(const HtablePhoenixDefinition *definition, const rc_
 }
 
 bool
-htable_phoenix_empty_all_families(const HtableApply *apply, rc_netrow *net)
+htable_extend_delete_to_phoenix_families(const HtableApply *apply, rc_netrow *net)
 {
 	size_t		before = net->emptied.n;
 
@@ -40,7 +40,7 @@ htable_phoenix_empty_all_families(const HtableApply *apply, rc_netrow *net)
 }
 
 void
-htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row)
+htable_prepare_change_for_phoenix(const HtableApply *apply, HtableRowChange *row)
 {
 	int64		newest = Max(row->state.newest, row->state.newest_marker);
 	int64		now;
@@ -176,7 +176,7 @@ htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const HtableRowCh
 }
 
 void
-htable_refuse_times_if_indexed(const HtableApply *apply, const rc_netrow *net)
+htable_refuse_timestamps_if_indexed(const HtableApply *apply, const rc_netrow *net)
 {
 	bool		has_times = net->nversions > 0;
 

@@ -11,7 +11,7 @@
 #include "common/hashfn.h"
 
 /* HistoryKey.time of the entry that stands for the newest marker of a family or column. */
-#define NEWEST_MARKER_KEY_TIME	(-1)
+#define NEWEST_MARKER_PSEUDO_TIMESTAMP	(-1)
 
 /* HistoryKey.type of the entry that lists all cells with one timestamp. */
 #define KEY_TYPE_PUTS_BY_TIMESTAMP	0
@@ -24,13 +24,13 @@ typedef struct HistoryKey
 	uint8		type;
 } HistoryKey;
 
-typedef struct Entry
+typedef struct HistoryEntry
 {
 	HistoryKey	key;
 	/* Timestamp, or -1 if removed; for KEY_TYPE_PUTS_BY_TIMESTAMP, index of the last cell in `puts`. */
 	int64		newest;
 	char		status;
-} Entry;
+} HistoryEntry;
 
 static inline uint32
 hash_history_key(const HistoryKey *key)
@@ -49,7 +49,7 @@ history_keys_equal(const HistoryKey *a, const HistoryKey *b)
 }
 
 #define SH_PREFIX entries
-#define SH_ELEMENT_TYPE Entry
+#define SH_ELEMENT_TYPE HistoryEntry
 #define SH_KEY_TYPE HistoryKey
 #define SH_KEY key
 #define SH_HASH_KEY(tb, k) hash_history_key(&(k))
@@ -107,7 +107,7 @@ link_put_by_timestamp(HtableHistory *history, rc_bytes family, rc_bytes qualifie
 {
 	HistoryKey	key = {no_name, no_name, time, KEY_TYPE_PUTS_BY_TIMESTAMP};
 	bool		found;
-	Entry	   *entry = entries_insert(history->entries, key, &found);
+	HistoryEntry *entry = entries_insert(history->entries, key, &found);
 
 	if (history->nputs == history->max_puts)
 	{
@@ -125,10 +125,11 @@ htable_history_add(HtableHistory *history, rc_bytes family, rc_bytes qualifier, 
 {
 	bool		hides_before = type == RC_CELL_DELETE_FAMILY || type == RC_CELL_DELETE_COLUMN;
 	HistoryKey	key = {
-		family, is_family_delete_marker(type) ? no_name : qualifier, hides_before ? NEWEST_MARKER_KEY_TIME : time, type
+		family, is_family_delete_marker(type) ? no_name : qualifier,
+		hides_before ? NEWEST_MARKER_PSEUDO_TIMESTAMP : time, type
 	};
 	bool		found;
-	Entry	   *entry = entries_insert(history->entries, key, &found);
+	HistoryEntry *entry = entries_insert(history->entries, key, &found);
 
 	entry->newest = found ? Max(entry->newest, time) : time;
 	history->newest = Max(history->newest, time);
@@ -159,7 +160,7 @@ void
 htable_history_remove_cell(HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	HistoryKey	key = {family, qualifier, time, RC_CELL_PUT};
-	Entry	   *entry = entries_lookup(history->entries, key);
+	HistoryEntry *entry = entries_lookup(history->entries, key);
 
 	if (entry != NULL)
 		entry->newest = -1;
@@ -167,10 +168,10 @@ htable_history_remove_cell(HtableHistory *history, rc_bytes family, rc_bytes qua
 
 /* Returns the `newest` field of an entry, or -1 if there is no such entry. */
 static int64
-lookup_newest_or_minus_one(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
+newest_value_of_history_entry(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time, uint8 type)
 {
 	HistoryKey	key = {family, qualifier, time, type};
-	const Entry *entry = entries_lookup(history->entries, key);
+	const HistoryEntry *entry = entries_lookup(history->entries, key);
 
 	return entry != NULL ? entry->newest : -1;
 }
@@ -179,27 +180,29 @@ int64
 htable_history_hiding_marker_time(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	int64		marker =
-		Max(lookup_newest_or_minus_one(history, family, no_name, NEWEST_MARKER_KEY_TIME, RC_CELL_DELETE_FAMILY),
-			lookup_newest_or_minus_one(history, family, qualifier, NEWEST_MARKER_KEY_TIME, RC_CELL_DELETE_COLUMN));
+		Max(newest_value_of_history_entry(history, family, no_name, NEWEST_MARKER_PSEUDO_TIMESTAMP,
+										  RC_CELL_DELETE_FAMILY),
+			newest_value_of_history_entry(history, family, qualifier, NEWEST_MARKER_PSEUDO_TIMESTAMP,
+										  RC_CELL_DELETE_COLUMN));
 
 	if (marker >= time)
 		return marker;
-	return Max(lookup_newest_or_minus_one(history, family, no_name, time, RC_CELL_DELETE_FAMILY_VERSION),
-			   lookup_newest_or_minus_one(history, family, qualifier, time, RC_CELL_DELETE));
+	return Max(newest_value_of_history_entry(history, family, no_name, time, RC_CELL_DELETE_FAMILY_VERSION),
+			   newest_value_of_history_entry(history, family, qualifier, time, RC_CELL_DELETE));
 }
 
 bool
-htable_history_is_visible(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+htable_history_version_is_visible(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
-	return lookup_newest_or_minus_one(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
+	return newest_value_of_history_entry(history, family, qualifier, time, RC_CELL_PUT) >= 0 &&
 		htable_history_hiding_marker_time(history, family, qualifier, time) < 0;
 }
 
 int
-htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
+htable_history_count_newer_versions(const HtableHistory *history, rc_bytes family, rc_bytes qualifier, int64 time)
 {
 	entries_iterator at;
-	const Entry *entry;
+	const HistoryEntry *entry;
 	int			n = 0;
 
 	entries_start_iterate(history->entries, &at);
@@ -215,14 +218,15 @@ htable_history_count_newer(const HtableHistory *history, rc_bytes family, rc_byt
 }
 
 bool
-htable_history_any_is_visible(const HtableHistory *history, int64 time)
+htable_history_has_visible_cell_at(const HtableHistory *history, int64 time)
 {
-	int64		index = lookup_newest_or_minus_one(history, no_name, no_name, time, KEY_TYPE_PUTS_BY_TIMESTAMP);
+	int64		index = newest_value_of_history_entry(history, no_name, no_name, time, KEY_TYPE_PUTS_BY_TIMESTAMP);
 
 	Assert(history->by_time);
 	for (; index >= 0; index = history->puts[index].previous)
 	{
-		if (htable_history_is_visible(history, history->puts[index].family, history->puts[index].qualifier, time))
+		if (htable_history_version_is_visible(history, history->puts[index].family,
+											  history->puts[index].qualifier, time))
 			return true;
 	}
 	return false;

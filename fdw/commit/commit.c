@@ -74,11 +74,11 @@ typedef struct HtableCommit
  * conditions.
  */
 static void
-revoke_exclusive_if_unsafe(const CommitPart *part)
+fall_back_to_conditions_if_unsafe(const CommitPart *part)
 {
-	const char *obstacle = htable_exclusive_obstacle(part->apply->connection, part->apply->table_name,
-													 htable_pending_is_of_phoenix(part->pending),
-													 htable_pending_total_rows() > 1);
+	const char *obstacle = htable_why_cannot_write_exclusively(part->apply->connection, part->apply->table_name,
+															   htable_pending_is_of_phoenix(part->pending),
+															   htable_pending_total_rows() > 1);
 
 	if (obstacle == NULL)
 		return;
@@ -108,7 +108,7 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableWrit
 	part->apply = htable_apply_begin(commit->context, htable_pending_server(pending), writer->userid,
 									 htable_pending_table(pending), writer->durability, &commit_policy);
 	if (writer->is_exclusive && (commit->parts == NIL || ((CommitPart *) llast(commit->parts))->pending != pending))
-		revoke_exclusive_if_unsafe(part);
+		fall_back_to_conditions_if_unsafe(part);
 	commit->parts = lappend(commit->parts, part);
 	MemoryContextSwitchTo(caller);
 	return part;
@@ -145,8 +145,8 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 	if (htable_pending_is_of_phoenix(commit->pending) && rc_netrow_has_writes(&row->net) &&
 		!list_member_oid(part->checked, row->relid))
 		recheck_phoenix_catalog(commit, part, row->relid);
-	htable_refuse_times_if_indexed(part->apply, &row->net);
-	if (htable_phoenix_empty_all_families(part->apply, &row->net))
+	htable_refuse_timestamps_if_indexed(part->apply, &row->net);
+	if (htable_extend_delete_to_phoenix_families(part->apply, &row->net))
 		htable_commit_forget_row_state();
 	Assert(part->rows == NIL || htable_bytes_compare(((HtableRowChange *) llast(part->rows))->key, row->key) < 0);
 	part->rows = lappend(part->rows, row);
@@ -296,7 +296,7 @@ size_and_read_first_batch(Commit *commit)
  * before the rows are looked up.
  */
 static void
-set_time_for_exclusive_tables(Commit *commit)
+choose_exclusive_write_timestamp(Commit *commit)
 {
 	int64		now = htable_instant_now();
 	int			exclusive = 0;
@@ -310,7 +310,7 @@ set_time_for_exclusive_tables(Commit *commit)
 		part->apply->exclusive_at = htable_pending_is_exclusive(part->pending) ? now : 0;
 		exclusive += part->apply->exclusive_at != 0;
 	}
-	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_local_has_changes() :
+	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_xact_changed_local_tables() :
 		TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if (exclusive > 0)
 		htable_journal_set_exclusive_time(now, exclusive == list_length(commit->parts) && !commit->has_local_changes);
@@ -540,7 +540,7 @@ send_batch(Commit *commit)
 	ListCell   *lc;
 
 	set_batch_progress_in_journal(commit, false);
-	htable_journal_save();
+	htable_journal_save_current_entry();
 	foreach(lc, commit->parts)
 	{
 		const CommitPart *part = lfirst(lc);
@@ -548,7 +548,7 @@ send_batch(Commit *commit)
 		for (int i = 0; i < list_length(part->rows); i++)
 			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
 		/* Ask for atomic writes per region only if there are several rows; a single row is atomic anyway. */
-		htable_apply_start(part->apply, part->rows, list_length(part->writes) > 1);
+		htable_apply_start_sending_rows(part->apply, part->rows, list_length(part->writes) > 1);
 		htable_apply_finish(part->apply);
 		if (part->writes != NIL)
 			htable_endpoint_learn(part->apply->connection, part->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
@@ -617,7 +617,7 @@ update_size_estimates(const Commit *commit)
 /* ---- the three steps ---- */
 
 HtableCommit *
-htable_commit_lock(void)
+htable_commit_begin_and_lock_rows(void)
 {
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(TopTransactionContext, "htable_fdw COMMIT", ALLOCSET_DEFAULT_SIZES);
@@ -637,12 +637,12 @@ htable_commit_lock(void)
 }
 
 void
-htable_commit_check(HtableCommit *commit)
+htable_commit_check_conditions(HtableCommit *commit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->context);
 
 	commit->first_item = htable_journal_item_count();
-	set_time_for_exclusive_tables(commit);
+	choose_exclusive_write_timestamp(commit);
 	if (!commit->single_batch)
 		commit->states = htable_temp_open(TopTransactionResourceOwner, ROW_STATES_BUFFER_BYTES);
 	MemoryContextSwitchTo(commit->batch_context);
@@ -659,7 +659,7 @@ htable_commit_check(HtableCommit *commit)
 }
 
 void
-htable_commit_write(HtableCommit *commit)
+htable_commit_write_to_hbase(HtableCommit *commit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
 	ListCell   *lc;

@@ -14,24 +14,24 @@
 /* ---- exclusive.c ---- */
 
 /* Returns why COMMIT must use conditional writes although the foreign table has the option "exclusive", or NULL. */
-extern const char *htable_exclusive_obstacle(HtableConnection *connection, const char *table_name,
-											 bool may_be_of_phoenix, bool has_several_rows);
+extern const char *htable_why_cannot_write_exclusively(HtableConnection *connection, const char *table_name,
+													   bool may_be_of_phoenix, bool has_several_rows);
 
 /* ---- commit.c ---- */
 
 typedef struct HtableCommit HtableCommit;
 
 /* Locks the rows of the buffered changes.  Returns NULL if there are none. */
-extern HtableCommit *htable_commit_lock(void);
+extern HtableCommit *htable_commit_begin_and_lock_rows(void);
 
 /*
  * Checks the conditions of the buffered changes, and all else that could make their writes fail.  Adds the changes
  * to the journal entry, unless the transaction changes only a single row.  Writes nothing.
  */
-extern void htable_commit_check(HtableCommit *commit);
+extern void htable_commit_check_conditions(HtableCommit *commit);
 
 /* Writes the rows, while interrupts are held, and frees `commit`.  Raises 40003 if only some may have been written. */
-extern void htable_commit_write(HtableCommit *commit);
+extern void htable_commit_write_to_hbase(HtableCommit *commit);
 
 /* ---- commit_hold.c ---- */
 
@@ -73,10 +73,10 @@ typedef rc_net_compared HtableCompared;
 /* These functions make filters and conditions in the current memory context. */
 
 /* Returns the condition that these columns (at least one) have the given values.  May overwrite the array. */
-extern rc_condition htable_condition_columns_are(HtableCompared *columns, int n);
+extern rc_condition htable_condition_on_column_values(HtableCompared *columns, int n);
 
 /* Does the change remove this cell, or overwrite it with a different value? */
-extern bool htable_change_alters(const rc_netrow *net, const rc_cell *cell);
+extern bool htable_change_alters_cell(const rc_netrow *net, const rc_cell *cell);
 
 /* Do the conditions of a change require that the row exists? */
 extern bool htable_condition_needs_row(const rc_netrow *net);
@@ -171,7 +171,7 @@ extern HtableTimestampGuard htable_make_timestamp_guard(const rc_netrow *net,
 
 typedef struct HtableHistory HtableHistory;
 
-/* Creates an empty history in the current memory context.  htable_history_any_is_visible requires by_time. */
+/* Creates an empty history in the current memory context.  htable_history_has_visible_cell_at requires by_time. */
 extern HtableHistory *htable_history_make(bool by_time);
 
 /*
@@ -195,14 +195,14 @@ extern int64 htable_history_hiding_marker_time(const HtableHistory *history, rc_
 											   rc_bytes qualifier, int64 time);
 
 /* Returns the number of visible versions of the column that are newer than `time`. */
-extern int	htable_history_count_newer(const HtableHistory *history, rc_bytes family,
-									   rc_bytes qualifier, int64 time);
+extern int	htable_history_count_newer_versions(const HtableHistory *history, rc_bytes family,
+												rc_bytes qualifier, int64 time);
 
 /* Has the column a cell with this timestamp that no delete marker hides? */
-extern bool htable_history_is_visible(const HtableHistory *history, rc_bytes family,
+extern bool htable_history_version_is_visible(const HtableHistory *history, rc_bytes family,
 								 rc_bytes qualifier, int64 time);
 
 /* Has any column a cell with this timestamp that no delete marker hides? */
-extern bool htable_history_any_is_visible(const HtableHistory *history, int64 time);
+extern bool htable_history_has_visible_cell_at(const HtableHistory *history, int64 time);
 
 #endif							/* HTABLE_COMMIT_H */

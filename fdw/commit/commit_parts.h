@@ -83,14 +83,14 @@ htable_change_lock_modes(const rc_netrow *net)
 /* ---- apply_phoenix.c: these functions do nothing unless the table is a Phoenix table ---- */
 
 /* Checks that Phoenix can index a change, and waits until the clock has passed the row's newest timestamp. */
-extern void htable_apply_phoenix_prepare(const HtableApply *apply, HtableRowChange *row);
+extern void htable_prepare_change_for_phoenix(const HtableApply *apply, HtableRowChange *row);
 
 /* Rewrites an action's delete markers into the form that Phoenix needs.  `mutations` is the action's own array. */
 extern void htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const HtableRowChange *row,
 												 rc_action *action, rc_mutation *mutations);
 
 /* Raises 0A000 if the table is indexed, and a buffered change has timestamps or TTLs. */
-extern void htable_refuse_times_if_indexed(const HtableApply *apply, const rc_netrow *net);
+extern void htable_refuse_timestamps_if_indexed(const HtableApply *apply, const rc_netrow *net);
 
 /* ---- apply_action.c ---- */
 
@@ -104,7 +104,7 @@ extern const rc_netrow *htable_change_without_row_marker(const HtableRowChange *
 extern rc_action htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *row);
 
 /* Returns a sentence on what the change's condition cannot prove on an old region server, or NULL if it is exact. */
-extern const char *htable_apply_describe_unproven(const HtableApply *apply, const HtableRowChange *row);
+extern const char *htable_describe_untested_condition(const HtableApply *apply, const HtableRowChange *row);
 
 /* ---- commit_seen.c ---- */
 

@@ -42,7 +42,7 @@ condition_on_best_column(const rc_netrow *net)
 			best = net->compared[i];
 	}
 	if (best.value.data != NULL)
-		condition = htable_condition_columns_are(&best, 1);
+		condition = htable_condition_on_column_values(&best, 1);
 	else
 		condition = (rc_condition) {.kind = RC_CONDITION_ABSENT,.family = best.family,.qualifier = best.qualifier};
 	htable_condition_ignore_before(&condition, best.since);
@@ -58,7 +58,7 @@ condition_on_best_column(const rc_netrow *net)
 static int
 rank_as_existence_proof(const rc_netrow *net, const rc_cell *cell)
 {
-	return (rc_net_find_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters(net, cell) +
+	return (rc_net_find_cell(net, cell->family, cell->qualifier) != NULL) + htable_change_alters_cell(net, cell) +
 		rc_net_has_versions_of_column(net, cell->family, cell->qualifier);
 }
 

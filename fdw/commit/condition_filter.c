@@ -6,13 +6,13 @@
  * filter, which a row without cells never passes.
  *
  * Each filter of a list sees every cell of the row, so for a map of n members a list makes n * n tests under the
- * row's lock.  From FILTER_TREE_MIN_CELLS cells on, they are instead found by name in a tree of filters, and counted.
- * A column that must have no cell always gets its own filter.
+ * row's lock.  From MIN_COLUMNS_TO_USE_FILTER_TREE cells on, they are instead found by name in a tree of filters, and
+ * counted.  A column that must have no cell always gets its own filter.
  */
 #include "commit.h"
 
 /* Minimum number of compared columns for a tree of filters, in which not every filter sees each cell of the row. */
-#define FILTER_TREE_MIN_CELLS	16
+#define MIN_COLUMNS_TO_USE_FILTER_TREE	16
 
 /* Filters are allocated in the current memory context, and freed with it. */
 static const rc_host *const host = &htable_arena;
@@ -81,7 +81,7 @@ add_column_filters(List *filters, HtableCompared *found, int n)
 	rc_cell    *cells = NULL;
 	int			ncells = 0;
 
-	if (n >= FILTER_TREE_MIN_CELLS)
+	if (n >= MIN_COLUMNS_TO_USE_FILTER_TREE)
 		cells = extract_columns_with_values(found, &n, &ncells);
 	for (int i = 0; i < n; i++)
 		filters = lappend(filters, found[i].value.data != NULL ?
@@ -92,7 +92,7 @@ add_column_filters(List *filters, HtableCompared *found, int n)
 }
 
 rc_condition
-htable_condition_columns_are(HtableCompared *columns, int n)
+htable_condition_on_column_values(HtableCompared *columns, int n)
 {
 	if (n > 1 || columns[0].value.data == NULL)
 		return condition_from_all_filters(add_column_filters(NIL, columns, n));
@@ -108,12 +108,12 @@ htable_condition_columns_are(HtableCompared *columns, int n)
 /* ---- all conditions of a change ---- */
 
 bool
-htable_change_alters(const rc_netrow *net, const rc_cell *cell)
+htable_change_alters_cell(const rc_netrow *net, const rc_cell *cell)
 {
 	const rc_net_cell *new = rc_net_find_cell(net, cell->family, cell->qualifier);
 
 	return new != NULL &&
-		(new->value.data == NULL || htable_cell_is_left_out(cell) || !rc_bytes_equal(new->value, cell->value));
+		(new->value.data == NULL || htable_cell_value_was_omitted(cell) || !rc_bytes_equal(new->value, cell->value));
 }
 
 /*
@@ -244,9 +244,9 @@ condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *fo
 			unproven = &net->exists[i];
 	}
 	if (filters == NIL && unproven == NULL && n > 0)
-		return htable_condition_columns_are(columns, n);
+		return htable_condition_on_column_values(columns, n);
 	filters = lappend(add_column_filters(filters, columns, n), rc_filter_columns_after(host, 0));
-	if (form->copies_time && unproven == NULL && n < FILTER_TREE_MIN_CELLS)
+	if (form->copies_time && unproven == NULL && n < MIN_COLUMNS_TO_USE_FILTER_TREE)
 		filters = add_same_timestamp_filter(filters, &guard, columns, n);
 	return condition_from_all_filters(unproven != NULL ? add_family_filter(filters, unproven) : filters);
 }

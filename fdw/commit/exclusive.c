@@ -39,7 +39,7 @@ has_new_version_behavior(HtableConnection *connection, const char *table_name)
  * both writes, so neither write would notice the other.
  */
 static bool
-is_also_written_another_way(Oid serverid, const char *table_name)
+written_via_other_server_or_bulk(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
@@ -57,15 +57,15 @@ is_also_written_another_way(Oid serverid, const char *table_name)
 }
 
 const char *
-htable_exclusive_obstacle(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix,
-						  bool has_several_rows)
+htable_why_cannot_write_exclusively(HtableConnection *connection, const char *table_name, bool may_be_of_phoenix,
+									bool has_several_rows)
 {
 	Oid			serverid = htable_session_server(connection);
 	const HtablePending *pending = htable_pending_find(serverid, table_name);
 
 	if (pending != NULL && !htable_pending_is_exclusive(pending))
 		return "The transaction also changes or locks rows of the HBase table without this shortcut.";
-	if (is_also_written_another_way(serverid, table_name))
+	if (written_via_other_server_or_bulk(serverid, table_name))
 		return "The transaction also writes an HBase table of this name through another foreign server, or in bulk.";
 	if (may_be_of_phoenix && htable_phoenix_definition(connection, table_name, NULL) != NULL)
 		return "Phoenix has the table, and its indexes replace timestamps.";

@@ -210,7 +210,7 @@ htable_journal_flush_wal(void)
 }
 
 void
-htable_journal_save(void)
+htable_journal_save_current_entry(void)
 {
 	bool		sync = synchronous_commit != SYNCHRONOUS_COMMIT_OFF;
 
@@ -235,7 +235,7 @@ htable_journal_mark_all_written(void)
 }
 
 void
-htable_journal_at_end(bool committed)
+htable_journal_at_xact_end(bool committed)
 {
 	rc_journal_entry *entry = &running.entry;
 
@@ -252,7 +252,7 @@ htable_journal_at_end(bool committed)
 		/* A single row is recorded only when its outcome is unknown. */
 		if (slot.fd < 0 && !htable_journal_slot_store(&slot, entry, false) && slot.fd >= 0)
 			htable_journal_slot_clear(&slot);
-		htable_journal_slot_keep(&slot, entry, proc_exit_inprogress);
+		htable_journal_keep_as_incomplete(&slot, entry, proc_exit_inprogress);
 	}
 	else if (slot.fd >= 0)
 		htable_journal_slot_clear(&slot);

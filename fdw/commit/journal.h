@@ -18,13 +18,13 @@
  * Hooks that track changes of local tables.  They are called, in this order, when the library is loaded, before a
  * query or COPY starts, and before a query ends.
  */
-extern void htable_local_init(void);
-extern void htable_local_before_query(void);
-extern void htable_local_after_query(const EState *estate);
+extern void htable_local_changes_init(void);
+extern void htable_save_wal_position_before_query(void);
+extern void htable_record_non_hbase_writes(const EState *estate);
 
 /* May the committing transaction have changed more than HBase's tables and sequences? */
-extern bool htable_local_has_changes(void);
-extern void htable_local_at_end(void);
+extern bool htable_xact_changed_local_tables(void);
+extern void htable_local_changes_reset(void);
 
 /* ---- journal_files.c ---- */
 
@@ -53,7 +53,7 @@ extern void htable_journal_slot_clear(HtableJournalSlot *slot);
  * Closes a slot, keeps its entry as an incomplete commit, and logs that with 40003.  Raises no error.  If the
  * writer's process is gone, HBase begins none of its RPCs any more, so the entry's rows become due for a lookup.
  */
-extern void htable_journal_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone);
+extern void htable_journal_keep_as_incomplete(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone);
 
 /* Do all items of the entry have this progress, apart from rows that are only locked? */
 extern bool htable_journal_all_have_progress(const rc_journal_entry *entry, rc_journal_progress progress);
@@ -62,7 +62,7 @@ extern bool htable_journal_all_have_progress(const rc_journal_entry *entry, rc_j
  * Turns the journal files that crashed COMMITs have left into incomplete commits, unless another process is doing so.
  * Logs file errors.
  */
-extern void htable_journal_collect_crashed(void);
+extern void htable_journal_recover_crashed_slots(void);
 
 /* The journal entry of an incomplete commit, as read from its file. */
 typedef struct HtableIncompleteCommit
@@ -81,13 +81,13 @@ typedef struct HtableIncompleteCommit
 extern int	htable_journal_list_incomplete(int elevel, int64 **ids);
 
 /* Reads an entry into the current memory context, or returns NULL.  for_update locks it until the transaction ends. */
-extern HtableIncompleteCommit *htable_journal_read(int64 id, bool for_update);
+extern HtableIncompleteCommit *htable_journal_read_entry(int64 id, bool for_update);
 
 /*
  * Durably rewrite or remove an entry that the caller has locked.  htable_journal_update_or_finish also marks the entry
  * as finished if all its items are written.
  */
-extern void htable_journal_update(const HtableIncompleteCommit *kept);
+extern void htable_journal_update_entry_file(const HtableIncompleteCommit *kept);
 extern void htable_journal_update_or_finish(HtableIncompleteCommit *kept);
 extern void htable_journal_remove(const HtableIncompleteCommit *kept);
 
@@ -123,7 +123,7 @@ extern void htable_journal_set_item_progress(int item, rc_journal_progress progr
 extern void htable_journal_flush_wal(void);
 
 /* Makes the entry and its progress durable, if it has items.  No item may be sent while the file says "not written". */
-extern void htable_journal_save(void);
+extern void htable_journal_save_current_entry(void);
 
 /* Records in the slot that all items are written.  Raises no error. */
 extern void htable_journal_mark_all_written(void);
@@ -132,7 +132,7 @@ extern void htable_journal_mark_all_written(void);
  * Discards the entry at the transaction's end, or keeps it if the transaction aborts and an item may have been
  * written.  Raises no error.
  */
-extern void htable_journal_at_end(bool committed);
+extern void htable_journal_at_xact_end(bool committed);
 
 /* ---- journal_rows.c ---- */
 
@@ -162,7 +162,7 @@ htable_journal_item_is_key_range(const rc_journal_item *item)
 }
 
 /* Returns an HtableJournalRow for each item.  Their outcomes are the recorded progress, without a lookup. */
-extern List *htable_journal_rows(const HtableIncompleteCommit *kept);
+extern List *htable_journal_parse_rows(const HtableIncompleteCommit *kept);
 
 /*
  * Sets the rows' outcomes by reading HBase.  An unreadable table is reported at elevel, and its rows get the outcome
@@ -174,7 +174,7 @@ extern void htable_journal_look_up_outcomes(List *rows, int elevel);
  * Sets the rows' outcomes and writes the missing rows, unless that would write only a part of a transaction of
  * which nothing is written yet.
  */
-extern void htable_journal_finish(HtableIncompleteCommit *kept, List *rows);
+extern void htable_journal_write_missing_rows(HtableIncompleteCommit *kept, List *rows);
 
 /* ---- journal_resume.c ---- */
 
@@ -185,7 +185,7 @@ extern bool htable_journal_is_resumable(const HtableIncompleteCommit *kept);
  * Writes the missing rows of an interrupted COMMIT, or waits for the session that does.  Errors: those of HBase, and
  * 55000.
  */
-extern void htable_journal_resume(int64 id);
+extern void htable_resume_interrupted_commit(int64 id);
 
 /* ---- journal_tables.c ---- */
 

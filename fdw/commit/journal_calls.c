@@ -105,7 +105,7 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 														 ALLOCSET_DEFAULT_SIZES));
 	for (int i = 0; i < n; i++)
 	{
-		const HtableIncompleteCommit *kept = htable_journal_read(ids[i], false);
+		const HtableIncompleteCommit *kept = htable_journal_read_entry(ids[i], false);
 
 		if (is_shown_in_this_database(kept) && !kept->is_finished && htable_session_may_see(kept->entry.role))
 			emit_incomplete_commit((ReturnSetInfo *) fcinfo->resultinfo, kept);
@@ -251,7 +251,7 @@ emit_journal_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 static HtableIncompleteCommit *
 read_entry_checking_privileges(int64 id, bool for_update)
 {
-	HtableIncompleteCommit *kept = htable_journal_read(id, for_update);
+	HtableIncompleteCommit *kept = htable_journal_read_entry(id, for_update);
 
 	if (!is_shown_in_this_database(kept))
 		ereport(ERROR,
@@ -274,7 +274,7 @@ journal_rows_or_raise(const HtableIncompleteCommit *kept)
 						 ERRCODE_DATA_CORRUPTED),
 				 errmsg("cannot read incomplete commit %lld", (long long) kept->id),
 				 errdetail_internal("%s", why_commit_cannot_be_finished(kept))));
-	return htable_journal_rows(kept);
+	return htable_journal_parse_rows(kept);
 }
 
 static bool
@@ -354,7 +354,7 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	/* TRUNCATE locks in the same order: its table, and then the entry. */
 	kept = read_entry_checking_privileges(kept->id, true);
 	rows = journal_rows_or_raise(kept);
-	htable_journal_finish(kept, rows);
+	htable_journal_write_missing_rows(kept, rows);
 	if (kept->is_finished)
 		ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was finished by role \"%s\"",
 										 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));

@@ -25,7 +25,7 @@
 #include "utils/builtins.h"
 #include "utils/xid8.h"
 
-#define DIRECTORY		HTABLE_JOURNAL_DIRECTORY
+#define JOURNAL_DIR		HTABLE_JOURNAL_DIRECTORY
 #define SLOT_FILE_PREFIX	PG_TEMP_FILE_PREFIX ".slot."
 #define INCOMPLETE_FILE_PREFIX	PG_TEMP_FILE_PREFIX ".incomplete."
 #define FINISHED_FILE_PREFIX	PG_TEMP_FILE_PREFIX ".finished."
@@ -71,7 +71,7 @@ journal_file_path(const char *prefix, int64 number)
 {
 	FilePath	path;
 
-	snprintf(path.text, sizeof(path.text), DIRECTORY "/%s%018lld", prefix, (long long) number);
+	snprintf(path.text, sizeof(path.text), JOURNAL_DIR "/%s%018lld", prefix, (long long) number);
 	return path;
 }
 
@@ -192,7 +192,7 @@ claim_free_slot_file(HtableJournalSlot *slot)
 	{
 		int			fd = open_journal_file(journal_file_path(SLOT_FILE_PREFIX, slot->number), O_RDWR | O_CREAT);
 
-		if (fd < 0 && errno == ENOENT && (MakePGDirectory(DIRECTORY) == 0 || errno == EEXIST))
+		if (fd < 0 && errno == ENOENT && (MakePGDirectory(JOURNAL_DIR) == 0 || errno == EEXIST))
 			fd = open_journal_file(journal_file_path(SLOT_FILE_PREFIX, slot->number), O_RDWR | O_CREAT);
 		if (fd < 0)
 			return false;
@@ -201,7 +201,7 @@ claim_free_slot_file(HtableJournalSlot *slot)
 		{
 			slot->fd = fd;
 			/* Before an empty journal file gets its first bytes, sync the directories, so that its name is durable. */
-			return lseek(fd, 0, SEEK_END) > 0 || (sync_directory(DIRECTORY) && sync_directory("."));
+			return lseek(fd, 0, SEEK_END) > 0 || (sync_directory(JOURNAL_DIR) && sync_directory("."));
 		}
 		close_preserving_errno(fd);
 		if (errno != EWOULDBLOCK)
@@ -244,14 +244,14 @@ void
 htable_journal_raise_file_error(void)
 {
 	ereport(ERROR, (errcode_for_file_access(),
-					errmsg("could not access the commit journal in directory \"%s\": %m", DIRECTORY)));
+					errmsg("could not access the commit journal in directory \"%s\": %m", JOURNAL_DIR)));
 }
 
 static void
 log_journal_file_error(void)
 {
 	htable_report_in_cleanup(LOG_SERVER_ONLY, errcode_for_file_access(),
-							 errmsg("could not access the commit journal in directory \"%s\": %m", DIRECTORY));
+							 errmsg("could not access the commit journal in directory \"%s\": %m", JOURNAL_DIR));
 }
 
 void
@@ -324,7 +324,7 @@ enforce_retention_limits(void)
 	int			entries = 0;
 	int64		bytes = 0;
 
-	for (int n = scandir(DIRECTORY, &names, NULL, versionsort); n-- > 0; free(names[n]))
+	for (int n = scandir(JOURNAL_DIR, &names, NULL, versionsort); n-- > 0; free(names[n]))
 	{
 		int64		id = number_in_file_name(INCOMPLETE_FILE_PREFIX, names[n]->d_name);
 		FilePath	path = id >= 0 ? journal_file_path(INCOMPLETE_FILE_PREFIX, id) :
@@ -351,7 +351,7 @@ enforce_retention_limits(void)
  * the entry twice rather than never.
  */
 void
-htable_journal_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone)
+htable_journal_keep_as_incomplete(HtableJournalSlot *slot, rc_journal_entry *entry, bool writer_is_gone)
 {
 	int64		id = (entry->time > 0 ? entry->time : htable_instant_now()) * MAX_JOURNAL_SLOT_FILES + slot->number;
 
@@ -364,7 +364,7 @@ htable_journal_slot_keep(HtableJournalSlot *slot, rc_journal_entry *entry, bool 
 	log_incomplete_commit(id, entry);
 	if (slot->fd >= 0 && (rename(journal_file_path(SLOT_FILE_PREFIX, slot->number).text,
 								 journal_file_path(INCOMPLETE_FILE_PREFIX, id).text) != 0 ||
-						  !sync_directory(DIRECTORY)))
+						  !sync_directory(JOURNAL_DIR)))
 		log_journal_file_error();
 	close_preserving_errno(slot->fd);
 	slot->fd = -1;
@@ -441,7 +441,7 @@ free_or_keep_crashed_slot(HtableJournalSlot *slot)
 	if (left.status == RC_JOURNAL_OK && commit_ended_or_wrote_nothing(&left.entry))
 		htable_journal_slot_clear(slot);
 	else
-		htable_journal_slot_keep(slot, &left.entry, true);
+		htable_journal_keep_as_incomplete(slot, &left.entry, true);
 	pfree(left.entry.data);
 	return true;
 }
@@ -456,10 +456,10 @@ static int
 list_file_numbers_with_prefix(const char *prefix, int elevel, int64 **numbers)
 {
 	StringInfo	found = makeStringInfo();
-	DIR		   *directory = AllocateDir(DIRECTORY);
+	DIR		   *directory = AllocateDir(JOURNAL_DIR);
 	const struct dirent *file;
 
-	while ((directory != NULL || errno != ENOENT) && (file = ReadDirExtended(directory, DIRECTORY, elevel)) != NULL)
+	while ((directory != NULL || errno != ENOENT) && (file = ReadDirExtended(directory, JOURNAL_DIR, elevel)) != NULL)
 	{
 		int64		number = number_in_file_name(prefix, file->d_name);
 
@@ -509,7 +509,7 @@ recover_crashed_slot_files(int elevel, bool waits)
 }
 
 void
-htable_journal_collect_crashed(void)
+htable_journal_recover_crashed_slots(void)
 {
 	recover_crashed_slot_files(LOG_SERVER_ONLY, false);
 }
@@ -532,7 +532,7 @@ htable_journal_list_incomplete(int elevel, int64 **ids)
 }
 
 HtableIncompleteCommit *
-htable_journal_read(int64 id, bool for_update)
+htable_journal_read_entry(int64 id, bool for_update)
 {
 	HtableIncompleteCommit *kept = palloc0(sizeof(HtableIncompleteCommit));
 	LOCKTAG		tag = journal_lock_tag(id);
@@ -554,7 +554,7 @@ htable_journal_read(int64 id, bool for_update)
 }
 
 void
-htable_journal_update(const HtableIncompleteCommit *kept)
+htable_journal_update_entry_file(const HtableIncompleteCommit *kept)
 {
 	HtableJournalSlot file = {open_journal_file(incomplete_commit_path(kept), O_RDWR)};
 	bool		updated = file.fd >= 0 && htable_journal_slot_update(&file, &kept->entry, true);
@@ -570,9 +570,10 @@ htable_journal_update_or_finish(HtableIncompleteCommit *kept)
 {
 	FilePath	path = incomplete_commit_path(kept);
 
-	htable_journal_update(kept);
+	htable_journal_update_entry_file(kept);
 	kept->is_finished = htable_journal_all_have_progress(&kept->entry, RC_JOURNAL_WRITTEN);
-	if (kept->is_finished && (rename(path.text, incomplete_commit_path(kept).text) != 0 || !sync_directory(DIRECTORY)))
+	if (kept->is_finished &&
+		(rename(path.text, incomplete_commit_path(kept).text) != 0 || !sync_directory(JOURNAL_DIR)))
 		htable_journal_raise_file_error();
 }
 
@@ -580,6 +581,6 @@ void
 htable_journal_remove(const HtableIncompleteCommit *kept)
 {
 	Assert(holds_journal_lock(kept->id));
-	if (unlink(incomplete_commit_path(kept).text) != 0 || !sync_directory(DIRECTORY))
+	if (unlink(incomplete_commit_path(kept).text) != 0 || !sync_directory(JOURNAL_DIR))
 		htable_journal_raise_file_error();
 }

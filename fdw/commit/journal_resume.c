@@ -17,7 +17,7 @@
 #include "utils/syscache.h"
 
 /* Class of the advisory lock that lets only one session at a time start a worker. */
-#define WORKER_START_LOCK_CLASS	17
+#define WORKER_START_ADVISORY_LOCK_CLASS	17
 
 PGDLLEXPORT void htable_finisher_main(Datum database);
 
@@ -35,16 +35,16 @@ htable_journal_is_resumable(const HtableIncompleteCommit *kept)
 static bool
 finish_commit_in_this_process(void *id)
 {
-	HtableIncompleteCommit *kept = htable_journal_read(*(int64 *) id, false);
+	HtableIncompleteCommit *kept = htable_journal_read_entry(*(int64 *) id, false);
 	rc_bytes	body = kept != NULL ? rc_journal_body(&kept->entry) : htable_text_bytes("");
 	rc_journal_item item;
 
 	while (rc_journal_next_item(&body, &item))
 		LockRelationOid(item.relation, AccessShareLock);
-	kept = htable_journal_read(*(int64 *) id, true);
+	kept = htable_journal_read_entry(*(int64 *) id, true);
 	if (!htable_journal_is_resumable(kept))
 		return false;
-	htable_journal_finish(kept, htable_journal_rows(kept));
+	htable_journal_write_missing_rows(kept, htable_journal_parse_rows(kept));
 	if (kept->is_finished)
 	{
 		ereport(LOG_SERVER_ONLY,
@@ -52,7 +52,7 @@ finish_commit_in_this_process(void *id)
 		return false;
 	}
 	kept->entry.finishes_itself = false;
-	htable_journal_update(kept);
+	htable_journal_update_entry_file(kept);
 	ereport(WARNING,
 			(errmsg("could not finish incomplete commit %lld automatically", (long long) kept->id),
 			 errdetail("Some of its rows have been changed since."),
@@ -88,13 +88,13 @@ finish_commit_in_bgworker(const HtableIncompleteCommit *kept)
 	LOCKTAG		tag;
 
 	memcpy(worker.bgw_extra, &kept->id, sizeof(kept->id));
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, 0, WORKER_START_LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, 0, WORKER_START_ADVISORY_LOCK_CLASS);
 	(void) LockAcquire(&tag, ExclusiveLock, false, false);
-	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)) &&
+	if (htable_journal_is_resumable(htable_journal_read_entry(kept->id, false)) &&
 		RegisterDynamicBackgroundWorker(&worker, &handle))
 		(void) WaitForBackgroundWorkerShutdown(handle);
 	LockRelease(&tag, ExclusiveLock, false);
-	if (htable_journal_is_resumable(htable_journal_read(kept->id, false)))
+	if (htable_journal_is_resumable(htable_journal_read_entry(kept->id, false)))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("could not finish incomplete commit %lld of database %u",
@@ -105,7 +105,7 @@ finish_commit_in_bgworker(const HtableIncompleteCommit *kept)
 }
 
 static void
-finish_error_context(void *id)
+finish_commit_errcontext_callback(void *id)
 {
 	errcontext("finishing commit %lld, which a crash has interrupted", (long long) *(int64 *) id);
 }
@@ -115,12 +115,12 @@ finish_error_context(void *id)
  * no subtransaction.
  */
 void
-htable_journal_resume(int64 id)
+htable_resume_interrupted_commit(int64 id)
 {
 	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
 																	   ALLOCSET_DEFAULT_SIZES));
-	const HtableIncompleteCommit *kept = htable_journal_read(id, false);
-	ErrorContextCallback context = {error_context_stack, finish_error_context, &id};
+	const HtableIncompleteCommit *kept = htable_journal_read_entry(id, false);
+	ErrorContextCallback context = {error_context_stack, finish_commit_errcontext_callback, &id};
 	ErrorData  *error = NULL;
 
 	error_context_stack = &context;

@@ -108,12 +108,12 @@ replaced_cells_are_unchanged(HtableJournalRow *row)
 		const rc_net_cell *put = &net->cells[i];
 		const rc_cell *cell = rc_net_find_stored(&row->change.current, put->family, put->qualifier);
 		int64		before = column_timestamp_before_commit(row, put->family, put->qualifier);
-		bool		same_value = cell != NULL && put->value.data != NULL && !htable_cell_is_left_out(cell) &&
+		bool		same_value = cell != NULL && put->value.data != NULL && !htable_cell_value_was_omitted(cell) &&
 			rc_bytes_equal(cell->value, put->value);
 
 		/* A cell with the put's own timestamp may have been overwritten unnoticed. */
 		if (cell != NULL && put->timestamp == before && !same_value &&
-			!htable_change_compares(net, put->family, put->qualifier))
+			!htable_change_compares_column(net, put->family, put->qualifier))
 			return false;
 		if ((cell != NULL ? (int64) cell->timestamp : -1) == before)
 			rest[n++] = *put;
@@ -316,7 +316,7 @@ lock_rows_and_check_conditions(HtableApply *apply, List *rows)
 
 		/* An earlier lookup may have replaced the change by a shorter one, whose memory has been freed. */
 		row->net = ((HtableJournalRow *) lfirst(lc))->recorded;
-		htable_refuse_times_if_indexed(apply, &row->net);
+		htable_refuse_timestamps_if_indexed(apply, &row->net);
 		htable_rowlock_acquire_for_commit(NULL, htable_rowlock_id(apply->connection, apply->table_name, row->key),
 										  htable_change_lock_modes(&row->net));
 	}
@@ -340,8 +340,8 @@ write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 		row->change.outcome = HTABLE_ROW_SENT;
 		*row->progress = RC_JOURNAL_UNKNOWN;
 	}
-	htable_journal_update(kept);
-	htable_apply_start(apply, missing, false);
+	htable_journal_update_entry_file(kept);
+	htable_apply_start_sending_rows(apply, missing, false);
 	htable_apply_finish(apply);
 	foreach(lc, rows)
 	{
@@ -350,7 +350,7 @@ write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 		if (row->change.outcome == HTABLE_ROW_WRITTEN)
 			row->outcome = *row->progress = RC_JOURNAL_WRITTEN;
 	}
-	htable_journal_update(kept);
+	htable_journal_update_entry_file(kept);
 }
 
 static bool
@@ -533,7 +533,7 @@ is_too_late_to_write(const HtableJournalRow *row)
 }
 
 static bool
-is_changed_locked_row(const HtableJournalRow *row)
+locked_row_was_changed_since(const HtableJournalRow *row)
 {
 	return *row->progress == RC_JOURNAL_LOCKED && is_too_late_to_write(row);
 }
@@ -555,7 +555,7 @@ any_row_satisfies(const List *rows, bool (*test) (const HtableJournalRow *))
  * locked and checked before the first is sent, as at COMMIT.
  */
 void
-htable_journal_finish(HtableIncompleteCommit *kept, List *rows)
+htable_journal_write_missing_rows(HtableIncompleteCommit *kept, List *rows)
 {
 	Assert(kept->status == RC_JOURNAL_OK && list_length(rows) == kept->entry.nitems);
 	if (!htable_journal_all_have_progress(&kept->entry, RC_JOURNAL_WRITTEN))
@@ -563,7 +563,7 @@ htable_journal_finish(HtableIncompleteCommit *kept, List *rows)
 									(any_row_satisfies(rows, row_proves_commit_had_effect) ? 0 :
 									 UNFINISHED_PROGRESS_MASK),
 									(TableRecoveryTask) {kept, false, ERROR});
-	if (any_row_satisfies(rows, is_changed_locked_row) ||
+	if (any_row_satisfies(rows, locked_row_was_changed_since) ||
 		(any_row_satisfies(rows, is_too_late_to_write) && !any_row_satisfies(rows, row_proves_commit_had_effect)))
 		process_rows_table_by_table(rows, UNFINISHED_PROGRESS_MASK, (TableRecoveryTask) {.elevel = ERROR});
 	else
@@ -573,7 +573,7 @@ htable_journal_finish(HtableIncompleteCommit *kept, List *rows)
 }
 
 List *
-htable_journal_rows(const HtableIncompleteCommit *kept)
+htable_journal_parse_rows(const HtableIncompleteCommit *kept)
 {
 	rc_bytes	body = rc_journal_body(&kept->entry);
 	List	   *rows = NIL;

@@ -51,7 +51,7 @@ typedef struct OutcomeLookupRequest
 static bool
 add_tables_awaiting_lookup(void *write)
 {
-	const HtableIncompleteCommit *kept = htable_journal_read(((OutcomeLookupRequest *) write)->id, false);
+	const HtableIncompleteCommit *kept = htable_journal_read_entry(((OutcomeLookupRequest *) write)->id, false);
 	rc_bytes	body = kept != NULL && kept->entry.lookup == RC_JOURNAL_LOOKUP_DUE ?
 		rc_journal_body(&kept->entry) : htable_text_bytes("");
 	bool		is_resumable = htable_journal_is_resumable(kept);
@@ -84,14 +84,14 @@ look_up_and_store_outcomes(void *arg)
 	const OutcomeLookupRequest *write = arg;
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(write->serverid, write->userid));
 	uint32		cluster = htable_journal_cluster_checksum(connection);
-	HtableIncompleteCommit *kept = htable_journal_read(write->id, true);
+	HtableIncompleteCommit *kept = htable_journal_read_entry(write->id, true);
 	List	   *unknown = NIL;
 	bool		has_all = true;
 	ListCell   *lc;
 
 	if (kept == NULL || kept->is_finished || kept->entry.lookup != RC_JOURNAL_LOOKUP_DUE)
 		return false;
-	foreach(lc, htable_journal_rows(kept))
+	foreach(lc, htable_journal_parse_rows(kept))
 	{
 		HtableJournalRow *row = lfirst(lc);
 		rc_journal_item *item = &row->item;
@@ -117,7 +117,7 @@ look_up_and_store_outcomes(void *arg)
 			*row->progress = row->outcome;
 	}
 	kept->entry.lookup = has_all ? RC_JOURNAL_LOOKUP_DONE : RC_JOURNAL_LOOKUP_DUE;
-	htable_journal_update(kept);
+	htable_journal_update_entry_file(kept);
 	/* The rollback of the subtransaction releases the entry's lock. */
 	return false;
 }
@@ -175,7 +175,7 @@ resume_commits_of_table(const char *table_name)
 			continue;
 		if (!htable_is_read_only() && !RecoveryInProgress())
 		{
-			htable_journal_resume(due->id);
+			htable_resume_interrupted_commit(due->id);
 			due->is_resumable = false;
 		}
 		else if (!due->has_warned)
@@ -262,20 +262,20 @@ supersede_in_all_entries(const rc_journal_item *emptied, rc_bytes family)
 
 	for (int i = 0; i < n; i++)
 	{
-		HtableIncompleteCommit *kept = htable_journal_read(ids[i], false);
+		HtableIncompleteCommit *kept = htable_journal_read_entry(ids[i], false);
 		bool		concerned = supersede_items_of_emptied_table(kept, emptied, family);
 
 		if (kept != NULL)
 			pfree(kept->entry.data);
-		if (!concerned || (kept = htable_journal_read(ids[i], true)) == NULL)
+		if (!concerned || (kept = htable_journal_read_entry(ids[i], true)) == NULL)
 			continue;
 		originals = lappend(originals, kept);
-		changed = lappend(changed, htable_journal_read(ids[i], true));
+		changed = lappend(changed, htable_journal_read_entry(ids[i], true));
 	}
 	foreach(lc, changed)
 	{
 		if (supersede_items_of_emptied_table(lfirst(lc), emptied, family))
-			htable_journal_update(lfirst(lc));
+			htable_journal_update_entry_file(lfirst(lc));
 	}
 	return originals;
 }
@@ -303,7 +303,7 @@ htable_table_change(HtableConnection *connection, const char *table_name, const 
 	PG_CATCH();
 	{
 		for (int i = 0; i < list_length(originals) && !htable_session_transaction_has_written(); i++)
-			htable_journal_update(list_nth(originals, i));
+			htable_journal_update_entry_file(list_nth(originals, i));
 		PG_RE_THROW();
 	}
 	PG_END_TRY();

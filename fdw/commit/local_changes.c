@@ -28,16 +28,16 @@ static struct
 }			local;
 
 void
-htable_local_init(void)
+htable_local_changes_init(void)
 {
 	if (!IsTransactionState())
 		return;
 	local.wrote_other_table = GetCurrentCommandId(false) != FirstCommandId;
-	htable_local_before_query();
+	htable_save_wal_position_before_query();
 }
 
 void
-htable_local_before_query(void)
+htable_save_wal_position_before_query(void)
 {
 	TimestampTz now = Max(GetCurrentStatementStartTimestamp(), GetCurrentTransactionStartTimestamp());
 
@@ -66,7 +66,7 @@ targets_include_non_hbase_table(const List *targets)
 }
 
 void
-htable_local_after_query(const EState *estate)
+htable_record_non_hbase_writes(const EState *estate)
 {
 	local.wrote_other_table |= targets_include_non_hbase_table(estate->es_opened_result_relations) ||
 		targets_include_non_hbase_table(estate->es_tuple_routing_result_relations);
@@ -109,7 +109,7 @@ wal_shows_local_change(void)
 }
 
 bool
-htable_local_has_changes(void)
+htable_xact_changed_local_tables(void)
 {
 	return local.wrote_other_table ||
 		(TransactionIdIsValid(GetTopTransactionIdIfAny()) && XactLastRecEnd > local.before_xid &&
@@ -117,7 +117,7 @@ htable_local_has_changes(void)
 }
 
 void
-htable_local_at_end(void)
+htable_local_changes_reset(void)
 {
 	local.wrote_other_table = false;
 }

@@ -33,7 +33,7 @@ typedef struct RowStateLookup
 /* ---- copies ---- */
 
 bool
-htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
+htable_change_compares_column(const rc_netrow *net, rc_bytes family, rc_bytes qualifier)
 {
 	rc_net_compared column = {family, qualifier};
 
@@ -44,7 +44,8 @@ htable_change_compares(const rc_netrow *net, rc_bytes family, rc_bytes qualifier
 static bool
 should_copy_cell_value(const rc_cell *cell, const rc_netrow *net)
 {
-	return cell->value.len <= MAX_COPIED_VALUE_BYTES || htable_change_compares(net, cell->family, cell->qualifier);
+	return cell->value.len <= MAX_COPIED_VALUE_BYTES ||
+		htable_change_compares_column(net, cell->family, cell->qualifier);
 }
 
 rc_cell *
@@ -78,7 +79,7 @@ htable_cells_copy(const rc_row *row, const rc_netrow *net)
 }
 
 bool
-htable_cell_is_left_out(const rc_cell *cell)
+htable_cell_value_was_omitted(const rc_cell *cell)
 {
 	return cell->value.data == omitted_value;
 }

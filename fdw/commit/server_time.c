@@ -36,7 +36,7 @@ tighten_to_value_comparison(rc_condition *condition, const rc_netrow *net, const
 	if (condition->kind != RC_CONDITION_PRESENT)
 		return;
 	witness = rc_net_find_stored(stored, condition->family, condition->qualifier);
-	if (!htable_change_alters(net, witness) || htable_cell_is_left_out(witness))
+	if (!htable_change_alters_cell(net, witness) || htable_cell_value_was_omitted(witness))
 		return;
 	condition->kind = RC_CONDITION_COMPARE;
 	condition->op = RC_EQUAL;
@@ -65,7 +65,7 @@ concurrent_write_may_hide_put(const rc_action *action, const rc_netrow *net, con
 			const rc_cell *old = rc_net_find_stored(stored, put->family, put->qualifier);
 
 			if (timestamp_was_chosen_by_commit(net, put) && !condition_compares_cell(&action->condition, put) &&
-				(old == NULL || htable_change_alters(net, old)))
+				(old == NULL || htable_change_alters_cell(net, old)))
 				return true;
 		}
 	}

@@ -99,14 +99,14 @@ htable_data_columns(const HtableSample *sample, const HtableSampledFamily *famil
  * like dates of the years 20xx get the prefix "2".
  */
 rc_bytes
-htable_data_prefix(const HtableSample *sample, const HtableSampledFamily *family, List *data)
+htable_data_prefix(const HtableSample *sample, const HtableSampledFamily *family, List *map_columns)
 {
-	rc_bytes	first = ((HtableSampledColumn *) linitial(data))->name.qualifier;
-	rc_bytes	last = ((HtableSampledColumn *) llast(data))->name.qualifier;
+	rc_bytes	first = ((HtableSampledColumn *) linitial(map_columns))->name.qualifier;
+	rc_bytes	last = ((HtableSampledColumn *) llast(map_columns))->name.qualifier;
 	rc_bytes	prefix = {first.data, 0};
 	size_t		shortest = Min(first.len, last.len);
 
-	if (family->is_cut || list_length(htable_family_columns(sample, family->name, prefix)) == list_length(data))
+	if (family->is_cut || list_length(htable_family_columns(sample, family->name, prefix)) == list_length(map_columns))
 		return prefix;
 	if (shortest >= strlen("YYYYMM") && memcmp(first.data, "20", 2) == 0 && memcmp(last.data, "20", 2) == 0)
 		return (rc_bytes) {first.data, 1};

@@ -30,31 +30,31 @@ extern List *htableImportForeignSchema(ImportForeignSchemaStmt *stmt, Oid server
 /* ---- import_result.c ---- */
 
 /* Returns a copy of the name, in lower case if the import option `case` asks for that. */
-extern char *htable_import_case(HtableImportCase name_case, const char *name);
+extern char *htable_import_case(HtableImportCase name_case, const char *identifier);
 
-/* Truncates a name to the maximum length of an identifier, less `reserved` bytes. */
-extern char *htable_import_clip(const char *name, int reserved);
+/* Truncates a name to the maximum length of an identifier, less `reserved_bytes` bytes. */
+extern char *htable_import_clip(const char *identifier, int reserved_bytes);
 
 /* Returns a column name that is not taken: `wanted`, else with the suffix, else with the suffix and a number. */
 extern char *htable_import_column_name(const List *taken, const char *wanted, const char *suffix);
 
 /*
  * Returns the foreign table's name for a remote table, or NULL if LIMIT TO or EXCEPT excludes it, or if
- * the name is taken or too long (which gives a notice).  `what` describes the table in messages.
+ * the name is taken or too long (which gives a notice).  `source_description` describes the table in messages.
  */
-extern char *htable_import_name(HtableImport *import, const char *name, const char *what);
+extern char *htable_import_name(HtableImport *import, const char *source_table_name, const char *source_description);
 
 /* Adds a CREATE FOREIGN TABLE command, and the name of its table, to the import's result. */
-extern void htable_import_add(HtableImport *import, const char *name, const char *command);
+extern void htable_import_add(HtableImport *import, const char *table_name, const char *create_sql);
 
 /* Runs CREATE FOREIGN TABLE now and returns the OID.  PostgreSQL would run it too late for comments to be added. */
-extern Oid	htable_import_create(HtableImport *import, const char *name, const char *command);
+extern Oid	htable_import_create(HtableImport *import, const char *table_name, const char *create_sql);
 
 /* Gives a notice for each name in LIMIT TO or EXCEPT that is not among the table names `offered`. */
 extern void htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offered);
 
 /* Gives the notice "skipped <what>: <reason>". */
-extern void htable_import_skip(const char *what, const char *reason);
+extern void htable_import_skip(const char *source_description, const char *reason);
 
 /* ---- import_phoenix.c ---- */
 

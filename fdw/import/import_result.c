@@ -12,16 +12,16 @@
 #include "utils/builtins.h"
 
 char *
-htable_import_case(HtableImportCase name_case, const char *name)
+htable_import_case(HtableImportCase name_case, const char *identifier)
 {
 	return name_case == HTABLE_CASE_LOWER ?
-		downcase_identifier(name, strlen(name), false, false) : pstrdup(name);
+		downcase_identifier(identifier, strlen(identifier), false, false) : pstrdup(identifier);
 }
 
 char *
-htable_import_clip(const char *name, int reserved)
+htable_import_clip(const char *identifier, int reserved_bytes)
 {
-	return pnstrdup(name, pg_mbcliplen(name, strlen(name), NAMEDATALEN - 1 - reserved));
+	return pnstrdup(identifier, pg_mbcliplen(identifier, strlen(identifier), NAMEDATALEN - 1 - reserved_bytes));
 }
 
 char *
@@ -39,53 +39,53 @@ htable_import_column_name(const List *taken, const char *wanted, const char *suf
 }
 
 char *
-htable_import_name(HtableImport *import, const char *name, const char *what)
+htable_import_name(HtableImport *import, const char *source_table_name, const char *source_description)
 {
-	char	   *chosen = htable_import_case(import->options->name_case, name);
+	char	   *chosen = htable_import_case(import->options->name_case, source_table_name);
 	MemoryContext caller;
 
 	/* If two table names differ only in case, the second keeps its original case. */
 	if (htable_list_has_name(import->names, chosen))
-		chosen = pstrdup(name);
+		chosen = pstrdup(source_table_name);
 	caller = MemoryContextSwitchTo(import->context);
 	import->offered = lappend(import->offered, htable_import_clip(chosen, 0));
 	MemoryContextSwitchTo(caller);
 	if (!IsImportableForeignTable(chosen, import->stmt))
 		return NULL;
 	if (htable_list_has_name(import->names, chosen))
-		htable_import_skip(what, psprintf("another table is called \"%s\" already", chosen));
+		htable_import_skip(source_description, psprintf("another table is called \"%s\" already", chosen));
 	else if (strlen(chosen) >= NAMEDATALEN)
-		htable_import_skip(what, psprintf("its name is longer than %d bytes", NAMEDATALEN - 1));
+		htable_import_skip(source_description, psprintf("its name is longer than %d bytes", NAMEDATALEN - 1));
 	else
 		return chosen;
 	return NULL;
 }
 
 void
-htable_import_add(HtableImport *import, const char *name, const char *command)
+htable_import_add(HtableImport *import, const char *table_name, const char *create_sql)
 {
 	MemoryContext caller = MemoryContextSwitchTo(import->context);
 
 	ereport(DEBUG1,
-			(errmsg_internal("%s", command)));
-	import->commands = lappend(import->commands, pstrdup(command));
-	import->names = lappend(import->names, pstrdup(name));
+			(errmsg_internal("%s", create_sql)));
+	import->commands = lappend(import->commands, pstrdup(create_sql));
+	import->names = lappend(import->names, pstrdup(table_name));
 	MemoryContextSwitchTo(caller);
 }
 
 Oid
-htable_import_create(HtableImport *import, const char *name, const char *command)
+htable_import_create(HtableImport *import, const char *table_name, const char *create_sql)
 {
-	RawStmt    *parsed = linitial_node(RawStmt, pg_parse_query(command));
+	RawStmt    *parsed = linitial_node(RawStmt, pg_parse_query(create_sql));
 	RangeVar   *table = castNode(CreateForeignTableStmt, parsed->stmt)->base.relation;
 	PlannedStmt *plan = makeNode(PlannedStmt);
 
-	htable_import_add(import, name, command);
+	htable_import_add(import, table_name, create_sql);
 	import->commands = list_delete_last(import->commands);
 	table->schemaname = import->stmt->local_schema;
 	plan->commandType = CMD_UTILITY;
 	plan->utilityStmt = parsed->stmt;
-	ProcessUtility(plan, command, true, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
+	ProcessUtility(plan, create_sql, true, PROCESS_UTILITY_SUBCOMMAND, NULL, NULL, None_Receiver, NULL);
 	CommandCounterIncrement();
 	return RangeVarGetRelid(table, NoLock, false);
 }
@@ -133,8 +133,8 @@ htable_import_report_unmatched(const ImportForeignSchemaStmt *stmt, List *offere
 }
 
 void
-htable_import_skip(const char *what, const char *reason)
+htable_import_skip(const char *source_description, const char *reason)
 {
 	ereport(NOTICE,
-			(errmsg("skipped %s: %s", what, reason)));
+			(errmsg("skipped %s: %s", source_description, reason)));
 }

@@ -107,8 +107,10 @@ extern List *htable_family_columns(const HtableSample *sample, rc_bytes family, 
 /* Returns the HtableSampledColumns of a family whose qualifiers seem to be data and belong in a map, in order. */
 extern List *htable_data_columns(const HtableSample *sample, const HtableSampledFamily *family);
 
-/* Returns a qualifier prefix that distinguishes the columns `data` from the family's others, or an empty prefix. */
-extern rc_bytes htable_data_prefix(const HtableSample *sample, const HtableSampledFamily *family, List *data);
+/*
+ * Returns a qualifier prefix that distinguishes the columns `map_columns` from the family's others, or an empty prefix.
+ */
+extern rc_bytes htable_data_prefix(const HtableSample *sample, const HtableSampledFamily *family, List *map_columns);
 
 /* ---- declare.c: from a sample to columns ---- */
 

@@ -138,7 +138,7 @@ migrate_after_rename(const RenameStmt *stmt)
 			adjust_options_to_column_rename(stmt, renamed);
 		else if ((stmt->renameType == OBJECT_TABLE || stmt->renameType == OBJECT_INDEX ||
 				  stmt->renameType == OBJECT_FOREIGN_TABLE) &&
-				 htable_migrate_is_our_table(renamed))
+				 htable_is_hbase_foreign_table(renamed))
 			adjust_options_to_table_rename(stmt, renamed);
 	}
 }
@@ -298,7 +298,7 @@ assign_cells_to_added_columns(HtableMigration *migration, const AlterTableSummar
 		AttrNumber	attnum = attnum_of_added_column(migration, lfirst(lc));
 
 		if (attnum > 0 && htable_column_is_only_reinterpreted(migration, attnum))
-			htable_migrate_check_shared_cell(migration, attnum);
+			htable_check_column_cell_is_unique(migration, attnum);
 		else if (attnum > 0)
 		{
 			htable_migrate_assign_cell(migration, attnum);
@@ -402,13 +402,13 @@ migrate_altered_table(Oid relid, const AlterTableSummary *summary)
 		htable_mapping_make(relid);
 	check_altered_columns(migration, summary);
 	apply_defaults_of_added_columns(migration, summary);
-	htable_clear_missing_if_nullable(migration);
+	htable_drop_missing_option_if_nullable(migration);
 	htable_migrate_verify_constraints(migration);
 	/* Children do not inherit a change of options. */
 	if (relid == summary->relid)
 		htable_migrate_verify_options(migration, summary->stmt);
 	if (relid == summary->relid || !htable_statement_sets_any_option(summary->stmt))
-		htable_migrate_notice_changes(migration, summary->stmt);
+		htable_migrate_notice_altered_table(migration, summary->stmt);
 	if (htable_table_was_moved_to_hbase(relid))
 		warn_of_new_object_references(migration);
 	htable_migration_end(migration);
@@ -436,7 +436,7 @@ migrate_after_alter_table(const AlterTableStmt *stmt, CommandId start)
 		foreach(lc, summary.recurses ? relations_affected_by(summary.relid) : list_make1_oid(summary.relid))
 		{
 			htable_migrate_check_row_type(lfirst_oid(lc), start);
-			if (htable_migrate_is_our_table(lfirst_oid(lc)))
+			if (htable_is_hbase_foreign_table(lfirst_oid(lc)))
 				migrate_altered_table(lfirst_oid(lc), &summary);
 		}
 	}
@@ -495,7 +495,7 @@ give_notices_after_create(void)
 		if (OidIsValid(created) && IsA(command->parsetree, CreateForeignServerStmt))
 			htable_migrate_notice_new_server(created);
 		else if (OidIsValid(created) && IsA(command->parsetree, CreateForeignTableStmt) &&
-				 htable_migrate_is_our_table(created))
+				 htable_is_hbase_foreign_table(created))
 			htable_migrate_notice_new_table(created);
 	}
 }
@@ -521,7 +521,7 @@ record_columns_lost_by_drop(CommandId start)
 		HtableMigration *migration;
 
 		htable_migrate_check_row_type(lfirst_oid(lc), start);
-		if (!htable_migrate_is_our_table(lfirst_oid(lc)))
+		if (!htable_is_hbase_foreign_table(lfirst_oid(lc)))
 			continue;
 		migration = htable_migration_begin(lfirst_oid(lc), start);
 		htable_migrate_record_dropped_columns(migration);

@@ -62,13 +62,13 @@ htable_migration_attribute(const HtableMigration *migration, AttrNumber attnum)
 /* ---- migrate_catalog.c ---- */
 
 /* Returns the OIDs of the foreign tables on HBase among a relation and its descendants. */
-extern List *htable_migrate_tables_in_tree(Oid relid);
+extern List *htable_hbase_tables_among_inheritors(Oid relid);
 
 /* Is the relation a foreign table of htable_fdw?  Unlike htable_has_relation, tolerates a wrapper without handler. */
 extern bool htable_table_uses_our_wrapper(Oid relid);
 
 /* Is the relation a foreign table on an HBase table or snapshot? */
-extern bool htable_migrate_is_our_table(Oid relid);
+extern bool htable_is_hbase_foreign_table(Oid relid);
 
 /* Is the relation a foreign table that htable_move has made from a local table? */
 extern bool htable_table_was_moved_to_hbase(Oid relid);
@@ -155,7 +155,7 @@ extern void htable_migrate_record_dropped_columns(HtableMigration *migration);
 extern void htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum);
 
 /* For a column added without verification: warns, or picks another cell, if its name maps to another column's cell. */
-extern void htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum);
+extern void htable_check_column_cell_is_unique(HtableMigration *migration, AttrNumber attnum);
 
 /* Raises 0A000 if an added column would make further HBase rows appear in the foreign table. */
 extern void htable_check_column_adds_no_rows(HtableMigration *migration, AttrNumber attnum);
@@ -181,7 +181,7 @@ extern void htable_warn_default_not_applied(HtableMigration *migration, AttrNumb
 extern void htable_migrate_check_set_expression(HtableMigration *migration, AttrNumber attnum);
 
 /* Removes the option `missing` from columns that have become nullable.  Errors: 55000. */
-extern void htable_clear_missing_if_nullable(HtableMigration *migration);
+extern void htable_drop_missing_option_if_nullable(HtableMigration *migration);
 
 /* Sets the option `missing` to a value.  Returns false if the encoding stores the value as NULL. */
 extern bool htable_migrate_set_missing_option(Oid relid, const HtableColumn *column, Datum value);
@@ -253,12 +253,12 @@ extern bool htable_migrate_notices_enabled(void);
 /* Returns the table's mapping, or NULL on any error in its declaration, which a later statement may complete. */
 extern HtableMapping *htable_mapping_or_null_if_invalid(Oid relid);
 
-/* Gives a NOTICE that the table's rows were not verified against `what`, unless such notices are off. */
-extern void htable_migrate_notice_unverified(Relation rel, const char *what);
+/* Gives a NOTICE that the table's rows were not verified against `unverified_against`, unless such notices are off. */
+extern void htable_migrate_notice_unverified(Relation rel, const char *unverified_against);
 
 /* These give notices about questionable declarations after CREATE SERVER, CREATE FOREIGN TABLE and ALTER TABLE. */
 extern void htable_migrate_notice_new_server(Oid serverid);
 extern void htable_migrate_notice_new_table(Oid relid);
-extern void htable_migrate_notice_changes(const HtableMigration *migration, const AlterTableStmt *stmt);
+extern void htable_migrate_notice_altered_table(const HtableMigration *migration, const AlterTableStmt *stmt);
 
 #endif							/* HTABLE_MIGRATE_H */

@@ -50,7 +50,7 @@ htable_table_uses_our_wrapper(Oid relid)
 }
 
 bool
-htable_migrate_is_our_table(Oid relid)
+htable_is_hbase_foreign_table(Oid relid)
 {
 	return htable_table_uses_our_wrapper(relid) && !htable_is_file_table(relid);
 }
@@ -58,7 +58,7 @@ htable_migrate_is_our_table(Oid relid)
 bool
 htable_table_was_moved_to_hbase(Oid relid)
 {
-	return htable_migrate_is_our_table(relid) && htable_migrate_get_option(relid, 0, "local_definition") != NULL;
+	return htable_is_hbase_foreign_table(relid) && htable_migrate_get_option(relid, 0, "local_definition") != NULL;
 }
 
 const char *
@@ -70,14 +70,14 @@ htable_migrate_refusal_hint(Oid relid, const char *unless_moved)
 }
 
 List *
-htable_migrate_tables_in_tree(Oid relid)
+htable_hbase_tables_among_inheritors(Oid relid)
 {
 	List	   *found = NIL;
 	ListCell   *lc;
 
 	foreach(lc, find_all_inheritors(relid, NoLock, NULL))
 	{
-		if (htable_migrate_is_our_table(lfirst_oid(lc)))
+		if (htable_is_hbase_foreign_table(lfirst_oid(lc)))
 			found = lappend_oid(found, lfirst_oid(lc));
 	}
 	return found;

@@ -427,7 +427,7 @@ htable_migrate_assign_cell(HtableMigration *migration, AttrNumber attnum)
 
 /* Every INSERT writes a stored generated column, so it gets a cell of its own, unless a map covers that cell too. */
 void
-htable_migrate_check_shared_cell(HtableMigration *migration, AttrNumber attnum)
+htable_check_column_cell_is_unique(HtableMigration *migration, AttrNumber attnum)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	Form_pg_attribute att = htable_migration_attribute(migration, attnum);

@@ -226,7 +226,7 @@ void
 htable_migrate_verify_partition(Oid parent, Oid attached)
 {
 	Oid			default_partition = get_default_partition_oid(parent);
-	List	   *tables = htable_migrate_tables_in_tree(attached);
+	List	   *tables = htable_hbase_tables_among_inheritors(attached);
 	Relation	rel;
 	ListCell   *lc;
 
@@ -241,7 +241,7 @@ htable_migrate_verify_partition(Oid parent, Oid attached)
 		table_close(rel, NoLock);
 	}
 	tables = OidIsValid(default_partition) && default_partition != attached ?
-		htable_migrate_tables_in_tree(default_partition) : NIL;
+		htable_hbase_tables_among_inheritors(default_partition) : NIL;
 	if (tables != NIL)
 	{
 		rel = table_open(parent, NoLock);

@@ -149,7 +149,7 @@ htable_migrate_notice_new_table(Oid relid)
 }
 
 void
-htable_migrate_notice_changes(const HtableMigration *migration, const AlterTableStmt *stmt)
+htable_migrate_notice_altered_table(const HtableMigration *migration, const AlterTableStmt *stmt)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 	Bitmapset  *attnos = bms_copy(migration->redeclared);
@@ -190,7 +190,7 @@ htable_migrate_notice_new_server(Oid serverid)
 }
 
 void
-htable_migrate_notice_unverified(Relation rel, const char *what)
+htable_migrate_notice_unverified(Relation rel, const char *unverified_against)
 {
 	const char *name = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)),
 												  RelationGetRelationName(rel));
@@ -198,7 +198,7 @@ htable_migrate_notice_unverified(Relation rel, const char *what)
 	if (htable_migrate_notices_enabled())
 		ereport(NOTICE,
 				(errmsg("the rows of foreign table \"%s\" were not verified against %s",
-						RelationGetRelationName(rel), what),
+						RelationGetRelationName(rel), unverified_against),
 				 errdetail("Queries can miss rows that contradict the declaration."),
 				 errhint("Run SELECT * FROM htable_check_table(%s, NULL).", quote_literal_cstr(name))));
 }

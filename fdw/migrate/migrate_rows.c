@@ -162,7 +162,7 @@ make_decoder_ignoring_as_of(HtableMapping *mapping, List *attnos)
 }
 
 static void
-search_error_context(void *relname)
+row_search_errcontext_callback(void *relname)
 {
 	errcontext("verifying the rows of foreign table \"%s\"", (const char *) relname);
 }
@@ -175,7 +175,7 @@ bool
 htable_migrate_any_row_matches(Relation rel, const HtableRowSearch *search)
 {
 	HtableMapping *mapping = search->mapping;
-	ErrorContextCallback callback = {error_context_stack, search_error_context, mapping->relname};
+	ErrorContextCallback callback = {error_context_stack, row_search_errcontext_callback, mapping->relname};
 	MemoryContext caller = CurrentMemoryContext;
 	MemoryContext context = AllocSetContextCreate(caller, "htable_fdw verification", ALLOCSET_DEFAULT_SIZES);
 	RowSearchState reader = {.rel = rel,.search = search};

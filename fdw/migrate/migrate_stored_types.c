@@ -81,7 +81,7 @@ add_dependent_columns(List *columns, Oid typid, bool is_nested)
 			columns = add_dependent_columns(columns, depend->objid, is_nested);
 		if (depend->classid != RelationRelationId || get_atttype(depend->objid, depend->objsubid) != typid)
 			continue;
-		if (htable_migrate_is_our_table(depend->objid))
+		if (htable_is_hbase_foreign_table(depend->objid))
 		{
 			DependentColumn *dependent = palloc(sizeof(DependentColumn));
 
@@ -261,7 +261,7 @@ check_dependent_column(TypeChange *change, const DependentColumn *dependent)
 		return;
 	column = get_attname(dependent->relid, dependent->attnum, false);
 	change->dependent = dependent;
-	if (htable_migrate_is_our_table(dependent->relid) && !htable_table_was_moved_to_hbase(dependent->relid))
+	if (htable_is_hbase_foreign_table(dependent->relid) && !htable_table_was_moved_to_hbase(dependent->relid))
 		ereport(WARNING,
 				(errmsg("column \"%s\" of foreign table \"%s\" may have values that no longer fit type %s",
 						column, RelationGetRelationName(rel), format_type_be(change->typid)),

@@ -47,7 +47,7 @@ remove_or_refuse_using_clause(AlterTableStmt *stmt, AlterTableCmd *command)
 {
 	Oid			relid = AlterTableLookupRelation(stmt, AccessExclusiveLock);
 	AttrNumber	attnum = get_attnum(relid, command->name);
-	List	   *tables = attnum > 0 ? htable_migrate_tables_in_tree(relid) : NIL;
+	List	   *tables = attnum > 0 ? htable_hbase_tables_among_inheritors(relid) : NIL;
 
 	if (tables == NIL)
 		return;

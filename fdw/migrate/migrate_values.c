@@ -225,7 +225,7 @@ htable_migrate_check_set_expression(HtableMigration *migration, AttrNumber attnu
 }
 
 void
-htable_clear_missing_if_nullable(HtableMigration *migration)
+htable_drop_missing_option_if_nullable(HtableMigration *migration)
 {
 	Oid			relid = RelationGetRelid(migration->rel);
 

@@ -39,7 +39,7 @@ extern void htable_mirror_define_settings(void);
 extern bool htable_is_mirror_database(void);
 
 /* Returns true if `name` is the host and port in htable_fdw.mirror_address. */
-extern bool htable_mirror_has_address(const rc_server_name *name);
+extern bool htable_is_own_mirror_address(const rc_server_name *name);
 
 /* Returns the address to which region servers ship changes.  Raises 55000 if the setting is missing. */
 extern rc_server_name htable_mirror_address(void);
@@ -66,7 +66,7 @@ typedef struct HtableMirror
 	Bitmapset  *mirrored_columns;	/* attribute numbers of the local table's mirrored columns */
 	XLogRecPtr	applied;		/* id of the last queue entry that was applied */
 	uint64		source;			/* hash that changes whenever HBase may have failed to ship some changes */
-	uint64		basis;			/* value of htable_mirror_basis_hash when the last full comparison began */
+	uint64		basis;			/* value of htable_mirror_resync_fingerprint when the last full comparison began */
 	bool		comparing;		/* a comparison of the local table with HBase is running or waiting */
 	TimestampTz changed_at;		/* when a change last altered a local row; 0 means never */
 	TimestampTz compared_at;	/* when the last full comparison ended */
@@ -99,19 +99,19 @@ extern bool htable_mirror_is_locked(const HtableMirror *mirror);
  * Opens a table of the extension, or returns NULL if the installed version lacks it.  Raises 55000 if the
  * table does not have `ncolumns` columns.
  */
-extern Relation htable_mirror_open_table(const char *name, int ncolumns, LOCKMODE mode);
+extern Relation htable_open_extension_table(const char *name, int ncolumns, LOCKMODE mode);
 
 /* Returns true if `table` is the OID of the extension's table htable_mirror_list. */
-extern bool htable_mirror_is_list(Oid table);
+extern bool htable_is_mirror_list_table(Oid table);
 
 /* Returns a table's owner, or InvalidOid if it has none or is gone. */
-extern Oid	htable_mirror_owner(Oid table);
+extern Oid	htable_owner_of_relation(Oid table);
 
 /* Returns the OID of the table's primary key index, or InvalidOid. */
 extern Oid	htable_mirror_primary_key(Relation table);
 
 /* Returns a List of HtableMirror as committed at this moment, whatever the transaction's snapshot. */
-extern List *htable_mirror_all(void);
+extern List *htable_read_all_mirrors(void);
 extern HtableMirror *htable_mirror_find(Oid local); /* returns NULL if the table is not a mirror */
 
 /* Returns true if both the local and the foreign table of the mirror still exist. */
@@ -124,7 +124,7 @@ extern List *htable_mirrors_with_both_tables(void);
 extern bool htable_mirror_may_replicate_table(const HtableMirror *mirror, const char *table_name);
 
 /* Inserts the mirror's row in htable_mirror_list, or updates it if it differs.  Needs HTABLE_LOCK_MIRROR. */
-extern void htable_mirror_store(const HtableMirror *mirror);
+extern void htable_mirror_store_list_row(const HtableMirror *mirror);
 
 /* Deletes the mirror's row from htable_mirror_list.  Needs HTABLE_LOCK_MIRROR. */
 extern void htable_mirror_delete_list_row(HtableMirror *mirror);
@@ -135,7 +135,7 @@ extern rc_bytes htable_mirror_copy_bytea(Datum value);
 /* ---- mirror_keyed.c: extension tables whose primary key is a mirror's OID followed by hashes ---- */
 
 /* Maximum number of columns in a table that HtableKeyedScan reads, including the queue. */
-#define HTABLE_KEYED_MAX_COLUMNS	8
+#define HTABLE_KEYED_SCAN_MAX_COLUMNS	8
 
 /* An ordered scan of an extension table through its primary key index. */
 typedef struct HtableKeyedScan
@@ -195,11 +195,11 @@ typedef struct HtableQueueTotals
 } HtableQueueTotals;
 
 /* The private lists that each mirror has in htable_mirror_queue, besides the queue of its HBase table. */
-typedef enum HtablePrivateList
+typedef enum HtablePerMirrorList
 {
 	HTABLE_LIST_POSTPONED,		/* changes whose rows could not be read yet */
 	HTABLE_LIST_COMPARISONS		/* running and waiting comparisons */
-} HtablePrivateList;
+} HtablePerMirrorList;
 
 /* Appends a key to the `keys` of rc_changes. */
 extern void htable_changes_add_key(StringInfo keys, rc_bytes key);
@@ -220,11 +220,11 @@ extern XLogRecPtr htable_queue_last_entry_id(const HtableMirror *mirror);
  * Count, read, append to and delete from a mirror's private lists.  Counting and reading work as in
  * htable_queue_unapplied_totals and htable_queue_read_unapplied.  Changing a list needs HTABLE_LOCK_MIRROR.
  */
-extern HtableQueueTotals htable_private_list_count(Oid local, HtablePrivateList list, int64 limit);
-extern List *htable_private_list_read(Oid local, HtablePrivateList list);
-extern void htable_private_list_add(Oid local, HtablePrivateList list, const HtableQueueEntry *entry);
+extern HtableQueueTotals htable_private_list_count(Oid local, HtablePerMirrorList list, int64 limit);
+extern List *htable_private_list_read(Oid local, HtablePerMirrorList list);
+extern void htable_private_list_add(Oid local, HtablePerMirrorList list, const HtableQueueEntry *entry);
 extern void htable_private_list_delete(const List *entries);
-extern void htable_private_list_clear(Oid local, HtablePrivateList list);
+extern void htable_private_list_clear(Oid local, HtablePerMirrorList list);
 
 /* Returns a warning if the mirror's first queued entry is older than htable_fdw.mirror_warn_after, else NULL. */
 extern char *htable_queue_lag_warning(const HtableMirror *mirror);

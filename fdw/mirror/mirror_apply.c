@@ -23,10 +23,10 @@
 #define POSTPONED_RETRY_MAX_DELAY_MS	1000
 
 /* Time that a region has to answer in a mirror job's first attempt. */
-#define REGION_TIMEOUT_MS	1000
+#define REGION_RESPONSE_TIMEOUT_MS	1000
 
 /* Increase of the region timeout after each consecutive attempt that timed out. */
-#define REGION_TIMEOUT_STEP_MS	250
+#define REGION_TIMEOUT_INCREMENT_MS	250
 
 /* Maximum total increase of the region timeout. */
 #define REGION_TIMEOUT_MAX_EXTRA_MS	20000
@@ -56,7 +56,7 @@
 #define US_PER_MS		INT64CONST(1000)
 
 /* State of one turn, in which a worker runs the due jobs of one mirror. */
-typedef struct ApplyTurn
+typedef struct ApplyWorkerTurn
 {
 	Oid			local;
 	HtableMirrorJobState progress;
@@ -65,7 +65,7 @@ typedef struct ApplyTurn
 	bool		is_blocked;		/* the mirror is locked or dropped, which ends the turn */
 
 	/* State of the running job. */
-	HtableJob	job;
+	HtableMirrorJob job;
 	TimestampTz began;
 	const ErrorData *commit_error;	/* if not NULL, the job is being rerun because its COMMIT failed */
 	bool		is_committing;	/* the job has written rows, and only COMMIT remains */
@@ -73,7 +73,7 @@ typedef struct ApplyTurn
 	TimestampTz next_run_at;	/* earliest time of the job's next run */
 	uint64		retry_cursor;	/* hash of the last retried row; copied to progress.retry_cursor if the job commits */
 	const char *error;
-} ApplyTurn;
+} ApplyWorkerTurn;
 
 PGDLLEXPORT void htable_apply_main(Datum arg);
 
@@ -85,7 +85,7 @@ ms_from_now(int64 ms)
 
 /* Returns the end of a pause of BACKOFF_RUN_TIME_MULTIPLE times the job's run time, but of at least `least_ms`. */
 static TimestampTz
-backoff_end_time(const ApplyTurn *turn, int64 least_ms)
+backoff_end_time(const ApplyWorkerTurn *turn, int64 least_ms)
 {
 	return Max(ms_from_now(least_ms),
 			   GetCurrentTimestamp() + BACKOFF_RUN_TIME_MULTIPLE * (GetCurrentTimestamp() - turn->began));
@@ -173,7 +173,7 @@ schedule_requested_comparisons(const HtableMirrorRel *mrel, const List *entries)
 			return;
 		}
 		if (regions.n < 0)
-			regions = htable_mirror_regions(mrel, 1);
+			regions = htable_mirror_list_hbase_regions(mrel, 1);
 		ranges = lappend(ranges, htable_region_key_range(&regions, changes.region, key));
 	}
 	if (ranges != NIL)
@@ -193,7 +193,7 @@ compare_list_cells_by_row_key(const ListCell *a, const ListCell *b)
 static void
 postpone_keys_by_region(const HtableMirrorRel *mrel, List *keys, HtableQueueEntry model)
 {
-	HtableRegions regions = htable_mirror_regions(mrel, 1);
+	HtableRegions regions = htable_mirror_list_hbase_regions(mrel, 1);
 
 	list_sort(keys, compare_list_cells_by_row_key);
 	for (int i = 0; i < list_length(keys);)
@@ -269,7 +269,7 @@ add_entries_to_postponed_list(const HtableMirrorRel *mrel, const List *entries)
 
 /* Applies one batch of the queue, and determines which of the other jobs have work. */
 static void
-apply_next_queue_batch(ApplyTurn *turn, HtableMirrorRel *mrel)
+apply_next_queue_batch(ApplyWorkerTurn *turn, HtableMirrorRel *mrel)
 {
 	HtableMirror *mirror = mrel->mirror;
 	List	   *entries = htable_queue_read_unapplied(mirror);
@@ -298,7 +298,7 @@ apply_next_queue_batch(ApplyTurn *turn, HtableMirrorRel *mrel)
 
 /* Applies a batch of postponed entries.  Unfinished entries move to the end of the list if others follow the batch. */
 static void
-apply_postponed_changes(ApplyTurn *turn, HtableMirrorRel *mrel)
+apply_postponed_changes(ApplyWorkerTurn *turn, HtableMirrorRel *mrel)
 {
 	HtableQueueTotals all = htable_private_list_count(turn->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX);
 	List	   *entries = htable_private_list_read(turn->local, HTABLE_LIST_POSTPONED);
@@ -329,7 +329,7 @@ apply_postponed_changes(ApplyTurn *turn, HtableMirrorRel *mrel)
  * round.
  */
 static void
-retry_next_failed_rows(ApplyTurn *turn, HtableMirrorRel *mrel)
+retry_next_failed_rows(ApplyWorkerTurn *turn, HtableMirrorRel *mrel)
 {
 	HtableMirrorJobState *progress = &turn->progress;
 	List	   *failures = htable_failed_rows_read(turn->local, progress->retry_cursor,
@@ -356,9 +356,9 @@ retry_next_failed_rows(ApplyTurn *turn, HtableMirrorRel *mrel)
 }
 
 static void
-run_comparison_step(ApplyTurn *turn, HtableMirrorRel *mrel)
+run_comparison_step(ApplyWorkerTurn *turn, HtableMirrorRel *mrel)
 {
-	int			rows = htable_comparison_step(mrel);
+	int			rows = htable_comparison_run_next_step(mrel);
 
 	turn->region_timed_out = rows < 0;
 	turn->has_work[HTABLE_JOB_COMPARE] = mrel->mirror->comparing;
@@ -370,7 +370,7 @@ run_comparison_step(ApplyTurn *turn, HtableMirrorRel *mrel)
 
 /* Locks the mirror and both of its tables, and returns it.  Returns NULL if it is gone or a lock is not available. */
 static HtableMirror *
-try_lock_mirror(ApplyTurn *turn)
+try_lock_mirror(ApplyWorkerTurn *turn)
 {
 	bool		has_lock = htable_mirror_lock(HTABLE_LOCK_MIRROR, turn->local, false);
 	HtableMirror *mirror = htable_mirror_find(turn->local);
@@ -379,12 +379,12 @@ try_lock_mirror(ApplyTurn *turn)
 		!ConditionalLockRelationOid(mirror->foreign, AccessShareLock) || !htable_mirror_tables_exist(mirror);
 	if (has_lock && mirror == NULL)
 		htable_schedule_remove_mirror(turn->local);
-	htable_schedule_set_blocked(turn->is_blocked && mirror != NULL);
+	htable_schedule_set_mirror_blocked(turn->is_blocked && mirror != NULL);
 	return turn->is_blocked ? NULL : mirror;
 }
 
 static bool
-another_job_is_failing(const ApplyTurn *turn)
+another_job_is_failing(const ApplyWorkerTurn *turn)
 {
 	for (int job = 0; job < HTABLE_JOB_COUNT; job++)
 		if (job != (int) turn->job && turn->progress.failures[job] > 0)
@@ -394,7 +394,7 @@ another_job_is_failing(const ApplyTurn *turn)
 
 /* Reschedules the retry of failed rows after a job, whose changes may have freed a unique value that they need. */
 static void
-reschedule_retry_of_failed_rows(ApplyTurn *turn, const HtableMirrorRel *mrel)
+reschedule_retry_of_failed_rows(ApplyWorkerTurn *turn, const HtableMirrorRel *mrel)
 {
 	HtableMirrorJobState *progress = &turn->progress;
 
@@ -413,10 +413,10 @@ reschedule_retry_of_failed_rows(ApplyTurn *turn, const HtableMirrorRel *mrel)
 static void
 run_job_in_transaction(void *arg)
 {
-	static void (*const jobs[HTABLE_JOB_COUNT]) (ApplyTurn *, HtableMirrorRel *) = {
+	static void (*const jobs[HTABLE_JOB_COUNT]) (ApplyWorkerTurn *, HtableMirrorRel *) = {
 		apply_next_queue_batch, apply_postponed_changes, retry_next_failed_rows, run_comparison_step
 	};
-	ApplyTurn  *turn = arg;
+	ApplyWorkerTurn *turn = arg;
 	HtableMirror *mirror = try_lock_mirror(turn);
 	const char *stored_table;
 	HtableMirrorRel *mrel;
@@ -425,10 +425,10 @@ run_job_in_transaction(void *arg)
 		return;
 	stored_table = mirror->table_name;
 	mrel = htable_mirror_rel_open(mirror);
-	htable_schedule_set_table(stored_table, mirror->table_name);
-	mrel->timeout_ms = REGION_TIMEOUT_MS +
+	htable_schedule_set_table_names(stored_table, mirror->table_name);
+	mrel->timeout_ms = REGION_RESPONSE_TIMEOUT_MS +
 		Min(turn->progress.timeouts[turn->job],
-			REGION_TIMEOUT_MAX_EXTRA_MS / REGION_TIMEOUT_STEP_MS) * REGION_TIMEOUT_STEP_MS;
+			REGION_TIMEOUT_MAX_EXTRA_MS / REGION_TIMEOUT_INCREMENT_MS) * REGION_TIMEOUT_INCREMENT_MS;
 	mrel->commit_error = turn->commit_error;
 	htable_comparison_request_if_due(mrel);
 	jobs[turn->job] (turn, mrel);
@@ -437,7 +437,7 @@ run_job_in_transaction(void *arg)
 		mirror->changed_at = GetCurrentTimestamp();
 	if (!another_job_is_failing(turn))
 		mirror->error = NULL;
-	htable_mirror_store(mirror);
+	htable_mirror_store_list_row(mirror);
 	htable_mirror_rel_close_as_owner(mrel);
 	turn->is_committing = mrel->written > 0;
 }
@@ -446,7 +446,7 @@ run_job_in_transaction(void *arg)
 static void
 store_job_error(void *arg)
 {
-	const ApplyTurn *turn = arg;
+	const ApplyWorkerTurn *turn = arg;
 	HtableMirror *mirror = htable_mirror_lock(HTABLE_LOCK_MIRROR, turn->local, false) ?
 		htable_mirror_find(turn->local) : NULL;
 
@@ -455,11 +455,11 @@ store_job_error(void *arg)
 	if (mirror->error == NULL || strcmp(mirror->error, turn->error) != 0)
 		ereport(WARNING, (errmsg("mirror \"%s\" does not follow: %s", get_rel_name(mirror->local), turn->error)));
 	mirror->error = turn->error;
-	htable_mirror_store(mirror);
+	htable_mirror_store_list_row(mirror);
 }
 
 static ErrorData *
-run_job_catching_error(ApplyTurn *turn, const ErrorData *commit_error)
+run_job_catching_error(ApplyWorkerTurn *turn, const ErrorData *commit_error)
 {
 	turn->commit_error = commit_error;
 	turn->is_committing = turn->region_timed_out = false;
@@ -474,7 +474,7 @@ run_job_catching_error(ApplyTurn *turn, const ErrorData *commit_error)
  * retried one by one.
  */
 static void
-run_and_reschedule_job(ApplyTurn *turn, HtableJob job)
+run_and_reschedule_job(ApplyWorkerTurn *turn, HtableMirrorJob job)
 {
 	HtableMirrorJobState *progress = &turn->progress;
 	const ErrorData *error;
@@ -512,7 +512,7 @@ run_and_reschedule_job(ApplyTurn *turn, HtableJob job)
  * other jobs.
  */
 static TimestampTz
-run_due_jobs_of_mirror(ApplyTurn *turn)
+run_due_jobs_of_mirror(ApplyWorkerTurn *turn)
 {
 	const HtableMirrorJobState *progress = &turn->progress;
 	TimestampTz due;
@@ -521,7 +521,7 @@ run_due_jobs_of_mirror(ApplyTurn *turn)
 	for (int job = 0; job < HTABLE_JOB_COUNT && !turn->is_blocked; job++)
 	{
 		if (turn->has_work[job] && progress->not_before[job] <= GetCurrentTimestamp())
-			run_and_reschedule_job(turn, (HtableJob) job);
+			run_and_reschedule_job(turn, (HtableMirrorJob) job);
 		if ((progress->failures[HTABLE_JOB_QUEUE] > 0 || progress->lock_timed_out[HTABLE_JOB_QUEUE]) &&
 			!turn->is_blocked)
 			return progress->not_before[HTABLE_JOB_QUEUE];
@@ -538,7 +538,7 @@ run_due_jobs_of_mirror(ApplyTurn *turn)
 long
 htable_apply_next_due_mirror(void)
 {
-	ApplyTurn	turn = {.is_blocked = false};
+	ApplyWorkerTurn turn = {.is_blocked = false};
 	TimestampTz due;
 	long		pause;
 
@@ -555,7 +555,7 @@ htable_apply_main(Datum arg)
 {
 	TimestampTz idle_since = GetCurrentTimestamp();
 
-	htable_worker_connect();
+	htable_worker_connect_to_database();
 	if (!htable_join_apply_worker_pool())
 		proc_exit(0);
 	while (!htable_idle_worker_should_exit(idle_since))
@@ -566,6 +566,6 @@ htable_apply_main(Datum arg)
 		pause = htable_apply_next_due_mirror();
 		if (pause == 0)
 			idle_since = GetCurrentTimestamp();
-		htable_worker_wait(pause, -1);
+		htable_worker_wait_latch_or_socket(pause, -1);
 	}
 }

@@ -94,7 +94,7 @@ publish_backlog(WatchedTable *table, const rc_backlog *backlog)
 		table->unshipped.rows = Max(table->unshipped.rows, now.rows);
 	else
 		table->unshipped = now;
-	htable_schedule_set_unshipped(table->table_name, table->unshipped);
+	htable_schedule_set_table_backlog(table->table_name, table->unshipped);
 }
 
 /* Returns a warning if the oldest unsent change (`age`, in ms) is too old or too many WAL files are kept. */

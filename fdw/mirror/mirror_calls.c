@@ -42,7 +42,7 @@ check_user_owns_table(Oid local)
 
 	if (name == NULL)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", local)));
-	if (!has_privs_of_role(GetUserId(), htable_mirror_owner(local)))
+	if (!has_privs_of_role(GetUserId(), htable_owner_of_relation(local)))
 		aclcheck_error(ACLCHECK_NOT_OWNER, OBJECT_TABLE, name);
 }
 
@@ -77,7 +77,7 @@ resync_all_rows_with_hbase(HtableMirror *mirror, bool is_first)
 {
 	HtableMirrorRel *mrel = htable_mirror_rel_open(mirror);
 
-	htable_comparison_run(mrel, is_first);
+	htable_compare_all_rows_now(mrel, is_first);
 	htable_mirror_rel_close(mrel);
 	htable_failed_rows_warn(mirror->local);
 	return mirror->repaired_rows;
@@ -155,7 +155,7 @@ copy_rows_then_add_primary_key(void *arg)
 	HtableMirrorRel *mrel = htable_mirror_rel_open(&copy->mirror);
 
 	copy->rows = htable_mirror_copy_initial_rows(mrel);
-	htable_comparison_note_complete(mrel);
+	htable_mirror_mark_as_compared(mrel);
 	htable_mirror_rel_close(mrel);
 	htable_mirror_add_primary_key(mrel->mapping, copy->mirror.local);
 	leave_temp_memory_context(caller);
@@ -204,7 +204,7 @@ htable_mirror(PG_FUNCTION_ARGS)
 
 	htable_ddl_check_writable("htable_mirror()");
 	htable_refuse_if_read_only("htable_mirror()");
-	mapping = htable_mirror_rel_mapping(mirror.foreign);
+	mapping = htable_mirrorable_mapping_or_raise(mirror.foreign);
 	mirror.serverid = mapping->serverid;
 	check_in_mirror_database();
 	htable_mirror_lock(HTABLE_LOCK_PEER, 0, true);
@@ -226,7 +226,7 @@ htable_mirror(PG_FUNCTION_ARGS)
 		ereport(ERROR, (errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED), errmsg("there are too many mirrors")));
 	htable_peer_add_mirror_families(others, &mirror);
 	rows = is_new ? fill_new_local_table(mrel) : resync_all_rows_with_hbase(&mirror, true);
-	htable_mirror_store(&mirror);
+	htable_mirror_store_list_row(&mirror);
 	leave_temp_memory_context(caller);
 	PG_RETURN_INT64(rows);
 }
@@ -244,7 +244,7 @@ htable_mirror_compare(PG_FUNCTION_ARGS)
 	htable_ddl_check_writable("htable_mirror_compare()");
 	mirror = get_owned_mirror(PG_GETARG_OID(0));
 	rows = resync_all_rows_with_hbase(mirror, false);
-	htable_mirror_store(mirror);
+	htable_mirror_store_list_row(mirror);
 	leave_temp_memory_context(caller);
 	PG_RETURN_INT64(rows);
 }
@@ -267,7 +267,7 @@ htable_mirror_retry(PG_FUNCTION_ARGS)
 	if (mrel->changed > 0)
 		mirror->changed_at = GetCurrentTimestamp();
 	htable_mirror_rel_close(mrel);
-	htable_mirror_store(mirror);
+	htable_mirror_store_list_row(mirror);
 	leave_temp_memory_context(caller);
 	PG_RETURN_INT64(htable_failed_rows_count(PG_GETARG_OID(0)));
 }
@@ -286,7 +286,7 @@ htable_mirror_end(PG_FUNCTION_ARGS)
 
 	htable_ddl_check_writable("htable_mirror_end()");
 	mirror = get_owned_mirror(PG_GETARG_OID(0));
-	htable_mirror_check_may_end("htable_mirror_end()");
+	htable_check_mirror_may_be_dropped("htable_mirror_end()");
 	htable_mirror_delete(mirror);
 	/* This server may be a copy of the one that the replication peer belongs to. */
 	if (htable_mirrors_with_both_tables() == NIL && !htable_is_mirror_database())

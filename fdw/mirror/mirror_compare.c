@@ -26,7 +26,7 @@
 #define COMPARE_STEPS_PER_SECOND	10
 
 /* Local rows outside the compared ranges that count as one row for throttling, since they need no HBase lookup. */
-#define SKIPPED_ROWS_THROTTLED_AS_ONE	10
+#define SKIPPED_ROWS_PER_RATE_LIMIT_UNIT	10
 
 /*
  * A mirror's initial copy fails if more rows than this cannot be written, since the foreign table's declaration must
@@ -189,7 +189,7 @@ void
 htable_comparison_request_if_due(const HtableMirrorRel *mrel)
 {
 	HtableMirror *mirror = mrel->mirror;
-	uint64		basis = htable_mirror_basis_hash(mrel, mirror->source);
+	uint64		basis = htable_mirror_resync_fingerprint(mrel, mirror->source);
 	bool		is_time = htable_mirror_compare_interval > 0 &&
 		GetCurrentTimestamp() > mirror->compared_at + htable_mirror_compare_interval * USECS_PER_SEC;
 	List	   *comparisons;
@@ -210,7 +210,7 @@ htable_comparison_request_if_due(const HtableMirrorRel *mrel)
 }
 
 bool
-htable_is_comparing_after_gap(Oid local)
+htable_is_resyncing_missed_changes(Oid local)
 {
 	List	   *comparisons = load_stored_comparisons(local);
 	ListCell   *lc;
@@ -438,7 +438,7 @@ delete_next_stale_local_rows(HtableMirrorRel *mrel, Comparison *comparison, int 
 	HeapTuple  *tuples = palloc(sizeof(HeapTuple) * limit);
 	int			n = next_local_keys(mrel, comparison->position, limit, tuples);
 	List	   *rows = local_rows_in_key_ranges(mrel, comparison->ranges, tuples, n);
-	int			cost = list_length(rows) + (n - list_length(rows)) / SKIPPED_ROWS_THROTTLED_AS_ONE;
+	int			cost = list_length(rows) + (n - list_length(rows)) / SKIPPED_ROWS_PER_RATE_LIMIT_UNIT;
 
 	if (!keep_rows_missing_from_hbase(mrel, &rows) || htable_mirror_apply_rows(mrel, rows) != NIL)
 		return -1;
@@ -509,7 +509,7 @@ record_and_log_comparison_end(HtableMirror *mirror, const Comparison *comparison
 }
 
 int
-htable_comparison_step(HtableMirrorRel *mrel)
+htable_comparison_run_next_step(HtableMirrorRel *mrel)
 {
 	List	   *comparisons = load_stored_comparisons(mrel->mirror->local);
 	int			limit = htable_mirror_compare_rate > 0 ?
@@ -538,12 +538,12 @@ htable_comparison_step(HtableMirrorRel *mrel)
 /* ---- in a session ---- */
 
 void
-htable_comparison_note_complete(const HtableMirrorRel *mrel)
+htable_mirror_mark_as_compared(const HtableMirrorRel *mrel)
 {
 	HtableMirror *mirror = mrel->mirror;
 
 	htable_private_list_clear(mirror->local, HTABLE_LIST_COMPARISONS);
-	mirror->basis = htable_mirror_basis_hash(mrel, mirror->source);
+	mirror->basis = htable_mirror_resync_fingerprint(mrel, mirror->source);
 	mirror->spellings_hash = htable_mirror_declaration_hash(mrel);
 	mirror->comparing = false;
 	mirror->compared_at = GetCurrentTimestamp();
@@ -623,7 +623,7 @@ run_comparison_to_end(HtableMirrorRel *mrel, Comparison *comparison, bool is_fir
 }
 
 void
-htable_comparison_run(HtableMirrorRel *mrel, bool is_first)
+htable_compare_all_rows_now(HtableMirrorRel *mrel, bool is_first)
 {
 	Comparison	comparison = {.phase = PHASE_WAITING};
 
@@ -633,7 +633,7 @@ htable_comparison_run(HtableMirrorRel *mrel, bool is_first)
 											false)) >= comparison.hbase_rows)
 		raise_error_of_first_failed_row(mrel);
 	mrel->mirror->repaired_rows = comparison.repaired_rows;
-	htable_comparison_note_complete(mrel);
+	htable_mirror_mark_as_compared(mrel);
 }
 
 void

@@ -12,14 +12,14 @@
 #define COPY_BATCH_MAX_ROWS	1000
 #define COPY_BATCH_MAX_BYTES	((Size) 1024 * 1024)
 
-typedef struct CopyState
+typedef struct InitialCopyState
 {
-	HtableReader *reader;
+	HtableMirrorReader *reader;
 	Relation	spellings;		/* htable_mirror_spellings, for non-canonical row keys; NULL if none are recorded */
 	MemoryContext rows;			/* memory for the slots' values, reset after each batch */
 	TupleTableSlot **slots;
 	int		   *slot_indexes;	/* for each of mrel->columns, its index in a slot */
-} CopyState;
+} InitialCopyState;
 
 /* Returns true if the table has no indexes, triggers, constraints or extra columns, which a bulk insert would skip. */
 static bool
@@ -33,9 +33,9 @@ allows_bulk_insert(const HtableMirrorRel *mrel)
 
 /* Fills the slots with the next rows, and returns their number. */
 static int
-fill_slots_from_hbase(const CopyState *copy)
+fill_slots_from_hbase(const InitialCopyState *copy)
 {
-	HtableReader *reader = copy->reader;
+	HtableMirrorReader *reader = copy->reader;
 	const rc_row *row;
 	int			n = 0;
 
@@ -56,11 +56,11 @@ fill_slots_from_hbase(const CopyState *copy)
 	return n;
 }
 
-static CopyState
+static InitialCopyState
 begin_initial_copy(const HtableMirrorRel *mrel)
 {
 	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(mrel->local));
-	CopyState	copy = {
+	InitialCopyState copy = {
 		.reader = htable_reader_open(mrel, htable_mirror_full_key_range(mrel), 0, HTABLE_READ_ROWS, true),
 		.spellings = htable_row_keys_decode_uniquely(mrel) ? NULL : htable_noncanonical_keys_open(),
 		.rows = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw mirrored rows", ALLOCSET_DEFAULT_SIZES),
@@ -80,7 +80,7 @@ htable_mirror_copy_initial_rows(const HtableMirrorRel *mrel)
 {
 	BulkInsertState bulk;
 	MemoryContext caller;
-	CopyState	copy;
+	InitialCopyState copy;
 	int64		rows = 0;
 
 	if (!allows_bulk_insert(mrel))

@@ -18,10 +18,10 @@
 #define DROP_DATABASE_MAX_PEER_POLLS	50
 
 void
-htable_mirror_check_may_end(const char *what)
+htable_check_mirror_may_be_dropped(const char *command_name)
 {
 	if (htable_is_mirror_database() && !htable_peer_must_not_be_changed())
-		htable_refuse_if_read_only(what);
+		htable_refuse_if_read_only(command_name);
 }
 
 void
@@ -47,8 +47,8 @@ check_drop_of_mirrored_table(Oid table)
 	{
 		const HtableMirror *mirror = lfirst(lc);
 
-		if (checks && (mirror->local == table || mirror->foreign == table || htable_mirror_is_list(table)))
-			htable_mirror_check_may_end("DROP of a mirror");
+		if (checks && (mirror->local == table || mirror->foreign == table || htable_is_mirror_list_table(table)))
+			htable_check_mirror_may_be_dropped("DROP of a mirror");
 		if (warns && mirror->foreign == table)
 			ereport(WARNING,
 					(errmsg("mirror \"%s\" ends with foreign table \"%s\"",
@@ -61,7 +61,7 @@ static void
 refuse_drop_while_peer_exists(void)
 {
 	for (int i = 0; i < DROP_DATABASE_MAX_PEER_POLLS && htable_peer_file_exists(); i++)
-		htable_worker_wait(100, -1);
+		htable_worker_wait_latch_or_socket(100, -1);
 	if (htable_peer_file_exists())
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_IN_USE),

@@ -30,14 +30,14 @@ enum
 	FAILURE_LOCAL, FAILURE_HASH, FAILURE_KEY, FAILURE_ERROR, FAILURE_AT, FAILURE_RETRY, FAILURE_COLUMNS
 };
 
-StaticAssertDecl(FAILURE_COLUMNS <= HTABLE_KEYED_MAX_COLUMNS, "the table has too many columns");
+StaticAssertDecl(FAILURE_COLUMNS <= HTABLE_KEYED_SCAN_MAX_COLUMNS, "the table has too many columns");
 
 PG_FUNCTION_INFO_V1(htable_mirror_errors);
 
 static Relation
 open_failures_table(LOCKMODE mode)
 {
-	return htable_mirror_open_table(FAILURES_TABLE_NAME, FAILURE_COLUMNS, mode);
+	return htable_open_extension_table(FAILURES_TABLE_NAME, FAILURE_COLUMNS, mode);
 }
 
 /* ---- writing ---- */
@@ -258,7 +258,7 @@ htable_mirror_errors(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	foreach(lc, mirrors)
-		if (has_privs_of_role(GetUserId(), htable_mirror_owner(((HtableMirror *) lfirst(lc))->local)))
+		if (has_privs_of_role(GetUserId(), htable_owner_of_relation(((HtableMirror *) lfirst(lc))->local)))
 			emit_failed_rows_of_mirror((ReturnSetInfo *) fcinfo->resultinfo, ((HtableMirror *) lfirst(lc))->local);
 	return (Datum) 0;
 }

@@ -41,7 +41,7 @@
  * Assumed maximum duration of a comparison of a mirror with HBase.  The last comparison may have missed the truncation
  * of a region up to this long before it ended.
  */
-#define MAX_COMPARISON_DURATION_MS	(SECS_PER_DAY * INT64CONST(1000))
+#define ASSUMED_MAX_COMPARISON_TIME_MS	(SECS_PER_DAY * INT64CONST(1000))
 
 /* The follower's in-memory state for one mirror. */
 typedef struct TrackedMirror
@@ -63,7 +63,7 @@ typedef struct MirrorUpdate
 	int64		truncations_seen;
 } MirrorUpdate;
 
-typedef struct Follower
+typedef struct FollowerWorkerState
 {
 	HTAB	   *tracked;		/* TrackedMirror by the OID of the local table */
 	MemoryContext round;		/* reset before each round of the main loop */
@@ -72,7 +72,7 @@ typedef struct Follower
 	TimestampTz peer_check_at;	/* time of the next peer check */
 	TimestampTz backlog_check_at;	/* time of the next backlog query */
 	TimestampTz sweep_at;		/* time of the next queue sweep */
-} Follower;
+} FollowerWorkerState;
 
 PGDLLEXPORT void htable_follower_main(Datum arg);
 
@@ -93,14 +93,14 @@ backoff_end_time(TimestampTz began, int least_ms)
 /* ---- the list of mirrors ---- */
 
 static TrackedMirror *
-find_or_add_tracked_mirror(Follower *follower, const HtableMirror *mirror)
+find_or_add_tracked_mirror(FollowerWorkerState *follower, const HtableMirror *mirror)
 {
 	bool		found;
 	TrackedMirror *tracked = hash_search(follower->tracked, &mirror->local, HASH_ENTER, &found);
 
 	if (!found)
 		*tracked = (TrackedMirror) {
-			mirror->local,.truncations_seen = htable_instant_floor(mirror->compared_at) - MAX_COMPARISON_DURATION_MS
+			mirror->local,.truncations_seen = htable_instant_floor(mirror->compared_at) - ASSUMED_MAX_COMPARISON_TIME_MS
 		};
 	return tracked;
 }
@@ -132,8 +132,8 @@ end_mirror_if_table_dropped(Oid local)
 static void
 sync_schedule_with_mirror_list(void *arg)
 {
-	Follower   *follower = arg;
-	List	   *mirrors = htable_mirror_all();
+	FollowerWorkerState *follower = arg;
+	List	   *mirrors = htable_read_all_mirrors();
 	HASH_SEQ_STATUS walk;
 	ListCell   *lc;
 
@@ -189,7 +189,7 @@ is_same_text(const char *a, const char *b)
 
 /* Adds a MirrorUpdate to follower->updates if the mirror's source or warning has changed, or regions were truncated. */
 static void
-collect_update_if_changed(Follower *follower, const HtableMirror *found)
+collect_mirror_update_if_changed(FollowerWorkerState *follower, const HtableMirror *found)
 {
 	const HtableMirror *stored = htable_mirror_find(found->local);
 	MirrorUpdate update = {find_or_add_tracked_mirror(follower, found), found->foreign, found->source};
@@ -216,7 +216,7 @@ collect_update_if_changed(Follower *follower, const HtableMirror *found)
 static void
 maintain_replication_peer(void *arg)
 {
-	Follower   *follower = arg;
+	FollowerWorkerState *follower = arg;
 	bool		has_peer_lock = htable_mirror_lock(HTABLE_LOCK_PEER, 0, false);
 	List	   *mirrors = htable_mirrors_with_both_tables();
 	List	   *findings;
@@ -233,7 +233,7 @@ maintain_replication_peer(void *arg)
 	findings = htable_peer_check_and_repair(mirrors, has_peer_lock, &follower->role);
 	htable_backlog_set_watched_tables(mirrors, findings);
 	foreach(lc, findings)
-		collect_update_if_changed(follower, ((HtablePeerCheckResult *) lfirst(lc))->mirror);
+		collect_mirror_update_if_changed(follower, ((HtablePeerCheckResult *) lfirst(lc))->mirror);
 }
 
 /*
@@ -256,12 +256,12 @@ store_mirror_update(void *arg)
 	mirror->warning = update->warning;
 	if (update->truncated != NULL)
 		htable_comparison_request(mirror, update->truncated);
-	htable_mirror_store(mirror);
+	htable_mirror_store_list_row(mirror);
 }
 
 /* Checks the peer, and stores the results.  A result that cannot be stored now is found again by the next check. */
 static void
-check_peer_and_store_results(Follower *follower)
+check_peer_and_store_results(FollowerWorkerState *follower)
 {
 	ListCell   *lc;
 
@@ -281,7 +281,7 @@ check_peer_and_store_results(Follower *follower)
 }
 
 static void
-publish_read_only_warning(Follower *follower)
+publish_read_only_warning(FollowerWorkerState *follower)
 {
 	if (!htable_is_read_only() && htable_mirror_problem_get(HTABLE_TROUBLE_READ_ONLY) != NULL)
 	{
@@ -302,7 +302,7 @@ poll_replication_backlog(void *arg)
 	if (htable_peer_must_not_be_changed())
 		htable_mirror_problem_set(HTABLE_TROUBLE_BACKLOG, NULL);
 	else if (mirrors != NIL)
-		htable_backlog_poll(mirrors, ((Follower *) arg)->role);
+		htable_backlog_poll(mirrors, ((FollowerWorkerState *) arg)->role);
 }
 
 static void
@@ -357,9 +357,9 @@ void
 htable_follower_main(Datum arg)
 {
 	HASHCTL		table = {.keysize = sizeof(Oid),.entrysize = sizeof(TrackedMirror)};
-	Follower	follower = {.role = InvalidOid};
+	FollowerWorkerState follower = {.role = InvalidOid};
 
-	htable_worker_begin(HTABLE_FOLLOWER);
+	htable_worker_register_or_exit(HTABLE_FOLLOWER);
 	follower.tracked = hash_create("htable_fdw mirrors", 16, &table, HASH_ELEM | HASH_BLOBS);
 	follower.round = CurrentMemoryContext;
 	for (;;)
@@ -390,7 +390,8 @@ htable_follower_main(Datum arg)
 				backoff_end_time(began, BACKLOG_POLL_MIN_INTERVAL_MS);
 		}
 		pause = apply_changes_if_no_workers();
-		htable_worker_wait(Min(pause, TimestampDifferenceMilliseconds(GetCurrentTimestamp(), follower.peer_check_at)),
-						   -1);
+		htable_worker_wait_latch_or_socket(Min(pause, TimestampDifferenceMilliseconds(GetCurrentTimestamp(),
+																					  follower.peer_check_at)),
+										   -1);
 	}
 }

@@ -49,7 +49,7 @@ htable_keyed_scan_begin_at_hash(Relation table, Oid local, uint64 hash, bool abo
 bool
 htable_keyed_scan_next(HtableKeyedScan *scan)
 {
-	bool		nulls[HTABLE_KEYED_MAX_COLUMNS];
+	bool		nulls[HTABLE_KEYED_SCAN_MAX_COLUMNS];
 
 	CHECK_FOR_INTERRUPTS();
 	scan->row = systable_getnext_ordered(scan->scan, scan->direction);
@@ -88,7 +88,7 @@ htable_has_rows_of_mirror(Relation table, Oid local)
 void
 htable_extension_table_insert(Relation table, Datum *values)
 {
-	bool		nulls[HTABLE_KEYED_MAX_COLUMNS] = {false};
+	bool		nulls[HTABLE_KEYED_SCAN_MAX_COLUMNS] = {false};
 	HeapTuple	row = heap_form_tuple(RelationGetDescr(table), values, nulls);
 
 	CatalogTupleInsert(table, row);

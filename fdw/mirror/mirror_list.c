@@ -33,7 +33,7 @@
 #define MIRROR_LIST_TABLE_NAME	"htable_mirror_list"
 
 /* Advisory lock class of mirrors, distinct from those of rows (fdw/pending/locktable.c) and of shared memory. */
-#define ADVISORY_LOCK_CLASS	7
+#define MIRROR_ADVISORY_LOCK_CLASS	7
 
 enum
 {
@@ -51,7 +51,7 @@ htable_mirror_lock(HtableMirrorLock kind, uint32 id, bool wait)
 {
 	LOCKTAG		tag;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, kind, id, ADVISORY_LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, kind, id, MIRROR_ADVISORY_LOCK_CLASS);
 	if (LockAcquire(&tag, ExclusiveLock, false, !wait) == LOCKACQUIRE_NOT_AVAIL)
 		return false;
 	AcceptInvalidationMessages();
@@ -73,7 +73,7 @@ htable_mirror_is_locked(const HtableMirror *mirror)
 	LOCKTAG		tag;
 	LockAcquireResult result;
 
-	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, HTABLE_LOCK_MIRROR, mirror->local, ADVISORY_LOCK_CLASS);
+	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, HTABLE_LOCK_MIRROR, mirror->local, MIRROR_ADVISORY_LOCK_CLASS);
 	result = LockAcquire(&tag, ExclusiveLock, false, true);
 	if (result != LOCKACQUIRE_NOT_AVAIL)
 		LockRelease(&tag, ExclusiveLock, false);
@@ -110,7 +110,7 @@ check_column_count(Relation table, int ncolumns)
 }
 
 Relation
-htable_mirror_open_table(const char *name, int ncolumns, LOCKMODE mode)
+htable_open_extension_table(const char *name, int ncolumns, LOCKMODE mode)
 {
 	return check_column_count(open_extension_table(name, mode), ncolumns);
 }
@@ -125,7 +125,7 @@ try_open_mirror_list(LOCKMODE mode)
 }
 
 bool
-htable_mirror_is_list(Oid table)
+htable_is_mirror_list_table(Oid table)
 {
 	const char *name = get_rel_name(table);
 
@@ -142,7 +142,7 @@ htable_mirror_copy_bytea(Datum value)
 }
 
 Oid
-htable_mirror_owner(Oid table)
+htable_owner_of_relation(Oid table)
 {
 	return GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(table));
 }
@@ -229,7 +229,7 @@ read_mirror_list(Oid local)
 }
 
 List *
-htable_mirror_all(void)
+htable_read_all_mirrors(void)
 {
 	return read_mirror_list(InvalidOid);
 }
@@ -251,7 +251,7 @@ htable_mirror_tables_exist(const HtableMirror *mirror)
 List *
 htable_mirrors_with_both_tables(void)
 {
-	List	   *mirrors = htable_mirror_all();
+	List	   *mirrors = htable_read_all_mirrors();
 	ListCell   *lc;
 
 	foreach(lc, mirrors)
@@ -269,7 +269,7 @@ bool
 htable_mirror_may_replicate_table(const HtableMirror *mirror, const char *table_name)
 {
 	return mirror->table_name == NULL || strcmp(mirror->table_name, table_name) == 0 ||
-		has_privs_of_role(htable_mirror_owner(mirror->foreign), mirror->creator);
+		has_privs_of_role(htable_owner_of_relation(mirror->foreign), mirror->creator);
 }
 
 /* ---- writing ---- */
@@ -327,7 +327,7 @@ open_mirror_list(void)
 }
 
 void
-htable_mirror_store(const HtableMirror *mirror)
+htable_mirror_store_list_row(const HtableMirror *mirror)
 {
 	Relation	table = open_mirror_list();
 	HtableMirror *before = htable_mirror_find(mirror->local);

@@ -46,7 +46,7 @@
 #define SHIPPED_KEYS_PER_CACHE_BUCKET	4
 
 /* Special acknowledgement time for bulk-loaded rows, which HBase never ships and which are queued at once. */
-#define ACK_TIME_OF_BULK_LOAD	(PG_INT64_MAX - 1)
+#define BULK_LOAD_PSEUDO_ACK_TIME	(PG_INT64_MAX - 1)
 
 enum
 {
@@ -65,13 +65,13 @@ typedef struct WrittenKeyCollector
 } WrittenKeyCollector;
 
 /* Cache entry for a key that HBase has shipped. */
-typedef struct ShippedKey
+typedef struct ReplicatedKeyCacheEntry
 {
 	uint64		hash;			/* hash of the table name and row key */
 	int64		queued_at;		/* htable_monotonic_clock_us just before the key was queued */
-} ShippedKey;
+} ReplicatedKeyCacheEntry;
 
-static ShippedKey *shipped = NULL;	/* cache of shipped keys; allocated only in the receiver */
+static ReplicatedKeyCacheEntry *shipped = NULL;	/* cache of shipped keys; allocated only in the receiver */
 
 /*
  * Returns the time in microseconds by CLOCK_MONOTONIC, which all processes of a machine share, and which never goes
@@ -93,7 +93,7 @@ static Relation
 open_outbox_if_table_mirrored(const char *table_name)
 {
 	return htable_schedule_has_table(table_name) ?
-		htable_mirror_open_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock) : NULL;
+		htable_open_extension_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock) : NULL;
 }
 
 /*
@@ -163,7 +163,7 @@ flush_collected_keys_to_outbox(void *state, bool all)
 		return;
 	insert_outbox_entry(collector->table_name, (rc_bytes) {(const uint8_t *) collector->keys.data, collector->keys.len},
 						collector->nkeys,
-						collector->in_bulk ? ACK_TIME_OF_BULK_LOAD : collector->has_unknown ? PG_INT64_MAX :
+						collector->in_bulk ? BULK_LOAD_PSEUDO_ACK_TIME : collector->has_unknown ? PG_INT64_MAX :
 						htable_monotonic_clock_us());
 	resetStringInfo(&collector->keys);
 	collector->nkeys = 0;
@@ -209,11 +209,11 @@ hash_table_and_row_key(rc_bytes key, uint64 table_hash)
 }
 
 /* Returns the cache entry that has this hash, or else the oldest entry of its bucket. */
-static ShippedKey *
+static ReplicatedKeyCacheEntry *
 find_shipped_key_or_oldest_slot(uint64 hash)
 {
-	ShippedKey *bucket = &shipped[hash % SHIPPED_KEY_CACHE_BUCKETS * SHIPPED_KEYS_PER_CACHE_BUCKET];
-	ShippedKey *oldest = bucket;
+	ReplicatedKeyCacheEntry *bucket = &shipped[hash % SHIPPED_KEY_CACHE_BUCKETS * SHIPPED_KEYS_PER_CACHE_BUCKET];
+	ReplicatedKeyCacheEntry *oldest = bucket;
 
 	for (int i = 0; i < SHIPPED_KEYS_PER_CACHE_BUCKET; i++)
 	{
@@ -226,7 +226,7 @@ find_shipped_key_or_oldest_slot(uint64 hash)
 }
 
 void
-htable_outbox_note_shipped(const rc_changes *changes, int64 queued_at)
+htable_outbox_cache_replicated_keys(const rc_changes *changes, int64 queued_at)
 {
 	uint64		table_hash = hash_table_and_row_key(changes->table, 0);
 	rc_bytes	rest = changes->keys;
@@ -234,12 +234,13 @@ htable_outbox_note_shipped(const rc_changes *changes, int64 queued_at)
 
 	/* Unlike palloc0, this touches no page before it is used. */
 	if (shipped == NULL)
-		shipped = calloc((size_t) SHIPPED_KEY_CACHE_BUCKETS * SHIPPED_KEYS_PER_CACHE_BUCKET, sizeof(ShippedKey));
+		shipped = calloc((size_t) SHIPPED_KEY_CACHE_BUCKETS * SHIPPED_KEYS_PER_CACHE_BUCKET,
+						 sizeof(ReplicatedKeyCacheEntry));
 	while (shipped != NULL && changes->nkeys > 0 && rc_changes_key(&rest, &key))
 	{
 		uint64		hash = hash_table_and_row_key(key, table_hash);
 
-		*find_shipped_key_or_oldest_slot(hash) = (ShippedKey) {hash, queued_at};
+		*find_shipped_key_or_oldest_slot(hash) = (ReplicatedKeyCacheEntry) {hash, queued_at};
 	}
 }
 
@@ -259,7 +260,7 @@ drop_already_replicated_keys(rc_changes *changes, int64 acknowledged, bool stop_
 	while (!(stop_at_first && changes->nkeys > 0) && rc_changes_key(&changes->keys, &key))
 	{
 		uint64		hash = hash_table_and_row_key(key, table_hash);
-		const ShippedKey *found = shipped != NULL ? find_shipped_key_or_oldest_slot(hash) : NULL;
+		const ReplicatedKeyCacheEntry *found = shipped != NULL ? find_shipped_key_or_oldest_slot(hash) : NULL;
 
 		if (found != NULL && found->hash == hash && found->queued_at > acknowledged)
 			continue;
@@ -286,7 +287,7 @@ queue_or_discard_outbox_entry(HtableOutboxScan *pass, Relation table, HeapTuple 
 		.keys = htable_mirror_copy_bytea(values[OUTBOX_KEYS])
 	};
 	is_request = DatumGetInt32(values[OUTBOX_ROWS]) == 0;
-	is_due = is_request || pass->flush_all || DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]) == ACK_TIME_OF_BULK_LOAD ||
+	is_due = is_request || pass->flush_all || DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]) == BULK_LOAD_PSEUDO_ACK_TIME ||
 		htable_instant_now() - (int64) changes.written > REPLICATION_GRACE_PERIOD_MS;
 	drop_already_replicated_keys(&changes, DatumGetInt64(values[OUTBOX_ACKNOWLEDGED]), !is_due);
 	if (changes.nkeys > 0 && !is_due)
@@ -304,7 +305,7 @@ queue_or_discard_outbox_entry(HtableOutboxScan *pass, Relation table, HeapTuple 
 void
 htable_outbox_scan_and_queue(HtableOutboxScan *pass)
 {
-	Relation	table = htable_mirror_open_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock);
+	Relation	table = htable_open_extension_table(OUTBOX_TABLE, OUTBOX_COLUMNS, RowExclusiveLock);
 	MemoryContext each = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw outbox entry", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = CurrentMemoryContext;
 	int64		rows = 0;

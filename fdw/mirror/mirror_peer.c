@@ -306,7 +306,7 @@ creators_and_owners_of_mirrors(List *mirrors)
 	foreach(lc, mirrors)
 		roles = list_append_unique_oid(roles, ((const HtableMirror *) lfirst(lc))->creator);
 	foreach(lc, mirrors)
-		roles = list_append_unique_oid(roles, htable_mirror_owner(((const HtableMirror *) lfirst(lc))->local));
+		roles = list_append_unique_oid(roles, htable_owner_of_relation(((const HtableMirror *) lfirst(lc))->local));
 	return roles;
 }
 
@@ -379,7 +379,7 @@ other_server_answers_for_peer(const rc_sink_peer *peer)
 {
 	HtableSinkOwner owner = htable_sink_probe(peer);
 
-	return owner == HTABLE_SINK_OTHER || (owner == HTABLE_SINK_UNKNOWN && !htable_mirror_has_address(&peer->sink));
+	return owner == HTABLE_SINK_OTHER || (owner == HTABLE_SINK_UNKNOWN && !htable_is_own_mirror_address(&peer->sink));
 }
 
 /* Returns our peer as HBase lists it, or else `unlisted`. */
@@ -422,7 +422,7 @@ may_be_peer_of_replaced_server(const PeerCheck *check, const rc_sink_peer *peer)
 	foreach(lc, check->feeds)
 		if (rc_peers_peer_receives_feed(check->peers, peer->id, &((ReplicatedFamily *) lfirst(lc))->feed))
 			return true;
-	return htable_mirror_has_address(&peer->sink);
+	return htable_is_own_mirror_address(&peer->sink);
 }
 
 /*

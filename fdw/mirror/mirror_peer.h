@@ -64,7 +64,7 @@ extern const char *htable_mirror_state(const HtableMirror *mirror);
 /* ---- mirror_drop.c ---- */
 
 /* Raises 25006 in a read-only session if ending a mirror would make a background worker change the replication peer. */
-extern void htable_mirror_check_may_end(const char *what);
+extern void htable_check_mirror_may_be_dropped(const char *command_name);
 
 /* Deletes a mirror's row in htable_mirror_list, and its rows in the extension's other tables. */
 extern void htable_mirror_delete(HtableMirror *mirror);

@@ -33,7 +33,7 @@ static char *peer = NULL;
 /* ---- the znode ---- */
 
 void
-htable_position_stop(void)
+htable_stop_position_znode_process(void)
 {
 	if (keeper_pid == 0)
 		return;
@@ -44,11 +44,11 @@ htable_position_stop(void)
 }
 
 void
-htable_position_set_peer(const HtablePeerRecord *record)
+htable_position_znode_set_peer(const HtablePeerRecord *record)
 {
 	if (peer != NULL && strcmp(peer, record->id) == 0 && strcmp(quorum, record->options.quorum) == 0)
 		return;
-	htable_position_stop();
+	htable_stop_position_znode_process();
 	quorum = MemoryContextStrdup(TopMemoryContext, record->options.quorum);
 	peer = MemoryContextStrdup(TopMemoryContext, record->id);
 }
@@ -61,7 +61,7 @@ try_position_znode_request(uint64 request, uint64 *answer)
 	if (send(keeper_fd, &request, sizeof(request), MSG_NOSIGNAL | MSG_DONTWAIT) == sizeof(request) &&
 		htable_worker_receive(keeper_fd, answer, sizeof(*answer), deadline) == sizeof(*answer))
 		return true;
-	htable_position_stop();
+	htable_stop_position_znode_process();
 	return false;
 }
 
@@ -149,7 +149,7 @@ resync_if_znode_is_ahead(void *ahead)
 }
 
 char *
-htable_position_detect_restore(void)
+htable_detect_restored_data_directory(void)
 {
 	uint64		ahead = 0;
 	char	   *error = htable_worker_run_get_error_text(resync_if_znode_is_ahead, &ahead);
@@ -181,9 +181,9 @@ advance_position_file_and_znode(void *arg)
  * running processes, so this checks for a restore each time.
  */
 char *
-htable_position_advance(void)
+htable_advance_receiver_position(void)
 {
-	char	   *error = htable_position_detect_restore();
+	char	   *error = htable_detect_restored_data_directory();
 
 	return error != NULL ? error : htable_worker_run_get_error_text(advance_position_file_and_znode, NULL);
 }

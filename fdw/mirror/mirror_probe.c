@@ -39,7 +39,7 @@ try_connect(int fd, const struct addrinfo *address, TimestampTz deadline)
 	{
 		if ((errno != EINPROGRESS && errno != EALREADY && errno != EINTR) || GetCurrentTimestamp() >= deadline)
 			return false;
-		htable_worker_wait(CONNECT_POLL_INTERVAL_MS, -1);
+		htable_worker_wait_latch_or_socket(CONNECT_POLL_INTERVAL_MS, -1);
 	}
 	return true;
 }

@@ -29,7 +29,7 @@
 #define PRIVATE_LIST_PREFIX	'#'
 
 /* Bit of the column "sequence" that stores HtableQueueEntry.was_read.  HBase's sequence numbers are never negative. */
-#define WAS_READ_BIT	(UINT64CONST(1) << 63)
+#define QUEUE_ENTRY_WAS_READ_BIT	(UINT64CONST(1) << 63)
 
 /* Limits of one batch read from the queue.  The entry that reaches a limit is the batch's last. */
 #define QUEUE_BATCH_MAX_ROWS	10000
@@ -45,12 +45,12 @@ enum
 	QUEUE_COLUMNS
 };
 
-StaticAssertDecl(QUEUE_COLUMNS <= HTABLE_KEYED_MAX_COLUMNS, "the table has too many columns");
+StaticAssertDecl(QUEUE_COLUMNS <= HTABLE_KEYED_SCAN_MAX_COLUMNS, "the table has too many columns");
 
 static Relation
 open_queue_table(LOCKMODE mode)
 {
-	Relation	table = htable_mirror_open_table(QUEUE_TABLE, QUEUE_COLUMNS, mode);
+	Relation	table = htable_open_extension_table(QUEUE_TABLE, QUEUE_COLUMNS, mode);
 
 	if (table == NULL)
 		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE),
@@ -81,7 +81,8 @@ queue_entry_to_tuple(Relation table, rc_bytes name, const HtableQueueEntry *entr
 		[QUEUE_TABLE_NAME] = htable_bytes_datum(name),
 		[QUEUE_ID] = LSNGetDatum(entry->id),
 		[QUEUE_REGION] = htable_bytes_datum(changes->region),
-		[QUEUE_SEQUENCE] = UInt64GetDatum(Min(changes->sequence, ~WAS_READ_BIT) | (entry->was_read ? WAS_READ_BIT : 0)),
+		[QUEUE_SEQUENCE] = UInt64GetDatum(Min(changes->sequence, ~QUEUE_ENTRY_WAS_READ_BIT) |
+										  (entry->was_read ? QUEUE_ENTRY_WAS_READ_BIT : 0)),
 		[QUEUE_WRITTEN] = TimestampTzGetDatum(htable_instant_timestamp((int64) Min(changes->written,
 																				   (uint64) htable_instant_now()))),
 		[QUEUE_RECEIVED] = TimestampTzGetDatum(entry->received),
@@ -135,7 +136,7 @@ end_queue_scan(const HtableKeyedScan *scan)
 /* ---- unapplied entries ---- */
 
 static HtableQueueTotals
-total_entries_after_id(const char *name, XLogRecPtr after, int64 limit)
+queue_totals_after_entry_id(const char *name, XLogRecPtr after, int64 limit)
 {
 	HtableKeyedScan scan = begin_queue_scan(name, after, false);
 	HtableQueueTotals waiting = {.oldest = DT_NOEND,.received = DT_NOEND,.unread = DT_NOEND};
@@ -143,7 +144,7 @@ total_entries_after_id(const char *name, XLogRecPtr after, int64 limit)
 	for (; waiting.entries < limit && htable_keyed_scan_next(&scan); waiting.entries++)
 	{
 		waiting.received = Min(waiting.received, DatumGetTimestampTz(scan.values[QUEUE_RECEIVED]));
-		if ((DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & WAS_READ_BIT) == 0)
+		if ((DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & QUEUE_ENTRY_WAS_READ_BIT) == 0)
 			waiting.unread = Min(waiting.unread, DatumGetTimestampTz(scan.values[QUEUE_RECEIVED]));
 		waiting.oldest = Min(waiting.oldest, DatumGetTimestampTz(scan.values[QUEUE_WRITTEN]));
 		waiting.rows += DatumGetInt32(scan.values[QUEUE_ROWS]);
@@ -169,11 +170,11 @@ read_entry_batch_after_id(const char *name, XLogRecPtr after)
 		entry->id = DatumGetLSN(scan.values[QUEUE_ID]);
 		entry->received = DatumGetTimestampTz(scan.values[QUEUE_RECEIVED]);
 		entry->was_read = name[0] == PRIVATE_LIST_PREFIX &&
-			(DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & WAS_READ_BIT) != 0;
+			(DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & QUEUE_ENTRY_WAS_READ_BIT) != 0;
 		entry->changes = (rc_changes) {
 			.table = htable_text_bytes(name),
 			.region = htable_mirror_copy_bytea(scan.values[QUEUE_REGION]),
-			.sequence = DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & ~WAS_READ_BIT,
+			.sequence = DatumGetUInt64(scan.values[QUEUE_SEQUENCE]) & ~QUEUE_ENTRY_WAS_READ_BIT,
 			.written = (uint64) ((DatumGetTimestampTz(scan.values[QUEUE_WRITTEN]) -
 								  htable_instant_timestamp(0)) / 1000),
 			.nkeys = DatumGetUInt32(scan.values[QUEUE_ROWS]),
@@ -190,7 +191,7 @@ read_entry_batch_after_id(const char *name, XLogRecPtr after)
 HtableQueueTotals
 htable_queue_unapplied_totals(const HtableMirror *mirror, int64 limit)
 {
-	return total_entries_after_id(mirror->table_name, mirror->applied, limit);
+	return queue_totals_after_entry_id(mirror->table_name, mirror->applied, limit);
 }
 
 List *
@@ -225,25 +226,25 @@ htable_queue_lag_warning(const HtableMirror *mirror)
 /* ---- a mirror's private lists ---- */
 
 static char *
-private_list_name(Oid local, HtablePrivateList list)
+private_list_name(Oid local, HtablePerMirrorList list)
 {
 	return psprintf("%c%s %u", PRIVATE_LIST_PREFIX, list == HTABLE_LIST_POSTPONED ? "postponed" : "comparison", local);
 }
 
 HtableQueueTotals
-htable_private_list_count(Oid local, HtablePrivateList list, int64 limit)
+htable_private_list_count(Oid local, HtablePerMirrorList list, int64 limit)
 {
-	return total_entries_after_id(private_list_name(local, list), InvalidXLogRecPtr, limit);
+	return queue_totals_after_entry_id(private_list_name(local, list), InvalidXLogRecPtr, limit);
 }
 
 List *
-htable_private_list_read(Oid local, HtablePrivateList list)
+htable_private_list_read(Oid local, HtablePerMirrorList list)
 {
 	return read_entry_batch_after_id(private_list_name(local, list), InvalidXLogRecPtr);
 }
 
 void
-htable_private_list_add(Oid local, HtablePrivateList list, const HtableQueueEntry *entry)
+htable_private_list_add(Oid local, HtablePerMirrorList list, const HtableQueueEntry *entry)
 {
 	Relation	table = open_queue_table(RowExclusiveLock);
 
@@ -279,7 +280,7 @@ delete_entries_through_id(const char *name, XLogRecPtr last)
 }
 
 void
-htable_private_list_clear(Oid local, HtablePrivateList list)
+htable_private_list_clear(Oid local, HtablePerMirrorList list)
 {
 	delete_entries_through_id(private_list_name(local, list), PG_UINT64_MAX);
 }
@@ -303,7 +304,7 @@ htable_queue_block_deletion(const char *table_name)
 static XLogRecPtr
 last_id_applied_by_all_mirrors(const char *table_name)
 {
-	List	   *mirrors = htable_mirror_all();
+	List	   *mirrors = htable_read_all_mirrors();
 	XLogRecPtr	done = PG_UINT64_MAX;
 	ListCell   *lc;
 
@@ -325,7 +326,7 @@ last_id_applied_by_all_mirrors(const char *table_name)
 static void
 enforce_queue_size_limit(Relation table, const char *table_name)
 {
-	HtableQueueTotals waiting = total_entries_after_id(table_name, InvalidXLogRecPtr, PG_INT64_MAX);
+	HtableQueueTotals waiting = queue_totals_after_entry_id(table_name, InvalidXLogRecPtr, PG_INT64_MAX);
 	HtableQueueEntry request = {.received = waiting.received};
 	HtableKeyedScan scan;
 
@@ -349,7 +350,7 @@ enforce_queue_size_limit(Relation table, const char *table_name)
 void
 htable_queue_delete_unneeded(void)
 {
-	Relation	table = htable_mirror_open_table(QUEUE_TABLE, QUEUE_COLUMNS, RowExclusiveLock);
+	Relation	table = htable_open_extension_table(QUEUE_TABLE, QUEUE_COLUMNS, RowExclusiveLock);
 
 	if (table == NULL)
 		return;

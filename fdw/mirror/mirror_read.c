@@ -39,16 +39,16 @@ htable_mirror_raise_read_error(const HtableMirrorRel *mrel, const rc_error *fail
 }
 
 static void
-close_reader(HtableReader *reader)
+close_reader(HtableMirrorReader *reader)
 {
 	htable_fetch_close(&reader->table->fetch, false);
 	htable_decoder_report(reader->decoder);
 }
 
-static HtableReader *
+static HtableMirrorReader *
 make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth depth)
 {
-	HtableReader *reader = palloc0(sizeof(HtableReader));
+	HtableMirrorReader *reader = palloc0(sizeof(HtableMirrorReader));
 
 	reader->mrel = mrel;
 	reader->attnos = depth == HTABLE_READ_ROWS ? mrel->attnos :
@@ -60,12 +60,12 @@ make_reader(const HtableMirrorRel *mrel, HtableMapping *mapping, HtableReadDepth
 	return reader;
 }
 
-HtableReader *
+HtableMirrorReader *
 htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit,
 				   HtableReadDepth depth, bool any_order)
 {
 	const HtableMapping *mapping = mrel->mapping;
-	HtableReader *reader = make_reader(mrel, mrel->mapping, depth);
+	HtableMirrorReader *reader = make_reader(mrel, mrel->mapping, depth);
 	HtableUnplanned *table;
 
 	/* A mirror shows only committed rows, so ignore a pending bulk load; its rows arrive after COMMIT. */
@@ -95,7 +95,7 @@ is_region_or_row_error(rc_status status)
 }
 
 const rc_row *
-htable_reader_next(HtableReader *reader)
+htable_reader_next(HtableMirrorReader *reader)
 {
 	rc_scanner *scanner = reader->table->fetch.scanner;
 	const rc_row *row = NULL;
@@ -116,7 +116,7 @@ htable_reader_next(HtableReader *reader)
 
 /* Decodes an HBase row into reader->values.  If the row has no cells, only its key is decoded. */
 bool
-htable_reader_decode(HtableReader *reader, const rc_row *row)
+htable_reader_decode(HtableMirrorReader *reader, const rc_row *row)
 {
 	bool		good = row->ncells > 0 ? htable_decode_row(reader->decoder, row, reader->slot) :
 		htable_decode_key(reader->decoder, row->key, reader->slot);
@@ -131,7 +131,7 @@ htable_reader_decode(HtableReader *reader, const rc_row *row)
 }
 
 bool
-htable_reader_key_is_noncanonical(const HtableReader *reader, rc_bytes key)
+htable_reader_key_is_noncanonical(const HtableMirrorReader *reader, rc_bytes key)
 {
 	return !rc_bytes_equal(htable_key_of_slot(reader->mrel->mapping, reader->slot, NULL), key);
 }
@@ -141,7 +141,7 @@ htable_reader_key_is_noncanonical(const HtableReader *reader, rc_bytes key)
 /* State of a loop over rows or keys, which resumes in a new subtransaction after each error. */
 typedef struct ResumableRowLoop
 {
-	HtableReader *reader;
+	HtableMirrorReader *reader;
 	MemoryContext results;
 	MemoryContext scratch;		/* reset for each row */
 
@@ -301,7 +301,7 @@ static bool
 encode_remaining_row_keys(void *arg)
 {
 	ResumableRowLoop	   *pass = arg;
-	const HtableReader *reader = pass->reader;
+	const HtableMirrorReader *reader = pass->reader;
 	ListCell   *lc;
 
 	while (pass->next < pass->n)

@@ -23,7 +23,7 @@
 
 /*
  * Keys of this server's own writes were queued.  HBase may never ship them (as after a bulk load), so
- * htable_position_advance must be called.
+ * htable_advance_receiver_position must be called.
  */
 static bool has_queued_own_writes = false;
 
@@ -38,7 +38,7 @@ PGDLLEXPORT void htable_receiver_main(Datum arg);
 static void
 stop_sink(int code, Datum arg)
 {
-	htable_worker_set_listening(false);
+	htable_worker_set_sink_listening(false);
 	if (sink_pid == 0)
 		return;
 	kill(sink_pid, SIGKILL);
@@ -53,7 +53,7 @@ static void
 stop_helper_processes(int code, Datum arg)
 {
 	stop_sink(code, arg);
-	htable_position_stop();
+	htable_stop_position_znode_process();
 }
 
 static const char *
@@ -73,7 +73,7 @@ ensure_sink_is_running(void *arg)
 
 	if (record == NULL)
 		return;
-	htable_position_set_peer(record);
+	htable_position_znode_set_peer(record);
 	/* A read-only server runs no sink, since HBase would discard the changes that the sink acknowledges. */
 	if (htable_is_read_only())
 	{
@@ -104,16 +104,16 @@ read_from_sink(uint8_t *to, size_t len)
 }
 
 /* One batch of changes from HBase, parsed from a message of the sink. */
-typedef struct Shipment
+typedef struct ReplicatedChangeBatch
 {
 	rc_changes *changes;
 	int			n;
-} Shipment;
+} ReplicatedChangeBatch;
 
-static Shipment
+static ReplicatedChangeBatch
 parse_change_batch(rc_bytes message)
 {
-	Shipment	shipment = {.n = 0};
+	ReplicatedChangeBatch shipment = {.n = 0};
 	rc_changes	some;
 	int			n = 0;
 
@@ -134,18 +134,19 @@ parse_change_batch(rc_bytes message)
 static void
 add_change_batch_to_queue(void *arg)
 {
-	const Shipment *shipment = arg;
+	const ReplicatedChangeBatch *shipment = arg;
 
 	set_config_option("synchronous_commit", "local", PGC_SUSET, PGC_S_SESSION, GUC_ACTION_LOCAL, true, 0, false);
 	htable_queue_add(shipment->changes, shipment->n);
 }
 
 /*
- * Commits a batch of changes to the queue, and records that by htable_position_advance.  Returns NULL if the batch may
- * be acknowledged to HBase, else the error.  The mirrors are woken first, so that they need not wait for ZooKeeper.
+ * Commits a batch of changes to the queue, and records that by htable_advance_receiver_position.  Returns NULL if
+ * the batch may be acknowledged to HBase, else the error.  The mirrors are woken first, so that they need not wait
+ * for ZooKeeper.
  */
 static const char *
-commit_change_batch(Shipment *shipment)
+commit_change_batch(ReplicatedChangeBatch *shipment)
 {
 	int64		queued_at = htable_monotonic_clock_us();
 	const char *error = htable_worker_run_get_error_text(add_change_batch_to_queue, shipment);
@@ -154,17 +155,17 @@ commit_change_batch(Shipment *shipment)
 		return error;
 	for (int i = 0; i < shipment->n; i++)
 	{
-		htable_schedule_make_due(shipment->changes[i].table);
-		htable_outbox_note_shipped(&shipment->changes[i], queued_at);
+		htable_schedule_table_mirrors_now(shipment->changes[i].table);
+		htable_outbox_cache_replicated_keys(&shipment->changes[i], queued_at);
 	}
-	return htable_position_advance();
+	return htable_advance_receiver_position();
 }
 
 /* Commits a batch of changes, and tells the sink whether that succeeded.  Returns false if the sink is gone. */
 static bool
 commit_changes_and_reply(rc_bytes message)
 {
-	Shipment	shipment = parse_change_batch(message);
+	ReplicatedChangeBatch shipment = parse_change_batch(message);
 	const char *error = commit_change_batch(&shipment);
 	uint8_t		kept = error == NULL;
 	bool		answered = send(sink_fd, &kept, 1, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
@@ -200,7 +201,7 @@ read_and_dispatch_sink_message(bool *listens)
 	else
 	{
 		*listens = true;
-		htable_worker_set_listening(true);
+		htable_worker_set_sink_listening(true);
 		htable_mirror_problem_set(HTABLE_TROUBLE_SINK, NULL);
 	}
 	return true;
@@ -209,11 +210,11 @@ read_and_dispatch_sink_message(bool *listens)
 /* ---- the position ---- */
 
 /*
- * Calls htable_position_detect_restore or htable_position_advance when due.  If another server uses the replication
- * peer, that server keeps advancing the znode, so check only once.
+ * Calls htable_detect_restored_data_directory or htable_advance_receiver_position when due.  If another server uses the
+ * replication peer, that server keeps advancing the znode, so check only once.
  */
 static void
-check_or_advance_position(void)
+detect_restore_or_advance_position(void)
 {
 	static TimestampTz check_at = 0;
 	bool		has_checked = htable_worker_last_gap_check_time() != DT_NOEND;
@@ -223,7 +224,7 @@ check_or_advance_position(void)
 	if (GetCurrentTimestamp() < check_at && (!advances || htable_mirror_problem_get(HTABLE_TROUBLE_POSITION) != NULL))
 		return;
 	if (!has_checked || !htable_peer_must_not_be_changed())
-		error = advances ? htable_position_advance() : htable_position_detect_restore();
+		error = advances ? htable_advance_receiver_position() : htable_detect_restored_data_directory();
 	if (advances && error == NULL)
 		has_queued_own_writes = false;
 	htable_mirror_problem_set(HTABLE_TROUBLE_POSITION, error);
@@ -254,7 +255,7 @@ move_outbox_keys_to_queue(void)
 		return true;
 	has_queued_own_writes |= pass.queued != NIL;
 	foreach(lc, pass.queued)
-		htable_schedule_make_due(htable_text_bytes(strVal(lfirst(lc))));
+		htable_schedule_table_mirrors_now(htable_text_bytes(strVal(lfirst(lc))));
 	if (request != 0 && pass.is_complete)
 		htable_outbox_mark_flush_done(request);
 	return pass.is_complete;
@@ -267,7 +268,7 @@ htable_receiver_main(Datum arg)
 	bool		listens = false;
 	bool		is_emptied = true;
 
-	htable_worker_begin(HTABLE_RECEIVER);
+	htable_worker_register_or_exit(HTABLE_RECEIVER);
 	before_shmem_exit(stop_helper_processes, 0);
 	htable_mirror_problem_set(HTABLE_TROUBLE_CALLER, NULL);
 	htable_mirror_problem_set(HTABLE_TROUBLE_QUEUE, NULL);
@@ -289,11 +290,12 @@ htable_receiver_main(Datum arg)
 		}
 		if (!is_emptied)
 			is_emptied = move_outbox_keys_to_queue();
-		check_or_advance_position();
+		detect_restore_or_advance_position();
 		if (htable_outbox_pending_flush_id() != 0 && htable_mirror_problem_get(HTABLE_TROUBLE_OUTBOX) == NULL)
 			is_emptied = false;
 		pause = htable_start_apply_worker_if_needed();
-		if (htable_worker_wait(is_emptied ? pause : 0, sink_fd) && !read_and_dispatch_sink_message(&listens))
+		if (htable_worker_wait_latch_or_socket(is_emptied ? pause : 0, sink_fd) &&
+			!read_and_dispatch_sink_message(&listens))
 		{
 			if (listens || htable_mirror_problem_get(HTABLE_TROUBLE_SINK) == NULL)
 				htable_mirror_problem_set(HTABLE_TROUBLE_SINK, "htable_sink has ended, and is started again");

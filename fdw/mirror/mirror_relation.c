@@ -50,7 +50,7 @@ htable_why_table_cannot_be_mirrored(const HtableMapping *mapping)
 }
 
 HtableMapping *
-htable_mirror_rel_mapping(Oid foreign)
+htable_mirrorable_mapping_or_raise(Oid foreign)
 {
 	HtableMapping *mapping = htable_ddl_readable(foreign);
 	const char *reason = htable_why_table_cannot_be_mirrored(mapping);
@@ -232,7 +232,7 @@ match_foreign_and_local_columns(HtableMirrorRel *mrel)
 
 /* Raises an error if a column in `left`, which was mirrored but no longer is, still exists in the local table. */
 static void
-check_no_stale_columns(const HtableMirrorRel *mrel, const Bitmapset *left)
+check_no_formerly_mirrored_columns(const HtableMirrorRel *mrel, const Bitmapset *left)
 {
 	TupleDesc	desc = RelationGetDescr(mrel->local);
 
@@ -270,7 +270,7 @@ htable_mirror_rel_open(HtableMirror *mirror)
 	/* Buffer a trigger's writes to HBase, so that they are rolled back when a statement fails and is split. */
 	set_temporary_guc("htable_fdw.write_mode", "transaction");
 
-	mrel->mapping = htable_mirror_rel_mapping(mirror->foreign);
+	mrel->mapping = htable_mirrorable_mapping_or_raise(mirror->foreign);
 	if (!htable_mirror_may_replicate_table(mirror, mrel->mapping->table_name))
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
@@ -279,7 +279,7 @@ htable_mirror_rel_open(HtableMirror *mirror)
 				 errhint("Set its option \"table_name\" back, or end the mirror and call htable_mirror() again.")));
 	mrel->foreign = relation_open(mirror->foreign, NoLock);
 	mirrored_columns = match_foreign_and_local_columns(mrel);
-	check_no_stale_columns(mrel, bms_difference(mirror->mirrored_columns, mirrored_columns));
+	check_no_formerly_mirrored_columns(mrel, bms_difference(mirror->mirrored_columns, mirrored_columns));
 	mirror->mirrored_columns = mirrored_columns;
 	mirror->table_name = mrel->mapping->table_name;
 	return mrel;
@@ -441,7 +441,7 @@ htable_mirror_declaration_hash(const HtableMirrorRel *mrel)
  * every mirror is compared after an upgrade.
  */
 uint64
-htable_mirror_basis_hash(const HtableMirrorRel *mrel, uint64 source)
+htable_mirror_resync_fingerprint(const HtableMirrorRel *mrel, uint64 source)
 {
 	List	   *parts = htable_mirror_rel_partitions(mrel);
 	StringInfoData out;

@@ -153,7 +153,7 @@ htable_mirror_apply_rows(HtableMirrorRel *mrel, List *rows)
 /* ---- keys ---- */
 
 HtableRegions
-htable_mirror_regions(const HtableMirrorRel *mrel, int timeout_ms)
+htable_mirror_list_hbase_regions(const HtableMirrorRel *mrel, int timeout_ms)
 {
 	return htable_regions_list(htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId())),
 							   mrel->mapping->table_name, timeout_ms);
@@ -212,9 +212,9 @@ record_unreadable_row_as_failed(HtableMirrorRel *mrel, rc_bytes key, const rc_er
 
 /* Moves the keys of regions that do not answer to *unread, and returns how many are left. */
 static int
-remove_keys_of_silent_regions(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
+set_aside_keys_of_unresponsive_regions(const HtableMirrorRel *mrel, rc_bytes *keys, int n, List **unread)
 {
-	HtableRegions regions = htable_mirror_regions(mrel, mrel->timeout_ms);
+	HtableRegions regions = htable_mirror_list_hbase_regions(mrel, mrel->timeout_ms);
 	int			left = 0;
 
 	for (int i = 0; i < n; i++)
@@ -257,7 +257,7 @@ htable_mirror_reread_and_apply(HtableMirrorRel *mrel, rc_bytes *keys, int n)
 		foreach(lc, unresolved)
 			unread = lappend(unread, palloc_key(((HtableMirrorRow *) lfirst(lc))->key));
 		if (timed_out && timeouts++ == 0)
-			n = remove_keys_of_silent_regions(mrel, keys, n, &unread);
+			n = set_aside_keys_of_unresponsive_regions(mrel, keys, n, &unread);
 	}
 	for (int i = 0; i < n; i++)
 		unread = lappend(unread, &keys[i]);

@@ -64,7 +64,7 @@ typedef struct HtableMirrorRow
 extern const char *htable_why_table_cannot_be_mirrored(const HtableMapping *mapping);
 
 /* Returns the declaration of a foreign table that can be mirrored.  Errors: 42809, 42501, 0A000. */
-extern HtableMapping *htable_mirror_rel_mapping(Oid foreign);
+extern HtableMapping *htable_mirrorable_mapping_or_raise(Oid foreign);
 
 /* Creates the local table with the foreign table's columns, but without a primary key yet. */
 extern Oid	htable_mirror_rel_create(const HtableMapping *mapping, const RangeVar *name);
@@ -73,7 +73,7 @@ extern void htable_mirror_add_primary_key(const HtableMapping *mapping, Oid loca
 /*
  * Opens both tables, and switches to the local table's owner and the mirror's search_path.  Sets
  * mirror->table_name and mirror->mirrored_columns.  Errors: 42809, 42804, 42703, 42501, and those of
- * htable_mirror_rel_mapping.
+ * htable_mirrorable_mapping_or_raise.
  */
 extern HtableMirrorRel *htable_mirror_rel_open(HtableMirror *mirror);
 
@@ -115,7 +115,7 @@ extern bool htable_row_keys_decode_uniquely(const HtableMirrorRel *mrel);
 extern uint64 htable_mirror_declaration_hash(const HtableMirrorRel *mrel);
 
 /* Returns a hash that changes whenever local rows may have diverged from HBase without a replicated change. */
-extern uint64 htable_mirror_basis_hash(const HtableMirrorRel *mrel, uint64 source);
+extern uint64 htable_mirror_resync_fingerprint(const HtableMirrorRel *mrel, uint64 source);
 
 /* ---- mirror_sql.c: statements over rows, and their errors ---- */
 
@@ -169,7 +169,7 @@ extern HtableQueryResult htable_copy_result_and_finish_spi(MemoryContext context
 /* ---- mirror_read.c: rows of HBase, decoded ---- */
 
 /* Reads rows of a mirror's HBase table, and decodes them one at a time. */
-typedef struct HtableReader
+typedef struct HtableMirrorReader
 {
 	const HtableMirrorRel *mrel;
 	HtableDecoder *decoder;
@@ -179,7 +179,7 @@ typedef struct HtableReader
 	TupleTableSlot *slot;
 	Datum	   *values;			/* values of the current row, in the order of mrel->columns */
 	bool	   *nulls;
-} HtableReader;
+} HtableMirrorReader;
 
 /* How much of each row a read decodes. */
 typedef enum HtableReadDepth
@@ -203,15 +203,15 @@ extern HtableRangeSet *htable_mirror_full_key_range(const HtableMirrorRel *mrel)
 extern HtableRangeSet *htable_ranges_after(const HtableRangeSet *ranges, rc_bytes key);
 
 /* Starts reading the ranges.  The reader is released with the current memory context. */
-extern HtableReader *htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit,
-										HtableReadDepth depth, bool any_order);
-extern const rc_row *htable_reader_next(HtableReader *reader);
+extern HtableMirrorReader *htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, uint64 limit,
+											  HtableReadDepth depth, bool any_order);
+extern const rc_row *htable_reader_next(HtableMirrorReader *reader);
 
 /* Decodes `row` into reader->values, in the current memory context.  Returns false if the foreign table omits it. */
-extern bool htable_reader_decode(HtableReader *reader, const rc_row *row);
+extern bool htable_reader_decode(HtableMirrorReader *reader, const rc_row *row);
 
 /* Tells whether the current row's key columns encode to other bytes than `key`.  Errors: those of encoding. */
-extern bool htable_reader_key_is_noncanonical(const HtableReader *reader, rc_bytes key);
+extern bool htable_reader_key_is_noncanonical(const HtableMirrorReader *reader, rc_bytes key);
 
 /*
  * Reads up to `limit` rows (0 means any number), and stops early at a memory limit.  A row that does not
@@ -246,16 +246,16 @@ extern bool htable_batch_read_reached_key(const HtableRowBatch *batch, rc_bytes 
 /* ---- mirror_swap.c: rows that swap unique values ---- */
 
 /* Methods of freeing the unique values of rows that swap them, in the order in which they are tried. */
-typedef enum HtableSwapMethod
+typedef enum HtableUniqueSwapMethod
 {
 	HTABLE_SWAP_AT_ONCE,		/* one statement sets the new values, which a deferrable constraint allows */
 	HTABLE_SWAP_BY_NULLS,		/* the unique columns are first set to NULL */
 	HTABLE_SWAP_BY_DELETING,	/* the rows are deleted and inserted again */
 	HTABLE_SWAP_METHOD_COUNT			/* number of methods */
-} HtableSwapMethod;
+} HtableUniqueSwapMethod;
 
 /* Frees the unique values that the rows now have in the local table.  Returns false if the method cannot be used. */
-extern bool htable_release_unique_values(const HtableMirrorRel *mrel, const List *rows, HtableSwapMethod method);
+extern bool htable_release_unique_values(const HtableMirrorRel *mrel, const List *rows, HtableUniqueSwapMethod method);
 
 /*
  * Returns the subset of `rows` in which each row takes over a unique value from another row of the subset.
@@ -325,7 +325,7 @@ extern Relation htable_noncanonical_keys_open(void);
  * duplicate.
  */
 extern void htable_noncanonical_keys_add(const HtableMirrorRel *mrel, Relation table,
-										 const HtableReader *reader, rc_bytes key);
+										 const HtableMirrorReader *reader, rc_bytes key);
 
 /* Returns a List of non-canonical row keys (rc_bytes) for each tuple, which has mrel->keys as stored locally. */
 extern List **htable_noncanonical_keys_find(const HtableMirrorRel *mrel, HeapTuple *tuples, int n);
@@ -340,7 +340,7 @@ extern void htable_noncanonical_keys_clear(Oid local);
 extern List *htable_mirror_apply_rows(HtableMirrorRel *mrel, List *rows);
 
 /* As htable_regions_list, for the mirror's HBase table. */
-extern HtableRegions htable_mirror_regions(const HtableMirrorRel *mrel, int timeout_ms);
+extern HtableRegions htable_mirror_list_hbase_regions(const HtableMirrorRel *mrel, int timeout_ms);
 
 /*
  * Rereads and applies the rows with the given sorted keys; may overwrite the array.  Returns the keys
@@ -364,23 +364,25 @@ extern int64 htable_mirror_copy_initial_rows(const HtableMirrorRel *mrel);
 /* Schedules a comparison of `ranges`, or of all rows if NULL.  Needs only HTABLE_LOCK_MIRROR, no open tables. */
 extern void htable_comparison_request(HtableMirror *mirror, HtableRangeSet *ranges);
 
-/* Schedules a full comparison if htable_mirror_basis_hash has changed or the comparison interval has elapsed. */
+/*
+ * Schedules a full comparison if htable_mirror_resync_fingerprint has changed or the comparison interval has elapsed.
+ */
 extern void htable_comparison_request_if_due(const HtableMirrorRel *mrel);
 
 /* Runs one step of a scheduled comparison.  Returns the rows examined, or -1 if a region did not answer. */
-extern int	htable_comparison_step(HtableMirrorRel *mrel);
+extern int	htable_comparison_run_next_step(HtableMirrorRel *mrel);
 
 /*
  * Returns true if a full comparison with HBase is running or waiting because changes may have been missed, and not
  * just periodically.
  */
-extern bool htable_is_comparing_after_gap(Oid local);
+extern bool htable_is_resyncing_missed_changes(Oid local);
 
 /* Compares all rows in the current transaction.  With `is_first`, raises an error if too many rows fail. */
-extern void htable_comparison_run(HtableMirrorRel *mrel, bool is_first);
+extern void htable_compare_all_rows_now(HtableMirrorRel *mrel, bool is_first);
 
 /* Updates mrel->mirror after a full copy or comparison, and cancels the scheduled comparisons. */
-extern void htable_comparison_note_complete(const HtableMirrorRel *mrel);
+extern void htable_mirror_mark_as_compared(const HtableMirrorRel *mrel);
 
 /* Retries all rows in htable_mirror_failures, in the current transaction. */
 extern void htable_mirror_retry_all_failed(HtableMirrorRel *mrel);

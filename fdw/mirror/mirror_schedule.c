@@ -41,7 +41,11 @@ typedef struct MirrorSlot
 	uint64		table_hash;		/* hash of the name of the mirrored HBase table */
 	uint64		next_hash;		/* hash of the table name set by a transaction that may still abort */
 	bool		is_claimed;		/* a worker is serving the mirror; the slot is not reused until it is released */
-	/* when a worker should serve the mirror next; while it is claimed, only htable_schedule_make_due lowers this */
+
+	/*
+	 * when a worker should serve the mirror next; while it is claimed, only
+	 * htable_schedule_table_mirrors_now lowers this
+	 */
 	TimestampTz due;
 	HtableScheduleStatus status;	/* the state that htable_schedule_mirror_status returns */
 } MirrorSlot;
@@ -52,7 +56,7 @@ typedef struct ApplyWorkerSlot
 	bool		is_busy;
 } ApplyWorkerSlot;
 
-typedef struct Schedule
+typedef struct SharedMirrorSchedule
 {
 	LWLock	   *lock;
 	Oid			database;
@@ -61,9 +65,9 @@ typedef struct Schedule
 	ApplyWorkerSlot	members[HTABLE_MAX_APPLY_WORKERS];
 	int			nslots;			/* slots from this index on are unused */
 	MirrorSlot	slots[MAX_MIRRORS];
-} Schedule;
+} SharedMirrorSchedule;
 
-static Schedule *schedule = NULL;
+static SharedMirrorSchedule *schedule = NULL;
 static int	my_number = -1;		/* this process's index in schedule->members; -1 if it is not an apply worker */
 static MirrorSlot *my_slot = NULL;	/* slot of the mirror that this process has claimed, or NULL */
 
@@ -71,7 +75,7 @@ void
 htable_mirror_request_memory(void)
 {
 	htable_worker_request_memory();
-	RequestAddinShmemSpace(sizeof(Schedule));
+	RequestAddinShmemSpace(sizeof(SharedMirrorSchedule));
 	RequestNamedLWLockTranche(SCHEDULE_LWLOCK_NAME, 1);
 }
 
@@ -81,10 +85,10 @@ htable_mirror_attach_memory(void)
 	bool		found;
 
 	htable_worker_attach_memory();
-	schedule = ShmemInitStruct(SCHEDULE_LWLOCK_NAME, sizeof(Schedule), &found);
+	schedule = ShmemInitStruct(SCHEDULE_LWLOCK_NAME, sizeof(SharedMirrorSchedule), &found);
 	if (found)
 		return;
-	memset(schedule, 0, sizeof(Schedule));
+	memset(schedule, 0, sizeof(SharedMirrorSchedule));
 	schedule->lock = &GetNamedLWLockTranche(SCHEDULE_LWLOCK_NAME)->lock;
 }
 
@@ -201,7 +205,7 @@ htable_schedule_has_table(const char *table_name)
 }
 
 void
-htable_schedule_make_due(rc_bytes table_name)
+htable_schedule_table_mirrors_now(rc_bytes table_name)
 {
 	uint64		hash = hash_table_name_bytes(table_name);
 	TimestampTz now = GetCurrentTimestamp();
@@ -239,7 +243,7 @@ htable_schedule_mirror_status(Oid local)
 }
 
 void
-htable_schedule_set_unshipped(const char *table_name, HtableUnshippedBacklog unshipped)
+htable_schedule_set_table_backlog(const char *table_name, HtableUnshippedBacklog unshipped)
 {
 	uint64		hash = hash_table_name_string(table_name);
 
@@ -276,7 +280,7 @@ ms_until(TimestampTz moment, TimestampTz now)
 
 /* Returns the number of apply workers with numbers below `below`, and sets *idle to how many of them are idle. */
 static int
-count_apply_workers_below(int below, int *idle)
+count_workers_numbered_below(int below, int *idle)
 {
 	int			n = 0;
 
@@ -296,7 +300,7 @@ htable_schedule_has_workers(void)
 	int			n;
 
 	LWLockAcquire(schedule->lock, LW_SHARED);
-	n = count_apply_workers_below(HTABLE_MAX_APPLY_WORKERS, &idle);
+	n = count_workers_numbered_below(HTABLE_MAX_APPLY_WORKERS, &idle);
 	LWLockRelease(schedule->lock);
 	return n > 0;
 }
@@ -313,7 +317,7 @@ htable_start_apply_worker_if_needed(void)
 
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	first = earliest_due_unclaimed_mirror();
-	n = count_apply_workers_below(HTABLE_MAX_APPLY_WORKERS, &idle);
+	n = count_workers_numbered_below(HTABLE_MAX_APPLY_WORKERS, &idle);
 	if (first != NULL && n < htable_mirror_workers)
 	{
 		TimestampTz start_at = Max(n > 0 ? first->due + OVERDUE_MS_BEFORE_NEW_WORKER * US_PER_MS : now,
@@ -405,7 +409,7 @@ htable_schedule_claim_due_mirror(HtableMirrorJobState *progress, long *pause)
 	register_pool_exit_callback();
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	first = earliest_due_unclaimed_mirror();
-	before = count_apply_workers_below(Max(my_number, 0), &idle_before);
+	before = count_workers_numbered_below(Max(my_number, 0), &idle_before);
 	*pause = MAX_WORKER_SLEEP_MS;
 	if (first != NULL && idle_before > 0)
 		wake_first_idle_worker();
@@ -429,7 +433,7 @@ htable_schedule_claim_due_mirror(HtableMirrorJobState *progress, long *pause)
 }
 
 void
-htable_schedule_set_blocked(bool is_blocked)
+htable_schedule_set_mirror_blocked(bool is_blocked)
 {
 	LWLockAcquire(schedule->lock, LW_EXCLUSIVE);
 	my_slot->status.is_blocked = is_blocked;
@@ -437,7 +441,7 @@ htable_schedule_set_blocked(bool is_blocked)
 }
 
 void
-htable_schedule_set_table(const char *stored, const char *declared)
+htable_schedule_set_table_names(const char *stored, const char *declared)
 {
 	uint64		hashes[] = {hash_table_name_string(stored), hash_table_name_string(declared)};
 

@@ -133,7 +133,7 @@ htable_mirror_address(void)
 }
 
 bool
-htable_mirror_has_address(const rc_server_name *name)
+htable_is_own_mirror_address(const rc_server_name *name)
 {
 	rc_server_name ours;
 
@@ -141,7 +141,7 @@ htable_mirror_has_address(const rc_server_name *name)
 }
 
 static const char *
-setting_or_option(const char *setting, const char *option)
+guc_value_or_server_option(const char *setting, const char *option)
 {
 	return setting[0] != '\0' ? pstrdup(setting) : option;
 }
@@ -156,16 +156,16 @@ htable_mirror_sink_config(const HtableServerOptions *options)
 		config.listen = config.address;
 	if (options->auth == HTABLE_AUTH_KERBEROS)
 	{
-		config.principal = setting_or_option(principal, options->principal);
-		config.keytab = setting_or_option(keytab, options->keytab);
+		config.principal = guc_value_or_server_option(principal, options->principal);
+		config.keytab = guc_value_or_server_option(keytab, options->keytab);
 		if (strchr(config.principal, '/') == NULL || strchr(config.principal, '@') == NULL)
 			raise_missing_setting("htable_fdw.mirror_principal",
 								  "Region servers log in only to a principal of the form service/host@REALM.");
 	}
 	if (options->tls)
 	{
-		config.tls_cert = setting_or_option(tls_cert, options->tls_cert);
-		config.tls_key = setting_or_option(tls_key, options->tls_key);
+		config.tls_cert = guc_value_or_server_option(tls_cert, options->tls_cert);
+		config.tls_key = guc_value_or_server_option(tls_key, options->tls_key);
 		if (config.tls_cert == NULL || config.tls_key == NULL)
 			raise_missing_setting(config.tls_cert == NULL ? "htable_fdw.mirror_tls_cert" : "htable_fdw.mirror_tls_key",
 								  "The foreign server wants TLS, "

@@ -26,7 +26,7 @@ enum
 Relation
 htable_noncanonical_keys_open(void)
 {
-	return htable_mirror_open_table(NONCANONICAL_KEYS_TABLE_NAME, SPELLING_COLUMNS, RowExclusiveLock);
+	return htable_open_extension_table(NONCANONICAL_KEYS_TABLE_NAME, SPELLING_COLUMNS, RowExclusiveLock);
 }
 
 void
@@ -93,7 +93,8 @@ insert_or_delete_key_entry(Relation table, Oid local, uint64 hash, rc_bytes key,
 }
 
 void
-htable_noncanonical_keys_add(const HtableMirrorRel *mrel, Relation table, const HtableReader *reader, rc_bytes key)
+htable_noncanonical_keys_add(const HtableMirrorRel *mrel, Relation table, const HtableMirrorReader *reader,
+							 rc_bytes key)
 {
 	htable_extension_table_insert(table, (Datum[]) {ObjectIdGetDatum(mrel->mirror->local),
 													UInt64GetDatum(hash_key_column_values(mrel, reader->values,

@@ -14,7 +14,7 @@
  * Upper bound of the planner's row estimate for "h", the transient table of rows from HBase.  With more, the planner
  * would scan the whole local table for every batch, since it assumes that the index pages are not cached.
  */
-#define MAX_INPUT_ROWS_ESTIMATE	100
+#define MAX_PLANNER_ESTIMATE_OF_BATCH_ROWS	100
 
 /* ---- errors ---- */
 
@@ -112,7 +112,7 @@ execute_with_tuples(const char *sql, Tuplestorestate *tuples, TupleDesc desc)
 	table->md.name = "h";
 	table->md.tupdesc = desc;
 	table->md.enrtype = ENR_NAMED_TUPLESTORE;
-	table->md.enrtuples = (double) Min(tuplestore_tuple_count(tuples), MAX_INPUT_ROWS_ESTIMATE);
+	table->md.enrtuples = (double) Min(tuplestore_tuple_count(tuples), MAX_PLANNER_ESTIMATE_OF_BATCH_ROWS);
 	table->reldata = tuples;
 	SPI_connect();
 	if (SPI_register_relation(table) < 0 || SPI_execute(sql, false, 0) < 0)

@@ -20,7 +20,7 @@ htable_mirror_init(void)
 	if (htable_mirror_database[0] != '\0' && !IsBinaryUpgrade)
 	{
 		htable_outbox_init();
-		htable_worker_preload();
+		htable_register_starter_bgworker();
 		return true;
 	}
 	htable_peer_file_warn();

@@ -139,7 +139,7 @@ columns_that_differ_in_any_row(const HtableMirrorRel *mrel, const List *rows, co
 }
 
 bool
-htable_release_unique_values(const HtableMirrorRel *mrel, const List *rows, HtableSwapMethod method)
+htable_release_unique_values(const HtableMirrorRel *mrel, const List *rows, HtableUniqueSwapMethod method)
 {
 	SwapConstraints rules = swap_constraints_of_mirror(mrel);
 	const Bitmapset *columns = NULL;

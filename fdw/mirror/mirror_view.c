@@ -97,7 +97,7 @@ changes_can_reach_mirror(const MirrorStatus *status)
  * missed changes.  Rereads the mirror's list row, since status->mirror may be older than that.
  */
 static bool
-served_since_last_gap_check(const MirrorStatus *status)
+mirror_processed_since_gap_check(const MirrorStatus *status)
 {
 	const HtableMirror *latest = htable_mirror_find(status->mirror->local);
 
@@ -119,7 +119,7 @@ mirror_state_name(const MirrorStatus *status)
 		is_older_than_ms(status->postponed.received, POSTPONED_WARNING_MIN_AGE_MS) ||
 		is_older_than_ms(status->oldest, Min(LAGGING_STATE_MIN_AGE_MS, htable_mirror_warn_after * 1000)))
 		return "lagging";
-	if (!served_since_last_gap_check(status))
+	if (!mirror_processed_since_gap_check(status))
 		return "lagging";
 	if (status->failures != NIL)
 		return "incomplete";
@@ -226,7 +226,7 @@ htable_mirrors(PG_FUNCTION_ARGS)
 
 	InitMaterializedSRF(fcinfo, 0);
 	foreach(lc, mirrors)
-		if (htable_session_may_see(htable_mirror_owner(((HtableMirror *) lfirst(lc))->local)))
+		if (htable_session_may_see(htable_owner_of_relation(((HtableMirror *) lfirst(lc))->local)))
 			emit_mirror_view_row((ReturnSetInfo *) fcinfo->resultinfo, lfirst(lc));
 	return (Datum) 0;
 }

@@ -96,7 +96,7 @@ has_recently_conflicting_row(const MirrorWaitState *wait, const List *failures)
  * worker detects that a changed declaration or a TRUNCATE of the local table requires a comparison with HBase.
  */
 static bool
-served_since_wait_began(const MirrorWaitState *wait, TimestampTz checked_at)
+mirror_processed_since_wait_began(const MirrorWaitState *wait, TimestampTz checked_at)
 {
 	HtableScheduleStatus scheduled = htable_schedule_mirror_status(wait->local);
 
@@ -109,7 +109,7 @@ mirror_has_caught_up(MirrorWaitState *wait)
 {
 	bool		is_flushed = htable_outbox_flush_is_done(wait->request);
 	TimestampTz checked_at = htable_worker_last_gap_check_time();
-	bool		had_turn = served_since_wait_began(wait, checked_at);
+	bool		had_turn = mirror_processed_since_wait_began(wait, checked_at);
 	const HtableMirror *mirror = get_mirror_or_raise(wait->local);
 	List	   *failures;
 
@@ -120,11 +120,11 @@ mirror_has_caught_up(MirrorWaitState *wait)
 		wait->end = htable_queue_last_entry_id(mirror);
 		wait->flushed_at = GetCurrentTimestamp();
 		if (!had_turn)
-			htable_schedule_make_due(htable_text_bytes(mirror->table_name));
+			htable_schedule_table_mirrors_now(htable_text_bytes(mirror->table_name));
 	}
 	if (!had_turn || mirror->applied < wait->end ||
 		htable_private_list_count(wait->local, HTABLE_LIST_POSTPONED, PG_INT64_MAX).unread <= wait->flushed_at ||
-		htable_is_comparing_after_gap(wait->local))
+		htable_is_resyncing_missed_changes(wait->local))
 		return false;
 	if (wait->passed_at == 0)
 		wait->passed_at = GetCurrentTimestamp();
@@ -144,9 +144,10 @@ sleep_or_raise_timeout(const MirrorWaitState *wait)
 				 errmsg("timed out while waiting for mirror \"%s\"", get_rel_name(wait->local)),
 				 errdetail("Its state is \"%s\".", htable_mirror_state(get_mirror_or_raise(wait->local))),
 				 errhint("The view htable_mirrors shows the mirror's state and replication lag to its owner.")));
-	htable_worker_wait(Max(Min(TimestampDifferenceMilliseconds(wait->began, now) / ELAPSED_TO_POLL_INTERVAL_RATIO,
-							   MAX_POLL_INTERVAL_MS),
-						   MIN_POLL_INTERVAL_MS), -1);
+	htable_worker_wait_latch_or_socket(Max(Min(TimestampDifferenceMilliseconds(wait->began,
+																			   now) / ELAPSED_TO_POLL_INTERVAL_RATIO,
+											   MAX_POLL_INTERVAL_MS),
+										   MIN_POLL_INTERVAL_MS), -1);
 }
 
 /*

@@ -27,7 +27,7 @@
 #include "tcop/tcopprot.h"
 #include "utils/snapmgr.h"
 
-/* Buffer size for the message of one HtableTrouble, in bytes. */
+/* Buffer size for the message of one HtableMirrorProblemKind, in bytes. */
 #define PROBLEM_MESSAGE_MAX_BYTES	1024
 
 /* Seconds after which the postmaster restarts a failed worker. */
@@ -117,7 +117,7 @@ htable_worker_last_gap_check_time(void)
 }
 
 void
-htable_mirror_problem_set(HtableTrouble trouble, const char *text)
+htable_mirror_problem_set(HtableMirrorProblemKind trouble, const char *text)
 {
 	static TimestampTz logged[HTABLE_TROUBLE_COUNT];
 	int			len = text != NULL ? pg_mbcliplen(text, (int) strlen(text), PROBLEM_MESSAGE_MAX_BYTES - 1) : 0;
@@ -135,7 +135,7 @@ htable_mirror_problem_set(HtableTrouble trouble, const char *text)
 }
 
 char *
-htable_mirror_problem_get(HtableTrouble trouble)
+htable_mirror_problem_get(HtableMirrorProblemKind trouble)
 {
 	char		text[PROBLEM_MESSAGE_MAX_BYTES];
 
@@ -207,7 +207,7 @@ make_bgworker_definition(const char *name, int restart)
 }
 
 void
-htable_worker_preload(void)
+htable_register_starter_bgworker(void)
 {
 	BackgroundWorker starter = make_bgworker_definition("starter", WORKER_RESTART_DELAY_SECS);
 
@@ -277,7 +277,7 @@ sink_is_listening(void)
 }
 
 void
-htable_worker_set_listening(bool listens)
+htable_worker_set_sink_listening(bool listens)
 {
 	SpinLockAcquire(&shared->lock);
 	shared->listens = listens;
@@ -297,7 +297,7 @@ htable_worker_await_sink(void)
 			htable_worker_start(HTABLE_RECEIVER);
 		if (sink_is_listening())
 			return;
-		htable_worker_wait(SINK_POLL_INTERVAL_MS, -1);
+		htable_worker_wait_latch_or_socket(SINK_POLL_INTERVAL_MS, -1);
 		trouble = htable_mirror_problem_get(HTABLE_TROUBLE_SINK);
 	}
 	ereport(ERROR,
@@ -317,7 +317,7 @@ unregister_worker(int code, Datum worker)
 }
 
 void
-htable_worker_connect(void)
+htable_worker_connect_to_database(void)
 {
 	/* These settings override those of the server and the database. */
 	static const char *const settings[][2] = {
@@ -342,11 +342,11 @@ htable_worker_connect(void)
 }
 
 void
-htable_worker_begin(HtableWorker worker)
+htable_worker_register_or_exit(HtableWorker worker)
 {
 	bool		first;
 
-	htable_worker_connect();
+	htable_worker_connect_to_database();
 	SpinLockAcquire(&shared->lock);
 	first = shared->workers[worker] == NULL;
 	if (first)
@@ -358,7 +358,7 @@ htable_worker_begin(HtableWorker worker)
 }
 
 bool
-htable_worker_wait(long timeout, int fd)
+htable_worker_wait_latch_or_socket(long timeout, int fd)
 {
 	int			wanted = WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH | (fd >= 0 ? WL_SOCKET_READABLE : 0);
 	int			events = WaitLatchOrSocket(MyLatch, wanted, fd, timeout, compat_wait_event("HtableMirror"));
@@ -385,7 +385,7 @@ htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline)
 		if (n > 0)
 			at += n;
 		else if (n < 0 && (errno == EAGAIN || errno == EINTR) && GetCurrentTimestamp() < deadline)
-			htable_worker_wait(SINK_POLL_INTERVAL_MS, fd);
+			htable_worker_wait_latch_or_socket(SINK_POLL_INTERVAL_MS, fd);
 		else
 			break;
 	}

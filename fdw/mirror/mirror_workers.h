@@ -40,7 +40,7 @@ typedef enum HtableWorker
  * Kinds of problem that affect all mirrors; each has a message in shared memory.  With any kind up to and
  * including HTABLE_TROUBLE_DISABLED, no changes arrive.
  */
-typedef enum HtableTrouble
+typedef enum HtableMirrorProblemKind
 {
 	HTABLE_TROUBLE_SINK,		/* htable_sink is not listening */
 	HTABLE_TROUBLE_QUEUE,		/* the receiver could not store the last batch from HBase */
@@ -56,9 +56,9 @@ typedef enum HtableTrouble
 	HTABLE_TROUBLE_BACKLOG,		/* HBase's backlog of unshipped changes is large, old or unknown */
 	HTABLE_TROUBLE_POOL,		/* an apply worker could not be started */
 	HTABLE_TROUBLE_COUNT				/* number of kinds */
-} HtableTrouble;
+} HtableMirrorProblemKind;
 
-extern void htable_worker_preload(void);
+extern void htable_register_starter_bgworker(void);
 extern void htable_worker_request_memory(void);
 extern void htable_worker_attach_memory(void);
 
@@ -71,16 +71,19 @@ extern bool htable_worker_is_running(HtableWorker worker);
 extern bool htable_worker_start_apply(void);
 
 /* Initializes a background worker: signal handlers, database connection and settings. */
-extern void htable_worker_connect(void);
+extern void htable_worker_connect_to_database(void);
 
-/* Calls htable_worker_connect, and registers this process as `worker`.  Exits if that worker is already running. */
-extern void htable_worker_begin(HtableWorker worker);
+/*
+ * Calls htable_worker_connect_to_database, and registers this process as `worker`.
+ * Exits if that worker is already running.
+ */
+extern void htable_worker_register_or_exit(HtableWorker worker);
 
 /*
  * Waits for the latch, for `timeout` ms, or for socket `fd` (-1 for none), and processes interrupts and
  * configuration reloads.  Returns true if the socket is readable.
  */
-extern bool htable_worker_wait(long timeout, int fd);
+extern bool htable_worker_wait_latch_or_socket(long timeout, int fd);
 
 /* Reads `len` bytes from a socket.  Returns the number read, which is less on EOF, an error or the deadline. */
 extern size_t htable_worker_receive(int fd, void *to, size_t len, TimestampTz deadline);
@@ -111,14 +114,14 @@ extern char *htable_worker_run_get_error_text(void (*work) (void *arg), void *ar
 extern char *htable_mirror_format_error(const ErrorData *error);
 
 /* Publishes in shared memory whether htable_sink is listening. */
-extern void htable_worker_set_listening(bool listens);
+extern void htable_worker_set_sink_listening(bool listens);
 
 /* Starts the receiver, and waits until htable_sink is listening.  Errors: 55000. */
 extern void htable_worker_await_sink(void);
 
 /* Publishes the message for a kind of problem, or clears it if `text` is NULL.  Also logs it, at a limited rate. */
-extern void htable_mirror_problem_set(HtableTrouble trouble, const char *text);
-extern char *htable_mirror_problem_get(HtableTrouble trouble);
+extern void htable_mirror_problem_set(HtableMirrorProblemKind trouble, const char *text);
+extern char *htable_mirror_problem_get(HtableMirrorProblemKind trouble);
 
 /* Asks the receiver to move the whole outbox to the queue.  Returns a number for htable_outbox_flush_is_done. */
 extern uint64 htable_outbox_request_flush(void);
@@ -136,14 +139,14 @@ extern void htable_outbox_mark_flush_done(uint64 request);
  * The jobs that an apply worker runs for a mirror.  Each has its own transactions, and backs off separately after a
  * failure.
  */
-typedef enum HtableJob
+typedef enum HtableMirrorJob
 {
 	HTABLE_JOB_QUEUE,			/* apply a batch of the queue */
 	HTABLE_JOB_POSTPONED,		/* apply changes whose rows could not be read earlier */
 	HTABLE_JOB_RETRY,			/* retry rows that could not be applied */
 	HTABLE_JOB_COMPARE,			/* run one step of a comparison */
 	HTABLE_JOB_COUNT					/* number of jobs */
-} HtableJob;
+} HtableMirrorJob;
 
 /* A mirror's scheduling state, kept in shared memory while no worker serves it.  Losing it costs only time. */
 typedef struct HtableMirrorJobState
@@ -191,11 +194,11 @@ extern void htable_schedule_mark_all_loaded(void);
 extern bool htable_schedule_has_table(const char *table_name);
 
 /* Makes the mirrors of an HBase table due, and wakes a worker. */
-extern void htable_schedule_make_due(rc_bytes table_name);
+extern void htable_schedule_table_mirrors_now(rc_bytes table_name);
 
 /* Returns a mirror's scheduling state, which is all zeros if the mirror is not in the schedule. */
 extern HtableScheduleStatus htable_schedule_mirror_status(Oid local);
-extern void htable_schedule_set_unshipped(const char *table_name, HtableUnshippedBacklog unshipped);
+extern void htable_schedule_set_table_backlog(const char *table_name, HtableUnshippedBacklog unshipped);
 
 /* Starts an apply worker if one is needed.  Returns the ms to wait before the next call. */
 extern long htable_start_apply_worker_if_needed(void);
@@ -214,8 +217,8 @@ extern Oid	htable_schedule_claim_due_mirror(HtableMirrorJobState *progress, long
  * These functions update the slot of the mirror that this process has claimed.  `stored` is the HBase table
  * in the mirror's list row, `declared` the one that its foreign table names now.
  */
-extern void htable_schedule_set_blocked(bool is_blocked);
-extern void htable_schedule_set_table(const char *stored, const char *declared);
+extern void htable_schedule_set_mirror_blocked(bool is_blocked);
+extern void htable_schedule_set_table_names(const char *stored, const char *declared);
 extern void htable_schedule_release_mirror(const HtableMirrorJobState *progress, TimestampTz due);
 
 /* ---- mirror_outbox.c: keys of the rows that this database has written ---- */
@@ -226,7 +229,7 @@ extern void htable_outbox_init(void);
 extern int64 htable_monotonic_clock_us(void);
 
 /* Remembers keys that HBase has shipped, so that the same keys in the outbox need not be queued again. */
-extern void htable_outbox_note_shipped(const rc_changes *changes, int64 queued_at);
+extern void htable_outbox_cache_replicated_keys(const rc_changes *changes, int64 queued_at);
 
 /* Arguments and results of one scan of the outbox. */
 typedef struct HtableOutboxScan
@@ -247,16 +250,16 @@ extern void htable_outbox_scan_and_queue(HtableOutboxScan *pass);
 
 #define HTABLE_POSITION_FILE	"htable_fdw.position"
 
-extern void htable_position_set_peer(const HtablePeerRecord *record);
-extern void htable_position_stop(void);
+extern void htable_position_znode_set_peer(const HtablePeerRecord *record);
+extern void htable_stop_position_znode_process(void);
 
 /*
- * htable_position_detect_restore requests a comparison of all mirrors if the data directory lacks acknowledged changes.
- * htable_position_advance does that too, and records that more changes were committed.  Both run their own
- * transactions, and return NULL or the error text.
+ * htable_detect_restored_data_directory requests a comparison of all mirrors if the data directory lacks acknowledged
+ * changes.  htable_advance_receiver_position does that too, and records that more changes were committed.  Both run
+ * their own transactions, and return NULL or the error text.
  */
-extern char *htable_position_detect_restore(void);
-extern char *htable_position_advance(void);
+extern char *htable_detect_restored_data_directory(void);
+extern char *htable_advance_receiver_position(void);
 
 /* ---- mirror_probe.c: which server's sink listens at a peer's address ---- */
 

@@ -27,7 +27,7 @@
  * Minimum number of retried rows for first trying to write them all at once, as a swap of unique values, since
  * splitting their statement is slow.
  */
-#define BULK_SWAP_MIN_ROWS	100
+#define MIN_ROWS_TO_TRY_UNIQUE_SWAP_FIRST	100
 
 typedef struct LocalTableWriter
 {
@@ -43,7 +43,7 @@ typedef struct WriteAttempt
 {
 	const LocalTableWriter *writer;
 	List	   *rows;
-	HtableSwapMethod method;	/* method of swapping unique values, if the attempt is a swap */
+	HtableUniqueSwapMethod method;	/* method of swapping unique values, if the attempt is a swap */
 	bool		fits;			/* `method` can be used for this table */
 	int64		changed;
 } WriteAttempt;
@@ -306,7 +306,7 @@ try_swap_of_unique_values(void *arg)
  * the attempt is rolled back and repeated without it.  Attempts work on copies, to preserve the rows' errors.
  */
 static int64
-write_swapping_unique_values(const LocalTableWriter *writer, const List *rows, HtableSwapMethod method)
+write_swapping_unique_values(const LocalTableWriter *writer, const List *rows, HtableUniqueSwapMethod method)
 {
 	HtableMirrorRow *copies = palloc(sizeof(HtableMirrorRow) * list_length(rows));
 	WriteAttempt attempt = {writer,.method = method};
@@ -373,7 +373,7 @@ write_all_or_none_with_swap(const LocalTableWriter *writer, List *rows)
 	for (int method = 0; method < HTABLE_SWAP_METHOD_COUNT && error != NULL && htable_error_is_duplicate(error);
 		 method++)
 	{
-		attempt.method = (HtableSwapMethod) method;
+		attempt.method = (HtableUniqueSwapMethod) method;
 		if (htable_try_catching_row_error(try_swap_of_all_rows, &attempt) == NULL && attempt.fits)
 			error = NULL;
 	}
@@ -391,7 +391,7 @@ htable_mirror_write_local_rows(const HtableMirrorRel *mrel, const List *rows)
 	int64		changed = 0;
 
 	writer.watched = find_update_of_trigger_columns(&writer);
-	if (mrel->is_retrying && list_length(left) >= BULK_SWAP_MIN_ROWS &&
+	if (mrel->is_retrying && list_length(left) >= MIN_ROWS_TO_TRY_UNIQUE_SWAP_FIRST &&
 		(changed = write_all_or_none_with_swap(&writer, left)) > 0)
 		return changed;
 	for (int round = 0; left != NIL && round <= MAX_CONFLICT_RETRIES_PER_BATCH; round++)
@@ -405,6 +405,6 @@ htable_mirror_write_local_rows(const HtableMirrorRel *mrel, const List *rows)
 	}
 	for (int method = 0; method < HTABLE_SWAP_METHOD_COUNT; method++)
 		changed += write_swapping_unique_values(&writer, rows_with_error_kind(left, htable_error_is_duplicate),
-												(HtableSwapMethod) method);
+												(HtableUniqueSwapMethod) method);
 	return changed;
 }

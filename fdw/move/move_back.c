@@ -46,7 +46,7 @@ spool_foreign_rows(const HtableTableMove *move, SpooledRows *rows)
 	Portal		cursor;
 	uint64		n;
 
-	htable_move_force_full_reads(move->relid, true);
+	htable_move_set_full_scan_options(move->relid, true);
 	rows->attnums = htable_move_stored_columns(move->relid);
 	rows->store = tuplestore_begin_heap(false, false, work_mem);
 	cursor = SPI_cursor_parse_open(NULL, psprintf("SELECT %s FROM ONLY %s",
@@ -269,7 +269,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 		key = lappend_int(key, mapping->keys[i].column->attnum);
 
 	if (definition != NULL)
-		definition = htable_move_usable_definition(move, definition);
+		definition = htable_move_omit_unusable_settings(move, definition);
 
 	level = htable_move_use_search_path(move);
 	spool_foreign_rows(move, &rows);

@@ -196,7 +196,7 @@ htable_move_stored_columns(Oid relid)
 }
 
 void
-htable_move_force_full_reads(Oid relid, bool whole)
+htable_move_set_full_scan_options(Oid relid, bool whole)
 {
 	htable_migrate_set_option(relid, 0, "full_scan", whole ? "allow" : NULL);
 	if (htable_table_options(relid)->can->has_servers)

@@ -51,7 +51,7 @@ key_attnums_as_sql_array(List *key)
 }
 
 char *
-htable_move_local_definition(const HtableTableMove *move)
+htable_move_table_settings_as_json(const HtableTableMove *move)
 {
 	return linitial(htable_move_run_sql(move,
 										"SELECT jsonb_strip_nulls(jsonb_build_object("
@@ -104,7 +104,7 @@ omit_unusable_tablespace(const HtableTableMove *move, const char *definition, co
 }
 
 char *
-htable_move_usable_definition(const HtableTableMove *move, const char *definition)
+htable_move_omit_unusable_settings(const HtableTableMove *move, const char *definition)
 {
 	const char *literal;
 	List	   *taken;

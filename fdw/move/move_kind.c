@@ -81,7 +81,7 @@ remove_foreign_table_entry(Oid relid)
  * other session ever sees it, so no schema privilege is needed.
  */
 Oid
-htable_move_make_load_table(Oid relid, const HtableMoveDeclaration *declaration)
+htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declaration)
 {
 	Relation	rel = table_open(relid, NoLock);
 	TupleDesc	desc = CreateTupleDescCopy(RelationGetDescr(rel));

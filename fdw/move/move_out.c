@@ -27,13 +27,13 @@
 PG_FUNCTION_INFO_V1(htable_move);
 
 /* Bytes of a small local table per HBase region, so that several servers share the load. */
-#define SMALL_TABLE_BYTES_PER_REGION	(INT64CONST(8) * 1024 * 1024)
+#define SMALL_TABLE_TARGET_REGION_BYTES	(INT64CONST(8) * 1024 * 1024)
 
-/* Maximum number of HBase regions created at the rate of one per SMALL_TABLE_BYTES_PER_REGION of the local table. */
+/* Maximum number of HBase regions created at the rate of one per SMALL_TABLE_TARGET_REGION_BYTES of the local table. */
 #define MAX_REGIONS_OF_SMALL_TABLE	16
 
 /* Bytes of a large local table per HBase region.  As cells they stay below the 10 GB at which HBase splits a region. */
-#define LARGE_TABLE_BYTES_PER_REGION	(INT64CONST(2) * 1024 * 1024 * 1024)
+#define LARGE_TABLE_TARGET_REGION_BYTES	(INT64CONST(2) * 1024 * 1024 * 1024)
 
 /* ---- the row key ---- */
 
@@ -240,8 +240,8 @@ static ArrayType *
 choose_region_split_keys(const HtableTableMove *move, Oid load_table)
 {
 	int64		bytes = strtoi64(linitial(htable_move_run_sql(move, "SELECT pg_table_size($1)")), NULL, 10);
-	int			regions = (int) Max(Min(bytes / SMALL_TABLE_BYTES_PER_REGION + 1, MAX_REGIONS_OF_SMALL_TABLE),
-									bytes / LARGE_TABLE_BYTES_PER_REGION + 1);
+	int			regions = (int) Max(Min(bytes / SMALL_TABLE_TARGET_REGION_BYTES + 1, MAX_REGIONS_OF_SMALL_TABLE),
+									bytes / LARGE_TABLE_TARGET_REGION_BYTES + 1);
 	char	   *query = psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, move->key),
 								 move->qualified);
 	Datum		keys;
@@ -300,9 +300,9 @@ verify_moved_rows(const HtableTableMove *move, const char *expected)
 {
 	const char *found;
 
-	htable_move_force_full_reads(move->relid, true);
+	htable_move_set_full_scan_options(move->relid, true);
 	found = count_and_checksum_rows(move);
-	htable_move_force_full_reads(move->relid, false);
+	htable_move_set_full_scan_options(move->relid, false);
 	if (strcmp(found, expected) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_DATA_CORRUPTED),
@@ -352,7 +352,7 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	HtableMoveDeclaration declaration = {.server_name = pstrdup(htable_session_server_name(connection))};
 	const char *table_name = htable_mapping_table_name(hbase_table_name);
 	ObjectAddress load_table = {RelationRelationId};
-	const char *definition = htable_move_local_definition(move);
+	const char *definition = htable_move_table_settings_as_json(move);
 	const char *expected;
 	bool		replaces;
 
@@ -366,7 +366,7 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	set_foreign_column_options(move, &declaration);
 	set_foreign_table_options(move, &declaration, hbase_table_name, definition);
 
-	load_table.objectId = htable_move_make_load_table(move->relid, &declaration);
+	load_table.objectId = htable_move_create_staging_table(move->relid, &declaration);
 	htable_move_create_hbase_table(connection, move, table_name, replaces,
 								   choose_region_split_keys(move, load_table.objectId));
 	copy_rows_to_hbase(move, connection, load_table.objectId);
@@ -443,7 +443,7 @@ htable_move(PG_FUNCTION_ARGS)
 	htable_session_own(connection);
 	move_table_to_hbase(move, connection, PG_ARGISNULL(2) ? move->relname : text_to_cstring(PG_GETARG_TEXT_PP(2)));
 	htable_session_release_owned(connection);
-	htable_move_report_differences(move);
+	htable_move_report_behavior_changes(move);
 	htable_move_end_call(move);
 	PG_RETURN_VOID();
 }

@@ -55,7 +55,7 @@ warn_if_key_sorts_differently(const HtableTableMove *move, const HtableColumn *c
 }
 
 void
-htable_move_report_differences(const HtableTableMove *move)
+htable_move_report_behavior_changes(const HtableTableMove *move)
 {
 	const HtableMapping *mapping = htable_mapping_make(move->relid);
 	ListCell   *lc;

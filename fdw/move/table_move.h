@@ -78,7 +78,7 @@ extern char *htable_move_column_names(Oid relid, List *attnums);
 extern List *htable_move_stored_columns(Oid relid);
 
 /* Overrides the server's options to allow full scans and forbid partial reads; `whole` = false removes the override. */
-extern void htable_move_force_full_reads(Oid relid, bool whole);
+extern void htable_move_set_full_scan_options(Oid relid, bool whole);
 
 /* ---- move_obstacles.c ---- */
 
@@ -98,15 +98,15 @@ extern void htable_move_raise_if_obstacles(const HtableTableMove *move, const ch
 /* ---- move_report.c ---- */
 
 /* Gives notices and warnings about how the moved table behaves differently from the local one. */
-extern void htable_move_report_differences(const HtableTableMove *move);
+extern void htable_move_report_behavior_changes(const HtableTableMove *move);
 
 /* ---- move_definition.c: the option local_definition ---- */
 
 /* Returns the value for the option local_definition.  Must be called before the table is changed. */
-extern char *htable_move_local_definition(const HtableTableMove *move);
+extern char *htable_move_table_settings_as_json(const HtableTableMove *move);
 
 /* Returns local_definition without unusable tablespaces, and with a free constraint name; gives notice of changes. */
-extern char *htable_move_usable_definition(const HtableTableMove *move, const char *definition);
+extern char *htable_move_omit_unusable_settings(const HtableTableMove *move, const char *definition);
 
 /* Restores the tablespace and storage parameters from local_definition, before the rows are inserted. */
 extern void htable_move_restore_storage(const HtableTableMove *move, const char *definition);
@@ -132,7 +132,7 @@ typedef struct HtableMoveDeclaration
 } HtableMoveDeclaration;
 
 /* Makes a foreign table with the columns of a local one, but without its constraints, defaults and triggers. */
-extern Oid	htable_move_make_load_table(Oid relid, const HtableMoveDeclaration *declaration);
+extern Oid	htable_move_create_staging_table(Oid relid, const HtableMoveDeclaration *declaration);
 
 /* Turns a local table without indexes into a foreign table.  Its files are removed at COMMIT. */
 extern void htable_move_make_foreign(Oid relid, const HtableMoveDeclaration *declaration);

@@ -26,7 +26,7 @@ extern Datum htable_fdw_version(PG_FUNCTION_ARGS);
 #pragma weak errfinish
 
 /* The first release with the current layout of rc_secure_library.  An earlier one would call the wrong functions. */
-#define MIN_CALLER_VERSION	"1.3"
+#define MIN_COMPATIBLE_FDW_VERSION	"1.3"
 
 /*
  * Returns the library's Kerberos and TLS functions.  The caller may be an old main library, which was loaded before an
@@ -37,7 +37,7 @@ htable_secure(void)
 {
 	const char *caller = text_to_cstring((text *) DatumGetPointer(htable_fdw_version(NULL)));
 
-	if (strverscmp(caller, MIN_CALLER_VERSION) < 0)
+	if (strverscmp(caller, MIN_COMPATIBLE_FDW_VERSION) < 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("version %s of htable_fdw cannot use the installed library for Kerberos and TLS", caller),

@@ -130,7 +130,7 @@ htable_blind_upsert_obstacle(const HtableModify *modify, const ModifyTableState 
 	if (!assigns_only_from_excluded(plan) || htable_merge_has_deferred_values(plan))
 		return "SET assigns something other than a column's EXCLUDED value.";
 	if (modify->mapping->row_ttl > 0 || has_row_triggers(modify->relinfo->ri_TrigDesc) ||
-		!htable_columns_are_independent(modify->relinfo->ri_RelationDesc))
+		!htable_has_no_checks_or_generated(modify->relinfo->ri_RelationDesc))
 		return "The table has \"row_ttl\", a row trigger, a CHECK constraint or a generated column.";
 	if ((column = find_column_needing_old_row(modify, state, returning, set)) != NULL)
 		return psprintf(column->element > 0 || bms_is_member(column->attnum, set) ?
@@ -159,18 +159,19 @@ htable_write_may_change_encoding(const HtableColumn *column)
 }
 
 List *
-htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *set)
+htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *assigned_attnos)
 {
 	List	   *columns = NIL;
 
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		HtableColumn *column = mapping->columns[i];
-		bool		keeps = column != NULL && bms_is_member(i + 1, set) && htable_write_may_change_encoding(column);
+		bool		keeps = column != NULL && bms_is_member(i + 1, assigned_attnos) &&
+			htable_write_may_change_encoding(column);
 
 		/* Two columns that map to the same cell must agree on its bytes, as in encoder.c. */
 		for (int j = 0; j < mapping->natts && keeps; j++)
-			keeps = j == i || mapping->columns[j] == NULL || !bms_is_member(j + 1, set) ||
+			keeps = j == i || mapping->columns[j] == NULL || !bms_is_member(j + 1, assigned_attnos) ||
 				!rc_bytes_equal(mapping->columns[j]->family, column->family) ||
 				!rc_bytes_equal(mapping->columns[j]->qualifier, column->qualifier);
 		if (keeps)

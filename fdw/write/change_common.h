@@ -146,7 +146,7 @@ extern void htable_move_row(HtableModify *modify, TupleTableSlot *slot, const It
 							HtableEncoder *encoder);
 
 /* Has the statement moved another row to this key, while the key's original row has not been changed yet? */
-extern bool htable_move_came(const HtableModify *modify, rc_bytes key);
+extern bool htable_move_came(const HtableModify *modify, rc_bytes updated_to_key);
 
 /* Raises 23505 at the end of the statement if a row was moved to a key whose original row still exists. */
 extern void htable_move_end(HtableModify *modify);

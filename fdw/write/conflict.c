@@ -41,11 +41,11 @@ struct HtableConflict
 
 /* As in ExecUpdateLockMode, a key column in SET takes the stronger lock, whatever value it is set to. */
 int
-htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set)
+htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *assigned_attnos)
 {
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
-		if (bms_is_member(mapping->keys[i].column->attnum, set))
+		if (bms_is_member(mapping->keys[i].column->attnum, assigned_attnos))
 			return HTABLE_LOCKS_OF_DELETE;
 	}
 	return HTABLE_LOCKS_OF_UPDATE;
@@ -85,9 +85,9 @@ can_batch_conflict_lookups(const HtableModify *modify, const ModifyTable *plan)
 }
 
 bool
-htable_conflict_batches(const HtableConflict *conflict)
+htable_conflict_batches(const HtableConflict *on_conflict_state)
 {
-	return conflict->batches;
+	return on_conflict_state->batches;
 }
 
 void
@@ -147,17 +147,17 @@ lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 }
 
 void
-htable_conflict_look(HtableModify *modify, TupleTableSlot **slots, int n)
+htable_conflict_look(HtableModify *modify, TupleTableSlot **proposed_rows, int nrows)
 {
 	HtableConflict *conflict = modify->insert->conflict;
 	MemoryContext caller = MemoryContextSwitchTo(conflict->context);
 	rc_bytes   *keys;
 
 	MemoryContextReset(conflict->context);
-	keys = palloc(sizeof(rc_bytes) * n);
-	for (int i = 0; i < n; i++)
-		keys[i] = htable_encode_slot_key(modify->mapping, slots[i]);
-	conflict->nrows = n;
+	keys = palloc(sizeof(rc_bytes) * nrows);
+	for (int i = 0; i < nrows; i++)
+		keys[i] = htable_encode_slot_key(modify->mapping, proposed_rows[i]);
+	conflict->nrows = nrows;
 	conflict->rows = lock_and_read_rows(modify, keys, &conflict->nrows);
 	MemoryContextSwitchTo(caller);
 }

@@ -137,7 +137,7 @@ send_mutations_without_reading(HtableDirect *direct)
  * Returns false if there are none.
  */
 static bool
-look_up_and_update_remaining(HtableDirect *direct)
+look_up_and_update_unresolved_keys(HtableDirect *direct)
 {
 	HtableDirectKey **rest = palloc_extended(sizeof(HtableDirectKey *) * direct->nkeys, MCXT_ALLOC_HUGE);
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * direct->nkeys, MCXT_ALLOC_HUGE);
@@ -168,7 +168,7 @@ update_all_listed_rows(HtableDirect *direct)
 	if (direct->tries_blindly)
 		send_mutations_without_reading(direct);
 	/* Repeat for counters that were changed concurrently, so that increments never fail with a conflict. */
-	while (look_up_and_update_remaining(direct))
+	while (look_up_and_update_unresolved_keys(direct))
 		CHECK_FOR_INTERRUPTS();
 	for (int i = 0; i < direct->nkeys; i++)
 	{

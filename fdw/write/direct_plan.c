@@ -43,7 +43,7 @@ static const char *
 why_table_bars_direct_update(const HtableMapping *mapping)
 {
 	Relation	rel = table_open(mapping->relid, NoLock);
-	bool		independent = htable_columns_are_independent(rel);
+	bool		independent = htable_has_no_checks_or_generated(rel);
 
 	Assert(mapping->options->shape == HTABLE_SHAPE_ROW || !mapping->options->updatable);
 	table_close(rel, NoLock);

@@ -53,9 +53,9 @@ timestamp_exceeds_family_ttl(const HtableFamily *family, int64 time, int64 clock
 }
 
 void
-htable_refuse_expired_row(HtableModify *modify, const HtableRow *row, rc_bytes name)
+htable_refuse_expired_row(HtableModify *modify, const HtableRow *row, rc_bytes family_name)
 {
-	const HtableFamily *family = find_family_descriptor(modify, name);
+	const HtableFamily *family = find_family_descriptor(modify, family_name);
 
 	refuse_expired_row(modify, row, psprintf("column family \"%s\" keeps cells for %d s (TTL)",
 											 htable_show_bytes((const char *) family->name.data, family->name.len),
@@ -98,13 +98,13 @@ htable_expiry_check(HtableModify *modify, const HtableRows *rows)
 }
 
 int
-htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes name)
+htable_versions_kept_despite_ttl(HtableModify *modify, const HtableRow *row, rc_bytes family_name)
 {
 	int64		clock = htable_instant_now();
 	const HtableFamily *family;
 
 	if (row->timestamp < 0 || row->timestamp >= clock - MIN_FAMILY_TTL_MS)
 		return INT_MAX;
-	family = find_family_descriptor(modify, name);
+	family = find_family_descriptor(modify, family_name);
 	return timestamp_exceeds_family_ttl(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
 }

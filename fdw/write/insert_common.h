@@ -87,7 +87,7 @@ extern void htable_upsert_refuse_stored_value(const HtableModify *modify, const 
 /* ---- route.c ---- */
 
 /* Has the statement already written this row key?  Call once for each row that ON CONFLICT writes. */
-extern bool htable_route_repeats_key(HtableModify *modify, rc_bytes key);
+extern bool htable_route_repeats_key(HtableModify *modify, rc_bytes row_key);
 
 /* Raises 21000 if the command has already written this row key. */
 extern void htable_refuse_row_written_twice(HtableModify *modify, rc_bytes key);
@@ -119,7 +119,7 @@ extern const char *htable_blind_upsert_obstacle(const HtableModify *modify, cons
 												List *returning);
 
 /* Returns the columns of SET whose stored cells may encode the same value with different bytes. */
-extern List *htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *set);
+extern List *htable_blind_upsert_spelled_columns(const HtableMapping *mapping, const Bitmapset *assigned_attnos);
 
 /*
  * Reads the given rows of the batch, in ascending key order, and keeps the stored bytes of cells whose
@@ -130,13 +130,13 @@ extern void htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
 
 /* Returns the lock modes of a DO UPDATE that sets these columns. */
-extern int	htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *set);
+extern int	htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *assigned_attnos);
 
 /* May the executor pass rows in batches? */
-extern bool htable_conflict_batches(const HtableConflict *conflict);
+extern bool htable_conflict_batches(const HtableConflict *on_conflict_state);
 
 /* Locks and reads the existing rows for a batch of proposed rows. */
-extern void htable_conflict_look(HtableModify *modify, TupleTableSlot **slots, int n);
+extern void htable_conflict_look(HtableModify *modify, TupleTableSlot **proposed_rows, int nrows);
 
 extern void htable_conflict_end(HtableConflict *conflict);
 

@@ -93,7 +93,7 @@ htable_load_begin(HtableModify *modify, OnConflictAction on_conflict, const Bitm
 	}
 	check_role_may_overwrite_rows(modify);
 	if (modify->apply != NULL)
-		modify->load = htable_bulk_begin(modify->apply->connection, mapping, modify->userid);
+		modify->load = htable_bulk_find_or_begin_load(modify->apply->connection, mapping, modify->userid);
 }
 
 /*

@@ -320,7 +320,7 @@ typedef struct DeletedCellsLookup
  * gets the server's timestamp, as it does without a lookup.
  */
 static void
-collect_cells_upsert_deletes(void *ctx, int i, const rc_row *visible)
+collect_cells_deleted_by_upsert(void *ctx, int i, const rc_row *visible)
 {
 	const DeletedCellsLookup *upserts = ctx;
 	HtableInsert *insert = upserts->insert;
@@ -339,13 +339,13 @@ collect_cells_upsert_deletes(void *ctx, int i, const rc_row *visible)
 
 /* Looks up the cells that upserts delete, in mode "through".  The row keys must be distinct. */
 static void
-look_up_cells_upserts_delete(HtableModify *modify, const int *order, int n, HtableRowState *states)
+look_up_cells_deleted_by_upserts(HtableModify *modify, const int *order, int n, HtableRowState *states)
 {
 	DeletedCellsLookup upserts = {modify->insert, order, states};
 	const HtableRowState *found;
 
 	htable_apply_flush(modify->apply);
-	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, collect_cells_upsert_deletes, &upserts);
+	found = htable_look_up_rows(modify, &modify->insert->rows, order, n, collect_cells_deleted_by_upsert, &upserts);
 	for (int i = 0; i < n; i++)
 		states[order[i]] = (HtableRowState) {
 			states[order[i]].visible, found[i].newest_marker, found[i].newest, found[i].denied
@@ -439,7 +439,7 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 		}
 		/* Look up the cells to delete, except if the rows were batched only to keep stored bytes or to verify NULLs. */
 		if (looks_up && modify->mode == HTABLE_WRITE_THROUGH)
-			look_up_cells_upserts_delete(modify, round, nround, states);
+			look_up_cells_deleted_by_upserts(modify, round, nround, states);
 		else if (looks_up)
 			read_rows_for_buffered_upserts(modify, round, nround, states);
 		for (int i = 0; i < nround; i++)

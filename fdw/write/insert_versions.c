@@ -78,16 +78,16 @@ version_or_cell_exists(const HtableModify *modify, const HtableHistory *history,
 	const HtableMapping *mapping = modify->mapping;
 
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
-		return htable_history_is_visible(history, row->cells[0].family, row->cells[0].qualifier,
+		return htable_history_version_is_visible(history, row->cells[0].family, row->cells[0].qualifier,
 									row->timestamp);
 	if (!htable_has_column_of_kind(mapping, HTABLE_COLUMN_CELL))
-		return htable_history_any_is_visible(history, row->timestamp);
+		return htable_history_has_visible_cell_at(history, row->timestamp);
 	for (int i = 0; i < mapping->natts; i++)
 	{
 		const HtableColumn *column = mapping->columns[i];
 
 		if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
-			htable_history_is_visible(history, column->family, column->qualifier, row->timestamp))
+			htable_history_version_is_visible(history, column->family, column->qualifier, row->timestamp))
 			return true;
 	}
 	return false;
@@ -118,10 +118,10 @@ check_version_not_expired(HtableModify *modify, const HtableHistory *history, co
 	for (int i = 0; i < row->ncells; i++)
 	{
 		const rc_cell *cell = &row->cells[i];
-		int			kept = htable_expiry_versions_kept(modify, row, cell->family);
+		int			kept = htable_versions_kept_despite_ttl(modify, row, cell->family);
 
 		if (kept != INT_MAX &&
-			htable_history_count_newer(history, cell->family, cell->qualifier, row->timestamp) >= kept)
+			htable_history_count_newer_versions(history, cell->family, cell->qualifier, row->timestamp) >= kept)
 			htable_refuse_expired_row(modify, row, cell->family);
 	}
 }
@@ -139,7 +139,7 @@ check_unwritten_columns_null(const HtableModify *modify, const HtableHistory *hi
 		const HtableColumn *column = modify->mapping->columns[attnum - 1];
 
 		if (column->kind == HTABLE_COLUMN_MAP ? htable_history_newest_timestamp(history) >= row->timestamp :
-			htable_history_is_visible(history, column->family, column->qualifier, row->timestamp))
+			htable_history_version_is_visible(history, column->family, column->qualifier, row->timestamp))
 			htable_upsert_refuse_stored_value(modify, row, column);
 	}
 }
@@ -157,7 +157,7 @@ collect_markers_for_nulls(HtableHistory *history, const HtableRow *row, SqlRowDe
 		delete->type = RC_CELL_DELETE;
 		delete->timestamp = (uint64) row->timestamp;
 		delete->value = (rc_bytes) {NULL, 0};
-		if (!htable_history_is_visible(history, delete->family, delete->qualifier, row->timestamp))
+		if (!htable_history_version_is_visible(history, delete->family, delete->qualifier, row->timestamp))
 			continue;
 		htable_history_add(history, delete->family, delete->qualifier, row->timestamp, RC_CELL_DELETE);
 		part_deletes->ndeletes++;
@@ -173,7 +173,7 @@ choose_newer_timestamp(const HtableModify *modify, const HtableHistory *history,
 					   int64 shared_timestamp)
 {
 	if (modify->mapping->options->shape == HTABLE_SHAPE_CELLS &&
-		!htable_history_is_visible(history, row->cells[0].family, row->cells[0].qualifier, shared_timestamp))
+		!htable_history_version_is_visible(history, row->cells[0].family, row->cells[0].qualifier, shared_timestamp))
 		return shared_timestamp;
 	return Max(shared_timestamp, htable_history_newest_timestamp(history) + 1);
 }
@@ -420,7 +420,7 @@ needs_stored_versions(HtableModify *modify, const SqlRowsOfHBaseRow *hbase_row)
 
 		needed = row->nnulls > 0 || insert->reads_kept ||
 			(modify->mode == HTABLE_WRITE_TRANSACTION && row->timestamp < 0) ||
-			htable_expiry_versions_kept(modify, row, row->cells[0].family) != INT_MAX;
+			htable_versions_kept_despite_ttl(modify, row, row->cells[0].family) != INT_MAX;
 	}
 	return needed;
 }

@@ -242,8 +242,9 @@ extern void htable_route_rereads(HtableModify *modify);
  * These lock a row, until COMMIT or provisionally, if writes are buffered for COMMIT (mode "transaction"). The other
  * write modes lock no rows.
  */
-extern void htable_route_lock(const HtableModify *modify, rc_bytes key, int modes);
-extern bool htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait);
+extern void htable_route_lock(const HtableModify *modify, rc_bytes row_key, int lock_modes);
+extern bool htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row_key,
+								 int lock_modes, bool no_wait);
 
 /* Returns the buffered changes of the table, or NULL. */
 extern const HtablePending *htable_route_pending(const HtableModify *modify);
@@ -252,13 +253,13 @@ extern const HtablePending *htable_route_pending(const HtableModify *modify);
 extern HtableGet htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int n);
 
 /* Reads the rows of these keys with their values, including the transaction's buffered changes. */
-extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n);
+extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *row_keys, int nkeys);
 
 /*
  * Has the current command already buffered a change of this row?  If so, the row is skipped, as in PostgreSQL.  Raises
  * 27000 if an operation triggered by the command has changed the row.
  */
-extern bool htable_route_has_changed(const HtableModify *modify, rc_bytes key);
+extern bool htable_route_has_changed(const HtableModify *modify, rc_bytes row_key);
 
 /* Sends or buffers a change, according to the write mode.  `added` is its net effect on the number of rows. */
 extern void htable_route_add(HtableModify *modify, HtableRowChange *change, int added);
@@ -313,7 +314,7 @@ extern void htable_modify_check_null(const HtableModify *modify, const HtableCol
 extern void htable_insert_check_timestamp(const HtableModify *modify, const HtableRow *row);
 
 /* Is every constraint a NOT NULL of a stored column, and no stored column computed from others? */
-extern bool htable_columns_are_independent(Relation rel);
+extern bool htable_has_no_checks_or_generated(Relation rel);
 
 /* Does RETURNING show the column, or the row as a whole? */
 extern bool htable_returns_column(List *returning, AttrNumber attnum);
@@ -331,7 +332,7 @@ extern void htable_return_timestamp(const HtableMapping *mapping, TupleTableSlot
 extern void htable_expiry_check(HtableModify *modify, const HtableRows *rows);
 
 /* Returns the family's MIN_VERSIONS if the row's timestamp has expired in that family, and otherwise INT_MAX. */
-extern int	htable_expiry_versions_kept(HtableModify *modify, const HtableRow *row, rc_bytes family);
+extern int	htable_versions_kept_despite_ttl(HtableModify *modify, const HtableRow *row, rc_bytes family);
 
 /* Raises 55000 for a row that has expired by the TTL of the family. */
 extern void htable_refuse_expired_row(HtableModify *modify, const HtableRow *row,

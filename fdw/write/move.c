@@ -153,9 +153,9 @@ find_row_moved_to_key(const HtableChange *change, rc_bytes key)
 }
 
 bool
-htable_move_came(const HtableModify *modify, rc_bytes key)
+htable_move_came(const HtableModify *modify, rc_bytes updated_to_key)
 {
-	const HtableKeyEntry *entry = find_row_moved_to_key(modify->change, key);
+	const HtableKeyEntry *entry = find_row_moved_to_key(modify->change, updated_to_key);
 
 	return entry != NULL && DatumGetBool(entry->value);
 }

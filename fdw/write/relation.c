@@ -181,7 +181,7 @@ htable_modify_batch_size(const HtableModify *modify)
 }
 
 bool
-htable_columns_are_independent(Relation rel)
+htable_has_no_checks_or_generated(Relation rel)
 {
 	TupleDesc	desc = RelationGetDescr(rel);
 

@@ -25,7 +25,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	modify->is_exclusive = htable_exclusive_declaration_obstacle(mapping) == NULL;
 	if (explain_only)
 		return;
-	htable_local_before_query();
+	htable_save_wal_position_before_query();
 	htable_journal_before_write(mapping->serverid, modify->userid, mapping->table_name);
 	if (modify->mode == HTABLE_WRITE_BULK)
 		htable_pending_refuse_changes(mapping->serverid, mapping->table_name, "load in bulk into");
@@ -98,8 +98,9 @@ why_writes_are_not_exclusive(const HtableModify *modify)
 
 	if (obstacle != NULL || !htable_session_can_connect(mapping->serverid, modify->userid))
 		return obstacle;
-	return htable_exclusive_obstacle(htable_session_hold(htable_session_acquire(mapping->serverid, modify->userid)),
-									 mapping->table_name, htable_may_be_phoenix_table(mapping), true);
+	return htable_why_cannot_write_exclusively(htable_session_hold(htable_session_acquire(mapping->serverid,
+																						  modify->userid)),
+											   mapping->table_name, htable_may_be_phoenix_table(mapping), true);
 }
 
 void
@@ -125,17 +126,17 @@ make_row_lock_id(const HtableModify *modify, rc_bytes key)
 }
 
 void
-htable_route_lock(const HtableModify *modify, rc_bytes key, int modes)
+htable_route_lock(const HtableModify *modify, rc_bytes row_key, int lock_modes)
 {
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
-		htable_rowlock_acquire(make_row_lock_id(modify, key), modes);
+		htable_rowlock_acquire(make_row_lock_id(modify, row_key), lock_modes);
 }
 
 bool
-htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes key, int modes, bool no_wait)
+htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row_key, int lock_modes, bool no_wait)
 {
 	return modify->mode != HTABLE_WRITE_TRANSACTION ||
-		htable_rowlock_reserve(owner, make_row_lock_id(modify, key), modes, no_wait);
+		htable_rowlock_reserve(owner, make_row_lock_id(modify, row_key), lock_modes, no_wait);
 }
 
 /* ---- earlier changes ---- */
@@ -148,20 +149,21 @@ htable_route_pending(const HtableModify *modify)
 }
 
 bool
-htable_route_has_changed(const HtableModify *modify, rc_bytes key)
+htable_route_has_changed(const HtableModify *modify, rc_bytes row_key)
 {
 	const HtablePending *pending = htable_route_pending(modify);
 
-	return pending != NULL && htable_pending_already_changed(pending, key, modify->command, modify->mapping->relid) &&
+	return pending != NULL &&
+		htable_pending_already_changed(pending, row_key, modify->command, modify->mapping->relid) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW;
 }
 
 bool
-htable_route_repeats_key(HtableModify *modify, rc_bytes key)
+htable_route_repeats_key(HtableModify *modify, rc_bytes row_key)
 {
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
-		return htable_route_has_changed(modify, key);
-	return !htable_keymap_add(&modify->insert->keys, modify->estate->es_query_cxt, key, 0);
+		return htable_route_has_changed(modify, row_key);
+	return !htable_keymap_add(&modify->insert->keys, modify->estate->es_query_cxt, row_key, 0);
 }
 
 void
@@ -209,10 +211,10 @@ htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int
 }
 
 rc_row *
-htable_modify_read(const HtableModify *modify, const rc_bytes *keys, int n)
+htable_modify_read(const HtableModify *modify, const rc_bytes *row_keys, int nkeys)
 {
 	return htable_read_rows_as_of_command(modify->apply->connection, modify->mapping, htable_route_pending(modify),
-										  HTABLE_NEWEST, keys, n, &modify->apply->lookups);
+										  HTABLE_NEWEST, row_keys, nkeys, &modify->apply->lookups);
 }
 
 /*
@@ -276,7 +278,7 @@ writes_cell_without_condition(const HtableRowChange *change)
 	for (size_t i = 0; i < net->ncells; i++)
 	{
 		if (i + 1 != change->row_marker && net->cells[i].timestamp < 0 &&
-			!htable_change_compares(net, net->cells[i].family, net->cells[i].qualifier))
+			!htable_change_compares_column(net, net->cells[i].family, net->cells[i].qualifier))
 			return true;
 	}
 	return false;
@@ -334,7 +336,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 {
 	const HtableMapping *mapping = modify->mapping;
 	bool		has_marker = mapping->has_marker && modify->sentinel.column == NULL;
-	bool		empties_more = htable_phoenix_empty_all_families(modify->apply, &change->net);
+	bool		empties_more = htable_extend_delete_to_phoenix_families(modify->apply, &change->net);
 
 	Assert(modify->mode != HTABLE_WRITE_BULK);
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
@@ -361,7 +363,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 	change->unguarded = !needs_timestamp_condition(modify, change);
 	if (change->listener == NULL)
 		change->listener = &modify->listener;
-	htable_apply_add(modify->apply, change);
+	htable_apply_send_change(modify->apply, change);
 	modify->added += added;
 }
 
