@@ -28,12 +28,12 @@ typedef enum rc_journal_progress
  * Whether the host has checked in HBase, after the writing session ended, the items whose write had an unknown outcome.
  * The values are stored on disk; release 1.4 has only RC_JOURNAL_LOOKUP_NONE.
  */
-typedef enum rc_journal_lookup
+typedef enum rc_journal_outcome_lookup_state
 {
 	RC_JOURNAL_LOOKUP_NONE = 0,
 	RC_JOURNAL_LOOKUP_DUE = 1,
 	RC_JOURNAL_LOOKUP_DONE = 2
-} rc_journal_lookup;
+} rc_journal_outcome_lookup_state;
 
 /* The change of one row, or a range of changed rows. */
 typedef struct rc_journal_item
@@ -69,7 +69,7 @@ typedef struct rc_journal_entry
 	bool		xid_is_durable;
 	bool		rolled_back;	/* this field and the next three are stored in the trailer */
 	bool		finishes_itself;	/* the commit is resumed automatically; never set by release 1.4 */
-	rc_journal_lookup lookup;
+	rc_journal_outcome_lookup_state lookup;
 	int64_t		ended_at;		/* a time by which the session that wrote the entry had stopped, or 0 */
 } rc_journal_entry;
 

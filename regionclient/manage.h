@@ -103,11 +103,11 @@ extern rc_status rc_admin_can(rc_admin *admin, rc_capability capability, bool *p
 extern rc_status rc_admin_hides_cells(rc_admin *admin, bool *hides, rc_error *err);
 
 /*
- * Sets may[i] to whether the user may read, or write, columns[i]: a column, a family, or with empty names the whole
- * table.  Requires no privilege; use it only if rc_admin_hides_cells reports true.
+ * Sets permitted[i] to whether the user may read, or write, columns[i]: a column, a family, or with empty names the
+ * whole table.  Requires no privilege; use it only if rc_admin_hides_cells reports true.
  */
 extern rc_status rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *columns,
-							  size_t ncolumns, bool *may, rc_error *err);
+							  size_t ncolumns, bool *permitted, rc_error *err);
 
 /* Frees the handle without waiting, and discards a request in flight.  NULL is allowed. */
 extern void rc_admin_close(rc_admin *admin);

@@ -95,7 +95,7 @@ typedef enum rc_peer_change
 extern rc_status rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err);
 
 /* Writes the znodes by which region servers find the sink, or deletes them. */
-extern rc_status rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_error *err);
+extern rc_status rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool should_exist, rc_error *err);
 
 /*
  * Starts htable_quorum to maintain an announced peer's position, a number stored in ZooKeeper.  The host writes a

@@ -25,7 +25,7 @@ typedef struct rc_net_cell
 	rc_bytes	qualifier;
 	rc_bytes	value;			/* data is NULL if the cell is deleted */
 	int64_t		timestamp;		/* explicit timestamp, or -1 for the time of the write */
-	int64_t		shown;			/* timestamp that readers see until the write, or RC_MAY_BE_HIDDEN */
+	int64_t		shown;			/* timestamp that readers see until the write, or RC_TIMESTAMP_MAYBE_NOT_NEWEST */
 	int64_t		ttl;			/* the cell's TTL in ms; 0 for none */
 } rc_net_cell;
 
@@ -33,7 +33,7 @@ typedef struct rc_net_cell
  * Value of rc_net_cell.shown that rc_netrow_combine_changes gives to an upsert's cells with an explicit timestamp,
  * which may not become the newest version.
  */
-#define RC_MAY_BE_HIDDEN	(-1)
+#define RC_TIMESTAMP_MAYBE_NOT_NEWEST	(-1)
 
 typedef struct rc_net_families
 {

@@ -95,11 +95,11 @@ extern rc_status rc_snapshot_estimate_size(rc_snapshot *snapshot, const rc_read 
 										   rc_size_estimate *weight, rc_error *err);
 
 /*
- * Gets the start key of the block that contains cell number `cell` of those that rc_snapshot_estimate_size counts, or
- * the last row key if the number is higher.  The key may lie outside the range, and may not belong to any row.  It is
- * valid until the next call.
+ * Gets the start key of the block that contains cell number `cell_number` of those that rc_snapshot_estimate_size
+ * counts, or the last row key if the number is higher.  The key may lie outside the range, and may not belong to any
+ * row.  It is valid until the next call.
  */
-extern rc_status rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell,
+extern rc_status rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell_number,
 								   rc_bytes *key, rc_error *err);
 
 #endif							/* REGIONCLIENT_SNAPSHOT_H */

@@ -68,22 +68,23 @@ typedef struct rc_condition
  * Put's timestamp to that of a tested cell.  If the endpoint is missing or would ignore conditions, each action is
  * sent alone.
  */
-typedef enum rc_joining
+typedef enum rc_multi_row_call_mode
 {
 	RC_JOIN_NEVER,
 	RC_JOIN_FOR_SPEED,			/* Joined only to save RPCs: if the call is refused, each action is sent again alone. */
 
 	/*
-	 * The actions of a region share one outcome, up to RC_JOINT_MAX_ROWS and RC_JOINT_MAX_BYTES, and the first
-	 * RC_FAILED halts the writer.  Between two flushes all actions must be of this kind, with ascending keys.  An
-	 * action may have no mutations; it then counts as applied without a test, unless it shares a call with a mutation.
+	 * The actions of a region share one outcome, up to RC_MUTATE_ROWS_CALL_MAX_ROWS and
+	 * RC_MUTATE_ROWS_CALL_MAX_BYTES, and the first RC_FAILED halts the writer.  Between two flushes all actions must
+	 * be of this kind, with ascending keys.  An action may have no mutations; it then counts as applied without a
+	 * test, unless it shares a call with a mutation.
 	 */
 	RC_JOIN_ATOMICALLY
-} rc_joining;
+} rc_multi_row_call_mode;
 
 /* Maximum rows and bytes in one call of MultiRowMutationEndpoint. */
-#define RC_JOINT_MAX_ROWS	5000
-#define RC_JOINT_MAX_BYTES	((size_t) 8 * 1024 * 1024)
+#define RC_MUTATE_ROWS_CALL_MAX_ROWS	5000
+#define RC_MUTATE_ROWS_CALL_MAX_BYTES	((size_t) 8 * 1024 * 1024)
 
 typedef enum rc_endpoint_state
 {
@@ -116,7 +117,7 @@ typedef struct rc_action
 	 * another writes or tests.  With 0, the action keeps its order.
 	 */
 	uint64_t	group;
-	rc_joining	joining;
+	rc_multi_row_call_mode	joining;
 	uint32_t	rows;			/* number of rows it counts as in rc_writer_stats; 0 means 1 */
 	bool		want_result;	/* return a result from rc_writer_next even if it is applied */
 	uint64_t	tag;			/* chosen by the caller, and returned in the result */

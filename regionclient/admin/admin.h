@@ -59,7 +59,7 @@ struct rc_admin
 	size_t		columns_checked;	/* columns whose permissions have been checked (before HBase 2.2) */
 	bool		by_column;		/* the combined check failed, so each column is checked separately */
 	bool		enabled;		/* table state fetched in ADMIN_STATE */
-	rc_helper	quorum;			/* announces a peer; valid while `abandon` is end_announcement */
+	rc_helper	quorum;			/* announces a peer; valid while `abandon` is end_peer_znode_update */
 
 	/* State of operations that start procedures. */
 	rc_stage	stage;

@@ -204,7 +204,7 @@ ask_master_for_permissions(rc_admin *admin, rc_bytes table, const Htable__Wire__
 
 rc_status
 rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *columns, size_t ncolumns,
-			 bool *may, rc_error *err)
+			 bool *permitted, rc_error *err)
 {
 	rc_client  *client = admin->client;
 	Htable__Wire__HasUserPermissionsRequest request = HTABLE__WIRE__HAS_USER_PERMISSIONS_REQUEST__INIT;
@@ -226,7 +226,7 @@ rc_admin_may(rc_admin *admin, rc_bytes table, bool write, const rc_column *colum
 		}
 		request.n_permission = ncolumns;
 		request.permission = permissions;
-		status = ask_master_for_permissions(admin, table, &request, wanted, may, err);
+		status = ask_master_for_permissions(admin, table, &request, wanted, permitted, err);
 	}
 	rc_client_free(client, wanted);
 	rc_client_free(client, permissions);

@@ -39,7 +39,7 @@
  * In HBase 2.0 they are notified through ZooKeeper only after the master has responded.  In 2.4.0 to 2.4.12 they
  * abort if the next change interrupts the start (ReplicationSource.initialize).
  */
-#define PEER_START_WAIT_MS	2000
+#define PAUSE_AFTER_PEER_START_MS	2000
 
 /* Buffer size for the key or value of a peer data entry: a table with a family, or an address. */
 #define PEER_DATA_BUFFER_SIZE	1024
@@ -51,7 +51,7 @@
  * Key of the entry that says the sink reports its identity.  The value names the sink, because the entry survives an
  * update by an earlier release.
  */
-#define PEER_DATA_KEY_IDENTITY	"identifies"
+#define PEER_DATA_KEY_IDENTIFYING_SINK	"identifies"
 
 /* Name of the cluster key in the HBase shell. */
 #define CLUSTER_KEY_NAME	"CLUSTER_KEY"
@@ -147,7 +147,7 @@ put_cluster_key_prefix(rc_buf *out, const char *quorum)
 }
 
 static const char *
-format_feed_key(const rc_feed *feed, char *out)
+format_peer_data_key_of_family(const rc_feed *feed, char *out)
 {
 	snprintf(out, PEER_DATA_BUFFER_SIZE, "%s %.*s", feed->table, (int) feed->family.len,
 			 (const char *) feed->family.data);
@@ -163,7 +163,7 @@ format_sink_name(const rc_peer *peer, char *out)
 }
 
 static const char *
-format_security_note(const rc_peer *peer, char *out)
+format_tls_and_principal(const rc_peer *peer, char *out)
 {
 	snprintf(out, PEER_DATA_BUFFER_SIZE, "tls=%s principal=%s", peer->tls ? "on" : "off",
 			 peer->principal != NULL ? peer->principal : "");
@@ -211,13 +211,13 @@ put_peer_data_entries(rc_buf *out, const char *quorum, const rc_peer *peer)
 	rc_field_put_bytes(out, 1, rc_bytes_cstr(PEER_DATA_KEY_CLUSTER));
 	put_cluster_key(out, 2, quorum, peer);
 	rc_field_end(out, begin);
-	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_SECURITY, format_security_note(peer, value));
+	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_SECURITY, format_tls_and_principal(peer, value));
 	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_SINK, format_sink_name(peer, value));
-	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_IDENTITY, format_sink_name(peer, value));
+	put_name_value_pair(out, PEER_DATA_FIELD, PEER_DATA_KEY_IDENTIFYING_SINK, format_sink_name(peer, value));
 	for (size_t i = 0; i < peer->nfeeds; i++)
 	{
 		snprintf(value, sizeof(value), "%" PRIu64, peer->feeds[i].mark);
-		put_name_value_pair(out, PEER_DATA_FIELD, format_feed_key(&peer->feeds[i], name), value);
+		put_name_value_pair(out, PEER_DATA_FIELD, format_peer_data_key_of_family(&peer->feeds[i], name), value);
 	}
 }
 
@@ -336,7 +336,7 @@ is_family_in_table_cfs(const Htable__Wire__TableName *name, rc_bytes family,
 
 /* Returns whether a peer with this configuration replicates the feed's table and family. */
 static bool
-replicates_feed(const peer_config *config, const rc_feed *feed)
+peer_replicates_family(const peer_config *config, const rc_feed *feed)
 {
 	Htable__Wire__TableName name;
 
@@ -399,7 +399,7 @@ is_peer_config_up_to_date(const rc_peers *peers, const rc_peer *peer, const peer
 	{
 		if (sink_accepts_setting_value(&s, find_peer_setting(config, s.name)))
 			continue;
-		if (s.kind == SETTING_SECURITY && strcmp(noted, format_security_note(peer, security)) != 0)
+		if (s.kind == SETTING_SECURITY && strcmp(noted, format_tls_and_principal(peer, security)) != 0)
 			return false;
 		if (*overridden == NULL)
 			*overridden = s.name;
@@ -430,10 +430,10 @@ rc_peers_mark_of_feed(const rc_peers *peers, const rc_peer *peer, const rc_feed 
 	const peer_desc *desc = find_peer(peers, peer->id);
 	char		note[PEER_DATA_BUFFER_SIZE];
 
-	if (desc == NULL || !replicates_feed(desc->config, feed) ||
+	if (desc == NULL || !peer_replicates_family(desc->config, feed) ||
 		strcmp(find_peer_data_value(desc->config, PEER_DATA_KEY_SINK), format_sink_name(peer, note)) != 0)
 		return 0;
-	return strtoull(find_peer_data_value(desc->config, format_feed_key(feed, note)), NULL, 10);
+	return strtoull(find_peer_data_value(desc->config, format_peer_data_key_of_family(feed, note)), NULL, 10);
 }
 
 static bool
@@ -450,7 +450,7 @@ rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed)
 	{
 		const peer_desc *desc = peers->list->peer_desc[i];
 
-		if (replicates_feed(desc->config, feed) && !is_config_of_sink_peer(desc->config))
+		if (peer_replicates_family(desc->config, feed) && !is_config_of_sink_peer(desc->config))
 			return desc->id;
 	}
 	return NULL;
@@ -463,7 +463,7 @@ rc_peers_find_receiver(const rc_peers *peers, const rc_feed *feed, const char *e
 	{
 		const peer_desc *desc = peers->list->peer_desc[i];
 
-		if (replicates_feed(desc->config, feed) && (except == NULL || strcmp(desc->id, except) != 0))
+		if (peer_replicates_family(desc->config, feed) && (except == NULL || strcmp(desc->id, except) != 0))
 			return desc->id;
 	}
 	return NULL;
@@ -474,7 +474,7 @@ rc_peers_peer_receives_feed(const rc_peers *peers, const char *id, const rc_feed
 {
 	const peer_desc *desc = find_peer(peers, id);
 
-	return desc != NULL && replicates_feed(desc->config, feed);
+	return desc != NULL && peer_replicates_family(desc->config, feed);
 }
 
 bool
@@ -490,7 +490,7 @@ rc_peers_next_sink(const rc_peers *peers, size_t *cursor, rc_sink_peer *found)
 			continue;
 		*found = (rc_sink_peer) {.id = desc->id,.sink = {.port = (uint16_t) strtoul(note + len + 1, NULL, 10)}};
 		memcpy(found->sink.host, note, len);
-		found->tells_identity = strcmp(find_peer_data_value(desc->config, PEER_DATA_KEY_IDENTITY), note) == 0;
+		found->tells_identity = strcmp(find_peer_data_value(desc->config, PEER_DATA_KEY_IDENTIFYING_SINK), note) == 0;
 		return true;
 	}
 	return false;
@@ -530,20 +530,20 @@ rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer
 			rc_capabilities_have(&admin->can, RC_CAN_STOP_STARTING_PEERS))
 			return status;
 		admin->phase = ADMIN_PEER_STARTING;
-		admin->ask_at = rc_client_now(admin->client) + PEER_START_WAIT_MS;
+		admin->ask_at = rc_client_now(admin->client) + PAUSE_AFTER_PEER_START_MS;
 	}
 	return rc_admin_unanswered(admin, rc_admin_keep_pause(admin, err));
 }
 
 static void
-end_announcement(rc_admin *admin)
+end_peer_znode_update(rc_admin *admin)
 {
 	rc_helper_free(&admin->quorum);
 	admin->abandon = NULL;
 }
 
 rc_status
-rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_error *err)
+rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool should_exist, rc_error *err)
 {
 	char		parent[PEER_DATA_BUFFER_SIZE];
 	char		sink[PEER_DATA_BUFFER_SIZE];
@@ -551,12 +551,12 @@ rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_erro
 
 	if (admin->client->config.quorum == NULL)
 		return rc_error_set(err, RC_INVALID, "a peer needs ZooKeeper");
-	if (admin->abandon != end_announcement)
+	if (admin->abandon != end_peer_znode_update)
 	{
 		rc_quorum_init(&admin->quorum, admin->client);
-		admin->abandon = end_announcement;
+		admin->abandon = end_peer_znode_update;
 		snprintf(parent, sizeof(parent), RC_PEER_PARENT_ZNODE "%s", peer->id);
-		status = rc_quorum_announce(&admin->quorum, parent, there ? format_sink_name(peer, sink) : "", err);
+		status = rc_quorum_announce(&admin->quorum, parent, should_exist ? format_sink_name(peer, sink) : "", err);
 	}
 	while (status == RC_OK && (status = rc_quorum_poll(&admin->quorum, NULL, err)) == RC_AGAIN)
 	{
@@ -564,6 +564,6 @@ rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool there, rc_erro
 		rc_helper_tick(&admin->quorum, rc_client_now(admin->client));
 	}
 	if (status != RC_INTERRUPTED)
-		end_announcement(admin);
+		end_peer_znode_update(admin);
 	return status;
 }

@@ -33,7 +33,7 @@ fetch_cluster_status(rc_admin *admin, rc_backlog_watch *const *watches, size_t n
 		status = rc_backlog_apply_cluster_status(watches[i], admin->call->response.message,
 												 rc_capabilities_have(&admin->can, RC_CAN_CLAIM_IN_PROCEDURE),
 												 rc_client_now(admin->client), err);
-		if (rc_backlog_wants_procedures(watches[i]))
+		if (rc_backlog_needs_procedure_list(watches[i]))
 			next = ADMIN_PROCEDURES;
 	}
 	return rc_admin_answered(admin, status, next, err);

@@ -256,7 +256,7 @@ static const char *const inherited[] = {"LD_LIBRARY_PATH=", "KRB5_CONFIG="};
 #define NUM_INHERITED_ENV_VARS	(sizeof(inherited) / sizeof(inherited[0]))
 
 int
-rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid)
+rc_helper_spawn_process(const rc_helper_run *run, int input, int output, pid_t *pid)
 {
 	char		values[NUM_INHERITED_ENV_VARS][2100];
 	char	   *envp[2 + NUM_INHERITED_ENV_VARS] = {"LC_ALL=C"};
@@ -373,16 +373,16 @@ start_program(rc_helper *helper, const rc_helper_run *run, int output)
 
 	if (input == -2)
 		return errno;
-	error = rc_helper_spawn(run, input, output, &helper->pid);
+	error = rc_helper_spawn_process(run, input, output, &helper->pid);
 	if (input >= 0)
 		close(input);
 	return error;
 }
 
 rc_status
-rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err)
+rc_helper_begin(rc_helper *subprocess, const rc_helper_run *run, rc_error *err)
 {
-	rc_client  *client = helper->client;
+	rc_client  *client = subprocess->client;
 	int			ends[2];
 	int			error;
 
@@ -394,98 +394,98 @@ rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err)
 		client->host.fd_release(client->host.ctx);
 		return rc_error_set(err, RC_NO_DESCRIPTORS, "could not create a pipe: %s", strerror(error));
 	}
-	helper->source.fd = ends[0];
-	error = rc_client_watch(client, &helper->source, EPOLLIN) ? 0 : errno;
+	subprocess->source.fd = ends[0];
+	error = rc_client_watch(client, &subprocess->source, EPOLLIN) ? 0 : errno;
 	/* the program must not see EAGAIN */
 	if (error == 0 && fcntl(ends[1], F_SETFL, 0) < 0)
 		error = errno;
 	if (error == 0)
-		error = start_program(helper, run, ends[1]);
+		error = start_program(subprocess, run, ends[1]);
 	close(ends[1]);
 	if (error != 0)
 	{
-		close_descriptors(helper);
+		close_descriptors(subprocess);
 		return rc_error_set(err, RC_HELPER_FAILED, "could not start \"%s\": %s", run->program, strerror(error));
 	}
-	helper->running = true;
-	rc_buf_reset(&helper->output);
-	helper->max_output = run->max_output;
-	helper->expires = rc_client_now(client) + run->timeout;
+	subprocess->running = true;
+	rc_buf_reset(&subprocess->output);
+	subprocess->max_output = run->max_output;
+	subprocess->expires = rc_client_now(client) + run->timeout;
 	return RC_OK;
 }
 
 bool
-rc_helper_send_input(rc_helper *helper, rc_bytes input)
+rc_helper_send_last_input(rc_helper *subprocess, rc_bytes input)
 {
-	bool		said = helper->input_fd >= 0 && send_input(helper, input);
+	bool		said = subprocess->input_fd >= 0 && send_input(subprocess, input);
 
-	close_input_socket(helper);
+	close_input_socket(subprocess);
 	return said;
 }
 
 /* ----- the program's result ----- */
 
 rc_status
-rc_helper_poll(rc_helper *helper, rc_wait_kind kind, char **output, rc_error *err)
+rc_helper_poll(rc_helper *subprocess, rc_wait_kind kind, char **output, rc_error *err)
 {
-	if (helper->running)
+	if (subprocess->running)
 	{
-		rc_client_want(helper->client, helper->expires, kind);
+		rc_client_want(subprocess->client, subprocess->expires, kind);
 		return RC_AGAIN;
 	}
-	if (helper->status == RC_OK)
-		*output = (char *) helper->output.data;
+	if (subprocess->status == RC_OK)
+		*output = (char *) subprocess->output.data;
 	else
-		*err = helper->error;
-	return helper->status;
+		*err = subprocess->error;
+	return subprocess->status;
 }
 
 void
-rc_helper_wipe_output(rc_helper *helper)
+rc_helper_wipe_output(rc_helper *subprocess)
 {
-	if (helper->output.data != NULL)
-		explicit_bzero(helper->output.data, helper->output.cap);
-	rc_buf_free(&helper->output);
+	if (subprocess->output.data != NULL)
+		explicit_bzero(subprocess->output.data, subprocess->output.cap);
+	rc_buf_free(&subprocess->output);
 }
 
 void
-rc_helper_tick(rc_helper *helper, int64_t now)
+rc_helper_tick(rc_helper *subprocess, int64_t now)
 {
-	if (helper->running && now >= helper->expires)
-		abort_helper_run(helper, RC_RPC_TIMEOUT, "gave no answer in time");
+	if (subprocess->running && now >= subprocess->expires)
+		abort_helper_run(subprocess, RC_RPC_TIMEOUT, "gave no answer in time");
 }
 
 int64_t
-rc_helper_next_tick(const rc_helper *helper)
+rc_helper_next_tick(const rc_helper *subprocess)
 {
-	return helper->running ? helper->expires : INT64_MAX;
+	return subprocess->running ? subprocess->expires : INT64_MAX;
 }
 
 void
-rc_helper_stop(rc_helper *helper)
+rc_helper_stop(rc_helper *subprocess)
 {
-	if (helper->running)
-		abort_helper_run(helper, RC_INTERRUPTED, "was stopped");
+	if (subprocess->running)
+		abort_helper_run(subprocess, RC_INTERRUPTED, "was stopped");
 }
 
 void
-rc_helper_init(rc_helper *helper, rc_client *client, const char *name)
+rc_helper_init(rc_helper *subprocess, rc_client *client, const char *name)
 {
-	memset(helper, 0, sizeof(*helper));
-	helper->source.fd = -1;
-	helper->source.ready = on_helper_output_readable;
-	helper->input_fd = -1;
-	helper->client = client;
-	helper->name = name;
-	rc_buf_init(&helper->output, &client->host);
+	memset(subprocess, 0, sizeof(*subprocess));
+	subprocess->source.fd = -1;
+	subprocess->source.ready = on_helper_output_readable;
+	subprocess->input_fd = -1;
+	subprocess->client = client;
+	subprocess->name = name;
+	rc_buf_init(&subprocess->output, &client->host);
 }
 
 void
-rc_helper_free(rc_helper *helper)
+rc_helper_free(rc_helper *subprocess)
 {
-	close_descriptors(helper);
-	kill_helper_process(helper);
-	rc_helper_wipe_output(helper);
+	close_descriptors(subprocess);
+	kill_helper_process(subprocess);
+	rc_helper_wipe_output(subprocess);
 }
 
 static int

@@ -19,7 +19,7 @@ typedef struct rc_helper_run
 	const char *program;		/* absolute path */
 	char	  **argv;			/* ends with NULL */
 	rc_bytes	input;			/* standard input of the program; may be empty */
-	bool		more_input;		/* rc_helper_send_input will send the rest of the input */
+	bool		more_input;		/* rc_helper_send_last_input will send the rest of the input */
 	int64_t		timeout;		/* ms after which the program is killed */
 	size_t		max_output;		/* limit on the program's output, in bytes */
 } rc_helper_run;
@@ -41,38 +41,38 @@ typedef struct rc_helper
 	rc_error	error;
 } rc_helper;
 
-extern void rc_helper_init(rc_helper *helper, rc_client *client, const char *name);
+extern void rc_helper_init(rc_helper *subprocess, rc_client *client, const char *name);
 
 /* Ends the program if it runs, and frees the output. */
-extern void rc_helper_free(rc_helper *helper);
+extern void rc_helper_free(rc_helper *subprocess);
 
 /* Starts a program; none must be running. */
-extern rc_status rc_helper_begin(rc_helper *helper, const rc_helper_run *run, rc_error *err);
+extern rc_status rc_helper_begin(rc_helper *subprocess, const rc_helper_run *run, rc_error *err);
 
 /*
  * Sends the rest of a program's input.  Returns false if the program expects none, or the input does not fit the
  * socket.
  */
-extern bool rc_helper_send_input(rc_helper *helper, rc_bytes input);
+extern bool rc_helper_send_last_input(rc_helper *subprocess, rc_bytes input);
 
 /*
  * Checks for the program's result.  On RC_OK, *output is its whole output as a writable string.  Returns RC_AGAIN
  * while it runs, RC_RPC_TIMEOUT if it timed out and was killed, and otherwise RC_HELPER_FAILED.
  */
-extern rc_status rc_helper_poll(rc_helper *helper, rc_wait_kind kind, char **output, rc_error *err);
+extern rc_status rc_helper_poll(rc_helper *subprocess, rc_wait_kind kind, char **output, rc_error *err);
 
 /* Zeroes and frees the program's output, which may contain secrets. */
-extern void rc_helper_wipe_output(rc_helper *helper);
+extern void rc_helper_wipe_output(rc_helper *subprocess);
 
 /* Kills the program, if it is running, because its result is no longer needed. */
-extern void rc_helper_stop(rc_helper *helper);
+extern void rc_helper_stop(rc_helper *subprocess);
 
 /* Kills the program if it has timed out. rc_helper_next_tick returns the time at which it will. */
-extern void rc_helper_tick(rc_helper *helper, int64_t now);
-extern int64_t rc_helper_next_tick(const rc_helper *helper);
+extern void rc_helper_tick(rc_helper *subprocess, int64_t now);
+extern int64_t rc_helper_next_tick(const rc_helper *subprocess);
 
 /* Only starts a program, with the given stdin and stdout and no other descriptors.  Returns 0 or an errno value. */
-extern int	rc_helper_spawn(const rc_helper_run *run, int input, int output, pid_t *pid);
+extern int	rc_helper_spawn_process(const rc_helper_run *run, int input, int output, pid_t *pid);
 
 /* Decodes hexadecimal digits in place.  Returns the number of bytes, or -1 if the text is malformed. */
 extern ssize_t rc_helper_unhex(char *text);

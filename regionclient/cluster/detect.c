@@ -176,7 +176,7 @@ known_server_capabilities(const rc_capability_query *query, const rc_server *ser
 
 /* Answers the query for the current key and the following keys in its region, or probes the region's server. */
 static rc_status
-answer_keys_or_probe_server(rc_capability_query *query, rc_region *region, rc_error *err)
+look_up_or_probe_capability(rc_capability_query *query, rc_region *region, rc_error *err)
 {
 	rc_cell		cell = {.row = query->keys[query->next_key]};
 	pending_probe *probe = &query->probes[query->nprobes];
@@ -242,7 +242,7 @@ collect_finished_probes(rc_capability_query *query, rc_error *err)
  * Continues the pass over the query's row keys, answering each from its server's capabilities or probing that server.
  */
 static rc_status
-continue_pass_over_keys(rc_capability_query *query, rc_error *err)
+check_capability_for_remaining_keys(rc_capability_query *query, rc_error *err)
 {
 	rc_status	status = query->next_key == query->nanswered ? collect_finished_probes(query, err) : RC_OK;
 
@@ -253,7 +253,7 @@ continue_pass_over_keys(rc_capability_query *query, rc_error *err)
 		status = rc_locate_step(&query->locate, query->table, query->keys[query->next_key], RC_LOCATE_AT, &query->retry,
 								&region, err);
 		if (status == RC_OK)
-			status = answer_keys_or_probe_server(query, region, err);
+			status = look_up_or_probe_capability(query, region, err);
 		rc_region_unref(region);
 	}
 	return status;
@@ -265,7 +265,7 @@ step_capability_query(rc_capability_query *query, rc_error *err)
 {
 	rc_status	status;
 
-	while ((status = continue_pass_over_keys(query, err)) == RC_OK && query->incomplete)
+	while ((status = check_capability_for_remaining_keys(query, err)) == RC_OK && query->incomplete)
 	{
 		bool		changed;
 

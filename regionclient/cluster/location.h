@@ -52,13 +52,13 @@ rc_region_end_reaches(rc_bytes end, rc_bytes key, bool before)
  * Number of adjacent cached regions that end a cache gap.  A gap is the range of hbase:meta that is read to find a
  * key's region.  It spans shorter runs of cached regions, because another RPC costs more than a few extra rows.
  */
-#define RC_GAP_END_MIN_REGIONS	64
+#define RC_CACHED_REGIONS_TO_END_GAP	64
 
 /*
  * Maximum number of cached regions examined to find where a range of uncached regions (a gap) ends. One RPC to
  * hbase:meta reads no more rows than this.
  */
-#define RC_GAP_MAX_REGIONS	1000
+#define RC_MAX_REGIONS_EXAMINED_FOR_GAP	1000
 
 typedef struct rc_gap
 {
@@ -86,8 +86,8 @@ rc_gap_extend(rc_gap *gap, rc_bytes start, rc_bytes end, bool doubted)
 	}
 	gap->neighbours = doubted ? 0 : gap->neighbours + 1;
 	gap->last = end;
-	if (gap->neighbours < RC_GAP_END_MIN_REGIONS && (doubted || end.len > 0))
-		return ++gap->seen < RC_GAP_MAX_REGIONS;
+	if (gap->neighbours < RC_CACHED_REGIONS_TO_END_GAP && (doubted || end.len > 0))
+		return ++gap->seen < RC_MAX_REGIONS_EXAMINED_FOR_GAP;
 	rc_buf_put(&gap->end, gap->first.data, gap->first.len);
 	return false;
 }

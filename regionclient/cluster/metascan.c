@@ -271,8 +271,8 @@ rc_metascan_may_be_hbase_1(const rc_metascan *scan, rc_bytes table)
 }
 
 rc_status
-rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_bytes block, size_t i, rc_meta_row *last, bool *overlap,
-				  rc_error *err)
+rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_bytes block, size_t row_index, rc_meta_row *last,
+				  bool *overlap, rc_error *err)
 {
 	rc_regions *regions = scan->client->regions;
 	rc_meta_row row;
@@ -280,9 +280,9 @@ rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_bytes block, size_
 	const rc_location *high = scan->reversed ? &last->region : &row.region;
 
 	*overlap = false;
-	for (; i < scan->parsed.nresults; i++)
+	for (; row_index < scan->parsed.nresults; row_index++)
 	{
-		rc_status	status = rc_meta_row_parse(table, &block, scan->parsed.cells[i], &row, err);
+		rc_status	status = rc_meta_row_parse(table, &block, scan->parsed.cells[row_index], &row, err);
 		rc_region  *region;
 
 		if (status != RC_OK)

@@ -77,11 +77,11 @@ extern void rc_metascan_end(rc_metascan *scan);
 extern bool rc_metascan_may_be_hbase_1(const rc_metascan *scan, rc_bytes table);
 
 /*
- * Caches the open regions of the response, starting at row i, whose cells begin `block`.  On entry *last is the
+ * Caches the open regions of the response, starting at row_index, whose cells begin `block`.  On entry *last is the
  * preceding region, if last->has_info; on return it is the last region cached.  Sets *overlap if two regions overlap,
  * and then evicts the first of them.
  */
-extern rc_status rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_bytes block, size_t i,
+extern rc_status rc_metascan_learn(const rc_metascan *scan, rc_bytes table, rc_bytes block, size_t row_index,
 								   rc_meta_row *last, bool *overlap, rc_error *err);
 
 /* Sends any request to a server of hbase:meta. */

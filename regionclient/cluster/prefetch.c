@@ -14,7 +14,7 @@
  * Factor by which the number of hbase:meta rows to prefetch grows after a prefetch that stopped short of its key
  * range's end.
  */
-#define PREFETCH_GROWTH_FACTOR	4
+#define PREFETCH_ROW_LIMIT_MULTIPLIER	4
 
 rc_prefetch *
 rc_prefetch_join(rc_client *client, rc_bytes table)
@@ -84,7 +84,7 @@ rc_prefetch_begin(const rc_server_name *server, const rc_meta_query *query, rc_r
 }
 
 static bool
-has_prefetch_reached_bound(const rc_prefetch *prefetch, const rc_meta_row *last)
+has_prefetch_reached_range_end(const rc_prefetch *prefetch, const rc_meta_row *last)
 {
 	const rc_metascan *scan = prefetch->scan;
 	rc_bytes	bound = rc_bytes_of(prefetch->bound.data, prefetch->bound.len);
@@ -110,14 +110,14 @@ cache_prefetched_regions(rc_prefetch *prefetch)
 		return RC_PREFETCH_FAILED;
 	if (overlap)
 		return RC_PREFETCH_OVERLAP;
-	return has_prefetch_reached_bound(prefetch, &last) ? RC_PREFETCH_COMPLETE : RC_PREFETCH_PARTIAL;
+	return has_prefetch_reached_range_end(prefetch, &last) ? RC_PREFETCH_COMPLETE : RC_PREFETCH_PARTIAL;
 }
 
 static void
 set_next_prefetch_row_limit(const rc_prefetch *prefetch)
 {
 	rc_read_ahead *ahead = rc_regions_read_ahead(prefetch->client->regions, rc_buf_bytes(&prefetch->table));
-	uint32_t	more = prefetch->rows * PREFETCH_GROWTH_FACTOR;
+	uint32_t	more = prefetch->rows * PREFETCH_ROW_LIMIT_MULTIPLIER;
 
 	if (ahead != NULL)
 		ahead->rows = prefetch->outcome != RC_PREFETCH_PARTIAL ? 0 : more < RC_PREFETCH_ROWS ? more : RC_PREFETCH_ROWS;

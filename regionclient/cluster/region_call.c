@@ -51,9 +51,9 @@ rc_region_call_send(rc_region_call *rpc, const char *service, rc_request *reques
 }
 
 rc_status
-rc_region_blame(const rc_region *region, const char *subject, rc_error *err)
+rc_region_blame(const rc_region *region, const char *malformed_item, rc_error *err)
 {
-	rc_error_set(err, RC_PROTOCOL, "malformed %s", subject);
+	rc_error_set(err, RC_PROTOCOL, "malformed %s", malformed_item);
 	rc_link_blame(region->server->client, region->server->name.host, region->server->name.port, err);
 	return RC_PROTOCOL;
 }

@@ -57,6 +57,6 @@ extern rc_status rc_region_send(const rc_region *region, const char *service, rc
 								rc_call **call, rc_error *err);
 
 /* Reports a malformed response of the region's server, closes its connections, and returns RC_PROTOCOL. */
-extern rc_status rc_region_blame(const rc_region *region, const char *subject, rc_error *err);
+extern rc_status rc_region_blame(const rc_region *region, const char *malformed_item, rc_error *err);
 
 #endif							/* RC_REGION_CALL_H */

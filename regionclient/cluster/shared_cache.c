@@ -75,14 +75,14 @@ typedef struct region_record
 } region_record;
 
 /* Handle to the locked cache, for access to one table of one cluster. */
-typedef struct table_view
+typedef struct locked_table_cache
 {
 	shared_cache_header *cache;
 	uint32_t   *directory;
 	cache_page *pages;
 	uint64_t	cluster;
 	rc_bytes	table;
-} table_view;
+} locked_table_cache;
 
 /* Position of a record: the directory index of its page, and its offset in that page. */
 typedef struct record_pos
@@ -94,7 +94,7 @@ typedef struct record_pos
 /* ----- the memory ----- */
 
 static void
-set_view_pointers(table_view *v)
+locate_directory_and_pages(locked_table_cache *v)
 {
 	v->directory = (uint32_t *) (v->cache->used_at + v->cache->npages);
 	v->pages = (cache_page *) (v->directory + v->cache->npages);
@@ -103,19 +103,19 @@ set_view_pointers(table_view *v)
 void
 rc_shared_cache_init(void *memory, size_t size)
 {
-	table_view	v = {.cache = memory};
+	locked_table_cache	v = {.cache = memory};
 
 	memset(memory, 0, sizeof(shared_cache_header));
 	/* An even number keeps the pages aligned. */
 	v.cache->npages =
 		(size - sizeof(shared_cache_header)) / (sizeof(cache_page) + sizeof(uint64_t) + sizeof(uint32_t)) / 2 * 2;
-	set_view_pointers(&v);
+	locate_directory_and_pages(&v);
 	for (size_t i = 0; i < v.cache->npages; i++)
 		v.directory[i] = (uint32_t) i;
 }
 
 static bool
-lock_table_view(rc_client *client, rc_bytes table, bool exclusive, table_view *v)
+lock_cache_for_table(rc_client *client, rc_bytes table, bool exclusive, locked_table_cache *v)
 {
 	const rc_host *host = &client->host;
 
@@ -123,7 +123,7 @@ lock_table_view(rc_client *client, rc_bytes table, bool exclusive, table_view *v
 	if (v->cache == NULL)
 		return false;
 	v->table = table;
-	set_view_pointers(v);
+	locate_directory_and_pages(v);
 	if (exclusive)
 		v->cache->clock++;
 	return true;
@@ -138,14 +138,14 @@ unlock_shared_cache(rc_client *client)
 /* ----- pages and records ----- */
 
 static cache_page *
-page_at_directory_index(const table_view *v, size_t i)
+page_at_directory_index(const locked_table_cache *v, size_t i)
 {
 	return &v->pages[v->directory[i]];
 }
 
 /* Marks a page as recently used.  The store is atomic because readers have only a shared lock. */
 static void
-mark_page_recently_used(const table_view *v, size_t i)
+mark_page_recently_used(const locked_table_cache *v, size_t i)
 {
 	__atomic_store_n(&v->cache->used_at[v->directory[i]], v->cache->clock, __ATOMIC_RELAXED);
 }
@@ -166,25 +166,25 @@ decode_record_in_page(const cache_page *p, size_t offset)
 }
 
 static region_record
-decode_record_at_position(const table_view *v, record_pos at)
+decode_record_at_position(const locked_table_cache *v, record_pos at)
 {
 	return decode_record_in_page(page_at_directory_index(v, at.page), at.offset);
 }
 
 static uint16_t
-suspect_slot_of_server(const table_view *v, uint32_t server_hash)
+suspect_slot_of_server(const locked_table_cache *v, uint32_t server_hash)
 {
 	return (uint16_t) ((server_hash + v->cluster * 977) % SUSPECT_SERVER_SLOTS);
 }
 
 static bool
-is_record_server_suspect(const table_view *v, const region_record *r)
+is_record_server_suspect(const locked_table_cache *v, const region_record *r)
 {
 	return v->cache->doubted_at[r->head.doubt] > r->head.learned_at;
 }
 
 static int
-compare_view_and_page_table(const table_view *v, const cache_page *p)
+compare_page_by_cluster_and_table(const locked_table_cache *v, const cache_page *p)
 {
 	if (p->cluster != v->cluster)
 		return p->cluster < v->cluster ? -1 : 1;
@@ -192,16 +192,16 @@ compare_view_and_page_table(const table_view *v, const cache_page *p)
 }
 
 static bool
-is_page_of_table(const table_view *v, size_t i)
+is_page_of_table(const locked_table_cache *v, size_t i)
 {
-	return i < v->cache->nused && compare_view_and_page_table(v, page_at_directory_index(v, i)) == 0;
+	return i < v->cache->nused && compare_page_by_cluster_and_table(v, page_at_directory_index(v, i)) == 0;
 }
 
 /*
  * Tests whether the record starts at or before the key.  With `before`: strictly before, and an empty key is the end.
  */
 static bool
-record_starts_by_key(const region_record *r, rc_bytes key, bool before)
+region_starts_at_or_before_key(const region_record *r, rc_bytes key, bool before)
 {
 	return before ? key.len == 0 || rc_bytes_compare(r->start, key) < 0 : rc_bytes_compare(r->start, key) <= 0;
 }
@@ -211,7 +211,7 @@ record_starts_by_key(const region_record *r, rc_bytes key, bool before)
  * returns false, and at->page is where the table's pages begin.
  */
 static bool
-seek_record_for_key(const table_view *v, rc_bytes key, bool before, record_pos *at)
+seek_record_for_key(const locked_table_cache *v, rc_bytes key, bool before, record_pos *at)
 {
 	size_t		low = 0;
 	size_t		high = v->cache->nused;
@@ -221,10 +221,10 @@ seek_record_for_key(const table_view *v, rc_bytes key, bool before, record_pos *
 	while (low < high)
 	{
 		size_t		middle = low + (high - low) / 2;
-		int			cmp = compare_view_and_page_table(v, p = page_at_directory_index(v, middle));
+		int			cmp = compare_page_by_cluster_and_table(v, p = page_at_directory_index(v, middle));
 
 		r = decode_record_in_page(p, p->table_len);
-		if (cmp < 0 || (cmp == 0 && record_starts_by_key(&r, key, before)))
+		if (cmp < 0 || (cmp == 0 && region_starts_at_or_before_key(&r, key, before)))
 			low = middle + 1;
 		else
 			high = middle;
@@ -236,7 +236,7 @@ seek_record_for_key(const table_view *v, rc_bytes key, bool before, record_pos *
 	for (size_t offset = at->offset; offset < p->len; offset += r.size)
 	{
 		r = decode_record_in_page(p, offset);
-		if (!record_starts_by_key(&r, key, before))
+		if (!region_starts_at_or_before_key(&r, key, before))
 			break;
 		at->offset = offset;
 	}
@@ -245,7 +245,7 @@ seek_record_for_key(const table_view *v, rc_bytes key, bool before, record_pos *
 
 /* Advances to the table's next record.  Returns false if there is none. */
 static bool
-advance_to_next_record(const table_view *v, record_pos *at)
+advance_to_next_record(const locked_table_cache *v, record_pos *at)
 {
 	at->offset += decode_record_at_position(v, *at).size;
 	if (at->offset < page_at_directory_index(v, at->page)->len)
@@ -255,7 +255,7 @@ advance_to_next_record(const table_view *v, record_pos *at)
 }
 
 static void
-free_page_at_index(table_view *v, size_t i)
+free_page_at_index(locked_table_cache *v, size_t i)
 {
 	uint32_t	number = v->directory[i];
 
@@ -266,7 +266,7 @@ free_page_at_index(table_view *v, size_t i)
 
 /* Allocates a free page to the table, and inserts it into the directory at index i. */
 static cache_page *
-add_page_at_index(table_view *v, size_t i)
+add_page_at_index(locked_table_cache *v, size_t i)
 {
 	uint32_t	number = v->directory[v->cache->nused];
 	cache_page *p = &v->pages[number];
@@ -282,7 +282,7 @@ add_page_at_index(table_view *v, size_t i)
 }
 
 static void
-drop_oldest_page(table_view *v)
+drop_oldest_page(locked_table_cache *v)
 {
 	size_t		oldest = 0;
 
@@ -293,7 +293,7 @@ drop_oldest_page(table_view *v)
 }
 
 static void
-record_remove(table_view *v, record_pos at)
+record_remove(locked_table_cache *v, record_pos at)
 {
 	cache_page *p = page_at_directory_index(v, at.page);
 	size_t		size = decode_record_at_position(v, at).size;
@@ -305,7 +305,7 @@ record_remove(table_view *v, record_pos at)
 }
 
 static bool
-page_has_space(const table_view *v, size_t i, size_t size)
+page_has_space(const locked_table_cache *v, size_t i, size_t size)
 {
 	return is_page_of_table(v, i) && page_at_directory_index(v, i)->len + size <= sizeof(v->pages->data);
 }
@@ -315,7 +315,7 @@ page_has_space(const table_view *v, size_t i, size_t size)
  * free pages.  Records inserted in ascending or descending order fill their pages completely.
  */
 static uint8_t *
-make_record_space(table_view *v, record_pos at, size_t size)
+make_record_space(locked_table_cache *v, record_pos at, size_t size)
 {
 	cache_page *p;
 
@@ -342,7 +342,7 @@ make_record_space(table_view *v, record_pos at, size_t size)
 /* ----- lookups ----- */
 
 static void
-copy_record_to_location(const table_view *v, const region_record *r, rc_shared_location *found)
+copy_record_to_location(const locked_table_cache *v, const region_record *r, rc_shared_location *found)
 {
 	rc_location *to = &found->location;
 	uint8_t    *name = rc_bytes_append(rc_bytes_append(found->bytes, v->table), rc_bytes_cstr(","));
@@ -361,11 +361,11 @@ copy_record_to_location(const table_view *v, const region_record *r, rc_shared_l
 bool
 rc_shared_cache_find(rc_client *client, rc_bytes table, rc_bytes key, bool before, rc_shared_location *found)
 {
-	table_view	v;
+	locked_table_cache	v;
 	record_pos	at;
 	bool		known = false;
 
-	if (!lock_table_view(client, table, false, &v))
+	if (!lock_cache_for_table(client, table, false, &v))
 		return false;
 	if (seek_record_for_key(&v, key, before, &at))
 	{
@@ -385,12 +385,12 @@ rc_shared_cache_find(rc_client *client, rc_bytes table, rc_bytes key, bool befor
 bool
 rc_shared_cache_gap(rc_client *client, rc_bytes table, rc_bytes key, rc_gap *gap)
 {
-	table_view	v;
+	locked_table_cache	v;
 	record_pos	at;
 	region_record r;
 	bool		more;
 
-	if (!lock_table_view(client, table, false, &v))
+	if (!lock_cache_for_table(client, table, false, &v))
 		return false;
 	if (seek_record_for_key(&v, key, false, &at))
 	{
@@ -433,7 +433,7 @@ location_fits_shared_cache(const rc_location *location)
  * Removes the records that overlap a location, and sets *at to its position.  Returns false if a newer one is cached.
  */
 static bool
-remove_overlapping_records(table_view *v, const rc_location *location, record_pos *at)
+remove_overlapping_records(locked_table_cache *v, const rc_location *location, record_pos *at)
 {
 	while (seek_record_for_key(v, location->end, true, at))
 	{
@@ -453,7 +453,7 @@ remove_overlapping_records(table_view *v, const rc_location *location, record_po
 }
 
 static void
-insert_location_record(table_view *v, const rc_location *location)
+insert_location_record(locked_table_cache *v, const rc_location *location)
 {
 	const rc_server_name *server = &location->server;
 	rc_bytes	name = region_name_without_table(location);
@@ -485,9 +485,9 @@ insert_location_record(table_view *v, const rc_location *location)
 bool
 rc_shared_cache_insert(rc_client *client, const rc_location *location)
 {
-	table_view	v;
+	locked_table_cache	v;
 
-	if (!location_fits_shared_cache(location) || !lock_table_view(client, location->table, true, &v))
+	if (!location_fits_shared_cache(location) || !lock_cache_for_table(client, location->table, true, &v))
 		return false;
 	insert_location_record(&v, location);
 	unlock_shared_cache(client);
@@ -497,10 +497,10 @@ rc_shared_cache_insert(rc_client *client, const rc_location *location)
 void
 rc_shared_cache_evict(rc_client *client, const rc_location *location)
 {
-	table_view	v;
+	locked_table_cache	v;
 	record_pos	at;
 
-	if (!location_fits_shared_cache(location) || !lock_table_view(client, location->table, true, &v))
+	if (!location_fits_shared_cache(location) || !lock_cache_for_table(client, location->table, true, &v))
 		return;
 	if (seek_record_for_key(&v, location->start, false, &at))
 	{
@@ -517,10 +517,10 @@ rc_shared_cache_evict(rc_client *client, const rc_location *location)
 void
 rc_shared_cache_forget(rc_client *client, rc_bytes table)
 {
-	table_view	v;
+	locked_table_cache	v;
 	record_pos	at;
 
-	if (!lock_table_view(client, table, true, &v))
+	if (!lock_cache_for_table(client, table, true, &v))
 		return;
 	while (seek_record_for_key(&v, rc_bytes_of(NULL, 0), true, &at))
 		free_page_at_index(&v, at.page);
@@ -530,9 +530,9 @@ rc_shared_cache_forget(rc_client *client, rc_bytes table)
 void
 rc_shared_cache_doubt(const rc_server *server)
 {
-	table_view	v;
+	locked_table_cache	v;
 
-	if (!lock_table_view(server->client, rc_bytes_of(NULL, 0), true, &v))
+	if (!lock_cache_for_table(server->client, rc_bytes_of(NULL, 0), true, &v))
 		return;
 	v.cache->doubted_at[suspect_slot_of_server(&v, server->hash)] = v.cache->clock;
 	unlock_shared_cache(server->client);
@@ -541,7 +541,7 @@ rc_shared_cache_doubt(const rc_server *server)
 /* ----- claims ----- */
 
 static uint64_t
-hash_cluster_and_table(const table_view *v)
+hash_cluster_and_table(const locked_table_cache *v)
 {
 	return rc_bytes_hash(RC_FNV_BASIS ^ v->cluster, v->table);
 }
@@ -556,11 +556,11 @@ bool
 rc_shared_cache_claim(rc_client *client, rc_bytes table)
 {
 	int64_t		now = rc_client_now(client);
-	table_view	v;
+	locked_table_cache	v;
 	prefetch_claim *c;
 	bool		granted;
 
-	if (!lock_table_view(client, table, true, &v))
+	if (!lock_cache_for_table(client, table, true, &v))
 		return true;
 	c = &v.cache->claims[hash_cluster_and_table(&v) % PREFETCH_CLAIM_SLOTS];
 	granted = c->table != hash_cluster_and_table(&v) || c->until <= now || c->owner == claim_owner_id_of_client(client);
@@ -575,10 +575,10 @@ rc_shared_cache_claim(rc_client *client, rc_bytes table)
 void
 rc_shared_cache_release_claim(rc_client *client, rc_bytes table)
 {
-	table_view	v;
+	locked_table_cache	v;
 	prefetch_claim *c;
 
-	if (!lock_table_view(client, table, true, &v))
+	if (!lock_cache_for_table(client, table, true, &v))
 		return;
 	c = &v.cache->claims[hash_cluster_and_table(&v) % PREFETCH_CLAIM_SLOTS];
 	if (c->table == hash_cluster_and_table(&v) && c->owner == claim_owner_id_of_client(client))

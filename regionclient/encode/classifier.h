@@ -9,13 +9,13 @@
 #include "regionclient/regionclient.h"
 
 /* The kind of value that a column's name suggests. */
-typedef enum rc_name_kind
+typedef enum rc_column_name_hint
 {
 	RC_NAME_NEUTRAL,
 	RC_NAME_TIME,
 	RC_NAME_NUMBER,				/* an identifier or a quantity, and hence not a time */
 	RC_NAME_CODE				/* digits that are not a number, such as a postal code */
-} rc_name_kind;
+} rc_column_name_hint;
 
 /* The distinct values of a column in ascending order.  There is at least one, and none is empty. */
 typedef struct rc_value_set
@@ -23,7 +23,7 @@ typedef struct rc_value_set
 	rc_bytes   *values;
 	size_t		n;
 	size_t		width;			/* common length of the values; 0 if their lengths differ */
-	rc_name_kind name;
+	rc_column_name_hint name;
 } rc_value_set;
 
 extern size_t rc_values_count_matching(const rc_value_set *set, bool (*test) (rc_bytes));

@@ -17,7 +17,7 @@
 #define DAY_MS				86400000
 
 /* Minimum number of distinct values, all whole seconds, that suggests timestamps rather than coincidence. */
-#define MIN_WHOLE_SECOND_VALUES	8
+#define MIN_SAMPLES_TO_INFER_TIMESTAMP	8
 
 /* ---- names ---- */
 
@@ -46,10 +46,10 @@ is_letter(uint8_t c)
 }
 
 /* Classifies a snake_case or camelCase column name by its last known word, except that "phone_number" is a code. */
-static rc_name_kind
+static rc_column_name_hint
 guess_kind_from_column_name(rc_bytes name, bool *is_version)
 {
-	rc_name_kind kind = RC_NAME_NEUTRAL;
+	rc_column_name_hint kind = RC_NAME_NEUTRAL;
 
 	for (size_t at = 0; at < name.len;)
 	{
@@ -62,7 +62,7 @@ guess_kind_from_column_name(rc_bytes name, bool *is_version)
 		at += len == 1;
 		word[len] = ' ';
 		*is_version |= strstr(" version ver release firmware ", word) != NULL;
-		for (rc_name_kind k = RC_NAME_TIME; k <= RC_NAME_CODE; k++)
+		for (rc_column_name_hint k = RC_NAME_TIME; k <= RC_NAME_CODE; k++)
 			if (strstr(name_words[k], word) != NULL && !(kind == RC_NAME_CODE && k == RC_NAME_NUMBER))
 				kind = k;
 	}
@@ -158,7 +158,7 @@ rc_classify_int64_or_epoch_ms(const rc_value_set *set, int64_t (*read) (rc_bytes
 {
 	int64_t		least = INT64_MAX;
 	int64_t		greatest = INT64_MIN;
-	bool		whole_seconds = set->n >= MIN_WHOLE_SECOND_VALUES;
+	bool		whole_seconds = set->n >= MIN_SAMPLES_TO_INFER_TIMESTAMP;
 
 	for (size_t i = 0; i < set->n; i++)
 	{

@@ -13,9 +13,9 @@
 #include <stdlib.h>
 
 /* Distinct values needed to rule out coincidence, if each passes a test by chance a few percent of the time. */
-#define MIN_VALUES_STRONG_TEST	4
+#define MIN_SAMPLES_FOR_STRONG_EVIDENCE	4
 /* Distinct values needed to trust a type test that each value has a fair chance of passing by coincidence. */
-#define MIN_VALUES_WEAK_TEST	24
+#define MIN_SAMPLES_FOR_WEAK_EVIDENCE	24
 
 /* Bytes.toBytes(BigDecimal) begins with the scale.  The limits cover new BigDecimal(double). */
 #define DECIMAL_SCALE_BYTES	4
@@ -27,10 +27,10 @@
 #define FLOAT_BITS_STEP_PER_DOUBLING	(INT64_C(1) << (FLT_MANT_DIG - 1))
 
 /* Doubles whose bit patterns are closer than this agree in six digits, and are more likely a sequence of integers. */
-#define MIN_DOUBLE_BITS_SPREAD	(INT64_C(1) << 32)
+#define MIN_BIT_PATTERN_RANGE_OF_DOUBLES	(INT64_C(1) << 32)
 
 /* The square of a Kolmogorov-Smirnov statistic that uniform values exceed once in 100 000 samples. */
-#define KS_SQUARED_THRESHOLD	6.0
+#define KOLMOGOROV_SMIRNOV_SQUARED_LIMIT	6.0
 
 /* ---- single values ---- */
 
@@ -190,7 +190,7 @@ is_big_decimal(rc_bytes value)
 }
 
 static bool
-is_integer_and_string(rc_bytes value)
+is_int32_followed_by_ascii(rc_bytes value)
 {
 	for (size_t i = DECIMAL_SCALE_BYTES; i < value.len; i++)
 		if (value.data[i] < ' ' || value.data[i] > '~')
@@ -227,7 +227,7 @@ all_values_share_prefix(const rc_value_set *set, size_t len)
 
 /* Returns the everyday floats of the more frequent sign, which are adjacent in the set. */
 static rc_value_set
-floats_of_one_sign(const rc_value_set *set)
+plausible_floats_of_majority_sign(const rc_value_set *set)
 {
 	rc_value_set runs[2] = {{0}};
 
@@ -248,12 +248,12 @@ floats_of_one_sign(const rc_value_set *set)
 static bool
 are_distributed_like_floats(const rc_value_set *set)
 {
-	rc_value_set run = floats_of_one_sign(set);
+	rc_value_set run = plausible_floats_of_majority_sign(set);
 	int64_t		first = decode_as_integer(run.values[0]);
 	int64_t		last = decode_as_integer(run.values[run.n - 1]);
 
 	if (set->width == 8)
-		return set->n >= MIN_VALUES_STRONG_TEST && last - first > MIN_DOUBLE_BITS_SPREAD;
+		return set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && last - first > MIN_BIT_PATTERN_RANGE_OF_DOUBLES;
 	if (set->name == RC_NAME_TIME || last - first < FLOAT_BITS_STEP_PER_DOUBLING ||
 		last - decode_as_integer(run.values[run.n / 2]) > 6 * FLOAT_BITS_STEP_PER_DOUBLING)
 		return false;
@@ -262,14 +262,14 @@ are_distributed_like_floats(const rc_value_set *set)
 		if (decode_as_integer(run.values[i]) - decode_as_integer(run.values[i - 1]) > (last - first) / 4)
 			return false;
 	/* Integers of both signs would not avoid the neighborhood of zero. */
-	if (set->n >= MIN_VALUES_WEAK_TEST && run.n * 4 <= set->n * 3)
+	if (set->n >= MIN_SAMPLES_FOR_WEAK_EVIDENCE && run.n * 4 <= set->n * 3)
 		return true;
 	for (size_t i = 0; i < run.n; i++)
 	{
 		double		distance = (double) (decode_as_integer(run.values[i]) - first) / (double) (last - first) -
 			(double) i / (double) run.n;
 
-		if (distance * distance * (double) run.n > KS_SQUARED_THRESHOLD)
+		if (distance * distance * (double) run.n > KOLMOGOROV_SMIRNOV_SQUARED_LIMIT)
 			return true;
 	}
 	return false;
@@ -285,13 +285,13 @@ values_look_like_floats(const rc_value_set *set)
 	for (size_t i = 0; i < set->n; i++)
 		if (is_small_integer(set->values[i]) && !is_special_float(set->values[i]))
 			return false;
-	if (plausible == 0 || others * MIN_VALUES_WEAK_TEST > plausible)
+	if (plausible == 0 || others * MIN_SAMPLES_FOR_WEAK_EVIDENCE > plausible)
 		return false;
 	/* 2.0 alone may be the integer 2^30 or 2^62. */
-	if (plausible == 1 && magnitude_as_float(floats_of_one_sign(set).values[0]) == 2)
+	if (plausible == 1 && magnitude_as_float(plausible_floats_of_majority_sign(set).values[0]) == 2)
 		return false;
 	if (rc_values_count_matching(set, is_float_with_very_few_digits) >= plausible ||
-		(plausible >= MIN_VALUES_STRONG_TEST &&
+		(plausible >= MIN_SAMPLES_FOR_STRONG_EVIDENCE &&
 		 rc_values_count_matching(set, is_float_with_few_digits) * 4 >= plausible * 3))
 		return true;
 	return rc_values_count_matching(set, looks_like_short_text) * 2 < set->n && are_distributed_like_floats(set);
@@ -313,14 +313,15 @@ values_look_like_integers(const rc_value_set *set)
 		return false;
 	if (set->width == 2)
 		return moderate > 0;
-	if (n < MIN_VALUES_STRONG_TEST || rc_values_count_matching(set, is_in_lowest_eighth_of_range) > 0 ||
+	if (n < MIN_SAMPLES_FOR_STRONG_EVIDENCE || rc_values_count_matching(set, is_in_lowest_eighth_of_range) > 0 ||
 		rc_values_count_matching(set, is_float_with_few_digits) * 2 > n ||
 		rc_values_count_matching(set, looks_like_short_text) * 2 > n)
 		return false;
 	if (moderate == n)
 		return true;
 	/* Large integers may also look like plausible floats, but not more often than by chance. */
-	return n >= MIN_VALUES_WEAK_TEST && (moderate * 8 >= n || rc_values_all_match(set, is_recent_epoch_second)) &&
+	return n >= MIN_SAMPLES_FOR_WEAK_EVIDENCE &&
+		(moderate * 8 >= n || rc_values_all_match(set, is_recent_epoch_second)) &&
 		rc_values_count_matching(set, is_plausible_float) * 3 <= (n - moderate) * 2;
 }
 
@@ -328,7 +329,7 @@ static bool
 values_look_like_decimals(const rc_value_set *set)
 {
 	if (!rc_values_all_match(set, is_big_decimal) ||
-		rc_values_count_matching(set, is_integer_and_string) * 4 > set->n * 3)
+		rc_values_count_matching(set, is_int32_followed_by_ascii) * 4 > set->n * 3)
 		return false;
 	if (!all_values_share_prefix(set, DECIMAL_SCALE_BYTES))
 		return set->width < 8 && !rc_values_all_match(set, has_length_prefix);
@@ -441,7 +442,8 @@ rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 			values_look_like_integers(set) ? RC_VALUE_INT32 : RC_VALUE_UNKNOWN;
 	else if (set->width == 8)
 		infer_type_of_8_byte_values(set, found);
-	else if (set->n >= MIN_VALUES_STRONG_TEST && rc_values_all_match(set, is_uuid) && !all_values_share_prefix(set, 7))
+	else if (set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && rc_values_all_match(set, is_uuid) &&
+			 !all_values_share_prefix(set, 7))
 		found->type = RC_VALUE_UUID;
 	else if (values_look_like_decimals(set))
 		found->type = RC_VALUE_DECIMAL;

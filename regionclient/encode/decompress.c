@@ -15,7 +15,7 @@
 #include <zstd.h>
 
 /* Maximum input and output bytes of one step, so that the host can check for interrupts. */
-#define MAX_BYTES_PER_STEP	((size_t) 128 * 1024)
+#define DECOMPRESS_STEP_MAX_BYTES	((size_t) 128 * 1024)
 
 /* Added to zlib's windowBits to select the gzip format. */
 #define ZLIB_GZIP_WINDOW_BITS_FLAG	16
@@ -97,13 +97,13 @@ decompress_zlib_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	z->next_in = (Bytef *) input->data;
 	z->avail_in = (uInt) input->len;
 	z->next_out = d->plain.data;
-	z->avail_out = MAX_BYTES_PER_STEP;
+	z->avail_out = DECOMPRESS_STEP_MAX_BYTES;
 	result = inflate(z, Z_NO_FLUSH);
 	if (result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR)
 		return result == Z_MEM_ERROR ? rc_no_memory(err) :
 			damaged_input_error(z->msg != NULL ? z->msg : zError(result), err);
 	*input = rc_bytes_after(*input, input->len - z->avail_in);
-	d->plain.len = MAX_BYTES_PER_STEP - z->avail_out;
+	d->plain.len = DECOMPRESS_STEP_MAX_BYTES - z->avail_out;
 	d->between_streams = result == Z_STREAM_END;
 	if (d->between_streams)
 		inflateReset(z);
@@ -114,7 +114,7 @@ static rc_status
 decompress_zstd_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 {
 	ZSTD_inBuffer in = {input->data, input->len, 0};
-	ZSTD_outBuffer out = {d->plain.data, MAX_BYTES_PER_STEP, 0};
+	ZSTD_outBuffer out = {d->plain.data, DECOMPRESS_STEP_MAX_BYTES, 0};
 	size_t		result;
 
 	if (d->zstd == NULL && (d->zstd = ZSTD_createDStream()) == NULL)
@@ -139,12 +139,12 @@ decompress_bzip2_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	bz->next_in = (char *) input->data;
 	bz->avail_in = (unsigned) input->len;
 	bz->next_out = (char *) d->plain.data;
-	bz->avail_out = MAX_BYTES_PER_STEP;
+	bz->avail_out = DECOMPRESS_STEP_MAX_BYTES;
 	result = BZ2_bzDecompress(bz);
 	if (result != BZ_OK && result != BZ_STREAM_END)
 		return result == BZ_MEM_ERROR ? rc_no_memory(err) : damaged_input_error("invalid data or checksum", err);
 	*input = rc_bytes_after(*input, input->len - bz->avail_in);
-	d->plain.len = MAX_BYTES_PER_STEP - bz->avail_out;
+	d->plain.len = DECOMPRESS_STEP_MAX_BYTES - bz->avail_out;
 	d->between_streams = result == BZ_STREAM_END;
 	if (d->between_streams)
 		BZ2_bzDecompressEnd(bz);
@@ -162,7 +162,7 @@ decompress_xz_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 	xz->next_in = input->data;
 	xz->avail_in = input->len;
 	xz->next_out = d->plain.data;
-	xz->avail_out = MAX_BYTES_PER_STEP;
+	xz->avail_out = DECOMPRESS_STEP_MAX_BYTES;
 	result = lzma_code(xz, LZMA_RUN);
 	if (result == LZMA_MEM_ERROR)
 		return rc_no_memory(err);
@@ -170,7 +170,7 @@ decompress_xz_step(rc_decompressor *d, rc_bytes *input, rc_error *err)
 		return damaged_input_error(result == LZMA_MEMLIMIT_ERROR ? "the dictionary is too large" :
 								   "invalid data or checksum", err);
 	*input = rc_bytes_after(*input, input->len - xz->avail_in);
-	d->plain.len = MAX_BYTES_PER_STEP - xz->avail_out;
+	d->plain.len = DECOMPRESS_STEP_MAX_BYTES - xz->avail_out;
 	d->between_streams = result == LZMA_STREAM_END;
 	return RC_OK;
 }
@@ -290,12 +290,12 @@ rc_decompressor_close(rc_decompressor *d)
 rc_status
 rc_decompressor_step(rc_decompressor *d, rc_bytes *input, rc_bytes *plain, rc_error *err)
 {
-	size_t		offered = rc_min(input->len, MAX_BYTES_PER_STEP);
+	size_t		offered = rc_min(input->len, DECOMPRESS_STEP_MAX_BYTES);
 	rc_bytes	front = rc_bytes_of(input->data, offered);
 	rc_status	status = RC_OK;
 
 	d->plain.len = 0;
-	if (rc_buf_reserve(&d->plain, MAX_BYTES_PER_STEP) == NULL)
+	if (rc_buf_reserve(&d->plain, DECOMPRESS_STEP_MAX_BYTES) == NULL)
 		return rc_no_memory(err);
 	while (d->between_streams && formats[d->compression].padded && front.len > 0 && front.data[0] == 0)
 		front = rc_bytes_after(front, 1);

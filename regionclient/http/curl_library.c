@@ -30,7 +30,7 @@
 #define RECEIVE_BUFFER_BYTES	(256 * 1024)
 
 /* Maximum polls of the sockets in one call of run_curl_transfers, so that a fast server cannot keep it running. */
-#define MAX_POLL_ROUNDS		8
+#define MAX_SOCKET_POLLS_PER_RUN	8
 #define MAX_EVENTS_PER_POLL	32
 
 struct rc_http
@@ -297,7 +297,7 @@ run_curl_transfers(rc_http *http)
 	int			running;
 	int			n = 1;
 
-	for (int round = 0; round < MAX_POLL_ROUNDS && n > 0; round++)
+	for (int round = 0; round < MAX_SOCKET_POLLS_PER_RUN && n > 0; round++)
 	{
 		if (http->timer <= rc_client_now(http->client))
 		{

@@ -99,7 +99,7 @@ extern rc_wait_kind rc_call_wait_kind(const rc_call *call);
  * Reports a completed call, and the number of rows read or written, to the host's statistics.  Callers that count no
  * rows can leave this to rc_call_free.
  */
-extern void rc_call_tell(rc_call *call, uint64_t rows);
+extern void rc_call_tell(rc_call *call, uint64_t rows_to_report);
 
 /* Frees a completed call and its response.  NULL is allowed. */
 extern void rc_call_free(rc_call *call);

@@ -16,7 +16,7 @@
 #define MAX_CLOSES_WITHOUT_RESPONSE	3
 
 /* Minimum silence before a call that ends without a response makes its server suspect (rc_server_doubt). */
-#define SUSPECT_SILENCE_MS			100
+#define MIN_SILENCE_TO_SUSPECT_SERVER_MS	100
 
 /*
  * Marks the server as suspect if it was silent during the call.  A canceled call counts like a timed-out one;
@@ -28,7 +28,7 @@ mark_server_suspect_if_silent(rc_link *link, const rc_call *call)
 {
 	int64_t		since = call->sent > link->heard_at ? call->sent : link->heard_at;
 
-	if (link->doubted || link->address_at == 0 || link->client->active_at - since < SUSPECT_SILENCE_MS)
+	if (link->doubted || link->address_at == 0 || link->client->active_at - since < MIN_SILENCE_TO_SUSPECT_SERVER_MS)
 		return;
 	link->doubted = true;
 	rc_server_doubt(link->server);
@@ -94,7 +94,7 @@ rc_call_wait_kind(const rc_call *call)
 }
 
 void
-rc_call_tell(rc_call *call, uint64_t rows)
+rc_call_tell(rc_call *call, uint64_t rows_to_report)
 {
 	const rc_host *host = &call->client->host;
 	bool		failed = call->status != RC_OK;
@@ -111,7 +111,7 @@ rc_call_tell(rc_call *call, uint64_t rows)
 		.waited = call->waited,
 		.sent = call->request_size,
 		.received = call->size,
-		.rows = rows,
+		.rows = rows_to_report,
 		.error = failed ? &call->error : NULL,
 		.again = failed && rc_status_lookup(call->status)->action != RC_SURFACE
 	};

@@ -51,7 +51,7 @@ struct rc_link
 	int64_t		connect_expires;	/* deadline for connecting and logging in */
 	int64_t		up_at;
 
-	rc_plain	plain;			/* transport of the bare socket */
+	rc_socket_transport	plain;			/* transport of the bare socket */
 	rc_transport *transport;	/* topmost transport: `plain`, TLS or SASL */
 	login_phase login_at;
 	unsigned	ticket_run;		/* identifies the run of htable_ticket that the login waits for; 0 at first */

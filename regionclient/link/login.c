@@ -102,11 +102,11 @@ rc_login_by_kerberos(const rc_client *client)
 }
 
 void
-rc_login_expect(rc_client *client, bool soon)
+rc_login_expect(rc_client *client, bool login_needed_soon)
 {
 	if (!rc_login_by_kerberos(client))
 		return;
-	if (soon)
+	if (login_needed_soon)
 		rc_tickets_begin_early_login(client->login->tickets);
 	else
 		rc_tickets_cancel_early_login(client->login->tickets);
@@ -282,24 +282,24 @@ rc_login_wait_kind(const rc_link *link)
 {
 	if (!rc_login_wants_ticket(link))
 		return RC_WAIT_CONNECT;
-	return rc_tickets_is_awaiting_others(link->client->login->tickets) ? RC_WAIT_SHARED : RC_WAIT_TICKET;
+	return rc_tickets_awaits_other_clients(link->client->login->tickets) ? RC_WAIT_SHARED : RC_WAIT_TICKET;
 }
 
 void
-rc_login_late(const rc_link *link, rc_error *err)
+rc_login_late(const rc_link *link, rc_error *timeout_error)
 {
 	if (rc_login_wants_ticket(link))
-		rc_error_set(err, RC_NO_KDC, "no answer of the KDC in time");
+		rc_error_set(timeout_error, RC_NO_KDC, "no answer of the KDC in time");
 	else
-		rc_error_set(err, RC_CONNECT_FAILED, "the server did not finish the login in time");
+		rc_error_set(timeout_error, RC_CONNECT_FAILED, "the server did not finish the login in time");
 }
 
 bool
-rc_login_again(rc_link *link, rc_status status)
+rc_login_again(rc_link *link, rc_status login_failure)
 {
 	char		principal[PRINCIPAL_BUFFER_SIZE];
 
-	if ((status != RC_LOGIN_REFUSED && status != RC_NO_TICKET) || link->login_again)
+	if ((login_failure != RC_LOGIN_REFUSED && login_failure != RC_NO_TICKET) || link->login_again)
 		return false;
 	format_server_principal(link->client, link->server->name.host, link->service, principal, sizeof(principal));
 	link->login_again = rc_tickets_discard_refused(link->client->login->tickets, principal);

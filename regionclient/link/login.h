@@ -19,10 +19,10 @@ extern void rc_login_destroy(rc_client *client);
 extern bool rc_login_by_kerberos(const rc_client *client);
 
 /*
- * If `soon` is true, starts the Kerberos login while the first server is still being located. If false, cancels that
- * early login.
+ * If `login_needed_soon` is true, starts the Kerberos login while the first server is still being located. If false,
+ * cancels that early login.
  */
-extern void rc_login_expect(rc_client *client, bool soon);
+extern void rc_login_expect(rc_client *client, bool login_needed_soon);
 
 /*
  * Appends the Kerberos token that authenticates an HTTP request to a host.  Returns RC_AGAIN while a ticket is being
@@ -46,13 +46,13 @@ extern bool rc_login_wants_ticket(const struct rc_link *link);
 extern rc_wait_kind rc_login_wait_kind(const struct rc_link *link);
 
 /* Sets the error for a login that timed out, naming the KDC or the server as the cause. */
-extern void rc_login_late(const struct rc_link *link, rc_error *err);
+extern void rc_login_late(const struct rc_link *link, rc_error *timeout_error);
 
 /*
  * Returns whether to reconnect with a new ticket after a failed login.  A server refuses a ticket that was issued
  * before its key changed.
  */
-extern bool rc_login_again(struct rc_link *link, rc_status status);
+extern bool rc_login_again(struct rc_link *link, rc_status login_failure);
 
 /* Frees the connection's TLS and SASL transports.  The socket stays open. */
 extern void rc_login_end(struct rc_link *link);

@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* How long reads with a short timeout skip a server that did not respond; longer than an ANALYZE takes. */
-#define SERVER_SKIP_MS		30000
+#define SKIP_UNRESPONSIVE_SERVER_FOR_MS	30000
 
 /* Hashes host and port with FNV-1a. */
 uint32_t
@@ -68,17 +68,17 @@ rc_server_unref(rc_server *server)
 }
 
 void
-rc_server_doubt(rc_server *server)
+rc_server_doubt(rc_server *suspect_server)
 {
-	server->doubts++;
-	server->client->share_doubt(server);
+	suspect_server->doubts++;
+	suspect_server->client->share_doubt(suspect_server);
 }
 
 void
-rc_server_skip(rc_server *server, int64_t waited)
+rc_server_skip(rc_server *server, int64_t unanswered_for_ms)
 {
-	server->skipped_after = waited;
-	server->skipped_until = rc_client_now(server->client) + SERVER_SKIP_MS;
+	server->skipped_after = unanswered_for_ms;
+	server->skipped_until = rc_client_now(server->client) + SKIP_UNRESPONSIVE_SERVER_FOR_MS;
 }
 
 bool

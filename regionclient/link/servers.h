@@ -43,13 +43,13 @@ extern void rc_server_unref(rc_server *server);
 extern uint32_t rc_server_hash(const char *host, uint16_t port);
 
 /* Records that the server did not respond, so its regions may have been reassigned. */
-extern void rc_server_doubt(rc_server *server);
+extern void rc_server_doubt(rc_server *suspect_server);
 
 /*
- * Records that a read gave up on the server after `waited` ms.  For a while, reads whose own timeout is no longer than
- * that skip the server at once.
+ * Records that a read gave up on the server after `unanswered_for_ms` ms.  For a while, reads whose own timeout is no
+ * longer than that skip the server at once.
  */
-extern void rc_server_skip(rc_server *server, int64_t waited);
+extern void rc_server_skip(rc_server *server, int64_t unanswered_for_ms);
 extern bool rc_server_is_skipped(const rc_server *server, int timeout_ms);
 
 #endif							/* RC_SERVERS_H */

@@ -34,7 +34,7 @@
 #define PROGRAM_TIMEOUT_GRACE_MS	1000
 
 /* A ticket with no more time left than this may expire before the server sees it. */
-#define EXPIRY_MARGIN_SECS	2
+#define TICKET_EXPIRY_MARGIN_SECS	2
 
 /*
  * Longest time that a running htable_ticket may have waited for the server names. After that it is restarted, as it
@@ -49,7 +49,7 @@
  * A ticket that a server refuses while it is younger than this is not fetched again, since a new one would be refused,
  * too.
  */
-#define MIN_REFETCH_AGE_MS			5000
+#define MIN_TICKET_AGE_TO_REFETCH_MS	5000
 
 /* Interval for checking whether another client has obtained tickets. */
 #define SHARED_TICKETS_POLL_MS	20
@@ -319,7 +319,7 @@ adopt_shared_tickets(rc_tickets *tickets)
 	host->free(host->ctx, text);
 	/* Shared tickets may be of any age, so a server's refusal must lead to new ones. */
 	for (ticket_entry *e = tickets->entries; e != NULL; e = e->next)
-		e->since -= MIN_REFETCH_AGE_MS;
+		e->since -= MIN_TICKET_AGE_TO_REFETCH_MS;
 	return shared;
 }
 
@@ -335,7 +335,7 @@ login_expires_soon(const rc_tickets *tickets)
 static bool
 has_expired(const rc_tickets *tickets, int64_t end)
 {
-	return (int64_t) time(NULL) + tickets->skew >= end - EXPIRY_MARGIN_SECS;
+	return (int64_t) time(NULL) + tickets->skew >= end - TICKET_EXPIRY_MARGIN_SECS;
 }
 
 /* Builds the program's input: the credential unless it expires soon, and all principals in use or wanted. */
@@ -407,7 +407,7 @@ request_tickets(rc_tickets *tickets, rc_error *err)
 	build_ticket_program_input(tickets, &input);
 	if (input.failed)
 		status = rc_no_memory(err);
-	else if (!waits || !rc_helper_send_input(&tickets->helper, rc_bytes_of(input.data, input.len)))
+	else if (!waits || !rc_helper_send_last_input(&tickets->helper, rc_bytes_of(input.data, input.len)))
 	{
 		rc_helper_stop(&tickets->helper);
 		status = start_ticket_program(tickets, rc_bytes_of(input.data, input.len), false, err);
@@ -579,7 +579,7 @@ rc_tickets_discard_refused(rc_tickets *tickets, const char *service)
 	const ticket_entry *e = find_ticket_entry(tickets, service);
 	int64_t		age = e != NULL ? rc_client_now(tickets->client) - e->since : 0;
 
-	if (age < MIN_REFETCH_AGE_MS || tickets->asking)
+	if (age < MIN_TICKET_AGE_TO_REFETCH_MS || tickets->asking)
 		return false;
 	forget_credential(tickets);
 	return true;
@@ -592,7 +592,7 @@ rc_tickets_clock_skew_secs(const rc_tickets *tickets)
 }
 
 bool
-rc_tickets_is_awaiting_others(const rc_tickets *tickets)
+rc_tickets_awaits_other_clients(const rc_tickets *tickets)
 {
 	return tickets->shared_deadline != 0;
 }

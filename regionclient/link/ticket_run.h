@@ -48,7 +48,7 @@ extern bool rc_tickets_discard_refused(rc_tickets *tickets, const char *service)
 extern int	rc_tickets_clock_skew_secs(const rc_tickets *tickets);
 
 /* Returns whether this client is waiting for another client's request to the KDC. */
-extern bool rc_tickets_is_awaiting_others(const rc_tickets *tickets);
+extern bool rc_tickets_awaits_other_clients(const rc_tickets *tickets);
 
 /* Enforce the timeout of a running htable_ticket, and return when it is due. */
 extern void rc_tickets_enforce_timeout(rc_tickets *tickets, int64_t now);

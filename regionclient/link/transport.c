@@ -33,7 +33,7 @@ plain_socket_send(rc_transport *transport, rc_bytes bytes, size_t *sent, rc_erro
 	ssize_t		n;
 
 	do
-		n = send(((rc_plain *) transport)->fd, bytes.data, bytes.len, MSG_NOSIGNAL);
+		n = send(((rc_socket_transport *) transport)->fd, bytes.data, bytes.len, MSG_NOSIGNAL);
 	while (n < 0 && errno == EINTR);
 	if (n < 0)
 		return status_from_socket_errno(err);
@@ -47,7 +47,7 @@ plain_socket_recv(rc_transport *transport, uint8_t *to, size_t capacity, size_t 
 	ssize_t		n;
 
 	do
-		n = recv(((rc_plain *) transport)->fd, to, capacity, 0);
+		n = recv(((rc_socket_transport *) transport)->fd, to, capacity, 0);
 	while (n < 0 && errno == EINTR);
 	if (n < 0)
 		return status_from_socket_errno(err);
@@ -93,7 +93,7 @@ static const rc_transport_ops plain_ops = {
 };
 
 void
-rc_plain_init(rc_plain *plain, int fd)
+rc_plain_init(rc_socket_transport *plain, int fd)
 {
 	plain->transport.ops = &plain_ops;
 	plain->fd = fd;

@@ -49,12 +49,12 @@ struct rc_transport
 };
 
 /* The transport of a bare socket. */
-typedef struct rc_plain
+typedef struct rc_socket_transport
 {
 	rc_transport transport;
 	int			fd;
-} rc_plain;
+} rc_socket_transport;
 
-extern void rc_plain_init(rc_plain *plain, int fd);
+extern void rc_plain_init(rc_socket_transport *plain, int fd);
 
 #endif							/* RC_TRANSPORT_H */

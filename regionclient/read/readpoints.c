@@ -20,36 +20,36 @@
 #define MAX_REGIONS_IN_FLIGHT	16
 
 /* Failed attempts after which a region counts as unresponsive; enough to get past a stale location. */
-#define MAX_REGION_ATTEMPTS	3
+#define MAX_READ_POINT_TRIES_PER_REGION	3
 
 /* Field number of mvcc_read_point in ScanResponse. */
 #define MVCC_READ_POINT_FIELD	11
 
-typedef struct read_point_slot
+typedef struct read_point_request_slot
 {
 	rc_region_call rpc;
 	size_t		from;			/* [from, to) in `sorted`: one region's changes; empty if the lane is free */
 	size_t		to;
 	rc_bytes	key;			/* row key by which the region is located, from its first change */
-} read_point_slot;
+} read_point_request_slot;
 
-typedef struct indexed_changes
+typedef struct changes_with_array_index
 {
 	const rc_changes *changes;
 	size_t		index;			/* index in the caller's array of changes */
-} indexed_changes;
+} changes_with_array_index;
 
 struct rc_readpoints
 {
 	rc_child	child;			/* must be first; the client may be closed before this object */
 	rc_client  *client;
-	read_point_slot lanes[MAX_REGIONS_IN_FLIGHT];
+	read_point_request_slot lanes[MAX_REGIONS_IN_FLIGHT];
 	int			patience;
 	rc_visibility *verdicts;
 	rc_server_name timed_out_server;		/* server that has timed out; port 0 if none has */
 	size_t		next;			/* index in `sorted` of the next changes to assign to a lane */
 	size_t		n;
-	indexed_changes sorted[];	/* the changes, sorted by region */
+	changes_with_array_index sorted[];	/* the changes, sorted by region */
 };
 
 static void
@@ -64,15 +64,16 @@ release_readpoints(rc_child *child)
 static int
 compare_changes_by_region(const void *a, const void *b)
 {
-	return rc_bytes_compare(((const indexed_changes *) a)->changes->region,
-							((const indexed_changes *) b)->changes->region);
+	return rc_bytes_compare(((const changes_with_array_index *) a)->changes->region,
+							((const changes_with_array_index *) b)->changes->region);
 }
 
 rc_status
 rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int patience, rc_visibility *verdicts,
 				   rc_readpoints **points, rc_error *err)
 {
-	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(indexed_changes), release_readpoints);
+	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(changes_with_array_index),
+										release_readpoints);
 
 	*points = new;
 	if (new == NULL)
@@ -84,9 +85,9 @@ rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int p
 	{
 		verdicts[i] = RC_VISIBLE;
 		if (changes[i].region.len > 0)
-			new->sorted[new->n++] = (indexed_changes) {&changes[i], i};
+			new->sorted[new->n++] = (changes_with_array_index) {&changes[i], i};
 	}
-	qsort(new->sorted, new->n, sizeof(indexed_changes), compare_changes_by_region);
+	qsort(new->sorted, new->n, sizeof(changes_with_array_index), compare_changes_by_region);
 	for (int i = 0; i < MAX_REGIONS_IN_FLIGHT; i++)
 		rc_region_call_init(&new->lanes[i].rpc, client, new);
 	return RC_OK;
@@ -112,7 +113,7 @@ send_empty_scan(rc_region_call *rpc, rc_error *err)
 	if (rc_server_name_equal(&rpc->region->server->name, &points->timed_out_server))
 		return rc_error_set(err, RC_OPERATION_TIMEOUT, "no answer in time");
 	scan.has_start_row = scan.has_stop_row = scan.has_include_stop_row = scan.include_stop_row = true;
-	scan.start_row = scan.stop_row = rc_binary_data(((read_point_slot *) rpc)->key);
+	scan.start_row = scan.stop_row = rc_binary_data(((read_point_request_slot *) rpc)->key);
 	param.region = &region;
 	param.scan = &scan;
 	param.has_number_of_rows = param.has_close_scanner = param.close_scanner = true;
@@ -132,7 +133,7 @@ has_encoded_name(const rc_region *region, rc_bytes encoded)
 }
 
 static rc_status
-set_verdicts_from_read_point(rc_readpoints *points, read_point_slot *lane, rc_error *err)
+set_verdicts_from_read_point(rc_readpoints *points, read_point_request_slot *lane, rc_error *err)
 {
 	uint64_t	point;
 
@@ -140,7 +141,7 @@ set_verdicts_from_read_point(rc_readpoints *points, read_point_slot *lane, rc_er
 		return rc_region_blame(lane->rpc.region, "answer to a scan", err);
 	for (; lane->from < lane->to; lane->from++)
 	{
-		const indexed_changes *one = &points->sorted[lane->from];
+		const changes_with_array_index *one = &points->sorted[lane->from];
 
 		if (one->changes->sequence > point && has_encoded_name(lane->rpc.region, one->changes->region))
 			points->verdicts[one->index] = RC_NOT_YET_VISIBLE;
@@ -150,7 +151,7 @@ set_verdicts_from_read_point(rc_readpoints *points, read_point_slot *lane, rc_er
 }
 
 static rc_status
-mark_region_unresponsive(rc_readpoints *points, read_point_slot *lane)
+mark_region_unresponsive(rc_readpoints *points, read_point_request_slot *lane)
 {
 	for (; lane->from < lane->to; lane->from++)
 		points->verdicts[points->sorted[lane->from].index] = RC_REGION_SILENT;
@@ -177,10 +178,10 @@ record_read_point_failure(rc_region_call *rpc)
  * known, or RC_AGAIN to wait.
  */
 static rc_status
-step_read_point_request(rc_readpoints *points, read_point_slot *lane, rc_error *err)
+step_read_point_request(rc_readpoints *points, read_point_request_slot *lane, rc_error *err)
 {
 	static const rc_region_call_ops ops = {
-		.send = send_empty_scan,.note_failure = record_read_point_failure,.most_tries = MAX_REGION_ATTEMPTS
+		.send = send_empty_scan,.note_failure = record_read_point_failure,.most_tries = MAX_READ_POINT_TRIES_PER_REGION
 	};
 	const rc_changes *changes = points->sorted[lane->from].changes;
 	rc_bytes	keys = changes->keys;
@@ -196,7 +197,7 @@ step_read_point_request(rc_readpoints *points, read_point_slot *lane, rc_error *
 
 /* Assigns the next region's changes to the request slot `lane` if it is free. Returns false if the slot has no work. */
 static bool
-assign_next_region_to_slot(rc_readpoints *points, read_point_slot *lane)
+assign_next_region_to_slot(rc_readpoints *points, read_point_request_slot *lane)
 {
 	if (lane->from < lane->to)
 		return true;

@@ -79,13 +79,13 @@ rc_scanplace_is_end(const rc_scanplace *place, const rc_place *at)
 }
 
 bool
-rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *over)
+rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *scan_is_over)
 {
 	bool		reversed = place->spec->reversed;
 	rc_place	border = {false, reversed ? region->start : region->end, !reversed};
 
-	*over = border.key.len == 0 || rc_scanplace_is_end(place, &border);
-	if (*over)
+	*scan_is_over = border.key.len == 0 || rc_scanplace_is_end(place, &border);
+	if (*scan_is_over)
 		return true;
 	if (!set_scan_position(place, border.key, border.inclusive))
 		return false;
@@ -94,14 +94,14 @@ rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *over)
 }
 
 bool
-rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes cursor)
+rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes server_cursor)
 {
-	if (cursor.len == 0 || place->spec->meta || !rc_region_holds(region, cursor))
+	if (server_cursor.len == 0 || place->spec->meta || !rc_region_holds(region, server_cursor))
 		return false;
-	if (place->seen.len > 0 && compare_in_scan_order(place, cursor, rc_buf_bytes(&place->seen)) <= 0)
+	if (place->seen.len > 0 && compare_in_scan_order(place, server_cursor, rc_buf_bytes(&place->seen)) <= 0)
 		return false;
 	/* if out of memory, forget the cursor; resuming from the older position is only slower */
-	if (!rc_buf_set(&place->seen, cursor))
+	if (!rc_buf_set(&place->seen, server_cursor))
 		rc_buf_reset(&place->seen);
 	return true;
 }

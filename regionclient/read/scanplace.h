@@ -37,10 +37,10 @@ extern rc_place rc_scanplace_resume(const rc_scanplace *place, const rc_bytes *l
 /* Returns whether the position `at` is past the end of the range. */
 extern bool rc_scanplace_is_end(const rc_scanplace *place, const rc_place *at);
 
-/* Moves past an exhausted region, and sets *over if the range ends with it.  Returns false if out of memory. */
-extern bool rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *over);
+/* Moves past an exhausted region, and sets *scan_is_over if the range ends with it.  Returns false if out of memory. */
+extern bool rc_scanplace_leave(rc_scanplace *place, const rc_region *region, bool *scan_is_over);
 
 /* Records the cursor of a heartbeat from the region.  Returns false if it shows no progress. */
-extern bool rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes cursor);
+extern bool rc_scanplace_follow(rc_scanplace *place, const rc_region *region, rc_bytes server_cursor);
 
 #endif							/* RC_SCANPLACE_H */

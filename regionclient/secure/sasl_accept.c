@@ -18,7 +18,7 @@
 #define OFFERED_MAX_MESSAGE_BYTES	65536
 
 rc_status
-rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error *err)
+rc_acceptor_begin(rc_sasl_acceptor *acceptor, const rc_sink_config *config, rc_error *err)
 {
 	/*
 	 * No Kerberos replay cache is needed: a client that replays a ticket lacks the session key, and so cannot finish
@@ -32,7 +32,7 @@ rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error 
 	OM_uint32	ignored;
 	OM_uint32	major = gss_import_name(&minor, &text, (gss_OID) GSS_KRB5_NT_PRINCIPAL_NAME, &name);
 
-	*acceptor = (rc_acceptor) {.protection = config->protection};
+	*acceptor = (rc_sasl_acceptor) {.protection = config->protection};
 	if (major == GSS_S_COMPLETE)
 		major = gss_acquire_cred_from(&minor, name, GSS_C_INDEFINITE, (gss_OID_set) gss_mech_set_krb5, GSS_C_ACCEPT,
 									  &store, &acceptor->cred, NULL, NULL);
@@ -42,7 +42,7 @@ rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error 
 }
 
 static OM_uint32
-wrap_protection_offer(const rc_acceptor *acceptor, gss_buffer_t wrapped, OM_uint32 *minor)
+wrap_protection_offer(const rc_sasl_acceptor *acceptor, gss_buffer_t wrapped, OM_uint32 *minor)
 {
 	uint8_t		layers[4];
 	gss_buffer_desc plain = {sizeof(layers), layers};
@@ -54,7 +54,7 @@ wrap_protection_offer(const rc_acceptor *acceptor, gss_buffer_t wrapped, OM_uint
 }
 
 static rc_status
-accept_protection_choice(rc_acceptor *acceptor, rc_bytes choice, rc_error *err)
+accept_protection_choice(rc_sasl_acceptor *acceptor, rc_bytes choice, rc_error *err)
 {
 	for (int p = acceptor->protection; p <= RC_PROTECTION_PRIVACY && choice.len >= 4; p++)
 		if (choice.data[0] == RC_SASL_LAYER_AUTH << p)
@@ -67,7 +67,7 @@ accept_protection_choice(rc_acceptor *acceptor, rc_bytes choice, rc_error *err)
 }
 
 rc_status
-rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *err)
+rc_acceptor_step(rc_sasl_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *err)
 {
 	gss_buffer_desc theirs = {token.len, (void *) token.data};
 	gss_buffer_desc made = GSS_C_EMPTY_BUFFER;
@@ -98,7 +98,7 @@ rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *e
 }
 
 rc_status
-rc_acceptor_add_sasl_transport(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
+rc_acceptor_add_sasl_transport(rc_sasl_acceptor *acceptor, const rc_host *host, size_t max_unit,
 							   rc_transport **transport, rc_error *err)
 {
 	rc_transport *above = rc_sasl_transport_from_context(host, *transport, acceptor->context,
@@ -112,7 +112,7 @@ rc_acceptor_add_sasl_transport(rc_acceptor *acceptor, const rc_host *host, size_
 }
 
 void
-rc_acceptor_end(rc_acceptor *acceptor)
+rc_acceptor_end(rc_sasl_acceptor *acceptor)
 {
 	OM_uint32	minor;
 

@@ -42,24 +42,24 @@ extern rc_transport *rc_sasl_transport_from_context(const rc_host *host, rc_tran
 
 /* ----- sasl_accept.c: a server's side of a login ----- */
 
-typedef struct rc_acceptor
+typedef struct rc_sasl_acceptor
 {
 	gss_cred_id_t cred;
 	gss_ctx_id_t context;
 	rc_protection protection;	/* weakest acceptable; after the login, the client's choice */
 	int			tokens;			/* number of tokens received */
-} rc_acceptor;
+} rc_sasl_acceptor;
 
 /* Reads the principal's key from the keytab.  Call rc_acceptor_end even if this fails. */
-extern rc_status rc_acceptor_begin(rc_acceptor *acceptor, const rc_sink_config *config, rc_error *err);
+extern rc_status rc_acceptor_begin(rc_sasl_acceptor *acceptor, const rc_sink_config *config, rc_error *err);
 
 /* Processes a token from the client.  RC_AGAIN: send `out`, and pass the next token.  RC_OK: the login is complete. */
-extern rc_status rc_acceptor_step(rc_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *err);
+extern rc_status rc_acceptor_step(rc_sasl_acceptor *acceptor, rc_bytes token, rc_buf *out, rc_error *err);
 
 /* Stacks the SASL transport of the completed login on *transport. */
-extern rc_status rc_acceptor_add_sasl_transport(rc_acceptor *acceptor, const rc_host *host, size_t max_unit,
+extern rc_status rc_acceptor_add_sasl_transport(rc_sasl_acceptor *acceptor, const rc_host *host, size_t max_unit,
 												rc_transport **transport, rc_error *err);
-extern void rc_acceptor_end(rc_acceptor *acceptor);
+extern void rc_acceptor_end(rc_sasl_acceptor *acceptor);
 
 /* ----- tls_context.c, tls_transport.c ----- */
 

@@ -28,7 +28,7 @@ spawn_with_socket(const rc_helper_run *run, pid_t *pid, int *line, rc_error *err
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return rc_error_set(err, RC_NO_DESCRIPTORS, "could not create a socket: %s", strerror(errno));
-	error = rc_helper_spawn(run, ends[1], ends[1], pid);
+	error = rc_helper_spawn_process(run, ends[1], ends[1], pid);
 	close(ends[1]);
 	if (error != 0)
 	{

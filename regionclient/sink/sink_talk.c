@@ -142,7 +142,7 @@ begin_tls(rc_transport **transport, rc_error *err)
 static rc_status
 accept_kerberos_login(sink_connection *t, rc_error *err)
 {
-	rc_acceptor acceptor;
+	rc_sasl_acceptor acceptor;
 	rc_status	status = rc_acceptor_begin(&acceptor, config, err);
 
 	while (status == RC_OK && (status = receive_frame(t, RC_SASL_MAX_TOKEN, err)) == RC_OK &&
@@ -185,8 +185,8 @@ rc_status
 rc_sink_load_credentials(const rc_sink_config *given, rc_error *err)
 {
 	rc_security files = {.tls_cert = given->tls_cert,.tls_key = given->tls_key};
-	rc_acceptor acceptor;
-	rc_plain	nowhere;
+	rc_sasl_acceptor acceptor;
+	rc_socket_transport	nowhere;
 	rc_transport *trial = &nowhere.transport;
 	rc_status	status = RC_OK;
 
@@ -241,7 +241,7 @@ rc_status
 rc_sink_serve_connection(int fd, bool (*keep) (rc_bytes changes), rc_error *err)
 {
 	static const int on = 1;
-	rc_plain	plain;
+	rc_socket_transport	plain;
 	sink_connection		t = {.transport = &plain.transport};
 	rc_status	status;
 

@@ -22,7 +22,7 @@
 #define WRITE_CHUNK_BYTES	((size_t) 1024 * 1024)
 
 /* Upper bound on the granularity of file system timestamps. */
-#define FILE_CLOCK_TICK_MS		20
+#define FILE_TIMESTAMP_GRANULARITY_MS	20
 
 static rc_status
 file_error_from_errno(rc_error *err)
@@ -58,7 +58,7 @@ set_file_status(rc_file *file, const struct stat *about)
 	snprintf(file->status.version, sizeof(file->status.version), "%llu %lld %lld.%ld %u",
 			 (unsigned long long) about->st_ino,
 			 (long long) about->st_size, (long long) about->st_ctim.tv_sec, about->st_ctim.tv_nsec,
-			 age >= 0 && age < FILE_CLOCK_TICK_MS ? rc_client_random(file->storage->client) | 1 : 0);
+			 age >= 0 && age < FILE_TIMESTAMP_GRANULARITY_MS ? rc_client_random(file->storage->client) | 1 : 0);
 }
 
 void

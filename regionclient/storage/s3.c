@@ -171,7 +171,7 @@ build_next_s3_request(rc_transfer *transfer, rc_error *err)
 		return RC_OK;
 	if (rc_s3_keys_load(storage, err) != RC_OK)
 		return err->status;
-	if (storage->keys.command.len > 0 && (status = rc_s3_program_ensure_keys(transfer, err)) != RC_OK)
+	if (storage->keys.command.len > 0 && (status = rc_s3_ensure_keys_from_process(transfer, err)) != RC_OK)
 		return status;
 	transfer->token_number = storage->program_answers;
 	rc_s3_sign(exchange, &storage->keys, aws_region_of(storage), time(NULL));
@@ -282,7 +282,7 @@ retry_with_new_keys(rc_transfer *transfer, rc_bytes error)
  * completion whose response was lost may not be repeatable.
  */
 static bool
-restart_forgotten_upload(rc_transfer *transfer, rc_bytes error)
+restart_after_no_such_upload(rc_transfer *transfer, rc_bytes error)
 {
 	if (transfer->phase != RC_WRITE_PUBLISHES || transfer->restarted || !rc_bytes_contain(error, "NoSuchUpload"))
 		return false;
@@ -314,7 +314,7 @@ convert_s3_error_response(rc_transfer *transfer, rc_error *err)
 		rc_xml_decode_text(message, &words);
 	}
 	status = status_of_s3_error_code(name, exchange->code);
-	if (status == RC_STORAGE_LOGIN ? retry_with_new_keys(transfer, name) : restart_forgotten_upload(transfer, name))
+	if (status == RC_STORAGE_LOGIN ? retry_with_new_keys(transfer, name) : restart_after_no_such_upload(transfer, name))
 		status = RC_STORAGE_FAILED;
 	return rc_exchange_error(transfer, status, &words, err);
 }
@@ -378,4 +378,4 @@ interpret_response(rc_transfer *transfer, rc_error *err)
 	}
 }
 
-const rc_backend rc_s3 = {build_next_s3_request, check_s3_response_headers, interpret_response, NULL};
+const rc_storage_protocol_ops rc_s3 = {build_next_s3_request, check_s3_response_headers, interpret_response, NULL};

@@ -151,7 +151,7 @@ install_newly_read_keys(rc_storage *storage, rc_s3_keys *read)
 
 	if (read->command.len == 0 || !rc_bytes_equal(rc_buf_bytes(&read->command), rc_buf_bytes(&old.command)))
 	{
-		rc_s3_program_stop(storage);
+		rc_s3_stop_credential_process(storage);
 		storage->keys = *read;
 		*read = old;
 	}

@@ -23,7 +23,7 @@
 /* The wrapper script appends the exit code, and the line "end" that terminates a helper program's output. */
 #define SHELL					"/bin/sh"
 #define WRAPPER_SCRIPT			SHELL " -c \"$0\"; printf '\\n%03d\\nend\\n' $?"
-#define WRAPPER_TRAILER_BYTES	(sizeof("\n000\nend\n") - 1)
+#define EXIT_STATUS_TRAILER_BYTES	(sizeof("\n000\nend\n") - 1)
 
 static bool
 find_json_member(rc_bytes answer, const char *name, rc_bytes *value)
@@ -48,7 +48,7 @@ copy_key_from_json(rc_bytes answer, const char *name, rc_buf *key)
 }
 
 const char *
-rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now)
+rc_s3_parse_credential_process_json(rc_s3_keys *keys, rc_bytes answer, int64_t now)
 {
 	rc_bytes	value;
 	int64_t		expires = INT64_MAX;
@@ -91,20 +91,20 @@ start_credential_process(rc_storage *storage, rc_error *err)
 static rc_status
 take_keys_from_program_output(rc_storage *storage, const char *output, rc_error *err)
 {
-	size_t		len = strlen(output) - rc_min(strlen(output), WRAPPER_TRAILER_BYTES);
+	size_t		len = strlen(output) - rc_min(strlen(output), EXIT_STATUS_TRAILER_BYTES);
 	long		code = output[len] == '\n' ? strtol(output + len, NULL, 10) : 0;
 	const char *fault;
 
 	if (code != 0)
 		return rc_error_set(err, RC_STORAGE_LOGIN, "credential_process ended with exit code %ld", code);
-	if ((fault = rc_s3_program_parse(&storage->keys, rc_bytes_of(output, len), time(NULL))) != NULL)
+	if ((fault = rc_s3_parse_credential_process_json(&storage->keys, rc_bytes_of(output, len), time(NULL))) != NULL)
 		return rc_error_set(err, RC_STORAGE_LOGIN, "credential_process printed %s", fault);
 	storage->program_answers++;
 	return RC_OK;
 }
 
 rc_status
-rc_s3_program_ensure_keys(rc_transfer *transfer, rc_error *err)
+rc_s3_ensure_keys_from_process(rc_transfer *transfer, rc_error *err)
 {
 	rc_storage *storage = transfer->file->storage;
 	char	   *output;
@@ -124,12 +124,12 @@ rc_s3_program_ensure_keys(rc_transfer *transfer, rc_error *err)
 		status = take_keys_from_program_output(storage, output, err);
 	else if (status != RC_NO_MEMORY)
 		status = err->status = RC_STORAGE_LOGIN;
-	rc_s3_program_stop(storage);
+	rc_s3_stop_credential_process(storage);
 	return status;
 }
 
 void
-rc_s3_program_stop(rc_storage *storage)
+rc_s3_stop_credential_process(rc_storage *storage)
 {
 	rc_helper_stop(&storage->program);
 	rc_helper_wipe_output(&storage->program);

@@ -47,7 +47,7 @@ rc_storage_cancel_unneeded_login(rc_storage *storage)
 		if (transfer != storage->hdfs.token_transfer && transfer->awaited)
 			return;
 	rc_hdfs_stop_token_request(storage);
-	rc_s3_program_stop(storage);
+	rc_s3_stop_credential_process(storage);
 }
 
 void

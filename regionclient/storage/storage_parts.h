@@ -51,7 +51,7 @@ extern void rc_url_append_authority(rc_buf *out, const rc_origin *origin);
 
 /* ----- the objects ----- */
 
-typedef enum rc_operation
+typedef enum rc_file_operation
 {
 	RC_FILE_STAT,
 	RC_FILE_READ,
@@ -61,7 +61,7 @@ typedef enum rc_operation
 	RC_FILE_MAKE_DIRECTORY,		/* uses rc_file.mode; S3 has no directories */
 	RC_FILE_GET_TOKEN,			/* gets an HDFS delegation token; RC_FILE_CANCEL_TOKEN cancels it */
 	RC_FILE_CANCEL_TOKEN
-} rc_operation;
+} rc_file_operation;
 
 /* The phases of writing a file. */
 typedef enum rc_write_phase
@@ -108,7 +108,7 @@ typedef struct rc_storage
 	rc_client  *client;
 	rc_storage_config config;
 	rc_storage_url url;
-	const struct rc_backend *backend;	/* WebHDFS or S3; NULL for local files */
+	const struct rc_storage_protocol_ops *backend;	/* WebHDFS or S3; NULL for local files */
 	struct rc_transfer *running;	/* unfinished remote transfers, oldest first */
 	int			requests;		/* number of HTTP requests in flight */
 	bool		server_responded;	/* a server has responded at least once */
@@ -171,7 +171,7 @@ struct rc_transfer
 {
 	struct rc_transfer *next;
 	rc_file    *file;
-	rc_operation operation;
+	rc_file_operation operation;
 	rc_status	status;			/* RC_AGAIN until the transfer has ended */
 	rc_error	error;			/* the most recent failure */
 
@@ -217,7 +217,7 @@ struct rc_transfer
  * The protocol of a remote storage.  RC_STORAGE_UNREACHABLE and RC_STORAGE_BUSY are retried until a timeout,
  * RC_STORAGE_FAILED only a few times.  Error messages give only the reason, without the file name.
  */
-typedef struct rc_backend
+typedef struct rc_storage_protocol_ops
 {
 	/* Builds the next request.  Returns RC_AGAIN if the request cannot be made yet. */
 	rc_status	(*prepare) (rc_transfer *transfer, rc_error *err);
@@ -230,9 +230,9 @@ typedef struct rc_backend
 
 	/* Called when an attempt has failed and will be retried.  May be NULL. */
 	void		(*failed) (rc_transfer *transfer);
-} rc_backend;
+} rc_storage_protocol_ops;
 
-extern const rc_backend rc_webhdfs, rc_s3;
+extern const rc_storage_protocol_ops rc_webhdfs, rc_s3;
 
 /* ----- storage_client.c ----- */
 
@@ -311,14 +311,14 @@ extern void rc_s3_add_headers(rc_exchange *exchange, const char *text, bool crea
 /* ----- s3_program.c ----- */
 
 /* Returns RC_OK once the storage has unexpired keys from its command, and RC_AGAIN until then. */
-extern rc_status rc_s3_program_ensure_keys(rc_transfer *transfer, rc_error *err);
-extern void rc_s3_program_stop(rc_storage *storage);
+extern rc_status rc_s3_ensure_keys_from_process(rc_transfer *transfer, rc_error *err);
+extern void rc_s3_stop_credential_process(rc_storage *storage);
 
 /*
  * Parses the program's output into *keys.  Returns NULL, or a description of the fault.  `now` is in seconds since
  * 1970.
  */
-extern const char *rc_s3_program_parse(rc_s3_keys *keys, rc_bytes answer, int64_t now);
+extern const char *rc_s3_parse_credential_process_json(rc_s3_keys *keys, rc_bytes answer, int64_t now);
 
 /* ----- s3_keys.c, s3_signature.c ----- */
 

@@ -101,7 +101,7 @@ rc_transfer_record_progress(rc_transfer *transfer)
 
 /* Returns the number of attempts made without delay: one for each NameNode, and at least two. */
 static int
-count_attempts_without_delay(const rc_storage *storage)
+max_attempts_before_backoff(const rc_storage *storage)
 {
 	return storage->url.norigins > 2 ? (int) storage->url.norigins : 2;
 }
@@ -124,7 +124,7 @@ should_stop_retrying(const rc_transfer *transfer, int64_t now)
 	if (transfer->server_failures >= MAX_SERVER_ERRORS_IN_A_ROW)
 		return true;
 	return transfer->awaited && !storage->server_responded && transfer->error.status == RC_STORAGE_UNREACHABLE &&
-		transfer->failures >= count_attempts_without_delay(storage) &&
+		transfer->failures >= max_attempts_before_backoff(storage) &&
 		now - transfer->progress_at >= storage->client->config.connect_timeout;
 }
 
@@ -136,7 +136,7 @@ retry_or_fail(rc_transfer *transfer, int64_t now)
 	rc_status	status = transfer->error.status;
 	bool		is_transient = status == RC_STORAGE_UNREACHABLE || status == RC_STORAGE_BUSY ||
 		status == RC_STORAGE_FAILED;
-	int			pauses = ++transfer->failures - count_attempts_without_delay(storage);
+	int			pauses = ++transfer->failures - max_attempts_before_backoff(storage);
 	int64_t		pause = pauses < 0 ? 0 :
 		pauses > 5 ? MAX_RETRY_DELAY_MS : earlier_time(MIN_RETRY_DELAY_MS << pauses, MAX_RETRY_DELAY_MS);
 
@@ -214,7 +214,7 @@ may_send_request_now(const rc_transfer *transfer, int64_t now)
 
 	return now >= transfer->retry_at &&
 		(transfer->awaited ||
-		 (storage->requests < MAX_REQUESTS_IN_FLIGHT && transfer->failures < count_attempts_without_delay(storage)));
+		 (storage->requests < MAX_REQUESTS_IN_FLIGHT && transfer->failures < max_attempts_before_backoff(storage)));
 }
 
 static int64_t

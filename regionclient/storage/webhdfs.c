@@ -388,6 +388,6 @@ check_content_range(rc_transfer *transfer, rc_error *err)
 	return RC_OK;
 }
 
-const rc_backend rc_webhdfs = {
+const rc_storage_protocol_ops rc_webhdfs = {
 	build_next_webhdfs_request, check_content_range, interpret_response, switch_server_after_failure
 };

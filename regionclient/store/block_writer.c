@@ -84,7 +84,7 @@ create_deflater(const rc_host *host)
 	if (z == NULL)
 		return NULL;
 	*z = (z_stream) {.zalloc = zlib_alloc,.zfree = zlib_free,.opaque = (voidpf) host};
-	if (deflateInit2(z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + GZIP_HEADER, ZLIB_MEM_LEVEL,
+	if (deflateInit2(z, Z_DEFAULT_COMPRESSION, Z_DEFLATED, MAX_WBITS + WINDOW_BITS_GZIP_FLAG, ZLIB_MEM_LEVEL,
 					 Z_DEFAULT_STRATEGY) == Z_OK)
 		return z;
 	host->free(host->ctx, z);
@@ -171,7 +171,7 @@ add_header_and_checksums(rc_block_writer *blocks, rc_block_kind kind, size_t sta
 	rc_store_u64(header + HEADER_PREVIOUS_BLOCK_OFFSET, (uint64_t) blocks->previous[kind]);
 	header[HEADER_CHECKSUM_TYPE_OFFSET] = CHECKSUM_CRC32;
 	rc_store_u32(header + HEADER_CHUNK_SIZE_OFFSET, BYTES_PER_CHECKSUM);
-	rc_store_u32(header + HEADER_CHECKED_SIZE_OFFSET, (uint32_t) checked);
+	rc_store_u32(header + HEADER_CHECKSUMMED_SIZE_OFFSET, (uint32_t) checked);
 	for (size_t at = 0; at < checked; at += BYTES_PER_CHECKSUM, sum += sizeof(uint32_t))
 		rc_store_u32(sum,
 					 (uint32_t) crc32(0, header + at,

@@ -9,7 +9,7 @@
 #include "hfile_format.h"
 
 /* Offset of the number of hash functions in the Bloom filter's meta block. */
-#define META_HASH_COUNT_OFFSET	12
+#define BLOOM_META_HASH_COUNT_OFFSET	12
 
 /* Filters with more hash functions are ignored.  An error rate of one in a billion needs only 30. */
 #define MAX_BLOOM_HASH_FUNCTIONS	64
@@ -39,7 +39,7 @@ rc_bloom_hash(rc_bytes key, uint32_t seed)
 
 /* Parses the Bloom filter's meta block.  An unsupported kind of filter yields no entries. */
 static bool
-parse_bloom_meta_block(const rc_hfile *file, rc_part *part)
+parse_bloom_meta_block(const rc_hfile *file, rc_cached_hfile_part *part)
 {
 	rc_reader	r;
 	uint32_t	version;
@@ -54,7 +54,7 @@ parse_bloom_meta_block(const rc_hfile *file, rc_part *part)
 	hash = rc_reader_u32(&r);
 	rc_reader_bytes(&r, 16);
 	chunks = rc_reader_u32(&r);
-	if (version != BLOOM_VERSION || hash != HASH_MURMUR || hashes > MAX_BLOOM_HASH_FUNCTIONS ||
+	if (version != BLOOM_VERSION || hash != BLOOM_HASH_TYPE_MURMUR || hashes > MAX_BLOOM_HASH_FUNCTIONS ||
 		rc_reader_vlong(&r) != 0)
 		return true;
 	for (uint32_t i = 0; i < chunks && !r.failed; i++)
@@ -70,7 +70,7 @@ parse_bloom_meta_block(const rc_hfile *file, rc_part *part)
 }
 
 static bool
-parse_bloom_chunk(const rc_hfile *file, rc_part *part)
+parse_bloom_chunk(const rc_hfile *file, rc_cached_hfile_part *part)
 {
 	(void) file;
 	return part->memory.len > 0 && part->memory.len <= INT32_MAX / 8;
@@ -86,7 +86,7 @@ rc_bloom_load(rc_hfile *file, rc_error *err)
 }
 
 static bool
-bloom_chunk_may_contain_row(const rc_part *chunk, uint32_t hashes, rc_bytes row)
+bloom_chunk_may_contain_row(const rc_cached_hfile_part *chunk, uint32_t hashes, rc_bytes row)
 {
 	uint32_t	hash = rc_bloom_hash(row, 0);
 	uint32_t	step = rc_bloom_hash(row, hash);
@@ -126,6 +126,6 @@ rc_bloom_test_row(rc_hfile *file, rc_bytes row, bool *may_have, rc_error *err)
 		return err->status;
 	else
 		*may_have = bloom_chunk_may_contain_row(file->bloom_chunk,
-									  rc_load_u32(file->bloom_index->memory.data + META_HASH_COUNT_OFFSET), row);
+									  rc_load_u32(file->bloom_index->memory.data + BLOOM_META_HASH_COUNT_OFFSET), row);
 	return RC_OK;
 }

@@ -110,7 +110,7 @@ rc_bloom_write_meta(rc_bloom_writer *bloom, rc_block_writer *blocks)
 	rc_buf_put_u32(&meta, BLOOM_VERSION);
 	rc_buf_put_u64(&meta, bloom->bytes);
 	rc_buf_put_u32(&meta, BLOOM_HASH_FUNCTIONS);
-	rc_buf_put_u32(&meta, HASH_MURMUR);
+	rc_buf_put_u32(&meta, BLOOM_HASH_TYPE_MURMUR);
 	rc_buf_put_u64(&meta, bloom->rows);
 	rc_buf_put_u64(&meta, bloom->capacity);
 	rc_buf_put_u32(&meta, bloom->nchunks);

@@ -340,8 +340,8 @@ rc_cursor_prepare_seek(rc_hfile *file, const rc_range *range, bool onward, bool 
 	file->stop_offset = file->facts.data_end;
 	if (range->stop.len > 0 && rc_index_find_offset_after_row(file, range->stop, &file->stop_offset, err) != RC_OK)
 		return err->status;
-	rc_ahead_announce_range(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset,
-							file->stop_offset, eager);
+	rc_ahead_set_expected_range(file, file->block.end != 0 && offset == file->block.offset ? file->block.end : offset,
+								file->stop_offset, eager);
 	return RC_OK;
 }
 

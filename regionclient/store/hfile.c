@@ -31,7 +31,7 @@ read_local_file_bytes(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, 
 		if (!rc_search_next_directory(&file->search, status) || rc_search_open_in_directory(file, err) != RC_OK)
 			return err->status;
 	}
-	rc_search_record_directory(file);
+	rc_search_remember_found_directory(file);
 	return rc_hfile_check_size(file, err);
 }
 
@@ -67,7 +67,7 @@ checksums_match(const rc_hfile *file, rc_bytes stored)
 {
 	uint8_t		type = stored.data[HEADER_CHECKSUM_TYPE_OFFSET];
 	uint64_t	chunk = rc_load_u32(stored.data + HEADER_CHUNK_SIZE_OFFSET);
-	uint64_t	checked = rc_load_u32(stored.data + HEADER_CHECKED_SIZE_OFFSET);
+	uint64_t	checked = rc_load_u32(stored.data + HEADER_CHECKSUMMED_SIZE_OFFSET);
 
 	if (type > CHECKSUM_CRC32C || chunk == 0 || checked < BLOCK_HEADER_SIZE ||
 		stored.len != checked + (checked + chunk - 1) / chunk * 4)
@@ -86,7 +86,7 @@ checksums_match(const rc_hfile *file, rc_bytes stored)
 
 /* Makes the contents of file->scratch the block's data, by swapping the buffers. */
 static void
-swap_in_scratch(rc_hfile *file, rc_block *block)
+swap_block_and_scratch_buffers(rc_hfile *file, rc_block *block)
 {
 	rc_buf		before = block->memory;
 
@@ -103,27 +103,27 @@ decompress_and_decode(rc_hfile *file, rc_block *block, rc_error *err)
 	size_t		len = rc_load_u32(header + HEADER_PLAIN_SIZE_OFFSET);
 
 	block->data = rc_bytes_of(header + BLOCK_HEADER_SIZE,
-							  rc_load_u32(header + HEADER_CHECKED_SIZE_OFFSET) - BLOCK_HEADER_SIZE);
+							  rc_load_u32(header + HEADER_CHECKSUMMED_SIZE_OFFSET) - BLOCK_HEADER_SIZE);
 	rc_buf_reset(&file->scratch);
 	if (len > file->snapshot->limit)
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a block that is too large", file->path);
 	if (file->facts.codec != CODEC_NONE && rc_buf_reserve(&file->scratch, len) == NULL)
 		return rc_no_memory(err);
 	if (file->facts.codec == CODEC_NONE ? block->data.len != len :
-		!rc_inflate(file->facts.codec, block->data, file->scratch.data, len))
+		!rc_decompress_hfile_block(file->facts.codec, block->data, file->scratch.data, len))
 		return rc_store_damaged_file_error(err, file->path,
 										   "the block at %" PRIu64 " does not decompress, or needs a dictionary",
 										   block->offset);
 	if (file->facts.codec != CODEC_NONE)
 	{
 		file->scratch.len = len;
-		swap_in_scratch(file, block);
+		swap_block_and_scratch_buffers(file, block);
 	}
 	if (!block_has_magic(block, MAGIC_ENCODED_DATA))
 		return RC_OK;
 	if (rc_block_decode(block->data, file->facts.form, file->snapshot->limit, &file->scratch, err) != RC_OK)
 		return rc_error_set(err, err->status, "file \"%s\" %s", file->path, err->message);
-	swap_in_scratch(file, block);
+	swap_block_and_scratch_buffers(file, block);
 	return RC_OK;
 }
 
@@ -168,10 +168,11 @@ rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char *magic, rc_block
 /* ----- parts ----- */
 
 static rc_status
-parse_block_into_cache_part(rc_hfile *file, const rc_block *block, rc_part_parser parse,
-							rc_part **holder, rc_error *err)
+parse_block_into_cache_entry(rc_hfile *file, const rc_block *block, rc_part_parser parse,
+							 rc_cached_hfile_part **holder, rc_error *err)
 {
-	rc_part    *part = *holder = rc_part_create(file->snapshot->manifest->cache, block->offset, block->data.len);
+	rc_cached_hfile_part    *part = *holder = rc_part_create(file->snapshot->manifest->cache, block->offset,
+															 block->data.len);
 	bool		good;
 
 	if (part == NULL)
@@ -196,7 +197,7 @@ parse_block_into_cache_part(rc_hfile *file, const rc_block *block, rc_part_parse
 
 rc_status
 rc_hfile_get_parsed_block(rc_hfile *file, const rc_index_entry *block, const char *magic, rc_part_parser parse,
-						  rc_part **holder, rc_error *err)
+						  rc_cached_hfile_part **holder, rc_error *err)
 {
 	rc_block	read = {.memory.host = file->snapshot->host};
 	rc_status	status;
@@ -213,7 +214,7 @@ rc_hfile_get_parsed_block(rc_hfile *file, const rc_index_entry *block, const cha
 	if (status == RC_OK)
 	{
 		rc_ahead_free_range(file, read.offset, read.end);
-		status = parse_block_into_cache_part(file, &read, parse, holder, err);
+		status = parse_block_into_cache_entry(file, &read, parse, holder, err);
 	}
 	rc_buf_free(&read.memory);
 	return status;

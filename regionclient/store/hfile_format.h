@@ -34,7 +34,7 @@
 #define HEADER_PREVIOUS_BLOCK_OFFSET	16		/* file offset of the previous block of the same kind, or -1 */
 #define HEADER_CHECKSUM_TYPE_OFFSET		24
 #define HEADER_CHUNK_SIZE_OFFSET		25
-#define HEADER_CHECKED_SIZE_OFFSET		29		/* number of bytes that the checksums cover: header and contents */
+#define HEADER_CHECKSUMMED_SIZE_OFFSET	29		/* number of bytes that the checksums cover: header and contents */
 
 /* Checksum types, with the codes of HBase's ChecksumType. */
 enum
@@ -49,7 +49,7 @@ enum
 };
 
 /* zlib.h: adding this constant to windowBits selects the gzip format. */
-#define GZIP_HEADER		16
+#define WINDOW_BITS_GZIP_FLAG	16
 
 /* Data block encodings, with the IDs of HBase's DataBlockEncoding. */
 enum
@@ -95,12 +95,12 @@ enum
 
 /* Field numbers of FileInfoProto and BytesBytesPair */
 #define FILE_INFO_PAIR_FIELD	1
-#define PAIR_NAME				1
-#define PAIR_VALUE				2
+#define FILE_INFO_NAME_FIELD	1
+#define FILE_INFO_VALUE_FIELD	2
 
 /* The Bloom filter's format version (CompoundBloomFilterBase) and hash type (Hash) */
 #define BLOOM_VERSION	3
-#define HASH_MURMUR		1
+#define BLOOM_HASH_TYPE_MURMUR	1
 
 /* Returns HBase's MurmurHash of a key. */
 extern uint32_t rc_bloom_hash(rc_bytes key, uint32_t seed);

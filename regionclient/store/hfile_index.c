@@ -34,7 +34,7 @@ parse_index_entry(const rc_hfile *file, rc_reader *r, size_t key_len, rc_buf *en
 }
 
 static bool
-parse_root_index_block(const rc_hfile *file, rc_part *part)
+parse_root_index_block(const rc_hfile *file, rc_cached_hfile_part *part)
 {
 	uint64_t	count = file->facts.nroot_entries;
 	rc_reader	r;
@@ -55,7 +55,7 @@ rc_index_load(rc_hfile *file, rc_error *err)
 
 /* Parses a non-root index block: the number of entries, their start offsets and the final end offset, the entries. */
 static bool
-parse_non_root_index_block(const rc_hfile *file, rc_part *part)
+parse_non_root_index_block(const rc_hfile *file, rc_cached_hfile_part *part)
 {
 	rc_bytes	offsets;
 	rc_reader	r;

@@ -32,8 +32,8 @@ find_file_info_value(rc_bytes pairs, const char *name)
 	rc_field	f;
 
 	for (rc_reader_init(&r, pairs); rc_field_next(&r, &f);)
-		if (rc_field_find_bytes(f.bytes, PAIR_NAME, &first) && rc_bytes_equal(first, rc_bytes_cstr(name)) &&
-			rc_field_find_bytes(f.bytes, PAIR_VALUE, &second))
+		if (rc_field_find_bytes(f.bytes, FILE_INFO_NAME_FIELD, &first) && rc_bytes_equal(first, rc_bytes_cstr(name)) &&
+			rc_field_find_bytes(f.bytes, FILE_INFO_VALUE_FIELD, &second))
 			return second;
 	return rc_bytes_of(NULL, 0);
 }
@@ -172,7 +172,7 @@ parse_trailer(rc_hfile *file, uint64_t *info_offset, rc_error *err)
 
 /* Clears bloom_offset unless a Bloom meta block is there: a file may name a filter type without having a filter. */
 static rc_status
-confirm_bloom_filter(rc_hfile *file, rc_error *err)
+clear_bloom_offset_if_no_filter(rc_hfile *file, rc_error *err)
 {
 	static const char magic[] = MAGIC_BLOOM_META;
 
@@ -190,12 +190,12 @@ confirm_bloom_filter(rc_hfile *file, rc_error *err)
  * file->info.
  */
 static rc_status
-copy_metadata_to_cache_part(rc_hfile *file, rc_error *err)
+copy_metadata_to_cache_entry(rc_hfile *file, rc_error *err)
 {
 	rc_bytes	last_row = file->facts.last_row;
 	rc_hfile_metadata *copy;
 
-	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_METADATA_PSEUDO_OFFSET,
+	if ((file->info = rc_part_create(file->snapshot->manifest->cache, RC_HFILE_METADATA_CACHE_KEY,
 									 sizeof(rc_hfile_metadata) + last_row.len)) == NULL)
 		return rc_no_memory(err);
 	copy = RC_ITEMS(file->info->memory, rc_hfile_metadata);
@@ -215,7 +215,7 @@ read_hfile_metadata(rc_hfile *file, rc_error *err)
 	bool		good = parse_trailer(file, &offset, err) == RC_OK &&
 		rc_hfile_read_block(file, offset, MAGIC_FILE_INFO, &info, err) == RC_OK &&
 		parse_file_info_block(file, &info, err) == RC_OK &&
-		confirm_bloom_filter(file, err) == RC_OK && copy_metadata_to_cache_part(file, err) == RC_OK;
+		clear_bloom_offset_if_no_filter(file, err) == RC_OK && copy_metadata_to_cache_entry(file, err) == RC_OK;
 
 	rc_buf_free(&info.memory);
 	file->facts.last_row = rc_bytes_of(NULL, 0);

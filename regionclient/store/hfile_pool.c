@@ -58,7 +58,7 @@ allocate_hfile(rc_snapshot *snapshot, const rc_storeregion *region, rc_storefile
 		free_file(file);
 		return NULL;
 	}
-	if ((file->info = rc_part_find(listed, RC_METADATA_PSEUDO_OFFSET)) != NULL && snapshot->remote)
+	if ((file->info = rc_part_find(listed, RC_HFILE_METADATA_CACHE_KEY)) != NULL && snapshot->remote)
 		file->facts = *RC_ITEMS(file->info->memory, rc_hfile_metadata);
 	else if (snapshot->remote && listed->size == 0)
 		file->stat = rc_file_stat(file->handle);
@@ -104,7 +104,7 @@ locate_file_and_get_size(rc_hfile *file, rc_error *err)
 		if (!rc_search_next_directory(&file->search, status) || rc_search_open_in_directory(file, err) != RC_OK)
 			return err->status;
 	}
-	rc_search_record_directory(file);
+	rc_search_remember_found_directory(file);
 	if (file->facts.size == 0)
 		file->facts.size = rc_file_known_status(file->handle)->size;
 	return rc_hfile_check_size(file, err);
@@ -238,7 +238,7 @@ void
 rc_hfile_release(rc_hfile *file)
 {
 	rc_ahead_free_outside_range(file, 0, 0);
-	file->ahead = (rc_ahead) {0};
+	file->ahead = (rc_hfile_read_ahead) {0};
 	rc_cursor_release(file);
 	release_file_to_list(file, &file->snapshot->idle);
 	rc_hfile_trim_idle_files(file->snapshot, MAX_IDLE_FILES);

@@ -41,7 +41,7 @@
 #define FAST_DIFF_MAX_OVERHEAD		(1 + 3 * 5)
 
 /* Maximum timestamp bytes shared with the previous cell; FastDiffDeltaEncoder stores the count in three bits. */
-#define MAX_SHARED_TIME_BYTES	7
+#define MAX_TIMESTAMP_PREFIX_BYTES	7
 
 /*
  * FixedFileTrailer: a file ends with its minor version, which is HFileReaderImpl.MAX_MINOR_VERSION, and its
@@ -385,7 +385,7 @@ store_cell_as_difference(rc_hfile_writer *writer, uint8_t *to, rc_bytes value)
 {
 	const uint8_t *tail = writer->key.data + writer->key.len - KEY_TIME_AND_TYPE_BYTES;
 	const uint8_t *last_tail = writer->last_key.data + writer->last_key.len - KEY_TIME_AND_TYPE_BYTES;
-	size_t		shared_time = shared_prefix_length(tail, last_tail, MAX_SHARED_TIME_BYTES);
+	size_t		shared_time = shared_prefix_length(tail, last_tail, MAX_TIMESTAMP_PREFIX_BYTES);
 	bool		same_value =
 		rc_bytes_equal(value, rc_bytes_of(writer->block.data + writer->last_value_at, writer->last_value_len));
 	int			same = (writer->key.len == writer->last_key.len ? DIFF_FLAG_SAME_KEY_LENGTH : 0) |
@@ -528,8 +528,8 @@ put_file_info_entry(rc_buf *out, const char *name, rc_bytes value)
 {
 	size_t		pair = rc_field_begin(out, FILE_INFO_PAIR_FIELD);
 
-	rc_field_put_bytes(out, PAIR_NAME, rc_bytes_cstr(name));
-	rc_field_put_bytes(out, PAIR_VALUE, value);
+	rc_field_put_bytes(out, FILE_INFO_NAME_FIELD, rc_bytes_cstr(name));
+	rc_field_put_bytes(out, FILE_INFO_VALUE_FIELD, value);
 	rc_field_end(out, pair);
 }
 

@@ -26,8 +26,8 @@ static bool
 gunzip(rc_bytes in, uint8_t *out, size_t len)
 {
 	z_stream	z = {.next_in = (Bytef *) in.data,.avail_in = (uInt) in.len,.next_out = out,.avail_out = (uInt) len};
-	bool		whole = inflateInit2(&z, MAX_WBITS + GZIP_HEADER) == Z_OK && inflate(&z, Z_FINISH) == Z_STREAM_END &&
-		z.avail_out == 0;
+	bool		whole = inflateInit2(&z, MAX_WBITS + WINDOW_BITS_GZIP_FLAG) == Z_OK &&
+		inflate(&z, Z_FINISH) == Z_STREAM_END && z.avail_out == 0;
 
 	inflateEnd(&z);
 	return whole;
@@ -73,7 +73,7 @@ decompress_hadoop_block_stream(uint64_t codec, rc_bytes in, uint8_t *out, size_t
 }
 
 bool
-rc_inflate(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
+rc_decompress_hfile_block(uint64_t codec, rc_bytes in, uint8_t *out, size_t len)
 {
 	if (codec == CODEC_GZ)
 		return gunzip(in, out, len);

@@ -13,24 +13,24 @@
 
 /* Limits on the MOB files that a scan keeps open: their number, and the total bytes of their blocks. */
 #define MAX_OPEN_MOB_FILES	256
-#define MAX_MOB_BLOCK_BYTES	((size_t) 64 * 1024 * 1024)
+#define OPEN_MOB_FILES_MAX_BYTES	((size_t) 64 * 1024 * 1024)
 
 /* Offset of the file name in a MOB reference, after the length of the value. */
-#define MOB_NAME_OFFSET		4
+#define MOB_REF_FILE_NAME_OFFSET	4
 
-typedef struct rc_unlisted_file
+typedef struct rc_mob_file_not_in_manifest
 {
-	struct rc_unlisted_file *next;
+	struct rc_mob_file_not_in_manifest *next;
 	rc_storefile file;
 	uint8_t		names[];
-} rc_unlisted_file;
+} rc_mob_file_not_in_manifest;
 
 void
-rc_mob_forget_unlisted(rc_snapshot *snapshot)
+rc_mob_free_files_not_in_manifest(rc_snapshot *snapshot)
 {
 	while (snapshot->unlisted != NULL)
 	{
-		rc_unlisted_file *unlisted = snapshot->unlisted;
+		rc_mob_file_not_in_manifest *unlisted = snapshot->unlisted;
 
 		snapshot->unlisted = unlisted->next;
 		rc_parts_evict(&unlisted->file);
@@ -45,15 +45,15 @@ rc_mob_forget_unlisted(rc_snapshot *snapshot)
 static rc_storefile *
 find_or_add_unlisted_mob_file(rc_snapshot *snapshot, const rc_family_desc *family, rc_bytes table, rc_bytes name)
 {
-	rc_unlisted_file **link = &snapshot->unlisted;
-	rc_unlisted_file *found;
+	rc_mob_file_not_in_manifest **link = &snapshot->unlisted;
+	rc_mob_file_not_in_manifest *found;
 
 	while (*link != NULL && ((*link)->file.family != family || !rc_bytes_equal((*link)->file.name, name)))
 		link = &(*link)->next;
 	if ((found = *link) != NULL)
 		*link = found->next;
 	else if ((found = snapshot->host->alloc(snapshot->host->ctx,
-											sizeof(rc_unlisted_file) + table.len + name.len)) == NULL)
+											sizeof(rc_mob_file_not_in_manifest) + table.len + name.len)) == NULL)
 		return NULL;
 	else
 		found->file = (rc_storefile) {
@@ -81,8 +81,8 @@ open_mob_file(rc_mob_reader *reader, rc_storefile *listed, rc_error *err)
 	rc_hfile   *file;
 	size_t		bytes = 0;
 
-	for (int n = 1; *link != NULL && (*link)->listed != listed && n < MAX_OPEN_MOB_FILES && bytes < MAX_MOB_BLOCK_BYTES;
-		 n++)
+	for (int n = 1;
+		 *link != NULL && (*link)->listed != listed && n < MAX_OPEN_MOB_FILES && bytes < OPEN_MOB_FILES_MAX_BYTES; n++)
 	{
 		bytes += (*link)->block.memory.cap + (*link)->spare.cap + (*link)->scratch.cap;
 		link = &(*link)->next;
@@ -128,7 +128,8 @@ static rc_status
 fetch_value_of_mob_reference(rc_mob_reader *reader, const rc_mob_reference *reference, rc_cell *cell, rc_error *err)
 {
 	const rc_hfile *from = reference->file;
-	rc_bytes	name = rc_bytes_of(cell->value.data + MOB_NAME_OFFSET, cell->value.len - MOB_NAME_OFFSET);
+	rc_bytes	name = rc_bytes_of(cell->value.data + MOB_REF_FILE_NAME_OFFSET,
+								   cell->value.len - MOB_REF_FILE_NAME_OFFSET);
 	rc_storefile *listed = rc_manifest_find_mob(reader->snapshot->manifest, from->listed->family, name);
 	const rc_hfile *file;
 
@@ -163,7 +164,7 @@ rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references, rc_cell *cells, 
 
 	for (size_t i = 0; i < n; i++)
 	{
-		if (cells[all[i].cell].value.len <= MOB_NAME_OFFSET)
+		if (cells[all[i].cell].value.len <= MOB_REF_FILE_NAME_OFFSET)
 			return rc_store_damaged_file_error(err, all[i].file->path, "a reference to a MOB file is malformed");
 		if ((bytes += rc_load_u32(cells[all[i].cell].value.data)) > reader->snapshot->limit)
 			return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" has a row that is too large", all[i].file->path);

@@ -82,7 +82,7 @@ rc_search_open_in_directory(rc_hfile *file, rc_error *err)
 
 /* If the file is found nowhere, the last attempt goes to a directory that denied access, so that the error names it. */
 bool
-rc_search_next_directory(rc_file_search *search, rc_status failure)
+rc_search_next_directory(rc_store_file_dir_search *search, rc_status failure)
 {
 	if ((failure != RC_FILE_MISSING && failure != RC_FILE_FORBIDDEN) || search->steps == MAX_DIRECTORIES_TRIED)
 		return false;
@@ -111,8 +111,8 @@ rc_search_next_directory(rc_file_search *search, rc_status failure)
 }
 
 void
-rc_search_record_directory(rc_hfile *file)
+rc_search_remember_found_directory(rc_hfile *file)
 {
-	file->search = (rc_file_search) {.directory = file->search.directory};
+	file->search = (rc_store_file_dir_search) {.directory = file->search.directory};
 	file->listed->directory = file->snapshot->manifest->directory = file->search.directory;
 }

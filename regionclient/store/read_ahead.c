@@ -30,17 +30,17 @@
 #define MAX_SINGLE_FETCH_BYTES	((uint64_t) 320 * 1024)
 
 /* Bytes fetched for a block outside the byte range that the cursor has announced it will read. */
-#define UNEXPECTED_READ_FETCH_BYTES	((uint64_t) 64 * 1024)
+#define FETCH_BYTES_ON_READ_AHEAD_MISS	((uint64_t) 64 * 1024)
 
-typedef struct rc_piece
+typedef struct rc_read_ahead_piece
 {
-	struct rc_piece *next;		/* next piece of the file; pieces ascend and do not overlap */
+	struct rc_read_ahead_piece *next;		/* next piece of the file; pieces ascend and do not overlap */
 	uint64_t	offset;
 	uint64_t	end;
 	rc_transfer *transfer;
 	bool		complete;		/* all bytes of the piece have arrived */
 	uint8_t		data[];
-} rc_piece;
+} rc_read_ahead_piece;
 
 static rc_read_ahead_usage *
 read_ahead_usage_of(const rc_snapshot *snapshot)
@@ -57,7 +57,7 @@ rc_ahead_within_budget(const rc_snapshot *snapshot)
 }
 
 void
-rc_ahead_free_spare(rc_snapshot *snapshot)
+rc_ahead_free_spare_buffer(rc_snapshot *snapshot)
 {
 	if (snapshot->spare_piece != NULL)
 		read_ahead_usage_of(snapshot)->piece_bytes -= MAX_PIECE_SIZE;
@@ -67,10 +67,10 @@ rc_ahead_free_spare(rc_snapshot *snapshot)
 
 /* Unlinks and frees a piece.  One large piece is kept for reuse, because fresh memory costs a page fault per 4 kB. */
 static void
-drop_piece(rc_hfile *file, rc_piece **link)
+drop_piece(rc_hfile *file, rc_read_ahead_piece **link)
 {
 	rc_snapshot *snapshot = file->snapshot;
-	rc_piece   *piece = *link;
+	rc_read_ahead_piece   *piece = *link;
 
 	RC_ASSERT(read_ahead_usage_of(snapshot)->piece_bytes >= piece->end - piece->offset);
 	*link = piece->next;
@@ -88,7 +88,7 @@ drop_piece(rc_hfile *file, rc_piece **link)
 void
 rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t to)
 {
-	for (rc_piece **link = &file->ahead.pieces; *link != NULL;)
+	for (rc_read_ahead_piece **link = &file->ahead.pieces; *link != NULL;)
 	{
 		if ((*link)->end <= from || (*link)->offset >= to)
 			drop_piece(file, link);
@@ -98,12 +98,12 @@ rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t to)
 }
 
 /* Returns the piece that contains `offset`, requesting one up to `end` or to the next piece if there is none. */
-static rc_piece *
+static rc_read_ahead_piece *
 find_or_request_piece(rc_hfile *file, uint64_t offset, uint64_t end)
 {
 	rc_snapshot *snapshot = file->snapshot;
-	rc_piece  **link = &file->ahead.pieces;
-	rc_piece   *piece;
+	rc_read_ahead_piece  **link = &file->ahead.pieces;
+	rc_read_ahead_piece   *piece;
 
 	while (*link != NULL && (*link)->end <= offset)
 		link = &(*link)->next;
@@ -115,11 +115,13 @@ find_or_request_piece(rc_hfile *file, uint64_t offset, uint64_t end)
 		piece = snapshot->spare_piece;
 		snapshot->spare_piece = NULL;
 	}
-	else if ((piece = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_piece) + (end - offset))) == NULL)
+	else if ((piece = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_read_ahead_piece) + (end - offset))) == NULL)
 		return NULL;
 	else
 		read_ahead_usage_of(snapshot)->piece_bytes += end - offset;
-	*piece = (rc_piece) {*link, offset, end, rc_file_read(file->handle, offset, end - offset, piece->data), false};
+	*piece = (rc_read_ahead_piece) {
+		*link, offset, end, rc_file_read(file->handle, offset, end - offset, piece->data), false
+	};
 	*link = piece;
 	if (piece->transfer != NULL)
 		return piece;
@@ -138,7 +140,7 @@ rc_ahead_prefetch_range(rc_hfile *file, uint64_t offset, uint64_t len)
 void
 rc_ahead_free_range(rc_hfile *file, uint64_t offset, uint64_t end)
 {
-	for (rc_piece **link = &file->ahead.pieces; *link != NULL; link = &(*link)->next)
+	for (rc_read_ahead_piece **link = &file->ahead.pieces; *link != NULL; link = &(*link)->next)
 		if ((*link)->offset == offset && (*link)->end <= end)
 		{
 			drop_piece(file, link);
@@ -152,13 +154,13 @@ refetch_from_next_directory(rc_hfile *file, rc_error *err)
 {
 	rc_status	status;
 
-	for (rc_piece *piece = file->ahead.pieces; piece != NULL; piece = piece->next)
+	for (rc_read_ahead_piece *piece = file->ahead.pieces; piece != NULL; piece = piece->next)
 	{
 		rc_transfer_close(piece->transfer);
 		piece->transfer = NULL;
 	}
 	status = rc_search_open_in_directory(file, err);
-	for (rc_piece *piece = file->ahead.pieces; piece != NULL && status == RC_OK; piece = piece->next)
+	for (rc_read_ahead_piece *piece = file->ahead.pieces; piece != NULL && status == RC_OK; piece = piece->next)
 		if (!piece->complete && (piece->transfer = rc_file_read(file->handle, piece->offset, piece->end - piece->offset,
 																piece->data)) == NULL)
 			status = rc_no_memory(err);
@@ -168,7 +170,7 @@ refetch_from_next_directory(rc_hfile *file, rc_error *err)
 }
 
 static rc_status
-await_piece(rc_hfile *file, rc_piece *piece, uint64_t end, rc_error *err)
+await_piece(rc_hfile *file, rc_read_ahead_piece *piece, uint64_t end, rc_error *err)
 {
 	while (!piece->complete)
 	{
@@ -181,7 +183,7 @@ await_piece(rc_hfile *file, rc_piece *piece, uint64_t end, rc_error *err)
 			piece->complete = rc_transfer_status(piece->transfer) == RC_OK;
 			/* Only a complete piece ends the search, so that a server that fails midway cannot make it endless. */
 			if (piece->complete || file->search.steps == 0)
-				rc_search_record_directory(file);
+				rc_search_remember_found_directory(file);
 			file->snapshot->manifest->directory = file->search.directory;
 			return rc_hfile_check_size(file, err);
 		}
@@ -211,10 +213,10 @@ piece_size_limit(const rc_hfile *file)
  * Returns the read-ahead buffer for an offset within the byte range that the cursor has announced, requesting its bytes
  * if necessary.
  */
-static rc_piece *
+static rc_read_ahead_piece *
 get_piece_of_expected_range(rc_hfile *file, uint64_t offset)
 {
-	rc_ahead   *ahead = &file->ahead;
+	rc_hfile_read_ahead   *ahead = &file->ahead;
 	uint64_t	size = ahead->eager ? piece_size_limit(file) :
 		rc_min(rc_max(2 * (offset - rc_min(offset, ahead->from)), MIN_PIECE_SIZE), piece_size_limit(file));
 	uint64_t	end = ahead->to - offset <= MAX_SINGLE_FETCH_BYTES ? ahead->to : rc_min(offset + size, ahead->to);
@@ -226,10 +228,10 @@ get_piece_of_expected_range(rc_hfile *file, uint64_t offset)
 }
 
 void
-rc_ahead_announce_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
+rc_ahead_set_expected_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 {
-	rc_ahead   *ahead = &file->ahead;
-	bool		follows = from >= ahead->from && from <= ahead->to + UNEXPECTED_READ_FETCH_BYTES && ahead->to > 0;
+	rc_hfile_read_ahead   *ahead = &file->ahead;
+	bool		follows = from >= ahead->from && from <= ahead->to + FETCH_BYTES_ON_READ_AHEAD_MISS && ahead->to > 0;
 
 	ahead->adjacent_bytes = follows ? ahead->adjacent_bytes + (to - rc_min(to, ahead->to)) : 0;
 	ahead->from = ahead->needed_from = from;
@@ -242,7 +244,7 @@ rc_ahead_announce_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager)
 }
 
 static void
-request_following_pieces(rc_hfile *file, const rc_piece *piece, int n)
+request_following_pieces(rc_hfile *file, const rc_read_ahead_piece *piece, int n)
 {
 	for (; n > 0 && piece != NULL && piece->end < file->ahead.to; n--)
 		piece = get_piece_of_expected_range(file, piece->end);
@@ -251,18 +253,18 @@ request_following_pieces(rc_hfile *file, const rc_piece *piece, int n)
 rc_status
 rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err)
 {
-	rc_ahead   *ahead = &file->ahead;
+	rc_hfile_read_ahead   *ahead = &file->ahead;
 
 	for (uint64_t end = offset + len; offset < end;)
 	{
 		bool		expected = offset >= ahead->from && offset < ahead->to && ahead->reading_cells;
-		rc_piece   *piece;
+		rc_read_ahead_piece   *piece;
 		size_t		n;
 
 		if (expected)
 			rc_ahead_free_outside_range(file, ahead->needed_from, UINT64_MAX);
 		if ((piece = expected ? get_piece_of_expected_range(file, offset) :
-			 find_or_request_piece(file, offset, rc_max(end, offset + UNEXPECTED_READ_FETCH_BYTES))) == NULL)
+			 find_or_request_piece(file, offset, rc_max(end, offset + FETCH_BYTES_ON_READ_AHEAD_MISS))) == NULL)
 			return rc_no_memory(err);
 		if (expected)
 			request_following_pieces(file, piece, ahead->eager ? PIECES_REQUESTED_AHEAD : piece->offset > ahead->from);

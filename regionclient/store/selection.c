@@ -251,7 +251,7 @@ add_file_if_in_time_range(const rc_selection *selection, const rc_family_selecti
 
 rc_status
 rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats, rc_hfile **files,
-						rc_opened_file_sizes *coverage, rc_error *err)
+						rc_total_and_opened_bytes *coverage, rc_error *err)
 {
 	rc_snapshot *snapshot = selection->snapshot;
 	const rc_storeregion *in;
@@ -259,7 +259,7 @@ rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner
 	bool		prepared = false;
 
 	*files = NULL;
-	*coverage = (rc_opened_file_sizes) {0, 0};
+	*coverage = (rc_total_and_opened_bytes) {0, 0};
 	for (size_t f = selection->nfamilies; f > 0; f--)
 		for (size_t i = 0; i < in->nfiles; i++)
 		{
@@ -276,7 +276,7 @@ rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner
 				coverage->seen += (double) listed[i].size + 1;
 				add_file_if_in_time_range(selection, selected, file, files);
 			}
-			else if (!rc_snapshot_ignores_failure(snapshot, err->status))
+			else if (!rc_snapshot_ignore_if_estimating(snapshot, err->status))
 				return err->status;
 		}
 	return RC_OK;

@@ -20,14 +20,14 @@ enum
 };
 
 /* State of a load in progress, which resumes after an interrupt.  The arrays are indexed by DESCRIPTION or MANIFEST. */
-typedef struct rc_loading
+typedef struct rc_snapshot_load_state
 {
 	rc_file    *files[2];
 	rc_transfer *stats[2];
 	rc_transfer *reads[2];
 	rc_buf		head;			/* receive buffer for .snapshotinfo */
 	rc_manifest *manifest;
-} rc_loading;
+} rc_snapshot_load_state;
 
 rc_snapshot *
 rc_snapshot_create(const rc_host *host, const rc_snapshot_config *config, size_t limit)
@@ -45,7 +45,7 @@ rc_snapshot_create(const rc_host *host, const rc_snapshot_config *config, size_t
 static void
 end_loading(rc_snapshot *snapshot)
 {
-	rc_loading *loading = snapshot->loading;
+	rc_snapshot_load_state *loading = snapshot->loading;
 
 	if (loading == NULL)
 		return;
@@ -69,8 +69,8 @@ rc_snapshot_free(rc_snapshot *snapshot)
 	end_loading(snapshot);
 	rc_hfile_trim_idle_files(snapshot, 0);
 	rc_hfile_drop_prefetched(snapshot);
-	rc_ahead_free_spare(snapshot);
-	rc_mob_forget_unlisted(snapshot);
+	rc_ahead_free_spare_buffer(snapshot);
+	rc_mob_free_files_not_in_manifest(snapshot);
 	rc_manifest_release(snapshot->manifest);
 	rc_buf_free(&snapshot->sample_key);
 	snapshot->host->free(snapshot->host->ctx, snapshot);
@@ -82,13 +82,14 @@ static rc_status
 begin_loading(rc_snapshot *snapshot, rc_error *err)
 {
 	static const char *const names[] = {[DESCRIPTION] = ".snapshotinfo",[MANIFEST] = "data.manifest"};
-	rc_loading *loading = snapshot->loading = snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_loading));
+	rc_snapshot_load_state *loading = snapshot->loading =
+		snapshot->host->alloc(snapshot->host->ctx, sizeof(rc_snapshot_load_state));
 	rc_buf		path = {.host = snapshot->host};
 	bool		good = true;
 
 	if (loading == NULL)
 		return rc_no_memory(err);
-	*loading = (rc_loading) {.head.host = snapshot->host};
+	*loading = (rc_snapshot_load_state) {.head.host = snapshot->host};
 	for (int i = DESCRIPTION; i <= MANIFEST && good; i++)
 	{
 		path.len = 0;
@@ -105,7 +106,7 @@ begin_loading(rc_snapshot *snapshot, rc_error *err)
 static rc_status
 use_cached_manifest_if_current(rc_snapshot *snapshot, rc_manifest *cached, rc_error *err)
 {
-	const rc_loading *loading = snapshot->loading;
+	const rc_snapshot_load_state *loading = snapshot->loading;
 	bool		same = true;
 
 	for (int i = DESCRIPTION; i <= MANIFEST && same; i++)
@@ -138,7 +139,7 @@ description_size_limit(const rc_snapshot *snapshot)
 static rc_status
 request_snapshot_metadata(rc_snapshot *snapshot, rc_error *err)
 {
-	rc_loading *loading = snapshot->loading;
+	rc_snapshot_load_state *loading = snapshot->loading;
 	rc_buf	   *message = &loading->manifest->message;
 	size_t		max_size = description_size_limit(snapshot);
 	rc_status	status;
@@ -165,7 +166,7 @@ request_snapshot_metadata(rc_snapshot *snapshot, rc_error *err)
 static rc_status
 read_snapshot_description(rc_snapshot *snapshot, rc_error *err)
 {
-	const rc_loading *loading = snapshot->loading;
+	const rc_snapshot_load_state *loading = snapshot->loading;
 	const char *path = rc_file_name(loading->files[DESCRIPTION]);
 	rc_buf	   *description = &loading->manifest->description;
 	rc_status	status = rc_transfer_await(loading->reads[DESCRIPTION], err);
@@ -182,7 +183,7 @@ read_snapshot_description(rc_snapshot *snapshot, rc_error *err)
 static rc_status
 read_data_manifest(const rc_snapshot *snapshot, rc_error *err)
 {
-	const rc_loading *loading = snapshot->loading;
+	const rc_snapshot_load_state *loading = snapshot->loading;
 
 	if (rc_transfer_await(loading->stats[MANIFEST], err) != RC_OK)
 		return err->status;
@@ -195,7 +196,7 @@ read_data_manifest(const rc_snapshot *snapshot, rc_error *err)
 static rc_status
 read_description_and_manifest(rc_snapshot *snapshot, rc_store_cache *cache, rc_error *err)
 {
-	rc_loading *loading = snapshot->loading;
+	rc_snapshot_load_state *loading = snapshot->loading;
 
 	if (loading->manifest == NULL && (loading->manifest = rc_manifest_create(cache, snapshot->config.name)) == NULL)
 		return rc_no_memory(err);
@@ -303,7 +304,7 @@ rc_snapshot_limit_to_estimates(rc_snapshot *snapshot, int timeout_ms)
 }
 
 bool
-rc_snapshot_ignores_failure(rc_snapshot *snapshot, rc_status status)
+rc_snapshot_ignore_if_estimating(rc_snapshot *snapshot, rc_status status)
 {
 	bool		overlooks = snapshot->estimates_only && status != RC_OK && status != RC_INTERRUPTED &&
 		status != RC_NO_MEMORY;

@@ -30,12 +30,12 @@ typedef enum rc_store_dir
 } rc_store_dir;
 
 /* State of the search for a store file in those directories of HBase's root where it may be. */
-typedef struct rc_file_search
+typedef struct rc_store_file_dir_search
 {
 	rc_store_dir directory;		/* directory to try now */
 	rc_store_dir denied;		/* directory in which permission was denied */
 	int			steps;			/* directories that have failed since the last successful read */
-} rc_file_search;
+} rc_store_file_dir_search;
 
 /*
  * Points the file's handle and path to the directory that its search has reached, without I/O.  The transfers of the
@@ -44,10 +44,10 @@ typedef struct rc_file_search
 extern rc_status rc_search_open_in_directory(rc_hfile *file, rc_error *err);
 
 /* Chooses the next directory to try after a failure, or returns false if the failure is final. */
-extern bool rc_search_next_directory(rc_file_search *search, rc_status failure);
+extern bool rc_search_next_directory(rc_store_file_dir_search *search, rc_status failure);
 
 /* Ends the search, and records the directory as the first to try for this file and for others. */
-extern void rc_search_record_directory(rc_hfile *file);
+extern void rc_search_remember_found_directory(rc_hfile *file);
 
 /* Sets and returns the error RC_FILE_DAMAGED.  `reason` is a printf format. */
 extern rc_status rc_store_damaged_file_error(rc_error *err, const char *path, const char *reason,
@@ -67,7 +67,7 @@ typedef struct rc_storefile
 	uint64_t	size;			/* in bytes; 0 if the manifest omits the size */
 	bool		top;			/* the entry is a reference to the upper half of the file */
 	rc_store_dir directory;		/* directory in which the file was last found */
-	struct rc_part *parts;		/* list of the file's cached parts */
+	struct rc_cached_hfile_part *parts;		/* list of the file's cached parts */
 } rc_storefile;
 
 typedef struct rc_storeregion
@@ -113,11 +113,11 @@ extern rc_storefile *rc_manifest_find_mob(const rc_manifest *manifest, const rc_
 /* ----- store_cache.c ----- */
 
 /* A cacheable part of a store file: a block of its index or Bloom filter, or its rc_hfile_metadata. */
-typedef struct rc_part
+typedef struct rc_cached_hfile_part
 {
-	struct rc_part *next;		/* next cached part of the same file */
-	struct rc_part *older;		/* neighbors in the LRU list of unreferenced parts */
-	struct rc_part *newer;
+	struct rc_cached_hfile_part *next;		/* next cached part of the same file */
+	struct rc_cached_hfile_part *older;		/* neighbors in the LRU list of unreferenced parts */
+	struct rc_cached_hfile_part *newer;
 	rc_store_cache *cache;
 	rc_storefile *owner;		/* the part's file; NULL if the part is not in the cache */
 	int			references;
@@ -125,7 +125,7 @@ typedef struct rc_part
 	uint64_t	magic;
 	rc_buf		memory;
 	rc_buf		entries;		/* rc_index_entry array, pointing into `memory` */
-} rc_part;
+} rc_cached_hfile_part;
 
 /* Use of read-ahead memory, which all snapshots of one storage share. */
 typedef struct rc_read_ahead_usage
@@ -135,7 +135,7 @@ typedef struct rc_read_ahead_usage
 } rc_read_ahead_usage;
 
 /* Pseudo-offset under which a file's rc_hfile_metadata are cached. */
-#define RC_METADATA_PSEUDO_OFFSET	UINT64_MAX
+#define RC_HFILE_METADATA_CACHE_KEY	UINT64_MAX
 
 /*
  * Returns the cache of a storage client, creating it on first use.  Like the other constructors below, returns NULL if
@@ -146,10 +146,10 @@ extern void rc_store_cache_free(rc_client *client);
 extern rc_read_ahead_usage *rc_store_cache_read_ahead_usage(rc_store_cache *cache);
 
 /* Create and find return a part with a reference for the caller.  An inserted part must not change. */
-extern rc_part *rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size);
-extern rc_part *rc_part_find(const rc_storefile *owner, uint64_t offset);
-extern void rc_part_insert(rc_part *part, rc_storefile *owner);
-extern void rc_part_release(rc_part **holder);	/* accepts a NULL *holder; sets it to NULL */
+extern rc_cached_hfile_part *rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size);
+extern rc_cached_hfile_part *rc_part_find(const rc_storefile *owner, uint64_t offset);
+extern void rc_part_insert(rc_cached_hfile_part *part, rc_storefile *owner);
+extern void rc_part_release(rc_cached_hfile_part **holder);	/* accepts a NULL *holder; sets it to NULL */
 extern void rc_parts_evict(rc_storefile *owner);
 
 /* Create returns a reference for the caller, find does not.  Insert replaces a cached manifest of the same name. */
@@ -167,7 +167,7 @@ struct rc_snapshot
 	rc_snapshot_config config;
 	size_t		limit;			/* maximum bytes of a manifest, a block or a row */
 	bool		remote;
-	struct rc_loading *loading;
+	struct rc_snapshot_load_state *loading;
 	rc_manifest *manifest;		/* NULL until the snapshot is loaded */
 	rc_traffic	traffic;
 	rc_buf		sample_key;		/* buffer for the key that rc_snapshot_key_at_cell returns */
@@ -183,8 +183,8 @@ struct rc_snapshot
 	rc_hfile   *prepared;		/* prefetched files that no scan has acquired yet */
 	size_t		files_in_use;
 	size_t		scans;			/* number of open scans */
-	struct rc_piece *spare_piece;
-	struct rc_unlisted_file *unlisted;	/* MOB files that cells refer to but the manifest omits */
+	struct rc_read_ahead_piece *spare_piece;
+	struct rc_mob_file_not_in_manifest *unlisted;	/* MOB files that cells refer to but the manifest omits */
 };
 
 /* Returns a snapshot that is not loaded yet, or NULL if out of memory. */
@@ -192,7 +192,7 @@ extern rc_snapshot *rc_snapshot_create(const rc_host *host, const rc_snapshot_co
 extern void rc_snapshot_free(rc_snapshot *snapshot);	/* NULL is allowed */
 
 /* Returns whether to ignore a failure because the snapshot serves only estimates, and records that it was ignored. */
-extern bool rc_snapshot_ignores_failure(rc_snapshot *snapshot, rc_status status);
+extern bool rc_snapshot_ignore_if_estimating(rc_snapshot *snapshot, rc_status status);
 
 /* ----- inflate.c, decode.c: decompression and decoding of blocks, without I/O ----- */
 
@@ -200,7 +200,7 @@ extern bool rc_snapshot_ignores_failure(rc_snapshot *snapshot, rc_status status)
 extern const char *rc_unsupported_codec_name(uint64_t codec);
 
 /* Decompresses a block into `out`.  Returns false unless that yields exactly `len` bytes. */
-extern bool rc_inflate(uint64_t codec, rc_bytes in, uint8_t *out, size_t len);
+extern bool rc_decompress_hfile_block(uint64_t codec, rc_bytes in, uint8_t *out, size_t len);
 
 /* The optional fields that follow the value of each cell in a file. */
 typedef struct rc_cell_optional_fields
@@ -264,9 +264,9 @@ typedef struct rc_hfile_metadata
 } rc_hfile_metadata;
 
 /* Read-ahead state of a remote file; see read_ahead.c. */
-typedef struct rc_ahead
+typedef struct rc_hfile_read_ahead
 {
-	struct rc_piece *pieces;
+	struct rc_read_ahead_piece *pieces;
 	uint64_t	from;			/* byte range [from, to) that the cursor expects to read */
 	uint64_t	to;
 
@@ -275,7 +275,7 @@ typedef struct rc_ahead
 	uint64_t	adjacent_bytes;	/* bytes covered by successive, nearly adjacent expected ranges */
 	bool		eager;			/* the whole expected range will be read */
 	bool		reading_cells;
-} rc_ahead;
+} rc_hfile_read_ahead;
 
 struct rc_hfile
 {
@@ -284,18 +284,18 @@ struct rc_hfile
 	const rc_storeregion *region;
 	rc_storefile *listed;
 	rc_scanner_stats *stats;
-	rc_file_search search;
+	rc_store_file_dir_search search;
 	rc_file    *handle;
 	const char *path;			/* the file's path or URL, for messages */
 	rc_transfer *stat;
-	rc_ahead	ahead;
+	rc_hfile_read_ahead	ahead;
 	rc_buf		scratch;
 
 	rc_hfile_metadata facts;
-	rc_part    *info;			/* cached copy of `facts`, into which facts.last_row points */
-	rc_part    *levels[RC_MAX_INDEX_LEVELS];	/* the index root, and the last block read at each level */
-	rc_part    *bloom_index;
-	rc_part    *bloom_chunk;
+	rc_cached_hfile_part    *info;			/* cached copy of `facts`, into which facts.last_row points */
+	rc_cached_hfile_part    *levels[RC_MAX_INDEX_LEVELS];	/* the index root, and the last block read at each level */
+	rc_cached_hfile_part    *bloom_index;
+	rc_cached_hfile_part    *bloom_chunk;
 
 	/* Fields that selection.c sets when it opens the file for a read. */
 	const struct rc_family_selection *selected;
@@ -327,11 +327,11 @@ extern rc_status rc_hfile_read_block(rc_hfile *file, uint64_t offset, const char
 									 rc_block *block, rc_error *err);
 
 /* Fills in the entries of a part, or returns false if it is malformed. */
-typedef bool (*rc_part_parser) (const rc_hfile *file, rc_part *part);
+typedef bool (*rc_part_parser) (const rc_hfile *file, rc_cached_hfile_part *part);
 
 /* Sets *holder to the parsed block, from the cache or from the file.  block->size is 0 if it is unknown. */
 extern rc_status rc_hfile_get_parsed_block(rc_hfile *file, const rc_index_entry *block, const char *magic,
-										   rc_part_parser parse, rc_part **holder, rc_error *err);
+										   rc_part_parser parse, rc_cached_hfile_part **holder, rc_error *err);
 
 /* ----- hfile_pool.c ----- */
 
@@ -357,7 +357,9 @@ extern void rc_hfile_trim_idle_files(rc_snapshot *snapshot, int keep);
 /* Fails if the size that the storage reported differs from the file's expected size. */
 extern rc_status rc_hfile_check_size(const rc_hfile *file, rc_error *err);
 
-/* ----- read_ahead.c: except for rc_ahead_announce_range and rc_ahead_read, these do nothing for a local file ----- */
+/*
+ * ----- read_ahead.c: except for rc_ahead_set_expected_range and rc_ahead_read, these do nothing for a local file -----
+ */
 
 /* Requests bytes that will be read soon. */
 extern void rc_ahead_prefetch_range(rc_hfile *file, uint64_t offset, uint64_t len);
@@ -367,13 +369,13 @@ extern void rc_ahead_free_range(rc_hfile *file, uint64_t offset, uint64_t end);
 
 /* Returns whether the storage's read-ahead buffers are within their memory budget. */
 extern bool rc_ahead_within_budget(const rc_snapshot *snapshot);
-extern void rc_ahead_free_spare(rc_snapshot *snapshot);
+extern void rc_ahead_free_spare_buffer(rc_snapshot *snapshot);
 
 /* Frees the file's read-ahead buffers that do not overlap the byte range [from, to). */
 extern void rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t to);
 
 /* Announces the byte range that the cursor will read.  Unless `eager`, the cursor may stop early. */
-extern void rc_ahead_announce_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager);
+extern void rc_ahead_set_expected_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager);
 extern rc_status rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err);
 
 /* ----- bloom.c ----- */
@@ -454,18 +456,18 @@ typedef struct rc_selection
 extern rc_status rc_selection_make(rc_snapshot *snapshot, const rc_read *read, rc_selection **selection, rc_error *err);
 
 /* Total size in bytes, according to the manifest, of all files of a selection and of those that were opened. */
-typedef struct rc_opened_file_sizes
+typedef struct rc_total_and_opened_bytes
 {
 	double		all;
 	double		seen;
-} rc_opened_file_sizes;
+} rc_total_and_opened_bytes;
 
 /*
  * Opens the files of a region that may contain selected cells, and lists them in *files by family.  The caller must
  * release the list even after an error.
  */
 extern rc_status rc_selection_open_files(const rc_selection *selection, size_t region, rc_scanner_stats *stats,
-										 rc_hfile **files, rc_opened_file_sizes *coverage, rc_error *err);
+										 rc_hfile **files, rc_total_and_opened_bytes *coverage, rc_error *err);
 
 /*
  * Prefetches the selected files of a region; with from_start also their first blocks.  Returns about how many bytes of
@@ -508,7 +510,7 @@ extern rc_status rc_mob_resolve(rc_mob_reader *reader, const rc_buf *references,
 extern void rc_mob_close(rc_mob_reader *reader);
 
 /* Frees the entries of MOB files that the manifest omits.  The snapshot must have no open files. */
-extern void rc_mob_forget_unlisted(rc_snapshot *snapshot);
+extern void rc_mob_free_files_not_in_manifest(rc_snapshot *snapshot);
 
 /* ----- row_queue.c ----- */
 

@@ -15,8 +15,8 @@ struct rc_store_cache
 {
 	const rc_host *host;
 	rc_manifest *manifests;		/* most recently used first */
-	rc_part    *oldest;			/* ends of the LRU list of unreferenced parts */
-	rc_part    *newest;
+	rc_cached_hfile_part    *oldest;			/* ends of the LRU list of unreferenced parts */
+	rc_cached_hfile_part    *newest;
 	size_t		bytes;
 	rc_read_ahead_usage load;
 };
@@ -49,13 +49,13 @@ rc_store_cache_read_ahead_usage(rc_store_cache *cache)
 /* ----- parts ----- */
 
 static size_t
-size_of_part(const rc_part *part)
+size_of_part(const rc_cached_hfile_part *part)
 {
-	return sizeof(rc_part) + part->memory.cap + part->entries.cap;
+	return sizeof(rc_cached_hfile_part) + part->memory.cap + part->entries.cap;
 }
 
 static void
-unlink_from_lru(rc_part *part)
+unlink_from_lru(rc_cached_hfile_part *part)
 {
 	*(part->older != NULL ? &part->older->newer : &part->cache->oldest) = part->newer;
 	*(part->newer != NULL ? &part->newer->older : &part->cache->newest) = part->older;
@@ -63,7 +63,7 @@ unlink_from_lru(rc_part *part)
 }
 
 static void
-free_part(rc_part *part)
+free_part(rc_cached_hfile_part *part)
 {
 	const rc_host *host = part->cache->host;
 
@@ -74,9 +74,9 @@ free_part(rc_part *part)
 
 /* Removes a part from the cache.  A referenced part is freed only when it is released. */
 static void
-evict_part(rc_part *part)
+evict_part(rc_cached_hfile_part *part)
 {
-	rc_part   **link = &part->owner->parts;
+	rc_cached_hfile_part   **link = &part->owner->parts;
 
 	RC_ASSERT(part->cache->bytes >= size_of_part(part));
 	while (*link != part)
@@ -109,14 +109,14 @@ evict_to_limit(rc_store_cache *cache)
 	}
 }
 
-rc_part *
+rc_cached_hfile_part *
 rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size)
 {
-	rc_part    *part = cache->host->alloc(cache->host->ctx, sizeof(rc_part));
+	rc_cached_hfile_part    *part = cache->host->alloc(cache->host->ctx, sizeof(rc_cached_hfile_part));
 
 	if (part == NULL)
 		return NULL;
-	*part = (rc_part) {
+	*part = (rc_cached_hfile_part) {
 		.cache = cache,.references = 1,.offset = offset,.memory.host = cache->host,.entries.host = cache->host
 	};
 	if ((part->memory.data = cache->host->alloc(cache->host->ctx, size + 1)) != NULL)
@@ -129,7 +129,7 @@ rc_part_create(rc_store_cache *cache, uint64_t offset, size_t size)
 }
 
 void
-rc_part_insert(rc_part *part, rc_storefile *owner)
+rc_part_insert(rc_cached_hfile_part *part, rc_storefile *owner)
 {
 	RC_ASSERT(part->owner == NULL && part->references > 0);
 	part->owner = owner;
@@ -139,10 +139,10 @@ rc_part_insert(rc_part *part, rc_storefile *owner)
 	evict_to_limit(part->cache);
 }
 
-rc_part *
+rc_cached_hfile_part *
 rc_part_find(const rc_storefile *owner, uint64_t offset)
 {
-	rc_part    *part = owner->parts;
+	rc_cached_hfile_part    *part = owner->parts;
 
 	while (part != NULL && part->offset != offset)
 		part = part->next;
@@ -152,9 +152,9 @@ rc_part_find(const rc_storefile *owner, uint64_t offset)
 }
 
 void
-rc_part_release(rc_part **holder)
+rc_part_release(rc_cached_hfile_part **holder)
 {
-	rc_part    *part = *holder;
+	rc_cached_hfile_part    *part = *holder;
 
 	*holder = NULL;
 	if (part == NULL || --part->references > 0)
@@ -214,7 +214,7 @@ unlink_manifest(rc_manifest *manifest)
 }
 
 static void
-push_manifest(rc_manifest *manifest)
+link_manifest_first_in_cache(rc_manifest *manifest)
 {
 	manifest->next = manifest->cache->manifests;
 	manifest->cache->manifests = manifest;
@@ -230,7 +230,7 @@ rc_manifest_find(rc_store_cache *cache, const char *name)
 	if (manifest != NULL)
 	{
 		unlink_manifest(manifest);
-		push_manifest(manifest);
+		link_manifest_first_in_cache(manifest);
 	}
 	return manifest;
 }
@@ -244,7 +244,7 @@ rc_manifest_insert(rc_manifest *manifest)
 		rc_manifest_evict(other);
 	manifest->references++;
 	manifest->cache->bytes += size_of_manifest(manifest);
-	push_manifest(manifest);
+	link_manifest_first_in_cache(manifest);
 	evict_to_limit(manifest->cache);
 }
 

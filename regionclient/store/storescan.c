@@ -14,14 +14,14 @@
 
 /*
  * A merge of salted keys has a scan for each bucket, and each cursor pins a block.  While the other scans have
- * MIN_FILES_FOR_ROW_QUEUEING files in use, a scan copies rows up to its share of MAX_QUEUED_BYTES, and
+ * FILES_IN_USE_TO_BUFFER_ROWS files in use, a scan copies rows up to its share of MAX_QUEUED_BYTES, and
  * releases its files.
  */
-#define MIN_FILES_FOR_ROW_QUEUEING	256
+#define FILES_IN_USE_TO_BUFFER_ROWS	256
 #define MAX_QUEUED_BYTES			((size_t) 32 * 1024 * 1024)
 
 /* Bytes of rows in a scan's first queue, if the caller may need only the first rows. */
-#define FIRST_ROW_QUEUE_BYTES	((size_t) 8 * 1024)
+#define INITIAL_ROW_QUEUE_MAX_BYTES	((size_t) 8 * 1024)
 
 struct rc_storescan
 {
@@ -84,7 +84,7 @@ rc_storescan_rest(rc_storescan *scan)
 	if (snapshot->scans > 1)
 		return;
 	rc_hfile_drop_prefetched(snapshot);
-	rc_ahead_free_spare(snapshot);
+	rc_ahead_free_spare_buffer(snapshot);
 }
 
 void
@@ -159,7 +159,7 @@ prefetch_next_regions(rc_storescan *scan)
 static rc_status
 enter_region(rc_storescan *scan, size_t region, rc_error *err)
 {
-	rc_opened_file_sizes ignored;
+	rc_total_and_opened_bytes ignored;
 
 	leave_region(scan);
 	if (rc_selection_open_files(scan->selection, region, scan->stats, &scan->files, &ignored, err) != RC_OK)
@@ -315,8 +315,8 @@ fill_row_queue(rc_storescan *scan, rc_error *err)
 	const rc_row *row = NULL;
 	size_t		max_bytes = MAX_QUEUED_BYTES / scan->selection->snapshot->scans;
 
-	if (!scan->selection->whole && !scan->has_queued && max_bytes > FIRST_ROW_QUEUE_BYTES)
-		max_bytes = FIRST_ROW_QUEUE_BYTES;
+	if (!scan->selection->whole && !scan->has_queued && max_bytes > INITIAL_ROW_QUEUE_MAX_BYTES)
+		max_bytes = INITIAL_ROW_QUEUE_MAX_BYTES;
 	scan->filling = true;
 	do
 	{
@@ -342,11 +342,11 @@ rc_storescan_next(rc_storescan *scan, const rc_row **row, rc_error *err)
 	*row = NULL;
 	if (scan->queue.given != NULL && (*row = rc_row_queue_next(&scan->queue)) != NULL)
 		return RC_OK;
-	if (!scan->filling && (snapshot->scans == 1 || snapshot->files_in_use - scan->nfiles < MIN_FILES_FOR_ROW_QUEUEING))
+	if (!scan->filling && (snapshot->scans == 1 || snapshot->files_in_use - scan->nfiles < FILES_IN_USE_TO_BUFFER_ROWS))
 		status = next_row(scan, row, err);
 	else if ((status = fill_row_queue(scan, err)) == RC_OK)
 		*row = rc_row_queue_next(&scan->queue);
-	if (status == RC_OK || !rc_snapshot_ignores_failure(snapshot, status))
+	if (status == RC_OK || !rc_snapshot_ignore_if_estimating(snapshot, status))
 		return status;
 	leave_region(scan);
 	scan->positioned = scan->is_last = true;

@@ -83,7 +83,7 @@ static rc_status
 estimate_range_size(rc_snapshot *snapshot, const rc_read *read, double cell, rc_size_estimate *sum, rc_error *err)
 {
 	rc_scanner_stats ignored = {0};
-	rc_opened_file_sizes coverage = {0, 0};
+	rc_total_and_opened_bytes coverage = {0, 0};
 	rc_selection *selection;
 	rc_hfile   *files = NULL;
 	rc_status	status = rc_selection_make(snapshot, read, &selection, err);
@@ -97,7 +97,7 @@ estimate_range_size(rc_snapshot *snapshot, const rc_read *read, double cell, rc_
 	scale = coverage.seen > 0 ? coverage.all / coverage.seen : 1;
 	if (status == RC_OK)
 		status = sum_file_sizes_in_range(files, read->ranges, cell / scale, sum, err);
-	if (rc_snapshot_ignores_failure(snapshot, status))
+	if (rc_snapshot_ignore_if_estimating(snapshot, status))
 	{
 		status = RC_OK;
 		coverage.seen = 0;
@@ -132,10 +132,10 @@ rc_snapshot_estimate_size(rc_snapshot *snapshot, const rc_read *read, rc_size_es
 }
 
 rc_status
-rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell, rc_bytes *key, rc_error *err)
+rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell_number, rc_bytes *key, rc_error *err)
 {
 	rc_size_estimate	ignored;
-	rc_status	status = estimate_range_size(snapshot, read, cell, &ignored, err);
+	rc_status	status = estimate_range_size(snapshot, read, cell_number, &ignored, err);
 
 	*key = rc_buf_bytes(&snapshot->sample_key);
 	return status;

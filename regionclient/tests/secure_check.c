@@ -18,7 +18,7 @@
 
 #include "tap.h"
 
-#define MAX_UNIT_BYTES	((size_t) 1024 * 1024)
+#define MAX_WRAPPED_MESSAGE_BYTES	((size_t) 1024 * 1024)
 
 static const rc_host *const host = &rc_host_standalone;
 static rc_credential *credential;
@@ -28,7 +28,7 @@ static char principal[300];
 typedef struct connection_ends
 {
 	int			server;
-	rc_plain	plain;
+	rc_socket_transport	plain;
 	rc_transport *ours;
 	gss_ctx_id_t context;
 	rc_error	err;
@@ -151,9 +151,9 @@ step_client_login(connection_ends *p)
 }
 
 static void
-open_pair(connection_ends *p, rc_protection protection)
+connect_client_by_socketpair(connection_ends *p, rc_protection protection)
 {
-	rc_sasl_login login = {credential, principal, protection, MAX_UNIT_BYTES};
+	rc_sasl_login login = {credential, principal, protection, MAX_WRAPPED_MESSAGE_BYTES};
 	int			ends[2];
 
 	memset(p, 0, sizeof(*p));
@@ -169,7 +169,7 @@ open_pair(connection_ends *p, rc_protection protection)
 }
 
 static void
-close_pair(connection_ends *p)
+close_client_and_server_ends(connection_ends *p)
 {
 	OM_uint32	minor;
 
@@ -188,7 +188,7 @@ open_and_log_in(connection_ends *p, rc_protection protection)
 	gss_buffer_desc plain;
 	OM_uint32	minor;
 
-	open_pair(p, protection);
+	connect_client_by_socketpair(p, protection);
 	accept_client(p);
 	if (step_client_login(p) != RC_AGAIN || server_receive_token(p, token) != 0)
 		bail_out("the client's last word is no empty token");
@@ -229,11 +229,11 @@ test_bad_login_response(const char *name, const char *bytes, size_t len, rc_stat
 	connection_ends p;
 	rc_status	found;
 
-	open_pair(&p, RC_PROTECTION_AUTHENTICATION);
+	connect_client_by_socketpair(&p, RC_PROTECTION_AUTHENTICATION);
 	server_send(&p, bytes, len);
 	found = step_client_login(&p);
 	ok(found == status, "%s: %s (%s)", name, rc_status_name(found), p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 }
 
 #define LOGIN_LIE(name, bytes, status)	test_bad_login_response(name, bytes, sizeof(bytes) - 1, status)
@@ -247,17 +247,17 @@ test_faulty_logins(void)
 	LOGIN_LIE("a token that is none", "\0\0\0\0\0\0\0\3abc", RC_PROTOCOL);
 	LOGIN_LIE("a refusal that is cut in the middle", "\0\0\0\1\0\0\0\7java", RC_AGAIN);
 	LOGIN_LIE("a server without Kerberos", "\0\0\0\0\377\377\377\250", RC_NO_KERBEROS);
-	open_pair(&p, RC_PROTECTION_AUTHENTICATION);
+	connect_client_by_socketpair(&p, RC_PROTECTION_AUTHENTICATION);
 	shutdown(p.server, SHUT_WR);
 	ok(step_client_login(&p) == RC_DISCONNECTED, "a server that hangs up: %s", p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 
-	open_pair(&p, RC_PROTECTION_PRIVACY);
+	connect_client_by_socketpair(&p, RC_PROTECTION_PRIVACY);
 	accept_client(&p);
 	ok(step_client_login(&p) == RC_AGAIN, "a login that never ends is waited for, by whoever looks at the clock");
 	server_offer_protections(&p, "\3\1\0\0");
 	ok(step_client_login(&p) == RC_NO_PROTECTION, "an offer without our protection: %s", p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 }
 
 static void
@@ -279,7 +279,7 @@ test_wrapped_messages(rc_protection protection)
 	   got == 3 && memcmp(to, "hello", 5) == 0, "%s: a unit comes in parts, as there is room", name);
 	server_send_wrapped(&p, one.value, one.length);
 	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "... once: %s", p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 	gss_release_buffer(&minor, &one);
 
 	open_and_log_in(&p, protection);
@@ -287,7 +287,7 @@ test_wrapped_messages(rc_protection protection)
 	server_wrap_message(&p, "two", 3, encrypt, &two);
 	server_send_wrapped(&p, two.value, two.length);
 	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "%s: units out of order: %s", name, p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 	gss_release_buffer(&minor, &one);
 	gss_release_buffer(&minor, &two);
 
@@ -301,7 +301,7 @@ test_wrapped_messages(rc_protection protection)
 	   "%s: whole frames may overtake each other", name);
 	server_send_wrapped(&p, one.value, one.length);
 	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "... but not come twice: %s", p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 	gss_release_buffer(&minor, &one);
 	gss_release_buffer(&minor, &two);
 
@@ -310,13 +310,13 @@ test_wrapped_messages(rc_protection protection)
 	((char *) one.value)[one.length / 2] ^= 1;
 	server_send_wrapped(&p, one.value, one.length);
 	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "%s: a unit that was changed: %s", name, p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 	gss_release_buffer(&minor, &one);
 
 	open_and_log_in(&p, protection);
 	server_send(&p, "\177\377\377\377", 4);
 	ok(client_receive(&p, to, 100, &got) == RC_TOO_LARGE, "%s: a unit of 2 GB: %s", name, p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 }
 
 static void
@@ -333,7 +333,7 @@ test_signed_only_message(void)
 	server_send_wrapped(&p, one.value, one.length);
 	ok(client_receive(&p, to, 100, &got) == RC_PROTOCOL, "a unit that is only signed, where it should be encrypted: %s",
 	   p.err.message);
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 	gss_release_buffer(&minor, &one);
 }
 
@@ -391,7 +391,7 @@ test_partial_send_counting(void)
 		gss_release_buffer(&minor, &out);
 	}
 	ok(heard == sizeof(bytes) && total == heard, "all bytes arrive through a narrow socket, once and in order");
-	close_pair(&p);
+	close_client_and_server_ends(&p);
 }
 
 int

@@ -195,7 +195,7 @@ test_row_counts(void)
 }
 
 static void
-test_gives_up_in_time(void)
+test_rpc_timeout_ends_aggregate(void)
 {
 	rc_range	all = range_of("", "", true);
 
@@ -252,7 +252,7 @@ main(int argc, char **argv)
 	golden_init(argc, argv);
 	test_host_fail(-1);
 	test_row_counts();
-	test_gives_up_in_time();
+	test_rpc_timeout_ends_aggregate();
 	test_survives_failures();
 	test_malformed_responses();
 	return tap_done();

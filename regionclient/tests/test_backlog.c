@@ -105,7 +105,7 @@ backlog_after_seconds(int seconds)
 		rc_field_put_bytes(&out, 1, rc_bytes_cstr("org.apache.hadoop.hbase.master.procedure.ServerCrashProcedure"));
 		rc_field_put_varint(&out, 6, cluster.crash_runs ? 3 : 6);
 		rc_field_end(&out, procedure);
-		if (rc_backlog_wants_procedures(watch) &&
+		if (rc_backlog_needs_procedure_list(watch) &&
 			rc_backlog_apply_procedure_list(watch, rc_bytes_of(out.data, out.len), &err) != RC_OK)
 			ok(false, "procedures are taken");
 		rc_buf_free(&out);
@@ -159,7 +159,7 @@ test_unread_writes(void)
 }
 
 static void
-test_lag(void)
+test_replication_lag(void)
 {
 	start_backlog_watch(true);
 	cluster.lag = 40000;
@@ -219,7 +219,7 @@ int
 main(void)
 {
 	test_unread_writes();
-	test_lag();
+	test_replication_lag();
 	test_dead_server();
 	rc_backlog_watch_free(watch);
 	ok(test_host_live == 0, "no memory is left");

@@ -159,7 +159,7 @@ saved_file_has_expected_cells(const file_params *f, rc_hfile_metadata *facts)
 	rc_snapshot_config config = {.name = "s",.uses_bloom_filters = true};
 	rc_read		read = {.time_to = INT64_MAX,.max_versions = RC_ALL_VERSIONS,.raw = true};
 	rc_scanner_stats stats = {0};
-	rc_opened_file_sizes coverage = {0};
+	rc_total_and_opened_bytes coverage = {0};
 	rc_snapshot *snapshot;
 	rc_selection *selection;
 	rc_hfile   *file = NULL;
@@ -323,7 +323,7 @@ test_allocation_failures(const file_params *f)
 }
 
 static void
-test_steady_memory(void)
+test_buffers_do_not_grow_with_file(void)
 {
 	rc_buf		bytes = {.host = &rc_host_standalone};
 
@@ -351,7 +351,7 @@ main(void)
 	test_invalid_cells_refused();
 	test_realloc = test_host.realloc;
 	test_host.realloc = realloc_failing_once;
-	test_steady_memory();
+	test_buffers_do_not_grow_with_file();
 	test_allocation_failures(&(file_params) {"GZ", "FAST_DIFF", "300", "ROW", 20, 300, 40});
 	test_allocation_failures(&(file_params) {"SNAPPY", "NONE", "300", "ROW", 20, 300, 40});
 	test_allocation_failures(&(file_params) {"NONE", "NONE", "1", "ROW", 23, MAX_ROW, 1});

@@ -210,7 +210,7 @@ list_peers(void)
  * a peer that fits.
  */
 static bool
-peer_has_verdict(const rc_peer *peer, const char *verdict)
+peer_comparison_equals(const rc_peer *peer, const char *verdict)
 {
 	rc_peers   *peers = list_peers();
 	rc_peer_view view = rc_peers_compare_with_desired(peers, peer);
@@ -225,7 +225,7 @@ peer_has_verdict(const rc_peer *peer, const char *verdict)
 /* ----- tests ----- */
 
 static void
-test_overrides(void)
+test_settings_overridden_by_master(void)
 {
 	static const setting_pair harmless[] = {
 		{"replication.source.maxretriesmultiplier", "60"}, {"replication.source.sleepforretries", NULL},
@@ -242,53 +242,53 @@ test_overrides(void)
 	for (size_t i = 0; i < sizeof(harmless) / sizeof(harmless[0]); i++)
 	{
 		add_peer_with_base_setting(&secure_peer, harmless[i].name, harmless[i].value);
-		ok(peer_has_verdict(&secure_peer, "fits"), "a harmless override of %s is accepted", harmless[i].name);
+		ok(peer_comparison_equals(&secure_peer, "fits"), "a harmless override of %s is accepted", harmless[i].name);
 	}
 	for (size_t i = 0; i < sizeof(harmful) / sizeof(harmful[0]); i++)
 	{
 		add_peer_with_base_setting(&secure_peer, harmful[i].name, harmful[i].value);
-		ok(peer_has_verdict(&secure_peer, harmful[i].name), "the %s of %s is reported, and the peer still fits",
+		ok(peer_comparison_equals(&secure_peer, harmful[i].name), "the %s of %s is reported, and the peer still fits",
 		   harmful[i].value != NULL ? "override" : "removal", harmful[i].name);
 	}
 	change_peer(RC_PEER_UPDATE, &secure_peer);
-	ok(peer_has_verdict(&secure_peer, MASTER_PRINCIPAL_SETTING), "an update does not hide an override");
+	ok(peer_comparison_equals(&secure_peer, MASTER_PRINCIPAL_SETTING), "an update does not hide an override");
 	add_peer_with_base_setting(&open_peer, AES_SETTING, "true");
-	ok(peer_has_verdict(&open_peer, "fits"), "without Kerberos the setting of its encryption does not matter");
+	ok(peer_comparison_equals(&open_peer, "fits"), "without Kerberos the setting of its encryption does not matter");
 }
 
 static void
-test_own_changes(void)
+test_changed_security_settings(void)
 {
 	rc_peer		changed = secure_peer;
 
 	add_peer_with_base_setting(&open_peer, NULL, NULL);
-	ok(peer_has_verdict(&open_peer, "fits") && peer_has_verdict(&secure_peer, "unfit"),
+	ok(peer_comparison_equals(&open_peer, "fits") && peer_comparison_equals(&secure_peer, "unfit"),
 	   "a peer is unfit once we want security");
 	add_peer_with_base_setting(&secure_peer, CODEC_SETTING, "CellCodec");
 	changed.principal = "pg/pg2@R";
-	ok(peer_has_verdict(&changed, "unfit"), "... or another principal, also beside an override");
+	ok(peer_comparison_equals(&changed, "unfit"), "... or another principal, also beside an override");
 	changed = secure_peer;
 	changed.tls = false;
-	ok(peer_has_verdict(&changed, "unfit"), "... or no TLS");
+	ok(peer_comparison_equals(&changed, "unfit"), "... or no TLS");
 	add_peer_with_base_setting(&changed, TLS_SETTING, "true");
-	ok(peer_has_verdict(&changed, TLS_SETTING) && peer_has_verdict(&secure_peer, "fits"),
+	ok(peer_comparison_equals(&changed, TLS_SETTING) && peer_comparison_equals(&secure_peer, "fits"),
 	   "a peer is kept when we come to want what the master has set");
 }
 
 static void
-test_peers_without_notes(void)
+test_peers_of_release_1_2(void)
 {
 	master.drops_notes = true;
 	add_peer_with_base_setting(&secure_peer, REGISTRY_SETTING, "ZKConnectionRegistry");
-	ok(peer_has_verdict(&secure_peer, "fits"), "a peer of release 1.2 fits");
-	ok(peer_has_verdict(&open_peer, "unfit"), "... unless its security differs");
+	ok(peer_comparison_equals(&secure_peer, "fits"), "a peer of release 1.2 fits");
+	ok(peer_comparison_equals(&open_peer, "unfit"), "... unless its security differs");
 	set_setting((setting_pair) {CODEC_SETTING, "CellCodec"});
-	ok(peer_has_verdict(&secure_peer, CODEC_SETTING), "... and an override of its codec is reported");
+	ok(peer_comparison_equals(&secure_peer, CODEC_SETTING), "... and an override of its codec is reported");
 	master.drops_notes = false;
 	change_peer(RC_PEER_UPDATE, &secure_peer);
 	set_setting((setting_pair) {CODEC_SETTING, "org.apache.hadoop.hbase.codec.KeyValueCodec"});
 	set_setting((setting_pair) {TLS_SETTING, "false"});
-	ok(peer_has_verdict(&secure_peer, TLS_SETTING), "after an update, so is one of its security");
+	ok(peer_comparison_equals(&secure_peer, TLS_SETTING), "after an update, so is one of its security");
 }
 
 static void
@@ -298,17 +298,17 @@ test_cluster_key(void)
 
 	connect_with_quorum(" zk1, zk2:2182 ");
 	add_peer_with_base_setting(&open_peer, NULL, NULL);
-	ok(peer_has_verdict(&open_peer, "fits") && strcmp(master.key, "zk1:2181,zk2:2182:/htable_fdw/p") == 0,
+	ok(peer_comparison_equals(&open_peer, "fits") && strcmp(master.key, "zk1:2181,zk2:2182:/htable_fdw/p") == 0,
 	   "the cluster key has nothing that the master would trim");
 	master.rewritten_key = "hbase+zk://zk1:2181,zk2:2182/htable_fdw/p";
-	ok(peer_has_verdict(&open_peer, "CLUSTER_KEY"),
+	ok(peer_comparison_equals(&open_peer, "CLUSTER_KEY"),
 	   "a key that the master has rewritten is reported, and the peer still fits");
 	peers = list_peers();
 	ok(rc_peers_find_foreign_receiver(peers, &feed) == NULL, "... and is not taken for the peer of another cluster");
 	rc_peers_free(peers);
 	master.rewritten_key = NULL;
 	connect_with_quorum("zk3");
-	ok(peer_has_verdict(&open_peer, "unfit"), "a peer is unfit once we have another quorum");
+	ok(peer_comparison_equals(&open_peer, "unfit"), "a peer is unfit once we have another quorum");
 }
 
 static void
@@ -317,11 +317,11 @@ test_registry_class(void)
 	fake_set_release(&server, FAKE_RELEASE(2, 2, 7));
 	connect_with_quorum("zk1");
 	add_peer_with_base_setting(&open_peer, REGISTRY_SETTING, "Other");
-	ok(peer_has_verdict(&open_peer, "fits"),
+	ok(peer_comparison_equals(&open_peer, "fits"),
 	   "before HBase 2.3 a registry that the master has set does not make a peer unfit");
 	master.drops_notes = true;
 	add_peer_with_base_setting(&open_peer, REGISTRY_SETTING, "ZKConnectionRegistry");
-	ok(peer_has_verdict(&open_peer, "unfit"), "... but that of release 1.2 does");
+	ok(peer_comparison_equals(&open_peer, "unfit"), "... but that of release 1.2 does");
 }
 
 int
@@ -331,9 +331,9 @@ main(void)
 	server.hook = serve_peers;
 	fake_buf(&master.rest);
 	connect_with_quorum("zk1");
-	test_overrides();
-	test_own_changes();
-	test_peers_without_notes();
+	test_settings_overridden_by_master();
+	test_changed_security_settings();
+	test_peers_of_release_1_2();
 	test_cluster_key();
 	test_registry_class();
 	rc_client_close(client);

@@ -352,7 +352,7 @@ test_master_of_release(int release)
 }
 
 static void
-test_small_regions(void)
+test_size_of_region_under_1_mb(void)
 {
 	const rc_table_sizes *sizes;
 	rc_sizing  *sizing;
@@ -456,7 +456,7 @@ main(void)
 	test_server_restart();
 	test_failing_probes();
 	test_capability_queries();
-	test_small_regions();
+	test_size_of_region_under_1_mb();
 	test_version_parsing();
 	test_hbase_1_is_refused(HBASE_1_2);
 	test_hbase_1_is_refused(HBASE_1_4);

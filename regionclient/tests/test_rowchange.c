@@ -49,15 +49,15 @@ is_model_family_empty(model m, int family)
 }
 
 /* The stored cells that, by HBase's rules, hide a write with the transaction's explicit timestamp. */
-typedef struct hiding_cells
+typedef struct columns_with_newer_cell
 {
 	bool		newer_cell[FAMILIES][COLUMNS];
-} hiding_cells;
+} columns_with_newer_cell;
 
-static hiding_cells
-find_hiding_cells(const rc_row *stored, int64_t time)
+static columns_with_newer_cell
+find_columns_with_newer_cell(const rc_row *stored, int64_t time)
 {
-	hiding_cells found = {{{false}}};
+	columns_with_newer_cell found = {{{false}}};
 
 	for (int f = 0; f < FAMILIES && time >= 0; f++)
 		for (int q = 0; q < COLUMNS; q++)
@@ -74,7 +74,7 @@ find_hiding_cells(const rc_row *stored, int64_t time)
  * none.
  */
 static rc_netrow
-make_random_row_change(model m, int64_t time, hiding_cells *hiding)
+make_random_row_change(model m, int64_t time, columns_with_newer_cell *hiding)
 {
 	static rc_bytes emptied;
 	static rc_net_cell cells[FAMILIES * COLUMNS];
@@ -133,11 +133,11 @@ run_random_transaction(store *s, int64_t now)
 	int64_t		by;
 	model		m;
 	model		seen;
-	hiding_cells hiding;
+	columns_with_newer_cell hiding;
 
 	read_visible_row(s, &stored, &marker);
 	fill_model_from_row(&stored, m);
-	hiding = find_hiding_cells(&stored, given);
+	hiding = find_columns_with_newer_cell(&stored, given);
 	for (int i = rand() % 5; i >= 0; i--)
 	{
 		rc_netrow	change = make_random_row_change(m, given, &hiding);
@@ -156,7 +156,7 @@ run_random_transaction(store *s, int64_t now)
 		return given >= 0 && by >= given;
 	/* An upsert's cell may be hidden by a stored delete marker, which the test's model of the row does not track. */
 	for (size_t i = 0; i < net.ncells; i++)
-		has_upsert |= net.cells[i].shown == RC_MAY_BE_HIDDEN;
+		has_upsert |= net.cells[i].shown == RC_TIMESTAMP_MAYBE_NOT_NEWEST;
 	if (has_upsert && marker >= given)
 		return true;
 	if (!rc_netrow_conditions_match(&net, &stored) ||

@@ -12,12 +12,12 @@
 
 #define NUM_TEST_KEYS	600
 
-typedef struct cache_user
+typedef struct client_with_shared_cache
 {
 	rc_host		host;
 	rc_client  *client;
 	uint64_t	cluster;
-} cache_user;
+} client_with_shared_cache;
 
 static void *memory;
 static int64_t clock_now = 1;
@@ -26,7 +26,7 @@ static void *
 cache_lock(void *ctx, bool exclusive, uint64_t *cluster)
 {
 	(void) exclusive;
-	*cluster = ((cache_user *) ctx)->cluster;
+	*cluster = ((client_with_shared_cache *) ctx)->cluster;
 	return memory;
 }
 
@@ -52,7 +52,7 @@ init_shared_cache(size_t size)
 }
 
 static rc_client *
-open_client_of_cluster(cache_user *m, uint64_t cluster)
+open_client_of_cluster(client_with_shared_cache *m, uint64_t cluster)
 {
 	rc_config	config = {.bootstrap = "127.0.0.1",.user = "tester",.quorum_program = ""};
 	rc_error	err;
@@ -190,7 +190,7 @@ cache_agrees_with_model(rc_client *client, int table, int number, bool before, b
 static void
 test_random_changes(size_t size, bool may_lack, const char *name)
 {
-	cache_user		m;
+	client_with_shared_cache		m;
 	rc_client  *client = open_client_of_cluster(&m, 1);
 	bool		good = true;
 
@@ -214,7 +214,7 @@ test_random_changes(size_t size, bool may_lack, const char *name)
 static void
 test_full_cache(bool descending)
 {
-	cache_user		m;
+	client_with_shared_cache		m;
 	rc_client  *client = open_client_of_cluster(&m, 1);
 	int			known = 0;
 
@@ -240,7 +240,7 @@ test_full_cache(bool descending)
 static void
 test_sharing_between_clients(void)
 {
-	cache_user		members[3];
+	client_with_shared_cache		members[3];
 	rc_client  *one = open_client_of_cluster(&members[0], 1);
 	rc_client  *other = open_client_of_cluster(&members[1], 1);
 	rc_client  *stranger = open_client_of_cluster(&members[2], 2);

@@ -192,20 +192,21 @@ test_allocation_failures(void)
 }
 
 static void
-test_frame(void)
+test_bare_zstd_frame(void)
 {
 	uint8_t		frame[64];
 	uint8_t		plain[6];
 	rc_bytes	in = rc_bytes_of(frame, ZSTD_compress(frame, sizeof(frame), "cells", 5, 1));
 
-	ok(rc_inflate(6, in, plain, 5) && memcmp(plain, "cells", 5) == 0,
+	ok(rc_decompress_hfile_block(6, in, plain, 5) && memcmp(plain, "cells", 5) == 0,
 	   "ZSTD is read as Hadoop's native codec writes it");
-	ok(!rc_inflate(6, in, plain, 4) && !rc_inflate(6, in, plain, 6), "... only with the length that the block names");
+	ok(!rc_decompress_hfile_block(6, in, plain, 4) && !rc_decompress_hfile_block(6, in, plain, 6),
+	   "... only with the length that the block names");
 }
 
 /* Returns the root directory between two strings; valid until the next call. */
 static const char *
-surround_root_directory(const char *before, const char *behind)
+root_with_prefix_and_suffix(const char *before, const char *behind)
 {
 	static char text[200];
 
@@ -221,21 +222,21 @@ main(void)
 	test_host.now = rc_host_standalone.now;
 	test_host.file_open = open_and_count_file;
 	test_host.file_close = close_counted_file;
-	if (mkdtemp(root) == NULL || system(surround_root_directory("cp -r " FIXTURES "/. ", "")) != 0 ||
-		glob(surround_root_directory("", "/archive/data/*/[ak]*/*/*/*"), 0, NULL, &files) != 0)
+	if (mkdtemp(root) == NULL || system(root_with_prefix_and_suffix("cp -r " FIXTURES "/. ", "")) != 0 ||
+		glob(root_with_prefix_and_suffix("", "/archive/data/*/[ak]*/*/*/*"), 0, NULL, &files) != 0)
 		bail_out("cannot copy " FIXTURES);
 	snprintf(url, sizeof(url), "file://%s", root);
 	test_allocation_failures();
-	test_frame();
+	test_bare_zstd_frame();
 	for (size_t i = 0; i < files.gl_pathc; i++)
 		test_damaged_file(files.gl_pathv[i], files.gl_pathv[i], tap_rounds(200));
-	test_damaged_file(surround_root_directory("", "/.hbase-snapshot/kinds/data.manifest"), "", tap_rounds(3000));
-	test_damaged_file(surround_root_directory("", "/.hbase-snapshot/kinds/.snapshotinfo"), "", tap_rounds(200));
+	test_damaged_file(root_with_prefix_and_suffix("", "/.hbase-snapshot/kinds/data.manifest"), "", tap_rounds(3000));
+	test_damaged_file(root_with_prefix_and_suffix("", "/.hbase-snapshot/kinds/.snapshotinfo"), "", tap_rounds(200));
 	test_unsupported_hfile(files.gl_pathv[0], golden_hex("60 00"), 3, "LZO");
 	test_unsupported_hfile(files.gl_pathv[0], golden_hex("60 05"), 3, "BZIP2");
 	test_unsupported_hfile(files.gl_pathv[0], golden_hex("6a 01 2a"), 3, "encrypted");
 	test_unsupported_hfile(files.gl_pathv[0], golden_hex(""), 4, "version 4");
 	ok(test_host_live == 0 && descriptors == 0, "no error leaves memory or descriptors behind");
 	globfree(&files);
-	return system(surround_root_directory("rm -r ", "")) == 0 ? tap_done() : 1;
+	return system(root_with_prefix_and_suffix("rm -r ", "")) == 0 ? tap_done() : 1;
 }

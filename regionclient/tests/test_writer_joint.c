@@ -39,7 +39,7 @@ set_up_with_tiny_batches(int nregions)
 
 /* Prepares eight rows and a writer with the default sizes of batches and window. */
 static void
-set_up_with_default_batches(int nregions, rc_joining joining)
+set_up_with_default_batches(int nregions, rc_multi_row_call_mode joining)
 {
 	set_up_with_tiny_batches(nregions);
 	write_close(client, writer);
@@ -156,7 +156,7 @@ test_one_call_per_region(void)
 }
 
 static void
-test_joining_for_speed(void)
+test_nonatomic_multi_row_calls(void)
 {
 	set_up_with_default_batches(2, RC_JOIN_FOR_SPEED);
 	fake_store_put("r0050", "f:q", "old", 3);
@@ -252,7 +252,7 @@ main(int argc, char **argv)
 	test_host_fail(-1);
 	test_request_fields();
 	test_endpoint_detection();
-	test_joining_for_speed();
+	test_nonatomic_multi_row_calls();
 	test_writes_all_or_none();
 	test_one_call_per_region();
 	test_lost_responses();

@@ -43,17 +43,17 @@
 #define CRASH_PROCEDURE_CLASS		"ServerCrashProcedure"
 
 /* HBase's defaults for the increment and the maximum of an idle WAL reader's sleep. */
-#define READER_SLEEP_STEP_MS	1000
-#define MAX_READER_SLEEP_MS		300000
+#define WAL_READER_SLEEP_INCREMENT_MS	1000
+#define WAL_READER_MAX_SLEEP_MS	300000
 
 /* Maximum delay until an event shows in a server's report, given HBase's default of one report every 3 s. */
-#define MAX_REPORT_DELAY_MS	10000
+#define ASSUMED_LOAD_REPORT_DELAY_MS	10000
 
 /* Before HBase 2.5, maximum delay between the crash procedure's end and the takeover of the dead server's WAL. */
-#define MAX_FAILOVER_MS	60000
+#define ASSUMED_WAL_TAKEOVER_DELAY_MS	60000
 
 /* Replication lag up to this value is normal, and is not reported as a backlog. */
-#define MAX_NORMAL_LAG_MS	2500
+#define BACKLOG_LAG_THRESHOLD_MS	2500
 
 /* One load report of a region server.  Its times are by that server's clock. */
 typedef struct load_report
@@ -244,10 +244,10 @@ parse_live_server_report(const rc_backlog_watch *watch, rc_bytes live, load_repo
 static int64_t
 wal_reader_sleep_ms(int64_t quiet)
 {
-	int64_t		sleep = READER_SLEEP_STEP_MS;
+	int64_t		sleep = WAL_READER_SLEEP_INCREMENT_MS;
 
-	for (; quiet > 0 && sleep < MAX_READER_SLEEP_MS; quiet -= sleep)
-		sleep += READER_SLEEP_STEP_MS;
+	for (; quiet > 0 && sleep < WAL_READER_MAX_SLEEP_MS; quiet -= sleep)
+		sleep += WAL_READER_SLEEP_INCREMENT_MS;
 	return sleep;
 }
 
@@ -264,7 +264,7 @@ track_unread_writes(const rc_backlog_watch *watch, watched_server *s, const load
 	if (!has_writes || r->shipped_at != s->last.shipped_at)
 		return;
 	/* A write to another family is never shipped, so it counts only while the reader may sleep. */
-	if (!watch->all_families && s->awake_by < watch->now + MAX_REPORT_DELAY_MS / 2)
+	if (!watch->all_families && s->awake_by < watch->now + ASSUMED_LOAD_REPORT_DELAY_MS / 2)
 		return;
 	if (s->unread_since == 0)
 	{
@@ -272,7 +272,7 @@ track_unread_writes(const rc_backlog_watch *watch, watched_server *s, const load
 		s->unread_rows = 0;
 	}
 	s->unread_rows += r->table_writes - s->last.table_writes;
-	s->unread_until = s->awake_by + MAX_REPORT_DELAY_MS;
+	s->unread_until = s->awake_by + ASSUMED_LOAD_REPORT_DELAY_MS;
 }
 
 static void
@@ -364,7 +364,7 @@ rc_backlog_apply_cluster_status(rc_backlog_watch *watch, rc_bytes message, bool 
 	if (watch->knows_procedures && watch->now > watch->dead_until)
 		watch->dead_since = 0;
 	watch->now = now;
-	watch->failover = MAX_REPORT_DELAY_MS + (claims_in_procedure ? 0 : MAX_FAILOVER_MS);
+	watch->failover = ASSUMED_LOAD_REPORT_DELAY_MS + (claims_in_procedure ? 0 : ASSUMED_WAL_TAKEOVER_DELAY_MS);
 	for (size_t i = 0; i < count_servers(watch); i++)
 		((watched_server *) watch->servers.data)[i].is_listed = false;
 	rc_reader_init(&reader, status);
@@ -386,7 +386,7 @@ rc_backlog_apply_cluster_status(rc_backlog_watch *watch, rc_bytes message, bool 
 /* ----- dead servers ----- */
 
 bool
-rc_backlog_wants_procedures(const rc_backlog_watch *watch)
+rc_backlog_needs_procedure_list(const rc_backlog_watch *watch)
 {
 	return !watch->knows_procedures;
 }
@@ -444,9 +444,9 @@ rc_backlog_watch_result(const rc_backlog_watch *watch)
 
 		backlog.logs = rc_max(backlog.logs, s->last.logs);
 		backlog.unsent_age = (int64_t) rc_max((uint64_t) backlog.unsent_age, s->last.lag);
-		if (s->last.lag > MAX_NORMAL_LAG_MS)
+		if (s->last.lag > BACKLOG_LAG_THRESHOLD_MS)
 			keep_oldest_backlog_cause(&backlog, RC_BACKLOG_UNSENT, (int64_t) s->last.lag + watch->now - s->heard_at);
-		if (s->last.regions != 0 && watch->now - s->heard_at > MAX_REPORT_DELAY_MS + s->period)
+		if (s->last.regions != 0 && watch->now - s->heard_at > ASSUMED_LOAD_REPORT_DELAY_MS + s->period)
 			keep_oldest_backlog_cause(&backlog, RC_BACKLOG_SILENT, watch->now - s->heard_at);
 		if (s->unread_since != 0 && s->is_confirmed)
 		{

@@ -17,7 +17,7 @@ extern rc_status rc_backlog_apply_cluster_status(rc_backlog_watch *watch, rc_byt
 												 int64_t now, rc_error *err);
 
 /* Returns whether a server may have died, so that the master's procedures must be fetched next. */
-extern bool rc_backlog_wants_procedures(const rc_backlog_watch *watch);
+extern bool rc_backlog_needs_procedure_list(const rc_backlog_watch *watch);
 
 /* Processes a GetProceduresResponse, looking for running server crash procedures. */
 extern rc_status rc_backlog_apply_procedure_list(rc_backlog_watch *watch, rc_bytes message, rc_error *err);

@@ -123,7 +123,7 @@ summarize_probe_response(rc_bytes message, probe_summary *s)
 
 /* Records the absence of all capabilities of region servers from `first` on. */
 static void
-mark_capabilities_absent_from(rc_capabilities *can, rc_capability first)
+mark_this_and_later_caps_absent(rc_capabilities *can, rc_capability first)
 {
 	for (int capability = first; capability <= RC_CAN_ENDPOINT_CONDITIONS; capability++)
 		rc_capabilities_set(can, (rc_capability) capability, false);
@@ -141,7 +141,7 @@ interpret_empty_action_probe(rc_capabilities *can, const probe_summary *s)
 		rc_capabilities_set(can, RC_CAN_BATCH_CONDITIONS, true);
 	}
 	else
-		mark_capabilities_absent_from(can, RC_CAN_BATCH_CONDITIONS);
+		mark_this_and_later_caps_absent(can, RC_CAN_BATCH_CONDITIONS);
 	return true;
 }
 
@@ -182,7 +182,7 @@ interpret_probe_exception(rc_capabilities *can, rc_capability probe, const rc_re
 	if (rc_frame_exception(response, err) != RC_SERVER_IO || probe != RC_CAN_BATCH_CONDITIONS ||
 		!rc_bytes_contain(response->exception_text, "NullPointerException"))
 		return err->status;
-	mark_capabilities_absent_from(can, RC_CAN_HBASE_2);
+	mark_this_and_later_caps_absent(can, RC_CAN_HBASE_2);
 	return RC_OK;
 }
 

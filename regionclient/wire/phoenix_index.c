@@ -16,7 +16,7 @@
 #define INDEX_COVERED_COLUMN_FIELD	7
 #define IS_LOCAL_INDEX_FIELD		8
 #define INDEX_HBASE_NAME_FIELD		9
-#define ORDER_OPTIMIZABLE_FIELD		10
+#define KEY_ORDER_OPTIMIZABLE_FIELD	10
 #define TABLE_MARKER_FAMILY_FIELD	11
 #define INDEX_MARKER_FAMILY_FIELD	12
 #define INDEXED_EXPRESSIONS_FIELD	13
@@ -35,10 +35,10 @@
 #define IS_UNCOVERED_FIELD			28
 #define TABLE_SALT_BUCKETS_FIELD	32
 
-#define ONE_CELL_PER_COLUMN			1	/* value of Phoenix's enum ImmutableStorageScheme */
-#define KEY_VALUE_EXPRESSION		2	/* value of Phoenix's enum ExpressionType */
+#define STORAGE_SCHEME_CELL_PER_COLUMN	1	/* value of Phoenix's enum ImmutableStorageScheme */
+#define EXPRESSION_TYPE_KEY_VALUE	2	/* value of Phoenix's enum ExpressionType */
 #define SORT_ORDER_ASCENDING		2	/* value of Phoenix's enum SortOrder */
-#define KEY_POSITION_BYTE_OFFSET	127 /* IndexMaintainer.BYTE_OFFSET */
+#define KEY_POSITION_ENCODING_BIAS	127 /* IndexMaintainer.BYTE_OFFSET */
 
 /* Estimated index key size in bytes.  The server uses it only to size a buffer. */
 #define ESTIMATED_KEY_SIZE		64
@@ -141,7 +141,7 @@ put_indexed_expressions(rc_buf *out, const rc_phoenix_layout *index)
 	{
 		if (part->key_part > 0)
 			continue;
-		put_vint(out, KEY_VALUE_EXPRESSION);
+		put_vint(out, EXPRESSION_TYPE_KEY_VALUE);
 		put_vint(out, ordinals[part->type] << 3 | (part->length >= 0) << 2 | (part->scale >= 0) << 1 | part->nullable);
 		if (part->scale >= 0)
 			put_vint(out, part->scale);
@@ -173,7 +173,7 @@ put_key_metadata(rc_buf *out, const rc_phoenix_layout *table, const rc_phoenix_l
 
 		descending |= (uint64_t) part->descending << i;
 		if (part->key_part > tenant)
-			positions[part->key_part - 1 - tenant] = (uint8_t) (i - KEY_POSITION_BYTE_OFFSET);
+			positions[part->key_part - 1 - tenant] = (uint8_t) (i - KEY_POSITION_ENCODING_BIAS);
 	}
 	put_bit_set(out, descending, n);
 	put_bit_set(out, 0, (size_t) count_key_parts_with_salt(table));
@@ -193,7 +193,7 @@ put_index_maintainer(rc_buf *out, const rc_phoenix_layout *table, const rc_phoen
 						  index->covered[i].index_qualifier);
 	rc_field_put_varint(out, IS_LOCAL_INDEX_FIELD, false);
 	rc_field_put_bytes(out, INDEX_HBASE_NAME_FIELD, index->hbase_name);
-	rc_field_put_varint(out, ORDER_OPTIMIZABLE_FIELD, index->separates_by_order);
+	rc_field_put_varint(out, KEY_ORDER_OPTIMIZABLE_FIELD, index->separates_by_order);
 	rc_field_put_bytes(out, TABLE_MARKER_FAMILY_FIELD, table->marker_family);
 	put_marker_family(out, index->marker_family);
 	put_indexed_expressions(out, index);
@@ -203,12 +203,12 @@ put_index_maintainer(rc_buf *out, const rc_phoenix_layout *table, const rc_phoen
 	rc_field_put_varint(out, ESTIMATED_KEY_SIZE_FIELD, ESTIMATED_KEY_SIZE);
 	rc_field_put_varint(out, IMMUTABLE_ROWS_FIELD, false);
 	rc_field_put_varint(out, INDEX_ENCODING_SCHEME_FIELD, (uint64_t) index->qualifier_bytes);
-	rc_field_put_varint(out, INDEX_STORAGE_SCHEME_FIELD, ONE_CELL_PER_COLUMN);
+	rc_field_put_varint(out, INDEX_STORAGE_SCHEME_FIELD, STORAGE_SCHEME_CELL_PER_COLUMN);
 	rc_field_put_varint(out, TABLE_KEY_PARTS_FIELD, (uint64_t) count_key_parts_with_salt(table));
 	rc_field_put_bytes(out, PARENT_TABLE_TYPE_FIELD, rc_bytes_cstr("TABLE"));
 	rc_field_put_bytes(out, LOGICAL_INDEX_NAME_FIELD, index->name);
 	rc_field_put_varint(out, TABLE_ENCODING_SCHEME_FIELD, (uint64_t) table->qualifier_bytes);
-	rc_field_put_varint(out, TABLE_STORAGE_SCHEME_FIELD, ONE_CELL_PER_COLUMN);
+	rc_field_put_varint(out, TABLE_STORAGE_SCHEME_FIELD, STORAGE_SCHEME_CELL_PER_COLUMN);
 	rc_field_put_varint(out, IS_UNCOVERED_FIELD, index->uncovered);
 	if (table->salt_buckets > 0)
 		rc_field_put_varint(out, TABLE_SALT_BUCKETS_FIELD, (uint64_t) table->salt_buckets);

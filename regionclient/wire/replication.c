@@ -68,7 +68,7 @@ rc_replication_check_header(rc_bytes header, rc_error *err)
 /* ----- entries ----- */
 
 static bool
-is_acceptable_name(rc_bytes name)
+is_valid_table_or_region_name(rc_bytes name)
 {
 	return name.len > 0 && name.len <= MAX_TABLE_NAME_LENGTH && memchr(name.data, '\0', name.len) == NULL;
 }
@@ -95,7 +95,7 @@ parse_wal_entry(rc_bytes message, rc_bytes *block, wal_entry *e)
 		if (!rc_cell_read(block, &cell))
 			return false;
 	e->cells.len -= block->len;
-	return is_acceptable_name(e->header.table) && is_acceptable_name(e->header.region);
+	return is_valid_table_or_region_name(e->header.table) && is_valid_table_or_region_name(e->header.region);
 }
 
 static bool

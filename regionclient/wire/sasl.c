@@ -14,7 +14,7 @@
 #define SASL_STATUS_ERROR	1
 
 /* SaslUtil.SWITCH_TO_SIMPLE_AUTH, in place of a length */
-#define SWITCH_TO_SIMPLE	((uint32_t) -88)
+#define SASL_SWITCH_TO_SIMPLE_AUTH	((uint32_t) -88)
 
 const char *
 rc_protection_name(rc_protection protection)
@@ -33,7 +33,7 @@ read_length_prefixed(rc_reader *r, rc_bytes *part, rc_error *err)
 	if (rc_reader_left(r) < 4)
 		return RC_AGAIN;
 	len = rc_reader_u32(r);
-	if (len == SWITCH_TO_SIMPLE)
+	if (len == SASL_SWITCH_TO_SIMPLE_AUTH)
 		return rc_error_set(err, RC_NO_KERBEROS, "the server does not ask for Kerberos");
 	if (len > RC_SASL_MAX_TOKEN)
 		return rc_error_set(err, RC_PROTOCOL, "invalid length in an answer to the login");

@@ -21,7 +21,7 @@ reset_region_call(rc_region_call *rpc)
 }
 
 void
-rc_bulk_lane_reset(rc_bulk_lane *lane)
+rc_bulk_request_slot_reset(rc_bulk_request_slot *lane)
 {
 	reset_region_call(&lane->rpc);
 	rc_region_unref(lane->refusing_region);
@@ -90,7 +90,7 @@ rc_bulkload_close(rc_bulkload *load)
 	rc_bulk_close_file(load);
 	reset_region_call(&load->control);
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
-		rc_bulk_lane_reset(&load->lanes[i]);
+		rc_bulk_request_slot_reset(&load->lanes[i]);
 	rc_buf_free(&load->table);
 	rc_buf_free(&load->message);
 	rc_buf_free(&load->control_key);
@@ -206,7 +206,7 @@ await_calls_in_flight(rc_bulkload *load, int64_t until)
 		save_bulk_token(load, &ignored);
 	reset_region_call(&load->control);
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
-		rc_bulk_lane_reset(&load->lanes[i]);
+		rc_bulk_request_slot_reset(&load->lanes[i]);
 }
 
 static rc_status

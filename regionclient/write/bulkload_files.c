@@ -22,7 +22,7 @@
 /* Mode of files whose owner is not the user that HBase acts as.  Their names are random, and cannot be listed. */
 #define SHARED_FILE_MODE		0666
 /* Mode of the load's own directory: other users can enter it but not list it. */
-#define HIDDEN_DIRECTORY_MODE	0711
+#define UNLISTABLE_DIRECTORY_MODE	0711
 
 /* Maximum number of concurrent file deletions. */
 #define MAX_CONCURRENT_DELETES	16
@@ -154,7 +154,7 @@ create_or_check_directory(rc_bulkload *load, rc_error *err)
 		return RC_OK;
 	if (load->file == NULL && (load->file = rc_file_open(load->storage, (const char *) load->path.data, NULL)) == NULL)
 		return rc_no_memory(err);
-	load->file->mode = HIDDEN_DIRECTORY_MODE;
+	load->file->mode = UNLISTABLE_DIRECTORY_MODE;
 	if (load->transfer == NULL)
 		load->transfer = is_own ? rc_transfer_begin(load->file, &(rc_transfer) {.operation = RC_FILE_MAKE_DIRECTORY}) :
 			rc_file_list(load->file);
@@ -252,7 +252,7 @@ is_nameservice(rc_bytes authority, const rc_storage_url *storage, rc_bytes *name
  * the RPC address of the issuing NameNode, which is correct unless there is a nameservice.
  */
 static rc_status
-finish_request_with_token(rc_bulkload *load, rc_error *err)
+end_request_with_delegation_token(rc_bulkload *load, rc_error *err)
 {
 	rc_buf		decoded = {.host = &load->cluster->host};
 	rc_buf		service = decoded;
@@ -307,7 +307,7 @@ rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes re
 		format_staged_file_name(load, file->number, name);
 		rc_bulk_put_file(&load->message, file->family, rc_buf_bytes(&load->directory), name);
 	}
-	return finish_request_with_token(load, err);
+	return end_request_with_delegation_token(load, err);
 }
 
 /* ----- removal ----- */

@@ -20,7 +20,7 @@
 #define MAX_CONCURRENT_LOADS_PER_SERVER	2
 
 /* Slowest rate at which a server is expected to copy files (4 MB/s). */
-#define MIN_COPY_BYTES_PER_MS	4096
+#define ASSUMED_SERVER_COPY_BYTES_PER_MS	4096
 
 /*
  * Maximum "not loaded" responses from a region that has not moved.  It may have been busy, or hbase:meta's replica
@@ -42,7 +42,7 @@
 /* ----- outcomes of a piece ----- */
 
 static rc_status
-set_piece_state(rc_bulk_lane *lane, rc_bulk_state state)
+set_piece_state(rc_bulk_request_slot *lane, rc_bulk_state state)
 {
 	lane->piece->state = state;
 	return RC_OK;
@@ -53,14 +53,14 @@ set_piece_state(rc_bulk_lane *lane, rc_bulk_state state)
  * long call.
  */
 static void
-restart_all_lane_timeouts(rc_bulkload *load)
+restart_load_request_timeouts(rc_bulkload *load)
 {
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		rc_retry_alive(&load->lanes[i].rpc.retry);
 }
 
 static rc_status
-mark_piece_loaded(rc_bulkload *load, rc_bulk_lane *lane)
+mark_piece_loaded(rc_bulkload *load, rc_bulk_request_slot *lane)
 {
 	rc_buf_set(&load->control_key, lane->piece->first_row);
 	load->lost_in_round = 0;
@@ -72,7 +72,7 @@ mark_piece_loaded(rc_bulkload *load, rc_bulk_lane *lane)
  * happened too often without progress.
  */
 static rc_status
-restage_after_lost_response(rc_bulkload *load, rc_bulk_lane *lane, const rc_error *why, rc_error *err)
+restage_after_lost_response(rc_bulkload *load, rc_bulk_request_slot *lane, const rc_error *why, rc_error *err)
 {
 	int64_t		now = rc_client_now(load->cluster);
 	uint64_t	rounds;
@@ -108,7 +108,7 @@ set_load_refused_error(const rc_region *region, rc_error *err)
 
 /* Handles a "not loaded" response.  Returns RC_AGAIN if the region is to be looked up again after a backoff. */
 static rc_status
-retry_after_not_loaded(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+retry_after_not_loaded(rc_bulkload *load, rc_bulk_request_slot *lane, rc_error *err)
 {
 	rc_error	why;
 
@@ -130,11 +130,11 @@ retry_after_not_loaded(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
  * response.
  */
 static void
-relocate_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_error *why)
+relocate_waiting_load_requests(rc_bulkload *load, const rc_server *server, const rc_error *why)
 {
 	for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 	{
-		rc_bulk_lane *lane = &load->lanes[i];
+		rc_bulk_request_slot *lane = &load->lanes[i];
 
 		if (lane->rpc.call == NULL && lane->rpc.region != NULL && lane->rpc.region->server == server)
 			rc_region_call_leave(&lane->rpc, why);
@@ -142,7 +142,7 @@ relocate_waiting_lanes(rc_bulkload *load, const rc_server *server, const rc_erro
 }
 
 static rc_status
-retry_or_restage_failed_load(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+retry_or_restage_failed_load(rc_bulkload *load, rc_bulk_request_slot *lane, rc_error *err)
 {
 	rc_error	why = lane->rpc.call->error;
 	const rc_status_info *info = rc_status_lookup(why.status);
@@ -153,8 +153,8 @@ retry_or_restage_failed_load(rc_bulkload *load, rc_bulk_lane *lane, rc_error *er
 		rc_region_call_leave(&lane->rpc, &why);
 		return rc_retry_failed(&lane->rpc.retry, &why, err);
 	}
-	restart_all_lane_timeouts(load);
-	relocate_waiting_lanes(load, lane->rpc.region->server, &why);
+	restart_load_request_timeouts(load);
+	relocate_waiting_load_requests(load, lane->rpc.region->server, &why);
 	rc_region_call_leave(&lane->rpc, &why);
 	status = restage_after_lost_response(load, lane, &why, err);
 	if (info->action != RC_SURFACE)
@@ -168,14 +168,14 @@ retry_or_restage_failed_load(rc_bulkload *load, rc_bulk_lane *lane, rc_error *er
  * to retry.
  */
 static rc_status
-process_load_response(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+process_load_response(rc_bulkload *load, rc_bulk_request_slot *lane, rc_error *err)
 {
 	bool		loaded;
 
 	lane->piece->state = RC_BULK_STAGED;
 	if (lane->rpc.call->status != RC_OK)
 		return retry_or_restage_failed_load(load, lane, err);
-	restart_all_lane_timeouts(load);
+	restart_load_request_timeouts(load);
 	if (rc_bulk_parse_load_response(lane->rpc.call->response.message, &loaded))
 		return loaded ? mark_piece_loaded(load, lane) : retry_after_not_loaded(load, lane, err);
 	lane->piece->may_be_loaded = true;
@@ -196,7 +196,7 @@ is_same_region_incarnation(const rc_region *a, const rc_region *b)
  * is to be made for them.
  */
 static rc_status
-check_piece_fits_region(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+check_piece_fits_region(rc_bulkload *load, rc_bulk_request_slot *lane, rc_error *err)
 {
 	bool		fits = rc_region_holds(lane->rpc.region, lane->piece->last_row);
 	rc_error	why;
@@ -244,13 +244,13 @@ static int64_t
 load_call_deadline(const rc_client *client, uint64_t bytes)
 {
 	int64_t		expires = rc_client_now(client) + client->config.operation_timeout +
-		(int64_t) (bytes / MIN_COPY_BYTES_PER_MS);
+		(int64_t) (bytes / ASSUMED_SERVER_COPY_BYTES_PER_MS);
 
 	return client->deadline != 0 && client->deadline < expires ? client->deadline : expires;
 }
 
 static rc_status
-send_load_request_for_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err)
+send_load_request_for_piece(rc_bulkload *load, rc_bulk_request_slot *lane, rc_error *err)
 {
 	uint64_t	bytes;
 
@@ -274,7 +274,7 @@ send_load_request_for_piece(rc_bulkload *load, rc_bulk_lane *lane, rc_error *err
  * blocked.
  */
 static rc_status
-step_lane(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
+step_load_request(rc_bulkload *load, rc_bulk_request_slot *lane, bool *waits, rc_error *err)
 {
 	rc_status	status;
 
@@ -304,7 +304,7 @@ step_lane(rc_bulkload *load, rc_bulk_lane *lane, bool *waits, rc_error *err)
  * other loads.
  */
 static bool
-run_lane_until_blocked(rc_bulkload *load, rc_bulk_lane *lane)
+run_load_request_until_blocked(rc_bulkload *load, rc_bulk_request_slot *lane)
 {
 	rc_status	status = RC_AGAIN;
 	bool		waits = false;
@@ -312,12 +312,12 @@ run_lane_until_blocked(rc_bulkload *load, rc_bulk_lane *lane)
 	rc_error	err;
 
 	for (; status == RC_AGAIN && !waits; steps++)
-		status = step_lane(load, lane, &waits, &err);
+		status = step_load_request(load, lane, &waits, &err);
 	if (status == RC_AGAIN)
 		return steps > 1;
 	if (status != RC_OK && load->failure.status == RC_OK)
 		load->failure = err;
-	rc_bulk_lane_reset(lane);
+	rc_bulk_request_slot_reset(lane);
 	return true;
 }
 
@@ -331,7 +331,7 @@ next_staged_piece(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 
 /* Runs all concurrent region loads until they block. Returns whether any is still unfinished. */
 static bool
-run_all_lanes_until_blocked(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
+run_load_requests_until_blocked(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 {
 	bool		moved = true;
 	bool		busy = false;
@@ -341,12 +341,12 @@ run_all_lanes_until_blocked(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 		moved = busy = false;
 		for (int i = 0; i < RC_BULK_MAX_CONCURRENT_LOADS; i++)
 		{
-			rc_bulk_lane *lane = &load->lanes[i];
+			rc_bulk_request_slot *lane = &load->lanes[i];
 
 			if (lane->piece == NULL && (lane->piece = next_staged_piece(load, pieces, n)) != NULL)
 				lane->rpc.retry.wake = load->resumes_at;
 			if (lane->piece != NULL)
-				moved |= run_lane_until_blocked(load, lane);
+				moved |= run_load_request_until_blocked(load, lane);
 			busy |= lane->piece != NULL;
 		}
 	}
@@ -354,7 +354,7 @@ run_all_lanes_until_blocked(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 }
 
 static void
-begin_hand_over_round(rc_bulkload *load)
+begin_round_of_load_requests(rc_bulkload *load)
 {
 	uint64_t	losing = load->lost_in_round != 0 ? load->round - load->lost_in_round : 0;
 	int64_t		pause = losing > 0 && losing < MAX_LOST_RESPONSE_ROUNDS ? LOST_RESPONSE_FIRST_BACKOFF_MS << losing : 0;
@@ -370,9 +370,9 @@ rc_status
 rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err)
 {
 	if (!load->interrupted)
-		begin_hand_over_round(load);
+		begin_round_of_load_requests(load);
 	load->interrupted = true;
-	while (run_all_lanes_until_blocked(load, pieces, n))
+	while (run_load_requests_until_blocked(load, pieces, n))
 		if (rc_client_wait(load->cluster, err) != RC_OK)
 			return err->status;
 	load->interrupted = false;

@@ -23,7 +23,7 @@
 #define RC_BULK_FILE_NAME_SIZE		(RC_BULK_RANDOM_NAME_SIZE + 16)
 
 /* A slot for one concurrent load: it hands one piece (the files for one region) over to the region of its first row. */
-typedef struct rc_bulk_lane
+typedef struct rc_bulk_request_slot
 {
 	rc_region_call rpc;
 	rc_bulk_piece *piece;		/* the files being loaded; NULL if this slot is free */
@@ -31,7 +31,7 @@ typedef struct rc_bulk_lane
 	rc_region  *refusing_region;		/* region that responded "not loaded", or NULL */
 	int			refusals;
 	bool		trusts_refusal; /* "not loaded" is reliable, provided that the region stayed open */
-} rc_bulk_lane;
+} rc_bulk_request_slot;
 
 struct rc_bulkload
 {
@@ -53,7 +53,7 @@ struct rc_bulkload
 	rc_transfer *transfer;		/* transfer that was interrupted or has failed, or NULL */
 
 	/* State of rc_bulkload_hand_over. */
-	rc_bulk_lane lanes[RC_BULK_MAX_CONCURRENT_LOADS];
+	rc_bulk_request_slot lanes[RC_BULK_MAX_CONCURRENT_LOADS];
 	bool		interrupted;
 	size_t		next;			/* index of the next piece to assign to a lane */
 	rc_error	failure;		/* first error; once set, only calls in flight are awaited */
@@ -66,7 +66,7 @@ struct rc_bulkload
 /* ----- bulkload.c ----- */
 
 /* Abandons the lane's call and frees the lane, without changing its piece. */
-extern void rc_bulk_lane_reset(rc_bulk_lane *lane);
+extern void rc_bulk_request_slot_reset(rc_bulk_request_slot *lane);
 
 /* Sends load->message to the located region.  Sets rpc->call, or else rpc->failure. */
 extern void rc_bulk_send_to_region(rc_bulkload *load, rc_region_call *rpc, const char *method, int64_t expires);

@@ -150,7 +150,7 @@ rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry)
 	if (trailer_checksum(entry) == rc_load_u32(trailer + rc_journal_trailer_size(entry) - sizeof(uint32_t)))
 	{
 		entry->rolled_back = trailer[entry->nitems] & 1;
-		entry->lookup = (rc_journal_lookup) (trailer[entry->nitems] >> 1 & 3);
+		entry->lookup = (rc_journal_outcome_lookup_state) (trailer[entry->nitems] >> 1 & 3);
 		entry->finishes_itself = trailer[entry->nitems] >> 3 & 1;
 		entry->ended_at = (int64_t) rc_load_u64(trailer + entry->nitems + 1);
 	}

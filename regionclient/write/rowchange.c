@@ -127,15 +127,15 @@ merge_changed_cells(const rc_host *host, const rc_netrow *before, const rc_netro
 						 !earlier_cell_stays_visible(old, new))))
 		{
 			cells[after->ncells] = *new;
-			must_cover |= cmp == 0 && old->shown != RC_MAY_BE_HIDDEN;
+			must_cover |= cmp == 0 && old->shown != RC_TIMESTAMP_MAYBE_NOT_NEWEST;
 			if (is_upsert && new->timestamp >= 0 && !must_cover && !rc_netrow_has_family(&before->emptied, new->family))
-				cells[after->ncells].shown = RC_MAY_BE_HIDDEN;
+				cells[after->ncells].shown = RC_TIMESTAMP_MAYBE_NOT_NEWEST;
 			after->ncells++;
 		}
 		else if (!rc_netrow_has_family(&change->emptied, old->family) && !rc_net_versions_replace_cell(change, old))
 		{
 			cells[after->ncells] = *old;
-			if (old->timestamp < 0 && time > old->shown && !rc_net_has_version_above(before, old))
+			if (old->timestamp < 0 && time > old->shown && !rc_net_has_version_newer_than(before, old))
 				cells[after->ncells].shown = time;
 			after->ncells++;
 		}
@@ -401,12 +401,12 @@ make_delete_markers(const rc_netrow *net, const rc_row *stored, rc_cell *markers
 
 /* Returns the timestamp that a put into the column must exceed to be visible, or -1 if there is none. */
 static int64_t
-timestamp_to_exceed(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored, int64_t newest_marker,
-					const rc_cell *markers, size_t nmarkers, int64_t now)
+timestamp_put_must_exceed(const rc_netrow *net, const rc_net_cell *cell, const rc_row *stored, int64_t newest_marker,
+						  const rc_cell *markers, size_t nmarkers, int64_t now)
 {
 	const rc_cell *old = rc_net_find_stored(stored, cell->family, cell->qualifier);
 	int64_t		time = old != NULL ? (int64_t) old->timestamp : newest_marker;
-	int64_t		version = rc_net_newest_version_not_above(net, cell);
+	int64_t		version = rc_net_version_time_at_or_before(net, cell);
 
 	if (version > time)
 		time = version;
@@ -444,8 +444,8 @@ rc_netrow_has_hidden_write(const rc_netrow *net, const rc_row *stored, int64_t n
 		if (emptied && (i == 0 || !rc_bytes_equal(cell->family, net->cells[i - 1].family)))
 			gone = newest_family_timestamp(stored, cell->family);
 		old = emptied ? NULL : rc_net_find_stored(stored, cell->family, cell->qualifier);
-		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) || cell->shown == RC_MAY_BE_HIDDEN ||
-			rc_net_has_version_above(net, cell))
+		if ((cell->value.data == NULL && (cell->timestamp < 0 || old == NULL)) ||
+			cell->shown == RC_TIMESTAMP_MAYBE_NOT_NEWEST || rc_net_has_version_newer_than(net, cell))
 			continue;
 		*by = old != NULL ? (int64_t) old->timestamp : newest_marker;
 		if (emptied && gone > *by)
@@ -515,9 +515,9 @@ rc_netrow_build_mutations(const rc_host *host, const rc_netrow *net, const rc_ro
 		if (cell->value.data == NULL)
 			continue;
 		puts[nputs] = cell_as_readers_see_it(cell, rc_bytes_of(NULL, 0));
-		if (cell->timestamp < 0 && !rc_net_has_version_above(net, cell))
+		if (cell->timestamp < 0 && !rc_net_has_version_newer_than(net, cell))
 			puts[nputs].timestamp = (uint64_t) RC_TIMESTAMP_LATEST;
-		covered[nputs] = timestamp_to_exceed(net, cell, stored, newest_marker, markers, nmarkers, now);
+		covered[nputs] = timestamp_put_must_exceed(net, cell, stored, newest_marker, markers, nmarkers, now);
 		rc_net_add_put_mutation(&puts[nputs++], cell->ttl, *mutations, n);
 	}
 	if (nputs > 0 && !assign_put_timestamps(puts, covered, nputs, now, gives_times))

@@ -67,7 +67,7 @@ is_family_subset(const rc_net_families *some, const rc_net_families *of)
 }
 
 static bool
-is_existence_implied(const rc_net_families *set, const rc_net_families *sets, size_t n)
+is_exists_condition_implied(const rc_net_families *set, const rc_net_families *sets, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
 		if (is_family_subset(&sets[i], set))
@@ -98,7 +98,7 @@ merge_row_exists_conditions(const rc_host *host, const rc_netrow *before, const 
 			if (!net_hides_stored_family(before, found->names[j]))
 				names[set.n++] = found->names[j];
 		if (!rc_netrow_determines_families(before, found) && !puts_cell_into_families(before, found) &&
-			!is_existence_implied(&set, sets, after->nexists))
+			!is_exists_condition_implied(&set, sets, after->nexists))
 			sets[after->nexists++] = set;
 	}
 	return true;

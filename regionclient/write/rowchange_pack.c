@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* Value length that stands for "no cell". */
-#define LENGTH_OF_NO_CELL	UINT32_MAX
+#define ABSENT_VALUE_LENGTH_MARKER	UINT32_MAX
 
 /* Flag bits for the rc_netrow fields unchecked, contradicted and exact. */
 #define NETROW_FLAG_UNCHECKED		1
@@ -38,7 +38,7 @@ put_column_and_value(rc_buf *out, rc_bytes family, rc_bytes qualifier, rc_bytes 
 {
 	rc_buf_put_u32(out, (uint32_t) family.len);
 	rc_buf_put_u32(out, (uint32_t) qualifier.len);
-	rc_buf_put_u32(out, value.data == NULL ? LENGTH_OF_NO_CELL : (uint32_t) value.len);
+	rc_buf_put_u32(out, value.data == NULL ? ABSENT_VALUE_LENGTH_MARKER : (uint32_t) value.len);
 	rc_buf_put(out, family.data, family.len);
 	rc_buf_put(out, qualifier.data, qualifier.len);
 	rc_buf_put(out, value.data, value.len);
@@ -104,7 +104,7 @@ rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *packed)
 		rc_buf_put_u64(&out, (uint64_t) version->timestamp);
 		rc_buf_put_u64(&out, (uint64_t) version->ttl);
 		rc_buf_put_u8(&out, version->compared);
-		rc_buf_put_u32(&out, version->seen.data == NULL ? LENGTH_OF_NO_CELL : (uint32_t) version->seen.len);
+		rc_buf_put_u32(&out, version->seen.data == NULL ? ABSENT_VALUE_LENGTH_MARKER : (uint32_t) version->seen.len);
 		rc_buf_put(&out, version->seen.data, version->seen.len);
 	}
 	put_conditions(&out, net);
@@ -143,7 +143,7 @@ read_families(const rc_host *host, rc_reader *in, rc_net_families *families)
 static rc_bytes
 read_value(rc_reader *in, uint32_t len)
 {
-	return len == LENGTH_OF_NO_CELL ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
+	return len == ABSENT_VALUE_LENGTH_MARKER ? rc_bytes_of(NULL, 0) : rc_reader_bytes(in, len);
 }
 
 static void

@@ -67,10 +67,10 @@ extern bool rc_net_has_versions_in_family(const rc_netrow *net, rc_bytes family)
 extern bool rc_net_versions_replace_cell(const rc_netrow *change, const rc_net_cell *cell);
 
 /* Returns the timestamp of the newest changed version in the cell's column that is not newer than the cell, or -1. */
-extern int64_t rc_net_newest_version_not_above(const rc_netrow *net, const rc_net_cell *cell);
+extern int64_t rc_net_version_time_at_or_before(const rc_netrow *net, const rc_net_cell *cell);
 
 /* Returns whether a changed version in the cell's column is newer than the cell. */
-extern bool rc_net_has_version_above(const rc_netrow *net, const rc_net_cell *cell);
+extern bool rc_net_has_version_newer_than(const rc_netrow *net, const rc_net_cell *cell);
 
 /* Merges the versions of both changes into after->versions.  Returns false if out of memory. */
 extern bool rc_net_merge_versions(const rc_host *host, const rc_netrow *before, const rc_netrow *change,

@@ -72,7 +72,7 @@ rc_net_versions_replace_cell(const rc_netrow *change, const rc_net_cell *cell)
 }
 
 int64_t
-rc_net_newest_version_not_above(const rc_netrow *net, const rc_net_cell *cell)
+rc_net_version_time_at_or_before(const rc_netrow *net, const rc_net_cell *cell)
 {
 	size_t		pos = version_lower_bound(net, cell->family, cell->qualifier, net_cell_timestamp(cell));
 
@@ -84,7 +84,7 @@ rc_net_newest_version_not_above(const rc_netrow *net, const rc_net_cell *cell)
 }
 
 bool
-rc_net_has_version_above(const rc_netrow *net, const rc_net_cell *cell)
+rc_net_has_version_newer_than(const rc_netrow *net, const rc_net_cell *cell)
 {
 	size_t		pos = version_lower_bound(net, cell->family, cell->qualifier, INT64_MAX);
 

@@ -22,7 +22,7 @@
 /* Maximum backoff for a region that reports load. */
 #define MAX_BACKPRESSURE_BACKOFF_MS	5000
 /* Backoff at full load: pressure p (0 to 1) gives 5 min * p^4, as in Java's ExponentialClientBackoffPolicy. */
-#define FULL_LOAD_BACKOFF_MS	300000.0
+#define BACKOFF_AT_FULL_PRESSURE_MS	300000.0
 
 /* Heap occupancy adds pressure from 0.1 at the low watermark to 1 at the high watermark. */
 #define HEAP_LOW_WATERMARK_PERCENT	95
@@ -345,7 +345,7 @@ apply_backpressure(rc_writer *writer, rc_bytes message)
 	while (rc_multi_loads_next(&loads, &region, &pressure))
 	{
 		double		p = pressure_from_region_load(&pressure);
-		double		pause = FULL_LOAD_BACKOFF_MS * p * p * p * p;
+		double		pause = BACKOFF_AT_FULL_PRESSURE_MS * p * p * p * p;
 
 		if (pause >= 1)
 			rc_write_lane_rest(writer, region, now +

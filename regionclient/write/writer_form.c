@@ -14,7 +14,7 @@
 
 /* Returns `form` if the server has the capability, FORM_NONE if it lacks it, and otherwise FORM_UNKNOWN. */
 static write_form
-form_if_server_capable(const rc_capabilities *can, rc_capability capability, write_form form, rc_capability *needed)
+request_form_if_supported(const rc_capabilities *can, rc_capability capability, write_form form, rc_capability *needed)
 {
 	*needed = capability;
 	if (!rc_capabilities_know(can, capability))
@@ -30,8 +30,8 @@ rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_l
 	/* An action that is alone in its region shares a Multi with those of other regions. */
 	if (write_joining(writer, action) != RC_JOIN_NEVER && write_joining(writer, action->next) != RC_JOIN_NEVER)
 	{
-		write_form	form = can != NULL ? form_if_server_capable(can, RC_CAN_ENDPOINT_CONDITIONS, FORM_JOINT, needed) :
-			FORM_JOINT;
+		write_form	form = can != NULL ?
+			request_form_if_supported(can, RC_CAN_ENDPOINT_CONDITIONS, FORM_JOINT, needed) : FORM_JOINT;
 
 		if (form != FORM_NONE)
 			return can != NULL && writer->config.endpoint == RC_ENDPOINT_UNKNOWN ? FORM_UNKNOWN : form;
@@ -41,14 +41,14 @@ rc_write_form(const rc_writer *writer, const rc_capabilities *can, const write_l
 	if (can == NULL || (!action->conditional && !(action->increments && write_is_atomic(action))))
 		return FORM_BATCH;
 	if (rc_capabilities_lack(can, RC_CAN_HBASE_2))
-		return form_if_server_capable(can, RC_CAN_HBASE_2, FORM_NONE, needed);
+		return request_form_if_supported(can, RC_CAN_HBASE_2, FORM_NONE, needed);
 	if (rc_capabilities_lack(can, RC_CAN_BATCH_CONDITIONS) && !action->increments)
-		return action->filtered ? form_if_server_capable(can, RC_CAN_FILTER_CONDITIONS, FORM_SINGLE, needed) :
+		return action->filtered ? request_form_if_supported(can, RC_CAN_FILTER_CONDITIONS, FORM_SINGLE, needed) :
 			FORM_SINGLE;
 	/* Only its nonce keeps an Increment that may have been applied from being applied again. */
 	if (rc_capabilities_have(can, RC_CAN_BATCH_CONDITIONS) && action->doubtful && action->nonce && !action->resend)
-		return form_if_server_capable(can, RC_CAN_ATOMIC_NONCES, FORM_BATCH, needed);
-	return form_if_server_capable(can, RC_CAN_BATCH_CONDITIONS, FORM_BATCH, needed);
+		return request_form_if_supported(can, RC_CAN_ATOMIC_NONCES, FORM_BATCH, needed);
+	return request_form_if_supported(can, RC_CAN_BATCH_CONDITIONS, FORM_BATCH, needed);
 }
 
 bool
@@ -101,7 +101,7 @@ rc_write_take_probes(rc_writer *writer)
 }
 
 void
-rc_write_too_old(rc_writer *writer, const write_target *target, write_action *action, rc_capability needed)
+rc_write_too_old(rc_writer *writer, const write_target *target, write_action *action, rc_capability missing_capability)
 {
 	write_failures failures = {0};
 	rc_error	err;
@@ -111,8 +111,8 @@ rc_write_too_old(rc_writer *writer, const write_target *target, write_action *ac
 		rc_write_finish(writer, action, RC_UNKNOWN, action->why);
 		return;
 	}
-	rc_capability_error(needed, &target->server->name, &err);
-	action->too_old = needed != RC_CAN_HBASE_2;
+	rc_capability_error(missing_capability, &target->server->name, &err);
+	action->too_old = missing_capability != RC_CAN_HBASE_2;
 	rc_write_finish(writer, action, RC_FAILED, rc_write_error(writer, &err, &failures));
 	rc_write_failures_end(writer, &failures);
 }

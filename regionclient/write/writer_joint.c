@@ -24,7 +24,7 @@
 #define MAX_NONATOMIC_ENDPOINT_ROWS	1000
 
 /* Size of a memory block shared by several actions. */
-#define ACTION_BLOCK_BYTES	((size_t) 64 * 1024)
+#define ACTION_MEMORY_BLOCK_BYTES	((size_t) 64 * 1024)
 
 /* ----- memory ----- */
 
@@ -39,13 +39,14 @@ rc_write_action_alloc(rc_writer *writer, size_t size)
 	write_action *action;
 
 	size += -size % _Alignof(write_action);
-	if (!write_is_gathering(writer) || writer->open_bytes < ACTION_BLOCK_BYTES || size > ACTION_BLOCK_BYTES / 8)
+	if (!write_is_gathering(writer) || writer->open_bytes < ACTION_MEMORY_BLOCK_BYTES ||
+		size > ACTION_MEMORY_BLOCK_BYTES / 8)
 	{
 		action = host->alloc(host->ctx, size);
 		return action != NULL ? memset(action, 0, sizeof(*action)) : NULL;
 	}
-	if (writer->block == NULL || writer->block->used + size > ACTION_BLOCK_BYTES)
-		writer->block = rc_client_alloc(writer->client, sizeof(write_block) + ACTION_BLOCK_BYTES);
+	if (writer->block == NULL || writer->block->used + size > ACTION_MEMORY_BLOCK_BYTES)
+		writer->block = rc_client_alloc(writer->client, sizeof(write_block) + ACTION_MEMORY_BLOCK_BYTES);
 	if (writer->block == NULL)
 		return NULL;
 	action = (write_action *) ((char *) (writer->block + 1) + writer->block->used);
@@ -73,22 +74,22 @@ rc_write_action_release(rc_writer *writer, write_action *action)
 /* ----- calls ----- */
 
 size_t
-rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes)
+rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *has_mutations)
 {
-	rc_joining	joining = lane->list.first->joining;
-	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_MAX_ROWS : MAX_NONATOMIC_ENDPOINT_ROWS;
-	size_t		most_bytes = joining == RC_JOIN_ATOMICALLY ? RC_JOINT_MAX_BYTES : writer->config.batch_bytes;
+	rc_multi_row_call_mode	joining = lane->list.first->joining;
+	size_t		most = joining == RC_JOIN_ATOMICALLY ? RC_MUTATE_ROWS_CALL_MAX_ROWS : MAX_NONATOMIC_ENDPOINT_ROWS;
+	size_t		most_bytes = joining == RC_JOIN_ATOMICALLY ? RC_MUTATE_ROWS_CALL_MAX_BYTES : writer->config.batch_bytes;
 	size_t		bytes = 0;
 	size_t		n = 0;
 
-	*writes = false;
+	*has_mutations = false;
 	for (const write_action *action = lane->list.first; write_joining(writer, action) == joining && n < most;
 		 action = action->next)
 	{
 		bytes += action->joint_bytes;
 		if (n > 0 && bytes > most_bytes)
 			break;
-		*writes |= action->nmutations > 0;
+		*has_mutations |= action->nmutations > 0;
 		n++;
 	}
 	return n;
@@ -102,8 +103,9 @@ rc_write_joint_begins(rc_writer *writer, rc_bytes row)
 
 	if (writer->unplaced.first != NULL)
 		return false;
-	return lane == NULL || lane->list.n == 0 || lane->list.n >= RC_JOINT_MAX_ROWS ||
-		(lane->list.bytes > RC_JOINT_MAX_BYTES && rc_write_joint_count(writer, lane, &writes) < lane->list.n);
+	return lane == NULL || lane->list.n == 0 || lane->list.n >= RC_MUTATE_ROWS_CALL_MAX_ROWS ||
+		(lane->list.bytes > RC_MUTATE_ROWS_CALL_MAX_BYTES &&
+		 rc_write_joint_count(writer, lane, &writes) < lane->list.n);
 }
 
 bool

@@ -91,8 +91,8 @@ struct write_action
 	uint64_t	sent_seqnum;	/* open sequence number of the region it was sent to */
 	uint64_t	tag;
 	uint64_t	joint_call;		/* number of the endpoint call that last carried the action, or 0 */
-	size_t		joint_bytes;	/* size counted against RC_JOINT_MAX_BYTES */
-	rc_joining	joining;
+	size_t		joint_bytes;	/* size counted against RC_MUTATE_ROWS_CALL_MAX_BYTES */
+	rc_multi_row_call_mode	joining;
 	rc_outcome	outcome;
 	write_verdict said;
 	bool		said_of_region;	/* the reported failure applies to the whole region */
@@ -425,13 +425,13 @@ extern bool rc_write_probe(rc_writer *writer, rc_link *link, const write_lane *l
 /* Processes the finished probes. */
 extern void rc_write_take_probes(rc_writer *writer);
 
-/* Finishes an action without sending it, because the server lacks the capability `needed`. */
+/* Finishes an action without sending it, because the server lacks the capability `missing_capability`. */
 extern void rc_write_too_old(rc_writer *writer, const write_target *target, write_action *action,
-							 rc_capability needed);
+							 rc_capability missing_capability);
 
 /* ----- calls of the endpoint: writer_joint.c ----- */
 
-static inline rc_joining
+static inline rc_multi_row_call_mode
 write_joining(const rc_writer *writer, const write_action *action)
 {
 	return action == NULL || action->doubtful || writer->config.endpoint == RC_ENDPOINT_ABSENT ?
@@ -450,8 +450,11 @@ write_is_gathering(const rc_writer *writer)
 extern write_action *rc_write_action_alloc(rc_writer *writer, size_t size);
 extern void rc_write_action_release(rc_writer *writer, write_action *action);
 
-/* Returns how many of the lane's actions go into the next endpoint call.  *writes says whether any has a mutation. */
-extern size_t rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *writes);
+/*
+ * Returns how many of the lane's actions go into the next endpoint call.
+ * *has_mutations says whether any has a mutation.
+ */
+extern size_t rc_write_joint_count(const rc_writer *writer, const write_lane *lane, bool *has_mutations);
 
 /* Returns whether an atomic action on this row would start a new endpoint call rather than join the queued actions. */
 extern bool rc_write_joint_begins(rc_writer *writer, rc_bytes row);

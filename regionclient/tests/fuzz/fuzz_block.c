@@ -23,7 +23,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	block = rc_bytes_of(data + 3, size - 3);
 	plain = malloc(rc_load_u16(data + 1));
 	if (rc_unsupported_codec_name(data[0]) == NULL && data[0] != CODEC_NONE)
-		rc_inflate(data[0], block, plain, rc_load_u16(data + 1));
+		rc_decompress_hfile_block(data[0], block, plain, rc_load_u16(data + 1));
 	free(plain);
 	status = rc_block_decode(block, (rc_cell_optional_fields) {.tags = data[0] & 1,.sequence = data[0] & 2},
 							 MAX_DECODED_BYTES, &cells, &err);

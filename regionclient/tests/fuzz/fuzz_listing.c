@@ -27,7 +27,7 @@ check_parsed_s3_keys(rc_bytes text)
 	rc_s3_keys	keys = {.id = empty,.secret = empty,.session = empty,.command = empty};
 
 	if ((rc_s3_keys_parse(&keys, text, "default") && keys.command.len == 0) ||
-		rc_s3_program_parse(&keys, text, 0) == NULL)
+		rc_s3_parse_credential_process_json(&keys, text, 0) == NULL)
 		must(strcspn((const char *) keys.id.data, " \r\n") == keys.id.len &&
 			 (keys.session.len == 0 || strcspn((const char *) keys.session.data, " \r\n") == keys.session.len));
 	rc_s3_keys_free(&keys);

@@ -6,7 +6,7 @@
 
 #include "regionclient/wire/sasl.h"
 
-#define MAX_UNIT_BYTES	((size_t) 1024 * 1024)
+#define MAX_WRAPPED_MESSAGE_BYTES	((size_t) 1024 * 1024)
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
@@ -31,9 +31,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	else if (status != RC_AGAIN)
 		fuzz_check_error(&err, status);
-	status = rc_sasl_read_wrapped_length(said, MAX_UNIT_BYTES, &len, &err);
+	status = rc_sasl_read_wrapped_length(said, MAX_WRAPPED_MESSAGE_BYTES, &len, &err);
 	if (status == RC_OK)
-		must(len <= MAX_UNIT_BYTES);
+		must(len <= MAX_WRAPPED_MESSAGE_BYTES);
 	else if (status != RC_AGAIN)
 		fuzz_check_error(&err, status);
 	golden_free(said);
