@@ -39,7 +39,7 @@ static struct
 static PlannedStmt *
 on_planner(COMPAT_PLANNER_PARAMETERS)
 {
-	return htable_merge_plan(next.planner, COMPAT_PLANNER_ARGUMENTS);
+	return htable_plan_merge_as_upsert(next.planner, COMPAT_PLANNER_ARGUMENTS);
 }
 
 static void
@@ -70,15 +70,15 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 	htable_save_wal_position_before_query();
 	next.executor_start(queryDesc, flags);
 	if (queryDesc->planstate != NULL)
-		htable_plan_note_root(queryDesc->planstate);
+		htable_register_plan_root(queryDesc->planstate);
 }
 
 /* Must the query run without parallel workers?  They cannot see the uncommitted changes in this session's memory. */
 static bool
 must_run_without_parallel_workers(const EState *estate)
 {
-	return htable_pending_next(NULL) != NULL || htable_loads() != NIL || htable_files_forbid_workers(estate) ||
-		htable_asof_forbids_workers(estate);
+	return htable_next_table_with_changes(NULL) != NULL || htable_pending_bulk_loads() != NIL ||
+		htable_files_forbid_workers(estate) || htable_asof_forbids_workers(estate);
 }
 
 /*

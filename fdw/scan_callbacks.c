@@ -53,7 +53,7 @@ htable_dispatch_import(ImportForeignSchemaStmt *statement, Oid serverid)
 	if (htable_option_given(statement->options, "path") == NULL)
 		return htableImportForeignSchema(statement, serverid);
 	htable_import_report_unmatched(statement, list_make1(statement->remote_schema));
-	return htable_files_import(statement, serverid);
+	return htable_import_schema_from_files(statement, serverid);
 }
 
 /* Is it a scan of pushed-down aggregates?  Unlike the scan of a foreign table, it has no range table index. */
@@ -78,7 +78,7 @@ htable_dispatch_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 					 Plan *outer_plan)
 {
 	return OidIsValid(relid) ?
-		htable_plan_add_release(htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan)) :
+		htable_stamp_plan_with_version(htableGetForeignPlan(root, rel, relid, path, tlist, clauses, outer_plan)) :
 		htable_aggregate_pushdown_plan(path, tlist, outer_plan);
 }
 
@@ -90,11 +90,11 @@ htable_dispatch_begin(ForeignScanState *node, int eflags)
 	 * version.
 	 */
 	if (!is_aggregate_scan(node))
-		htable_plan_check_release((const ForeignScan *) node->ss.ps.plan);
+		htable_check_plan_version_stamp((const ForeignScan *) node->ss.ps.plan);
 	if (is_aggregate_scan(node))
 		htable_aggregate_scan_begin(node);
 	else if (is_file_table(RelationGetRelid(node->ss.ss_currentRelation)))
-		htable_files_begin(node, eflags);
+		htable_begin_file_scan(node, eflags);
 	else
 	{
 		htableBeginForeignScan(node, eflags);

@@ -29,11 +29,11 @@ write_transaction_to_hbase(void)
 	 * Rows are locked before tables, so that a bulk load does not keep writers out of its table while it waits for
 	 * a row that they hold.
 	 */
-	changes = htable_pending_next(NULL) != NULL ? htable_commit_begin_and_lock_rows() : NULL;
+	changes = htable_next_table_with_changes(NULL) != NULL ? htable_commit_begin_and_lock_rows() : NULL;
 	htable_table_lock_for_commit();
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
-	has_loads = htable_bulk_stage_loads(htable_loads());
+	has_loads = htable_bulk_stage_loads(htable_pending_bulk_loads());
 	if (has_loads)
 		htable_bulk_journal_key_ranges();
 	htable_journal_flush_wal();
@@ -84,7 +84,7 @@ before_commit(void)
 	}
 	htable_session_before_end();
 	htable_move_mark_tables_complete();
-	if (htable_pending_next(NULL) == NULL && htable_loads() == NIL)
+	if (htable_next_table_with_changes(NULL) == NULL && htable_pending_bulk_loads() == NIL)
 		return;
 	PG_TRY();
 	{
@@ -96,8 +96,8 @@ before_commit(void)
 		htable_bulk_clean_up_and_rethrow();
 	}
 	PG_END_TRY();
-	htable_loads_close();
-	htable_pending_close();
+	htable_discard_all_bulk_loads();
+	htable_discard_pending_changes();
 }
 
 /* Releases what the transaction held.  PostgreSQL frees its memory, and after an abort removes its files. */
@@ -126,7 +126,7 @@ before_prepare(void)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot PREPARE a transaction that has written to HBase"),
 				 errdetail("ROLLBACK PREPARED could not undo it.")));
-	if (htable_pending_next(NULL) != NULL || htable_loads() != NIL)
+	if (htable_next_table_with_changes(NULL) != NULL || htable_pending_bulk_loads() != NIL)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot PREPARE a transaction that has changed HBase tables"),

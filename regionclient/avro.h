@@ -21,7 +21,7 @@
  * of size 0 and a record take no bytes of their own, so the block size does not bound their number.  A branch of a
  * union does not count.
  */
-#define RC_AVRO_MAX_EMPTY_VALUES		(1 << 20)
+#define RC_AVRO_MAX_ZERO_SIZE_VALUES		(1 << 20)
 
 /* Maximum bytes of a schema's text.  Parsing takes up to 30 times as much memory. */
 #define RC_AVRO_MAX_SCHEMA_BYTES	(8 << 20)
@@ -93,7 +93,7 @@ extern const rc_avro_type *rc_avro_schema_root(const rc_avro_schema *schema);
 extern void rc_avro_schema_free(rc_avro_schema *schema);
 
 /* Returns the names of the fields, at any depth, that have aliases or a default other than null. */
-extern const rc_bytes *rc_avro_schema_evolved_fields(const rc_avro_schema *schema, size_t *count);
+extern const rc_bytes *rc_avro_fields_with_alias_or_default(const rc_avro_schema *schema, size_t *count);
 
 /* ---- avro_decode.c ---- */
 
@@ -102,7 +102,7 @@ typedef struct rc_avro_cursor
 {
 	const uint8_t *at;
 	const uint8_t *end;
-	int32_t		empty_left;		/* zero-size values still allowed, out of RC_AVRO_MAX_EMPTY_VALUES */
+	int32_t		empty_left;		/* zero-size values still allowed, out of RC_AVRO_MAX_ZERO_SIZE_VALUES */
 	rc_status	status;			/* RC_OK, RC_FILE_DAMAGED, or RC_TOO_LARGE if a limit was exceeded */
 	const char *fault;
 } rc_avro_cursor;
@@ -119,14 +119,14 @@ typedef struct rc_avro_value
 static inline rc_avro_cursor
 rc_avro_cursor_of(rc_bytes data)
 {
-	return (rc_avro_cursor) {data.data, data.data + data.len, RC_AVRO_MAX_EMPTY_VALUES, RC_OK, NULL};
+	return (rc_avro_cursor) {data.data, data.data + data.len, RC_AVRO_MAX_ZERO_SIZE_VALUES, RC_OK, NULL};
 }
 
 /* Decodes a value.  The contents of a record, array or map are validated and skipped. */
 extern void rc_avro_read(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value);
 
 /* Like rc_avro_read, but stops before a complex value's contents.  The caller decodes them and limits the depth. */
-extern void rc_avro_enter(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value);
+extern void rc_avro_begin_value(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value);
 
 /*
  * Advances to the next item of an array, or of a map if `key` is set.  Returns false at the end.  Start with *left =
@@ -165,8 +165,9 @@ extern void rc_avro_file_close(rc_avro_file *file);
  *	RC_FILE_TOO_LARGE	The header or the block is above the limit.
  *	RC_FILE_DAMAGED, and the statuses of rc_avro_schema_parse.
  */
-extern rc_status rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **root, rc_error *err);
-extern rc_status rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc_error *err);
+extern rc_status rc_avro_file_read_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **root,
+										  rc_error *err);
+extern rc_status rc_avro_file_read_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc_error *err);
 
 /* Returns whether the input consumed so far ends exactly after the header or a block. */
 extern bool rc_avro_file_is_at_block_end(const rc_avro_file *file);

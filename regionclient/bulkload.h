@@ -51,7 +51,7 @@ typedef enum rc_bulk_state
 } rc_bulk_state;
 
 /* The files for one region, at most one for each family, which are loaded together. */
-typedef struct rc_bulk_piece
+typedef struct rc_bulk_region_files
 {
 	rc_bytes	first_row;
 	rc_bytes	last_row;
@@ -59,7 +59,7 @@ typedef struct rc_bulk_piece
 	size_t		nfiles;
 	rc_bulk_state state;
 	bool		may_be_loaded;	/* a response was lost, or a failed request may have loaded some families */
-} rc_bulk_piece;
+} rc_bulk_region_files;
 
 /*
  * Asks the region servers to load the staged pieces, several at a time, following regions that move.  RC_OK means that
@@ -69,7 +69,8 @@ typedef struct rc_bulk_piece
  * files that fit its range.  The function also fails if several consecutive requests lose their responses and load
  * nothing.
  */
-extern rc_status rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err);
+extern rc_status rc_bulkload_load_staged_files(rc_bulkload *load, rc_bulk_region_files *pieces,
+											   size_t n, rc_error *err);
 
 /*
  * Abandons any work in progress, and removes the staged files and directories within timeout_ms, ignoring interrupts.

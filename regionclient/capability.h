@@ -36,7 +36,7 @@ typedef enum rc_capability
 } rc_capability;
 
 /* Returns the first release of Apache HBase with the capability, as "2.3". */
-extern const char *rc_capability_release(rc_capability capability);
+extern const char *rc_capability_min_hbase_version(rc_capability capability);
 
 /* Fills in the error RC_TOO_OLD of a server that lacks the capability, and returns that status. */
 extern rc_status rc_capability_error(rc_capability capability, const rc_server_name *server, rc_error *err);

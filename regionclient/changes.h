@@ -20,20 +20,20 @@ typedef struct rc_changes
 	uint64_t	sequence;		/* WAL sequence ID of the last WAL entry that changed these rows */
 	uint64_t	written;		/* write time of the first WAL entry, in ms since 1970 */
 	uint32_t	nkeys;			/* 0 reports a bulk load; `keys` then has one key of the region. */
-	rc_bytes	keys;			/* read with rc_changes_key; may contain duplicates */
+	rc_bytes	keys;			/* read with rc_changes_next_row_key; may contain duplicates */
 } rc_changes;
 
 /* Consume the next item from *rest; the result points into it.  Return false if no complete item is left. */
 extern bool rc_changes_next(rc_bytes *rest, rc_changes *changes);
-extern bool rc_changes_key(rc_bytes *rest, rc_bytes *key);
+extern bool rc_changes_next_row_key(rc_bytes *rest, rc_bytes *key);
 
 /* Whether reads of a region already see changes that were reported from its WAL. */
-typedef enum rc_visibility
+typedef enum rc_change_visibility
 {
 	RC_VISIBLE,					/* reads see the changes */
 	RC_NOT_YET_VISIBLE,
 	RC_REGION_SILENT			/* The region is not open, or has not answered in time. */
-} rc_visibility;
+} rc_change_visibility;
 
 /*
  * A query that asks regions whether reads already see given changes.  HBase writes its WAL first, and makes the rows
@@ -46,7 +46,7 @@ typedef struct rc_readpoints rc_readpoints;
  * arrays must outlive the query.
  */
 extern rc_status rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int timeout_ms,
-									rc_visibility *verdicts, rc_readpoints **points, rc_error *err);
+									rc_change_visibility *verdicts, rc_readpoints **points, rc_error *err);
 
 /* Runs the query.  After an error other than RC_INTERRUPTED, only rc_readpoints_close may follow. */
 extern rc_status rc_readpoints_run(rc_readpoints *points, rc_error *err);

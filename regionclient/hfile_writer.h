@@ -31,7 +31,7 @@ extern rc_status rc_hfile_writer_finish(rc_hfile_writer *writer, rc_error *err);
  * Returns the bytes that have become ready since the last call, if any.  They are valid until the next call
  * on the writer.
  */
-extern rc_bytes rc_hfile_writer_take(rc_hfile_writer *writer);
+extern rc_bytes rc_hfile_writer_take_output(rc_hfile_writer *writer);
 extern void rc_hfile_writer_close(rc_hfile_writer *writer);	/* NULL is allowed. */
 
 #endif							/* REGIONCLIENT_HFILE_WRITER_H */

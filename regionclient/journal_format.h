@@ -107,7 +107,7 @@ extern bool rc_journal_pack_item(const rc_host *host, const rc_journal_item *ite
 extern bool rc_journal_next_item(rc_bytes *body, rc_journal_item *item);
 
 /* Write the entry's fields and checksums into entry->data.  Seal the header first, once the body is complete. */
-extern void rc_journal_seal_header(const rc_journal_entry *entry);
+extern void rc_journal_encode_header(const rc_journal_entry *entry);
 extern void rc_journal_seal_trailer(const rc_journal_entry *entry);
 
 /* Parses an entry, which other bytes may follow.  A torn trailer is replaced in `data` by one with unknown progress. */

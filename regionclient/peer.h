@@ -41,7 +41,7 @@ extern rc_status rc_admin_list_peers(rc_admin *admin, rc_peers **peers, rc_error
 extern void rc_peers_free(rc_peers *peers); /* NULL is allowed */
 
 /* The state of a peer in the cluster, compared with its desired definition. */
-typedef struct rc_peer_view
+typedef struct rc_peer_comparison
 {
 	bool		exists;
 	bool		enabled;
@@ -54,18 +54,18 @@ typedef struct rc_peer_view
 	 * peer would get the same override.  The string is constant.
 	 */
 	const char *overridden;
-} rc_peer_view;
+} rc_peer_comparison;
 
-extern rc_peer_view rc_peers_compare_with_desired(const rc_peers *peers, const rc_peer *peer);
+extern rc_peer_comparison rc_peers_compare_with_desired(const rc_peers *peers, const rc_peer *peer);
 
 /* Returns the mark stored with a peer's feed, or 0 if the peer lacks the feed or sends it to another sink. */
 extern uint64_t rc_peers_mark_of_feed(const rc_peers *peers, const rc_peer *peer, const rc_feed *feed);
 
 /* Returns the ID of a peer other than a sink that would receive the feed, or NULL. */
-extern const char *rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed);
+extern const char *rc_peers_find_non_sink_peer_of_feed(const rc_peers *peers, const rc_feed *feed);
 
 /* Returns the ID of any peer that would receive the feed, or NULL.  Ignores the peer `except`, which may be NULL. */
-extern const char *rc_peers_find_receiver(const rc_peers *peers, const rc_feed *feed, const char *except);
+extern const char *rc_peers_find_peer_of_feed(const rc_peers *peers, const rc_feed *feed, const char *except);
 
 /* A peer that sends to a sink.  The id lives as long as the list. */
 typedef struct rc_sink_peer
@@ -84,18 +84,18 @@ extern bool rc_peers_peer_receives_feed(const rc_peers *peers, const char *id, c
 typedef enum rc_peer_change
 {
 	RC_PEER_ADD,
-	RC_PEER_UPDATE,				/* changes the feeds and the sink; requires rc_peer_view.fits */
+	RC_PEER_UPDATE,				/* changes the feeds and the sink; requires rc_peer_comparison.fits */
 	RC_PEER_REMOVE				/* uses only the peer's ID */
 } rc_peer_change;
 
 /*
  * Adds, updates or removes a peer.  Returns when all region servers know of the change; before HBase 2.4.13, after a
- * pause.  A peer must stay announced (rc_admin_announce_peer) as long as it exists.
+ * pause.  A peer must stay announced (rc_admin_update_peer_znodes) as long as it exists.
  */
 extern rc_status rc_admin_change_peer(rc_admin *admin, rc_peer_change change, const rc_peer *peer, rc_error *err);
 
 /* Writes the znodes by which region servers find the sink, or deletes them. */
-extern rc_status rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool should_exist, rc_error *err);
+extern rc_status rc_admin_update_peer_znodes(rc_admin *admin, const rc_peer *peer, bool should_exist, rc_error *err);
 
 /*
  * Starts htable_quorum to maintain an announced peer's position, a number stored in ZooKeeper.  The host writes a

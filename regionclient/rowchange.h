@@ -52,18 +52,18 @@ typedef struct rc_net_compared
 	int64_t		timestamp;		/* timestamp of the cell read, or 0 if unknown; not part of the condition */
 } rc_net_compared;
 
-typedef struct rc_net_name
+typedef struct rc_net_column_name
 {
 	rc_bytes	family;
 	rc_bytes	qualifier;
-} rc_net_name;
+} rc_net_column_name;
 
 /* A condition on a part of the row that was read completely: HBase must have only the known columns in it. */
 typedef struct rc_net_scope
 {
 	rc_bytes	family;			/* empty: all families */
 	rc_bytes	prefix;			/* qualifier prefix */
-	const rc_net_name *known;	/* sorted by family and qualifier */
+	const rc_net_column_name *known;	/* sorted by family and qualifier */
 	size_t		nknown;
 	int64_t		since;			/* cells with a lower timestamp count as absent; 0: all count */
 } rc_net_scope;
@@ -114,7 +114,7 @@ extern bool rc_netrow_pack(const rc_host *host, const rc_netrow *net, rc_bytes *
 extern bool rc_netrow_unpack(const rc_host *host, rc_bytes packed, rc_netrow *net);
 
 /* Returns whether the change determines all contents of these families, regardless of what HBase has. */
-extern bool rc_netrow_determines_families(const rc_netrow *net, const rc_net_families *families);
+extern bool rc_netrow_hides_stored_families(const rc_netrow *net, const rc_net_families *families);
 
 /*
  * Computes the row as readers see it: the change applied to `stored`, restricted to `families`.  `stored` is NULL if
@@ -128,9 +128,9 @@ extern bool rc_netrow_apply_to_stored(const rc_host *host, const rc_netrow *net,
  * Like rc_netrow_apply_to_stored, but returns up to max_versions of the newest versions of each column in [time_from,
  * time_to).  `stored` must contain all versions that HBase has.
  */
-extern bool rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row *stored,
-									const rc_net_families *families, size_t max_versions, int64_t time_from,
-									int64_t time_to, rc_row *shown);
+extern bool rc_netrow_apply_to_stored_versions(const rc_host *host, const rc_netrow *net, const rc_row *stored,
+											   const rc_net_families *families, size_t max_versions, int64_t time_from,
+											   int64_t time_to, rc_row *shown);
 
 /* Returns whether the change has a condition, not counting conditions on single versions. */
 extern bool rc_netrow_has_conditions(const rc_netrow *net);

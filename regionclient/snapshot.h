@@ -99,7 +99,7 @@ extern rc_status rc_snapshot_estimate_size(rc_snapshot *snapshot, const rc_read 
  * counts, or the last row key if the number is higher.  The key may lie outside the range, and may not belong to any
  * row.  It is valid until the next call.
  */
-extern rc_status rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell_number,
+extern rc_status rc_snapshot_row_key_near_nth_cell(rc_snapshot *snapshot, const rc_read *read, double cell_number,
 								   rc_bytes *key, rc_error *err);
 
 #endif							/* REGIONCLIENT_SNAPSHOT_H */

@@ -139,7 +139,7 @@ extern rc_status rc_transfer_await_bytes(rc_transfer *transfer, size_t bytes, in
 
 /* Returns RC_AGAIN unless the transfer has ended. */
 extern rc_status rc_transfer_status(const rc_transfer *transfer);
-extern size_t rc_transfer_received(const rc_transfer *transfer);
+extern size_t rc_transfer_received_bytes(const rc_transfer *transfer);
 
 typedef struct rc_file_entry
 {

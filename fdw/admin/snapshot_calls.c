@@ -49,7 +49,7 @@ raise_snapshot_failure(rc_error *err, const char *server_name, const char *table
 static void
 take_or_delete_snapshot(const char *server_name, const char *table_name, const char *snapshot, int64 ttl)
 {
-	SnapshotRequest request = {snapshot, htable_option_snapshot(snapshot), ttl};
+	SnapshotRequest request = {snapshot, htable_checked_snapshot_name(snapshot), ttl};
 	HtableConnection *connection = htable_ddl_acquire(server_name);
 	rc_error	err;
 
@@ -81,7 +81,7 @@ interval_to_seconds(Datum interval)
 static void
 check_new_snapshot_name(const char *given)
 {
-	const unsigned char *name = (const unsigned char *) htable_option_snapshot(given);
+	const unsigned char *name = (const unsigned char *) htable_checked_snapshot_name(given);
 	locale_t	unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t) 0);
 	bool		legal = true;
 
@@ -124,7 +124,7 @@ Datum
 htable_drop_snapshot(PG_FUNCTION_ARGS)
 {
 	htable_ddl_check_writable("htable_drop_snapshot()");
-	htable_moved_back_refuse(htable_option_snapshot(text_to_cstring(PG_GETARG_TEXT_PP(1))), true, "drop");
+	htable_moved_back_refuse(htable_checked_snapshot_name(text_to_cstring(PG_GETARG_TEXT_PP(1))), true, "drop");
 	take_or_delete_snapshot(text_to_cstring(PG_GETARG_TEXT_PP(0)), NULL, text_to_cstring(PG_GETARG_TEXT_PP(1)), 0);
 	PG_RETURN_VOID();
 }

@@ -144,7 +144,7 @@ extern bool htable_column_name_is_taken(const List *names, const char *name);
 /* ---- plan_tree.c ---- */
 
 /* Remembers the top node of a statement whose executor has been started. */
-extern void htable_plan_note_root(PlanState *node);
+extern void htable_register_plan_root(PlanState *node);
 
 /* Returns the node and the PlanStates above it, innermost first.  A node of EvalPlanQual has no ancestors. */
 extern List *htable_plan_node_and_ancestors(const PlanState *node);

@@ -114,7 +114,7 @@ compat_let_relcache_discard(Relation rel)
  * Is moving a table between PostgreSQL and HBase tested on this PostgreSQL version?  PostgreSQL does not expect a
  * relation to change its kind, so raise the bound only after t/move has passed with assertions.
  */
-#define COMPAT_MOVE_IS_TESTED (PG_VERSION_NUM < 200000)
+#define COMPAT_TABLE_MOVE_IS_TESTED (PG_VERSION_NUM < 200000)
 
 /* Does this backend hold the lock in exactly this mode?  PostgreSQL 17 added an argument for stronger modes. */
 static inline bool

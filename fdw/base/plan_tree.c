@@ -29,7 +29,7 @@ unregister_plan_root(void *root)
 }
 
 void
-htable_plan_note_root(PlanState *node)
+htable_register_plan_root(PlanState *node)
 {
 	PlanRoot   *root = MemoryContextAlloc(node->state->es_query_cxt, sizeof(PlanRoot));
 

@@ -22,14 +22,14 @@
 #define RELEASE_MARKER_MMAP_NAME	"htable_fdw_records_protocol"
 
 ForeignScan *
-htable_plan_add_release(ForeignScan *plan)
+htable_stamp_plan_with_version(ForeignScan *plan)
 {
 	plan->fdw_private = lappend(plan->fdw_private, makeString(pstrdup(HTABLE_FDW_VERSION)));
 	return plan;
 }
 
 void
-htable_plan_check_release(const ForeignScan *plan)
+htable_check_plan_version_stamp(const ForeignScan *plan)
 {
 	Node	   *last;
 

@@ -15,10 +15,10 @@
 /* ---- release.c ---- */
 
 /* Appends the library's version to fdw_private, and returns the plan. */
-extern ForeignScan *htable_plan_add_release(ForeignScan *plan);
+extern ForeignScan *htable_stamp_plan_with_version(ForeignScan *plan);
 
 /* Raises 55000 in a parallel worker whose leader has another version. */
-extern void htable_plan_check_release(const ForeignScan *plan);
+extern void htable_check_plan_version_stamp(const ForeignScan *plan);
 
 /* Lets other sessions see that this process has release 1.4 or later. */
 extern void htable_release_init(void);

@@ -18,8 +18,8 @@ extern void htable_bulk_refuse_load(const char *table_name, const char *reason,
 									const char *hint) pg_attribute_noreturn();
 
 /* Checks that the foreign table's HBase table can be bulk loaded, and returns the transaction's load for that table. */
-extern HtableLoad *htable_bulk_find_or_begin_load(HtableConnection *connection,
-												  const HtableMapping *mapping, Oid userid);
+extern HtablePendingBulkLoad *htable_bulk_find_or_begin_load(HtableConnection *connection,
+															 const HtableMapping *mapping, Oid userid);
 
 /* One row of INSERT or COPY, encoded for a bulk load. */
 typedef struct HtableBulkRow
@@ -47,11 +47,11 @@ typedef struct HtableBulkRow
  * Adds a row to a bulk load, allocating in the current memory context.  Errors: 22023 for an empty or too long row key,
  * 54000 for a too large cell, and those of htable_bulk_find_or_begin_load.
  */
-extern void htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row);
+extern void htable_bulk_add_row(HtablePendingBulkLoad *load, const HtableBulkRow *row);
 
 /* The steps of COMMIT, in order.  The later steps run only if the first returns true. */
 
-/* Writes and stages the HFiles for a list of HtableLoad.  Returns whether any load has rows. */
+/* Writes and stages the HFiles for a list of HtablePendingBulkLoad.  Returns whether any load has rows. */
 extern bool htable_bulk_stage_loads(List *loads);
 
 /* Adds the key ranges of the staged files to the commit journal. */

@@ -188,7 +188,7 @@ refuse_load_if_family_replicated(HtableConnection *connection, const char *table
 													 bytes_to_message_text(family->name)), hint);
 	if (status != RC_OK)
 		htable_raise(connection, table_name, &err);
-	if ((receiving_peer = rc_peers_find_receiver(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
+	if ((receiving_peer = rc_peers_find_peer_of_feed(peers, &(rc_feed) {table_name, family->name}, own)) != NULL)
 		strlcpy(other, receiving_peer, sizeof(other));
 	rc_peers_free(peers);
 	if (receiving_peer != NULL)
@@ -200,7 +200,8 @@ refuse_load_if_family_replicated(HtableConnection *connection, const char *table
 
 /* Refuses a column family with MOB, encryption or NEW_VERSION_BEHAVIOR, or one that is replicated to a peer. */
 static void
-check_family_allows_bulk_load(HtableConnection *connection, const HtableLoad *load, const rc_family_desc *family)
+check_family_allows_bulk_load(HtableConnection *connection, const HtablePendingBulkLoad *load,
+							  const rc_family_desc *family)
 {
 	const char *scope = family_attribute_value(family, "REPLICATION_SCOPE");
 	const char *what = family->is_mob ? "keeps long values in MOB files" :
@@ -216,7 +217,7 @@ check_family_allows_bulk_load(HtableConnection *connection, const HtableLoad *lo
 }
 
 const rc_table_desc *
-htable_bulk_describe_checked_table(HtableConnection *connection, const HtableLoad *load)
+htable_bulk_describe_checked_table(HtableConnection *connection, const HtablePendingBulkLoad *load)
 {
 	rc_error	err;
 	rc_table_desc *desc = htable_master_try_describe(connection, load->table_name, 0, &err);
@@ -248,13 +249,13 @@ family_position_in_list(const List *families, rc_bytes name)
  * statement must not fail the COMMIT.
  */
 static void
-check_and_add_load_families(HtableConnection *connection, HtableLoad *load, const rc_bytes *names, int n,
+check_and_add_load_families(HtableConnection *connection, HtablePendingBulkLoad *load, const rc_bytes *names, int n,
 							bool skips_peers)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw bulk checks",
 												  ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
-	HtableLoad	checked = {.table_name = load->table_name,.skips_peers = skips_peers};
+	HtablePendingBulkLoad	checked = {.table_name = load->table_name,.skips_peers = skips_peers};
 
 	for (int i = 0; i < n; i++)
 		checked.families = lappend(checked.families, unconstify(rc_bytes *, &names[i]));
@@ -278,7 +279,7 @@ check_and_add_load_families(HtableConnection *connection, HtableLoad *load, cons
  * Usually the family is known already; only a table with one SQL row per cell and no declared family can add one here.
  */
 int
-htable_bulk_family_index(HtableLoad *load, rc_bytes name)
+htable_bulk_family_index(HtablePendingBulkLoad *load, rc_bytes name)
 {
 	int			family_index = family_position_in_list(load->families, name);
 	HtableConnection *connection;
@@ -293,15 +294,15 @@ htable_bulk_family_index(HtableLoad *load, rc_bytes name)
 }
 
 /* Each foreign table is checked by the transaction's first statement that loads it.  COMMIT repeats the checks. */
-HtableLoad *
+HtablePendingBulkLoad *
 htable_bulk_find_or_begin_load(HtableConnection *connection, const HtableMapping *mapping, Oid userid)
 {
-	HtableLoad *load = htable_load_find(mapping->serverid, mapping->table_name);
+	HtablePendingBulkLoad *load = htable_load_find(mapping->serverid, mapping->table_name);
 	MemoryContext caller;
 
 	htable_storage_options(htable_bulk_storage_server_oid(connection), userid);
 	if (load == NULL)
-		load = htable_load_make(mapping->serverid, mapping->table_name);
+		load = htable_create_bulk_load(mapping->serverid, mapping->table_name);
 	if (list_member_oid(load->relids, mapping->relid))
 		return load;
 	check_and_add_load_families(connection, load, mapping->families, mapping->nfamilies,

@@ -53,7 +53,7 @@ close_staged_files(void *arg)
  * that the storage is writable (is_trial).
  */
 static HtableStagedLoad *
-open_load_connections(HtableLoad *load, bool is_trial)
+open_load_connections(HtablePendingBulkLoad *load, bool is_trial)
 {
 	HtableStagedLoad *staging = palloc0(sizeof(HtableStagedLoad));
 	rc_bytes	table = htable_text_bytes(load->table_name);
@@ -66,7 +66,7 @@ open_load_connections(HtableLoad *load, bool is_trial)
 	staging->load = load;
 	staging->connection = htable_session_acquire(load->serverid, load->userid);
 	htable_session_hold(staging->connection);
-	staging->storage = htable_file_storage(htable_bulk_storage_server_oid(staging->connection), load->userid);
+	staging->storage = htable_open_file_storage(htable_bulk_storage_server_oid(staging->connection), load->userid);
 	staging->desc = is_trial ? NULL : htable_bulk_describe_checked_table(staging->connection, load);
 	if (htable_write_observer != NULL && !is_trial)
 		staging->observer_state = htable_write_observer->begin(load->table_name, true);
@@ -124,7 +124,7 @@ count_key_ranges_in_state(const HtableStagedLoad *staging, rc_bulk_state state)
 static void
 write_and_verify_hfiles(HtableStagedLoad *staging)
 {
-	const HtableLoad *load = staging->load;
+	const HtablePendingBulkLoad *load = staging->load;
 
 	create_staging_directory(staging);
 	htable_bulk_choose_load_timestamp(staging);
@@ -163,8 +163,10 @@ htable_bulk_journal_key_ranges(void)
 	foreach(lc, running->stagings)
 	{
 		HtableStagedLoad *staging = lfirst(lc);
-		const HtableLoad *load = staging->load;
-		HtableWriter writer = {load->userid, list_length(load->relids) == 1 ? linitial_oid(load->relids) : InvalidOid};
+		const HtablePendingBulkLoad *load = staging->load;
+		HtableChangeOrigin writer = {
+			load->userid, list_length(load->relids) == 1 ? linitial_oid(load->relids) : InvalidOid
+		};
 		rc_bytes   *keys = staging->journal_keys = palloc(sizeof(rc_bytes) * 2 * staging->npieces);
 
 		staging->first_journal_item = htable_journal_item_count();
@@ -179,7 +181,7 @@ htable_bulk_journal_key_ranges(void)
 }
 
 static rc_journal_progress
-journal_state_of_key_range(const rc_bulk_piece *piece)
+journal_state_of_key_range(const rc_bulk_region_files *piece)
 {
 	if (piece->state == RC_BULK_LOADED)
 		return RC_JOURNAL_WRITTEN;
@@ -197,8 +199,8 @@ record_range_states_in_journal(const HtableStagedLoad *staging, bool has_outcome
 
 	for (int i = 0; i < staging->njournal_ranges; i++, keys += 2)
 	{
-		const rc_bulk_piece *piece = htable_bulk_key_range_of_row(staging, keys[0]);
-		const rc_bulk_piece *last = htable_bulk_key_range_of_row(staging, keys[1]);
+		const rc_bulk_region_files *piece = htable_bulk_key_range_of_row(staging, keys[0]);
+		const rc_bulk_region_files *last = htable_bulk_key_range_of_row(staging, keys[1]);
 
 		while (piece < last && journal_state_of_key_range(piece) == journal_state_of_key_range(last))
 			piece++;
@@ -240,8 +242,8 @@ have_servers_load_hfiles(HtableStagedLoad *staging)
 		{
 			show_hfile_load_progress(staging);
 			htable_bulk_check_interrupts();
-		} while ((status = rc_bulkload_hand_over(staging->files, staging->pieces, staging->npieces,
-												 &err)) == RC_INTERRUPTED);
+		} while ((status = rc_bulkload_load_staged_files(staging->files, staging->pieces, staging->npieces,
+														 &err)) == RC_INTERRUPTED);
 		htable_bulk_raise_unless_ok(staging, status, &err);
 		if (staging->timestamps_may_collide && count_key_ranges_in_state(staging, RC_BULK_RESTAGE) == 0)
 			htable_bulk_verify_against_table(staging, RC_BULK_LOADED);
@@ -282,20 +284,20 @@ report_loaded_keys_to_observer(const HtableStagedLoad *staging)
 /* ---- failures ---- */
 
 static const char *
-key_range_outcome_text(const rc_bulk_piece *piece)
+key_range_outcome_text(const rc_bulk_region_files *piece)
 {
 	return journal_state_of_key_range(piece) == RC_JOURNAL_WRITTEN ? "loaded" :
 		journal_state_of_key_range(piece) == RC_JOURNAL_UNKNOWN ? "unknown" : "not loaded";
 }
 
 static bool
-role_may_see_row_keys(const HtableLoad *load)
+role_may_see_row_keys(const HtablePendingBulkLoad *load)
 {
 	ListCell   *lc;
 
 	foreach(lc, load->relids)
 	{
-		if (!htable_may_read_key_of(lfirst_oid(lc)))
+		if (!htable_may_read_row_key_of_table(lfirst_oid(lc)))
 			return false;
 	}
 	return true;
@@ -305,7 +307,7 @@ role_may_see_row_keys(const HtableLoad *load)
 static bool
 describe_key_range_outcomes(StringInfo out, const HtableStagedLoad *staging)
 {
-	const rc_bulk_piece *pieces = staging->pieces;
+	const rc_bulk_region_files *pieces = staging->pieces;
 	bool		shows_keys = role_may_see_row_keys(staging->load);
 	bool		touched = false;
 	int			ranges = 0;
@@ -482,7 +484,7 @@ htable_bulk_stage_loads(List *loads)
 
 	foreach(lc, loads)
 	{
-		if (htable_temp_length(((HtableLoad *) lfirst(lc))->rows) > 0)
+		if (htable_temp_length(((HtablePendingBulkLoad *) lfirst(lc))->rows) > 0)
 			filled = lappend(filled, lfirst(lc));
 	}
 	if (filled == NIL)
@@ -511,7 +513,7 @@ htable_bulk_clean_up_after_load(void)
  * meet are raised.
  */
 static void
-stage_and_load_hfiles_now(HtableLoad *load, bool is_trial)
+stage_and_load_hfiles_now(HtablePendingBulkLoad *load, bool is_trial)
 {
 	PG_TRY();
 	{
@@ -535,7 +537,7 @@ stage_and_load_hfiles_now(HtableLoad *load, bool is_trial)
  * not do so.
  */
 void
-htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row)
+htable_bulk_add_row(HtablePendingBulkLoad *load, const HtableBulkRow *row)
 {
 	if (unlikely(row->key.len == 0 || row->key.len > MAX_ROW_KEY_BYTES))
 		ereport(ERROR,
@@ -553,7 +555,7 @@ htable_bulk_add_row(HtableLoad *load, const HtableBulkRow *row)
 void
 htable_bulk_load_now(Oid serverid, const char *table_name)
 {
-	HtableLoad *load = htable_load_find(serverid, table_name);
+	HtablePendingBulkLoad *load = htable_load_find(serverid, table_name);
 
 	if (load == NULL)
 		return;
@@ -561,5 +563,5 @@ htable_bulk_load_now(Oid serverid, const char *table_name)
 	htable_table_lock(table_name, true);
 	if (htable_temp_length(load->rows) > 0)
 		stage_and_load_hfiles_now(load, false);
-	htable_load_end(load);
+	htable_discard_bulk_load(load);
 }

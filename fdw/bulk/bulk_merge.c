@@ -68,7 +68,7 @@ append_cell(HtableBulkChanges *cells, const HtableBulkChange *change, uint8 type
 }
 
 void
-htable_bulk_check_value_is_null(const HtableLoad *load, rc_bytes family, const rc_cell *kept, rc_bytes value)
+htable_bulk_check_value_is_null(const HtablePendingBulkLoad *load, rc_bytes family, const rc_cell *kept, rc_bytes value)
 {
 	if (kept->value.len > 0 && rc_bytes_equal((rc_bytes) {kept->value.data + 1, kept->value.len - 1}, value))
 		return;
@@ -88,7 +88,7 @@ htable_bulk_check_value_is_null(const HtableLoad *load, rc_bytes family, const r
  * timestamp becomes a marker 1 ms before that timestamp, so that a later value of the same timestamp is visible.
  */
 static void
-merge_changes_of_column(const HtableLoad *load, const ColumnChanges *column, HtableBulkChanges *cells)
+merge_changes_of_column(const HtablePendingBulkLoad *load, const ColumnChanges *column, HtableBulkChanges *cells)
 {
 	const HtableBulkChange *last_put = NULL;	/* last Put at the load's timestamp, unless deleted since */
 	const HtableBulkChange *untimed_null = NULL;	/* last NULL without a timestamp */
@@ -147,7 +147,7 @@ merge_changes_of_column(const HtableLoad *load, const ColumnChanges *column, Hta
  * Puts.
  */
 static void
-turn_nulls_into_delete_markers(const HtableLoad *load, HtableBulkChange *cells, int n)
+turn_nulls_into_delete_markers(const HtablePendingBulkLoad *load, HtableBulkChange *cells, int n)
 {
 	int			first_put = INT_MAX;
 	const HtableBulkChange *put = cells;	/* last Put written before an upsert took the column as NULL */
@@ -175,7 +175,7 @@ turn_nulls_into_delete_markers(const HtableLoad *load, HtableBulkChange *cells, 
 
 /* Sorts the cells of one column and keeps one for each timestamp and type.  Returns the number of cells left. */
 static int
-deduplicate_cells_of_column(const HtableLoad *load, HtableBulkChange *cells, int n)
+deduplicate_cells_of_column(const HtablePendingBulkLoad *load, HtableBulkChange *cells, int n)
 {
 	int			kept = 0;
 
@@ -198,7 +198,8 @@ deduplicate_cells_of_column(const HtableLoad *load, HtableBulkChange *cells, int
 }
 
 void
-htable_bulk_merge_row_changes(const HtableLoad *load, int64 now, HtableBulkChanges *changes, HtableBulkChanges *cells)
+htable_bulk_merge_row_changes(const HtablePendingBulkLoad *load, int64 now, HtableBulkChanges *changes,
+							  HtableBulkChanges *cells)
 {
 	sort_changes(changes->items, changes->n);
 	cells->n = 0;

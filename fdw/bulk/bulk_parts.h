@@ -2,8 +2,8 @@
  * bulk_parts.h
  *		Internal declarations of bulk loads, grouped by file.  A file calls only files that are listed before it.
  *
- * A "piece" (rc_bulk_piece) is a key range within one region, with at most one HFile for each column family.  The files
- * of a piece are loaded together.  For "kept" columns, see HtableBulkRow.
+ * A "piece" (rc_bulk_region_files) is a key range within one region, with at most one HFile for each column family.
+ * The files of a piece are loaded together.  For "kept" columns, see HtableBulkRow.
  */
 #ifndef HTABLE_BULK_PARTS_H
 #define HTABLE_BULK_PARTS_H
@@ -21,7 +21,8 @@ extern Oid	htable_bulk_storage_server_oid(HtableConnection *connection);
  * Checks that the table and the load's families can still be bulk loaded.  Returns the table's descriptor, which is
  * freed with the current memory context.
  */
-extern const rc_table_desc *htable_bulk_describe_checked_table(HtableConnection *connection, const HtableLoad *load);
+extern const rc_table_desc *htable_bulk_describe_checked_table(HtableConnection *connection,
+															   const HtablePendingBulkLoad *load);
 
 /* Returns the descriptor of the named column family, or raises an error if the table has none. */
 extern const rc_family_desc *htable_bulk_family_descriptor(const rc_table_desc *desc, rc_bytes name);
@@ -33,7 +34,7 @@ extern const rc_family_desc *htable_bulk_family_descriptor(const rc_table_desc *
 extern void htable_bulk_check_table(HtableConnection *connection, const char *table_name, const rc_table_desc *desc);
 
 /* Returns the index of a column family in load->families.  A new family is checked and appended. */
-extern int	htable_bulk_family_index(HtableLoad *load, rc_bytes name);
+extern int	htable_bulk_family_index(HtablePendingBulkLoad *load, rc_bytes name);
 
 /* ---- bulk_rows.c ---- */
 
@@ -58,7 +59,7 @@ extern int	htable_bulk_family_index(HtableLoad *load, rc_bytes name);
 typedef struct HtableBulkChange
 {
 	rc_cell		cell;
-	int			family;			/* index into HtableLoad.families */
+	int			family;			/* index into HtablePendingBulkLoad.families */
 	int			order;			/* sequence number among the changes of the row */
 	bool		is_optional;	/* The change is a delete marker that is needed only if HBase has the row. */
 } HtableBulkChange;
@@ -77,7 +78,7 @@ extern HtableBulkChange *htable_bulk_changes_append(HtableBulkChanges *changes);
  * Appends a row to the load's temporary file; the caller has validated its key and role.  Errors: 54000 for a too large
  * cell, and those of htable_bulk_find_or_begin_load.
  */
-extern void htable_bulk_write_row_to_temp_file(HtableLoad *load, const HtableBulkRow *row);
+extern void htable_bulk_write_row_to_temp_file(HtablePendingBulkLoad *load, const HtableBulkRow *row);
 
 /*
  * Reader of a load's temporary file, which has one record per row.  Compared as bytea values, records sort by row key,
@@ -85,7 +86,7 @@ extern void htable_bulk_write_row_to_temp_file(HtableLoad *load, const HtableBul
  */
 typedef struct HtableBulkReader HtableBulkReader;
 
-extern HtableBulkReader *htable_bulk_reader_open(const HtableLoad *load);
+extern HtableBulkReader *htable_bulk_reader_open(const HtablePendingBulkLoad *load);
 
 /* Processes a pending cancel, even while COMMIT holds off interrupts. */
 extern void htable_bulk_check_interrupts(void);
@@ -105,7 +106,7 @@ extern void htable_bulk_unpack_record(const bytea *record, HtableBulkChanges *ch
 /* ---- bulk_merge.c ---- */
 
 /* Raises 0A000 unless `value` encodes NULL, as the upsert has assumed for the column `kept`. */
-extern void htable_bulk_check_value_is_null(const HtableLoad *load, rc_bytes family, const rc_cell *kept,
+extern void htable_bulk_check_value_is_null(const HtablePendingBulkLoad *load, rc_bytes family, const rc_cell *kept,
 											rc_bytes value);
 
 /*
@@ -113,7 +114,7 @@ extern void htable_bulk_check_value_is_null(const HtableLoad *load, rc_bytes fam
  * type HTABLE_BULK_CELL_MUST_BE_NULL and HTABLE_BULK_NULL_WITH_TIMESTAMP remain where their outcome depends on stored
  * cells.  May raise 0A000.
  */
-extern void htable_bulk_merge_row_changes(const HtableLoad *load, int64 now, HtableBulkChanges *changes,
+extern void htable_bulk_merge_row_changes(const HtablePendingBulkLoad *load, int64 now, HtableBulkChanges *changes,
 										  HtableBulkChanges *cells);
 
 /* ---- bulk_sort.c ---- */
@@ -121,13 +122,13 @@ extern void htable_bulk_merge_row_changes(const HtableLoad *load, int64 now, Hta
 /* State of one bulk load during COMMIT. */
 typedef struct HtableStagedLoad
 {
-	HtableLoad *load;
+	HtablePendingBulkLoad *load;
 	HtableConnection *connection;
 	HtableFileStorage *storage;
 	const rc_table_desc *desc;
 	rc_bulkload *files;
 	int64		now;			/* the load's timestamp in ms, for cells without an explicit one */
-	rc_bulk_piece *pieces;		/* staged key ranges, in key order */
+	rc_bulk_region_files *pieces;		/* staged key ranges, in key order */
 	int			npieces;
 	rc_bytes   *journal_keys;	/* first and last row key of each range as first staged, for the commit journal */
 	int			njournal_ranges;
@@ -147,7 +148,7 @@ htable_bulk_raise_unless_ok(const HtableStagedLoad *staging, rc_status status, c
 }
 
 /* Returns the staged key range (one region's HFiles) that contains a row key of the load. */
-extern rc_bulk_piece *htable_bulk_key_range_of_row(const HtableStagedLoad *staging, rc_bytes key);
+extern rc_bulk_region_files *htable_bulk_key_range_of_row(const HtableStagedLoad *staging, rc_bytes key);
 
 typedef struct HtableBulkSort HtableBulkSort;
 

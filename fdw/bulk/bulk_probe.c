@@ -102,7 +102,7 @@ htable_bulk_wait_for_server_clocks(const HtableStagedLoad *staging)
 void
 htable_bulk_choose_load_timestamp(HtableStagedLoad *staging)
 {
-	const HtableLoad *load = staging->load;
+	const HtablePendingBulkLoad *load = staging->load;
 	int64		passed = htable_instant_now() - RC_MAX_CLOCK_SKEW_MS - 2;
 	bool		has_history = false;
 

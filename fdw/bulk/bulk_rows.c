@@ -55,7 +55,8 @@ append_escaped_row_key(StringInfo out, rc_bytes key)
 }
 
 static void
-serialize_cell_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_cell *cell, uint8 type, int64 timestamp)
+serialize_cell_change(StringInfo out, HtablePendingBulkLoad *load, rc_bytes key, const rc_cell *cell,
+					  uint8 type, int64 timestamp)
 {
 	StoredCellChangeHeader change = {
 		cell->qualifier.len, type <= RC_CELL_PUT ? cell->value.len : 0, htable_bulk_family_index(load, cell->family),
@@ -85,7 +86,7 @@ serialize_cell_change(StringInfo out, HtableLoad *load, rc_bytes key, const rc_c
  * In the file, each record has its length in its varlena header, and is padded so that the next record is int-aligned.
  */
 void
-htable_bulk_write_row_to_temp_file(HtableLoad *load, const HtableBulkRow *row)
+htable_bulk_write_row_to_temp_file(HtablePendingBulkLoad *load, const HtableBulkRow *row)
 {
 	uint8		removal = row->is_version ? HTABLE_BULK_CELL_REMOVES_VERSION : HTABLE_BULK_NULL_WITH_TIMESTAMP;
 	uint64		number = pg_hton64(load->sequence);
@@ -131,7 +132,7 @@ htable_bulk_check_interrupts(void)
 }
 
 HtableBulkReader *
-htable_bulk_reader_open(const HtableLoad *load)
+htable_bulk_reader_open(const HtablePendingBulkLoad *load)
 {
 	HtableBulkReader *reader = palloc0(sizeof(HtableBulkReader));
 

@@ -27,10 +27,10 @@ struct HtableBulkSort
 	HtableBulkChanges cells;
 };
 
-rc_bulk_piece *
+rc_bulk_region_files *
 htable_bulk_key_range_of_row(const HtableStagedLoad *staging, rc_bytes key)
 {
-	int			piece_index = HTABLE_COUNT_BELOW(staging->pieces, staging->npieces - 1, rc_bulk_piece,
+	int			piece_index = HTABLE_COUNT_BELOW(staging->pieces, staging->npieces - 1, rc_bulk_region_files,
 												 last_row, key, false);
 
 	Assert(staging->npieces > 0);

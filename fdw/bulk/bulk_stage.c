@@ -32,7 +32,7 @@ typedef struct HFileWritingPass
 	MemoryContext result_context;		/* memory context of the finished key ranges */
 	MemoryContext piece_context;
 	rc_regionwalk *walk;
-	List	   *pieces;			/* the rc_bulk_piece structs that this pass has made */
+	List	   *pieces;			/* the rc_bulk_region_files structs that this pass has made */
 	bool		search_failed;
 
 	/* State of the key range whose HFiles are being written: */
@@ -40,7 +40,7 @@ typedef struct HFileWritingPass
 	rc_bytes	first_row;		/* first row key; empty while no HFiles are being written */
 	StringInfoData last_row;
 	rc_bytes	region_end;
-	const rc_bulk_piece *restaged_piece;	/* key range whose HFiles are being written again, or NULL */
+	const rc_bulk_region_files *restaged_piece;	/* key range whose HFiles are being written again, or NULL */
 	uint64		size;			/* bytes written to the files */
 
 	/* First row key that the last search found in HBase; empty if there is none up to the region's end. */
@@ -49,7 +49,7 @@ typedef struct HFileWritingPass
 } HFileWritingPass;
 
 static void
-begin_hfiles_of_key_range(HFileWritingPass *stage, rc_bytes key, const rc_bulk_piece *restaged_piece)
+begin_hfiles_of_key_range(HFileWritingPass *stage, rc_bytes key, const rc_bulk_region_files *restaged_piece)
 {
 	MemoryContext caller = MemoryContextSwitchTo(stage->piece_context);
 	const rc_bytes *start;
@@ -75,7 +75,7 @@ begin_hfiles_of_key_range(HFileWritingPass *stage, rc_bytes key, const rc_bulk_p
 static void
 drain_hfile_writer(HFileWritingPass *stage, FamilyHFile *family)
 {
-	rc_bytes	bytes = rc_hfile_writer_take(family->writer);
+	rc_bytes	bytes = rc_hfile_writer_take_output(family->writer);
 
 	if (bytes.len == 0)
 		return;
@@ -108,7 +108,7 @@ finish_hfiles_of_key_range(HFileWritingPass *stage)
 {
 	List	   *names = stage->staging->load->families;
 	MemoryContext caller = MemoryContextSwitchTo(stage->result_context);
-	rc_bulk_piece *piece = palloc0(sizeof(rc_bulk_piece));
+	rc_bulk_region_files *piece = palloc0(sizeof(rc_bulk_region_files));
 	rc_bulk_file *files = palloc(list_length(names) * sizeof(rc_bulk_file));
 
 	piece->first_row = htable_bytes_copy(stage->first_row);
@@ -161,7 +161,8 @@ static void
 write_row_to_hfiles(HFileWritingPass *stage, rc_bytes key, const HtableBulkChanges *cells)
 {
 	HtableStagedLoad *staging = stage->staging;
-	const rc_bulk_piece *restaged_piece = staging->npieces > 0 ? htable_bulk_key_range_of_row(staging, key) : NULL;
+	const rc_bulk_region_files *restaged_piece = staging->npieces > 0 ?
+		htable_bulk_key_range_of_row(staging, key) : NULL;
 	MemoryContext caller;
 	bool		omits;
 	rc_error	err;
@@ -202,14 +203,15 @@ write_row_to_hfiles(HFileWritingPass *stage, rc_bytes key, const HtableBulkChang
 static int
 compare_pieces_by_first_row(const void *a, const void *b)
 {
-	return htable_bytes_compare(((const rc_bulk_piece *) a)->first_row, ((const rc_bulk_piece *) b)->first_row);
+	return htable_bytes_compare(((const rc_bulk_region_files *) a)->first_row,
+								((const rc_bulk_region_files *) b)->first_row);
 }
 
 static void
 replace_restaged_key_ranges(HtableStagedLoad *staging, List *added)
 {
-	rc_bulk_piece *pieces = palloc_extended((staging->npieces + list_length(added)) * sizeof(rc_bulk_piece),
-											MCXT_ALLOC_HUGE);
+	rc_bulk_region_files *pieces =
+		palloc_extended((staging->npieces + list_length(added)) * sizeof(rc_bulk_region_files), MCXT_ALLOC_HUGE);
 	int			n = 0;
 	ListCell   *lc;
 
@@ -219,8 +221,8 @@ replace_restaged_key_ranges(HtableStagedLoad *staging, List *added)
 			pieces[n++] = staging->pieces[i];
 	}
 	foreach(lc, added)
-		pieces[n++] = *(rc_bulk_piece *) lfirst(lc);
-	qsort(pieces, n, sizeof(rc_bulk_piece), compare_pieces_by_first_row);
+		pieces[n++] = *(rc_bulk_region_files *) lfirst(lc);
+	qsort(pieces, n, sizeof(rc_bulk_region_files), compare_pieces_by_first_row);
 	staging->pieces = pieces;
 	staging->npieces = n;
 }

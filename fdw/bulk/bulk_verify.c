@@ -75,8 +75,8 @@ static void
 check_stored_row_against_load(void *ctx, const rc_row *row)
 {
 	VerifyBatch	   *batch = ctx;
-	HtableLoad *load = batch->staging->load;
-	rc_bulk_piece *piece = htable_bulk_key_range_of_row(batch->staging, row->key);
+	HtablePendingBulkLoad *load = batch->staging->load;
+	rc_bulk_region_files *piece = htable_bulk_key_range_of_row(batch->staging, row->key);
 
 	for (size_t i = 0; i < row->ncells; i++)
 	{

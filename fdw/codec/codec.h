@@ -181,8 +181,8 @@ extern bool htable_equal_values_are_identical(Oid type, int32 typmod, Oid collat
  * parts of the row key.  Raises 0A000 with the reason if no encoding is lossless.  Writing a key part still
  * refuses NULL (23502), and a value such as -0 or 1.50 that equals a simpler value of its type (22023).
  */
-extern List *htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null,
-									 int key_part, int key_parts);
+extern List *htable_lossless_column_options(Oid typid, int32 typmod, Oid collation, bool not_null,
+											int key_part, int key_parts);
 
 /* ---- codec_phoenix.c: Phoenix's numbers, dates and timestamps, for pushdown ---- */
 

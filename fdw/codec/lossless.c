@@ -13,7 +13,7 @@
 #include "utils/lsyscache.h"
 
 List *
-htable_lossless_options(Oid typid, int32 typmod, Oid collation, bool not_null, int key_part, int key_parts)
+htable_lossless_column_options(Oid typid, int32 typmod, Oid collation, bool not_null, int key_part, int key_parts)
 {
 	HtableEncoding encoding = key_part < 0 && getBaseType(typid) == INT8OID ? HTABLE_ENCODING_BINARY :
 		HTABLE_ENCODING_POSTGRES;

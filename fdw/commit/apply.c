@@ -3,9 +3,9 @@
  *		Sends changes of rows until each is applied or has failed.
  *
  * HBase may reject a change although the values that it relies on are unchanged: its guard has met a new timestamp,
- * its filter has seen a MOB reference, or its region server tests no filter.  htable_apply_finish is the loop that
- * finds this out and tries again.  COMMIT passes it whole batches.  A statement streams its changes instead, and
- * only the rejected ones enter the loop.
+ * its filter has seen a MOB reference, or its region server tests no filter.  htable_apply_wait_until_written is the
+ * loop that finds this out and tries again.  COMMIT passes it whole batches.  A statement streams its changes instead,
+ * and only the rejected ones enter the loop.
  */
 #include "commit_parts.h"
 
@@ -188,7 +188,7 @@ htable_apply_start_sending_rows(HtableApply *apply, List *rows, bool by_region)
 }
 
 void
-htable_apply_finish(HtableApply *apply)
+htable_apply_wait_until_written(HtableApply *apply)
 {
 	for (;;)
 	{
@@ -306,7 +306,7 @@ retry_refused_changes(HtableApply *apply)
 		}
 		htable_apply_recheck_refused(apply, refused);
 		htable_apply_start_sending_rows(apply, refused, false);
-		htable_apply_finish(apply);
+		htable_apply_wait_until_written(apply);
 		list_free_deep(refused);
 		MemoryContextSwitchTo(caller);
 		MemoryContextDelete(context);

@@ -35,9 +35,9 @@ typedef struct HtableRowState
  * `earliest` is the least timestamp that the user has given to a write of these rows.  If get->take is set, that
  * callback receives the cells, and the states have none.
  */
-extern HtableRowState *htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats);
+extern HtableRowState *htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_stats *stats);
 
-/* An HtableGet.take callback that ignores the row, for callers that need only timestamps. */
+/* An HtableMultiGet.take callback that ignores the row, for callers that need only timestamps. */
 static inline void
 htable_ignore_cells(void *ctx, int key_index, const rc_row *row)
 {
@@ -84,7 +84,7 @@ typedef struct HtableRowChange
 	bool		may_be_stale;	/* `state` is older than a lookup just before the write would be. */
 	bool		unguarded;		/* HBase does not test that the cells of `state` keep their timestamps. */
 	int64		stamped_at;		/* Original time (ms) of a change that is written late, beneath newer ones; else 0. */
-	const rc_net_name *sentinel;	/* Column that every row has (HtableWriter.sentinel), or NULL. */
+	const rc_net_column_name *sentinel;	/* Column that every row has (HtableChangeOrigin.sentinel), or NULL. */
 
 	/* 1-based index of the row marker in net.cells, or 0.  Every UPDATE writes that cell, so guards avoid it. */
 	size_t		row_marker;
@@ -206,12 +206,12 @@ htable_apply_may_use_endpoint(const HtableApply *apply)
 extern void htable_apply_flush(HtableApply *apply);
 
 /*
- * htable_apply_start_sending_rows sends a list of changes, and htable_apply_finish waits for them and retries.  With
- * by_region the keys must ascend, and the rows of each region are written atomically if the table has the coprocessor
- * endpoint.  After an error, each row's `outcome` says whether it was written.
+ * htable_apply_start_sending_rows sends a list of changes, and htable_apply_wait_until_written waits for them and
+ * retries.  With by_region the keys must ascend, and the rows of each region are written atomically if the table has
+ * the coprocessor endpoint.  After an error, each row's `outcome` says whether it was written.
  */
 extern void htable_apply_start_sending_rows(HtableApply *apply, List *rows, bool by_region);
-extern void htable_apply_finish(HtableApply *apply);
+extern void htable_apply_wait_until_written(HtableApply *apply);
 
 /* ---- apply_phoenix.c ---- */
 

@@ -260,7 +260,10 @@ htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *r
 	htable_apply_phoenix_rewrite_markers(apply, row, &action, mutations);
 	if (htable_change_is_unconditional(apply, row))
 	{
-		/* htable_apply_finish resends the change, since rc_writer cannot resend a call of the coprocessor endpoint. */
+		/*
+		 * htable_apply_wait_until_written resends the change, since rc_writer cannot resend a call of the
+		 * coprocessor endpoint.
+		 */
 		action.resend = false;
 		return action;
 	}

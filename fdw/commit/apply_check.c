@@ -43,7 +43,7 @@ htable_raise_duplicate(Relation rel, const HtableMapping *mapping, rc_bytes key)
 static const char *
 format_key_for_message(const HtableRowChange *row)
 {
-	return htable_may_read_key_of(row->relid) ?
+	return htable_may_read_row_key_of_table(row->relid) ?
 		psprintf("\"%s\"%s", htable_show_bytes((const char *) row->key.data, row->key.len),
 				 htable_key_literal(row->key)) :
 		"\"" HTABLE_KEY_WITHHELD "\"";
@@ -206,7 +206,7 @@ htable_change_uses_family(const rc_netrow *net, rc_bytes family)
 	return rc_netrow_has_family(&(rc_net_families) {families.all, families.names, families.n}, family);
 }
 
-HtableGet
+HtableMultiGet
 htable_make_get_for_changes(const HtableApply *apply, List *rows)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * list_length(rows));
@@ -224,7 +224,7 @@ htable_make_get_for_changes(const HtableApply *apply, List *rows)
 		collect_families_and_qualifiers(&row->net, families, qualifiers);
 	}
 	qsort(families->names, families->n, sizeof(rc_bytes), htable_bytes_order);
-	return (HtableGet) {
+	return (HtableMultiGet) {
 		.connection = apply->connection,
 		.table_name = apply->table_name,
 		.families = families->names,
@@ -342,7 +342,7 @@ store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const 
 static void
 look_up_and_check_columns(HtableApply *apply, List *rows)
 {
-	HtableGet	get = htable_make_get_for_changes(apply, rows);
+	HtableMultiGet	get = htable_make_get_for_changes(apply, rows);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
 	HtableRowState *states;
@@ -372,7 +372,7 @@ look_up_and_check_columns(HtableApply *apply, List *rows)
 			get.nfamilies = 0;
 		}
 	}
-	states = htable_row_states(&get, earliest, &apply->lookups);
+	states = htable_look_up_row_states(&get, earliest, &apply->lookups);
 	foreach(lc, rows)
 	{
 		HtableRowChange *row = lfirst(lc);
@@ -465,12 +465,12 @@ static void
 look_up_and_check_versions(HtableApply *apply, List *rows)
 {
 	VersionLookupContext check = {apply, rows, palloc0(sizeof(bool) * list_length(rows))};
-	HtableGet	get = htable_make_get_for_changes(apply, rows);
+	HtableMultiGet	get = htable_make_get_for_changes(apply, rows);
 
 	get.raw = true;
 	get.take = check_versions_against_raw_row;
 	get.ctx = &check;
-	htable_row_states(&get, 0, &apply->lookups);
+	htable_look_up_row_states(&get, 0, &apply->lookups);
 	for (int i = 0; i < list_length(rows); i++)
 	{
 		if (!check.checked[i])
@@ -622,7 +622,7 @@ void
 htable_apply_recheck_refused(HtableApply *apply, List *refused)
 {
 	List	   *comparing = NIL;
-	HtableGet	get;
+	HtableMultiGet	get;
 	ListCell   *lc;
 
 	foreach(lc, refused)
@@ -639,7 +639,7 @@ htable_apply_recheck_refused(HtableApply *apply, List *refused)
 	get = htable_make_get_for_changes(apply, comparing);
 	get.references = true;
 	get.take = store_mob_references;
-	htable_row_states(&get, 0, &apply->lookups);
+	htable_look_up_row_states(&get, 0, &apply->lookups);
 	apply->saw_change = false;
 	look_up_and_check_conditions(apply, refused);
 	foreach(lc, refused)

@@ -53,7 +53,7 @@ flag_rows_deleted_by_others(HtableApply *apply, List *lost, const bool *done)
 {
 	DeleteMarkerLookup *marker_lookups = palloc(sizeof(DeleteMarkerLookup) * list_length(lost));
 	List	   *rows = NIL;
-	HtableGet	get;
+	HtableMultiGet	get;
 	ListCell   *lc;
 
 	foreach(lc, lost)
@@ -71,7 +71,7 @@ flag_rows_deleted_by_others(HtableApply *apply, List *lost, const bool *done)
 	get.max_versions = RC_ALL_VERSIONS;
 	get.take = detect_other_clients_deletes;
 	get.ctx = marker_lookups;
-	htable_row_states(&get, 0, &apply->lookups);
+	htable_look_up_row_states(&get, 0, &apply->lookups);
 }
 
 static bool
@@ -202,7 +202,7 @@ htable_find_written_after_loss(HtableApply *apply, List *lost)
 	int			n = list_length(lost);
 	LostResponseLookup comparison = {apply, lost, palloc(sizeof(bool) * n)};
 	List	   *together = NIL;
-	HtableGet	get;
+	HtableMultiGet	get;
 	ListCell   *lc;
 
 	list_sort(lost, compare_by_endpoint_call_id);
@@ -212,7 +212,7 @@ htable_find_written_after_loss(HtableApply *apply, List *lost)
 		check_row_shows_lost_change(&comparison, i, NULL);
 	get.take = check_row_shows_lost_change;
 	get.ctx = &comparison;
-	htable_row_states(&get, 0, &apply->lookups);
+	htable_look_up_row_states(&get, 0, &apply->lookups);
 	flag_rows_deleted_by_others(apply, lost, comparison.done);
 	foreach(lc, lost)
 	{

@@ -36,7 +36,7 @@ static const HtableApplyPolicy commit_policy = {
 typedef struct CommitPart
 {
 	HtablePending *pending;
-	const HtableWriter *writer;
+	const HtableChangeOrigin *writer;
 	HtableApply *apply;
 	List	   *rows;			/* The HtableRowChanges of the current batch, in key order. */
 	List	   *checked;		/* OIDs of the foreign tables already compared with Phoenix's catalog. */
@@ -84,11 +84,11 @@ fall_back_to_conditions_if_unsafe(const CommitPart *part)
 		return;
 	ereport(DEBUG1, (errmsg_internal("htable_fdw: COMMIT writes an exclusive table under conditions"),
 					 errdetail_internal("%s", obstacle)));
-	htable_pending_require_conditions(part->pending);
+	htable_force_conditional_writes(part->pending);
 }
 
 static CommitPart *
-find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableWriter *writer)
+find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChangeOrigin *writer)
 {
 	MemoryContext caller;
 	CommitPart *part;
@@ -105,8 +105,8 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableWrit
 	part = palloc0(sizeof(CommitPart));
 	part->pending = pending;
 	part->writer = writer;
-	part->apply = htable_apply_begin(commit->context, htable_pending_server(pending), writer->userid,
-									 htable_pending_table(pending), writer->durability, &commit_policy);
+	part->apply = htable_apply_begin(commit->context, htable_pending_server_oid(pending), writer->userid,
+									 htable_pending_table_name(pending), writer->durability, &commit_policy);
 	if (writer->is_exclusive && (commit->parts == NIL || ((CommitPart *) llast(commit->parts))->pending != pending))
 		fall_back_to_conditions_if_unsafe(part);
 	commit->parts = lappend(commit->parts, part);
@@ -134,7 +134,7 @@ recheck_phoenix_catalog(const Commit *commit, CommitPart *part, Oid relid)
 static void
 add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChange *row)
 {
-	const HtableWriter *writer = seen->writer;
+	const HtableChangeOrigin *writer = seen->writer;
 	CommitPart *part = find_or_add_commit_part(commit, commit->pending, writer);
 
 	*row = (HtableRowChange) {seen->key, writer->relid, seen->net, HTABLE_NO_STATE,.sentinel = &writer->sentinel};
@@ -158,7 +158,7 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 static void
 rewind_to_first_batch(Commit *commit)
 {
-	commit->pending = htable_pending_next(NULL);
+	commit->pending = htable_next_table_with_changes(NULL);
 	commit->from = (rc_bytes) {(const uint8_t *) "", 0};
 	commit->nrows = commit->written = 0;
 }
@@ -194,7 +194,7 @@ read_next_batch_of_changes(Commit *commit)
 			commit->from = rows[found - 1].key;
 		else
 		{
-			commit->pending = htable_pending_next(commit->pending);
+			commit->pending = htable_next_table_with_changes(commit->pending);
 			commit->from = (rc_bytes) {(const uint8_t *) "", 0};
 		}
 	}
@@ -247,7 +247,7 @@ lock_all_changed_rows(Commit *commit)
 		foreach(lc, commit->parts)
 		{
 			const CommitPart *part = lfirst(lc);
-			bool		is_exclusive = htable_pending_is_exclusive(part->pending);
+			bool		is_exclusive = htable_commits_unconditionally(part->pending);
 
 			for (int i = 0; i < list_length(part->rows); i++)
 			{
@@ -306,8 +306,9 @@ choose_exclusive_write_timestamp(Commit *commit)
 	{
 		const CommitPart *part = lfirst(lc);
 
-		Assert(htable_table_is_locked(htable_pending_table(part->pending), htable_pending_is_exclusive(part->pending)));
-		part->apply->exclusive_at = htable_pending_is_exclusive(part->pending) ? now : 0;
+		Assert(htable_table_is_locked(htable_pending_table_name(part->pending),
+									  htable_commits_unconditionally(part->pending)));
+		part->apply->exclusive_at = htable_commits_unconditionally(part->pending) ? now : 0;
 		exclusive += part->apply->exclusive_at != 0;
 	}
 	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_xact_changed_local_tables() :
@@ -333,7 +334,8 @@ commit_needs_journal_entry(const Commit *commit)
 static bool
 add_part_to_journal(const Commit *commit, const CommitPart *part)
 {
-	rc_journal_item target = htable_journal_item_template(part->apply->connection, htable_pending_server(part->pending),
+	rc_journal_item target = htable_journal_item_template(part->apply->connection,
+														  htable_pending_server_oid(part->pending),
 														  part->apply->table_name, part->writer);
 	ListCell   *lc;
 
@@ -489,9 +491,9 @@ probe_table_is_writable(const HtableApply *apply, const HtableRowChange *row)
 	column = net->ncells > 0 ? (rc_column) {net->cells->family, net->cells->qualifier} :
 		net->nversions > 0 ? (rc_column) {net->versions->family, net->versions->qualifier} :
 		(rc_column) {old->family, old->qualifier};
-	if (htable_write_is_refused(apply->connection, apply->table_name, row->key, column, &why))
+	if (htable_probe_if_write_is_refused(apply->connection, apply->table_name, row->key, column, &why))
 	{
-		HtableGet	get = htable_make_get_for_changes(apply, list_make1((void *) row));
+		HtableMultiGet	get = htable_make_get_for_changes(apply, list_make1((void *) row));
 
 		get.columns = &column;
 		get.ncolumns = 1;
@@ -549,7 +551,7 @@ send_batch(Commit *commit)
 			((HtableRowChange *) list_nth(part->rows, i))->outcome = HTABLE_ROW_SENT;
 		/* Ask for atomic writes per region only if there are several rows; a single row is atomic anyway. */
 		htable_apply_start_sending_rows(part->apply, part->rows, list_length(part->writes) > 1);
-		htable_apply_finish(part->apply);
+		htable_apply_wait_until_written(part->apply);
 		if (part->writes != NIL)
 			htable_endpoint_learn(part->apply->connection, part->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 	}
@@ -609,7 +611,7 @@ update_size_estimates(const Commit *commit)
 		const CommitPart *part = lfirst(lc);
 
 		for (int i = 0; part->pending != last && htable_pending_writer_row_delta(part->pending, i, &relid, &rows); i++)
-			htable_sizes_add(part->apply->connection, htable_pending_table(part->pending), relid, rows);
+			htable_sizes_add(part->apply->connection, htable_pending_table_name(part->pending), relid, rows);
 		last = part->pending;
 	}
 }

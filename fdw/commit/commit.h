@@ -91,7 +91,7 @@ typedef struct HtableConditionInputs
 	int64		put_at;			/* Timestamp of the puts; the filter accepts new cells up to it, or none if it is 0. */
 	/* checkAndMutate may give the puts the timestamp of the first cell that passes the condition. */
 	bool		copies_time;
-	const rc_net_name *sentinel;	/* Column that every row has (HtableWriter.sentinel), or NULL. */
+	const rc_net_column_name *sentinel;	/* Column that every row has (HtableChangeOrigin.sentinel), or NULL. */
 } HtableConditionInputs;
 
 /*

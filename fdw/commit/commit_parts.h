@@ -129,7 +129,7 @@ extern bool htable_row_has_newer_cell(const HtableRowChange *change, const rc_ne
 extern bool htable_change_uses_family(const rc_netrow *net, rc_bytes family);
 
 /* Returns a request for the visible cells that these changes concern.  Its callback context is `rows`. */
-extern HtableGet htable_make_get_for_changes(const HtableApply *apply, List *rows);
+extern HtableMultiGet htable_make_get_for_changes(const HtableApply *apply, List *rows);
 
 /*
  * Looks up the states of the rows, and checks their conditions.  Errors: those of htable_apply_raise_conflict, 55000 if

@@ -105,7 +105,7 @@ htable_last_commit(PG_FUNCTION_ARGS)
 		bool		nulls[4] = {false};
 
 		if (row->relid != relid)
-			shows_key = htable_may_read_key_of(row->relid);
+			shows_key = htable_may_read_row_key_of_table(row->relid);
 		relid = row->relid;
 		nulls[2] = !shows_key;
 		tuplestore_putvalues(rsinfo->setResult, rsinfo->setDesc, values, nulls);

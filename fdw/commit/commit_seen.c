@@ -20,7 +20,7 @@
 /* The row state of the transaction's first change, and when it was read.  saved_at is 0 if no state is saved. */
 static HtableRowState saved_state;
 static TimestampTz saved_at = 0;
-static uint64 saved_epoch;		/* The exclusive table's htable_table_epoch at the time of the read, or 0. */
+static uint64 saved_epoch;		/* The exclusive table's htable_writer_start_counter at the time of the read, or 0. */
 
 void
 htable_commit_save_row_state(const HtableRowState *state, uint64 epoch)
@@ -83,7 +83,7 @@ why_single_row_needs_lookup(const HtableApply *apply, const HtableRowChange *row
 		return "The statement has not read all cells and delete markers that could hide its change.";
 	if (row->one_cell)
 		return "The region server tests only one cell.";
-	if (apply->exclusive_at != 0 && (saved_epoch == 0 || saved_epoch != htable_table_epoch(apply->table_name)))
+	if (apply->exclusive_at != 0 && (saved_epoch == 0 || saved_epoch != htable_writer_start_counter(apply->table_name)))
 		return "A writer without the option \"exclusive\" has run since the row was read.";
 	if (TimestampDifferenceExceeds(saved_at, GetCurrentTimestamp(), SAVED_ROW_STATE_MAX_AGE_MS))
 		return "The row was read more than a second ago.";

@@ -125,7 +125,7 @@ htable_refuse_weak_write_check(HtableConnection *connection, const char *table_n
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 			 errmsg("this change of HBase table \"%s\" requires HBase %s or later", table_name,
-					rc_capability_release(RC_CAN_FILTER_CONDITIONS)),
+					rc_capability_min_hbase_version(RC_CAN_FILTER_CONDITIONS)),
 			 errdetail("%s Its region server tests only one cell when it writes.", gap),
 			 errhint("The server option \"weak_write_check\" allows it, "
 					 "at the risk of overwriting concurrent changes by other programs.")));

@@ -6,7 +6,7 @@
  * them from then on, so HBase need not test them again.  All cells get explicit timestamps, at that time or just above
  * the row's own.  Once a write has been applied, it has no further effect, however late it arrives again.
  *
- * htable_exclusive_declaration_obstacle has the cases that a statement can decide without the cluster.
+ * htable_why_table_is_not_exclusive has the cases that a statement can decide without the cluster.
  */
 #include "commit_parts.h"
 
@@ -43,14 +43,16 @@ written_via_other_server_or_bulk(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
-	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
+	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL;
+		 pending = htable_next_table_with_changes(pending))
 	{
-		if (htable_pending_server(pending) != serverid && strcmp(htable_pending_table(pending), table_name) == 0)
+		if (htable_pending_server_oid(pending) != serverid &&
+			strcmp(htable_pending_table_name(pending), table_name) == 0)
 			return true;
 	}
-	foreach(lc, htable_loads())
+	foreach(lc, htable_pending_bulk_loads())
 	{
-		if (strcmp(((HtableLoad *) lfirst(lc))->table_name, table_name) == 0)
+		if (strcmp(((HtablePendingBulkLoad *) lfirst(lc))->table_name, table_name) == 0)
 			return true;
 	}
 	return false;
@@ -63,7 +65,7 @@ htable_why_cannot_write_exclusively(HtableConnection *connection, const char *ta
 	Oid			serverid = htable_session_server(connection);
 	const HtablePending *pending = htable_pending_find(serverid, table_name);
 
-	if (pending != NULL && !htable_pending_is_exclusive(pending))
+	if (pending != NULL && !htable_commits_unconditionally(pending))
 		return "The transaction also changes or locks rows of the HBase table without this shortcut.";
 	if (written_via_other_server_or_bulk(serverid, table_name))
 		return "The transaction also writes an HBase table of this name through another foreign server, or in bulk.";

@@ -52,7 +52,7 @@ htable_journal_cluster_checksum(const HtableConnection *connection)
 
 rc_journal_item
 htable_journal_item_template(HtableConnection *connection, Oid serverid, const char *table_name,
-							 const HtableWriter *writer)
+							 const HtableChangeOrigin *writer)
 {
 	return (rc_journal_item) {
 		serverid, htable_journal_cluster_checksum(connection), writer->userid, writer->relid, writer->durability,

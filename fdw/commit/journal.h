@@ -98,7 +98,7 @@ extern uint32 htable_journal_cluster_checksum(const HtableConnection *connection
 
 /* Returns a template item with the server, cluster, table, role and durability with which rows are written. */
 extern rc_journal_item htable_journal_item_template(HtableConnection *connection, Oid serverid, const char *table_name,
-													const HtableWriter *writer);
+													const HtableChangeOrigin *writer);
 
 /*
  * Records the timestamp (ms) that COMMIT uses for exclusive tables.  `alone` means that the transaction changes no

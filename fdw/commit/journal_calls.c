@@ -126,7 +126,8 @@ visible_columns_of_table(Oid relid)
 	LockRelationOid(relid, AccessShareLock);
 	mapping = htable_has_relation(relid) ? htable_mapping_try(relid) : NULL;
 	return (VisibleColumns) {
-		relid, htable_may_read_key_of(relid), mapping, mapping != NULL ? htable_unreadable_columns(mapping) : NULL
+		relid, htable_may_read_row_key_of_table(relid), mapping,
+		mapping != NULL ? htable_unreadable_columns(mapping) : NULL
 	};
 }
 

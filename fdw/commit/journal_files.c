@@ -222,7 +222,7 @@ htable_journal_slot_store(HtableJournalSlot *slot, rc_journal_entry *entry, bool
 	if (!claim_free_slot_file(slot))
 		return false;
 	entry->origin = file_origin_fingerprint(slot->fd);
-	rc_journal_seal_header(entry);
+	rc_journal_encode_header(entry);
 	rc_journal_seal_trailer(entry);
 	return write_range_at_same_offset(slot->fd, entry->data, RC_JOURNAL_HEADER_SIZE,
 									  entry->body_size + rc_journal_trailer_size(entry)) &&

@@ -248,19 +248,19 @@ select_unwritten_rows(List *rows)
 static List *
 look_up_missing_rows(HtableApply *apply, List *rows)
 {
-	HtableGet	get;
+	HtableMultiGet	get;
 
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < list_length(rows); i++)
 		set_outcome_from_visible_cells(rows, i, &(rc_row) {.cells = &(rc_cell) {.type = RC_CELL_PUT}});
 	get = htable_make_get_for_changes(apply, rows);
 	get.take = set_outcome_from_visible_cells;
-	htable_row_states(&get, 0, &apply->lookups);
+	htable_look_up_row_states(&get, 0, &apply->lookups);
 	get = htable_make_get_for_changes(apply, select_unwritten_rows(rows));
 	get.raw = get.no_values = true;
 	get.max_versions = RC_ALL_VERSIONS;
 	get.take = set_outcome_from_delete_markers;
-	htable_row_states(&get, 0, &apply->lookups);
+	htable_look_up_row_states(&get, 0, &apply->lookups);
 	return select_unwritten_rows(rows);
 }
 
@@ -342,7 +342,7 @@ write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 	}
 	htable_journal_update_entry_file(kept);
 	htable_apply_start_sending_rows(apply, missing, false);
-	htable_apply_finish(apply);
+	htable_apply_wait_until_written(apply);
 	foreach(lc, rows)
 	{
 		HtableJournalRow *row = lfirst(lc);

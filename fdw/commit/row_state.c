@@ -17,7 +17,7 @@ static const uint8_t omitted_value[1];
 
 typedef struct RowStateLookup
 {
-	const HtableGet *get;
+	const HtableMultiGet *get;
 	int64		earliest;
 	rc_scanner_stats *stats;
 	HtableRowState *states;
@@ -89,7 +89,7 @@ htable_cell_value_was_omitted(const rc_cell *cell)
 static void
 deliver_visible_cells(RowStateLookup *lookup, int key_index, const rc_row *row)
 {
-	const HtableGet *get = lookup->get;
+	const HtableMultiGet *get = lookup->get;
 
 	if (get->take != NULL)
 		get->take(get->ctx, key_index, row);
@@ -152,7 +152,7 @@ read_rows_of_keys(RowStateLookup *lookup, const List *key_indexes, bool raw, int
 {
 	int			n = list_length(key_indexes);
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
-	HtableGet	get = *lookup->get;
+	HtableMultiGet	get = *lookup->get;
 
 	lookup->key_indexes = key_indexes;
 	lookup->first = palloc(sizeof(int) * (n + 1));
@@ -186,7 +186,7 @@ compare_indexes_by_row_key(const void *a, const void *b, void *arg)
 }
 
 HtableRowState *
-htable_row_states(const HtableGet *get, int64 earliest, rc_scanner_stats *stats)
+htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_stats *stats)
 {
 	RowStateLookup lookup = {get, earliest, stats};
 	List	   *key_indexes = NIL;

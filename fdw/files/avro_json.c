@@ -125,7 +125,7 @@ write_json_member(JsonWriter *writer, bool first, const rc_bytes *name, const rc
 			return false;
 		appendStringInfoCharMacro(&writer->out, ':');
 	}
-	rc_avro_enter(&writer->cursor, type, &part);
+	rc_avro_begin_value(&writer->cursor, type, &part);
 	return write_value_as_json(writer, &part);
 }
 

@@ -104,7 +104,7 @@ acquire_sample_rows(Relation rel, int elevel, HeapTuple *result, int target_rows
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableFileTable *table = htable_file_table_from_relation(rel);
-	HtableFileStorage *storage = htable_file_storage(table->serverid, rel->rd_rel->relowner);
+	HtableFileStorage *storage = htable_open_file_storage(table->serverid, rel->rd_rel->relowner);
 	List	   *files = htable_file_search(&(HtableFileSearch) {storage, table});
 	HtableFileRows *rows = htable_file_rows_create(table, storage);
 	Size		budget = htable_session_options(storage->connection)->tables.analyze_size;
@@ -141,8 +141,9 @@ htable_files_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *p
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	HtableFileTable *table = htable_file_table_from_relation(rel);
 	double		bytes =
-		total_file_bytes(htable_file_search(&(HtableFileSearch) {htable_file_storage(table->serverid,
-																					 rel->rd_rel->relowner), table}));
+		total_file_bytes(htable_file_search(&(HtableFileSearch) {htable_open_file_storage(table->serverid,
+																						  rel->rd_rel->relowner),
+																 table}));
 
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(context);

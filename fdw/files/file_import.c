@@ -565,7 +565,7 @@ infer_fields_to_import(FileImport *import, Oid serverid)
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 
 	import->context = MemoryContextSwitchTo(context);
-	import->storage = htable_file_storage(serverid, GetUserId());
+	import->storage = htable_open_file_storage(serverid, GetUserId());
 	if (import->options->schema_file != NULL)
 		read_schema_file(import);
 	else
@@ -578,7 +578,7 @@ infer_fields_to_import(FileImport *import, Oid serverid)
 }
 
 List *
-htable_files_import(ImportForeignSchemaStmt *statement, Oid serverid)
+htable_import_schema_from_files(ImportForeignSchemaStmt *statement, Oid serverid)
 {
 	FileImport	import = {htable_file_import_options(statement->options)};
 

@@ -159,7 +159,7 @@ estimate_file_count_and_size(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	table->rel = NULL;
 	plan->is_remote = htable_storage_kind(server->storage) != RC_STORAGE_LOCAL;
 	if (!server->tables.use_remote_estimate ||
-		!htable_estimate_files_and_bytes(&(HtableFileSearch) {htable_file_storage(table->serverid, userid), table,
+		!htable_estimate_files_and_bytes(&(HtableFileSearch) {htable_open_file_storage(table->serverid, userid), table,
 															  NULL, htable_pruner_keeps_directory, pruner},
 										 PLAN_LISTING_TIMEOUT_MS, &plan->files, &plan->bytes))
 	{
@@ -346,6 +346,6 @@ htable_files_make_plan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPat
 		if (by_name || (in_row && get_plan_rowmark(root->rowMarks, rel->relid) == NULL))
 			named = lappend_int(named, i);
 	}
-	return htable_plan_add_release(make_foreignscan(tlist, row_quals, rel->relid, pruning_quals,
-													list_make2(wanted, named), NIL, file_quals, outer_plan));
+	return htable_stamp_plan_with_version(make_foreignscan(tlist, row_quals, rel->relid, pruning_quals,
+														   list_make2(wanted, named), NIL, file_quals, outer_plan));
 }

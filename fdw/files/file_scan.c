@@ -75,7 +75,7 @@ htable_files_forbid_workers(const EState *estate)
 }
 
 void
-htable_files_begin(ForeignScanState *node, int eflags)
+htable_begin_file_scan(ForeignScanState *node, int eflags)
 {
 	FileScan   *scan = palloc0(sizeof(FileScan));
 	const List *private = ((ForeignScan *) node->ss.ps.plan)->fdw_private;
@@ -117,7 +117,7 @@ connect_and_list_files(ForeignScanState *node)
 	caller = MemoryContextSwitchTo(scan->context);
 	if (scan->rows == NULL)
 	{
-		scan->storage = htable_file_storage(scan->table->serverid, compat_scan_user(node));
+		scan->storage = htable_open_file_storage(scan->table->serverid, compat_scan_user(node));
 		scan->rows = htable_file_rows_create(scan->table, scan->storage);
 		scan->pruner = htable_pruner_create(scan->table, plan->fdw_exprs, plan->scan.scanrelid,
 											CreateExprContext(node->ss.ps.state));
@@ -371,7 +371,7 @@ FdwRoutine	htable_file_routine = {
 	.GetForeignRelSize = htable_files_rel_size,
 	.GetForeignPaths = htable_files_add_paths,
 	.GetForeignPlan = htable_files_make_plan,
-	.BeginForeignScan = htable_files_begin,
+	.BeginForeignScan = htable_begin_file_scan,
 	.IterateForeignScan = files_iterate,
 	.ReScanForeignScan = files_rescan,
 	.EndForeignScan = files_end,

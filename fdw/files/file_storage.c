@@ -35,7 +35,7 @@ raise_out_of_memory(void)
 }
 
 HtableFileStorage *
-htable_file_storage(Oid serverid, Oid userid)
+htable_open_file_storage(Oid serverid, Oid userid)
 {
 	HtableFileStorage *storage = palloc0(sizeof(HtableFileStorage));
 	const HtableServerOptions *options;

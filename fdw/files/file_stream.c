@@ -110,7 +110,7 @@ await_next_chunk(HtableFileStream *stream)
 		raise_file_changed_error(stream);
 	if (status != RC_OK)
 		htable_raise(stream->storage->connection, "", &err);
-	len = rc_transfer_received(stream->handle->transfer);
+	len = rc_transfer_received_bytes(stream->handle->transfer);
 	stream->ended = file_fits_in_one_chunk(stream) || len == 0;
 	stream->received += len;
 	if (stream->received > stream->entry->size || (stream->ended && stream->received < stream->entry->size))

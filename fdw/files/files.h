@@ -282,7 +282,7 @@ typedef struct HtableFileHandle
 } HtableFileHandle;
 
 /* Connects to a foreign server's storage.  The connection is released with the current memory context. */
-extern HtableFileStorage *htable_file_storage(Oid serverid, Oid userid);
+extern HtableFileStorage *htable_open_file_storage(Oid serverid, Oid userid);
 
 /*
  * Opens a file, which is closed at the latest with the current memory context.  Raises 42501 if a symbolic link leads
@@ -522,8 +522,8 @@ extern ForeignScan *htable_files_make_plan(PlannerInfo *root, RelOptInfo *rel, O
 
 /* Before PostgreSQL 17, a query that tolerates bad values must run without workers, since it needs subtransactions. */
 extern bool htable_files_forbid_workers(const EState *estate);
-extern void htable_files_begin(ForeignScanState *node, int eflags);
+extern void htable_begin_file_scan(ForeignScanState *node, int eflags);
 extern bool htable_files_analyze(Relation rel, AcquireSampleRowsFunc *sample, BlockNumber *pages);
-extern List *htable_files_import(ImportForeignSchemaStmt *statement, Oid serverid);
+extern List *htable_import_schema_from_files(ImportForeignSchemaStmt *statement, Oid serverid);
 
 #endif							/* HTABLE_FILES_H */

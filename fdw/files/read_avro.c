@@ -150,7 +150,7 @@ read_avro_file_header(HtableFileReadState *read, AvroReader *reader)
 			return false;
 		if (piece.len == 0)
 			htable_raise_truncated_file("The file ends inside the Avro header.");
-		status = rc_avro_file_header(reader->file, &reader->input, &reader->root, &err);
+		status = rc_avro_file_read_header(reader->file, &reader->input, &reader->root, &err);
 		if (status == RC_PROTOCOL && first)
 			htable_reject_binary_file(piece);
 	}
@@ -220,7 +220,7 @@ advance_to_next_block(HtableFileReadState *read, AvroReader *reader)
 	rc_error	err;
 
 	CHECK_FOR_INTERRUPTS();
-	while ((status = rc_avro_file_block(reader->file, &reader->input, &block, &err)) == RC_AGAIN ||
+	while ((status = rc_avro_file_read_block(reader->file, &reader->input, &block, &err)) == RC_AGAIN ||
 		   status == RC_INTERRUPTED)
 	{
 		CHECK_FOR_INTERRUPTS();
@@ -304,10 +304,10 @@ avro_next(HtableFileReadState *read, void *state)
 	CHECK_FOR_INTERRUPTS();
 	read->number++;
 	reader->records_left--;
-	reader->cursor.empty_left = RC_AVRO_MAX_EMPTY_VALUES;
+	reader->cursor.empty_left = RC_AVRO_MAX_ZERO_SIZE_VALUES;
 	if (read->table->record != NULL)
 		store_record_as_json(read, reader);
-	rc_avro_enter(&reader->cursor, reader->row_type, &record);
+	rc_avro_begin_value(&reader->cursor, reader->row_type, &record);
 	raise_if_cursor_failed(&reader->cursor);
 	if (likely(record.type->kind == RC_AVRO_RECORD))
 	{
@@ -392,7 +392,7 @@ static void
 warn_of_schema_evolution(const rc_avro_schema *schema)
 {
 	size_t		count;
-	const rc_bytes *names = rc_avro_schema_evolved_fields(schema, &count);
+	const rc_bytes *names = rc_avro_fields_with_alias_or_default(schema, &count);
 
 	if (count > 0)
 		ereport(WARNING,

@@ -100,12 +100,12 @@ close_readpoints_callback(void *points)
 }
 
 /* Asks each entry's region whether its changes are visible to reads yet.  Returns one verdict per entry. */
-static rc_visibility *
+static rc_change_visibility *
 ask_if_changes_are_visible(const HtableMirrorRel *mrel, const List *entries)
 {
 	HtableConnection *connection = htable_session_hold(htable_session_acquire(mrel->mapping->serverid, GetUserId()));
 	rc_changes *changes = palloc(sizeof(rc_changes) * list_length(entries));
-	rc_visibility *verdicts = palloc(sizeof(rc_visibility) * list_length(entries));
+	rc_change_visibility *verdicts = palloc(sizeof(rc_change_visibility) * list_length(entries));
 	rc_readpoints *points;
 	rc_error	err;
 	rc_status	status;
@@ -144,7 +144,7 @@ sorted_changed_keys_with_prefix(rc_bytes prefix, const List *entries, int *n)
 		rc_changes	changes = ((HtableQueueEntry *) lfirst(lc))->changes;
 		rc_bytes	key;
 
-		for (uint32 i = 0; i < changes.nkeys && rc_changes_key(&changes.keys, &key); i++)
+		for (uint32 i = 0; i < changes.nkeys && rc_changes_next_row_key(&changes.keys, &key); i++)
 			if (rc_bytes_equal((rc_bytes) {key.data, Min(key.len, prefix.len)}, prefix))
 				keys[(*n)++] = key;
 	}
@@ -167,7 +167,7 @@ schedule_requested_comparisons(const HtableMirrorRel *mrel, const List *entries)
 
 		if (changes.nkeys > 0)
 			continue;
-		if (!rc_changes_key(&changes.keys, &key))
+		if (!rc_changes_next_row_key(&changes.keys, &key))
 		{
 			htable_comparison_request(mrel->mirror, NULL);
 			return;
@@ -219,7 +219,7 @@ postpone_keys_by_region(const HtableMirrorRel *mrel, List *keys, HtableQueueEntr
 static List *
 apply_visible_queue_entries(HtableMirrorRel *mrel, const List *entries, bool *region_timed_out)
 {
-	const rc_visibility *verdicts = ask_if_changes_are_visible(mrel, entries);
+	const rc_change_visibility *verdicts = ask_if_changes_are_visible(mrel, entries);
 	HtableQueueEntry oldest = {.received = DT_NOEND,.changes.written = PG_UINT64_MAX};
 	List	   *taken = NIL;
 	List	   *left = NIL;
@@ -231,7 +231,7 @@ apply_visible_queue_entries(HtableMirrorRel *mrel, const List *entries, bool *re
 	foreach(lc, entries)
 	{
 		HtableQueueEntry *entry = lfirst(lc);
-		rc_visibility verdict = verdicts[foreach_current_index(lc)];
+		rc_change_visibility verdict = verdicts[foreach_current_index(lc)];
 
 		if (verdict == RC_NOT_YET_VISIBLE &&
 			TimestampDifferenceExceeds(entry->received, GetCurrentTimestamp(), ASSUME_CHANGE_VISIBLE_AFTER_MS))

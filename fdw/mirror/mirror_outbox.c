@@ -236,7 +236,7 @@ htable_outbox_cache_replicated_keys(const rc_changes *changes, int64 queued_at)
 	if (shipped == NULL)
 		shipped = calloc((size_t) SHIPPED_KEY_CACHE_BUCKETS * SHIPPED_KEYS_PER_CACHE_BUCKET,
 						 sizeof(ReplicatedKeyCacheEntry));
-	while (shipped != NULL && changes->nkeys > 0 && rc_changes_key(&rest, &key))
+	while (shipped != NULL && changes->nkeys > 0 && rc_changes_next_row_key(&rest, &key))
 	{
 		uint64		hash = hash_table_and_row_key(key, table_hash);
 
@@ -257,7 +257,7 @@ drop_already_replicated_keys(rc_changes *changes, int64 acknowledged, bool stop_
 
 	initStringInfo(&left);
 	changes->nkeys = 0;
-	while (!(stop_at_first && changes->nkeys > 0) && rc_changes_key(&changes->keys, &key))
+	while (!(stop_at_first && changes->nkeys > 0) && rc_changes_next_row_key(&changes->keys, &key))
 	{
 		uint64		hash = hash_table_and_row_key(key, table_hash);
 		const ReplicatedKeyCacheEntry *found = shipped != NULL ? find_shipped_key_or_oldest_slot(hash) : NULL;

@@ -40,7 +40,7 @@ typedef struct PeerCheck
 	const HtableMirror *added;	/* mirror being created, whose problems raise errors; NULL in a background check */
 	rc_peer		peer;			/* our peer as it should be */
 	rc_peers   *peers;			/* all peers, as the master lists them */
-	rc_peer_view view;			/* how the listed peer compares with `peer` */
+	rc_peer_comparison view;			/* how the listed peer compares with `peer` */
 	Oid			role;			/* role whose user mapping `connection` uses */
 	List	   *findings;		/* HtablePeerCheckResult, for htable_peer_check_and_repair to return */
 	List	   *feeds;			/* ReplicatedFamily, grouped by HBase table */
@@ -68,7 +68,7 @@ send_peer_command_to_master(rc_admin *admin, rc_bytes name, void *request, rc_er
 	if (command == PEER_LIST)
 		return rc_admin_list_peers(admin, &check->peers, err);
 	if (command == PEER_WRITE_ZNODES || command == PEER_DELETE_ZNODES)
-		return rc_admin_announce_peer(admin, &check->peer, command == PEER_WRITE_ZNODES, err);
+		return rc_admin_update_peer_znodes(admin, &check->peer, command == PEER_WRITE_ZNODES, err);
 	return rc_admin_change_peer(admin,
 								command == PEER_ADD ? RC_PEER_ADD :
 								command == PEER_UPDATE ? RC_PEER_UPDATE : RC_PEER_REMOVE,
@@ -206,7 +206,7 @@ replicate_family_if_safe(PeerCheck *check, HtableMirror *mirror, const rc_family
 {
 	rc_feed		feed = {mirror->table_name, family->name, 0};
 	const char *other = family_has_replication_scope(family) || mirror->forced ?
-		NULL : rc_peers_find_foreign_receiver(check->peers, &feed);
+		NULL : rc_peers_find_non_sink_peer_of_feed(check->peers, &feed);
 
 	if (other == NULL)
 	{

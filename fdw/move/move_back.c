@@ -242,8 +242,8 @@ static void
 keep_hbase_table_until_durable(const HtableMapping *mapping)
 {
 	if (!mapping->options->can->has_servers)
-		htable_protect_move_back_source(htable_option_snapshot(htable_migrate_get_option(mapping->relid,
-																						 0, "snapshot")), true);
+		htable_protect_move_back_source(htable_checked_snapshot_name(htable_migrate_get_option(mapping->relid,
+																							   0, "snapshot")), true);
 	else if (!htable_move_is_uncommitted(mapping->relid, mapping->table_name))
 		htable_protect_move_back_source(mapping->table_name, false);
 	ForceSyncCommit();

@@ -54,7 +54,7 @@ htable_move_lock_and_begin(Oid relid, const char *function)
 	HtableTableMove *move;
 	Relation	rel;
 
-	if (!COMPAT_MOVE_IS_TESTED)
+	if (!COMPAT_TABLE_MOVE_IS_TESTED)
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("%s has not been tested with PostgreSQL %s", function, PG_MAJORVERSION),

@@ -160,8 +160,8 @@ lossless_column_options(HtableTableMove *move, Form_pg_attribute att, bool not_n
 
 	PG_TRY();
 	{
-		options = htable_lossless_options(att->atttypid, att->atttypmod, att->attcollation, not_null,
-										  part, list_length(move->key));
+		options = htable_lossless_column_options(att->atttypid, att->atttypmod, att->attcollation, not_null,
+												 part, list_length(move->key));
 	}
 	PG_CATCH();
 	{

@@ -383,7 +383,7 @@ extern HtableImportOptions *htable_import_options(List *given);
 extern const char *htable_option_table_name(const char *value);
 
 /* Returns the name of a snapshot in UTF-8, or raises 22023. */
-extern const char *htable_option_snapshot(const char *value);
+extern const char *htable_checked_snapshot_name(const char *value);
 
 /* Returns why the option `column` cannot have this value, or NULL. */
 extern const char *htable_option_refuses_column(const char *value);

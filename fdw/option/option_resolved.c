@@ -208,7 +208,7 @@ htable_option_table_name(const char *value)
 }
 
 const char *
-htable_option_snapshot(const char *value)
+htable_checked_snapshot_name(const char *value)
 {
 	return pg_server_to_any(validated_table_option("snapshot", value), (int) strlen(value), PG_UTF8);
 }

@@ -61,7 +61,7 @@ htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action)
 }
 
 void
-htable_moved_back_refuse_write(const char *table_name)
+htable_refuse_write_to_move_source(const char *table_name)
 {
 	LOCKTAG		tag;
 

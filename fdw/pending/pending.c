@@ -70,13 +70,13 @@ htable_pending_find(Oid serverid, const char *table_name)
 }
 
 HtablePending *
-htable_pending_next(HtablePending *after)
+htable_next_table_with_changes(HtablePending *after)
 {
 	return after == NULL ? xact.tables : after->next;
 }
 
 Oid
-htable_pending_server(const HtablePending *pending)
+htable_pending_server_oid(const HtablePending *pending)
 {
 	return pending->serverid;
 }
@@ -88,19 +88,19 @@ htable_pending_is_of_phoenix(const HtablePending *pending)
 }
 
 bool
-htable_pending_is_exclusive(const HtablePending *pending)
+htable_commits_unconditionally(const HtablePending *pending)
 {
 	return pending->is_exclusive;
 }
 
 void
-htable_pending_require_conditions(HtablePending *pending)
+htable_force_conditional_writes(HtablePending *pending)
 {
 	pending->is_exclusive = false;
 }
 
 const char *
-htable_pending_table(const HtablePending *pending)
+htable_pending_table_name(const HtablePending *pending)
 {
 	return pending->table_name;
 }
@@ -332,7 +332,7 @@ htable_command_was_rolled_back(CommandId command)
  * command ID.
  */
 CommandId
-htable_pending_command(const EState *estate)
+htable_command_id_for_changes(const EState *estate)
 {
 	xact.newest_begun = GetCurrentCommandId(true);
 	return estate->es_plannedstmt != NULL ? estate->es_output_cid : xact.newest_begun;
@@ -391,7 +391,7 @@ htable_pending_note_analyzed(HtablePending *pending, Oid relid, float4 total)
 
 /* Returns the table's entry for this writer, and adds one if needed. */
 static HtableWriterEntry *
-get_writer_entry(HtablePending *pending, const HtableWriter *writer)
+get_writer_entry(HtablePending *pending, const HtableChangeOrigin *writer)
 {
 	MemoryContext caller;
 	HtableWriterEntry *writer_entry;
@@ -409,7 +409,7 @@ get_writer_entry(HtablePending *pending, const HtableWriter *writer)
 	writer_entry = palloc0(sizeof(HtableWriterEntry));
 	writer_entry->writer = *writer;
 	if (writer->sentinel.family.len > 0)
-		writer_entry->writer.sentinel = (rc_net_name) {
+		writer_entry->writer.sentinel = (rc_net_column_name) {
 			htable_bytes_copy(writer->sentinel.family), htable_bytes_copy(writer->sentinel.qualifier)
 		};
 	writer_entry->index = list_length(pending->writers);
@@ -464,7 +464,7 @@ make_pending_memory_contexts(void)
 }
 
 void
-htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *writer, CommandId command,
+htable_pending_add(Oid serverid, const char *table_name, const HtableChangeOrigin *writer, CommandId command,
 				   rc_bytes key, const rc_netrow *change, int rows)
 {
 	HtablePending *pending = htable_pending_find(serverid, table_name);
@@ -561,7 +561,7 @@ htable_pending_at_subcommit(int level)
 }
 
 void
-htable_pending_close(void)
+htable_discard_pending_changes(void)
 {
 	close_later_spill_files(0);
 	htable_pending_at_end();

@@ -71,12 +71,12 @@ extern bool htable_buffers_until_commit(const HtableMapping *mapping, EState *es
  * Returns why COMMIT must use conditional writes for this foreign table, or NULL if its option "exclusive" lets
  * COMMIT rely on locks alone.
  */
-extern const char *htable_exclusive_declaration_obstacle(const HtableMapping *mapping);
+extern const char *htable_why_table_is_not_exclusive(const HtableMapping *mapping);
 
 /* ---- waiting_loads.c: the rows of bulk loads, which wait for COMMIT ---- */
 
 /* The rows that the transaction bulk-loads into one HBase table.  fdw/bulk defines their format. */
-typedef struct HtableLoad
+typedef struct HtablePendingBulkLoad
 {
 	Oid			serverid;
 	Oid			userid;
@@ -90,22 +90,22 @@ typedef struct HtableLoad
 	bool		needs_time;		/* Some row has no explicit timestamp. */
 	HtableTempFile *rows;
 	List	   *savepoints;		/* File lengths at the open savepoints; private to waiting_loads.c. */
-} HtableLoad;
+} HtablePendingBulkLoad;
 
 /* List, find and create the transaction's bulk loads, which live in TopTransactionContext.  A load may be empty. */
-extern List *htable_loads(void);
-extern HtableLoad *htable_load_find(Oid serverid, const char *table_name);
-extern HtableLoad *htable_load_make(Oid serverid, const char *table_name);
+extern List *htable_pending_bulk_loads(void);
+extern HtablePendingBulkLoad *htable_load_find(Oid serverid, const char *table_name);
+extern HtablePendingBulkLoad *htable_create_bulk_load(Oid serverid, const char *table_name);
 
 /* Appends encoded rows to a load.  A rollback of the current subtransaction removes them again. */
-extern void htable_load_append(HtableLoad *load, const void *data, Size len);
+extern void htable_load_append(HtablePendingBulkLoad *load, const void *data, Size len);
 
 /* Raises 55006 if the table has an uncommitted bulk load.  `action` is the refused operation, for the message. */
 extern void htable_loads_refuse(Oid serverid, const char *table_name, const char *action);
 
 /* Close the temporary file of one load, or those of all loads, and remove the loads from the transaction. */
-extern void htable_load_end(HtableLoad *load);
-extern void htable_loads_close(void);
+extern void htable_discard_bulk_load(HtablePendingBulkLoad *load);
+extern void htable_discard_all_bulk_loads(void);
 
 /* Callbacks for the end of a subtransaction at a nesting level, and of the transaction.  Neither raises an error. */
 extern void htable_loads_at_subend(int level, bool committed);
@@ -179,11 +179,11 @@ extern void htable_rowlock_acquire_for_commit(const void *owner, HtableRowId row
  * Locks a row until `owner`, which may be any address, ends its reservation in the same subtransaction.  Beyond the
  * lock limit it only waits for the row.  Returns false if no_wait is set and another session holds the row.
  */
-extern bool htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wait);
+extern bool htable_lock_row_provisionally(const void *owner, HtableRowId row, int modes, bool no_wait);
 extern void htable_rowlock_end_reservation(const void *owner);
 
 /*
- * Returns the unique number of the owner's group of temporary row locks (htable_rowlock_reserve), or 0 if it has
+ * Returns the unique number of the owner's group of temporary row locks (htable_lock_row_provisionally), or 0 if it has
  * none.
  */
 extern uint64 htable_rowlock_reservation_id(const void *owner);
@@ -194,18 +194,18 @@ extern bool htable_rowlock_is_held(HtableRowId row, int modes);
 /* ---- pending.c ---- */
 
 /* The origin of a buffered change: the role, the foreign table and the write options. */
-typedef struct HtableWriter
+typedef struct HtableChangeOrigin
 {
 	Oid			userid;
 	Oid			relid;
 	rc_durability durability;
 	bool		only_locks;		/* The row is only locked: the transaction relies on it without changing it. */
 	bool		of_phoenix;		/* Phoenix's catalog is consulted for the foreign table. */
-	bool		is_exclusive;	/* htable_exclusive_declaration_obstacle returns NULL for the foreign table. */
-	rc_net_name sentinel;		/* Column that every row has; its family is empty if there is none. */
+	bool		is_exclusive;	/* htable_why_table_is_not_exclusive returns NULL for the foreign table. */
+	rc_net_column_name sentinel;		/* Column that every row has; its family is empty if there is none. */
 	/* `sentinel` is a cell that only marks the row's existence; no column of the foreign table shows it. */
 	bool		has_marker;
-} HtableWriter;
+} HtableChangeOrigin;
 
 /* The transaction's buffered changes of one HBase table. */
 typedef struct HtablePending HtablePending;
@@ -213,7 +213,7 @@ typedef struct HtablePending HtablePending;
 extern void htable_pending_init(void);
 
 /* Closes the temporary files and forgets the changes, once COMMIT has written them. */
-extern void htable_pending_close(void);
+extern void htable_discard_pending_changes(void);
 
 /*
  * Callbacks for a subtransaction at a nesting level, and for the transaction's end.  Only htable_pending_at_substart
@@ -228,17 +228,17 @@ extern void htable_pending_at_end(void);
 extern HtablePending *htable_pending_find(Oid serverid, const char *table_name);
 
 /* Iterates over the changed tables in the order of their first change.  Pass NULL to start; returns NULL at the end. */
-extern HtablePending *htable_pending_next(HtablePending *after);
-extern Oid	htable_pending_server(const HtablePending *pending);
+extern HtablePending *htable_next_table_with_changes(HtablePending *after);
+extern Oid	htable_pending_server_oid(const HtablePending *pending);
 extern bool htable_pending_is_of_phoenix(const HtablePending *pending);
-extern const char *htable_pending_table(const HtablePending *pending);
+extern const char *htable_pending_table_name(const HtablePending *pending);
 
 /*
  * Does COMMIT write the table without conditions?  True if it was changed only through foreign tables with the option
- * "exclusive", unless htable_pending_require_conditions has been called.
+ * "exclusive", unless htable_force_conditional_writes has been called.
  */
-extern bool htable_pending_is_exclusive(const HtablePending *pending);
-extern void htable_pending_require_conditions(HtablePending *pending);
+extern bool htable_commits_unconditionally(const HtablePending *pending);
+extern void htable_force_conditional_writes(HtablePending *pending);
 
 /*
  * Raise 55006 if the table has uncommitted changes; only the first function also counts bulk loads.  `action` is
@@ -248,21 +248,21 @@ extern void htable_pending_refuse(Oid serverid, const char *table_name, const ch
 extern void htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *action);
 
 /* Returns the command ID for the changes of a query that is about to write. */
-extern CommandId htable_pending_command(const EState *estate);
+extern CommandId htable_command_id_for_changes(const EState *estate);
 
 /*
  * Buffers a command's change of a row.  `rows` is the resulting difference in the foreign table's row count.
  * Leaves garbage in the current memory context.
  */
-extern void htable_pending_add(Oid serverid, const char *table_name, const HtableWriter *writer,
+extern void htable_pending_add(Oid serverid, const char *table_name, const HtableChangeOrigin *writer,
 							   CommandId command, rc_bytes key, const rc_netrow *change, int rows);
 
 /* Returns the number of changes made in this transaction, including rolled-back ones. */
 extern int64 htable_pending_change_count(void);
 
 /*
- * Sets the foreign table of the table's i-th HtableWriter, and the change in row count that it made; returns false if
- * there is no such writer.
+ * Sets the foreign table of the table's i-th HtableChangeOrigin, and the change in row count that it made; returns
+ * false if there is no such writer.
  */
 extern bool htable_pending_writer_row_delta(const HtablePending *pending, int i, Oid *relid, double *rows);
 
@@ -281,9 +281,9 @@ extern void htable_pending_note_analyzed(HtablePending *pending, Oid relid, floa
 #define HTABLE_NEWEST	((CommandId) PG_UINT32_MAX)
 
 /* Returns a row's net change in *net, in the current memory context; false if the row is unchanged. */
-extern bool htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net);
+extern bool htable_get_net_change_of_row(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net);
 
-/* Has the row a buffered change?  Cheaper than htable_pending_get. */
+/* Has the row a buffered change?  Cheaper than htable_get_net_change_of_row. */
 extern bool htable_pending_has(const HtablePending *pending, rc_bytes key, CommandId before);
 
 /*
@@ -300,7 +300,7 @@ typedef struct HtableVisibleChange
 {
 	rc_bytes	key;
 	rc_netrow	net;
-	const HtableWriter *writer;
+	const HtableChangeOrigin *writer;
 } HtableVisibleChange;
 
 /*
@@ -344,13 +344,13 @@ extern bool htable_table_has_waiters(const char *table_name);
  * Returns the table's epoch: a counter that advances whenever a writer starts that would block a COMMIT to an
  * exclusive table.  0 means unknown.
  */
-extern uint64 htable_table_epoch(const char *table_name);
+extern uint64 htable_writer_start_counter(const char *table_name);
 
 /*
- * Waits until no bulk load or large COMMIT has locked the whole table.  Returns htable_table_epoch if wants_epoch is
- * set and no writer that advances the epoch is running; otherwise 0.
+ * Waits until no bulk load or large COMMIT has locked the whole table.  Returns htable_writer_start_counter if
+ * wants_epoch is set and no writer that advances the epoch is running; otherwise 0.
  */
-extern uint64 htable_table_await_loads(const char *table_name, bool wants_epoch);
+extern uint64 htable_wait_for_bulk_loads(const char *table_name, bool wants_epoch);
 
 /* Locks the tables of the transaction's loads and changes.  All COMMITs use the same order, to avoid deadlocks. */
 extern void htable_table_lock_for_commit(void);
@@ -372,6 +372,6 @@ extern void htable_protect_move_back_source(const char *name, bool is_snapshot);
 extern void htable_moved_back_refuse(const char *name, bool is_snapshot, const char *action);
 
 /* Raises 55006 if this HBase table is the source of an htable_move_back in the current transaction. */
-extern void htable_moved_back_refuse_write(const char *table_name);
+extern void htable_refuse_write_to_move_source(const char *table_name);
 
 #endif							/* HTABLE_PENDING_H */

@@ -32,7 +32,7 @@ typedef struct HtablePendingRow
 /* One combination of role, foreign table and options that has changed a table, with its effect on the row count. */
 typedef struct HtableWriterEntry
 {
-	HtableWriter writer;
+	HtableChangeOrigin writer;
 	int			index;			/* Index in HtablePending.writers. */
 	double		rows;			/* Difference that the writer has made to its foreign table's row count. */
 	double		analyzed_rows;	/* Value of `rows` when ANALYZE last ran on the foreign table. */

@@ -14,12 +14,12 @@ typedef struct NetChangeAccumulator
 {
 	rc_netrow	net;
 	bool		found;
-	const HtableWriter *writer;
+	const HtableChangeOrigin *writer;
 } NetChangeAccumulator;
 
 /* Merges a packed change into the row's accumulated net change.  `bytes` must live as long as `sum`. */
 static void
-merge_into_net_change(NetChangeAccumulator *sum, rc_bytes bytes, const HtableWriter *writer)
+merge_into_net_change(NetChangeAccumulator *sum, rc_bytes bytes, const HtableChangeOrigin *writer)
 {
 	rc_netrow	change;
 	rc_netrow	after;
@@ -64,7 +64,7 @@ visible_spilled_version(rc_bytes data, CommandId before, HtableSpilledVersion *h
 	return false;
 }
 
-static const HtableWriter *
+static const HtableChangeOrigin *
 writer_at(const HtablePending *pending, int index)
 {
 	return &((const HtableWriterEntry *) list_nth(pending->writers, index))->writer;
@@ -141,7 +141,7 @@ typedef struct ChangesSinceCommand
  * A cursor locks rows under the ID of the command that opened it, so locks are in no order.
  */
 static bool
-record_recent_change(ChangesSinceCommand *recent, CommandId made, const HtableWriter *writer)
+record_recent_change(ChangesSinceCommand *recent, CommandId made, const HtableChangeOrigin *writer)
 {
 	if (writer->only_locks)
 		return true;
@@ -204,7 +204,7 @@ htable_pending_changed_since(const HtablePending *pending, rc_bytes key, Command
 }
 
 bool
-htable_pending_get(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net)
+htable_get_net_change_of_row(const HtablePending *pending, rc_bytes key, CommandId before, rc_netrow *net)
 {
 	NetChangeAccumulator	sum = {.found = false};
 	ListCell   *lc;
@@ -311,7 +311,7 @@ htable_pending_total_rows(void)
 {
 	int64		count = 0;
 
-	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = pending->next)
+	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL; pending = pending->next)
 		count += htable_count_changed_rows(pending);
 	return count;
 }

@@ -253,7 +253,7 @@ htable_rowlock_is_held(HtableRowId row, int modes)
 }
 
 bool
-htable_rowlock_reserve(const void *owner, HtableRowId row, int modes, bool no_wait)
+htable_lock_row_provisionally(const void *owner, HtableRowId row, int modes, bool no_wait)
 {
 	LockGroup  *group;
 

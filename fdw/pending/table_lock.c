@@ -18,8 +18,8 @@
 #define TABLE_ADVISORY_LOCK_CLASS	9
 
 /*
- * Number of shared counters for htable_table_epoch.  If two tables share one, a single-row COMMIT may do a needless
- * lookup.
+ * Number of shared counters for htable_writer_start_counter.  If two tables share one, a single-row COMMIT may do a
+ * needless lookup.
  */
 #define NUM_WRITER_START_COUNTERS	4096
 
@@ -57,7 +57,7 @@ add_to_writer_start_counter(const LOCKTAG *tag, int amount)
 }
 
 uint64
-htable_table_epoch(const char *table_name)
+htable_writer_start_counter(const char *table_name)
 {
 	LOCKTAG		tag = table_lock_tag(table_name);
 
@@ -115,14 +115,14 @@ htable_table_unlock(const char *table_name)
 }
 
 /*
- * Waits for bulk loads into the table.  ShareLock is granted only while no writer that advances htable_table_epoch is
- * running, and any later writer advances it.
+ * Waits for bulk loads into the table.  ShareLock is granted only while no writer that advances
+ * htable_writer_start_counter is running, and any later writer advances it.
  */
 uint64
-htable_table_await_loads(const char *table_name, bool wants_epoch)
+htable_wait_for_bulk_loads(const char *table_name, bool wants_epoch)
 {
 	bool		has_no_writers = wants_epoch && acquire_table_lock(table_name, ShareLock, true);
-	uint64		epoch = has_no_writers ? htable_table_epoch(table_name) : 0;
+	uint64		epoch = has_no_writers ? htable_writer_start_counter(table_name) : 0;
 
 	if (!has_no_writers)
 		(void) acquire_table_lock(table_name, RowShareLock, false);
@@ -184,16 +184,17 @@ htable_table_lock_for_commit(void)
 	ListCell   *lc;
 
 	Assert(GetCurrentTransactionNestLevel() == 1);
-	foreach(lc, htable_loads())
+	foreach(lc, htable_pending_bulk_loads())
 	{
-		HtableLoad *load = lfirst(lc);
+		HtablePendingBulkLoad *load = lfirst(lc);
 
 		if (htable_temp_length(load->rows) > 0)
 			requests = add_table_lock_request(requests, load->table_name, ExclusiveLock);
 	}
-	for (HtablePending *pending = htable_pending_next(NULL); pending != NULL; pending = htable_pending_next(pending))
-		requests = add_table_lock_request(requests, htable_pending_table(pending),
-										  htable_pending_is_exclusive(pending) ? exclusive_table_mode :
+	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL;
+		 pending = htable_next_table_with_changes(pending))
+		requests = add_table_lock_request(requests, htable_pending_table_name(pending),
+										  htable_commits_unconditionally(pending) ? exclusive_table_mode :
 										  RowExclusiveLock);
 	list_sort(requests, compare_by_table_then_mode);
 	foreach(lc, requests)

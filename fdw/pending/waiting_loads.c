@@ -18,19 +18,19 @@ typedef struct BulkLoadSavepoint
 static List *loads = NIL;
 
 List *
-htable_loads(void)
+htable_pending_bulk_loads(void)
 {
 	return loads;
 }
 
-HtableLoad *
+HtablePendingBulkLoad *
 htable_load_find(Oid serverid, const char *table_name)
 {
 	ListCell   *lc;
 
 	foreach(lc, loads)
 	{
-		HtableLoad *load = lfirst(lc);
+		HtablePendingBulkLoad *load = lfirst(lc);
 
 		if (load->serverid == serverid && strcmp(load->table_name, table_name) == 0)
 			return load;
@@ -38,11 +38,11 @@ htable_load_find(Oid serverid, const char *table_name)
 	return NULL;
 }
 
-HtableLoad *
-htable_load_make(Oid serverid, const char *table_name)
+HtablePendingBulkLoad *
+htable_create_bulk_load(Oid serverid, const char *table_name)
 {
 	MemoryContext caller = MemoryContextSwitchTo(TopTransactionContext);
-	HtableLoad *load = palloc0(sizeof(HtableLoad));
+	HtablePendingBulkLoad *load = palloc0(sizeof(HtablePendingBulkLoad));
 
 	load->serverid = serverid;
 	load->table_name = pstrdup(table_name);
@@ -55,13 +55,13 @@ htable_load_make(Oid serverid, const char *table_name)
 }
 
 static BulkLoadSavepoint *
-last_savepoint(const HtableLoad *load)
+last_savepoint(const HtablePendingBulkLoad *load)
 {
 	return load->savepoints != NIL ? llast(load->savepoints) : NULL;
 }
 
 void
-htable_load_append(HtableLoad *load, const void *data, Size len)
+htable_load_append(HtablePendingBulkLoad *load, const void *data, Size len)
 {
 	int			level = GetCurrentTransactionNestLevel();
 
@@ -81,7 +81,7 @@ htable_load_append(HtableLoad *load, const void *data, Size len)
 void
 htable_loads_refuse(Oid serverid, const char *table_name, const char *action)
 {
-	HtableLoad *load = loads != NIL ? htable_load_find(serverid, table_name) : NULL;
+	HtablePendingBulkLoad *load = loads != NIL ? htable_load_find(serverid, table_name) : NULL;
 
 	if (load != NULL && htable_temp_length(load->rows) > 0)
 		ereport(ERROR,
@@ -91,17 +91,17 @@ htable_loads_refuse(Oid serverid, const char *table_name, const char *action)
 }
 
 void
-htable_load_end(HtableLoad *load)
+htable_discard_bulk_load(HtablePendingBulkLoad *load)
 {
 	htable_temp_close(load->rows);
 	loads = list_delete_ptr(loads, load);
 }
 
 void
-htable_loads_close(void)
+htable_discard_all_bulk_loads(void)
 {
 	while (loads != NIL)
-		htable_load_end(linitial(loads));
+		htable_discard_bulk_load(linitial(loads));
 }
 
 /* At a subtransaction's end, passes its bulk-loaded rows to the parent if it commits, and otherwise removes them. */
@@ -112,7 +112,7 @@ htable_loads_at_subend(int level, bool committed)
 
 	foreach(lc, loads)
 	{
-		HtableLoad *load = lfirst(lc);
+		HtablePendingBulkLoad *load = lfirst(lc);
 		BulkLoadSavepoint *savepoint = last_savepoint(load);
 		int			n = list_length(load->savepoints);
 

@@ -59,7 +59,7 @@ htable_buffers_until_commit(const HtableMapping *mapping, EState *estate, Oid us
 }
 
 const char *
-htable_exclusive_declaration_obstacle(const HtableMapping *mapping)
+htable_why_table_is_not_exclusive(const HtableMapping *mapping)
 {
 	if (!mapping->options->exclusive)
 		return "The option \"exclusive\" is off.";

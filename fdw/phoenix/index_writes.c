@@ -235,7 +235,7 @@ check_index_entry_of_row(const HtablePhoenixIndex *index, rc_bytes key, const rc
 		rc_bytes	family = htable_mapping_name(column->family != NULL ? column->family : "");
 		const rc_net_cell *cell = rc_net_find_cell(change, family, column->qualifier);
 		bool		keeps = column->family != NULL && cell == NULL &&
-			!rc_netrow_determines_families(change, &(rc_net_families) {false, &family, 1});
+			!rc_netrow_hides_stored_families(change, &(rc_net_families) {false, &family, 1});
 		const rc_cell *kept = keeps ? rc_net_find_stored(stored, family, column->qualifier) : NULL;
 
 		if (cell != NULL && cell->value.len > 0)

@@ -39,7 +39,7 @@ typedef struct HtableMergeAsUpsert
 /* ---- merge_plan.c ---- */
 
 /* Plans any statement by next_planner; a MERGE into foreign tables of htable_fdw is planned as an upsert. */
-extern PlannedStmt *htable_merge_plan(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS);
+extern PlannedStmt *htable_plan_merge_as_upsert(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS);
 
 /* ---- merge_values.c: the expressions of the actions ---- */
 

@@ -308,7 +308,7 @@ rewrite_merge_as_upsert(Query *query, HtableMergeAsUpsert *merge)
 }
 
 PlannedStmt *
-htable_merge_plan(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS)
+htable_plan_merge_as_upsert(planner_hook_type next_planner, COMPAT_PLANNER_PARAMETERS)
 {
 	HtableMergeAsUpsert merge;
 	PlannedStmt *planned;

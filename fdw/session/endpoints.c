@@ -114,8 +114,8 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
  * the condition.
  */
 bool
-htable_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
-						rc_column column, rc_error *why)
+htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
+								 rc_column column, rc_error *why)
 {
 	rc_cell		marker = {.family = column.family,.qualifier = column.qualifier,.type = RC_CELL_DELETE};
 	rc_action	action = {key, &(rc_mutation) {RC_DELETE, &marker, 1}, 1};

@@ -89,7 +89,7 @@ notice_regions_on_old_servers(HtableConnection *connection, const char *table_na
 	if (lacking > 0)
 		ereport(NOTICE,
 				(errmsg("HBase table \"%s\" has regions on servers before HBase %s (%d of %d checked)", table_name,
-						rc_capability_release(capability), lacking, n),
+						rc_capability_min_hbase_version(capability), lacking, n),
 				 errdetail_internal("%s", effect)));
 }
 
@@ -121,6 +121,7 @@ htable_releases_report(HtableConnection *connection, const char *table_name, con
 						  htable_session_connect_timeout(connection), &present,
 						  &ignored) == RC_OK && !present)
 		ereport(NOTICE,
-				(errmsg("the master is of a release before HBase %s", rc_capability_release(RC_CAN_SNAPSHOT_TTL)),
+				(errmsg("the master is of a release before HBase %s",
+						rc_capability_min_hbase_version(RC_CAN_SNAPSHOT_TTL)),
 				 errdetail("A snapshot with a ttl is refused.")));
 }

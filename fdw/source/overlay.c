@@ -223,7 +223,7 @@ gather_change_of_key(const UncommittedOverlay *overlay, rc_bytes key, ChangedRow
 	HtableVisibleChange *seen = reserve_change_list_space(gathered, 1);
 
 	seen->key = key;
-	if (htable_pending_get(overlay->pending, key, overlay->before, &seen->net))
+	if (htable_get_net_change_of_row(overlay->pending, key, overlay->before, &seen->net))
 		gathered->n++;
 }
 

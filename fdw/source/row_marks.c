@@ -160,8 +160,8 @@ reserve_row_locks_for_keys(const RowLockStage *marks, const rc_read *read)
 	}
 	for (size_t i = 0; i < read->nranges; i++)
 	{
-		if (!htable_rowlock_reserve(owner, make_row_lock_id(marks, read->ranges[i].start), row_lock_mode(marks),
-									marks->mark != NULL))
+		if (!htable_lock_row_provisionally(owner, make_row_lock_id(marks, read->ranges[i].start), row_lock_mode(marks),
+										   marks->mark != NULL))
 			return false;
 	}
 	return true;
@@ -273,13 +273,13 @@ compared_columns_equal(const rc_net_compared *a, size_t na, const rc_net_compare
 rc_net_scope
 htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since)
 {
-	rc_net_name *known = palloc_extended(sizeof(rc_net_name) * Max(ncells, 1), MCXT_ALLOC_HUGE);
+	rc_net_column_name *known = palloc_extended(sizeof(rc_net_column_name) * Max(ncells, 1), MCXT_ALLOC_HUGE);
 	rc_net_scope scope = {map->family, map->qualifier, known, 0, since};
 
 	for (int i = 0; i < ncells; i++)
 	{
 		if (rc_bytes_equal(cells[i].family, map->family) && htable_map_has(map, cells[i].qualifier))
-			known[scope.nknown++] = (rc_net_name) {cells[i].family, cells[i].qualifier};
+			known[scope.nknown++] = (rc_net_column_name) {cells[i].family, cells[i].qualifier};
 	}
 	return scope;
 }
@@ -290,12 +290,12 @@ add_commit_conditions_for_row(const RowLockStage *marks, const rc_row *row, int6
 							  const rc_net_compared *columns, size_t n)
 {
 	const HtableMapping *mapping = marks->mapping;
-	HtableWriter writer = {marks->userid, mapping->relid, mapping->options->durability,.only_locks = true};
+	HtableChangeOrigin writer = {marks->userid, mapping->relid, mapping->options->durability,.only_locks = true};
 	rc_net_families families = htable_declared_families(mapping);
 	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(marks->decoder->nmaps, 1));
 	rc_netrow	change = {.exists = &families,.nexists = 1,.compared = columns,.scopes = scopes};
 
-	writer.is_exclusive = htable_exclusive_declaration_obstacle(mapping) == NULL;
+	writer.is_exclusive = htable_why_table_is_not_exclusive(mapping) == NULL;
 	if (marks->mark->markType != ROW_MARK_KEYSHARE)
 	{
 		change.ncompared = n;
@@ -303,8 +303,8 @@ add_commit_conditions_for_row(const RowLockStage *marks, const rc_row *row, int6
 			scopes[change.nscopes++] = htable_map_scope(marks->decoder->maps[i].column, row->cells,
 														(int) row->ncells, since);
 	}
-	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_pending_command(marks->estate), row->key,
-					   &change, 0);
+	htable_pending_add(mapping->serverid, mapping->table_name, &writer, htable_command_id_for_changes(marks->estate),
+					   row->key, &change, 0);
 }
 
 /* ---- refetching the rows that a locking clause returns ---- */
@@ -343,8 +343,8 @@ reserve_row_lock(const RowLockStage *marks, HtableRowId row)
 	htable_rowlock_end_reservation(locking_clause_owner_id(marks->estate));
 	if (policy != LockWaitBlock)
 		htable_rowlock_check_limit(row, row_lock_mode(marks));
-	if (htable_rowlock_reserve(locking_clause_owner_id(marks->estate), row, row_lock_mode(marks),
-							   policy != LockWaitBlock))
+	if (htable_lock_row_provisionally(locking_clause_owner_id(marks->estate), row, row_lock_mode(marks),
+									  policy != LockWaitBlock))
 		return true;
 	if (policy == LockWaitError)
 		ereport(ERROR,

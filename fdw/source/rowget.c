@@ -9,7 +9,7 @@
  * empty qualifier passes the delete markers of families.
  */
 static rc_bytes
-make_qualifier_filter(const HtableGet *get)
+make_qualifier_filter(const HtableMultiGet *get)
 {
 	const rc_host *host = &htable_arena;
 	rc_filter **arms = palloc(sizeof(rc_filter *) * (get->nqualifiers + 1));
@@ -42,7 +42,7 @@ make_value_stripping_filter(rc_bytes qualifier)
 }
 
 static void
-fill_read_from_get(const HtableGet *get, rc_read *read)
+fill_read_from_get(const HtableMultiGet *get, rc_read *read)
 {
 	rc_column  *columns = palloc0(sizeof(rc_column) * Max(get->nfamilies, 1));
 	rc_range   *ranges = palloc_extended(sizeof(rc_range) * get->nkeys, MCXT_ALLOC_HUGE);
@@ -79,7 +79,7 @@ fill_read_from_get(const HtableGet *get, rc_read *read)
 
 /* Passes each fetched row to get->take.  Rows arrive in key order, and keys without a row are skipped. */
 static void
-pass_rows_to_callback(const HtableGet *get, HtableFetch *fetch)
+pass_rows_to_callback(const HtableMultiGet *get, HtableFetch *fetch)
 {
 	const rc_row *row;
 	int			at = 0;
@@ -94,7 +94,7 @@ pass_rows_to_callback(const HtableGet *get, HtableFetch *fetch)
 }
 
 void
-htable_get_rows_by_key(const HtableGet *get, rc_scanner_stats *total)
+htable_get_rows_by_key(const HtableMultiGet *get, rc_scanner_stats *total)
 {
 	HtableFetch fetch = {get->connection, get->table_name, total, get->denied};
 	rc_read		read = {0};
@@ -175,14 +175,14 @@ apply_uncommitted_change(const HtableMapping *mapping, const rc_netrow *net, con
 						 const rc_net_families *families, int64 time_from, rc_row *shown)
 {
 	if (mapping->row_ttl > 0)
-		htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, net, stored, families, SIZE_MAX, 0,
-															 PG_INT64_MAX, shown));
+		htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, net, stored, families,
+																		SIZE_MAX, 0, PG_INT64_MAX, shown));
 	else if (mapping->options->shape == HTABLE_SHAPE_ROW)
 		htable_arena_raise_if_failed(rc_netrow_apply_to_stored(&htable_arena, net, stored, families, shown));
 	else
-		htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, net, stored, families,
-															 (size_t) mapping->max_versions,
-															 time_from, PG_INT64_MAX, shown));
+		htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, net, stored, families,
+																		(size_t) mapping->max_versions,
+																		time_from, PG_INT64_MAX, shown));
 }
 
 /* Skips the read from HBase for rows whose contents follow entirely from their uncommitted changes. */
@@ -194,7 +194,7 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
 	RequestedRow *asked = palloc(sizeof(RequestedRow) * Max(n, 1));
 	rc_bytes   *asked_keys = palloc(sizeof(rc_bytes) * Max(n, 1));
-	HtableGet	get = {
+	HtableMultiGet	get = {
 		.connection = connection,
 		.table_name = mapping->table_name,
 		.families = mapping->families,
@@ -210,7 +210,7 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 	for (int i = 0; i < n; i++)
 	{
 		rows[i].key = keys[i];
-		if (nets[i] == NULL || !rc_netrow_determines_families(nets[i], &families))
+		if (nets[i] == NULL || !rc_netrow_hides_stored_families(nets[i], &families))
 			asked[get.nkeys++] = (RequestedRow) {keys[i], &rows[i]};
 	}
 	qsort(asked, get.nkeys, sizeof(RequestedRow), htable_bytes_order);
@@ -243,7 +243,7 @@ htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping
 	{
 		rc_netrow  *net = palloc(sizeof(rc_netrow));
 
-		if (htable_pending_get(pending, keys[i], before, net))
+		if (htable_get_net_change_of_row(pending, keys[i], before, net))
 			nets[i] = net;
 	}
 	return htable_read_rows_with_changes(connection, mapping, keys, nets, n, 0, total);

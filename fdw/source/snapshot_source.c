@@ -53,7 +53,7 @@ open_snapshot(HtableConnection *storage, Oid userid, const char *name, bool rows
 	HtableConnection *connection = htable_session_begin(userid);
 	rc_snapshot_config config = {
 		.storage = htable_session_client(storage),
-		.name = htable_option_snapshot(name),
+		.name = htable_checked_snapshot_name(name),
 		/* Cells expire at the same moment for all scans and workers of a statement. */
 		.now = htable_instant_floor(GetCurrentStatementStartTimestamp()),
 		.crc32c = compute_crc32c,
@@ -234,8 +234,8 @@ estimate_snapshot_range_size(HtableConnection *connection, const HtableMapping *
 		for (; share < last && cell >= before + share->weight.cells; share++)
 			before += share->weight.cells;
 		read.ranges = &share->range;
-		while (must_retry_after_interrupt(rc_snapshot_key_at_cell(snapshot, &read, cell - before, &key, &err), &err,
-										  connection, mapping))
+		while (must_retry_after_interrupt(rc_snapshot_row_key_near_nth_cell(snapshot, &read, cell - before, &key, &err),
+										  &err, connection, mapping))
 			;
 		estimate.keys[estimate.nkeys] = htable_bytes_copy(clamp_to_range(&share->range, key));
 	}

@@ -446,7 +446,7 @@ extern void htable_fetch_source_prefetch(HtableSource *source);
 /* ---- rowget.c: rows by their keys ---- */
 
 /* Parameters of htable_get_rows_by_key. */
-typedef struct HtableGet
+typedef struct HtableMultiGet
 {
 	HtableConnection *connection;
 	const char *table_name;
@@ -471,10 +471,10 @@ typedef struct HtableGet
 	/* Called for each row that exists, with the index of its key in `keys`. */
 	void		(*take) (void *ctx, int key_index, const rc_row *row);
 	void	   *ctx;
-} HtableGet;
+} HtableMultiGet;
 
 /* Reads the rows, and adds the scanner's statistics to *total.  Leaks into the current memory context. */
-extern void htable_get_rows_by_key(const HtableGet *get, rc_scanner_stats *total);
+extern void htable_get_rows_by_key(const HtableMultiGet *get, rc_scanner_stats *total);
 
 /* Copies the cells of `row` into `copy`, in the current memory context. */
 extern void htable_row_copy_cells(rc_row *copy, const rc_row *row);

@@ -70,7 +70,7 @@ htable_may_read_key(const HtableMapping *mapping)
 }
 
 bool
-htable_may_read_key_of(Oid relid)
+htable_may_read_row_key_of_table(Oid relid)
 {
 	const HtableMapping *mapping;
 

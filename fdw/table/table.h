@@ -197,7 +197,7 @@ extern Bitmapset *htable_unreadable_columns(const HtableMapping *mapping);
 extern bool htable_may_read_key(const HtableMapping *mapping);
 
 /* May the current role read the row key of this foreign table?  If the table has been dropped, only superusers may. */
-extern bool htable_may_read_key_of(Oid relid);
+extern bool htable_may_read_row_key_of_table(Oid relid);
 
 /* ---- rowkey.c: values of the key columns <-> row keys ---- */
 

@@ -106,7 +106,7 @@ extern bool htable_route_wants_state(const HtableModify *modify, const HtableRow
 
 /*
  * Looks up the rows of a batch with the given n indexes, or its first n rows if row_indexes is NULL, and returns their
- * states.  `take` and `ctx` are as in HtableGet.
+ * states.  `take` and `ctx` are as in HtableMultiGet.
  */
 extern HtableRowState *htable_look_up_rows(const HtableModify *modify, const HtableRows *rows,
 										   const int *row_indexes, int n,

@@ -45,7 +45,7 @@ add_uncommitted_to_history(const HtablePending *pending, rc_bytes key, HtableHis
 	int64		newest = htable_history_newest_timestamp(history);
 	rc_netrow	net;
 
-	if (pending == NULL || !htable_pending_get(pending, key, HTABLE_NEWEST, &net))
+	if (pending == NULL || !htable_get_net_change_of_row(pending, key, HTABLE_NEWEST, &net))
 		return;
 	/* COMMIT deletes the stored cells by markers, which hide all older versions. */
 	for (Size i = 0; i < net.emptied.n && newest >= 0; i++)
@@ -433,7 +433,7 @@ look_up_stored_versions(HtableModify *modify, SqlRowsOfHBaseRow *hbase_rows, int
 		!htable_has_column_of_kind(modify->mapping, HTABLE_COLUMN_CELL);
 	HtableHistory **histories = palloc(sizeof(HtableHistory *) * nhbase_rows);
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * nhbase_rows);
-	HtableGet	get;
+	HtableMultiGet	get;
 	int			n = 0;
 
 	for (int i = 0; i < nhbase_rows; i++)
@@ -451,7 +451,7 @@ look_up_stored_versions(HtableModify *modify, SqlRowsOfHBaseRow *hbase_rows, int
 	get.max_versions = RC_ALL_VERSIONS;
 	get.take = add_row_to_history;
 	get.ctx = histories;
-	htable_row_states(&get, 0, &modify->apply->lookups);
+	htable_look_up_row_states(&get, 0, &modify->apply->lookups);
 	for (int i = 0; i < n; i++)
 		add_uncommitted_to_history(htable_route_pending(modify), keys[i], histories[i]);
 }

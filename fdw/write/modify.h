@@ -183,13 +183,13 @@ typedef struct HtableModify
 	bool		locks_table;	/* The statement holds the lock of the HBase table. */
 	int64		yields_at;		/* time of the next check for waiters on the table lock (htable_session_now) */
 	bool		is_exclusive;	/* The table has the option `exclusive`, and that option applies. */
-	uint64		epoch;			/* Result of htable_table_await_loads before the statement's first read. */
+	uint64		epoch;			/* Result of htable_wait_for_bulk_loads before the statement's first read. */
 	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */
 	HtablePostponed *postponed; /* rows kept until the statement ends; NULL if rows are written at once */
 	bool		writes_twice;	/* A data-modifying WITH of the statement writes to the table, too. */
 	HtableWriteMode mode;		/* write mode: through, transaction or bulk (route.c) */
 	CommandId	command;		/* command ID of the changes that are buffered for COMMIT */
-	HtableLoad *load;			/* the bulk load in mode "bulk"; NULL under EXPLAIN */
+	HtablePendingBulkLoad *load;			/* the bulk load in mode "bulk"; NULL under EXPLAIN */
 	HtableInsert *insert;		/* state of INSERT or COPY; otherwise NULL */
 	HtableChange *change;		/* state of UPDATE or DELETE; otherwise NULL */
 } HtableModify;
@@ -249,8 +249,10 @@ extern bool htable_route_reserve(const HtableModify *modify, const void *owner, 
 /* Returns the buffered changes of the table, or NULL. */
 extern const HtablePending *htable_route_pending(const HtableModify *modify);
 
-/* Returns a raw Get of these row keys in the declared families, without values, to be run by htable_row_states. */
-extern HtableGet htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int n);
+/*
+ * Returns a raw Get of these row keys in the declared families, without values, to be run by htable_look_up_row_states.
+ */
+extern HtableMultiGet htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int n);
 
 /* Reads the rows of these keys with their values, including the transaction's buffered changes. */
 extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *row_keys, int nkeys);

@@ -33,8 +33,8 @@ drop_expired_cells(const HtableMapping *mapping, const rc_netrow *net, RowWithAl
 	bool		ended;
 	int64		since;
 
-	htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, net, &row->stored, &declared, SIZE_MAX,
-														 0, PG_INT64_MAX, &shown));
+	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, net, &row->stored,
+																	&declared, SIZE_MAX, 0, PG_INT64_MAX, &shown));
 	htable_row_keep_marker_versions(mapping, &shown);
 	ended = htable_row_has_ended(mapping, &shown, htable_row_now(PG_INT64_MAX));
 	since = htable_row_since(mapping, &shown);
@@ -62,13 +62,13 @@ read_all_families(HtableModify *modify, rc_bytes key, CommandId before)
 	whole.nfamilies = 0;
 	whole.row_ttl = 0;
 	if (pending != NULL)
-		(void) htable_pending_get(pending, key, before, &net);
+		(void) htable_get_net_change_of_row(pending, key, before, &net);
 	if (net.nversions > 0 || modify->mapping->row_ttl > 0)
 		whole.max_versions = RC_ALL_VERSIONS;
 	row.stored = *htable_read_rows_as_of_command(modify->apply->connection, &whole, NULL, before, &key,
 												 1, &modify->apply->lookups);
-	htable_arena_raise_if_failed(rc_netrow_show_versions(&htable_arena, &net, &row.stored, &all_families, 1, 0,
-														 PG_INT64_MAX, &row.alive));
+	htable_arena_raise_if_failed(rc_netrow_apply_to_stored_versions(&htable_arena, &net, &row.stored,
+																	&all_families, 1, 0, PG_INT64_MAX, &row.alive));
 	if (modify->mapping->row_ttl > 0)
 		drop_expired_cells(modify->mapping, &net, &row);
 	return row;
@@ -81,7 +81,7 @@ static void
 delete_all_cells_if_unchanged(const HtableModify *modify, const rc_row *stored, rc_netrow *change)
 {
 	rc_net_compared *compared = palloc_extended(sizeof(rc_net_compared) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
-	rc_net_name *known = palloc_extended(sizeof(rc_net_name) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
+	rc_net_column_name *known = palloc_extended(sizeof(rc_net_column_name) * (stored->ncells + 1), MCXT_ALLOC_HUGE);
 	rc_net_scope *scope = palloc0(sizeof(rc_net_scope));
 	size_t		n = 0;
 
@@ -92,7 +92,7 @@ delete_all_cells_if_unchanged(const HtableModify *modify, const rc_row *stored, 
 		if (n > 0 &&
 			htable_name_compare(cell->family, cell->qualifier, known[n - 1].family, known[n - 1].qualifier) == 0)
 			continue;
-		known[n] = (rc_net_name) {cell->family, cell->qualifier};
+		known[n] = (rc_net_column_name) {cell->family, cell->qualifier};
 		compared[n++] = (rc_net_compared) {cell->family, cell->qualifier, cell->value,.timestamp = cell->timestamp};
 	}
 	scope->known = known;

@@ -235,7 +235,7 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 	const HtablePending *pending = htable_route_pending(modify);
 	RowKeyLookup *lookup = palloc_extended(sizeof(RowKeyLookup) * n, MCXT_ALLOC_HUGE);
 	rc_bytes   *unchanged = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
-	HtableGet	get = htable_modify_make_raw_get(modify, unchanged, 0);
+	HtableMultiGet	get = htable_modify_make_raw_get(modify, unchanged, 0);
 	const HtableRowState *states;
 
 	htable_change_begin(modify, NULL,
@@ -246,7 +246,7 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 		rc_netrow	net;
 
 		lookup[get.nkeys] = (RowKeyLookup) {direct, rest[i]};
-		if (pending != NULL && htable_pending_get(pending, keys[i], HTABLE_NEWEST, &net))
+		if (pending != NULL && htable_get_net_change_of_row(pending, keys[i], HTABLE_NEWEST, &net))
 			update_row_with_pending_change(&lookup[get.nkeys], &net);
 		else
 			unchanged[get.nkeys++] = keys[i];
@@ -257,7 +257,7 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 		NULL : &direct->column->qualifier;
 	get.take = save_row_if_it_matches;
 	get.ctx = lookup;
-	states = htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);
+	states = htable_look_up_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);
 	for (int i = 0; i < get.nkeys; i++)
 	{
 		if (!try_send_prebuilt_put(&lookup[i]))

@@ -22,7 +22,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 	modify->mode = htable_write_mode(mapping, modify->estate, modify->userid);
 	if (modify->mode == HTABLE_WRITE_BULK && !may_load)
 		modify->mode = HTABLE_WRITE_TRANSACTION;
-	modify->is_exclusive = htable_exclusive_declaration_obstacle(mapping) == NULL;
+	modify->is_exclusive = htable_why_table_is_not_exclusive(mapping) == NULL;
 	if (explain_only)
 		return;
 	htable_save_wal_position_before_query();
@@ -36,13 +36,13 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 		 * Wait for bulk loads that are being committed: a statement that read the rows before them would fail at its
 		 * own COMMIT.
 		 */
-		modify->epoch = htable_table_await_loads(mapping->table_name, modify->is_exclusive);
-		modify->command = htable_pending_command(modify->estate);
+		modify->epoch = htable_wait_for_bulk_loads(mapping->table_name, modify->is_exclusive);
+		modify->command = htable_command_id_for_changes(modify->estate);
 	}
 	else
 	{
 		htable_pending_refuse(mapping->serverid, mapping->table_name, "write at once to");
-		htable_moved_back_refuse_write(mapping->table_name);
+		htable_refuse_write_to_move_source(mapping->table_name);
 	}
 	modify->apply = htable_apply_begin(modify->estate->es_query_cxt, mapping->serverid, modify->userid,
 									   mapping->table_name, mapping->options->durability, &policy_of_statement);
@@ -94,7 +94,7 @@ why_writes_are_not_exclusive(const HtableModify *modify)
 {
 	const HtableMapping *mapping = modify->mapping;
 	const char *obstacle = modify->mode != HTABLE_WRITE_TRANSACTION ? "The write mode is not \"transaction\"." :
-		htable_exclusive_declaration_obstacle(mapping);
+		htable_why_table_is_not_exclusive(mapping);
 
 	if (obstacle != NULL || !htable_session_can_connect(mapping->serverid, modify->userid))
 		return obstacle;
@@ -136,7 +136,7 @@ bool
 htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row_key, int lock_modes, bool no_wait)
 {
 	return modify->mode != HTABLE_WRITE_TRANSACTION ||
-		htable_rowlock_reserve(owner, make_row_lock_id(modify, row_key), lock_modes, no_wait);
+		htable_lock_row_provisionally(owner, make_row_lock_id(modify, row_key), lock_modes, no_wait);
 }
 
 /* ---- earlier changes ---- */
@@ -191,12 +191,12 @@ htable_route_meets_other_parts(const HtableModify *modify)
 
 /* ---- lookups ---- */
 
-HtableGet
+HtableMultiGet
 htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int n)
 {
 	const HtableMapping *mapping = modify->mapping;
 
-	return (HtableGet) {
+	return (HtableMultiGet) {
 		.connection = modify->apply->connection,
 		.table_name = mapping->table_name,
 		.families = mapping->families,
@@ -243,7 +243,7 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 					void (*take) (void *ctx, int row_index, const rc_row *row), void *ctx)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
-	HtableGet	get = htable_modify_make_raw_get(modify, keys, n);
+	HtableMultiGet	get = htable_modify_make_raw_get(modify, keys, n);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
 
@@ -261,7 +261,7 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 	}
 	get.take = take;
 	get.ctx = ctx;
-	return htable_row_states(&get, earliest, &modify->apply->lookups);
+	return htable_look_up_row_states(&get, earliest, &modify->apply->lookups);
 }
 
 /* ---- changes ---- */
@@ -308,7 +308,7 @@ needs_timestamp_condition(const HtableModify *modify, const HtableRowChange *cha
 static void
 look_up_undeclared_families(const HtableModify *modify, HtableRowChange *change)
 {
-	HtableGet	get = htable_modify_make_raw_get(modify, &change->key, 1);
+	HtableMultiGet	get = htable_modify_make_raw_get(modify, &change->key, 1);
 	const rc_row *declared = &change->state.visible;
 	const rc_row *found;
 	rc_cell    *cells;
@@ -316,7 +316,7 @@ look_up_undeclared_families(const HtableModify *modify, HtableRowChange *change)
 
 	get.families = change->net.emptied.names;
 	get.nfamilies = (int) change->net.emptied.n;
-	found = &htable_row_states(&get, PG_INT64_MAX, &modify->apply->lookups)->visible;
+	found = &htable_look_up_row_states(&get, PG_INT64_MAX, &modify->apply->lookups)->visible;
 	cells = palloc_extended(sizeof(rc_cell) * (declared->ncells + found->ncells), MCXT_ALLOC_HUGE);
 	for (int i = 0; i < get.nfamilies; i++)
 	{
@@ -341,12 +341,12 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 	Assert(modify->mode != HTABLE_WRITE_BULK);
 	if (modify->mode == HTABLE_WRITE_TRANSACTION)
 	{
-		HtableWriter writer = {
+		HtableChangeOrigin writer = {
 			modify->userid, mapping->relid, mapping->options->durability,
 			.of_phoenix = modify->apply->phoenix->valid_until != 0
 		};
 
-		writer.sentinel = (rc_net_name) {modify->sentinel.family, modify->sentinel.qualifier};
+		writer.sentinel = (rc_net_column_name) {modify->sentinel.family, modify->sentinel.qualifier};
 		writer.has_marker = has_marker;
 		writer.is_exclusive = modify->is_exclusive;
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key,

@@ -407,11 +407,11 @@ is_peer_config_up_to_date(const rc_peers *peers, const rc_peer *peer, const peer
 	return true;
 }
 
-rc_peer_view
+rc_peer_comparison
 rc_peers_compare_with_desired(const rc_peers *peers, const rc_peer *peer)
 {
 	const peer_desc *desc = find_peer(peers, peer->id);
-	rc_peer_view view = {.exists = desc != NULL};
+	rc_peer_comparison view = {.exists = desc != NULL};
 	const char *overridden = NULL;
 
 	if (desc == NULL)
@@ -444,7 +444,7 @@ is_config_of_sink_peer(const peer_config *config)
 }
 
 const char *
-rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed)
+rc_peers_find_non_sink_peer_of_feed(const rc_peers *peers, const rc_feed *feed)
 {
 	for (size_t i = 0; i < peers->list->n_peer_desc; i++)
 	{
@@ -457,7 +457,7 @@ rc_peers_find_foreign_receiver(const rc_peers *peers, const rc_feed *feed)
 }
 
 const char *
-rc_peers_find_receiver(const rc_peers *peers, const rc_feed *feed, const char *except)
+rc_peers_find_peer_of_feed(const rc_peers *peers, const rc_feed *feed, const char *except)
 {
 	for (size_t i = 0; i < peers->list->n_peer_desc; i++)
 	{
@@ -543,7 +543,7 @@ end_peer_znode_update(rc_admin *admin)
 }
 
 rc_status
-rc_admin_announce_peer(rc_admin *admin, const rc_peer *peer, bool should_exist, rc_error *err)
+rc_admin_update_peer_znodes(rc_admin *admin, const rc_peer *peer, bool should_exist, rc_error *err)
 {
 	char		parent[PEER_DATA_BUFFER_SIZE];
 	char		sink[PEER_DATA_BUFFER_SIZE];

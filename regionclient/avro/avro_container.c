@@ -291,7 +291,7 @@ parse_next_header_part(rc_avro_file *file, rc_bytes *input, rc_error *err)
 }
 
 rc_status
-rc_avro_file_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **root, rc_error *err)
+rc_avro_file_read_header(rc_avro_file *file, rc_bytes *input, const rc_avro_type **root, rc_error *err)
 {
 	while (file->state < AT_BLOCK_COUNT)
 	{
@@ -325,14 +325,14 @@ decompress_block(rc_avro_file *file, rc_avro_block *block, rc_error *err)
 	block->data = file->block_data;
 	if (block->count < 0)
 		return damaged_file_error(err, "a block has a negative count of records");
-	if (block->count > (int64_t) block->data.len + RC_AVRO_MAX_EMPTY_VALUES)
+	if (block->count > (int64_t) block->data.len + RC_AVRO_MAX_ZERO_SIZE_VALUES)
 		return damaged_file_error(err, "a block counts more records than it can hold");
 	file->state = AT_BLOCK_COUNT;
 	return RC_OK;
 }
 
 rc_status
-rc_avro_file_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc_error *err)
+rc_avro_file_read_block(rc_avro_file *file, rc_bytes *input, rc_avro_block *block, rc_error *err)
 {
 	rc_status	status;
 	rc_bytes	run;

@@ -161,7 +161,7 @@ read_scalar(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *val
 }
 
 void
-rc_avro_enter(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value)
+rc_avro_begin_value(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value)
 {
 	value->branch = 0;
 	if (type->kind == RC_AVRO_UNION)
@@ -209,7 +209,7 @@ skip_nested_values(rc_avro_cursor *cursor, const rc_avro_type *type, int depth)
 		   (is_record ? field < type->count :
 			rc_avro_next_item(cursor, &left, type->kind == RC_AVRO_MAP ? &part.bytes : NULL)))
 	{
-		rc_avro_enter(cursor, type->parts[is_record ? field++ : 0], &part);
+		rc_avro_begin_value(cursor, type->parts[is_record ? field++ : 0], &part);
 		if (part.type->kind >= RC_AVRO_RECORD)
 			skip_nested_values(cursor, part.type, depth + 1);
 	}
@@ -220,7 +220,7 @@ rc_avro_read(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *va
 {
 	const uint8_t *from;
 
-	rc_avro_enter(cursor, type, value);
+	rc_avro_begin_value(cursor, type, value);
 	if (value->type->kind < RC_AVRO_RECORD)
 		return;
 	from = cursor->at;

@@ -38,7 +38,7 @@ struct rc_avro_schema
 	rc_buf		strings;
 	const rc_avro_type *root;
 	rc_avro_calendar calendar;
-	rc_buf		evolved;		/* Array of rc_bytes for rc_avro_schema_evolved_fields. */
+	rc_buf		evolved;		/* Array of rc_bytes for rc_avro_fields_with_alias_or_default. */
 };
 
 typedef struct full_name
@@ -469,7 +469,7 @@ rc_avro_schema_root(const rc_avro_schema *schema)
 }
 
 const rc_bytes *
-rc_avro_schema_evolved_fields(const rc_avro_schema *schema, size_t *count)
+rc_avro_fields_with_alias_or_default(const rc_avro_schema *schema, size_t *count)
 {
 	*count = schema->evolved.len / sizeof(rc_bytes);
 	return RC_ITEMS(schema->evolved, rc_bytes);

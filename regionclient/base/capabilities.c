@@ -28,7 +28,7 @@ static const struct
 };
 
 const char *
-rc_capability_release(rc_capability capability)
+rc_capability_min_hbase_version(rc_capability capability)
 {
 	return table[capability].release;
 }

@@ -45,7 +45,7 @@ struct rc_readpoints
 	rc_client  *client;
 	read_point_request_slot lanes[MAX_REGIONS_IN_FLIGHT];
 	int			patience;
-	rc_visibility *verdicts;
+	rc_change_visibility *verdicts;
 	rc_server_name timed_out_server;		/* server that has timed out; port 0 if none has */
 	size_t		next;			/* index in `sorted` of the next changes to assign to a lane */
 	size_t		n;
@@ -69,7 +69,7 @@ compare_changes_by_region(const void *a, const void *b)
 }
 
 rc_status
-rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int patience, rc_visibility *verdicts,
+rc_readpoints_open(rc_client *client, const rc_changes *changes, size_t n, int patience, rc_change_visibility *verdicts,
 				   rc_readpoints **points, rc_error *err)
 {
 	rc_readpoints *new = rc_child_alloc(client, sizeof(*new) + n * sizeof(changes_with_array_index),
@@ -187,7 +187,7 @@ step_read_point_request(rc_readpoints *points, read_point_request_slot *lane, rc
 	rc_bytes	keys = changes->keys;
 	rc_status	status;
 
-	if (!rc_changes_key(&keys, &lane->key))
+	if (!rc_changes_next_row_key(&keys, &lane->key))
 		return rc_error_set(err, RC_INVALID, "changes without a row");
 	status = rc_region_call_step(&lane->rpc, &ops, changes->table, lane->key, err);
 	if (status == RC_OPERATION_TIMEOUT)

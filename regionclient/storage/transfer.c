@@ -459,7 +459,7 @@ rc_transfer_status(const rc_transfer *transfer)
 }
 
 size_t
-rc_transfer_received(const rc_transfer *transfer)
+rc_transfer_received_bytes(const rc_transfer *transfer)
 {
 	return transfer->received;
 }

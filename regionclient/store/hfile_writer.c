@@ -513,7 +513,7 @@ rc_hfile_writer_add(rc_hfile_writer *writer, rc_bytes row, const rc_cell *cell, 
 }
 
 rc_bytes
-rc_hfile_writer_take(rc_hfile_writer *writer)
+rc_hfile_writer_take_output(rc_hfile_writer *writer)
 {
 	rc_bytes	ready = rc_bytes_of(writer->blocks.ready.data, writer->blocks.failed ? 0 : writer->blocks.ready.len);
 

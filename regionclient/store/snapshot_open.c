@@ -173,10 +173,10 @@ read_snapshot_description(rc_snapshot *snapshot, rc_error *err)
 
 	if (status != RC_OK)
 		return err->status = status == RC_FILE_MISSING ? RC_SNAPSHOT_MISSING : status;
-	if (rc_transfer_received(loading->reads[DESCRIPTION]) == description_size_limit(snapshot))
+	if (rc_transfer_received_bytes(loading->reads[DESCRIPTION]) == description_size_limit(snapshot))
 		return rc_error_set(err, RC_FILE_TOO_LARGE, "file \"%s\" is too large", path);
 	description->len = 0;
-	rc_buf_put(description, loading->head.data, rc_transfer_received(loading->reads[DESCRIPTION]));
+	rc_buf_put(description, loading->head.data, rc_transfer_received_bytes(loading->reads[DESCRIPTION]));
 	return description->failed ? rc_no_memory(err) : rc_manifest_parse_description(loading->manifest, path, err);
 }
 

@@ -170,7 +170,7 @@ struct rc_snapshot
 	struct rc_snapshot_load_state *loading;
 	rc_manifest *manifest;		/* NULL until the snapshot is loaded */
 	rc_traffic	traffic;
-	rc_buf		sample_key;		/* buffer for the key that rc_snapshot_key_at_cell returns */
+	rc_buf		sample_key;		/* buffer for the key that rc_snapshot_row_key_near_nth_cell returns */
 
 	bool		omits_unsupported;	/* omit families that only HBase can read; set by rc_snapshot_omit_refused */
 

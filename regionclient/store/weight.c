@@ -132,7 +132,8 @@ rc_snapshot_estimate_size(rc_snapshot *snapshot, const rc_read *read, rc_size_es
 }
 
 rc_status
-rc_snapshot_key_at_cell(rc_snapshot *snapshot, const rc_read *read, double cell_number, rc_bytes *key, rc_error *err)
+rc_snapshot_row_key_near_nth_cell(rc_snapshot *snapshot, const rc_read *read, double cell_number,
+								  rc_bytes *key, rc_error *err)
 {
 	rc_size_estimate	ignored;
 	rc_status	status = estimate_range_size(snapshot, read, cell_number, &ignored, err);

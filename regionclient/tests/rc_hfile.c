@@ -37,7 +37,7 @@ read_file(const char *path, rc_buf *out)
 static void
 drain_writer_to_file(rc_hfile_writer *writer, FILE *file)
 {
-	rc_bytes	ready = rc_hfile_writer_take(writer);
+	rc_bytes	ready = rc_hfile_writer_take_output(writer);
 
 	if (ready.len > 0 && fwrite(ready.data, 1, ready.len, file) != ready.len)
 		exit_with_message("cannot write the HFile");

@@ -141,8 +141,8 @@ read_file_with_one_block(const char *codec, const void *data, size_t len, size_t
 	{
 		rc_bytes	input = rc_bytes_of(bytes.data + i, 1);
 
-		status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) :
-			rc_avro_file_block(file, &input, &block, &err);
+		status = root == NULL ? rc_avro_file_read_header(file, &input, &root, &err) :
+			rc_avro_file_read_block(file, &input, &block, &err);
 	}
 	if (status == RC_OK && (block.count != UNCOMPRESSED_BLOCK_BYTES || block.data.len != UNCOMPRESSED_BLOCK_BYTES ||
 							!rc_avro_file_is_at_block_end(file)))

@@ -19,7 +19,7 @@ static rc_client *storage;
 static rc_bulkload *load;
 static rc_error error;
 static rc_bulk_file file = {{(const uint8_t *) "f", 1}, 0};
-static rc_bulk_piece pieces[MAX_PIECES];
+static rc_bulk_region_files pieces[MAX_PIECES];
 static char root[] = "/tmp/test_bulkload.XXXXXX";
 static char url[64];
 static char token[128];
@@ -88,7 +88,7 @@ prepare_bulk_load(const char *directory, const char *own_url)
 	server.hook = bulk_load_server_hook;
 	loads = cleanups = 0;
 	for (int i = 0; i < MAX_PIECES; i++)
-		pieces[i] = (rc_bulk_piece) {
+		pieces[i] = (rc_bulk_region_files) {
 			rc_bytes_cstr(keys[i % TABLE_REGIONS][0]), rc_bytes_cstr(keys[i % TABLE_REGIONS][1]), &file,
 			1, RC_BULK_STAGED, false
 		};
@@ -113,7 +113,7 @@ load_staged_pieces(size_t n)
 {
 	rc_status	status;
 
-	while ((status = rc_bulkload_hand_over(load, pieces, n, &error)) == RC_INTERRUPTED)
+	while ((status = rc_bulkload_load_staged_files(load, pieces, n, &error)) == RC_INTERRUPTED)
 		;
 	return status;
 }

@@ -78,7 +78,7 @@ open_writer(const file_params *f, rc_hfile_writer **writer)
 static void
 drain_writer_to_buffer(rc_hfile_writer *writer, rc_buf *out)
 {
-	rc_bytes	ready = rc_hfile_writer_take(writer);
+	rc_bytes	ready = rc_hfile_writer_take_output(writer);
 
 	rc_buf_put(out, ready.data, ready.len);
 }

@@ -213,7 +213,7 @@ static bool
 peer_comparison_equals(const rc_peer *peer, const char *verdict)
 {
 	rc_peers   *peers = list_peers();
-	rc_peer_view view = rc_peers_compare_with_desired(peers, peer);
+	rc_peer_comparison view = rc_peers_compare_with_desired(peers, peer);
 	uint64_t	mark = rc_peers_mark_of_feed(peers, peer, &feed);
 
 	rc_peers_free(peers);
@@ -304,7 +304,8 @@ test_cluster_key(void)
 	ok(peer_comparison_equals(&open_peer, "CLUSTER_KEY"),
 	   "a key that the master has rewritten is reported, and the peer still fits");
 	peers = list_peers();
-	ok(rc_peers_find_foreign_receiver(peers, &feed) == NULL, "... and is not taken for the peer of another cluster");
+	ok(rc_peers_find_non_sink_peer_of_feed(peers, &feed) == NULL,
+	   "... and is not taken for the peer of another cluster");
 	rc_peers_free(peers);
 	master.rewritten_key = NULL;
 	connect_with_quorum("zk3");

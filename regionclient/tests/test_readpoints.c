@@ -36,7 +36,7 @@ static bool
 visibility_verdicts_match(int point, int refusals, const char *wanted)
 {
 	rc_client  *client = check_open(&server);
-	rc_visibility verdicts[3];
+	rc_change_visibility verdicts[3];
 	rc_readpoints *points;
 	rc_error	err;
 	rc_status	status = rc_readpoints_open(client, changes, 3, 1000, verdicts, &points, &err);

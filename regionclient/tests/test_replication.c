@@ -33,7 +33,7 @@ describe_changes_in_call(rc_bytes frame)
 	{
 		fprintf(text, "%.*s %.*s %d %u:", (int) c.table.len, c.table.data, (int) c.region.len, c.region.data,
 				(int) c.sequence, c.nkeys);
-		for (int i = 0; i < 3 && rc_changes_key(&c.keys, &key); i++)
+		for (int i = 0; i < 3 && rc_changes_next_row_key(&c.keys, &key); i++)
 			fprintf(text, " %.*s", (int) key.len, key.data);
 	}
 	fclose(text);

@@ -233,7 +233,7 @@ test_conditions(void)
 	rc_netrow_combine_changes(&arena, NULL, &insert, &net);
 	ok(!rc_netrow_conditions_match(&net, &stored) && rc_netrow_conditions_match(&net, NULL),
 	   "a row that is inserted must not be there");
-	ok(rc_netrow_determines_families(&net, &in_a), "... and what it has is known without HBase");
+	ok(rc_netrow_hides_stored_families(&net, &in_a), "... and what it has is known without HBase");
 	rc_netrow_combine_changes(&arena, &net, &delete, &more);
 	ok(!rc_netrow_has_writes(&more), "INSERT and DELETE are nothing");
 
@@ -271,7 +271,7 @@ test_conditions_accumulate(void)
 	rc_net_families in_b = {false, &cells[1].family, 1};
 	rc_net_compared is_1 = {bytes("a"), bytes("p"), bytes("1"), 0, 0};
 	rc_net_compared other = {bytes("a"), bytes("p"), bytes("2"), 0, 0};
-	rc_net_name known = {bytes("a"), bytes("p")};
+	rc_net_column_name known = {bytes("a"), bytes("p")};
 	rc_net_scope whole = {.known = &known,.nknown = 1};
 	rc_net_cell own = {bytes("b"), bytes("q"), bytes("2"), -1, 5, 0};
 	rc_netrow	reads_1 = {.compared = &is_1,.ncompared = 1};

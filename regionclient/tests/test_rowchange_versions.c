@@ -269,7 +269,7 @@ run_random_transaction(store *s, int64_t *now)
 			change_random_version(&t, f, q);
 		if (!rc_netrow_combine_changes(&arena, &net, &t.change, &next) || !rc_netrow_pack(&arena, &next, &packed) ||
 			!rc_netrow_unpack(&arena, packed, &net) ||
-			!rc_netrow_show_versions(&arena, &net, &stored, &everything, SIZE_MAX, 0, INT64_MAX, &shown))
+			!rc_netrow_apply_to_stored_versions(&arena, &net, &stored, &everything, SIZE_MAX, 0, INT64_MAX, &shown))
 			bail_out("no memory");
 		if (!row_matches_model(&t.m, &shown, false))
 			return false;
@@ -325,11 +325,11 @@ test_what_readers_see(void)
 	ok(shown.ncells == 1 && shown.cells[0].timestamp == 10, "without its newest version a column has the one below");
 	change = (rc_netrow) {.cells = &set,.ncells = 1};
 	rc_netrow_combine_changes(&arena, NULL, &change, &net);
-	rc_netrow_show_versions(&arena, &net, &stored, &everything, SIZE_MAX, 0, INT64_MAX, &shown);
+	rc_netrow_apply_to_stored_versions(&arena, &net, &stored, &everything, SIZE_MAX, 0, INT64_MAX, &shown);
 	ok(shown.ncells == 3 && shown.cells[0].timestamp == 30, "a column that is set has one version more");
-	rc_netrow_show_versions(&arena, &net, &stored, &everything, 2, 0, INT64_MAX, &shown);
+	rc_netrow_apply_to_stored_versions(&arena, &net, &stored, &everything, 2, 0, INT64_MAX, &shown);
 	ok(shown.ncells == 2 && shown.cells[1].timestamp == 20, "... and no more than are asked for");
-	rc_netrow_show_versions(&arena, &net, &stored, &everything, 2, 15, 25, &shown);
+	rc_netrow_apply_to_stored_versions(&arena, &net, &stored, &everything, 2, 15, 25, &shown);
 	ok(shown.ncells == 1 && shown.cells[0].timestamp == 20, "... at the times that are asked for");
 	arena_reset();
 }

@@ -163,7 +163,7 @@ rc_changes_next(rc_bytes *rest, rc_changes *changes)
 }
 
 bool
-rc_changes_key(rc_bytes *rest, rc_bytes *key)
+rc_changes_next_row_key(rc_bytes *rest, rc_bytes *key)
 {
 	rc_reader	r;
 

@@ -291,7 +291,8 @@ end_request_with_delegation_token(rc_bulkload *load, rc_error *err)
 }
 
 rc_status
-rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes region, uint64_t *bytes, rc_error *err)
+rc_bulk_build_request(rc_bulkload *load, const rc_bulk_region_files *piece, rc_bytes region,
+					  uint64_t *bytes, rc_error *err)
 {
 	*bytes = 0;
 	rc_buf_reset(&load->message);

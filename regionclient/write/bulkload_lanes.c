@@ -29,7 +29,8 @@
 #define MAX_NOT_LOADED_RESPONSES	3
 
 /*
- * Maximum consecutive rounds of load requests (calls of rc_bulkload_hand_over) that lose a response and load nothing.
+ * Maximum consecutive rounds of load requests (calls of rc_bulkload_load_staged_files) that lose a response
+ * and load nothing.
  */
 #define MAX_LOST_RESPONSE_ROUNDS	8
 
@@ -321,8 +322,8 @@ run_load_request_until_blocked(rc_bulkload *load, rc_bulk_request_slot *lane)
 	return true;
 }
 
-static rc_bulk_piece *
-next_staged_piece(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
+static rc_bulk_region_files *
+next_staged_piece(rc_bulkload *load, rc_bulk_region_files *pieces, size_t n)
 {
 	while (load->next < n && pieces[load->next].state != RC_BULK_STAGED)
 		load->next++;
@@ -331,7 +332,7 @@ next_staged_piece(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
 
 /* Runs all concurrent region loads until they block. Returns whether any is still unfinished. */
 static bool
-run_load_requests_until_blocked(rc_bulkload *load, rc_bulk_piece *pieces, size_t n)
+run_load_requests_until_blocked(rc_bulkload *load, rc_bulk_region_files *pieces, size_t n)
 {
 	bool		moved = true;
 	bool		busy = false;
@@ -367,7 +368,7 @@ begin_round_of_load_requests(rc_bulkload *load)
 }
 
 rc_status
-rc_bulkload_hand_over(rc_bulkload *load, rc_bulk_piece *pieces, size_t n, rc_error *err)
+rc_bulkload_load_staged_files(rc_bulkload *load, rc_bulk_region_files *pieces, size_t n, rc_error *err)
 {
 	if (!load->interrupted)
 		begin_round_of_load_requests(load);

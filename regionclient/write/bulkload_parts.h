@@ -26,7 +26,7 @@
 typedef struct rc_bulk_request_slot
 {
 	rc_region_call rpc;
-	rc_bulk_piece *piece;		/* the files being loaded; NULL if this slot is free */
+	rc_bulk_region_files *piece;		/* the files being loaded; NULL if this slot is free */
 	bool		rechecked;		/* the region was looked up again because the files did not fit its key range */
 	rc_region  *refusing_region;		/* region that responded "not loaded", or NULL */
 	int			refusals;
@@ -52,7 +52,7 @@ struct rc_bulkload
 	rc_file    *file;
 	rc_transfer *transfer;		/* transfer that was interrupted or has failed, or NULL */
 
-	/* State of rc_bulkload_hand_over. */
+	/* State of rc_bulkload_load_staged_files. */
 	rc_bulk_request_slot lanes[RC_BULK_MAX_CONCURRENT_LOADS];
 	bool		interrupted;
 	size_t		next;			/* index of the next piece to assign to a lane */
@@ -77,7 +77,7 @@ extern void rc_bulk_send_to_region(rc_bulkload *load, rc_region_call *rpc, const
 extern rc_status rc_bulk_choose_directory(rc_bulkload *load, rc_error *err);
 
 /* Writes the request that loads a piece into load->message.  *bytes is the size of its files. */
-extern rc_status rc_bulk_build_request(rc_bulkload *load, const rc_bulk_piece *piece, rc_bytes region,
+extern rc_status rc_bulk_build_request(rc_bulkload *load, const rc_bulk_region_files *piece, rc_bytes region,
 									   uint64_t *bytes, rc_error *err);
 
 /*

@@ -78,7 +78,7 @@ rc_journal_next_item(rc_bytes *body, rc_journal_item *item)
 }
 
 void
-rc_journal_seal_header(const rc_journal_entry *entry)
+rc_journal_encode_header(const rc_journal_entry *entry)
 {
 	uint8_t    *at = store_big_endian(store_big_endian(entry->data, JOURNAL_MAGIC, 4), JOURNAL_FORMAT_VERSION, 4);
 

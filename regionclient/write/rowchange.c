@@ -16,7 +16,7 @@
 /* ----- families ----- */
 
 bool
-rc_netrow_determines_families(const rc_netrow *net, const rc_net_families *families)
+rc_netrow_hides_stored_families(const rc_netrow *net, const rc_net_families *families)
 {
 	if (families->all)
 		return net->emptied.all || net->absent.all;
@@ -217,7 +217,7 @@ rc_netrow_apply_to_stored(const rc_host *host, const rc_netrow *net, const rc_ro
 	size_t		j = 0;
 
 	if (net->nversions > 0)
-		return rc_netrow_show_versions(host, net, stored, families, 1, 0, INT64_MAX, shown);
+		return rc_netrow_apply_to_stored_versions(host, net, stored, families, 1, 0, INT64_MAX, shown);
 	if (cells == NULL)
 		return false;
 	shown->cells = cells;

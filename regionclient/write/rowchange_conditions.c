@@ -97,7 +97,7 @@ merge_row_exists_conditions(const rc_host *host, const rc_netrow *before, const 
 		for (size_t j = 0; j < found->n; j++)
 			if (!net_hides_stored_family(before, found->names[j]))
 				names[set.n++] = found->names[j];
-		if (!rc_netrow_determines_families(before, found) && !puts_cell_into_families(before, found) &&
+		if (!rc_netrow_hides_stored_families(before, found) && !puts_cell_into_families(before, found) &&
 			!is_exists_condition_implied(&set, sets, after->nexists))
 			sets[after->nexists++] = set;
 	}
@@ -196,8 +196,8 @@ has_condition_on_scope(const rc_netrow *net, const rc_net_scope *scope)
 static int
 compare_column_names(const void *a, const void *b)
 {
-	const rc_net_name *x = a;
-	const rc_net_name *y = b;
+	const rc_net_column_name *x = a;
+	const rc_net_column_name *y = b;
 
 	return net_compare_columns(x->family, x->qualifier, y->family, y->qualifier);
 }
@@ -209,7 +209,8 @@ compare_column_names(const void *a, const void *b)
 static bool
 add_written_columns_to_scope(const rc_host *host, const rc_netrow *before, rc_net_scope *scope)
 {
-	rc_net_name *known = net_alloc_array(host, scope->nknown + before->ncells + before->nversions, sizeof(rc_net_name));
+	rc_net_column_name *known = net_alloc_array(host, scope->nknown + before->ncells + before->nversions,
+												sizeof(rc_net_column_name));
 	size_t		n = 0;
 
 	if (known == NULL)
@@ -217,11 +218,11 @@ add_written_columns_to_scope(const rc_host *host, const rc_netrow *before, rc_ne
 	for (size_t i = 0; i < scope->nknown; i++)
 		known[n++] = scope->known[i];
 	for (size_t i = 0; i < before->ncells; i++)
-		known[n++] = (rc_net_name) {before->cells[i].family, before->cells[i].qualifier};
+		known[n++] = (rc_net_column_name) {before->cells[i].family, before->cells[i].qualifier};
 	for (size_t i = 0; i < before->nversions; i++)
-		known[n++] = (rc_net_name) {before->versions[i].family, before->versions[i].qualifier};
+		known[n++] = (rc_net_column_name) {before->versions[i].family, before->versions[i].qualifier};
 	if (n > scope->nknown)
-		qsort(known, n, sizeof(rc_net_name), compare_column_names);
+		qsort(known, n, sizeof(rc_net_column_name), compare_column_names);
 	scope->known = known;
 	scope->nknown = n;
 	return true;

@@ -181,13 +181,13 @@ read_versions(const rc_host *host, rc_reader *in, rc_netrow *net)
 static bool
 read_known_columns_condition(const rc_host *host, rc_reader *in, rc_net_scope *scope)
 {
-	rc_net_name *known;
+	rc_net_column_name *known;
 
 	scope->family = rc_reader_bytes(in, rc_reader_u32(in));
 	scope->prefix = rc_reader_bytes(in, rc_reader_u32(in));
 	scope->since = (int64_t) rc_reader_u64(in);
 	scope->nknown = read_bounded_item_count(in, 8);
-	scope->known = known = net_alloc_array(host, scope->nknown, sizeof(rc_net_name));
+	scope->known = known = net_alloc_array(host, scope->nknown, sizeof(rc_net_column_name));
 	for (size_t i = 0; i < scope->nknown && known != NULL; i++)
 	{
 		known[i].family = rc_reader_bytes(in, rc_reader_u32(in));

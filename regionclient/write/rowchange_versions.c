@@ -207,9 +207,9 @@ keep_newest_versions(rc_cell *cells, size_t n, size_t most, int64_t time_from, i
 }
 
 bool
-rc_netrow_show_versions(const rc_host *host, const rc_netrow *net, const rc_row *stored,
-						const rc_net_families *families, size_t most, int64_t time_from, int64_t time_to,
-						rc_row *shown)
+rc_netrow_apply_to_stored_versions(const rc_host *host, const rc_netrow *net, const rc_row *stored,
+								   const rc_net_families *families, size_t most, int64_t time_from, int64_t time_to,
+								   rc_row *shown)
 {
 	size_t		nstored = stored != NULL ? stored->ncells : 0;
 	rc_cell    *cells = net_alloc_array(host, nstored + net->ncells + net->nversions, sizeof(rc_cell));

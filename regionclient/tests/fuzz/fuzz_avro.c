@@ -9,7 +9,7 @@
 /* Maximum number of values read from an input.  A block may claim millions of records of size zero. */
 #define MAX_VALUES_PER_INPUT	20000
 
-/* Replaces RC_AVRO_MAX_EMPTY_VALUES, which takes too long to reach with sanitizers. */
+/* Replaces RC_AVRO_MAX_ZERO_SIZE_VALUES, which takes too long to reach with sanitizers. */
 #define MAX_EMPTY_VALUES		5000
 
 typedef struct decoding_outcome
@@ -41,7 +41,7 @@ walk_nested_values(rc_avro_cursor *cursor, const rc_avro_type *type, decoding_ou
 	rc_bytes	key = {NULL, 0};
 	int64_t		left = 0;
 
-	rc_avro_enter(cursor, type, &value);
+	rc_avro_begin_value(cursor, type, &value);
 	type = value.type;
 	seen->values++;
 	if (type->kind < RC_AVRO_RECORD)
@@ -105,10 +105,10 @@ read_avro_file_in_pieces(rc_bytes whole, size_t piece_size)
 													 piece_size < whole.len - at ? piece_size : whole.len - at));
 		rc_bytes	input = piece;
 
-		seen.status = root == NULL ? rc_avro_file_header(file, &input, &root, &err) : RC_OK;
+		seen.status = root == NULL ? rc_avro_file_read_header(file, &input, &root, &err) : RC_OK;
 		while (seen.status == RC_OK || seen.status == RC_INTERRUPTED)
 		{
-			if ((seen.status = rc_avro_file_block(file, &input, &block, &err)) == RC_OK)
+			if ((seen.status = rc_avro_file_read_block(file, &input, &block, &err)) == RC_OK)
 				read_records(root, &block, &seen);
 		}
 		must(seen.status != RC_AGAIN || input.len == 0);

@@ -88,7 +88,7 @@ read_snapshot(rc_snapshot *snapshot, uint8_t choice)
 	rc_storescan *scan;
 	rc_bytes	key;
 	rc_error	err;
-	rc_status	status = rc_snapshot_key_at_cell(snapshot, &read, choice & 31, &key, &err);
+	rc_status	status = rc_snapshot_row_key_near_nth_cell(snapshot, &read, choice & 31, &key, &err);
 
 	must(rc_selection_make(snapshot, &read, &selection, &err) == RC_OK);
 	scan = rc_storescan_create(selection, &stats);

@@ -17,7 +17,7 @@ check_change_records(rc_bytes rest)
 	{
 		must(changes.nkeys <= RC_CHANGES_MAX_ROWS && changes.table.len > 0);
 		for (uint32_t i = 0; i == 0 || i < changes.nkeys; i++)
-			must(rc_changes_key(&changes.keys, &key) && key.len > 0);
+			must(rc_changes_next_row_key(&changes.keys, &key) && key.len > 0);
 		must(changes.keys.len == 0);
 	}
 	must(rest.len == 0);
