@@ -244,7 +244,7 @@ copy_change_for_retry(MemoryContext context, const HtableRowChange *row)
 	return copy;
 }
 
-/* Keeps a copy of the change while it is in flight, and returns the number for its action. */
+/* Keeps a copy of the change while it is in flight, and returns its index in apply->in_flight. */
 static int
 retain_change_in_flight(HtableApply *apply, const HtableRowChange *row)
 {

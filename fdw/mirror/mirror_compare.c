@@ -46,7 +46,7 @@ typedef enum ComparisonPhase
 
 typedef struct Comparison
 {
-	HtableQueueEntry *entry;	/* queue entry that stores this comparison; NULL if it is not stored */
+	HtableQueueEntry *entry;	/* the comparison's entry in the mirror's queue table, or NULL */
 	ComparisonPhase phase;
 	bool		closes_gap;		/* requested because changes may be missing; false for a periodic comparison */
 	HtableRangeSet *ranges;		/* key ranges to compare; NULL means all rows */

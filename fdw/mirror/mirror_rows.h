@@ -335,7 +335,8 @@ extern void htable_noncanonical_keys_clear(Oid local);
 
 /*
  * Brings the local table up to date with these rows, and records those that fail in htable_mirror_failures.  Returns
- * the HtableMirrorRow that HBase has deleted, but whose local rows had to stay because a region does not answer.
+ * the deleted HtableMirrorRows that were not applied, because another row key may have the same SQL value and its
+ * region does not answer.
  */
 extern List *htable_mirror_apply_rows(HtableMirrorRel *mrel, List *rows);
 

@@ -361,7 +361,8 @@ typedef enum HtableMarkerRule
 	HTABLE_MARKER_TIMES,
 	HTABLE_MARKER_CLAUSE,		/* a clause rejects NULL in a requested column, so rows without it do not matter */
 	HTABLE_MARKER_AGGREGATE,	/* the query's aggregates ignore rows that lack the requested columns */
-	HTABLE_MARKER_COLUMN,		/* a NOT NULL column or the row_marker is requested too */
+	/* a cell that every row has is also requested: that of a NOT NULL column, or of the option row_marker */
+	HTABLE_MARKER_COLUMN,
 	HTABLE_MARKER_FIRST_CELL,	/* no column is needed: only the first cell of each row is read */
 	HTABLE_MARKER_FIRST_KEY,	/* no column is needed: only the first cell of each row is read, without its value */
 	HTABLE_MARKER_FILTER,		/* a filter passes the first cell of each row, and the columns that the query needs */

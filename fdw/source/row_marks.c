@@ -3,6 +3,8 @@
  *		The stage that locks the rows that a statement changes, or that SELECT ... FOR UPDATE, FOR SHARE and so on
  *		return.
  *
+ * A reservation is a row lock that ends before the transaction does.
+ *
  * Rows that are found by their keys are reserved before they are read, until the statement ends.  PostgreSQL refetches
  * the rows that a locking SELECT returns: they are locked then, and read again unless they were reserved.  The values
  * read also become a condition of COMMIT, which detects writers outside PostgreSQL.  So an application's

@@ -77,7 +77,7 @@ struct rc_client
 	int			epoll_fd;
 	bool		(*make_room) (rc_client *client);	/* closes an idle descriptor; returns false if there is none */
 	rc_status	(*wait) (rc_client *client, rc_error *err); /* points to rc_client_wait */
-	/* Calls `visit` with the host name and the service of each known server. */
+	/* Calls `visit` with the host name of each known server and its RPC service, such as "ClientService". */
 	void		(*each_host) (rc_client *client,
 							  void (*visit) (rc_client *client, const char *host, const char *service));
 	/* tells other clients, through the shared cache, that a server did not respond */

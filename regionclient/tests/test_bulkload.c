@@ -1,6 +1,7 @@
 /*
  * test_bulkload.c
- *		The hand-over of HFiles interprets refusals, limits its calls, and trusts no staging directory.
+ *		Tests the hand-over of HFiles to region servers: refused files, the limit on concurrent RPCs, and the checks of
+ *		staging directories.
  */
 #include <stdlib.h>
 #include <sys/stat.h>
