@@ -342,7 +342,7 @@ store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const 
 static void
 look_up_and_check_columns(HtableApply *apply, List *rows)
 {
-	HtableMultiGet	get = htable_make_get_for_changes(apply, rows);
+	HtableMultiGet get = htable_make_get_for_changes(apply, rows);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
 	HtableRowState *states;
@@ -465,7 +465,7 @@ static void
 look_up_and_check_versions(HtableApply *apply, List *rows)
 {
 	VersionLookupContext check = {apply, rows, palloc0(sizeof(bool) * list_length(rows))};
-	HtableMultiGet	get = htable_make_get_for_changes(apply, rows);
+	HtableMultiGet get = htable_make_get_for_changes(apply, rows);
 
 	get.raw = true;
 	get.take = check_versions_against_raw_row;
@@ -622,7 +622,7 @@ void
 htable_apply_recheck_refused(HtableApply *apply, List *refused)
 {
 	List	   *comparing = NIL;
-	HtableMultiGet	get;
+	HtableMultiGet get;
 	ListCell   *lc;
 
 	foreach(lc, refused)

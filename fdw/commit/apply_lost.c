@@ -53,7 +53,7 @@ flag_rows_deleted_by_others(HtableApply *apply, List *lost, const bool *done)
 {
 	DeleteMarkerLookup *marker_lookups = palloc(sizeof(DeleteMarkerLookup) * list_length(lost));
 	List	   *rows = NIL;
-	HtableMultiGet	get;
+	HtableMultiGet get;
 	ListCell   *lc;
 
 	foreach(lc, lost)
@@ -202,7 +202,7 @@ htable_find_written_after_loss(HtableApply *apply, List *lost)
 	int			n = list_length(lost);
 	LostResponseLookup comparison = {apply, lost, palloc(sizeof(bool) * n)};
 	List	   *together = NIL;
-	HtableMultiGet	get;
+	HtableMultiGet get;
 	ListCell   *lc;
 
 	list_sort(lost, compare_by_endpoint_call_id);

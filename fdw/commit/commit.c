@@ -493,7 +493,7 @@ probe_table_is_writable(const HtableApply *apply, const HtableRowChange *row)
 		(rc_column) {old->family, old->qualifier};
 	if (htable_probe_if_write_is_refused(apply->connection, apply->table_name, row->key, column, &why))
 	{
-		HtableMultiGet	get = htable_make_get_for_changes(apply, list_make1((void *) row));
+		HtableMultiGet get = htable_make_get_for_changes(apply, list_make1((void *) row));
 
 		get.columns = &column;
 		get.ncolumns = 1;

@@ -248,7 +248,7 @@ select_unwritten_rows(List *rows)
 static List *
 look_up_missing_rows(HtableApply *apply, List *rows)
 {
-	HtableMultiGet	get;
+	HtableMultiGet get;
 
 	/* A row that the read does not return is absent. */
 	for (int i = 0; i < list_length(rows); i++)

@@ -152,7 +152,7 @@ read_rows_of_keys(RowStateLookup *lookup, const List *key_indexes, bool raw, int
 {
 	int			n = list_length(key_indexes);
 	rc_bytes   *keys = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
-	HtableMultiGet	get = *lookup->get;
+	HtableMultiGet get = *lookup->get;
 
 	lookup->key_indexes = key_indexes;
 	lookup->first = palloc(sizeof(int) * (n + 1));

@@ -101,7 +101,7 @@ htable_table_last_enabled_at(HtableConnection *connection, const char *table_nam
 	rc_bytes	key = htable_text_bytes(table_name);
 	rc_scanner_stats stats = {0};
 	uint64		time = 0;
-	HtableMultiGet	get = {
+	HtableMultiGet get = {
 		.connection = connection,.table_name = META_TABLE,.families = &family,.nfamilies = 1,.keys = &key,.nkeys = 1,
 		.cache_blocks = true,.options = &htable_session_options(connection)->tables,
 		.take = copy_cell_timestamp,.ctx = &time

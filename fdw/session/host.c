@@ -52,7 +52,7 @@ register_wait_event_names(void)
 	wait_events[RC_WAIT_CHORE] = compat_wait_event("HtableChore");
 	wait_events[RC_WAIT_SCAN_OPEN] = compat_wait_event("HtableScanOpen");
 	wait_events[RC_WAIT_SCAN_NEXT] = compat_wait_event("HtableScanNext");
-	wait_events[RC_WAIT_GET] = compat_wait_event("HtableMultiGet");
+	wait_events[RC_WAIT_GET] = compat_wait_event("HtableGet");
 	wait_events[RC_WAIT_WRITE] = compat_wait_event("HtableWrite");
 	wait_events[RC_WAIT_BACKOFF] = compat_wait_event("HtableBackoff");
 	wait_events[RC_WAIT_STORAGE] = compat_wait_event("HtableStorage");

@@ -194,7 +194,7 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
 	RequestedRow *asked = palloc(sizeof(RequestedRow) * Max(n, 1));
 	rc_bytes   *asked_keys = palloc(sizeof(rc_bytes) * Max(n, 1));
-	HtableMultiGet	get = {
+	HtableMultiGet get = {
 		.connection = connection,
 		.table_name = mapping->table_name,
 		.families = mapping->families,

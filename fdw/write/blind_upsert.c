@@ -230,7 +230,7 @@ htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, in
 	rc_column  *columns = palloc_array(rc_column, list_length(insert->spelled));
 	HtablePending *pending = htable_pending_find(modify->mapping->serverid, modify->mapping->table_name);
 	bool		denied = false;
-	HtableMultiGet	get = {
+	HtableMultiGet get = {
 		.connection = modify->apply->connection,.table_name = modify->mapping->table_name,.columns = columns,
 		.keys = keys,.denied = &denied,.options = modify->mapping->options,.take = keep_stored_bytes_of_row,
 		.ctx = &(ProposedRows) {insert, distinct}

@@ -433,7 +433,7 @@ look_up_stored_versions(HtableModify *modify, SqlRowsOfHBaseRow *hbase_rows, int
 		!htable_has_column_of_kind(modify->mapping, HTABLE_COLUMN_CELL);
 	HtableHistory **histories = palloc(sizeof(HtableHistory *) * nhbase_rows);
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * nhbase_rows);
-	HtableMultiGet	get;
+	HtableMultiGet get;
 	int			n = 0;
 
 	for (int i = 0; i < nhbase_rows; i++)

@@ -235,7 +235,7 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 	const HtablePending *pending = htable_route_pending(modify);
 	RowKeyLookup *lookup = palloc_extended(sizeof(RowKeyLookup) * n, MCXT_ALLOC_HUGE);
 	rc_bytes   *unchanged = palloc_extended(sizeof(rc_bytes) * n, MCXT_ALLOC_HUGE);
-	HtableMultiGet	get = htable_modify_make_raw_get(modify, unchanged, 0);
+	HtableMultiGet get = htable_modify_make_raw_get(modify, unchanged, 0);
 	const HtableRowState *states;
 
 	htable_change_begin(modify, NULL,

@@ -243,7 +243,7 @@ htable_look_up_rows(const HtableModify *modify, const HtableRows *rows, const in
 					void (*take) (void *ctx, int row_index, const rc_row *row), void *ctx)
 {
 	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
-	HtableMultiGet	get = htable_modify_make_raw_get(modify, keys, n);
+	HtableMultiGet get = htable_modify_make_raw_get(modify, keys, n);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
 
@@ -308,7 +308,7 @@ needs_timestamp_condition(const HtableModify *modify, const HtableRowChange *cha
 static void
 look_up_undeclared_families(const HtableModify *modify, HtableRowChange *change)
 {
-	HtableMultiGet	get = htable_modify_make_raw_get(modify, &change->key, 1);
+	HtableMultiGet get = htable_modify_make_raw_get(modify, &change->key, 1);
 	const rc_row *declared = &change->state.visible;
 	const rc_row *found;
 	rc_cell    *cells;
