@@ -271,7 +271,8 @@ find_columns_with_new_options(HtableMigration *migration, const AlterTableSummar
 	{
 		const AlterTableCmd *command = lfirst(lc);
 
-		if (command->subtype == AT_AlterColumnGenericOptions)
+		/* Children do not inherit a change of options. */
+		if (command->subtype == AT_AlterColumnGenericOptions && RelationGetRelid(migration->rel) == summary->relid)
 			migration->redeclared = bms_add_member(migration->redeclared, attnum_of_altered_column(migration, command));
 	}
 	foreach(lc, summary->added)

@@ -54,6 +54,26 @@ find_violated_constraint(Relation rel, HtableMapping *mapping, List *constraints
 /* ---- NOT NULL and CHECK ---- */
 
 /*
+ * Is a CHECK constraint a part of the options that the statement sets?  migrate_options.c verifies it if it uses an
+ * existing column with new options.  One that uses only added columns with options merely describes their cells.
+ */
+static bool
+is_left_to_options(const HtableMigration *migration, const HtableConstraint *constraint)
+{
+	Bitmapset  *with_options = bms_intersect(constraint->attnos, migration->redeclared);
+	int			attnum = -1;
+
+	if (constraint->uses_virtual_columns || bms_is_empty(with_options))
+		return false;
+	while ((attnum = bms_next_member(with_options, attnum)) >= 0)
+	{
+		if (OidIsValid(migration->before[attnum - 1].typid))
+			return true;
+	}
+	return bms_equal(with_options, constraint->attnos);
+}
+
+/*
  * Must the rows be verified against the constraint? True if the statement has made it valid, without changing how its
  * columns are read.
  */
@@ -64,7 +84,7 @@ constraint_needs_verification(const HtableMigration *migration, const HtableCons
 	const HtableColumnType *before;
 
 	if (constraint->name != NULL)
-		return !bms_overlap(constraint->attnos, migration->redeclared) &&
+		return !is_left_to_options(migration, constraint) &&
 			!list_member_oid(migration->valid_checks, get_relation_constraint_oid(relid, constraint->name, false));
 	before = &migration->before[constraint->attnum - 1];
 	if (before->not_null || bms_is_member(constraint->attnum, migration->redeclared))

@@ -16,6 +16,7 @@ htable_constraint_make(Relation rel, Expr *condition, const char *subject)
 	Bitmapset  *offsets = NULL;
 
 	constraint->condition = (Expr *) compat_expand_virtual_columns((Node *) condition, rel);
+	constraint->uses_virtual_columns = !equal(constraint->condition, condition);
 	constraint->subject = subject;
 	pull_varattnos((Node *) constraint->condition, 1, &offsets);
 	for (int attnum = 1; attnum <= RelationGetNumberOfAttributes(rel); attnum++)

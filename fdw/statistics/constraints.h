@@ -21,6 +21,7 @@ typedef struct HtableConstraint
 	const char *name;			/* The name of a CHECK constraint, or NULL. */
 	AttrNumber	attnum;			/* The column of a NOT NULL constraint, or 0. */
 	ExprState  *state;
+	bool		uses_virtual_columns;	/* The constraint names virtual columns, which `condition` has expanded. */
 } HtableConstraint;
 
 extern HtableConstraint *htable_constraint_make(Relation rel, Expr *condition, const char *subject);

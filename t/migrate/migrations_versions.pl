@@ -39,6 +39,8 @@ for my $case (
 		'ALTER v TYPE bigint', 'DROP v' ],
 	[ 18, '23502', 'ADD v int GENERATED ALWAYS AS (n * 2) VIRTUAL NOT NULL' ],
 	[ 18, '23514', 'ADD v int GENERATED ALWAYS AS (n * 2) VIRTUAL', 'ADD CHECK (v < 10)' ],
+	[ 18, '23514', q{ADD x int OPTIONS (column 'cf:x'), ADD v int GENERATED ALWAYS AS (coalesce(x, 0)) VIRTUAL,}
+		. ' ADD CHECK (v > 0)' ],
 	[ 18, '23502', 'ADD v int GENERATED ALWAYS AS (id * 2) VIRTUAL NOT NULL', 'ALTER v SET EXPRESSION AS (n)' ])
 {
 	my ($version, $sqlstate, @changes) = @$case;

@@ -115,6 +115,16 @@ declare("$key, v text CHECK (current_user = 'pg_database_owner')");
 $db->do('ALTER TABLE t OWNER TO pg_database_owner');
 is(outcome($db, "SELECT count(*) FROM ($findings) f"), 0, "constraints run as the table's owner");
 
+# ---- constraints beside a change of options ----
+
+declare("$key, v text");
+is(outcome($db, q{ALTER TABLE t ADD x text OPTIONS (column 'cf:x'), ADD CHECK (v = 'x' OR x IS NOT NULL)}),
+	'SQLSTATE 23514', 'a constraint on an existing column and an added one is verified');
+$db->do("CREATE FOREIGN TABLE above ($key, v text) SERVER hbase OPTIONS (table_name '$empty', family 'cf');"
+	. ' ALTER TABLE t INHERIT above');
+is(outcome($db, q{ALTER TABLE above ALTER v OPTIONS (column 'cf:v'), ADD CHECK (v = 'x')}), 'SQLSTATE 23514',
+	"so is a child's, whose options do not change");
+
 # ---- columns that are always absent ----
 
 declare('id text, customerId int, note text, v text');
