@@ -43,6 +43,10 @@ SELECT array(SELECT id FROM meta WHERE id >= 'regress_meta' AND id < 'regress_me
   = array(SELECT id FROM local ORDER BY id) AS ordered;
 SELECT array(SELECT id FROM meta WHERE id >= 'regress_meta' AND id < 'regress_metb' ORDER BY id DESC LIMIT 4)
   = array(SELECT id FROM local ORDER BY id DESC LIMIT 4) AS ordered;
+-- a search by timestamp finds the keys in the table's order, and then reads their rows
+ALTER FOREIGN TABLE meta ADD at timestamptz OPTIONS (column ':timestamp');
+SELECT array(SELECT id FROM (SELECT id FROM meta WHERE at > '2020-01-01' AND id >= 'regress_meta' AND id < 'regress_metb' LIMIT 1000) AS q ORDER BY id)
+  = array(SELECT id FROM local ORDER BY id) AS found;
 -- rows of those regions find their way, and are found: with what was learned, and anew
 CREATE FOREIGN TABLE t (k bytea OPTIONS (column ':key'), v text) SERVER meta_hbase OPTIONS (table_name 'regress_meta', family 'cf');
 CREATE TABLE rows AS

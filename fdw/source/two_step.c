@@ -99,8 +99,8 @@ two_step_stage_open(HtableSource *source, HtableRequest *request)
 	*whole = request->read;
 	whole->time_from = 0;
 	whole->more_ranges = NULL;
-	/* With salt buckets, keys are found in their unsalted order, so their rows must be fetched in the order listed. */
-	whole->as_listed = whole->salt_buckets > 0;
+	/* With salt buckets and in hbase:meta, keys are not found in the order of their bytes, so they are only a list. */
+	whole->as_listed = whole->salt_buckets > 0 || strcmp(source->desc->mapping->table_name, "hbase:meta") == 0;
 	whole->salt_buckets = 0;
 	step->row_source_is_open = false;
 	step->batch = FIRST_BATCH_ROW_KEYS;
