@@ -8,6 +8,7 @@
 #include "temp_file.h"
 
 #include "commands/tablespace.h"
+#include "executor/instrument.h"
 #include "utils/wait_event.h"
 
 HtableTempFile *
@@ -75,6 +76,7 @@ write_to_file(HtableTempFile *file, const char *data, Size len)
 		done += n;
 	}
 	file->stored += len;
+	pgBufferUsage.temp_blks_written += (len + BLCKSZ - 1) / BLCKSZ;
 }
 
 static void
@@ -114,6 +116,14 @@ htable_temp_truncate(HtableTempFile *file, uint64 length)
 		(void) FileTruncate(file->file, (off_t) file->stored, WAIT_EVENT_BUFFILE_TRUNCATE);
 }
 
+/* Calls FileRead, and counts the blocks for EXPLAIN (BUFFERS), as a BufFile does. */
+static int
+read_counting_blocks(const HtableTempFile *file, uint64 offset, char *to, Size len)
+{
+	pgBufferUsage.temp_blks_read += (len + BLCKSZ - 1) / BLCKSZ;
+	return FileRead(file->file, to, (int) len, (off_t) offset, WAIT_EVENT_BUFFILE_READ);
+}
+
 /*
  * Reads up to `len` bytes from the part that is on disk.  Returns their number, which is not positive after a failure.
  */
@@ -124,11 +134,10 @@ read_from_disk_part(HtableTempFile *file, uint64 offset, char *to, Size len)
 	int			n;
 
 	if (len >= BLCKSZ)
-		return FileRead(file->file, to, (int) Min(Min(len, left), MaxAllocSize), (off_t) offset,
-						WAIT_EVENT_BUFFILE_READ);
+		return read_counting_blocks(file, offset, to, Min(Min(len, left), MaxAllocSize));
 	if (offset < file->block_offset || offset >= file->block_offset + file->block_len)
 	{
-		n = FileRead(file->file, file->block, (int) Min(BLCKSZ, left), (off_t) offset, WAIT_EVENT_BUFFILE_READ);
+		n = read_counting_blocks(file, offset, file->block, Min(BLCKSZ, left));
 		file->block_offset = offset;
 		file->block_len = Max(n, 0);
 	}
