@@ -32,34 +32,34 @@ may_find_keys_before_reading_rows(const HtableScanDesc *desc)
 HtableSource *
 htable_pipeline_build(HtableScanDesc *desc, bool runs)
 {
-	HtableSource *top = htable_create_scan_stage(&htable_source_methods(desc->mapping)->scan, desc, NULL);
+	HtableSource *top = htable_stage_create(&htable_source_methods(desc->mapping)->scan, desc, NULL);
 
 	/* The stages added next receive a request whose HBase read specification (rc_read) has been built. */
 	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX) != NULL)
-		top = htable_create_scan_stage(&htable_index_stage, desc, top);
+		top = htable_stage_create(&htable_index_stage, desc, top);
 	else if (may_find_keys_before_reading_rows(desc))
-		top = htable_create_scan_stage(&htable_two_step_stage, desc, top);
+		top = htable_stage_create(&htable_two_step_stage, desc, top);
 	if (!runs)
 		return top;
 	if (desc->pending != NULL)
-		top = htable_create_scan_stage(&htable_overlay_stage, desc, top);
+		top = htable_stage_create(&htable_overlay_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_TARGET) != NULL)
-		top = htable_create_scan_stage(&htable_row_mark_stage, desc, top);
-	top = htable_create_scan_stage(&htable_open_scan_stage, desc, top);
+		top = htable_stage_create(&htable_row_mark_stage, desc, top);
+	top = htable_stage_create(&htable_open_scan_stage, desc, top);
 
 	/* The stages added next receive a request whose operand values and key ranges have been computed. */
-	top = htable_create_scan_stage(&htable_read_stage, desc, top);
+	top = htable_stage_create(&htable_read_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_SEEK) != NULL)
-		top = htable_create_scan_stage(&htable_seek_stage, desc, top);
+		top = htable_stage_create(&htable_seek_stage, desc, top);
 	if (may_cache_rows_for_rescan(desc))
-		top = htable_create_scan_stage(&htable_spool_stage, desc, top);
+		top = htable_stage_create(&htable_spool_stage, desc, top);
 
 	/*
 	 * The stages added next receive a request whose operand values and key ranges may not be computed yet, and return
 	 * their rows in the node's slot.
 	 */
-	top = htable_create_scan_stage(&htable_decode_stage, desc, top);
+	top = htable_stage_create(&htable_decode_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) != NULL)
-		top = htable_create_scan_stage(&htable_lookup_stage, desc, top);
+		top = htable_stage_create(&htable_lookup_stage, desc, top);
 	return top;
 }

@@ -16,7 +16,7 @@ htable_source_methods(const HtableMapping *mapping)
 }
 
 HtableSource *
-htable_create_scan_stage(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSource *input)
+htable_stage_create(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSource *input)
 {
 	HtableSource *source = palloc0(ops->size);
 

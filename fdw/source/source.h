@@ -322,7 +322,7 @@ extern const HtableSourceOps htable_lookup_stage, htable_decode_stage, htable_sp
 	htable_two_step_stage;
 
 /* Makes a stage on top of `input`, in the query's memory context. */
-extern HtableSource *htable_create_scan_stage(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSource *input);
+extern HtableSource *htable_stage_create(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSource *input);
 extern bool htable_source_open(HtableSource *source, HtableRequest *request);
 
 static inline bool

@@ -52,7 +52,7 @@ two_step_stage_begin(HtableSource *source)
 	EState	   *estate = desc->node->ss.ps.state;
 	List	   *prefilter = htable_plan_item(desc, HTABLE_PRIVATE_PREFILTER);
 
-	step->row_source = htable_create_scan_stage(source->input->ops, desc, NULL);
+	step->row_source = htable_stage_create(source->input->ops, desc, NULL);
 	if (prefilter == NIL)
 		return;
 	step->decoder = htable_decoder_make(desc->mapping, lsecond(prefilter),
