@@ -101,10 +101,9 @@ for my $table (qw(kept kept_loaded))
 	is(state_of('COMMIT'), '', '... and are committed after an EXCEPTION block has caught the limit');
 	is(value("SELECT count(*), max(n) FROM kept WHERE k ~ '^$table\\d'"), '70 70', '... without those of the block');
 }
-$db->do(q{BEGIN; RESET temp_file_limit; SET LOCAL work_mem = '64kB'});
+$db->do(q{RESET temp_file_limit; SET work_mem = '64kB'});
 like(join("\n", @{ $db->selectcol_arrayref(q{EXPLAIN (ANALYZE, BUFFERS) UPDATE direct SET v = v || 'x'}) }),
 	qr/temp read=\d+ written=\d+/, 'EXPLAIN counts the blocks of temporary files');
-$db->do('ROLLBACK');
 is("@warnings", '', 'no file is left open');
 
 $t->finish;
