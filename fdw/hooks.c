@@ -18,12 +18,14 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "optimizer/paths.h"
+#include "optimizer/plancat.h"
 #include "storage/ipc.h"
 
 /* The previous hooks, which ours must call: another extension's, else PostgreSQL's standard function, else NULL. */
 static struct
 {
 	planner_hook_type planner;
+	compat_relation_hook_type relation_info;
 	set_join_pathlist_hook_type join_paths;
 	create_upper_paths_hook_type upper_paths;
 	ExecutorStart_hook_type executor_start;
@@ -40,6 +42,15 @@ static PlannedStmt *
 on_planner(COMPAT_PLANNER_PARAMETERS)
 {
 	return htable_plan_merge_as_upsert(next.planner, COMPAT_PLANNER_ARGUMENTS);
+}
+
+static void
+on_relation_info(COMPAT_RELATION_HOOK_PARAMS)
+{
+	if (next.relation_info != NULL)
+		next.relation_info(COMPAT_RELATION_HOOK_ARGS);
+	if (rel->fdwroutine != NULL)
+		htable_unique_key_add_index(root, rel);
 }
 
 static void
@@ -128,6 +139,8 @@ htable_hooks_install(void)
 	htable_before_unplanned_read = htable_journal_before_read;
 	next.planner = planner_hook != NULL ? planner_hook : standard_planner;
 	planner_hook = on_planner;
+	next.relation_info = compat_relation_hook;
+	compat_relation_hook = on_relation_info;
 	next.join_paths = set_join_pathlist_hook;
 	set_join_pathlist_hook = on_join_paths;
 	next.upper_paths = create_upper_paths_hook;

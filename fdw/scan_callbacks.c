@@ -98,8 +98,10 @@ htable_dispatch_begin(ForeignScanState *node, int eflags)
 	else
 	{
 		htableBeginForeignScan(node, eflags);
-		if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
-			htable_journal_before_read(((HtableScan *) node->fdw_state)->desc.mapping);
+		if ((eflags & EXEC_FLAG_EXPLAIN_ONLY) != 0)
+			return;
+		htable_journal_before_read(((HtableScan *) node->fdw_state)->desc.mapping);
+		htable_growth_check_plan(&((HtableScan *) node->fdw_state)->desc);
 	}
 }
 

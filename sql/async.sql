@@ -124,6 +124,7 @@ INSERT INTO l VALUES ('k003', 1), ('k200', 2), ('0000', 3), ('none', 4), ('local
 SET enable_hashjoin = off;
 SET enable_mergejoin = off;
 SET enable_material = off;
+SET htable_fdw.enable_lookup_join = off;
 SELECT * FROM overlapped_all(ARRAY[
   'SELECT id, l.n AS ln, q.n FROM l JOIN q USING (id)', 'SELECT l.*, (SELECT sum(q.n) FROM q WHERE q.n > l.n * 10) FROM l',
   'SELECT g, c FROM generate_series(1, 3) AS g, LATERAL (SELECT count(*) AS c FROM p WHERE n > g) AS t',
@@ -132,6 +133,7 @@ SELECT * FROM overlapped_all(ARRAY[
 RESET enable_hashjoin;
 RESET enable_mergejoin;
 RESET enable_material;
+RESET htable_fdw.enable_lookup_join;
 -- partitions chosen when it runs
 SET plan_cache_mode = force_generic_plan;
 PREPARE later(text) AS SELECT count(*), sum(n) FROM q WHERE id >= $1;

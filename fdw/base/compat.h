@@ -314,6 +314,21 @@ compat_copy_disabled_node_count(Path *path, const Path *below)
 #endif
 }
 
+/*
+ * The hook that may add indexes to a relation.  PostgreSQL 19 has replaced it, and calls it for any kind of relation.
+ */
+#if PG_VERSION_NUM >= 190000
+#define compat_relation_hook		build_simple_rel_hook
+#define compat_relation_hook_type	build_simple_rel_hook_type
+#define COMPAT_RELATION_HOOK_PARAMS	PlannerInfo *root, RelOptInfo *rel, RangeTblEntry *rte
+#define COMPAT_RELATION_HOOK_ARGS	root, rel, rte
+#else
+#define compat_relation_hook		get_relation_info_hook
+#define compat_relation_hook_type	get_relation_info_hook_type
+#define COMPAT_RELATION_HOOK_PARAMS	PlannerInfo *root, Oid relid, bool has_children, RelOptInfo *rel
+#define COMPAT_RELATION_HOOK_ARGS	root, relid, has_children, rel
+#endif
+
 /* Are nested loops enabled?  From PostgreSQL 19 on, each join has its own mask of allowed strategies. */
 static inline bool
 compat_nestloop_is_enabled(const JoinPathExtraData *extra)

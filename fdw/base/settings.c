@@ -25,6 +25,8 @@ bool		htable_enable_any_order = true;
 bool		htable_enable_range_filter = true;
 bool		htable_enable_skip_scan = true;
 bool		htable_enable_index = true;
+bool		htable_enable_index_batches = true;
+bool		htable_enable_unique_key = true;
 bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
 bool		htable_enable_early_lock = true;
@@ -109,6 +111,11 @@ htable_settings_init(void)
 	define_enable_guc("htable_fdw.enable_index",
 					  "Finds rows by secondary indexes.",
 					  &htable_enable_index);
+	define_enable_guc("htable_fdw.enable_index_batches",
+					  "Reads only the first entries of a secondary index for LIMIT and EXISTS.",
+					  &htable_enable_index_batches);
+	define_enable_guc("htable_fdw.enable_unique_key",
+					  "Removes an unused LEFT JOIN on the row key.", &htable_enable_unique_key);
 	define_role_scoped_enable_guc("htable_fdw.enable_computed_key",
 								  "Computes row key parts that are generated columns from predicates on other parts.",
 								  &htable_switch_computed_key, &computed_key, check_computed_key, assign_computed_key);

@@ -2,7 +2,8 @@
  * lookup_join.c
  *		Offers lookup joins wherever a nested loop could find the rows of a foreign table by their keys.
  *
- * The inner side may also be an Append of partitions, if all of them are foreign tables of this wrapper.
+ * The inner side may also be an Append of partitions.  Those that cannot read in batches, such as local ones, are
+ * scanned for each outer row.
  */
 #include "join.h"
 
@@ -26,56 +27,40 @@ is_htable_foreign_scan(const Path *path)
 	return IsA(path, ForeignPath) && path->parent->fdwroutine != NULL && htable_is_ours(path->parent->fdwroutine);
 }
 
-/*
- * May the path be the inner side of a lookup join?  Called for every join, so it rejects other tables in constant
- * time.
- */
+/* Can the path, or one of its partitions, read for a batch of outer rows? */
 static bool
 may_be_lookup_join_inner(const Path *path)
 {
-	const List *scans = IsA(path, AppendPath) ? ((const AppendPath *) path)->subpaths : NIL;
-
-	return is_htable_foreign_scan(scans != NIL ? linitial(scans) : path) && !bms_is_empty(PATH_REQ_OUTER(path));
-}
-
-/* Returns the batched-lookup version of an inner scan's path, or NULL if the scan cannot read in batches. */
-static Path *
-batched_inner_scan_path(const Path *path, HtableLookupPlan *lookup)
-{
-	const HtableRelInfo *info;
-
-	if (!is_htable_foreign_scan(path) || path->param_info == NULL)
-		return NULL;
-	/* With an :as_of column, each outer row may ask for a different point in time. */
-	info = path->parent->fdw_private;
-	return info->mapping->as_of != NULL ? NULL :
-		(Path *) htable_make_lookup_inner_path((const ForeignPath *) path, lookup);
-}
-
-static Path *
-batched_inner_append_path(const AppendPath *path, HtableLookupPlan *lookup)
-{
-	AppendPath *copy = makeNode(AppendPath);
 	ListCell   *lc;
 
-	memcpy(copy, path, sizeof(AppendPath));
-	copy->subpaths = NIL;
-	foreach(lc, path->subpaths)
+	if (path->param_info == NULL)
+		return false;
+	foreach(lc, IsA(path, AppendPath) ? ((const AppendPath *) path)->subpaths : NIL)
 	{
-		Path	   *scan = batched_inner_scan_path(lfirst(lc), lookup);
-
-		if (scan == NULL)
-			return NULL;
-		copy->subpaths = lappend(copy->subpaths, scan);
+		if (may_be_lookup_join_inner(lfirst(lc)))
+			return true;
 	}
-	return copy->subpaths != NIL ? (Path *) copy : NULL;
+	/* With an :as_of column, each outer row may ask for a different point in time. */
+	return is_htable_foreign_scan(path) && ((HtableRelInfo *) path->parent->fdw_private)->mapping->as_of == NULL;
 }
 
+/* Returns a copy of the path in which the scans that can read in batches do so. */
 static Path *
-batched_inner_path(const Path *path, HtableLookupPlan *lookup)
+batched_inner_path(Path *path, HtableLookupPlan *lookup)
 {
-	return IsA(path, AppendPath) ? batched_inner_append_path((const AppendPath *) path, lookup) :
-		batched_inner_scan_path(path, lookup);
+	AppendPath *copy;
+	ListCell   *lc;
+
+	if (!may_be_lookup_join_inner(path))
+		return path;
+	if (!IsA(path, AppendPath))
+		return (Path *) htable_make_lookup_inner_path((const ForeignPath *) path, lookup);
+	copy = makeNode(AppendPath);
+	memcpy(copy, path, sizeof(AppendPath));
+	copy->subpaths = NIL;
+	foreach(lc, ((AppendPath *) path)->subpaths)
+		copy->subpaths = lappend(copy->subpaths, batched_inner_path(lfirst(lc), lookup));
+	return (Path *) copy;
 }
 
 /* ---- the join ---- */
@@ -96,10 +81,12 @@ batched_lookup_cost(const Path *inner, double rows)
 	Cost		sum = 0;
 	ListCell   *lc;
 
+	if (!may_be_lookup_join_inner(inner))
+		return inner->total_cost * rows;
 	if (!IsA(inner, AppendPath))
 		return htable_cost_lookup(inner, rows, HTABLE_MAX_READ_AHEAD_ROWS);
 	foreach(lc, ((const AppendPath *) inner)->subpaths)
-		sum += htable_cost_lookup(lfirst(lc), rows, HTABLE_MAX_READ_AHEAD_ROWS);
+		sum += batched_lookup_cost(lfirst(lc), rows);
 	return sum;
 }
 
@@ -114,7 +101,7 @@ has_at_most_one_row(const RelOptInfo *rel)
 }
 
 static void
-add_lookup_join_path(const JoinArguments *join, Path *outer, const Path *found, bool partial)
+add_lookup_join_path(const JoinArguments *join, Path *outer, Path *found, bool partial)
 {
 	HtableLookupPlan *lookup = palloc0(sizeof(HtableLookupPlan));
 	Path	   *inner = batched_inner_path(found, lookup);
@@ -125,7 +112,7 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, const Path *found, 
 	double		keys = partial ? join->outer->rows / htable_cost_servers_gain(Max(join->outer->rows / outer->rows, 1)) :
 		outer->rows;
 
-	if (inner == NULL || ahead == NULL)
+	if (ahead == NULL)
 		return;
 	lookup->param = -1;
 	compat_initial_cost_nestloop(join->root, &workspace, join->type, ahead, inner, join->extra);
@@ -133,6 +120,10 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, const Path *found, 
 								join->extra->restrictlist,
 								partial ? NIL : build_join_pathkeys(join->root, join->rel, join->type, outer->pathkeys),
 								NULL);
+	if (join->type == JOIN_SEMI || join->type == JOIN_ANTI)
+		lookup->early_stop = HTABLE_STOP_AT_MATCH;
+	else if (htable_may_stop_early(join->root, path->jpath.path.pathkeys))
+		lookup->early_stop = HTABLE_STOP_AT_LIMIT;
 	nestloop_cost = path->jpath.path.total_cost;
 	path->jpath.path.startup_cost = outer->startup_cost + inner->startup_cost;
 	path->jpath.path.total_cost = outer->total_cost + batched_lookup_cost(inner, keys) +
@@ -148,7 +139,7 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, const Path *found, 
 
 /* Adds a lookup join for each unparameterized outer path that supplies the inner path's parameters. */
 static void
-add_lookup_joins_per_outer_path(const JoinArguments *join, const Path *inner, List *outers, bool partial)
+add_lookup_joins_per_outer_path(const JoinArguments *join, Path *inner, List *outers, bool partial)
 {
 	ListCell   *lc;
 
@@ -162,7 +153,7 @@ add_lookup_joins_per_outer_path(const JoinArguments *join, const Path *inner, Li
 }
 
 static void
-add_lookup_joins_for_inner(JoinArguments *join, const Path *inner)
+add_lookup_joins_for_inner(JoinArguments *join, Path *inner)
 {
 	if (join->type == JOIN_UNIQUE_OUTER)
 	{

@@ -316,7 +316,7 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "async_capable", HTABLE_OPTION_BOOLEAN, "on", INHERITED(async_capable),
 	"Lets scans of partitions run concurrently."},
 	{ForeignServerRelationId, "use_remote_estimate", HTABLE_OPTION_BOOLEAN, "on", INHERITED(use_remote_estimate),
-	"Asks region servers for the size of a table that was never analyzed, at planning time."},
+	"Asks region servers for the size of a table at planning time."},
 	{ForeignServerRelationId, "analyze_size", HTABLE_OPTION_SIZE, "8MB", INHERITED(analyze_size),
 		"The maximum amount of data that ANALYZE reads from a table.",
 	.min = MIN_RESPONSE, .max = MAX_RESPONSE},

@@ -2,15 +2,13 @@
  * cost.c
  *		Sizes of relations, rows and costs of their scans.
  *
- * Sizes come from ANALYZE.  Before that region servers are asked where a size
- * matters, and where they do not tell there is a default.
- *
- * Planning may ask, but never depends on it: sizes matter most before anybody
- * thinks of ANALYZE, and one call to each region server tells them.  Nothing is
- * asked when the keys are single ones, nor after ANALYZE: then a plan costs no
- * round trip and is the same in every session.
+ * Region servers are asked for a table's size, unless the scan reads a few single
+ * keys.  After ANALYZE their answer only scales its statistics (growth.c).
+ * Planning never depends on an answer: without one it takes the size from ANALYZE,
+ * or a default.
  */
 #include "plan.h"
+#include "fdw/source/index.h"
 
 #include <math.h>
 
@@ -150,6 +148,41 @@ show_unique_key(RelOptInfo *rel, const HtableMapping *mapping)
 	rel->indexlist = list_make1(index);
 }
 
+/* Can the growth of an analyzed table change the plan?  A snapshot never grows. */
+static bool
+growth_may_matter(PlannerInfo *root, RelOptInfo *rel)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	double		keys = info->restrictions.keys;
+
+	/* A write that just scans one table without indexes has no choice of plans. */
+	if (root->parse->commandType != CMD_SELECT && bms_membership(root->all_baserels) != BMS_MULTIPLE &&
+		info->mapping->options->indexes == NULL && !htable_may_be_phoenix_table(info->mapping))
+		return false;
+	return info->mapping->options->can->has_servers && (keys == 0 || keys > Max(rel->tuples, 1));
+}
+
+/* Sets rel->tuples, which is reltuples before, and the fields of HtableRelInfo on the table's size. */
+static void
+estimate_table_rows(PlannerInfo *root, RelOptInfo *rel)
+{
+	HtableRelInfo *info = rel->fdw_private;
+
+	info->analyzed = rel->tuples >= 0;
+	/* Single keys are few rows, whatever the size, unless ANALYZE has seen even fewer. */
+	if (info->mapping->options->use_remote_estimate && (info->analyzed ? growth_may_matter(root, rel) : !info->by_keys))
+		info->size = htable_sizes_get(info->mapping, OidIsValid(rel->userid) ? rel->userid : GetUserId());
+	/* ANALYZE of an empty table has left no statistics. */
+	if (rel->tuples == 0 && info->size != NULL && info->size->keys > 0)
+		info->analyzed = false;
+	if (!info->analyzed)
+		rel->tuples = info->size != NULL ? info->size->keys * info->size->sql_rows : DEFAULT_ROWS;
+	rel->tuples = Max(rel->tuples + htable_changed_rows(info->mapping, info->analyzed ? rel->tuples : -1), 0);
+	info->analyzed_rows = rel->tuples;
+	if (info->analyzed && info->size != NULL)
+		rel->tuples = htable_growth_scale_rows(info, rel->tuples, rel->pages);
+}
+
 void
 htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
@@ -171,14 +204,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	info->has_changing_hash = root->query_level > 1 &&
 		htable_has_changing_hash((Node *) list_make3(extract_actual_clauses(rel->baserestrictinfo, false), root->parse->jointree,
 													 root->processed_tlist), root);
-	info->analyzed = rel->tuples >= 0;
-	/* single keys are few rows, whatever the size */
-	if (!info->analyzed && info->mapping->options->use_remote_estimate && keys == 0)
-		info->size = htable_sizes_get(info->mapping,
-									  OidIsValid(rel->userid) ? rel->userid : GetUserId());
-	if (!info->analyzed)
-		rel->tuples = info->size != NULL ? info->size->keys * info->size->sql_rows : DEFAULT_ROWS;
-	rel->tuples = Max(rel->tuples + htable_changed_rows(info->mapping, info->analyzed ? rel->tuples : -1), 0);
+	estimate_table_rows(root, rel);
 	rel->rows = rows_of(root, rel, rel->baserestrictinfo, &(Narrowed) {.keys = keys,.part = 1});
 	info->has_rows = true;
 	htable_rowcost_find(root, rel);
@@ -300,17 +326,19 @@ htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
 
 /* All entries are read before the first row.  The outer rows of a lookup join share only the calls. */
 void
-htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, const HtableMapping *index,
+htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, const HtableIndexUse *use,
 					   double entries, double *rows, Cost *startup, Cost *total)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	const HtableCapabilities *can = info->mapping->options->can;
-	int			more_buckets = Max(index->options->salt_buckets - 1, 0);
+	int			more_buckets = Max(use->index->entries->options->salt_buckets - 1, 0);
 	Cost		search = entries * (can->row_read_cost + can->cell_read_cost + can->cell_send_cost) + can->key_cost * more_buckets;
 	QualCost	quals;
 
 	cost_qual_eval(&quals, list_concat_copy(param_info != NULL ? param_info->ppi_clauses : NIL, rel->baserestrictinfo), root);
 	*rows = param_info != NULL ? Min(param_info->ppi_rows, entries) : rel->rows;
+	if (use->order.sorted_parts > 0)
+		*rows = Min(*rows, entries);
 	*startup = 2 * can->call_cost + BUCKET_COST * more_buckets + quals.startup + rel->reltarget->cost.startup;
 	*total = *startup + search + entries * (can->key_cost + info->row.read + quals.per_tuple) +
 		*rows * (info->row.send + cpu_tuple_cost + rel->reltarget->cost.per_tuple);

@@ -9,17 +9,29 @@
 #include "fdw/statistics/constraints.h"
 #include "fdw/source/index.h"
 
+#include <math.h>
+
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
 #include "utils/selfuncs.h"
 
 /*
  * Maximum rows assumed per value of an indexed column before ANALYZE.  PostgreSQL assumes 200 distinct values, but
- * indexed columns tend to be selective.  If the guess is wrong, work_mem limits the loss.
+ * indexed columns tend to be selective.  If the guess is wrong, the scan limits the loss (index_stage.c).
  */
-#define DEFAULT_ROWS_PER_INDEX_VALUE	20.0
+#define DEFAULT_ROWS_PER_INDEX_VALUE	10.0
+
+/* Number of rows assumed for a LIMIT whose value is unknown at plan time. */
+#define DEFAULT_LIMIT_ROWS				100.0
+
+/* A scan gives up an index for the table once fetching the listed rows would cost this multiple of a table scan. */
+#define MAX_INDEX_TO_SCAN_COST_RATIO	1.5
+
+/* No scan gives up an index for the table before it has read this many entries. */
+#define MIN_ENTRIES_TO_GIVE_UP			500
 
 static bool
 clause_narrows_key_ranges(const HtableClause *clause)
@@ -46,7 +58,7 @@ index_may_miss_rows_with_nulls(const RelOptInfo *rel, const HtableIndexUse *use)
 {
 	const HtableMapping *table = ((HtableRelInfo *) rel->fdw_private)->mapping;
 	const HtableMapping *entries = use->index->entries;
-	Bitmapset  *used = htable_pushdown_parts(use->conds);
+	Bitmapset  *used = bms_add_range(htable_pushdown_parts(use->conds), 0, use->order.sorted_parts - 1);
 
 	for (int i = 0; i < table->natts; i++)
 	{
@@ -84,11 +96,11 @@ estimate_matching_index_entries(PlannerInfo *root, RelOptInfo *rel, List *rinfos
 	return clamp_row_est(part * Min(rel->tuples, DEFAULT_ROWS_PER_INDEX_VALUE * DEFAULT_NUM_DISTINCT));
 }
 
-HtableIndexUse *
-htable_index_use(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, List *rinfos, List *wanted)
+/* Finds the clauses that narrow an index, and estimates its entries. */
+static HtableIndexUse *
+match_clauses_to_index(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, List *rinfos)
 {
 	HtableIndexUse *use = palloc0(sizeof(HtableIndexUse));
-	bool		uses_wanted_clause = false;
 
 	use->index = index;
 	use->classified = htable_clauses_for_index(root, rel, index->entries, rinfos);
@@ -98,9 +110,17 @@ htable_index_use(PlannerInfo *root, RelOptInfo *rel, const HtableIndex *index, L
 			continue;
 		use->rinfos = lappend(use->rinfos, list_nth(rinfos, i));
 		use->conds = lappend(use->conds, use->classified->clauses[i].cond);
-		uses_wanted_clause = uses_wanted_clause || list_member_ptr(wanted, list_nth(rinfos, i));
 	}
-	return uses_wanted_clause && !index_may_miss_rows_with_nulls(rel, use) ? use : NULL;
+	use->entries = estimate_matching_index_entries(root, rel, use->rinfos);
+	return use;
+}
+
+/* Does one of the clauses `wanted` narrow the index, and does it have the entries of all rows that they ask for? */
+static bool
+index_serves_clauses(const RelOptInfo *rel, const HtableIndexUse *use, List *wanted)
+{
+	return list_length(list_difference_ptr(use->rinfos, wanted)) < list_length(use->rinfos) &&
+		!index_may_miss_rows_with_nulls(rel, use);
 }
 
 /*
@@ -141,14 +161,71 @@ htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses)
 		wanted = list_difference_ptr(wanted, rel->baserestrictinfo);
 	foreach(lc, info->indexes)
 	{
-		HtableIndexUse *use = htable_index_use(root, rel, lfirst(lc), rinfos, wanted);
+		HtableIndexUse *use = match_clauses_to_index(root, rel, lfirst(lc), rinfos);
 
-		if (use == NULL)
-			continue;
-		use->entries = estimate_matching_index_entries(root, rel, use->rinfos);
-		if (use->entries * HTABLE_INDEX_KEY_OVERHEAD_BYTES <= work_mem * 1024.0 &&
+		if (index_serves_clauses(rel, use, wanted) &&
+			use->entries * HTABLE_INDEX_KEY_OVERHEAD_BYTES <= work_mem * 1024.0 &&
 			(best == NULL || use->entries < best->entries))
 			best = use;
+	}
+	return best;
+}
+
+/* Does the query need only the first rows of the relation, in an order that the row key may not give by itself? */
+static bool
+wants_first_rows_in_order(PlannerInfo *root, RelOptInfo *rel)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	Node	   *quals;
+
+	if (!htable_enable_index_batches || root->sort_pathkeys == NIL || !htable_limit_counts_rows_of(root, rel) ||
+		rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
+		return false;
+	/* The scan evaluates its quals twice. */
+	quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
+	return !contain_volatile_functions(quals) && !contain_subplans(quals) &&
+		(clauses_an_index_could_serve(&info->restrictions) != NIL ||
+		 htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false).pathkeys == NIL);
+}
+
+/* Returns the number of rows that the query's LIMIT takes from among those that the index lists. */
+static double
+entries_for_limit(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
+{
+	double		passing = htable_selectivity_of_core(root, rel,
+													 list_difference_ptr(rel->baserestrictinfo, use->rinfos));
+
+	return (root->limit_tuples > 0 ? root->limit_tuples : DEFAULT_LIMIT_ROWS) / Max(passing, 1 / Max(rel->tuples, 1));
+}
+
+HtableIndexUse *
+htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel, double *entries)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	HtableIndexUse *best = NULL;
+	ListCell   *lc;
+
+	foreach(lc, wants_first_rows_in_order(root, rel) ? info->indexes : NIL)
+	{
+		HtableIndexUse *use = match_clauses_to_index(root, rel, lfirst(lc), rel->baserestrictinfo);
+		const HtableMapping *key = use->index->entries;
+		double		needed = clamp_row_est(Min(entries_for_limit(root, rel, use), use->entries));
+		Bitmapset  *not_null = NULL;
+
+		for (int i = 0; i < key->nkeys; i++)
+		{
+			AttrNumber	attnum = key->keys[i].column->attnum;
+
+			if (attnum > 0 &&
+				clauses_reject_null_in_column(rel, info->mapping->columns[attnum - 1], rel->baserestrictinfo))
+				not_null = bms_add_member(not_null, i);
+		}
+		use->order = htable_order_of_index(rel, key, root->sort_pathkeys, use->classified->single, not_null);
+		if (use->order.sorted_parts == 0 || index_may_miss_rows_with_nulls(rel, use) ||
+			(best != NULL && needed >= *entries))
+			continue;
+		best = use;
+		*entries = needed;
 	}
 	return best;
 }
@@ -160,7 +237,8 @@ htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel)
 	const HtableIndexUse *use;
 
 	if (!htable_enable_index || info->by_keys ||
-		(clauses_an_index_could_serve(&info->restrictions) == NIL && rel->joininfo == NIL && !rel->has_eclass_joins))
+		(clauses_an_index_could_serve(&info->restrictions) == NIL && rel->joininfo == NIL && !rel->has_eclass_joins &&
+		 !wants_first_rows_in_order(root, rel)))
 		return;
 	info->indexes = htable_indexes_find(info->mapping, OidIsValid(rel->userid) ? rel->userid : GetUserId(),
 										&root->glob->relationOids);
@@ -186,8 +264,19 @@ clauses_fix_all_indexed_cells(const HtableIndexUse *use, const HtableMapping *ta
 	return true;
 }
 
-List *
-htable_index_plan(const HtableIndexUse *use, const HtableMapping *table, List **exprs)
+HtableIndexUse *
+htable_index_rematch(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *chosen, List *clauses)
+{
+	HtableIndexUse *use = chosen != NULL ? match_clauses_to_index(root, rel, chosen->index, clauses) : NULL;
+
+	if (use != NULL)
+		use->order = chosen->order;
+	return use;
+}
+
+/* Returns the items of HtableIndexPlanItem that each index of a scan has. */
+static List *
+describe_index_in_plan(const HtableIndexUse *use, const HtableMapping *table, List **exprs)
 {
 	const HtableIndex *index = use->index;
 	List	   *identity = list_make3_int((int) index->relid, (int) (index->fingerprint >> 32),
@@ -198,4 +287,53 @@ htable_index_plan(const HtableIndexUse *use, const HtableMapping *table, List **
 
 	*exprs = list_concat(*exprs, use->classified->exprs);
 	return lappend(planned, makeBoolean(clauses_fix_all_indexed_cells(use, table)));
+}
+
+/* Returns HTABLE_INDEX_MAX_ENTRIES.  A scan of the table must be allowed, and its size must be more than a guess. */
+static double
+entries_worth_reading(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use, bool is_page)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	double		most = MAX_INDEX_TO_SCAN_COST_RATIO * rel->tuples * (info->row.read + info->row.send) /
+		info->mapping->options->can->key_cost;
+
+	if (info->size == NULL || info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW)
+		return 0;
+	/* If n rows match, a scan meets one in tuples / n rows.  From here on it fills the page with fewer than n. */
+	if (is_page)
+		most = Min(most, sqrt(entries_for_limit(root, rel, use) * rel->tuples));
+	return Max(most, MIN_ENTRIES_TO_GIVE_UP);
+}
+
+List *
+htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_page)
+{
+	List	   *rinfos = use->classified->rinfos;
+	List	   *wanted = clauses_an_index_could_serve(htable_clauses_classify(cx->root, cx->rel, rinfos));
+	List	   *planned = describe_index_in_plan(use, cx->mapping, &cx->exprs);
+	double		expected = use->order.sorted_parts > 0 ? 0 : HTABLE_INDEX_LIMIT_GROWTH * use->entries;
+	double		most = entries_worth_reading(cx->root, cx->rel, use, is_page);
+	List	   *alternatives = NIL;
+	ListCell   *lc;
+
+	foreach(lc, ((HtableRelInfo *) cx->rel->fdw_private)->indexes)
+	{
+		HtableIndexUse *other = match_clauses_to_index(cx->root, cx->rel, lfirst(lc), rinfos);
+
+		if (index_serves_clauses(cx->rel, other, list_difference_ptr(wanted, use->rinfos)))
+			alternatives = lappend(alternatives, describe_index_in_plan(other, cx->mapping, &cx->exprs));
+	}
+	return list_concat(planned, list_make3(makeInteger((int) Min(expected, PG_INT32_MAX)),
+										   makeInteger(most == 0 ? 0 : (int) Min(Max(most, expected), PG_INT32_MAX)),
+										   alternatives));
+}
+
+List *
+htable_index_plan_batches(HtableClauseContext *cx, const HtableIndexOrder *order)
+{
+	/* The list's members are in the order of the enum HtableIndexBatchesPlanItem. */
+	return lappend(list_make5(makeInteger(order->fixed_parts), makeInteger(order->sorted_parts),
+							  makeBoolean(order->has_all_sort_keys), makeBoolean(order->reversed),
+							  makeInteger(order->wrap_byte)),
+				   order->sorted_parts > 0 ? htable_push_limit(cx) : NIL);
 }

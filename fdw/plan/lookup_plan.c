@@ -7,7 +7,6 @@
  * side provides these values for all rows that it has read ahead.
  */
 #include "plan.h"
-#include "fdw/source/lookup.h"
 
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
@@ -54,7 +53,7 @@ adjust_vars_to_outer_tlist(Node *node, void *tlist)
 }
 
 List *
-htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs)
+htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, bool by_keys)
 {
 	List	   *expr_indexes = NIL;
 	int			first;
@@ -74,5 +73,6 @@ htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs)
 		expr_indexes = lappend_int(expr_indexes, i);
 	}
 	/* The list's members are in the order of the enum HtableLookupJoinPlanItem. */
-	return list_make3(makeInteger(lookup->param), makeInteger(first), expr_indexes);
+	return list_make4(makeInteger(lookup->param), makeInteger(first), expr_indexes,
+					  makeInteger(by_keys ? HTABLE_STOP_NEVER : lookup->early_stop));
 }

@@ -15,12 +15,21 @@
  */
 #include "plan.h"
 
+#include "access/htup_details.h"
+#include "catalog/pg_aggregate.h"
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/paths.h"
 #include "optimizer/tlist.h"
 #include "utils/lsyscache.h"
+#include "utils/syscache.h"
 #include "utils/typcache.h"
+
+/* The first byte of the least negative number in two's complement. */
+#define SIGN_BIT	0x80
+
+/* Phoenix writes NULL as the separator 0x00 alone, in either sort order. */
+#define FIRST_BYTE_AFTER_PHOENIX_NULL	0x01
 
 /* May the order of the keys be relied on at all? */
 bool
@@ -322,4 +331,62 @@ htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *ma
 			break;
 	}
 	return htable_order_find(root, rel, order, single, false);
+}
+
+HtableIndexOrder
+htable_order_of_index(RelOptInfo *rel, const HtableMapping *entries, List *wanted, const bool *single,
+					  const Bitmapset *not_null)
+{
+	HtableIndexOrder order = {0};
+	int			n = 0;
+
+	for (int i = 0; i < entries->nkeys && n < list_length(wanted); i++)
+	{
+		HtableKeyPart part = entries->keys[i];
+		int			wrap_byte = is_signed(&part) ? SIGN_BIT : 0;
+
+		if (single[i])
+			continue;
+		part.nullable = part.nullable && !bms_is_member(i, not_null);
+		if (part.nullable && part.end == HTABLE_PART_PHOENIX &&
+			!pathkey_is_part(list_nth(wanted, n), rel, &part, n, &order.reversed))
+		{
+			part.nullable = false;
+			wrap_byte = FIRST_BYTE_AFTER_PHOENIX_NULL;
+		}
+		/* The VARCHAR in which Phoenix indexes a CHAR sorts differently if it has control characters. */
+		if ((wrap_byte != 0 && n > 0) || (part.narrow != NULL && part.column->typid == BPCHAROID) ||
+			!pathkey_is_part(list_nth(wanted, n), rel, &part, n, &order.reversed))
+			break;
+		if (n++ == 0)
+		{
+			order.fixed_parts = i;
+			order.wrap_byte = wrap_byte;
+		}
+		order.sorted_parts = i + 1;
+		if (!part.column->codec->canonical)
+			break;
+	}
+	order.has_all_sort_keys = n == list_length(wanted);
+	return order;
+}
+
+bool
+htable_order_for_aggregate(const Aggref *aggregate, const HtableMapping *mapping, int part, HtableScanOrder *order)
+{
+	const HtableKeyPart *key = &mapping->keys[part];
+	TypeCacheEntry *entry = lookup_type_cache(getBaseType(key->column->typid), TYPECACHE_LT_OPR | TYPECACHE_GT_OPR);
+	HeapTuple	tuple = SearchSysCache1(AGGFNOID, ObjectIdGetDatum(aggregate->aggfnoid));
+	Oid			sortop;
+
+	if (!HeapTupleIsValid(tuple))
+		return false;
+	sortop = ((Form_pg_aggregate) GETSTRUCT(tuple))->aggsortop;
+	ReleaseSysCache(tuple);
+	*order = (HtableScanOrder) {
+		.reversed = (sortop == entry->lt_opr) == key->column->codec->descending,
+		.signed_parts = is_signed(key) ? list_make1_int(part) : NIL
+	};
+	return OidIsValid(sortop) && (sortop == entry->lt_opr || sortop == entry->gt_opr) && part_gives_order(key) &&
+		!key->nullable && (!type_is_collatable(entry->type_id) || htable_collation_is_bytewise(aggregate->inputcollid));
 }

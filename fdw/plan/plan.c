@@ -15,7 +15,7 @@
  * filter does not keep region servers from reading the table once for each outer
  * row.
  *
- * The private list of a path has its direction, its HtableIndex or NULL, its HTABLE_PRIVATE_SEEK, and perhaps its
+ * The private list of a path has its direction, its HtableIndexUse or NULL, its HTABLE_PRIVATE_SEEK, and perhaps its
  * HtableLookupPlan.
  */
 #include "plan.h"
@@ -42,40 +42,11 @@
 
 /* ---- paths ---- */
 
-/* Does the query read only this relation, or the one of which it is a partition or an arm? */
-static bool
-is_all_of_query(PlannerInfo *root, RelOptInfo *rel)
-{
-	return bms_equal(root->all_baserels, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids);
-}
-
 /* Is the relation all of a subquery that may be an arm of UNION ALL? */
 static bool
 may_be_arm(PlannerInfo *root, RelOptInfo *rel)
 {
-	return root->parent_root != NULL && root->parent_root->append_rel_list != NIL && is_all_of_query(root, rel);
-}
-
-/* Does the query hand on its rows one by one, without groups, windows or DISTINCT? */
-static bool
-passes_rows_on(const Query *query)
-{
-	return !query->hasAggs && !query->hasWindowFuncs && query->groupClause == NIL && query->groupingSets == NIL &&
-		query->distinctClause == NIL;
-}
-
-/* Has the query a LIMIT, and no clause on the relation but those that key ranges decide? */
-static bool
-is_page_of_keys(PlannerInfo *root, RelOptInfo *rel)
-{
-	const HtableClause *clauses = ((HtableRelInfo *) rel->fdw_private)->restrictions.clauses;
-
-	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
-	{
-		if (clauses[i].state != HTABLE_CLAUSE_EXACT || clauses[i].target != HTABLE_TARGET_KEY)
-			return false;
-	}
-	return root->parse->limitCount != NULL && is_all_of_query(root, rel) && passes_rows_on(root->parse);
+	return root->parent_root != NULL && root->parent_root->append_rel_list != NIL && htable_is_all_of_query(root, rel);
 }
 
 static bool
@@ -93,8 +64,8 @@ may_be_merged_for_page(PlannerInfo *root, RelOptInfo *rel)
 {
 	const PlannerInfo *above = root->parent_root;
 
-	return may_be_arm(root, rel) && passes_rows_on(root->parse) &&
-		above->sort_pathkeys != NIL && above->parse->limitCount != NULL && passes_rows_on(above->parse);
+	return may_be_arm(root, rel) && htable_passes_rows_on(root->parse) &&
+		above->sort_pathkeys != NIL && above->parse->limitCount != NULL && htable_passes_rows_on(above->parse);
 }
 
 /*
@@ -201,23 +172,70 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 	add_partial_path(rel, (Path *) path);
 }
 
-/* Offers a scan by a secondary index.  `for_join` asks for one that uses a clause with the outer relations. */
-static void
-add_index_path(PlannerInfo *root, RelOptInfo *rel, Relids outer, bool for_join)
+/* Makes a scan by a secondary index, which reads `entries` entries. */
+static ForeignPath *
+make_index_path(PlannerInfo *root, RelOptInfo *rel, HtableIndexUse *use, double entries, ParamPathInfo *param_info)
 {
-	ParamPathInfo *param_info = for_join ? get_baserel_parampathinfo(root, rel, outer) : NULL;
-	HtableIndexUse *use = htable_index_choose(root, rel, for_join ? param_info->ppi_clauses : NIL);
 	ForeignPath *path;
 	double		rows;
 	Cost		startup;
 	Cost		total;
 
-	if (use == NULL)
-		return;
-	htable_cost_index_scan(root, rel, param_info, use->index->entries, use->entries, &rows, &startup, &total);
-	path = compat_create_foreignscan_path(root, rel, rows, startup, total, NIL, outer);
-	path->fdw_private = list_make3(makeBoolean(false), (void *) use->index, NIL);
+	htable_cost_index_scan(root, rel, param_info, use, entries, &rows, &startup, &total);
+	path = compat_create_foreignscan_path(root, rel, rows, startup, total, NIL,
+										  param_info != NULL ? param_info->ppi_req_outer : rel->lateral_relids);
+	path->fdw_private = list_make3(makeBoolean(false), use, NIL);
 	path->path.parallel_safe = path->path.parallel_safe && scan_is_parallel_safe(root, rel);
+	return path;
+}
+
+/* Offers a scan by an index that a clause with the outer relations narrows. */
+static void
+add_index_path_for_join(PlannerInfo *root, RelOptInfo *rel, Relids outer)
+{
+	ParamPathInfo *param_info = get_baserel_parampathinfo(root, rel, outer);
+	HtableIndexUse *use = htable_index_choose(root, rel, param_info->ppi_clauses);
+
+	if (use != NULL)
+		add_path(rel, (Path *) make_index_path(root, rel, use, use->entries, param_info));
+}
+
+/*
+ * Offers the scans by an index that need no outer relation.  Where two would do, the one that limits the loss of a
+ * wrong estimate replaces the other, whatever their costs.
+ */
+static void
+add_index_paths(PlannerInfo *root, RelOptInfo *rel)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	double		entries;
+	HtableIndexUse *sorted = htable_index_choose_for_order(root, rel, &entries);
+	HtableIndexUse *use = htable_index_choose(root, rel, NIL);
+	HtableScanOrder order;
+	ForeignPath *path;
+
+	if (sorted != NULL)
+	{
+		Path	   *first_rows = (Path *) make_index_path(root, rel, sorted, entries, NULL);
+
+		/* PostgreSQL would sort later, except for min and max, which need a path that has the order. */
+		if (sorted->order.has_all_sort_keys)
+			first_rows = (Path *) create_sort_path(root, rel, first_rows, root->sort_pathkeys, root->limit_tuples);
+		add_path(rel, first_rows);
+	}
+	if (use == NULL || (sorted != NULL && sorted->entries <= use->entries))
+		return;
+	path = make_index_path(root, rel, use, use->entries, NULL);
+	order = htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false);
+	/* The rows are fetched in key order anyway.  With that order promised, a fallback to the table ends at the LIMIT. */
+	if (order.pathkeys != NIL && htable_may_stop_early(root, order.pathkeys) &&
+		!(IS_OTHER_REL(rel) && info->has_changing_hash))
+	{
+		path->path.pathkeys = order.pathkeys;
+		linitial(path->fdw_private) = makeBoolean(order.reversed);
+		if (order.signed_parts != NIL)
+			htable_seek_for_order(root, path, order.signed_parts);
+	}
 	add_path(rel, (Path *) path);
 }
 
@@ -242,12 +260,13 @@ add_distinct_path(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder order)
 {
 	bool		can_reverse = ((HtableRelInfo *) rel->fdw_private)->mapping->options->can->reverse;
 	HtableScanOrder within;
-	int			nparts = is_all_of_query(root, rel) ? htable_distinct_parts(root, rel, &within) : 0;
+	bool		any_direction = false;
+	int			nparts = htable_is_all_of_query(root, rel) ? htable_distinct_parts(root, rel, &within, &any_direction) : 0;
 	ForeignPath *path;
 
 	if (nparts == 0 || (within.reversed && !can_reverse))
 		return;
-	if (order.reversed != within.reversed && (within.pathkeys != NIL || !can_reverse))
+	if (order.reversed != within.reversed && (!any_direction || !can_reverse))
 		order = (HtableScanOrder) {.reversed = within.reversed};
 	path = make_scan_path(root, rel, order.pathkeys, order.reversed, NULL, NULL);
 	htable_seek_for_distinct(root, path, order.signed_parts, within.signed_parts, nparts);
@@ -359,7 +378,7 @@ add_parameterised_paths(PlannerInfo *root, RelOptInfo *rel)
 
 		if (param_info != NULL)
 			add_path(rel, (Path *) make_scan_path(root, rel, NIL, false, param_info->ppi_req_outer, param_info));
-		add_index_path(root, rel, lfirst(lc), true);
+		add_index_path_for_join(root, rel, lfirst(lc));
 	}
 }
 
@@ -370,7 +389,8 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	HtableScanOrder order = {0};
 
 	add_unparameterised_paths(root, rel, order);
-	add_index_path(root, rel, rel->lateral_relids, false);
+	if (info->indexes != NIL)
+		add_index_paths(root, rel);
 	add_parameterised_paths(root, rel);
 	/* A Merge Append would run the scans of such partitions beside each other. */
 	if (IS_OTHER_REL(rel) && info->has_changing_hash)
@@ -383,7 +403,7 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 		add_unparameterised_paths(root, rel, order);
 	add_distinct_path(root, rel, order);
 	/* Probes pay only for a page.  For all rows, an incremental sort is faster. */
-	if (is_page_of_keys(root, rel))
+	if (htable_is_page_of_keys(root, rel))
 	{
 		HtableScanOrder longer = htable_order_find(root, rel, root->query_pathkeys, info->restrictions.single, true);
 
@@ -402,114 +422,6 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 }
 
 /* ---- the plan ---- */
-
-/*
- * A LIMIT or OFFSET whose value the scan gets as the Limit node does: of parameters, also
- * with the cast to bigint that PostgreSQL puts around them, and of stable functions.  There
- * are no columns in it.  A sub-select that is not computed once for both would run twice.
- */
-static bool
-limit_is_plain(Node *expr)
-{
-	return expr == NULL || !(contain_volatile_functions(expr) || contain_subplans(expr));
-}
-
-/*
- * May the query's LIMIT go to the region servers?  Only when each row of HBase
- * is at least one row before the LIMIT: nothing left to filter, join, group or
- * sort here.  A partition or an arm of UNION ALL has to give no more rows than its
- * parent does.
- */
-static bool
-limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local)
-{
-	HtableRelInfo *info = rel->fdw_private;
-	Query	   *query = root->parse;
-
-	/* first: the path of aggregates is a foreign one, too, and has no such info */
-	return IS_SIMPLE_REL(rel) && htable_enable_limit && local == NIL && info->mapping->options->can->limits &&
-		info->mapping->options->shape != HTABLE_SHAPE_VERSIONS &&
-		info->mapping->options->on_bad_key == HTABLE_ON_BAD_ERROR &&
-		query->commandType == CMD_SELECT && query->limitCount != NULL &&
-		query->limitOption == LIMIT_OPTION_COUNT &&
-		limit_is_plain(query->limitCount) && limit_is_plain(query->limitOffset) &&
-		is_all_of_query(root, rel) && passes_rows_on(query) && !query->hasTargetSRFs && query->setOperations == NULL &&
-		!root->hasHavingQual && root->rowMarks == NIL &&
-		pathkeys_contained_in(root->sort_pathkeys, path->path.pathkeys);
-}
-
-static bool
-is_unknown(PlannerInfo *root, Node *count)
-{
-	return count != NULL && !IsA(estimate_expression_value(root, count), Const);
-}
-
-/* Does HBase read just the rows of the LIMIT for this path? */
-static bool
-reads_page(PlannerInfo *root, const LimitPath *limit)
-{
-	Path	   *path = limit->subpath;
-
-	if (IsA(path, ProjectionPath))
-		path = ((ProjectionPath *) path)->subpath;
-	if (!IsA(path, ForeignPath) || !htable_is_ours(path->parent->fdwroutine) || !limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
-		return false;
-	return is_page_of_keys(root, path->parent);
-}
-
-/*
- * PostgreSQL takes a LIMIT or OFFSET that it does not know for a tenth of the rows.  Beside that
- * the plans for given values look cheap, so it would plan each page anew, which takes the session
- * as long as reading it.  Those plans are this very one, so it gets the price of the least of them.
- */
-void
-htable_price_pages(PlannerInfo *root, RelOptInfo *final)
-{
-	ListCell   *lc;
-
-	if (root->parent_root != NULL)
-		return;
-	foreach(lc, final->pathlist)
-	{
-		LimitPath  *limit = lfirst(lc);
-
-		if (IsA(limit, LimitPath) && (is_unknown(root, limit->limitCount) || is_unknown(root, limit->limitOffset)) &&
-			reads_page(root, limit))
-			limit->path.total_cost = limit->path.startup_cost = limit->subpath->startup_cost;
-	}
-}
-
-bool
-htable_takes_whole(PlannerInfo *root)
-{
-	/* the first groups by an aggregate are known when all are */
-	if (root->parse->groupClause != NIL && root->sort_pathkeys != NIL &&
-		!list_member_ptr(root->group_pathkeys, linitial(root->sort_pathkeys)))
-		return true;
-	return root->tuple_fraction <= 0 && root->limit_tuples < 0;
-}
-
-/* Right sides of LIMIT and OFFSET, by their place in fdw_exprs; -1: absent. */
-static List *
-push_limit(HtableClauseContext *cx, Query *query)
-{
-	List	   *places = NIL;
-	Node	   *exprs[2];
-
-	exprs[0] = query->limitCount;
-	exprs[1] = query->limitOffset;
-	for (int i = 0; i < 2; i++)
-	{
-		if (exprs[i] == NULL)
-		{
-			places = lappend_int(places, -1);
-			continue;
-		}
-		cx->exprs = lappend(cx->exprs, copyObject(exprs[i]));
-		places = lappend_int(places, list_length(cx->exprs) - 1);
-	}
-	return places;
-}
 
 /* What becomes of the clauses of a path. */
 typedef struct Division
@@ -636,12 +548,14 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	HtableRelInfo *info = rel->fdw_private;
 	HtableClauseContext cx = {root, rel, info->mapping, NIL};
 	HtableLookupPlan *lookup = htable_lookup_of_path(path);
-	/* A partitionwise join has translated the path's clauses since it was made. */
-	const HtableIndexUse *index = lsecond(path->fdw_private) != NULL ? htable_index_use(root, rel, lsecond(path->fdw_private), clauses, clauses) : NULL;
+	const HtableIndexUse *index = htable_index_rematch(root, rel, lsecond(path->fdw_private), clauses);
 	List	   *seek = lookup == NULL ? lthird(path->fdw_private) : NIL;
 	bool		is_distinct = seek != NIL && intVal(list_nth(seek, HTABLE_SEEK_DISTINCT)) > 0;
 	bool		whole = lookup != NULL ||
 		(!is_distinct && htable_takes_whole(root) && !(path->path.pathkeys != NIL && may_be_merged_for_page(root, rel)));
+	bool		stops_early = lookup != NULL ? lookup->early_stop != HTABLE_STOP_NEVER :
+		htable_may_stop_early(root, path->path.pathkeys) ||
+		(path->path.param_info != NULL && htable_is_tested_for_existence(root, rel));
 	bool		locked = htable_target_is_locked(root, rel->relid);
 	Division	division;
 	List	   *deciding;
@@ -656,8 +570,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 
 	divide_clauses(&cx, clauses, lookup, &division);
 	/* which of the processes delivers the rows of a LIMIT nobody knows */
-	if (!path->path.parallel_aware && limit_is_ours(root, rel, path, division.local))
-		limit = push_limit(&cx, root->parse);
+	if (!path->path.parallel_aware && htable_limit_is_ours(root, rel, path, division.local))
+		limit = htable_push_limit(&cx);
 
 	/*
 	 * Cells that HBase has tested are decoded all the same: bytes of another
@@ -667,6 +581,9 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	/* A lookup join places each row by its indexed columns. */
 	if (index != NULL && lookup != NULL)
 		deciding = list_concat(deciding, extract_actual_clauses(index->rinfos, false));
+	/* So does a scan in the order of an index, whose key may also have columns that other clauses fix. */
+	if (index != NULL && index->order.sorted_parts > 0)
+		deciding = list_concat(deciding, extract_actual_clauses(clauses, false));
 	wanted = htable_columns_wanted(root, rel, deciding);
 	uses = locked ? NIL : htable_mapuse_find(root, rel, info->mapping, clauses);
 	htable_map_use(info->mapping, uses);
@@ -701,7 +618,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_LOCAL_REASONS] = division.local_reasons;
 	items[HTABLE_PRIVATE_MAP_KEYS] = uses;
 	items[HTABLE_PRIVATE_MAP_MEMBERS] = htable_map_members(info->mapping);
-	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole);
+	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole && (division.points || !stops_early));
 	items[HTABLE_PRIVATE_ANY_ORDER] = makeBoolean(whole && htable_enable_any_order && path->path.pathkeys == NIL);
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && (path->path.pathkeys != NIL || is_distinct));
 	items[HTABLE_PRIVATE_TARGET] = target;
@@ -710,9 +627,19 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_SPOOL] = index == NULL || division.skip == NIL ? division.spool : NIL;
 	items[HTABLE_PRIVATE_SKIP] = index == NULL ? division.skip : NIL;
 	items[HTABLE_PRIVATE_SEEK] = seek;
-	items[HTABLE_PRIVATE_INDEX] = index != NULL ? htable_index_plan(index, info->mapping, &cx.exprs) : NIL;
+	if (index != NULL)
+	{
+		bool		in_batches = htable_enable_index_batches && (stops_early || index->order.sorted_parts > 0) &&
+			path->path.pathkeys == NIL && target == NIL;
+
+		items[HTABLE_PRIVATE_INDEX] = htable_index_plan(&cx, index, stops_early && !in_batches);
+		items[HTABLE_PRIVATE_INDEX_BATCHES] = in_batches ? htable_index_plan_batches(&cx, &index->order) : NIL;
+	}
+	/* Without a join or an index, a larger table would get much the same plan. */
+	if (path->path.param_info == NULL && index == NULL && (info->indexes != NIL || !is_alone(root)))
+		items[HTABLE_PRIVATE_REPLAN_ROWS] = htable_growth_plan_item(info);
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
-	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs);
+	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs, division.points);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)
 		private = lappend(private, items[i]);
 	return make_foreignscan(htable_columns_shown(&path->path, tlist), division.local, rel->relid, cx.exprs,

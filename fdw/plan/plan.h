@@ -9,6 +9,7 @@
 #ifndef HTABLE_PLAN_H
 #define HTABLE_PLAN_H
 
+#include "fdw/source/lookup.h"
 #include "fdw/statistics/statistics.h"
 
 /* ---- mapuse.c: which members of maps a query uses ---- */
@@ -143,13 +144,38 @@ extern List *htable_order_for_joins(PlannerInfo *root, RelOptInfo *rel,
 extern HtableScanOrder htable_order_of_keys(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mapping,
 											const bool *single, bool reversed);
 
+/* How the order of a secondary index matches the query's.  HtableIndexBatchesPlanItem describes the fields. */
+typedef struct HtableIndexOrder
+{
+	int			fixed_parts;
+	int			sorted_parts;	/* 0 if the index does not give the first sort key. */
+	bool		has_all_sort_keys;
+	bool		reversed;
+	int			wrap_byte;
+} HtableIndexOrder;
+
+/*
+ * Matches the pathkeys `wanted` with the row key of an index.  `single` and `not_null` tell for each of its parts
+ * whether the quals fix it to one value, or reject NULL.
+ */
+extern HtableIndexOrder htable_order_of_index(RelOptInfo *rel, const HtableMapping *entries, List *wanted,
+											  const bool *single, const Bitmapset *not_null);
+
+/*
+ * Sets *order to the direction that begins with the key part's value that an aggregate such as min or max returns.
+ * Returns false unless the aggregate is of that kind, and sorts as the part's bytes do.
+ */
+extern bool htable_order_for_aggregate(const Aggref *aggregate, const HtableMapping *mapping, int part,
+									   HtableScanOrder *order);
+
 /* ---- seek_plan.c: paths that read their key ranges in pieces ---- */
 
 /*
  * Returns n if the query needs only one row for each distinct value of the first n key parts, and otherwise 0.  The
  * relation must be the only one that the query reads.  *within is the order in which that row is its group's first.
+ * Sets *any_direction if any row of a group will do.
  */
-extern int	htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within);
+extern int	htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within, bool *any_direction);
 
 /*
  * These turn a plain scan's path into one that reads its key ranges in pieces, and adjust its cost: to return signed
@@ -190,7 +216,8 @@ typedef struct HtableRelInfo
 	/* Whether an expression of the scan has a hashed sub-select whose result may change between rescans. */
 	bool		has_changing_hash;
 	bool		analyzed;		/* Whether the table has statistics from ANALYZE. */
-	struct HtableTableSize *size;	/* Size reported by HBase if there are no statistics, or NULL. */
+	double		analyzed_rows;	/* Number of rows that ANALYZE has found, plus the transaction's later changes. */
+	struct HtableTableSize *size;	/* Current size reported by HBase, or NULL. */
 
 	/* Computed on demand by selectivity.c. */
 	bool		has_key_part;	/* Whether key_clauses and key_part have been computed. */
@@ -210,8 +237,9 @@ extern void htable_cost_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *
 							 double *rows, Cost *startup, Cost *total);
 
 /* Like htable_cost_scan, for a scan that reads `entries` entries of a secondary index. */
+struct HtableIndexUse;
 extern void htable_cost_index_scan(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info,
-								   const HtableMapping *index,
+								   const struct HtableIndexUse *use,
 								   double entries, double *rows, Cost *startup, Cost *total);
 
 /* Estimates the number of rows in the key ranges of the classified clauses. */
@@ -254,6 +282,24 @@ extern int	htable_cost_cell_bytes(const HtableMapping *mapping, const HtableColu
 /* Returns the size in bytes of a row's first cell.  Before ANALYZE it returns the whole row's size, or 0 if unknown. */
 extern double htable_cost_first_cell_bytes(const HtableRelInfo *info);
 
+/* ---- growth.c: what has changed since ANALYZE ---- */
+
+/* Returns the current number of rows of an analyzed table, whose info->size is known. */
+extern double htable_growth_scale_rows(const HtableRelInfo *info, double analyzed_rows, BlockNumber analyzed_pages);
+
+/*
+ * Sets *new_keys to the keys outside the histogram's span, and returns their share of the table's `tuples` rows.  The
+ * histogram and info->size must have landmarks.
+ */
+extern double htable_growth_share_of_new_keys(const HtableRelInfo *info, double tuples,
+											  const HtableTableSize *histogram, HtableRangeSet **new_keys);
+
+/* Returns the plan item HTABLE_PRIVATE_REPLAN_ROWS. */
+extern Integer *htable_growth_plan_item(const HtableRelInfo *info);
+
+/* Discards the cached plans if the scan's table has outgrown its plan.  The current execution continues. */
+extern void htable_growth_check_plan(const HtableScanDesc *desc);
+
 /* ---- index_plan.c: scans that find their rows by a secondary index ---- */
 
 typedef struct HtableIndexUse
@@ -263,14 +309,11 @@ typedef struct HtableIndexUse
 	List	   *rinfos;			/* RestrictInfos that narrow the index's key ranges. */
 	List	   *conds;			/* Pushed-down condition for each member of `rinfos`. */
 	double		entries;		/* Estimated number of index entries in the key ranges of `conds`. */
+	HtableIndexOrder order;		/* Set if the scan ends after the first rows in the query's order. */
 } HtableIndexUse;
 
 /* Finds the usable secondary indexes for HtableRelInfo.indexes.  Before ANALYZE it may lower rel->rows. */
 extern void htable_index_plan_begin(PlannerInfo *root, RelOptInfo *rel);
-
-/* Matches clauses to an index, without estimating entries.  Returns NULL unless a clause in `wanted` narrows it. */
-extern HtableIndexUse *htable_index_use(PlannerInfo *root, RelOptInfo *rel, const struct HtableIndex *index,
-										List *rinfos, List *wanted);
 
 /*
  * Returns the most selective index for the restrictions and `join_clauses`, or NULL.  If there are join clauses, the
@@ -278,8 +321,24 @@ extern HtableIndexUse *htable_index_use(PlannerInfo *root, RelOptInfo *rel, cons
  */
 extern HtableIndexUse *htable_index_choose(PlannerInfo *root, RelOptInfo *rel, List *join_clauses);
 
-/* Returns the plan item HTABLE_PRIVATE_INDEX, and appends the right operands of the index's conditions to *exprs. */
-extern List *htable_index_plan(const HtableIndexUse *use, const HtableMapping *table, List **exprs);
+/*
+ * Returns the index from which the first rows in the query's order take the fewest entries, and sets *entries to their
+ * number.  Returns NULL if there is none, or if the query needs other rows, too.
+ */
+extern HtableIndexUse *htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel, double *entries);
+
+/* Matches the final clauses of a scan to the index of its path, since a partitionwise join translates clauses. */
+extern HtableIndexUse *htable_index_rematch(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *chosen,
+											List *clauses);
+
+/*
+ * Returns the plan item HTABLE_PRIVATE_INDEX, and appends the right operands of the index's conditions to cx->exprs.
+ * `is_page` says that a table scan would end at the query's LIMIT.
+ */
+extern List *htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_page);
+
+/* Returns the plan item HTABLE_PRIVATE_INDEX_BATCHES.  It appends LIMIT and OFFSET to cx->exprs if it needs them. */
+extern List *htable_index_plan_batches(HtableClauseContext *cx, const HtableIndexOrder *order);
 
 /* ---- rowcost.c: what one row costs, and which conditions are worth a filter ---- */
 
@@ -357,6 +416,7 @@ typedef struct HtableLookupPlan
 	int			param;			/* Executor parameter through which the two sides communicate. */
 	/* Plan node on the join's outer side that reads a batch of rows ahead; it is planned first. */
 	CustomScan *ahead;
+	HtableEarlyStop early_stop;
 } HtableLookupPlan;
 
 /* Returns a copy of `path` that is marked as the inner side of the lookup join. */
@@ -369,9 +429,9 @@ extern bool htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptIn
 
 /*
  * Returns the plan item HTABLE_PRIVATE_LOOKUP, and makes the outer side's node compute those of `exprs` that depend on
- * the outer row.
+ * the outer row.  `by_keys` says that the scan reads single row keys.
  */
-extern List *htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs);
+extern List *htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, bool by_keys);
 
 /* ---- unique_key.c: is the row key unique, as a primary key would be? ---- */
 
@@ -397,6 +457,9 @@ extern bool htable_unique_key_has_columns(const HtableUniqueKey *key, const List
 
 /* Returns the key's column names as a comma-separated list, as in ON CONFLICT (...). */
 extern const char *htable_unique_key_column_list(const HtableUniqueKey *key);
+
+/* Shows the planner a foreign table's row key as a unique index, if each value has one stored form. */
+extern void htable_unique_key_add_index(PlannerInfo *root, RelOptInfo *rel);
 
 /* ---- merge_source.c: the values of a MERGE that are computed only for the action that needs them ---- */
 
@@ -425,7 +488,31 @@ extern void htable_conflict_refuse_transition_tables(Oid relid);
 /* Strips RelabelType and CoerceToDomain nodes, the casts that leave a value unchanged. */
 extern Node *htable_strip_relabels(Node *node);
 
-/* ---- plan.c: paths, the plan's private list ---- */
+/* ---- limit_plan.c: queries that need only their first rows ---- */
+
+/* Does the query read only this relation, or the one of which it is a partition or an arm? */
+extern bool htable_is_all_of_query(PlannerInfo *root, RelOptInfo *rel);
+
+/* Does the query return its rows one by one, without groups, windows or DISTINCT? */
+extern bool htable_passes_rows_on(const Query *query);
+
+/* Has the query a LIMIT, and no clause on the relation but those that key ranges decide? */
+extern bool htable_is_page_of_keys(PlannerInfo *root, RelOptInfo *rel);
+
+/* Does the result depend only on the first LIMIT + OFFSET rows of the relation that pass its quals? */
+extern bool htable_limit_counts_rows_of(PlannerInfo *root, RelOptInfo *rel);
+
+/* May the query's LIMIT go to the region servers?  `local` has the path's clauses that are checked locally. */
+extern bool htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local);
+
+/* Appends LIMIT and OFFSET to cx->exprs, and returns their positions, with -1 for an absent one. */
+extern List *htable_push_limit(HtableClauseContext *cx);
+
+/* May LIMIT or EXISTS end the query after the first rows of a path with these pathkeys? */
+extern bool htable_may_stop_early(PlannerInfo *root, List *pathkeys);
+
+/* Is the relation the inner side of a semi-join or an anti-join, which needs only one match of each outer row? */
+extern bool htable_is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel);
 
 /*
  * Adjusts the costs of a query's final paths so that a prepared statement keeps its generic plan whatever its LIMIT is.
@@ -434,6 +521,9 @@ extern void htable_price_pages(PlannerInfo *root, RelOptInfo *final);
 
 /* Returns whether the query is expected to fetch all rows, unlike one with a cursor or a LIMIT. */
 extern bool htable_takes_whole(PlannerInfo *root);
+
+/* ---- plan.c: paths, the plan's private list ---- */
+
 extern void htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid);
 extern ForeignScan *htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid,
 										 ForeignPath *path, List *tlist, List *clauses,

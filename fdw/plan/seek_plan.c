@@ -35,12 +35,16 @@
 
 /* ---- which queries need one row of each group ---- */
 
-/* Returns the expressions that determine the result if the query ignores duplicate rows, and otherwise NIL. */
+/*
+ * Returns the expressions that determine the result if the query ignores duplicate rows, and otherwise NIL.  With GROUP
+ * BY they may have one further aggregate, which is returned in *extreme; the caller must check that it is min or max.
+ */
 static List *
-exprs_defining_distinct_rows(PlannerInfo *root)
+exprs_defining_distinct_rows(PlannerInfo *root, Aggref **extreme)
 {
 	const Query *query = root->parse;
 	List	   *all = list_make2(root->processed_tlist, query->havingQual);
+	List	   *exprs = NIL;
 	ListCell   *lc;
 
 	if (query->commandType != CMD_SELECT || root->rowMarks != NIL || query->hasWindowFuncs || query->hasTargetSRFs ||
@@ -51,10 +55,17 @@ exprs_defining_distinct_rows(PlannerInfo *root)
 		return get_sortgrouplist_exprs(query->distinctClause, root->processed_tlist);
 	foreach(lc, pull_var_clause((Node *) all, PVC_INCLUDE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
 	{
-		if (!IsA(lfirst(lc), Var) && !(IsA(lfirst(lc), Aggref) && lfirst_node(Aggref, lc)->aggdistinct != NIL))
+		Aggref	   *aggregate = IsA(lfirst(lc), Aggref) ? lfirst(lc) : NULL;
+
+		if (IsA(lfirst(lc), Var) || (aggregate != NULL && aggregate->aggdistinct != NIL))
+			exprs = lappend(exprs, lfirst(lc));
+		else if (aggregate != NULL && query->groupClause != NIL && list_length(aggregate->args) == 1 &&
+				 aggregate->aggfilter == NULL && (*extreme == NULL || equal(*extreme, aggregate)))
+			*extreme = aggregate;
+		else
 			return NIL;
 	}
-	return all;
+	return exprs;
 }
 
 /*
@@ -80,12 +91,13 @@ key_part_number_of_column(PlannerInfo *root, const RelOptInfo *rel, const Node *
 }
 
 int
-htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within)
+htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within, bool *any_direction)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	int			nkeys = info->mapping->nkeys;
 	List	   *wanted = NIL;
 	int			nparts = 0;
+	Aggref	   *extreme = NULL;
 	Node	   *quals;
 	bool	   *single;
 	ListCell   *lc;
@@ -93,7 +105,7 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 	if (!htable_enable_skip_scan || nkeys < 2 || info->by_keys || rel->lateral_relids != NULL ||
 		!htable_order_is_usable(info->mapping))
 		return 0;
-	foreach(lc, pull_var_clause((Node *) exprs_defining_distinct_rows(root),
+	foreach(lc, pull_var_clause((Node *) exprs_defining_distinct_rows(root, &extreme),
 								PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
 	{
 		int			part = key_part_number_of_column(root, rel, lfirst(lc));
@@ -104,12 +116,22 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 	quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
 	if (nparts == 0 || nparts == nkeys || contain_volatile_functions(quals) || contain_subplans(quals))
 		return 0;
+	if (extreme != NULL)
+	{
+		Node	   *argument = (Node *) linitial_node(TargetEntry, extreme->args)->expr;
+		int			part = key_part_number_of_column(root, rel, htable_strip_relabels(argument));
+
+		/* The first row for each value of the preceding key parts has their extreme. */
+		return part >= 0 && htable_order_for_aggregate(extreme, info->mapping, part, within) && part >= nparts ?
+			part : 0;
+	}
 	if (!root->parse->hasAggs && root->parse->groupClause == NIL && root->parse->hasDistinctOn)
 		wanted = list_difference_ptr(root->sort_pathkeys, root->distinct_pathkeys);
 	single = palloc_array(bool, nkeys);
 	for (int i = 0; i < nkeys; i++)
 		single[i] = i < nparts || info->restrictions.single[i];
 	*within = htable_order_find(root, rel, wanted, single, true);
+	*any_direction = wanted == NIL;
 	return list_length(within->pathkeys) == list_length(wanted) ? nparts : 0;
 }
 
@@ -121,6 +143,7 @@ estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	List	   *vars = NIL;
+	double		groups;
 
 	for (int i = 0; i < nparts; i++)
 	{
@@ -132,8 +155,10 @@ estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts)
 	}
 	if (vars == NIL)
 		return 1;
+	/* PostgreSQL lets many groups grow with the table.  If they have not, a seek gains much; if so, it has a budget. */
+	groups = Min(estimate_num_groups(root, vars, rel->tuples, NULL, NULL), Max(info->analyzed_rows, 1));
 	/* Key ranges select whole groups, so their share of the rows is their share of the groups. */
-	return clamp_row_est(estimate_num_groups(root, vars, rel->tuples, NULL, NULL) *
+	return clamp_row_est(groups *
 						 (info->restrictions.skip != NULL || info->restrictions.single[0] ? 1 :
 						  Min(htable_cost_rows_read(root, rel, &info->restrictions) / Max(rel->tuples, 1), 1)));
 }

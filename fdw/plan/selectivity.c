@@ -9,6 +9,8 @@
  * between two others as if any of its bytes could be any letter or digit, by
  * which a range inside a bar of the histogram may be off a hundredfold; keys
  * show which bytes they are made of (keyspace.c).  All else is PostgreSQL's.
+ *
+ * Keys outside the histogram get the rows that have been added since ANALYZE.
  */
 #include "clause_common.h"
 
@@ -16,8 +18,15 @@
 #include "catalog/pg_statistic.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
+
+/* An inequality with a lower selectivity than this lies beyond the histogram, for which PostgreSQL assumes 0.0001. */
+#define BEYOND_HISTOGRAM_SELECTIVITY	0.001
+
+/* The share of the rows added since ANALYZE that are assumed to pass it: a guess between a narrow range and all. */
+#define NEW_ROWS_SELECTIVITY			0.1
 
 /* Fills in the values of a clause's right sides.  It returns false if one is not known while planning. */
 static bool
@@ -95,9 +104,9 @@ known_ranges(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified
 
 /* ---- the histogram of the key ---- */
 
-/* The key of a value of its one column; false: there is none. */
-static bool
-key_of_value(HtableMapping *mapping, Datum value, HtableBytes *key)
+/* The keys of a value of the first key part; NULL: there are none. */
+static const HtableRange *
+keys_of_value(HtableMapping *mapping, Datum value)
 {
 	List	   *equal = list_make3(makeInteger(HTABLE_COND_COMPARE), makeInteger(HTABLE_EQ),
 								   makeInteger(0));
@@ -108,79 +117,139 @@ key_of_value(HtableMapping *mapping, Datum value, HtableBytes *key)
 															  makeInteger(0), equal)),
 										mapping, &values);
 
-	if (ranges == NULL || ranges->nranges == 0)
-		return false;
-	*key = ranges->ranges[0].lower;
-	return true;
+	return ranges != NULL && ranges->nranges > 0 ? ranges->ranges : NULL;
 }
 
-/* The bounds of a histogram as landmarks: between two of them are as many rows each time. */
+/*
+ * The values of the first key part in its statistics as landmarks.  Between two bounds of a histogram are as many rows
+ * each time.  If there are further key parts or most common values, the landmarks tell only the span of the keys, and
+ * the size is 0.
+ */
 static HtableTableSize *
-size_of_histogram(HtableMapping *mapping, const AttStatsSlot *slot, MemoryContext context)
+size_of_histogram(HtableMapping *mapping, const AttStatsSlot *bounds, const AttStatsSlot *common, MemoryContext context)
 {
-	HtableBytes *keys = palloc(sizeof(HtableBytes) * slot->nvalues);
+	bool		is_span = mapping->nkeys > 1 || common->nvalues > 0;
+	HtableBytes *keys = palloc(sizeof(HtableBytes) * 2 * (bounds->nvalues + common->nvalues));
 	HtableTableSize *size;
 	int			n = 0;
 
-	for (int i = 0; i < slot->nvalues; i++)
+	for (int i = 0; i < bounds->nvalues + common->nvalues; i++)
 	{
-		if (key_of_value(mapping, slot->values[i], &keys[n]))
-			n++;
+		const HtableRange *range = keys_of_value(mapping, i < bounds->nvalues ? bounds->values[i] :
+												 common->values[i - bounds->nvalues]);
+
+		if (range != NULL)
+			keys[n++] = range->lower;
+		if (range != NULL && is_span && range->has_upper)
+			keys[n++] = range->upper;
 	}
 	context = MemoryContextSwitchTo(context);
 	for (int i = 0; i < n; i++)
 		keys[i] = htable_bytes_copy(keys[i]);
-	size = htable_tablesize_of_keys(keys, n < 2 ? 0 : n, n - 1);
+	size = htable_tablesize_of_keys(keys, n < 2 ? 0 : n, is_span ? 0 : n - 1);
 	MemoryContextSwitchTo(context);
 	return size;
 }
 
-/*
- * What the statistics of the key say; NULL: nothing of use.  Keys that are more
- * frequent than others are no row keys but those of several versions or cells.
- */
+/* What the statistics of the key say; NULL: nothing of use. */
 static HtableTableSize *
 read_histogram(HtableMapping *mapping, MemoryContext context)
 {
 	HtableTableSize *size = NULL;
-	AttStatsSlot slot;
+	AttStatsSlot bounds;
+	AttStatsSlot common;
 	HeapTuple	tuple;
 
 	tuple = SearchSysCache3(STATRELATTINH, ObjectIdGetDatum(mapping->relid),
 							Int16GetDatum(mapping->keys[0].column->attnum), BoolGetDatum(false));
 	if (!HeapTupleIsValid(tuple))
 		return NULL;
-	if (!get_attstatsslot(&slot, tuple, STATISTIC_KIND_MCV, InvalidOid, 0) &&
-		get_attstatsslot(&slot, tuple, STATISTIC_KIND_HISTOGRAM, InvalidOid, ATTSTATSSLOT_VALUES))
-	{
-		if (slot.valuetype == mapping->keys[0].column->typid)
-			size = size_of_histogram(mapping, &slot, context);
-	}
-	free_attstatsslot(&slot);
+	get_attstatsslot(&bounds, tuple, STATISTIC_KIND_HISTOGRAM, InvalidOid, ATTSTATSSLOT_VALUES);
+	get_attstatsslot(&common, tuple, STATISTIC_KIND_MCV, InvalidOid, ATTSTATSSLOT_VALUES);
+	if ((bounds.nvalues > 0 ? bounds.valuetype : common.valuetype) == mapping->keys[0].column->typid)
+		size = size_of_histogram(mapping, &bounds, &common, context);
+	free_attstatsslot(&bounds);
+	free_attstatsslot(&common);
 	ReleaseSysCache(tuple);
 	return size;
 }
 
 /* ---- clauses ---- */
 
+/* Is the clause an inequality on a later key part, such as a time, that the statistics say hardly any row passes? */
+static bool
+is_beyond_histogram(PlannerInfo *root, RelOptInfo *rel, RestrictInfo *rinfo)
+{
+	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
+	RegProcedure estimator = is_opclause(rinfo->clause) ? get_oprrest(((OpExpr *) rinfo->clause)->opno) : InvalidOid;
+	Bitmapset  *columns = NULL;
+
+	if (estimator != F_SCALARGTSEL && estimator != F_SCALARGESEL && estimator != F_SCALARLTSEL &&
+		estimator != F_SCALARLESEL)
+		return false;
+	pull_varattnos((Node *) rinfo->clause, rel->relid, &columns);
+	for (int i = 1; i < mapping->nkeys; i++)
+	{
+		if (bms_is_member(mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber, columns))
+			return htable_selectivity_of_core(root, rel, list_make1(rinfo)) < BEYOND_HISTOGRAM_SELECTIVITY;
+	}
+	return false;
+}
+
+/* Like htable_selectivity_of_core, but some of the rows that are newer than the statistics pass such inequalities. */
+static double
+selectivity_with_new_rows(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
+{
+	double		added = rel->tuples - ((HtableRelInfo *) rel->fdw_private)->analyzed_rows;
+	double		part = htable_selectivity_of_core(root, rel, rinfos);
+	ListCell   *lc;
+
+	foreach(lc, added > 0 ? rinfos : NIL)
+	{
+		if (is_beyond_histogram(root, rel, lfirst(lc)))
+			return Max(part, added / rel->tuples * NEW_ROWS_SELECTIVITY *
+					   selectivity_with_new_rows(root, rel, list_delete_ptr(list_copy(rinfos), lfirst(lc))));
+	}
+	return part;
+}
+
 /* Holds the key ranges of the relation's restrictions against what is known of where keys are. */
 static void
 find_key_part(PlannerInfo *root, RelOptInfo *rel)
 {
 	HtableRelInfo *info = rel->fdw_private;
-	const HtableTableSize *size = info->size;
+	const HtableTableSize *size = info->size != NULL && info->size->nlandmarks > 0 ? info->size : NULL;
+	const HtableTableSize *histogram = NULL;
 	HtableRangeSet *ranges = NULL;
+	HtableRangeSet *new_keys;
+	double		new_share = 0;
 	List	   *used;
 
 	info->has_key_part = true;
-	if (info->analyzed ? info->mapping->nkeys == 1 && rel->tuples >= 1 : size != NULL)
+	if (info->analyzed ? (info->mapping->nkeys == 1 || size != NULL) && rel->tuples >= 1 : size != NULL)
 		ranges = known_ranges(root, rel, &info->restrictions, &used);
-	if (ranges != NULL && info->analyzed)
-		size = htable_mapping_histogram(info->mapping, read_histogram);
-	if (ranges == NULL || size == NULL || size->nlandmarks == 0)
+	if (ranges == NULL)
+		return;
+	if (!info->analyzed)
+	{
+		info->key_clauses = used;
+		info->key_part = htable_tablesize_part(size, ranges, size->keys);
+		return;
+	}
+	histogram = htable_mapping_histogram(info->mapping, read_histogram);
+	if (histogram == NULL || histogram->nlandmarks == 0)
+		return;
+	if (size != NULL)
+		new_share = htable_growth_share_of_new_keys(info, rel->tuples, histogram, &new_keys);
+	if (histogram->keys == 0 && new_share == 0)
 		return;
 	info->key_clauses = used;
-	info->key_part = htable_tablesize_part(size, ranges, info->analyzed ? rel->tuples : size->keys);
+	info->key_part = (1 - new_share) * (histogram->keys > 0 ? htable_tablesize_part(histogram, ranges, rel->tuples) :
+										selectivity_with_new_rows(root, rel, used));
+	if (new_share > 0)
+		info->key_part += new_share * htable_tablesize_part(size, htable_ranges_intersect(ranges, new_keys), rel->tuples) /
+			htable_tablesize_part(size, new_keys, rel->tuples);
+	info->key_part = Min(info->key_part, 1);
 }
 
 /*
@@ -203,6 +272,6 @@ htable_selectivity(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 	if (!info->has_key_part)
 		find_key_part(root, rel);
 	if (info->key_clauses == NIL || list_difference_ptr(info->key_clauses, rinfos) != NIL)
-		return htable_selectivity_of_core(root, rel, rinfos);
-	return info->key_part * htable_selectivity_of_core(root, rel, list_difference_ptr(rinfos, info->key_clauses));
+		return selectivity_with_new_rows(root, rel, rinfos);
+	return info->key_part * selectivity_with_new_rows(root, rel, list_difference_ptr(rinfos, info->key_clauses));
 }

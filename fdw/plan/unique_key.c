@@ -16,6 +16,7 @@
 #include "access/table.h"
 #include "catalog/pg_inherits.h"
 #include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
 #include "partitioning/partdesc.h"
 #include "rewrite/rewriteHandler.h"
 #include "utils/builtins.h"
@@ -23,6 +24,7 @@
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
 #include "utils/rel.h"
+#include "utils/typcache.h"
 
 /* The relations of a partition hierarchy, as lists of OIDs. */
 typedef struct PartitionHierarchy
@@ -248,4 +250,68 @@ htable_unique_key_column_list(const HtableUniqueKey *key)
 	foreach(lc, key->names)
 		appendStringInfo(&text, "%s%s", text.len > 0 ? ", " : "", quote_identifier(strVal(lfirst(lc))));
 	return text.data;
+}
+
+/* ---- the row key as a unique index ---- */
+
+/* Do equal values of this key part have the same bytes, whichever program has written them? */
+static bool
+part_has_one_stored_form(const HtableKeyPart *part)
+{
+	const HtableColumn *column = part->column;
+
+	/* Phoenix's separator may be left out at the end of a key, and has two forms in descending order. */
+	if (part->end == HTABLE_PART_PREFIXED ||
+		(part->end == HTABLE_PART_PHOENIX && (part->cuts || column->codec->descending)))
+		return false;
+	return column->codec->canonical &&
+		htable_type_gives_unique_keys(column->typid, column->typmod, column->collation, column->codec->encoding);
+}
+
+static bool
+has_left_join(const Query *query)
+{
+	ListCell   *lc;
+
+	foreach(lc, query->rtable)
+	{
+		if (lfirst_node(RangeTblEntry, lc)->rtekind == RTE_JOIN &&
+			lfirst_node(RangeTblEntry, lc)->jointype == JOIN_LEFT)
+			return true;
+	}
+	return false;
+}
+
+/* Only the removal of a LEFT JOIN gains much from the index, so other queries do not pay for it. */
+void
+htable_unique_key_add_index(PlannerInfo *root, RelOptInfo *rel)
+{
+	const RangeTblEntry *table = planner_rt_fetch(rel->relid, root);
+	const HtableMapping *mapping;
+	IndexOptInfo *index;
+
+	if (!htable_enable_unique_key || rel->reloptkind != RELOPT_BASEREL || table->inh || !has_left_join(root->parse) ||
+		!htable_has_relation(table->relid))
+		return;
+	mapping = htable_mapping_make(table->relid);
+	if (mapping->options->shape != HTABLE_SHAPE_ROW || mapping->nkeys == 0 || mapping->as_of != NULL)
+		return;
+	index = makeNode(IndexOptInfo);
+	index->rel = rel;
+	index->unique = index->immediate = index->hypothetical = true;
+	index->ncolumns = index->nkeycolumns = mapping->nkeys;
+	index->indexkeys = palloc_array(int, mapping->nkeys);
+	index->indexcollations = palloc_array(Oid, mapping->nkeys);
+	index->opfamily = palloc_array(Oid, mapping->nkeys);
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		const HtableColumn *column = mapping->keys[i].column;
+
+		index->indexkeys[i] = column->attnum;
+		index->indexcollations[i] = column->collation;
+		index->opfamily[i] = lookup_type_cache(getBaseType(column->typid), TYPECACHE_BTREE_OPFAMILY)->btree_opf;
+		if (!part_has_one_stored_form(&mapping->keys[i]) || !OidIsValid(index->opfamily[i]))
+			return;
+	}
+	rel->indexlist = list_make1(index);
 }

@@ -59,6 +59,8 @@ htable_pipeline_build(HtableScanDesc *desc, bool runs)
 	 * their rows in the node's slot.
 	 */
 	top = htable_stage_create(&htable_decode_stage, desc, top);
+	if (htable_plan_item(desc, HTABLE_PRIVATE_INDEX_BATCHES) != NULL)
+		top = htable_stage_create(&htable_index_batch_stage, desc, top);
 	if (htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) != NULL)
 		top = htable_stage_create(&htable_lookup_stage, desc, top);
 	return top;

@@ -5,6 +5,7 @@
 #include "source.h"
 
 #include "executor/executor.h"
+#include "utils/rel.h"
 
 typedef struct DecodeStage
 {
@@ -29,9 +30,10 @@ decode_stage_open(HtableSource *source, HtableRequest *request)
 	return htable_source_open(source->input, request);
 }
 
-static bool
-slot_passes_quals(ForeignScanState *node, ExprState *quals)
+bool
+htable_slot_passes_quals(ForeignScanState *node, ExprState *quals)
 {
+	node->ss.ss_ScanTupleSlot->tts_tableOid = RelationGetRelid(node->ss.ss_currentRelation);
 	node->ss.ps.ps_ExprContext->ecxt_scantuple = node->ss.ss_ScanTupleSlot;
 	return ExecQual(quals, node->ss.ps.ps_ExprContext);
 }
@@ -51,10 +53,10 @@ decode_stage_next_row(HtableSource *source, HtableSourceRow *row)
 			htable_decoder_load(decoder, row->cells);
 		}
 		if (htable_decoder_next(decoder, node->ss.ss_ScanTupleSlot) &&
-			(likely(!row->recheck) || slot_passes_quals(node, node->fdw_recheck_quals)))
+			(likely(!row->recheck) || htable_slot_passes_quals(node, node->fdw_recheck_quals)))
 		{
 			if (unlikely(((DecodeStage *) source)->is_distinct))
-				row->has_passed = row->has_passed || slot_passes_quals(node, node->ss.ps.qual);
+				row->has_passed = row->has_passed || htable_slot_passes_quals(node, node->ss.ps.qual);
 			return true;
 		}
 	}

@@ -5,7 +5,7 @@
  *
  * An entry is only a candidate, whose row is fetched and tested.  So surplus entries are harmless, and missing ones
  * are not.  index.c finds the indexes of a table, index_layout.c matches their keys with its columns, and
- * index_stage.c reads them.
+ * index_stage.c reads them, for a LIMIT in the batches that index_batches.c asks for.
  */
 #ifndef HTABLE_INDEX_H
 #define HTABLE_INDEX_H
@@ -15,6 +15,9 @@
 
 /* Approximate bytes of work_mem for each row key that an index lists, not counting the key's own bytes. */
 #define HTABLE_INDEX_KEY_OVERHEAD_BYTES	(sizeof(rc_range) + 16)
+
+/* Factor by which the limit on the entries to read grows, if the previous limit was too low. */
+#define HTABLE_INDEX_LIMIT_GROWTH	4
 
 typedef struct HtableIndex
 {
@@ -39,8 +42,38 @@ typedef enum HtableIndexPlanItem
 	/* Integer: the position in fdw_exprs at which the operands of the index's conditions begin. */
 	HTABLE_INDEX_FIRST_EXPR,
 	/* Boolean: each indexed cell has one value, so a matching row has one possible entry. */
-	HTABLE_INDEX_IS_FIXED
+	HTABLE_INDEX_IS_FIXED,
+
+	/* The members of HTABLE_INDEX_ALTERNATIVES lack the following items. */
+	HTABLE_INDEX_EXPECTED_ENTRIES,	/* Integer: the number of entries up to which the planner's choice stands. */
+	HTABLE_INDEX_MAX_ENTRIES,	/* Integer: the number of entries beyond which a table scan is cheaper; 0 if unknown. */
+	HTABLE_INDEX_ALTERNATIVES	/* List of Lists like this one: the other indexes that the quals narrow. */
 } HtableIndexPlanItem;
+
+/* Positions in the List HTABLE_PRIVATE_INDEX_BATCHES.  If the query has no order, the items are 0, false or NIL. */
+typedef enum HtableIndexBatchesPlanItem
+{
+	HTABLE_BATCHES_FIXED_PARTS, /* Integer: the number of the index's key parts that precede the first sort key. */
+	HTABLE_BATCHES_SORTED_PARTS,	/* Integer: the number of its key parts up to and including the last sort key. */
+	HTABLE_BATCHES_ALL_SORT_KEYS,	/* Boolean: these parts include all of the query's sort keys. */
+	HTABLE_BATCHES_REVERSED,	/* Boolean: the index is read backward. */
+	/*
+	 * Integer: values of the first sort key that begin with a lower byte belong after all others, in a forward read.
+	 * That puts negative numbers in two's complement first, or Phoenix's NULL last.
+	 */
+	HTABLE_BATCHES_WRAP_BYTE,
+	HTABLE_BATCHES_LIMIT		/* IntList: the positions of LIMIT and OFFSET in fdw_exprs. */
+} HtableIndexBatchesPlanItem;
+
+/* A request for the rows of the first entries in some key ranges of an index. */
+typedef struct HtableIndexBatch
+{
+	HtableRangeSet *ranges;
+	int64		limit;			/* Maximum number of entries. */
+	bool		reversed;
+	bool		is_partial;		/* Output: the read has only the rows of these entries, rather than all rows. */
+	rc_bytes	last_entry;		/* Output: the last entry, without salt; empty if the ranges have no further ones. */
+} HtableIndexBatch;
 
 /* ---- index_layout.c ---- */
 
@@ -105,6 +138,9 @@ extern void htable_indexes_check_write(const HtableMapping *table, Oid userid, C
 
 /* Returns the unsalted key ranges to read in the scan's secondary index, given the current values of fdw_exprs. */
 extern HtableRangeSet *htable_index_key_ranges_to_scan(const HtableScanDesc *desc, const HtableValues *values);
+
+/* Returns the number of entries beyond which the scan reads the table instead, by the plan or by work_mem. */
+extern int64 htable_index_max_entries(const HtableScanDesc *desc);
 
 /* Returns the ranges of index keys whose leading parts, given by `used`, equal the slot's values. */
 extern HtableRangeSet *htable_index_ranges_of_row(const HtableIndex *index, const HtableMapping *table,

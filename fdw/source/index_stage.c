@@ -5,6 +5,9 @@
  * It collects all candidates first, since a row may have several entries, and the overlay needs key order.  The read
  * keeps all its predicates, so whatever goes wrong with the index, the request can be passed on unchanged.
  *
+ * The planner often has to guess how many entries an index lists.  If there are far more, the stage tries the other
+ * indexes and the table's own key ranges, each up to a limit that grows until one of them ends within it.
+ *
  * A row that changes meanwhile may move its entry from the unread part of the ranges to the part that has been read.
  * A raw scan still finds the deleted entry, unless a major compaction has removed it.  Phoenix's mark for unverified
  * entries is ignored, since after a failed write the only right entry has it.
@@ -23,22 +26,39 @@
  */
 #define USE_DELETED_INDEX_ENTRIES_FOR_MS	60000
 
+/* Limit on the entries from which other ways to the rows are tried.  Fetching fewer rows costs only a few RPCs more. */
+#define MIN_ENTRIES_TO_TRY_ALTERNATIVES	400
+
 typedef struct IndexStage
 {
 	HtableSource source;
-	/* Why the table was scanned instead of the index; NULL if that has not happened. */
-	const char *table_scan_reason;
+	/* Why the planned index was not used; NULL if it always was. */
+	const char *not_used_reason;
+	int64		first_read_at;	/* Time of the first read of an index, in ms; 0 before it. */
 
 	/* State of the current execution of the scan, which ends with a rescan. */
 	HtableFetch fetch;
 	bool		input_is_open;
+} IndexStage;
+
+/* One read of an index, and the row keys that it has found. */
+typedef struct IndexSearch
+{
+	const List *planned;		/* The index's description in the plan. */
+	HtableIndex *index;			/* NULL if the index has changed since planning. */
+	const HtableIndexBatch *batch;	/* If not NULL, its ranges are read in key order. */
+	int64		limit;			/* Maximum number of entries to read; 0 for all. */
+
+	MemoryContext context;		/* Memory of the following fields. */
 	rc_range   *keys;
 	size_t		nkeys;
 	size_t		capacity;
 	Size		bytes;
-} IndexStage;
+	rc_bytes	last_entry;		/* The entry that reached the limit, without its salt; otherwise empty. */
+} IndexSearch;
 
 static const char too_many_keys[] = "The row keys exceed work_mem.";
+static const char too_many_entries[] = "The index lists too many rows.";
 
 static void *
 index_plan_item(const HtableScanDesc *desc, HtableIndexPlanItem item)
@@ -55,13 +75,27 @@ index_stage_begin(HtableSource *source)
 
 /* ---- ranges of entries ---- */
 
+static HtableRangeSet *
+key_ranges_of_index(const List *planned, const HtableIndex *index, const HtableValues *values)
+{
+	int			first = intVal(list_nth(planned, HTABLE_INDEX_FIRST_EXPR));
+	HtableValues own = {values->n - first, values->values + first, values->nulls + first, values->types + first};
+
+	return htable_pushdown_ranges(list_nth(planned, HTABLE_INDEX_CONDS), index->entries, &own);
+}
+
 HtableRangeSet *
 htable_index_key_ranges_to_scan(const HtableScanDesc *desc, const HtableValues *values)
 {
-	int			first = intVal(index_plan_item(desc, HTABLE_INDEX_FIRST_EXPR));
-	HtableValues own = {values->n - first, values->values + first, values->nulls + first, values->types + first};
+	return key_ranges_of_index(htable_plan_item(desc, HTABLE_PRIVATE_INDEX), desc->index, values);
+}
 
-	return htable_pushdown_ranges(index_plan_item(desc, HTABLE_INDEX_CONDS), desc->index->entries, &own);
+int64
+htable_index_max_entries(const HtableScanDesc *desc)
+{
+	int64		planned = intVal(index_plan_item(desc, HTABLE_INDEX_MAX_ENTRIES));
+
+	return planned > 0 ? planned : (int64) work_mem * 1024 / HTABLE_INDEX_KEY_OVERHEAD_BYTES;
 }
 
 HtableRangeSet *
@@ -102,24 +136,31 @@ htable_index_key_for_row(const HtableScanDesc *desc, const TupleTableSlot *slot,
 
 /* ---- candidates ---- */
 
+/* Opens stage->fetch for the keys in unsalted ranges of the table or of an index.  `read` has the other settings. */
 static void
-open_index_table_scanner(IndexStage *stage, const HtableRequest *request, const HtableRangeSet *ranges)
+open_key_scanner(IndexStage *stage, const HtableRequest *request, const HtableMapping *mapping, HtableRangeSet *ranges,
+				 rc_read read)
 {
 	HtableScanDesc *desc = stage->source.desc;
-	const HtableMapping *entries = desc->index->entries;
-	rc_read		read = {
-		.table = htable_text_bytes(entries->table_name),.ranges = htable_fetch_ranges(ranges),
-		.nranges = ranges->nranges,
-		.raw = request->entries != NULL || !boolVal(index_plan_item(desc, HTABLE_INDEX_IS_FIXED)),
-		.time_to = PG_INT64_MAX,.max_versions = 1,.cache_blocks = true,.filter_ranges = request->read.filter_ranges,
-		.whole = true,.any_order = true,.small_rows = true,.scan_window = request->read.scan_window,
-		.scan_concurrency = request->read.scan_concurrency,.fetch_bytes = request->read.fetch_bytes
-	};
 
-	htable_columnset_families(&read, entries);
+	if (read.any_order)
+		ranges = htable_salt_ranges(mapping, ranges);
+	else
+		read.salt_buckets = mapping->options->salt_buckets;
+	read.table = htable_text_bytes(mapping->table_name);
+	read.ranges = htable_fetch_ranges(ranges);
+	read.nranges = ranges->nranges;
+	read.time_to = PG_INT64_MAX;
+	read.max_versions = 1;
+	read.cache_blocks = read.whole = read.small_rows = true;
+	read.filter_ranges = request->read.filter_ranges;
+	read.scan_window = request->read.scan_window;
+	read.scan_concurrency = request->read.scan_concurrency;
+	read.fetch_bytes = request->read.fetch_bytes;
+	htable_columnset_families(&read, mapping);
 	read.filter = read.raw ? htable_fetch_no_values_filter(desc->connection) :
 		htable_fetch_key_filter(desc->connection);
-	stage->fetch = (HtableFetch) {desc->connection, entries->table_name, &desc->counters.stats};
+	stage->fetch = (HtableFetch) {desc->connection, mapping->table_name, &desc->counters.stats};
 	htable_fetch_open(&stage->fetch, &read);
 }
 
@@ -140,60 +181,60 @@ index_entry_deleted_before(const rc_row *entry, int64 time)
 	return true;
 }
 
-/* Adds a row key that the index lists to stage->keys. Returns false if the keys now exceed work_mem. */
+/* Adds a row key that the index lists to search->keys. Returns false if the keys now exceed work_mem. */
 static bool
-add_candidate_row_key(IndexStage *stage, rc_bytes key)
+add_candidate_row_key(IndexSearch *search, rc_bytes key)
 {
-	if (stage->nkeys == stage->capacity)
+	if (search->nkeys == search->capacity)
 	{
-		stage->capacity *= 2;
-		stage->keys = repalloc_huge(stage->keys, sizeof(rc_range) * stage->capacity);
+		search->capacity *= 2;
+		search->keys = repalloc_huge(search->keys, sizeof(rc_range) * search->capacity);
 	}
 	key = htable_bytes_copy(key);
-	stage->keys[stage->nkeys++] = (rc_range) {key, key, true, true};
-	stage->bytes += HTABLE_INDEX_KEY_OVERHEAD_BYTES + key.len;
-	return stage->bytes <= Min((Size) work_mem * 1024, MaxAllocSize);
+	search->keys[search->nkeys++] = (rc_range) {key, key, true, true};
+	search->bytes += HTABLE_INDEX_KEY_OVERHEAD_BYTES + key.len;
+	return search->bytes <= Min((Size) work_mem * 1024, MaxAllocSize);
 }
 
 /*
- * Stops this scan from using the index, and returns `reason`.  `replans` discards cached plans, which might now scan
- * the table many times, or could use another index.
+ * Stops this scan from using the index, and returns `reason`.  `discard_plans` discards cached plans, which might now
+ * scan the table many times, or could use another index.
  */
 static const char *
-stop_using_index(IndexStage *stage, const char *reason, bool discard_plans)
+stop_using_index(HtableIndex *index, const char *reason, bool discard_plans)
 {
-	if (stage->source.desc->index != NULL)
-		stage->source.desc->index->is_lost = true;
+	if (index != NULL)
+		index->is_lost = true;
 	if (discard_plans)
 		ResetPlanCache();
 	return reason;
 }
 
 static const char *
-fall_back_or_raise_index_error(IndexStage *stage, const rc_error *err)
+fall_back_or_raise_index_error(const HtableScanDesc *desc, HtableIndex *index, const rc_error *err)
 {
-	const HtableScanDesc *desc = stage->source.desc;
-
 	if (!htable_status_means_index_unreadable(err->status))
-		htable_raise(desc->connection, desc->index->entries->table_name, err);
-	htable_index_avoid_in_plans(desc->connection, desc->mapping, desc->index);
-	return stop_using_index(stage, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
+		htable_raise(desc->connection, index->entries->table_name, err);
+	htable_index_avoid_in_plans(desc->connection, desc->mapping, index);
+	return stop_using_index(index, err->status == RC_ACCESS_DENIED ? "HBase does not let the user read the index." :
 							"The index is missing or disabled in HBase.", true);
 }
 
 /*
- * Adds the row keys of the open scanner's index entries to stage->keys.  Returns NULL, or the reason why the list is
- * incomplete.
+ * Adds the row keys of the open scanner's index entries to search->keys.  Returns NULL, or the reason why the list is
+ * useless.
  */
 static const char *
-collect_row_keys_of_entries(IndexStage *stage, const HtableRangeSet *wanted, MemoryContext scratch)
+collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search, const HtableRangeSet *wanted)
 {
 	const HtableScanDesc *desc = stage->source.desc;
+	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry", ALLOCSET_SMALL_SIZES);
 	/*
 	 * In an application's index, a delete marker may have the timestamp of the deleted cells rather than the time of
 	 * the deletion, so deleted entries of any age count.
 	 */
-	int64		since = OidIsValid(desc->index->relid) ? 0 : htable_instant_now() - USE_DELETED_INDEX_ENTRIES_FOR_MS;
+	int64		since = OidIsValid(search->index->relid) ? 0 : stage->first_read_at - USE_DELETED_INDEX_ENTRIES_FOR_MS;
+	int64		nentries = 0;
 	const rc_row *entry;
 	StringInfoData buffer;
 	rc_error	err;
@@ -209,71 +250,202 @@ collect_row_keys_of_entries(IndexStage *stage, const HtableRangeSet *wanted, Mem
 		CHECK_FOR_INTERRUPTS();
 		if (entry == NULL)
 			return NULL;
+		if (++nentries == search->limit)
+			search->last_entry = htable_bytes_copy(htable_salt_skip(search->index->entries, entry->key));
 		if (index_entry_deleted_before(entry, since))
 			continue;
 		caller = MemoryContextSwitchTo(scratch);
-		is_valid = htable_row_key_from_index_entry(desc->index, desc->mapping, entry->key, &buffer);
+		is_valid = htable_row_key_from_index_entry(search->index, desc->mapping, entry->key, &buffer);
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(scratch);
 		key = (rc_bytes) {(const uint8_t *) buffer.data, buffer.len};
 		if (!is_valid)
 			return "An entry of the index is malformed.";
-		if (htable_ranges_contain(wanted, htable_salt_skip(desc->mapping, key)) && !add_candidate_row_key(stage, key))
+		if (htable_ranges_contain(wanted, htable_salt_skip(desc->mapping, key)) && !add_candidate_row_key(search, key))
 			return too_many_keys;
 	}
-	return fall_back_or_raise_index_error(stage, &err);
+	return fall_back_or_raise_index_error(desc, search->index, &err);
 }
 
-/* Returns the reason why the index is unusable now, so that the table must be scanned; NULL if it is usable. */
+/* Returns the reason why the index is unusable now; NULL if it is usable. */
 static const char *
-why_index_is_unusable(IndexStage *stage)
+why_index_is_unusable(IndexStage *stage, HtableIndex *index)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 	const char *obstacle;
 
-	if (desc->index != NULL && desc->index->is_lost)
-		return stage->table_scan_reason;
-	obstacle = desc->index == NULL ? "The index has changed." :
-		htable_why_index_is_unreadable(desc->connection, desc->mapping, desc->index);
-	return obstacle != NULL ? stop_using_index(stage, obstacle, true) : NULL;
+	if (index != NULL && index->is_lost)
+		return stage->not_used_reason;
+	obstacle = index == NULL ? "The index has changed." :
+		htable_why_index_is_unreadable(desc->connection, desc->mapping, index);
+	return obstacle != NULL ? stop_using_index(index, obstacle, true) : NULL;
 }
 
 /*
- * Fills stage->keys with the row keys that the index lists, and returns NULL; or returns why the table must be scanned
- * instead.
+ * Reads an index into search->keys, and returns NULL if they are complete.  Otherwise returns the reason, which is
+ * too_many_entries if only the limit has ended the read.
  */
 static const char *
-read_row_keys_from_index(IndexStage *stage, const HtableRequest *request)
+search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
+{
+	const char *obstacle = why_index_is_unusable(stage, search->index);
+	HtableRangeSet *ranges;
+	MemoryContext caller;
+
+	search->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates", ALLOCSET_DEFAULT_SIZES);
+	if (obstacle != NULL)
+		return obstacle;
+	caller = MemoryContextSwitchTo(search->context);
+	ranges = search->batch != NULL ? search->batch->ranges : request->entries != NULL ? request->entries :
+		key_ranges_of_index(search->planned, search->index, &request->values);
+	ranges = htable_ranges_keys(ranges);
+	search->capacity = 16;
+	search->keys = palloc_array(rc_range, search->capacity);
+	if (ranges->nranges > 0)
+	{
+		open_key_scanner(stage, request, search->index->entries, ranges, (rc_read) {
+			.raw = request->entries != NULL || !boolVal(list_nth(search->planned, HTABLE_INDEX_IS_FIXED)),
+			.any_order = search->batch == NULL,.reversed = search->batch != NULL && search->batch->reversed,
+			.limit = search->limit
+		});
+		obstacle = collect_row_keys_of_entries(stage, search, request->ranges);
+		htable_fetch_close(&stage->fetch, false);
+		/* Check the index again, since a rebuild may have emptied it while it was being read. */
+		if (obstacle == NULL)
+			obstacle = why_index_is_unusable(stage, search->index);
+	}
+	MemoryContextSwitchTo(caller);
+	return obstacle == NULL && search->last_entry.len > 0 ? too_many_entries : obstacle;
+}
+
+/* ---- other ways to the rows ---- */
+
+/* Replaces *search by that of another index, and returns true, if one has fewer entries than search->limit. */
+static bool
+find_smaller_index(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
 {
 	const HtableScanDesc *desc = stage->source.desc;
-	const HtableRangeSet *ranges;
+	ListCell   *lc;
+
+	foreach(lc, (List *) index_plan_item(desc, HTABLE_INDEX_ALTERNATIVES))
+	{
+		IndexSearch other = {
+			lfirst(lc), htable_index_rebuild_from_plan(desc->mapping, lfirst(lc)), NULL, search->limit
+		};
+
+		if (search_index(stage, request, &other) == NULL)
+		{
+			MemoryContextDelete(search->context);
+			*search = other;
+			return true;
+		}
+		MemoryContextDelete(other.context);
+	}
+	return false;
+}
+
+/* Do the request's own key ranges have fewer than `limit` rows? */
+static bool
+key_ranges_are_smaller(IndexStage *stage, const HtableRequest *request, int64 limit)
+{
+	int64		nrows = 0;
+
+	if (htable_pushdown_is_all(request->ranges, stage->source.desc->mapping))
+		return false;
+	open_key_scanner(stage, request, stage->source.desc->mapping, request->ranges,
+					 (rc_read) {.any_order = true,.limit = limit});
+	while (htable_fetch_next(&stage->fetch) != NULL)
+		nrows++;
+	htable_fetch_close(&stage->fetch, false);
+	return nrows < limit;
+}
+
+/* Returns the limit on the entries of the first read of the planned index; 0 for none. */
+static int64
+first_entry_limit(const HtableScanDesc *desc, const HtableRequest *request)
+{
+	if (request->batch != NULL || request->entries != NULL)
+		return request->batch != NULL ? request->batch->limit : request->max_rows;
+	if (index_plan_item(desc, HTABLE_INDEX_ALTERNATIVES) == NULL &&
+		htable_pushdown_is_all(request->ranges, desc->mapping))
+		return intVal(index_plan_item(desc, HTABLE_INDEX_MAX_ENTRIES));
+	return Max(intVal(index_plan_item(desc, HTABLE_INDEX_EXPECTED_ENTRIES)), MIN_ENTRIES_TO_TRY_ALTERNATIVES);
+}
+
+/* Fills *search with the row keys to read, and returns NULL; or returns why the table must be scanned instead. */
+static const char *
+find_row_keys(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
+{
+	const HtableScanDesc *desc = stage->source.desc;
+	int64		most = intVal(index_plan_item(desc, HTABLE_INDEX_MAX_ENTRIES));
+	int64		limit = first_entry_limit(desc, request);
 	const char *obstacle;
 
+	if (most == 0)
+		most = PG_INT64_MAX;
 	if (request->takes_all)
 		return "One scan has read the rows for all executions.";
 	if (!htable_enable_index)
-		return stop_using_index(stage, "\"htable_fdw.enable_index\" is off.", false);
+		return stop_using_index(desc->index, "\"htable_fdw.enable_index\" is off.", false);
 	if (request->as_of.time_to != PG_INT64_MAX)
-		return stop_using_index(stage, "The table is read as of a moment.", false);
-	if ((obstacle = why_index_is_unusable(stage)) != NULL)
-		return obstacle;
-	ranges = htable_salt_ranges(desc->index->entries, request->entries != NULL ? request->entries :
-								htable_index_key_ranges_to_scan(desc, &request->values));
-	stage->nkeys = stage->bytes = 0;
-	stage->capacity = 16;
-	stage->keys = palloc_array(rc_range, stage->capacity);
-	if (ranges->nranges == 0)
-		return NULL;
-	open_index_table_scanner(stage, request, ranges);
-	obstacle = collect_row_keys_of_entries(stage, request->ranges,
-										   AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry",
-																 ALLOCSET_SMALL_SIZES));
-	htable_fetch_close(&stage->fetch, false);
-	/* Check the index again, since a rebuild may have emptied it while it was being read. */
-	return obstacle != NULL ? obstacle : why_index_is_unusable(stage);
+		return stop_using_index(desc->index, "The table is read as of a moment.", false);
+	for (;; limit = Min(limit * HTABLE_INDEX_LIMIT_GROWTH, most))
+	{
+		*search = (IndexSearch) {htable_plan_item(desc, HTABLE_PRIVATE_INDEX), desc->index, request->batch, limit};
+		obstacle = search_index(stage, request, search);
+		if (obstacle != too_many_entries || request->entries != NULL)
+			return obstacle;
+		if (limit >= MIN_ENTRIES_TO_TRY_ALTERNATIVES && find_smaller_index(stage, request, search))
+		{
+			stage->not_used_reason = "Another index lists fewer rows.";
+			return NULL;
+		}
+		/* The table's keys are not worth counting if the next read of the index is the last in any case. */
+		if ((request->batch == NULL && limit >= most) ||
+			(limit >= MIN_ENTRIES_TO_TRY_ALTERNATIVES && limit * HTABLE_INDEX_LIMIT_GROWTH < most &&
+			 key_ranges_are_smaller(stage, request, limit)))
+			return too_many_entries;
+		if (request->batch != NULL)
+			return NULL;
+		MemoryContextDelete(search->context);
+	}
 }
 
 /* ---- the stage ---- */
+
+static int
+compare_unsalted_keys(const void *a, const void *b, void *mapping)
+{
+	const rc_bytes *x = a;
+	const rc_bytes *y = b;
+
+	return htable_bytes_compare(htable_salt_skip(mapping, *x), htable_salt_skip(mapping, *y));
+}
+
+/* Makes the request read the row keys that a search has found, in the order that the plan promises. */
+static void
+restrict_read_to_keys(const HtableScanDesc *desc, HtableRequest *request, const IndexSearch *search)
+{
+	rc_read    *read = &request->read;
+
+	read->as_listed = htable_plan_flag(desc, HTABLE_PRIVATE_MERGED);
+	read->salt_buckets = 0;
+	if (read->as_listed)
+		qsort_arg(search->keys, search->nkeys, sizeof(rc_range), compare_unsalted_keys, desc->mapping);
+	else
+		qsort(search->keys, search->nkeys, sizeof(rc_range), htable_bytes_order);
+	read->ranges = search->keys;
+	read->nranges = qunique(search->keys, search->nkeys, sizeof(rc_range), htable_bytes_order);
+	read->cache_blocks = read->cache_blocks || read->nranges <= HTABLE_SHORT_READ;
+	request->nranges = (int) read->nranges;
+	if (search->batch == NULL)
+		return;
+	request->batch->is_partial = true;
+	request->batch->last_entry = search->last_entry;
+	/* A later batch may reach any row that is inserted meanwhile. */
+	if (search->last_entry.len > 0)
+		request->later = request->ranges;
+}
 
 /*
  * Opens the input stage for the row keys that the index lists. Returns true even if it lists none, since the
@@ -283,31 +455,25 @@ static bool
 index_stage_open(HtableSource *source, HtableRequest *request)
 {
 	IndexStage *stage = (IndexStage *) source;
-	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw candidates",
-												  ALLOCSET_DEFAULT_SIZES);
-	MemoryContext caller = MemoryContextSwitchTo(context);
-	const char *obstacle = read_row_keys_from_index(stage, request);
-	rc_read    *read = &request->read;
+	IndexSearch search = {NULL};
+	const char *obstacle;
 
-	MemoryContextSwitchTo(caller);
+	if (stage->first_read_at == 0)
+		stage->first_read_at = htable_instant_now();
+	obstacle = find_row_keys(stage, request, &search);
 	if (obstacle != NULL)
 	{
-		MemoryContextDelete(context);
-		request->has_too_many = obstacle == too_many_keys && request->entries != NULL;
+		if (search.context != NULL)
+			MemoryContextDelete(search.context);
+		request->has_too_many = (obstacle == too_many_keys || obstacle == too_many_entries) && request->entries != NULL;
 		if (request->has_too_many)
 			return false;
-		stage->table_scan_reason = obstacle;
+		stage->not_used_reason = obstacle;
 		htable_request_check_full_scan(source->desc, request);
 	}
 	else
-	{
-		qsort(stage->keys, stage->nkeys, sizeof(rc_range), htable_bytes_order);
-		read->ranges = stage->keys;
-		read->nranges = qunique(stage->keys, stage->nkeys, sizeof(rc_range), htable_bytes_order);
-		read->cache_blocks = read->cache_blocks || read->nranges <= HTABLE_SHORT_READ;
-		request->nranges = (int) read->nranges;
-	}
-	stage->input_is_open = read->nranges > 0 && htable_source_open(source->input, request);
+		restrict_read_to_keys(source->desc, request, &search);
+	stage->input_is_open = request->read.nranges > 0 && htable_source_open(source->input, request);
 	return true;
 }
 
@@ -326,14 +492,18 @@ index_stage_close(HtableSource *source, HtableClose how)
 static void
 index_stage_explain(HtableSource *source, HtableExplainSection part, const HtableCounters *counters, ExplainState *es)
 {
-	const char *table_scan_reason = ((IndexStage *) source)->table_scan_reason;
+	const char *not_used_reason = ((IndexStage *) source)->not_used_reason;
+	const List *batches = htable_plan_item(source->desc, HTABLE_PRIVATE_INDEX_BATCHES);
 
 	if (part != HTABLE_EXPLAIN_QUALS)
 		return;
 	ExplainPropertyText("Row Search", psprintf("found by index %s, then read by key",
 											   strVal(index_plan_item(source->desc, HTABLE_INDEX_NAME))), es);
-	if (table_scan_reason != NULL)
-		ExplainPropertyText("Index Not Used", table_scan_reason, es);
+	if (batches != NIL)
+		ExplainPropertyText("Index Batches", intVal(list_nth(batches, HTABLE_BATCHES_SORTED_PARTS)) > 0 ?
+							"in the order of the query, up to its LIMIT" : "until the query stops", es);
+	if (not_used_reason != NULL)
+		ExplainPropertyText("Index Not Used", not_used_reason, es);
 }
 
 const HtableSourceOps htable_index_stage = {

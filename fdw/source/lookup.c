@@ -9,7 +9,8 @@
  * values.  This also works for uncommitted rows, and after a fallback to a table scan.
  *
  * If the rows exceed the memory limit of a hash table, the batch is retried with fewer outer rows.  The matches of a
- * single outer row are not cached, but read on demand.
+ * single outer row are not cached, but read on demand.  So are those of large groups if the join may stop early, as for
+ * EXISTS or LIMIT.
  */
 #include "lookup.h"
 #include "index.h"
@@ -22,6 +23,12 @@
 
 /* Number of rows between checks of the memory limit. */
 #define ROWS_BETWEEN_MEMORY_CHECKS	64
+
+/* Matches per outer row from which EXISTS looks up each outer row alone: the first response of such a lookup. */
+#define MAX_BATCHED_MATCHES_FOR_EXISTS	100
+
+/* The same limit for the first batch of a join below a LIMIT, which may need only the first outer row. */
+#define MAX_BATCHED_MATCHES_FOR_LIMIT	30
 
 /* A cached inner row, with the values of the decoded columns. */
 typedef struct CachedInnerRow
@@ -39,6 +46,9 @@ typedef struct LookupJoinStage
 	HtableOuterBatch *outer_batch;
 	int			first;			/* Index of this scan's first operand among an outer row's values. */
 	List	   *expr_indexes;	/* For each operand that an outer row supplies, its position in fdw_exprs. */
+
+	HtableEarlyStop early_stop;
+	uint64		given_up_batch; /* Sequence number of the last batch that has had too many matches for that. */
 
 	int		   *columns;		/* The decoded columns, as attnum - 1. */
 	int			ncolumns;
@@ -76,6 +86,7 @@ lookup_stage_begin(HtableSource *source)
 	lookup->outer_batch->scans = lappend(lookup->outer_batch->scans, desc->node);
 	lookup->first = intVal(list_nth(planned, HTABLE_LOOKUP_FIRST));
 	lookup->expr_indexes = (List *) list_nth(planned, HTABLE_LOOKUP_EXPR_INDEXES);
+	lookup->early_stop = intVal(list_nth(planned, HTABLE_LOOKUP_EARLY_STOP));
 	lookup->columns = palloc(sizeof(int) * Max(desc->mapping->natts, 1));
 	while ((member = bms_next_member(desc->decoder->attnos, member)) >= 0)
 		lookup->columns[lookup->ncolumns++] = member - 1;
@@ -237,7 +248,7 @@ compute_row_match_key(const HtableScanDesc *desc, const HtableRequest *request, 
 
 /*
  * Reads and caches the matches of n outer rows, from the current one on.  Returns false if they exceed the memory
- * limit.
+ * limit, or are far more than the join may need.
  */
 static bool
 cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
@@ -246,7 +257,13 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 	HtableRequest request = {.values = htable_request_evaluate_operands(desc)};
 	HtableSourceRow row = {0};
 	bool		fits = true;
+	uint64		rows_before = desc->counters.stats.rows;
 
+	/* A LIMIT that a whole batch has not satisfied is large enough for further batches. */
+	if (lookup->early_stop == HTABLE_STOP_AT_LIMIT && lookup->outer_batch->batch == 1)
+		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_LIMIT * n;
+	else if (lookup->early_stop == HTABLE_STOP_AT_MATCH)
+		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_EXISTS * n;
 	MemoryContextReset(lookup->context);
 	lookup->rows = NULL;
 	lookup->nrows = lookup->max_rows = 0;
@@ -272,7 +289,10 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 		fits = !more || !exceeds_hash_memory(lookup);
 	}
 	htable_source_each(lookup->source.input, close, HTABLE_CLOSE_RUN);
-	if (!fits || request.has_too_many)
+	/* HBase's rows are counted, since the limit applies to them rather than to the rows that the decoder returns. */
+	if (request.max_rows > 0 && desc->counters.stats.rows - rows_before >= (uint64) request.max_rows)
+		lookup->given_up_batch = lookup->batch;
+	if (!fits || request.has_too_many || lookup->given_up_batch == lookup->batch)
 	{
 		lookup->to = lookup->from;
 		return false;
@@ -296,14 +316,16 @@ ensure_matches_are_cached(LookupJoinStage *lookup)
 	if (lookup->batch == outer_batch->batch && outer_batch->current >= lookup->from &&
 		outer_batch->current < lookup->to)
 		return true;
-	for (int n = Min(outer_batch->nrows - outer_batch->current, lookup->max_outer_rows); n > 1; n /= 4)
+	for (int n = Min(outer_batch->nrows - outer_batch->current, lookup->max_outer_rows);
+		 n > 1 && lookup->given_up_batch != outer_batch->batch; n /= 4)
 	{
 		if (cache_matches_of_outer_rows(lookup, n))
 		{
 			lookup->max_outer_rows = n > INT_MAX / 2 ? INT_MAX : Max(lookup->max_outer_rows, n * 2);
 			return true;
 		}
-		lookup->max_outer_rows = Max(n / 4, 1);
+		if (lookup->given_up_batch != outer_batch->batch)
+			lookup->max_outer_rows = Max(n / 4, 1);
 	}
 	outer_batch->keys++;
 	outer_batch->reads++;

@@ -45,11 +45,9 @@ htable_request_computed(const HtableScanDesc *desc)
 	return computed;
 }
 
-/* Returns LIMIT + OFFSET in rows, 0 if there is no limit, or -1 if no row is wanted. */
-static int64
-evaluate_limit_plus_offset(const HtableScanDesc *desc, const HtableValues *values)
+int64
+htable_evaluate_limit_plus_offset(const List *positions, const HtableValues *values)
 {
-	List	   *positions = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
 	int64		sum = 0;
 
 	if (positions == NIL)
@@ -214,7 +212,7 @@ htable_request_resolve(HtableScanDesc *desc, HtableRequest *request)
 
 	if (request->values.values == NULL)
 		request->values = htable_request_evaluate_operands(desc);
-	request->limit = evaluate_limit_plus_offset(desc, values);
+	request->limit = htable_evaluate_limit_plus_offset(htable_plan_item(desc, HTABLE_PRIVATE_LIMIT), values);
 	request->conds = request->sent_conds = htable_plan_item(desc, HTABLE_PRIVATE_CELL_CONDS);
 	if (unsent != NIL)
 		request->sent_conds = list_copy_head(request->conds, list_length(request->conds) - linitial_int(unsent));
@@ -279,10 +277,10 @@ htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, boo
 	read->cache_blocks = options->cache_blocks;
 	read->scan_window = htable_enable_overlap ? options->scan_window : 0;
 	read->scan_concurrency = options->scan_concurrency;
-	read->whole = request->takes_all || htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE);
+	read->whole = request->takes_all || request->max_rows > 0 || htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE);
 	read->any_order = htable_plan_flag(desc, HTABLE_PRIVATE_ANY_ORDER);
 	read->reversed = htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED);
 	read->filter_ranges = htable_enable_range_filter && options->can->filters;
-	read->limit = (uint64) request->limit;
+	read->limit = (uint64) (request->limit > 0 ? request->limit : request->max_rows);
 	choose_columns_to_read(desc, request);
 }

@@ -67,6 +67,9 @@ typedef enum HtableFdwPrivateIndex
 	/* The ranges are read piecewise, for DISTINCT or signed key order; see HtableSeekPlanItem. */
 	HTABLE_PRIVATE_SEEK,
 	HTABLE_PRIVATE_INDEX,		/* A secondary index supplies the row keys; see HtableIndexPlanItem. */
+	/* The secondary index is read in batches; see HtableIndexBatchesPlanItem. */
+	HTABLE_PRIVATE_INDEX_BATCHES,
+	HTABLE_PRIVATE_REPLAN_ROWS, /* Integer: the number of rows in the table beyond which the plan is outdated. */
 	HTABLE_PRIVATE_LOOKUP		/* The scan is the inner side of a lookup join; see HtableLookupJoinPlanItem. */
 } HtableFdwPrivateIndex;
 
@@ -179,7 +182,9 @@ typedef struct HtableRequest
 	HtableRangeSet *later;
 	HtableRangeFeed *feed;
 	HtableRangeSet *entries;	/* Ranges of the index's keys; NULL to compute them from `values`. */
-	bool		has_too_many;	/* Output: the row keys that the index lists exceed work_mem, so no read was opened. */
+	struct HtableIndexBatch *batch; /* If not NULL, the rows of these index entries are enough for now. */
+	int64		max_rows;		/* If not 0, the caller gives up when HBase has sent this many rows or index entries. */
+	bool		has_too_many;	/* Output: `entries` exceed work_mem or max_rows, so no read was opened. */
 	bool		gave_up;		/* The skip scan that computed `ranges` gave up while it searched the whole table. */
 	bool		takes_all;		/* All rows will be fetched, regardless of the plan's expectation. */
 
@@ -202,6 +207,12 @@ typedef struct HtableRequest
 
 /* Evaluates fdw_exprs.  Like the other htable_request functions, it allocates in the current memory context. */
 extern HtableValues htable_request_evaluate_operands(const HtableScanDesc *desc);
+
+/*
+ * Returns LIMIT + OFFSET in rows, 0 if there is no limit, or -1 if no row is wanted.  `positions` is an IntList like
+ * HTABLE_PRIVATE_LIMIT.
+ */
+extern int64 htable_evaluate_limit_plus_offset(const List *positions, const HtableValues *values);
 
 /* Returns the plan's conditions that compute key parts. */
 extern List *htable_request_computed(const HtableScanDesc *desc);
@@ -319,7 +330,10 @@ struct HtableSource
 /* The stages of a scan's pipeline. Only pipeline.c, which assembles them, refers to these. */
 extern const HtableSourceOps htable_lookup_stage, htable_decode_stage, htable_spool_stage, htable_seek_stage,
 	htable_read_stage, htable_open_scan_stage, htable_row_mark_stage, htable_overlay_stage, htable_index_stage,
-	htable_two_step_stage;
+	htable_index_batch_stage, htable_two_step_stage;
+
+/* Tests quals on the row in the node's slot, before the executor does.  Defined in decode_stage.c. */
+extern bool htable_slot_passes_quals(ForeignScanState *node, ExprState *quals);
 
 /* Makes a stage on top of `input`, in the query's memory context. */
 extern HtableSource *htable_stage_create(const HtableSourceOps *ops, HtableScanDesc *desc, HtableSource *input);

@@ -526,8 +526,13 @@ htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, Blo
 		HtableRegionSizes all = htable_probe_regions_or_all(connection, mapping);
 		double		least;
 		double		most;
+		bool		may_measure = mapping->options->use_remote_estimate && mapping->options->analyze_size >= LEAST_BUDGET;
+		double		measured = may_measure ? htable_sizes_measure_bytes(connection, mapping) : -1;
 
 		sum_bytes(all.regions, all.n, &least, &bytes, &most);
+		/* The planner compares relpages with its own estimate, so it is measured alike, if the budget allows. */
+		if (measured >= 0)
+			bytes = measured;
 	}
 	htable_session_release_owned(connection);
 	bytes += htable_changed_bytes(mapping);

@@ -1,6 +1,6 @@
 /*
  * sizes.c
- *		The session's cache of size estimates for tables that were never analyzed.
+ *		The session's cache of size estimates.
  *
  * Region servers are asked at most once a minute, and failures are cached, too.  A statement may involve many foreign
  * tables of one HBase table, such as partitions.  The regions are then fetched once, the first few foreign tables get
@@ -13,9 +13,12 @@
  */
 #include "statistics.h"
 
+#include "access/htup_details.h"
 #include "access/xact.h"
+#include "catalog/pg_class.h"
 #include "utils/float.h"
 #include "utils/memutils.h"
+#include "utils/syscache.h"
 
 /* Total time that planning one statement may spend on size estimates. */
 #define ESTIMATE_BUDGET_PER_STATEMENT_MS	1000
@@ -41,6 +44,10 @@
 /* Maximum number of foreign tables of one HBase table that are estimated individually. */
 #define MAX_ESTIMATES_PER_HBASE_TABLE	8
 
+/* An analyzed table is estimated again once the session has added this share of its rows, and at least 1000. */
+#define REESTIMATE_AFTER_ADDED_SHARE	0.1
+#define REESTIMATE_AFTER_ADDED_ROWS		1000
+
 /* Cached size of a foreign table. */
 typedef struct ForeignTableSizeEntry
 {
@@ -50,6 +57,7 @@ typedef struct ForeignTableSizeEntry
 	int64		until;			/* Expiry time, in ms of the connection's clock. */
 	HtableTableSize *size;		/* NULL if no estimate could be made. */
 	double		measured_rows;	/* size->keys when it was estimated, before this session's later writes. */
+	float4		reltuples;		/* The foreign table's reltuples when it was estimated; -1 before ANALYZE. */
 } ForeignTableSizeEntry;
 
 /* Cached regions of an HBase table, and the sizes of its foreign tables. */
@@ -103,6 +111,7 @@ find_or_add_size_entry(HtableConnection *connection, HBaseTableSizeCache *table,
 	entry = palloc0(sizeof(ForeignTableSizeEntry));
 	entry->relid = relid;
 	entry->shape = shape;
+	entry->reltuples = -1;
 	table->sizes = lappend(table->sizes, entry);
 	MemoryContextSwitchTo(caller);
 	return entry;
@@ -307,8 +316,21 @@ has_time_left_for_estimates(SizeEstimationState *sizes)
 	return sizes->spent_ms < ESTIMATE_BUDGET_PER_STATEMENT_MS;
 }
 
+static float4
+get_reltuples(Oid relid)
+{
+	HeapTuple	tuple = SearchSysCache1(RELOID, ObjectIdGetDatum(relid));
+	float4		reltuples;
+
+	if (!HeapTupleIsValid(tuple))
+		return -1;
+	reltuples = ((Form_pg_class) GETSTRUCT(tuple))->reltuples;
+	ReleaseSysCache(tuple);
+	return reltuples;
+}
+
 static HtableTableSize *
-get_table_size(HtableConnection *connection, const HtableMapping *mapping)
+get_table_size(HtableConnection *connection, const HtableMapping *mapping, float4 reltuples)
 {
 	SizeEstimationState *sizes = get_sizing_state(connection);
 	HBaseTableSizeCache *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, mapping->table_name,
@@ -319,8 +341,18 @@ get_table_size(HtableConnection *connection, const HtableMapping *mapping)
 														   mapping->options->shape);
 	HtableMapping whole = *mapping;
 
+	/* A share of the whole table is too rough to be compared with what ANALYZE has found. */
+	if (!alone && reltuples > 0)
+		return NULL;
 	if (!alone)
 		whole.key_prefix.len = 0;
+	/* Another session's ANALYZE is newer than the estimate, beside which the table could seem to have shrunk. */
+	else if (entry->reltuples != reltuples)
+	{
+		if (entry->until > 0)
+			entry->until = table->until = 0;
+		entry->reltuples = reltuples;
+	}
 	if (now >= entry->until)
 	{
 		if (now < sizes->unreachable_until || !has_time_left_for_estimates(sizes))
@@ -343,9 +375,21 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 		return NULL;
 	connection = htable_session_acquire(mapping->serverid, userid);
 	htable_session_own(connection);
-	size = get_table_size(connection, mapping);
+	size = get_table_size(connection, mapping, get_reltuples(mapping->relid));
 	htable_session_release_owned(connection);
 	return size;
+}
+
+double
+htable_sizes_measure_bytes(HtableConnection *connection, const HtableMapping *mapping)
+{
+	SizeEstimationState *sizes = get_sizing_state(connection);
+	const HtableTableSize *size;
+
+	htable_sizes_forget(connection, mapping->table_name);
+	sizes->spent_ms = 0;
+	size = get_table_size(connection, mapping, -1);
+	return size != NULL ? size->keys * size->bytes : -1;
 }
 
 double
@@ -402,6 +446,10 @@ static void
 add_written_rows_to_estimate(ForeignTableSizeEntry *entry, double rows)
 {
 	entry->size->keys = Max(entry->size->keys + rows, 0);
+	/* The new keys may lie beyond the histogram, which only HBase can tell. */
+	if (entry->reltuples > 0 && entry->size->keys - entry->measured_rows >
+		Max(REESTIMATE_AFTER_ADDED_SHARE * entry->measured_rows, REESTIMATE_AFTER_ADDED_ROWS))
+		entry->until = 0;
 	if (entry->size->keys <= 2 * entry->measured_rows)
 		return;
 	entry->size->nlandmarks = 0;
@@ -429,6 +477,8 @@ htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid
 			if (entry->size != NULL &&
 				(entry->relid == relid || !OidIsValid(entry->relid)))
 				add_written_rows_to_estimate(entry, rows);
+			if (entry->size != NULL && entry->until == 0 && entry->relid == relid)
+				table->until = 0;
 		}
 	}
 }

@@ -82,7 +82,7 @@ extern bool htable_probe_range(const HtableMapping *mapping, const HtableRegion 
 extern HtableRegion *htable_probe_cut_buckets(const HtableMapping *mapping,
 											  const HtableRegion *regions, int *n);
 
-/* ---- tablesize.c: sizes of tables that were never analyzed ---- */
+/* ---- tablesize.c: sizes of tables by a few probes ---- */
 
 /* A point of a table's key distribution: `rows` HBase rows have keys below `key`. */
 typedef struct HtableLandmark
@@ -160,6 +160,11 @@ extern void htable_shared_size_drop_outdated(HtableConnection *connection, const
  * The result lives as long as the statement.
  */
 extern HtableTableSize *htable_sizes_get(const HtableMapping *mapping, Oid userid);
+
+/*
+ * Estimates the size of a foreign table anew, for relpages.  Returns its bytes, or -1 if HBase does not answer in time.
+ */
+extern double htable_sizes_measure_bytes(HtableConnection *connection, const HtableMapping *mapping);
 
 /*
  * Returns the size in bytes of the largest region in these ranges of an HBase table, or 0 if it is unknown.  `ranges`

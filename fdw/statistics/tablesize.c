@@ -1,6 +1,6 @@
 /*
  * tablesize.c
- *		Sizes of tables that were never analyzed.
+ *		Sizes of tables, estimated without ANALYZE.
  *
  * Region servers tell how large the regions are, in whole MB; a few rows from
  * the beginning and the end of some regions tell how large a row is, where keys

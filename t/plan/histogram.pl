@@ -1,6 +1,7 @@
 # histogram.pl - estimates of key ranges follow the key's statistics, although sessions cache its histogram.
 #
-# The table keeps its number of rows, so that ANALYZE changes nothing but pg_statistic.
+# The table keeps its number of rows, so that ANALYZE changes nothing but pg_statistic.  The planner does not ask HBase
+# for the current keys.
 use strict;
 use warnings;
 
@@ -17,7 +18,7 @@ my ($db, $session) = ($t->connect, $t->connect);
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta");
 $db->do(qq{CREATE FOREIGN TABLE f (id text OPTIONS (column ':key') COLLATE "C", v int)
-	SERVER hbase OPTIONS (table_name '$table', family 'a')});
+	SERVER hbase OPTIONS (table_name '$table', family 'a', use_remote_estimate 'off')});
 
 sub replace_rows
 {

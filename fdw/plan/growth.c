@@ -1,0 +1,97 @@
+/*
+ * growth.c
+ *		Adapts the statistics of ANALYZE to what has happened to a table since.
+ *
+ * Autovacuum never analyzes a foreign table.  So the planner compares relpages, which ANALYZE takes from the size
+ * estimate of sizes.c, with the current estimate.  A bias of that estimate, as by outdated cells, thus cancels out.
+ */
+#include "plan.h"
+
+#include "access/parallel.h"
+#include "utils/plancache.h"
+
+/* A size that has changed by less than this factor counts as unchanged, since a flush alone changes the estimate. */
+#define MIN_GROWTH_FACTOR	1.25
+
+/* Share of a table's rows that may lie outside the histogram although the table has not grown. */
+#define MAX_UNEXPLAINED_NEW_SHARE	0.1
+
+/* A cached plan is discarded once its table has grown by this factor. */
+#define REPLAN_GROWTH_FACTOR	4
+
+/* Plans for tables with fewer rows than this are alike, so growth up to this size discards none. */
+#define REPLAN_MIN_ROWS		250
+
+/* Plans for tables with more rows than this already avoid scans where they can, so their growth is not watched. */
+#define REPLAN_MAX_ROWS		100000
+
+/* Returns the number of SQL rows by the size estimate, with those that the transaction has yet to write. */
+static double
+current_rows(const HtableMapping *mapping, const HtableTableSize *size)
+{
+	return Max(size->keys * size->sql_rows + htable_changed_rows(mapping, -1), 0);
+}
+
+double
+htable_growth_scale_rows(const HtableRelInfo *info, double analyzed_rows, BlockNumber analyzed_pages)
+{
+	double		rows = current_rows(info->mapping, info->size);
+	/* One page stands for any size up to it. */
+	double		by_bytes = analyzed_pages <= 1 ? rows :
+		analyzed_rows * info->size->keys * info->size->bytes / ((double) analyzed_pages * BLCKSZ);
+
+	/* Rows and bytes must agree that the size has changed, and the smaller change counts. */
+	if (Min(rows, by_bytes) > analyzed_rows * MIN_GROWTH_FACTOR)
+		return Min(rows, by_bytes);
+	return Max(rows, by_bytes) < analyzed_rows / MIN_GROWTH_FACTOR ? Max(rows, by_bytes) : analyzed_rows;
+}
+
+static HtableRangeSet *
+span_of_landmarks(const HtableTableSize *size)
+{
+	return htable_ranges_between(&size->landmarks[0].key, true, &size->landmarks[size->nlandmarks - 1].key, true);
+}
+
+/*
+ * The current size estimate only interpolates between a few keys, so a single far key could put most rows outside the
+ * histogram.  It is therefore believed only as far as growth and expiry explain it.
+ */
+double
+htable_growth_share_of_new_keys(const HtableRelInfo *info, double tuples, const HtableTableSize *histogram,
+								HtableRangeSet **new_keys)
+{
+	const HtableRangeSet *now = span_of_landmarks(info->size);
+	const HtableRangeSet *then = span_of_landmarks(histogram);
+	double		remaining = htable_ranges_intersect(now, then)->nranges == 0 ? 0 :
+		htable_tablesize_part(histogram, now, tuples) * Min(info->analyzed_rows / tuples, 1);
+	double		share;
+
+	*new_keys = htable_ranges_union(list_make2(htable_ranges_compare(HTABLE_LT, then->ranges->lower),
+											   htable_ranges_compare(HTABLE_GT, then->ranges->upper)));
+	if (htable_ranges_intersect(now, *new_keys)->nranges == 0)
+		return 0;
+	share = htable_tablesize_part(info->size, *new_keys, tuples);
+	return Min(share, Max(1 - remaining, MAX_UNEXPLAINED_NEW_SHARE));
+}
+
+Integer *
+htable_growth_plan_item(const HtableRelInfo *info)
+{
+	double		rows = info->size != NULL ? current_rows(info->mapping, info->size) : REPLAN_MAX_ROWS;
+
+	return rows < REPLAN_MAX_ROWS && info->mapping->options->can->has_servers ?
+		makeInteger((int) Max(rows, REPLAN_MIN_ROWS) * REPLAN_GROWTH_FACTOR) : NULL;
+}
+
+void
+htable_growth_check_plan(const HtableScanDesc *desc)
+{
+	Integer    *most_rows = htable_plan_item(desc, HTABLE_PRIVATE_REPLAN_ROWS);
+	const HtableTableSize *size;
+
+	if (most_rows == NULL || IsParallelWorker())
+		return;
+	size = htable_sizes_get(desc->mapping, compat_scan_user(desc->node));
+	if (size != NULL && current_rows(desc->mapping, size) > intVal(most_rows))
+		ResetPlanCache();
+}

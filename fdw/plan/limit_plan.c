@@ -1,0 +1,171 @@
+/*
+ * limit_plan.c
+ *		Decides whether a query needs only the first rows of a scan, for LIMIT or EXISTS.
+ */
+#include "plan.h"
+
+#include "optimizer/clauses.h"
+#include "optimizer/optimizer.h"
+#include "optimizer/paths.h"
+
+bool
+htable_is_all_of_query(PlannerInfo *root, RelOptInfo *rel)
+{
+	return bms_equal(root->all_baserels, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids);
+}
+
+bool
+htable_passes_rows_on(const Query *query)
+{
+	return !query->hasAggs && !query->hasWindowFuncs && query->groupClause == NIL && query->groupingSets == NIL &&
+		query->distinctClause == NIL;
+}
+
+bool
+htable_is_page_of_keys(PlannerInfo *root, RelOptInfo *rel)
+{
+	const HtableClause *clauses = ((HtableRelInfo *) rel->fdw_private)->restrictions.clauses;
+
+	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
+	{
+		if (clauses[i].state != HTABLE_CLAUSE_EXACT || clauses[i].target != HTABLE_TARGET_KEY)
+			return false;
+	}
+	return root->parse->limitCount != NULL && htable_is_all_of_query(root, rel) && htable_passes_rows_on(root->parse);
+}
+
+/*
+ * A LIMIT or OFFSET whose value the scan gets as the Limit node does: of parameters, also
+ * with the cast to bigint that PostgreSQL puts around them, and of stable functions.  There
+ * are no columns in it.  A sub-select that is not computed once for both would run twice.
+ */
+static bool
+limit_is_plain(Node *expr)
+{
+	return expr == NULL || !(contain_volatile_functions(expr) || contain_subplans(expr));
+}
+
+bool
+htable_limit_counts_rows_of(PlannerInfo *root, RelOptInfo *rel)
+{
+	Query	   *query = root->parse;
+
+	return query->commandType == CMD_SELECT && query->limitCount != NULL &&
+		query->limitOption == LIMIT_OPTION_COUNT &&
+		limit_is_plain(query->limitCount) && limit_is_plain(query->limitOffset) &&
+		htable_is_all_of_query(root, rel) && htable_passes_rows_on(query) && !query->hasTargetSRFs &&
+		query->setOperations == NULL && !root->hasHavingQual && root->rowMarks == NIL;
+}
+
+/*
+ * Each row of HBase must be at least one row before the LIMIT, with nothing left to filter, join, group or sort here.
+ * A partition or an arm of UNION ALL has to give no more rows than its parent does.
+ */
+bool
+htable_limit_is_ours(PlannerInfo *root, RelOptInfo *rel, ForeignPath *path, List *local)
+{
+	HtableRelInfo *info = rel->fdw_private;
+
+	/* The kind of relation is tested first, since the foreign path of aggregates has no HtableRelInfo. */
+	return IS_SIMPLE_REL(rel) && htable_enable_limit && local == NIL && info->mapping->options->can->limits &&
+		info->mapping->options->shape != HTABLE_SHAPE_VERSIONS &&
+		info->mapping->options->on_bad_key == HTABLE_ON_BAD_ERROR && htable_limit_counts_rows_of(root, rel) &&
+		pathkeys_contained_in(root->sort_pathkeys, path->path.pathkeys);
+}
+
+static bool
+is_unknown(PlannerInfo *root, Node *count)
+{
+	return count != NULL && !IsA(estimate_expression_value(root, count), Const);
+}
+
+/* Does HBase read just the rows of the LIMIT for this path? */
+static bool
+reads_page(PlannerInfo *root, const LimitPath *limit)
+{
+	Path	   *path = limit->subpath;
+
+	if (IsA(path, ProjectionPath))
+		path = ((ProjectionPath *) path)->subpath;
+	if (!IsA(path, ForeignPath) || !htable_is_ours(path->parent->fdwroutine) ||
+		!htable_limit_is_ours(root, path->parent, (ForeignPath *) path, NIL))
+		return false;
+	return htable_is_page_of_keys(root, path->parent);
+}
+
+/*
+ * PostgreSQL takes a LIMIT or OFFSET that it does not know for a tenth of the rows.  Beside that
+ * the plans for given values look cheap, so it would plan each page anew, which takes the session
+ * as long as reading it.  Those plans are this very one, so it gets the price of the least of them.
+ */
+void
+htable_price_pages(PlannerInfo *root, RelOptInfo *final)
+{
+	ListCell   *lc;
+
+	if (root->parent_root != NULL)
+		return;
+	foreach(lc, final->pathlist)
+	{
+		LimitPath  *limit = lfirst(lc);
+
+		if (IsA(limit, LimitPath) && (is_unknown(root, limit->limitCount) || is_unknown(root, limit->limitOffset)) &&
+			reads_page(root, limit))
+			limit->path.total_cost = limit->path.startup_cost = limit->subpath->startup_cost;
+	}
+}
+
+bool
+htable_takes_whole(PlannerInfo *root)
+{
+	/* the first groups by an aggregate are known when all are */
+	if (root->parse->groupClause != NIL && root->sort_pathkeys != NIL &&
+		!list_member_ptr(root->group_pathkeys, linitial(root->sort_pathkeys)))
+		return true;
+	return root->tuple_fraction <= 0 && root->limit_tuples < 0;
+}
+
+List *
+htable_push_limit(HtableClauseContext *cx)
+{
+	List	   *places = NIL;
+	Node	   *exprs[2];
+
+	exprs[0] = cx->root->parse->limitCount;
+	exprs[1] = cx->root->parse->limitOffset;
+	for (int i = 0; i < 2; i++)
+	{
+		if (exprs[i] == NULL)
+		{
+			places = lappend_int(places, -1);
+			continue;
+		}
+		cx->exprs = lappend(cx->exprs, copyObject(exprs[i]));
+		places = lappend_int(places, list_length(cx->exprs) - 1);
+	}
+	return places;
+}
+
+bool
+htable_may_stop_early(PlannerInfo *root, List *pathkeys)
+{
+	/* A tuple fraction of 1 or more is a number of rows, as for EXISTS.  A cursor has a smaller one. */
+	return (root->parse->limitCount != NULL || root->tuple_fraction >= 1) && htable_passes_rows_on(root->parse) &&
+		pathkeys_contained_in(root->sort_pathkeys, pathkeys);
+}
+
+bool
+htable_is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel)
+{
+	ListCell   *lc;
+
+	foreach(lc, root->join_info_list)
+	{
+		const SpecialJoinInfo *join = lfirst(lc);
+
+		if ((join->jointype == JOIN_SEMI || join->jointype == JOIN_ANTI) &&
+			bms_equal(join->syn_righthand, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids))
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,203 @@
+/*
+ * index_batches.c
+ *		The stage that reads a secondary index in growing batches, for a query that needs only its first rows.
+ *
+ * For ORDER BY with LIMIT, the batches follow the order of the index.  The stage ends as soon as it has returned enough
+ * rows that no unread entry could precede.  It judges each row by its current values, so stale entries and uncommitted
+ * changes only make it read further.  It does not promise an order: PostgreSQL sorts the rows.  So the stages below may
+ * turn to another index or to the table in any batch, and return all rows.
+ *
+ * A row may come in several batches, and is returned only the first time.
+ */
+#include "index.h"
+
+#include "miscadmin.h"
+#include "utils/memutils.h"
+
+/* Entries of the first batch if the number of wanted rows is unknown, as many as in a scan's first response. */
+#define FIRST_BATCH_ENTRIES		100
+
+/* Entries that the first batch has beyond the wanted rows, to show where the last row's ties end. */
+#define SPARE_ENTRIES			2
+
+typedef struct IndexBatchStage
+{
+	HtableSource source;
+	MemoryContext batch_context;
+
+	/* State of the current execution of the scan, which ends with a rescan. */
+	MemoryContext run_context;
+	HtableValues values;
+	HtableIndexBatch batch;
+	bool		is_open;		/* The input is reading a batch. */
+	/* The index's keys in two sections, which are read one after the other; see HTABLE_BATCHES_WRAP_BYTE. */
+	HtableRangeSet *sections[2];
+	int			section;
+	HtableRangeSet *unread;		/* The keys of the current section that follow the current batch. */
+	Bitmapset  *sorted_parts;	/* The key parts of the index up to the last sort key; NULL if there is no order. */
+	int64		missing_rows;	/* Rows that the LIMIT still needs. */
+
+	/* Row keys of the returned rows.  Those of earlier batches are sorted. */
+	rc_bytes   *returned;
+	size_t		nreturned;
+	size_t		nsorted;
+	size_t		capacity;
+} IndexBatchStage;
+
+static void *
+batches_plan_item(const IndexBatchStage *stage, HtableIndexBatchesPlanItem item)
+{
+	return list_nth(htable_plan_item(stage->source.desc, HTABLE_PRIVATE_INDEX_BATCHES), item);
+}
+
+/*
+ * Divides the ranges into the two sections.  Returns false if their keys do not share the parts that precede the order.
+ */
+static bool
+divide_into_sections(IndexBatchStage *stage, HtableRangeSet *ranges)
+{
+	const HtableMapping *entries = stage->source.desc->index->entries;
+	uint8_t		wrap_byte = intVal(batches_plan_item(stage, HTABLE_BATCHES_WRAP_BYTE));
+	int			fixed_parts = intVal(batches_plan_item(stage, HTABLE_BATCHES_FIXED_PARTS));
+	const HtableRangeSet *head;
+	rc_bytes	first;
+
+	stage->sections[0] = ranges;
+	stage->sections[1] = htable_ranges_none();
+	if (wrap_byte == 0 || ranges->nranges == 0)
+		return true;
+	head = fixed_parts == 0 ? htable_ranges_prefix(entries->key_prefix) :
+		htable_pushdown_head(entries, ranges->ranges->lower, fixed_parts);
+	if (head == NULL || !htable_ranges_same(htable_ranges_intersect(ranges, head), ranges))
+		return false;
+	first = htable_bytes_join(head->ranges->lower, (rc_bytes) {&wrap_byte, 1});
+	stage->sections[stage->batch.reversed] = htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_GE, first));
+	stage->sections[!stage->batch.reversed] = htable_ranges_intersect(ranges, htable_ranges_compare(HTABLE_LT, first));
+	return true;
+}
+
+/* Opens the input for the next batch, or for all rows if the batches would grow too large.  Returns the key ranges. */
+static int
+open_next_batch(IndexBatchStage *stage)
+{
+	HtableIndexBatch *batch = &stage->batch;
+	HtableRequest request = {.values = stage->values};
+	MemoryContext caller = MemoryContextSwitchTo(stage->batch_context);
+	int64		max_entries = htable_index_max_entries(stage->source.desc);
+
+	MemoryContextReset(stage->batch_context);
+	qsort(stage->returned, stage->nreturned, sizeof(rc_bytes), htable_bytes_order);
+	stage->nsorted = stage->nreturned;
+	if (stage->unread->nranges == 0 && stage->section == 0)
+		stage->unread = stage->sections[++stage->section];
+	batch->ranges = stage->unread;
+	batch->is_partial = false;
+	if (batch->limit <= max_entries && MemoryContextMemAllocated(stage->run_context, false) / 1024 <= (Size) work_mem)
+		request.batch = batch;
+	stage->is_open = htable_source_open(stage->source.input, &request);
+	MemoryContextSwitchTo(stage->run_context);
+	if (batch->is_partial)
+	{
+		stage->unread = batch->last_entry.len == 0 ? htable_ranges_none() :
+			htable_ranges_intersect(stage->unread, htable_ranges_compare(batch->reversed ? HTABLE_LT : HTABLE_GT,
+																		 htable_bytes_copy(batch->last_entry)));
+		/* A section that has ended leaves the size of the batch to the next one. */
+		batch->limit *= batch->last_entry.len == 0 ? 1 : HTABLE_INDEX_LIMIT_GROWTH;
+	}
+	MemoryContextSwitchTo(caller);
+	return request.nranges;
+}
+
+static bool
+index_batches_open(HtableSource *source, HtableRequest *request)
+{
+	IndexBatchStage *stage = (IndexBatchStage *) source;
+	const HtableScanDesc *desc = source->desc;
+	int			nparts = intVal(batches_plan_item(stage, HTABLE_BATCHES_SORTED_PARTS));
+
+	*stage = (IndexBatchStage) {*source,.run_context = CurrentMemoryContext,.is_open = true};
+	/* A lookup join's read for many outer rows needs all their rows. */
+	if (request->entries != NULL || desc->index == NULL)
+		return htable_source_open(source->input, request);
+	stage->values = request->values = htable_request_evaluate_operands(desc);
+	stage->missing_rows = nparts == 0 ? PG_INT64_MAX :
+		htable_evaluate_limit_plus_offset(batches_plan_item(stage, HTABLE_BATCHES_LIMIT), &stage->values);
+	stage->batch.reversed = boolVal(batches_plan_item(stage, HTABLE_BATCHES_REVERSED));
+	if (stage->missing_rows <= 0 || !divide_into_sections(stage, htable_index_key_ranges_to_scan(desc, &stage->values)))
+		return htable_source_open(source->input, request);
+	stage->batch.limit = nparts == 0 ? FIRST_BATCH_ENTRIES : Min(stage->missing_rows, PG_INT32_MAX) + SPARE_ENTRIES;
+	stage->sorted_parts = bms_add_range(NULL, 0, nparts - 1);
+	stage->unread = stage->sections[0];
+	stage->capacity = 16;
+	stage->returned = palloc_array(rc_bytes, stage->capacity);
+	stage->batch_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index batch",
+												 ALLOCSET_DEFAULT_SIZES);
+	request->nranges = open_next_batch(stage);
+	return true;
+}
+
+/* Have all entries been read whose rows may sort before the row in the scan's slot? */
+static bool
+precedes_unread_entries(const IndexBatchStage *stage)
+{
+	const HtableScanDesc *desc = stage->source.desc;
+	HtableRangeSet *ties = htable_index_ranges_of_row(desc->index, desc->mapping, stage->sorted_parts,
+													  desc->node->ss.ss_ScanTupleSlot);
+	HtableRangeSet *earlier;
+
+	if (htable_ranges_intersect(ties, stage->sections[stage->section])->nranges == 0)
+		return stage->section == 1 && htable_ranges_intersect(ties, stage->sections[0])->nranges > 0;
+	if (!stage->batch.reversed)
+		earlier = htable_ranges_compare(HTABLE_LT, ties->ranges->lower);
+	else
+		earlier = htable_ranges_end(ties).len == 0 ? htable_ranges_none() :
+			htable_ranges_compare(HTABLE_GT, htable_ranges_end(ties));
+	/* A sort key that the index lacks may put any of the row's ties before it. */
+	if (!boolVal(batches_plan_item(stage, HTABLE_BATCHES_ALL_SORT_KEYS)))
+		earlier = htable_ranges_union(list_make2(earlier, ties));
+	return htable_ranges_intersect(earlier, stage->unread)->nranges == 0;
+}
+
+static void
+note_returned_row(IndexBatchStage *stage, const HtableSourceRow *row)
+{
+	MemoryContext caller = MemoryContextSwitchTo(stage->run_context);
+
+	if (stage->nreturned == stage->capacity)
+		stage->returned = repalloc_huge(stage->returned, sizeof(rc_bytes) * (stage->capacity *= 2));
+	stage->returned[stage->nreturned++] = htable_bytes_copy(row->cells->key);
+	MemoryContextSwitchTo(caller);
+	if (stage->sorted_parts != NULL && stage->missing_rows > 0 &&
+		htable_slot_passes_quals(stage->source.desc->node, stage->source.desc->node->ss.ps.qual))
+		stage->missing_rows -= precedes_unread_entries(stage);
+}
+
+static bool
+index_batches_next(HtableSource *source, HtableSourceRow *row)
+{
+	IndexBatchStage *stage = (IndexBatchStage *) source;
+
+	for (;;)
+	{
+		while (stage->is_open && htable_source_next(source->input, row))
+		{
+			if (stage->nsorted > 0 &&
+				bsearch(&row->cells->key, stage->returned, stage->nsorted, sizeof(rc_bytes), htable_bytes_order))
+				continue;
+			if (stage->batch.is_partial)
+				note_returned_row(stage, row);
+			return true;
+		}
+		/* The rows of a batch come in the order of their row keys, so the LIMIT is tested only at its end. */
+		if (row->awaited != NULL || !stage->batch.is_partial || stage->missing_rows == 0 ||
+			(stage->unread->nranges == 0 && (stage->section == 1 || stage->sections[1]->nranges == 0)))
+			return false;
+		htable_source_each(source->input, close, HTABLE_CLOSE_RUN);
+		row->recheck = false;
+		open_next_batch(stage);
+	}
+}
+
+const HtableSourceOps htable_index_batch_stage = {
+	sizeof(IndexBatchStage),.open = index_batches_open,.next = index_batches_next
+};

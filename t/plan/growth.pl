@@ -1,0 +1,113 @@
+# growth.pl - estimates and cached plans follow the size of a table, and joins read no more than they need.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableTest;
+use List::Util qw(sum0);
+use Test::More;
+
+my $t = HTableTest->begin('growth');
+my ($db, $other) = map { $t->connect } 1, 2;
+
+sub create_table
+{
+	my ($name, $columns, $key, $encoding) = @_;
+	$t->htool("create\t" . $t->table($name) . "\tf");
+	return $db->do("CREATE FOREIGN TABLE $name ($columns) SERVER hbase OPTIONS (table_name '" . $t->table($name)
+		. "', key '$key', family 'f', row_marker 'f:m', encoding '" . ($encoding // 'postgres')
+		. "', insert_mode 'upsert')");
+}
+
+sub plan_of { my ($sql) = @_; return join "\n", @{ $db->selectcol_arrayref("EXPLAIN $sql") } }
+sub estimate { my ($sql) = @_; return (plan_of($sql) =~ /rows=(\d+)/)[0] }
+sub rows_sent { my ($sql) = @_; return sum0(plan_of("(ANALYZE, VERBOSE) $sql") =~ /HBase Rows: (\d+)/g) }
+sub rpcs { return scalar $db->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()') }
+
+sub is_near
+{
+	my ($sql, $rows, $factor, $name) = @_;
+	my $estimate = estimate($sql);
+	return ok($estimate <= $rows * $factor && $estimate >= $rows / $factor, "$name: $estimate for $rows");
+}
+
+sub add_accounts
+{
+	my ($session, $from, $to) = @_;
+	return $session->do("INSERT INTO account SELECT i, md5(i::text) FROM generate_series($from, $to) AS i");
+}
+
+$db->do($_) for 'SET max_parallel_workers_per_gather = 0',
+	'CREATE TABLE payment AS SELECT i * 50 AS id, i AS cents FROM generate_series(1, 20) AS i', 'ANALYZE payment';
+
+# ---- sizes ----
+
+create_table('account', 'id int NOT NULL, name text', 'id');
+$db->do($_) for 'ANALYZE account', 'PREPARE paid AS SELECT name FROM payment JOIN account USING (id)', 'EXECUTE paid';
+add_accounts($db, 1, 3000);
+is(estimate('TABLE account'), 3000, 'a table that was analyzed empty has its current size');
+$db->do('EXECUTE paid');
+is(rows_sent('EXECUTE paid'), 20, 'a cached plan is replaced once its table has grown');
+
+$db->do($_) for 'DELETE FROM account WHERE id > 300', 'ANALYZE account';
+is(estimate('TABLE account'), 300, 'ANALYZE gives the size');
+my $before = rpcs();
+estimate('SELECT * FROM account WHERE id > 5') for 1 .. 3;
+is(rpcs() - $before, 0, 'later plans make no RPC');
+add_accounts($db, 301, 3300);
+is_near('TABLE account', 3300, 1.3, 'the estimate grows with the table');
+is_near('SELECT * FROM account WHERE id > 2300', 1000, 2, 'keys beyond the histogram get the new rows');
+is_near('SELECT * FROM account WHERE id <= 150', 150, 2, 'keys within it keep theirs');
+is_near('SELECT * FROM account WHERE id = ANY (\'{' . join(',', 1 .. 1000) . '}\')', 1000, 2, 'so do lists of keys');
+$db->do(q{ALTER TABLE account OPTIONS (use_remote_estimate 'off')});
+is(estimate('TABLE account'), 300, 'without use_remote_estimate the size is that of ANALYZE');
+$db->do(q{ALTER TABLE account OPTIONS (DROP use_remote_estimate)});
+
+add_accounts($other, 3301, 20_000);
+$other->do('ANALYZE account');
+is(estimate('TABLE account'), 20_000, "another session's ANALYZE replaces the cached size");
+$db->do('TRUNCATE account') if $db->do(q{ALTER TABLE account OPTIONS (truncatable 'on')});
+add_accounts($db, 50_001, 52_000);
+is_near('TABLE account', 2000, 3, 'the estimate shrinks with the table');
+is_near('SELECT * FROM account WHERE id > 51000', 1000, 3, 'and follows keys that have all moved on');
+
+create_table('reading', 'device int NOT NULL, at int NOT NULL, value int', 'device, at');
+my $readings = 'INSERT INTO reading SELECT d, i, i FROM generate_series(%d, %d) AS d, generate_series(%d, %d) AS i';
+$db->do($_) for sprintf($readings, 1, 4, 1, 200), 'ANALYZE reading', sprintf $readings, 1, 4, 201, 800;
+is_near('SELECT * FROM reading WHERE device = 2 AND at > 700', 100, 5, 'a later key part may be beyond its histogram');
+
+# ---- joins that stop early ----
+
+$db->do($_) for sprintf($readings, 5, 10, 1, 3000), 'CREATE TABLE device AS SELECT generate_series(1, 12) AS id',
+	'ANALYZE device, reading';
+cmp_ok(rows_sent("SELECT id FROM device WHERE $_ (SELECT FROM reading WHERE device = id)"), '<', 2500,
+	"$_ does not read whole groups") for 'EXISTS', 'NOT EXISTS';
+cmp_ok(rows_sent("SELECT * FROM device $_ JOIN reading ON device = id LIMIT 10"), '<', 1000,
+	"nor does LIMIT over an $_ join") for 'INNER', 'LEFT OUTER';
+
+$db->do($_) for 'CREATE TABLE parted (LIKE account) PARTITION BY RANGE (id)',
+	'CREATE TABLE older PARTITION OF parted (PRIMARY KEY (id)) FOR VALUES FROM (0) TO (50001)',
+	'ALTER TABLE parted ATTACH PARTITION account DEFAULT', q{INSERT INTO older VALUES (50000, 'local')},
+	'ANALYZE parted';
+my $mixed = 'SELECT count(*) FROM payment AS p JOIN parted ON parted.id = p.id + 49950';
+like(plan_of("(ANALYZE, VERBOSE) $mixed"), qr/Lookup Join.*HBase RPCs: 1\s+HBase Rows: 19\b/s,
+	'a local partition leaves the others their batched lookups');
+is($db->selectrow_array($mixed), 20, 'and adds its rows');
+
+# ---- unused joins ----
+
+create_table('spelled', 'id int NOT NULL, name text', 'id', 'text');
+$t->htool(map { "put\t" . $t->table('spelled') . "\t$_\tf\tm\t-\tx" } qw(50 050));
+my $unused = 'SELECT count(*) FROM payment AS p LEFT JOIN ';
+unlike(plan_of($unused . $_), qr/Foreign Scan/, "an unused LEFT JOIN is removed: $_")
+	for 'account USING (id)', 'reading ON device = id AND at = cents';
+like(plan_of($unused . 'reading ON device = id'), qr/Foreign Scan/, 'not if it leaves a key part open');
+is($db->selectrow_array($unused . 'spelled USING (id)'), 21, 'nor if a value has several row keys');
+$db->do('SET htable_fdw.enable_unique_key = off');
+like(plan_of($unused . 'account USING (id)'), qr/Foreign Scan/, 'nor without the switch');
+
+$other->disconnect;
+$t->finish;
+done_testing();
