@@ -312,6 +312,11 @@ extern rc_filter *rc_filter_key_only(const rc_host *host);
 extern rc_filter *rc_filter_family(const rc_host *host, rc_compare op, rc_bytes family);
 extern rc_filter *rc_filter_qualifier(const rc_host *host, rc_compare op, rc_bytes qualifier);
 
+/* Selects each row with the probability `chance`. */
+extern rc_filter *rc_filter_random_rows(const rc_host *host, float chance);
+/* Wraps a result of rc_filter_encode, so that it can be a member of a list. */
+extern rc_filter *rc_filter_encoded(const rc_host *host, rc_bytes encoded);
+
 /*
  * The rc_filter_column_* filters select whole rows by the newest version of one column, which must be among the read's
  * columns.  They test "cell op value", whether the cell begins with a prefix, whether it is a MOB reference, or

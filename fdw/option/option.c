@@ -318,7 +318,7 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "use_remote_estimate", HTABLE_OPTION_BOOLEAN, "on", INHERITED(use_remote_estimate),
 	"Asks region servers for the size of a table at planning time."},
 	{ForeignServerRelationId, "analyze_size", HTABLE_OPTION_SIZE, "8MB", INHERITED(analyze_size),
-		"The maximum amount of data that ANALYZE reads from a table.",
+		"The maximum amount of data that ANALYZE receives from a table.",
 	.min = MIN_RESPONSE, .max = MAX_RESPONSE},
 	{ForeignServerRelationId, "updatable", HTABLE_OPTION_BOOLEAN, "on", INHERITED(updatable),
 	"Allows writes."},

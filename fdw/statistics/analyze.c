@@ -7,6 +7,9 @@
  * taken from each: rows next to each other are alike, and would make a column
  * seem to have fewer values than it has.  What is read is bounded in bytes.
  *
+ * Random keys fall between tenants, so a large tenant is found no more often than a small one.  Where keys may be
+ * like that, and the table is not too large, the region servers scan it and choose the rows.
+ *
  * Rows are decoded as scans do it, with the same errors.  Rows that the transaction has
  * changed are left out of that sample.  They get one of their own, and the two are merged.
  */
@@ -48,6 +51,25 @@
 /* At most this part of a table may be left out of the sample because it does not answer. */
 #define MOST_SKIPPED	0.5
 
+/* Rows were missed if those counted at random keys fill less than this part of the regions. */
+#define LEAST_EXPLAINED	0.75
+
+/* Each step of a scan may receive half of what is left of analyze_size.  The scan aims at half of its first step. */
+#define STEP_SHARE		0.5
+#define SCAN_SHARE		0.25
+
+/* A step divides the chance of a row by this, and so covers twice as many rows as the one before. */
+#define STEP_THINNING	4
+
+/* A step must have room for so many rows, since their number tells the size of the table. */
+#define LEAST_STEP_ROWS	64
+
+/* Responses to a step, at least.  The last ones exceed its budget if rows are larger than those before. */
+#define STEP_RESPONSES	8
+
+/* A scan that has brought less than this part of its aim is repeated. */
+#define LEAST_YIELD		0.25
+
 typedef struct Sample
 {
 	/* what is wanted */
@@ -58,6 +80,7 @@ typedef struct Sample
 	HtableSampledRow *rows;
 	int			target;
 	Size		budget;			/* bytes */
+	double		most_received;	/* limit for table->stats.bytes, if the table is not read whole */
 	const HtablePending *hidden;	/* rows that these changes concern are left out; NULL if there are none */
 
 	/* what there is */
@@ -71,6 +94,8 @@ typedef struct Sample
 	double		skip;
 	double		step_end;		/* rows of HBase after which more are asked for */
 	StringInfoData last_key;
+	bool		may_fail;		/* an error of HBase sets `failed` instead of being raised */
+	bool		failed;
 
 	/* reading places */
 	size_t		range;			/* of the row before */
@@ -166,7 +191,7 @@ take_whole_row(void *arg, size_t range, const rc_row *row)
 
 	compat_analyze_delay_point();
 	count_row(sample, row, decode_row(sample, row, take_any));
-	if (sample->keys == sample->step_end)
+	if (sample->keys == sample->step_end || sample->bytes > sample->budget)
 	{
 		resetStringInfo(&sample->last_key);
 		appendBinaryStringInfo(&sample->last_key, (const char *) row->key.data, (int) row->key.len);
@@ -177,43 +202,153 @@ take_whole_row(void *arg, size_t range, const rc_row *row)
 static void
 read_ranges(Sample *sample, rc_range *ranges, int n, HtableProbeRow take)
 {
-	sample->table->read.ranges = ranges;
-	sample->table->read.nranges = n;
-	if (n > 0)
-		htable_probe_table(sample->table, take, sample);
+	HtableUnplanned *table = sample->table;
+	rc_error	err;
+
+	table->read.ranges = ranges;
+	table->read.nranges = n;
+	if (sample->may_fail)
+		sample->failed = htable_probe_rows(table->connection, &table->read, take, sample, &table->stats, &err) != RC_OK;
+	else if (n > 0)
+		htable_probe_table(table, take, sample);
+}
+
+static void
+discard_rows(Sample *sample)
+{
+	while (sample->n > 0)
+		htable_sampled_free(&sample->rows[--sample->n]);
+	sample->keys = sample->sql_rows = sample->bytes = 0;
 }
 
 /*
- * Reads all rows; false: these are too many bytes, and *sample is as before.
+ * Reads all rows of a range; false: these are too many bytes, and *range is the rest.
  * After a few rows it asks for as many as there may be, so that answers do not
  * bring more than that.
  */
 static bool
-read_whole(Sample *sample)
+read_within_budget(Sample *sample, rc_range *range)
 {
-	HtableRegion all = {{(const uint8_t *) "", 0}, {(const uint8_t *) "", 0}};
 	double		rows = FIRST_ROWS;
-	rc_range	range;
 
 	initStringInfo(&sample->last_key);
-	if (!htable_probe_range(sample->table->mapping, &all, &range))
-		return true;
 	while (rows >= 1)
 	{
 		sample->step_end = sample->keys + floor(rows);
 		sample->table->read.limit = (uint64) rows;
-		read_ranges(sample, &range, 1, take_whole_row);
+		read_ranges(sample, range, 1, take_whole_row);
 		rows = (sample->budget - sample->bytes) / (sample->bytes / Max(sample->keys, 1));
 		if (sample->bytes <= sample->budget && sample->keys < sample->step_end)
 			return true;
-		range.start = (HtableBytes) {(uint8_t *) sample->last_key.data, sample->last_key.len};
-		range.start_inclusive = false;
+		range->start = (HtableBytes) {(uint8_t *) sample->last_key.data, sample->last_key.len};
+		range->start_inclusive = false;
 	}
-	for (int i = 0; i < sample->n; i++)
-		htable_sampled_free(&sample->rows[i]);
-	sample->n = 0;
-	sample->keys = sample->sql_rows = sample->bytes = 0;
 	return false;
+}
+
+/* Reads all rows; false: these are too many bytes, and *sample is as before. */
+static bool
+read_whole(Sample *sample)
+{
+	HtableRegion all = {{(const uint8_t *) "", 0}, {(const uint8_t *) "", 0}};
+	rc_range	range;
+
+	if (!htable_probe_range(sample->table->mapping, &all, &range) || read_within_budget(sample, &range))
+		return true;
+	discard_rows(sample);
+	return false;
+}
+
+/* Returns an empty sample with the same target, to be merged into this one. */
+static Sample
+begin_part(const Sample *sample)
+{
+	Sample		part = *sample;
+
+	part.rows = palloc_extended(sizeof(HtableSampledRow) * sample->target, MCXT_ALLOC_HUGE);
+	part.keys = part.sql_rows = part.bytes = part.n = 0;
+	begin_taking_any(&part);
+	return part;
+}
+
+/* ---- rows that the region servers choose ---- */
+
+static double
+bytes_left(const Sample *sample)
+{
+	return sample->most_received - sample->table->stats.bytes;
+}
+
+/* Makes `read` a scan that returns each of its rows with this chance, and `budget` bytes in several responses. */
+static void
+set_random_read(HtableUnplanned *table, const rc_read *read, double chance, double budget)
+{
+	HtableHost *host = htable_session_host(table->connection);
+	const rc_host *hooks = htable_host_hooks(host);
+	rc_filter  *both[] = {
+		rc_filter_random_rows(hooks, chance), read->filter.len > 0 ? rc_filter_encoded(hooks, read->filter) : NULL
+	};
+
+	table->read.filter = htable_host_filter_encode(rc_filter_list(hooks, true, both, 1 + (read->filter.len > 0)), host);
+	table->read.fetch_bytes = budget / STEP_RESPONSES;
+	/* A server that passes over many rows is not silent. */
+	table->read.skips_silent = false;
+	table->read.patience = 0;
+}
+
+/*
+ * Samples a range by one scan, and sets sample->sql_rows to its estimated rows.  If more bytes come than expected, as
+ * from encoded blocks, the scan goes on in steps with ever smaller chances; merging thins the earlier rows alike.
+ * Returns false if HBase fails or analyze_size is used up.
+ */
+static bool
+scan_in_steps(Sample *sample, rc_range range, double chance, double row_bytes)
+{
+	rc_read		read = sample->table->read;
+
+	for (bool at_end = false; !at_end; chance /= STEP_THINNING)
+	{
+		Sample		step = begin_part(sample);
+
+		if (STEP_SHARE * bytes_left(sample) < LEAST_STEP_ROWS * row_bytes)
+			return false;
+		step.budget = STEP_SHARE * bytes_left(sample);
+		step.may_fail = true;
+		set_random_read(sample->table, &read, chance, step.budget);
+		at_end = read_within_budget(&step, &range);
+		sample->table->read = read;
+		if (step.failed)
+			return false;
+		/* with room for both ends of the table */
+		sample->n = htable_sampled_merge(sample->rows, sample->n, sample->sql_rows, step.rows, step.n,
+										 step.sql_rows / chance, Max(sample->target - 2, 1));
+		sample->sql_rows += step.sql_rows / chance;
+		sample->bytes += step.bytes;
+	}
+	return true;
+}
+
+/* Returns the size of the foreign table's regions if a scan is needed for its sample and affordable, else 0. */
+static double
+bytes_to_scan(const Sample *sample, const HtableSpread *spread, const HtableRegion *regions, int n, double row_bytes)
+{
+	const HtableMapping *mapping = sample->table->mapping;
+	HtableRegion own = {0};
+	rc_range	range;
+
+	for (int i = 0; i < n; i++)
+	{
+		if (!htable_probe_range(mapping, &regions[i], &range))
+			continue;
+		own.least += regions[i].least;
+		own.bytes += regions[i].bytes;
+	}
+	/* A scan would wait for a server that has been silent. */
+	if (sample->table->stats.skipped > 0 ||
+		own.bytes > HTABLE_SCAN_LIMIT_IN_ANALYZE_SIZES * mapping->options->analyze_size)
+		return 0;
+	return mapping->nkeys > 1 || spread->has_clump || spread->rows * row_bytes < LEAST_EXPLAINED * own.least ?
+		own.bytes : 0;
 }
 
 /* ---- places ---- */
@@ -340,15 +475,45 @@ warn_of_skipped(const Sample *sample)
 				 errhint("Run ANALYZE again when all region servers are available.")));
 }
 
-/* Rows at random places; *keys: how many rows HBase has. */
-static void
-read_places(Sample *sample, const HtableRegion *regions, int nregions, double bytes, double *keys)
+/*
+ * Samples by a scan, and adds the first and the last row, which tell where keys end.  `bytes` is too high if the
+ * regions also hold other families, key prefixes or deleted cells; then the scan tells the size for another.  Returns
+ * false, with an empty sample, if that fails.
+ */
+static bool
+read_by_scan(Sample *sample, HtableSpread *spread, double bytes, double row_bytes)
+{
+	int			n;
+	rc_range   *ends = htable_spread_ranges(spread, 0, &n);
+
+	while (bytes > 0 && n == 2)
+	{
+		double		aim = SCAN_SHARE * bytes_left(sample);
+		double		chance = Min(aim / bytes, 1);
+		bool		done = scan_in_steps(sample, (rc_range) {ends[0].start, ends[1].start}, chance, row_bytes);
+
+		if (done && (chance == 1 || sample->bytes >= LEAST_YIELD * aim))
+		{
+			sample->table->read.limit = sample->rows_each = 1;
+			read_ranges(sample, ends, n, take_place);
+			return true;
+		}
+		bytes = done ? Max(sample->bytes, row_bytes) / chance : 0;
+		discard_rows(sample);
+	}
+	return false;
+}
+
+/* Samples a table that is not read whole, by a scan or at random places.  Returns its estimated rows of SQL. */
+static double
+read_sample(Sample *sample, const HtableRegion *regions, int nregions, double bytes)
 {
 	HtableDecoder *decoder = sample->table->decoder;
 	HtableSpread spread = {0};
 	bool		by_keys = decoder->mapping->nkeys > 1 && decoder->mapping->row_ttl == 0;
 	double		row_bytes;
 	double		place_bytes;
+	double		keys;
 	rc_range   *ranges;
 	uint64		skipped;
 	int			places;
@@ -362,15 +527,17 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	htable_spread_look(&spread, decoder->mapping, regions, nregions, LOOK_PLACES);
 	refuse_if_lacking(sample, spread.missing);
 	row_bytes = spread.sampled_bytes / Max(spread.sampled_rows, 1);
-	*keys = spread.crowded && row_bytes > 0 && bytes > 0 ? bytes / row_bytes : spread.rows / (1 - spread.missing);
+	sample->siblings = palloc(sizeof(int) * (sample->target + 1));
+	if (read_by_scan(sample, &spread, bytes_to_scan(sample, &spread, regions, nregions, row_bytes), row_bytes))
+		return sample->sql_rows;
+	keys = spread.crowded && row_bytes > 0 && bytes > 0 ? bytes / row_bytes : spread.rows / (1 - spread.missing);
 
 	sample->rows_each = by_keys || row_bytes > TAKE_ROWS_BYTES ? 1 : TAKE_ROWS;
 	sample->crowded = spread.crowded;
-	sample->more = sample->target / (2 * Max(*keys, sample->target));
-	sample->siblings = palloc(sizeof(int) * (sample->target + 1));
+	sample->more = sample->target / (2 * Max(keys, sample->target));
 	place_bytes = sample->rows_each * row_bytes + ANSWER_BYTES + (by_keys ? htable_composite_sample_bytes(&spread) + ANSWER_BYTES : 0);
 	/* with some room for both ends of the table, and second rows of SQL */
-	places = affordable(TAKE_SHARE * sample->budget, place_bytes, TAKE_PLACES);
+	places = affordable(Min(TAKE_SHARE * sample->budget, bytes_left(sample)), place_bytes, TAKE_PLACES);
 	ranges = htable_spread_ranges(&spread, (int) Max(Min(places, sample->target * 0.95 - 2), 1), &n);
 	if (by_keys)
 		ranges = htable_composite_sample_keys(&spread, ranges, &n);
@@ -381,6 +548,7 @@ read_places(Sample *sample, const HtableRegion *regions, int nregions, double by
 	warn_of_skipped(sample);
 	if (decoder->mapping->options->shape != HTABLE_SHAPE_ROW)
 		thin_out(sample);
+	return sample->keys > 0 ? keys * sample->sql_rows / sample->keys : 0;
 }
 
 /* ---- sources with an index ---- */
@@ -409,16 +577,12 @@ take_changed_row(void *sample, const rc_row *row)
 static void
 add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 {
-	Sample		changed = *sample;
+	Sample		changed = begin_part(sample);
 	double		keys = htable_changed_count(sample->table->mapping, pending);
 	double		chosen;
 	double		rows;
 
 	changed.hidden = NULL;
-	changed.rows = palloc_extended(sizeof(HtableSampledRow) * sample->target, MCXT_ALLOC_HUGE);
-	changed.n = 0;
-	changed.sql_rows = 0;
-	begin_taking_any(&changed);
 	chosen = htable_changed_walk(sample->table, pending, sample->target / Max(keys, 1), take_changed_row, &changed);
 	rows = changed.sql_rows * keys / Max(chosen, 1);
 	sample->n = htable_sampled_merge(sample->rows, sample->n, *total, changed.rows, changed.n, rows, sample->target);
@@ -449,7 +613,6 @@ sample_table(Sample *sample, double *total)
 	double		least;
 	double		bytes;
 	double		most;
-	double		keys;
 	HtableRegionSizes all = htable_probe_regions_or_all(sample->table->connection, mapping);
 	HtableRegion *regions = all.regions;
 	int			nregions = all.n;
@@ -468,10 +631,11 @@ sample_table(Sample *sample, double *total)
 	if (least > limit)
 		limit = mapping->options->analyze_size;
 	sample->budget = Min(limit, Max(PART * bytes, LEAST_BUDGET));
+	/* If the table seemed sure to fit, the attempt to read it whole has used up analyze_size. */
+	sample->most_received = Max(mapping->options->analyze_size, sample->table->stats.bytes + sample->budget);
 	sample->table->read.skips_silent = all.servers >= HTABLE_MANY_SERVERS;
 	sample->table->read.patience = sample->table->read.skips_silent ? HTABLE_ANALYZE_PATIENCE : 0;
-	read_places(sample, regions, nregions, bytes, &keys);
-	*total = sample->keys > 0 ? keys * sample->sql_rows / sample->keys : 0;
+	*total = read_sample(sample, regions, nregions, bytes);
 }
 
 static int

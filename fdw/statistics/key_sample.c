@@ -2,7 +2,7 @@
  * key_sample.c
  *		Finds row keys with equal amounts of data between them, however the keys are distributed.
  *
- * ANALYZE guesses keys, and so misses many rows that share one prefix, such as those of a large tenant.
+ * Guessed keys (spread.c) miss many rows that share one prefix, such as those of a large tenant.
  * Here nothing is guessed: the sizes come from the index of a snapshot, from the regions if they are
  * small enough, or else from a scan of the keys.
  */
@@ -26,12 +26,6 @@
 
 /* Maximum number of HFile blocks that are sampled in a snapshot, which amounts to 1 GB. */
 #define MAX_SAMPLE_BLOCKS	16384
-
-/*
- * Tables up to this multiple of analyze_size are scanned.  The factor allows for deleted cells, which region sizes
- * include.
- */
-#define FULL_SCAN_LIMIT_IN_ANALYZE_SIZES	128
 
 /*
  * Region boundaries suffice if each range gets at least this many regions of each salt bucket.  No range then exceeds
@@ -198,7 +192,7 @@ sample_keys_by_region_sizes(KeySample *sample, double nintervals)
 		total += region->least;
 		largest = Max(largest, region->most);
 	}
-	if (total <= (double) FULL_SCAN_LIMIT_IN_ANALYZE_SIZES * sample->table->mapping->options->analyze_size ||
+	if (total <= HTABLE_SCAN_LIMIT_IN_ANALYZE_SIZES * sample->table->mapping->options->analyze_size ||
 		largest * MIN_REGIONS_PER_OUTPUT_RANGE > total / nintervals || !foreign_table_has_all_families(sample))
 		return false;
 	sample_adjacent_region_groups(sample, regions, total / nintervals / SAMPLE_POSITIONS_PER_RANGE);

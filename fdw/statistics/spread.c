@@ -51,6 +51,9 @@
 /* A random key is that many times as far from the next row as rows are from each other. */
 #define CROWDED			3.0
 
+/* Rows are a clump if the gap before them is this many times their distance, which is rare with hashes. */
+#define CLUMP_GAP		1000.0
+
 /* So many times the bytes of a file its rows may have, at most, before they were compressed. */
 #define PACKED			10.0
 
@@ -508,7 +511,7 @@ merge_segments(HtableSpread *spread, int n)
 	spread->nsegments = a + b;
 }
 
-/* Are rows crowded: is the next row farther from a random key than rows are from each other? */
+/* Are rows crowded: is the next row farther from a random key than rows are from each other?  Notes clumps. */
 static bool
 are_crowded(HtableSpread *spread, int n)
 {
@@ -519,10 +522,13 @@ are_crowded(HtableSpread *spread, int n)
 	{
 		const HtableSegment *segment = &spread->found[i];
 		const HtableSpan *span = &spread->spans[segment->span];
+		double		gap;
 
 		if (segment->n < spread->cluster)
 			continue;
-		to_next += place_of(spread, span, segment->first) - place_of(spread, span, segment->lower);
+		gap = place_of(spread, span, segment->first) - place_of(spread, span, segment->lower);
+		spread->has_clump |= gap > CLUMP_GAP * distance_in(spread, segment);
+		to_next += gap;
 		between += distance_in(spread, segment);
 	}
 	return to_next > CROWDED * between;

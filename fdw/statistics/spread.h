@@ -49,6 +49,7 @@ typedef struct HtableSpread
 
 	/* Results of htable_spread_look. */
 	bool		crowded;		/* The row keys are clustered: closer to each other than to random keys. */
+	bool		has_clump;		/* Some keys lie very close together behind a gap, as those of a tenant do. */
 	double		rows;			/* Estimated number of rows. */
 	/* Fraction of the regions' key ranges that is left out, because their servers were skipped. */
 	double		missing;

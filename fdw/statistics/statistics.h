@@ -15,6 +15,12 @@
 /* Approximate bytes that HBase stores with each value, for lengths, family, qualifier and timestamp. */
 #define HTABLE_CELL_OVERHEAD_BYTES 40
 
+/*
+ * Tables up to this multiple of analyze_size may be scanned for a sample.  The factor allows for deleted cells, which
+ * region sizes include.
+ */
+#define HTABLE_SCAN_LIMIT_IN_ANALYZE_SIZES	128.0
+
 /* ---- probe.c: sizes of regions, and a few rows of many ranges ---- */
 
 /*

@@ -80,12 +80,16 @@ static void
 test_leaves(void)
 {
 	rc_bytes	zz = rc_bytes_cstr("zz");
+	rc_buf		key_only = envelope("KeyOnlyFilter", golden_hex("0800"));
 
 	ok(encodes_to(rc_filter_first_key_only(&test_host),
 				  envelope("FirstKeyOnlyFilter", rc_bytes_of(NULL, 0))),
 	   "FirstKeyOnlyFilter has no fields");
 	ok(encodes_to(rc_filter_key_only(&test_host), envelope("KeyOnlyFilter", golden_hex("0800"))),
 	   "KeyOnlyFilter empties the values");
+	ok(encodes_to(rc_filter_random_rows(&test_host, 0.1f), envelope("RandomRowFilter", golden_hex("0dcdcccc3d"))),
+	   "RandomRowFilter has its chance as a little-endian float");
+	ok(encodes_to(rc_filter_encoded(&test_host, bytes_of(&key_only)), key_only), "an encoded filter keeps its bytes");
 	ok(encodes_to(rc_filter_family(&test_host, RC_EQUAL, zz),
 				  envelope("FamilyFilter", captured_comparison())),
 	   "FamilyFilter compares as the captured filter does");

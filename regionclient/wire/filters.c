@@ -24,6 +24,9 @@
 #define PACKED_TIMESTAMPS	1
 #define ROW_RANGE			1
 
+/* RandomRowFilter.chance, a float */
+#define CHANCE				1
+
 /*
  * What stands for a value in a MOB family: its length, as an int, and the name of
  * a file (MobFileName: two numbers of 32 hexadecimal digits, a date between them).
@@ -55,6 +58,8 @@ typedef enum filter_kind
 	ONE_TIME,
 	NTH_COLUMN,
 	TIMESTAMPS,
+	RANDOM_ROWS,
+	ENCODED,
 	SKIP,
 	LIST
 } filter_kind;
@@ -74,6 +79,7 @@ static const char *const java_classes[] = {
 	[ONE_TIME] = JAVA_FILTER("DependentColumnFilter"),
 	[NTH_COLUMN] = JAVA_FILTER("ColumnPaginationFilter"),
 	[TIMESTAMPS] = JAVA_FILTER("TimestampsFilter"),
+	[RANDOM_ROWS] = JAVA_FILTER("RandomRowFilter"),
 	[SKIP] = JAVA_FILTER("SkipFilter"),
 	[LIST] = JAVA_FILTER("FilterList"),
 };
@@ -84,7 +90,8 @@ struct rc_filter
 	filter_kind kind;
 	rc_compare	op;				/* FAMILY, QUALIFIER, CELL, COLUMN_* */
 	rc_bytes	operand;		/* FAMILY, QUALIFIER, CELL, COLUMN_VALUE, COLUMN_PREFIX, *_PATTERN;
-								 * TIMESTAMPS: their varints; our copy */
+								 * TIMESTAMPS: their varints; RANDOM_ROWS: its message; ENCODED: its envelope;
+								 * our copy */
 	rc_bytes	family;			/* CELL, COLUMN_*, ONE_TIME; our copy */
 	rc_bytes	qualifier;		/* likewise */
 	bool		filter_if_missing;	/* COLUMN_* */
@@ -320,6 +327,24 @@ rc_filter_timestamps(const rc_host *host, const int64_t *times, size_t n)
 	return filter;
 }
 
+rc_filter *
+rc_filter_random_rows(const rc_host *host, float chance)
+{
+	uint8_t		message[5] = {CHANCE << 3 | RC_FIELD_FIXED32};
+	uint32_t	bits;
+
+	memcpy(&bits, &chance, sizeof(bits));
+	for (int i = 0; i < 4; i++)
+		message[1 + i] = (uint8_t) (bits >> 8 * i);
+	return compare_new(host, RANDOM_ROWS, RC_EQUAL, rc_bytes_of(message, sizeof(message)));
+}
+
+rc_filter *
+rc_filter_encoded(const rc_host *host, rc_bytes encoded)
+{
+	return compare_new(host, ENCODED, RC_EQUAL, encoded);
+}
+
 void
 rc_filter_free(rc_filter *filter)
 {
@@ -525,6 +550,12 @@ put_filter(const rc_filter *filter, rc_buf *out, int depth)
 		case TIMESTAMPS:
 			rc_field_put_bytes(&body, PACKED_TIMESTAMPS, filter->operand);
 			break;
+		case RANDOM_ROWS:
+			rc_buf_put(&body, filter->operand.data, filter->operand.len);
+			break;
+		case ENCODED:
+			rc_buf_put(out, filter->operand.data, filter->operand.len);
+			return out->failed ? RC_NO_MEMORY : RC_OK;
 		case SKIP:
 			status = put_children(filter, SKIP_FILTER, &body, depth);
 			break;

@@ -120,6 +120,11 @@ my $reltuples = "SELECT reltuples FROM pg_class WHERE oid = 'big'::regclass";
 my $analyzed = $db->selectrow_array($reltuples);
 ok(is_near($analyzed, $all), '... and counts about the right rows') or diag($analyzed);
 
+$db->do(q{CREATE FOREIGN TABLE parts (a text OPTIONS (column ':key', length '6'), b text OPTIONS (column ':key'),}
+	. q{ v text) SERVER troubled OPTIONS (table_name 'big', family 'f', analyze_size '1000MB')});
+$db->{PrintWarn} = 0;
+is(sqlstate_of($db, sub { $db->do('ANALYZE parts') }), '', '... also of a table that it would otherwise scan');
+
 $sim->command("server $_ silent") for 5 .. 19;
 is(sqlstate_of($db, sub { $db->do('ANALYZE big') }), '08006', 'ANALYZE fails if most servers are silent');
 is($db->selectrow_array($reltuples), $analyzed, '... and keeps the statistics');
