@@ -46,6 +46,7 @@ add_cell_to_decode(HtableDecoder *decoder, HtableColumn *column, int index)
 	wanted->index = index;
 	wanted->name = (rc_bytes) {name, family + qualifier};
 	wanted->family_len = family;
+	decoder->wanted_bits |= htable_qualifier_bit(column->qualifier);
 }
 
 /*

@@ -27,6 +27,7 @@ typedef struct HtableDecoder
 	Bitmapset  *attnos;
 	HtableWanted *wanted;		/* Cell columns, sorted by family and qualifier as HBase sends them. */
 	int			nwanted;
+	uint64		wanted_bits;	/* Union of htable_qualifier_bit of these columns. */
 	HtableWanted *maps;
 	int			nmaps;
 	bool	   *want_part;		/* For each part of the row key, whether it is decoded. */

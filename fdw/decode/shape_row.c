@@ -19,6 +19,9 @@ htable_shape_search(const HtableDecoder *decoder, const rc_cell *cell)
 	int			low = 0;
 	int			high = decoder->nwanted - 1;
 
+	/* Most unwanted cells need no search. */
+	if ((decoder->wanted_bits & htable_qualifier_bit(cell->qualifier)) == 0)
+		return -1;
 	while (low <= high)
 	{
 		int			middle = (low + high) / 2;

@@ -41,6 +41,13 @@ htable_cell_matches_column(const rc_cell *cell, const HtableWanted *wanted)
 	return cell->family.len == wanted->family_len && rc_bytes_equal(name, wanted->name);
 }
 
+/* Hashes a qualifier to one of 64 bits, by its length and both ends, in which most names of a table differ. */
+static inline uint64
+htable_qualifier_bit(rc_bytes name)
+{
+	return UINT64CONST(1) << (name.len == 0 ? 0 : (name.len + 5 * name.data[0] + name.data[name.len - 1]) % 64);
+}
+
 /*
  * Returns the first index in decoder->wanted of a column that is mapped to the cell, or -1.  Tries the index `guess`
  * first.
