@@ -81,8 +81,10 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 	like(Bench::Headlines::readme(@sources), qr/^\| full scan \| [\d.]+ \(beyond limit 0\.01\)/m, '... which marks a figure beyond its limit');
 }
 
-%Bench::Limits::LIMIT = ('q / Java, loopback' => 'at most 0.5', 'growth, loopback' => 'at most 4.6', rate => 'at least 100');
+%Bench::Limits::LIMIT = ('q / Java, loopback' => 'at most 0.5', 'growth, loopback' => 'at most 4.6',
+	rate => 'at least 100', shown => 'none', 'q / local table, loopback' => 'none');
 is(Bench::Limits::verdict('rate', 100), ' (limit 100)', 'a rate that reaches its lower limit keeps it');
+is(Bench::Limits::verdict('shown', 1e9), '', 'a figure with the limit "none" is not judged');
 is(Bench::Limits::exit_status(), 0, 'a run within its limits succeeds');
 like(Bench::Limits::verdict('rate', 99), qr/regression/, 'a lower rate is a regression');
 is(Bench::Limits::exit_status(), 2, '... and fails the run');
@@ -99,6 +101,13 @@ my $md = Bench::Report::markdown($report);
 like($md, qr/^\| q \|.* 0\.50 \(limit 0\.5\) \|/m, 'the report shows a limit that is reached as kept');
 like($md, qr/^\| growth \| loopback \| 5\.00 \(\*\*regression\*\*: limit 4\.6\) \|/m, '... and one that is exceeded as a regression');
 like($md, qr/^- other row: broken$/m, '... and what could not be measured');
+{
+	my $beside = Bench::Compare::compare({ %$row, sides => [ fdw => {}, local => {} ] },
+		{ fdw => Given->new(@slow, 30), local => Given->new(@slow, 10) }, 'near', 1);
+	like(Bench::Report::markdown({ %$report, comparisons => [$beside] }),
+		qr{\| local table \|.*\| / local table \|\n.*\n\| q \|.*\| 10\.0 \(10\.0-10\.0\) \|.*\| 3\.00 \|$}m,
+		'... and a local table beside the other sides');
+}
 
 my $dir = tempdir(CLEANUP => 1);
 {

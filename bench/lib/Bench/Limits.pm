@@ -14,12 +14,12 @@ my $applies = 1;
 our $regressions = 0;
 my $finished = 0;
 
-# Returns a hash from the name of each figure to its limit, "at most N" or "at least N".
+# Returns a hash from the name of each figure to its limit, "at most N", "at least N" or "none".
 sub read_limits
 {
 	my ($path) = @_;
 	open(my $in, '<', $path) or die "$path: $!\n";
-	return map { /^(at (?:most|least) [\d.]+)\t(.+)$/ ? ($2 => $1) : die "$path: malformed line: $_" }
+	return map { /^(at (?:most|least) [\d.]+|none)\t(.+)$/ ? ($2 => $1) : die "$path: malformed line: $_" }
 		grep { !/^(?:#|$)/ } readline $in;
 }
 
@@ -30,12 +30,12 @@ sub apply_if
 	return;
 }
 
-# Returns the named figure's regression limit, and "most" (upper) or "least" (lower); nothing if limits are off.
+# Returns the named figure's regression limit, and "most" (upper) or "least" (lower); nothing if none applies.
 sub limit_of
 {
 	my ($name) = @_;
 	my (undef, $kind, $limit) = split ' ', $LIMIT{$name} // die "bench/limits.tsv does not list \"$name\"\n";
-	return $applies ? ($limit, $kind) : ();
+	return $applies && defined $limit ? ($limit, $kind) : ();
 }
 
 # Returns the note on a figure's limit for the report.  A value beyond the limit is marked and counted as a regression.

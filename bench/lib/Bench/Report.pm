@@ -13,7 +13,8 @@ use Bench::Limits;
 
 our @EXPORT_OK = qw(ratio_name side_title place_title);
 
-my %SIDE = (fdw => 'htable_fdw', java => 'Java', java4 => 'Java, 4 threads', phoenix => 'Phoenix');
+my %SIDE = (fdw => 'htable_fdw', java => 'Java', java4 => 'Java, 4 threads', phoenix => 'Phoenix',
+	local => 'local table');
 my @SIDES = qw(fdw java java4 phoenix);
 my %PLACE = (near => 'loopback', far => 'proxy');
 
@@ -114,11 +115,12 @@ sub md_times
 	my @rows = rows_of($report, $place) or return '';
 	my $title = $place eq 'near' ? 'Loopback'
 		: "Through a proxy that adds $report->{setting}{delay_ms} ms each way";
+	my @sides = (@SIDES, (grep { $_->{sides}{local} } @rows) ? 'local' : ());
 	return "## $title\n\nTimes in ms; the point query and LIMIT for one of many.\n\n"
-		. table([ 'what', map({ $SIDE{$_} } @SIDES), map({ "/ $SIDE{$_}" } @SIDES[1 .. 3]) ],
+		. table([ 'what', map({ $SIDE{$_} } @sides), map({ "/ $SIDE{$_}" } @sides[1 .. $#sides]) ],
 			map { my $row = $_;
-				[ $row->{name}, map({ time_of($row->{sides}{$_}{ms}) } @SIDES),
-					map({ ratio_of($row, $_) } @SIDES[1 .. 3]) ] } @rows);
+				[ $row->{name}, map({ time_of($row->{sides}{$_}{ms}) } @sides),
+					map({ ratio_of($row, $_) } @sides[1 .. $#sides]) ] } @rows);
 }
 
 # What else was measured of each side; small figures are below the kernel's ticks.

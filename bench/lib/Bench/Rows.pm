@@ -2,7 +2,7 @@
 #
 # Each has a name; "per", how many of the thing a sample does; and "sides", in the order
 # in which they are taken: htable_fdw first, then Java with one scanner or thread,
-# Java with four threads, Phoenix.
+# Java with four threads, Phoenix, a local table.
 # "before" is done before the time of each sample begins,
 # "rounds" the most that are taken, "answer" what is compared in place of what the
 # work gave.  bench/README.md explains them.
@@ -45,9 +45,10 @@ sub comparisons
 			sides => [ fdw => { sql => "$ALL t WHERE id >= '$from' AND id < '$to'" },
 				java => "1 range $from $to", phoenix => "1 range $from $to" ] },
 		{ name => 'point query, prepared', per => $points,
-			sides => [ fdw => { pgbench => point_script($rows), transactions => $points },
-				java => "1 get $points", phoenix => "1 get $points" ],
-			check => \&check_points },
+			sides => [ fdw => { pgbench => point_script('t', $rows), transactions => $points },
+				java => "1 get $points", phoenix => "1 get $points",
+				local => { pgbench => point_script('local_copy', $rows), transactions => $points } ],
+			check => sub { check_points(@_); make_local_copy(@_) } },
 		{ name => 'id = ANY of 5 000 keys', per => 1,
 			sides => [ fdw => { sql => "$ALL t WHERE id = ANY (\$1)", bind => [$keys] },
 				java => '1 keys ' . KEYS, phoenix => '1 keys ' . KEYS ] },
@@ -62,9 +63,9 @@ sub comparisons
 # Random numbers of pgbench have no leading zeros: it takes them above 10^9.
 sub point_script
 {
-	my ($rows) = @_;
+	my ($table, $rows) = @_;
 	return sprintf("\\set n random(1000000000, %d)\n", 999_999_999 + $rows)
-		. "SELECT name, age, city, score FROM t WHERE id = 'r' || substr(:n::text, 2);\n";
+		. "SELECT name, age, city, score FROM $table WHERE id = 'r' || substr(:n::text, 2);\n";
 }
 
 # pgbench does not look at rows: some are looked at here.
@@ -74,6 +75,15 @@ sub check_points
 	my (undef, $keys) = $side->{java}->perform('1 print-keys 100');
 	my (undef, $theirs) = $side->{java}->perform('1 get 100');
 	must_agree('point query', [ fdw => $side->{fdw}->get(split(' ', $keys)) ], [ java => $theirs ]);
+}
+
+# Copies the rows to a local table, and leaves no work for autovacuum or the checkpointer during the samples.
+sub make_local_copy
+{
+	my ($side) = @_;
+	return if !$side->{local};
+	$side->{local}->db->do($_) for 'CREATE TABLE local_copy AS TABLE t', 'ALTER TABLE local_copy ADD PRIMARY KEY (id)',
+		'VACUUM ANALYZE local_copy', 'CHECKPOINT';
 }
 
 # Dies unless all answers are the same; sums of floats depend on their order.
