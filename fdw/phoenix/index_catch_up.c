@@ -217,8 +217,9 @@ warn_of_stale_index(const HtableIndexWrites *writes, const HtablePhoenixIndex *i
 			(errmsg("a new Phoenix index of HBase table \"%s\" may lack the changes just written",
 					htable_host_text(writes->table_name)),
 			 errdetail_internal("%s", reason),
-			 index != NULL ? errhint("Rebuild index \"%s\" in Phoenix.", index->name) :
-			 errhint("If an index was just created, rebuild it in Phoenix.")));
+			 index == NULL ? errhint("If CREATE INDEX has just run in Phoenix, drop that index and create it again.") :
+			 index->is_cdc ? errhint("Make further changes to the table in Phoenix.") :
+			 errhint("Drop index \"%s\" in Phoenix and create it again.", index->name)));
 }
 
 static void

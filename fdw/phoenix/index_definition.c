@@ -43,6 +43,12 @@ find_indexed_table_column(const HtablePhoenixTable *table, const char *name)
 	return NULL;
 }
 
+static bool
+is_cdc_index(const HtablePhoenixTable *index_table)
+{
+	return strncmp(index_table->name, CDC_INDEX_NAME_PREFIX, strlen(CDC_INDEX_NAME_PREFIX)) == 0;
+}
+
 static const char *
 why_index_kind_is_unsupported(const HtablePhoenixDefinition *definition, const HtablePhoenixTable *parent,
 							  const HtablePhoenixTable *index_table)
@@ -56,7 +62,7 @@ why_index_kind_is_unsupported(const HtablePhoenixDefinition *definition, const H
 						index_table->broken != NULL ? index_table->broken : parent->broken);
 	if (index_table->index_type != HTABLE_PHOENIX_GLOBAL && index_table->index_type != HTABLE_PHOENIX_UNCOVERED)
 		return "It is of an unknown type.";
-	if (strncmp(index_table->name, CDC_INDEX_NAME_PREFIX, strlen(CDC_INDEX_NAME_PREFIX)) == 0)
+	if (is_cdc_index(index_table))
 		return "It serves change data capture.";
 	if (index_table->is_partial)
 		return "It is a partial index.";
@@ -162,6 +168,7 @@ htable_phoenix_describe_index(const HtablePhoenixDefinition *definition, const H
 	index->name = htable_catalogue_full_name(index_table);
 	index->table = index_table;
 	index->is_uncovered = index_table->index_type == HTABLE_PHOENIX_UNCOVERED;
+	index->is_cdc = is_cdc_index(index_table);
 	index->is_maintained = !index_state_is_one_of(index_table, INDEX_STATES_IGNORED_BY_WRITERS);
 	index->fingerprint = hash_table(hash_table(0, parent), index_table);
 	foreach(lc, index_table->columns)

@@ -15,15 +15,20 @@
  */
 #define MAX_INDEX_KEY_BYTES	(PG_INT16_MAX - 16)
 
+/*
+ * No hint may advise ALTER INDEX ... REBUILD.  Phoenix empties a local or view index by delete markers, which then hide
+ * the rebuilt entries of all unchanged rows (MetaDataClient.alterIndex).
+ */
 static void
-refuse_index_write(const char *table_name, const char *index, const char *obstacle)
+refuse_index_write(const char *table_name, const HtablePhoenixIndex *index, const char *obstacle)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
-			 errmsg("cannot maintain Phoenix index \"%s\" of HBase table \"%s\"", index, htable_host_text(table_name)),
+			 errmsg("cannot maintain Phoenix index \"%s\" of HBase table \"%s\"",
+					index->name, htable_host_text(table_name)),
 			 errdetail_internal("%s", obstacle),
-			 errhint("Make this change in Phoenix, or run ALTER INDEX ... "
-					 "DISABLE there before it, and REBUILD afterwards.")));
+			 index->is_cdc ? errhint("Make this change in Phoenix.") :
+			 errhint("Make this change in Phoenix, or run DROP INDEX there before it, and CREATE INDEX afterwards.")));
 }
 
 /* Describes a table's `column` for the client library.  `own` is its counterpart in the index, or the column itself. */
@@ -88,7 +93,7 @@ make_index_table_layout(const HtablePhoenixIndex *index, const rc_phoenix_layout
 	rc_phoenix_layout layout = make_data_table_layout(index->table);
 
 	if (Max(layout.nkey, table->nkey) >= RC_PHOENIX_MAX_KEY_PARTS)
-		refuse_index_write(table_name, index->name, "Its row key has too many parts.");
+		refuse_index_write(table_name, index, "Its row key has too many parts.");
 	layout.name = htable_mapping_name(index->name);
 	layout.uncovered = index->is_uncovered;
 	layout.key = make_rc_phoenix_columns(index->key);
@@ -145,7 +150,7 @@ list_indexes_to_maintain(HtableConnection *connection, const HtablePhoenixDefini
 		if (obstacle != NULL || index->write_obstacle != NULL)
 		{
 			htable_phoenix_forget(connection, table_name);
-			refuse_index_write(table_name, index->name, obstacle != NULL ? obstacle : index->write_obstacle);
+			refuse_index_write(table_name, index, obstacle != NULL ? obstacle : index->write_obstacle);
 		}
 		maintained = lappend(maintained, index);
 	}

@@ -21,6 +21,7 @@ typedef struct HtablePhoenixIndex
 	/* The index's own entry in Phoenix's catalog, completed by htable_catalogue_resolve. */
 	const HtablePhoenixTable *table;
 	bool		is_uncovered;
+	bool		is_cdc;			/* Whether it is the log of a change data capture, which recreating it would lose. */
 	/* HtablePhoenixIndexColumns of the index's row key, in order, with the tenant but without the salt. */
 	List	   *key;
 	List	   *covered;		/* HtablePhoenixIndexColumns of the covered columns. */

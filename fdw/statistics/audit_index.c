@@ -13,6 +13,11 @@
 /* Number of rows whose entries are looked up by one read of the index, as in a batch of a lookup join. */
 #define ROWS_PER_INDEX_LOOKUP	10000
 
+#define APPLICATION_INDEX_HINT \
+	"Write and commit the missing entries, or remove the index from the option \"indexes\"."
+#define PHOENIX_INDEX_HINT \
+	"Stop the writers that bypass the index, then drop it in Apache Phoenix and create it again."
+
 typedef struct ExpectedIndexEntry
 {
 	rc_bytes	key;
@@ -38,9 +43,7 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 		if (!all && htable_option_key_place(table->options->indexes, index->name) < 0)
 			continue;
 		assumption = htable_audit_add_assumption(audit, HTABLE_ASSUME_INDEX, psprintf("index \"%s\"", index->name),
-												 !OidIsValid(index->relid) ? "Rebuild the index in Apache Phoenix." :
-												 "Write and commit the missing entries, "
-												 "or remove the index from the option \"indexes\".");
+												 OidIsValid(index->relid) ? APPLICATION_INDEX_HINT : PHOENIX_INDEX_HINT);
 		assumption->index = index;
 		assumption->is_abandoned = htable_why_index_is_unreadable(connection, table, index) != NULL;
 		for (int i = 0; i < index->entries->nkeys; i++)

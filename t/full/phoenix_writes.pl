@@ -242,18 +242,35 @@ is(theirs('SELECT K, S FROM @V'), 'a|new', 'a declaration in encoding text maint
 # ---- other kinds of indexes ----
 
 make_table('R', '(K INTEGER PRIMARY KEY, S VARCHAR, N INTEGER DEFAULT 7)', 'CREATE VIEW @RV AS SELECT * FROM @R');
-for ('INDEX R_I ON @R (UPPER(S))', 'INDEX R_I ON @R (N)', q{INDEX R_I ON @R (S) WHERE S > 'a'}, 'INDEX R_I ON @RV (S)',
-	'LOCAL INDEX R_I ON @R (S)')
+
+# Runs a statement that index R_I refuses, with the steps around it that the error's hint names.
+sub follow_hint
 {
-	my ($table) = /ON (\S+)/;
-	theirs("CREATE $_");
-	sleep CACHE_SECONDS;
-	like(in_mode(pick(@modes), q{INSERT INTO r VALUES (1, 'a')}) . theirs('SELECT COUNT(*) FROM @R'),
-		qr/^0A000.*R_I.*0$/s, "a write is refused with $_");
-	theirs(/LOCAL/ ? "ALTER INDEX R_I ON $table DISABLE" : "DROP INDEX R_I ON $table");
+	my ($sql, $table, $definition) = @_;
+	my ($hint) = outcome($sql) =~ /HINT: (.*)/;
+	my $drops = $hint =~ /DROP INDEX.*CREATE INDEX/;
+	theirs($drops ? "DROP INDEX R_I ON $table" : "ALTER INDEX R_I ON $table DISABLE");
+	$db->do($sql);
+	return theirs($drops ? "CREATE $definition" : "ALTER INDEX R_I ON $table REBUILD");
 }
-is(outcome(q{INSERT INTO r VALUES (1, 'a')})
-	. theirs('ALTER INDEX R_I ON @R REBUILD', q{SELECT K FROM @R WHERE S = 'a'}), '1', 'the recipe of the hint works');
+
+for my $definition ('INDEX R_I ON @R (UPPER(S))', 'INDEX R_I ON @R (N)', q{INDEX R_I ON @R (S) WHERE S > 'a'},
+	'INDEX R_I ON @RV (S)', 'LOCAL INDEX R_I ON @R (S)')
+{
+	my ($table) = $definition =~ /ON (\S+)/;
+	theirs('DELETE FROM @R', (map { "UPSERT INTO \@R VALUES ($_, 'old$_')" } 1 .. 3), "CREATE $definition");
+	sleep CACHE_SECONDS;
+	like(in_mode(pick(@modes), q{INSERT INTO r VALUES (4, 'new')}) . theirs('SELECT /*+ NO_INDEX */ COUNT(*) FROM @R'),
+		qr/^0A000.*R_I.*3$/s, "a write is refused with $definition");
+	follow_hint(q{DELETE FROM r WHERE k = 2; INSERT INTO r VALUES (4, 'new')}, $table, $definition);
+	is(theirs('SELECT ":K" FROM @R_I ORDER BY 1'), '1 3 4', '... and after the hint the index has old and new rows');
+	theirs("DROP INDEX R_I ON $table");
+}
+theirs('CREATE UNCOVERED INDEX PHOENIX_CDC_INDEX_R ON @R (S)');
+sleep CACHE_SECONDS;
+like(outcome(q{INSERT INTO r VALUES (5, 'new')}),
+	qr/^0A000.*change data capture.*HINT: +Make this change in Phoenix\.$/s,
+	'the hint does not advise dropping an index with the name of a CDC index');
 make_table('FIXED', '(K INTEGER PRIMARY KEY, S VARCHAR) IMMUTABLE_ROWS=true', 'CREATE INDEX FIXED_I ON @FIXED (S)');
 like(outcome(q{INSERT INTO fixed VALUES (1, 'a')}), qr/^0A000.*FIXED_I/s,
 	'a write to an indexed immutable table is refused');
