@@ -94,13 +94,15 @@ compare_declaration_with_phoenix(HtableConnection *connection, HtablePhoenixCach
 static HtablePhoenixCacheEntry *
 require_matching_declaration(HtableConnection *connection, const HtableMapping *mapping, bool writes, int64 time_to)
 {
-	HtablePhoenixCacheEntry *entry = htable_phoenix_get_cache_entry(connection, mapping->table_name, writes);
+	const char *table_name = mapping->table_name;
+	bool		has_marker = htable_row_marker_is_phoenix_cell(mapping);
+	HtablePhoenixCacheEntry *entry = htable_phoenix_get_cache_entry(connection, table_name, has_marker, writes);
 	DeclarationCheck result = compare_declaration_with_phoenix(connection, entry, mapping, writes, time_to);
 
 	if (result.difference == NULL && result.why_not_writable == NULL)
 		return entry;
-	htable_phoenix_forget(connection, mapping->table_name);
-	entry = htable_phoenix_get_cache_entry(connection, mapping->table_name, true);
+	htable_phoenix_forget(connection, table_name);
+	entry = htable_phoenix_get_cache_entry(connection, table_name, has_marker, true);
 	result = compare_declaration_with_phoenix(connection, entry, mapping, writes, time_to);
 	if (result.difference != NULL)
 		ereport(ERROR,

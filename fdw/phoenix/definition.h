@@ -17,6 +17,9 @@ typedef struct HtablePhoenixCacheEntry
 	const char *moved_to;		/* If there is no definition: the HBase table that Phoenix uses instead, or NULL. */
 	rc_error	failure;		/* RC_OK, or the error if the catalog is missing, disabled or forbidden. */
 	bool		in_namespace;	/* Whether the catalog was last found as SYSTEM:CATALOG, not SYSTEM.CATALOG. */
+	bool		is_plain;		/* Whether the master has confirmed that the table has no Phoenix coprocessor. */
+	/* Whether to skip that question: the table has a coprocessor or row marker of Phoenix, or the user may not ask. */
+	bool		needs_catalog;
 	/* Whether to read the views too.  There may be thousands, so they are read only once a caller needs them. */
 	bool		with_views;
 	/* Hashes (uint64) of the foreign table declarations found to match the definition since its last refresh. */
@@ -25,16 +28,17 @@ typedef struct HtablePhoenixCacheEntry
 	/* Earliest time to ask the HBase master for the table descriptor again, in ms by htable_session_now(). */
 	int64		ask_master_at;
 	bool		is_in_plans;	/* Whether the planner has used the definition. */
-	/* Timeout in ms for reading the catalog in the running refresh; 0 except for the planner.  See rc_read.patience. */
-	int			patience;
 	uint64		digest;			/* Hash of all data that the definition was built from. */
 	MemoryContext context;		/* Memory context of `definition` and `moved_to`. */
 	MemoryContextCallback at_close;
 } HtablePhoenixCacheEntry;
 
-/* Returns the table's entry, refreshed if it has expired.  Raises an error if the catalog is unreachable. */
+/*
+ * Returns the table's entry, refreshed if it has expired.  Raises an error if the catalog is unreachable.  `has_marker`
+ * says whether the caller's declaration has Phoenix's row marker.
+ */
 extern HtablePhoenixCacheEntry *htable_phoenix_get_cache_entry(HtableConnection *connection, const char *table_name,
-															   bool with_views);
+															   bool has_marker, bool with_views);
 
 /* ---- difference.c ---- */
 

@@ -59,14 +59,14 @@ extern bool htable_row_marker_is_phoenix_cell(const HtableMapping *mapping);
  * catalog, the catalog lacks the table, or the user may not read it.  The result lives until the transaction ends,
  * and is the same pointer while the definition is unchanged.  Unless `valid_until` is NULL, it gets the time by
  * htable_session_now() at which the answer expires; that is always in the future.  A catalog that is disabled
- * or unreachable raises an error.
+ * or unreachable raises an error, unless the master confirms that the table is not Phoenix's.
  */
 extern const HtablePhoenixDefinition *htable_phoenix_definition(HtableConnection *connection, const char *table_name,
 																int64 *valid_until);
 
-/* Like htable_phoenix_definition, for the planner: waits only briefly, and on failure returns the cached definition. */
+/* Like htable_phoenix_definition, for the planner: on failure returns the cached definition, and raises no error. */
 extern const HtablePhoenixDefinition *htable_phoenix_planner_definition(HtableConnection *connection,
-																		const char *table_name);
+																		const HtableMapping *mapping);
 
 /* Expires a table's cached definition, so that the next lookup reads the catalog.  Never raises an error. */
 extern void htable_phoenix_forget(HtableConnection *connection, const char *table_name);

@@ -250,6 +250,7 @@ typedef enum HtableCacheKind
 	HTABLE_CACHE_SIZES,			/* Regions and size estimates (sizes.c). */
 	HTABLE_CACHE_SIZING,		/* State of size estimation for the whole cluster, named "" (sizes.c). */
 	HTABLE_CACHE_PHOENIX,		/* The table's definition in Phoenix's catalog (definition_cache.c). */
+	HTABLE_CACHE_PHOENIX_OUTAGES,	/* Recent failures of that catalog and the master, named "" (definition_cache.c). */
 	HTABLE_CACHE_KINDS
 } HtableCacheKind;
 

@@ -204,7 +204,7 @@ static List *
 find_usable_indexes(HtableConnection *connection, const HtableMapping *table, List **relids)
 {
 	const HtablePhoenixDefinition *definition =
-		htable_may_be_phoenix_table(table) ? htable_phoenix_planner_definition(connection, table->table_name) : NULL;
+		htable_may_be_phoenix_table(table) ? htable_phoenix_planner_definition(connection, table) : NULL;
 	List	   *unnamed = definition != NULL ? list_copy(definition->indexes) : NIL;
 	List	   *indexes = NIL;
 	ListCell   *lc;

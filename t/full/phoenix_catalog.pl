@@ -1,5 +1,6 @@
 # phoenix_catalog.pl - after DDL in Apache Phoenix, an outdated foreign table fails with 55000 and a new import works.
-# Harmless changes and deliberate manual declarations keep working.
+# Harmless changes and deliberate manual declarations keep working.  Plain tables do not depend on the catalog, and a
+# slow catalog costs no index.
 #
 # Runs in a sandbox whose HBase has Phoenix (tools/sandbox/suites-full.sh).
 use strict;
@@ -8,12 +9,14 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
+use HTableGate;
 use HTableMirror;
 use HTablePhoenix;
-use HTableTest qw(wait_for);
+use HTableTest qw(now_ms put wait_for);
 use Test::More;
+use Time::HiRes qw(sleep);
 
-use constant SCHEMA => 'TAPCAT';
+use constant { SCHEMA => 'TAPCAT', CACHE_SECONDS => 1.2, OPERATION_TIMEOUT_MS => 4000 };
 
 my $phoenix = HTablePhoenix->new('phoenix.index.population.wait.time=0');
 my $t = HTableTest->begin('phoenix_catalog');
@@ -146,7 +149,90 @@ is_noticed($_->[0], $_->[1], 'ALTER TABLE @T DROP COLUMN A', "ALTER TABLE \@T AD
 	[ 'a removed default', qr/default NULL/, 'INTEGER' ], [ 'another type in the same cell', qr/type FLOAT/, 'FLOAT' ];
 is_noticed('a dropped column whose cell has its name', qr/"a" was dropped/, 'ALTER TABLE @T DROP COLUMN A');
 
-phoenix('DROP TABLE @T');
+# ---- a slow or unreachable catalog or master ----
+
+my ($host, @ports) = (split(/:/, $ENV{HTABLE_RS_ADDRESS}), $ENV{HTABLE_MASTER_ADDRESS} =~ /:(\d+)$/);
+my $gate = HTableGate->new($host, \@ports, $ENV{HTABLE_QUORUM} =~ /:(\d+)$/);
+$gate->watch(qw(Scan Get));
+$t->make_server($db, 'gated', hosts => $gate->hosts, use_remote_estimate => 'off', truncatable => 'on',
+	operation_timeout => OPERATION_TIMEOUT_MS);
+
+# Runs SQL through the proxy.  The functions "catalog" and "master" in %fault get the number of each request to these,
+# and return the proxy's verdict.  Returns the error text, the time in ms, and the numbers of those requests.
+sub gated
+{
+	my ($session, $sql, %fault) = @_;
+	my %seen = (catalog => 0, master => 0);
+	my $start = now_ms();
+	my (undef, $error) = $gate->run($session, $sql, sub {
+		my $asked = $_[3] =~ /GetTableDescriptors/ ? 'master' : $_[3] =~ /SYSTEM[.:]CATALOG/ ? 'catalog' : return;
+		$seen{$asked}++;
+		return $fault{$asked} && $fault{$asked}->($seen{$asked});
+	});
+	return { %seen, error => $error, ms => now_ms() - $start };
+}
+
+sub hang { return 'hang' }
+
+# Returns a new session that is connected to the master, which a loaded machine may take too long for otherwise.
+sub session_with_master
+{
+	my $session = $t->connect;
+	gated($session, q{SELECT htable_list_tables('gated')});
+	return $session;
+}
+
+phoenix('DROP TABLE IF EXISTS @PLAIN');
+$t->htool("create\t" . SCHEMA . ".PLAIN\t0", put(SCHEMA . '.PLAIN', 'a', '0', 'V', 'old'));
+$db->do(q{CREATE FOREIGN TABLE plain (k text OPTIONS (column ':key'), v text OPTIONS (column '0:V')) SERVER gated}
+	. q{ OPTIONS (table_name '} . SCHEMA . q{.PLAIN', encoding 'phoenix')});
+my $lookup = q{SELECT * FROM plain WHERE v = 'old'};
+for my $sql ($lookup, q{UPDATE plain SET v = 'new'}, q{TRUNCATE plain; INSERT INTO plain VALUES ('a', 'old')})
+{
+	is_deeply([ @{ gated(session_with_master(), $sql, catalog => \&hang) }{qw(error catalog)} ], [ '', 0 ],
+		"a plain table needs no catalog: $sql");
+}
+
+my $session = $t->connect;
+my $silent = gated($session, $lookup, master => \&hang);
+ok($silent->{error} eq '' && $silent->{catalog} > 0, 'without the master, the catalog is asked instead');
+cmp_ok($silent->{ms}, '<', 1900, '... after a short wait');
+sleep CACHE_SECONDS;
+is(gated($session, $lookup, master => \&hang)->{master}, 0, '... which the next statement does not repeat');
+sleep CACHE_SECONDS;
+my $recovered = gated($session, $lookup, catalog => \&hang);
+is($recovered->{error}, '', 'the master is asked again if the catalog fails too');
+cmp_ok($recovered->{ms}, '<', OPERATION_TIMEOUT_MS, '... before operation_timeout');
+
+$session = session_with_master();
+my $get = q{SELECT * FROM plain WHERE k = 'a'};
+gated($session, $get);
+sleep CACHE_SECONDS;
+is(gated($session, $get)->{master}, 0, 'a reader still knows after a second that a table is plain');
+is(gated($session, q{INSERT INTO plain VALUES ('b', 'first')})->{master}, 1, '... but a writer asks again');
+sleep CACHE_SECONDS;
+is(gated($session, q{INSERT INTO plain VALUES ('c', 'second')})->{master}, 1, '... every second');
+phoenix('CREATE TABLE @PLAIN (K VARCHAR PRIMARY KEY, V VARCHAR) COLUMN_ENCODED_BYTES=0',
+	'CREATE INDEX P ON @PLAIN (V)');
+gated($session, q{INSERT INTO plain VALUES ('d', 'indexed')});
+is_deeply($phoenix->run('SELECT ":K" FROM ' . SCHEMA . q{.P WHERE "0:V" = 'indexed'}), [ ['d'] ],
+	'... and maintains the index once Phoenix has taken the table over');
+
+$session = $t->connect;
+$session->do(q{CREATE FUNCTION plan_of(query text) RETURNS SETOF text LANGUAGE plpgsql}
+	. q{ AS 'BEGIN RETURN QUERY EXECUTE ''EXPLAIN ANALYZE '' || query; END'});
+gated($session, 'CREATE TABLE slow AS SELECT plan_of(' . $db->quote($lookup) . ')',
+	catalog => sub { sleep 2.5 if $_[0] == 1; return });
+like(answer('TABLE slow'), qr/found by index/, 'a slow catalog does not turn a lookup into a scan');
+
+$session = session_with_master();
+my $failed = gated($session, $lookup, catalog => \&hang);
+like($failed->{error}, qr/timed out/, 'an unreachable catalog fails a query on a table of Phoenix');
+cmp_ok($failed->{ms}, '<', 1.5 * OPERATION_TIMEOUT_MS, '... after one timeout for planning and execution');
+is(gated($session, $lookup)->{error}, '', '... and the next query tries again');
+$session->disconnect;
+
+phoenix('DROP TABLE @T', 'DROP TABLE @PLAIN');
 $phoenix->finish;
 $db->disconnect;
 $t->finish;

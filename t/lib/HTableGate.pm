@@ -9,7 +9,7 @@
 #
 # The proxy runs in the test's process, and only during run().  $decide gets the method, the number of calls of that
 # method including this one, the server's port, and the request.  If it returns 'request' or 'answer', the request or
-# the response is dropped, as in HTableLossy.
+# the response is dropped, as in HTableLossy.  With 'hang', the request is dropped and its connection stays open.
 package HTableGate;
 
 use strict;
@@ -89,6 +89,11 @@ sub _pass_requests    ## no critic (ProhibitUnusedPrivateSubroutines)
 			my ($method) = substr($frame, 0, HTableLossy::HEADER_BYTES) =~ /($self->{methods})/;
 			my $verdict = $method
 				&& $self->{decide}->($method, ++$self->{counts}{$method}, $link->{client}->sockport, $frame);
+			if ($verdict && $verdict eq 'hang')
+			{
+				substr $link->{requests}, 0, length $frame, '';
+				next;
+			}
 			$link->{cut} = $verdict if $verdict && $verdict =~ /^(?:request|answer)$/;
 			if (($link->{cut} // '') eq 'request')
 			{
