@@ -81,9 +81,11 @@ restrict_audit_to_scope(HtableAudit *audit, const VerificationScope *scope)
 	{
 		const HtableAssumption *assumption = lfirst(lc);
 
-		if (bms_overlap(assumption->attnos, scope->attnos) ||
-			(assumption->kind == HTABLE_ASSUME_MARKER && scope->checks_row_marker) ||
-			(assumption->kind == HTABLE_ASSUME_INDEX && scope->indexes))
+		/* An index that the declaration does not name is no reason to refuse a change of the declaration. */
+		if (assumption->marker == NULL &&
+			(bms_overlap(assumption->attnos, scope->attnos) ||
+			 (assumption->kind == HTABLE_ASSUME_MARKER && scope->checks_row_marker) ||
+			 (assumption->kind == HTABLE_ASSUME_INDEX && scope->indexes)))
 			attnos = bms_union(attnos, assumption->attnos);
 		else
 			audit->assumptions = foreach_delete_current(audit->assumptions, lc);

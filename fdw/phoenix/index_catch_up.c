@@ -146,15 +146,12 @@ static rc_read
 make_index_rebuild_scan(const char *table_name, const HtablePhoenixDefinition *definition,
 						const HtablePhoenixIndex *index)
 {
-	const HtablePhoenixTable *table = definition->table;
 	List	   *of_index = list_concat_copy(index->key, index->covered);
 	rc_column  *columns = palloc0(sizeof(rc_column) * (list_length(of_index) + 1));
 	size_t		n = 1;
 	ListCell   *lc;
 
-	columns[0].family = htable_mapping_name(table->marker_family);
-	columns[0].qualifier = table->qualifier_bytes > 0 ? (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4} :
-		htable_text_bytes("_0");
+	columns[0] = htable_phoenix_marker_cell(definition->table);
 	foreach(lc, of_index)
 	{
 		const HtablePhoenixColumn *column = ((HtablePhoenixIndexColumn *) lfirst(lc))->of_table;

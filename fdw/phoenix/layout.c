@@ -55,6 +55,15 @@ htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColum
 	return counter - FIRST_ENCODED_COLUMN_NUMBER + 1;
 }
 
+rc_column
+htable_phoenix_marker_cell(const HtablePhoenixTable *table)
+{
+	return (rc_column) {
+		htable_mapping_name(table->marker_family),
+		table->qualifier_bytes > 0 ? (rc_bytes) {(const uint8_t *) "\0\0\0\0", 4} : htable_text_bytes("_0")
+	};
+}
+
 int
 htable_phoenix_ttl(const HtablePhoenixTable *table)
 {

@@ -164,6 +164,9 @@ extern bool htable_phoenix_has_old_key(const HtablePhoenixTable *table);
 /* Returns the column's 1-based position in the cell that stores its whole family, or 0 if its number is malformed. */
 extern int	htable_phoenix_element(const HtablePhoenixTable *table, const HtablePhoenixColumn *column);
 
+/* Returns the marker cell of a resolved table, whose marker_family must not be NULL. */
+extern rc_column htable_phoenix_marker_cell(const HtablePhoenixTable *table);
+
 /* Results of htable_phoenix_ttl other than a number of seconds. */
 #define HTABLE_PHOENIX_TTL_IN_HBASE	(-1)	/* The HBase table's own TTL applies. */
 #define HTABLE_PHOENIX_TTL_OTHER	(-2)	/* The TTL is a condition, or belongs to a view. */

@@ -251,6 +251,7 @@ static bool
 row_satisfies_assumption(RowAssumptionCheck *check, const rc_row *row)
 {
 	const HtableMapping *mapping = check->audit->mapping;
+	const rc_column *marker = check->assumption->marker;
 
 	switch (check->assumption->kind)
 	{
@@ -263,7 +264,8 @@ row_satisfies_assumption(RowAssumptionCheck *check, const rc_row *row)
 		case HTABLE_ASSUME_SPELLING:
 			return key_part_encoded_as_insert_does(check, row->key);
 		case HTABLE_ASSUME_INDEX:
-			htable_audit_queue_index_check(check->audit, check->assumption, row->key, check->slot);
+			if (marker == NULL || rc_net_find_stored(row, marker->family, marker->qualifier) == NULL)
+				htable_audit_queue_index_check(check->audit, check->assumption, row->key, check->slot);
 			return true;
 	}
 	pg_unreachable();

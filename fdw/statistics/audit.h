@@ -32,6 +32,8 @@ typedef struct HtableAssumption
 	const HtableColumn *column;	/* The column that the assumption is about, or NULL. */
 	HtableConstraint *constraint;
 	HtableIndex *index;
+	/* If not NULL, only rows that lack this cell, Phoenix's row marker, are looked up in the index. */
+	const rc_column *marker;
 	List	   *unconfirmed;	/* Rows whose entries in the secondary index are yet to be looked up. */
 	/* No longer tested, since the condition has raised an error or the index cannot be read. */
 	bool		is_abandoned;
@@ -82,7 +84,8 @@ extern void htable_audit_end(HtableAudit *audit, int elevel);
 
 /*
  * Makes the audit test that each row has an entry in the indexes of the option "indexes", and with `all` also in
- * Phoenix's. The connection must last until the final htable_audit_flush.
+ * Phoenix's.  Without `all`, those are searched only for rows that lack Phoenix's row marker.  The connection must last
+ * until the final htable_audit_flush.
  */
 extern void htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid userid, bool all);
 

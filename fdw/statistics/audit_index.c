@@ -25,6 +25,23 @@ typedef struct ExpectedIndexEntry
 	bool		is_found;
 } ExpectedIndexEntry;
 
+/*
+ * Returns the marker cell that Phoenix and this extension write with each indexed row, or NULL if the audit does not
+ * see it.  A row without it comes from a client that knows nothing of Phoenix, and so has bypassed its indexes.
+ */
+static const rc_column *
+find_phoenix_marker(HtableConnection *connection, const HtableMapping *table)
+{
+	const HtablePhoenixDefinition *definition = htable_phoenix_planner_definition(connection, table);
+	rc_column  *marker;
+
+	if (definition == NULL || definition->table->marker_family == NULL)
+		return NULL;
+	marker = palloc(sizeof(rc_column));
+	*marker = htable_phoenix_marker_cell(definition->table);
+	return htable_mapping_reads_family(table, marker->family) ? marker : NULL;
+}
+
 void
 htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid userid, bool all)
 {
@@ -33,19 +50,21 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 	ListCell   *lc;
 
 	audit->connection = connection;
-	if (!all && table->options->indexes == NULL)
-		return;
 	foreach(lc, htable_indexes_find(table, userid, &relids))
 	{
 		HtableIndex *index = lfirst(lc);
+		bool		tests_all_rows = all || htable_option_key_place(table->options->indexes, index->name) >= 0;
+		const rc_column *marker = tests_all_rows ? NULL : find_phoenix_marker(connection, table);
 		HtableAssumption *assumption;
 
-		if (!all && htable_option_key_place(table->options->indexes, index->name) < 0)
+		if (!tests_all_rows && marker == NULL)
 			continue;
 		assumption = htable_audit_add_assumption(audit, HTABLE_ASSUME_INDEX, psprintf("index \"%s\"", index->name),
-												 OidIsValid(index->relid) ? APPLICATION_INDEX_HINT : PHOENIX_INDEX_HINT);
+												 OidIsValid(index->relid) ? APPLICATION_INDEX_HINT :
+												 PHOENIX_INDEX_HINT);
 		assumption->index = index;
-		assumption->is_abandoned = htable_why_index_is_unreadable(connection, table, index) != NULL;
+		assumption->marker = marker;
+		assumption->is_abandoned = tests_all_rows && htable_why_index_is_unreadable(connection, table, index) != NULL;
 		for (int i = 0; i < index->entries->nkeys; i++)
 			assumption->attnos = bms_add_member(assumption->attnos, index->entries->keys[i].column->attnum);
 	}
@@ -200,7 +219,11 @@ verify_queued_rows_are_indexed(HtableAudit *audit, HtableAssumption *assumption)
 	foreach(lc, assumption->unconfirmed)
 		sets = lappend(sets, ((ExpectedIndexEntry *) lfirst(lc))->ranges);
 	ranges = htable_salt_ranges(assumption->index->entries, htable_ranges_union(sets));
-	if (ranges->nranges > 0)
+	/* Most audits find no row without the marker, so this check has waited for one. */
+	if (assumption->marker != NULL)
+		assumption->is_abandoned = htable_why_index_is_unreadable(audit->connection, audit->mapping,
+																  assumption->index) != NULL;
+	if (ranges->nranges > 0 && !assumption->is_abandoned)
 		scan_index_for_queued_rows(audit, assumption, ranges);
 	foreach(lc, assumption->unconfirmed)
 	{

@@ -8,7 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTablePhoenix qw(random_value pick);
-use HTableTest qw(escape put);
+use HTableTest qw(escape messages_of put);
 use HTableTwins qw(outcome);
 use Test::More;
 use Time::HiRes ();
@@ -266,6 +266,24 @@ $db->do(q{CREATE FOREIGN TABLE e (k bytea) SERVER hbase OPTIONS (table_name 'TAP
 	. q{ ALTER FOREIGN TABLE far OPTIONS (indexes 'e')});
 same($one, 'e', 'unless the option names it');
 $phoenix->run('DROP TABLE TAPREAD.EVENTS');
+
+# ---- writers that bypass an index ----
+
+create_table('POSTS', '(K VARCHAR PRIMARY KEY, M.AUTHOR VARCHAR) COLUMN_ENCODED_BYTES=0');
+$phoenix->run($_) for 'CREATE INDEX A ON TAPREAD.POSTS (AUTHOR)', q{UPSERT INTO TAPREAD.POSTS VALUES ('p1', 'ann')};
+catalog_expires();
+$db->do('SET client_min_messages = warning');
+my $bypassed = qr/WARNING: .* contradict index "TAPREAD\.A"/;
+is(messages_of($db, 'ANALYZE far'), '', 'ANALYZE accepts rows that Phoenix has written');
+$t->htool(put('TAPREAD.POSTS', 'p2', 'M', 'AUTHOR', 'bob'));
+like(messages_of($db, 'ANALYZE far'), $bypassed, '... and warns of one that an HBase client has written');
+$db->do('ALTER FOREIGN TABLE far OPTIONS (DROP row_marker)');
+like(messages_of($db, 'ANALYZE far'), $bypassed, '... also without the option row_marker');
+is(messages_of($db, q{ALTER TABLE far OPTIONS (on_bad_value 'null')}), '', 'that row does not fail ALTER TABLE');
+$phoenix->run($_) for 'DROP INDEX A ON TAPREAD.POSTS', 'CREATE INDEX A ON TAPREAD.POSTS (AUTHOR)';
+catalog_expires();
+is(messages_of($db, 'ANALYZE far'), '', 'recreating the index ends the warning');
+$phoenix->run('DROP TABLE TAPREAD.POSTS');
 
 $phoenix->finish;
 $db->disconnect;
