@@ -3,7 +3,8 @@
  *		Tables and views of Apache Phoenix's as foreign tables.
  *
  * What is declared shows just what Phoenix shows; a column, or a table, of which
- * that cannot be said is left out with a notice that says why.
+ * that cannot be said is left out with a notice that says why.  The exception is
+ * a view with a condition whose data no other foreign table would show.
  */
 #include "import.h"
 #include "sample.h"
@@ -318,6 +319,8 @@ read_only_reason(const HtablePhoenixTable *table)
 {
 	ListCell   *lc;
 
+	if (table->condition != NULL)
+		return "It lacks the condition of Phoenix's view, so it also shows rows outside the view.";
 	if (table->marks_otherwise)
 		return "Apache Phoenix does not count the rows of this view as rows of the table under it.";
 	if (table->transforming)
@@ -409,6 +412,11 @@ declare_table(Declarer *declarer, const char *name)
 	initStringInfo(&declarer->left_out);
 	if (!declare_columns(declarer))
 		return;
+	if (declarer->table->condition != NULL)
+		ereport(NOTICE,
+				(errmsg("left out the condition of %s", declarer->what),
+				 errdetail("The view is %s.", declarer->table->condition),
+				 errhint("Add the condition to queries on foreign table \"%s\", or create a view with it.", name)));
 	initStringInfo(&sql);
 	appendStringInfo(&sql, "CREATE FOREIGN TABLE %s (%s\n) SERVER %s OPTIONS (",
 					 quote_identifier(name), declarer->sql.data,
@@ -419,6 +427,16 @@ declare_table(Declarer *declarer, const char *name)
 	htable_phoenix_forget(import->connection, declarer->table->hbase_name);
 }
 
+/*
+ * Is a view worth importing without its condition?  The base table's foreign table cannot decode a longer row key.  If
+ * it only lacks some cells, the user decides by naming the view.
+ */
+static bool
+imports_without_condition(const HtableImport *import, const HtablePhoenixTable *view)
+{
+	return view->extends_key || (view->adds_columns && import->stmt->list_type == FDW_IMPORT_SCHEMA_LIMIT_TO);
+}
+
 /* A foreign table shows all rows of the table under the view. */
 static void
 skip_view(const char *what, const HtablePhoenixTable *view)
@@ -426,6 +444,7 @@ skip_view(const char *what, const HtablePhoenixTable *view)
 	ereport(NOTICE,
 			(errmsg("skipped %s: a foreign table cannot have its condition", what),
 			 errdetail("The view is %s.", view->condition),
+			 view->adds_columns ? errhint("Name the view in LIMIT TO to import its columns without the condition.") :
 			 errhint("Create a view on the foreign table of its base table.")));
 }
 
@@ -445,7 +464,7 @@ import_table(HtableImport *import, HtableCatalogue *catalogue, HtablePhoenixTabl
 		htable_import_skip(declarer.what, psprintf("its description in Phoenix's catalog is broken: %s", table->broken));
 	else if (table->transactional)
 		htable_import_skip(declarer.what, "it is transactional, so only Phoenix knows which rows are committed");
-	else if (table->condition != NULL)
+	else if (table->condition != NULL && !imports_without_condition(import, table))
 		skip_view(declarer.what, table);
 	else if (htable_check_table_name(table->hbase_name, &ignored) != NULL)
 		htable_import_skip(declarer.what, psprintf("HBase can have no table \"%s\"", table->hbase_name));

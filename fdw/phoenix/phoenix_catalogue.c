@@ -615,9 +615,18 @@ take_over(HtablePhoenixTable *view, const HtablePhoenixTable *parent)
 	List	   *columns = NIL;
 	ListCell   *lc;
 
-	/* rows of the parent's do not have what a view adds to the key */
+	view->adds_columns = parent->adds_columns;
+	view->extends_key = parent->extends_key;
 	foreach(lc, view->columns)
-		((HtablePhoenixColumn *) lfirst(lc))->not_null = false;
+	{
+		HtablePhoenixColumn *column = lfirst(lc);
+		bool		is_added = !is_in(parent->columns, column);
+
+		/* rows of the parent's do not have what a view adds to the key */
+		column->not_null = false;
+		view->adds_columns |= is_added;
+		view->extends_key |= is_added && column->family == NULL;
+	}
 	foreach(lc, parent->columns)
 	{
 		if (!is_in(view->excluded, lfirst(lc)) && !is_in(view->columns, lfirst(lc)))

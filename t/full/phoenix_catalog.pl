@@ -12,7 +12,7 @@ use lib "$FindBin::RealBin/../lib";
 use HTableGate;
 use HTableMirror;
 use HTablePhoenix;
-use HTableTest qw(now_ms put wait_for);
+use HTableTest qw(messages_of now_ms put wait_for);
 use Test::More;
 use Time::HiRes qw(sleep);
 
@@ -148,6 +148,28 @@ is_noticed($_->[0], $_->[1], 'ALTER TABLE @T DROP COLUMN A', "ALTER TABLE \@T AD
 	[ 'a changed default', qr/default 2/, 'INTEGER DEFAULT 2' ],
 	[ 'a removed default', qr/default NULL/, 'INTEGER' ], [ 'another type in the same cell', qr/type FLOAT/, 'FLOAT' ];
 is_noticed('a dropped column whose cell has its name', qr/"a" was dropped/, 'ALTER TABLE @T DROP COLUMN A');
+
+# ---- views with a condition ----
+
+phoenix('DROP TABLE IF EXISTS @KINDS CASCADE',
+	'CREATE TABLE @KINDS (KIND CHAR(1) NOT NULL, NR INTEGER NOT NULL, S VARCHAR CONSTRAINT PK PRIMARY KEY (KIND, NR))',
+	'CREATE VIEW @LONGER (PART INTEGER NOT NULL, NOTE VARCHAR CONSTRAINT PK PRIMARY KEY (PART))'
+		. q{ AS SELECT * FROM @KINDS WHERE KIND = 'l'},
+	q{CREATE VIEW @NESTED AS SELECT * FROM @LONGER WHERE NR = 1},
+	q{CREATE VIEW @WIDER (EXTRA VARCHAR) AS SELECT * FROM @KINDS WHERE KIND = 'w'},
+	q{UPSERT INTO @LONGER (NR, S, PART, NOTE) VALUES (1, 's', 2, 'note')},
+	q{UPSERT INTO @WIDER (NR, EXTRA) VALUES (3, 'extra')});
+my $import = 'IMPORT FOREIGN SCHEMA ' . SCHEMA . " %s FROM SERVER $server INTO views OPTIONS (case 'lower')";
+my $notices = messages_of($db, 'CREATE SCHEMA views; SET LOCAL client_min_messages = notice; ' . sprintf $import, '');
+is(answer(q{SELECT * FROM views.longer WHERE kind = 'l'}), 'l|1|s|2|note', 'a view that extends the key is imported');
+is(answer(q{SELECT part FROM views.nested WHERE kind = 'l'}), '2', '... and so is a view of it');
+like($notices, qr/left out the condition of Phoenix view "TAPCAT.LONGER"\nDETAIL: .*KIND = 'l'/,
+	'... with a notice that gives the condition');
+like(answer('DELETE FROM views.longer'), qr/^0A000 .*outside the view/s, '... and read-only');
+like($notices, qr/skipped Phoenix view "TAPCAT.WIDER".*\n.*\nHINT: .*LIMIT TO/, 'one that only adds cells is skipped');
+$db->do(sprintf $import, 'LIMIT TO (wider)');
+is(answer(q{SELECT extra FROM views.wider WHERE kind = 'w'}), 'extra', '... unless LIMIT TO names it');
+phoenix('DROP TABLE @KINDS CASCADE');
 
 # ---- a slow or unreachable catalog or master ----
 
