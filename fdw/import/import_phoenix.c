@@ -87,7 +87,7 @@ name_of_type(int32 id)
 			return "JSON";
 		case 7000:
 			return "BSON";
-		case 9000:
+		case HTABLE_PHOENIX_VARBINARY_ENCODED:
 			return "VARBINARY_ENCODED";
 		default:
 			return psprintf("number %d", id);

@@ -18,6 +18,9 @@ why_not_writable(const HtablePhoenixTable *table, const HtableMapping *mapping)
 		return psprintf("Its description in Phoenix's catalog is broken: %s.", table->broken);
 	if (table->transforming)
 		return "Apache Phoenix is copying it into another table.";
+	/* Phoenix's clients send the condition with each write (IndexRegionObserver.updateMutationsForConditionalTTL). */
+	if (table->ttl != NULL && htable_phoenix_ttl(table) == HTABLE_PHOENIX_TTL_OTHER)
+		return "Its TTL is a condition, and a write could revive the cells of an expired row.";
 	foreach(lc, table->columns)
 	{
 		const HtablePhoenixColumn *column = lfirst(lc);

@@ -124,6 +124,17 @@ describe_type_mismatch(const HtableColumn *declared_column, const HtablePhoenixC
 					is_array ? " ARRAY" : "", phoenix_column->descending ? " DESC" : "");
 }
 
+/* A bytea in encoding phoenix seems to show a VARBINARY_ENCODED, but would neither remove nor add its escapes. */
+static const char *
+describe_escaping_mismatch(const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
+{
+	if (phoenix_column->type_id != HTABLE_PHOENIX_VARBINARY_ENCODED || !has_phoenix_codec(declared_column))
+		return NULL;
+	return psprintf("Phoenix's column \"%s\" has the unsupported type VARBINARY_ENCODED. "
+					"Column \"%s\" can show its escaped bytes in encoding \"binary\".",
+					phoenix_column->name, declared_column->name);
+}
+
 /* ---- finding Phoenix's columns ---- */
 
 /* Returns the primary key column at the 0-based position `part`, or NULL. */
@@ -215,8 +226,10 @@ describe_key_parts_mismatch(const DeclarationComparison *comparison, const Htabl
 				psprintf("Key column \"%s\" is not in Phoenix's primary key.", declared_column->name);
 		if (!has_same_type(declared_column, phoenix_column))
 		{
+			/* A last column that spans several of Phoenix's parts is evidently meant to show the stored bytes. */
 			if (column_shows_raw_bytes(declared_column))
-				return NULL;
+				return i == mapping->nkeys - 1 && find_primary_key_column(table, i - first + 1) != NULL ? NULL :
+					describe_escaping_mismatch(declared_column, phoenix_column);
 			if (!has_same_storage_format(comparison, declared_column, phoenix_column))
 				return describe_type_mismatch(declared_column, phoenix_column);
 			if (column_is_stored_as_varchar(declared_column))
@@ -287,8 +300,10 @@ static const char *
 describe_column_mismatch(const DeclarationComparison *comparison, const HtablePhoenixTable *table,
 						 const HtableColumn *declared_column, const HtablePhoenixColumn *phoenix_column)
 {
-	if (phoenix_column->broken != NULL)
-		return NULL;
+	const char *difference = describe_escaping_mismatch(declared_column, phoenix_column);
+
+	if (phoenix_column->broken != NULL || difference != NULL)
+		return difference;
 	if (!has_same_type(declared_column, phoenix_column))
 	{
 		if (!column_shows_raw_bytes(declared_column) &&

@@ -24,6 +24,9 @@
 /* Value of IMMUTABLE_STORAGE_SCHEME that stores all columns of a family in one cell. */
 #define HTABLE_PHOENIX_ONE_CELL	2
 
+/* DATA_TYPE of VARBINARY_ENCODED (PVarbinaryEncoded, since Phoenix 5.3), which escapes zero bytes. */
+#define HTABLE_PHOENIX_VARBINARY_ENCODED	9000
+
 typedef struct HtablePhoenixColumn
 {
 	char	   *name;

@@ -95,6 +95,36 @@ for (
 		"$table " . ($detail ? 'is refused' : 'is read') . " after $change");
 }
 
+like(failure($_), qr/^0A000 .*TTL is a condition/s, "a table with a conditional TTL is not written: $_")
+	for q{INSERT INTO defaults (k) VALUES ('z')}, 'UPDATE defaults SET w = 1';
+
+# The catalog now says that a cell and two key columns have the type VARBINARY_ENCODED, whose number is 9000.
+my @escaped = ("ONE_KEY\0K", "TWO_KEYS\0K", "TWO_KEYS\0V\0" . '0');
+my %catalog_cells = (
+	(map { $_ => { TABLE_TYPE => 'u' } } qw(ONE_KEY TWO_KEYS)),
+	(map { $_ => { DATA_TYPE => "\x80\0\x23\x28", KEY_SEQ => "\x80\1" } } @escaped),
+	"TWO_KEYS\0L" => { DATA_TYPE => "\x80\0\0\x0C", KEY_SEQ => "\x80\2", ORDINAL_POSITION => "\x80\0\0\2" });
+for my $row (sort keys %catalog_cells)
+{
+	$t->htool(map { HTableTest::put('SYSTEM:CATALOG', "\0ESCAPED\0$row", '0', $_, $catalog_cells{$row}{$_}) }
+		keys %{ $catalog_cells{$row} });
+}
+$t->htool(map { "create\tESCAPED.$_\t0" } qw(ONE_KEY TWO_KEYS));
+for (
+	[ ONE_KEY => q{k bytea OPTIONS (column ':key')}, 'K' ],
+	[ ONE_KEY => q{k bytea OPTIONS (column ':key', encoding 'binary')} ],
+	[ TWO_KEYS => q{k bytea OPTIONS (column ':key')} ],
+	[ TWO_KEYS => q{k bytea OPTIONS (column ':key'), v bytea OPTIONS (column '0:V')}, 'V' ],
+	[ TWO_KEYS => q{k bytea OPTIONS (column ':key'), v bytea OPTIONS (column '0:V', encoding 'binary')} ])
+{
+	my ($table, $columns, $refused) = @$_;
+	like(failure("CREATE FOREIGN TABLE escaped ($columns) SERVER $HTableTest::SERVER OPTIONS (table_name"
+			. " 'ESCAPED.$table', encoding 'phoenix', family '0', row_marker '0:_0'); TABLE escaped"),
+		$refused ? qr/^55000 .*"$refused" has the unsupported type VARBINARY_ENCODED/s : qr/^$/,
+		"$table with VARBINARY_ENCODED " . ($refused ? 'is refused' : 'is read') . " as $columns");
+}
+$t->htool(map { "drop\tESCAPED.$_" } qw(ONE_KEY TWO_KEYS));
+
 # A refresh of this table reads its rows of the catalog and its descriptor, at most once a second.
 {
 	my $reader = $t->connect;
