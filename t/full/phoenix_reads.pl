@@ -98,11 +98,23 @@ sub predicate
 		"$c IS " . pick('NULL', 'NOT NULL'));
 }
 
+# Returns a query for the first rows in the order of a column, whose result does not depend on the order of ties.
+sub first_rows
+{
+	my ($sorted, @fixed) = @_;
+	my $where = join ' AND ', 'true', (map { "$_ = " . literal($_) } @fixed), rand() < 0.2 ? predicate($sorted) : ();
+	my $order = $sorted . ($type{$sorted} =~ /CHAR/ ? ' COLLATE "C" ' : q{ }) . pick('', 'DESC', 'NULLS FIRST',
+		'DESC NULLS LAST');
+	return pick("SELECT $sorted FROM {T} WHERE $where ORDER BY $order",
+		"SELECT * FROM {T} AS t WHERE $where ORDER BY $order, t::text") . ' LIMIT ' . pick(1, 3, 10, 40);
+}
+
 sub random_query
 {
 	my @columns = @_;
 	my @fixed = @columns[ 0 .. int rand @columns ];
 	my $final = pop @fixed;
+	return first_rows($final, @fixed) if rand() < 0.3;
 	return 'SELECT * FROM {T} WHERE ' . join ' AND ', (map { equality($_) } @fixed), predicate($final) if rand() < 0.8;
 	return 'SELECT o.k, t.k FROM (SELECT * FROM near ORDER BY near::text LIMIT 8) AS o LEFT JOIN {T} AS t ON '
 		. join ' AND ', (map { "t.$_ = o.$_" } @fixed), "t.$final " . pick(qw(= = < >=)) . " o.$final";
@@ -116,6 +128,8 @@ sub upsert_rows
 		map { /^(?:C_|KV|KD)/ && rand() < 0.2 ? 'n' : pick(@{ $pool{$_} })->[0] } @columns) for 1 .. $ROWS / 2;
 	return;
 }
+
+my $served_orders = 0;
 
 sub compare
 {
@@ -132,6 +146,7 @@ sub compare
 		my $search = search_of($sql);
 		push @wrong, "$search $sql" if $search =~ / /;
 		$used++ if $search eq $index;
+		$served_orders++ if $sql =~ /LIMIT \d+$/ && plan_of($sql) =~ /Index Batches: in the order/;
 	}
 	is(join("\n", @wrong), q{}, "$name: rows equal a local table's");
 	return $used;
@@ -288,4 +303,5 @@ $phoenix->run('DROP TABLE TAPREAD.POSTS');
 $phoenix->finish;
 $db->disconnect;
 $t->finish;
+cmp_ok($served_orders, q{>}, 50, "indexes have served ORDER BY with LIMIT ($served_orders)");
 done_testing();

@@ -124,7 +124,24 @@ is(outcome($db, 'FETCH ALL locking'), 500, 'FOR UPDATE rechecks rows that have c
 $db->do('ROLLBACK');
 $other->disconnect;
 
+# ---- reading only the first entries ----
+
+my $lowest = 'SELECT customer FROM {T} WHERE customer > 20 ORDER BY customer DESC LIMIT 5';
+like(plan_of($lowest), qr/Index Batches: in the order.*HBase Rows: 14\n/s, 'an index serves ORDER BY with LIMIT');
+same($_, 'by_customer') for $lowest, 'SELECT max(customer) FROM {T}';
+unlike(plan_of($lowest =~ s/LIMIT 5/$_/r), qr/Index Batches: in/, "not with $_")
+	for 'FETCH FIRST 5 ROWS WITH TIES', 'LIMIT 5 FOR UPDATE';
+same('SELECT customer FROM {T} ORDER BY customer DESC LIMIT 5', 'scan', 'nor if NULLs, which it lacks, may come first');
+like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 250 LIMIT 5'), qr/HBase Rows: 105\n/,
+	'a LIMIT without an order takes one batch of entries');
+rolled_back('SET htable_fdw.enable_index_batches = off',
+	sub { unlike(plan_of($lowest), qr/Index Batches/, 'the switch keeps batches from plans') });
+
 # ---- falling back ----
+
+same(q{SELECT * FROM {T} WHERE customer BETWEEN 1 AND 250 AND name BETWEEN 'n30' AND 'n301'},
+	'Another index lists fewer rows.');
+same('SELECT * FROM {T} WHERE customer BETWEEN 1 AND 250 AND id > 2950', 'The index lists too many rows.');
 
 $db->do("PREPARE one_$_ AS " . $one =~ s/\{T\}/$_/r . "; PREPARE join_$_ AS " . $join =~ s/\{T\}/$_/r) for qw(far near);
 my $wide = 'SELECT count(*), sum(id) FROM {T} WHERE customer BETWEEN 1 AND 250';
