@@ -221,6 +221,10 @@ htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel, double *entrie
 				not_null = bms_add_member(not_null, i);
 		}
 		use->order = htable_order_of_index(rel, key, root->sort_pathkeys, use->classified->single, not_null);
+		/* With other quals, the scan may pass over the whole index, and that is a full scan, too. */
+		if (info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW && use->order.fixed_parts == 0 &&
+			list_length(use->rinfos) < list_length(rel->baserestrictinfo))
+			continue;
 		if (use->order.sorted_parts == 0 || index_may_miss_rows_with_nulls(rel, use) ||
 			(best != NULL && needed >= *entries))
 			continue;

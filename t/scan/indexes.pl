@@ -151,7 +151,11 @@ rolled_back(q{SET work_mem = '64kB'}, sub {
 		'a join takes smaller batches instead');
 	$db->do(q{ALTER FOREIGN TABLE far OPTIONS (full_scan 'error')});
 	same($one, 'by_customer', 'a scan by an index is no full scan');
-	is(outcome($db, $wide =~ s/\{T\}/far/r), 'SQLSTATE 0A000', 'unless it falls back');
+	same($lowest, 'by_customer', 'nor are its first entries');
+	is(outcome($db, "SAVEPOINT s; SELECT max(customer) FROM far WHERE note = 'none'"), 'SQLSTATE 0A000',
+		'but a search through all of them is');
+	$db->do('ROLLBACK TO s');
+	is(outcome($db, $wide =~ s/\{T\}/far/r), 'SQLSTATE 0A000', 'and so is a fallback');
 });
 same("EXECUTE ${_}_{T}", 'by_customer') for qw(one join);
 rolled_back('SET htable_fdw.enable_index = off', sub {
