@@ -19,6 +19,9 @@
  */
 #define LOOKUP_TO_NESTLOOP_MAX_COST_RATIO	(1 - 1e-8)
 
+/* A higher LIMIT needs as many rows as a lookup join reads before it gives up its first batch. */
+#define MAX_EARLY_STOP_LIMIT	1000
+
 /* ---- the inner side ---- */
 
 static bool
@@ -122,7 +125,8 @@ add_lookup_join_path(const JoinArguments *join, Path *outer, Path *found, bool p
 								NULL);
 	if (join->type == JOIN_SEMI || join->type == JOIN_ANTI)
 		lookup->early_stop = HTABLE_STOP_AT_MATCH;
-	else if (htable_may_stop_early(join->root, path->jpath.path.pathkeys))
+	else if (htable_may_stop_early(join->root, path->jpath.path.pathkeys) &&
+			 join->root->limit_tuples <= MAX_EARLY_STOP_LIMIT)
 		lookup->early_stop = HTABLE_STOP_AT_LIMIT;
 	nestloop_cost = path->jpath.path.total_cost;
 	path->jpath.path.startup_cost = outer->startup_cost + inner->startup_cost;

@@ -8,6 +8,11 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
 
+/*
+ * The inner scan of a join is not expected to end early if a smaller share of the rows that it gets passes its quals.
+ */
+#define MIN_PASSING_SHARE	0.05
+
 bool
 htable_is_all_of_query(PlannerInfo *root, RelOptInfo *rel)
 {
@@ -154,8 +159,9 @@ htable_may_stop_early(PlannerInfo *root, List *pathkeys)
 		pathkeys_contained_in(root->sort_pathkeys, pathkeys);
 }
 
-bool
-htable_is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel)
+/* Is the relation the inner side of a semi-join or an anti-join, which needs only one match of each outer row? */
+static bool
+is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel)
 {
 	ListCell   *lc;
 
@@ -168,4 +174,22 @@ htable_is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel)
 			return true;
 	}
 	return false;
+}
+
+bool
+htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUse *index,
+						const HtableLookupPlan *lookup)
+{
+	RelOptInfo *rel = path->parent;
+	const HtableRelInfo *info = rel->fdw_private;
+	bool		by_limit = lookup == NULL && htable_may_stop_early(root, path->pathkeys);
+	bool		by_join = lookup != NULL ? lookup->early_stop != HTABLE_STOP_NEVER :
+		path->param_info != NULL && is_tested_for_existence(root, rel);
+
+	if (by_limit || !by_join)
+		return by_limit;
+	if (index != NULL)
+		return htable_selectivity_of_core(root, rel, list_difference_ptr(rel->baserestrictinfo, index->rinfos)) >=
+			MIN_PASSING_SHARE;
+	return rel->rows >= MIN_PASSING_SHARE * htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
 }

@@ -53,7 +53,7 @@ adjust_vars_to_outer_tlist(Node *node, void *tlist)
 }
 
 List *
-htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, bool by_keys)
+htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, bool stops_early)
 {
 	List	   *expr_indexes = NIL;
 	int			first;
@@ -74,5 +74,5 @@ htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, boo
 	}
 	/* The list's members are in the order of the enum HtableLookupJoinPlanItem. */
 	return list_make4(makeInteger(lookup->param), makeInteger(first), expr_indexes,
-					  makeInteger(by_keys ? HTABLE_STOP_NEVER : lookup->early_stop));
+					  makeInteger(stops_early ? lookup->early_stop : HTABLE_STOP_NEVER));
 }

@@ -553,9 +553,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	bool		is_distinct = seek != NIL && intVal(list_nth(seek, HTABLE_SEEK_DISTINCT)) > 0;
 	bool		whole = lookup != NULL ||
 		(!is_distinct && htable_takes_whole(root) && !(path->path.pathkeys != NIL && may_be_merged_for_page(root, rel)));
-	bool		stops_early = lookup != NULL ? lookup->early_stop != HTABLE_STOP_NEVER :
-		htable_may_stop_early(root, path->path.pathkeys) ||
-		(path->path.param_info != NULL && htable_is_tested_for_existence(root, rel));
+	bool		stops_early;
 	bool		locked = htable_target_is_locked(root, rel->relid);
 	Division	division;
 	List	   *deciding;
@@ -569,6 +567,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	List	   *private = NIL;
 
 	divide_clauses(&cx, clauses, lookup, &division);
+	stops_early = !division.points && htable_scan_stops_early(root, &path->path, index, lookup);
 	/* which of the processes delivers the rows of a LIMIT nobody knows */
 	if (!path->path.parallel_aware && htable_limit_is_ours(root, rel, path, division.local))
 		limit = htable_push_limit(&cx);
@@ -618,7 +617,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_LOCAL_REASONS] = division.local_reasons;
 	items[HTABLE_PRIVATE_MAP_KEYS] = uses;
 	items[HTABLE_PRIVATE_MAP_MEMBERS] = htable_map_members(info->mapping);
-	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole && (division.points || !stops_early));
+	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole && !stops_early);
 	items[HTABLE_PRIVATE_ANY_ORDER] = makeBoolean(whole && htable_enable_any_order && path->path.pathkeys == NIL);
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && (path->path.pathkeys != NIL || is_distinct));
 	items[HTABLE_PRIVATE_TARGET] = target;
@@ -639,7 +638,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	if (path->path.param_info == NULL && index == NULL && (info->indexes != NIL || !is_alone(root)))
 		items[HTABLE_PRIVATE_REPLAN_ROWS] = htable_growth_plan_item(info);
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
-	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs, division.points);
+	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs, stops_early);
 	for (int i = 0; i < HTABLE_PRIVATES; i++)
 		private = lappend(private, items[i]);
 	return make_foreignscan(htable_columns_shown(&path->path, tlist), division.local, rel->relid, cx.exprs,

@@ -429,9 +429,9 @@ extern bool htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptIn
 
 /*
  * Returns the plan item HTABLE_PRIVATE_LOOKUP, and makes the outer side's node compute those of `exprs` that depend on
- * the outer row.  `by_keys` says that the scan reads single row keys.
+ * the outer row.  Without `stops_early`, the scan ignores lookup->early_stop.
  */
-extern List *htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, bool by_keys);
+extern List *htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, bool stops_early);
 
 /* ---- unique_key.c: is the row key unique, as a primary key would be? ---- */
 
@@ -511,8 +511,9 @@ extern List *htable_push_limit(HtableClauseContext *cx);
 /* May LIMIT or EXISTS end the query after the first rows of a path with these pathkeys? */
 extern bool htable_may_stop_early(PlannerInfo *root, List *pathkeys);
 
-/* Is the relation the inner side of a semi-join or an anti-join, which needs only one match of each outer row? */
-extern bool htable_is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel);
+/* May a scan end after its first rows, by LIMIT or EXISTS?  `index` and `lookup` are those of the path, or NULL. */
+extern bool htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUse *index,
+									const HtableLookupPlan *lookup);
 
 /*
  * Adjusts the costs of a query's final paths so that a prepared statement keeps its generic plan whatever its LIMIT is.

@@ -257,6 +257,7 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 	HtableRequest request = {.values = htable_request_evaluate_operands(desc)};
 	HtableSourceRow row = {0};
 	bool		fits = true;
+	bool		more;
 	uint64		rows_before = desc->counters.stats.rows;
 
 	/* A LIMIT that a whole batch has not satisfied is large enough for further batches. */
@@ -273,7 +274,11 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 	request.ranges = key_ranges_of_outer_batch(lookup, &request.values, false, &request.gave_up);
 	if (desc->index != NULL)
 		request.entries = key_ranges_of_outer_batch(lookup, &request.values, true, NULL);
-	for (bool more = htable_source_open(lookup->source.input, &request); more && fits;)
+	more = htable_source_open(lookup->source.input, &request);
+	/* The entries of an index have been read by now, and count only if they have reached the limit themselves. */
+	if (!request.has_too_many)
+		rows_before = desc->counters.stats.rows;
+	while (more && fits)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(lookup->row_context);
 		rc_bytes	key;

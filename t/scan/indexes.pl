@@ -137,6 +137,11 @@ like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 250 LIMIT 5'), qr/
 rolled_back('SET htable_fdw.enable_index_batches = off',
 	sub { unlike(plan_of($lowest), qr/Index Batches/, 'the switch keeps batches from plans') });
 
+like(plan_of("SELECT FROM generate_series(1, 5) AS c WHERE $_"), qr/Lookup Join.*HBase RPCs: [2-4]\n/s,
+	"EXISTS keeps its batch unless giving it up helps: $_")
+	for 'EXISTS (SELECT FROM {T} WHERE customer BETWEEN c * 10 AND c * 10 + 6)',
+	q{NOT EXISTS (SELECT FROM {T} WHERE customer BETWEEN c * 20 AND c * 20 + 15 AND note = 'none')};
+
 # ---- falling back ----
 
 same(q{SELECT * FROM {T} WHERE customer BETWEEN 1 AND 250 AND name BETWEEN 'n30' AND 'n301'},
