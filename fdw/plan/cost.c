@@ -155,9 +155,10 @@ growth_may_matter(PlannerInfo *root, RelOptInfo *rel)
 	const HtableRelInfo *info = rel->fdw_private;
 	double		keys = info->restrictions.keys;
 
-	/* A write that just scans one table without indexes has no choice of plans. */
-	if (root->parse->commandType != CMD_SELECT && bms_membership(root->all_baserels) != BMS_MULTIPLE &&
-		info->mapping->options->indexes == NULL && !htable_may_be_phoenix_table(info->mapping))
+	/* One table without indexes has no choice of plans for a write or for a page of keys. */
+	if (root->query_level == 1 && bms_membership(root->all_baserels) != BMS_MULTIPLE &&
+		info->mapping->options->indexes == NULL && !htable_may_be_phoenix_table(info->mapping) &&
+		(root->parse->commandType != CMD_SELECT || htable_is_page_of_keys(root, rel)))
 		return false;
 	return info->mapping->options->can->has_servers && (keys == 0 || keys > Max(rel->tuples, 1));
 }

@@ -10,11 +10,11 @@
 #include "access/parallel.h"
 #include "utils/plancache.h"
 
-/* A size that has changed by less than this factor counts as unchanged, since a flush alone changes the estimate. */
-#define MIN_GROWTH_FACTOR	1.25
+/* A size that has changed by less than this factor counts as unchanged, since a flush or an UPDATE may do that. */
+#define MIN_GROWTH_FACTOR	2
 
-/* Share of a table's rows that may lie outside the histogram although the table has not grown. */
-#define MAX_UNEXPLAINED_NEW_SHARE	0.1
+/* Share of a table's rows that may lie outside the histogram although its size counts as unchanged. */
+#define MAX_UNEXPLAINED_NEW_SHARE	(1 - 1.0 / MIN_GROWTH_FACTOR)
 
 /* A cached plan is discarded once its table has grown by this factor. */
 #define REPLAN_GROWTH_FACTOR	4

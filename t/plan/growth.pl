@@ -56,6 +56,10 @@ is(estimate('TABLE account'), 300, 'ANALYZE gives the size');
 my $before = rpcs();
 estimate('SELECT * FROM account WHERE id > 5') for 1 .. 3;
 is(rpcs() - $before, 0, 'later plans make no RPC');
+$before = $other->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()');
+$other->do('EXPLAIN SELECT * FROM account WHERE id > 5 ORDER BY id LIMIT 10');
+is($other->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()'), $before,
+	"nor does a session's first plan for a page of keys");
 add_accounts($db, 301, 3300);
 is_near('TABLE account', 3300, 1.3, 'the estimate grows with the table');
 is_near('SELECT * FROM account WHERE id > 2300', 1000, 2, 'keys beyond the histogram get the new rows');
