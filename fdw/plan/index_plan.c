@@ -339,5 +339,5 @@ htable_index_plan_batches(HtableClauseContext *cx, const HtableIndexOrder *order
 	return lappend(list_make5(makeInteger(order->fixed_parts), makeInteger(order->sorted_parts),
 							  makeBoolean(order->has_all_sort_keys), makeBoolean(order->reversed),
 							  makeInteger(order->wrap_byte)),
-				   order->sorted_parts > 0 ? htable_push_limit(cx) : NIL);
+				   htable_limit_counts_rows_of(cx->root, cx->rel) ? htable_push_limit(cx) : NIL);
 }

@@ -50,7 +50,7 @@ typedef enum HtableIndexPlanItem
 	HTABLE_INDEX_ALTERNATIVES	/* List of Lists like this one: the other indexes that the quals narrow. */
 } HtableIndexPlanItem;
 
-/* Positions in the List HTABLE_PRIVATE_INDEX_BATCHES.  If the query has no order, the items are 0, false or NIL. */
+/* Positions in the List HTABLE_PRIVATE_INDEX_BATCHES.  Without an order, all but the last are 0 or false. */
 typedef enum HtableIndexBatchesPlanItem
 {
 	HTABLE_BATCHES_FIXED_PARTS, /* Integer: the number of the index's key parts that precede the first sort key. */
@@ -62,7 +62,7 @@ typedef enum HtableIndexBatchesPlanItem
 	 * That puts negative numbers in two's complement first, or Phoenix's NULL last.
 	 */
 	HTABLE_BATCHES_WRAP_BYTE,
-	HTABLE_BATCHES_LIMIT		/* IntList: the positions of LIMIT and OFFSET in fdw_exprs. */
+	HTABLE_BATCHES_LIMIT		/* IntList like HTABLE_PRIVATE_LIMIT; NIL if the LIMIT counts other rows. */
 } HtableIndexBatchesPlanItem;
 
 /* A request for the rows of the first entries in some key ranges of an index. */

@@ -14,7 +14,7 @@
 #include "miscadmin.h"
 #include "utils/memutils.h"
 
-/* Entries of the first batch if the number of wanted rows is unknown, as many as in a scan's first response. */
+/* Minimum entries of the first batch if the query has no order, as many as in a scan's first response. */
 #define FIRST_BATCH_ENTRIES		100
 
 /* Entries that the first batch has beyond the wanted rows, to show where the last row's ties end. */
@@ -35,7 +35,7 @@ typedef struct IndexBatchStage
 	int			section;
 	HtableRangeSet *unread;		/* The keys of the current section that follow the current batch. */
 	Bitmapset  *sorted_parts;	/* The key parts of the index up to the last sort key; NULL if there is no order. */
-	int64		missing_rows;	/* Rows that the LIMIT still needs. */
+	int64		missing_rows;	/* Rows that the LIMIT still needs; counted down only if there is an order. */
 
 	/* Row keys of the returned rows.  Those of earlier batches are sorted. */
 	rc_bytes   *returned;
@@ -114,18 +114,20 @@ index_batches_open(HtableSource *source, HtableRequest *request)
 	IndexBatchStage *stage = (IndexBatchStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	int			nparts = intVal(batches_plan_item(stage, HTABLE_BATCHES_SORTED_PARTS));
+	const List *limit = batches_plan_item(stage, HTABLE_BATCHES_LIMIT);
 
 	*stage = (IndexBatchStage) {*source,.run_context = CurrentMemoryContext,.is_open = true};
 	/* A lookup join's read for many outer rows needs all their rows. */
 	if (request->entries != NULL || desc->index == NULL)
 		return htable_source_open(source->input, request);
 	stage->values = request->values = htable_request_evaluate_operands(desc);
-	stage->missing_rows = nparts == 0 ? PG_INT64_MAX :
-		htable_evaluate_limit_plus_offset(batches_plan_item(stage, HTABLE_BATCHES_LIMIT), &stage->values);
+	stage->missing_rows = limit == NIL ? FIRST_BATCH_ENTRIES : htable_evaluate_limit_plus_offset(limit, &stage->values);
 	stage->batch.reversed = boolVal(batches_plan_item(stage, HTABLE_BATCHES_REVERSED));
 	if (stage->missing_rows <= 0 || !divide_into_sections(stage, htable_index_key_ranges_to_scan(desc, &stage->values)))
 		return htable_source_open(source->input, request);
-	stage->batch.limit = nparts == 0 ? FIRST_BATCH_ENTRIES : Min(stage->missing_rows, PG_INT32_MAX) + SPARE_ENTRIES;
+	stage->batch.limit = Min(stage->missing_rows, PG_INT32_MAX);
+	stage->batch.limit = nparts == 0 ? Max(stage->batch.limit, FIRST_BATCH_ENTRIES) :
+		stage->batch.limit + SPARE_ENTRIES;
 	stage->sorted_parts = bms_add_range(NULL, 0, nparts - 1);
 	stage->unread = stage->sections[0];
 	stage->capacity = 16;

@@ -134,6 +134,8 @@ unlike(plan_of($lowest =~ s/LIMIT 5/$_/r), qr/Index Batches: in/, "not with $_")
 same('SELECT customer FROM {T} ORDER BY customer DESC LIMIT 5', 'scan', 'nor if NULLs, which it lacks, may come first');
 like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 250 LIMIT 5'), qr/HBase Rows: 105\n/,
 	'a LIMIT without an order takes one batch of entries');
+like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 50 LIMIT 2000'), qr/HBase RPCs: 2\n/,
+	'which covers the LIMIT, so that a loop over the rows does not meet its own writes');
 rolled_back('SET htable_fdw.enable_index_batches = off',
 	sub { unlike(plan_of($lowest), qr/Index Batches/, 'the switch keeps batches from plans') });
 
