@@ -27,8 +27,8 @@
 /* Number of rows assumed for a LIMIT whose value is unknown at plan time. */
 #define DEFAULT_LIMIT_ROWS				100.0
 
-/* A scan gives up an index for the table once fetching the listed rows would cost this multiple of a table scan. */
-#define MAX_INDEX_TO_SCAN_COST_RATIO	1.5
+/* Share of a table's rows beyond which scanning it is faster than fetching them by a list of their keys. */
+#define MAX_SHARE_FETCHED_BY_KEY		0.2
 
 /* No scan gives up an index for the table before it has read this many entries. */
 #define MIN_ENTRIES_TO_GIVE_UP			500
@@ -298,8 +298,7 @@ static double
 entries_worth_reading(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use, bool is_page)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	double		most = MAX_INDEX_TO_SCAN_COST_RATIO * rel->tuples * (info->row.read + info->row.send) /
-		info->mapping->options->can->key_cost;
+	double		most = MAX_SHARE_FETCHED_BY_KEY * rel->tuples;
 
 	if (info->size == NULL || info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW)
 		return 0;

@@ -54,6 +54,7 @@ typedef struct IndexSearch
 	size_t		nkeys;
 	size_t		capacity;
 	Size		bytes;
+	int64		ndeleted;		/* Entries that were deleted long ago, for which no row is fetched. */
 	rc_bytes	last_entry;		/* The entry that reached the limit, without its salt; otherwise empty. */
 } IndexSearch;
 
@@ -253,7 +254,10 @@ collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search, const Htable
 		if (++nentries == search->limit)
 			search->last_entry = htable_bytes_copy(htable_salt_skip(search->index->entries, entry->key));
 		if (index_entry_deleted_before(entry, since))
+		{
+			search->ndeleted++;
 			continue;
+		}
 		caller = MemoryContextSwitchTo(scratch);
 		is_valid = htable_row_key_from_index_entry(search->index, desc->mapping, entry->key, &buffer);
 		MemoryContextSwitchTo(caller);
@@ -400,6 +404,9 @@ find_row_keys(IndexStage *stage, const HtableRequest *request, IndexSearch *sear
 			stage->not_used_reason = "Another index lists fewer rows.";
 			return NULL;
 		}
+		/* In the index of a queue, most entries may be deleted ones, which say nothing of the rows to fetch. */
+		if (limit >= most && 2 * search->ndeleted > limit)
+			most = limit * HTABLE_INDEX_LIMIT_GROWTH;
 		/* The table's keys are not worth counting if the next read of the index is the last in any case. */
 		if ((request->batch == NULL && limit >= most) ||
 			(limit >= MIN_ENTRIES_TO_TRY_ALTERNATIVES && limit * HTABLE_INDEX_LIMIT_GROWTH < most &&
