@@ -6,6 +6,7 @@
  * of a local table evaluates no constraint.
  */
 #include "audit.h"
+#include "fdw/phoenix/phoenix.h"
 
 #include "catalog/pg_type.h"
 #include "miscadmin.h"
@@ -147,8 +148,10 @@ htable_audit_begin(Relation rel, const HtableMapping *mapping)
 	if (htable_every_row_has_marker(mapping) &&
 		(mapping->row_ttl > 0 || htable_mapping_reads_family(mapping, mapping->marker_family)))
 		htable_audit_add_assumption(audit, HTABLE_ASSUME_MARKER, "the option \"row_marker\"",
-									psprintf("Drop the option, or write the cell \"%s\" into these rows.",
-											 mapping->options->row_marker));
+									psprintf("Drop the option, or write the cell \"%s\" into these rows.%s",
+											 mapping->options->row_marker,
+											 !htable_row_marker_is_phoenix_cell(mapping) ? "" :
+											 " Then drop and create the table's Phoenix indexes, which lack them."));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped)
