@@ -385,6 +385,9 @@ append_options(Declarer *declarer, const char *name, StringInfo sql)
 	appendStringInfo(sql, "table_name %s, encoding 'phoenix'", quote_literal_cstr(table->hbase_name));
 	if (table->salt_buckets > 0)
 		appendStringInfo(sql, ", salt_buckets '%d'", table->salt_buckets);
+	/* Rows outside the view may belong to another view, with another key. */
+	if (table->condition != NULL && table->extends_key)
+		appendStringInfoString(sql, ", on_bad_key 'skip'");
 	if (table->marker_family != NULL && !table->marks_otherwise)
 		appendStringInfo(sql, ", row_marker %s",
 						 quote_literal_cstr(psprintf("%s:%s", table->marker_family,
