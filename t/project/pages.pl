@@ -23,6 +23,7 @@ my @pages = ('README.md');
 find(sub { push @pages, $File::Find::name if /\.md$/ }, 'docs');
 my $words = map { text_of($_) =~ /\S+/ag } @pages;
 cmp_ok($words, '<=', $MAX_WORDS, "the README and docs/ have at most $MAX_WORDS words");
+is(join(q{ }, grep { text_of($_) =~ /^<{7} /m } @pages), q{}, 'no page has the markers of a merge conflict');
 
 for my $source (glob 'docs/diagrams/*.dot')
 {
