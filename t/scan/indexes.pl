@@ -134,12 +134,12 @@ unlike(plan_of($lowest =~ s/LIMIT 5/$_/r), qr/Index Batches: in/, "not with $_")
 same('SELECT customer FROM {T} ORDER BY customer DESC LIMIT 5', 'scan', 'nor if NULLs, which it lacks, may come first');
 like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 250 LIMIT 5'), qr/HBase Rows: 105\n/,
 	'a LIMIT without an order takes one batch of entries');
-like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 50 LIMIT 2000'), qr/HBase RPCs: 2\n/,
+like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 50 LIMIT 2000'), qr/HBase Ranges: 310\n/,
 	'which covers the LIMIT, so that a loop over the rows does not meet its own writes');
 rolled_back('SET htable_fdw.enable_index_batches = off',
 	sub { unlike(plan_of($lowest), qr/Index Batches/, 'the switch keeps batches from plans') });
 
-like(plan_of("SELECT FROM generate_series(1, 5) AS c WHERE $_"), qr/Lookup Join.*HBase RPCs: [2-4]\n/s,
+like(plan_of("SELECT FROM generate_series(1, 5) AS c WHERE $_"), qr/Keys per Batch: 5\n/,
 	"EXISTS keeps its batch unless giving it up helps: $_")
 	for 'EXISTS (SELECT FROM {T} WHERE customer BETWEEN c * 10 AND c * 10 + 6)',
 	q{NOT EXISTS (SELECT FROM {T} WHERE customer BETWEEN c * 20 AND c * 20 + 15 AND note = 'none')};
