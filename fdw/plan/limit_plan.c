@@ -8,11 +8,6 @@
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
 
-/*
- * The inner scan of a join is not expected to end early if a smaller share of the rows that it gets passes its quals.
- */
-#define MIN_PASSING_SHARE	0.05
-
 bool
 htable_is_all_of_query(PlannerInfo *root, RelOptInfo *rel)
 {
@@ -157,39 +152,4 @@ htable_may_stop_early(PlannerInfo *root, List *pathkeys)
 	/* A tuple fraction of 1 or more is a number of rows, as for EXISTS.  A cursor has a smaller one. */
 	return (root->parse->limitCount != NULL || root->tuple_fraction >= 1) && htable_passes_rows_on(root->parse) &&
 		pathkeys_contained_in(root->sort_pathkeys, pathkeys);
-}
-
-/* Is the relation the inner side of a semi-join or an anti-join, which needs only one match of each outer row? */
-static bool
-is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel)
-{
-	ListCell   *lc;
-
-	foreach(lc, root->join_info_list)
-	{
-		const SpecialJoinInfo *join = lfirst(lc);
-
-		if ((join->jointype == JOIN_SEMI || join->jointype == JOIN_ANTI) &&
-			bms_equal(join->syn_righthand, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids))
-			return true;
-	}
-	return false;
-}
-
-bool
-htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUse *index,
-						const HtableLookupPlan *lookup)
-{
-	RelOptInfo *rel = path->parent;
-	const HtableRelInfo *info = rel->fdw_private;
-	bool		by_limit = lookup == NULL && htable_may_stop_early(root, path->pathkeys);
-	bool		by_join = lookup != NULL ? lookup->early_stop != HTABLE_STOP_NEVER :
-		path->param_info != NULL && is_tested_for_existence(root, rel);
-
-	if (by_limit || !by_join)
-		return by_limit;
-	if (index != NULL)
-		return htable_selectivity_of_core(root, rel, list_difference_ptr(rel->baserestrictinfo, index->rinfos)) >=
-			MIN_PASSING_SHARE;
-	return rel->rows >= MIN_PASSING_SHARE * htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
 }

@@ -11,6 +11,11 @@
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
 
+/*
+ * The inner scan of a join is not expected to end early if a smaller share of the rows that it gets passes its quals.
+ */
+#define MIN_PASSING_SHARE	0.05
+
 ForeignPath *
 htable_make_lookup_inner_path(const ForeignPath *path, HtableLookupPlan *lookup)
 {
@@ -75,4 +80,39 @@ htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, boo
 	/* The list's members are in the order of the enum HtableLookupJoinPlanItem. */
 	return list_make4(makeInteger(lookup->param), makeInteger(first), expr_indexes,
 					  makeInteger(stops_early ? lookup->early_stop : HTABLE_STOP_NEVER));
+}
+
+/* Is the relation the inner side of a semi-join or an anti-join, which needs only one match of each outer row? */
+static bool
+is_tested_for_existence(PlannerInfo *root, RelOptInfo *rel)
+{
+	ListCell   *lc;
+
+	foreach(lc, root->join_info_list)
+	{
+		const SpecialJoinInfo *join = lfirst(lc);
+
+		if ((join->jointype == JOIN_SEMI || join->jointype == JOIN_ANTI) &&
+			bms_equal(join->syn_righthand, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids))
+			return true;
+	}
+	return false;
+}
+
+bool
+htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUse *index,
+						const HtableLookupPlan *lookup)
+{
+	RelOptInfo *rel = path->parent;
+	const HtableRelInfo *info = rel->fdw_private;
+	bool		by_limit = lookup == NULL && htable_may_stop_early(root, path->pathkeys);
+	bool		by_join = lookup != NULL ? lookup->early_stop != HTABLE_STOP_NEVER :
+		path->param_info != NULL && is_tested_for_existence(root, rel);
+
+	if (by_limit || !by_join)
+		return by_limit;
+	if (index != NULL)
+		return htable_selectivity_of_core(root, rel, list_difference_ptr(rel->baserestrictinfo, index->rinfos)) >=
+			MIN_PASSING_SHARE;
+	return rel->rows >= MIN_PASSING_SHARE * htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
 }

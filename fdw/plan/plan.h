@@ -433,6 +433,10 @@ extern bool htable_lookup_differs(const HtableLookupPlan *lookup, const RelOptIn
  */
 extern List *htable_lookup_plan(PlannerInfo *root, HtableLookupPlan *lookup, List *exprs, bool stops_early);
 
+/* May a scan end after its first rows, by LIMIT or EXISTS?  `index` and `lookup` are those of the path, or NULL. */
+extern bool htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUse *index,
+									const HtableLookupPlan *lookup);
+
 /* ---- unique_key.c: is the row key unique, as a primary key would be? ---- */
 
 typedef struct HtableUniqueKey
@@ -510,10 +514,6 @@ extern List *htable_push_limit(HtableClauseContext *cx);
 
 /* May LIMIT or EXISTS end the query after the first rows of a path with these pathkeys? */
 extern bool htable_may_stop_early(PlannerInfo *root, List *pathkeys);
-
-/* May a scan end after its first rows, by LIMIT or EXISTS?  `index` and `lookup` are those of the path, or NULL. */
-extern bool htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUse *index,
-									const HtableLookupPlan *lookup);
 
 /*
  * Adjusts the costs of a query's final paths so that a prepared statement keeps its generic plan whatever its LIMIT is.

@@ -159,7 +159,8 @@ is(through_gate('event', $PARTS, "key_prefix 'p', SET analyze_size '400kB'"), 'o
 
 $db->do("ALTER SERVER gated OPTIONS (operation_timeout '5s')");
 my $HALVES = q{a text OPTIONS (column ':key', encoding 'text', length '16'), } . "$KEY, note text";
-is(through_gate('hashed', $HALVES, undef, 'request'), 'ok, scan', 'ANALYZE succeeds although its scan gets no response');
+is(through_gate('hashed', $HALVES, undef, 'request'), 'ok, scan',
+	'ANALYZE succeeds although its scan gets no response');
 expects('watched', $all, 2, '... with a sample at random keys');
 
 $db->disconnect;
