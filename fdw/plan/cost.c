@@ -156,7 +156,7 @@ growth_may_matter(PlannerInfo *root, RelOptInfo *rel)
 	double		keys = info->restrictions.keys;
 
 	/* One table without indexes has no choice of plans for a write or for a page of unsalted keys. */
-	if (root->query_level == 1 && bms_membership(root->all_baserels) != BMS_MULTIPLE &&
+	if (htable_reads_one_relation(root) &&
 		info->mapping->options->indexes == NULL && !htable_may_be_phoenix_table(info->mapping) &&
 		(root->parse->commandType != CMD_SELECT ||
 		 (info->mapping->options->salt_buckets <= 1 && htable_is_page_of_keys(root, rel))))

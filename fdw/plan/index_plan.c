@@ -13,7 +13,6 @@
 
 #include "miscadmin.h"
 #include "nodes/makefuncs.h"
-#include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/restrictinfo.h"
 #include "utils/selfuncs.h"
@@ -176,24 +175,26 @@ static bool
 wants_first_rows_in_order(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	Node	   *quals;
 
 	if (!htable_enable_index_batches || root->sort_pathkeys == NIL || !htable_limit_counts_rows_of(root, rel) ||
 		rel->lateral_relids != NULL || !htable_order_is_usable(info->mapping))
 		return false;
-	/* The scan evaluates its quals twice. */
-	quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
-	return !contain_volatile_functions(quals) && !contain_subplans(quals) &&
+	return htable_may_test_quals_twice(rel) &&
 		(clauses_an_index_could_serve(&info->restrictions) != NIL ||
 		 htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false).pathkeys == NIL);
+}
+
+double
+htable_index_passing_share(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
+{
+	return htable_selectivity_of_core(root, rel, list_difference_ptr(rel->baserestrictinfo, use->rinfos));
 }
 
 /* Returns the number of rows that the query's LIMIT takes from among those that the index lists. */
 static double
 entries_for_limit(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
 {
-	double		passing = htable_selectivity_of_core(root, rel,
-													 list_difference_ptr(rel->baserestrictinfo, use->rinfos));
+	double		passing = htable_index_passing_share(root, rel, use);
 
 	return (root->limit_tuples > 0 ? root->limit_tuples : DEFAULT_LIMIT_ROWS) / Max(passing, 1 / Max(rel->tuples, 1));
 }

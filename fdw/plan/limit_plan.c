@@ -7,11 +7,26 @@
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/paths.h"
+#include "optimizer/restrictinfo.h"
 
 bool
 htable_is_all_of_query(PlannerInfo *root, RelOptInfo *rel)
 {
 	return bms_equal(root->all_baserels, IS_OTHER_REL(rel) ? rel->top_parent_relids : rel->relids);
+}
+
+bool
+htable_reads_one_relation(PlannerInfo *root)
+{
+	return root->query_level == 1 && bms_membership(root->all_baserels) != BMS_MULTIPLE;
+}
+
+bool
+htable_may_test_quals_twice(const RelOptInfo *rel)
+{
+	Node	   *quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
+
+	return !contain_volatile_functions(quals) && !contain_subplans(quals);
 }
 
 bool

@@ -112,7 +112,6 @@ htable_scan_stops_early(PlannerInfo *root, const Path *path, const HtableIndexUs
 	if (by_limit || !by_join)
 		return by_limit;
 	if (index != NULL)
-		return htable_selectivity_of_core(root, rel, list_difference_ptr(rel->baserestrictinfo, index->rinfos)) >=
-			MIN_PASSING_SHARE;
+		return htable_index_passing_share(root, rel, index) >= MIN_PASSING_SHARE;
 	return rel->rows >= MIN_PASSING_SHARE * htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
 }

@@ -87,13 +87,6 @@ scan_is_parallel_safe(PlannerInfo *root, RelOptInfo *rel)
 		!htable_mapping_lets_bad_pass(mapping);
 }
 
-/* Does the statement read one relation only, so that nothing runs its scan again? */
-static bool
-is_alone(PlannerInfo *root)
-{
-	return root->query_level == 1 && bms_membership(root->all_baserels) != BMS_MULTIPLE;
-}
-
 /*
  * Might each worker run all of a large scan, beside one that they share?  PostgreSQL counts it once, as they
  * do it at the same time.  But they all ask the same region servers.
@@ -101,7 +94,7 @@ is_alone(PlannerInfo *root)
 static bool
 repeats_much(PlannerInfo *root, RelOptInfo *rel)
 {
-	return rel->consider_parallel && !is_alone(root) && htable_cost_is_large(root, rel);
+	return rel->consider_parallel && !htable_reads_one_relation(root) && htable_cost_is_large(root, rel);
 }
 
 /* What rows in the order of their keys cost besides what fetching them does. */
@@ -497,7 +490,7 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 	cx->exprs = list_copy(result->exprs);
 	division->points = result->keys > 0;
 	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, result) <= HTABLE_SHORT_READ;
-	if (!division->points && !is_alone(cx->root))
+	if (!division->points && !htable_reads_one_relation(cx->root))
 		division->spool = htable_cost_spool(cx->root, cx->rel, result);
 	for (int i = 0; i < list_length(rinfos); i++)
 	{
@@ -635,7 +628,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 		items[HTABLE_PRIVATE_INDEX_BATCHES] = in_batches ? htable_index_plan_batches(&cx, &index->order) : NIL;
 	}
 	/* Without a join or an index, a larger table would get much the same plan. */
-	if (path->path.param_info == NULL && index == NULL && (info->indexes != NIL || !is_alone(root)))
+	if (path->path.param_info == NULL && index == NULL && (info->indexes != NIL || !htable_reads_one_relation(root)))
 		items[HTABLE_PRIVATE_REPLAN_ROWS] = htable_growth_plan_item(info);
 	items[HTABLE_PRIVATE_LOCKED] = makeBoolean(locked);
 	items[HTABLE_PRIVATE_LOOKUP] = htable_lookup_plan(root, lookup, cx.exprs, stops_early);

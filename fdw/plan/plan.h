@@ -327,6 +327,9 @@ extern HtableIndexUse *htable_index_choose(PlannerInfo *root, RelOptInfo *rel, L
  */
 extern HtableIndexUse *htable_index_choose_for_order(PlannerInfo *root, RelOptInfo *rel, double *entries);
 
+/* Estimates the share of the rows that the index lists that also pass the relation's other quals. */
+extern double htable_index_passing_share(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use);
+
 /* Matches the final clauses of a scan to the index of its path, since a partitionwise join translates clauses. */
 extern HtableIndexUse *htable_index_rematch(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *chosen,
 											List *clauses);
@@ -496,6 +499,12 @@ extern Node *htable_strip_relabels(Node *node);
 
 /* Does the query read only this relation, or the one of which it is a partition or an arm? */
 extern bool htable_is_all_of_query(PlannerInfo *root, RelOptInfo *rel);
+
+/* Does the statement read one relation only, so that nothing runs its scan again? */
+extern bool htable_reads_one_relation(PlannerInfo *root);
+
+/* May a scan test the relation's quals before the executor does?  Not with a volatile function or a sub-select. */
+extern bool htable_may_test_quals_twice(const RelOptInfo *rel);
 
 /* Does the query return its rows one by one, without groups, windows or DISTINCT? */
 extern bool htable_passes_rows_on(const Query *query);

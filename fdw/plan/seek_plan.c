@@ -11,7 +11,6 @@
 #include "nodes/makefuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
-#include "optimizer/restrictinfo.h"
 #include "utils/selfuncs.h"
 
 /*
@@ -98,7 +97,6 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 	List	   *wanted = NIL;
 	int			nparts = 0;
 	Aggref	   *extreme = NULL;
-	Node	   *quals;
 	bool	   *single;
 	ListCell   *lc;
 
@@ -112,9 +110,7 @@ htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *withi
 
 		nparts = part < 0 ? nkeys : Max(nparts, part + 1);
 	}
-	/* A seeking scan evaluates its quals twice, so they must have no volatile function or sub-select. */
-	quals = (Node *) extract_actual_clauses(rel->baserestrictinfo, false);
-	if (nparts == 0 || nparts == nkeys || contain_volatile_functions(quals) || contain_subplans(quals))
+	if (nparts == 0 || nparts == nkeys || !htable_may_test_quals_twice(rel))
 		return 0;
 	if (extreme != NULL)
 	{
