@@ -115,6 +115,17 @@ make_comparable_key_part(const HtableKeyPart *key, bool has_children)
 	return part;
 }
 
+/* Returns whether the option format 'canonical' would give a key column the order of its bytes. */
+static bool
+lacks_only_format(const HtableColumn *column)
+{
+	Oid			type = getBaseType(column->typid);
+
+	return column->codec->encoding == HTABLE_ENCODING_TEXT && column->codec->format == NULL &&
+		(type == UUIDOID || type == DATEOID ||
+		 ((type == TIMESTAMPOID || type == TIMESTAMPTZOID || type == TIMEOID) && column->codec->typmod == 0));
+}
+
 /*
  * Finds the key parts by which the table can be divided. Raises 42501 unless the role may read the key, and 0A000 if no
  * part is usable.
@@ -138,6 +149,9 @@ find_comparable_key_parts(Relation relation, const HtableMapping *mapping)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot divide foreign table \"%s\" into key ranges", mapping->relname),
 				 errdetail_internal("%s", mapping->nkeys > 0 ? key_parts.obstacle : "It has no key column."),
+				 mapping->nkeys > 0 && lacks_only_format(mapping->keys[0].column) ?
+				 errhint("If all keys are spelled as PostgreSQL writes them, give the key column the option "
+						 "format 'canonical'.") :
 				 errhint("Divide a foreign table that declares the whole row key as one column of type "
 						 "bytea in encoding \"binary\".")));
 	return key_parts;

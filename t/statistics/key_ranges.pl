@@ -266,6 +266,14 @@ for my $kind (@unsorted)
 	like(failure(q{'far', 2}) . $db->errstr, qr/^0A000.*DETAIL: .*column "k"/s,
 		"$kind->{type} with $kind->{options} is refused with the reason");
 }
+for my $type ('uuid', 'date', 'timestamptz(0)')
+{
+	declare('far', "k $type OPTIONS (column ':key')", "table_name '$table', encoding 'text'");
+	like(failure(q{'far', 1}) . $db->errstr, qr/^0A000.*HINT: .*format 'canonical'/s,
+		"the hint for $type names a format");
+	$db->do("ALTER FOREIGN TABLE far ALTER k OPTIONS (format 'canonical')");
+	is($db->selectrow_array(q{SELECT htable_key_ranges('far', 1)}), 'true', '... which suffices');
+}
 declare('far', 'n int', "table_name '$table'");
 like(failure(q{'far', 2}) . $db->errstr, qr/^0A000.*no key column/s, 'so is a table without a key column');
 declare('far', q{a int, b int OPTIONS (encoding 'text'), n int}, $plain =~ s/plain#/text#/r);
