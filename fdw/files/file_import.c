@@ -9,6 +9,7 @@
 #include "catalog/pg_collation.h"
 #include "catalog/pg_type.h"
 #include "commands/defrem.h"
+#include "nodes/makefuncs.h"
 #include "utils/builtins.h"
 #include "utils/formatting.h"
 #include "utils/numeric.h"
@@ -31,6 +32,13 @@ typedef struct FileImport
 	MemoryContext context;
 	List	   *fields;			/* The HtableFileFields found, in the order in which they were first seen. */
 	int			last_found;		/* Index in `fields` of the last match; the next search starts after it. */
+	int64		records;		/* Number of sampled records or Avro schemas. */
+	List	   *table_options;	/* DefElems of the declaration: the given options, and those that were found. */
+
+	/* The delimiter and the lines above the header of the sampled CSV files: 0 before the first, -1 if they differ. */
+	int			delimiter;
+	int			skip_lines;
+	bool		has_warned;		/* Whether a doubt about a CSV file's header has been reported. */
 } FileImport;
 
 /* ---- types ---- */
@@ -63,12 +71,25 @@ type_covering_both(Oid a, Oid b)
 	return a == JSONBOID || b == JSONBOID || a == BYTEAOID || b == BYTEAOID ? JSONBOID : TEXTOID;
 }
 
+static HtableFileField *
+find_field_ignoring_case(List *fields, rc_bytes name)
+{
+	ListCell   *lc;
+
+	foreach(lc, fields)
+	{
+		if (htable_equal_ignoring_case(((HtableFileField *) lfirst(lc))->name, name))
+			return lfirst(lc);
+	}
+	return NULL;
+}
+
 /*
- * Adds a sampled field to import->fields or, if its name is known already, widens that field's type.  The search starts
- * after the last match, since records mostly have their fields in one order.
+ * Returns the field of a name in import->fields, to which it is added if it is new.  The search starts after the last
+ * match, since records mostly have their fields in one order.
  */
-static void
-add_or_widen_field(FileImport *import, HtableFileField found)
+static HtableFileField *
+find_or_add_field(FileImport *import, rc_bytes name)
 {
 	MemoryContext caller;
 	HtableFileField *field;
@@ -77,14 +98,8 @@ add_or_widen_field(FileImport *import, HtableFileField found)
 	{
 		import->last_found = (import->last_found + 1) % list_length(import->fields);
 		field = list_nth(import->fields, import->last_found);
-		if (!rc_bytes_equal(field->name, found.name))
-			continue;
-		if (OidIsValid(found.typid))
-			field->typmod = !OidIsValid(field->typid) ||
-				(field->typid == found.typid && field->typmod == found.typmod) ?
-				found.typmod : -1;
-		field->typid = type_covering_both(field->typid, found.typid);
-		return;
+		if (rc_bytes_equal(field->name, name))
+			return field;
 	}
 	if (list_length(import->fields) >= MaxHeapAttributeNumber)
 		htable_file_value_error(NULL, ERRCODE_TOO_MANY_COLUMNS,
@@ -92,9 +107,35 @@ add_or_widen_field(FileImport *import, HtableFileField found)
 						  psprintf("the records have more than %d different fields", MaxHeapAttributeNumber));
 	caller = MemoryContextSwitchTo(import->context);
 	field = palloc(sizeof(HtableFileField));
-	*field = (HtableFileField) {htable_bytes_copy(found.name), found.typid, found.typmod};
+	*field = (HtableFileField) {htable_bytes_copy(name), InvalidOid, -1};
 	import->fields = lappend(import->fields, field);
+	field->first_spelling = find_field_ignoring_case(import->fields, name);
 	MemoryContextSwitchTo(caller);
+	return field;
+}
+
+static void
+widen_field(HtableFileField *field, const HtableFileField *found)
+{
+	if (OidIsValid(found->typid))
+		field->typmod = !OidIsValid(field->typid) || (field->typid == found->typid && field->typmod == found->typmod) ?
+			found->typmod : -1;
+	field->typid = type_covering_both(field->typid, found->typid);
+	field->notations |= found->notations;
+}
+
+/* Adds a field of the current record to import->fields or, if its name is known already, widens that field's type. */
+static void
+add_or_widen_field(FileImport *import, HtableFileField found)
+{
+	HtableFileField *field = find_or_add_field(import, found.name);
+	HtableFileField *first = field->first_spelling;
+
+	widen_field(field, &found);
+	first->spellings_meet |= first->last_spelling != NULL && first->last_spelling != field &&
+		first->last_record == import->records;
+	first->last_spelling = field;
+	first->last_record = import->records;
 }
 
 static void
@@ -102,8 +143,26 @@ add_or_widen_fields(FileImport *import, List *fields)
 {
 	ListCell   *lc;
 
+	import->records++;
 	foreach(lc, fields)
 		add_or_widen_field(import, *(HtableFileField *) lfirst(lc));
+}
+
+/* Merges fields whose names differ only in letter case, as a scan does, unless one record had two of them. */
+static void
+merge_spellings_of_fields(FileImport *import)
+{
+	ListCell   *lc;
+
+	foreach(lc, import->fields)
+	{
+		HtableFileField *field = lfirst(lc);
+
+		if (field->first_spelling == field || field->first_spelling->spellings_meet)
+			continue;
+		widen_field(field->first_spelling, field);
+		import->fields = foreach_delete_current(import->fields, lc);
+	}
 }
 
 /* ---- JSON ---- */
@@ -207,6 +266,21 @@ infer_type_of_csv_number(const char *text, char separator)
 	return fraction == 3 && whole <= 3 && at[0] != '0' ? AMBIGUOUS_NUMBER_TYPE : NUMERICOID;
 }
 
+/* Returns the type for a date that ends with its year and may have a time of day, or text if it is not valid. */
+static Oid
+infer_type_of_local_date(FileImport *import, const char *text)
+{
+	const char *time = text + strcspn(text, " ");
+	Oid			typid = *time == '\0' ? DATEOID : TIMESTAMPOID;
+	NullableDatum ignored;
+	HtableBadValue bad;
+
+	return text + strspn(text, DIGITS "/.-") == time && time[strspn(time, DIGITS ": APMapm")] == '\0' &&
+		(typid == DATEOID || strchr(time, ':') != NULL) &&
+		htable_file_text_to_datum(htable_file_type_create(typid, -1, import->table.options, ""),
+								  htable_text_bytes(text), HTABLE_SPELLED_FREELY, &ignored, &bad) ? typid : TEXTOID;
+}
+
 static Oid
 infer_type_of_csv_field(FileImport *import, rc_bytes field)
 {
@@ -220,6 +294,8 @@ infer_type_of_csv_field(FileImport *import, rc_bytes field)
 		return BOOLOID;
 	if ((typid = infer_type_of_csv_number(text, import->table.options->decimal_separator[0])) != TEXTOID)
 		return typid;
+	if (htable_notation_of_text(field) & HTABLE_NOTATION_YEAR_LAST)
+		return infer_type_of_local_date(import, text);
 	/* Keep times with more than six fractional digits as text, since a timestamp would round them. */
 	return strchr(text, '.') != NULL && strspn(strchr(text, '.') + 1, DIGITS) > MAX_TIMESTAMP_PRECISION ?
 		TEXTOID : infer_type_of_string(import, field);
@@ -249,10 +325,10 @@ check_csv_delimiter_and_header(FileImport *import, const HtableFileReadState *re
 
 	for (const char *c = ",;\t|\x01"; *c != '\0' && read->ntexts == 1 && fields[0].len > 0; c++)
 	{
-		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !has_table_option(import, "delimiter"))
+		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !import->table.options->delimiter_is_given)
 			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
 							  memchr(fields[0].data, '\x01', fields[0].len) != NULL ? HTABLE_HIVE_TEXT_OPTIONS_HINT :
-							  "Set the option \"delimiter\".",
+							  read->form->doubt != NULL ? read->form->doubt : "Set the option \"delimiter\".",
 							  psprintf("file \"%s\" begins with the single field \"%s\"",
 									   path, htable_excerpt_for_message(fields[0])));
 	}
@@ -261,7 +337,8 @@ check_csv_delimiter_and_header(FileImport *import, const HtableFileReadState *re
 		if (fields[i].len > 0 && infer_type_of_csv_field(import, fields[i]) != TEXTOID &&
 			!has_table_option(import, "header"))
 			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,
-							  "Set the option header 'off', or header 'on' if this is a name.",
+							  "Set the option header 'off', or skip_lines for a title, "
+							  "or header 'on' if this is a name.",
 							  psprintf("header of file \"%s\" has the value \"%s\"",
 									   path, htable_excerpt_for_message(fields[i])));
 		for (int j = 0; j < i && fields[i].len > 0; j++)
@@ -275,19 +352,105 @@ check_csv_delimiter_and_header(FileImport *import, const HtableFileReadState *re
 	}
 }
 
+/* Warns once that the imported columns may stem from a wrong line or delimiter. */
+static void
+warn_of_doubtful_header(FileImport *import, const HtableFileReadState *read, const char *detail, const char *hint)
+{
+	if (!import->has_warned)
+		ereport(WARNING,
+				(errmsg("the header of file \"%s\" may have been misread", htable_host_text(read->entry->path)),
+				 errdetail_internal("%s", detail),
+				 errhint("%s", hint)));
+	import->has_warned = true;
+}
+
+static void
+note_form_of_csv_file(FileImport *import, const HtableFileReadState *read)
+{
+	const HtableFileOptions *found = &read->form->options;
+	bool		is_first = import->delimiter == 0;
+
+	import->delimiter = is_first || import->delimiter == found->delimiter[0] ? found->delimiter[0] : -1;
+	import->skip_lines = is_first || import->skip_lines == found->skip_lines ? found->skip_lines : -1;
+	if (read->form->doubt != NULL && !found->skip_lines_is_given && read->error == NULL)
+		warn_of_doubtful_header(import, read, "The file can also be read with another header.", read->form->doubt);
+}
+
 static void
 add_csv_fields(FileImport *import, const HtableFileReadState *read, bool is_first, bool has_values)
 {
 	if (is_first && (read->names != NULL || has_values))
+	{
 		check_csv_delimiter_and_header(import, read, read->names != NULL ? read->names : read->texts);
+		note_form_of_csv_file(import, read);
+	}
 	for (int i = 0; i < read->ntexts; i++)
 	{
 		rc_bytes	name = read->names != NULL ? read->names[i] : htable_text_bytes(psprintf("column%d", i + 1));
+		rc_bytes	text = has_values ? read->texts[i] : (rc_bytes) {NULL, 0};
 
-		add_or_widen_field(import,
-						   (HtableFileField) {name, has_values ? infer_type_of_csv_field(import, read->texts[i]) :
-											  InvalidOid, -1});
+		/* A first field without a name is the index that pandas writes. */
+		if (name.len == 0 && text.len > 0 && i > 0 && !import->table.options->skip_lines_is_given)
+			warn_of_doubtful_header(import, read, "A field without a name has values, and gets no column.",
+									"If the line is a title, set the option \"skip_lines\".");
+		add_or_widen_field(import, (HtableFileField) {name, infer_type_of_csv_field(import, text), -1,
+													  .notations = htable_notation_of_text(text)});
 	}
+}
+
+/* Adds an option to the declaration, and reads the files with it from now on. */
+static void
+declare_found_option(FileImport *import, char *name, const char *value)
+{
+	MemoryContext caller = MemoryContextSwitchTo(import->context);
+
+	import->table_options = lappend(import->table_options, makeDefElem(name, (Node *) makeString(pstrdup(value)), -1));
+	import->table.options = htable_file_options(import->table_options);
+	MemoryContextSwitchTo(caller);
+}
+
+/*
+ * Declares the decimal comma and the date order that the columns without other text prove.  Returns whether there is
+ * either, so that the types must be inferred again.
+ */
+static bool
+declare_proven_notations(FileImport *import)
+{
+	HtableFileOptions found = *import->table.options;
+	int			declared = list_length(import->table_options);
+	int			seen = 0;
+	ListCell   *lc;
+
+	foreach(lc, import->fields)
+	{
+		int			notations = ((HtableFileField *) lfirst(lc))->notations;
+
+		seen |= notations & HTABLE_NOTATION_TEXT ? 0 : notations;
+	}
+	htable_adopt_proven_notations(&found, seen);
+	if (found.decimal_separator[0] != import->table.options->decimal_separator[0])
+		declare_found_option(import, "decimal_separator", found.decimal_separator);
+	else if ((seen & HTABLE_NOTATION_ANY_COMMA) && !found.decimal_separator_is_given)
+		ereport(NOTICE,
+				(errmsg("numbers with a comma are declared as text, since the sample proves no decimal comma"),
+				 errhint("If the files have one, set the option decimal_separator ','.")));
+	if (found.date_order != import->table.options->date_order)
+		declare_found_option(import, "date_order", found.date_order == HTABLE_DATES_DMY ? "dmy" : "mdy");
+	else if ((seen & HTABLE_NOTATION_YEAR_LAST) && !found.date_order_is_given)
+		ereport(NOTICE,
+				(errmsg("dates that end with the year are declared as text, since the sample proves no order"),
+				 errhint("Set the option date_order to 'dmy' or 'mdy'.")));
+	return list_length(import->table_options) > declared;
+}
+
+/* Declares the delimiter and the lines above the header if all sampled files agree.  Otherwise scans find them. */
+static void
+declare_common_form(FileImport *import)
+{
+	if (import->delimiter > 0 && import->delimiter != import->table.options->delimiter[0])
+		declare_found_option(import, "delimiter", psprintf("%c", import->delimiter));
+	if (import->skip_lines > 0 && !import->table.options->skip_lines_is_given)
+		declare_found_option(import, "skip_lines", psprintf("%d", import->skip_lines));
 }
 
 /* ---- samples of text ---- */
@@ -307,12 +470,14 @@ sample_json_or_csv_records(FileImport *import, HtableFileRows *rows, int wanted)
 	{
 		const HtableFileReadState *read = htable_file_rows_read_state(rows, &position);
 
+		import->records++;
 		if (import->table.options->format == HTABLE_FORMAT_CSV)
 			add_csv_fields(import, read, n == 0, read->error == NULL);
 		else if (read->error == NULL && read->record.data[0] == '{')
 			add_fields_of_json_object(import, read->record);
 		MemoryContextReset(context);
 	}
+	import->records++;
 	if (n == 0 && import->table.options->format == HTABLE_FORMAT_CSV)
 		add_csv_fields(import, htable_file_rows_read_state(rows, &position), true, false);
 	MemoryContextSwitchTo(caller);
@@ -322,9 +487,25 @@ sample_json_or_csv_records(FileImport *import, HtableFileRows *rows, int wanted)
 
 /* ---- partition directories ---- */
 
+/* Returns whether the last word of a partition key's name is a part of a date or time, as in "event_month". */
+static bool
+names_part_of_time(rc_bytes name)
+{
+	static const char *const parts[] = {"month", "mon", "mm", "m", "week", "day", "dd", "d", "hour", "hr", "hh", "h",
+										"minute", "min", "mi"};
+	const char *last = strrchr((const char *) name.data, '_');
+
+	for (int i = 0; i < lengthof(parts); i++)
+	{
+		if (pg_strcasecmp(last != NULL ? last + 1 : (const char *) name.data, parts[i]) == 0)
+			return true;
+	}
+	return false;
+}
+
 /*
- * Returns the type for a partition directory's value.  Two digits with a leading zero are a month or an hour, but
- * longer numbers with a leading zero are codes, and "1.10" may be a version; these stay text.
+ * Returns the type for a partition directory's value.  A number with a leading zero is a code, unless it is a month, an
+ * hour or the like, and "1.10" may be a version; these stay text.
  */
 static Oid
 infer_type_of_partition_value(FileImport *import, const HtableHivePartition *partition)
@@ -335,7 +516,8 @@ infer_type_of_partition_value(FileImport *import, const HtableHivePartition *par
 
 	if (partition->is_null)
 		return InvalidOid;
-	if (len > 0 && len <= 18 && strspn(digits, "0123456789") == len && (digits[0] != '0' || len <= 2))
+	if (len > 0 && len <= 18 && strspn(digits, "0123456789") == len &&
+		(digits[0] != '0' || len == 1 || (len == 2 && names_part_of_time(partition->name))))
 		return INT8OID;
 	if (strcmp(text, "true") == 0 || strcmp(text, "false") == 0)
 		return BOOLOID;
@@ -343,26 +525,49 @@ infer_type_of_partition_value(FileImport *import, const HtableHivePartition *par
 		infer_type_of_string(import, partition->value) : TEXTOID;
 }
 
-static const HtableFileField *
-find_field_ignoring_case(List *fields, rc_bytes name)
+/* Returns the nth file to sample.  They alternate between both ends of the listing, since schemas change over time. */
+static const HtableFileEntry *
+nth_file_to_sample(List *files, int nth)
 {
-	ListCell   *lc;
-
-	foreach(lc, fields)
-	{
-		if (htable_equal_ignoring_case(((HtableFileField *) lfirst(lc))->name, name))
-			return lfirst(lc);
-	}
-	return NULL;
+	return list_nth(files, nth % 2 == 0 ? nth / 2 : list_length(files) - 1 - nth / 2);
 }
 
-/* Adds a column for each partition key that is not also a field of the records, with a type for all its values. */
+/*
+ * Returns an HtablePartitionField for each of `fields`: what sampled records hold in it, if it has the name of a
+ * partition directory.
+ */
+static HtablePartitionField *
+sample_fields_named_like_partitions(FileImport *import, List *fields, List *files)
+{
+	int			n = list_length(fields);
+	HtableFileTable table = {.options = import->table.options, .fields = palloc0_array(HtableFileColumn, n),
+							 .field_names = palloc_array(rc_bytes, n), .nfields = n};
+	HtablePartitionField *found = palloc0_array(HtablePartitionField, n);
+	HtableColumnOptions no_options = {0};
+
+	for (int i = 0; i < n; i++)
+	{
+		table.field_names[i] = ((HtableFileField *) list_nth(fields, i))->name;
+		table.fields[i] = (HtableFileColumn) {htable_excerpt_for_message(table.field_names[i]), i,
+											  .options = &no_options};
+	}
+	for (int i = 0; i < Min(list_length(files), TARGET_FILES_PER_SAMPLE); i++)
+		htable_sample_partition_fields(&table, import->storage, nth_file_to_sample(files, i),
+									   import->options->sample_rows, found);
+	return found;
+}
+
+/*
+ * Adds a column for each partition key that is not also a field of the records, with a type for all its values.  A
+ * field that only repeats a key of all files shows the directory too, since only then it can prune.
+ */
 static void
 add_partition_key_columns(FileImport *import, List *files)
 {
 	MemoryContext context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw path", ALLOCSET_DEFAULT_SIZES);
 	MemoryContext caller = MemoryContextSwitchTo(context);
 	List	   *record_fields = import->fields;
+	HtablePartitionField *sampled = NULL;
 	ListCell   *file;
 	ListCell   *lc;
 
@@ -373,20 +578,32 @@ add_partition_key_columns(FileImport *import, List *files)
 		foreach(lc, htable_parse_path_partitions(((HtableFileEntry *) lfirst(file))->path))
 		{
 			const HtableHivePartition *partition = lfirst(lc);
-			const HtableFileField *known = find_field_ignoring_case(import->fields, partition->name);
+			HtableFileField *key = find_or_add_field(import, partition->name)->first_spelling;
 
-			if (known != NULL || find_field_ignoring_case(record_fields, partition->name) == NULL)
-				add_or_widen_field(import, (HtableFileField) {known != NULL ? known->name : partition->name,
-															  infer_type_of_partition_value(import, partition), -1});
+			widen_field(key, &(HtableFileField) {key->name, infer_type_of_partition_value(import, partition), -1});
+			key->files_with_key += key->files_with_key == foreach_current_index(file);
 		}
 		MemoryContextReset(context);
 	}
+	merge_spellings_of_fields(import);
 	foreach(lc, import->fields)
 	{
-		HtableFileField *field = lfirst(lc);
+		HtableFileField *key = lfirst(lc);
 
-		field->typid = OidIsValid(field->typid) ? field->typid : TEXTOID;
-		field->is_partition = true;
+		key->typid = OidIsValid(key->typid) ? key->typid : TEXTOID;
+		key->is_partition = true;
+	}
+	foreach(lc, record_fields)
+	{
+		HtableFileField *field = lfirst(lc);
+		HtableFileField *key = find_field_ignoring_case(import->fields, field->name);
+
+		import->fields = list_delete_ptr(import->fields, key);
+		if (key == NULL || key->files_with_key < list_length(files) || import->options->schema_file != NULL ||
+			(field->typid != TEXTOID && key->typid == TEXTOID))
+			continue;
+		sampled = sampled != NULL ? sampled : sample_fields_named_like_partitions(import, record_fields, files);
+		field->is_partition = sampled[foreach_current_index(lc)] == HTABLE_PARTITION_FIELD_REPEATS;
 	}
 	import->fields = record_fields != NIL ? list_concat(record_fields, import->fields) : NIL;
 	MemoryContextSwitchTo(caller);
@@ -415,18 +632,17 @@ add_fields_of_avro_header(FileImport *import, HtableFileRows *rows)
 	MemoryContextSwitchTo(caller);
 }
 
-/* Samples the files alternately from the start and the end of the listing, since schemas change over time. */
 static void
-infer_fields_from_files(FileImport *import)
+sample_files(FileImport *import, List *files)
 {
-	List	   *files = htable_file_list(import->storage, import->table.options->path, NULL);
 	HtableFileRows *rows = htable_file_rows_create(&import->table, import->storage);
 	int			n = list_length(files);
 	int			left = import->options->sample_rows;
 
+	import->fields = NIL;
 	for (int i = 0; i < n && left > 0; i++)
 	{
-		htable_file_rows_open(rows, list_nth(files, i % 2 == 0 ? i / 2 : n - 1 - i / 2), i, n);
+		htable_file_rows_open(rows, nth_file_to_sample(files, i), i, n);
 		if (import->table.options->format == HTABLE_FORMAT_AVRO)
 		{
 			add_fields_of_avro_header(import, rows);
@@ -437,7 +653,19 @@ infer_fields_from_files(FileImport *import)
 											   Max(1, left / Max(1, Min(n, TARGET_FILES_PER_SAMPLE) - i)));
 	}
 	htable_file_rows_open(rows, NULL, 0, 0);
+	merge_spellings_of_fields(import);
+}
+
+static void
+infer_fields_from_files(FileImport *import)
+{
+	List	   *files = htable_file_list(import->storage, import->table.options->path, NULL);
+
+	sample_files(import, files);
+	if (declare_proven_notations(import))
+		sample_files(import, files);
 	add_partition_key_columns(import, files);
+	declare_common_form(import);
 }
 
 static void
@@ -464,6 +692,7 @@ read_schema_file(FileImport *import)
 		error_context_stack = callback.previous;
 		htable_stream_close(read.stream);
 	}
+	merge_spellings_of_fields(import);
 	add_partition_key_columns(import,
 							  htable_file_search(&(HtableFileSearch) {import->storage, &import->table,
 																	  .missing_ok = true}));
@@ -551,7 +780,7 @@ make_create_foreign_table(const FileImport *import, const ImportForeignSchemaStm
 		appendStringInfoString(&sql, "file pg_catalog.text, size bigint, modified timestamp with time zone");
 	append_column_definitions(&sql, import);
 	appendStringInfo(&sql, ") SERVER %s OPTIONS (", quote_identifier(statement->server_name));
-	foreach(lc, import->options->of_table)
+	foreach(lc, import->table_options)
 		appendStringInfo(&sql, "%s%s %s", foreach_current_index(lc) > 0 ? ", " : "",
 						 quote_identifier(lfirst_node(DefElem, lc)->defname),
 						 quote_literal_cstr(defGetString(lfirst(lc))));
@@ -583,6 +812,7 @@ htable_import_schema_from_files(ImportForeignSchemaStmt *statement, Oid serverid
 	FileImport	import = {htable_file_import_options(statement->options)};
 
 	import.table.options = import.options->table;
+	import.table_options = import.options->of_table;
 	if (import.table.options->format != HTABLE_FORMAT_LIST)
 		infer_fields_to_import(&import, serverid);
 	return list_make1(make_create_foreign_table(&import, statement));

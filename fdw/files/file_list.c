@@ -29,6 +29,9 @@
 /* Number of remote listings after which a size estimate extrapolates the remaining directories from their siblings. */
 #define MAX_LISTINGS_PER_SIZE_ESTIMATE	3
 
+/* Number of innermost directories after which a search for sample files gives up; the newest is often still empty. */
+#define MAX_DIRECTORIES_PER_SAMPLE	2
+
 typedef struct DirectoryListing
 {
 	/* Hash key: server, role and path; or the URL, for the copy of a directory's first listing. */
@@ -61,6 +64,7 @@ typedef struct FileSearchState
 	int64		deadline;
 	bool		gave_up;		/* Whether the listing for a size estimate has hit its deadline or a storage error. */
 	int			listings;
+	int			innermost;		/* Number of searched partition directories that had no subdirectory to search. */
 	List	   *files;
 	double		count;			/* Number of files, including those that an estimate extrapolates. */
 	double		bytes;			/* Total size of the files in `count`. */
@@ -402,7 +406,7 @@ static const char *
 read_s3_listing_pages(FileSearchState *search, HTAB *tree, MemoryContext context, const char *from)
 {
 	HtableFileHandle *handle = open_directory(search, search->top);
-	bool		is_sample = search->deadline != PG_INT64_MAX || search->request->enough > 0;
+	bool		is_sample = search->deadline != PG_INT64_MAX || search->request->sample != HTABLE_NO_SAMPLE;
 	const char *last = from;
 	rc_status	status;
 
@@ -488,7 +492,7 @@ add_file_to_result(FileSearchState *search, const char *path, uint64 size, int64
 {
 	HtableFileEntry *file;
 
-	if (search->request->enough > 0 && (size == 0 || htable_parse_path_partitions(path) == NIL))
+	if (search->request->sample != HTABLE_NO_SAMPLE && (size == 0 || htable_parse_path_partitions(path) == NIL))
 		return;
 	file = palloc(sizeof(HtableFileEntry));
 	*file = (HtableFileEntry) {path, size, modified};
@@ -501,8 +505,8 @@ add_file_to_result(FileSearchState *search, const char *path, uint64 size, int64
 static bool
 has_enough_sample_files(const FileSearchState *search, const char *path)
 {
-	if (search->request->enough > 0)
-		return search->count >= search->request->enough;
+	if (search->request->sample != HTABLE_NO_SAMPLE)
+		return search->count > 0 || search->innermost >= MAX_DIRECTORIES_PER_SAMPLE;
 	return search->deadline != PG_INT64_MAX && search->storage->local_root == NULL && search->count > 0 &&
 		search->listings >= MAX_LISTINGS_PER_SIZE_ESTIMATE && find_cached_directory(search, path) == NULL;
 }
@@ -518,8 +522,9 @@ search_subdirectories(FileSearchState *search, const char *path, const Directory
 	int			entered = 0;
 	int			omitted = 0;
 
-	for (size_t i = 0; i < directory->n && !search->gave_up; i++)
+	for (size_t step = 0; step < directory->n && !search->gave_up; step++)
 	{
+		size_t		i = search->request->sample == HTABLE_SAMPLE_LAST_FILES ? directory->n - 1 - step : step;
 		char	  **rest = directory->entries[i].is_directory ?
 			match_path_component(parts, directory->entries[i].name, true) : NULL;
 		const char *below = rest != NULL ? psprintf("%s%s/", path, directory->entries[i].name) : NULL;
@@ -535,6 +540,7 @@ search_subdirectories(FileSearchState *search, const char *path, const Directory
 			entered++;
 		}
 	}
+	search->innermost += entered == 0 && strchr(path, '=') != NULL;
 	search->count += (search->count - count) * omitted / Max(entered, 1);
 	search->bytes += (search->bytes - bytes) * omitted / Max(entered, 1);
 }

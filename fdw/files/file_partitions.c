@@ -2,16 +2,20 @@
  * file_partitions.c
  *		Fills columns from the partition directories of a file's path, such as "dt=2026-01-01/".
  *
- * A directory "name=value" provides the field "name" for each record that lacks it.  A column with the option column
- * 'name=' shows the directory's value even if the records have such a field.
+ * A directory "name=value" provides the field "name" for each record that lacks it.  For records that have the field,
+ * partition_fields.c decides.  A column with the option column 'name=' always shows the directory's value.
  * Upstream: FileUtils.escapePathName of Apache Hive; PartitioningUtils of Apache Spark.
  */
 #include "partitions.h"
 
 #include "utils/datum.h"
 
-/* Directory value that means NULL: the default of hive.exec.default.partition.name. */
-#define HIVE_NULL_PARTITION	"__HIVE_DEFAULT_PARTITION__"
+/* Directory values that mean NULL: the defaults of hive.exec.default.partition.name and of Flink's file sink. */
+#define HIVE_NULL_PARTITION		"__HIVE_DEFAULT_PARTITION__"
+#define FLINK_NULL_PARTITION	"__DEFAULT_PARTITION__"
+
+/* Minimum number of digits of a write ID in the names of directories (AcidUtils.DELTA_DIGITS of Hive). */
+#define HIVE_WRITE_ID_DIGITS	7
 
 /* A column needed by the query, together with its partition directory in the path of the open file. */
 typedef struct PartitionColumn
@@ -66,10 +70,50 @@ htable_parse_path_partitions(const char *path)
 		partition = palloc(sizeof(HtableHivePartition));
 		partition->name = decode_percent_escapes(path, sign);
 		partition->value = decode_percent_escapes(sign + 1, end);
-		partition->is_null = rc_bytes_equal(partition->value, htable_text_bytes(HIVE_NULL_PARTITION));
+		partition->is_null = rc_bytes_equal(partition->value, htable_text_bytes(HIVE_NULL_PARTITION)) ||
+			rc_bytes_equal(partition->value, htable_text_bytes(FLINK_NULL_PARTITION));
 		partitions = lappend(partitions, partition);
 	}
 	return partitions;
+}
+
+/* Returns the name of the first directory in a path such as "base_0000002" or "delta_0000001_0000001", or NULL. */
+static char *
+find_transactional_directory(const char *path)
+{
+	static const char *const prefixes[] = {"base_", "delta_", "delete_delta_"};
+
+	for (const char *end; (end = strchr(path, '/')) != NULL; path = end + 1)
+	{
+		for (int i = 0; i < lengthof(prefixes); i++)
+		{
+			Size		len = strlen(prefixes[i]);
+
+			if (strncmp(path, prefixes[i], len) == 0 && strspn(path + len, "0123456789") >= HIVE_WRITE_ID_DIGITS)
+				return pnstrdup(path, end - path);
+		}
+	}
+	return NULL;
+}
+
+bool
+htable_warn_of_transactional_directory(const HtableFileTable *table, const List *files)
+{
+	for (int i = 0; i < list_length(files) && table->options->format != HTABLE_FORMAT_LIST; i++)
+	{
+		char	   *name = find_transactional_directory(((HtableFileEntry *) list_nth(files, i))->path);
+
+		if (name == NULL || strstr(table->options->path, name) != NULL)
+			continue;
+		ereport(WARNING,
+				(errmsg("directory \"%s\" seems to belong to a transactional table of Hive", htable_host_text(name)),
+				 errdetail("Only Hive's metastore knows which of these directories are current, "
+						   "so the result may have removed, duplicate and uncommitted rows."),
+				 errhint("Read an external table or an export, "
+						 "or name the current directories in the option \"path\".")));
+		return true;
+	}
+	return false;
 }
 
 bool
@@ -204,11 +248,11 @@ record_equals_partition_value(const PartitionColumn *part_column, Form_pg_attrib
 }
 
 static void
-report_partition_value_conflict(int elevel, const PartitionColumn *part_column, const char *detail)
+warn_of_partition_value_conflict(const PartitionColumn *part_column, const char *detail)
 {
 	char	   *name = htable_excerpt_for_message(part_column->partition->name);
 
-	ereport(elevel,
+	ereport(WARNING,
 			(errcode(ERRCODE_AMBIGUOUS_COLUMN),
 			 errmsg("field \"%s\" differs from the partition directory of that name", name),
 			 errdetail_internal("%s", detail),
@@ -223,7 +267,7 @@ static void
 warn_if_csv_field_not_partition(HtableFileReadState *read, PartitionColumn part_column, Form_pg_attribute att,
 								NullableDatum record_value)
 {
-	if (read->warned_position || read->table->options->format != HTABLE_FORMAT_CSV ||
+	if (read->warned_conflict || read->table->options->format != HTABLE_FORMAT_CSV ||
 		read->table->options->header != HTABLE_HEADER_OFF)
 		return;
 	/* A record's value that equals the field's first value in this file was compared with the directory's already. */
@@ -232,13 +276,23 @@ warn_if_csv_field_not_partition(HtableFileReadState *read, PartitionColumn part_
 		return;
 	part_column.is_valid_value = htable_partition_to_datum(part_column.column->type, part_column.partition,
 														   &part_column.value, &part_column.bad);
-	read->warned_position = !record_equals_partition_value(&part_column, att, record_value);
-	if (read->warned_position)
-		report_partition_value_conflict(WARNING, &part_column,
-										"The file has no header, so the field was matched by its position.");
+	read->warned_conflict = !record_equals_partition_value(&part_column, att, record_value);
+	if (read->warned_conflict)
+		warn_of_partition_value_conflict(&part_column,
+										 "The file has no header, so the field was matched by its position.");
 }
 
-/* Sets a column to the directory's value if the record lacks the field, and reports conflicts between the two. */
+static bool
+field_overrides_partition(HtableFileReadState *read, const HtableFileColumn *column)
+{
+	int			field = column - read->table->fields;
+	bool		is_decided = read->table->sample->fields[field] != HTABLE_PARTITION_FIELD_UNSAMPLED;
+
+	return htable_field_overrides_partition(read->table, read->storage, field,
+											is_decided ? NIL : list_make1(unconstify(HtableFileEntry *, read->entry)));
+}
+
+/* Sets a column to the directory's value unless the record's field overrides it, and warns of conflicts. */
 static void
 fill_column_from_partition(HtableFileReadState *read, PartitionColumn *part_column)
 {
@@ -246,16 +300,21 @@ fill_column_from_partition(HtableFileReadState *read, PartitionColumn *part_colu
 	Form_pg_attribute att = TupleDescAttr(RelationGetDescr(read->table->rel), column->index);
 	NullableDatum record_value = {read->values[column->index], read->nulls[column->index]};
 	bool		has_field = read->in_record[column->index];
+	bool		shows_field = has_field && field_overrides_partition(read, column);
 
 	read->column = column;
-	if (!part_column->is_converted && (!has_field || column->prunes))
+	if (!part_column->is_converted && !shows_field)
 		convert_partition_value_to_datum(read, part_column);
-	if (has_field && column->prunes && !record_equals_partition_value(part_column, att, record_value))
-		report_partition_value_conflict(ERROR, part_column, "Directories were skipped by this column, "
-										"because other records lack the field. "
-										"htable_fdw.enable_file_filter turns that off.");
-	if (has_field)
+	if (shows_field)
 		warn_if_csv_field_not_partition(read, *part_column, att, record_value);
+	else if (has_field && !read->warned_conflict && !record_equals_partition_value(part_column, att, record_value))
+	{
+		warn_of_partition_value_conflict(part_column, "The column shows the directory's value in all files, "
+										 "because the sampled records lack the field.");
+		read->warned_conflict = true;
+	}
+	if (!shows_field)
+		record_value.isnull = read->nulls[column->index] = true;
 	if (part_column->first_record_value.isnull && !record_value.isnull)
 	{
 		MemoryContext caller = MemoryContextSwitchTo(read->context);
@@ -270,11 +329,11 @@ fill_column_from_partition(HtableFileReadState *read, PartitionColumn *part_colu
 		!record_equals_partition_value(part_column, att,
 									   record_value.isnull ? part_column->first_record_value : record_value))
 	{
-		report_partition_value_conflict(WARNING, part_column,
-										"The file's records without the field show the directory's value.");
+		warn_of_partition_value_conflict(part_column,
+										 "The file's records without the field show the directory's value.");
 		part_column->has_warned = true;
 	}
-	if (!has_field)
+	if (!shows_field)
 		htable_file_end_column(read, part_column->is_valid_value, &part_column->value, &part_column->bad);
 	read->column = NULL;
 }

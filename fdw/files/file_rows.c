@@ -109,6 +109,9 @@ htable_raise_record_too_large(const HtableFileReadState *read, const char *what)
 	ereport(ERROR,
 			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 			 errmsg("%s has more than %zu bytes", what, read->storage->record_limit),
+			 read->table != NULL && read->table->options->format == HTABLE_FORMAT_CSV ?
+			 errhint("If a quoted field has no end, correct the file, or set the option quote '' if fields are never "
+					 "quoted. Otherwise raise the server option \"max_response_size\".") :
 			 errhint("Raise the server option \"max_response_size\".")));
 }
 
@@ -252,7 +255,7 @@ htable_file_rows_create(const HtableFileTable *table, HtableFileStorage *storage
 	rows->read.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw file", ALLOCSET_DEFAULT_SIZES);
 	rows->reader = format == HTABLE_FORMAT_LIST ? NULL : format == HTABLE_FORMAT_AVRO ? &htable_avro_reader :
 		format == HTABLE_FORMAT_CSV ? &htable_csv_reader : &htable_json_reader;
-	rows->natts = table->rel != NULL ? RelationGetDescr(table->rel)->natts : 0;
+	rows->natts = table->rel != NULL ? RelationGetDescr(table->rel)->natts : table->nfields;
 	rows->read.in_record = palloc(rows->natts * sizeof(bool));
 	rows->metadata_values = palloc(rows->natts * sizeof(Datum));
 	rows->metadata_nulls = palloc(rows->natts * sizeof(bool));

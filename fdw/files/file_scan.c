@@ -24,8 +24,8 @@ typedef struct ParallelFileScanShared
 {
 	pg_atomic_uint32 next_file_index;	/* Index of the next file to be claimed. */
 	pg_atomic_uint64 counters[NUM_COUNTERS];	/* EXPLAIN counters, summed over the workers. */
-	/* Per column of table->fields: whether the leader has skipped partition directories by it. */
-	bool		prunes[MaxHeapAttributeNumber];
+	/* Per column of table->fields: the HtablePartitionField by which the leader has pruned, or decided not to. */
+	uint8		partition_fields[MaxHeapAttributeNumber];
 	Size		census_offset;
 	int			n;
 	HtableFileEntry entries[FLEXIBLE_ARRAY_MEMBER];
@@ -40,6 +40,7 @@ typedef struct FileScan
 	HtablePruner *pruner;
 	MemoryContext files_context;
 	bool		has_files;
+	bool		warned_transactional;	/* Whether the scan has warned of a directory of Hive's transactional tables. */
 	List	   *files;
 	int			next_file_index;
 	ParallelFileScanShared *shared;		/* NULL unless the scan is parallel and its shared memory exists. */
@@ -84,6 +85,7 @@ htable_begin_file_scan(ForeignScanState *node, int eflags)
 	node->fdw_state = scan;
 	scan->context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw files", ALLOCSET_DEFAULT_SIZES);
 	scan->table = htable_file_table_from_relation(node->ss.ss_currentRelation);
+	scan->table->sample->statement = node->ss.ps.state;
 	htable_file_set_needed_columns(scan->table, linitial(private), lsecond(private));
 	if (!COMPAT_SOFT_ERRORS_IN_PARALLEL && scan->table->tolerates)
 	{
@@ -127,6 +129,8 @@ connect_and_list_files(ForeignScanState *node)
 	MemoryContextSwitchTo(scan->files_context);
 	if (scan->shared == NULL)
 		scan->files = htable_list_files_with_pruning(scan->pruner, scan->storage);
+	if (!IsParallelWorker() && !scan->warned_transactional)
+		scan->warned_transactional = htable_warn_of_transactional_directory(scan->table, scan->files);
 	scan->has_files = true;
 	share_field_census_with_workers(scan);
 	MemoryContextSwitchTo(caller);
@@ -266,7 +270,7 @@ files_initialize_dsm(ForeignScanState *node, ParallelContext *context, void *mem
 	for (int i = 0; i < NUM_COUNTERS; i++)
 		pg_atomic_init_u64(&shared->counters[i], 0);
 	for (int i = 0; i < scan->table->nfields; i++)
-		shared->prunes[i] = scan->table->fields[i].prunes;
+		shared->partition_fields[i] = scan->table->sample->fields[i];
 	shared->n = 0;
 	foreach(lc, scan->files)
 	{
@@ -298,7 +302,7 @@ files_initialize_worker(ForeignScanState *node, shm_toc *toc, void *memory)
 	HtableFileEntry *entries = palloc_extended(shared->n * sizeof(HtableFileEntry), MCXT_ALLOC_HUGE);
 
 	for (int i = 0; i < scan->table->nfields; i++)
-		scan->table->fields[i].prunes = shared->prunes[i];
+		scan->table->sample->fields[i] = shared->partition_fields[i];
 	for (int i = 0; i < shared->n; i++)
 	{
 		entries[i] = shared->entries[i];

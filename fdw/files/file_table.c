@@ -112,6 +112,7 @@ htable_file_table_from_relation(Relation rel)
 	table->fields = palloc(desc->natts * sizeof(HtableFileColumn));
 	table->field_names = palloc(desc->natts * sizeof(rc_bytes));
 	table->specials = palloc(desc->natts * sizeof(HtableFileColumn));
+	table->sample = palloc0(sizeof(HtablePartitionSample) + desc->natts * sizeof(HtablePartitionField));
 	for (int i = 0; i < desc->natts; i++)
 	{
 		if (!TupleDescAttr(desc, i)->attisdropped && !compat_attribute_is_virtual(TupleDescAttr(desc, i)))

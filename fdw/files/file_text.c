@@ -178,6 +178,18 @@ htable_text_read_more(HtableFileTextBuffer *public)
 	return done > 0;
 }
 
+void
+htable_text_read_ahead(HtableFileTextBuffer *public, Size len)
+{
+	TextDecoder *text = (TextDecoder *) public;
+
+	/* Each step converts all valid bytes, so what it leaves is an incomplete or an invalid character. */
+	htable_text_peek(public, 0);
+	while (public->end - public->at < Min(len, text->read->storage->record_limit) &&
+		   text->raw.len < MAX_CHARACTER_BYTES && htable_text_read_more(public))
+		continue;
+}
+
 static bool
 consume_byte_order_mark(TextDecoder *text, const char *mark, int len)
 {

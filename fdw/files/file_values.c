@@ -206,7 +206,8 @@ normalize_decimal_separator(const HtableFileType *type, rc_bytes *text, HtableBa
 									"Read numbers with thousands separators as text, and use to_number.", bad);
 	if (wants_comma && memchr(text->data, '.', text->len) != NULL)
 		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a point",
-									"The option \"decimal_separator\" is a comma. "
+									"The option \"decimal_separator\", or the start of the file, "
+									"gives a decimal comma. "
 									"Read numbers with thousands separators as text, and use to_number.", bad);
 	if (comma == NULL)
 		return true;
@@ -584,6 +585,50 @@ check_datetime_parts_recursively(const HtableFileType *type, rc_bytes text, Htab
 			return false;
 	}
 	return true;
+}
+
+/* ---- notations ---- */
+
+int
+htable_notation_of_text(rc_bytes text)
+{
+	Size		sign = text.len > 0 && text.data[0] == '-';
+	Size		whole = count_digits_at(text, sign);
+	Size		fraction = count_digits_at(text, sign + whole + 1);
+	Size		year_at = offset_of_third_date_field(text, 0);
+	bool		may_group;
+
+	if (sign + whole == text.len)
+		return whole > 0 || text.len == 0 ? 0 : HTABLE_NOTATION_TEXT;
+	if (year_at > 0 && count_digits_at(text, year_at) == 4 && text.data[whole] == text.data[year_at - 1])
+	{
+		int			first = atoi((const char *) text.data);
+		int			second = atoi((const char *) text.data + whole + 1);
+
+		if (Min(first, second) > MONTHS_PER_YEAR || Max(first, second) > 31 || strchr("12", text.data[year_at]) == NULL)
+			return HTABLE_NOTATION_TEXT;
+		return HTABLE_NOTATION_YEAR_LAST | (first > MONTHS_PER_YEAR ? HTABLE_NOTATION_DAY_FIRST : 0) |
+			(second > MONTHS_PER_YEAR ? HTABLE_NOTATION_MONTH_FIRST : 0);
+	}
+	if (sign == 0 && whole == 4 && text.data[whole] == '-' && fraction == 2)
+		return HTABLE_NOTATION_YEAR_FIRST;
+	if (whole == 0 || fraction == 0 || sign + whole + 1 + fraction != text.len)
+		return HTABLE_NOTATION_TEXT;
+	may_group = fraction == 3 && whole <= 3 && text.data[sign] != '0';
+	if (text.data[sign + whole] == ',')
+		return HTABLE_NOTATION_ANY_COMMA | (may_group ? 0 : HTABLE_NOTATION_COMMA);
+	return text.data[sign + whole] != '.' ? HTABLE_NOTATION_TEXT : may_group ? 0 : HTABLE_NOTATION_POINT;
+}
+
+void
+htable_adopt_proven_notations(HtableFileOptions *options, int seen)
+{
+	int			order = seen & (HTABLE_NOTATION_DAY_FIRST | HTABLE_NOTATION_MONTH_FIRST);
+
+	if (!options->decimal_separator_is_given && (seen & HTABLE_NOTATION_COMMA) && !(seen & HTABLE_NOTATION_POINT))
+		options->decimal_separator = ",";
+	if (!options->date_order_is_given && (order == HTABLE_NOTATION_DAY_FIRST || order == HTABLE_NOTATION_MONTH_FIRST))
+		options->date_order = order == HTABLE_NOTATION_DAY_FIRST ? HTABLE_DATES_DMY : HTABLE_DATES_MDY;
 }
 
 /* ---- all types ---- */

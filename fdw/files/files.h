@@ -130,6 +130,26 @@ extern char *htable_excerpt_for_message(rc_bytes text);
 extern bool htable_file_text_to_datum(HtableFileType *type, rc_bytes text, HtableTextOrigin spelling,
 									  NullableDatum *value, HtableBadValue *bad);
 
+/* What a field's text shows of the notation of numbers and dates, as bits.  A whole number has none. */
+typedef enum HtableNotation
+{
+	HTABLE_NOTATION_TEXT = 1 << 0,	/* Neither a number nor a date. */
+	HTABLE_NOTATION_POINT = 1 << 1,	/* A decimal point that cannot separate thousands. */
+	HTABLE_NOTATION_ANY_COMMA = 1 << 2,
+	HTABLE_NOTATION_COMMA = 1 << 3,	/* A decimal comma that cannot separate thousands. */
+	HTABLE_NOTATION_YEAR_FIRST = 1 << 4,
+	HTABLE_NOTATION_YEAR_LAST = 1 << 5,
+	HTABLE_NOTATION_DAY_FIRST = 1 << 6,	/* The year is last, and the first number cannot be a month. */
+	HTABLE_NOTATION_MONTH_FIRST = 1 << 7	/* The year is last, and the second number cannot be a month. */
+} HtableNotation;
+
+#define HTABLE_NOTATIONS_LOCAL	(HTABLE_NOTATION_ANY_COMMA | HTABLE_NOTATION_YEAR_LAST)
+
+extern int	htable_notation_of_text(rc_bytes text);
+
+/* Sets the decimal separator and the date order, unless they are given, if the notations `seen` prove them. */
+extern void htable_adopt_proven_notations(HtableFileOptions *options, int seen);
+
 /*
  * Fails if an array element or composite attribute is NULL although its domain forbids that: fills *bad and returns
  * false, or raises the error if `bad` is NULL.
@@ -197,6 +217,24 @@ typedef struct HtableFileColumn
 	bool		prunes;			/* Whether the scan has skipped partition directories by this column. */
 } HtableFileColumn;
 
+/* What sampled records hold in the field that has the name of a partition directory.  The greatest value counts. */
+typedef enum HtablePartitionField
+{
+	HTABLE_PARTITION_FIELD_UNSAMPLED,
+	HTABLE_PARTITION_FIELD_ABSENT,
+	HTABLE_PARTITION_FIELD_REPEATS,	/* The directory's value. */
+	HTABLE_PARTITION_FIELD_DIFFERS
+} HtablePartitionField;
+
+/* A scan's state of partition_fields.c. */
+typedef struct HtablePartitionSample
+{
+	EState	   *statement;		/* Statement whose cached listings are used, or NULL. */
+	int			searches;		/* Number of searches for sample files that have run. */
+	bool		has_failed;		/* Whether a directory or file of the sample was unreadable. */
+	HtablePartitionField fields[FLEXIBLE_ARRAY_MEMBER];	/* Per column of table->fields. */
+} HtablePartitionSample;
+
 typedef struct HtableFileTable
 {
 	Relation	rel;			/* NULL while IMPORT FOREIGN SCHEMA samples the files. */
@@ -210,6 +248,7 @@ typedef struct HtableFileTable
 	HtableFileColumn *record;	/* Column for ":record" if the query needs it, otherwise NULL. */
 	bool		shows_errors;	/* Whether the query references an ":error" column, which replaces the warning. */
 	bool		tolerates;		/* Whether the table or any column has on_bad_value 'null'. */
+	HtablePartitionSample *sample;
 } HtableFileTable;
 
 /*
@@ -334,6 +373,15 @@ extern void htable_reject_binary_file(rc_bytes head);
 
 /* ---- file_rows.c: files -> rows ---- */
 
+/* The form of one CSV file, as csv_form.c has found it. */
+typedef struct HtableCsvForm
+{
+	HtableFileOptions options;	/* The table's options, with what the file shows in place of defaults. */
+	bool		blank_after;	/* Whether a blank after a delimiter is no data. */
+	bool		blank_before;	/* Whether a blank before a delimiter is no data. */
+	const char *doubt;			/* Hint that names another possible header or delimiter, or NULL. */
+} HtableCsvForm;
+
 /* State of reading the current file, shared by file_rows.c and the format's reader. */
 typedef struct HtableFileReadState
 {
@@ -347,7 +395,7 @@ typedef struct HtableFileReadState
 	bool		warned_quotes; /* Whether the scan has warned that the option "quote" may be missing. */
 	bool		warned_null;	/* Whether the scan has warned that \N is not read as NULL. */
 	/* Whether the scan has warned of a field that contradicts its partition directory. */
-	bool		warned_position;
+	bool		warned_conflict;
 
 	/*
 	 * Current CSV record, for IMPORT FOREIGN SCHEMA.  `names` is NULL without a header; a NULL field has data == NULL.
@@ -355,6 +403,7 @@ typedef struct HtableFileReadState
 	int			ntexts;
 	rc_bytes   *names;
 	rc_bytes   *texts;
+	const HtableCsvForm *form;
 
 	/* State for filling columns from partition directories, such as "dt=2026-01-01/". */
 	bool	   *in_path;		/* Per column of table->fields: whether a partition directory has its name. */
@@ -470,6 +519,9 @@ extern HtableFileTextBuffer *htable_text_open(HtableFileReadState *read);
  */
 extern bool htable_text_read_more(HtableFileTextBuffer *text);
 
+/* Buffers `len` bytes if the file has them, but leaves an invalid character's error to the reader that reaches it. */
+extern void htable_text_read_ahead(HtableFileTextBuffer *text, Size len);
+
 /* Returns the character at an offset from `at`, or a zero byte if the file ends before. */
 static inline char
 htable_text_peek(HtableFileTextBuffer *text, Size offset)
@@ -494,6 +546,23 @@ extern rc_bytes htable_text_consume_line(HtableFileTextBuffer *text, Size len, b
 /* Counts the line ends before `end`, whose byte must be readable. */
 extern int64 htable_text_count_lines(const char *at, const char *end);
 
+/* ---- csv_form.c: the form of a CSV file ---- */
+
+extern rc_bytes htable_trim_blanks_and_quotes(const char *at, Size len, char quote);
+
+/* Returns a delimiter as an SQL literal, for a message. */
+extern char *htable_format_delimiter(char delimiter);
+
+/* Finds the delimiter and the header of a newly opened file, and consumes the lines above the header. */
+extern HtableCsvForm *htable_examine_csv_start(const HtableFileReadState *read, HtableFileTextBuffer *text);
+
+/*
+ * Finds the decimal separator and the date order in the next records, without consuming them.  `types` has an element
+ * for each of a record's fields, which is NULL unless the field is read as a number or a date.
+ */
+extern void htable_examine_csv_values(HtableCsvForm *form, const HtableFileTextBuffer *text,
+									  const HtableFileType **types, int nfields);
+
 /* ---- read_avro.c, for IMPORT FOREIGN SCHEMA ---- */
 
 typedef struct HtableFileField
@@ -502,6 +571,15 @@ typedef struct HtableFileField
 	Oid			typid;			/* InvalidOid if all values are null. */
 	int32		typmod;
 	bool		is_partition;
+
+	/* State of file_import.c. */
+	int			notations;		/* The HtableNotations of the sampled CSV fields. */
+	struct HtableFileField *first_spelling; /* First field whose name differs at most in letter case. */
+	/* In that first field: the last record that had one of the spellings, and which. */
+	int64		last_record;
+	const struct HtableFileField *last_spelling;
+	bool		spellings_meet; /* Whether one record had two of them. */
+	int			files_with_key; /* For a partition key: number of leading files whose path has it. */
 } HtableFileField;
 
 /* Returns an HtableFileField for each field of the schema in an Avro file's header. */

@@ -22,6 +22,9 @@ typedef struct HtableHivePartition
 
 extern List *htable_parse_path_partitions(const char *path);
 
+/* Warns and returns true if a file is in a directory of Hive's transactional tables that "path" does not name. */
+extern bool htable_warn_of_transactional_directory(const HtableFileTable *table, const List *files);
+
 /* Returns whether a column's field name ends in "=", so that the column shows only the partition directory. */
 extern bool htable_column_is_partition_only(const HtableFileTable *table, int field);
 
@@ -47,6 +50,14 @@ extern int	htable_assign_field_positions(const HtableFileReadState *read, int pr
 
 /* ---- file_list.c ---- */
 
+/* A search for sample files stops at the first non-empty files in partition directories, or after a few directories. */
+typedef enum HtableFileSample
+{
+	HTABLE_NO_SAMPLE,
+	HTABLE_SAMPLE_FIRST_FILES,
+	HTABLE_SAMPLE_LAST_FILES
+} HtableFileSample;
+
 typedef struct HtableFileSearch
 {
 	HtableFileStorage *storage;
@@ -54,8 +65,7 @@ typedef struct HtableFileSearch
 	EState	   *statement;		/* Statement whose cached listings are used, or NULL. */
 	bool		(*admits) (void *arg, const char *directory);	/* Directory filter; NULL accepts all. */
 	void	   *arg;
-	/* If not 0, the search only samples: it may stop after this number of non-empty files in partition directories. */
-	int			enough;
+	HtableFileSample sample;
 	bool		missing_ok;
 } HtableFileSearch;
 
@@ -70,6 +80,25 @@ extern List *htable_file_search(const HtableFileSearch *request);
  * `timeout` ms or a storage error it returns false, with the totals so far.
  */
 extern bool htable_estimate_files_and_bytes(const HtableFileSearch *request, int timeout, double *files, double *bytes);
+
+/* ---- partition_fields.c ---- */
+
+/*
+ * Calls `run`, and returns false if it raises an error about data or storage.  The scan will raise that error again
+ * if a row depends on that directory or file.
+ */
+extern bool htable_run_ignoring_data_errors(bool (*run) (void *), void *arg);
+
+/* Reads up to `max_records` of a file, and raises found[field] for each column that has a partition in its path. */
+extern void htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *storage,
+										   const HtableFileEntry *file, int max_records, HtablePartitionField *found);
+
+/*
+ * Returns whether a record's field overrides the partition directory of its name, after sampling records if the scan
+ * has not yet.  `files`, which the scan reads, are sampled only if the usual sample is unreadable.
+ */
+extern bool htable_field_overrides_partition(const HtableFileTable *table, HtableFileStorage *storage, int field,
+											 List *files);
 
 /* ---- file_prune.c ---- */
 

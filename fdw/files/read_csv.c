@@ -11,9 +11,6 @@
 
 #define BYTE_ORDER_MARK	"\xEF\xBB\xBF"
 
-/* Number of lines searched for the real header, for the error hint, if the first line is not it. */
-#define MAX_LINES_SEARCHED_FOR_HEADER	20
-
 /*
  * Number of leading lines (or all, if fewer) that must lack the trailing fields for a file to count as written before
  * those columns were added.
@@ -23,10 +20,15 @@
 /* Maximum number of fields in a header.  Each takes 16 bytes, however short it is. */
 #define MAX_HEADER_FIELDS			(1 << 22)
 
+static const char usual_delimiters[] = ",;\t|\x01";
+
 typedef struct CsvReader
 {
 	HtableFileTextBuffer *text;
-	const HtableFileOptions *options;
+	HtableCsvForm *form;
+	const HtableFileOptions *options;	/* The options in `form`. */
+	HtableFileType **types;		/* Per column of table->fields: its type, with this file's notations. */
+	bool		skips_empty_rows;	/* Whether a line of only delimiters is skipped like a blank one. */
 	char		unquoted_ends[4];	/* Special characters outside quotes: CR, LF, and the quote or else the escape. */
 	/* Special characters inside quotes: quote, escape, and the delimiter if the file may be Hive's unquoted text. */
 	char		quoted_ends[4];
@@ -187,7 +189,8 @@ next_record_length(CsvReader *reader, bool *has_quotes)
 static bool
 is_blank_line(const CsvReader *reader, rc_bytes line)
 {
-	while (line.len > 0 && is_blank_but_not_delimiter(reader, line.data[line.len - 1]))
+	while (line.len > 0 && (is_blank_but_not_delimiter(reader, line.data[line.len - 1]) ||
+							(reader->skips_empty_rows && line.data[line.len - 1] == reader->options->delimiter[0])))
 		line.len--;
 	return line.len == 0;
 }
@@ -299,17 +302,21 @@ split_record_into_fields(const CsvReader *reader, rc_bytes record, rc_bytes *fie
 	{
 		const char *content = out;
 		rc_bytes	raw;
+		bool		ends_in_padding;
 
+		if (unlikely(reader->form->blank_after))
+			at += n > 0 && at < end && *at == ' ';
 		if (out != NULL)
 			next = reader->options->quote[0] != '\0' ? copy_field_removing_quotes(reader, at, end, &out) :
 				copy_field_removing_escapes(reader, at, end, &out);
 		else if ((next = memchr(at, reader->options->delimiter[0], end - at)) == NULL)
 			next = end;
 		Assert(next <= end && (out == NULL || out - content <= next - at));
-		raw = (rc_bytes) {(const uint8 *) at, next - at};
+		ends_in_padding = unlikely(reader->form->blank_before) && next < end && next > at && next[-1] == ' ';
+		raw = (rc_bytes) {(const uint8 *) at, next - at - ends_in_padding};
 		if (n < capacity)
 			fields[n] = rc_bytes_equal(raw, reader->null) ? (rc_bytes) {NULL, 0} :
-				out != NULL ? (rc_bytes) {(const uint8 *) content, out - content} : raw;
+				out != NULL ? (rc_bytes) {(const uint8 *) content, out - content - ends_in_padding} : raw;
 	}
 	return n;
 }
@@ -327,98 +334,16 @@ set_required_field_count(HtableFileReadState *read, CsvReader *reader)
 
 /* ---- the header ---- */
 
-static rc_bytes
-trim_blanks_and_quotes(const char *at, Size len, char quote)
-{
-	for (; len > 0 && (*at == ' ' || *at == '\t' || *at == quote); len--)
-		at++;
-	while (len > 0 && (at[len - 1] == ' ' || at[len - 1] == '\t' || at[len - 1] == quote))
-		len--;
-	return (rc_bytes) {(const uint8 *) at, len};
-}
-
-/*
- * Splits a line at `delimiter`, ignoring quotes, which suffices for a hint.  Returns the number of fields, and in
- * *known how many are column names.
- */
-static int
-count_fields_with_delimiter(const HtableFileTable *table, rc_bytes line, char delimiter, int *known)
-{
-	const char *end = (const char *) line.data + line.len;
-	int			parts = 0;
-
-	*known = 0;
-	for (const char *at = (const char *) line.data; at <= end; parts++)
-	{
-		const char *next = memchr(at, delimiter, end - at);
-		rc_bytes	name = trim_blanks_and_quotes(at, (next != NULL ? next : end) - at, table->options->quote[0]);
-
-		for (int i = 0; i < table->nfields; i++)
-			*known += htable_equal_ignoring_case(name, table->field_names[i]);
-		at += (next != NULL ? next : end) - at + 1;
-	}
-	return parts;
-}
-
-static const char usual_delimiters[] = ",;\t|\x01";
-
-static char *
-format_delimiter_for_message(char delimiter)
-{
-	return delimiter == '\t' ? "E'\\t'" : delimiter == '\x01' ? "E'\\x01'" : psprintf("'%c'", delimiter);
-}
-
-/* Returns the hint for a rejected header, after searching for the line and delimiter that match the most columns. */
-static const char *
-hint_for_rejected_header(HtableFileReadState *read, CsvReader *reader)
-{
-	char		own = reader->options->delimiter[0];
-	rc_bytes	line = read->record;
-	int64		number = read->line;
-	int64		best_number = 0;
-	char		best_delimiter = own;
-	int			best = 0;
-	bool		has_ctrl_a = memchr(line.data, '\x01', line.len) != NULL;
-	bool		ended = true;
-
-	for (int i = 0; i < MAX_LINES_SEARCHED_FOR_HEADER; i++)
-	{
-		for (const char *delimiter = psprintf("%c%s", own, usual_delimiters); *delimiter != '\0'; delimiter++)
-		{
-			int			known;
-
-			count_fields_with_delimiter(read->table, line, *delimiter, &known);
-			if (known > best)
-			{
-				best = known;
-				best_number = number;
-				best_delimiter = *delimiter;
-			}
-		}
-		number = reader->text->line;
-		line = htable_text_consume_line(reader->text, htable_text_find_any_char(reader->text, 0, "\r\n"), &ended);
-	}
-	if (best_number > read->line && best_delimiter != own)
-		return psprintf("The header is in line " INT64_FORMAT ". Set the options skip_lines '" INT64_FORMAT
-						"' and delimiter %s.",
-						best_number, best_number - 1, format_delimiter_for_message(best_delimiter));
-	if (best_number > read->line)
-		return psprintf("The header is in line " INT64_FORMAT ". Set the option skip_lines '" INT64_FORMAT "'.",
-						best_number, best_number - 1);
-	if (best_delimiter != own)
-		return psprintf("Set the option delimiter %s.", format_delimiter_for_message(best_delimiter));
-	if (has_ctrl_a)
-		return HTABLE_HIVE_TEXT_OPTIONS_HINT;
-	return "If the file has no header, set the option header 'off'. "
-		"If its names differ from the columns', give them in the columns' option \"column\".";
-}
-
 static void
 raise_invalid_header_error(HtableFileReadState *read, CsvReader *reader, const char *why)
 {
-	char	   *message = psprintf("header \"%s\" %s", htable_excerpt_for_message(read->record), why);
+	const char *hint = reader->form->doubt != NULL ? reader->form->doubt :
+		memchr(read->record.data, '\x01', read->record.len) != NULL ? HTABLE_HIVE_TEXT_OPTIONS_HINT :
+		"If the file has no header, set the option header 'off'. "
+		"If its names differ from the columns', give them in the columns' option \"column\".";
 
-	htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, hint_for_rejected_header(read, reader), message);
+	htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT, hint,
+							psprintf("header \"%s\" %s", htable_excerpt_for_message(read->record), why));
 }
 
 /* Matches the header's names to the columns, and returns the number of columns matched. */
@@ -436,7 +361,7 @@ match_header_to_columns(HtableFileReadState *read, CsvReader *reader)
 	{
 		rc_bytes	name = names[i].data != NULL ? names[i] : reader->null;
 
-		names[i] = trim_blanks_and_quotes((const char *) name.data, name.len, ' ');
+		names[i] = htable_trim_blanks_and_quotes((const char *) name.data, name.len, ' ');
 	}
 	htable_match_fields_to_columns(read->index, names, reader->nfields, reader->sources);
 	read->index->has_records = false;
@@ -565,21 +490,44 @@ init_positional_matching(HtableFileReadState *read, CsvReader *reader)
 		match_columns_by_position(read, reader, n, true);
 }
 
+/* Gives the columns of numbers and dates the decimal separator and the date order that the file's start proves. */
+static void
+adopt_notations_of_file(const HtableFileTable *table, CsvReader *reader)
+{
+	const HtableFileType **field_types = palloc0_array(const HtableFileType *, Max(reader->nfields, 0));
+
+	reader->types = palloc_array(HtableFileType *, table->nfields);
+	for (int i = 0; i < table->nfields; i++)
+	{
+		HtableFileType *type = reader->types[i] = table->fields[i].type;
+
+		if (type->kind != HTABLE_FILE_INTEGER && type->kind != HTABLE_FILE_FRACTION && type->kind != HTABLE_FILE_DATE)
+			continue;
+		reader->types[i] = memcpy(palloc(sizeof(HtableFileType)), type, sizeof(HtableFileType));
+		reader->types[i]->options = reader->options;
+		if (reader->nfields > 0 && reader->sources[i] >= 0)
+			field_types[reader->sources[i]] = type;
+	}
+	htable_examine_csv_values(reader->form, reader->text, field_types, reader->nfields);
+}
+
 static void *
 csv_begin(HtableFileReadState *read)
 {
 	CsvReader  *reader = palloc0(sizeof(CsvReader));
 	const HtableFileTable *table = read->table;
-	const HtableFileOptions *options = table->options;
+	const HtableFileOptions *options;
 
 	read->ntexts = 0;
 	read->names = NULL;
-	reader->options = options;
+	reader->text = htable_text_open(read);
+	read->form = reader->form = htable_examine_csv_start(read, reader->text);
+	reader->options = options = &reader->form->options;
+	reader->skips_empty_rows = options->header != HTABLE_HEADER_OFF && !options->null_is_given;
 	reader->null = htable_text_bytes(options->null);
 	reader->may_be_unquoted = !options->quote_is_given && options->quote[0] == '"' &&
 		((options->escape[0] == '"' && strchr("\t\x01", options->delimiter[0]) != NULL) ||
 		 strcmp(options->null, "\\N") == 0);
-	reader->text = htable_text_open(read);
 	snprintf(reader->unquoted_ends, sizeof(reader->unquoted_ends), "\r\n%s",
 			 options->quote[0] != '\0' ? options->quote : options->escape);
 	snprintf(reader->quoted_ends, sizeof(reader->quoted_ends), "%c%c%s",
@@ -591,6 +539,7 @@ csv_begin(HtableFileReadState *read)
 		read_csv_header(read, reader);
 	else if (table->nfields > 0)
 		init_positional_matching(read, reader);
+	adopt_notations_of_file(table, reader);
 	return reader;
 }
 
@@ -605,11 +554,9 @@ hint_for_other_delimiter(const HtableFileReadState *read, const CsvReader *reade
 		return HTABLE_HIVE_TEXT_OPTIONS_HINT;
 	for (const char *delimiter = usual_delimiters; *delimiter != '\0' && reader->nfields > 1; delimiter++)
 	{
-		int			ignored;
-
 		if (*delimiter != reader->options->delimiter[0] &&
-			count_fields_with_delimiter(read->table, read->record, *delimiter, &ignored) == reader->nfields)
-			return psprintf("Set the option delimiter %s.", format_delimiter_for_message(*delimiter));
+			count_character((const char *) read->record.data, read->record.len, *delimiter) + 1 == reader->nfields)
+			return psprintf("Set the option delimiter %s.", htable_format_delimiter(*delimiter));
 	}
 	return NULL;
 }
@@ -631,6 +578,8 @@ report_wrong_field_count(HtableFileReadState *read, const CsvReader *reader, int
 {
 	const char *hint = hint_for_other_delimiter(read, reader);
 
+	if (hint == NULL && read->number == 1)
+		hint = reader->form->doubt;
 	if (reader->is_last && n < reader->nfields && hint == NULL)
 		htable_raise_truncated_file("Its last record lacks fields.");
 	if (hint == NULL && read->number == 1 && (n < reader->nfields || reader->nfields == 1))
@@ -725,7 +674,7 @@ convert_fields_to_columns(HtableFileReadState *read, const CsvReader *reader)
 			warn_of_undeclared_null_marker(read);
 		bad = htable_file_begin_column(read, column, &bad_buffer);
 		htable_file_end_column(read, source >= 0 ?
-							  htable_file_text_to_datum(column->type, field, HTABLE_SPELLED_FREELY, &value, bad) :
+							  htable_file_text_to_datum(reader->types[i], field, HTABLE_SPELLED_FREELY, &value, bad) :
 							  htable_report_ambiguous_field(table->field_names[i], bad), &value, bad);
 	}
 }

@@ -475,6 +475,14 @@ typedef struct HtableFileOptions
 	char	   *escape;
 	bool		quote_is_given;
 
+	/*
+	 * Whether these options are given.  Otherwise the start of each CSV file may show another value than the default.
+	 */
+	bool		skip_lines_is_given;
+	bool		delimiter_is_given;
+	bool		decimal_separator_is_given;
+	bool		date_order_is_given;
+
 	/* The options match Hive's LazySimpleSerDe, which never quotes; but COPY with the same options does. */
 	bool		may_be_hive;
 

@@ -204,6 +204,10 @@ htable_file_options(List *given)
 	extension = file_format_extension(options->path);
 	if (options->format == HTABLE_FORMAT_UNKNOWN)
 		options->format = file_format_of_extension(extension);
+	options->skip_lines_is_given = htable_option_given(given, "skip_lines") != NULL;
+	options->delimiter_is_given = options->delimiter != NULL;
+	options->decimal_separator_is_given = htable_option_given(given, "decimal_separator") != NULL;
+	options->date_order_is_given = htable_option_given(given, "date_order") != NULL;
 	if (options->delimiter == NULL)
 		options->delimiter = pg_strcasecmp(extension, ".tsv") == 0 ? "\t" : ",";
 	options->quote_is_given = htable_option_given(given, "quote") != NULL;

@@ -49,6 +49,8 @@ for my $path ('texts/V=x=y', 'texts/V=x=y/part', 'texts/V=x=y/p*')
 	$lake->declare("id int, other text OPTIONS (column 'v')", "path '$path', format 'jsonl'");
 	is(rows() . ids("other = 'z'"), '5|x=y', "the literal part of $path is a partition");
 }
+table('flink', 'dt date', 'dt=2026-01-01', 'dt=__DEFAULT_PARTITION__');
+is(rows() . ' ' . ids('dt IS NULL'), '1|2026-01-01 2|~ 2', "Flink's directory for NULL is NULL");
 table('underscore', '_v int', '_v=1', '_w=2', '_temporary/_v=3');
 is(rows(), '1|1 2|~', 'a partition may begin with an underscore, whether or not it is declared');
 table('casts', 'code text, kind text', 'code=12/kind=num', 'code=3/kind=num', 'code=abc/kind=txt');
@@ -92,11 +94,52 @@ is(rows(), '1|1961|2025 2|~|2025 3|2026|2025 4|2026|2026', 'a field overrides it
 prunes("SELECT id FROM arrived WHERE $_->[0]", $_->[1])
 	for [ 'year = 1961', 2 ], [ 'year = 2026', 2 ], [ 'year IS NULL', 2 ], [ 'landed = 2026', 1 ];
 $lake->put('books/year=2025/a', qq({"id": 5}\n) x 20);
-like(ids('year = 2025'), qr/^42702 .*differs/, 'a field that contradicts the pruning is an error');
+prunes('SELECT id FROM arrived WHERE year = 2025', 3);
 $lake->put('books/year=2025/a', qq({"id": 5, "year": 1}\n{"id": 6}\n));
 @warnings = ();
 rows();
 like("@warnings", qr/differs from the partition/, 'a file that mixes both meanings gets a warning');
+
+# A producer has sent the field only on the second day, which the sample does not reach.
+$lake->put("late/dt=$_/part", qq({"id": $_}\n)) for 1, 3;
+$lake->put('late/dt=2/part', qq({"id": 2, "dt": 2}\n{"id": 4, "dt": 1}\n{"id": 5, "dt": null}\n));
+$lake->declare('id int, dt int', "path 'late', format 'jsonl'");
+@warnings = ();
+is(rows(), '1|1 2|2 3|3 4|2 5|2', 'if the sample lacks the field, the directory wins in all files');
+like("@warnings", qr/\AWARNING: +field "dt" differs(?!.*WARNING)/s, '... with one warning');
+prunes("SELECT id FROM arrived WHERE dt $_->[0] ORDER BY 1", $_->[1]) for [ '= 1', 1 ], [ '= 2', 1 ], [ 'IS NULL', 0 ];
+
+srand($ENV{HTABLE_TEST_SEED} // 1);
+my @differing;
+for my $round (1 .. 40)
+{
+	for my $file (1 .. 1 + rand 6)
+	{
+		my $has_field = rand() < 0.3;
+		$lake->put(sprintf('random%d/a=%d/b=%d/%d', $round, rand 3, rand 2, $file), join '',
+			map { sprintf qq({"id": $file$_%s}\n),
+				$has_field ? sprintf(', "%s": %d', (qw(a b))[ rand 2 ], rand 3) : '' }
+			1 .. rand 3);
+	}
+	$lake->declare('id int, a int, b int', "path 'random$round', format 'jsonl'");
+	$db->do('DROP TABLE IF EXISTS whole; CREATE TEMP TABLE whole AS TABLE arrived');
+	push @differing, map { "$round: $_" }
+		grep { rows("SELECT * FROM arrived WHERE $_ ORDER BY 1") ne rows("SELECT * FROM whole WHERE $_ ORDER BY 1") }
+		map { ("a = $_", "b = $_", "a <> $_ AND b = 1") } 0 .. 2;
+}
+is("@differing", '', 'with fields in random files, each predicate selects its rows of the whole table');
+
+# ---- Hive's transactional tables ----
+
+table('managed', "file text OPTIONS (column ':file')", 'delta_0000001_0000001_0000', 'base_0000002_v0000007');
+@warnings = ();
+rows('SELECT (SELECT count(*) FROM arrived WHERE id > n) FROM generate_series(1, 3) AS n');
+like("@warnings", qr/\AWARNING: .*transactional table of Hive(?!.*WARNING)/s, 'their directories get one warning');
+@warnings = ();
+$lake->declare('id int', "path 'managed/base_0000002_v0000007', format 'jsonl'");
+is(rows() . "@warnings", 2, '... unless the path names the directory');
+table('ordinary', "file text OPTIONS (column ':file')", 'base_2026', 'delta_lake');
+is(ids('true') . "@warnings", '1 2', 'similar names get none');
 
 # ---- pruning ----
 
@@ -148,10 +191,12 @@ $db->do('RESET ROLE; DROP OWNED BY tap_pruner; DROP ROLE tap_pruner');
 
 table('kinds', 'v text', "at=2026-01-01 10%3A00%3A00/zip=01234/mixed=1/none=$null/ok=true",
 	"AT=$null/zip=12345/mixed=x");
+table('codes', 'v text', 'state=06/event_month=06', 'state=36/event_month=12');
 $lake->put('id.avsc', '{"type": "record", "name": "r", "fields": [{"name": "id", "type": "int"}]}');
 for ([ "'hours'", 'id bigint dt date hour bigint' ],
 	[ "'hours', schema_file 'id.avsc'", 'id integer dt date hour bigint' ],
 	[ "'later', schema_file 'id.avsc'", 'id integer' ], [ "'books'", 'id bigint year bigint' ],
+	[ "'codes'", 'id bigint state text event_month bigint' ],
 	[ "'kinds'", 'id bigint at timestamp without time zone zip text mixed text none text ok boolean' ])
 {
 	$db->do("DROP FOREIGN TABLE arrived; IMPORT FOREIGN SCHEMA arrived"
@@ -159,6 +204,21 @@ for ([ "'hours'", 'id bigint dt date hour bigint' ],
 	is(rows("SELECT lower(attname) || ' ' || atttypid::regtype FROM pg_attribute"
 		. " WHERE attrelid = 'arrived'::regclass AND attnum > 0 ORDER BY attnum"),
 		$_->[1], "import declares the partitions of $_->[0]");
+}
+
+$lake->put("repeated/country=$_/part", qq({"Country": "$_", "id": 1}\n)) for qw(DE FR IT);
+for ([ 'repeat their directory', undef, undef, 1, 'FR|1' ],
+	[ 'differ from it', 'country=IT/late', qq({"Country": "FR", "id": 2}\n), 4, 'FR|1 FR|2' ],
+	[ 'stand outside the directories', 'old', qq({"Country": "FR", "id": 2}\n), 4, 'FR|1 FR|2' ])
+{
+	my ($what, $file, $content, $files, $expected) = @$_;
+	my $query = q(SELECT * FROM arrived WHERE "Country" = 'FR' ORDER BY id);
+	$lake->put("repeated/$file", $content) if $file;
+	$db->do('DROP FOREIGN TABLE arrived;'
+		. " IMPORT FOREIGN SCHEMA arrived FROM SERVER lake INTO public OPTIONS (path 'repeated', format 'jsonl')");
+	is(rows($query), $expected, "an imported table is right if records $what");
+	prunes($query, $files);
+	unlink $lake->directory . "/repeated/$file" if $file;
 }
 
 $db->disconnect;

@@ -140,22 +140,23 @@ is(read_file('a.csv', qq(a,b,c\n,"",""\n), '',
 	"a text OPTIONS (force_not_null 'on'), b text OPTIONS (force_null 'on'), c text"),
 	'|~|', 'force_null and force_not_null work as in COPY');
 
-# ---- ambiguous files are refused ----
+# ---- files that are ambiguous, or contradict an option, are refused ----
 
 my $semicolons = $csv{'the habits of Germany'}[0];
 for (
-	[ 'another separator', 'a.csv', $semicolons, '',
+	[ 'another separator', 'a.csv', $semicolons, "delimiter ','",
 		qr/^22P04 .*names none.*HINT: Set the option delimiter ';'.*file "a.csv", line 1 / ],
 	[ '... without a header', 'a.csv', "1;a;2;2024-01-01\n", "header 'off'",
 		qr/^22P04 .*has 1 field, but the table has 4.*delimiter ';'.*record 1/ ],
-	[ 'a title', 'a.csv', "Report\n\n$csv", '', qr/^22P04 .*header is in line 3.*skip_lines '2'/ ],
-	[ "a spreadsheet's line sep=", 'a.csv', "sep=;\n$semicolons", '', qr/skip_lines '1' and delimiter ';'/ ],
+	[ 'a title', 'a.csv', "Report\n\n$csv", "skip_lines '0'", qr/^22P04 .*header is in line 3.*skip_lines '2'/ ],
+	[ "a spreadsheet's line sep=", 'a.csv', "sep=;\n$semicolons", "skip_lines '0'",
+		qr/skip_lines '1' and delimiter ';'/ ],
 	[ 'no header', 'a.csv', "1,a,2,2024-01-01\n", '', qr/^22P04 .*header 'off'/ ],
 	[ 'a header that is not announced', 'a.csv', $csv, "header 'off'", qr/^22P04 .*header 'on'/ ],
 	[ 'a header in another order', 'a.csv', "name,id,price,day\n", "header 'match'", qr/^22P04 .*in their order/ ],
 	[ 'a name twice', 'a.csv', "id,id\n1,2\n", '', qr/^42702 .*"id" twice/ ],
 	[ 'a repeated header', 'a.csv', $csv . $csv, '', qr/^22P04 .*repeats the header.*record 4, line 6 / ],
-	[ 'a decimal comma', 'a.csv', $semicolons, "delimiter ';'",
+	[ 'a decimal comma', 'a.csv', $semicolons, "decimal_separator '.'",
 		qr/^22P02 .*"1961,0" has a comma.*decimal_separator.*record 1, line 2, column "id"/ ],
 	[ '... without quotes', 'a.csv', "id,price\n1,1,50\n", '',
 		qr/^22P04 .*has 3 fields, but the header has 2.*decimal comma/ ],

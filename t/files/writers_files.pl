@@ -174,7 +174,8 @@ is(imported("id,Order Date,zip,n,k,e,b,none\n1,2026-01-02,01234,1.234,1.234,3.1E
 	'CSV gets a type only where its values leave no doubt');
 is(imported("a,b\n"), 'a|text b|text', 'a header suffices');
 is(imported("1\x01a\n\\N\x01b\n", $hive), 'column1|bigint column2|text', 'fields without a header are numbered');
-like(imported($_->[0]), $_->[1], 'signs of wrong options are errors') for [ "a;b\n1;2\n", qr/^22P04 .*delimiter/ ],
+like(imported(@$_[ 0, 2 ]), $_->[1], 'signs of wrong options are errors') for
+	[ "1;2\n", qr/^22P04 .*delimiter/, "header 'off'" ],
 	[ "1,a\n", qr/^22P04 .*header 'off'/ ], [ "a,a\n", qr/^42702 / ], [ "1\x01a\n", qr/For Hive's text/ ];
 $lake->put('r.avsc', '{"type":"record","name":"r","fields":[{"name":"a","type":"int","aliases":["x"]},'
 	. '{"name":"b","type":"int","default":1},{"name":"c","type":["null","int"],"default":null}]}');
