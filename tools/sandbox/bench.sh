@@ -54,6 +54,7 @@ bench_main() {
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
     if [ "${1:-}" = --tpch ]; then bench_tpch "${@:2}"; fi
+    if [ "${1:-}" = --files ]; then bench_files "${@:2}"; fi
     if [ "${1:-}" = --storage ]; then
         HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage up
         eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
@@ -62,7 +63,7 @@ bench_main() {
         bench_release
         exec "$ROOT/bench/commits" "${@:2}"
     fi
-    case ${1:-} in --mirror | --snapshot | --storage | --files | --bulk | --keys | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
+    case ${1:-} in --mirror | --snapshot | --storage | --bulk | --keys | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
 }
 
@@ -103,6 +104,13 @@ bench_tpch() {
     PACKAGES_ALSO=venv_packages_missing packages_ensure
     venv_ensure "$needs"
     TPCH_GENERATOR=$(venv_dir "$needs")/bin/tpchgen-cli exec "$ROOT/bench/tpch" "$@"
+}
+
+bench_files() {
+    local needs=$ROOT/bench/files-requirements.txt
+    PACKAGES_ALSO=venv_packages_missing packages_ensure
+    venv_ensure "$needs"
+    DUCKDB_PYTHON=$(venv_dir "$needs")/bin/python exec "$ROOT/bench/files" "$@"
 }
 
 bench_proxy_build() {
