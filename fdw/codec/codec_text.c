@@ -11,6 +11,7 @@
  */
 #include "codec_kind.h"
 
+#include <float.h>
 #include <math.h>
 
 #include "catalog/pg_type.h"
@@ -285,6 +286,33 @@ encode_int8(HtableCodec *codec, Datum value, StringInfo out)
 /* ---- floating point ---- */
 
 /*
+ * Fast path for [-]digits[.digits]; returns false for other text.  Up to DBL_DIG digits and their power of ten are
+ * exact as doubles, so one division rounds as strtod does, unless the compiler computes with excess precision.
+ */
+static inline bool
+parse_short_decimal(const char *data, Size len, double *result)
+{
+	bool		negative = len > 0 && data[0] == '-';
+	int64		digits = 0;
+	int64		divisor = 0;	/* 0 before the point */
+
+	if (FLT_EVAL_METHOD != 0 || len == 0 || len > DBL_DIG || data[len - 1] < '0')
+		return false;
+	for (Size i = negative; i < len; i++)
+	{
+		if (data[i] >= '0' && data[i] <= '9')
+		{
+			digits = digits * 10 + (data[i] - '0');
+			divisor *= 10;
+		}
+		else if (data[i] != '.' || divisor++ > 0)
+			return false;
+	}
+	*result = (negative ? -(double) digits : (double) digits) / Max(divisor, 1);
+	return true;
+}
+
+/*
  * Parses what strtod does (strtof when `single`), as core does: that includes
  * NaN, Infinity and inf.
  */
@@ -333,7 +361,7 @@ decode_float8(HtableCodec *codec, const char *data, Size len, Datum *value, Htab
 {
 	double		number;
 
-	if (!parse_float(data, len, false, &number, bad))
+	if (!parse_short_decimal(data, len, &number) && !parse_float(data, len, false, &number, bad))
 		return false;
 	*value = Float8GetDatum(number);
 	return true;
