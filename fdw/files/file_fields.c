@@ -28,6 +28,7 @@ typedef struct HtableColumnFieldName
 	 * case-insensitively, or HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
 	 */
 	int			inexact;
+	int			successor;		/* Index of the name that was last matched after this one, or -1. */
 } HtableColumnFieldName;
 
 locale_t
@@ -108,6 +109,7 @@ htable_field_index_create(const rc_bytes *wanted, int n)
 	uint32		nslots = pg_nextpower2_32(Max(n, 1) * HASH_SLOTS_PER_COLUMN_NAME);
 
 	index->n = n;
+	index->first_matched = -1;
 	index->wanted = palloc(n * sizeof(HtableColumnFieldName));
 	index->slots = memset(palloc(nslots * sizeof(int)), -1, nslots * sizeof(int));
 	index->mask = nslots - 1;
@@ -118,7 +120,7 @@ htable_field_index_create(const rc_bytes *wanted, int n)
 		uint32		hash = hash_name_ignoring_case(wanted[i]);
 		int		   *slot = find_hash_slot_for_name(index, wanted[i], hash);
 
-		index->wanted[i] = (HtableColumnFieldName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT};
+		index->wanted[i] = (HtableColumnFieldName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT, -1};
 		*slot = i;
 	}
 	return index;
@@ -165,6 +167,7 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 {
 	HtableColumnFieldName *wanted = index->wanted;
 	int			ninexact = 0;
+	int		   *expected = &index->first_matched;
 
 	CHECK_FOR_INTERRUPTS();
 	index->has_records = true;
@@ -172,20 +175,27 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 		sources[i] = HTABLE_FIELD_ABSENT;
 	for (int field = 0; field < npresent && index->n > 0; field++)
 	{
-		uint32		hash = hash_name_ignoring_case(present[field]);
-		int			group = *find_hash_slot_for_name(index, present[field], hash);
+		/* Consecutive records mostly have their fields in one order, which saves the hashing. */
+		bool		is_expected = *expected >= 0 && rc_bytes_equal(present[field], wanted[*expected].name);
+		uint32		hash = is_expected ? 0 : hash_name_ignoring_case(present[field]);
+		int			group = is_expected ? *expected : *find_hash_slot_for_name(index, present[field], hash);
 		bool		is_exact = false;
 		int			rival;
 
 		for (int i = group; i >= 0; i = wanted[i].next)
 		{
-			if (!rc_bytes_equal(present[field], wanted[i].name))
+			if (!is_expected && !rc_bytes_equal(present[field], wanted[i].name))
 				continue;
 			map_column_to_field(index, sources, i, field);
 			is_exact = true;
 		}
 		if (group < 0)
 			htable_record_unmatched_field(index, present[field], hash);
+		else if (wanted[group].next < 0)
+		{
+			*expected = group;
+			expected = &wanted[group].successor;
+		}
 		if (group < 0 || is_exact || (rival = wanted[group].inexact) == HTABLE_FIELD_AMBIGUOUS)
 			continue;
 		if (rival == HTABLE_FIELD_ABSENT)
