@@ -1,7 +1,7 @@
 /*
  * encode.h
- *		Encodes and decodes values in the formats of HBase's Bytes and OrderedBytes.  Phoenix's formats are in
- *		encode_phoenix.h.  Public.
+ *		Encodes and decodes values in the formats of HBase's Bytes and OrderedBytes, and splits JSON.  Phoenix's formats
+ *		are in encode_phoenix.h.  Public.
  *
  * See regionclient.h for the general rules.
  */
@@ -112,6 +112,30 @@ extern bool rc_ordered_get_blob_copy(rc_bytes in, bool descending, rc_bytes *blo
 extern rc_status rc_ordered_numeric_to_text(const rc_host *host, rc_bytes in, char **text);
 extern rc_status rc_ordered_numeric_from_text(const rc_host *host, const char *text,
 											  size_t max_digits, rc_bytes *out);
+
+/* Maximum nesting of JSON values.  Deeper ones could exhaust the stack, here or in the host's parser. */
+#define RC_JSON_MAX_DEPTH	1000
+/* Maximum number of members or items of the outermost JSON value.  Each takes 32 bytes, however short it is. */
+#define RC_JSON_MAX_PARTS	(1 << 22)
+
+/* Members of a JSON object, or items of a JSON array.  The caller sets the first four fields. */
+typedef struct rc_json_parts
+{
+	int			capacity;		/* Length of both arrays.  Further parts are only counted. */
+	rc_bytes   *names;			/* Member names without their quotes; empty for items. */
+	rc_bytes   *values;
+	bool		masks_nonfinite;	/* Whether to overwrite NaN and infinities in the text with 0 and spaces. */
+	int			n;
+	bool		has_escapes;	/* Whether a string at any depth has a backslash. */
+	bool		has_nonfinite;	/* Whether a value at any depth is NaN, Infinity or -Infinity. */
+	bool		too_large;		/* Whether the text was refused for one of the limits above. */
+} rc_json_parts;
+
+/* Returns whether the text is one value of RFC 8259, with NaN, Infinity and -Infinity as further numbers. */
+extern bool rc_json_split(rc_bytes text, rc_json_parts *parts);
+
+/* Decodes a quoted string into `out`, which has json.len bytes, and points *text there.  Fails for a bad escape. */
+extern bool rc_json_unescape(rc_bytes json, uint8_t *out, rc_bytes *text);
 
 #include "encode_phoenix.h"
 

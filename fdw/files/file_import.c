@@ -215,7 +215,7 @@ infer_type_of_json_value(FileImport *import, rc_bytes json)
 			return BOOLOID;
 		case '{':
 		case '[':
-			return JSONBOID;
+			return htable_json_check_finite(JSONBOID, json, &(HtableBadValue) {0}) ? JSONBOID : TEXTOID;
 		case '"':
 			return infer_type_of_string(import, (rc_bytes) {json.data + 1, json.len - 2});
 		default:

@@ -169,9 +169,11 @@ set_whole_record_column(HtableFileReadState *read, const HtableFileColumn *colum
 	HtableBadValue bad_buffer;
 	HtableBadValue *bad = htable_file_begin_column(read, column, &bad_buffer);
 	NullableDatum value;
+	bool		fits = column->type->kind != HTABLE_FILE_JSON_TYPE ||
+		htable_json_check_finite(column->type->base, read->record, bad);
 
-	htable_file_end_column(read, htable_file_text_to_datum(column->type, read->record,
-														   HTABLE_SPELLED_AS_POSTGRES, &value, bad),
+	htable_file_end_column(read, fits && htable_file_text_to_datum(column->type, read->record,
+																   HTABLE_SPELLED_AS_POSTGRES, &value, bad),
 						  &value, bad);
 }
 

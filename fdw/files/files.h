@@ -166,28 +166,19 @@ htable_file_check_null_member(HtableFileType *type, NullableDatum value, HtableB
 /* Converts one valid JSON value, without surrounding white space, to a Datum of `type`. */
 extern bool htable_json_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *value, HtableBadValue *bad);
 
+/* Reports through `bad` if the text is JSON with NaN or an infinity at any depth, which type `typid` lacks. */
+extern bool htable_json_check_finite(Oid typid, rc_bytes json, HtableBadValue *bad);
+
 /* Members of a JSON object, or items of a JSON array.  The C arrays are reused, and grow in their memory context. */
-typedef struct HtableJsonParts
-{
-	int			n;
-	int			capacity;
-	rc_bytes   *names;			/* Member names, with escapes resolved. */
-	rc_bytes   *values;
-} HtableJsonParts;
+typedef rc_json_parts HtableJsonParts;
 
 extern void htable_json_parts_init(HtableJsonParts *parts);
 
 /*
- * Checks that the text is one JSON value, and stores its members or items in `parts`.  On failure, *ends_early tells
- * whether the text ended prematurely.
+ * Checks that the text is one JSON value, and stores its members or items in `parts`, with the escapes of names
+ * resolved.  On failure, *ends_early tells whether the text ended prematurely.
  */
 extern bool htable_json_split_members(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad);
-
-/*
- * Sets *text to the unescaped content of a valid JSON string.  An escape that text cannot store is reported through
- * `bad`.
- */
-extern bool htable_json_unescape_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad);
 
 /* ---- file_table.c: what a table declares ---- */
 

@@ -1,6 +1,6 @@
 /*
  * json_values.c
- *		Splits JSON into its parts by PostgreSQL's parser, and converts these to Datums.
+ *		Splits JSON into its parts by rc_json_split, and converts these to Datums.
  *
  * Objects fill composite types by the names of their members, and arrays fill arrays, as in jsonb_populate_record.  A
  * column of a string type shows objects and arrays as their JSON text.
@@ -13,77 +13,21 @@
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
 
-/* Maximum nesting of JSON values.  Deeper ones could exhaust the stack in PostgreSQL's parser. */
-#define MAX_JSON_DEPTH		1000
-
-/* Maximum number of members of an object or items of an array.  Each takes 32 bytes, however short it is. */
-#define MAX_MEMBERS_PER_JSON_VALUE		(1 << 22)
-
 /* ---- strings ---- */
 
-static pg_wchar
-parse_four_hex_digits(const uint8 *digits)
+/* Sets *text to the content of a valid JSON string.  An escape that text cannot store is reported through `bad`. */
+static inline bool
+unescape_json_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
 {
-	pg_wchar	c = 0;
-
-	for (int i = 0; i < 4; i++)
-		c = c * 16 + (digits[i] <= '9' ? digits[i] - '0' : (digits[i] | 0x20) - 'a' + 10);
-	return c;
-}
-
-/*
- * Consumes "\uXXXX" or a surrogate pair, and returns the code point.  Returns 0 for U+0000 and for a lone surrogate,
- * which PostgreSQL's text cannot store.
- */
-static pg_wchar
-parse_unicode_escape(const uint8 **at, const uint8 *end)
-{
-	pg_wchar	c = parse_four_hex_digits(*at + 2);
-
-	*at += 6;
-	if (!is_utf16_surrogate_first(c))
-		return is_utf16_surrogate_second(c) ? 0 : c;
-	if (end - *at < 6 || (*at)[0] != '\\' || (*at)[1] != 'u' ||
-		!is_utf16_surrogate_second(parse_four_hex_digits(*at + 2)))
-		return 0;
-	*at += 6;
-	return surrogate_pair_to_codepoint(c, parse_four_hex_digits(*at - 4));
-}
-
-bool
-htable_json_unescape_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
-{
-	static const char escapes[] = "\"\\/bfnrt";
-	static const char meanings[] = "\"\\/\b\f\n\r\t";
-	const uint8 *at = json.data + 1;
-	const uint8 *end = json.data + json.len - 1;
-	uint8	   *out;
-	pg_wchar	c;
-
-	Assert(json.len >= 2 && json.data[0] == '"' && *end == '"');
-	*text = (rc_bytes) {at, end - at};
-	if (likely(memchr(at, '\\', end - at) == NULL))
+	Assert(json.len >= 2 && json.data[0] == '"' && json.data[json.len - 1] == '"');
+	*text = (rc_bytes) {json.data + 1, json.len - 2};
+	if (likely(memchr(text->data, '\\', text->len) == NULL) ||
+		(rc_json_unescape(json, palloc(json.len), text) && memchr(text->data, '\0', text->len) == NULL))
 		return true;
-	text->data = out = palloc(end - at);
-	while (at < end)
-	{
-		if (*at != '\\')
-			*out++ = *at++;
-		else if (at[1] != 'u')
-		{
-			*out++ = meanings[strchr(escapes, at[1]) - escapes];
-			at += 2;
-		}
-		else if ((c = parse_unicode_escape(&at, end)) != 0)
-			out += pg_utf_mblen(unicode_to_utf8(c, out));
-		else
-			return htable_file_value_error(bad, ERRCODE_UNTRANSLATABLE_CHARACTER,
-									 "Declare the column as json, which keeps escapes as they are.",
-									 psprintf("string %s has a zero character or half a surrogate pair",
-											  htable_excerpt_for_message(json)));
-	}
-	text->len = out - text->data;
-	return true;
+	return htable_file_value_error(bad, ERRCODE_UNTRANSLATABLE_CHARACTER,
+								   "Declare the column as json, which keeps escapes as they are.",
+								   psprintf("string %s has a zero character or half a surrogate pair",
+											htable_excerpt_for_message(json)));
 }
 
 /* ---- parts ---- */
@@ -91,92 +35,22 @@ htable_json_unescape_string(rc_bytes json, rc_bytes *text, HtableBadValue *bad)
 void
 htable_json_parts_init(HtableJsonParts *parts)
 {
-	parts->n = 0;
-	parts->capacity = 16;
-	parts->names = palloc(parts->capacity * sizeof(rc_bytes));
-	parts->values = palloc(parts->capacity * sizeof(rc_bytes));
+	*parts = (HtableJsonParts) {16, palloc(16 * sizeof(rc_bytes)), palloc(16 * sizeof(rc_bytes))};
 }
 
-/* Appends a member or item.  A name with an untranslatable escape is kept as written, and so matches no column. */
-static inline void
-append_json_member(HtableJsonParts *parts, rc_bytes name, rc_bytes value)
-{
-	HtableBadValue ignored;
-
-	if (unlikely(parts->n == parts->capacity))
-	{
-		parts->capacity *= 2;
-		parts->names = repalloc(parts->names, parts->capacity * sizeof(rc_bytes));
-		parts->values = repalloc(parts->values, parts->capacity * sizeof(rc_bytes));
-	}
-	if (name.len == 0 || !htable_json_unescape_string(name, &parts->names[parts->n], &ignored))
-		parts->names[parts->n] = name;
-	parts->values[parts->n++] = value;
-}
-
-static inline bool
-advance_json_lexer(JsonLexContext *lex)
-{
-	return json_lex(lex) == JSON_SUCCESS;
-}
-
-static inline rc_bytes
-current_json_token(const JsonLexContext *lex)
-{
-	return (rc_bytes) {(const uint8 *) lex->token_start, lex->token_terminator - lex->token_start};
-}
-
-/*
- * Advances the lexer from a value's first token to its last, and adds the value's members or items to `parts` unless
- * that is NULL.  Returns false for invalid JSON, or with *too_large set if a limit is exceeded.  PostgreSQL's parser is
- * not used, because it copies each name and scalar, and does not tell where values begin.
- */
-static bool
-skip_value_collecting_members(JsonLexContext *lex, HtableJsonParts *parts, int depth, bool *too_large)
-{
-	bool		is_object = lex->token_type == JSON_TOKEN_OBJECT_START;
-	JsonTokenType end = is_object ? JSON_TOKEN_OBJECT_END : JSON_TOKEN_ARRAY_END;
-
-	if (!is_object && lex->token_type != JSON_TOKEN_ARRAY_START)
-		return lex->token_type == JSON_TOKEN_STRING || lex->token_type == JSON_TOKEN_NUMBER ||
-			lex->token_type == JSON_TOKEN_TRUE ||
-			lex->token_type == JSON_TOKEN_FALSE || lex->token_type == JSON_TOKEN_NULL;
-	if ((*too_large = depth >= MAX_JSON_DEPTH) || !advance_json_lexer(lex))
-		return false;
-	if (lex->token_type == end)
-		return true;
-	for (;;)
-	{
-		rc_bytes	name = is_object ? current_json_token(lex) : (rc_bytes) {NULL, 0};
-		const char *start;
-
-		if (is_object && (lex->token_type != JSON_TOKEN_STRING || !advance_json_lexer(lex) ||
-						  lex->token_type != JSON_TOKEN_COLON || !advance_json_lexer(lex)))
-			return false;
-		start = lex->token_start;
-		if (!skip_value_collecting_members(lex, NULL, depth + 1, too_large))
-			return false;
-		if (parts != NULL && (*too_large = parts->n == MAX_MEMBERS_PER_JSON_VALUE))
-			return false;
-		if (parts != NULL)
-			append_json_member(parts, name, (rc_bytes) {(const uint8 *) start, lex->token_terminator - start});
-		if (!advance_json_lexer(lex))
-			return false;
-		if (lex->token_type != JSON_TOKEN_COMMA)
-			return lex->token_type == end;
-		if (!advance_json_lexer(lex))
-			return false;
-	}
-}
-
-/* Reports invalid JSON with the message of PostgreSQL's parser. */
+/* Reports invalid JSON with the message of PostgreSQL's parser, which must not stop at a NaN before the error. */
 static bool
 report_invalid_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 {
-	JsonLexContext *lex = compat_json_lexer((const char *) json.data, json.len);
-	JsonParseErrorType error = pg_parse_json(lex, (JsonSemAction *) &nullSemAction);
-	char	   *reason = error != JSON_SUCCESS ? json_errdetail(error, lex) : "";
+	JsonLexContext *lex;
+	JsonParseErrorType error;
+	char	   *reason;
 
+	json = htable_bytes_copy(json);
+	rc_json_split(json, &(rc_json_parts) {.masks_nonfinite = true});
+	lex = compat_json_lexer((const char *) json.data, json.len);
+	error = pg_parse_json(lex, (JsonSemAction *) &nullSemAction);
+	reason = error != JSON_SUCCESS ? json_errdetail(error, lex) : "";
 	*ends_early = error == JSON_EXPECTED_MORE ||
 		((error == JSON_INVALID_TOKEN || error == JSON_UNICODE_ESCAPE_FORMAT) &&
 		 lex->token_terminator >= (const char *) json.data + json.len);
@@ -187,19 +61,43 @@ report_invalid_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 bool
 htable_json_split_members(rc_bytes json, HtableJsonParts *parts, bool *ends_early, HtableBadValue *bad)
 {
-	JsonLexContext *lex = compat_json_lexer((const char *) json.data, json.len);
-	bool		too_large = false;
-
-	parts->n = 0;
 	*ends_early = false;
-	if (likely(advance_json_lexer(lex) && skip_value_collecting_members(lex, parts, 0, &too_large) &&
-			   advance_json_lexer(lex) && lex->token_type == JSON_TOKEN_END))
+	if (unlikely(!rc_json_split(json, parts)))
+		return !parts->too_large ? report_invalid_json(json, ends_early, bad) :
+			htable_file_value_error(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
+									psprintf("JSON has more than %d levels, or more than %d members or items",
+											 RC_JSON_MAX_DEPTH, RC_JSON_MAX_PARTS));
+	if (unlikely(parts->n > parts->capacity))
+	{
+		parts->capacity = parts->n;
+		parts->names = repalloc(parts->names, parts->capacity * sizeof(rc_bytes));
+		parts->values = repalloc(parts->values, parts->capacity * sizeof(rc_bytes));
+		rc_json_split(json, parts);
+	}
+	/* A name with an untranslatable escape is kept as written, and so matches no column. */
+	for (int i = 0; parts->has_escapes && i < parts->n && parts->names[i].data != NULL; i++)
+	{
+		rc_bytes	quoted = {parts->names[i].data - 1, parts->names[i].len + 2};
+
+		if (!unescape_json_string(quoted, &parts->names[i], &(HtableBadValue) {0}))
+			parts->names[i] = quoted;
+	}
+	return true;
+}
+
+bool
+htable_json_check_finite(Oid typid, rc_bytes json, HtableBadValue *bad)
+{
+	rc_json_parts parts = {0};
+
+	if ((memchr(json.data, 'N', json.len) == NULL && memchr(json.data, 'I', json.len) == NULL) ||
+		!rc_json_split(json, &parts) || !parts.has_nonfinite)
 		return true;
-	if (too_large)
-		return htable_file_value_error(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, NULL,
-								 psprintf("JSON has more than %d levels, or more than %d members or items",
-										  MAX_JSON_DEPTH, MAX_MEMBERS_PER_JSON_VALUE));
-	return report_invalid_json(json, ends_early, bad);
+	return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION,
+								   "Only floating-point types, numeric and text can hold these values, "
+								   "also in arrays and composite types.",
+								   psprintf("type %s cannot hold NaN or Infinity: %s", format_type_be(typid),
+											htable_excerpt_for_message(json)));
 }
 
 /* ---- arrays and objects ---- */
@@ -340,12 +238,16 @@ htable_json_to_datum(HtableFileType *type, rc_bytes json, NullableDatum *value, 
 		return true;
 	}
 	if (type->kind == HTABLE_FILE_JSON_TYPE)
-		return htable_file_text_to_datum(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
+		return htable_json_check_finite(type->base, json, bad) &&
+			htable_file_text_to_datum(type, json, HTABLE_SPELLED_AS_POSTGRES, value, bad);
 	if (json.data[0] == '"')
-		return htable_json_unescape_string(json, &text, bad) &&
+		return unescape_json_string(json, &text, bad) &&
 			htable_file_text_to_datum(type, text, HTABLE_SPELLED_FREELY, value, bad);
 	if (json.data[0] == '[' || json.data[0] == '{')
 		return json_container_to_datum(type, json, value, bad);
+	if (!isdigit(json.data[json.len - 1]) && type->kind != HTABLE_FILE_FRACTION && type->kind != HTABLE_FILE_STRING &&
+		!htable_json_check_finite(type->base, json, bad))
+		return false;
 	return htable_file_text_to_datum(type, json,
 									 json.data[0] == 't' || json.data[0] == 'f' ? HTABLE_SPELLED_AS_POSTGRES :
 									 HTABLE_SPELLED_AS_NUMBER, value, bad);

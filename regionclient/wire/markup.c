@@ -8,6 +8,8 @@
  */
 #include "markup.h"
 
+#include "regionclient/encode.h"
+
 /* Maximum nesting depth in a search.  WebHDFS and S3 responses have fewer than ten levels. */
 #define MAX_NESTING_DEPTH	32
 
@@ -346,6 +348,17 @@ rc_json_decode_string(rc_bytes value, rc_buf *out)
 			r.failed = true;
 	}
 	return !r.failed;
+}
+
+bool
+rc_json_unescape(rc_bytes json, uint8_t *out, rc_bytes *text)
+{
+	/* No escape is shorter than its character, so the buffer never grows and needs no host. */
+	rc_buf		buf = {.data = out,.cap = json.len};
+	bool		valid = rc_json_decode_string(json, &buf);
+
+	*text = rc_buf_bytes(&buf);
+	return valid;
 }
 
 /* ----- XML ----- */
