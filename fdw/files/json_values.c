@@ -42,18 +42,17 @@ htable_json_parts_init(HtableJsonParts *parts)
 static bool
 report_invalid_json(rc_bytes json, bool *ends_early, HtableBadValue *bad)
 {
-	JsonLexContext *lex;
+	rc_bytes	copy = htable_bytes_copy(json);
+	JsonLexContext *lex = compat_json_lexer((const char *) copy.data, copy.len);
 	JsonParseErrorType error;
 	char	   *reason;
 
-	json = htable_bytes_copy(json);
-	rc_json_split(json, &(rc_json_parts) {.masks_nonfinite = true});
-	lex = compat_json_lexer((const char *) json.data, json.len);
+	rc_json_split(copy, &(rc_json_parts) {.masks_nonfinite = true});
 	error = pg_parse_json(lex, (JsonSemAction *) &nullSemAction);
 	reason = error != JSON_SUCCESS ? json_errdetail(error, lex) : "";
 	*ends_early = error == JSON_EXPECTED_MORE ||
 		((error == JSON_INVALID_TOKEN || error == JSON_UNICODE_ESCAPE_FORMAT) &&
-		 lex->token_terminator >= (const char *) json.data + json.len);
+		 lex->token_terminator >= (const char *) copy.data + copy.len);
 	return htable_file_value_error(bad, ERRCODE_INVALID_TEXT_REPRESENTATION, NULL,
 							 psprintf("invalid JSON: %s", htable_excerpt_for_message(htable_text_bytes(reason))));
 }
