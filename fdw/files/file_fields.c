@@ -28,7 +28,6 @@ typedef struct HtableColumnFieldName
 	 * case-insensitively, or HTABLE_FIELD_ABSENT or HTABLE_FIELD_AMBIGUOUS.
 	 */
 	int			inexact;
-	int			successor;		/* Index of the name that was last matched after this one, or -1. */
 } HtableColumnFieldName;
 
 locale_t
@@ -87,6 +86,21 @@ hash_name_ignoring_case(rc_bytes name)
 	return murmurhash32(hash);
 }
 
+/* Hashes a name's length, first byte and last four, which tell most names apart.  The factor is 2^64 / golden ratio. */
+static inline uint32
+hash_ends_of_name(rc_bytes name)
+{
+	uint32		end;
+
+	if (name.len == 0)
+		return 0;
+	if (name.len >= sizeof(end))
+		memcpy(&end, name.data + name.len - sizeof(end), sizeof(end));
+	else
+		end = name.data[name.len / 2] << 8 | name.data[name.len - 1];
+	return ((uint64) end << 16 ^ name.data[0] << 8 ^ name.len) * UINT64CONST(0x9E3779B97F4A7C15) >> 48;
+}
+
 /* Returns the hash slot of the group of names equal to `name` but for case, or the free slot where it belongs. */
 static inline int *
 find_hash_slot_for_name(const HtableFieldIndex *index, rc_bytes name, uint32 hash)
@@ -109,9 +123,9 @@ htable_field_index_create(const rc_bytes *wanted, int n)
 	uint32		nslots = pg_nextpower2_32(Max(n, 1) * HASH_SLOTS_PER_COLUMN_NAME);
 
 	index->n = n;
-	index->first_matched = -1;
 	index->wanted = palloc(n * sizeof(HtableColumnFieldName));
 	index->slots = memset(palloc(nslots * sizeof(int)), -1, nslots * sizeof(int));
+	index->guesses = memset(palloc(nslots * sizeof(int)), -1, nslots * sizeof(int));
 	index->mask = nslots - 1;
 	index->inexact = palloc(n * sizeof(int));
 	index->had = palloc0(n * sizeof(bool));
@@ -120,7 +134,7 @@ htable_field_index_create(const rc_bytes *wanted, int n)
 		uint32		hash = hash_name_ignoring_case(wanted[i]);
 		int		   *slot = find_hash_slot_for_name(index, wanted[i], hash);
 
-		index->wanted[i] = (HtableColumnFieldName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT, -1};
+		index->wanted[i] = (HtableColumnFieldName) {wanted[i], hash, *slot, HTABLE_FIELD_ABSENT};
 		*slot = i;
 	}
 	return index;
@@ -167,7 +181,6 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 {
 	HtableColumnFieldName *wanted = index->wanted;
 	int			ninexact = 0;
-	int		   *expected = &index->first_matched;
 
 	CHECK_FOR_INTERRUPTS();
 	index->has_records = true;
@@ -175,16 +188,16 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 		sources[i] = HTABLE_FIELD_ABSENT;
 	for (int field = 0; field < npresent && index->n > 0; field++)
 	{
-		/* Consecutive records mostly have their fields in one order, which saves the hashing. */
-		bool		is_expected = *expected >= 0 && rc_bytes_equal(present[field], wanted[*expected].name);
-		uint32		hash = is_expected ? 0 : hash_name_ignoring_case(present[field]);
-		int			group = is_expected ? *expected : *find_hash_slot_for_name(index, present[field], hash);
+		int		   *guess = &index->guesses[hash_ends_of_name(present[field]) & index->mask];
+		bool		is_guessed = *guess >= 0 && rc_bytes_equal(present[field], wanted[*guess].name);
+		uint32		hash = is_guessed ? 0 : hash_name_ignoring_case(present[field]);
+		int			group = is_guessed ? *guess : *find_hash_slot_for_name(index, present[field], hash);
 		bool		is_exact = false;
 		int			rival;
 
 		for (int i = group; i >= 0; i = wanted[i].next)
 		{
-			if (!is_expected && !rc_bytes_equal(present[field], wanted[i].name))
+			if (!is_guessed && !rc_bytes_equal(present[field], wanted[i].name))
 				continue;
 			map_column_to_field(index, sources, i, field);
 			is_exact = true;
@@ -192,10 +205,7 @@ htable_match_fields_to_columns(HtableFieldIndex *index, const rc_bytes *present,
 		if (group < 0)
 			htable_record_unmatched_field(index, present[field], hash);
 		else if (wanted[group].next < 0)
-		{
-			*expected = group;
-			expected = &wanted[group].successor;
-		}
+			*guess = group;
 		if (group < 0 || is_exact || (rival = wanted[group].inexact) == HTABLE_FIELD_AMBIGUOUS)
 			continue;
 		if (rival == HTABLE_FIELD_ABSENT)

@@ -40,8 +40,8 @@ typedef struct HtableFieldIndex
 	int			n;				/* Number of names in `wanted`. */
 	struct HtableColumnFieldName *wanted;
 	int		   *slots;			/* Per hash slot: index in `wanted` of a group's first name, or -1. */
+	int		   *guesses;		/* Per slot of a cheaper hash: the last group of one name matched there, or -1. */
 	uint32		mask;
-	int			first_matched;	/* Index of the name that the last record matched first, or -1. */
 	/* Groups of names, equal but for case, that a field of the current record matches only case-insensitively. */
 	int		   *inexact;
 
