@@ -122,6 +122,7 @@ widen_field(HtableFileField *field, const HtableFileField *found)
 			found->typmod : -1;
 	field->typid = type_covering_both(field->typid, found->typid);
 	field->notations |= found->notations;
+	field->has_nonfinite |= found->has_nonfinite;
 }
 
 /* Adds a field of the current record to import->fields or, if its name is known already, widens that field's type. */
@@ -215,7 +216,7 @@ infer_type_of_json_value(FileImport *import, rc_bytes json)
 			return BOOLOID;
 		case '{':
 		case '[':
-			return htable_json_check_finite(JSONBOID, json, &(HtableBadValue) {0}) ? JSONBOID : TEXTOID;
+			return JSONBOID;
 		case '"':
 			return infer_type_of_string(import, (rc_bytes) {json.data + 1, json.len - 2});
 		default:
@@ -232,8 +233,10 @@ add_fields_of_json_object(FileImport *import, rc_bytes object)
 	htable_json_parts_init(&members);
 	htable_json_split_members(object, &members, &ignored, NULL);
 	for (int i = 0; i < members.n; i++)
-		add_or_widen_field(import, (HtableFileField) {members.names[i],
-													  infer_type_of_json_value(import, members.values[i]), -1});
+		add_or_widen_field(import, (HtableFileField) {
+			members.names[i], infer_type_of_json_value(import, members.values[i]), -1,
+			.has_nonfinite = !htable_json_check_finite(JSONBOID, members.values[i], &(HtableBadValue) {0})
+		});
 }
 
 /* ---- CSV ---- */
@@ -731,10 +734,10 @@ escape_for_column_option(const char *name)
 }
 
 static Oid
-column_type_or_default(const FileImport *import, Oid found)
+column_type_or_default(const FileImport *import, const HtableFileField *field)
 {
-	if (OidIsValid(found) && found != AMBIGUOUS_NUMBER_TYPE)
-		return found;
+	if (OidIsValid(field->typid) && field->typid != AMBIGUOUS_NUMBER_TYPE)
+		return field->typid == JSONBOID && field->has_nonfinite ? TEXTOID : field->typid;
 	return import->table.options->format == HTABLE_FORMAT_CSV ? TEXTOID : JSONBOID;
 }
 
@@ -759,7 +762,7 @@ append_column_definitions(StringInfo sql, const FileImport *import)
 		text = pnstrdup(text, len);
 		name = unique_column_name(import, text, taken);
 		appendStringInfo(sql, "%s%s %s", taken != NIL ? ", " : "", quote_identifier(name),
-						 format_type_extended(column_type_or_default(import, field->typid), field->typmod,
+						 format_type_extended(column_type_or_default(import, field), field->typmod,
 											  FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
 		text = field->is_partition ? psprintf("%s=", text) : text;
 		if (strcmp(name, text) != 0)

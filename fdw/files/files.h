@@ -566,6 +566,7 @@ typedef struct HtableFileField
 
 	/* State of file_import.c. */
 	int			notations;		/* The HtableNotations of the sampled CSV fields. */
+	bool		has_nonfinite;	/* Whether a sampled JSON value has NaN or an infinity, which jsonb lacks. */
 	struct HtableFileField *first_spelling; /* First field whose name differs at most in letter case. */
 	/* In that first field: the last record that had one of the spellings, and which. */
 	int64		last_record;

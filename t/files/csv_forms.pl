@@ -184,6 +184,11 @@ for (
 {
 	like(imported($_->[1]), $_->[2], "imported: $_->[0]");
 }
+my @pieces = (',', ';', "\t", '|', '"', '""', ' ', '#', "\n", "\r", 'sep=', 'id', 'day', '1', '13.01.2024', '-', '\\');
+my @unclear = grep { declared($_, $numbers) =~ /^XX/ || imported($_) =~ /^XX/ }
+	map { join '', map { $pieces[ rand @pieces ] } 0 .. rand 30 } 1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000);
+is($unclear[0], undef, 'random text gives rows or an ordinary error');
+ok($db->ping, '... and leaves the session usable');
 $db->do("ALTER SERVER lake OPTIONS (max_response_size '64kB')");
 like(declared(qq(id,name\n1,"open\n) . "2,b\n" x 500_000, $two), qr/^54000 .*quoted field has no end/,
 	'the limit on records names an unclosed quote');

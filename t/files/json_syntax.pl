@@ -119,10 +119,11 @@ like(read_lines(qq({"v":NaN,"w":oops}\n), 'v float8'), qr/^22P02 .*Token "oops" 
 like(read_lines(qq({"v":1}\n{"v":$_), 'v float8', $tolerant), qr/^22P04 .*file is cut short/,
 	"a file that ends in $_ is cut short") for 'NaN', 'NaN,"w":', '-Infin';
 
-$lake->put('sampled.jsonl', qq({"n":1,"m":NaN,"a":[NaN]}\n{"n":-Infinity,"m":2.5,"a":[1,Infinity]}\n));
+$lake->put('sampled.jsonl', qq({"n":1,"m":NaN,"a":[NaN]}\n{"n":-Infinity,"m":2.5,"a":[1,Infinity]}\n{"a":[2]}\n));
 $db->do("IMPORT FOREIGN SCHEMA sampled FROM SERVER lake INTO public OPTIONS (path 'sampled.jsonl')");
 is($lake->outcome('SELECT *, pg_typeof(n), pg_typeof(m) FROM sampled'),
-	"1|NaN|[NaN]|numeric|numeric\n-Infinity|2.5|[1,Infinity]|numeric|numeric", 'an import reads all sampled tokens');
+	"1|NaN|[NaN]|numeric|numeric\n-Infinity|2.5|[1,Infinity]|numeric|numeric\n~|~|[2]|numeric|numeric",
+	'an import reads all sampled tokens');
 
 $db->disconnect;
 $t->finish;
