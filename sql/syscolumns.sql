@@ -73,6 +73,9 @@ SELECT query, outcome(query) FROM unnest(ARRAY[
 \a
 SELECT id, kind FROM item ORDER BY id;
 
+-- DuckDB's range of places gets a hint at its setting
+SELECT id FROM item WHERE ctid BETWEEN '(0,0)'::tid AND '(4294967295,0)'::tid;
+
 -- tableoid, whole rows, and places that a query only shows
 SELECT tableoid::regclass, count(*) FROM parent GROUP BY 1 ORDER BY 1;
 SELECT id FROM item WHERE tableoid = 'item'::regclass AND id < 3 ORDER BY id;

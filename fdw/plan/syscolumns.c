@@ -16,12 +16,17 @@
 #include "optimizer/pathnode.h"
 #include "optimizer/prep.h"
 #include "parser/parsetree.h"
+#include "tcop/tcopprot.h"
 
 #define CTID_VARATTNO_BIT	(SelfItemPointerAttributeNumber - FirstLowInvalidHeapAttributeNumber)
 
 void
 htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping)
 {
+	/* DuckDB adds this predicate to each query of a table that has statistics. */
+	const char *duckdb = debug_query_string != NULL && strstr(debug_query_string, "ctid BETWEEN") != NULL ?
+		" In DuckDB, run SET pg_use_ctid_scan = false." : "";
+
 	for (int attno = -1; attno > FirstLowInvalidHeapAttributeNumber; attno--)
 	{
 		if (attno != TableOidAttributeNumber &&
@@ -30,7 +35,7 @@ htable_syscolumns_refuse(Bitmapset *offsets, const HtableMapping *mapping)
 					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 					 errmsg("rows of foreign table \"%s\" have no %s", mapping->relname,
 							NameStr(SystemAttributeDefinition(attno)->attname)),
-					 attno == SelfItemPointerAttributeNumber ? errhint("Use the row key.") : 0));
+					 attno == SelfItemPointerAttributeNumber ? errhint("Use the row key.%s", duckdb) : 0));
 	}
 }
 
