@@ -431,7 +431,7 @@ typedef enum HtableFileFormat
 	HTABLE_FORMAT_LIST			/* Each file is one row. */
 } HtableFileFormat;
 
-#define HTABLE_CONVERT_FILE_HINT	"Convert it to Avro, JSON or CSV, for example with Spark."
+#define HTABLE_CONVERT_FILE_HINT	"Convert it to Avro, JSON or CSV, or pipe Parquet from DuckDB (docs/loads.md)."
 
 typedef struct HtableCompressionSuffix
 {

@@ -75,7 +75,7 @@ for my $case ([ ORC => 'a', "ORC\21\0\0\n\6" ], [ Parquet => 'a.snappy', "PAR1\x
 	like(read_file(@file), qr/^22P04 .*format of $format/, "$format is refused by name in $file[0]");
 }
 like($lake->outcome("IMPORT FOREIGN SCHEMA p FROM SERVER lake INTO public OPTIONS (path '*.snappy.parquet')"),
-	qr/^HV00J .*Parquet/, '... and by the path');
+	qr/^HV00J .*Parquet.*DuckDB/, '... and by the path');
 
 # ---- Avro ----
 

@@ -32,6 +32,7 @@ previous_release servers,tools        the last release's SQL tests and scripts, 
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
+duckdb           servers              t/full/duckdb.pl on Parquet files that DuckDB pipes into COPY
 spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
 scale_out        servers              examples/scale-out on three PostgreSQL servers, by postgres_fdw and Spark
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved
@@ -58,7 +59,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|spark|scale_out|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|duckdb|spark|scale_out|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -134,6 +135,7 @@ suites_open_full() {
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
+    suite_part duckdb suite_duckdb
     suite_part spark suite_spark
     suite_part scale_out suite_scale_out
     suite_part move_programs suite_move_programs
@@ -173,7 +175,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/spark|full/scale_out|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/duckdb|full/spark|full/scale_out|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
@@ -215,16 +217,20 @@ python_packages_missing() {
     venv_packages_missing
 }
 
-# Avro files that Python's fastavro writes, on the open sandbox.
-suite_fastavro() {
-    local needs=$ROOT/t/full/fastavro-requirements.txt begin=$SECONDS
+# suite_with_requirements NAME: t/full/NAME.pl with the Python packages that it needs, on the open sandbox.
+suite_with_requirements() {
+    local needs=$ROOT/t/full/$1-requirements.txt begin=$SECONDS
     PACKAGES_ALSO=venv_packages_missing packages_ensure
     if (venv_ensure "$needs"); then
-        TEST_PYTHON=$(venv_python "$needs") tests_queue 1 full/fastavro
+        TEST_PYTHON=$(venv_python "$needs") tests_queue 1 "full/$1"
     else
-        test_left full/fastavro 0 1 $((SECONDS - begin))
+        test_left "full/$1" 0 1 $((SECONDS - begin))
     fi
 }
+
+suite_fastavro() { suite_with_requirements fastavro; }
+
+suite_duckdb() { suite_with_requirements duckdb; }
 
 # spark_avro_ensure VERSION DIRECTORY: fetches Spark's module for Avro, which pyspark lacks.
 spark_avro_ensure() {

@@ -1,0 +1,66 @@
+# duckdb.pl - the pipe of docs/loads.md loads Parquet with its NULLs and empty strings, or loads nothing.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use File::Basename qw(dirname);
+use File::Temp;
+use HTableTest;
+use Test::More;
+
+# Enough rows that DuckDB has sent many when it fails.
+use constant ROWS => 300_000;
+
+my $python = $ENV{TEST_PYTHON} // BAIL_OUT('TEST_PYTHON is not set: run this test with ./sandbox test full/duckdb');
+my $t = HTableTest->begin('duckdb');
+my $db = $t->connect;
+my $table = $t->table('person');
+my $directory = File::Temp->newdir;
+local $ENV{PATH} = dirname($python) . ":$ENV{PATH}";
+local $ENV{PGDATABASE} = $db->{pg_db};
+
+sub text_of
+{
+	my ($path) = @_;
+	open my $file, '<', $path or die "$path: $!\n";
+	local $/;
+	return scalar readline $file;
+}
+
+sub write_parquet
+{
+	my ($name, $query) = @_;
+	return system('duckdb', '-c', "COPY ($query) TO '$directory/in/$name.parquet'") == 0 || die "no $name.parquet\n";
+}
+
+my ($pipe) = text_of("$FindBin::RealBin/../../docs/loads.md") =~ /^## Loading Parquet.*?^```sh\n(.*?)^```/ms;
+
+# Runs the manual's commands, and returns whether they succeeded.
+sub load { return system('sh', '-c', "cd '$directory' && exec > log 2>&1\n$pipe") == 0 }
+
+mkdir "$directory/in" or die "mkdir: $!\n";
+$t->htool("create\t$table\td");
+$db->do("CREATE FOREIGN TABLE person (id text OPTIONS (column ':key'), nama text, umur int) SERVER hbase"
+	. " OPTIONS (table_name '$table', family 'd', row_marker 'd:_', write_mode 'through')");
+
+ok(!load(), 'a missing file fails the load');
+write_parquet('a', "SELECT 'p' || i AS id, 'n' AS nama, 1 AS umur FROM range(" . ROWS . ') AS r(i)');
+write_parquet('b', "SELECT 'q' AS id, 'n' AS nama, 1 AS umur");
+truncate "$directory/in/b.parquet", 50 or die "truncate: $!\n";
+ok(!load(), 'so does a file that is cut short');
+like(text_of("$directory/log"), qr/^COPY [1-9]/m, '... although PostgreSQL has received rows');
+is($db->selectrow_array('SELECT count(*) FROM person'), 0, '... and none is loaded');
+
+unlink glob "$directory/in/*";
+my @rows = ([ 'a', undef, undef ], [ 'b', '', 0 ], [ 'c', qq{x,"y"\r\nz}, -1 ], [ 'd', '\N', 1 ], [ 'e', '\.', 2 ],
+	[ 'f', ' NULL ', 3 ]);
+my $values = join ', ', map { '(' . join(', ', map { defined ? "'$_'" : 'NULL' } @$_) . ')' } @rows;
+write_parquet('a', "SELECT umur::int AS umur, nama, id FROM (VALUES $values) AS v(id, nama, umur)");
+ok(load(), 'a whole file is loaded') or diag(text_of("$directory/log"));
+is_deeply($db->selectall_arrayref('SELECT * FROM person ORDER BY id'), \@rows, '... with each value as it was');
+
+$db->disconnect;
+$t->finish;
+done_testing();
