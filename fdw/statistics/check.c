@@ -28,11 +28,14 @@
 /* Bytes after which a sample is large enough, whatever rows were asked for. */
 #define CHECK_BYTES		(64.0 * 1024 * 1024)
 
-/* At least so many rows are searched for the cell that an absent column may mean. */
+/* At least so many rows are searched for undeclared cells, one of which an absent column may mean. */
 #define SIMILAR_ROWS	1000
 
 /* Names are similar if they differ in at most one of so many characters. */
 #define SIMILAR_RATIO	4
+
+/* Length at which the list of undeclared cells ends, since qualifiers may be data. */
+#define UNDECLARED_BYTES	1000
 
 PG_FUNCTION_INFO_V1(htable_check_table);
 
@@ -55,6 +58,7 @@ typedef struct Check
 	CheckedColumn *columns;		/* [attnum - 1] */
 	int			sample_rows;	/* 0: all */
 	double		bytes;
+	StringInfoData undeclared;	/* quoted names of the cells that no column shows */
 	MemoryContext context;		/* of what is kept */
 } Check;
 
@@ -145,7 +149,7 @@ check_row(void *arg, size_t range, const rc_row *row)
 	return check->sample_rows == 0 || check->bytes <= CHECK_BYTES;
 }
 
-/* ---- columns that are always absent ---- */
+/* ---- undeclared cells, and columns that are always absent ---- */
 
 static bool
 is_always_absent(const Check *check, int i)
@@ -202,60 +206,88 @@ is_declared(const HtableMapping *mapping, const rc_cell *cell)
 }
 
 static void
-note_if_similar(Check *check, int i, const rc_row *row, const rc_cell *cell)
+note_if_similar(Check *check, int i, const rc_row *row, const char *name, const rc_cell *cell)
 {
-	const HtableMapping *mapping = check->table->mapping;
 	CheckedColumn *checked = &check->columns[i];
-	MemoryContext caller = MemoryContextSwitchTo(check->table->row_context);
-	int			distance = distance_of(mapping->columns[i], cell);
+	int			distance = distance_of(check->table->mapping->columns[i], cell);
+	MemoryContext caller = MemoryContextSwitchTo(check->context);
 
-	MemoryContextSwitchTo(check->context);
-	if (distance >= 0 && (checked->reason == NULL || distance < checked->distance) && !is_declared(mapping, cell))
+	if (distance >= 0 && (checked->reason == NULL || distance < checked->distance))
 	{
 		checked->distance = distance;
 		checked->key = htable_bytes_datum(row->key);
-		checked->reason = psprintf("always absent, but rows have the cell \"%s:%s\": check the option \"column\"",
-								   htable_show_bytes((const char *) cell->family.data, cell->family.len),
-								   htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len));
+		checked->reason = psprintf("always absent, but rows have the cell %s: check the option \"column\"", name);
 	}
+	MemoryContextSwitchTo(caller);
+}
+
+static void
+note_undeclared(Check *check, const rc_row *row, const rc_cell *cell)
+{
+	const HtableMapping *mapping = check->table->mapping;
+	MemoryContext caller = MemoryContextSwitchTo(check->table->row_context);
+	char	   *name = psprintf("\"%s:%s\"", htable_show_bytes((const char *) cell->family.data, cell->family.len),
+								htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len));
+	bool		is_used = mapping->options->shape == HTABLE_SHAPE_CELLS ?
+		htable_mapping_reads_family(mapping, cell->family) :
+		rc_bytes_equal(cell->family, mapping->marker_family) &&
+		rc_bytes_equal(cell->qualifier, mapping->marker_qualifier);
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (mapping->columns[i] != NULL && mapping->columns[i]->kind == HTABLE_COLUMN_MAP &&
+			rc_bytes_equal(cell->family, mapping->columns[i]->family))
+			is_used |= htable_map_has(mapping->columns[i], cell->qualifier);
+		if (is_always_absent(check, i))
+			note_if_similar(check, i, row, name, cell);
+	}
+	if (!is_used && check->undeclared.len < UNDECLARED_BYTES && strstr(check->undeclared.data, name) == NULL)
+		appendStringInfo(&check->undeclared, " %s", name);
 	MemoryContextSwitchTo(caller);
 	MemoryContextReset(check->table->row_context);
 }
 
 static bool
-find_similar(void *arg, size_t range, const rc_row *row)
+find_undeclared(void *arg, size_t range, const rc_row *row)
 {
 	Check	   *check = arg;
 
-	for (int i = 0; i < check->table->mapping->natts; i++)
+	for (size_t c = 0; c < row->ncells; c++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		for (size_t c = 0; c < row->ncells && is_always_absent(check, i); c++)
-			note_if_similar(check, i, row, &row->cells[c]);
+		if (!is_declared(check->table->mapping, &row->cells[c]))
+			note_undeclared(check, row, &row->cells[c]);
 	}
 	check->bytes += htable_probe_bytes(row);
-	return check->bytes <= CHECK_BYTES;
+	return check->sample_rows == 0 || check->bytes <= CHECK_BYTES;
 }
 
-/* The second read has all families, since the family may be the mistake. */
+/*
+ * The second read has all families, since the family may be the mistake.  A table may declare a subset on purpose, so
+ * undeclared cells get a notice, and no row of the result.
+ */
 static void
-explain_absent_columns(Check *check)
+report_undeclared_cells(Check *check)
 {
 	rc_read    *read = &check->table->read;
 	const HtableMapping *mapping = check->table->mapping;
-	bool		any = false;
 
-	for (int i = 0; i < mapping->natts; i++)
-		any |= is_always_absent(check, i);
-	if (!any)
-		return;
 	read->ncolumns = 0;
 	read->max_versions = 1;
-	read->limit = (Max(check->sample_rows, SIMILAR_ROWS) + read->nranges - 1) / read->nranges;
+	read->store_limit = 2 * MaxHeapAttributeNumber; /* An undeclared family may be too wide for a response. */
+	read->limit = check->sample_rows == 0 ? 0 : Max(read->limit, (SIMILAR_ROWS - 1) / read->nranges + 1);
 	if (mapping->options->can->filters)
 		read->filter = htable_fetch_no_values_filter(check->table->connection);
+	if (!mapping->options->can->has_servers)
+		rc_snapshot_omit_refused(rc_client_snapshot(htable_session_client(check->table->connection)));
 	check->bytes = 0;
-	htable_probe_table(check->table, find_similar, check);
+	initStringInfo(&check->undeclared);
+	htable_probe_table(check->table, find_undeclared, check);
+	if (check->undeclared.len > 0)
+		ereport(NOTICE,
+				(errmsg("rows have cells that no column of foreign table \"%s\" shows", mapping->relname),
+				 errdetail("Cells:%s%s", check->undeclared.data,
+						   check->undeclared.len < UNDECLARED_BYTES ? "" : " ...")));
 	for (int i = 0; i < mapping->natts && mapping->nkeys == 0; i++)
 	{
 		if (is_always_absent(check, i) && check->columns[i].absent > 0 && check->columns[i].reason == NULL)
@@ -315,7 +347,7 @@ read_rows(Check *check)
 		htable_audit_add_indexes(check->audit, table->connection, GetUserId(), true);
 	htable_probe_table(table, check_row, check);
 	htable_audit_flush(check->audit);
-	explain_absent_columns(check);
+	report_undeclared_cells(check);
 }
 
 static void
