@@ -7,6 +7,9 @@
 
 #include "host.h"
 
+/* Precision of decimals with a fixed scale: the greatest that Hive, Spark and most SQL clients have. */
+#define RC_CLASS_PRECISION	38
+
 typedef enum rc_value_type
 {
 	RC_VALUE_UNKNOWN,			/* plain text or bytes, or ambiguous */
@@ -18,7 +21,6 @@ typedef enum rc_value_type
 	RC_VALUE_DOUBLE,
 	RC_VALUE_DECIMAL,
 	RC_VALUE_UUID,
-	RC_VALUE_JSON,				/* judged by its brackets only; the caller must parse it */
 	RC_VALUE_DATE,
 	RC_VALUE_LOCAL_TIME,
 	RC_VALUE_INSTANT
@@ -37,6 +39,8 @@ typedef struct rc_value_class
 	rc_value_type type;
 	rc_value_form form;
 	bool		is_epoch;		/* The instants are stored as 64-bit integers of milliseconds. */
+	const char *rival;			/* doubt that names another writer than Java's of such bytes, or NULL */
+	int			scale;			/* digits after the point, if all text values of a decimal have as many; else 0 */
 	char		format[48];		/* value for the option "format" if all text values share one, else "" */
 	const char *null;			/* the string that stands for NULL among values of a known type, or NULL */
 	const char *doubt;			/* other possible interpretation, as text that quotes no data; or NULL */

@@ -31,11 +31,11 @@ add_hint_suggesting_type(const HtableColumn *column, rc_bytes value)
 		if (is_binary && !is_string)
 			errhint("The bytes look like type %s with encoding 'text'.", rc_class_sql_type(&found));
 	}
-	else if (found.type != RC_VALUE_UNKNOWN)
+	else if (found.type != RC_VALUE_UNKNOWN && (is_binary || found.rival == NULL))
 		errhint("The bytes look like type %s with encoding '%s'%s.", rc_class_sql_type(&found),
 				found.form == RC_FORM_BINARY ? "binary" : "ordered",
 				found.form == RC_FORM_ORDERED_DESCENDING ? " and \"order\" 'desc'" : "");
-	else if (!is_binary && found.doubt != NULL)
+	else if (!is_binary && (found.doubt != NULL || found.rival != NULL))
 		errhint("The bytes are not text, and may need encoding 'binary'. htable_describe() suggests a type.");
 	else
 		errhint("Type bytea reads any bytes. htable_describe() suggests a type.");
@@ -51,6 +51,11 @@ htable_add_column_declaration_hint(const HtableDecoder *decoder)
 		(column->kind == HTABLE_COLUMN_KEY ? decoder->withholds_key :
 		 bms_is_member(column->attnum, decoder->unreadable)))
 		return;
+	/* A more specific hint below replaces this one.  Without its format, a Unix time is no time. */
+	if (column->codec != NULL && column->codec->format != NULL && column->codec->encoding == HTABLE_ENCODING_TEXT)
+		errhint("To read other spellings, use ALTER COLUMN ... OPTIONS (DROP format)%s. Type text then reads any text.",
+				strncmp(column->codec->format, "epoch", strlen("epoch")) == 0 ? " and type numeric" :
+				column->typmod >= 0 ? " and a type without precision" : "");
 	if (column->kind == HTABLE_COLUMN_MAP)
 		errhint("With map_encoding 'bigint' a map shows counters, and with 'hex' any values. "
 				"Qualifiers that are not text need shape 'cells'.");

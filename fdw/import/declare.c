@@ -141,6 +141,19 @@ is_marker(const HtableSampledColumn *column)
 	return false;
 }
 
+/* Some of Phoenix's numbers cannot be told from Java's by their bytes, but its marker shows who wrote them. */
+static void
+forget_binary_types_beside_phoenix_marker(const HtableSample *sample)
+{
+	bool		is_phoenix = false;
+
+	for (int i = 0; i < sample->ncolumns; i++)
+		is_phoenix |= is_marker(sample->columns[i]) && sample->columns[i]->name.qualifier.len > strlen("_");
+	for (int i = 0; i < sample->ncolumns && is_phoenix; i++)
+		if (!sample->columns[i]->evidence.text)
+			sample->columns[i]->evidence.class = (rc_value_class) {.doubt = "encoding phoenix?"};
+}
+
 /* Is there another column in the marker's family? */
 static bool
 has_company(const HtableDeclaration *declaration, const HtableCellName *marker)
@@ -334,6 +347,9 @@ add_family(HtableDeclaration *declaration, const HtableSampledFamily *family, co
 	{
 		const HtableSampledColumn *column = lfirst(lc);
 
+		/* The few values of a rare qualifier have a rival too often by chance. */
+		if (column->evidence.class.rival != NULL && column->evidence.values * 2 > family->rows)
+			declaration->values.class.rival = column->evidence.class.rival;
 		if (declaration->shape == HTABLE_SHAPE_CELLS)
 			htable_evidence_merge(&declaration->values, &column->evidence);
 		else if (next < list_length(data) && list_nth(data, next) == column)
@@ -348,6 +364,7 @@ htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 {
 	HtableDeclaration *declaration = palloc0(sizeof(HtableDeclaration));
 
+	forget_binary_types_beside_phoenix_marker(sample);
 	declaration->sample = sample;
 	declaration->shape = options->shape;
 	declaration->name_case = options->name_case;
@@ -401,12 +418,10 @@ char *
 htable_declare_key(const HtableDeclaration *declaration)
 {
 	const HtableEvidence *key = &declaration->sample->key;
-	HtableGuess guess = {"text", ""};
+	bool		is_plain = key->text && declaration->types != HTABLE_TYPES_DETECT;
 
-	/* digits are text here: as numbers they would have no ranges */
-	if (!key->text || declaration->types == HTABLE_TYPES_DETECT)
-		guess = htable_guess(key, declaration->types);
-	return htable_declare_key_part(KEY_NAME, guess);
+	/* A guessed integer has no format, and so would have no ranges. */
+	return htable_declare_key_part(KEY_NAME, htable_guess(key, is_plain ? HTABLE_TYPES_SAFE : declaration->types));
 }
 
 char *

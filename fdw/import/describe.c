@@ -118,12 +118,12 @@ put_descriptor(Describer *describer)
 static void
 put_sample(Describer *describer)
 {
-	const HtableImportOptions options = {.shape = HTABLE_SHAPE_ROW};
+	const HtableImportOptions options = {.shape = HTABLE_SHAPE_ROW,.sample_rows = describer->sample_rows};
 	HtableDeclaration *declaration;
 	HtableSample *sample;
 	rc_error	err;
 
-	sample = htable_sample_make(describer->connection, describer->table_name, describer->sample_rows, &err);
+	sample = htable_sample_make(describer->connection, describer->table_name, &options, &err);
 	if (sample == NULL)
 		htable_raise(describer->connection, describer->table_name, &err);
 	declaration = htable_declare(sample, &options);

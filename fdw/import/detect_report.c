@@ -51,11 +51,7 @@ split_sampled_keys_at_delimiter(const HtableEvidence *keys, uint8 delimiter, Hta
 	}
 	for (int i = 0; i < n; i++)
 	{
-		/*
-		 * Passing the name "time" makes the detection favor a time type: a key part that can be a time usually is one,
-		 * and the result is only a suggestion.
-		 */
-		htable_evidence_classify_key(&parts[i], "time");
+		htable_evidence_classify_key(&parts[i], true);
 		if (!parts[i].text)
 			return 0;
 	}
@@ -107,9 +103,8 @@ report_detected_column_type(TypeDetectionReport *report, const char *name, const
 		appendStringInfo(&report->lines, " (%s)", class->doubt);
 	if (class->null != NULL)
 		appendStringInfo(&report->lines, " (\"%s\" is NULL)", class->null);
-	if (evidence->text && class->format[0] == '\0' &&
-		(class->type == RC_VALUE_INSTANT || class->type == RC_VALUE_LOCAL_TIME))
-		appendStringInfoString(&report->lines, " (no single format; new values are written in PostgreSQL's)");
+	if (evidence->text && class->format[0] == '\0' && class->type != RC_VALUE_UNKNOWN)
+		appendStringInfoString(&report->lines, " (no single format, so no filter; new values get PostgreSQL's)");
 }
 
 void

@@ -8,12 +8,10 @@
 #include "import.h"
 #include "sample.h"
 
-#include "catalog/pg_type.h"
 #include "miscadmin.h"
 #include "port/pg_bitutils.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
-#include "utils/memutils.h"
 
 /* One value proves little. */
 #define ENOUGH_VALUES	2
@@ -55,15 +53,13 @@ is_null(const HtableEvidence *evidence, rc_bytes value)
 }
 
 static bool
-all_decode(const HtableEvidence *evidence, Oid type)
+all_are_server_text(const HtableEvidence *evidence)
 {
-	const HtableColumnOptions options = {.encoding = HTABLE_ENCODING_TEXT};
-	HtableCodec *codec = htable_codec_make(&options, type, -1, "");
 	HtableBadValue bad;
-	Datum		ignored;
+	Size		ignored;
 
 	for (const rc_bytes *value = evidence->seen; value < evidence->seen + evidence->values; value++)
-		if (!is_null(evidence, *value) && !codec->decode(codec, (const char *) value->data, value->len, &ignored, &bad))
+		if (value->len > 0 && htable_text_to_server((const char *) value->data, value->len, &ignored, &bad) == NULL)
 			return false;
 	return true;
 }
@@ -71,35 +67,42 @@ all_decode(const HtableEvidence *evidence, Oid type)
 static void
 forget_type(HtableEvidence *evidence)
 {
-	evidence->class = (rc_value_class) {.form = evidence->text ? RC_FORM_TEXT : RC_FORM_BINARY};
+	evidence->class = (rc_value_class) {.form = evidence->text ? RC_FORM_TEXT : RC_FORM_BINARY,
+		.rival = evidence->class.rival,.doubt = evidence->class.rival};
 }
 
 void
 htable_evidence_classify(HtableEvidence *evidence, rc_bytes name)
 {
 	Size		size = evidence->values * sizeof(rc_bytes);
-	MemoryContext caller;
+	const char *rival = evidence->class.rival;	/* of one of the merged columns */
 
 	CHECK_FOR_INTERRUPTS();
 	if (evidence->values == 0)
 		return;
-	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw classifier", ALLOCSET_DEFAULT_SIZES));
 	evidence->class = rc_classify(memcpy(palloc(size), evidence->seen, size), evidence->values, name);
-	evidence->text = evidence->class.form == RC_FORM_TEXT && all_decode(evidence, TEXTOID);
-	if ((evidence->class.form == RC_FORM_TEXT && !evidence->text) ||
-		(evidence->class.type == RC_VALUE_JSON && !all_decode(evidence, JSONOID)) ||
+	evidence->text = evidence->class.form == RC_FORM_TEXT && all_are_server_text(evidence);
+	if ((evidence->class.form == RC_FORM_TEXT && !evidence->text) || rival != NULL || evidence->class.rival != NULL ||
 		(evidence->class.type != RC_VALUE_UNKNOWN && evidence->values < ENOUGH_VALUES))
 		forget_type(evidence);
-	MemoryContextDelete(MemoryContextSwitchTo(caller));
 }
 
 void
-htable_evidence_classify_key(HtableEvidence *evidence, const char *name)
+htable_evidence_classify_key(HtableEvidence *evidence, bool is_part)
 {
-	const rc_value_class *class = &evidence->class;
+	rc_value_class *class = &evidence->class;
+	bool		fits_zeros = is_part;
 
-	htable_evidence_classify(evidence, htable_text_bytes(name));
+	/* A part that can be a time usually is one, and it is only proposed. */
+	htable_evidence_classify(evidence, htable_text_bytes(is_part ? "time" : ""));
+	for (int64 i = 0; i < evidence->values; i++)
+		fits_zeros = fits_zeros && evidence->seen[i].len == evidence->max_length && isdigit(evidence->seen[i].data[0]);
+	if (fits_zeros && evidence->text && class->type == RC_VALUE_INT64)
+		snprintf(class->format, sizeof(class->format), "%0*d", (int) evidence->min_length, 0);
+	/* Of the types with format "canonical", uuid has no max(), and the others have no order. */
 	if (class->null != NULL || class->type == RC_VALUE_DECIMAL || class->type == RC_VALUE_BOOLEAN ||
+		((class->type == RC_VALUE_FLOAT || class->type == RC_VALUE_DOUBLE) && class->form == RC_FORM_BINARY) ||
+		strcmp(class->format, "canonical") == 0 ||
 		(evidence->text && (class->format[0] == '\0' || (class->is_epoch && evidence->min_length != EPOCH_KEY_DIGITS))))
 		forget_type(evidence);
 }
@@ -143,6 +146,8 @@ guess_of_class(const rc_value_class *class)
 		appendStringInfo(&options, ", format %s", quote_literal_cstr(class->format));
 	if (class->null != NULL)
 		appendStringInfo(&options, ", null %s", quote_literal_cstr(htable_declare_bytes(htable_text_bytes(class->null))));
+	if (class->scale > 0)
+		return (HtableGuess) {psprintf("numeric(%d,%d)", RC_CLASS_PRECISION, class->scale), options.data};
 	/* With this precision, now() can be written. */
 	if (class->is_epoch || strstr(class->format, ".MS") != NULL)
 		return (HtableGuess) {psprintf("%s(3)", rc_class_sql_type(class)), options.data};

@@ -137,7 +137,7 @@ import_sampled(HtableImport *import, const char *table_name)
 
 	if (name == NULL)
 		return;
-	sample = htable_sample_make(import->connection, table_name, import->options->sample_rows, &err);
+	sample = htable_sample_make(import->connection, table_name, import->options, &err);
 	if (sample == NULL)
 	{
 		htable_import_skip(what, words_of(err.status));

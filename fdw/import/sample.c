@@ -54,6 +54,7 @@ typedef struct Sampler
 	HtableConnection *connection;
 	HtableMapping mapping;		/* only what the functions of statistics need */
 	bool		is_snapshot;
+	bool		wants_versions;
 	HtableSample *sample;
 	found_hash *found;
 	rc_scanner_stats stats;
@@ -120,6 +121,15 @@ add_row(Sampler *sampler, const rc_row *row)
 	}
 }
 
+static void
+add_older_versions(Sampler *sampler, const rc_row *row)
+{
+	for (const rc_cell *cell = row->cells + 1; cell < row->cells + row->ncells; cell++)
+		if (rc_bytes_equal(cell->qualifier, cell[-1].qualifier) && rc_bytes_equal(cell->family, cell[-1].family))
+			add_cell(sampler, family_of(sampler->sample, cell->family), cell);
+	sampler->sample->is_complete &= row->ncells < sampler->read.store_limit;
+}
+
 static int
 compare_keys(const void *a, const void *b)
 {
@@ -136,8 +146,11 @@ take_row(void *arg, size_t range, const rc_row *row)
 	unread->range.start = htable_bytes_copy(row->key);
 	unread->range.start_inclusive = false;
 	unread->rows++;
+	if (sampler->read.max_versions > 1)
+		add_older_versions(sampler, row);
 	/* The pass over all families may have had this row. */
-	if (sample->rows == 0 || bsearch(&row->key, sample->key.seen, sample->rows, sizeof(rc_bytes), compare_keys) == NULL)
+	else if (sample->rows == 0 ||
+			 bsearch(&row->key, sample->key.seen, sample->rows, sizeof(rc_bytes), compare_keys) == NULL)
 		add_row(sampler, row);
 	sampler->rows++;
 	sampler->bytes += htable_probe_bytes(row);
@@ -297,11 +310,12 @@ read_round(Sampler *sampler, List **unread, int rows)
 	return status;
 }
 
-/* Samples the families of sampler->read. */
+/* Samples the families of sampler->read, and clears *is_complete if it leaves rows or versions unread. */
 static rc_status
 read_pass(Sampler *sampler, int rows, bool *is_complete)
 {
 	List	   *unread = choose_ranges(sampler, rows);
+	Sampler		older = *sampler;
 
 	if (unread == NIL)
 		return sampler->err->status;
@@ -317,8 +331,10 @@ read_pass(Sampler *sampler, int rows, bool *is_complete)
 		else if (status != RC_OK)
 			return status;
 	}
-	*is_complete = unread == NIL;
-	return RC_OK;
+	*is_complete &= unread == NIL;
+	/* Older versions get a second pass, since they would use up store_limit and hide later qualifiers. */
+	older.read.max_versions = RC_ALL_VERSIONS;
+	return sampler->wants_versions && sampler->read.max_versions == 1 ? read_pass(&older, rows, is_complete) : RC_OK;
 }
 
 /* HBase keeps each family in its own files, so a rare one is found without reading the others. */
@@ -333,7 +349,7 @@ read_rare_families(Sampler *sampler)
 		HtableSampledFamily *family = lfirst(lc);
 		rc_column	column = {family->name,.any_qualifier = true};
 		rc_status	status;
-		bool		ignored;
+		bool		ignored = false;
 
 		if (family->rows * 2 >= rows)
 			continue;
@@ -377,27 +393,30 @@ take(Sampler *sampler, int rows)
 }
 
 HtableSample *
-htable_sample_make(HtableConnection *connection, const char *table_name, int rows, rc_error *err)
+htable_sample_make(HtableConnection *connection, const char *table_name, const HtableImportOptions *options,
+				   rc_error *err)
 {
 	HtableSample *sample = palloc0(sizeof(HtableSample));
 	bool		is_snapshot = rc_client_snapshot(htable_session_client(connection)) != NULL;
-	HtableTableOptions options = {.can = is_snapshot ? &htable_snapshot_capabilities : &htable_server_capabilities};
+	HtableTableOptions table = {.can = is_snapshot ? &htable_snapshot_capabilities : &htable_server_capabilities};
 	Sampler		sampler = {
 		.connection = connection,.is_snapshot = is_snapshot,.sample = sample,.err = err,
-		.mapping = {.table_name = pstrdup(table_name),.options = &options,.key_prefix = htable_text_bytes("")},
+		.wants_versions = options->shape != HTABLE_SHAPE_ROW,
+		.mapping = {.table_name = pstrdup(table_name),.options = &table,.key_prefix = htable_text_bytes("")},
 		.found = found_create(CurrentMemoryContext, 64, NULL),
 		.read = {htable_text_bytes(table_name),.time_to = PG_INT64_MAX,.max_versions = 1,.store_limit = FAMILY_CELLS}
 	};
 	rc_status	status;
 
 	htable_session_set_deadline(connection);
-	status = take(&sampler, rows);
+	sample->is_complete = true;
+	status = take(&sampler, options->sample_rows);
 	if (status == RC_TABLE_MISSING || status == RC_TABLE_DISABLED || status == RC_ACCESS_DENIED)
 		return NULL;
 	if (status != RC_OK)
 		htable_raise(connection, table_name, err);
 	sort_columns(&sampler);
-	htable_evidence_classify_key(&sample->key, "");
+	htable_evidence_classify_key(&sample->key, false);
 	for (int i = 0; i < sample->ncolumns; i++)
 		htable_evidence_classify(&sample->columns[i]->evidence, sample->columns[i]->name.qualifier);
 	htable_evidence_find_null_strings(sample);

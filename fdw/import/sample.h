@@ -57,12 +57,12 @@ typedef struct HtableSample
 } HtableSample;
 
 /*
- * Samples about `rows` rows of a table ("table" or "namespace:table").  The result is
- * palloc'd.  Returns NULL and sets *err if the table is missing or disabled, or if HBase does not
+ * Samples about `sample_rows` rows of a table ("table" or "namespace:table"), with the versions of `shape`.  The
+ * result is palloc'd.  Returns NULL and sets *err if the table is missing or disabled, or if HBase does not
  * let the user read it; other errors are raised.
  */
 extern HtableSample *htable_sample_make(HtableConnection *connection, const char *table_name,
-										int rows, rc_error *err);
+										const HtableImportOptions *options, rc_error *err);
 
 /* ---- guess.c: from evidence to a type ---- */
 
@@ -71,11 +71,11 @@ extern void htable_evidence_add(HtableEvidence *evidence, rc_bytes value);
 extern void htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence *other);
 
 /*
- * These detect a type from the sampled values, and set evidence->text and evidence->class.  A row key gets only a type
- * by which a Get can look it up.
+ * These detect a type from the sampled values, and set evidence->text and evidence->class.  A row key, or a part of
+ * one, gets only a type that keeps Gets, ranges and order.
  */
 extern void htable_evidence_classify(HtableEvidence *evidence, rc_bytes name);
-extern void htable_evidence_classify_key(HtableEvidence *evidence, const char *name);
+extern void htable_evidence_classify_key(HtableEvidence *evidence, bool is_part);
 
 /* Treats the string "null" as NULL in text columns if binary columns have empty cells, since Flink writes both. */
 extern void htable_evidence_find_null_strings(HtableSample *sample);

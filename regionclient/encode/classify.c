@@ -223,7 +223,6 @@ rc_class_sql_type(const rc_value_class *found)
 		[RC_VALUE_DOUBLE] = "double precision",
 		[RC_VALUE_DECIMAL] = "numeric",
 		[RC_VALUE_UUID] = "uuid",
-		[RC_VALUE_JSON] = "json",
 		[RC_VALUE_DATE] = "date",
 		[RC_VALUE_LOCAL_TIME] = "timestamp",
 		[RC_VALUE_INSTANT] = "timestamptz"

@@ -3,7 +3,8 @@
  *		Recognizes values written by HBase's Bytes and OrderedBytes classes.
  *
  * Any 4 or 8 bytes are both an integer and a floating-point number.  But everyday integers are absurd as
- * floating-point numbers, and the reverse, except for 32-bit integers around a billion.
+ * floating-point numbers, and the reverse, except for 32-bit integers around a billion.  Another writer that explains
+ * the bytes of a number as well is its "rival".
  */
 #include "classifier.h"
 
@@ -255,7 +256,8 @@ are_distributed_like_floats(const rc_value_set *set)
 	if (set->width == 8)
 		return set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && last - first > MIN_BIT_PATTERN_RANGE_OF_DOUBLES;
 	if (set->name == RC_NAME_TIME || last - first < FLOAT_BITS_STEP_PER_DOUBLING ||
-		last - decode_as_integer(run.values[run.n / 2]) > 6 * FLOAT_BITS_STEP_PER_DOUBLING)
+		last - decode_as_integer(run.values[run.n / 2]) > 3 * FLOAT_BITS_STEP_PER_DOUBLING ||
+		magnitude_as_float(run.values[run.n / 2]) > 1 << FLT_MANT_DIG)
 		return false;
 	/* A wide gap in the middle separates blocks of identifiers or addresses. */
 	for (size_t i = run.n / 8 + 1; i < run.n - run.n / 8; i++)
@@ -287,9 +289,6 @@ values_look_like_floats(const rc_value_set *set)
 			return false;
 	if (plausible == 0 || others * MIN_SAMPLES_FOR_WEAK_EVIDENCE > plausible)
 		return false;
-	/* 2.0 alone may be the integer 2^30 or 2^62. */
-	if (plausible == 1 && magnitude_as_float(plausible_floats_of_majority_sign(set).values[0]) == 2)
-		return false;
 	if (rc_values_count_matching(set, is_float_with_very_few_digits) >= plausible ||
 		(plausible >= MIN_SAMPLES_FOR_STRONG_EVIDENCE &&
 		 rc_values_count_matching(set, is_float_with_few_digits) * 4 >= plausible * 3))
@@ -302,19 +301,18 @@ values_look_like_integers(const rc_value_set *set)
 {
 	size_t		n = set->n - rc_values_count_matching(set, is_near_integer_limit);
 	size_t		moderate = rc_values_count_matching(set, is_int_implausible_as_float);
-	uint8_t		first = set->values[0].data[0];
 
 	if (set->width > 2 && rc_values_all_match(set, is_special_float))
 		return false;
 	if (rc_values_count_matching(set, is_small_integer) == n)
 		return true;
-	/* Protobuf records often begin with the tag 0x08 or 0x0A, and private IPv4 addresses with 0x0A. */
-	if (all_values_share_prefix(set, 1) && (first == 0x08 || first == 0x0A))
+	/* Private IPv4 addresses often begin with 0x0A, and so do Protobuf records that begin with a string. */
+	if ((all_values_share_prefix(set, 1) && set->values[0].data[0] == 0x0A) ||
+		rc_values_count_matching(set, is_in_lowest_eighth_of_range) > 0)
 		return false;
 	if (set->width == 2)
 		return moderate > 0;
-	if (n < MIN_SAMPLES_FOR_STRONG_EVIDENCE || rc_values_count_matching(set, is_in_lowest_eighth_of_range) > 0 ||
-		rc_values_count_matching(set, is_float_with_few_digits) * 2 > n ||
+	if (n < MIN_SAMPLES_FOR_STRONG_EVIDENCE || rc_values_count_matching(set, is_float_with_few_digits) * 2 > n ||
 		rc_values_count_matching(set, looks_like_short_text) * 2 > n)
 		return false;
 	if (moderate == n)
@@ -392,24 +390,110 @@ is_ordered_bytes_value(rc_bytes value)
 	return rc_ordered_name(value.data[0], &descending) != NULL && rc_ordered_length(value, descending) == value.len;
 }
 
+/* ---- rivals, for values of 2, 4 or 8 bytes ---- */
+
+/* Tests for the end of a varint or of ASCII, or for a last field of Protobuf's wire type 5, which has 4 bytes. */
+static bool
+ends_like_record(rc_bytes value)
+{
+	return value.data[value.len - 1] < 0x80 || (value.len == 8 && (value.data[3] & 7) == 5);
+}
+
+/* Tests for the first branch of an Avro union, 00, with a varint.  Those of numbers from 0 begin with an even byte. */
+static bool
+is_first_union_branch(rc_bytes value)
+{
+	return value.data[0] == 0 && value.data[1] % 2 == 0 && (value.len == 2 || value.data[1] >= 0x80);
+}
+
+/* Tests whether the values, read backward, are plausible floats, or smaller integers: for floats, below 256. */
+static bool
+may_be_little_endian(const rc_value_set *set, bool is_float)
+{
+	double		greatest = 0;
+	double		greatest_reversed = 0;
+	bool		are_floats = set->width > 2;
+
+	for (const rc_bytes *value = set->values; value < set->values + set->n; value++)
+	{
+		uint8_t		bytes[sizeof(double)];
+		rc_bytes	reversed = {bytes, value->len};
+
+		for (size_t i = 0; i < value->len; i++)
+			bytes[i] = value->data[value->len - 1 - i];
+		if (are_floats && !is_special_float(reversed))
+			are_floats = is_plausible_float(reversed) &&
+				(set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE || is_float_with_few_digits(reversed));
+		if (!is_near_integer_limit(*value))
+			greatest = fmax(greatest, fabs((double) decode_as_integer(*value)));
+		greatest_reversed = fmax(greatest_reversed, fabs((double) decode_as_integer(reversed)));
+	}
+	return (are_floats && greatest > UINT8_MAX) || greatest_reversed < (is_float ? UINT8_MAX + 1 : greatest);
+}
+
+/*
+ * Phoenix's PDouble and PFloat invert the sign bit of a positive number, or all bits of a negative one, and add 1.
+ * Read as Java's, x becomes nearly -x, and -x about 4/x.  The reading with fewer digits wins.  Failing that, Java's
+ * must be positive, or have the long tail toward zero that numbers of both signs have.
+ */
+static bool
+may_be_phoenix_floats(const rc_value_set *set)
+{
+	size_t		positive = 0;
+	double		java_lead = 0;
+	int64_t		median;
+
+	for (const rc_bytes *value = set->values; value < set->values + set->n; value++)
+	{
+		uint64_t	bits = (uint64_t) decode_as_integer(*value) - 1;
+		uint8_t		bytes[sizeof(double)];
+		rc_bytes	rival = {bytes, value->len};
+
+		positive += value->data[0] < 0x80;
+		for (size_t i = value->len; i-- > 0; bits >>= 8)
+			bytes[i] = (uint8_t) (value->data[0] < 0x80 ? ~bits : bits);
+		java_lead += is_float_with_few_digits(*value) + float_fits_decimal_digits(*value, 4);
+		java_lead -= is_float_with_few_digits(rival) + float_fits_decimal_digits(rival, 4);
+	}
+	if (fabs(java_lead) * 3 > (double) set->n || positive == set->n)
+		return -java_lead * 3 > (double) set->n;
+	median = decode_as_integer(set->values[positive / 2]);
+	return positive * 2 < MIN_SAMPLES_FOR_WEAK_EVIDENCE ||
+		(median - decode_as_integer(set->values[0])) / 3 < (decode_as_integer(set->values[positive - 1]) - median) / 2;
+}
+
+/* Returns a doubt that names the rival of a number type, or NULL. */
+static const char *
+find_rival(const rc_value_set *set, rc_value_type type)
+{
+	bool		is_float = type == RC_VALUE_FLOAT || type == RC_VALUE_DOUBLE;
+	size_t		small = rc_values_count_matching(set, is_small_integer);
+
+	/* Phoenix's integers and dates begin with 7F or above.  None of its floats has the bytes of Java's 0 or NaN. */
+	if (is_float ? rc_values_count_matching(set, is_special_float) == 0 && may_be_phoenix_floats(set) :
+		set->values[0].data[0] >= 0x7F && small < set->n)
+		return "encoding phoenix or binary?";
+	if (type != RC_VALUE_UNKNOWN && may_be_little_endian(set, is_float))
+		return "little-endian, or encoding binary?";
+	/* The last byte of a big-endian number is as often above 7F as below, unless the number is round or small. */
+	if (type != RC_VALUE_UNKNOWN && rc_values_all_match(set, ends_like_record) &&
+		(is_float ? set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && set->values[set->n / 2].data[set->width - 1] != 0 :
+		 small * 2 < set->n || rc_values_all_match(set, is_first_union_branch)))
+		return "Protobuf, Avro or encoding binary?";
+	return NULL;
+}
+
 static const char *
 candidate_types_hint(const rc_value_set *set)
 {
-	switch (set->width)
-	{
-		case 1:
-			return "binary boolean?";
-		case 2:
-			return "binary smallint?";
-		case 4:
-			return "binary integer or real?";
-		case 8:
-			return "binary bigint, double precision or timestamp?";
-		case 16:
-			return "binary uuid?";
-		default:
-			return set->n > 1 && rc_values_all_match(set, is_ordered_bytes_value) ? "encoding ordered?" : NULL;
-	}
+	static const char *const by_width[] = {
+		[1] = "binary boolean?",[2] = "binary smallint?",[4] = "binary integer or real?",
+		[8] = "binary bigint, double precision or timestamp?",[16] = "binary uuid?"
+	};
+
+	if (set->width < sizeof(by_width) / sizeof(*by_width) && by_width[set->width] != NULL)
+		return by_width[set->width];
+	return set->n > 1 && rc_values_all_match(set, is_ordered_bytes_value) ? "encoding ordered?" : NULL;
 }
 
 static void
@@ -447,6 +531,8 @@ rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 		found->type = RC_VALUE_UUID;
 	else if (values_look_like_decimals(set))
 		found->type = RC_VALUE_DECIMAL;
+	if (set->width == 2 || set->width == 4 || set->width == 8)
+		found->rival = find_rival(set, found->type);
 	if (found->type == RC_VALUE_UNKNOWN && found->doubt == NULL)
 		found->doubt = candidate_types_hint(set);
 }

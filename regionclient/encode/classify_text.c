@@ -1,6 +1,6 @@
 /*
  * classify_text.c
- *		Recognizes numbers, times, UUIDs and JSON in text.
+ *		Recognizes numbers, times and UUIDs in text.  JSON stays text: json has no equality, and jsonb no filter.
  *
  * If all values have the same format, the result names it.  A value outside the sample with another format, such as a
  * leading zero, then raises an error instead of being silently normalized.
@@ -204,7 +204,13 @@ infer_number_type_from_text(const rc_value_set *set, rc_value_class *found)
 	else if (may_be_version_numbers(set))
 		found->doubt = "versions or numbers?";
 	else
-		set_type_and_format(found, RC_VALUE_DECIMAL, "");
+	{
+		found->scale = decimal_scale_of_text(set->values[0]);
+		for (size_t i = 0; i < set->n; i++)
+			if (decimal_scale_of_text(set->values[i]) != found->scale || set->values[i].len > RC_CLASS_PRECISION)
+				found->scale = 0;
+		set_type_and_format(found, RC_VALUE_DECIMAL, found->scale > 0 ? "canonical" : "");
+	}
 }
 
 /* ---- times ---- */
@@ -329,10 +335,9 @@ is_uuid(rc_bytes value)
 }
 
 static bool
-starts_with_json_bracket(rc_bytes value)
+has_json_brackets(rc_bytes value)
 {
-	consume_characters_in_set(&value, " \t\r\n");
-	return consume_literal(&value, "{") || consume_literal(&value, "[");
+	return (value.data[0] == '{' || value.data[0] == '[') && value.data[value.len - 1] == value.data[0] + ('}' - '{');
 }
 
 void
@@ -342,8 +347,8 @@ rc_classify_text(const rc_value_set *set, rc_value_class *found)
 		set_type_and_format(found, RC_VALUE_BOOLEAN, "canonical");
 	else if (rc_values_all_match(set, is_uuid))
 		set_type_and_format(found, RC_VALUE_UUID, "canonical");
-	else if (rc_values_all_match(set, starts_with_json_bracket))
-		set_type_and_format(found, RC_VALUE_JSON, "");
+	else if (rc_values_all_match(set, has_json_brackets))
+		found->doubt = "json or jsonb?";
 	else if (rc_values_all_match(set, is_date))
 		set_type_and_format(found, RC_VALUE_DATE, "YYYY-MM-DD");
 	else if (set->name == RC_NAME_TIME && rc_values_all_match(set, is_compact_date))

@@ -1,5 +1,5 @@
 # detect_random.pl - types 'detect' types nine in ten columns that HBase's Java client has written,
-# and changes no value.
+# and changes no value, neither of these nor of the numbers of Phoenix, Protobuf, Avro and little-endian machines.
 #
 # Every second table is imported from a small sample.
 # Only there may a value fail to decode, and its column then counts as untyped.
@@ -19,7 +19,7 @@ my $t = HTableTest->begin('detect_random');
 my $db = $t->connect;
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 my $tables = HTableTest::how_many('HTABLE_TEST_TABLES', 16, 200);
-my (%outcomes, %kinds, @scanned);
+my (%outcomes, %other_outcomes, %kinds, @scanned);
 
 # Returns the number of rows in which an imported column differs from the written values.  A string or number that has
 # got another type must still print as it was written.
@@ -65,8 +65,8 @@ sub check_table
 	{
 		my ($name, $kind, $types) = @$column;
 		my $outcome = outcome($table, $name, $types, $n % 2);
-		$outcomes{$outcome}++;
-		$kinds{"$outcome: $kind"}++ if $outcome !~ /^(?:typed|plain)$/;
+		($types eq 'other' ? \%other_outcomes : \%outcomes)->{$outcome}++;
+		$kinds{"$outcome: $kind"}++ if $types ne 'other' && $outcome !~ /^(?:typed|plain)$/;
 		diag("seed $seed, table $n: $name ($kind) is $outcome") if $outcome =~ /wrong|missing/;
 	}
 	my $key = $db->quote(scalar $db->selectrow_array("SELECT id::text FROM $table LIMIT 1"));
@@ -82,10 +82,12 @@ for my $n (0 .. $tables - 1)
 	check_table($t->table($n % TABLES_PER_BATCH), $n);
 }
 note("$outcomes{$_} $_") for sort keys %outcomes;
+note("$other_outcomes{$_} of other writers $_") for sort keys %other_outcomes;
 note("$kinds{$_} $_") for sort keys %kinds;
 my $columns = 0;
 $columns += $_ for values %outcomes;
 is($outcomes{wrong} // 0, 0, 'no value reads differently from what was written');
+is(join(', ', grep { $_ ne 'untyped' } keys %other_outcomes), '', "other writers' numbers get no type of Java's");
 is($outcomes{missing} // 0, 0, 'sparse columns and late families are found');
 cmp_ok(($outcomes{typed} + $outcomes{plain}) / $columns, '>=', 0.9, 'nine in ten columns have their type');
 is("@scanned", '', 'no lookup by key reads the whole table');

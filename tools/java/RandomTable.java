@@ -20,10 +20,12 @@ import org.apache.hadoop.hbase.util.Bytes;
  * Fills a table that has the families "cf" and "late" as an application might.
  *
  * Prints a line of "name/kind/SQL types" for the key and the columns, and then each row in the text format of COPY,
- * after its label, which the cell cf:label holds too.
+ * after its label, which the cell cf:label holds too.  The last columns are those of OtherWriters, with the SQL type
+ * "other".
  */
 final class RandomTable {
     private static final int COLUMNS = 12;
+    private static final int OTHER_COLUMNS = 6;
     private static final long START_MS = 1704067200000L;
     private static final DateTimeFormatter ISO =
         DateTimeFormatter.ofPattern("yyyy-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
@@ -41,10 +43,12 @@ final class RandomTable {
     }
 
     private final Random random;
+    private final OtherWriters others;
     private final int rows;
 
     RandomTable(long seed) {
         random = new Random(new Random(seed).nextLong());
+        others = new OtherWriters(new Random(new Random(~seed).nextLong()));
         rows = 50 + random.nextInt(550);
     }
 
@@ -70,10 +74,10 @@ final class RandomTable {
         Kind[] kinds = {
             new Kind("int_key", "integer", i -> i * 3 - 20),
             new Kind("long_key", "bigint", i -> 1000L * i),
-            new Kind("digit_key", "bigint", i -> "" + i),
+            new Kind("digit_key", "text", i -> "" + i),
             new Kind("padded_key", "text", i -> format("%08d", i)),
             new Kind("delimited_key", "text", i -> "device" + i / 20 + "#" + (START_MS + i)),
-            new Kind("uuid_key", "uuid", i -> UUID.nameUUIDFromBytes(noise(16)).toString()),
+            new Kind("uuid_key", "text", i -> UUID.nameUUIDFromBytes(noise(16)).toString()),
             new Kind("date_key", "date", i -> LocalDate.ofEpochDay(19000 + i).toString()),
             new Kind("time_key", "timestamptz", i -> ISO.format(Instant.ofEpochMilli(START_MS + 777L * i))),
             new Kind("pair_key", "bytea", i -> Bytes.add(Bytes.toBytes(i / 10), Bytes.toBytes(i % 10))),
@@ -116,7 +120,7 @@ final class RandomTable {
             new Kind("hive", "timestamp", i -> ISO.format(instant()).replace('T', ' ').replaceAll("\\.?0{0,3}Z", "")),
             new Kind("nano", "text", i -> instant().plusNanos(1 + random.nextInt(999)).toString()),
             new Kind("uuid", "uuid", i -> UUID.nameUUIDFromBytes(noise(16)).toString()),
-            new Kind("json", "json", i -> "{\"n\":" + i + ",\"a\":[1.0]}"),
+            new Kind("json", "text", i -> "{\"n\":" + i + ",\"a\":[1.0]}"),
             new Kind("log", "text", i -> "[INFO] step " + i),
             new Kind("zip", "text", i -> format("%05d", 9800 + random.nextInt(90000))),
             new Kind("phone", "text", i -> format("%09d", 99000000 + random.nextInt(900000000))),
@@ -163,6 +167,11 @@ final class RandomTable {
             names.add((random.nextBoolean() ? kind.name : "c") + c);
             text.append("\t" + names.get(c) + "/" + kind.name + "/" + kind.types);
         }
+        List<OtherWriters.Column> otherColumns = new ArrayList<>();
+        for (int c = 0; c < OTHER_COLUMNS; c++) {
+            otherColumns.add(others.column());
+            text.append("\tother" + c + "/" + otherColumns.get(c).kind + "/other");
+        }
         for (int i = 0; i < rows; i++) {
             Object id = key.values.apply(i);
             writer.put(table, bytes(id), bytes("cf"), bytes("label"), HConstants.LATEST_TIMESTAMP, bytes("r" + i));
@@ -176,6 +185,15 @@ final class RandomTable {
                         HConstants.LATEST_TIMESTAMP, bytes(isEmpty ? "" : value));
                 }
                 text.append('\t').append(isAbsent || isEmpty ? "\\N" : shown(value));
+            }
+            for (int c = 0; c < OTHER_COLUMNS; c++) {
+                Number value = otherColumns.get(c).values.get();
+                boolean isAbsent = c == 0 && i % 10 != 0;
+                if (!isAbsent) {
+                    writer.put(table, bytes(id), bytes("cf"), bytes("other" + c), HConstants.LATEST_TIMESTAMP,
+                        otherColumns.get(c).encoder.apply(value));
+                }
+                text.append('\t').append(isAbsent ? "\\N" : value);
             }
         }
         writer.flush();
