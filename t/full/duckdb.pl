@@ -10,8 +10,7 @@ use File::Temp;
 use HTableTest;
 use Test::More;
 
-# Enough rows that DuckDB has sent many when it fails.
-use constant ROWS => 300_000;
+use constant ROWS => 3000;
 
 my $python = $ENV{TEST_PYTHON} // BAIL_OUT('TEST_PYTHON is not set: run this test with ./sandbox test full/duckdb');
 my $t = HTableTest->begin('duckdb');
@@ -47,9 +46,15 @@ $db->do("CREATE FOREIGN TABLE person (id text OPTIONS (column ':key'), nama text
 
 ok(!load(), 'a missing file fails the load');
 write_parquet('a', "SELECT 'p' || i AS id, 'n' AS nama, 1 AS umur FROM range(" . ROWS . ') AS r(i)');
-write_parquet('b', "SELECT 'q' AS id, 'n' AS nama, 1 AS umur");
-truncate "$directory/in/b.parquet", 50 or die "truncate: $!\n";
-ok(!load(), 'so does a file that is cut short');
+{
+	# DuckDB buffers its output, so a wrapper imitates a failure halfway.
+	local $ENV{PATH} = "$directory:$ENV{PATH}";
+	open my $wrapper, '>', "$directory/duckdb" or die "duckdb: $!\n";
+	print {$wrapper} "#!/bin/sh\n'" . dirname($python) . qq{/duckdb' "\$@" | head -n 1500\nexit 1\n};
+	close $wrapper or die "duckdb: $!\n";
+	chmod 0755, "$directory/duckdb";
+	ok(!load(), 'so does a failure of DuckDB halfway');
+}
 like(text_of("$directory/log"), qr/^COPY [1-9]/m, '... although PostgreSQL has received rows');
 is($db->selectrow_array('SELECT count(*) FROM person'), 0, '... and none is loaded');
 
