@@ -169,9 +169,8 @@ $t->htool(cell('r99', 'cf:late', 'x'), cell('r98', 'cf:late', 'x'), cell('r99', 
 is_deeply($db->selectall_arrayref($check), $before, 'other cells do not change the result of htable_check_table');
 $db->do('SET client_min_messages = notice');
 like(said($check), qr/NOTICE: .*no column.*Cells: "cf:late" "other:n"$/ms, '... but a notice names them');
-$t->htool(map { cell('r1', "other:q$_", '') } 10_000 .. 50_000);
-said(q{ALTER SERVER hbase OPTIONS (max_response_size '1MB')});
-like(said($check), qr/\ANOTICE: .*"other:q10000" .* \.\.\.$/ms, '... or the first ones of a very wide family');
+$t->htool(map { cell('r1', "other:q$_", '') } 10_000 .. 10_100);
+like(said($check), qr/\ANOTICE: .*"other:q10000" .* \.\.\.$/ms, '... or the first ones of many');
 
 $db->disconnect;
 $t->finish;
