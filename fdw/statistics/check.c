@@ -58,6 +58,7 @@ typedef struct Check
 	CheckedColumn *columns;		/* [attnum - 1] */
 	int			sample_rows;	/* 0: all */
 	double		bytes;
+	bool		is_owner;		/* the role has the privileges of the table's owner */
 	StringInfoData undeclared;	/* quoted names of the cells that no column shows */
 	MemoryContext context;		/* of what is kept */
 } Check;
@@ -255,7 +256,9 @@ find_undeclared(void *arg, size_t range, const rc_row *row)
 	for (size_t c = 0; c < row->ncells; c++)
 	{
 		CHECK_FOR_INTERRUPTS();
-		if (!is_declared(check->table->mapping, &row->cells[c]))
+		/* The families "L#..." hold Phoenix's local indexes. */
+		if (!is_declared(check->table->mapping, &row->cells[c]) &&
+			(row->cells[c].family.len < 2 || memcmp(row->cells[c].family.data, "L#", 2) != 0))
 			note_undeclared(check, row, &row->cells[c]);
 	}
 	check->bytes += htable_probe_bytes(row);
@@ -263,27 +266,35 @@ find_undeclared(void *arg, size_t range, const rc_row *row)
 }
 
 /*
- * The second read has all families, since the family may be the mistake.  A table may declare a subset on purpose, so
- * undeclared cells get a notice, and no row of the result.
+ * A table may declare a subset on purpose, so undeclared cells get a notice, and no row of the result.  Only its owner
+ * gets it, since qualifiers may be data.  The second read has all families, since the family may be the mistake.  But a
+ * snapshot may have families that cannot be read, so there that needs an absent column.
  */
 static void
 report_undeclared_cells(Check *check)
 {
 	rc_read    *read = &check->table->read;
 	const HtableMapping *mapping = check->table->mapping;
+	rc_column  *families = palloc_array(rc_column, mapping->nfamilies);
+	bool		any_absent = false;
 
-	read->ncolumns = 0;
+	for (int i = 0; i < mapping->natts; i++)
+		any_absent |= is_always_absent(check, i);
+	if (!any_absent && !check->is_owner)
+		return;
+	for (int i = 0; i < mapping->nfamilies; i++)
+		families[i] = (rc_column) {mapping->families[i],.any_qualifier = true};
+	read->columns = families;
+	read->ncolumns = any_absent || mapping->options->can->has_servers ? 0 : mapping->nfamilies;
 	read->max_versions = 1;
 	read->store_limit = 2 * MaxHeapAttributeNumber; /* An undeclared family may be too wide for a response. */
 	read->limit = check->sample_rows == 0 ? 0 : Max(read->limit, (SIMILAR_ROWS - 1) / read->nranges + 1);
 	if (mapping->options->can->filters)
 		read->filter = htable_fetch_no_values_filter(check->table->connection);
-	if (!mapping->options->can->has_servers)
-		rc_snapshot_omit_refused(rc_client_snapshot(htable_session_client(check->table->connection)));
 	check->bytes = 0;
 	initStringInfo(&check->undeclared);
 	htable_probe_table(check->table, find_undeclared, check);
-	if (check->undeclared.len > 0)
+	if (check->is_owner && check->undeclared.len > 0)
 		ereport(NOTICE,
 				(errmsg("rows have cells that no column of foreign table \"%s\" shows", mapping->relname),
 				 errdetail("Cells:%s%s", check->undeclared.data,
@@ -411,6 +422,7 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 	}
 	check->table = htable_unplanned_open(htable_unplanned_decoder(mapping, htable_stored_attnos(mapping)), GetUserId(),
 										 "check", 0);
+	check->is_owner = has_privs_of_role(GetUserId(), relation->rd_rel->relowner);
 	check->audit = htable_audit_begin(relation, mapping);
 	check->table->decoder->note_bad = note_bad;
 	check->table->decoder->note_arg = check;

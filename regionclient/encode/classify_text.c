@@ -205,10 +205,16 @@ infer_number_type_from_text(const rc_value_set *set, rc_value_class *found)
 		found->doubt = "versions or numbers?";
 	else
 	{
-		found->scale = decimal_scale_of_text(set->values[0]);
-		for (size_t i = 0; i < set->n; i++)
-			if (decimal_scale_of_text(set->values[i]) != found->scale || set->values[i].len > RC_CLASS_PRECISION)
-				found->scale = 0;
+		int			scale = decimal_scale_of_text(set->values[0]);
+		bool		is_padded = false;
+
+		/* Only a needless zero proves a fixed scale.  Java and Python write "5.0" beside "4.25". */
+		for (const rc_bytes *value = set->values; value < set->values + set->n; value++)
+		{
+			scale = decimal_scale_of_text(*value) == scale && value->len <= RC_CLASS_PRECISION ? scale : 0;
+			is_padded |= value->data[value->len - 1] == '0';
+		}
+		found->scale = scale > 1 && is_padded ? scale : 0;
 		set_type_and_format(found, RC_VALUE_DECIMAL, found->scale > 0 ? "canonical" : "");
 	}
 }
