@@ -3,7 +3,7 @@
  *		Examines the start of a CSV file: its delimiter, the lines above its header, and its numbers and dates.
  *
  * A scan recognizes the header by the columns' names.  IMPORT FOREIGN SCHEMA has no names, and recognizes it by its
- * shape.  In both, a given option always wins, and a line that could be a record is never skipped.  The reader of
+ * shape.  In both, a given option always wins, and a line that looks like a record is never skipped.  The reader of
  * records would reject a title with a stray quote, so this file splits lines by itself, and accepts anything.
  */
 #include "partitions.h"
@@ -26,6 +26,7 @@ typedef struct LineShape
 	int			filled;			/* Number of fields that are not blank. */
 	int			values;			/* Number of fields that are numbers or dates. */
 	int			names;			/* Number of fields that are names of columns, counted up to Examination.enough. */
+	bool		begins_with_value;	/* Whether the first filled field is a number or a date. */
 	bool		is_comment;
 	bool		follows_empty_line;
 	bool		blank_after;	/* Whether a blank follows every delimiter. */
@@ -46,7 +47,8 @@ typedef struct HeaderCandidate
 	LineShape	line;			/* line.begin is NULL if there is none. */
 	int			score;			/* The candidate with the highest score wins, and then the earliest. */
 	bool		skips_lines;	/* Whether lines that are not empty stand above it. */
-	bool		is_doubtful;	/* Whether those lines could be records. */
+	bool		is_doubtful;	/* Whether those lines could be records, so that they must not be skipped. */
+	bool		is_unproven;	/* Whether one of them could be the header, which an import must mention. */
 } HeaderCandidate;
 
 /* ---- lines ---- */
@@ -105,6 +107,7 @@ peek_line(const Examination *exam, char delimiter, const char **at, LineShape *l
 			line->fields++;
 			line->filled += field.len > 0;
 			line->values += field.len > 0 && !(htable_notation_of_text(field) & HTABLE_NOTATION_TEXT);
+			line->begins_with_value |= line->filled == 1 && line->values == 1;
 			for (int i = 0; i < exam->table->nfields && line->names < exam->enough; i++)
 				line->names += htable_equal_ignoring_case(field, exam->table->field_names[i]);
 			line->blank_after &= *end == delimiter ? end[1] == ' ' : line->fields > 1;
@@ -119,12 +122,12 @@ peek_line(const Examination *exam, char delimiter, const char **at, LineShape *l
 
 /* ---- the header ---- */
 
-/* Returns whether a line above the header cannot be one of its records. */
+/* Returns whether a line above the header is no record: it has another width, is half empty, or has a sentence. */
 static bool
 is_title(const LineShape *line, const LineShape *header)
 {
-	return line->is_comment || line->fields != header->fields || 2 * line->filled <= header->filled ||
-		(line->filled < header->filled && line->values == 0) || (line->blank_after && !header->blank_after);
+	return line->is_comment || line->fields != header->fields ||
+		(2 * line->filled <= header->filled && !line->begins_with_value) || (line->blank_after && !header->blank_after);
 }
 
 /* Returns the first line with enough names of columns, or else the first with any. */
@@ -170,7 +173,7 @@ usual_field_count(const LineShape *lines, int n)
 
 /*
  * Returns the first line with the usual number of fields, or a later, fuller one below titles that are as wide.  A line
- * is proven to be a header if it has no numbers or dates, while later lines have.
+ * is proven to be a header if it has no numbers or dates, while the next line has.
  */
 static HeaderCandidate
 find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
@@ -180,8 +183,8 @@ find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
 	int			width;
 	int			header = -1;
 	int			fullest = -1;
-	int			last_value = -1;
 	int			regular = 0;
+	bool		is_proven;
 	HeaderCandidate found;
 
 	while (n < MAX_EXAMINED_LINES && peek_line(exam, delimiter, &at, &lines[n]))
@@ -193,28 +196,35 @@ find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
 			continue;
 		regular++;
 		header = header < 0 ? i : header;
-		last_value = lines[i].values > 0 ? i : last_value;
 		if (!lines[i].is_comment && (fullest < 0 || lines[i].filled > lines[fullest].filled ||
 									 (fullest == i - 1 && lines[fullest].blank_after && !lines[i].blank_after)))
 			fullest = i;
 	}
 	if (header < 0 || 2 * regular <= n - header)
 		return (HeaderCandidate) {0};
-	/* A first field without a name is the index that pandas writes, and no sign of a title. */
-	if (fullest > header && lines[fullest].values == 0 &&
-		(last_value > fullest || (lines[header].filled == 1 && (width > 2 || lines[header].begin[0] != delimiter))))
+	/* A single first field without a name is the index that pandas writes, and no sign of a title. */
+	is_proven = fullest + 1 < n && lines[fullest + 1].values > 0;
+	if (fullest > header && lines[fullest].values == 0 && is_title(&lines[header], &lines[fullest]) &&
+		(is_proven || lines[header].filled == 1) && (width > 2 || lines[header].begin[0] != delimiter))
 		header = fullest;
-	found = (HeaderCandidate) {lines[header], 1, header > 0};
 	if (header + 1 < n && lines[header + 1].fields != width)
 		return (HeaderCandidate) {0};
+	is_proven = (header + 1 < n && lines[header + 1].values > 0) || lines[header].follows_empty_line;
+	found = (HeaderCandidate) {lines[header], 1, header > 0};
 	for (int i = 0; i < header; i++)
 	{
-		/* Under the table's own delimiter, lines of one field above wider ones cannot be read as records. */
-		bool		is_proven = last_value > header || lines[header].follows_empty_line ||
-			(lines[i].filled == 1 && (delimiter == exam->form->options.delimiter[0] || lines[i].fields == width));
-
-		found.is_doubtful |= !lines[i].is_comment &&
-			(!is_proven || lines[header].values > 0 || !is_title(&lines[i], &lines[header]));
+		if (lines[i].is_comment)
+			continue;
+		/* Names that lack only one field are a header too: R leaves out that of its row names. */
+		if (lines[header].values > 0 || (i == header - 1 && lines[i].filled == width - 1 && width > 2 &&
+										 lines[i].values == 0 && !lines[i].blank_after &&
+										 !lines[header].follows_empty_line))
+			return (HeaderCandidate) {0};
+		/* Under the table's own delimiter, a line of one field and wider ones are no file of one column. */
+		found.is_unproven |= !is_proven;
+		found.is_doubtful |= !is_title(&lines[i], &lines[header]) ||
+			(!is_proven && (lines[i].filled > 1 ||
+							(delimiter != exam->form->options.delimiter[0] && lines[i].fields != width)));
 	}
 	return found;
 }
@@ -280,6 +290,8 @@ go_to_header(const Examination *exam, bool is_delimiter_known)
 		exam->form->doubt = hint_for_header(exam, &best);
 		return;
 	}
+	if (best.is_unproven)
+		exam->form->doubt = "If the first line is the header, and no title, set the option skip_lines '0'.";
 	options->delimiter = psprintf("%c", best.line.delimiter);
 	exam->form->blank_after = best.line.blank_after;
 	exam->form->blank_before = best.line.blank_before && best.line.blank_after;

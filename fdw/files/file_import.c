@@ -430,6 +430,7 @@ declare_proven_notations(FileImport *import)
 
 		seen |= notations & HTABLE_NOTATION_TEXT ? 0 : notations;
 	}
+	found.delimiter = import->delimiter > 0 ? psprintf("%c", import->delimiter) : found.delimiter;
 	htable_adopt_proven_notations(&found, seen);
 	if (found.decimal_separator[0] != import->table.options->decimal_separator[0])
 		declare_found_option(import, "decimal_separator", found.decimal_separator);
@@ -561,8 +562,8 @@ sample_fields_named_like_partitions(FileImport *import, List *fields, List *file
 }
 
 /*
- * Adds a column for each partition key that is not also a field of the records, with a type for all its values.  A
- * field that only repeats a key of all files shows the directory too, since only then it can prune.
+ * Adds a column for each partition key that is not also a field of the records, with a type for all its values.  For
+ * a key that is also a field, the directory is preferred if the field only repeats it, since only then it can prune.
  */
 static void
 add_partition_key_columns(FileImport *import, List *files)
@@ -584,7 +585,6 @@ add_partition_key_columns(FileImport *import, List *files)
 			HtableFileField *key = find_or_add_field(import, partition->name)->first_spelling;
 
 			widen_field(key, &(HtableFileField) {key->name, infer_type_of_partition_value(import, partition), -1});
-			key->files_with_key += key->files_with_key == foreach_current_index(file);
 		}
 		MemoryContextReset(context);
 	}
@@ -602,11 +602,11 @@ add_partition_key_columns(FileImport *import, List *files)
 		HtableFileField *key = find_field_ignoring_case(import->fields, field->name);
 
 		import->fields = list_delete_ptr(import->fields, key);
-		if (key == NULL || key->files_with_key < list_length(files) || import->options->schema_file != NULL ||
-			(field->typid != TEXTOID && key->typid == TEXTOID))
+		if (key == NULL || import->options->schema_file != NULL)
 			continue;
 		sampled = sampled != NULL ? sampled : sample_fields_named_like_partitions(import, record_fields, files);
-		field->is_partition = sampled[foreach_current_index(lc)] == HTABLE_PARTITION_FIELD_REPEATS;
+		field->prefer = sampled[foreach_current_index(lc)] == HTABLE_PARTITION_FIELD_REPEATS &&
+			(field->typid == TEXTOID || key->typid != TEXTOID) ? "directory" : "field";
 	}
 	import->fields = record_fields != NIL ? list_concat(record_fields, import->fields) : NIL;
 	MemoryContextSwitchTo(caller);
@@ -766,7 +766,10 @@ append_column_definitions(StringInfo sql, const FileImport *import)
 											  FORMAT_TYPE_TYPEMOD_GIVEN | FORMAT_TYPE_FORCE_QUALIFY));
 		text = field->is_partition ? psprintf("%s=", text) : text;
 		if (strcmp(name, text) != 0)
-			appendStringInfo(sql, " OPTIONS (column %s)", quote_literal_cstr(escape_for_column_option(text)));
+			appendStringInfo(sql, " OPTIONS (column %s%s)", quote_literal_cstr(escape_for_column_option(text)),
+							 field->prefer != NULL ? psprintf(", prefer '%s'", field->prefer) : "");
+		else if (field->prefer != NULL)
+			appendStringInfo(sql, " OPTIONS (prefer '%s')", field->prefer);
 		taken = lappend(taken, name);
 	}
 }

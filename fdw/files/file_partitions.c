@@ -256,7 +256,8 @@ warn_of_partition_value_conflict(const PartitionColumn *part_column, const char 
 			(errcode(ERRCODE_AMBIGUOUS_COLUMN),
 			 errmsg("field \"%s\" differs from the partition directory of that name", name),
 			 errdetail_internal("%s", detail),
-			 errhint("With the option column '%s=', the column shows only the directory.", name)));
+			 errhint("With the option prefer 'field' the column shows the field, "
+					 "and with column '%s=' only the directory.", name)));
 }
 
 /*
@@ -309,8 +310,7 @@ fill_column_from_partition(HtableFileReadState *read, PartitionColumn *part_colu
 		warn_if_csv_field_not_partition(read, *part_column, att, record_value);
 	else if (has_field && !read->warned_conflict && !record_equals_partition_value(part_column, att, record_value))
 	{
-		warn_of_partition_value_conflict(part_column, "The column shows the directory's value in all files, "
-										 "because the sampled records lack the field.");
+		warn_of_partition_value_conflict(part_column, "The column shows the directory's value in all files.");
 		read->warned_conflict = true;
 	}
 	if (!shows_field)

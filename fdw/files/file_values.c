@@ -617,15 +617,18 @@ htable_notation_of_text(rc_bytes text)
 	may_group = fraction == 3 && whole <= 3 && text.data[sign] != '0';
 	if (text.data[sign + whole] == ',')
 		return HTABLE_NOTATION_ANY_COMMA | (may_group ? 0 : HTABLE_NOTATION_COMMA);
-	return text.data[sign + whole] != '.' ? HTABLE_NOTATION_TEXT : may_group ? 0 : HTABLE_NOTATION_POINT;
+	return text.data[sign + whole] != '.' ? HTABLE_NOTATION_TEXT :
+		HTABLE_NOTATION_ANY_POINT | (may_group ? 0 : HTABLE_NOTATION_POINT);
 }
 
 void
 htable_adopt_proven_notations(HtableFileOptions *options, int seen)
 {
 	int			order = seen & (HTABLE_NOTATION_DAY_FIRST | HTABLE_NOTATION_MONTH_FIRST);
+	/* Programs that separate thousands by points do not separate fields by commas. */
+	int			point = options->delimiter[0] == ',' ? HTABLE_NOTATION_ANY_POINT : HTABLE_NOTATION_POINT;
 
-	if (!options->decimal_separator_is_given && (seen & HTABLE_NOTATION_COMMA) && !(seen & HTABLE_NOTATION_POINT))
+	if (!options->decimal_separator_is_given && (seen & HTABLE_NOTATION_COMMA) && !(seen & point))
 		options->decimal_separator = ",";
 	if (!options->date_order_is_given && (order == HTABLE_NOTATION_DAY_FIRST || order == HTABLE_NOTATION_MONTH_FIRST))
 		options->date_order = order == HTABLE_NOTATION_DAY_FIRST ? HTABLE_DATES_DMY : HTABLE_DATES_MDY;

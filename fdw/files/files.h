@@ -141,7 +141,8 @@ typedef enum HtableNotation
 	HTABLE_NOTATION_YEAR_FIRST = 1 << 4,
 	HTABLE_NOTATION_YEAR_LAST = 1 << 5,
 	HTABLE_NOTATION_DAY_FIRST = 1 << 6,	/* The year is last, and the first number cannot be a month. */
-	HTABLE_NOTATION_MONTH_FIRST = 1 << 7	/* The year is last, and the second number cannot be a month. */
+	HTABLE_NOTATION_MONTH_FIRST = 1 << 7,	/* The year is last, and the second number cannot be a month. */
+	HTABLE_NOTATION_ANY_POINT = 1 << 8
 } HtableNotation;
 
 #define HTABLE_NOTATIONS_LOCAL	(HTABLE_NOTATION_ANY_COMMA | HTABLE_NOTATION_YEAR_LAST)
@@ -222,8 +223,6 @@ typedef enum HtablePartitionField
 typedef struct HtablePartitionSample
 {
 	EState	   *statement;		/* Statement whose cached listings are used, or NULL. */
-	int			searches;		/* Number of searches for sample files that have run. */
-	bool		has_failed;		/* Whether a directory or file of the sample was unreadable. */
 	HtablePartitionField fields[FLEXIBLE_ARRAY_MEMBER];	/* Per column of table->fields. */
 } HtablePartitionSample;
 
@@ -572,7 +571,7 @@ typedef struct HtableFileField
 	int64		last_record;
 	const struct HtableFileField *last_spelling;
 	bool		spellings_meet; /* Whether one record had two of them. */
-	int			files_with_key; /* For a partition key: number of leading files whose path has it. */
+	const char *prefer;			/* The option "prefer" for a field with the name of a partition key, or NULL. */
 } HtableFileField;
 
 /* Returns an HtableFileField for each field of the schema in an Avro file's header. */

@@ -18,15 +18,13 @@
 /* Maximum number of files opened from one list.  The largest are tried first, since part files are often empty. */
 #define MAX_SAMPLED_FILES	4
 
-/* The searches for sample files.  The last directories come first, since they are mostly the newest. */
-static const HtableFileSample sample_searches[] = {HTABLE_SAMPLE_LAST_FILES, HTABLE_SAMPLE_FIRST_FILES};
-
 typedef struct FieldSample
 {
-	const HtableFileTable *table;
-	HtableFileStorage *storage;
+	HtableFileSearch search;
 	List	   *files;
 	const HtableFileEntry *file;
+	HtablePartitionField *found;	/* Per column of table->fields: what `files` have shown. */
+	bool		has_failed;		/* Whether a directory or file was unreadable. */
 } FieldSample;
 
 bool
@@ -97,32 +95,25 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 	htable_file_rows_open(rows, NULL, 0, 0);
 }
 
-/* Samples sample->file, and decides the columns that no earlier file has decided. */
 static bool
-decide_columns_by_file(void *arg)
+sample_current_file(void *arg)
 {
 	FieldSample *sample = arg;
-	const HtableFileTable *table = sample->table;
-	HtablePartitionField *found = palloc0_array(HtablePartitionField, table->nfields);
 
-	htable_sample_partition_fields(table, sample->storage, sample->file, MAX_SAMPLED_RECORDS_PER_FILE, found);
-	for (int i = 0; i < table->nfields; i++)
-	{
-		if (table->sample->fields[i] == HTABLE_PARTITION_FIELD_UNSAMPLED)
-			table->sample->fields[i] = found[i];
-	}
+	htable_sample_partition_fields(sample->search.table, sample->search.storage, sample->file,
+								   MAX_SAMPLED_RECORDS_PER_FILE, sample->found);
 	return true;
 }
 
 static bool
-path_has_undecided_partition(const HtableFileTable *table, const char *path)
+file_has_unsampled_partition(const FieldSample *sample)
 {
-	List	   *partitions = htable_parse_path_partitions(path);
+	const HtableFileTable *table = sample->search.table;
+	List	   *partitions = htable_parse_path_partitions(sample->file->path);
 
 	for (int i = 0; i < table->nfields; i++)
 	{
-		if (table->sample->fields[i] == HTABLE_PARTITION_FIELD_UNSAMPLED &&
-			!htable_column_is_partition_only(table, i) &&
+		if (sample->found[i] == HTABLE_PARTITION_FIELD_UNSAMPLED && !htable_column_is_partition_only(table, i) &&
 			htable_find_partition_of_column(table, i, partitions, NULL) != NULL)
 			return true;
 	}
@@ -138,55 +129,69 @@ compare_files_larger_first(const ListCell *a, const ListCell *b)
 	return x->size != y->size ? (x->size < y->size) - (x->size > y->size) : strcmp(x->path, y->path);
 }
 
+/* Samples the largest of sample->files, and raises `fields` to what they show. */
 static void
-decide_columns_by_files(FieldSample *sample)
+sample_largest_files(FieldSample *sample, HtablePartitionField *fields)
 {
+	int			nfields = sample->search.table->nfields;
+
+	sample->found = palloc0_array(HtablePartitionField, nfields);
 	list_sort(sample->files, compare_files_larger_first);
 	for (int i = 0, tried = 0; i < list_length(sample->files) && tried < MAX_SAMPLED_FILES; i++)
 	{
 		sample->file = list_nth(sample->files, i);
-		if (sample->file->size > 0 && path_has_undecided_partition(sample->table, sample->file->path))
+		if (sample->file->size > 0 && file_has_unsampled_partition(sample))
 		{
-			sample->table->sample->has_failed |= !htable_run_ignoring_data_errors(decide_columns_by_file, sample);
+			sample->has_failed |= !htable_run_ignoring_data_errors(sample_current_file, sample);
 			tried++;
 		}
 	}
+	for (int i = 0; i < nfields; i++)
+		fields[i] = Max(fields[i], sample->found[i]);
 }
 
 static bool
-search_next_sample_files(void *arg)
+search_sample_files(void *arg)
 {
 	FieldSample *sample = arg;
-	HtablePartitionSample *state = sample->table->sample;
 
-	sample->files = htable_file_search(&(HtableFileSearch) {sample->storage, sample->table, state->statement,
-															.sample = sample_searches[state->searches++]});
+	sample->files = NIL;
+	sample->files = htable_file_search(&sample->search);
 	return true;
+}
+
+/* Decides all columns that no option has decided, by the first and the last files, since writers change over time. */
+static void
+decide_columns_by_sample(const HtableFileTable *table, HtableFileStorage *storage, List *files)
+{
+	MemoryContext context = AllocSetContextCreate(GetMemoryChunkContext(storage), "htable_fdw sample",
+												  ALLOCSET_DEFAULT_SIZES);
+	MemoryContext caller = MemoryContextSwitchTo(context);
+	HtablePartitionField *fields = palloc0_array(HtablePartitionField, table->nfields);
+	FieldSample sample = {{storage, table, table->sample->statement}};
+
+	for (int i = 0; i < 2; i++)
+	{
+		sample.search.sample = i == 0 ? HTABLE_SAMPLE_FIRST_FILES : HTABLE_SAMPLE_LAST_FILES;
+		sample.has_failed |= !htable_run_ignoring_data_errors(search_sample_files, &sample);
+		sample_largest_files(&sample, fields);
+	}
+	/* A query that reads the unreadable directories fails, so it has no result from which this one could differ. */
+	sample.files = sample.has_failed ? list_copy(files) : NIL;
+	sample_largest_files(&sample, fields);
+	for (int i = 0; i < table->nfields; i++)
+	{
+		if (table->sample->fields[i] == HTABLE_PARTITION_FIELD_UNSAMPLED)
+			table->sample->fields[i] = Max(fields[i], HTABLE_PARTITION_FIELD_ABSENT);
+	}
+	MemoryContextSwitchTo(caller);
+	MemoryContextDelete(context);
 }
 
 bool
 htable_field_overrides_partition(const HtableFileTable *table, HtableFileStorage *storage, int field, List *files)
 {
-	HtablePartitionSample *state = table->sample;
-
-	while (state->fields[field] == HTABLE_PARTITION_FIELD_UNSAMPLED)
-	{
-		MemoryContext context = AllocSetContextCreate(GetMemoryChunkContext(storage), "htable_fdw sample",
-													  ALLOCSET_DEFAULT_SIZES);
-		MemoryContext caller = MemoryContextSwitchTo(context);
-		FieldSample sample = {table, storage};
-		bool		is_last_resort = state->searches == lengthof(sample_searches);
-
-		/* A query that reads the unreadable directories fails, so it has no result with which `files` could differ. */
-		if (is_last_resort)
-			sample.files = state->has_failed ? list_copy(files) : NIL;
-		else
-			state->has_failed |= !htable_run_ignoring_data_errors(search_next_sample_files, &sample);
-		decide_columns_by_files(&sample);
-		if (is_last_resort && state->fields[field] == HTABLE_PARTITION_FIELD_UNSAMPLED)
-			state->fields[field] = HTABLE_PARTITION_FIELD_ABSENT;
-		MemoryContextSwitchTo(caller);
-		MemoryContextDelete(context);
-	}
-	return state->fields[field] != HTABLE_PARTITION_FIELD_ABSENT;
+	if (table->sample->fields[field] == HTABLE_PARTITION_FIELD_UNSAMPLED)
+		decide_columns_by_sample(table, storage, files);
+	return table->sample->fields[field] != HTABLE_PARTITION_FIELD_ABSENT;
 }

@@ -355,7 +355,7 @@ append_record_fields(List *fields, const rc_avro_type *record)
 
 	for (int i = 0; i < record->count; i++)
 	{
-		HtableFileField *field = palloc(sizeof(*field));
+		HtableFileField *field = palloc0(sizeof(*field));
 
 		htable_avro_check_utf8(record->names[i], NULL);
 		field->name = htable_bytes_copy(record->names[i]);

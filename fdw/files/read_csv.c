@@ -523,7 +523,8 @@ csv_begin(HtableFileReadState *read)
 	reader->text = htable_text_open(read);
 	read->form = reader->form = htable_examine_csv_start(read, reader->text);
 	reader->options = options = &reader->form->options;
-	reader->skips_empty_rows = options->header != HTABLE_HEADER_OFF && !options->null_is_given;
+	reader->skips_empty_rows = options->header == HTABLE_HEADER_ON && !options->null_is_given &&
+		table_needs_split_fields(table);
 	reader->null = htable_text_bytes(options->null);
 	reader->may_be_unquoted = !options->quote_is_given && options->quote[0] == '"' &&
 		((options->escape[0] == '"' && strchr("\t\x01", options->delimiter[0]) != NULL) ||

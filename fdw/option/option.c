@@ -86,6 +86,13 @@ static const struct config_enum_entry encoding_choices[] = {
 	{NULL}
 };
 
+static const struct config_enum_entry prefer_choices[] = {
+	{"auto", HTABLE_PREFER_AUTO},
+	{"field", HTABLE_PREFER_FIELD},
+	{"directory", HTABLE_PREFER_DIRECTORY},
+	{NULL}
+};
+
 static const struct config_enum_entry length_prefix_choices[] = {
 	{"1", HTABLE_PREFIX_1},
 	{"2", HTABLE_PREFIX_2},
@@ -484,6 +491,9 @@ static const HtableOption rows[] = {
 	"With format csv, reads the null string as NULL even if it is quoted."},
 	{AttributeRelationId, "force_not_null", HTABLE_OPTION_BOOLEAN, "off", IN_COLUMN(force_not_null),
 	"With format csv, reads the null string as text even if it is not quoted."},
+	{AttributeRelationId, "prefer", HTABLE_OPTION_CHOICE, "auto", IN_COLUMN(prefer),
+		"In files, whether a field or its partition directory is shown.",
+	.choices = prefer_choices},
 
 	{HTABLE_IMPORT_CONTEXT, "source", HTABLE_OPTION_CHOICE, "auto", IN_IMPORT(source),
 		"Where definitions come from: Apache Phoenix's catalog (phoenix), a sample of rows (hbase), or the catalog if it has the table and otherwise a sample (auto).",

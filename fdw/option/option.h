@@ -116,6 +116,14 @@ htable_encoding_fixes_null(HtableEncoding encoding)
 		encoding == HTABLE_ENCODING_JSON;
 }
 
+/* The option "prefer": what a column of files shows if both a field and a partition directory have its name. */
+typedef enum HtablePrefer
+{
+	HTABLE_PREFER_AUTO,			/* The field if sampled records have it. */
+	HTABLE_PREFER_FIELD,
+	HTABLE_PREFER_DIRECTORY
+} HtablePrefer;
+
 /* The option "order": the sort direction of the encodings "binary", "ordered" and "phoenix". */
 typedef enum HtableOrder
 {
@@ -326,6 +334,7 @@ typedef struct HtableColumnOptions
 	char	   *null;			/* Bytes that stand for NULL, still with their escapes. */
 	bool		force_null;		/* force_null and force_not_null apply only to columns of CSV files. */
 	bool		force_not_null;
+	HtablePrefer prefer;
 } HtableColumnOptions;
 
 /* How an imported table maps HBase's column families to columns. */

@@ -245,7 +245,7 @@ htable_file_column_options(Relation rel, AttrNumber attnum, const HtableFileOpti
 		bool		is_csv_option = strcmp(name, "force_null") == 0 || strcmp(name, "force_not_null") == 0;
 
 		if (is_csv_option ? table->format != HTABLE_FORMAT_CSV :
-			strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0)
+			strcmp(name, "column") != 0 && strcmp(name, "on_bad_value") != 0 && strcmp(name, "prefer") != 0)
 			ereport(ERROR,
 					(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
 					 errmsg("column \"%s\" of foreign table \"%s\" cannot have the option \"%s\"",

@@ -294,7 +294,7 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 	options->map_encoding = table->map_encoding;
 	options->on_bad_value = table->on_bad_value;
 	htable_option_resolve(AttributeRelationId, column_options_with_implied_key(relid, attnum, table->key), options);
-	if (options->force_null || options->force_not_null ||
+	if (options->force_null || options->force_not_null || options->prefer != HTABLE_PREFER_AUTO ||
 		(options->column != NULL && htable_file_special(options->column) >= 0))
 		ereport(ERROR,
 				(errcode(ERRCODE_FDW_INVALID_ATTRIBUTE_VALUE),
@@ -302,6 +302,6 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 						get_attname(relid, attnum, false), get_rel_name(relid)),
 				 errdetail("\"%s\" needs the table to have the option \"path\".",
 						   options->force_null ? "force_null" : options->force_not_null ? "force_not_null" :
-						   options->column)));
+						   options->prefer != HTABLE_PREFER_AUTO ? "prefer" : options->column)));
 	return options;
 }

@@ -11,6 +11,7 @@
 #include "catalog/pg_foreign_table.h"
 #include "catalog/pg_user_mapping.h"
 #include "commands/defrem.h"
+#include "common/string.h"
 #include "funcapi.h"
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -245,6 +246,8 @@ htable_option_check_together(Oid context, List *given)
 		reason = psprintf("\"missing\" has no meaning for \"%s\"", word);
 	else if ((htable_option_given(given, "force_null") || htable_option_given(given, "force_not_null")) && word[0] == ':')
 		reason = psprintf("\"force_null\" and \"force_not_null\" have no meaning for \"%s\"", word);
+	else if (htable_option_given(given, "prefer") && (word[0] == ':' || pg_str_endswith(word, "=")))
+		reason = psprintf("\"prefer\" has no meaning for \"%s\"", word);
 	else if (htable_option_given(given, "missing") && htable_option_given(given, "element"))
 		reason = "\"missing\" and \"element\" exclude each other";
 	else if (htable_option_given(given, "length") && strcmp(word, ":key") != 0 &&

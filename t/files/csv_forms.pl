@@ -145,6 +145,7 @@ for (
 	[ 'a second blank', "id, name\nx,  a\ny,b\n", 'x| a y|b' ],
 	[ 'empty strings in quotes', qq(id,name\n"",""\n), '|' ],
 	[ 'empty rows with the option null', "id,name\n,\n", '~|~', q("null" '') ],
+	[ 'empty rows below a header that must match', "id,name\n,\n", '~|~', "header 'match'" ],
 	[ 'empty rows without a header', "x,a\n,\n", 'x|a ~|~', "header 'off'" ])
 {
 	my ($what, $file, $rows, $options) = @$_;
@@ -152,7 +153,10 @@ for (
 }
 is(imported($_->[0], '', $names), $_->[1], "the header $_->[1] stays")
 	for [ "#,name\n1,a\n", '# name' ], [ "# id,name\nx,a\ny,b\n", '# id name' ], [ "a, b\nx,y\n", 'a b' ];
-is(imported(",a\nx,y\n"), 'y NOTICE:  a field without a name gets no column', "pandas' index is no title");
+is(imported($_->[0]), "$_->[1] NOTICE:  a field without a name gets no column", "pandas' index is no title")
+	for [ ",a\nx,y\n", 'y' ], [ ",a\nx,y\nz,1\n", 'y 1' ], [ ",name,size\na,Ann,XL\nb,Bob,38\n", 'Ann|XL Bob|38' ];
+is(imported(qq(price,sizes\n1.250,"38,40"\n2.125,"40,42"\n)) =~ s/ NOTICE.*//r, '1.250|38,40 2.125|40,42',
+	'a quoted list is no decimal comma beside points');
 is(declared("sep=;\n", 'line text', "header 'off'"), 'sep=;', 'a table of whole lines shows all lines');
 is(declared("id\n1\n" . "2\n" x 100 . "\xFF\n" . "3\n" x 100, 'id int') =~ /line (\d+)/ && $1, 103,
 	'an invalid byte is reported in its line');
@@ -164,6 +168,8 @@ is($lake->outcome('CREATE FOREIGN TABLE first (id int) SERVER lake OPTIONS (path
 my $numbers = 'id int, price numeric, day date';
 for (
 	[ 'records above the header', "1,2,\n3,4,2024-01-01\nid,price,day\n5,6,\n", qr/^22P04 .*line 3.*skip_lines '2'/ ],
+	[ 'sparse records above the header', "1,,\nid,price,day\n5,6,\n", qr/^22P04 .*skip_lines '1'/ ],
+	[ 'text above the header', "a,,b\nid,price,day\n5,6,\n", qr/^22P04 .*skip_lines '1'/ ],
 	[ 'a comma that may separate thousands', "id;price;day\n1;1,234;\n", qr/^22P02 .*decimal_separator/ ],
 	[ 'a comma and a point', "id;price;day\n1;1,5;\n2;2.5;\n", qr/^22P02 .*decimal_separator/ ],
 	[ 'thousands beside a decimal comma', "id;price;day\n1;1.234;\n2;2,5;\n", qr/^22P02 .*"1.234" has a point/ ],
@@ -180,7 +186,9 @@ for (
 	[ 'a title or a column of lists', "tags\na;b\nc;d\n", qr/^a;b c;d WARNING.*skip_lines '1' and delimiter ';'/ ],
 	[ 'two delimiters that fit', "id;name;price, net\n1;Lamp;19,25\n", qr/WARNING.*delimiter ';'/ ],
 	[ 'a header of years below a title', "Sales,,\ncountry,2025,2026\nDE,1,2\n", qr/WARNING.*skip_lines/ ],
-	[ 'a header that lacks a name', "a,b\nx,y,z\nu,v,w\n", qr/^22P04 .*has 3 fields/ ])
+	[ 'a title above text', "Sales,,\na,b,c\nx,y,z\n", qr/^x\|y\|z WARNING.*skip_lines '0'/ ],
+	[ 'a last field without a name', "a,b,\nx,y,z\nu,2,\n", qr/^x\|y u\|2 WARNING/ ],
+	[ 'a header that lacks a name', "a,b\nx,y,z\nu,v,3\n", qr/^22P04 .*has 3 fields(?!.*line 2, set)/ ])
 {
 	like(imported($_->[1]), $_->[2], "imported: $_->[0]");
 }

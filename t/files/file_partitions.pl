@@ -109,6 +109,17 @@ is(rows(), '1|1 2|2 3|3 4|2 5|2', 'if the sample lacks the field, the directory 
 like("@warnings", qr/\AWARNING: +field "dt" differs(?!.*WARNING)/s, '... with one warning');
 prunes("SELECT id FROM arrived WHERE dt $_->[0] ORDER BY 1", $_->[1]) for [ '= 1', 1 ], [ '= 2', 1 ], [ 'IS NULL', 0 ];
 
+$lake->declare("id int, dt int OPTIONS (prefer 'field')", "path 'late', format 'jsonl'");
+is(ids('dt = 1'), '1 4', 'the option prefer lets the field win');
+$lake->declare("id int, year int OPTIONS (prefer 'directory')", "path 'books', format 'jsonl'");
+prunes('SELECT id FROM arrived WHERE year = 2026', 1);
+for my $with (1, 2)
+{
+	$lake->put("ends/dt=$_/part", $_ == $with ? qq({"id": $_, "dt": 7}) : qq({"id": $_})) for 1, 2;
+	$lake->declare('id int, dt int', "path 'ends', format 'jsonl'");
+	is(ids('dt = 7'), $with, "a field in directory $with of 2 overrides it");
+}
+
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my @differing;
 for my $round (1 .. 40)
@@ -209,7 +220,7 @@ for ([ "'hours'", 'id bigint dt date hour bigint' ],
 $lake->put("repeated/country=$_/part", qq({"Country": "$_", "id": 1}\n)) for qw(DE FR IT);
 for ([ 'repeat their directory', undef, undef, 1, 'FR|1' ],
 	[ 'differ from it', 'country=IT/late', qq({"Country": "FR", "id": 2}\n), 4, 'FR|1 FR|2' ],
-	[ 'stand outside the directories', 'old', qq({"Country": "FR", "id": 2}\n), 4, 'FR|1 FR|2' ])
+	[ 'stand outside the directories', 'old', qq({"Country": "FR", "id": 2}\n), 2, 'FR|1 FR|2' ])
 {
 	my ($what, $file, $content, $files, $expected) = @$_;
 	my $query = q(SELECT * FROM arrived WHERE "Country" = 'FR' ORDER BY id);
@@ -220,6 +231,12 @@ for ([ 'repeat their directory', undef, undef, 1, 'FR|1' ],
 	prunes($query, $files);
 	unlink $lake->directory . "/repeated/$file" if $file;
 }
+$lake->put('repeated/country=IT/late', qq({"Country": "FR", "id": 3}\n));
+$db->do('SET client_min_messages = warning');
+@warnings = ();
+rows();
+like("@warnings", qr/differs from the partition.*prefer 'field'/s,
+	'a field that differs after the import gets a warning');
 
 $db->disconnect;
 $t->finish;
