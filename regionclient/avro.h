@@ -80,6 +80,11 @@ typedef struct rc_avro_type
 	rc_bytes   *names;			/* names of the fields or symbols; not necessarily valid UTF-8 */
 	const struct rc_avro_type **parts;
 	const rc_avro_calendar *calendar;	/* Calendar that the file's header declares; NULL without a logical type. */
+
+	/* Of a fixed, an enum or a record: its namespace and name, and the number of such types defined before it. */
+	rc_bytes	space;
+	rc_bytes	name;
+	int32_t		ordinal;
 } rc_avro_type;
 
 typedef struct rc_avro_schema rc_avro_schema;
@@ -171,5 +176,35 @@ extern rc_status rc_avro_file_read_block(rc_avro_file *file, rc_bytes *input, rc
 
 /* Returns whether the input consumed so far ends exactly after the header or a block. */
 extern bool rc_avro_file_is_at_block_end(const rc_avro_file *file);
+
+/* ---- avro_cell.c ---- */
+
+/* What surrounds the value in a cell. */
+typedef enum rc_avro_framing
+{
+	RC_AVRO_UNFRAMED,
+	RC_AVRO_CONFLUENT,			/* a zero byte and the schema's ID in a registry */
+	RC_AVRO_SINGLE_OBJECT,		/* a marker and the schema's fingerprint */
+	RC_AVRO_CONTAINER			/* a container file with one value */
+} rc_avro_framing;
+
+typedef struct rc_avro_cell_format
+{
+	rc_avro_framing framing;
+	const uint32_t *ids;		/* The IDs that RC_AVRO_CONFLUENT accepts; without any, it accepts all. */
+	size_t		nids;
+	const rc_avro_type *root;	/* NULL for a container. */
+	uint64_t	fingerprint;	/* The fingerprint of `root`, for RC_AVRO_SINGLE_OBJECT. */
+} rc_avro_cell_format;
+
+/* Returns the CRC-64-AVRO of a schema's Parsing Canonical Form. */
+extern uint64_t rc_avro_fingerprint(const rc_avro_type *root);
+
+/*
+ * Validates a cell, and returns its value as rc_avro_read does.  For RC_AVRO_CONTAINER, `container` is a newly opened
+ * reader, which must outlive the value.  Fails with RC_FILE_DAMAGED, RC_TOO_LARGE, or a status of that reader.
+ */
+extern rc_status rc_avro_read_cell(const rc_avro_cell_format *format, rc_avro_file *container, rc_bytes cell,
+								   rc_avro_value *value, rc_error *err);
 
 #endif							/* REGIONCLIENT_AVRO_H */

@@ -3,7 +3,7 @@
  *		The public header of regionclient, a client for Apache HBase in C.  It includes host.h (errors, the embedding
  *		program, the client), security.h (Kerberos, TLS), read.h (rows), write.h (mutations), manage.h (tables and
  *		servers), peer.h and changes.h (replication), capability.h (older releases), storage.h (files), snapshot.h
- *		(rows of snapshots), avro.h (Avro files) and encode.h (values).
+ *		(rows of snapshots), avro.h and protobuf.h (records) and encode.h (values).
  *
  * regionclient finds regions through ZooKeeper and hbase:meta, speaks HBase's
  * RPC (protobuf frames and KeyValue cell blocks) over TCP, and hands out rows
@@ -35,6 +35,7 @@
 #include "manage.h"
 #include "peer.h"
 #include "phoenix_index.h"
+#include "protobuf.h"
 #include "rowchange.h"
 #include "security.h"
 #include "snapshot.h"

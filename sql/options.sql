@@ -165,7 +165,7 @@ CREATE FOREIGN TABLE bad (k text OPTIONS (column 'c/f:pre*')) SERVER hb;
 CREATE FOREIGN TABLE bad (k text OPTIONS (column '.cf:q')) SERVER hb;
 CREATE FOREIGN TABLE bad (k text OPTIONS (column 'cf:a\q')) SERVER hb;
 CREATE FOREIGN TABLE bad (k text OPTIONS (column 'q\xfg')) SERVER hb;
-CREATE FOREIGN TABLE bad (k text OPTIONS (encoding 'avro')) SERVER hb;
+CREATE FOREIGN TABLE bad (k text OPTIONS (encoding 'thrift')) SERVER hb;
 CREATE FOREIGN TABLE bad (k text OPTIONS (on_bad_value 'skip')) SERVER hb;
 CREATE FOREIGN TABLE bad (k text OPTIONS (column ':key', on_bad_value 'null')) SERVER hb;
 CREATE FOREIGN TABLE bad (k text OPTIONS (column ':timestamp', on_bad_value 'null')) SERVER hb;

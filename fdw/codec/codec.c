@@ -135,6 +135,11 @@ refuse_type(Oid typid, HtableEncoding encoding, const char *column_name)
 			detail = "Programs write it in JSON in several ways.";
 			hint = "Declare the column as text and cast it in queries.";
 			break;
+		case HTABLE_ENCODING_AVRO:
+		case HTABLE_ENCODING_PROTOBUF:
+			detail = "A record is shown as JSON.";
+			hint = "Declare the column as jsonb, json or text, and its fields in a view.";
+			break;
 		default:
 			break;
 	}
@@ -362,6 +367,9 @@ kind_of(HtableCodecState *state, const HtableColumnOptions *options, const char 
 			return is_byte ? &htable_byte_kind : htable_hive_binary_kind(state->base_type);
 		case HTABLE_ENCODING_POSTGRES:
 			return htable_postgres_kind(state);
+		case HTABLE_ENCODING_AVRO:
+		case HTABLE_ENCODING_PROTOBUF:
+			return htable_record_kind(state, options, column_name);
 		case HTABLE_ENCODING_JSON:
 			break;
 	}
@@ -480,8 +488,11 @@ htable_codec_make(const HtableColumnOptions *options, Oid typid, int32 typmod,
 		set_descending(state);
 	if (options->null != NULL)
 		declare_null(state, htable_option_bytes(options->null));
-	adjust_properties(state);
-	codec->never_empty = is_never_empty(state);
+	if (state->record == NULL)
+	{
+		adjust_properties(state);
+		codec->never_empty = is_never_empty(state);
+	}
 	set_io_functions(state, !OidIsValid(kind->typid));
 	if (state->base_type != typid)
 	{

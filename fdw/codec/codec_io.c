@@ -46,6 +46,10 @@ htable_encoding_name(HtableEncoding encoding)
 			return "hive_binary";
 		case HTABLE_ENCODING_POSTGRES:
 			return "postgres";
+		case HTABLE_ENCODING_AVRO:
+			return "avro";
+		case HTABLE_ENCODING_PROTOBUF:
+			return "protobuf";
 		case HTABLE_ENCODING_JSON:
 			break;
 	}
@@ -78,6 +82,18 @@ htable_bad_value(HtableBadValue *bad, int sqlerrcode, const char *fmt,...)
 				 errmsg_internal("%s", buf.data)));
 	bad->sqlerrcode = sqlerrcode;
 	bad->message = buf.data;
+	return false;
+}
+
+bool
+htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message)
+{
+	if (bad == NULL)
+		ereport(ERROR,
+				(errcode(sqlerrcode),
+				 errmsg_internal("%s", message),
+				 hint != NULL ? errhint("%s", hint) : 0));
+	*bad = (HtableBadValue) {sqlerrcode, pstrdup(message)};
 	return false;
 }
 

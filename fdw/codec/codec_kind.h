@@ -42,6 +42,7 @@ typedef struct HtableCodecState
 	HtableDecode decode_base;	/* for a domain: the decoder of the base type */
 	bool		in_key;			/* the column is a part of the row key */
 	HtableCodec *element;		/* for an array: the codec of its elements; see codec_json.c */
+	const HtableRecordSchema *record;	/* for the encodings "avro" and "protobuf" */
 	void	   *domain_checks;	/* domain_check's cache */
 	MemoryContext context;		/* lives as long as the codec */
 	bool		reads_settings; /* the type's text form depends on settings such as DateStyle */
@@ -98,6 +99,10 @@ extern const HtableCodecKind *htable_hive_binary_kind(Oid typid);
 /* These return the codec kind for state->base_type in encoding "hive" or "json", and set state->element for arrays. */
 extern const HtableCodecKind *htable_hive_kind(HtableCodecState *state, const char *column_name);
 extern const HtableCodecKind *htable_json_kind(HtableCodecState *state, const char *column_name);
+
+/* Returns the codec kind for encoding "avro" or "protobuf", and sets state->record.  Errors: 22023. */
+extern const HtableCodecKind *htable_record_kind(HtableCodecState *state, const HtableColumnOptions *options,
+												 const char *column_name);
 
 /* Returns the codec kind for encoding "binary" with the option "unsigned" or "order" 'desc'.  Errors: HV004, 22023. */
 extern const HtableCodecKind *htable_binary_offset_kind(HtableCodecState *state, const HtableColumnOptions *options,

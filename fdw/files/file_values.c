@@ -29,18 +29,6 @@
 
 /* ---- faults ---- */
 
-bool
-htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message)
-{
-	if (bad == NULL)
-		ereport(ERROR,
-				(errcode(sqlerrcode),
-				 errmsg_internal("%s", message),
-				 hint != NULL ? errhint("%s", hint) : 0));
-	*bad = (HtableBadValue) {sqlerrcode, pstrdup(message)};
-	return false;
-}
-
 char *
 htable_excerpt_for_message(rc_bytes text)
 {

@@ -119,11 +119,6 @@ typedef enum HtableTextOrigin
 extern HtableFileType *htable_file_type_create(Oid typid, int32 typmod, const HtableFileOptions *options,
 											   const char *column_name);
 
-/*
- * Reports an invalid value: fills *bad and returns false, or raises the error if `bad` is NULL.  The hint may be NULL.
- */
-extern bool htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message);
-
 /* Returns the beginning of a UTF-8 text, converted for use in an error message. */
 extern char *htable_excerpt_for_message(rc_bytes text);
 

@@ -245,7 +245,7 @@ advance_to_next_block(HtableFileReadState *read, AvroReader *reader)
 
 /* ---- records ---- */
 
-/* Sets read->record to the JSON of the record at the cursor, which does not move. */
+/* Sets read->record to the JSON of the record at the cursor, which does not move.  It shows invalid values too. */
 static void
 store_record_as_json(HtableFileReadState *read, const AvroReader *reader)
 {
@@ -254,7 +254,7 @@ store_record_as_json(HtableFileReadState *read, const AvroReader *reader)
 
 	rc_avro_read(&cursor, reader->root, &record);
 	raise_if_cursor_failed(&cursor);
-	read->record = htable_avro_to_json_lenient(&record, read->storage->record_limit);
+	htable_avro_to_json(&record, read->storage->record_limit, true, &read->record, &(HtableBadValue) {0});
 }
 
 static void

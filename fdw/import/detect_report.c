@@ -101,6 +101,9 @@ report_detected_column_type(TypeDetectionReport *report, const char *name, const
 					 format_type_be(get_atttype(report->relid, attnum)), htable_evidence_example(evidence));
 	if (class->doubt != NULL)
 		appendStringInfo(&report->lines, " (%s)", class->doubt);
+	else if (!evidence->text && class->type == RC_VALUE_UNKNOWN && evidence->min_length < evidence->max_length &&
+			 strcmp(noun, "cell") == 0)
+		appendStringInfoString(&report->lines, " (a record in encoding avro or protobuf?)");
 	if (class->null != NULL)
 		appendStringInfo(&report->lines, " (\"%s\" is NULL)", class->null);
 	if (evidence->text && class->format[0] == '\0' && class->type != RC_VALUE_UNKNOWN)

@@ -45,7 +45,8 @@ find_what_needs_verification(const HtableMigration *migration, const HtableMappi
 {
 	bool		all = htable_statement_sets_named_option(stmt, "table_name, snapshot, family, extra_families, "
 														 "key_prefix, shape, max_versions, as_of, raw, "
-														 "row_ttl, encoding, map_encoding, null, on_bad_value, key");
+														 "row_ttl, encoding, map_encoding, null, on_bad_value, key, "
+														 "schema");
 	bool		key = htable_statement_sets_named_option(stmt, "salt_buckets, on_bad_key");
 	bool		adds_rows = may_have_new_family(migration, mapping);
 	VerificationScope scope = {

@@ -74,15 +74,31 @@ static const struct config_enum_entry types_choices[] = {
 	{NULL}
 };
 
-static const struct config_enum_entry encoding_choices[] = {
-	{"text", HTABLE_ENCODING_TEXT},
-	{"binary", HTABLE_ENCODING_BINARY},
-	{"ordered", HTABLE_ENCODING_ORDERED},
-	{"phoenix", HTABLE_ENCODING_PHOENIX},
-	{"hive", HTABLE_ENCODING_HIVE},
-	{"hive_binary", HTABLE_ENCODING_HIVE_BINARY},
-	{"json", HTABLE_ENCODING_JSON},
-	{"postgres", HTABLE_ENCODING_POSTGRES},
+#define ENCODINGS_OF_VALUES \
+	{"text", HTABLE_ENCODING_TEXT}, \
+	{"binary", HTABLE_ENCODING_BINARY}, \
+	{"ordered", HTABLE_ENCODING_ORDERED}, \
+	{"phoenix", HTABLE_ENCODING_PHOENIX}, \
+	{"hive", HTABLE_ENCODING_HIVE}, \
+	{"hive_binary", HTABLE_ENCODING_HIVE_BINARY}, \
+	{"json", HTABLE_ENCODING_JSON}, \
+	{"postgres", HTABLE_ENCODING_POSTGRES}
+
+static const struct config_enum_entry encoding_choices[] = {ENCODINGS_OF_VALUES, {NULL}};
+
+/* The encodings of records need a schema for each column, so they cannot be a table's default. */
+static const struct config_enum_entry column_encoding_choices[] = {
+	ENCODINGS_OF_VALUES,
+	{"avro", HTABLE_ENCODING_AVRO},
+	{"protobuf", HTABLE_ENCODING_PROTOBUF},
+	{NULL}
+};
+
+static const struct config_enum_entry framing_choices[] = {
+	{"none", RC_AVRO_UNFRAMED},
+	{"confluent", RC_AVRO_CONFLUENT},
+	{"single_object", RC_AVRO_SINGLE_OBJECT},
+	{"container", RC_AVRO_CONTAINER},
 	{NULL}
 };
 
@@ -416,6 +432,9 @@ static const HtableOption rows[] = {
 	{ForeignTableRelationId, "map_encoding", HTABLE_OPTION_CHOICE, "text", IN_TABLE(map_encoding),
 		"Whether maps show cells as text, hexadecimal bytes or counters.",
 	.choices = map_encoding_choices},
+	{ForeignTableRelationId, "schema", HTABLE_OPTION_STRING, NULL, IN_TABLE(schema),
+		"The schema of the columns that have the option schema ':table'. It may be larger than a column's.",
+	.check = htable_check_schema_text},
 	{ForeignTableRelationId, "null", HTABLE_OPTION_STRING, NULL, IN_TABLE(null),
 		"The bytes of a cell that mean NULL. They do not apply to row keys and maps. \\xNN is a byte.",
 	.check = htable_check_value},
@@ -451,7 +470,7 @@ static const HtableOption rows[] = {
 	.check = htable_check_column},
 	{AttributeRelationId, "encoding", HTABLE_OPTION_CHOICE, NULL, IN_COLUMN(encoding),
 		"How the bytes are decoded. The default is the table's option.",
-	.choices = encoding_choices},
+	.choices = column_encoding_choices},
 	{AttributeRelationId, "order", HTABLE_OPTION_CHOICE, NULL, IN_COLUMN(order),
 		"With encodings binary, ordered and phoenix, the sort order of the bytes. In binary, desc is Long.MAX_VALUE minus a bigint or timestamp. The default is asc.",
 	.choices = order_choices},
@@ -487,6 +506,18 @@ static const HtableOption rows[] = {
 	{AttributeRelationId, "null", HTABLE_OPTION_STRING, NULL, IN_COLUMN(null),
 		"Overrides the table's option.",
 	.check = htable_check_value},
+	{AttributeRelationId, "schema", HTABLE_OPTION_STRING, NULL, IN_COLUMN(schema),
+		"With encoding avro, the writer's schema; with protobuf, a FileDescriptorSet in base64. :table refers to the table's option.",
+	.check = htable_check_schema_text},
+	{AttributeRelationId, "message", HTABLE_OPTION_STRING, NULL, IN_COLUMN(message),
+		"With encoding protobuf, the name of the message, including its package.",
+	.check = htable_check_schema_text},
+	{AttributeRelationId, "framing", HTABLE_OPTION_CHOICE, "none", IN_COLUMN(framing),
+		"With encoding avro, what surrounds the record in a cell.",
+	.choices = framing_choices},
+	{AttributeRelationId, "schema_id", HTABLE_OPTION_STRING, NULL, IN_COLUMN(schema_id),
+		"With framing confluent, the IDs of the schemas that are accepted, separated by commas. By default all are.",
+	.check = htable_check_schema_ids},
 	{AttributeRelationId, "force_null", HTABLE_OPTION_BOOLEAN, "off", IN_COLUMN(force_null),
 	"With format csv, reads the null string as NULL even if it is quoted."},
 	{AttributeRelationId, "force_not_null", HTABLE_OPTION_BOOLEAN, "off", IN_COLUMN(force_not_null),

@@ -105,8 +105,17 @@ typedef enum HtableEncoding
 	HTABLE_ENCODING_HIVE,
 	HTABLE_ENCODING_HIVE_BINARY,
 	HTABLE_ENCODING_JSON,
-	HTABLE_ENCODING_POSTGRES	/* Lossless format for every value of PostgreSQL's types. */
+	HTABLE_ENCODING_POSTGRES,	/* Lossless format for every value of PostgreSQL's types. */
+	HTABLE_ENCODING_AVRO,
+	HTABLE_ENCODING_PROTOBUF
 } HtableEncoding;
+
+/* Is a cell of the encoding a record, which is shown as JSON and cannot be written? */
+static inline bool
+htable_encoding_is_record(HtableEncoding encoding)
+{
+	return encoding == HTABLE_ENCODING_AVRO || encoding == HTABLE_ENCODING_PROTOBUF;
+}
 
 /* Does the encoding define bytes for NULL that the option "null" cannot replace? */
 static inline bool
@@ -244,6 +253,7 @@ typedef struct HtableTableOptions
 	Size		analyze_size;
 	HtableMapEncoding map_encoding;
 	char	   *null;			/* Bytes that stand for NULL, still with their escapes. */
+	char	   *schema;			/* For columns with the option schema ':table'. */
 	HtableOnBad on_bad_value;
 	HtableOnBad on_bad_key;
 	int			parallel_workers;	/* -1 if the option is not given. */
@@ -335,7 +345,23 @@ typedef struct HtableColumnOptions
 	bool		force_null;		/* force_null and force_not_null apply only to columns of CSV files. */
 	bool		force_not_null;
 	HtablePrefer prefer;
+	char	   *schema;			/* This and the following apply only to the encodings "avro" and "protobuf". */
+	char	   *message;
+	rc_avro_framing framing;
+	char	   *schema_id;
 } HtableColumnOptions;
+
+/* The parsed options of a column in encoding "avro" or "protobuf". */
+typedef struct HtableRecordSchema
+{
+	const char *column_name;
+	rc_host		host;
+	rc_avro_cell_format avro;
+	rc_protobuf_schema *protobuf;
+} HtableRecordSchema;
+
+/* Parses a column's schema in the current memory context.  Raises 22023 if it is invalid. */
+extern HtableRecordSchema *htable_record_schema(const HtableColumnOptions *options, const char *column_name);
 
 /* How an imported table maps HBase's column families to columns. */
 typedef enum HtableImportColumns

@@ -294,6 +294,12 @@ htable_column_options(Oid relid, AttrNumber attnum, const HtableTableOptions *ta
 	options->map_encoding = table->map_encoding;
 	options->on_bad_value = table->on_bad_value;
 	htable_option_resolve(AttributeRelationId, column_options_with_implied_key(relid, attnum, table->key), options);
+	if (options->schema != NULL && strcmp(options->schema, HTABLE_SCHEMA_OF_TABLE) == 0 &&
+		(options->schema = table->schema) == NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("column \"%s\" needs foreign table \"%s\" to have the option \"schema\"",
+						get_attname(relid, attnum, false), get_rel_name(relid))));
 	if (options->force_null || options->force_not_null || options->prefer != HTABLE_PREFER_AUTO ||
 		(options->column != NULL && htable_file_special(options->column) >= 0))
 		ereport(ERROR,

@@ -151,4 +151,15 @@ extern void htable_option_resolve(Oid context, List *given, void *result);
 /* White space that may surround the members of quorum, bootstrap and hosts, as in hbase-site.xml. */
 #define HTABLE_LIST_SPACE	" \t\r\n"
 
+/* ---- option_records.c ---- */
+
+/* A column's option "schema" that refers to the table's.  PostgreSQL limits only a column's options to about 8 kB. */
+#define HTABLE_SCHEMA_OF_TABLE	":table"
+
+extern const char *htable_check_schema_text(const char *value, const char **must);
+extern const char *htable_check_schema_ids(const char *value, const char **must);
+
+/* Returns why the `given` options of a column, as far as they concern records, conflict; otherwise NULL. */
+extern const char *htable_record_options_conflict(const HtableColumnOptions *options, List *given);
+
 #endif							/* HTABLE_OPTION_TABLE_H */

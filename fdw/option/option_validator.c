@@ -175,6 +175,7 @@ htable_option_check_together(Oid context, List *given)
 {
 	HtableServerOptions server = {0};
 	HtableTableOptions table = {0};
+	HtableColumnOptions of_column = {0};
 	DefElem    *column = htable_option_given(given, "column");
 	const char *word = column ? defGetString(column) : "";
 	const char *reason = NULL;
@@ -184,6 +185,8 @@ htable_option_check_together(Oid context, List *given)
 		htable_option_resolve(context, given, &server);
 	if (context == ForeignTableRelationId)
 		htable_option_resolve(context, given, &table);
+	if (context == AttributeRelationId)
+		htable_option_resolve(context, given, &of_column);
 
 	if (context == ForeignServerRelationId && htable_storage_conflict(given, &server) != NULL)
 		reason = htable_storage_conflict(given, &server);
@@ -266,11 +269,18 @@ htable_option_check_together(Oid context, List *given)
 		if (strcmp(word, ":key") == 0)
 			hint = "Use the option \"on_bad_key\" of the foreign table.";
 	}
+	else if (context == AttributeRelationId)
+		reason = htable_record_options_conflict(&of_column, given);
 	if (reason != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg_internal("%s", reason),
 				 hint ? errhint("%s", hint) : 0));
+	if (of_column.schema != NULL && strcmp(of_column.schema, HTABLE_SCHEMA_OF_TABLE) != 0)
+		htable_record_schema(&of_column, "");
+	/* A table's descriptors of Protobuf are checked with the message that a column names. */
+	if (table.schema != NULL && strchr(table.schema, '"') != NULL)
+		htable_record_schema(&(HtableColumnOptions) {.encoding = HTABLE_ENCODING_AVRO,.schema = table.schema}, "");
 }
 
 void

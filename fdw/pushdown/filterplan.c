@@ -645,6 +645,8 @@ build_compare(const HtableTest *test, const rc_host *host)
 static bool
 holds_text(const HtableColumn *column)
 {
+	if (htable_encoding_is_record(column->codec->encoding))
+		return false;
 	return column->typid == TEXTOID || column->typid == VARCHAROID || column->typid == BPCHAROID ||
 		(column->codec->encoding == HTABLE_ENCODING_TEXT && column->typid != BYTEAOID);
 }

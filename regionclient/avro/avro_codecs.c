@@ -196,5 +196,5 @@ rc_avro_codec_find(rc_bytes name, rc_avro_codec *codec, rc_error *err)
 			return RC_OK;
 		}
 	}
-	return rc_avro_set_error_with_name(err, RC_UNSUPPORTED, "Avro codec \"%s\" is not supported", name);
+	return rc_error_set_with_name(err, RC_UNSUPPORTED, "Avro codec \"%s\" is not supported", name);
 }

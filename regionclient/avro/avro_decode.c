@@ -12,7 +12,7 @@
 #define AS_TEXT(x)			#x
 #define NUMBER_TEXT(x)		AS_TEXT(x)
 
-#define BEYOND_BLOCK_MESSAGE	"a record extends beyond the end of its block"
+const char	rc_avro_beyond_block[] = "a record extends beyond the end of its block";
 
 static const rc_avro_type null_type = {.kind = RC_AVRO_NULL};
 
@@ -49,7 +49,7 @@ read_long(rc_avro_cursor *cursor)
 			return rc_avro_unzigzag(bits);
 		}
 	}
-	set_cursor_error(cursor, RC_FILE_DAMAGED, BEYOND_BLOCK_MESSAGE);
+	set_cursor_error(cursor, RC_FILE_DAMAGED, rc_avro_beyond_block);
 	return 0;
 }
 
@@ -60,7 +60,7 @@ read_bytes(rc_avro_cursor *cursor, int64_t len)
 
 	if (len < 0 || len > cursor->end - from)
 	{
-		set_cursor_error(cursor, RC_FILE_DAMAGED, len < 0 ? "a length is negative" : BEYOND_BLOCK_MESSAGE);
+		set_cursor_error(cursor, RC_FILE_DAMAGED, len < 0 ? "a length is negative" : rc_avro_beyond_block);
 		len = 0;
 	}
 	cursor->at += len;

@@ -20,8 +20,13 @@ rc_avro_unzigzag(uint64_t bits)
 
 extern void rc_avro_schema_set_calendar(rc_avro_schema *schema, rc_avro_calendar calendar);
 
-/* Fills in err from a printf format, whose single "%s" receives `name`, truncated and reduced to ASCII. */
-extern rc_status rc_avro_set_error_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name);
+/* The names of all kinds except the union, as schemas spell them. */
+extern const char *const rc_avro_kind_names[RC_AVRO_UNION];
+
+/* ---- avro_decode.c ---- */
+
+/* The fault of a cursor that has reached the end of its bytes within a value. */
+extern const char rc_avro_beyond_block[];
 
 /* ---- avro_codecs.c ---- */
 

@@ -17,9 +17,6 @@
  */
 #define MAX_TYPE_NAME_LENGTH	1024
 
-/* Maximum bytes of a name shown in an error message. */
-#define MAX_NAME_BYTES_IN_MESSAGE	80
-
 #define LOG10_OF_2		0.30102999566398120
 
 #define LENGTH_OF(array)	(sizeof(array) / sizeof((array)[0]))
@@ -60,11 +57,12 @@ typedef struct schema_parser
 {
 	rc_avro_schema *schema;
 	named_type *named;
+	int32_t		named_count;
 	rc_status	status;
 	rc_error   *err;
 } schema_parser;
 
-static const char *const kind_names[] = {
+const char *const rc_avro_kind_names[RC_AVRO_UNION] = {
 	"null", "boolean", "int", "long", "float", "double", "bytes", "string", "fixed", "enum", "record", "array", "map"
 };
 
@@ -117,20 +115,10 @@ allocate_in_schema(schema_parser *p, size_t size)
 	return memset(made + 1, 0, size);
 }
 
-rc_status
-rc_avro_set_error_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name)
-{
-	char		shown[MAX_NAME_BYTES_IN_MESSAGE + 1] = "";
-
-	for (size_t i = 0; i < name.len && i < MAX_NAME_BYTES_IN_MESSAGE; i++)
-		shown[i] = name.data[i] >= ' ' && name.data[i] <= '~' ? (char) name.data[i] : '?';
-	return rc_error_set(err, status, format, shown);
-}
-
 static void *
 fail_invalid_schema(schema_parser *p, const char *format, rc_bytes name)
 {
-	p->status = rc_avro_set_error_with_name(p->err, RC_INVALID, format, name);
+	p->status = rc_error_set_with_name(p->err, RC_INVALID, format, name);
 	return NULL;
 }
 
@@ -204,7 +192,7 @@ find_named_type_slot(schema_parser *p, full_name name)
 
 /* Registers a record, enum or fixed under its name, and changes *space to its namespace. */
 static bool
-define_named_type(schema_parser *p, const rc_json_node *object, const rc_avro_type *type, rc_bytes *space)
+define_named_type(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes *space)
 {
 	const rc_json_node *given = required_member(p, object, "name", RC_JSON_STRING);
 	const rc_json_node *own = rc_json_find_member(object, "namespace");
@@ -223,7 +211,9 @@ define_named_type(schema_parser *p, const rc_json_node *object, const rc_avro_ty
 		return false;
 	(*link)->name = name;
 	(*link)->type = type;
-	*space = name.space;
+	type->space = *space = name.space;
+	type->name = name.simple;
+	type->ordinal = p->named_count++;
 	return true;
 }
 
@@ -234,7 +224,7 @@ resolve_type_name(schema_parser *p, rc_bytes name, rc_bytes space)
 
 	for (size_t i = 0; i < LENGTH_OF(primitives); i++)
 	{
-		if (rc_bytes_equal(name, rc_bytes_cstr(kind_names[i])))
+		if (rc_bytes_equal(name, rc_bytes_cstr(rc_avro_kind_names[i])))
 			return &primitives[i];
 	}
 	found = *find_named_type_slot(p, resolve_name(space, name));
@@ -380,11 +370,11 @@ parse_type_from_object(schema_parser *p, const rc_json_node *object, rc_bytes sp
 	size_t		kind = 0;
 	rc_avro_type *type;
 
-	while (kind < LENGTH_OF(kind_names) && !json_string_equals(name, kind_names[kind]))
+	while (kind < LENGTH_OF(rc_avro_kind_names) && !json_string_equals(name, rc_avro_kind_names[kind]))
 		kind++;
 	if (json_string_equals(name, "error"))
 		kind = RC_AVRO_RECORD;
-	if (kind == LENGTH_OF(kind_names))
+	if (kind == LENGTH_OF(rc_avro_kind_names))
 		return parse_type_in_attribute(p, object, "type", space);
 	if ((type = allocate_in_schema(p, sizeof(*type))) == NULL)
 		return NULL;

@@ -260,6 +260,19 @@ rc_error_set(rc_error *err, rc_status status, const char *message,...)
 	return status;
 }
 
+/* Maximum bytes of a name shown in an error message. */
+#define MAX_NAME_BYTES_IN_MESSAGE	80
+
+rc_status
+rc_error_set_with_name(rc_error *err, rc_status status, const char *format, rc_bytes name)
+{
+	char		shown[MAX_NAME_BYTES_IN_MESSAGE + 1] = "";
+
+	for (size_t i = 0; i < name.len && i < MAX_NAME_BYTES_IN_MESSAGE; i++)
+		shown[i] = name.data[i] >= ' ' && name.data[i] <= '~' ? (char) name.data[i] : '?';
+	return rc_error_set(err, status, format, shown);
+}
+
 bool
 rc_bytes_contain(rc_bytes text, const char *part)
 {

@@ -479,7 +479,7 @@ find_rival(const rc_value_set *set, rc_value_type type)
 	if (type != RC_VALUE_UNKNOWN && rc_values_all_match(set, ends_like_record) &&
 		(is_float ? set->n >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && set->values[set->n / 2].data[set->width - 1] != 0 :
 		 small * 2 < set->n || rc_values_all_match(set, is_first_union_branch)))
-		return "Protobuf, Avro or encoding binary?";
+		return "encoding avro or protobuf, or binary?";
 	return NULL;
 }
 

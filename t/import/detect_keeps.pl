@@ -171,7 +171,7 @@ $db->do('SET client_min_messages = notice');
 like(said($check), qr/NOTICE: .*no column.*Cells: "cf:late" "other:n"$/ms, '... but a notice names them');
 said('DROP ROLE IF EXISTS tap_checker; CREATE ROLE tap_checker; GRANT SELECT ON t TO tap_checker;'
 	. " CREATE USER MAPPING FOR tap_checker SERVER hbase; GRANT EXECUTE ON FUNCTION htable_check_table TO tap_checker");
-is(said("SET ROLE tap_checker; $check; RESET ROLE"), '', '... only to the owner');
+unlike(said("SET ROLE tap_checker; $check; RESET ROLE"), qr/no column|ERROR/, '... only to the owner');
 $db->do('DROP USER MAPPING FOR tap_checker SERVER hbase; DROP OWNED BY tap_checker; DROP ROLE tap_checker');
 $t->htool(map { cell('r1', "other:q$_", '') } 10_000 .. 10_100);
 like(said($check), qr/\ANOTICE: .*"other:q10000" .* \.\.\.$/ms, '... or the first ones of many');

@@ -246,6 +246,15 @@ ok($pg->arrives('prices', 'prices_here', 'k, price, views'), 'rows that differ i
 is($pg->value("SELECT string_agg(what, ' ') FROM fired"), 'of_price:b',
 	'UPDATE OF fires only for a column that has changed');
 
+# ---- records in cells ----
+
+declare('events', 'text', q(v jsonb OPTIONS (encoding 'avro', schema '{"type": "map", "values": "int"}'),)
+	. q( bytes bytea OPTIONS (column 'v')));
+$pg->run(q(INSERT INTO events (k, bytes) VALUES ('a', '\x02026e0200')), "SELECT htable_mirror('events', 'events_here')",
+	"CREATE INDEX ON events_here ((v->>'n'))", q(INSERT INTO events (k, bytes) VALUES ('b', '\x02026e0400')),
+	q(UPDATE events SET bytes = '\x00' WHERE k = 'a'), "SELECT htable_mirror_wait('events_here')");
+is(rows_of('events_here'), 'a={} b={"n": 2}', 'a mirror holds the JSON of records');
+
 # ---- bulk loads, which HBase does not ship ----
 
 HTableBulk::use_staging($pg->db, 'hbase');

@@ -63,7 +63,7 @@ bench_main() {
         bench_release
         exec "$ROOT/bench/commits" "${@:2}"
     fi
-    case ${1:-} in --mirror | --snapshot | --storage | --bulk | --keys | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
+    case ${1:-} in --mirror | --snapshot | --storage | --bulk | --keys | --records | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
 }
 

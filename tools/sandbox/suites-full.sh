@@ -32,6 +32,7 @@ previous_release servers,tools        the last release's SQL tests and scripts, 
 exclusive_writes servers,tools        the scripts of writing, with the option "exclusive" on all their tables
 clients          servers              applications of SQLAlchemy and Django
 fastavro         servers              t/full/fastavro.pl on files that Python's fastavro writes
+records          servers              t/full/records.pl on cells that fastavro and Google's Protobuf library write
 duckdb           servers              t/full/duckdb.pl on Parquet files that DuckDB pipes into COPY
 spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
 scale_out        servers              examples/scale-out on three PostgreSQL servers, by postgres_fdw and Spark
@@ -59,7 +60,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|duckdb|spark|scale_out|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -135,6 +136,7 @@ suites_open_full() {
     lane beside suite_beside
     suite_part clients suite_python orm sqlalchemy_story django_story
     suite_part fastavro suite_fastavro
+    suite_part records suite_records
     suite_part duckdb suite_duckdb
     suite_part spark suite_spark
     suite_part scale_out suite_scale_out
@@ -175,7 +177,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/duckdb|full/spark|full/scale_out|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
@@ -229,6 +231,8 @@ suite_with_requirements() {
 }
 
 suite_fastavro() { suite_with_requirements fastavro; }
+
+suite_records() { suite_with_requirements records; }
 
 suite_duckdb() { suite_with_requirements duckdb; }
 

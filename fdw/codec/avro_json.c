@@ -1,0 +1,111 @@
+/*
+ * avro_json.c
+ * Converts Avro values to JSON.
+ *
+ * The output matches to_jsonb of the corresponding SQL value, in the time zone UTC.  It is not Avro's own JSON
+ * encoding, which wraps the branches of unions and ignores logical types.
+ */
+#include "records.h"
+
+typedef struct AvroWalk
+{
+	rc_avro_cursor cursor;
+	HtableJsonBuilder *json;
+	bool		raw_fallback;		/* Whether to write an invalid value as its stored number or bytes. */
+} AvroWalk;
+
+static bool
+write_string(AvroWalk *walk, rc_bytes text, bool is_key)
+{
+	if (walk->raw_fallback && !htable_avro_check_utf8(text, walk->json->bad))
+		return htable_json_bytes(walk->json, text, is_key);
+	return htable_json_string(walk->json, text, is_key);
+}
+
+static bool
+write_value_of_logical_type(AvroWalk *walk, const rc_avro_value *value)
+{
+	const rc_avro_type *type = value->type;
+	StringInfoData text = {palloc(MAXDATELEN + 1), .maxlen = MAXDATELEN + 1};
+
+	if (!htable_avro_append_text_form(value, true, &text, walk->json->bad))
+		return walk->raw_fallback && (type->kind == RC_AVRO_INT || type->kind == RC_AVRO_LONG ?
+									  htable_json_integer(walk->json, value->integer) :
+									  htable_json_bytes(walk->json, value->bytes, false));
+	return type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL ?
+		htable_json_number(walk->json, text.data) :
+		htable_json_string(walk->json, htable_bytes_view(text.data, text.len), false);
+}
+
+static bool write_value(AvroWalk *walk, const rc_avro_value *value);
+
+/* Writes the record field, map entry or array item at the cursor.  `name` is NULL for an array item. */
+static bool
+write_member(AvroWalk *walk, const rc_bytes *name, const rc_avro_type *type)
+{
+	rc_avro_value part;
+
+	rc_avro_begin_value(&walk->cursor, type, &part);
+	return (name == NULL || write_string(walk, *name, true)) && write_value(walk, &part);
+}
+
+/* Writes a record or map as a JSON object, or an array as a JSON array. */
+static bool
+write_object_or_array(AvroWalk *walk, const rc_avro_type *type)
+{
+	rc_bytes	map_key;
+	rc_bytes   *key = type->kind == RC_AVRO_MAP ? &map_key : NULL;
+	int64_t		left = 0;
+	bool		good = htable_json_bracket(walk->json,
+										   type->kind == RC_AVRO_ARRAY ? WJB_BEGIN_ARRAY : WJB_BEGIN_OBJECT);
+
+	check_stack_depth();
+	for (int i = 0; good && type->kind == RC_AVRO_RECORD && i < type->count; i++)
+		good = write_member(walk, &type->names[i], type->parts[i]);
+	while (good && type->kind != RC_AVRO_RECORD && rc_avro_next_item(&walk->cursor, &left, key))
+		good = write_member(walk, key, type->parts[0]);
+	return good && htable_json_bracket(walk->json, type->kind == RC_AVRO_ARRAY ? WJB_END_ARRAY : WJB_END_OBJECT);
+}
+
+static bool
+write_value(AvroWalk *walk, const rc_avro_value *value)
+{
+	rc_avro_kind kind = value->type->kind;
+
+	if (kind >= RC_AVRO_RECORD)
+		return write_object_or_array(walk, value->type);
+	if (kind == RC_AVRO_STRING || kind == RC_AVRO_ENUM)
+		return write_string(walk, value->bytes, false);
+	if (value->type->logical != RC_AVRO_PLAIN)
+		return write_value_of_logical_type(walk, value);
+	if (kind == RC_AVRO_INT || kind == RC_AVRO_LONG)
+		return htable_json_integer(walk->json, value->integer);
+	if (kind == RC_AVRO_FLOAT || kind == RC_AVRO_DOUBLE)
+		return htable_json_float(walk->json, value->real, kind == RC_AVRO_FLOAT);
+	if (kind == RC_AVRO_BOOLEAN)
+		return htable_json_boolean(walk->json, value->integer != 0);
+	return kind == RC_AVRO_NULL ? htable_json_null(walk->json) : htable_json_bytes(walk->json, value->bytes, false);
+}
+
+bool
+htable_avro_build_json(HtableJsonBuilder *json, const rc_avro_value *value, bool raw_fallback)
+{
+	AvroWalk	walk = {.json = json,.raw_fallback = raw_fallback};
+
+	if (value->type->kind >= RC_AVRO_RECORD)
+		walk.cursor = rc_avro_cursor_of(value->bytes);
+	if (!write_value(&walk, value))
+		return false;
+	Assert(walk.cursor.status == RC_OK && walk.cursor.at == walk.cursor.end);
+	return true;
+}
+
+bool
+htable_avro_to_json(const rc_avro_value *value, Size limit, bool raw_fallback, rc_bytes *json, HtableBadValue *bad)
+{
+	HtableJsonBuilder builder = {false, Min(limit, MaxAllocSize - 1), PG_INT64_MAX, bad};
+	bool		good = htable_avro_build_json(&builder, value, raw_fallback);
+
+	*json = htable_bytes_view(builder.text.data, builder.text.len);
+	return good;
+}

@@ -1,0 +1,177 @@
+/*
+ * codec_record.c
+ *		The read-only encodings "avro" and "protobuf": a cell is a record, which the column shows as JSON.
+ *
+ * The schema is parsed when the codec is made, and the codec's copies share it.  A record that exceeds a limit is a bad
+ * value like any other, so that on_bad_value and htable_check_table apply to it.
+ */
+#include "codec_kind.h"
+#include "records.h"
+
+#include "catalog/pg_type.h"
+
+/* Maximum size of a decompressed container and of a record's JSON: several times HBase's default limit for a cell. */
+#define MAX_DECODED_BYTES	(64 * 1024 * 1024)
+
+/* The range of google.protobuf.Timestamp, the years 1 to 9999, in seconds since 1970 (timestamp.proto). */
+#define MIN_TIMESTAMP_SECONDS	INT64CONST(-62135596800)
+#define MAX_TIMESTAMP_SECONDS	INT64CONST(253402300799)
+#define NANOS_PER_SECOND		1000000000
+
+static HtableJsonBuilder
+begin_json(const HtableCodecState *state, HtableBadValue *bad)
+{
+	return (HtableJsonBuilder) {state->base_type == JSONBOID, MAX_DECODED_BYTES, RC_PROTOBUF_MAX_TOKENS, bad, bad};
+}
+
+static bool
+report_bad_record(const char *what, const rc_error *err, const char *remark, HtableBadValue *bad)
+{
+	bool		is_too_large = err->status == RC_TOO_LARGE || err->status == RC_FILE_TOO_LARGE;
+
+	htable_codec_check_memory(err->status);
+	return htable_bad_value(bad, is_too_large ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_INVALID_BINARY_REPRESENTATION,
+							is_too_large ? "%s exceeds a limit: %s%s" : "invalid %s: %s%s", what, err->message, remark);
+}
+
+/* ---- Avro ---- */
+
+/* Returns a remark for an error message if a cell begins as it would with another framing, and otherwise "". */
+static const char *
+remark_on_framing(rc_avro_framing framing, const char *data, Size len)
+{
+	if (framing != RC_AVRO_CONTAINER && len >= 4 && memcmp(data, "Obj\x01", 4) == 0)
+		return "; it may need framing 'container'";
+	if (framing != RC_AVRO_SINGLE_OBJECT && len >= 10 && memcmp(data, "\xC3\x01", 2) == 0)
+		return "; it may need framing 'single_object'";
+	return framing != RC_AVRO_CONFLUENT && len >= 5 && memcmp(data, "\0\0", 2) == 0 ?
+		"; it may need framing 'confluent'" : "";
+}
+
+static bool
+decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	HtableCodecState *state = (HtableCodecState *) codec;
+	const rc_avro_cell_format *format = &state->record->avro;
+	HtableJsonBuilder json = begin_json(state, bad);
+	rc_avro_file *container = NULL;
+	rc_avro_value record;
+	rc_error	err;
+	bool		good;
+
+	if (format->framing == RC_AVRO_CONTAINER &&
+		(container = rc_avro_file_open(&htable_codec_host, MAX_DECODED_BYTES)) == NULL)
+		htable_codec_check_memory(RC_NO_MEMORY);
+	if (rc_avro_read_cell(format, container, htable_bytes_view(data, len), &record, &err) == RC_OK)
+		good = htable_avro_build_json(&json, &record, false) && htable_json_finish(&json, value);
+	else
+		good = report_bad_record("Avro record", &err, remark_on_framing(format->framing, data, len), bad);
+	rc_avro_file_close(container);
+	return good;
+}
+
+/* ---- Protobuf ---- */
+
+/* Adds a timestamp in the form of Protobuf's own JSON: in UTC, with 0, 3, 6 or 9 digits after the seconds. */
+static bool
+add_timestamp(HtableJsonBuilder *json, int64 seconds, int32 nanos)
+{
+	pg_time_t	time = seconds;
+	struct pg_tm *tm;
+	char	   *text;
+	Size		len;
+
+	if (seconds < MIN_TIMESTAMP_SECONDS || seconds > MAX_TIMESTAMP_SECONDS || nanos < 0 || nanos >= NANOS_PER_SECOND)
+		return htable_bad_value(json->bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
+								"Protobuf timestamp is out of range: " INT64_FORMAT " s and %d ns", seconds, nanos);
+	tm = pg_gmtime(&time);
+	text = psprintf("%04d-%02d-%02dT%02d:%02d:%02d.%09dZ", tm->tm_year + 1900, tm->tm_mon + 1, tm->tm_mday,
+					tm->tm_hour, tm->tm_min, tm->tm_sec, nanos);
+	len = strlen(text) - (nanos == 0 ? 10 : nanos % 1000000 == 0 ? 6 : nanos % 1000 == 0 ? 3 : 0);
+	text[len - 1] = 'Z';
+	return htable_json_string(json, htable_bytes_view(text, len), false);
+}
+
+static bool
+add_protobuf_token(HtableJsonBuilder *json, const rc_protobuf_token *token)
+{
+	static const JsonbIteratorToken brackets[] = {
+		[RC_PROTOBUF_BEGIN_OBJECT] = WJB_BEGIN_OBJECT, [RC_PROTOBUF_END_OBJECT] = WJB_END_OBJECT,
+		[RC_PROTOBUF_BEGIN_ARRAY] = WJB_BEGIN_ARRAY, [RC_PROTOBUF_END_ARRAY] = WJB_END_ARRAY
+	};
+	bool		is_huge = token->kind == RC_PROTOBUF_UNSIGNED && token->integer < 0;
+	const char *text;
+
+	switch (token->kind)
+	{
+		case RC_PROTOBUF_STRING:
+			return htable_json_string(json, token->bytes, token->is_key);
+		case RC_PROTOBUF_BYTES:
+			return htable_json_bytes(json, token->bytes, false);
+		case RC_PROTOBUF_FLOAT:
+		case RC_PROTOBUF_DOUBLE:
+			return htable_json_float(json, token->real, token->kind == RC_PROTOBUF_FLOAT);
+		case RC_PROTOBUF_TIMESTAMP:
+			return add_timestamp(json, token->integer, token->nanos);
+		case RC_PROTOBUF_BOOLEAN:
+			return !token->is_key ? htable_json_boolean(json, token->integer != 0) :
+				htable_json_string(json, htable_text_bytes(token->integer != 0 ? "true" : "false"), true);
+		case RC_PROTOBUF_INTEGER:
+		case RC_PROTOBUF_UNSIGNED:
+			if (!token->is_key && !is_huge)
+				return htable_json_integer(json, token->integer);
+			text = is_huge ? psprintf(UINT64_FORMAT, (uint64) token->integer) : psprintf(INT64_FORMAT, token->integer);
+			return token->is_key ? htable_json_string(json, htable_text_bytes(text), true) :
+				htable_json_number(json, text);
+		default:
+			return htable_json_bracket(json, brackets[token->kind]);
+	}
+}
+
+static bool
+decode_protobuf(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
+{
+	HtableCodecState *state = (HtableCodecState *) codec;
+	HtableJsonBuilder json = begin_json(state, bad);
+	rc_protobuf_token *tokens;
+	size_t		count;
+	rc_error	err;
+	bool		good = true;
+
+	if (rc_protobuf_decode(&htable_codec_host, state->record->protobuf, htable_bytes_view(data, len), &tokens, &count,
+						   &err) != RC_OK)
+		return report_bad_record("Protobuf message", &err, "", bad);
+	for (size_t i = 0; i < count && good; i++)
+		good = add_protobuf_token(&json, &tokens[i]);
+	pfree(tokens);
+	return good && htable_json_finish(&json, value);
+}
+
+/* ---- the codec ---- */
+
+static void
+refuse_to_encode(HtableCodec *codec, Datum value, StringInfo out)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot write column \"%s\", whose encoding \"%s\" is read-only",
+					((HtableCodecState *) codec)->record->column_name, htable_encoding_name(codec->encoding)),
+			 errhint("Write the cell through a column of type bytea.")));
+}
+
+const HtableCodecKind *
+htable_record_kind(HtableCodecState *state, const HtableColumnOptions *options, const char *column_name)
+{
+	static const HtableCodecKind avro = {JSONBOID, decode_avro, refuse_to_encode};
+	static const HtableCodecKind protobuf = {JSONBOID, decode_protobuf, refuse_to_encode};
+
+	if (state->in_key)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("row key column \"%s\" cannot have encoding \"%s\"", column_name,
+						htable_encoding_name(options->encoding))));
+	if (state->base_type != JSONBOID && state->base_type != JSONOID && state->base_type != TEXTOID)
+		return NULL;
+	state->record = htable_record_schema(options, column_name);
+	return options->encoding == HTABLE_ENCODING_AVRO ? &avro : &protobuf;
+}

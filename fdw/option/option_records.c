@@ -1,0 +1,116 @@
+/*
+ * option_records.c
+ *		Checks and parses the options of the encodings "avro" and "protobuf".
+ */
+#include "option_table.h"
+
+#include "utils/builtins.h"
+
+/* Maximum number of digits of a schema's ID, which Confluent's framing stores as a positive int. */
+#define MAX_SCHEMA_ID_DIGITS	9
+
+/* Parses a list of IDs into `ids`, unless that is NULL.  Returns their number, or 0 if the list is malformed. */
+static int
+parse_schema_ids(const char *list, uint32_t *ids)
+{
+	for (int n = 0;; n++, list++)
+	{
+		Size		digits = strspn(list += strspn(list, " "), "0123456789");
+
+		if (digits == 0 || digits > MAX_SCHEMA_ID_DIGITS)
+			return 0;
+		if (ids != NULL)
+			ids[n] = atoi(list);
+		list += digits + strspn(list + digits, " ");
+		if (*list != ',')
+			return *list == '\0' ? n + 1 : 0;
+	}
+}
+
+const char *
+htable_check_schema_ids(const char *value, const char **must)
+{
+	*must = "numbers that are separated by commas";
+	return parse_schema_ids(value, NULL) == 0 ? "The value is not such a list." : NULL;
+}
+
+const char *
+htable_check_schema_text(const char *value, const char **must)
+{
+	*must = "a schema or the name of a message";
+	return value[0] == '\0' ? "The value is empty." : NULL;
+}
+
+const char *
+htable_record_options_conflict(const HtableColumnOptions *options, List *given)
+{
+	static const char *const of_records[] = {"schema", "message", "framing", "schema_id", NULL};
+	static const char *const of_scalars[] = {"format", "length", "unsigned", "order", "element", "phoenix_type", NULL};
+	bool		is_avro = options->encoding == HTABLE_ENCODING_AVRO;
+	const char *name;
+
+	if (!htable_encoding_is_record(options->encoding))
+		return (name = htable_option_first_given(given, of_records)) == NULL ? NULL :
+			psprintf("\"%s\" needs \"encoding\" to be \"avro\" or \"protobuf\"", name);
+	if ((name = htable_option_first_given(given, of_scalars)) != NULL)
+		return psprintf("\"%s\" has no meaning for a record", name);
+	if (is_avro == (options->message != NULL))
+		return "\"message\" and \"encoding\" \"protobuf\" need each other";
+	if (!is_avro && htable_option_given(given, "framing") != NULL)
+		return "\"framing\" needs \"encoding\" to be \"avro\"";
+	if (options->schema_id != NULL && options->framing != RC_AVRO_CONFLUENT)
+		return "\"schema_id\" needs \"framing\" to be \"confluent\"";
+	if (options->framing == RC_AVRO_CONTAINER)
+		return options->schema == NULL ? NULL : "\"schema\" has no meaning for a container, which has its own";
+	return options->schema == NULL ? "the encodings \"avro\" and \"protobuf\" need \"schema\"" : NULL;
+}
+
+static rc_bytes
+option_as_utf8(const char *value)
+{
+	return htable_text_bytes(pg_server_to_any(value, (int) strlen(value), PG_UTF8));
+}
+
+static rc_status
+parse_descriptors(const rc_host *host, const HtableColumnOptions *options, rc_protobuf_schema **schema, rc_error *err)
+{
+	bytea	   *bytes;
+
+	if (strpbrk(options->schema, "{;.\"") != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("option \"schema\" of encoding \"protobuf\" is not in base64"),
+				 errhint("Compile the .proto file with protoc --descriptor_set_out, "
+						 "and convert the result to base64.")));
+	bytes = DatumGetByteaPP(DirectFunctionCall2(binary_decode, CStringGetTextDatum(options->schema),
+												CStringGetTextDatum("base64")));
+	return rc_protobuf_schema_parse(host, htable_bytes_view(VARDATA_ANY(bytes), VARSIZE_ANY_EXHDR(bytes)),
+									option_as_utf8(options->message), schema, err);
+}
+
+HtableRecordSchema *
+htable_record_schema(const HtableColumnOptions *options, const char *column_name)
+{
+	HtableRecordSchema *record = palloc0(sizeof(HtableRecordSchema));
+	uint32_t   *ids = options->schema_id != NULL ? palloc_array(uint32_t, strlen(options->schema_id)) : NULL;
+	rc_avro_schema *avro = NULL;
+	rc_status	status = RC_OK;
+	rc_error	err;
+
+	record->host = htable_memory_host(CurrentMemoryContext);
+	record->column_name = pstrdup(column_name);
+	record->avro = (rc_avro_cell_format) {options->framing, ids, ids ? parse_schema_ids(options->schema_id, ids) : 0};
+	if (options->encoding == HTABLE_ENCODING_PROTOBUF)
+		status = parse_descriptors(&record->host, options, &record->protobuf, &err);
+	else if (options->framing != RC_AVRO_CONTAINER)
+		status = rc_avro_schema_parse(&record->host, option_as_utf8(options->schema), &avro, &err);
+	if (status != RC_OK)
+		ereport(ERROR,
+				(errcode(status == RC_NO_MEMORY ? ERRCODE_OUT_OF_MEMORY :
+						 status == RC_TOO_LARGE ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_INVALID_PARAMETER_VALUE),
+				 errmsg("invalid value for option \"schema\": %s", err.message)));
+	record->avro.root = avro != NULL ? rc_avro_schema_root(avro) : NULL;
+	if (options->framing == RC_AVRO_SINGLE_OBJECT)
+		record->avro.fingerprint = rc_avro_fingerprint(record->avro.root);
+	return record;
+}

@@ -1,0 +1,172 @@
+/*
+ * avro_cell.c
+ *		Finds the Avro value in a cell, behind the framing that its writer has put around it.
+ *
+ * Upstream: "Single-object encoding" and "Parsing Canonical Form for Schemas" of the specification, and "Wire format"
+ * in the manual of Confluent's Schema Registry.
+ */
+#include "avro_parts.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define SINGLE_OBJECT_MARKER	"\xC3\x01"
+#define CONFLUENT_MAGIC			0
+
+/* The fingerprint of an empty text in CRC-64-AVRO, which is also its polynomial. */
+#define EMPTY_FINGERPRINT		UINT64_C(0xC15D213AA4D7A795)
+
+/* ---- fingerprints ---- */
+
+/* The canonical form is hashed while it is written. */
+typedef struct fingerprinter
+{
+	uint64_t	hash;
+	int32_t		defined;		/* Number of named types whose definition has been written. */
+} fingerprinter;
+
+static void
+put_bytes(fingerprinter *f, rc_bytes bytes)
+{
+	for (size_t i = 0; i < bytes.len; i++)
+	{
+		f->hash ^= bytes.data[i];
+		for (int bit = 0; bit < 8; bit++)
+			f->hash = f->hash >> 1 ^ (f->hash & 1 ? EMPTY_FINGERPRINT : 0);
+	}
+}
+
+/* Puts a name between two pieces of JSON. */
+static void
+put_name(fingerprinter *f, const char *before, rc_bytes name, const char *after)
+{
+	put_bytes(f, rc_bytes_cstr(before));
+	put_bytes(f, name);
+	put_bytes(f, rc_bytes_cstr(after));
+}
+
+static void
+put_canonical_form(fingerprinter *f, const rc_avro_type *type)
+{
+	static const char *const before_parts[] = {
+		[RC_AVRO_FIXED] = "\",\"size\":", [RC_AVRO_ENUM] = "\",\"symbols\":[", [RC_AVRO_RECORD] = "\",\"fields\":[",
+		[RC_AVRO_ARRAY] = "\",\"items\":", [RC_AVRO_MAP] = "\",\"values\":"
+	};
+	bool		is_named = type->kind >= RC_AVRO_FIXED && type->kind <= RC_AVRO_RECORD;
+	bool		is_reference = is_named && type->ordinal < f->defined;
+	char		size[16];
+
+	if (is_named)
+	{
+		put_name(f, is_reference ? "\"" : "{\"name\":\"", type->space, type->space.len > 0 ? "." : "");
+		put_name(f, "", type->name, is_reference ? "\"" : "\",");
+		f->defined += !is_reference;
+	}
+	if (is_reference)
+		return;
+	if (type->kind == RC_AVRO_UNION)
+		put_bytes(f, rc_bytes_cstr("["));
+	else
+		put_name(f, type->kind < RC_AVRO_FIXED ? "\"" : is_named ? "\"type\":\"" : "{\"type\":\"",
+				 rc_bytes_cstr(rc_avro_kind_names[type->kind]),
+				 type->kind < RC_AVRO_FIXED ? "\"" : before_parts[type->kind]);
+	for (int32_t i = 0; i < type->count; i++)
+	{
+		put_bytes(f, rc_bytes_cstr(i > 0 ? "," : ""));
+		if (type->kind == RC_AVRO_ENUM)
+			put_name(f, "\"", type->names[i], "\"");
+		if (type->kind == RC_AVRO_RECORD)
+			put_name(f, "{\"name\":\"", type->names[i], "\",\"type\":");
+		if (type->kind != RC_AVRO_ENUM)
+			put_canonical_form(f, type->parts[i]);
+		put_bytes(f, rc_bytes_cstr(type->kind == RC_AVRO_RECORD ? "}" : ""));
+	}
+	snprintf(size, sizeof(size), "%" PRId32 "}", type->size);
+	put_bytes(f, rc_bytes_cstr(type->kind < RC_AVRO_FIXED ? "" : type->kind == RC_AVRO_FIXED ? size : is_named ? "]}" :
+							   type->kind == RC_AVRO_UNION ? "]" : "}"));
+}
+
+uint64_t
+rc_avro_fingerprint(const rc_avro_type *root)
+{
+	fingerprinter f = {EMPTY_FINGERPRINT, 0};
+
+	put_canonical_form(&f, root);
+	return f.hash;
+}
+
+/* ---- framings ---- */
+
+static rc_status
+skip_confluent_header(const rc_avro_cell_format *format, rc_reader *cell, rc_error *err)
+{
+	uint8_t		magic = rc_reader_u8(cell);
+	uint32_t	id = rc_reader_u32(cell);
+	bool		is_listed = format->nids == 0;
+
+	if (cell->failed || magic != CONFLUENT_MAGIC)
+		return rc_error_set(err, RC_FILE_DAMAGED, "it does not begin with a zero byte and the ID of a schema");
+	for (size_t i = 0; i < format->nids; i++)
+		is_listed |= format->ids[i] == id;
+	return is_listed ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "its schema has the unlisted ID %" PRIu32, id);
+}
+
+static rc_status
+skip_single_object_header(const rc_avro_cell_format *format, rc_reader *cell, rc_error *err)
+{
+	bool		has_marker = rc_reader_skip_if_next(cell, SINGLE_OBJECT_MARKER);
+	uint64_t	fingerprint = __builtin_bswap64(rc_reader_u64(cell));
+
+	if (cell->failed || !has_marker)
+		return rc_error_set(err, RC_FILE_DAMAGED, "it does not begin with the marker of a single object");
+	if (fingerprint != format->fingerprint)
+		return rc_error_set(err, RC_FILE_DAMAGED, "its schema has the fingerprint %016" PRIx64 ", not %016" PRIx64,
+							fingerprint, format->fingerprint);
+	return RC_OK;
+}
+
+/* Replaces *bytes by the container's only value, and *root by its schema. */
+static rc_status
+open_container(rc_avro_file *file, rc_bytes *bytes, const rc_avro_type **root, rc_error *err)
+{
+	rc_avro_block block = {0};
+	rc_status	status = rc_avro_file_read_header(file, bytes, root, err);
+
+	while ((status == RC_OK && block.count == 0 && bytes->len > 0) || status == RC_INTERRUPTED)
+		status = rc_avro_file_read_block(file, bytes, &block, err);
+	if (status == RC_AGAIN)
+		return rc_error_set(err, RC_FILE_DAMAGED, "its container is cut short");
+	if (status == RC_OK && (block.count != 1 || bytes->len > 0))
+		return rc_error_set(err, RC_FILE_DAMAGED, "its container does not have exactly one value");
+	*bytes = block.data;
+	return status;
+}
+
+rc_status
+rc_avro_read_cell(const rc_avro_cell_format *format, rc_avro_file *container, rc_bytes cell, rc_avro_value *value,
+				  rc_error *err)
+{
+	const rc_avro_type *root = format->root;
+	rc_status	status = RC_OK;
+	rc_avro_cursor cursor;
+	rc_reader	r;
+
+	rc_reader_init(&r, cell);
+	if (format->framing == RC_AVRO_CONFLUENT)
+		status = skip_confluent_header(format, &r, err);
+	else if (format->framing == RC_AVRO_SINGLE_OBJECT)
+		status = skip_single_object_header(format, &r, err);
+	cell = rc_reader_bytes(&r, rc_reader_left(&r));
+	if (format->framing == RC_AVRO_CONTAINER)
+		status = open_container(container, &cell, &root, err);
+	if (status != RC_OK)
+		return status;
+	cursor = rc_avro_cursor_of(cell);
+	rc_avro_read(&cursor, root, value);
+	if (cursor.status != RC_OK)
+		return rc_error_set(err, cursor.status, "%s",
+							cursor.fault == rc_avro_beyond_block ? "it is too short for the schema" : cursor.fault);
+	if (cursor.at != cursor.end)
+		return rc_error_set(err, RC_FILE_DAMAGED, "it has bytes left over after the schema's last value");
+	return RC_OK;
+}

@@ -1,0 +1,216 @@
+# record_cells.pl - Avro and Protobuf cells read as JSON in every shape, are never misread, and keep their bytes.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use Compress::Raw::Zlib ();
+use HTableLanding;
+use HTableRecords qw(avro_container avro_string bytes_field descriptor_set message_descriptor number_field varint
+	zigzag);
+use HTableSnapshots;
+use HTableTest qw(messages_of put);
+use Test::More;
+
+my $t = HTableTest->begin('record_cells');
+my $db = $t->connect;
+my $table = $t->table('rows');
+$t->htool("create\t$table\tcf,VERSIONS=3;mob,IS_MOB=true,MOB_THRESHOLD=2");
+$db->do("LOAD 'htable_fdw'; SET client_min_messages = warning");
+my $lake = HTableLanding->new($db);
+my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
+my $prefix = 0;
+
+sub rows { my ($query) = @_; return $lake->outcome($query // 'SELECT e FROM t') =~ tr/\n/ /r }
+
+# Declares the foreign table t over new rows 1, 2, ... with these cells.  Its column e has the options.
+sub declare
+{
+	my ($column, $options, @cells) = @_;
+	my ($type, $list) = $column =~ /^(\w+) (.*)/s;
+	my $family = $options =~ s/mob//  ? 'mob' : 'cf';
+	$prefix++;
+	my $outcome = rows("DROP FOREIGN TABLE IF EXISTS t CASCADE; CREATE FOREIGN TABLE t ($key, e $type OPTIONS ($list),"
+		. " raw bytea OPTIONS (column 'e'), n int) SERVER hbase OPTIONS (table_name '$table', family '$family',"
+		. " key_prefix '$prefix:', write_mode 'transaction'" . ($options ? ", $options)" : ')') . '; SELECT');
+	$db->do('INSERT INTO t (k, raw) VALUES '
+		. join ', ', map { "('$_', '\\x" . unpack('H*', $cells[ $_ - 1 ]) . "')" } 1 .. @cells) if @cells;
+	return $outcome;
+}
+
+sub read_cells { my ($column, @cells) = @_; declare($column, '', @cells); return rows() }
+
+# ---- Avro ----
+
+my $schema = '{"type": "record", "name": "Sale", "namespace": "shop", "fields": [{"name": "id", "type": "long"},'
+	. ' {"name": "note", "type": ["null", "string"]},'
+	. ' {"name": "at", "type": {"type": "long", "logicalType": "timestamp-millis"}}]}';
+my $avro = "encoding 'avro', schema '$schema'";
+my $sale = zigzag(-7) . zigzag(1) . avro_string("a\"\xC3\xA9") . zigzag(1500);
+my $text = qq({"id":-7,"note":"a\\"\xC3\xA9","at":"1970-01-01T00:00:01.5+00:00"});
+my $jsonb = rows("SELECT '$text'::jsonb");
+
+is(read_cells("$_ $avro", $sale), $_ eq 'jsonb' ? $jsonb : $text, "an Avro record reads as $_") for qw(json text jsonb);
+$lake->declare("r text OPTIONS (column ':record')",
+	"path '" . $lake->put('sale.avro', avro_container($schema, 'null', 1, $sale)) . "'");
+is(rows('TABLE arrived'), $text, '... and as in a landing file');
+is(read_cells(qq(jsonb encoding 'avro', schema '["null", "double"]'), "\0", "\2" . pack('d<', 9**9**9)),
+	'null "Infinity"', 'a schema need not be a record');
+
+# The fingerprint of "int" in the specification's test data is 8247732601305521295.
+my $fingerprint = pack 'Q<', 8_247_732_601_305_521_295;
+my $int = q(jsonb encoding 'avro', schema '{"type": "int"}');
+my $container = "jsonb encoding 'avro', framing 'container'";
+for (
+	[ 'Confluent framing', "jsonb $avro, framing 'confluent'", "\0\0\0\1\2$sale", $jsonb ],
+	[ '... with a listed ID', "$int, framing 'confluent', schema_id '7, 258'", "\0\0\0\1\2\2", 1 ],
+	[ 'a single object', "$int, framing 'single_object'", "\xC3\x01$fingerprint\2", 1 ],
+	[ 'a container', $container, avro_container($schema, 'null', 1, $sale), $jsonb ],
+	[ 'an unlisted ID', "$int, framing 'confluent', schema_id '7'", "\0\0\0\1\2\2", qr/^22P03 .*ID 258/ ],
+	[ 'another fingerprint', "jsonb $avro, framing 'single_object'", "\xC3\x01$fingerprint$sale",
+		qr/^22P03 .*fingerprint/ ],
+	[ 'bytes left over', "jsonb $avro", "$sale\0", qr/^22P03 .*left over.*column "e".*key "\d+:1"/ ],
+	[ 'a cut record', "jsonb $avro", substr($sale, 0, -1), qr/^22P03 .*too short/ ],
+	[ 'an empty cell', "jsonb $avro", '', qr/^22P03 / ],
+	[ 'a missing framing', "$int, framing 'confluent'", "\2", qr/^22P03 .*zero byte/ ],
+	[ 'an undeclared framing', "jsonb $avro", "\0\0\0\1\2$sale", qr/^22P03 .*framing 'confluent'/ ],
+	[ 'a container of two records', $container, avro_container($schema, 'null', 2, $sale x 2),
+		qr/^22P03 .*exactly one/ ],
+	[ 'invalid UTF-8', q(text encoding 'avro', schema '"string"'), avro_string("\xFF"), qr/^22021 / ],
+	[ 'a zero character in jsonb', q(jsonb encoding 'avro', schema '"string"'), avro_string("\0"), qr/^22P05 / ],
+	[ '... and in json', q(json encoding 'avro', schema '"string"'), avro_string("\0"), '"\u0000"' ])
+{
+	my ($what, $column, $cell, $expected) = @$_;
+	my $got = read_cells($column, $cell);
+	ref $expected ? like($got, $expected, "refused: $what") : is($got, $expected, "read: $what");
+}
+
+# ---- Protobuf ----
+
+my $order = message_descriptor('Order', [ order_id => 1, 'uint64' ], [ name => 2, 'string' ],
+	[ counts => 3, 'int32', 3 ], [ at => 4, '.google.protobuf.Timestamp' ], [ part => 5, '.shop.Order' ],
+	[ parts => 6, '.shop.Order', 3 ], [ blob => 7, 'bytes' ]);
+my $descriptors = descriptor_set('proto3', $order);
+my $protobuf = "encoding 'protobuf', schema '$descriptors', message 'shop.Order'";
+my $defaults = '"name":"","counts":[],"parts":[],"blob":"\\\\x"}';
+
+is(read_cells("text $protobuf", ''), qq({"order_id":0,$defaults), 'an empty cell is a message of defaults');
+is(read_cells("text $protobuf", number_field(1, ~0) . number_field(99, 1)),
+	qq({"order_id":18446744073709551615,$defaults), 'integers are exact, and unknown fields are skipped');
+declare("jsonb $protobuf", '', number_field(3, -1) . bytes_field(3, "\1\2") . bytes_field(5, number_field(1, 5))
+	. bytes_field(4, number_field(1, 86_400) . number_field(2, 5000)) . bytes_field(5, bytes_field(7, "\xFF")));
+is(rows(q(SELECT e->'counts', e->>'at', e->'part'->'order_id', (e->'part'->>'blob')::bytea::text FROM t)),
+	'[-1, 1, 2]|1970-01-02T00:00:00.000005Z|5|\xff', 'packed and single items are joined, and messages merged');
+like(read_cells("jsonb $protobuf", $_->[1]), $_->[2], "refused: $_->[0]") for
+	[ 'a cut message', substr(bytes_field(2, 'abc'), 0, -1), qr/^22P03 .*cut short.*column "e"/ ],
+	[ 'a group without an end', varint(9 << 3 | 3), qr/^22P03 / ],
+	[ 'a timestamp after 9999', bytes_field(4, number_field(1, 1 << 40)), qr/^22008 / ];
+my $required = descriptor_set('proto2', message_descriptor('Order', [ a => 1, 'int32', 2 ], [ b => 2, 'int32' ]));
+is(read_cells("json encoding 'protobuf', schema '$required', message 'shop.Order'", number_field(1, 0)), '{"a":0}',
+	'an absent optional field is left out');
+like(read_cells("json encoding 'protobuf', schema '$required', message 'shop.Order'", ''),
+	qr/^22P03 .*required field "a"/, 'refused: a message without a required field');
+
+# ---- limits ----
+
+my $deep = '';
+$deep = bytes_field(5, $deep) for 1 .. 200;
+my $deflater = Compress::Raw::Zlib::Deflate->new(-WindowBits => -15, -AppendOutput => 1);
+my $bomb = '';
+$deflater->deflate("\0" x 1_000_000, $bomb) for 1 .. 70;
+$deflater->flush($bomb);
+my $list = q({"type": "record", "name": "L", "fields": [{"name": "next", "type": ["null", "L"]}]});
+my $long_names = qq({"type": "array", "items": {"type": "enum", "name": "E", "symbols": ["@{[ 'A' x 1000 ]}"]}});
+$db->do("SET statement_timeout = '30s'");
+for my $type (qw(jsonb text))
+{
+	like(read_cells("$type $_->[1]", $_->[2]), qr/^54000 /, "$type: $_->[0] exceeds a limit") for
+		[ 'a deep message', $protobuf, $deep ],
+		[ 'a nest of unknown groups', $protobuf, varint(9 << 3 | 3) x 100_000 ],
+		[ 'a flood of defaults', $protobuf, bytes_field(6, '') x 1_000_000 ],
+		[ 'a deep record', "encoding 'avro', schema '$list'", "\2" x 100_000 . "\0" ],
+		[ 'an array of nulls', q(encoding 'avro', schema '{"type": "array", "items": "null"}'),
+			zigzag(1 << 50) . "\0" ],
+		[ 'a repeated long symbol', "encoding 'avro', schema '$long_names'", zigzag(100_000) . "\0" x 100_001 ],
+		[ 'a compressed container', "encoding 'avro', framing 'container'",
+			avro_container('"int"', 'deflate', 1, $bomb) ];
+}
+
+# ---- bad cells ----
+
+declare("jsonb $protobuf", '', '', "\xFF", $deep);
+is(rows('SELECT count(*), count(raw) FROM t'), '3|3', 'a query that does not need the column decodes no cell');
+is(rows(q{SELECT good, bad FROM htable_check_table('t') WHERE column_name = 'e'}), '1|2', 'a check counts bad cells');
+$db->do("ALTER FOREIGN TABLE t OPTIONS (on_bad_value 'null')");
+is(rows('SELECT k FROM t WHERE e IS NULL ORDER BY k'), '2 3', 'on_bad_value makes them NULL');
+
+# ---- declarations ----
+
+like(declare("jsonb $_->[0]", ''), qr/^22023 .*$_->[1]/, "DDL refuses: $_->[1]") for
+	[ "encoding 'avro'", 'need "schema"' ], [ q(encoding 'avro', schema '{"type": "nothing"}'), 'not defined' ],
+	[ "schema '$schema'", 'needs "encoding"' ], [ "$avro, message 'm'", 'need each other' ],
+	[ "$avro, schema_id '1'", '"confluent"' ], [ "$avro, framing 'confluent', schema_id '1,'", 'schema_id' ],
+	[ "$avro, framing 'container'", 'has its own' ], [ "$avro, format 'canonical'", 'no meaning' ],
+	[ "$protobuf, framing 'none'", '"framing" needs' ], [ $protobuf =~ s/shop\.Order/Order/r, 'no message "Order"' ],
+	[ "encoding 'protobuf', schema 'syntax = \"proto3\";', message 'm'", 'not in base64' ],
+	[ "encoding 'protobuf', schema '////', message 'm'", 'no FileDescriptorSet' ],
+	map { [ "encoding 'protobuf', schema '$_->[0]', message 'shop.Order'", $_->[1] ] }
+		[ descriptor_set('editions', $order), 'neither in proto2' ],
+		[ descriptor_set('proto3', message_descriptor('Order', [ a => 1, '.x.Y' ])), 'include_imports' ];
+like(declare("jsonb $avro", "encoding 'avro'"), qr/^22023 /, "a table's default encoding cannot be a record");
+like(declare("jsonb encoding 'avro', schema ':table'", q(schema '"nothing"')), qr/^22023 /,
+	"DDL checks a table's schema");
+like(declare("int $avro", '') . rows(), qr/HV004 .*jsonb, json or text/, 'the column must have a type for JSON');
+like(declare("jsonb column ':key', $avro", '') . rows(), qr/22023 /, 'a row key is no record');
+like(declare("jsonb encoding 'avro', schema ':table'", '') . rows(), qr/22023 .*to have the option "schema"/,
+	"a reference to the table's schema needs one");
+my $large = $schema =~ s/\{/'{"doc": "' . join('', map { chr 97 + rand 26 } 1 .. 30_000) . '", '/er;
+declare("jsonb encoding 'avro', schema ':table'", "schema '$large'", $sale);
+is(rows(), $jsonb, "... which may exceed the size of a column's options");
+
+# ---- writing ----
+
+for my $type (qw(jsonb text))
+{
+	my $odd = "\x08\x81\x00" . number_field(99, 1);
+	declare("$type $protobuf", "on_bad_value 'null'", $odd, "\xFF", '');
+	like(rows("$_; SELECT"), qr/^0A000 .*column "e".*HINT: .*bytea/, "$type: refused: $_") for
+		"INSERT INTO t (k, e) VALUES ('9', '{}')", "UPDATE t SET e = '{}' WHERE k = '1'", "UPDATE t SET e = '{}'",
+		"INSERT INTO t (k, n) VALUES ('1', 1) ON CONFLICT (k) DO UPDATE SET e = '{}'";
+	$db->do($_) for 'UPDATE t SET n = 1', "UPDATE t SET e = e WHERE k <> '2'", "UPDATE t SET k = 'x' || k",
+		"INSERT INTO t (k, n) VALUES ('x1', 2) ON CONFLICT (k) DO UPDATE SET n = EXCLUDED.n";
+	is(rows('SELECT k, raw::text, n FROM t ORDER BY k'), 'x1|\x' . unpack('H*', $odd) . '|2 x2|\xff|1 x3|\x|1',
+		'... and other changes, also of the row key, keep the bytes');
+	$db->do(q(UPDATE t SET raw = '\x0805' WHERE k = 'x2'; DELETE FROM t WHERE e::jsonb->>'order_id' <> '5'));
+	is(rows('SELECT k FROM t'), 'x2', '... which a bytea column writes, and a predicate on a field sees');
+}
+
+# ---- shapes, MOB families, snapshots and imports ----
+
+declare("text $avro, framing 'confluent'", 'mob', "\0\0\0\0\1$sale");
+$t->htool("flush\t$table");
+is(rows("SELECT k FROM t WHERE e = '$text' AND e LIKE '{%' AND e IS NOT NULL"), 1, 'predicates see the JSON of a MOB');
+my $history = $t->table('history');
+$t->htool("create\t$history\tcf,VERSIONS=3",
+	map { put($history, "k$_", 'cf', 'e', number_field(1, 10**$_) . bytes_field(2, 'n'), $_), } 1, 3);
+$t->htool(put($history, 'k1', 'cf', 'e', number_field(1, 20), 2));
+my $snapshots = HTableSnapshots->new($t, $db, $history);
+$snapshots->take($history);
+my $at = "at bigint OPTIONS (column ':timestamp')";
+for ([ 'row', "e jsonb OPTIONS ($protobuf)", '20 1000' ],
+	[ 'versions', "$at, e jsonb OPTIONS ($protobuf)", '10 20 1000' ],
+	[ 'cells', "$at, e jsonb OPTIONS (column ':value', $protobuf)", '10 20 1000' ])
+{
+	my ($shape, $columns, $expected) = @$_;
+	$snapshots->declare($history, "$key, $columns", "family 'cf', shape '$shape'");
+	is(rows("SELECT e->'order_id' FROM $_ ORDER BY 1"), $expected, "shape $shape of the $_ table") for qw(live kept);
+}
+$db->do('SET client_min_messages = notice');
+like(messages_of($db, qq(IMPORT FOREIGN SCHEMA "default" LIMIT TO ("$history") FROM SERVER hbase INTO public)
+	. " OPTIONS (types 'detect')"), qr/e bytea: .*encoding avro or protobuf/,
+	'an import names the encodings of records');
+
+$db->disconnect;
+$t->finish;
+done_testing();
