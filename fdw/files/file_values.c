@@ -401,18 +401,22 @@ rewrite_date_year_first(const HtableFileType *type, rc_bytes *text, HtableBadVal
 }
 
 /*
- * Returns the number of exactly `digits` digits at `offset`, which must follow `separator` unless `offset` is 0.
- * Returns -1 if there is no such number.
+ * Returns the number in the `digits` digits at `offset`, which must follow `separator` unless `offset` is 0.  Returns
+ * -1 if there is no such number.  The caller checks what follows it.
  */
 static inline int
 parse_fixed_digits_at(rc_bytes text, Size offset, Size digits, char separator)
 {
 	int			number = 0;
 
-	if (count_digits_at(text, offset) != digits || (offset > 0 && text.data[offset - 1] != separator))
+	if (offset + digits > text.len || (offset > 0 && text.data[offset - 1] != separator))
 		return -1;
-	for (Size i = 0; i < digits; i++)
-		number = number * 10 + (text.data[offset + i] - '0');
+	for (Size i = offset; i < offset + digits; i++)
+	{
+		if (text.data[i] < '0' || text.data[i] > '9')
+			return -1;
+		number = number * 10 + (text.data[i] - '0');
+	}
 	return number;
 }
 

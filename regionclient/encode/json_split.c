@@ -33,7 +33,7 @@ skip_digits(const uint8_t *at, const uint8_t *end)
 	return at > from ? at : NULL;
 }
 
-static inline const uint8_t *
+static inline __attribute__((always_inline)) const uint8_t *
 skip_number(const uint8_t *at, const uint8_t *end)
 {
 	at += peek(at, end) == '-';
