@@ -17,7 +17,10 @@ my $t = HTableTest->begin('duckdb');
 my $db = $t->connect;
 my $table = $t->table('person');
 my $directory = File::Temp->newdir;
-local $ENV{PATH} = dirname($python) . ":$ENV{PATH}";
+
+# The package's launcher names the directory in which it was installed, so the program itself is used.
+my ($programs) = glob dirname($python) . '/../lib/python*/site-packages/duckdb_cli';
+local $ENV{PATH} = "$programs:$ENV{PATH}";
 local $ENV{PGDATABASE} = $db->{pg_db};
 
 sub text_of
@@ -50,7 +53,7 @@ write_parquet('a', "SELECT 'p' || i AS id, 'n' AS nama, 1 AS umur FROM range(" .
 	# DuckDB buffers its output, so a wrapper imitates a failure halfway.
 	local $ENV{PATH} = "$directory:$ENV{PATH}";
 	open my $wrapper, '>', "$directory/duckdb" or die "duckdb: $!\n";
-	print {$wrapper} "#!/bin/sh\n'" . dirname($python) . qq{/duckdb' "\$@" | head -n 1500\nexit 1\n};
+	print {$wrapper} "#!/bin/sh\n" . qq{'$programs/duckdb' "\$@" | head -n 1500\nexit 1\n};
 	close $wrapper or die "duckdb: $!\n";
 	chmod 0755, "$directory/duckdb";
 	ok(!load(), 'so does a failure of DuckDB halfway');
