@@ -24,7 +24,8 @@ typedef struct rc_protobuf_schema rc_protobuf_schema;
 
 /*
  * Finds the message of a full name, such as "shop.Order", and the types that it uses in a serialized FileDescriptorSet.
- * The host and the descriptors must outlive the schema.  Fails with RC_INVALID or RC_NO_MEMORY.
+ * Without a name, it only checks the set.  The host and the descriptors must outlive the schema.  Fails with RC_INVALID
+ * or RC_NO_MEMORY.
  */
 extern rc_status rc_protobuf_schema_parse(const rc_host *host, rc_bytes descriptors, rc_bytes message_name,
 										  rc_protobuf_schema **schema, rc_error *err);

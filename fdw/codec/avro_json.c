@@ -11,6 +11,7 @@ typedef struct AvroWalk
 {
 	rc_avro_cursor cursor;
 	HtableJsonBuilder *json;
+	StringInfoData scratch;		/* The text of the last value of a logical type; empty until there is one. */
 	bool		raw_fallback;		/* Whether to write an invalid value as its stored number or bytes. */
 } AvroWalk;
 
@@ -26,15 +27,19 @@ static bool
 write_value_of_logical_type(AvroWalk *walk, const rc_avro_value *value)
 {
 	const rc_avro_type *type = value->type;
-	StringInfoData text = {palloc(MAXDATELEN + 1), .maxlen = MAXDATELEN + 1};
+	StringInfo	text = &walk->scratch;
 
-	if (!htable_avro_append_text_form(value, true, &text, walk->json->bad))
+	if (text->data == NULL)
+		initStringInfo(text);
+	resetStringInfo(text);
+	if (!htable_avro_append_text_form(value, true, text, walk->json->bad))
 		return walk->raw_fallback && (type->kind == RC_AVRO_INT || type->kind == RC_AVRO_LONG ?
 									  htable_json_integer(walk->json, value->integer) :
 									  htable_json_bytes(walk->json, value->bytes, false));
 	return type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL ?
-		htable_json_number(walk->json, text.data) :
-		htable_json_string(walk->json, htable_bytes_view(text.data, text.len), false);
+		htable_json_number(walk->json, text->data) :
+		htable_json_string(walk->json, htable_text_bytes(walk->json->is_jsonb ? pstrdup(text->data) : text->data),
+						   false);
 }
 
 static bool write_value(AvroWalk *walk, const rc_avro_value *value);

@@ -48,6 +48,22 @@ remark_on_framing(rc_avro_framing framing, const char *data, Size len)
 		"; it may need framing 'confluent'" : "";
 }
 
+/* Warns once if the cells of a scan have several schemas, which no option has declared to be alike. */
+static void
+warn_of_second_schema(HtableCodecState *state, const uint8 *cell)
+{
+	int64		id = (int64) cell[1] << 24 | cell[2] << 16 | cell[3] << 8 | cell[4];
+
+	if (state->schema_id > 0 && state->schema_id != id + 1)
+		ereport(WARNING,
+				(errmsg("column \"%s\" reads the Avro schemas with the IDs " INT64_FORMAT
+						" and " INT64_FORMAT " as one",
+						state->record->column_name, state->schema_id - 1, id),
+				 errhint("List the IDs whose fields and their order are those of the option \"schema\" "
+						 "in the option \"schema_id\".")));
+	state->schema_id = state->schema_id == 0 || state->schema_id == id + 1 ? id + 1 : -1;
+}
+
 static bool
 decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
@@ -67,6 +83,8 @@ decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	else
 		good = report_bad_record("Avro record", &err, remark_on_framing(format->framing, data, len), bad);
 	rc_avro_file_close(container);
+	if (format->framing == RC_AVRO_CONFLUENT && format->nids == 0 && len > sizeof(uint32) && data[0] == '\0')
+		warn_of_second_schema(state, (const uint8 *) data);
 	return good;
 }
 
@@ -140,7 +158,8 @@ decode_protobuf(HtableCodec *codec, const char *data, Size len, Datum *value, Ht
 
 	if (rc_protobuf_decode(&htable_codec_host, state->record->protobuf, htable_bytes_view(data, len), &tokens, &count,
 						   &err) != RC_OK)
-		return report_bad_record("Protobuf message", &err, "", bad);
+		return report_bad_record("Protobuf message", &err,
+								 len > 0 && data[0] == '\0' ? "; Confluent's framing is read only for Avro" : "", bad);
 	for (size_t i = 0; i < count && good; i++)
 		good = add_protobuf_token(&json, &tokens[i]);
 	pfree(tokens);

@@ -72,6 +72,8 @@ htable_json_bracket(HtableJsonBuilder *json, JsonbIteratorToken bracket)
 		appendStringInfoChar(&json->text, bracket == WJB_BEGIN_ARRAY ? '[' : bracket == WJB_END_ARRAY ? ']' :
 							 bracket == WJB_BEGIN_OBJECT ? '{' : '}');
 	}
+	/* An object or array takes as much memory as several values. */
+	json->values_left--;
 	return make_room(json, 0);
 }
 
@@ -118,7 +120,7 @@ htable_json_string(HtableJsonBuilder *json, rc_bytes utf8, bool is_key)
 	}
 	if (unlikely(memchr(utf8.data, '\0', utf8.len) != NULL))
 		return htable_bad_value(json->bad, ERRCODE_UNTRANSLATABLE_CHARACTER,
-								"a string has a zero character, which jsonb cannot hold, unlike json and text");
+								"a string has a zero character, which jsonb cannot hold");
 	string = htable_text_to_server((const char *) utf8.data, utf8.len, &len, json->bad);
 	return string != NULL &&
 		push_scalar(json, (JsonbValue) {jbvString, .val.string = {(int) len, unconstify(char *, string)}}, is_key);
@@ -128,12 +130,16 @@ bool
 htable_json_bytes(HtableJsonBuilder *json, rc_bytes bytes, bool is_key)
 {
 	char	   *text;
+	bool		good;
 
 	if (2 * bytes.len > json->bytes_left)
 		return make_room(json, 2 * bytes.len);
 	text = memcpy(palloc(2 + 2 * bytes.len), "\\x", 2);
 	hex_encode((const char *) bytes.data, bytes.len, text + 2);
-	return htable_json_string(json, htable_bytes_view(text, 2 + 2 * bytes.len), is_key);
+	good = htable_json_string(json, htable_bytes_view(text, 2 + 2 * bytes.len), is_key);
+	if (!json->is_jsonb)
+		pfree(text);
+	return good;
 }
 
 bool
@@ -169,7 +175,8 @@ htable_json_float(HtableJsonBuilder *json, double number, bool is_single)
 	else
 		double_to_shortest_decimal_buf(number, text);
 	return isfinite(number) ? htable_json_number(json, text) :
-		htable_json_string(json, htable_text_bytes(pstrdup(text)), false);
+		htable_json_string(json, htable_text_bytes(isnan(number) ? "NaN" : number > 0 ? "Infinity" : "-Infinity"),
+						   false);
 }
 
 bool

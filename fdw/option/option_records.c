@@ -6,9 +6,6 @@
 
 #include "utils/builtins.h"
 
-/* Maximum number of digits of a schema's ID, which Confluent's framing stores as a positive int. */
-#define MAX_SCHEMA_ID_DIGITS	9
-
 /* Parses a list of IDs into `ids`, unless that is NULL.  Returns their number, or 0 if the list is malformed. */
 static int
 parse_schema_ids(const char *list, uint32_t *ids)
@@ -17,7 +14,7 @@ parse_schema_ids(const char *list, uint32_t *ids)
 	{
 		Size		digits = strspn(list += strspn(list, " "), "0123456789");
 
-		if (digits == 0 || digits > MAX_SCHEMA_ID_DIGITS)
+		if (digits == 0 || strtoul(list, NULL, 10) > PG_INT32_MAX)
 			return 0;
 		if (ids != NULL)
 			ids[n] = atoi(list);
@@ -68,7 +65,8 @@ htable_record_options_conflict(const HtableColumnOptions *options, List *given)
 static rc_bytes
 option_as_utf8(const char *value)
 {
-	return htable_text_bytes(pg_server_to_any(value, (int) strlen(value), PG_UTF8));
+	return value == NULL ? (rc_bytes) {NULL, 0} :
+		htable_text_bytes(pg_server_to_any(value, (int) strlen(value), PG_UTF8));
 }
 
 static rc_status
@@ -76,7 +74,7 @@ parse_descriptors(const rc_host *host, const HtableColumnOptions *options, rc_pr
 {
 	bytea	   *bytes;
 
-	if (strpbrk(options->schema, "{;.\"") != NULL)
+	if (strpbrk(options->schema, "{;.-_\"") != NULL)
 		ereport(ERROR,
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("option \"schema\" of encoding \"protobuf\" is not in base64"),
@@ -108,7 +106,8 @@ htable_record_schema(const HtableColumnOptions *options, const char *column_name
 		ereport(ERROR,
 				(errcode(status == RC_NO_MEMORY ? ERRCODE_OUT_OF_MEMORY :
 						 status == RC_TOO_LARGE ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_INVALID_PARAMETER_VALUE),
-				 errmsg("invalid value for option \"schema\": %s", err.message)));
+				 errmsg("invalid value for option \"schema\": %s", err.message),
+				 column_name[0] != '\0' ? errdetail("It is the schema of column \"%s\".", column_name) : 0));
 	record->avro.root = avro != NULL ? rc_avro_schema_root(avro) : NULL;
 	if (options->framing == RC_AVRO_SINGLE_OBJECT)
 		record->avro.fingerprint = rc_avro_fingerprint(record->avro.root);

@@ -278,9 +278,10 @@ htable_option_check_together(Oid context, List *given)
 				 hint ? errhint("%s", hint) : 0));
 	if (of_column.schema != NULL && strcmp(of_column.schema, HTABLE_SCHEMA_OF_TABLE) != 0)
 		htable_record_schema(&of_column, "");
-	/* A table's descriptors of Protobuf are checked with the message that a column names. */
-	if (table.schema != NULL && strchr(table.schema, '"') != NULL)
-		htable_record_schema(&(HtableColumnOptions) {.encoding = HTABLE_ENCODING_AVRO,.schema = table.schema}, "");
+	if (table.schema != NULL)
+		htable_record_schema(&(HtableColumnOptions) {
+			.encoding = strchr("{[\"", table.schema[strspn(table.schema, " \t\r\n")]) != NULL ?
+			HTABLE_ENCODING_AVRO : HTABLE_ENCODING_PROTOBUF,.schema = table.schema}, "");
 }
 
 void

@@ -74,6 +74,7 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 		htable_route_rereads(modify);
 	if (modify->operation == CMD_UPDATE)
 		htable_update_begin(modify);
+	htable_refuse_stale_records(modify, change->set, returning);
 	if (modify->apply == NULL)
 		return;
 	change->store = htable_rowstore_find(modify->estate->es_query_cxt,

@@ -504,10 +504,10 @@ encode_columns(HtableEncoder *encoder, TupleTableSlot *slot, const HtableStoredR
 	for (int i = 0; i < encoder->ncells; i++)
 	{
 		HtableColumn *column = encoder->cells[i];
+		bool		may_keep = !bms_is_member(i, encoder->shared) || htable_encoding_is_record(column->codec->encoding);
 
 		encoder->nulls[i] = slot->tts_isnull[column->attnum - 1] ||
-			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1],
-						 stored == NULL || bms_is_member(i, encoder->shared) ? NULL : stored, rows);
+			!encode_cell(encoder, column, slot->tts_values[column->attnum - 1], may_keep ? stored : NULL, rows);
 		if (encoder->nulls[i])
 			encode_null(encoder, i, stored, rows);
 	}

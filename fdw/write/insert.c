@@ -119,6 +119,7 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	Bitmapset  *named = htable_upsert_named_columns(modify);
 
 	modify->insert = insert;
+	htable_refuse_stale_records(modify, named, returning);
 	insert->stamps = mapping->timestamp != NULL &&
 		htable_returns_column(returning, mapping->timestamp->attnum);
 	insert->upsert = mapping->options->insert_mode == HTABLE_INSERT_MODE_UPSERT && on_conflict == ONCONFLICT_NONE;

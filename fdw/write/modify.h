@@ -321,6 +321,9 @@ extern bool htable_has_no_checks_or_generated(Relation rel);
 /* Does RETURNING show the column, or the row as a whole? */
 extern bool htable_returns_column(List *returning, AttrNumber attnum);
 
+/* Raises 0A000 if a `written` column has the cell of a record's column, whose old value the statement would read. */
+extern void htable_refuse_stale_records(const HtableModify *modify, const Bitmapset *written, List *returning);
+
 /* Stores the timestamp that was chosen for a written row in its slot, for RETURNING. */
 extern void htable_return_timestamp(const HtableMapping *mapping, TupleTableSlot *slot, int64 timestamp);
 

@@ -169,6 +169,51 @@ htable_upsert_check_columns(HtableModify *modify, const ModifyTable *plan, Bitma
 	}
 }
 
+/* Returns whether RETURNING, a constraint, a policy or a generated column reads a column of the written row. */
+static bool
+written_row_is_read_at(const HtableModify *modify, AttrNumber attnum, List *returning)
+{
+	const TupleConstr *constraints = RelationGetDescr(modify->relinfo->ri_RelationDesc)->constr;
+	List	   *exprs = list_copy(returning);
+	ListCell   *lc;
+
+	foreach(lc, modify->relinfo->ri_WithCheckOptions)
+		exprs = lappend(exprs, lfirst_node(WithCheckOption, lc)->qual);
+	for (int i = 0; constraints != NULL && i < constraints->num_check; i++)
+		exprs = lappend(exprs, stringToNode(constraints->check[i].ccbin));
+	for (int i = 0; constraints != NULL && i < constraints->num_defval; i++)
+		exprs = lappend(exprs, stringToNode(constraints->defval[i].adbin));
+	return htable_returns_column(exprs, attnum);
+}
+
+void
+htable_refuse_stale_records(const HtableModify *modify, const Bitmapset *written, List *returning)
+{
+	const HtableMapping *mapping = modify->mapping;
+
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *record = mapping->columns[i];
+
+		if (record == NULL || record->codec == NULL || !htable_encoding_is_record(record->codec->encoding))
+			continue;
+		for (int j = 0; j < mapping->natts; j++)
+		{
+			const HtableColumn *other = mapping->columns[j];
+
+			if (j != i && other != NULL && bms_is_member(j + 1, written) && other->kind == record->kind &&
+				rc_bytes_equal(other->family, record->family) && rc_bytes_equal(other->qualifier, record->qualifier) &&
+				written_row_is_read_at(modify, record->attnum, returning))
+				ereport(ERROR,
+						(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+						 errmsg("cannot write column \"%s\", whose cell is the record in column \"%s\"",
+								other->name, record->name),
+						 errdetail("RETURNING, a constraint, a policy or a generated column would see the old record."),
+						 errhint("Write the cell through a foreign table that does not declare the record.")));
+		}
+	}
+}
+
 Bitmapset *
 htable_upsert_assumed_nulls(const HtableModify *modify, TupleTableSlot *slot)
 {

@@ -150,7 +150,7 @@ next_wire_field(message_decoder *d, rc_reader *r, uint32_t group, rc_field *fiel
 		return false;
 	tag = rc_field_varint(r);
 	begin = r->at;
-	*field = (rc_field) {(uint32_t) (tag >> 3), (uint32_t) (tag & 7)};
+	*field = (rc_field) {.number = (uint32_t) (tag >> 3), .type = (uint32_t) (tag & 7)};
 	require_well_formed(d, field->number != 0 && tag <= UINT32_MAX);
 	if (is_number(field->type))
 	{
@@ -230,7 +230,7 @@ emit_number(message_decoder *d, const rc_protobuf_member *field, uint64_t bits, 
 static void
 emit_timestamp(message_decoder *d, occurrence_range parts)
 {
-	rc_protobuf_token token = {RC_PROTOBUF_TIMESTAMP};
+	rc_protobuf_token token = {.kind = RC_PROTOBUF_TIMESTAMP};
 	rc_field	field;
 	rc_reader	r;
 
@@ -275,7 +275,7 @@ emit_repeated_field(message_decoder *d, const rc_protobuf_member *field, occurre
 	uint32_t	wire_type = wire_type_of(field->kind);
 	rc_reader	r;
 
-	emit(d, (rc_protobuf_token) {is_map ? RC_PROTOBUF_BEGIN_OBJECT : RC_PROTOBUF_BEGIN_ARRAY});
+	emit(d, (rc_protobuf_token) {.kind = is_map ? RC_PROTOBUF_BEGIN_OBJECT : RC_PROTOBUF_BEGIN_ARRAY});
 	for (size_t i = parts.first; i < parts.first + parts.count && d->status == RC_OK; i++)
 	{
 		rc_reader_init(&r, occurrence_at(d, i)->bytes);
@@ -290,7 +290,7 @@ emit_repeated_field(message_decoder *d, const rc_protobuf_member *field, occurre
 				emit_number(d, field, bits, false);
 		}
 	}
-	emit(d, (rc_protobuf_token) {is_map ? RC_PROTOBUF_END_OBJECT : RC_PROTOBUF_END_ARRAY});
+	emit(d, (rc_protobuf_token) {.kind = is_map ? RC_PROTOBUF_END_OBJECT : RC_PROTOBUF_END_ARRAY});
 }
 
 /* ---- messages ---- */
@@ -321,7 +321,7 @@ collect_occurrences(message_decoder *d, const rc_protobuf_type *type, occurrence
 	rc_reader	r;
 
 	for (size_t i = 0; i < type->oneofs && take_steps(d, 1); i++)
-		rc_buf_put(&d->stack, &(occurrence) {NULL}, sizeof(occurrence));
+		rc_buf_put(&d->stack, &(occurrence) {0}, sizeof(occurrence));
 	for (size_t i = 0; i < parts.count && take_steps(d, 1); i++)
 	{
 		for (rc_reader_init(&r, occurrence_at(d, parts.first + i)->bytes); next_wire_field(d, &r, 0, &wire);)
@@ -364,11 +364,12 @@ emit_message(message_decoder *d, const rc_protobuf_type *type, occurrence_range 
 	is_skipped = collect_occurrences(d, type, parts) && is_map_entry;
 	end = RC_COUNT(d->stack, occurrence);
 	if (!is_map_entry)
-		emit(d, (rc_protobuf_token) {RC_PROTOBUF_BEGIN_OBJECT});
+		emit(d, (rc_protobuf_token) {.kind = RC_PROTOBUF_BEGIN_OBJECT});
 	for (size_t i = 0; i < type->count && !is_skipped && take_steps(d, 1); i++)
 	{
 		const rc_protobuf_member *field = &d->members[type->first + i];
-		occurrence	chosen = field->oneof >= 0 ? *occurrence_at(d, base + (size_t) field->oneof) : (occurrence) {field};
+		occurrence	chosen = field->oneof >= 0 ? *occurrence_at(d, base + (size_t) field->oneof) :
+			(occurrence) {.field = field};
 		occurrence_range own = {next, 0};
 
 		/* Of a oneof, only the occurrences since its last member began count. */
@@ -388,7 +389,7 @@ emit_message(message_decoder *d, const rc_protobuf_type *type, occurrence_range 
 			emit_value(d, field, own, is_map_entry && i == 0);
 	}
 	if (!is_map_entry)
-		emit(d, (rc_protobuf_token) {RC_PROTOBUF_END_OBJECT});
+		emit(d, (rc_protobuf_token) {.kind = RC_PROTOBUF_END_OBJECT});
 	d->stack.len = base * sizeof(occurrence);
 	d->depth--;
 }

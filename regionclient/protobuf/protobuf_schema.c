@@ -173,7 +173,7 @@ read_field(schema_parser *p, const rc_protobuf_type *message, rc_bytes descripto
 	rc_protobuf_member field = {
 		name_of(p, descriptor), (int32_t) number, oneof.number != 0 ? (int32_t) oneof.value : -1,
 		(rc_protobuf_kind) kind, label == LABEL_REPEATED, label == LABEL_REQUIRED,
-		!message->is_proto3 || is_message || oneof.number != 0
+		!message->is_proto3 || is_message || oneof.number != 0, NULL
 	};
 
 	if (number < 1 || number > INT32_MAX || kind < RC_TYPE_DOUBLE || kind >= RC_TYPE_TIMESTAMP ||
@@ -226,7 +226,7 @@ read_members(schema_parser *p, rc_protobuf_type *type)
 	for (; next_descriptor(p, &r, type->is_enum ? ENUM_VALUE : MESSAGE_FIELD, &descriptor); type->count++)
 	{
 		rc_protobuf_member member = !type->is_enum ? read_field(p, type, descriptor) : (rc_protobuf_member) {
-			name_of(p, descriptor), (int32_t) find_field(p, descriptor, VALUE_NUMBER, RC_FIELD_VARINT).value
+			name_of(p, descriptor), .number = (int32_t) find_field(p, descriptor, VALUE_NUMBER, RC_FIELD_VARINT).value
 		};
 
 		rc_buf_put(members, &member, sizeof(member));
@@ -254,7 +254,8 @@ rc_protobuf_schema_parse(const rc_host *host, rc_bytes descriptors, rc_bytes mes
 	rc_buf_init(&p.schema->members, host);
 	rc_buf_init(&p.used, host);
 	list_types_of_files(&p, descriptors);
-	p.schema->root = use_type(&p, message_name, false, "there is no message \"%s\"; its name begins with its package");
+	p.schema->root = message_name.data == NULL ? NULL :
+		use_type(&p, message_name, false, "it has no message \"%s\", whose name must begin with its package");
 	if (p.used.failed)
 		p.status = rc_no_memory(err);
 	for (size_t i = 0; p.status == RC_OK && i < RC_COUNT(p.used, rc_protobuf_type *); i++)

@@ -86,6 +86,12 @@ for (
 	ref $expected ? like($got, $expected, "refused: $what") : is($got, $expected, "read: $what");
 }
 
+my @mixed = ("\0\0\0\0\7\2", "\0\0\0\0\x0C\4", "\0\0\0\0\x0D\4");
+declare("$int, framing 'confluent'", '', @mixed);
+like(messages_of($db, 'TABLE t'), qr/\AWARNING: .*IDs 7 and 12 as one(?!.*WARNING)/s, 'several IDs get one warning');
+declare("$int, framing 'confluent', schema_id '7, 12, 13, 1000000001'", '', @mixed);
+is(messages_of($db, 'TABLE t'), '', '... unless they are listed');
+
 # ---- Protobuf ----
 
 my $order = message_descriptor('Order', [ order_id => 1, 'uint64' ], [ name => 2, 'string' ],
@@ -161,6 +167,7 @@ like(declare("jsonb $_->[0]", ''), qr/^22023 .*$_->[1]/, "DDL refuses: $_->[1]")
 like(declare("jsonb $avro", "encoding 'avro'"), qr/^22023 /, "a table's default encoding cannot be a record");
 like(declare("jsonb encoding 'avro', schema ':table'", q(schema '"nothing"')), qr/^22023 /,
 	"DDL checks a table's schema");
+like(declare("jsonb $avro", "schema 'myns'"), qr/^22023 .*no FileDescriptorSet/, '... also one of Protobuf');
 like(declare("int $avro", '') . rows(), qr/HV004 .*jsonb, json or text/, 'the column must have a type for JSON');
 like(declare("jsonb column ':key', $avro", '') . rows(), qr/22023 /, 'a row key is no record');
 like(declare("jsonb encoding 'avro', schema ':table'", '') . rows(), qr/22023 .*to have the option "schema"/,
@@ -178,12 +185,24 @@ for my $type (qw(jsonb text))
 	like(rows("$_; SELECT"), qr/^0A000 .*column "e".*HINT: .*bytea/, "$type: refused: $_") for
 		"INSERT INTO t (k, e) VALUES ('9', '{}')", "UPDATE t SET e = '{}' WHERE k = '1'", "UPDATE t SET e = '{}'",
 		"INSERT INTO t (k, n) VALUES ('1', 1) ON CONFLICT (k) DO UPDATE SET e = '{}'";
-	$db->do($_) for 'UPDATE t SET n = 1', "UPDATE t SET e = e WHERE k <> '2'", "UPDATE t SET k = 'x' || k",
+	$db->do($_) for 'UPDATE t SET n = 1', "UPDATE t SET e = e WHERE k <> '2'",
+		'UPDATE t SET e = e, raw = raw', "UPDATE t SET k = 'x' || k",
 		"INSERT INTO t (k, n) VALUES ('x1', 2) ON CONFLICT (k) DO UPDATE SET n = EXCLUDED.n";
 	is(rows('SELECT k, raw::text, n FROM t ORDER BY k'), 'x1|\x' . unpack('H*', $odd) . '|2 x2|\xff|1 x3|\x|1',
 		'... and other changes, also of the row key, keep the bytes');
 	$db->do(q(UPDATE t SET raw = '\x0805' WHERE k = 'x2'; DELETE FROM t WHERE e::jsonb->>'order_id' <> '5'));
 	is(rows('SELECT k FROM t'), 'x2', '... which a bytea column writes, and a predicate on a field sees');
+}
+
+for ([ '', ' RETURNING e' ], [ "ALTER FOREIGN TABLE t ADD CHECK (e->>'name' <> 'x');", '' ],
+	[ "ALTER FOREIGN TABLE t ADD g text GENERATED ALWAYS AS (e->>'name') STORED;", '' ])
+{
+	my ($before, $after) = @$_;
+	declare("jsonb $protobuf", '', '');
+	like(rows("$before $_$after; SELECT"), qr/^0A000 .*old record/, "refused: $before $_$after") for
+		"INSERT INTO t (k, raw) VALUES ('2', '')", "UPDATE t SET raw = '' WHERE k = '1'",
+		"INSERT INTO t (k, n) VALUES ('1', 1) ON CONFLICT (k) DO UPDATE SET raw = ''";
+	is(rows("$before UPDATE t SET n = 1$after; SELECT n FROM t"), 1, '... but other columns stay writable');
 }
 
 # ---- shapes, MOB families, snapshots and imports ----
