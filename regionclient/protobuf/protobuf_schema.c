@@ -139,7 +139,7 @@ static const rc_protobuf_type *
 use_type(schema_parser *p, rc_bytes name, bool is_enum, const char *format_if_missing)
 {
 	const rc_buf *types = &p->schema->types;
-	rc_protobuf_type key;
+	rc_protobuf_type key = {0};
 	rc_protobuf_type *type = NULL;
 
 	name = rc_bytes_after(name, rc_bytes_start_with(name, rc_bytes_cstr(".")));
