@@ -1,6 +1,6 @@
 # package.sh - `sandbox package`: tests htable_fdw as users install it.  The Debian package, a git clone and the
 # PGXN archive are each installed on a separate system that has PostgreSQL and little else, and must run the
-# README's first query.
+# README's query of a new table.
 #
 # The systems are directories made by debootstrap, below the sandbox's directory while this runs.  Commands in them
 # have their own mount, PID and IPC namespaces, which end with the command.  The last commit is installed, and
@@ -48,7 +48,7 @@ package_name() {
         package_build) echo "the Debian package is built with what debian/control names" ;;
         package_lint)  echo "lintian has nothing to say" ;;
         package_parts) echo "the package's own test passes" ;;
-        package_deb)   echo "the Debian package answers README's first query" ;;
+        package_deb)   echo "the Debian package answers README's query of a new table" ;;
         package_tools) echo "the packages that README names are installed" ;;
         package_clone) echo "a clone, built with no others, answers it too" ;;
         package_pgxn)  echo "so does the PGXN archive, installed by pgxn" ;;
@@ -159,7 +159,7 @@ package_deb() {
 # Creates the system "tools" by the README's `apt install`, adapted to this version of PostgreSQL.
 package_tools() {
     local packages
-    packages=$(sed -n 's/^apt install //p' "$ROOT/README.md" | sed "s/-dev-[0-9]*/-dev-$(package_major)/")
+    packages=$(sed -n 's/^sudo apt install //p' "$ROOT/README.md" | sed "s/-dev-[0-9]*/-dev-$(package_major)/")
     package_system tools
     # shellcheck disable=SC2086
     package_in tools apt-get install -y --no-install-recommends $packages
@@ -189,7 +189,7 @@ package_tour() {
         'cd /src; time ./sandbox tour >answer; ./sandbox down; grep "Putri Wirawan" answer; ! command -v java'
 }
 
-# package_query SYSTEM: checks that the README's first example gives the README's output on that system.
+# package_query SYSTEM: checks that the README's example of a new table gives the README's output on that system.
 package_query() {
     local quorum drop="SELECT htable_drop_table('hbase', 'book', disable => true)"
     drop+=" FROM htable_list_tables('hbase') WHERE table_name = 'book';"
@@ -197,12 +197,14 @@ package_query() {
     {
         printf '%s\n' '\o /dev/null'
         # A run that has failed may have left the table behind.
-        sed -n '/^CREATE EXTENSION/,/^```/p' "$ROOT/README.md" | sed "/^\`\`\`/d; s/quorum '[^']*'/quorum '$quorum'/
-            /^SELECT htable_create_table/i $drop"
+        sed -n '/^CREATE EXTENSION/,/^```/p; /^CREATE TABLE book/,/^```/p' "$ROOT/README.md" |
+            sed "/^\`\`\`/d; s/quorum '[^']*'/quorum '$quorum'/
+                /^CREATE TABLE book/i $drop"
         printf '%s\n' '\o' "$(grep '^SELECT \* FROM book' "$ROOT/README.md")" '\o /dev/null'
         echo "SELECT htable_drop_table('hbase', 'book', disable => true);"
     } | as_root tee "$PACKAGE_DIR/$1/first.sql"
-    sed -n '/^```text/,/^```$/p' "$ROOT/README.md" | sed '1d;$d' >"$PACKAGE_DIR/expected"
+    sed -n '/^SELECT \* FROM book/,$p' "$ROOT/README.md" | sed -n '/^```text/,/^```$/p' |
+        sed '1d;$d' >"$PACKAGE_DIR/expected"
     package_in "$1" sh -ec '
         pg_ctlcluster "$1" main start
         runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 -f /first.sql' sh "$(package_major)" >"$PACKAGE_DIR/answer"
