@@ -1,7 +1,7 @@
 # HBase and PostgreSQL with htable_fdw, side by side:
 #
 #   docker compose -f docker/compose.yaml up --build --wait
-#   psql -h 127.0.0.1 -U postgres
+#   PGPASSWORD=postgres psql -h 127.0.0.1 -U postgres
 #
 # PostgreSQL shares HBase's network, because the ZooKeeper inside HBase's JVM
 # listens on the loopback address only.  So in SQL the cluster is
