@@ -11,11 +11,15 @@ CREATE FUNCTION htable_fdw_handler()
 RETURNS fdw_handler
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT;
+COMMENT ON FUNCTION htable_fdw_handler() IS
+  'returns the callbacks of the foreign-data wrapper; called by PostgreSQL';
 
 CREATE FUNCTION htable_fdw_validator(text[], oid)
 RETURNS void
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT;
+COMMENT ON FUNCTION htable_fdw_validator(text[], oid) IS
+  'validates the options in CREATE and ALTER commands; called by PostgreSQL';
 
 CREATE FOREIGN DATA WRAPPER htable_fdw
   HANDLER htable_fdw_handler
@@ -25,7 +29,8 @@ CREATE FUNCTION htable_fdw_version()
 RETURNS text
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
-COMMENT ON FUNCTION htable_fdw_version() IS 'version of the loaded htable_fdw library';
+COMMENT ON FUNCTION htable_fdw_version() IS
+  'returns the version of the loaded htable_fdw library';
 
 CREATE FUNCTION htable_fdw_options(
   OUT context text, OUT option text, OUT type text, OUT unit text,
@@ -34,7 +39,7 @@ RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
 COMMENT ON FUNCTION htable_fdw_options() IS
-  'the options of servers, user mappings, foreign tables and columns, with type, unit and default';
+  'lists all options of htable_fdw with their types, defaults and descriptions';
 
 --
 -- Connections and monitoring
@@ -48,21 +53,21 @@ RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION htable_get_connections() IS
-  'connections to HBase that this session holds, with their calls and bytes received';
+  'lists this session''s connections to HBase, with their counters';
 
 CREATE FUNCTION htable_disconnect(server_name text)
 RETURNS boolean
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION htable_disconnect(text) IS
-  'closes this session''s connections to a foreign server; false when there was none or it is in use';
+  'closes this session''s idle connections to a foreign server, and returns true if it closed any';
 
 CREATE FUNCTION htable_disconnect_all()
 RETURNS boolean
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION htable_disconnect_all() IS
-  'closes all of this session''s connections to HBase; false when none could be closed';
+  'closes all of this session''s idle connections, and returns true if it closed any';
 
 CREATE FUNCTION htable_last_commit(
   OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text)
@@ -70,19 +75,20 @@ RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION htable_last_commit() IS
-  'rows that the last COMMIT of this session that changed HBase tables was to write: written, not written or unknown';
+  'lists the rows of this session''s last COMMIT that changed HBase tables, and whether each was written';
 
 CREATE FUNCTION htable_incomplete_commits(
   OUT id bigint, OUT "time" timestamptz, OUT role text, OUT tables text[], OUT local_rolled_back boolean, OUT obstacle text)
 RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE ROWS 10;
-COMMENT ON FUNCTION htable_incomplete_commits() IS 'transactions that may be written to HBase in part';
+COMMENT ON FUNCTION htable_incomplete_commits() IS
+  'lists the transactions that may be only partly written to HBase';
 
 CREATE VIEW htable_incomplete_commits AS SELECT * FROM htable_incomplete_commits();
 GRANT SELECT ON htable_incomplete_commits TO PUBLIC;
 COMMENT ON VIEW htable_incomplete_commits IS
-  'transactions that may be written to HBase in part: time, role, HBase tables, and whether local changes were rolled back';
+  'lists the transactions that may be only partly written to HBase';
 
 CREATE FUNCTION htable_commit_rows(id bigint,
   OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text, OUT last_row_key bytea,
@@ -91,7 +97,7 @@ RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE ROWS 10;
 COMMENT ON FUNCTION htable_commit_rows(bigint) IS
-  'rows of an incomplete commit: written, not written or changed since';
+  'lists the rows of an incomplete commit, and looks up in HBase whether each was written';
 
 CREATE FUNCTION htable_commit_finish(id bigint,
   OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text, OUT last_row_key bytea,
@@ -117,12 +123,12 @@ RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 COMMENT ON FUNCTION htable_stat_servers() IS
-  'what sessions of this database have done with each region server';
+  'shows statistics about this database''s RPCs to each region server';
 
 CREATE VIEW htable_stat_servers AS SELECT * FROM htable_stat_servers();
 GRANT SELECT ON htable_stat_servers TO PUBLIC;
 COMMENT ON VIEW htable_stat_servers IS
-  'what sessions of this database have done with each region server: calls, rows, bytes, time waited, errors';
+  'shows statistics about this database''s RPCs to each region server';
 
 CREATE FUNCTION htable_stat_reset()
 RETURNS void
@@ -130,7 +136,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 REVOKE ALL ON FUNCTION htable_stat_reset() FROM PUBLIC;
 COMMENT ON FUNCTION htable_stat_reset() IS
-  'begins to count anew for htable_stat_servers, in this database';
+  'resets the statistics in htable_stat_servers for the current database';
 
 --
 -- Inspection of HBase.  These functions show more than foreign tables do, so they need a GRANT.
@@ -145,7 +151,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 REVOKE ALL ON FUNCTION htable_describe(text, text, integer) FROM PUBLIC;
 COMMENT ON FUNCTION htable_describe(text, text, integer) IS
-  'descriptor of an HBase table, its families, and columns found in a sample of its rows with a declaration for each';
+  'describes an HBase table, its column families, and the columns found in a sample of its rows';
 
 CREATE FUNCTION htable_check_table(
   foreign_table regclass, sample_rows integer DEFAULT 10000,
@@ -155,14 +161,14 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED;
 REVOKE ALL ON FUNCTION htable_check_table(regclass, integer) FROM PUBLIC;
 COMMENT ON FUNCTION htable_check_table(regclass, integer) IS
-  'how many values of each column of a foreign table decode as declared, with an example of those that do not';
+  'counts the valid, absent and undecodable values in each column of a foreign table';
 
 CREATE FUNCTION htable_key_ranges(foreign_table regclass, n integer)
 RETURNS SETOF text
 AS 'MODULE_PATHNAME'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 10;
 COMMENT ON FUNCTION htable_key_ranges(regclass, integer) IS
-  'up to n predicates on the row key that divide a foreign table into parts of similar size';
+  'returns up to n predicates on the row key that divide a foreign table into parts of similar size';
 
 CREATE FUNCTION htable_list_tables(
   server_name text, namespace text DEFAULT NULL,
@@ -172,7 +178,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED;
 REVOKE ALL ON FUNCTION htable_list_tables(text, text) FROM PUBLIC;
 COMMENT ON FUNCTION htable_list_tables(text, text) IS
-  'tables of HBase, of one namespace or of all but HBase''s own';
+  'lists the HBase tables of one namespace, or all except the system tables';
 
 CREATE FUNCTION htable_servers(
   server_name text,
@@ -184,7 +190,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 REVOKE ALL ON FUNCTION htable_servers(text) FROM PUBLIC;
 COMMENT ON FUNCTION htable_servers(text) IS
-  'masters and region servers of a cluster, with their load as the master knows it';
+  'lists the masters and region servers of a cluster, with their load';
 
 CREATE FUNCTION htable_regions(
   server_name text, table_name text,
@@ -195,7 +201,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
 REVOKE ALL ON FUNCTION htable_regions(text, text) FROM PUBLIC;
 COMMENT ON FUNCTION htable_regions(text, text) IS
-  'regions of an HBase table: their keys, where they are, and their size and load';
+  'lists the regions of an HBase table, with their key ranges, servers, sizes and load';
 
 --
 -- Administration of HBase.  Functions that change it need a GRANT.
@@ -207,7 +213,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_create_namespace(text, text) FROM PUBLIC;
 COMMENT ON FUNCTION htable_create_namespace(text, text) IS
-  'makes a namespace in HBase; not rolled back';
+  'creates an HBase namespace; cannot be rolled back';
 
 CREATE FUNCTION htable_drop_namespace(server_name text, namespace text)
 RETURNS void
@@ -215,14 +221,14 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_drop_namespace(text, text) FROM PUBLIC;
 COMMENT ON FUNCTION htable_drop_namespace(text, text) IS
-  'deletes a namespace of HBase that has no tables; not rolled back';
+  'drops an empty HBase namespace; cannot be rolled back';
 
 CREATE FUNCTION htable_split_keys(regions integer, query text DEFAULT NULL, foreign_table regclass DEFAULT NULL)
 RETURNS bytea[]
 AS 'MODULE_PATHNAME'
 LANGUAGE C VOLATILE;
 COMMENT ON FUNCTION htable_split_keys(integer, text, regclass) IS
-  'split keys for htable_create_table that divide the key space, or the rows of a query, into regions of the same size';
+  'returns split keys for htable_create_table that divide the key space, or the rows of a query, evenly';
 
 CREATE FUNCTION htable_create_table(
   server_name text, table_name text, families jsonb, split_keys bytea[] DEFAULT '{}')
@@ -231,7 +237,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_create_table(text, text, jsonb, bytea[]) FROM PUBLIC;
 COMMENT ON FUNCTION htable_create_table(text, text, jsonb, bytea[]) IS
-  'makes a table in HBase, with regions that begin at the split keys; not rolled back';
+  'creates an HBase table; cannot be rolled back';
 
 CREATE FUNCTION htable_drop_table(server_name text, table_name text, disable boolean DEFAULT false)
 RETURNS void
@@ -239,7 +245,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_drop_table(text, text, boolean) FROM PUBLIC;
 COMMENT ON FUNCTION htable_drop_table(text, text, boolean) IS
-  'deletes a table of HBase that is disabled, or that may be disabled for it; not rolled back';
+  'drops an HBase table with all its rows; cannot be rolled back';
 
 CREATE FUNCTION htable_set_endpoint(server_name text, table_name text, endpoint text, enabled boolean DEFAULT true)
 RETURNS void
@@ -247,7 +253,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_set_endpoint(text, text, text, boolean) FROM PUBLIC;
 COMMENT ON FUNCTION htable_set_endpoint(text, text, text, boolean) IS
-  'adds the coprocessor endpoint multirow or aggregate to an HBase table, or removes it; not rolled back';
+  'adds a coprocessor endpoint to an HBase table, or removes it; cannot be rolled back';
 
 CREATE FUNCTION htable_alter_family(
   server_name text, table_name text, action text, family text, attributes jsonb DEFAULT '{}')
@@ -256,7 +262,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_alter_family(text, text, text, text, jsonb) FROM PUBLIC;
 COMMENT ON FUNCTION htable_alter_family(text, text, text, text, jsonb) IS
-  'adds, alters or drops a column family of an HBase table; not rolled back';
+  'adds, alters or drops a column family of an HBase table; cannot be rolled back';
 
 CREATE FUNCTION htable_split(server_name text, table_name text, split_key bytea)
 RETURNS void
@@ -264,7 +270,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_split(text, text, bytea) FROM PUBLIC;
 COMMENT ON FUNCTION htable_split(text, text, bytea) IS
-  'splits the region of an HBase table that holds the key';
+  'splits a region of an HBase table at the given row key';
 
 CREATE FUNCTION htable_flush(server_name text, table_name text)
 RETURNS void
@@ -272,7 +278,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_flush(text, text) FROM PUBLIC;
 COMMENT ON FUNCTION htable_flush(text, text) IS
-  'has HBase write into files what the regions of a table hold in memory';
+  'flushes the memstores of an HBase table to files';
 
 CREATE FUNCTION htable_compact(
   server_name text, table_name text, major boolean DEFAULT false, wait boolean DEFAULT true)
@@ -281,7 +287,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_compact(text, text, boolean, boolean) FROM PUBLIC;
 COMMENT ON FUNCTION htable_compact(text, text, boolean, boolean) IS
-  'has HBase merge the files of a table''s regions';
+  'compacts the files of an HBase table';
 
 --
 -- Snapshots
@@ -293,14 +299,15 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C VOLATILE;
 REVOKE ALL ON FUNCTION htable_snapshot(regclass, text, interval) FROM PUBLIC;
 COMMENT ON FUNCTION htable_snapshot(regclass, text, interval) IS
-  'HBase takes a snapshot of the table that a foreign table shows, and deletes it after ttl';
+  'takes a snapshot of the HBase table behind a foreign table; cannot be rolled back';
 
 CREATE FUNCTION htable_drop_snapshot(server_name text, name text)
 RETURNS void
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_drop_snapshot(text, text) FROM PUBLIC;
-COMMENT ON FUNCTION htable_drop_snapshot(text, text) IS 'HBase deletes a snapshot';
+COMMENT ON FUNCTION htable_drop_snapshot(text, text) IS
+  'deletes an HBase snapshot; cannot be rolled back';
 
 --
 -- Moving tables
@@ -313,14 +320,14 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C VOLATILE;
 REVOKE ALL ON FUNCTION htable_move(regclass, text, text, text[], boolean) FROM PUBLIC;
 COMMENT ON FUNCTION htable_move(regclass, text, text, text[], boolean) IS
-  'turns a local table into a foreign table, with its rows in a new HBase table';
+  'converts a local table into a foreign table, and moves its rows into a new HBase table';
 
 CREATE FUNCTION htable_move_back(foreign_table regclass)
 RETURNS void
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 COMMENT ON FUNCTION htable_move_back(regclass) IS
-  'turns a foreign table into a local table with its rows; the HBase table stays';
+  'converts a foreign table into a local table with the same rows, and keeps the HBase table';
 
 --
 -- State of mirrors.  Only the library reads and writes these tables: row security without a policy
@@ -377,7 +384,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_mirror(regclass, text, boolean) FROM PUBLIC;
 COMMENT ON FUNCTION htable_mirror(regclass, text, boolean) IS
-  'copies a foreign table into a local one, which then follows it; gives the rows written';
+  'copies a foreign table into a local table that is then kept in sync, and returns the number of rows written';
 
 CREATE FUNCTION htable_mirror_compare(local_table regclass)
 RETURNS bigint
@@ -385,21 +392,21 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_mirror_compare(regclass) FROM PUBLIC;
 COMMENT ON FUNCTION htable_mirror_compare(regclass) IS
-  'reads all rows of a mirror from HBase again; gives the number of those that differed';
+  'compares all rows of a mirror with HBase, repairs those that differ, and returns their number';
 
 CREATE FUNCTION htable_mirror_retry(local_table regclass)
 RETURNS bigint
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 COMMENT ON FUNCTION htable_mirror_retry(regclass) IS
-  'reads the rows that a mirror has set aside from HBase again; returns the number of those that still fail';
+  'retries the failed rows of a mirror, and returns the number of those that still fail';
 
 CREATE FUNCTION htable_mirror_wait(local_table regclass, timeout interval DEFAULT '1 minute')
 RETURNS boolean
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 COMMENT ON FUNCTION htable_mirror_wait(regclass, interval) IS
-  'waits until a mirror has what this database has committed to its HBase table; returns false if rows are set aside';
+  'waits until a mirror contains all changes that this database has committed to its HBase table';
 
 CREATE FUNCTION htable_mirror_end(local_table regclass)
 RETURNS void
@@ -407,7 +414,7 @@ AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE;
 REVOKE ALL ON FUNCTION htable_mirror_end(regclass) FROM PUBLIC;
 COMMENT ON FUNCTION htable_mirror_end(regclass) IS
-  'a mirror stops following; the table stays';
+  'stops the replication into a mirror, and keeps the local table with its rows';
 
 CREATE FUNCTION htable_mirrors(
   OUT local_table regclass, OUT foreign_table regclass, OUT state text, OUT rows_waiting bigint, OUT delay interval,
@@ -416,22 +423,26 @@ CREATE FUNCTION htable_mirrors(
 RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE ROWS 10;
-COMMENT ON FUNCTION htable_mirrors() IS 'local tables that follow foreign ones';
+COMMENT ON FUNCTION htable_mirrors() IS
+  'lists the mirrors, with their state and replication lag';
 
 CREATE VIEW htable_mirrors AS SELECT * FROM htable_mirrors();
 GRANT SELECT ON htable_mirrors TO PUBLIC;
-COMMENT ON VIEW htable_mirrors IS 'local tables that follow foreign ones: state, rows waiting, delay, warning, last error';
+COMMENT ON VIEW htable_mirrors IS
+  'lists the mirrors, with their state and replication lag';
 
 CREATE FUNCTION htable_mirror_errors(
   OUT local_table regclass, OUT row_key bytea, OUT sqlstate text, OUT error text, OUT failed_at timestamptz, OUT retries boolean)
 RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT VOLATILE ROWS 10;
-COMMENT ON FUNCTION htable_mirror_errors() IS 'rows of HBase that mirrors have set aside';
+COMMENT ON FUNCTION htable_mirror_errors() IS
+  'lists the HBase rows that could not be applied to a mirror, with their errors';
 
 CREATE VIEW htable_mirror_errors AS SELECT * FROM htable_mirror_errors();
 GRANT SELECT ON htable_mirror_errors TO PUBLIC;
-COMMENT ON VIEW htable_mirror_errors IS 'rows of HBase that mirrors have set aside: row key, error, and whether it is retried by itself';
+COMMENT ON VIEW htable_mirror_errors IS
+  'lists the HBase rows that could not be applied to a mirror, with their errors';
 
 --
 -- Schema migrations.  They must keep the data under session_replication_role = replica, too, and
@@ -443,7 +454,7 @@ RETURNS event_trigger
 AS 'MODULE_PATHNAME'
 LANGUAGE C;
 COMMENT ON FUNCTION htable_keep_cells() IS
-  'after ALTER TABLE, and after DROP with CASCADE: foreign tables show their rows as local tables would';
+  'keeps the data of foreign tables valid when DDL changes their columns; called by event triggers';
 
 CREATE EVENT TRIGGER htable_keep_cells ON ddl_command_end
   WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER TYPE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW', 'ALTER INDEX',

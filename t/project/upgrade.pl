@@ -24,7 +24,7 @@ SQL
 
 # Version 1.3 changes the event triggers of migrations and their function, adds to the objects of mirrors, adds
 # htable_move, htable_move_back and htable_split_keys, and changes nothing else of a complete 1.2.
-# Version 1.4 adds the commit journal and an event trigger.
+# Version 1.4 adds the commit journal and an event trigger.  Version 1.5 rewords the comments of functions and views.
 my $added_in_1_3 = 'htable_mirror_(errors|failures|outbox|retry|spellings|wait)|htable_move(_back)?|htable_split_keys'
 	. '|htable_incomplete_commits|htable_commit_(rows|finish|forget)|htable_set_endpoint|htable_key_ranges';
 my $changed_in_1_3 = qr/htable_keep_|htable_accept_using|^table .*htable_mirror_list$|$added_in_1_3/;
@@ -49,6 +49,9 @@ SELECT pg_describe_object(m.classid, m.objid, 0), obj_description(m.objid, m.cla
 FROM ($members) m ORDER BY 1
 SQL
 }
+
+# Removes the comments of functions and views from the result of objects().
+sub without_reworded { return $_[0] =~ s/^(?:function|view) [^|]*\|\K[^|]*//mgr }
 
 # Returns the lines that describe an installation completely.  With --binary-upgrade pg_dump defines
 # each member of an extension; the lines with OIDs, transaction IDs and random keys are left out.
@@ -105,10 +108,11 @@ SQL
 for my $schema ('public', '"Else where"')
 {
 	$db->do("CREATE EXTENSION htable_fdw SCHEMA $schema");
-	my ($expected, $unchanged) = (installation(), objects($changed_in_1_3));
+	my ($expected, $unchanged) = (installation(), without_reworded(objects($changed_in_1_3)));
 	$db->do('DROP EXTENSION htable_fdw');
 	install('1.2', $schema);
-	is(objects($changed_in_1_3), $unchanged, "version 1.2 as released lacks nothing else in schema $schema");
+	is(without_reworded(objects($changed_in_1_3)), $unchanged,
+		"version 1.2 as released lacks nothing else in schema $schema");
 	$db->do('DROP EXTENSION htable_fdw');
 	for my $state (@earlier, '1.3 through 1.2', sort keys %lacking)
 	{
@@ -126,10 +130,10 @@ $db->do(q{GRANT EXECUTE ON FUNCTION htable_snapshot TO PUBLIC; REVOKE SELECT ON 
 my $identities = "SELECT string_agg(objid::text, ' ' ORDER BY objid) FROM ($members) m"
 	. " WHERE pg_describe_object(classid, objid, 0) !~ '^event trigger|$added_in_1_3'";
 $identities = "SELECT ($identities) || obj_description('htable_mirror_list'::regclass)";
-my $before = objects($changed_in_1_3) . $db->selectrow_array($identities);
+my $before = without_reworded(objects($changed_in_1_3)) . $db->selectrow_array($identities);
 $db->do('ALTER EXTENSION htable_fdw UPDATE');
-is(objects($changed_in_1_3) . $db->selectrow_array($identities), $before,
-	'an update changes nothing else in a complete 1.2, not even privileges and comments');
+is(without_reworded(objects($changed_in_1_3)) . $db->selectrow_array($identities), $before,
+	'an update changes nothing else in a complete 1.2, not even privileges and the comments of tables');
 my $triggers = q{SELECT string_agg(evtenabled::text, '') FROM pg_event_trigger};
 is($db->selectrow_array($triggers), 'AAA', 'the event triggers fire on replicas too');
 $db->do('DROP EXTENSION htable_fdw');
