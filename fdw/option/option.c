@@ -361,7 +361,8 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "weak_write_check", HTABLE_OPTION_BOOLEAN, "off", IN_SERVER(weak_write_check),
 	"On region servers before HBase 2.3, allows an UPDATE or DELETE that compares several cells or a NULL: the row is reread, and HBase then tests only one cell. What another client writes to the other cells in between can be lost without an error, and a row that it deletes can partly reappear."},
 	{ForeignServerRelationId, "batch_size", HTABLE_OPTION_INTEGER, "1000", INHERITED(batch_size),
-		"The number of rows that INSERT and COPY look up and write together. Unless it is set, it grows to 32 for each region server.",
+		"The number of rows that INSERT and COPY look up and write together. If it is not set, a large cluster "
+		"raises the default to 32 rows per region server.",
 	.min = 1, .max = MAX_BATCH},
 
 	{UserMappingRelationId, "user", HTABLE_OPTION_STRING, NULL, IN_SERVER(user),
@@ -393,7 +394,8 @@ static const HtableOption rows[] = {
 		"Column families that count as declared although no column uses them, as family,... ALTER TABLE sets it when it drops a family's last column.",
 	.check = htable_check_families},
 	{ForeignTableRelationId, "former_columns", HTABLE_OPTION_STRING, NULL, IN_TABLE(former_columns),
-		"The cells of dropped columns and the former names of columns, as family:qualifier,name,... ALTER TABLE maintains it, and gives none of these cells to a new column.",
+		"The cells of dropped columns and the former names of columns, as family:qualifier,name,... ALTER TABLE "
+		"maintains it, so that a new column does not show the data of an old one.",
 	.check = htable_check_entries},
 	{ForeignTableRelationId, "shape", HTABLE_OPTION_CHOICE, "row", IN_TABLE(shape),
 		"What one SQL row shows: an HBase row (row), a row key with a timestamp (versions), or a cell (cells).",
@@ -422,7 +424,8 @@ static const HtableOption rows[] = {
 		"The number of buckets, if row keys begin with a salt byte as in Apache Phoenix.",
 	.min = 1, .max = MAX_BUCKETS},
 	{ForeignTableRelationId, "row_marker", HTABLE_OPTION_STRING, NULL, IN_TABLE(row_marker),
-		"A cell that INSERT and UPDATE write into each row, as family:qualifier. It allows rows with only a key, and protects concurrent inserts of one key. \\xNN is a byte.",
+		"A cell that INSERT and UPDATE write into each row, as family:qualifier. It allows rows with only a key, "
+		"and lets only one of several concurrent inserts of a key succeed. \\xNN is a byte.",
 	.check = htable_check_row_marker},
 	{ForeignTableRelationId, "row_ttl", HTABLE_OPTION_SECONDS, NULL, IN_TABLE(row_ttl),
 		"How long a row lives after its row_marker was last written, as in Apache Phoenix. By default only HBase's TTL of cells applies.",
@@ -501,7 +504,8 @@ static const HtableOption rows[] = {
 		"The bytes that are used where a row lacks the cell. ADD COLUMN with NOT NULL and a default sets it. \\xNN is a byte.",
 	.check = htable_check_value},
 	{AttributeRelationId, "format", HTABLE_OPTION_STRING, NULL, IN_COLUMN(format),
-		"The only spelling of the values: canonical, zeros for padded digits, a date pattern such as YYYYMMDD, epoch_days, epoch_seconds or epoch_milliseconds.",
+		"Declares that all values are stored in one format: canonical, zeros for zero-padded digits, a date pattern "
+		"such as YYYYMMDD, epoch_days, epoch_seconds or epoch_milliseconds.",
 	.check = htable_check_format},
 	{AttributeRelationId, "null", HTABLE_OPTION_STRING, NULL, IN_COLUMN(null),
 		"Overrides the table's option.",

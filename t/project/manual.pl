@@ -40,7 +40,7 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
 	schemas => [qw(sale visitor reading point trace)], writing => ['person']);
 my %CREATES = (README => ['book'], operations => [qw(person reading)], schemas => [qw(orders iot:reading event_2023)],
-	writing => ['account']);
+	writing => ['account'], functions => [qw(customer invoice crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (

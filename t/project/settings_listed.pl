@@ -1,4 +1,4 @@
-# settings_listed.pl - the manual lists the options and settings that the library defines.
+# settings_listed.pl - the generated text about options, settings and functions in the manual is up to date.
 #
 # The server is the test's own, since only a preloaded library has the settings of mirrors.
 use strict;

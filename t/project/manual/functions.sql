@@ -1,0 +1,8 @@
+-- An interrupted run may have left the page's namespace and snapshot.
+DO $$ BEGIN PERFORM htable_drop_namespace('hbase', 'crm'); EXCEPTION WHEN OTHERS THEN NULL; END $$;
+DO $$ BEGIN PERFORM htable_drop_snapshot('hbase', 'before_cleanup'); EXCEPTION WHEN OTHERS THEN NULL; END $$;
+-- before: htable_drop_table('hbase', 'crm:contact'
+SELECT count(*) = 4 AS holds FROM htable_regions('hbase', 'crm:contact');
+-- at the end
+SELECT age = 31 AS holds FROM customer_local WHERE id = 'c1';
+SELECT relkind = 'r' AND (SELECT total FROM invoice) = 19.90 AS holds FROM pg_class WHERE oid = 'invoice'::regclass;
