@@ -12,7 +12,6 @@
 #include "utils/uuid.h"
 
 #define UNIX_TO_POSTGRES_EPOCH_DAYS	(POSTGRES_EPOCH_JDATE - UNIX_EPOCH_JDATE)
-#define NSECS_PER_SEC		1000000000
 
 /* ---- dates and times ---- */
 

@@ -16,7 +16,6 @@
 /* The range of google.protobuf.Timestamp, the years 1 to 9999, in seconds since 1970 (timestamp.proto). */
 #define MIN_TIMESTAMP_SECONDS	INT64CONST(-62135596800)
 #define MAX_TIMESTAMP_SECONDS	INT64CONST(253402300799)
-#define NANOS_PER_SECOND		1000000000
 
 static HtableJsonBuilder
 begin_json(const HtableCodecState *state, HtableBadValue *bad)
@@ -99,7 +98,7 @@ add_timestamp(HtableJsonBuilder *json, int64 seconds, int32 nanos)
 	char	   *text;
 	Size		len;
 
-	if (seconds < MIN_TIMESTAMP_SECONDS || seconds > MAX_TIMESTAMP_SECONDS || nanos < 0 || nanos >= NANOS_PER_SECOND)
+	if (seconds < MIN_TIMESTAMP_SECONDS || seconds > MAX_TIMESTAMP_SECONDS || nanos < 0 || nanos >= NSECS_PER_SEC)
 		return htable_bad_value(json->bad, ERRCODE_DATETIME_VALUE_OUT_OF_RANGE,
 								"Protobuf timestamp is out of range: " INT64_FORMAT " s and %d ns", seconds, nanos);
 	tm = pg_gmtime(&time);

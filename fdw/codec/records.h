@@ -10,6 +10,8 @@
 
 #include "codec.h"
 
+#define NSECS_PER_SEC	1000000000
+
 /* ---- json_builder.c ---- */
 
 /* Builds one JSON value, as text in UTF-8 or as jsonb.  The caller sets the fields up to `limit_bad`. */

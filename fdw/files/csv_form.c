@@ -248,12 +248,12 @@ hint_for_header(const Examination *exam, const HeaderCandidate *header)
 	const HtableFileTextBuffer *text = exam->text;
 	int64		line = text->line + htable_text_count_lines(text->at, header->line.begin);
 	const char *delimiter = htable_format_delimiter(header->line.delimiter);
+	bool		is_other = header->line.delimiter != exam->form->options.delimiter[0];
 
 	if (!header->skips_lines)
 		return psprintf("Set the option delimiter %s.", delimiter);
 	return psprintf("If the header is in line " INT64_FORMAT ", set the option skip_lines '" INT64_FORMAT "'%s%s.",
-					line, line - 1, header->line.delimiter != exam->form->options.delimiter[0] ? " and delimiter " : "",
-					header->line.delimiter != exam->form->options.delimiter[0] ? delimiter : "");
+					line, line - 1, is_other ? " and delimiter " : "", is_other ? delimiter : "");
 }
 
 /* Finds the header under each usual delimiter, and goes to the best one that the options permit. */
@@ -262,7 +262,7 @@ go_to_header(const Examination *exam, bool is_delimiter_known)
 {
 	HtableFileOptions *options = &exam->form->options;
 	char		own = options->delimiter[0];
-	const char	delimiters[] = {own, ',', ';', '\t', '|', exam->enough > 0 ? '\x01' : '\0', '\0'};
+	const char *delimiters = psprintf("%c%s", own, HTABLE_USUAL_DELIMITERS);
 	LineShape  *lines = palloc_array(LineShape, MAX_EXAMINED_LINES);
 	HeaderCandidate best = {0};
 
@@ -270,7 +270,8 @@ go_to_header(const Examination *exam, bool is_delimiter_known)
 	{
 		HeaderCandidate found;
 
-		if (*c == own ? c > delimiters : !can_be_delimiter(options, *c) || (is_delimiter_known && exam->enough == 0))
+		if (*c == own ? c > delimiters :
+			!can_be_delimiter(options, *c) || (exam->enough == 0 && (is_delimiter_known || *c == '\x01')))
 			continue;
 		found = exam->enough > 0 ? find_header_by_names(exam, *c, lines) : find_header_by_shape(exam, *c, lines);
 		if (found.score > best.score || (found.score == best.score && found.line.begin < best.line.begin))

@@ -326,7 +326,7 @@ check_csv_delimiter_and_header(FileImport *import, const HtableFileReadState *re
 {
 	const char *path = htable_host_text(read->entry->path);
 
-	for (const char *c = ",;\t|\x01"; *c != '\0' && read->ntexts == 1 && fields[0].len > 0; c++)
+	for (const char *c = HTABLE_USUAL_DELIMITERS; *c != '\0' && read->ntexts == 1 && fields[0].len > 0; c++)
 	{
 		if (memchr(fields[0].data, *c, fields[0].len) != NULL && !import->table.options->delimiter_is_given)
 			htable_file_value_error(NULL, ERRCODE_BAD_COPY_FILE_FORMAT,

@@ -252,6 +252,9 @@ extern void htable_file_set_needed_columns(HtableFileTable *table, const List *i
 #define HTABLE_HIVE_TEXT_OPTIONS_HINT \
 	"For Hive's text, set the options header 'off', delimiter E'\\x01', null '\\N' and quote ''."
 
+/* The delimiters that are tried on a CSV file.  The last is that of Hive's text. */
+#define HTABLE_USUAL_DELIMITERS	",;\t|\x01"
+
 /* ---- file_census.c: columns whose fields the records lack ---- */
 
 extern HtableFileCensus *htable_field_census_create(const HtableFileTable *table, HtableFieldIndex *index);

@@ -64,6 +64,7 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 	HtableFileTable copy = {table->rel, table->serverid, table->options, palloc_array(HtableFileColumn, table->nfields),
 							table->field_names, table->nfields, .tolerates = true};
 	List	   *partitions = htable_parse_path_partitions(file->path);
+	const HtableHivePartition **of_field = palloc_array(const HtableHivePartition *, table->nfields);
 	Datum	   *values = palloc_array(Datum, MaxHeapAttributeNumber);
 	bool	   *nulls = palloc_array(bool, MaxHeapAttributeNumber);
 	HtableFileType *text = htable_file_type_create(TEXTOID, -1, table->options, "");
@@ -73,10 +74,13 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 
 	/* Read only the fields that have a partition directory, as text without constraints. */
 	for (int i = 0; i < table->nfields; i++)
+	{
+		of_field[i] = htable_find_partition_of_column(table, i, partitions, NULL);
 		copy.fields[i] = (HtableFileColumn) {
 			table->fields[i].name, table->fields[i].index, HTABLE_COLUMN_FIELD, text, table->fields[i].options,
-			.wanted = htable_find_partition_of_column(table, i, partitions, NULL) != NULL
+			.wanted = of_field[i] != NULL
 		};
+	}
 	rows = htable_file_rows_create(&copy, storage);
 	read = unconstify(HtableFileReadState *, htable_file_rows_read_state(rows, &position));
 	htable_file_rows_open(rows, file, 0, 1);
@@ -86,8 +90,7 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 		for (int i = 0; i < table->nfields; i++)
 		{
 			HtablePartitionField field = !copy.fields[i].wanted ? HTABLE_PARTITION_FIELD_UNSAMPLED :
-				compare_field_with_partition(read, copy.fields[i].index,
-											 htable_find_partition_of_column(table, i, partitions, NULL));
+				compare_field_with_partition(read, copy.fields[i].index, of_field[i]);
 
 			found[i] = Max(found[i], field);
 		}

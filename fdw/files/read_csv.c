@@ -20,7 +20,7 @@
 /* Maximum number of fields in a header.  Each takes 16 bytes, however short it is. */
 #define MAX_HEADER_FIELDS			(1 << 22)
 
-static const char usual_delimiters[] = ",;\t|\x01";
+static const char usual_delimiters[] = HTABLE_USUAL_DELIMITERS;
 
 typedef struct CsvReader
 {

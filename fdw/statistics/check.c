@@ -230,9 +230,7 @@ note_undeclared(Check *check, const rc_row *row, const rc_cell *cell)
 	char	   *name = psprintf("\"%s:%s\"", htable_show_bytes((const char *) cell->family.data, cell->family.len),
 								htable_show_bytes((const char *) cell->qualifier.data, cell->qualifier.len));
 	bool		is_used = mapping->options->shape == HTABLE_SHAPE_CELLS ?
-		htable_mapping_reads_family(mapping, cell->family) :
-		rc_bytes_equal(cell->family, mapping->marker_family) &&
-		rc_bytes_equal(cell->qualifier, mapping->marker_qualifier);
+		htable_mapping_reads_family(mapping, cell->family) : htable_cell_is_marker(mapping, cell);
 
 	for (int i = 0; i < mapping->natts; i++)
 	{

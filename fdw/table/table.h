@@ -162,6 +162,14 @@ extern HtableMapping *htable_mapping_without_domains(Relation rel);
 /* Does the foreign table read this column family? */
 extern bool htable_mapping_reads_family(const HtableMapping *mapping, rc_bytes family);
 
+/* Is the cell the one that the option "row_marker" names? */
+static inline bool
+htable_cell_is_marker(const HtableMapping *mapping, const rc_cell *cell)
+{
+	return mapping->has_marker && rc_bytes_equal(cell->qualifier, mapping->marker_qualifier) &&
+		rc_bytes_equal(cell->family, mapping->marker_family);
+}
+
 /* Does on_bad_value or on_bad_key tolerate cells or keys that cannot be decoded? */
 extern bool htable_mapping_lets_bad_pass(const HtableMapping *mapping);
 

@@ -263,20 +263,13 @@ htable_encoder_set_cleared(HtableEncoder *encoder, AttrNumber attnum, bool clear
 	}
 }
 
-static bool
-is_marker(const HtableMapping *mapping, const rc_cell *cell)
-{
-	return mapping->has_marker && rc_bytes_equal(cell->qualifier, mapping->marker_qualifier) &&
-		rc_bytes_equal(cell->family, mapping->marker_family);
-}
-
 bool
 htable_encoder_removes(const HtableEncoder *encoder, HtableRow *row, const rc_cell *cell)
 {
 	bool		shown = false;
 	int			place;
 
-	if (is_marker(encoder->mapping, cell))
+	if (htable_cell_is_marker(encoder->mapping, cell))
 		return false;
 	place = htable_row_find(row, cell->family, cell->qualifier);
 	if (place >= 0)
@@ -488,7 +481,8 @@ encode_null(HtableEncoder *encoder, int i, const HtableStoredRow *stored, Htable
 			refuse_null(encoder, column);
 	}
 	else if (!is_cell || !may_write || encoder->may_collide || encoder->mapping->options->shape != HTABLE_SHAPE_ROW ||
-			 is_marker(encoder->mapping, &(rc_cell) {.family = column->family,.qualifier = column->qualifier}))
+			 htable_cell_is_marker(encoder->mapping,
+								   &(rc_cell) {.family = column->family,.qualifier = column->qualifier}))
 		return;
 	add_cell(rows, column->family, column->qualifier)->value = append_null(column, rows);
 	encoder->nulls[i] = false;

@@ -138,7 +138,7 @@ read_varint(rc_avro_file *file, rc_bytes *input, int64_t *number, rc_error *err)
 		file->shift += 7;
 		if (byte < 0x80)
 		{
-			*number = rc_avro_unzigzag(file->bits);
+			*number = rc_unzigzag(file->bits);
 			file->bits = 0;
 			file->shift = 0;
 			return RC_OK;

@@ -46,7 +46,7 @@ read_long(rc_avro_cursor *cursor)
 		if (byte < 0x80)
 		{
 			cursor->at = at;
-			return rc_avro_unzigzag(bits);
+			return rc_unzigzag(bits);
 		}
 	}
 	set_cursor_error(cursor, RC_FILE_DAMAGED, rc_avro_beyond_block);

@@ -10,12 +10,6 @@
 /* Bit shift of a varint's tenth and last byte, which may contribute only one bit. */
 #define RC_AVRO_VARINT_MAX_SHIFT	63
 
-static inline int64_t
-rc_avro_unzigzag(uint64_t bits)
-{
-	return (int64_t) ((bits >> 1) ^ (0 - (bits & 1)));
-}
-
 /* ---- avro_schema.c ---- */
 
 extern void rc_avro_schema_set_calendar(rc_avro_schema *schema, rc_avro_calendar calendar);

@@ -284,6 +284,13 @@ rc_bytes_start_with(rc_bytes bytes, rc_bytes prefix)
 	return bytes.len >= prefix.len && rc_bytes_equal(rc_bytes_of(bytes.data, prefix.len), prefix);
 }
 
+/* Decodes the zigzag form, in which the varints of Avro and Protocol Buffers hold signed numbers. */
+static inline int64_t
+rc_unzigzag(uint64_t bits)
+{
+	return (int64_t) ((bits >> 1) ^ (0 - (bits & 1)));
+}
+
 /*
  * Compares in HBase's order (Bytes.compareTo): as unsigned bytes, with a prefix sorting first.  Equal lengths have a
  * fast path, because a scan compares keys for every row and most keys have the same length.

@@ -210,8 +210,7 @@ emit_number(message_decoder *d, const rc_protobuf_member *field, uint64_t bits, 
 			break;
 		case RC_TYPE_SINT32:
 		case RC_TYPE_SINT64:
-			bits = field->kind == RC_TYPE_SINT32 ? low : bits;
-			token.integer = (int64_t) (bits >> 1 ^ (0 - (bits & 1)));
+			token.integer = rc_unzigzag(field->kind == RC_TYPE_SINT32 ? low : bits);
 			break;
 		case RC_TYPE_INT32:
 		case RC_TYPE_SFIXED32:
