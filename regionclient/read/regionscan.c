@@ -16,9 +16,8 @@
  *	- One call per scanner at a time; a next is sent again only when the server
  *	  said that it was not run.  After anything else: a new scanner.
  *	- Boundaries are our duty: the server scans any rows of its region.
- *	- A reversed scanner is asked once.  When a flush or compaction changes the
- *	  files below one that is open, region servers (2.6.4) go on one row too
- *	  far, and nothing tells: so none is left open between answers.
+ *	- A reversed scanner is asked once.  A flush can make an open one skip a row,
+ *	  so none is left open between answers, and reversecheck.c verifies slow ones.
  *	  That costs the look ahead within a region, and heartbeats, which servers send
  *	  only to clients that take rows in pieces.
  * Upstream: AsyncScanSingleRegionRpcRetryingCaller, AsyncClientScanner,
@@ -31,6 +30,7 @@
 
 #include "regionclient/cluster/metakeys.h"
 #include "regionclient/cluster/region_call.h"
+#include "reversecheck.h"
 #include "scanend.h"
 #include "scanplace.h"
 #include "scanrows.h"
@@ -87,6 +87,7 @@ struct rc_regionscan
 
 	rc_scan_answer parsed;		/* the last answer that came */
 	rc_scanrows rows;
+	rc_reversecheck check;		/* while it holds a response, the scanner above is the one that verifies it */
 };
 
 /* ----- where to go on ----- */
@@ -149,7 +150,13 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 {
 	uint64_t	ask = scan->limited ? rows_to_ask(scan) : scan->rows_wanted;
 
-	if (scan->spec->first_rows > 0 && ask > scan->rows_wanted)
+	if (scan->check.held != NULL)
+	{
+		request->has_number_of_rows = true;
+		request->number_of_rows = MOST_ROWS;
+		return;
+	}
+	if ((scan->spec->first_rows > 0 || scan->check.repeated) && ask > scan->rows_wanted)
 		ask = scan->rows_wanted;
 	if (ask > MOST_ROWS)
 		ask = MOST_ROWS;
@@ -255,7 +262,7 @@ send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *mess
 	request.priority = scan->region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
 	scan->phase = SCAN_WAIT;
 	if (rc_region_send(scan->region, RC_CLIENT_SERVICE, &request, retry, &scan->call, &scan->send_error) == RC_OK)
-		scan->stats->rpcs++;
+		scan->stats->rpcs += scan->check.held == NULL || scan->check.counting;
 }
 
 static void
@@ -270,11 +277,17 @@ send_open(rc_regionscan *scan, rc_retry *retry)
 	fill_request(scan, &request, true);
 	request.region = &region;
 	request.scan = &message;
+	if (scan->check.held != NULL)
+		rc_reversecheck_request(&scan->check, &scan->asked, &request);
+	else
+	{
+		scan->check.opened = rc_client_now(scan->client);
+		scan->stats->regions += !scan->reopens;
+		scan->reopens = false;
+	}
 	scan->call_opens = true;
 	scan->marked = false;
 	scan->next_seq = 0;
-	scan->stats->regions += !scan->reopens;
-	scan->reopens = false;
 	send(scan, retry, &request);
 }
 
@@ -353,50 +366,44 @@ may_end_empty(const rc_regionscan *scan)
 	return scan->marked && scan->limit_sent == 1;
 }
 
-/* What the answer says of those to come. */
+/* What the answer says of its scanner. */
 static rc_status
 take_message(rc_regionscan *scan, rc_call *call, bool opened, rc_error *err)
 {
 	rc_scan_answer *parsed = &scan->parsed;
-	uint64_t	waiting = scan->rows.waiting_rows;
 	rc_status	status = rc_scan_answer_parse(parsed, call->response.message,
 											  call->response.cells.len, err);
 
 	if (status != RC_OK)
 		return status;
-	scan->scanner_open = parsed->more_results && parsed->more_in_region;
+	/* the scanner that fetches a read point is closed by its own request */
+	scan->scanner_open = parsed->more_results && parsed->more_in_region &&
+		(scan->check.held == NULL || scan->check.counting);
 	scan->region->is_long = scan->region->is_long || parsed->heartbeat;
 	if (opened && parsed->has_scanner_id)
 		scan->scanner_id = parsed->scanner_id;
 	else if (opened && scan->scanner_open)
 		return rc_error_set(err, RC_PROTOCOL, "response to Scan has no scanner id");
-	if (!parsed->more_results && parsed->nresults == 0 && !may_end_empty(scan))
+	if (!parsed->more_results && parsed->nresults == 0 && !may_end_empty(scan) && scan->check.held == NULL)
 		return rc_error_set(err, RC_PROTOCOL, "server ended a scan that is not at its end");
-	if (parsed->nresults > 0)
-		scan->marked = parsed->partial;
-	if (!rc_scanrows_push(&scan->rows, call, scan->region, parsed, !scan->scanner_open))
-		return rc_no_memory(err);
-	rc_call_tell(call, scan->rows.waiting_rows - waiting);
 	return RC_OK;
 }
 
+/* Queues the rows of the response in scan->parsed, and decides on the next request.  Takes ownership of its call. */
 static rc_status
-take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
+queue_rows(rc_regionscan *scan, rc_call *call, rc_retry *retry, rc_error *err)
 {
-	rc_call    *call = scan->call;
-	const rc_scan_answer *parsed = &scan->parsed;
-	rc_status	status;
+	rc_scan_answer *parsed = &scan->parsed;
+	uint64_t	waiting = scan->rows.waiting_rows;
 
-	scan->call = NULL;
-	scan->stats->bytes += call->size;
-	scan->received += call->size;
-	scan->quick = rc_client_now(scan->client) - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
-	status = take_message(scan, call, scan->call_opens, err);
-	if (status != RC_OK)
+	if (parsed->nresults > 0)
+		scan->marked = parsed->partial;
+	if (!rc_scanrows_push(&scan->rows, call, scan->region, parsed, !scan->scanner_open))
 	{
 		rc_call_free(call);
-		return status;
+		return rc_no_memory(err);
 	}
+	rc_call_tell(call, scan->rows.waiting_rows - waiting);
 	note_progress(scan, retry);
 	if (is_over(scan))
 		scan->phase = SCAN_END;
@@ -412,6 +419,59 @@ take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 		scan->phase = SCAN_NEXT;
 	else if (!leave_region(scan))
 		return rc_no_memory(err);
+	return RC_OK;
+}
+
+/* Continues the verification of a reverse scan's response, with the verifying scanner's response in scan->parsed. */
+static rc_status
+continue_check(rc_regionscan *scan, rc_retry *retry, rc_error *err)
+{
+	rc_reverse_verdict verdict = rc_reversecheck_judge(&scan->check, &scan->parsed);
+	rc_call    *held = scan->check.held;
+	rc_status	status;
+
+	rc_retry_alive(retry);
+	if (verdict == RC_REVERSE_OPEN)
+		send_open(scan, retry);
+	else if (verdict == RC_REVERSE_NEXT)
+		send_next(scan, retry);
+	else if (verdict == RC_REVERSE_REPEAT)
+	{
+		/* call_failed does the rest; a smaller response is less likely to meet another flush */
+		rc_error_set(&scan->send_error, RC_SCANNER_RESET, "reverse scan lost rows while the region was flushed");
+		scan->rows_wanted = FIRST_ROWS;
+		scan->reopens = true;
+	}
+	else if ((status = rc_scan_answer_parse(&scan->parsed, held->response.message, held->response.cells.len,
+											err)) != RC_OK)
+		return status;
+	else
+		return queue_rows(scan, rc_reversecheck_release(&scan->check), retry, err);
+	return RC_OK;
+}
+
+static rc_status
+take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
+{
+	rc_call    *call = scan->call;
+	int64_t		now = rc_client_now(scan->client);
+	rc_status	status;
+
+	scan->call = NULL;
+	scan->stats->bytes += call->size;
+	scan->received += call->size;
+	scan->quick = now - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
+	status = take_message(scan, call, scan->call_opens, err);
+	if (status != RC_OK || scan->check.held != NULL)
+	{
+		rc_call_free(call);
+		return status != RC_OK ? status : continue_check(scan, retry, err);
+	}
+	if (!scan->reversed || scan->spec->meta || !rc_reversecheck_hold(&scan->check, call, &scan->parsed, now))
+		return queue_rows(scan, call, retry, err);
+	close_scanner(scan);
+	rc_retry_alive(retry);
+	send_open(scan, retry);
 	return RC_OK;
 }
 
@@ -444,6 +504,7 @@ call_failed(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	if (!scan->call_opens && may_be_alive(why.status))
 		close_scanner(scan);
 	scan->scanner_open = false;
+	rc_call_free(rc_reversecheck_release(&scan->check));
 	scan->stats->timeouts += why.status == RC_RPC_TIMEOUT;
 	rc_locate_learn(scan->region, &why, retry);
 	rc_scanrows_drop_partial(&scan->rows);
@@ -757,6 +818,7 @@ rc_regionscan_close(rc_regionscan *scan, bool cancelled)
 	if (scan == NULL)
 		return;
 	stop_server(scan, cancelled);
+	rc_call_free(rc_reversecheck_release(&scan->check));
 	rc_locate_reset(&scan->locate);
 	rc_region_unref(scan->region);
 	rc_scan_answer_free(&scan->parsed);

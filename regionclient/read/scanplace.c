@@ -55,7 +55,9 @@ rc_scanplace_resume(const rc_scanplace *place, const rc_bytes *last)
 	rc_place	at = {place->unbounded, rc_bytes_of(place->key.data, place->key.len), place->inclusive};
 	rc_bytes	seen = rc_buf_bytes(&place->seen);
 
-	if (seen.len > 0 && place->spec->ncolumns == 1 && (at.unbounded || compare_in_scan_order(place, seen, at.key) > 0))
+	/* what a reverse scanner has passed without returning a row is not verified yet (reversecheck.c) */
+	if (seen.len > 0 && place->spec->ncolumns == 1 && !place->spec->reversed &&
+		(at.unbounded || compare_in_scan_order(place, seen, at.key) > 0))
 		at = (rc_place) {false, seen, true};
 	/* hbase:meta does not sort bytewise, but it has only one region, so the last row is always furthest */
 	if (last != NULL && (at.unbounded || place->spec->meta || compare_in_scan_order(place, *last, at.key) >= 0))

@@ -114,14 +114,13 @@ repeated(rc_scan_answer *answer, const rc_field *f, flags *fl, size_t *left)
 static void
 single(rc_scan_answer *answer, rc_reader *r, const rc_field *f)
 {
-	answer->has_read_point |= f->number == MVCC_READ_POINT;
 	if (f->number == CURSOR)
 	{
 		if (rc_field_is(r, f, RC_FIELD_BYTES))
 			answer->cursor = cursor_row(r, f->bytes);
 		return;
 	}
-	if (f->number != SCANNER_ID && f->number != MORE_RESULTS &&
+	if (f->number != SCANNER_ID && f->number != MORE_RESULTS && f->number != MVCC_READ_POINT &&
 		f->number != MORE_RESULTS_IN_REGION && f->number != HEARTBEAT_MESSAGE)
 		return;
 	if (!rc_field_is(r, f, RC_FIELD_VARINT))
@@ -130,6 +129,11 @@ single(rc_scan_answer *answer, rc_reader *r, const rc_field *f)
 	{
 		answer->has_scanner_id = true;
 		answer->scanner_id = f->value;
+	}
+	else if (f->number == MVCC_READ_POINT)
+	{
+		answer->has_read_point = true;
+		answer->read_point = f->value;
 	}
 	else if (f->number == MORE_RESULTS)
 		answer->more_results = f->value != 0;
@@ -161,6 +165,7 @@ rc_scan_answer_parse(rc_scan_answer *answer, rc_bytes message, size_t cells_len,
 	answer->more_results = true;
 	answer->more_in_region = true;
 	answer->heartbeat = answer->has_read_point = false;
+	answer->read_point = 0;
 	answer->cursor = rc_bytes_of(NULL, 0);
 	rc_reader_init(&r, message);
 	while (status == RC_OK && rc_field_next(&r, &f))

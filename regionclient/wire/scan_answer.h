@@ -20,6 +20,7 @@ typedef struct rc_scan_answer
 	bool		more_in_region; /* false: this region is done */
 	bool		heartbeat;
 	bool		has_read_point; /* has mvcc_read_point, sent since HBase 1.4 when a scanner is opened */
+	uint64_t	read_point;		/* its value, or 0 */
 	rc_bytes	cursor;			/* row key that the scanner has reached, or empty */
 } rc_scan_answer;
 
