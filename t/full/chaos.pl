@@ -347,9 +347,10 @@ cmp_ok(@keys - @key_errors, '>=', LEAST_SUCCESS * @keys, sprintf '%d of %d reads
 	}
 	if ($ENV{CHAOS_RESULTS})
 	{
+		my ($release) = do { local (@ARGV, $/) = "$FindBin::RealBin/../../htable_fdw.control"; <> } =~ /^default_version = '(.*)'/m;
 		open my $out, '>', $ENV{CHAOS_RESULTS} or die "cannot write $ENV{CHAOS_RESULTS}: $!\n";
 		print $out POSIX::strftime("Measured %Y-%m-%d by ", gmtime),
-			"`CHAOS_RESULTS=$ENV{CHAOS_RESULTS} CHAOS_SEED=$seed CHAOS_EVENTS=$events_wanted perl -I t t/full/chaos.pl` on the cluster of `./sandbox cluster up`: ",
+			"`CHAOS_RESULTS=$ENV{CHAOS_RESULTS} CHAOS_SEED=$seed CHAOS_EVENTS=$events_wanted perl -I t t/full/chaos.pl` with htable_fdw $release, on the cluster of `./sandbox cluster up`: ",
 			"$rows rows, ", scalar @events, " events while scans run; " . scalar @done . " scans through the FDW, $right of them whole, ",
 			scalar @wrong, " wrong, ", scalar @errors, " ended by an error.\n\n",
 			"Lag is the time at which the FDW reads the affected place again, minus the time at which the Java client (its own defaults) does; negative: the FDW is first.\n\n",

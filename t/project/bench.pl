@@ -72,34 +72,49 @@ sub text_of { return do { local (@ARGV, $/) = "$Bin/../../bench/results/$_[0]"; 
 
 {
 	# A regression on the published page must not count in the checks below.
-	local $Bench::Limits::regressions = 0;
+	local %Bench::Limits::regression;
 	is(Bench::Report::markdown(decode_json(text_of('latest.json'))), text_of('latest.md'),
-		'the published page shows the recorded figures with the current limits');
+		'the published page shows the recorded figures');
 	my @sources = (text_of('../../README.md'), decode_json(text_of('latest.json')), text_of('writes.md'));
 	is(Bench::Headlines::readme(@sources), $sources[0], '... and so does the README');
-	local $Bench::Limits::LIMIT{'full scan / Java, loopback'} = 'at most 0.01';
-	like(Bench::Headlines::readme(@sources), qr/^\| full scan \| [\d.]+ \(beyond limit 0\.01\)/m, '... which marks a figure beyond its limit');
+}
+for my $page (map { s{.*/}{}r } glob "$Bin/../../bench/results/*.md")
+{
+	like(text_of($page), qr/\AMeasured .* with htable_fdw \d+\.\d+/, "$page names its release");
+	unlike(text_of($page), qr/\blimit|regression/, '... and shows no limits');
+}
+
+# Returns the exit status of a run that has checked these figures, and what it printed.
+sub outcome
+{
+	my ($check) = @_;
+	local %Bench::Limits::regression;
+	local *STDERR;
+	open STDERR, '>', \(my $printed = '') or die "cannot capture: $!\n";
+	$check->();
+	my $status = Bench::Limits::exit_status();
+	return "$status $printed";
 }
 
 %Bench::Limits::LIMIT = ('q / Java, loopback' => 'at most 0.5', 'growth, loopback' => 'at most 4.6',
 	rate => 'at least 100', shown => 'none', 'q / local table, loopback' => 'none');
-is(Bench::Limits::verdict('rate', 100), ' (limit 100)', 'a rate that reaches its lower limit keeps it');
-is(Bench::Limits::verdict('shown', 1e9), '', 'a figure with the limit "none" is not judged');
-is(Bench::Limits::exit_status(), 0, 'a run within its limits succeeds');
-like(Bench::Limits::verdict('rate', 99), qr/regression/, 'a lower rate is a regression');
-is(Bench::Limits::exit_status(), 2, '... and fails the run');
-ok(!eval { Bench::Limits::verdict('renamed', 1); 1 }, 'a figure without a limit is an error');
+is(outcome(sub { Bench::Limits::checked('rate', 100) }), '0 ', 'a rate that reaches its lower limit keeps it');
+is(outcome(sub { Bench::Limits::checked('shown', 1e9) }), '0 ', 'a figure with the limit "none" is not judged');
+is(outcome(sub { Bench::Limits::checked('rate', 99) }), "2 regression: rate: 99, but the limit is at least 100\n",
+	'a lower rate is a regression, and fails the run');
+ok(!eval { Bench::Limits::checked('renamed', 1); 1 }, 'a figure without a limit is an error');
 Bench::Limits::apply_if(0);
-is(Bench::Limits::verdict('rate', 99), '', 'a run with other sizes is not judged');
+is(outcome(sub { Bench::Limits::checked('rate', 99) }), '0 ', 'a run with other sizes is not judged');
 Bench::Limits::apply_if(1);
 
 my $report = { comparisons => [$result], failures => [ { what => 'other row', reason => 'broken' } ],
 	checks => [ { name => 'growth', place => 'near', value => 5, unit => 'x' } ],
 	setting => { map({ $_ => 1 } qw(rows regions rounds warm_up heap cores processor memory_gb kernel
-		load_at_start date command)), delay_ms => 1 } };
-my $md = Bench::Report::markdown($report);
-like($md, qr/^\| q \|.* 0\.50 \(limit 0\.5\) \|/m, 'the report shows a limit that is reached as kept');
-like($md, qr/^\| growth \| loopback \| 5\.00 \(\*\*regression\*\*: limit 4\.6\) \|/m, '... and one that is exceeded as a regression');
+		load_at_start date command release)), delay_ms => 1 } };
+my $md;
+is(outcome(sub { $md = Bench::Report::markdown($report) }), "2 regression: growth, loopback: 5, but the limit is at most 4.6\n",
+	'of two figures, the one that exceeds its limit fails the run, and not the one that reaches it');
+like($md, qr/^\| q \|.* 0\.50 \|.*^\| growth \| loopback \| 5\.00 \|/ms, 'the report shows both as plain figures');
 like($md, qr/^- other row: broken$/m, '... and what could not be measured');
 {
 	my $beside = Bench::Compare::compare({ %$row, sides => [ fdw => {}, local => {} ] },

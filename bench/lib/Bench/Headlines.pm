@@ -1,12 +1,11 @@
-# Headlines.pm - the table of ratios in the project's README, from the recorded results.
+# Headlines.pm - the tables of ratios in the project's README, from the recorded results.
 package Bench::Headlines;
 use strict;
 use warnings;
 
 use List::Util qw(first pairs);
 
-use Bench::Limits;
-use Bench::Report qw(ratio_name);
+use Bench::Report;
 
 # Maps the name of each comparison in the results to its title in the README.
 my @SHOWN = (
@@ -16,14 +15,20 @@ my @SHOWN = (
 	'GROUP BY city' => 'GROUP BY',
 	'COPY, upsert mode' => 'COPY of upserts in mode `through`, against plain Puts',
 	'COPY, insert mode' => 'COPY of inserts in mode `through`, against conditional Puts',
-	'COPY, recommended configuration' => 'the same in the recommended configuration, as above');
+	'COPY, recommended configuration' => 'COPY of inserts in mode `transaction`, against conditional Puts');
+
+# Maps the name of each line of writes.md to its title in the README.
+my @WRITES = (
+	'exclusive with the endpoint' => 'a transaction with the [safe recipe](docs/writing.md#a-safe-recipe), `exclusive`',
+	'transaction with the endpoint' => 'the same without `exclusive`',
+	'transaction' => 'the same without the `multirow` coprocessor endpoint either',
+	'Phoenix' => 'Apache Phoenix, which does not check for concurrent changes');
 
 sub ratio
 {
 	my ($row, $side) = @_;
 	my $ratio = $side && $row->{ratio}{$side} or return q{};
-	my ($limit) = Bench::Limits::limit_of(ratio_name($row, $side));
-	return sprintf('%.1f', $ratio->{median}) . ($ratio->{median} > $limit ? " (beyond limit $limit)" : q{});
+	return sprintf '%.1f', $ratio->{median};
 }
 
 sub line
@@ -37,14 +42,20 @@ sub line
 		map { ratio($row, $_) } $name =~ /insert|recommended/ ? (undef, 'java') : qw(java java4), 'phoenix' ];
 }
 
-sub exact_writes
+# Returns the table of large transactions from the text of writes.md.
+sub transactions
 {
 	my ($page) = @_;
-	my ($line) = $page =~ /^\| exclusive (\|.*)/m or die "the results lack writes to an exclusive table\n";
-	my ($insert, $update, undef, $delete) = map { s/ \(limit .*//r =~ s/\*\*regression\*\*:/beyond/r }
-		$line =~ /\| ([^|]+) /g;
-	return "In a transaction on an [exclusive table](docs/writing.md#exclusive-tables), a large INSERT takes $insert,"
-		. " UPDATE $update and DELETE $delete [times as long as plain Puts](bench/results/writes.md).\n";
+	my @rows;
+	for my $shown (pairs @WRITES)
+	{
+		my ($name, $title) = @$shown;
+		my ($line) = $page =~ /^\| \Q$name\E (\|.*)/m or die "the results lack the writes \"$name\"\n";
+		my ($insert, $update, undef, $delete) = $line =~ /\| ([^|]*) /g;
+		push @rows, [ $title, $insert, $update, $delete ];
+	}
+	return Bench::Report::table([ '40 000 rows, in multiples of the time of plain Puts', qw(INSERT UPDATE DELETE) ],
+		@rows);
 }
 
 # Returns the README with updated figures from $report (latest.json, decoded) and $writes (the text of writes.md).
@@ -52,7 +63,7 @@ sub readme
 {
 	my ($readme, $report, $writes) = @_;
 	my $figures = Bench::Report::table([ 'one session', 'Java, one thread', 'Java, four threads', 'Apache Phoenix' ],
-		map { line($report, @$_) } pairs @SHOWN) . exact_writes($writes);
+		map { line($report, @$_) } pairs @SHOWN) . transactions($writes);
 	$readme =~ s{^<!-- bench/publish -->\n\K.*?(?=^<!-- end -->$)}{$figures}ms
 		or die "the README has no place for the figures\n";
 	return $readme;

@@ -11,7 +11,7 @@ use constant EXIT_REGRESSION => 2;
 
 our %LIMIT = read_limits(dirname(__FILE__) . '/../../limits.tsv');
 my $applies = 1;
-our $regressions = 0;
+our %regression;				# the keys describe the figures that are beyond their limits
 my $finished = 0;
 
 # Returns a hash from the name of each figure to its limit, "at most N", "at least N" or "none".
@@ -30,28 +30,23 @@ sub apply_if
 	return;
 }
 
-# Returns the named figure's regression limit, and "most" (upper) or "least" (lower); nothing if none applies.
-sub limit_of
-{
-	my ($name) = @_;
-	my (undef, $kind, $limit) = split ' ', $LIMIT{$name} // die "bench/limits.tsv does not list \"$name\"\n";
-	return $applies && defined $limit ? ($limit, $kind) : ();
-}
-
-# Returns the note on a figure's limit for the report.  A value beyond the limit is marked and counted as a regression.
-sub verdict
+# Returns $value, and records a regression if it is beyond the named limit.  Without a name there is no limit.
+sub checked
 {
 	my ($name, $value) = @_;
-	my ($limit, $kind) = limit_of($name) or return '';
-	return " (limit $limit)" if $kind eq 'most' ? $value <= $limit : $value >= $limit;
-	$regressions++;
-	return " (**regression**: limit $limit)";
+	return $value if !$name;
+	my (undef, $kind, $limit) = split ' ', $LIMIT{$name} // die "bench/limits.tsv does not list \"$name\"\n";
+	$regression{ sprintf '%s: %.6g, but the limit is %s', $name, $value, $LIMIT{$name} } = 1
+		if $applies && defined $limit && ($kind eq 'most' ? $value > $limit : $value < $limit);
+	return $value;
 }
 
+# Prints the regressions, which results pages do not show, and returns the benchmark's exit status.
 sub exit_status
 {
 	$finished = 1;
-	return $regressions ? EXIT_REGRESSION : 0;
+	print {*STDERR} "regression: $_\n" for sort keys %regression;
+	return %regression ? EXIT_REGRESSION : 0;
 }
 
 # A script that dies exits with errno, which must not look like a regression.

@@ -1,4 +1,4 @@
-# Plot.pm - latest.svg: a bar for every ratio of the run, with its limit.
+# Plot.pm - latest.svg: a bar for every ratio of the run.
 #
 # One group of bars a comparison, one bar for each other side, loopback and
 # pale below it the proxy.  Written by hand: a few rectangles need no plotter.
@@ -7,15 +7,15 @@ package Bench::Plot;
 use strict;
 use warnings;
 
-use List::Util qw(uniqstr);
+use List::Util qw(max uniqstr);
+use POSIX qw(floor);
 
-use Bench::Limits;
-use Bench::Report qw(ratio_name side_title);
+use Bench::Report qw(side_title);
 
 use constant {
 	WIDTH => 860, LEFT => 190, RIGHT => 70, TOP => 84,
 	BAR => 9, BAR_GAP => 2, GROUP_GAP => 14,
-	SCALE_END => 1.2,			# longer bars are cut, with their figure beside
+	STEP => 0.2,				# distance of the grid's lines
 };
 
 my @OTHERS = qw(java java4 phoenix);
@@ -25,21 +25,19 @@ text { font: 12px system-ui, sans-serif; fill: #24292f }
 .small { font-size: 10px; fill: #57606a }
 .grid { stroke: #d0d7de; stroke-width: 1 }
 .even { stroke: #57606a; stroke-width: 1.5 }
-.limit { stroke: #cf222e; stroke-width: 2 }
 .java { fill: #0969da } .java4 { fill: #1a7f37 } .phoenix { fill: #bf8700 }
 .far { opacity: .55 }
 @media (prefers-color-scheme: dark) {
  text { fill: #e6edf3 } .small { fill: #9198a1 }
- .grid { stroke: #30363d } .even { stroke: #9198a1 } .limit { stroke: #ff7b72 }
+ .grid { stroke: #30363d } .even { stroke: #9198a1 }
  .java { fill: #388bfd } .java4 { fill: #3fb950 } .phoenix { fill: #d29922 }
 }
 CSS
 
 sub x_of
 {
-	my ($ratio) = @_;
-	my $end = $ratio > SCALE_END ? SCALE_END : $ratio;
-	return LEFT + (WIDTH - LEFT - RIGHT) * $end / SCALE_END;
+	my ($ratio, $steps) = @_;
+	return LEFT + (WIDTH - LEFT - RIGHT) * $ratio / ($steps * STEP);
 }
 
 sub text
@@ -57,7 +55,7 @@ sub line
 		$class, $x1, $y1, $x2, $y2);
 }
 
-# { side, place, ratio, limit } of one comparison, in the order of the bars.
+# { side, place, ratio } of one comparison, in the order of the bars.
 sub bars_of
 {
 	my ($report, $name) = @_;
@@ -66,9 +64,7 @@ sub bars_of
 	{
 		for my $row (grep { $_->{name} eq $name && $_->{ratio}{$side} } @{ $report->{comparisons} })
 		{
-			my ($limit) = Bench::Limits::limit_of(ratio_name($row, $side));
-			push @bars, { side => $side, place => $row->{place},
-				ratio => $row->{ratio}{$side}{median}, limit => $limit };
+			push @bars, { side => $side, place => $row->{place}, ratio => $row->{ratio}{$side}{median} };
 		}
 	}
 	return @bars;
@@ -76,29 +72,22 @@ sub bars_of
 
 sub bar
 {
-	my ($bar, $y) = @_;
-	my $end = x_of($bar->{ratio});
+	my ($bar, $y, $steps) = @_;
+	my $end = x_of($bar->{ratio}, $steps);
 	my $svg = sprintf("<rect class=\"%s %s\" x=\"%d\" y=\"%.1f\" width=\"%.1f\" height=\"%d\"/>\n",
 		$bar->{side}, $bar->{place}, LEFT, $y, $end - LEFT, BAR);
-	my $after = $end;
-	if (defined $bar->{limit} && $bar->{limit} <= SCALE_END)
-	{
-		my $x = x_of($bar->{limit});
-		$svg .= line('limit', $x, $y - 1, $x, $y + BAR + 1);
-		$after = $x if $x > $end && $x - $end < 30;
-	}
-	return $svg . text($after + 5, $y + BAR - 0.5, sprintf('%.2f', $bar->{ratio}), 'class="small"');
+	return $svg . text($end + 5, $y + BAR - 0.5, sprintf('%.2f', $bar->{ratio}), 'class="small"');
 }
 
 sub scale
 {
-	my ($bottom) = @_;
+	my ($bottom, $steps) = @_;
 	my $svg = '';
-	for my $tenth (map { 2 * $_ } 0 .. SCALE_END * 5)
+	for my $label (map { sprintf '%.1f', $_ * STEP } 0 .. $steps)
 	{
-		my $x = x_of($tenth / 10);
-		$svg .= line($tenth == 10 ? 'even' : 'grid', $x, TOP - 6, $x, $bottom)
-			. text($x, TOP - 12, sprintf('%.1f', $tenth / 10), 'class="small" text-anchor="middle"');
+		my $x = x_of($label, $steps);
+		$svg .= line($label == 1 ? 'even' : 'grid', $x, TOP - 6, $x, $bottom)
+			. text($x, TOP - 12, $label, 'class="small" text-anchor="middle"');
 	}
 	return $svg;
 }
@@ -117,21 +106,23 @@ sub legend
 			. text($x + 17, 46, $entry->[1]);
 		$x += 45 + 6.4 * length($entry->[1]);
 	}
-	return $svg . line('limit', $x, 35, $x, 49) . text($x + 7, 46, 'limit');
+	return $svg;
 }
 
 sub write_svg
 {
 	my ($report, $file) = @_;
 	my ($body, $y) = ('', TOP);
-	for my $name (uniqstr(map { $_->{name} } @{ $report->{comparisons} }))
+	my @names = uniqstr(map { $_->{name} } @{ $report->{comparisons} });
+	my $steps = 1 + floor(max(1, map { $_->{ratio} } map { bars_of($report, $_) } @names) / STEP);
+	for my $name (@names)
 	{
 		my @bars = bars_of($report, $name) or next;
 		my $height = @bars * (BAR + BAR_GAP);
 		$body .= text(LEFT - 10, $y + $height / 2 + 3, $name, 'text-anchor="end"');
 		for my $bar (@bars)
 		{
-			$body .= bar($bar, $y);
+			$body .= bar($bar, $y, $steps);
 			$y += BAR + BAR_GAP;
 		}
 		$y += GROUP_GAP;
@@ -139,7 +130,7 @@ sub write_svg
 	open(my $out, '>', $file) or die "$file: $!\n";
 	printf $out "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 %d %d\" width=\"%d\" height=\"%d\">\n"
 		. "<style>\n%s</style>\n%s%s%s</svg>\n",
-		WIDTH, $y + 6, WIDTH, $y + 6, $STYLE, legend($report->{setting}), scale($y - GROUP_GAP + 4), $body;
+		WIDTH, $y + 6, WIDTH, $y + 6, $STYLE, legend($report->{setting}), scale($y - GROUP_GAP + 4, $steps), $body;
 	close $out or die "$file: $!\n";
 }
 

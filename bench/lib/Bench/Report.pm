@@ -11,7 +11,7 @@ use JSON::PP;
 
 use Bench::Limits;
 
-our @EXPORT_OK = qw(ratio_name side_title place_title);
+our @EXPORT_OK = qw(side_title place_title);
 
 my %SIDE = (fdw => 'htable_fdw', java => 'Java', java4 => 'Java, 4 threads', phoenix => 'Phoenix',
 	local => 'local table');
@@ -34,7 +34,9 @@ sub versions
 	}
 	my $commit = `git -C "$FindBin::Bin" describe --always --dirty --abbrev=10 2>/dev/null`;
 	chomp $commit;
-	$version{commit} = $commit if $commit ne '';
+	my $control = do { local (@ARGV, $/) = dirname(__FILE__) . '/../../../htable_fdw.control'; <> };
+	my ($release) = $control =~ /^default_version = '(.*)'/m;
+	$version{release} = "htable_fdw $release" . ($commit ne '' ? " ($commit)" : '');
 	return %version;
 }
 
@@ -69,7 +71,7 @@ sub ratio_of
 {
 	my ($row, $side) = @_;
 	my $ratio = $row->{ratio}{$side} or return '';
-	return sprintf('%.2f', $ratio->{median}) . Bench::Limits::verdict(ratio_name($row, $side), $ratio->{median});
+	return sprintf('%.2f', Bench::Limits::checked(ratio_name($row, $side), $ratio->{median}));
 }
 
 sub number { return abs($_[0]) < 10 ? sprintf('%.2f', $_[0]) : sprintf('%.1f', $_[0]) }
@@ -77,7 +79,7 @@ sub number { return abs($_[0]) < 10 ? sprintf('%.2f', $_[0]) : sprintf('%.1f', $
 sub value_of
 {
 	my ($check) = @_;
-	return number($check->{value}) . Bench::Limits::verdict("$check->{name}, $PLACE{ $check->{place} }", $check->{value});
+	return number(Bench::Limits::checked("$check->{name}, $PLACE{ $check->{place} }", $check->{value}));
 }
 
 sub table
@@ -99,14 +101,13 @@ sub md_heading
 	my ($s) = @_;
 	my @version = map { $s->{$_->[0]} ? "$_->[1] $s->{$_->[0]}" : () } [ postgresql => 'PostgreSQL' ],
 		[ hbase => 'HBase' ], [ phoenix => 'Phoenix' ], [ java => 'Java' ];
-	return "Measured $s->{date} by `$s->{command}`"
-		. ($s->{commit} ? " at $s->{commit}" : '') . ".\n\n"
+	return "Measured $s->{date} by `$s->{command}` with $s->{release}.\n\n"
 		. "$s->{rows} rows x 4 cells in $s->{regions} regions, all in the block cache; HBase's heap $s->{heap}; "
 		. join(', ', @version) . ". $s->{cores} cores ($s->{processor}) shared by clients and servers, "
 		. "$s->{memory_gb} GB, Linux $s->{kernel}, load $s->{load_at_start} at the start. "
 		. "Medians (and extremes) of $s->{rounds} rounds in which the sides take turns, after $s->{warm_up} "
 		. "that do not count. A ratio is htable_fdw's time divided by the other's in the same round: "
-		. "below 1 htable_fdw is faster. [The benchmark](../README.md) explains the rows and their limits.\n\n";
+		. "below 1 htable_fdw is faster. [The benchmark](../README.md) explains the rows.\n\n";
 }
 
 sub md_times
