@@ -57,7 +57,9 @@ rc_reversecheck_hold(rc_reversecheck *check, rc_call *call, const rc_scan_answer
 		return false;
 	}
 	check->held = call;
-	check->last_key = response->more_in_region ? last_row_key(call->response.cells) : rc_bytes_of(NULL, 0);
+	check->last_key = rc_bytes_of(NULL, 0);
+	if (response->more_in_region || !response->more_results)
+		check->last_key = last_row_key(call->response.cells);
 	check->counting = false;
 	check->missing = -count_cells(response);
 	return true;

@@ -22,7 +22,7 @@ typedef struct rc_reversecheck
 	int64_t		opened;			/* time at which the reverse scanner was requested, in ms */
 	uint64_t	read_point;		/* MVCC read point of the reverse scanner; 0 if the server sent none */
 	rc_call    *held;			/* response that is being verified, or NULL */
-	rc_bytes	last_key;		/* last row key in `held`; empty if the scanner read to its end */
+	rc_bytes	last_key;		/* last row key in `held`; empty if the scanner exhausted its range in the region */
 	bool		counting;		/* the region has changed, so a forward scanner counts its cells */
 	int64_t		missing;		/* cells of the forward scanner so far, minus those in `held` */
 	bool		repeated;		/* the previous response was discarded */

@@ -422,6 +422,8 @@ answer_scan(fake_server *server, fake_request *request, fake_scanner *s)
 	for (int i = 0; i < results; i++)
 		fake_put_number(&message, 7, partial && i == results - 1);
 	fake_put_number(&message, 8, !over && !scanner_done(s));
+	if (server->read_point > 0 && !q->has_scanner_id)
+		fake_put_number(&message, 11, server->read_point);
 	fake_reply(request, &message, &cells);
 	if (over || scanner_done(s) || q->close_scanner)
 		scanner_free(server, s);

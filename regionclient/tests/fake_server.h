@@ -128,6 +128,7 @@ typedef struct fake_server
 	int			compactions;	/* number of polls for which a region reports a running compaction */
 	bool		endpoint;		/* the table has MultiRowMutationEndpoint */
 	int			max_rows;		/* maximum number of rows in one response */
+	uint64_t	read_point;		/* MVCC read point that a new scanner reports; 0 for none */
 	int			pieces;			/* number of partial results into which each row is split */
 	bool		duplicate_flags;	/* flag a row's last partial result as partial, too */
 
