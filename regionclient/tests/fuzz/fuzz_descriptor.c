@@ -55,7 +55,9 @@ check_alteration(const rc_table_desc *desc, rc_bytes message)
 	must(rc_descriptor_find_family(desc->name, message, change.name, &old, &n, &err) == RC_OK);
 	must(n == desc->nfamilies && old.len > 0);
 	rc_buf_init(&out, &rc_host_standalone);
-	must(rc_schema_put_family(&out, &change, old) && !out.failed);
+	/* rc_descriptor_parse does not read a family's settings, so only this call finds a malformed one */
+	if (rc_schema_put_family(&out, &change, old))
+		must(!out.failed);
 	must(out.len <= old.len + change.name.len + 32);
 	rc_buf_free(&out);
 }
