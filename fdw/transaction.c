@@ -25,6 +25,9 @@ write_transaction_to_hbase(void)
 	HtableCommit *changes;
 	bool		has_loads;
 
+	/* After a failure at any step, the rows of an earlier COMMIT would be taken for this one's. */
+	htable_commit_report_reset();
+
 	/*
 	 * Rows are locked before tables, so that a bulk load does not keep writers out of its table while it waits for
 	 * a row that they hold.
@@ -43,7 +46,6 @@ write_transaction_to_hbase(void)
 		htable_commit_check_conditions(changes);
 	if (!has_loads && changes == NULL)
 		return;
-	htable_commit_report_reset();
 
 	/* 3. Run the serializable check early.  From now on a conflicting transaction fails instead of this one. */
 	PreCommit_CheckForSerializationFailure();

@@ -266,6 +266,12 @@ begin_anew('BEGIN', "INSERT INTO acc VALUES ('d', 'x', 4)", "DELETE FROM acc WHE
 is_deeply($db->selectall_arrayref("SELECT server_name, table_name, convert_from(row_key, 'UTF8'), outcome"
 	. " FROM htable_last_commit()"),
 	[ map { [ 'hbase', $table, $_, 'written' ] } qw(a d) ], 'htable_last_commit() lists the rows of a transaction');
+$db->do($_) for 'BEGIN', 'UPDATE acc SET n = n + 1';
+$other->do($_) for "SET htable_fdw.write_mode = 'through'", "UPDATE acc SET n = 77 WHERE id = 'b'",
+	'RESET htable_fdw.write_mode';
+is(state_of($db, 'COMMIT'), '40001', 'after a COMMIT that fails before it writes');
+is($db->selectrow_array(q{SELECT count(*) FROM htable_last_commit() WHERE outcome = 'written'}), 0,
+	'... it does not list the rows of the previous one');
 
 # ---- a COMMIT that takes long ----
 
