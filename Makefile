@@ -58,7 +58,7 @@ EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUOR
 
 PG_CPPFLAGS = -I$(srcdir)
 # The language is the compiler's own: PostgreSQL's headers were configured for it.
-PG_CFLAGS = -Wextra -Wno-unused-parameter -Wno-sign-compare \
+PG_CFLAGS = -Werror=implicit-function-declaration -Wextra -Wno-unused-parameter -Wno-sign-compare \
 		-Wno-missing-field-initializers -fvisibility=hidden
 RC_LIBS = -lprotobuf-c -lbz2 -llz4 -llzma -lmd -lsnappy -lz -lzstd
 SHLIB_LINK = $(RC_LIBS)
