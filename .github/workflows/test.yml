@@ -2,7 +2,10 @@
 # Builds and tries the packages and the container images.
 name: test
 on:
+  # Other branches are tested by their pull requests.
   push:
+    branches: [main]
+    tags: ['*']
   pull_request:
 permissions:
   contents: read
