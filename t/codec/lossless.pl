@@ -198,7 +198,8 @@ foreach my $case ([qw(numeric 1.5 1.50)], [qw(float8 0 -0)], [ 'bpchar', 'a', 'a
 
 # Each line has a type, whether its bytes have its order, and values from the least to the greatest.
 my @sorted = (
-	[ 'text COLLATE "und-x-icu"', 0, q{}, 'a', 'b' ], [ 'varchar(2) COLLATE "C"', 1, q{}, 'a', "a\x01" ],
+	($t->has_icu ? [ 'text COLLATE "und-x-icu"', 0, q{}, 'a', 'b' ] : ()),
+	[ 'varchar(2) COLLATE "C"', 1, q{}, 'a', "a\x01" ],
 	[ 'char(2) COLLATE "C"', 1, 'a', "a\x01", "\xC3\xA9" ],
 	[ 'bytea', 1, qw(\x \x00 \x0000) ], [ 'bool', 1, qw(f t) ], [ 'int4', 1, -1, 0, 1 ], [ 'float4', 1, qw(-1 0 NaN) ],
 	[ 'money', 1, -1, 0, 1 ], [ 'numeric', 1, qw(-0.01 1 1.01) ], [ 'date', 1, qw(-infinity 2000-01-01 infinity) ],

@@ -153,6 +153,13 @@ sub release_is_before
 	return $numbers[0] < $numbers[1];
 }
 
+# Returns whether PostgreSQL was built with ICU, which linguistic and nondeterministic collations need here.
+sub has_icu
+{
+	my ($self) = @_;
+	return $self->{guard}->selectrow_array("SELECT count(*) FROM pg_collation WHERE collname = 'und-x-icu'");
+}
+
 # Is the HBase under test a preview such as 3.0.0-alpha-4?
 sub release_is_alpha { return _need('HTABLE_HBASE_RELEASE') =~ /-alpha-/ ? 1 : 0 }
 

@@ -91,8 +91,7 @@ like(said(table('k text')), qr/column ':key'/, 'a table without a key');
 is(said(table(q{k text OPTIONS (column ':key') COLLATE "C.utf8"})), '', 'a collation with byte order gets no notice');
 SKIP:
 {
-	skip 'PostgreSQL has no ICU', 1
-		unless $t->{guard}->selectrow_array("SELECT count(*) FROM pg_collation WHERE collname = 'en-x-icu'");
+	skip 'PostgreSQL has no ICU', 1 unless $t->has_icu;
 	like(said(table(q{k text OPTIONS (column ':key') COLLATE "en-x-icu"})), qr/^NOTICE: .*COLLATE "C"/s,
 		'a collation that prevents ranges');
 }

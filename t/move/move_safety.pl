@@ -38,6 +38,7 @@ sub trial
 }
 
 my ($owner, $member) = map { "$t->{database}_$_" } qw(owner member);
+$db->do('CREATE COLLATION other_order FROM ' . ($t->has_icu ? '"und-x-icu"' : '"C.utf8"'));
 $db->do(<<"SQL");
 DROP ROLE IF EXISTS $owner, $member; CREATE ROLE $owner; CREATE ROLE $member IN ROLE $owner;
 GRANT USAGE ON FOREIGN SERVER hbase TO $owner;
@@ -45,7 +46,6 @@ CREATE USER MAPPING FOR $owner SERVER hbase;
 CREATE FUNCTION tell(text) RETURNS bool IMMUTABLE LANGUAGE plpgsql
   AS 'BEGIN RAISE WARNING ''runs as %'', current_user; RETURN true; END';
 CREATE DOMAIN tag AS text CHECK (tell(VALUE));
-CREATE COLLATION other_order FROM "und-x-icu";
 CREATE TABLE event (gone int, id text COLLATE other_order, tags tag[]) PARTITION BY RANGE (id);
 ALTER TABLE event DROP gone;
 CREATE INDEX by_tag ON event (id) WHERE tags @> '{a}' AND tell('index');
@@ -59,7 +59,7 @@ SQL
 
 my $said = said(move('cold', 'drop_indexes => true'));
 like($said, qr/now omit the rows/, 'a move tells that dumps omit the rows');
-like($said, qr/sort key column "id" .* collation/, '... that a text key loses its order');
+like($said, qr/sort key column "id" .* collation/, '... that a text key loses its order') if $t->has_icu;
 like($said, qr/no user mapping.*pg_monitor.*$member/s,
 	'... and that readers of the parent and members of a group need user mappings');
 

@@ -145,10 +145,11 @@ both(q{INSERT INTO {T} SELECT chr(c), 0}
 	. q{ FROM unnest(ARRAY[1, 75, 127, 228, 888, 55295, 57344, 65535, 65536, 128512, 1114111]) c});
 all_same('ranges and order follow the collation',
 	map { "SELECT k FROM {T} WHERE k COLLATE $_ > 'k_2998' ORDER BY k COLLATE $_ LIMIT 20" } '"default"',
-		'"und-x-icu"');
+		($t->has_icu ? '"und-x-icu"' : ()));
 $db->do(q{ALTER FOREIGN TABLE far OPTIONS (ADD full_scan 'error')});
 like(eval { rows_of(q{SELECT * FROM far WHERE k COLLATE "und-x-icu" > 'k'}) } // $db->errstr,
-	qr/HINT: .* gives no key range: the collation/, 'a refused scan tells why its condition gives no range');
+	qr/HINT: .* gives no key range: the collation/, 'a refused scan tells why its condition gives no range')
+	if $t->has_icu;
 declare('k bytea []', q{SELECT int4send(generate_series(1, 2000) * 32)});
 needs(8, 'key_range', q{SELECT n FROM {T} WHERE k LIKE '\x00000325' ORDER BY k});
 
@@ -176,7 +177,7 @@ my @parts = (
 	(map { [ $_, qw(-32768 -1 0 1 128 32767) ] } 'int2 []', 'int []', 'int8 []', q{int [terminator '#']},
 		q{int8 ["order" 'desc']}, q{int [encoding 'phoenix']}),
 	(map { [ $_, map { "'$_'" } 'a', 'a!', 'ab', 'B' ] } q{text [terminator '#']}, q{text [terminator '\x00']},
-		q{text [length '2'] COLLATE "und-x-icu"}),
+		q{text [length '2']} . ($t->has_icu ? ' COLLATE "und-x-icu"' : q{})),
 	(map { [ $_, 'NULL', q{'a'}, q{'ab'} ] } q{text [encoding 'ordered']}, q{text [encoding 'phoenix']}));
 
 sub random_query

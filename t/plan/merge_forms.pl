@@ -21,8 +21,8 @@ CREATE FUNCTION logged(n int) RETURNS int LANGUAGE sql AS 'INSERT INTO log (what
 CREATE FUNCTION tell() RETURNS trigger LANGUAGE plpgsql AS
 	$$ BEGIN INSERT INTO log (what) VALUES (concat_ws(' ', TG_WHEN, TG_OP, TG_LEVEL, NEW)); RETURN NEW; END $$;
 CREATE DOMAIN small AS int CHECK (VALUE < 100);
-CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
 SQL
+$db->do("CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false)") if $t->has_icu;
 
 # Returns a table description for HTableMerge, in which source row 1 is matched, and rows 3 and 12 are not.
 sub table
@@ -89,7 +89,8 @@ for ([ 'numeric(10,2)', '1.23', '1.230', '1.234' ], [ 'varchar(3)', q{'abc'}, q{
 }
 same('char(n) is compared without its spaces', keyed('char(3)', q{'a'}), by_value(q{'a '::char(2)}));
 refused('varchar compared as char(n)', keyed('varchar', q{'a '}), by_value(q{'a'::char(2)}), $not_by_key);
-refused('a nondeterministic collation', keyed('text', q{'a'}), by_value(q{'A' COLLATE any_case}), $not_by_key);
+refused('a nondeterministic collation', keyed('text', q{'a'}), by_value(q{'A' COLLATE any_case}), $not_by_key)
+	if $t->has_icu;
 refused('an integer compared as numeric', keyed('int', 1), by_value('1.2'), $not_by_key);
 
 my %nullable = (columns => 'a text, b text, n int', key => 'a, b', encoding => 'phoenix',

@@ -16,12 +16,14 @@ my $t = HTableTest->begin('unique_keys');
 my $db = begin_merging($t);
 my $version = $db->{pg_server_version};
 $db->do(<<'SQL');
-CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
 CREATE DOMAIN price AS numeric(10,2);
 CREATE DOMAIN amount AS numeric;
 CREATE TYPE mood AS ENUM ('sad', 'glad');
 CREATE TYPE fixed_pair AS (a int, b numeric(5,1));
 CREATE TYPE loose_pair AS (a int, b float8);
+SQL
+$db->do(<<'SQL') if $t->has_icu;
+CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
 CREATE TYPE named_pair AS (a int, b text COLLATE any_case);
 CREATE TYPE any_case_range AS RANGE (subtype = text, collation = any_case);
 SQL
@@ -53,7 +55,8 @@ sub typed
 }
 
 for ([ 'int', 'text', '7', '007' ], [ 'bigint', 'json', '7' ], [ 'boolean', 'binary', 'yes', 't' ],
-	[ 'text COLLATE "und-x-icu"', 'text', 'a' ], [ 'varchar(5)', 'hive', 'a' ], [ 'char(5)', 'text', 'a', 'a  ' ],
+	($t->has_icu ? [ 'text COLLATE "und-x-icu"', 'text', 'a' ] : ()),
+	[ 'varchar(5)', 'hive', 'a' ], [ 'char(5)', 'text', 'a', 'a  ' ],
 	[ 'bytea', 'ordered', 'a' ], [ 'name', 'text', 'a' ], [ 'mood', 'text', 'glad' ],
 	[ 'uuid', 'text', 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 'A0EEBC999C0B4EF8BB6D6BB9BD380A11' ],
 	[ 'inet', 'text', '10.0.0.1', '10.0.0.1/32' ], [ 'date', 'text', '2020-01-02' ], [ 'timetz', 'text', '12:00+01' ],
@@ -81,6 +84,7 @@ for ((map { [ 'numeric', $_, '1.5' ] } qw(text binary hive json)),
 	[ 'nummultirange', 'text', '{[1,2]}' ],
 	[ 'any_case_range', 'text', '[a,b]' ], [ 'loose_pair', 'text', '(1,0)' ], [ 'named_pair', 'text', '(1,a)' ])
 {
+	next if !$t->has_icu && $_->[0] =~ /any_case|named_pair/;
 	my ($table, %sql) = typed(@$_);
 	for my $form (sort keys %sql)
 	{

@@ -70,7 +70,7 @@ my @text_borders = map { ($_, "${_}a", "$_\x01") } @text_splits;
 
 # Collations: C needs its name, since the database's own is C.UTF-8.
 $db->do('CREATE FUNCTION steady(anyelement) RETURNS anyelement STABLE PARALLEL SAFE LANGUAGE plpgsql AS $$ BEGIN RETURN $1; END $$');
-$db->do("CREATE COLLATION nocase (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
+$db->do("CREATE COLLATION nocase (provider = icu, locale = 'und-u-ks-level2', deterministic = false)") if $t->has_icu;
 
 sub text_key { return { type => 'text', encoding => 'text', collate => $_[0] } }
 
@@ -82,7 +82,7 @@ my $asked = $ENV{HTABLE_TEST_MODELS} // '.';
 sub add_model
 {
 	my ($name, %declaration) = @_;
-	return if $name !~ /$asked/;
+	return if $name !~ /$asked/ || ($name =~ /_(?:icu|nocase)$/ && !$t->has_icu);
 	# regions cost more than queries do
 	$declaration{splits} = [ @{ $declaration{splits} }[ grep { $_ % 2 == 0 } 0 .. $#{ $declaration{splits} } ] ]
 		if $declaration{splits} && !$declaration{salt_buckets} && !$ENV{HTABLE_TEST_ALL};

@@ -91,21 +91,24 @@ $db->do('ROLLBACK');
 
 # ---- cached rows are matched as the operator compares ----
 
-$db->do("CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
-$db->do('CREATE TYPE login AS (who name COLLATE any_case)');
-twins('_login', 'k int, as_text text COLLATE any_case, as_name name COLLATE any_case, as_names name[] COLLATE any_case,'
-	. ' as_logins login[]');
-$db->do("ALTER FOREIGN TABLE f_login ALTER $_ OPTIONS (encoding 'text')") for qw(as_name as_names as_logins);
-$db->do("INSERT INTO ${_}_login"
-	. " SELECT x, 'User' || x, 'User' || x, ARRAY['User' || x], ARRAY[ROW('User' || x)::login] FROM forty")
-	for qw(f l);
-for my $condition (map({ "$_ COLLATE any_case" } "as_text = ('user' || x)", "as_text = ('user' || x)::name",
-	"as_name = ('user' || x)", "as_name = ('user' || x)::name", "as_names = ARRAY['user' || x]::name[]"),
-	"as_logins = ARRAY[ROW('user' || x)::login]")
+if ($t->has_icu)
 {
-	my ($here, $there) = map { outcome($db, "SELECT x, (SELECT k FROM ${_}_login WHERE $condition) FROM forty") }
-		qw(l f);
-	ok($there eq $here && $here !~ /NULL|SQLSTATE/, "$condition under a nondeterministic collation");
+	$db->do("CREATE COLLATION any_case (provider = icu, locale = 'und-u-ks-level2', deterministic = false)");
+	$db->do('CREATE TYPE login AS (who name COLLATE any_case)');
+	twins('_login', 'k int, as_text text COLLATE any_case, as_name name COLLATE any_case,'
+		. ' as_names name[] COLLATE any_case, as_logins login[]');
+	$db->do("ALTER FOREIGN TABLE f_login ALTER $_ OPTIONS (encoding 'text')") for qw(as_name as_names as_logins);
+	$db->do("INSERT INTO ${_}_login"
+		. " SELECT x, 'User' || x, 'User' || x, ARRAY['User' || x], ARRAY[ROW('User' || x)::login] FROM forty")
+		for qw(f l);
+	for my $condition (map({ "$_ COLLATE any_case" } "as_text = ('user' || x)", "as_text = ('user' || x)::name",
+		"as_name = ('user' || x)", "as_name = ('user' || x)::name", "as_names = ARRAY['user' || x]::name[]"),
+		"as_logins = ARRAY[ROW('user' || x)::login]")
+	{
+		my ($here, $there) = map { outcome($db, "SELECT x, (SELECT k FROM ${_}_login WHERE $condition) FROM forty") }
+			qw(l f);
+		ok($there eq $here && $here !~ /NULL|SQLSTATE/, "$condition under a nondeterministic collation");
+	}
 }
 
 # ---- EvalPlanQual ----

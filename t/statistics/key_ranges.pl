@@ -84,7 +84,7 @@ $other->do("SET $_") for q{datestyle = 'SQL, MDY'}, q{timezone = 'Asia/Kolkata'}
 	$db->{pg_server_version} < 190_000 ? 'standard_conforming_strings = off' : ();
 
 my @collations = qw(C default);
-if ($db->selectrow_array(q{SELECT count(*) FROM pg_collation WHERE collname = 'en-x-icu'}))
+if ($t->has_icu)
 {
 	$db->do(q{CREATE COLLATION caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false)});
 	push @collations, qw(en-x-icu caseless);

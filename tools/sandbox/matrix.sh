@@ -17,7 +17,7 @@ matrix_main() {
     for pair in $MATRIX_PAIRS; do
         begin=$SECONDS
         if matrix_lacks "${pair%:*}"; then
-            echo "PostgreSQL ${pair%:*}, HBase ${pair#*:}: NOT TESTED: add the repository apt.postgresql.org, or set PG_CONFIG"
+            echo "PostgreSQL ${pair%:*}, HBase ${pair#*:}: NOT TESTED: install micromamba, or add apt.postgresql.org"
             continue
         fi
         # The full tests need the cluster, which old releases do not have, and do not run with assertions.
@@ -37,7 +37,8 @@ matrix_main() {
 
 # matrix_lacks PG: no suite of Debian has the source of 16, so the sandbox cannot build it.
 matrix_lacks() {
-    [ "$1" = 16 ] && pgsource_needed "$1" && [ "$(pg_config_major "${PG_CONFIG:-}")" != "$1" ]
+    [ "$1" = 16 ] && pgsource_needed "$1" && ! pgsource_is_conda "$1" &&
+        [ "$(pg_config_major "${PG_CONFIG:-}")" != "$1" ]
 }
 
 # matrix_sandbox PG:HBASE COMMAND...

@@ -50,7 +50,7 @@ packages_missing_postgres() {
     local major
     major=$(pg_major_wanted)
     if pgsource_needed "$major"; then
-        pgsource_packages_missing
+        pgsource_is_conda "$major" || pgsource_packages_missing
     elif ! pg_installed "$major" && [ -z "$(pgsource_config "$major")" ]; then
         echo "postgresql-$major"
         echo "postgresql-server-dev-$major"

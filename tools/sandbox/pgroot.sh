@@ -127,8 +127,8 @@ pgroot_make() {
     rm -rf "$root"
     mkdir -p "$root$bindir"
     case $bindir in
-        "$CACHE"/*)
-            # One that we built: PostgreSQL's user may not be able to enter the cache.
+        "$CACHE"/* | "$(pgsource_conda_dir)"/*)
+            # One that we built or fetched: PostgreSQL's user may not be able to enter the cache.
             cp -a "${bindir%/bin}/." "$root${bindir%/bin}/" ;;
         *)
             cp -L "$bindir"/* "$root$bindir/"

@@ -1,6 +1,7 @@
 # pgsource.sh - a PostgreSQL that this system has neither installed nor packaged:
 # built once from Debian's source package, and kept in the cache as pg-VERSION, or
-# with assertions as pg-assert-VERSION.
+# with assertions as pg-assert-VERSION.  Debian has no source of 16, which comes from
+# conda-forge instead if micromamba exists.
 #
 # Its source and not its binaries, because those want the C library of the
 # release they were made for.  apt fetches it from the configured mirror, with
@@ -11,6 +12,8 @@ PGSOURCE_EARLY=experimental     # betas and release candidates: asked for what t
 PGSOURCE_KEYRING=/usr/share/keyrings/debian-archive-keyring.gpg
 PGSOURCE_NEED_MB=2000
 PGSOURCE_CONTRIB='auto_explain citext dblink pg_trgm postgres_fdw'   # the modules that tests use
+PGSOURCE_CONDA_MAJOR=16
+PGSOURCE_CONDA_NEED_MB=500
 
 # The beginning of the names of builds in the cache.
 pgsource_kind() { if with_assertions; then echo pg-assert; else echo pg; fi; }
@@ -18,7 +21,27 @@ pgsource_kind() { if with_assertions; then echo pg-assert; else echo pg; fi; }
 # pgsource_config MAJOR: pg_config of the newest that was built, or nothing.  Folders
 # are pg-19~beta2, pg-19~rc1, pg-19.1, and sorted in this order.
 pgsource_config() {
+    if pgsource_is_conda "$1"; then
+        if [ -f "$(pgsource_conda_dir)/adapted" ]; then echo "$(pgsource_conda_dir)/bin/pg_config"; fi
+        return
+    fi
     { compgen -G "$CACHE/$(pgsource_kind)-$1[.~]*/bin/pg_config" || true; } | sort -V | tail -n 1
+}
+
+# pgsource_is_conda MAJOR: succeeds if conda-forge supplies this major version.  Its builds have no assertions.
+pgsource_is_conda() { [ "$1" = "$PGSOURCE_CONDA_MAJOR" ] && ! with_assertions && command -v micromamba >/dev/null; }
+
+# The server reads its time zones from this directory, so it cannot be in the cache, which its user may not enter.
+pgsource_conda_dir() { echo "$(pg_home)/conda-postgresql"; }
+
+# Installs conda-forge's PostgreSQL, and makes PGXS use this system's compiler instead of conda-forge's.
+pgsource_conda_fetch() {
+    local dir
+    dir=$(pgsource_conda_dir)
+    mkdir -p "${dir%/*}"
+    conda_ensure "PostgreSQL $1" "postgresql=$1" "$dir" "$PGSOURCE_CONDA_NEED_MB"
+    sed -i -E 's/= [a-z0-9_]+-conda-linux-gnu-/= /' "$dir/lib/pgxs/src/Makefile.global"
+    touch "$dir/adapted"
 }
 
 # pgsource_needed MAJOR: is building the only way to it?
@@ -40,6 +63,10 @@ pgsource_ensure() {
     [ -z "${PG_CONFIG:-}" ] || return 0
     major=$(pg_major_wanted)
     pgsource_needed "$major" || return 0
+    if pgsource_is_conda "$major"; then
+        pgsource_conda_fetch "$major"
+        return
+    fi
     need_space "$CACHE" "$PGSOURCE_NEED_MB"
     mkdir -p "$CACHE" || die "cannot write in $CACHE"
     work=$(mktemp -d "$CACHE/build-pg-$major.XXXXXX")

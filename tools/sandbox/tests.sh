@@ -76,9 +76,15 @@ release_is_before() {
     [ -n "${HTABLE_HBASE_RELEASE:-}" ] && ! printf '%s\n' "$1" "$HTABLE_HBASE_RELEASE" | sort -VC
 }
 
-# test_is_skipped NAME: succeeds and prints the reason if t/older-releases lists the test for the HBase under test.
+# test_is_skipped NAME: succeeds and prints the reason if t/older-releases lists the test for the HBase under test,
+# or if it is an SQL test that needs ICU, and PostgreSQL lacks that.  Scripts omit single cases instead.
 test_is_skipped() {
     local name release refusal
+    if [[ $1 == sql/* ]] && grep -qsE -e '-x-icu|provider = icu' "$ROOT/$1.sql" &&
+        ! grep -q '^#define USE_ICU' "$("$(pgroot_config)" --includedir-server)/pg_config.h"; then
+        say "  $1: skipped: this PostgreSQL has no ICU"
+        return 0
+    fi
     while read -r name release refusal; do
         if [ "$name" = "$1" ] && release_is_before "$release"; then
             say "  $name: skipped before HBase $release: $refusal"
