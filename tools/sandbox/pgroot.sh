@@ -127,8 +127,12 @@ pgroot_make() {
     rm -rf "$root"
     mkdir -p "$root$bindir"
     case $bindir in
-        "$CACHE"/* | "$(pgsource_conda_dir)"/*)
-            # One that we built or fetched: PostgreSQL's user may not be able to enter the cache.
+        "$(pgsource_conda_dir)"/*)
+            # A copy of conda-forge's build would use the original's directories, which are this sandbox's anyway.
+            rmdir "$root$bindir" "$root${bindir%/bin}"
+            ln -s "${bindir%/bin}" "$root${bindir%/bin}" ;;
+        "$CACHE"/*)
+            # One that we built: PostgreSQL's user may not be able to enter the cache.
             cp -a "${bindir%/bin}/." "$root${bindir%/bin}/" ;;
         *)
             cp -L "$bindir"/* "$root$bindir/"
@@ -164,7 +168,7 @@ pgroot_check() {
     config=$(pgroot_config)
     lib=$("$config" --pkglibdir)
     case $lib in
-        "$root"/*) ;;
+        "$root"/* | "$(pgsource_conda_dir)"/*) ;;
         *) die "the copied PostgreSQL does not use its own tree: $lib" ;;
     esac
 }
