@@ -26,6 +26,12 @@ versions_parse() {
         esac
         shift
     done
+    # The extension is installed into conda-forge's PostgreSQL itself, so each sandbox fetches its own.
+    if [[ ${PG_CONFIG:-} == */conda-postgresql/* ]]; then
+        PG_MAJOR=$(pg_config_major "$PG_CONFIG")
+        export PG_MAJOR
+        unset PG_CONFIG
+    fi
     if [ -n "$assert" ]; then
         export PG_MAJOR=$PG_MAJOR_ASSERT
         unset PG_CONFIG
