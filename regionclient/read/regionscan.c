@@ -118,6 +118,13 @@ is_short(const rc_regionscan *scan)
 	return scan->limited && scan->left <= SHORT_LIMIT;
 }
 
+/* Returns whether a flush can make the scanner skip a row.  The default encoding of hbase:meta prevents that. */
+static bool
+needs_check(const rc_regionscan *scan)
+{
+	return scan->reversed && !scan->spec->meta;
+}
+
 /* Rows of a limit that are not here yet. */
 static uint64_t
 rows_to_ask(const rc_regionscan *scan)
@@ -281,7 +288,7 @@ send_open(rc_regionscan *scan, rc_retry *retry)
 		rc_reversecheck_request(&scan->check, &scan->asked, &request);
 	else
 	{
-		scan->check.opened = rc_client_now(scan->client);
+		request.has_track_scan_metrics = request.track_scan_metrics = needs_check(scan);
 		scan->stats->regions += !scan->reopens;
 		scan->reopens = false;
 	}
@@ -409,7 +416,7 @@ queue_rows(rc_regionscan *scan, rc_call *call, rc_retry *retry, rc_error *err)
 		scan->phase = SCAN_END;
 	else if (!parsed->more_results)
 		scan->phase = SCAN_OPEN;
-	else if (parsed->more_in_region && scan->reversed && !scan->spec->meta && parsed->nresults > 0)
+	else if (parsed->more_in_region && needs_check(scan) && parsed->nresults > 0)
 	{
 		close_scanner(scan);
 		scan->reopens = true;
@@ -454,20 +461,19 @@ static rc_status
 take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 {
 	rc_call    *call = scan->call;
-	int64_t		now = rc_client_now(scan->client);
 	rc_status	status;
 
 	scan->call = NULL;
 	scan->stats->bytes += call->size;
 	scan->received += call->size;
-	scan->quick = now - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
+	scan->quick = rc_client_now(scan->client) - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
 	status = take_message(scan, call, scan->call_opens, err);
 	if (status != RC_OK || scan->check.held != NULL)
 	{
 		rc_call_free(call);
 		return status != RC_OK ? status : continue_check(scan, retry, err);
 	}
-	if (!scan->reversed || scan->spec->meta || !rc_reversecheck_hold(&scan->check, call, &scan->parsed, now))
+	if (!needs_check(scan) || !rc_reversecheck_hold(&scan->check, scan->spec, call, &scan->parsed))
 		return queue_rows(scan, call, retry, err);
 	close_scanner(scan);
 	rc_retry_alive(retry);

@@ -19,7 +19,6 @@ typedef enum rc_reverse_verdict
 
 typedef struct rc_reversecheck
 {
-	int64_t		opened;			/* time at which the reverse scanner was requested, in ms */
 	uint64_t	read_point;		/* MVCC read point of the reverse scanner; 0 if the server sent none */
 	rc_call    *held;			/* response that is being verified, or NULL */
 	rc_bytes	last_key;		/* last row key in `held`; empty if the scanner exhausted its range in the region */
@@ -29,10 +28,11 @@ typedef struct rc_reversecheck
 } rc_reversecheck;
 
 /*
- * Returns whether a response that was received by the time `now` needs verification.  If so, takes ownership of its
- * call, and the caller must act as for RC_REVERSE_OPEN.
+ * Returns whether a reverse scanner's response needs verification; its request must have asked for scan metrics.  If
+ * so, takes ownership of its call, and the caller must act as for RC_REVERSE_OPEN.
  */
-extern bool rc_reversecheck_hold(rc_reversecheck *check, rc_call *call, const rc_scan_answer *response, int64_t now);
+extern bool rc_reversecheck_hold(rc_reversecheck *check, const rc_readspec *spec, rc_call *call,
+								 const rc_scan_answer *response);
 
 /* Turns the request that opened the reverse scanner on `range` into the one that verification needs next. */
 extern void rc_reversecheck_request(const rc_reversecheck *check, const rc_range *range,

@@ -12,6 +12,8 @@ static fake_server server;
 typedef struct behavior
 {
 	int			response_ms;	/* time that a reverse scanner takes */
+	int			network_ms;		/* further time until its response arrives */
+	bool		is_old;			/* the server reports the number of filtered rows, but not its time */
 	bool		is_written;		/* the read point advances with each request */
 	int			omit_every;		/* each n-th reverse scanner omits its first row; 0 for none */
 	int			fail_every;		/* each n-th request of a forward scanner fails; 0 for none */
@@ -43,8 +45,13 @@ behave(fake_server *s, fake_request *r)
 	s->read_point += given.is_written;
 	if (r->kind == FAKE_OPEN && r->scan->scan->reversed)
 	{
-		s->clock += given.response_ms;
-		if (given.omit_every > 0 && ++reverse_opens % given.omit_every == 0 && r->scan->scan->has_start_row)
+		bool		omits = given.omit_every > 0 && ++reverse_opens % given.omit_every == 0 &&
+			r->scan->scan->has_start_row;
+
+		s->clock += given.response_ms + given.network_ms;
+		s->metric = given.is_old ? "ROWS_FILTERED" : "RPC_SCAN_PROCESSING_TIME";
+		s->metric_value = given.is_old ? omits : given.response_ms;
+		if (omits)
 			decrement_key(&r->scan->scan->start_row);
 		return false;
 	}
@@ -72,6 +79,7 @@ scan_is_whole(behavior what, int rows, check *c)
 {
 	rc_range	all = check_range("", true, "", false);
 	rc_read		read = check_read(&all, 1);
+	rc_column	family = {.family = rc_bytes_cstr("f"),.any_qualifier = true};
 	bool		whole;
 
 	given = what;
@@ -81,6 +89,8 @@ scan_is_whole(behavior what, int rows, check *c)
 	server.read_point = 1;
 	server.max_rows = 100;
 	read.reversed = true;
+	read.columns = &family;
+	read.ncolumns = 1;
 	read.limit = rows < ROWS ? rows : 0;
 	check_fresh(c, &server, &read, ROWS - 1);
 	whole = c->status == RC_OK && c->rows == rows && c->in_order && server.open_scanners == 0;
@@ -93,8 +103,10 @@ test_costs(void)
 {
 	check		c;
 
-	ok(scan_is_whole((behavior) {.is_written = true}, ROWS, &c) && read_point_requests + forward_requests == 0,
-	   "quick responses cost no further RPC");
+	ok(scan_is_whole((behavior) {.network_ms = 50,.is_written = true}, ROWS, &c) && read_point_requests == 0,
+	   "responses that the server builds quickly cost no further RPC");
+	ok(scan_is_whole((behavior) {.response_ms = 50,.is_old = true,.is_written = true}, ROWS, &c) &&
+	   read_point_requests == 0, "neither do those of an older server that has passed over no row");
 	ok(scan_is_whole((behavior) {.response_ms = 50}, ROWS, &c) && read_point_requests > 0 && forward_requests == 0,
 	   "slow responses of an unchanged region are not read again");
 	ok(scan_is_whole((behavior) {.response_ms = 50,.is_written = true}, ROWS, &c) && forward_requests > 0 &&
@@ -109,6 +121,8 @@ test_faults(void)
 
 	ok(scan_is_whole(flushes, ROWS, &c) && c.stats.retries > 0, "a response that lacks a row is repeated");
 	ok(scan_is_whole(flushes, 450, &c) && c.stats.retries > 0, "... also with a limit");
+	flushes.is_old = true;
+	ok(scan_is_whole(flushes, ROWS, &c) && c.stats.retries > 0, "... and from an older server");
 	flushes.fail_every = 11;
 	flushes.exception = "org.apache.hadoop.hbase.NotServingRegionException";
 	ok(scan_is_whole(flushes, ROWS, &c), "... and if the region closes during the comparison");
