@@ -269,7 +269,7 @@ send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *mess
 	request.priority = scan->region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
 	scan->phase = SCAN_WAIT;
 	if (rc_region_send(scan->region, RC_CLIENT_SERVICE, &request, retry, &scan->call, &scan->send_error) == RC_OK)
-		scan->stats->rpcs += scan->check.held == NULL || scan->check.counting;
+		scan->stats->rpcs += scan->check.held == NULL || scan->check.comparing;
 }
 
 static void
@@ -385,7 +385,7 @@ take_message(rc_regionscan *scan, rc_call *call, bool opened, rc_error *err)
 		return status;
 	/* the scanner that fetches a read point is closed by its own request */
 	scan->scanner_open = parsed->more_results && parsed->more_in_region &&
-		(scan->check.held == NULL || scan->check.counting);
+		(scan->check.held == NULL || scan->check.comparing);
 	scan->region->is_long = scan->region->is_long || parsed->heartbeat;
 	if (opened && parsed->has_scanner_id)
 		scan->scanner_id = parsed->scanner_id;
@@ -429,31 +429,37 @@ queue_rows(rc_regionscan *scan, rc_call *call, rc_retry *retry, rc_error *err)
 	return RC_OK;
 }
 
-/* Continues the verification of a reverse scan's response, with the verifying scanner's response in scan->parsed. */
+/* Continues the verification of a reverse scan's response with the verdict on the verifying scanner's response. */
 static rc_status
-continue_check(rc_regionscan *scan, rc_retry *retry, rc_error *err)
+continue_check(rc_regionscan *scan, rc_reverse_verdict verdict, rc_retry *retry, rc_error *err)
 {
-	rc_reverse_verdict verdict = rc_reversecheck_judge(&scan->check, &scan->parsed);
 	rc_call    *held = scan->check.held;
 	rc_status	status;
 
-	rc_retry_alive(retry);
-	if (verdict == RC_REVERSE_OPEN)
-		send_open(scan, retry);
-	else if (verdict == RC_REVERSE_NEXT)
-		send_next(scan, retry);
-	else if (verdict == RC_REVERSE_REPEAT)
+	/* a verification that fails again and again must run into the timeout */
+	if (retry->tries == 0)
+		rc_retry_alive(retry);
+	if (verdict == RC_REVERSE_ACCEPT)
 	{
-		/* call_failed does the rest; a smaller response is less likely to meet another flush */
-		rc_error_set(&scan->send_error, RC_SCANNER_RESET, "reverse scan lost rows while the region was flushed");
-		scan->rows_wanted = FIRST_ROWS;
-		scan->reopens = true;
+		status = rc_scan_answer_parse(&scan->parsed, held->response.message, held->response.cells.len, err);
+		return status != RC_OK ? status : queue_rows(scan, rc_reversecheck_release(&scan->check), retry, err);
 	}
-	else if ((status = rc_scan_answer_parse(&scan->parsed, held->response.message, held->response.cells.len,
-											err)) != RC_OK)
-		return status;
-	else
-		return queue_rows(scan, rc_reversecheck_release(&scan->check), retry, err);
+	if (verdict == RC_REVERSE_NEXT)
+	{
+		send_next(scan, retry);
+		return RC_OK;
+	}
+	close_scanner(scan);
+	if (verdict == RC_REVERSE_OPEN)
+	{
+		send_open(scan, retry);
+		return RC_OK;
+	}
+	/* call_failed does the rest; a smaller response is less likely to meet another flush */
+	rc_error_set(&scan->send_error, RC_SCANNER_RESET, "reverse scan was disturbed by flushes of the region");
+	if (scan->check.repeated)
+		scan->rows_wanted = FIRST_ROWS;
+	scan->reopens = true;
 	return RC_OK;
 }
 
@@ -468,17 +474,22 @@ take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	scan->received += call->size;
 	scan->quick = rc_client_now(scan->client) - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
 	status = take_message(scan, call, scan->call_opens, err);
-	if (status != RC_OK || scan->check.held != NULL)
+	if (status == RC_OK && scan->check.held != NULL)
+	{
+		rc_reverse_verdict verdict = rc_reversecheck_judge(&scan->check, &scan->parsed, call->response.cells);
+
+		rc_call_free(call);
+		return continue_check(scan, verdict, retry, err);
+	}
+	if (status == RC_OK && needs_check(scan))
+		status = rc_reversecheck_hold(&scan->check, scan->spec, call, &scan->parsed, err);
+	if (status != RC_OK)
 	{
 		rc_call_free(call);
-		return status != RC_OK ? status : continue_check(scan, retry, err);
+		return status;
 	}
-	if (!needs_check(scan) || !rc_reversecheck_hold(&scan->check, scan->spec, call, &scan->parsed))
-		return queue_rows(scan, call, retry, err);
-	close_scanner(scan);
-	rc_retry_alive(retry);
-	send_open(scan, retry);
-	return RC_OK;
+	return scan->check.held != NULL ? continue_check(scan, RC_REVERSE_OPEN, retry, err) :
+		queue_rows(scan, call, retry, err);
 }
 
 /* ----- failures ----- */
@@ -500,10 +511,10 @@ call_failed(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	rc_call_free(scan->call);
 	scan->call = NULL;
 	scan->stats->retries++;
-	if (!scan->call_opens && (why.status == RC_QUEUE_FULL || why.status == RC_THROTTLED))
+	if ((!scan->call_opens || scan->check.held != NULL) && (why.status == RC_QUEUE_FULL || why.status == RC_THROTTLED))
 	{
-		/* not run: the same next again */
-		scan->next_seq--;
+		/* not run: the same request again */
+		scan->next_seq -= !scan->call_opens;
 		scan->phase = SCAN_NEXT;
 		return rc_retry_failed(retry, &why, err);
 	}
@@ -556,7 +567,9 @@ step_next(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 {
 	rc_status	status = rc_retry_ready(retry, err);
 
-	if (status == RC_OK)
+	if (status == RC_OK && scan->check.held != NULL && !scan->scanner_open)
+		send_open(scan, retry);
+	else if (status == RC_OK)
 		send_next(scan, retry);
 	return status;
 }
@@ -824,7 +837,7 @@ rc_regionscan_close(rc_regionscan *scan, bool cancelled)
 	if (scan == NULL)
 		return;
 	stop_server(scan, cancelled);
-	rc_call_free(rc_reversecheck_release(&scan->check));
+	rc_reversecheck_free(&scan->check, scan->client);
 	rc_locate_reset(&scan->locate);
 	rc_region_unref(scan->region);
 	rc_scan_answer_free(&scan->parsed);

@@ -18,6 +18,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
 #include "regionclient/wire/field.h"
 
 #define NOT_SERVING "org.apache.hadoop.hbase.NotServingRegionException"
@@ -393,16 +394,26 @@ answer_heartbeat(const fake_server *server, fake_request *request, const fake_sc
 	rc_buf_free(&message);
 }
 
-/* Appends the field scan_metrics of a ScanResponse. */
 static void
-put_metric(const fake_server *server, rc_buf *message)
+put_metric(rc_buf *message, const char *name, int value)
 {
-	size_t		metrics = rc_field_begin(message, 10);
 	size_t		pair = rc_field_begin(message, 1);
 
-	rc_field_put_bytes(message, 1, rc_bytes_cstr(server->metric));
-	rc_field_put_varint(message, 2, server->metric_value);
+	rc_field_put_bytes(message, 1, rc_bytes_cstr(name));
+	rc_field_put_varint(message, 2, (uint64_t) value);
 	rc_field_end(message, pair);
+}
+
+/* Appends the field scan_metrics of a ScanResponse. */
+static void
+put_metrics(const fake_server *server, rc_buf *message)
+{
+	size_t		metrics = rc_field_begin(message, 10);
+
+	if (server->rows_filtered > 0)
+		put_metric(message, "ROWS_FILTERED", server->rows_filtered);
+	if (server->processing_ms > 0)
+		put_metric(message, "RPC_SCAN_PROCESSING_TIME", server->processing_ms);
 	rc_field_end(message, metrics);
 }
 
@@ -438,8 +449,8 @@ answer_scan(fake_server *server, fake_request *request, fake_scanner *s)
 	fake_put_number(&message, 8, !over && !scanner_done(s));
 	if (server->read_point > 0 && !q->has_scanner_id)
 		fake_put_number(&message, 11, server->read_point);
-	if (server->metric != NULL && q->track_scan_metrics)
-		put_metric(server, &message);
+	if (q->track_scan_metrics)
+		put_metrics(server, &message);
 	fake_reply(request, &message, &cells);
 	if (over || scanner_done(s) || q->close_scanner)
 		scanner_free(server, s);

@@ -129,8 +129,8 @@ typedef struct fake_server
 	bool		endpoint;		/* the table has MultiRowMutationEndpoint */
 	int			max_rows;		/* maximum number of rows in one response */
 	uint64_t	read_point;		/* MVCC read point that a new scanner reports; 0 for none */
-	const char *metric;			/* name of the scan metric that requests may ask for; NULL for none */
-	uint64_t	metric_value;
+	int			rows_filtered;	/* this and the next field are scan metrics, which are omitted if 0 */
+	int			processing_ms;
 	int			pieces;			/* number of partial results into which each row is split */
 	bool		duplicate_flags;	/* flag a row's last partial result as partial, too */
 

@@ -13,11 +13,13 @@ typedef struct behavior
 {
 	int			response_ms;	/* time that a reverse scanner takes */
 	int			network_ms;		/* further time until its response arrives */
-	bool		is_old;			/* the server reports the number of filtered rows, but not its time */
+	bool		is_old;			/* the server does not report its time */
+	bool		has_deleted;	/* each reverse scanner passes over a deleted row */
 	bool		is_written;		/* the read point advances with each request */
 	int			omit_every;		/* each n-th reverse scanner omits its first row; 0 for none */
 	int			fail_every;		/* each n-th request of a forward scanner fails; 0 for none */
 	const char *exception;		/* Java class of that failure */
+	bool		is_throttled;	/* the server refuses every other request that opens a scanner */
 	bool		expires;		/* each forward scanner misses its first row */
 } behavior;
 
@@ -42,6 +44,11 @@ behave(fake_server *s, fake_request *r)
 {
 	if (r->kind != FAKE_OPEN && r->kind != FAKE_NEXT)
 		return false;
+	if (given.is_throttled && r->kind == FAKE_OPEN && s->count[FAKE_OPEN] % 2 == 0)
+	{
+		fake_fail(r, "org.apache.hadoop.hbase.quotas.RpcThrottlingException", "fake");
+		return true;
+	}
 	s->read_point += given.is_written;
 	if (r->kind == FAKE_OPEN && r->scan->scan->reversed)
 	{
@@ -49,8 +56,8 @@ behave(fake_server *s, fake_request *r)
 			r->scan->scan->has_start_row;
 
 		s->clock += given.response_ms + given.network_ms;
-		s->metric = given.is_old ? "ROWS_FILTERED" : "RPC_SCAN_PROCESSING_TIME";
-		s->metric_value = given.is_old ? omits : given.response_ms;
+		s->rows_filtered = given.has_deleted + omits;
+		s->processing_ms = given.is_old ? 0 : given.response_ms;
 		if (omits)
 			decrement_key(&r->scan->scan->start_row);
 		return false;
@@ -101,16 +108,23 @@ scan_is_whole(behavior what, int rows, check *c)
 static void
 test_costs(void)
 {
+	behavior	slow = {.response_ms = 50,.has_deleted = true};
 	check		c;
 
-	ok(scan_is_whole((behavior) {.network_ms = 50,.is_written = true}, ROWS, &c) && read_point_requests == 0,
-	   "responses that the server builds quickly cost no further RPC");
-	ok(scan_is_whole((behavior) {.response_ms = 50,.is_old = true,.is_written = true}, ROWS, &c) &&
-	   read_point_requests == 0, "neither do those of an older server that has passed over no row");
-	ok(scan_is_whole((behavior) {.response_ms = 50}, ROWS, &c) && read_point_requests > 0 && forward_requests == 0,
+	ok(scan_is_whole((behavior) {.response_ms = 1,.network_ms = 50,.has_deleted = true}, ROWS, &c) &&
+	   read_point_requests == 0, "responses that the server builds quickly cost no further RPC");
+	ok(scan_is_whole((behavior) {.response_ms = 50,.is_old = true}, ROWS, &c) && read_point_requests == 0,
+	   "neither do those of an older server that has passed over no row");
+	ok(scan_is_whole(slow, ROWS, &c) && read_point_requests > 0 && forward_requests == 0,
 	   "slow responses of an unchanged region are not read again");
-	ok(scan_is_whole((behavior) {.response_ms = 50,.is_written = true}, ROWS, &c) && forward_requests > 0 &&
-	   c.stats.retries == 0, "those of a changed region are compared with a forward scan, and not repeated");
+	slow.is_written = true;
+	ok(scan_is_whole(slow, ROWS, &c) && forward_requests > 0 && c.stats.retries == 0,
+	   "those of a changed region are compared with a forward scan, and not repeated");
+	slow.expires = true;
+	ok(scan_is_whole(slow, ROWS, &c) && c.stats.retries >= 1 && c.stats.retries <= 3,
+	   "rows that keep expiring between the two scans cause at most one repetition in each region");
+	slow.is_throttled = true;
+	ok(scan_is_whole(slow, ROWS, &c), "a quota that admits one request at a time does not stop the scan");
 }
 
 static void
@@ -128,8 +142,8 @@ test_faults(void)
 	ok(scan_is_whole(flushes, ROWS, &c), "... and if the region closes during the comparison");
 	flushes.exception = "org.apache.hadoop.hbase.CallQueueTooBigException";
 	ok(scan_is_whole(flushes, ROWS, &c), "... or the server is overloaded");
-	ok(scan_is_whole((behavior) {.response_ms = 50,.is_written = true,.expires = true}, ROWS, &c),
-	   "rows that keep expiring between the two scans do not stop the scan");
+	flushes.expires = true;
+	ok(scan_is_whole(flushes, ROWS, &c), "... and if as many other rows expire");
 	ok(!scan_is_whole((behavior) {.response_ms = 50,.is_written = true,.omit_every = 1}, ROWS, &c) &&
 	   c.status != RC_OK && c.in_order, "a server that always omits a row causes an error");
 }

@@ -25,12 +25,12 @@ $db->do(qq{CREATE FOREIGN TABLE flushed (k text OPTIONS (column ':key') COLLATE 
 $db->do("INSERT INTO flushed SELECT 'k' || lpad(i::text, 5, '0'), i, i FROM generate_series(1, $ROWS) i");
 $t->htool("flush\t$table");
 
-# Runs the query again and again during the flushes, and returns its different results or errors.
+# Runs the query again and again during flushes of a family, and returns its different results or errors.
 sub results_during_flushes
 {
-	my ($query) = @_;
+	my ($query, $family) = @_;
 	my (%results, $responses);
-	$t->htool_send((put($table, 'a', 'a', 'n', 0), put($table, 'z', 'a', 'n', 0), "flush\t$table") x $FLUSHES);
+	$t->htool_send(((map { put($table, $_, $family, 'n', 0) } 'a', 'z'), "flush\t$table") x $FLUSHES);
 	vec($responses = q{}, fileno $t->{htool_out}, 1) = 1;
 	do
 	{
@@ -41,12 +41,14 @@ sub results_during_flushes
 }
 
 my $last = $ROWS - 1;
-for my $case ([ 'one family', 'a', 'true', 'ALL', $ROWS ], [ 'two families', 'a + b', 'true', 'ALL', $ROWS ],
-	[ 'a filter and a limit', 'a', 'b <> 1', $last, $last ])
+for my $case ([ 'one family', 'a', 'a', 'true', 'ALL', $ROWS ],
+	[ 'two families and flushes of the first', 'a', 'a + b', 'true', 'ALL', $ROWS ],
+	[ 'a filter and a limit', 'a', 'a', 'b <> 1', $last, $last ],
+	[ 'two families and flushes of the second', 'b', 'a + b', 'true', 'ALL', $ROWS ])
 {
-	my ($what, $value, $predicate, $limit, $count) = @$case;
+	my ($what, $family, $value, $predicate, $limit, $count) = @$case;
 	is_deeply(results_during_flushes("SELECT count(k) FILTER (WHERE k LIKE 'k%'), count(v) FILTER (WHERE k LIKE 'k%')
-		FROM (SELECT k, $value AS v FROM flushed WHERE $predicate ORDER BY k DESC LIMIT $limit) s"),
+		FROM (SELECT k, $value AS v FROM flushed WHERE $predicate ORDER BY k DESC LIMIT $limit) s", $family),
 		["$count $count"], "a reverse scan with $what returns every row and cell");
 }
 
