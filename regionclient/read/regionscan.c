@@ -32,6 +32,7 @@
 #include "regionclient/cluster/region_call.h"
 #include "reversecheck.h"
 #include "scanend.h"
+#include "scanmessage.h"
 #include "scanplace.h"
 #include "scanrows.h"
 #include "regionclient/base/status.h"
@@ -184,78 +185,6 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 		scan->rows_wanted = MOST_ROWS;
 }
 
-/* Rows behind the region need no bound, against which the server holds every row. */
-static bool
-needs_stop(const rc_regionscan *scan)
-{
-	rc_bytes	end = scan->region->end;
-	rc_bytes	stop = scan->asked.stop;
-
-	if (scan->reversed || scan->spec->meta)
-		return true;
-	return stop.len > 0 && (end.len == 0 || rc_bytes_compare(stop, end) < 0);
-}
-
-/*
- * To stream, a server opens each file anew, which costs more than a short range does.  By
- * DEFAULT it begins without, and cuts an answer when it goes over to streaming, after some
- * 256 kB.  A region that is known to have more is streamed from its start.  Answers of
- * reversed scans must not be cut: they end with whole rows.
- */
-static Htable__Wire__Scan__ReadType
-read_type(const rc_regionscan *scan, const rc_place *at)
-{
-	const rc_region *region = scan->region;
-	bool		whole = !needs_stop(scan) && (at->unbounded || rc_bytes_compare(at->key, region->start) <= 0);
-
-	if (is_short(scan) || scan->spec->jumps)
-		return HTABLE__WIRE__SCAN__READ_TYPE__PREAD;
-	return scan->reversed || (whole && region->is_long) ? HTABLE__WIRE__SCAN__READ_TYPE__STREAM :
-		HTABLE__WIRE__SCAN__READ_TYPE__DEFAULT;
-}
-
-static void
-fill_scan(const rc_regionscan *scan, Htable__Wire__Scan *message, const rc_place *at)
-{
-	const rc_readspec *spec = scan->spec;
-	const rc_range *range = &scan->asked;
-
-	message->n_column = spec->ncolumns;
-	message->column = spec->columns;
-	message->n_attribute = spec->nattributes;
-	message->attribute = (Htable__Wire__NameBytesPair **) spec->attributes;
-	message->filter = spec->filter;
-	message->time_range = spec->has_time_range ? (Htable__Wire__TimeRange *) &spec->time_range : NULL;
-	message->has_max_versions = true;
-	message->max_versions = spec->max_versions;
-	message->has_store_limit = spec->store_limit > 0;
-	message->store_limit = spec->store_limit;
-	message->has_cache_blocks = true;
-	message->cache_blocks = spec->cache_blocks;
-	message->has_max_result_size = true;
-	message->max_result_size = rc_min(scan->fetch_bytes, scan->client->config.max_response_size);
-	message->has_reversed = message->reversed = scan->reversed;
-	message->has_start_row = !at->unbounded;
-	message->start_row = rc_binary_data(at->key);
-	message->has_stop_row = true;
-	if (needs_stop(scan))
-		message->stop_row = rc_binary_data(scan->reversed ? range->start : range->stop);
-	/* both always: a missing include_stop_row may turn a scan into a Get */
-	message->has_include_start_row = message->has_include_stop_row = true;
-	message->include_start_row = at->unbounded || at->inclusive;
-	message->include_stop_row = scan->reversed ? range->start_inclusive : range->stop_inclusive;
-	message->has_read_type = true;
-	message->read_type = read_type(scan, at);
-	message->has_need_cursor_result = message->need_cursor_result = spec->filtered;
-
-	/*
-	 * Never: a server that reads the other families only for the rows that a
-	 * filter keeps may put two states of a row together, loses families when a
-	 * region splits, and refuses reversed scans.  It is the server's default.
-	 */
-	message->has_load_column_families_on_demand = spec->filtered;
-}
-
 /* Sends; what goes wrong is kept for when the answer would be looked at. */
 static void
 send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *message)
@@ -280,7 +209,9 @@ send_open(rc_regionscan *scan, rc_retry *retry)
 	Htable__Wire__Scan message = HTABLE__WIRE__SCAN__INIT;
 	rc_place	at = resume_place(scan);
 
-	fill_scan(scan, &message, &at);
+	rc_scanmessage_fill(&message, &scan->place, scan->region, &at, is_short(scan));
+	message.has_max_result_size = true;
+	message.max_result_size = rc_min(scan->fetch_bytes, scan->client->config.max_response_size);
 	fill_request(scan, &request, true);
 	request.region = &region;
 	request.scan = &message;
