@@ -401,7 +401,7 @@ take_answer(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	rc_status	status;
 
 	scan->call = NULL;
-	scan->stats->bytes += call->size;
+	scan->stats->bytes += call->size - (needs_check(scan) ? rc_reversecheck_overhead(&scan->check, call) : 0);
 	scan->received += call->size;
 	scan->quick = rc_client_now(scan->client) - call->sent < scan->client->config.rpc_timeout / QUICK_PART;
 	status = take_message(scan, call, scan->call_opens, err);

@@ -173,6 +173,19 @@ rc_reversecheck_judge(rc_reversecheck *check, const rc_scan_answer *response, rc
 	return check->expects_surplus && !had_surplus ? RC_REVERSE_REPEAT : RC_REVERSE_ACCEPT;
 }
 
+size_t
+rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call)
+{
+	rc_bytes	metrics;
+
+	if (check->held != NULL && !check->comparing)
+		return call->size;
+	if (!rc_field_find_bytes(call->response.message, RESPONSE_METRICS_FIELD, &metrics) || metrics.len == 0)
+		return 0;
+	/* the field's tag and length take up to three bytes */
+	return metrics.len + 3;
+}
+
 rc_call *
 rc_reversecheck_release(rc_reversecheck *check)
 {

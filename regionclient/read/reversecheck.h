@@ -53,6 +53,9 @@ extern void rc_reversecheck_request(const rc_reversecheck *check, const rc_range
 extern rc_reverse_verdict rc_reversecheck_judge(rc_reversecheck *check, const rc_scan_answer *response,
 												rc_bytes block);
 
+/* Returns the bytes of a response that only decide whether to compare: its scan metrics, or all of a read point's. */
+extern size_t rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call);
+
 /* Ends verification.  Returns the held call, which the caller then owns, or NULL. */
 extern rc_call *rc_reversecheck_release(rc_reversecheck *check);
 
