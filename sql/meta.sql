@@ -37,6 +37,10 @@ SELECT count(*) AS ranges, count(*) FILTER (WHERE ids('meta', a.id, b.id) IS DIS
 FROM local AS a JOIN local AS b ON a.id < b.id;
 -- all regions of one table
 SELECT count(*) FROM meta WHERE id >= 'regress_meta,' AND id < 'regress_meta-';
+-- also where the region server would be the cheaper place to count
+SET cpu_tuple_cost = 1000;
+SELECT count(*) FROM meta WHERE id >= 'regress_meta,' AND id < 'regress_meta-';
+RESET cpu_tuple_cost;
 SELECT count(*) FROM (SELECT FROM meta WHERE id >= 'regress_meta,' LIMIT 5) AS q;
 -- in the order of bytes, which is not the table's
 SELECT array(SELECT id FROM meta WHERE id >= 'regress_meta' AND id < 'regress_metb' ORDER BY id)
