@@ -99,7 +99,8 @@ secure_certificates() {
     done
     secure_certificate server localhost DNS:localhost,IP:127.0.0.1
     secure_certificate elsewhere elsewhere DNS:elsewhere
-    SECURE_DAYS=-1 secure_certificate expired localhost DNS:localhost
+    # This certificate expires at once.  Newer versions of OpenSSL refuse a negative number of days.
+    SECURE_DAYS=0 secure_certificate expired localhost DNS:localhost
     SECURE_CA=other-ca secure_certificate stranger stranger DNS:localhost,IP:127.0.0.1
     secure_certificate client client DNS:localhost,IP:127.0.0.1
     openssl pkcs12 -export -in server.pem -inkey server.key -out server.p12 -passout "pass:$SECURE_PASSWORD"
@@ -112,6 +113,8 @@ secure_make() {
     rm -rf "$home"
     mkdir -p "$home"
     secure_write_kdc_conf "$home"
+    # The subshell must not be part of a condition, which would switch off its -e.
+    set +e
     (
         set -e
         cd "$home"
@@ -119,7 +122,9 @@ secure_make() {
         secure_principals "$home"
         secure_certificates
         touch made
-    ) >"$LOGS/secure.log" 2>&1 9>&- || die "no KDC could be made; log: $LOGS/secure.log"
+    ) >"$LOGS/secure.log" 2>&1 9>&-
+    set -e
+    [ -f "$home/made" ] || die "the KDC or the certificates could not be created; log: $LOGS/secure.log"
 }
 
 # Starts the KDC, and prepares the environment in which PostgreSQL and HBase are started.
