@@ -13,6 +13,7 @@ typedef struct HtableKeyEntry
 {
 	rc_bytes	key;
 	Datum		value;
+	uint32		hash;			/* Hash of the key, so that a lookup need not read the keys of other entries. */
 	char		status;			/* Used by simplehash.h. */
 } HtableKeyEntry;
 
@@ -22,6 +23,8 @@ typedef struct HtableKeyEntry
 #define SH_KEY key
 #define SH_HASH_KEY(table, k) hash_bytes((k).data, (int) (k).len)
 #define SH_EQUAL(table, a, b) rc_bytes_equal(a, b)
+#define SH_STORE_HASH
+#define SH_GET_HASH(table, entry) ((entry)->hash)
 #define SH_SCOPE static inline
 #define SH_DEFINE
 #define SH_DECLARE
