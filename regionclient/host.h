@@ -204,6 +204,8 @@ typedef struct rc_server_name
 	uint16_t	port;
 } rc_server_name;
 
+#define RC_META_TABLE	"hbase:meta"
+
 /* Maximum number of secondary replicas of hbase:meta that are used; HBase's manual recommends two. */
 #define RC_META_REPLICAS	2
 

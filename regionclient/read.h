@@ -274,7 +274,8 @@ typedef struct rc_aggregate rc_aggregate;
 
 /*
  * Creates the aggregate, without I/O.  `take` receives the partial result for each non-empty part of the rows, in any
- * order; it must neither wait nor raise.
+ * order; it must neither wait nor raise.  A read of hbase:meta must have no bounds, since the endpoint would compare
+ * them in that table's own order.
  */
 extern rc_status rc_aggregate_open(rc_client *client, const rc_read *read, rc_aggregate_kind kind,
 								   void (*take) (void *ctx, int64_t value), void *ctx,

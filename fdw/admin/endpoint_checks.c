@@ -12,8 +12,6 @@
 
 #include "utils/builtins.h"
 
-#define META_TABLE		"hbase:meta"
-
 /* Entry of the argument "families" that requests the multi-row endpoint.  No column family can have this name. */
 #define MULTIROW_ENDPOINT_JSON_KEY	":multirow"
 
@@ -143,7 +141,7 @@ htable_endpoint_require_class(HtableConnection *connection, const char *class)
 	if (strcmp(class, HTABLE_ROWS_CLASS) == 0)
 		return;
 	unproven = list_live_region_servers(connection);
-	regions = open_single_range_fetch(connection, META_TABLE,
+	regions = open_single_range_fetch(connection, RC_META_TABLE,
 									  (rc_read) {.columns = columns,.ncolumns = lengthof(columns),.ranges = &all});
 	for (const rc_row *row; unproven != NIL && (row = htable_fetch_next(regions)) != NULL;)
 	{
@@ -154,8 +152,8 @@ htable_endpoint_require_class(HtableConnection *connection, const char *class)
 	}
 	htable_fetch_close(regions, false);
 	if (unproven != NIL)
-		unproven = list_delete(unproven, probe_server_can_load_class(connection, META_TABLE,
-																	 htable_text_bytes(META_TABLE), class));
+		unproven = list_delete(unproven, probe_server_can_load_class(connection, RC_META_TABLE,
+																	 htable_text_bytes(RC_META_TABLE), class));
 	if (unproven != NIL)
 		raise_cannot_add_coprocessor(class, psprintf("Region server %s cannot be asked for the class, "
 													 "since no region of it answers.",

@@ -84,7 +84,7 @@ read_states(View *view, ListedTable *tables, size_t n)
 	rc_status	status = rc_tablestates_open(htable_session_client(view->connection), &states, &err);
 
 	if (status != RC_OK)
-		htable_raise(view->connection, "hbase:meta", &err);
+		htable_raise(view->connection, RC_META_TABLE, &err);
 	PG_TRY();
 	{
 		do
@@ -93,7 +93,7 @@ read_states(View *view, ListedTable *tables, size_t n)
 			if (status == RC_INTERRUPTED)
 				CHECK_FOR_INTERRUPTS();
 			else if (status != RC_OK)
-				htable_raise(view->connection, "hbase:meta", &err);
+				htable_raise(view->connection, RC_META_TABLE, &err);
 			else if (state != NULL)
 				take_state(state, tables, n);
 		} while (status == RC_INTERRUPTED || state != NULL);
@@ -120,7 +120,7 @@ show_tables(View *view)
 		char	   *name = pnstrdup((const char *) tables[i].name.data, tables[i].name.len);
 		Datum		values[LIST_TABLES_COLUMNS];
 		bool		nulls[LIST_TABLES_COLUMNS] = {false};
-		bool		is_meta = strcmp(name, "hbase:meta") == 0;
+		bool		is_meta = strcmp(name, RC_META_TABLE) == 0;
 
 		values[0] = CStringGetTextDatum(htable_host_text(name));
 		values[1] = BoolGetDatum(tables[i].enabled || is_meta);

@@ -303,7 +303,7 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR)
 		return;
 	/* The endpoint would apply a key range in the order of hbase:meta, which is not that of bytes. */
-	if (input->baserestrictinfo != NIL && strcmp(info->mapping->table_name, "hbase:meta") == 0)
+	if (input->baserestrictinfo != NIL && htable_mapping_is_meta(info->mapping))
 		return;
 	fallback = copy_cheapest_local_agg_path(output);
 	if (fallback == NULL)

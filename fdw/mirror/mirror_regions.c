@@ -8,8 +8,6 @@
 
 #include "miscadmin.h"
 
-#define META_TABLE		"hbase:meta"
-
 /* Timeout for background scans of hbase:meta. */
 #define META_SCAN_TIMEOUT_MS	2000
 
@@ -102,7 +100,7 @@ htable_table_last_enabled_at(HtableConnection *connection, const char *table_nam
 	rc_scanner_stats stats = {0};
 	uint64		time = 0;
 	HtableMultiGet get = {
-		.connection = connection,.table_name = META_TABLE,.families = &family,.nfamilies = 1,.keys = &key,.nkeys = 1,
+		.connection = connection,.table_name = RC_META_TABLE,.families = &family,.nfamilies = 1,.keys = &key,.nkeys = 1,
 		.cache_blocks = true,.options = &htable_session_options(connection)->tables,
 		.take = copy_cell_timestamp,.ctx = &time
 	};
@@ -120,13 +118,13 @@ scan_region_open_seqnums(HtableConnection *connection, const char *table_name, i
 	rc_column	column = {htable_text_bytes("info"), htable_text_bytes("seqnumDuringOpen"), false};
 	const rc_range *range = htable_fetch_ranges(htable_ranges_prefix(htable_text_bytes(psprintf("%s,", table_name))));
 	rc_read		read = {
-		.table = htable_text_bytes(META_TABLE),.columns = &column,.ncolumns = 1,.time_from = Max(from, 0),
+		.table = htable_text_bytes(RC_META_TABLE),.columns = &column,.ncolumns = 1,.time_from = Max(from, 0),
 		.time_to = PG_INT64_MAX,
 		.max_versions = RC_ALL_VERSIONS,.cache_blocks = true,.ranges = range,.nranges = 1,
 		.patience = META_SCAN_TIMEOUT_MS
 	};
 
-	return htable_fetch_make(connection, META_TABLE, &read);
+	return htable_fetch_make(connection, RC_META_TABLE, &read);
 }
 
 static uint64

@@ -35,7 +35,7 @@
 bool
 htable_order_is_usable(const HtableMapping *mapping)
 {
-	return htable_enable_key_order && strcmp(mapping->table_name, "hbase:meta") != 0;
+	return htable_enable_key_order && !htable_mapping_is_meta(mapping);
 }
 
 /* The Var of a column, for this scan. */

@@ -100,7 +100,7 @@ two_step_stage_open(HtableSource *source, HtableRequest *request)
 	whole->time_from = 0;
 	whole->more_ranges = NULL;
 	/* With salt buckets and in hbase:meta, keys are not found in the order of their bytes, so they are only a list. */
-	whole->as_listed = whole->salt_buckets > 0 || strcmp(source->desc->mapping->table_name, "hbase:meta") == 0;
+	whole->as_listed = whole->salt_buckets > 0 || htable_mapping_is_meta(source->desc->mapping);
 	whole->salt_buckets = 0;
 	step->row_source_is_open = false;
 	step->batch = FIRST_BATCH_ROW_KEYS;

@@ -186,6 +186,13 @@ extern rc_bytes htable_mapping_name(const char *name);
 /* Converts an HBase table name, in any accepted form, to its UTF-8 form for HBase.  May raise 22023. */
 extern const char *htable_mapping_table_name(const char *given);
 
+/* Is the mapped table hbase:meta?  Its row keys do not sort in the order of their bytes. */
+static inline bool
+htable_mapping_is_meta(const HtableMapping *mapping)
+{
+	return strcmp(mapping->table_name, RC_META_TABLE) == 0;
+}
+
 /* May a cell with this qualifier be a member of the map column? */
 static inline bool
 htable_map_has(const HtableColumn *map, rc_bytes qualifier)

@@ -56,7 +56,7 @@ open_scanner(rc_regionlist *list, rc_error *err)
 {
 	rc_column	info = {.family = rc_bytes_cstr("info"), .any_qualifier = true};
 	rc_range	range = {.start_inclusive = true};
-	rc_read		read = {.table = rc_bytes_cstr("hbase:meta"), .columns = &info, .ncolumns = 1,
+	rc_read		read = {.table = rc_bytes_cstr(RC_META_TABLE), .columns = &info, .ncolumns = 1,
 		.time_to = INT64_MAX, .max_versions = 1, .cache_blocks = true, .ranges = &range, .nranges = 1};
 	rc_buf		start;
 	rc_status	status;
@@ -83,7 +83,7 @@ rc_regionlist_open(rc_client *client, rc_bytes table, rc_regionlist **list, rc_e
 	table = rc_table_name_bare(table);
 	if (!rc_loads_init(&new->loads, client, table))
 		status = rc_no_memory(err);
-	else if (rc_bytes_equal(table, rc_bytes_cstr("hbase:meta")))
+	else if (rc_bytes_equal(table, rc_bytes_cstr(RC_META_TABLE)))
 		status = rc_regionwalk_open(client, table, &new->walk, err);
 	else
 		status = open_scanner(new, err);

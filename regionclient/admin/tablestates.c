@@ -23,7 +23,7 @@ rc_tablestates_open(rc_client *client, rc_tablestates **states, rc_error *err)
 {
 	rc_column	column = {.family = rc_bytes_cstr("table"), .qualifier = rc_bytes_cstr("state")};
 	rc_range	all = {.start_inclusive = true};
-	rc_read		read = {.table = rc_bytes_cstr("hbase:meta"), .columns = &column, .ncolumns = 1,
+	rc_read		read = {.table = rc_bytes_cstr(RC_META_TABLE), .columns = &column, .ncolumns = 1,
 		.time_to = INT64_MAX, .max_versions = 1, .cache_blocks = true, .ranges = &all, .nranges = 1};
 	rc_tablestates *new = rc_child_alloc(client, sizeof(rc_tablestates), NULL);
 	rc_status	status;

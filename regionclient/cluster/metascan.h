@@ -10,7 +10,6 @@
 #include "regionclient/link/link.h"
 #include "regionclient/wire/scan_answer.h"
 
-#define RC_META_TABLE	"hbase:meta"
 #define RC_META_REGION	"hbase:meta,,1"
 
 /* Position of a scan bound among the hbase:meta rows of a table's regions. */

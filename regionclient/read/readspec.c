@@ -87,7 +87,7 @@ copy_table(rc_readspec *spec, rc_bytes name, rc_error *err)
 		return rc_error_set(err, RC_INVALID, "invalid HBase table name \"%.*s\"",
 							(int) (name.len < 200 ? name.len : 200), (const char *) name.data);
 	name = rc_table_name_bare(name);
-	spec->meta = rc_bytes_equal(name, rc_bytes_cstr("hbase:meta"));
+	spec->meta = rc_bytes_equal(name, rc_bytes_cstr(RC_META_TABLE));
 	return take_copy(spec, name, &spec->table) ? RC_OK : rc_no_memory(err);
 }
 
