@@ -28,8 +28,7 @@ versions_parse() {
     done
     # The extension is installed into conda-forge's PostgreSQL itself, so each sandbox fetches its own.
     if [[ ${PG_CONFIG:-} == */conda-postgresql/* ]]; then
-        PG_MAJOR=$(pg_config_major "$PG_CONFIG")
-        export PG_MAJOR
+        export PG_MAJOR=$PGSOURCE_CONDA_MAJOR
         unset PG_CONFIG
     fi
     if [ -n "$assert" ]; then
