@@ -40,6 +40,9 @@ SELECT count(*) FROM meta WHERE id >= 'regress_meta,' AND id < 'regress_meta-';
 -- also where the region server would be the cheaper place to count
 SET cpu_tuple_cost = 1000;
 SELECT count(*) FROM meta WHERE id >= 'regress_meta,' AND id < 'regress_meta-';
+CREATE FOREIGN TABLE prefixed (id bytea OPTIONS (column ':key'), state text OPTIONS (column 'info:state'))
+  SERVER meta_hbase OPTIONS (table_name 'hbase:meta', key_prefix 'regress_meta,');
+SELECT count(*) FROM prefixed;
 RESET cpu_tuple_cost;
 SELECT count(*) FROM (SELECT FROM meta WHERE id >= 'regress_meta,' LIMIT 5) AS q;
 -- in the order of bytes, which is not the table's

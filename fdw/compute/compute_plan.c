@@ -302,8 +302,8 @@ htable_add_aggregate_pushdown_path(PlannerInfo *root, RelOptInfo *input, RelOptI
 		info->mapping->options->shape != HTABLE_SHAPE_ROW || info->mapping->row_ttl > 0 ||
 		info->mapping->options->full_scan == HTABLE_FULL_SCAN_ERROR)
 		return;
-	/* The endpoint would apply a key range in the order of hbase:meta, which is not that of bytes. */
-	if (input->baserestrictinfo != NIL && htable_mapping_is_meta(info->mapping))
+	/* The endpoint would apply a key range or key_prefix in the order of hbase:meta, which is not that of bytes. */
+	if (htable_mapping_is_meta(info->mapping))
 		return;
 	fallback = copy_cheapest_local_agg_path(output);
 	if (fallback == NULL)
