@@ -164,7 +164,7 @@ fill_request(rc_regionscan *scan, Htable__Wire__ScanRequest *request, bool opens
 		request->number_of_rows = MOST_ROWS;
 		return;
 	}
-	if ((scan->spec->first_rows > 0 || scan->check.repeated) && ask > scan->rows_wanted)
+	if (scan->spec->first_rows > 0 && ask > scan->rows_wanted)
 		ask = scan->rows_wanted;
 	if (ask > MOST_ROWS)
 		ask = MOST_ROWS;
@@ -198,7 +198,7 @@ send(rc_regionscan *scan, rc_retry *retry, const Htable__Wire__ScanRequest *mess
 	request.priority = scan->region->meta ? RC_PRIORITY_SYSTEM : RC_PRIORITY_NORMAL;
 	scan->phase = SCAN_WAIT;
 	if (rc_region_send(scan->region, RC_CLIENT_SERVICE, &request, retry, &scan->call, &scan->send_error) == RC_OK)
-		scan->stats->rpcs += scan->check.held == NULL || scan->check.comparing;
+		scan->stats->rpcs += !rc_reversecheck_asks_read_point(&scan->check);
 }
 
 static void
@@ -220,6 +220,7 @@ send_open(rc_regionscan *scan, rc_retry *retry)
 	else
 	{
 		request.has_track_scan_metrics = request.track_scan_metrics = needs_check(scan);
+		scan->check.opened = rc_client_now(scan->client);
 		scan->stats->regions += !scan->reopens;
 		scan->reopens = false;
 	}
@@ -316,7 +317,7 @@ take_message(rc_regionscan *scan, rc_call *call, bool opened, rc_error *err)
 		return status;
 	/* the scanner that fetches a read point is closed by its own request */
 	scan->scanner_open = parsed->more_results && parsed->more_in_region &&
-		(scan->check.held == NULL || scan->check.comparing);
+		!rc_reversecheck_asks_read_point(&scan->check);
 	scan->region->is_long = scan->region->is_long || parsed->heartbeat;
 	if (opened && parsed->has_scanner_id)
 		scan->scanner_id = parsed->scanner_id;
@@ -347,7 +348,7 @@ queue_rows(rc_regionscan *scan, rc_call *call, rc_retry *retry, rc_error *err)
 		scan->phase = SCAN_END;
 	else if (!parsed->more_results)
 		scan->phase = SCAN_OPEN;
-	else if (parsed->more_in_region && needs_check(scan) && parsed->nresults > 0)
+	else if (parsed->more_in_region && needs_check(scan) && (parsed->nresults > 0 || !scan->scanner_open))
 	{
 		close_scanner(scan);
 		scan->reopens = true;
@@ -368,12 +369,12 @@ continue_check(rc_regionscan *scan, rc_reverse_verdict verdict, rc_retry *retry,
 	rc_status	status;
 
 	/* a verification that fails again and again must run into the timeout */
-	if (retry->tries == 0)
+	if (!scan->check.has_discarded)
 		rc_retry_alive(retry);
 	if (verdict == RC_REVERSE_ACCEPT)
 	{
-		status = rc_scan_answer_parse(&scan->parsed, held->response.message, held->response.cells.len, err);
-		return status != RC_OK ? status : queue_rows(scan, rc_reversecheck_release(&scan->check), retry, err);
+		status = rc_reversecheck_accept(&scan->check, &scan->parsed, err);
+		return status != RC_OK ? status : queue_rows(scan, held, retry, err);
 	}
 	if (verdict == RC_REVERSE_NEXT)
 	{
@@ -386,10 +387,8 @@ continue_check(rc_regionscan *scan, rc_reverse_verdict verdict, rc_retry *retry,
 		send_open(scan, retry);
 		return RC_OK;
 	}
-	/* call_failed does the rest; a smaller response is less likely to meet another flush */
-	rc_error_set(&scan->send_error, RC_SCANNER_RESET, "reverse scan was disturbed by flushes of the region");
-	if (scan->check.repeated)
-		scan->rows_wanted = FIRST_ROWS;
+	/* call_failed does the rest */
+	rc_error_set(&scan->send_error, RC_SCANNER_RESET, "rows of a reverse scan could not be read again");
 	scan->reopens = true;
 	return RC_OK;
 }
@@ -452,7 +451,7 @@ call_failed(rc_regionscan *scan, rc_retry *retry, rc_error *err)
 	if (!scan->call_opens && may_be_alive(why.status))
 		close_scanner(scan);
 	scan->scanner_open = false;
-	rc_call_free(rc_reversecheck_release(&scan->check));
+	rc_reversecheck_discard(&scan->check);
 	scan->stats->timeouts += why.status == RC_RPC_TIMEOUT;
 	rc_locate_learn(scan->region, &why, retry);
 	rc_scanrows_drop_partial(&scan->rows);
@@ -768,7 +767,7 @@ rc_regionscan_close(rc_regionscan *scan, bool cancelled)
 	if (scan == NULL)
 		return;
 	stop_server(scan, cancelled);
-	rc_reversecheck_free(&scan->check, scan->client);
+	rc_reversecheck_discard(&scan->check);
 	rc_locate_reset(&scan->locate);
 	rc_region_unref(scan->region);
 	rc_scan_answer_free(&scan->parsed);

@@ -10,13 +10,15 @@
  * That takes a write and a whole flush while the scanner is open, so verification has three steps:
  *	- A response is accepted if the server's metrics or its speed rule a flush or a skipped row out.
  *	- Otherwise a scanner without rows fetches the region's read point.  If that is unchanged, nothing was written.
- *	- Otherwise a forward scanner reads the same rows at the reverse scanner's read point.  It must find the
- *	  same rows, with the same numbers of cells.
+ *	- Otherwise a forward scanner reads the same key range again, and its rows replace those of the response.  It reads
+ *	  the current rows, because a flush may have dropped cells that were visible at the reverse scanner's read point.
  *
  * Upstream (2.6.4): StoreFileScanner.seekToPreviousRowWithoutHint, StoreScanner.reopenAfterFlush,
  * RegionScannerImpl.nextInternal.
  */
 #include "reversecheck.h"
+
+#include <string.h>
 
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
@@ -29,6 +31,13 @@
 #define METRICS_PAIR_FIELD		1
 #define PAIR_NAME_FIELD			1
 #define PAIR_VALUE_FIELD		2
+
+/* Follows each row in check->reread, so that the rows can be read from the end. */
+typedef struct row_trailer
+{
+	uint32_t	len;			/* size of the row's cells in bytes */
+	uint32_t	ncells;
+} row_trailer;
 
 /* Gets a counter of ServerSideScanMetrics from a ScanResponse.  Returns false if it has none of this name. */
 static bool
@@ -50,7 +59,7 @@ find_metric(rc_bytes message, const char *wanted, uint64_t *value)
 
 /* Returns whether a flush may have damaged the response that opened a scanner. */
 static bool
-may_be_damaged(const rc_readspec *spec, const rc_call *call)
+may_be_damaged(const rc_reversecheck *check, const rc_readspec *spec, const rc_call *call)
 {
 	uint64_t	value;
 
@@ -61,20 +70,20 @@ may_be_damaged(const rc_readspec *spec, const rc_call *call)
 	 * Older servers do not report their time, and on a distant cluster every round trip is longer than a flush.  They
 	 * count a skipped row as filtered, but not one that loses only some of its families.
 	 */
-	return rc_client_now(spec->client) - call->sent >= SHORTEST_FLUSH_MS &&
+	return rc_client_now(spec->client) - check->opened >= SHORTEST_FLUSH_MS &&
 		(spec->ncolumns != 1 || (find_metric(call->response.message, "ROWS_FILTERED", &value) && value > 0));
 }
 
-/* Reads a row of `ncells` cells from *block.  Returns false if they are malformed. */
+/* Advances *block past a row of `ncells` cells, and gets its key.  Returns false if the cells are malformed. */
 static bool
-read_row(rc_bytes *block, uint32_t ncells, rc_held_row *row)
+skip_row(rc_bytes *block, uint32_t ncells, rc_bytes *key)
 {
 	rc_cell		cell = {0};
 
 	for (uint32_t i = 0; i < ncells; i++)
 		if (!rc_cell_read(block, &cell))
 			return false;
-	*row = (rc_held_row) {cell.row, ncells};
+	*key = cell.row;
 	return true;
 }
 
@@ -83,6 +92,7 @@ rc_reversecheck_hold(rc_reversecheck *check, const rc_readspec *spec, rc_call *c
 					 rc_error *err)
 {
 	rc_bytes	block = call->response.cells;
+	rc_bytes	key = {0};
 
 	/* only the response that opens a scanner has its read point */
 	if (response->has_read_point)
@@ -90,21 +100,19 @@ rc_reversecheck_hold(rc_reversecheck *check, const rc_readspec *spec, rc_call *c
 	/* a scanner without a row yet stays open, and its first response with rows is verified from the start */
 	if (response->nresults == 0 && response->more_in_region)
 		return RC_OK;
-	if (check->read_point == 0 || (response->has_read_point && !may_be_damaged(spec, call)))
+	if (check->read_point == 0 || (response->has_read_point && !may_be_damaged(check, spec, call)))
 	{
-		check->repeated = false;
+		check->has_discarded = false;
 		return RC_OK;
 	}
-	if (!RC_ARRAY_RESERVE(&spec->client->host, check->rows, check->capacity, response->nresults))
-		return rc_no_memory(err);
-	for (check->nrows = 0; check->nrows < response->nresults; check->nrows++)
-		if (!read_row(&block, response->cells[check->nrows], &check->rows[check->nrows]))
+	for (size_t i = 0; i < response->nresults; i++)
+		if (!skip_row(&block, response->cells[i], &key))
 			return rc_error_set(err, RC_PROTOCOL, "malformed response to Scan");
 	check->held = call;
-	check->last_key = rc_bytes_of(NULL, 0);
-	if (check->nrows > 0 && (response->more_in_region || !response->more_results))
-		check->last_key = check->rows[check->nrows - 1].key;
-	check->comparing = check->has_surplus = false;
+	check->last_key = response->more_in_region || !response->more_results ? key : rc_bytes_of(NULL, 0);
+	check->is_rereading = false;
+	rc_buf_init(&check->reread, &spec->client->host);
+	check->nrows = 0;
 	return RC_OK;
 }
 
@@ -119,58 +127,94 @@ rc_reversecheck_request(const rc_reversecheck *check, const rc_range *range, Hta
 	scan->has_start_row = true;
 	scan->start_row = rc_binary_data(check->last_key.len > 0 ? check->last_key : range->start);
 	scan->include_start_row = check->last_key.len > 0 || range->start.len == 0 || range->start_inclusive;
-	scan->has_mvcc_read_point = check->comparing;
-	scan->mvcc_read_point = check->read_point;
-	if (check->comparing)
+	if (check->is_rereading)
 		return;
 	scan->read_type = HTABLE__WIRE__SCAN__READ_TYPE__PREAD;
 	request->number_of_rows = 0;
 	request->has_close_scanner = request->close_scanner = true;
 }
 
-/* Returns whether the held response has this row of the forward scanner, with at least as many cells. */
+/* Appends the rows of a forward scanner's response to check->reread.  Returns false if they are malformed. */
 static bool
-is_held(rc_reversecheck *check, const rc_held_row *row)
+copy_rows(rc_reversecheck *check, const rc_scan_answer *response, rc_bytes block)
 {
-	while (check->nrows > 0)
+	for (size_t i = 0; i < response->nresults; i++)
 	{
-		const rc_held_row *held = &check->rows[--check->nrows];
-		int			order = rc_bytes_compare(held->key, row->key);
+		rc_bytes	from = block;
+		rc_bytes	key;
+		row_trailer trailer;
 
-		check->has_surplus |= order < 0 || held->ncells > row->ncells;
-		if (order >= 0)
-			return order == 0 && held->ncells >= row->ncells;
+		if (!skip_row(&block, response->cells[i], &key))
+			return false;
+		trailer = (row_trailer) {(uint32_t) (from.len - block.len), response->cells[i]};
+		rc_buf_put(&check->reread, from.data, trailer.len);
+		rc_buf_put(&check->reread, &trailer, sizeof(trailer));
+		check->nrows++;
 	}
-	return false;
+	return true;
 }
 
 rc_reverse_verdict
 rc_reversecheck_judge(rc_reversecheck *check, const rc_scan_answer *response, rc_bytes block)
 {
-	rc_held_row row;
-	bool		had_surplus;
-
-	if (!check->comparing && response->read_point != check->read_point)
+	if (!check->is_rereading)
 	{
-		check->comparing = true;
-		return RC_REVERSE_OPEN;
+		check->is_rereading = response->read_point != check->read_point;
+		return check->is_rereading ? RC_REVERSE_OPEN : RC_REVERSE_ACCEPT;
 	}
-	for (size_t i = 0; i < response->nresults; i++)
-		if (!read_row(&block, response->cells[i], &row) || !is_held(check, &row))
-		{
-			check->repeated = true;
-			return RC_REVERSE_REPEAT;
-		}
-	if (check->comparing && response->more_results && response->more_in_region)
-		return RC_REVERSE_NEXT;
-	check->repeated = false;
-	if (!check->comparing)
+	/* The range can have grown without limit, for example while a cursor was idle. */
+	if (!copy_rows(check, response, block) ||
+		check->reread.len > check->held->size + check->held->client->config.max_response_size)
+		return RC_REVERSE_REPEAT;
+	if (!response->more_in_region)
 		return RC_REVERSE_ACCEPT;
+	return response->more_results ? RC_REVERSE_NEXT : RC_REVERSE_REPEAT;
+}
 
-	/* Cells that expire between the two scans are a surplus too, but in response after response. */
-	had_surplus = check->expects_surplus;
-	check->expects_surplus = check->has_surplus || check->nrows > 0;
-	return check->expects_surplus && !had_surplus ? RC_REVERSE_REPEAT : RC_REVERSE_ACCEPT;
+/* Gives the held call the forward scanner's rows, in descending order.  Returns false if out of memory. */
+static bool
+replace_rows(rc_reversecheck *check, rc_scan_answer *response)
+{
+	rc_call    *call = check->held;
+	size_t		end = check->reread.len;
+	size_t		len = 0;
+	rc_chunk	chunk;
+
+	if (check->reread.failed || !RC_ARRAY_RESERVE(response->host, response->cells, response->cap, check->nrows) ||
+		!rc_client_chunk_take(call->client, end, end, &chunk))
+		return false;
+	for (response->nresults = 0; end > 0; response->nresults++)
+	{
+		row_trailer trailer;
+
+		memcpy(&trailer, check->reread.data + end - sizeof(trailer), sizeof(trailer));
+		end -= sizeof(trailer) + trailer.len;
+		memcpy(chunk.data + len, check->reread.data + end, trailer.len);
+		len += trailer.len;
+		response->cells[response->nresults] = trailer.ncells;
+	}
+	rc_client_chunk_give(call->client, &call->chunk);
+	call->chunk = chunk;
+	call->response = (rc_response) {.cells = rc_bytes_of(chunk.data, len)};
+	response->cursor = rc_bytes_of(NULL, 0);
+	response->partial = false;
+	return true;
+}
+
+rc_status
+rc_reversecheck_accept(rc_reversecheck *check, rc_scan_answer *response, rc_error *err)
+{
+	const rc_response *held = &check->held->response;
+	rc_status	status = rc_scan_answer_parse(response, held->message, held->cells.len, err);
+
+	if (status != RC_OK)
+		return status;
+	if (check->is_rereading && !replace_rows(check, response))
+		return rc_no_memory(err);
+	rc_buf_free(&check->reread);
+	check->held = NULL;
+	check->has_discarded = false;
+	return RC_OK;
 }
 
 size_t
@@ -178,7 +222,7 @@ rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call)
 {
 	rc_bytes	metrics;
 
-	if (check->held != NULL && !check->comparing)
+	if (rc_reversecheck_asks_read_point(check))
 		return call->size;
 	if (!rc_field_find_bytes(call->response.message, RESPONSE_METRICS_FIELD, &metrics) || metrics.len == 0)
 		return 0;
@@ -186,18 +230,13 @@ rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call)
 	return metrics.len + 3;
 }
 
-rc_call *
-rc_reversecheck_release(rc_reversecheck *check)
-{
-	rc_call    *held = check->held;
-
-	check->held = NULL;
-	return held;
-}
-
 void
-rc_reversecheck_free(rc_reversecheck *check, rc_client *client)
+rc_reversecheck_discard(rc_reversecheck *check)
 {
+	if (check->held == NULL)
+		return;
 	rc_call_free(check->held);
-	rc_client_free(client, check->rows);
+	rc_buf_free(&check->reread);
+	check->held = NULL;
+	check->has_discarded = true;
 }

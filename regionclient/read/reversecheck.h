@@ -11,32 +11,30 @@
 
 typedef enum rc_reverse_verdict
 {
-	RC_REVERSE_ACCEPT,			/* the held response is complete */
+	RC_REVERSE_ACCEPT,			/* call rc_reversecheck_accept */
 	RC_REVERSE_OPEN,			/* open the scanner that rc_reversecheck_request describes */
 	RC_REVERSE_NEXT,			/* request that scanner's next response */
 	RC_REVERSE_REPEAT			/* discard the held response, and request its rows again */
 } rc_reverse_verdict;
 
-/* One row of a response; the key points into its cell block. */
-typedef struct rc_held_row
-{
-	rc_bytes	key;
-	uint32_t	ncells;
-} rc_held_row;
-
 typedef struct rc_reversecheck
 {
+	int64_t		opened;			/* time at which the reverse scanner was requested; no pause is deducted from it */
 	uint64_t	read_point;		/* MVCC read point of the reverse scanner; 0 if the server sent none */
 	rc_call    *held;			/* response that is being verified, or NULL */
 	rc_bytes	last_key;		/* last row key in `held`; empty if the scanner exhausted its range in the region */
-	rc_held_row *rows;			/* rows of `held`, in descending order */
-	size_t		nrows;			/* number of those that the forward scanner has not passed yet */
-	size_t		capacity;		/* allocated length of `rows` */
-	bool		comparing;		/* the region has changed, so a forward scanner reads the rows again */
-	bool		has_surplus;	/* `held` has rows or cells that the forward scanner has not found */
-	bool		expects_surplus;	/* so had the response that was compared before */
-	bool		repeated;		/* the previous response was discarded because it lacked cells */
+	bool		is_rereading;	/* the region has changed, so a forward scanner reads the rows again */
+	rc_buf		reread;			/* rows of the forward scanner, in ascending order */
+	size_t		nrows;			/* number of rows in `reread` */
+	bool		has_discarded;	/* the last verification failed, and no response has been accepted since */
 } rc_reversecheck;
+
+/* Returns whether the current request only fetches the region's read point. */
+static inline bool
+rc_reversecheck_asks_read_point(const rc_reversecheck *check)
+{
+	return check->held != NULL && !check->is_rereading;
+}
 
 /*
  * Sets check->held to the call of a reverse scanner's response, and takes ownership of it, if the response needs
@@ -53,12 +51,16 @@ extern void rc_reversecheck_request(const rc_reversecheck *check, const rc_range
 extern rc_reverse_verdict rc_reversecheck_judge(rc_reversecheck *check, const rc_scan_answer *response,
 												rc_bytes block);
 
-/* Returns the bytes of a response that only decide whether to compare: its scan metrics, or all of a read point's. */
+/* Returns the bytes of a response that only decide whether to read again: its scan metrics, or all of a read point's. */
 extern size_t rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call);
 
-/* Ends verification.  Returns the held call, which the caller then owns, or NULL. */
-extern rc_call *rc_reversecheck_release(rc_reversecheck *check);
+/*
+ * Ends verification, and describes the verified rows of check->held in `response`.  If that succeeds, check->held
+ * becomes NULL, and the caller owns the call.
+ */
+extern rc_status rc_reversecheck_accept(rc_reversecheck *check, rc_scan_answer *response, rc_error *err);
 
-extern void rc_reversecheck_free(rc_reversecheck *check, rc_client *client);
+/* Ends verification, if there is one, and frees the held response. */
+extern void rc_reversecheck_discard(rc_reversecheck *check);
 
 #endif							/* RC_REVERSECHECK_H */
