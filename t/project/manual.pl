@@ -38,7 +38,7 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
 my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
-	schemas => [qw(sale visitor reading point trace)], writing => ['person']);
+	problems => ['counter'], schemas => [qw(sale visitor reading point trace)], writing => ['person']);
 my %CREATES = (README => ['book'], operations => [qw(person reading)], schemas => [qw(orders iot:reading event_2023)],
 	writing => ['account'], functions => [qw(customer invoice crm:contact)]);
 
