@@ -64,6 +64,9 @@ behave(fake_server *s, fake_request *r)
 		s->processing_ms = given.is_old ? 0 : given.response_ms;
 		if (!r->scan->scan->has_start_row)
 		{
+			/* all but the last of these responses have only the deleted row */
+			if (given.revivals > 1)
+				r->scan->number_of_rows = 1;
 			s->nrows += (given.revivals-- > 0) - given.appended;
 			given.appended = 0;
 		}
@@ -178,8 +181,8 @@ test_changes(void)
 	behavior	grows = {.response_ms = 50,.is_written = true,.appended = 300};
 	check		c;
 
-	ok(scan_is_whole(deleted, ROWS, &c), "a deleted row that a response contains is not returned");
-	ok(scan_is_whole(deleted, 1, &c) && c.stats.retries == 0, "... also if it is the only row of several responses");
+	ok(scan_is_whole(deleted, ROWS, &c) && c.stats.retries == 0, "a deleted row in a response is not returned");
+	ok(scan_is_whole(deleted, 1, &c) && c.stats.retries == 0, "... also with a limit");
 	ok(scan_is_whole(grows, 5, &c) && c.stats.retries == 0, "new rows that the forward scan finds count for a limit");
 	grows.max_response_size = 8192;
 	ok(scan_is_whole(grows, 5, &c) && c.stats.retries == 1, "... and the request is repeated if they are too large");
