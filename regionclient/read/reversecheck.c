@@ -26,6 +26,9 @@
 /* A flush writes, closes, renames and opens a file.  This is half of the shortest time seen, on a local disk. */
 #define SHORTEST_FLUSH_MS	3
 
+/* Bytes by which a key range may have grown when it is read again.  Beyond that, a new response takes less memory. */
+#define MAX_GROWTH	((size_t) 8 * 1024 * 1024)
+
 /* Field numbers of ScanResponse, ScanMetrics and NameInt64Pair */
 #define RESPONSE_METRICS_FIELD	10
 #define METRICS_PAIR_FIELD		1
@@ -154,6 +157,15 @@ copy_rows(rc_reversecheck *check, const rc_scan_answer *response, rc_bytes block
 	return true;
 }
 
+/* The range can have grown without limit, for example while a cursor was idle. */
+static bool
+has_grown_too_much(const rc_reversecheck *check)
+{
+	size_t		allowed = rc_min(MAX_GROWTH, check->held->client->config.max_response_size);
+
+	return check->reread.len > check->held->size + allowed + check->nrows * sizeof(row_trailer);
+}
+
 rc_reverse_verdict
 rc_reversecheck_judge(rc_reversecheck *check, const rc_scan_answer *response, rc_bytes block)
 {
@@ -162,9 +174,7 @@ rc_reversecheck_judge(rc_reversecheck *check, const rc_scan_answer *response, rc
 		check->is_rereading = response->read_point != check->read_point;
 		return check->is_rereading ? RC_REVERSE_OPEN : RC_REVERSE_ACCEPT;
 	}
-	/* The range can have grown without limit, for example while a cursor was idle. */
-	if (!copy_rows(check, response, block) ||
-		check->reread.len > check->held->size + check->held->client->config.max_response_size)
+	if (!copy_rows(check, response, block) || has_grown_too_much(check))
 		return RC_REVERSE_REPEAT;
 	if (!response->more_in_region)
 		return RC_REVERSE_ACCEPT;
