@@ -51,7 +51,10 @@ extern void rc_reversecheck_request(const rc_reversecheck *check, const rc_range
 extern rc_reverse_verdict rc_reversecheck_judge(rc_reversecheck *check, const rc_scan_answer *response,
 												rc_bytes block);
 
-/* Returns the bytes of a response that only decide whether to read again: its scan metrics, or all of a read point's. */
+/*
+ * Returns how many bytes of a response only serve to decide whether to read again: its scan metrics, or the whole
+ * response to a request for the read point.
+ */
 extern size_t rc_reversecheck_overhead(const rc_reversecheck *check, const rc_call *call);
 
 /*
