@@ -21,8 +21,14 @@
 #define MAX_ROW		32767
 
 /*
+ * Maximum length of a family name.  Callers that write a cell must also keep the row key within MAX_ROW bytes, and
+ * the whole cell within INT32_MAX.
+ */
+#define MAX_FAMILY	INT8_MAX
+
+/*
  * Reads the cell at *block and advances *block past it.  Every length is checked against the remaining bytes; returns
- * false if the block is malformed.  This is the hot path of every scan: a cell costs five comparisons and no copy.
+ * false if the block is malformed.  This is the hot path of every scan: a cell costs a few comparisons and no copy.
  * The cell's byte strings point into the block.
  */
 static inline __attribute__((always_inline)) bool
@@ -50,7 +56,7 @@ rc_cell_read(rc_bytes *block, rc_cell *cell)
 	if (row_len - 1 >= MAX_ROW || key_len < KEY_FIXED + row_len)
 		return false;
 	family_len = key[2 + row_len];
-	if (key_len < KEY_FIXED + row_len + family_len)
+	if (family_len > MAX_FAMILY || key_len < KEY_FIXED + row_len + family_len)
 		return false;
 
 	cell->row = rc_bytes_of(key + 2, row_len);
@@ -73,12 +79,6 @@ rc_cell_type_fits(uint8_t type, bool raw)
 		(raw && (type == RC_CELL_DELETE || type == RC_CELL_DELETE_FAMILY_VERSION ||
 				 type == RC_CELL_DELETE_COLUMN || type == RC_CELL_DELETE_FAMILY));
 }
-
-/*
- * Maximum length of a family name.  Callers that write a cell must also keep the row key within MAX_ROW bytes, and
- * the whole cell within INT32_MAX.
- */
-#define MAX_FAMILY	INT8_MAX
 
 static inline size_t
 rc_cell_size(const rc_cell *cell)
