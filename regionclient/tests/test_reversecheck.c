@@ -155,9 +155,9 @@ test_faults(void)
 	check		c;
 
 	ok(scan_is_whole(flushes, ROWS, &c) && c.stats.retries == 0, "a row that a response lacks is returned");
-	ok(scan_is_whole(flushes, 450, &c), "... also with a limit");
+	ok(scan_is_whole(flushes, 450, &c) && c.stats.retries == 0, "... also with a limit");
 	flushes.is_old = true;
-	ok(scan_is_whole(flushes, ROWS, &c), "... and from an older server");
+	ok(scan_is_whole(flushes, ROWS, &c) && c.stats.retries == 0, "... and from an older server");
 	flushes.fail_every = 11;
 	flushes.exception = "org.apache.hadoop.hbase.NotServingRegionException";
 	ok(scan_is_whole(flushes, ROWS, &c), "... and if the region closes during the forward scan");
