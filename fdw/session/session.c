@@ -298,6 +298,8 @@ acquire(Oid serverid, Oid userid, bool of_storage)
 		connection = find_connection(serverid, userid, of_storage, false);
 	if (connection != NULL)
 	{
+		/* A firewall may have forgotten the sockets while the session was idle. */
+		htable_descriptors_close_unused(htable_session_now(connection));
 		connection->references++;
 		return connection;
 	}

@@ -29,6 +29,10 @@
 /* The server takes no shorter time-out (hbase.ipc.min.client.request.timeout). */
 #define MIN_TIMEOUT		20
 
+/* Idle seconds before a keepalive, and between unanswered ones.  Firewalls forget a connection after a few minutes. */
+#define KEEPALIVE_IDLE_S		60
+#define KEEPALIVE_INTERVAL_S	10
+
 /* A server that did not answer a connect is not tried again for so long (ms). */
 #define TROUBLE_TIME	2000
 
@@ -82,6 +86,8 @@ set_options(rc_client *client, int fd)
 
 	setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof(on));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &(int) {KEEPALIVE_IDLE_S}, sizeof(int));
+	setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &(int) {KEEPALIVE_INTERVAL_S}, sizeof(int));
 	/* a peer that vanished: sent bytes without acknowledgement end the connection */
 	setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &dead_after, sizeof(dead_after));
 }
