@@ -457,9 +457,10 @@ raise_if_partly_written(const Commit *commit)
 	ereport(ERROR,
 			(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
 			 errmsg("the transaction was written to HBase in part"),
-			 errdetail("Rows written: %lld, unknown: %lld, not written: %lld%s. The reason: %s",
+			 errdetail("Rows written: %lld, unknown: %lld, not written: %lld%s. The reason: %s%s%s",
 					   (long long) written, (long long) unknown, (long long) (commit->nrows - written - unknown),
-					   commit->pending != NULL ? " and those behind them" : "", reason->message),
+					   commit->pending != NULL ? " and those behind them" : "", reason->message,
+					   reason->detail != NULL ? ". " : "", reason->detail != NULL ? reason->detail : ""),
 			 commit->single_batch ?
 			 errhint("What was written is not rolled back. SELECT * FROM htable_last_commit() shows each row. "
 					 "The view htable_incomplete_commits keeps the transaction for htable_commit_finish().") :
@@ -469,42 +470,6 @@ raise_if_partly_written(const Commit *commit)
 }
 
 /* ---- batches ---- */
-
-/*
- * Probes that the table is writable.  A read-only table, or one that the user may not write, would otherwise fail
- * only after earlier tables are written.  The probe also needs the permission to read the column, which an upsert
- * does not; so its failure is ignored if a read is denied, too.
- */
-static void
-probe_table_is_writable(const HtableApply *apply, const HtableRowChange *row)
-{
-	const rc_netrow *net = &row->net;
-	const rc_cell *old = row->state.visible.cells;
-	bool		denied = false;
-	bool		ignored;
-	rc_column	column;
-	rc_error	why;
-
-	if (htable_endpoint_is_known(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, &ignored) ||
-		net->ncells + net->nversions + row->state.visible.ncells == 0)
-		return;
-	column = net->ncells > 0 ? (rc_column) {net->cells->family, net->cells->qualifier} :
-		net->nversions > 0 ? (rc_column) {net->versions->family, net->versions->qualifier} :
-		(rc_column) {old->family, old->qualifier};
-	if (htable_probe_if_write_is_refused(apply->connection, apply->table_name, row->key, column, &why))
-	{
-		HtableMultiGet get = htable_make_get_for_changes(apply, list_make1((void *) row));
-
-		get.columns = &column;
-		get.ncolumns = 1;
-		get.denied = &denied;
-		get.take = htable_ignore_cells;
-		htable_get_rows_by_key(&get, NULL);
-		if (!denied)
-			htable_raise(apply->connection, apply->table_name, &why);
-	}
-	htable_endpoint_learn(apply->connection, apply->table_name, HTABLE_ENDPOINT_WRITES, true);
-}
 
 /* Looks up and checks the batch's rows.  A large transaction saves their states, since the rows leave memory. */
 static void
@@ -519,8 +484,9 @@ check_conditions_of_batch(Commit *commit)
 		htable_apply_check_conditions(part->apply, part->rows);
 		if (part->writes != NIL && commit->first_writer == NULL)
 			commit->first_writer = part;
-		if (part->writes != NIL && (part != commit->first_writer || commit->first_item > 0))
-			probe_table_is_writable(part->apply, linitial(part->writes));
+		if (part->writes != NIL)
+			htable_probe_table_is_writable(part->apply, part->writes,
+										   part != commit->first_writer || commit->first_item > 0);
 		if (commit->states != NULL)
 			htable_row_states_write_to_file(commit->states, part->writes);
 	}

@@ -169,4 +169,9 @@ extern void htable_row_states_read_from_file(HtableTempFile *file, uint64 *offse
 /* Adds rows to the report of htable_last_commit().  Beyond a limit, keeps only the rows of a failed batch. */
 extern void htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed);
 
+/* ---- write_probe.c ---- */
+
+/* Raises HBase's error if it refuses to write these rows.  With follows_writes, COMMIT writes other rows first. */
+extern void htable_probe_table_is_writable(const HtableApply *apply, const List *rows, bool follows_writes);
+
 #endif							/* HTABLE_COMMIT_PARTS_H */

@@ -418,7 +418,12 @@ raise_failure(HtableSender *sender)
 	if (sender->not_taken)
 		refuse_action(sender->table_name, &sender->error, NULL);
 	if (sender->error.status != RC_OK)
+	{
+		/* An exception of HBase's own, unlike a lost connection or a timeout, is likely to recur. */
+		if (sender->error.java_class[0] != '\0' && sender->error.status != RC_OPERATION_TIMEOUT)
+			htable_table_event_record(sender->table_name, HTABLE_EVENT_REFUSAL);
 		htable_raise(sender->connection, sender->table_name, &sender->error);
+	}
 	sender->refused->raise(sender->refused->ctx, sender->refused_number, sender->refused_row);
 	elog(ERROR, "a refused write was let pass");
 }

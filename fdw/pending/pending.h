@@ -374,4 +374,20 @@ extern void htable_moved_back_refuse(const char *name, bool is_snapshot, const c
 /* Raises 55006 if this HBase table is the source of an htable_move_back in the current transaction. */
 extern void htable_refuse_write_to_move_source(const char *table_name);
 
+/* ---- table_events.c ---- */
+
+typedef enum HtableTableEvent
+{
+	/* An exclusive COMMIT, or a write soon after it, has taken timestamps from PostgreSQL's clock. */
+	HTABLE_EVENT_CLOCK_TIMESTAMP,
+	/* HBase has refused a write, for a reason that may last. */
+	HTABLE_EVENT_REFUSAL
+} HtableTableEvent;
+
+#define HTABLE_NUM_TABLE_EVENTS	(HTABLE_EVENT_REFUSAL + 1)
+
+/* Record an event of an HBase table for all sessions, and test whether it is recent enough to matter. */
+extern void htable_table_event_record(const char *table_name, HtableTableEvent event);
+extern bool htable_table_event_is_recent(const char *table_name, HtableTableEvent event);
+
 #endif							/* HTABLE_PENDING_H */

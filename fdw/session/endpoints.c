@@ -110,15 +110,17 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
 }
 
 /*
- * Sends a Delete whose condition no cell fulfills.  HRegion.checkAndMutate tests READONLY and the permissions before
+ * Sends a mutation whose condition no cell fulfills.  HBase tests READONLY, the permissions and the space quota before
  * the condition.
  */
 bool
 htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
-								 rc_column column, rc_error *why)
+								 rc_column column, bool is_put, rc_error *why)
 {
-	rc_cell		marker = {.family = column.family,.qualifier = column.qualifier,.type = RC_CELL_DELETE};
-	rc_action	action = {key, &(rc_mutation) {RC_DELETE, &marker, 1}, 1};
+	rc_cell		cell = {
+		.family = column.family,.qualifier = column.qualifier,.type = is_put ? RC_CELL_PUT : RC_CELL_DELETE
+	};
+	rc_action	action = {key, &(rc_mutation) {is_put ? RC_PUT : RC_DELETE, &cell, 1}, 1};
 
 	action.condition = (rc_condition) {
 		.kind = RC_CONDITION_COMPARE,.op = RC_EQUAL,.family = column.family,.qualifier = column.qualifier,

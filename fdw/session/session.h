@@ -313,11 +313,11 @@ typedef enum HtableEndpointKind
 extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name);
 
 /*
- * Probes a row's region, without changing the row.  Returns true and sets *why if it refuses conditional writes of the
- * column.
+ * Probes a row's region, without changing the row.  Returns true and sets *why if it refuses a conditional Put or
+ * Delete of the column.
  */
 extern bool htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
-											 rc_column column, rc_error *why);
+											 rc_column column, bool is_put, rc_error *why);
 
 /*
  * Returns true if the connection has recently learned whether the table has the endpoint.  Sets *there to the last

@@ -5,13 +5,14 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(sqlstate_of);
+use HTableTest qw(messages_of sqlstate_of);
 use HTableTwins qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('early_failures');
 my $db = $t->connect;
-my %table = map { $_ => $t->table($_) } qw(first second);
+# The server remembers a refusal by the table's name, so each run needs new names.
+my %table = map { $_ => $t->table($_ . time) } qw(first second third);
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
 my $large = q{repeat('x', 11000000)};
 $t->htool(map { "create\t$_\tcf" } values %table);
@@ -19,6 +20,7 @@ $db->do("CREATE FOREIGN TABLE $_->[0] ($key, $_->[2])"
 	. " SERVER hbase OPTIONS (table_name '$table{$_->[1]}', write_mode 'transaction', $_->[3])")
 	for
 		[ qw(first first), 'v text', "family 'cf'" ],
+	[ qw(third third), 'v text', "family 'cf'" ],
 	[ qw(second second), "v text, m jsonb OPTIONS (column 'cf:m*')", "family 'cf', row_marker 'cf:_'" ],
 	[ qw(upserted second), 'v text', "family 'cf', insert_mode 'upsert'" ],
 	[ qw(misspelled second), 'v text', "family 'fc', insert_mode 'upsert'" ],
@@ -56,10 +58,32 @@ $db->do('DELETE FROM first');
 like(after_first("INSERT INTO second VALUES ('new', $large); UPDATE second SET v = 'x'"), qr/^ 1,2 /,
 	'a large value that is replaced before COMMIT is no error');
 
+$db->do(q{INSERT INTO third VALUES ('a', 'x'), ('b', 'x')});
 my $calls = 'SELECT sum(rpcs) FROM htable_get_connections()';
 my @rpcs = map { my $before = outcome($db, $calls); $db->do($_); outcome($db, $calls) - $before }
-	map { "UPDATE $_ SET v = v" } qw(first second), 'first SET v = v; UPDATE second';
+	map { "UPDATE $_ SET v = v" } qw(first third), 'first SET v = v; UPDATE third';
 cmp_ok($rpcs[2], '<=', $rpcs[0] + $rpcs[1] + 1, 'a session does not probe a table that it has just written');
+
+subtest 'a lasting refusal leaves only one COMMIT partly written' => sub {
+	my $third = $table{third};
+	my @sessions = map { $t->connect } 1, 2;
+	my $both = sub { "INSERT INTO first VALUES ('r$_[0]', 'x'); INSERT INTO third VALUES ('r$_[0]', 'x')" };
+	$sessions[$_]->do($both->($_)) for 0, 1;
+	$t->htool("read-only\t$third\ton");
+	like(messages_of($sessions[0], $both->(2)), qr/written to HBase in part.*read only/s, "it gives HBase's reason");
+	for my $session (@sessions)
+	{
+		is(sqlstate_of($session, sub { $session->do($_) }), 'HV000', "each session then foresees the failure of $_")
+			for $both->(3), 'DELETE FROM first; DELETE FROM third';
+	}
+	is(outcome($db, "SELECT count(*) FROM first WHERE k LIKE 'r%'"), 3, '... and writes nothing');
+	$t->htool("read-only\t$third\toff");
+	$sessions[1]->do($both->(4) . "; DELETE FROM third WHERE k = 'r0'");
+	is(outcome($db, "SELECT string_agg(k || v, ' ' ORDER BY k) FROM third"), 'ax bx r1x r4x',
+		'it ends with the refusal');
+	$db->do('SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
+	$_->disconnect for @sessions;
+};
 
 $db->disconnect;
 $t->finish;
