@@ -93,7 +93,11 @@ notice_key_column_pitfalls(const HtableMapping *mapping, HtableColumn *column)
 				 is_deterministic ?
 				 errdetail("Ranges, ORDER BY and pagination on this column cannot use the row key.") :
 				 errdetail("With a nondeterministic collation, not even equality can use the row key."),
-				 errhint("If byte order is acceptable, declare the column COLLATE \"C\".")));
+				 get_rel_relispartition(mapping->relid) ?
+				 errhint("If byte order is acceptable, declare the column COLLATE \"C\" in the partitioned table.") :
+				 errhint("If byte order is acceptable, run: ALTER FOREIGN TABLE %s ALTER %s TYPE %s COLLATE \"C\";",
+						 DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(mapping->relid))),
+						 quote_identifier(column->name), format_type_with_typemod(column->typid, column->typmod))));
 }
 
 /* ---- the notation of hbase.columns.mapping ---- */

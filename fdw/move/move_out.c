@@ -397,18 +397,29 @@ check_server_usage_privilege(const HtableTableMove *move, const char *server_nam
 {
 	ForeignServer *server = GetForeignServerByName(server_name, false);
 	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
+	Oid			roles[] = {move->caller, move->owner};
 
 	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)))
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("\"%s\" is not a foreign server of htable_fdw", server_name)));
-	if (compat_foreign_server_aclcheck(server->serverid, move->caller, ACL_USAGE) != ACLCHECK_OK)
-		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_FOREIGN_SERVER, server_name);
-	if (compat_foreign_server_aclcheck(server->serverid, move->owner, ACL_USAGE) != ACLCHECK_OK)
+	for (int i = 0; i < lengthof(roles); i++)
+	{
+		const char *role = GetUserNameFromId(roles[i], false);
+
+		if (compat_foreign_server_aclcheck(server->serverid, roles[i], ACL_USAGE) == ACLCHECK_OK)
+			continue;
 		ereport(ERROR,
 				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
 				 errmsg("permission denied for foreign server %s", server_name),
-				 errdetail("The table is moved with the privileges of its owner \"%s\".",
-						   GetUserNameFromId(move->owner, false))));
+				 roles[i] == move->caller ? 0 :
+				 errdetail("The table is moved with the privileges of its owner \"%s\".", role),
+				 errhint("The server's owner can run: GRANT USAGE ON FOREIGN SERVER %s TO %s;%s",
+						 quote_identifier(server_name), quote_identifier(role),
+						 htable_has_user_mapping(server->serverid, move->owner) ? "" :
+						 psprintf(" CREATE USER MAPPING FOR %s SERVER %s;",
+								  quote_identifier(GetUserNameFromId(move->owner, false)),
+								  quote_identifier(server_name)))));
+	}
 }
 
 /*

@@ -53,6 +53,8 @@ hint_for_foreign_name(Oid context, const char *name)
 		"Name the ZooKeeper servers in the option \"quorum\", as in quorum 'zk1:2181,zk2:2181'."},
 		{ForeignServerRelationId, " port clientport client_port hbase.zookeeper.property.clientport ",
 		"Append ZooKeeper's port to each host in the option \"quorum\", as in quorum 'zk1:2181,zk2:2181'."},
+		{ForeignServerRelationId, " config conf conf_dir config_file configuration hbase_conf_dir hbase_site ",
+		"htable_fdw does not read hbase-site.xml. Copy its hbase.zookeeper.quorum and zookeeper.znode.parent, as in: CREATE SERVER hbase FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum 'zk1:2181,zk2:2181', znode_parent '/hbase');"},
 		{ForeignServerRelationId, " znode zookeeper.znode.parent ", "Use the option \"znode_parent\"."},
 		{ForeignServerRelationId, " master masters hbase.masters hbase.client.bootstrap.servers ", "Use the option \"bootstrap\"."},
 		{ForeignServerRelationId, " hbase.security.authentication ", "Use the option \"auth\"."},

@@ -8,6 +8,7 @@
 #include "session.h"
 
 #include "mb/pg_wchar.h"
+#include "utils/builtins.h"
 
 /*
  * SQLSTATE of a status.  Nothing maps to XX000: what a server says without our
@@ -325,8 +326,6 @@ hint_of(rc_status status)
 			return "The table is replicated: set the option \"durability\" of the foreign table to another value than \"skip_wal\".";
 		case RC_LOAD_REFUSED:
 			return "The log of that region server has the reason. It must be able to read and write the staged files: check the server options \"bulk_storage\" and \"bulk_url\".";
-		case RC_TABLE_ENABLED:
-			return "Only a disabled table can be deleted: \"disable => true\" disables it first.";
 		default:
 			return NULL;
 	}
@@ -372,6 +371,13 @@ raise_too_old(const rc_error *err, const char *server_name)
 			 errdetail("Foreign server \"%s\" leads to a cluster that runs an older release.", server_name)));
 }
 
+char *
+htable_drop_table_statement(const char *server_name, const char *table_name)
+{
+	return psprintf("SELECT htable_drop_table(%s, %s, disable => true);", quote_literal_cstr(server_name),
+					quote_literal_cstr(htable_host_text(table_name)));
+}
+
 void
 htable_host_raise(const rc_error *err, const char *server_name, const char *table_name)
 {
@@ -384,6 +390,9 @@ htable_host_raise(const rc_error *err, const char *server_name, const char *tabl
 
 	if (err->status == RC_TOO_OLD)
 		raise_too_old(err, server_name);
+	if (err->status == RC_TABLE_ENABLED && table_name != NULL)
+		hint = psprintf("Only a disabled table can be deleted. To disable and delete it, run: %s",
+						htable_drop_table_statement(server_name, table_name));
 	initStringInfo(&detail);
 	if (err->server[0] != '\0')
 		appendStringInfo(&detail, "%s: ", err->server);

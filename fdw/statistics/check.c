@@ -10,6 +10,7 @@
 #include "audit.h"
 
 #include "access/relation.h"
+#include "catalog/pg_authid.h"
 #include "catalog/pg_class.h"
 #include "commands/dbcommands.h"
 #include "executor/tuptable.h"
@@ -441,7 +442,23 @@ is_loaded_by(const char *libraries)
 	return libraries != NULL && strstr(libraries, "htable_fdw") != NULL;
 }
 
-/* Upserts need the library before their plan is made, and the first statement of a session may be one. */
+/* Returns the session's preloaded libraries as literals, each with a comma.  One literal would be one file name. */
+static const char *
+other_preloaded_libraries(void)
+{
+	const char *literals = "";
+	List	   *names = NIL;
+	ListCell   *lc;
+
+	(void) SplitDirectoriesString(pstrdup(session_preload_libraries_string), ',', &names);
+	if (names != NIL && !has_privs_of_role(GetUserId(), ROLE_PG_READ_ALL_SETTINGS))
+		return "<its present libraries>, ";
+	foreach(lc, names)
+		literals = psprintf("%s%s, ", literals, quote_literal_cstr(lfirst(lc)));
+	return literals;
+}
+
+/* Upserts need the library before their plan is made, and nothing may have loaded it by then. */
 void
 htable_tell_of_preloading(void)
 {
@@ -450,9 +467,10 @@ htable_tell_of_preloading(void)
 		return;
 	ereport(NOTICE,
 			(errmsg("sessions that begin with INSERT ... ON CONFLICT (key) fail"),
-			 errdetail("Nothing has loaded htable_fdw by then."),
-			 errhint("ALTER DATABASE %s SET session_preload_libraries = 'htable_fdw';",
-					 quote_identifier(get_database_name(MyDatabaseId)))));
+			 errdetail("Nothing has loaded htable_fdw by then. Background workers, such as those of pg_cron, "
+					   "need it in shared_preload_libraries."),
+			 errhint("ALTER DATABASE %s SET session_preload_libraries = %s'htable_fdw';",
+					 quote_identifier(get_database_name(MyDatabaseId)), other_preloaded_libraries())));
 }
 
 Relation
