@@ -95,23 +95,44 @@ htable_bulk_wait_for_server_clocks(const HtableStagedLoad *staging)
 }
 
 /*
+ * Would queries notice that the load is backdated?  Time travel would see it before it happened, and a predicate on a
+ * column ":timestamp" would take its rows for older than their transaction.
+ */
+static bool
+backdating_is_visible(const HtableStagedLoad *staging)
+{
+	const HtablePendingBulkLoad *load = staging->load;
+	ListCell   *lc;
+
+	foreach(lc, load->families)
+	{
+		const rc_family_desc *family = htable_bulk_family_descriptor(staging->desc, *(rc_bytes *) lfirst(lc));
+
+		if (family->max_versions > 1 || family->keep_deleted != RC_KEEP_DELETED_FALSE)
+			return true;
+	}
+	/* The storage's server identifies the wrapper, since the transaction may have dropped the load's own. */
+	foreach(lc, htable_foreign_tables_naming(htable_bulk_storage_server_oid(staging->connection), load->table_name))
+	{
+		if (htable_foreign_table_shows_timestamp(lfirst_oid(lc)))
+			return true;
+	}
+	return false;
+}
+
+/*
  * A region server whose clock is ahead may have given an earlier write a timestamp up to a second in the future.  A
- * timestamp that every clock has already passed saves the wait after the load.  But time travel would then see the load
- * before it happened, so such a timestamp is used only if the families keep a single version.
+ * timestamp that every clock has already passed saves the wait after the load.
  */
 void
 htable_bulk_choose_load_timestamp(HtableStagedLoad *staging)
 {
 	const HtablePendingBulkLoad *load = staging->load;
 	int64		passed = htable_instant_now() - RC_MAX_CLOCK_SKEW_MS - 2;
-	bool		has_history = false;
 
-	for (int i = 0; i < list_length(load->families); i++)
-		has_history |= htable_bulk_family_descriptor(staging->desc,
-													 *(rc_bytes *) list_nth(load->families, i))->max_versions > 1;
 	/* A delete marker of the present millisecond must not hide the load. */
 	staging->now = htable_instant_now() + 1;
-	if (load->needs_time && !has_history && load->latest < passed &&
+	if (load->needs_time && load->latest < passed && !backdating_is_visible(staging) &&
 		!htable_bulk_table_may_have_cells(staging, passed, staging->now + RC_MAX_CLOCK_SKEW_MS))
 		staging->now = passed;
 	else if (load->needs_time &&

@@ -15,11 +15,8 @@
  */
 #include "table_move.h"
 
-#include "access/genam.h"
-#include "access/table.h"
 #include "access/xact.h"
 #include "access/xlog.h"
-#include "catalog/pg_foreign_table.h"
 #include "common/hashfn.h"
 #include "storage/lock.h"
 #include "utils/lsyscache.h"
@@ -134,38 +131,6 @@ is_left_by_failed_move(const char *mark, const char *hbase_name)
 	return has_prefix(mark, psprintf(MOVE_STATE_LOADING " %s ", database_and_table_identity(hbase_name)));
 }
 
-/*
- * Returns a foreign table of the same wrapper that names the HBase table, or InvalidOid.  The tables of all foreign
- * servers count, since any of them may point to the same cluster.
- */
-static Oid
-find_foreign_table_using(HtableConnection *connection, const char *hbase_name)
-{
-	Oid			wrapper = GetForeignServerByName(htable_session_server_name(connection), false)->fdwid;
-	Relation	catalog = table_open(ForeignTableRelationId, AccessShareLock);
-	SysScanDesc scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
-	Oid			found = InvalidOid;
-	HeapTuple	tuple;
-
-	while (!OidIsValid(found) && (tuple = systable_getnext(scan)) != NULL)
-	{
-		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
-		const char *given;
-
-		if (GetForeignServer(form->ftserver)->fdwid != wrapper)
-			continue;
-		given = htable_migrate_get_option(form->ftrelid, 0, "table_name");
-		given = given != NULL ? given : get_rel_name(form->ftrelid);
-		if (given != NULL &&
-			strcmp((const char *) htable_mapping_name(has_prefix(given, "default:") ? strchr(given, ':') + 1 :
-													  given).data, hbase_name) == 0)
-			found = form->ftrelid;
-	}
-	systable_endscan(scan);
-	table_close(catalog, AccessShareLock);
-	return found;
-}
-
 bool
 htable_move_claim_table_name(HtableConnection *connection, const char *hbase_name)
 {
@@ -173,7 +138,7 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 	const char *mark;
 	const char *reason;
 	LOCKTAG		tag;
-	Oid			foreign_table;
+	List	   *users;
 
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, TABLE_NAME_ADVISORY_LOCK_CLASS);
 	LockAcquire(&tag, ExclusiveLock, false, false);
@@ -183,16 +148,17 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 	if (!is_left_by_failed_move(mark, hbase_name))
 		reason = has_prefix(mark, MOVE_STATE_COMPLETE) ? "A move that reached its COMMIT has made it." :
 			"It was not left by a failed move of this database.";
-	else if (OidIsValid(foreign_table = find_foreign_table_using(connection, hbase_name)))
-		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.", get_rel_name(foreign_table));
+	else if ((users = htable_foreign_tables_naming(htable_session_server(connection), hbase_name)) != NIL)
+		reason = psprintf("A failed move has left it, but foreign table \"%s\" names it.",
+						  get_rel_name(linitial_oid(users)));
 	else
 		return true;
 	ereport(ERROR,
 			(errcode(ERRCODE_DUPLICATE_TABLE),
 			 errmsg("HBase table \"%s\" already exists", htable_host_text(hbase_name)),
 			 errdetail_internal("%s", reason),
-			 errhint("Give another \"table_name\", "
-					 "or drop the HBase table with htable_drop_table() if nothing uses it.")));
+			 errhint("Give another \"table_name\". Or, if nothing uses the HBase table, drop it with its rows: %s",
+					 htable_drop_table_statement(htable_session_server_name(connection), hbase_name))));
 }
 
 void

@@ -499,4 +499,15 @@ extern const HtableFamily *htable_families_find(const HtableFamilies *families, 
 /* Invalidates the cached column families of a table. */
 extern void htable_families_forget(HtableConnection *connection, const char *table_name);
 
+/* ---- foreign_tables.c ---- */
+
+/*
+ * Returns the OIDs of this database's foreign tables that name the HBase table.  Those of all servers with the same
+ * wrapper count, since any of them may lead to the same cluster.
+ */
+extern List *htable_foreign_tables_naming(Oid serverid, const char *table_name);
+
+/* Has the foreign table a column ":timestamp"? */
+extern bool htable_foreign_table_shows_timestamp(Oid relid);
+
 #endif							/* HTABLE_SESSION_H */

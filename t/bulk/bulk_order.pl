@@ -151,19 +151,24 @@ for my $ms (-950, 950)
 # ---- the load's timestamp ----
 
 # COMMIT of a load returns only when the load's timestamp is a second old.
-for ([ 'cf', 1, 'a load into an idle table takes a time that every clock has passed, and so does not wait' ],
-	[ 'cf,VERSIONS=2', 0, '... unless its versions serve time travel' ])
+my $at = q{at timestamptz OPTIONS (column ':timestamp')};
+my $number = 0;
+for ([ 'cf', undef, 1, 'a load into an idle table takes a time that every clock has passed, and so does not wait' ],
+	[ 'cf,VERSIONS=2', undef, 0, '... unless its versions serve time travel' ],
+	[ 'cf,KEEP_DELETED_CELLS=TRUE', undef, 0, '... or its deleted cells do' ],
+	[ 'cf', 'idle', 0, '... or its foreign table shows the timestamp' ],
+	[ 'cf', 'other', 0, '... or another foreign table does' ])
 {
-	my ($family, $is_earlier, $promise) = @$_;
-	my $idle = $t->table("idle$is_earlier");
+	my ($family, $shows, $is_earlier, $promise) = @$_;
+	my $idle = $t->table('idle' . ++$number);
 	$t->htool("create\t$idle\t$family");
-	$db->do("CREATE FOREIGN TABLE idle$is_earlier (k text OPTIONS (column ':key'),
-		at timestamptz OPTIONS (column ':timestamp'), n int, m int) SERVER hbase
-		OPTIONS (table_name '$idle', family 'cf', write_mode 'bulk');
-		BEGIN; INSERT INTO idle$is_earlier (k, n) VALUES ('k', 1)");
+	$db->do("CREATE FOREIGN TABLE $_$number (k text OPTIONS (column ':key'), n int, m int) SERVER hbase
+		OPTIONS (table_name '$idle', family 'cf', write_mode 'bulk')") for qw(idle other);
+	$db->do("ALTER FOREIGN TABLE $shows$number ADD $at") if $shows;
+	$db->do("BEGIN; INSERT INTO idle$number (k, n) VALUES ('k', 1)");
 	my $before = $db->selectrow_array('SELECT clock_timestamp()');
-	$db->do('COMMIT');
-	is($db->selectrow_array("SELECT at < '$before' FROM idle$is_earlier"), $is_earlier, $promise);
+	$db->do("COMMIT; ALTER FOREIGN TABLE idle$number ADD IF NOT EXISTS $at");
+	is($db->selectrow_array("SELECT at < '$before' FROM idle$number"), $is_earlier, $promise);
 }
 $db->do("INSERT INTO idle1 (k, at, m) VALUES ('mixed', date_trunc('milliseconds', clock_timestamp()), 1),"
 	. " ('mixed', NULL, 2)");

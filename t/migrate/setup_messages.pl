@@ -96,5 +96,32 @@ SKIP:
 		'a collation that prevents ranges');
 }
 
+# ---- hints that are whole statements ----
+
+my $db = $t->connect;
+my $moved = $t->table('moved');
+my $move = "CREATE TABLE m (k int PRIMARY KEY); SELECT htable_move('m', 'hbase', '$moved')";
+$db->do($_) for 'SET client_min_messages = error', $move, 'DROP FOREIGN TABLE m';
+my @drops = map { said($_) =~ /HINT: .*(SELECT .*;)/ } $move, "SELECT htable_drop_table('hbase', '$moved')";
+is($drops[1], $drops[0], 'a repeated move and the drop of an enabled table have the same hint');
+is(messages_of($db, "$drops[0] $move"), '', '... after which the move works');
+
+my @owner = ('CREATE ROLE tap_setup_owner', 'CREATE TABLE o (k int PRIMARY KEY)',
+	'ALTER TABLE o OWNER TO tap_setup_owner');
+my $move_owned = "SELECT htable_move('o', 'hbase', '$moved')";
+my ($grants) = said(@owner, $move_owned) =~ /HINT: .*?(GRANT .*;)/;
+like(said(@owner, $grants, $move_owned), qr/already exists/, "one hint lets a table's owner reach HBase");
+like(said(server(q{config 'hbase-site.xml'})), qr/HINT: .*CREATE SERVER .*quorum/, 'the option config');
+
+$db->do("ALTER DATABASE $db->{pg_db} SET session_preload_libraries = 'plpgsql', 'dict_snowball'");
+SKIP:
+{
+	skip 'the server preloads the library', 1 if $db->selectrow_array('SHOW shared_preload_libraries') =~ /htable_fdw/;
+	$db->do(said(server("quorum '$quorum'")) =~ /(ALTER DATABASE .*;)/);
+	is($t->connect->selectrow_array('SHOW session_preload_libraries'), 'plpgsql, dict_snowball, htable_fdw',
+		'the hint on preloading keeps other libraries');
+}
+$db->disconnect;
+
 $t->finish;
 done_testing();
