@@ -321,6 +321,7 @@ htable_apply_send_change(HtableApply *apply, HtableRowChange *row)
 
 	Assert(row->listener != NULL && !apply->policy->resolves_lost_responses && !apply->policy->applies_to_current_row);
 	htable_prepare_change_for_phoenix(apply, row);
+	htable_choose_delete_time(apply, row);
 	action = htable_make_action_for_change(apply, row);
 	if (action.nmutations == 0)
 		return;

@@ -85,6 +85,7 @@ typedef struct HtableRowChange
 	bool		unguarded;		/* HBase does not test that the cells of `state` keep their timestamps. */
 	int64		stamped_at;		/* Original time (ms) of a change that is written late, beneath newer ones; else 0. */
 	const rc_net_column_name *sentinel;	/* Column that every row has (HtableChangeOrigin.sentinel), or NULL. */
+	HtableDeleteTimestamp delete_timestamp;	/* The option of the foreign table. */
 
 	/* 1-based index of the row marker in net.cells, or 0.  Every UPDATE writes that cell, so guards avoid it. */
 	size_t		row_marker;
@@ -101,6 +102,7 @@ typedef struct HtableRowChange
 	HtableRowOutcome outcome;
 	int			refusals;		/* Number of times that HBase has rejected the change. */
 	int64		deleted_at;		/* Least timestamp for the markers that delete a row of a Phoenix table. */
+	int64		keeps_past_until;	/* Timestamp for the markers of families that keep deleted cells, or 0. */
 	uint64		joint_call;		/* Endpoint call that carried the change (rc_result.joint_call). */
 	int64		lost_at;		/* Time of the first lost response, by the connection's clock. */
 	bool		overtaken;		/* After a lost response, another client may have changed the row. */
@@ -152,6 +154,9 @@ typedef struct HtableApply
 	 * else 0.
 	 */
 	int64		exclusive_at;
+
+	bool		knows_kept_families;
+	HtableKeptFamilies kept_families;
 
 	bool		saw_change;		/* A lookup after a rejection has found a row changed. */
 	rc_scanner_stats lookups;
@@ -212,6 +217,11 @@ extern void htable_apply_flush(HtableApply *apply);
  */
 extern void htable_apply_start_sending_rows(HtableApply *apply, List *rows, bool by_region);
 extern void htable_apply_wait_until_written(HtableApply *apply);
+
+/* ---- delete_time.c ---- */
+
+/* Do this family's delete markers get the time of the deletion?  The first call may ask the master. */
+extern bool htable_markers_have_delete_time(HtableApply *apply, HtableDeleteTimestamp option, rc_bytes family);
 
 /* ---- apply_phoenix.c ---- */
 

@@ -258,6 +258,7 @@ htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *r
 														   &action.resend));
 	action.mutations = mutations;
 	htable_apply_phoenix_rewrite_markers(apply, row, &action, mutations);
+	htable_raise_markers_to_delete_time(apply, row, &action);
 	if (htable_change_is_unconditional(apply, row))
 	{
 		/*

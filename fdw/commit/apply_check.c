@@ -507,6 +507,7 @@ look_up_and_check_conditions(HtableApply *apply, List *rows)
 	foreach(lc, rows)
 	{
 		htable_prepare_change_for_phoenix(apply, lfirst(lc));
+		htable_choose_delete_time(apply, lfirst(lc));
 		htable_refuse_weak_write_check(apply->connection, apply->table_name,
 									   htable_describe_untested_condition(apply, lfirst(lc)));
 	}

@@ -138,6 +138,7 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 	CommitPart *part = find_or_add_commit_part(commit, commit->pending, writer);
 
 	*row = (HtableRowChange) {seen->key, writer->relid, seen->net, HTABLE_NO_STATE,.sentinel = &writer->sentinel};
+	row->delete_timestamp = writer->delete_timestamp;
 	if (writer->has_marker)
 		htable_change_locate_row_marker(row, writer->sentinel.family, writer->sentinel.qualifier);
 	if (rc_netrow_has_writes(&row->net))
@@ -310,6 +311,8 @@ choose_exclusive_write_timestamp(Commit *commit)
 									  htable_commits_unconditionally(part->pending)));
 		part->apply->exclusive_at = htable_commits_unconditionally(part->pending) ? now : 0;
 		exclusive += part->apply->exclusive_at != 0;
+		if (part->apply->exclusive_at != 0)
+			htable_table_event_record(part->apply->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP);
 	}
 	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_xact_changed_local_tables() :
 		TransactionIdIsValid(GetTopTransactionIdIfAny());

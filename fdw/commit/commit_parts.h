@@ -92,6 +92,15 @@ extern void htable_apply_phoenix_rewrite_markers(const HtableApply *apply, const
 /* Raises 0A000 if the table is indexed, and a buffered change has timestamps or TTLs. */
 extern void htable_refuse_timestamps_if_indexed(const HtableApply *apply, const rc_netrow *net);
 
+/* ---- delete_time.c ---- */
+
+/* Sets row->keeps_past_until from the row's state, so that all attempts until the next lookup have equal markers. */
+extern void htable_choose_delete_time(HtableApply *apply, HtableRowChange *row);
+
+/* Raises the timestamps of the action's markers to row->keeps_past_until, in the families that need it. */
+extern void htable_raise_markers_to_delete_time(const HtableApply *apply, const HtableRowChange *row,
+												const rc_action *action);
+
 /* ---- apply_action.c ---- */
 
 /*

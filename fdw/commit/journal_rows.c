@@ -392,6 +392,8 @@ look_up_or_write_table_rows(void *arg)
 		}
 		if (mapping == NULL || htable_may_be_phoenix_table(mapping))
 			htable_index_writes_begin(apply->phoenix, mapping);
+		for (int i = 0; i < list_length(rows) && mapping != NULL; i++)
+			((HtableRowChange *) list_nth(rows, i))->delete_timestamp = mapping->options->delete_timestamp;
 		lock_rows_and_check_conditions(apply, rows);
 		if (visit->writes)
 			write_missing_rows(visit->kept, apply, rows);

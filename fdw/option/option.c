@@ -139,6 +139,13 @@ static const struct config_enum_entry past_reads_choices[] = {
 	{NULL}
 };
 
+static const struct config_enum_entry delete_timestamp_choices[] = {
+	{"auto", HTABLE_DELETE_TIMESTAMP_AUTO},
+	{"now", HTABLE_DELETE_TIMESTAMP_NOW},
+	{"cell", HTABLE_DELETE_TIMESTAMP_CELL},
+	{NULL}
+};
+
 static const struct config_enum_entry auth_choices[] = {
 	{"simple", HTABLE_AUTH_SIMPLE},
 	{"kerberos", HTABLE_AUTH_KERBEROS},
@@ -333,6 +340,9 @@ static const HtableOption rows[] = {
 	{ForeignServerRelationId, "past_reads", HTABLE_OPTION_CHOICE, "warn", INHERITED(past_reads),
 		"What happens when HBase may have discarded cells that a query with as_of needs.",
 	.choices = past_reads_choices},
+	{ForeignServerRelationId, "delete_timestamp", HTABLE_OPTION_CHOICE, "auto", INHERITED(delete_timestamp),
+		"The timestamp of delete markers: the time of the deletion, which time travel needs (now); that of the deleted cell, which allows backdated writes afterwards (cell); or now in column families with KEEP_DELETED_CELLS, and cell in others (auto).",
+	.choices = delete_timestamp_choices},
 	{ForeignServerRelationId, "partial_reads", HTABLE_OPTION_CHOICE, "error", INHERITED(partial_reads),
 		"With auth kerberos, what happens when the HBase user may not read a declared column family.",
 	.choices = partial_reads_choices},

@@ -168,6 +168,14 @@ typedef enum HtablePastReads
 	HTABLE_PAST_READS_ALLOW
 } HtablePastReads;
 
+/* The timestamp that delete markers get (commit/delete_time.c). */
+typedef enum HtableDeleteTimestamp
+{
+	HTABLE_DELETE_TIMESTAMP_AUTO,
+	HTABLE_DELETE_TIMESTAMP_NOW,
+	HTABLE_DELETE_TIMESTAMP_CELL
+} HtableDeleteTimestamp;
+
 /* How the user authenticates to HBase. */
 typedef enum HtableAuth
 {
@@ -248,6 +256,7 @@ typedef struct HtableTableOptions
 	int			scan_concurrency;
 	HtableFullScan full_scan;
 	HtablePastReads past_reads;
+	HtableDeleteTimestamp delete_timestamp;
 	HtablePartialReads partial_reads;
 	bool		use_remote_estimate;
 	Size		analyze_size;

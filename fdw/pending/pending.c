@@ -402,6 +402,7 @@ get_writer_entry(HtablePending *pending, const HtableChangeOrigin *writer)
 		writer_entry = lfirst(lc);
 		if (writer_entry->writer.userid == writer->userid && writer_entry->writer.relid == writer->relid &&
 			writer_entry->writer.durability == writer->durability &&
+			writer_entry->writer.delete_timestamp == writer->delete_timestamp &&
 			writer_entry->writer.only_locks == writer->only_locks)
 			return writer_entry;
 	}

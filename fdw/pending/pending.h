@@ -205,6 +205,7 @@ typedef struct HtableChangeOrigin
 	rc_net_column_name sentinel;		/* Column that every row has; its family is empty if there is none. */
 	/* `sentinel` is a cell that only marks the row's existence; no column of the foreign table shows it. */
 	bool		has_marker;
+	HtableDeleteTimestamp delete_timestamp;
 } HtableChangeOrigin;
 
 /* The transaction's buffered changes of one HBase table. */

@@ -248,6 +248,7 @@ extern void htable_session_hurry(HtableConnection *connection, int timeout_ms);
 typedef enum HtableCacheKind
 {
 	HTABLE_CACHE_FAMILIES,		/* Column family descriptors (tablefamilies.c). */
+	HTABLE_CACHE_KEPT_FAMILIES,
 	HTABLE_CACHE_ENDPOINTS,		/* Which coprocessor endpoints the table has (endpoints.c). */
 	HTABLE_CACHE_INDEXES,		/* Whether a secondary index may be read (index.c). */
 	HTABLE_CACHE_SIZES,			/* Regions and size estimates (sizes.c). */
@@ -498,6 +499,31 @@ extern const HtableFamily *htable_families_find(const HtableFamilies *families, 
 
 /* Invalidates the cached column families of a table. */
 extern void htable_families_forget(HtableConnection *connection, const char *table_name);
+
+/* Attribute of the column family that htable_move creates (move/move_target.c). */
+#define HTABLE_MOVE_ATTRIBUTE	"htable_fdw.move"
+
+/* ---- kept_families.c ---- */
+
+/* Number of families with KEEP_DELETED_CELLS beyond which all families count as such.  HBase advises at most three. */
+#define HTABLE_MAX_KEPT_FAMILIES	32
+
+/* The column families of a table that keep deleted cells, by the hashes of their names. */
+typedef struct HtableKeptFamilies
+{
+	bool		all;
+	int			n;
+	uint64		hashes[HTABLE_MAX_KEPT_FAMILIES];
+} HtableKeptFamilies;
+
+/* May ask the master.  Without an answer, returns the last known families, or none; a silent master gives a WARNING. */
+extern HtableKeptFamilies htable_kept_families(HtableConnection *connection, const char *table_name);
+extern bool htable_kept_families_contain(const HtableKeptFamilies *kept, rc_bytes family);
+
+/* Replace and drop the answer of htable_kept_families in all sessions. */
+extern void htable_kept_families_renew(HtableConnection *connection, const char *table_name,
+									   const HtableFamilies *families);
+extern void htable_kept_families_forget(HtableConnection *connection, const char *table_name);
 
 /* ---- foreign_tables.c ---- */
 

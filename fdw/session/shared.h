@@ -29,6 +29,9 @@ typedef struct HtableShared
 
 extern HtableShared htable_shared_sizes;
 
+/* Attaches the cache of kept_families.c, likewise in advance. */
+extern void htable_kept_families_attach(void);
+
 /* Attaches the shared memory segment, and creates it if necessary.  Returns false if none is available. */
 extern bool htable_shared_attach(HtableShared *shared);
 

@@ -55,6 +55,7 @@ uint64
 htable_shared_cluster_number(const char *key)
 {
 	htable_shared_attach(&htable_shared_sizes);
+	htable_kept_families_attach();
 	return htable_shared_number(&clusters, key);
 }
 

@@ -47,6 +47,7 @@ fetch_families_from_master(HtableConnection *connection, FamilyCacheEntry *entry
 		return NULL;
 	families = MemoryContextAlloc(context, sizeof(HtableFamilies));
 	*families = (HtableFamilies) {(int) desc->nfamilies, desc->families};
+	htable_kept_families_renew(connection, entry->table_name, families);
 	return families;
 }
 
@@ -114,6 +115,7 @@ htable_families_forget(HtableConnection *connection, const char *table_name)
 {
 	FamilyCacheEntry *entry = htable_cache_find(connection, HTABLE_CACHE_FAMILIES, table_name);
 
+	htable_kept_families_forget(connection, table_name);
 	/* The old families are freed only with the connection; they are small, and few tables are altered. */
 	if (entry != NULL)
 	{

@@ -297,6 +297,7 @@ add_commit_conditions_for_row(const RowLockStage *marks, const rc_row *row, int6
 	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(marks->decoder->nmaps, 1));
 	rc_netrow	change = {.exists = &families,.nexists = 1,.compared = columns,.scopes = scopes};
 
+	writer.delete_timestamp = mapping->options->delete_timestamp;
 	writer.is_exclusive = htable_why_table_is_not_exclusive(mapping) == NULL;
 	if (marks->mark->markType != ROW_MARK_KEYSHARE)
 	{

@@ -57,6 +57,7 @@ fill_read_from_get(const HtableMultiGet *get, rc_read *read)
 	read->table = htable_text_bytes(get->table_name);
 	read->columns = get->ncolumns > 0 ? get->columns : columns;
 	read->ncolumns = get->ncolumns > 0 ? get->ncolumns : get->nfamilies;
+	read->time_from = get->time_from;
 	read->time_to = INT64_MAX;
 	read->max_versions = Max(get->max_versions, 1);
 	read->raw = get->raw;

@@ -473,6 +473,7 @@ typedef struct HtableMultiGet
 	const rc_bytes *keys;		/* Row keys, ascending and without duplicates. */
 	int			nkeys;
 	bool		raw;			/* Delete markers and the cells that they hide are read, too. */
+	int64		time_from;		/* Least timestamp to read, in ms. */
 	int			max_versions;	/* Versions to read of each column; 0 means 1. */
 	bool		no_values;
 	/* With no_values and all columns: the qualifier whose value is still read, or NULL. */

@@ -316,12 +316,15 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW && !insert->reads_kept)
 	{
 		htable_route_lock_table(modify);
-		htable_rows_fix(&insert->rows);
-		htable_expiry_check(modify, &insert->rows);
-		htable_upsert_row(modify, 0, &HTABLE_NO_STATE);
-		MemoryContextSwitchTo(caller);
-		forget_batch(modify);
-		return;
+		if (!htable_upsert_needs_recent_cells(modify, row))
+		{
+			htable_rows_fix(&insert->rows);
+			htable_expiry_check(modify, &insert->rows);
+			htable_upsert_row(modify, 0, &HTABLE_NO_STATE);
+			MemoryContextSwitchTo(caller);
+			forget_batch(modify);
+			return;
+		}
 	}
 	MemoryContextSwitchTo(caller);
 }

@@ -146,6 +146,14 @@ extern void htable_conflict_end(HtableConflict *conflict);
  */
 extern bool htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTableSlot **changed);
 
+/* ---- upsert_times.c ---- */
+
+/* Must the row's recent cells be looked up?  Call htable_route_lock_table first. */
+extern bool htable_upsert_needs_recent_cells(HtableModify *modify, const HtableRow *row);
+
+/* Looks up those of the rows `order` that need it.  Gives them timestamps, or raises 55000 if theirs are hidden. */
+extern void htable_upsert_check_recent_cells(HtableModify *modify, const int *order, int n);
+
 /* ---- insert_rows.c ---- */
 
 extern HtableListener htable_insert_listener(HtableModify *modify);

@@ -62,13 +62,21 @@ htable_insert_conflict(HtableModify *modify, int row_index)
 void
 htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker)
 {
+	const HtableRow *row = &modify->insert->rows.rows[row_index];
+	bool		has_delete_time;
+
 	htable_sender_halt(modify->apply->sender);
+	has_delete_time = row->ncells > 0 &&
+		htable_markers_have_delete_time(modify->apply, modify->mapping->options->delete_timestamp, row->cells->family);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("row of foreign table \"%s\" was deleted at a later time than it is inserted at",
 					modify->mapping->relname),
 			 errdetail("Key %s has a delete marker at " INT64_FORMAT " ms, which hides cells of that time and before.",
-					   htable_key_show(modify->mapping, modify->insert->rows.rows[row_index].key), marker)));
+					   htable_key_show(modify->mapping, row->key), marker),
+			 !has_delete_time ? 0 :
+			 errhint("Give a later timestamp. For future deletions, the option delete_timestamp 'cell' allows "
+					 "backdated writes, but hides the deleted cells from time travel.")));
 }
 
 /* ---- the change of a row ---- */
@@ -150,8 +158,8 @@ write_row_by_write_mode(HtableModify *modify, int row_index, const HtableRowStat
 	 */
 	if (modify->insert->stamps || (at_once && state->newest_marker >= 0))
 	{
-		if (row->timestamp < 0)
-			row->timestamp = Max(htable_instant_now(), state->newest_marker + 1);
+		if (!row->has_own_time)
+			row->timestamp = Max(row->timestamp, Max(htable_instant_now(), state->newest_marker + 1));
 		htable_insert_check_timestamp(modify, row);
 	}
 	if (modify->mode == HTABLE_WRITE_BULK)
@@ -404,6 +412,7 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 	bool		needs_state = false;
 	bool		looks_up = modify->insert->awaits;
 	bool		deletes = false;
+	bool		checks_each_round;
 
 	for (int i = 0; i < n && !needs_state; i++)
 	{
@@ -414,6 +423,10 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 		htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
 	if (modify->insert->spelled != NIL)
 		htable_upsert_keep_stored_bytes(modify, order, n);
+	/* Only the markers of NULLs without a timestamp can hide a later row of the batch. */
+	checks_each_round = needs_state && modify->mode == HTABLE_WRITE_THROUGH;
+	if (!checks_each_round)
+		htable_upsert_check_recent_cells(modify, order, n);
 	while (n > 0)
 	{
 		int			nround = 0;
@@ -442,6 +455,8 @@ htable_upsert_batch(HtableModify *modify, int *order, int n)
 			look_up_cells_deleted_by_upserts(modify, round, nround, states);
 		else if (looks_up)
 			read_rows_for_buffered_upserts(modify, round, nround, states);
+		if (checks_each_round)
+			htable_upsert_check_recent_cells(modify, round, nround);
 		for (int i = 0; i < nround; i++)
 		{
 			htable_upsert_row(modify, round[i], &states[round[i]]);

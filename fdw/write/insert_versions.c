@@ -469,6 +469,8 @@ htable_insert_versions(HtableModify *modify, const int *order, int n)
 	uint64		group = htable_sender_new_group(modify->apply->sender);
 	int			nhbase_rows = group_by_row_key(&insert->rows, order, n, hbase_rows);
 
+	if (insert->upsert)
+		htable_upsert_check_recent_cells(modify, order, n);
 	look_up_stored_versions(modify, hbase_rows, nhbase_rows);
 	for (int i = 0; i < nhbase_rows; i++)
 	{

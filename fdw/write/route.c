@@ -72,6 +72,7 @@ htable_route_lock_table(HtableModify *modify)
 	if (!modify->locks_table)
 		htable_table_lock(table_name, false);
 	modify->locks_table = true;
+	modify->follows_clock_timestamps = htable_table_event_is_recent(table_name, HTABLE_EVENT_CLOCK_TIMESTAMP);
 	modify->yields_at = htable_session_now(modify->apply->connection) + TABLE_LOCK_YIELD_INTERVAL_MS;
 }
 
@@ -347,6 +348,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		};
 
 		writer.sentinel = (rc_net_column_name) {modify->sentinel.family, modify->sentinel.qualifier};
+		writer.delete_timestamp = mapping->options->delete_timestamp;
 		writer.has_marker = has_marker;
 		writer.is_exclusive = modify->is_exclusive;
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key,
@@ -359,6 +361,7 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		look_up_undeclared_families(modify, change);
 	if (has_marker)
 		htable_change_locate_row_marker(change, mapping->marker_family, mapping->marker_qualifier);
+	change->delete_timestamp = mapping->options->delete_timestamp;
 	change->may_be_stale = true;
 	change->unguarded = !needs_timestamp_condition(modify, change);
 	if (change->listener == NULL)

@@ -1,0 +1,90 @@
+/*
+ * delete_time.c
+ *		Gives delete markers the time of the deletion, in column families that keep deleted cells.
+ *
+ * Elsewhere a marker has the timestamp of the cell that it deletes, so that it hides no later write.  But a read with a
+ * time range ignores only the markers beyond that range, so such a marker would delete the cell from the past, too.
+ *
+ * The time is the latest that every region server's clock has passed, since a later marker could hide another client's
+ * next Put.  An exclusive table has no other clients, so its markers get the time of their COMMIT, as its puts do.
+ * Upstream: NormalUserScanQueryMatcher.match (seePastDeleteMarkers).
+ */
+#include "commit_parts.h"
+
+bool
+htable_markers_have_delete_time(HtableApply *apply, HtableDeleteTimestamp option, rc_bytes family)
+{
+	if (option != HTABLE_DELETE_TIMESTAMP_AUTO)
+		return option == HTABLE_DELETE_TIMESTAMP_NOW;
+	if (!apply->knows_kept_families)
+		apply->kept_families = htable_kept_families(apply->connection, apply->table_name);
+	apply->knows_kept_families = true;
+	return htable_kept_families_contain(&apply->kept_families, family);
+}
+
+/* Does the change delete this stored cell, or a marker's cells, without a timestamp that the user has given? */
+static bool
+is_deleted_without_timestamp(const rc_netrow *net, const rc_cell *cell)
+{
+	const rc_net_cell *new = cell->type == RC_CELL_DELETE_FAMILY ? NULL :
+		rc_net_find_cell(net, cell->family, cell->qualifier);
+
+	return (new != NULL && new->value.data == NULL && new->timestamp < 0) ||
+		rc_netrow_has_family(&net->emptied, cell->family);
+}
+
+void
+htable_choose_delete_time(HtableApply *apply, HtableRowChange *row)
+{
+	const rc_row *stored = &row->state.visible;
+
+	if (row->delete_timestamp == HTABLE_DELETE_TIMESTAMP_AUTO && apply->knows_kept_families &&
+		apply->kept_families.n == 0)
+		return;
+	for (size_t i = 0; i < stored->ncells; i++)
+	{
+		if (!is_deleted_without_timestamp(&row->net, &stored->cells[i]) ||
+			!htable_markers_have_delete_time(apply, row->delete_timestamp, stored->cells[i].family))
+			continue;
+		row->keeps_past_until = apply->exclusive_at != 0 ? apply->exclusive_at :
+			(row->stamped_at != 0 ? row->stamped_at : htable_instant_now()) - RC_MAX_CLOCK_SKEW_MS - 1;
+		return;
+	}
+}
+
+/* Lowers `time` so that a marker with that timestamp hides none of the action's own puts. */
+static int64
+time_before_covered_puts(const rc_action *action, const rc_cell *marker, int64 time)
+{
+	for (const rc_mutation *put = action->mutations; put < action->mutations + action->nmutations; put++)
+	{
+		for (const rc_cell *cell = put->cells; put->kind == RC_PUT && cell < put->cells + put->ncells; cell++)
+		{
+			if (rc_bytes_equal(cell->family, marker->family) &&
+				(marker->type == RC_CELL_DELETE_FAMILY || rc_bytes_equal(cell->qualifier, marker->qualifier)))
+				time = Min(time, (int64) cell->timestamp - 1);
+		}
+	}
+	return time;
+}
+
+void
+htable_raise_markers_to_delete_time(const HtableApply *apply, const HtableRowChange *row, const rc_action *action)
+{
+	if (row->keeps_past_until == 0 || action->nmutations == 0 || action->mutations[0].kind != RC_DELETE)
+		return;
+	for (size_t i = 0; i < action->mutations[0].ncells; i++)
+	{
+		rc_cell    *marker = unconstify(rc_cell *, &action->mutations[0].cells[i]);
+		int64		time = row->keeps_past_until;
+
+		if (marker->type == RC_CELL_DELETE || !is_deleted_without_timestamp(&row->net, marker) ||
+			(row->delete_timestamp == HTABLE_DELETE_TIMESTAMP_AUTO &&
+			 !htable_kept_families_contain(&apply->kept_families, marker->family)))
+			continue;
+		/* A deleted column can have no other puts than those of single versions. */
+		if (marker->type == RC_CELL_DELETE_FAMILY || row->net.nversions > 0)
+			time = time_before_covered_puts(action, marker, time);
+		marker->timestamp = (uint64) Max((int64) marker->timestamp, time);
+	}
+}

@@ -1,0 +1,78 @@
+# skewed_upserts.pl - an upsert in mode through is visible after an exclusive COMMIT, whichever clock is ahead.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableSkewed;
+use HTableTest;
+use HTableTwins qw(outcome);
+use Test::More;
+use Time::HiRes qw(sleep);
+
+my $t = HTableTest->begin('skewed_upserts');
+my $pg = HTableSkewed->new(session_preload_libraries => 'htable_fdw');
+my %table = map { $_ => $t->table($_) } qw(exclusive shared);
+my $columns = q{k text OPTIONS (column ':key'), n int, m int};
+my $through = 'SET LOCAL htable_fdw.write_mode = through;';
+my $rows = 0;
+$t->htool(map { "create\t$_\tcf,KEEP_DELETED_CELLS=TRUE" } values %table);
+$pg->start(900);
+my $db = $pg->session;
+$db->do('CREATE EXTENSION htable_fdw');
+$t->make_server($db, 'hbase');
+$db->do("CREATE FOREIGN TABLE $_->[0] SERVER hbase OPTIONS (table_name '$table{$_->[1]}', family 'cf', $_->[2])")
+	for [ "t ($columns)", 'exclusive', "write_mode 'transaction', exclusive 'on'" ],
+	[ "other ($columns)", 'exclusive', "insert_mode 'upsert'" ],
+	[ "versions ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive',
+		"insert_mode 'upsert', shape 'versions'" ],
+	[ "shared ($columns)", 'shared', "insert_mode 'upsert'" ];
+
+my $insert = "INSERT INTO t VALUES ('#', 1, 1)";
+my @histories = ([$insert], [ $insert, "DELETE FROM t WHERE k = '#'" ], ["$through $insert"]);
+my @upserts = ("$through INSERT INTO t VALUES ('#', 2) ON CONFLICT (k) DO UPDATE SET n = EXCLUDED.n",
+	"INSERT INTO versions VALUES ('#', 2)",
+	map { "INSERT INTO other VALUES $_" } "('#', 2)", "('#', 2, NULL)", "('#', 3), ('#', 2)",
+	"('#', NULL, 3), ('#', 2, 2)");
+
+sub check_upserts
+{
+	my ($clock) = @_;
+	my $second = $pg->session;
+	for my $upsert (@upserts)
+	{
+		my @found;
+		for my $history (@histories)
+		{
+			$rows++;
+			$db->do(s/#/$rows/gr) for @$history;
+			$second->do($upsert =~ s/#/$rows/gr);
+			push @found, outcome($db, "SELECT n FROM t WHERE k = '$rows'");
+		}
+		is("@found", '2 2 2', "the clock is $clock: $upsert");
+	}
+	return $second->disconnect;
+}
+
+check_upserts('ahead');
+$db->do($insert);
+my @seen = map { sleep 0.25; $db->do("INSERT INTO other VALUES ('#', $_)"); outcome($db, "SELECT n FROM t WHERE k = '#'") }
+	1 .. 10;
+is_deeply(\@seen, [ 1 .. 10 ], 'further upserts stay above the first');
+
+$db->do($_) for "INSERT INTO shared VALUES ('k', 1)", 'DELETE FROM shared';
+my $rpcs = 'SELECT sum(rpcs) FROM htable_get_connections()';
+my $before = outcome($db, $rpcs);
+$db->do("INSERT INTO shared VALUES ('k', 2)");
+is(outcome($db, $rpcs) - $before, 1, 'without an exclusive COMMIT, an upsert is a single RPC');
+is(outcome($db, 'SELECT n FROM shared'), 2, '... which the marker of a DELETE does not hide');
+
+$db->disconnect;
+$pg->start(-900);
+$db = $pg->session;
+check_upserts('behind');
+
+$db->disconnect;
+$t->finish;
+done_testing();
