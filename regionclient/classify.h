@@ -40,6 +40,8 @@ typedef struct rc_value_class
 	rc_value_form form;
 	bool		is_epoch;		/* The instants are stored as 64-bit integers of milliseconds. */
 	const char *rival;			/* doubt that names another writer than Java's of such bytes, or NULL */
+	bool		excludes_postgres;	/* The binary values would be implausible in the encoding "postgres". */
+	bool		may_be_json;	/* The text values begin and end like JSON objects or arrays. */
 	int			scale;			/* digits after the point, if all text values of a decimal have as many; else 0 */
 	char		format[48];		/* value for the option "format" if all text values share one, else "" */
 	const char *null;			/* the string that stands for NULL among values of a known type, or NULL */

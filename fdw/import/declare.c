@@ -126,17 +126,10 @@ static const rc_bytes marker_names[] = {
 static bool
 is_marker(const HtableSampledColumn *column)
 {
-	const HtableEvidence *evidence = &column->evidence;
-
-	for (int64 i = 0; i < evidence->values; i++)
-	{
-		if (evidence->seen[i].len != 1 || evidence->seen[i].data[0] != HTABLE_MARKER_VALUE)
-			return false;
-	}
 	for (int i = 0; i < lengthof(marker_names); i++)
 	{
 		if (rc_bytes_equal(column->name.qualifier, marker_names[i]))
-			return true;
+			return htable_evidence_has_marker_values(&column->evidence);
 	}
 	return false;
 }
@@ -308,6 +301,7 @@ add_map(HtableDeclaration *declaration, rc_bytes family, rc_bytes prefix)
 	foreach(lc, htable_family_columns(declaration->sample, family, prefix))
 		htable_evidence_merge(&map->evidence, &((HtableSampledColumn *) lfirst(lc))->evidence);
 	htable_evidence_classify(&map->evidence, htable_text_bytes("count"));
+	htable_evidence_allow_for_postgres(declaration->sample, &map->evidence);
 	/* Maps show no other types than counters, and have no option "null". */
 	if (map->evidence.class.type != RC_VALUE_INT64 || map->evidence.class.form != RC_FORM_BINARY || map->evidence.class.null != NULL)
 		map->evidence.class = (rc_value_class) {.form = map->evidence.text ? RC_FORM_TEXT : RC_FORM_BINARY};
@@ -376,6 +370,7 @@ htable_declare(const HtableSample *sample, const HtableImportOptions *options)
 	for (int i = 0; i < list_length(sample->families); i++)
 		add_family(declaration, list_nth(sample->families, i), options);
 	htable_evidence_classify(&declaration->values, htable_text_bytes(""));
+	htable_evidence_allow_for_postgres(sample, &declaration->values);
 	leave_out_markers(declaration);
 	leave_out_surplus(declaration);
 	for (int i = 0; i < declaration->ncolumns; i++)

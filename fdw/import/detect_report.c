@@ -26,6 +26,7 @@ typedef struct TypeDetectionReport
 	Oid			relid;
 	int			columns;
 	StringInfoData lines;
+	StringInfoData alterations;	/* Subcommands that give columns the types that fit, but were not chosen. */
 } TypeDetectionReport;
 
 /* Splits the sampled keys.  Returns the number of parts if all keys have that many and all are text; else 0. */
@@ -87,6 +88,20 @@ propose_composite_key_columns(const HtableEvidence *keys)
 }
 
 static void
+propose_declined_type(TypeDetectionReport *report, const char *name, const HtableEvidence *evidence)
+{
+	HtableGuess guess = htable_guess(&(HtableEvidence) {.class = evidence->declined}, HTABLE_TYPES_DETECT);
+	const char *column = quote_identifier(name);
+	const char *separator = report->alterations.len > 0 ? ", " : "";
+
+	if (evidence->class.may_be_json)
+		appendStringInfo(&report->alterations, "%sALTER %s TYPE json", separator, column);
+	else if (evidence->declined.type != RC_VALUE_UNKNOWN)
+		appendStringInfo(&report->alterations, "%sALTER %s OPTIONS (%s), ALTER %s TYPE %s", separator, column,
+						 guess.options + strlen(", "), column, guess.type);
+}
+
+static void
 report_detected_column_type(TypeDetectionReport *report, const char *name, const HtableEvidence *evidence,
 							const char *noun)
 {
@@ -95,6 +110,7 @@ report_detected_column_type(TypeDetectionReport *report, const char *name, const
 
 	CreateComments(report->relid, RelationRelationId, attnum,
 				   psprintf("sampled %s", htable_sample_words(evidence, noun)));
+	propose_declined_type(report, name, evidence);
 	if (evidence->values == 0 || ++report->columns > MAX_COLUMNS_IN_NOTICE)
 		return;
 	appendStringInfo(&report->lines, "%s%s %s: %s", report->columns > 1 ? "\n" : "", quote_identifier(name),
@@ -119,6 +135,7 @@ htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 	ListCell   *lc;
 
 	initStringInfo(&report.lines);
+	initStringInfo(&report.alterations);
 	report_detected_column_type(&report, get_attname(relid, 1, false), keys, "key");
 	if (declaration->shape == HTABLE_SHAPE_CELLS)
 		report_detected_column_type(&report, "value", &declaration->values, "cell");
@@ -142,4 +159,12 @@ htable_report_detected(const HtableDeclaration *declaration, Oid relid)
 				 parts != NULL ?
 				 errhint("The row key seems to have parts. To query them, declare these columns in its place:%s",
 						 parts) : 0));
+	if (report.alterations.len > 0)
+		ereport(NOTICE,
+				(errmsg("some columns of foreign table \"%s\" could have more specific types", get_rel_name(relid)),
+				 errdetail("As imported, they are compared byte by byte, so that '100' is less than '20'. With these "
+						   "types, a row key loses its ranges, its order or max(), and JSON loses equality."),
+				 errhint("To use the types, run: ALTER FOREIGN TABLE %s %s;",
+						 DatumGetCString(DirectFunctionCall1(regclassout, ObjectIdGetDatum(relid))),
+						 report.alterations.data)));
 }

@@ -46,6 +46,17 @@ htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence *other)
 		htable_evidence_add(evidence, other->seen[i]);
 }
 
+bool
+htable_evidence_has_marker_values(const HtableEvidence *evidence)
+{
+	for (int64 i = 0; i < evidence->values; i++)
+	{
+		if (evidence->seen[i].len != 1 || evidence->seen[i].data[0] != HTABLE_MARKER_VALUE)
+			return false;
+	}
+	return true;
+}
+
 static bool
 is_null(const HtableEvidence *evidence, rc_bytes value)
 {
@@ -68,7 +79,7 @@ static void
 forget_type(HtableEvidence *evidence)
 {
 	evidence->class = (rc_value_class) {.form = evidence->text ? RC_FORM_TEXT : RC_FORM_BINARY,
-		.rival = evidence->class.rival,.doubt = evidence->class.rival};
+		.excludes_postgres = evidence->class.excludes_postgres,.rival = evidence->class.rival,.doubt = evidence->class.rival};
 }
 
 void
@@ -99,12 +110,16 @@ htable_evidence_classify_key(HtableEvidence *evidence, bool is_part)
 		fits_zeros = fits_zeros && evidence->seen[i].len == evidence->max_length && isdigit(evidence->seen[i].data[0]);
 	if (fits_zeros && evidence->text && class->type == RC_VALUE_INT64)
 		snprintf(class->format, sizeof(class->format), "%0*d", (int) evidence->min_length, 0);
-	/* Of the types with format "canonical", uuid has no max(), and the others have no order. */
 	if (class->null != NULL || class->type == RC_VALUE_DECIMAL || class->type == RC_VALUE_BOOLEAN ||
-		((class->type == RC_VALUE_FLOAT || class->type == RC_VALUE_DOUBLE) && class->form == RC_FORM_BINARY) ||
-		strcmp(class->format, "canonical") == 0 ||
 		(evidence->text && (class->format[0] == '\0' || (class->is_epoch && evidence->min_length != EPOCH_KEY_DIGITS))))
 		forget_type(evidence);
+	/* Of the types with format "canonical", uuid has no max(), and the others have no order. */
+	else if (((class->type == RC_VALUE_FLOAT || class->type == RC_VALUE_DOUBLE) && class->form == RC_FORM_BINARY) ||
+			 strcmp(class->format, "canonical") == 0)
+	{
+		evidence->declined = *class;
+		forget_type(evidence);
+	}
 }
 
 void

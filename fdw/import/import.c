@@ -153,6 +153,7 @@ import_sampled(HtableImport *import, const char *table_name)
 			report_families(declaration, what);
 		report_left_out(declaration, table_name);
 	}
+	htable_report_encoding_postgres(sample, what, import->stmt->local_schema, name);
 	command = htable_declare_table(declaration, name, table_name, import->snapshot, htable_session_server_name(import->connection));
 	if (import->options->types == HTABLE_TYPES_DETECT)
 		htable_report_detected(declaration, htable_import_create(import, name, command));

@@ -374,6 +374,9 @@ list_families(Sampler *sampler)
 	for (size_t i = 0; desc != NULL && i < desc->nfamilies; i++)
 		if (!sampler->is_snapshot || rc_snapshot_obstacle(&desc->families[i]) == NULL)
 			family_of(sampler->sample, desc->families[i].name);
+	for (size_t i = 0; desc != NULL && i < desc->nfamilies; i++)
+		for (size_t k = 0; k < desc->families[i].nattributes; k++)
+			sampler->sample->is_moved |= rc_bytes_equal(desc->families[i].attributes[k].name, htable_text_bytes(HTABLE_MOVE_ATTRIBUTE));
 	rc_table_desc_free(desc);
 }
 
@@ -419,6 +422,7 @@ htable_sample_make(HtableConnection *connection, const char *table_name, const H
 	htable_evidence_classify_key(&sample->key, false);
 	for (int i = 0; i < sample->ncolumns; i++)
 		htable_evidence_classify(&sample->columns[i]->evidence, sample->columns[i]->name.qualifier);
+	htable_sample_allow_for_postgres(sample);
 	htable_evidence_find_null_strings(sample);
 	return sample;
 }

@@ -21,6 +21,7 @@ typedef struct HtableEvidence
 	bool		text;			/* all values are UTF-8 that the database encoding can represent */
 	rc_bytes   *seen;			/* array of the sampled values */
 	rc_value_class class;		/* type detected from the values; set by htable_evidence_classify */
+	rc_value_class declined;	/* type that fits a row key, but would cost it ranges, order or max(); or zeros */
 } HtableEvidence;
 
 typedef struct HtableCellName
@@ -50,6 +51,8 @@ typedef struct HtableSample
 	bool		is_complete;	/* The sample contains all rows of the table. */
 	/* The table descriptor was unreadable, so the sample may have missed column families. */
 	bool		may_lack_families;
+	bool		is_moved;		/* A column family has the attribute of htable_move. */
+	bool		may_be_postgres;	/* The table is, or may be, in encoding "postgres". */
 	List	   *families;		/* HtableSampledFamily, sorted by name; includes families without rows */
 	HtableEvidence key;
 	int			ncolumns;
@@ -77,6 +80,9 @@ extern void htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence
 extern void htable_evidence_classify(HtableEvidence *evidence, rc_bytes name);
 extern void htable_evidence_classify_key(HtableEvidence *evidence, bool is_part);
 
+/* Are all sampled values those of a row marker? */
+extern bool htable_evidence_has_marker_values(const HtableEvidence *evidence);
+
 /* Treats the string "null" as NULL in text columns if binary columns have empty cells, since Flink writes both. */
 extern void htable_evidence_find_null_strings(HtableSample *sample);
 
@@ -98,6 +104,16 @@ typedef struct HtableGuess
 
 /* Proposes a column type: text or bytea; with `types` 'guess' also integers; with 'detect' any type. */
 extern HtableGuess htable_guess(const HtableEvidence *evidence, HtableImportTypes types);
+
+/* ---- own_tables.c ---- */
+
+/* These drop the detected types that encoding "postgres" would make wrong: of a whole sample, and of merged columns. */
+extern void htable_sample_allow_for_postgres(HtableSample *sample);
+extern void htable_evidence_allow_for_postgres(const HtableSample *sample, HtableEvidence *evidence);
+
+/* Gives a notice if the HBase table `what`, which becomes the foreign table schema.name, may be in that encoding. */
+extern void htable_report_encoding_postgres(const HtableSample *sample, const char *what, const char *schema,
+											const char *name);
 
 /* ---- detect_maps.c: qualifiers that are data ---- */
 

@@ -22,8 +22,7 @@
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
-/* Name of the column family attribute that marks the HBase table of a move, and the two states that it records. */
-#define MOVE_STATE_FAMILY_ATTRIBUTE	"htable_fdw.move"
+/* The two states that the attribute HTABLE_MOVE_ATTRIBUTE records. */
 #define MOVE_STATE_LOADING	"loading"
 #define MOVE_STATE_COMPLETE	"complete"
 
@@ -40,7 +39,7 @@ typedef struct MoveAttempt
 	Oid			serverid;
 	Oid			userid;
 	char	   *hbase_name;
-	/* Database, HBase table and attempt, as recorded in the column family's attribute MOVE_STATE_FAMILY_ATTRIBUTE. */
+	/* Database, HBase table and attempt, as recorded in the column family's attribute HTABLE_MOVE_ATTRIBUTE. */
 	char	   *identity;
 	SubTransactionId subtransaction;
 	bool		marking_complete;	/* COMMIT has begun to mark the HBase table as complete. */
@@ -81,7 +80,7 @@ read_move_attribute(HtableConnection *connection, const char *hbase_name, bool s
 		{
 			const rc_attribute *attribute = &desc->families[f].attributes[i];
 
-			if (rc_bytes_equal(attribute->name, htable_text_bytes(MOVE_STATE_FAMILY_ATTRIBUTE)))
+			if (rc_bytes_equal(attribute->name, htable_text_bytes(HTABLE_MOVE_ATTRIBUTE)))
 				mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
 		}
 	}
@@ -96,7 +95,7 @@ family_spec_with_move_state(const char *state, const char *identity)
 	rc_attribute *attribute = palloc(sizeof(rc_attribute));
 
 	*attribute = (rc_attribute) {
-		htable_text_bytes(MOVE_STATE_FAMILY_ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))
+		htable_text_bytes(HTABLE_MOVE_ATTRIBUTE), htable_text_bytes(psprintf("%s %s", state, identity))
 	};
 	family->name = htable_text_bytes(HTABLE_MOVE_FAMILY);
 	family->attributes = attribute;

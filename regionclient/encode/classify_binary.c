@@ -376,6 +376,7 @@ classify_as_ordered_bytes(const rc_value_set *set, rc_value_class *found)
 			!rc_values_all_match(set, is_ordered_float))
 			return false;
 		found->type = kinds[i].type;
+		found->excludes_postgres = true;
 		found->form = header == kinds[i].header ? RC_FORM_ORDERED : RC_FORM_ORDERED_DESCENDING;
 		return true;
 	}
@@ -462,6 +463,49 @@ may_be_phoenix_floats(const rc_value_set *set)
 		(median - decode_as_integer(set->values[0])) / 3 < (decode_as_integer(set->values[positive - 1]) - median) / 2;
 }
 
+/*
+ * The encoding "postgres" inverts the sign bit of a positive float, and all bits of a negative one.  So only values
+ * that are positive as Java's can tell the two apart: they must have fewer digits than their inversions.
+ */
+static bool
+floats_exclude_postgres(const rc_value_set *set)
+{
+	size_t		positive = 0;
+	size_t		shorter = 0;
+
+	for (const rc_bytes *value = set->values; value < set->values + set->n && value->data[0] < 0x80; value++)
+	{
+		uint8_t		bytes[sizeof(double)];
+
+		for (size_t i = 0; i < value->len; i++)
+			bytes[i] = (uint8_t) ~value->data[i];
+		positive++;
+		shorter += is_float_with_few_digits(*value) && !is_float_with_few_digits((rc_bytes) {bytes, value->len});
+	}
+	return positive >= MIN_SAMPLES_FOR_STRONG_EVIDENCE && shorter * 2 > positive;
+}
+
+/* Tests for a Java integer that the encoding "postgres" would read as extreme, but neither as a limit nor as NaN. */
+static bool
+is_integer_of_java_only(rc_bytes value)
+{
+	uint16_t	low_bits = (uint16_t) decode_as_integer(value);
+
+	/* The limits, the infinities and NaN end with at least 16 equal bits. */
+	return is_small_integer(value) && low_bits != 0 && low_bits != UINT16_MAX;
+}
+
+static bool
+values_exclude_postgres(const rc_value_set *set, rc_value_type type)
+{
+	if (type == RC_VALUE_FLOAT || type == RC_VALUE_DOUBLE)
+		return floats_exclude_postgres(set);
+	if (type == RC_VALUE_BOOLEAN || type == RC_VALUE_DECIMAL)
+		return true;
+	return type != RC_VALUE_UNKNOWN && type != RC_VALUE_UUID &&
+		rc_values_count_matching(set, is_integer_of_java_only) > 0;
+}
+
 /* Returns a doubt that names the rival of a number type, or NULL. */
 static const char *
 find_rival(const rc_value_set *set, rc_value_type type)
@@ -531,6 +575,7 @@ rc_classify_binary(const rc_value_set *set, rc_value_class *found)
 		found->type = RC_VALUE_UUID;
 	else if (values_look_like_decimals(set))
 		found->type = RC_VALUE_DECIMAL;
+	found->excludes_postgres = values_exclude_postgres(set, found->type);
 	if (set->width == 2 || set->width == 4 || set->width == 8)
 		found->rival = find_rival(set, found->type);
 	if (found->type == RC_VALUE_UNKNOWN && found->doubt == NULL)

@@ -354,7 +354,10 @@ rc_classify_text(const rc_value_set *set, rc_value_class *found)
 	else if (rc_values_all_match(set, is_uuid))
 		set_type_and_format(found, RC_VALUE_UUID, "canonical");
 	else if (rc_values_all_match(set, has_json_brackets))
+	{
 		found->doubt = "json or jsonb?";
+		found->may_be_json = true;
+	}
 	else if (rc_values_all_match(set, is_date))
 		set_type_and_format(found, RC_VALUE_DATE, "YYYY-MM-DD");
 	else if (set->name == RC_NAME_TIME && rc_values_all_match(set, is_compact_date))

@@ -1,0 +1,78 @@
+/*
+ * own_tables.c
+ *		Recognizes tables that may be in encoding "postgres", as htable_move and the safe recipe make them.
+ *
+ * The bytes of that encoding do not tell their type, and some are also Java's bytes of another value: its 7.5 is Java's
+ * -7.5.  Such columns are imported as bytea.  The attribute that htable_move leaves in HBase proves the encoding; only
+ * its presence is used.  The row marker "_" merely suggests it, since tables in other encodings have that marker, too.
+ */
+#include "import.h"
+#include "sample.h"
+
+#include "utils/builtins.h"
+
+#define POSTGRES_DOUBT	"encoding postgres?"
+
+/* Is this the row marker "_"?  htable_move adds underscores while a column has that name. */
+static bool
+is_own_row_marker(const HtableSampledColumn *column)
+{
+	rc_bytes	name = column->name.qualifier;
+
+	return name.len > 0 && strspn(pnstrdup((const char *) name.data, name.len), "_") == name.len &&
+		htable_evidence_has_marker_values(&column->evidence);
+}
+
+static bool
+may_be_in_encoding_postgres(const HtableEvidence *evidence)
+{
+	return !evidence->text && !evidence->class.excludes_postgres;
+}
+
+/* A UUID has the same bytes in both encodings.  The text of a moved table is text, whatever it resembles. */
+void
+htable_evidence_allow_for_postgres(const HtableSample *sample, HtableEvidence *evidence)
+{
+	if (!sample->may_be_postgres || evidence->class.type == RC_VALUE_UUID ||
+		!(sample->is_moved || may_be_in_encoding_postgres(evidence)))
+		return;
+	evidence->declined = (rc_value_class) {0};
+	evidence->class = (rc_value_class) {
+		.form = evidence->text ? RC_FORM_TEXT : RC_FORM_BINARY,.doubt = evidence->text ? NULL : POSTGRES_DOUBT
+	};
+}
+
+/* In encoding "postgres" no row key is text, since even a string ends with a zero byte. */
+void
+htable_sample_allow_for_postgres(HtableSample *sample)
+{
+	bool		has_marker = false;
+
+	for (int i = 0; i < sample->ncolumns; i++)
+		has_marker |= is_own_row_marker(sample->columns[i]);
+	sample->may_be_postgres = sample->is_moved || (has_marker && may_be_in_encoding_postgres(&sample->key));
+	htable_evidence_allow_for_postgres(sample, &sample->key);
+	for (int i = 0; i < sample->ncolumns; i++)
+	{
+		HtableEvidence *evidence = &sample->columns[i]->evidence;
+
+		htable_evidence_allow_for_postgres(sample, evidence);
+		/* Beside a key in another encoding, a single column can still have this one. */
+		if (has_marker && may_be_in_encoding_postgres(evidence) && evidence->class.doubt == NULL &&
+			evidence->class.type != RC_VALUE_UUID)
+			evidence->class.doubt = POSTGRES_DOUBT;
+	}
+}
+
+void
+htable_report_encoding_postgres(const HtableSample *sample, const char *what, const char *schema, const char *name)
+{
+	if (sample->may_be_postgres)
+		ereport(NOTICE,
+				(sample->is_moved ? errmsg("%s was made by htable_move(), in encoding postgres", what) :
+				 errmsg("%s may be in encoding postgres", what),
+				 errdetail("That encoding does not store types, so the row key and binary values stay bytea."),
+				 errhint("Copy the original foreign table with pg_dump --schema-only. Or give each column its "
+						 "original type, as in: ALTER FOREIGN TABLE %s ALTER id OPTIONS (ADD encoding 'postgres'), "
+						 "ALTER id TYPE integer;", quote_qualified_identifier(schema, name))));
+}
