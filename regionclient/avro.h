@@ -26,6 +26,9 @@
 /* Maximum bytes of a schema's text.  Parsing takes up to 30 times as much memory. */
 #define RC_AVRO_MAX_SCHEMA_BYTES	(8 << 20)
 
+/* Maximum number of schemas in one text.  They are searched one by one for each cell. */
+#define RC_AVRO_MAX_VERSIONS	1000
+
 /* ---- avro_schema.c ---- */
 
 typedef enum rc_avro_kind
@@ -96,6 +99,24 @@ typedef struct rc_avro_schema rc_avro_schema;
 extern rc_status rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err);
 extern const rc_avro_type *rc_avro_schema_root(const rc_avro_schema *schema);
 extern void rc_avro_schema_free(rc_avro_schema *schema);
+
+/* The ID of a schema that was given alone, without a number. */
+#define RC_AVRO_ANY_ID	(-1)
+
+/* One of the schemas with which the cells of a column were written. */
+typedef struct rc_avro_version
+{
+	int64_t		id;
+	const rc_avro_type *root;
+	uint64_t	fingerprint;	/* Set by rc_avro_cell_format_prepare, for RC_AVRO_SINGLE_OBJECT. */
+} rc_avro_version;
+
+/*
+ * Like rc_avro_schema_parse, but also accepts an object of numbered schemas, as in {"41": "int", "42": "long"}.  Each
+ * has its own names of types.  rc_avro_schema_versions returns at least one; they belong to the schema.
+ */
+extern rc_status rc_avro_versions_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err);
+extern rc_avro_version *rc_avro_schema_versions(rc_avro_schema *schema, size_t *count);
 
 /* Returns the names of the fields, at any depth, that have aliases or a default other than null. */
 extern const rc_bytes *rc_avro_fields_with_alias_or_default(const rc_avro_schema *schema, size_t *count);
@@ -193,12 +214,12 @@ typedef struct rc_avro_cell_format
 	rc_avro_framing framing;
 	const uint32_t *ids;		/* The IDs that RC_AVRO_CONFLUENT accepts; without any, it accepts all. */
 	size_t		nids;
-	const rc_avro_type *root;	/* NULL for a container. */
-	uint64_t	fingerprint;	/* The fingerprint of `root`, for RC_AVRO_SINGLE_OBJECT. */
+	rc_avro_version *versions;	/* None for a container. */
+	size_t		nversions;
 } rc_avro_cell_format;
 
-/* Returns the CRC-64-AVRO of a schema's Parsing Canonical Form. */
-extern uint64_t rc_avro_fingerprint(const rc_avro_type *root);
+/* Computes the fingerprints.  Fails with RC_INVALID if a cell in this framing would not identify its schema. */
+extern rc_status rc_avro_cell_format_prepare(rc_avro_cell_format *format, rc_error *err);
 
 /*
  * Validates a cell, and returns its value as rc_avro_read does.  For RC_AVRO_CONTAINER, `container` is a newly opened

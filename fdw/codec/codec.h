@@ -222,7 +222,7 @@ extern const char *htable_encoding_name(HtableEncoding encoding);
 extern bool htable_bad_value(HtableBadValue *bad, int sqlerrcode,
 							 const char *fmt,...) pg_attribute_printf(3, 4);
 
-/* Like htable_bad_value, for the values of files, whose errors have a hint unless that is NULL. */
+/* Like htable_bad_value, for records and the values of files, whose errors have a hint unless that is NULL. */
 extern bool htable_file_value_error(HtableBadValue *bad, int sqlerrcode, const char *hint, const char *message);
 
 /* Returns bytes as text for a message: non-ASCII bytes are escaped, and long values truncated. */

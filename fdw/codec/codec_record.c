@@ -17,6 +17,8 @@
 #define MIN_TIMESTAMP_SECONDS	INT64CONST(-62135596800)
 #define MAX_TIMESTAMP_SECONDS	INT64CONST(253402300799)
 
+#define SCHEMA_FOR_EACH_ID_HINT	"Give the column the schema of each ID, as in " HTABLE_NUMBERED_SCHEMAS_EXAMPLE "."
+
 static HtableJsonBuilder
 begin_json(const HtableCodecState *state, HtableBadValue *bad)
 {
@@ -24,13 +26,14 @@ begin_json(const HtableCodecState *state, HtableBadValue *bad)
 }
 
 static bool
-report_bad_record(const char *what, const rc_error *err, const char *remark, HtableBadValue *bad)
+report_bad_record(const char *what, const rc_error *err, const char *remark, const char *hint, HtableBadValue *bad)
 {
-	bool		is_too_large = err->status == RC_TOO_LARGE || err->status == RC_FILE_TOO_LARGE;
-
 	htable_codec_check_memory(err->status);
-	return htable_bad_value(bad, is_too_large ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_INVALID_BINARY_REPRESENTATION,
-							is_too_large ? "%s exceeds a limit: %s%s" : "invalid %s: %s%s", what, err->message, remark);
+	if (err->status == RC_TOO_LARGE || err->status == RC_FILE_TOO_LARGE)
+		return htable_bad_value(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED, "%s exceeds a limit: %s%s", what, err->message,
+								remark);
+	return htable_file_value_error(bad, ERRCODE_INVALID_BINARY_REPRESENTATION, remark[0] == '\0' ? hint : NULL,
+								   psprintf("invalid %s: %s%s", what, err->message, remark));
 }
 
 /* ---- Avro ---- */
@@ -47,6 +50,22 @@ remark_on_framing(rc_avro_framing framing, const char *data, Size len)
 		"; it may need framing 'confluent'" : "";
 }
 
+/* Returns the hint for a record that may have been written with another schema, or NULL. */
+static const char *
+hint_on_schema(const rc_avro_cell_format *format)
+{
+	if (format->framing == RC_AVRO_CONTAINER)
+		return NULL;
+	if (format->versions[0].id == RC_AVRO_ANY_ID && format->versions[0].root->kind == RC_AVRO_UNION)
+		return HTABLE_SCHEMA_ARRAY_HINT;
+	if (format->framing == RC_AVRO_CONFLUENT)
+		return SCHEMA_FOR_EACH_ID_HINT;
+	if (format->framing == RC_AVRO_SINGLE_OBJECT)
+		return "Give the column all schemas of its writers, as in " HTABLE_NUMBERED_SCHEMAS_EXAMPLE ".";
+	return "A record needs exactly its writer's schema. If that has changed, declare a column with "
+		"on_bad_value 'null' for each version, and combine them with coalesce.";
+}
+
 /* Warns once if the cells of a scan have several schemas, which no option has declared to be alike. */
 static void
 warn_of_second_schema(HtableCodecState *state, const uint8 *cell)
@@ -58,8 +77,8 @@ warn_of_second_schema(HtableCodecState *state, const uint8 *cell)
 				(errmsg("column \"%s\" reads the Avro schemas with the IDs " INT64_FORMAT
 						" and " INT64_FORMAT " as one",
 						state->record->column_name, state->schema_id - 1, id),
-				 errhint("List the IDs whose fields and their order are those of the option \"schema\" "
-						 "in the option \"schema_id\".")));
+				 errhint(SCHEMA_FOR_EACH_ID_HINT " If their fields and the order of these are equal, "
+						 "list the IDs in the option \"schema_id\" instead.")));
 	state->schema_id = state->schema_id == 0 || state->schema_id == id + 1 ? id + 1 : -1;
 }
 
@@ -80,9 +99,11 @@ decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 	if (rc_avro_read_cell(format, container, htable_bytes_view(data, len), &record, &err) == RC_OK)
 		good = htable_avro_build_json(&json, &record, false) && htable_json_finish(&json, value);
 	else
-		good = report_bad_record("Avro record", &err, remark_on_framing(format->framing, data, len), bad);
+		good = report_bad_record("Avro record", &err, remark_on_framing(format->framing, data, len),
+								 hint_on_schema(format), bad);
 	rc_avro_file_close(container);
-	if (format->framing == RC_AVRO_CONFLUENT && format->nids == 0 && len > sizeof(uint32) && data[0] == '\0')
+	if (format->framing == RC_AVRO_CONFLUENT && format->nids == 0 && format->versions[0].id == RC_AVRO_ANY_ID &&
+		len > sizeof(uint32) && data[0] == '\0')
 		warn_of_second_schema(state, (const uint8 *) data);
 	return good;
 }
@@ -158,7 +179,8 @@ decode_protobuf(HtableCodec *codec, const char *data, Size len, Datum *value, Ht
 	if (rc_protobuf_decode(&htable_codec_host, state->record->protobuf, htable_bytes_view(data, len), &tokens, &count,
 						   &err) != RC_OK)
 		return report_bad_record("Protobuf message", &err,
-								 len > 0 && data[0] == '\0' ? "; Confluent's framing is read only for Avro" : "", bad);
+								 len > 0 && data[0] == '\0' ? "; Confluent's framing is read only for Avro" : "", NULL,
+								 bad);
 	for (size_t i = 0; i < count && good; i++)
 		good = add_protobuf_token(&json, &tokens[i]);
 	pfree(tokens);

@@ -521,7 +521,8 @@ static const HtableOption rows[] = {
 		"Overrides the table's option.",
 	.check = htable_check_value},
 	{AttributeRelationId, "schema", HTABLE_OPTION_STRING, NULL, IN_COLUMN(schema),
-		"With encoding avro, the writer's schema; with protobuf, a FileDescriptorSet in base64. :table refers to the table's option.",
+		"With encoding avro, the writer's schema, or a JSON object of numbered schemas; with protobuf, "
+		"a FileDescriptorSet in base64. :table refers to the table's option.",
 	.check = htable_check_schema_text},
 	{AttributeRelationId, "message", HTABLE_OPTION_STRING, NULL, IN_COLUMN(message),
 		"With encoding protobuf, the name of the message, including its package.",

@@ -369,6 +369,11 @@ typedef struct HtableRecordSchema
 	rc_protobuf_schema *protobuf;
 } HtableRecordSchema;
 
+#define HTABLE_NUMBERED_SCHEMAS_EXAMPLE	"schema '{\"1\": {...}, \"2\": {...}}'"
+#define HTABLE_SCHEMA_ARRAY_HINT \
+	"A JSON array of schemas is a union. If the writer used none, inline each type where it is first used, " \
+	"and number the versions of a schema, as in " HTABLE_NUMBERED_SCHEMAS_EXAMPLE "."
+
 /* Parses a column's schema in the current memory context.  Raises 22023 if it is invalid. */
 extern HtableRecordSchema *htable_record_schema(const HtableColumnOptions *options, const char *column_name);
 

@@ -4,6 +4,9 @@
  */
 #include "option_table.h"
 
+#include "access/htup_details.h"
+#include "access/toast_compression.h"
+#include "access/toast_internals.h"
 #include "utils/builtins.h"
 
 /* Parses a list of IDs into `ids`, unless that is NULL.  Returns their number, or 0 if the list is malformed. */
@@ -62,6 +65,26 @@ htable_record_options_conflict(const HtableColumnOptions *options, List *given)
 	return options->schema == NULL ? "the encodings \"avro\" and \"protobuf\" need \"schema\"" : NULL;
 }
 
+/* pg_attribute has no TOAST table, so a column's options must fit into a page after compression. */
+void
+htable_check_schema_fits_column(Datum options)
+{
+	Size		room = MaxHeapTupleSize - MAXALIGN(SizeofHeapTupleHeader + BITMAPLEN(Natts_pg_attribute)) -
+		ATTRIBUTE_FIXED_PART_SIZE;
+	struct varlena *plain = PG_DETOAST_DATUM(options);
+	Pointer		compressed;
+
+	if (VARSIZE(plain) <= room)
+		return;
+	compressed = DatumGetPointer(toast_compress_datum(PointerGetDatum(plain), InvalidCompressionMethod));
+	if (compressed == NULL || VARSIZE(compressed) > room)
+		ereport(ERROR,
+				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
+				 errmsg("option \"schema\" is too large for a column"),
+				 errdetail("PostgreSQL limits the options of a column to %zu bytes after compression.", room),
+				 errhint("Put the schema into the table's option \"schema\", and give the column schema ':table'.")));
+}
+
 static rc_bytes
 option_as_utf8(const char *value)
 {
@@ -86,12 +109,22 @@ parse_descriptors(const rc_host *host, const HtableColumnOptions *options, rc_pr
 									option_as_utf8(options->message), schema, err);
 }
 
+static rc_status
+parse_avro_versions(const rc_host *host, const char *text, rc_avro_cell_format *format, rc_error *err)
+{
+	rc_avro_schema *schema;
+
+	if (rc_avro_versions_parse(host, option_as_utf8(text), &schema, err) != RC_OK)
+		return err->status;
+	format->versions = rc_avro_schema_versions(schema, &format->nversions);
+	return rc_avro_cell_format_prepare(format, err);
+}
+
 HtableRecordSchema *
 htable_record_schema(const HtableColumnOptions *options, const char *column_name)
 {
 	HtableRecordSchema *record = palloc0(sizeof(HtableRecordSchema));
 	uint32_t   *ids = options->schema_id != NULL ? palloc_array(uint32_t, strlen(options->schema_id)) : NULL;
-	rc_avro_schema *avro = NULL;
 	rc_status	status = RC_OK;
 	rc_error	err;
 
@@ -101,15 +134,14 @@ htable_record_schema(const HtableColumnOptions *options, const char *column_name
 	if (options->encoding == HTABLE_ENCODING_PROTOBUF)
 		status = parse_descriptors(&record->host, options, &record->protobuf, &err);
 	else if (options->framing != RC_AVRO_CONTAINER)
-		status = rc_avro_schema_parse(&record->host, option_as_utf8(options->schema), &avro, &err);
+		status = parse_avro_versions(&record->host, options->schema, &record->avro, &err);
 	if (status != RC_OK)
 		ereport(ERROR,
 				(errcode(status == RC_NO_MEMORY ? ERRCODE_OUT_OF_MEMORY :
 						 status == RC_TOO_LARGE ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_INVALID_PARAMETER_VALUE),
 				 errmsg("invalid value for option \"schema\": %s", err.message),
-				 column_name[0] != '\0' ? errdetail("It is the schema of column \"%s\".", column_name) : 0));
-	record->avro.root = avro != NULL ? rc_avro_schema_root(avro) : NULL;
-	if (options->framing == RC_AVRO_SINGLE_OBJECT)
-		record->avro.fingerprint = rc_avro_fingerprint(record->avro.root);
+				 column_name[0] != '\0' ? errdetail("It is the schema of column \"%s\".", column_name) : 0,
+				 options->schema[strspn(options->schema, HTABLE_LIST_SPACE)] == '[' ?
+				 errhint(HTABLE_SCHEMA_ARRAY_HINT) : 0));
 	return record;
 }

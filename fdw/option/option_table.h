@@ -159,6 +159,9 @@ extern void htable_option_resolve(Oid context, List *given, void *result);
 extern const char *htable_check_schema_text(const char *value, const char **must);
 extern const char *htable_check_schema_ids(const char *value, const char **must);
 
+/* Raises 54000 with advice if PostgreSQL cannot store this array of a column's options, which include "schema". */
+extern void htable_check_schema_fits_column(Datum options);
+
 /* Returns why the `given` options of a column, as far as they concern records, conflict; otherwise NULL. */
 extern const char *htable_record_options_conflict(const HtableColumnOptions *options, List *given);
 

@@ -280,10 +280,11 @@ htable_option_check_together(Oid context, List *given)
 				 hint ? errhint("%s", hint) : 0));
 	if (of_column.schema != NULL && strcmp(of_column.schema, HTABLE_SCHEMA_OF_TABLE) != 0)
 		htable_record_schema(&of_column, "");
+	/* The framing of the columns is unknown here, and Confluent's accepts every form of schema. */
 	if (table.schema != NULL)
 		htable_record_schema(&(HtableColumnOptions) {
 			.encoding = strchr("{[\"", table.schema[strspn(table.schema, " \t\r\n")]) != NULL ?
-			HTABLE_ENCODING_AVRO : HTABLE_ENCODING_PROTOBUF,.schema = table.schema}, "");
+			HTABLE_ENCODING_AVRO : HTABLE_ENCODING_PROTOBUF,.schema = table.schema,.framing = RC_AVRO_CONFLUENT}, "");
 }
 
 void
@@ -324,6 +325,8 @@ htable_fdw_validator(PG_FUNCTION_ARGS)
 		htable_file_options(given);
 	else
 		htable_option_check_together(context, given);
+	if (context == AttributeRelationId && htable_option_given(given, "schema") != NULL)
+		htable_check_schema_fits_column(PG_GETARG_DATUM(0));
 	PG_RETURN_VOID();
 }
 

@@ -11,7 +11,11 @@
 #include <stdio.h>
 
 #define SINGLE_OBJECT_MARKER	"\xC3\x01"
+#define SINGLE_OBJECT_HEADER_BYTES	10
 #define CONFLUENT_MAGIC			0
+#define CONFLUENT_HEADER_BYTES	5
+
+#define UNLISTED_ID				"its schema has the unlisted ID %" PRIu32
 
 /* The fingerprint of an empty text in CRC-64-AVRO, which is also its polynomial. */
 #define EMPTY_FINGERPRINT		UINT64_C(0xC15D213AA4D7A795)
@@ -86,8 +90,9 @@ put_canonical_form(fingerprinter *f, const rc_avro_type *type)
 							   type->kind == RC_AVRO_UNION ? "]" : "}"));
 }
 
-uint64_t
-rc_avro_fingerprint(const rc_avro_type *root)
+/* Returns the CRC-64-AVRO of a schema's Parsing Canonical Form. */
+static uint64_t
+fingerprint_of(const rc_avro_type *root)
 {
 	fingerprinter f = {EMPTY_FINGERPRINT, 0};
 
@@ -97,32 +102,84 @@ rc_avro_fingerprint(const rc_avro_type *root)
 
 /* ---- framings ---- */
 
-static rc_status
-skip_confluent_header(const rc_avro_cell_format *format, rc_reader *cell, rc_error *err)
+rc_status
+rc_avro_cell_format_prepare(rc_avro_cell_format *format, rc_error *err)
 {
-	uint8_t		magic = rc_reader_u8(cell);
-	uint32_t	id = rc_reader_u32(cell);
-	bool		is_listed = format->nids == 0;
+	bool		has_fingerprints = format->framing == RC_AVRO_SINGLE_OBJECT;
 
-	if (cell->failed || magic != CONFLUENT_MAGIC)
-		return rc_error_set(err, RC_FILE_DAMAGED, "it does not begin with a zero byte and the ID of a schema");
-	for (size_t i = 0; i < format->nids; i++)
-		is_listed |= format->ids[i] == id;
-	return is_listed ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, "its schema has the unlisted ID %" PRIu32, id);
+	for (size_t i = 0; i < format->nversions; i++)
+	{
+		rc_avro_version *version = &format->versions[i];
+
+		if (version->id != RC_AVRO_ANY_ID && format->framing == RC_AVRO_UNFRAMED)
+			return rc_error_set(err, RC_INVALID, "numbered schemas need framing 'confluent' or 'single_object'");
+		if (version->id != RC_AVRO_ANY_ID && format->nids > 0)
+			return rc_error_set(err, RC_INVALID, "numbered schemas and \"schema_id\" exclude each other");
+		version->fingerprint = has_fingerprints ? fingerprint_of(version->root) : 0;
+		for (const rc_avro_version *other = format->versions; other < version; other++)
+		{
+			if (other->id == version->id)
+				return rc_error_set(err, RC_INVALID, "schema %" PRId64 " is given twice", version->id);
+			/* They may still differ in a logical type, such as the scale of a decimal. */
+			if (has_fingerprints && other->fingerprint == version->fingerprint)
+				return rc_error_set(err, RC_INVALID, "schemas %" PRId64 " and %" PRId64 " have the same fingerprint; "
+									"keep only one", other->id, version->id);
+		}
+	}
+	return RC_OK;
 }
 
 static rc_status
-skip_single_object_header(const rc_avro_cell_format *format, rc_reader *cell, rc_error *err)
+skip_confluent_header(const rc_avro_cell_format *format, rc_bytes *cell, uint32_t *id, rc_error *err)
 {
-	bool		has_marker = rc_reader_skip_if_next(cell, SINGLE_OBJECT_MARKER);
-	uint64_t	fingerprint = __builtin_bswap64(rc_reader_u64(cell));
+	bool		is_listed = format->nids == 0;
 
-	if (cell->failed || !has_marker)
+	if (cell->len < CONFLUENT_HEADER_BYTES || cell->data[0] != CONFLUENT_MAGIC)
+		return rc_error_set(err, RC_FILE_DAMAGED, "it does not begin with a zero byte and the ID of a schema");
+	*id = rc_load_u32(cell->data + 1);
+	*cell = rc_bytes_after(*cell, CONFLUENT_HEADER_BYTES);
+	for (size_t i = 0; i < format->nids; i++)
+		is_listed |= format->ids[i] == *id;
+	return is_listed ? RC_OK : rc_error_set(err, RC_FILE_DAMAGED, UNLISTED_ID, *id);
+}
+
+/* Removes Confluent's header from *cell, and sets *root to the schema of its ID. */
+static rc_status
+open_confluent(const rc_avro_cell_format *format, rc_bytes *cell, uint32_t *id, const rc_avro_type **root,
+			   rc_error *err)
+{
+	rc_status	status = skip_confluent_header(format, cell, id, err);
+
+	if (status != RC_OK)
+		return status;
+	for (size_t i = 0; i < format->nversions; i++)
+	{
+		*root = format->versions[i].root;
+		if (format->versions[i].id == *id || format->versions[i].id == RC_AVRO_ANY_ID)
+			return RC_OK;
+	}
+	return rc_error_set(err, RC_FILE_DAMAGED, UNLISTED_ID, *id);
+}
+
+/* Removes the header of a single object from *cell, and sets *root to the schema of its fingerprint. */
+static rc_status
+open_single_object(const rc_avro_cell_format *format, rc_bytes *cell, const rc_avro_type **root, rc_error *err)
+{
+	uint64_t	fingerprint;
+
+	if (cell->len < SINGLE_OBJECT_HEADER_BYTES || !rc_bytes_start_with(*cell, rc_bytes_cstr(SINGLE_OBJECT_MARKER)))
 		return rc_error_set(err, RC_FILE_DAMAGED, "it does not begin with the marker of a single object");
-	if (fingerprint != format->fingerprint)
-		return rc_error_set(err, RC_FILE_DAMAGED, "its schema has the fingerprint %016" PRIx64 ", not %016" PRIx64,
-							fingerprint, format->fingerprint);
-	return RC_OK;
+	fingerprint = __builtin_bswap64(rc_load_u64(cell->data + strlen(SINGLE_OBJECT_MARKER)));
+	*cell = rc_bytes_after(*cell, SINGLE_OBJECT_HEADER_BYTES);
+	for (size_t i = 0; i < format->nversions; i++)
+	{
+		*root = format->versions[i].root;
+		if (format->versions[i].fingerprint == fingerprint)
+			return RC_OK;
+	}
+	return rc_error_set(err, RC_FILE_DAMAGED, "its schema has the fingerprint %016" PRIx64 ", not %016" PRIx64 "%s",
+						fingerprint, format->versions[0].fingerprint,
+						format->nversions > 1 ? " or that of another given schema" : "");
 }
 
 /* Replaces *bytes by the container's only value, and *root by its schema. */
@@ -146,27 +203,30 @@ rc_status
 rc_avro_read_cell(const rc_avro_cell_format *format, rc_avro_file *container, rc_bytes cell, rc_avro_value *value,
 				  rc_error *err)
 {
-	const rc_avro_type *root = format->root;
+	const rc_avro_type *root = NULL;
 	rc_status	status = RC_OK;
+	uint32_t	id = 0;
 	rc_avro_cursor cursor;
-	rc_reader	r;
+	const char *fault;
 
-	rc_reader_init(&r, cell);
 	if (format->framing == RC_AVRO_CONFLUENT)
-		status = skip_confluent_header(format, &r, err);
+		status = open_confluent(format, &cell, &id, &root, err);
 	else if (format->framing == RC_AVRO_SINGLE_OBJECT)
-		status = skip_single_object_header(format, &r, err);
-	cell = rc_reader_bytes(&r, rc_reader_left(&r));
-	if (format->framing == RC_AVRO_CONTAINER)
+		status = open_single_object(format, &cell, &root, err);
+	else if (format->framing == RC_AVRO_CONTAINER)
 		status = open_container(container, &cell, &root, err);
+	else
+		root = format->versions[0].root;
 	if (status != RC_OK)
 		return status;
 	cursor = rc_avro_cursor_of(cell);
 	rc_avro_read(&cursor, root, value);
-	if (cursor.status != RC_OK)
-		return rc_error_set(err, cursor.status, "%s",
-							cursor.fault == rc_avro_beyond_block ? "it is too short for the schema" : cursor.fault);
-	if (cursor.at != cursor.end)
-		return rc_error_set(err, RC_FILE_DAMAGED, "it has bytes left over after the schema's last value");
-	return RC_OK;
+	if (cursor.status == RC_OK && cursor.at == cursor.end)
+		return RC_OK;
+	status = cursor.status == RC_OK ? RC_FILE_DAMAGED : cursor.status;
+	fault = cursor.status == RC_OK ? "it has bytes left over after the schema's last value" :
+		cursor.fault == rc_avro_beyond_block ? "it is too short for the schema" : cursor.fault;
+	if (format->framing == RC_AVRO_CONFLUENT)
+		return rc_error_set(err, status, "%s; its writer's schema has the ID %" PRIu32, fault, id);
+	return rc_error_set(err, status, "%s", fault);
 }

@@ -33,7 +33,8 @@ struct rc_avro_schema
 	const rc_host *host;
 	allocation *last;
 	rc_buf		strings;
-	const rc_avro_type *root;
+	rc_avro_version *versions;
+	size_t		nversions;
 	rc_avro_calendar calendar;
 	rc_buf		evolved;		/* Array of rc_bytes for rc_avro_fields_with_alias_or_default. */
 };
@@ -232,7 +233,8 @@ resolve_type_name(schema_parser *p, rc_bytes name, rc_bytes space)
 	/* Java refers to a type without a namespace by its simple name, also from inside a namespace. */
 	if (found == NULL)
 		found = *find_named_type_slot(p, resolve_name(rc_bytes_of(NULL, 0), name));
-	return found != NULL ? found->type : fail_invalid_schema(p, "type \"%s\" is not defined", name);
+	return found != NULL ? found->type :
+		fail_invalid_schema(p, "type \"%s\" is not defined; inline its definition where it is first used", name);
 }
 
 /* ---- logical types ---- */
@@ -424,8 +426,51 @@ parse_type(schema_parser *p, const rc_json_node *node, rc_bytes space)
 	}
 }
 
-rc_status
-rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err)
+/* ---- schemas ---- */
+
+/* Is the node meant as an object of numbered schemas?  No valid schema is, since that would have a "type". */
+static bool
+is_object_of_schemas(const rc_json_node *node)
+{
+	uint64_t	id;
+
+	return node->kind == RC_JSON_OBJECT && node->count > 0 && rc_json_find_member(node, "type") == NULL &&
+		(rc_text_number(node[1].text, &id) || node[2].kind == RC_JSON_OBJECT);
+}
+
+static void
+add_version(schema_parser *p, int64_t id, const rc_json_node *node)
+{
+	p->named = NULL;
+	p->named_count = 0;
+	p->schema->versions[p->schema->nversions++] = (rc_avro_version) {id, parse_type(p, node, rc_bytes_of(NULL, 0)), 0};
+	if (p->status != RC_OK && id != RC_AVRO_ANY_ID && p->err != NULL)
+		rc_error_set(p->err, p->status, "in schema %d, %s", (int) id, p->err->message);
+}
+
+static void
+parse_versions(schema_parser *p, const rc_json_node *node, bool is_numbered)
+{
+	size_t		count = is_numbered ? (size_t) node->count : 1;
+	uint64_t	id;
+
+	if (count > RC_AVRO_MAX_VERSIONS)
+		p->status = rc_error_set(p->err, RC_TOO_LARGE, "there are more than %d schemas", RC_AVRO_MAX_VERSIONS);
+	else
+		p->schema->versions = allocate_in_schema(p, count * sizeof(rc_avro_version));
+	if (p->status == RC_OK && !is_numbered)
+		add_version(p, RC_AVRO_ANY_ID, node);
+	for (const rc_json_node *key = node + 1; p->status == RC_OK && p->schema->nversions < count; key += 1 + key[1].span)
+	{
+		if (rc_text_number(key->text, &id) && id <= INT32_MAX)
+			add_version(p, (int64_t) id, key + 1);
+		else
+			fail_invalid_schema(p, "the key \"%s\" of a schema is not a number from 0 to 2147483647", key->text);
+	}
+}
+
+static rc_status
+parse_text(const rc_host *host, rc_bytes text, bool allows_several, rc_avro_schema **schema, rc_error *err)
 {
 	schema_parser p = {.err = err};
 	rc_buf		nodes;
@@ -441,7 +486,8 @@ rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema
 	rc_buf_init(&nodes, host);
 	p.status = rc_json_parse(text, RC_AVRO_MAX_DEPTH, &nodes, &p.schema->strings, err);
 	if (p.status == RC_OK)
-		p.schema->root = parse_type(&p, RC_ITEMS(nodes, rc_json_node), rc_bytes_of(NULL, 0));
+		parse_versions(&p, RC_ITEMS(nodes, rc_json_node),
+					   allows_several && is_object_of_schemas(RC_ITEMS(nodes, rc_json_node)));
 	rc_buf_free(&nodes);
 	if (p.status == RC_OK && p.schema->evolved.failed)
 		p.status = rc_no_memory(err);
@@ -452,10 +498,29 @@ rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema
 	return p.status;
 }
 
+rc_status
+rc_avro_schema_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err)
+{
+	return parse_text(host, text, false, schema, err);
+}
+
+rc_status
+rc_avro_versions_parse(const rc_host *host, rc_bytes text, rc_avro_schema **schema, rc_error *err)
+{
+	return parse_text(host, text, true, schema, err);
+}
+
+rc_avro_version *
+rc_avro_schema_versions(rc_avro_schema *schema, size_t *count)
+{
+	*count = schema->nversions;
+	return schema->versions;
+}
+
 const rc_avro_type *
 rc_avro_schema_root(const rc_avro_schema *schema)
 {
-	return schema->root;
+	return schema->versions[0].root;
 }
 
 const rc_bytes *

@@ -11,6 +11,7 @@ use HTableRecords qw(avro_container avro_string bytes_field descriptor_set messa
 	zigzag);
 use HTableSnapshots;
 use HTableTest qw(messages_of put);
+use List::Util qw(pairmap);
 use Test::More;
 
 my $t = HTableTest->begin('record_cells');
@@ -91,6 +92,51 @@ declare("$int, framing 'confluent'", '', @mixed);
 like(messages_of($db, 'TABLE t'), qr/\AWARNING: .*IDs 7 and 12 as one(?!.*WARNING)/s, 'several IDs get one warning');
 declare("$int, framing 'confluent', schema_id '7, 12, 13, 1000000001'", '', @mixed);
 is(messages_of($db, 'TABLE t'), '', '... unless they are listed');
+
+# ---- several Avro schemas ----
+
+# Returns the schema of a record, whose fields are given as names and types in JSON.
+sub record
+{
+	my ($name, @fields) = @_;
+	return qq({"type": "record", "name": "$name", "fields": [)
+		. join(', ', pairmap { qq({"name": "$a", "type": $b}) } @fields) . ']}';
+}
+
+sub confluent { my ($id, $bytes) = @_; return pack('CN', 0, $id) . $bytes }
+
+my ($old, $new) = (record('Sale', cents => '"long"'), record('Sale', cents => '"long"', note => '["null", "string"]'));
+my $numbered = qq({"42": $new, "41": $old, "0": "int"});
+my $topic = "text encoding 'avro', framing 'confluent'";
+my @sales = (confluent(41, "\x0A"), confluent(42, "\x0C\2\2x"), confluent(0, "\2"));
+for ([ column => "schema '$numbered'", '' ], [ table => "schema ':table'", "schema '$numbered'" ])
+{
+	declare("$topic, $_->[1]", $_->[2], @sales);
+	is(rows(), '{"cents":5} {"cents":6,"note":"x"} 1', "each ID is read with its schema in the $_->[0]'s option");
+	is(messages_of($db, 'TABLE t; ANALYZE t; UPDATE t SET n = length(e)'), '', '... without a warning');
+}
+like(read_cells("$topic, schema '$_->[0]'", @sales), qr/^22P03 .*$_->[1] HINT: .*schema of each ID/,
+	"the error names the ID and the remedy: $_->[1]") for
+	[ $new, 'too short.*ID 41' ], [ $old, 'left over.*ID 42' ], [ qq({"41": $old}), 'unlisted ID 42' ];
+like(read_cells("text encoding 'avro', schema '$new'", "\x0A"), qr/HINT: .*each version/, '... or that without IDs');
+like(read_cells("text encoding 'avro', schema '[$old, $schema]'", "\x0A"), qr/HINT: .*array of schemas is a union/,
+	'... or that for an array of schemas');
+
+my $objects = "text encoding 'avro', framing 'single_object'";
+my ($of_old) = read_cells("$objects, schema '$old'", "\xC3\x01$fingerprint\2") =~ /not (\w{16}) HINT: .*all schemas/;
+is(read_cells("$objects, schema '$numbered'", "\xC3\x01$fingerprint\2", "\xC3\x01" . reverse(pack 'H*', $of_old) . "\4"),
+	'1 {"cents":2}', 'each fingerprint is read with its schema');
+like(read_cells("$objects, schema '$numbered'", "\xC3\x01" . "\x11" x 8), qr/^22P03 .*fingerprint 1{16}.*HINT/,
+	'... and another one is named');
+like(declare("$_->[0], schema '$_->[1]'", ''), qr/^22023 .*$_->[2]/, "DDL refuses: $_->[2]") for
+	[ "text encoding 'avro'", $numbered, 'need framing' ], [ "$topic, schema_id '41'", $numbered, 'exclude each' ],
+	[ $topic, '{"1": "int", "01": "long"}', 'schema 1 is given twice' ], [ $topic, qq({"v1": $old}), 'key "v1"' ],
+	[ $topic, '{"4294967297": "int"}', 'not a number from' ], [ $topic, '{"name": "a"}', '"type" is missing' ],
+	[ $topic, qq({"1": $old, "2": "Sale"}), 'in schema 2, type "Sale" is not defined; inline' ],
+	[ $topic, "[$old, $new]", 'defined twice HINT: .*number the versions' ],
+	[ $objects, '{"1": "int", "2": {"type": "int", "logicalType": "date"}}', 'same fingerprint' ];
+like(declare("$topic, schema '{" . join(',', map { qq("$_": "int") } 0 .. 1000) . "}'", ''), qr/^54000 .*1000 schemas/,
+	'the number of schemas is limited');
 
 # ---- Protobuf ----
 
@@ -175,6 +221,24 @@ like(declare("jsonb encoding 'avro', schema ':table'", '') . rows(), qr/22023 .*
 my $large = $schema =~ s/\{/'{"doc": "' . join('', map { chr 97 + rand 26 } 1 .. 30_000) . '", '/er;
 declare("jsonb encoding 'avro', schema ':table'", "schema '$large'", $sale);
 is(rows(), $jsonb, "... which may exceed the size of a column's options");
+like(declare("jsonb encoding 'avro', schema '$large'", ''), qr/^54000 .*HINT: .*schema ':table'/, '... as a hint says');
+
+# A wrapper without a validator shows what PostgreSQL itself can store.
+$db->do('CREATE FOREIGN DATA WRAPPER unchecked; CREATE SERVER unchecked FOREIGN DATA WRAPPER unchecked');
+for my $padding (0, 20_000)
+{
+	my $noise = join '', map { chr 97 + rand 26 } 1 .. 16_000;
+	my $create = sub {
+		my ($server, $length) = @_;
+		my $doc = ' ' x $padding . substr $noise, 0, $length;
+		return rows(qq(CREATE FOREIGN TABLE big (e text OPTIONS (encoding 'avro', schema '{"doc": "$doc", "type": "int"}')))
+			. " SERVER $server; DROP FOREIGN TABLE big; SELECT");
+	};
+	my $fits = 0;
+	for (my $step = 8192; $step > 0; $step >>= 1) { $fits += $step if $create->('unchecked', $fits + $step) eq '' }
+	is($create->('hbase', $fits), '', "the largest schema that PostgreSQL stores is accepted, with $padding blanks");
+	like($create->('hbase', $fits + 1), qr/^54000 .*':table'/, '... and a larger one gets the hint');
+}
 
 # ---- writing ----
 

@@ -1,6 +1,6 @@
 /*
  * fuzz_avro_cell.c
- *		Reads an Avro schema, and the rest of the input as a cell in each framing.
+ *		Reads one or several Avro schemas, and the rest of the input as a cell in each framing.
  */
 #include "fuzz.h"
 
@@ -32,13 +32,19 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_error	err;
 
 	read_cell(&(rc_avro_cell_format) {.framing = RC_AVRO_CONTAINER}, cell);
-	if (rc_avro_schema_parse(&rc_host_standalone, text, &schema, &err) == RC_OK)
+	if (rc_avro_versions_parse(&rc_host_standalone, text, &schema, &err) == RC_OK)
 	{
-		const rc_avro_type *root = rc_avro_schema_root(schema);
-		rc_avro_cell_format format = {RC_AVRO_UNFRAMED, ids, 2, root, rc_avro_fingerprint(root)};
+		rc_avro_cell_format format = {.framing = RC_AVRO_UNFRAMED, .ids = ids};
 
+		format.versions = rc_avro_schema_versions(schema, &format.nversions);
+		format.nids = format.nversions == 1 ? 2 : 0;
 		for (; format.framing < RC_AVRO_CONTAINER; format.framing++)
-			read_cell(&format, cell);
+		{
+			if (rc_avro_cell_format_prepare(&format, &err) == RC_OK)
+				read_cell(&format, cell);
+			else
+				fuzz_check_error(&err, RC_INVALID);
+		}
 		rc_avro_schema_free(schema);
 	}
 	golden_free(text);
