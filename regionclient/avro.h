@@ -221,6 +221,10 @@ typedef struct rc_avro_cell_format
 /* Computes the fingerprints.  Fails with RC_INVALID if a cell in this framing would not identify its schema. */
 extern rc_status rc_avro_cell_format_prepare(rc_avro_cell_format *format, rc_error *err);
 
+/* Removes Confluent's header, which Protobuf has too, from *cell, and checks its ID.  Fails with RC_FILE_DAMAGED. */
+extern rc_status rc_confluent_skip_header(const rc_avro_cell_format *format, rc_bytes *cell, uint32_t *id,
+										  rc_error *err);
+
 /*
  * Validates a cell, and returns its value as rc_avro_read does.  For RC_AVRO_CONTAINER, `container` is a newly opened
  * reader, which must outlive the value.  Fails with RC_FILE_DAMAGED, RC_TOO_LARGE, or a status of that reader.

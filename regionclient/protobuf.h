@@ -31,6 +31,12 @@ extern rc_status rc_protobuf_schema_parse(const rc_host *host, rc_bytes descript
 										  rc_protobuf_schema **schema, rc_error *err);
 extern void rc_protobuf_schema_free(rc_protobuf_schema *schema);
 
+/*
+ * Removes the message indexes of Confluent's framing from the front of *bytes.  Fails with RC_FILE_DAMAGED unless they
+ * give the position of the schema's message in its .proto file.
+ */
+extern rc_status rc_protobuf_skip_indexes(const rc_protobuf_schema *schema, rc_bytes *bytes, rc_error *err);
+
 /* ---- protobuf_decode.c ---- */
 
 typedef enum rc_protobuf_token_kind
@@ -62,12 +68,22 @@ typedef struct rc_protobuf_token
 	};
 } rc_protobuf_token;
 
+/* A decoded message, and the signs that its bytes are of another type. */
+typedef struct rc_protobuf_decoded
+{
+	rc_protobuf_token *tokens;
+	size_t		count;
+	rc_bytes	mistyped;		/* Name of a field, at any depth, that was skipped for its wire type; or empty. */
+	bool		is_all_unknown;	/* The message has fields, but the schema knows none of their numbers. */
+	bool		seems_prefixed;	/* The tag of the first field is unknown, and equals the number of bytes after it. */
+} rc_protobuf_decoded;
+
 /*
  * Decodes a message into an array of tokens, which the caller frees by the host.  Fields come in the order of their
  * numbers.  Absent fields have their default unless they have presence, and unknown ones are skipped.  A map may have
  * a key twice, and then the last counts.  Fails with RC_FILE_DAMAGED, RC_TOO_LARGE or RC_NO_MEMORY.
  */
 extern rc_status rc_protobuf_decode(const rc_host *host, const rc_protobuf_schema *schema, rc_bytes message,
-									rc_protobuf_token **tokens, size_t *count, rc_error *err);
+									rc_protobuf_decoded *decoded, rc_error *err);
 
 #endif							/* REGIONCLIENT_PROTOBUF_H */

@@ -17,6 +17,9 @@
 #define MIN_TIMESTAMP_SECONDS	INT64CONST(-62135596800)
 #define MAX_TIMESTAMP_SECONDS	INT64CONST(253402300799)
 
+#define CONFLUENT_REMARK	"; it may need framing 'confluent'"
+#define OTHER_MESSAGE_HINT \
+	"Check the options \"message\", \"schema\" and \"framing\". A cell must hold one message, without a length prefix."
 #define SCHEMA_FOR_EACH_ID_HINT	"Give the column the schema of each ID, as in " HTABLE_NUMBERED_SCHEMAS_EXAMPLE "."
 
 static HtableJsonBuilder
@@ -46,8 +49,7 @@ remark_on_framing(rc_avro_framing framing, const char *data, Size len)
 		return "; it may need framing 'container'";
 	if (framing != RC_AVRO_SINGLE_OBJECT && len >= 10 && memcmp(data, "\xC3\x01", 2) == 0)
 		return "; it may need framing 'single_object'";
-	return framing != RC_AVRO_CONFLUENT && len >= 5 && memcmp(data, "\0\0", 2) == 0 ?
-		"; it may need framing 'confluent'" : "";
+	return framing != RC_AVRO_CONFLUENT && len >= 5 && memcmp(data, "\0\0", 2) == 0 ? CONFLUENT_REMARK : "";
 }
 
 /* Returns the hint for a record that may have been written with another schema, or NULL. */
@@ -86,7 +88,7 @@ static bool
 decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
-	const rc_avro_cell_format *format = &state->record->avro;
+	const rc_avro_cell_format *format = &state->record->format;
 	HtableJsonBuilder json = begin_json(state, bad);
 	rc_avro_file *container = NULL;
 	rc_avro_value record;
@@ -166,24 +168,55 @@ add_protobuf_token(HtableJsonBuilder *json, const rc_protobuf_token *token)
 	}
 }
 
+/*
+ * Warns once of a message that seems to be of another type.  No compatible change of a schema alters a wire type, so
+ * for a strict codec that is a bad value.  The other signs can also come from another version of the type.
+ */
+static bool
+check_message_type(HtableCodecState *state, const rc_protobuf_decoded *decoded, HtableBadValue *bad)
+{
+	rc_bytes	name = decoded->mistyped;
+	const char *field = name.len > 0 ? htable_show_bytes((const char *) name.data, name.len) : NULL;
+
+	if (field != NULL && state->codec.is_strict)
+		return htable_bad_value(bad, ERRCODE_INVALID_BINARY_REPRESENTATION,
+								"Protobuf field \"%s\" has another wire type; check the option \"message\"", field);
+	if (state->has_warned || (field == NULL && !decoded->is_all_unknown && !decoded->seems_prefixed))
+		return true;
+	state->has_warned = true;
+	ereport(WARNING,
+			(errmsg("column \"%s\" seems to hold a Protobuf message of another type", state->record->column_name),
+			 field != NULL ? errdetail("Field \"%s\" has another wire type, and was skipped.", field) :
+			 decoded->seems_prefixed ? errdetail("The message seems to begin with its length.") :
+			 errdetail("The schema has none of the message's fields."),
+			 errhint(OTHER_MESSAGE_HINT)));
+	return true;
+}
+
 static bool
 decode_protobuf(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
+	const HtableRecordSchema *record = state->record;
+	bool		is_framed = record->format.framing == RC_AVRO_CONFLUENT;
 	HtableJsonBuilder json = begin_json(state, bad);
-	rc_protobuf_token *tokens;
-	size_t		count;
+	rc_bytes	message = htable_bytes_view(data, len);
+	rc_protobuf_decoded decoded;
+	uint32_t	id = 0;
 	rc_error	err;
-	bool		good = true;
+	bool		good;
 
-	if (rc_protobuf_decode(&htable_codec_host, state->record->protobuf, htable_bytes_view(data, len), &tokens, &count,
-						   &err) != RC_OK)
-		return report_bad_record("Protobuf message", &err,
-								 len > 0 && data[0] == '\0' ? "; Confluent's framing is read only for Avro" : "", NULL,
-								 bad);
-	for (size_t i = 0; i < count && good; i++)
-		good = add_protobuf_token(&json, &tokens[i]);
-	pfree(tokens);
+	if (is_framed && rc_confluent_skip_header(&record->format, &message, &id, &err) != RC_OK)
+		return report_bad_record("Protobuf message", &err, "", "Check the options \"framing\" and \"schema_id\".", bad);
+	if ((is_framed && rc_protobuf_skip_indexes(record->protobuf, &message, &err) != RC_OK) ||
+		rc_protobuf_decode(&htable_codec_host, record->protobuf, message, &decoded, &err) != RC_OK)
+		return report_bad_record(is_framed ? psprintf("Protobuf message with schema ID %u", id) : "Protobuf message",
+								 &err, !is_framed && len > 0 && data[0] == '\0' ? CONFLUENT_REMARK : "",
+								 OTHER_MESSAGE_HINT, bad);
+	good = check_message_type(state, &decoded, bad);
+	for (size_t i = 0; i < decoded.count && good; i++)
+		good = add_protobuf_token(&json, &decoded.tokens[i]);
+	pfree(decoded.tokens);
 	return good && htable_json_finish(&json, value);
 }
 

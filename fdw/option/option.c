@@ -528,7 +528,7 @@ static const HtableOption rows[] = {
 		"With encoding protobuf, the name of the message, including its package.",
 	.check = htable_check_schema_text},
 	{AttributeRelationId, "framing", HTABLE_OPTION_CHOICE, "none", IN_COLUMN(framing),
-		"With encoding avro, what surrounds the record in a cell.",
+		"What surrounds the record in a cell. With encoding protobuf, omit it or choose confluent.",
 	.choices = framing_choices},
 	{AttributeRelationId, "schema_id", HTABLE_OPTION_STRING, NULL, IN_COLUMN(schema_id),
 		"With framing confluent, the IDs of the schemas that are accepted, separated by commas. By default all are.",

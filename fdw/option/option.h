@@ -365,7 +365,7 @@ typedef struct HtableRecordSchema
 {
 	const char *column_name;
 	rc_host		host;
-	rc_avro_cell_format avro;
+	rc_avro_cell_format format;	/* For Protobuf, only the framing and the IDs are set. */
 	rc_protobuf_schema *protobuf;
 } HtableRecordSchema;
 

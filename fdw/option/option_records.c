@@ -56,8 +56,8 @@ htable_record_options_conflict(const HtableColumnOptions *options, List *given)
 		return psprintf("\"%s\" has no meaning for a record", name);
 	if (is_avro == (options->message != NULL))
 		return "\"message\" and \"encoding\" \"protobuf\" need each other";
-	if (!is_avro && htable_option_given(given, "framing") != NULL)
-		return "\"framing\" needs \"encoding\" to be \"avro\"";
+	if (!is_avro && htable_option_given(given, "framing") != NULL && options->framing != RC_AVRO_CONFLUENT)
+		return "\"framing\" needs \"encoding\" to be \"avro\", unless it is \"confluent\"";
 	if (options->schema_id != NULL && options->framing != RC_AVRO_CONFLUENT)
 		return "\"schema_id\" needs \"framing\" to be \"confluent\"";
 	if (options->framing == RC_AVRO_CONTAINER)
@@ -130,11 +130,11 @@ htable_record_schema(const HtableColumnOptions *options, const char *column_name
 
 	record->host = htable_memory_host(CurrentMemoryContext);
 	record->column_name = pstrdup(column_name);
-	record->avro = (rc_avro_cell_format) {options->framing, ids, ids ? parse_schema_ids(options->schema_id, ids) : 0};
+	record->format = (rc_avro_cell_format) {options->framing, ids, ids ? parse_schema_ids(options->schema_id, ids) : 0};
 	if (options->encoding == HTABLE_ENCODING_PROTOBUF)
 		status = parse_descriptors(&record->host, options, &record->protobuf, &err);
 	else if (options->framing != RC_AVRO_CONTAINER)
-		status = parse_avro_versions(&record->host, options->schema, &record->avro, &err);
+		status = parse_avro_versions(&record->host, options->schema, &record->format, &err);
 	if (status != RC_OK)
 		ereport(ERROR,
 				(errcode(status == RC_NO_MEMORY ? ERRCODE_OUT_OF_MEMORY :

@@ -418,6 +418,8 @@ check_table(Relation relation, int sample_rows, ReturnSetInfo *result)
 	{
 		if (mapping->columns[i] != NULL)
 			mapping->columns[i]->on_bad = HTABLE_ON_BAD_NULL;
+		if (mapping->columns[i] != NULL && mapping->columns[i]->codec != NULL)
+			mapping->columns[i]->codec->is_strict = true;
 	}
 	check->table = htable_unplanned_open(htable_unplanned_decoder(mapping, htable_stored_attnos(mapping)), GetUserId(),
 										 "check", 0);

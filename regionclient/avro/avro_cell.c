@@ -129,8 +129,8 @@ rc_avro_cell_format_prepare(rc_avro_cell_format *format, rc_error *err)
 	return RC_OK;
 }
 
-static rc_status
-skip_confluent_header(const rc_avro_cell_format *format, rc_bytes *cell, uint32_t *id, rc_error *err)
+rc_status
+rc_confluent_skip_header(const rc_avro_cell_format *format, rc_bytes *cell, uint32_t *id, rc_error *err)
 {
 	bool		is_listed = format->nids == 0;
 
@@ -148,7 +148,7 @@ static rc_status
 open_confluent(const rc_avro_cell_format *format, rc_bytes *cell, uint32_t *id, const rc_avro_type **root,
 			   rc_error *err)
 {
-	rc_status	status = skip_confluent_header(format, cell, id, err);
+	rc_status	status = rc_confluent_skip_header(format, cell, id, err);
 
 	if (status != RC_OK)
 		return status;

@@ -45,6 +45,8 @@ typedef struct message_decoder
 	rc_buf		tokens;
 	int64_t		steps_left;
 	int			depth;
+	bool		has_known_field;
+	rc_bytes	mistyped;		/* As in rc_protobuf_decoded. */
 	rc_status	status;
 	rc_error   *err;
 } message_decoder;
@@ -118,6 +120,15 @@ static inline bool
 is_number(uint32_t wire_type)
 {
 	return wire_type == RC_FIELD_VARINT || wire_type == RC_FIELD_FIXED64 || wire_type == RC_FIELD_FIXED32;
+}
+
+/* Repeated numbers may be packed into bytes. */
+static inline bool
+accepts_wire_type(const rc_protobuf_member *field, uint32_t wire_type)
+{
+	uint32_t	expected = wire_type_of(field->kind);
+
+	return wire_type == expected || (is_number(expected) && field->is_repeated && wire_type == RC_FIELD_BYTES);
 }
 
 static inline uint64_t
@@ -227,7 +238,7 @@ emit_number(message_decoder *d, const rc_protobuf_member *field, uint64_t bits, 
 
 /* google.protobuf.Timestamp has the seconds in field 1, and the nanoseconds in field 2. */
 static void
-emit_timestamp(message_decoder *d, occurrence_range parts)
+emit_timestamp(message_decoder *d, rc_bytes name, occurrence_range parts)
 {
 	rc_protobuf_token token = {.kind = RC_PROTOBUF_TIMESTAMP};
 	rc_field	field;
@@ -241,6 +252,8 @@ emit_timestamp(message_decoder *d, occurrence_range parts)
 				token.integer = (int64_t) field.value;
 			else if (field.type == RC_FIELD_VARINT && field.number == 2)
 				token.nanos = (int32_t) field.value;
+			else if (field.number <= 2)
+				d->mistyped = name;
 		}
 	}
 	emit(d, token);
@@ -259,7 +272,7 @@ emit_value(message_decoder *d, const rc_protobuf_member *field, occurrence_range
 	if (field->kind == RC_TYPE_MESSAGE || field->kind == RC_TYPE_GROUP)
 		emit_message(d, field->type, parts, field->is_repeated && field->type->is_map_entry);
 	else if (field->kind == RC_TYPE_TIMESTAMP)
-		emit_timestamp(d, parts);
+		emit_timestamp(d, field->name, parts);
 	else if (is_number(wire_type_of(field->kind)))
 		emit_number(d, field, parts.count > 0 ? read_number(&r, wire_type_of(field->kind)) : 0, is_key);
 	else
@@ -326,11 +339,15 @@ collect_occurrences(message_decoder *d, const rc_protobuf_type *type, occurrence
 		for (rc_reader_init(&r, occurrence_at(d, parts.first + i)->bytes); next_wire_field(d, &r, 0, &wire);)
 		{
 			occurrence	found = {find_member(d, type, (int32_t) wire.number), wire.bytes};
-			uint32_t	expected = found.field != NULL ? wire_type_of(found.field->kind) : WIRE_END_GROUP;
 
-			if (wire.type != expected &&
-				!(is_number(expected) && found.field->is_repeated && wire.type == RC_FIELD_BYTES))
+			if (found.field == NULL)
 				continue;
+			d->has_known_field = true;
+			if (!accepts_wire_type(found.field, wire.type))
+			{
+				d->mistyped = found.field->name;
+				continue;
+			}
 			if (wire.type == RC_FIELD_VARINT && is_unknown_enum_value(d, found.field, wire.value))
 			{
 				skipped_enum = true;
@@ -393,9 +410,20 @@ emit_message(message_decoder *d, const rc_protobuf_type *type, occurrence_range 
 	d->depth--;
 }
 
+static bool
+seems_to_have_length_prefix(const message_decoder *d, const rc_protobuf_type *type, rc_bytes message)
+{
+	uint64_t	tag;
+	rc_reader	r;
+
+	rc_reader_init(&r, message);
+	tag = rc_reader_varint(&r);
+	return !r.failed && tag == rc_reader_left(&r) && find_member(d, type, (int32_t) (tag >> 3)) == NULL;
+}
+
 rc_status
-rc_protobuf_decode(const rc_host *host, const rc_protobuf_schema *schema, rc_bytes message, rc_protobuf_token **tokens,
-				   size_t *count, rc_error *err)
+rc_protobuf_decode(const rc_host *host, const rc_protobuf_schema *schema, rc_bytes message,
+				   rc_protobuf_decoded *decoded, rc_error *err)
 {
 	message_decoder d = {RC_ITEMS(schema->members, rc_protobuf_member), .steps_left = MAX_STEPS, .err = err};
 
@@ -406,7 +434,10 @@ rc_protobuf_decode(const rc_host *host, const rc_protobuf_schema *schema, rc_byt
 	if (!take_steps(&d, 0))
 		rc_buf_free(&d.tokens);
 	rc_buf_free(&d.stack);
-	*tokens = RC_ITEMS(d.tokens, rc_protobuf_token);
-	*count = RC_COUNT(d.tokens, rc_protobuf_token);
+	decoded->tokens = RC_ITEMS(d.tokens, rc_protobuf_token);
+	decoded->count = RC_COUNT(d.tokens, rc_protobuf_token);
+	decoded->mistyped = d.mistyped;
+	decoded->is_all_unknown = message.len > 0 && !d.has_known_field;
+	decoded->seems_prefixed = seems_to_have_length_prefix(&d, schema->root, message);
 	return d.status;
 }

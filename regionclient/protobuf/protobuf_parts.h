@@ -37,10 +37,13 @@ typedef struct rc_protobuf_type
 	uint64_t	name_hash;		/* Hash of the full name, by which types are sorted and found. */
 	rc_bytes	descriptor;		/* A DescriptorProto or an EnumDescriptorProto. */
 	rc_bytes	syntax;			/* The syntax of the type's file; empty for proto2. */
+	uint64_t	file_hash;		/* Hash of the position of the type's file in the set. */
+	uint64_t	path_hash;		/* Hash of that, and of the indexes that lead to a message in its file. */
+	uint64_t	normalized_path_hash;	/* The same if the types of map entries are not counted. */
 	bool		is_enum;
+	bool		is_map_entry;
 	bool		is_used;		/* Whether the schema's message leads to the type.  Only then is the rest set. */
 	bool		is_proto3;
-	bool		is_map_entry;
 	size_t		oneofs;
 	size_t		first;			/* Index of the first field, or of the enum's first value, in the schema's members. */
 	size_t		count;

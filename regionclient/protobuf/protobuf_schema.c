@@ -5,7 +5,8 @@
  * All messages and enums are first listed by name.  Only those that the wanted message leads to are then read, so the
  * set may lack imported files that only options use.  google.protobuf.Timestamp needs no descriptor.
  *
- * Upstream: descriptor.proto, which is the source of all field numbers here.
+ * Upstream: descriptor.proto, which is the source of all field numbers here; for message indexes, "Wire format" in the
+ * manual of Confluent's Schema Registry, and its ProtobufSchema.toMessageIndexes.
  */
 #include "protobuf_parts.h"
 
@@ -79,18 +80,37 @@ hash_name_in_scope(uint64_t scope, rc_bytes name)
 	return name.len > 0 ? rc_bytes_hash(rc_bytes_hash(scope, rc_bytes_cstr(".")), name) : scope;
 }
 
+static uint64_t
+hash_index_in_path(uint64_t path, int64_t index)
+{
+	return rc_bytes_hash(path, rc_bytes_of(&index, sizeof(index)));
+}
+
+static bool
+is_map_entry(schema_parser *p, rc_bytes message)
+{
+	rc_bytes	options = find_field(p, message, MESSAGE_OPTIONS, RC_FIELD_BYTES).bytes;
+
+	return find_field(p, options, OPTIONS_MAP_ENTRY, RC_FIELD_VARINT).value != 0;
+}
+
 /* Lists the messages or enums in the field `number` of a file or message, and those nested in them. */
 static void
 list_types(schema_parser *p, rc_bytes parent, uint32_t number, rc_protobuf_type like, int depth)
 {
 	rc_protobuf_type type = like;
+	int64_t		map_entries = 0;
 	rc_reader	r;
 
 	require_well_formed(p, depth <= RC_PROTOBUF_MAX_DEPTH);
 	rc_reader_init(&r, parent);
-	while (next_descriptor(p, &r, number, &type.descriptor))
+	for (int64_t index = 0; next_descriptor(p, &r, number, &type.descriptor); index++)
 	{
 		type.name_hash = hash_name_in_scope(like.name_hash, name_of(p, type.descriptor));
+		type.path_hash = hash_index_in_path(like.path_hash, index);
+		type.normalized_path_hash = hash_index_in_path(like.normalized_path_hash, index - map_entries);
+		type.is_map_entry = !type.is_enum && is_map_entry(p, type.descriptor);
+		map_entries += type.is_map_entry;
 		rc_buf_put(&p->schema->types, &type, sizeof(type));
 		if (type.is_enum)
 			continue;
@@ -117,13 +137,14 @@ list_types_of_files(schema_parser *p, rc_bytes descriptors)
 	rc_reader	r;
 
 	rc_reader_init(&r, descriptors);
-	while (next_descriptor(p, &r, SET_FILE, &file))
+	for (int64_t index = 0; next_descriptor(p, &r, SET_FILE, &file); index++)
 	{
 		rc_protobuf_type like = {
 			hash_name_in_scope(RC_FNV_BASIS, find_field(p, file, FILE_PACKAGE, RC_FIELD_BYTES).bytes),
 			.syntax = find_field(p, file, FILE_SYNTAX, RC_FIELD_BYTES).bytes
 		};
 
+		like.file_hash = like.path_hash = like.normalized_path_hash = hash_index_in_path(RC_FNV_BASIS, index);
 		list_types(p, file, FILE_MESSAGE, like, 1);
 		like.is_enum = true;
 		list_types(p, file, FILE_ENUM, like, 1);
@@ -217,8 +238,6 @@ read_members(schema_parser *p, rc_protobuf_type *type)
 	type->first = RC_COUNT(*members, rc_protobuf_member);
 	if (!type->is_enum)
 	{
-		descriptor = find_field(p, type->descriptor, MESSAGE_OPTIONS, RC_FIELD_BYTES).bytes;
-		type->is_map_entry = find_field(p, descriptor, OPTIONS_MAP_ENTRY, RC_FIELD_VARINT).value != 0;
 		for (rc_reader_init(&r, type->descriptor); next_descriptor(p, &r, MESSAGE_ONEOF, &descriptor);)
 			type->oneofs++;
 	}
@@ -276,4 +295,47 @@ rc_protobuf_schema_free(rc_protobuf_schema *schema)
 	rc_buf_free(&schema->types);
 	rc_buf_free(&schema->members);
 	host->free(host->ctx, schema);
+}
+
+/* ---- Confluent's message indexes ---- */
+
+/*
+ * A writer that normalizes schemas does not count the types of map entries.  The cell does not say so, and therefore
+ * that numbering is accepted only where the ordinary one leads to no message.
+ */
+static rc_status
+check_path_leads_to_root(const rc_protobuf_schema *schema, uint64_t path, rc_error *err)
+{
+	if (path == schema->root->path_hash)
+		return RC_OK;
+	for (size_t i = 0; i < RC_COUNT(schema->types, rc_protobuf_type); i++)
+	{
+		const rc_protobuf_type *type = RC_ITEMS(schema->types, rc_protobuf_type) + i;
+
+		if (type->path_hash == path && !type->is_enum && !type->is_map_entry)
+			return rc_error_set_with_name(err, RC_FILE_DAMAGED, "its message indexes name the type \"%s\"",
+										  name_of(&(schema_parser) {0}, type->descriptor));
+	}
+	return path == schema->root->normalized_path_hash ? RC_OK :
+		rc_error_set(err, RC_FILE_DAMAGED, "its message indexes name a type that the schema lacks");
+}
+
+/* The count and the indexes are zigzag varints.  A count of 0 stands for the file's first message. */
+rc_status
+rc_protobuf_skip_indexes(const rc_protobuf_schema *schema, rc_bytes *bytes, rc_error *err)
+{
+	uint64_t	path = schema->root->file_hash;
+	int64_t		count;
+	rc_reader	r;
+
+	rc_reader_init(&r, *bytes);
+	count = rc_unzigzag(rc_reader_varint(&r));
+	if (count == 0)
+		path = hash_index_in_path(path, 0);
+	for (int64_t i = 0; i < count && !r.failed; i++)
+		path = hash_index_in_path(path, rc_unzigzag(rc_reader_varint(&r)));
+	if (count < 0 || r.failed)
+		return rc_error_set(err, RC_FILE_DAMAGED, "its message indexes are malformed or cut short");
+	*bytes = rc_reader_bytes(&r, rc_reader_left(&r));
+	return check_path_leads_to_root(schema, path, err);
 }

@@ -12,6 +12,7 @@ use HTableRecords qw(avro_container avro_string bytes_field descriptor_set messa
 use HTableSnapshots;
 use HTableTest qw(messages_of put);
 use List::Util qw(pairmap);
+use MIME::Base64 qw(decode_base64 encode_base64);
 use Test::More;
 
 my $t = HTableTest->begin('record_cells');
@@ -163,6 +164,51 @@ is(read_cells("json encoding 'protobuf', schema '$required', message 'shop.Order
 	'an absent optional field is left out');
 like(read_cells("json encoding 'protobuf', schema '$required', message 'shop.Order'", ''),
 	qr/^22P03 .*required field "a"/, 'refused: a message without a required field');
+
+# ---- Confluent's framing of Protobuf ----
+
+# The second message has three nested types, of which the first is the entry of a map.  Another file comes before.
+my @id = ([ id => 1, 'int32' ]);
+my $entry = message_descriptor('Entry', [ key => 1, 'int32' ], [ value => 2, 'int32' ]) . bytes_field(7, "\x38\1");
+my $outer = message_descriptor('Outer', @id)
+	. join '', map { bytes_field(3, $_) } $entry, message_descriptor('A', @id), message_descriptor('B', @id);
+my $files = encode_base64(join '', map { decode_base64(descriptor_set('proto3', @$_)) }
+	[ map { message_descriptor("Imported$_") } 0 .. 2 ], [ message_descriptor('First', @id), $outer ]);
+my $framed = "text encoding 'protobuf', framing 'confluent', schema '$files'";
+for ([ First => [0] ], [ First => [ 1, 0 ] ], [ Outer => [ 1, 1 ] ], [ 'Outer.B' => [ 2, 1, 2 ] ],
+	[ 'Outer.A' => [ 2, 1, 1 ] ], [ 'Outer.A' => [ 2, 1, 0 ] ], [ 'Outer.B' => [ 2, 1, 1 ], 'type "A"' ],
+	[ Outer => [0], 'type "First"' ], [ Outer => [ 2, 1, 2 ], 'type "B"' ], [ First => [ 1, 2 ], 'schema lacks' ],
+	[ First => [-1], 'malformed' ], [ First => [ 1 << 60 ], 'cut short' ])
+{
+	my ($message, $list, $error) = @$_;
+	like(read_cells("$framed, message 'shop.$message'", confluent(7, join('', map { zigzag($_) } @$list) . "\x08\5")),
+		$error ? qr/^22P03 .*ID 7: .*$error.*HINT: .*"message"/ : qr/^\{"id":5\}$/,
+		"the count and indexes @$list are " . ($error ? 'refused' : 'read') . " as $message");
+}
+$framed .= ", message 'shop.First'";
+declare($framed, '', confluent(7, "\0"), confluent(8, "\0\x08\1"));
+is(messages_of($db, 'TABLE t') . rows(), '{"id":0} {"id":1}', 'all IDs of Protobuf are read, without a warning');
+like(read_cells($_->[0], $_->[1]), qr/^22P03 .*$_->[2]/, "refused: $_->[2]") for
+	[ "$framed, schema_id '7'", confluent(8, "\0"), 'unlisted ID 8' ], [ $framed, "\x08\1", 'zero byte' ],
+	[ $framed, confluent(7, ''), 'cut short' ], [ "text $protobuf", confluent(7, "\0"), "framing 'confluent'" ];
+
+# ---- Protobuf messages of another type ----
+
+for ([ 'another wire type', bytes_field(1, 'a') . bytes_field(2, 'b'), 'Field "order_id"', 2 ],
+	[ '... in a nested message', bytes_field(6, number_field(2, 1)), 'Field "name"', 2 ],
+	[ '... in a timestamp', bytes_field(4, bytes_field(1, 'a')), 'Field "at"', 2 ],
+	[ 'only unknown fields', number_field(99, 1), 'none of', 0 ],
+	[ 'a length prefix', varint(65) . number_field(1, 1 << 45) . bytes_field(2, 'a' x 55), 'its length', 0 ],
+	[ 'added fields', number_field(1, 1) . bytes_field(5, number_field(9, 1)) . number_field(99, 1), undef, 0 ],
+	[ 'packed and single numbers', bytes_field(3, "\1") . number_field(3, 1), undef, 0 ])
+{
+	my ($what, $cell, $detail, $bad) = @$_;
+	declare("jsonb $protobuf", '', '', $cell, $cell);
+	is(rows(q{SELECT bad FROM htable_check_table('t') WHERE column_name = 'e'}), $bad, "$what: $bad bad cells");
+	like(messages_of($db, 'TABLE t'), $detail ? qr/\AWARNING: [^\n]*another type\n[^\n]*$detail(?!.*WARNING)/s : qr/\A\z/,
+		'... and ' . ($detail ? 'one' : 'no') . ' warning');
+	is(rows('SELECT count(e) FROM t'), 3, '... and a scan reads them all');
+}
 
 # ---- limits ----
 

@@ -1,6 +1,7 @@
 /*
  * fuzz_protobuf.c
- *		Reads a FileDescriptorSet, and decodes the rest of the input as its message "shop.v1.M0".
+ *		Reads a FileDescriptorSet, and decodes the rest of the input as its message "shop.v1.M0", and as Confluent's
+ *		message indexes.
  */
 #include "fuzz.h"
 
@@ -39,22 +40,27 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	rc_bytes	descriptors = fuzz_piece(&in);
 	rc_bytes	message = golden_exact(rc_reader_bytes(&in, rc_reader_left(&in)));
 	rc_protobuf_schema *schema;
-	rc_protobuf_token *tokens = NULL;
-	size_t		count = 0;
+	rc_protobuf_decoded decoded = {0};
 	rc_error	err;
 	rc_status	status = rc_protobuf_schema_parse(&rc_host_standalone, descriptors, rc_bytes_cstr("shop.v1.M0"),
 												  &schema, &err);
 
 	if (status == RC_OK)
 	{
-		status = rc_protobuf_decode(&rc_host_standalone, schema, message, &tokens, &count, &err);
+		rc_bytes	rest = message;
+
+		if (rc_protobuf_skip_indexes(schema, &rest, &err) != RC_OK)
+			fuzz_check_error(&err, RC_FILE_DAMAGED);
+		fuzz_touch(rest);
+		status = rc_protobuf_decode(&rc_host_standalone, schema, message, &decoded, &err);
+		fuzz_touch(decoded.mistyped);
 		rc_protobuf_schema_free(schema);
 	}
 	if (status == RC_OK)
-		check_tokens(tokens, count);
+		check_tokens(decoded.tokens, decoded.count);
 	else
 		fuzz_check_error(&err, status);
-	free(tokens);
+	free(decoded.tokens);
 	golden_free(descriptors);
 	golden_free(message);
 	return 0;

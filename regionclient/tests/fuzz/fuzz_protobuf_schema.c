@@ -8,8 +8,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	rc_protobuf_schema *schema;
-	rc_protobuf_token *tokens;
-	size_t		count;
+	rc_protobuf_decoded decoded;
 	rc_error	err;
 	rc_status	status = rc_protobuf_schema_parse(&rc_host_standalone, rc_bytes_of(data, size),
 												  rc_bytes_cstr("shop.v1.M0"), &schema, &err);
@@ -20,9 +19,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		fuzz_check_error(&err, status);
 		return 0;
 	}
-	status = rc_protobuf_decode(&rc_host_standalone, schema, rc_bytes_cstr(""), &tokens, &count, &err);
-	must(status == RC_OK ? count >= 2 : status == RC_FILE_DAMAGED && strstr(err.message, "required") != NULL);
-	free(tokens);
+	status = rc_protobuf_decode(&rc_host_standalone, schema, rc_bytes_cstr(""), &decoded, &err);
+	must(status == RC_OK ? decoded.count >= 2 : status == RC_FILE_DAMAGED && strstr(err.message, "required") != NULL);
+	free(decoded.tokens);
 	rc_protobuf_schema_free(schema);
 	return 0;
 }
