@@ -49,6 +49,9 @@ typedef enum rc_avro_kind
 	RC_AVRO_UNION
 } rc_avro_kind;
 
+/* The names of all kinds except the union, as schemas spell them. */
+extern const char *const rc_avro_kind_names[RC_AVRO_UNION];
+
 typedef enum rc_avro_logical
 {
 	RC_AVRO_PLAIN,				/* The type has no logical type, or one that is unknown or invalid. */
@@ -88,6 +91,10 @@ typedef struct rc_avro_type
 	rc_bytes	space;
 	rc_bytes	name;
 	int32_t		ordinal;
+
+	uint64_t	fields_hash;	/* Hash of the names of a record's fields, regardless of their order. */
+	bool		is_ambiguous;	/* Whether this is a union with two branches whose values can look alike in JSON. */
+	bool		has_ambiguous;	/* Whether it is or contains one, other than by recursion into an enclosing record. */
 } rc_avro_type;
 
 typedef struct rc_avro_schema rc_avro_schema;
@@ -136,6 +143,7 @@ typedef struct rc_avro_cursor
 typedef struct rc_avro_value
 {
 	const rc_avro_type *type;	/* the value's type; for a union, the type of the selected branch */
+	const rc_avro_type *declared;	/* the type as the schema has it, which may be a union */
 	int32_t		branch;			/* index of the selected union branch, or 0 */
 	int64_t		integer;		/* value of a boolean, int or long */
 	double		real;			/* value of a float or double */

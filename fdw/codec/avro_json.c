@@ -3,7 +3,7 @@
  * Converts Avro values to JSON.
  *
  * The output matches to_jsonb of the corresponding SQL value, in the time zone UTC.  It is not Avro's own JSON
- * encoding, which wraps the branches of unions and ignores logical types.
+ * encoding, which ignores logical types.  Only on request are the branches of unions named as they are there.
  */
 #include "records.h"
 
@@ -12,13 +12,13 @@ typedef struct AvroWalk
 	rc_avro_cursor cursor;
 	HtableJsonBuilder *json;
 	StringInfoData scratch;		/* The text of the last value of a logical type; empty until there is one. */
-	bool		raw_fallback;		/* Whether to write an invalid value as its stored number or bytes. */
+	HtableAvroStyle style;
 } AvroWalk;
 
 static bool
 write_string(AvroWalk *walk, rc_bytes text, bool is_key)
 {
-	if (walk->raw_fallback && !htable_avro_check_utf8(text, walk->json->bad))
+	if (walk->style.raw_fallback && !htable_avro_check_utf8(text, walk->json->bad))
 		return htable_json_bytes(walk->json, text, is_key);
 	return htable_json_string(walk->json, text, is_key);
 }
@@ -33,9 +33,9 @@ write_value_of_logical_type(AvroWalk *walk, const rc_avro_value *value)
 		initStringInfo(text);
 	resetStringInfo(text);
 	if (!htable_avro_append_text_form(value, true, text, walk->json->bad))
-		return walk->raw_fallback && (type->kind == RC_AVRO_INT || type->kind == RC_AVRO_LONG ?
-									  htable_json_integer(walk->json, value->integer) :
-									  htable_json_bytes(walk->json, value->bytes, false));
+		return walk->style.raw_fallback && (type->kind == RC_AVRO_INT || type->kind == RC_AVRO_LONG ?
+											htable_json_integer(walk->json, value->integer) :
+											htable_json_bytes(walk->json, value->bytes, false));
 	return type->logical == RC_AVRO_DECIMAL || type->logical == RC_AVRO_BIG_DECIMAL ?
 		htable_json_number(walk->json, text->data) :
 		htable_json_string(walk->json, htable_text_bytes(walk->json->is_jsonb ? pstrdup(text->data) : text->data),
@@ -73,7 +73,7 @@ write_object_or_array(AvroWalk *walk, const rc_avro_type *type)
 }
 
 static bool
-write_value(AvroWalk *walk, const rc_avro_value *value)
+write_bare_value(AvroWalk *walk, const rc_avro_value *value)
 {
 	rc_avro_kind kind = value->type->kind;
 
@@ -92,10 +92,35 @@ write_value(AvroWalk *walk, const rc_avro_value *value)
 	return kind == RC_AVRO_NULL ? htable_json_null(walk->json) : htable_json_bytes(walk->json, value->bytes, false);
 }
 
-bool
-htable_avro_build_json(HtableJsonBuilder *json, const rc_avro_value *value, bool raw_fallback)
+/* Returns the full name of a record, enum or fixed, and otherwise the name of the type's kind. */
+static rc_bytes
+name_of_branch(const rc_avro_type *type)
 {
-	AvroWalk	walk = {.json = json,.raw_fallback = raw_fallback};
+	if (type->name.len == 0)
+		return htable_text_bytes(rc_avro_kind_names[type->kind]);
+	if (type->space.len == 0)
+		return type->name;
+	return htable_text_bytes(psprintf("%.*s.%.*s", (int) type->space.len, type->space.data,
+									  (int) type->name.len, type->name.data));
+}
+
+/* A null needs no name, and neither does an optional value: a union of one type and null. */
+static bool
+write_value(AvroWalk *walk, const rc_avro_value *value)
+{
+	const rc_avro_type *declared = value->declared;
+
+	if (!walk->style.names_branches || declared->kind != RC_AVRO_UNION || value->type->kind == RC_AVRO_NULL ||
+		(declared->count == 2 && declared->parts[1 - value->branch]->kind == RC_AVRO_NULL))
+		return write_bare_value(walk, value);
+	return htable_json_bracket(walk->json, WJB_BEGIN_OBJECT) && write_string(walk, name_of_branch(value->type), true) &&
+		write_bare_value(walk, value) && htable_json_bracket(walk->json, WJB_END_OBJECT);
+}
+
+bool
+htable_avro_build_json(HtableJsonBuilder *json, const rc_avro_value *value, HtableAvroStyle style)
+{
+	AvroWalk	walk = {.json = json,.style = style};
 
 	if (value->type->kind >= RC_AVRO_RECORD)
 		walk.cursor = rc_avro_cursor_of(value->bytes);
@@ -106,10 +131,10 @@ htable_avro_build_json(HtableJsonBuilder *json, const rc_avro_value *value, bool
 }
 
 bool
-htable_avro_to_json(const rc_avro_value *value, Size limit, bool raw_fallback, rc_bytes *json, HtableBadValue *bad)
+htable_avro_to_json(const rc_avro_value *value, Size limit, HtableAvroStyle style, rc_bytes *json, HtableBadValue *bad)
 {
 	HtableJsonBuilder builder = {false, Min(limit, MaxAllocSize - 1), PG_INT64_MAX, bad};
-	bool		good = htable_avro_build_json(&builder, value, raw_fallback);
+	bool		good = htable_avro_build_json(&builder, value, style);
 
 	*json = htable_bytes_view(builder.text.data, builder.text.len);
 	return good;

@@ -166,6 +166,11 @@ extern void htable_offset_limits(const HtableCodec *codec, int64 *least, int64 *
 extern void htable_offset_put(const HtableCodec *codec, int64 number, uint8_t *out);
 extern void htable_postgres_put_float(const HtableCodec *codec, double number, uint8_t *out);
 
+/* ---- codec_record.c ---- */
+
+/* Gives a notice if a column's Avro schema has a union that may not read as its author expects. */
+extern void htable_codec_notice_unions(const HtableCodec *codec);
+
 /* ---- one_form.c: equal values with different bytes ---- */
 
 /* Do equal values of a key column of this type get the same row key? */

@@ -84,12 +84,47 @@ warn_of_second_schema(HtableCodecState *state, const uint8 *cell)
 	state->schema_id = state->schema_id == 0 || state->schema_id == id + 1 ? id + 1 : -1;
 }
 
+/* Reports a schema whose JSON would lose a union's branch, unless the user has chosen that.  Returns whether it did. */
+static bool
+report_ambiguous_union(int elevel, const HtableRecordSchema *record, const rc_avro_type *root)
+{
+	if (!root->has_ambiguous || record->union_branch != HTABLE_BRANCH_UNDECLARED)
+		return false;
+	ereport(elevel,
+			(errmsg("column \"%s\" has an Avro union whose branches can look alike", record->column_name),
+			 errhint("Give the column the option union_branch 'named', or 'unnamed' if the branch does not matter.")));
+	return true;
+}
+
+void
+htable_codec_notice_unions(const HtableCodec *codec)
+{
+	const HtableRecordSchema *record = ((const HtableCodecState *) codec)->record;
+
+	for (size_t i = 0; record != NULL && i < record->format.nversions; i++)
+	{
+		const rc_avro_type *root = record->format.versions[i].root;
+		bool		seems_list = root->kind == RC_AVRO_UNION && record->union_branch == HTABLE_BRANCH_UNDECLARED;
+
+		/* Tools that bundle the types of several files write them as an array. */
+		for (int j = 0; seems_list && j < root->count; j++)
+			seems_list = root->parts[j]->name.len > 0;
+		if (seems_list)
+			ereport(NOTICE,
+					(errmsg("the Avro schema of column \"%s\" is a union of its types", record->column_name),
+					 errhint(HTABLE_SCHEMA_ARRAY_HINT " Otherwise set the option \"union_branch\".")));
+		if (report_ambiguous_union(NOTICE, record, root) || seems_list)
+			return;
+	}
+}
+
 static bool
 decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, HtableBadValue *bad)
 {
 	HtableCodecState *state = (HtableCodecState *) codec;
 	const rc_avro_cell_format *format = &state->record->format;
 	HtableJsonBuilder json = begin_json(state, bad);
+	HtableAvroStyle style = {.names_branches = state->record->union_branch == HTABLE_BRANCH_NAMED};
 	rc_avro_file *container = NULL;
 	rc_avro_value record;
 	rc_error	err;
@@ -99,10 +134,13 @@ decode_avro(HtableCodec *codec, const char *data, Size len, Datum *value, Htable
 		(container = rc_avro_file_open(&htable_codec_host, MAX_DECODED_BYTES)) == NULL)
 		htable_codec_check_memory(RC_NO_MEMORY);
 	if (rc_avro_read_cell(format, container, htable_bytes_view(data, len), &record, &err) == RC_OK)
-		good = htable_avro_build_json(&json, &record, false) && htable_json_finish(&json, value);
+		good = htable_avro_build_json(&json, &record, style) && htable_json_finish(&json, value);
 	else
 		good = report_bad_record("Avro record", &err, remark_on_framing(format->framing, data, len),
 								 hint_on_schema(format), bad);
+	/* DDL cannot know the schema of a container. */
+	if (good && container != NULL && !state->has_warned)
+		state->has_warned = report_ambiguous_union(WARNING, state->record, record.declared);
 	rc_avro_file_close(container);
 	if (format->framing == RC_AVRO_CONFLUENT && format->nids == 0 && format->versions[0].id == RC_AVRO_ANY_ID &&
 		len > sizeof(uint32) && data[0] == '\0')

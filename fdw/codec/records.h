@@ -60,11 +60,17 @@ extern bool htable_avro_check_utf8(rc_bytes text, HtableBadValue *bad);
 
 /* ---- avro_json.c ---- */
 
-/* Adds a value to a builder.  With `raw_fallback`, an invalid value appears as its stored number or bytes. */
-extern bool htable_avro_build_json(HtableJsonBuilder *json, const rc_avro_value *value, bool raw_fallback);
+typedef struct HtableAvroStyle
+{
+	bool		names_branches;	/* The value of a union appears in an object, whose one key names its branch. */
+	bool		raw_fallback;	/* An invalid value appears as its stored number or bytes. */
+} HtableAvroStyle;
+
+/* Adds a value to a builder. */
+extern bool htable_avro_build_json(HtableJsonBuilder *json, const rc_avro_value *value, HtableAvroStyle style);
 
 /* Converts a value to JSON in the current memory context.  Raises SQLSTATE 54000 if the JSON exceeds `limit` bytes. */
-extern bool htable_avro_to_json(const rc_avro_value *value, Size limit, bool raw_fallback, rc_bytes *json,
+extern bool htable_avro_to_json(const rc_avro_value *value, Size limit, HtableAvroStyle style, rc_bytes *json,
 								HtableBadValue *bad);
 
 #endif							/* HTABLE_RECORDS_H */

@@ -60,6 +60,18 @@ convert_to_datum_via_text(HtableFileType *type, const rc_avro_value *value, Null
 								  is_number ? HTABLE_SPELLED_AS_NUMBER : HTABLE_SPELLED_AS_POSTGRES, result, bad);
 }
 
+/* Branches are named only if the column shows the JSON itself. */
+static bool
+convert_to_datum_via_json(HtableFileType *type, const rc_avro_value *value, Size limit, NullableDatum *result,
+						  HtableBadValue *bad)
+{
+	bool		shows_json = type->kind == HTABLE_FILE_JSON_TYPE || type->kind == HTABLE_FILE_STRING;
+	HtableAvroStyle style = {.names_branches = shows_json && type->options->union_branch == HTABLE_BRANCH_NAMED};
+	rc_bytes	json;
+
+	return htable_avro_to_json(value, limit, style, &json, bad) && htable_json_to_datum(type, json, result, bad);
+}
+
 /* Converts an Avro int or long to the column's type, ignoring its logical type. */
 static inline bool
 avro_integer_to_datum(HtableFileType *type, int64 number, NullableDatum *result, HtableBadValue *bad)
@@ -212,7 +224,6 @@ htable_avro_to_datum(HtableFileType *type, const rc_avro_value *value, Size limi
 					 HtableBadValue *bad)
 {
 	rc_avro_kind kind = value->type->kind;
-	rc_bytes	json;
 
 	*result = (NullableDatum) {.isnull = kind == RC_AVRO_NULL};
 	if (kind == RC_AVRO_NULL)
@@ -223,7 +234,7 @@ htable_avro_to_datum(HtableFileType *type, const rc_avro_value *value, Size limi
 		non_null_union_branch(value->type->parts[0])->kind != RC_AVRO_ARRAY)
 		return avro_array_to_datum(type, value, limit, result, bad);
 	if (kind >= RC_AVRO_RECORD || type->kind == HTABLE_FILE_JSON_TYPE)
-		return htable_avro_to_json(value, limit, false, &json, bad) && htable_json_to_datum(type, json, result, bad);
+		return convert_to_datum_via_json(type, value, limit, result, bad);
 	switch (kind)
 	{
 		case RC_AVRO_INT:

@@ -683,15 +683,15 @@ read_schema_file(FileImport *import)
 			&import->table, import->storage, lfirst(lc), htable_stream_open(import->storage, lfirst(lc))
 		};
 		ErrorContextCallback callback = {error_context_stack, file_error_context, unconstify(char *, read.entry->path)};
-		HtableFileOptions options = {.charset = PG_UTF8};
+		HtableFileOptions options = {.charset = PG_UTF8,.union_branch = import->table.options->union_branch};
 		HtableFileTextBuffer *text;
+		rc_bytes	schema;
 
 		error_context_stack = &callback;
 		read.table = &(HtableFileTable) {.options = &options};
 		text = htable_text_open(&read);
-		add_or_widen_fields(import,
-							htable_avro_schema_fields(htable_text_consume(text,
-																		  htable_text_find_any_char(text, 0, ""))));
+		schema = htable_text_consume(text, htable_text_find_any_char(text, 0, ""));
+		add_or_widen_fields(import, htable_avro_schema_fields(&read, schema));
 		error_context_stack = callback.previous;
 		htable_stream_close(read.stream);
 	}

@@ -410,6 +410,8 @@ typedef struct HtableFileReadState
 	bool	   *nulls;
 	rc_bytes	record;
 	char	   *error;			/* Message of the record's first tolerated error, or NULL. */
+
+	bool		warned_union;	/* Whether the scan has warned of an ambiguous Avro union. */
 } HtableFileReadState;
 
 typedef struct HtableFileReader
@@ -575,7 +577,7 @@ typedef struct HtableFileField
 /* Returns an HtableFileField for each field of the schema in an Avro file's header. */
 extern List *htable_avro_file_fields(HtableFileReadState *read);
 /* Returns an HtableFileField for each field of an Avro schema given as JSON text. */
-extern List *htable_avro_schema_fields(rc_bytes schema);
+extern List *htable_avro_schema_fields(HtableFileReadState *read, rc_bytes schema);
 
 /* ---- file_plan.c, file_scan.c, file_analyze.c, file_import.c: the callbacks ---- */
 

@@ -72,6 +72,19 @@ raise_if_cursor_failed(const rc_avro_cursor *cursor)
 
 /* ---- schemas ---- */
 
+/* Tells a scan or an import once that the values of `type` lose a union's branch, unless the user has chosen that. */
+static void
+report_ambiguous_union(HtableFileReadState *read, const rc_avro_type *type)
+{
+	if (!type->has_ambiguous || read->warned_union || read->table->options->union_branch != HTABLE_BRANCH_UNDECLARED)
+		return;
+	read->warned_union = true;
+	ereport(read->table->rel != NULL ? WARNING : NOTICE,
+			(errmsg("Avro schema has a union whose branches can look alike"),
+			 errhint("Give the table the option union_branch 'named', and read the field or column ':record' as jsonb. "
+					 "Choose 'unnamed' if the branch does not matter.")));
+}
+
 static bool
 is_record_or_union_of_records(const rc_avro_type *root)
 {
@@ -125,6 +138,7 @@ map_record_fields_to_columns(HtableFileReadState *read, const rc_avro_type *reco
 			layout->ambiguous = lcons_int(i, layout->ambiguous);
 		else
 		{
+			report_ambiguous_union(read, record->parts[sources[i]]);
 			layout->next_column[i] = layout->first_column[sources[i]];
 			layout->first_column[sources[i]] = i;
 		}
@@ -199,6 +213,8 @@ avro_begin(HtableFileReadState *read)
 	reader->row_type = schema_root_as_record(reader->root);
 	if (reader->row_type->kind == RC_AVRO_UNION)
 		reject_duplicate_union_branches(reader->row_type);
+	if (reader->row_type->is_ambiguous || read->table->record != NULL || read->table->rel == NULL)
+		report_ambiguous_union(read, reader->root);
 	reader->layouts = palloc0((reader->row_type->kind == RC_AVRO_UNION ? reader->row_type->count :
 							   1) * sizeof(AvroFieldColumnMap *));
 	return reader;
@@ -249,12 +265,13 @@ advance_to_next_block(HtableFileReadState *read, AvroReader *reader)
 static void
 store_record_as_json(HtableFileReadState *read, const AvroReader *reader)
 {
+	HtableAvroStyle style = {read->table->options->union_branch == HTABLE_BRANCH_NAMED,.raw_fallback = true};
 	rc_avro_cursor cursor = reader->cursor;
 	rc_avro_value record;
 
 	rc_avro_read(&cursor, reader->root, &record);
 	raise_if_cursor_failed(&cursor);
-	htable_avro_to_json(&record, read->storage->record_limit, true, &read->record, &(HtableBadValue) {0});
+	htable_avro_to_json(&record, read->storage->record_limit, style, &read->record, &(HtableBadValue) {0});
 }
 
 static void
@@ -404,7 +421,7 @@ warn_of_schema_evolution(const rc_avro_schema *schema)
 }
 
 List *
-htable_avro_schema_fields(rc_bytes text)
+htable_avro_schema_fields(HtableFileReadState *read, rc_bytes text)
 {
 	rc_host		host = htable_memory_host(CurrentMemoryContext);
 	rc_avro_schema *schema;
@@ -415,6 +432,7 @@ htable_avro_schema_fields(rc_bytes text)
 		raise_avro_error(err.status, err.message);
 	fields = list_fields_of_row_type(schema_root_as_record(rc_avro_schema_root(schema)));
 	warn_of_schema_evolution(schema);
+	report_ambiguous_union(read, rc_avro_schema_root(schema));
 	rc_avro_schema_free(schema);
 	return fields;
 }

@@ -130,6 +130,11 @@ give_notices_for_columns(Oid relid, const Bitmapset *attnos, bool whole_key)
 		notice_hive_notation(relid, attnum);
 	if (mapping == NULL)
 		return;
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		if (bms_is_member(i + 1, attnos) && mapping->columns[i] != NULL && mapping->columns[i]->codec != NULL)
+			htable_codec_notice_unions(mapping->columns[i]->codec);
+	}
 	for (int i = 0; i < mapping->nkeys; i++)
 	{
 		if (whole_key || bms_is_member(mapping->keys[i].column->attnum, attnos))
@@ -158,13 +163,15 @@ htable_migrate_notice_altered_table(const HtableMigration *migration, const Alte
 	Oid			relid = RelationGetRelid(migration->rel);
 	Bitmapset  *attnos = bms_copy(migration->redeclared);
 	bool		whole_key = htable_statement_sets_named_option(stmt, "key, encoding");
+	bool		sets_schema = htable_statement_sets_named_option(stmt, "schema");
 
 	for (int i = 0; i < RelationGetNumberOfAttributes(migration->rel); i++)
 	{
 		Form_pg_attribute att = htable_migration_attribute(migration, i + 1);
 
 		if (!att->attisdropped &&
-			(att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i]))
+			(att->atttypid != migration->before[i].typid || att->attcollation != migration->collations[i] ||
+			 (sets_schema && htable_migrate_get_option(relid, i + 1, "schema") != NULL)))
 			attnos = bms_add_member(attnos, i + 1);
 	}
 	if (htable_migrate_notices_enabled() && (whole_key || !bms_is_empty(attnos)))

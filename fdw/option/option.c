@@ -102,6 +102,12 @@ static const struct config_enum_entry framing_choices[] = {
 	{NULL}
 };
 
+static const struct config_enum_entry union_branch_choices[] = {
+	{"unnamed", HTABLE_BRANCH_UNNAMED},
+	{"named", HTABLE_BRANCH_NAMED},
+	{NULL}
+};
+
 static const struct config_enum_entry prefer_choices[] = {
 	{"auto", HTABLE_PREFER_AUTO},
 	{"field", HTABLE_PREFER_FIELD},
@@ -533,6 +539,10 @@ static const HtableOption rows[] = {
 	{AttributeRelationId, "schema_id", HTABLE_OPTION_STRING, NULL, IN_COLUMN(schema_id),
 		"With framing confluent, the IDs of the schemas that are accepted, separated by commas. By default all are.",
 	.check = htable_check_schema_ids},
+	{AttributeRelationId, "union_branch", HTABLE_OPTION_CHOICE, NULL, IN_COLUMN(union_branch),
+		"With encoding avro, whether JSON names the branch of a union. "
+		"The default is unnamed, with a message if branches look alike.",
+	.choices = union_branch_choices},
 	{AttributeRelationId, "force_null", HTABLE_OPTION_BOOLEAN, "off", IN_COLUMN(force_null),
 	"With format csv, reads the null string as NULL even if it is quoted."},
 	{AttributeRelationId, "force_not_null", HTABLE_OPTION_BOOLEAN, "off", IN_COLUMN(force_not_null),
@@ -596,6 +606,10 @@ static const HtableOption rows[] = {
 	{HTABLE_FILE_CONTEXT, "on_bad_value", HTABLE_OPTION_CHOICE, "error", IN_FILES(on_bad_value),
 		"Whether a malformed record or value is an error, or NULL.",
 	.choices = bad_value_choices},
+	{HTABLE_FILE_CONTEXT, "union_branch", HTABLE_OPTION_CHOICE, NULL, IN_FILES(union_branch),
+		"With format avro, whether JSON names the branch of a union. "
+		"The default is unnamed, with a message if branches look alike.",
+	.choices = union_branch_choices},
 	{HTABLE_FILE_CONTEXT, "parallel_workers", HTABLE_OPTION_INTEGER, NULL, IN_FILES(parallel_workers),
 		"The number of workers that share the files; 0 disables them. The default depends on the files' size.",
 	.min = 0, .max = MAX_PARALLEL_WORKER_LIMIT},

@@ -334,6 +334,14 @@ extern bool htable_server_has_storage(Oid serverid);
 /* Raises 42501 unless the current role may choose which files the server reads. */
 extern void htable_option_check_reads_files(const char *option);
 
+/* Whether JSON names the branch of an Avro union. */
+typedef enum HtableUnionBranch
+{
+	HTABLE_BRANCH_UNDECLARED,	/* As unnamed, but with a message if branches look alike. */
+	HTABLE_BRANCH_UNNAMED,
+	HTABLE_BRANCH_NAMED
+} HtableUnionBranch;
+
 /* The options of a column, resolved with the table's.  Options that are not given are NULL or 0. */
 typedef struct HtableColumnOptions
 {
@@ -358,6 +366,7 @@ typedef struct HtableColumnOptions
 	char	   *message;
 	rc_avro_framing framing;
 	char	   *schema_id;
+	HtableUnionBranch union_branch;
 } HtableColumnOptions;
 
 /* The parsed options of a column in encoding "avro" or "protobuf". */
@@ -366,6 +375,7 @@ typedef struct HtableRecordSchema
 	const char *column_name;
 	rc_host		host;
 	rc_avro_cell_format format;	/* For Protobuf, only the framing and the IDs are set. */
+	HtableUnionBranch union_branch;
 	rc_protobuf_schema *protobuf;
 } HtableRecordSchema;
 
@@ -541,6 +551,7 @@ typedef struct HtableFileOptions
 	HtableDateOrder date_order;
 	HtableOnBad on_bad_value;
 	int			parallel_workers;	/* -1 if the option is not given. */
+	HtableUnionBranch union_branch;
 } HtableFileOptions;
 
 /* The options of IMPORT FOREIGN SCHEMA from a server with the option "storage". */

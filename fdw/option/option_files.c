@@ -172,6 +172,8 @@ why_file_options_conflict(List *given, const HtableFileOptions *options)
 		return psprintf("\"%s\" needs \"format\" to be \"csv\"", name);
 	if (options->format == HTABLE_FORMAT_AVRO && (name = htable_option_first_given(given, text_options)) != NULL)
 		return psprintf("\"%s\" has no meaning with \"format\" \"avro\"", name);
+	if (options->format != HTABLE_FORMAT_AVRO && options->union_branch != HTABLE_BRANCH_UNDECLARED)
+		return "\"union_branch\" needs \"format\" to be \"avro\"";
 	if (options->format == HTABLE_FORMAT_LIST &&
 		((name = htable_option_first_given(given, text_options)) != NULL ||
 		 (name = htable_option_first_given(given, record_options)) != NULL))

@@ -49,6 +49,8 @@ htable_record_options_conflict(const HtableColumnOptions *options, List *given)
 	bool		is_avro = options->encoding == HTABLE_ENCODING_AVRO;
 	const char *name;
 
+	if (!is_avro && options->union_branch != HTABLE_BRANCH_UNDECLARED)
+		return "\"union_branch\" needs \"encoding\" to be \"avro\"; for files, it is an option of the table";
 	if (!htable_encoding_is_record(options->encoding))
 		return (name = htable_option_first_given(given, of_records)) == NULL ? NULL :
 			psprintf("\"%s\" needs \"encoding\" to be \"avro\" or \"protobuf\"", name);
@@ -130,6 +132,7 @@ htable_record_schema(const HtableColumnOptions *options, const char *column_name
 
 	record->host = htable_memory_host(CurrentMemoryContext);
 	record->column_name = pstrdup(column_name);
+	record->union_branch = options->union_branch;
 	record->format = (rc_avro_cell_format) {options->framing, ids, ids ? parse_schema_ids(options->schema_id, ids) : 0};
 	if (options->encoding == HTABLE_ENCODING_PROTOBUF)
 		status = parse_descriptors(&record->host, options, &record->protobuf, &err);

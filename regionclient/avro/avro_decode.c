@@ -163,6 +163,7 @@ read_scalar(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *val
 void
 rc_avro_begin_value(rc_avro_cursor *cursor, const rc_avro_type *type, rc_avro_value *value)
 {
+	value->declared = type;
 	value->branch = 0;
 	if (type->kind == RC_AVRO_UNION)
 	{

@@ -14,9 +14,6 @@
 
 extern void rc_avro_schema_set_calendar(rc_avro_schema *schema, rc_avro_calendar calendar);
 
-/* The names of all kinds except the union, as schemas spell them. */
-extern const char *const rc_avro_kind_names[RC_AVRO_UNION];
-
 /* ---- avro_decode.c ---- */
 
 /* The fault of a cursor that has reached the end of its bytes within a value. */

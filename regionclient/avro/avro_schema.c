@@ -17,6 +17,9 @@
  */
 #define MAX_TYPE_NAME_LENGTH	1024
 
+/* The branches of a union are compared in pairs.  One with more than these counts as ambiguous. */
+#define MAX_COMPARED_BRANCHES	100
+
 #define LOG10_OF_2		0.30102999566398120
 
 #define LENGTH_OF(array)	(sizeof(array) / sizeof((array)[0]))
@@ -272,6 +275,39 @@ parse_logical_type(const rc_json_node *object, rc_avro_type *type)
 	}
 }
 
+/* ---- ambiguous unions ---- */
+
+static bool
+is_string_in_json(const rc_avro_type *type)
+{
+	if (type->logical != RC_AVRO_PLAIN)
+		return type->logical != RC_AVRO_DECIMAL && type->logical != RC_AVRO_BIG_DECIMAL;
+	return type->kind >= RC_AVRO_BYTES && type->kind <= RC_AVRO_ENUM;
+}
+
+/* Numbers do not count, since equal ones mean the same in each branch. */
+static bool
+can_look_alike(const rc_avro_type *a, const rc_avro_type *b)
+{
+	if (a->kind == RC_AVRO_RECORD && b->kind == RC_AVRO_RECORD)
+		return a->fields_hash == b->fields_hash;
+	if (a->kind == RC_AVRO_RECORD || b->kind == RC_AVRO_RECORD)
+		return a->kind == RC_AVRO_MAP || b->kind == RC_AVRO_MAP;
+	return is_string_in_json(a) && is_string_in_json(b);
+}
+
+/* Sets is_ambiguous and has_ambiguous of a type whose parts have been parsed. */
+static void
+note_ambiguous_unions(rc_avro_type *type)
+{
+	for (int32_t i = 0; type->parts != NULL && i < type->count; i++)
+	{
+		for (int32_t j = 0; type->kind == RC_AVRO_UNION && j < i && !type->is_ambiguous; j++)
+			type->is_ambiguous = i >= MAX_COMPARED_BRANCHES || can_look_alike(type->parts[i], type->parts[j]);
+		type->has_ambiguous |= type->is_ambiguous || type->parts[i]->has_ambiguous;
+	}
+}
+
 /* ---- types ---- */
 
 static const rc_avro_type *parse_type(schema_parser *p, const rc_json_node *node, rc_bytes space);
@@ -308,20 +344,30 @@ has_alias_or_default(const rc_json_node *field)
 static bool
 parse_record_fields(schema_parser *p, const rc_json_node *object, rc_avro_type *type, rc_bytes space)
 {
-	const rc_json_node *field = required_member(p, object, "fields", RC_JSON_ARRAY);
+	const rc_json_node *fields = required_member(p, object, "fields", RC_JSON_ARRAY);
+	const rc_json_node *field;
 
-	if (field == NULL || !allocate_child_types(p, type, field->count))
+	if (fields == NULL || !allocate_child_types(p, type, fields->count))
 		return false;
-	field++;
+
+	/* The names come first, since a union within the record may have the record itself as a branch. */
+	field = fields + 1;
 	for (int32_t i = 0; i < type->count; i++, field += field->span)
 	{
 		const rc_json_node *name = required_member(p, field, "name", RC_JSON_STRING);
 
-		if (name == NULL || (type->parts[i] = parse_type_in_attribute(p, field, "type", space)) == NULL)
+		if (name == NULL)
 			return false;
 		type->names[i] = name->text;
+		type->fields_hash ^= add_text_to_hash(RC_FNV_BASIS, name->text);
+	}
+	field = fields + 1;
+	for (int32_t i = 0; i < type->count; i++, field += field->span)
+	{
+		if ((type->parts[i] = parse_type_in_attribute(p, field, "type", space)) == NULL)
+			return false;
 		if (has_alias_or_default(field))
-			rc_buf_put(&p->schema->evolved, &name->text, sizeof(rc_bytes));
+			rc_buf_put(&p->schema->evolved, &type->names[i], sizeof(rc_bytes));
 	}
 	return true;
 }
@@ -383,6 +429,7 @@ parse_type_from_object(schema_parser *p, const rc_json_node *object, rc_bytes sp
 	type->kind = (rc_avro_kind) kind;
 	if (!parse_type_attributes(p, object, type, space))
 		return NULL;
+	note_ambiguous_unions(type);
 	parse_logical_type(object, type);
 	if (type->logical != RC_AVRO_PLAIN)
 		type->calendar = &p->schema->calendar;
@@ -407,6 +454,7 @@ parse_union(schema_parser *p, const rc_json_node *array, rc_bytes space)
 		if (type->parts[i]->kind == RC_AVRO_UNION)
 			return fail_invalid_schema(p, "a union has a %s as a branch", rc_bytes_cstr("union"));
 	}
+	note_ambiguous_unions(type);
 	return type;
 }
 

@@ -139,6 +139,77 @@ like(declare("$_->[0], schema '$_->[1]'", ''), qr/^22023 .*$_->[2]/, "DDL refuse
 like(declare("$topic, schema '{" . join(',', map { qq("$_": "int") } 0 .. 1000) . "}'", ''), qr/^54000 .*1000 schemas/,
 	'the number of schemas is limited');
 
+# ---- Avro unions ----
+
+sub notices_of
+{
+	my ($sql) = @_;
+	return messages_of($db, "SET client_min_messages = notice; $sql; SET client_min_messages = warning");
+}
+
+sub notices_of_column
+{
+	my ($options) = @_;
+	return notices_of("CREATE FOREIGN TABLE u ($key, e jsonb OPTIONS (encoding 'avro', $options))"
+		. " SERVER hbase OPTIONS (family 'cf'); DROP FOREIGN TABLE u");
+}
+
+my ($deposit, $withdrawal) = map { record($_, cents => '"long"') } qw(bank.Deposit Withdrawal);
+my $event = record('Event', what => qq([$deposit, $withdrawal, "null", "long"]), n => '["null", "int"]');
+my @events = ("\0\2\0", "\2\2\2\2", "\4\0", "\6\2\0");
+my $named = '{"what":{"bank.Deposit":{"cents":1}},"n":null} {"what":{"Withdrawal":{"cents":1}},"n":1}'
+	. ' {"what":null,"n":null} {"what":{"long":1},"n":null}';
+my $once = qr/ [^\n]*union whose branches.*?HINT: [^\n]*union_branch 'named'(?!.*union whose)/s;
+is(read_cells("text encoding 'avro', schema '$event', union_branch 'named'", @events), $named,
+	'branches are named, except null and optional values');
+is(read_cells("text encoding 'avro', schema '$event'$_", $events[0]), '{"what":{"cents":1},"n":null}',
+	"... only on request$_") for '', ", union_branch 'unnamed'";
+is(read_cells("jsonb encoding 'avro', schema '[$deposit]', union_branch 'named'", "\0\2"),
+	'{"bank.Deposit": {"cents": 1}}', '... also that of a whole record');
+
+my ($color, $fruit) = map { qq({"type": "enum", "name": "$_", "symbols": ["ORANGE"]}) } qw(Color Fruit);
+my $add = record('Add', l => '["int", "Add", ' . record('Mul', r => '"int"', l => '"int"') . ']', r => '"int"');
+for ([ 1, 'records with the same fields', $event ], [ 1, 'recursive records', $add ], [ 1, 'enums', "[$color, $fruit]" ],
+	[ 1, 'a record and a map', qq([$deposit, {"type": "map", "values": "long"}]) ],
+	[ 0, 'records with other fields', "[$deposit, $new]" ], [ 0, 'scalars', '["null", "int", "long", "string"]' ])
+{
+	my ($is_alike, $what, $type) = @$_;
+	like(notices_of_column(qq(schema '{"type": "array", "items": $type}')), $is_alike ? qr/\ANOTICE:$once/ : qr/\A\z/,
+		'DDL gives ' . ($is_alike ? 'a' : 'no') . " notice for a union of $what");
+}
+is(notices_of_column("schema '$event', union_branch '$_'"), '', "... and none with '$_'") for qw(named unnamed);
+like(notices_of_column("schema '[$color, " . record('Car', color => '"Color"') . "]'"), qr/union of its types.*inline/s,
+	'an array of types gets a notice');
+declare("$topic, schema ':table'", "schema '$old'");
+like(notices_of(qq(ALTER FOREIGN TABLE t OPTIONS (SET schema '{"1": $old, "2": $event, "3": $event}'))),
+	qr/NOTICE:$once/, "a union in a new version of the table's schema gets one");
+declare($container, '', map { avro_container($event, 'null', 1, $_) } @events);
+like(messages_of($db, 'TABLE t'), qr/\AWARNING:$once/, 'a scan of containers warns once');
+like(declare("text union_branch 'named'", ''), qr/^22023 .*"union_branch" needs/, 'other encodings lack the option');
+
+$lake->put("events/$_.avro", avro_container($event, 'null', 2, join '', @events[ $_, $_ + 1 ])) for 0, 2;
+$lake->put('event.avsc', $event);
+$lake->put('union.avro', avro_container("[$deposit, $withdrawal]", 'null', 1, "\2\2"));
+my $whole = "r text OPTIONS (column ':record')";
+$lake->declare("what jsonb, n int, $whole", "path 'events/*.avro'");
+like(messages_of($db, "SELECT $_ FROM arrived"), qr/\AWARNING:$once/, "a scan of files warns once: $_") for qw(what r);
+is(messages_of($db, 'SELECT n FROM arrived'), '', '... unless it reads no such union');
+$db->do("ALTER FOREIGN TABLE arrived OPTIONS (union_branch 'named')");
+is(messages_of($db, 'TABLE arrived') . rows('SELECT r FROM arrived'), $named, '... or names the branches');
+is(rows('SELECT jsonb_object_keys(what) FROM arrived'), 'bank.Deposit Withdrawal long', '... also in a field');
+$lake->declare("cents int, $whole", "path 'union.avro'");
+like(messages_of($db, 'SELECT cents FROM arrived'), qr/\AWARNING:$once/, 'a file whose schema is such a union warns');
+$db->do("ALTER FOREIGN TABLE arrived OPTIONS (union_branch 'named')");
+is(rows('TABLE arrived'), '1|{"Withdrawal":{"cents":1}}', '... and its record names the branch');
+like(rows("ALTER FOREIGN TABLE arrived OPTIONS (format 'json')"), qr/^22023 .*"union_branch" needs/,
+	'other formats lack the option');
+for my $options (map { ($_, "$_, union_branch 'named'") } '', ", schema_file 'event.avsc'")
+{
+	like(notices_of("IMPORT FOREIGN SCHEMA u FROM SERVER lake INTO public OPTIONS (path 'events/*.avro'$options);"
+		. ' DROP FOREIGN TABLE u'), $options =~ /named/ ? qr/\A\z/ : qr/\ANOTICE:$once/,
+		"an import gives a notice unless it has the option$options");
+}
+
 # ---- Protobuf ----
 
 my $order = message_descriptor('Order', [ order_id => 1, 'uint64' ], [ name => 2, 'string' ],

@@ -122,7 +122,8 @@ CREATE FOREIGN TABLE arrived (name text OPTIONS (force_null 'on', force_not_null
 	header 'match', delimiter E'\t', quote '''', escape '\', "null" 'NULL', decimal_separator ',', date_order 'dmy')
 SQL
 $db->do(<<"SQL");
-CREATE FOREIGN TABLE records (a jsonb OPTIONS (encoding 'avro', schema '"int"', framing 'confluent', schema_id '7'),
+CREATE FOREIGN TABLE records (a jsonb OPTIONS (encoding 'avro', schema '"int"', framing 'confluent', schema_id '7',
+		union_branch 'named'),
 	p jsonb OPTIONS (encoding 'protobuf', schema 'CgUiAwoBbQ==', message 'm'))
 SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf')
 SQL
