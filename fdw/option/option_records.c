@@ -9,6 +9,9 @@
 #include "access/toast_internals.h"
 #include "utils/builtins.h"
 
+/* Bytes of a column's catalog row that its privileges and other attributes may take.  The validator cannot see them. */
+#define OTHER_ATTRIBUTES_BYTES	512
+
 /* Parses a list of IDs into `ids`, unless that is NULL.  Returns their number, or 0 if the list is malformed. */
 static int
 parse_schema_ids(const char *list, uint32_t *ids)
@@ -74,16 +77,15 @@ htable_check_schema_fits_column(Datum options)
 	Size		room = MaxHeapTupleSize - MAXALIGN(SizeofHeapTupleHeader + BITMAPLEN(Natts_pg_attribute)) -
 		ATTRIBUTE_FIXED_PART_SIZE;
 	struct varlena *plain = PG_DETOAST_DATUM(options);
-	Pointer		compressed;
+	Pointer		compressed = DatumGetPointer(toast_compress_datum(PointerGetDatum(plain), InvalidCompressionMethod));
+	Size		size = compressed != NULL ? VARSIZE(compressed) : VARSIZE(plain);
 
-	if (VARSIZE(plain) <= room)
-		return;
-	compressed = DatumGetPointer(toast_compress_datum(PointerGetDatum(plain), InvalidCompressionMethod));
-	if (compressed == NULL || VARSIZE(compressed) > room)
-		ereport(ERROR,
-				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-				 errmsg("option \"schema\" is too large for a column"),
-				 errdetail("PostgreSQL limits the options of a column to %zu bytes after compression.", room),
+	if (size + OTHER_ATTRIBUTES_BYTES > room)
+		ereport(size > room ? ERROR : WARNING,
+				(errcode(size > room ? ERRCODE_PROGRAM_LIMIT_EXCEEDED : ERRCODE_WARNING),
+				 size > room ? errmsg("option \"schema\" is too large for a column") :
+				 errmsg("option \"schema\" may be too large for a column"),
+				 errdetail("A column's options and privileges have %zu bytes after compression.", room),
 				 errhint("Put the schema into the table's option \"schema\", and give the column schema ':table'.")));
 }
 

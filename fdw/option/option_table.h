@@ -159,7 +159,7 @@ extern void htable_option_resolve(Oid context, List *given, void *result);
 extern const char *htable_check_schema_text(const char *value, const char **must);
 extern const char *htable_check_schema_ids(const char *value, const char **must);
 
-/* Raises 54000 with advice if PostgreSQL cannot store this array of a column's options, which include "schema". */
+/* Raises 54000 if this array of a column's options, with "schema", cannot be stored.  Warns near that limit. */
 extern void htable_check_schema_fits_column(Datum options);
 
 /* Returns why the `given` options of a column, as far as they concern records, conflict; otherwise NULL. */

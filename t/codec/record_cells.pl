@@ -125,8 +125,8 @@ like(read_cells("text encoding 'avro', schema '[$old, $schema]'", "\x0A"), qr/HI
 
 my $objects = "text encoding 'avro', framing 'single_object'";
 my ($of_old) = read_cells("$objects, schema '$old'", "\xC3\x01$fingerprint\2") =~ /not (\w{16}) HINT: .*all schemas/;
-is(read_cells("$objects, schema '$numbered'", "\xC3\x01$fingerprint\2", "\xC3\x01" . reverse(pack 'H*', $of_old) . "\4"),
-	'1 {"cents":2}', 'each fingerprint is read with its schema');
+is(read_cells("$objects, schema '$numbered'", map { "\xC3\x01$_\4" } $fingerprint, scalar reverse pack 'H*', $of_old),
+	'2 {"cents":2}', 'each fingerprint is read with its schema');
 like(read_cells("$objects, schema '$numbered'", "\xC3\x01" . "\x11" x 8), qr/^22P03 .*fingerprint 1{16}.*HINT/,
 	'... and another one is named');
 like(declare("$_->[0], schema '$_->[1]'", ''), qr/^22023 .*$_->[2]/, "DDL refuses: $_->[2]") for
@@ -348,13 +348,16 @@ for my $padding (0, 20_000)
 	my $create = sub {
 		my ($server, $length) = @_;
 		my $doc = ' ' x $padding . substr $noise, 0, $length;
-		return rows(qq(CREATE FOREIGN TABLE big (e text OPTIONS (encoding 'avro', schema '{"doc": "$doc", "type": "int"}')))
-			. " SERVER $server; DROP FOREIGN TABLE big; SELECT");
+		return qq(CREATE FOREIGN TABLE big (e text OPTIONS (encoding 'avro', schema '{"doc": "$doc", "type": "int"}')))
+			. " SERVER $server; DROP FOREIGN TABLE big; SELECT";
 	};
-	my $fits = 0;
-	for (my $step = 8192; $step > 0; $step >>= 1) { $fits += $step if $create->('unchecked', $fits + $step) eq '' }
-	is($create->('hbase', $fits), '', "the largest schema that PostgreSQL stores is accepted, with $padding blanks");
-	like($create->('hbase', $fits + 1), qr/^54000 .*':table'/, '... and a larger one gets the hint');
+	my ($fits, $warnings) = (0, '');
+	local $SIG{__WARN__} = sub { $warnings .= shift };
+	local $db->{PrintWarn} = 1;
+	for my $step (map { 8192 >> $_ } 0 .. 13) { $fits += $step if rows($create->('unchecked', $fits + $step)) eq '' }
+	my $outcome = rows($create->('hbase', $fits + 1));
+	like($outcome . $warnings, qr/^54000 .*':table'/s, "a schema just above the limit gets it, with $padding blanks");
+	is(rows($create->('hbase', $fits)), '', '... and the largest that PostgreSQL stores is accepted');
 }
 
 # ---- writing ----
