@@ -72,19 +72,6 @@ raise_if_cursor_failed(const rc_avro_cursor *cursor)
 
 /* ---- schemas ---- */
 
-/* Tells a scan or an import once that the values of `type` lose a union's branch, unless the user has chosen that. */
-static void
-report_ambiguous_union(HtableFileReadState *read, const rc_avro_type *type)
-{
-	if (!type->has_ambiguous || read->warned_union || read->table->options->union_branch != HTABLE_BRANCH_UNDECLARED)
-		return;
-	read->warned_union = true;
-	ereport(read->table->rel != NULL ? WARNING : NOTICE,
-			(errmsg("Avro schema has a union whose branches can look alike"),
-			 errhint("Give the table the option union_branch 'named', and read the field or column ':record' as jsonb. "
-					 "Choose 'unnamed' if the branch does not matter.")));
-}
-
 static bool
 is_record_or_union_of_records(const rc_avro_type *root)
 {
@@ -98,6 +85,25 @@ is_record_or_union_of_records(const rc_avro_type *root)
 			return false;
 	}
 	return found;
+}
+
+/* Tells a scan or an import once that the values of `type` lose a union's branch, unless the user has chosen that. */
+static void
+report_ambiguous_union(HtableFileReadState *read, const rc_avro_type *type)
+{
+	HtableUnionBranch choice = read->table->options->union_branch;
+	bool		is_import = read->table->rel == NULL;
+
+	/* An import does not declare ':record', which alone names the branch of a whole record. */
+	if (is_import && choice == HTABLE_BRANCH_NAMED && type->is_ambiguous && is_record_or_union_of_records(type))
+		choice = HTABLE_BRANCH_UNDECLARED;
+	if (!type->has_ambiguous || read->warned_union || choice != HTABLE_BRANCH_UNDECLARED)
+		return;
+	read->warned_union = true;
+	ereport(is_import ? NOTICE : WARNING,
+			(errmsg("Avro schema has a union whose branches can look alike"),
+			 errhint("With the table option union_branch 'named', a jsonb column for the field or for ':record' "
+					 "shows the branch. Choose 'unnamed' if the branch does not matter.")));
 }
 
 /* Returns the schema's root as a record, or a union of records and null, with the same binary encoding. */

@@ -169,8 +169,8 @@ is(read_cells("jsonb encoding 'avro', schema '[$deposit]', union_branch 'named'"
 
 my ($color, $fruit) = map { qq({"type": "enum", "name": "$_", "symbols": ["ORANGE"]}) } qw(Color Fruit);
 my $add = record('Add', l => '["int", "Add", ' . record('Mul', r => '"int"', l => '"int"') . ']', r => '"int"');
-for ([ 1, 'records with the same fields', $event ], [ 1, 'recursive records', $add ], [ 1, 'enums', "[$color, $fruit]" ],
-	[ 1, 'a record and a map', qq([$deposit, {"type": "map", "values": "long"}]) ],
+for ([ 1, 'records with the same fields', $event ], [ 1, 'recursive records', $add ],
+	[ 1, 'enums', "[$color, $fruit]" ], [ 1, 'a record and a map', qq([$deposit, {"type": "map", "values": "long"}]) ],
 	[ 0, 'records with other fields', "[$deposit, $new]" ], [ 0, 'scalars', '["null", "int", "long", "string"]' ])
 {
 	my ($is_alike, $what, $type) = @$_;
@@ -209,6 +209,8 @@ for my $options (map { ($_, "$_, union_branch 'named'") } '', ", schema_file 'ev
 		. ' DROP FOREIGN TABLE u'), $options =~ /named/ ? qr/\A\z/ : qr/\ANOTICE:$once/,
 		"an import gives a notice unless it has the option$options");
 }
+like(notices_of("IMPORT FOREIGN SCHEMA u FROM SERVER lake INTO public OPTIONS (path 'union.avro',"
+	. " union_branch 'named')"), qr/\ANOTICE:.*':record'/s, '... but also then if no column would name the branch');
 
 # ---- Protobuf ----
 
@@ -276,7 +278,8 @@ for ([ 'another wire type', bytes_field(1, 'a') . bytes_field(2, 'b'), 'Field "o
 	my ($what, $cell, $detail, $bad) = @$_;
 	declare("jsonb $protobuf", '', '', $cell, $cell);
 	is(rows(q{SELECT bad FROM htable_check_table('t') WHERE column_name = 'e'}), $bad, "$what: $bad bad cells");
-	like(messages_of($db, 'TABLE t'), $detail ? qr/\AWARNING: [^\n]*another type\n[^\n]*$detail(?!.*WARNING)/s : qr/\A\z/,
+	like(messages_of($db, 'TABLE t'),
+		$detail ? qr/\AWARNING: [^\n]*another type\n[^\n]*$detail(?!.*WARNING)/s : qr/\A\z/,
 		'... and ' . ($detail ? 'one' : 'no') . ' warning');
 	is(rows('SELECT count(e) FROM t'), 3, '... and a scan reads them all');
 }
