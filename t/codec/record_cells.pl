@@ -124,9 +124,11 @@ like(read_cells("text encoding 'avro', schema '[$old, $schema]'", "\x0A"), qr/HI
 	'... or that for an array of schemas');
 
 my $objects = "text encoding 'avro', framing 'single_object'";
-my ($of_old) = read_cells("$objects, schema '$old'", "\xC3\x01$fingerprint\2") =~ /not (\w{16}) HINT: .*all schemas/;
-is(read_cells("$objects, schema '$numbered'", map { "\xC3\x01$_\4" } $fingerprint, scalar reverse pack 'H*', $of_old),
-	'2 {"cents":2}', 'each fingerprint is read with its schema');
+my $node = record('Node', next => '["null", "Node"]');
+my ($of_node) = read_cells("$objects, schema '$node'", "\xC3\x01$fingerprint") =~ /not (\w{16}) HINT: .*all schemas/;
+is(read_cells(qq($objects, schema '{"1": $old, "2": $node, "3": "int"}'),
+		map { "\xC3\x01$_\0" } $fingerprint, scalar reverse pack 'H*', $of_node),
+	'0 {"next":null}', 'each fingerprint is read with its schema');
 like(read_cells("$objects, schema '$numbered'", "\xC3\x01" . "\x11" x 8), qr/^22P03 .*fingerprint 1{16}.*HINT/,
 	'... and another one is named');
 like(declare("$_->[0], schema '$_->[1]'", ''), qr/^22023 .*$_->[2]/, "DDL refuses: $_->[2]") for
@@ -159,7 +161,7 @@ my $event = record('Event', what => qq([$deposit, $withdrawal, "null", "long"]),
 my @events = ("\0\2\0", "\2\2\2\2", "\4\0", "\6\2\0");
 my $named = '{"what":{"bank.Deposit":{"cents":1}},"n":null} {"what":{"Withdrawal":{"cents":1}},"n":1}'
 	. ' {"what":null,"n":null} {"what":{"long":1},"n":null}';
-my $once = qr/ [^\n]*union whose branches.*?HINT: [^\n]*union_branch 'named'(?!.*union whose)/s;
+my $once = qr/ [^\n]*union whose branches(?!.*union whose).*HINT: [^\n]*union_branch 'named'/s;
 is(read_cells("text encoding 'avro', schema '$event', union_branch 'named'", @events), $named,
 	'branches are named, except null and optional values');
 is(read_cells("text encoding 'avro', schema '$event'$_", $events[0]), '{"what":{"cents":1},"n":null}',
