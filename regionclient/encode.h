@@ -137,6 +137,20 @@ extern bool rc_json_split(rc_bytes text, rc_json_parts *parts);
 /* Decodes a quoted string into `out`, which has json.len bytes, and points *text there.  Fails for a bad escape. */
 extern bool rc_json_unescape(rc_bytes json, uint8_t *out, rc_bytes *text);
 
+/* A number with thousands separators. */
+typedef struct rc_grouped_number
+{
+	char		decimal;		/* The decimal separator that it has or implies; zero for 1 234. */
+	bool		is_punctuated;	/* Whether points or commas separate the thousands. */
+	bool		is_ambiguous;	/* Whether it can also be a plain fraction, like 1,234. */
+} rc_grouped_number;
+
+/* Returns whether a UTF-8 text, which must not be empty, is such a number. */
+extern bool rc_grouped_number_parse(rc_bytes text, rc_grouped_number *number);
+
+/* Copies a parsed number without its thousands separators to `out`, which has text.len bytes. */
+extern rc_bytes rc_grouped_number_strip(rc_bytes text, const rc_grouped_number *number, uint8_t *out);
+
 #include "encode_phoenix.h"
 
 #endif							/* REGIONCLIENT_ENCODE_H */
