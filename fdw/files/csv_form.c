@@ -1,21 +1,22 @@
 /*
  * csv_form.c
- *		Examines the start of a CSV file: its delimiter, the lines above its header, and its numbers and dates.
+ *		Examines the start of a CSV file for its delimiter and the lines above its header, and announces guesses.
+ *
+ * One rule governs all that is guessed about a file: if the file has a second reading, with other rows or values, that
+ * neither an option nor its content rules out, htable_announce_csv_guess names the option that decides.  Choosing a
+ * reading and proving it are separate steps, so a stricter proof never changes a result.
  *
  * A scan recognizes the header by the columns' names.  IMPORT FOREIGN SCHEMA has no names, and recognizes it by its
- * shape.  In both, a given option always wins, and a line that looks like a record is never skipped.  The reader of
- * records would reject a title with a stray quote, so this file splits lines by itself, and accepts anything.
+ * shape.  In both, a given option always wins.  The reader of records would reject a title with a stray quote, so this
+ * file splits lines by itself, and accepts anything.
  */
 #include "partitions.h"
-
-/* Bytes at the start of a file that are examined. */
-#define EXAMINED_BYTES		(64 * 1024)
 
 /* Number of lines within which the header must stand. */
 #define MAX_EXAMINED_LINES	200
 
-/* Number of records after which a file without local notations is taken to have none, unless it has semicolons. */
-#define MAX_PLAIN_RECORDS	20
+/* Number of lines above the header, other than comments, beyond which they may be a table of any shape. */
+#define MAX_TITLE_LINES		5
 
 /* A line, or the lines of one record, as split at one delimiter. */
 typedef struct LineShape
@@ -27,6 +28,8 @@ typedef struct LineShape
 	int			values;			/* Number of fields that are numbers or dates. */
 	int			names;			/* Number of fields that are names of columns, counted up to Examination.enough. */
 	bool		begins_with_value;	/* Whether the first filled field is a number or a date. */
+	rc_bytes	last_field;
+	bool		has_stray_quote;	/* Whether a field has a quote, but does not begin with one. */
 	bool		is_comment;
 	bool		follows_empty_line;
 	bool		blank_after;	/* Whether a blank follows every delimiter. */
@@ -35,6 +38,7 @@ typedef struct LineShape
 
 typedef struct Examination
 {
+	const HtableFileReadState *read;
 	const HtableFileTable *table;
 	HtableFileTextBuffer *text;
 	HtableCsvForm *form;
@@ -48,8 +52,44 @@ typedef struct HeaderCandidate
 	int			score;			/* The candidate with the highest score wins, and then the earliest. */
 	bool		skips_lines;	/* Whether lines that are not empty stand above it. */
 	bool		is_doubtful;	/* Whether those lines could be records, so that they must not be skipped. */
-	bool		is_unproven;	/* Whether one of them could be the header, which an import must mention. */
+	bool		is_unproven;	/* Whether one of them may still be the header or a record. */
+	bool		skips_comments;	/* Whether they are all comments, unlike the header. */
 } HeaderCandidate;
+
+/* ---- the rule ---- */
+
+void
+htable_announce_csv_guess(const HtableFileReadState *read, HtableCsvGuess guess, const char *detail, const char *hint)
+{
+	static const char *const subjects[] = {
+		[HTABLE_GUESS_HEADER] = "the header",
+		[HTABLE_GUESS_DELIMITER] = "the delimiter",
+		[HTABLE_GUESS_EMPTY_ROWS] = "empty rows",
+		[HTABLE_GUESS_DECIMAL_SEPARATOR] = "numbers"
+	};
+	uint32		bit = 1U << guess;
+
+	if (pg_atomic_fetch_or_u32(&htable_census_of_csv(read->index->census)->announced, bit) & bit)
+		return;
+	ereport(WARNING,
+			(read->entry == NULL ? errmsg("%s of the sampled files may have been misread", subjects[guess]) :
+			 errmsg("%s of file \"%s\" may have been misread", subjects[guess], htable_host_text(read->entry->path)),
+			 errdetail_internal("%s", detail),
+			 errhint("%s", hint)));
+}
+
+void
+htable_announce_empty_row(const HtableFileReadState *read, int nfields)
+{
+	if (nfields > 1)
+		htable_announce_csv_guess(read, HTABLE_GUESS_EMPTY_ROWS, "Lines of only delimiters and blanks are skipped.",
+								  "To read them as rows, set the option null ''.");
+	else if (read->record.len > 0 || read->form->options.null[0] == '\0')
+		htable_announce_csv_guess(read, HTABLE_GUESS_EMPTY_ROWS,
+								  "Blank lines are skipped, but may be values of the file's only column.",
+								  "If fields are never quoted, set the option quote '' to read them as rows. "
+								  "Otherwise quote blank values, write NULL as \\N, and set the option null '\\N'.");
+}
 
 /* ---- lines ---- */
 
@@ -63,9 +103,8 @@ htable_trim_blanks_and_quotes(const char *at, Size len, char quote)
 	return (rc_bytes) {(const uint8 *) at, len};
 }
 
-/* Sets *field to the field at `at`, without blanks and quotes around it, and returns the character that ends it. */
-static const char *
-peek_field(const HtableFileOptions *options, char delimiter, const char *at, rc_bytes *field)
+const char *
+htable_peek_csv_field(const HtableFileOptions *options, char delimiter, const char *at, rc_bytes *field)
 {
 	const char *end = at + strspn(at, delimiter != ' ' ? " " : "");
 	char		quote = options->quote[0];
@@ -86,7 +125,7 @@ peek_field(const HtableFileOptions *options, char delimiter, const char *at, rc_
 static bool
 is_within_examined_text(const HtableFileTextBuffer *text, const char *at)
 {
-	return at < text->end && at < text->at + EXAMINED_BYTES;
+	return at < text->end && at < text->at + HTABLE_CSV_EXAMINED_BYTES;
 }
 
 /* Describes the next line from *at on that has a filled field, and advances *at.  Returns false if there is none. */
@@ -101,12 +140,16 @@ peek_line(const Examination *exam, char delimiter, const char **at, LineShape *l
 							 .follows_empty_line = empty_lines > 0, .blank_after = true, .blank_before = true};
 		do
 		{
+			const char *begin = end + 1;
+			char		quote = exam->form->options.quote[0];
 			rc_bytes	field;
 
-			end = peek_field(&exam->form->options, delimiter, end + 1, &field);
+			end = htable_peek_csv_field(&exam->form->options, delimiter, begin, &field);
+			line->last_field = field;
+			line->has_stray_quote |= begin[strspn(begin, " ")] != quote && memchr(begin, quote, end - begin) != NULL;
 			line->fields++;
 			line->filled += field.len > 0;
-			line->values += field.len > 0 && !(htable_notation_of_text(field) & HTABLE_NOTATION_TEXT);
+			line->values += field.len > 0 && !(htable_notation_of_text(field) & HTABLE_NOTATIONS_IMPORTED_AS_TEXT);
 			line->begins_with_value |= line->filled == 1 && line->values == 1;
 			for (int i = 0; i < exam->table->nfields && line->names < exam->enough; i++)
 				line->names += htable_equal_ignoring_case(field, exam->table->field_names[i]);
@@ -115,14 +158,127 @@ peek_line(const Examination *exam, char delimiter, const char **at, LineShape *l
 		} while (*end == delimiter);
 		*at = end + (end[0] == '\r' && end[1] == '\n') + (end[0] != '\0');
 		if (line->filled > 0)
-			return end < exam->text->at + EXAMINED_BYTES;
+			return end < exam->text->at + HTABLE_CSV_EXAMINED_BYTES;
 	}
 	return false;
 }
 
+/* ---- proofs ---- */
+
+/* Returns the number of fields if the examined lines are a well-formed table under a delimiter, and otherwise 0. */
+static int
+uniform_field_count(const Examination *exam, char delimiter, int min_fields)
+{
+	const char *at = exam->text->at;
+	LineShape	line;
+	int			fields = 0;
+
+	for (int n = 0; n < MAX_EXAMINED_LINES && peek_line(exam, delimiter, &at, &line); n++)
+	{
+		if (line.has_stray_quote || line.fields < min_fields || (n > 0 && line.fields != fields))
+			return 0;
+		fields = line.fields;
+	}
+	return fields;
+}
+
+static bool
+header_has_name(const Examination *exam, const LineShape *header, rc_bytes name)
+{
+	const char *at = header->begin;
+	rc_bytes	field;
+
+	for (int i = 0; i < header->fields && name.len > 0; i++)
+	{
+		at = htable_peek_csv_field(&exam->form->options, header->delimiter, at, &field) + 1;
+		if (htable_equal_ignoring_case(field, name))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether a line above the header has one of the forms that are neither a record nor another header. */
+static bool
+is_proven_title(const Examination *exam, const LineShape *first, const LineShape *line, const LineShape *header,
+				bool is_header_certain)
+{
+	bool		is_sparse = 2 * line->filled <= header->filled;
+	bool		is_prose = (line->blank_after && !header->blank_after) || strncmp(line->begin, "# ", 2) == 0;
+	bool		is_last = line + 1 == header;
+	rc_bytes	start = htable_trim_blanks_and_quotes(line->begin, strcspn(line->begin, HTABLE_USUAL_DELIMITERS "\r\n"),
+													  exam->form->options.quote[0]);
+
+	if (line->begins_with_value || (line > first && isdigit((unsigned char) line->begin[0])))
+		return false;
+	/* A line that fits the table must describe the header, or be a remark above a header that is beyond doubt. */
+	if (line->fields == header->fields && !is_sparse)
+		return (line->is_comment && header_has_name(exam, header, line->last_field)) ||
+			(is_prose && exam->enough > 0 && (line->is_comment || line->values == 0)) ||
+			(is_header_certain && line > first && line->is_comment && line->values == 0);
+	if (line->is_comment)
+		return true;
+	/* An earlier header with its records, as in a log that has gained a column. */
+	if (!is_last && line->values == 0 && header_has_name(exam, header, start))
+		return false;
+	/* A caption, or a label with its value in a separate block. */
+	if (line->filled == 1 || (line->filled == 2 && header->follows_empty_line))
+		return true;
+	/* A sentence or a row of group names, unless it forms a table with the next line. */
+	return (is_prose || (is_sparse && line->values == 0)) &&
+		(is_last || line[1].fields != line->fields || line[1].filled == 1);
+}
+
+/* Judges the lines above a candidate, which is lines[header]. */
+static void
+prove_titles(const Examination *exam, HeaderCandidate *found, const LineShape *lines, int header, bool is_certain)
+{
+	int			titles = 0;
+
+	for (int i = 0; i < header; i++)
+	{
+		titles += !lines[i].is_comment;
+		found->is_unproven |= titles > MAX_TITLE_LINES ||
+			!is_proven_title(exam, lines, &lines[i], &lines[header], is_certain);
+	}
+	found->skips_comments = header > 0 && titles == 0 && !lines[header].is_comment;
+}
+
+/*
+ * Returns whether what seems to be a table below titles may be values that contain its delimiter, such as a column of
+ * notes.  A regular table with numbers rules that out, if it follows a phrase or other files have several columns.
+ */
+static bool
+may_be_values_with_delimiters(const Examination *exam, const LineShape *lines, int header, int n)
+{
+	char		own = exam->form->options.delimiter[0];
+	bool		is_phrase = lines[0].begin[strcspn(lines[0].begin, " \r\n")] == ' ';
+	bool		is_table = exam->read->had_columns || (is_phrase && n - header > 2);
+
+	for (int i = header + 1; i < n; i++)
+		is_table &= lines[i].fields == lines[header].fields && lines[i].values > 0;
+	return header > 0 && lines[0].delimiter != own && !is_table && uniform_field_count(exam, own, 1) > 0;
+}
+
+/* Announces the default comma of a file without a header if another delimiter fits as well. */
+static void
+prove_default_delimiter(const Examination *exam)
+{
+	for (const char *c = ";\t|"; *c != '\0'; c++)
+	{
+		int			fields = uniform_field_count(exam, *c, 2);
+
+		if (fields == 0 || (exam->enough > 0 && uniform_field_count(exam, ',', 2) != fields))
+			continue;
+		exam->form->doubt = psprintf("Set the option delimiter %s, or ',' if that is right.",
+									 htable_format_delimiter(*c));
+		htable_announce_csv_guess(exam->read, HTABLE_GUESS_DELIMITER,
+								  "The lines are split at commas, but another delimiter fits too.", exam->form->doubt);
+	}
+}
+
 /* ---- the header ---- */
 
-/* Returns whether a line above the header is no record: it has another width, is half empty, or has a sentence. */
+/* Returns whether a line above the header may be skipped: it has another width, is half empty, or has a sentence. */
 static bool
 is_title(const LineShape *line, const LineShape *header)
 {
@@ -146,6 +302,7 @@ find_header_by_names(const Examination *exam, char delimiter, LineShape *lines)
 		best = (HeaderCandidate) {lines[n], score, n > 0};
 		for (int i = 0; i < n; i++)
 			best.is_doubtful |= !is_title(&lines[i], &lines[n]);
+		prove_titles(exam, &best, lines, n, score == 2);
 	}
 	return best;
 }
@@ -226,6 +383,8 @@ find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
 			(!is_proven && (lines[i].filled > 1 ||
 							(delimiter != exam->form->options.delimiter[0] && lines[i].fields != width)));
 	}
+	prove_titles(exam, &found, lines, header, header + 1 < n && 2 * lines[header + 1].values > width);
+	found.is_unproven |= may_be_values_with_delimiters(exam, lines, header, n);
 	return found;
 }
 
@@ -265,6 +424,7 @@ go_to_header(const Examination *exam, bool is_delimiter_known)
 	const char *delimiters = psprintf("%c%s", own, HTABLE_USUAL_DELIMITERS);
 	LineShape  *lines = palloc_array(LineShape, MAX_EXAMINED_LINES);
 	HeaderCandidate best = {0};
+	HeaderCandidate rival = {0};	/* The same line under another delimiter. */
 
 	for (const char *c = delimiters; *c != '\0'; c++)
 	{
@@ -278,7 +438,7 @@ go_to_header(const Examination *exam, bool is_delimiter_known)
 			best = found;
 		else if (exam->enough == 0 && found.score > 0 && found.line.begin == best.line.begin &&
 				 *c != best.line.delimiter && found.line.fields >= best.line.fields)
-			exam->form->doubt = hint_for_header(exam, &found);
+			rival = found;
 		if (best.score == 2 && !best.skips_lines)
 			break;
 	}
@@ -289,10 +449,24 @@ go_to_header(const Examination *exam, bool is_delimiter_known)
 		(best.skips_lines && (best.is_doubtful || options->skip_lines_is_given)))
 	{
 		exam->form->doubt = hint_for_header(exam, &best);
+		if (exam->enough == 0 && !options->skip_lines_is_given)
+			htable_announce_csv_guess(exam->read, HTABLE_GUESS_HEADER, "The file can also be read with another header.",
+									  exam->form->doubt);
 		return;
 	}
+	if (rival.line.begin == best.line.begin)
+	{
+		exam->form->doubt = hint_for_header(exam, &rival);
+		htable_announce_csv_guess(exam->read, HTABLE_GUESS_DELIMITER, "Another delimiter fits too.", exam->form->doubt);
+	}
 	if (best.is_unproven)
-		exam->form->doubt = "If the first line is the header, and no title, set the option skip_lines '0'.";
+	{
+		exam->form->doubt = psprintf("If the first line is the header, and no title, set the option skip_lines '0'. %s",
+									 hint_for_header(exam, &best));
+		htable_announce_csv_guess(exam->read, HTABLE_GUESS_HEADER,
+								  "Lines that may be a header or records are skipped as titles.", exam->form->doubt);
+	}
+	exam->form->skips_comments = best.skips_comments;
 	options->delimiter = psprintf("%c", best.line.delimiter);
 	exam->form->blank_after = best.line.blank_after;
 	exam->form->blank_before = best.line.blank_before && best.line.blank_after;
@@ -325,57 +499,26 @@ HtableCsvForm *
 htable_examine_csv_start(const HtableFileReadState *read, HtableFileTextBuffer *text)
 {
 	const HtableFileTable *table = read->table;
-	Examination exam = {table, text, palloc0(sizeof(HtableCsvForm))};
-	bool		names_delimiter;
+	Examination exam = {read, table, text, palloc0(sizeof(HtableCsvForm))};
+	bool		is_delimiter_known;
 
 	exam.form->options = *table->options;
 	for (int i = 0; i < table->nfields && exam.enough < 2; i++)
 		exam.enough += !read->in_path[i] && !htable_column_is_partition_only(table, i);
-	htable_text_read_ahead(text, EXAMINED_BYTES);
+	htable_text_read_ahead(text, HTABLE_CSV_EXAMINED_BYTES);
 	/* A table that needs no field, or that shows whole lines in one column, has nothing to tell a title by. */
 	if (table->rel != NULL && exam.enough < (table->options->header == HTABLE_HEADER_OFF ? 2 : 1))
 		return exam.form;
-	names_delimiter = consume_separator_line(&exam);
-	if (table->options->header != HTABLE_HEADER_OFF)
-		go_to_header(&exam, names_delimiter || table->options->delimiter_is_given);
-	return exam.form;
-}
-
-/* ---- numbers and dates ---- */
-
-void
-htable_examine_csv_values(HtableCsvForm *form, const HtableFileTextBuffer *text, const HtableFileType **types,
-						  int nfields)
-{
-	char		delimiter = form->options.delimiter[0];
-	const char *at = text->at;
-	int			undecided = 0;
-	int			seen = 0;
-
-	/* Stop as soon as the values have shown the default notations. */
-	for (int i = 0; i < nfields; i++)
-		undecided |= types[i] == NULL ? 0 : types[i]->kind == HTABLE_FILE_FRACTION ? HTABLE_NOTATION_POINT :
-			types[i]->kind == HTABLE_FILE_DATE ? HTABLE_NOTATION_YEAR_FIRST : 0;
-	for (int n = 0; is_within_examined_text(text, at); n++)
+	is_delimiter_known = consume_separator_line(&exam) || table->options->delimiter_is_given;
+	if (table->options->header == HTABLE_HEADER_OFF)
 	{
-		int			in_record = 0;
-		int			fields = 0;
-
-		if (!(seen & HTABLE_NOTATIONS_LOCAL) && n > 0 &&
-			((n >= MAX_PLAIN_RECORDS && delimiter != ';') || (seen & undecided) == undecided))
-			break;
-		do
-		{
-			rc_bytes	field;
-
-			at = peek_field(&form->options, delimiter, at + (fields > 0), &field);
-			if (fields < nfields && types[fields] != NULL)
-				in_record |= htable_notation_of_text(field);
-			fields++;
-		} while (*at == delimiter);
-		if (fields == nfields && at < text->at + EXAMINED_BYTES)
-			seen |= in_record;
-		at += strspn(at, "\r\n");
+		if (!is_delimiter_known && table->options->delimiter[0] == ',')
+			prove_default_delimiter(&exam);
 	}
-	htable_adopt_proven_notations(&form->options, seen);
+	else if (table->options->skip_lines > 0 && text->line > 1 && text->at[strspn(text->at, ",;| \t\r\n")] == '\0')
+		htable_announce_csv_guess(read, HTABLE_GUESS_HEADER, "The option \"skip_lines\" skips the whole file.",
+								  "Without the option skip_lines, the header is searched for in each file.");
+	else
+		go_to_header(&exam, is_delimiter_known);
+	return exam.form;
 }

@@ -11,8 +11,6 @@
  */
 #include "files.h"
 
-#include "port/atomics.h"
-
 /* Number of 32-bit words in a bitmap with one bit for each remembered name of a field that no column shows. */
 #define UNUSED_FIELD_BITMAP_WORDS			(HTABLE_MAX_UNUSED_FIELDS / 32)
 
@@ -41,6 +39,7 @@ typedef struct FieldPresence
 
 typedef struct ScanFieldPresence
 {
+	HtableCsvCensus csv;
 	UnusedField unused[HTABLE_MAX_UNUSED_FIELDS];
 	FieldPresence	names[FLEXIBLE_ARRAY_MEMBER];
 } ScanFieldPresence;
@@ -116,6 +115,12 @@ htable_move_field_counts_to_dsm(HtableFileCensus *census, void *memory)
 }
 
 /* ---- gathering ---- */
+
+HtableCsvCensus *
+htable_census_of_csv(HtableFileCensus *census)
+{
+	return &census->tally->csv;
+}
 
 void
 htable_mark_field_present(HtableFieldIndex *index, int name_index)

@@ -38,7 +38,6 @@ typedef struct FileImport
 	/* The delimiter and the lines above the header of the sampled CSV files: 0 before the first, -1 if they differ. */
 	int			delimiter;
 	int			skip_lines;
-	bool		has_warned;		/* Whether a doubt about a CSV file's header has been reported. */
 } FileImport;
 
 /* ---- types ---- */
@@ -121,7 +120,7 @@ widen_field(HtableFileField *field, const HtableFileField *found)
 		field->typmod = !OidIsValid(field->typid) || (field->typid == found->typid && field->typmod == found->typmod) ?
 			found->typmod : -1;
 	field->typid = type_covering_both(field->typid, found->typid);
-	field->notations |= found->notations;
+	htable_tally_notation(&field->notations, found->notations.seen);
 	field->has_nonfinite |= found->has_nonfinite;
 }
 
@@ -344,27 +343,20 @@ check_csv_delimiter_and_header(FileImport *import, const HtableFileReadState *re
 							  "or header 'on' if this is a name.",
 							  psprintf("header of file \"%s\" has the value \"%s\"",
 									   path, htable_excerpt_for_message(fields[i])));
+		if ((htable_notation_of_text(fields[i]) & ~(HTABLE_NOTATION_TEXT | HTABLE_NOTATION_YEAR_FIRST)) &&
+			!has_table_option(import, "header"))
+			htable_announce_csv_guess(read, HTABLE_GUESS_HEADER, "The header has a number or a date.",
+									  "Set the option header 'off' if the line is a record, and otherwise 'on'.");
 		for (int j = 0; j < i && fields[i].len > 0; j++)
 		{
 			if (rc_bytes_equal(fields[i], fields[j]))
 				htable_file_value_error(NULL, ERRCODE_AMBIGUOUS_COLUMN,
-								  "With the options header 'off' and skip_lines '1', fields match columns by position.",
+								  "Set the option header 'off' to match fields by position. "
+								  "Add skip_lines '1' only if the line is a header, and no record.",
 								  psprintf("header of file \"%s\" has the name \"%s\" twice",
 										   path, htable_excerpt_for_message(fields[i])));
 		}
 	}
-}
-
-/* Warns once that the imported columns may stem from a wrong line or delimiter. */
-static void
-warn_of_doubtful_header(FileImport *import, const HtableFileReadState *read, const char *detail, const char *hint)
-{
-	if (!import->has_warned)
-		ereport(WARNING,
-				(errmsg("the header of file \"%s\" may have been misread", htable_host_text(read->entry->path)),
-				 errdetail_internal("%s", detail),
-				 errhint("%s", hint)));
-	import->has_warned = true;
 }
 
 static void
@@ -372,11 +364,11 @@ note_form_of_csv_file(FileImport *import, const HtableFileReadState *read)
 {
 	const HtableFileOptions *found = &read->form->options;
 	bool		is_first = import->delimiter == 0;
+	/* A fixed number would skip records of a later file with fewer comments, or with neither "sep=" nor a header. */
+	bool		may_vary = read->form->skips_comments || (read->names == NULL && read->ntexts > 1);
 
 	import->delimiter = is_first || import->delimiter == found->delimiter[0] ? found->delimiter[0] : -1;
-	import->skip_lines = is_first || import->skip_lines == found->skip_lines ? found->skip_lines : -1;
-	if (read->form->doubt != NULL && !found->skip_lines_is_given && read->error == NULL)
-		warn_of_doubtful_header(import, read, "The file can also be read with another header.", read->form->doubt);
+	import->skip_lines = !may_vary && (is_first || import->skip_lines == found->skip_lines) ? found->skip_lines : -1;
 }
 
 static void
@@ -394,10 +386,11 @@ add_csv_fields(FileImport *import, const HtableFileReadState *read, bool is_firs
 
 		/* A first field without a name is the index that pandas writes. */
 		if (name.len == 0 && text.len > 0 && i > 0 && !import->table.options->skip_lines_is_given)
-			warn_of_doubtful_header(import, read, "A field without a name has values, and gets no column.",
-									"If the line is a title, set the option \"skip_lines\".");
+			htable_announce_csv_guess(read, HTABLE_GUESS_HEADER,
+									  "A field without a name has values, and gets no column.",
+									  "If the line is a title, set the option \"skip_lines\".");
 		add_or_widen_field(import, (HtableFileField) {name, infer_type_of_csv_field(import, text), -1,
-													  .notations = htable_notation_of_text(text)});
+													  .notations.seen = htable_notation_of_text(text)});
 	}
 }
 
@@ -413,37 +406,22 @@ declare_found_option(FileImport *import, char *name, const char *value)
 }
 
 /*
- * Declares the decimal comma and the date order that the columns without other text prove.  Returns whether there is
+ * Declares the decimal comma and the date order that the columns without other text suggest.  Returns whether there is
  * either, so that the types must be inferred again.
  */
 static bool
-declare_proven_notations(FileImport *import)
+declare_found_notations(FileImport *import, const HtableFileRows *rows)
 {
 	HtableFileOptions found = *import->table.options;
 	int			declared = list_length(import->table_options);
-	int			seen = 0;
-	ListCell   *lc;
+	uint64		position;
 
-	foreach(lc, import->fields)
-	{
-		int			notations = ((HtableFileField *) lfirst(lc))->notations;
-
-		seen |= notations & HTABLE_NOTATION_TEXT ? 0 : notations;
-	}
 	found.delimiter = import->delimiter > 0 ? psprintf("%c", import->delimiter) : found.delimiter;
-	htable_adopt_proven_notations(&found, seen);
+	htable_adopt_notations_of_fields(htable_file_rows_read_state(rows, &position), &found, import->fields);
 	if (found.decimal_separator[0] != import->table.options->decimal_separator[0])
 		declare_found_option(import, "decimal_separator", found.decimal_separator);
-	else if ((seen & HTABLE_NOTATION_ANY_COMMA) && !found.decimal_separator_is_given)
-		ereport(NOTICE,
-				(errmsg("numbers with a comma are declared as text, since the sample proves no decimal comma"),
-				 errhint("If the files have one, set the option decimal_separator ','.")));
 	if (found.date_order != import->table.options->date_order)
 		declare_found_option(import, "date_order", found.date_order == HTABLE_DATES_DMY ? "dmy" : "mdy");
-	else if ((seen & HTABLE_NOTATION_YEAR_LAST) && !found.date_order_is_given)
-		ereport(NOTICE,
-				(errmsg("dates that end with the year are declared as text, since the sample proves no order"),
-				 errhint("Set the option date_order to 'dmy' or 'mdy'.")));
 	return list_length(import->table_options) > declared;
 }
 
@@ -636,9 +614,8 @@ add_fields_of_avro_header(FileImport *import, HtableFileRows *rows)
 }
 
 static void
-sample_files(FileImport *import, List *files)
+sample_files(FileImport *import, HtableFileRows *rows, List *files)
 {
-	HtableFileRows *rows = htable_file_rows_create(&import->table, import->storage);
 	int			n = list_length(files);
 	int			left = import->options->sample_rows;
 
@@ -663,10 +640,11 @@ static void
 infer_fields_from_files(FileImport *import)
 {
 	List	   *files = htable_file_list(import->storage, import->table.options->path, NULL);
+	HtableFileRows *rows = htable_file_rows_create(&import->table, import->storage);
 
-	sample_files(import, files);
-	if (declare_proven_notations(import))
-		sample_files(import, files);
+	sample_files(import, rows, files);
+	if (declare_found_notations(import, rows))
+		sample_files(import, rows, files);
 	add_partition_key_columns(import, files);
 	declare_common_form(import);
 }

@@ -27,6 +27,9 @@
 /* Significant digits of printf's %g, which awk uses. */
 #define PRINTF_G_SIGNIFICANT_DIGITS		6
 
+#define UNPROVEN_THOUSANDS_HINT \
+	"Thousands separators are read only where a CSV file proves them; otherwise declare text, and use to_number."
+
 /* ---- faults ---- */
 
 char *
@@ -180,23 +183,41 @@ report_invalid_value(const HtableFileType *type, rc_bytes text, int sqlerrcode, 
 									  format_type_be(type->base), htable_excerpt_for_message(text), why));
 }
 
-/* Checks a number against the option "decimal_separator", and replaces a decimal comma by a point. */
+/* Returns whether a number needs neither rewriting nor proof if the decimal separator is a point. */
+static inline bool
+is_plain_number(const HtableFileType *type, rc_bytes text)
+{
+	for (Size i = 0; i < text.len; i++)
+	{
+		if (text.data[i] < '-' || text.data[i] > '9')
+			return false;
+	}
+	return type->csv == NULL || type->csv->is_checked || text.len < strlen("1.234") || text.data[text.len - 4] != '.';
+}
+
+/* Checks a number against the option "decimal_separator", and rewrites it in PostgreSQL's notation. */
 static bool
 normalize_decimal_separator(const HtableFileType *type, rc_bytes *text, HtableBadValue *bad)
 {
 	bool		wants_comma = type->options->decimal_separator[0] == ',';
-	const uint8 *comma = memchr(text->data, ',', text->len);
+	const uint8 *comma;
 	uint8	   *copy;
+	rc_grouped_number number;
 
+	if (likely(!wants_comma && is_plain_number(type, *text)))
+		return true;
+	if (type->csv != NULL && rc_grouped_number_parse(*text, &number))
+		*text = htable_read_grouped_number(type, *text, &number);
+	comma = memchr(text->data, ',', text->len);
 	if (comma != NULL && !wants_comma)
 		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a comma",
 									"If it is a decimal comma, set the option \"decimal_separator\" to \",\". "
-									"Read numbers with thousands separators as text, and use to_number.", bad);
+									UNPROVEN_THOUSANDS_HINT, bad);
 	if (wants_comma && memchr(text->data, '.', text->len) != NULL)
 		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a point",
 									"The option \"decimal_separator\", or the start of the file, "
 									"gives a decimal comma. "
-									"Read numbers with thousands separators as text, and use to_number.", bad);
+									UNPROVEN_THOUSANDS_HINT, bad);
 	if (comma == NULL)
 		return true;
 	copy = unconstify(uint8 *, htable_bytes_copy(*text).data);
@@ -589,6 +610,7 @@ htable_notation_of_text(rc_bytes text)
 	Size		fraction = count_digits_at(text, sign + whole + 1);
 	Size		year_at = offset_of_third_date_field(text, 0);
 	bool		may_group;
+	rc_grouped_number number;
 
 	if (sign + whole == text.len)
 		return whole > 0 || text.len == 0 ? 0 : HTABLE_NOTATION_TEXT;
@@ -604,26 +626,22 @@ htable_notation_of_text(rc_bytes text)
 	}
 	if (sign == 0 && whole == 4 && text.data[whole] == '-' && fraction == 2)
 		return HTABLE_NOTATION_YEAR_FIRST;
+	if (rc_grouped_number_parse(text, &number) && !number.is_ambiguous)
+		return HTABLE_NOTATION_GROUPED | (number.is_punctuated ? HTABLE_NOTATION_PUNCTUATED : 0) |
+			(number.decimal == '.' ? HTABLE_NOTATION_GROUPED_POINT : 0) |
+			(number.decimal == ',' ? HTABLE_NOTATION_GROUPED_COMMA : 0);
 	if (whole == 0 || fraction == 0 || sign + whole + 1 + fraction != text.len)
 		return HTABLE_NOTATION_TEXT;
 	may_group = fraction == 3 && whole <= 3 && text.data[sign] != '0';
 	if (text.data[sign + whole] == ',')
-		return HTABLE_NOTATION_ANY_COMMA | (may_group ? 0 : HTABLE_NOTATION_COMMA);
+	{
+		bool		is_no_list = (fraction > 1 && text.data[sign + whole + 1] == '0') || (sign && text.data[1] == '0');
+
+		return may_group ? HTABLE_NOTATION_ANY_COMMA :
+			HTABLE_NOTATION_ANY_COMMA | HTABLE_NOTATION_COMMA | (is_no_list ? HTABLE_NOTATION_NO_LIST : 0);
+	}
 	return text.data[sign + whole] != '.' ? HTABLE_NOTATION_TEXT :
 		HTABLE_NOTATION_ANY_POINT | (may_group ? 0 : HTABLE_NOTATION_POINT);
-}
-
-void
-htable_adopt_proven_notations(HtableFileOptions *options, int seen)
-{
-	int			order = seen & (HTABLE_NOTATION_DAY_FIRST | HTABLE_NOTATION_MONTH_FIRST);
-	/* Programs that separate thousands by points do not separate fields by commas. */
-	int			point = options->delimiter[0] == ',' ? HTABLE_NOTATION_ANY_POINT : HTABLE_NOTATION_POINT;
-
-	if (!options->decimal_separator_is_given && (seen & HTABLE_NOTATION_COMMA) && !(seen & point))
-		options->decimal_separator = ",";
-	if (!options->date_order_is_given && (order == HTABLE_NOTATION_DAY_FIRST || order == HTABLE_NOTATION_MONTH_FIRST))
-		options->date_order = order == HTABLE_NOTATION_DAY_FIRST ? HTABLE_DATES_DMY : HTABLE_DATES_MDY;
 }
 
 /* ---- all types ---- */

@@ -16,6 +16,7 @@
 #include <locale.h>
 
 #include "access/parallel.h"
+#include "port/atomics.h"
 
 /* ---- file_fields.c: which field a column shows ---- */
 
@@ -87,6 +88,15 @@ typedef enum HtableFileTypeKind
 	HTABLE_FILE_OTHER
 } HtableFileTypeKind;
 
+/* What csv_notation.c knows about a column of numbers in the open CSV file. */
+typedef struct HtableCsvNumbers
+{
+	struct CsvSample *sample;
+	int			field;
+	int			seen;			/* The notations of the grouped numbers read so far. */
+	bool		is_checked;		/* Whether the decimal separator has been proved or announced. */
+} HtableCsvNumbers;
+
 /* Type of a column, or of an array element, range bound or composite attribute within it. */
 typedef struct HtableFileType
 {
@@ -95,6 +105,7 @@ typedef struct HtableFileType
 	int32		base_typmod;
 	HtableCodec *codec;			/* Codec of the type in the encoding "text". */
 	const HtableFileOptions *options;
+	HtableCsvNumbers *csv;		/* NULL unless the type is that of a field of a CSV file. */
 
 	/* Element type of an array or range, or the attribute types of a composite type (NULL for dropped attributes). */
 	struct HtableFileType **parts;
@@ -137,15 +148,18 @@ typedef enum HtableNotation
 	HTABLE_NOTATION_YEAR_LAST = 1 << 5,
 	HTABLE_NOTATION_DAY_FIRST = 1 << 6,	/* The year is last, and the first number cannot be a month. */
 	HTABLE_NOTATION_MONTH_FIRST = 1 << 7,	/* The year is last, and the second number cannot be a month. */
-	HTABLE_NOTATION_ANY_POINT = 1 << 8
+	HTABLE_NOTATION_ANY_POINT = 1 << 8,
+	HTABLE_NOTATION_NO_LIST = 1 << 9,	/* A decimal comma that cannot separate two integers, as in 7,05 or -0,5. */
+	HTABLE_NOTATION_GROUPED = 1 << 10,	/* Unambiguous thousands separators.  The following bits describe them. */
+	HTABLE_NOTATION_PUNCTUATED = 1 << 11,	/* They are points or commas. */
+	HTABLE_NOTATION_GROUPED_POINT = 1 << 12,	/* The number has or implies a decimal point. */
+	HTABLE_NOTATION_GROUPED_COMMA = 1 << 13	/* The number has or implies a decimal comma. */
 } HtableNotation;
 
-#define HTABLE_NOTATIONS_LOCAL	(HTABLE_NOTATION_ANY_COMMA | HTABLE_NOTATION_YEAR_LAST)
+#define HTABLE_NOTATIONS_LOCAL	(HTABLE_NOTATION_ANY_COMMA | HTABLE_NOTATION_GROUPED_COMMA | HTABLE_NOTATION_YEAR_LAST)
+#define HTABLE_NOTATIONS_IMPORTED_AS_TEXT	(HTABLE_NOTATION_TEXT | HTABLE_NOTATION_GROUPED)
 
 extern int	htable_notation_of_text(rc_bytes text);
-
-/* Sets the decimal separator and the date order, unless they are given, if the notations `seen` prove them. */
-extern void htable_adopt_proven_notations(HtableFileOptions *options, int seen);
 
 /*
  * Fails if an array element or composite attribute is NULL although its domain forbids that: fills *bad and returns
@@ -277,6 +291,15 @@ extern void htable_check_any_field_matches(HtableFieldIndex *index);
 extern void htable_field_census_end_file(HtableFileCensus *census, bool is_whole);
 extern void htable_warn_of_missing_fields(const HtableFileCensus *census);
 
+/* What all processes of a scan know about its CSV files. */
+typedef struct HtableCsvCensus
+{
+	pg_atomic_uint32 announced;	/* A bit for each HtableCsvGuess that needs no further warning. */
+	pg_atomic_uint32 notations;	/* State of csv_notation.c. */
+} HtableCsvCensus;
+
+extern HtableCsvCensus *htable_census_of_csv(HtableFileCensus *census);
+
 /* Returns the bytes of shared memory that htable_move_field_counts_to_dsm needs. */
 extern Size htable_field_census_shared_size(const HtableFileCensus *census);
 /*
@@ -368,6 +391,7 @@ typedef struct HtableCsvForm
 	HtableFileOptions options;	/* The table's options, with what the file shows in place of defaults. */
 	bool		blank_after;	/* Whether a blank after a delimiter is no data. */
 	bool		blank_before;	/* Whether a blank before a delimiter is no data. */
+	bool		skips_comments;	/* Whether the lines above the header are all comments, unlike the header. */
 	const char *doubt;			/* Hint that names another possible header or delimiter, or NULL. */
 } HtableCsvForm;
 
@@ -392,7 +416,8 @@ typedef struct HtableFileReadState
 	int			ntexts;
 	rc_bytes   *names;
 	rc_bytes   *texts;
-	const HtableCsvForm *form;
+	HtableCsvForm *form;
+	bool		had_columns;	/* Whether an earlier CSV file had several fields. */
 
 	/* State for filling columns from partition directories, such as "dt=2026-01-01/". */
 	bool	   *in_path;		/* Per column of table->fields: whether a partition directory has its name. */
@@ -539,6 +564,27 @@ extern int64 htable_text_count_lines(const char *at, const char *end);
 
 /* ---- csv_form.c: the form of a CSV file ---- */
 
+/* Bytes at the start of a file that are examined. */
+#define HTABLE_CSV_EXAMINED_BYTES	(64 * 1024)
+
+typedef enum HtableCsvGuess
+{
+	HTABLE_GUESS_HEADER,
+	HTABLE_GUESS_DELIMITER,
+	HTABLE_GUESS_EMPTY_ROWS,
+	HTABLE_GUESS_DECIMAL_SEPARATOR
+} HtableCsvGuess;
+
+/* Warns of an unproven guess, once for each scan or import.  The hint must name the option that settles it. */
+extern void htable_announce_csv_guess(const HtableFileReadState *read, HtableCsvGuess guess, const char *detail,
+									  const char *hint);
+
+/* Announces that read->record, a line without values, is skipped although it has as many fields as a record. */
+extern void htable_announce_empty_row(const HtableFileReadState *read, int nfields);
+
+/* Sets *field to the field at `at`, without blanks and quotes around it, and returns the character that ends it. */
+extern const char *htable_peek_csv_field(const HtableFileOptions *options, char delimiter, const char *at,
+										 rc_bytes *field);
 extern rc_bytes htable_trim_blanks_and_quotes(const char *at, Size len, char quote);
 
 /* Returns a delimiter as an SQL literal, for a message. */
@@ -547,12 +593,30 @@ extern char *htable_format_delimiter(char delimiter);
 /* Finds the delimiter and the header of a newly opened file, and consumes the lines above the header. */
 extern HtableCsvForm *htable_examine_csv_start(const HtableFileReadState *read, HtableFileTextBuffer *text);
 
+/* ---- csv_notation.c: the numbers and dates of a CSV file ---- */
+
+/* The notations of one field in a sample. */
+typedef struct HtableNotationTally
+{
+	int			seen;			/* HtableNotation bits. */
+	int			decimal_commas;	/* Number of values like 19,25. */
+	int			ambiguous_commas;	/* Number of values like 1,234. */
+} HtableNotationTally;
+
+extern void htable_tally_notation(HtableNotationTally *tally, int notation);
+
 /*
- * Finds the decimal separator and the date order in the next records, without consuming them.  `types` has an element
- * for each of a record's fields, which is NULL unless the field is read as a number or a date.
+ * Finds the decimal separator and the date order in the next records, which have `nfields` fields, without consuming
+ * them.  `types` and `sources` give each column's type and field; types of numbers and dates are replaced by copies.
  */
-extern void htable_examine_csv_values(HtableCsvForm *form, const HtableFileTextBuffer *text,
-									  const HtableFileType **types, int nfields);
+extern void htable_examine_csv_values(const HtableFileReadState *read, const HtableFileTextBuffer *text,
+									  HtableFileType **types, const int *sources, int nfields);
+
+/* Returns a number without its thousands separators if the file proves them, and otherwise unchanged. */
+extern rc_bytes htable_read_grouped_number(const HtableFileType *type, rc_bytes text, const rc_grouped_number *number);
+
+/* Sets the notations that an import's HtableFileFields suggest, and tells the user what they leave open. */
+extern void htable_adopt_notations_of_fields(const HtableFileReadState *read, HtableFileOptions *options, List *fields);
 
 /* ---- read_avro.c, for IMPORT FOREIGN SCHEMA ---- */
 
@@ -564,7 +628,7 @@ typedef struct HtableFileField
 	bool		is_partition;
 
 	/* State of file_import.c. */
-	int			notations;		/* The HtableNotations of the sampled CSV fields. */
+	HtableNotationTally notations;
 	bool		has_nonfinite;	/* Whether a sampled JSON value has NaN or an infinity, which jsonb lacks. */
 	struct HtableFileField *first_spelling; /* First field whose name differs at most in letter case. */
 	/* In that first field: the last record that had one of the spellings, and which. */

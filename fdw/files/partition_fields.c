@@ -83,6 +83,8 @@ htable_sample_partition_fields(const HtableFileTable *table, HtableFileStorage *
 	}
 	rows = htable_file_rows_create(&copy, storage);
 	read = unconstify(HtableFileReadState *, htable_file_rows_read_state(rows, &position));
+	/* Guesses are announced by the scan, which may not read this file at all. */
+	pg_atomic_write_u32(&htable_census_of_csv(read->index->census)->announced, PG_UINT32_MAX);
 	htable_file_rows_open(rows, file, 0, 1);
 	read->supplies = NIL;
 	for (int n = 0; n < max_records && htable_file_rows_next(rows, values, nulls); n++)

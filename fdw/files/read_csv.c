@@ -195,6 +195,18 @@ is_blank_line(const CsvReader *reader, rc_bytes line)
 	return line.len == 0;
 }
 
+/* Returns whether the current record is skipped as a blank line.  In unquoted text of one column, that is a value. */
+static bool
+skip_if_blank(const HtableFileReadState *read, const CsvReader *reader)
+{
+	if (likely(!is_blank_line(reader, read->record)) ||
+		(reader->nfields == 1 && (reader->options->quote[0] == '\0' || reader->options->may_be_hive)))
+		return false;
+	if (split_record_into_fields(reader, read->record, NULL, 0) == reader->nfields)
+		htable_announce_empty_row(read, reader->nfields);
+	return true;
+}
+
 /* Returns whether a line with Hive's delimiter has a field that begins with a quote, and an odd number of quotes. */
 static bool
 hive_line_has_unclosed_quote(rc_bytes line)
@@ -241,8 +253,7 @@ consume_next_record(HtableFileReadState *read, CsvReader *reader)
 					(errmsg("a quote that may open a field of several lines is read as data"),
 					 errhint("Set the option quote '' if fields are never quoted, as in Hive's text, "
 							 "and otherwise quote '\"'.")));
-	} while (is_blank_line(reader, read->record) &&
-			 !(reader->nfields == 1 && (reader->options->quote[0] == '\0' || reader->options->may_be_hive)));
+	} while (skip_if_blank(read, reader));
 	return true;
 }
 
@@ -334,10 +345,31 @@ set_required_field_count(HtableFileReadState *read, CsvReader *reader)
 
 /* ---- the header ---- */
 
+/* Returns a hint that names another delimiter if that, unlike the file's, stands beside a stray quote; or NULL. */
+static const char *
+hint_for_delimiter_beside_quote(const HtableFileReadState *read, const CsvReader *reader)
+{
+	char		quote = reader->options->quote[0];
+	const char *hint = NULL;
+
+	for (const char *c = usual_delimiters; *c != '\0' && reader->quote_error != NULL; c++)
+	{
+		if (memmem(read->record.data, read->record.len, (char[]) {quote, *c}, 2) == NULL &&
+			memmem(read->record.data, read->record.len, (char[]) {*c, quote}, 2) == NULL)
+			continue;
+		if (*c == reader->options->delimiter[0] || *c == '\x01')
+			return NULL;
+		hint = psprintf("Set the option delimiter %s.", htable_format_delimiter(*c));
+	}
+	return hint;
+}
+
 static void
 raise_invalid_header_error(HtableFileReadState *read, CsvReader *reader, const char *why)
 {
-	const char *hint = reader->form->doubt != NULL ? reader->form->doubt :
+	const char *doubt = reader->form->doubt != NULL ? reader->form->doubt :
+		hint_for_delimiter_beside_quote(read, reader);
+	const char *hint = doubt != NULL ? doubt :
 		memchr(read->record.data, '\x01', read->record.len) != NULL ? HTABLE_HIVE_TEXT_OPTIONS_HINT :
 		"If the file has no header, set the option header 'off'. "
 		"If its names differ from the columns', give them in the columns' option \"column\".";
@@ -490,27 +522,6 @@ init_positional_matching(HtableFileReadState *read, CsvReader *reader)
 		match_columns_by_position(read, reader, n, true);
 }
 
-/* Gives the columns of numbers and dates the decimal separator and the date order that the file's start proves. */
-static void
-adopt_notations_of_file(const HtableFileTable *table, CsvReader *reader)
-{
-	const HtableFileType **field_types = palloc0_array(const HtableFileType *, Max(reader->nfields, 0));
-
-	reader->types = palloc_array(HtableFileType *, table->nfields);
-	for (int i = 0; i < table->nfields; i++)
-	{
-		HtableFileType *type = reader->types[i] = table->fields[i].type;
-
-		if (type->kind != HTABLE_FILE_INTEGER && type->kind != HTABLE_FILE_FRACTION && type->kind != HTABLE_FILE_DATE)
-			continue;
-		reader->types[i] = memcpy(palloc(sizeof(HtableFileType)), type, sizeof(HtableFileType));
-		reader->types[i]->options = reader->options;
-		if (reader->nfields > 0 && reader->sources[i] >= 0)
-			field_types[reader->sources[i]] = type;
-	}
-	htable_examine_csv_values(reader->form, reader->text, field_types, reader->nfields);
-}
-
 static void *
 csv_begin(HtableFileReadState *read)
 {
@@ -540,7 +551,12 @@ csv_begin(HtableFileReadState *read)
 		read_csv_header(read, reader);
 	else if (table->nfields > 0)
 		init_positional_matching(read, reader);
-	adopt_notations_of_file(table, reader);
+	reader->types = palloc_array(HtableFileType *, table->nfields);
+	for (int i = 0; i < table->nfields; i++)
+		reader->types[i] = table->fields[i].type;
+	if (reader->nfields > 0)
+		htable_examine_csv_values(read, reader->text, reader->types, reader->sources, reader->nfields);
+	read->had_columns |= reader->nfields > 1;
 	return reader;
 }
 
@@ -559,7 +575,7 @@ hint_for_other_delimiter(const HtableFileReadState *read, const CsvReader *reade
 			count_character((const char *) read->record.data, read->record.len, *delimiter) + 1 == reader->nfields)
 			return psprintf("Set the option delimiter %s.", htable_format_delimiter(*delimiter));
 	}
-	return NULL;
+	return reader->header.len == 0 && read->number == 1 ? hint_for_delimiter_beside_quote(read, reader) : NULL;
 }
 
 static void

@@ -27,7 +27,7 @@ sub told
 	local $SIG{__WARN__} = sub { push @messages, grep { !/does not exist, skipping/ } @_ };
 	local $db->{PrintWarn} = 1;
 	my $outcome = $lake->outcome("DROP FOREIGN TABLE IF EXISTS arrived; $query");
-	return join(' ', $outcome, @messages) =~ s/\n/ /gr =~ s/ +\z//r;
+	return join(' ', $outcome, @messages) =~ s/\n(?: (?=WARNING))?/ /gr =~ s/ +\z//r;
 }
 
 # These two read a file, or with a hash of files their directory.
@@ -102,20 +102,32 @@ sub file_with
 		map { ($line->(@$_[ 0, 1 ], $_->[2] =~ s/\./$form{decimal}/r, $_->[3] && $date->($_->[3])), @empty) } @records;
 }
 
+# Returns what a form must give.  Empty rows may be rows of NULLs, so the import and the scan each warn of them.
+sub expected
+{
+	my ($statements, %form) = @_;
+	my $warning = ' WARNING:  empty rows of file "a.csv" may have been misread DETAIL:  Lines of only delimiters and'
+		. " blanks are skipped. HINT:  To read them as rows, set the option null ''.";
+	return $clean . ($form{empty_rows} ? $warning x $statements : '');
+}
+
 for my $trait (sort keys %traits)
 {
 	for my $value (@{ $traits{$trait} })
 	{
 		my $shown = $value =~ s/([^ -~])/sprintf '\\x%02x', ord $1/ger;
-		is(declared(file_with($trait => $value), $columns), $clean, "declared, $trait '$shown'");
-		is(imported(file_with($trait => $value)), $clean, "imported, $trait '$shown'");
+		my %form = ($trait => $value);
+		is(declared(file_with(%form), $columns), expected(1, %form), "declared, $trait '$shown'");
+		is(imported(file_with(%form)), expected(2, %form), "imported, $trait '$shown'");
 	}
 }
 my @wrong;
 for (1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000))
 {
-	my $file = file_with(map { $_ => (shuffle @{ $traits{$_} })[0] } sort keys %traits);
-	push @wrong, map { "$file gives $_" } grep { $_ ne $clean } declared($file, $columns), imported($file);
+	my %form = map { $_ => (shuffle @{ $traits{$_} })[0] } sort keys %traits;
+	my $file = file_with(%form);
+	my @got = (declared($file, $columns), imported($file));
+	push @wrong, map { "$file gives $got[$_]" } grep { $got[$_] ne expected($_ + 1, %form) } 0, 1;
 }
 is($wrong[0], undef, 'random combinations give the clean rows, both declared and imported');
 
@@ -192,6 +204,156 @@ for (
 {
 	like(imported($_->[1]), $_->[2], "imported: $_->[0]");
 }
+
+# ---- a guess is proved or announced ----
+
+my $wide = "id,name,age\n" . "4,d,30\n" x 9;
+for (
+	[ 'an earlier header with records', "id,name\n1,a\n2,b\n3,c\n" ],
+	[ 'one earlier record of text', "name,city\nAl,Rome\n\n" ],
+	[ 'records of one field', "name\nAl\n" ],
+	[ 'records without a header', "Al,20\nBo,25\n" ],
+	[ 'a wider record', "a,b,c,d\n\n" ],
+	[ 'records with another delimiter', "no;city\n1;Rome\n" ],
+	[ 'a record that begins with #', "#1,a,20\n" ],
+	[ 'many lines', "Al\n" x 6 ])
+{
+	my ($what, $above) = @$_;
+	like($_, qr/skip_lines '/, "not dropped silently: $what")
+		for declared($above . $wide, 'id int, age int'), imported($above . $wide);
+}
+is(declared("id,name\n1,a\nid,name,age\n4,d,30\n", 'id int, age int', "skip_lines '2'"), '4|30',
+	'skip_lines settles the header');
+for ("#name,city,age\nAl,Rome,NA\nBo,Oslo,30\n", "name, city, zip\nAl,London,SW1\nBo,Oslo,1234\n",
+	"note\nfirst\n\ncall back; urgent\n", "note\na;b\n1;2\n")
+{
+	like(imported($_), qr/WARNING.*skip_lines '0'/, 'a header that is skipped as a title is announced');
+	like(imported($_, "skip_lines '0'", 'SELECT count(*) FROM arrived'), qr/^2\b(?!.*skip_lines)/,
+		'... and can be kept');
+}
+like(imported("# people\n#name,city,age\nAl,Rome,NA\nBo,Oslo,30\n"), qr/WARNING.*skip_lines/,
+	'... also below a comment');
+is(imported("Sales 2026\nid;name\n1;a\n2;b\n"), '1|a 2|b', 'a phrase above a regular table is a title');
+like(imported(qq(Rent,"1,234.50"\nFood,7\n)), qr/WARNING.*header 'off'/, 'a record taken as the header is announced');
+like(imported("a,a\nb,c\n"), qr/^42702 .*skip_lines '1' only if/, 'repeated names may be a record');
+
+is(imported("# a\n# b\n# c\n# d\nid,level\n1,20\n", '', $options_of_table), '', 'IMPORT does not count comments');
+like(imported("sep=;\n1;a\n", "header 'off'", $options_of_table), qr/delimiter=;\z/, '... or sep= above records');
+like(declared("# a\nid,name\n2,b\n", $two, "skip_lines '4'"), qr/WARNING.*"skip_lines" skips the whole file/,
+	'a file does not vanish silently');
+is(declared('', $two, "skip_lines '4'") . declared("id,name\n", $two, "skip_lines '1', header 'off'"), '',
+	'... but may have no records');
+
+my $bank = "Rent;-500,00\nFood;-7,50\n";
+like($_, qr/WARNING.*option delimiter ';'/, 'without a header, a second delimiter that fits is announced')
+	for imported($bank, "header 'off'", 'SELECT'), imported("x\n$bank", "header 'off', skip_lines '1'", 'SELECT'),
+	declared($bank, $two, "header 'off'");
+is(imported($bank, "header 'off', delimiter ';'"), 'Rent|-500.00 Food|-7.50', '... unless one is given');
+is(imported(qq(1,"a;b"\n), "header 'off'"), '1|a;b', '... or quoted');
+like($_, qr/^22P04 .*HINT: Set the option delimiter ';'/, 'a quote beside another delimiter names that')
+	for declared(qq("a";"b"\n), $two), imported(qq("a";"b"\n"c"\n), "header 'off'");
+
+like(declared($_, $two), qr/^1\|a WARNING(?!.*WARNING).*option null ''/, 'rows of NULLs or blanks are announced once')
+	for "id,name\n,\n,\n1,a\n", "id,name\n1,a\n,\n", "id,name\n , \n1,a\n";
+is(declared("id,name\n\n,,,\n1,a\n\n", $two), '1|a', '... unlike lines that cannot be records');
+like(declared("id\n\n1\n", 'id int'), qr/^1 WARNING.*quote ''.*option null/, 'a blank line of one column is announced');
+is(declared("id\n\n1\n", 'id int', "quote ''") . ' ' . declared("id\n\\N\n\n", 'id int', q("null" '\N')), '~ 1 ~',
+	'... and both remedies work');
+
+# Returns a file with a field "n" that has the given values.
+sub amounts
+{
+	my ($delimiter, @values) = @_;
+	return join '', map { "x$delimiter" . (/\Q$delimiter/ ? qq("$_") : $_) . "\n" } 'n', @values;
+}
+
+my $announced = qr/WARNING.*option decimal_separator/;
+for my $d (',', "\t")
+{
+	like(imported(amounts($d, '1,3', 2, '1,10')), $announced, 'lists that are imported as numbers are announced');
+	like(declared(amounts($d, @$_), 'n numeric'), $announced, 'a typing error proves no decimal comma')
+		for [ '12,500', '2,50' ], [ '2,50', '3,10', ('-12,500') x 3 ], [ '2,50', (7) x 20_000, '12,500' ];
+}
+is(imported(amounts(',', '1,3', '1,10'), "decimal_separator '.'"), 'x|1,3 x|1,10', 'decimal_separator keeps lists');
+is(declared(amounts(',', '12,500'), 'n numeric', "decimal_separator ','"), '12.500', '... and settles a fraction');
+is(imported(amounts(',', '-19,25', '1200,00')), 'x|-19.25 x|1200.00', "a bank's amounts prove the decimal comma");
+like(declared(amounts(';', '1.200', 950), 'n numeric'), $announced, 'semicolons put a decimal point in doubt');
+is(declared(amounts(',', '1.200', 950), 'n numeric'), '1.200 950', '... but commas do not');
+for my $d (';', "\t")
+{
+	like(declared({ $_ => amounts($d, '19,25'), 2 => amounts($d, '1.200') }, 'n float8'), $announced,
+		"another file's decimal comma puts a point in doubt")
+		for 1, 3;
+}
+my %both = (1 => amounts('|', ('19,25') x 50_000), 2 => amounts('|', ('1.200') x 50_000));
+my $declare = "CREATE FOREIGN TABLE arrived (n numeric) SERVER lake OPTIONS (path '" . path_of(\%both) . "')";
+like(told("$declare; ANALYZE arrived; SELECT"), $announced, '... also in ANALYZE');
+like(told("$declare; SET LOCAL parallel_setup_cost = 0; SET LOCAL min_parallel_table_scan_size = 0;"
+		. " SET LOCAL parallel_leader_participation = off; EXPLAIN ANALYZE SELECT sum(n) FROM arrived"),
+	qr/Parallel Foreign Scan.*$announced/, '... and among parallel workers');
+
+# ---- thousands separators ----
+
+$db->do('CREATE DOMAIN amount AS numeric CHECK (VALUE <> 0)');
+for ([ ',', ',', '.' ], [ ';', '.', ',' ], [ ';', "'", '.' ], map { [ ';', $_, ',' ] } ' ', "\xC2\xA0", "\xE2\x80\xAF")
+{
+	my ($d, $thousands, $decimal) = @$_;
+	my $file = sub { amounts($d, map { s/\./$decimal/r =~ s/_/$thousands/gr } @_) };
+	my $fractions = $file->('19.25', '12_500', '-1_234.5', '+1_020_450.75');
+	my $rows = '19.25 12500 -1234.5 1020450.75';
+	is(declared($fractions, "n $_"), $rows, "$_ reads thousands separated by 0x" . unpack 'H*', $thousands)
+		for qw(numeric float8 amount);
+	is(declared($file->(950, '1_200', '-1_020_450'), 'n int'), '950 1200 -1020450', '... and so does integer');
+	is(declared($file->('1_200', '2.5'), 'n numeric', "decimal_separator '$decimal'"), '1200 2.5',
+		'... and a table whose option the file confirms');
+	like(imported($fractions, '', 'SELECT DISTINCT pg_typeof(n) FROM arrived'), qr/^text NOTICE.*TYPE numeric\.\z/,
+		'... while IMPORT declares text');
+	is(imported($fractions, '', 'ALTER FOREIGN TABLE arrived ALTER n TYPE numeric; SELECT n FROM arrived')
+			=~ s/ NOTICE.*//r, $rows, '... and its advice works');
+}
+like(declared(amounts(',', (7) x 20_000, '1,234.50', '1,200'), 'n numeric'), qr/ 1234.50 1200\z/,
+	'a late proof counts for the following values');
+like(declared(amounts(',', '1,234.50', $_), 'n numeric'), qr/^22P02 /, "$_ is no number beside 1,234.50")
+	for '1,2,3', '1,23.5', '1234,567.5', '0,123.5', '1,234 567', '1,234,5', '1,234.', '1.234,50', '2,50';
+like(declared(amounts(',', '1,234', '19.25'), 'n numeric'), qr/^22P02 /, 'unproven thousands are refused');
+
+# ---- what COPY writes ----
+
+sub one_of { return $_[ rand @_ ] }
+
+my @plain = (sub { int rand 1000 }, sub { sprintf '%.3f', rand 20 }, sub { one_of(qw(Al Rome NA), 'two words') });
+my @awkward = (
+	sub { one_of(undef, undef, ' ', '  ', ' a', 'b ') },
+	sub { one_of('#', '#1', '# note', 'a, b', 'say "hi"', "two\nlines") },
+	sub { one_of('a;b', 'call back; urgent', '1;2', ';', 'x|y', '3|4') },
+	sub { join ',', map { one_of(1, 3, 10, 250, -2) } 0 .. rand 2.2 });
+my (@silent, @noisy);
+for my $round (1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000))
+{
+	my $is_plain = $round % 5 == 0;
+	my @kinds = (@plain, $is_plain ? () : @awkward);
+	my @names = map { ($is_plain ? 'c' : one_of('c', 'c', '#c', '# c', 'my c')) . $_ } 0 .. rand 4;
+	my @usual = map { one_of(@kinds) } @names;
+	my $declaration = join ', ', map { qq("$_" text) } @names;
+	my $values = join ', ',
+		map { '(' . join(', ', map { $db->quote((rand() > 0.3 ? $_ : one_of(@kinds))->()) } @usual) . ')' } 0 .. rand 6;
+	my $query = "SELECT * FROM (VALUES $values) v (" . join(', ', map { qq("$_") } @names) . ')';
+	my ($file, $line) = ('', '');
+	$db->do("COPY ($query) TO STDOUT CSV HEADER");
+	$file .= $line while $db->pg_getcopydata($line) >= 0;
+	my $rows = told($query);
+	for my $got (grep { $_ ne $rows } declared($file, $declaration), imported($file))
+	{
+		push @noisy, "$file gives $got" if $is_plain;
+		push @silent, "$file gives $got" if $got =~ s/ *NOTICE.*//r ne $rows
+			&& $got !~ /(?:WARNING|ERROR).*option "?(?:null|skip_lines|delimiter|decimal_separator|header)\b/;
+	}
+}
+is($silent[0], undef, "COPY's random tables read back equal, or a message names the option");
+is($noisy[0], undef, '... and plain ones give no message');
+
+# ---- damaged files ----
+
 my @pieces = (',', ';', "\t", '|', '"', '""', ' ', '#', "\n", "\r", 'sep=', 'id', 'day', '1', '13.01.2024', '-', '\\');
 my @unclear = grep { declared($_, $numbers) =~ /^XX/ || imported($_) =~ /^XX/ }
 	map { join '', map { $pieces[ rand @pieces ] } 0 .. rand 30 } 1 .. how_many('HTABLE_TEST_ROUNDS', 300, 5000);

@@ -1,0 +1,284 @@
+/*
+ * csv_notation.c
+ *		Finds how a CSV file writes numbers and dates, and what proves it.
+ *
+ * Most numbers have one reading, so that a wrong guess is an error.  An ambiguous number, such as 1,234 or 1.234, has
+ * two.  It is read as thousands only with proof, and as a fraction under the rule of csv_form.c.
+ */
+#include "files.h"
+
+/* Number of records after which a file without local notations is taken to have none. */
+#define MAX_PLAIN_RECORDS	20
+
+#define PROOFS_OF_POINT		(HTABLE_NOTATION_POINT | HTABLE_NOTATION_GROUPED_POINT)
+#define PROOFS_OF_COMMA		(HTABLE_NOTATION_COMMA | HTABLE_NOTATION_GROUPED_COMMA)
+
+/* The first records of a file. */
+typedef struct CsvSample
+{
+	const HtableFileReadState *read;
+	HtableFileType **types;		/* Per field: its type if it is read as a number or a date, otherwise NULL. */
+	int			nfields;
+	char	   *text;			/* A copy, since most of it is examined only if an ambiguous number turns up. */
+	const char *at;				/* The first record in `text` that has not been examined. */
+	int		   *in_record;		/* Per field: the notations in the record being examined. */
+	HtableNotationTally *tallies;	/* Per field. */
+	int			seen;			/* The notations of all fields. */
+} CsvSample;
+
+/* ---- evidence ---- */
+
+void
+htable_tally_notation(HtableNotationTally *tally, int notation)
+{
+	tally->seen |= notation;
+	if (notation & PROOFS_OF_COMMA)
+		tally->decimal_commas++;
+	else if (notation & HTABLE_NOTATION_ANY_COMMA)
+		tally->ambiguous_commas++;
+}
+
+/* One value may be a typing error.  But programs write semicolons between fields because of the decimal comma. */
+static bool
+proves_decimal_comma(const HtableFileOptions *options, const HtableNotationTally *tally)
+{
+	return options->delimiter[0] == ';' || tally->decimal_commas > Max(tally->ambiguous_commas, 1);
+}
+
+/* Sets the decimal separator and the date order, unless they are given, to what the notations `seen` suggest. */
+static void
+adopt_notations(HtableFileOptions *options, int seen)
+{
+	int			order = seen & (HTABLE_NOTATION_DAY_FIRST | HTABLE_NOTATION_MONTH_FIRST);
+	/* Programs that separate thousands by points do not separate fields by commas. */
+	int			point = options->delimiter[0] == ',' ? HTABLE_NOTATION_ANY_POINT : HTABLE_NOTATION_POINT;
+	int			comma = seen & HTABLE_NOTATION_GROUPED_POINT ? HTABLE_NOTATION_COMMA : PROOFS_OF_COMMA;
+
+	if (!options->decimal_separator_is_given && (seen & comma) && !(seen & point))
+		options->decimal_separator = ",";
+	if (!options->date_order_is_given && (order == HTABLE_NOTATION_DAY_FIRST || order == HTABLE_NOTATION_MONTH_FIRST))
+		options->date_order = order == HTABLE_NOTATION_DAY_FIRST ? HTABLE_DATES_DMY : HTABLE_DATES_MDY;
+}
+
+/* Returns whether the notations `seen` prove that the point or comma other than `decimal` separates thousands. */
+static bool
+proves_thousands(const HtableFileOptions *options, int seen, char decimal)
+{
+	bool		has_point = (seen & PROOFS_OF_POINT) != 0;
+	bool		has_comma = (seen & PROOFS_OF_COMMA) != 0;
+
+	return (decimal == '.' ? has_point && !has_comma : has_comma && !has_point) &&
+		((seen & HTABLE_NOTATION_PUNCTUATED) || options->decimal_separator_is_given);
+}
+
+/* ---- scans ---- */
+
+/* Adds the sample's next record to its tallies.  Returns false if there is none. */
+static bool
+examine_next_record(CsvSample *sample)
+{
+	const HtableFileOptions *options = &sample->read->form->options;
+	int			n = 0;
+
+	if (*sample->at == '\0')
+		return false;
+	do
+	{
+		rc_bytes	field;
+
+		sample->at = htable_peek_csv_field(options, options->delimiter[0], sample->at + (n > 0), &field);
+		if (n < sample->nfields)
+			sample->in_record[n] = sample->types[n] != NULL ? htable_notation_of_text(field) : 0;
+		n++;
+	} while (*sample->at == options->delimiter[0]);
+	for (int i = 0; i < n && n == sample->nfields && sample->at < sample->text + HTABLE_CSV_EXAMINED_BYTES; i++)
+	{
+		htable_tally_notation(&sample->tallies[i], sample->in_record[i]);
+		sample->seen |= sample->in_record[i];
+	}
+	sample->at += strspn(sample->at, "\r\n");
+	return true;
+}
+
+/* Examines records until they have shown the default notations, or else all of the sample. */
+static void
+examine_first_records(CsvSample *sample)
+{
+	int			defaults = 0;
+	int			awaited = 0;	/* The defaults that are doubtful even after MAX_PLAIN_RECORDS. */
+
+	for (int i = 0; i < sample->nfields; i++)
+	{
+		const HtableFileType *type = sample->types[i];
+		int			notation;
+
+		if (type == NULL)
+			continue;
+		notation = type->kind == HTABLE_FILE_DATE ? HTABLE_NOTATION_YEAR_FIRST : HTABLE_NOTATION_POINT;
+		defaults |= notation;
+		if (type->kind != HTABLE_FILE_INTEGER && type->options->delimiter[0] == ';')
+			awaited |= notation;
+	}
+	for (int n = 1; examine_next_record(sample); n++)
+	{
+		int			missing = (n < MAX_PLAIN_RECORDS ? defaults : awaited) & ~sample->seen;
+
+		if (missing == 0 && !(sample->seen & HTABLE_NOTATIONS_LOCAL))
+			break;
+	}
+}
+
+/*
+ * Notes that a file has a decimal comma (HTABLE_NOTATION_COMMA), or that an ambiguous number was read with an unproven
+ * decimal point (HTABLE_NOTATION_ANY_POINT).  One scan with both has probably misread that number.
+ */
+static void
+compare_with_other_files(const HtableFileReadState *read, uint32 notation)
+{
+	notation |= pg_atomic_fetch_or_u32(&htable_census_of_csv(read->index->census)->notations, notation);
+	if (notation == (HTABLE_NOTATION_COMMA | HTABLE_NOTATION_ANY_POINT))
+		htable_announce_csv_guess(read, HTABLE_GUESS_DECIMAL_SEPARATOR,
+								  "Some files have a decimal comma, but in others a number such as 1.200 is read with "
+								  "a decimal point.",
+								  "Set the option decimal_separator, and declare a table for each notation.");
+}
+
+void
+htable_examine_csv_values(const HtableFileReadState *read, const HtableFileTextBuffer *text, HtableFileType **types,
+						  const int *sources, int nfields)
+{
+	HtableFileOptions *options = &read->form->options;
+	CsvSample  *sample = palloc(sizeof(CsvSample));
+	char	   *copy = pnstrdup(text->at, HTABLE_CSV_EXAMINED_BYTES);
+
+	*sample = (CsvSample) {read, palloc0_array(HtableFileType *, nfields), nfields, copy, copy,
+						   palloc_array(int, nfields), palloc0_array(HtableNotationTally, nfields)};
+	for (int i = 0; i < read->table->nfields; i++)
+	{
+		HtableFileTypeKind kind = types[i]->kind;
+
+		if (kind != HTABLE_FILE_INTEGER && kind != HTABLE_FILE_FRACTION && kind != HTABLE_FILE_DATE)
+			continue;
+		types[i] = memcpy(palloc(sizeof(HtableFileType)), types[i], sizeof(HtableFileType));
+		types[i]->options = options;
+		if (sources[i] < 0)
+			continue;
+		types[i]->csv = palloc(sizeof(HtableCsvNumbers));
+		*types[i]->csv = (HtableCsvNumbers) {sample, sources[i], .is_checked = options->decimal_separator_is_given};
+		sample->types[sources[i]] = types[i];
+	}
+	examine_first_records(sample);
+	adopt_notations(options, sample->seen);
+	if (options->decimal_separator[0] == ',')
+		compare_with_other_files(read, HTABLE_NOTATION_COMMA);
+}
+
+/* Announces that an ambiguous number is read as a fraction, unless the file proves the decimal separator. */
+static void
+check_decimal_separator(HtableCsvNumbers *column, rc_bytes text)
+{
+	const CsvSample *sample = column->sample;
+	const HtableFileOptions *options = &sample->read->form->options;
+	char		decimal = options->decimal_separator[0];
+
+	column->is_checked = true;
+	if (decimal == ',' ? proves_decimal_comma(options, &sample->tallies[column->field]) :
+		(sample->seen & PROOFS_OF_POINT) != 0)
+		return;
+	if (decimal == '.' && options->delimiter[0] != ';')
+		compare_with_other_files(sample->read, HTABLE_NOTATION_ANY_POINT);
+	else
+		htable_announce_csv_guess(sample->read, HTABLE_GUESS_DECIMAL_SEPARATOR,
+								  psprintf("\"%s\" is read as a fraction, but may have a thousands separator.",
+										   htable_excerpt_for_message(text)),
+								  psprintf("If it is a fraction, set the option decimal_separator '%c'. "
+										   "Otherwise declare the column as text, and use to_number.", decimal));
+}
+
+rc_bytes
+htable_read_grouped_number(const HtableFileType *type, rc_bytes text, const rc_grouped_number *number)
+{
+	HtableCsvNumbers *column = type->csv;
+
+	if (number->decimal != '\0' && number->decimal != type->options->decimal_separator[0])
+	{
+		if (number->is_ambiguous && !column->is_checked && type->kind == HTABLE_FILE_FRACTION)
+			check_decimal_separator(column, text);
+		return text;
+	}
+	if (number->is_ambiguous)
+	{
+		while (examine_next_record(column->sample))
+			continue;
+		if (!proves_thousands(type->options, column->sample->seen | column->seen, number->decimal))
+			return text;
+	}
+	else
+		column->seen |= htable_notation_of_text(text);
+	return rc_grouped_number_strip(text, number, palloc(text.len));
+}
+
+/* ---- imports ---- */
+
+/* Returns the notations of those fields that have none of the notations `excluded`. */
+static int
+notations_of_fields(List *fields, int excluded)
+{
+	int			seen = 0;
+	ListCell   *lc;
+
+	foreach(lc, fields)
+	{
+		int			notations = ((HtableFileField *) lfirst(lc))->notations.seen;
+
+		seen |= notations & excluded ? 0 : notations;
+	}
+	return seen;
+}
+
+/* Tells if a field's numbers stay text, or rest on an unproven decimal comma.  `seen` is of all fields of numbers. */
+static void
+explain_numbers_of_field(const HtableFileReadState *read, const HtableFileOptions *options,
+						 const HtableFileField *field, int seen)
+{
+	int			own = field->notations.seen;
+	const char *name = htable_excerpt_for_message(field->name);
+
+	if (own & HTABLE_NOTATION_TEXT)
+		return;
+	if ((own & HTABLE_NOTATION_GROUPED) ||
+		((own & HTABLE_NOTATION_ANY_COMMA) && proves_thousands(options, seen, '.')) ||
+		((own & HTABLE_NOTATION_ANY_POINT) && proves_thousands(options, seen, ',')))
+		ereport(NOTICE,
+				(errmsg("field \"%s\" is declared as text, since its numbers have thousands separators", name),
+				 errhint("To read them as numbers, use ALTER FOREIGN TABLE ... ALTER COLUMN ... TYPE numeric.")));
+	else if (!(own & HTABLE_NOTATION_ANY_COMMA) || options->decimal_separator_is_given)
+		return;
+	else if (options->decimal_separator[0] != ',')
+		ereport(NOTICE,
+				(errmsg("numbers with a comma are declared as text, since the sample proves no decimal comma"),
+				 errhint("If field \"%s\" has one, set the option decimal_separator ','. "
+						 "If the comma separates thousands, use to_number.", name)));
+	else if (!proves_decimal_comma(options, &field->notations) ||
+			 (options->delimiter[0] != ';' && !(own & HTABLE_NOTATION_NO_LIST)))
+		htable_announce_csv_guess(read, HTABLE_GUESS_DECIMAL_SEPARATOR,
+								  psprintf("Field \"%s\" is read with a decimal comma, but may have lists or thousands "
+										   "separators.", name),
+								  "Import with the option decimal_separator '.' to keep the text, or ',' for numbers.");
+}
+
+void
+htable_adopt_notations_of_fields(const HtableFileReadState *read, HtableFileOptions *options, List *fields)
+{
+	int			plain = notations_of_fields(fields, HTABLE_NOTATIONS_IMPORTED_AS_TEXT);
+	int			seen = notations_of_fields(fields, HTABLE_NOTATION_TEXT);
+	ListCell   *lc;
+
+	adopt_notations(options, plain);
+	foreach(lc, fields)
+		explain_numbers_of_field(read, options, lfirst(lc), seen);
+	if ((plain & HTABLE_NOTATION_YEAR_LAST) && options->date_order == HTABLE_DATES_YMD && !options->date_order_is_given)
+		ereport(NOTICE,
+				(errmsg("dates that end with the year are declared as text, since the sample proves no order"),
+				 errhint("Set the option date_order to 'dmy' or 'mdy'.")));
+}
