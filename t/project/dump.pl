@@ -69,7 +69,7 @@ $t->htool("create\t$table\tcf,VERSIONS=5;attr", put($table, 'p1', 'cf', 'name', 
 
 $t->make_server($db, 'complete', znode_parent => '/hbase', hosts => 'one=127.0.0.1,two=::1', connect_timeout => '5s', rpc_timeout => '30s',
 	operation_timeout => '1min', max_response_size => '64MB', fetch_bytes => '1MB', keep_connections => 'off', full_scan => 'warn',
-	scan_window => '4MB', scan_concurrency => 2, past_reads => 'warn', use_remote_estimate => 'off', analyze_size => '16MB', async_capable => 'off',
+	scan_window => '4MB', scan_concurrency => 2, past_reads => 'warn', delete_timestamp => 'cell', use_remote_estimate => 'off', analyze_size => '16MB', async_capable => 'off',
 	updatable => 'on', truncatable => 'off', weak_write_check => 'on', bulk_storage => 'files', bulk_url => 'file:///no/folder', bulk_skips_peers => 'on', batch_size => 500);
 $db->do("ALTER USER MAPPING FOR CURRENT_USER SERVER complete OPTIONS (ADD user 'it''s me')");
 $db->do(<<"SQL");
@@ -84,7 +84,7 @@ CREATE FOREIGN TABLE "People of ""HBase""" (
 	lives interval OPTIONS (column ':ttl'),
 	CONSTRAINT grown CHECK ("Age" > 17)
 ) SERVER complete OPTIONS (table_name '$table', family 'cf', row_marker 'cf:name', row_ttl '2147483647', cache_blocks 'on', full_scan 'allow', on_bad_key 'skip',
-	as_of '2024-05-31 12:00:00+02', past_reads 'allow', map_encoding 'text', parallel_workers '3', async_capable 'on',
+	as_of '2024-05-31 12:00:00+02', past_reads 'allow', delete_timestamp 'now', map_encoding 'text', parallel_workers '3', async_capable 'on',
 	scan_window '16MB', scan_concurrency '8', use_remote_estimate 'on', analyze_size '1MB',
 	updatable 'off', read_only_reason 'It is only looked at.', local_definition '{}', truncatable 'off', write_mode 'transaction', batch_size '100', insert_mode 'upsert', unique_check 'commit', exclusive 'true', durability 'async_wal')
 SQL
