@@ -23,7 +23,8 @@ typedef struct CsvSample
 	const char *at;				/* The first record in `text` that has not been examined. */
 	int		   *in_record;		/* Per field: the notations in the record being examined. */
 	HtableNotationTally *tallies;	/* Per field. */
-	int			seen;			/* The notations of all fields. */
+	int			seen;			/* The notations of all fields that have a type. */
+	int			elsewhere;		/* The notations of values like 1.234,50 in the other fields. */
 } CsvSample;
 
 /* ---- evidence ---- */
@@ -32,6 +33,8 @@ void
 htable_tally_notation(HtableNotationTally *tally, int notation)
 {
 	tally->seen |= notation;
+	tally->punctuated += (notation & HTABLE_NOTATION_PUNCTUATED) != 0;
+	tally->ambiguous_points += notation == HTABLE_NOTATION_ANY_POINT;
 	if (notation & PROOFS_OF_COMMA)
 		tally->decimal_commas++;
 	else if (notation & HTABLE_NOTATION_ANY_COMMA)
@@ -71,6 +74,14 @@ proves_thousands(const HtableFileOptions *options, int seen, char decimal)
 		((seen & HTABLE_NOTATION_PUNCTUATED) || options->decimal_separator_is_given);
 }
 
+/* Is a field's evidence for thousands separators more than one value like 1.250.375 among several like 1.250? */
+static bool
+rules_out_typing_error(int seen, const HtableNotationTally *tally)
+{
+	return (seen & HTABLE_NOTATION_POINT_AND_COMMA) || tally->punctuated > 1 ||
+		(tally->punctuated == 1 && tally->ambiguous_commas + tally->ambiguous_points <= 1);
+}
+
 /* ---- scans ---- */
 
 /* Adds the sample's next record to its tallies.  Returns false if there is none. */
@@ -88,13 +99,18 @@ examine_next_record(CsvSample *sample)
 
 		sample->at = htable_peek_csv_field(options, options->delimiter[0], sample->at + (n > 0), &field);
 		if (n < sample->nfields)
-			sample->in_record[n] = sample->types[n] != NULL ? htable_notation_of_text(field) : 0;
+			sample->in_record[n] = htable_notation_of_text(field);
 		n++;
 	} while (*sample->at == options->delimiter[0]);
 	for (int i = 0; i < n && n == sample->nfields && sample->at < sample->text + HTABLE_CSV_EXAMINED_BYTES; i++)
 	{
-		htable_tally_notation(&sample->tallies[i], sample->in_record[i]);
-		sample->seen |= sample->in_record[i];
+		if (sample->types[i] != NULL)
+		{
+			htable_tally_notation(&sample->tallies[i], sample->in_record[i]);
+			sample->seen |= sample->in_record[i];
+		}
+		else if (sample->in_record[i] & HTABLE_NOTATION_POINT_AND_COMMA)
+			sample->elsewhere |= sample->in_record[i];
 	}
 	sample->at += strspn(sample->at, "\r\n");
 	return true;
@@ -143,6 +159,90 @@ compare_with_other_files(const HtableFileReadState *read, uint32 notation)
 								  "Set the option decimal_separator, and declare a table for each notation.");
 }
 
+/* Announces that an ambiguous number is read as a fraction, unless the file proves the decimal separator. */
+static void
+check_decimal_separator(HtableCsvNumbers *column, rc_bytes text)
+{
+	CsvSample  *sample = column->sample;
+	const HtableFileOptions *options = &sample->read->form->options;
+	char		decimal = options->decimal_separator[0];
+
+	column->is_checked = true;
+	while (!(sample->seen & PROOFS_OF_POINT) && examine_next_record(sample))
+		continue;
+	if (decimal == ',' ? proves_decimal_comma(options, &sample->tallies[column->field]) :
+		(sample->seen & PROOFS_OF_POINT) != 0)
+		return;
+	if (decimal == '.' && options->delimiter[0] != ';' && !((sample->seen | sample->elsewhere) & PROOFS_OF_COMMA))
+		compare_with_other_files(sample->read, HTABLE_NOTATION_ANY_POINT);
+	else
+		htable_announce_csv_guess(sample->read, HTABLE_GUESS_DECIMAL_SEPARATOR,
+								  psprintf("\"%s\" is read as a fraction, but may have a thousands separator.",
+										   htable_excerpt_for_message(text)),
+								  psprintf("If it is a fraction, set the option decimal_separator '%c'. "
+										   "Otherwise declare the column as text, and use to_number.", decimal));
+}
+
+/*
+ * Announces that an ambiguous number is read as thousands, unless that is beyond doubt.  The option decimal_separator
+ * settles it, except in a field that has both 1,250 and 1.250.
+ */
+static void
+check_thousands_separator(const HtableCsvNumbers *column, rc_bytes text, int seen)
+{
+	const HtableFileReadState *read = column->sample->read;
+	const HtableNotationTally *tally = &column->sample->tallies[column->field];
+
+	if (rules_out_typing_error(seen, tally) ||
+		(read->form->options.decimal_separator_is_given && Min(tally->ambiguous_commas, tally->ambiguous_points) == 0))
+		return;
+	htable_announce_csv_guess(read, HTABLE_GUESS_DECIMAL_SEPARATOR,
+							  psprintf("\"%s\" is read with a thousands separator, but may be a fraction.",
+									   htable_excerpt_for_message(text)),
+							  "Set the option decimal_separator. If the column mixes notations, declare it as text.");
+}
+
+static rc_bytes
+read_grouped_number(const HtableFileType *type, rc_bytes text, const rc_grouped_number *number)
+{
+	HtableCsvNumbers *column = type->csv;
+
+	if (number->decimal != '\0' && number->decimal != type->options->decimal_separator[0])
+	{
+		if (number->is_ambiguous && !column->is_checked && type->kind == HTABLE_FILE_FRACTION)
+			check_decimal_separator(column, text);
+		return text;
+	}
+	if (number->is_ambiguous)
+	{
+		int			seen;
+
+		while (examine_next_record(column->sample))
+			continue;
+		seen = column->sample->seen | column->sample->elsewhere | column->seen;
+		if (!proves_thousands(type->options, seen, number->decimal))
+			return text;
+		if (type->kind == HTABLE_FILE_FRACTION)
+			check_thousands_separator(column, text, seen);
+	}
+	else
+		column->seen |= htable_notation_of_text(text);
+	return rc_grouped_number_strip(text, number, palloc(text.len));
+}
+
+/* Returns the sample's notations, less those that would turn a column's 1.250 into thousands on weak evidence. */
+static int
+notations_to_adopt(const CsvSample *sample)
+{
+	for (int i = 0; i < sample->nfields; i++)
+	{
+		if (sample->tallies[i].ambiguous_points > 0 && sample->types[i]->kind == HTABLE_FILE_FRACTION &&
+			!rules_out_typing_error(sample->seen, &sample->tallies[i]))
+			return sample->seen & ~HTABLE_NOTATION_GROUPED_COMMA;
+	}
+	return sample->seen;
+}
+
 void
 htable_examine_csv_values(const HtableFileReadState *read, const HtableFileTextBuffer *text, HtableFileType **types,
 						  const int *sources, int nfields)
@@ -164,58 +264,15 @@ htable_examine_csv_values(const HtableFileReadState *read, const HtableFileTextB
 		if (sources[i] < 0)
 			continue;
 		types[i]->csv = palloc(sizeof(HtableCsvNumbers));
-		*types[i]->csv = (HtableCsvNumbers) {sample, sources[i], .is_checked = options->decimal_separator_is_given};
+		*types[i]->csv = (HtableCsvNumbers) {
+			sample, sources[i], .is_checked = options->decimal_separator_is_given, .read_grouped = read_grouped_number
+		};
 		sample->types[sources[i]] = types[i];
 	}
 	examine_first_records(sample);
-	adopt_notations(options, sample->seen);
+	adopt_notations(options, notations_to_adopt(sample));
 	if (options->decimal_separator[0] == ',')
 		compare_with_other_files(read, HTABLE_NOTATION_COMMA);
-}
-
-/* Announces that an ambiguous number is read as a fraction, unless the file proves the decimal separator. */
-static void
-check_decimal_separator(HtableCsvNumbers *column, rc_bytes text)
-{
-	const CsvSample *sample = column->sample;
-	const HtableFileOptions *options = &sample->read->form->options;
-	char		decimal = options->decimal_separator[0];
-
-	column->is_checked = true;
-	if (decimal == ',' ? proves_decimal_comma(options, &sample->tallies[column->field]) :
-		(sample->seen & PROOFS_OF_POINT) != 0)
-		return;
-	if (decimal == '.' && options->delimiter[0] != ';')
-		compare_with_other_files(sample->read, HTABLE_NOTATION_ANY_POINT);
-	else
-		htable_announce_csv_guess(sample->read, HTABLE_GUESS_DECIMAL_SEPARATOR,
-								  psprintf("\"%s\" is read as a fraction, but may have a thousands separator.",
-										   htable_excerpt_for_message(text)),
-								  psprintf("If it is a fraction, set the option decimal_separator '%c'. "
-										   "Otherwise declare the column as text, and use to_number.", decimal));
-}
-
-rc_bytes
-htable_read_grouped_number(const HtableFileType *type, rc_bytes text, const rc_grouped_number *number)
-{
-	HtableCsvNumbers *column = type->csv;
-
-	if (number->decimal != '\0' && number->decimal != type->options->decimal_separator[0])
-	{
-		if (number->is_ambiguous && !column->is_checked && type->kind == HTABLE_FILE_FRACTION)
-			check_decimal_separator(column, text);
-		return text;
-	}
-	if (number->is_ambiguous)
-	{
-		while (examine_next_record(column->sample))
-			continue;
-		if (!proves_thousands(type->options, column->sample->seen | column->seen, number->decimal))
-			return text;
-	}
-	else
-		column->seen |= htable_notation_of_text(text);
-	return rc_grouped_number_strip(text, number, palloc(text.len));
 }
 
 /* ---- imports ---- */
@@ -251,7 +308,9 @@ explain_numbers_of_field(const HtableFileReadState *read, const HtableFileOption
 		((own & HTABLE_NOTATION_ANY_POINT) && proves_thousands(options, seen, ',')))
 		ereport(NOTICE,
 				(errmsg("field \"%s\" is declared as text, since its numbers have thousands separators", name),
-				 errhint("To read them as numbers, use ALTER FOREIGN TABLE ... ALTER COLUMN ... TYPE numeric.")));
+				 errhint("To read them as numbers, use ALTER FOREIGN TABLE ... %sALTER COLUMN ... TYPE numeric.",
+						 !options->decimal_separator_is_given && options->decimal_separator[0] != ',' &&
+						 proves_thousands(options, seen, ',') ? "OPTIONS (ADD decimal_separator ','), " : "")));
 	else if (!(own & HTABLE_NOTATION_ANY_COMMA) || options->decimal_separator_is_given)
 		return;
 	else if (options->decimal_separator[0] != ',')

@@ -207,7 +207,7 @@ normalize_decimal_separator(const HtableFileType *type, rc_bytes *text, HtableBa
 	if (likely(!wants_comma && is_plain_number(type, *text)))
 		return true;
 	if (type->csv != NULL && rc_grouped_number_parse(*text, &number))
-		*text = htable_read_grouped_number(type, *text, &number);
+		*text = type->csv->read_grouped(type, *text, &number);
 	comma = memchr(text->data, ',', text->len);
 	if (comma != NULL && !wants_comma)
 		return report_invalid_value(type, *text, ERRCODE_INVALID_TEXT_REPRESENTATION, "has a comma",
@@ -628,6 +628,8 @@ htable_notation_of_text(rc_bytes text)
 		return HTABLE_NOTATION_YEAR_FIRST;
 	if (rc_grouped_number_parse(text, &number) && !number.is_ambiguous)
 		return HTABLE_NOTATION_GROUPED | (number.is_punctuated ? HTABLE_NOTATION_PUNCTUATED : 0) |
+			(memchr(text.data, '.', text.len) && memchr(text.data, ',', text.len) ?
+			 HTABLE_NOTATION_POINT_AND_COMMA : 0) |
 			(number.decimal == '.' ? HTABLE_NOTATION_GROUPED_POINT : 0) |
 			(number.decimal == ',' ? HTABLE_NOTATION_GROUPED_COMMA : 0);
 	if (whole == 0 || fraction == 0 || sign + whole + 1 + fraction != text.len)

@@ -88,6 +88,8 @@ typedef enum HtableFileTypeKind
 	HTABLE_FILE_OTHER
 } HtableFileTypeKind;
 
+struct HtableFileType;
+
 /* What csv_notation.c knows about a column of numbers in the open CSV file. */
 typedef struct HtableCsvNumbers
 {
@@ -95,6 +97,9 @@ typedef struct HtableCsvNumbers
 	int			field;
 	int			seen;			/* The notations of the grouped numbers read so far. */
 	bool		is_checked;		/* Whether the decimal separator has been proved or announced. */
+
+	/* Returns a number without its thousands separators if the file proves them, and otherwise unchanged. */
+	rc_bytes	(*read_grouped) (const struct HtableFileType *type, rc_bytes text, const rc_grouped_number *number);
 } HtableCsvNumbers;
 
 /* Type of a column, or of an array element, range bound or composite attribute within it. */
@@ -153,7 +158,8 @@ typedef enum HtableNotation
 	HTABLE_NOTATION_GROUPED = 1 << 10,	/* Unambiguous thousands separators.  The following bits describe them. */
 	HTABLE_NOTATION_PUNCTUATED = 1 << 11,	/* They are points or commas. */
 	HTABLE_NOTATION_GROUPED_POINT = 1 << 12,	/* The number has or implies a decimal point. */
-	HTABLE_NOTATION_GROUPED_COMMA = 1 << 13	/* The number has or implies a decimal comma. */
+	HTABLE_NOTATION_GROUPED_COMMA = 1 << 13,	/* The number has or implies a decimal comma. */
+	HTABLE_NOTATION_POINT_AND_COMMA = 1 << 14	/* The number has both, as in 1.234,50. */
 } HtableNotation;
 
 #define HTABLE_NOTATIONS_LOCAL	(HTABLE_NOTATION_ANY_COMMA | HTABLE_NOTATION_GROUPED_COMMA | HTABLE_NOTATION_YEAR_LAST)
@@ -601,6 +607,8 @@ typedef struct HtableNotationTally
 	int			seen;			/* HtableNotation bits. */
 	int			decimal_commas;	/* Number of values like 19,25. */
 	int			ambiguous_commas;	/* Number of values like 1,234. */
+	int			ambiguous_points;	/* Number of values like 1.234. */
+	int			punctuated;		/* Number of values like 1,020,450. */
 } HtableNotationTally;
 
 extern void htable_tally_notation(HtableNotationTally *tally, int notation);
@@ -611,9 +619,6 @@ extern void htable_tally_notation(HtableNotationTally *tally, int notation);
  */
 extern void htable_examine_csv_values(const HtableFileReadState *read, const HtableFileTextBuffer *text,
 									  HtableFileType **types, const int *sources, int nfields);
-
-/* Returns a number without its thousands separators if the file proves them, and otherwise unchanged. */
-extern rc_bytes htable_read_grouped_number(const HtableFileType *type, rc_bytes text, const rc_grouped_number *number);
 
 /* Sets the notations that an import's HtableFileFields suggest, and tells the user what they leave open. */
 extern void htable_adopt_notations_of_fields(const HtableFileReadState *read, HtableFileOptions *options, List *fields);

@@ -316,6 +316,19 @@ like(declared(amounts(',', (7) x 20_000, '1,234.50', '1,200'), 'n numeric'), qr/
 like(declared(amounts(',', '1,234.50', $_), 'n numeric'), qr/^22P02 /, "$_ is no number beside 1,234.50")
 	for '1,2,3', '1,23.5', '1234,567.5', '0,123.5', '1,234 567', '1,234,5', '1,234.', '1.234,50', '2,50';
 like(declared(amounts(',', '1,234', '19.25'), 'n numeric'), qr/^22P02 /, 'unproven thousands are refused');
+like(declared(amounts("\t", qw(1.250 2.375 1.250.375)), 'n numeric', "on_bad_value 'null'"),
+	qr/^1.250 2.375 .*option decimal_separator/s, 'one typing error does not turn fractions into thousands');
+like(declared(amounts("\t", '1,250', '2,375', '1,250,375'), 'n numeric'), $announced, '... or it is announced');
+like(declared(amounts(';', '1,250', '2,50', '1.250'), 'n numeric', "decimal_separator ','"), $announced,
+	'... also with the option');
+for my $d (',', "\t")
+{
+	my $file = qq(qty${d}amount\n1.200$d"1.234,50"\n2.500$d"2.000,00"\n);
+	my ($option) = imported($file) =~ /(OPTIONS \(.*?\),)/;
+	like(declared($file, 'qty numeric'), $announced, 'an undeclared field that contradicts the point is announced');
+	like(imported($file, '', "ALTER FOREIGN TABLE arrived $option ALTER qty TYPE numeric; SELECT qty FROM arrived"),
+		qr/^1200 2500 (?!.*WARNING)/s, "... and with IMPORT's advice it proves the thousands");
+}
 
 # ---- what COPY writes ----
 
