@@ -8,6 +8,7 @@
 #include "sample.h"
 
 #include "catalog/pg_class.h"
+#include "catalog/pg_type.h"
 #include "commands/comment.h"
 #include "utils/builtins.h"
 #include "utils/lsyscache.h"
@@ -87,6 +88,22 @@ propose_composite_key_columns(const HtableEvidence *keys)
 	return NULL;
 }
 
+static bool
+all_values_are_json(const HtableEvidence *evidence)
+{
+	const HtableColumnOptions options = {.encoding = HTABLE_ENCODING_TEXT};
+	HtableCodec *codec = htable_codec_make(&options, JSONOID, -1, "");
+	HtableBadValue bad;
+	Datum		ignored;
+
+	for (const rc_bytes *value = evidence->seen; value < evidence->seen + evidence->values; value++)
+	{
+		if (!codec->decode(codec, (const char *) value->data, value->len, &ignored, &bad))
+			return false;
+	}
+	return true;
+}
+
 static void
 propose_declined_type(TypeDetectionReport *report, const char *name, const HtableEvidence *evidence)
 {
@@ -94,7 +111,7 @@ propose_declined_type(TypeDetectionReport *report, const char *name, const Htabl
 	const char *column = quote_identifier(name);
 	const char *separator = report->alterations.len > 0 ? ", " : "";
 
-	if (evidence->class.may_be_json)
+	if (evidence->class.may_be_json && all_values_are_json(evidence))
 		appendStringInfo(&report->alterations, "%sALTER %s TYPE json", separator, column);
 	else if (evidence->declined.type != RC_VALUE_UNKNOWN)
 		appendStringInfo(&report->alterations, "%sALTER %s OPTIONS (%s), ALTER %s TYPE %s", separator, column,

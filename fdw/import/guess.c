@@ -46,17 +46,6 @@ htable_evidence_merge(HtableEvidence *evidence, const HtableEvidence *other)
 		htable_evidence_add(evidence, other->seen[i]);
 }
 
-bool
-htable_evidence_has_marker_values(const HtableEvidence *evidence)
-{
-	for (int64 i = 0; i < evidence->values; i++)
-	{
-		if (evidence->seen[i].len != 1 || evidence->seen[i].data[0] != HTABLE_MARKER_VALUE)
-			return false;
-	}
-	return true;
-}
-
 static bool
 is_null(const HtableEvidence *evidence, rc_bytes value)
 {

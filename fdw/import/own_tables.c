@@ -67,12 +67,14 @@ htable_sample_allow_for_postgres(HtableSample *sample)
 void
 htable_report_encoding_postgres(const HtableSample *sample, const char *what, const char *schema, const char *name)
 {
+	const char *example = sample->key.class.type == RC_VALUE_UUID ? "column_name" : "id";
+
 	if (sample->may_be_postgres)
 		ereport(NOTICE,
 				(sample->is_moved ? errmsg("%s was made by htable_move(), in encoding postgres", what) :
 				 errmsg("%s may be in encoding postgres", what),
-				 errdetail("That encoding does not store types, so the row key and binary values stay bytea."),
-				 errhint("Copy the original foreign table with pg_dump --schema-only. Or give each column its "
-						 "original type, as in: ALTER FOREIGN TABLE %s ALTER id OPTIONS (ADD encoding 'postgres'), "
-						 "ALTER id TYPE integer;", quote_qualified_identifier(schema, name))));
+				 errdetail("That encoding does not store types, so binary values other than UUIDs stay bytea."),
+				 errhint("Copy the original foreign table with pg_dump --schema-only. Or give each bytea column its "
+						 "original type, as in: ALTER FOREIGN TABLE %s ALTER %s OPTIONS (ADD encoding 'postgres'), "
+						 "ALTER %s TYPE integer;", quote_qualified_identifier(schema, name), example, example)));
 }

@@ -81,7 +81,16 @@ extern void htable_evidence_classify(HtableEvidence *evidence, rc_bytes name);
 extern void htable_evidence_classify_key(HtableEvidence *evidence, bool is_part);
 
 /* Are all sampled values those of a row marker? */
-extern bool htable_evidence_has_marker_values(const HtableEvidence *evidence);
+static inline bool
+htable_evidence_has_marker_values(const HtableEvidence *evidence)
+{
+	for (int64 i = 0; i < evidence->values; i++)
+	{
+		if (evidence->seen[i].len != 1 || evidence->seen[i].data[0] != HTABLE_MARKER_VALUE)
+			return false;
+	}
+	return true;
+}
 
 /* Treats the string "null" as NULL in text columns if binary columns have empty cells, since Flink writes both. */
 extern void htable_evidence_find_null_strings(HtableSample *sample);

@@ -27,8 +27,9 @@ sub import_table
 sub typed_columns
 {
 	my ($name) = @_;
-	return outcome($db, "SELECT string_agg(attname || ' ' || atttypid::regtype, ', ' ORDER BY attname) FROM pg_attribute"
-		. " WHERE attrelid = 's.$table{$name}'::regclass AND attnum > 0 AND atttypid <> 'bytea'::regtype");
+	return outcome($db, "SELECT string_agg(attname || ' ' || atttypid::regtype, ', ' ORDER BY attname)"
+		. " FROM pg_attribute WHERE attrelid = 's.$table{$name}'::regclass"
+		. " AND attnum > 0 AND atttypid <> 'bytea'::regtype");
 }
 
 sub declare
@@ -71,13 +72,13 @@ $db->do('INSERT INTO java SELECT md5(i::text)::uuid, i, i * 19.99, i % 2 = 0 FRO
 import_table('java', "types 'detect'");
 is(typed_columns('java'), 'n bigint, price double precision, sold boolean', "Java's types stay beside the row marker");
 
-declare('digits', 'text', 'doc text', 'text');
-$db->do("INSERT INTO digits SELECT i, json_build_object('a', i) FROM generate_series(1, 200) i");
+declare('digits', 'text', 'doc text, log text', 'text');
+$db->do("INSERT INTO digits SELECT i, json_build_object('a', i), '[INFO] x [ok]' FROM generate_series(1, 200) i");
 my $said = import_table('digits', "types 'detect'");
 unlike($said, qr/encoding postgres/, 'a key of text rules the encoding out');
-is(typed_columns('digits'), 'doc text, id text', 'JSON and a key of digits stay text');
+is(typed_columns('digits'), 'doc text, id text, log text', 'JSON and a key of digits stay text');
 $db->do($said =~ /(ALTER FOREIGN TABLE .*;)/);
-is(outcome($db, "SELECT count(*), max((doc ->> 'a')::int) FROM s.$table{digits} WHERE id <= '20'"), '20,20',
+is(outcome($db, "SELECT count(log), max((doc ->> 'a')::int) FROM s.$table{digits} WHERE id <= '20'"), '20,20',
 	'... and the hint gives them their types');
 
 $db->disconnect;
