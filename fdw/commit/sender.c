@@ -48,7 +48,6 @@ struct HtableSender
 	int64		heard_at;		/* the last result, by the host's clock */
 	rc_endpoint_state endpoint; /* What the session knows. */
 	int64		settled_at;		/* when all markers are older than what follows, by the host's clock */
-	int64		event_renewed_at;	/* Time of the last renew_clock_timestamp_event, by the host's clock. */
 	uint64		retracted;		/* rows that were refused, and then sent again */
 	bool		flushes_wal;
 	bool		ahead_of_wal;	/* An action is newer than the last flush of PostgreSQL's WAL. */
@@ -461,16 +460,22 @@ note_markers(HtableSender *sender, const rc_action *action)
 		sender->settled_at = htable_session_now(sender->connection) + SETTLE_MS;
 }
 
-/* A write above the cells of an exclusive COMMIT has a timestamp from PostgreSQL's clock in turn. */
+/*
+ * Tells later upserts of an explicit timestamp near the present, which may be ahead of the region server's clock.  A
+ * delete marker can be ahead only after such a put, or in an exclusive COMMIT, and both record the table's event.
+ */
 static void
-renew_clock_timestamp_event(HtableSender *sender, const rc_action *action, int64 now)
+record_clock_timestamp(const HtableSender *sender, const rc_action *action)
 {
-	if (now == sender->event_renewed_at || action->nmutations == 0 ||
-		action->mutations[action->nmutations - 1].cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST)
+	const rc_mutation *last = action->nmutations > 0 ? &action->mutations[action->nmutations - 1] : NULL;
+	int64		now;
+
+	if (last == NULL || last->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST)
 		return;
-	sender->event_renewed_at = now;
-	if (htable_table_event_is_recent(sender->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP))
-		htable_table_event_record(sender->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP);
+	now = htable_instant_now();
+	if (last->kind == RC_DELETE ? htable_table_event_is_recent(sender->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP) :
+		(int64) last->cells[0].timestamp >= now - RC_MAX_CLOCK_SKEW_MS)
+		htable_row_record_clock_timestamp(sender->table_name, action->row, now);
 }
 
 static void
@@ -509,7 +514,7 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	Assert(number < MAX_NUMBER);
 	htable_refuse_if_read_only("a write to HBase");
 	note_markers(sender, action);
-	renew_clock_timestamp_event(sender, action, began);
+	record_clock_timestamp(sender, action);
 	if (sender->phoenix.definition != NULL)
 		htable_index_writes_note(&sender->phoenix, action->row);
 	action->tag = place_of(sender, listener) * MAX_NUMBER + number;

@@ -379,8 +379,9 @@ extern void htable_refuse_write_to_move_source(const char *table_name);
 
 typedef enum HtableTableEvent
 {
-	/* An exclusive COMMIT, or a write soon after it, has taken timestamps from PostgreSQL's clock. */
+	/* A write has taken its timestamp from PostgreSQL's clock: of any row of the table, and of one row. */
 	HTABLE_EVENT_CLOCK_TIMESTAMP,
+	HTABLE_EVENT_ROW_CLOCK_TIMESTAMP,
 	/* HBase has refused a write, for a reason that may last. */
 	HTABLE_EVENT_REFUSAL
 } HtableTableEvent;
@@ -390,5 +391,9 @@ typedef enum HtableTableEvent
 /* Record an event of an HBase table for all sessions, and test whether it is recent enough to matter. */
 extern void htable_table_event_record(const char *table_name, HtableTableEvent event);
 extern bool htable_table_event_is_recent(const char *table_name, HtableTableEvent event);
+
+/* Record that a row is written with PostgreSQL's time, and test whether a region server's may still be behind that. */
+extern void htable_row_record_clock_timestamp(const char *table_name, rc_bytes key, int64 now);
+extern bool htable_row_has_clock_timestamp(const char *table_name, rc_bytes key);
 
 #endif							/* HTABLE_PENDING_H */

@@ -503,8 +503,6 @@ extern void htable_families_forget(HtableConnection *connection, const char *tab
 /* Attribute of the column family that htable_move creates (move/move_target.c). */
 #define HTABLE_MOVE_ATTRIBUTE	"htable_fdw.move"
 
-/* ---- kept_families.c ---- */
-
 /* Number of families with KEEP_DELETED_CELLS beyond which all families count as such.  HBase advises at most three. */
 #define HTABLE_MAX_KEPT_FAMILIES	32
 
@@ -519,11 +517,6 @@ typedef struct HtableKeptFamilies
 /* May ask the master.  Without an answer, returns the last known families, or none; a silent master gives a WARNING. */
 extern HtableKeptFamilies htable_kept_families(HtableConnection *connection, const char *table_name);
 extern bool htable_kept_families_contain(const HtableKeptFamilies *kept, rc_bytes family);
-
-/* Replace and drop the answer of htable_kept_families in all sessions. */
-extern void htable_kept_families_renew(HtableConnection *connection, const char *table_name,
-									   const HtableFamilies *families);
-extern void htable_kept_families_forget(HtableConnection *connection, const char *table_name);
 
 /* ---- foreign_tables.c ---- */
 

@@ -29,9 +29,6 @@ typedef struct HtableShared
 
 extern HtableShared htable_shared_sizes;
 
-/* Attaches the cache of kept_families.c, likewise in advance. */
-extern void htable_kept_families_attach(void);
-
 /* Attaches the shared memory segment, and creates it if necessary.  Returns false if none is available. */
 extern bool htable_shared_attach(HtableShared *shared);
 
@@ -56,5 +53,24 @@ extern uint64 htable_shared_number(HtableShared *shared, const char *key);
  */
 extern void htable_shared_drop_outdated(HtableShared *shared, const char *prefix,
 										bool (*is_outdated) (const void *answer, double arg), double arg);
+
+/* ---- kept_families.c ---- */
+
+typedef struct HtableKeptAnswer
+{
+	int64		until;			/* Expiry time, in ms of the connections' clock; 0 if there is no answer. */
+	bool		is_known;		/* The master has described the table, if only before the last attempt. */
+	HtableKeptFamilies kept;
+} HtableKeptAnswer;
+
+/* The cache of HtableKeptAnswers.  It is attached in advance, so that DDL can drop an answer while it fails. */
+extern HtableShared htable_shared_kept;
+
+extern HtableKeptFamilies htable_kept_families_of(const HtableFamilies *families);
+
+/* Read, replace and drop a table's answer for all sessions.  A stored answer gets a new expiry time. */
+extern HtableKeptAnswer htable_kept_answer_load(HtableConnection *connection, const char *table_name);
+extern void htable_kept_answer_store(HtableConnection *connection, const char *table_name, HtableKeptAnswer answer);
+extern void htable_kept_families_forget(HtableConnection *connection, const char *table_name);
 
 #endif							/* HTABLE_SHARED_H */

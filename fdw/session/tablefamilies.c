@@ -9,7 +9,10 @@
  * HBase describes a table only to users who may alter it, and the master may be down, so callers must handle the lack
  * of an answer.
  */
-#include "session.h"
+#include "shared.h"
+
+/* Time limit for the master's answer to htable_kept_families.  Writes must go on while the master is down. */
+#define DESCRIBE_TIMEOUT_MS		3000
 
 /* Time after which an unresponsive master is asked again, by callers that can do without an answer. */
 #define MASTER_RETRY_INTERVAL_MS	30000
@@ -47,7 +50,8 @@ fetch_families_from_master(HtableConnection *connection, FamilyCacheEntry *entry
 		return NULL;
 	families = MemoryContextAlloc(context, sizeof(HtableFamilies));
 	*families = (HtableFamilies) {(int) desc->nfamilies, desc->families};
-	htable_kept_families_renew(connection, entry->table_name, families);
+	htable_kept_answer_store(connection, entry->table_name,
+							 (HtableKeptAnswer) {.is_known = true,.kept = htable_kept_families_of(families)});
 	return families;
 }
 
@@ -122,4 +126,30 @@ htable_families_forget(HtableConnection *connection, const char *table_name)
 		entry->families = NULL;
 		entry->err.status = RC_OK;
 	}
+}
+
+HtableKeptFamilies
+htable_kept_families(HtableConnection *connection, const char *table_name)
+{
+	HtableKeptAnswer answer = htable_kept_answer_load(connection, table_name);
+
+	if (htable_session_now(connection) >= answer.until)
+	{
+		rc_error	err;
+		const HtableFamilies *families = htable_families_now(connection, table_name, DESCRIBE_TIMEOUT_MS, &err);
+
+		if (families != NULL)
+			return htable_kept_families_of(families);
+		/* A denial concerns only this user, and is the normal state of many.  The write reports a missing table. */
+		if (err.status == RC_ACCESS_DENIED || err.status == RC_TABLE_MISSING)
+			return answer.kept;
+		htable_kept_answer_store(connection, table_name, answer = htable_kept_answer_load(connection, table_name));
+	}
+	if (!answer.is_known)
+		ereport(WARNING,
+				(errmsg("it is not known whether HBase table \"%s\" keeps deleted cells", htable_host_text(table_name)),
+				 errdetail("The master has not answered. Time travel will not show the cells that are deleted now."),
+				 errhint("Set the option \"delete_timestamp\" to \"now\" if the table keeps them, "
+						 "and otherwise to \"cell\".")));
+	return answer.kept;
 }

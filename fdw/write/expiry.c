@@ -15,9 +15,8 @@
 /* Smallest TTL that a column family can have. */
 #define MIN_FAMILY_TTL_MS	1000
 
-/* Returns the descriptor of a column family, or NULL if it is unknown.  Asks the master at most once per statement. */
-static const HtableFamily *
-find_family_descriptor(HtableModify *modify, rc_bytes name)
+const HtableFamily *
+htable_modify_find_family(HtableModify *modify, rc_bytes name)
 {
 	if (!modify->families_asked)
 	{
@@ -55,7 +54,7 @@ timestamp_exceeds_family_ttl(const HtableFamily *family, int64 time, int64 clock
 void
 htable_refuse_expired_row(HtableModify *modify, const HtableRow *row, rc_bytes family_name)
 {
-	const HtableFamily *family = find_family_descriptor(modify, family_name);
+	const HtableFamily *family = htable_modify_find_family(modify, family_name);
 
 	refuse_expired_row(modify, row, psprintf("column family \"%s\" keeps cells for %d s (TTL)",
 											 htable_show_bytes((const char *) family->name.data, family->name.len),
@@ -74,7 +73,7 @@ check_row_not_expired(HtableModify *modify, const HtableRow *row, int64 clock)
 	for (int i = 0; i < row->ncells; i++)
 	{
 		if (i == 0 || !rc_bytes_equal(row->cells[i].family, row->cells[i - 1].family))
-			family = find_family_descriptor(modify, row->cells[i].family);
+			family = htable_modify_find_family(modify, row->cells[i].family);
 		if (timestamp_exceeds_family_ttl(family, row->timestamp, clock) && family->min_versions == 0)
 			htable_refuse_expired_row(modify, row, row->cells[i].family);
 	}
@@ -105,6 +104,6 @@ htable_versions_kept_despite_ttl(HtableModify *modify, const HtableRow *row, rc_
 
 	if (row->timestamp < 0 || row->timestamp >= clock - MIN_FAMILY_TTL_MS)
 		return INT_MAX;
-	family = find_family_descriptor(modify, family_name);
+	family = htable_modify_find_family(modify, family_name);
 	return timestamp_exceeds_family_ttl(family, row->timestamp, clock) ? family->min_versions : INT_MAX;
 }

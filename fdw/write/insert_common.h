@@ -40,6 +40,7 @@ struct HtableInsert
 	bool		releasing;		/* The statement has ended, and the rows postponed until then are being written. */
 	List	   *obstacles;		/* for EXPLAIN: label and reason for each optimization that does not apply */
 	int64		conflicts;
+	bool		warned_of_null;	/* upsert_times.c has warned of a value that a later NULL hides. */
 };
 
 /* ---- float_key.c: ON CONFLICT by keys with floating-point parts ---- */
@@ -148,7 +149,10 @@ extern bool htable_conflict_update(HtableModify *modify, TupleTableSlot *propose
 
 /* ---- upsert_times.c ---- */
 
-/* Must the row's recent cells be looked up?  Call htable_route_lock_table first. */
+/* Raises 55000 for a row of the batch that a delete marker with timestamp `marker` would hide. */
+extern void htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker);
+
+/* May the row's recent cells have to be looked up?  Call htable_route_lock_table first. */
 extern bool htable_upsert_needs_recent_cells(HtableModify *modify, const HtableRow *row);
 
 /* Looks up those of the rows `order` that need it.  Gives them timestamps, or raises 55000 if theirs are hidden. */
@@ -169,9 +173,6 @@ extern void htable_upsert_row(HtableModify *modify, int row_index, const HtableR
 
 /* Skips a row of the batch whose key exists (DO NOTHING), or raises a duplicate-key error. */
 extern void htable_insert_conflict(HtableModify *modify, int row_index);
-
-/* Raises 55000 for a row of the batch that a delete marker with timestamp `marker` would hide. */
-extern void htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker);
 
 /* ---- changed_cells.c: the net change of a row ---- */
 

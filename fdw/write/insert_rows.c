@@ -58,27 +58,6 @@ htable_insert_conflict(HtableModify *modify, int row_index)
 	raise_key_exists(modify, row_index, modify->insert->rows.rows[row_index].key);
 }
 
-/* An explicit timestamp cannot be raised above that of a delete marker, so the row is refused. */
-void
-htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker)
-{
-	const HtableRow *row = &modify->insert->rows.rows[row_index];
-	bool		has_delete_time;
-
-	htable_sender_halt(modify->apply->sender);
-	has_delete_time = row->ncells > 0 &&
-		htable_markers_have_delete_time(modify->apply, modify->mapping->options->delete_timestamp, row->cells->family);
-	ereport(ERROR,
-			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("row of foreign table \"%s\" was deleted at a later time than it is inserted at",
-					modify->mapping->relname),
-			 errdetail("Key %s has a delete marker at " INT64_FORMAT " ms, which hides cells of that time and before.",
-					   htable_key_show(modify->mapping, row->key), marker),
-			 !has_delete_time ? 0 :
-			 errhint("Give a later timestamp. For future deletions, the option delete_timestamp 'cell' allows "
-					 "backdated writes, but hides the deleted cells from time travel.")));
-}
-
 /* ---- the change of a row ---- */
 
 /* Returns the change that inserts or upserts a row, in the current memory context. */

@@ -330,6 +330,9 @@ extern void htable_return_timestamp(const HtableMapping *mapping, TupleTableSlot
 
 /* ---- expiry.c: rows that have expired before they are written ---- */
 
+/* Returns the descriptor of a column family, or NULL if it is unknown.  Asks the master at most once per statement. */
+extern const HtableFamily *htable_modify_find_family(HtableModify *modify, rc_bytes name);
+
 /*
  * Raises 55000 if a row of the batch has already expired; call after htable_rows_fix, before any row is sent.  In a
  * family with MIN_VERSIONS, rows of shapes "versions" and "cells" pass.  Raises 0A000 for any timestamp

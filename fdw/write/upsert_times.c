@@ -4,19 +4,45 @@
  *
  * An upsert normally ignores the row's timestamps.  In two cases a lookup of its recent cells and markers comes first:
  *
- *	- It has no timestamp, is sent at once, and closely follows an exclusive COMMIT.  That has used PostgreSQL's clock,
- *	  which may be ahead of the region server's.  The upsert gets a timestamp above those of its row.
+ *	- It has no timestamp, is sent at once, and closely follows a write of its row with PostgreSQL's time, which may be
+ *	  ahead of the region server's.  The upsert gets a timestamp above those of its row.
  *	- It has a timestamp, and its family's markers have the time of their deletion (commit/delete_time.c).  It is
  *	  refused if it lies between a deleted cell and its marker.
  */
 #include "insert_common.h"
 
+/* Versions of each column that the lookup reads, so that its cost does not grow with a row's history. */
+#define MAX_VERSIONS_READ	16
+
 typedef struct UpsertTimesLookup
 {
 	HtableModify *modify;
-	const int  *row_indexes;	/* Indexes in the batch of the rows that are looked up, sorted by key. */
+	int		   *row_indexes;	/* Indexes in the batch of the rows that are looked up, sorted by key. */
+	int		   *first;			/* For each distinct key, and for their end, the position in row_indexes. */
 	int64		now;
 } UpsertTimesLookup;
+
+/* An explicit timestamp cannot be raised above that of a delete marker, so the row is refused. */
+void
+htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker)
+{
+	const HtableRow *row = &modify->insert->rows.rows[row_index];
+	bool		has_delete_time;
+
+	htable_sender_halt(modify->apply->sender);
+	has_delete_time = row->ncells > 0 &&
+		htable_markers_have_delete_time(modify->apply, modify->mapping->options->delete_timestamp, row->cells->family);
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("row of foreign table \"%s\" was deleted at a later time than it is inserted at",
+					modify->mapping->relname),
+			 errdetail("Key %s has a delete marker at " INT64_FORMAT " ms, which hides cells of that time and before.",
+					   htable_key_show(modify->mapping, row->key), marker),
+			 !has_delete_time ? 0 :
+			 errhint("Give a later timestamp, such as clock_timestamp() in place of now(). For future deletions, "
+					 "the option delete_timestamp 'cell' allows backdated writes, but hides the deleted cells from "
+					 "time travel.")));
+}
 
 bool
 htable_upsert_needs_recent_cells(HtableModify *modify, const HtableRow *row)
@@ -25,7 +51,7 @@ htable_upsert_needs_recent_cells(HtableModify *modify, const HtableRow *row)
 	const rc_cell *cells = &modify->insert->rows.cells[row->first_cell];
 
 	if (!row->has_own_time)
-		return modify->follows_clock_timestamps && !modify->insert->stamps;
+		return modify->follows_clock_timestamps && !modify->insert->stamps && modify->apply->phoenix->index == NULL;
 	for (int i = 0; i < row->ncells; i++)
 	{
 		if (htable_markers_have_delete_time(modify->apply, option, cells[i].family))
@@ -67,69 +93,111 @@ put_is_superseded(const HtableModify *modify, const rc_row *raw, const rc_cell *
 	return false;
 }
 
+/* Has a column so many versions above the marker that one at 1 ms above it may be discarded, or was not read? */
+static bool
+may_lack_version_above_marker(HtableModify *modify, const rc_row *raw, const rc_cell *marker)
+{
+	int			above = 0;
+
+	for (const rc_cell *cell = raw->cells; cell < raw->cells + raw->ncells; cell++)
+	{
+		const HtableFamily *family = htable_modify_find_family(modify, cell->family);
+
+		if (cell > raw->cells && !is_same_column(cell - 1, cell))
+			above = 0;
+		above += cell->type == RC_CELL_PUT && cell->timestamp > marker->timestamp;
+		if (above >= (family != NULL ? Min(family->max_versions, MAX_VERSIONS_READ) : 1))
+			return true;
+	}
+	return false;
+}
+
+/* Refuses a row that the marker of a deletion hides.  Only warns if the marker may also be that of an upsert's NULL. */
 static void
-refuse_row_before_deletion(HtableModify *modify, int row_index, const rc_row *raw)
+check_row_against_marker(HtableModify *modify, int row_index, const rc_row *raw, const rc_cell *marker)
 {
 	const HtableRow *row = &modify->insert->rows.rows[row_index];
 
-	for (const rc_cell *marker = raw->cells; marker < raw->cells + raw->ncells; marker++)
+	for (const rc_cell *put = row->cells; put < row->cells + row->ncells; put++)
 	{
-		if (marker->type == RC_CELL_PUT || (int64) marker->timestamp < row->timestamp ||
-			!htable_markers_have_delete_time(modify->apply, modify->mapping->options->delete_timestamp, marker->family))
+		if (!marker_covers_column(marker, put) || put_is_superseded(modify, raw, marker, put, row->timestamp))
 			continue;
-		for (const rc_cell *put = row->cells; put < row->cells + row->ncells; put++)
-		{
-			if (marker_covers_column(marker, put) && !put_is_superseded(modify, raw, marker, put, row->timestamp))
-				htable_refuse_row_hidden_by_marker(modify, row_index, (int64) marker->timestamp);
-		}
+		if (marker->type == RC_CELL_DELETE_FAMILY || !may_lack_version_above_marker(modify, raw, marker))
+			htable_refuse_row_hidden_by_marker(modify, row_index, (int64) marker->timestamp);
+		if (!modify->insert->warned_of_null)
+			ereport(WARNING,
+					(errmsg("a value for foreign table \"%s\" is hidden by a later NULL", modify->mapping->relname),
+					 errdetail("Key %s has a delete marker at " UINT64_FORMAT " ms.",
+							   htable_key_show(modify->mapping, row->key), marker->timestamp)));
+		modify->insert->warned_of_null = true;
 	}
 }
 
 /* Lookup callback.  A timestamp far in the future is the user's own, and prevails over an upsert as usual. */
 static void
-compare_with_recent_cells(void *ctx, int i, const rc_row *raw)
+compare_with_recent_cells(void *ctx, int key, const rc_row *raw)
 {
 	const UpsertTimesLookup *lookup = ctx;
-	HtableRow  *row = &lookup->modify->insert->rows.rows[lookup->row_indexes[i]];
+	HtableModify *modify = lookup->modify;
+	List	   *markers = NIL;	/* The newest marker of each family and column. */
+	int64		next = -1;
 
-	if (row->has_own_time)
-		refuse_row_before_deletion(lookup->modify, lookup->row_indexes[i], raw);
-	for (size_t k = 0; k < raw->ncells && !row->has_own_time; k++)
+	for (const rc_cell *cell = raw->cells; cell < raw->cells + raw->ncells; cell++)
 	{
-		int64		time = (int64) raw->cells[k].timestamp;
+		int64		time = (int64) cell->timestamp;
 
 		if (time >= lookup->now - RC_MAX_CLOCK_SKEW_MS && time <= lookup->now + 2 * RC_MAX_CLOCK_SKEW_MS)
-			row->timestamp = Max(row->timestamp, Max(lookup->now, time + 1));
+			next = Max(next, Max(lookup->now, time + 1));
+		if (marker_covers_column(cell, cell) && (markers == NIL || !is_same_column(llast(markers), cell)))
+			markers = lappend(markers, (void *) cell);
+	}
+	for (int i = lookup->first[key]; i < lookup->first[key + 1]; i++)
+	{
+		HtableRow  *row = &modify->insert->rows.rows[lookup->row_indexes[i]];
+
+		if (!row->has_own_time)
+			row->timestamp = next;
+		for (int m = 0; m < list_length(markers) && row->has_own_time; m++)
+		{
+			const rc_cell *marker = list_nth(markers, m);
+
+			if ((int64) marker->timestamp >= row->timestamp &&
+				htable_markers_have_delete_time(modify->apply, modify->mapping->options->delete_timestamp,
+												marker->family))
+				check_row_against_marker(modify, lookup->row_indexes[i], raw, marker);
+		}
 	}
 }
 
 void
 htable_upsert_check_recent_cells(HtableModify *modify, const int *order, int n)
 {
-	rc_bytes   *keys = palloc(sizeof(rc_bytes) * n);
-	int		   *row_indexes = palloc(sizeof(int) * n);
-	UpsertTimesLookup lookup = {modify, row_indexes, htable_instant_now()};
+	rc_bytes   *keys = palloc_array(rc_bytes, n);
+	UpsertTimesLookup lookup = {modify, palloc_array(int, n), palloc0_array(int, n + 1), htable_instant_now()};
 	HtableMultiGet get = htable_modify_make_raw_get(modify, keys, 0);
 	bool		ignored = false;
+	int			nrows = 0;
 
-	get.time_from = lookup.now - RC_MAX_CLOCK_SKEW_MS;
+	get.time_from = PG_INT64_MAX;
 	for (int i = 0; i < n; i++)
 	{
 		const HtableRow *row = &modify->insert->rows.rows[order[i]];
 
-		if (!htable_upsert_needs_recent_cells(modify, row))
+		if (!htable_upsert_needs_recent_cells(modify, row) ||
+			(!row->has_own_time && !htable_row_has_clock_timestamp(get.table_name, row->key)))
 			continue;
-		if (row->has_own_time)
-			get.time_from = Min(get.time_from, row->timestamp);
-		row_indexes[get.nkeys] = order[i];
-		keys[get.nkeys++] = row->key;
+		get.time_from = Min(get.time_from, row->has_own_time ? row->timestamp : lookup.now - RC_MAX_CLOCK_SKEW_MS);
+		if (get.nkeys == 0 || !rc_bytes_equal(keys[get.nkeys - 1], row->key))
+			keys[get.nkeys++] = row->key;
+		lookup.row_indexes[nrows++] = order[i];
+		lookup.first[get.nkeys] = nrows;
 	}
 	if (get.nkeys == 0)
 		return;
 	htable_apply_flush(modify->apply);
-	get.max_versions = RC_ALL_VERSIONS;
+	get.max_versions = MAX_VERSIONS_READ;
 	get.denied = &ignored;
 	get.take = compare_with_recent_cells;
 	get.ctx = &lookup;
-	htable_look_up_row_states(&get, 0, &modify->apply->lookups);
+	htable_get_rows_by_key(&get, &modify->apply->lookups);
 }

@@ -6,7 +6,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
-use HTableTest qw(put sqlstate_of);
+use HTableTest qw(messages_of put sqlstate_of);
 use HTableTwins qw(outcome);
 use Test::More;
 use Time::HiRes qw(sleep);
@@ -139,6 +139,23 @@ for my $mode (qw(through transaction bulk))
 	$db->do("INSERT INTO upserted VALUES ($live, $_)") for 'NULL, 3, 3000', '2, 2, 2000';
 	is(outcome($db, "SELECT a, b FROM t WHERE k = $live"), 'NULL,3', "$mode: upserts with NULLs may come in any order");
 }
+
+$db->do('SET htable_fdw.write_mode = through');
+my $few = $t->table('few');
+$t->htool("create\t$few\tcf,VERSIONS=3,KEEP_DELETED_CELLS=TRUE");
+declare('few', $few, "a int, b int, $at", "insert_mode 'upsert'");
+$db->do("INSERT INTO few SELECT 'k', NULL, i, i * 1000 FROM generate_series(3, 7) i");
+$t->htool("flush\t$few");
+is(messages_of($db, "INSERT INTO few VALUES ('k', 2, 2, 2000)"), '', 'a late upsert may follow discarded versions');
+$db->do("INSERT INTO few (k, b, at) SELECT 'k', i, i * 1000 FROM generate_series(8, 30) i");
+like(messages_of($db, "INSERT INTO few VALUES ('k', 2, 2, 2001)"), qr/^WARNING.*later NULL/,
+	'... with a warning if the NULL may be that of an UPDATE');
+
+my $bytes = 'SELECT sum(bytes_received) FROM htable_get_connections()';
+$db->do("INSERT INTO versions SELECT 'long', i, i, i FROM generate_series(10, 3000) i");
+my $received = outcome($db, $bytes);
+$db->do("INSERT INTO versions VALUES ('long', 1, 1, 1)");
+cmp_ok(outcome($db, $bytes) - $received, '<', 10_000, "a backdated upsert does not read the row's whole history");
 
 $db->do('SET htable_fdw.write_mode = transaction');
 my $key = old_row_after('BEGIN; DELETE FROM t');

@@ -30,7 +30,8 @@ sub sockets
 my $query = "SELECT FROM t WHERE k = 'b'";
 my %before;
 $_->do($query) for values %sessions;
-plan skip_all => "a backend's descriptors are hidden" unless readlink "/proc/$sessions{'in a transaction'}{pg_pid}/fd/0";
+plan skip_all => "a backend's descriptors are hidden"
+	unless readlink "/proc/$sessions{'in a transaction'}{pg_pid}/fd/0";
 for my $state (sort keys %sessions)
 {
 	ok(wait_for(5, sub { scalar grep { $_ > 0 && $_ <= 60 } values %{ $before{$state} = sockets($sessions{$state}) } }),

@@ -1,4 +1,5 @@
-# skewed_upserts.pl - an upsert in mode through is visible after an exclusive COMMIT, whichever clock is ahead.
+# skewed_upserts.pl - an upsert in mode through is visible after a write with PostgreSQL's time, whichever clock
+# is ahead.
 use strict;
 use warnings;
 
@@ -57,7 +58,8 @@ sub check_upserts
 
 check_upserts('ahead');
 $db->do($insert);
-my @seen = map { sleep 0.25; $db->do("INSERT INTO other VALUES ('#', $_)"); outcome($db, "SELECT n FROM t WHERE k = '#'") }
+my @seen =
+	map { sleep 0.25; $db->do("INSERT INTO other VALUES ('#', $_)"); outcome($db, "SELECT n FROM t WHERE k = '#'") }
 	1 .. 10;
 is_deeply(\@seen, [ 1 .. 10 ], 'further upserts stay above the first');
 
@@ -65,8 +67,18 @@ $db->do($_) for "INSERT INTO shared VALUES ('k', 1)", 'DELETE FROM shared';
 my $rpcs = 'SELECT sum(rpcs) FROM htable_get_connections()';
 my $before = outcome($db, $rpcs);
 $db->do("INSERT INTO shared VALUES ('k', 2)");
-is(outcome($db, $rpcs) - $before, 1, 'without an exclusive COMMIT, an upsert is a single RPC');
+is(outcome($db, $rpcs) - $before, 1, "after writes with the region server's time, an upsert is a single RPC");
 is(outcome($db, 'SELECT n FROM shared'), 2, '... which the marker of a DELETE does not hide');
+for my $mode (qw(through transaction))
+{
+	$db->do($_) for "INSERT INTO shared VALUES ('$mode', 1, 1)",
+		"SET LOCAL htable_fdw.write_mode = $mode; UPDATE shared SET n = 2, m = 2 WHERE k = '$mode'",
+		"INSERT INTO shared VALUES ('$mode', 3, 3)";
+	is(outcome($db, "SELECT n FROM shared WHERE k = '$mode'"), 3, "it follows an UPDATE of a new row in mode $mode");
+}
+$before = outcome($db, $rpcs);
+$db->do("INSERT INTO shared VALUES ('another', 2)");
+is(outcome($db, $rpcs) - $before, 1, '... which costs the upserts of other rows nothing');
 
 $db->disconnect;
 $pg->start(-900);
