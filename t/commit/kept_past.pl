@@ -6,6 +6,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
+use HTableGate;
 use HTableTest qw(messages_of put sqlstate_of);
 use HTableTwins qw(outcome);
 use Test::More;
@@ -202,6 +203,20 @@ $new->do("SELECT FROM t WHERE k = $key");
 my $before = outcome($new, $links);
 $new->do("DELETE FROM t WHERE k = $key");
 is(outcome($new, $links), $before, "a new session's DELETE does not connect to the master");
+
+my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
+my ($master, $zookeeper) = map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)};
+my $gate = HTableGate->new($host, [ $port, $master ], $zookeeper);
+$gate->watch('GetTableDescriptors');
+$key = old_row_after('SELECT FROM t');
+$db->do("ALTER SERVER hbase OPTIONS (ADD hosts '" . $gate->hosts . "')");
+{
+	my $warnings = '';
+	local $SIG{__WARN__} = sub { $warnings .= shift };
+	local $new->{PrintWarn} = 1;
+	my ($state) = $gate->run($new, "DELETE FROM t WHERE k = $key", sub { 'hang' });
+	like("$state$warnings", qr/^WARNING: .*keeps deleted cells/, 'without the master, a DELETE succeeds and warns');
+}
 
 $_->disconnect for $db, $new;
 $t->finish;
