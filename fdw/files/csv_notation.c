@@ -24,7 +24,7 @@ typedef struct CsvSample
 	int		   *in_record;		/* Per field: the notations in the record being examined. */
 	HtableNotationTally *tallies;	/* Per field. */
 	int			seen;			/* The notations of all fields that have a type. */
-	int			elsewhere;		/* The notations of values like 1.234,50 in the other fields. */
+	int			elsewhere;		/* The notations of values like 1.234,50 or 1.020.450 in the other fields. */
 } CsvSample;
 
 /* ---- evidence ---- */
@@ -109,7 +109,7 @@ examine_next_record(CsvSample *sample)
 			htable_tally_notation(&sample->tallies[i], sample->in_record[i]);
 			sample->seen |= sample->in_record[i];
 		}
-		else if (sample->in_record[i] & HTABLE_NOTATION_POINT_AND_COMMA)
+		else if (sample->in_record[i] & HTABLE_NOTATION_PUNCTUATED)
 			sample->elsewhere |= sample->in_record[i];
 	}
 	sample->at += strspn(sample->at, "\r\n");
@@ -166,14 +166,17 @@ check_decimal_separator(HtableCsvNumbers *column, rc_bytes text)
 	CsvSample  *sample = column->sample;
 	const HtableFileOptions *options = &sample->read->form->options;
 	char		decimal = options->decimal_separator[0];
+	int			elsewhere;
 
 	column->is_checked = true;
 	while (!(sample->seen & PROOFS_OF_POINT) && examine_next_record(sample))
 		continue;
+	/* Text with points alone, such as an IP address, is no reason for doubt. */
+	elsewhere = sample->elsewhere & HTABLE_NOTATION_POINT_AND_COMMA ? sample->elsewhere : 0;
 	if (decimal == ',' ? proves_decimal_comma(options, &sample->tallies[column->field]) :
 		(sample->seen & PROOFS_OF_POINT) != 0)
 		return;
-	if (decimal == '.' && options->delimiter[0] != ';' && !((sample->seen | sample->elsewhere) & PROOFS_OF_COMMA))
+	if (decimal == '.' && options->delimiter[0] != ';' && !((sample->seen | elsewhere) & PROOFS_OF_COMMA))
 		compare_with_other_files(sample->read, HTABLE_NOTATION_ANY_POINT);
 	else
 		htable_announce_csv_guess(sample->read, HTABLE_GUESS_DECIMAL_SEPARATOR,
@@ -219,7 +222,9 @@ read_grouped_number(const HtableFileType *type, rc_bytes text, const rc_grouped_
 
 		while (examine_next_record(column->sample))
 			continue;
-		seen = column->sample->seen | column->sample->elsewhere | column->seen;
+		/* A field that is not read as a number may be any text, so it can only confirm the option. */
+		seen = column->sample->seen | column->seen |
+			(type->options->decimal_separator_is_given ? column->sample->elsewhere : 0);
 		if (!proves_thousands(type->options, seen, number->decimal))
 			return text;
 		if (type->kind == HTABLE_FILE_FRACTION)
@@ -308,9 +313,10 @@ explain_numbers_of_field(const HtableFileReadState *read, const HtableFileOption
 		((own & HTABLE_NOTATION_ANY_POINT) && proves_thousands(options, seen, ',')))
 		ereport(NOTICE,
 				(errmsg("field \"%s\" is declared as text, since its numbers have thousands separators", name),
-				 errhint("To read them as numbers, use ALTER FOREIGN TABLE ... %sALTER COLUMN ... TYPE numeric.",
+				 errhint("To read them as numbers, %suse ALTER FOREIGN TABLE ... ALTER COLUMN ... TYPE numeric.",
 						 !options->decimal_separator_is_given && options->decimal_separator[0] != ',' &&
-						 proves_thousands(options, seen, ',') ? "OPTIONS (ADD decimal_separator ','), " : "")));
+						 proves_thousands(options, seen, ',') ?
+						 "make sure that the table has OPTIONS (decimal_separator ','), and " : "")));
 	else if (!(own & HTABLE_NOTATION_ANY_COMMA) || options->decimal_separator_is_given)
 		return;
 	else if (options->decimal_separator[0] != ',')

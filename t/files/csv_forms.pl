@@ -329,6 +329,8 @@ for my $d (',', "\t")
 	like(imported($file, '', "ALTER FOREIGN TABLE arrived $option ALTER qty TYPE numeric; SELECT qty FROM arrived"),
 		qr/^1200 2500 (?!.*WARNING)/s, "... and with IMPORT's advice it proves the thousands");
 }
+like(declared("n;note\n1,250;1,234.50\n", 'n numeric, note text'), qr/^22P02 /, 'text alone proves no thousands');
+is(declared("n;total\n1.200;1.200.000\n", 'n int', "decimal_separator ','"), 1200, '... but confirms the option');
 
 # ---- what COPY writes ----
 
