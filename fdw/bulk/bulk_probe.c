@@ -114,7 +114,7 @@ backdating_is_visible(const HtableStagedLoad *staging)
 	/* The storage's server identifies the wrapper, since the transaction may have dropped the load's own. */
 	foreach(lc, htable_foreign_tables_naming(htable_bulk_storage_server_oid(staging->connection), load->table_name))
 	{
-		if (htable_foreign_table_shows_timestamp(lfirst_oid(lc)))
+		if (htable_foreign_table_shows(lfirst_oid(lc), ":timestamp"))
 			return true;
 	}
 	return false;

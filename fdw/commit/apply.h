@@ -218,6 +218,12 @@ extern void htable_apply_flush(HtableApply *apply);
 extern void htable_apply_start_sending_rows(HtableApply *apply, List *rows, bool by_region);
 extern void htable_apply_wait_until_written(HtableApply *apply);
 
+/* ---- apply_check.c ---- */
+
+/* Like rc_netrow_has_hidden_write, but looks up whether a delete marker really covers one of the written columns. */
+extern bool htable_change_is_hidden(HtableApply *apply, rc_bytes key, const rc_netrow *net, const rc_row *stored,
+									int64 newest_marker, int64 *by);
+
 /* ---- delete_time.c ---- */
 
 /* Do this family's delete markers get the time of the deletion?  The first call may ask the master. */

@@ -302,6 +302,41 @@ htable_row_has_newer_cell(const HtableRowChange *change, const rc_netrow *net, c
 	return false;
 }
 
+static void
+add_row_to_history(void *history, int index, const rc_row *raw)
+{
+	htable_history_add_row(history, raw);
+}
+
+/* The newest marker of an existing row may be of another column.  Only a change that it seems to hide is looked up. */
+bool
+htable_change_is_hidden(HtableApply *apply, rc_bytes key, const rc_netrow *net, const rc_row *stored,
+						int64 newest_marker, int64 *by)
+{
+	HtableRowChange row = {key,.net = *net};
+	HtableMultiGet get;
+	int64		hiding = -1;
+
+	if (!rc_netrow_has_hidden_write(net, stored, newest_marker, by))
+		return false;
+	if (stored->ncells == 0 || *by != newest_marker || *by >= PG_INT64_MAX - 1)
+		return true;
+	get = htable_make_get_for_changes(apply, list_make1(&row));
+	get.raw = get.no_values = true;
+	get.max_versions = RC_ALL_VERSIONS;
+	get.time_from = earliest_explicit_timestamp(net);
+	get.take = add_row_to_history;
+	get.ctx = htable_history_make(false);
+	htable_get_rows_by_key(&get, &apply->lookups);
+	for (const rc_net_cell *cell = net->cells; cell < net->cells + net->ncells; cell++)
+	{
+		if (cell->value.data != NULL && cell->timestamp >= 0)
+			hiding = Max(hiding,
+						 htable_history_hiding_marker_time(get.ctx, cell->family, cell->qualifier, cell->timestamp));
+	}
+	return rc_netrow_has_hidden_write(net, stored, hiding, by);
+}
+
 /*
  * Stores a lookup's result in the change, and raises an error if a stored cell or delete marker would hide the
  * change.
@@ -322,7 +357,8 @@ store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const 
 	row->may_be_stale &= !apply->policy->applies_to_current_row;
 	/* Ignore it if only the put of the row marker (the cell that every UPDATE writes) is hidden: that does no harm. */
 	if (!rc_netrow_has_hidden_write(&row->net, &row->current, state->newest_marker, &by) ||
-		!rc_netrow_has_hidden_write(htable_change_without_row_marker(row), &row->current, state->newest_marker, &by))
+		!htable_change_is_hidden(apply, row->key, htable_change_without_row_marker(row), &row->current,
+								 state->newest_marker, &by))
 		return;
 	if (!apply->policy->applies_to_current_row)
 		htable_apply_raise_conflict(apply, row);

@@ -52,16 +52,19 @@ htable_choose_delete_time(HtableApply *apply, HtableRowChange *row)
 	}
 }
 
-/* Lowers `time` so that a marker with that timestamp hides none of the action's own puts. */
+/*
+ * Lowers `time` so that a marker with that timestamp hides none of the action's own puts.
+ * A replaced row ends at that time in all its families.
+ */
 static int64
-time_before_covered_puts(const rc_action *action, const rc_cell *marker, int64 time)
+time_before_covered_puts(const rc_netrow *net, const rc_action *action, const rc_cell *marker, int64 time)
 {
 	for (const rc_mutation *put = action->mutations; put < action->mutations + action->nmutations; put++)
 	{
 		for (const rc_cell *cell = put->cells; put->kind == RC_PUT && cell < put->cells + put->ncells; cell++)
 		{
-			if (rc_bytes_equal(cell->family, marker->family) &&
-				(marker->type == RC_CELL_DELETE_FAMILY || rc_bytes_equal(cell->qualifier, marker->qualifier)))
+			if (marker->type == RC_CELL_DELETE_FAMILY ? rc_netrow_has_family(&net->emptied, cell->family) :
+				htable_name_compare(cell->family, cell->qualifier, marker->family, marker->qualifier) == 0)
 				time = Min(time, (int64) cell->timestamp - 1);
 		}
 	}
@@ -84,7 +87,7 @@ htable_raise_markers_to_delete_time(const HtableApply *apply, const HtableRowCha
 			continue;
 		/* A deleted column can have no other puts than those of single versions. */
 		if (marker->type == RC_CELL_DELETE_FAMILY || row->net.nversions > 0)
-			time = time_before_covered_puts(action, marker, time);
+			time = time_before_covered_puts(&row->net, action, marker, time);
 		marker->timestamp = (uint64) Max((int64) marker->timestamp, time);
 	}
 }

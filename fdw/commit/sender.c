@@ -467,14 +467,20 @@ note_markers(HtableSender *sender, const rc_action *action)
 static void
 record_clock_timestamp(const HtableSender *sender, const rc_action *action)
 {
-	const rc_mutation *last = action->nmutations > 0 ? &action->mutations[action->nmutations - 1] : NULL;
+	int64		newest = -1;
 	int64		now;
 
-	if (last == NULL || last->cells[0].timestamp == (uint64) RC_TIMESTAMP_LATEST)
-		return;
-	now = htable_instant_now();
-	if (last->kind == RC_DELETE ? htable_table_event_is_recent(sender->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP) :
-		(int64) last->cells[0].timestamp >= now - RC_MAX_CLOCK_SKEW_MS)
+	for (const rc_mutation *each = action->mutations; each < action->mutations + action->nmutations; each++)
+	{
+		if (each->kind == RC_DELETE && !htable_table_event_is_recent(sender->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP))
+			continue;
+		for (size_t i = 0; i < each->ncells; i++)
+		{
+			if (each->cells[i].timestamp != (uint64) RC_TIMESTAMP_LATEST)
+				newest = Max(newest, (int64) each->cells[i].timestamp);
+		}
+	}
+	if (newest >= 0 && newest >= (now = htable_instant_now()) - RC_MAX_CLOCK_SKEW_MS)
 		htable_row_record_clock_timestamp(sender->table_name, action->row, now);
 }
 

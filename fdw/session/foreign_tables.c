@@ -53,7 +53,7 @@ htable_foreign_tables_naming(Oid serverid, const char *table_name)
 }
 
 bool
-htable_foreign_table_shows_timestamp(Oid relid)
+htable_foreign_table_shows(Oid relid, const char *word)
 {
 	bool		shows = false;
 	HeapTuple	tuple;
@@ -63,8 +63,29 @@ htable_foreign_table_shows_timestamp(Oid relid)
 		const char *column = option_in_catalog(ATTNUM, tuple, Anum_pg_attribute_attfdwoptions, "column");
 
 		shows = !((Form_pg_attribute) GETSTRUCT(tuple))->attisdropped && column != NULL &&
-			strcmp(column, ":timestamp") == 0;
+			strcmp(column, word) == 0;
 		ReleaseSysCache(tuple);
 	}
 	return shows;
+}
+
+bool
+htable_time_travel_is_declared(Oid serverid, const char *table_name)
+{
+	ForeignServer *server = GetForeignServerExtended(serverid, FSV_MISSING_OK);
+	bool		declared = server != NULL && htable_option_given(server->options, "past_reads") != NULL;
+	ListCell   *lc;
+
+	foreach(lc, server != NULL ? htable_foreign_tables_naming(serverid, table_name) : NIL)
+	{
+		HeapTuple	tuple = SearchSysCache1(FOREIGNTABLEREL, ObjectIdGetDatum(lfirst_oid(lc)));
+
+		if (tuple == NULL)
+			continue;
+		declared = declared || htable_foreign_table_shows(lfirst_oid(lc), ":as_of") ||
+			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "as_of") != NULL ||
+			option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "past_reads") != NULL;
+		ReleaseSysCache(tuple);
+	}
+	return declared;
 }

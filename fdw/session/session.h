@@ -514,7 +514,7 @@ typedef struct HtableKeptFamilies
 	uint64		hashes[HTABLE_MAX_KEPT_FAMILIES];
 } HtableKeptFamilies;
 
-/* May ask the master.  Without an answer, returns the last known families, or none; a silent master gives a WARNING. */
+/* May ask the master.  Without an answer, returns the last known families, or else none, and may warn. */
 extern HtableKeptFamilies htable_kept_families(HtableConnection *connection, const char *table_name);
 extern bool htable_kept_families_contain(const HtableKeptFamilies *kept, rc_bytes family);
 
@@ -526,7 +526,10 @@ extern bool htable_kept_families_contain(const HtableKeptFamilies *kept, rc_byte
  */
 extern List *htable_foreign_tables_naming(Oid serverid, const char *table_name);
 
-/* Has the foreign table a column ":timestamp"? */
-extern bool htable_foreign_table_shows_timestamp(Oid relid);
+/* Has the foreign table a column whose option "column" is this word, such as ":timestamp"? */
+extern bool htable_foreign_table_shows(Oid relid, const char *word);
+
+/* Has the server, or a foreign table that names the HBase table, an option or a column of time travel? */
+extern bool htable_time_travel_is_declared(Oid serverid, const char *table_name);
 
 #endif							/* HTABLE_SESSION_H */

@@ -25,6 +25,7 @@ typedef struct FamilyCacheEntry
 	rc_error	err;			/* Error of the last request; RC_OK if none was made. */
 	int64		asked_at;		/* Time of the last request, in ms of the connection's clock. */
 	bool		was_described;	/* The last request to the master succeeded. */
+	bool		reported_unknown;	/* report_unknown_kept_families has run. */
 } FamilyCacheEntry;
 
 /* Fetches the families from the master into `context`.  On failure returns NULL and sets entry->err. */
@@ -128,6 +129,24 @@ htable_families_forget(HtableConnection *connection, const char *table_name)
 	}
 }
 
+/* Warns once for each connection, if a declaration shows that the table's past is read.  Most tables have none. */
+static void
+report_unknown_kept_families(HtableConnection *connection, const char *table_name)
+{
+	FamilyCacheEntry *entry = htable_cache_enter(connection, HTABLE_CACHE_FAMILIES, table_name,
+												 sizeof(FamilyCacheEntry));
+
+	if (entry->reported_unknown)
+		return;
+	entry->reported_unknown = true;
+	if (htable_time_travel_is_declared(htable_session_server(connection), table_name))
+		ereport(WARNING,
+				(errmsg("it is not known whether HBase table \"%s\" keeps deleted cells", htable_host_text(table_name)),
+				 errdetail("The master does not describe it, so time travel will not show the cells that are deleted."),
+				 errhint("Set the option \"delete_timestamp\" to \"now\" if the table keeps them, "
+						 "and otherwise to \"cell\".")));
+}
+
 HtableKeptFamilies
 htable_kept_families(HtableConnection *connection, const char *table_name)
 {
@@ -140,16 +159,13 @@ htable_kept_families(HtableConnection *connection, const char *table_name)
 
 		if (families != NULL)
 			return htable_kept_families_of(families);
-		/* A denial concerns only this user, and is the normal state of many.  The write reports a missing table. */
-		if (err.status == RC_ACCESS_DENIED || err.status == RC_TABLE_MISSING)
+		if (err.status == RC_TABLE_MISSING)
 			return answer.kept;
-		htable_kept_answer_store(connection, table_name, answer = htable_kept_answer_load(connection, table_name));
+		/* Spare other sessions the wait for a silent master.  A denial concerns only this user. */
+		if (err.status != RC_ACCESS_DENIED)
+			htable_kept_answer_store(connection, table_name, answer = htable_kept_answer_load(connection, table_name));
 	}
 	if (!answer.is_known)
-		ereport(WARNING,
-				(errmsg("it is not known whether HBase table \"%s\" keeps deleted cells", htable_host_text(table_name)),
-				 errdetail("The master has not answered. Time travel will not show the cells that are deleted now."),
-				 errhint("Set the option \"delete_timestamp\" to \"now\" if the table keeps them, "
-						 "and otherwise to \"cell\".")));
+		report_unknown_kept_families(connection, table_name);
 	return answer.kept;
 }

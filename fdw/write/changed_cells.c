@@ -47,7 +47,7 @@ htable_update_check_visible(const HtableModify *modify, const rc_netrow *change,
 {
 	int64		last;
 
-	if (!rc_netrow_has_hidden_write(change, stored, marker, &last))
+	if (!htable_change_is_hidden(modify->apply, stored->key, change, stored, marker, &last))
 		return;
 	if (last >= PG_INT64_MAX - 1)
 		ereport(ERROR,

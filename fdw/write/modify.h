@@ -182,7 +182,6 @@ typedef struct HtableModify
 	bool		has_triggers;	/* A trigger may read the table before the statement ends. */
 	bool		locks_table;	/* The statement holds the lock of the HBase table. */
 	int64		yields_at;		/* time of the next check for waiters on the table lock (htable_session_now) */
-	bool		follows_clock_timestamps;	/* In mode "through": HTABLE_EVENT_CLOCK_TIMESTAMP is recent. */
 	bool		is_exclusive;	/* The table has the option `exclusive`, and that option applies. */
 	uint64		epoch;			/* Result of htable_wait_for_bulk_loads before the statement's first read. */
 	bool		postpones;		/* The statement reads the table, so nothing is sent before its end. */

@@ -72,7 +72,6 @@ htable_route_lock_table(HtableModify *modify)
 	if (!modify->locks_table)
 		htable_table_lock(table_name, false);
 	modify->locks_table = true;
-	modify->follows_clock_timestamps = htable_table_event_is_recent(table_name, HTABLE_EVENT_CLOCK_TIMESTAMP);
 	modify->yields_at = htable_session_now(modify->apply->connection) + TABLE_LOCK_YIELD_INTERVAL_MS;
 }
 

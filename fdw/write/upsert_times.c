@@ -51,7 +51,9 @@ htable_upsert_needs_recent_cells(HtableModify *modify, const HtableRow *row)
 	const rc_cell *cells = &modify->insert->rows.cells[row->first_cell];
 
 	if (!row->has_own_time)
-		return modify->follows_clock_timestamps && !modify->insert->stamps && modify->apply->phoenix->index == NULL;
+		return modify->mode == HTABLE_WRITE_THROUGH && !modify->insert->stamps &&
+			modify->apply->phoenix->index == NULL &&
+			htable_table_event_is_recent(modify->mapping->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP);
 	for (int i = 0; i < row->ncells; i++)
 	{
 		if (htable_markers_have_delete_time(modify->apply, option, cells[i].family))

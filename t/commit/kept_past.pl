@@ -164,6 +164,18 @@ $db->do("INSERT INTO t VALUES ($key, 2, NULL, 2000); COMMIT");
 is(join(' ', map { as_of($_, "SELECT a, b FROM t WHERE k = $key") } 1998, 2000, clock()), '1,1 2,NULL 2,NULL',
 	'one transaction can replace a row by a backdated one');
 
+declare('two', $table{rows}, "a int, c int OPTIONS (column 'm:c'), b int, $at", "past_reads 'error'");
+$db->do($_) for "INSERT INTO two VALUES ('two', 1, 1, 1, 1000)",
+	"DELETE FROM two WHERE k = 'two'; INSERT INTO two VALUES ('two', 2, NULL, 2, 2000)";
+is(as_of(3000, "SELECT a, c FROM two WHERE k = 'two'"), '2,NULL', '... in all its families');
+for my $mode (qw(through transaction))
+{
+	$db->do("SET htable_fdw.write_mode = $mode");
+	$key = old_row_after('UPDATE two SET b = NULL');
+	is(state_of("UPDATE two SET c = 2, at = 2000 WHERE k = $key") . outcome($db, "SELECT c FROM two WHERE k = $key"),
+		2, "$mode: a NULL does not prevent a backdated UPDATE of another column");
+}
+
 $db->do("INSERT INTO upserted SELECT 'many' || i, i, NULL, 1000 FROM generate_series(1, 10100) i");
 $db->do("DELETE FROM t WHERE k LIKE 'many%'");
 is(as_of(2000, "SELECT count(*) FROM t WHERE k LIKE 'many%'"), 10100, 'a COMMIT of several batches keeps the past');
@@ -209,7 +221,7 @@ my ($master, $zookeeper) = map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABL
 my $gate = HTableGate->new($host, [ $port, $master ], $zookeeper);
 $gate->watch('GetTableDescriptors');
 $key = old_row_after('SELECT FROM t');
-$db->do("ALTER SERVER hbase OPTIONS (ADD hosts '" . $gate->hosts . "')");
+$db->do("ALTER SERVER hbase OPTIONS (ADD past_reads 'error', ADD hosts '" . $gate->hosts . "')");
 {
 	my $warnings = '';
 	local $SIG{__WARN__} = sub { $warnings .= shift };

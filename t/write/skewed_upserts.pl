@@ -24,14 +24,17 @@ my $db = $pg->session;
 $db->do('CREATE EXTENSION htable_fdw');
 $t->make_server($db, 'hbase');
 $db->do("CREATE FOREIGN TABLE $_->[0] SERVER hbase OPTIONS (table_name '$table{$_->[1]}', family 'cf', $_->[2])")
-	for [ "t ($columns)", 'exclusive', "write_mode 'transaction', exclusive 'on'" ],
+	for [ "t ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive',
+		"write_mode 'transaction', exclusive 'on'" ],
 	[ "other ($columns)", 'exclusive', "insert_mode 'upsert'" ],
 	[ "versions ($columns, at bigint OPTIONS (column ':timestamp'))", 'exclusive',
 		"insert_mode 'upsert', shape 'versions'" ],
 	[ "shared ($columns)", 'shared', "insert_mode 'upsert'" ];
 
 my $insert = "INSERT INTO t VALUES ('#', 1, 1)";
-my @histories = ([$insert], [ $insert, "DELETE FROM t WHERE k = '#'" ], ["$through $insert"]);
+my @histories = ([$insert], [ $insert, "DELETE FROM t WHERE k = '#'" ], ["$through $insert"],
+	[ "INSERT INTO t VALUES ('#', 1, 1, 1000)",
+		"UPDATE t SET m = 3, at = 2000 WHERE k = '#'; UPDATE t SET n = NULL WHERE k = '#'" ]);
 my @upserts = ("$through INSERT INTO t VALUES ('#', 2) ON CONFLICT (k) DO UPDATE SET n = EXCLUDED.n",
 	"INSERT INTO versions VALUES ('#', 2)",
 	map { "INSERT INTO other VALUES $_" } "('#', 2)", "('#', 2, NULL)", "('#', 3), ('#', 2)",
@@ -51,7 +54,7 @@ sub check_upserts
 			$second->do($upsert =~ s/#/$rows/gr);
 			push @found, outcome($db, "SELECT n FROM t WHERE k = '$rows'");
 		}
-		is("@found", '2 2 2', "the clock is $clock: $upsert");
+		is("@found", '2 2 2 2', "the clock is $clock: $upsert");
 	}
 	return $second->disconnect;
 }
