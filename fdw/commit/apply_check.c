@@ -319,7 +319,7 @@ htable_change_is_hidden(HtableApply *apply, rc_bytes key, const rc_netrow *net, 
 
 	if (!rc_netrow_has_hidden_write(net, stored, newest_marker, by))
 		return false;
-	if (stored->ncells == 0 || *by != newest_marker || *by >= PG_INT64_MAX - 1)
+	if (rc_netrow_has_any_family(&net->absent) || *by != newest_marker || *by >= PG_INT64_MAX - 1)
 		return true;
 	get = htable_make_get_for_changes(apply, list_make1(&row));
 	get.raw = get.no_values = true;
