@@ -137,6 +137,7 @@ void
 htable_hooks_install(void)
 {
 	htable_before_unplanned_read = htable_journal_before_read;
+	htable_key_distances_hook = htable_sizes_key_distances;
 	next.planner = planner_hook != NULL ? planner_hook : standard_planner;
 	planner_hook = on_planner;
 	next.relation_info = compat_relation_hook;

@@ -60,6 +60,21 @@ typedef struct rc_range
 
 #define RC_ALL_VERSIONS	INT32_MAX
 
+/* HConstants.DEFAULT_BLOCKSIZE: the unit in which a region server reads its files. */
+#define RC_BLOCK_BYTES	65536
+
+/* Fewer single keys than this are always read by Gets. */
+#define RC_MIN_KEYS_TO_SCAN	50
+
+/* What the caller knows about the rows of a list of keys. */
+typedef enum rc_expected_rows
+{
+	RC_EXPECT_UNKNOWN,
+	RC_EXPECT_PRESENT,			/* most keys have a row */
+	RC_EXPECT_ABSENT,			/* few keys have a row */
+	RC_EXPECT_RECENT			/* the rows lie together in the newest files, whose blocks Gets must therefore cache */
+} rc_expected_rows;
+
 /* What to read.  rc_scanner_open copies all of it. */
 typedef struct rc_read
 {
@@ -86,6 +101,13 @@ typedef struct rc_read
 
 	/* Allow many ranges within one region to be read by a single scan with a MultiRowRangeFilter. */
 	bool		filter_ranges;
+
+	/*
+	 * Optional, if all ranges are single keys: for each, the estimated bytes that the table stores between the previous
+	 * key and this one.  With `expected`, they decide between Gets and scans.
+	 */
+	const float *key_distances;
+	rc_expected_rows expected;
 
 	/*
 	 * Sorted ascending, disjoint; at least one.  Points are fetched by Get and

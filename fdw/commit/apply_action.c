@@ -62,6 +62,44 @@ has_future_cell(const rc_row *seen, int64 now)
 }
 
 /*
+ * Does COMMIT write only the one column that it compares, and the row marker?  HBase's plain condition then raises the
+ * put's timestamp to that of the cell, so that nothing can hide it, as in a COMMIT of several rows.  This matters only
+ * in a table with several families, all of which a filter would read.
+ */
+static bool
+commits_only_compared_column(const HtableApply *apply, const HtableRowChange *row)
+{
+	const rc_netrow *net = htable_change_without_row_marker(row);
+
+	return htable_enable_projection && apply->policy->applies_to_current_row && row->lost_at == 0 &&
+		htable_pending_change_count() == 1 && net->ncells == 1 && net->ncompared == 1 && net->compared->value.len > 0 &&
+		htable_change_compares_column(net, net->cells->family, net->cells->qualifier) &&
+		((net->nexists > 0 && net->exists->n > 1) ||
+		 htable_known_family_count(apply->connection, apply->table_name) > 1);
+}
+
+/*
+ * Returns a cell by which HBase's plain condition can test that the row exists, or NULL.  If the cell is empty or has
+ * been deleted, the next attempt uses a filter.  So a cell other than the row marker is tried only where that filter
+ * would read several declared families.
+ */
+static const rc_cell *
+choose_witness_of_existence(const HtableApply *apply, const HtableRowChange *row)
+{
+	const rc_net_cell *marker = row->row_marker > 0 ? &row->net.cells[row->row_marker - 1] : NULL;
+	const rc_cell *cell = NULL;
+
+	if (!htable_enable_projection || !apply->policy->applies_to_current_row || row->refusals > 0 ||
+		row->net.nexists != 1 || row->state.visible.ncells == 0)
+		return NULL;
+	if (marker != NULL)
+		cell = rc_net_find_stored(&row->state.visible, marker->family, marker->qualifier);
+	if (cell == NULL && row->net.exists->n > 1)
+		cell = row->state.visible.cells;
+	return cell != NULL && rc_netrow_has_family(row->net.exists, cell->family) ? cell : NULL;
+}
+
+/*
  * Must HBase test that the row's timestamps are unchanged (the "guard")?  An upsert of an absent row could be hidden
  * by a conditional insert with a future timestamp, which no serial order of the two explains.  But such an upsert is
  * guarded only in small batches, since a guard would make a load of new rows several times slower.
@@ -76,8 +114,9 @@ needs_timestamp_guard(const HtableApply *apply, const HtableRowChange *row, cons
 	if (htable_change_creates_row(row) && !rc_netrow_has_any_family(&net->absent) &&
 		list_length(apply->rows) <= MAX_BATCH_ROWS_TO_GUARD_UPSERTS)
 		return true;
-	return row->may_be_stale || net->nscopes > 0 || change_depends_on_timestamps(net, action) ||
-		tests_many_absent_columns(net) || has_future_cell(&row->state.visible, now);
+	return (row->may_be_stale && !commits_only_compared_column(apply, row)) || net->nscopes > 0 ||
+		change_depends_on_timestamps(net, action) || tests_many_absent_columns(net) ||
+		has_future_cell(&row->state.visible, now);
 }
 
 /*
@@ -271,6 +310,7 @@ htable_make_action_for_change(const HtableApply *apply, const HtableRowChange *r
 	form.guarded = needs_timestamp_guard(apply, row, &action, now);
 	form.tests_scopes = row->contended && row->net.nscopes > 0;
 	form.put_at = form.guarded ? hot_row_put_timestamp(apply, row, &action) : 0;
+	form.witness = choose_witness_of_existence(apply, row);
 	form.copies_time = puts_may_inherit_tested_timestamp(apply, row, &action, now);
 
 	/*

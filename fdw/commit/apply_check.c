@@ -240,6 +240,49 @@ htable_make_get_for_changes(const HtableApply *apply, List *rows)
 	};
 }
 
+/*
+ * Returns the families that changes write or compare, if they need the others only to prove that their rows exist, and
+ * any cell of these families proves that, too.  Otherwise the result names no family.  The conditions of the listed
+ * kinds of changes name a column, so HBase cannot give their puts the timestamp of a cell that was not read.
+ */
+static rc_net_families
+families_used_by_changes(const HtableMultiGet *get, List *rows)
+{
+	const rc_net_families none = {.n = 0};
+	NameSet	   *used = palloc0(sizeof(NameSet));
+	ListCell   *lc;
+
+	foreach(lc, rows)
+	{
+		const HtableRowChange *row = lfirst(lc);
+		rc_netrow	net = row->net;
+
+		if (row->refusals > 0 || row->one_cell || net.nscopes > 0 || net.nversions > 0 || net.nexists != 1 ||
+			net.exists->n != (size_t) get->nfamilies || (net.ncompared > 0 && !change_compares_cell_values(&net)))
+			return none;
+		net.nexists = 0;
+		collect_families_and_qualifiers(&net, used, &(NameSet) {.all = true});
+	}
+	qsort(used->names, used->n, sizeof(rc_bytes), htable_bytes_order);
+	return used->n < get->nfamilies ? (rc_net_families) {.names = used->names,.n = used->n} : none;
+}
+
+/* Tells a long lookup the foreign table and the kind of its first change, for the choice between Gets and scans. */
+static void
+describe_rows_of_lookup(HtableMultiGet *get, const HtableRowChange *first)
+{
+	Relation	rel;
+
+	get->expected = first->net.nexists > 0 ? RC_EXPECT_PRESENT :
+		rc_netrow_has_any_family(&first->net.absent) ? RC_EXPECT_ABSENT : RC_EXPECT_UNKNOWN;
+	if (get->nkeys < RC_MIN_KEYS_TO_SCAN || !OidIsValid(first->relid) ||
+		(rel = try_relation_open(first->relid, AccessShareLock)) == NULL)
+		return;
+	if (rel->rd_rel->relkind == RELKIND_FOREIGN_TABLE)
+		get->mapping = htable_mapping_without_domains(rel);
+	relation_close(rel, NoLock);
+}
+
 /* ---- columns ---- */
 
 /* Callback context for the lookup of columns. */
@@ -408,6 +451,9 @@ look_up_and_check_columns(HtableApply *apply, List *rows)
 			get.nfamilies = 0;
 		}
 	}
+	describe_rows_of_lookup(&get, linitial(rows));
+	if (get.nfamilies > 1 && htable_enable_projection && get.nkeys > 1)
+		get.used = families_used_by_changes(&get, rows);
 	states = htable_look_up_row_states(&get, earliest, &apply->lookups);
 	foreach(lc, rows)
 	{
@@ -506,6 +552,7 @@ look_up_and_check_versions(HtableApply *apply, List *rows)
 	get.raw = true;
 	get.take = check_versions_against_raw_row;
 	get.ctx = &check;
+	describe_rows_of_lookup(&get, linitial(rows));
 	htable_look_up_row_states(&get, 0, &apply->lookups);
 	for (int i = 0; i < list_length(rows); i++)
 	{

@@ -92,6 +92,7 @@ typedef struct HtableConditionInputs
 	/* checkAndMutate may give the puts the timestamp of the first cell that passes the condition. */
 	bool		copies_time;
 	const rc_net_column_name *sentinel;	/* Column that every row has (HtableChangeOrigin.sentinel), or NULL. */
+	const rc_cell *witness;		/* A cell whose value may stand for the row's existence, or NULL. */
 } HtableConditionInputs;
 
 /*

@@ -229,6 +229,10 @@ condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *fo
 	const rc_net_families *unproven = NULL;
 	List	   *filters = guard.filters;
 
+	if (filters == NIL && n == 0 && net->nexists == 1 && form->witness != NULL)
+		return (rc_condition) {
+			.kind = RC_CONDITION_PRESENT,.family = form->witness->family,.qualifier = form->witness->qualifier
+		};
 	if (filters == NIL && n == 0 && net->nexists == 1)
 		return condition_from_all_filters(lappend(add_family_filter(NIL, net->exists), rc_filter_first_key_only(host)));
 	for (size_t i = 0; i < net->nexists; i++)

@@ -23,6 +23,7 @@ typedef struct RowStateLookup
 	HtableRowState *states;
 	List	   *unclear;		/* Indexes of the keys whose visible cells need another read. */
 	List	   *assumed;		/* Indexes of the keys whose newest marker needs another read. */
+	bool	   *found;			/* While only get->used is read: has the key a visible cell there?  Otherwise NULL. */
 
 	/* The read in progress. */
 	const List *key_indexes;	/* Indexes in get->keys of the keys to read, sorted by key. */
@@ -91,6 +92,8 @@ deliver_visible_cells(RowStateLookup *lookup, int key_index, const rc_row *row)
 {
 	const HtableMultiGet *get = lookup->get;
 
+	if (lookup->found != NULL && !(lookup->found[key_index] = row->ncells > 0))
+		return;
 	if (get->take != NULL)
 		get->take(get->ctx, key_index, row);
 	else
@@ -168,6 +171,11 @@ read_rows_of_keys(RowStateLookup *lookup, const List *key_indexes, bool raw, int
 		keys[get.nkeys++] = key;
 	}
 	lookup->first[get.nkeys] = n;
+	if (lookup->found != NULL)
+	{
+		get.families = get.used.names;
+		get.nfamilies = (int) get.used.n;
+	}
 	get.keys = keys;
 	get.raw = raw;
 	get.max_versions = versions;
@@ -185,6 +193,37 @@ compare_indexes_by_row_key(const void *a, const void *b, void *arg)
 	return htable_bytes_compare(keys[lfirst_int((const ListCell *) a)], keys[lfirst_int((const ListCell *) b)]);
 }
 
+static void
+look_up_keys(RowStateLookup *lookup, const List *key_indexes)
+{
+	const HtableMultiGet *get = lookup->get;
+
+	lookup->assumed = lookup->unclear = NIL;
+	read_rows_of_keys(lookup, key_indexes, get->raw, get->max_versions,
+					  get->raw && get->max_versions != RC_ALL_VERSIONS ? derive_state_from_raw_row :
+					  deliver_visible_cells);
+	read_rows_of_keys(lookup, lookup->assumed, true, RC_ALL_VERSIONS, store_newest_timestamps);
+	read_rows_of_keys(lookup, lookup->unclear, false, 1, deliver_visible_cells);
+}
+
+/* Returns the keys that have no visible cell in the used families, and may yet have a row. */
+static List *
+look_up_used_families(RowStateLookup *lookup, const List *key_indexes)
+{
+	List	   *missing = NIL;
+	const ListCell *lc;
+
+	lookup->found = palloc0_array(bool, lookup->get->nkeys);
+	look_up_keys(lookup, key_indexes);
+	foreach(lc, key_indexes)
+	{
+		if (!lookup->found[lfirst_int(lc)])
+			missing = lappend_int(missing, lfirst_int(lc));
+	}
+	lookup->found = NULL;
+	return missing;
+}
+
 HtableRowState *
 htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_stats *stats)
 {
@@ -200,11 +239,9 @@ htable_look_up_row_states(const HtableMultiGet *get, int64 earliest, rc_scanner_
 		key_indexes = lappend_int(key_indexes, i);
 	}
 	qsort_arg(list_head(key_indexes), get->nkeys, sizeof(ListCell), compare_indexes_by_row_key, (void *) get->keys);
-	read_rows_of_keys(&lookup, key_indexes, get->raw, get->max_versions,
-					  get->raw && get->max_versions != RC_ALL_VERSIONS ? derive_state_from_raw_row :
-					  deliver_visible_cells);
-	read_rows_of_keys(&lookup, lookup.assumed, true, RC_ALL_VERSIONS, store_newest_timestamps);
-	read_rows_of_keys(&lookup, lookup.unclear, false, 1, deliver_visible_cells);
+	if (get->used.n > 0 && (get->nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES || get->expected == RC_EXPECT_PRESENT))
+		key_indexes = look_up_used_families(&lookup, key_indexes);
+	look_up_keys(&lookup, key_indexes);
 	for (int i = 0; i < get->nkeys && get->denied != NULL; i++)
 		lookup.states[i].denied = *get->denied;
 	return lookup.states;

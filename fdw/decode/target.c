@@ -89,6 +89,8 @@ htable_target_make(const HtableMapping *mapping, List *planned)
 		target->compared = bms_add_member(target->compared, lfirst_int(lc));
 	foreach(lc, (List *) lthird(planned))
 		target->written = bms_add_member(target->written, lfirst_int(lc));
+	foreach(lc, (List *) list_nth(planned, 4))
+		target->read = bms_add_member(target->read, lfirst_int(lc));
 	foreach(lc, members)
 		capacity += list_length(lfirst(lc));
 	target->cells = palloc(sizeof(HtableTargetCell) * capacity);

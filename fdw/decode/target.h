@@ -25,6 +25,7 @@ typedef struct HtableTargetRel
 	CmdType		operation;
 	Bitmapset  *compared;		/* Attribute numbers of the columns that the write's condition compares. */
 	Bitmapset  *written;		/* Attribute numbers of the columns that an UPDATE may write. */
+	Bitmapset  *read;			/* If not NULL, an UPDATE reads only these columns, and the others are NULL. */
 	HtableTargetCell *cells;	/* Sorted by family and qualifier, without duplicates. */
 	int			ncells;
 	HtableTargetCell *maps;

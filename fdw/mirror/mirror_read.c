@@ -81,6 +81,7 @@ htable_reader_open(const HtableMirrorRel *mrel, const HtableRangeSet *ranges, ui
 	if (depth != HTABLE_READ_ROWS && mapping->row_ttl == 0)
 		htable_columnset_fill(&table->read, mapping, HTABLE_MARKER_FIRST_KEY, reader->decoder->attnos, 0, NULL,
 							  htable_session_host(table->connection));
+	htable_measure_key_list(table->connection, mapping, &table->read);
 	if (ranges->nranges > 0)
 		htable_unplanned_open_scanner(table);
 	return reader;

@@ -41,6 +41,9 @@
  */
 #define PREFILTER_MIN_ROWS_SENT		1000
 
+/* Minimum size of a row's values that are worth a second read, or a filter, to avoid them. */
+#define MIN_BYTES_OF_LARGE_VALUES	2048
+
 #define WHOLE_ROW_VARATTNO_BIT			(0 - FirstLowInvalidHeapAttributeNumber)
 
 /* ---- the columns ---- */
@@ -284,6 +287,37 @@ marker_rule_without_filters(PlannerInfo *root, const RelOptInfo *rel, List *clau
 	return htable_every_row_has_marker(mapping) || *marker_attno != 0 ? HTABLE_MARKER_COLUMN : HTABLE_MARKER_FAMILIES;
 }
 
+double
+htable_columns_family_bytes(const HtableRelInfo *info, rc_net_families families)
+{
+	const HtableMapping *mapping = info->mapping;
+	double		sampled = 0;
+	double		analyzed = 0;
+
+	if (families.n == 0)
+		families = htable_declared_families(mapping);
+	for (size_t i = 0; i < families.n && info->size != NULL; i++)
+		sampled += htable_tablesize_family_bytes(info->size, families.names[i]);
+	for (int i = 0; i < mapping->natts && info->analyzed; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column != NULL && (column->kind == HTABLE_COLUMN_VALUE || rc_netrow_has_family(&families, column->family)))
+			analyzed += htable_cost_cell_bytes(mapping, column);
+	}
+	return Max(analyzed, families.all && info->size != NULL ? info->size->bytes : sampled);
+}
+
+HtableMarkerRule
+htable_columns_family_rule(const RelOptInfo *rel, List *clauses, Bitmapset *wanted)
+{
+	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
+
+	return htable_used_families(mapping, wanted).n > 0 &&
+		clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted) ?
+		HTABLE_MARKER_USED_FAMILIES : HTABLE_MARKER_FAMILIES;
+}
+
 /*
  * Returns the cheapest choice of cells to request (HtableMarkerRule) that finds every row.  A row exists if it has any
  * cell in the declared families, whichever columns the query needs, but HBase omits a row that has none of the
@@ -299,6 +333,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	int			nunwanted = 0;
 	int			unwanted_bytes = 0;
 	bool		has_marker;
+	rc_net_families used;
 
 	*marker_attno = 0;
 	if (mapping->options->shape == HTABLE_SHAPE_CELLS)
@@ -316,7 +351,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 		{
 			/* A map column needs either its whole family, or some cells of a family that may be wide. */
 			if (bms_is_member(column->attnum, wanted) && column->nkeys < 0)
-				return HTABLE_MARKER_FAMILIES;
+				return htable_columns_family_rule(rel, clauses, wanted);
 			if (bms_is_member(column->attnum, wanted))
 				nwanted += column->nkeys;
 			unwanted_bytes += MAX_WASTED_BYTES_FOR_FAMILY_READ + 1;
@@ -337,8 +372,16 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 		return choose_first_cell_marker_rule(info);
 
 	*marker_attno = cheapest_not_null_column(mapping, wanted);
+	if (*marker_attno != 0 && !bms_is_member(*marker_attno, wanted) && htable_every_row_has_marker(mapping) &&
+		!rc_bytes_equal(mapping->columns[*marker_attno - 1]->family, mapping->marker_family))
+		*marker_attno = 0;
 	has_marker = htable_every_row_has_marker(mapping) || *marker_attno != 0;
-	if (nwanted == 1 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
+	/* Each family has its own files, so omitting one saves blocks, whatever the widths of its columns. */
+	used = htable_used_families(mapping, wanted);
+	/* Before ANALYZE, only the sampled rows show that there are large values, which may be in MOB files. */
+	if (!info->analyzed && nunwanted > 0 && htable_columns_family_bytes(info, used) >= MIN_BYTES_OF_LARGE_VALUES)
+		unwanted_bytes += MIN_BYTES_OF_LARGE_VALUES;
+	if (used.n > 0 || nwanted == 1 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
 		nunwanted * info->tests >= MIN_WASTED_TESTS_TO_SELECT_COLUMNS)
 	{
 		if (nwanted > 0 && clauses_reject_missing_cell(mapping, rel->relid, clauses, wanted))
@@ -346,7 +389,9 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 		if (nwanted > 0 && query_ignores_rows_without_cells(root, rel, mapping))
 			return HTABLE_MARKER_AGGREGATE;
 		if (has_marker && (nwanted == 0 || unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ ||
-						   bms_is_member(*marker_attno, wanted)))
+						   bms_is_member(*marker_attno, wanted) ||
+						   rc_netrow_has_family(&used, *marker_attno == 0 ? mapping->marker_family :
+												mapping->columns[*marker_attno - 1]->family)))
 			return HTABLE_MARKER_COLUMN;
 		if (nwanted > 0 && unwanted_bytes > MAX_WASTED_BYTES_FOR_FAMILY_READ)
 			return HTABLE_MARKER_FILTER;
@@ -354,7 +399,7 @@ htable_columns_rule(PlannerInfo *root, const RelOptInfo *rel, List *clauses, Bit
 	return nwanted == 0 ? choose_first_cell_marker_rule(info) : HTABLE_MARKER_FAMILIES;
 }
 
-/* ---- rows that are changed ---- */
+/* ---- a first read that finds the rows ---- */
 
 /* Expression walker: finds a sub-select that runs for each row, that is, one that is not hashed. */
 static bool
@@ -387,8 +432,24 @@ marker_rule_for_prefilter(PlannerInfo *root, const RelOptInfo *rel, List *clause
 	return choose_first_cell_marker_rule(info);
 }
 
+/*
+ * Does a first read of the `tested` columns spare region servers most of the large values in the other families of the
+ * columns `read`?  A second read by key costs each row its own block and the next.
+ */
+static bool
+prefilter_avoids_large_values(PlannerInfo *root, RelOptInfo *rel, const Bitmapset *tested, const Bitmapset *read)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	double		bytes = htable_columns_family_bytes(info, htable_used_families(info->mapping, read)) -
+		htable_columns_family_bytes(info, htable_used_families(info->mapping, tested));
+
+	return bytes >= MIN_BYTES_OF_LARGE_VALUES && rel->rows * (bytes + RC_BLOCK_BYTES) <
+		TWO_STEP_READ_MAX_SELECTIVITY * bytes * htable_cost_rows_read(root, rel, &info->restrictions);
+}
+
 List *
-htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding)
+htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding, const Bitmapset *read,
+						 bool changes)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	const HtableMapping *mapping = info->mapping;
@@ -398,14 +459,22 @@ htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *
 	double		sent;
 
 	/* With a preliminary read, matching rows are decoded and checked twice, so neither step may have side effects. */
-	if (local == NIL || mapping->row_ttl > 0 || htable_mapping_lets_bad_pass(mapping) ||
+	if (deciding == NIL || mapping->row_ttl > 0 || htable_mapping_lets_bad_pass(mapping) ||
 		contain_volatile_functions((Node *) local) || has_per_row_subselect((Node *) local, NULL))
 		return NIL;
-	sent = htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent);
-	if (sent < PREFILTER_MIN_ROWS_SENT || rel->rows > ceil(TWO_STEP_READ_MAX_SELECTIVITY * sent))
+	/* A query's rows may be cached for rescans, in which the quals have other values. */
+	if (!changes && (mapping->nfamilies < 2 || contain_subplans((Node *) local) ||
+					 htable_varies_by_run((Node *) deciding, &rel->relid)))
 		return NIL;
 	pull_varattnos((Node *) deciding, rel->relid, &offsets);
 	wanted = varattnos_to_mapped_attnums(mapping, offsets);
-	rule = marker_rule_for_prefilter(root, rel, deciding, wanted);
+	rule = htable_columns_family_rule(rel, deciding, wanted);
+	if (rule == HTABLE_MARKER_FAMILIES || !prefilter_avoids_large_values(root, rel, wanted, read))
+	{
+		sent = changes && local != NIL ? htable_cost_rows_sent(root, rel, &info->restrictions, info->unsent) : 0;
+		if (sent < PREFILTER_MIN_ROWS_SENT || rel->rows > ceil(TWO_STEP_READ_MAX_SELECTIVITY * sent))
+			return NIL;
+		rule = marker_rule_for_prefilter(root, rel, deciding, wanted);
+	}
 	return rule == HTABLE_MARKER_FAMILIES ? NIL : list_make2(makeInteger(rule), htable_columns_list(wanted));
 }

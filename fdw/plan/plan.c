@@ -19,6 +19,7 @@
  * HtableLookupPlan.
  */
 #include "plan.h"
+#include "fdw/decode/target.h"
 #include "fdw/source/index.h"
 
 #include "miscadmin.h"
@@ -428,7 +429,7 @@ typedef struct Division
 	List	   *pushed_reasons;
 	List	   *local_reasons;
 	bool		points;			/* they fix the row keys */
-	bool		is_short;		/* ... or leave few rows to be read */
+	double		rows_read;		/* the rows in their ranges; 1 if they fix the keys */
 	List	   *spool;			/* HTABLE_PRIVATE_SPOOL */
 	List	   *skip;			/* HTABLE_PRIVATE_SKIP */
 } Division;
@@ -489,7 +490,7 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 	division->conds[HTABLE_TARGET_KEY] = list_copy(result->computed);
 	cx->exprs = list_copy(result->exprs);
 	division->points = result->keys > 0;
-	division->is_short = division->points || htable_cost_rows_read(cx->root, cx->rel, result) <= HTABLE_SHORT_READ;
+	division->rows_read = division->points ? 1 : htable_cost_rows_read(cx->root, cx->rel, result);
 	if (!division->points && !htable_reads_one_relation(cx->root))
 		division->spool = htable_cost_spool(cx->root, cx->rel, result);
 	for (int i = 0; i < list_length(rinfos); i++)
@@ -534,6 +535,38 @@ divide_clauses(HtableClauseContext *cx, List *rinfos, const HtableLookupPlan *lo
 		division->skip = list_make3(list_concat(skipping, result->skip->computed), result->skip->levels, makeInteger(result->skip->budget));
 }
 
+/* Chooses the cells that an UPDATE or DELETE reads of its rows.  May reduce *wanted, which is an UPDATE's whole row. */
+static HtableMarkerRule
+rule_for_changed_rows(const RelOptInfo *rel, List *target, List *deciding, Bitmapset **wanted)
+{
+	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
+	Bitmapset  *read = htable_target_make(mapping, target)->read;
+
+	if (read == NULL)
+		return htable_target_wants_times_only(target, *wanted, mapping) ? HTABLE_MARKER_TIMES : HTABLE_MARKER_FAMILIES;
+	*wanted = read;
+	return htable_columns_family_rule(rel, deciding, read);
+}
+
+/* Returns columns whose families are about those that region servers read for a scan. */
+static const Bitmapset *
+columns_of_read_families(const HtableMapping *mapping, HtableMarkerRule rule, const Bitmapset *wanted, bool by_keys)
+{
+	return by_keys || rule == HTABLE_MARKER_CLAUSE || rule == HTABLE_MARKER_USED_FAMILIES ||
+		rule == HTABLE_MARKER_AGGREGATE || rule == HTABLE_MARKER_COLUMN ? wanted : bms_add_range(NULL, 1, mapping->natts);
+}
+
+/* An UPDATE or DELETE of this share of the rows in its ranges is taken to change a row in most of their blocks. */
+#define MIN_SHARE_TO_CHANGE_MOST_BLOCKS	0.05
+
+static bool
+changes_most_blocks(PlannerInfo *root, const ForeignPath *path, const Division *division)
+{
+	return division->points || lsecond(path->fdw_private) != NULL ||
+		((path->path.param_info != NULL || htable_reads_one_relation(root)) &&
+		 path->path.rows >= MIN_SHARE_TO_CHANGE_MOST_BLOCKS * division->rows_read);
+}
+
 ForeignScan *
 htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath *path,
 					 List *tlist, List *clauses, Plan *outer_plan)
@@ -552,6 +585,9 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	List	   *deciding;
 	List	   *limit = NIL;
 	Bitmapset  *wanted;
+	const Bitmapset *read;
+	double		row_bytes;
+	bool		changes;
 	List	   *uses;
 	HtableMarkerRule rule;
 	AttrNumber	marker_attno;
@@ -587,13 +623,14 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 		rule = HTABLE_MARKER_COLUMN;
 		marker_attno = 0;
 	}
-	if (target != NIL && !locked && info->mapping->options->shape == HTABLE_SHAPE_ROW)
-	{
-		rule = htable_target_wants_times_only(target, wanted, info->mapping)
-			? HTABLE_MARKER_TIMES : HTABLE_MARKER_FAMILIES;
-		if (!division.points && index == NULL && path->path.param_info == NULL && division.conds[HTABLE_TARGET_TIME] == NIL)
-			items[HTABLE_PRIVATE_PREFILTER] = htable_columns_prefilter(root, rel, division.local, deciding);
-	}
+	changes = target != NIL && !locked && info->mapping->options->shape == HTABLE_SHAPE_ROW;
+	if (changes)
+		rule = rule_for_changed_rows(rel, target, deciding, &wanted);
+	read = columns_of_read_families(info->mapping, rule, wanted, division.points || index != NULL);
+	row_bytes = htable_columns_family_bytes(info, htable_used_families(info->mapping, read));
+	if ((changes || (target == NIL && lookup == NULL && seek == NIL)) && !division.points && index == NULL &&
+		path->path.param_info == NULL && division.conds[HTABLE_TARGET_TIME] == NIL)
+		items[HTABLE_PRIVATE_PREFILTER] = htable_columns_prefilter(root, rel, division.local, deciding, read, changes);
 
 	items[HTABLE_PRIVATE_KEY_CONDS] = division.conds[HTABLE_TARGET_KEY];
 	items[HTABLE_PRIVATE_TIME_CONDS] = division.conds[HTABLE_TARGET_TIME];
@@ -615,7 +652,9 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && (path->path.pathkeys != NIL || is_distinct));
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);
-	items[HTABLE_PRIVATE_SHORT] = makeBoolean(division.is_short);
+	items[HTABLE_PRIVATE_SHORT] = makeInteger(division.rows_read <= HTABLE_SHORT_READ ? (int) division.rows_read : 0);
+	items[HTABLE_PRIVATE_ROW_BYTES] = makeInteger((int) Min(PG_INT32_MAX, row_bytes));
+	items[HTABLE_PRIVATE_REWRITES] = makeBoolean(changes && changes_most_blocks(root, path, &division));
 	items[HTABLE_PRIVATE_SPOOL] = index == NULL || division.skip == NIL ? division.spool : NIL;
 	items[HTABLE_PRIVATE_SKIP] = index == NULL ? division.skip : NIL;
 	items[HTABLE_PRIVATE_SEEK] = seek;

@@ -370,7 +370,14 @@ extern HtableMarkerRule htable_columns_rule(PlannerInfo *root, const RelOptInfo 
  * columns of its conditions, or NIL.  `local` has the locally checked clauses, and `deciding` has those plus the
  * clauses on cells.
  */
-extern List *htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding);
+extern List *htable_columns_prefilter(PlannerInfo *root, RelOptInfo *rel, List *local, List *deciding,
+									  const Bitmapset *read, bool changes);
+
+/* Returns the rule for a scan that needs whole families: those of the wanted columns, if a clause allows it. */
+extern HtableMarkerRule htable_columns_family_rule(const RelOptInfo *rel, List *clauses, Bitmapset *wanted);
+
+/* Estimates the size of a row in these families, or in all declared ones if none is named; 0 if it is unknown. */
+extern double htable_columns_family_bytes(const HtableRelInfo *info, rc_net_families families);
 
 /* ---- syscolumns.c: system columns, of which only tableoid is supported ---- */
 
@@ -402,7 +409,8 @@ extern List *htable_target_plan(PlannerInfo *root, Index rti, const HtableMappin
 extern Bitmapset *htable_target_translate(Bitmapset *offsets, Oid top, Oid relid, int natts, Bitmapset *attnos);
 
 /* Like htable_target_plan, for an INSERT that updates a row, reading the columns `compared` and writing `written`. */
-extern List *htable_target_list(Relation rel, const HtableMapping *mapping, Bitmapset *compared, Bitmapset *written);
+extern List *htable_target_list(Relation rel, const HtableMapping *mapping, Bitmapset *compared, Bitmapset *written,
+								bool has_check_options);
 
 /* Returns whether a locking clause, such as FOR UPDATE or FOR SHARE, applies to the relation. */
 extern bool htable_target_is_locked(PlannerInfo *root, Index rti);

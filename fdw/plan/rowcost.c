@@ -15,6 +15,10 @@
 /* A comparison in an OR counts as this number of comparisons, because HBase remembers a cell for each arm. */
 #define OR_ARM_COMPARISON_COST_FACTOR		4
 
+/* Cost for a region server to read a byte of its files, beyond the bytes that the cost of a row and its cells covers. */
+#define BYTE_READ_COST			0.0002
+#define BYTES_IN_ROW_READ_COST	1024
+
 /* Number of cells assumed for a map column. */
 #define DEFAULT_CELLS_PER_MAP_COLUMN			10
 
@@ -136,6 +140,7 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 	Bitmapset  *wanted;
 	double		stored = 1;
 	double		seen = 1;
+	double		bytes = 0;
 
 	for (int i = 0; i < list_length(rel->baserestrictinfo); i++)
 	{
@@ -151,8 +156,12 @@ htable_rowcost_find(PlannerInfo *root, RelOptInfo *rel)
 
 		stored = estimate_cells_per_row(info->mapping, NULL, true, &info->row.stored_bytes);
 		seen = estimate_cells_per_row(info->mapping, wanted, all, &info->row.bytes);
+		if (can->has_servers && info->mapping->options->shape == HTABLE_SHAPE_ROW)
+			bytes = htable_columns_family_bytes(info, all ? htable_declared_families(info->mapping) :
+												htable_used_families(info->mapping, wanted));
 	}
 	info->row.read = can->row_read_cost + can->cell_read_cost * stored +
+		BYTE_READ_COST * Max(bytes - BYTES_IN_ROW_READ_COST, 0) +
 		FILTER_COST_PER_CELL_COMPARISON * seen * info->tests;
 	info->row.send = can->cell_send_cost * seen + can->byte_send_cost * info->row.bytes;
 	if (info->tests > 0 && info->analyzed && !info->by_keys && info->mapping->options->shape == HTABLE_SHAPE_ROW &&

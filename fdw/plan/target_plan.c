@@ -21,6 +21,7 @@
 #include "optimizer/prep.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
 
 /* ---- junk columns ---- */
 
@@ -248,9 +249,68 @@ htable_target_is_locked(PlannerInfo *root, Index rti)
 	return mark != NULL && mark->strength != LCS_NONE;
 }
 
+/* Does PostgreSQL test or compute nothing for a new row, except NOT NULL and a partition bound on the row key? */
+static bool
+new_row_needs_no_other_cells(const HtableMapping *mapping)
+{
+	Relation	rel = table_open(mapping->relid, NoLock);
+	const TupleConstr *constr = RelationGetDescr(rel)->constr;
+	bool		is_plain = (constr == NULL || constr->num_check == 0) && with_generated(rel, NULL) == NULL;
+	Bitmapset  *bound = NULL;
+
+	pull_varattnos((Node *) RelationGetPartitionQual(rel), 1, &bound);
+	table_close(rel, NoLock);
+	for (int i = 0; i < mapping->nkeys; i++)
+		bound = bms_del_member(bound, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
+	return is_plain && bms_is_empty(bound);
+}
+
+static bool
+has_cells(const HtableColumn *column)
+{
+	return column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP;
+}
+
+/* Returns the columns that an UPDATE reads if it can omit a column family, and otherwise NULL. */
+static Bitmapset *
+columns_of_used_families(const HtableMapping *mapping, const Bitmapset *compared, const Bitmapset *written)
+{
+	Bitmapset  *read = NULL;
+	rc_net_families used;
+	bool		keeps_cell = mapping->has_marker;
+
+	if (mapping->nfamilies < 2)
+		return NULL;
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL)
+			continue;
+		if (bms_is_member(i + 1, written) && !has_cells(column))
+			return NULL;
+		if (bms_is_member(i + 1, written) || bms_is_member(i + 1, compared) || column->kind == HTABLE_COLUMN_KEY ||
+			(has_cells(column) && mapping->has_marker && rc_bytes_equal(column->family, mapping->marker_family)))
+			read = bms_add_member(read, i + 1);
+	}
+	used = htable_used_families(mapping, read);
+	for (int i = 0; i < mapping->natts; i++)
+	{
+		const HtableColumn *column = mapping->columns[i];
+
+		if (column == NULL || !has_cells(column) || !rc_netrow_has_family(&used, column->family))
+			continue;
+		read = bms_add_member(read, i + 1);
+		/* A row that loses its last cell in these families is read again (update.c), which must remain rare. */
+		keeps_cell |= column->not_null || !bms_is_member(i + 1, written);
+	}
+	return used.n > 0 && keeps_cell && (!mapping->has_marker || rc_netrow_has_family(&used, mapping->marker_family)) &&
+		new_row_needs_no_other_cells(mapping) ? read : NULL;
+}
+
 /*
  * A list: the command; the columns that are compared; those that are written; the
- * maps among the first of which only members are.
+ * maps among the first of which only members are; the columns that are read, or NIL for all.
  */
 List *
 htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping)
@@ -262,10 +322,11 @@ htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping)
 	Bitmapset  *compared;
 	Bitmapset  *whole = NULL;
 	Bitmapset  *written = NULL;
+	Bitmapset  *read = NULL;
 
 	if (htable_target_is_locked(root, rti))
-		return list_make4(makeInteger(CMD_SELECT), list_of(mapping, bms_add_range(NULL, 1, Max(mapping->natts, 1))),
-						  NIL, NIL);
+		return list_make5(makeInteger(CMD_SELECT), list_of(mapping, bms_add_range(NULL, 1, Max(mapping->natts, 1))),
+						  NIL, NIL, NIL);
 	if ((query->commandType != CMD_UPDATE && query->commandType != CMD_DELETE) ||
 		!bms_is_member(rti, root->all_result_relids))
 		return NIL;
@@ -278,21 +339,25 @@ htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping)
 	{
 		written = with_generated(rel, named_columns(root, rel, top_relid));
 		whole = read_besides(rel, mapping, written);
+		if (query->withCheckOptions == NIL)
+			read = columns_of_used_families(mapping, bms_union(compared, whole), written);
 	}
 	else if (has_row_triggers(rel, CMD_DELETE))
 		whole = bms_add_range(whole, 1, Max(mapping->natts, 1));
 	table_close(rel, NoLock);
-	return list_make4(makeInteger(query->commandType),
+	return list_make5(makeInteger(query->commandType),
 					  list_of(mapping, bms_union(compared, whole)), list_of(mapping, written),
-					  read_members(root, rti, mapping, whole));
+					  read_members(root, rti, mapping, whole), list_of(mapping, read));
 }
 
 List *
-htable_target_list(Relation rel, const HtableMapping *mapping, Bitmapset *compared, Bitmapset *written)
+htable_target_list(Relation rel, const HtableMapping *mapping, Bitmapset *compared, Bitmapset *written,
+				   bool has_check_options)
 {
 	written = with_generated(rel, written);
 	compared = bms_union(compared, read_besides(rel, mapping, written));
-	return list_make4(makeInteger(CMD_UPDATE), list_of(mapping, compared), list_of(mapping, written), NIL);
+	return list_make5(makeInteger(CMD_UPDATE), list_of(mapping, compared), list_of(mapping, written), NIL,
+					  has_check_options ? NIL : list_of(mapping, columns_of_used_families(mapping, compared, written)));
 }
 
 bool

@@ -44,6 +44,56 @@ htable_columnset_families(rc_read *read, const HtableMapping *mapping)
 		columns[read->ncolumns++] = column_of(mapping->marker_family, mapping->marker_qualifier);
 }
 
+void
+htable_columnset_select_families(rc_read *read, rc_net_families families)
+{
+	rc_column  *columns = palloc_array(rc_column, families.n);
+
+	for (size_t i = 0; i < families.n; i++)
+		columns[i] = (rc_column) {families.names[i],.any_qualifier = true};
+	read->columns = columns;
+	read->ncolumns = families.n;
+}
+
+/* Returns the first of these columns that has cells in the family, or in any family for NULL. */
+static const HtableColumn *
+find_column_in_family(const HtableMapping *mapping, const Bitmapset *attnos, const rc_bytes *family)
+{
+	for (int attnum = bms_next_member(attnos, 0); attnum > 0; attnum = bms_next_member(attnos, attnum))
+	{
+		const HtableColumn *column = mapping->columns[attnum - 1];
+
+		if (column != NULL && (column->kind == HTABLE_COLUMN_CELL || column->kind == HTABLE_COLUMN_MAP) &&
+			(family == NULL || rc_bytes_equal(column->family, *family)))
+			return column;
+	}
+	return NULL;
+}
+
+rc_net_families
+htable_used_families(const HtableMapping *mapping, const Bitmapset *attnos)
+{
+	rc_bytes   *names;
+	int			n = 0;
+
+	if (mapping->nfamilies < 2 || !htable_enable_projection || mapping->options->shape != HTABLE_SHAPE_ROW ||
+		!mapping->options->can->has_servers || mapping->row_ttl > 0 ||
+		(mapping->timestamp != NULL && bms_is_member(mapping->timestamp->attnum, attnos)))
+		return (rc_net_families) {.n = 0};
+	names = palloc_array(rc_bytes, mapping->nfamilies);
+	for (int i = 0; i < mapping->nfamilies; i++)
+	{
+		if (find_column_in_family(mapping, attnos, &mapping->families[i]) != NULL)
+			names[n++] = mapping->families[i];
+	}
+	/* If no cell is needed, the family of the row marker or of the first column is likely to show most rows. */
+	if (n == 0 && mapping->has_marker && htable_mapping_reads_family(mapping, mapping->marker_family))
+		names[n++] = mapping->marker_family;
+	else if (n == 0)
+		names[n++] = find_column_in_family(mapping, bms_add_range(NULL, 1, mapping->natts), NULL)->family;
+	return (rc_net_families) {.names = names,.n = n < mapping->nfamilies ? n : 0};
+}
+
 /* The most cells that can be asked for one by one. */
 static int
 count_cells(const HtableMapping *mapping)
@@ -353,10 +403,19 @@ htable_columnset_fill(rc_read *read, const HtableMapping *mapping, HtableMarkerR
 		case HTABLE_MARKER_FILTER:
 			htable_columnset_families(read, mapping);
 			break;
+		case HTABLE_MARKER_USED_FAMILIES:
+			htable_columnset_select_families(read, htable_used_families(mapping, attnos));
+			if (read->ncolumns == 0)
+				htable_columnset_families(read, mapping);
+			break;
 		case HTABLE_MARKER_CELLS:
 			Assert(false);		/* htable_columnset_fill_cells */
 			break;
 	}
+	/* A value that is not decoded need not be fetched from its MOB file. */
+	if (mapping->options->can->has_servers)
+		read->references = test == NULL && mapping->row_ttl == 0 && rule != HTABLE_MARKER_FAMILIES &&
+			rule != HTABLE_MARKER_DECLARED && find_column_in_family(mapping, attnos, NULL) == NULL;
 	/* the first cells of rows serve for estimates only */
 	if (mapping->row_ttl > 0 && rule != HTABLE_MARKER_FIRST_CELL)
 		read->max_versions = RC_ALL_VERSIONS;
@@ -364,6 +423,6 @@ htable_columnset_fill(rc_read *read, const HtableMapping *mapping, HtableMarkerR
 		read_filtered(read, mapping, rule, attnos, test, host);
 	htable_columnset_accept(read, mapping, test);
 	/* a column that every row has, or any cell, of which the first will do */
-	read->dense = takes_every_row(read, test) &&
+	read->dense = takes_every_row(read, test) && rule != HTABLE_MARKER_USED_FAMILIES &&
 		rule != HTABLE_MARKER_CLAUSE && rule != HTABLE_MARKER_AGGREGATE && rule != HTABLE_MARKER_DECLARED;
 }

@@ -122,7 +122,7 @@ alphabet_at(HtableKeySpace *space, size_t place)
 static int
 rank_of(const HtableAlphabet *alphabet, uint8 byte, bool *known)
 {
-	int			rank = 0;
+	int			rank = alphabet->size == 256 ? byte : 0;
 
 	while (rank < alphabet->size && alphabet->bytes[rank] < byte)
 		rank++;

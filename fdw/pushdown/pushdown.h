@@ -353,6 +353,15 @@ extern HtableTest *htable_filterplan_merge(HtableTest *test);
 /* Makes `read` request all cells of the foreign table's column families. */
 extern void htable_columnset_families(rc_read *read, const HtableMapping *mapping);
 
+/* Makes `read` select these whole families. */
+extern void htable_columnset_select_families(rc_read *read, rc_net_families families);
+
+/*
+ * Returns the families that hold these columns, if their values do not depend on the other declared families, and there
+ * are such.  Otherwise the result names no family.  A row that has no cell in these families may still exist.
+ */
+extern rc_net_families htable_used_families(const HtableMapping *mapping, const Bitmapset *attnos);
+
 /* How a scan that needs few columns still finds every row, since HBase omits rows that have none of those requested. */
 typedef enum HtableMarkerRule
 {
@@ -360,6 +369,7 @@ typedef enum HtableMarkerRule
 	/* whole column families are read, but only the cells' timestamps and not their values */
 	HTABLE_MARKER_TIMES,
 	HTABLE_MARKER_CLAUSE,		/* a clause rejects NULL in a requested column, so rows without it do not matter */
+	HTABLE_MARKER_USED_FAMILIES,	/* the same, but the whole families of the needed columns are read */
 	HTABLE_MARKER_AGGREGATE,	/* the query's aggregates ignore rows that lack the requested columns */
 	/* a cell that every row has is also requested: that of a NOT NULL column, or of the option row_marker */
 	HTABLE_MARKER_COLUMN,

@@ -47,16 +47,16 @@ listed_columns(const HtableScan *scan, HtableMarkerRule rule, AttrNumber marker_
 }
 
 static char *
-all_families(const HtableMapping *mapping)
+listed_families(rc_net_families families)
 {
 	StringInfoData out;
 	rc_bytes	none = {NULL, 0};
 
-	if (mapping->nfamilies == 0)
+	if (families.n == 0)
 		return pstrdup("all families");
 	initStringInfo(&out);
-	for (int i = 0; i < mapping->nfamilies; i++)
-		htable_append_column(&out, mapping->families[i], none);
+	for (size_t i = 0; i < families.n; i++)
+		htable_append_column(&out, families.names[i], none);
 	return out.data;
 }
 
@@ -68,6 +68,7 @@ explain_columns(const HtableScan *scan, ExplainState *es)
 	const char *rows = "whole families";
 	const char *chosen = "";
 	bool		listed = false;
+	rc_net_families families = htable_declared_families(scan->desc.mapping);
 
 	switch (rule)
 	{
@@ -79,6 +80,10 @@ explain_columns(const HtableScan *scan, ExplainState *es)
 		case HTABLE_MARKER_CLAUSE:
 			rows = "clause rejects rows without the column";
 			listed = true;
+			break;
+		case HTABLE_MARKER_USED_FAMILIES:
+			rows = "clause rejects rows without the column";
+			families = scan->desc.used.n > 0 ? scan->desc.used : families;
 			break;
 		case HTABLE_MARKER_AGGREGATE:
 			rows = "aggregates pass over rows without the column";
@@ -109,7 +114,7 @@ explain_columns(const HtableScan *scan, ExplainState *es)
 	}
 	ExplainPropertyText("HBase Columns", listed
 						? listed_columns(scan, rule, marker_attno)
-						: psprintf("%s%s", all_families(scan->desc.mapping), chosen), es);
+						: psprintf("%s%s", listed_families(families), chosen), es);
 	ExplainPropertyText("Row Existence", rows, es);
 	if (rule == HTABLE_MARKER_CELLS && !htable_columnset_wants_values(scan->desc.mapping, scan->desc.decoder->attnos))
 		ExplainPropertyText("HBase Values", "left out", es);

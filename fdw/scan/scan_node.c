@@ -69,6 +69,7 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 	EState	   *estate = node->ss.ps.state;
 	HtableMapping *mapping = htable_mapping_make(RelationGetRelid(node->ss.ss_currentRelation));
 	List	   *attnos = list_nth(plan->fdw_private, HTABLE_PRIVATE_ATTNOS);
+	List	   *target = list_nth(plan->fdw_private, HTABLE_PRIVATE_TARGET);
 	ListCell   *lc;
 
 	desc->node = node;
@@ -98,9 +99,12 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 		htable_map_use(mapping, htable_plan_item(desc, HTABLE_PRIVATE_MAP_KEYS));
 	htable_map_restore(mapping, htable_plan_item(desc, HTABLE_PRIVATE_MAP_MEMBERS));
 	desc->decoder = htable_decoder_make(mapping, attnos, htable_plan_item(desc, HTABLE_PRIVATE_KEY_CONDS));
-	if (runs && htable_plan_item(desc, HTABLE_PRIVATE_TARGET) != NULL)
+	/* A DELETE needs the timestamps of all families. */
+	if (target == NIL || intVal(linitial(target)) == CMD_UPDATE)
+		desc->used = htable_used_families(mapping, desc->decoder->attnos);
+	if (runs && target != NIL)
 	{
-		desc->decoder->target = htable_target_make(mapping, htable_plan_item(desc, HTABLE_PRIVATE_TARGET));
+		desc->decoder->target = htable_target_make(mapping, target);
 		desc->decoder->store = htable_rowstore_find(estate->es_query_cxt, plan->scan.scanrelid, true);
 	}
 }

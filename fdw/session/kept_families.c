@@ -61,6 +61,12 @@ htable_kept_answer_store(HtableConnection *connection, const char *table_name, H
 		htable_shared_publish(&htable_shared_kept, key, &answer, sizeof(answer), &ignored);
 }
 
+int
+htable_known_family_count(HtableConnection *connection, const char *table_name)
+{
+	return htable_kept_answer_load(connection, table_name).nfamilies;
+}
+
 static uint64
 hash_family_name(rc_bytes name)
 {

@@ -518,6 +518,9 @@ typedef struct HtableKeptFamilies
 extern HtableKeptFamilies htable_kept_families(HtableConnection *connection, const char *table_name);
 extern bool htable_kept_families_contain(const HtableKeptFamilies *kept, rc_bytes family);
 
+/* Returns the number of the table's families when any session last asked the master, or 0.  Sends no RPC. */
+extern int	htable_known_family_count(HtableConnection *connection, const char *table_name);
+
 /* ---- foreign_tables.c ---- */
 
 /*

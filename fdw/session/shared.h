@@ -61,6 +61,7 @@ typedef struct HtableKeptAnswer
 	int64		until;			/* Expiry time, in ms of the connections' clock; 0 if there is no answer. */
 	bool		is_known;		/* The master has described the table, if only before the last attempt. */
 	HtableKeptFamilies kept;
+	int			nfamilies;		/* Number of all families of the table. */
 } HtableKeptAnswer;
 
 /* The cache of HtableKeptAnswers.  It is attached in advance, so that DDL can drop an answer while it fails. */

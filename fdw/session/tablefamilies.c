@@ -51,8 +51,9 @@ fetch_families_from_master(HtableConnection *connection, FamilyCacheEntry *entry
 		return NULL;
 	families = MemoryContextAlloc(context, sizeof(HtableFamilies));
 	*families = (HtableFamilies) {(int) desc->nfamilies, desc->families};
-	htable_kept_answer_store(connection, entry->table_name,
-							 (HtableKeptAnswer) {.is_known = true,.kept = htable_kept_families_of(families)});
+	htable_kept_answer_store(connection, entry->table_name, (HtableKeptAnswer) {
+		.is_known = true,.kept = htable_kept_families_of(families),.nfamilies = families->n
+	});
 	return families;
 }
 

@@ -443,7 +443,8 @@ restrict_read_to_keys(const HtableScanDesc *desc, HtableRequest *request, const 
 		qsort(search->keys, search->nkeys, sizeof(rc_range), htable_bytes_order);
 	read->ranges = search->keys;
 	read->nranges = qunique(search->keys, search->nkeys, sizeof(rc_range), htable_bytes_order);
-	read->cache_blocks = read->cache_blocks || read->nranges <= HTABLE_SHORT_READ;
+	read->cache_blocks = read->cache_blocks || htable_is_short_read(desc, (double) read->nranges);
+	read->expected = RC_EXPECT_PRESENT;
 	request->nranges = (int) read->nranges;
 	if (search->batch == NULL)
 		return;

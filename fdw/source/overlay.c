@@ -3,7 +3,7 @@
  *		The stage that merges the transaction's uncommitted changes into the rows of a scan.
  *
  * The read from HBase runs as planned, with its filter, and the rows that the transaction has changed are dropped from
- * it.  The changed rows are read whole by their keys, in batches, and merged in key order with their changes applied.
+ * it.  The changed rows are read by their keys, in batches, and merged in key order with their changes applied.
  * HBase has not tested their new values, so the pushed-down quals are rechecked on them.
  *
  * A row that the transaction has inserted, or replaced, is not read at all.
@@ -42,6 +42,7 @@ typedef struct UncommittedOverlay
 	bool		reversed;
 	bool		is_bypassed;	/* Reads with as_of and raw reads show no uncommitted changes. */
 	int64		time_from;		/* Lower bound on cell timestamps, for the shapes versions and cells. */
+	const rc_net_families *used;	/* The families from which changed rows are read first, or NULL. */
 
 	/* The current batch of rows that this transaction has changed. */
 	MemoryContext batch_context;
@@ -171,6 +172,8 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 	read->any_order = read->any_order && htable_count_changed_rows(overlay->pending) < MAX_CHANGED_ROWS_PER_BATCH;
 	overlay->ranges = read->ranges;
 	overlay->nranges = (int) read->nranges;
+	overlay->used = read->nranges < HTABLE_MIN_KEYS_TO_OMIT_FAMILIES && htable_read_is_key_list(read) ? NULL :
+		&source->desc->used;
 	overlay->keys = NULL;
 	overlay->nkeys = overlay->next_key = 0;
 	overlay->salt_len =
@@ -336,8 +339,8 @@ read_changed_rows_batch(UncommittedOverlay *overlay)
 		keys[i] = gathered.seen[i].key;
 		nets[i] = &gathered.seen[i].net;
 	}
-	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, keys, nets, gathered.n,
-												   overlay->time_from, &desc->counters.stats);
+	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, overlay->used, keys, nets,
+												   gathered.n, overlay->time_from, &desc->counters.stats);
 	overlay->nbatch = gathered.n;
 	overlay->next = 0;
 	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_CHANGED_ROWS_PER_BATCH);

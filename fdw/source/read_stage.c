@@ -41,15 +41,17 @@ set_read_key_ranges(const HtableScanDesc *desc, HtableRequest *request)
 	read->nranges = set->nranges;
 }
 
-/* Is the scan expected to read at most HTABLE_SHORT_READ rows, including those of earlier rescans? */
+/* Is the scan expected to be a short read, together with its earlier rescans? */
 static bool
 expects_few_rows(const HtableScanDesc *desc, const HtableRequest *request)
 {
-	if (desc->counters.stats.rows + request->read.nranges > HTABLE_SHORT_READ)
+	int			planned = intVal(htable_plan_item(desc, HTABLE_PRIVATE_SHORT));
+
+	if (!htable_is_short_read(desc, (double) (desc->counters.stats.rows + request->read.nranges)))
 		return false;
 	/* A LIMIT bounds the rows read only without a filter, which may skip any number of rows. */
-	return htable_plan_flag(desc, HTABLE_PRIVATE_SHORT) ||
-		(request->limit > 0 && request->limit <= HTABLE_SHORT_READ && request->test == NULL);
+	return (planned > 0 && htable_is_short_read(desc, planned)) ||
+		(request->limit > 0 && htable_is_short_read(desc, (double) request->limit) && request->test == NULL);
 }
 
 /*
@@ -84,7 +86,8 @@ read_stage_open(HtableSource *source, HtableRequest *request)
 	set_read_key_ranges(desc, request);
 	htable_releases_fit_read(desc->connection, desc->mapping->table_name, &request->read);
 	apply_limit_to_cells_per_row(desc, request);
-	request->read.cache_blocks = request->read.cache_blocks || expects_few_rows(desc, request);
+	/* HBase's conditions and COMMIT's lookup read changed rows again, and cache their blocks in any case. */
+	request->read.cache_blocks |= expects_few_rows(desc, request) || htable_plan_flag(desc, HTABLE_PRIVATE_REWRITES);
 	return htable_source_open(source->input, request);
 }
 

@@ -240,11 +240,13 @@ choose_columns_to_read(const HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
 	HtableHost *host = htable_session_host(desc->connection);
-	/* The quals are rechecked on uncommitted rows, which needs columns that the plan does not read. */
-	HtableMarkerRule rule = desc->pending != NULL ? HTABLE_MARKER_FAMILIES :
-		intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
+	HtableMarkerRule rule = intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
 	bool		by_cells = mapping->options->shape == HTABLE_SHAPE_CELLS;
 
+	/* Beside uncommitted changes, maps are decoded whole, whichever of their members the plan reads. */
+	if (desc->pending != NULL && (mapping->options->shape != HTABLE_SHAPE_ROW || desc->decoder->nmaps > 0) &&
+		rule != HTABLE_MARKER_USED_FAMILIES)
+		rule = rule == HTABLE_MARKER_CLAUSE ? HTABLE_MARKER_USED_FAMILIES : HTABLE_MARKER_FAMILIES;
 	if (by_cells)
 		request->names_families = htable_columnset_fill_cells(&request->read, mapping, desc->decoder->attnos,
 															  request->sent, true, host);

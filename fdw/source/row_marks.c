@@ -362,7 +362,7 @@ reread_row_into_decoder(RowLockStage *marks, rc_bytes key)
 {
 	HtableScanDesc *desc = marks->source.desc;
 
-	htable_decoder_load(marks->decoder, htable_read_rows_as_of_command(desc->connection, desc->mapping,
+	htable_decoder_load(marks->decoder, htable_read_rows_as_of_command(desc->connection, desc->mapping, NULL,
 																	   htable_pending_find(desc->mapping->serverid,
 																						   desc->mapping->table_name),
 																	   marks->estate->es_snapshot->curcid, &key, 1,

@@ -76,6 +76,9 @@ fill_read_from_get(const HtableMultiGet *get, rc_read *read)
 		read->filter = get->nqualifiers > 0 ? make_qualifier_filter(get) :
 			htable_fetch_no_values_filter(get->connection);
 	htable_releases_fit_read(get->connection, get->table_name, read);
+	read->expected = get->expected;
+	read->references |= read->small_rows;
+	htable_measure_key_list(get->connection, get->mapping, read);
 }
 
 /* Passes each fetched row to get->take.  Rows arrive in key order, and keys without a row are skipped. */
@@ -187,23 +190,24 @@ apply_uncommitted_change(const HtableMapping *mapping, const rc_netrow *net, con
 }
 
 /* Skips the read from HBase for rows whose contents follow entirely from their uncommitted changes. */
-rc_row *
-htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping *mapping, const rc_bytes *keys,
-							  rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total)
+static rc_row *
+read_families_with_changes(HtableConnection *connection, const HtableMapping *mapping, rc_net_families families,
+						   const rc_bytes *keys, rc_netrow *const *nets, int n, int64 time_from,
+						   rc_scanner_stats *total)
 {
-	rc_net_families families = htable_declared_families(mapping);
 	rc_row	   *rows = palloc0(sizeof(rc_row) * Max(n, 1));
 	RequestedRow *asked = palloc(sizeof(RequestedRow) * Max(n, 1));
 	rc_bytes   *asked_keys = palloc(sizeof(rc_bytes) * Max(n, 1));
 	HtableMultiGet get = {
 		.connection = connection,
 		.table_name = mapping->table_name,
-		.families = mapping->families,
-		.nfamilies = mapping->nfamilies,
+		.families = families.names,
+		.nfamilies = (int) families.n,
 		.keys = asked_keys,
 		.max_versions = cell_versions_to_read(mapping, nets, n),
-		.cache_blocks = mapping->options->cache_blocks,
+		.cache_blocks = true,	/* The write or COMMIT reads these rows again. */
 		.options = mapping->options,
+		.mapping = mapping,
 		.take = copy_row_to_requested_slot,
 		.ctx = asked
 	};
@@ -235,8 +239,42 @@ htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping 
 }
 
 rc_row *
-htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping, const HtablePending *pending,
-							   CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total)
+htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping *mapping, const rc_net_families *used,
+							  const rc_bytes *keys, rc_netrow *const *nets, int n, int64 time_from,
+							  rc_scanner_stats *total)
+{
+	rc_net_families declared = htable_declared_families(mapping);
+	rc_row	   *rows;
+	rc_row	   *others;
+	rc_bytes   *other_keys;
+	rc_netrow **other_nets;
+	int			nothers = 0;
+
+	if (used == NULL || used->n == 0)
+		return read_families_with_changes(connection, mapping, declared, keys, nets, n, time_from, total);
+	rows = read_families_with_changes(connection, mapping, *used, keys, nets, n, time_from, total);
+	other_keys = palloc_array(rc_bytes, n);
+	other_nets = palloc_array(rc_netrow *, n);
+	for (int i = 0; i < n; i++)
+	{
+		other_keys[nothers] = keys[i];
+		other_nets[nothers] = nets[i];
+		nothers += rows[i].ncells == 0;
+	}
+	others = read_families_with_changes(connection, mapping, declared, other_keys, other_nets, nothers, time_from,
+										total);
+	for (int i = 0; i < n; i++)
+	{
+		if (rows[i].ncells == 0)
+			rows[i] = *others++;
+	}
+	return rows;
+}
+
+rc_row *
+htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping, const rc_net_families *used,
+							   const HtablePending *pending, CommandId before, const rc_bytes *keys, int n,
+							   rc_scanner_stats *total)
 {
 	rc_netrow **nets = palloc0(sizeof(rc_netrow *) * Max(n, 1));
 
@@ -247,5 +285,5 @@ htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping
 		if (htable_get_net_change_of_row(pending, keys[i], before, net))
 			nets[i] = net;
 	}
-	return htable_read_rows_with_changes(connection, mapping, keys, nets, n, 0, total);
+	return htable_read_rows_with_changes(connection, mapping, used, keys, nets, n, 0, total);
 }

@@ -13,6 +13,27 @@ connect_to_region_servers(const HtableMapping *mapping, Oid userid)
 	return htable_session_acquire(mapping->serverid, userid);
 }
 
+static bool
+server_source_open(HtableSource *source, HtableRequest *request)
+{
+	const HtableScanDesc *desc = source->desc;
+	HtableRequest measured;
+	rc_read    *read = &measured.read;
+	double		row_bytes;
+
+	if (request->read.nranges < RC_MIN_KEYS_TO_SCAN)
+		return htable_fetch_source_open(source, request);
+	measured = *request;
+	row_bytes = htable_measure_key_list(desc->connection, desc->mapping, read);
+	if (row_bytes * (double) read->nranges > HTABLE_SHORT_READ_BYTES && desc->decoder->target == NULL)
+		read->cache_blocks = desc->mapping->options->cache_blocks;
+	htable_fetch_source_open(source, &measured);
+	/* A stage may open this source for any number of batches in one memory context. */
+	if (read->key_distances != NULL && !request->names_families)
+		pfree(unconstify(float *, read->key_distances));
+	return true;
+}
+
 static int
 scanner_fd_to_wait_for(HtableSource *source)
 {
@@ -95,7 +116,7 @@ explain_region_server_scan(HtableSource *source, HtableExplainSection part, cons
 
 const HtableSourceMethods htable_server_source = {
 	.scan = {
-		sizeof(HtableFetchSource),.open = htable_fetch_source_open,.next = htable_fetch_source_next,
+		sizeof(HtableFetchSource),.open = server_source_open,.next = htable_fetch_source_next,
 		.close = htable_fetch_source_close,.count = htable_fetch_source_count,.explain = explain_region_server_scan,
 		.prefetch = htable_fetch_source_prefetch,.watch = scanner_fd_to_wait_for
 	},

@@ -22,6 +22,15 @@
  */
 #define HTABLE_SHORT_READ	1000
 
+/* Maximum total size of the rows of a short read. */
+#define HTABLE_SHORT_READ_BYTES	(8 * 1024 * 1024)
+
+/*
+ * Minimum number of row keys that are first read from only the families that a statement uses.  Keys without a cell
+ * there take a second RPC, which costs more than the other families of fewer rows.
+ */
+#define HTABLE_MIN_KEYS_TO_OMIT_FAMILIES	8
+
 /* Maximum number of scans of an asynchronous Append that run concurrently. */
 #define HTABLE_ASYNC_SCANS	8
 
@@ -45,6 +54,8 @@ typedef enum HtableFdwPrivateIndex
 	HTABLE_PRIVATE_LOCAL_REASONS,	/* Explanations for EXPLAIN: one String for each of plan.qual. */
 	HTABLE_PRIVATE_MAP_KEYS,	/* The map keys that the query uses, from htable_mapuse_find. */
 	HTABLE_PRIVATE_MAP_MEMBERS,	/* Result of htable_map_members. */
+	HTABLE_PRIVATE_ROW_BYTES,	/* Integer: the estimated size of a row in the families that are read. */
+	HTABLE_PRIVATE_SHORT,		/* Integer: the estimated rows in the ranges, or 0 if more than HTABLE_SHORT_READ. */
 
 	/* The following items of fdw_private are Booleans. */
 	HTABLE_PRIVATE_REVERSED,	/* The scan runs in descending key order. */
@@ -52,7 +63,7 @@ typedef enum HtableFdwPrivateIndex
 	HTABLE_PRIVATE_ANY_ORDER,	/* The query accepts the rows in any order. */
 	HTABLE_PRIVATE_MERGED,		/* The salt buckets of the row key are merged, to return rows in unsalted key order. */
 	HTABLE_PRIVATE_POINTS,		/* The conditions specify whole row keys, rather than ranges. */
-	HTABLE_PRIVATE_SHORT,		/* The ranges seem to hold no more than HTABLE_SHORT_READ rows. */
+	HTABLE_PRIVATE_REWRITES,	/* The statement is expected to change a row in most blocks that the scan reads. */
 	HTABLE_PRIVATE_LOCKED,		/* FOR UPDATE, FOR SHARE or another locking clause names the relation. */
 
 	/* Optional items, which are NIL unless they apply. */
@@ -125,6 +136,7 @@ typedef struct HtableScanDesc
 	List	   *exprs;			/* ExprStates of fdw_exprs. */
 	Oid		   *expr_types;
 	HtableDecoder *decoder;		/* Decoder of the columns of the scan's slot. */
+	rc_net_families used;		/* The families of these columns, as htable_used_families returns them. */
 	HtableConnection *connection;	/* NULL during the stages' `begin`, and under EXPLAIN without ANALYZE. */
 	HtablePending *pending;		/* The transaction's uncommitted changes that the scan shows, or NULL. */
 	CommandId	command;		/* The scan sees the changes of commands before this command ID. */
@@ -154,6 +166,14 @@ htable_plan_distinct_parts(const HtableScanDesc *desc)
 	const List *seek = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
 
 	return seek != NIL ? intVal(list_nth(seek, HTABLE_SEEK_DISTINCT)) : 0;
+}
+
+/* May this many rows of a scan enter the block cache? */
+static inline bool
+htable_is_short_read(const HtableScanDesc *desc, double rows)
+{
+	return rows <= HTABLE_SHORT_READ && desc->counters.stats.bytes <= HTABLE_SHORT_READ_BYTES &&
+		rows * intVal(htable_plan_item(desc, HTABLE_PRIVATE_ROW_BYTES)) <= HTABLE_SHORT_READ_BYTES;
 }
 
 /* ---- request.c: what one run of a scan asks for ---- */
@@ -330,7 +350,7 @@ struct HtableSource
 /* The stages of a scan's pipeline. Only pipeline.c, which assembles them, refers to these. */
 extern const HtableSourceOps htable_lookup_stage, htable_decode_stage, htable_spool_stage, htable_seek_stage,
 	htable_read_stage, htable_open_scan_stage, htable_row_mark_stage, htable_overlay_stage, htable_index_stage,
-	htable_index_batch_stage, htable_two_step_stage;
+	htable_index_batch_stage, htable_two_step_stage, htable_used_families_stage;
 
 /* Tests quals on the row in the node's slot, before the executor does.  Defined in decode_stage.c. */
 extern bool htable_slot_passes_quals(ForeignScanState *node, ExprState *quals);
@@ -457,6 +477,24 @@ extern void htable_fetch_source_close(HtableSource *source, HtableClose how);
 extern void htable_fetch_source_count(HtableSource *source, rc_scanner_stats *stats);
 extern void htable_fetch_source_prefetch(HtableSource *source);
 
+/* ---- key_list.c: lists of single keys ---- */
+
+/*
+ * Sets distances[i] to the estimated bytes before the i-th key of the read, and returns the estimated size of a row.
+ * Returns 0 without an estimate.  Estimates read rows, so they are in a later directory, and are called by this hook.
+ */
+extern double (*htable_key_distances_hook) (HtableConnection *connection, const HtableMapping *mapping,
+											const rc_read *read, float *distances);
+
+/* Are all ranges of the read single row keys? */
+extern bool htable_read_is_key_list(const rc_read *read);
+
+/*
+ * Sets read->key_distances for a long list of keys, in the current memory context.  Returns the size of a row if it
+ * has been estimated, or 0.  `mapping` may be NULL.
+ */
+extern double htable_measure_key_list(HtableConnection *connection, const HtableMapping *mapping, rc_read *read);
+
 /* ---- rowget.c: rows by their keys ---- */
 
 /* Parameters of htable_get_rows_by_key. */
@@ -482,6 +520,10 @@ typedef struct HtableMultiGet
 	bool		cache_blocks;	/* Use the block cache even for more than HTABLE_SHORT_READ keys. */
 	bool	   *denied;			/* If not NULL, a denial of access sets *denied instead of raising an error. */
 	const HtableTableOptions *options;	/* Supplies scan_window and scan_concurrency. */
+	const HtableMapping *mapping;	/* Foreign table whose size gives the distances of the keys; may be NULL. */
+	rc_expected_rows expected;
+	/* For htable_look_up_row_states: if any are named, only these families are read of rows that have a cell there. */
+	rc_net_families used;
 
 	/* Called for each row that exists, with the index of its key in `keys`. */
 	void		(*take) (void *ctx, int key_index, const rc_row *row);
@@ -496,15 +538,15 @@ extern void htable_row_copy_cells(rc_row *copy, const rc_row *row);
 
 /*
  * Reads n rows by key and applies their uncommitted changes; nets[i] may be NULL.  A returned row without cells does
- * not exist.
+ * not exist.  If `used` names families, a row that has a cell in them lacks its other families.
  */
 extern rc_row *htable_read_rows_with_changes(HtableConnection *connection, const HtableMapping *mapping,
-											 const rc_bytes *keys,
+											 const rc_net_families *used, const rc_bytes *keys,
 											 rc_netrow *const *nets, int n, int64 time_from, rc_scanner_stats *total);
 
 /* Like htable_read_rows_with_changes, with the changes of the commands before `before`.  `pending` may be NULL. */
 extern rc_row *htable_read_rows_as_of_command(HtableConnection *connection, const HtableMapping *mapping,
-											  const HtablePending *pending,
+											  const rc_net_families *used, const HtablePending *pending,
 											  CommandId before, const rc_bytes *keys, int n, rc_scanner_stats *total);
 
 /* ---- pieces.c and keycut.c: ranges that several processes can share ---- */

@@ -9,6 +9,9 @@
  * An UPDATE or DELETE must read its rows whole, since the times of all their cells count.  Where
  * PostgreSQL has to check quals, the first read brings only the cells for these.
  *
+ * Any statement whose conditions reject most rows reads a family of large values only in the second step.  But a
+ * query does so only if COMMIT is not atomic within a region, since two reads could show a part of a COMMIT.
+ *
  * If a row changes between the two reads, its newer version is returned, and the scan node checks the quals again.
  */
 #include "source.h"
@@ -16,6 +19,9 @@
 #include "executor/executor.h"
 #include "miscadmin.h"
 #include "utils/memutils.h"
+
+/* Maximum size of rows whose Gets share enough blocks to be worth the block cache, however many they are. */
+#define MAX_ROW_BYTES_TO_SHARE_BLOCKS	(RC_BLOCK_BYTES / 8)
 
 /*
  * Number of whole rows that are fetched by key in the first batch. Later batches grow; the first is small, since a
@@ -32,6 +38,7 @@ typedef struct KeysThenRowsStage
 	/* State for testing the scan node's quals while row keys are collected; NULL if they are not tested then. */
 	HtableDecoder *decoder;
 	ExprContext *econtext;
+	bool		knows_endpoint;	/* A query has asked whether the table has the multi-row endpoint. */
 
 	/* State of the current execution of the scan, which ends with a rescan. */
 	/* Keys are found first, then rows fetched; if false, the input's rows are passed through. */
@@ -71,6 +78,7 @@ narrow_read_to_key_search(KeysThenRowsStage *step, HtableRequest *request)
 	rc_read    *read = &request->read;
 
 	read->filter = (rc_bytes) {NULL, 0};
+	read->limit = 0;
 	if (step->decoder != NULL)
 	{
 		step->decoder->as_of = request->as_of;
@@ -84,15 +92,20 @@ narrow_read_to_key_search(KeysThenRowsStage *step, HtableRequest *request)
 		read->filter = htable_fetch_key_filter(desc->connection);
 	read->accept = NULL;
 	read->max_versions = 1;
-	read->limit = 0;
+	read->references = desc->mapping->options->can->has_servers;
 }
 
 static bool
 two_step_stage_open(HtableSource *source, HtableRequest *request)
 {
 	KeysThenRowsStage *step = (KeysThenRowsStage *) source;
+	const HtableScanDesc *desc = source->desc;
 	rc_read    *whole = &step->whole.read;
 
+	if (step->decoder != NULL && desc->decoder->target == NULL && !step->knows_endpoint &&
+		!htable_endpoint_is_missing(desc->connection, desc->mapping->table_name))
+		step->decoder = NULL;
+	step->knows_endpoint = true;
 	step->finds_keys_first = step->decoder != NULL || request->by_time;
 	if (!step->finds_keys_first)
 		return htable_source_open(source->input, request);
@@ -102,6 +115,10 @@ two_step_stage_open(HtableSource *source, HtableRequest *request)
 	/* With salt buckets and in hbase:meta, keys are not found in the order of their bytes, so they are only a list. */
 	whole->as_listed = whole->salt_buckets > 0 || htable_mapping_is_meta(source->desc->mapping);
 	whole->salt_buckets = 0;
+	whole->cache_blocks |= desc->decoder->target != NULL;
+	whole->expected = request->by_time &&
+		intVal(htable_plan_item(desc, HTABLE_PRIVATE_ROW_BYTES)) <= MAX_ROW_BYTES_TO_SHARE_BLOCKS ?
+		RC_EXPECT_RECENT : RC_EXPECT_PRESENT;
 	step->row_source_is_open = false;
 	step->batch = FIRST_BATCH_ROW_KEYS;
 	step->nfound = 0;
@@ -200,10 +217,10 @@ static void
 two_step_stage_explain(HtableSource *source, HtableExplainSection part, const HtableCounters *counters,
 					   ExplainState *es)
 {
-	if (part == HTABLE_EXPLAIN_SEARCH)
-		ExplainPropertyText("Row Search", ((KeysThenRowsStage *) source)->decoder != NULL ?
-							"found by the columns of the conditions, then read by key" :
-							"found by time range, then read by key", es);
+	if (part == HTABLE_EXPLAIN_SEARCH && ((KeysThenRowsStage *) source)->decoder != NULL)
+		ExplainPropertyText("Row Search", "found by the columns of the conditions, then read by key", es);
+	else if (part == HTABLE_EXPLAIN_SEARCH && htable_plan_item(source->desc, HTABLE_PRIVATE_PREFILTER) == NULL)
+		ExplainPropertyText("Row Search", "found by time range, then read by key", es);
 }
 
 const HtableSourceOps htable_two_step_stage = {

@@ -44,10 +44,14 @@ typedef struct SerializedTableSize
 	double		keys;
 	double		sql_rows;
 	double		bytes;
+	HtableFamilySizes families;
 	uint32		seen[HTABLE_KEYSPACE_DEPTH][8];
 	int			nlandmarks;
 	char		landmarks[FLEXIBLE_ARRAY_MEMBER];
 } SerializedTableSize;
+
+/* Part of every key, so that sessions of a release with another layout do not find the entry. */
+#define SIZE_LAYOUT	"v2"
 
 #define DISTRIBUTION_POINT_HEADER_BYTES	(sizeof(double) + sizeof(uint32))
 
@@ -77,7 +81,7 @@ cache_key_for_all_users(HtableConnection *connection, const HtableMapping *mappi
 
 	if (!htable_enable_shared_cache || !make_table_cache_key_prefix(connection, mapping->table_name, table))
 		return NULL;
-	return cache_key_or_null_if_too_long(psprintf("%s%u|%u|%d|%d|%u", table, MyDatabaseId, relid,
+	return cache_key_or_null_if_too_long(psprintf("%s" SIZE_LAYOUT "|%u|%u|%d|%d|%u", table, MyDatabaseId, relid,
 												  mapping->options->shape, mapping->options->salt_buckets,
 												  hash_bytes(mapping->key_prefix.data, (int) mapping->key_prefix.len)));
 }
@@ -146,6 +150,7 @@ serialize_table_size(SerializedTableSize *answer, const HtableTableSize *size)
 	answer->keys = size->keys;
 	answer->sql_rows = size->sql_rows;
 	answer->bytes = size->bytes;
+	answer->families = size->families;
 	memcpy(answer->seen, size->space->seen, sizeof(answer->seen));
 	for (int step = 1; len == 0 && step <= 2 * size->nlandmarks + 1; step += (step + 3) / 4)
 		len = serialize_key_distribution(answer, size, step);
@@ -160,6 +165,7 @@ deserialize_table_size(const SerializedTableSize *answer)
 
 	*size = (HtableTableSize) {answer->keys, answer->sql_rows, answer->bytes, answer->nlandmarks,
 		palloc(sizeof(HtableLandmark) * answer->nlandmarks), palloc0(sizeof(HtableKeySpace))};
+	size->families = answer->families;
 	memcpy(size->space->seen, answer->seen, sizeof(answer->seen));
 	for (int i = 0; i < size->nlandmarks; i++)
 	{

@@ -48,6 +48,9 @@
 #define REESTIMATE_AFTER_ADDED_SHARE	0.1
 #define REESTIMATE_AFTER_ADDED_ROWS		1000
 
+/* Gets of new keys read no block, so this many take no longer than the estimate that might allow a scan. */
+#define MAX_NEW_KEYS_WITHOUT_ESTIMATE	2000
+
 /* Cached size of a foreign table. */
 typedef struct ForeignTableSizeEntry
 {
@@ -58,6 +61,8 @@ typedef struct ForeignTableSizeEntry
 	HtableTableSize *size;		/* NULL if no estimate could be made. */
 	double		measured_rows;	/* size->keys when it was estimated, before this session's later writes. */
 	float4		reltuples;		/* The foreign table's reltuples when it was estimated; -1 before ANALYZE. */
+	bool		may_precede_load;	/* A running statement has asked, perhaps before most of its rows were written. */
+	uint64		new_keys;		/* Keys that INSERTs have looked up since the estimate expired. */
 } ForeignTableSizeEntry;
 
 /* Cached regions of an HBase table, and the sizes of its foreign tables. */
@@ -329,8 +334,9 @@ get_reltuples(Oid relid)
 	return reltuples;
 }
 
+/* `key_list` is the read whose distances are wanted, or NULL. */
 static HtableTableSize *
-get_table_size(HtableConnection *connection, const HtableMapping *mapping, float4 reltuples)
+get_table_size(HtableConnection *connection, const HtableMapping *mapping, float4 reltuples, const rc_read *key_list)
 {
 	SizeEstimationState *sizes = get_sizing_state(connection);
 	HBaseTableSizeCache *table = htable_cache_enter(connection, HTABLE_CACHE_SIZES, mapping->table_name,
@@ -355,9 +361,14 @@ get_table_size(HtableConnection *connection, const HtableMapping *mapping, float
 	}
 	if (now >= entry->until)
 	{
+		if (key_list != NULL && key_list->expected == RC_EXPECT_ABSENT &&
+			(entry->new_keys += key_list->nranges) <= MAX_NEW_KEYS_WITHOUT_ESTIMATE)
+			return NULL;
 		if (now < sizes->unreachable_until || !has_time_left_for_estimates(sizes))
 			return NULL;
 		refresh_size_estimate(connection, table, entry, &whole);
+		entry->may_precede_load = key_list != NULL;
+		entry->new_keys = 0;
 	}
 	return alone || entry->size == NULL ? entry->size
 		: htable_tablesize_below(entry->size, mapping->key_prefix);
@@ -375,9 +386,18 @@ htable_sizes_get(const HtableMapping *mapping, Oid userid)
 		return NULL;
 	connection = htable_session_acquire(mapping->serverid, userid);
 	htable_session_own(connection);
-	size = get_table_size(connection, mapping, get_reltuples(mapping->relid));
+	size = get_table_size(connection, mapping, get_reltuples(mapping->relid), NULL);
 	htable_session_release_owned(connection);
 	return size;
+}
+
+double
+htable_sizes_key_distances(HtableConnection *connection, const HtableMapping *mapping, const rc_read *read,
+						   float *distances)
+{
+	const HtableTableSize *size = get_table_size(connection, mapping, get_reltuples(mapping->relid), read);
+
+	return size != NULL ? htable_tablesize_key_distances(size, mapping, read, distances) : 0;
 }
 
 double
@@ -388,7 +408,7 @@ htable_sizes_measure_bytes(HtableConnection *connection, const HtableMapping *ma
 
 	htable_sizes_forget(connection, mapping->table_name);
 	sizes->spent_ms = 0;
-	size = get_table_size(connection, mapping, -1);
+	size = get_table_size(connection, mapping, -1, NULL);
 	return size != NULL ? size->keys * size->bytes : -1;
 }
 
@@ -449,6 +469,8 @@ add_written_rows_to_estimate(ForeignTableSizeEntry *entry, double rows)
 	/* The new keys may lie beyond the histogram, which only HBase can tell. */
 	if (entry->reltuples > 0 && entry->size->keys - entry->measured_rows >
 		Max(REESTIMATE_AFTER_ADDED_SHARE * entry->measured_rows, REESTIMATE_AFTER_ADDED_ROWS))
+		entry->until = 0;
+	if (entry->may_precede_load && entry->size->keys > (1 + REESTIMATE_AFTER_ADDED_SHARE) * entry->measured_rows)
 		entry->until = 0;
 	if (entry->size->keys <= 2 * entry->measured_rows)
 		return;

@@ -97,6 +97,18 @@ typedef struct HtableLandmark
 	double		rows;
 } HtableLandmark;
 
+/* HBase advises against more than three column families.  Those beyond this number count as empty in estimates. */
+#define HTABLE_MAX_SIZED_FAMILIES	8
+
+/* The size of each column family in some sampled rows, including values in MOB files. */
+typedef struct HtableFamilySizes
+{
+	int			rows;
+	int			n;
+	uint32		name_hashes[HTABLE_MAX_SIZED_FAMILIES];
+	double		bytes[HTABLE_MAX_SIZED_FAMILIES];
+} HtableFamilySizes;
+
 typedef struct HtableTableSize
 {
 	double		keys;			/* Number of HBase rows in the table. */
@@ -105,6 +117,7 @@ typedef struct HtableTableSize
 	int			nlandmarks;		/* At least 2; 0 if there are no rows or their keys are unknown. */
 	HtableLandmark *landmarks;	/* The key distribution, in order from the first key to the last. */
 	HtableKeySpace *space;
+	HtableFamilySizes families;
 } HtableTableSize;
 
 /*
@@ -123,6 +136,20 @@ extern HtableTableSize *htable_tablesize_of_keys(HtableBytes *keys, int n, doubl
 
 /* Returns the fraction of the table's `total` rows whose keys are in the ranges, from 0 to 1. */
 extern double htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges, double total);
+
+/* Estimates the rows whose unsalted keys are below this one. */
+extern double htable_rows_below(const HtableTableSize *size, HtableBytes key);
+
+/* ---- family_sizes.c ---- */
+
+extern void htable_family_sizes_add(HtableFamilySizes *sizes, const rc_row *row);
+
+/* Returns the average size of a row in one column family; 0 if no sampled row has a cell there. */
+extern double htable_tablesize_family_bytes(const HtableTableSize *size, rc_bytes family);
+
+/* Does the work of htable_key_distances_hook for a known size. */
+extern double htable_tablesize_key_distances(const HtableTableSize *size, const HtableMapping *mapping,
+											 const rc_read *read, float *distances);
 
 /* ---- shared_size.c: sizes that sessions share ---- */
 
@@ -166,6 +193,10 @@ extern void htable_shared_size_drop_outdated(HtableConnection *connection, const
  * The result lives as long as the statement.
  */
 extern HtableTableSize *htable_sizes_get(const HtableMapping *mapping, Oid userid);
+
+/* Implements htable_key_distances_hook. */
+extern double htable_sizes_key_distances(HtableConnection *connection, const HtableMapping *mapping,
+										 const rc_read *read, float *distances);
 
 /*
  * Estimates the size of a foreign table anew, for relpages.  Returns its bytes, or -1 if HBase does not answer in time.

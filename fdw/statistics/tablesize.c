@@ -137,6 +137,7 @@ take_first(void *arg, size_t range, const rc_row *row)
 
 	if (asking->first[range].data == NULL)
 		asking->first[range] = key;
+	htable_family_sizes_add(&asking->size->families, row);
 	asking->rows++;
 	asking->sql_rows += htable_probe_sql_rows(asking->mapping, row);
 	asking->bytes += htable_probe_bytes(row);
@@ -512,9 +513,8 @@ htable_tablesize_of_keys(HtableBytes *keys, int n, double rows)
 
 /* ---- using it ---- */
 
-/* Rows with keys below this one. */
-static double
-rows_below(const HtableTableSize *size, HtableBytes key)
+double
+htable_rows_below(const HtableTableSize *size, HtableBytes key)
 {
 	/* the first landmark above the key */
 	int			low = HTABLE_COUNT_BELOW(size->landmarks, size->nlandmarks, HtableLandmark, key, key, true);
@@ -548,8 +548,8 @@ htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges,
 		if (htable_range_is_point(range))
 			some = 0;
 		else
-			some = (range->has_upper ? rows_below(size, range->upper) : size->keys) -
-				rows_below(size, range->lower);
+			some = (range->has_upper ? htable_rows_below(size, range->upper) : size->keys) -
+				htable_rows_below(size, range->lower);
 		/* a range that is asked for is likely to hold a row */
 		rows += Max(some, size->keys / total);
 	}
@@ -561,8 +561,8 @@ htable_tablesize_below(const HtableTableSize *size, HtableBytes prefix)
 {
 	HtableRange *range = &htable_ranges_prefix(prefix)->ranges[0];
 	HtableTableSize *below = palloc(sizeof(HtableTableSize));
-	double		first = rows_below(size, range->lower);
-	double		last = range->has_upper ? rows_below(size, range->upper) : size->keys;
+	double		first = htable_rows_below(size, range->lower);
+	double		last = range->has_upper ? htable_rows_below(size, range->upper) : size->keys;
 
 	*below = *size;
 	if (prefix.len == 0 || size->nlandmarks == 0)

@@ -233,7 +233,7 @@ htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, in
 	HtableMultiGet get = {
 		.connection = modify->apply->connection,.table_name = modify->mapping->table_name,.columns = columns,
 		.keys = keys,.denied = &denied,.options = modify->mapping->options,.take = keep_stored_bytes_of_row,
-		.ctx = &(ProposedRows) {insert, distinct}
+		.ctx = &(ProposedRows) {insert, distinct},.mapping = modify->mapping
 	};
 	ListCell   *lc;
 

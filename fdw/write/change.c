@@ -60,6 +60,8 @@ htable_change_begin(HtableModify *modify, Plan *below, List *planned, List *retu
 	change->target = htable_target_make(modify->mapping, planned);
 	htable_indexes_check_write(modify->mapping, modify->userid, change->target->operation, change->target->written);
 	change->families = htable_declared_families(modify->mapping);
+	if (change->target->read != NULL)
+		change->used = htable_used_families(modify->mapping, change->target->read);
 	if (below != NULL)
 	{
 		change->place_attno = ExecFindJunkAttributeInTlist(below->targetlist, "ctid");
@@ -187,13 +189,28 @@ check_partition(HtableModify *modify, TupleTableSlot *slot)
 			 errhint("Insert the new row, and delete the old one.")));
 }
 
+/* If an UPDATE reads only some columns, NOT NULL is the table's only kind of constraint. */
+static void
+check_new_row(HtableModify *modify, TupleTableSlot *slot)
+{
+	const Bitmapset *read = modify->change->target->read;
+
+	if (read == NULL)
+		htable_modify_check_row(modify, slot);
+	for (int attnum = bms_next_member(read, 0); attnum > 0; attnum = bms_next_member(read, attnum))
+	{
+		if (slot_attisnull(slot, attnum))
+			htable_modify_check_null(modify, modify->mapping->columns[attnum - 1]);
+	}
+}
+
 TupleTableSlot *
 htable_change_found(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, TupleTableSlot *old)
 {
 	Bitmapset  *attnos;
 
 	check_partition(modify, slot);
-	htable_modify_check_row(modify, slot);
+	check_new_row(modify, slot);
 	attnos = htable_update_columns(modify, slot, old);
 	if (change_row(modify, &(HtablePostponedRow) {slot, *place, attnos}) && modify->change->shows_time)
 		htable_return_timestamp(modify->mapping, slot, modify->change->shown_time);

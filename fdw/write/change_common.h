@@ -42,6 +42,7 @@ struct HtableChange
 
 	/* UPDATE only: */
 	Bitmapset  *set;			/* columns that the statement assigns */
+	rc_net_families used;		/* the families of target->read */
 	bool		by_trigger;		/* A BEFORE ROW trigger may change columns that are not in `set`. */
 	bool		shows_time;		/* RETURNING shows the timestamp. */
 	int64		shown_time;		/* timestamp of the last row sent, for RETURNING */

@@ -67,7 +67,7 @@ list_columns_used_by_update(const HtableModify *modify, const ModifyTable *plan)
 	pull_varattnos((Node *) plan->withCheckOptionLists, top, &offsets);
 	read = htable_target_translate(offsets, top_relid, mapping->relid, mapping->natts, NULL);
 	return htable_target_list(modify->relinfo->ri_RelationDesc, mapping, read,
-							  htable_conflict_set_columns(modify, plan));
+							  htable_conflict_set_columns(modify, plan), plan->withCheckOptionLists != NIL);
 }
 
 /* ---- begin ---- */
@@ -123,7 +123,9 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 	modify->insert->conflict = conflict;
 	if (modify->apply == NULL)
 		return;
-	conflict->decoder = htable_unplanned_decoder(modify->mapping, htable_stored_attnos(modify->mapping));
+	conflict->decoder = htable_unplanned_decoder(modify->mapping, update->change->target->read != NULL ?
+												 htable_columns_list(update->change->target->read) :
+												 htable_stored_attnos(modify->mapping));
 	conflict->decoder->target = update->change->target;
 	conflict->decoder->store = update->change->store;
 	conflict->context = AllocSetContextCreate(modify->estate->es_query_cxt, "htable_fdw rows that conflict",
@@ -143,7 +145,7 @@ lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
 	for (int i = 0; i < *n; i++)
 		htable_route_lock(modify, keys[i], modify->insert->conflict->lock_modes);
-	return htable_modify_read(modify, keys, *n);
+	return htable_modify_read_families(modify, &modify->insert->conflict->update.change->used, keys, *n);
 }
 
 void

@@ -271,7 +271,10 @@ static void
 put_sums(HtableDirect *direct, HtableDirectKey **rest, const rc_bytes *keys, int n)
 {
 	HtableIncrement *increment = (HtableIncrement *) direct;
-	const rc_row *rows = htable_modify_read(direct->modify, keys, n);
+	rc_net_families used = htable_used_families(direct->modify->mapping, bms_make_singleton(direct->column->attnum));
+	/* A NULL must leave a cell in some family, and Phoenix's indexes need the row marker. */
+	bool		reads_all = increment->unset || htable_index_writes_by_row(direct->modify->apply->phoenix);
+	const rc_row *rows = htable_modify_read_families(direct->modify, reads_all ? NULL : &used, keys, n);
 
 	for (int i = 0; i < n; i++)
 	{

@@ -257,6 +257,10 @@ extern HtableMultiGet htable_modify_make_raw_get(const HtableModify *modify, con
 /* Reads the rows of these keys with their values, including the transaction's buffered changes. */
 extern rc_row *htable_modify_read(const HtableModify *modify, const rc_bytes *row_keys, int nkeys);
 
+/* Like htable_modify_read, but a row that has a cell in the families `used` may lack the others. */
+extern rc_row *htable_modify_read_families(const HtableModify *modify, const rc_net_families *used,
+										   const rc_bytes *row_keys, int nkeys);
+
 /*
  * Has the current command already buffered a change of this row?  If so, the row is skipped, as in PostgreSQL.  Raises
  * 27000 if an operation triggered by the command has changed the row.

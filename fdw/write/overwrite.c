@@ -9,6 +9,9 @@
  *
  * Predicates on other columns become part of the Put's condition.
  *
+ * HBase reads all families of a row for a filter, and the test for the row marker needs one.  So many rows of a table
+ * with several families are looked up first, and those that have the marker get the Put with a plain condition.
+ *
  * A row that HBase rejects is looked up: it may be missing, or lack the cell.  So are rows
  * whose cell is deleted, and in mode "transaction" all rows, since the row count must be
  * known before COMMIT.  The lookup reads values only if there are predicates, and the value
@@ -20,12 +23,16 @@
 
 #include "executor/executor.h"
 
+/* Time limit for the master to describe the table's families. */
+#define DESCRIBE_FAMILIES_TIMEOUT_MS	200
+
 typedef struct HtableDirectOverwrite
 {
 	HtableDirect direct;
 	Datum		value;
 	bool		isnull;
 	rc_action	put;			/* Put to send after the first lookup; without mutations if there is none */
+	bool		lookup_tests_marker;	/* The condition of `put` does not test that the row marker exists. */
 } HtableDirectOverwrite;
 
 /* ---- rows that are changed without a lookup ---- */
@@ -49,7 +56,7 @@ make_put_condition(const HtableDirect *direct, const rc_mutation *put)
 	rc_filter  *all[3];
 	int			n = 0;
 
-	if (put->ncells == 1 && direct->test == NULL)
+	if ((put->ncells == 1 && direct->test == NULL) || ((const HtableDirectOverwrite *) direct)->lookup_tests_marker)
 		return (rc_condition) {
 			.kind = RC_CONDITION_PRESENT,
 			.family = direct->column->family,
@@ -94,6 +101,20 @@ encode_put_for_all_rows(const HtableDirect *direct, rc_mutation **put)
 	return n == 1 && ((*put)->ncells > 1 || !modify->mapping->has_marker || (*put)->cells[0].value.len > 0);
 }
 
+static bool
+table_has_several_families(const HtableModify *modify)
+{
+	HtableConnection *connection = modify->apply->connection;
+	const char *table_name = modify->mapping->table_name;
+	rc_error	ignored;
+
+	if (modify->mapping->nfamilies > 1)
+		return true;
+	if (htable_known_family_count(connection, table_name) == 0)
+		(void) htable_families_now(connection, table_name, DESCRIBE_FAMILIES_TIMEOUT_MS, &ignored);
+	return htable_known_family_count(connection, table_name) > 1;
+}
+
 /*
  * Builds the Put that is sent for every key without a lookup. If the value has several encodings, saves the Put for
  * after the lookup instead.
@@ -108,8 +129,10 @@ make_conditional_put(HtableDirect *direct, rc_action *action)
 		!encode_put_for_all_rows(direct, &put))
 		return false;
 	action->mutations = put;
+	overwrite->lookup_tests_marker = put->ncells > 1 && direct->test == NULL && htable_enable_projection &&
+		direct->nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES && table_has_several_families(direct->modify);
 	action->condition = make_put_condition(direct, put);
-	if (htable_write_may_change_encoding(direct->column))
+	if (overwrite->lookup_tests_marker || htable_write_may_change_encoding(direct->column))
 		overwrite->put = *action;
 	return overwrite->put.mutations == NULL;
 }
@@ -166,6 +189,7 @@ try_send_prebuilt_put(const RowKeyLookup *lookup)
 {
 	HtableDirectOverwrite *overwrite = (HtableDirectOverwrite *) lookup->direct;
 	HtableDirect *direct = lookup->direct;
+	const HtableMapping *mapping = direct->modify->mapping;
 	const HtableColumn *column = direct->column;
 	const rc_mutation *put = overwrite->put.mutations;
 	HtableStoredRow stored;
@@ -178,10 +202,11 @@ try_send_prebuilt_put(const RowKeyLookup *lookup)
 	stored = htable_rowstore_get(direct->modify->change->store, &lookup->place);
 	old = htable_rowstore_cell(&stored, column->family, column->qualifier);
 	new = rc_net_find_stored(&(rc_row) {.cells = put->cells,.ncells = put->ncells}, column->family, column->qualifier);
-	if (old == NULL)
+	if (old == NULL || (overwrite->lookup_tests_marker &&
+						htable_rowstore_cell(&stored, mapping->marker_family, mapping->marker_qualifier) == NULL))
 		return false;
 	initStringInfo(&kept);
-	if (!rc_bytes_equal(old->value, new->value) &&
+	if (htable_write_may_change_encoding(column) && !rc_bytes_equal(old->value, new->value) &&
 		htable_codec_keep(column->codec, old->value, overwrite->value, &kept))
 		return false;
 	pfree(kept.data);
@@ -240,7 +265,7 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 
 	htable_change_begin(modify, NULL,
 						htable_target_list(modify->relinfo->ri_RelationDesc, modify->mapping, direct->tested,
-										   bms_make_singleton(direct->column->attnum)), NIL, NULL);
+										   bms_make_singleton(direct->column->attnum), false), NIL, NULL);
 	for (int i = 0; i < n; i++)
 	{
 		rc_netrow	net;
@@ -251,6 +276,7 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 		else
 			unchanged[get.nkeys++] = keys[i];
 	}
+	get.used = modify->change->used;
 	get.no_values = direct->test == NULL;
 	get.but_value_of = direct->column->codec->canonical &&
 		!(((HtableDirectOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?

@@ -205,16 +205,29 @@ htable_modify_make_raw_get(const HtableModify *modify, const rc_bytes *keys, int
 		.nkeys = n,
 		.raw = true,
 		.no_values = true,
-		.cache_blocks = mapping->options->cache_blocks,
-		.options = mapping->options
+		.cache_blocks = mapping->options->cache_blocks || modify->operation != CMD_INSERT,
+		.options = mapping->options,
+		.mapping = mapping,
+		.expected = modify->insert != NULL && !modify->insert->upsert ? RC_EXPECT_ABSENT : RC_EXPECT_UNKNOWN,
+		.used = modify->operation == CMD_UPDATE && modify->change != NULL ? modify->change->used :
+		(rc_net_families) {.n = 0}
 	};
+}
+
+rc_row *
+htable_modify_read_families(const HtableModify *modify, const rc_net_families *used, const rc_bytes *row_keys,
+							int nkeys)
+{
+	return htable_read_rows_as_of_command(modify->apply->connection, modify->mapping,
+										  nkeys >= HTABLE_MIN_KEYS_TO_OMIT_FAMILIES ? used : NULL,
+										  htable_route_pending(modify), HTABLE_NEWEST, row_keys, nkeys,
+										  &modify->apply->lookups);
 }
 
 rc_row *
 htable_modify_read(const HtableModify *modify, const rc_bytes *row_keys, int nkeys)
 {
-	return htable_read_rows_as_of_command(modify->apply->connection, modify->mapping, htable_route_pending(modify),
-										  HTABLE_NEWEST, row_keys, nkeys, &modify->apply->lookups);
+	return htable_modify_read_families(modify, NULL, row_keys, nkeys);
 }
 
 /*

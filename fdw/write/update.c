@@ -312,6 +312,15 @@ check_cells(const HtableModify *modify, int place)
 
 	for (int i = 0; i < stored->ncells && !left; i++)
 		left = !htable_encoder_removes(change->encoders[place], row, &stored->cells[i]);
+	if (!left && change->target->read != NULL)
+	{
+		const rc_row *whole = htable_modify_read(modify, &stored->key, 1);
+
+		/* A row that has been deleted meanwhile fails the change's condition. */
+		left = whole->ncells == 0;
+		for (size_t i = 0; i < whole->ncells && !left; i++)
+			left = !htable_encoder_removes(change->encoders[place], row, &whole->cells[i]);
+	}
 	if (!left)
 		htable_modify_refuse_empty(modify->mapping, CMD_UPDATE);
 }

@@ -13,9 +13,10 @@
  * Measured on a region server, a scan takes a fourth of the time of Gets where
  * keys are neighbours, two thirds where one row in 200 is wanted, the same where no
  * two keys share a block, and three times as much where the region has five files: only Gets ask the Bloom filters of
- * files.  How many rows a region has is not known.  So what counts is how many
- * keys of the list it has, or would have if they were as close everywhere as they
- * are here.
+ * files.  A scan reads the blocks between the keys, and a Get one block if its row exists.  So is_dense compares the
+ * distance between the keys with the share of them that has rows; if that share decides, a few Gets measure it first.
+ * Without distances, what counts is how many keys of the list a region has, or would have if they were as close
+ * everywhere as they are here.
  *
  * Rows are given out part after part, so in order; parts behind the first are
  * only brought to their first row.  An error of such a part waits for its turn,
@@ -55,12 +56,24 @@
 #define MOST_FILTER_BYTES	(1024 * 1024)
 
 /*
- * Keys are dense when a region has so many of them, or would have, did it have
+ * Keys of unknown distances are dense when a region has so many of them, or would have, did it have
  * as many everywhere; but at least so many.  Thin keys are for Gets, which look
  * into the one file of a region that has the row, while a scan looks into all.
  */
 #define DENSE_POINTS	500
-#define LEAST_POINTS	50
+#define LEAST_POINTS	RC_MIN_KEYS_TO_SCAN
+
+/* Mean distance of keys up to which a scan takes less time than Gets, even if these read no block. */
+#define NEAR_BYTES_IF_ABSENT	1024.0
+
+/* Mean distance of existing rows up to which a scan reads less than 1.5 times the blocks that have these rows. */
+#define NEAR_BYTES_IF_PRESENT	(0.75 * RC_BLOCK_BYTES)
+
+/* Bytes that a scan reads to seek a key at any greater distance: a block of each file, of which there may be four. */
+#define SEEK_BYTES		(4.0 * RC_BLOCK_BYTES)
+
+/* A part ends where the distances miss their bound by this factor.  Distances about the bound must not cut it up. */
+#define DISTANCE_TOLERANCE	2.0
 
 /* Other ranges take a scanner anyway, so a few in a region are worth a filter. */
 #define DENSE_RANGES	4
@@ -72,6 +85,7 @@ typedef struct part
 {
 	bool		begun;			/* it is known how to read it */
 	size_t		n;				/* ranges */
+	size_t		rows;			/* given out */
 	rc_multi   *multi;			/* one of the two */
 	rc_rangescan *scan;
 	rc_retry	retry;
@@ -91,6 +105,9 @@ struct rc_getrun
 	size_t		taken;			/* of them, into parts so far */
 	bool		limited;
 	uint64_t	left;
+
+	double		present;		/* Share of the keys that have a row; negative while it is unknown. */
+	bool		measures;		/* The last part measures that share, and the next waits for it. */
 
 	rc_locate	locate;			/* for the part that is not begun yet */
 	rc_region  *dense;			/* of the last part, when it went into a filter */
@@ -146,6 +163,7 @@ ends_within(const rc_getrun *run, const rc_range *range, const rc_region *region
 /* The ranges of one region. */
 typedef struct cluster
 {
+	size_t		first;			/* for next_range */
 	size_t		n;
 	size_t		bytes;
 	size_t		npoints;		/* of them */
@@ -157,7 +175,7 @@ typedef struct cluster
 static cluster
 cluster_at(const rc_getrun *run, size_t i, size_t most, const rc_region *region)
 {
-	cluster		c = {0};
+	cluster		c = {.first = i};
 
 	while (c.n < most && run->taken + i + c.n < run->n)
 	{
@@ -203,12 +221,34 @@ share(const cluster *c, const rc_region *region)
 	return whole > 0 ? (number_at(c->high, same) - number_at(c->low, same)) / whole : 1;
 }
 
+/*
+ * Returns the mean distance of LEAST_POINTS keys from the i-th on, as a multiple of the greatest at which a scan
+ * pays.  `present` is the share of the keys that have a row.
+ */
+static double
+relative_distance(const rc_getrun *run, size_t i, double present)
+{
+	size_t		n = rc_min(LEAST_POINTS, run->n - run->taken - i);
+	double		sum = 0;
+
+	for (size_t j = 1; j < n; j++)
+	{
+		double		bytes = run->spec->key_distances[next_range(run, i + j - run->spec->reversed) - run->spec->ranges];
+
+		sum += bytes < SEEK_BYTES ? bytes : SEEK_BYTES;
+	}
+	return sum / (double) n / (NEAR_BYTES_IF_ABSENT + (present > 0 ? present * NEAR_BYTES_IF_PRESENT : 0));
+}
+
 /* Is the cluster worth a scan with a filter?  What is left of one that was, is too. */
 static bool
 is_dense(const rc_getrun *run, const cluster *c, const rc_region *region)
 {
 	if (c->n == 0)
 		return false;
+	if (run->spec->key_distances != NULL)
+		return (c->n >= LEAST_POINTS || region == run->dense) &&
+			relative_distance(run, c->first, run->present) <= (c->first > 0 ? 1 / DISTANCE_TOLERANCE : 1);
 	if (region == run->dense || c->n - c->npoints >= DENSE_RANGES)
 		return true;
 	return c->npoints >= LEAST_POINTS && (double) c->npoints >= DENSE_POINTS * share(c, region);
@@ -247,7 +287,7 @@ thin_points(const rc_getrun *run, size_t most)
 		region_end = n + 1;
 		if (region == NULL)
 			continue;
-		c = cluster_at(run, n, DENSE_POINTS, region);
+		c = cluster_at(run, n, run->spec->key_distances != NULL ? LEAST_POINTS : DENSE_POINTS, region);
 		if (n > 0 && is_dense(run, &c, region))
 			break;
 		if (c.n > 0)
@@ -273,6 +313,11 @@ dense_ranges(rc_getrun *run, part *p, size_t most, size_t *n, rc_error *err)
 	c = cluster_at(run, 0, most > DENSE_POINTS ? most : DENSE_POINTS, region);
 	dense = is_dense(run, &c, region);
 	*n = dense ? rc_min(c.n, most) : 0;
+	for (size_t i = LEAST_POINTS; i < *n && run->spec->key_distances != NULL; i += LEAST_POINTS)
+		if (relative_distance(run, i, run->present) > DISTANCE_TOLERANCE)
+			*n = i;
+	run->measures = !dense && run->present < 0 && run->spec->key_distances != NULL &&
+		c.n >= LEAST_POINTS + LEAST_SIZE && relative_distance(run, 0, 1) <= 1;
 	rc_region_unref(run->dense);
 	run->dense = dense ? rc_region_ref(region) : NULL;
 	rc_region_unref(region);
@@ -353,7 +398,7 @@ part_begin(rc_getrun *run, part *p, rc_error *err)
 	}
 	else
 	{
-		p->n = thin_points(run, most_points(run));
+		p->n = thin_points(run, run->measures ? LEAST_SIZE : most_points(run));
 		p->multi = rc_multi_create(run->spec, next_range(run, run->spec->reversed ? p->n - 1 : 0), p->n,
 								   run->stats);
 	}
@@ -408,7 +453,7 @@ wants_part(const rc_getrun *run)
 {
 	size_t		asked = 0;
 
-	if (run->taken == run->n || run->nparts == run->most_parts)
+	if (run->taken == run->n || run->nparts == run->most_parts || run->measures)
 		return false;
 	for (size_t i = 0; i < run->nparts; i++)
 	{
@@ -455,6 +500,9 @@ first_done(rc_getrun *run)
 		run->most_keys = rc_min(MOST_PARTS * (size > LEAST_SIZE ? size : LEAST_SIZE),
 								 run->spec->small_rows ? MOST_KEYS : MOST_PARTS * MOST_SIZE);
 	}
+	if (run->spec->expected == RC_EXPECT_UNKNOWN && p->n >= LEAST_SIZE)
+		run->present = (double) p->rows / (double) p->n;
+	run->measures = run->measures && run->nparts > 1;
 	part_close(run, p, false);
 	run->nparts--;
 	memmove(&run->parts[0], &run->parts[1], run->nparts * sizeof(part *));
@@ -481,6 +529,7 @@ step(rc_getrun *run, const rc_row **row, rc_error *err)
 		}
 		p->has_row = false;
 		*row = p->row;
+		p->rows += *row != NULL;
 		if (*row != NULL)
 			break;
 		first_done(run);
@@ -571,6 +620,7 @@ rc_getrun_create(const rc_readspec *spec, const rc_range *ranges, size_t n,
 	run->n = n;
 	run->limited = limit > 0;
 	run->left = limit;
+	run->present = spec->expected == RC_EXPECT_UNKNOWN ? -1 : spec->expected == RC_EXPECT_PRESENT;
 	begin_sizes(run);
 	rc_locate_init(&run->locate, run->client);
 	run->locate.ahead = spec->ahead;

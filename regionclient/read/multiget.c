@@ -125,7 +125,7 @@ fill_get(const rc_multi *multi, Htable__Wire__Get *get, const get_key *k)
 	get->has_store_limit = spec->store_limit > 0;
 	get->store_limit = spec->store_limit;
 	get->has_cache_blocks = true;
-	get->cache_blocks = spec->cache_blocks;
+	get->cache_blocks = spec->cache_blocks || spec->expected == RC_EXPECT_RECENT;
 	/* as for scans: rows whole */
 	get->has_load_column_families_on_demand = spec->filtered;
 }

@@ -238,6 +238,9 @@ copy_ranges(rc_readspec *spec, const rc_read *read)
 	spec->ranges = take(spec, read->nranges * sizeof(rc_range) + 1);
 	if (spec->ranges == NULL)
 		return false;
+	if (read->key_distances != NULL && read->salt_buckets == 0 && read->more_ranges == NULL &&
+		(spec->key_distances = take(spec, read->nranges * sizeof(float) + 1)) == NULL)
+		return false;
 	for (size_t i = 0; i < read->nranges; i++)
 	{
 		rc_range   *to = &spec->ranges[spec->nranges];
@@ -253,6 +256,8 @@ copy_ranges(rc_readspec *spec, const rc_read *read)
 		to->stop = to->start;
 		if (!point && !take_copy(spec, range.stop, &to->stop))
 			return false;
+		if (spec->key_distances != NULL)
+			spec->key_distances[spec->nranges] = read->key_distances[i];
 		spec->nranges++;
 	}
 	return true;
@@ -347,6 +352,7 @@ rc_readspec_init(rc_readspec *spec, rc_client *client, const rc_read *read, rc_e
 	spec->patience = read->patience;
 	spec->is_raw = read->raw;
 	spec->filter_ranges = read->filter_ranges;
+	spec->expected = read->expected;
 	spec->fetch_bytes = client->config.fetch_bytes;
 	if (read->fetch_bytes > 0 && read->fetch_bytes < spec->fetch_bytes)
 		spec->fetch_bytes = read->fetch_bytes;

@@ -115,7 +115,7 @@ subtest 'the list' => sub {
 		'a difference that has gone is reported');
 	unlike(script('pass("a")', "${entry}timing: yes\n"), qr/UNUSED/, '... unless it depends on timing');
 	like(verdict($entry =~ s/text/$_/r, 'validate', 'one'), $passes, "$_ is a kind")
-		for qw(corrected accepted reordered text);
+		for qw(corrected accepted reordered cheaper text);
 	like(script('fail("a")', $entry =~ s/text/incompatible/r), qr/\Afails.*list:1: the kind must be/s,
 		'an unknown kind fails');
 	like(verdict($entry =~ s/^why.*//mr, 'validate', 'one'), qr/\Afails.*needs "why"/s, 'a missing reason fails');
