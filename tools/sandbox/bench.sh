@@ -36,7 +36,7 @@ bench_main() {
         *) [ -z "$HTABLE_PHOENIX" ] ||
             die "Phoenix is fetched for HBase 2.6 only: add --no-phoenix" ;;
     esac
-    case ${1:-} in --writes | --release-writes) bench_writes "$@" ;; esac
+    case ${1:-} in --writes | --release-writes | --cold) bench_on_cluster "$@" ;; esac
     wanted="$(jars_dir) $HTABLE_HEAP"
     if hbase_alive && [ "$(state_get bench_hbase)" != "$wanted" ]; then
         with_lock hbase_stop
@@ -82,8 +82,8 @@ bench_release() {
     export HTABLE_RELEASE_1_3
 }
 
-# What a write costs depends on the WAL, so these run on the cluster, with HDFS.
-bench_writes() {
+# What a write costs depends on the WAL, and an uncached read on the file system, so these run on the cluster, with HDFS.
+bench_on_cluster() {
     with_lock cluster_up_locked
     eval "$(cluster_show_env)"
     if [ "$1" = --release-writes ]; then bench_release; fi

@@ -24,7 +24,7 @@ sub start
 	my ($class, $program, $table, $rows, $proxy, @more) = @_;
 	my @option = $proxy ? ('-Djdk.net.hosts.file=' . $proxy->hosts_file) : ();
 	my $self = $class->new(name => $program, proxy => $proxy);
-	$self->{pid} = open2($self->{out}, $self->{in}, java(@option), $program, $table, $rows, @more);
+	$self->{pid} = open2($self->{out}, $self->{in}, java(@option), $program, $table // (), $rows // (), @more);
 	my $ready = readline($self->{out}) // '';
 	die "$program did not start\n" if $ready ne "ready\n";
 	return $self;

@@ -31,12 +31,13 @@ sub apply_if
 }
 
 # Returns $value, and records a regression if it is beyond the named limit.  Without a name there is no limit.
+# $line tells figures apart that share a limit.
 sub checked
 {
-	my ($name, $value) = @_;
+	my ($name, $value, $line) = @_;
 	return $value if !$name;
 	my (undef, $kind, $limit) = split ' ', $LIMIT{$name} // die "bench/limits.tsv does not list \"$name\"\n";
-	$regression{ sprintf '%s: %.6g, but the limit is %s', $name, $value, $LIMIT{$name} } = 1
+	$regression{ sprintf '%s: %.6g, but the limit is %s', join(', ', $name, $line // ()), $value, $LIMIT{$name} } = 1
 		if $applies && defined $limit && ($kind eq 'most' ? $value > $limit : $value < $limit);
 	return $value;
 }
