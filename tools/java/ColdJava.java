@@ -74,6 +74,7 @@ final class ColdJava extends BenchSide {
                 case "restore": tables.restore(name); break;
                 case "uncache": tables.uncache(name); break;
                 case "upsert": table.put(map(keys, ColdJava::newRow)); break;
+                case "upsert-text": upsertText(keys); break;
                 case "insert": table.checkAndMutate(map(absent(keys), ColdJava::insertion)); break;
                 case "insert-exclusive": table.put(map(absent(keys), ColdJava::newRow)); break;
                 case "add": add(get(keys)); break;
@@ -225,6 +226,19 @@ final class ColdJava extends BenchSide {
 
     private static Put newRow(byte[] key) {
         return ColdTables.marked(new Put(key), 2).addColumn(SMALL, A, X);
+    }
+
+    /** Also writes a number as text, and keeps a stored spelling of it, such as "02". */
+    private void upsertText(List<byte[]> keys) throws IOException {
+        byte[] column = Bytes.toBytes("m");
+        Result[] stored = table.get(map(keys, key -> new Get(key).addColumn(SMALL, column)));
+        List<Put> puts = map(keys, ColdJava::newRow);
+        for (int i = 0; i < stored.length; i++) {
+            String text = Bytes.toString(stored[i].value());
+            boolean isSame = text != null && Integer.parseInt(text) == 2;
+            puts.get(i).addColumn(SMALL, column, Bytes.toBytes(isSame ? text : "2"));
+        }
+        table.put(puts);
     }
 
     private static CheckAndMutate insertion(byte[] key) {

@@ -102,6 +102,9 @@ sub events
 		line('events: INSERT 2000, transaction', $INSERT, 'insert', spread(2000, $rows, 1), mode => 'transaction'),
 		line('events: blind upsert of 500', "$INSERT ON CONFLICT (k) DO UPDATE SET n = excluded.n, a = excluded.a",
 			'upsert', $present),
+		line('events: blind upsert of 500, a number as text', q{INSERT INTO t SELECT unnest(:keys), 2, 'x', 2}
+				. ' ON CONFLICT (k) DO UPDATE SET n = excluded.n, a = excluded.a, m = excluded.m',
+			'upsert-text', $present, columns => "$KEY, $CELLS, m int", phoenix => 0),
 		in_each_mode('events: UPDATE 500', $ADD, 'add', $present),
 		line('events: DELETE 500, through', "DELETE FROM t $LISTED", 'delete', $present),
 		line('events: UPDATE 1100 scattered, transaction', $ADD, 'add', spread(1100, $rows), mode => 'transaction'),
