@@ -152,6 +152,7 @@ typedef struct rc_region_size
 	bool		known;			/* the region's server reported its size */
 	uint64_t	stored_mb;
 	uint64_t	memory_mb;
+	uint64_t	files;			/* store files of all families */
 
 	/* Estimated number of regions of this size between this entry's start key and the next entry's. */
 	double		regions;

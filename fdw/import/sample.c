@@ -5,6 +5,9 @@
  * The key space is cut where ANALYZE would read, and the ranges are read in rounds, so that those with more
  * rows make up for the others.  A family that few of these rows have is sampled again by itself.  The same
  * table gives the same sample.
+ *
+ * Each read of a range costs a block of every HFile.  Where the reads would meet in the same blocks, these are cached,
+ * as for other short reads, and if a family forbids that, there are fewer ranges.
  */
 #include "fdw/statistics/spread.h"
 #include "import.h"
@@ -16,6 +19,13 @@
 /* Ranges that are read, each by at least one call; fewer of a snapshot, whose storage may seek slowly. */
 #define SAMPLE_RANGES	500
 #define SNAPSHOT_RANGES	32
+
+/* The part of a pass that the ranges may cost.  Finding the first row may have cost the rest, or more. */
+#define PASS_SHARE		0.4
+
+/* Reads that a range takes, with those that find it; and ranges that are read even if they cost more. */
+#define READS_PER_RANGE	2.5
+#define LEAST_RANGES	8
 
 /* Rows of the first round, which shows how large rows are. */
 #define FIRST_ROWS		8
@@ -55,6 +65,7 @@ typedef struct Sampler
 	HtableMapping mapping;		/* only what the functions of statistics need */
 	bool		is_snapshot;
 	bool		wants_versions;
+	HtableBytes first_key;		/* Reads begin here, so that deleted rows before it are walked once. */
 	HtableSample *sample;
 	found_hash *found;
 	rc_scanner_stats stats;
@@ -191,6 +202,7 @@ read_of_keys(const Sampler *sampler)
 	rc_filter  *both = rc_filter_list(&htable_codec_host, true, filters, lengthof(filters));
 	rc_read		read = sampler->read;
 
+	read.references = true;
 	htable_codec_check_memory(both != NULL ? rc_filter_encode(both, &read.filter) : RC_NO_MEMORY);
 	return read;
 }
@@ -225,6 +237,38 @@ cut_by_index(Sampler *sampler, List **ranges, int wanted)
 		cut_range(ranges, index.keys[i]);
 }
 
+static bool
+bypasses_block_cache(const Sampler *sampler)
+{
+	rc_table_desc *desc = htable_master_describe_if_allowed(sampler->connection, sampler->mapping.table_name);
+	bool		bypasses = false;
+
+	for (size_t i = 0; desc != NULL && i < desc->nfamilies; i++)
+		for (size_t k = 0; k < desc->families[i].nattributes; k++)
+			bypasses |= rc_bytes_equal(desc->families[i].attributes[k].name, htable_text_bytes("BLOCKCACHE")) &&
+				rc_bytes_equal(desc->families[i].attributes[k].value, htable_text_bytes("false"));
+	rc_table_desc_free(desc);
+	return bypasses;
+}
+
+/* Removes the keys before a span's first row, which may be those of many deleted rows. */
+static void
+skip_to_first_row(List **ranges, const HtableSpan *span)
+{
+	ListCell   *lc;
+
+	foreach(lc, *ranges)
+	{
+		rc_range   *range = &((Unread *) lfirst(lc))->range;
+
+		if (!rc_bytes_equal(range->start, span->range.start))
+			continue;
+		range->start = span->first.data != NULL ? span->first : span->range.stop;
+		if (rc_bytes_equal(range->start, range->stop))
+			*ranges = foreach_delete_current(*ranges, lc);
+	}
+}
+
 static void
 cut_by_probes(Sampler *sampler, List **ranges, int wanted)
 {
@@ -232,9 +276,15 @@ cut_by_probes(Sampler *sampler, List **ranges, int wanted)
 	rc_read		keys = read_of_keys(sampler);
 	pg_prng_state random;
 	HtableSpread spread = {sampler->connection, sampler->mapping.table_name, &keys, &sampler->stats, SAMPLE_BYTES, &random};
+	double		bytes = PASS_SHARE * htable_probe_own_size(&sampler->mapping, &regions).bytes;
+	double		affordable = htable_probes_for_bytes(&regions, bytes) / READS_PER_RANGE;
 	rc_range   *places;
 	int			n;
 
+	sampler->read.cache_blocks = keys.cache_blocks = wanted > affordable;
+	if (keys.cache_blocks && wanted > LEAST_RANGES && bypasses_block_cache(sampler))
+		wanted = (int) Max(affordable, LEAST_RANGES);
+	spread.start = ((Unread *) linitial(*ranges))->range.start;
 	pg_prng_seed(&random, 0);
 	htable_spread_look(&spread, &sampler->mapping, regions.regions, regions.n, wanted / 2);
 	/* Small regions may hold other kinds of rows, so some are read whatever their size. */
@@ -245,35 +295,43 @@ cut_by_probes(Sampler *sampler, List **ranges, int wanted)
 	places = htable_spread_ranges(&spread, Max(wanted - n - 1, 0), &n);
 	for (int i = 1; i < n; i++)
 		cut_range(ranges, places[i].start);
+	for (int i = 0; i < spread.nspans; i++)
+		skip_to_first_row(ranges, &spread.spans[i]);
 }
 
 static bool
-count_row(void *count, size_t range, const rc_row *row)
+count_row(void *arg, size_t range, const rc_row *row)
 {
-	++*(int *) count;
+	Unread	   *all = arg;
+
+	if (all->rows++ == 0)
+		all->range.start = htable_bytes_copy(row->key);
 	return true;
 }
 
-/* Returns ranges that cover all keys, or NIL and an error.  Rows that will all be read need only one. */
-static List *
-choose_ranges(Sampler *sampler, int rows)
+/* Finds ranges that cover all rows.  Rows that will all be read need only one. */
+static rc_status
+choose_ranges(Sampler *sampler, int rows, List **ranges)
 {
 	Unread	   *all = palloc0(sizeof(Unread));
-	List	   *ranges = list_make1(all);
 	rc_read		keys = read_of_keys(sampler);
-	int			count = 0;
 
-	all->range = (rc_range) {htable_text_bytes(""), htable_text_bytes(""), true, false};
+	*ranges = list_make1(all);
+	all->range = (rc_range) {sampler->first_key, htable_text_bytes(""), true, false};
 	keys.ranges = &all->range;
 	keys.nranges = 1;
 	keys.limit = Min(rows, FIRST_ROWS) + 1;
 	if (sampler->is_snapshot)
-		cut_by_index(sampler, &ranges, Min(rows, SNAPSHOT_RANGES));
-	else if (htable_probe_rows(sampler->connection, &keys, count_row, &count, &sampler->stats, sampler->err) != RC_OK)
-		return NIL;
-	else if (count == keys.limit)
-		cut_by_probes(sampler, &ranges, Min(rows, SAMPLE_RANGES));
-	return ranges;
+		cut_by_index(sampler, ranges, Min(rows, SNAPSHOT_RANGES));
+	else if (htable_probe_rows(sampler->connection, &keys, count_row, all, &sampler->stats, sampler->err) != RC_OK)
+		return sampler->err->status;
+	else if (all->rows == keys.limit)
+		cut_by_probes(sampler, ranges, Min(rows, SAMPLE_RANGES));
+	else if (all->rows == 0)
+		*ranges = NIL;
+	if (keys.ncolumns == 0)
+		sampler->first_key = all->range.start;
+	return RC_OK;
 }
 
 /* ---- reading ---- */
@@ -314,18 +372,19 @@ read_round(Sampler *sampler, List **unread, int rows)
 static rc_status
 read_pass(Sampler *sampler, int rows, bool *is_complete)
 {
-	List	   *unread = choose_ranges(sampler, rows);
+	List	   *unread;
+	rc_status	status = choose_ranges(sampler, rows, &unread);
 	Sampler		older = *sampler;
 
-	if (unread == NIL)
-		return sampler->err->status;
+	if (status != RC_OK)
+		return status;
 	sampler->rows = 0;
 	sampler->bytes = 0;
 	while (unread != NIL && sampler->rows < rows && sampler->bytes < SAMPLE_BYTES)
 	{
 		double		affordable = sampler->rows == 0 ? FIRST_ROWS : (SAMPLE_BYTES / sampler->bytes - 1) * sampler->rows + 1;
-		rc_status	status = read_round(sampler, &unread, (int) Min(affordable, rows - sampler->rows));
 
+		status = read_round(sampler, &unread, (int) Min(affordable, rows - sampler->rows));
 		if (status == RC_TOO_LARGE && sampler->read.store_limit > 1)
 			sampler->read.store_limit /= 2;
 		else if (status != RC_OK)
@@ -404,7 +463,7 @@ htable_sample_make(HtableConnection *connection, const char *table_name, const H
 	HtableTableOptions table = {.can = is_snapshot ? &htable_snapshot_capabilities : &htable_server_capabilities};
 	Sampler		sampler = {
 		.connection = connection,.is_snapshot = is_snapshot,.sample = sample,.err = err,
-		.wants_versions = options->shape != HTABLE_SHAPE_ROW,
+		.wants_versions = options->shape != HTABLE_SHAPE_ROW,.first_key = htable_text_bytes(""),
 		.mapping = {.table_name = pstrdup(table_name),.options = &table,.key_prefix = htable_text_bytes("")},
 		.found = found_create(CurrentMemoryContext, 64, NULL),
 		.read = {htable_text_bytes(table_name),.time_to = PG_INT64_MAX,.max_versions = 1,.store_limit = FAMILY_CELLS}

@@ -10,6 +10,10 @@
  * Random keys fall between tenants, so a large tenant is found no more often than a small one.  Where keys may be
  * like that, and the table is not too large, the region servers scan it and choose the rows.
  *
+ * The region servers shall read about one pass at most, and each place costs them a block of every HFile.  So the
+ * table's blocks limit the places, and if that leaves too few, the table is scanned.  Its head, the first rows, is then
+ * read whole: region sizes include deleted rows, so these may be all.
+ *
  * Rows are decoded as scans do it, with the same errors.  Rows that the transaction has
  * changed are left out of that sample.  They get one of their own, and the two are merged.
  */
@@ -34,7 +38,18 @@
 #define LOOK_PLACES		800
 #define TAKE_PLACES		4000
 
-/* Rows read at each of these, of which one is taken: any, since the first is the one behind a gap. */
+/* A table is scanned if a pass costs less than ENOUGH_PLACES.  If it cannot be, it gets at least LEAST_PLACES. */
+#define ENOUGH_PLACES	2000
+#define LEAST_PLACES	120
+
+/* The part of analyze_size for the head of a table that seems too large to be read whole. */
+#define HEAD_SHARE		0.25
+
+/* MOB values matter if they are this part of the rows.  Smaller rows are not tested: a reference has 76 bytes. */
+#define MOB_SHARE		0.3
+#define LEAST_MOB_ROW_BYTES	256
+
+/* Rows read at each place, of which one is taken: any, since the first is the one behind a gap. */
 #define TAKE_ROWS		4
 #define TAKE_ROWS_BYTES	2048	/* of larger rows the first is taken */
 
@@ -67,8 +82,9 @@
 /* Responses to a step, at least.  The last ones exceed its budget if rows are larger than those before. */
 #define STEP_RESPONSES	8
 
-/* A scan that has brought less than this part of its aim is repeated. */
+/* A scan that has brought less than this part of its aim, and fewer rows than this, is repeated. */
 #define LEAST_YIELD		0.25
+#define ENOUGH_ROWS		1000
 
 typedef struct Sample
 {
@@ -84,6 +100,9 @@ typedef struct Sample
 	const HtablePending *hidden;	/* rows that these changes concern are left out; NULL if there are none */
 
 	/* what there is */
+	HtableRegionSizes regions;
+	HtableRegion size;			/* of the regions that have keys of the foreign table */
+	HtableSpread spread;
 	int			n;
 	double		keys;			/* rows of HBase met */
 	double		sql_rows;		/* rows of SQL of these */
@@ -191,6 +210,7 @@ take_whole_row(void *arg, size_t range, const rc_row *row)
 
 	compat_analyze_delay_point();
 	count_row(sample, row, decode_row(sample, row, take_any));
+	htable_spread_note_row(&sample->spread, row);
 	if (sample->keys == sample->step_end || sample->bytes > sample->budget)
 	{
 		resetStringInfo(&sample->last_key);
@@ -243,19 +263,6 @@ read_within_budget(Sample *sample, rc_range *range)
 		range->start = (HtableBytes) {(uint8_t *) sample->last_key.data, sample->last_key.len};
 		range->start_inclusive = false;
 	}
-	return false;
-}
-
-/* Reads all rows; false: these are too many bytes, and *sample is as before. */
-static bool
-read_whole(Sample *sample)
-{
-	HtableRegion all = {{(const uint8_t *) "", 0}, {(const uint8_t *) "", 0}};
-	rc_range	range;
-
-	if (!htable_probe_range(sample->table->mapping, &all, &range) || read_within_budget(sample, &range))
-		return true;
-	discard_rows(sample);
 	return false;
 }
 
@@ -328,27 +335,69 @@ scan_in_steps(Sample *sample, rc_range range, double chance, double row_bytes)
 	return true;
 }
 
-/* Returns the size of the foreign table's regions if a scan is needed for its sample and affordable, else 0. */
-static double
-bytes_to_scan(const Sample *sample, const HtableSpread *spread, const HtableRegion *regions, int n, double row_bytes)
+/* Is the table small enough for a scan?  A scan would also wait for a server that has been silent. */
+static bool
+may_scan(const Sample *sample)
 {
-	const HtableMapping *mapping = sample->table->mapping;
-	HtableRegion own = {0};
-	rc_range	range;
+	return sample->table->stats.skipped == 0 && sample->size.bytes > 0 &&
+		sample->size.bytes <= HTABLE_SCAN_LIMIT_IN_ANALYZE_SIZES * sample->table->mapping->options->analyze_size;
+}
 
-	for (int i = 0; i < n; i++)
-	{
-		if (!htable_probe_range(mapping, &regions[i], &range))
-			continue;
-		own.least += regions[i].least;
-		own.bytes += regions[i].bytes;
-	}
-	/* A scan would wait for a server that has been silent. */
-	if (sample->table->stats.skipped > 0 ||
-		own.bytes > HTABLE_SCAN_LIMIT_IN_ANALYZE_SIZES * mapping->options->analyze_size)
+static bool
+prefers_scan(const Sample *sample)
+{
+	return may_scan(sample) && htable_probes_for_bytes(&sample->regions, sample->size.bytes) < ENOUGH_PLACES;
+}
+
+static bool
+take_measure(void *arg, size_t range, const rc_row *row)
+{
+	Sample	   *sample = arg;
+
+	count_row(sample, row, 0);
+	resetStringInfo(&sample->last_key);
+	appendBinaryStringInfo(&sample->last_key, (const char *) row->key.data, (int) row->key.len);
+	sample->failed = sample->bytes > sample->budget;
+	return !sample->failed;
+}
+
+/*
+ * Reads each row of a range with this chance, without MOB values or without any.  Returns their `keys`, `bytes` and
+ * `last_key`, and whether the budget has made that fail.
+ */
+static Sample
+measure_rows(const Sample *sample, rc_range range, double chance, bool keys_only)
+{
+	HtableUnplanned *table = sample->table;
+	rc_read		read = table->read;
+	Sample		found = {.table = table,.budget = Max(STEP_SHARE * bytes_left(sample), 0)};
+
+	initStringInfo(&found.last_key);
+	table->read.references = true;
+	table->read.limit = 0;
+	if (keys_only && read.accept == NULL)
+		table->read.filter = htable_fetch_key_filter(table->connection);
+	if (chance < 1)
+		set_random_read(table, &table->read, chance, found.budget);
+	read_ranges(&found, &range, 1, take_measure);
+	table->read = read;
+	return found;
+}
+
+/* Region sizes omit MOB files.  If the largest sampled row shows that they matter, returns the rows, otherwise 0. */
+static double
+count_mob_rows(const Sample *sample, rc_range all, double row_bytes)
+{
+	rc_range	largest = {sample->spread.largest_key, sample->spread.largest_key, true, true};
+	double		stored = row_bytes < LEAST_MOB_ROW_BYTES ? 0 : measure_rows(sample, largest, 1, false).bytes;
+	double		chance = Min(SCAN_SHARE * bytes_left(sample) / Max(sample->size.bytes, 1), 1);
+	Sample		counted = {.failed = true};
+
+	if (stored == 0 || stored > (1 - MOB_SHARE) * row_bytes)
 		return 0;
-	return mapping->nkeys > 1 || spread->has_clump || spread->rows * row_bytes < LEAST_EXPLAINED * own.least ?
-		own.bytes : 0;
+	if (may_scan(sample) && chance > 0)
+		counted = measure_rows(sample, all, chance, true);
+	return counted.failed ? sample->size.bytes / stored : counted.keys / chance;
 }
 
 /* ---- places ---- */
@@ -475,72 +524,110 @@ warn_of_skipped(const Sample *sample)
 				 errhint("Run ANALYZE again when all region servers are available.")));
 }
 
+/* Ends a sampled range at its last row, if the budget allows.  A reverse scan would be slow over deleted rows. */
+static void
+end_at_last_row(const Sample *sample, rc_range *range)
+{
+	rc_range	tail = *range;
+	Sample		found;
+
+	for (int i = 0; i < sample->n; i++)
+		if (htable_bytes_compare(sample->rows[i].key, tail.start) > 0)
+			tail.start = sample->rows[i].key;
+	tail.start_inclusive = true;
+	found = measure_rows(sample, tail, 1, true);
+	range->stop_inclusive = found.keys > 0 && !found.failed;
+	if (range->stop_inclusive)
+		range->stop = (HtableBytes) {(uint8_t *) found.last_key.data, found.last_key.len};
+}
+
+/* Adds a row to the sample, unless it is there. */
+static void
+add_row(Sample *sample, HtableBytes key)
+{
+	for (int i = 0; i < sample->n; i++)
+		if (rc_bytes_equal(sample->rows[i].key, key))
+			return;
+	sample->places_met = 0;
+	sample->table->read.limit = sample->rows_each = 1;
+	read_ranges(sample, &(rc_range) {key, key, true, true}, 1, take_place);
+}
+
 /*
- * Samples by a scan, and adds the first and the last row, which tell where keys end.  `bytes` is too high if the
- * regions also hold other families, key prefixes or deleted cells; then the scan tells the size for another.  Returns
- * false, with an empty sample, if that fails.
+ * Adds a sample of the rows behind the head by a scan, and returns false if that fails.  `bytes` is too high if the
+ * regions also hold other families, key prefixes or deleted cells; then the scan tells the size for another.
  */
 static bool
-read_by_scan(Sample *sample, HtableSpread *spread, double bytes, double row_bytes)
+read_by_scan(Sample *sample, rc_range rest, double bytes, double row_bytes, double *total)
 {
-	int			n;
-	rc_range   *ends = htable_spread_ranges(spread, 0, &n);
+	Sample		part = begin_part(sample);
 
-	while (bytes > 0 && n == 2)
+	for (;;)
 	{
 		double		aim = SCAN_SHARE * bytes_left(sample);
 		double		chance = Min(aim / bytes, 1);
-		bool		done = scan_in_steps(sample, (rc_range) {ends[0].start, ends[1].start}, chance, row_bytes);
 
-		if (done && (chance == 1 || sample->bytes >= LEAST_YIELD * aim))
-		{
-			sample->table->read.limit = sample->rows_each = 1;
-			read_ranges(sample, ends, n, take_place);
-			return true;
-		}
-		bytes = done ? Max(sample->bytes, row_bytes) / chance : 0;
-		discard_rows(sample);
+		if (!scan_in_steps(&part, rest, chance, row_bytes))
+			return false;
+		if (!rest.stop_inclusive)
+			end_at_last_row(&part, &rest);
+		if (chance == 1 || part.bytes >= Min(LEAST_YIELD * aim, ENOUGH_ROWS * row_bytes))
+			break;
+		bytes = Max(part.bytes, row_bytes) / chance;
+		discard_rows(&part);
 	}
-	return false;
+	*total = sample->sql_rows + part.sql_rows;
+	sample->n = htable_sampled_merge(sample->rows, sample->n, sample->sql_rows, part.rows, part.n, part.sql_rows,
+									 Max(sample->target - 2, 1));
+	/* The first and the last row tell where keys end. */
+	add_row(sample, sample->spread.start);
+	if (rest.stop_inclusive)
+		add_row(sample, rest.stop);
+	return true;
 }
 
-/* Samples a table that is not read whole, by a scan or at random places.  Returns its estimated rows of SQL. */
+/* Finds how the rows are spread, with its share of so many places.  Returns the mean size of a row. */
 static double
-read_sample(Sample *sample, const HtableRegion *regions, int nregions, double bytes)
+look_at_places(Sample *sample, double places)
+{
+	const HtableMapping *mapping = sample->table->mapping;
+	HtableSpread *spread = &sample->spread;
+	HtableRegion *regions = sample->regions.regions;
+	int			n = sample->regions.n;
+
+	discard_rows(sample);
+	if (mapping->options->salt_buckets > 0)
+		regions = htable_probe_cut_buckets(mapping, regions, &n);
+	spread->sampled_rows = spread->sampled_bytes = 0;
+	spread->budget = LOOK_SHARE * Max(Min(sample->budget, bytes_left(sample)), 0);
+	htable_spread_look(spread, mapping, regions, n, (int) Min(LOOK_SHARE * places, LOOK_PLACES));
+	refuse_if_lacking(sample, spread->missing);
+	return spread->sampled_bytes / Max(spread->sampled_rows, 1);
+}
+
+/* Samples a table of `keys` rows of HBase, with its share of `most` places.  Returns its estimated rows of SQL. */
+static double
+read_places(Sample *sample, double most, double keys, double row_bytes)
 {
 	HtableDecoder *decoder = sample->table->decoder;
-	HtableSpread spread = {0};
+	HtableSpread *spread = &sample->spread;
 	bool		by_keys = decoder->mapping->nkeys > 1 && decoder->mapping->row_ttl == 0;
-	double		row_bytes;
 	double		place_bytes;
-	double		keys;
 	rc_range   *ranges;
 	uint64		skipped;
 	int			places;
 	int			n;
 
-	spread.connection = sample->table->connection;
-	spread.table_name = decoder->mapping->table_name;
-	spread.read = &sample->table->read;
-	spread.stats = &sample->table->stats;
-	spread.budget = LOOK_SHARE * sample->budget;
-	htable_spread_look(&spread, decoder->mapping, regions, nregions, LOOK_PLACES);
-	refuse_if_lacking(sample, spread.missing);
-	row_bytes = spread.sampled_bytes / Max(spread.sampled_rows, 1);
-	sample->siblings = palloc(sizeof(int) * (sample->target + 1));
-	if (read_by_scan(sample, &spread, bytes_to_scan(sample, &spread, regions, nregions, row_bytes), row_bytes))
-		return sample->sql_rows;
-	keys = spread.crowded && row_bytes > 0 && bytes > 0 ? bytes / row_bytes : spread.rows / (1 - spread.missing);
-
 	sample->rows_each = by_keys || row_bytes > TAKE_ROWS_BYTES ? 1 : TAKE_ROWS;
-	sample->crowded = spread.crowded;
+	sample->crowded = spread->crowded;
 	sample->more = sample->target / (2 * Max(keys, sample->target));
-	place_bytes = sample->rows_each * row_bytes + ANSWER_BYTES + (by_keys ? htable_composite_sample_bytes(&spread) + ANSWER_BYTES : 0);
+	place_bytes = sample->rows_each * row_bytes + ANSWER_BYTES + (by_keys ? htable_composite_sample_bytes(spread) + ANSWER_BYTES : 0);
 	/* with some room for both ends of the table, and second rows of SQL */
-	places = affordable(Min(TAKE_SHARE * sample->budget, bytes_left(sample)), place_bytes, TAKE_PLACES);
-	ranges = htable_spread_ranges(&spread, (int) Max(Min(places, sample->target * 0.95 - 2), 1), &n);
+	places = affordable(Min(TAKE_SHARE * sample->budget, bytes_left(sample)), place_bytes,
+						(int) Min(TAKE_SHARE * most / (1 + by_keys), TAKE_PLACES));
+	ranges = htable_spread_ranges(spread, (int) Max(Min(places, sample->target * 0.95 - 2), 1), &n);
 	if (by_keys)
-		ranges = htable_composite_sample_keys(&spread, ranges, &n);
+		ranges = htable_composite_sample_keys(spread, ranges, &n);
 	sample->table->read.limit = sample->rows_each;
 	skipped = sample->table->stats.skipped;
 	read_ranges(sample, ranges, n, take_place);
@@ -549,6 +636,36 @@ read_sample(Sample *sample, const HtableRegion *regions, int nregions, double by
 	if (decoder->mapping->options->shape != HTABLE_SHAPE_ROW)
 		thin_out(sample);
 	return sample->keys > 0 ? keys * sample->sql_rows / sample->keys : 0;
+}
+
+/*
+ * Samples a table that is not read whole, by a scan or at random places.  The sample has the rows of `all` before
+ * `rest`.  Returns the estimated rows of SQL.
+ */
+static double
+read_sample(Sample *sample, rc_range all, rc_range rest)
+{
+	HtableSpread *spread = &sample->spread;
+	double		places = Max(htable_probes_for_bytes(&sample->regions, sample->size.bytes), LEAST_PLACES);
+	bool		has_head = sample->keys > 0 && prefers_scan(sample);
+	double		row_bytes = has_head ? sample->bytes / sample->keys : look_at_places(sample, places);
+	bool		is_uneven = sample->table->mapping->nkeys > 1 || spread->has_clump ||
+		spread->rows * row_bytes < LEAST_EXPLAINED * sample->size.least;
+	double		keys;
+	double		total;
+
+	all.start = spread->start;
+	keys = count_mob_rows(sample, all, row_bytes);
+	sample->siblings = palloc(sizeof(int) * (sample->target + 1));
+	if (spread->sampled_rows > 0 && (prefers_scan(sample) || (is_uneven && may_scan(sample))) &&
+		read_by_scan(sample, has_head ? rest : all, Max(keys * row_bytes, sample->size.bytes), row_bytes, &total))
+		return total;
+	if (has_head)
+		row_bytes = look_at_places(sample, places);
+	if (keys == 0)
+		keys = spread->crowded && row_bytes > 0 && sample->size.bytes > 0 ? sample->size.bytes / row_bytes :
+			spread->rows / (1 - spread->missing);
+	return read_places(sample, places, keys, row_bytes);
 }
 
 /* ---- sources with an index ---- */
@@ -592,50 +709,45 @@ add_changed_rows(Sample *sample, HtablePending *pending, double *total)
 
 /* ---- the callbacks ---- */
 
-static void
-sum_bytes(const HtableRegion *regions, int n, double *least, double *bytes, double *most)
+/* Returns the bytes for the attempt to read a table whole: all of analyze_size only if that is sure to suffice. */
+static double
+head_budget(const Sample *sample)
 {
-	*least = *bytes = *most = 0;
-	for (int i = 0; i < n; i++)
-	{
-		*least += regions[i].least;
-		*bytes += regions[i].bytes;
-		*most += regions[i].most;
-	}
+	double		limit = sample->table->mapping->options->analyze_size;
+
+	if (sample->size.most > 0 && sample->size.most <= limit)
+		return limit;
+	if (sample->size.least <= limit / 2)
+		return limit / 2;
+	/* The head would wait for a silent server, which only a look at places can skip. */
+	return prefers_scan(sample) && sample->regions.servers < HTABLE_MANY_SERVERS ? HEAD_SHARE * limit : 0;
 }
 
-/* Reads the whole where that surely is allowed; where it may be, half of what is allowed is for that. */
-static void
-sample_table(Sample *sample, double *total)
+/* Samples a live table, and returns its estimated rows of SQL. */
+static double
+sample_table(Sample *sample)
 {
-	const HtableMapping *mapping = sample->table->mapping;
-	double		limit = mapping->options->analyze_size;
-	double		least;
-	double		bytes;
-	double		most;
-	HtableRegionSizes all = htable_probe_regions_or_all(sample->table->connection, mapping);
-	HtableRegion *regions = all.regions;
-	int			nregions = all.n;
+	HtableUnplanned *table = sample->table;
+	double		limit = table->mapping->options->analyze_size;
+	rc_range	all = table->read.ranges[0];
+	rc_range	rest = all;
 
-	sum_bytes(regions, nregions, &least, &bytes, &most);
-	if (most > limit || most == 0)
-		limit /= 2;
-	sample->budget = limit;
-	if (least <= limit && read_whole(sample))
-	{
-		*total = sample->sql_rows;
-		return;
-	}
-	if (mapping->options->salt_buckets > 0)
-		regions = htable_probe_cut_buckets(mapping, regions, &nregions);
-	if (least > limit)
-		limit = mapping->options->analyze_size;
-	sample->budget = Min(limit, Max(PART * bytes, LEAST_BUDGET));
+	sample->regions = htable_probe_regions_or_all(table->connection, table->mapping);
+	sample->size = htable_probe_own_size(table->mapping, &sample->regions);
+	sample->spread = (HtableSpread) {table->connection, table->mapping->table_name, &table->read, &table->stats};
+	sample->spread.start = all.start;
+	sample->budget = head_budget(sample);
+	/* The last response must leave most of the remaining budget. */
+	table->read.fetch_bytes = sample->budget < limit ? sample->budget / STEP_RESPONSES : 0;
+	if (sample->budget > 0 && read_within_budget(sample, &rest))
+		return sample->sql_rows;
+	table->read.fetch_bytes = 0;
+	table->read.skips_silent = sample->regions.servers >= HTABLE_MANY_SERVERS;
+	table->read.patience = table->read.skips_silent ? HTABLE_ANALYZE_PATIENCE : 0;
 	/* If the table seemed sure to fit, the attempt to read it whole has used up analyze_size. */
-	sample->most_received = Max(mapping->options->analyze_size, sample->table->stats.bytes + sample->budget);
-	sample->table->read.skips_silent = all.servers >= HTABLE_MANY_SERVERS;
-	sample->table->read.patience = sample->table->read.skips_silent ? HTABLE_ANALYZE_PATIENCE : 0;
-	*total = read_sample(sample, regions, nregions, bytes);
+	sample->most_received = sample->budget < limit ? limit : table->stats.bytes + Min(limit, LEAST_BUDGET);
+	sample->budget = Min(bytes_left(sample), Max(PART * sample->size.bytes, LEAST_BUDGET));
+	return read_sample(sample, all, rest);
 }
 
 static int
@@ -657,7 +769,7 @@ acquire_rows(Relation relation, int elevel, HeapTuple *rows, int target, double 
 	if (mapping->options->can->has_index)
 		*total = htable_files_sample(table, mapping->options->analyze_size, take_file_row, &sample);
 	else
-		sample_table(&sample, total);
+		*total = sample_table(&sample);
 	if (pending != NULL)
 		add_changed_rows(&sample, pending, total);
 	htable_audit_flush(sample.audit);
@@ -688,15 +800,17 @@ htableAnalyzeForeignTable(Relation relation, AcquireSampleRowsFunc *acquire, Blo
 	else
 	{
 		HtableRegionSizes all = htable_probe_regions_or_all(connection, mapping);
-		double		least;
-		double		most;
+		HtableRegion own = htable_probe_own_size(mapping, &all);
 		bool		may_measure = mapping->options->use_remote_estimate && mapping->options->analyze_size >= LEAST_BUDGET;
-		double		measured = may_measure ? htable_sizes_measure_bytes(connection, mapping) : -1;
 
-		sum_bytes(all.regions, all.n, &least, &bytes, &most);
-		/* The planner compares relpages with its own estimate, so it is measured alike, if the budget allows. */
-		if (measured >= 0)
-			bytes = measured;
+		/*
+		 * The planner compares relpages with its own estimate, so it is measured alike, if the budget allows.  Where
+		 * region sizes are precise, that would give their sum, at the price of a walk over deleted rows.
+		 */
+		htable_sizes_forget(connection, mapping->table_name);
+		if (!may_measure || (all.n == all.listed && own.most < 2 * own.least) ||
+			(bytes = htable_sizes_measure_bytes(connection, mapping)) < 0)
+			bytes = own.bytes;
 	}
 	htable_session_release_owned(connection);
 	bytes += htable_changed_bytes(mapping);

@@ -8,6 +8,8 @@
  */
 #include "statistics.h"
 
+#include <math.h>
+
 #include "miscadmin.h"
 
 #define MEGABYTE	(1024.0 * 1024.0)
@@ -20,6 +22,9 @@
 
 /* Per cell of a file besides family, qualifier and value: lengths, timestamp, type, MVCC. */
 #define CELL_BYTES	21
+
+/* HBase's default BLOCKSIZE.  Only users who may alter a table are shown the real one. */
+#define BLOCK_BYTES	65536
 
 /* ---- sizes ---- */
 
@@ -64,6 +69,7 @@ static void
 make_regions(const rc_table_sizes *sizes, HtableRegionSizes *result)
 {
 	HtableRegion *regions = palloc0(sizeof(HtableRegion) * sizes->n);
+	double		known_bytes = 0;
 
 	for (size_t i = 0; i < sizes->n; i++)
 	{
@@ -81,7 +87,33 @@ make_regions(const rc_table_sizes *sizes, HtableRegionSizes *result)
 		regions[i].least *= sizes->regions[i].regions;
 		regions[i].most *= sizes->regions[i].regions;
 		regions[i].bytes = (regions[i].least + regions[i].most) / 2;
+		known_bytes += sizes->regions[i].known ? regions[i].bytes : 0;
+		result->files += sizes->regions[i].files * regions[i].bytes;
 	}
+	result->files /= Max(known_bytes, 1);
+}
+
+double
+htable_probes_for_bytes(const HtableRegionSizes *all, double bytes)
+{
+	return all->files > 0 && bytes > 0 ? bytes / (all->files * BLOCK_BYTES) : INFINITY;
+}
+
+HtableRegion
+htable_probe_own_size(const HtableMapping *mapping, const HtableRegionSizes *all)
+{
+	HtableRegion own = {0};
+	rc_range	range;
+
+	for (int i = 0; i < all->n; i++)
+	{
+		if (!htable_probe_range(mapping, &all->regions[i], &range))
+			continue;
+		own.least += all->regions[i].least;
+		own.bytes += all->regions[i].bytes;
+		own.most += all->regions[i].most;
+	}
+	return own;
 }
 
 rc_status

@@ -76,13 +76,25 @@ read_rows(HtableSpread *spread, rc_range *ranges, int n, int limit, bool reverse
 		htable_raise(spread->connection, spread->table_name, &err);
 }
 
+void
+htable_spread_note_row(HtableSpread *spread, const rc_row *row)
+{
+	double		bytes = htable_probe_bytes(row);
+
+	if (spread->sampled_rows++ == 0 && spread->stats->skipped == 0)
+		spread->start = htable_bytes_copy(row->key);
+	spread->sampled_bytes += bytes;
+	if (bytes > spread->largest_bytes)
+	{
+		spread->largest_key = htable_bytes_copy(row->key);
+		spread->largest_bytes = bytes;
+	}
+}
+
 static bool
 take_size(void *arg, size_t range, const rc_row *row)
 {
-	HtableSpread *spread = arg;
-
-	spread->sampled_rows++;
-	spread->sampled_bytes += htable_probe_bytes(row);
+	htable_spread_note_row(arg, row);
 	return true;
 }
 
@@ -90,7 +102,7 @@ take_size(void *arg, size_t range, const rc_row *row)
 static void
 read_some(HtableSpread *spread, const HtableMapping *mapping)
 {
-	HtableRegion all = {{(const uint8_t *) "", 0}, {(const uint8_t *) "", 0}};
+	HtableRegion all = {spread->start, {(const uint8_t *) "", 0}};
 	rc_range	range;
 
 	if (htable_probe_range(mapping, &all, &range))
@@ -139,6 +151,9 @@ make_spans(HtableSpread *spread, const HtableMapping *mapping, const HtableRegio
 		whole.end = regions[behind - 1].end;
 		for (int j = first + 1; j < behind; j++)
 			whole.bytes += regions[j].bytes;
+		/* The servers would walk the deleted rows before the first row again. */
+		if (htable_bytes_compare(whole.start, spread->start) < 0)
+			whole.start = spread->start;
 		add_span(spread, mapping, &whole);
 	}
 }
@@ -266,8 +281,7 @@ take_segment(void *arg, size_t range, const rc_row *row)
 		segment->first = htable_bytes_copy(row->key);
 	segment->last = htable_bytes_copy(row->key);
 	htable_keyspace_learn(spread->space, row->key);
-	spread->sampled_rows++;
-	spread->sampled_bytes += htable_probe_bytes(row);
+	htable_spread_note_row(spread, row);
 	return true;
 }
 
@@ -276,17 +290,18 @@ take_end(void *arg, size_t range, const rc_row *row)
 {
 	HtableSpread *spread = arg;
 
-	spread->spans[range].last = htable_bytes_copy(row->key);
+	spread->spans[spread->segments[range].span].last = htable_bytes_copy(row->key);
 	htable_keyspace_learn(spread->space, row->key);
 	return true;
 }
 
-/* The first rows of each span, and its last one. */
+/* The first rows of each span, and the last row of each span that has any. */
 static void
 read_ends(HtableSpread *spread)
 {
 	rc_range   *ranges = palloc(sizeof(rc_range) * Max(spread->nspans, 1));
 	uint64		skipped_before = spread->stats->skipped;
+	int			n = 0;
 
 	spread->found = palloc0(sizeof(HtableSegment) * Max(spread->nspans, 1));
 	for (int i = 0; i < spread->nspans; i++)
@@ -296,15 +311,19 @@ read_ends(HtableSpread *spread)
 		spread->found[i].lower = spread->spans[i].range.start;
 	}
 	read_rows(spread, ranges, spread->nspans, spread->cluster, false, take_segment);
-	read_rows(spread, ranges, spread->nspans, 1, true, take_end);
 	spread->segments = palloc(sizeof(HtableSegment) * Max(spread->nspans, 1));
 	for (int i = 0; i < spread->nspans; i++)
 	{
-		if (spread->found[i].n == 0 || spread->spans[i].last.data == NULL)
+		if (spread->found[i].n == 0)
 			continue;
 		spread->spans[i].first = spread->found[i].first;
-		spread->segments[spread->nsegments++] = spread->found[i];
+		ranges[n] = ranges[i];
+		spread->segments[n++] = spread->found[i];
 	}
+	read_rows(spread, ranges, n, 1, true, take_end);
+	for (int i = 0; i < n; i++)
+		if (spread->spans[spread->segments[i].span].last.data != NULL)
+			spread->segments[spread->nsegments++] = spread->segments[i];
 	spread->missing = (double) Min(spread->stats->skipped - skipped_before, (uint64) (spread->nspans - spread->nsegments)) /
 		Max(spread->nspans, 1);
 }

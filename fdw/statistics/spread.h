@@ -46,6 +46,7 @@ typedef struct HtableSpread
 	rc_scanner_stats *stats;
 	double		budget;			/* Maximum number of bytes to read. */
 	pg_prng_state *random;		/* Random number generator; NULL for the session's. */
+	HtableBytes start;			/* No row lies before this key.  htable_spread_look advances it to the first row. */
 
 	/* Results of htable_spread_look. */
 	bool		crowded;		/* The row keys are clustered: closer to each other than to random keys. */
@@ -55,6 +56,8 @@ typedef struct HtableSpread
 	double		missing;
 	double		sampled_rows;
 	double		sampled_bytes;
+	HtableBytes largest_key;	/* The largest of the sampled rows. */
+	double		largest_bytes;
 
 	/* Fields private to spread.c. */
 	int			cluster;		/* Number of consecutive rows that are read from each sampled start key. */
@@ -67,6 +70,8 @@ typedef struct HtableSpread
 	HtableSegment *found;		/* The new segments of the current round of probes. */
 } HtableSpread;
 
+/* Counts a row as sampled.  The first call must pass the table's first row, unless a server has been skipped. */
+extern void htable_spread_note_row(HtableSpread *spread, const rc_row *row);
 extern void htable_spread_look(HtableSpread *spread, const HtableMapping *mapping,
 							   const HtableRegion *regions, int nregions, int most);
 extern rc_range *htable_spread_ranges(HtableSpread *spread, int wanted, int *n);

@@ -43,6 +43,7 @@ typedef struct HtableRegionSizes
 	int			listed;			/* Number of leading entries that are single regions; the rest are a sample. */
 	double		largest;		/* Upper bound of the size of a single region, in bytes. */
 	double		servers;		/* Estimated number of region servers that host the regions. */
+	double		files;			/* Mean number of HFiles in a region, weighted by size; 0 if not known. */
 } HtableRegionSizes;
 
 /* Minimum number of a table's region servers at which ANALYZE may skip an unresponsive one. */
@@ -66,6 +67,12 @@ extern void htable_probe_own_keys(const HtableMapping *mapping, rc_sizing_reques
  * or disabled table.
  */
 extern HtableRegionSizes htable_probe_regions_or_all(HtableConnection *connection, const HtableMapping *mapping);
+
+/* Returns how many short scans make the region servers read `bytes`: each reads a block of every file of its region. */
+extern double htable_probes_for_bytes(const HtableRegionSizes *all, double bytes);
+
+/* Returns the total size of the regions that have keys of the foreign table. */
+extern HtableRegion htable_probe_own_size(const HtableMapping *mapping, const HtableRegionSizes *all);
 
 /* Callback for a row of read->ranges[range].  Returns false if no more rows are wanted. */
 typedef bool (*HtableProbeRow) (void *arg, size_t range, const rc_row *row);

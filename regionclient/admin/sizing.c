@@ -84,6 +84,7 @@ set_size(rc_region_size *size, const rc_region_load *load)
 	size->known = true;
 	size->stored_mb = load->stored_mb;
 	size->memory_mb = load->memory_mb;
+	size->files = load->files;
 	/* HBase before 2.4.10 rounds down to 0, where later releases say 1. */
 	if (load->stored_mb == 0 && load->memory_mb == 0)
 	{

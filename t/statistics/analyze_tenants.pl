@@ -149,13 +149,24 @@ sub through_gate
 	return ($state || 'ok') . ($scans ? ', scan' : ', no scan');
 }
 
-create('hashed', "$KEY, note text", $ROWS, 'SELECT md5(tenant || at::text), note FROM source');
+# Without HFiles, reads at random keys cost less than a scan, as in a table of many blocks.
+sub create_unflushed
+{
+	my ($name, $columns, $query) = @_;
+	$t->htool("create\t" . $t->table($name) . "\tcf");
+	declare($name, $name, $columns, "$ROWS, insert_mode 'upsert'");
+	return $db->do("INSERT INTO $name $query");
+}
+
+create_unflushed('hashed', "$KEY, note text", 'SELECT md5(tenant || at::text), note FROM source');
 is(through_gate('hashed', "$KEY, note text"), 'ok, no scan', 'a table with hashes as keys is not scanned');
 my $TIMED = q{at timestamptz OPTIONS (column ':key'), note text};
-create('timed', $TIMED, $ROWS, q{SELECT to_timestamp(1.7e9 + 60 * row_number() OVER ()), note FROM source});
+create_unflushed('timed', $TIMED, q{SELECT to_timestamp(1.7e9 + 60 * row_number() OVER ()), note FROM source});
 is(through_gate('timed', $TIMED), 'ok, no scan', '... nor one with timestamps');
 is(through_gate('event', $PARTS, "key_prefix 'p', SET analyze_size '400kB'"), 'ok, no scan',
 	'... nor one whose regions exceed 128 times analyze_size');
+$t->htool("flush\t" . $t->table('hashed'));
+is(through_gate('hashed', "$KEY, note text"), 'ok, scan', 'a table of few blocks is scanned, whatever its keys');
 
 $db->do("ALTER SERVER gated OPTIONS (operation_timeout '5s')");
 my $HALVES = q{a text OPTIONS (column ':key', encoding 'text', length '16'), } . "$KEY, note text";
