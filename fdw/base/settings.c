@@ -158,7 +158,7 @@ htable_settings_init(void)
 	define_enable_guc("htable_fdw.enable_keep_rows",
 					  "Caches the rows of a scan that is executed repeatedly.", &htable_enable_keep_rows);
 	define_enable_guc("htable_fdw.enable_shared_cache",
-					  "Shares the locations of regions and the sizes of large tables with other sessions.",
+					  "Shares the locations of regions and the sizes of tables with other sessions.",
 					  &htable_enable_shared_cache);
 	define_enable_guc("htable_fdw.enable_bloom_filter",
 					  "Skips the files of a snapshot whose Bloom filters lack a row key.", &htable_enable_bloom_filter);

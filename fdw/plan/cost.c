@@ -2,8 +2,8 @@
  * cost.c
  *		Sizes of relations, rows and costs of their scans.
  *
- * Region servers are asked for a table's size, unless the scan reads a few single
- * keys.  After ANALYZE their answer only scales its statistics (growth.c).
+ * Region servers are asked for a table's size, unless it cannot change the
+ * plan.  After ANALYZE their answer only scales its statistics (growth.c).
  * Planning never depends on an answer: without one it takes the size from ANALYZE,
  * or a default.
  */
@@ -20,7 +20,10 @@
 #include "optimizer/paths.h"
 #include "optimizer/prep.h"
 #include "optimizer/restrictinfo.h"
+#include "parser/parsetree.h"
+#include "rewrite/rewriteManip.h"
 #include "utils/lsyscache.h"
+#include "utils/partcache.h"
 
 /* Rows of a table of which nothing is known: enough to prefer key ranges, not absurd for joins. */
 #define DEFAULT_ROWS		100000.0
@@ -148,20 +151,56 @@ show_unique_key(RelOptInfo *rel, const HtableMapping *mapping)
 	rel->indexlist = list_make1(index);
 }
 
-/* Can the growth of an analyzed table change the plan?  A snapshot never grows. */
+/* Do the current values of stable functions, such as now(), exclude the partition? */
 static bool
-growth_may_matter(PlannerInfo *root, RelOptInfo *rel)
+will_be_pruned(PlannerInfo *root, RelOptInfo *rel)
+{
+	Node	   *clauses = IS_OTHER_REL(rel) ? (Node *) extract_actual_clauses(rel->baserestrictinfo, false) : NULL;
+	Expr	   *bounds;
+
+	if (!enable_partition_pruning || !contain_mutable_functions(clauses) ||
+		(bounds = get_partition_qual_relid(planner_rt_fetch(rel->relid, root)->relid)) == NULL)
+		return false;
+	bounds = expression_planner(bounds);
+	ChangeVarNodes((Node *) bounds, 1, rel->relid, 0);
+	return predicate_refuted_by(list_make1(bounds), (List *) estimate_expression_value(root, clauses), false);
+}
+
+/* Can the size change the plan for a page of unsalted keys?  A long page may be read forward and sorted. */
+static bool
+size_may_matter_for_page(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
-	double		keys = info->restrictions.keys;
+	bool		is_short = root->tuple_fraction > 0 && root->tuple_fraction <= HTABLE_SHORT_READ;
+	HtableScanOrder order;
 
-	/* One table without indexes has no choice of plans for a write or for a page of unsalted keys. */
-	if (htable_reads_one_relation(root) &&
-		info->mapping->options->indexes == NULL && !htable_may_be_phoenix_table(info->mapping) &&
-		(root->parse->commandType != CMD_SELECT ||
-		 (info->mapping->options->salt_buckets <= 1 && htable_is_page_of_keys(root, rel))))
+	if (info->analyzed && is_short)
 		return false;
-	return info->mapping->options->can->has_servers && (keys == 0 || keys > Max(rel->tuples, 1));
+	order = htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false);
+	return info->analyzed ? order.reversed :
+		!is_short || list_length(order.pathkeys) < list_length(root->sort_pathkeys);
+}
+
+/* Can the table's current size change the plan? */
+static bool
+size_may_matter(PlannerInfo *root, RelOptInfo *rel)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	const HtableTableOptions *options = info->mapping->options;
+	bool		is_alone;
+
+	/* Single keys are few rows, whatever the size, unless ANALYZE has seen even fewer. */
+	if (info->by_keys && (!info->analyzed || info->restrictions.keys <= Max(rel->tuples, 1)))
+		return false;
+	/* A snapshot never grows. */
+	if (!options->can->has_servers)
+		return !info->analyzed;
+	/* One table without indexes has little choice of plans for a page of unsalted keys, or for a write. */
+	is_alone = htable_reads_one_relation(root) && options->indexes == NULL &&
+		!htable_may_be_phoenix_table(info->mapping);
+	if (is_alone && options->salt_buckets <= 1 && htable_is_page_of_keys(root, rel))
+		return size_may_matter_for_page(root, rel);
+	return !info->analyzed || !((is_alone && root->parse->commandType != CMD_SELECT) || will_be_pruned(root, rel));
 }
 
 /* Sets rel->tuples, which is reltuples before, and the fields of HtableRelInfo on the table's size. */
@@ -171,8 +210,7 @@ estimate_table_rows(PlannerInfo *root, RelOptInfo *rel)
 	HtableRelInfo *info = rel->fdw_private;
 
 	info->analyzed = rel->tuples >= 0;
-	/* Single keys are few rows, whatever the size, unless ANALYZE has seen even fewer. */
-	if (info->mapping->options->use_remote_estimate && (info->analyzed ? growth_may_matter(root, rel) : !info->by_keys))
+	if (info->mapping->options->use_remote_estimate && size_may_matter(root, rel))
 		info->size = htable_sizes_get(info->mapping, OidIsValid(rel->userid) ? rel->userid : GetUserId());
 	/* ANALYZE of an empty table has left no statistics. */
 	if (rel->tuples == 0 && info->size != NULL && info->size->keys > 0)

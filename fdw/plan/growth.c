@@ -10,11 +10,11 @@
 #include "access/parallel.h"
 #include "utils/plancache.h"
 
-/* A size that has changed by less than this factor counts as unchanged, since a flush or an UPDATE may do that. */
-#define MIN_GROWTH_FACTOR	2
+/* A flush into encoded blocks may shrink regions by up to this factor, although they keep their rows. */
+#define MAX_SHRINKAGE_BY_FLUSH	10
 
 /* Share of a table's rows that may lie outside the histogram although its size counts as unchanged. */
-#define MAX_UNEXPLAINED_NEW_SHARE	(1 - 1.0 / MIN_GROWTH_FACTOR)
+#define MAX_UNEXPLAINED_NEW_SHARE	(1 - 1.0 / HTABLE_MIN_GROWTH_FACTOR)
 
 /* A cached plan is discarded once its table has grown by this factor. */
 #define REPLAN_GROWTH_FACTOR	4
@@ -39,11 +39,12 @@ htable_growth_scale_rows(const HtableRelInfo *info, double analyzed_rows, BlockN
 	/* One page stands for any size up to it. */
 	double		by_bytes = analyzed_pages <= 1 ? rows :
 		analyzed_rows * info->size->keys * info->size->bytes / ((double) analyzed_pages * BLCKSZ);
+	double		shrinkage = info->size->keys < HTABLE_COUNTED_ROWS ? HTABLE_MIN_GROWTH_FACTOR : MAX_SHRINKAGE_BY_FLUSH;
 
 	/* Rows and bytes must agree that the size has changed, and the smaller change counts. */
-	if (Min(rows, by_bytes) > analyzed_rows * MIN_GROWTH_FACTOR)
+	if (Min(rows, by_bytes) > analyzed_rows * HTABLE_MIN_GROWTH_FACTOR)
 		return Min(rows, by_bytes);
-	return Max(rows, by_bytes) < analyzed_rows / MIN_GROWTH_FACTOR ? Max(rows, by_bytes) : analyzed_rows;
+	return Max(rows, by_bytes) < analyzed_rows / shrinkage ? Max(rows, by_bytes) : analyzed_rows;
 }
 
 static HtableRangeSet *

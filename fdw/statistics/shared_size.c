@@ -1,9 +1,9 @@
 /*
  * shared_size.c
- *		Shares the sizes of large tables that were never analyzed between sessions.
+ *		Shares the sizes of tables between sessions.
  *
- * One session asks HBase while the others wait, and they use its answer until it expires.  Small tables cost few calls
- * and change quickly, so only the fact that a table is small is shared, and each session asks by itself.
+ * One session asks HBase while the others wait, and they use its answer until it expires.  A table without statistics may
+ * be in the middle of its first load.  If its estimate is also cheap, only that fact is shared, and each session asks.
  *
  * A size is derived from rows that an HBase user was allowed to read.  So it is shared only with sessions of the same
  * user and login, unless the cluster has neither authentication nor permissions.
@@ -222,12 +222,14 @@ htable_shared_size_lookup(HtableSharedSizeLookup *shared, const HtableMapping *m
 	answer = palloc(HTABLE_SHARED_SIZE_BYTES);
 	shared->user_key = cache_key_for_hbase_user(connection, key);
 	found = wait_for_shared_table_size(connection, key, answer, deadline);
-	if (found == RC_SHARED_UNKNOWN)
+	/* A size that was not worth sharing may be so now. */
+	if (found == RC_SHARED_UNKNOWN || (found == RC_SHARED_KNOWN && answer->scope == SIZE_NOT_SHARED))
 		shared->common_key = key;
 	if (found == RC_SHARED_KNOWN && answer->scope == SIZE_SHARED_PER_USER && shared->user_key != NULL)
 	{
 		found = wait_for_shared_table_size(connection, shared->user_key, answer, deadline);
-		shared->claims_user_key = found == RC_SHARED_UNKNOWN;
+		shared->claims_user_key = found == RC_SHARED_UNKNOWN ||
+			(found == RC_SHARED_KNOWN && answer->scope == SIZE_NOT_SHARED);
 	}
 	if (found == RC_SHARED_KNOWN && answer->scope == SIZE_IN_THIS_ENTRY)
 	{
@@ -258,7 +260,7 @@ publish_table_size(const char *key, SerializedTableSize *answer, SizeSharingScop
 }
 
 HtableTableSize *
-htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size, bool is_large,
+htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size, bool is_worth_sharing,
 						   int timeout_ms, int64 until)
 {
 	SerializedTableSize *answer;
@@ -269,11 +271,11 @@ htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size
 		return size;
 	answer = palloc(HTABLE_SHARED_SIZE_BYTES);
 	answer->until = until;
-	len = is_large && size != NULL ? serialize_table_size(answer, size) : 0;
+	len = is_worth_sharing && size != NULL ? serialize_table_size(answer, size) : 0;
 	if (len > 0 && shared->common_key != NULL && cluster_has_no_access_control(shared->connection, timeout_ms))
 		scope = SIZE_IN_THIS_ENTRY;
 	else
-		scope = is_large || size == NULL ? SIZE_SHARED_PER_USER : SIZE_NOT_SHARED;
+		scope = is_worth_sharing || size == NULL ? SIZE_SHARED_PER_USER : SIZE_NOT_SHARED;
 	if ((scope == SIZE_SHARED_PER_USER || shared->claims_user_key) && shared->user_key != NULL)
 		publish_table_size(shared->user_key, answer, len > 0 ? SIZE_IN_THIS_ENTRY : SIZE_NOT_SHARED, len);
 	if (shared->common_key != NULL)

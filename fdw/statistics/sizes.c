@@ -5,7 +5,7 @@
  * Region servers are asked at most once a minute, and failures are cached, too.  A statement may involve many foreign
  * tables of one HBase table, such as partitions.  The regions are then fetched once, the first few foreign tables get
  * estimates of their own, and the others get their share of the estimate for the whole HBase table.  Rows that the
- * session writes meanwhile are added without asking HBase.  For large tables, one session asks on behalf of all
+ * session writes meanwhile are added without asking HBase.  For most tables, one session asks on behalf of all
  * (shared_size.c).
  *
  * Planning one statement waits at most ESTIMATE_BUDGET_PER_STATEMENT_MS for answers, and only a query cancel raises
@@ -32,7 +32,7 @@
 /* Maximum number of region servers that are asked for region sizes. */
 #define MAX_SERVERS_ASKED_FOR_SIZES	8
 
-/* A table's size is shared between sessions if it has more regions than this, or several servers. */
+/* A table's size is always shared between sessions if it has more regions than this, or several servers. */
 #define SHARE_SIZE_ESTIMATE_ABOVE_REGIONS	64
 
 /* How long a size estimate is cached. */
@@ -227,7 +227,7 @@ refresh_cached_region_sizes(HtableConnection *connection, HBaseTableSizeCache *t
 /* Estimates the size by probing HBase.  Returns NULL after a failure, or if there is no answer within timeout_ms. */
 static HtableTableSize *
 estimate_size_from_hbase(HtableConnection *connection, HBaseTableSizeCache *table, const HtableMapping *mapping,
-						 int timeout_ms)
+						 double reltuples, int timeout_ms)
 {
 	HtableTableSize *size = NULL;
 	HtableRegionSizes regions;
@@ -246,7 +246,7 @@ estimate_size_from_hbase(HtableConnection *connection, HBaseTableSizeCache *tabl
 		status = htable_probe_regions(connection, &request, &regions, &err);
 	}
 	if (status == RC_OK)
-		status = htable_tablesize_ask(connection, mapping, &regions, REGION_SERVER_TIMEOUT_MS, &size, &err);
+		status = htable_tablesize_ask(connection, mapping, &regions, reltuples, REGION_SERVER_TIMEOUT_MS, &size, &err);
 	htable_session_set_deadline(connection);
 	if (status == RC_OK)
 		return size;
@@ -258,20 +258,22 @@ estimate_size_from_hbase(HtableConnection *connection, HBaseTableSizeCache *tabl
 
 static HtableTableSize *
 get_shared_size_or_ask_hbase(HtableSharedSizeLookup *shared, HBaseTableSizeCache *table, const HtableMapping *mapping,
-							 Oid relid, int64 deadline, int64 *until)
+							 const ForeignTableSizeEntry *entry, int64 deadline, int64 *until)
 {
 	HtableConnection *connection = shared->connection;
 	int64		left = deadline - htable_session_now(connection);
-	HtableTableSize *size = htable_shared_size_lookup(shared, mapping, relid,
+	HtableTableSize *size = htable_shared_size_lookup(shared, mapping, entry->relid,
 													  (int) Min(left / 2, WAIT_FOR_SHARED_SIZE_MS), until);
 	int64		now;
 
 	if (size != NULL)
 		return size;
-	size = estimate_size_from_hbase(connection, table, mapping, (int) (deadline - htable_session_now(connection)));
+	size = estimate_size_from_hbase(connection, table, mapping, entry->reltuples,
+									(int) (deadline - htable_session_now(connection)));
 	now = htable_session_now(connection);
 	*until = now + (size != NULL ? SIZE_CACHE_TTL_MS : FAILED_ESTIMATE_CACHE_TTL_MS);
 	return htable_shared_size_publish(shared, size,
+									  entry->reltuples > 0 || (size != NULL && size->was_costly) ||
 									  table->regions.n > SHARE_SIZE_ESTIMATE_ABOVE_REGIONS ||
 									  table->regions.servers > 1,
 								   (int) Min(deadline - now, REGION_SERVER_TIMEOUT_MS), *until);
@@ -292,7 +294,7 @@ refresh_size_estimate(HtableConnection *connection, HBaseTableSizeCache *table, 
 	shared->connection = connection;
 	PG_TRY();
 	{
-		size = get_shared_size_or_ask_hbase(shared, table, mapping, entry->relid,
+		size = get_shared_size_or_ask_hbase(shared, table, mapping, entry,
 											began + ESTIMATE_BUDGET_PER_STATEMENT_MS - sizes->spent_ms, &until);
 	}
 	PG_FINALLY();
@@ -496,9 +498,13 @@ htable_sizes_add(HtableConnection *connection, const char *table_name, Oid relid
 		{
 			ForeignTableSizeEntry *entry = lfirst(lc);
 
-			if (entry->size != NULL &&
-				(entry->relid == relid || !OidIsValid(entry->relid)))
+			if (entry->size != NULL && entry->until != 0 && (entry->relid == relid || !OidIsValid(entry->relid)))
+			{
 				add_written_rows_to_estimate(entry, rows);
+				/* Many small writes outdate the shared size as well. */
+				if (entry->until == 0)
+					htable_shared_size_drop_outdated(connection, table_name, entry->size->keys - entry->measured_rows);
+			}
 			if (entry->size != NULL && entry->until == 0 && entry->relid == relid)
 				table->until = 0;
 		}

@@ -125,14 +125,21 @@ typedef struct HtableTableSize
 	HtableLandmark *landmarks;	/* The key distribution, in order from the first key to the last. */
 	HtableKeySpace *space;
 	HtableFamilySizes families;
+	bool		was_costly;		/* This session has read many or large rows for the estimate. */
 } HtableTableSize;
+
+/* An estimate counts at most this many rows.  Greater numbers derive from the sizes of regions. */
+#define HTABLE_COUNTED_ROWS		4096
+
+/* A size that has changed by less than this factor counts as unchanged, since a flush or an UPDATE may do that. */
+#define HTABLE_MIN_GROWTH_FACTOR	2
 
 /*
  * Estimates the size of a foreign table by probing HBase; `regions` are those of its HBase table.  Waits timeout_ms for
  * a server that the estimate can do without.  *size is allocated in the current memory context.
  */
 extern rc_status htable_tablesize_ask(HtableConnection *connection, const HtableMapping *mapping,
-									  const HtableRegionSizes *regions, int timeout_ms,
+									  const HtableRegionSizes *regions, double reltuples, int timeout_ms,
 									  HtableTableSize **size, rc_error *err);
 
 /* Returns the size of the rows whose keys have the prefix.  The result shares memory with `size`. */
@@ -178,8 +185,8 @@ extern HtableTableSize *htable_shared_size_lookup(HtableSharedSizeLookup *shared
 												  Oid relid, int timeout_ms, int64 *until);
 
 /* Publishes a size, or NULL if none was found, and returns it as other sessions will see it.  May ask the master. */
-extern HtableTableSize *htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size, bool is_large,
-												int timeout_ms, int64 until);
+extern HtableTableSize *htable_shared_size_publish(HtableSharedSizeLookup *shared, HtableTableSize *size,
+												   bool is_worth_sharing, int timeout_ms, int64 until);
 
 /*
  * Gives up this session's claim to fetch a table size for all sessions, unless it has published one, so that another

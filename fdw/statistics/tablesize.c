@@ -7,6 +7,9 @@
  * begin and end, and of what bytes they are made.  Tables that are too small
  * for MB are counted, up to some thousand rows in their first regions.
  *
+ * All reads are raw scans, whose limits also count deleted rows; an ordinary scan would pass over any number of them.
+ * They take references in place of MOB values, which the sizes of regions omit, too.
+ *
  * It is for estimates only, so its failure is no error.  What comes of it is
  * remembered in sizes.c.
  */
@@ -18,10 +21,13 @@
 #define PEEK_REGIONS	3
 #define PEEK_ROWS		16
 
-/* Rows that are counted of a table that is too small for MB. */
-#define COUNTED_ROWS	4096
+/* Bytes after which fewer rows of a region are enough: between one and two HFile blocks. */
+#define PEEK_BYTES		(96 * 1024)
 
-/* They are counted in so many regions at most, and in fewer where each would take another connection. */
+/* Bytes of rows after which counting ends: what a region may hold that reports 1 MB. */
+#define COUNTED_BYTES	(2 * 1024 * 1024)
+
+/* Rows are counted in so many regions at most, and in fewer where each would take another connection. */
 #define COUNTED_REGIONS	16
 #define COUNTED_SERVERS	3
 
@@ -39,22 +45,33 @@ typedef struct Asking
 	int			listed;			/* This and the next are as in HtableRegionSizes. */
 	double		servers;
 	int			patience;		/* Silent servers are skipped after so many ms; 0 means never. */
-	bool		skipped;		/* Some were. */
+	bool		skipped;		/* Some ranges were not read. */
 	rc_range	last_range;		/* These are the foreign table's keys in its last region. */
 	rc_range   *ranges;			/* keys of the foreign table in the regions that are looked into */
 	int		   *looked;			/* which regions these are */
 	int			nranges;
 
+	double		bytes_left;		/* The current read ends when it has received these. */
+
 	/* seen so far */
 	double		rows;
 	double		sql_rows;
 	double		bytes;
+	double		deleted_rows;
+	double		deleted_bytes;
+	bool		has_large_rows; /* PEEK_BYTES have ended a read. */
+	rc_column	small_family;	/* The declared family with the shortest value; unset if there is none. */
+	size_t		shortest_value;
 	HtableBytes *first;			/* of each range; NULL data: it has no rows */
 	HtableBytes last;			/* of the last range, likewise */
 
 	/* counting */
 	HtableBytes *keys;
 	int			nkeys;
+	int			npassed;		/* Rows that were read, including deleted ones. */
+	int			count_limit;
+	bool		needs_all_cells;	/* The first cell of a row does not tell whether it is deleted, or how large. */
+	bool		is_cut_short;	/* A limit has ended the count. */
 } Asking;
 
 /* ---- looking into regions ---- */
@@ -69,7 +86,7 @@ init_read(const Asking *asking, rc_read *read)
 	read->table.len = strlen(mapping->table_name);
 	read->time_to = PG_INT64_MAX;
 	read->max_versions = mapping->max_versions;
-	read->raw = mapping->options->raw;
+	read->raw = read->references = true;
 	read->cache_blocks = mapping->options->cache_blocks;
 	read->ranges = asking->ranges;
 	read->nranges = asking->nranges;
@@ -129,19 +146,119 @@ key_of(Asking *asking, const rc_row *row)
 	return htable_bytes_copy(key);
 }
 
+/* Returns the cells of a raw row that no delete marker hides.  Markers precede the cells that they hide. */
+static rc_row
+visible_cells(const Asking *asking, const rc_row *raw)
+{
+	rc_cell    *cells = palloc_extended(sizeof(rc_cell) * raw->ncells, MCXT_ALLOC_HUGE);
+	rc_row		row = {.key = raw->key,.cells = cells};
+	int64		family_deleted = -1;
+	int64		column_deleted = -1;
+
+	for (const rc_cell *cell = raw->cells; cell < raw->cells + raw->ncells; cell++)
+	{
+		if (cell == raw->cells || !rc_bytes_equal(cell[-1].family, cell->family))
+			family_deleted = column_deleted = -1;
+		else if (!rc_bytes_equal(cell[-1].qualifier, cell->qualifier))
+			column_deleted = -1;
+		if (asking->mapping->options->raw ||
+			(cell->type == RC_CELL_PUT && (int64) cell->timestamp > Max(family_deleted, column_deleted)))
+			cells[row.ncells++] = *cell;
+		else if (cell->type == RC_CELL_DELETE_FAMILY)
+			family_deleted = Max(family_deleted, (int64) cell->timestamp);
+		else if (cell->type == RC_CELL_DELETE_COLUMN)
+			column_deleted = Max(column_deleted, (int64) cell->timestamp);
+	}
+	return row;
+}
+
 static bool
-take_first(void *arg, size_t range, const rc_row *row)
+measure_row(void *arg, size_t range, const rc_row *raw)
 {
 	Asking	   *asking = arg;
-	HtableBytes key = key_of(asking, row);
+	HtableBytes key = key_of(asking, raw);
+	rc_row		row = visible_cells(asking, raw);
 
 	if (asking->first[range].data == NULL)
 		asking->first[range] = key;
-	htable_family_sizes_add(&asking->size->families, row);
-	asking->rows++;
-	asking->sql_rows += htable_probe_sql_rows(asking->mapping, row);
-	asking->bytes += htable_probe_bytes(row);
-	return true;
+	htable_family_sizes_add(&asking->size->families, &row);
+	asking->rows += row.ncells > 0;
+	asking->sql_rows += htable_probe_sql_rows(asking->mapping, &row);
+	asking->bytes += htable_probe_bytes(&row);
+	asking->deleted_rows += row.ncells == 0;
+	asking->deleted_bytes += row.ncells == 0 ? htable_probe_bytes(raw) : 0;
+	for (const rc_cell *cell = row.cells; cell < row.cells + row.ncells; cell++)
+	{
+		if (cell->value.len >= asking->shortest_value || !htable_mapping_reads_family(asking->mapping, cell->family))
+			continue;
+		asking->small_family = (rc_column) {htable_bytes_copy(cell->family), {NULL, 0}, true};
+		asking->shortest_value = cell->value.len;
+	}
+	pfree((void *) row.cells);
+	/* One large row may be an exception. */
+	asking->bytes_left -= Min(htable_probe_bytes(raw), PEEK_BYTES / 2);
+	asking->has_large_rows |= asking->bytes_left <= 0;
+	return asking->bytes_left > 0;
+}
+
+static bool
+measure_row_of_later_range(void *arg, size_t range, const rc_row *raw)
+{
+	return measure_row(arg, range + 1, raw);
+}
+
+/* Measures some rows of n ranges: of the first, or of those from the second on. */
+static rc_status
+peek(Asking *asking, rc_read *read, const rc_range *ranges, int n, rc_error *err)
+{
+	rc_scanner_stats stats = {0};
+	rc_status	status;
+
+	read->ranges = ranges;
+	read->nranges = n;
+	read->limit = PEEK_ROWS;
+	read->fetch_bytes = PEEK_BYTES;
+	asking->bytes_left = n * PEEK_BYTES;
+	status = htable_probe_rows(asking->connection, read,
+							   ranges == asking->ranges + 1 ? measure_row_of_later_range : measure_row,
+							   asking, &stats, err);
+	asking->skipped |= stats.skipped > 0 || asking->has_large_rows;
+	return status;
+}
+
+/* Finds the size of a row, and the first keys of the ranges.  If rows are large, the first range is enough. */
+static rc_status
+measure_rows(Asking *asking, rc_error *err)
+{
+	rc_read		read;
+	rc_status	status;
+
+	init_read(asking, &read);
+	asking->shortest_value = SIZE_MAX;
+	status = peek(asking, &read, asking->ranges, 1, err);
+	if (status == RC_OK && asking->nranges > 1 && !asking->has_large_rows)
+		status = peek(asking, &read, asking->ranges + 1, asking->nranges - 1, err);
+	if (status == RC_OK && asking->rows == 0 && asking->deleted_rows > 0 && !asking->has_large_rows)
+	{
+		HtableBytes first = asking->first[0];
+
+		/* A queue has its rows at the end, and only markers may be left of the others. */
+		read.reversed = true;
+		status = peek(asking, &read, &asking->last_range, 1, err);
+		asking->first[0] = first;
+	}
+	/* Without any row there is no estimate, so the rest of the time is for these. */
+	if (status == RC_OK && asking->skipped && asking->rows + asking->deleted_rows == 0)
+	{
+		read.patience = 0;
+		read.skips_silent = false;
+		status = peek(asking, &read, asking->ranges, asking->nranges, err);
+	}
+	asking->size->bytes = asking->rows > 0 ? asking->bytes / asking->rows :
+		asking->deleted_rows > 0 ? asking->deleted_bytes / asking->deleted_rows : 1;
+	asking->size->sql_rows = asking->rows > 0 ? asking->sql_rows / asking->rows : 1;
+	asking->size->was_costly = asking->has_large_rows;
+	return status;
 }
 
 static bool
@@ -159,17 +276,56 @@ init_key_read(const Asking *asking, rc_read *read)
 {
 	init_read(asking, read);
 	read->max_versions = 1;
-	htable_columnset_fill(read, asking->mapping, HTABLE_MARKER_FIRST_CELL, NULL, 0, NULL,
-						  htable_session_host(asking->connection));
+	htable_columnset_families(read, asking->mapping);
+	read->filter = htable_fetch_key_filter(asking->connection);
 }
 
 static bool
-take_key(void *arg, size_t range, const rc_row *row)
+take_key(void *arg, size_t range, const rc_row *raw)
 {
 	Asking	   *asking = arg;
+	rc_row		row = visible_cells(asking, raw);
 
-	asking->keys[asking->nkeys++] = key_of(asking, row);
-	return asking->nkeys < COUNTED_ROWS;
+	pfree((void *) row.cells);
+	if (row.ncells == 0 && !asking->needs_all_cells)
+	{
+		asking->needs_all_cells = true;
+		return false;
+	}
+	asking->bytes_left -= htable_probe_bytes(raw);
+	asking->is_cut_short = ++asking->npassed == asking->count_limit || asking->bytes_left <= 0;
+	/* The uncounted rows begin at the last key, even if it is deleted. */
+	if (row.ncells > 0 || asking->is_cut_short)
+		asking->keys[asking->nkeys++] = key_of(asking, raw);
+	return !asking->is_cut_short;
+}
+
+/* Collects the keys of at most `limit` rows of the range. */
+static rc_status
+count_keys(Asking *asking, const rc_range *range, double limit, rc_scanner_stats *stats, rc_error *err)
+{
+	bool		all_cells = asking->needs_all_cells;
+	rc_read		read;
+	rc_status	status;
+
+	init_key_read(asking, &read);
+	read.ranges = range;
+	read.nranges = 1;
+	read.limit = asking->count_limit = (int) ceil(limit);
+	if (all_cells)
+	{
+		read.filter.len = 0;
+		read.fetch_bytes = COUNTED_BYTES / 4;
+	}
+	asking->keys = palloc_array(HtableBytes, asking->count_limit);
+	asking->nkeys = asking->npassed = 0;
+	asking->bytes_left = limit < HTABLE_COUNTED_ROWS ?
+		Min(COUNTED_BYTES, PEEK_BYTES + 2 * limit * asking->size->bytes) : COUNTED_BYTES;
+	status = htable_probe_rows(asking->connection, &read, take_key, asking, stats, err);
+	asking->size->was_costly = asking->npassed > HTABLE_SHORT_READ || asking->is_cut_short;
+	if (status == RC_OK && asking->needs_all_cells != all_cells)
+		return count_keys(asking, range, limit, stats, err);
+	return status;
 }
 
 /* The last key of the last region; of the inner ones it is known where they end. */
@@ -181,6 +337,11 @@ read_last(Asking *asking, rc_scanner_stats *stats, rc_error *err)
 	init_key_read(asking, &read);
 	read.ranges = &asking->last_range;
 	read.nranges = 1;
+	if (asking->has_large_rows && asking->small_family.family.len > 0)
+	{
+		read.columns = &asking->small_family;
+		read.ncolumns = 1;
+	}
 	read.limit = 1;
 	read.reversed = true;
 	return htable_probe_rows(asking->connection, &read, take_last, asking, stats, err);
@@ -369,6 +530,12 @@ choose_counted(const Asking *asking, double most, HtableRegion *counted)
 	return bytes / most;
 }
 
+static double
+countable_rows(const Asking *asking)
+{
+	return asking->has_large_rows ? 0 : Min(HTABLE_COUNTED_ROWS, COUNTED_BYTES / asking->size->bytes);
+}
+
 /*
  * What region servers call small may have a few rows or many: counts them, not
  * for long.  More than are counted: something between that and what there may be.
@@ -379,7 +546,6 @@ count_small(Asking *asking, double least, double most, rc_error *err)
 	rc_scanner_stats stats = {0};
 	HtableRegion all = {{(const uint8_t *) "", 0}, {(const uint8_t *) "", 0}};
 	rc_range	range;
-	rc_read		read;
 	rc_status	status;
 	double		part = choose_counted(asking, most, &all);
 	double		counted;
@@ -387,26 +553,23 @@ count_small(Asking *asking, double least, double most, rc_error *err)
 
 	if (!htable_probe_range(asking->mapping, &all, &range))
 		return RC_OK;
-	init_key_read(asking, &read);
-	read.ranges = &range;
-	read.nranges = 1;
-	read.limit = COUNTED_ROWS;
-	asking->keys = palloc(sizeof(HtableBytes) * COUNTED_ROWS);
-	status = htable_probe_rows(asking->connection, &read, take_key, asking, &stats, err);
+	asking->needs_all_cells = asking->deleted_rows > 0;
+	status = count_keys(asking, &range, most <= COUNTED_BYTES ? HTABLE_COUNTED_ROWS : countable_rows(asking),
+						&stats, err);
 	if (status != RC_OK)
 		return status;
 	landmarks_of_keys(asking);
 	/* Without a key nothing is known but the bytes. */
 	if (asking->nkeys == 0 && (part < 1 || stats.skipped > 0))
 		asking->size->keys = sqrt(Max(least, asking->size->bytes) * most) / asking->size->bytes;
-	if (asking->nkeys == 0 || (asking->nkeys < COUNTED_ROWS && part >= 1))
+	if (asking->nkeys == 0 || (!asking->is_cut_short && part >= 1))
 		return RC_OK;
 	status = read_last(asking, &stats, err);
 	if (status != RC_OK)
 		return status;
-	counted = asking->nkeys * asking->size->bytes;
+	counted = (asking->is_cut_short ? asking->npassed : asking->nkeys) * asking->size->bytes;
 	/* Regions that were counted to their ends tell how full the others are. */
-	if (asking->nkeys < COUNTED_ROWS && part > 0)
+	if (!asking->is_cut_short && part > 0)
 		least = most = Max(least, counted / part);
 	least = Max(least, counted);
 	most = Max(most, least);
@@ -419,11 +582,12 @@ count_small(Asking *asking, double least, double most, rc_error *err)
 }
 
 static rc_status
-ask(Asking *asking, rc_error *err)
+ask(Asking *asking, double reltuples, rc_error *err)
 {
-	HtableTableSize *size = asking->size;
+	HtableRegion all = {{(const uint8_t *) "", 0}, {(const uint8_t *) "", 0}};
+	double		grown = HTABLE_MIN_GROWTH_FACTOR * reltuples;
 	rc_scanner_stats stats = {0};
-	rc_read		read;
+	rc_range	range;
 	rc_status	status;
 	double		least;
 	double		most;
@@ -431,25 +595,25 @@ ask(Asking *asking, rc_error *err)
 	choose_ranges(asking);
 	if (asking->nranges == 0)
 		return RC_OK;
-	init_read(asking, &read);
-	read.limit = PEEK_ROWS;
-	status = htable_probe_rows(asking->connection, &read, take_first, asking, &stats, err);
-	asking->skipped = stats.skipped > 0;
-	/* Without any row there is no estimate, so the rest of the time is for these. */
-	if (status == RC_OK && asking->skipped && asking->rows == 0)
-	{
-		read.patience = 0;
-		read.skips_silent = false;
-		status = htable_probe_rows(asking->connection, &read, take_first, asking, &stats, err);
-	}
+	status = measure_rows(asking, err);
 	if (status != RC_OK)
 		return status;
-	size->bytes = asking->rows > 0 ? asking->bytes / asking->rows : 1;
-	size->sql_rows = asking->rows > 0 ? asking->sql_rows / asking->rows : 1;
 	sum_bytes(asking, &least, &most);
-	if (most > 4 * least)
+	if (most > 4 * least && countable_rows(asking) > 0)
 		return count_small(asking, least, most, err);
-
+	/* Overwritten cells fill regions, too.  Only a count tells whether a table of few rows has grown. */
+	if (reltuples > 0 && reltuples < countable_rows(asking) && most > grown * asking->size->bytes &&
+		asking->deleted_rows < PEEK_ROWS && choose_counted(asking, most, &all) >= 1 &&
+		htable_probe_range(asking->mapping, &all, &range))
+	{
+		asking->needs_all_cells = true;
+		status = count_keys(asking, &range, Min(grown + PEEK_ROWS, countable_rows(asking)), &stats, err);
+		if (status != RC_OK || (!asking->is_cut_short && stats.skipped == 0))
+		{
+			landmarks_of_keys(asking);
+			return status;
+		}
+	}
 	status = read_last(asking, &stats, err);
 	if (status != RC_OK)
 		return status;
@@ -464,7 +628,7 @@ ask(Asking *asking, rc_error *err)
 
 rc_status
 htable_tablesize_ask(HtableConnection *connection, const HtableMapping *mapping,
-					 const HtableRegionSizes *all, int patience, HtableTableSize **size,
+					 const HtableRegionSizes *all, double reltuples, int patience, HtableTableSize **size,
 					 rc_error *err)
 {
 	Asking	   *asking = palloc0(sizeof(Asking));
@@ -488,7 +652,7 @@ htable_tablesize_ask(HtableConnection *connection, const HtableMapping *mapping,
 		asking->regions[i].start = htable_bytes_copy(regions[i].start);
 		asking->regions[i].end = htable_bytes_copy(regions[i].end);
 	}
-	return ask(asking, err);
+	return ask(asking, reltuples, err);
 }
 
 /* ---- from statistics ---- */
