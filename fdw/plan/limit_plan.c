@@ -140,6 +140,32 @@ htable_takes_whole(PlannerInfo *root)
 	return root->tuple_fraction <= 0 && root->limit_tuples < 0;
 }
 
+/* May a qual of the outer query, such as row_number() <= 10, end a window and with it the subquery? */
+static bool
+window_may_stop_early(PlannerInfo *root)
+{
+	const List *windows = root->parse->windowClause;
+
+	return list_length(windows) == 1 && linitial_node(WindowClause, windows)->partitionClause == NIL &&
+		root->parent_root != NULL && contain_var_clause((Node *) root->parent_root->parse->jointree);
+}
+
+bool
+htable_may_take_few_rows(PlannerInfo *root)
+{
+	/* PostgreSQL does not tell a CTE of an outer LIMIT, nor a subquery that is joined or sorted. */
+	for (; root != NULL; root = root->parent_root)
+	{
+		if (window_may_stop_early(root))
+			return true;
+		/* The outer query's LIMIT is not yet evaluated while its CTEs are planned. */
+		if (root->tuple_fraction <= HTABLE_SHORT_READ && (root->tuple_fraction > 0 ? !htable_takes_whole(root) :
+														  root->processed_tlist == NIL && root->parse->limitCount))
+			return true;
+	}
+	return false;
+}
+
 List *
 htable_push_limit(HtableClauseContext *cx)
 {

@@ -41,6 +41,13 @@
 /* Buckets of salted keys are merged only for who needs it. */
 #define MERGE_SURCHARGE		0.05
 
+/*
+ * Rows of a reverse scan that are charged.  Fewer save too little to risk a sort on a low estimate.  Far more would be
+ * sorted on disk, and keep a client waiting that only fetches the first.
+ */
+#define MIN_CHARGED_REVERSE_ROWS	250
+#define MAX_CHARGED_REVERSE_ROWS	1000000
+
 /* ---- paths ---- */
 
 /* Is the relation all of a subquery that may be an arm of UNION ALL? */
@@ -122,6 +129,25 @@ price_order(RelOptInfo *rel, double rows, Cost *startup, Cost *total)
 	*total += order_surcharge(rel, rows, *total) + seeks;
 }
 
+/*
+ * Returns the extra cost of reading backward.  There is none for a page, or for a table of unknown size, since a sort
+ * could lose without bound.
+ */
+static Cost
+reverse_surcharge(PlannerInfo *root, RelOptInfo *rel, List *pathkeys)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+	double		rows;
+
+	if (info->by_keys || (!info->analyzed && info->size == NULL) ||
+		(htable_may_take_few_rows(root) &&
+		 (root->query_pathkeys == NIL || linitial(root->query_pathkeys) == linitial(pathkeys))))
+		return 0;
+	rows = htable_cost_rows_read(root, rel, &info->restrictions);
+	return rows < MIN_CHARGED_REVERSE_ROWS ? 0 :
+		Min(rows, MAX_CHARGED_REVERSE_ROWS) * (HTABLE_REVERSE_STEP_ROWS - 1) * info->row.read;
+}
+
 static ForeignPath *
 make_scan_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reversed,
 			   Relids required_outer, ParamPathInfo *param_info)
@@ -159,6 +185,8 @@ add_shared_path(PlannerInfo *root, RelOptInfo *rel, List *pathkeys, bool reverse
 	htable_cost_shared_scan(root, rel, workers, &rows, &startup, &total);
 	if (pathkeys != NIL)
 		price_order(rel, rows, &startup, &total);
+	if (reversed)
+		total += reverse_surcharge(root, rel, pathkeys);
 	path = compat_create_foreignscan_path(root, rel, rows, startup, total, pathkeys, NULL);
 	path->fdw_private = list_make3(makeBoolean(reversed), NULL, NIL);
 	path->path.parallel_aware = true;
@@ -241,6 +269,8 @@ add_unparameterised_paths(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder or
 	if (order.reversed && !((HtableRelInfo *) rel->fdw_private)->mapping->options->can->reverse)
 		return;
 	path = make_scan_path(root, rel, order.pathkeys, order.reversed, rel->lateral_relids, NULL);
+	if (order.reversed)
+		path->path.total_cost += reverse_surcharge(root, rel, order.pathkeys);
 	if (order.signed_parts != NIL)
 		htable_seek_for_order(root, path, order.signed_parts);
 	add_path(rel, (Path *) path);

@@ -540,6 +540,9 @@ extern void htable_price_pages(PlannerInfo *root, RelOptInfo *final);
 /* Returns whether the query is expected to fetch all rows, unlike one with a cursor or a LIMIT. */
 extern bool htable_takes_whole(PlannerInfo *root);
 
+/* May the query, or one around it, stop after a few rows, or after an unknown number as a cursor does? */
+extern bool htable_may_take_few_rows(PlannerInfo *root);
+
 /* ---- plan.c: paths, the plan's private list ---- */
 
 extern void htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid);

@@ -13,14 +13,13 @@
 #include "optimizer/optimizer.h"
 #include "utils/selfuncs.h"
 
-/*
- * Number of groups of a DISTINCT scan that are costed as a few rows instead of as RPCs.  They take a few dozen
- * milliseconds at most.  Groups grow after ANALYZE while their number stays, and a seek spares the region servers the
- * whole group.
- */
+/* Number of groups of a DISTINCT scan whose seeks are costed as rows, without a network's delay. */
 #define MAX_DISTINCT_SEEKS_AT_LOW_COST		DEFAULT_NUM_DISTINCT
-/* Cost, in rows read, of seeking to one of the first MAX_DISTINCT_SEEKS_AT_LOW_COST groups of a DISTINCT scan. */
+/* Cost, in rows read, of seeking to one of these groups, apart from the RPCs. */
 #define GROUP_SEEK_COST_IN_ROWS	4
+
+/* Seeks that are always worth trying.  They take some milliseconds, and groups may be far larger than estimated. */
+#define TRIAL_SEEKS		24
 
 /* A DISTINCT scan that seeks from group to group may make this multiple of the expected number of reads. */
 #define MAX_ACTUAL_TO_ESTIMATED_READS			2
@@ -167,24 +166,39 @@ rpc_cost_of_one_seek(const Path *path)
 	return options->can->call_cost * Max(options->salt_buckets, 1);
 }
 
+/* Without current statistics, the scan finds out by itself whether groups are large enough for seeking. */
+static bool
+groups_are_guessed(const RelOptInfo *rel)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+
+	return !info->analyzed || rel->tuples > info->analyzed_rows;
+}
+
 /* Returns the cost of seeking to all groups but the first, each of which takes `reads` reads. */
 static Cost
 cost_of_seeking_all_groups(const Path *path, double groups, int reads)
 {
 	const HtableRelInfo *info = path->parent->fdw_private;
 	double		cheap = info->mapping->options->can->seeks_slowly ? 0 : Min(groups - 1, MAX_DISTINCT_SEEKS_AT_LOW_COST);
+	double		seeks = cheap * Max(info->mapping->options->salt_buckets, 1);
+	double		rows = seeks * GROUP_SEEK_COST_IN_ROWS;
 
-	return cheap * GROUP_SEEK_COST_IN_ROWS * Max(info->mapping->options->salt_buckets,
-												 1) * (info->row.read + info->row.send) +
+	if (info->mapping->options->can->has_servers && !groups_are_guessed(path->parent))
+		rows += Max(seeks - TRIAL_SEEKS, 0) * reads * HTABLE_READ_COST_IN_ROWS;
+	return rows * (info->row.read + info->row.send) +
 		(groups - 1 - cheap) * reads * rpc_cost_of_one_seek(path);
 }
 
 /* Stores the seek parameters in the path's fdw_private, in the order of HtableSeekPlanItem. */
 static void
-store_seek_params_in_path(ForeignPath *path, List *signed_parts, int promised, int nparts, double budget)
+store_seek_params_in_path(ForeignPath *path, List *signed_parts, int promised, int nparts, double trial, double budget)
 {
-	lthird(path->fdw_private) = list_make4(signed_parts, makeInteger(promised), makeInteger(nparts),
-										   makeInteger((int) Min(budget, PG_INT32_MAX)));
+	List	   *items = list_make5(signed_parts, makeInteger(promised), makeInteger(nparts),
+								   makeBoolean(path->path.pathkeys != NIL),
+								   makeInteger((int) Min(trial, PG_INT32_MAX)));
+
+	lthird(path->fdw_private) = lappend(items, makeInteger((int) Min(budget, PG_INT32_MAX)));
 }
 
 void
@@ -199,7 +213,7 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 	/* With several key prefixes, probing for them may read each row a second time. */
 	if (estimate_distinct_key_prefixes(root, path->path.parent, llast_int(signed_parts)) > 1)
 		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
-	store_seek_params_in_path(path, signed_parts, list_length(signed_parts), 0, 0);
+	store_seek_params_in_path(path, signed_parts, list_length(signed_parts), 0, -1, 0);
 }
 
 void
@@ -212,10 +226,13 @@ htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, L
 	Cost		startup = rpc_cost_of_one_seek(&path->path) + (info->restrictions.skip != NULL ?
 															   info->restrictions.skip->cost : 0);
 	Cost		all_rows = path->path.total_cost - startup;
+	double		affordable = SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / rpc_cost_of_one_seek(&path->path);
+	double		trial = Max(affordable, TRIAL_SEEKS / reads / Max(info->mapping->options->salt_buckets, 1));
 
 	store_seek_params_in_path(path, list_union_int(promised, within), list_length(promised), nparts,
+							  groups_are_guessed(rel) && info->mapping->options->can->has_servers ? trial : -1,
 							  Max(MAX_ACTUAL_TO_ESTIMATED_READS * groups * reads + EXTRA_READS_ALLOWED_FOR_DISTINCT,
-								  SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / rpc_cost_of_one_seek(&path->path)));
+								  affordable));
 	path->path.startup_cost = startup;
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads) +
 		all_rows * Min(groups / path->path.rows, 1);

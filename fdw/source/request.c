@@ -281,7 +281,7 @@ htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, boo
 	read->scan_concurrency = options->scan_concurrency;
 	read->whole = request->takes_all || request->max_rows > 0 || htable_plan_flag(desc, HTABLE_PRIVATE_WHOLE);
 	read->any_order = htable_plan_flag(desc, HTABLE_PRIVATE_ANY_ORDER);
-	read->reversed = htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED);
+	read->reversed = htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED) && !request->is_forward;
 	read->filter_ranges = htable_enable_range_filter && options->can->filters;
 	read->limit = (uint64) (request->limit > 0 ? request->limit : request->max_rows);
 	choose_columns_to_read(desc, request);

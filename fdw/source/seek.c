@@ -23,11 +23,8 @@
 /* Maximum number of rows that are read ahead and sorted in memory to find a key prefix; work_mem limits them, too. */
 #define MAX_READ_AHEAD_ROWS	1000
 
-/*
- * Number of rows whose transfer takes as long as opening one more read. Each read also fetches one extra row for each
- * uncommitted change.
- */
-#define EXTRA_READ_COST_IN_ROWS	100
+/* Groups are too small for seeking if the rows that cost as much as one seek belong to this many. */
+#define MIN_SMALL_GROUPS	3
 
 /* An interval of keys that is still to be read, as far as the request's ranges cover it. */
 typedef struct UnreadKeyInterval
@@ -53,6 +50,7 @@ typedef struct SeekStage
 	int			nsigned_parts;			/* Number of signed key parts that the stage returns in value order. */
 	int			group_parts;	/* Leading key parts that form a DISTINCT group; 0 if groups are no longer skipped. */
 	int64		reads_left_to_skip;			/* Reads that remain before the stage gives up skipping DISTINCT groups. */
+	int64		trial_seeks_left;	/* Seeks that remain before the size of groups is tested; negative afterwards. */
 
 	/* Two contexts, swapped before each read; [0] has the key intervals and the current read. */
 	MemoryContext contexts[2];
@@ -120,7 +118,7 @@ open_input_for_ranges(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
 	HtableRequest request = seek->request;
 	List	   *later = NIL;
 
-	for (int i = 0; i < seek->npieces - 1; i++)
+	for (int i = 0; i < seek->npieces - (request.is_forward ? 0 : 1); i++)
 		later = lappend(later, seek->pieces[i].keys);
 	request.later = htable_ranges_intersect(request.ranges, htable_ranges_union(later));
 	request.ranges = ranges;
@@ -256,12 +254,47 @@ split_top_interval_by_sign(SeekStage *seek, HtableRangeSet *ranges)
 
 /* ---- DISTINCT ---- */
 
+/* Returns false if the next key interval is one half of a single group. */
+static bool
+may_span_groups(const SeekStage *seek)
+{
+	int			level = top_key_interval(seek)->level;
+
+	return level == 0 || list_nth_int(seek->signed_parts, level - 1) < seek->group_parts;
+}
+
+/* Tests the size of the first groups in the ranges. */
+static bool
+groups_are_small(SeekStage *seek, HtableRangeSet *ranges)
+{
+	const HtableMapping *mapping = seek->source.desc->mapping;
+	int64		left = HTABLE_READ_COST_IN_ROWS * Max(mapping->options->salt_buckets, 1);
+	bool		is_open = open_input_for_ranges(seek, ranges, left);
+	const HtableRangeSet *group = NULL;
+	HtableSourceRow row = {0};
+	int			ngroups = 0;
+
+	while (is_open && left-- > 0 && ngroups < MIN_SMALL_GROUPS && htable_source_next(seek->source.input, &row))
+	{
+		HtableBytes key = htable_salt_skip(mapping, row.cells->key);
+
+		if (group != NULL && htable_ranges_contain(group, key))
+			continue;
+		group = htable_pushdown_head(mapping, htable_bytes_copy(key), seek->group_parts);
+		ngroups++;
+	}
+	htable_source_each(seek->source.input, close, HTABLE_CLOSE_RUN);
+	return ngroups == MIN_SMALL_GROUPS;
+}
+
 static void
 stop_skipping_distinct_groups(SeekStage *seek)
 {
+	const List *planned = htable_plan_item(seek->source.desc, HTABLE_PRIVATE_SEEK);
+
 	seek->group_parts = 0;
-	seek->nsigned_parts = intVal(list_nth(htable_plan_item(seek->source.desc, HTABLE_PRIVATE_SEEK),
-										  HTABLE_SEEK_PROMISED));
+	seek->nsigned_parts = intVal(list_nth(planned, HTABLE_SEEK_PROMISED));
+	seek->request.is_forward = seek->reversed && !boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED));
 }
 
 /*
@@ -308,7 +341,9 @@ open_next_key_interval(SeekStage *seek)
 		CHECK_FOR_INTERRUPTS();
 		swap_read_memory_contexts(seek);
 		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top_key_interval(seek)->keys));
-		if (ranges->nranges > 0 && seek->group_parts > 0 && seek->reads_left_to_skip-- <= 0)
+		if (ranges->nranges > 0 && seek->group_parts > 0 &&
+			(seek->reads_left_to_skip-- <= 0 ||
+			 (may_span_groups(seek) && seek->trial_seeks_left-- == 0 && groups_are_small(seek, ranges))))
 			stop_skipping_distinct_groups(seek);
 		if (ranges->nranges > 0 && top_key_interval(seek)->level < seek->nsigned_parts)
 		{
@@ -342,8 +377,10 @@ seek_stage_open(HtableSource *source, HtableRequest *request)
 	seek->nsigned_parts = list_length(seek->signed_parts);
 	seek->group_parts = htable_plan_distinct_parts(desc);
 	seek->reads_left_to_skip = intVal(list_nth(planned, HTABLE_SEEK_BUDGET));
+	seek->trial_seeks_left = intVal(list_nth(planned, HTABLE_SEEK_TRIAL));
+	/* Each read also fetches one extra row for each uncommitted change. */
 	if (desc->pending != NULL)
-		seek->reads_left_to_skip /= 1 + htable_count_changed_rows(desc->pending) / EXTRA_READ_COST_IN_ROWS;
+		seek->reads_left_to_skip /= 1 + htable_count_changed_rows(desc->pending) / HTABLE_READ_COST_IN_ROWS;
 	for (int i = 0; i < 2; i++)
 		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan",
 												  ALLOCSET_DEFAULT_SIZES);

@@ -31,6 +31,15 @@
  */
 #define HTABLE_MIN_KEYS_TO_OMIT_FAMILIES	8
 
+/* Number of rows whose transfer takes as long as opening one more read. */
+#define HTABLE_READ_COST_IN_ROWS	100
+
+/*
+ * Rows that a region server reads forward in the time of one step backward, for which it searches an HFile's block from
+ * the start (StoreFileScanner.seekToPreviousRow).
+ */
+#define HTABLE_REVERSE_STEP_ROWS	15
+
 /* Maximum number of scans of an asynchronous Append that run concurrently. */
 #define HTABLE_ASYNC_SCANS	8
 
@@ -117,6 +126,8 @@ typedef enum HtableSeekPlanItem
 	HTABLE_SEEK_SIGNED,			/* IntList of the signed key parts that are read in the order of their values. */
 	HTABLE_SEEK_PROMISED,		/* Integer: the number of signed key parts that the plan's sort order relies on. */
 	HTABLE_SEEK_DISTINCT,		/* Integer: the number of leading key parts that form a DISTINCT group, or 0. */
+	HTABLE_SEEK_IS_ORDERED,		/* Boolean: the plan relies on the direction of the scan. */
+	HTABLE_SEEK_TRIAL,			/* Integer: the number of seeks after which the size of groups is tested, or -1. */
 	HTABLE_SEEK_BUDGET			/* Integer: the number of reads after which skipping of DISTINCT groups stops. */
 } HtableSeekPlanItem;
 
@@ -205,6 +216,8 @@ typedef struct HtableRequest
 	struct HtableIndexBatch *batch; /* If not NULL, the rows of these index entries are enough for now. */
 	int64		max_rows;		/* If not 0, the caller gives up when HBase has sent this many rows or index entries. */
 	bool		has_too_many;	/* Output: `entries` exceed work_mem or max_rows, so no read was opened. */
+	rc_bytes	last_entry;		/* Output: the index entry that has reached max_rows, without salt; else empty. */
+	bool		is_forward;		/* Read forward, even if the plan's scan is reversed. */
 	bool		gave_up;		/* The skip scan that computed `ranges` gave up while it searched the whole table. */
 	bool		takes_all;		/* All rows will be fetched, regardless of the plan's expectation. */
 

@@ -24,6 +24,8 @@ $db->do(qq{CREATE FOREIGN TABLE flushed (k text OPTIONS (column ':key') COLLATE 
 	b int OPTIONS (column 'b:n')) SERVER large_responses OPTIONS (table_name '$table', insert_mode 'upsert')});
 $db->do("INSERT INTO flushed SELECT 'k' || lpad(i::text, 5, '0'), i, i FROM generate_series(1, $ROWS) i");
 $t->htool("flush\t$table");
+# The planner would rather read so many rows forward.
+$db->do('SET enable_sort = off');
 
 # Runs the query again and again during flushes of a family, and returns its different results or errors.
 sub results_during_flushes
