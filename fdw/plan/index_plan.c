@@ -32,6 +32,9 @@
 /* No scan gives up an index for the table before it has read this many entries. */
 #define MIN_ENTRIES_TO_GIVE_UP			500
 
+/* The first slice of a table has this multiple of the rows that are expected to fill a page. */
+#define SLICE_MARGIN					2
+
 static bool
 clause_narrows_key_ranges(const HtableClause *clause)
 {
@@ -296,27 +299,52 @@ describe_index_in_plan(const HtableIndexUse *use, const HtableMapping *table, Li
 
 /* Returns HTABLE_INDEX_MAX_ENTRIES.  A scan of the table must be allowed, and its size must be more than a guess. */
 static double
-entries_worth_reading(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use, bool is_page)
+entries_worth_reading(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use, bool is_unsliced_page)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	double		most = MAX_SHARE_FETCHED_BY_KEY * rel->tuples;
 
 	if (info->size == NULL || info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW)
 		return 0;
+	if (use->order.sorted_parts > 0)
+		most = MAX_SHARE_FETCHED_BY_KEY * htable_cost_rows_read(root, rel, &info->restrictions);
 	/* If n rows match, a scan meets one in tuples / n rows.  From here on it fills the page with fewer than n. */
-	if (is_page)
+	if (is_unsliced_page)
 		most = Min(most, sqrt(entries_for_limit(root, rel, use) * rel->tuples));
 	return Max(most, MIN_ENTRIES_TO_GIVE_UP);
 }
 
+bool
+htable_index_bounds_page(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use)
+{
+	const HtableRelInfo *info = rel->fdw_private;
+
+	return htable_is_all_of_query(root, rel) && info->mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW &&
+		use->entries <= MAX_SHARE_FETCHED_BY_KEY * htable_cost_rows_read(root, rel, &info->restrictions);
+}
+
+/* Returns HTABLE_INDEX_SLICE_ROWS and HTABLE_INDEX_SLICE_IS_FIRST. */
+static List *
+describe_first_slice(HtableClauseContext *cx, const HtableIndexUse *use, bool has_slices)
+{
+	double		if_all_match = has_slices ? SLICE_MARGIN * entries_for_limit(cx->root, cx->rel, use) : 0;
+	double		if_spread = if_all_match * Max(cx->rel->tuples / use->entries, 1);
+	bool		is_first = has_slices && if_spread < use->entries;
+
+	return list_make2(makeInteger((int) Min(is_first ? if_spread : if_all_match, PG_INT32_MAX)), makeBoolean(is_first));
+}
+
 List *
-htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_page)
+htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_page, bool is_ordered)
 {
 	List	   *rinfos = use->classified->rinfos;
 	List	   *wanted = clauses_an_index_could_serve(htable_clauses_classify(cx->root, cx->rel, rinfos));
 	List	   *planned = describe_index_in_plan(use, cx->mapping, &cx->exprs);
 	double		expected = use->order.sorted_parts > 0 ? 0 : HTABLE_INDEX_LIMIT_GROWTH * use->entries;
-	double		most = entries_worth_reading(cx->root, cx->rel, use, is_page);
+	/* Slices follow the order of unsalted keys. */
+	bool		has_slices = is_page && cx->mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW &&
+		(is_ordered || cx->mapping->options->salt_buckets <= 1);
+	double		most = entries_worth_reading(cx->root, cx->rel, use, is_page && !has_slices);
 	List	   *alternatives = NIL;
 	ListCell   *lc;
 
@@ -327,9 +355,9 @@ htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_pa
 		if (index_serves_clauses(cx->rel, other, list_difference_ptr(wanted, use->rinfos)))
 			alternatives = lappend(alternatives, describe_index_in_plan(other, cx->mapping, &cx->exprs));
 	}
-	return list_concat(planned, list_make3(makeInteger((int) Min(expected, PG_INT32_MAX)),
-										   makeInteger(most == 0 ? 0 : (int) Min(Max(most, expected), PG_INT32_MAX)),
-										   alternatives));
+	planned = lappend(planned, makeInteger((int) Min(expected, PG_INT32_MAX)));
+	planned = lappend(planned, makeInteger(most == 0 ? 0 : (int) Min(Max(most, expected), PG_INT32_MAX)));
+	return lappend(list_concat(planned, describe_first_slice(cx, use, has_slices)), alternatives);
 }
 
 List *

@@ -224,15 +224,17 @@ add_index_path_for_join(PlannerInfo *root, RelOptInfo *rel, Relids outer)
 
 /*
  * Offers the scans by an index that need no outer relation.  Where two would do, the one that limits the loss of a
- * wrong estimate replaces the other, whatever their costs.
+ * wrong estimate replaces the other, whatever their costs.  Returns true if one so replaces the table's scan in the
+ * query's order, whose cost assumes that the matches are spread evenly.
  */
-static void
+static bool
 add_index_paths(PlannerInfo *root, RelOptInfo *rel)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	double		entries;
 	HtableIndexUse *sorted = htable_index_choose_for_order(root, rel, &entries);
 	HtableIndexUse *use = htable_index_choose(root, rel, NIL);
+	bool		replaces_scan = false;
 	HtableScanOrder order;
 	ForeignPath *path;
 
@@ -246,7 +248,7 @@ add_index_paths(PlannerInfo *root, RelOptInfo *rel)
 		add_path(rel, first_rows);
 	}
 	if (use == NULL || (sorted != NULL && sorted->entries <= use->entries))
-		return;
+		return false;
 	path = make_index_path(root, rel, use, use->entries, NULL);
 	order = htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false);
 	/* The rows are fetched in key order anyway.  With that order promised, a fallback to the table ends at the LIMIT. */
@@ -257,8 +259,10 @@ add_index_paths(PlannerInfo *root, RelOptInfo *rel)
 		linitial(path->fdw_private) = makeBoolean(order.reversed);
 		if (order.signed_parts != NIL)
 			htable_seek_for_order(root, path, order.signed_parts);
+		replaces_scan = htable_index_bounds_page(root, rel, use);
 	}
 	add_path(rel, (Path *) path);
+	return replaces_scan;
 }
 
 static void
@@ -411,10 +415,10 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 {
 	HtableRelInfo *info = rel->fdw_private;
 	HtableScanOrder order = {0};
+	bool		pages_by_index;
 
 	add_unparameterised_paths(root, rel, order);
-	if (info->indexes != NIL)
-		add_index_paths(root, rel);
+	pages_by_index = info->indexes != NIL && add_index_paths(root, rel);
 	add_parameterised_paths(root, rel);
 	/* A Merge Append would run the scans of such partitions beside each other. */
 	if (IS_OTHER_REL(rel) && info->has_changing_hash)
@@ -423,7 +427,7 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	if (order.pathkeys != NIL)
 		add_unparameterised_paths(root, rel, order);
 	order = htable_order_find(root, rel, root->query_pathkeys, info->restrictions.single, false);
-	if (order.pathkeys != NIL)
+	if (order.pathkeys != NIL && !pages_by_index)
 		add_unparameterised_paths(root, rel, order);
 	add_distinct_path(root, rel, order);
 	/* Probes pay only for a page.  For all rows, an incremental sort is faster. */
@@ -693,7 +697,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 		bool		in_batches = htable_enable_index_batches && (stops_early || index->order.sorted_parts > 0) &&
 			path->path.pathkeys == NIL && target == NIL;
 
-		items[HTABLE_PRIVATE_INDEX] = htable_index_plan(&cx, index, stops_early && !in_batches);
+		items[HTABLE_PRIVATE_INDEX] = htable_index_plan(&cx, index, stops_early && !in_batches,
+														path->path.pathkeys != NIL);
 		items[HTABLE_PRIVATE_INDEX_BATCHES] = in_batches ? htable_index_plan_batches(&cx, &index->order) : NIL;
 	}
 	/* Without a join or an index, a larger table would get much the same plan. */

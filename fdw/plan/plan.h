@@ -336,9 +336,12 @@ extern HtableIndexUse *htable_index_rematch(PlannerInfo *root, RelOptInfo *rel, 
 
 /*
  * Returns the plan item HTABLE_PRIVATE_INDEX, and appends the right operands of the index's conditions to cx->exprs.
- * `is_page` says that a table scan would end at the query's LIMIT.
+ * `is_page` says that a table scan would end at the query's LIMIT, and `is_ordered` that it has pathkeys.
  */
-extern List *htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_page);
+extern List *htable_index_plan(HtableClauseContext *cx, const HtableIndexUse *use, bool is_page, bool is_ordered);
+
+/* Does the index list so few rows that a scan for a page in key order should be able to turn to it? */
+extern bool htable_index_bounds_page(PlannerInfo *root, RelOptInfo *rel, const HtableIndexUse *use);
 
 /* Returns the plan item HTABLE_PRIVATE_INDEX_BATCHES.  It appends LIMIT and OFFSET to cx->exprs if it needs them. */
 extern List *htable_index_plan_batches(HtableClauseContext *cx, const HtableIndexOrder *order);

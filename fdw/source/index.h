@@ -47,6 +47,8 @@ typedef enum HtableIndexPlanItem
 	/* The members of HTABLE_INDEX_ALTERNATIVES lack the following items. */
 	HTABLE_INDEX_EXPECTED_ENTRIES,	/* Integer: the number of entries up to which the planner's choice stands. */
 	HTABLE_INDEX_MAX_ENTRIES,	/* Integer: the number of entries beyond which a table scan is cheaper; 0 if unknown. */
+	HTABLE_INDEX_SLICE_ROWS,	/* Integer: for a page, the rows of the first slice of the table; otherwise 0. */
+	HTABLE_INDEX_SLICE_IS_FIRST,	/* Boolean: that slice is read before the index. */
 	HTABLE_INDEX_ALTERNATIVES	/* List of Lists like this one: the other indexes that the quals narrow. */
 } HtableIndexPlanItem;
 

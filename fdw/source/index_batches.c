@@ -20,6 +20,9 @@
 /* Entries that the first batch has beyond the wanted rows, to show where the last row's ties end. */
 #define SPARE_ENTRIES			2
 
+/* Beyond a short read, reverse batches get this fraction of the entries, since each step backward costs many rows. */
+#define REVERSE_BUDGET_DIVISOR	8
+
 typedef struct IndexBatchStage
 {
 	HtableSource source;
@@ -85,6 +88,9 @@ open_next_batch(IndexBatchStage *stage)
 	MemoryContext caller = MemoryContextSwitchTo(stage->batch_context);
 	int64		max_entries = htable_index_max_entries(stage->source.desc);
 
+	if (batch->reversed && batch->is_partial && batch->limit > HTABLE_SHORT_READ &&
+		intVal(list_nth(htable_plan_item(stage->source.desc, HTABLE_PRIVATE_INDEX), HTABLE_INDEX_MAX_ENTRIES)) > 0)
+		max_entries /= REVERSE_BUDGET_DIVISOR;
 	MemoryContextReset(stage->batch_context);
 	qsort(stage->returned, stage->nreturned, sizeof(rc_bytes), htable_bytes_order);
 	stage->nsorted = stage->nreturned;

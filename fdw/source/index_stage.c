@@ -8,6 +8,9 @@
  * The planner often has to guess how many entries an index lists.  If there are far more, the stage tries the other
  * indexes and the table's own key ranges, each up to a limit that grows until one of them ends within it.
  *
+ * A page of rows is filled at once by the table if matches are frequent, but only by the index if they are rare or
+ * late.  So after each attempt at the index, the stage returns the matches in a slice of the table of a similar size.
+ *
  * A row that changes meanwhile may move its entry from the unread part of the ranges to the part that has been read.
  * A raw scan still finds the deleted entry, unless a major compaction has removed it.  Phoenix's mark for unverified
  * entries is ignored, since after a failed write the only right entry has it.
@@ -39,6 +42,11 @@ typedef struct IndexStage
 	/* State of the current execution of the scan, which ends with a rescan. */
 	HtableFetch fetch;
 	bool		input_is_open;
+	MemoryContext run_context;
+	int64		limit;			/* Maximum number of entries in the next read of the index; 0 for all. */
+	int64		slice_rows;		/* Size of the next slice of the table; 0 if the scan reads no slices. */
+	HtableRequest rest;			/* Request for the keys after the current slice; no `ranges` if there is no slice. */
+	uint64		nreturned;		/* Rows returned since the input was opened. */
 } IndexStage;
 
 /* One read of an index, and the row keys that it has found. */
@@ -60,6 +68,7 @@ typedef struct IndexSearch
 
 static const char too_many_keys[] = "The row keys exceed work_mem.";
 static const char too_many_entries[] = "The index lists too many rows.";
+static const char slice_comes_first[] = "The first rows of the table have enough matches.";
 
 static void *
 index_plan_item(const HtableScanDesc *desc, HtableIndexPlanItem item)
@@ -153,7 +162,7 @@ open_key_scanner(IndexStage *stage, const HtableRequest *request, const HtableMa
 	read.nranges = ranges->nranges;
 	read.time_to = PG_INT64_MAX;
 	read.max_versions = 1;
-	read.cache_blocks = read.whole = read.small_rows = true;
+	read.cache_blocks = read.whole = read.small_rows = read.references = true;
 	read.filter_ranges = request->read.filter_ranges;
 	read.scan_window = request->read.scan_window;
 	read.scan_concurrency = request->read.scan_concurrency;
@@ -348,26 +357,62 @@ find_smaller_index(IndexStage *stage, const HtableRequest *request, IndexSearch 
 	return false;
 }
 
+/* Returns the unsalted key of row number read.limit in the request's own key ranges; empty if they have fewer rows. */
+static rc_bytes
+find_nth_key(IndexStage *stage, const HtableRequest *request, rc_read read)
+{
+	const HtableMapping *mapping = stage->source.desc->mapping;
+	rc_bytes	key = {NULL, 0};
+	const rc_row *row;
+
+	open_key_scanner(stage, request, mapping, request->ranges, read);
+	for (uint64 n = 1; (row = htable_fetch_next(&stage->fetch)) != NULL; n++)
+	{
+		if (n == read.limit)
+			key = htable_bytes_copy(htable_salt_skip(mapping, row->key));
+	}
+	htable_fetch_close(&stage->fetch, false);
+	return key;
+}
+
 /* Do the request's own key ranges have fewer than `limit` rows? */
 static bool
 key_ranges_are_smaller(IndexStage *stage, const HtableRequest *request, int64 limit)
 {
-	int64		nrows = 0;
+	return !htable_pushdown_is_all(request->ranges, stage->source.desc->mapping) &&
+		find_nth_key(stage, request, (rc_read) {.any_order = true,.limit = limit}).len == 0;
+}
 
-	if (htable_pushdown_is_all(request->ranges, stage->source.desc->mapping))
-		return false;
-	open_key_scanner(stage, request, stage->source.desc->mapping, request->ranges,
-					 (rc_read) {.any_order = true,.limit = limit});
-	while (htable_fetch_next(&stage->fetch) != NULL)
-		nrows++;
-	htable_fetch_close(&stage->fetch, false);
-	return nrows < limit;
+/* Narrows the read to the next slice of the table, and keeps the other keys in stage->rest. */
+static void
+restrict_read_to_slice(IndexStage *stage, HtableRequest *request)
+{
+	bool		reversed = request->read.reversed;
+	rc_bytes	last = find_nth_key(stage, request, (rc_read) {.reversed = reversed,.limit = stage->slice_rows});
+
+	if (last.len == 0)
+		return;
+	stage->rest = *request;
+	stage->rest.ranges = htable_ranges_keys(htable_ranges_intersect(request->ranges,
+											htable_ranges_compare(reversed ? HTABLE_LT : HTABLE_GT, last)));
+	request->ranges = htable_ranges_intersect(request->ranges,
+											  htable_ranges_compare(reversed ? HTABLE_GE : HTABLE_LE, last));
+	for (int i = 0; i < 2; i++)
+	{
+		HtableRequest *part = i == 0 ? request : &stage->rest;
+		const HtableRangeSet *keys = htable_request_row_keys(stage->source.desc, part);
+
+		part->read.ranges = htable_fetch_ranges(keys);
+		part->read.nranges = keys->nranges;
+	}
 }
 
 /* Returns the limit on the entries of the first read of the planned index; 0 for none. */
 static int64
-first_entry_limit(const HtableScanDesc *desc, const HtableRequest *request)
+first_entry_limit(const HtableScanDesc *desc, const HtableRequest *request, int64 slice_rows)
 {
+	if (slice_rows > 0)
+		return Max(intVal(index_plan_item(desc, HTABLE_INDEX_EXPECTED_ENTRIES)), slice_rows + HTABLE_READ_COST_IN_ROWS);
 	if (request->batch != NULL || request->entries != NULL)
 		return request->batch != NULL ? request->batch->limit : request->max_rows;
 	if (index_plan_item(desc, HTABLE_INDEX_ALTERNATIVES) == NULL &&
@@ -378,11 +423,11 @@ first_entry_limit(const HtableScanDesc *desc, const HtableRequest *request)
 
 /* Fills *search with the row keys to read, and returns NULL; or returns why the table must be scanned instead. */
 static const char *
-find_row_keys(IndexStage *stage, const HtableRequest *request, IndexSearch *search)
+find_row_keys(IndexStage *stage, const HtableRequest *request, bool slice_is_first, IndexSearch *search)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 	int64		most = intVal(index_plan_item(desc, HTABLE_INDEX_MAX_ENTRIES));
-	int64		limit = first_entry_limit(desc, request);
+	int64		limit = stage->limit;
 	const char *obstacle;
 
 	if (most == 0)
@@ -393,6 +438,15 @@ find_row_keys(IndexStage *stage, const HtableRequest *request, IndexSearch *sear
 		return stop_using_index(desc->index, "\"htable_fdw.enable_index\" is off.", false);
 	if (request->as_of.time_to != PG_INT64_MAX)
 		return stop_using_index(desc->index, "The table is read as of a moment.", false);
+	if (slice_is_first && desc->index != NULL && !desc->index->is_lost)
+		return slice_comes_first;
+	/* An index that only gives the order lists all rows. */
+	if (request->batch == NULL && index_plan_item(desc, HTABLE_INDEX_CONDS) == NULL &&
+		index_plan_item(desc, HTABLE_INDEX_ALTERNATIVES) == NULL &&
+		desc->mapping->options->full_scan == HTABLE_FULL_SCAN_ALLOW)
+		return too_many_entries;
+	if (stage->slice_rows > 0)
+		limit = Min(limit, most);
 	for (;; limit = Min(limit * HTABLE_INDEX_LIMIT_GROWTH, most))
 	{
 		*search = (IndexSearch) {htable_plan_item(desc, HTABLE_PRIVATE_INDEX), desc->index, request->batch, limit};
@@ -407,6 +461,11 @@ find_row_keys(IndexStage *stage, const HtableRequest *request, IndexSearch *sear
 		/* In the index of a queue, most entries may be deleted ones, which say nothing of the rows to fetch. */
 		if (limit >= most && 2 * search->ndeleted > limit)
 			most = limit * HTABLE_INDEX_LIMIT_GROWTH;
+		if (stage->slice_rows > 0 && limit < most && 2 * search->ndeleted <= limit)
+		{
+			stage->limit = limit * HTABLE_INDEX_LIMIT_GROWTH;
+			return slice_comes_first;
+		}
 		/* The table's keys are not worth counting if the next read of the index is the last in any case. */
 		if ((request->batch == NULL && limit >= most) ||
 			(limit >= MIN_ENTRIES_TO_TRY_ALTERNATIVES && limit * HTABLE_INDEX_LIMIT_GROWTH < most &&
@@ -460,17 +519,19 @@ restrict_read_to_keys(const HtableScanDesc *desc, HtableRequest *request, const 
  * transaction's uncommitted changes may add rows.
  */
 static bool
-index_stage_open(HtableSource *source, HtableRequest *request)
+open_input(IndexStage *stage, HtableRequest *request, bool slice_is_first)
 {
-	IndexStage *stage = (IndexStage *) source;
+	HtableSource *source = &stage->source;
 	IndexSearch search = {NULL};
-	const char *obstacle;
+	const char *obstacle = find_row_keys(stage, request, slice_is_first, &search);
+	HtableRequest slice;
 
-	if (stage->first_read_at == 0)
-		stage->first_read_at = htable_instant_now();
-	obstacle = find_row_keys(stage, request, &search);
+	stage->rest.ranges = NULL;
+	stage->nreturned = 0;
 	if (obstacle != NULL)
 	{
+		if (search.last_entry.len > 0)
+			request->last_entry = htable_bytes_copy(search.last_entry);
 		if (search.context != NULL)
 			MemoryContextDelete(search.context);
 		request->has_too_many = (obstacle == too_many_keys || obstacle == too_many_entries) && request->entries != NULL;
@@ -481,14 +542,68 @@ index_stage_open(HtableSource *source, HtableRequest *request)
 	}
 	else
 		restrict_read_to_keys(source->desc, request, &search);
+	if (obstacle == slice_comes_first)
+	{
+		/* The stages above keep the ranges of the whole request. */
+		slice = *request;
+		request = &slice;
+		restrict_read_to_slice(stage, request);
+	}
 	stage->input_is_open = request->read.nranges > 0 && htable_source_open(source->input, request);
+	return true;
+}
+
+static bool
+index_stage_open(HtableSource *source, HtableRequest *request)
+{
+	IndexStage *stage = (IndexStage *) source;
+
+	if (stage->first_read_at == 0)
+		stage->first_read_at = htable_instant_now();
+	stage->run_context = CurrentMemoryContext;
+	stage->slice_rows = request->entries != NULL || request->read.as_listed ? 0 :
+		intVal(index_plan_item(source->desc, HTABLE_INDEX_SLICE_ROWS));
+	stage->limit = first_entry_limit(source->desc, request, stage->slice_rows);
+	return open_input(stage, request,
+					  stage->slice_rows > 0 && boolVal(index_plan_item(source->desc, HTABLE_INDEX_SLICE_IS_FIRST)));
+}
+
+/* Continues after a slice that has not filled the page.  Returns false if nothing is left to read. */
+static bool
+open_rest(IndexStage *stage)
+{
+	HtableRequest rest = stage->rest;
+	MemoryContext caller;
+
+	if (rest.ranges == NULL || rest.ranges->nranges == 0 ||
+		(rest.read.limit > 0 && stage->nreturned >= rest.read.limit))
+		return false;
+	if (rest.read.limit > 0)
+		rest.read.limit -= stage->nreturned;
+	/* A slice is read twice: for its last key, and for its matches.  One without any speaks for the index. */
+	stage->slice_rows = Max(stage->slice_rows, stage->limit / (rest.read.reversed ? HTABLE_REVERSE_STEP_ROWS : 2));
+	if (stage->nreturned == 0)
+		stage->limit *= HTABLE_INDEX_LIMIT_GROWTH;
+	stage->not_used_reason = NULL;
+	htable_source_each(stage->source.input, close, HTABLE_CLOSE_RUN);
+	caller = MemoryContextSwitchTo(stage->run_context);
+	open_input(stage, &rest, false);
+	MemoryContextSwitchTo(caller);
 	return true;
 }
 
 static bool
 index_stage_next(HtableSource *source, HtableSourceRow *row)
 {
-	return ((IndexStage *) source)->input_is_open && htable_source_next(source->input, row);
+	IndexStage *stage = (IndexStage *) source;
+
+	while (!stage->input_is_open || !htable_source_next(source->input, row))
+	{
+		if (row->awaited != NULL || !open_rest(stage))
+			return false;
+	}
+	stage->nreturned++;
+	return true;
 }
 
 static void
