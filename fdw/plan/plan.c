@@ -682,7 +682,10 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_MAP_KEYS] = uses;
 	items[HTABLE_PRIVATE_MAP_MEMBERS] = htable_map_members(info->mapping);
 	items[HTABLE_PRIVATE_WHOLE] = makeBoolean(whole && !stops_early);
-	items[HTABLE_PRIVATE_ANY_ORDER] = makeBoolean(whole && htable_enable_any_order && path->path.pathkeys == NIL);
+	/* A lookup for EXISTS resumes after its last key. */
+	items[HTABLE_PRIVATE_ANY_ORDER] =
+		makeBoolean(whole && htable_enable_any_order && path->path.pathkeys == NIL &&
+					!(stops_early && lookup != NULL && lookup->early_stop == HTABLE_STOP_AT_MATCH));
 	items[HTABLE_PRIVATE_MERGED] = makeBoolean(info->mapping->options->salt_buckets > 1 && (path->path.pathkeys != NIL || is_distinct));
 	items[HTABLE_PRIVATE_TARGET] = target;
 	items[HTABLE_PRIVATE_POINTS] = makeBoolean(division.points);

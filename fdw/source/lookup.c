@@ -10,7 +10,7 @@
  *
  * If the rows exceed the memory limit of a hash table, the batch is retried with fewer outer rows.  The matches of a
  * single outer row are not cached, but read on demand.  So are those of large groups if the join may stop early, as for
- * EXISTS or LIMIT.
+ * EXISTS or LIMIT.  For EXISTS, the batch then goes on without the large group.
  */
 #include "lookup.h"
 #include "index.h"
@@ -29,6 +29,12 @@
 
 /* The same limit for the first batch of a join below a LIMIT, which may need only the first outer row. */
 #define MAX_BATCHED_MATCHES_FOR_LIMIT	30
+
+/* Number of successive reads that yield only a large group, after which the other outer rows are looked up alone. */
+#define MAX_FRUITLESS_READS		5
+
+/* A read after a large group may return this multiple of the rows that preceded the group. */
+#define RESUMED_READ_GROWTH		4
 
 /* A cached inner row, with the values of the decoded columns. */
 typedef struct CachedInnerRow
@@ -58,7 +64,8 @@ typedef struct LookupJoinStage
 	int			from;
 	int			to;
 	int			max_outer_rows;	/* Maximum number of outer rows for one read. */
-	HtableRangeSet **ranges;	/* Key ranges of each outer row, starting at `from`. */
+	HtableRangeSet **ranges;	/* Key ranges of each outer row, starting at `from`; NULL if it is left out. */
+	HtableRangeSet *skipped;	/* Keys in these ranges whose rows are not cached, or NULL. */
 
 	MemoryContext context;		/* Memory of the cached rows and ranges. */
 	MemoryContext row_context;	/* Memory for the row that is being read. */
@@ -70,6 +77,7 @@ typedef struct LookupJoinStage
 	const HtableRangeSet *current;	/* Key ranges of the outer row; NULL if its matches are not cached. */
 	int			range;
 	int			next;			/* Index of the next match in `rows`; -1 if it has yet to be searched. */
+	MemoryContext run_context;	/* Memory for reading its skipped keys; that of the current execution. */
 } LookupJoinStage;
 
 static void
@@ -246,34 +254,34 @@ compute_row_match_key(const HtableScanDesc *desc, const HtableRequest *request, 
 		 htable_ranges_contain(request->entries, *key));
 }
 
-/*
- * Reads and caches the matches of n outer rows, from the current one on.  Returns false if they exceed the memory
- * limit, or are far more than the join may need.
- */
 static bool
-cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
+key_is_above_range(rc_bytes key, const HtableRange *range)
+{
+	int			cmp = range->has_upper ? htable_bytes_compare(key, range->upper) : -1;
+
+	return cmp > 0 || (cmp == 0 && !range->upper_inclusive);
+}
+
+/* How a read for many outer rows has ended. */
+typedef struct BatchRead
+{
+	bool		fits;			/* The memory was enough. */
+	bool		is_cut_short;	/* The read may have been ended by max_rows. */
+	rc_bytes	last;			/* If so, the last key or index entry from HBase; empty if it is unknown. */
+} BatchRead;
+
+/* Adds the rows of a request to the cache. */
+static BatchRead
+read_into_cache(LookupJoinStage *lookup, HtableRequest request)
 {
 	HtableScanDesc *desc = lookup->source.desc;
-	HtableRequest request = {.values = htable_request_evaluate_operands(desc)};
 	HtableSourceRow row = {0};
 	bool		fits = true;
 	bool		more;
 	uint64		rows_before = desc->counters.stats.rows;
+	int			first = lookup->nrows;
+	int			stored_end = first;
 
-	/* A LIMIT that a whole batch has not satisfied is large enough for further batches. */
-	if (lookup->early_stop == HTABLE_STOP_AT_LIMIT && lookup->outer_batch->batch == 1)
-		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_LIMIT * n;
-	else if (lookup->early_stop == HTABLE_STOP_AT_MATCH)
-		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_EXISTS * n;
-	MemoryContextReset(lookup->context);
-	lookup->rows = NULL;
-	lookup->nrows = lookup->max_rows = 0;
-	lookup->batch = lookup->outer_batch->batch;
-	lookup->from = lookup->outer_batch->current;
-	lookup->to = lookup->from + n;
-	request.ranges = key_ranges_of_outer_batch(lookup, &request.values, false, &request.gave_up);
-	if (desc->index != NULL)
-		request.entries = key_ranges_of_outer_batch(lookup, &request.values, true, NULL);
 	more = htable_source_open(lookup->source.input, &request);
 	/* The entries of an index have been read by now, and count only if they have reached the limit themselves. */
 	if (!request.has_too_many)
@@ -288,6 +296,8 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 		{
 			MemoryContextSwitchTo(lookup->context);
 			cache_inner_row(lookup, key, desc->node->ss.ss_ScanTupleSlot);
+			if (!row.recheck)
+				stored_end = lookup->nrows;
 		}
 		MemoryContextSwitchTo(caller);
 		MemoryContextReset(lookup->row_context);
@@ -295,9 +305,128 @@ cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
 	}
 	htable_source_each(lookup->source.input, close, HTABLE_CLOSE_RUN);
 	/* HBase's rows are counted, since the limit applies to them rather than to the rows that the decoder returns. */
-	if (request.max_rows > 0 && desc->counters.stats.rows - rows_before >= (uint64) request.max_rows)
+	if (request.max_rows == 0 || desc->counters.stats.rows - rows_before < (uint64) request.max_rows)
+		return (BatchRead) {fits && !request.has_too_many};
+	/* Uncommitted rows go on beyond the last row from HBase. */
+	lookup->nrows = stored_end;
+	return (BatchRead) {fits, true, stored_end > first ? lookup->rows[stored_end - 1].key : request.last_entry};
+}
+
+/*
+ * Makes a read in key order continue behind the group in which it was cut short, whose other keys are skipped.  Its
+ * rows begin at lookup->rows[first].  Returns the number of those that precede the group.
+ */
+static int
+resume_behind_group(LookupJoinStage *lookup, HtableRequest *request, rc_bytes last, int first)
+{
+	const HtableRangeSet *unread = htable_ranges_intersect(request->ranges, htable_ranges_compare(HTABLE_GT, last));
+	const HtableRangeSet *group = htable_ranges_all();
+	const HtableRange *range;
+	int			end = lookup->nrows;
+
+	for (int i = 0; i < lookup->to - lookup->from; i++)
+	{
+		if (htable_ranges_contain(lookup->ranges[i], last))
+			group = htable_ranges_intersect(group, lookup->ranges[i]);
+	}
+	while (end > first && htable_ranges_contain(group, lookup->rows[end - 1].key))
+		end--;
+	for (range = group->ranges; key_is_above_range(last, range);)
+		range++;
+	group = &(HtableRangeSet) {1, unconstify(HtableRange *, range)};
+	lookup->skipped = htable_ranges_union(list_make2(lookup->skipped, htable_ranges_intersect(unread, group)));
+	request->ranges = !range->has_upper ? htable_ranges_none() :
+		htable_ranges_keys(htable_ranges_intersect(unread, htable_ranges_compare(range->upper_inclusive ? HTABLE_GT :
+																				 HTABLE_GE, range->upper)));
+	return end - first;
+}
+
+/* Completes a read in key order that was cut short.  Returns false if the rows exceed the memory limit. */
+static bool
+read_behind_large_groups(LookupJoinStage *lookup, HtableRequest request, BatchRead read)
+{
+	MemoryContext caller;
+
+	lookup->skipped = htable_ranges_none();
+	for (int first = 0, fruitless = 0; read.is_cut_short && read.last.len > 0;)
+	{
+		int			small_rows = resume_behind_group(lookup, &request, read.last, first);
+
+		fruitless = small_rows > 0 ? 0 : fruitless + 1;
+		if (!read.fits || request.ranges->nranges == 0 || fruitless == MAX_FRUITLESS_READS)
+			break;
+		request.max_rows = HTABLE_READ_COST_IN_ROWS + (first > 0 ? (int64) RESUMED_READ_GROWTH * small_rows : 0);
+		first = lookup->nrows;
+		read = read_into_cache(lookup, request);
+	}
+	if (read.is_cut_short)
+		lookup->skipped = htable_ranges_union(list_make2(lookup->skipped, request.ranges));
+	caller = MemoryContextSwitchTo(lookup->context);
+	lookup->skipped = copy_range_set(lookup->skipped);
+	MemoryContextSwitchTo(caller);
+	return read.fits;
+}
+
+/* Repeats an unordered read without the outer rows at which it was cut short.  The attempts share one more max_rows. */
+static BatchRead
+read_without_large_groups(LookupJoinStage *lookup, HtableRequest request, BatchRead read)
+{
+	request.max_rows /= MAX_FRUITLESS_READS;
+	for (int n = 0; n < MAX_FRUITLESS_READS && read.fits && read.last.len > 0; n++)
+	{
+		List	   *sets = list_make1(htable_ranges_none());
+
+		for (int i = 0; i < lookup->to - lookup->from; i++)
+		{
+			if (lookup->ranges[i] != NULL && !htable_ranges_contain(lookup->ranges[i], read.last))
+				sets = lappend(sets, lookup->ranges[i]);
+			else
+				lookup->ranges[i] = NULL;
+		}
+		/* A few outer rows are looked up alone as quickly. */
+		if (list_length(sets) <= 2 * MAX_FRUITLESS_READS)
+			break;
+		*(request.entries != NULL ? &request.entries : &request.ranges) = htable_ranges_union(sets);
+		lookup->nrows = 0;
+		read = read_into_cache(lookup, request);
+	}
+	return read;
+}
+
+/*
+ * Reads and caches the matches of n outer rows, from the current one on.  Returns false if they exceed the memory
+ * limit, or are far more than the join may need.
+ */
+static bool
+cache_matches_of_outer_rows(LookupJoinStage *lookup, int n)
+{
+	HtableScanDesc *desc = lookup->source.desc;
+	HtableRequest request = {.values = htable_request_evaluate_operands(desc)};
+	BatchRead	read;
+
+	/* A LIMIT that a whole batch has not satisfied is large enough for further batches. */
+	if (lookup->early_stop == HTABLE_STOP_AT_LIMIT && lookup->outer_batch->batch == 1)
+		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_LIMIT * n;
+	else if (lookup->early_stop == HTABLE_STOP_AT_MATCH)
+		request.max_rows = (int64) MAX_BATCHED_MATCHES_FOR_EXISTS * n;
+	MemoryContextReset(lookup->context);
+	lookup->rows = NULL;
+	lookup->skipped = NULL;
+	lookup->nrows = lookup->max_rows = 0;
+	lookup->batch = lookup->outer_batch->batch;
+	lookup->from = lookup->outer_batch->current;
+	lookup->to = lookup->from + n;
+	request.ranges = key_ranges_of_outer_batch(lookup, &request.values, false, &request.gave_up);
+	if (desc->index != NULL)
+		request.entries = key_ranges_of_outer_batch(lookup, &request.values, true, NULL);
+	read = read_into_cache(lookup, request);
+	if (read.is_cut_short && lookup->early_stop == HTABLE_STOP_AT_MATCH)
+		read = desc->index == NULL && desc->mapping->options->salt_buckets <= 1 ?
+			(BatchRead) {read_behind_large_groups(lookup, request, read)} :
+			read_without_large_groups(lookup, request, read);
+	if (read.is_cut_short && (read.fits || lookup->early_stop == HTABLE_STOP_AT_LIMIT))
 		lookup->given_up_batch = lookup->batch;
-	if (!fits || request.has_too_many || lookup->given_up_batch == lookup->batch)
+	if (!read.fits || read.is_cut_short)
 	{
 		lookup->to = lookup->from;
 		return false;
@@ -348,17 +477,10 @@ lookup_stage_open(HtableSource *source, HtableRequest *request)
 
 	lookup->current = ensure_matches_are_cached(lookup) ?
 		lookup->ranges[lookup->outer_batch->current - lookup->from] : NULL;
+	lookup->run_context = CurrentMemoryContext;
 	lookup->range = 0;
 	lookup->next = -1;
 	return lookup->current != NULL || htable_source_open(source->input, request);
-}
-
-static bool
-key_is_above_range(rc_bytes key, const HtableRange *range)
-{
-	int			cmp = range->has_upper ? htable_bytes_compare(key, range->upper) : -1;
-
-	return cmp > 0 || (cmp == 0 && !range->upper_inclusive);
 }
 
 static int
@@ -381,6 +503,22 @@ store_row_in_slot(const LookupJoinStage *lookup, const CachedInnerRow *row, Tupl
 	slot->tts_tid = row->tid;
 }
 
+/* Opens the input for the current outer row's keys that the batch has skipped.  Returns false if there are none. */
+static bool
+open_skipped_keys(LookupJoinStage *lookup)
+{
+	MemoryContext caller = MemoryContextSwitchTo(lookup->run_context);
+	HtableRequest request = {.ranges = htable_ranges_keys(htable_ranges_intersect(lookup->current, lookup->skipped))};
+
+	if (request.ranges->nranges > 0 && htable_source_open(lookup->source.input, &request))
+	{
+		lookup->current = NULL;
+		lookup->outer_batch->reads++;
+	}
+	MemoryContextSwitchTo(caller);
+	return lookup->current == NULL;
+}
+
 static bool
 lookup_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
@@ -401,7 +539,7 @@ lookup_stage_next_row(HtableSource *source, HtableSourceRow *row)
 			return true;
 		}
 	}
-	return false;
+	return lookup->skipped != NULL && open_skipped_keys(lookup) && htable_source_next(source->input, row);
 }
 
 const HtableSourceOps htable_lookup_stage = {
