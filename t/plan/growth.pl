@@ -100,6 +100,61 @@ like(plan_of("(ANALYZE, VERBOSE) $mixed"), qr/Lookup Join.*HBase RPCs: 1\s+HBase
 	'a local partition leaves the others their batched lookups');
 is($db->selectrow_array($mixed), 20, 'and adds its rows');
 
+$db->do($_) for sprintf($readings, 11, 2000, 1, 2), 'INSERT INTO device SELECT generate_series(13, 90)',
+	'DELETE FROM device WHERE id < 7', 'ANALYZE device, reading', 'BEGIN', 'SET LOCAL enable_hashjoin = off',
+	'SET LOCAL enable_mergejoin = off', q{ALTER TABLE reading OPTIONS (write_mode 'transaction')};
+my $exists = 'SELECT sum(id) FROM device WHERE EXISTS (SELECT FROM reading WHERE device = id AND at + id > %d)';
+cmp_ok((plan_of('(ANALYZE, VERBOSE) ' . sprintf $exists, 0) =~ /HBase RPCs: (\d+)/)[0], '<', 20,
+	'EXISTS resumes its batch behind large groups');
+$db->do('INSERT INTO reading VALUES (80, 5000, 0)');
+is($db->selectrow_array(sprintf $exists, 3008), 9 + 10 + 80, 'and finds matches at their ends, and uncommitted ones');
+$db->do('ROLLBACK');
+
+# ---- descending order ----
+
+my $descending = 'SELECT * FROM reading ORDER BY device DESC, at DESC';
+unlike(plan_of("(VERBOSE) $descending $_"), qr/reversed/, "many rows are read forward: $_")
+	for 'OFFSET 0', 'LIMIT 20000';
+like(plan_of("(VERBOSE) $_"), qr/reversed/, "a few are read backward: $_")
+	for "$descending LIMIT 1000", "DECLARE c CURSOR FOR $descending",
+	"WITH r AS MATERIALIZED ($descending) TABLE r LIMIT 5",
+	"SELECT * FROM ($descending) r ORDER BY device DESC LIMIT 5",
+	'SELECT * FROM (SELECT row_number() OVER (ORDER BY device DESC) AS n FROM reading) r WHERE n <= 5';
+
+# ---- what an estimate costs ----
+
+# Plans a query in a new session, and returns the RPCs that it takes.
+sub rpcs_of_first_plan
+{
+	my ($sql) = @_;
+	my $session = $t->connect;
+	$session->do("EXPLAIN $sql");
+	my $rpcs = $session->selectrow_array('SELECT coalesce(sum(rpcs), 0) FROM htable_get_connections()');
+	$session->disconnect;
+	return $rpcs;
+}
+
+create_table($_, 'id int NOT NULL, body text', 'id') for qw(state queue document);
+my $fill = q{INSERT INTO %s SELECT i, repeat('x', %d) FROM generate_series(1, %d) AS i};
+$db->do($_) for sprintf($fill, 'state', 2000, 100), 'ANALYZE state', (sprintf $fill, 'state', 2000, 100) x 20;
+is(estimate('TABLE state'), 100, 'overwritten rows are no growth');
+is(rpcs_of_first_plan('TABLE state'), 0, "a new session takes a small table's size from another");
+add_accounts($db, 60_001, 60_500);
+is(rpcs_of_first_plan('SELECT * FROM parted WHERE id BETWEEN 0 AND length(current_user)'), 0,
+	'it does not ask for a partition that will be pruned');
+
+$db->do($_) for sprintf($fill, 'queue', 4000, 1000), "SELECT htable_flush('hbase', '" . $t->table('queue') . "')",
+	'DELETE FROM queue WHERE id <= 950', 'SELECT htable_disconnect_all()';
+is(rpcs_of_first_plan('SELECT * FROM queue WHERE id > 950 ORDER BY id LIMIT 1'), 0, 'nor for a page before ANALYZE');
+sub examined { return ($t->htool("examined\t" . $t->table($_[0])))[0] }
+$before = examined('queue');
+is_near('SELECT * FROM queue WHERE id > 950', 50, 4, "a queue's deleted rows are not taken for its last ones");
+cmp_ok(examined('queue') - $before, '<', 100, 'and the estimate does not pass over them');
+$db->do(sprintf $fill, 'document', 100_000, 30);
+$before = examined('document');
+is_near('TABLE document', 30, 3, 'large rows are estimated');
+cmp_ok(examined('document') - $before, '<', 15, 'from a few');
+
 # ---- unused joins ----
 
 create_table('spelled', 'id int NOT NULL, name text', 'id', 'text');

@@ -2,6 +2,8 @@
 # a hundredfold since.
 #
 # A plan is good if HBase examines at most ten times the rows of the best plan that switches can force, plus 1500.
+# Its work, which also counts RPCs, steps backward and planning, may be four times the least, plus 2500 rows, in a warm
+# session and in a new one.
 # The three states are three schemas with foreign tables over the same HBase tables.
 use strict;
 use warnings;
@@ -11,10 +13,13 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
 use HTableTwins qw(outcome);
-use List::Util qw(min sum0);
+use List::Util qw(min sum0 uniq);
 use Test::More;
 
 my $ROWS = 20_000;
+my ($ROWS_PER_RPC, $ROWS_PER_STEP_BACK) = (100, 15);
+my %factor = (rows => 10, work => 4);
+my %allowance = (rows => 1500, work => 2500);
 my @states = qw(never_analyzed analyzed grown);
 
 my $t = HTableTest->begin('plan_quality');
@@ -24,7 +29,8 @@ my $db = $t->connect;
 
 my $at = q{timestamptz '2026-01-01 00:00+00' + i * interval '1 min'};
 my $tenant = 'CASE WHEN i % 4 = 0 THEN 7 ELSE i * 31 % 97 END';
-my $status = q{CASE WHEN i % 5 > 0 THEN 'open' WHEN i % 1000 = 0 THEN 'held' ELSE 'done' END};
+my $status = q{CASE WHEN i % 1000 = 0 THEN 'held' WHEN i > 19400 THEN 'new'}
+	. q{ WHEN i % 5 > 0 THEN 'open' ELSE 'done' END};
 my $customer = 'CASE WHEN i % 3 = 0 THEN 1 ELSE i / 10 END';
 my %tables = (
 	event => [ 'at, id', 'at timestamptz NOT NULL, id int NOT NULL, kind int', "$at, i, i % 7" ],
@@ -66,9 +72,15 @@ $db->do($_) for 'CREATE TABLE few AS SELECT i * 390 AS id, md5((i * 390)::text) 
 	"CREATE TABLE alert AS SELECT $at AS at, i AS id FROM generate_series(100, $ROWS, 400) AS i",
 	'ANALYZE few, tenant, alert';
 $db->disconnect;
-$db = $t->connect;
-$db->do($_) for "LOAD 'htable_fdw'", 'SET max_parallel_workers_per_gather = 0', q{SET timezone = 'UTC'},
-	'SET jit = off';
+
+sub new_session
+{
+	my $session = $t->connect;
+	$session->do(q{LOAD 'htable_fdw'; SET max_parallel_workers_per_gather = 0; SET timezone = 'UTC'; SET jit = off});
+	return $session;
+}
+
+$db = new_session();
 
 # ---- measuring ----
 
@@ -89,20 +101,45 @@ sub plan_of
 	return join "\n", @{ $db->selectcol_arrayref("EXPLAIN ($options) $sql") };
 }
 
-# Runs a query, and returns the rows that HBase has examined for it, and its result.
+sub rpcs_so_far { return scalar $_[0]->selectrow_array('SELECT coalesce(sum(rpcs), 0) FROM htable_get_connections()') }
+
+# Plans and runs a query.  Returns a hash with the rows that HBase has examined, the work, and the result.
 sub run
 {
-	my ($sql) = @_;
-	my $before = examined_so_far($sql);
-	my $result = outcome($db, $sql);
-	return (examined_so_far($sql) - $before, $result);
+	my ($session, $sql) = @_;
+	my ($rows, $rpcs) = (examined_so_far($sql), rpcs_so_far($session));
+	my $result = outcome($session, $sql);
+	return { rows => 'Inf', work => 'Inf', result => $result } if $result =~ /^SQLSTATE/;
+	($rows, $rpcs) = (examined_so_far($sql) - $rows, rpcs_so_far($session) - $rpcs);
+	my $plan = plan_of($sql, 'VERBOSE');
+	my $steps_back = $plan =~ /Direction: reversed/ && $plan !~ /Direction: forward|HBase Distinct|by index/;
+	return { rows => $rows, work => $rows * ($steps_back ? $ROWS_PER_STEP_BACK : 1) + $rpcs * $ROWS_PER_RPC,
+		result => $result };
 }
 
-# Returns the fewest rows that a forced plan examines, in any state.  A hopeless plan is canceled.
-sub best_forced
+sub is_trivial { my ($run) = @_; return !grep { $run->{$_} > $allowance{$_} } keys %allowance }
+
+# Runs a query in the warm session or in a new one.  Sizes expire once a minute, so one of two runs is free of that.
+# One run will do if it takes no more work than $enough.
+sub measure
+{
+	my ($sql, $state, $enough, $is_new) = @_;
+	my @runs;
+	while (@runs < 2 && !grep { $_->{work} <= $enough } @runs)
+	{
+		my $session = $is_new ? new_session() : $db;
+		$_->do("SET search_path = $state, public") for $db, $session;
+		push @runs, run($session, $sql);
+		$session->disconnect if $is_new;
+	}
+	return { %{ (sort { $a->{work} <=> $b->{work} } @runs)[0] }, state => $state };
+}
+
+# Runs each plan that switches can force in any state.  A hopeless plan is canceled.
+sub forced_runs
 {
 	my ($sql) = @_;
-	my %rows_of_plan;
+	my %run_of_plan;
 	for my $state (@states)
 	{
 		for my $settings (@forced)
@@ -110,34 +147,40 @@ sub best_forced
 			$db->do("BEGIN; SET LOCAL search_path = $state, public; $settings");
 			my $plan = plan_of($sql, 'COSTS OFF');
 			$db->do('SET LOCAL statement_timeout = 2000');
-			my ($rows, $result) = exists $rows_of_plan{$plan} ? () : run($sql);
-			$rows_of_plan{$plan} //= $result =~ /^SQLSTATE/ ? 'Inf' : $rows;
+			$run_of_plan{$plan} //= run($db, $sql);
 			$db->do('ROLLBACK');
 		}
 	}
-	return min(values %rows_of_plan);
+	return values %run_of_plan;
 }
 
-# Checks a query in all states.  Forced plans are run only if they could show that a plan is bad.
+# Checks a query in all states, and in one of them by turns in a new session.  Forced plans are run only if they could
+# show that a plan is bad.  $most_work is a further limit, for a query whose best plan no switch can force.
+my $turn = 0;
 sub gets_good_plans
 {
-	my ($sql) = @_;
-	my (%rows, %results);
-	for my $state (@states)
+	my ($sql, $most_work) = @_;
+	my @runs;
+	for my $state (@states, $states[ $turn++ % @states ])
 	{
-		$db->do("SET search_path = $state, public");
-		# Planning refreshes the table's size once a minute, so one of two runs is free of that.
-		($rows{$state}, my $result) = run($sql);
-		$rows{$state} = min($rows{$state}, (run($sql))[0]) if $rows{$state} > 1500;
-		$results{$result}++;
+		my $enough = $most_work // $allowance{rows} + (min(map { $_->{work} } @runs) // 0);
+		push @runs, measure($sql, $state, $enough, @runs == @states);
 	}
-	my $best = min(values %rows, (grep { $_ > 1500 } values %rows) ? best_forced($sql) : ());
-	my @bad = grep { $rows{$_} > 10 * $best + 1500 } @states;
-	ok(!@bad && keys %results == 1 && !grep({ /^SQLSTATE/ } keys %results), "$sql: @rows{@states}, best $best");
-	for my $state (@bad)
+	my @all = (@runs, !$most_work && grep({ !is_trivial($_) } @runs) ? forced_runs($sql) : ());
+	my %results = map { $_->{result} => 1 } @runs;
+	my @bad = grep { $most_work && $_->{work} > $most_work } @runs;
+	my $figures = '';
+	for my $unit (qw(rows work))
+	{
+		my $best = min(map { $_->{$unit} } @all);
+		push @bad, grep { $_->{$unit} > $factor{$unit} * $best + $allowance{$unit} } @runs;
+		$figures .= " $unit @{[ map { $_->{$unit} } @runs ]}, best $best;";
+	}
+	ok(!@bad && keys %results == 1 && !grep({ /^SQLSTATE/ } keys %results), "$sql:$figures");
+	for my $state (uniq map { $_->{state} } @bad)
 	{
 		$db->do("SET search_path = $state, public");
-		diag("$state:\n" . plan_of($sql, 'ANALYZE'));
+		diag("$state:\n" . plan_of($sql, 'ANALYZE, VERBOSE'));
 	}
 	return;
 }
@@ -210,6 +253,24 @@ gets_good_plans($_) for
 	'SELECT count(*) FROM few JOIN orders ON customer = few.id / 10',
 	'SELECT id FROM tenant AS t WHERE EXISTS (SELECT FROM orders WHERE customer = t.id)',
 	'SELECT o.* FROM tenant AS t, LATERAL (SELECT * FROM orders WHERE customer = t.id ORDER BY created DESC LIMIT 3) o';
+
+# descending order
+gets_good_plans($_, 3000) for
+	"SELECT * FROM event WHERE at < $early ORDER BY at DESC",
+	"SELECT * FROM event WHERE at < $early ORDER BY at DESC LIMIT 5000",
+	"SELECT sum(kind) OVER (ORDER BY at DESC) FROM event WHERE at < $early";
+
+# small groups, and a large one among them
+gets_good_plans('SELECT invoice, max(number) FROM line WHERE invoice < 150 GROUP BY invoice', 6000);
+my $absent = 'SELECT i FROM generate_series(1, 40) AS i WHERE NOT EXISTS';
+gets_good_plans("$absent (SELECT FROM orders WHERE customer = i)", 7000);
+
+# pages whose matches are frequent, or rare and late
+gets_good_plans(q{SELECT * FROM orders WHERE status = 'open' ORDER BY id LIMIT 20}, 1200);
+gets_good_plans($_, 4500) for
+	q{SELECT * FROM orders WHERE status = 'new' ORDER BY id LIMIT 5},
+	q{SELECT * FROM orders WHERE created BETWEEN '2026-01-13' AND '2026-01-13 12:00' ORDER BY id LIMIT 10},
+	'SELECT * FROM orders WHERE id BETWEEN 1001 AND 2000 ORDER BY created DESC LIMIT 1';
 
 $t->finish;
 done_testing();
