@@ -2,8 +2,8 @@
  * shared_size.c
  *		Shares the sizes of tables between sessions.
  *
- * One session asks HBase while the others wait, and they use its answer until it expires.  A table without statistics may
- * be in the middle of its first load.  If its estimate is also cheap, only that fact is shared, and each session asks.
+ * One session asks HBase while the others wait, and they use its answer until it expires.  A table without statistics
+ * may be amid its first load.  If its estimate is also cheap, only that fact is shared, and each session asks.
  *
  * A size is derived from rows that an HBase user was allowed to read.  So it is shared only with sessions of the same
  * user and login, unless the cluster has neither authentication nor permissions.
