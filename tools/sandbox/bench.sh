@@ -82,7 +82,7 @@ bench_release() {
     export HTABLE_RELEASE_1_3
 }
 
-# What a write costs depends on the WAL, and an uncached read on the file system, so these run on the cluster, with HDFS.
+# Writes depend on the WAL, and uncached reads on the file system, so these run on the cluster, with HDFS.
 bench_on_cluster() {
     with_lock cluster_up_locked
     eval "$(cluster_show_env)"
