@@ -747,3 +747,34 @@ htable_tablesize_below(const HtableTableSize *size, HtableBytes prefix)
 		add_landmark(below, range->upper, below->keys);
 	return below;
 }
+
+double
+htable_tablesize_key_distances(const HtableTableSize *size, const HtableMapping *mapping, const rc_read *read,
+							   float *distances)
+{
+	HtableTableSize widened = *size;
+	double		bytes = 0;
+	double		previous = 0;
+
+	/* The largest family decides, since each has its own blocks. */
+	for (size_t i = 0; i < read->ncolumns; i++)
+		bytes = Max(bytes, htable_tablesize_family_bytes(size, read->columns[i].family));
+	if (bytes == 0)
+		bytes = Max(size->bytes, 1);
+	/* Keys with bytes that the few sampled keys lack would all seem to be in one place. */
+	widened.space = memcpy(palloc(sizeof(HtableKeySpace)), size->space, sizeof(HtableKeySpace));
+	for (size_t i = 0; i < read->nranges; i++)
+		htable_keyspace_learn(widened.space, htable_salt_skip(mapping, read->ranges[i].start));
+	for (size_t i = 0; i < read->nranges; i++)
+	{
+		double		rows = size->nlandmarks == 0 ? size->keys * (double) (i + 1) / (double) read->nranges :
+			htable_rows_below(&widened, htable_salt_skip(mapping, read->ranges[i].start)) /
+			Max(mapping->options->salt_buckets, 1);
+
+		/* Any number of deleted rows may precede the first row, as in a queue. */
+		distances[i] = rows == 0 && size->keys > 0 ? INFINITY : (float) (Max(rows - previous, 0) * bytes);
+		previous = rows;
+	}
+	pfree(widened.space);
+	return bytes;
+}
