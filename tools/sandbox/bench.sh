@@ -15,7 +15,7 @@ bench_settings() {
     if [ -n "${HTABLE_SECURE:-}" ]; then HTABLE_PHOENIX=''; fi
     for argument in "$@"; do
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
-        case $argument in --no-phoenix | --commits | --instructions | --scale-out) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
+        case $argument in --no-phoenix | --commits | --instructions | --scale-out | --last-release) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
     # Indexes need Phoenix's WAL codec, which the other benchmarks shall not pay for.
     if [[ " $* " == *' --indexes '* ]]; then
@@ -53,14 +53,15 @@ bench_main() {
         ycsb_build
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
-    if [ "${1:-}" = --tpch ]; then bench_tpch "${@:2}"; fi
+    if [ "${1:-}" = --last-release ]; then bench_release 1.5; fi
+    case ${1:-} in --tpch | --last-release) bench_tpch "$@" ;; esac
     if [ "${1:-}" = --files ]; then bench_files "${@:2}"; fi
     if [ "${1:-}" = --storage ]; then
         HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage up
         eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
     fi
     if [ "${1:-}" = --commits ]; then
-        bench_release
+        bench_release 1.3
         exec "$ROOT/bench/commits" "${@:2}"
     fi
     case ${1:-} in --mirror | --snapshot | --storage | --bulk | --keys | --records | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
@@ -73,20 +74,19 @@ bench_scale_out() {
     PG_CONFIG=$(pgroot_config) PG_OS_USER=$(pg_os_user) exec "$ROOT/bench/scale-out" "$@"
 }
 
-# Builds release 1.3, with which some benchmarks compare.
+# Builds the release with which a benchmark compares.
 bench_release() {
     local OPTIMIZATION=-O2 commit
-    commit=$(release_commit 1.3)
+    commit=$(release_commit "$1")
     release_ensure "$commit"
-    HTABLE_RELEASE_1_3=$(release_dir "$commit")
-    export HTABLE_RELEASE_1_3
+    export "HTABLE_RELEASE_${1/./_}=$(release_dir "$commit")" HTABLE_BENCH_RELEASE="$1"
 }
 
 # Writes depend on the WAL, and uncached reads on the file system, so these run on the cluster, with HDFS.
 bench_on_cluster() {
     with_lock cluster_up_locked
     eval "$(cluster_show_env)"
-    if [ "$1" = --release-writes ]; then bench_release; fi
+    if [ "$1" = --release-writes ]; then bench_release 1.3; fi
     say "the servers stay up; ./sandbox down --all stops them"
     exec "$ROOT/bench/${1#--}" "${@:2}"
 }
@@ -103,7 +103,7 @@ bench_tpch() {
     local needs=$ROOT/bench/tpch-requirements.txt
     PACKAGES_ALSO=venv_packages_missing packages_ensure
     venv_ensure "$needs"
-    TPCH_GENERATOR=$(venv_dir "$needs")/bin/tpchgen-cli exec "$ROOT/bench/tpch" "$@"
+    TPCH_GENERATOR=$(venv_dir "$needs")/bin/tpchgen-cli exec "$ROOT/bench/${1#--}" "${@:2}"
 }
 
 bench_files() {
