@@ -835,4 +835,10 @@ compat_require_no_privileges(RangeTblEntry *entry)
 
 #include "compat_ddl.h"
 
+/*
+ * WCO_VIEW_CONFLICT_CHECK, which minor releases such as 15.20 have appended to WCOKind.  The server may be newer than
+ * its headers, and an older one has no check of this kind.
+ */
+#define COMPAT_WCO_VIEW_CONFLICT_CHECK	((WCOKind) (WCO_RLS_MERGE_DELETE_CHECK + 1))
+
 #endif							/* HTABLE_COMPAT_H */

@@ -264,9 +264,12 @@ htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTabl
 		econtext->ecxt_scantuple = conflict->existing;
 		econtext->ecxt_innertuple = proposed;
 		econtext->ecxt_outertuple = NULL;
-		/* Check policies before WHERE, which could leak information about a row that they hide. */
+		/* Check policies and views before WHERE, which could leak information about a row that they hide. */
 		if (relinfo->ri_WithCheckOptions != NIL)
+		{
 			ExecWithCheckOptions(WCO_RLS_CONFLICT_CHECK, relinfo, conflict->existing, modify->estate);
+			ExecWithCheckOptions(COMPAT_WCO_VIEW_CONFLICT_CHECK, relinfo, conflict->existing, modify->estate);
+		}
 		if (ExecQual(action->oc_WhereClause, econtext))
 		{
 			evaluate_merge_action_values(modify, proposed, false);

@@ -98,6 +98,10 @@ foreach my $options ("write_mode 'through'", "write_mode 'through', row_marker '
 my $listed = 'k = ANY (keys(1, 30, 1))';
 $db->do('CREATE VIEW checked AS SELECT k, a FROM far WHERE a IS DISTINCT FROM -1 WITH CHECK OPTION');
 is(outcome($db, "UPDATE checked SET a = -1 WHERE $listed"), 'SQLSTATE 44000', 'a check option is enforced');
+$db->do("CREATE VIEW hiding_$_ WITH (security_barrier) AS SELECT k, a FROM $_ WHERE body = 'none'") for qw(far near);
+my @hidden = map { outcome($db, "INSERT INTO hiding_$_ SELECT min(k) FROM near ON CONFLICT (k) DO UPDATE SET a = 1") }
+	qw(far near);
+is($hidden[0], $hidden[1], 'an upsert treats a row that its view hides as a local table does');
 $db->do($_) for 'UPDATE far SET a = 1, n = NULL', 'ALTER FOREIGN TABLE far ALTER a SET NOT NULL';
 is(outcome($db, "UPDATE far SET a = n WHERE $listed"), 'SQLSTATE 23502', 'NOT NULL is enforced');
 $db->do('ALTER FOREIGN TABLE far ADD CHECK (body IS NOT NULL), ADD CHECK (a < 3)');
