@@ -180,7 +180,7 @@ htable_endpoint_review(HtableConnection *connection, const char *table_name, con
 						htable_host_text(table_name)),
 				 errhint("Turn on HBase's setting hbase.security.exec.permission.checks, "
 						 "and grant the permission X only to readers.")));
-	if (strcmp(class, HTABLE_ROWS_CLASS) == 0 && htable_endpoint_is_missing(connection, table_name))
+	if (strcmp(class, HTABLE_ROWS_CLASS) == 0 && htable_endpoint_is_missing(connection, table_name, (rc_bytes) {0}))
 		ereport(WARNING,
 				(errmsg("the endpoint of HBase table \"%s\" cannot be called", htable_host_text(table_name)),
 				 errdetail("The region servers load no coprocessors of tables, "

@@ -79,8 +79,8 @@ commits_only_compared_column(const HtableApply *apply, const HtableRowChange *ro
 }
 
 /*
- * Returns a cell by which HBase's plain condition can test that the row exists, or NULL.  If the cell is empty or has
- * been deleted, the next attempt uses a filter.  So a cell other than the row marker is tried only where that filter
+ * Returns a cell by which HBase's plain condition can test that the row exists, or NULL.  If the cell has been
+ * deleted, the next attempt uses a filter.  So a cell other than the row marker is tried only where that filter
  * would read several declared families.
  */
 static const rc_cell *

@@ -14,6 +14,9 @@
 /* Minimum number of compared columns for a tree of filters, in which not every filter sees each cell of the row. */
 #define MIN_COLUMNS_TO_USE_FILTER_TREE	16
 
+/* A column that has a cell, even an empty one, differs from this value.  A column without a cell does not. */
+#define UNLIKELY_VALUE	"\377\376absent"
+
 /* Filters are allocated in the current memory context, and freed with it. */
 static const rc_host *const host = &htable_arena;
 
@@ -231,7 +234,8 @@ condition_for_existing_row(const rc_netrow *net, const HtableConditionInputs *fo
 
 	if (filters == NIL && n == 0 && net->nexists == 1 && form->witness != NULL)
 		return (rc_condition) {
-			.kind = RC_CONDITION_PRESENT,.family = form->witness->family,.qualifier = form->witness->qualifier
+			.kind = RC_CONDITION_COMPARE,.op = RC_NOT_EQUAL,.value = htable_text_bytes(UNLIKELY_VALUE),
+			.family = form->witness->family,.qualifier = form->witness->qualifier
 		};
 	if (filters == NIL && n == 0 && net->nexists == 1)
 		return condition_from_all_filters(lappend(add_family_filter(NIL, net->exists), rc_filter_first_key_only(host)));

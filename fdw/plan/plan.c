@@ -662,7 +662,8 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 		rule = rule_for_changed_rows(rel, target, deciding, &wanted);
 	read = columns_of_read_families(info->mapping, rule, wanted, division.points || index != NULL);
 	row_bytes = htable_columns_family_bytes(info, htable_used_families(info->mapping, read));
-	if ((changes || (target == NIL && lookup == NULL && seek == NIL)) && !division.points && index == NULL &&
+	/* A first read collects a batch of matches, which may be far more than a page needs. */
+	if ((changes || (target == NIL && lookup == NULL && seek == NIL && whole)) && !division.points && index == NULL &&
 		path->path.param_info == NULL && division.conds[HTABLE_TARGET_TIME] == NIL)
 		items[HTABLE_PRIVATE_PREFILTER] = htable_columns_prefilter(root, rel, division.local, deciding, read, changes);
 

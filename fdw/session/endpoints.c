@@ -12,6 +12,9 @@
 /* How long the presence or absence of an endpoint is cached. */
 #define ENDPOINT_CACHE_TTL_MS	60000
 
+/* Leading bytes of a row key that choose the region for a probe. */
+#define MAX_PROBE_KEY_BYTES		256
+
 struct HtableEndpoint
 {
 	bool		there;
@@ -94,17 +97,20 @@ probe_endpoint_by_noop_actions(HtableConnection *connection, const char *table_n
 
 /*
  * Passes two empty actions that must be applied atomically, so that the writer only tests for HBase's MultiRowMutation
- * endpoint, and writes nothing.
+ * endpoint, and writes nothing.  It asks the region of the row key `near`.
  */
 bool
-htable_endpoint_is_missing(HtableConnection *connection, const char *table_name)
+htable_endpoint_is_missing(HtableConnection *connection, const char *table_name, rc_bytes near)
 {
-	const uint8_t *zeros = (const uint8_t *) "\0";
+	uint8_t		key[MAX_PROBE_KEY_BYTES + 2] = {0};
+	size_t		len = Min(near.len, MAX_PROBE_KEY_BYTES);
 	const rc_action actions[] = {
-		{{zeros, 1},.joining = RC_JOIN_ATOMICALLY}, {{zeros, 2},.joining = RC_JOIN_ATOMICALLY}
+		{{key, len + 1},.joining = RC_JOIN_ATOMICALLY}, {{key, len + 2},.joining = RC_JOIN_ATOMICALLY}
 	};
 	rc_error	ignored;
 
+	if (len > 0)
+		memcpy(key, near.data, len);
 	return probe_endpoint_by_noop_actions(connection, table_name, actions, lengthof(actions),
 										  &ignored) == RC_ENDPOINT_ABSENT;
 }

@@ -314,7 +314,7 @@ typedef enum HtableEndpointKind
  * Probes the table's first region. Returns true only if the user certainly cannot call HBase's MultiRowMutationService
  * there.
  */
-extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name);
+extern bool htable_endpoint_is_missing(HtableConnection *connection, const char *table_name, rc_bytes near);
 
 /*
  * Probes a row's region, without changing the row.  Returns true and sets *why if it refuses a conditional Put or

@@ -95,6 +95,21 @@ narrow_read_to_key_search(KeysThenRowsStage *step, HtableRequest *request)
 	read->references = desc->mapping->options->can->has_servers;
 }
 
+/* May the table have the multi-row endpoint?  Asks the scan's first region, since others need not be online. */
+static bool
+commit_may_be_atomic(const HtableScanDesc *desc, const HtableRequest *request)
+{
+	rc_range	first;
+
+	if (request->feed == NULL)
+		first = request->read.ranges[0];
+	else if (request->feed->next(request->feed, &first))
+		request->feed->rewind(request->feed);
+	else
+		return true;
+	return !htable_endpoint_is_missing(desc->connection, desc->mapping->table_name, first.start);
+}
+
 static bool
 two_step_stage_open(HtableSource *source, HtableRequest *request)
 {
@@ -103,7 +118,7 @@ two_step_stage_open(HtableSource *source, HtableRequest *request)
 	rc_read    *whole = &step->whole.read;
 
 	if (step->decoder != NULL && desc->decoder->target == NULL && !step->knows_endpoint &&
-		!htable_endpoint_is_missing(desc->connection, desc->mapping->table_name))
+		commit_may_be_atomic(desc, request))
 		step->decoder = NULL;
 	step->knows_endpoint = true;
 	step->finds_keys_first = step->decoder != NULL || request->by_time;

@@ -332,7 +332,8 @@ suggest_endpoint(HtableConnection *connection, const HtableMapping *mapping)
 	rc_bytes	key = htable_bytes_view("", 1);
 	const char *table_name = htable_host_text(mapping->table_name);
 
-	if (mapping->options->write_mode != HTABLE_WRITE_THROUGH && mapping->options->updatable && htable_endpoint_is_missing(connection, mapping->table_name) &&
+	if (mapping->options->write_mode != HTABLE_WRITE_THROUGH && mapping->options->updatable &&
+		htable_endpoint_is_missing(connection, mapping->table_name, (rc_bytes) {0}) &&
 		htable_servers_can(connection, mapping->table_name, RC_CAN_BATCH_CONDITIONS, &key, 1)[0])
 		ereport(NOTICE,
 				(errmsg("COMMIT writes the rows of HBase table \"%s\" one by one", table_name),

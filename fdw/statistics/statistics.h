@@ -151,8 +151,9 @@ extern HtableTableSize *htable_tablesize_of_keys(HtableBytes *keys, int n, doubl
 /* Returns the fraction of the table's `total` rows whose keys are in the ranges, from 0 to 1. */
 extern double htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges, double total);
 
-/* Estimates the rows whose unsalted keys are below this one. */
-extern double htable_rows_below(const HtableTableSize *size, HtableBytes key);
+/* Does the work of htable_key_distances_hook for a known size. */
+extern double htable_tablesize_key_distances(const HtableTableSize *size, const HtableMapping *mapping,
+											 const rc_read *read, float *distances);
 
 /* ---- family_sizes.c ---- */
 
@@ -160,10 +161,6 @@ extern void htable_family_sizes_add(HtableFamilySizes *sizes, const rc_row *row)
 
 /* Returns the average size of a row in one column family; 0 if no sampled row has a cell there. */
 extern double htable_tablesize_family_bytes(const HtableTableSize *size, rc_bytes family);
-
-/* Does the work of htable_key_distances_hook for a known size. */
-extern double htable_tablesize_key_distances(const HtableTableSize *size, const HtableMapping *mapping,
-											 const rc_read *read, float *distances);
 
 /* ---- shared_size.c: sizes that sessions share ---- */
 

@@ -677,8 +677,9 @@ htable_tablesize_of_keys(HtableBytes *keys, int n, double rows)
 
 /* ---- using it ---- */
 
-double
-htable_rows_below(const HtableTableSize *size, HtableBytes key)
+/* Rows with keys below this one. */
+static double
+rows_below(const HtableTableSize *size, HtableBytes key)
 {
 	/* the first landmark above the key */
 	int			low = HTABLE_COUNT_BELOW(size->landmarks, size->nlandmarks, HtableLandmark, key, key, true);
@@ -712,8 +713,8 @@ htable_tablesize_part(const HtableTableSize *size, const HtableRangeSet *ranges,
 		if (htable_range_is_point(range))
 			some = 0;
 		else
-			some = (range->has_upper ? htable_rows_below(size, range->upper) : size->keys) -
-				htable_rows_below(size, range->lower);
+			some = (range->has_upper ? rows_below(size, range->upper) : size->keys) -
+				rows_below(size, range->lower);
 		/* a range that is asked for is likely to hold a row */
 		rows += Max(some, size->keys / total);
 	}
@@ -725,8 +726,8 @@ htable_tablesize_below(const HtableTableSize *size, HtableBytes prefix)
 {
 	HtableRange *range = &htable_ranges_prefix(prefix)->ranges[0];
 	HtableTableSize *below = palloc(sizeof(HtableTableSize));
-	double		first = htable_rows_below(size, range->lower);
-	double		last = range->has_upper ? htable_rows_below(size, range->upper) : size->keys;
+	double		first = rows_below(size, range->lower);
+	double		last = range->has_upper ? rows_below(size, range->upper) : size->keys;
 
 	*below = *size;
 	if (prefix.len == 0 || size->nlandmarks == 0)
@@ -768,7 +769,7 @@ htable_tablesize_key_distances(const HtableTableSize *size, const HtableMapping 
 	for (size_t i = 0; i < read->nranges; i++)
 	{
 		double		rows = size->nlandmarks == 0 ? size->keys * (double) (i + 1) / (double) read->nranges :
-			htable_rows_below(&widened, htable_salt_skip(mapping, read->ranges[i].start)) /
+			rows_below(&widened, htable_salt_skip(mapping, read->ranges[i].start)) /
 			Max(mapping->options->salt_buckets, 1);
 
 		/* Any number of deleted rows may precede the first row, as in a queue. */

@@ -100,6 +100,13 @@ $db->do('ALTER FOREIGN TABLE docs OPTIONS (DROP cache_blocks)');
 cmp_ok(blocks('docs', 'SELECT max(length(body)) FROM docs'), '<', 20, 'few rows of many bytes are not cached');
 cmp_ok(blocks('docs', 'SELECT max(length(body)) FROM docs WHERE k < key(40)'), '>', 30, 'a part of them is');
 
+unlike("@{ $db->selectcol_arrayref(q{EXPLAIN VERBOSE SELECT body FROM docs WHERE a = 's1' LIMIT 1}) }",
+	qr/Row Search/, 'a page does not wait for a batch of matches');
+$db->do($_) for 'BEGIN', map { "SET LOCAL $_ = 0" } qw(parallel_setup_cost min_parallel_table_scan_size);
+is($db->selectrow_array(q{SELECT sum(length(body)) FROM docs WHERE a = 's6'}), 140_000,
+	'parallel workers find the rows of large values');
+$db->do('COMMIT');
+
 $db->do("SELECT htable_set_endpoint('hbase', '$table{docs}', 'multirow')");
 SKIP:
 {
