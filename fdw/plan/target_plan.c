@@ -106,6 +106,20 @@ read_by_clauses(PlannerInfo *root, Index rti)
 	return offsets;
 }
 
+/* Columns that LATERAL subqueries read.  The planner makes such subqueries of correlated IN clauses. */
+static Bitmapset *
+read_laterally(PlannerInfo *root, Index top)
+{
+	Bitmapset  *offsets = NULL;
+
+	for (int i = 1; i < root->simple_rel_array_size; i++)
+	{
+		if (root->simple_rel_array[i] != NULL)
+			pull_varattnos((Node *) root->simple_rel_array[i]->lateral_vars, top, &offsets);
+	}
+	return offsets;
+}
+
 /* The columns of an expression of the relation, if it has one of those that are written. */
 static Bitmapset *
 read_along(Node *expr, Bitmapset *written, Oid relid, int natts, Bitmapset *attnos)
@@ -320,7 +334,7 @@ htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping)
 	Oid			top_relid;
 	Relation	rel;
 	Bitmapset  *compared;
-	Bitmapset  *whole = NULL;
+	Bitmapset  *whole;
 	Bitmapset  *written = NULL;
 	Bitmapset  *read = NULL;
 
@@ -335,11 +349,12 @@ htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping)
 	compared = htable_target_translate(htable_target_words(root, top), top_relid, mapping->relid, mapping->natts, NULL);
 	compared = htable_target_translate(read_by_clauses(root, rti), mapping->relid, mapping->relid,
 						 mapping->natts, compared);
+	whole = htable_target_translate(read_laterally(root, top), top_relid, mapping->relid, mapping->natts, NULL);
 	if (query->commandType == CMD_UPDATE)
 	{
 		written = with_generated(rel, named_columns(root, rel, top_relid));
-		whole = read_besides(rel, mapping, written);
-		if (query->withCheckOptions == NIL)
+		whole = bms_join(whole, read_besides(rel, mapping, written));
+		if (query->withCheckOptions == NIL && !root->hasLateralRTEs)
 			read = columns_of_used_families(mapping, bms_union(compared, whole), written);
 	}
 	else if (has_row_triggers(rel, CMD_DELETE))

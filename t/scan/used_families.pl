@@ -93,9 +93,11 @@ foreach my $options ("write_mode 'through'", "write_mode 'through', row_marker '
 	is(join("\n", @wrong), '', "random statements with $options");
 }
 
-# ---- constraints see the columns that they need ----
+# ---- subqueries and constraints see the columns that they need ----
 
 my $listed = 'k = ANY (keys(1, 30, 1))';
+my $correlated = 'UPDATE @t AS t SET a = 5 WHERE k IN (SELECT DISTINCT k FROM near WHERE body = t.body)';
+is(join('', differs("$correlated AND $listed")), '', 'a correlated subquery sees another family');
 $db->do('CREATE VIEW checked AS SELECT k, a FROM far WHERE a IS DISTINCT FROM -1 WITH CHECK OPTION');
 is(outcome($db, "UPDATE checked SET a = -1 WHERE $listed"), 'SQLSTATE 44000', 'a check option is enforced');
 $db->do("CREATE VIEW hiding_$_ WITH (security_barrier) AS SELECT k, a FROM $_ WHERE body = 'none'") for qw(far near);
