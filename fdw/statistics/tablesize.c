@@ -276,7 +276,7 @@ init_key_read(const Asking *asking, rc_read *read)
 {
 	init_read(asking, read);
 	read->max_versions = 1;
-	htable_columnset_families(read, asking->mapping);
+	htable_columnset_select_families(read, htable_declared_families(asking->mapping));
 	read->filter = htable_fetch_key_filter(asking->connection);
 }
 
@@ -553,9 +553,9 @@ count_small(Asking *asking, double least, double most, rc_error *err)
 
 	if (!htable_probe_range(asking->mapping, &all, &range))
 		return RC_OK;
-	asking->needs_all_cells = asking->deleted_rows > 0;
-	status = count_keys(asking, &range, most <= COUNTED_BYTES ? HTABLE_COUNTED_ROWS : countable_rows(asking),
-						&stats, err);
+	/* Large first rows may be exceptions, so the bytes that the count receives limit it instead of their number. */
+	asking->needs_all_cells = asking->deleted_rows > 0 || countable_rows(asking) < HTABLE_COUNTED_ROWS;
+	status = count_keys(asking, &range, HTABLE_COUNTED_ROWS, &stats, err);
 	if (status != RC_OK)
 		return status;
 	landmarks_of_keys(asking);
@@ -599,7 +599,7 @@ ask(Asking *asking, double reltuples, rc_error *err)
 	if (status != RC_OK)
 		return status;
 	sum_bytes(asking, &least, &most);
-	if (most > 4 * least && countable_rows(asking) > 0)
+	if (most > 4 * least)
 		return count_small(asking, least, most, err);
 	/* Overwritten cells fill regions, too.  Only a count tells whether a table of few rows has grown. */
 	if (reltuples > 0 && reltuples < countable_rows(asking) && most > grown * asking->size->bytes &&

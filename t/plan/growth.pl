@@ -154,6 +154,9 @@ $db->do(sprintf $fill, 'document', 100_000, 30);
 $before = examined('document');
 is_near('TABLE document', 30, 3, 'large rows are estimated');
 cmp_ok(examined('document') - $before, '<', 15, 'from a few');
+create_table('top_heavy', 'id int NOT NULL, body text', 'id');
+$db->do(sprintf $fill, 'top_heavy', @$_) for [ 10, 900 ], [ 70_000, 2 ];
+is(estimate('TABLE top_heavy'), 900, 'a small table is counted although its first rows are large');
 
 # ---- unused joins ----
 
