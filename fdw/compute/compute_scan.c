@@ -99,6 +99,7 @@ request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *co
 		wanted = (rc_column) {column->family, column->qualifier, false};
 		read.columns = &wanted;
 		read.ncolumns = 1;
+		read.references = false;
 		/* An aggregate of a column is pushed down only if there are no conditions on cells. */
 		read.filter = (rc_bytes) {NULL, 0};
 	}

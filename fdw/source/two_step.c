@@ -24,7 +24,7 @@
 #define MAX_ROW_BYTES_TO_SHARE_BLOCKS	(RC_BLOCK_BYTES / 8)
 
 /*
- * Number of whole rows that are fetched by key in the first batch. Later batches grow; the first is small, since a
+ * Number of whole rows that are fetched by key in the first batch. Later batches grow; the first is small if a
  * LIMIT may need no more.
  */
 #define FIRST_BATCH_ROW_KEYS	32
@@ -135,7 +135,7 @@ two_step_stage_open(HtableSource *source, HtableRequest *request)
 		intVal(htable_plan_item(desc, HTABLE_PRIVATE_ROW_BYTES)) <= MAX_ROW_BYTES_TO_SHARE_BLOCKS ?
 		RC_EXPECT_RECENT : RC_EXPECT_PRESENT;
 	step->row_source_is_open = false;
-	step->batch = FIRST_BATCH_ROW_KEYS;
+	step->batch = whole->whole && whole->limit == 0 ? MAX_ROW_KEYS_PER_BATCH : FIRST_BATCH_ROW_KEYS;
 	step->nfound = 0;
 	step->keys = palloc(sizeof(rc_range) * MAX_ROW_KEYS_PER_BATCH);
 	step->keys_context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw found keys", ALLOCSET_DEFAULT_SIZES);

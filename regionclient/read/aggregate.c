@@ -159,6 +159,8 @@ fill_scan_for_range(const rc_readspec *spec, const range_in_progress *s, Htable_
 	scan->time_range = spec->has_time_range ? (Htable__Wire__TimeRange *) &spec->time_range : NULL;
 	scan->has_max_versions = true;
 	scan->max_versions = spec->max_versions;
+	scan->n_attribute = spec->nattributes;
+	scan->attribute = (Htable__Wire__NameBytesPair **) spec->attributes;
 	scan->has_cache_blocks = true;
 	scan->cache_blocks = spec->cache_blocks;
 	scan->has_start_row = scan->has_stop_row = true;
