@@ -15,7 +15,7 @@
 /* A comparison in an OR counts as this number of comparisons, because HBase remembers a cell for each arm. */
 #define OR_ARM_COMPARISON_COST_FACTOR		4
 
-/* Cost for a region server to read a byte of its files, beyond the bytes that the cost of a row and its cells covers. */
+/* Cost for a region server to read a byte of its files, beyond the bytes that the cost of a row covers. */
 #define BYTE_READ_COST			0.0002
 #define BYTES_IN_ROW_READ_COST	1024
 
