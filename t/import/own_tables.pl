@@ -59,8 +59,9 @@ for my $case ([ 'moved', 'name text, t text' ], [ 'recipe', 'name text' ])
 	my $hint;
 	for my $types (qw(safe guess detect))
 	{
-		($hint) = import_table($name, "types '$types'") =~ /in encoding postgres.*?(ALTER FOREIGN TABLE [^;]*)/s;
-		ok($hint, "$name, types '$types': a notice names the encoding");
+		my $messages = import_table($name, "types '$types'");
+		($hint) = $messages =~ /in encoding postgres.*?(ALTER FOREIGN TABLE [^;]*)/s;
+		ok($hint, "$name, types '$types': a notice names the encoding") or diag($messages);
 		is(typed_columns($name), $typed, '... and only text gets a type');
 	}
 	$db->do($_) for $hint, $hint =~ s/ALTER id/ALTER c6/gr =~ s/integer/float8/r;
