@@ -1,69 +1,85 @@
-# Headlines.pm - the tables of ratios in the project's README, from the recorded results.
+# Headlines.pm - the table of elapsed times in the project's README, from the recorded results.
 package Bench::Headlines;
 use strict;
 use warnings;
 
-use List::Util qw(first pairs);
+use List::Util qw(first max min pairs);
 
 use Bench::Report;
 
-# Maps the name of each comparison in the results to its title in the README.
-my @SHOWN = (
-	'full scan' => 'full scan',
-	'point query, prepared' => 'one key, prepared',
-	'join of 5 000 rows by key' => 'join by key',
-	'GROUP BY city' => 'GROUP BY',
-	'COPY, upsert mode' => 'COPY of upserts in mode `through`, against plain Puts',
-	'COPY, insert mode' => 'COPY of inserts in mode `through`, against conditional Puts',
-	'COPY, recommended configuration' => 'COPY of inserts in mode `transaction`, against conditional Puts');
+# Maps the name of each comparison in latest.json to its title in the README.  ROWS is the size of the table.
+my @CACHED = (
+	'full scan' => 'cached: scan ROWS rows',
+	'point query, prepared' => 'cached: one key',
+	'COPY, upsert mode' => 'load ROWS upserts');
 
-# Maps the name of each line of writes.md to its title in the README.
-my @WRITES = (
-	'exclusive with the endpoint' => 'a transaction with the [safe recipe](docs/writing.md#a-safe-recipe), `exclusive`',
-	'transaction with the endpoint' => 'the same without `exclusive`',
-	'transaction' => 'the same without the `multirow` coprocessor endpoint either',
-	'Phoenix' => 'Apache Phoenix, which does not check for concurrent changes');
+# Maps the name of each line of cold.md to its title in the README.
+my @UNCACHED = (
+	'events: 500 scattered keys' => 'uncached: 500 scattered keys',
+	'days: 1250 recent rows' => 'uncached: recent rows by timestamp',
+	'events: DELETE 500, through' => 'uncached: DELETE 500 keys',
+	'events: UPDATE 500, transaction' => 'uncached transaction: UPDATE 500 scattered keys',
+	'events: UPDATE 500, exclusive' => 'the same, `exclusive`',
+	'wide: UPDATE 1, transaction' => 'uncached transaction: UPDATE one wide row');
 
-sub ratio
+use constant NOT_RUN => 'not run';
+
+sub median_ms
 {
-	my ($row, $side) = @_;
-	my $ratio = $side && $row->{ratio}{$side} or return q{};
-	return sprintf '%.1f', $ratio->{median};
+	my ($side) = @_;
+	return NOT_RUN if !$side;
+	my $ms = $side->{ms}{median};
+	return sprintf $ms < 10 ? '%.2f' : '%.0f', $ms;
 }
 
-sub line
+sub cached_row
 {
 	my ($report, $name, $title) = @_;
 	my $row = first { $_->{name} eq $name } Bench::Report::rows_of($report, 'near')
 		or die "the results lack \"$name\"\n";
-
-	# For inserts the Java client has only a four-thread result, so its one-thread column gets no ratio.
-	return [ $title,
-		map { ratio($row, $_) } $name =~ /insert|recommended/ ? (undef, 'java') : qw(java java4), 'phoenix' ];
+	my ($fdw, $java, $java4, $phoenix) = map { median_ms($row->{sides}{$_}) } qw(fdw java java4 phoenix);
+	$java .= " (four threads: $java4)" if $row->{sides}{java4};
+	return [ $title =~ s/ROWS/$report->{setting}{rows}/r, $fdw, $java, $phoenix ];
 }
 
-# Returns the table of large transactions from the text of writes.md.
-sub transactions
+# Returns the other cells of the first table row of $page whose first cell is $name.
+sub cells
 {
-	my ($page) = @_;
-	my @rows;
-	for my $shown (pairs @WRITES)
-	{
-		my ($name, $title) = @$shown;
-		my ($line) = $page =~ /^\| \Q$name\E (\|.*)/m or die "the results lack the writes \"$name\"\n";
-		my ($insert, $update, undef, $delete) = $line =~ /\| ([^|]*) /g;
-		push @rows, [ $title, $insert, $update, $delete ];
-	}
-	return Bench::Report::table([ '40 000 rows, in multiples of the time of plain Puts', qw(INSERT UPDATE DELETE) ],
-		@rows);
+	my ($page, $name) = @_;
+	my ($line) = $page =~ /^\| \Q$name\E (\|.*)/m or die "the results lack \"$name\"\n";
+	return $line =~ /\| ([^|]*) /g;
 }
 
-# Returns the README with updated figures from $report (latest.json, decoded) and $writes (the text of writes.md).
+sub uncached_row
+{
+	my ($cold, $name, $title) = @_;
+	my %cell;
+	@cell{ cells($cold, 'statement') } = cells($cold, $name);
+	my ($fdw, $java, $phoenix) = split m{ / }, $cell{'elapsed, ms'} // q{};
+	die "the results lack the times of \"$name\"\n" if !defined $java;
+	return [ $title, $fdw, $java, $phoenix // NOT_RUN ];
+}
+
+# Returns a sentence rather than rows, because writes.md records ratios and has no Java client.
+sub large_transactions
+{
+	my ($writes) = @_;
+	my ($safe, $exclusive) = map { min(@$_) . ' to ' . max(@$_) }
+		map { [ cells($writes, "$_ with the endpoint") ] } qw(transaction exclusive);
+	return "With the safe recipe, large transactions take $safe times as long as plain Puts,"
+		. " which do not check for conflicts ($exclusive with `exclusive`).\n";
+}
+
+# Returns the README with the figures of $report (latest.json, decoded), and of the texts of cold.md and writes.md.
 sub readme
 {
-	my ($readme, $report, $writes) = @_;
-	my $figures = Bench::Report::table([ 'one session', 'Java, one thread', 'Java, four threads', 'Apache Phoenix' ],
-		map { line($report, @$_) } pairs @SHOWN) . transactions($writes);
+	my ($readme, $report, $cold, $writes) = @_;
+	my $hardware = "$report->{setting}{cores} cores ($report->{setting}{processor})";
+	die "the results were not all measured on $hardware\n" if grep { !/ \Q$hardware\E/ } $cold, $writes;
+	my $figures = "Clients and servers shared $hardware; uncached means outside HBase's block cache.\n\n"
+		. Bench::Report::table([ 'milliseconds', 'htable_fdw', 'Java, one thread', 'Phoenix' ],
+			(map { cached_row($report, @$_) } pairs @CACHED), (map { uncached_row($cold, @$_) } pairs @UNCACHED))
+		. large_transactions($writes);
 	$readme =~ s{^<!-- bench/publish -->\n\K.*?(?=^<!-- end -->$)}{$figures}ms
 		or die "the README has no place for the figures\n";
 	return $readme;

@@ -40,6 +40,8 @@ sub versions
 	return %version;
 }
 
+sub print_page { print map { "$_\n" } @_ }
+
 # A file of results, which is printed, too.
 sub write_page
 {
@@ -48,7 +50,7 @@ sub write_page
 	open my $file, '>', $path or die "$path: $!\n";
 	print $file map { "$_\n" } @lines;
 	close $file or die "$path: $!\n";
-	print map { "$_\n" } @lines;
+	print_page(@lines);
 }
 
 sub milliseconds { return sprintf($_[0] < 10 ? '%.3f' : $_[0] < 100 ? '%.1f' : '%.0f', $_[0]) }
