@@ -8,6 +8,7 @@ use FindBin;
 use IO::Uncompress::Unzip qw($UnzipError);
 use JSON::PP;
 use Test::More;
+use Time::Piece;
 
 my $root = abs_path("$FindBin::RealBin/../..");
 plan(skip_all => 'not a checkout') if !-e "$root/.git";
@@ -96,5 +97,14 @@ is(decode_json(text_of("$root/META.json"))->{version}, $full, 'META.json of the 
 like(text_of("$root/debian/changelog"), qr/\A\S+ \(\Q$version\E-\d/, 'debian/changelog begins with the version');
 my ($newest) = grep { $_ ne 'Unreleased' } text_of("$root/CHANGELOG.md") =~ /^## (.*)/mg;
 is($newest, $version, 'CHANGELOG.md begins with it, or with what is not released');
+
+my %released = text_of("$root/CHANGELOG.md") =~ /^## (\S+)\n\nReleased on ([\d-]+)\./mg;
+my %packaged = text_of("$root/debian/changelog") =~ /^\S+ \(([\d.]+)-1\).*?^ -- .*?>  \w+, +(\d+ \w+ \d+)/msg;
+$_ = Time::Piece->strptime($_, '%d %b %Y')->ymd foreach values %packaged;
+
+# Version 1.0 has no package, and Debian's format demands a date even before a release.
+delete $released{'1.0'};
+delete $packaged{$version} if !$released{$version};
+is_deeply(\%packaged, \%released, 'both changelogs give each release the same date');
 
 done_testing();
