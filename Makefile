@@ -105,7 +105,7 @@ PACKAGER_FLAGS = $(call given,CPPFLAGS) $(call given,CFLAGS) $(call given,LDFLAG
 PROGRAM_FLAGS = -std=gnu11 -Wall -Wextra -Wshadow -O2 -g $(PACKAGER_FLAGS)
 
 # htable_quorum: a program of its own, because libzookeeper starts threads,
-# asserts and waits (see docs/architecture.md).
+# asserts and waits (see docs/dev/architecture.md).
 $(QUORUM): $(addprefix regionclient/, cluster/quorum.c base/bytes.c base/standalone.c \
 		wire/served_call.c wire/peer_master.c) $(call sources,regionclient/*.h regionclient/base/*.h regionclient/wire/field.h \
 		regionclient/wire/served_call.h regionclient/wire/peer_master.h)

@@ -7,7 +7,7 @@ SET client_min_messages = warning;
 SELECT context, option, type, unit, default_value, superuser_only FROM htable_fdw_options();
 SELECT count(*) AS without_words FROM htable_fdw_options() WHERE description = '' OR description IS NULL;
 -- the page of options says the same (tools/gen-options)
-\set page `cat "$PG_ABS_SRCDIR/docs/options.md"`
+\set page `cat "$PG_ABS_SRCDIR/docs/reference/options.md"`
 SELECT context, option AS not_on_the_page FROM htable_fdw_options()
  WHERE CASE WHEN description = 'Overrides the server''s option.' THEN strpos(substring(:'page' FROM 'can override(.*)options: end'), format('`%s`', option))
        ELSE strpos(:'page', format('| `%s` | %s | %s | %s |', option,

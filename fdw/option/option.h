@@ -490,7 +490,8 @@ typedef enum HtableFileFormat
 	HTABLE_FORMAT_LIST			/* Each file is one row. */
 } HtableFileFormat;
 
-#define HTABLE_CONVERT_FILE_HINT	"Convert it to Avro, JSON or CSV, or pipe Parquet from DuckDB (docs/loads.md)."
+#define HTABLE_CONVERT_FILE_HINT \
+	"Convert it to Avro, JSON or CSV, or pipe Parquet from DuckDB (docs/guide/loading.md)."
 
 typedef struct HtableCompressionSuffix
 {

@@ -2,7 +2,7 @@
  * raise.c
  *		What becomes of regionclient's errors: SQLSTATE, message, detail, hint.
  *
- * The words are those that an administrator would search for; docs/problems.md has
+ * The words are those that an administrator would search for; docs/operate/troubleshooting.md has
  * them with their cures.
  */
 #include "session.h"

@@ -158,7 +158,7 @@ extern char *htable_host_subject(const char *name);
 /* Returns the SQL that disables and drops an HBase table, for a hint. */
 extern char *htable_drop_table_statement(const char *server_name, const char *table_name);
 
-/* Raises a regionclient error as an ERROR, with the SQLSTATE and message that docs/problems.md lists. */
+/* Raises a regionclient error as an ERROR, with the SQLSTATE and message of its status. */
 extern void htable_host_raise(const rc_error *err, const char *server_name,
 							  const char *table_name) pg_attribute_noreturn();
 

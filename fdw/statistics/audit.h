@@ -4,7 +4,7 @@
  *
  * ALTER TABLE, htable_check_table and ANALYZE pass their rows through an audit.  They read whole families without a
  * plan, so which rows they see rests on none of these declarations.  The decoder tests types and the key's layout.
- * Whatever else a plan comes to rely on needs a kind here, and a line in docs/migrations.md.
+ * Whatever else a plan comes to rely on needs a kind here, and a line in docs/limits.md.
  */
 #ifndef HTABLE_AUDIT_H
 #define HTABLE_AUDIT_H

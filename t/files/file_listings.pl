@@ -94,7 +94,7 @@ for my $layout ('days', $ENV{HTABLE_TEST_ALL} ? 'months' : ())
 
 # ---- the manual's recipe ----
 
-my ($declarations, $load) = do { local (@ARGV, $/) = "$FindBin::RealBin/../../docs/files.md"; <> }
+my ($declarations, $load) = do { local (@ARGV, $/) = "$FindBin::RealBin/../../docs/guide/files.md"; <> }
 	=~ /# Loading only new.*?```sql\n(.*?)(WITH.*?)```/s;
 $lake->declare("id text, nama text, umur int, file text OPTIONS (column ':file')", "path 'landing', format 'jsonl'");
 $db->do('CREATE TABLE person (id text, nama text, umur int);' . $declarations =~ s/\.avro//r);

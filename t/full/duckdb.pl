@@ -1,4 +1,4 @@
-# duckdb.pl - the pipe of docs/loads.md loads Parquet with its NULLs and empty strings, or loads nothing.
+# duckdb.pl - the pipe of docs/guide/loading.md loads Parquet with its NULLs and empty strings, or loads nothing.
 use strict;
 use warnings;
 
@@ -37,7 +37,7 @@ sub write_parquet
 	return system('duckdb', '-c', "COPY ($query) TO '$directory/in/$name.parquet'") == 0 || die "no $name.parquet\n";
 }
 
-my ($pipe) = text_of("$FindBin::RealBin/../../docs/loads.md") =~ /^## Loading Parquet.*?^```sh\n(.*?)^```/ms;
+my ($pipe) = text_of("$FindBin::RealBin/../../docs/guide/loading.md") =~ /^## Loading Parquet.*?^```sh\n(.*?)^```/ms;
 
 # Runs the manual's commands, and returns whether they succeeded.
 sub load { return system('sh', '-c', "cd '$directory' && exec > log 2>&1\n$pipe") == 0 }

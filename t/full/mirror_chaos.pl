@@ -5,7 +5,7 @@
 # The table keeps versions and delete markers: a compaction that drops them changes rows without a
 # WAL entry, as when a cell with an old timestamp was written under a marker.
 # The mirror has a unique index on values that a few rows keep exchanging.
-# The limit on replication lag needs a cluster whose replication sleeps briefly, as docs/mirror.md advises.
+# The limit on replication lag needs a cluster whose replication sleeps briefly, as docs/guide/mirrors.md advises.
 #
 #	MIRROR_CHANGES		the number of changes (1000000)
 use strict;

@@ -1,4 +1,4 @@
-# recovery.pl - the recipes of docs/recovery.md work on real copies of a server.
+# recovery.pl - the recipes of docs/operate/recovery.md work on real copies of a server.
 #
 # The page's code blocks run as printed.  Those of "After a crash" belong to the tests of the commit journal.
 use strict;
@@ -16,9 +16,9 @@ my $t = HTableTest->begin('recovery', bare => 1);
 # For each section of the page, its code blocks as shell commands; and the blocks that have not run yet.
 my (%recipes, %unused);
 {
-	open my $file, '<', "$FindBin::RealBin/../../docs/recovery.md" or die "recovery.md: $!\n";
+	open my $file, '<', "$FindBin::RealBin/../../docs/operate/recovery.md" or die "recovery.md: $!\n";
 	my (undef, %sections) = split /^## (.*)\n/m, do { local $/; readline $file };
-	delete $sections{'After a crash'};
+	delete @sections{ 'After a crash', 'Repeating a large UPDATE after a crash' };
 	while (my ($title, $text) = each %sections)
 	{
 		while ($text =~ /^ *```(\w*)\n(.*?)^ *```\n/msg)

@@ -94,7 +94,7 @@ psql($first, '-c', q{ALTER FOREIGN TABLE sale OPTIONS (key_prefix 'none')});
 is(spark_report() . psql($first, '-f', "$example/report.sql"), q{},
 	'with fewer ranges than servers, the others read nothing');
 
-my @recipes = output_of('cat', "$root/docs/scale.md") =~ /^```\w+\n(.*?)^```/gms;
+my @recipes = output_of('cat', "$root/docs/operate/tuning.md") =~ /^```\w+\n(.*?)^```/gms;
 my $reports = output_of('cat', map { "$example/report.$_" } qw(sql py));
 is(scalar(grep { index($reports, $_) >= 0 } @recipes), 2, 'both recipes of the manual are those of the example');
 

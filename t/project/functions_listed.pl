@@ -1,4 +1,4 @@
-# functions_listed.pl - docs/functions.md explains every function, view, parameter, column and EXPLAIN label.
+# functions_listed.pl - the reference explains every function, view, parameter, column and EXPLAIN label.
 #
 # This checks the hand-written parts.  settings_listed.pl checks the generated ones, and manual.pl runs the examples.
 use strict;
@@ -58,9 +58,10 @@ sub labels_in_code
 }
 
 chdir "$FindBin::RealBin/../.." or die "chdir: $!\n";
-my $page = text_of('docs/functions.md');
+my $page = text_of('docs/reference/functions.md');
 my %entries = $page =~ /^### (htable_\w+)\n(.*?)(?=^##|\z)/msg;
-my ($internal) = $page =~ /^## Internal functions\n(.*?)^## /ms;
+my ($internal) = $page =~ /^## Internal functions\n(.*)/ms;
+my %is_common = map { $_ => 1 } explained($page =~ s/^## .*//msr, 'parameter');
 
 # Maps the name of each function and view to its parameters and columns.
 my %objects;
@@ -86,12 +87,14 @@ is(join(', ', sort keys %uncommented), '', 'each has a comment, which is its des
 for my $name (grep { $objects{$_} } sort keys %entries)
 {
 	my $entry = $entries{$name};
-	same_names([explained($entry, $_)], $objects{$name}{$_} // [], "the ${_}s of $name") for qw(parameter column);
+	my ($parameters, $columns) = map { $objects{$name}{$_} // [] } qw(parameter column);
+	same_names([explained($entry, 'parameter'), grep { $is_common{$_} } @$parameters], $parameters,
+		"the parameters of $name");
+	same_names([explained($entry, 'column')], $columns, "the columns of $name");
 	ok($entry =~ /^\*\*Other privileges:\*\* \S/m, "the page gives the privileges of $name");
 	ok(scalar(grep { /\b$name\b/ } $entry =~ /^```sql\n(.*?)^```/msg), "the page has an example of $name");
 }
 
-my ($labels) = $page =~ /^## EXPLAIN labels\n(.*?)(?=^## |\z)/ms;
-same_names([explained($labels, 'label')], [labels_in_code()], 'all EXPLAIN labels');
+same_names([explained(text_of('docs/reference/explain.md'), 'label')], [labels_in_code()], 'all EXPLAIN labels');
 
 done_testing();

@@ -56,7 +56,7 @@ sub calls_of
 }
 
 my $count = 0;
-for my $page ("$root/README.md", glob "$root/docs/*.md")
+for my $page ("$root/README.md", glob "$root/docs/{,*/}*.md")
 {
 	for my $recipe (recipes_of($page))
 	{

@@ -38,17 +38,15 @@ $NOT_RUN{clients}{'WRAPPER postgres_fdw'} = 'this PostgreSQL lacks postgres_fdw'
 
 # The HBase tables that a page expects, with the family "d", and those that it creates.
 my %EXPECTS = (encodings => ['sale_event'], indexes => ['by_customer'], phoenix => ['shop:ORDERS'],
-	problems => ['counter'], schemas => [qw(sale visitor reading point trace)], writing => ['person']);
-my %CREATES = (README => ['book'], operations => [qw(person reading)], schemas => [qw(orders iot:reading event_2023)],
-	writing => ['account'], functions => [qw(customer invoice crm:contact)]);
+	recovery => ['counter'], tables => [qw(sale visitor reading point trace)], transactions => [qw(person stock)]);
+my %CREATES = (README => ['book'], loading => ['reading'], migrations => [qw(orders iot:reading event_2023)],
+	transactions => ['account'], functions => [qw(customer invoice crm:contact)]);
 
 # For each page, code that changes a block in $_ before it runs.
 my %ADAPT = (
 	clients => sub { s/'with_htable'/'app'/ },
 	# The sandbox's HBase keeps its files locally.
-	loads => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
-	# The sandbox's HBase before 2.5 lacks the SNAPPY codec.
-	operations => sub { s/SNAPPY/GZ/ if release_is_before('2.5') },
+	loading => sub { s{webhdfs://[^']*}{'file://' . HTableBulk::root()}e },
 	# This HBase has no Kerberos; t/secure/ logs in with these options.
 	security => sub { s/,\s*(?:auth|keytab|principal) '[^']*'//g },
 	snapshots => sub {
@@ -171,7 +169,7 @@ sub tidy { return $_[0] =~ s/ +$//mgr =~ s/\n+\z//r }
 sub check_page
 {
 	my ($page) = @_;
-	my $name = $page =~ s{^docs/|\.md$}{}gr;
+	my $name = $page =~ s{.*/|\.md$}{}gr;
 	my @steps = steps_of($name, blocks_of($page)) or return;
 	prepare($name, @steps);
 	# Append a semicolon to each code block, so that psql also runs a last statement that has none.

@@ -38,7 +38,7 @@ spark            servers              t/full/spark.pl on partitioned tables that
 scale_out        servers              examples/scale-out on three PostgreSQL servers, by postgres_fdw and Spark
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved
 mixed_releases   servers              sessions of earlier releases beside this one, and the upgrade
-recovery         servers              the recipes of docs/recovery.md
+recovery         servers              the recipes of docs/operate/recovery.md
 postgres_files   servers              PostgreSQL's regression files
 isolation        servers              PostgreSQL's isolation specs
 storage          servers,tools        t/full/storage.pl on HDFS and S3

@@ -18,7 +18,7 @@ ADDED_KEY = re.compile("htkk*")
 # Matches notices that are not compared: only foreign tables raise them, or they name the harness's objects.
 NOT_SHARED = re.compile("drop cascades to|other objects|(existing rows of|skipped scanning) foreign table")
 
-# Known refusals of foreign tables (docs/problems.md, and PostgreSQL's manual): a message pattern for each SQLSTATE.
+# Known refusals of foreign tables (docs/limits.md, and PostgreSQL's manual): a message pattern for each SQLSTATE.
 REFUSED = {
     "42P10": "no unique or exclusion constraint matching",
     "42704": 'constraint ".*" (for table|of relation) ".*" does not exist',

@@ -1,3 +1,12 @@
+CREATE TABLE orders (id bigint PRIMARY KEY, note text);
+INSERT INTO orders VALUES (1, 'first');
+CREATE TABLE event (at date, id bigint, note text, PRIMARY KEY (at, id)) PARTITION BY RANGE (at);
+CREATE TABLE event_2023 PARTITION OF event FOR VALUES FROM ('2023-01-01') TO ('2024-01-01');
+CREATE TABLE reading (sensor int, at timestamptz, value float8);
+
+-- before: ADD born
+SELECT note = 'first' AS holds FROM orders;
+DROP TABLE event;
 \i person.sql
 CREATE FOREIGN TABLE t (id text, views int) SERVER hbase OPTIONS (table_name 'manual_rows', key_prefix 'views', family 'd', key 'id');
 INSERT INTO t VALUES ('a', 7);

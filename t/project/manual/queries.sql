@@ -1,3 +1,2 @@
-CREATE TABLE part AS SELECT 1 AS id, 0 AS stock;
-CREATE FOREIGN TABLE item (id text, part int, quantity int)
-  SERVER hbase OPTIONS (table_name 'manual_rows', key_prefix :'page', family 'd', key 'id');
+CREATE FOREIGN TABLE customer (country text OPTIONS (column ':key', length '2') COLLATE "C", id text COLLATE "C", name text)
+  SERVER hbase OPTIONS (table_name 'manual_rows', key_prefix :'page', family 'd', key 'country, id');
