@@ -2,8 +2,8 @@
  * raise.c
  *		What becomes of regionclient's errors: SQLSTATE, message, detail, hint.
  *
- * The words are those that an administrator would search for; docs/operate/troubleshooting.md has
- * them with their cures.
+ * The words are those that an administrator would search for.  docs/operate/troubleshooting.md has
+ * the remedies for failed connections and logins.
  */
 #include "session.h"
 

@@ -10,17 +10,17 @@ use Bench::Report;
 # Maps the name of each comparison in latest.json to its title in the README.  ROWS is the size of the table.
 my @CACHED = (
 	'full scan' => 'cached: scan ROWS rows',
-	'point query, prepared' => 'cached: one key',
-	'COPY, upsert mode' => 'load ROWS upserts');
+	'point query, prepared' => 'cached: one key, prepared',
+	'COPY, upsert mode' => 'COPY ROWS upserts, mode `through`');
 
 # Maps the name of each line of cold.md to its title in the README.
 my @UNCACHED = (
 	'events: 500 scattered keys' => 'uncached: 500 scattered keys',
 	'days: 1250 recent rows' => 'uncached: recent rows by timestamp',
-	'events: DELETE 500, through' => 'uncached: DELETE 500 keys',
+	'events: DELETE 500, through' => 'uncached: DELETE 500 keys, mode `through`',
 	'events: UPDATE 500, transaction' => 'uncached transaction: UPDATE 500 scattered keys',
 	'events: UPDATE 500, exclusive' => 'the same, `exclusive`',
-	'wide: UPDATE 1, transaction' => 'uncached transaction: UPDATE one wide row');
+	'wide: UPDATE 1, transaction' => 'uncached transaction: UPDATE a row of 20000 cells');
 
 use constant NOT_RUN => 'not run';
 
@@ -76,7 +76,8 @@ sub readme
 	my ($readme, $report, $cold, $writes) = @_;
 	my $hardware = "$report->{setting}{cores} cores ($report->{setting}{processor})";
 	die "the results were not all measured on $hardware\n" if grep { !/ \Q$hardware\E/ } $cold, $writes;
-	my $figures = "Clients and servers shared $hardware; uncached means outside HBase's block cache.\n\n"
+	my $figures = "Clients and servers shared $hardware; uncached means outside HBase's block cache,"
+		. " without waits for a disk.\n\n"
 		. Bench::Report::table([ 'milliseconds', 'htable_fdw', 'Java, one thread', 'Phoenix' ],
 			(map { cached_row($report, @$_) } pairs @CACHED), (map { uncached_row($cold, @$_) } pairs @UNCACHED))
 		. large_transactions($writes);
