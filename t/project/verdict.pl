@@ -48,13 +48,13 @@ is_deeply([ map { /s  test_(\d+)$/ } @lines ], [ reverse 49_991 .. 50_000 ], 'it
 is((end_run(@passed, "1\t0\t1\tbroken\n"))[0], 1, 'one failed check fails the run');
 is((end_run())[0], 1, 'a run without checks fails');
 
-my @checks = ("1\t5\t0\tlint\n", "1\t3\t0\tlinks\n");
+my @checks = ("1\t5\t0\tlint\n", "1\t3\t0\tpages\n");
 is_deeply([ (end_run($passed[0], @checks))[ 0, -2, -1 ] ],
 	[ 0, 'linters and repository checks: 8 ok, 0 not ok', '1 passed, 0 failed' ],
 	'checks of the repository that pass are counted apart');
 is_deeply([ (end_run($passed[0], "1\t3\t1\t$_\n"))[ 0, -1 ] ], [ 1, '1 passed, 1 failed' ],
 	"a failure of $_ counts, and fails the run")
-	for qw(lint links);
+	for qw(lint pages);
 is((end_run(@checks))[0], 0, 'a run of only such checks succeeds');
 
 # Returns whether a run fails if a server logs this line: the sandbox's, or else a test's own.
