@@ -83,8 +83,8 @@ regionclient/wire/wire.pb-c.c: regionclient/wire/wire.proto
 regionclient/wire/wire.pb-c.h: regionclient/wire/wire.pb-c.c ;
 $(OBJS) $(SECURE_OBJS) $(HTTP_OBJS) $(SINK_SRCS:.c=.o): | regionclient/wire/wire.pb-c.c
 
-fdw/htable_fdw.o fdw/base/release.o: override CPPFLAGS += -DHTABLE_FDW_VERSION=\"$(HTABLE_VERSION)\"
-fdw/htable_fdw.o fdw/base/release.o: $(EXTENSION).control
+fdw/htable_fdw.o fdw/base/library_version.o: override CPPFLAGS += -DHTABLE_FDW_VERSION=\"$(HTABLE_VERSION)\"
+fdw/htable_fdw.o fdw/base/library_version.o: $(EXTENSION).control
 
 # The frozen script of 1.2 has an ellipsis in UTF-8, which EUC databases cannot read.  PostgreSQL
 # takes the shortest update path, so this script in ASCII bypasses it.

@@ -2,7 +2,7 @@
  * htable_fdw.c
  *		Module magic, settings, and the table of callbacks: wiring only.
  */
-#include "fdw/base/release.h"
+#include "fdw/base/library_version.h"
 #include "fdw/compute/compute.h"
 #include "fdw/join/join.h"
 #include "fdw/migrate/migrate.h"

@@ -5,7 +5,7 @@
  */
 #include "scan_callbacks.h"
 
-#include "fdw/base/release.h"
+#include "fdw/base/library_version.h"
 #include "fdw/commit/commit.h"
 #include "fdw/compute/compute.h"
 #include "fdw/files/files.h"

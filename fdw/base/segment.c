@@ -12,7 +12,7 @@
  *
  * Releases share a segment if its name is the same, so a changed layout needs a new name.
  */
-#include "release.h"
+#include "library_version.h"
 
 #ifdef COMPAT_LACKS_DSM_REGISTRY
 

@@ -16,7 +16,7 @@
  */
 #include "locktable.h"
 
-#include "fdw/base/release.h"
+#include "fdw/base/library_version.h"
 #include "storage/lock.h"
 #include "utils/dsa.h"
 #include "utils/resowner.h"

@@ -251,8 +251,8 @@ typedef enum HtableCacheKind
 	HTABLE_CACHE_KEPT_FAMILIES,
 	HTABLE_CACHE_ENDPOINTS,		/* Which coprocessor endpoints the table has (endpoints.c). */
 	HTABLE_CACHE_INDEXES,		/* Whether a secondary index may be read (index.c). */
-	HTABLE_CACHE_SIZES,			/* Regions and size estimates (sizes.c). */
-	HTABLE_CACHE_SIZING,		/* State of size estimation for the whole cluster, named "" (sizes.c). */
+	HTABLE_CACHE_SIZES,			/* Regions and size estimates (size_cache.c). */
+	HTABLE_CACHE_SIZING,		/* State of size estimation for the whole cluster, named "" (size_cache.c). */
 	HTABLE_CACHE_PHOENIX,		/* The table's definition in Phoenix's catalog (definition_cache.c). */
 	HTABLE_CACHE_PHOENIX_OUTAGES,	/* Recent failures of that catalog and the master, named "" (definition_cache.c). */
 	HTABLE_CACHE_KINDS
@@ -333,7 +333,7 @@ extern void htable_endpoint_learn(HtableConnection *connection, const char *tabl
 								  bool there);
 extern void htable_endpoint_forget(HtableConnection *connection, const char *table_name, HtableEndpointKind kind);
 
-/* ---- releases.c: what the servers of older HBase releases lack ---- */
+/* ---- hbase_features.c: what the servers of older HBase releases lack ---- */
 
 /*
  * Returns an array that tells for each row key whether its region server has the capability.  Needs no RPC for servers

@@ -17,7 +17,7 @@
  */
 #include "spool.h"
 #include "index.h"
-#include "rowindex.h"
+#include "row_hash.h"
 #include "fdw/decode/shape_row.h"
 
 #include "catalog/pg_type.h"

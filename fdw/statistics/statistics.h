@@ -2,7 +2,7 @@
  * statistics.h
  *		Learns the sizes of tables and the distribution of their keys, and runs ANALYZE.
  *
- * Estimates for the planner and samples for ANALYZE take as few requests to region servers as possible.  sizes.c caches
+ * Estimates for the planner and samples for ANALYZE take as few requests to region servers as possible.  size_cache.c caches
  * the estimates that tablesize.c makes.  Read these two first, then analyze.c.
  */
 #ifndef HTABLE_STATISTICS_H
@@ -197,7 +197,7 @@ extern void htable_shared_size_release_claims(HtableSharedSizeLookup *shared);
  */
 extern void htable_shared_size_drop_outdated(HtableConnection *connection, const char *table_name, double rows);
 
-/* ---- sizes.c: the session's cache of table sizes ---- */
+/* ---- size_cache.c: the session's cache of table sizes ---- */
 
 /*
  * Returns the size of a foreign table, or NULL if HBase does not answer in time.  HBase is asked at most once a minute.
@@ -251,7 +251,7 @@ extern double htable_files_bytes(HtableConnection *connection, const HtableMappi
 extern double htable_files_sample(HtableUnplanned *table, double budget, int (*take) (void *arg, const rc_row *row),
 								  void *arg);
 
-/* ---- changed.c: what the transaction's own changes mean for statistics ---- */
+/* ---- uncommitted_rows.c: what the transaction's own changes mean for statistics ---- */
 
 /* Returns the changes that a scan of the foreign table would see, or NULL if there are none. */
 extern HtablePending *htable_changed_find(const HtableMapping *mapping);

@@ -11,7 +11,7 @@
  * They take references in place of MOB values, which the sizes of regions omit, too.
  *
  * It is for estimates only, so its failure is no error.  What comes of it is
- * remembered in sizes.c.
+ * remembered in size_cache.c.
  */
 #include "statistics.h"
 

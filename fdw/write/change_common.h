@@ -137,7 +137,7 @@ extern void htable_update_flush(HtableModify *modify);
 extern void htable_update_seen(HtableModify *modify, TupleTableSlot *slot, const ItemPointerData *place, int64 marker,
 							   bool looked);
 
-/* ---- move.c: UPDATE of the row key ---- */
+/* ---- update_key.c: UPDATE of the row key ---- */
 
 /*
  * Writes the slot's row, with all its other cells in HBase, under its new row key, and deletes the old row.

@@ -70,7 +70,7 @@ rc_name_is_safe_table_name(rc_bytes table, char sign)
 	bool		has_other_sign = plain && memchr(table.data, sign == ':' ? '=' : ':', table.len) != NULL;
 	rc_bytes	name_space = split_at_last(&table, sign);
 
-	/* places.c splits a table name at either ':' or '=', so the name must not contain both. */
+	/* file_locations.c splits a table name at either ':' or '=', so the name must not contain both. */
 	return plain && rc_name_is_path_safe(table) && memchr(name_space.data, sign, name_space.len) == NULL &&
 		!has_other_sign;
 }

@@ -18,7 +18,7 @@
 typedef struct rc_hfile rc_hfile;
 typedef struct rc_store_cache rc_store_cache;
 
-/* ----- places.c ----- */
+/* ----- file_locations.c ----- */
 
 /* The directories through which HBase moves a store file. */
 typedef enum rc_store_dir

@@ -7,7 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest;
 use POSIX ();
 use Test::More;
@@ -16,7 +16,7 @@ use Time::HiRes qw(sleep);
 use constant { SESSIONS => 4, ACCOUNTS => 10 };
 
 my $t = HTableTest->begin('crashes', bare => 1);
-my $pg = HTableMirror->new('app', shared_preload_libraries => '', log_line_prefix => '%e ');
+my $pg = HTableNode->new('app', shared_preload_libraries => '', log_line_prefix => '%e ');
 my @tables = qw(checking savings);
 srand($ENV{HTABLE_TEST_SEED} // 1);
 $t->make_server($pg->db, 'hbase', write_mode => 'transaction');

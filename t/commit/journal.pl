@@ -10,12 +10,12 @@ use lib "$FindBin::RealBin/../lib";
 use File::Copy qw(copy);
 use HTableBulk;
 use HTableGate;
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put);
 use Test::More;
 
 my $t = HTableTest->begin('journal', bare => 1);
-my $pg = HTableMirror->new('app', 'htable_fdw.mirror_database' => '', log_line_prefix => '%e ', autovacuum => 'off');
+my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', log_line_prefix => '%e ', autovacuum => 'off');
 my $directory = "$pg->{home}/data/htable_journal";
 my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
 my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});

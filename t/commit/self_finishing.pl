@@ -10,12 +10,12 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(messages_of put);
 use Test::More;
 
 my $t = HTableTest->begin('self_finishing', bare => 1);
-my $pg = HTableMirror->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off',
+my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off',
 	max_prepared_transactions => 1);
 my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
 my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});

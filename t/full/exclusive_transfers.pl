@@ -15,7 +15,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableCluster;
 use HTableEvents qw(one_line);
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest;
 use POSIX ();
 use Test::More;
@@ -26,7 +26,7 @@ use constant { SESSIONS => 6, ACCOUNTS => 20 };
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my $cluster = HTableCluster->new;
 my $t = HTableTest->begin('exclusive_transfers', bare => 1);
-my $pg = HTableMirror->new('app', shared_preload_libraries => '');
+my $pg = HTableNode->new('app', shared_preload_libraries => '');
 my $dir = File::Temp->newdir;
 my @accounts = qw(checking savings);
 my $key = q{k text OPTIONS (column ':key') COLLATE "C"};

@@ -9,7 +9,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put now_ms);
 use List::Util qw(max);
 use Test::More;
@@ -20,7 +20,7 @@ my $seconds = $ENV{MIRROR_AWAY} // 60;
 my $t = HTableTest->begin('mirror_away', bare => 1);
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta\t3\t6");
-my ($away, $stays) = map { HTableMirror->new($_) } qw(away stays);
+my ($away, $stays) = map { HTableNode->new($_) } qw(away stays);
 for my $pg ($away, $stays)
 {
 	$t->make_server($pg->db, 'hbase');

@@ -15,7 +15,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableCluster;
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTablePhoenix;
 use HTableTest qw(put now_ms);
 use List::Util qw(shuffle);
@@ -30,7 +30,7 @@ srand($ENV{HTABLE_TEST_SEED} // 1);
 
 my $cluster = HTableCluster->new;
 my $t = HTableTest->begin('mirror_chaos');
-my $pg = HTableMirror->new('chaos');
+my $pg = HTableNode->new('chaos');
 my $phoenix = HTablePhoenix->new;
 my $db = $t->connect;
 my $table = 'TAP_MIRROR_CHAOS';

@@ -11,7 +11,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use File::Temp;
 use HTableGate;
-use HTableMirror;
+use HTableNode;
 use HTableTest qw(sqlstate_of);
 use Test::More;
 
@@ -45,7 +45,7 @@ sub begin_with
 	my ($version, $preload) = @_;
 	$pg->finish if $pg;
 	install($version);
-	$pg = HTableMirror->new('app', shared_preload_libraries => $preload // '', lock_timeout => '30s');
+	$pg = HTableNode->new('app', shared_preload_libraries => $preload // '', lock_timeout => '30s');
 	$t->make_server($pg->db, 'hbase', write_mode => 'transaction');
 	$t->htool("drop\t$table");
 	$pg->run(qq{SELECT htable_create_table('hbase', '$table', '"cf"', ARRAY['m']::bytea[])},
@@ -229,7 +229,7 @@ subtest 'an idle session, before any row was locked' => sub {
 	my ($old, $new) = map { session_of($_) } '1.3', $current;
 	like(state_of($new, $lock) . $new->errstr, qr/^55000.*Reconnect/s, 'one of 1.3 must reconnect');
 	$old->disconnect;
-	ok(HTableMirror::eventually(sub { state_of($new, $lock) eq '' }), '... which is enough');
+	ok(HTableNode::eventually(sub { state_of($new, $lock) eq '' }), '... which is enough');
 };
 
 subtest 'a preloaded 1.3 works until the restart' => sub {

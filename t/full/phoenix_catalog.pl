@@ -10,7 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
-use HTableMirror;
+use HTableNode;
 use HTablePhoenix;
 use HTableTest qw(messages_of now_ms put wait_for);
 use Test::More;
@@ -114,7 +114,7 @@ is(answer('TABLE t'), '1|s|u|w', 'an added column is harmless, even with the nam
 
 $db->do('SET plan_cache_mode = force_generic_plan; PREPARE cached (int) AS SELECT u FROM t WHERE k = $1;'
 	. ' EXECUTE cached (1)');
-my $pg = HTableMirror->new('phoenix_catalog');
+my $pg = HTableNode->new('phoenix_catalog');
 $t->make_server($pg->db, $server);
 $pg->run('IMPORT FOREIGN SCHEMA ' . SCHEMA . " FROM SERVER $server INTO public OPTIONS (case 'lower')");
 my $before = answer('SELECT clock_timestamp()');

@@ -7,7 +7,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest;
 use Test::More;
 
@@ -100,7 +100,7 @@ sub discard
 	return $pg->shell('rm -rf data');
 }
 
-my $primary = HTableMirror->new('app', wal_keep_size => '256MB');
+my $primary = HTableNode->new('app', wal_keep_size => '256MB');
 $t->make_server($primary->db, 'hbase');
 $primary->run('CREATE TABLE orders (id int GENERATED ALWAYS AS IDENTITY PRIMARY KEY, n int)',
 	'CREATE SCHEMA "Sales"', 'CREATE SEQUENCE "Sales"."Number"',

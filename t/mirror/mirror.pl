@@ -5,12 +5,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put sqlstate_of release_is_before);
 use Test::More;
 
 my $t = HTableTest->begin('mirror');
-my $pg = HTableMirror->new('follows');
+my $pg = HTableNode->new('follows');
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta,VERSIONS=3;b\tk5");
 $t->make_server($pg->db, $_) for qw(hbase another);

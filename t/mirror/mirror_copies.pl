@@ -5,13 +5,13 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually free_port);
+use HTableNode qw(eventually free_port);
 use HTableTest qw(put);
 use IO::Socket::INET;
 use Test::More;
 
 my $t = HTableTest->begin('mirror_copies', bare => 1);
-my $pg = HTableMirror->new('copies');
+my $pg = HTableNode->new('copies');
 my $table = $t->table('rows');
 my $declare = "CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'a')";

@@ -6,12 +6,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put release_is_before release_is_alpha);
 use Test::More;
 
 my $t = HTableTest->begin('mirror_gaps', bare => 1);
-my $pg = HTableMirror->new('gaps');
+my $pg = HTableNode->new('gaps');
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta\tg\tp");
 $t->make_server($pg->db, 'hbase');

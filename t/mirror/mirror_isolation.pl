@@ -6,12 +6,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put);
 use Test::More;
 
 my $t = HTableTest->begin('mirror_isolation', bare => 1);
-my $pg = HTableMirror->new('isolation');
+my $pg = HTableNode->new('isolation');
 my ($split, $whole) = map { $t->table($_) } qw(split whole);
 $t->htool("create\t$split\ta,REPLICATION_SCOPE=1\tm", "create\t$whole\ta,REPLICATION_SCOPE=1");
 $t->make_server($pg->db, 'hbase');

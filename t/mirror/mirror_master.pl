@@ -8,12 +8,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually free_port);
+use HTableNode qw(eventually free_port);
 use HTableTest;
 use Test::More;
 
 my $t = HTableTest->begin('mirror_master', bare => 1);
-my $pg = HTableMirror->new('masters');
+my $pg = HTableNode->new('masters');
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta");
 $t->make_server($pg->db, 'hbase');

@@ -5,13 +5,13 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put sqlstate_of);
 use IO::Socket::INET;
 use Test::More;
 
 my $t = HTableTest->begin('mirror_peer', bare => 1);
-my $pg = HTableMirror->new('peers');
+my $pg = HTableNode->new('peers');
 my $table = $t->table('rows');
 my $mirror = "SELECT htable_mirror('f', 'l')";
 my $changes = 0;

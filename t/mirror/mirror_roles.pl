@@ -6,12 +6,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put);
 use Test::More;
 
 my $t = HTableTest->begin('mirror_roles', bare => 1);
-my $pg = HTableMirror->new('roles', 'htable_fdw.mirror_workers' => 1);
+my $pg = HTableNode->new('roles', 'htable_fdw.mirror_workers' => 1);
 my ($table, $log, $other) = map { $t->table($_) } qw(rows log other);
 $t->htool("create\t$table\ta", "create\t$log\ta", "create\t$other\ta", put($other, 'secret', 'a', 'v', 'x'));
 $t->make_server($pg->db, 'hbase');

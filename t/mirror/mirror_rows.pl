@@ -6,12 +6,12 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put);
 use Test::More;
 
 my $t = HTableTest->begin('mirror_rows', bare => 1);
-my $pg = HTableMirror->new('mirrored_rows');
+my $pg = HTableNode->new('mirrored_rows');
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta,REPLICATION_SCOPE=1");
 $t->make_server($pg->db, 'hbase');

@@ -5,12 +5,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put);
 use Test::More;
 
 my $t = HTableTest->begin('mirror_set_back', bare => 1);
-my $pg = HTableMirror->new('set_back');
+my $pg = HTableNode->new('set_back');
 my $table = $t->table('rows');
 my $declare = "CREATE FOREIGN TABLE f (k text OPTIONS (column ':key'), n int)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'a')";

@@ -6,12 +6,12 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(put);
 use Test::More;
 
 my $t = HTableTest->begin('mirror_upgrade', bare => 1);
-my $pg = HTableMirror->new('upgraded');
+my $pg = HTableNode->new('upgraded');
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta,REPLICATION_SCOPE=1", map { put($table, $_, 'a', 'v', "v$_") } qw(1 2 003 004));
 $pg->run('DROP EXTENSION htable_fdw', "CREATE EXTENSION htable_fdw VERSION '1.2'");

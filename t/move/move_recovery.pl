@@ -5,7 +5,7 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror;
+use HTableNode;
 use HTableTest;
 use Test::More;
 
@@ -13,7 +13,7 @@ plan skip_all => 'the private server does not log in by Kerberos' if $ENV{HTABLE
 
 my $t = HTableTest->begin('move_recovery', bare => 1);
 # With assertions, PostgreSQL's autovacuum traps on a table that was moved after the worker had listed it.
-my $pg = HTableMirror->new('recovery', autovacuum => 'off', wal_level => 'minimal', max_wal_senders => 0,
+my $pg = HTableNode->new('recovery', autovacuum => 'off', wal_level => 'minimal', max_wal_senders => 0,
 	wal_skip_threshold => 0);
 my $table = $t->table('rows');
 $t->htool("drop\t$table");

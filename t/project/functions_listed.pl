@@ -8,7 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use File::Find qw(find);
-use HTableMirror;
+use HTableNode;
 use Test::More;
 
 # The calls of ExplainProperty... whose label is no literal: for each argument, a pattern that finds its labels.
@@ -65,7 +65,7 @@ my %is_common = map { $_ => 1 } explained($page =~ s/^## .*//msr, 'parameter');
 
 # Maps the name of each function and view to its parameters and columns.
 my %objects;
-my $pg = HTableMirror->new('listed');
+my $pg = HTableNode->new('listed');
 my $rows = $pg->db->selectall_arrayref(<<'SQL');
 WITH members AS (SELECT classid, objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
                   WHERE deptype = 'e' AND extname = 'htable_fdw')

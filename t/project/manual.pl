@@ -18,7 +18,7 @@ use File::Path qw(make_path);
 use File::Temp;
 use HTableBulk ();
 use HTableFakeStorage;
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest qw(release_is_before);
 use Test::More;
 
@@ -27,7 +27,7 @@ plan skip_all => 'the statements do not log in by Kerberos' if $ENV{HTABLE_KEYTA
 my $root = abs_path("$FindBin::RealBin/../..");
 my $fixtures = "$FindBin::RealBin/manual";
 my $t = HTableTest->begin('manual', bare => 1);
-my $pg = HTableMirror->new('app');
+my $pg = HTableNode->new('app');
 my $files = File::Temp->newdir;
 my $storage = HTableFakeStorage->start($files);
 

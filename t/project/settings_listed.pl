@@ -7,10 +7,10 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror;
+use HTableNode;
 use Test::More;
 
-my $pg = HTableMirror->new('listed');
+my $pg = HTableNode->new('listed');
 {
 	local @ENV{qw(PGHOST PGPORT PGUSER PGDATABASE)} = ("$pg->{home}", 5432, 'postgres', 'listed');
 	open my $check, '-|', "$FindBin::RealBin/../../tools/gen-options", '--check' or die "gen-options: $!\n";

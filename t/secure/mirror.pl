@@ -5,14 +5,14 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMirror qw(eventually);
+use HTableNode qw(eventually);
 use HTableTest;
 use IO::Socket::INET;
 use Test::More;
 
 my $keytabs = $ENV{HTABLE_KEYTABS} // plan(skip_all => 'this sandbox is open');
 my $t = HTableTest->begin('mirror', bare => 1);
-my $pg = HTableMirror->new('secured');
+my $pg = HTableNode->new('secured');
 my $mirror = "SELECT htable_mirror('f', 'l')";
 $t->make_server($pg->db, 'hbase', protection => 'privacy');
 $pg->run("SELECT htable_drop_table('hbase', table_name, disable => true) FROM htable_list_tables('hbase')"

@@ -283,8 +283,8 @@ suite_scale_out() {
 
 # The scripts that are left out count conditions, disturb them by other programs, or repair a crash by hand.
 suite_exclusive_writes() {
-    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 transactions upserting bulk_loads commitfaults bulk_order insert dml alike atomic \
-        early_failures local_wal privileges reliance timestamps kept_values moves shortcuts timed_upserts upserts \
+    HTABLE_TEST_EXCLUSIVE=1 tests_queue 2 transactions upserting bulk_loads commitfaults bulk_order insert dml like_local atomic \
+        early_failures local_wal privileges lost_updates timestamps kept_values update_key shortcuts timed_upserts upserts \
         lockmodes locks temp_space migrations merge_forms unique_keys
     HTABLE_TEST_EXCLUSIVE=1 tests_queue 1 combinations unanswered
 }

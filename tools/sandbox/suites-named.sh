@@ -25,7 +25,7 @@ suites_named() {
         suites_ready
         if tests_have_failed "$TESTS_TIMES"; then return; fi
     elif [ -f "$STATE_FILE" ]; then
-        if [[ " $* " == *" house "* ]]; then with_lock extension_build; fi      # That test reads the object files.
+        if [[ " $* " == *" layers "* ]]; then with_lock extension_build; fi      # That test reads the object files.
         eval "$(show_env)"      # selects the PostgreSQL to build for
     fi
     if [ ${#checks[@]} != 0 ]; then tests_queue 2 "${checks[@]}"; fi

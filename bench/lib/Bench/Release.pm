@@ -4,14 +4,14 @@ package Bench::Release;
 use strict;
 use warnings;
 
-use HTableMirror;
+use HTableNode;
 
-# Starts a PostgreSQL server (an HTableMirror) with the database "app" and the foreign server "hbase", and returns it.
+# Starts a PostgreSQL server (an HTableNode) with the database "app" and the foreign server "hbase", and returns it.
 # With $release, it uses the library that the sandbox has built for that release.
 sub server
 {
 	my ($release) = @_;
-	my $pg = HTableMirror->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off',
+	my $pg = HTableNode->new('app', shared_preload_libraries => '', fsync => 'on', autovacuum => 'off',
 		client_min_messages => 'error');
 	my $library = 'htable_fdw';
 	if ($release)

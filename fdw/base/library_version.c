@@ -1,11 +1,11 @@
 /*
- * release.c
+ * library_version.c
  *		Recognizes the plans and sessions of other releases.
  *
  * A parallel worker would misread the plan of another release, so the version must remain the
  * last item of fdw_private.  Plans before 1.4 have none.
  */
-#include "release.h"
+#include "library_version.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

@@ -1,5 +1,5 @@
 /*
- * places.c
+ * file_locations.c
  *		Finds a store file in the directories through which HBase moves it.
  *
  * A search begins in the directory where a file of the snapshot was last found.  Like HBase's search, it continues

@@ -1,4 +1,4 @@
-# unsent.pl - a list stays in HBase's filter if it rejects most rows, however few rows the planner expects.
+# list_filters.pl - a list stays in HBase's filter if it rejects most rows, however few rows the planner expects.
 #
 # Estimates below one row are common for correlated columns, and say little about the rows that are sent.
 use strict;
@@ -10,7 +10,7 @@ use lib "$FindBin::RealBin/../lib";
 use HTableTest;
 use Test::More;
 
-my $t = HTableTest->begin('unsent');
+my $t = HTableTest->begin('list_filters');
 my $db = $t->connect;
 my $table = $t->table('rows');
 $t->htool("create\t$table\ta");

@@ -1,6 +1,6 @@
-# HTableMirror - a private PostgreSQL server for one test, which can have mirrors and may be killed.
+# HTableNode - a private PostgreSQL server for one test, which can have mirrors and may be killed.
 #
-#	$pg = HTableMirror->new($database, %settings)	starts a server, and creates the extension
+#	$pg = HTableNode->new($database, %settings)	starts a server, and creates the extension
 #	$pg->run(@sql), value($sql), refusal($sql)		run SQL in a session that is reopened after restarts
 #	$pg->mirror($local, $column)					returns a column of the mirror's row in htable_mirrors
 #	$pg->differences($foreign, $local)				counts the rows that only one of the tables has
@@ -11,7 +11,7 @@
 #	$pg->pid_of($part)								returns the PID of the postmaster, follower, receiver, apply or sink
 #
 # When the server is finished, its replication peer is removed from HBase.
-package HTableMirror;
+package HTableNode;
 
 use strict;
 use warnings;

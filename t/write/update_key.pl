@@ -1,4 +1,4 @@
-# moves.pl - random UPDATEs of the row key do with foreign tables what they do with local ones
+# update_key.pl - random UPDATEs of the row key do with foreign tables what they do with local ones
 # whose primary key is checked when the statement ends: rows, counts, RETURNING and SQLSTATEs,
 # and cells that the foreign table does not declare move along.
 #
@@ -22,7 +22,7 @@ my $most_shown = 5;
 srand $seed;
 note("seed $seed");
 
-my $t = HTableTest->begin('moves');
+my $t = HTableTest->begin('update_key');
 my %db = make_twins($t, 'tap_moves', 'PRIMARY KEY');
 $db{near}->do($_) for 'ALTER TABLE one DROP CONSTRAINT one_pkey, ADD PRIMARY KEY (id) DEFERRABLE',
 	'ALTER TABLE two DROP CONSTRAINT two_pkey, ADD PRIMARY KEY (id) DEFERRABLE';

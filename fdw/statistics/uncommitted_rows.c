@@ -1,5 +1,5 @@
 /*
- * changed.c
+ * uncommitted_rows.c
  *		Accounts for the transaction's uncommitted changes in statistics.
  *
  * ANALYZE counts the rows of its own transaction, as it does in a local table.  The planner adds

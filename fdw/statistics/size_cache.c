@@ -1,5 +1,5 @@
 /*
- * sizes.c
+ * size_cache.c
  *		The session's cache of size estimates.
  *
  * Region servers are asked at most once a minute, and failures are cached, too.  A statement may involve many foreign

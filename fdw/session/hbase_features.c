@@ -1,5 +1,5 @@
 /*
- * releases.c
+ * hbase_features.c
  *		Finds out what the servers of older HBase releases lack, and tells the user.
  *
  * regionclient's connections cache the capabilities, so this file has no cache.

@@ -1,4 +1,4 @@
-# house.pl - tools/check-rooms lets the sources and their objects pass, and notices what breaks its rules.
+# layers.pl - tools/check-layers lets the sources and their objects pass, and notices what breaks its rules.
 use strict;
 use warnings;
 
@@ -24,7 +24,7 @@ sub run
 # Returns the output of the check if it fails, and otherwise 'none'.
 sub complaints
 {
-	open(my $out, '-|', "$copy/tools/check-rooms", $_[0] // $objects) or die "check-rooms: $!";
+	open(my $out, '-|', "$copy/tools/check-layers", $_[0] // $objects) or die "check-layers: $!";
 	my @lines = readline $out;
 	my $passed = close $out;
 	return $passed ? 'none' : join('', @lines);
@@ -40,7 +40,7 @@ sub put_file
 	return;
 }
 
-# Returns what tools/check-rooms reports when $lines are prepended to a copy of the source file $name.
+# Returns what tools/check-layers reports when $lines are prepended to a copy of the source file $name.
 sub complaints_of
 {
 	my ($name, $lines) = @_;
@@ -66,7 +66,7 @@ run('cp', '-rs', "$build/fdw", "$build/regionclient", $objects);
 is(complaints($build), 'none', 'the sources and objects keep to the layers, and have only the known cycles');
 
 like(complaints_of('fdw/codec/codec.c', '#include "fdw/plan/plan.h"'),
-	qr{^fdw/codec/codec\.c:1: fdw/plan/plan\.h stands behind fdw/codec$}m, 'a room may not look back up');
+	qr{^fdw/codec/codec\.c:1: fdw/plan/plan\.h stands behind fdw/codec$}m, 'a layer may not look back up');
 like(complaints_of('regionclient/read/scanner.c', '#include "postgres.h"'),
 	qr{knows nothing of PostgreSQL}, 'the client may not include headers of PostgreSQL');
 like(complaints_of('regionclient/link/link.c', '#include <zookeeper/zookeeper.h>'),
@@ -82,7 +82,7 @@ like(complaints_of('fdw/plan/cost.c', 'if (mapping->options->snapshot != NULL)')
 
 add_caller('ping', 'htable_apply_flush');
 like(complaints(), qr{^ping\.c uses htable_apply_flush of fdw/commit, which stands behind fdw/base$}m,
-	'a call of a later room is found although no include shows it');
+	'a call of a later layer is found although no include shows it');
 is(complaints_of('tools/known-cycles', "ping.c uses htable_apply_flush\n\tA reason.\n"), 'none',
 	'... unless it is listed');
 

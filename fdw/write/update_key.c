@@ -1,5 +1,5 @@
 /*
- * move.c
+ * update_key.c
  *		UPDATE of the row key, in a transaction: the row with all of its cells, declared or
  *		not, is written under its new key and deleted under its old key.
  *

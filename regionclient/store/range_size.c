@@ -1,5 +1,5 @@
 /*
- * weight.c
+ * range_size.c
  *		Estimates the size of a key range and the distribution of its keys, from the cell counts and indexes of files.
  *
  * The cells of a file are assumed to be spread evenly over its bytes.

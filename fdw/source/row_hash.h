@@ -1,12 +1,12 @@
 /*
- * rowindex.h
+ * row_hash.h
  *		Stores rows of HBase by a hash value, in memory and temporary files.
  *
  * All rows are added first.  Then the rows with a given hash value can be read, any number of times, in the order in
  * which they were added.
  */
-#ifndef HTABLE_ROWINDEX_H
-#define HTABLE_ROWINDEX_H
+#ifndef HTABLE_ROW_HASH_H
+#define HTABLE_ROW_HASH_H
 
 #include "fdw/base/base.h"
 
@@ -31,4 +31,4 @@ extern const rc_row *htable_rowindex_next_match(HtableRowIndex *index);
 /* Closes the index's temporary files. */
 extern void htable_rowindex_end(HtableRowIndex *index);
 
-#endif							/* HTABLE_ROWINDEX_H */
+#endif							/* HTABLE_ROW_HASH_H */

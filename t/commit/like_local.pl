@@ -1,4 +1,4 @@
-# alike.pl - the same steps on local tables and on foreign ones with write_mode
+# like_local.pl - the same steps on local tables and on foreign ones with write_mode
 # 'transaction': where several changes meet in one statement or one transaction, and one
 # of them fails, both end alike.
 #
@@ -14,7 +14,7 @@ use HTableTest;
 use HTableTwins qw(make_twins drop_twins outcome look);
 use Test::More;
 
-my $t = HTableTest->begin('alike');
+my $t = HTableTest->begin('like_local');
 my %db = make_twins($t, 'tap_alike', 'UNIQUE DEFERRABLE INITIALLY DEFERRED');
 
 # ---- cases ----

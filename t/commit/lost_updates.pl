@@ -1,4 +1,4 @@
-# reliance.pl - no change of another session or program is lost, and no partial row is left, when a transaction has
+# lost_updates.pl - no change of another session or program is lost, and no partial row is left, when a transaction has
 # read, copied or deleted the row before that change.
 use strict;
 use warnings;
@@ -12,7 +12,7 @@ use HTableTest qw(put wait_for sqlstate_of);
 use HTableTwins qw(outcome);
 use Test::More;
 
-my $t = HTableTest->begin('reliance');
+my $t = HTableTest->begin('lost_updates');
 my ($db, $other) = map { $t->connect } 1, 2;
 my $table = $t->table('rows');
 $t->htool("create\t$table\tcf,VERSIONS=3;attr;unseen");

@@ -1,18 +1,18 @@
 /*
- * release.h
+ * library_version.h
  *		Lets processes of different releases of the extension coexist on one server.
  *
  * A session keeps the library that it has loaded.  After an upgrade without a restart it meets
  * newer processes in shared memory, and as its parallel workers.
  */
-#ifndef HTABLE_RELEASE_H
-#define HTABLE_RELEASE_H
+#ifndef HTABLE_LIBRARY_VERSION_H
+#define HTABLE_LIBRARY_VERSION_H
 
 #include "base.h"
 
 #include "nodes/plannodes.h"
 
-/* ---- release.c ---- */
+/* ---- library_version.c ---- */
 
 /* Appends the library's version to fdw_private, and returns the plan. */
 extern ForeignScan *htable_stamp_plan_with_version(ForeignScan *plan);
@@ -40,4 +40,4 @@ extern bool htable_segment_exists(const char *name);
  */
 extern bool htable_segment_has_duplicate(const void *memory);
 
-#endif							/* HTABLE_RELEASE_H */
+#endif							/* HTABLE_LIBRARY_VERSION_H */

@@ -1,11 +1,11 @@
 /*
- * rowindex.c
+ * row_hash.c
  *		Stores HBase rows by a hash value, in memory and temporary files.
  *
  * Each row becomes a record that begins with its hash value and sequence number.  The records are sorted as bytea and
  * appended to a log.  A directory has the log offset for each prefix of hash bits, so a lookup takes one seek.
  */
-#include "rowindex.h"
+#include "row_hash.h"
 #include "fdw/pending/temp_file.h"
 
 #include "catalog/pg_type.h"
