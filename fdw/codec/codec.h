@@ -242,6 +242,10 @@ extern char *htable_show_bytes(const char *data, Size len);
 extern const char *htable_text_to_server(const char *data, Size len, Size *server_len,
 										 HtableBadValue *bad);
 
+/* These return UTF-8 bytes as a string of the database: NULL if they are no text there, or escaped for an option. */
+extern char *htable_text_or_null(rc_bytes bytes);
+extern char *htable_declare_bytes(rc_bytes bytes);
+
 /* Is the codec's type, or does it contain, a date or time type that is decoded by its input function? */
 extern bool htable_codec_has_times(const HtableCodec *codec);
 

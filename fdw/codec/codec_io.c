@@ -620,3 +620,19 @@ htable_codec_input(HtableCodec *codec, rc_bytes text, Datum *value, HtableBadVal
 {
 	return htable_decode_other(codec, (const char *) text.data, text.len, value, bad) && htable_codec_check_domain(codec, *value, bad);
 }
+
+char *
+htable_text_or_null(rc_bytes bytes)
+{
+	HtableBadValue bad = {0};
+	Size		len;
+	const char *text = htable_text_to_server((const char *) bytes.data, bytes.len, &len, &bad);
+
+	return text ? pnstrdup(text, len) : NULL;
+}
+
+char *
+htable_declare_bytes(rc_bytes bytes)
+{
+	return htable_option_escape(bytes, htable_text_or_null(bytes));
+}

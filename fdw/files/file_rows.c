@@ -2,8 +2,6 @@
  * file_rows.c
  * Produces the rows of one file after another.  The format's reader sets the fields; this file sets the special
  * columns, such as ":file" and ":line".
- *
- * Each error names the file, the record and the column in its context.
  */
 #include "partitions.h"
 
@@ -25,95 +23,11 @@ struct HtableFileRows
 	bool	   *metadata_nulls;	/* Null flags of that template. */
 	bool		checks_nulls;	/* Whether a column needed by the query may reject NULL. */
 
-	/* Number of records with an invalid value or format that on_bad_value 'null' let pass. */
-	int64		tolerated;
-	/* Description of the first error that on_bad_value 'null' let pass, for the warning at the end of the scan. */
-	char	   *first_fault;
-
 	int			file_index;			/* Index of the open file among the scan's files. */
 	int			file_count;			/* Number of the scan's files. */
 	uint64		bytes_before;	/* Bytes read from the previous files. */
 	uint64		next_progress_at;		/* Stream position at which to update the process title. */
 };
-
-/* ---- faults ---- */
-
-static char *
-describe_record_location(const HtableFileReadState *read)
-{
-	StringInfoData location;
-
-	initStringInfo(&location);
-	appendStringInfo(&location, "file \"%s\"", htable_host_text(read->entry->path));
-	if (read->number > 0)
-		appendStringInfo(&location, ", record " INT64_FORMAT, read->number);
-	if (read->line > 0)
-		appendStringInfo(&location, ", line " INT64_FORMAT, read->line);
-	if (read->column != NULL)
-		appendStringInfo(&location, ", column \"%s\"", read->column->name);
-	return location.data;
-}
-
-static void
-file_record_error_context(void *arg)
-{
-	const HtableFileReadState *read = arg;
-
-	if (read->table->rel != NULL)
-		errcontext("%s of foreign table \"%s\"", describe_record_location(read),
-				   RelationGetRelationName(read->table->rel));
-	else
-		errcontext("%s", describe_record_location(read));
-}
-
-void
-htable_file_count_tolerated_error(HtableFileReadState *read, const HtableBadValue *bad)
-{
-	HtableFileRows *rows = (HtableFileRows *) read;
-
-	if (read->error != NULL)
-		return;
-	read->error = read->column != NULL ? psprintf("column \"%s\": %s", read->column->name, bad->message) : bad->message;
-	if (rows->tolerated++ == 0)
-		rows->first_fault = MemoryContextStrdup(read->scan_context, psprintf("The first is in %s: %s",
-																			 describe_record_location(read),
-																			 bad->message));
-}
-
-void
-htable_file_report_bad_record(HtableFileReadState *read, int sqlerrcode, const char *hint, const char *message)
-{
-	HtableBadValue bad;
-
-	if (read->table->options->on_bad_value == HTABLE_ON_BAD_ERROR)
-		htable_file_value_error(NULL, sqlerrcode,
-						  psprintf("%s%sWith the option on_bad_value 'null', "
-								   "the columns \":record\" and \":error\" show bad records.",
-								   hint != NULL ? hint : "", hint != NULL ? " " : ""), message);
-	htable_file_value_error(&bad, sqlerrcode, NULL, message);
-	htable_file_count_tolerated_error(read, &bad);
-}
-
-void
-htable_raise_truncated_file(const char *detail)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_BAD_COPY_FILE_FORMAT),
-			 errmsg("file is cut short"),
-			 errdetail_internal("%s", detail)));
-}
-
-void
-htable_raise_record_too_large(const HtableFileReadState *read, const char *what)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
-			 errmsg("%s has more than %zu bytes", what, read->storage->record_limit),
-			 read->table != NULL && read->table->options->format == HTABLE_FORMAT_CSV ?
-			 errhint("If a quoted field has no end, correct the file, or set the option quote '' if fields are never "
-					 "quoted. Otherwise raise the server option \"max_response_size\".") :
-			 errhint("Raise the server option \"max_response_size\".")));
-}
 
 /* ---- progress ---- */
 
@@ -345,7 +259,7 @@ bool
 htable_file_rows_next(HtableFileRows *rows, Datum *values, bool *nulls)
 {
 	HtableFileReadState *read = &rows->read;
-	ErrorContextCallback callback = {error_context_stack, file_record_error_context, read};
+	ErrorContextCallback callback = {error_context_stack, htable_file_error_context, read};
 	bool		found;
 
 	if (read->entry == NULL)
@@ -389,13 +303,14 @@ htable_file_rows_end(HtableFileRows *rows)
 	htable_file_rows_open(rows, NULL, 0, 0);
 	htable_warn_of_missing_fields(rows->census);
 	htable_show_in_process_title(NULL);
-	if (rows->tolerated > 0 && !rows->read.table->shows_errors)
+	if (rows->read.tolerated > 0 && !rows->read.table->shows_errors)
 		ereport(WARNING,
 				(errcode(ERRCODE_WARNING),
 				 errmsg_plural(INT64_FORMAT " record of foreign table \"%s\" had faults that were read as NULL",
 							   INT64_FORMAT " records of foreign table \"%s\" had faults that were read as NULL",
-							   rows->tolerated, rows->tolerated, RelationGetRelationName(rows->read.table->rel)),
-				 errdetail_internal("%s", rows->first_fault),
+							   rows->read.tolerated, rows->read.tolerated,
+							   RelationGetRelationName(rows->read.table->rel)),
+				 errdetail_internal("%s", rows->read.first_fault),
 				 errhint("A column with the option column ':error' shows each record's fault.")));
-	rows->tolerated = 0;
+	rows->read.tolerated = 0;
 }

@@ -389,7 +389,7 @@ extern rc_compression htable_detect_file_compression(rc_bytes head, const char *
 /* Raises 22P04 if a file that begins with these bytes has a known format other than text. */
 extern void htable_reject_binary_file(rc_bytes head);
 
-/* ---- file_rows.c: files -> rows ---- */
+/* ---- file_rows.c, file_errors.c: files -> rows ---- */
 
 /* The form of one CSV file, as csv_form.c has found it. */
 typedef struct HtableCsvForm
@@ -442,6 +442,11 @@ typedef struct HtableFileReadState
 	rc_bytes	record;
 	char	   *error;			/* Message of the record's first tolerated error, or NULL. */
 
+	/* Number of records with an invalid value or format that on_bad_value 'null' let pass. */
+	int64		tolerated;
+	/* Description of the first error that on_bad_value 'null' let pass, for the warning at the end of the scan. */
+	char	   *first_fault;
+
 	bool		warned_union;	/* Whether the scan has warned of an ambiguous Avro union. */
 } HtableFileReadState;
 
@@ -491,6 +496,9 @@ htable_file_end_column(HtableFileReadState *read, bool good, const NullableDatum
 /* Raises an error about a whole record, or only records it with on_bad_value 'null'.  The hint may be NULL. */
 extern void htable_file_report_bad_record(HtableFileReadState *read, int sqlerrcode, const char *hint,
 										  const char *message);
+
+/* Error context callback that names the file, the record and the column of an HtableFileReadState. */
+extern void htable_file_error_context(void *arg);
 
 /* Raises 22P04 for a truncated file. */
 extern void htable_raise_truncated_file(const char *detail) pg_attribute_noreturn();

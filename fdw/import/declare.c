@@ -24,29 +24,12 @@
 
 /* ---- names ---- */
 
-/* UTF-8 bytes as a string of the database; NULL when they are no text here. */
-static char *
-to_server(rc_bytes bytes)
-{
-	HtableBadValue bad = {0};
-	Size		len;
-	const char *text = htable_text_to_server((const char *) bytes.data, bytes.len, &len, &bad);
-
-	return text ? pnstrdup(text, len) : NULL;
-}
-
 char *
 htable_declare_cell_name(const HtableCellName *name)
 {
 	return psprintf("%s:%s",
 					htable_show_bytes((const char *) name->family.data, name->family.len),
 					htable_show_bytes((const char *) name->qualifier.data, name->qualifier.len));
-}
-
-char *
-htable_declare_bytes(rc_bytes bytes)
-{
-	return htable_option_escape(bytes, to_server(bytes));
 }
 
 char *
@@ -63,7 +46,7 @@ htable_declare_qualifier(rc_bytes qualifier)
 static char *
 shown_name(rc_bytes qualifier)
 {
-	char	   *text = to_server(qualifier);
+	char	   *text = htable_text_or_null(qualifier);
 
 	return text != NULL ? text : htable_declare_qualifier(qualifier);
 }
@@ -72,7 +55,7 @@ shown_name(rc_bytes qualifier)
 static const char *
 refusal(const HtableCellName *name)
 {
-	char	   *family = to_server(name->family);
+	char	   *family = htable_text_or_null(name->family);
 
 	if (name->qualifier.len == 0)
 		return "the qualifier is empty";
@@ -108,7 +91,7 @@ choose_name(const HtableDeclaration *declaration, int i)
 
 	if (!is_ambiguous(declaration, i) && !htable_column_name_is_taken(declaration->names, name))
 		return name;
-	full = psprintf("%s_%s", htable_import_case(declaration->name_case, to_server(cell->family)),
+	full = psprintf("%s_%s", htable_import_case(declaration->name_case, htable_text_or_null(cell->family)),
 					qualifier);
 	return htable_import_column_name(declaration->names, full, "");
 }
@@ -287,7 +270,7 @@ add_map(HtableDeclaration *declaration, rc_bytes family, rc_bytes prefix)
 	HtableDeclaredMap *map = palloc0(sizeof(HtableDeclaredMap));
 	ListCell   *lc;
 
-	if (to_server(family) == NULL)
+	if (htable_text_or_null(family) == NULL)
 	{
 		ereport(NOTICE,
 				(errmsg("left out a column family whose name is not text: \"%s\"",
@@ -295,7 +278,7 @@ add_map(HtableDeclaration *declaration, rc_bytes family, rc_bytes prefix)
 		return;
 	}
 	map->name = htable_import_column_name(declaration->names,
-										  htable_import_case(declaration->name_case, to_server(family)), "_map");
+										  htable_import_case(declaration->name_case, htable_text_or_null(family)), "_map");
 	declaration->names = lappend(declaration->names, map->name);
 	map->cells = (HtableCellName) {family, prefix};
 	foreach(lc, htable_family_columns(declaration->sample, family, prefix))
@@ -314,7 +297,7 @@ have_text_qualifiers(List *columns)
 	ListCell   *lc;
 
 	foreach(lc, columns)
-		if (to_server(((HtableSampledColumn *) lfirst(lc))->name.qualifier) == NULL)
+		if (htable_text_or_null(((HtableSampledColumn *) lfirst(lc))->name.qualifier) == NULL)
 			return false;
 	return true;
 }
@@ -404,7 +387,7 @@ append_maps(StringInfo sql, const HtableDeclaration *declaration)
 		bool		has_counters = declaration->types == HTABLE_TYPES_DETECT && map->evidence.class.type == RC_VALUE_INT64;
 
 		appendStringInfo(sql, ",\n  %s jsonb OPTIONS (column %s%s)", quote_identifier(map->name),
-						 quote_literal_cstr(psprintf("%s:%s", to_server(map->cells.family), prefix)),
+						 quote_literal_cstr(psprintf("%s:%s", htable_text_or_null(map->cells.family), prefix)),
 						 map->evidence.text ? "" : has_counters ? ", map_encoding 'bigint'" : ", map_encoding 'hex'");
 	}
 }
@@ -434,7 +417,7 @@ htable_declare_column(const HtableDeclaration *declaration, int i)
 	HtableGuess guess = htable_guess(&column->sampled->evidence, declaration->types);
 
 	return psprintf("%s %s OPTIONS (column %s%s)", quote_identifier(column->name), guess.type,
-					quote_literal_cstr(psprintf("%s:%s", to_server(cell->family),
+					quote_literal_cstr(psprintf("%s:%s", htable_text_or_null(cell->family),
 												htable_declare_qualifier(cell->qualifier))),
 					guess.options);
 }
@@ -454,7 +437,7 @@ type_of_qualifiers(const HtableSample *sample)
 {
 	for (int i = 0; i < sample->ncolumns; i++)
 	{
-		if (to_server(sample->columns[i]->name.qualifier) == NULL)
+		if (htable_text_or_null(sample->columns[i]->name.qualifier) == NULL)
 			return "bytea";
 	}
 	return sample->ncolumns > 0 ? "text" : "bytea";
@@ -537,11 +520,11 @@ htable_declare_table(const HtableDeclaration *declaration, const char *name,
 	if (snapshot != NULL)
 		appendStringInfo(&sql, ", snapshot %s", quote_literal_cstr(snapshot));
 	if (declaration->common != NULL)
-		appendStringInfo(&sql, ", family %s", quote_literal_cstr(to_server(declaration->common->family)));
+		appendStringInfo(&sql, ", family %s", quote_literal_cstr(htable_text_or_null(declaration->common->family)));
 	/* who writes a row without it would write one that others do not see */
 	if (shape == HTABLE_SHAPE_ROW && declaration->row_marker != NULL)
 		appendStringInfo(&sql, ", row_marker %s",
-						 quote_literal_cstr(psprintf("%s:%s", to_server(declaration->row_marker->family),
+						 quote_literal_cstr(psprintf("%s:%s", htable_text_or_null(declaration->row_marker->family),
 													 htable_declare_qualifier(declaration->row_marker->qualifier))));
 	forbid_shared_writes(&sql, declaration, name);
 	appendStringInfo(&sql, "%s)", shape_option(shape));

@@ -184,8 +184,7 @@ extern char *htable_declare_column(const HtableDeclaration *declaration, int i);
 extern char *htable_declare_table(const HtableDeclaration *declaration, const char *name,
 								  const char *table_name, const char *snapshot, const char *server_name);
 
-/* These escape bytes for an option that accepts escapes, and a qualifier for the option `column`. */
-extern char *htable_declare_bytes(rc_bytes bytes);
+/* Escapes a qualifier for the option `column`. */
 extern char *htable_declare_qualifier(rc_bytes qualifier);
 
 /* Returns "family:qualifier" as text for a message. */

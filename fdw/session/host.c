@@ -92,18 +92,6 @@ host_clock_ms(void *ctx)
 	return (int64_t) INSTR_TIME_GET_MILLISEC(now);
 }
 
-void
-htable_host_log(int elevel, int sqlstate, char *message, char *detail)
-{
-	char	   *texts[] = {message, detail};
-
-	for (int i = 0; i < lengthof(texts); i++)
-		for (char *c = texts[i]; c != NULL && *c != '\0'; c++)
-			*c = IS_HIGHBIT_SET(*c) ? '?' : *c;
-	htable_report_in_cleanup(elevel, sqlstate != 0 ? errcode(sqlstate) : 0, errmsg_internal("%s", message),
-							 detail != NULL ? errdetail_internal("%s", detail) : 0);
-}
-
 static void
 host_log(void *ctx, rc_log_level level, const char *message)
 {

@@ -81,6 +81,12 @@ extern void htable_activity_count_connection(Oid serverid, const rc_server_name 
 /* Stops counting calls that fail with this status as errors, until it is called again with RC_OK. */
 extern void htable_activity_expect(rc_status failure);
 
+/*
+ * Logs arbitrary text like htable_report_in_cleanup, after replacing its non-ASCII bytes in place.  Used for the
+ * client's log.  `sqlstate` may be 0, and `detail` NULL.
+ */
+extern void htable_host_log(int elevel, int sqlstate, char *message, char *detail);
+
 /* ---- host.c: hooks for regionclient ---- */
 
 typedef struct HtableHost HtableHost;
@@ -140,12 +146,6 @@ extern rc_bytes htable_host_filter_encode(rc_filter *filter, HtableHost *host);
 
 /* Buffer size for a log message, enough for a region's name and a server's error message. */
 #define HTABLE_LOG_LINE		2048
-
-/*
- * Logs arbitrary text like htable_report_in_cleanup, after replacing its non-ASCII bytes in place.  Used for the
- * client's log.  `sqlstate` may be 0, and `detail` NULL.
- */
-extern void htable_host_log(int elevel, int sqlstate, char *message, char *detail);
 
 /* ---- raise.c: rc_error -> ereport ---- */
 

@@ -151,14 +151,6 @@ htable_keypart_init(HtableKeyPart *part, const HtableMapping *mapping,
 
 /* ---- making a key ---- */
 
-void
-htable_keypart_refuse_early_end(const HtableKeyPart *part)
-{
-	ereport(ERROR,
-			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-			 errmsg("value of key column \"%s\" holds the bytes that end it", part->column->name)));
-}
-
 /* Does the value end where its terminator begins, and not before? */
 static void
 check_terminated(const HtableKeyPart *part, StringInfo out, int begin)

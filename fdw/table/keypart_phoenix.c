@@ -122,3 +122,11 @@ htable_phoenix_end_part(const HtableKeyPart *part, StringInfo out, int begin, in
 	if (!part->last && (isnull || !descending))
 		appendStringInfoChar(out, SEPARATOR);
 }
+
+void
+htable_keypart_refuse_early_end(const HtableKeyPart *part)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_INVALID_PARAMETER_VALUE),
+			 errmsg("value of key column \"%s\" holds the bytes that end it", part->column->name)));
+}

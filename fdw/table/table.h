@@ -273,9 +273,6 @@ extern bool htable_keypart_left_over(rc_bytes rest, HtableBadValue *bad);
  */
 extern bool htable_keypart_equality_fixes(const HtableKeyPart *part);
 
-/* Raises 22023 for a value whose bytes would be read back as the end of its row key part. */
-extern void htable_keypart_refuse_early_end(const HtableKeyPart *part) pg_attribute_noreturn();
-
 /* ---- keypart_phoenix.c: where the parts of a row key end in encoding "phoenix" ---- */
 
 /* Initializes a key part in Phoenix's encoding, or raises 22023.  part->last must be set already. */
@@ -291,6 +288,9 @@ extern bool htable_phoenix_take_part(const HtableKeyPart *part, rc_bytes rest, s
  * htable_keypart_put does.  May raise 22023.
  */
 extern void htable_phoenix_end_part(const HtableKeyPart *part, StringInfo out, int begin, int *kept);
+
+/* Raises 22023 for a value whose bytes would be read back as the end of its row key part. */
+extern void htable_keypart_refuse_early_end(const HtableKeyPart *part) pg_attribute_noreturn();
 
 /* ---- keypart_prefix.c: parts with their length in front ---- */
 

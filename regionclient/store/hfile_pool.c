@@ -74,17 +74,6 @@ prefetch_end_of_file(rc_hfile *file)
 		rc_ahead_prefetch_range(file, file->facts.size - len, len);
 }
 
-rc_status
-rc_hfile_check_size(const rc_hfile *file, rc_error *err)
-{
-	uint64_t	size = rc_file_known_status(file->handle)->size;
-
-	if (size == RC_SIZE_UNKNOWN || size == file->facts.size)
-		return RC_OK;
-	return rc_store_damaged_file_error(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, size,
-									   file->facts.size);
-}
-
 /* Locates the file, and gets its size if the manifest omits it. */
 static rc_status
 locate_file_and_get_size(rc_hfile *file, rc_error *err)

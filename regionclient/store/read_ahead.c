@@ -277,3 +277,14 @@ rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error
 	}
 	return RC_OK;
 }
+
+rc_status
+rc_hfile_check_size(const rc_hfile *file, rc_error *err)
+{
+	uint64_t	size = rc_file_known_status(file->handle)->size;
+
+	if (size == RC_SIZE_UNKNOWN || size == file->facts.size)
+		return RC_OK;
+	return rc_store_damaged_file_error(err, file->path, "it has %" PRIu64 " bytes, and should have %" PRIu64, size,
+									   file->facts.size);
+}

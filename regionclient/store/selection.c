@@ -293,3 +293,13 @@ rc_selection_release_files(rc_hfile **files)
 		rc_hfile_release(file);
 	}
 }
+
+bool
+rc_snapshot_ignore_if_estimating(rc_snapshot *snapshot, rc_status status)
+{
+	bool		overlooks = snapshot->estimates_only && status != RC_OK && status != RC_INTERRUPTED &&
+		status != RC_NO_MEMORY;
+
+	snapshot->ignored_failure |= overlooks;
+	return overlooks;
+}

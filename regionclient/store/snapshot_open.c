@@ -303,16 +303,6 @@ rc_snapshot_limit_to_estimates(rc_snapshot *snapshot, int timeout_ms)
 	snapshot->until = rc_client_now(snapshot->config.storage) + timeout_ms;
 }
 
-bool
-rc_snapshot_ignore_if_estimating(rc_snapshot *snapshot, rc_status status)
-{
-	bool		overlooks = snapshot->estimates_only && status != RC_OK && status != RC_INTERRUPTED &&
-		status != RC_NO_MEMORY;
-
-	snapshot->ignored_failure |= overlooks;
-	return overlooks;
-}
-
 uint64_t
 rc_snapshot_manifest_serial(const rc_snapshot *snapshot)
 {

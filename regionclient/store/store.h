@@ -191,9 +191,6 @@ struct rc_snapshot
 extern rc_snapshot *rc_snapshot_create(const rc_host *host, const rc_snapshot_config *config, size_t limit);
 extern void rc_snapshot_free(rc_snapshot *snapshot);	/* NULL is allowed */
 
-/* Returns whether to ignore a failure because the snapshot serves only estimates, and records that it was ignored. */
-extern bool rc_snapshot_ignore_if_estimating(rc_snapshot *snapshot, rc_status status);
-
 /* ----- inflate.c, decode.c: decompression and decoding of blocks, without I/O ----- */
 
 /* Returns the name of the codec if it is unsupported, or NULL if it is supported. */
@@ -354,9 +351,6 @@ extern void rc_hfile_release_for_resume(rc_hfile *file);
 /* Frees all idle files except the `keep` most recently used. */
 extern void rc_hfile_trim_idle_files(rc_snapshot *snapshot, int keep);
 
-/* Fails if the size that the storage reported differs from the file's expected size. */
-extern rc_status rc_hfile_check_size(const rc_hfile *file, rc_error *err);
-
 /*
  * ----- read_ahead.c: except for rc_ahead_set_expected_range and rc_ahead_read, these do nothing for a local file -----
  */
@@ -377,6 +371,9 @@ extern void rc_ahead_free_outside_range(rc_hfile *file, uint64_t from, uint64_t 
 /* Announces the byte range that the cursor will read.  Unless `eager`, the cursor may stop early. */
 extern void rc_ahead_set_expected_range(rc_hfile *file, uint64_t from, uint64_t to, bool eager);
 extern rc_status rc_ahead_read(rc_hfile *file, uint64_t offset, size_t len, uint8_t *to, rc_error *err);
+
+/* Fails if the size that the storage reported differs from the file's expected size. */
+extern rc_status rc_hfile_check_size(const rc_hfile *file, rc_error *err);
 
 /* ----- bloom.c ----- */
 
@@ -475,6 +472,9 @@ extern rc_status rc_selection_open_files(const rc_selection *selection, size_t r
  */
 extern uint64_t rc_selection_prefetch_files(const rc_selection *selection, size_t region, bool from_start);
 extern void rc_selection_release_files(rc_hfile **files);
+
+/* Returns whether to ignore a failure because the snapshot serves only estimates, and records that it was ignored. */
+extern bool rc_snapshot_ignore_if_estimating(rc_snapshot *snapshot, rc_status status);
 
 /* ----- merge.c ----- */
 
