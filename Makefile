@@ -54,7 +54,7 @@ REGRESS_OPTS = --inputdir=$(srcdir) --load-extension=htable_fdw $(EXTRA_REGRESS_
 installcheck: export PGOPTIONS += -c htable_fdw.ddl_notices=off
 
 EXTRA_CLEAN = regionclient/wire/wire.pb-c.c regionclient/wire/wire.pb-c.h $(QUORUM) $(TICKET) $(SINK) $(SECURE) $(HTTP) build-unit build-fuzz \
-		.built-for $(foreach room,fdw fdw/* regionclient regionclient/*,$(wildcard $(room)/*.[od]))
+		build-pch .built-for $(foreach room,fdw fdw/* regionclient regionclient/*,$(wildcard $(room)/*.[od]))
 
 PG_CPPFLAGS = -I$(srcdir)
 # The language is the compiler's own: PostgreSQL's headers were configured for it.
@@ -83,8 +83,18 @@ regionclient/wire/wire.pb-c.c: regionclient/wire/wire.proto
 regionclient/wire/wire.pb-c.h: regionclient/wire/wire.pb-c.c ;
 $(OBJS) $(SECURE_OBJS) $(HTTP_OBJS) $(SINK_SRCS:.c=.o): | regionclient/wire/wire.pb-c.c
 
-fdw/htable_fdw.o fdw/base/library_version.o: override CPPFLAGS += -DHTABLE_FDW_VERSION=\"$(HTABLE_VERSION)\"
+fdw/htable_fdw.o fdw/base/library_version.o: private override CPPFLAGS += -DHTABLE_FDW_VERSION=\"$(HTABLE_VERSION)\"
 fdw/htable_fdw.o fdw/base/library_version.o: $(EXTENSION).control
+
+# Parsing PostgreSQL's headers takes half the time of compiling fdw/.  With PRECOMPILE=yes, GCC parses them once.
+ifdef PRECOMPILE
+$(FDW_OBJS): private override CPPFLAGS += -include build-pch/base.h -fpch-deps
+$(FDW_OBJS): build-pch/base.h.gch
+build-pch/base.h.gch: .built-for
+	mkdir -p $(@D) && echo '#include "fdw/base/base.h"' >$(basename $@)
+	$(CC) $(CFLAGS) $(CPPFLAGS) -x c-header -o $@ $(basename $@)
+-include build-pch/base.h.d
+endif
 
 # The frozen script of 1.2 has an ellipsis in UTF-8, which EUC databases cannot read.  PostgreSQL
 # takes the shortest update path, so this script in ASCII bypasses it.
@@ -135,23 +145,23 @@ uninstall-beside:
 	rm -f $(addprefix '$(DESTDIR)$(pkglibdir)'/,htable_quorum htable_ticket htable_sink $(SECURE) $(HTTP))
 
 # Unit tests of regionclient: no server, no PostgreSQL.  Each prints TAP.
-UNIT_CFLAGS = -std=gnu11 -Wall -Wextra -Wshadow -g -I. -DRC_ASSERTIONS
+UNIT_CFLAGS = -std=gnu11 -Wall -Wextra -Wshadow -g -I. -MMD -MP -DRC_ASSERTIONS
 # -Og compiles in a third of the time of -O1.
 ASAN_CFLAGS = -Og -g1 -fPIC -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer
 UNIT_NAMES = $(notdir $(UNIT_SRCS:.c=))
-UNIT_HEADERS = $(wildcard regionclient/*.h regionclient/*/*.h)
+-include $(wildcard build-unit/*/*.d build-unit/asan/*/*.d build-fuzz/*/*.d build-fuzz/tests/fuzz/*.d)
 
-build-unit/%.o: regionclient/%.c $(UNIT_HEADERS) | regionclient/wire/wire.pb-c.c
+build-unit/%.o: regionclient/%.c | regionclient/wire/wire.pb-c.c
 	@mkdir -p $(@D)
-	$(CC) $(UNIT_CFLAGS) -O2 -c -o $@ $<
-build-unit/asan/%.o: regionclient/%.c $(UNIT_HEADERS) | regionclient/wire/wire.pb-c.c
+	$(CC) $(UNIT_CFLAGS) -Werror -O2 $(COPT) -c -o $@ $<
+build-unit/asan/%.o: regionclient/%.c | regionclient/wire/wire.pb-c.c
 	@mkdir -p $(@D)
-	$(CC) $(UNIT_CFLAGS) $(ASAN_CFLAGS) -c -o $@ $<
+	$(CC) $(UNIT_CFLAGS) -Werror $(ASAN_CFLAGS) -c -o $@ $<
 
 UNIT_LIB = $(patsubst regionclient/%.c,%.o,$(RC_SRCS) $(SECURE_RC_SRCS) $(HTTP_RC_SRCS) $(UNIT_HELPERS)) wire/wire.pb-c.o
 UNIT_LIBS = $(RC_LIBS) $(SECURE_LIBS) $(HTTP_LIBS)
 build-unit/test_%: build-unit/tests/test_%.o $(addprefix build-unit/,$(UNIT_LIB))
-	$(CC) $(UNIT_CFLAGS) -o $@ $^ $(UNIT_LIBS)
+	$(CC) $(COPT) -o $@ $^ $(UNIT_LIBS)
 # With sanitizers all is in one library, since linking it into each program takes long.
 UNIT_ASAN = build-unit/asan/libunit.so
 UNIT_ASAN_LIBS = -Wl,-rpath,'$$ORIGIN:$$ORIGIN/asan' $(UNIT_LIBS)
@@ -178,10 +188,9 @@ FUZZ_CC = clang-14
 FUZZ_CFLAGS = -O1 -fsanitize=fuzzer-no-link,address,undefined \
 		-fno-sanitize-recover=undefined -fno-omit-frame-pointer
 FUZZ_NAMES = $(notdir $(basename $(sort $(wildcard regionclient/tests/fuzz/fuzz_*.c))))
-FUZZ_HEADERS = $(UNIT_HEADERS) $(wildcard regionclient/tests/fuzz/*.h)
 FUZZ_LIB = $(patsubst regionclient/%.c,%.o,$(RC_SRCS)) tests/golden.o wire/wire.pb-c.o
 
-build-fuzz/%.o: regionclient/%.c $(FUZZ_HEADERS) | regionclient/wire/wire.pb-c.c
+build-fuzz/%.o: regionclient/%.c | regionclient/wire/wire.pb-c.c
 	@mkdir -p $(@D)
 	$(FUZZ_CC) $(UNIT_CFLAGS) $(FUZZ_CFLAGS) -c -o $@ $<
 build-fuzz/fuzz_%: build-fuzz/tests/fuzz/fuzz_%.o $(addprefix build-fuzz/,$(FUZZ_LIB))

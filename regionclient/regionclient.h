@@ -1,9 +1,7 @@
 /*
  * regionclient.h
- *		The public header of regionclient, a client for Apache HBase in C.  It includes host.h (errors, the embedding
- *		program, the client), security.h (Kerberos, TLS), read.h (rows), write.h (mutations), manage.h (tables and
- *		servers), peer.h and changes.h (replication), capability.h (older releases), storage.h (files), snapshot.h
- *		(rows of snapshots), avro.h and protobuf.h (records) and encode.h (values).
+ *		The main public header of regionclient, a client for Apache HBase in C: errors, reads, writes, administration
+ *		and encodings.  The headers of single features, such as avro.h, are included only where they are used.
  *
  * regionclient finds regions through ZooKeeper and hbase:meta, speaks HBase's
  * RPC (protobuf frames and KeyValue cell blocks) over TCP, and hands out rows
@@ -24,21 +22,10 @@
 #ifndef REGIONCLIENT_H
 #define REGIONCLIENT_H
 
-#include "avro.h"
-#include "bulkload.h"
-#include "capability.h"
-#include "classify.h"
 #include "decompress.h"
 #include "encode.h"
-#include "hfile_writer.h"
-#include "journal_format.h"
-#include "manage.h"
-#include "peer.h"
-#include "phoenix_index.h"
-#include "protobuf.h"
 #include "rowchange.h"
 #include "security.h"
 #include "snapshot.h"
-#include "storage.h"
 
 #endif							/* REGIONCLIENT_H */

@@ -9,6 +9,7 @@
 
 #include "catalog/pg_authid.h"
 #include "fdw/phoenix/phoenix.h"
+#include "regionclient/peer.h"
 #include "utils/builtins.h"
 
 /* Prefix of the table attributes that declare coprocessors (HBase's TableDescriptorBuilder). */

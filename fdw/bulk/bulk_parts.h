@@ -11,6 +11,7 @@
 #include "bulk.h"
 
 #include "fdw/files/files.h"
+#include "regionclient/bulkload.h"
 
 /* ---- bulk_checks.c ---- */
 

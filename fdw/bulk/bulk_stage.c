@@ -6,6 +6,7 @@
  * split, or when the outcome of its hand-over is unknown.
  */
 #include "bulk_parts.h"
+#include "regionclient/hfile_writer.h"
 
 /*
  * Size at which a region's rows continue in a new set of HFiles. It is limited, since a region server may copy the

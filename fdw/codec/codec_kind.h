@@ -42,7 +42,7 @@ typedef struct HtableCodecState
 	HtableDecode decode_base;	/* for a domain: the decoder of the base type */
 	bool		in_key;			/* the column is a part of the row key */
 	HtableCodec *element;		/* for an array: the codec of its elements; see codec_json.c */
-	const HtableRecordSchema *record;	/* for the encodings "avro" and "protobuf" */
+	const struct HtableRecordSchema *record;	/* for the encodings "avro" and "protobuf" */
 	int64		schema_id;		/* of the Confluent cells so far, plus 1; 0 before the first, -1 after a warning */
 	bool		has_warned;		/* that the JSON of a record may be misleading */
 	void	   *domain_checks;	/* domain_check's cache */

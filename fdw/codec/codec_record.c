@@ -6,6 +6,7 @@
  * value like any other, so that on_bad_value and htable_check_table apply to it.
  */
 #include "codec_kind.h"
+#include "fdw/option/option_records.h"
 #include "records.h"
 
 #include "catalog/pg_type.h"

@@ -9,6 +9,7 @@
 #define HTABLE_RECORDS_H
 
 #include "codec.h"
+#include "regionclient/avro.h"
 
 #define NSECS_PER_SEC	1000000000
 

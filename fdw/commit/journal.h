@@ -11,6 +11,7 @@
 #define HTABLE_JOURNAL_H
 
 #include "apply.h"
+#include "regionclient/journal_format.h"
 
 /* ---- local_changes.c ---- */
 

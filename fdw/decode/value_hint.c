@@ -3,6 +3,7 @@
  *		Suggests a declaration for bytes that do not decode.
  */
 #include "decoder.h"
+#include "regionclient/classify.h"
 
 #include "catalog/pg_type.h"
 

@@ -9,6 +9,7 @@
 #define HTABLE_SAMPLE_H
 
 #include "fdw/plan/plan.h"
+#include "regionclient/classify.h"
 
 /* ---- sample.c: a bounded sample of rows ---- */
 

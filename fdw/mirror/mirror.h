@@ -16,6 +16,7 @@
 #define HTABLE_MIRROR_H
 
 #include "fdw/admin/ddl.h"
+#include "regionclient/peer.h"
 
 #include "access/xlogdefs.h"
 

@@ -9,6 +9,7 @@
  * Defaults are written as text too, as a user would write them.
  */
 #include "option_table.h"
+#include "regionclient/avro.h"
 
 #include "catalog/pg_attribute.h"
 #include "catalog/pg_foreign_server.h"

@@ -364,28 +364,10 @@ typedef struct HtableColumnOptions
 	HtablePrefer prefer;
 	char	   *schema;			/* This and the following apply only to the encodings "avro" and "protobuf". */
 	char	   *message;
-	rc_avro_framing framing;
+	int			framing;		/* An rc_avro_framing. */
 	char	   *schema_id;
 	HtableUnionBranch union_branch;
 } HtableColumnOptions;
-
-/* The parsed options of a column in encoding "avro" or "protobuf". */
-typedef struct HtableRecordSchema
-{
-	const char *column_name;
-	rc_host		host;
-	rc_avro_cell_format format;	/* For Protobuf, only the framing and the IDs are set. */
-	HtableUnionBranch union_branch;
-	rc_protobuf_schema *protobuf;
-} HtableRecordSchema;
-
-#define HTABLE_NUMBERED_SCHEMAS_EXAMPLE	"schema '{\"1\": {...}, \"2\": {...}}'"
-#define HTABLE_SCHEMA_ARRAY_HINT \
-	"A JSON array of schemas is a union. If the writer used none, inline each type where it is first used, " \
-	"and number the versions of a schema, as in " HTABLE_NUMBERED_SCHEMAS_EXAMPLE "."
-
-/* Parses a column's schema in the current memory context.  Raises 22023 if it is invalid. */
-extern HtableRecordSchema *htable_record_schema(const HtableColumnOptions *options, const char *column_name);
 
 /* How an imported table maps HBase's column families to columns. */
 typedef enum HtableImportColumns

@@ -3,6 +3,7 @@
  *		Checks and parses the options of the encodings "avro" and "protobuf".
  */
 #include "option_table.h"
+#include "option_records.h"
 
 #include "access/htup_details.h"
 #include "access/toast_compression.h"

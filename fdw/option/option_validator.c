@@ -3,6 +3,7 @@
  *		What CREATE and ALTER let in, and htable_fdw_options().
  */
 #include "option_table.h"
+#include "option_records.h"
 
 #include "access/reloptions.h"
 #include "catalog/pg_attribute.h"

@@ -6,6 +6,7 @@
  * own permissions into the index tables that they name.
  */
 #include "index_writes.h"
+#include "regionclient/phoenix_index.h"
 
 #include <math.h>
 

@@ -24,6 +24,7 @@
 #include "regionclient/wire/peer_master.h"
 #include "regionclient/wire/replication.h"
 #include "regionclient/wire/tablename.h"
+#include "regionclient/peer.h"
 
 /* Field numbers of ReplicationPeer and TableCF.  Name-value pairs use fields 1 and 2. */
 #define PEER_CLUSTER_KEY_FIELD		1

@@ -6,6 +6,7 @@
 #define RC_AVRO_PARTS_H
 
 #include "regionclient/base/bytes.h"
+#include "regionclient/avro.h"
 
 /* Bit shift of a varint's tenth and last byte, which may contribute only one bit. */
 #define RC_AVRO_VARINT_MAX_SHIFT	63

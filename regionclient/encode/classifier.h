@@ -7,6 +7,7 @@
 
 #include "regionclient/base/bytes.h"
 #include "regionclient/regionclient.h"
+#include "regionclient/classify.h"
 
 /* The kind of value that a column's name suggests. */
 typedef enum rc_column_name_hint

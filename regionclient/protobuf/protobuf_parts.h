@@ -6,6 +6,7 @@
 #define RC_PROTOBUF_PARTS_H
 
 #include "regionclient/wire/field.h"
+#include "regionclient/protobuf.h"
 
 /* FieldDescriptorProto.Type of descriptor.proto, and one more for google.protobuf.Timestamp. */
 typedef enum rc_protobuf_kind

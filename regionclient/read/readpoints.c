@@ -15,6 +15,7 @@
 #include "regionclient/wire/field.h"
 #include "regionclient/wire/server_name.h"
 #include "regionclient/wire/tablename.h"
+#include "regionclient/changes.h"
 
 /* Maximum number of regions queried concurrently. */
 #define MAX_REGIONS_IN_FLIGHT	16

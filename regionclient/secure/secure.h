@@ -12,6 +12,7 @@
 
 #include "regionclient/base/bytes.h"
 #include "regionclient/link/secure_library.h"
+#include "regionclient/peer.h"
 
 /* ----- credential.c ----- */
 

@@ -12,6 +12,7 @@
 
 #include "regionclient/link/transport.h"
 #include "regionclient/base/bytes.h"
+#include "regionclient/peer.h"
 
 /* The program's arguments, in their order; empty where rc_sink_config has NULL. */
 typedef enum rc_sink_argument

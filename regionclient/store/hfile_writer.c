@@ -15,6 +15,7 @@
 
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
+#include "regionclient/hfile_writer.h"
 
 /* HConstants.DEFAULT_BLOCKSIZE, in bytes. */
 #define DEFAULT_BLOCK_SIZE	65536

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 
 #include "regionclient/wire/cells.h"
+#include "regionclient/hfile_writer.h"
 
 #define MAX_ATTRIBUTES	8
 #define READ_SIZE		65536

@@ -10,6 +10,7 @@
 
 #include "regionclient/base/bytes.h"
 #include "tap.h"
+#include "regionclient/avro.h"
 
 #define SYNC_MARKER					"0123456789abcdef"
 #define UNCOMPRESSED_BLOCK_BYTES	300000

@@ -10,6 +10,7 @@
 #include "regionclient/wire/bulk_messages.h"
 #include "regionclient/wire/field.h"
 #include "scan_check.h"
+#include "regionclient/bulkload.h"
 
 #define TABLE_REGIONS	4
 #define MAX_PIECES		20000

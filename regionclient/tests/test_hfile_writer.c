@@ -10,6 +10,7 @@
 
 #include "regionclient/store/hfile_format.h"
 #include "regionclient/wire/cells.h"
+#include "regionclient/hfile_writer.h"
 
 #define NOW_MS			1700000000000
 #define CELLS_PER_ROW	3

@@ -9,6 +9,7 @@
 #include "regionclient/wire/multi_answer.h"
 #include "regionclient/wire/mutation.h"
 #include "tap.h"
+#include "regionclient/phoenix_index.h"
 
 #define REGION	"t1,,1795166404470.49ff305e0a1c9e13218235f0d5e7a6d4."
 #define CELLS	1024

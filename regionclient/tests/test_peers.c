@@ -9,6 +9,7 @@
 #include "scan_check.h"
 
 #include "regionclient/wire/field.h"
+#include "regionclient/peer.h"
 
 #define CODEC_SETTING				"hbase.replication.rpc.codec"
 #define COMPRESSOR_SETTING			"hbase.client.rpc.compressor"

@@ -3,6 +3,7 @@
  *		No row is read before its region shows the change, and a silent region holds up no other.
  */
 #include "scan_check.h"
+#include "regionclient/changes.h"
 
 static fake_server server;
 static rc_changes changes[3];

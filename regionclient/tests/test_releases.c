@@ -7,6 +7,7 @@
 
 #include "regionclient/base/capabilities.h"
 #include "regionclient/wire/field.h"
+#include "regionclient/peer.h"
 
 #define HBASE_1_2	FAKE_RELEASE(1, 2, 12)
 #define HBASE_1_4	FAKE_RELEASE(1, 4, 14)

@@ -7,6 +7,7 @@
 
 #include "regionclient/wire/field.h"
 #include "regionclient/wire/replication.h"
+#include "regionclient/changes.h"
 
 static rc_buf request;
 static rc_buf cells;

@@ -8,6 +8,7 @@
 #define RC_BACKLOG_H
 
 #include "regionclient/base/bytes.h"
+#include "regionclient/changes.h"
 
 /*
  * Processes a GetClusterStatusResponse that lists the live servers.  `claims_in_procedure` tells whether the master

@@ -13,6 +13,7 @@
 #include "cells.h"
 #include "field.h"
 #include "served_call.h"
+#include "regionclient/changes.h"
 
 /* Field numbers of ReplicateWALEntryRequest, WALEntry and WALKey */
 #define REQUEST_WAL_ENTRY_FIELD			1

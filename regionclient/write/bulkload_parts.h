@@ -11,6 +11,7 @@
 #include "regionclient/cluster/client.h"
 #include "regionclient/cluster/region_call.h"
 #include "regionclient/wire/bulk_messages.h"
+#include "regionclient/bulkload.h"
 
 /* Maximum number of regions whose files are being loaded at a time; enough to keep sixteen servers busy. */
 #define RC_BULK_MAX_CONCURRENT_LOADS	32

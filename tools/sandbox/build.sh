@@ -25,7 +25,7 @@ extension_build_wait() {
 
 # No bitcode: it would need the very clang that the server was built with.
 extension_make() {
-    local tree=$ROOT options=(with_llvm=no "PG_CONFIG=$(pgroot_config)")
+    local tree=$ROOT options=(with_llvm=no PRECOMPILE=yes "PG_CONFIG=$(pgroot_config)")
     if with_assertions; then
         tree=$SANDBOX/build
         options+=("COPT=$ASSERT_CFLAGS")

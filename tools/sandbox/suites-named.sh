@@ -34,10 +34,8 @@ suites_named() {
         tests_queue 2 "${unit[@]}"
     fi
     if [ ${#sql[@]} != 0 ]; then suite_sql_named "${sql[@]}"; fi
-    if [ ${#scripts[@]} != 0 ]; then
-        suite_make unit-tools
-        tests_queue 1 "${scripts[@]}"
-    fi
+    # The scripts that need sanitized programs build them.
+    if [ ${#scripts[@]} != 0 ]; then tests_queue 1 "${scripts[@]}"; fi
     if [ ${#stories[@]} != 0 ] || [ ${#cluster[@]} != 0 ]; then
         . "$ROOT/tools/sandbox/suites-full.sh"
         if [ ${#stories[@]} != 0 ]; then suite_python "${stories[@]}"; fi

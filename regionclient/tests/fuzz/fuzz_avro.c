@@ -3,6 +3,7 @@
  *		Reads an Avro container file, whole and in small pieces, which must give the same records.
  */
 #include "fuzz.h"
+#include "regionclient/avro.h"
 
 #define MAX_BLOCK_BYTES			(256 * 1024)
 

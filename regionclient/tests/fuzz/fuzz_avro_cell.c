@@ -3,6 +3,7 @@
  *		Reads one or several Avro schemas, and the rest of the input as a cell in each framing.
  */
 #include "fuzz.h"
+#include "regionclient/avro.h"
 
 #define MAX_CONTAINER_BYTES	(256 * 1024)
 

@@ -5,6 +5,7 @@
 #include "fuzz.h"
 
 #include "regionclient/regionclient.h"
+#include "regionclient/classify.h"
 
 #define MAX_VALUES	64
 

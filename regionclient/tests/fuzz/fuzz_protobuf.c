@@ -4,6 +4,7 @@
  *		message indexes.
  */
 #include "fuzz.h"
+#include "regionclient/protobuf.h"
 
 /* Checks that the tokens are one JSON object, in which each member has a key. */
 static void

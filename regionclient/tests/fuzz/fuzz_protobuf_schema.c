@@ -3,6 +3,7 @@
  *		Reads the whole input as a FileDescriptorSet.  A schema that is accepted must decode an empty message.
  */
 #include "fuzz.h"
+#include "regionclient/protobuf.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -6,6 +6,7 @@
 
 #include "regionclient/wire/peer_master.h"
 #include "regionclient/wire/replication.h"
+#include "regionclient/changes.h"
 
 static void
 check_change_records(rc_bytes rest)
