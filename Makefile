@@ -1,4 +1,4 @@
-# Makefile of htable_fdw (PGXS).  Targets: all, install, installcheck, unit, unit-asan, fuzz.
+# Makefile of htable_fdw (PGXS).  Targets: all, install, installcheck, prove_installcheck, unit, unit-asan, fuzz.
 
 EXTENSION = htable_fdw
 MODULE_big = htable_fdw
@@ -46,10 +46,10 @@ UNIT_PROGRAMS = $(addprefix regionclient/tests/,secure_check.c rc_cat.c rc_files
 UNIT_HELPERS = $(filter-out $(UNIT_SRCS) $(UNIT_PROGRAMS), \
 		$(sort $(wildcard regionclient/tests/*.c)))
 
-# All of them, some at a time; some by their names: make installcheck REGRESS="scan filters".
-# Without an HBase, as for packagers, those that need none.
+# All SQL tests, or those of REGRESS="scan filters".  Without an HBase, as for packagers, those that need none.
 REGRESS = $(if $(HTABLE_QUORUM),--schedule=$(srcdir)/sql/schedule,options snapshot)
 REGRESS_OPTS = --inputdir=$(srcdir) --load-extension=htable_fdw $(EXTRA_REGRESS_OPTS)
+REGRESS_PREP = regress-fixtures
 # These notices depend on the locale and on preloading; t/migrate/setup_messages.pl tests them.
 installcheck: export PGOPTIONS += -c htable_fdw.ddl_notices=off
 
@@ -144,6 +144,24 @@ uninstall: uninstall-beside
 uninstall-beside:
 	rm -f $(addprefix '$(DESTDIR)$(pkglibdir)'/,htable_quorum htable_ticket htable_sink $(SECURE) $(HTTP))
 
+NEEDS_HBASE = To run them, first run: ./sandbox up && eval "$$(./sandbox env)"
+regress-fixtures:
+ifeq ($(HTABLE_QUORUM),)
+	@echo '# HTABLE_QUORUM is not set, so only these tests run: $(REGRESS)'
+	@echo '# Skipped, since they need HBase:' \
+		$(filter-out $(REGRESS),$(basename $(notdir $(call sources,expected/*.out)))) | fmt -w 100 -p '#'
+	@echo '# $(NEEDS_HBASE)'
+else
+	$(srcdir)/tools/sandbox/fixtures.sh $(filter-out --%,$(REGRESS))
+endif
+
+# The TAP scripts of PROVE_TESTS="t/join/joins.pl t/commit/*.pl", or those of the default run, one after the other.
+PROVE_TESTS ?= $(filter-out t/full/% t/secure/%,$(call sources,$(shell \
+		awk '/^[0-9]/ { full = $$1 ~ /full/ } /^[a-z]/ && !full { print "t/*/" $$1 ".pl" }' $(srcdir)/t/schedule)))
+prove_installcheck:
+	$(if $(HTABLE_QUORUM),,$(error the TAP scripts need HBase.  $(NEEDS_HBASE)))
+	cd $(srcdir) && prove -I t $(PROVE_FLAGS) $(PROVE_TESTS)
+
 # Unit tests of regionclient: no server, no PostgreSQL.  Each prints TAP.
 UNIT_CFLAGS = -std=gnu11 -Wall -Wextra -Wshadow -g -I. -MMD -MP -DRC_ASSERTIONS
 # -Og compiles in a third of the time of -O1.
@@ -203,4 +221,5 @@ dist:
 	tools/make-dist
 
 .SECONDARY:
+.PHONY: regress-fixtures prove_installcheck
 .PHONY: FORCE unit unit-asan unit-plain unit-built unit-tools fuzz dist install-beside uninstall-beside

@@ -24,6 +24,8 @@ services:
       - "127.0.0.1:${HTABLE_PG_PORT:-5432}:5432"
     volumes:
       - hbase:/data
+    # HBase flushes its memstores when it stops.
+    stop_grace_period: 1m
     healthcheck:
       test: ["CMD", "grep", "-q", "Master has completed initialization", "/data/hbase.log"]
       interval: 5s
@@ -41,6 +43,8 @@ services:
     command: >-
       postgres -c shared_preload_libraries=htable_fdw
       -c htable_fdw.mirror_database=postgres -c htable_fdw.mirror_address=127.0.0.1:17020
+    # Row locks, region locations and parallel queries need more than Docker's 64 MB.
+    shm_size: 1gb
     network_mode: "service:hbase"
     depends_on:
       hbase:

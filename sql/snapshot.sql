@@ -1,7 +1,10 @@
 -- Snapshots are read from their files: rows, plans, rights and refusals.  No HBase needed.
 -- tools/make-snapshots has made the files.
 \set SHOW_CONTEXT never
-\getenv tree PG_ABS_SRCDIR
+-- The server reads a copy, since it may lack access to the source directory.
+\set tree `mktemp -d /tmp/htable_fdw.XXXXXX`
+\setenv TREE :tree
+\! cd "$PG_ABS_SRCDIR" && cp -R --parents examples/snapshot sql/fixtures/snapshots "$TREE" && chmod -R a+rX,u+w "$TREE"
 \set example file:// :tree /examples/snapshot
 \set fixtures file:// :tree /sql/fixtures/snapshots
 CREATE SCHEMA snapshot;
@@ -166,3 +169,4 @@ SET client_min_messages = warning;
 DROP SCHEMA snapshot CASCADE;
 DROP SERVER snapshot_example, snapshot_fixtures;
 DROP ROLE regress_snapshot_reader;
+\! rm -r "$TREE"

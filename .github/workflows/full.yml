@@ -31,8 +31,14 @@ jobs:
         with:
           init-shell: none
       - run: .ci/run --full
-      - if: failure()
-        run: ./sandbox logs
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-full
+          include-hidden-files: true
+          path: |
+            .sandbox*/logs/
+            .sandbox*/pglog/
 
   fuzz:
     runs-on: ubuntu-latest

@@ -7,6 +7,9 @@ on:
     branches: [main]
     tags: ['*']
   pull_request:
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
 permissions:
   contents: read
 jobs:
@@ -61,8 +64,14 @@ jobs:
           path: ~/.cache/htable_fdw/jars-*
           key: jars-${{ matrix.hbase }}-${{ hashFiles('tools/sandbox/jars.sh', 'docker/hbase/pom*.xml') }}
       - run: .ci/run ${{ matrix.options }} --hbase ${{ matrix.hbase }}
-      - if: failure()
-        run: ./sandbox logs ${{ matrix.options }} --hbase ${{ matrix.hbase }}
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-${{ strategy.job-index }}
+          include-hidden-files: true
+          path: |
+            .sandbox*/logs/
+            .sandbox*/pglog/
 
   package:
     runs-on: ubuntu-latest
@@ -79,8 +88,14 @@ jobs:
           git config --system --add safe.directory '*'
       - uses: actions/checkout@v4
       - run: ./sandbox package
-      - if: failure()
-        run: ./sandbox logs
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v4
+        with:
+          name: logs-package
+          include-hidden-files: true
+          path: |
+            .sandbox*/logs/
+            .sandbox*/pglog/
 
   images:
     runs-on: ubuntu-latest

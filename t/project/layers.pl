@@ -9,7 +9,7 @@ use Test::More;
 
 my $root = abs_path("$FindBin::RealBin/../..");
 my $sandbox = $ENV{HTABLE_SANDBOX} // '';
-my $build = $sandbox =~ m{-assert[^/]*$} ? abs_path($sandbox) . '/build' : $root;
+my $build = $sandbox =~ m{-(?:assert|coverage)[^/]*$} ? abs_path($sandbox) . '/build' : $root;
 
 # Trees of links to the sources and to the objects, in which single files are replaced.
 my $copy = tempdir(CLEANUP => 1);

@@ -80,6 +80,17 @@ ok(log_fails_run('TRAP: failed Assert("false")', 1), "... also that of a test's 
 ok(!log_fails_run('LOG:  server process (PID 7) was terminated by signal 9: Killed'),
 	'... but not for a kill, nor for the faults of earlier runs');
 
+{
+	local @ENV{qw(LOGS ROOT HTABLE_TEST_TIMEOUT)} = ($logs, $root, 0.2);
+	is(system('bash', '-c', <<'SH'), 0, 'a test that hangs is ended, and fails');
+. "$ROOT/tools/sandbox/tests.sh"
+echo '$| = 1; print "1..1\nok 1\n"; sleep 20' >"$LOGS/hangs.pl"
+say() { :; }; test_file() { echo "$LOGS/hangs.pl"; }
+tests_begin; test_run hangs 2>/dev/null
+tests_have_failed "$TESTS_TIMES" && grep -q '^timeout: ' "$(test_log hangs)"
+SH
+}
+
 my @scripts = grep { -f } "$root/sandbox", map { glob "'$root/$_'/*" } qw(tools tools/sandbox bench debian/tests .ci);
 is_deeply([ map { early_readers($_) } @scripts ], [], 'no script pipes into a command that exits early');
 

@@ -26,10 +26,15 @@ extension_build_wait() {
 # No bitcode: it would need the very clang that the server was built with.
 extension_make() {
     local tree=$ROOT options=(with_llvm=no PRECOMPILE=yes "PG_CONFIG=$(pgroot_config)")
+    local -x COPT="${COPT:-} ${HTABLE_COPT:-}"
     if with_assertions; then
         tree=$SANDBOX/build
-        options+=("COPT=$ASSERT_CFLAGS")
+        COPT+=" $ASSERT_CFLAGS"
         assert_link_sources "$tree" || return
+    elif with_coverage; then
+        tree=$(coverage_tree)
+        COPT=$COVERAGE_CFLAGS
+        coverage_link_sources || return
     fi
     make -C "$tree" -j"$(nproc)" all "${options[@]}" && make -C "$tree" install "${options[@]}"
 }

@@ -122,6 +122,7 @@ hbase_release() { state_get hbase_version | sed 's/-hadoop3$//'; }
 
 # NAME=value lines for `sandbox env`.
 hbase_env() {
+    [ -n "$(state_get zk_port)" ] || return 0
     echo "HTABLE_QUORUM=127.0.0.1:$(state_get zk_port)"
     echo "HTABLE_RS_ADDRESS=$(hbase_host):$(state_get rs_port)"
     echo "HTABLE_MASTER_ADDRESS=$(hbase_host):$(state_get master_port)"

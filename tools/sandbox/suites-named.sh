@@ -29,7 +29,9 @@ suites_named() {
         eval "$(show_env)"      # selects the PostgreSQL to build for
     fi
     if [ ${#checks[@]} != 0 ]; then tests_queue 2 "${checks[@]}"; fi
-    if [ ${#unit[@]} != 0 ]; then
+    if [ ${#unit[@]} != 0 ] && with_coverage; then
+        coverage_unit "${unit[@]}"
+    elif [ ${#unit[@]} != 0 ]; then
         suite_make "${unit[@]/#unit/build-unit/asan}"
         tests_queue 2 "${unit[@]}"
     fi

@@ -33,6 +33,7 @@ suites_main() {
     local names=() list=no
     SUITES_FULL=no
     SUITES_FRESH=no
+    export HTABLE_COPT=${HTABLE_COPT--Werror}
     while [ $# -gt 0 ]; do
         case $1 in
             --full) SUITES_FULL=yes ;;
@@ -109,9 +110,8 @@ suites_up() {
     if ! tests_have_failed "$TESTS_TIMES"; then eval "$(show_env)"; fi
 }
 
-# t/commit/history.pl skews a clock.
 suites_packages_missing() {
-    compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || echo libfaketime
+    if with_coverage; then command -v gcovr >/dev/null || echo gcovr; fi
     "$ROOT/tools/lint" packages
 }
 
@@ -211,6 +211,8 @@ gives_way() {
 }
 
 suite_unit() {
+    # shellcheck disable=SC2046
+    if with_coverage; then coverage_unit $(suite_unit_names); return; fi
     suite_make unit-built
     # shellcheck disable=SC2046
     tests_queue 2 $(suite_unit_names)
@@ -324,15 +326,16 @@ suite_regress() {
     [ -n "$schedule" ] || return 0
     log=$(test_log "$name")
     out=$(pg_home)/regress-${name//\//-}
-    rm -rf "$out"
+    rm -rf "$out" "${log%.log}.diffs"
     mkdir -p "$out"
     printf '%s\n' "$schedule" >"$out/schedule"
     if [ "$(id -u)" = 0 ]; then chown "$(pg_os_user)" "$out"; fi
     tree=$(suite_tree)
-    as_pg make -C "$tree" installcheck PG_CONFIG="$PG_CONFIG" REGRESS="--schedule=$out/schedule" \
-        EXTRA_REGRESS_OPTS="--outputdir=$out $*" >"$log" 2>&1 || code=$?
+    as_pg make -C "$tree" installcheck PG_CONFIG="$PG_CONFIG" REGRESS="--schedule=$out/schedule" REGRESS_PREP= \
+        EXTRA_REGRESS_OPTS="--outputdir=$out --launcher='$(test_timeout "$name")' $*" >"$log" 2>&1 || code=$?
     regress_left "$name" "$log" "$code" $((SECONDS - begin))
     if [ "$code" != 0 ] && [ -f "$out/regression.diffs" ]; then
+        cp "$out/regression.diffs" "${log%.log}.diffs"
         head -n 120 "$out/regression.diffs" >&2
     fi
 }

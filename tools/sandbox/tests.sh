@@ -130,15 +130,23 @@ test_run() {
     test_left "$name" "$(tap_passed "$log")" "$failed" $((SECONDS - begin))
 }
 
+# test_timeout NAME: prints the command prefix that ends a hanging test.  The test stays in its lane's process group.
+test_timeout() {
+    local seconds=600
+    if [ "${SUITES_FULL:-}" = yes ] || [[ $1 == full/* ]]; then seconds=7200; fi
+    echo "timeout --foreground --verbose --kill-after=30 ${HTABLE_TEST_TIMEOUT:-$seconds}"
+}
+
 # test_program NAME: replaces this shell by the test's program.
 test_program() {
-    local file
+    local file timeout
     file=$(test_file "$1")
+    read -ra timeout < <(test_timeout "$1")
     case $file in
-        *.pl) exec perl -I t "$file" ;;
-        *.py) PYTHONDONTWRITEBYTECODE=1 exec "${TEST_PYTHON:-/usr/bin/python3}" "$file" ;;
-        *.c)  exec "${UNIT_DIR:-build-unit/asan}/${1#unit/}" ;;
-        *)    exec "$file" ;;
+        *.pl) exec "${timeout[@]}" perl -I t "$file" ;;
+        *.py) PYTHONDONTWRITEBYTECODE=1 exec "${timeout[@]}" "${TEST_PYTHON:-/usr/bin/python3}" "$file" ;;
+        *.c)  exec "${timeout[@]}" "${UNIT_DIR:-build-unit/asan}/${1#unit/}" ;;
+        *)    exec "${timeout[@]}" "$file" ;;
     esac
 }
 
