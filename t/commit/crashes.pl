@@ -8,7 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableNode qw(eventually);
-use HTableTest;
+use HTableTest qw(how_many);
 use POSIX ();
 use Test::More;
 use Time::HiRes qw(sleep);
@@ -74,7 +74,9 @@ my $halves = 'SELECT count(*) FROM htable_incomplete_commits WHERE'
 	. ' (SELECT count(DISTINCT outcome) FROM htable_commit_rows(id)) > 1';
 my ($wrong_sums, $all_halves, @ids) = (0, 0);
 
-for my $round (1 .. $ENV{HTABLE_TEST_CRASHES} // 50)
+# A short run goes on until a crash has interrupted a transfer.
+my $crashes = how_many('HTABLE_TEST_CRASHES', scalar @ends, 50);
+for (my $round = 1; $round <= $crashes || !$wrong_sums && $round <= 100; $round++)
 {
 	my ($name, $end) = @{ $ends[ $round % @ends ] };
 	my $booked = $pg->value('SELECT count(*) FROM booked');

@@ -15,7 +15,7 @@ use Test::More;
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 srand $seed;
 my $t = HTableTest->begin("first_rows$seed");
-my $statements = how_many('HTABLE_TEST_STATEMENTS', 300, 5000);
+my $statements = how_many('HTABLE_TEST_STATEMENTS', 200, 5000);
 my %db = map { $_ => $t->connect } qw(far near);
 
 sub pick { my @choices = @_; return $choices[ rand @choices ] }

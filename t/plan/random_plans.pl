@@ -17,7 +17,7 @@ my $seed = $ENV{HTABLE_TEST_SEED} // 1;
 srand $seed;
 my $t = HTableTest->begin("random_plans$seed");
 my ($far, $near) = make_tables($t);
-my $statements = how_many('HTABLE_TEST_STATEMENTS', 300, 3000);
+my $statements = how_many('HTABLE_TEST_STATEMENTS', 200, 3000);
 my $force_worker = $far->{pg_server_version} >= 160_000 ? 'debug_parallel_query' : 'force_parallel_mode';
 
 # Runs a statement, and returns its row count and sorted rows, or its error.

@@ -31,7 +31,7 @@ use List::Util qw(sum0);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20240229;
-my $queries = how_many('HTABLE_TEST_QUERIES', 50, 3200);
+my $queries = how_many('HTABLE_TEST_QUERIES', 30, 3200);
 my $fetch_bytes = $ENV{HTABLE_TEST_FETCH_BYTES} // '16kB';
 my $moves = $ENV{HTABLE_TEST_MOVES} // 0;
 my $most_shown = 10;

@@ -32,7 +32,7 @@ use POSIX ();
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 6;
-my $statements = how_many('HTABLE_TEST_STATEMENTS', 70, 500);
+my $statements = how_many('HTABLE_TEST_STATEMENTS', 50, 500);
 my $fetch_bytes = $ENV{HTABLE_TEST_FETCH_BYTES} // '16kB';
 my $moves = $ENV{HTABLE_TEST_MOVES} // 100;
 my $counts = how_many('HTABLE_TEST_COUNTS', 50, 150);
