@@ -3,7 +3,8 @@
  *		Adapts the statistics of ANALYZE to what has happened to a table since.
  *
  * Autovacuum never analyzes a foreign table.  So the planner compares relpages, which ANALYZE takes from the size
- * estimate of size_cache.c, with the current estimate.  A bias of that estimate, as by outdated cells, thus cancels out.
+ * estimate of size_cache.c, with the current estimate.  A bias of that estimate, as by outdated cells, thus cancels
+ * out.
  */
 #include "plan.h"
 

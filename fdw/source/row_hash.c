@@ -48,7 +48,7 @@ typedef struct HashMatchCursor
 	StoredRowHeader head;
 } HashMatchCursor;
 
-struct HtableRowIndex
+struct HtableRowHash
 {
 	Tuplesortstate *sort;		/* Sorts the added rows by hash value; NULL once all have been written to the file. */
 	uint64		nrows;
@@ -70,14 +70,14 @@ struct HtableRowIndex
 /* ---- reading ---- */
 
 static uint64
-hash_bucket_number(const HtableRowIndex *index, uint32 hash)
+hash_bucket_number(const HtableRowHash *index, uint32 hash)
 {
 	return (uint64) hash >> (32 - index->bits);
 }
 
 /* Returns a cursor at the first row with this hash value at or after an offset of the sorted temporary file. */
 static HashMatchCursor
-first_row_with_hash(HtableRowIndex *index, uint32 hash, uint64 offset)
+first_row_with_hash(HtableRowHash *index, uint32 hash, uint64 offset)
 {
 	HashMatchCursor cursor = {hash, offset, false};
 
@@ -93,7 +93,7 @@ first_row_with_hash(HtableRowIndex *index, uint32 hash, uint64 offset)
 }
 
 void
-htable_rowindex_start_lookup(HtableRowIndex *index, uint32 hash)
+htable_row_hash_start_lookup(HtableRowHash *index, uint32 hash)
 {
 	Assert(index->sort == NULL);
 	index->any = index->first_of_any;
@@ -103,7 +103,7 @@ htable_rowindex_start_lookup(HtableRowIndex *index, uint32 hash)
 }
 
 static void
-load_row_at_cursor(HtableRowIndex *index, const HashMatchCursor *cursor)
+load_row_at_cursor(HtableRowHash *index, const HashMatchCursor *cursor)
 {
 	const uint8_t *at = (const uint8_t *) index->record.data;
 
@@ -128,7 +128,7 @@ load_row_at_cursor(HtableRowIndex *index, const HashMatchCursor *cursor)
 }
 
 const rc_row *
-htable_rowindex_next_match(HtableRowIndex *index)
+htable_row_hash_next_match(HtableRowHash *index)
 {
 	HashMatchCursor *cursor = &index->found;
 
@@ -144,10 +144,10 @@ htable_rowindex_next_match(HtableRowIndex *index)
 
 /* ---- writing ---- */
 
-HtableRowIndex *
-htable_rowindex_make(void)
+HtableRowHash *
+htable_row_hash_make(void)
 {
-	HtableRowIndex *index = palloc0(sizeof(HtableRowIndex));
+	HtableRowHash *index = palloc0(sizeof(HtableRowHash));
 
 	index->sort = tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid,
 										false, work_mem, NULL, TUPLESORT_NONE);
@@ -164,7 +164,7 @@ append_bytes(StringInfo record, const void *data, size_t len)
 }
 
 uint64
-htable_rowindex_add_row(HtableRowIndex *index, uint32 hash, const rc_row *row)
+htable_row_hash_add_row(HtableRowHash *index, uint32 hash, const rc_row *row)
 {
 	StringInfo	record = &index->record;
 	StoredRowHeader head = {.hash = pg_hton32(hash),.key_len = row->key.len,.ncells = row->ncells};
@@ -198,7 +198,7 @@ htable_rowindex_add_row(HtableRowIndex *index, uint32 hash, const rc_row *row)
 }
 
 void
-htable_rowindex_finish_adding(HtableRowIndex *index)
+htable_row_hash_finish_adding(HtableRowHash *index)
 {
 	uint64		most = Min(index->nrows + 1, (uint64) work_mem * 1024 / sizeof(uint64));
 	uint64		bucket = 0;
@@ -226,7 +226,7 @@ htable_rowindex_finish_adding(HtableRowIndex *index)
 }
 
 void
-htable_rowindex_end(HtableRowIndex *index)
+htable_row_hash_end(HtableRowHash *index)
 {
 	if (index->sort != NULL)
 		tuplesort_end(index->sort);

@@ -72,7 +72,7 @@ typedef struct RescanCacheStage
 	bool		by_time;
 
 	MemoryContext context;		/* Memory of the cache's fields below; NULL if no rows are cached. */
-	HtableRowIndex *index;
+	HtableRowHash *index;
 	uint64		bytes;			/* Size of the cached rows. */
 	List	   *keys;			/* Hash keys of the cache, as CacheHashKey pointers. */
 	bool		recheck;		/* The pushed-down quals must be rechecked on some cached rows, and so are on all. */
@@ -181,7 +181,7 @@ drop_cached_rows(RescanCacheStage *spool)
 {
 	if (spool->context == NULL)
 		return;
-	htable_rowindex_end(spool->index);
+	htable_row_hash_end(spool->index);
 	MemoryContextDelete(spool->context);
 	spool->context = NULL;
 }
@@ -460,7 +460,7 @@ cache_input_rows(RescanCacheStage *spool)
 		if (hash_row(spool, decoder, slot, row.cells, &hash))
 		{
 			rc_row		used = row_with_only_decoded_cells(desc->decoder, row.cells);
-			uint64		bytes = htable_rowindex_add_row(spool->index, hash, &used);
+			uint64		bytes = htable_row_hash_add_row(spool->index, hash, &used);
 
 			nrows++;
 			spool->recheck = spool->recheck || row.recheck;
@@ -472,7 +472,7 @@ cache_input_rows(RescanCacheStage *spool)
 			return false;
 		MemoryContextReset(of_row);
 	}
-	htable_rowindex_finish_adding(spool->index);
+	htable_row_hash_finish_adding(spool->index);
 	desc->counters.spooled_rows += nrows;
 	return true;
 }
@@ -510,7 +510,7 @@ fill_row_cache(RescanCacheStage *spool, HtableRequest request)
 										   ALLOCSET_DEFAULT_SIZES);
 	htable_at_reset(spool->context, subtract_cache_size_from_total, spool);
 	caller = MemoryContextSwitchTo(spool->context);
-	spool->index = htable_rowindex_make();
+	spool->index = htable_row_hash_make();
 	spool->keys = find_cache_hash_keys(spool);
 	spool->recheck = false;
 	all = cache_input_rows(spool);
@@ -554,7 +554,7 @@ rescan_cache_open(HtableSource *source, HtableRequest *request)
 	}
 	spool->read = (rc_read) {.time_to = request->as_of.time_to};
 	htable_columnset_accept(&spool->read, source->desc->mapping, request->test);
-	htable_rowindex_start_lookup(spool->index, hash);
+	htable_row_hash_start_lookup(spool->index, hash);
 	return true;
 }
 
@@ -570,7 +570,7 @@ next_row_of_rescan(RescanCacheStage *spool, HtableSourceRow *row)
 	if (spool->context != NULL)
 	{
 		do
-			row->cells = htable_rowindex_next_match(spool->index);
+			row->cells = htable_row_hash_next_match(spool->index);
 		while (row->cells != NULL && spool->read.accept != NULL &&
 			   !spool->read.accept(spool->read.accept_ctx, row->cells));
 		row->recheck = spool->recheck;

@@ -2,8 +2,8 @@
  * statistics.h
  *		Learns the sizes of tables and the distribution of their keys, and runs ANALYZE.
  *
- * Estimates for the planner and samples for ANALYZE take as few requests to region servers as possible.  size_cache.c caches
- * the estimates that tablesize.c makes.  Read these two first, then analyze.c.
+ * Estimates for the planner and samples for ANALYZE take as few requests to region servers as possible.  size_cache.c
+ * caches the estimates that tablesize.c makes.  Read these two first, then analyze.c.
  */
 #ifndef HTABLE_STATISTICS_H
 #define HTABLE_STATISTICS_H

@@ -7,7 +7,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
-use HTableTest qw(sqlstate_of);
+use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('endpoints');
@@ -29,7 +30,6 @@ sub descriptor
 }
 
 sub coprocessors { my ($name) = @_; return join ' ', sort +(descriptor($name) =~ /\|org\.apache[\w.]*\.(\w+)\|/g) }
-sub state_of { my ($sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) }
 sub set_endpoint { return "SELECT htable_set_endpoint('gated', '$table', $_[0])" }
 
 # Returns the notices and the error of a statement.
@@ -72,8 +72,8 @@ like(said(set_endpoint("'aggregate'")) . coprocessors($table), qr/^AggregateImpl
 is(said(set_endpoint("'$_', enabled => false")), '', "$_ is removed") for qw(multirow aggregate aggregate);
 is(descriptor($table), $before, '... which leaves the descriptor as it was');
 like(said(set_endpoint("'org.example.Other'")), qr/^22023/, 'no other class can be named');
-is(state_of("SELECT htable_set_endpoint('hbase', '$asked', 'multirow')"), 'HV00R', 'a missing table is reported');
-isnt(state_of("SELECT htable_set_endpoint('hbase', 'hbase:meta', 'multirow', false)"), '',
+is(state_of($db, "SELECT htable_set_endpoint('hbase', '$asked', 'multirow')"), 'HV00R', 'a missing table is reported');
+isnt(state_of($db, "SELECT htable_set_endpoint('hbase', 'hbase:meta', 'multirow', false)"), '',
 	"HBase's own tables are refused");
 
 for ([ '["cf", ":multirow"]', 1 ], [ '{"cf": {}, ":multirow": true}', 1 ], [ '{"cf": {}, ":multirow": false}', 0 ],
@@ -83,7 +83,7 @@ for ([ '["cf", ":multirow"]', 1 ], [ '{"cf": {}, ":multirow": true}', 1 ], [ '{"
 	is(coprocessors($asked), 'MultiRowMutationEndpoint' x $_->[1], "a table is created with $_->[0]");
 	$db->do("SELECT htable_drop_table('hbase', '$asked', true)");
 }
-is(state_of("SELECT htable_create_table('hbase', '$asked', '$_')"), '22023', "$_ is refused")
+is(state_of($db, "SELECT htable_create_table('hbase', '$asked', '$_')"), '22023', "$_ is refused")
 	for '[":multirow"]', '{"cf": {}, ":multirow": 1}';
 
 $db->do($_) for 'CREATE TABLE here (id int PRIMARY KEY, n int)', "SELECT htable_move('here', 'hbase', '$moved')";

@@ -20,7 +20,7 @@ $db->do($_) for
 	"INSERT INTO f VALUES ('a', 1)", 'CREATE TABLE l (k int PRIMARY KEY)', 'CREATE TABLE m (k int PRIMARY KEY, n int)',
 	'INSERT INTO m VALUES (1, 1)', "SELECT htable_move('m', 'hbase', '$moved')";
 
-sub outcome
+sub refusal
 {
 	my ($sql, $session) = @_;
 	$session //= $db;
@@ -34,9 +34,9 @@ for my $mode (qw(transaction bulk))
 {
 	$db->do("SET htable_fdw.write_mode = '$mode'");
 	my $insert = "INSERT INTO f VALUES ('b', 2)";
-	is(outcome("BEGIN; $insert; SET LOCAL htable_fdw.read_only = on; COMMIT"), '25006',
+	is(refusal("BEGIN; $insert; SET LOCAL htable_fdw.read_only = on; COMMIT"), '25006',
 		"COMMIT refuses what mode $mode has buffered");
-	is(outcome("BEGIN; SAVEPOINT s; $insert; ROLLBACK TO s; SET LOCAL htable_fdw.read_only = on; COMMIT"),
+	is(refusal("BEGIN; SAVEPOINT s; $insert; ROLLBACK TO s; SET LOCAL htable_fdw.read_only = on; COMMIT"),
 		'done', '... unless that was rolled back');
 }
 
@@ -49,10 +49,10 @@ my @writes = ("INSERT INTO f VALUES ('c', 3)",
 for my $mode (qw(bulk through transaction))
 {
 	$db->do("SET htable_fdw.write_mode = '$mode'");
-	is(outcome($_), '25006', "mode $mode refuses $_") for @writes, 'COPY f FROM STDIN';
+	is(refusal($_), '25006', "mode $mode refuses $_") for @writes, 'COPY f FROM STDIN';
 }
-is(outcome('TRUNCATE f'), '25006', 'TRUNCATE is refused');
-is(outcome($_), 'done', "$_ works") for 'ANALYZE f', 'EXPLAIN ANALYZE TABLE f', 'TABLE f FOR UPDATE',
+is(refusal('TRUNCATE f'), '25006', 'TRUNCATE is refused');
+is(refusal($_), 'done', "$_ works") for 'ANALYZE f', 'EXPLAIN ANALYZE TABLE f', 'TABLE f FOR UPDATE',
 	'SELECT * FROM f, m FOR SHARE', 'ALTER TABLE m ADD d int NOT NULL DEFAULT 1', map { "EXPLAIN $_" } @writes;
 
 # ---- functions ----
@@ -78,8 +78,8 @@ my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_rows commi
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
 	. " WHERE starts_with(proname, 'htable_')") } ],
 	[ sort(keys %changes, keys %reads, @local) ], 'every function of the extension is in one of these lists');
-is(outcome("SELECT htable_$_($changes{$_})"), '25006', "htable_$_ is refused") for sort keys %changes;
-is(outcome("SELECT htable_$_($reads{$_})"), 'done', "htable_$_ works") for sort keys %reads;
+is(refusal("SELECT htable_$_($changes{$_})"), '25006', "htable_$_ is refused") for sort keys %changes;
+is(refusal("SELECT htable_$_($reads{$_})"), 'done', "htable_$_ works") for sort keys %reads;
 
 # ---- other roles ----
 
@@ -91,21 +91,21 @@ for my $options ('', '-c htable_fdw.read_only=off', '-c htable_fdw.read_only=')
 	my $user = DBI->connect('dbi:Pg:dbname=tap_read_only', 'tap_read_only', '',
 		{ RaiseError => 1, PrintError => 0, PrintWarn => 0 });
 	$user->do('SET htable_fdw.read_only = off');
-	is(outcome($writes[0], $user), '25006',
+	is(refusal($writes[0], $user), '25006',
 		"a user cannot turn it off before the library is loaded (options '$options')");
-	like(outcome('SET htable_fdw.read_only = off', $user), qr/permission denied/, '... or afterwards');
+	like(refusal('SET htable_fdw.read_only = off', $user), qr/permission denied/, '... or afterwards');
 }
 for my $case ([ 'SET LOCAL', 'done' ], [ 'SET', '25006' ])
 {
 	my $fresh = DBI->connect('dbi:Pg:dbname=tap_read_only', '', '', { RaiseError => 1, PrintError => 0 });
 	$fresh->do("BEGIN; $case->[0] htable_fdw.read_only = on; COMMIT");
-	is(outcome('DELETE FROM f WHERE false', $fresh), $case->[1],
+	is(refusal('DELETE FROM f WHERE false', $fresh), $case->[1],
 		"$case->[0] before the library is loaded lasts as long as usual");
 }
 $db->do('DROP OWNED BY tap_read_only; DROP ROLE tap_read_only');
 
 is($db->selectrow_array('SELECT string_agg(f::text, NULL) FROM f'), '(a,1)', 'HBase is as it was');
-is(outcome("RESET htable_fdw.read_only; $writes[0]"), 'done', 'the session writes again when the setting is off');
+is(refusal("RESET htable_fdw.read_only; $writes[0]"), 'done', 'the session writes again when the setting is off');
 
 $t->finish;
 done_testing();

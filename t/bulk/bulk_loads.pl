@@ -8,6 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableTest qw(escape explain_text how_many put sqlstate_of);
+use HTableUtils qw(pick state_of);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -15,8 +16,7 @@ my $t = HTableTest->begin('bulk_loads');
 my $db = $t->connect;
 HTableBulk::use_staging($db, 'hbase');
 
-sub pick { return $_[ rand @_ ] }
-sub state_of { my ($sql) = @_; my $state = sqlstate_of($db, sub { $db->do($sql) }); $db->do('ROLLBACK'); return $state }
+sub state_undone { my ($sql) = @_; my $state = state_of($db, $sql); $db->do('ROLLBACK'); return $state }
 sub value { return join ' ', map { $_ // '~' } map { @$_ } @{ $db->selectall_arrayref($_[0]) } }
 
 # ---- random loads ----
@@ -147,7 +147,7 @@ $usual INSERT INTO other VALUES ('o', '3'); COMMIT
 SQL
 is(value($both), 'a 1 o 3 z 2',
 	'a failed statement loads nothing, COPY loads, and COMMIT also writes the changes of other tables');
-is(state_of("$bulk INSERT INTO small VALUES ('b', '1'); $usual SET LOCAL htable_fdw.write_mode = 'transaction';
+is(state_undone("$bulk INSERT INTO small VALUES ('b', '1'); $usual SET LOCAL htable_fdw.write_mode = 'transaction';
 	ALTER FOREIGN TABLE other OPTIONS (unique_check 'commit'); INSERT INTO other VALUES ('o', '4'); COMMIT")
 	. value($both) . HTableBulk::leftovers($small),
 	'23505a 1 o 3 z 20', 'a conflict of those changes at COMMIT loads nothing, and leaves no staged file');
@@ -155,20 +155,20 @@ $db->do("$bulk INSERT INTO small SELECT k || 'x', v FROM small; UPDATE other SET
 	. " INSERT INTO small VALUES ('b', '6'); UPDATE small SET v = '7' WHERE k = 'ax'");
 is(value($both), 'a 1 ax 7 b 6 o 5 z 2 zx 2',
 	'a load may read its table, UPDATE works as in mode transaction, and later writes win');
-is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); $_"), '55006', "refused while a load waits: $_")
+is(state_undone("$bulk INSERT INTO small VALUES ('c', '1'); $_"), '55006', "refused while a load waits: $_")
 	for 'TABLE small', 'SELECT count(*) FROM small', 'ANALYZE small', 'DELETE FROM small',
 	"$usual INSERT INTO small VALUES ('d', '1')",
 	"SET LOCAL htable_fdw.write_mode = 'through'; INSERT INTO small VALUES ('d', '1')",
 	"SELECT htable_drop_table('hbase', '$small', true)";
-is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); $_"), '55006', "... and $_")
+is(state_undone("$bulk INSERT INTO small VALUES ('c', '1'); $_"), '55006', "... and $_")
 	for "SELECT htable_check_table('small')", 'ALTER TABLE small ALTER v SET NOT NULL';
-is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); SELECT htable_key_ranges('small', 2)"), '',
+is(state_undone("$bulk INSERT INTO small VALUES ('c', '1'); SELECT htable_key_ranges('small', 2)"), '',
 	'... but not a key sample, whose ranges cover all keys anyway');
-is(state_of("BEGIN; DELETE FROM small; $bulk INSERT INTO small VALUES ('c', '1')"), '55006',
+is(state_undone("BEGIN; DELETE FROM small; $bulk INSERT INTO small VALUES ('c', '1')"), '55006',
 	'... and a load while other changes of the table wait');
-is(state_of("$bulk INSERT INTO small VALUES ('c', '1'); PREPARE TRANSACTION 'x'"), '0A000',
+is(state_undone("$bulk INSERT INTO small VALUES ('c', '1'); PREPARE TRANSACTION 'x'"), '0A000',
 	'... and PREPARE TRANSACTION');
-is(state_of("$bulk SAVEPOINT s; INSERT INTO small VALUES ('c', '1'); ROLLBACK TO s; TABLE small; COMMIT"),
+is(state_undone("$bulk SAVEPOINT s; INSERT INTO small VALUES ('c', '1'); ROLLBACK TO s; TABLE small; COMMIT"),
 	'', 'a load that was rolled back is in nobody\'s way');
 
 $db->do(<<"SQL");
@@ -188,12 +188,12 @@ is(value('SELECT count(DISTINCT k), count(DISTINCT tableoid) FROM parted'), '300
 
 is(value('SELECT count(*) FROM htable_last_commit()'), 0,
 	'htable_last_commit does not show the rows of an earlier transaction');
-is(state_of("$bulk ALTER SERVER hbase OPTIONS (ADD bulk_url 'file:///nowhere');
+is(state_undone("$bulk ALTER SERVER hbase OPTIONS (ADD bulk_url 'file:///nowhere');
 	ALTER SERVER staging OPTIONS (SET storage 'file:///tmp');
 	INSERT INTO small VALUES ('lost', '1'); $usual INSERT INTO other VALUES ('done', '1'); COMMIT")
 	&& value("SELECT count(*) FROM other WHERE k = 'done'"),
 	0, "a load that fails writes none of the transaction's other changes");
-is(state_of("$bulk CREATE FUNCTION counted() RETURNS bigint LANGUAGE plpgsql PARALLEL SAFE
+is(state_undone("$bulk CREATE FUNCTION counted() RETURNS bigint LANGUAGE plpgsql PARALLEL SAFE
 	AS 'BEGIN RETURN (SELECT count(*) FROM small); END';
 	INSERT INTO small VALUES ('c', '1');
 	SELECT set_config(name, 'on', true) FROM pg_settings WHERE name ~ '^(force|debug)_parallel_'; SELECT counted()"),
@@ -254,7 +254,7 @@ sub declare_omits
 		. ($options // "row_marker 'cf:_'") . ')');
 }
 
-sub attempt { return state_of($_[0]) || 'ok' }
+sub attempt { return state_undone($_[0]) || 'ok' }
 
 for my $mode (qw(through transaction bulk))
 {
@@ -388,18 +388,19 @@ like(refusal('v text', "family 'cf'"), qr/^0A000 .*coprocessor/,
 
 $db->do('DROP ROLE IF EXISTS tap_loader; CREATE ROLE tap_loader;'
 	. ' GRANT USAGE ON FOREIGN DATA WRAPPER htable_fdw TO tap_loader; GRANT pg_read_server_files TO tap_loader');
-is(state_of("BEGIN; SET ROLE tap_loader;"
+is(state_undone("BEGIN; SET ROLE tap_loader;"
 	. " CREATE SERVER mine FOREIGN DATA WRAPPER htable_fdw OPTIONS (quorum 'x', bulk_storage 'staging')"),
 	'42501', 'only a member of pg_write_server_files sets bulk_storage');
-is(state_of("$bulk ALTER SERVER staging OWNER TO tap_loader; INSERT INTO small VALUES ('k', 'v')"), '42501',
+is(state_undone("$bulk ALTER SERVER staging OWNER TO tap_loader; INSERT INTO small VALUES ('k', 'v')"), '42501',
 	'... or owns that server');
 my $insert_only = "$bulk CREATE USER MAPPING FOR tap_loader SERVER hbase; GRANT INSERT ON small TO tap_loader;
 	CREATE VIEW shown AS TABLE small;
 	GRANT INSERT ON shown TO tap_loader;";
-is(state_of("$insert_only SET LOCAL ROLE tap_loader; INSERT INTO $_ VALUES ('a', 'mine')"),
+is(state_undone("$insert_only SET LOCAL ROLE tap_loader; INSERT INTO $_ VALUES ('a', 'mine')"),
 	'42501', "a role without UPDATE cannot overwrite rows of $_")
 	for qw(small shown);
-is(state_of("$insert_only GRANT UPDATE ON small TO tap_loader; SET LOCAL ROLE tap_loader; $_->[1]"), $_->[0], $_->[2])
+is(state_undone("$insert_only GRANT UPDATE ON small TO tap_loader; SET LOCAL ROLE tap_loader; $_->[1]"),
+	$_->[0], $_->[2])
 	for [ '', "INSERT INTO small VALUES ('a', 'mine')", '... but one with it can' ],
 	[ '0A000', "WITH mine AS (INSERT INTO small VALUES ('a', '1')) INSERT INTO shown VALUES ('b', '2')",
 		'two roles cannot load one table together' ];

@@ -10,6 +10,7 @@ use HTableBulk;
 use HTableGate;
 use HTableSkewed;
 use HTableTest qw(sqlstate_of wait_for);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('bulk_order');
@@ -60,7 +61,7 @@ my ($state) = $gate->run($db, "INSERT INTO gated_bulk SELECT $keys, 100, 'loaded
 	ok(is_blocked($early), "the COMMIT of an earlier change waits for a load's COMMIT");
 	$writers{$_}->do($writes{$_}[0], { pg_async => PG_ASYNC }) for keys %writes;
 	ok(is_blocked($writers{$_}), "... as does this: $_") for sort keys %writes;
-	is(sqlstate_of($reader, sub { $reader->do('SET LOCAL lock_timeout = 10; TRUNCATE hbase_through') }),
+	is(state_of($reader, 'SET LOCAL lock_timeout = 10; TRUNCATE hbase_through'),
 		'55P03', '... and TRUNCATE, until lock_timeout');
 	is(row('early'), '(1,old)', '... but no reader');
 	return;
@@ -85,7 +86,7 @@ $reader->do('SELECT pg_advisory_lock(1), pg_advisory_lock(2), pg_advisory_lock(3
 $stream->do("INSERT INTO hbase_through SELECT 'stream', i, pg_advisory_xact_lock(i)::text || pg_sleep(0.02)"
 	. " FROM generate_series(1, 3) i", { pg_async => PG_ASYNC });
 my $load = "SET LOCAL lock_timeout = '60s'; INSERT INTO hbase_timed VALUES ('beside', 1, 's', 5)";
-is(is_blocked($stream) && sqlstate_of($early, sub { $early->do($load) }), '',
+is(is_blocked($stream) && state_of($early, $load), '',
 	'a load does not wait for an INSERT that has no row yet');
 $reader->do('SELECT pg_advisory_unlock(1)');
 wait_for(60,
@@ -104,7 +105,7 @@ $db->do("CREATE FOREIGN TABLE beside (k text OPTIONS (column ':key'), n int) SER
 $second->do('BEGIN; UPDATE beside SET n = 2');
 $early->do("$load; INSERT INTO beside VALUES ('k', 3)", { pg_async => PG_ASYNC });
 is(is_blocked($early)
-	&& sqlstate_of($second, sub { $second->do("INSERT INTO hbase_transaction VALUES ('beside', 2); COMMIT") })
+	&& state_of($second, "INSERT INTO hbase_transaction VALUES ('beside', 2); COMMIT")
 	. sqlstate_of($early, sub { $early->pg_result }),
 	'', 'a COMMIT that waits for a row does not lock the table that it loads');
 

@@ -15,7 +15,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableEdges qw(layouts values_of comparands foreign_bytes);
 use HTableTest qw(how_many);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome pick);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_226;
@@ -54,8 +54,6 @@ SQL
 
 my $tables = 0;
 my $compared = 0;
-
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
 
 # Recreates the foreign table "far" with the key prefix $prefix, by default an unused one.
 sub declare

@@ -5,8 +5,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(explain_text explain_values how_many);
-use HTableTwins qw(outcome);
+use HTableTest qw(explain_text how_many);
+use HTableUtils qw(outcome pick plan_values);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -18,8 +18,6 @@ $t->htool("create\t$table\tcf");
 $db->do(q{LOAD 'htable_fdw'; SET client_min_messages = error; SET DateStyle = 'SQL, DMY';}
 	. q{ SET TimeZone = 'America/Sao_Paulo';}
 	. q{CREATE TYPE mood AS ENUM ('sad', 'ok', 'glad'); CREATE DOMAIN birthday AS date});
-
-sub pick { return $_[ rand @_ ] }
 
 sub cast
 {
@@ -37,7 +35,7 @@ sub declare
 		. " write_mode 'transaction'); SELECT FROM $name LIMIT 0");
 }
 
-sub rows_sent { return join ',', explain_values(explain_text($db, $_[0], 'ANALYZE, VERBOSE'), 'HBase Rows') }
+sub rows_sent { return join ',', plan_values(explain_text($db, $_[0], 'ANALYZE, VERBOSE'), 'HBase Rows') }
 
 my @days = qw(2024-01-08 2024-02-29 2018-11-04 2023-12-31);
 my @old = qw(1969-12-31 1970-01-01 0001-01-01 9999-12-31);

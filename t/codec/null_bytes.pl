@@ -7,8 +7,8 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableSwitches qw(shuffle_switches);
-use HTableTest qw(explain_text explain_values how_many wait_for);
-use HTableTwins qw(outcome);
+use HTableTest qw(explain_text how_many wait_for);
+use HTableUtils qw(outcome pick plan_values);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -37,7 +37,6 @@ sub declare
 		. " SELECT FROM $name LIMIT 0");
 }
 
-sub pick { return $_[ rand @_ ] }
 sub value { return rand() < 0.4 ? 'NULL' : "'" . pick(@{ $values{ $_[0] } }) . "'" }
 sub row { return "('$_[0]', " . join(', ', map { value($_) } @names) . ')' }
 
@@ -83,7 +82,7 @@ for my $case ([qw(mob through)], [qw(cf through)], [qw(cf transaction)])
 	for my $where ($family eq 'cf' ? ('n IS NULL', 's IS NULL', 's IS NOT NULL', 'm > 0') : ())
 	{
 		is(join('',
-			explain_values(explain_text($db, "SELECT * FROM typed WHERE $where", 'ANALYZE, VERBOSE'), 'HBase Rows')),
+			plan_values(explain_text($db, "SELECT * FROM typed WHERE $where", 'ANALYZE, VERBOSE'), 'HBase Rows')),
 			outcome($db, "SELECT count(*) FROM twin WHERE $where"), "HBase sends only the rows with $where");
 	}
 	for (1 .. $rounds)

@@ -8,7 +8,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put sqlstate_of how_many);
+use HTableTest qw(put how_many);
+use HTableUtils qw(state_of);
 use POSIX ();
 use Test::More;
 
@@ -28,12 +29,6 @@ sub make
 	$db->do("CREATE FOREIGN TABLE $name (id text OPTIONS (column ':key') COLLATE \"C\", t text, n bigint"
 		. " OPTIONS (encoding 'binary')) SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')");
 	return $table;
-}
-
-sub state_of
-{
-	my ($sql) = @_;
-	return sqlstate_of($db, sub { $db->do($sql) });
 }
 
 my $rows = join ', ', map { sprintf "('r%03d', 'x', 0)", $_ } 0 .. 499;
@@ -60,7 +55,7 @@ sub disturbed
 	for (1 .. $rounds)
 	{
 		$db->do($_) for 'BEGIN', "UPDATE $name SET n = n + 1 WHERE t <> ''";
-		$ends{ state_of('COMMIT') || 'ok' }++;
+		$ends{ state_of($db, 'COMMIT') || 'ok' }++;
 	}
 	$t->htool_wait;
 	return (\%ends, $db->selectall_arrayref("SELECT DISTINCT n FROM $name"));

@@ -16,8 +16,9 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many wait_for sqlstate_of);
-use HTableTwins qw(make_twins drop_twins outcome look);
+use HTableTwins qw(make_twins drop_twins look);
 use HTableValues qw(pick chance rnd);
+use HTableUtils qw(outcome);
 use Test::More;
 use Time::HiRes ();
 

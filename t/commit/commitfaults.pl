@@ -40,7 +40,7 @@ my %statements = (
 	DELETE => { sql => 'DELETE FROM exact', there => 1, made => sub { $_[0][2] eq '-' && $_[0][1] == -1 } },
 );
 
-sub outcome
+sub commit_state
 {
 	my ($statement) = @_;
 	return sqlstate_of($db, sub { $db->do($_) for 'BEGIN', $statement->{sql}, 'COMMIT' }) || 'ok';
@@ -69,11 +69,11 @@ sub check
 	{
 		my $statement = $statements{$of};
 		$liar->store(ROWS, 1, $statement->{there} ? ROWS : 0);
-		outcome($statement);				# This caches the region locations.
+		commit_state($statement);				# This caches the region locations.
 		$liar->store(ROWS, 1, $statement->{there} ? ROWS : 0);
 		$tell->();
 		my $began = now_ms();
-		my $got = outcome($statement);
+		my $got = commit_state($statement);
 		my $ms = now_ms() - $began;
 		my $error = $db->errstr // '';
 		my @stored = values %{ { $liar->stored } };
@@ -84,7 +84,7 @@ sub check
 			"$of, $name: $got; $there rows are so, written " . ($most // 0) . ' times at most') or diag($error);
 		$db->do('ROLLBACK');
 		$liar->store(ROWS, 1, $statement->{there} ? ROWS : 0);
-		my $after = outcome($statement);
+		my $after = commit_state($statement);
 		ok($ms <= HANG_MS && $after eq 'ok', sprintf '... after %.0f ms, and the session goes on', $ms)
 			or diag("$after " . ($db->errstr // ''));
 	}
@@ -130,7 +130,7 @@ DO 'BEGIN
 END'
 SQL
 	my $began = now_ms();
-	my $got = outcome($statement);
+	my $got = commit_state($statement);
 	my $ms = now_ms() - $began;
 	ok($got eq '40003' && $ms < 5000 && told($statement), sprintf '%s: %s after %.0f ms', $name, $got, $ms);
 	$other->pg_result;

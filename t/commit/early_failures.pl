@@ -5,8 +5,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(messages_of sqlstate_of);
-use HTableTwins qw(outcome);
+use HTableTest qw(messages_of);
+use HTableUtils qw(outcome state_of);
 use Test::More;
 
 my $t = HTableTest->begin('early_failures');
@@ -32,7 +32,7 @@ sub after_first
 {
 	my ($sql) = @_;
 	my $session = $t->connect;
-	my $state = sqlstate_of($session, sub { $session->do("INSERT INTO first VALUES ('a', 'x'); $sql") });
+	my $state = state_of($session, "INSERT INTO first VALUES ('a', 'x'); $sql");
 	my $error = $state ? $session->errstr : '';
 	$session->disconnect;
 	return "$state " . outcome($db, 'SELECT (SELECT count(*) FROM first), count(*) FROM second') . " $error";
@@ -73,7 +73,7 @@ subtest 'a lasting refusal leaves only one COMMIT partly written' => sub {
 	like(messages_of($sessions[0], $both->(2)), qr/written to HBase in part.*read only/s, "it gives HBase's reason");
 	for my $session (@sessions)
 	{
-		is(sqlstate_of($session, sub { $session->do($_) }), 'HV000', "each session then foresees the failure of $_")
+		is(state_of($session, $_), 'HV000', "each session then foresees the failure of $_")
 			for $both->(3), 'DELETE FROM first; DELETE FROM third';
 	}
 	is(outcome($db, "SELECT count(*) FROM first WHERE k LIKE 'r%'"), 3, '... and writes nothing');

@@ -10,7 +10,7 @@ use DBD::Pg qw(:async);
 use HTableBulk;
 use HTableGate;
 use HTableTest qw(explain_text explain_values how_many messages_of put release_is_before sqlstate_of wait_for);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('exclusive');

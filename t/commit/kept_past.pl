@@ -7,8 +7,8 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableGate;
-use HTableTest qw(messages_of put sqlstate_of);
-use HTableTwins qw(outcome);
+use HTableTest qw(messages_of put);
+use HTableUtils qw(outcome pick state_of);
 use Test::More;
 use Time::HiRes qw(sleep);
 
@@ -32,9 +32,7 @@ sub declare
 		. " SERVER hbase OPTIONS (table_name '$table', family 'cf', $options)");
 }
 
-sub pick { my (@choices) = @_; return $choices[ rand @choices ] }
 sub clock { return outcome($db, 'SELECT floor(extract(epoch FROM clock_timestamp()) * 1000)') }
-sub state_of { my ($sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) }
 
 sub as_of
 {
@@ -131,10 +129,10 @@ for my $mode (qw(through transaction bulk))
 {
 	$db->do("SET htable_fdw.write_mode = $mode");
 	my ($deleted, $nulled, $live) = map { old_row_after($_) } 'DELETE FROM t', 'UPDATE t SET a = NULL', 'SELECT FROM t';
-	is(state_of($_), '55000', "$mode: a marker would hide $_")
+	is(state_of($db, $_), '55000', "$mode: a marker would hide $_")
 		for (map { "INSERT INTO $_ VALUES ($deleted, 2, 2, 2000)" } qw(t upserted versions)),
 		"INSERT INTO upserted VALUES ($nulled, 2, 2, 2000)", "UPDATE t SET a = 2, at = 2000 WHERE k = $nulled";
-	is(state_of("INSERT INTO upserted VALUES ($deleted, 1, 1, 1000)")
+	is(state_of($db, "INSERT INTO upserted VALUES ($deleted, 1, 1, 1000)")
 			. outcome($db, "SELECT a FROM t WHERE k = $deleted"),
 		'', "$mode: a repeated upsert of a deleted row has no effect");
 	$db->do("INSERT INTO upserted VALUES ($live, $_)") for 'NULL, 3, 3000', '2, 2, 2000';
@@ -172,7 +170,8 @@ for my $mode (qw(through transaction))
 {
 	$db->do("SET htable_fdw.write_mode = $mode");
 	$key = old_row_after('UPDATE two SET b = NULL');
-	is(state_of("UPDATE two SET c = 2, at = 2000 WHERE k = $key") . outcome($db, "SELECT c FROM two WHERE k = $key"),
+	is(state_of($db, "UPDATE two SET c = 2, at = 2000 WHERE k = $key")
+		. outcome($db, "SELECT c FROM two WHERE k = $key"),
 		2, "$mode: a NULL does not prevent a backdated UPDATE of another column");
 }
 

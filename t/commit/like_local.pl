@@ -11,7 +11,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
-use HTableTwins qw(make_twins drop_twins outcome look);
+use HTableTwins qw(make_twins drop_twins look);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('like_local');

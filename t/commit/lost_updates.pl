@@ -9,7 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(set_switches);
 use HTableTest qw(put wait_for sqlstate_of);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome state_of);
 use Test::More;
 
 my $t = HTableTest->begin('lost_updates');
@@ -61,7 +61,7 @@ sub commit_after
 	my ($statements, @writes) = @_;
 	$db->do(sql($_)) for 'BEGIN', @$statements;
 	$t->htool(@writes) if @writes;
-	return (sqlstate_of($db, sub { $db->do('COMMIT') }) || 'ok') . ': ' . cells() =~ s/name=c\d+/name/r;
+	return (state_of($db, 'COMMIT') || 'ok') . ': ' . cells() =~ s/name=c\d+/name/r;
 }
 
 # Runs $statement while the other session has the uncommitted $change, which is committed once the statement waits.

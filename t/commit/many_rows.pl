@@ -7,6 +7,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
 use HTableTest qw(put);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('many_rows');
@@ -144,8 +145,7 @@ $db->do(q{ALTER FOREIGN TABLE buffered OPTIONS (ADD insert_mode 'upsert')});
 $other->do('INSERT INTO seen VALUES (' . key(10_050) . ', 1)');
 my $waited;
 $gate->run($db, insert('buffered (k, n)', 10_100), sub {
-	$waited //= HTableTest::sqlstate_of($other,
-		sub { $other->do("SELECT FROM seen WHERE k = '@{[ key(10_050) ]}' FOR UPDATE NOWAIT") })
+	$waited //= state_of($other, "SELECT FROM seen WHERE k = '@{[ key(10_050) ]}' FOR UPDATE NOWAIT")
 		if $_[0] eq 'Multi';
 	return;
 });

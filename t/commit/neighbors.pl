@@ -7,7 +7,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
 use HTableTest qw(release_is_before);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 plan skip_all => 'guards need HBase 2.3' if release_is_before('2.3');

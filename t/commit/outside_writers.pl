@@ -8,7 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableGate;
 use HTableTest qw(put release_is_before);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('outside_writers');

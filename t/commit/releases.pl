@@ -11,6 +11,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableLiar;
 use HTableTest qw(sqlstate_of);
+use HTableUtils qw(state_of);
 use Test::More;
 
 use constant ROWS => 8;
@@ -44,7 +45,7 @@ sub restart
 }
 
 # Returns the number of rows that a statement has changed, or its SQLSTATE.
-sub outcome
+sub changed
 {
 	my ($sql) = @_;
 	my $rows;
@@ -87,7 +88,7 @@ sub check
 	my ($release, $table, $sql, @expected) = @_;
 	$liar->store(2 * ROWS, 4, ROWS);
 	$liar->order('put', 'r0000', 'f:z', 'set');
-	is(join(' | ', outcome($sql =~ s/%/$table/r), written(), unconditional()), join(' | ', @expected, 0),
+	is(join(' | ', changed($sql =~ s/%/$table/r), written(), unconditional()), join(' | ', @expected, 0),
 		"$release, $table: $sql");
 }
 
@@ -106,14 +107,14 @@ for my $release (qw(2.0.2 2.2.7 2.3.6 2.4.2 2.4.9 2.6.4))
 }
 
 restart('2.2.7');
-outcome($inexact[0][0] =~ s/%/waiting/r);
+changed($inexact[0][0] =~ s/%/waiting/r);
 like($db->errstr, qr/requires HBase 2\.3 or later.*2 cells.*weak_write_check/s,
 	'the refusal names the release, the reason and the option');
 is($db->selectrow_array("UPDATE through SET n = n - 7 WHERE k = 'r0001' RETURNING n"), -7,
 	'a counter returns the sum that was put');
 
 $liar->order('put', 'r0002', 'f:q', '');
-is(outcome("UPDATE $_ SET z = q || 'x' WHERE k = 'r0002'"), 1, "$_: an empty cell is compared exactly")
+is(changed("UPDATE $_ SET z = q || 'x' WHERE k = 'r0002'"), 1, "$_: an empty cell is compared exactly")
 	for qw(through waiting);
 
 $liar->order('put', 'r0000', 'f:', 'nameless');
@@ -126,7 +127,7 @@ for my $release (qw(2.2.7 2.6.4))
 {
 	restart($release);
 	$liar->fault('no_processed', 1);
-	is(outcome("UPDATE waiting SET q = q || '!' WHERE k = 'r0001'"), '40003',
+	is(changed("UPDATE waiting SET q = q || '!' WHERE k = 'r0001'"), '40003',
 		"$release: COMMIT does not succeed if its condition gets no answer");
 }
 
@@ -138,7 +139,7 @@ is(asked('probe'), 0, 'reading needs no probe');
 for my $table (qw(through waiting))
 {
 	restart('2.6.4');
-	outcome($_->[0] =~ s/%/$table/r) for @exact, @inexact;
+	changed($_->[0] =~ s/%/$table/r) for @exact, @inexact;
 	is(asked('probe'), 1, "$table: a connection probes once for all statements");
 }
 
@@ -169,7 +170,7 @@ sub commit_while_moving
 	restart($first, $second);
 	$db->do($_) for 'BEGIN', "UPDATE waiting SET q = q || '!'", "INSERT INTO waiting VALUES ('r0008', 'new', 1)";
 	$liar->order('place', 1, 2, $writes, $other ? 'r0007' : ());
-	my $got = sqlstate_of($db, sub { $db->do('COMMIT') }) || 'ok';
+	my $got = state_of($db, 'COMMIT') || 'ok';
 	my %stored = $liar->stored;
 	my @wrong = grep { $stored{$_}[0] > 1 || ($got eq 'ok' && $stored{$_}[2] !~ /^(old!|new|other)$/) }
 		sort keys %stored;
@@ -194,19 +195,19 @@ for my $endpoint (0, 1)
 restart('2.6.4', '2.2.7');
 $db->do($_) for 'BEGIN', "UPDATE waiting SET q = q || n WHERE k = 'r0004'";
 $liar->order('place', 1, 2, 0);
-is(join(' ', outcome('COMMIT'), written()), '0A000 ',
+is(join(' ', changed('COMMIT'), written()), '0A000 ',
 	'a row that needs a filter is refused when its region moves to 2.2');
 
 restart('2.6.4', '2.2.7');
 $liar->order('place', 1, 2);
-is(join(' ', outcome('UPDATE waiting SET q = q || n'), written()), '0A000 ',
+is(join(' ', changed('UPDATE waiting SET q = q || n'), written()), '0A000 ',
 	'... and COMMIT writes no row if one is there already');
 
 for my $sql ($exact[2][0], $exact[5][0], $exact[6][0])
 {
 	restart('2.6.4', '2.2.7');
 	$liar->order('place', $sql =~ /r0004/ ? 1 : 0, 2, 0);
-	is(join(' ', outcome($sql =~ s/%/through/r), unconditional()), '1 0',
+	is(join(' ', changed($sql =~ s/%/through/r), unconditional()), '1 0',
 		"the region moves to 2.2 in mode through: $sql");
 }
 
@@ -218,7 +219,7 @@ for my $release (qw(1.2.12 1.4.14))
 		"INSERT INTO waiting VALUES ('r0008', 'new')")
 	{
 		restart($release);
-		ok(outcome($sql) eq '0A000' && $db->errstr =~ /HBase 1\.x is not supported/ && written() eq '',
+		ok(changed($sql) eq '0A000' && $db->errstr =~ /HBase 1\.x is not supported/ && written() eq '',
 			"$release is refused by name: $sql");
 	}
 }

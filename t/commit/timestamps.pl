@@ -9,7 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(set_switches);
 use HTableTest qw(put release_is_before wait_for);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('timestamps');

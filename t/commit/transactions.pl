@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put sqlstate_of explain_text wait_for how_many release_is_before);
+use HTableUtils qw(state_of);
 use File::Temp;
 use POSIX ();
 use Test::More;
@@ -53,12 +54,6 @@ sub begin_anew
 	$db->do("INSERT INTO acc VALUES ('a', 'x', 1), ('b', 'x', 2), ('c', 'x', 3)");
 	$db->do('RESET htable_fdw.write_mode');
 	$db->do($_) for @sql;
-}
-
-sub state_of
-{
-	my ($handle, $sql) = @_;
-	return sqlstate_of($handle, sub { $handle->do($sql) });
 }
 
 # ---- commit, rollback, savepoints ----
@@ -318,7 +313,7 @@ SKIP:
 	$db->do("ALTER FOREIGN TABLE many OPTIONS (row_marker 'cf:_')");
 	$db->do($_) for 'BEGIN', "INSERT INTO many SELECT i, 'x' FROM generate_series(1, 115000) i",
 		"INSERT INTO again VALUES ('1', 'y')";
-	is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40003', 'a COMMIT fails after more than 100 000 rows');
+	is(state_of($db, 'COMMIT'), '40003', 'a COMMIT fails after more than 100 000 rows');
 	is($db->selectrow_array("SELECT outcome FROM htable_last_commit() AS c (server) WHERE server = 'second'"),
 		'not written', '... and lists the row that has failed');
 }

@@ -10,7 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(explain_text how_many wait_for);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome pick);
 use Test::More;
 
 use constant MAX_FAILURES_SHOWN => 5;
@@ -110,8 +110,6 @@ for my $leader (qw(on off))
 }
 
 # ---- random queries ----
-
-sub pick { return $_[ int rand @_ ] }
 
 sub aggregate
 {

@@ -12,6 +12,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put explain_text how_many wait_for);
+use HTableUtils qw(pick);
 use Test::More;
 
 use constant ROWS => 3000;
@@ -54,8 +55,6 @@ $db->do(q{INSERT INTO brief SELECT 's' || i, i, '1 second' FROM generate_series(
 sleep 2;
 
 # ---- the same with and without the endpoint ----
-
-sub pick { return $_[ int rand @_ ] }
 
 my @conditions = (q{k > 'r1500'}, q{k LIKE 'r1%'}, q{k BETWEEN 'r0400' AND 'r2100'}, q{k < 'a'}, q{t = 'é7'},
 	'n > 100', 'i = 3 AND n < 0', 'm IS NULL', q{k > 'r0900' AND t IN ('é1', 'é2')});

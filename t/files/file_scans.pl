@@ -7,7 +7,8 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableFakeStorage;
 use HTableLanding;
-use HTableTest qw(explain_text memory_kb sqlstate_of);
+use HTableTest qw(explain_text memory_kb);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('file_scans');
@@ -17,7 +18,6 @@ my $directory = $lake->directory;
 my $about = "file text OPTIONS (column ':file'), size bigint OPTIONS (column ':size'),"
 	. " modified timestamptz OPTIONS (column ':modified')";
 
-sub state_of { my ($sql, $session) = @_; $session //= $db; return sqlstate_of($session, sub { $session->do($sql) }) }
 sub records { my ($first, $last) = @_; return join '', map { qq({"id": $_}\n) } $first .. $last }
 
 # ---- paths ----
@@ -39,7 +39,7 @@ for my $path (sort keys %paths)
 }
 $lake->declare('id int', "path 'in/none.jsonl'");
 like($lake->outcome, qr/^58P01 /, 'a missing file is an error');
-is(state_of('EXPLAIN TABLE arrived'), '', '... but not of planning');
+is(state_of($db, 'EXPLAIN TABLE arrived'), '', '... but not of planning');
 utime 1_700_000_000, 1_700_000_000, "$directory/in/a.jsonl";
 for my $path ('in/a.jsonl', 'in/a.*')
 {
@@ -73,7 +73,7 @@ for (
 	[ '22023', "path 'x.csv', encoding 'none'" ], [ '22023', "path 'x.csv', delimiter '\"'" ],
 	[ '22023', "path 'x.csv', delimiter ';;'" ], [ 'HV00D', "path 'x.csv', family 'cf'" ], [ 'HV00D', "format 'csv'" ])
 {
-	is(state_of("CREATE FOREIGN TABLE bad (id int) SERVER lake OPTIONS ($_->[1])"), $_->[0], "refused: $_->[1]");
+	is(state_of($db, "CREATE FOREIGN TABLE bad (id int) SERVER lake OPTIONS ($_->[1])"), $_->[0], "refused: $_->[1]");
 }
 for ([ 'HV024', "id text OPTIONS (column ':key')" ], [ 'HV024', "id int OPTIONS (encoding 'binary')" ],
 	[ 'HV004', "id int OPTIONS (column ':file')" ], [ 'HV024', "id text OPTIONS (force_null 'on')" ])
@@ -86,7 +86,7 @@ like($lake->outcome, qr/^HV024 /, 'a table of HBase has no column :file');
 $lake->declare('id int', "path 'in/a.jsonl'", 'hbase');
 like($lake->outcome, qr/^HV00J .*"storage"/, 'a table of files needs a server with storage');
 $lake->declare('id int', "path 'in/a.jsonl'");
-like(state_of($_), qr/^(0A000|55000)$/, "refused: $_")
+like(state_of($db, $_), qr/^(0A000|55000)$/, "refused: $_")
 	for 'INSERT INTO arrived VALUES (1)', 'UPDATE arrived SET id = 1', 'DELETE FROM arrived', 'TRUNCATE arrived';
 is($lake->outcome('SELECT id FROM arrived FOR UPDATE'), '1', 'FOR UPDATE locks nothing, as with file_fdw');
 $db->do("ALTER TABLE arrived ADD gone int, ADD name text; ALTER TABLE arrived DROP gone, ALTER id TYPE numeric");
@@ -101,7 +101,7 @@ $db->do('ALTER TABLE arrived RENAME renamed TO id');
 $db->do('DROP ROLE IF EXISTS tap_lander; CREATE ROLE tap_lander; GRANT CREATE ON SCHEMA public TO tap_lander;'
 	. ' GRANT USAGE ON FOREIGN SERVER lake TO tap_lander');
 $db->do('SET ROLE tap_lander');
-is(state_of($_), '42501', "without pg_read_server_files: $_")
+is(state_of($db, $_), '42501', "without pg_read_server_files: $_")
 	for "CREATE FOREIGN TABLE own (id int) SERVER lake OPTIONS (path 'in/a.jsonl')",
 	"IMPORT FOREIGN SCHEMA own FROM SERVER lake INTO public OPTIONS (path 'in/a.jsonl')", 'TABLE arrived';
 $db->do('RESET ROLE; GRANT SELECT ON arrived TO tap_lander; SET ROLE tap_lander');
@@ -158,7 +158,8 @@ $t->htool("create\t$table\tcf");
 $db->do("CREATE FOREIGN TABLE loaded (id int OPTIONS (column ':key'), file text)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'cf', write_mode 'transaction')");
 $lake->put('days/8.jsonl', '{"id": 80');
-is(state_of('INSERT INTO loaded SELECT id, file FROM arrived') . ' ' . $lake->outcome('SELECT count(*) FROM loaded'),
+is(state_of($db, 'INSERT INTO loaded SELECT id, file FROM arrived') . ' '
+	. $lake->outcome('SELECT count(*) FROM loaded'),
 	'22P04 0', 'a cut file loads nothing in mode transaction');
 unlink "$directory/days/8.jsonl";
 $db->do('INSERT INTO loaded SELECT id, file FROM arrived');
@@ -242,7 +243,7 @@ sub imported
 {
 	my ($options) = @_;
 	$db->do('DROP FOREIGN TABLE IF EXISTS arrived');
-	return state_of("IMPORT FOREIGN SCHEMA arrived FROM SERVER lake INTO public OPTIONS ($options)") ||
+	return state_of($db, "IMPORT FOREIGN SCHEMA arrived FROM SERVER lake INTO public OPTIONS ($options)") ||
 		$lake->outcome("SELECT string_agg(attname || ' ' || format_type(atttypid, atttypmod), ', ' ORDER BY attnum)"
 			. " FROM pg_attribute WHERE attrelid = 'arrived'::regclass AND attnum > 0");
 }

@@ -8,6 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableLanding;
 use HTableTest qw(how_many);
+use HTableUtils qw(pick);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -16,8 +17,6 @@ my $db = $t->connect;
 my $lake = HTableLanding->new($db);
 my $tolerant = ", on_bad_value 'null'";
 my $error = "error text OPTIONS (column ':error')";
-
-sub pick { return $_[ rand @_ ] }
 
 sub read_lines
 {

@@ -10,6 +10,7 @@ use HTableFakeStorage;
 use HTableLanding;
 use HTableTest qw(descriptors wait_for);
 use POSIX qw(strftime);
+use HTableUtils qw(build);
 use Test::More;
 
 my $t = HTableTest->begin('storage_access');
@@ -117,8 +118,7 @@ like(($fake->requests)[-1], qr{^http://bucket\.s3\.invalid/a\.jsonl .*x-amz-date
 # ---- uploads ----
 
 my $root = "$FindBin::RealBin/../..";
-system('make', '-s', '-C', $root, 'build-unit/rc_files', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
-	or BAIL_OUT('rc_files cannot be built');
+build('build-unit/rc_files');
 
 sub upload
 {

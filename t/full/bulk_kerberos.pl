@@ -9,7 +9,8 @@ use lib "$FindBin::RealBin/../lib";
 use File::Temp qw(tempdir);
 use HTableHandOver;
 use HTableHttpFS;
-use HTableTest qw(sqlstate_of);
+use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 BAIL_OUT('HBase has no HDFS: run ./sandbox test full/bulk_kerberos') unless $ENV{HTABLE_HDFS};
@@ -43,7 +44,7 @@ sub loads
 {
 	my ($promise) = @_;
 	my $load = $pair->next_load;
-	is(sqlstate_of($db, sub { $db->do($load) }), '', $promise) or diag $db->errstr;
+	is(state_of($db, $load), '', $promise) or diag $db->errstr;
 	$pair->is_loaded('... with the right cells');
 	my $staged = $db->selectcol_arrayref('TABLE staged_1 UNION ALL TABLE staged_2 UNION ALL TABLE staged_3');
 	return is_deeply([ @$staged, glob "$directory/*" ], [], '... and nothing stays staged');

@@ -8,6 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 use File::Basename qw(dirname);
 use File::Temp;
 use HTableTest;
+use HTableUtils qw(text_of);
 use Test::More;
 
 use constant ROWS => 3000;
@@ -22,14 +23,6 @@ my $directory = File::Temp->newdir;
 my ($programs) = glob dirname($python) . '/../lib/python*/site-packages/duckdb_cli';
 local $ENV{PATH} = "$programs:$ENV{PATH}";
 local $ENV{PGDATABASE} = $db->{pg_db};
-
-sub text_of
-{
-	my ($path) = @_;
-	open my $file, '<', $path or die "$path: $!\n";
-	local $/;
-	return scalar readline $file;
-}
 
 sub write_parquet
 {

@@ -6,7 +6,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSnapshots;
-use HTableTest qw(sqlstate_of wait_for);
+use HTableTest qw(wait_for);
+use HTableUtils qw(state_of);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -43,8 +44,7 @@ sub compact
 ok($snapshots->scan_survives(\&compact), '... during a scan, which gives all rows');
 
 $t->htool("drop-snapshot\ttap_root");
-is(sqlstate_of($db, sub { $db->do('SELECT count(*) FROM kept') }), '42704',
-	'a snapshot that was deleted is no longer read from the cache');
+is(state_of($db, 'SELECT count(*) FROM kept'), '42704', 'a snapshot that was deleted is no longer read from the cache');
 $db->disconnect;
 $t->finish;
 done_testing();

@@ -13,6 +13,7 @@ use File::Temp;
 use HTableGate;
 use HTableNode;
 use HTableTest qw(sqlstate_of);
+use HTableUtils qw(state_of);
 use Test::More;
 
 plan skip_all => 'run it with ./sandbox test full/mixed_releases' unless $ENV{HTABLE_RELEASE_1_3};
@@ -66,7 +67,6 @@ sub session_of
 }
 
 sub restart { $pg->stop; return $pg->start }
-sub state_of { my ($db, $sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) }
 sub delete_files { return unlink glob "$pg->{home}/data/pg_stat_tmp/htable*" }
 
 my $row = "SELECT FROM account WHERE k = 'a'";

@@ -7,7 +7,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTablePhoenixLoad;
-use HTableTest qw(sqlstate_of wait_for);
+use HTableTest qw(wait_for);
+use HTableUtils qw(state_of);
 use Test::More;
 
 use constant TRANSACTIONS => 800;
@@ -28,7 +29,7 @@ sub may_read
 	$db->do('DROP FOREIGN TABLE IF EXISTS probe');
 	$db->do("CREATE FOREIGN TABLE probe (k bytea OPTIONS (column ':key'), v bytea)"
 		. " SERVER limited OPTIONS (table_name '$table', family '0')");
-	my $state = sqlstate_of($db, sub { $db->do('SELECT * FROM probe LIMIT 1') });
+	my $state = state_of($db, 'SELECT * FROM probe LIMIT 1');
 	die $db->errstr if $state && $state ne '42501';
 	return !$state;
 }

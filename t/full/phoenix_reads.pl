@@ -9,7 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTablePhoenix qw(random_value pick);
 use HTableTest qw(escape messages_of put);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome plan_of);
 use Test::More;
 use Time::HiRes ();
 
@@ -32,17 +32,13 @@ sub catalog_expires { return Time::HiRes::sleep(1.1) }
 sub far { my ($sql) = @_; return $sql =~ s/\{T\}/far/gr }
 sub near { my ($sql) = @_; return $sql =~ s/\{T\}/near/gr }
 
-sub plan_of
-{
-	my ($sql) = @_;
-	return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . far($sql)) };
-}
+sub far_plan { my ($sql) = @_; return plan_of($db, far($sql)) }
 
 # Returns the name of the index that a query uses, or the reason why it uses none, or 'scan'.
 sub search_of
 {
 	my ($sql) = @_;
-	my $plan = plan_of($sql);
+	my $plan = far_plan($sql);
 	return $plan =~ /Index Not Used: (.*)/ ? $1 : $plan =~ /found by index (?:TAPREAD\.)?(\w+)/ ? $1 : 'scan';
 }
 
@@ -146,7 +142,7 @@ sub compare
 		my $search = search_of($sql);
 		push @wrong, "$search $sql" if $search =~ / /;
 		$used++ if $search eq $index;
-		$served_orders++ if $sql =~ /LIMIT \d+$/ && plan_of($sql) =~ /Index Batches: in the order/;
+		$served_orders++ if $sql =~ /LIMIT \d+$/ && far_plan($sql) =~ /Index Batches: in the order/;
 	}
 	is(join("\n", @wrong), q{}, "$name: rows equal a local table's");
 	return $used;
@@ -213,8 +209,8 @@ create_table('ORDERS', '(ID BIGINT PRIMARY KEY, CUSTOMER INTEGER, TOTAL INTEGER)
 $db->do('INSERT INTO far SELECT i, i % 100, i FROM generate_series(1, 1000) AS i');
 $phoenix->run('CREATE INDEX C ON TAPREAD.ORDERS (CUSTOMER) INCLUDE (TOTAL)');
 copy_rows();
-plan_of($one);    # The regions of an earlier run may be cached.
-like(plan_of($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries');
+far_plan($one);    # The regions of an earlier run may be cached.
+like(far_plan($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries');
 same($_, 'C', $_) for 'UPDATE {T} SET customer = 8 WHERE customer = 9', 'DELETE FROM {T} WHERE customer = 10',
 	'SELECT * FROM {T} WHERE customer IN (8, 9, 10)';
 

@@ -9,7 +9,8 @@ use DBD::Pg qw(:async);
 use HTableBulk;
 use HTableGate;
 use HTablePhoenix qw(random_value pick);
-use HTableTest qw(put sqlstate_of);
+use HTableTest qw(put);
+use HTableUtils qw(state_of);
 use Test::More;
 use Time::HiRes qw(sleep time);
 
@@ -27,8 +28,8 @@ HTableBulk::use_staging($db, 'hbase');
 # In Phoenix's statements and HTool's commands, "@" stands for the schema.
 sub in_schema { return map { s/@/@{[SCHEMA]}./gr } @_ }
 sub theirs { return join ' ', map { join '|', @$_ } map { @{ $phoenix->run($_) } } in_schema(@_) }
-sub outcome { my ($sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) ? $db->state . ' ' . $db->errstr : '' }
-sub in_mode { my ($mode, $sql) = @_; return outcome("SET LOCAL htable_fdw.write_mode = '$mode'; $sql") }
+sub error_of { my ($sql) = @_; return state_of($db, $sql) ? $db->state . ' ' . $db->errstr : '' }
+sub in_mode { my ($mode, $sql) = @_; return error_of("SET LOCAL htable_fdw.write_mode = '$mode'; $sql") }
 
 sub make_table
 {
@@ -139,7 +140,7 @@ sleep CACHE_SECONDS;
 $db->do('COMMIT');
 $slow->pg_result;
 is(indexed(), '1|1|a 2|2|a', 'rows that have waited reach an index that was created meanwhile');
-like(sqlstate_of($other, sub { $other->do('COMMIT') }) . $other->errstr, qr/^0A000.*T_I/,
+like(state_of($other, 'COMMIT') . $other->errstr, qr/^0A000.*T_I/,
 	'... or their COMMIT is refused');
 
 for my $mode (@modes)
@@ -157,13 +158,13 @@ for my $mode (@modes)
 	}
 }
 like(in_mode('bulk', 'INSERT INTO upserted VALUES (7, 7)'), qr/^0A000.*T_I/, 'so is a bulk load');
-like(outcome(in_schema(q{SELECT htable_alter_family('hbase', '@T', 'drop', 'B')})), qr/^0A000.*T_I/,
+like(error_of(in_schema(q{SELECT htable_alter_family('hbase', '@T', 'drop', 'B')})), qr/^0A000.*T_I/,
 	'... and the removal of a family');
-like(outcome(in_schema(q{SELECT htable_alter_family('hbase', '@T', 'alter', 'B', '{"ttl": 3600}')})),
+like(error_of(in_schema(q{SELECT htable_alter_family('hbase', '@T', 'alter', 'B', '{"ttl": 3600}')})),
 	qr/^0A000.*T_I/, '... or a change of its TTL');
-like(outcome(in_schema(q{SELECT htable_drop_table('hbase', '@T', disable => true)})), qr/^0A000.*T_I/,
+like(error_of(in_schema(q{SELECT htable_drop_table('hbase', '@T', disable => true)})), qr/^0A000.*T_I/,
 	'... and the removal of the table');
-is(outcome('UPDATE t SET k = 3 - k') . indexed(), '1|2|b 2|6|a', 'rows swap their keys');
+is(error_of('UPDATE t SET k = 3 - k') . indexed(), '1|2|b 2|6|a', 'rows swap their keys');
 is_valid('T', 'T_I', 'the index is valid');
 
 for my $mode (@modes)
@@ -228,12 +229,12 @@ $db->do(in_schema(q{CREATE FOREIGN TABLE bare (k text OPTIONS (column ':key'), s
 for ([ 22003, q{v (k, d) VALUES ('b', 'NaN')} ], [ 54000, q{v (k, s) VALUES ('b', repeat('x', 32760))} ],
 	[ 22026, q{bare (k, c) VALUES ('b', 'q')} ])
 {
-	like(outcome("INSERT INTO v VALUES ('a'); INSERT INTO $_->[1]") . theirs('SELECT COUNT(*) FROM @V'),
+	like(error_of("INSERT INTO v VALUES ('a'); INSERT INTO $_->[1]") . theirs('SELECT COUNT(*) FROM @V'),
 		qr/^$_->[0].*V_I.*0$/s, "nothing is written with $_->[1]");
 }
 make_table('L', '(K VARCHAR PRIMARY KEY, A VARCHAR, B VARCHAR) SPLIT ON (\'m\')', 'CREATE INDEX L_I ON @L (A, B)');
-outcome(q{INSERT INTO l VALUES ('a', 'x', 'x'), ('z', repeat('x', 20000), 'x')});
-like(outcome(q{UPDATE l SET b = repeat('y', 20000)}) . theirs(q{SELECT COUNT(*) FROM @L WHERE B = 'x'}),
+error_of(q{INSERT INTO l VALUES ('a', 'x', 'x'), ('z', repeat('x', 20000), 'x')});
+like(error_of(q{UPDATE l SET b = repeat('y', 20000)}) . theirs(q{SELECT COUNT(*) FROM @L WHERE B = 'x'}),
 	qr/^54000.*L_I.*2$/s, 'nothing is written if an entry is too long with the value that its row keeps');
 $db->do($_) for q{INSERT INTO v VALUES ('a', 1, repeat('x', 32700)), ('b', 1, 'old')},
 	q{UPDATE bare SET s = 'new'; DELETE FROM bare WHERE k = 'b'};
@@ -247,7 +248,7 @@ make_table('R', '(K INTEGER PRIMARY KEY, S VARCHAR, N INTEGER DEFAULT 7)', 'CREA
 sub follow_hint
 {
 	my ($sql, $table, $definition) = @_;
-	my ($hint) = outcome($sql) =~ /HINT: (.*)/;
+	my ($hint) = error_of($sql) =~ /HINT: (.*)/;
 	my $drops = $hint =~ /DROP INDEX.*CREATE INDEX/;
 	theirs($drops ? "DROP INDEX R_I ON $table" : "ALTER INDEX R_I ON $table DISABLE");
 	$db->do($sql);
@@ -268,11 +269,11 @@ for my $definition ('INDEX R_I ON @R (UPPER(S))', 'INDEX R_I ON @R (N)', q{INDEX
 }
 theirs('CREATE UNCOVERED INDEX PHOENIX_CDC_INDEX_R ON @R (S)');
 sleep CACHE_SECONDS;
-like(outcome(q{INSERT INTO r VALUES (5, 'new')}),
+like(error_of(q{INSERT INTO r VALUES (5, 'new')}),
 	qr/^0A000.*change data capture.*HINT: +Make this change in Phoenix\.$/s,
 	'the hint does not advise dropping an index with the name of a CDC index');
 make_table('FIXED', '(K INTEGER PRIMARY KEY, S VARCHAR) IMMUTABLE_ROWS=true', 'CREATE INDEX FIXED_I ON @FIXED (S)');
-like(outcome(q{INSERT INTO fixed VALUES (1, 'a')}), qr/^0A000.*FIXED_I/s,
+like(error_of(q{INSERT INTO fixed VALUES (1, 'a')}), qr/^0A000.*FIXED_I/s,
 	'a write to an indexed immutable table is refused');
 
 $t->finish;

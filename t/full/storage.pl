@@ -13,8 +13,9 @@ use HTableFakeStorage;
 use HTableFiles;
 use HTableLanding;
 use HTableSnapshots;
-use HTableTest qw(sqlstate_of wait_for);
+use HTableTest qw(wait_for);
 use HTableYear;
+use HTableUtils qw(state_of);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -36,10 +37,10 @@ my %servers = (
 
 sub storage { return system($ENV{HTABLE_STORAGE}, 'storage', @_) == 0 || die "sandbox storage @_ failed" }
 
-sub outcome
+sub read_state
 {
 	my ($session) = @_;
-	return sqlstate_of($session, sub { $session->do('SELECT count(*) FROM kept') }) || 'read';
+	return state_of($session, 'SELECT count(*) FROM kept') || 'read';
 }
 
 # ---- cells ----
@@ -70,12 +71,12 @@ $db->do('COMMIT');
 
 $db->do('DROP ROLE IF EXISTS tap_stranger; CREATE ROLE tap_stranger; GRANT SELECT ON kept TO tap_stranger;'
 	. ' SET ROLE tap_stranger');
-is(outcome($db), '42501', 'HDFS checks the permissions of the role, although the session has read the files');
+is(read_state($db), '42501', 'HDFS checks the permissions of the role, although the session has read the files');
 $db->do('RESET ROLE; CREATE VIEW shown AS TABLE kept; GRANT SELECT ON shown TO tap_stranger; SET ROLE tap_stranger');
 is($db->selectrow_array('SELECT count(*) FROM shown'), 20_000, '... or those of the owner of a view');
 $db->do("RESET ROLE; CREATE USER MAPPING FOR tap_stranger SERVER files OPTIONS (user '$ENV{PGUSER}');"
 	. " SET ROLE tap_stranger");
-is(outcome($db), 'read', '... or those of the user that a mapping names');
+is(read_state($db), 'read', '... or those of the user that a mapping names');
 $db->do('RESET ROLE; DROP VIEW shown; DROP USER MAPPING FOR tap_stranger SERVER files; DROP OWNED BY tap_stranger;'
 	. ' DROP ROLE tap_stranger');
 
@@ -92,13 +93,13 @@ if ($secure)
 	my $since = sub { my @now = tokens(); return join ' ', map { $now[$_] - $before[$_] } 0, 1 };
 	my $other = $t->connect;
 	$other->do('SET max_parallel_workers_per_gather = 0');
-	is(outcome($other) . outcome($other) . ' ' . $since->(), 'readread 1 0',
+	is(read_state($other) . read_state($other) . ' ' . $since->(), 'readread 1 0',
 		'a session gets one delegation token for all its requests');
 	$other->disconnect;
 	ok(wait_for(10, sub { $since->() eq '1 1' }), '... and cancels it at its end');
 	$snapshots->use_storage("storage '$ENV{HTABLE_HDFS}/back up', tls_ca '$ca'");
 	$snapshots->declare($large, $HTableSnapshots::KEY, "family 'a'");
-	is(outcome($db), '28000', 'without Kerberos HDFS refuses the login');
+	is(read_state($db), '28000', 'without Kerberos HDFS refuses the login');
 }
 else
 {
@@ -110,7 +111,7 @@ else
 	{
 		$snapshots->use_storage($servers{s3}[0], $_->[2]);
 		$snapshots->declare($large, $HTableSnapshots::KEY, "family 'a'");
-		is(outcome($db), $_->[0], "S3 refuses $_->[1]");
+		is(read_state($db), $_->[0], "S3 refuses $_->[1]");
 	}
 }
 

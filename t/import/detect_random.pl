@@ -35,7 +35,7 @@ sub differences
 			. " WHERE $read\::text IS DISTINCT FROM ($written)::text");
 }
 
-sub outcome
+sub verdict
 {
 	my ($table, $name, $types, $is_sampled) = @_;
 	my $type = $db->selectrow_array("SELECT atttypid::regtype FROM pg_attribute"
@@ -64,7 +64,7 @@ sub check_table
 	for my $column (@columns)
 	{
 		my ($name, $kind, $types) = @$column;
-		my $outcome = outcome($table, $name, $types, $n % 2);
+		my $outcome = verdict($table, $name, $types, $n % 2);
 		($types eq 'other' ? \%other_outcomes : \%outcomes)->{$outcome}++;
 		$kinds{"$outcome: $kind"}++ if $types ne 'other' && $outcome !~ /^(?:typed|plain)$/;
 		diag("seed $seed, table $n: $name ($kind) is $outcome") if $outcome =~ /wrong|missing/;

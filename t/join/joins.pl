@@ -15,6 +15,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many);
+use HTableUtils qw(chance pick);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_220;
@@ -97,9 +98,6 @@ $db->do("INSERT INTO few VALUES (1, 'k1'), (NULL, 'k2'), (3, NULL), (3, 'k3-8'),
 $db->do("ANALYZE $_") for 'mixed', 'few', map { ("near.$_", "far.$_") } 'parts', sort keys %tables;
 
 # ---- joins ----
-
-sub pick { return $_[ int rand @_ ] }
-sub chance { return rand() < $_[0] }
 
 my %numbers = (numbers => [qw(id a)], pairs => [qw(q c)], salted => ['e'], parts => [qw(id a)],
 	mixed => [qw(x y)], few => ['x']);

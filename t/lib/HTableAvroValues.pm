@@ -16,6 +16,7 @@ use warnings;
 use utf8;
 
 use Exporter 'import';
+use HTableUtils qw(pick);
 use Math::BigInt;
 
 our @EXPORT_OK = qw(random_record);
@@ -25,7 +26,6 @@ use constant MAX_NESTING_DEPTH => 4;
 my $names = 0;
 my @defined;						# Named types whose definition is complete, so that later fields may refer to them.
 
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
 sub random_hex { my ($bytes) = @_; return join '', map { sprintf '%02x', rand 256 } 1 .. $bytes }
 sub literal { my ($text) = @_; return "'" . ($text =~ s/'/''/gr) . "'" }
 

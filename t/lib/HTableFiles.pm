@@ -6,6 +6,7 @@ use warnings;
 
 use Digest::MD5 qw(md5_hex);
 use File::Temp;
+use HTableUtils qw(build);
 use Test::More;
 
 # Checks all file operations on the storage at $url.  $mb is the size of the large file; @options go to rc_files.

@@ -14,7 +14,7 @@ use strict;
 use warnings;
 
 use Exporter 'import';
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 our @EXPORT_OK = qw(begin_merging make_table same refused);

@@ -5,21 +5,14 @@ use strict;
 use warnings;
 
 use Exporter 'import';
-use HTableTest qw(sqlstate_of);
 
-our @EXPORT_OK = qw(dump_of state_of value);
+our @EXPORT_OK = qw(dump_of value);
 
 # Returns all values of a query in one string.
 sub value
 {
 	my ($db, $sql) = @_;
 	return join ' ', map { $_ // '~' } map { @$_ } @{ $db->selectall_arrayref($sql) };
-}
-
-sub state_of
-{
-	my ($db, $sql) = @_;
-	return sqlstate_of($db, sub { $db->do($sql) });
 }
 
 # Returns the lines that pg_dump writes for the test's database.

@@ -26,6 +26,7 @@ use warnings;
 
 use Exporter 'import';
 use HTableHistory qw(@COLUMNS);
+use HTableUtils qw(pick);
 use List::Util qw(pairkeys);
 
 our @EXPORT_OK = qw(sql_forms pick weighted);
@@ -86,8 +87,6 @@ sub sql_forms
 
 # Returns each form as many times as its weight says.
 sub weighted { return map { ($_) x $FORMS{$_}[0] } @_ }
-
-sub pick { return $_[ rand @_ ] }
 
 # Returns a statement maker.  The field "keys" must be sorted.  "name" and "number", which is below 10, make its values
 # distinct from those of other makers.  With "without_nulls", new rows have a value in every column.

@@ -10,8 +10,9 @@ use strict;
 use warnings;
 
 use Exporter 'import';
+use HTableUtils qw(outcome);
 
-our @EXPORT_OK = qw(make_twins drop_twins outcome look);
+our @EXPORT_OK = qw(make_twins drop_twins look);
 
 my @foreign = qw(one two p1 p2);
 my @tables = qw(one two here p);
@@ -61,19 +62,6 @@ sub drop_twins
 	$last->do("DROP ROLE $role");
 	$last->disconnect;
 	return;
-}
-
-# Runs a statement, and returns its SQLSTATE if it fails, else its sorted rows or the number of changed rows.
-sub outcome
-{
-	my ($db, $sql) = @_;
-	my $result = eval {
-		my $statement = $db->prepare($sql);
-		my $count = $statement->execute;
-		$statement->{NUM_OF_FIELDS} ? join '; ',
-			sort map { join ',', map { $_ // 'NULL' } @$_ } @{ $statement->fetchall_arrayref } : $count + 0;
-	};
-	return $result // 'SQLSTATE ' . $db->state;
 }
 
 # Returns the rows of all tables as one string.

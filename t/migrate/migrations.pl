@@ -11,8 +11,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many);
-use HTableTwins qw(outcome);
 use HTableValues qw(pick chance draw rnd);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_226;

@@ -6,7 +6,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableNode qw(eventually);
-use HTableTest qw(put sqlstate_of release_is_before);
+use HTableTest qw(put release_is_before);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('mirror');
@@ -33,8 +34,7 @@ $pg->run(declaration('f', $columns, "truncatable 'on'"),
 
 my $plain = $t->connect;
 $plain->do(declaration('f', $columns));
-is(sqlstate_of($plain, sub { $plain->do("SELECT htable_mirror('f', 'l')") }), '55000',
-	'a server that is not set up for mirrors refuses them');
+is(state_of($plain, "SELECT htable_mirror('f', 'l')"), '55000', 'a server that is not set up for mirrors refuses them');
 is($plain->selectrow_array('SELECT count(*) FROM htable_mirrors'), 0, '... and shows none');
 
 for (

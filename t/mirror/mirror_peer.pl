@@ -6,7 +6,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableNode qw(eventually);
-use HTableTest qw(put sqlstate_of);
+use HTableTest qw(put);
+use HTableUtils qw(state_of);
 use IO::Socket::INET;
 use Test::More;
 
@@ -123,8 +124,7 @@ $t->htool("peer\tremove\t$peer");
 ok($pg->follows('f', 'l'), 'after remove_peer all rows are compared');
 is(peers(), $peer, '... and the peer is back');
 $other = $pg->session('postgres');
-is(sqlstate_of($other, sub { $other->do('DROP DATABASE peers WITH (FORCE)') }), '55006',
-	'a database is not dropped with its peer');
+is(state_of($other, 'DROP DATABASE peers WITH (FORCE)'), '55006', 'a database is not dropped with its peer');
 
 my $standby = $pg->standby;
 like($standby->refusal("SELECT htable_mirror('f', 'other')"), qr/^25006/, 'a standby begins no mirror');

@@ -8,8 +8,9 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
-use HTableMove qw(dump_of state_of value);
+use HTableMove qw(dump_of value);
 use HTableTest qw(put sqlstate_of wait_for);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('move_attempts');

@@ -6,8 +6,9 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMove qw(state_of value);
+use HTableMove qw(value);
 use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('move_dependents');

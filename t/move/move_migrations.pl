@@ -6,8 +6,9 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMove qw(state_of value);
+use HTableMove qw(value);
 use HTableTest qw(sqlstate_of wait_for);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('move_migrations');

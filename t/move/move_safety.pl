@@ -7,8 +7,9 @@ use Cwd qw(abs_path);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMove qw(dump_of state_of value);
+use HTableMove qw(dump_of value);
 use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('move_safety');

@@ -6,8 +6,9 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableMove qw(dump_of state_of value);
+use HTableMove qw(dump_of value);
 use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('round_trip');

@@ -9,7 +9,8 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(set_switches);
 use HTableTest qw(wait_for sqlstate_of);
-use HTableTwins qw(make_twins drop_twins outcome);
+use HTableTwins qw(make_twins drop_twins);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('lockmodes');

@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(sqlstate_of wait_for);
+use HTableUtils qw(state_of);
 use POSIX ();
 use Test::More;
 
@@ -36,7 +37,6 @@ sub begin_anew
 	return;
 }
 
-sub state_of { my ($handle, $sql) = @_; return sqlstate_of($handle, sub { $handle->do($sql) }) }
 sub found { my ($handle, $sql) = @_; return join ',', @{ $handle->selectcol_arrayref($sql) } }
 
 # Starts a query that must wait for a lock, and returns its rows after $then has run.

@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableLiar;
 use HTableTest qw(sqlstate_of wait_for how_many);
+use HTableUtils qw(state_of);
 use POSIX ();
 use Test::More;
 
@@ -37,7 +38,6 @@ sub begin_anew
 	return;
 }
 
-sub state_of { my ($handle, $sql) = @_; return sqlstate_of($handle, sub { $handle->do($sql) }) }
 sub begin_query { my ($handle, $sql) = @_; return $handle->do($sql, { pg_async => PG_ASYNC }) }
 sub end_query { my ($handle) = @_; return sqlstate_of($handle, sub { $handle->pg_result }) }
 sub values_of { return $db->selectrow_array("SELECT string_agg(t, ',' ORDER BY id) FROM acc WHERE id IN ($_[0])") }

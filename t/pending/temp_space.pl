@@ -7,7 +7,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
-use HTableTest qw(sqlstate_of);
+use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('temp_space');
@@ -19,7 +20,6 @@ $t->htool((map { "create\t$hbase{$_}\tcf" } qw(wide kept)), "drop\t$hbase{moved}
 HTableBulk::use_staging($db, 'hbase');
 
 sub value { my ($sql) = @_; return join ' ', $db->selectrow_array($sql) }
-sub state_of { my ($sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) }
 
 sub temp_kb
 {
@@ -69,11 +69,11 @@ for (@statements)
 	@warnings = ();
 	$commits++;
 	$db->do("BEGIN; INSERT INTO kept VALUES ('$file', 1); SAVEPOINT s");
-	is(state_of($sql), '53400', "no space for $file") or diag $db->errstr;
+	is(state_of($db, $sql), '53400', "no space for $file") or diag $db->errstr;
 	$db->do("ROLLBACK TO s; INSERT INTO journal VALUES ('$file')");
 	is(temp_kb(), 0, '... ROLLBACK TO frees the space');
-	is(state_of('COMMIT'), '', '... and the transaction commits');
-	is(state_of("INSERT INTO journal VALUES ('lost'); $sql"), '53400', '... or, without a savepoint, rolls back');
+	is(state_of($db, 'COMMIT'), '', '... and the transaction commits');
+	is(state_of($db, "INSERT INTO journal VALUES ('lost'); $sql"), '53400', '... or, without a savepoint, rolls back');
 	is(value('SELECT (SELECT count(*) FROM kept), count(*) FROM journal') . ' ' . value($checksum),
 		"$commits $commits $before", '... with the right rows');
 	is("@warnings", '', '... and without a warning');
@@ -85,7 +85,7 @@ for ([ 'the HFile', 150, '200kB' ], [ 'the sort', 2500, '3MB' ])
 {
 	$db->do("BEGIN; SET LOCAL temp_file_limit = '$_->[2]'; INSERT INTO kept VALUES ('lost', 1); INSERT INTO loaded "
 		. rows('new', $_->[1]));
-	is(state_of('COMMIT'), '53400', "COMMIT fails without space for $_->[0] of a bulk load");
+	is(state_of($db, 'COMMIT'), '53400', "COMMIT fails without space for $_->[0] of a bulk load");
 	is(value('SELECT count(*) FROM kept') . ' ' . value($checksum), "$commits $before", '... and writes nothing');
 }
 is_deeply([ HTableBulk::leftovers($hbase{wide}) ], [], '... nor leaves staged files');
@@ -98,7 +98,7 @@ for my $table (qw(kept kept_loaded))
 	$db->do("DO \$\$ BEGIN INSERT INTO $table " . rows($table, 3000)
 		. '; EXCEPTION WHEN configuration_limit_exceeded THEN END $$');
 	$db->do('SET LOCAL temp_file_limit = 0') if $table eq 'kept';
-	is(state_of('COMMIT'), '', '... and are committed after an EXCEPTION block has caught the limit');
+	is(state_of($db, 'COMMIT'), '', '... and are committed after an EXCEPTION block has caught the limit');
 	is(value("SELECT count(*), max(n) FROM kept WHERE k ~ '^$table\\d'"), '70 70', '... without those of the block');
 }
 $db->do(q{RESET temp_file_limit; SET work_mem = '64kB'});

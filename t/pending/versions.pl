@@ -10,7 +10,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put sqlstate_of how_many);
+use HTableTest qw(put how_many);
+use HTableUtils qw(pick state_of);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 7;
@@ -42,8 +43,6 @@ $db->do('CREATE TABLE l_versions (k text COLLATE "C", at bigint, p text, q int, 
 $db->do('CREATE TABLE l_cells (k text COLLATE "C", at bigint, n text, v text, PRIMARY KEY (k, at, n))');
 
 # ---- the same statements ----
-
-sub pick { return $_[ int rand @_ ] }
 
 # A version whose deletion was committed cannot be written again with its timestamp.  So rows are new, or among those
 # that existed when the transaction began.
@@ -159,13 +158,12 @@ sub fill
 fill();
 $db->do("DELETE FROM f_versions WHERE p = 'x'");
 $t->htool(put($table, 'a', 'a', 'p', 'z', $clock));
-is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40001',
-	'a version that another program has changed ends the transaction');
+is(state_of($db, 'COMMIT'), '40001', 'a version that another program has changed ends the transaction');
 fill();
 my $new = ++$clock;
 $db->do("INSERT INTO f_versions VALUES ('a', $new, 'x', 2)");
 $t->htool(put($table, 'a', 'a', 'p', 'z', $new));
-is(sqlstate_of($db, sub { $db->do('COMMIT') }), '40001', '... and so does one that is there meanwhile');
+is(state_of($db, 'COMMIT'), '40001', '... and so does one that is there meanwhile');
 is_deeply($db->selectall_arrayref("SELECT p, q FROM f_versions WHERE at = $new"), [ [ 'z', undef ] ],
 	'... of which nothing is overwritten');
 fill();

@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many release_is_before);
+use HTableUtils qw(chance pick plan_of plan_values);
 use List::Util qw(max sum0);
 use Test::More;
 
@@ -29,8 +30,6 @@ $db->do(qq{SELECT htable_create_table('hbase', '$_', '{"f": {"versions": 3}, "g"
 $db->do("CREATE FOREIGN TABLE raw (k bytea, n text)"
 	. " SERVER hbase OPTIONS (table_name '$own', family 'f', key 'k', write_mode 'transaction')");
 
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
-sub chance { my ($p) = @_; return rand() < $p }
 sub both { my ($sql) = @_; $db->do($sql =~ s/\{T\}/$_/gr) for qw(far near); return }
 
 my $prefixes = 0;
@@ -65,13 +64,9 @@ sub difference
 	return $far eq $near ? () : "$sql: $far, not $near";
 }
 
-sub plan_of
-{
-	my ($sql) = @_;
-	return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . $sql =~ s/\{T\}/far/gr) };
-}
+sub far_plan { my ($sql) = @_; return plan_of($db, $sql =~ s/\{T\}/far/gr) }
 
-sub sent { my ($what, $sql) = @_; return sum0(plan_of($sql) =~ /HBase $what: (\d+)/g) }
+sub sent { my ($what, $sql) = @_; return sum0(plan_values(far_plan($sql), "HBase $what")) }
 
 # Returns the rows that HBase has sent for a query.  EXPLAIN counts only those that the scan has consumed, so the bytes
 # are used as well: no row here takes 80 bytes, including its response's header.
@@ -88,7 +83,7 @@ sub needs
 	my $off = rows_sent($sql);
 	$db->do("RESET htable_fdw.enable_$switch");
 	return ok(!@wrong && $on <= 2 * $rows + 10 && $off > $on,
-		"$sql needs $rows rows: $on are sent, $off without $switch") || diag(@wrong, plan_of($sql));
+		"$sql needs $rows rows: $on are sent, $off without $switch") || diag(@wrong, far_plan($sql));
 }
 
 # Checks that the queries give the local table's results, with all enable_* settings on, and with a random one off.
@@ -158,10 +153,10 @@ $db->do('ALTER FOREIGN TABLE far ALTER a SET (n_distinct = 3); ANALYZE far');
 my $latest = 'SELECT DISTINCT ON (a) * FROM {T} ORDER BY a, b';
 all_same('DISTINCT is right if it finds far more groups than expected', $latest,
 	'SELECT DISTINCT a FROM {T} ORDER BY a DESC');
-ok(plan_of($latest) =~ /HBase Distinct: a/ && sent('RPCs', $latest) < 100, '... and stops seeking');
+ok(far_plan($latest) =~ /HBase Distinct: a/ && sent('RPCs', $latest) < 100, '... and stops seeking');
 my @pages = map { "SELECT * FROM {T} ORDER BY a $_, b $_ LIMIT 301" } qw(ASC DESC);
 all_same('pages of many small heads are in order', @pages);
-ok(plan_of($_) !~ /Sort/ && sent('RPCs', $_) < 12 && rows_sent($_) <= 612, '... and take few RPCs') for @pages;
+ok(far_plan($_) !~ /Sort/ && sent('RPCs', $_) < 12 && rows_sent($_) <= 612, '... and take few RPCs') for @pages;
 
 declare('a int [], b int []', 'SELECT a, b FROM generate_series(-1, 1) a, generate_series(-20, 20) b', q{});
 $db->do(q{INSERT INTO raw SELECT k, 'abcd'}

@@ -10,6 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many);
+use HTableUtils qw(pick);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 1;
@@ -18,7 +19,6 @@ my $t = HTableTest->begin("first_rows$seed");
 my $statements = how_many('HTABLE_TEST_STATEMENTS', 200, 5000);
 my %db = map { $_ => $t->connect } qw(far near);
 
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
 sub between { my ($low, $high) = @_; return $low + int rand $high - $low + 1 }
 
 # ---- tables ----

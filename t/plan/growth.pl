@@ -6,6 +6,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
+use HTableUtils qw(plan_of plan_values);
 use List::Util qw(sum0);
 use Test::More;
 
@@ -21,9 +22,8 @@ sub create_table
 		. "', insert_mode 'upsert')");
 }
 
-sub plan_of { my ($sql) = @_; return join "\n", @{ $db->selectcol_arrayref("EXPLAIN $sql") } }
-sub estimate { my ($sql) = @_; return (plan_of($sql) =~ /rows=(\d+)/)[0] }
-sub rows_sent { my ($sql) = @_; return sum0(plan_of("(ANALYZE, VERBOSE) $sql") =~ /HBase Rows: (\d+)/g) }
+sub estimate { my ($sql) = @_; return (plan_of($db, $sql, 'COSTS') =~ /rows=(\d+)/)[0] }
+sub rows_sent { my ($sql) = @_; return sum0(plan_values(plan_of($db, $sql), 'HBase Rows')) }
 sub rpcs { return scalar $db->selectrow_array('SELECT sum(rpcs) FROM htable_get_connections()') }
 
 sub is_near
@@ -96,7 +96,7 @@ $db->do($_) for 'CREATE TABLE parted (LIKE account) PARTITION BY RANGE (id)',
 	'ALTER TABLE parted ATTACH PARTITION account DEFAULT', q{INSERT INTO older VALUES (50000, 'local')},
 	'ANALYZE parted';
 my $mixed = 'SELECT count(*) FROM payment AS p JOIN parted ON parted.id = p.id + 49950';
-like(plan_of("(ANALYZE, VERBOSE) $mixed"), qr/Lookup Join.*HBase RPCs: 1\s+HBase Rows: 19\b/s,
+like(plan_of($db, $mixed), qr/Lookup Join.*HBase RPCs: 1\s+HBase Rows: 19\b/s,
 	'a local partition leaves the others their batched lookups');
 is($db->selectrow_array($mixed), 20, 'and adds its rows');
 
@@ -104,7 +104,7 @@ $db->do($_) for sprintf($readings, 11, 2000, 1, 2), 'INSERT INTO device SELECT g
 	'DELETE FROM device WHERE id < 7', 'ANALYZE device, reading', 'BEGIN', 'SET LOCAL enable_hashjoin = off',
 	'SET LOCAL enable_mergejoin = off', q{ALTER TABLE reading OPTIONS (write_mode 'transaction')};
 my $exists = 'SELECT sum(id) FROM device WHERE EXISTS (SELECT FROM reading WHERE device = id AND at + id > %d)';
-cmp_ok((plan_of('(ANALYZE, VERBOSE) ' . sprintf $exists, 0) =~ /HBase RPCs: (\d+)/)[0], '<', 20,
+cmp_ok((plan_values(plan_of($db, sprintf $exists, 0), 'HBase RPCs'))[0], '<', 20,
 	'EXISTS resumes its batch behind large groups');
 $db->do('INSERT INTO reading VALUES (80, 5000, 0)');
 is($db->selectrow_array(sprintf $exists, 3008), 9 + 10 + 80, 'and finds matches at their ends, and uncommitted ones');
@@ -113,9 +113,9 @@ $db->do('ROLLBACK');
 # ---- descending order ----
 
 my $descending = 'SELECT * FROM reading ORDER BY device DESC, at DESC';
-unlike(plan_of("(VERBOSE) $descending $_"), qr/reversed/, "many rows are read forward: $_")
+unlike(plan_of($db, "$descending $_", 'VERBOSE'), qr/reversed/, "many rows are read forward: $_")
 	for 'OFFSET 0', 'LIMIT 20000';
-like(plan_of("(VERBOSE) $_"), qr/reversed/, "a few are read backward: $_")
+like(plan_of($db, $_, 'VERBOSE'), qr/reversed/, "a few are read backward: $_")
 	for "$descending LIMIT 1000", "DECLARE c CURSOR FOR $descending",
 	"WITH r AS MATERIALIZED ($descending) TABLE r LIMIT 5",
 	"SELECT * FROM ($descending) r ORDER BY device DESC LIMIT 5",
@@ -163,12 +163,12 @@ is(estimate('TABLE top_heavy'), 900, 'a small table is counted although its firs
 create_table('spelled', 'id int NOT NULL, name text', 'id', 'text');
 $t->htool(map { "put\t" . $t->table('spelled') . "\t$_\tf\tm\t-\tx" } qw(50 050));
 my $unused = 'SELECT count(*) FROM payment AS p LEFT JOIN ';
-unlike(plan_of($unused . $_), qr/Foreign Scan/, "an unused LEFT JOIN is removed: $_")
+unlike(plan_of($db, $unused . $_, 'COSTS'), qr/Foreign Scan/, "an unused LEFT JOIN is removed: $_")
 	for 'account USING (id)', 'reading ON device = id AND at = cents';
-like(plan_of($unused . 'reading ON device = id'), qr/Foreign Scan/, 'not if it leaves a key part open');
+like(plan_of($db, $unused . 'reading ON device = id', 'COSTS'), qr/Foreign Scan/, 'not if it leaves a key part open');
 is($db->selectrow_array($unused . 'spelled USING (id)'), 21, 'nor if a value has several row keys');
 $db->do('SET htable_fdw.enable_unique_key = off');
-like(plan_of($unused . 'account USING (id)'), qr/Foreign Scan/, 'nor without the switch');
+like(plan_of($db, $unused . 'account USING (id)', 'COSTS'), qr/Foreign Scan/, 'nor without the switch');
 
 $other->disconnect;
 $t->finish;

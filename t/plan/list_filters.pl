@@ -8,6 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
+use HTableUtils qw(plan_of);
 use Test::More;
 
 my $t = HTableTest->begin('list_filters');
@@ -19,13 +20,10 @@ $db->do($_) for qq{CREATE FOREIGN TABLE f (id int OPTIONS (column ':key'), a int
 	'INSERT INTO f SELECT i, i % 200, i % 200, i FROM generate_series(1, 10500) AS i', 'ANALYZE f',
 	'SET max_parallel_workers_per_gather = 0';
 
-sub plan_of
-{
-	return join "\n", @{ $db->selectcol_arrayref("EXPLAIN (ANALYZE, VERBOSE) SELECT id FROM f WHERE $_[0]") };
-}
-
-like(plan_of('a = 7 AND b = 7 AND u IN (6, 7, 8)'), qr/HBase Rows: 1$/m, 'a selective list is pushed down');
-like(plan_of('a = 7 AND (u < 300 OR u > 400 OR b = 3)'), qr/Cell Filter/, 'an OR that rejects few rows is not');
+like(plan_of($db, 'SELECT id FROM f WHERE a = 7 AND b = 7 AND u IN (6, 7, 8)'), qr/HBase Rows: 1$/m,
+	'a selective list is pushed down');
+like(plan_of($db, 'SELECT id FROM f WHERE a = 7 AND (u < 300 OR u > 400 OR b = 3)'), qr/Cell Filter/,
+	'an OR that rejects few rows is not');
 
 $t->finish;
 done_testing();

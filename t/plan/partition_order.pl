@@ -6,7 +6,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(explain_text explain_values memory_kb);
+use HTableTest qw(explain_text memory_kb);
+use HTableUtils qw(plan_values);
 use List::Util qw(max);
 use Test::More;
 
@@ -79,7 +80,7 @@ sub compare
 		is(join("\n", @wrong), '', "$parent gives the rows of a local table, $when");
 		next unless $bounded;
 		my @long =
-			grep { max(explain_values(explain_text($db, $_->[0] =~ s/@/$parent/r, 'ANALYZE, VERBOSE'), 'HBase Rows'))
+			grep { max(plan_values(explain_text($db, $_->[0] =~ s/@/$parent/r, 'ANALYZE, VERBOSE'), 'HBase Rows'))
 				> $_->[1] + ($parent eq 'parent' ? 4 : 0) } @pages;
 		is(join("\n", map { $_->[0] } @long), '', '... and reads a page of each table');
 	}
@@ -89,12 +90,12 @@ sub compare
 compare('before ANALYZE', 1);
 $db->do('ANALYZE ranges, hashes, parent, c0, c1');
 compare('after ANALYZE', 1);
-is(join(' ', explain_values(explain_text($db, 'SELECT * FROM hashes ORDER BY k LIMIT 10'), 'HBase Limit')),
+is(join(' ', plan_values(explain_text($db, 'SELECT * FROM hashes ORDER BY k LIMIT 10'), 'HBase Limit')),
 	"'10'::bigint '10'::bigint", 'each partition gets the LIMIT');
 for my $page ('filtered_arms ORDER BY k, s LIMIT (SELECT 10)', 'hashes ORDER BY k, s LIMIT (SELECT 10)',
 	'parted_arms ORDER BY k, s LIMIT 10')
 {
-	cmp_ok(max(explain_values(explain_text($db, "SELECT * FROM $page", 'ANALYZE, VERBOSE'), 'HBase Bytes')),
+	cmp_ok(max(plan_values(explain_text($db, "SELECT * FROM $page", 'ANALYZE, VERBOSE'), 'HBase Bytes')),
 		'<', 40_000, "$page receives a page");
 	is(rows_of("SELECT * FROM $page"), rows_of('SELECT * FROM l ORDER BY k, s LIMIT 10'), '... with the right rows');
 }
@@ -157,7 +158,7 @@ my $before = memory_kb($fresh->{pg_pid}, 'VmHWM');
 is($fresh->selectrow_array($merged), $partitions * 300 * 10_000, '... with all their rows');
 cmp_ok(memory_kb($fresh->{pg_pid}, 'VmHWM') - $before, '<', $partitions * 1536, '... and share their memory');
 
-sub calls_of { return max(explain_values(explain_text($fresh, $_[0], 'ANALYZE, VERBOSE'), 'HBase RPCs')) }
+sub calls_of { return max(plan_values(explain_text($fresh, $_[0], 'ANALYZE, VERBOSE'), 'HBase RPCs')) }
 my $in_turn = join ' UNION ALL ', map { "(SELECT * FROM wide$_ ORDER BY k)" } 1 .. $partitions;
 $fresh->do('SET enable_async_append = off');
 is(calls_of($in_turn), calls_of('SELECT * FROM wide1 ORDER BY k'), 'scans that run in turn get whole answers');

@@ -12,7 +12,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome plan_of);
 use List::Util qw(min sum0 uniq);
 use Test::More;
 
@@ -95,12 +95,6 @@ sub examined_so_far
 		keys %tables));
 }
 
-sub plan_of
-{
-	my ($sql, $options) = @_;
-	return join "\n", @{ $db->selectcol_arrayref("EXPLAIN ($options) $sql") };
-}
-
 sub rpcs_so_far { return scalar $_[0]->selectrow_array('SELECT coalesce(sum(rpcs), 0) FROM htable_get_connections()') }
 
 # Plans and runs a query.  Returns a hash with the rows that HBase has examined, the work, and the result.
@@ -111,7 +105,7 @@ sub run
 	my $result = outcome($session, $sql);
 	return { rows => 'Inf', work => 'Inf', result => $result } if $result =~ /^SQLSTATE/;
 	($rows, $rpcs) = (examined_so_far($sql) - $rows, rpcs_so_far($session) - $rpcs);
-	my $plan = plan_of($sql, 'VERBOSE');
+	my $plan = plan_of($db, $sql, 'VERBOSE');
 	my $steps_back = $plan =~ /Direction: reversed/ && $plan !~ /Direction: forward|HBase Distinct|by index/;
 	return { rows => $rows, work => $rows * ($steps_back ? $ROWS_PER_STEP_BACK : 1) + $rpcs * $ROWS_PER_RPC,
 		result => $result };
@@ -145,7 +139,7 @@ sub forced_runs
 		for my $settings (@forced)
 		{
 			$db->do("BEGIN; SET LOCAL search_path = $state, public; $settings");
-			my $plan = plan_of($sql, 'COSTS OFF');
+			my $plan = plan_of($db, $sql, 'COSTS OFF');
 			$db->do('SET LOCAL statement_timeout = 2000');
 			$run_of_plan{$plan} //= run($db, $sql);
 			$db->do('ROLLBACK');
@@ -180,7 +174,7 @@ sub gets_good_plans
 	for my $state (uniq map { $_->{state} } @bad)
 	{
 		$db->do("SET search_path = $state, public");
-		diag("$state:\n" . plan_of($sql, 'ANALYZE, VERBOSE'));
+		diag("$state:\n" . plan_of($db, $sql, 'ANALYZE, VERBOSE'));
 	}
 	return;
 }

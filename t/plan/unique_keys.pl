@@ -8,7 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableMerge qw(begin_merging make_table same refused);
 use HTableTest;
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use List::Util qw(min);
 use Test::More;
 

@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use File::Find qw(find);
 use HTableNode;
+use HTableUtils qw(text_of);
 use Test::More;
 
 # The calls of ExplainProperty... whose label is no literal: for each argument, a pattern that finds its labels.
@@ -16,14 +17,6 @@ my %INDIRECT_LABELS = (
 	'labels[i]' => qr/\blabels\[\] = \{([^}]*)\}/,
 	'list_nth(modify->insert->obstacles' => qr/\bapplies\(insert,\s*("[^"]*")/,
 );
-
-sub text_of
-{
-	my ($path) = @_;
-	open my $file, '<', $path or die "$path: $!\n";
-	local $/;
-	return scalar readline $file;
-}
 
 # Returns the names in the first column of the tables with that header.  A row without a meaning does not count.
 sub explained

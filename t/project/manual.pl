@@ -20,6 +20,7 @@ use HTableBulk ();
 use HTableFakeStorage;
 use HTableNode qw(eventually);
 use HTableTest qw(release_is_before);
+use HTableUtils qw(text_of);
 use Test::More;
 
 plan skip_all => 'the statements do not log in by Kerberos' if $ENV{HTABLE_KEYTABS};
@@ -68,14 +69,6 @@ sub adapt
 	s{webhdfs://\K[^/']*}{$address}g;
 	s{storage 's3://[^']*'\K}{, endpoint 'http://$address'}g;
 	return $_;
-}
-
-sub text_of
-{
-	my ($path) = @_;
-	open my $file, '<', $path or die "$path: $!\n";
-	local $/;
-	return scalar readline $file;
 }
 
 sub write_file

@@ -8,7 +8,8 @@ use IO::Select;
 use POSIX ();
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put sqlstate_of);
+use HTableTest qw(put);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('upgrade', bare => 1);
@@ -155,8 +156,7 @@ for my $own ([ 'TABLE htable_mirror_queue', '(n int)', '42P07' ], [ 'VIEW htable
 	my ($object, $definition, $sqlstate) = @$own;
 	install('1.2 before mirrors', 'public');
 	$db->do("CREATE $object $definition");
-	is(sqlstate_of($db, sub { $db->do('ALTER EXTENSION htable_fdw UPDATE') }), $sqlstate,
-		"an update does not adopt a user's $object");
+	is(state_of($db, 'ALTER EXTENSION htable_fdw UPDATE'), $sqlstate, "an update does not adopt a user's $object");
 	$db->do("DROP EXTENSION htable_fdw; DROP $object");
 }
 

@@ -10,7 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many);
-use HTableTwins qw(outcome);
+use HTableUtils qw(chance outcome pick plan_of);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_227;
@@ -30,9 +30,6 @@ foreach my $table ($shared, $own)
 	$db->do("CREATE FOREIGN TABLE $table (k bytea, n int)"
 		. " SERVER hbase OPTIONS (table_name '$table', family 'f', key 'k', write_mode 'transaction')");
 }
-
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
-sub chance { my ($p) = @_; return rand() < $p }
 
 my $prefixes = 0;
 
@@ -69,16 +66,10 @@ sub difference
 
 sub same { my ($sql, $name) = @_; return is(join(q{}, difference($sql)), q{}, $name) }
 
-sub plan_of
-{
-	my ($sql) = @_;
-	return join "\n", @{ $db->selectcol_arrayref("EXPLAIN (ANALYZE, VERBOSE, COSTS OFF) $sql") };
-}
-
 sub shown
 {
 	my ($sql, @labels) = @_;
-	my $plan = plan_of($sql);
+	my $plan = plan_of($db, $sql);
 	return join ', ', map { $plan =~ /HBase $_: (.*)/ ? $1 : 'none' } @labels;
 }
 
@@ -226,12 +217,13 @@ is(shown($week, 'Skip Scan', 'Skip Probes', 'Ranges', 'Rows'), 'shard, 5, 4, 204
 is(shown("$week AND shard > 5", 'Skip Scan', 'Skip Probes', 'Ranges'), 'shard, 4, 3', '... and for those in a range');
 is(shown("$week AND shard IN (0, 10)", 'Skip Scan', 'Ranges'), 'none, 2', '... and a list needs no probes');
 is(shown('SELECT id FROM far WHERE id = 7', 'Skip Scan'), 'none', 'leading parts of many values are not skipped');
-like(plan_of('SELECT id FROM far WHERE week = 7 ORDER BY shard DESC, id DESC'), qr/^Foreign Scan.*Skip Scan.*reversed/s,
+like(plan_of($db, 'SELECT id FROM far WHERE week = 7 ORDER BY shard DESC, id DESC'),
+	qr/^Foreign Scan.*Skip Scan.*reversed/s,
 	'a skip scan gives the order of the keys');
 is(shown('SELECT (SELECT count(*) FROM far WHERE week = w) FROM generate_series(1, 9) AS w', 'Skip Probes'),
 	5, 'rescans share their probes');
 my $join = 'SELECT id FROM (VALUES (7), (8)) AS v (week) JOIN far USING (week)';
-like(plan_of($join), qr/Lookup Join.*Skip Scan.*Skip Probes: 5\n/s, 'a join on the second part skips');
+like(plan_of($db, $join), qr/Lookup Join.*Skip Scan.*Skip Probes: 5\n/s, 'a join on the second part skips');
 $db->do(q{BEGIN; ALTER FOREIGN TABLE far OPTIONS (ADD past_reads 'error'); SET LOCAL htable_fdw.as_of = '1000'});
 is(outcome($db, $join), 'SQLSTATE 0A000', '... and is checked as a read if it finds nothing');
 $db->do('ROLLBACK');
@@ -242,7 +234,7 @@ $db->do('RESET htable_fdw.enable_skip_scan');
 $db->do(q{ALTER FOREIGN TABLE far OPTIONS (ADD full_scan 'error', ADD parallel_workers '2')});
 same('SELECT id FROM {T} WHERE week = 7', 'a skip scan is no full scan');
 $db->do('SET max_parallel_workers_per_gather = 2; SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0');
-like(plan_of('SELECT sum(n) FROM far WHERE week < 20'), qr/Parallel Foreign Scan.*Skip Scan.*Skip Probes: 5\n/s,
+like(plan_of($db, 'SELECT sum(n) FROM far WHERE week < 20'), qr/Parallel Foreign Scan.*Skip Scan.*Skip Probes: 5\n/s,
 	'workers share the ranges that the leader has found');
 same('SELECT sum(n) FROM {T} WHERE week < 20', '... and read all rows');
 $db->do('SET max_parallel_workers_per_gather = 0');
@@ -318,7 +310,7 @@ is(join(q{ }, map { $db->do("SET ROLE $_"); shown('EXECUTE by_id', 'Computed Key
 	'bucket bucket', '... and that of a superuser for all');
 $db->do('BEGIN; SET LOCAL max_parallel_workers_per_gather = 2; SET LOCAL min_parallel_table_scan_size = 0');
 my $beside = 'SELECT n, (SELECT count(*) FROM near) FROM {T} WHERE id IN (-1, 6)';
-like(plan_of($beside =~ s/\{T\}/far/r), qr/Computed Key.*Gather/s, 'the function runs beside a Gather');
+like(plan_of($db, $beside =~ s/\{T\}/far/r), qr/Computed Key.*Gather/s, 'the function runs beside a Gather');
 same($beside, '... and its errors are caught there too');
 $db->do('ROLLBACK');
 $db->do("BEGIN; INSERT INTO far VALUES (22, 22)");

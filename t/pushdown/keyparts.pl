@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(explain_text);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my @reals = qw(-Infinity -1.5 -0 0 1.5 Infinity NaN);

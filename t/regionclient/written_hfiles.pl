@@ -12,12 +12,12 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(release_is_alpha);
+use HTableUtils qw(build pick);
 use Test::More;
 
 my $root = "$FindBin::RealBin/../..";
 my $class_path = $ENV{HBASE_CLASSPATH} // BAIL_OUT('HBASE_CLASSPATH is not set: run these tests with ./sandbox test');
-system('make', '-s', '-C', $root, 'build-unit/rc_hfile', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
-	or BAIL_OUT('rc_hfile was not built');
+build('build-unit/rc_hfile');
 srand($ENV{HTABLE_TEST_SEED} // 1);
 
 # The family check of the HFile tool looks for the family's name in the path.
@@ -38,8 +38,6 @@ my @COMPRESSIONS = (qw(NONE GZ), $is_alpha ? () : qw(SNAPPY LZ4));
 my $CHUNK_ROWS = 109_306;
 
 # ---- cells ----
-
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
 
 sub random_bytes
 {

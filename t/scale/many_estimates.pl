@@ -7,7 +7,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSimulator;
-use HTableTest qw(sqlstate_of wait_for);
+use HTableTest qw(wait_for);
+use HTableUtils qw(state_of);
 use Test::More;
 
 use constant { SERVERS => 100, REGIONS => 3000, ROWS_OF_REGION => 1_000_000 };
@@ -17,7 +18,7 @@ my $sim = HTableSimulator->new($t, 'sampled', SERVERS, REGIONS);
 $sim->declare('prefixed', 'big', "key_prefix '00250'");
 
 # Plans a query, and returns the simulator's counters, with the estimated rows as "result".
-sub plan_of
+sub planning
 {
 	my ($db, $query) = @_;
 	return $sim->count(sub { ($db->selectrow_array("EXPLAIN $query") =~ / rows=(\d+)/)[0] });
@@ -34,7 +35,7 @@ sub expects
 	for (1 .. 4)
 	{
 		$sim->empty_caches;
-		$c = plan_of($db = $sim->session, $query);
+		$c = planning($db = $sim->session, $query);
 		last if is_near($c->{result}, $rows);
 	}
 	ok(is_near($c->{result}, $rows), $name) or diag("$c->{result} rows are expected of $rows");
@@ -49,7 +50,7 @@ ok($c->{meta} <= 4 && $c->{connects} <= 16 && $c->{sizes} + $c->{calls} <= 30, '
 	or diag(explain($c));
 ok(wait_for(10, sub { $sim->command('counts open') <= $c->{connects} - $c->{sizes} }),
 	'... whose connections for sizes are closed');
-ok(is_near(plan_of($db, 'SELECT * FROM big WHERE k >= ' . $sim->key(2000) . ' AND k < ' . $sim->key(2500))->{result},
+ok(is_near(planning($db, 'SELECT * FROM big WHERE k >= ' . $sim->key(2000) . ' AND k < ' . $sim->key(2500))->{result},
 	500 * ROWS_OF_REGION),
 	'so are those of a range behind the regions that were listed');
 expects('TABLE prefixed', ROWS_OF_REGION, '... and those of a key prefix');
@@ -67,19 +68,19 @@ cmp_ok($c->{calls}, '<', 200, '... without a scan');
 
 my $role = "BEGIN; CREATE ROLE guest_$$; SET ROLE guest_$$";
 ($c) = expects('TABLE big', $all, 'a session asks for a size');
-my $taken = plan_of($sim->session, 'TABLE big');
+my $taken = planning($sim->session, 'TABLE big');
 is("$taken->{result} $taken->{connects}", "$c->{result} 0", 'another takes it without a connection to HBase');
-is(plan_of($sim->session($role), 'TABLE big')->{connects}, 0, 'so does another role, where HBase has no permissions');
-cmp_ok(plan_of($sim->session('SET htable_fdw.enable_shared_cache = off'), 'TABLE big')->{sizes}, '>', 0,
+is(planning($sim->session($role), 'TABLE big')->{connects}, 0, 'so does another role, where HBase has no permissions');
+cmp_ok(planning($sim->session('SET htable_fdw.enable_shared_cache = off'), 'TABLE big')->{sizes}, '>', 0,
 	'a session that turns sharing off asks by itself');
 expects('TABLE small', 1000, 'a small table is estimated');
-cmp_ok(plan_of($sim->session, 'TABLE small')->{sizes}, '>', 0, '... by each session anew');
+cmp_ok(planning($sim->session, 'TABLE small')->{sizes}, '>', 0, '... by each session anew');
 
 sub asks_after_insert
 {
 	my ($rows) = @_;
 	$sim->session("INSERT INTO thin SELECT i || 'new', 'new' FROM generate_series(1, $rows) AS i");
-	return plan_of($sim->session, 'TABLE thin')->{sizes};
+	return planning($sim->session, 'TABLE thin')->{sizes};
 }
 
 expects('TABLE thin', 5 * REGIONS, 'the size of a table of few rows on many servers is shared');
@@ -88,8 +89,8 @@ cmp_ok(asks_after_insert(REGIONS), '>', 0, '... but not one that adds a fifth');
 
 $sim->command("deny guest_$$");
 expects('TABLE big', $all, 'a user who may read a table gets its size');
-is(plan_of($sim->session, 'TABLE big')->{connects}, 0, '... also in another session');
-cmp_ok(plan_of($sim->session($role), 'TABLE big')->{result}, '<', $all / 1000,
+is(planning($sim->session, 'TABLE big')->{connects}, 0, '... also in another session');
+cmp_ok(planning($sim->session($role), 'TABLE big')->{result}, '<', $all / 1000,
 	'one who may not does not get it from there');
 
 # ---- faults ----
@@ -105,7 +106,7 @@ my $silent = $sim->command('where big 99');
 $sim->command("server $silent silent");
 ($c, $db) = expects('TABLE big', $all, 'nor does a silent server');
 cmp_ok($c->{unanswered}, '>', 0, '... that was asked');
-ok(is_near(plan_of($db, 'TABLE small')->{result}, 1000), '... and the session still estimates other tables');
+ok(is_near(planning($db, 'TABLE small')->{result}, 1000), '... and the session still estimates other tables');
 
 my @warnings;
 {
@@ -123,10 +124,10 @@ ok(is_near($analyzed, $all), '... and counts about the right rows') or diag($ana
 $db->do(q{CREATE FOREIGN TABLE parts (a text OPTIONS (column ':key', length '6'), b text OPTIONS (column ':key'),}
 	. q{ v text) SERVER troubled OPTIONS (table_name 'big', family 'f', analyze_size '1000MB')});
 $db->{PrintWarn} = 0;
-is(sqlstate_of($db, sub { $db->do('ANALYZE parts') }), '', '... also of a table that it would otherwise scan');
+is(state_of($db, 'ANALYZE parts'), '', '... also of a table that it would otherwise scan');
 
 $sim->command("server $_ silent") for 5 .. 19;
-is(sqlstate_of($db, sub { $db->do('ANALYZE big') }), '08006', 'ANALYZE fails if most servers are silent');
+is(state_of($db, 'ANALYZE big'), '08006', 'ANALYZE fails if most servers are silent');
 is($db->selectrow_array($reltuples), $analyzed, '... and keeps the statistics');
 
 done_testing();

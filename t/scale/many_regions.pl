@@ -9,6 +9,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSimulator;
 use HTableTest qw(sqlstate_of);
+use HTableUtils qw(state_of);
 use Test::More;
 
 use constant { SERVERS => 20, REGIONS => 2000 };
@@ -165,7 +166,7 @@ for my $case ([ 1, 'on' ], [ 2, 'off' ])
 	my @regions = lose_server(3, $db);
 	my @inserts = map { 'INSERT INTO upserted VALUES (' . $sim->key($_, 1) . ", 'new')" } @regions;
 	$db->do('SET client_min_messages = error');
-	$c = $sim->count(sub { join ',', map { my $sql = $_; sqlstate_of($db, sub { $db->do($sql) }) } @inserts });
+	$c = $sim->count(sub { join ',', map { my $sql = $_; state_of($db, $sql) } @inserts });
 	is("$c->{result} $c->{written}", '40003,,,,,,, 7',
 		'of writes to its regions, only the first has an unknown outcome');
 }

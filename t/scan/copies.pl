@@ -7,7 +7,8 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(explain_text explain_values wait_for);
+use HTableTest qw(explain_text wait_for);
+use HTableUtils qw(plan_values);
 use Test::More;
 
 my $t = HTableTest->begin('copies');
@@ -56,7 +57,7 @@ foreach my $case (@cases)
 	foreach my $sql (map { sprintf $form, "$_ AS f" } 'far', 'parted')
 	{
 		is(after_waiting($sql), $result, $sql);
-		is((explain_values(explain_text($db, $sql), 'HBase Columns'))[0], $columns, "... reads $columns");
+		is((plan_values(explain_text($db, $sql), 'HBase Columns'))[0], $columns, "... reads $columns");
 	}
 }
 

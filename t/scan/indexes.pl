@@ -5,8 +5,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(sqlstate_of);
-use HTableTwins qw(outcome);
+use HTableTest;
+use HTableUtils qw(outcome plan_of state_of);
 use Test::More;
 
 my $t = HTableTest->begin('indexes');
@@ -33,17 +33,13 @@ $db->do($_) for 'SET max_parallel_workers_per_gather = 0',
 	'INSERT INTO by_name SELECT name, customer, id FROM near WHERE name IS NOT NULL AND customer IS NOT NULL',
 	'CREATE TABLE wanted AS SELECT nullif(i % 40, 0) AS c FROM generate_series(1, 50) AS i', 'ANALYZE wanted';
 
-sub plan_of
-{
-	my ($sql) = @_;
-	return join "\n", @{ $db->selectcol_arrayref('EXPLAIN (ANALYZE, VERBOSE) ' . $sql =~ s/\{T\}/far/gr) };
-}
+sub far_plan { my ($sql) = @_; return plan_of($db, $sql =~ s/\{T\}/far/gr) }
 
 # Returns the name of the index that a query uses, or the reason why it uses none, or 'scan'.
 sub search_of
 {
 	my ($sql) = @_;
-	my $plan = plan_of($sql);
+	my $plan = far_plan($sql);
 	return $plan =~ /Index Not Used: (.*)/ ? $1 : $plan =~ /found by index (\w+)/ ? $1 : 'scan';
 }
 
@@ -61,9 +57,9 @@ my $join = 'SELECT c, t.* FROM wanted LEFT JOIN {T} AS t ON customer = c';
 
 # ---- reading ----
 
-plan_of($one);    # The regions of an earlier run may be cached.
-like(plan_of($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries, before ANALYZE');
-like(plan_of($join), qr/HBase RPCs: \d\n/, 'a join looks its rows up in batches');
+far_plan($one);    # The regions of an earlier run may be cached.
+like(far_plan($one), qr/HBase RPCs: 2\s+HBase Rows: 20\n/, 'ten rows take two RPCs and ten entries, before ANALYZE');
+like(far_plan($join), qr/HBase RPCs: \d\n/, 'a join looks its rows up in batches');
 $db->do('INSERT INTO by_customer VALUES (8, 7), (7, 8), (9999, 7)');
 same("SELECT * FROM {T} WHERE $_", 'by_customer') for 'customer = 7', 'customer IN (7, 8, NULL)',
 	'customer BETWEEN 6.5 AND 9', 'customer = 1000', 'customer = 7 AND id > 1000', 'customer = 7 OR customer = 9',
@@ -111,7 +107,7 @@ rolled_back(q{SET max_parallel_workers_per_gather = 1; SELECT set_config(name, '
 	sub { same($_, 'by_customer', "in a worker: $_") for $one, $join });
 rolled_back(q{ALTER FOREIGN TABLE far OPTIONS (async_capable 'on')}, sub {
 	my $sql = 'SELECT * FROM (TABLE {T} UNION ALL TABLE {T}) AS u WHERE customer = 7';
-	like(plan_of($sql), qr/Async Foreign Scan/, 'a scan by an index may be asynchronous');
+	like(far_plan($sql), qr/Async Foreign Scan/, 'a scan by an index may be asynchronous');
 	same($sql, 'by_customer');
 });
 
@@ -127,19 +123,19 @@ $other->disconnect;
 # ---- reading only the first entries ----
 
 my $lowest = 'SELECT customer FROM {T} WHERE customer > 20 ORDER BY customer DESC LIMIT 5';
-like(plan_of($lowest), qr/Index Batches: in the order.*HBase Rows: 14\n/s, 'an index serves ORDER BY with LIMIT');
+like(far_plan($lowest), qr/Index Batches: in the order.*HBase Rows: 14\n/s, 'an index serves ORDER BY with LIMIT');
 same($_, 'by_customer') for $lowest, 'SELECT max(customer) FROM {T}';
-unlike(plan_of($lowest =~ s/LIMIT 5/$_/r), qr/Index Batches: in/, "not with $_")
+unlike(far_plan($lowest =~ s/LIMIT 5/$_/r), qr/Index Batches: in/, "not with $_")
 	for 'FETCH FIRST 5 ROWS WITH TIES', 'LIMIT 5 FOR UPDATE';
 same('SELECT customer FROM {T} ORDER BY customer DESC LIMIT 5', 'scan', 'nor if NULLs, which it lacks, may come first');
-like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 250 LIMIT 5'), qr/HBase Rows: 105\n/,
+like(far_plan('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 250 LIMIT 5'), qr/HBase Rows: 105\n/,
 	'a LIMIT without an order takes one batch of entries');
-like(plan_of('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 50 LIMIT 2000'), qr/HBase Ranges: 310\n/,
+like(far_plan('SELECT * FROM {T} WHERE customer BETWEEN 20 AND 50 LIMIT 2000'), qr/HBase Ranges: 310\n/,
 	'which covers the LIMIT, so that a loop over the rows does not meet its own writes');
 rolled_back('SET htable_fdw.enable_index_batches = off',
-	sub { unlike(plan_of($lowest), qr/Index Batches/, 'the switch keeps batches from plans') });
+	sub { unlike(far_plan($lowest), qr/Index Batches/, 'the switch keeps batches from plans') });
 
-like(plan_of("SELECT FROM generate_series(1, 5) AS c WHERE $_"), qr/Keys per Batch: 5\n/,
+like(far_plan("SELECT FROM generate_series(1, 5) AS c WHERE $_"), qr/Keys per Batch: 5\n/,
 	"EXISTS keeps its batch unless giving it up helps: $_")
 	for 'EXISTS (SELECT FROM {T} WHERE customer BETWEEN c * 10 AND c * 10 + 6)',
 	q{NOT EXISTS (SELECT FROM {T} WHERE customer BETWEEN c * 20 AND c * 20 + 15 AND note = 'none')};
@@ -205,11 +201,10 @@ is(outcome($db, q{ALTER FOREIGN TABLE far OPTIONS (SET indexes 'a,,b')}), 'SQLST
 
 for my $alias (q{jsonb OPTIONS (column 'f:')}, q{bytea OPTIONS (column 'f:name')})
 {
-	is(sqlstate_of($db,
-		sub { $db->do("ALTER FOREIGN TABLE far ADD alias $alias; UPDATE far SET alias = '{}' WHERE id = 1") }),
+	is(state_of($db, "ALTER FOREIGN TABLE far ADD alias $alias; UPDATE far SET alias = '{}' WHERE id = 1"),
 		'0A000', "an indexed cell cannot be changed by another column: $alias");
 }
-is(sqlstate_of($db, sub { $db->do($_) }), '0A000', "a row would lack its entry: $_")
+is(state_of($db, $_), '0A000', "a row would lack its entry: $_")
 	for 'INSERT INTO far VALUES (0, 1)',
 	'UPDATE far SET customer = 1 WHERE id = 2', q{UPDATE far SET name = name || 'a'},
 	'UPDATE far SET id = 0 WHERE id = 2', q{INSERT INTO far VALUES (1) ON CONFLICT (id) DO UPDATE SET note = 'y'};

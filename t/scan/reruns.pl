@@ -8,7 +8,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(explain_text explain_values wait_for);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome plan_values);
 use List::Util qw(sum0);
 use Test::More;
 
@@ -45,7 +45,8 @@ sub facts
 	my ($outer, $subselects) = @_;
 	my $list = join ', ', ('(SELECT max(body) FROM f WHERE n = x)') x ($subselects // 1);
 	my $plan = explain_text($db, "SELECT $list FROM $outer", 'ANALYZE, VERBOSE');
-	return { map({ $_ => sum0(explain_values($plan, $_)) } 'Kept Rows', 'HBase Rows', 'HBase RPCs'),
+	return { map({ $_ => sum0(plan_values($plan, $_)) } 'HBase Rows', 'HBase RPCs'),
+		'Kept Rows' => sum0(explain_values($plan, 'Kept Rows')),
 		too_large => scalar($plan =~ /Too Large to Keep/) };
 }
 

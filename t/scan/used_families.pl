@@ -7,8 +7,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
-use HTableTwins qw(outcome);
 use HTableValues qw(rnd pick chance);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $rounds = $ENV{HTABLE_TEST_ALL} ? 150 : 6;

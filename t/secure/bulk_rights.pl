@@ -7,7 +7,8 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableHandOver;
-use HTableTest qw(sqlstate_of);
+use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('bulk_rights');
@@ -20,11 +21,11 @@ my $table = $pair->table;
 my $load = $pair->next_load;
 
 $t->htool("grant\talice\t$table\t-\t-\tRW");
-is(sqlstate_of($db, sub { $db->do($load) }), '42501', 'a user who may only read and write does not load in bulk');
+is(state_of($db, $load), '42501', 'a user who may only read and write does not load in bulk');
 is_deeply([ $t->htool("dump\t$table") ], [], '... and the table stays empty');
 
 $t->htool("grant\talice\t$table\t-\t-\tRWC");
-is(sqlstate_of($db, sub { $db->do($load) }), '', 'a user with CREATE does') or diag $db->errstr;
+is(state_of($db, $load), '', 'a user with CREATE does') or diag $db->errstr;
 $pair->is_loaded('... with the right cells');
 is_deeply([ HTableBulk::leftovers($table) ], [], '... and nothing stays staged');
 

@@ -9,8 +9,8 @@ use DBD::Pg qw(:async);
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put now_ms wait_for sqlstate_of child_processes descriptors memory_kb explain_text
-	explain_values release_is_alpha);
+use HTableTest qw(put now_ms wait_for sqlstate_of child_processes descriptors memory_kb explain_text release_is_alpha);
+use HTableUtils qw(plan_values);
 use IO::Socket::INET;
 use Test::More;
 use Time::HiRes ();
@@ -61,7 +61,7 @@ $db->do('SET client_min_messages = error');
 
 declare('good', @service);
 is($db->selectrow_array('SELECT count(*) FROM good_t'), 100, 'a service logs in by its keytab');
-my ($security) = explain_values(explain_text($db, 'SELECT * FROM good_t', 'ANALYZE, VERBOSE'), 'HBase Security');
+my ($security) = plan_values(explain_text($db, 'SELECT * FROM good_t', 'ANALYZE, VERBOSE'), 'HBase Security');
 like($security // '', qr/^user postgres by pgsvc\@\Q$realm\E, Kerberos \(authentication\), ticket until \d{4}-/,
 	'EXPLAIN says who the session is to HBase');
 
@@ -98,7 +98,7 @@ for my $protection (qw(authentication integrity privacy))
 		declare('kept', @service, protection => $protection, tls => $tls,
 			$tls eq 'on' ? (tls_ca => "$keytabs/ca.pem") : ());
 		is($db->selectrow_array('SELECT count(x || y) FROM kept_t'), 100, "rows come with $protection, TLS $tls");
-		my ($shown) = explain_values(explain_text($db, 'SELECT * FROM kept_t', 'ANALYZE, VERBOSE'), 'HBase Security');
+		my ($shown) = plan_values(explain_text($db, 'SELECT * FROM kept_t', 'ANALYZE, VERBOSE'), 'HBase Security');
 		like($shown, $tls eq 'on' ? qr/\($protection\).*TLSv1\.[23] \(/ : qr/\($protection\), ticket until [^,]*$/,
 			'... as EXPLAIN says');
 	}

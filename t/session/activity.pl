@@ -7,7 +7,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableLiar;
-use HTableTest qw(explain_text explain_values sqlstate_of);
+use HTableTest qw(explain_text sqlstate_of);
+use HTableUtils qw(plan_values state_of);
 use List::Util qw(sum0);
 use Test::More;
 use Time::HiRes qw(sleep);
@@ -64,7 +65,7 @@ my %explained = map { $_ => 0 } 'RPCs', 'Rows', 'Bytes', 'Retries';
 for my $query (@queries)
 {
 	my $plan = explain_text($db, $query, 'ANALYZE, VERBOSE, TIMING OFF');
-	$explained{$_} += sum0(explain_values($plan, "HBase $_")) for keys %explained;
+	$explained{$_} += sum0(plan_values($plan, "HBase $_")) for keys %explained;
 }
 my $counted = counted($db);
 my ($reads_after) = of_hbase();
@@ -105,7 +106,7 @@ is(counted($db)->{errors}, 0, 'asking for an endpoint or a column family that is
 is(counted($db)->{last_error}, undef, '... and leaves no message');
 $db->do("CREATE FOREIGN TABLE misdeclared (v text)"
 	. " SERVER hbase OPTIONS (table_name '$table', family 'absent', use_remote_estimate 'off')");
-isnt(sqlstate_of($db, sub { $db->do('SELECT * FROM misdeclared') }), '',
+isnt(state_of($db, 'SELECT * FROM misdeclared'), '',
 	'a declared family that is not there fails the query');
 cmp_ok(counted($db)->{errors}, '>', 0, '... and is an error');
 
@@ -133,14 +134,13 @@ $db->do('DROP ROLE IF EXISTS tap_activity_reader');
 $db->do('CREATE ROLE tap_activity_reader');
 $db->do('SET ROLE tap_activity_reader');
 is(counted($db)->{servers}, 0, 'who may not use a foreign server sees nothing of it');
-is(sqlstate_of($db, sub { $db->do('SELECT htable_stat_reset()') }), '42501', '... and cannot reset the counters');
+is(state_of($db, 'SELECT htable_stat_reset()'), '42501', '... and cannot reset the counters');
 $db->do('RESET ROLE');
 $db->do('GRANT USAGE ON FOREIGN SERVER troubled TO tap_activity_reader');
 $db->do('SET ROLE tap_activity_reader');
 is(counted($db, 'troubled', $liar->{port})->{last_error}, undef,
 	'messages of other sessions are for those who may read all statistics');
-is(sqlstate_of($db, sub { $db->do('SET htable_fdw.log_min_duration = 0') }), '42501',
-	'only a superuser sets what is logged');
+is(state_of($db, 'SET htable_fdw.log_min_duration = 0'), '42501', 'only a superuser sets what is logged');
 $db->do('RESET ROLE');
 $db->do('REVOKE ALL ON FOREIGN SERVER troubled FROM tap_activity_reader');
 $db->do('DROP ROLE tap_activity_reader');

@@ -74,7 +74,7 @@ SQL
 my $warnings;
 
 # Runs statements as the caller in a new session, and returns what they select, or their SQLSTATEs.
-sub outcome
+sub as_caller
 {
 	my ($preloads, @statements) = @_;
 	my $session = $t->connect(PrintWarn => 1);
@@ -95,8 +95,8 @@ sub outcome
 sub check
 {
 	my ($promise, $expected, @statements) = @_;
-	is(outcome(1, @statements), $expected, $promise);
-	return is(outcome(0, @statements), $expected, '... also if the library is loaded late');
+	is(as_caller(1, @statements), $expected, $promise);
+	return is(as_caller(0, @statements), $expected, '... also if the library is loaded late');
 }
 
 sub as_definer { return "SELECT definer_runs(\$\$$_[0]\$\$)" }
@@ -135,7 +135,8 @@ check("a definer's cursor ignores the role that fetches", 'present', 'BEGIN',
 	as_definer('DECLARE c CURSOR FOR SELECT v FROM hidden'), $past, 'FETCH c');
 check('parallel workers follow the same rules', 'present past present present past', $workers, $past,
 	'SELECT definer_reads()', 'SELECT reads_past()', map { "SELECT v FROM $_" } qw(of_hidden policed open));
-is(outcome(1, $workers, as_definer("$past; CREATE TABLE copied AS SELECT v FROM hidden; INSERT INTO seen TABLE copied"),
+is(as_caller(1, $workers,
+	as_definer("$past; CREATE TABLE copied AS SELECT v FROM hidden; INSERT INTO seen TABLE copied"),
 	$seen), 'past', "a definer's own SET applies to its parallel plan");
 
 # ---- triggers ----
@@ -169,7 +170,7 @@ check('only the owner loads past an UPDATE trigger', '42501 bulk', $bulk, "INSER
 	$as_owner, "SELECT mode_of('guarded')");
 
 my $upsert = q{INSERT INTO direct VALUES ('b', 'new') ON CONFLICT (k) DO UPDATE SET v = EXCLUDED.v};
-is(outcome(1, 'SET htable_fdw.enable_blind_upsert = off', $upsert, as_definer($upsert),
+is(as_caller(1, 'SET htable_fdw.enable_blind_upsert = off', $upsert, as_definer($upsert),
 	"SELECT v FROM open WHERE k = 'b'"), '0A000 new', "a switch fails the caller's upsert, and not a definer's");
 
 $db->do("ALTER DATABASE $t->{database} SET htable_fdw.write_mode = transaction");

@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest;
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('cleanup_messages');

@@ -6,7 +6,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(put sqlstate_of);
+use HTableTest qw(put);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('stale_regions');
@@ -39,6 +40,6 @@ is((read_anew("k IN ('a', 'z')"))[0], 'z', 'keys are read from a table that was 
 
 $t->htool("disable\t$table");
 my $db = $t->connect;
-is(sqlstate_of($db, sub { $db->do('TABLE rows') }), '55000', 'a table that was disabled is reported as such');
+is(state_of($db, 'TABLE rows'), '55000', 'a table that was disabled is reported as such');
 
 done_testing();

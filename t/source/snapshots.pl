@@ -11,7 +11,8 @@ use lib "$FindBin::RealBin/../lib";
 use HTableFakeStorage;
 use HTableFiles;
 use HTableSnapshots;
-use HTableTest qw(sqlstate_of explain_text explain_values descriptors release_is_before);
+use HTableTest qw(explain_text descriptors release_is_before);
+use HTableUtils qw(plan_values state_of);
 use Test::More;
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
@@ -74,7 +75,7 @@ for ([ 'on', 'short', 'x 1' ], [ 'on', 'long', 'long value 2' ], [ 'off', 'short
 	my ($switch, $column, $expected) = @$_;
 	$db->do("SET htable_fdw.enable_projection = $switch");
 	is(join(' ', $db->selectrow_array("SELECT $column FROM kept"),
-		explain_values(explain_text($db, "SELECT $column FROM kept", 'ANALYZE'), 'HBase Files')),
+		plan_values(explain_text($db, "SELECT $column FROM kept", 'ANALYZE'), 'HBase Files')),
 		$expected, "with projection $switch, the $column value takes the files that it needs");
 }
 $db->do('RESET htable_fdw.enable_projection');
@@ -124,7 +125,7 @@ for my $switch (qw(off on))
 	my $some = "SELECT count(n) FROM kept"
 		. " WHERE k = ANY (ARRAY(SELECT $odd_key FROM generate_series(0, 4999, STEP) AS i))";
 	is($db->selectrow_array($some =~ s/STEP/1/r), 4000, "with Bloom filters $switch, lookups find every key");
-	($blocks{$switch}) = explain_values(explain_text($db, $some =~ s/STEP/200/r, 'ANALYZE'), 'HBase Blocks');
+	($blocks{$switch}) = plan_values(explain_text($db, $some =~ s/STEP/200/r, 'ANALYZE'), 'HBase Blocks');
 }
 cmp_ok($blocks{on}, '<', $blocks{off} / 2, '... and the filters spare most blocks');
 
@@ -157,43 +158,39 @@ $db->do("ALTER FOREIGN TABLE kept OPTIONS (analyze_size '512kB'); ANALYZE kept")
 cmp_ok(abs(planned() - 20_000), '<', 4000, '... and ANALYZE, which reads a part');
 
 my $open = descriptors($pid);
-is(sqlstate_of($db, sub { $db->do('SELECT 1 / (n - 5000) FROM kept ORDER BY k') }), '22012',
-	'a scan of many files may fail');
-is(sqlstate_of($db,
-	sub { $db->do('SET LOCAL statement_timeout = 50; SELECT count(*) FROM kept AS a JOIN kept AS b ON b.k > a.k') }),
+is(state_of($db, 'SELECT 1 / (n - 5000) FROM kept ORDER BY k'), '22012', 'a scan of many files may fail');
+is(state_of($db, 'SET LOCAL statement_timeout = 50; SELECT count(*) FROM kept AS a JOIN kept AS b ON b.k > a.k'),
 	'57014', '... or be cancelled');
 cmp_ok(descriptors($pid) // 0, '<=', $open // 0, '... and leaves none open');
 
 # ---- taking and deleting ----
 
-sub state_of { my ($sql) = @_; return sqlstate_of($db, sub { $db->do($sql) }) }
-
 if (release_is_before('2.3'))
 {
-	is(state_of("SELECT htable_snapshot('live', 'x', '1 hour')"), '0A000', 'a ttl is refused before HBase 2.3');
+	is(state_of($db, "SELECT htable_snapshot('live', 'x', '1 hour')"), '0A000', 'a ttl is refused before HBase 2.3');
 }
 else
 {
 	like(do { local (@ARGV, $/) = "$storage/.hbase-snapshot/$name/.snapshotinfo"; <> }, qr/\x40\x90\x1c/,
 		'HBase has the ttl in seconds');
 }
-is(state_of("SELECT htable_snapshot('live', '$name')"), '42710', 'a snapshot is not replaced');
-is(state_of("SELECT htable_snapshot('live', 'a/b')"), '22023', 'its name is checked');
-is(state_of("SELECT htable_snapshot('live', U&'week\\2013' || 12)"), '22023',
+is(state_of($db, "SELECT htable_snapshot('live', '$name')"), '42710', 'a snapshot is not replaced');
+is(state_of($db, "SELECT htable_snapshot('live', 'a/b')"), '22023', 'its name is checked');
+is(state_of($db, "SELECT htable_snapshot('live', U&'week\\2013' || 12)"), '22023',
 	'... also for signs beyond ASCII, which Java\'s client refuses');
-is(state_of("ALTER FOREIGN TABLE live OPTIONS (SET table_name 'hbase:meta'); SELECT htable_snapshot('live', 'x')"),
+is(state_of($db, "ALTER FOREIGN TABLE live OPTIONS (SET table_name 'hbase:meta'); SELECT htable_snapshot('live', 'x')"),
 	'0A000', 'a system table has no snapshot');
-is(state_of("SELECT htable_snapshot('live', 'x', '0')"), '22023', '... and its ttl');
-is(state_of("SELECT htable_snapshot('live', NULL)"), '22004', '... and NULL');
-is(state_of("SELECT htable_snapshot('kept', 'x')"), '0A000', 'files take no snapshot');
-is(state_of("SET TRANSACTION READ ONLY; SELECT htable_snapshot('live', 'x')"), '25006',
+is(state_of($db, "SELECT htable_snapshot('live', 'x', '0')"), '22023', '... and its ttl');
+is(state_of($db, "SELECT htable_snapshot('live', NULL)"), '22004', '... and NULL');
+is(state_of($db, "SELECT htable_snapshot('kept', 'x')"), '0A000', 'files take no snapshot');
+is(state_of($db, "SET TRANSACTION READ ONLY; SELECT htable_snapshot('live', 'x')"), '25006',
 	'nor does a transaction that only reads');
-is(state_of("SET LOCAL htable_fdw.write_mode = transaction; INSERT INTO live VALUES ('x', 1);"
+is(state_of($db, "SET LOCAL htable_fdw.write_mode = transaction; INSERT INTO live VALUES ('x', 1);"
 	. " SELECT htable_snapshot('live', 'x')"), '55006', '... or whose changes it would lack');
-is(state_of("ALTER FOREIGN TABLE live OPTIONS (SET table_name 'tap_none'); SELECT htable_snapshot('live', 'x')"),
+is(state_of($db, "ALTER FOREIGN TABLE live OPTIONS (SET table_name 'tap_none'); SELECT htable_snapshot('live', 'x')"),
 	'HV00R', 'a missing table has none');
-is(state_of("SELECT htable_drop_snapshot('hbase', '$name')"), '', 'a snapshot is deleted');
-is(state_of("SELECT htable_drop_snapshot('hbase', '$name')"), '42704', '... once');
+is(state_of($db, "SELECT htable_drop_snapshot('hbase', '$name')"), '', 'a snapshot is deleted');
+is(state_of($db, "SELECT htable_drop_snapshot('hbase', '$name')"), '42704', '... once');
 
 # ---- damage ----
 
@@ -209,7 +206,8 @@ for (
 {
 	my ($what, $state, $damage) = @$_;
 	$damage->();
-	like(state_of('SELECT count(*) FROM kept') . $db->errstr, qr/^$state.*$hash/, "$what is an error that names it");
+	like(state_of($db, 'SELECT count(*) FROM kept') . $db->errstr, qr/^$state.*$hash/,
+		"$what is an error that names it");
 }
 
 $db->disconnect;

@@ -10,7 +10,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSnapshots;
-use HTableTest qw(explain_text explain_values how_many messages_of sqlstate_of);
+use HTableTest qw(explain_text how_many messages_of);
+use HTableUtils qw(pick plan_values state_of);
 use List::Util qw(max sum0);
 use Test::More;
 
@@ -90,7 +91,6 @@ if ($t->has_icu)
 	push @collations, qw(en-x-icu caseless);
 }
 
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
 sub ranges { my ($name, $n) = @_; return @{ $db->selectcol_arrayref("SELECT htable_key_ranges('$name', $n)") } }
 
 sub sizes
@@ -99,7 +99,7 @@ sub sizes
 	return map { $db->selectrow_array("SELECT count(*) FROM $name WHERE $_") } ranges($name, $n);
 }
 
-sub failure { my ($arguments) = @_; return sqlstate_of($db, sub { $db->do("SELECT htable_key_ranges($arguments)") }) }
+sub failure { my ($arguments) = @_; return state_of($db, "SELECT htable_key_ranges($arguments)") }
 
 sub query_of
 {
@@ -117,7 +117,7 @@ sub division
 sub rows_sent
 {
 	my @query = @_;
-	return sum0(explain_values(explain_text($db, query_of(@query), 'ANALYZE, VERBOSE'), 'HBase Rows'));
+	return sum0(plan_values(explain_text($db, query_of(@query), 'ANALYZE, VERBOSE'), 'HBase Rows'));
 }
 
 sub declare

@@ -7,7 +7,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSnapshots;
-use HTableTest qw(explain_text explain_values now_ms);
+use HTableTest qw(explain_text now_ms);
+use HTableUtils qw(plan_values);
 use List::Util qw(max sum);
 use Test::More;
 
@@ -32,7 +33,7 @@ sub check_ranges
 	my $shares = max(@rows) * RANGES / ROWS;
 	is(@rows . q{ } . sum(@rows), RANGES . q{ } . ROWS, "$name: the ranges add up to the table");
 	cmp_ok($shares, '<=', 2, sprintf '... the largest has %.2f shares; found in %.0f ms', $shares, $ms);
-	is(sum(map { explain_values($_, 'HBase Rows') } @plans), ROWS, '... HBase sends each row once') if $table eq 'live';
+	is(sum(map { plan_values($_, 'HBase Rows') } @plans), ROWS, '... HBase sends each row once') if $table eq 'live';
 	return $bytes;
 }
 

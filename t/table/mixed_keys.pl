@@ -10,7 +10,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(how_many);
-use HTableTwins qw(outcome);
+use HTableUtils qw(chance outcome pick);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_226;
@@ -77,9 +77,6 @@ foreach my $table ($shared, $own)
 }
 
 my %count = (refused_declarations => 0, rows => 0, refused_rows => 0, statements => 0);
-
-sub pick { my @choices = @_; return $choices[ rand @choices ] }
-sub chance { my ($p) = @_; return rand() < $p }
 
 sub column_of
 {

@@ -20,7 +20,8 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableSkewed;
-use HTableTest qw(now_ms put release_is_before sqlstate_of);
+use HTableTest qw(now_ms put release_is_before);
+use HTableUtils qw(state_of);
 use List::Util qw(first pairs);
 use Test::More;
 
@@ -123,7 +124,7 @@ sub run
 	my $state = '';
 	for my $statement (split /; /, $sql =~ s/@/$prefix/gr)
 	{
-		$state ||= sqlstate_of($db, sub { $db->do($statement) });
+		$state ||= state_of($db, $statement);
 	}
 	$db->do('ROLLBACK') if $state;
 	return join ', ', (map { "$calls{$_} $_" } sort keys %calls), $state || ();

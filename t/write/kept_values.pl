@@ -8,7 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableTest;
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('kept_values');

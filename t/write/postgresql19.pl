@@ -5,7 +5,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(explain_text sqlstate_of);
+use HTableTest qw(explain_text);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('postgresql19');
@@ -51,7 +52,7 @@ for my $case (
 	['0A000', "CREATE SUBSCRIPTION s SERVER $HTableTest::SERVER PUBLICATION p WITH (connect = false)"])
 {
 	my ($state, $statement) = @$case;
-	is(sqlstate_of($db, sub { $db->do($statement) }), $state, "refused: $statement");
+	is(state_of($db, $statement), $state, "refused: $statement");
 }
 is(differing('SELECT * FROM stay'), 0, 'none of them has written anything');
 

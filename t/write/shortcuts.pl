@@ -8,7 +8,8 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(set_switches);
 use HTableTest qw(explain_text);
-use HTableTwins qw(make_twins drop_twins outcome);
+use HTableTwins qw(make_twins drop_twins);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $t = HTableTest->begin('shortcuts');

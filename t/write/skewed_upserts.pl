@@ -8,7 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSkewed;
 use HTableTest;
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use Test::More;
 use Time::HiRes qw(sleep);
 

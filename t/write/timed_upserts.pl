@@ -8,7 +8,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableTest qw(how_many put);
-use HTableTwins qw(outcome);
+use HTableUtils qw(outcome);
 use List::Util qw(max shuffle);
 use Test::More;
 

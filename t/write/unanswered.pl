@@ -7,7 +7,8 @@ use warnings;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(sqlstate_of wait_for);
+use HTableTest qw(wait_for);
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $t = HTableTest->begin('unanswered');
@@ -25,15 +26,15 @@ foreach my $mode ('insert', 'upsert')
 
 my $not_sent = "INSERT INTO by_insert VALUES ('not sent', 'x')";
 kill 'STOP', $ENV{HBASE_PID};
-my $upsert = sqlstate_of($db, sub { $db->do("INSERT INTO by_upsert VALUES ('unknown', 'x')") });
+my $upsert = state_of($db, "INSERT INTO by_upsert VALUES ('unknown', 'x')");
 my $message = $db->errstr;
-my $insert = sqlstate_of($db, sub { $db->do($not_sent) });
+my $insert = state_of($db, $not_sent);
 kill 'CONT', $ENV{HBASE_PID};
 
 is($upsert, '40003', 'a row that has no answer is unknown');
 like($message, qr/Rows acknowledged: 0, unknown: 1, not written: 0\./, '... and counted so');
 is($insert, '08006', 'a row that could not be looked up is not written');
-ok(wait_for(10, sub { sqlstate_of($db, sub { $db->do($not_sent) }) eq '' }), '... nor there');
+ok(wait_for(10, sub { state_of($db, $not_sent) eq '' }), '... nor there');
 
 $db->disconnect;
 $t->finish;

@@ -12,8 +12,9 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(shuffle_switches);
 use HTableTest qw(how_many);
-use HTableTwins qw(make_twins drop_twins outcome look);
+use HTableTwins qw(make_twins drop_twins look);
 use HTableValues qw(pick chance rnd);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_221;
@@ -72,7 +73,7 @@ my %count;
 my $wrong = 0;
 my @log;
 
-sub state_of { my ($db) = @_; return join '; ', look($db), outcome($db, 'SELECT * FROM whole') }
+sub contents { my ($db) = @_; return join '; ', look($db), outcome($db, 'SELECT * FROM whole') }
 
 sub both
 {
@@ -97,7 +98,7 @@ while (($count{statements} // 0) < $statements && $wrong < 50)
 		$count{statements}++;
 	}
 	both(pick('COMMIT', 'COMMIT', 'ROLLBACK')) if $in_block;
-	my ($near, $far) = map { state_of($db{$_}) } qw(near far);
+	my ($near, $far) = map { contents($db{$_}) } qw(near far);
 	diag(join("\n", @log) . "\nlocal rows:   $near\nforeign rows: $far") if $near ne $far && $wrong++ < $most_shown;
 }
 note(join ', ', map { "$_: $count{$_}" } sort keys %count);

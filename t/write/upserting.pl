@@ -7,7 +7,8 @@ use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
-use HTableTest qw(sqlstate_of);
+use HTableTest;
+use HTableUtils qw(state_of);
 use Test::More;
 
 my $clients = 8;
@@ -22,8 +23,6 @@ $t->htool("create\t$table\tcf");
 $db->do("ALTER SERVER hbase OPTIONS (ADD write_mode 'transaction')");
 $db->do(qq{CREATE FOREIGN TABLE counter (k int OPTIONS (column ':key', encoding 'binary') NOT NULL, n int)
 	SERVER hbase OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
-
-sub state_of { my ($handle, $sql) = @_; return sqlstate_of($handle, sub { $handle->do($sql) }) }
 
 sub rows
 {

@@ -12,8 +12,9 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableSwitches qw(shuffle_switches);
 use HTableTest qw(how_many);
-use HTableTwins qw(make_twins drop_twins outcome look);
+use HTableTwins qw(make_twins drop_twins look);
 use HTableValues qw(pick chance rnd);
+use HTableUtils qw(outcome);
 use Test::More;
 
 my $seed = $ENV{HTABLE_TEST_SEED} // 20_261_222;
@@ -121,7 +122,7 @@ my %count;
 my $wrong = 0;
 my @log;
 
-sub state_of
+sub contents
 {
 	my ($db) = @_;
 	return join '; ', look($db), outcome($db, 'SELECT * FROM q'), outcome($db, 'SELECT * FROM m'),
@@ -150,7 +151,7 @@ while (($count{statements} // 0) < $statements && $wrong < 50)
 	}
 	both(pick('COMMIT', 'COMMIT', 'ROLLBACK')) if $in_block;
 	both('RESET ROLE');
-	my ($near, $far) = map { state_of($db{$_}) } qw(near far);
+	my ($near, $far) = map { contents($db{$_}) } qw(near far);
 	diag(join("\n", @log) . "\nlocal rows:   $near\nforeign rows: $far") if $near ne $far && $wrong++ < $most_shown;
 }
 note(join ', ', map { "$_: $count{$_}" } sort keys %count);
