@@ -7,8 +7,6 @@
  */
 #include "store.h"
 
-#include <inttypes.h>
-
 /* Maximum number of files kept open after use.  Each takes about 200 kB. */
 #define MAX_IDLE_FILES		16
 

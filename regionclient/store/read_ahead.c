@@ -8,6 +8,8 @@
  */
 #include "store.h"
 
+#include <inttypes.h>
+
 #define MIN_PIECE_SIZE	((uint64_t) 128 * 1024)
 #define MAX_PIECE_SIZE	((uint64_t) 8 * 1024 * 1024)
 

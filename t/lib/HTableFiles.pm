@@ -13,6 +13,7 @@ use Test::More;
 sub check_operations
 {
 	my ($kind, $url, $mb, @options) = @_;
+	build('build-unit/rc_files');
 	my $input = File::Temp->new;
 	my $run = sub {
 		my ($operation, $path, $content) = @_;
