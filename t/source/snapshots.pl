@@ -48,6 +48,7 @@ HTableFiles::check_operations('local files', "file://$storage/written", 3);
 my $tags = $t->table('tags');
 my @tagged = ($tags, "$key, v text, at bigint OPTIONS (column ':timestamp'), life interval OPTIONS (column ':ttl')",
 	"family 'a'");
+$t->htool("drop\t$tags");
 $db->do(qq{SELECT htable_create_table('hbase', '$tags',}
 	. qq{ '{"a": {"DATA_BLOCK_ENCODING": "FAST_DIFF", "COMPRESS_TAGS": true}}')});
 declare(@tagged);
