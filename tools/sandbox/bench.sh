@@ -15,7 +15,7 @@ bench_settings() {
     if [ -n "${HTABLE_SECURE:-}" ]; then HTABLE_PHOENIX=''; fi
     for argument in "$@"; do
         # Elsewhere: tables that Phoenix has seen cannot be opened without it.
-        case $argument in --no-phoenix | --commits | --instructions | --scale-out | --last-release) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
+        case $argument in --no-phoenix | --instructions | --scale-out | --last-release) HTABLE_PHOENIX='' suffix=-bench-plain ;; esac
     done
     # Indexes need Phoenix's WAL codec, which the other benchmarks shall not pay for.
     if [[ " $* " == *' --indexes '* ]]; then
@@ -36,7 +36,7 @@ bench_main() {
         *) [ -z "$HTABLE_PHOENIX" ] ||
             die "Phoenix is fetched for HBase 2.6 only: add --no-phoenix" ;;
     esac
-    case ${1:-} in --writes | --release-writes | --cold) bench_on_cluster "$@" ;; esac
+    case ${1:-} in --writes | --cold) bench_on_cluster "$@" ;; esac
     wanted="$(jars_dir) $HTABLE_HEAP"
     if hbase_alive && [ "$(state_get bench_hbase)" != "$wanted" ]; then
         with_lock hbase_stop
@@ -53,16 +53,12 @@ bench_main() {
         ycsb_build
         exec "$ROOT/bench/ycsb" "${@:2}"
     fi
-    if [ "${1:-}" = --last-release ]; then bench_release 1.5; fi
+    if [ "${1:-}" = --last-release ]; then bench_release "$(release_last)"; fi
     case ${1:-} in --tpch | --last-release) bench_tpch "$@" ;; esac
     if [ "${1:-}" = --files ]; then bench_files "${@:2}"; fi
     if [ "${1:-}" = --storage ]; then
         HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage up
         eval "$(HTABLE_SANDBOX=$SANDBOX "$ROOT/sandbox" storage env)"
-    fi
-    if [ "${1:-}" = --commits ]; then
-        bench_release 1.3
-        exec "$ROOT/bench/commits" "${@:2}"
     fi
     case ${1:-} in --mirror | --snapshot | --storage | --bulk | --keys | --records | --indexes | --instructions) exec "$ROOT/bench/${1#--}" "${@:2}" ;; esac
     exec "$ROOT/bench/run" "$@"
@@ -86,7 +82,6 @@ bench_release() {
 bench_on_cluster() {
     with_lock cluster_up_locked
     eval "$(cluster_show_env)"
-    if [ "$1" = --release-writes ]; then bench_release 1.3; fi
     say "the servers stay up; ./sandbox down --all stops them"
     exec "$ROOT/bench/${1#--}" "${@:2}"
 }

@@ -1,38 +1,19 @@
-#!/usr/bin/env perl
-# release-writes - large writes, and eight sessions on one row, as multiples of their time in release 1.3.
-#
-#   ./sandbox bench --release-writes [--rows N] [--rounds N] [--large] [--only REGEX]
-#
-# Prints its results.  Each release runs in a PostgreSQL of its own, with fsync on, and on the same cluster.
+# ReleaseWrites.pm - the writes that bench/last-release compares: many rows, one hot row, and small transactions.
+package Bench::ReleaseWrites;
 use strict;
 use warnings;
 
-use FindBin qw($Bin);
-use lib "$Bin/lib", "$Bin/../t/lib";
-
 use File::Temp;
-use Getopt::Long;
 use List::Util qw(pairs);
 use Time::HiRes qw(sleep);
 
-use Bench::Limits;
-use Bench::Measure qw(machine median now);
-use Bench::Release;
-use Bench::Report;
+use Bench::Measure qw(now);
 
-use constant { ROWS => 40_000, REGIONS => 4, GROWTH => 10, WARM_UP => 1, SESSIONS => 8, STATEMENTS => 150 };
+use constant { REGIONS => 4, SESSIONS => 8, STATEMENTS => 150 };
 
 # Seconds to wait for cells to age.  Cells count as old after a second, and are then written without a timestamp.
 use constant AGEING_S => 1.1;
 
-my %option = (rows => ROWS, rounds => 5, only => '.');
-my $command = "./sandbox bench --release-writes @ARGV" =~ s/ +$//r;
-GetOptions(\%option, qw(rows=i rounds=i large only=s)) && !@ARGV && $option{rows} >= REGIONS
-	&& $option{rounds} > 0
-	or die "usage: ./sandbox bench --release-writes [--rows N] [--rounds N] [--large] [--only REGEX]\n";
-Bench::Limits::apply_if($option{rows} == ROWS);
-my $machine = machine();
-my %pg = (now => Bench::Release::server(), old => Bench::Release::server('1.3'));
 my $table = "bench_release_writes_$$";
 
 # Creates the HBase table and its foreign tables.  A statement on t first reads the integer n to preserve its stored
@@ -41,7 +22,7 @@ sub create_table
 {
 	my ($pg, $options, $has_endpoint, @splits) = @_;
 	$pg->run(qq{SELECT htable_create_table('hbase', '$table', '"f"', '{@{[ join ',', @splits ]}}')});
-	$pg{now}->run("SELECT htable_set_endpoint('hbase', '$table', 'multirow')") if $has_endpoint;
+	$pg->run("SELECT htable_set_endpoint('hbase', '$table', 'multirow')") if $has_endpoint;
 	$pg->db->disconnect;
 	my %columns = (t => 'n int', u => 'n text', timed => q{at timestamptz OPTIONS (column ':timestamp'), n text});
 	return $pg->run(map { qq{CREATE FOREIGN TABLE $_ (k text OPTIONS (column ':key') COLLATE "C",
@@ -111,7 +92,30 @@ sub one_row
 	return @figures;
 }
 
-# ---- the run ----
+# ---- small transactions ----
+
+sub small_transactions
+{
+	my ($pg) = @_;
+	my ($debit, $credit) = (q{UPDATE t SET n = n - 1 WHERE k = 'a#'}, q{UPDATE t SET n = n + 1 WHERE k = 'z#'});
+	my @figures;
+	create_table($pg, "write_mode 'transaction'", 0, 'm');
+	$pg->run('CREATE TABLE IF NOT EXISTS booked (n int)',
+		"INSERT INTO t SELECT side || i, 0 FROM unnest('{a,z}'::text[]) side, generate_series(1, @{[STATEMENTS]}) i");
+	for ([ 'one row', $debit ], [ 'two rows', "$debit; $credit" ],
+		[ 'two rows and a local one', "$debit; $credit; INSERT INTO booked VALUES (1)" ])
+	{
+		my ($name, $sql) = @$_;
+		sleep AGEING_S;
+		my ($db, $begin) = ($pg->db, now());
+		$db->do($sql =~ s/#/$_/gr) for 1 .. STATEMENTS;
+		push @figures, [ $name, (now() - $begin) / STATEMENTS ];
+	}
+	drop_table($pg);
+	return @figures;
+}
+
+# ---- the workloads ----
 
 sub of_size
 {
@@ -125,28 +129,7 @@ sub of_size
 			"write_mode 'transaction'", $has_endpoint);
 		push @groups, [ @head, @exact[ 0 .. 3 ], @adding, @exact[ 4, 5 ] ], [ @head, @blind ];
 	}
-	return map { my ($name, @how) = @$_; [ $name, sub { many_rows($_[0], $rows, @how) }, $how[2] ] } @groups;
-}
-
-# Returns a line for each statement of a group.  The releases take turns in going first.
-sub compare
-{
-	my ($group, $warm_up, $rounds) = @_;
-	my ($name, $sample) = @$group;
-	return if $name !~ /$option{only}/;
-	my @rounds = map { +{ map { $_ => [ $sample->($pg{$_}) ] } $_ % 2 ? qw(now old) : qw(old now) } }
-		1 .. $warm_up + $rounds;
-	splice @rounds, 0, $warm_up;
-	return map {
-		my $i = $_;
-		my $statement = $rounds[0]{now}[$i][0];
-		my $ratio = median(map { $_->{now}[$i][1] / $_->{old}[$i][1] } @rounds);
-		my @ms = map { my $side = $_; median(map { $_->{$side}[$i][1] } @rounds) } qw(now old);
-		my $line = sprintf '| %s | %s | %.0f | %.0f | %.2f |', $name, $statement, @ms,
-			$statement =~ /spelled/ ? $ratio : Bench::Limits::checked('writes / release 1.3', $ratio);
-		print {*STDERR} "$line\n";
-		$line;
-	} 0 .. $#{ $rounds[0]{now} };
+	return map { my ($name, @how) = @$_; [ $name, sub { many_rows($_[0], $rows, @how) } ] } @groups;
 }
 
 my @hot_groups = map {
@@ -156,21 +139,12 @@ my @hot_groups = map {
 			$mode eq 'transaction' ? (counter => q{UPDATE t SET n = n + 1 WHERE k = 'hot'}) : ());
 	} ]
 } qw(through transaction);
-my @lines = map { compare($_, WARM_UP, $option{rounds}) } of_size($option{rows}), @hot_groups;
-push @lines,
-	map { compare($_, 0, 1) } grep { $_->[0] =~ /transaction/ && $_->[2] eq 'INSERT' } of_size(GROWTH * $option{rows})
-	if $option{large};
 
-my %version = Bench::Report::versions($pg{now}->db);
-Bench::Report::print_page(
-	"Measured $machine->{date} by `$command` with $version{release}.", q{},
-	"The tables are those of `./sandbox bench --writes`, on two region servers with HDFS."
-	. " Each session on one row runs @{[STATEMENTS]} statements."
-	. " Figures are medians of $option{rounds} alternating rounds, after one that warms the servers;"
-	. " ten times the rows are written once."
-	. ' They include the syncs of the commit journal.'
-	. ' A spelled statement first reads an integer to keep its spelling, which release 1.3 did not.'
-	. " PostgreSQL $version{postgresql}, HBase $version{hbase}, $machine->{cores} cores ($machine->{processor}),"
-	. " load $machine->{load_at_start} at the start.",
-	q{}, '| workload | statement | time, ms | release 1.3, ms | ratio |', '| --- | --- | --- | --- | --- |', @lines);
-exit Bench::Limits::exit_status();
+# Returns a name and a function for each workload.  The function returns a name and the ms for each statement.
+sub workloads
+{
+	my ($rows) = @_;
+	return of_size($rows), @hot_groups, [ 'small transactions', \&small_transactions ];
+}
+
+1;
