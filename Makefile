@@ -60,7 +60,7 @@ PG_CPPFLAGS = -I$(srcdir)
 # The language is the compiler's own: PostgreSQL's headers were configured for it.
 PG_CFLAGS = -Werror=implicit-function-declaration -Wextra -Wno-unused-parameter -Wno-sign-compare \
 		-Wno-missing-field-initializers -fvisibility=hidden
-RC_LIBS = -lprotobuf-c -lbz2 -llz4 -llzma -lmd -lsnappy -lz -lzstd
+RC_LIBS = -lprotobuf-c -lbz2 -llz4 -llzma -lm -lmd -lsnappy -lz -lzstd
 SHLIB_LINK = $(RC_LIBS)
 
 PG_CONFIG ?= pg_config
