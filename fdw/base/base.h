@@ -10,6 +10,7 @@
 
 #include "postgres.h"
 
+#include "catalog/pg_type.h"
 #include "commands/explain.h"
 #include "fmgr.h"
 #include "foreign/fdwapi.h"
@@ -25,6 +26,12 @@
 #include "regionclient/regionclient.h"
 
 /* ---- byte strings ---- */
+
+static inline bool
+htable_type_is_integer(Oid type)
+{
+	return type == INT2OID || type == INT4OID || type == INT8OID;
+}
 
 /* Compares as HBase compares row keys, families and qualifiers: bytes are unsigned, and a prefix comes first. */
 static inline int

@@ -40,12 +40,6 @@ struct HtableFormatUnits
 	int64		greatest;		/* Largest value that the column can store, counted in `unit`. */
 };
 
-static bool
-is_integer_type(Oid type)
-{
-	return type == INT2OID || type == INT4OID || type == INT8OID;
-}
-
 static int64
 power_of_ten(int exponent)
 {
@@ -215,7 +209,7 @@ bool
 htable_report_format_mismatch(const HtableCodec *codec, const char *data, Size len, HtableBadValue *bad)
 {
 	const HtableFormatUnits *format_units = codec->counting;
-	bool		is_time = format_units != NULL && !is_integer_type(format_units->type);
+	bool		is_time = format_units != NULL && !htable_type_is_integer(format_units->type);
 	bool		has_digits = is_time && format_units->format.kind == HTABLE_SPELL_EPOCH && !format_units->is_binary &&
 		codec->width > 0;
 
@@ -263,7 +257,7 @@ raise_value_not_in_format(HtableCodec *codec, Datum value, bool is_in_range)
 											  unit_count_to_datum(format_units, format_units->greatest));
 
 	ereport(ERROR,
-			(errcode(is_integer_type(format_units->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE :
+			(errcode(htable_type_is_integer(format_units->type) ? ERRCODE_NUMERIC_VALUE_OUT_OF_RANGE :
 					 ERRCODE_DATETIME_VALUE_OUT_OF_RANGE),
 			 errmsg("value \"%s\" cannot be written in format \"%s\"", shown, codec->format),
 			 is_in_range ? errdetail("The value is more precise than the format.")
@@ -297,7 +291,7 @@ resolve_canonical_format(HtableFormatUnits *format_units, const HtableCodecState
 {
 	Oid			type = format_units->type;
 
-	if (is_integer_type(type))
+	if (htable_type_is_integer(type))
 		format_units->format.kind = HTABLE_SPELL_DIGITS;
 	else if (type == DATEOID)
 		htable_parse_format_option("YYYY-MM-DD", &format_units->format);
@@ -328,7 +322,7 @@ set_unit_and_type_range(HtableFormatUnits *format_units, const HtableCodec *code
 	format_units->datum_per_count = type == DATEOID ? 1 : format_units->unit;
 	format_units->origin = type == TIMEOID || format_units->unit == 1 ?
 		0 : UNIX_TO_POSTGRES_EPOCH_US / format_units->unit;
-	if (is_integer_type(type))
+	if (htable_type_is_integer(type))
 	{
 		format_units->greatest = type == INT2OID ? PG_INT16_MAX : type == INT4OID ? PG_INT32_MAX : PG_INT64_MAX;
 		format_units->least = -format_units->greatest - 1;
@@ -451,7 +445,7 @@ choose_codec_kind_for_format(HtableCodecState *state, const HtableColumnOptions 
 		(format->kind != HTABLE_SPELL_EPOCH || (!format_units->is_binary && encoding != HTABLE_ENCODING_JSON)))
 		return psprintf("Encoding \"%s\" has its own bytes. "
 						"If the column is stored as text, give it encoding \"text\".", htable_encoding_name(encoding));
-	if (format->kind == HTABLE_SPELL_CANONICAL && !is_time && !is_integer_type(type))
+	if (format->kind == HTABLE_SPELL_CANONICAL && !is_time && !htable_type_is_integer(type))
 	{
 		const HtableCodecKind *of_hive = encoding == HTABLE_ENCODING_HIVE ? htable_hive_kind(state, column_name) : NULL;
 
@@ -460,7 +454,7 @@ choose_codec_kind_for_format(HtableCodecState *state, const HtableColumnOptions 
 	}
 	if (format->kind == HTABLE_SPELL_CANONICAL)
 		resolve_canonical_format(format_units, state, encoding);
-	if (format->kind == HTABLE_SPELL_DIGITS && !is_integer_type(type))
+	if (format->kind == HTABLE_SPELL_DIGITS && !htable_type_is_integer(type))
 		return "This format is for smallint, integer and bigint.";
 	if (format->kind != HTABLE_SPELL_DIGITS && !is_time)
 		return "This format is for date, time and timestamps.";

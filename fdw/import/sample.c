@@ -141,12 +141,6 @@ add_older_versions(Sampler *sampler, const rc_row *row)
 	sampler->sample->is_complete &= row->ncells < sampler->read.store_limit;
 }
 
-static int
-compare_keys(const void *a, const void *b)
-{
-	return htable_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
-}
-
 static bool
 take_row(void *arg, size_t range, const rc_row *row)
 {
@@ -161,7 +155,7 @@ take_row(void *arg, size_t range, const rc_row *row)
 		add_older_versions(sampler, row);
 	/* The pass over all families may have had this row. */
 	else if (sample->rows == 0 ||
-			 bsearch(&row->key, sample->key.seen, sample->rows, sizeof(rc_bytes), compare_keys) == NULL)
+			 bsearch(&row->key, sample->key.seen, sample->rows, sizeof(rc_bytes), htable_bytes_order) == NULL)
 		add_row(sampler, row);
 	sampler->rows++;
 	sampler->bytes += htable_probe_bytes(row);
@@ -449,7 +443,7 @@ take(Sampler *sampler, int rows)
 		return status;
 	sample->rows = sample->key.values;
 	if (sample->rows > 0)
-		qsort(sample->key.seen, sample->rows, sizeof(rc_bytes), compare_keys);
+		qsort(sample->key.seen, sample->rows, sizeof(rc_bytes), htable_bytes_order);
 	list_families(sampler);
 	return sample->is_complete ? RC_OK : read_rare_families(sampler);
 }

@@ -69,12 +69,6 @@ is_string_type(Oid typid)
 	return typid == TEXTOID || typid == VARCHAROID;
 }
 
-static bool
-is_integer_type(Oid typid)
-{
-	return typid == INT2OID || typid == INT4OID || typid == INT8OID;
-}
-
 /* Does every value of the old type keep its bytes and fit the new type? */
 static bool
 new_type_keeps_all_values(const HtableMapping *mapping, const HtableColumn *before, const HtableColumn *after)
@@ -93,7 +87,7 @@ new_type_keeps_all_values(const HtableMapping *mapping, const HtableColumn *befo
 		return true;
 	if (is_string_type(typid) && is_string_type(after->typid))
 		return after->typmod < 0 || (typmod >= 0 && after->typmod >= typmod);
-	if (after->codec == NULL || !is_integer_type(typid) || !is_integer_type(after->typid) ||
+	if (after->codec == NULL || !htable_type_is_integer(typid) || !htable_type_is_integer(after->typid) ||
 		get_typlen(after->typid) < get_typlen(typid))
 		return false;
 	encoding = after->codec->encoding;

@@ -209,12 +209,6 @@ htable_make_phoenix_index(const HtableMapping *table, const char *name, uint64 f
 
 /* ---- the indexes of applications ---- */
 
-static bool
-is_integer_type(Oid typid)
-{
-	return typid == INT2OID || typid == INT4OID || typid == INT8OID;
-}
-
 static Oid
 base_type_for_comparison(const HtableColumn *column)
 {
@@ -256,10 +250,10 @@ match_key_part_to_column(const HtableMapping *table, HtableKeyPart *part)
 			codecs_write_same_bytes(column->codec, of_table->codec) ? NULL :
 			psprintf("Column \"%s\" has another encoding than in the table, where one value may be several row keys.",
 					 column->name);
-	if (of_table->kind == HTABLE_COLUMN_CELL && is_integer_type(own_type) && is_integer_type(table_type))
+	if (of_table->kind == HTABLE_COLUMN_CELL && htable_type_is_integer(own_type) && htable_type_is_integer(table_type))
 		return NULL;
 	if (of_table->kind == HTABLE_COLUMN_CELL &&
-		((own_type == NUMERICOID && is_integer_type(table_type) && !column->codec->equality_only) ||
+		((own_type == NUMERICOID && htable_type_is_integer(table_type) && !column->codec->equality_only) ||
 		 ((own_type == NUMERICOID || own_type == TEXTOID) && part->end == HTABLE_PART_PHOENIX &&
 		  fits_variable_width_type(of_table, column->codec->phoenix_type))))
 	{

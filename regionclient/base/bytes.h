@@ -9,6 +9,8 @@
 #ifndef RC_BYTES_H
 #define RC_BYTES_H
 
+#include <strings.h>
+
 #include "regionclient/regionclient.h"
 
 /*
@@ -279,6 +281,12 @@ rc_bytes_is(rc_bytes bytes, const char *text)
 }
 
 static inline bool
+rc_bytes_is_any_case(rc_bytes bytes, const char *text)
+{
+	return bytes.len == strlen(text) && strncasecmp((const char *) bytes.data, text, bytes.len) == 0;
+}
+
+static inline bool
 rc_bytes_start_with(rc_bytes bytes, rc_bytes prefix)
 {
 	return bytes.len >= prefix.len && rc_bytes_equal(rc_bytes_of(bytes.data, prefix.len), prefix);
@@ -324,6 +332,13 @@ rc_bytes_compare(rc_bytes a, rc_bytes b)
 	return cmp != 0 ? cmp : (a.len > b.len) - (a.len < b.len);
 }
 
+/* Compares two rc_bytes for qsort and bsearch. */
+static inline int
+rc_bytes_order(const void *a, const void *b)
+{
+	return rc_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
+}
+
 /* Tests a key against a bound: is a < b, or a <= b if the bound is inclusive? */
 static inline bool
 rc_bytes_precede(rc_bytes a, rc_bytes b, bool inclusive)
@@ -364,6 +379,16 @@ rc_bytes_hash(uint64_t hash, rc_bytes bytes)
 
 extern bool rc_bytes_contain(rc_bytes text, const char *part);
 extern bool rc_bytes_copy(const rc_host *host, rc_bytes in, rc_bytes *out); /* returns false if out of memory */
+
+/* Returns the value of a hexadecimal digit, or -1. */
+static inline int
+rc_text_hex_digit(int c)
+{
+	if (c >= '0' && c <= '9')
+		return c - '0';
+	c |= 0x20;
+	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+}
 
 /* Reads a decimal number of at most 18 digits, and nothing else. */
 extern bool rc_text_number(rc_bytes text, uint64_t *number);

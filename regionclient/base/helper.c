@@ -488,14 +488,6 @@ rc_helper_free(rc_helper *subprocess)
 	rc_helper_wipe_output(subprocess);
 }
 
-static int
-hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 ssize_t
 rc_helper_unhex(char *text)
 {
@@ -503,8 +495,8 @@ rc_helper_unhex(char *text)
 
 	while (text[2 * n] != '\0')
 	{
-		int			high = hex_digit(text[2 * n]);
-		int			low = hex_digit(text[2 * n + 1]);
+		int			high = rc_text_hex_digit(text[2 * n]);
+		int			low = rc_text_hex_digit(text[2 * n + 1]);
 
 		if (high < 0 || low < 0)
 			return -1;

@@ -90,18 +90,12 @@ rc_values_all_match(const rc_value_set *set, bool (*test) (rc_bytes))
 	return true;
 }
 
-static int
-compare_values_bytewise(const void *a, const void *b)
-{
-	return rc_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
-}
-
 static rc_value_set
 distinct_values(rc_bytes *values, size_t n)
 {
 	rc_value_set set = {.values = values};
 
-	qsort(values, n, sizeof(rc_bytes), compare_values_bytewise);
+	qsort(values, n, sizeof(rc_bytes), rc_bytes_order);
 	for (size_t i = 0; i < n; i++)
 		if (set.n == 0 || !rc_bytes_equal(values[i], values[set.n - 1]))
 			values[set.n++] = values[i];
@@ -117,7 +111,7 @@ remove_null_spelling(rc_value_set *set, bool is_text)
 	for (size_t i = 0; i < (is_text ? sizeof(spellings) / sizeof(*spellings) : 1); i++)
 	{
 		rc_bytes	null = {(const uint8_t *) spellings[i], strlen(spellings[i])};
-		rc_bytes   *at = bsearch(&null, set->values, set->n, sizeof(rc_bytes), compare_values_bytewise);
+		rc_bytes   *at = bsearch(&null, set->values, set->n, sizeof(rc_bytes), rc_bytes_order);
 
 		if (at == NULL)
 			continue;

@@ -43,6 +43,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "regionclient/base/bytes.h"
+
 static krb5_context context;
 
 /* Classifies a Kerberos error.  The caller's reaction to a failure depends only on this class. */
@@ -240,14 +242,6 @@ print_credential(krb5_ccache cache)
 
 /* ----- the input ----- */
 
-static int
-hex_digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 /* Returns a credential cache with the tickets that an earlier run printed in hex. */
 static krb5_ccache
 import_credential(char *hex, krb5_principal client)
@@ -258,8 +252,8 @@ import_credential(char *hex, krb5_principal client)
 	OM_uint32	minor;
 	OM_uint32	major;
 
-	for (; hex_digit(hex[0]) >= 0 && hex_digit(hex[1]) >= 0; hex += 2)
-		((char *) token.value)[token.length++] = (char) (hex_digit(hex[0]) << 4 | hex_digit(hex[1]));
+	for (; rc_text_hex_digit(hex[0]) >= 0 && rc_text_hex_digit(hex[1]) >= 0; hex += 2)
+		((char *) token.value)[token.length++] = (char) (rc_text_hex_digit(hex[0]) << 4 | rc_text_hex_digit(hex[1]));
 	major = gss_import_cred(&minor, &token, &cred);
 	exit_on_gss_error(major, minor);
 	major = gss_krb5_copy_ccache(&minor, cred, cache);

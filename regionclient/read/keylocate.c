@@ -9,12 +9,6 @@
 
 #include <stdlib.h>
 
-static int
-compare_row_keys(const void *a, const void *b)
-{
-	return rc_bytes_compare(*(const rc_bytes *) a, *(const rc_bytes *) b);
-}
-
 /*
  * Returns the number of servers of the cached keys.  Counts uncached keys in *nmissing, and lists them if `missing`
  * is set.
@@ -60,7 +54,7 @@ rc_keylocate_step(rc_keylocate *keys, const rc_range *points, size_t n, rc_retry
 		if (keys->missing == NULL)
 			return rc_no_memory(err);
 		count_servers_of_cached_keys(spec, points, n, keys->missing, &keys->nmissing);
-		qsort(keys->missing, keys->nmissing, sizeof(rc_bytes), compare_row_keys);
+		qsort(keys->missing, keys->nmissing, sizeof(rc_bytes), rc_bytes_order);
 	}
 	for (; keys->at < keys->nmissing; keys->at++)
 	{

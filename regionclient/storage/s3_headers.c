@@ -8,8 +8,6 @@
  */
 #include "storage_parts.h"
 
-#include <strings.h>
-
 static const struct
 {
 	const char *name;
@@ -59,8 +57,7 @@ parse_user_header_list(const char *at, rc_bytes values[NUM_ALLOWED_HEADERS])
 
 		if (*at++ != ':')
 			return "A header has no colon.";
-		while (i < NUM_ALLOWED_HEADERS && (strlen(allowed[i].name) != name.len ||
-										   strncasecmp(allowed[i].name, (const char *) name.data, name.len) != 0))
+		while (i < NUM_ALLOWED_HEADERS && !rc_bytes_is_any_case(name, allowed[i].name))
 			i++;
 		if (i == NUM_ALLOWED_HEADERS)
 			return "Only the x-amz- headers for server-side-encryption without a customer's key, acl, "

@@ -9,7 +9,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -26,12 +25,6 @@ trim_blanks(const uint8_t *from, const uint8_t *to)
 	return rc_bytes_of(from, (size_t) (to - from));
 }
 
-static bool
-equals_ignoring_case(rc_bytes text, const char *name)
-{
-	return text.len == strlen(name) && strncasecmp((const char *) text.data, name, text.len) == 0;
-}
-
 /*
  * Parses a "name = value" line.  Keys go into headers, so they must be printable and without blanks; a comment may
  * follow.
@@ -41,14 +34,14 @@ parse_credentials_line(rc_s3_keys *keys, rc_bytes line)
 {
 	const uint8_t *sign = memchr(line.data, '=', line.len);
 	rc_bytes	name = trim_blanks(line.data, sign != NULL ? sign : line.data);
-	rc_buf	   *key = equals_ignoring_case(name, "aws_access_key_id") ? &keys->id :
-		equals_ignoring_case(name, "aws_secret_access_key") ? &keys->secret :
-		equals_ignoring_case(name, "aws_session_token") ? &keys->session : NULL;
+	rc_buf	   *key = rc_bytes_is_any_case(name, "aws_access_key_id") ? &keys->id :
+		rc_bytes_is_any_case(name, "aws_secret_access_key") ? &keys->secret :
+		rc_bytes_is_any_case(name, "aws_session_token") ? &keys->session : NULL;
 	rc_bytes	value;
 	rc_bytes	rest;
 	size_t		len = 0;
 
-	if (equals_ignoring_case(name, "credential_process"))
+	if (rc_bytes_is_any_case(name, "credential_process"))
 	{
 		keys->command.len = 0;
 		rc_text_append_bytes(&keys->command, trim_blanks(sign + 1, line.data + line.len));

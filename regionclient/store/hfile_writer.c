@@ -11,8 +11,6 @@
  */
 #include "hfile_output.h"
 
-#include <strings.h>
-
 #include "regionclient/wire/cells.h"
 #include "regionclient/wire/field.h"
 #include "regionclient/hfile_writer.h"
@@ -104,15 +102,9 @@ family_attribute_value(const rc_family_desc *family, const char *name)
 }
 
 static bool
-equals_ignoring_case(rc_bytes value, const char *word)
-{
-	return value.len == strlen(word) && strncasecmp((const char *) value.data, word, value.len) == 0;
-}
-
-static bool
 is_unset_or_none(rc_bytes value)
 {
-	return value.len == 0 || equals_ignoring_case(value, "NONE");
+	return value.len == 0 || rc_bytes_is_any_case(value, "NONE");
 }
 
 /*
@@ -126,9 +118,9 @@ choose_codec_for_family(const rc_family_desc *family)
 
 	if (is_unset_or_none(name))
 		return CODEC_NONE;
-	if (equals_ignoring_case(name, "SNAPPY"))
+	if (rc_bytes_is_any_case(name, "SNAPPY"))
 		return CODEC_SNAPPY;
-	return equals_ignoring_case(name, "LZ4") ? CODEC_LZ4 : CODEC_GZ;
+	return rc_bytes_is_any_case(name, "LZ4") ? CODEC_LZ4 : CODEC_GZ;
 }
 
 static size_t
@@ -163,7 +155,7 @@ rc_hfile_writer_open(const rc_host *host, const rc_family_desc *family, int64_t 
 	*w = (rc_hfile_writer) {.host = host,.now = now,.key = empty,.last_key = empty,.block = empty,.index_key = empty};
 	w->block_size = block_size_of(family);
 	w->uses_fast_diff = !is_unset_or_none(family_attribute_value(family, "DATA_BLOCK_ENCODING"));
-	w->has_bloom_filter = !equals_ignoring_case(family_attribute_value(family, "BLOOMFILTER"), "NONE");
+	w->has_bloom_filter = !rc_bytes_is_any_case(family_attribute_value(family, "BLOOMFILTER"), "NONE");
 	w->oldest = w->earliest_put = INT64_MAX;
 	w->family[0] = (uint8_t) family->name.len;
 	memcpy(w->family + 1, family->name.data, family->name.len);

@@ -5,7 +5,6 @@
 #include "store.h"
 
 #include <stdlib.h>
-#include <strings.h>
 
 /* For estimates, only this number of the largest files is opened per family and region. */
 #define MAX_SAMPLED_FILES_PER_STORE	3
@@ -17,8 +16,7 @@ rc_snapshot_obstacle(const rc_family_desc *family)
 	{
 		const rc_attribute *a = &family->attributes[i];
 
-		if (rc_bytes_equal(a->name, rc_bytes_cstr("NEW_VERSION_BEHAVIOR")) && a->value.len == 4 &&
-			strncasecmp((const char *) a->value.data, "true", 4) == 0)
+		if (rc_bytes_is(a->name, "NEW_VERSION_BEHAVIOR") && rc_bytes_is_any_case(a->value, "true"))
 			return "NEW_VERSION_BEHAVIOR";
 		if (rc_bytes_equal(a->name, rc_bytes_cstr("ENCRYPTION")))
 			return "ENCRYPTION";

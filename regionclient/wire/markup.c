@@ -18,15 +18,6 @@
 
 /* ----- text ----- */
 
-int
-rc_text_hex_digit(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	c |= 0x20;
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
 static bool
 parse_hex(rc_bytes text, uint64_t *number)
 {

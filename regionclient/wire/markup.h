@@ -9,9 +9,6 @@
 
 #include "regionclient/base/bytes.h"
 
-/* Returns the value of a hexadecimal digit, or -1. */
-extern int	rc_text_hex_digit(uint8_t c);
-
 /* Finds a member of an object, or of objects in it if the path has dots.  The whole text must be well formed. */
 extern bool rc_json_find(rc_bytes object, const char *path, rc_bytes *value);
 
