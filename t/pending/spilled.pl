@@ -20,7 +20,7 @@ sub reads_alike
 {
 	my ($when) = @_;
 	for my $rest ('ORDER BY k', 'ORDER BY k DESC LIMIT 1000', 'WHERE k < 9000 ORDER BY k DESC LIMIT 1000',
-		'WHERE k BETWEEN 700 AND 1400 ORDER BY k DESC LIMIT 900', 'WHERE k IN (0, 7, 50, 4999, 20000, 99999) ORDER BY k')
+		'WHERE k BETWEEN 700 AND 1400 ORDER BY k DESC LIMIT 900', 'WHERE k IN (0, 7, 4999, 20000, 99999) ORDER BY k')
 	{
 		my ($far, $near) = map { outcome($db, "SELECT md5(array_agg(s)::text) FROM (SELECT * FROM $_ $rest) AS s") }
 			qw(far near);

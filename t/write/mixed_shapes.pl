@@ -19,22 +19,24 @@ my %tables = (
 	plain => [ row => "$key, a text, b text" ],
 	timed => [ row => "$key, $time, a text, b text" ],
 	version => [ versions => "$key, $time, a text, b text" ],
-	mapped => [ versions => "$key, $time, m jsonb OPTIONS (column 'f:')" ],
-	counter => [ row => "$key, n bigint OPTIONS (encoding 'binary', null '\\x00\\x00\\x00\\x00\\x00\\x00\\x00\\x00')" ]);
+	marked => [ versions => "$key, $time", q{row_marker 'f:m'} ],
+	counter => [ row => "$key, n bigint OPTIONS (encoding 'binary', null '" . '\x00' x 8 . q{')} ]);
 
 # Each case begins with the row ('k', 100, 'a', 'b').  It has statements, and their SQLSTATE or the resulting versions.
 my @cases = (
-	[ 'a map finds a duplicate version', q{INSERT INTO mapped VALUES ('k', 100, '{"c": "c"}')}, '23505' ],
-	[ 'a map adds a version', q{INSERT INTO mapped VALUES ('k', 101, '{"a": "x"}')}, 'k,100,a,b; k,101,x,NULL' ],
-	[ 'a version is deleted by the value of its map',
-		q{DELETE FROM mapped WHERE m->>'a' = 'a'; INSERT INTO mapped VALUES ('k', 101, '{"b": "x"}')}, 'k,101,NULL,x' ],
-	[ 'a deleted row hides an older version', q{DELETE FROM plain; INSERT INTO version VALUES ('k', 50, 'x')}, '55000' ],
+	[ 'without cell columns, any cell makes a version a duplicate', q{INSERT INTO marked VALUES ('k', 100)}, '23505' ],
+	[ '... unless it is deleted', q{DELETE FROM version; INSERT INTO marked VALUES ('k', 100)}, '' ],
+	[ 'a deleted row hides an older version',
+		q{DELETE FROM plain; INSERT INTO version VALUES ('k', 50, 'x')}, '55000' ],
 	[ 'a NULL hides an older version',
 		q{UPDATE plain SET a = NULL; INSERT INTO version VALUES ('k', 50, 'x')}, '55000' ],
 	[ 'an updated row has a new version',
 		q{UPDATE timed SET ts = 200, a = 'x'; INSERT INTO version VALUES ('k', 200, 'y')}, '23505' ],
 	[ 'a row whose versions are deleted can be inserted',
-		q{DELETE FROM version; INSERT INTO timed VALUES ('k', 200, 'x')}, 'k,200,x,NULL' ],
+		q{DELETE FROM version; INSERT INTO timed VALUES ('k', 200, 'x')}, 'k,200,x,NULL' ]);
+
+# Only mode "transaction" can change a row key.
+my @key_changes = (
 	[ 'a new key takes no time before the old cells', q{UPDATE timed SET k = 'l', ts = 50, a = 'x'}, '55000' ],
 	[ 'a new key needs a cell', q{UPDATE plain SET k = 'l', a = NULL, b = NULL}, '23502' ]);
 
@@ -45,14 +47,18 @@ sub declare_tables
 	my ($mode) = @_;
 	my $schema = 's' . ++$number;
 	$db->do("CREATE SCHEMA $schema; SET search_path = $schema");
-	$db->do("CREATE FOREIGN TABLE $_ ($tables{$_}[1]) SERVER hbase OPTIONS (table_name '$hbase', family 'f',"
-		. " key_prefix '$schema.', shape '$tables{$_}[0]', write_mode '$mode')") for keys %tables;
+	for my $name (keys %tables)
+	{
+		my ($shape, $columns, @options) = @{ $tables{$name} };
+		push @options, "table_name '$hbase', family 'f', key_prefix '$schema.', shape '$shape', write_mode '$mode'";
+		$db->do("CREATE FOREIGN TABLE $name ($columns) SERVER hbase OPTIONS (" . join(', ', @options) . ')');
+	}
 	return;
 }
 
 for my $mode (qw(through transaction))
 {
-	for (@cases)
+	for (@cases, $mode eq 'transaction' ? @key_changes : ())
 	{
 		my ($promise, $sql, $expected) = @$_;
 		declare_tables($mode);
