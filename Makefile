@@ -169,12 +169,13 @@ ASAN_CFLAGS = -Og -g1 -fPIC -fsanitize=address,undefined -fno-sanitize-recover=u
 UNIT_NAMES = $(notdir $(UNIT_SRCS:.c=))
 -include $(wildcard build-unit/*/*.d build-unit/asan/*/*.d build-fuzz/*/*.d build-fuzz/tests/fuzz/*.d)
 
-build-unit/%.o: regionclient/%.c | regionclient/wire/wire.pb-c.c
+HTABLE_COPT ?= -Werror
+build-unit/%.o: regionclient/%.c Makefile | regionclient/wire/wire.pb-c.c
 	@mkdir -p $(@D)
-	$(CC) $(UNIT_CFLAGS) -Werror -O2 $(COPT) -c -o $@ $<
-build-unit/asan/%.o: regionclient/%.c | regionclient/wire/wire.pb-c.c
+	$(CC) $(UNIT_CFLAGS) $(HTABLE_COPT) -O2 $(COPT) -c -o $@ $<
+build-unit/asan/%.o: regionclient/%.c Makefile | regionclient/wire/wire.pb-c.c
 	@mkdir -p $(@D)
-	$(CC) $(UNIT_CFLAGS) -Werror $(ASAN_CFLAGS) -c -o $@ $<
+	$(CC) $(UNIT_CFLAGS) $(HTABLE_COPT) $(ASAN_CFLAGS) -c -o $@ $<
 
 UNIT_LIB = $(patsubst regionclient/%.c,%.o,$(RC_SRCS) $(SECURE_RC_SRCS) $(HTTP_RC_SRCS) $(UNIT_HELPERS)) wire/wire.pb-c.o
 UNIT_LIBS = $(RC_LIBS) $(SECURE_LIBS) $(HTTP_LIBS)
@@ -208,7 +209,7 @@ FUZZ_CFLAGS = -O1 -fsanitize=fuzzer-no-link,address,undefined \
 FUZZ_NAMES = $(notdir $(basename $(sort $(wildcard regionclient/tests/fuzz/fuzz_*.c))))
 FUZZ_LIB = $(patsubst regionclient/%.c,%.o,$(RC_SRCS)) tests/golden.o wire/wire.pb-c.o
 
-build-fuzz/%.o: regionclient/%.c | regionclient/wire/wire.pb-c.c
+build-fuzz/%.o: regionclient/%.c Makefile | regionclient/wire/wire.pb-c.c
 	@mkdir -p $(@D)
 	$(FUZZ_CC) $(UNIT_CFLAGS) $(FUZZ_CFLAGS) -c -o $@ $<
 build-fuzz/fuzz_%: build-fuzz/tests/fuzz/fuzz_%.o $(addprefix build-fuzz/,$(FUZZ_LIB))

@@ -39,6 +39,7 @@ jobs:
           path: |
             .sandbox*/logs/
             .sandbox*/pglog/
+            /var/tmp/htable_fdw.*/pglog/
 
   fuzz:
     runs-on: ubuntu-latest

@@ -72,6 +72,7 @@ jobs:
           path: |
             .sandbox*/logs/
             .sandbox*/pglog/
+            /var/tmp/htable_fdw.*/pglog/
 
   package:
     runs-on: ubuntu-latest
@@ -96,6 +97,7 @@ jobs:
           path: |
             .sandbox*/logs/
             .sandbox*/pglog/
+            /var/tmp/htable_fdw.*/pglog/
 
   images:
     runs-on: ubuntu-latest

@@ -25,13 +25,13 @@
 #include "compat.h"
 #include "regionclient/regionclient.h"
 
-/* ---- byte strings ---- */
-
 static inline bool
 htable_type_is_integer(Oid type)
 {
 	return type == INT2OID || type == INT4OID || type == INT8OID;
 }
+
+/* ---- byte strings ---- */
 
 /* Compares as HBase compares row keys, families and qualifiers: bytes are unsigned, and a prefix comes first. */
 static inline int

@@ -25,7 +25,7 @@ my @scalars = qw(TINYINT SMALLINT INTEGER BIGINT UNSIGNED_TINYINT UNSIGNED_SMALL
 my %broken = map { $_ => 1 } 'VARBINARY ARRAY asc', 'VARBINARY ARRAY desc', 'BOOLEAN ARRAY desc';
 my @expected = grep { !$broken{$_} } map { ("$_ asc", "$_ desc") } @scalars, map { "$_ ARRAY" } @scalars;
 
-system('make', '-s', '-C', $root, 'build-unit/phoenix_check', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
+system('make', '-sj2', '-C', $root, 'build-unit/phoenix_check', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 	or BAIL_OUT('phoenix_check was not built');
 chomp(my $jars = `HTABLE_PHOENIX=1 '$root/sandbox' jars`);
 BAIL_OUT('there are no jars of Phoenix') if $?;

@@ -43,7 +43,7 @@ sub new
 	my ($class, $t) = @_;
 	my $root = "$FindBin::RealBin/../..";
 	my $program = "$root/build-unit/liar";
-	system('make', '-s', '-C', $root, 'build-unit/liar', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
+	system('make', '-sj2', '-C', $root, 'build-unit/liar', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 		or die "liar was not built\n";
 	my $self = bless { t => $t, parent => "/liar-$t->{name}" }, $class;
 	$self->{pid} = IPC::Open2::open2($self->{out}, $self->{in}, $program);

@@ -342,6 +342,16 @@ END
 }
 
 # A signal must run the END block, so that no server is left behind.
-@SIG{qw(INT TERM)} = (sub { exit 1 }) x 2;
+@SIG{qw(INT USR2)} = (sub { exit 1 }) x 2;
+
+# Perl defers those handlers during a query.  So at a timeout this one runs at once, and ends the query's server.
+POSIX::sigaction(POSIX::SIGTERM(), POSIX::SigAction->new(sub {
+	for my $pg (grep { $_->{pid} == $$ } @all)
+	{
+		open my $file, '<', "$pg->{home}/data/postmaster.pid" or next;
+		kill QUIT => readline($file) =~ /^([1-9]\d*)/;
+	}
+	kill USR2 => $$;
+}));
 
 1;

@@ -15,7 +15,7 @@ my @options = split ' ', $ENV{JAVA_OPTS} // '';
 
 sub need { my ($name) = @_; return $ENV{$name} // BAIL_OUT("$name is not set: run these tests with ./sandbox test") }
 
-system('make', '-s', '-C', $root, 'build-unit/status_of', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
+system('make', '-sj2', '-C', $root, 'build-unit/status_of', $ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 	or BAIL_OUT('status_of was not built');
 
 # Returns regionclient's status for each non-retriable exception class in a directory of jars.

@@ -15,7 +15,7 @@ use IPC::Open3 ();
 use Test::More;
 
 my $root = "$FindBin::RealBin/../..";
-system('make', '-s', '-C', $root, 'build-unit/rc_put', 'build-unit/rc_cat', 'regionclient/htable_quorum',
+system('make', '-sj2', '-C', $root, 'build-unit/rc_put', 'build-unit/rc_cat', 'regionclient/htable_quorum',
 	$ENV{PG_CONFIG} ? "PG_CONFIG=$ENV{PG_CONFIG}" : ()) == 0
 	or die "rc_put was not built\n";
 

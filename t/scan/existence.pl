@@ -11,6 +11,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableTest qw(put explain_text explain_values);
+use HTableUtils qw(plan_values);
 use HTableValues qw(rnd pick chance);
 use List::Util qw(shuffle);
 use Test::More;
@@ -244,7 +245,7 @@ $db->do("ANALYZE $long");
 is(join(' ', @{ keys_of("SELECT k FROM $long") }), "@keys", 'long first cells: every row is seen');
 my ($seen) = $db->selectrow_array("SELECT count(*) FROM $long");
 is($seen, @keys, '... and counted');
-my ($bytes) = explain_values(explain_text($db, "SELECT count(*) FROM $long", 'ANALYZE, VERBOSE'), 'HBase Bytes');
+my ($bytes) = plan_values(explain_text($db, "SELECT count(*) FROM $long", 'ANALYZE, VERBOSE'), 'HBase Bytes');
 cmp_ok($bytes, '<', @keys * 200, '... without their values');
 is($db->selectrow_array("SELECT count(*) FROM $long WHERE length(doc) = 3000"), 72, '... which are there where they are wanted');
 

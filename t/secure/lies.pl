@@ -9,7 +9,7 @@ use FindBin;
 my $root = "$FindBin::RealBin/../..";
 my $keytabs = $ENV{HTABLE_KEYTABS} or print("1..0 # SKIP this sandbox is open\n"), exit;
 
-system('make', '-s', '-C', $root, 'build-unit/secure_check', 'regionclient/htable_ticket',
+system('make', '-sj2', '-C', $root, 'build-unit/secure_check', 'regionclient/htable_ticket',
 	"PG_CONFIG=$ENV{PG_CONFIG}") == 0
 	or die "secure_check could not be built\n";
 exec "$root/build-unit/secure_check", $keytabs, "$root/regionclient/htable_ticket";

@@ -1,6 +1,6 @@
 # coverage.sh - `sandbox coverage`: runs tests on instrumented builds, and reports what they have executed.
 #
-# The counters add up over several runs.  The compiler discards those of a file that it builds again.
+# The counters add up over several runs.  Those of a changed file begin again, with a message from libgcov.
 
 COVERAGE_CFLAGS='--coverage -Og -g0'
 
@@ -24,6 +24,7 @@ coverage_unit() {
 
 coverage_main() {
     local code=0 report=$SANDBOX/report
+    if with_assertions; then die "coverage cannot be combined with --assert"; fi
     mkdir -p "$report"
     as_pg test -x "$SANDBOX" || die "the user $(pg_os_user) cannot reach $SANDBOX, where it must write counters"
     "$ROOT/sandbox" test "$@" || code=$?

@@ -122,7 +122,8 @@ sub of_size
 	my ($rows) = @_;
 	my @groups = ([ "$rows rows, plain Puts", "write_mode 'through', insert_mode 'upsert'", 0, @exact[ 0, 1 ] ],
 		[ "$rows rows, through with the endpoint", "write_mode 'through'", 1, @exact ],
-		[ "$rows rows, through", "write_mode 'through'", 0, @blind ]);
+		[ "$rows rows, through", "write_mode 'through'", 0, @blind ],
+		[ "$rows rows, recommended configuration", "write_mode 'transaction', encoding 'postgres'", 1, @exact ]);
 	for my $has_endpoint (0, 1)
 	{
 		my @head = ("$rows rows, transaction" . ($has_endpoint ? ' with the endpoint' : q{}),
