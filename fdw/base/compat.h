@@ -833,6 +833,27 @@ compat_require_no_privileges(RangeTblEntry *entry)
 #endif
 }
 
+/* Returns the value with which a run condition compares a window function, or NULL.  PostgreSQL 17 has moved it. */
+static inline Node *
+compat_window_run_bound(const WindowClause *window, const WindowFunc *function)
+{
+#if PG_VERSION_NUM >= 170000
+	return function->runCondition != NIL ?
+		(Node *) linitial_node(WindowFuncRunCondition, function->runCondition)->arg : NULL;
+#else
+	ListCell   *lc;
+
+	foreach(lc, window->runCondition)
+	{
+		List	   *args = IsA(lfirst(lc), OpExpr) ? ((OpExpr *) lfirst(lc))->args : NIL;
+
+		if (list_member(args, function))
+			return equal(linitial(args), function) ? lsecond(args) : linitial(args);
+	}
+	return NULL;
+#endif
+}
+
 #include "compat_ddl.h"
 
 /*

@@ -148,10 +148,6 @@ classify_op(HtableClauseContext *cx, OpExpr *op)
 		return classify_prefix(cx, left, right, op->inputcollid, code != F_STARTS_WITH);
 	if (code == F_TEXTREGEXEQ)
 		return classify_regex(cx, left, right, op->inputcollid);
-	if (htable_truncated_column(cx, left) != NULL)
-		return htable_clause_truncated(cx, left, op->opno, right);
-	if (htable_truncated_column(cx, right) != NULL)
-		return htable_clause_truncated(cx, right, get_commutator(op->opno), left);
 
 	refusal = htable_comparison_make(cx, left, right, op->opno, op->inputcollid, &c);
 	return refusal != NULL ? htable_clause_local(refusal) : classify_compare(cx, &c);
@@ -164,9 +160,30 @@ classify_array(HtableClauseContext *cx, ScalarArrayOpExpr *op)
 	HtableComparison c = {.right = lsecond(op->args),.is_array = true,.all = !op->useOr};
 	const char *refusal = htable_comparison_complete(cx, operand, op->opno, op->inputcollid, &c);
 
-	if (op->useOr && htable_truncated_column(cx, linitial(op->args)) != NULL)
-		return htable_clause_truncated(cx, linitial(op->args), op->opno, lsecond(op->args));
 	return refusal != NULL ? htable_clause_local(refusal) : classify_compare(cx, &c);
+}
+
+/* Tries an operator that is no comparison of a bare column: left(key, n) = prefix, or a monotonic expression. */
+static HtableClause
+classify_expression(HtableClauseContext *cx, Node *clause, HtableClause plain)
+{
+	const OpExpr *op = (OpExpr *) clause;
+
+	if (plain.state != HTABLE_CLAUSE_LOCAL || cx->as_cells)
+		return plain;
+	for (int side = 0; IsA(clause, OpExpr) && op->opno == TextEqualOperator && side < 2; side++)
+	{
+		Node	   *string = htable_operand_prefix_source(list_nth(op->args, side));
+		HtableClause prefix;
+
+		if (string == NULL || htable_operand_match(cx, string).column == NULL)
+			continue;
+		prefix = classify_prefix(cx, string, list_nth(op->args, 1 - side), op->inputcollid, false);
+		if (prefix.state == HTABLE_CLAUSE_EXACT)
+			prefix.state = HTABLE_CLAUSE_SUPERSET;
+		return prefix;
+	}
+	return htable_clause_monotonic(cx, clause, plain);
 }
 
 /* IS NULL of what is never NULL, or of a cell. */
@@ -293,9 +310,9 @@ classify(HtableClauseContext *cx, Node *clause)
 	switch (nodeTag(clause))
 	{
 		case T_OpExpr:
-			return classify_op(cx, (OpExpr *) clause);
+			return classify_expression(cx, clause, classify_op(cx, (OpExpr *) clause));
 		case T_ScalarArrayOpExpr:
-			return classify_array(cx, (ScalarArrayOpExpr *) clause);
+			return classify_expression(cx, clause, classify_array(cx, (ScalarArrayOpExpr *) clause));
 		case T_RowCompareExpr:
 			return htable_clause_key_row(cx, (RowCompareExpr *) clause);
 		case T_NullTest:

@@ -71,6 +71,12 @@ extern bool htable_operand_compare(Oid opno, Oid operand_type, bool *by_bytes,
 extern int	htable_operand_array_length(Node *array);
 extern bool htable_operand_pattern_is_exact(Node *pattern);
 
+/* If the expression is always a prefix of a string, as left(string, n) is, returns that string; otherwise NULL. */
+extern Node *htable_operand_prefix_source(Node *node);
+
+/* Fills in the current values of n operands from `first` on.  Returns false if one is not known while planning. */
+extern bool htable_estimate_operands(PlannerInfo *root, const List *exprs, int first, int n, HtableValues *values);
+
 /* Returns the reason for not pushing down a comparison of the column with a value of the type `other`. */
 extern const char *htable_operand_types_refusal(const HtableColumn *column, Oid other);
 
@@ -111,13 +117,16 @@ extern HtableClause htable_clause_key_row(HtableClauseContext *cx, RowCompareExp
 /* Combines key conditions by AND or OR.  Conditions on the same key part become one condition on that part. */
 extern List *htable_clause_key_join(HtableCondTag tag, List *conds);
 
-/* ---- clause_truncated.c ---- */
+/* ---- clause_monotonic.c ---- */
 
-/* Returns the key column that the expression casts to date or passes to date_trunc, or NULL. */
-extern HtableColumn *htable_truncated_column(HtableClauseContext *cx, Node *node);
+/* Returns the column of which the expression is a monotonic function, or NULL. */
+extern HtableColumn *htable_monotonic_column(HtableClauseContext *cx, Node *node);
 
-/* Classifies the comparison of a truncated key column with a value, or with any element of an array. */
-extern HtableClause htable_clause_truncated(HtableClauseContext *cx, Node *left, Oid opno, Node *right);
+/* Classifies a range operator or an expression on a key part or timestamp.  Other clauses give `otherwise`. */
+extern HtableClause htable_clause_monotonic(HtableClauseContext *cx, Node *clause, HtableClause otherwise);
+
+/* Returns comparisons of the bare column that select about the same rows as such a clause does now, or NIL. */
+extern List *htable_monotonic_as_comparisons(PlannerInfo *root, RelOptInfo *rel, RestrictInfo *rinfo);
 
 /* ---- clause_skip.c ---- */
 
@@ -134,6 +143,8 @@ extern Cost htable_skip_price(PlannerInfo *root, RelOptInfo *rel, HtableSkip *sk
 
 /* ---- clause_time.c ---- */
 
+/* Returns why this comparison of the timestamp gives no time range, or NULL. */
+extern const char *htable_clause_time_refusal(HtableClauseContext *cx, HtableCompare compare);
 extern HtableClause htable_clause_time_compare(HtableClauseContext *cx, const HtableComparison *c);
 
 /* ---- clause_cell.c ---- */

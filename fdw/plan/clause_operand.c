@@ -435,3 +435,37 @@ htable_operand_pattern_is_exact(Node *pattern)
 	}
 	return true;
 }
+
+Node *
+htable_operand_prefix_source(Node *node)
+{
+	const FuncExpr *call = (FuncExpr *) node;
+	const Const *position;
+
+	if (!IsA(node, FuncExpr))
+		return NULL;
+	if (call->funcid == F_LEFT)
+		return linitial(call->args);
+	if (call->funcid != F_SPLIT_PART && call->funcid != F_SUBSTR_TEXT_INT4_INT4 &&
+		call->funcid != F_SUBSTRING_TEXT_INT4_INT4)
+		return NULL;
+	position = call->funcid == F_SPLIT_PART ? lthird(call->args) : lsecond(call->args);
+	return IsA(position, Const) && !position->constisnull && DatumGetInt32(position->constvalue) == 1 ?
+		linitial(call->args) : NULL;
+}
+
+bool
+htable_estimate_operands(PlannerInfo *root, const List *exprs, int first, int n, HtableValues *values)
+{
+	for (int i = first; i < first + n; i++)
+	{
+		Node	   *expr = estimate_expression_value(root, list_nth(exprs, i));
+
+		if (!IsA(expr, Const))
+			return false;
+		values->values[i] = ((Const *) expr)->constvalue;
+		values->nulls[i] = ((Const *) expr)->constisnull;
+		values->types[i] = exprType(list_nth(exprs, i));
+	}
+	return true;
+}

@@ -167,7 +167,7 @@ shape_of_part(HtableClauseContext *cx, const HtableKeyPart *part, List *cond)
 					: either_shape(shape, other);
 			}
 			return shape;
-		case HTABLE_COND_TRUNCATED:
+		case HTABLE_COND_MONOTONIC:
 			shape.ranges = INFINITY;
 			return shape;
 		case HTABLE_COND_NULL:

@@ -17,29 +17,30 @@
  * Not with a raw read: one whose time range begins after delete markers can keep
  * a region server's handler busy for ever (seen with HBase 2.6.4).
  */
+const char *
+htable_clause_time_refusal(HtableClauseContext *cx, HtableCompare compare)
+{
+	if (cx->mapping->options->raw)
+		return "a raw read takes no time range";
+	if (compare != HTABLE_LT && compare != HTABLE_LE)
+		return NULL;
+	return cx->mapping->options->shape == HTABLE_SHAPE_ROW ? "the newest timestamp of a row is known only here" :
+		"up to a time HBase shows versions it no longer counts";
+}
+
 HtableClause
 htable_clause_time_compare(HtableClauseContext *cx, const HtableComparison *c)
 {
 	HtableClauseState state = HTABLE_CLAUSE_EXACT;
-	bool		ends = c->compare == HTABLE_LT || c->compare == HTABLE_LE;
+	const char *refusal = htable_clause_time_refusal(cx, c->compare);
 
 	if (!c->ordered)
 		return htable_clause_local("the operator is no range of keys");
-	if (cx->mapping->options->raw)
-		return htable_clause_local("a raw read takes no time range");
-	if (c->is_array)
+	if (c->is_array && !cx->mapping->options->raw)
 		return htable_clause_local("a scan takes one time range");
-	if (c->refusal != NULL)
-		return htable_clause_local(c->refusal);
-	if (cx->mapping->options->shape == HTABLE_SHAPE_ROW)
-	{
-		if (ends)
-			return htable_clause_local("the newest timestamp of a row is known only here");
-		state = HTABLE_CLAUSE_SUPERSET;
-	}
-	else if (ends)
-		return htable_clause_local("up to a time HBase shows versions it no longer counts");
-	if (c->compare == HTABLE_EQ || c->about)
+	if (c->refusal != NULL || refusal != NULL)
+		return htable_clause_local(c->refusal != NULL ? c->refusal : refusal);
+	if (cx->mapping->options->shape == HTABLE_SHAPE_ROW || c->compare == HTABLE_EQ || c->about)
 		state = HTABLE_CLAUSE_SUPERSET;
 	return htable_clause_pushed(state, HTABLE_TARGET_TIME,
 								htable_clause_cond(HTABLE_COND_COMPARE,

@@ -166,7 +166,10 @@ will_be_pruned(PlannerInfo *root, RelOptInfo *rel)
 	return predicate_refuted_by(list_make1(bounds), (List *) estimate_expression_value(root, clauses), false);
 }
 
-/* Can the size change the plan for a page of unsalted keys?  A long page may be read forward and sorted. */
+/*
+ * Can the size change the plan for a page of unsalted keys?  A long page may be read forward and sorted, and a page in
+ * the order of a later key part may be read by seeks.
+ */
 static bool
 size_may_matter_for_page(PlannerInfo *root, RelOptInfo *rel)
 {
@@ -175,7 +178,7 @@ size_may_matter_for_page(PlannerInfo *root, RelOptInfo *rel)
 	HtableScanOrder order;
 
 	if (info->analyzed && is_short)
-		return false;
+		return htable_needs_first_rows(root, rel, &(HtableFirstRows) {0});
 	order = htable_order_find(root, rel, root->sort_pathkeys, info->restrictions.single, false);
 	return info->analyzed ? order.reversed :
 		!is_short || list_length(order.pathkeys) < list_length(root->sort_pathkeys);
@@ -245,6 +248,7 @@ htableGetForeignRelSize(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 		htable_has_changing_hash((Node *) list_make3(extract_actual_clauses(rel->baserestrictinfo, false), root->parse->jointree,
 													 root->processed_tlist), root);
 	estimate_table_rows(root, rel);
+	htable_selectivity_prepare(root, rel);
 	rel->rows = rows_of(root, rel, rel->baserestrictinfo, &(Narrowed) {.keys = keys,.part = 1});
 	info->has_rows = true;
 	htable_rowcost_find(root, rel);
@@ -322,8 +326,10 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	Cost		there;
 	Cost		here;
 	QualCost	quals;
+	double		factor = htable_bucket_join_factor(root, rel, param_info);
 
-	*rows = param_info != NULL ? param_info->ppi_rows : rel->rows;
+	narrowed.part *= factor;
+	*rows = param_info != NULL ? param_info->ppi_rows * factor : rel->rows;
 	if (rows_of_keys(info, narrowed.keys) > 0)
 		*rows = Min(*rows, rows_of_keys(info, narrowed.keys));
 	*rows = clamp_row_est(*rows);

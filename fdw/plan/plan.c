@@ -18,9 +18,11 @@
  * The private list of a path has its direction, its HtableIndexUse or NULL, its HTABLE_PRIVATE_SEEK, and perhaps its
  * HtableLookupPlan.
  */
-#include "plan.h"
+#include "clause_common.h"
 #include "fdw/decode/target.h"
 #include "fdw/source/index.h"
+
+#include <math.h>
 
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
@@ -219,7 +221,11 @@ add_index_path_for_join(PlannerInfo *root, RelOptInfo *rel, Relids outer)
 	HtableIndexUse *use = htable_index_choose(root, rel, param_info->ppi_clauses);
 
 	if (use != NULL)
-		add_path(rel, (Path *) make_index_path(root, rel, use, use->entries, param_info));
+	{
+		double		rows = clamp_row_est(use->entries * htable_bucket_join_factor(root, rel, param_info));
+
+		add_path(rel, (Path *) make_index_path(root, rel, use, rows, param_info));
+	}
 }
 
 /*
@@ -282,22 +288,26 @@ add_unparameterised_paths(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder or
 		add_shared_path(root, rel, order.pathkeys, order.reversed);
 }
 
-/* Offers a scan for the first row of each group.  It has the query's order unless it needs the other direction. */
+/* Offers a scan for the first rows of each group.  It has the query's order unless it needs the other direction. */
 static void
-add_distinct_path(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder order)
+add_first_rows_path(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder order)
 {
-	bool		can_reverse = ((HtableRelInfo *) rel->fdw_private)->mapping->options->can->reverse;
-	HtableScanOrder within;
-	bool		any_direction = false;
-	int			nparts = htable_is_all_of_query(root, rel) ? htable_distinct_parts(root, rel, &within, &any_direction) : 0;
+	const HtableRelInfo *info = rel->fdw_private;
+	bool		can_reverse = info->mapping->options->can->reverse;
+	HtableFirstRows rows;
 	ForeignPath *path;
 
-	if (nparts == 0 || (within.reversed && !can_reverse))
+	if (!htable_needs_first_rows(root, rel, &rows) || (rows.within.reversed && !can_reverse))
 		return;
-	if (order.reversed != within.reversed && (!any_direction || !can_reverse))
-		order = (HtableScanOrder) {.reversed = within.reversed};
+	/* This scan may count as a full scan, and must not displace an index that avoids one. */
+	if (info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW &&
+		(info->indexes != NIL || root->minmax_aggs != NIL) &&
+		htable_cost_rows_read(root, rel, &info->restrictions) >= floor(rel->tuples))
+		return;
+	if (rows.both_ends || (order.reversed != rows.within.reversed && (!rows.any_direction || !can_reverse)))
+		order = (HtableScanOrder) {.reversed = rows.within.reversed};
 	path = make_scan_path(root, rel, order.pathkeys, order.reversed, NULL, NULL);
-	htable_seek_for_distinct(root, path, order.signed_parts, within.signed_parts, nparts);
+	htable_seek_for_groups(root, path, order.signed_parts, &rows);
 	add_path(rel, (Path *) path);
 }
 
@@ -307,7 +317,13 @@ member_is_part(PlannerInfo *root, RelOptInfo *rel, EquivalenceClass *ec,
 {
 	const HtableColumn *column = arg;
 	Node	   *expr = (Node *) em->em_expr;
+	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
+	const HtableColumn *bounded = IsA(expr, Var) ? NULL : htable_monotonic_column(&cx, expr);
 
+	if (bounded != NULL)
+		return bounded->attnum == column->attnum;
+	if (htable_operand_prefix_source(expr) != NULL)
+		expr = htable_operand_prefix_source(expr);
 	while (IsA(expr, RelabelType))
 		expr = (Node *) ((RelabelType *) expr)->arg;
 	return IsA(expr, Var) && ((Var *) expr)->varno == (int) rel->relid &&
@@ -429,7 +445,7 @@ htableGetForeignPaths(PlannerInfo *root, RelOptInfo *rel, Oid relid)
 	order = htable_order_find(root, rel, root->query_pathkeys, info->restrictions.single, false);
 	if (order.pathkeys != NIL && !pages_by_index)
 		add_unparameterised_paths(root, rel, order);
-	add_distinct_path(root, rel, order);
+	add_first_rows_path(root, rel, order);
 	/* Probes pay only for a page.  For all rows, an incremental sort is faster. */
 	if (htable_is_page_of_keys(root, rel))
 	{
@@ -695,7 +711,7 @@ htableGetForeignPlan(PlannerInfo *root, RelOptInfo *rel, Oid relid, ForeignPath 
 	items[HTABLE_PRIVATE_REWRITES] = makeBoolean(changes && changes_most_blocks(root, path, &division));
 	items[HTABLE_PRIVATE_SPOOL] = index == NULL || division.skip == NIL ? division.spool : NIL;
 	items[HTABLE_PRIVATE_SKIP] = index == NULL ? division.skip : NIL;
-	items[HTABLE_PRIVATE_SEEK] = seek;
+	items[HTABLE_PRIVATE_SEEK] = htable_seek_plan(&cx, seek);
 	if (index != NULL)
 	{
 		bool		in_batches = htable_enable_index_batches && (stops_early || index->order.sorted_parts > 0) &&

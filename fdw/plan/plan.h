@@ -168,28 +168,44 @@ extern HtableIndexOrder htable_order_of_index(RelOptInfo *rel, const HtableMappi
 extern bool htable_order_for_aggregate(const Aggref *aggregate, const HtableMapping *mapping, int part,
 									   HtableScanOrder *order);
 
+/* ---- first_rows.c: queries that need only the first rows of each group of keys ---- */
+
+typedef struct HtableFirstRows
+{
+	int			nparts;			/* Number of leading key parts that form a group. */
+	HtableScanOrder within;		/* The order in which the needed rows are the first of their group. */
+	bool		any_direction;	/* Any row of a group will do. */
+	bool		both_ends;		/* The first row in the other direction is needed, too. */
+	Node	   *count;			/* The number of rows, as a bigint expression; NULL for one row. */
+	Node	   *offset;			/* A number of further rows, or NULL. */
+	bool		with_ties;		/* So are the rows that agree with the last one in the next key part. */
+} HtableFirstRows;
+
+extern bool htable_needs_first_rows(PlannerInfo *root, RelOptInfo *rel, HtableFirstRows *rows);
+
 /* ---- seek_plan.c: paths that read their key ranges in pieces ---- */
 
 /*
- * Returns n if the query needs only one row for each distinct value of the first n key parts, and otherwise 0.  The
- * relation must be the only one that the query reads.  *within is the order in which that row is its group's first.
- * Sets *any_direction if any row of a group will do.
- */
-extern int	htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within, bool *any_direction);
-
-/*
  * These turn a plain scan's path into one that reads its key ranges in pieces, and adjust its cost: to return signed
- * key parts in numeric order, or to skip to the next group for DISTINCT.
+ * key parts in numeric order, or to skip to the next group after its first rows.
  */
 extern void htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts);
-extern void htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, List *within, int nparts);
+extern void htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, const HtableFirstRows *rows);
+
+/* Returns the plan item HTABLE_PRIVATE_SEEK for that of a path, and appends its expressions to cx->exprs. */
+extern List *htable_seek_plan(HtableClauseContext *cx, const List *seek);
 
 /* ---- selectivity.c: the fraction of a table's rows that satisfies clauses ---- */
 
+/* Sets HtableRelInfo.estimated_as. */
+extern void htable_selectivity_prepare(PlannerInfo *root, RelOptInfo *rel);
 extern double htable_selectivity(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
 /* Returns the selectivity of the clauses by PostgreSQL's estimates alone, without knowledge of the row keys. */
 extern double htable_selectivity_of_core(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
+
+/* Returns the factor by which to lower the rows of a lookup by an equality such as at::date = day; otherwise 1. */
+extern double htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info);
 
 /* ---- cost.c: sizes of relations, rows and costs of their scans ---- */
 
@@ -218,6 +234,9 @@ typedef struct HtableRelInfo
 	bool		analyzed;		/* Whether the table has statistics from ANALYZE. */
 	double		analyzed_rows;	/* Number of rows that ANALYZE has found, plus the transaction's later changes. */
 	struct HtableTableSize *size;	/* Current size reported by HBase, or NULL. */
+
+	/* Pairs of a restriction on an expression, which has no statistics, and the clauses that are estimated instead. */
+	List	   *estimated_as;
 
 	/* Computed on demand by selectivity.c. */
 	bool		has_key_part;	/* Whether key_clauses and key_part have been computed. */

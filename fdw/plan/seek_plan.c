@@ -1,12 +1,9 @@
 /*
  * seek_plan.c
  *		Plans scans that read their key ranges in pieces (source/seek.c): for the order of signed parts,
- *		and for DISTINCT.
- *
- * A path for DISTINCT returns fewer rows than its relation has.  That is right only if the relation is all that the
- * query reads, and the result depends on no row but the first of each group.
+ *		and for the first rows of each group.
  */
-#include "plan.h"
+#include "clause_common.h"
 
 #include "nodes/makefuncs.h"
 #include "optimizer/clauses.h"
@@ -31,106 +28,8 @@
 /* A seeking DISTINCT scan may always make as many reads as cost this fraction of reading all rows. */
 #define SEEK_BUDGET_SHARE_OF_FULL_SCAN			0.25
 
-/* ---- which queries need one row of each group ---- */
-
-/*
- * Returns the expressions that determine the result if the query ignores duplicate rows, and otherwise NIL.  With GROUP
- * BY they may have one further aggregate, which is returned in *extreme; the caller must check that it is min or max.
- */
-static List *
-exprs_defining_distinct_rows(PlannerInfo *root, Aggref **extreme)
-{
-	const Query *query = root->parse;
-	List	   *all = list_make2(root->processed_tlist, query->havingQual);
-	List	   *exprs = NIL;
-	ListCell   *lc;
-
-	if (query->commandType != CMD_SELECT || root->rowMarks != NIL || query->hasWindowFuncs || query->hasTargetSRFs ||
-		query->groupingSets != NIL || (!query->hasAggs && query->groupClause == NIL && query->distinctClause == NIL) ||
-		contain_volatile_functions((Node *) all) || contain_subplans((Node *) all))
-		return NIL;
-	if (!query->hasAggs && query->groupClause == NIL)
-		return get_sortgrouplist_exprs(query->distinctClause, root->processed_tlist);
-	foreach(lc, pull_var_clause((Node *) all, PVC_INCLUDE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
-	{
-		Aggref	   *aggregate = IsA(lfirst(lc), Aggref) ? lfirst(lc) : NULL;
-
-		if (IsA(lfirst(lc), Var) || (aggregate != NULL && aggregate->aggdistinct != NIL))
-			exprs = lappend(exprs, lfirst(lc));
-		else if (aggregate != NULL && query->groupClause != NIL && list_length(aggregate->args) == 1 &&
-				 aggregate->aggfilter == NULL && (*extreme == NULL || equal(*extreme, aggregate)))
-			*extreme = aggregate;
-		else
-			return NIL;
-	}
-	return exprs;
-}
-
-/*
- * Returns the number of the key part that the query's column `node` maps to in `rel`, which may be a partition, or -1.
- */
-static int
-key_part_number_of_column(PlannerInfo *root, const RelOptInfo *rel, const Node *node)
-{
-	const RelOptInfo *top = IS_OTHER_REL(rel) ? find_base_rel(root, bms_singleton_member(rel->top_parent_relids)) : rel;
-	const HtableMapping *mapping = ((HtableRelInfo *) rel->fdw_private)->mapping;
-	ListCell   *above;
-	ListCell   *here;
-
-	forboth(above, top->reltarget->exprs, here, rel->reltarget->exprs)
-	{
-		const Var  *var = lfirst(here);
-
-		if (equal(lfirst(above), node) && IsA(var, Var) && var->varno == (int) rel->relid && var->varattno > 0 &&
-			mapping->columns[var->varattno - 1]->kind == HTABLE_COLUMN_KEY)
-			return mapping->columns[var->varattno - 1]->part;
-	}
-	return -1;
-}
-
-int
-htable_distinct_parts(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder *within, bool *any_direction)
-{
-	const HtableRelInfo *info = rel->fdw_private;
-	int			nkeys = info->mapping->nkeys;
-	List	   *wanted = NIL;
-	int			nparts = 0;
-	Aggref	   *extreme = NULL;
-	bool	   *single;
-	ListCell   *lc;
-
-	if (!htable_enable_skip_scan || nkeys < 2 || info->by_keys || rel->lateral_relids != NULL ||
-		!htable_order_is_usable(info->mapping))
-		return 0;
-	foreach(lc, pull_var_clause((Node *) exprs_defining_distinct_rows(root, &extreme),
-								PVC_RECURSE_AGGREGATES | PVC_INCLUDE_PLACEHOLDERS))
-	{
-		int			part = key_part_number_of_column(root, rel, lfirst(lc));
-
-		nparts = part < 0 ? nkeys : Max(nparts, part + 1);
-	}
-	if (nparts == 0 || nparts == nkeys || !htable_may_test_quals_twice(rel))
-		return 0;
-	if (extreme != NULL)
-	{
-		Node	   *argument = (Node *) linitial_node(TargetEntry, extreme->args)->expr;
-		int			part = key_part_number_of_column(root, rel, htable_strip_relabels(argument));
-
-		/* The first row for each value of the preceding key parts has their extreme. */
-		return part >= 0 && htable_order_for_aggregate(extreme, info->mapping, part, within) && part >= nparts ?
-			part : 0;
-	}
-	if (!root->parse->hasAggs && root->parse->groupClause == NIL && root->parse->hasDistinctOn)
-		wanted = list_difference_ptr(root->sort_pathkeys, root->distinct_pathkeys);
-	single = palloc_array(bool, nkeys);
-	for (int i = 0; i < nkeys; i++)
-		single[i] = i < nparts || info->restrictions.single[i];
-	*within = htable_order_find(root, rel, wanted, single, true);
-	*any_direction = wanted == NIL;
-	return list_length(within->pathkeys) == list_length(wanted) ? nparts : 0;
-}
-
-/* ---- costs ---- */
+/* Number of rows that is assumed for a LIMIT, OFFSET or rank whose value is unknown at plan time. */
+#define DEFAULT_ROWS_PER_GROUP		10
 
 /* Estimates the number of distinct values of the first `nparts` key parts among the rows that the scan reads. */
 static double
@@ -192,13 +91,29 @@ cost_of_seeking_all_groups(const Path *path, double groups, int reads)
 
 /* Stores the seek parameters in the path's fdw_private, in the order of HtableSeekPlanItem. */
 static void
-store_seek_params_in_path(ForeignPath *path, List *signed_parts, int promised, int nparts, double trial, double budget)
+store_seek_params_in_path(ForeignPath *path, List *promised, const HtableFirstRows *rows, double count, double trial,
+						  double budget)
 {
-	List	   *items = list_make5(signed_parts, makeInteger(promised), makeInteger(nparts),
-								   makeBoolean(path->path.pathkeys != NIL),
-								   makeInteger((int) Min(trial, PG_INT32_MAX)));
+	lthird(path->fdw_private) =
+		list_concat(list_make5(list_union_int(promised, rows->within.signed_parts), makeInteger(list_length(promised)),
+							   makeInteger(rows->nparts), makeBoolean(path->path.pathkeys != NIL),
+							   makeInteger((int) Min(trial, PG_INT32_MAX))),
+					list_make5(makeInteger((int) Min(budget, PG_INT32_MAX)), makeBoolean(rows->both_ends),
+							   makeBoolean(rows->with_ties), makeInteger((int) Max(count, HTABLE_SHORT_READ)),
+							   rows->count != NULL ? list_make2(rows->count, rows->offset) : NIL));
+}
 
-	lthird(path->fdw_private) = lappend(items, makeInteger((int) Min(budget, PG_INT32_MAX)));
+List *
+htable_seek_plan(HtableClauseContext *cx, const List *seek)
+{
+	List	   *places = NIL;
+	ListCell   *lc;
+
+	if (seek == NIL)
+		return NIL;
+	foreach(lc, (List *) list_nth(seek, HTABLE_SEEK_COUNT))
+		places = lappend_int(places, lfirst(lc) != NULL ? intVal(htable_operand_place(cx, lfirst(lc))) : -1);
+	return lappend(list_copy_head(seek, HTABLE_SEEK_COUNT), places);
 }
 
 void
@@ -213,28 +128,46 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 	/* With several key prefixes, probing for them may read each row a second time. */
 	if (estimate_distinct_key_prefixes(root, path->path.parent, llast_int(signed_parts)) > 1)
 		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
-	store_seek_params_in_path(path, signed_parts, list_length(signed_parts), 0, -1, 0);
+	store_seek_params_in_path(path, signed_parts, &(HtableFirstRows) {0}, 0, -1, 0);
+}
+
+static double
+estimate_count(PlannerInfo *root, Node *count, double if_absent)
+{
+	const Const *value = count != NULL ? (Const *) estimate_expression_value(root, count) : NULL;
+
+	if (value == NULL || !IsA(value, Const))
+		return value == NULL ? if_absent : DEFAULT_ROWS_PER_GROUP;
+	return value->constisnull ? if_absent : Min(Max(DatumGetInt64(value->constvalue), if_absent), PG_INT32_MAX / 2);
 }
 
 void
-htable_seek_for_distinct(PlannerInfo *root, ForeignPath *path, List *promised, List *within, int nparts)
+htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, const HtableFirstRows *rows)
 {
 	RelOptInfo *rel = path->path.parent;
 	const HtableRelInfo *info = rel->fdw_private;
-	double		groups = estimate_distinct_key_prefixes(root, rel, nparts);
-	int			reads = 1 + 2 * list_length(within);
+	double		groups = estimate_distinct_key_prefixes(root, rel, rows->nparts);
+	double		count = estimate_count(root, rows->count, 1) + estimate_count(root, rows->offset, 0);
+	int			passes = 1 + rows->both_ends;
+	int			reads = 1 + 2 * list_length(rows->within.signed_parts) + rows->with_ties;
 	Cost		startup = rpc_cost_of_one_seek(&path->path) + (info->restrictions.skip != NULL ?
 															   info->restrictions.skip->cost : 0);
 	Cost		all_rows = path->path.total_cost - startup;
-	double		affordable = SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / rpc_cost_of_one_seek(&path->path);
-	double		trial = Max(affordable, TRIAL_SEEKS / reads / Max(info->mapping->options->salt_buckets, 1));
+	Cost		steps_back = rows->within.reversed ? (count - 1) * HTABLE_REVERSE_STEP_ROWS * info->row.read : 0;
+	double		affordable = SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / passes /
+		(rpc_cost_of_one_seek(&path->path) + steps_back);
+	double		trial = Max(affordable, TRIAL_SEEKS / reads / passes / Max(info->mapping->options->salt_buckets, 1));
+	bool		is_guess = groups_are_guessed(rel) && info->mapping->options->can->has_servers;
 
-	store_seek_params_in_path(path, list_union_int(promised, within), list_length(promised), nparts,
-							  groups_are_guessed(rel) && info->mapping->options->can->has_servers ? trial : -1,
+	store_seek_params_in_path(path, promised, rows, count, is_guess ? trial : -1,
 							  Max(MAX_ACTUAL_TO_ESTIMATED_READS * groups * reads + EXTRA_READS_ALLOWED_FOR_DISTINCT,
 								  affordable));
+	/* If the groups are guessed, so is their share of needed rows, and the scan's trial limits the loss. */
+	if (is_guess)
+		count = 1 + (count - 1) * Min(TRIAL_SEEKS / groups, 1);
 	path->path.startup_cost = startup;
-	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads) +
-		all_rows * Min(groups / path->path.rows, 1);
-	path->path.rows = Min(path->path.rows, groups);
+	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads * passes) +
+		all_rows * Min(groups * count * passes / path->path.rows, 1) +
+		steps_back * (is_guess ? Min(groups, TRIAL_SEEKS) : groups);
+	path->path.rows = Min(path->path.rows, clamp_row_est(groups * count * passes));
 }

@@ -28,22 +28,11 @@
 /* The share of the rows added since ANALYZE that are assumed to pass it: a guess between a narrow range and all. */
 #define NEW_ROWS_SELECTIVITY			0.1
 
-/* Fills in the values of a clause's right sides.  It returns false if one is not known while planning. */
-static bool
-find_values(PlannerInfo *root, const HtableClauses *classified, const HtableClause *clause, HtableValues *values)
-{
-	for (int i = clause->first_expr; i < clause->first_expr + clause->nexprs; i++)
-	{
-		Node	   *expr = estimate_expression_value(root, list_nth(classified->exprs, i));
+/* The share of a table's rows that a join on buckets, such as days, is assumed to read at most. */
+#define JOINED_BUCKETS_SHARE			0.1
 
-		if (!IsA(expr, Const))
-			return false;
-		values->values[i] = ((Const *) expr)->constvalue;
-		values->nulls[i] = ((Const *) expr)->constisnull;
-		values->types[i] = exprType(list_nth(classified->exprs, i));
-	}
-	return true;
-}
+/* PostgreSQL's estimate for a set-returning function of which it knows nothing. */
+#define DEFAULT_FUNCTION_ROWS			1000
 
 /*
  * Keys for which conditions hold; NULL: a value cannot be a key, which is for
@@ -88,7 +77,7 @@ known_ranges(PlannerInfo *root, RelOptInfo *rel, const HtableClauses *classified
 
 		if (clause->state == HTABLE_CLAUSE_LOCAL || clause->target != HTABLE_TARGET_KEY || clause->skips)
 			continue;
-		if (!find_values(root, classified, clause, &values))
+		if (!htable_estimate_operands(root, classified->exprs, clause->first_expr, clause->nexprs, &values))
 			has_unknown = true;
 		else
 		{
@@ -260,7 +249,67 @@ find_key_part(PlannerInfo *root, RelOptInfo *rel)
 double
 htable_selectivity_of_core(PlannerInfo *root, RelOptInfo *rel, List *rinfos)
 {
+	ListCell   *lc;
+
+	foreach(lc, ((HtableRelInfo *) rel->fdw_private)->estimated_as)
+	{
+		List	   *entry = lfirst(lc);
+
+		if (list_member_ptr(rinfos, linitial(entry)))
+			rinfos = list_concat(list_delete_ptr(list_copy(rinfos), linitial(entry)), lsecond(entry));
+	}
 	return clauselist_selectivity(root, rinfos, rel->relid, JOIN_INNER, NULL);
+}
+
+void
+htable_selectivity_prepare(PlannerInfo *root, RelOptInfo *rel)
+{
+	HtableRelInfo *info = rel->fdw_private;
+	ListCell   *lc;
+
+	foreach(lc, info->analyzed && !info->by_keys ? rel->baserestrictinfo : NIL)
+	{
+		List	   *comparisons = htable_monotonic_as_comparisons(root, rel, lfirst(lc));
+
+		if (comparisons != NIL)
+			info->estimated_as = lappend(info->estimated_as, list_make2(lfirst(lc), comparisons));
+	}
+}
+
+/*
+ * PostgreSQL assumes 200 buckets, and before version 18 a thousand rows of generate_series, and thus a join that reads
+ * the table five times.  But distinct buckets read it at most once, so the estimate can safely be optimistic.
+ */
+double
+htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info)
+{
+	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
+	ListCell   *lc;
+
+	foreach(lc, param_info != NULL ? param_info->ppi_clauses : NIL)
+	{
+		RestrictInfo *rinfo = lfirst(lc);
+		bool		is_left = bms_equal(rinfo->left_relids, rel->relids);
+		const RelOptInfo *outer;
+		const HtableColumn *column;
+		List	   *sides;
+		int			relid;
+
+		if (rinfo->mergeopfamilies == NIL && rinfo->parent_ec == NULL)
+			continue;
+		sides = castNode(OpExpr, rinfo->clause)->args;
+		column = htable_monotonic_column(&cx, list_nth(sides, !is_left));
+		if (column == NULL || htable_operand_match(&cx, list_nth(sides, !is_left)).column != NULL ||
+			(column->kind != HTABLE_COLUMN_KEY && ((HtableRelInfo *) rel->fdw_private)->indexes == NIL) ||
+			!bms_get_singleton_member(is_left ? rinfo->right_relids : rinfo->left_relids, &relid))
+			continue;
+		outer = find_base_rel(root, relid);
+		if ((outer->rtekind != RTE_RELATION && outer->rows <= DEFAULT_FUNCTION_ROWS) ||
+			estimate_num_groups(root, list_make1(list_nth(sides, is_left)), outer->rows, NULL, NULL) >= outer->rows)
+			return JOINED_BUCKETS_SHARE /
+				Max(outer->rows * htable_selectivity_of_core(root, rel, list_make1(rinfo)), JOINED_BUCKETS_SHARE);
+	}
+	return 1;
 }
 
 /* The part of the relation's rows for which all clauses hold. */

@@ -13,7 +13,7 @@
  * value there is the beginning of another, so that turns the order around, and an
  * operator becomes its mirror.  Blobs are the exception: they have no order here.
  */
-#include "pushdown.h"
+#include "monotonic.h"
 
 #include <math.h>
 
@@ -778,6 +778,31 @@ raise_from(const HtableColumn *column, HtableCompare op, Datum value, Oid type, 
 	return true;
 }
 
+/* Like raise_from, for the earliest of the intervals of an HTABLE_COND_MONOTONIC. */
+static bool
+raise_from_intervals(const HtableColumn *column, const List *intervals, int64 *from)
+{
+	int64		earliest = PG_INT64_MAX;
+	ListCell   *interval;
+	ListCell   *lc;
+
+	foreach(interval, intervals)
+	{
+		int64		start = *from;
+
+		foreach(lc, (List *) lfirst(interval))
+		{
+			const HtableBound *bound = lfirst(lc);
+
+			if (!htable_bound_is_upper(bound) && !raise_from(column, bound->op, bound->value, bound->type, &start))
+				start = PG_INT64_MAX;
+		}
+		earliest = Min(earliest, start);
+	}
+	*from = earliest;
+	return earliest < PG_INT64_MAX;
+}
+
 static bool
 eval_time(List *cond, const HtableColumn *column, const HtableValues *values, int64 *from)
 {
@@ -788,6 +813,8 @@ eval_time(List *cond, const HtableColumn *column, const HtableValues *values, in
 		return false;
 	if (tag == HTABLE_COND_AND)
 		return true;			/* IS NOT NULL: no member */
+	if (tag == HTABLE_COND_MONOTONIC)
+		return raise_from_intervals(column, htable_monotonic_intervals(cond, values), from);
 	place = intVal(llast(cond));
 	if (values->nulls[place])
 		return false;

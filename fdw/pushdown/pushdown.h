@@ -28,10 +28,10 @@ typedef enum HtableCondTag
 	HTABLE_COND_PREFIX,			/* begins with a prefix; followed by the prefix's index in fdw_exprs */
 	HTABLE_COND_LIKE,			/* LIKE; followed by the pattern's index in fdw_exprs */
 	/*
-	 * comparison of a truncated date or timestamp; followed by an HtableCompare, the truncating expression, its time
-	 * zone or "", and the index in fdw_exprs of a value or array
+	 * comparison of a monotonic expression; followed by an HtableCompare, the List of its steps (monotonic.h), and the
+	 * index in fdw_exprs of a value, an array or a range
 	 */
-	HTABLE_COND_TRUNCATED,
+	HTABLE_COND_MONOTONIC,
 	HTABLE_COND_NOTHING,		/* never true */
 	HTABLE_COND_PART,			/* condition on one key part; followed by the part's number and the condition */
 	HTABLE_COND_NULL,			/* the key part is NULL (as encoded by OrderedBytes) */
@@ -123,15 +123,6 @@ extern HtableRangeSet *htable_phoenix_behind(const HtableKeyPart *part, HtableBy
  * stores a fixed-width column as DECIMAL or VARCHAR.
  */
 extern HtableRangeSet *htable_widened_compare(const HtableKeyPart *part, HtableCompare op, Datum value, Oid type);
-
-/* ---- keyrange_truncated.c: predicates on a truncated date or timestamp ---- */
-
-/*
- * Finds a lower bound (inclusive) or, with `upper`, an upper bound (exclusive) on the column values that satisfy an
- * HTABLE_COND_TRUNCATED condition.  Returns false if there is no such bound.
- */
-extern bool htable_truncated_bound(const HtableColumn *column, const List *cond, Datum value, Oid type,
-								   bool upper, Datum *bound);
 
 /* ---- asof.c: time travel ---- */
 

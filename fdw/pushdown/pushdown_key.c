@@ -14,7 +14,7 @@
  *
  * Neighbouring ranges are joined, so paging by (a, b) > (x, y) reads one range.
  */
-#include "pushdown.h"
+#include "monotonic.h"
 
 #include "miscadmin.h"
 #include "utils/builtins.h"
@@ -79,27 +79,22 @@ any_ranges(const HtableKeyPart *part, HtableCompare op, Datum array)
 	return htable_ranges_union(sets);
 }
 
-/* The ranges of an HTABLE_COND_TRUNCATED, for a value or for each element of an array. */
 static HtableRangeSet *
-truncated_ranges(const HtableKeyPart *part, const List *cond, Datum value, Oid type)
+monotonic_ranges(const HtableKeyPart *part, const List *cond, const HtableValues *values)
 {
-	Datum	   *elements = &value;
-	bool	   *nulls = NULL;
-	int			n = type_is_array_domain(type) ? htable_pushdown_elements(value, &type, &elements, &nulls) : 1;
 	List	   *sets = NIL;
+	ListCell   *interval;
+	ListCell   *lc;
 
-	for (int i = 0; i < n; i++)
+	foreach(interval, htable_monotonic_intervals(cond, values))
 	{
 		HtableRangeSet *set = htable_ranges_all();
-		Datum		bound;
 
-		CHECK_FOR_INTERRUPTS();
-		if (nulls != NULL && nulls[i])
-			continue;
-		for (int upper = 0; upper < 2; upper++)
+		foreach(lc, (List *) lfirst(interval))
 		{
-			if (htable_truncated_bound(part->column, cond, elements[i], type, upper, &bound))
-				set = htable_ranges_intersect(set, compare_ranges(part, upper ? HTABLE_LT : HTABLE_GE, bound, getBaseType(part->column->typid), false));
+			const HtableBound *bound = lfirst(lc);
+
+			set = htable_ranges_intersect(set, compare_ranges(part, bound->op, bound->value, bound->type, false));
 		}
 		sets = lappend(sets, set);
 	}
@@ -183,11 +178,12 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 		case HTABLE_COND_NULL:
 		case HTABLE_COND_NOT_NULL:
 			return null_ranges(part, tag == HTABLE_COND_NULL);
+		case HTABLE_COND_MONOTONIC:
+			return monotonic_ranges(part, cond, values);
 		case HTABLE_COND_COMPARE:
 		case HTABLE_COND_ANY:
 		case HTABLE_COND_PREFIX:
 		case HTABLE_COND_LIKE:
-		case HTABLE_COND_TRUNCATED:
 			break;
 		default:
 			elog(ERROR, "a condition of another kind was pushed as a range of keys");
@@ -199,8 +195,6 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 		return prefix_ranges(part, values->values[place]);
 	if (tag == HTABLE_COND_LIKE)
 		return like_ranges(part, values->values[place]);
-	if (tag == HTABLE_COND_TRUNCATED)
-		return truncated_ranges(part, cond, values->values[place], values->types[place]);
 	if (tag == HTABLE_COND_ANY)
 		return any_ranges(part, intVal(lsecond(cond)), values->values[place]);
 	return compare_ranges(part, intVal(lsecond(cond)), values->values[place], values->types[place], values->tight);

@@ -169,16 +169,12 @@ explain_clauses(ForeignScanState *node, List *ancestors, ExplainState *es)
 		ExplainPropertyList("Clauses", lines, es);
 }
 
-static void
-explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
+static char *
+show_limit(ForeignScanState *node, const List *places, List *ancestors, ExplainState *es)
 {
-	HtableScan *scan = node->fdw_state;
 	List	   *exprs = ((ForeignScan *) node->ss.ps.plan)->fdw_exprs;
-	List	   *places = htable_plan_item(&scan->desc, HTABLE_PRIVATE_LIMIT);
 	StringInfoData out;
 
-	if (places == NIL)
-		return;
 	initStringInfo(&out);
 	for (int i = 0; i < 2; i++)
 	{
@@ -190,7 +186,24 @@ explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
 			appendStringInfoString(&out, " + ");
 		appendStringInfoString(&out, htable_explain_expression(node, es, ancestors, list_nth(exprs, place)));
 	}
-	ExplainPropertyText("HBase Limit", out.data, es);
+	return out.data;
+}
+
+static void
+explain_limit(ForeignScanState *node, List *ancestors, ExplainState *es)
+{
+	const HtableScanDesc *desc = &((HtableScan *) node->fdw_state)->desc;
+	const List *limit = htable_plan_item(desc, HTABLE_PRIVATE_LIMIT);
+	const List *seek = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
+
+	if (limit != NIL)
+		ExplainPropertyText("HBase Limit", show_limit(node, limit, ancestors, es), es);
+	if (seek != NIL && boolVal(list_nth(seek, HTABLE_SEEK_BOTH_ENDS)))
+		ExplainPropertyText("HBase Group Limit", "the first and the last row", es);
+	if (seek != NIL && list_nth(seek, HTABLE_SEEK_COUNT) != NIL)
+		ExplainPropertyText("HBase Group Limit",
+							psprintf("%s%s", show_limit(node, list_nth(seek, HTABLE_SEEK_COUNT), ancestors, es),
+									 boolVal(list_nth(seek, HTABLE_SEEK_WITH_TIES)) ? ", with ties" : ""), es);
 }
 
 static void

@@ -1,14 +1,16 @@
 /*
  * seek.c
- *		The stage that reads the key ranges of a run in pieces: for the order of signed key parts, and for DISTINCT.
+ *		The stage that reads the key ranges of a run in pieces: for the order of signed key parts, and for the first
+ *		rows of each group.
  *
  * Among keys with the same leading parts (a head), negative numbers in two's complement follow the others.  So the keys
  * of each head are read in two pieces.  If the ranges do not tell the head, a probe reads some rows for it.  The
  * heads that it reads completely are sorted in memory, so small heads take no reads of their own.
  *
- * DISTINCT needs only the first row of each group of keys that passes the quals.  The stage reads a few rows at a time,
- * and drops the rest of a group as soon as one has passed.  PostgreSQL still removes duplicates, so the stage may give
- * up and return all remaining rows.
+ * DISTINCT, min, max and ranks need only the first rows of each group of keys that pass the quals.  The stage reads a
+ * few rows at a time, and drops the rest of a group as soon as enough have passed.  PostgreSQL still discards the rows
+ * that it does not need, so the stage may give up and return all remaining rows.  For both ends of the groups it makes
+ * two passes, which may return a row twice.
  *
  * Every read goes through the stages below, so probes also see the changes of the transaction.
  */
@@ -41,6 +43,15 @@ typedef struct ReadAheadRow
 	bool		recheck;
 } ReadAheadRow;
 
+/* The group of the row that was returned last. */
+typedef struct CurrentGroup
+{
+	MemoryContext context;
+	const HtableRangeSet *keys; /* NULL before the first row, and after a malformed key. */
+	int64		passed;			/* Number of its rows that have passed the quals. */
+	const HtableRangeSet *ties; /* Once enough rows have passed: the keys that tie with the last of them. */
+} CurrentGroup;
+
 typedef struct SeekStage
 {
 	HtableSource source;
@@ -51,6 +62,10 @@ typedef struct SeekStage
 	int			group_parts;	/* Leading key parts that form a DISTINCT group; 0 if groups are no longer skipped. */
 	int64		reads_left_to_skip;			/* Reads that remain before the stage gives up skipping DISTINCT groups. */
 	int64		trial_seeks_left;	/* Seeks that remain before the size of groups is tested; negative afterwards. */
+	int64		needed;			/* Number of rows that are needed of each group; 0 for all. */
+	bool		with_ties;
+	CurrentGroup group;
+	HtableRangeSet *second_pass;	/* Keys that remain to be read in the other direction, or NULL. */
 
 	/* Two contexts, swapped before each read; [0] has the key intervals and the current read. */
 	MemoryContext contexts[2];
@@ -66,6 +81,7 @@ typedef struct SeekStage
 	/* Rows returned: with DISTINCT, from the current read; otherwise from the whole scan, to compare with its limit. */
 	int64		rows_returned;
 	HtableBytes last;			/* Key of the row that was returned last, without its salt. */
+	bool		has_uncounted_row;	/* That row has yet to be counted for its group. */
 } SeekStage;
 
 /* ---- pieces ---- */
@@ -116,7 +132,7 @@ static bool
 open_input_for_ranges(SeekStage *seek, HtableRangeSet *ranges, int64 limit)
 {
 	HtableRequest request = seek->request;
-	List	   *later = NIL;
+	List	   *later = seek->second_pass != NULL ? list_make1(seek->second_pass) : NIL;
 
 	for (int i = 0; i < seek->npieces - (request.is_forward ? 0 : 1); i++)
 		later = lappend(later, seek->pieces[i].keys);
@@ -252,7 +268,7 @@ split_top_interval_by_sign(SeekStage *seek, HtableRangeSet *ranges)
 	}
 }
 
-/* ---- DISTINCT ---- */
+/* ---- the first rows of each group ---- */
 
 /* Returns false if the next key interval is one half of a single group. */
 static bool
@@ -268,7 +284,8 @@ static bool
 groups_are_small(SeekStage *seek, HtableRangeSet *ranges)
 {
 	const HtableMapping *mapping = seek->source.desc->mapping;
-	int64		left = HTABLE_READ_COST_IN_ROWS * Max(mapping->options->salt_buckets, 1);
+	int64		left = HTABLE_READ_COST_IN_ROWS * Max(mapping->options->salt_buckets, 1) +
+		MIN_SMALL_GROUPS * (seek->needed - 1);
 	bool		is_open = open_input_for_ranges(seek, ranges, left);
 	const HtableRangeSet *group = NULL;
 	HtableSourceRow row = {0};
@@ -294,36 +311,87 @@ stop_skipping_distinct_groups(SeekStage *seek)
 
 	seek->group_parts = 0;
 	seek->nsigned_parts = intVal(list_nth(planned, HTABLE_SEEK_PROMISED));
-	seek->request.is_forward = seek->reversed && !boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED));
+	seek->request.is_forward |= seek->reversed && !boolVal(list_nth(planned, HTABLE_SEEK_IS_ORDERED));
+	/* All remaining rows are returned now, so only the groups before them need the second pass. */
+	if (seek->second_pass != NULL && seek->pieces[0].keys->nranges > 0)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(GetMemoryChunkContext(seek->pieces));
+
+		seek->second_pass = htable_ranges_compare(HTABLE_LT, htable_bytes_copy(seek->pieces[0].keys->ranges->lower));
+		MemoryContextSwitchTo(caller);
+	}
 }
 
-/*
- * Ends the current read, and drops the keys up to its last row.  If that row has passed the quals, drops its whole
- * DISTINCT group.
- */
+/* Counts the row that was returned last.  Returns true if no further row of its group is needed. */
+static bool
+completes_group(SeekStage *seek, bool has_passed)
+{
+	const HtableMapping *mapping = seek->source.desc->mapping;
+	CurrentGroup *group = &seek->group;
+	MemoryContext caller = MemoryContextSwitchTo(group->context);
+
+	if (group->keys == NULL || !htable_ranges_contain(group->keys, seek->last))
+	{
+		/* A group with too few rows takes no seek, but it brings the test for small groups nearer. */
+		seek->trial_seeks_left -= group->passed > 0 && seek->rows_returned > 1 && seek->trial_seeks_left > 0;
+		MemoryContextReset(group->context);
+		*group = (CurrentGroup) {group->context};
+		if (has_passed)
+			group->keys = htable_pushdown_head(mapping, htable_bytes_copy(seek->last), seek->group_parts);
+	}
+	if (group->keys != NULL && has_passed && ++group->passed == seek->needed && seek->with_ties)
+		group->ties = htable_pushdown_head(mapping, htable_bytes_copy(seek->last), seek->group_parts + 1);
+	MemoryContextSwitchTo(caller);
+	if (seek->with_ties)
+		return group->ties != NULL && !htable_ranges_contain(group->ties, seek->last);
+	return group->passed >= seek->needed;
+}
+
+/* Ends the current read, and drops the keys up to its last row, or to the end of that row's group. */
 static void
-close_input_and_advance_key_range(SeekStage *seek, bool has_passed)
+close_input_and_advance_key_range(SeekStage *seek, bool ends_group)
 {
 	MemoryContext caller = MemoryContextSwitchTo(seek->contexts[0]);
 	HtableBytes last = htable_bytes_copy(seek->last);
-	const HtableRangeSet *group = has_passed ?
-		htable_pushdown_head(seek->source.desc->mapping, last, seek->group_parts) : NULL;
 
 	htable_source_each(seek->source.input, close, HTABLE_CLOSE_RUN);
 	seek->is_open = false;
 	top_key_interval(seek)->keys = keys_after_range(seek, top_key_interval(seek)->keys,
 													htable_ranges_point(last)->ranges);
-	for (int i = 0; group != NULL && i < seek->npieces; i++)
+	for (int i = 0; ends_group && i < seek->npieces; i++)
 	{
-		if (htable_ranges_intersect(seek->pieces[i].keys, group)->nranges > 0)
-			seek->pieces[i].keys = keys_after_range(seek, seek->pieces[i].keys, group->ranges);
+		if (htable_ranges_intersect(seek->pieces[i].keys, seek->group.keys)->nranges > 0)
+			seek->pieces[i].keys = keys_after_range(seek, seek->pieces[i].keys, seek->group.keys->ranges);
 	}
-	/* DISTINCT groups tend to be alike, so the next group starts with half the row limit of this group's last read. */
-	seek->batch = has_passed ? Max(seek->batch / 2, 1) : Min(seek->batch * 2, MAX_ROWS_PER_DISTINCT_READ);
+	/* Groups tend to be alike, so the next group starts with half the row limit of this group's last read. */
+	seek->batch = Max(ends_group ? seek->batch / 2 : Min(seek->batch * 2, MAX_ROWS_PER_DISTINCT_READ),
+					  seek->needed + seek->with_ties);
 	MemoryContextSwitchTo(caller);
 }
 
 /* ---- the stage ---- */
+
+/* Begins a pass over these keys.  If a second pass remains, this one runs forward, against the plan's direction. */
+static void
+begin_pass(SeekStage *seek, HtableRangeSet *keys, HtableRangeSet *second_pass)
+{
+	const HtableScanDesc *desc = seek->source.desc;
+	const List *planned = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
+
+	seek->second_pass = second_pass;
+	seek->request.is_forward = second_pass != NULL;
+	seek->reversed = htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED) && second_pass == NULL;
+	seek->nsigned_parts = list_length(seek->signed_parts);
+	seek->group_parts = htable_plan_distinct_parts(desc);
+	seek->group.keys = NULL;
+	seek->batch = seek->needed + seek->with_ties;
+	seek->reads_left_to_skip = seek->needed > 0 ? intVal(list_nth(planned, HTABLE_SEEK_BUDGET)) : 0;
+	seek->trial_seeks_left = intVal(list_nth(planned, HTABLE_SEEK_TRIAL));
+	/* Each read also fetches one extra row for each uncommitted change. */
+	if (desc->pending != NULL)
+		seek->reads_left_to_skip /= 1 + htable_count_changed_rows(desc->pending) / HTABLE_READ_COST_IN_ROWS;
+	seek->pieces[seek->npieces++] = (UnreadKeyInterval) {keys, 0};
+}
 
 /*
  * Opens the input stage for the next key interval. Returns false if none is left, or if rows that were read ahead must
@@ -334,10 +402,12 @@ open_next_key_interval(SeekStage *seek)
 {
 	MemoryContext caller = CurrentMemoryContext;
 
-	while (!seek->is_open && seek->nread_ahead_rows == 0 && seek->npieces > 0)
+	while (!seek->is_open && seek->nread_ahead_rows == 0 && (seek->npieces > 0 || seek->second_pass != NULL))
 	{
 		HtableRangeSet *ranges;
 
+		if (seek->npieces == 0)
+			begin_pass(seek, seek->second_pass, NULL);
 		CHECK_FOR_INTERRUPTS();
 		swap_read_memory_contexts(seek);
 		ranges = htable_ranges_keys(htable_ranges_intersect(seek->request.ranges, top_key_interval(seek)->keys));
@@ -367,25 +437,23 @@ seek_stage_open(HtableSource *source, HtableRequest *request)
 	SeekStage  *seek = (SeekStage *) source;
 	const HtableScanDesc *desc = source->desc;
 	const List *planned = htable_plan_item(desc, HTABLE_PRIVATE_SEEK);
+	const List *count = list_nth(planned, HTABLE_SEEK_COUNT);
+	int64		needed = count != NIL ? htable_evaluate_limit_plus_offset(count, &request->values) : 1;
 
-	if (request->is_empty)
+	if (request->is_empty || needed < 0)
 		return false;
 	*seek = (SeekStage) {
-		*source, *request, htable_plan_flag(desc, HTABLE_PRIVATE_REVERSED),
-		list_nth(planned, HTABLE_SEEK_SIGNED),.batch = 1
+		*source, *request,.signed_parts = list_nth(planned, HTABLE_SEEK_SIGNED),
+		.needed = needed <= intVal(list_nth(planned, HTABLE_SEEK_MAX_COUNT)) ? needed : 0,
+		.with_ties = boolVal(list_nth(planned, HTABLE_SEEK_WITH_TIES))
 	};
-	seek->nsigned_parts = list_length(seek->signed_parts);
-	seek->group_parts = htable_plan_distinct_parts(desc);
-	seek->reads_left_to_skip = intVal(list_nth(planned, HTABLE_SEEK_BUDGET));
-	seek->trial_seeks_left = intVal(list_nth(planned, HTABLE_SEEK_TRIAL));
-	/* Each read also fetches one extra row for each uncommitted change. */
-	if (desc->pending != NULL)
-		seek->reads_left_to_skip /= 1 + htable_count_changed_rows(desc->pending) / HTABLE_READ_COST_IN_ROWS;
+	seek->group.context = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw group", ALLOCSET_SMALL_SIZES);
 	for (int i = 0; i < 2; i++)
 		seek->contexts[i] = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece of a scan",
 												  ALLOCSET_DEFAULT_SIZES);
-	seek->pieces = palloc_array(UnreadKeyInterval, 1 + 2 * seek->nsigned_parts);
-	seek->pieces[seek->npieces++] = (UnreadKeyInterval) {htable_ranges_all(), 0};
+	seek->pieces = palloc_array(UnreadKeyInterval, 1 + 2 * list_length(seek->signed_parts));
+	begin_pass(seek, htable_ranges_all(),
+			   boolVal(list_nth(planned, HTABLE_SEEK_BOTH_ENDS)) ? htable_ranges_all() : NULL);
 	return true;
 }
 
@@ -409,15 +477,21 @@ seek_stage_next_row(HtableSource *source, HtableSourceRow *row)
 {
 	SeekStage  *seek = (SeekStage *) source;
 
-	if (seek->is_open && seek->group_parts > 0 && (row->has_passed || seek->rows_returned == seek->batch))
-		close_input_and_advance_key_range(seek, row->has_passed);
-	row->has_passed = false;
+	if (seek->has_uncounted_row)
+	{
+		bool		ends_group = completes_group(seek, row->has_passed);
+
+		if (ends_group || seek->rows_returned == seek->batch)
+			close_input_and_advance_key_range(seek, ends_group);
+	}
+	row->has_passed = seek->has_uncounted_row = false;
 	while (seek->is_open || open_next_key_interval(seek))
 	{
 		if (htable_source_next(source->input, row))
 		{
 			seek->last = htable_salt_skip(source->desc->mapping, row->cells->key);
 			seek->rows_returned += seek->group_parts > 0 || !row->recheck;
+			seek->has_uncounted_row = seek->group_parts > 0;
 			return true;
 		}
 		if (row->awaited != NULL)

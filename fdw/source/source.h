@@ -128,7 +128,11 @@ typedef enum HtableSeekPlanItem
 	HTABLE_SEEK_DISTINCT,		/* Integer: the number of leading key parts that form a DISTINCT group, or 0. */
 	HTABLE_SEEK_IS_ORDERED,		/* Boolean: the plan relies on the direction of the scan. */
 	HTABLE_SEEK_TRIAL,			/* Integer: the number of seeks after which the size of groups is tested, or -1. */
-	HTABLE_SEEK_BUDGET			/* Integer: the number of reads after which skipping of DISTINCT groups stops. */
+	HTABLE_SEEK_BUDGET,			/* Integer: the number of reads after which skipping of groups stops. */
+	HTABLE_SEEK_BOTH_ENDS,		/* Boolean: a forward pass over the groups precedes the reversed one. */
+	HTABLE_SEEK_WITH_TIES,		/* Boolean: ties with a group's last needed row in the next key part are needed. */
+	HTABLE_SEEK_MAX_COUNT,		/* Integer: if more rows of each group are needed, all rows are read. */
+	HTABLE_SEEK_COUNT			/* The rows needed of each group, like HTABLE_PRIVATE_LIMIT; NIL for one row. */
 } HtableSeekPlanItem;
 
 typedef struct HtableCounters

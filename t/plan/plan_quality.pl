@@ -37,6 +37,8 @@ my %tables = (
 	account => [ 'id', 'id int NOT NULL, name text', q{i, 'name ' || i} ],
 	session => [ 'token', 'token text COLLATE "C" NOT NULL, account int', 'md5(i::text), i' ],
 	usage => [ 'tenant, at', 'tenant int NOT NULL, at timestamptz NOT NULL, amount int', "$tenant, $at, i % 100" ],
+	reading => [ 'device, at', 'device int NOT NULL, at timestamptz NOT NULL, value int', "i % 20, $at, i % 100" ],
+	tick => [ 'ms', 'ms bigint NOT NULL, value int', "extract(epoch FROM $at) * 1000, i" ],
 	line => [ 'invoice, number', 'invoice int NOT NULL, number int NOT NULL, cents int', 'i / 10, i % 10, i % 89' ],
 	orders => [ 'id',
 		'id int NOT NULL, customer int NOT NULL, status text COLLATE "C" NOT NULL, created timestamptz NOT NULL',
@@ -70,7 +72,8 @@ $db->do($_) for 'CREATE TABLE few AS SELECT i * 390 AS id, md5((i * 390)::text) 
 	. ' FROM generate_series(1, 50) AS i',
 	'CREATE TABLE tenant AS SELECT i AS id FROM generate_series(1, 12) AS i',
 	"CREATE TABLE alert AS SELECT $at AS at, i AS id FROM generate_series(100, $ROWS, 400) AS i",
-	'ANALYZE few, tenant, alert';
+	q{CREATE TABLE calendar AS SELECT date '2026-01-01' + i AS day, i = 5 AS holiday FROM generate_series(0, 364) i},
+	'ANALYZE few, tenant, alert, calendar';
 $db->disconnect;
 
 sub new_session
@@ -148,6 +151,17 @@ sub forced_runs
 	return values %run_of_plan;
 }
 
+sub show_plans
+{
+	my ($sql, @runs) = @_;
+	for my $state (uniq map { $_->{state} } @runs)
+	{
+		$db->do("SET search_path = $state, public");
+		diag("$state:\n" . plan_of($db, $sql, 'ANALYZE, VERBOSE'));
+	}
+	return;
+}
+
 # Checks a query in all states, and in one of them by turns in a new session.  Forced plans are run only if they could
 # show that a plan is bad.  $most_work is a further limit, for a query whose best plan no switch can force.
 my $turn = 0;
@@ -171,12 +185,17 @@ sub gets_good_plans
 		$figures .= " $unit @{[ map { $_->{$unit} } @runs ]}, best $best;";
 	}
 	ok(!@bad && keys %results == 1 && !grep({ /^SQLSTATE/ } keys %results), "$sql:$figures");
-	for my $state (uniq map { $_->{state} } @bad)
-	{
-		$db->do("SET search_path = $state, public");
-		diag("$state:\n" . plan_of($db, $sql, 'ANALYZE, VERBOSE'));
-	}
-	return;
+	return show_plans($sql, @bad);
+}
+
+# Checks that a query examines at most three times the rows that it needs, plus 500, in all states.
+sub reads_what_it_needs
+{
+	my ($needed, $sql) = @_;
+	my @runs = map { measure($sql, $_, 3 * $needed + 500) } @states;
+	my @bad = grep { $_->{rows} > 3 * $needed + 500 || $_->{result} ne $runs[0]{result} } @runs;
+	ok(!@bad, "$sql: rows @{[ map { $_->{rows} } @runs ]}, needed $needed");
+	return show_plans($sql, @bad);
 }
 
 # The last hour begins at row 19 940, and the first day ends at row 1440.
@@ -265,6 +284,44 @@ gets_good_plans($_, 4500) for
 	q{SELECT * FROM orders WHERE status = 'new' ORDER BY id LIMIT 5},
 	q{SELECT * FROM orders WHERE created BETWEEN '2026-01-13' AND '2026-01-13 12:00' ORDER BY id LIMIT 10},
 	'SELECT * FROM orders WHERE id BETWEEN 1001 AND 2000 ORDER BY created DESC LIMIT 1';
+
+# expressions of time, and range operators
+my ($noon, $one, $seconds) = (q{timestamptz '2026-01-09 12:00'}, q{timestamptz '2026-01-09 13:00'}, 1_767_960_000);
+reads_what_it_needs(60, "SELECT * FROM $_") for
+	"event WHERE date_bin('1 h', at, '2000-01-01') = $noon",
+	"event WHERE extract(epoch FROM at) BETWEEN $seconds AND $seconds + 3599",
+	"event WHERE floor(date_part('epoch', at) / 3600) * 3600 = (SELECT $seconds)",
+	'event WHERE extract(year FROM at) = 2025',
+	q{event WHERE timestamptz '2026-01-14 21:20' - at <= interval '1 h'},
+	q{event WHERE at + interval '1 mon' > '2026-02-14 20:20'},
+	"event WHERE at <\@ tstzrange($noon, $one)",
+	"event WHERE (SELECT tstzrange($noon, $one)) \@> at",
+	"tick WHERE to_timestamp(ms / 1000.0) > $recent",
+	"tick WHERE ms / 1000 BETWEEN $seconds AND $seconds + 3599",
+	'account WHERE id * 2 <@ int4range(1000, 1120)',
+	q{session WHERE left(token, 2) = 'ab'},
+	q{reading WHERE device = 3 AND (at + interval '7 h')::date = '2026-01-09'},
+	"reading WHERE device IN (1, 2) AND date_bin('1 h', at, '2000-01-01') = $noon",
+	"orders WHERE date_bin('1 h', created, '2000-01-01') = $noon",
+	"orders WHERE created <\@ tstzrange($noon, $one)";
+reads_what_it_needs(1440, 'SELECT sum(kind) FROM calendar JOIN event ON at::date = day WHERE holiday');
+reads_what_it_needs(120, "SELECT * FROM $_") for
+	'calendar JOIN reading ON at::date = day WHERE holiday AND device = 3',
+	"generate_series($noon, $one, '1 h') AS hour LEFT JOIN event ON date_trunc('hour', at) = hour",
+	"generate_series($noon, $one, '1 h') AS hour JOIN reading ON date_trunc('hour', at) = hour AND device = 3",
+	q{alert AS a JOIN event AS e ON e.at <@ tstzrange(a.at, a.at + interval '2 min')};
+
+# the first and last rows of groups
+my $newest = 'OVER (PARTITION BY device ORDER BY at DESC) AS n FROM reading';
+reads_what_it_needs(40, $_) for
+	'SELECT device, min(at), max(at) FROM reading GROUP BY device',
+	'SELECT max(at) FROM reading',
+	'SELECT min(at), max(at) FROM reading WHERE device IN (1, 2, 3)',
+	'SELECT * FROM reading WHERE device IN (1, 2, 3) ORDER BY at LIMIT 10',
+	"SELECT * FROM (SELECT *, row_number() $newest) AS s WHERE n <= 2",
+	"SELECT * FROM (SELECT *, row_number() $newest WHERE device = 3) AS s WHERE n <= 40",
+	"SELECT * FROM (SELECT *, rank() $newest) AS s WHERE n <= 2";
+reads_what_it_needs(400, 'SELECT * FROM reading ORDER BY at DESC LIMIT 20');
 
 $t->finish;
 done_testing();

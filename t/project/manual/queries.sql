@@ -1,2 +1,4 @@
 CREATE FOREIGN TABLE customer (country text OPTIONS (column ':key', length '2') COLLATE "C", id text COLLATE "C", name text)
   SERVER hbase OPTIONS (table_name 'manual_rows', key_prefix :'page', family 'd', key 'country, id');
+CREATE FOREIGN TABLE measurement (device int NOT NULL, at timestamptz NOT NULL, value float8) SERVER hbase
+  OPTIONS (table_name 'manual_rows', key_prefix 'measurement', family 'd', key 'device, at', encoding 'postgres');
