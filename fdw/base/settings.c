@@ -30,6 +30,7 @@ bool		htable_enable_unique_key = true;
 bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
 bool		htable_enable_early_lock = true;
+bool		htable_enable_recheck = true;
 bool		htable_enable_single_row_commit = true;
 bool		htable_enable_exclusive = true;
 bool		htable_enable_joint_writes = true;
@@ -142,6 +143,9 @@ htable_settings_init(void)
 	define_enable_guc("htable_fdw.enable_early_lock",
 					  "Locks the keys that SELECT ... FOR UPDATE names before their rows are read.",
 					  &htable_enable_early_lock);
+	define_enable_guc("htable_fdw.enable_recheck",
+					  "Lets UPDATE and DELETE continue with rows that another session has changed.",
+					  &htable_enable_recheck);
 	define_enable_guc("htable_fdw.enable_single_row_commit",
 					  "Commits a change of one row without reading the row again.",
 					  &htable_enable_single_row_commit);

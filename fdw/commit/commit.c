@@ -22,6 +22,9 @@
 /* Rows per batch in the locking step of a large COMMIT; few enough to stay in the processor's cache. */
 #define LOCKING_BATCH_MAX_ROWS	200
 
+/* More rows of one table in a batch get one stamp together, since they would crowd the slots of all tables' rows. */
+#define MAX_STAMPED_ROWS		2000
+
 /* Memory limit for a batch of rows and their lookup results, besides the buffered changes. */
 #define COMMIT_BATCH_MAX_BYTES	(24 * 1024 * 1024)
 
@@ -505,6 +508,32 @@ load_spilled_states_of_batch(Commit *commit)
 										 ((CommitPart *) lfirst(lc))->writes);
 }
 
+/* Lets the statements that have read these rows know that they must read them again. */
+static void
+stamp_written_rows(const CommitPart *part)
+{
+	const HtableApply *apply = part->apply;
+	HtableRowId table = htable_rowlock_id(apply->connection, apply->table_name, (rc_bytes) {0});
+	bool		stamps_rows = list_length(part->writes) <= MAX_STAMPED_ROWS;
+	uint64		now = htable_write_clock(true);
+	ListCell   *lc;
+
+	htable_stamp(stamps_rows ? HTABLE_STAMP_SOME_ROWS : HTABLE_STAMP_ALL_ROWS, table, now);
+	foreach(lc, part->writes)
+	{
+		const HtableRowChange *row = lfirst(lc);
+
+		if (stamps_rows)
+			htable_stamp(HTABLE_STAMP_ROW, htable_rowlock_id(apply->connection, apply->table_name, row->key), now);
+		/* A change of the row key deletes all families, on a condition on all cells. */
+		if (row->net.emptied.all && row->net.nscopes > 0)
+		{
+			htable_stamp(HTABLE_STAMP_SOME_KEYS, table, now);
+			htable_stamp(HTABLE_STAMP_KEY, htable_rowlock_id(apply->connection, apply->table_name, row->key), now);
+		}
+	}
+}
+
 static void
 send_batch(Commit *commit)
 {
@@ -521,6 +550,7 @@ send_batch(Commit *commit)
 		/* Ask for atomic writes per region only if there are several rows; a single row is atomic anyway. */
 		htable_apply_start_sending_rows(part->apply, part->rows, list_length(part->writes) > 1);
 		htable_apply_wait_until_written(part->apply);
+		stamp_written_rows(part);
 		if (part->writes != NIL)
 			htable_endpoint_learn(part->apply->connection, part->apply->table_name, HTABLE_ENDPOINT_WRITES, true);
 	}
@@ -600,6 +630,8 @@ htable_commit_begin_and_lock_rows(void)
 	htable_pending_make_read_only(commit->single_batch ? 0 : COMMIT_BATCH_MAX_BYTES);
 	commit->max_rows = commit->single_batch ? (int) count + 1 : LOCKING_BATCH_MAX_ROWS;
 	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_SMALL_BLOCK_SIZES);
+	/* Attach to the stamps while an error still leaves HBase unchanged. */
+	(void) htable_write_clock(false);
 	lock_all_changed_rows(commit);
 	if (!commit->single_batch)
 		size_and_read_first_batch(commit);

@@ -50,6 +50,8 @@ struct HtableRowStore
 	int			begun;			/* where in the buffer the row under way begins */
 	int			ncells;			/* of it */
 	came_hash  *came;
+	struct HtableSource *reader;
+	uint64		read_at;
 };
 
 /* What a record begins with. */
@@ -57,6 +59,7 @@ typedef struct RecordHead
 {
 	int64		others;			/* as in HtableStoredRow, like the next */
 	int64		since;
+	uint64		read_at;
 	uint32		len;			/* of the whole record */
 	uint32		key_len;
 	uint32		ncells;
@@ -162,9 +165,16 @@ read_place(const ItemPointerData *shown)
 /* ---- writing ---- */
 
 void
+htable_rowstore_begin_read(HtableRowStore *store, struct HtableSource *reader, uint64 read_at)
+{
+	store->reader = reader;
+	store->read_at = read_at;
+}
+
+void
 htable_rowstore_begin(HtableRowStore *store, rc_bytes key)
 {
-	RecordHead	head = {.key_len = (uint32) key.len};
+	RecordHead	head = {.read_at = store->read_at,.key_len = (uint32) key.len};
 
 	/* what an error left half done */
 	if (store->begun >= 0)
@@ -236,6 +246,8 @@ htable_rowstore_get(HtableRowStore *store, const ItemPointerData *shown)
 	row.key = take_bytes(&at, head.key_len);
 	row.others = head.others;
 	row.since = head.since;
+	row.reader = store->reader;
+	row.read_at = head.read_at;
 	row.cells = palloc0(sizeof(rc_cell) * Max(head.ncells, 1));
 	row.ncells = (int) head.ncells;
 	for (int i = 0; i < row.ncells; i++)

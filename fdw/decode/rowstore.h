@@ -29,6 +29,8 @@ typedef struct HtableStoredRow
 	rc_cell    *cells;
 	int			ncells;
 	int			nputs;			/* Number of leading entries of `cells` that are real cells, in HBase's order. */
+	struct HtableSource *reader;	/* The stage that can read the row again. */
+	uint64		read_at;		/* The htable_write_clock before the row was read. */
 } HtableStoredRow;
 
 /*
@@ -42,6 +44,9 @@ extern void htable_rowstore_end(HtableRowStore *store);
 
 /* Declares that the rows stored so far are no longer needed, so that later rows can reuse their memory. */
 extern void htable_rowstore_reuse(HtableRowStore *store);
+
+/* Sets the fields `reader` and `read_at` of the rows that are stored from now on. */
+extern void htable_rowstore_begin_read(HtableRowStore *store, struct HtableSource *reader, uint64 read_at);
 
 /*
  * To store a row, call begin, add for each cell, and finish, which returns the row's ctid.  A value whose data is NULL

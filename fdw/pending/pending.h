@@ -191,6 +191,24 @@ extern uint64 htable_rowlock_reservation_id(const void *owner);
 /* Has this transaction locked or reserved the row in these modes? */
 extern bool htable_rowlock_is_held(HtableRowId row, int modes);
 
+/* ---- write_stamps.c: recent writes of COMMITs ---- */
+
+/* What a COMMIT has done to a row or, from HTABLE_STAMP_SOME_ROWS on, to a table.  A table has the empty key's ID. */
+typedef enum HtableStamp
+{
+	HTABLE_STAMP_ROW,			/* It has written the row. */
+	HTABLE_STAMP_KEY,			/* It has moved a row from or to this key. */
+	HTABLE_STAMP_SOME_ROWS,		/* Some of the table's rows have HTABLE_STAMP_ROW. */
+	HTABLE_STAMP_SOME_KEYS,		/* Some have HTABLE_STAMP_KEY. */
+	HTABLE_STAMP_ALL_ROWS		/* It has written too many rows to stamp each. */
+} HtableStamp;
+
+/* Returns the logical clock of the stamps.  Only a session's first call can raise an error. */
+extern uint64 htable_write_clock(bool advances);
+extern void htable_stamp(HtableStamp stamp, HtableRowId id, uint64 now);
+extern bool htable_row_may_be_written(HtableRowId table, HtableRowId row, uint64 since);
+extern bool htable_row_may_be_moved(HtableRowId table, HtableRowId row, uint64 since);
+
 /* ---- pending.c ---- */
 
 /* The origin of a buffered change: the role, the foreign table and the write options. */

@@ -426,6 +426,10 @@ extern Bitmapset *htable_target_words(PlannerInfo *root, Index top);
  * not change the relation's rows.
  */
 extern List *htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping);
+#define HTABLE_TARGET_PLAN_LENGTH	5
+
+/* Does the subplan of an UPDATE or DELETE give the same rows if it runs before the earlier ones are written? */
+extern bool htable_subplan_may_run_ahead(const PlannerInfo *root);
 
 /* Translates `offsets`, a pull_varattnos set for table `top`, by name to attnums of `relid`; adds them to `attnos`. */
 extern Bitmapset *htable_target_translate(Bitmapset *offsets, Oid top, Oid relid, int natts, Bitmapset *attnos);

@@ -14,12 +14,15 @@
 
 #include "access/sysattr.h"
 #include "access/table.h"
+#include "access/transam.h"
+#include "catalog/pg_proc.h"
 #include "catalog/pg_type.h"
 #include "nodes/makefuncs.h"
 #include "optimizer/appendinfo.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/prep.h"
 #include "parser/parsetree.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/partcache.h"
 
@@ -390,4 +393,37 @@ htable_target_wants_times_only(List *planned, Bitmapset *wanted, const HtableMap
 			return false;
 	}
 	return true;
+}
+
+/* ---- running ahead of the writes ---- */
+
+/* Volatile functions see the statement's writes.  The built-in ones that run queries are parallel unsafe. */
+static bool
+function_may_see_writes(Oid function, void *context)
+{
+	return func_volatile(function) == PROVOLATILE_VOLATILE && function != F_NEXTVAL &&
+		(function >= FirstGenbkiObjectId || func_parallel(function) == PROPARALLEL_UNSAFE);
+}
+
+static bool
+may_see_writes(Node *node, void *context)
+{
+	if (node == NULL)
+		return false;
+	return check_functions_in_node(node, function_may_see_writes, NULL) ||
+		(IsA(node, Query) ? query_tree_walker((Query *) node, may_see_writes, NULL, 0) :
+		 expression_tree_walker(node, may_see_writes, NULL));
+}
+
+bool
+htable_subplan_may_run_ahead(const PlannerInfo *root)
+{
+	ListCell   *lc;
+
+	foreach(lc, root->glob->subroots)
+	{
+		if (lfirst(lc) != NULL && may_see_writes((Node *) ((PlannerInfo *) lfirst(lc))->parse, NULL))
+			return false;
+	}
+	return !may_see_writes((Node *) root->parse, NULL);
 }

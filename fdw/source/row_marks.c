@@ -8,7 +8,7 @@
  * Rows that are found by their keys are reserved before they are read, until the statement ends.  PostgreSQL refetches
  * the rows that a locking SELECT returns: they are locked then, and read again unless they were reserved.  The values
  * read also become a condition of COMMIT, which detects writers outside PostgreSQL.  So an application's
- * read-modify-write cycle loses no update.
+ * read-modify-write cycle loses no update.  UPDATE and DELETE read rows again in the same way (write/current_rows.c).
  */
 #include "row_marks.h"
 #include "fdw/decode/target.h"
@@ -24,7 +24,8 @@ typedef struct RowLockStage
 	const EState *estate;
 	Oid			userid;
 	ExecRowMark *mark;			/* Row mark of the locking clause; NULL for UPDATE and DELETE. */
-	HtableDecoder *decoder;		/* Decodes locked rows without disturbing the scan's own decoder. */
+	HtableDecoder *decoder;		/* Decodes locked rows without disturbing the scan's own decoder; made on first use. */
+	HtableAsOf	as_of;
 	/* Rows that are found by their keys are locked provisionally (reserved) before they are read. */
 	bool		reserves_early;
 	bool		all_reserved;	/* All rows read so far were provisionally locked (reserved) before they were read. */
@@ -110,10 +111,7 @@ row_lock_stage_begin(HtableSource *source)
 	if (locked && estate->es_epq_active == NULL)
 		marks->mark = ExecFindRowMark(estate, ((ForeignScan *) desc->node->ss.ps.plan)->scan.scanrelid, true);
 	if (marks->mark != NULL)
-	{
 		marks->mark->ermExtra = marks;
-		marks->decoder = htable_decoder_make(desc->mapping, htable_plan_item(desc, HTABLE_PRIVATE_ATTNOS), NIL);
-	}
 	marks->reserves_early = marks->all_reserved = writes_at_commit &&
 		(!locked || (marks->mark != NULL && why_cannot_lock_before_read(desc->mapping, marks->mark) == NULL));
 }
@@ -145,8 +143,8 @@ make_row_lock_id(const RowLockStage *marks, rc_bytes key)
 
 /*
  * Provisionally locks (reserves) the rows of a read that lists single keys. Returns false unless all are reserved.
- * UPDATE and DELETE wait for locks here, since they do not read a row again; FOR UPDATE and FOR SHARE wait later, and
- * only for the rows that they return.
+ * UPDATE and DELETE wait for locks here, which saves a second read of a busy row; FOR UPDATE and FOR SHARE wait
+ * later, and only for the rows that they return.
  */
 static bool
 reserve_row_locks_for_keys(const RowLockStage *marks, const rc_read *read)
@@ -174,12 +172,13 @@ row_lock_stage_open(HtableSource *source, HtableRequest *request)
 {
 	RowLockStage *marks = (RowLockStage *) source;
 
-	if (marks->decoder != NULL)
-		marks->decoder->as_of = request->as_of;
+	marks->as_of = request->as_of;
 	if (marks->reserves_early)
 		marks->all_reserved = reserve_row_locks_for_keys(marks, &request->read) && marks->all_reserved;
 	if (marks->reserves_early && marks->mark != NULL && marks->reservation == 0)
 		marks->reservation = htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate));
+	htable_rowstore_begin_read(source->desc->decoder->store, source,
+							   marks->reserves_early && marks->mark == NULL ? htable_write_clock(false) : 0);
 	return htable_source_open(source->input, request);
 }
 
@@ -201,6 +200,88 @@ row_stayed_locked_since_read(const RowLockStage *marks, HtableRowId row)
 	return marks->all_reserved && marks->reservation != 0 &&
 		marks->reservation == htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate)) &&
 		htable_rowlock_is_held(row, row_lock_mode(marks));
+}
+
+/* ---- reading rows again ---- */
+
+const rc_row *
+htable_reread_rows(HtableSource *reader, const rc_bytes *keys, int n)
+{
+	HtableScanDesc *desc = reader->desc;
+
+	return htable_read_rows_as_of_command(desc->connection, desc->mapping, desc->used.n > 0 ? &desc->used : NULL,
+										  htable_pending_find(desc->mapping->serverid, desc->mapping->table_name),
+										  desc->command, keys, n, &desc->counters.stats);
+}
+
+/* A recheck also needs the columns and map members that only pushed-down predicates use. */
+static HtableDecoder *
+decoder_of_locked_rows(RowLockStage *marks)
+{
+	const HtableScanDesc *desc = marks->source.desc;
+
+	if (marks->decoder == NULL)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(marks->estate->es_query_cxt);
+		List	   *compared = lsecond((List *) htable_plan_item(desc, HTABLE_PRIVATE_TARGET));
+		List	   *attnos = htable_plan_item(desc, HTABLE_PRIVATE_ATTNOS);
+
+		marks->decoder = marks->mark != NULL ? htable_decoder_make(desc->mapping, attnos, NIL) :
+			htable_decoder_make(htable_mapping_make(desc->mapping->relid), list_union_int(attnos, compared), NIL);
+		marks->decoder->target = desc->decoder->target;
+		marks->decoder->store = desc->decoder->store;
+		MemoryContextSwitchTo(caller);
+	}
+	marks->decoder->as_of = marks->as_of;
+	return marks->decoder;
+}
+
+static void
+store_row_in_slot(RowLockStage *marks, TupleTableSlot *slot)
+{
+	TupleTableSlot *values = MakeSingleTupleTableSlot(slot->tts_tupleDescriptor, &TTSOpsVirtual);
+
+	if (htable_decoder_next(marks->decoder, values))
+		ExecCopySlot(slot, values);
+	slot->tts_tid = values->tts_tid;
+	slot->tts_tableOid = marks->mapping->relid;
+	ExecDropSingleTupleTableSlot(values);
+}
+
+/* Locking clauses compare only values.  UPDATE and DELETE also depend on timestamps, of the families that they read. */
+static bool
+stored_rows_differ(const RowLockStage *marks, const HtableStoredRow *old, const HtableStoredRow *new)
+{
+	bool		with_times = marks->mark == NULL;
+
+	if (old->nputs != new->nputs || (with_times && marks->source.desc->used.n == 0 && old->others != new->others))
+		return true;
+	for (int i = 0; i < old->nputs; i++)
+	{
+		const rc_cell *a = &old->cells[i];
+		const rc_cell *b = &new->cells[i];
+
+		if (htable_name_compare(a->family, a->qualifier, b->family, b->qualifier) != 0 ||
+			!rc_bytes_equal(a->value, b->value) || (with_times && a->timestamp != b->timestamp))
+			return true;
+	}
+	return false;
+}
+
+bool
+htable_decode_reread_row(const HtableStoredRow *stored, const rc_row *row, TupleTableSlot *slot)
+{
+	RowLockStage *marks = (RowLockStage *) stored->reader;
+	HtableStoredRow current;
+
+	ExecClearTuple(slot);
+	htable_decoder_load(decoder_of_locked_rows(marks), row);
+	if (marks->decoder->row->ncells > 0)
+		store_row_in_slot(marks, slot);
+	if (TTS_EMPTY(slot))
+		return true;
+	current = htable_rowstore_get(marks->decoder->store, &slot->tts_tid);
+	return stored_rows_differ(marks, stored, &current);
 }
 
 /* ---- the conditions of COMMIT ---- */
@@ -258,20 +339,6 @@ collect_compared_columns(const RowLockStage *marks, const rc_row *row, int64 sin
 	return kept;
 }
 
-static bool
-compared_columns_equal(const rc_net_compared *a, size_t na, const rc_net_compared *b, size_t nb)
-{
-	if (na != nb)
-		return false;
-	for (size_t i = 0; i < na; i++)
-	{
-		if (htable_compared_compare(&a[i], &b[i]) != 0 || (a[i].value.data == NULL) != (b[i].value.data == NULL) ||
-			!rc_bytes_equal(a[i].value, b[i].value))
-			return false;
-	}
-	return true;
-}
-
 rc_net_scope
 htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since)
 {
@@ -288,20 +355,21 @@ htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int6
 
 /* Makes the row's existence and values a condition of COMMIT.  FOR KEY SHARE requires only its existence. */
 static void
-add_commit_conditions_for_row(const RowLockStage *marks, const rc_row *row, int64 since,
-							  const rc_net_compared *columns, size_t n)
+add_commit_conditions_for_row(const RowLockStage *marks, const rc_row *row, int64 since)
 {
 	const HtableMapping *mapping = marks->mapping;
 	HtableChangeOrigin writer = {marks->userid, mapping->relid, mapping->options->durability,.only_locks = true};
 	rc_net_families families = htable_declared_families(mapping);
 	rc_net_scope *scopes = palloc(sizeof(rc_net_scope) * Max(marks->decoder->nmaps, 1));
-	rc_netrow	change = {.exists = &families,.nexists = 1,.compared = columns,.scopes = scopes};
+	rc_netrow	change = {.exists = &families,.nexists = 1,.scopes = scopes};
+	rc_net_compared *columns;
 
 	writer.delete_timestamp = mapping->options->delete_timestamp;
 	writer.is_exclusive = htable_why_table_is_not_exclusive(mapping) == NULL;
 	if (marks->mark->markType != ROW_MARK_KEYSHARE)
 	{
-		change.ncompared = n;
+		change.ncompared = collect_compared_columns(marks, row, since, &columns);
+		change.compared = columns;
 		for (int i = 0; i < marks->decoder->nmaps; i++)
 			scopes[change.nscopes++] = htable_map_scope(marks->decoder->maps[i].column, row->cells,
 														(int) row->ncells, since);
@@ -356,30 +424,6 @@ reserve_row_lock(const RowLockStage *marks, HtableRowId row)
 	return false;
 }
 
-/* Reads the current version of the row into the decoder.  A row without cells has been deleted. */
-static void
-reread_row_into_decoder(RowLockStage *marks, rc_bytes key)
-{
-	HtableScanDesc *desc = marks->source.desc;
-
-	htable_decoder_load(marks->decoder, htable_read_rows_as_of_command(desc->connection, desc->mapping, NULL,
-																	   htable_pending_find(desc->mapping->serverid,
-																						   desc->mapping->table_name),
-																	   marks->estate->es_snapshot->curcid, &key, 1,
-																	   &desc->counters.stats));
-}
-
-static void
-store_row_in_slot(RowLockStage *marks, TupleTableSlot *slot)
-{
-	TupleTableSlot *values = MakeSingleTupleTableSlot(slot->tts_tupleDescriptor, &TTSOpsVirtual);
-
-	if (htable_decoder_next(marks->decoder, values))
-		ExecCopySlot(slot, values);
-	ExecDropSingleTupleTableSlot(values);
-	slot->tts_tableOid = marks->mapping->relid;
-}
-
 /* Has this transaction changed the row since the statement began?  PostgreSQL skips such rows. */
 static bool
 row_changed_by_own_transaction(const RowLockStage *marks, rc_bytes key)
@@ -395,36 +439,25 @@ lock_and_refetch_row(RowLockStage *marks, const HtableStoredRow *stored, TupleTa
 {
 	HtableRowId id = make_row_lock_id(marks, stored->key);
 	rc_row		before = {.key = stored->key,.cells = stored->cells,.ncells = (size_t) stored->nputs};
-	const rc_row *row = &before;
-	int64		since = stored->since;
 	bool		reserved = row_stayed_locked_since_read(marks, id);
-	rc_net_compared *columns;
-	size_t		n = collect_compared_columns(marks, row, since, &columns);
 
 	if (row_changed_by_own_transaction(marks, stored->key) || (!reserved && !reserve_row_lock(marks, id)))
 		return;
 	if (reserved)
-		htable_decoder_load_unexpired_row(marks->decoder, row);
-	else
 	{
-		rc_net_compared *old = columns;
-		size_t		nold = n;
-
-		reread_row_into_decoder(marks, stored->key);
-		row = marks->decoder->row;
-		since = marks->decoder->live_since;
-		n = collect_compared_columns(marks, row, since, &columns);
-		*updated = row->ncells == 0 || !compared_columns_equal(old, nold, columns, n);
-		if (*updated && IsolationUsesXactSnapshot() && (row->ncells == 0 || marks->mark->markType != ROW_MARK_KEYSHARE))
-			ereport(ERROR,
-					(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
-					 errmsg("could not serialize access due to concurrent update")));
-		if (row->ncells == 0)
-			return;
+		htable_decoder_load_unexpired_row(decoder_of_locked_rows(marks), &before);
+		store_row_in_slot(marks, slot);
 	}
+	else
+		*updated = htable_decode_reread_row(stored, htable_reread_rows(&marks->source, &stored->key, 1), slot);
+	if (*updated && IsolationUsesXactSnapshot() && (TTS_EMPTY(slot) || marks->mark->markType != ROW_MARK_KEYSHARE))
+		ereport(ERROR,
+				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+				 errmsg("could not serialize access due to concurrent update")));
+	if (TTS_EMPTY(slot))
+		return;
 	htable_rowlock_acquire(id, row_lock_mode(marks));
-	add_commit_conditions_for_row(marks, row, since, columns, n);
-	store_row_in_slot(marks, slot);
+	add_commit_conditions_for_row(marks, marks->decoder->row, reserved ? stored->since : marks->decoder->live_since);
 }
 
 void

@@ -6,6 +6,7 @@
 #define HTABLE_ROW_MARKS_H
 
 #include "source.h"
+#include "fdw/decode/rowstore.h"
 
 /* Releases a statement's provisional locks on the rows that it has neither changed nor returned. */
 extern void htable_row_marks_release(const EState *estate);
@@ -15,6 +16,12 @@ extern void htable_row_marks_release(const EState *estate);
  * cells.
  */
 extern rc_net_scope htable_map_scope(const HtableColumn *map, const rc_cell *cells, int ncells, int64 since);
+
+/* Reads the current versions of rows that a scan has stored.  A row without cells has been deleted. */
+extern const rc_row *htable_reread_rows(HtableSource *reader, const rc_bytes *keys, int n);
+
+/* Stores such a version in the slot, with a new ctid, or clears the slot.  Returns whether the row has changed. */
+extern bool htable_decode_reread_row(const HtableStoredRow *stored, const rc_row *row, TupleTableSlot *slot);
 
 extern RowMarkType htableGetForeignRowMarkType(RangeTblEntry *rte, LockClauseStrength strength);
 extern void htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum rowid, TupleTableSlot *slot, bool *updated);

@@ -112,11 +112,18 @@ htable_change_end(HtableModify *modify)
  * A statement that names its keys has reserved them for an ordinary UPDATE.  It must not keep that
  * while it waits for a stronger lock, since a holder of KEY SHARE may want to update the row.
  */
+void
+htable_change_before_key_lock(const HtableModify *modify, rc_bytes key)
+{
+	if (!htable_route_reserve(modify, modify->estate, key, HTABLE_LOCK_UPDATE, true))
+		htable_row_marks_release(modify->estate);
+}
+
 static void
 lock_row(const HtableModify *modify, rc_bytes key, bool moves)
 {
-	if (moves && !htable_route_reserve(modify, modify->estate, key, HTABLE_LOCK_UPDATE, true))
-		htable_row_marks_release(modify->estate);
+	if (moves)
+		htable_change_before_key_lock(modify, key);
 	htable_route_lock(modify, key, moves || modify->operation == CMD_DELETE ? HTABLE_LOCKS_OF_DELETE : HTABLE_LOCKS_OF_UPDATE);
 }
 

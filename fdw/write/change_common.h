@@ -39,6 +39,9 @@ struct HtableChange
 	bool		awaits;			/* Wait for each row's outcome before processing the next row. */
 	rc_net_families families;	/* families in which a row must have a cell to exist */
 	HtableSingleCellConditionMode one_cell;
+	bool		rechecks;		/* current_rows.c locks and rechecks the rows, with the next two fields. */
+	HtableRowId table_id;
+	List	   *assigned;		/* the attribute number for each of the subplan's new values */
 
 	/* UPDATE only: */
 	Bitmapset  *set;			/* columns that the statement assigns */
@@ -79,6 +82,9 @@ extern void htable_route_add_read(HtableModify *modify, const HtableStoredRow *s
 extern bool htable_server_tests_only_one_cell(const HtableModify *modify, rc_bytes key);
 
 /* ---- change.c ---- */
+
+/* Prepares to lock a row for a change of its key. */
+extern void htable_change_before_key_lock(const HtableModify *modify, rc_bytes key);
 
 /*
  * Updates the row at position `place` of the row store to the values in `slot`, and returns `slot`.

@@ -369,6 +369,11 @@ extern TupleTableSlot *htableExecForeignUpdate(EState *estate, ResultRelInfo *re
 extern TupleTableSlot *htableExecForeignDelete(EState *estate, ResultRelInfo *relinfo,
 											   TupleTableSlot *slot, TupleTableSlot *plan_slot);
 
+/* ---- current_rows.c ---- */
+
+/* Has the relation's rows locked and rechecked, if the statement needs that.  `place` is its position in the plan. */
+extern void htable_current_rows_begin(ModifyTableState *state, HtableModify *modify, int place, bool may_run_ahead);
+
 /* ---- truncate.c ---- */
 
 extern void htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs);

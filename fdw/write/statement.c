@@ -33,14 +33,19 @@ List *
 htablePlanForeignModify(PlannerInfo *root, ModifyTable *plan, Index relation, int subplan_index)
 {
 	HtableMapping *mapping = htable_mapping_make(planner_rt_fetch(relation, root)->relid);
+	List	   *planned;
 
 	htable_modify_check(mapping, plan->operation);
 	if (plan->operation == CMD_INSERT)
+	{
 		refuse_syscolumns(root->parse->returningList, relation, mapping);
+		return NIL;
+	}
+	planned = lappend(htable_target_plan(root, relation, mapping), makeBoolean(htable_subplan_may_run_ahead(root)));
 	/* The last item is for EXPLAIN. */
 	if (plan->operation == CMD_UPDATE)
-		return lappend(htable_target_plan(root, relation, mapping), makeString(pstrdup(htable_direct_obstacle(root, plan, relation, mapping))));
-	return plan->operation == CMD_INSERT ? NIL : htable_target_plan(root, relation, mapping);
+		return lappend(planned, makeString(pstrdup(htable_direct_obstacle(root, plan, relation, mapping))));
+	return planned;
 }
 
 /* ---- the sentinel ---- */
@@ -260,6 +265,9 @@ htableBeginForeignModify(ModifyTableState *mtstate, ResultRelInfo *relinfo, List
 	else
 		htable_change_begin(htable_modify_begin(mtstate->ps.state, relinfo, mtstate->operation, false, explain_only, before),
 							outerPlan(plan), list_nth(plan->fdwPrivLists, place), returning, before);
+	if (mtstate->operation != CMD_INSERT)
+		htable_current_rows_begin(mtstate, relinfo->ri_FdwState, place,
+								  boolVal(list_nth(list_nth(plan->fdwPrivLists, place), HTABLE_TARGET_PLAN_LENGTH)));
 }
 
 /* COPY, and rows that come by way of a partitioned table. */

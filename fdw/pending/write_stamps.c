@@ -1,0 +1,76 @@
+/*
+ * write_stamps.c
+ *		Tells without an RPC whether a COMMIT of this server may have written a row since it was read.
+ *
+ * Whether a statement has waited for the row does not tell that, since the writer may have ended between the read and
+ * the lock.  So COMMIT stamps its rows and tables with a logical clock, after HBase has answered and before it releases
+ * the locks.  As in a Bloom filter, each stamp takes two slots.  A collision costs a needless read.  A missing stamp,
+ * as of a failed COMMIT or an earlier release, leaves the conflict to the reader's COMMIT (40001).
+ */
+#include "pending.h"
+
+/* Numbers of slots.  They take about 1 MB.  Tables have their own, so that one table's rows disturb no other table. */
+#define ROW_SLOTS		(1 << 17)
+#define TABLE_SLOTS		(1 << 13)
+
+/* The clock follows the slots of rows and of tables. */
+#define CLOCK_SLOT		(ROW_SLOTS + TABLE_SLOTS)
+
+/* NULL before htable_write_clock, and without shared memory. */
+static pg_atomic_uint64 *stamps = NULL;
+
+static void
+init_stamps(void *memory)
+{
+	for (int i = 0; i <= CLOCK_SLOT; i++)
+		pg_atomic_init_u64((pg_atomic_uint64 *) memory + i, 0);
+}
+
+uint64
+htable_write_clock(bool advances)
+{
+	if (stamps == NULL)
+		stamps = compat_shared_segment("htable_fdw_write_stamps", sizeof(*stamps) * (CLOCK_SLOT + 1), init_stamps);
+	return stamps != NULL ? pg_atomic_add_fetch_u64(&stamps[CLOCK_SLOT], advances) : 0;
+}
+
+/* Returns one of the two slots of a stamp. */
+static pg_atomic_uint64 *
+slot_of(HtableStamp stamp, HtableRowId id, int half)
+{
+	uint32		hash = (uint32) (id >> 32 * half) + stamp;
+
+	return &stamps[stamp < HTABLE_STAMP_SOME_ROWS ? hash % ROW_SLOTS : ROW_SLOTS + hash % TABLE_SLOTS];
+}
+
+void
+htable_stamp(HtableStamp stamp, HtableRowId id, uint64 now)
+{
+	for (int half = 0; half < 2 && stamps != NULL; half++)
+	{
+		uint64		old = pg_atomic_read_u64(slot_of(stamp, id, half));
+
+		while (old < now && !pg_atomic_compare_exchange_u64(slot_of(stamp, id, half), &old, now))
+			;
+	}
+}
+
+static bool
+is_stamped(HtableStamp stamp, HtableRowId id, uint64 since)
+{
+	return stamps != NULL && pg_atomic_read_u64(slot_of(stamp, id, 0)) > since &&
+		pg_atomic_read_u64(slot_of(stamp, id, 1)) > since;
+}
+
+bool
+htable_row_may_be_written(HtableRowId table, HtableRowId row, uint64 since)
+{
+	return is_stamped(HTABLE_STAMP_ALL_ROWS, table, since) ||
+		(is_stamped(HTABLE_STAMP_SOME_ROWS, table, since) && is_stamped(HTABLE_STAMP_ROW, row, since));
+}
+
+bool
+htable_row_may_be_moved(HtableRowId table, HtableRowId row, uint64 since)
+{
+	return is_stamped(HTABLE_STAMP_SOME_KEYS, table, since) && is_stamped(HTABLE_STAMP_KEY, row, since);
+}
