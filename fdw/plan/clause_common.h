@@ -126,7 +126,10 @@ extern HtableColumn *htable_monotonic_column(HtableClauseContext *cx, Node *node
 extern HtableClause htable_clause_monotonic(HtableClauseContext *cx, Node *clause, HtableClause otherwise);
 
 /* Returns comparisons of the bare column that select about the same rows as such a clause does now, or NIL. */
-extern List *htable_monotonic_as_comparisons(PlannerInfo *root, RelOptInfo *rel, RestrictInfo *rinfo);
+extern List *htable_monotonic_as_comparisons(PlannerInfo *root, RelOptInfo *rel, Expr *clause);
+
+/* Likewise for the rows in which a monotonic expression has the result that it has for this value of its column. */
+extern List *htable_monotonic_bucket_of(PlannerInfo *root, RelOptInfo *rel, Node *expr, Datum value);
 
 /* ---- clause_skip.c ---- */
 

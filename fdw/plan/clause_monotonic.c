@@ -247,23 +247,52 @@ clause_of_bound(const RelOptInfo *rel, const HtableColumn *column, const HtableB
 									  get_typbyval(bound->type)), NULL, -1);
 }
 
-List *
-htable_monotonic_as_comparisons(PlannerInfo *root, RelOptInfo *rel, RestrictInfo *rinfo)
+/* Sets *values to the current values of a chain's operands.  Returns false if they give no range while planning. */
+static bool
+estimate_operands(PlannerInfo *root, const Chain *chain, HtableValues *values)
 {
-	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
-	List	   *cond = NIL;
-	Chain		chain = match_clause(&cx, (Node *) rinfo->clause, &cond);
-	int			n = list_length(chain.exprs);
-	HtableValues values = {n, palloc_array(Datum, n), palloc_array(bool, n), palloc_array(Oid, n)};
-	List	   *intervals;
+	int			n = list_length(chain->exprs);
+
+	*values = (HtableValues) {n, palloc_array(Datum, n), palloc_array(bool, n), palloc_array(Oid, n)};
+	return chain->column != NULL && chain->obstacle == NULL &&
+		htable_estimate_operands(root, chain->exprs, 0, n, values);
+}
+
+static List *
+clauses_of_interval(const RelOptInfo *rel, const HtableColumn *column, const List *bounds)
+{
 	List	   *clauses = NIL;
 	ListCell   *lc;
 
-	if (chain.column == NULL || chain.obstacle != NULL || !IsA(rinfo->clause, OpExpr) ||
-		!htable_estimate_operands(root, chain.exprs, 0, n, &values))
-		return NIL;
-	intervals = htable_monotonic_intervals(cond, &values);
-	foreach(lc, list_length(intervals) == 1 ? linitial(intervals) : NIL)
-		clauses = lappend(clauses, clause_of_bound(rel, chain.column, lfirst(lc)));
+	foreach(lc, bounds)
+		clauses = lappend(clauses, clause_of_bound(rel, column, lfirst(lc)));
 	return clauses;
+}
+
+List *
+htable_monotonic_as_comparisons(PlannerInfo *root, RelOptInfo *rel, Expr *clause)
+{
+	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
+	List	   *cond = NIL;
+	Chain		chain = match_clause(&cx, (Node *) clause, &cond);
+	HtableValues values;
+	List	   *arms = NIL;
+	ListCell   *lc;
+
+	if (!IsA(clause, OpExpr) || !estimate_operands(root, &chain, &values))
+		return NIL;
+	foreach(lc, htable_monotonic_intervals(cond, &values))
+		arms = lappend(arms, make_ands_explicit(clauses_of_interval(rel, chain.column, lfirst(lc))));
+	return arms == NIL ? NIL : make_ands_implicit(list_length(arms) == 1 ? linitial(arms) : make_orclause(arms));
+}
+
+List *
+htable_monotonic_bucket_of(PlannerInfo *root, RelOptInfo *rel, Node *expr, Datum value)
+{
+	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
+	Chain		chain = match_chain(&cx, expr);
+	HtableValues values;
+
+	return estimate_operands(root, &chain, &values) ?
+		clauses_of_interval(rel, chain.column, htable_monotonic_bucket(chain.steps, &values, value)) : NIL;
 }

@@ -502,6 +502,21 @@ is_on_part(const HtableClause *clause, int part)
 	return is_on_key(clause) && intVal(linitial(clause->cond)) == HTABLE_COND_PART && intVal(lsecond(clause->cond)) == part;
 }
 
+/* An expression's range may be far wider than a default selectivity says, and must not rule out a skip scan. */
+static bool
+has_guessed_range(const HtableClauseContext *cx, const HtableClause *clause, const RestrictInfo *rinfo)
+{
+	ListCell   *lc;
+
+	foreach(lc, ((HtableRelInfo *) cx->rel->fdw_private)->estimated_as)
+	{
+		if (linitial(lfirst(lc)) == rinfo)
+			return false;
+	}
+	return intVal(linitial(clause->cond)) == HTABLE_COND_PART &&
+		intVal(linitial(lthird(clause->cond))) == HTABLE_COND_MONOTONIC;
+}
+
 /* Returns the number of a part's values that its own clauses let pass. */
 static double
 values_of_part(HtableClauseContext *cx, const HtableClauses *result, const HtableClause *alone, int part)
@@ -510,7 +525,7 @@ values_of_part(HtableClauseContext *cx, const HtableClauses *result, const Htabl
 
 	for (int i = 0; i < list_length(result->rinfos); i++)
 	{
-		if (is_on_part(&alone[i], part))
+		if (is_on_part(&alone[i], part) && !has_guessed_range(cx, &alone[i], list_nth(result->rinfos, i)))
 			rinfos = lappend(rinfos, list_nth(result->rinfos, i));
 	}
 	return Max(htable_skip_distinct(cx->root, cx->rel, part) * htable_selectivity_of_core(cx->root, cx->rel, rinfos), 1);
@@ -572,6 +587,8 @@ try_skip(HtableClauseContext *cx, const HtableClauses *result, const HtableClaus
 	shape = chain_shapes(cx, parts);
 	for (int i = 0; i < n; i++)
 	{
+		if (is_on_key(&result->clauses[i]) && has_guessed_range(cx, &alone[i], list_nth(result->rinfos, i)))
+			continue;
 		if (is_on_key(&result->clauses[i]))
 			deciding = lappend(deciding, list_nth(result->rinfos, i));
 		else if (is_on_key(&alone[i]) && clause_decides(cx, parts, &shape, alone[i].cond) != DECIDES_NEVER)

@@ -22,10 +22,9 @@
 #include "fdw/decode/target.h"
 #include "fdw/source/index.h"
 
-#include <math.h>
-
 #include "miscadmin.h"
 #include "nodes/nodeFuncs.h"
+#include "optimizer/clauses.h"
 #include "optimizer/cost.h"
 #include "optimizer/optimizer.h"
 #include "optimizer/planmain.h"
@@ -91,6 +90,10 @@ scan_is_parallel_safe(PlannerInfo *root, RelOptInfo *rel)
 	bool		past = mapping->as_of != NULL || htable_asof_declared(mapping).given;
 
 	if (enable_async_append && mapping->options->async_capable && below_append(root, rel))
+		return false;
+	/* The scan may evaluate the LIMIT, and a worker lacks the parameters of an outer query. */
+	if (htable_limit_counts_rows_of(root, rel) &&
+		!is_parallel_safe(root, (Node *) list_make2(root->parse->limitCount, root->parse->limitOffset)))
 		return false;
 	return mapping->options->full_scan != HTABLE_FULL_SCAN_WARN &&
 		!(past && mapping->options->past_reads == HTABLE_PAST_READS_WARN) &&
@@ -299,14 +302,18 @@ add_first_rows_path(PlannerInfo *root, RelOptInfo *rel, HtableScanOrder order)
 
 	if (!htable_needs_first_rows(root, rel, &rows) || (rows.within.reversed && !can_reverse))
 		return;
-	/* This scan may count as a full scan, and must not displace an index that avoids one. */
-	if (info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW &&
-		(info->indexes != NIL || root->minmax_aggs != NIL) &&
-		htable_cost_rows_read(root, rel, &info->restrictions) >= floor(rel->tuples))
+	/* PostgreSQL has found an order that gives min or max by one row. */
+	if (root->upper_rels[UPPERREL_GROUP_AGG] != NIL)
+		return;
+	/* Seeks to most groups must displace neither an index with the query's order, nor one that avoids a full scan. */
+	if (info->indexes != NIL && htable_cost_rows_read(root, rel, &info->restrictions) > rel->tuples / 2 &&
+		(htable_index_choose_for_order(root, rel, &(double) {0}) != NULL ||
+		 info->mapping->options->full_scan != HTABLE_FULL_SCAN_ALLOW))
 		return;
 	if (rows.both_ends || (order.reversed != rows.within.reversed && (!rows.any_direction || !can_reverse)))
 		order = (HtableScanOrder) {.reversed = rows.within.reversed};
 	path = make_scan_path(root, rel, order.pathkeys, order.reversed, NULL, NULL);
+	path->path.parallel_safe &= is_parallel_safe(root, (Node *) list_make2(rows.count, rows.offset));
 	htable_seek_for_groups(root, path, order.signed_parts, &rows);
 	add_path(rel, (Path *) path);
 }
@@ -317,17 +324,23 @@ member_is_part(PlannerInfo *root, RelOptInfo *rel, EquivalenceClass *ec,
 {
 	const HtableColumn *column = arg;
 	Node	   *expr = (Node *) em->em_expr;
-	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
-	const HtableColumn *bounded = IsA(expr, Var) ? NULL : htable_monotonic_column(&cx, expr);
 
-	if (bounded != NULL)
-		return bounded->attnum == column->attnum;
-	if (htable_operand_prefix_source(expr) != NULL)
-		expr = htable_operand_prefix_source(expr);
 	while (IsA(expr, RelabelType))
 		expr = (Node *) ((RelabelType *) expr)->arg;
 	return IsA(expr, Var) && ((Var *) expr)->varno == (int) rel->relid &&
 		((Var *) expr)->varattno == column->attnum;
+}
+
+/* Is the member an expression that gives a range of the column? */
+static bool
+member_bounds_part(PlannerInfo *root, RelOptInfo *rel, EquivalenceClass *ec, EquivalenceMember *em, void *arg)
+{
+	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
+	Node	   *string = htable_operand_prefix_source((Node *) em->em_expr);
+	const HtableColumn *bounded = string != NULL ? htable_operand_match(&cx, string).column :
+		IsA(em->em_expr, Var) ? NULL : htable_monotonic_column(&cx, (Node *) em->em_expr);
+
+	return bounded != NULL && bounded->attnum == ((const HtableColumn *) arg)->attnum;
 }
 
 /*
@@ -383,6 +396,10 @@ add_outers_of_key(PlannerInfo *root, RelOptInfo *rel, const HtableMapping *mappi
 																	 mapping->keys[i].column,
 																	 rel->lateral_referencers);
 
+		/* Each call returns the clauses of only one equivalence class. */
+		clauses = list_concat(clauses, generate_implied_equalities_for_column(root, rel, member_bounds_part,
+																			  mapping->keys[i].column,
+																			  rel->lateral_referencers));
 		foreach(lc, clauses)
 			outers = add_outer(rel, lfirst_node(RestrictInfo, lc), outers);
 	}

@@ -169,5 +169,9 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads * passes) +
 		all_rows * Min(groups * count * passes / path->path.rows, 1) +
 		steps_back * (is_guess ? Min(groups, TRIAL_SEEKS) : groups);
+	/* A plain scan serves these queries too, without stepping backward over the rows that fail a filter. */
+	if (rows->within.reversed && (rows->both_ends || (root->parse->groupClause == NIL && !root->parse->hasDistinctOn)))
+		path->path.total_cost += Min(groups * count / path->path.rows, 1) * HTABLE_REVERSE_STEP_ROWS * info->row.read *
+			Max(htable_cost_rows_read(root, rel, &info->restrictions) - path->path.rows, 0);
 	path->path.rows = Min(path->path.rows, clamp_row_est(groups * count * passes));
 }

@@ -18,6 +18,7 @@
 #include "catalog/pg_statistic.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/optimizer.h"
+#include "parser/parsetree.h"
 #include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
@@ -30,9 +31,6 @@
 
 /* The share of a table's rows that a join on buckets, such as days, is assumed to read at most. */
 #define JOINED_BUCKETS_SHARE			0.1
-
-/* PostgreSQL's estimate for a set-returning function of which it knows nothing. */
-#define DEFAULT_FUNCTION_ROWS			1000
 
 /*
  * Keys for which conditions hold; NULL: a value cannot be a key, which is for
@@ -269,16 +267,48 @@ htable_selectivity_prepare(PlannerInfo *root, RelOptInfo *rel)
 
 	foreach(lc, info->analyzed && !info->by_keys ? rel->baserestrictinfo : NIL)
 	{
-		List	   *comparisons = htable_monotonic_as_comparisons(root, rel, lfirst(lc));
+		List	   *comparisons = htable_monotonic_as_comparisons(root, rel, lfirst_node(RestrictInfo, lc)->clause);
 
 		if (comparisons != NIL)
 			info->estimated_as = lappend(info->estimated_as, list_make2(lfirst(lc), comparisons));
 	}
 }
 
+/* Does each row of the relation have another value of the expression?  A series is assumed to. */
+static bool
+has_distinct_values(PlannerInfo *root, const RelOptInfo *rel, Node *expr)
+{
+	const RangeTblEntry *entry = planner_rt_fetch(rel->relid, root);
+	bool		is_series = entry->rtekind == RTE_FUNCTION ||
+		(entry->rtekind == RTE_SUBQUERY && entry->subquery->hasTargetSRFs);
+
+	if (is_series && IsA(expr, FuncExpr) && ((FuncExpr *) expr)->funcformat == COERCE_EXPLICIT_CAST)
+		expr = linitial(((FuncExpr *) expr)->args);
+	return IsA(expr, Var) &&
+		(is_series || estimate_num_groups(root, list_make1(expr), rel->rows, NULL, NULL) >= rel->rows);
+}
+
+/* Returns the share of the rows that have the same value of a monotonic expression as the column's median. */
+static double
+share_of_one_bucket(PlannerInfo *root, RelOptInfo *rel, const HtableColumn *column, Node *expr)
+{
+	List	   *comparisons = NIL;
+	VariableStatData data;
+	AttStatsSlot histogram;
+
+	examine_variable(root, (Node *) makeVar(rel->relid, column->attnum, column->typid, column->typmod, InvalidOid, 0),
+					 0, &data);
+	if (HeapTupleIsValid(data.statsTuple) && data.acl_ok &&
+		get_attstatsslot(&histogram, data.statsTuple, STATISTIC_KIND_HISTOGRAM, InvalidOid, ATTSTATSSLOT_VALUES))
+		comparisons = htable_monotonic_bucket_of(root, rel, expr, histogram.values[histogram.nvalues / 2]);
+	ReleaseVariableStats(data);
+	return comparisons != NIL ? htable_selectivity_of_core(root, rel, comparisons) : JOINED_BUCKETS_SHARE;
+}
+
 /*
  * PostgreSQL assumes 200 buckets, and before version 18 a thousand rows of generate_series, and thus a join that reads
- * the table five times.  But distinct buckets read it at most once, so the estimate can safely be optimistic.
+ * the table five times.  But distinct buckets read it at most once, so the estimate can safely be optimistic.  Buckets
+ * that repeat are read again, so their real size counts.
  */
 double
 htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info)
@@ -294,6 +324,7 @@ htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInf
 		const HtableColumn *column;
 		List	   *sides;
 		int			relid;
+		double		assumed;
 
 		if (rinfo->mergeopfamilies == NIL && rinfo->parent_ec == NULL)
 			continue;
@@ -304,10 +335,10 @@ htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInf
 			!bms_get_singleton_member(is_left ? rinfo->right_relids : rinfo->left_relids, &relid))
 			continue;
 		outer = find_base_rel(root, relid);
-		if ((outer->rtekind != RTE_RELATION && outer->rows <= DEFAULT_FUNCTION_ROWS) ||
-			estimate_num_groups(root, list_make1(list_nth(sides, is_left)), outer->rows, NULL, NULL) >= outer->rows)
-			return JOINED_BUCKETS_SHARE /
-				Max(outer->rows * htable_selectivity_of_core(root, rel, list_make1(rinfo)), JOINED_BUCKETS_SHARE);
+		assumed = Max(htable_selectivity_of_core(root, rel, list_make1(rinfo)), 1 / Max(rel->tuples, 1));
+		if (has_distinct_values(root, outer, list_nth(sides, is_left)))
+			return JOINED_BUCKETS_SHARE / Max(outer->rows * assumed, JOINED_BUCKETS_SHARE);
+		return share_of_one_bucket(root, rel, column, list_nth(sides, !is_left)) / assumed;
 	}
 	return 1;
 }

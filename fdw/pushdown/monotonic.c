@@ -49,7 +49,7 @@ typedef struct Step
 	FmgrInfo	function;
 	FunctionCallInfo call;
 	int			input;			/* Position of the input among the arguments. */
-	pg_tz	   *zone;
+	pg_tz	   *zone;			/* NULL if its transitions are unknown. */
 	const Interval *shift;		/* The interval that is added to the input or subtracted from it, or NULL. */
 } Step;
 
@@ -124,11 +124,14 @@ htable_step_obstacle(HtableStepKind kind, Datum value, Oid type)
 	if (kind == HTABLE_STEP_FIELD && pg_strcasecmp(name, "epoch") != 0 && pg_strcasecmp(name, "year") != 0 &&
 		pg_strcasecmp(name, "isoyear") != 0)
 		return "only the fields epoch, year and isoyear give a range; use date_trunc";
-	/* Abbreviations take precedence over zones of the same name, and may have transitions of their own. */
-	if (kind == HTABLE_STEP_ZONE &&
-		((strchr(name, '/') == NULL && pg_strcasecmp(name, "UTC") != 0) || pg_tzset(name) == NULL))
-		return "the time zone is neither UTC nor a full name, such as Europe/Paris";
 	return NULL;
+}
+
+/* Abbreviations take precedence over zones of the same name, and may have transitions of their own. */
+static pg_tz *
+zone_of_name(const char *name)
+{
+	return strpbrk(name, "/0123456789") != NULL || pg_strcasecmp(name, "UTC") == 0 ? pg_tzset(name) : NULL;
 }
 
 /* Fills in a step.  Returns false if it is not monotonic with these values.  Sets *has_null if one of them is NULL. */
@@ -163,7 +166,7 @@ prepare_step(Step *step, const List *planned, const HtableValues *values, bool *
 	if (*has_null || htable_step_obstacle(step->kind, values->values[last], values->types[last]) != NULL)
 		return false;
 	if (step->kind == HTABLE_STEP_ZONE && values->types[last] == TEXTOID)
-		step->zone = pg_tzset(TextDatumGetCString(values->values[last]));
+		step->zone = zone_of_name(TextDatumGetCString(values->values[last]));
 	if (step->kind == HTABLE_STEP_RISING && values->types[last] == INTERVALOID && step->input_type != DATEOID)
 		step->shift = DatumGetIntervalP(values->values[last]);
 	return true;
@@ -331,6 +334,8 @@ disorder(const Search *search)
 {
 	const Step *step = search->inner;
 
+	if (step->zone == NULL)
+		return ZONE_MARGIN_USECS;
 	if (step->shift != NULL)
 		return disorder_of_shift(search);
 	/* Local times that the clocks skip are converted as if they had not changed yet. */
@@ -356,7 +361,7 @@ bound_input(const Step *outer, const Step *inner, HtableBound *bound)
 	for (const Step *step = outer; step <= inner; step++)
 		search.finds_upper ^= step->kind == HTABLE_STEP_FALLING;
 	bisect(&search, day > 0 ? BISECTION_FIRST_DAY * day : -greatest - 1, day > 0 ? BISECTION_LAST_DAY * day : greatest);
-	if (search.has_excluded && type == TIMESTAMPTZOID && inner->shift == NULL)
+	if (search.has_excluded && type == TIMESTAMPTZOID && inner->shift == NULL && inner->zone != NULL)
 		search_beyond_transitions(&search);
 	if (!search.has_excluded ||
 		pg_add_s64_overflow(search.excluded, search.finds_upper ? disorder(&search) : -disorder(&search), &limit))
@@ -457,4 +462,24 @@ htable_monotonic_intervals(const List *cond, const HtableValues *values)
 		intervals = lappend(intervals, op == HTABLE_EQ ? append_column_bound(bounds, steps, n, bound) : bounds);
 	}
 	return intervals;
+}
+
+List *
+htable_monotonic_bucket(const List *planned, const HtableValues *values, Datum value)
+{
+	int			n = list_length(planned);
+	Step	   *steps = palloc_array(Step, n);
+	Search		search = {steps, &steps[n - 1]};
+	bool		has_null = false;
+	List	   *bounds;
+
+	for (int i = 0; i < n; i++)
+	{
+		if (!prepare_step(&steps[i], list_nth(planned, i), values, &has_null))
+			return NIL;
+	}
+	if (!probe(&search, get_typlen(search.inner->input_type) == 8 ? DatumGetInt64(value) : DatumGetInt32(value)))
+		return NIL;
+	bounds = append_column_bound(NIL, steps, n, (HtableBound) {HTABLE_GE, search.result.value, steps->result_type});
+	return append_column_bound(bounds, steps, n, (HtableBound) {HTABLE_LE, search.result.value, steps->result_type});
 }

@@ -310,6 +310,9 @@ reads_what_it_needs(120, "SELECT * FROM $_") for
 	"generate_series($noon, $one, '1 h') AS hour LEFT JOIN event ON date_trunc('hour', at) = hour",
 	"generate_series($noon, $one, '1 h') AS hour JOIN reading ON date_trunc('hour', at) = hour AND device = 3",
 	q{alert AS a JOIN event AS e ON e.at <@ tstzrange(a.at, a.at + interval '2 min')};
+gets_good_plans($_) for
+	'SELECT kind FROM event AS e JOIN calendar ON e.at::date = day JOIN alert AS a ON e.at = a.at',
+	q{SELECT sum(kind) FROM alert AS a JOIN event AS e ON date_trunc('week', e.at) = date_trunc('week', a.at)};
 
 # the first and last rows of groups
 my $newest = 'OVER (PARTITION BY device ORDER BY at DESC) AS n FROM reading';

@@ -96,7 +96,8 @@ sub interval
 sub steps_of
 {
 	my ($type) = @_;
-	my ($unit, $sign, $place) = (pick(qw(minute hour hour day day week month year)), pick(qw(+ -)), pick($zone, 'UTC'));
+	my ($unit, $sign) = (pick(qw(minute hour hour day day week month year)), pick(qw(+ -)));
+	my $place = pick($zone, $zone, qw(UTC CET LHDT EST5EDT));
 	my $factor = pick(1000, 1000, 3600, 86_400_000, 7, -60);
 	my $field = pick(qw(epoch epoch year isoyear hour));
 	my $stride = pick('15 min', '1 h', '1 day');
@@ -246,5 +247,20 @@ while ($compared < $statements)
 }
 is($differences, 0, "each of $statements statements gives the rows of local tables");
 cmp_ok($seen{$_}, '>', 0, "the plans have $_ ($seen{$_})") for sort keys %shapes;
+
+# A parallel worker does not get the parameters of an outer query.
+$_->do(<<'SQL') for values %db;
+CREATE TABLE late AS SELECT 1 AS device, timestamptz '2100-01-01' AS x FROM generate_series(1, 1000);
+ANALYZE late;
+SET parallel_setup_cost = 0; SET parallel_tuple_cost = 0; SET min_parallel_table_scan_size = 0;
+SET enable_async_append = off
+SQL
+$db{far}->do(q{ALTER TABLE plain OPTIONS (async_capable 'false')});
+for my $order ('ORDER BY x', '')
+{
+	my $sql = 'SELECT (SELECT min(x) FROM (SELECT x FROM (SELECT x FROM plain UNION ALL SELECT x FROM late) AS u'
+		. " $order LIMIT n) AS s) FROM unnest(array_fill(" . ($order ? 3 : 5000) . ', ARRAY[4])) AS n';
+	is(outcome($db{far}, $sql), outcome($db{near}, $sql), "an outer LIMIT loses no rows in a parallel plan $order");
+}
 $t->finish;
 done_testing();
