@@ -9,12 +9,16 @@
  */
 #include "pending.h"
 
-/* Numbers of slots.  They take about 1 MB.  Tables have their own, so that one table's rows disturb no other table. */
+/*
+ * Numbers of slots, which take 1.3 MB.  Tables have their own, so that one table's rows disturb no other table.  So do
+ * the rare changes of row keys, since a collision of those costs a needless 40001.
+ */
 #define ROW_SLOTS		(1 << 17)
 #define TABLE_SLOTS		(1 << 13)
+#define KEY_SLOTS		(1 << 15)
 
-/* The clock follows the slots of rows and of tables. */
-#define CLOCK_SLOT		(ROW_SLOTS + TABLE_SLOTS)
+/* The clock follows all these slots. */
+#define CLOCK_SLOT		(ROW_SLOTS + TABLE_SLOTS + KEY_SLOTS)
 
 /* NULL before htable_write_clock, and without shared memory. */
 static pg_atomic_uint64 *stamps = NULL;
@@ -40,7 +44,9 @@ slot_of(HtableStamp stamp, HtableRowId id, int half)
 {
 	uint32		hash = (uint32) (id >> 32 * half) + stamp;
 
-	return &stamps[stamp < HTABLE_STAMP_SOME_ROWS ? hash % ROW_SLOTS : ROW_SLOTS + hash % TABLE_SLOTS];
+	if (stamp == HTABLE_STAMP_KEY)
+		return &stamps[ROW_SLOTS + TABLE_SLOTS + hash % KEY_SLOTS];
+	return &stamps[stamp == HTABLE_STAMP_ROW ? hash % ROW_SLOTS : ROW_SLOTS + hash % TABLE_SLOTS];
 }
 
 void

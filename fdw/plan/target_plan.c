@@ -399,9 +399,10 @@ htable_target_wants_times_only(List *planned, Bitmapset *wanted, const HtableMap
 
 /* Volatile functions see the statement's writes.  The built-in ones that run queries are parallel unsafe. */
 static bool
-function_may_see_writes(Oid function, void *context)
+function_may_see_writes(Oid function, void *has_triggers)
 {
-	return func_volatile(function) == PROVOLATILE_VOLATILE && function != F_NEXTVAL &&
+	/* A trigger may call currval. */
+	return func_volatile(function) == PROVOLATILE_VOLATILE && (function != F_NEXTVAL || *(bool *) has_triggers) &&
 		(function >= FirstGenbkiObjectId || func_parallel(function) == PROPARALLEL_UNSAFE);
 }
 
@@ -410,20 +411,24 @@ may_see_writes(Node *node, void *context)
 {
 	if (node == NULL)
 		return false;
-	return check_functions_in_node(node, function_may_see_writes, NULL) ||
-		(IsA(node, Query) ? query_tree_walker((Query *) node, may_see_writes, NULL, 0) :
-		 expression_tree_walker(node, may_see_writes, NULL));
+	return check_functions_in_node(node, function_may_see_writes, context) ||
+		(IsA(node, Query) ? query_tree_walker((Query *) node, may_see_writes, context, 0) :
+		 expression_tree_walker(node, may_see_writes, context));
 }
 
 bool
 htable_subplan_may_run_ahead(const PlannerInfo *root)
 {
+	const RangeTblEntry *target = planner_rt_fetch(root->parse->resultRelation, root);
+	Relation	rel = table_open(target->relid, NoLock);
+	bool		has_triggers = target->inh || rel->trigdesc != NULL;
 	ListCell   *lc;
 
+	table_close(rel, NoLock);
 	foreach(lc, root->glob->subroots)
 	{
-		if (lfirst(lc) != NULL && may_see_writes((Node *) ((PlannerInfo *) lfirst(lc))->parse, NULL))
+		if (lfirst(lc) != NULL && may_see_writes((Node *) ((PlannerInfo *) lfirst(lc))->parse, &has_triggers))
 			return false;
 	}
-	return !may_see_writes((Node *) root->parse, NULL);
+	return !may_see_writes((Node *) root->parse, &has_triggers);
 }

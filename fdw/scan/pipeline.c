@@ -4,10 +4,21 @@
  */
 #include "scan.h"
 
-/*
- * Returns whether the scan may cache its rows for rescans.  Rows that are changed or locked must be read afresh, and
- * EvalPlanQual changes parameters without notifying the scan.
- */
+/* EvalPlanQual copies parameters without notifying the scan.  They can change only above a locking clause. */
+static bool
+parameters_may_change_unnoticed(const EState *estate)
+{
+	ListCell   *lc;
+
+	foreach(lc, estate->es_epq_active != NULL ? estate->es_plannedstmt->rowMarks : NIL)
+	{
+		if (lfirst_node(PlanRowMark, lc)->strength != LCS_NONE)
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether the scan may cache its rows for rescans.  Rows that are changed or locked must be read afresh. */
 static bool
 may_cache_rows_for_rescan(const HtableScanDesc *desc)
 {
@@ -18,7 +29,7 @@ may_cache_rows_for_rescan(const HtableScanDesc *desc)
 		return false;
 	return htable_enable_keep_rows && htable_plan_item(desc, HTABLE_PRIVATE_TARGET) == NULL &&
 		htable_plan_item(desc, HTABLE_PRIVATE_LOOKUP) == NULL && htable_plan_distinct_parts(desc) == 0 &&
-		!desc->node->ss.ps.plan->parallel_aware && desc->node->ss.ps.state->es_epq_active == NULL;
+		!desc->node->ss.ps.plan->parallel_aware && !parameters_may_change_unnoticed(desc->node->ss.ps.state);
 }
 
 static bool

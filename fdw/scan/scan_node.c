@@ -105,6 +105,9 @@ describe_scan(HtableScanDesc *desc, ForeignScanState *node, bool runs)
 	if (runs && target != NIL)
 	{
 		desc->decoder->target = htable_target_make(mapping, target);
+		/* EvalPlanQual's copy of a locking sub-select has its rows refetched by the original scan. */
+		while (estate->es_epq_active != NULL)
+			estate = estate->es_epq_active->parentestate;
 		desc->decoder->store = htable_rowstore_find(estate->es_query_cxt, plan->scan.scanrelid, true);
 	}
 }
@@ -191,7 +194,8 @@ htableEndForeignScan(ForeignScanState *node)
 	htable_decoder_report(scan->desc.decoder);
 	if (node->ss.ps.instrument != NULL)
 		htable_counters_end(node);
-	htable_rowstore_end(scan->desc.decoder->store);
+	if (node->ss.ps.state->es_epq_active == NULL)
+		htable_rowstore_end(scan->desc.decoder->store);
 	htable_session_release(scan->desc.connection);
 	scan->desc.connection = NULL;
 }

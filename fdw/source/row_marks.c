@@ -93,6 +93,7 @@ row_lock_stage_begin(HtableSource *source)
 
 	marks->mapping = desc->mapping;
 	marks->estate = estate;
+	marks->as_of = desc->decoder->as_of;
 	marks->userid = compat_scan_user(desc->node);
 	if (locked && !desc->mapping->options->can->writes)
 		ereport(ERROR,
@@ -177,8 +178,8 @@ row_lock_stage_open(HtableSource *source, HtableRequest *request)
 		marks->all_reserved = reserve_row_locks_for_keys(marks, &request->read) && marks->all_reserved;
 	if (marks->reserves_early && marks->mark != NULL && marks->reservation == 0)
 		marks->reservation = htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate));
-	htable_rowstore_begin_read(source->desc->decoder->store, source,
-							   marks->reserves_early && marks->mark == NULL ? htable_write_clock(false) : 0);
+	if (marks->reserves_early && marks->mark == NULL)
+		htable_rowstore_begin_read(source->desc->decoder->store, source, htable_write_clock(false));
 	return htable_source_open(source->input, request);
 }
 
@@ -254,7 +255,8 @@ stored_rows_differ(const RowLockStage *marks, const HtableStoredRow *old, const 
 {
 	bool		with_times = marks->mark == NULL;
 
-	if (old->nputs != new->nputs || (with_times && marks->source.desc->used.n == 0 && old->others != new->others))
+	if (old->nputs != new->nputs ||
+		(with_times && old->others != new->others && (marks->source.desc->used.n == 0 || new->others < 0)))
 		return true;
 	for (int i = 0; i < old->nputs; i++)
 	{
@@ -470,6 +472,7 @@ htableRefetchForeignRow(EState *estate, ExecRowMark *erm, Datum rowid, TupleTabl
 	HtableStoredRow stored = htable_rowstore_get(marks->source.desc->decoder->store,
 												 (ItemPointer) DatumGetPointer(rowid));
 
+	stored.reader = &marks->source;
 	ExecClearTuple(slot);
 	lock_and_refetch_row(marks, &stored, slot, updated);
 	MemoryContextSwitchTo(caller);

@@ -131,6 +131,7 @@ sub random_statement
 			q{t.note = 'old'}, "t.n IN (SELECT n FROM $source WHERE line > 1)",
 			"(t.cart, t.line) IN (SELECT cart, line FROM $source WHERE n < 4)",
 			"NOT EXISTS (SELECT FROM $source AS e WHERE e.n + 10 = t.n)",
+			"EXISTS (SELECT FROM $source AS e WHERE e.n = t.n % 9 AND e.cart = t.cart FOR KEY SHARE)",
 			"t.n <= (SELECT max(n) FROM $source AS e WHERE e.cart = t.cart)")
 	} 1 .. pick(1, 1, 2);
 	my $join = pick('', '', "$source AS s WHERE (s.cart, s.line) = (t.cart, t.line)", "$source AS s WHERE s.n = t.n",
