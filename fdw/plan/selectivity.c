@@ -20,6 +20,7 @@
 #include "optimizer/optimizer.h"
 #include "parser/parsetree.h"
 #include "utils/fmgroids.h"
+#include "utils/fmgroids.h"
 #include "utils/lsyscache.h"
 #include "utils/syscache.h"
 
@@ -274,6 +275,32 @@ htable_selectivity_prepare(PlannerInfo *root, RelOptInfo *rel)
 	}
 }
 
+/* Corrects the rows of a generate_series of timestamps, which PostgreSQL estimates only from version 18 on. */
+static void
+count_rows_of_series(PlannerInfo *root, RelOptInfo *rel)
+{
+	const List *functions = planner_rt_fetch(rel->relid, root)->functions;
+	const FuncExpr *call = list_length(functions) == 1 ?
+		(FuncExpr *) linitial_node(RangeTblFunction, functions)->funcexpr : NULL;
+	HtableValues args = {3, (Datum[3]) {0}, (bool[3]) {0}, (Oid[3]) {0}};
+	const Interval *step;
+	double		usecs;
+	ListCell   *lc;
+
+	if (call == NULL || !IsA(call, FuncExpr) ||
+		(call->funcid != F_GENERATE_SERIES_TIMESTAMP_TIMESTAMP_INTERVAL &&
+		 call->funcid != F_GENERATE_SERIES_TIMESTAMPTZ_TIMESTAMPTZ_INTERVAL) ||
+		!htable_estimate_operands(root, call->args, 0, 3, &args) || memchr(args.nulls, true, 3) != NULL)
+		return;
+	step = DatumGetIntervalP(args.values[2]);
+	usecs = ((double) step->month * DAYS_PER_MONTH + step->day) * USECS_PER_DAY + step->time;
+	if (usecs != 0)
+		rel->rows = Min(rel->rows, clamp_row_est(1 + ((double) DatumGetTimestamp(args.values[1]) -
+													  DatumGetTimestamp(args.values[0])) / usecs));
+	foreach(lc, rel->pathlist)
+		((Path *) lfirst(lc))->rows = rel->rows;
+}
+
 /* Does each row of the relation have another value of the expression?  A series is assumed to. */
 static bool
 has_distinct_values(PlannerInfo *root, const RelOptInfo *rel, Node *expr)
@@ -306,9 +333,9 @@ share_of_one_bucket(PlannerInfo *root, RelOptInfo *rel, const HtableColumn *colu
 }
 
 /*
- * PostgreSQL assumes 200 buckets, and before version 18 a thousand rows of generate_series, and thus a join that reads
- * the table five times.  But distinct buckets read it at most once, so the estimate can safely be optimistic.  Buckets
- * that repeat are read again, so their real size counts.
+ * PostgreSQL assumes 200 buckets, so a join with more outer rows seems to read the table several times.  But distinct
+ * buckets read it at most once, and the estimate can safely be optimistic.  Buckets that repeat are read again, so
+ * their real size counts.
  */
 double
 htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info)
@@ -320,7 +347,7 @@ htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInf
 	{
 		RestrictInfo *rinfo = lfirst(lc);
 		bool		is_left = bms_equal(rinfo->left_relids, rel->relids);
-		const RelOptInfo *outer;
+		RelOptInfo *outer;
 		const HtableColumn *column;
 		List	   *sides;
 		int			relid;
@@ -335,6 +362,7 @@ htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInf
 			!bms_get_singleton_member(is_left ? rinfo->right_relids : rinfo->left_relids, &relid))
 			continue;
 		outer = find_base_rel(root, relid);
+		count_rows_of_series(root, outer);
 		assumed = Max(htable_selectivity_of_core(root, rel, list_make1(rinfo)), 1 / Max(rel->tuples, 1));
 		if (has_distinct_values(root, outer, list_nth(sides, is_left)))
 			return JOINED_BUCKETS_SHARE / Max(outer->rows * assumed, JOINED_BUCKETS_SHARE);
