@@ -176,6 +176,8 @@ is(stored() . ' ' . entries() . ' ' . (() = $warnings =~ /could not finish incom
 # ---- servers that finish nothing ----
 
 cut('');
+# PostgreSQL can hang if a fast shutdown meets the start of crash recovery.
+$pg->db;
 $pg->stop;
 my $copy = $pg->sibling("cp -a $pg->{home}/data data");
 $copy->start;
