@@ -140,8 +140,8 @@ for my $switches (qw(on off))
 	$check->(behind($add, "UPDATE t SET k = '\@b' WHERE name = '\@'"), 'ok: b.p=p b.n=2 b.name',
 		'a row moves with the change that it has waited for');
 	new_case();
-	$check->(behind($add, "UPDATE t SET k = '\@b', note = n WHERE name = '\@'"), '40001: a.p=p a.n=2 a.name',
-		'... unless it has read the old value');
+	$check->(behind($add, "UPDATE t SET k = '\@b', note = n WHERE name = '\@'"), 'ok: b.p=p b.n=2 b.name b.note=2',
+		'... and SET uses the current value');
 	new_case();
 	$check->(commit_after([ "INSERT INTO t (k, n) VALUES ('\@b', 9)", 'COMMIT', 'BEGIN',
 		"DELETE FROM t WHERE k = '\@b'", "UPDATE t SET k = '\@b' WHERE k = '\@a'" ]),

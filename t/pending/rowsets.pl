@@ -95,9 +95,9 @@ is(state_of($keeper, "UPDATE acc SET t = t || 'k' WHERE id IN ('r099', 'r200')")
 	'... while the first changes its row');
 is(state_of($keeper, 'COMMIT'), '', '... and commits');
 is(end_query($big), '', '... so that the second goes on');
-is(state_of($big, 'COMMIT'), '40001', 'the rows that the first has changed are not overwritten');
+is(state_of($big, 'COMMIT'), '', '... with the rows as the first has changed them');
 is(end_query($other), '', '... and the last one goes on');
-is(values_of("'r050', 'r099', 'r200'"), 's,k,k', '... each has what it wrote');
+is(values_of("'r050', 'r099', 'r200'"), 'Bs,kB,k', '... each has what it wrote');
 
 begin_anew();
 $keeper->do($_) for 'BEGIN', "SELECT FROM acc WHERE id = 'r099' FOR UPDATE";

@@ -130,7 +130,7 @@ sub random_statement
 		pick('t.cart = 1', 't.cart < 3', 't.line = 2', q{t.tag = 't0'}, q{t.tag LIKE 't%'}, 't.n < 4', 't.n * t.n < 50',
 			q{t.note = 'old'}, "t.n IN (SELECT n FROM $source WHERE line > 1)",
 			"(t.cart, t.line) IN (SELECT cart, line FROM $source WHERE n < 4)",
-			"NOT EXISTS (SELECT FROM $source AS e WHERE e.n + 10 = t.n)",
+			"NOT EXISTS (SELECT FROM $source AS e WHERE e.n + 10 = t.n OFFSET 0)",
 			"EXISTS (SELECT FROM $source AS e WHERE e.n = t.n % 9 AND e.cart = t.cart FOR KEY SHARE)",
 			"t.n <= (SELECT max(n) FROM $source AS e WHERE e.cart = t.cart)")
 	} 1 .. pick(1, 1, 2);
