@@ -703,21 +703,6 @@ htable_pushdown_compare(const HtableColumn *column, HtableCompare op, Datum valu
 	elog(ERROR, "a condition was pushed on a column without order");
 }
 
-int
-htable_pushdown_elements(Datum array, Oid *type, Datum **elements, bool **nulls)
-{
-	ArrayType  *values = DatumGetArrayTypeP(array);
-	int16		typlen;
-	bool		typbyval;
-	char		typalign;
-	int			n;
-
-	*type = ARR_ELEMTYPE(values);
-	get_typlenbyvalalign(*type, &typlen, &typbyval, &typalign);
-	deconstruct_array(values, *type, typlen, typbyval, typalign, elements, nulls, &n);
-	return n;
-}
-
 bool
 htable_pushdown_like_head(Datum pattern, StringInfo head)
 {

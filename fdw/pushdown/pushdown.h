@@ -12,6 +12,9 @@
 #include "fdw/session/session.h"
 #include "keyrange.h"
 
+#include "utils/array.h"
+#include "utils/lsyscache.h"
+
 /* ---- conditions: the representation shared by planner and scan ---- */
 
 /*
@@ -170,7 +173,20 @@ extern Datum htable_pushdown_own(const HtableColumn *column, HtableCompare *op, 
 extern HtableBytes htable_pushdown_bytes(const HtableColumn *column, Datum value);
 
 /* Deconstructs an array into its element type, values and null flags, and returns the number of elements. */
-extern int	htable_pushdown_elements(Datum array, Oid *type, Datum **elements, bool **nulls);
+static inline int
+htable_pushdown_elements(Datum array, Oid *type, Datum **elements, bool **nulls)
+{
+	ArrayType  *values = DatumGetArrayTypeP(array);
+	int16		typlen;
+	bool		typbyval;
+	char		typalign;
+	int			n;
+
+	*type = ARR_ELEMTYPE(values);
+	get_typlenbyvalalign(*type, &typlen, &typbyval, &typalign);
+	deconstruct_array(values, *type, typlen, typbyval, typalign, elements, nulls, &n);
+	return n;
+}
 
 /*
  * Appends the literal prefix of a LIKE pattern to `head`, and returns true if the pattern has no wildcard.  The planner
