@@ -6,6 +6,7 @@
  * planner_hook is then not called for that statement, but all later hooks are.
  */
 #include "fdw/commit/commit.h"
+#include "fdw/commit/redo.h"
 #include "fdw/files/files.h"
 #include "fdw/join/join.h"
 #include "fdw/mirror/mirror.h"
@@ -14,6 +15,7 @@
 #include "fdw/source/row_marks.h"
 #include "hooks.h"
 
+#include "access/parallel.h"
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -74,6 +76,26 @@ on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, Re
 
 /* ---- the executor ---- */
 
+/* Tables whose rows the statement changes or locks are left out: it would wait for a holder, and block its COMMIT. */
+static void
+lock_tables_that_are_read(const EState *estate)
+{
+	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
+	List	   *names = NIL;
+	ListCell   *lc;
+
+	foreach(lc, estate->es_range_table)
+	{
+		const RangeTblEntry *entry = lfirst(lc);
+
+		if (entry->rtekind == RTE_RELATION && entry->rellockmode == AccessShareLock &&
+			htable_has_relation(entry->relid) && htable_table_options(entry->relid)->can->has_servers)
+			names = lappend(names, pstrdup(htable_table_options(entry->relid)->table_name));
+	}
+	htable_table_lock_for_reads(names);
+	MemoryContextSwitchTo(caller);
+}
+
 static void
 on_executor_start(QueryDesc *queryDesc, int flags)
 {
@@ -82,6 +104,8 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 	next.executor_start(queryDesc, flags);
 	if (queryDesc->planstate != NULL)
 		htable_register_plan_root(queryDesc->planstate);
+	if (unlikely(htable_consistent_reads) && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !IsParallelWorker())
+		lock_tables_that_are_read(queryDesc->estate);
 }
 
 /* Must the query run without parallel workers?  They cannot see the uncommitted changes in this session's memory. */
@@ -137,6 +161,8 @@ void
 htable_hooks_install(void)
 {
 	htable_before_unplanned_read = htable_journal_before_read;
+	htable_before_rows_are_read = htable_redo_before_read;
+	htable_before_rows_are_written = htable_redo_before_write;
 	htable_key_distances_hook = htable_sizes_key_distances;
 	next.planner = planner_hook != NULL ? planner_hook : standard_planner;
 	planner_hook = on_planner;

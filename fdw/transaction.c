@@ -2,11 +2,12 @@
  * transaction.c
  *		The extension's only transaction callbacks: what COMMIT, PREPARE and ROLLBACK do, in order.
  *
- * HBase is written before the local commit, because an error after the commit record is a PANIC.
- * So all that can fail belongs in before_commit.  Functions that release_at_transaction_end calls, or that run at the
- * end of a subtransaction, must not raise an error, wait or read a catalog.
+ * An error after the commit record is a PANIC, so all that can fail belongs in before_commit.  That includes the writes
+ * to HBase, unless all tables are exclusive (commit/redo.h).  Functions that release_at_transaction_end calls, or that
+ * run at the end of a subtransaction, must not raise an error or read a catalog, and only the first may wait.
  */
 #include "fdw/bulk/bulk.h"
+#include "fdw/commit/redo.h"
 #include "fdw/move/table_move.h"
 #include "hooks.h"
 
@@ -24,6 +25,7 @@ write_transaction_to_hbase(void)
 {
 	HtableCommit *changes;
 	bool		has_loads;
+	ListCell   *lc;
 
 	/* After a failure at any step, the rows of an earlier COMMIT would be taken for this one's. */
 	htable_commit_report_reset();
@@ -34,11 +36,20 @@ write_transaction_to_hbase(void)
 	 */
 	changes = htable_next_table_with_changes(NULL) != NULL ? htable_commit_begin_and_lock_rows() : NULL;
 	htable_table_lock_for_commit();
+	foreach(lc, htable_pending_bulk_loads())
+		htable_redo_before_write(((HtablePendingBulkLoad *) lfirst(lc))->table_name, (rc_bytes) {0});
 
 	/* 1. Stage the files of bulk loads, and flush the WAL.  These take longest, so they come before the checks. */
 	has_loads = htable_bulk_stage_loads(htable_pending_bulk_loads());
 	if (has_loads)
 		htable_bulk_journal_key_ranges();
+	else if (changes != NULL && htable_commit_choose_redo(changes))
+	{
+		htable_commit_check_conditions(changes);
+		htable_commit_leave_to_redo(changes);
+		htable_commit_hold_interrupts();
+		return;
+	}
 	htable_journal_flush_wal();
 
 	/* 2. Check that the changed rows are as the transaction has read them. */
@@ -106,6 +117,7 @@ before_commit(void)
 static void
 release_at_transaction_end(bool committed)
 {
+	htable_redo_at_xact_end(committed);
 	htable_journal_at_xact_end(committed);
 	htable_local_changes_reset();
 	htable_session_at_end();

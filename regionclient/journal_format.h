@@ -113,4 +113,20 @@ extern void rc_journal_seal_trailer(const rc_journal_entry *entry);
 /* Parses an entry, which other bytes may follow.  A torn trailer is replaced in `data` by one with unknown progress. */
 extern rc_journal_status rc_journal_parse(uint8_t *data, size_t size, rc_journal_entry *entry);
 
+/* ---- stored actions (redo_format.c) ---- */
+
+/* Memory for one parsed action.  Each array has `size` elements. */
+typedef struct rc_redo_space
+{
+	rc_mutation *mutations;
+	rc_cell    *cells;
+	size_t		size;
+} rc_redo_space;
+
+/* Serializes the tag, the row key, and the Puts and Deletes of an action.  Returns false if out of memory. */
+extern bool rc_redo_pack_action(const rc_host *host, const rc_action *action, rc_bytes *packed);
+
+/* Consumes the next action from *packed, into which it points.  Returns false if none is left, or it is malformed. */
+extern bool rc_redo_next_action(rc_bytes *packed, const rc_redo_space *space, rc_action *action);
+
 #endif							/* REGIONCLIENT_JOURNAL_FORMAT_H */

@@ -31,6 +31,7 @@ bool		htable_enable_overwrite = true;
 bool		htable_enable_deferred_unique_check = true;
 bool		htable_enable_early_lock = true;
 bool		htable_enable_recheck = true;
+bool		htable_consistent_reads = false;
 bool		htable_enable_single_row_commit = true;
 bool		htable_enable_exclusive = true;
 bool		htable_enable_joint_writes = true;
@@ -82,6 +83,10 @@ define_role_scoped_enable_guc(const char *name, const char *description, HtableR
 void
 htable_settings_init(void)
 {
+	DefineCustomBoolVariable("htable_fdw.consistent_reads",
+							 "Makes a statement see each COMMIT of exclusive tables wholly or not at all.",
+							 "These COMMITs then wait until the statement ends.",
+							 &htable_consistent_reads, false, PGC_USERSET, 0, NULL, NULL, NULL);
 	define_enable_guc("htable_fdw.enable_key_range",
 					  "Pushes predicates on the row key down as key ranges.",
 					  &htable_enable_key_range);

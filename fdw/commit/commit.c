@@ -5,9 +5,10 @@
  * COMMIT locks the rows, and looks up whether anything that the transaction relied on has changed.  A failure up to
  * that point leaves HBase untouched.  Then it sends each row with its conditions, so that HBase tests them again
  * atomically; in an exclusive table the locks suffice (exclusive.c).  fdw/transaction.c calls the three steps:
- * lock, check and write.
+ * lock, check and write.  If all tables are exclusive, the second step stores the mutations, and redo.h takes over.
  */
 #include "commit_parts.h"
+#include "redo.h"
 
 #include "access/xact.h"
 #include "miscadmin.h"
@@ -21,9 +22,6 @@
 
 /* Rows per batch in the locking step of a large COMMIT; few enough to stay in the processor's cache. */
 #define LOCKING_BATCH_MAX_ROWS	200
-
-/* More rows of one table in a batch get one stamp together, since they would crowd the slots of all tables' rows. */
-#define MAX_STAMPED_ROWS		2000
 
 /* Memory limit for a batch of rows and their lookup results, besides the buffered changes. */
 #define COMMIT_BATCH_MAX_BYTES	(24 * 1024 * 1024)
@@ -56,6 +54,7 @@ typedef struct HtableCommit
 	const CommitPart *first_writer;	/* First part that writes.  Only bulk loads are written before it. */
 	bool		single_batch;	/* All rows fit into one batch. */
 	bool		has_local_changes;	/* A crash would lose more than the transaction's writes to HBase. */
+	bool		uses_redo;		/* The rows are sent after the local commit. */
 	int			max_rows;		/* Maximum number of rows in a batch. */
 	HtablePending *pending;		/* Table in which the next batch begins; NULL after the last batch. */
 	rc_bytes	from;			/* Key after which the next batch begins; empty at the start of a table. */
@@ -317,6 +316,8 @@ choose_exclusive_write_timestamp(Commit *commit)
 		if (part->apply->exclusive_at != 0)
 			htable_table_event_record(part->apply->table_name, HTABLE_EVENT_CLOCK_TIMESTAMP);
 	}
+	if (commit->uses_redo)
+		return;
 	commit->has_local_changes = exclusive == list_length(commit->parts) ? htable_xact_changed_local_tables() :
 		TransactionIdIsValid(GetTopTransactionIdIfAny());
 	if (exclusive > 0)
@@ -325,16 +326,23 @@ choose_exclusive_write_timestamp(Commit *commit)
 
 /* ---- the journal ---- */
 
-/* Does the COMMIT need a journal entry?  A single row is atomic, unless local changes or bulk loads go with it. */
-static bool
-commit_needs_journal_entry(const Commit *commit)
+static int
+count_writes_of_batch(const Commit *commit)
 {
 	int			writes = 0;
 	ListCell   *lc;
 
 	foreach(lc, commit->parts)
 		writes += list_length(((CommitPart *) lfirst(lc))->writes);
-	return writes > (htable_journal_item_count() > 0 || commit->has_local_changes ? 0 : 1) || !commit->single_batch;
+	return writes;
+}
+
+/* Does the COMMIT need a journal entry?  A single row is atomic, unless local changes or bulk loads go with it. */
+static bool
+commit_needs_journal_entry(const Commit *commit)
+{
+	return count_writes_of_batch(commit) > (htable_journal_item_count() > 0 || commit->has_local_changes ? 0 : 1) ||
+		!commit->single_batch;
 }
 
 static bool
@@ -487,7 +495,16 @@ check_conditions_of_batch(Commit *commit)
 	{
 		CommitPart *part = lfirst(lc);
 
+		/* A lookup replays the unsent COMMITs of its rows, but a single row may skip its lookup. */
+		if (list_length(part->rows) == 1)
+			htable_redo_before_write(part->apply->table_name, ((HtableRowChange *) linitial(part->rows))->key);
 		htable_apply_check_conditions(part->apply, part->rows);
+		if (commit->uses_redo)
+		{
+			htable_redo_add(part->apply, part->writer, part->writes);
+			htable_commit_report_add(part->apply, part->rows, false);
+			continue;
+		}
 		if (part->writes != NIL && commit->first_writer == NULL)
 			commit->first_writer = part;
 		if (part->writes != NIL)
@@ -512,26 +529,12 @@ load_spilled_states_of_batch(Commit *commit)
 static void
 stamp_written_rows(const CommitPart *part)
 {
-	const HtableApply *apply = part->apply;
-	HtableRowId table = htable_rowlock_id(apply->connection, apply->table_name, (rc_bytes) {0});
-	bool		stamps_rows = list_length(part->writes) <= MAX_STAMPED_ROWS;
-	uint64		now = htable_write_clock(true);
+	HtableRowStamper stamper = htable_stamp_table(part->apply->connection, part->apply->table_name,
+												  list_length(part->writes));
 	ListCell   *lc;
 
-	htable_stamp(stamps_rows ? HTABLE_STAMP_SOME_ROWS : HTABLE_STAMP_ALL_ROWS, table, now);
 	foreach(lc, part->writes)
-	{
-		const HtableRowChange *row = lfirst(lc);
-
-		if (stamps_rows)
-			htable_stamp(HTABLE_STAMP_ROW, htable_rowlock_id(apply->connection, apply->table_name, row->key), now);
-		/* A change of the row key deletes all families, on a condition on all cells. */
-		if (row->net.emptied.all && row->net.nscopes > 0)
-		{
-			htable_stamp(HTABLE_STAMP_SOME_KEYS, table, now);
-			htable_stamp(HTABLE_STAMP_KEY, htable_rowlock_id(apply->connection, apply->table_name, row->key), now);
-		}
-	}
+		htable_stamp_row(&stamper, ((HtableRowChange *) lfirst(lc))->key, htable_change_moves_row(lfirst(lc)));
 }
 
 static void
@@ -560,19 +563,6 @@ send_batch(Commit *commit)
 	commit->first_item = set_batch_progress_in_journal(commit, true);
 }
 
-/* Processes interrupts between two batches.  If the session ends, first reports how many rows are written. */
-static void
-process_interrupts_between_batches(const Commit *commit)
-{
-	if (ProcDiePending && commit->written > 0)
-		ereport(WARNING,
-				(errcode(ERRCODE_T_R_STATEMENT_COMPLETION_UNKNOWN),
-				 errmsg("the transaction was written to HBase in part"),
-				 errdetail("The session ends. Rows written: %lld, and none of those behind them.",
-						   (long long) commit->written)));
-	htable_commit_process_interrupts();
-}
-
 static void
 send_all_batches(Commit *commit)
 {
@@ -582,7 +572,6 @@ send_all_batches(Commit *commit)
 			send_batch(commit);
 		while (!commit->single_batch && read_next_batch_of_changes(commit))
 		{
-			process_interrupts_between_batches(commit);
 			load_spilled_states_of_batch(commit);
 			send_batch(commit);
 		}
@@ -631,12 +620,32 @@ htable_commit_begin_and_lock_rows(void)
 	commit->max_rows = commit->single_batch ? (int) count + 1 : LOCKING_BATCH_MAX_ROWS;
 	commit->batch_context = GenerationContextCreate(context, "htable_fdw rows of COMMIT", HTABLE_SMALL_BLOCK_SIZES);
 	/* Attach to the stamps while an error still leaves HBase unchanged. */
-	(void) htable_write_clock(false);
+	(void) htable_write_clock();
 	lock_all_changed_rows(commit);
 	if (!commit->single_batch)
 		size_and_read_first_batch(commit);
 	MemoryContextSwitchTo(caller);
 	return commit->parts != NIL ? commit : NULL;
+}
+
+bool
+htable_commit_choose_redo(HtableCommit *commit)
+{
+	int			writes = count_writes_of_batch(commit);
+	ListCell   *lc;
+
+	foreach(lc, commit->parts)
+	{
+		if (!htable_commits_unconditionally(((CommitPart *) lfirst(lc))->pending))
+			return false;
+	}
+	/* A single row is atomic by itself. */
+	if (commit->single_batch && (writes == 0 || (writes == 1 && !htable_xact_changed_local_tables())))
+		return false;
+	commit->uses_redo = htable_redo_begin(htable_pending_total_rows());
+	if (commit->uses_redo)
+		htable_commit_forget_row_state();
+	return commit->uses_redo;
 }
 
 void
@@ -646,13 +655,13 @@ htable_commit_check_conditions(HtableCommit *commit)
 
 	commit->first_item = htable_journal_item_count();
 	choose_exclusive_write_timestamp(commit);
-	if (!commit->single_batch)
+	if (!commit->single_batch && !commit->uses_redo)
 		commit->states = htable_temp_open(TopTransactionResourceOwner, ROW_STATES_BUFFER_BYTES);
 	MemoryContextSwitchTo(commit->batch_context);
 	do
 	{
 		check_conditions_of_batch(commit);
-		if (commit_needs_journal_entry(commit))
+		if (!commit->uses_redo && commit_needs_journal_entry(commit))
 			add_batch_to_journal(commit);
 		CHECK_FOR_INTERRUPTS();
 	} while (!commit->single_batch && read_next_batch_of_changes(commit));
@@ -661,21 +670,38 @@ htable_commit_check_conditions(HtableCommit *commit)
 	MemoryContextSwitchTo(caller);
 }
 
-void
-htable_commit_write_to_hbase(HtableCommit *commit)
+static void
+end_commit(Commit *commit)
 {
 	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
 	ListCell   *lc;
 
-	send_all_batches(commit);
-	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_item_count());
-	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
 	update_size_estimates(commit);
 	foreach(lc, commit->parts)
 		htable_apply_end(((CommitPart *) lfirst(lc))->apply);
 	if (commit->states != NULL)
 		htable_temp_close(commit->states);
-	htable_rowlock_end_reservation(commit);
 	MemoryContextSwitchTo(caller);
 	MemoryContextDelete(commit->context);
+}
+
+void
+htable_commit_write_to_hbase(HtableCommit *commit)
+{
+	MemoryContext caller = MemoryContextSwitchTo(commit->batch_context);
+
+	send_all_batches(commit);
+	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_item_count());
+	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
+	htable_rowlock_end_reservation(commit);
+	MemoryContextSwitchTo(caller);
+	end_commit(commit);
+}
+
+void
+htable_commit_leave_to_redo(HtableCommit *commit)
+{
+	end_commit(commit);
+	htable_redo_before_commit();
+	htable_commit_report_set_all(HTABLE_ROW_WRITTEN);
 }

@@ -24,6 +24,9 @@ typedef struct HtableCommit HtableCommit;
 /* Locks the rows of the buffered changes.  Returns NULL if there are none. */
 extern HtableCommit *htable_commit_begin_and_lock_rows(void);
 
+/* Decides whether the rows are sent after the local commit (redo.h).  The transaction must have no bulk load. */
+extern bool htable_commit_choose_redo(HtableCommit *commit);
+
 /*
  * Checks the conditions of the buffered changes, and all else that could make their writes fail.  Adds the changes
  * to the journal entry, unless the transaction changes only a single row.  Writes nothing.
@@ -32,6 +35,9 @@ extern void htable_commit_check_conditions(HtableCommit *commit);
 
 /* Writes the rows, while interrupts are held, and frees `commit`.  Raises 40003 if only some may have been written. */
 extern void htable_commit_write_to_hbase(HtableCommit *commit);
+
+/* Takes the place of htable_commit_write_to_hbase if the rows are sent after the local commit. */
+extern void htable_commit_leave_to_redo(HtableCommit *commit);
 
 /* ---- commit_hold.c ---- */
 

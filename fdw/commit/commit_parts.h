@@ -60,6 +60,13 @@ htable_change_creates_row(const HtableRowChange *row)
 	return row->state.visible.ncells == 0 && row->net.nexists == 0 && htable_change_detects_conflicts(&row->net);
 }
 
+/* Is this a half of a change of the row key?  That deletes all families, on a condition on all cells. */
+static inline bool
+htable_change_moves_row(const HtableRowChange *row)
+{
+	return row->net.emptied.all && row->net.nscopes > 0;
+}
+
 /* Is the change sent without a condition?  That is so in an exclusive table, unless a single row skips its lookup. */
 static inline bool
 htable_change_is_unconditional(const HtableApply *apply, const HtableRowChange *row)
@@ -178,9 +185,17 @@ extern void htable_row_states_read_from_file(HtableTempFile *file, uint64 *offse
 /* Adds rows to the report of htable_last_commit().  Beyond a limit, keeps only the rows of a failed batch. */
 extern void htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed);
 
+/* Sets the outcome of all reported rows.  Raises no error. */
+extern void htable_commit_report_set_all(HtableRowOutcome outcome);
+
 /* ---- write_probe.c ---- */
 
 /* Raises HBase's error if it refuses to write these rows.  With follows_writes, COMMIT writes other rows first. */
 extern void htable_probe_table_is_writable(const HtableApply *apply, const List *rows, bool follows_writes);
+
+/* Collect in `context` the kinds of writes that actions have, and raise HBase's error if it refuses one of them. */
+extern List *htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_action *action,
+										 MemoryContext context);
+extern void htable_probe_kinds_of_writes(const HtableApply *apply, const List *kinds);
 
 #endif							/* HTABLE_COMMIT_PARTS_H */

@@ -83,6 +83,13 @@ htable_commit_report_add(const HtableApply *apply, const List *rows, bool failed
 	}
 }
 
+void
+htable_commit_report_set_all(HtableRowOutcome outcome)
+{
+	for (ReportedRow *row = first; row != NULL; row = row->next)
+		row->outcome = outcome;
+}
+
 /* SQL function htable_last_commit(): returns foreign server, HBase table, row key or NULL, and outcome of each row. */
 Datum
 htable_last_commit(PG_FUNCTION_ARGS)

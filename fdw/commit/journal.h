@@ -147,6 +147,7 @@ typedef struct HtableJournalRow
 	bool		was_looked_up;	/* *progress comes from a later lookup, and not from the COMMIT itself. */
 	uint8	   *progress;		/* Points to the item's rc_journal_progress in the entry's trailer. */
 	rc_journal_progress outcome;	/* Current state in HBase; superseded if another write has changed the row. */
+	AclMode		operation;		/* htable_privilege_for_change of the recorded change. */
 } HtableJournalRow;
 
 static inline const char *
@@ -161,6 +162,9 @@ htable_journal_item_is_key_range(const rc_journal_item *item)
 {
 	return item->last_key.len > 0;
 }
+
+/* Returns the privilege that a statement would need for this change.  An upsert counts as INSERT. */
+extern AclMode htable_privilege_for_change(const rc_netrow *net);
 
 /* Returns an HtableJournalRow for each item.  Their outcomes are the recorded progress, without a lookup. */
 extern List *htable_journal_parse_rows(const HtableIncompleteCommit *kept);
@@ -187,6 +191,13 @@ extern bool htable_journal_is_resumable(const HtableIncompleteCommit *kept);
  * 55000.
  */
 extern void htable_resume_interrupted_commit(int64 id);
+
+/* Runs a background worker for a commit of a database, and waits for it.  Returns false if none is free. */
+extern bool htable_run_finisher(const char *function, Oid database, int64 id);
+extern void htable_raise_finisher_failure(Oid database, int64 id, bool has_run) pg_attribute_noreturn();
+
+/* Connects such a worker, starts its transaction, and returns the commit's ID, or 0 for a search. */
+extern int64 htable_finisher_begin(Datum database);
 
 /* ---- journal_tables.c ---- */
 

@@ -5,8 +5,9 @@
  * An entry belongs to the role that committed.  That role may have written through a view or another role's
  * function, so it sees only what it could select, and finishes only rows of tables that it may write.
  */
-#include "journal.h"
+#include "redo.h"
 
+#include "access/table.h"
 #include "access/xlog.h"
 #include "catalog/partition.h"
 #include "funcapi.h"
@@ -93,12 +94,59 @@ emit_incomplete_commit(const ReturnSetInfo *result, const HtableIncompleteCommit
 	tuplestore_putvalues(result->setResult, result->setDesc, values, nulls);
 }
 
+/* Returns the HBase tables of an entry of htable_redo, as an array. */
+static Datum
+tables_of_redo_entry(const HtableRedoEntry *entry)
+{
+	ArrayBuildState *tables = initArrayResult(TEXTOID, CurrentMemoryContext, false);
+	Relation	table = htable_redo_open(AccessShareLock);
+	StringInfo	last = makeStringInfo();
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece",
+																	   ALLOCSET_DEFAULT_SIZES));
+	rc_journal_item item;
+
+	for (int piece = 0; piece <= entry->head.piece && entry->head.format == HTABLE_REDO_FORMAT; piece++)
+	{
+		for (rc_bytes items = htable_redo_read_piece(table, entry, piece); rc_journal_next_item(&items, &item);)
+		{
+			if (!rc_bytes_equal(item.table, htable_text_bytes(last->data)))
+				accumArrayResult(tables, item_table_name_datum(&item), false, TEXTOID, caller);
+			resetStringInfo(last);
+			appendBinaryStringInfo(last, (const char *) item.table.data, (int) item.table.len);
+		}
+		MemoryContextReset(CurrentMemoryContext);
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+	table_close(table, AccessShareLock);
+	return makeArrayResult(tables, caller);
+}
+
+/* Shows an entry of htable_redo, unless its own session is still sending it, or has just done so. */
+static void
+emit_redo_entry(const ReturnSetInfo *result, const HtableRedoEntry *entry)
+{
+	const HtableRedoHead *head = &entry->head;
+	const HtableRedoSlot *slot = htable_redo_shared() != NULL ? htable_redo_find_slot(head->id) : NULL;
+	const char *role = GetUserNameFromId(head->role, true);
+	const char *obstacle = htable_redo_obstacle(head);
+	bool		nulls[6] = {[2] = role == NULL,[5] = obstacle == NULL};
+
+	if (!htable_session_may_see(head->role) || (slot != NULL ? !slot->is_abandoned : !htable_redo_is_unsent(head->id)))
+		return;
+	tuplestore_putvalues(result->setResult, result->setDesc, (Datum[]) {
+		Int64GetDatum(head->id), htable_instant_show(TIMESTAMPTZOID, head->time),
+		role != NULL ? CStringGetTextDatum(role) : 0, tables_of_redo_entry(entry), BoolGetDatum(false),
+		obstacle != NULL ? CStringGetTextDatum(obstacle) : 0
+	}, nulls);
+}
+
 Datum
 htable_incomplete_commits(PG_FUNCTION_ARGS)
 {
 	int64	   *ids;
 	int			n = htable_journal_list_incomplete(ERROR, &ids);
 	MemoryContext caller;
+	ListCell   *lc;
 
 	InitMaterializedSRF(fcinfo, 0);
 	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw journal entry",
@@ -112,6 +160,8 @@ htable_incomplete_commits(PG_FUNCTION_ARGS)
 		MemoryContextReset(CurrentMemoryContext);
 		CHECK_FOR_INTERRUPTS();
 	}
+	foreach(lc, htable_redo_unsent(&(int64) {0}))
+		emit_redo_entry((ReturnSetInfo *) fcinfo->resultinfo, lfirst(lc));
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
 	return (Datum) 0;
 }
@@ -184,29 +234,12 @@ make_visible_cell_arrays(const VisibleColumns *visibility, const rc_netrow *net,
 	arrays[1] = makeArrayResult(values, CurrentMemoryContext);
 }
 
-/* Returns the privilege that a statement would need for this change.  An upsert counts as INSERT. */
-static AclMode
-privilege_needed_for_change(const rc_netrow *net)
-{
-	bool		needs_row = net->nexists > 0;
-	bool		has_values = net->ncells > 0;
-
-	for (size_t i = 0; i < net->ncompared; i++)
-		needs_row |= net->compared[i].value.data != NULL;
-	for (size_t i = 0; i < net->nversions; i++)
-	{
-		needs_row |= net->versions[i].seen.data != NULL;
-		has_values |= net->versions[i].value.data != NULL;
-	}
-	return !has_values ? ACL_DELETE : needs_row ? ACL_UPDATE : ACL_INSERT;
-}
-
 static void
 emit_journal_row(const ReturnSetInfo *result, const VisibleColumns *visibility, const HtableJournalRow *row)
 {
 	const ForeignServer *server = GetForeignServerExtended(row->item.server, FSV_MISSING_OK);
 	bool		is_range = htable_journal_item_is_key_range(&row->item);
-	AclMode		operation = privilege_needed_for_change(&row->recorded);
+	AclMode		operation = row->operation;
 	Datum		values[9] = {
 		server != NULL ? CStringGetTextDatum(server->servername) : 0, item_table_name_datum(&row->item),
 		htable_bytes_datum(row->item.key),
@@ -232,7 +265,6 @@ emit_journal_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 	VisibleColumns	visibility = visible_columns_of_table(InvalidOid);
 	ListCell   *lc;
 
-	InitMaterializedSRF(fcinfo, 0);
 	foreach(lc, rows)
 	{
 		const HtableJournalRow *row = lfirst(lc);
@@ -247,7 +279,91 @@ emit_journal_rows(FunctionCallInfo fcinfo, List *rows, bool only_missing)
 	}
 }
 
+/* Shows a stored action as a row of the journal.  Delete markers of columns appear as cells without a value. */
+static HtableJournalRow *
+row_of_action(const rc_journal_item *item, const rc_action *action, uint8 *progress)
+{
+	HtableJournalRow *row = palloc_object(HtableJournalRow);
+	StringInfo	cells = makeStringInfo();
+
+	*row = (HtableJournalRow) {.item = *item,.progress = progress,.outcome = *progress};
+	row->item.relation = (Oid) action->tag;
+	row->item.key = action->row;
+	row->item.last_key.len = 0;
+	row->operation = action->tag >> HTABLE_REDO_OPERATION_SHIFT;
+	for (const rc_mutation *each = action->mutations; each < action->mutations + action->nmutations; each++)
+	{
+		for (const rc_cell *cell = each->cells; cell < each->cells + each->ncells; cell++)
+		{
+			rc_net_cell shown = {cell->family, cell->qualifier, each->kind == RC_PUT ? cell->value : (rc_bytes) {0}};
+
+			if (each->kind == RC_PUT || cell->type == RC_CELL_DELETE_COLUMN)
+				appendBinaryStringInfo(cells, (const char *) &shown, sizeof(shown));
+		}
+	}
+	row->recorded = (rc_netrow) {.cells = (rc_net_cell *) cells->data,.ncells = cells->len / sizeof(rc_net_cell)};
+	return row;
+}
+
+static void
+emit_redo_rows(FunctionCallInfo fcinfo, const HtableRedoEntry *entry)
+{
+	const rc_redo_space *space = &htable_redo_sender(&entry->head)->space;
+	Relation	table = htable_redo_open(AccessShareLock);
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw piece",
+																	   ALLOCSET_DEFAULT_SIZES));
+
+	for (int piece = 0; piece <= entry->head.piece; piece++)
+	{
+		uint8		progress = piece + entry->head.unsent > entry->head.piece ? RC_JOURNAL_UNKNOWN : RC_JOURNAL_WRITTEN;
+		List	   *rows = NIL;
+		rc_journal_item item;
+		rc_action	action;
+
+		for (rc_bytes items = htable_redo_read_piece(table, entry, piece); rc_journal_next_item(&items, &item);)
+		{
+			while (rc_redo_next_action(&item.change, space, &action))
+				rows = lappend(rows, row_of_action(&item, &action, &progress));
+		}
+		emit_journal_rows(fcinfo, rows, false);
+		MemoryContextReset(CurrentMemoryContext);
+		CHECK_FOR_INTERRUPTS();
+	}
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+	table_close(table, AccessShareLock);
+}
+
 /* ---- the functions ---- */
+
+static void
+check_privileges_of_committer(int64 id, Oid role)
+{
+	if (!has_privs_of_role(GetUserId(), role))
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for incomplete commit %lld", (long long) id),
+				 errdetail("It needs the privileges of the role that committed.")));
+}
+
+/* Returns the entry of htable_redo with this ID, or NULL.  Unless `action` is NULL, it must be no copy. */
+static const HtableRedoEntry *
+find_redo_entry(int64 id, const char *action)
+{
+	Relation	table = htable_redo_open(AccessShareLock);
+	const HtableRedoEntry *entry = htable_redo_find(table, id);
+
+	if (table != NULL)
+		table_close(table, AccessShareLock);
+	if (entry == NULL)
+		return NULL;
+	check_privileges_of_committer(id, entry->head.role);
+	if (action != NULL && htable_redo_obstacle(&entry->head) != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+				 errmsg("cannot %s incomplete commit %lld", action, (long long) id),
+				 errdetail_internal("%s", htable_redo_obstacle(&entry->head))));
+	return entry;
+}
 
 static HtableIncompleteCommit *
 read_entry_checking_privileges(int64 id, bool for_update)
@@ -257,11 +373,7 @@ read_entry_checking_privileges(int64 id, bool for_update)
 	if (!is_shown_in_this_database(kept))
 		ereport(ERROR,
 				(errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("incomplete commit %lld does not exist", (long long) id)));
-	if (!has_privs_of_role(GetUserId(), kept->entry.role))
-		ereport(ERROR,
-				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
-				 errmsg("permission denied for incomplete commit %lld", (long long) id),
-				 errdetail("It needs the privileges of the role that committed.")));
+	check_privileges_of_committer(id, kept->entry.role);
 	return kept;
 }
 
@@ -319,7 +431,7 @@ check_role_may_write_row(const HtableIncompleteCommit *kept, const HtableJournal
 	if (name != NULL && !htable_table_options(relid)->updatable)
 		raise_cannot_finish_commit(kept, ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE,
 								   psprintf("The option \"updatable\" of foreign table \"%s\" is off.", name));
-	if (!superuser() && (name == NULL || !role_may_write_table(relid, privilege_needed_for_change(&row->recorded))))
+	if (!superuser() && (name == NULL || !role_may_write_table(relid, row->operation)))
 		raise_cannot_finish_commit(kept, ERRCODE_INSUFFICIENT_PRIVILEGE,
 								   "It needs the INSERT, UPDATE or DELETE privilege for each missing row, "
 								   "or a superuser.");
@@ -330,8 +442,16 @@ check_role_may_write_row(const HtableIncompleteCommit *kept, const HtableJournal
 Datum
 htable_commit_rows(PG_FUNCTION_ARGS)
 {
-	List	   *rows = journal_rows_or_raise(read_entry_checking_privileges(PG_GETARG_INT64(0), false));
+	const HtableRedoEntry *redo = find_redo_entry(PG_GETARG_INT64(0), "read");
+	List	   *rows;
 
+	InitMaterializedSRF(fcinfo, 0);
+	if (redo != NULL)
+	{
+		emit_redo_rows(fcinfo, redo);
+		return (Datum) 0;
+	}
+	rows = journal_rows_or_raise(read_entry_checking_privileges(PG_GETARG_INT64(0), false));
 	htable_journal_look_up_outcomes(rows, WARNING);
 	emit_journal_rows(fcinfo, rows, false);
 	return (Datum) 0;
@@ -346,6 +466,12 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 
 	PreventCommandIfReadOnly("htable_commit_finish()");
 	htable_refuse_if_read_only("htable_commit_finish()");
+	InitMaterializedSRF(fcinfo, 0);
+	if (find_redo_entry(PG_GETARG_INT64(0), "finish") != NULL)
+	{
+		htable_redo_replay(PG_GETARG_INT64(0), superuser());
+		return (Datum) 0;
+	}
 	kept = read_entry_checking_privileges(PG_GETARG_INT64(0), false);
 	rows = journal_rows_or_raise(kept);
 	if (why_commit_cannot_be_finished(kept) != NULL)
@@ -365,26 +491,42 @@ htable_commit_finish(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
-Datum
-htable_commit_forget(PG_FUNCTION_ARGS)
+/* Gives up the missing rows of an entry.  Returns false if it has finished itself. */
+static bool
+forget_commit(int64 id)
 {
+	bool		is_redo = find_redo_entry(id, NULL) != NULL;
 	const HtableIncompleteCommit *kept;
 
 	/* A standby has its own journal, and all its transactions are read-only. */
-	if (!RecoveryInProgress())
+	if (is_redo || !RecoveryInProgress())
 		PreventCommandIfReadOnly("htable_commit_forget()");
-	kept = read_entry_checking_privileges(PG_GETARG_INT64(0), true);
-	/*
-	 * Refuse if the COMMIT has finished itself meanwhile: the caller has seen it unfinished, and would repeat its
-	 * transaction.
-	 */
+	if (is_redo && !superuser())
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied for incomplete commit %lld", (long long) id),
+				 errdetail("Its transaction has committed, so only a superuser can give up its rows.")));
+	if (is_redo)
+		return htable_redo_forget(id);
+	kept = read_entry_checking_privileges(id, true);
 	if (kept->is_finished && kept->entry.finishes_itself)
+		return false;
+	htable_journal_remove(kept);
+	return true;
+}
+
+Datum
+htable_commit_forget(PG_FUNCTION_ARGS)
+{
+	long long	id = PG_GETARG_INT64(0);
+
+	/* The caller has seen the COMMIT unfinished, and would repeat its transaction. */
+	if (!forget_commit(id))
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("commit %lld has finished itself meanwhile", (long long) kept->id),
+				 errmsg("commit %lld has finished itself meanwhile", id),
 				 errhint("All its rows are written. Do not repeat the transaction.")));
-	htable_journal_remove(kept);
 	ereport(LOG_SERVER_ONLY, (errmsg("incomplete commit %lld was dropped by role \"%s\"",
-									 (long long) kept->id, GetUserNameFromId(GetUserId(), false))));
+									 id, GetUserNameFromId(GetUserId(), false))));
 	PG_RETURN_VOID();
 }

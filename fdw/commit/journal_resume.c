@@ -16,7 +16,7 @@
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
-/* Class of the advisory lock that lets only one session at a time start a worker. */
+/* Class of the advisory lock that lets only one session at a time start a worker for a commit. */
 #define WORKER_START_ADVISORY_LOCK_CLASS	17
 
 PGDLLEXPORT void htable_finisher_main(Datum database);
@@ -60,48 +60,72 @@ finish_commit_in_this_process(void *id)
 	return false;
 }
 
-void
-htable_finisher_main(Datum database)
+int64
+htable_finisher_begin(Datum database)
 {
 	int64		id;
 
 	memcpy(&id, MyBgworkerEntry->bgw_extra, sizeof(id));
 	pqsignal(SIGTERM, die);
 	BackgroundWorkerUnblockSignals();
+	/* The deadlock detector does not know that a session waits for the search of a database. */
+	if (id == 0)
+		SetConfigOption("lock_timeout", "1s", PGC_USERSET, PGC_S_OVERRIDE);
 	BackgroundWorkerInitializeConnectionByOid(DatumGetObjectId(database), InvalidOid, BGWORKER_BYPASS_ALLOWCONN);
 	SetCurrentStatementStartTimestamp();
 	StartTransactionCommand();
+	return id;
+}
+
+void
+htable_finisher_main(Datum database)
+{
+	int64		id = htable_finisher_begin(database);
+
 	(void) finish_commit_in_this_process(&id);
 	CommitTransactionCommand();
+}
+
+bool
+htable_run_finisher(const char *function, Oid database, int64 id)
+{
+	BackgroundWorker worker = {
+		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
+		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,
+		.bgw_library_name = "htable_fdw",.bgw_main_arg = ObjectIdGetDatum(database),.bgw_notify_pid = MyProcPid
+	};
+	BackgroundWorkerHandle *handle = NULL;
+	LOCKTAG		tag;
+
+	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
+	memcpy(worker.bgw_extra, &id, sizeof(id));
+	/* A worker may start one for another task, so each task has its own lock. */
+	SET_LOCKTAG_ADVISORY(tag, InvalidOid, (uint32) (id >> 32), (uint32) id, WORKER_START_ADVISORY_LOCK_CLASS);
+	(void) LockAcquire(&tag, ExclusiveLock, false, false);
+	if (RegisterDynamicBackgroundWorker(&worker, &handle))
+		(void) WaitForBackgroundWorkerShutdown(handle);
+	LockRelease(&tag, ExclusiveLock, false);
+	return handle != NULL;
+}
+
+void
+htable_raise_finisher_failure(Oid database, int64 id, bool has_run)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+			 errmsg("could not finish incomplete commit %lld of database %u", (long long) id, database),
+			 has_run ? errdetail("The server log has the error of its background worker.") :
+			 errdetail("That needs one of \"max_worker_processes\", and none is free."),
+			 errhint("Run htable_commit_finish() or htable_commit_forget() in that database.")));
 }
 
 static void
 finish_commit_in_bgworker(const HtableIncompleteCommit *kept)
 {
-	BackgroundWorker worker = {
-		.bgw_name = "htable_fdw finisher",.bgw_flags = BGWORKER_SHMEM_ACCESS | BGWORKER_BACKEND_DATABASE_CONNECTION,
-		.bgw_start_time = BgWorkerStart_RecoveryFinished,.bgw_restart_time = BGW_NEVER_RESTART,
-		.bgw_library_name = "htable_fdw",.bgw_function_name = "htable_finisher_main",
-		.bgw_main_arg = ObjectIdGetDatum(kept->entry.database),.bgw_notify_pid = MyProcPid
-	};
-	BackgroundWorkerHandle *handle = NULL;
-	LOCKTAG		tag;
+	bool		has_run = htable_run_finisher("htable_finisher_main", kept->entry.database, kept->id);
 
-	memcpy(worker.bgw_extra, &kept->id, sizeof(kept->id));
-	SET_LOCKTAG_ADVISORY(tag, InvalidOid, 0, 0, WORKER_START_ADVISORY_LOCK_CLASS);
-	(void) LockAcquire(&tag, ExclusiveLock, false, false);
-	if (htable_journal_is_resumable(htable_journal_read_entry(kept->id, false)) &&
-		RegisterDynamicBackgroundWorker(&worker, &handle))
-		(void) WaitForBackgroundWorkerShutdown(handle);
-	LockRelease(&tag, ExclusiveLock, false);
 	if (htable_journal_is_resumable(htable_journal_read_entry(kept->id, false)))
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("could not finish incomplete commit %lld of database %u",
-						(long long) kept->id, kept->entry.database),
-				 handle != NULL ? errdetail("The server log has the error of its background worker.") :
-				 errdetail("That needs one of \"max_worker_processes\", and none is free."),
-				 errhint("Run htable_commit_finish() or htable_commit_forget() in that database.")));
+		htable_raise_finisher_failure(kept->entry.database, kept->id, has_run);
 }
 
 static void

@@ -574,6 +574,22 @@ htable_journal_write_missing_rows(HtableIncompleteCommit *kept, List *rows)
 	htable_journal_update_or_finish(kept);
 }
 
+AclMode
+htable_privilege_for_change(const rc_netrow *net)
+{
+	bool		needs_row = net->nexists > 0;
+	bool		has_values = net->ncells > 0;
+
+	for (size_t i = 0; i < net->ncompared; i++)
+		needs_row |= net->compared[i].value.data != NULL;
+	for (size_t i = 0; i < net->nversions; i++)
+	{
+		needs_row |= net->versions[i].seen.data != NULL;
+		has_values |= net->versions[i].value.data != NULL;
+	}
+	return !has_values ? ACL_DELETE : needs_row ? ACL_UPDATE : ACL_INSERT;
+}
+
 List *
 htable_journal_parse_rows(const HtableIncompleteCommit *kept)
 {
@@ -600,6 +616,7 @@ htable_journal_parse_rows(const HtableIncompleteCommit *kept)
 		/* Make even an upsert fail if another client writes the row after the lookup. */
 		row->recorded.exact |= row->recorded.ncells > 0 || rc_netrow_has_any_family(&row->recorded.emptied);
 		change->net = row->recorded;
+		row->operation = htable_privilege_for_change(&row->recorded);
 		row->ended_at = kept->entry.ended_at;
 		row->was_looked_up = kept->entry.lookup == RC_JOURNAL_LOOKUP_DONE;
 		if (!rc_netrow_has_writes(&row->recorded))

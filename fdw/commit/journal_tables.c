@@ -293,7 +293,12 @@ htable_table_change(HtableConnection *connection, const char *table_name, const 
 	List	   *volatile originals;
 
 	if (change->removes_rows)
+	{
 		htable_journal_before_write(htable_session_server(connection), GetUserId(), table_name);
+		htable_before_rows_are_written(table_name, (rc_bytes) {0});
+		/* No crash may lose the record that an entry of htable_redo has been sent. */
+		htable_wal_flush_locally();
+	}
 	htable_wal_flush();
 	originals = change->removes_rows ? supersede_in_all_entries(&emptied, change->family) : NIL;
 	PG_TRY();

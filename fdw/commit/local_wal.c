@@ -13,6 +13,7 @@
 #include "miscadmin.h"
 #include "replication/syncrep.h"
 #include "replication/walsender.h"
+#include "replication/walsender_private.h"
 
 /*
  * Returns the LSN up to which to flush.  On an empty page the insert position is past the header, where no flush
@@ -39,6 +40,34 @@ restore_query_cancel(void *arg)
 	QueryCancelPending = true;
 }
 
+static bool
+waits_for_standby(void)
+{
+	return SyncRepRequested() && SyncRepStandbyNames != NULL && SyncRepStandbyNames[0] != '\0';
+}
+
+void
+htable_wal_flush_locally(void)
+{
+	if (!RecoveryInProgress())
+		XLogFlush(end_of_last_wal_record());
+}
+
+bool
+htable_commit_record_is_durable(void)
+{
+	XLogRecPtr	confirmed;
+
+	XLogFlush(XactLastCommitEnd);
+	if (!waits_for_standby())
+		return true;
+	LWLockAcquire(SyncRepLock, LW_SHARED);
+	confirmed = WalSndCtl->lsn[synchronous_commit == SYNCHRONOUS_COMMIT_REMOTE_WRITE ? SYNC_REP_WAIT_WRITE :
+							   SYNC_REP_WAIT_FLUSH];
+	LWLockRelease(SyncRepLock);
+	return confirmed >= XactLastCommitEnd;
+}
+
 void
 htable_wal_flush(void)
 {
@@ -50,7 +79,7 @@ htable_wal_flush(void)
 		return;
 	lsn = end_of_last_wal_record();
 	XLogFlush(lsn);
-	if (!SyncRepRequested() || SyncRepStandbyNames == NULL || SyncRepStandbyNames[0] == '\0')
+	if (!waits_for_standby())
 		return;
 	level = NewGUCNestLevel();
 	if (!message_level_is_interesting(WARNING))

@@ -30,7 +30,7 @@
 #define SETTLE_MS		2
 #define FRESH_MS		10000
 
-/* So long (ms) a COMMIT that is cancelled waits for the next answer. */
+/* So long (ms) a COMMIT that is cancelled waits for the next answer, and 1 ms more for each row in flight. */
 #define PATIENCE_MS		1000
 
 struct HtableSender
@@ -68,6 +68,7 @@ struct HtableSender
 };
 
 const HtableWriteObserver *htable_write_observer = NULL;
+void		(*htable_before_rows_are_written) (const char *table_name, rc_bytes key);
 
 static dlist_head senders = DLIST_STATIC_INIT(senders);
 
@@ -328,6 +329,15 @@ htable_sender_heed_interrupts(HtableConnection *connection, int64 heard_at)
 	CHECK_FOR_INTERRUPTS();
 }
 
+static void
+heed_interrupts(const HtableSender *sender, int64 began)
+{
+	rc_writer_stats stats;
+
+	rc_writer_get_stats(sender->writer, &stats);
+	htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began) + (int64) stats.in_flight);
+}
+
 /* Waits for the outcomes of all actions. */
 static void
 await_all(HtableSender *sender)
@@ -340,7 +350,7 @@ await_all(HtableSender *sender)
 	while ((status = rc_writer_flush(sender->writer, &err)) == RC_INTERRUPTED)
 	{
 		take_results(sender);
-		htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
+		heed_interrupts(sender, began);
 		open_gate(sender);
 	}
 	take_results(sender);
@@ -519,6 +529,8 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 
 	Assert(number < MAX_NUMBER);
 	htable_refuse_if_read_only("a write to HBase");
+	if (sender->flushes_wal)
+		htable_before_rows_are_written(sender->table_name, action->row);
 	note_markers(sender, action);
 	record_clock_timestamp(sender, action);
 	if (sender->phoenix.definition != NULL)
@@ -530,7 +542,7 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 	{
 		open_gate(sender);
 		if ((status = rc_writer_add(sender->writer, action, &err)) == RC_INTERRUPTED)
-			htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began));
+			heed_interrupts(sender, began);
 	} while (status == RC_INTERRUPTED);
 	take_results(sender);
 	if (unlikely(status != RC_OK))
@@ -542,6 +554,17 @@ htable_sender_send(HtableSender *sender, const HtableListener *listener, uint64 
 		raise_failure(sender);
 	if (sender->observed != NULL)
 		htable_write_observer->flush(sender->observed, false);
+}
+
+void
+htable_sender_defer(HtableSender *sender, const rc_action *action)
+{
+	htable_sender_check(sender, action, NULL);
+	record_clock_timestamp(sender, action);
+	if (sender->observed == NULL)
+		return;
+	htable_write_observer->wrote(sender->observed, action->row, false);
+	htable_write_observer->flush(sender->observed, false);
 }
 
 uint64

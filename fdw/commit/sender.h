@@ -65,6 +65,9 @@ typedef struct HtableWriteObserver
 
 extern const HtableWriteObserver *htable_write_observer;	/* NULL if no observer is installed. */
 
+/* Points to htable_redo_before_write, which depends on this file. */
+extern void (*htable_before_rows_are_written) (const char *table_name, rc_bytes key);
+
 /*
  * Returns the sender of the query whose es_query_cxt is `owner`, and creates one without I/O if needed.  If the
  * query fails before htable_sender_end, the reset of `owner` releases the sender and warns of the rows that stay
@@ -103,6 +106,9 @@ extern HtableConnection *htable_sender_connection(const HtableSender *sender);
 extern void htable_sender_send(HtableSender *sender, const HtableListener *listener,
 							   uint64 number, rc_action *action);
 
+/* Checks and reports an action that is sent after the local commit, without this sender. */
+extern void htable_sender_defer(HtableSender *sender, const rc_action *action);
+
 /* Raises 54000 or 22023 if htable_sender_send would refuse the action.  `row` is a sentence for the error's detail. */
 extern void htable_sender_check(const HtableSender *sender, const rc_action *action, const char *row);
 
@@ -134,5 +140,11 @@ extern void htable_sender_get_stats(const HtableSender *sender, rc_writer_stats 
 
 /* Makes the WAL of all sessions as durable as synchronous_commit asks.  Errors: those of interrupts. */
 extern void htable_wal_flush(void);
+
+/* Flushes the WAL of all sessions to the local disk, whatever synchronous_commit says. */
+extern void htable_wal_flush_locally(void);
+
+/* Flushes this session's commit record.  Returns false if the wait for a standby was canceled.  Raises no error. */
+extern bool htable_commit_record_is_durable(void);
 
 #endif							/* HTABLE_SENDER_H */

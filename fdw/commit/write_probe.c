@@ -5,9 +5,20 @@
  * A table that is read-only or over its space quota, or that the user may not write, would otherwise fail only after
  * other rows are written.  Normally one probe is sent for each table but the first, and a session remembers a success.
  * Once HBase has refused a write, all sessions probe the table at each COMMIT, for the Puts and the Deletes of each
- * column family, since a quota or a permission may concern only some of them.
+ * column family, since a quota or a permission may concern only some of them.  So does a COMMIT that sends after the
+ * commit record, unless another has just done so.
  */
 #include "commit_parts.h"
+
+/* Size of a value that no setting of hbase.server.keyvalue.maxsize is expected to refuse. */
+#define SMALL_VALUE_BYTES	1024
+
+/* The Puts or the Deletes of a column family. */
+typedef struct KindOfWrite
+{
+	const HtableRowChange *row;
+	rc_cell		cell;			/* The largest such cell, which is of `row`.  Its value has only a length. */
+} KindOfWrite;
 
 /*
  * Raises HBase's error if it refuses this kind of write.  The probe also needs the permission to read the column, which
@@ -22,7 +33,7 @@ probe_write_of_cell(const HtableApply *apply, const HtableRowChange *row, const 
 	rc_error	why;
 
 	if (!htable_probe_if_write_is_refused(apply->connection, apply->table_name, row->key, column,
-										  cell->type == RC_CELL_PUT, &why))
+										  cell->type == RC_CELL_PUT, cell->value.len, &why))
 		return;
 	get = htable_make_get_for_changes(apply, list_make1((void *) row));
 	get.columns = &column;
@@ -36,44 +47,86 @@ probe_write_of_cell(const HtableApply *apply, const HtableRowChange *row, const 
 	htable_raise(apply->connection, apply->table_name, &why);
 }
 
-/* Has the list a cell of the same family that is also a put, or also a delete marker? */
-static bool
-has_same_kind_of_write(const List *cells, const rc_cell *cell)
+static KindOfWrite *
+find_kind_of_write(const List *kinds, const rc_cell *cell)
 {
 	const ListCell *lc;
 
-	foreach(lc, cells)
+	foreach(lc, kinds)
 	{
-		const rc_cell *other = lfirst(lc);
+		const rc_cell *other = &((KindOfWrite *) lfirst(lc))->cell;
 
 		if ((other->type == RC_CELL_PUT) == (cell->type == RC_CELL_PUT) && rc_bytes_equal(other->family, cell->family))
-			return true;
+			return lfirst(lc);
 	}
-	return false;
+	return NULL;
 }
 
-/* Probes up to max_probes kinds of writes.  A row's Puts come first, since some quotas allow only Deletes. */
+/* A row's Puts come first, since some quotas allow only Deletes. */
+List *
+htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_action *action, MemoryContext context)
+{
+	MemoryContext caller = MemoryContextSwitchTo(context);
+
+	for (size_t m = action->nmutations; m-- > 0;)
+	{
+		for (size_t c = 0; c < action->mutations[m].ncells; c++)
+		{
+			const rc_cell *cell = &action->mutations[m].cells[c];
+			KindOfWrite *kind = find_kind_of_write(kinds, cell);
+
+			if (kind == NULL)
+				kinds = lappend(kinds, kind = palloc_object(KindOfWrite));
+			else if (cell->value.len <= Max(kind->cell.value.len, SMALL_VALUE_BYTES))
+				continue;
+			*kind = (KindOfWrite) {row, {.type = cell->type,.value.len = cell->value.len}};
+			kind->cell.family = htable_bytes_copy(cell->family);
+			kind->cell.qualifier = htable_bytes_copy(cell->qualifier);
+		}
+	}
+	MemoryContextSwitchTo(caller);
+	return kinds;
+}
+
+void
+htable_probe_kinds_of_writes(const HtableApply *apply, const List *kinds)
+{
+	const ListCell *lc;
+
+	foreach(lc, kinds)
+	{
+		const KindOfWrite *kind = lfirst(lc);
+		const rc_cell *cell = &kind->cell;
+		char	   *name = psprintf("%u %s %d %zu %.*s", htable_session_server(apply->connection),
+									htable_session_user(apply->connection), cell->type == RC_CELL_PUT,
+									Max(cell->value.len, SMALL_VALUE_BYTES), (int) cell->family.len, cell->family.data);
+
+		if (htable_acceptance_is_recent(apply->table_name, htable_text_bytes(name)) &&
+			!htable_table_event_is_recent(apply->table_name, HTABLE_EVENT_REFUSAL))
+			continue;
+		probe_write_of_cell(apply, kind->row, cell);
+		htable_record_acceptance(apply->table_name, htable_text_bytes(name));
+	}
+}
+
+/* Probes up to max_probes kinds of writes, without their values. */
 static void
 probe_kinds_of_writes(const HtableApply *apply, const List *rows, int max_probes)
 {
-	List	   *probed = NIL;
+	List	   *kinds = NIL;
 
-	for (int i = 0; i < list_length(rows) && list_length(probed) < max_probes; i++)
+	for (int i = 0; i < list_length(rows) && list_length(kinds) < max_probes; i++)
 	{
 		rc_action	action = htable_make_action_for_change(apply, list_nth(rows, i));
 
-		for (size_t m = action.nmutations; m-- > 0;)
-		{
-			for (size_t c = 0; c < action.mutations[m].ncells && list_length(probed) < max_probes; c++)
-			{
-				const rc_cell *cell = &action.mutations[m].cells[c];
+		kinds = htable_note_kinds_of_writes(kinds, list_nth(rows, i), &action, CurrentMemoryContext);
+	}
+	for (int i = 0; i < Min(list_length(kinds), max_probes); i++)
+	{
+		KindOfWrite *kind = list_nth(kinds, i);
 
-				if (has_same_kind_of_write(probed, cell))
-					continue;
-				probe_write_of_cell(apply, list_nth(rows, i), cell);
-				probed = lappend(probed, (void *) cell);
-			}
-		}
+		kind->cell.value.len = 0;
+		probe_write_of_cell(apply, kind->row, &kind->cell);
 	}
 }
 

@@ -106,6 +106,7 @@ request_aggregate_from_hbase(AggregateScanState *compute, const HtableColumn *co
 	if (filter != NULL)
 		read.filter = *filter;
 	memset(result, 0, sizeof(*result));
+	htable_before_rows_are_read(&read);
 	status = rc_aggregate_open(htable_session_client(connection), &read, kind, add_partial_result, result,
 							   &compute->running, &err);
 	htable_session_set_deadline(connection);

@@ -96,12 +96,6 @@ extern bool htable_mirror_lock(HtableMirrorLock kind, uint32 id, bool wait);
 /* Returns true if a transaction holds a lock that blocks the mirror's apply jobs. */
 extern bool htable_mirror_is_locked(const HtableMirror *mirror);
 
-/*
- * Opens a table of the extension, or returns NULL if the installed version lacks it.  Raises 55000 if the
- * table does not have `ncolumns` columns.
- */
-extern Relation htable_open_extension_table(const char *name, int ncolumns, LOCKMODE mode);
-
 /* Returns true if `table` is the OID of the extension's table htable_mirror_list. */
 extern bool htable_is_mirror_list_table(Oid table);
 

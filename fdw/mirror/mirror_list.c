@@ -84,44 +84,12 @@ htable_mirror_is_locked(const HtableMirror *mirror)
 /* ---- tables of the extension ---- */
 
 static Relation
-open_extension_table(const char *name, LOCKMODE mode)
-{
-	Oid			extension = get_extension_oid("htable_fdw", true);
-	Relation	extensions = table_open(ExtensionRelationId, AccessShareLock);
-	HeapTuple	row = get_catalog_object_by_oid(extensions, Anum_pg_extension_oid, extension);
-	Oid			relid = row != NULL ? get_relname_relid(name, ((Form_pg_extension) GETSTRUCT(row))->extnamespace) :
-		InvalidOid;
-
-	table_close(extensions, AccessShareLock);
-	/* If the installed version lacks this table, any user may have created one of the same name. */
-	if (!OidIsValid(relid) || getExtensionOfObject(RelationRelationId, relid) != extension)
-		return NULL;
-	return try_table_open(relid, mode);
-}
-
-static Relation
-check_column_count(Relation table, int ncolumns)
-{
-	if (table != NULL && RelationGetNumberOfAttributes(table) != ncolumns)
-		ereport(ERROR,
-				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-				 errmsg("table \"%s\" of extension \"htable_fdw\" has been altered", RelationGetRelationName(table))));
-	return table;
-}
-
-Relation
-htable_open_extension_table(const char *name, int ncolumns, LOCKMODE mode)
-{
-	return check_column_count(open_extension_table(name, mode), ncolumns);
-}
-
-static Relation
 try_open_mirror_list(LOCKMODE mode)
 {
-	Relation	table = open_extension_table(MIRROR_LIST_TABLE_NAME, mode);
+	Relation	table = htable_open_any_extension_table(MIRROR_LIST_TABLE_NAME, mode);
 
 	return table != NULL && RelationGetNumberOfAttributes(table) == LIST_NCOLUMNS_IN_VERSION_1_2 ?
-		table : check_column_count(table, LIST_COLUMNS);
+		table : htable_check_column_count(table, LIST_COLUMNS);
 }
 
 bool

@@ -193,19 +193,24 @@ extern bool htable_rowlock_is_held(HtableRowId row, int modes);
 
 /* ---- write_stamps.c: recent writes of COMMITs ---- */
 
-/* What a COMMIT has done to a row or, from HTABLE_STAMP_SOME_ROWS on, to a table.  A table has the empty key's ID. */
-typedef enum HtableStamp
+/* Stamps the rows that a COMMIT has written to one table. */
+typedef struct HtableRowStamper
 {
-	HTABLE_STAMP_ROW,			/* It has written the row. */
-	HTABLE_STAMP_KEY,			/* It has moved a row from or to this key. */
-	HTABLE_STAMP_SOME_ROWS,		/* Some of the table's rows have HTABLE_STAMP_ROW. */
-	HTABLE_STAMP_SOME_KEYS,		/* Some have HTABLE_STAMP_KEY. */
-	HTABLE_STAMP_ALL_ROWS		/* It has written too many rows to stamp each. */
-} HtableStamp;
+	HtableConnection *connection;
+	const char *table_name;
+	HtableRowId table;			/* The ID of the empty key. */
+	uint64		now;
+	bool		stamps_rows;	/* If false, one stamp covers all rows, and only changes of keys need their own. */
+} HtableRowStamper;
 
 /* Returns the logical clock of the stamps.  Only a session's first call can raise an error. */
-extern uint64 htable_write_clock(bool advances);
-extern void htable_stamp(HtableStamp stamp, HtableRowId id, uint64 now);
+extern uint64 htable_write_clock(void);
+
+/* Stamp a table for `nrows` rows, and then each of them; or for any rows.  They raise no error. */
+extern HtableRowStamper htable_stamp_table(HtableConnection *connection, const char *table_name, int nrows);
+extern void htable_stamp_row(const HtableRowStamper *stamper, rc_bytes key, bool moves);
+extern void htable_stamp_unknown_rows(HtableConnection *connection, const char *table_name, bool moves);
+
 extern bool htable_row_may_be_written(HtableRowId table, HtableRowId row, uint64 since);
 extern bool htable_row_may_be_moved(HtableRowId table, HtableRowId row, uint64 since);
 
@@ -393,6 +398,9 @@ extern void htable_moved_back_refuse(const char *name, bool is_snapshot, const c
 /* Raises 55006 if this HBase table is the source of an htable_move_back in the current transaction. */
 extern void htable_refuse_write_to_move_source(const char *table_name);
 
+/* Keeps exclusive COMMITs out of these HBase tables, until the current memory context is reset. */
+extern void htable_table_lock_for_reads(const List *table_names);
+
 /* ---- table_events.c ---- */
 
 typedef enum HtableTableEvent
@@ -400,6 +408,8 @@ typedef enum HtableTableEvent
 	/* A write has taken its timestamp from PostgreSQL's clock: of any row of the table, and of one row. */
 	HTABLE_EVENT_CLOCK_TIMESTAMP,
 	HTABLE_EVENT_ROW_CLOCK_TIMESTAMP,
+	/* HBase has accepted the probe for one kind of write. */
+	HTABLE_EVENT_ACCEPTANCE,
 	/* HBase has refused a write, for a reason that may last. */
 	HTABLE_EVENT_REFUSAL
 } HtableTableEvent;
@@ -409,6 +419,10 @@ typedef enum HtableTableEvent
 /* Record an event of an HBase table for all sessions, and test whether it is recent enough to matter. */
 extern void htable_table_event_record(const char *table_name, HtableTableEvent event);
 extern bool htable_table_event_is_recent(const char *table_name, HtableTableEvent event);
+
+/* Likewise for the event that HBase has accepted a kind of write, which any bytes identify. */
+extern void htable_record_acceptance(const char *table_name, rc_bytes kind);
+extern bool htable_acceptance_is_recent(const char *table_name, rc_bytes kind);
 
 /* Record that a row is written with PostgreSQL's time, and test whether a region server's may still be behind that. */
 extern void htable_row_record_clock_timestamp(const char *table_name, rc_bytes key, int64 now);

@@ -20,6 +20,8 @@ static const int64 event_duration_ms[HTABLE_NUM_TABLE_EVENTS] = {
 	/* A chosen timestamp may exceed PostgreSQL's time by the clock skew, and a region server's time by twice that. */
 	[HTABLE_EVENT_CLOCK_TIMESTAMP] = 2 * RC_MAX_CLOCK_SKEW_MS,
 	[HTABLE_EVENT_ROW_CLOCK_TIMESTAMP] = 2 * RC_MAX_CLOCK_SKEW_MS,
+	/* Altering a table takes longer than this, and a busy server then sends few probes. */
+	[HTABLE_EVENT_ACCEPTANCE] = 100,
 	/* Each further refusal renews the event, so this only has to outlast the pauses between an application's tries. */
 	[HTABLE_EVENT_REFUSAL] = SECS_PER_HOUR * 1000
 };
@@ -78,4 +80,16 @@ bool
 htable_row_has_clock_timestamp(const char *table_name, rc_bytes key)
 {
 	return is_recent(table_name, key, HTABLE_EVENT_ROW_CLOCK_TIMESTAMP);
+}
+
+void
+htable_record_acceptance(const char *table_name, rc_bytes kind)
+{
+	pg_atomic_write_u64(time_of_event(table_name, kind, HTABLE_EVENT_ACCEPTANCE), (uint64) htable_instant_now());
+}
+
+bool
+htable_acceptance_is_recent(const char *table_name, rc_bytes kind)
+{
+	return is_recent(table_name, kind, HTABLE_EVENT_ACCEPTANCE);
 }

@@ -6,12 +6,14 @@
  *					exclusive table that has too many rows to lock them.
  *	Share			Any other COMMIT to an exclusive table.  It tests no conditions, and relies on its row locks.
  *	RowExclusive	All other writers, including those of release 1.4, from their lookups to their last response.
+ *					Also a reader with the setting consistent_reads.
  *
  * The lock is on the name alone, since several databases and foreign servers may lead to one cluster.  A COMMIT
  * that holds a table lock waits for no row, and all COMMITs lock tables in the order of their names.
  */
 #include "pending.h"
 
+#include "access/xlog.h"
 #include "common/hashfn.h"
 
 /* Advisory lock class of the table locks. */
@@ -200,4 +202,39 @@ htable_table_lock_for_commit(void)
 	foreach(lc, requests)
 		(void) acquire_table_lock(((TableLockRequest *) lfirst(lc))->table_name,
 								  ((TableLockRequest *) lfirst(lc))->mode, false);
+}
+
+/* ---- consistent reads ---- */
+
+/* A reader's lock belongs to the session, since a cursor may outlive a subtransaction. */
+static void
+release_read_lock(void *tag)
+{
+	if (compat_lock_is_held(tag, RowExclusiveLock))
+		LockRelease(tag, RowExclusiveLock, true);
+}
+
+void
+htable_table_lock_for_reads(const List *table_names)
+{
+	List	   *requests = NIL;
+	ListCell   *lc;
+
+	foreach(lc, table_names)
+		requests = add_table_lock_request(requests, lfirst(lc), RowExclusiveLock);
+	list_sort(requests, compare_by_table_then_mode);
+	foreach(lc, requests)
+	{
+		LOCKTAG    *tag = palloc0_object(LOCKTAG);
+		LOCKTAG		wanted = table_lock_tag(((TableLockRequest *) lfirst(lc))->table_name);
+
+		if (RecoveryInProgress())
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot use \"htable_fdw.consistent_reads\" during recovery"),
+					 errdetail("The COMMITs of the primary do not wait for a standby's locks.")));
+		htable_at_reset(CurrentMemoryContext, release_read_lock, tag);
+		(void) LockAcquire(&wanted, RowExclusiveLock, true, false);
+		*tag = wanted;
+	}
 }

@@ -116,15 +116,16 @@ htable_endpoint_is_missing(HtableConnection *connection, const char *table_name,
 }
 
 /*
- * Sends a mutation whose condition no cell fulfills.  HBase tests READONLY, the permissions and the space quota before
- * the condition.
+ * Sends a mutation whose condition no cell fulfills.  HBase tests READONLY, the permissions, the space quota and the
+ * size of the cell before the condition.
  */
 bool
 htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
-								 rc_column column, bool is_put, rc_error *why)
+								 rc_column column, bool is_put, Size value_len, rc_error *why)
 {
 	rc_cell		cell = {
-		.family = column.family,.qualifier = column.qualifier,.type = is_put ? RC_CELL_PUT : RC_CELL_DELETE
+		.family = column.family,.qualifier = column.qualifier,.type = is_put ? RC_CELL_PUT : RC_CELL_DELETE,
+		.value = {palloc0(value_len), value_len}
 	};
 	rc_action	action = {key, &(rc_mutation) {is_put ? RC_PUT : RC_DELETE, &cell, 1}, 1};
 

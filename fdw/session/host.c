@@ -13,6 +13,7 @@
 #include "session.h"
 
 #include <limits.h>
+#include <unistd.h>
 
 #include "miscadmin.h"
 #include "portability/instr_time.h"
@@ -36,6 +37,8 @@ struct HtableHost
 };
 
 static uint32 wait_events[RC_WAIT_KINDS];
+
+bool		htable_host_is_after_commit = false;
 
 static void
 register_wait_event_names(void)
@@ -139,6 +142,16 @@ host_file_close(void *ctx, int handle)
 	FileClose(handle);
 }
 
+/* After the commit record, proc_exit would try to abort the transaction, which is a PANIC. */
+static void
+exit_if_postmaster_is_dead(int events)
+{
+	if ((events & WL_POSTMASTER_DEATH) != 0 && htable_host_is_after_commit)
+		_exit(2);
+	if ((events & WL_POSTMASTER_DEATH) != 0)
+		proc_exit(1);
+}
+
 /* Waits for the client's descriptor, the latch or the time `until`.  The client does all its waiting for HBase here. */
 static rc_status
 host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
@@ -162,7 +175,7 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 		AddWaitEventToSet(host->set, WL_LATCH_SET, PGINVALID_SOCKET, MyLatch, NULL);
 		/* A backend in single-user mode has no postmaster. */
 		if (IsUnderPostmaster)
-			AddWaitEventToSet(host->set, WL_EXIT_ON_PM_DEATH, PGINVALID_SOCKET, NULL, NULL);
+			AddWaitEventToSet(host->set, WL_POSTMASTER_DEATH, PGINVALID_SOCKET, NULL, NULL);
 		AddWaitEventToSet(host->set, WL_SOCKET_READABLE, fd, NULL, NULL);
 		host->set_fd = fd;
 	}
@@ -170,6 +183,7 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 	n = WaitEventSetWait(host->set, timeout, events, lengthof(events), wait_events[kind]);
 	for (int i = 0; i < n; i++)
 	{
+		exit_if_postmaster_is_dead(events[i].events);
 		if (events[i].events & WL_LATCH_SET)
 		{
 			ResetLatch(MyLatch);
@@ -184,6 +198,15 @@ host_wait(void *ctx, int fd, int64_t until, rc_wait_kind kind)
 	return RC_OK;
 }
 
+void
+htable_host_sleep(long ms)
+{
+	exit_if_postmaster_is_dead(WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_POSTMASTER_DEATH, ms,
+										 wait_events[RC_WAIT_BACKOFF]));
+	ResetLatch(MyLatch);
+	CHECK_FOR_INTERRUPTS();
+}
+
 /* Sleeps until a time in ms of host_clock_ms.  Only interrupts raise errors. */
 void
 htable_host_pause(HtableHost *host, int64 until)
@@ -191,12 +214,7 @@ htable_host_pause(HtableHost *host, int64 until)
 	int64		left;
 
 	while ((left = until - host_clock_ms(host)) > 0)
-	{
-		(void) WaitLatch(MyLatch, WL_LATCH_SET | WL_TIMEOUT | WL_EXIT_ON_PM_DEATH,
-						 (long) Min(left, INT_MAX), wait_events[RC_WAIT_BACKOFF]);
-		ResetLatch(MyLatch);
-		CHECK_FOR_INTERRUPTS();
-	}
+		htable_host_sleep((long) Min(left, INT_MAX));
 }
 
 rc_status

@@ -341,6 +341,13 @@ htable_session_release(HtableConnection *connection)
 		connection_free(connection);
 }
 
+HtableConnection *
+htable_session_retain(HtableConnection *connection)
+{
+	connection->references++;
+	return connection;
+}
+
 static void
 release_held(void *connection)
 {

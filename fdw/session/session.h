@@ -116,6 +116,12 @@ extern rc_status htable_host_run_aggregate(rc_aggregate *aggregate, rc_error *er
 /* Sleeps until a time in ms of the clock rc_host.now.  Processes interrupts, which may raise errors. */
 extern void htable_host_pause(HtableHost *host, int64 until);
 
+/* Sleeps for at most this time, and processes interrupts. */
+extern void htable_host_sleep(long ms);
+
+/* Set while a transaction waits for HBase after its commit record. */
+extern bool htable_host_is_after_commit;
+
 /*
  * These pass a cluster's location from the leader to a parallel worker, where sessions share no memory (before
  * PostgreSQL 17). htable_host_get_cluster returns false if this process has not located the cluster, or shares the
@@ -207,6 +213,9 @@ extern void htable_session_release_owned(HtableConnection *connection);
 
 /* Arranges for an acquired connection to be released when the current memory context ends, and returns it. */
 extern HtableConnection *htable_session_hold(HtableConnection *connection);
+
+/* Takes another reference to an acquired connection. */
+extern HtableConnection *htable_session_retain(HtableConnection *connection);
 
 /*
  * Returns the OID of the foreign server that an SQL function's argument names.  Raises 42704, or 42501 without USAGE.
@@ -321,7 +330,7 @@ extern bool htable_endpoint_is_missing(HtableConnection *connection, const char 
  * Delete of the column.
  */
 extern bool htable_probe_if_write_is_refused(HtableConnection *connection, const char *table_name, rc_bytes key,
-											 rc_column column, bool is_put, rc_error *why);
+											 rc_column column, bool is_put, Size value_len, rc_error *why);
 
 /*
  * Returns true if the connection has recently learned whether the table has the endpoint.  Sets *there to the last
@@ -520,6 +529,18 @@ extern bool htable_kept_families_contain(const HtableKeptFamilies *kept, rc_byte
 
 /* Returns the number of the table's families when any session last asked the master, or 0.  Sends no RPC. */
 extern int	htable_known_family_count(HtableConnection *connection, const char *table_name);
+
+/* ---- extension_tables.c ---- */
+
+/*
+ * Opens a table of the extension, or returns NULL if the installed version lacks it.  Raises 55000 if the
+ * table does not have `ncolumns` columns.
+ */
+extern Relation htable_open_extension_table(const char *name, int ncolumns, LOCKMODE mode);
+
+/* The two steps of htable_open_extension_table, for a table whose columns depend on the version. */
+extern Relation htable_open_any_extension_table(const char *name, LOCKMODE mode);
+extern Relation htable_check_column_count(Relation table, int ncolumns);
 
 /* ---- foreign_tables.c ---- */
 

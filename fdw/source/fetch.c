@@ -47,12 +47,16 @@ htable_fetch_close(HtableFetch *fetch, bool cancelled)
 	fetch->peeked = false;
 }
 
+void		(*htable_before_rows_are_read) (const rc_read *read);
+
 void
 htable_fetch_open(HtableFetch *fetch, const rc_read *read)
 {
 	rc_error	err;
 
 	fetch->otherwise = NULL;
+	if (htable_session_options(fetch->connection)->storage == NULL)
+		htable_before_rows_are_read(read);
 	if (rc_scanner_open(htable_session_client(fetch->connection), read, &fetch->scanner, &err) != RC_OK)
 		htable_raise(fetch->connection, fetch->table_name, &err);
 }

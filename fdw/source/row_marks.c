@@ -179,7 +179,7 @@ row_lock_stage_open(HtableSource *source, HtableRequest *request)
 	if (marks->reserves_early && marks->mark != NULL && marks->reservation == 0)
 		marks->reservation = htable_rowlock_reservation_id(locking_clause_owner_id(marks->estate));
 	if (marks->reserves_early && marks->mark == NULL)
-		htable_rowstore_begin_read(source->desc->decoder->store, source, htable_write_clock(false));
+		htable_rowstore_begin_read(source->desc->decoder->store, source, htable_write_clock());
 	return htable_source_open(source->input, request);
 }
 

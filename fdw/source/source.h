@@ -462,7 +462,10 @@ typedef struct HtableFetch
 	rc_error	peeked_error;
 } HtableFetch;
 
-/* Opens the scanner, without I/O. */
+/* Must precede each read of a table's rows from region servers.  It points to htable_redo_before_read. */
+extern void (*htable_before_rows_are_read) (const rc_read *read);
+
+/* Opens the scanner.  It does no I/O, unless an unsent COMMIT has rows in the read's ranges. */
 extern void htable_fetch_open(HtableFetch *fetch, const rc_read *read);
 
 /* Returns an open fetch, which is closed with the current memory context at the latest. */

@@ -147,7 +147,7 @@ reread_stale_rows(CurrentRows *rows, Candidate *first)
 {
 	List	   *stale = list_make1(first);
 	rc_bytes   *keys = palloc_array(rc_bytes, list_length(rows->batch) + 1);
-	uint64		now = htable_write_clock(false);
+	uint64		now = htable_write_clock();
 	const rc_row *found;
 	int			n;
 	ListCell   *lc;

@@ -1,5 +1,5 @@
-# self_finishing.pl - after a crash, a COMMIT to exclusive tables is finished before anybody uses them;
-# others stay for the operator.
+# self_finishing.pl - before ALTER EXTENSION UPDATE, a crashed COMMIT to exclusive tables is finished from the
+# journal before anybody uses them; others stay for the operator.
 #
 # Each transaction takes an amount from table "debit" and adds it to "credit".
 # The second write passes a proxy, where the COMMIT is cut.
@@ -17,6 +17,7 @@ use Test::More;
 my $t = HTableTest->begin('self_finishing', bare => 1);
 my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off',
 	max_prepared_transactions => 1);
+$pg->run('DROP EXTENSION htable_fdw', q{CREATE EXTENSION htable_fdw VERSION '1.5'});
 my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
 my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
 my %hbase = map { $_ => $t->table($_) } qw(debit credit);
@@ -192,6 +193,7 @@ is(through_gate('SET htable_fdw.read_only = off; TABLE debit') . stored(), ' 99 
 # ---- HBase fails ----
 
 cut('');
+$pg->run('ALTER EXTENSION htable_fdw UPDATE');
 $t->htool("drop\t$hbase{credit}");
 like(through_gate('TABLE debit'), qr/htable_commit_forget\(\d+\).*which a crash has interrupted/s,
 	'if HBase fails, so does the statement')

@@ -1,14 +1,17 @@
 # exclusive_transfers.pl - no transfer between exclusive tables stays half done, and none needs an operator, while
-# PostgreSQL crashes, region servers die and regions split.
+# PostgreSQL crashes or fails over, sessions are canceled, region servers die and regions split.
 #
 # Six sessions move amounts between accounts in two tables of several regions, and book each in a third with a serial
-# key.  They reconnect by themselves.  An audit locks all accounts, and compares their balances with the bookings.
+# key, and in a local table.  They reconnect by themselves.  An audit locks all accounts, and compares their balances
+# with the bookings.  A reader looks for the bookings of the newest local rows.  Some crashes hit a large UPDATE.
 #
-#	HTABLE_TEST_CRASHES		crashes of PostgreSQL on a quiet cluster (50)
+#	HTABLE_TEST_CRASHES		restarts of PostgreSQL on a quiet cluster, three in four by a crash (68)
+#	HTABLE_TEST_FAILOVERS	promotions of a synchronous standby (10)
 #	TRANSFERS_EVENTS		events of the cluster without crashes, and as many with them (4)
 use strict;
 use warnings;
 
+use DBD::Pg qw(:async);
 use File::Temp;
 use FindBin;
 use lib "$FindBin::RealBin/../lib";
@@ -21,7 +24,7 @@ use POSIX ();
 use Test::More;
 use Time::HiRes qw(sleep);
 
-use constant { SESSIONS => 6, ACCOUNTS => 20 };
+use constant { SESSIONS => 6, ACCOUNTS => 20, LARGE => 50_000 };
 
 srand($ENV{HTABLE_TEST_SEED} // 1);
 my $cluster = HTableCluster->new;
@@ -33,18 +36,22 @@ my $key = q{k text OPTIONS (column ':key') COLLATE "C"};
 sub key_of { return sprintf '%03d', $_[0] * 49 }
 
 $t->make_server($pg->db, 'hbase', write_mode => 'transaction', operation_timeout => '120s');
-$t->htool(map { join "\t", 'create', $t->table($_), 'cf', 250, 500, 750 } @accounts, 'booking');
+$t->htool(map { join "\t", 'create', $t->table($_), 'cf', 250, 500, 750 } @accounts, 'booking', 'large');
 $t->htool("load\t" . $t->table('savings') . "\torg.apache.hadoop.hbase.coprocessor.MultiRowMutationEndpoint");
-$pg->run('CREATE SEQUENCE ids');
-for ((map { [ $_, "$key, balance bigint NOT NULL" ] } @accounts),
+$pg->run('CREATE SEQUENCE ids', 'CREATE TABLE receipt (id serial PRIMARY KEY, k text)', 'CREATE TABLE raise ()');
+for ((map { [ $_, "$key, balance bigint NOT NULL" ] } @accounts, 'large'),
 	[ booking => "$key DEFAULT reverse(nextval('ids')::text), source text, target text, amount int NOT NULL" ])
 {
 	$pg->run("CREATE FOREIGN TABLE $_->[0] ($_->[1]) SERVER hbase OPTIONS (table_name '" . $t->table($_->[0])
 		. "', family 'cf', exclusive 'true')");
 }
 $pg->run(map { "INSERT INTO $_ VALUES " . join ', ', map { "('" . key_of($_) . "', 0)" } 1 .. ACCOUNTS } @accounts);
+$pg->run('INSERT INTO large SELECT reverse(i::text), 0 FROM generate_series(1, ' . LARGE . ') AS i');
 
 # ---- the sessions ----
+
+sub direct_sessions_to { my ($node) = @_; unlink "$dir/primary"; return symlink $node->{home}, "$dir/primary" }
+direct_sessions_to($pg);
 
 sub in_background
 {
@@ -56,6 +63,7 @@ sub in_background
 	local $SIG{TERM} = sub { $stop = 1 };
 	srand $seed;
 	delete $pg->{db};
+	$pg->{home} = "$dir/primary";
 	my $good = eval {
 		open my $log, '>', "$dir/$name" or die "$name: $!\n";
 		$log->autoflush(1);
@@ -74,10 +82,35 @@ sub transfer
 	my ($debit, $credit) = map { sprintf 'UPDATE %s SET balance = balance + %d WHERE k = %s', $_->[0] =~ s/ .*//r,
 		$_->[1], $_->[0] =~ s/.* (.*)/'$1'/r }
 		[ $from, -$amount ], [ $to, $amount ];
-	my $booked = eval { $db->selectrow_array("$debit; $credit; INSERT INTO booking (source, target, amount)"
-		. " VALUES ('$from', '$to', $amount) RETURNING k") };
+	my $booked = eval { $db->selectrow_array("$debit; $credit; WITH b AS (INSERT INTO booking (source, target, amount)"
+		. " VALUES ('$from', '$to', $amount) RETURNING k) INSERT INTO receipt (k) TABLE b RETURNING k") };
 	my $failure = $db->state . ' ' . one_line($@);
-	return defined $booked ? "booked $booked" : $db->ping ? "failed $failure" : 'cut';
+	return defined $booked ? "booked $booked" : $failure !~ /^57014/ && $db->ping ? "failed $failure" : 'cut';
+}
+
+sub look_for_bookings
+{
+	sleep 0.02;
+	my $missing = eval { $pg->value('SELECT count(*) FROM (TABLE receipt ORDER BY id DESC LIMIT 3) AS r'
+		. ' WHERE (SELECT amount FROM booking WHERE k = r.k) IS NULL') } // return;
+	return $missing ? 'failed to find the booking of a local row' : 'found all';
+}
+
+sub interrupt_a_session
+{
+	my $function = rand() < 0.8 ? 'pg_cancel_backend' : 'pg_terminate_backend';
+	sleep rand 0.5;
+	return eval { $pg->value("SELECT $function(pid) FROM pg_stat_activity WHERE query ~ '^UPDATE (checking|savings)'"
+		. ' ORDER BY random() LIMIT 1') } ? 'interrupted one' : ();
+}
+
+# Starts an UPDATE of many rows, and returns its session once it has committed.
+sub start_large_update
+{
+	my ($db, $before) = ($pg->session, $pg->value('SELECT count(*) FROM raise'));
+	$db->do('UPDATE large SET balance = balance + 1; INSERT INTO raise DEFAULT VALUES', { pg_async => PG_ASYNC });
+	eventually(sub { $pg->value('SELECT count(*) FROM raise') > $before }, 300) or die "the large UPDATE has failed\n";
+	return $db;
 }
 
 sub logged
@@ -112,23 +145,43 @@ sub resumes
 sub finished { return scalar(() = $pg->logged =~ /was finished automatically/g) }
 
 my @writers = map { in_background("writer$_", \&transfer) } 1 .. SESSIONS;
+push @writers, in_background('writer_reader', \&look_for_bookings), in_background('writer_foe', \&interrupt_a_session);
 
 # ---- crashes ----
 
 my @ends = (
 	[ 'kill -9 of a backend', sub { $pg->crash($pg->db->{pg_pid}) } ],
 	[ 'an immediate stop', sub { $pg->stop('immediate'); $pg->start } ],
+	[ 'a fast stop', sub { $pg->stop('fast'); $pg->start } ],
 	[ 'kill -9 of the postmaster', sub { $pg->crash('postmaster') } ]);
 resumes();
-for my $round (1 .. $ENV{HTABLE_TEST_CRASHES} // 50)
+for my $round (1 .. $ENV{HTABLE_TEST_CRASHES} // 68)
 {
 	my ($name, $end) = @{ $ends[ $round % @ends ] };
+	my $large = $round % 17 == 2 && start_large_update();
 	sleep rand 0.1;
 	$end->();
 	is(resumes() . ' ' . audit(), '1 0 0', "after $name the writers resume, and no transfer is half") or last;
 }
-my $on_quiet_cluster = finished();
-cmp_ok($on_quiet_cluster, '>', 0, "$on_quiet_cluster commits have finished themselves");
+cmp_ok(finished(), '>', 0, finished() . ' commits have finished themselves');
+
+# ---- failovers ----
+
+for my $round (1 .. $ENV{HTABLE_TEST_FAILOVERS} // 10)
+{
+	my $standby = $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -h $pg->{home}",
+		shared_preload_libraries => '');
+	$standby->start;
+	$pg->run(q{ALTER SYSTEM SET synchronous_standby_names = '*'}, 'SELECT pg_reload_conf()');
+	eventually(sub { $pg->value(q{SELECT sync_state = 'sync' FROM pg_stat_replication}) }) or die "no standby\n";
+	resumes();
+	my $large = $round == 1 && start_large_update();
+	$pg->finish;
+	$pg = $standby;
+	$pg->run('SELECT pg_promote()');
+	direct_sessions_to($pg);
+	is(resumes() . ' ' . audit(), '1 0 0', 'after a failover the writers resume, and no transfer is half') or last;
+}
 
 # ---- events of the cluster ----
 
@@ -153,14 +206,18 @@ for my $with_crashes (0, 1)
 
 kill TERM => @writers;
 is(scalar(grep { waitpid($_, 0); $? } @writers), 0, 'the writers have lived');
+is($pg->value('SELECT count(*) FROM large WHERE balance = (SELECT count(*) FROM raise)'), LARGE,
+	'no large UPDATE is half');
+is($pg->value('SELECT count(*) FROM receipt AS r FULL JOIN booking AS b USING (k) WHERE r IS NULL OR b IS NULL'), 0,
+	'the local table has the same bookings');
 is(audit() . ' ' . $pg->value('SELECT count(*) FROM htable_incomplete_commits'), '0 0 0',
 	'no commit is left incomplete');
 is(join("\n", logged('failed')), '', 'no transfer has failed, except by a crash');
 my %stored = map { $_ => 1 } @{ $pg->db->selectcol_arrayref('SELECT k FROM booking') };
 is(join(' ', grep { !$stored{$_} } logged('booked')), '',
 	'all ' . logged('booked') . ' acknowledged transfers are booked');
-note(sprintf '%d crashes in all; %d commits finished themselves during the events',
-	scalar(() = $pg->logged =~ /automatic recovery in progress/g), finished() - $on_quiet_cluster);
+note(sprintf '%d sessions were interrupted; the reader has looked %d times',
+	map { scalar logged($_) } qw(interrupted found));
 
 $cluster->finish;
 $pg->finish;

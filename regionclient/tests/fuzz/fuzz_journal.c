@@ -1,7 +1,7 @@
 /*
  * fuzz_journal.c
  *		Parses an entry of the commit journal.  The input is also read as a bare body, since no mutated input passes
- *		the checksums.
+ *		the checksums, and as stored actions.
  */
 #include "fuzz.h"
 
@@ -39,6 +39,18 @@ parse_journal_body_items(rc_bytes body)
 	return n;
 }
 
+static void
+parse_stored_actions(rc_bytes packed)
+{
+	rc_mutation mutations[8];
+	rc_cell		cells[8];
+	rc_action	action;
+
+	for (size_t left = packed.len; rc_redo_next_action(&packed, &(rc_redo_space) {mutations, cells, 8}, &action);
+		 left = packed.len)
+		must(packed.len + action.row.len < left);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -52,6 +64,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		must(entry.nitems == 0);
 	if (size > RC_JOURNAL_HEADER_SIZE)
 		parse_journal_body_items((rc_bytes) {data + RC_JOURNAL_HEADER_SIZE, size - RC_JOURNAL_HEADER_SIZE});
+	parse_stored_actions((rc_bytes) {data, size});
 	free(copy);
 	return 0;
 }

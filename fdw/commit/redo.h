@@ -1,0 +1,186 @@
+/*
+ * redo.h
+ *		COMMITs of exclusive tables, which store their mutations in the table htable_redo, commit, and then send them.
+ *
+ * So PostgreSQL alone decides, and replicates its decision.  The mutations have their final timestamps and no
+ * conditions, so anybody can send them again without a lookup or a row lock.  A COMMIT that is not completely sent has
+ * its key ranges in shared memory, and a statement that touches them sends the rest first ("replay").
+ *
+ * A COMMIT's entry has its transaction ID, and one or more table rows ("pieces").  A piece is a sequence of
+ * rc_journal_items, whose field `change` has actions on one HBase table, and `replaced` the name of the HBase user.
+ * A file calls only the files that are listed above it here.
+ */
+#ifndef HTABLE_REDO_H
+#define HTABLE_REDO_H
+
+#include "journal.h"
+
+#include "access/generic_xlog.h"
+
+/* ---- redo_slots.c: the key ranges of unsent COMMITs ---- */
+
+/* Ranges of one COMMIT, and bytes of a bound.  Beyond these limits the ranges are wider than its rows. */
+#define HTABLE_REDO_RANGES		32
+#define HTABLE_REDO_KEY_BYTES	40
+
+/* The keys that a COMMIT may write.  This struct is stored, up to its last used range. */
+typedef struct HtableRedoKeys
+{
+	uint8		whole_tables[64];	/* One bit for the hash of each table for which no range was left. */
+	int32		nranges;
+	struct HtableRedoRange
+	{
+		uint32		table;		/* Hash of the table's name. */
+		uint8		len[2];
+		uint8		bounds[2][HTABLE_REDO_KEY_BYTES];	/* Prefixes of the first and the last key. */
+	}			ranges[HTABLE_REDO_RANGES];
+} HtableRedoKeys;
+
+typedef struct HtableRedoSlot
+{
+	pg_atomic_uint64 id;
+	Oid			database;
+	bool		has_local_changes;
+	bool		is_abandoned;	/* The session that committed no longer sends. */
+	HtableRedoKeys keys;
+} HtableRedoSlot;
+
+/* Number of databases whose state is kept.  One that loses its place is searched again. */
+#define HTABLE_REDO_DATABASES	1021
+
+typedef struct HtableRedoShared
+{
+	bool		all_searched;	/* The unsent COMMITs of all databases have got slots since the server started. */
+	Oid			searched[HTABLE_REDO_DATABASES];	/* By OID: a database for which that holds. */
+	pg_atomic_uint32 stored_kb[HTABLE_REDO_DATABASES];	/* By OID: what was stored since entries were last deleted. */
+	pg_atomic_uint32 nslots;	/* Number of slots that have ever been used. */
+	HtableRedoSlot slots[FLEXIBLE_ARRAY_MEMBER];
+} HtableRedoShared;
+
+/* Returns the shared state, or NULL without shared memory. */
+extern HtableRedoShared *htable_redo_shared(void);
+
+/* Adds a key.  With `extends` it widens the table's last range, if there is one. */
+extern void htable_redo_add_key(HtableRedoKeys *keys, rc_bytes table, rc_bytes key, bool extends);
+extern bool htable_redo_keys_overlap(const HtableRedoKeys *keys, const rc_read *read);
+
+/* Gives a COMMIT of this database a slot, or raises 53400.  The next two functions raise no error. */
+extern HtableRedoSlot *htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool has_local_changes,
+											  bool is_abandoned);
+extern HtableRedoSlot *htable_redo_find_slot(int64 id);
+extern void htable_redo_free_slot(int64 id);
+
+/* Whoever sends an entry holds its lock.  IDs below FirstNormalTransactionId lock other tasks. */
+#define HTABLE_REDO_SEARCH_LOCK		1
+#define HTABLE_REDO_CLEANUP_LOCK	2
+extern bool htable_redo_lock(int64 id, bool waits);
+extern void htable_redo_unlock(int64 id);
+
+/* ---- redo_table.c ---- */
+
+#define HTABLE_REDO_FORMAT	1
+
+/* The columns of fixed width.  The last piece describes the whole entry. */
+typedef struct HtableRedoHead
+{
+	int64		id;
+	int64		time;			/* In ms since 1970. */
+	uint64		system;			/* With `database`, tells an entry from its copy. */
+	Oid			database;
+	Oid			role;
+	int32		piece;			/* Counts from 0. */
+	int32		unsent;			/* Number of trailing pieces that may not be written; -1 except in the last piece. */
+	int32		max_cells;		/* Cells of the largest action. */
+	int16		format;
+	bool		has_local_changes;
+} HtableRedoHead;
+
+typedef struct HtableRedoEntry
+{
+	HtableRedoHead head;
+	HtableRedoKeys keys;
+	ItemPointerData tid;		/* Of the last piece. */
+} HtableRedoEntry;
+
+/* A prepared change of `unsent`, with the page pinned. */
+typedef struct HtableRedoMark
+{
+	Buffer		buffer;
+	OffsetNumber offset;
+	GenericXLogState *record;
+} HtableRedoMark;
+
+/* Opens htable_redo, or returns NULL if the extension is older. */
+extern Relation htable_redo_open(LOCKMODE mode);
+
+/* Inserts a piece, and sets entry->tid. */
+extern void htable_redo_insert(Relation table, HtableRedoEntry *entry, rc_bytes items);
+
+/* Returns the unsent entries with IDs from *from on, and advances that past all that can never be unsent again. */
+extern List *htable_redo_unsent(int64 *from);
+extern bool htable_redo_is_unsent(int64 id);
+
+/* Returns an entry, which may have been sent, or NULL.  `table` may be NULL, too. */
+extern HtableRedoEntry *htable_redo_find(Relation table, int64 id);
+extern rc_bytes htable_redo_read_piece(Relation table, const HtableRedoEntry *entry, int piece);
+
+/* Returns why this database must not send the entry, or NULL. */
+extern const char *htable_redo_obstacle(const HtableRedoHead *head);
+
+/* Records progress, regardless of the current transaction.  htable_redo_mark raises no error. */
+extern HtableRedoMark htable_redo_prepare_mark(Relation table, const HtableRedoEntry *entry);
+extern void htable_redo_mark(HtableRedoMark mark, int unsent);
+
+/* Deletes the entries that have been sent, if they are enough to be worth it. */
+extern void htable_redo_clean_up(Relation table);
+
+/* ---- redo_send.c ---- */
+
+typedef struct HtableRedoSender
+{
+	rc_redo_space space;
+	rc_writer  *writer;
+	int64		heard_at;		/* Time of the last progress, by the connection's clock. */
+	rc_error	error;			/* Why sending has stopped. */
+} HtableRedoSender;
+
+/* An action's tag has the foreign table's OID, a bit for a change of the row key, and htable_privilege_for_change. */
+#define HTABLE_REDO_MOVES			(UINT64CONST(1) << 32)
+#define HTABLE_REDO_OPERATION_SHIFT	33
+
+/* Makes a sender for an entry, which ends with the current memory context. */
+extern HtableRedoSender *htable_redo_sender(const HtableRedoHead *head);
+
+/* Writes an item's actions, or returns false.  While interrupts are held it raises no error. */
+extern bool htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
+							 const rc_journal_item *item);
+
+/* ---- redo_replay.c ---- */
+
+/* Makes HBase show all committed rows that a read may need, as far as the local snapshot requires. */
+extern void htable_redo_before_read(const rc_read *read);
+
+/* Likewise before a write without a read, of one row or, with an empty key, of the whole table. */
+extern void htable_redo_before_write(const char *table_name, rc_bytes key);
+
+/* Sends the rest of an entry of this database.  With as_caller, the current role stands in for a writer who is gone. */
+extern void htable_redo_replay(int64 id, bool as_caller);
+
+/* Gives up the rest of an entry.  Returns false if it has been sent. */
+extern bool htable_redo_forget(int64 id);
+
+/* ---- redo_commit.c ---- */
+
+/* Makes the running COMMIT of so many rows use htable_redo.  Returns false if the database cannot. */
+extern bool htable_redo_begin(int64 rows);
+
+/* Stores looked-up changes of one table, in key order.  Raises the error with which HBase would refuse them. */
+extern void htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows);
+
+/* Completes the entry, and prepares all that sending needs. */
+extern void htable_redo_before_commit(void);
+
+/* Sends the entry if the transaction has committed.  Raises no error. */
+extern void htable_redo_at_xact_end(bool committed);
+
+#endif							/* HTABLE_REDO_H */

@@ -1,0 +1,263 @@
+/*
+ * redo_commit.c
+ *		Stores the mutations of the running COMMIT, and sends them after the commit record.
+ *
+ * XACT_EVENT_COMMIT precedes the release of locks, so other writers still wait while the rows are sent.  No table can
+ * be read there, since that might raise an error; so a temporary file keeps a copy of the pieces.
+ */
+#include "commit_parts.h"
+#include "redo.h"
+
+#include "access/table.h"
+#include "access/xact.h"
+#include "miscadmin.h"
+
+/* Bytes at which a piece ends.  A replay records its progress after each piece. */
+#define PIECE_BYTES		(256 * 1024)
+
+/* Bytes at which an item ends within a batch of COMMIT; no call of the multi-row endpoint is larger. */
+#define ITEM_BYTES		RC_MUTATE_ROWS_CALL_MAX_BYTES
+
+/* Where an item is, and where it goes. */
+typedef struct StoredItem
+{
+	HtableConnection *connection;
+	char	   *table_name;
+	uint64		offset;			/* In the temporary file. */
+	Size		len;
+	int			piece;
+	int			nrows;
+	bool		moves;			/* Some rows change their keys. */
+} StoredItem;
+
+static struct
+{
+	MemoryContext context;		/* NULL unless the running COMMIT uses htable_redo. */
+	MemoryContext row_context;
+	Relation	table;
+	HtableRedoEntry entry;
+	int64		nrows;
+	int64		rows_per_range;
+	StringInfoData piece;		/* The items of the next piece.  After the commit record it holds one item. */
+	HtableTempFile *copy;
+	List	   *items;			/* StoredItems */
+
+	/* What htable_redo_before_commit prepares. */
+	HtableRedoSender *sender;
+	HtableRedoMark mark;
+	HtableRedoSlot *slot;
+}			running;
+
+/* ---- before the commit record ---- */
+
+bool
+htable_redo_begin(int64 rows)
+{
+	bool		has_xid = TransactionIdIsValid(GetTopTransactionIdIfAny());
+	MemoryContext caller;
+
+	if (htable_redo_shared() == NULL || (running.table = htable_redo_open(RowExclusiveLock)) == NULL)
+		return false;
+	running.context = AllocSetContextCreate(TopTransactionContext, "htable_fdw redo", ALLOCSET_DEFAULT_SIZES);
+	running.row_context = AllocSetContextCreate(running.context, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
+	running.entry.head = (HtableRedoHead) {
+		U64FromFullTransactionId(GetTopFullTransactionId()), htable_instant_now(), GetSystemIdentifier(), MyDatabaseId,
+		GetUserId(),.unsent = -1,.format = HTABLE_REDO_FORMAT,.has_local_changes = has_xid
+	};
+	/* Each further table needs a range of its own, so a large COMMIT plans with half of them. */
+	running.rows_per_range = rows <= HTABLE_REDO_RANGES ? 1 : rows / (HTABLE_REDO_RANGES / 2);
+	caller = MemoryContextSwitchTo(running.context);
+	initStringInfo(&running.piece);
+	running.copy = htable_temp_open(TopTransactionResourceOwner, HTABLE_TEMP_WORK_MEM);
+	MemoryContextSwitchTo(running.row_context);
+	htable_redo_clean_up(running.table);
+	MemoryContextSwitchTo(caller);
+	return true;
+}
+
+static void
+store_piece(void)
+{
+	htable_redo_insert(running.table, &running.entry, htable_bytes_view(running.piece.data, running.piece.len));
+	resetStringInfo(&running.piece);
+	running.entry.head.piece++;
+}
+
+/* Adds an item to the entry, and empties `actions` and *stored for the next. */
+static void
+store_item(const HtableApply *apply, rc_journal_item *item, StringInfo actions, StoredItem *stored)
+{
+	rc_bytes	packed;
+
+	if (running.piece.len >= PIECE_BYTES)
+		store_piece();
+	item->change = htable_bytes_view(actions->data, actions->len);
+	htable_arena_raise_if_failed(rc_journal_pack_item(&htable_arena, item, &packed));
+	MemoryContextSwitchTo(running.context);
+	stored->connection = htable_session_hold(htable_session_retain(apply->connection));
+	stored->table_name = pstrdup(apply->table_name);
+	stored->offset = htable_temp_length(running.copy);
+	stored->len = packed.len;
+	stored->piece = running.entry.head.piece;
+	running.items = lappend(running.items, memcpy(palloc_object(StoredItem), stored, sizeof(StoredItem)));
+	appendBinaryStringInfo(&running.piece, (const char *) packed.data, (int) packed.len);
+	htable_temp_append(running.copy, packed.data, packed.len);
+	MemoryContextSwitchTo(running.row_context);
+	resetStringInfo(actions);
+	*stored = (StoredItem) {0};
+}
+
+static void
+append_action(const HtableApply *apply, const HtableRowChange *row, rc_action *action, StringInfo actions)
+{
+	rc_bytes	packed;
+	int			ncells = 0;
+
+	Assert(htable_change_is_unconditional(apply, row));
+	for (size_t i = 0; i < action->nmutations; i++)
+		ncells += action->mutations[i].ncells;
+	running.entry.head.max_cells = Max(running.entry.head.max_cells, ncells);
+	action->tag = row->relid | (uint64) htable_privilege_for_change(&row->net) << HTABLE_REDO_OPERATION_SHIFT |
+		(htable_change_moves_row(row) ? HTABLE_REDO_MOVES : 0);
+	htable_sender_defer(apply->sender, action);
+	htable_redo_add_key(&running.entry.keys, htable_text_bytes(apply->table_name), row->key,
+						running.nrows++ % running.rows_per_range != 0);
+	htable_arena_raise_if_failed(rc_redo_pack_action(&htable_arena, action, &packed));
+	appendBinaryStringInfoNT(actions, (const char *) packed.data, (int) packed.len);
+}
+
+void
+htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows)
+{
+	rc_journal_item item = htable_journal_item_template(apply->connection, htable_session_server(apply->connection),
+														apply->table_name, writer);
+	StringInfo	actions = makeStringInfo();
+	MemoryContext caller = MemoryContextSwitchTo(running.row_context);
+	StoredItem	stored = {0};
+	List	   *kinds = NIL;
+	const ListCell *lc;
+
+	item.replaced = htable_text_bytes(htable_session_user(apply->connection));
+	foreach(lc, rows)
+	{
+		const HtableRowChange *row = lfirst(lc);
+		rc_action	action = htable_make_action_for_change(apply, row);
+
+		if (action.nmutations > 0)
+		{
+			append_action(apply, row, &action, actions);
+			kinds = htable_note_kinds_of_writes(kinds, row, &action, caller);
+			item.key = stored.nrows++ == 0 ? row->key : item.key;
+			item.last_key = row->key;
+			stored.moves |= htable_change_moves_row(row);
+		}
+		if (stored.nrows > 0 && (actions->len >= ITEM_BYTES || lnext(rows, lc) == NULL))
+			store_item(apply, &item, actions, &stored);
+		MemoryContextReset(running.row_context);
+	}
+	MemoryContextSwitchTo(caller);
+	pfree(actions->data);
+	htable_probe_kinds_of_writes(apply, kinds);
+}
+
+void
+htable_redo_before_commit(void)
+{
+	MemoryContext caller = MemoryContextSwitchTo(running.context);
+	HtableRedoHead *head = &running.entry.head;
+
+	if (running.items != NIL)
+	{
+		head->unsent = head->piece + 1;
+		store_piece();
+		running.sender = htable_redo_sender(head);
+		running.mark = htable_redo_prepare_mark(running.table, &running.entry);
+		(void) htable_redo_lock(head->id, true);
+		running.slot = htable_redo_claim_slot(head->id, &running.entry.keys, head->has_local_changes, false);
+	}
+	table_close(running.table, NoLock);
+	MemoryContextSwitchTo(caller);
+}
+
+/* ---- after the commit record ---- */
+
+/* Sends an item.  Returns NULL, or the reason for the failure. */
+static const char *
+send_item(const StoredItem *stored)
+{
+	rc_bytes	bytes = htable_bytes_view(running.piece.data, stored->len);
+	HtableRowStamper stamper;
+	rc_journal_item item;
+	rc_action	action;
+
+	if (!htable_temp_try_read(running.copy, stored->offset, (uint8 *) running.piece.data, stored->len) ||
+		!rc_journal_next_item(&bytes, &item))
+		return "a temporary file could not be read";
+	if (!htable_redo_send(running.sender, stored->connection, stored->table_name, &item))
+		return running.sender->error.message;
+	stamper = htable_stamp_table(stored->connection, stored->table_name, stored->nrows);
+	while ((stamper.stamps_rows || stored->moves) && rc_redo_next_action(&item.change, &running.sender->space, &action))
+		htable_stamp_row(&stamper, action.row, (action.tag & HTABLE_REDO_MOVES) != 0);
+	return NULL;
+}
+
+/* Leaves the items from this position on to a replay. */
+static void
+abandon(int first, const char *reason)
+{
+	const StoredItem *failed = list_nth(running.items, first);
+	char		message[] = "the transaction has committed, but is not yet completely written to HBase";
+	char		detail[HTABLE_LOG_LINE];
+	ListCell   *lc;
+
+	htable_redo_mark(running.mark, running.entry.head.unsent - failed->piece);
+	running.slot->is_abandoned = true;
+	/* Statements that have read the old rows must read them again, and thereby replay the entry. */
+	for_each_from(lc, running.items, first)
+	{
+		const StoredItem *stored = lfirst(lc);
+
+		htable_stamp_unknown_rows(stored->connection, stored->table_name, stored->moves);
+	}
+	htable_commit_report_set_all(HTABLE_ROW_UNKNOWN);
+	snprintf(detail, sizeof(detail), "The next statement that uses its rows will finish commit %lld. "
+			 "Writing has stopped at table \"%s\": %s.", (long long) running.entry.head.id, failed->table_name, reason);
+	htable_host_log(WARNING, 0, message, detail);
+}
+
+static void
+send_entry(void)
+{
+	const char *failure = htable_commit_record_is_durable() ? NULL : "no synchronous standby has confirmed the commit";
+	int			sent = 0;
+
+	htable_host_is_after_commit = true;
+	while (failure == NULL && sent < list_length(running.items))
+		sent += (failure = send_item(list_nth(running.items, sent))) == NULL;
+	htable_host_is_after_commit = false;
+	if (failure != NULL)
+		abandon(sent, failure);
+	else
+	{
+		htable_redo_mark(running.mark, 0);
+		htable_redo_free_slot(running.entry.head.id);
+	}
+}
+
+void
+htable_redo_at_xact_end(bool committed)
+{
+	if (running.context == NULL)
+		return;
+	if (committed && running.slot != NULL)
+		send_entry();
+	else if (running.slot != NULL)
+		htable_redo_free_slot(running.entry.head.id);
+	if (committed)
+		htable_temp_close(running.copy);
+	else
+		htable_commit_report_set_all(HTABLE_ROW_NOT_SENT);
+	htable_commit_stop_wakeups();
+	MemoryContextDelete(running.context);
+	memset(&running, 0, sizeof(running));
+}

@@ -1,0 +1,137 @@
+/*
+ * redo_send.c
+ *		Sends the stored actions of a committed transaction, for its own session and for a replay.
+ *
+ * This code runs after the commit record, where an error is a PANIC.  So it uses only regionclient and memory that was
+ * allocated before.  There CHECK_FOR_INTERRUPTS does nothing, and a pending interrupt only ends a stalled wait.
+ */
+#include "redo.h"
+
+#include "miscadmin.h"
+
+/* First and longest pause before actions whose response was lost are sent again. */
+#define MIN_PAUSE_MS	10
+#define MAX_PAUSE_MS	500
+
+/* How long HBase may be silent while a cancel or shutdown is pending. */
+#define PATIENCE_MS		1000
+
+static void
+close_writer(void *sender)
+{
+	rc_writer_close(((HtableRedoSender *) sender)->writer, true);
+}
+
+HtableRedoSender *
+htable_redo_sender(const HtableRedoHead *head)
+{
+	HtableRedoSender *sender = palloc0_object(HtableRedoSender);
+
+	sender->space = (rc_redo_space) {
+		palloc_array(rc_mutation, head->max_cells), palloc_array(rc_cell, head->max_cells), head->max_cells
+	};
+	htable_at_reset(CurrentMemoryContext, close_writer, sender);
+	return sender;
+}
+
+static rc_outcome
+fail(HtableRedoSender *sender, rc_status status, const char *message)
+{
+	sender->error = (rc_error) {.status = status};
+	strlcpy(sender->error.message, message, sizeof(sender->error.message));
+	return RC_FAILED;
+}
+
+/* Handles the status of a call of the writer.  *applied is the number of actions that were applied before it. */
+static bool
+must_repeat_call(HtableRedoSender *sender, HtableConnection *connection, rc_status status, uint64 *applied)
+{
+	rc_writer_stats stats;
+
+	if (status != RC_INTERRUPTED)
+		return false;
+	CHECK_FOR_INTERRUPTS();
+	rc_writer_get_stats(sender->writer, &stats);
+	if (stats.applied > *applied)
+		sender->heard_at = htable_session_now(connection);
+	*applied = stats.applied;
+	if (!(QueryCancelPending || ProcDiePending) || htable_session_now(connection) - sender->heard_at < PATIENCE_MS)
+		return true;
+	(void) fail(sender, status, "the wait for HBase was canceled");
+	return false;
+}
+
+/* Takes the results of the actions that were not applied, and returns the worst outcome so far. */
+static rc_outcome
+take_results(HtableRedoSender *sender, rc_outcome worst)
+{
+	const rc_result *result;
+
+	while (worst != RC_FAILED && (result = rc_writer_next(sender->writer)) != NULL)
+	{
+		worst = result->outcome == RC_FAILED ? RC_FAILED : RC_UNKNOWN;
+		if (result->error != NULL)
+			sender->error = *result->error;
+	}
+	return worst;
+}
+
+static rc_outcome
+send_once(HtableRedoSender *sender, HtableConnection *connection, const rc_journal_item *item)
+{
+	bool		joins = !rc_bytes_equal(item->key, item->last_key) &&
+		rc_writer_endpoint(sender->writer) != RC_ENDPOINT_ABSENT;
+	rc_outcome	worst = RC_APPLIED;
+	uint64		applied = 0;
+	rc_status	status;
+
+	for (rc_bytes rest = item->change; rest.len > 0;)
+	{
+		rc_action	action;
+
+		if (!rc_redo_next_action(&rest, &sender->space, &action))
+			return fail(sender, RC_INVALID, "a stored mutation is damaged");
+		action.joining = joins ? RC_JOIN_ATOMICALLY : RC_JOIN_NEVER;
+		do
+			status = rc_writer_add(sender->writer, &action, &sender->error);
+		while (must_repeat_call(sender, connection, status, &applied));
+		if ((worst = take_results(sender, worst)) == RC_FAILED || status != RC_OK)
+			return RC_FAILED;
+	}
+	do
+		status = rc_writer_flush(sender->writer, &sender->error);
+	while (must_repeat_call(sender, connection, status, &applied));
+	return status != RC_OK ? RC_FAILED : take_results(sender, worst);
+}
+
+bool
+htable_redo_send(HtableRedoSender *sender, HtableConnection *connection, const char *table_name,
+				 const rc_journal_item *item)
+{
+	rc_writer_config config = {.durability = item->durability};
+	int64		began = sender->heard_at = htable_session_now(connection);
+	bool		has_endpoint;
+
+	/* The COMMIT's HtableSender has made the cache's entry, so this allocates nothing after the commit record. */
+	if (htable_endpoint_is_known(connection, table_name, HTABLE_ENDPOINT_ROWS, &has_endpoint))
+		config.endpoint = has_endpoint ? RC_ENDPOINT_PRESENT : RC_ENDPOINT_ABSENT;
+	htable_session_set_deadline(connection);
+	while (rc_writer_open(htable_session_client(connection), item->table, &config, &sender->writer,
+						  &sender->error) == RC_OK)
+	{
+		rc_outcome	outcome = send_once(sender, connection, item);
+		int64		spent = htable_session_now(connection) - began;
+
+		if (config.endpoint != rc_writer_endpoint(sender->writer))
+			htable_endpoint_learn(connection, table_name, HTABLE_ENDPOINT_ROWS,
+								  (config.endpoint = rc_writer_endpoint(sender->writer)) == RC_ENDPOINT_PRESENT);
+		rc_writer_close(sender->writer, outcome == RC_FAILED);
+		sender->writer = NULL;
+		if (outcome != RC_UNKNOWN ||
+			spent > (QueryCancelPending || ProcDiePending ? PATIENCE_MS :
+					 htable_session_options(connection)->operation_timeout))
+			return outcome == RC_APPLIED;
+		htable_host_pause(htable_session_host(connection), began + spent + Min(MIN_PAUSE_MS + spent, MAX_PAUSE_MS));
+	}
+	return false;
+}

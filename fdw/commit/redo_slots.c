@@ -1,0 +1,189 @@
+/*
+ * redo_slots.c
+ *		Shows all sessions the key ranges of the COMMITs that are not completely sent.
+ *
+ * A slot is filled before its ID is set, and read without a lock.  A reader can see torn ranges only if the COMMIT
+ * whose ID it has read has been sent meanwhile.  As with table locks, only the name identifies an HBase table.
+ */
+#include "redo.h"
+
+#include "common/hashfn.h"
+#include "miscadmin.h"
+
+/* Each session may be sending.  No COMMIT passes its lookup while HBase is away, so about as many can stay unsent. */
+#define MAX_SLOTS	(2 * MaxBackends + 100)
+
+/* IDs of a slot without a COMMIT. */
+#define SLOT_IS_FREE	0
+#define SLOT_IS_CLAIMED	1
+
+#define REDO_ADVISORY_LOCK_CLASS	18
+
+static HtableRedoShared *shared = NULL;
+
+/* ---- key ranges ---- */
+
+static rc_bytes
+stored_prefix(rc_bytes key, size_t skipped)
+{
+	return (rc_bytes) {key.data, Min(key.len, HTABLE_REDO_KEY_BYTES - skipped)};
+}
+
+static rc_bytes
+bound_of(const struct HtableRedoRange *range, int end, size_t skipped)
+{
+	return (rc_bytes) {range->bounds[end] + skipped, Max(range->len[end], skipped) - skipped};
+}
+
+void
+htable_redo_add_key(HtableRedoKeys *keys, rc_bytes table, rc_bytes key, bool extends)
+{
+	uint32		hash = hash_bytes(table.data, (int) table.len);
+	struct HtableRedoRange *range = keys->nranges > 0 ? &keys->ranges[keys->nranges - 1] : NULL;
+	bool		is_new = range == NULL || range->table != hash || (!extends && keys->nranges < HTABLE_REDO_RANGES);
+
+	if (is_new && keys->nranges == HTABLE_REDO_RANGES)
+	{
+		keys->whole_tables[hash / 8 % sizeof(keys->whole_tables)] |= 1 << hash % 8;
+		return;
+	}
+	if (is_new)
+		range = &keys->ranges[keys->nranges++];
+	range->table = hash;
+	key = stored_prefix(key, 0);
+	for (int end = 0; end < 2; end++)
+	{
+		if (!is_new && (htable_bytes_compare(key, bound_of(range, end, 0)) > 0) != end)
+			continue;
+		memcpy(range->bounds[end], key.data, key.len);
+		range->len[end] = (uint8) key.len;
+	}
+}
+
+static bool
+range_overlaps(const struct HtableRedoRange *range, const rc_read *read)
+{
+	/* The ranges of a salted read lack the first byte. */
+	size_t		skipped = read->salt_buckets > 0;
+
+	if (read->more_ranges != NULL || (skipped > 0 && range->bounds[0][0] != range->bounds[1][0]))
+		return true;
+	for (size_t i = 0; i < read->nranges; i++)
+	{
+		const rc_range *wanted = &read->ranges[i];
+		rc_bytes	stop = wanted->stop;
+
+		if (htable_bytes_compare(stored_prefix(wanted->start, skipped), bound_of(range, 1, skipped)) <= 0 &&
+			(stop.len == 0 || htable_bytes_compare(stop, bound_of(range, 0, skipped)) >= !wanted->stop_inclusive))
+			return true;
+	}
+	return false;
+}
+
+bool
+htable_redo_keys_overlap(const HtableRedoKeys *keys, const rc_read *read)
+{
+	uint32		hash = hash_bytes(read->table.data, (int) read->table.len);
+
+	for (int i = 0; i < keys->nranges; i++)
+	{
+		if (keys->ranges[i].table == hash && range_overlaps(&keys->ranges[i], read))
+			return true;
+	}
+	return (keys->whole_tables[hash / 8 % sizeof(keys->whole_tables)] & 1 << hash % 8) != 0;
+}
+
+/* ---- slots ---- */
+
+static void
+init_shared(void *memory)
+{
+	HtableRedoShared *new = memset(memory, 0, sizeof(HtableRedoShared));
+
+	pg_atomic_init_u32(&new->nslots, 0);
+	/* Each database's first COMMIT deletes what the last run of the server has left. */
+	for (int i = 0; i < HTABLE_REDO_DATABASES; i++)
+		pg_atomic_init_u32(&new->stored_kb[i], PG_INT32_MAX);
+	for (int i = 0; i < MAX_SLOTS; i++)
+		pg_atomic_init_u64(&new->slots[i].id, SLOT_IS_FREE);
+}
+
+HtableRedoShared *
+htable_redo_shared(void)
+{
+	if (unlikely(shared == NULL))
+		shared = compat_shared_segment("htable_fdw_redo", sizeof(HtableRedoShared) + sizeof(HtableRedoSlot) * MAX_SLOTS,
+									   init_shared);
+	return shared;
+}
+
+HtableRedoSlot *
+htable_redo_claim_slot(int64 id, const HtableRedoKeys *keys, bool has_local_changes, bool is_abandoned)
+{
+	for (uint32 i = 0; i < MAX_SLOTS; i++)
+	{
+		HtableRedoSlot *slot = &shared->slots[i];
+
+		(void) pg_atomic_compare_exchange_u32(&shared->nslots, &(uint32) {i}, i + 1);
+		if (!pg_atomic_compare_exchange_u64(&slot->id, &(uint64) {SLOT_IS_FREE}, SLOT_IS_CLAIMED))
+			continue;
+		slot->database = MyDatabaseId;
+		slot->has_local_changes = has_local_changes;
+		slot->is_abandoned = is_abandoned;
+		slot->keys = *keys;
+		(void) pg_atomic_exchange_u64(&slot->id, id);
+		return slot;
+	}
+	ereport(ERROR,
+			(errcode(ERRCODE_CONFIGURATION_LIMIT_EXCEEDED),
+			 errmsg("too many committed transactions are not yet written to HBase"),
+			 errhint("Run htable_commit_finish() for the entries of the view htable_incomplete_commits.")));
+}
+
+HtableRedoSlot *
+htable_redo_find_slot(int64 id)
+{
+	for (uint32 i = 0; shared != NULL && i < pg_atomic_read_u32(&shared->nslots); i++)
+	{
+		if (pg_atomic_read_u64(&shared->slots[i].id) == id)
+			return &shared->slots[i];
+	}
+	return NULL;
+}
+
+void
+htable_redo_free_slot(int64 id)
+{
+	HtableRedoSlot *slot = htable_redo_find_slot(id);
+
+	if (slot != NULL)
+		(void) pg_atomic_compare_exchange_u64(&slot->id, &(uint64) {id}, SLOT_IS_FREE);
+}
+
+/* ---- locks ---- */
+
+static LOCKTAG
+lock_tag(int64 id)
+{
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_ADVISORY(tag, id == HTABLE_REDO_CLEANUP_LOCK ? MyDatabaseId : InvalidOid, (uint32) (id >> 32),
+						 (uint32) id, REDO_ADVISORY_LOCK_CLASS);
+	return tag;
+}
+
+bool
+htable_redo_lock(int64 id, bool waits)
+{
+	LOCKTAG		tag = lock_tag(id);
+
+	return LockAcquire(&tag, ExclusiveLock, false, !waits) != LOCKACQUIRE_NOT_AVAIL;
+}
+
+void
+htable_redo_unlock(int64 id)
+{
+	LOCKTAG		tag = lock_tag(id);
+
+	LockRelease(&tag, ExclusiveLock, false);
+}

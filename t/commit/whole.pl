@@ -1,0 +1,235 @@
+# whole.pl - a COMMIT of exclusive tables is all or nothing, whatever fails after its commit record.
+#
+# Each transaction takes an amount from table "debit", adds it to "credit", and inserts a local row.  The second write
+# passes a proxy, where the COMMIT is cut.
+use strict;
+use warnings;
+
+use DBD::Pg qw(:async);
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableGate;
+use HTableNode qw(eventually);
+use HTableTest qw(messages_of put);
+use HTableUtils qw(outcome state_of);
+use Test::More;
+
+my $t = HTableTest->begin('whole', bare => 1);
+my $pg = HTableNode->new('app', 'htable_fdw.mirror_database' => '', autovacuum => 'off', wal_level => 'logical');
+my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
+my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
+my %hbase = map { $_ => $t->table($_) } qw(debit credit large);
+$gate->watch(qw(Multi Mutate));
+$t->htool(map { "create\t$_\tcf" } values %hbase);
+$t->make_server($pg->db, 'direct', write_mode => 'transaction');
+$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
+
+sub declare
+{
+	my ($db, $name, $table, $server, $options) = @_;
+	return $db->do(qq{CREATE FOREIGN TABLE $name (k text OPTIONS (column ':key') COLLATE "C", n int, note text)}
+		. " SERVER $server OPTIONS (table_name '$hbase{$table}', family 'cf', row_marker 'cf:_', "
+		. ($options // q{exclusive 'on'}) . ')');
+}
+declare($pg->db, @$_) for [qw(debit debit direct)], [qw(credit credit gated)], [qw(seen credit direct)],
+	[qw(large large direct)], [ qw(blind credit direct), q{write_mode 'through', insert_mode 'upsert'} ],
+	[ qw(shared large gated), q{exclusive 'off'} ];
+$pg->run('CREATE TABLE audit (n int)', 'CREATE DATABASE neighbor', 'CREATE ROLE reader', 'CREATE ROLE clerk',
+	'CREATE ROLE mighty BYPASSRLS IN ROLE pg_write_all_data', 'GRANT ALL ON debit, credit, audit TO PUBLIC',
+	map { "CREATE USER MAPPING FOR PUBLIC SERVER $_" } qw(direct gated));
+$pg->session('neighbor')->do('CREATE EXTENSION htable_fdw');
+$t->make_server($pg->session('neighbor'), 'hbase');
+declare($pg->session('neighbor'), qw(theirs credit hbase));
+
+my ($round, $committer) = (0);
+sub entries { return $pg->value('SELECT count(*) FROM htable_incomplete_commits') }
+sub through_gate { my ($sql, $db) = @_; return ($gate->run($db // $pg->db, $sql =~ s/#/$round/gr, sub { }))[0] }
+
+# Returns this round's values as HBase's Java client reads them, its local rows, and the number of unsent COMMITs.
+sub stored
+{
+	return join ' ', (map { /^$round\tcf\tn\t.*\t(.*)$/ } map { $t->htool("dump\t$hbase{$_}") } qw(debit credit)),
+		$pg->value("SELECT count(*) FROM audit WHERE n = $round"), entries();
+}
+
+sub begin_transfer
+{
+	my ($before, $after) = map { $_ // '' } @_[ 0, 1 ];
+	$committer = $pg->session;
+	$round++;
+	$t->htool(map { put($hbase{$_}, $round, 'cf', 'n', 100) } qw(debit credit));
+	return through_gate("BEGIN; $before; UPDATE debit SET n = n - 1 WHERE k = '#'; INSERT INTO audit VALUES (#);"
+		. " UPDATE credit SET n = n + 1, note = 'cut here' WHERE k = '#'; $after", $committer)
+		&& die $committer->errstr, "\n";
+}
+
+# Commits, and lets $fault decide on each write of the credit.  Returns the SQLSTATE and the warnings.
+sub commit_with
+{
+	my ($fault) = @_;
+	my ($pid, $warnings) = ($committer->{pg_pid}, '');
+	local $SIG{__WARN__} = sub { $warnings .= shift };
+	$committer->{PrintWarn} = 1;
+	my ($state) = $gate->run($committer, 'COMMIT', sub { $_[3] =~ /cut here/ ? $fault->($pid) : undef });
+	return "$state$warnings";
+}
+
+sub cancel { my ($pid) = @_; kill INT => $pid; return 'hang' }
+sub crash { my ($pid) = @_; $pg->crash($pid); return 'request' }
+sub cut { my @sql = @_; begin_transfer(@sql); return commit_with(\&crash) }
+
+sub waits
+{
+	my ($db, $sql) = @_;
+	$db->do($sql =~ s/#/$round/gr, { pg_async => PG_ASYNC });
+	eventually(sub { $db->pg_ready || $pg->value("SELECT pg_blocking_pids($db->{pg_pid}) <> '{}'") });
+	return !$db->pg_ready;
+}
+
+sub is_finished_by
+{
+	my ($sql, $name, $db) = @_;
+	return is(stored() . ',' . through_gate($sql, $db) . stored(), '99 100 1 1,99 101 1 0', $name);
+}
+
+# ---- failures after the commit record ----
+
+my $delayed = qr/^WARNING:  the transaction has committed, but/;
+for ([ 'a crash', \&crash ], [ "the postmaster's death", sub { crash('postmaster') } ],
+	[ 'a termination', sub { kill TERM => $_[0]; 'hang' } ], [ 'a cancel', \&cancel, $delayed ],
+	[ 'a cancel while requests are lost', sub { cancel(@_); 'request' }, $delayed ],
+	[ 'a fast shutdown', sub { $pg->stop('fast'); $pg->start; 'request' } ])
+{
+	my ($name, $fault, $message) = @$_;
+	begin_transfer();
+	my $said = commit_with($fault);
+	like($said, $message, "$name gives success with a warning") if $message;
+	is_finished_by('BEGIN READ ONLY; SET LOCAL ROLE reader; TABLE debit; ROLLBACK', "any reader finishes after $name");
+}
+
+$pg->run(q{ALTER SERVER gated OPTIONS (operation_timeout '3s')});
+begin_transfer();
+like(commit_with(sub { 'request' }), $delayed, 'so does an outage');
+$pg->run('ALTER SERVER gated OPTIONS (DROP operation_timeout)');
+is(outcome($pg->db, q{SELECT operation, outcome, cell_names::text FROM htable_incomplete_commits,}
+	. ' htable_commit_rows(id)'), 'UPDATE,unknown,{cf:_,cf:n,cf:note}; UPDATE,unknown,{cf:_,cf:n}',
+	'htable_commit_rows shows its rows');
+is(state_of($pg->db, q{UPDATE seen SET n = 0 WHERE k < '3'; UPDATE debit SET n = 0 WHERE k = '1'}) . entries(), 1,
+	'statements on other keys do not wait for it');
+is(state_of($pg->db, 'SET LOCAL ROLE reader; SELECT htable_commit_forget('
+	. $pg->value('SELECT id FROM htable_incomplete_commits') . ')'), '42501', 'an ordinary role cannot forget it');
+like(messages_of($pg->session, 'SET htable_fdw.read_only = on; TABLE debit'), qr/may lack rows/,
+	'a session with read_only warns instead of finishing it');
+is_finished_by(q{INSERT INTO blind (k, note) VALUES ('#', 'later')}, 'a write without a read finishes it first');
+
+my $many = q{SET LOCAL work_mem = '64kB';
+	INSERT INTO large SELECT '#.' || i, 1, md5('') FROM generate_series(1, 10500) i};
+cut('', $many);
+is_finished_by('TABLE theirs', 'another database finishes a large COMMIT', $pg->session('neighbor'));
+begin_transfer('', $many);
+like(commit_with(sub { truncate $_, 0 for glob "$pg->{home}/data/base/pgsql_tmp/*"; return }),
+	qr/$delayed.*temporary file/s, 'an unreadable temporary file leaves the rest to the replay');
+is(through_gate('SELECT count(*) FROM large') . $pg->value('SELECT sum(n) FROM large'), 21_000, 'no row is missing');
+
+cut('SET ROLE clerk');
+$pg->run('DROP ROLE clerk');
+is_finished_by('SELECT htable_commit_finish(id) FROM htable_incomplete_commits',
+	'a superuser finishes for a dropped role');
+cut('SET ROLE reader');
+$pg->run(q{CREATE USER MAPPING FOR reader SERVER gated OPTIONS (user 'somebody')});
+is(through_gate('SET LOCAL ROLE reader; TABLE debit'), '55000', 'a replay does not write as another HBase user');
+$pg->run('DROP USER MAPPING FOR reader SERVER gated');
+$pg->db->disconnect;
+$pg->session('neighbor')->do('CREATE DATABASE copied TEMPLATE app');
+is(outcome($pg->session('copied'), 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits'), 'SQLSTATE 55000',
+	'a copied database sends nothing');
+$pg->run('DROP DATABASE copied WITH (FORCE)', 'SELECT htable_commit_forget(id) FROM htable_incomplete_commits');
+is(through_gate('TABLE debit') . stored(), '99 100 1 0', 'a forgotten COMMIT is not sent');
+
+# ---- other sessions while a COMMIT sends ----
+
+my ($other, $has_waited) = $pg->session;
+begin_transfer();
+commit_with(sub { $has_waited = waits($other, q{SELECT FROM audit a, seen s WHERE a.n = # AND k = '#' AND s.n = 101});
+	return });
+is("$has_waited " . $other->pg_result, '1 1', 'whoever sees the local row finds the rows in HBase');
+
+for my $setting (qw(off on))
+{
+	$other->do("SET htable_fdw.consistent_reads = $setting");
+	through_gate(q{BEGIN; UPDATE debit SET n = n - 1 WHERE k = '#';}
+		. q{ UPDATE credit SET n = n + 1, note = 'cut here' WHERE k = '#'}, $committer);
+	commit_with(sub { waits($other, q{SELECT FROM debit d JOIN seen c USING (k) WHERE k = '#' AND d.n + c.n = 200});
+		return });
+	is($other->pg_result + 0, $setting eq 'on' ? 1 : 0, "a query sees a whole transfer only if set: $setting");
+}
+$other->do('BEGIN; DECLARE open CURSOR FOR TABLE debit');
+ok(waits($committer, q{UPDATE debit SET n = 0 WHERE k = '1'}), 'a COMMIT waits for a consistent read');
+$other->do('CLOSE open');
+is($committer->pg_result, 1, '... until the statement ends');
+$other->do('COMMIT');
+
+# ---- standbys ----
+
+my $standby = $pg->sibling("pg_basebackup -D data -R --no-sync --checkpoint=fast -h $pg->{home}",
+	'htable_fdw.mirror_database' => '', wal_level => 'logical');
+$pg->run(q{ALTER SYSTEM SET synchronous_standby_names = '*'}, 'SELECT pg_reload_conf()');
+eventually(sub { $pg->value('SHOW synchronous_standby_names') });
+$pg->run('CHECKPOINT');
+$round++;
+$committer = $pg->session;
+$committer->do("INSERT INTO debit VALUES ('$round', 99); INSERT INTO seen VALUES ('$round', 101)",
+	{ pg_async => PG_ASYNC });
+eventually(sub { $pg->value(q{SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'}) });
+$committer->pg_result;
+is(stored(), '0 1', 'nothing is sent before a synchronous standby has the COMMIT');
+$standby->start;
+is(through_gate('TABLE debit') . stored(), '99 101 0 0', '... and all afterwards');
+
+$other = $standby->session;
+begin_transfer('SET LOCAL synchronous_commit = remote_apply');
+commit_with(sub {
+	$other->do("SELECT FROM seen WHERE k = '$round' AND n = 101", { pg_async => PG_ASYNC });
+	eventually(sub { $other->pg_ready || $standby->value('SELECT wait_event_type = $$Extension$$ AND'
+		. " now() - query_start > '0.5 s' FROM pg_stat_activity WHERE pid = $other->{pg_pid}") });
+	return;
+});
+is($other->pg_result, 1, 'a standby waits until the primary has sent the rows');
+begin_transfer();
+commit_with(sub { $pg->stop('immediate'); 'request' });
+$pg->finish;
+$pg = $standby;
+$pg->run('SELECT pg_promote()');
+is_finished_by('TABLE debit', 'a promoted standby finishes the COMMIT');
+
+# ---- the table htable_redo ----
+
+is(state_of($pg->db, "SET LOCAL ROLE $_"), '42501', "permission is denied: $_")
+	for 'reader; TABLE htable_redo', 'mighty; UPDATE htable_redo SET unsent = 1', 'mighty; DELETE FROM htable_redo';
+$pg->run('CREATE PUBLICATION everything FOR ALL TABLES', q{SELECT pg_create_logical_replication_slot('s', 'pgoutput')});
+my @sessions = map { $pg->session } 1, 2;
+for my $number (1 .. 20)
+{
+	$sessions[$_]->do("BEGIN ISOLATION LEVEL SERIALIZABLE; INSERT INTO debit VALUES ('a$number.$_'), ('b$number.$_')")
+		for 0, 1;
+	$_->do('COMMIT') for @sessions;
+}
+cmp_ok($pg->value('SELECT count(*) FROM htable_redo'), '<=', 17, 'later COMMITs delete the sent entries');
+is($pg->value(q{SELECT count(*) FROM pg_logical_slot_get_binary_changes('s', NULL, NULL, 'proto_version', '1',}
+	. q{ 'publication_names', 'everything') WHERE chr(get_byte(data, 0)) IN ('I', 'U', 'D')}), 0, 'none is published');
+
+# ---- shared tables, and refusals ----
+
+through_gate("BEGIN; INSERT INTO shared SELECT 's' || i, 1, CASE i WHEN 1 THEN 'cut here' END"
+	. ' FROM generate_series(1, 10100) AS i', $committer = $pg->session);
+is(commit_with(sub { cancel(@_); return }) . $pg->value(q{SELECT count(*) FROM large WHERE k > 's'}), 10_100,
+	'a cancel does not halve the COMMIT of a shared table while HBase responds');
+
+begin_transfer();
+$t->htool("read-only\t$hbase{debit}\ton");
+is(commit_with(sub { }) . ' ' . stored(), 'HV000 100 100 0 0', 'a read-only table fails the COMMIT, and blocks nobody');
+
+$pg->finish;
+$t->finish;
+done_testing;
