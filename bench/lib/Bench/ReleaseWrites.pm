@@ -8,6 +8,7 @@ use List::Util qw(pairs);
 use Time::HiRes qw(sleep);
 
 use Bench::Measure qw(now);
+use HTableUtils qw(text_of);
 
 use constant { REGIONS => 4, SESSIONS => 8, STATEMENTS => 150 };
 
@@ -59,6 +60,8 @@ sub many_rows
 		$pg->db->do($sql =~ s/#/$rows/r) == $rows or die "$name has not written $rows rows\n";
 		push @figures, [ $name, now() - $begin ];
 	}
+	my %kb = text_of('/proc/' . $pg->db->{pg_pid} . '/status') =~ /^(\w+):\s+(\d+) kB/mg;
+	push @figures, [ 'peak memory without shared, MB', ($kb{VmHWM} - $kb{RssShmem}) / 1024 ] if $options =~ /exclusive/;
 	drop_table($pg);
 	return @figures;
 }
@@ -115,6 +118,25 @@ sub small_transactions
 	return @figures;
 }
 
+# Runs pgbench's own script on exclusive tables.  Its history has no key, and stays local.
+sub pgbench
+{
+	my ($pg) = @_;
+	my ($where, @names) = ("-h $pg->{home} -p 5432 -U postgres app 2>&1", qw(accounts tellers branches));
+	my @figures;
+	qx{pgbench -i $where};
+	$pg->run("SELECT htable_move('pgbench_$_', 'hbase', '${table}_$_')",
+		"ALTER TABLE pgbench_$_ OPTIONS (exclusive 'true')") for @names;
+	for my $clients (1, 4)
+	{
+		my ($rate) = qx{pgbench -n -c $clients -T 3 $where} =~ /^tps = ([\d.]+)/m;
+		die "pgbench has failed\n" if $?;
+		push @figures, [ "a transaction, -c $clients", 1000 / $rate ];
+	}
+	$pg->run("DROP FOREIGN TABLE pgbench_$_", "SELECT htable_drop_table('hbase', '${table}_$_', true)") for @names;
+	return @figures;
+}
+
 # ---- the workloads ----
 
 sub of_size
@@ -123,7 +145,8 @@ sub of_size
 	my @groups = ([ "$rows rows, plain Puts", "write_mode 'through', insert_mode 'upsert'", 0, @exact[ 0, 1 ] ],
 		[ "$rows rows, through with the endpoint", "write_mode 'through'", 1, @exact ],
 		[ "$rows rows, through", "write_mode 'through'", 0, @blind ],
-		[ "$rows rows, recommended configuration", "write_mode 'transaction', encoding 'postgres'", 1, @exact ]);
+		[ "$rows rows, recommended configuration", "write_mode 'transaction', encoding 'postgres'", 1, @exact ],
+		[ "$rows rows, exclusive", "write_mode 'transaction', encoding 'postgres', exclusive 'true'", 1, @exact ]);
 	for my $has_endpoint (0, 1)
 	{
 		my @head = ("$rows rows, transaction" . ($has_endpoint ? ' with the endpoint' : q{}),
@@ -145,7 +168,7 @@ my @hot_groups = map {
 sub workloads
 {
 	my ($rows) = @_;
-	return of_size($rows), @hot_groups, [ 'small transactions', \&small_transactions ];
+	return of_size($rows), @hot_groups, [ 'small transactions', \&small_transactions ], [ pgbench => \&pgbench ];
 }
 
 1;
