@@ -26,6 +26,8 @@ PGDLLEXPORT void _PG_init(void);
 void
 _PG_init(void)
 {
+	/* After a cancel in here, each further attempt of the session to load the library would fail. */
+	HOLD_INTERRUPTS();
 	htable_settings_init();
 	htable_read_only_init();
 	htable_release_init();
@@ -41,6 +43,7 @@ _PG_init(void)
 	htable_session_init();
 	htable_hooks_install();
 	htable_transaction_init();
+	RESUME_INTERRUPTS();
 }
 
 Datum
