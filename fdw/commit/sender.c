@@ -30,8 +30,9 @@
 #define SETTLE_MS		2
 #define FRESH_MS		10000
 
-/* So long (ms) a COMMIT that is cancelled waits for the next answer, and 1 ms more for each row in flight. */
+/* So long (ms) a COMMIT that is cancelled waits for the next answer, and 1 ms more for each row, up to a limit. */
 #define PATIENCE_MS		1000
+#define MORE_PATIENCE_MS	4000
 
 struct HtableSender
 {
@@ -335,7 +336,8 @@ heed_interrupts(const HtableSender *sender, int64 began)
 	rc_writer_stats stats;
 
 	rc_writer_get_stats(sender->writer, &stats);
-	htable_sender_heed_interrupts(sender->connection, Max(sender->heard_at, began) + (int64) stats.in_flight);
+	htable_sender_heed_interrupts(sender->connection,
+								  Max(sender->heard_at, began) + (int64) Min(stats.added, MORE_PATIENCE_MS));
 }
 
 /* Waits for the outcomes of all actions. */

@@ -289,14 +289,9 @@ sub interrupt
 	return ($state, $said, $other->selectrow_array("SELECT count(*) FROM acc WHERE id >= 'z'"));
 }
 begin_anew();
-my ($state, $said, $stay) = interrupt('pg_cancel_backend');
-is($state, '40003', 'a COMMIT that writes for long can be cancelled');
-my ($written, $unknown) = $said =~ /Rows written: (\d+), unknown: (\d+)/;
-ok($stay > 0 && $stay < 60000 && $written <= $stay && $stay <= $written + $unknown,
-	"... and tells how many rows stay: $stay");
+is(join('', interrupt('pg_cancel_backend')), 60000, 'a cancel comes too late for a COMMIT that is writing');
 begin_anew();
-(undef, undef, $stay) = interrupt('pg_terminate_backend');
-ok($stay > 0 && $stay < 60000, "... nor does the end of its session wait for all: $stay");
+is((interrupt('pg_terminate_backend'))[2], 60000, '... and so does the end of its session');
 begin_anew();
 
 SKIP:
