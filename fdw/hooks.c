@@ -76,6 +76,20 @@ on_upper_paths(PlannerInfo *root, UpperRelationKind stage, RelOptInfo *input, Re
 
 /* ---- the executor ---- */
 
+static bool
+may_recheck_foreign_rows(const PlannedStmt *statement)
+{
+	ListCell   *lc;
+
+	foreach(lc, statement->rowMarks != NIL || statement->commandType != CMD_SELECT || statement->hasModifyingCTE ?
+			statement->rtable : NIL)
+	{
+		if (lfirst_node(RangeTblEntry, lc)->relkind == RELKIND_FOREIGN_TABLE)
+			return true;
+	}
+	return false;
+}
+
 /* Tables whose rows the statement changes or locks are left out: it would wait for a holder, and block its COMMIT. */
 static void
 lock_tables_that_are_read(const EState *estate)
@@ -104,6 +118,8 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 	next.executor_start(queryDesc, flags);
 	if (queryDesc->planstate != NULL)
 		htable_register_plan_root(queryDesc->planstate);
+	if (may_recheck_foreign_rows(queryDesc->plannedstmt))
+		compat_disable_pruning_in_rechecks(queryDesc->estate);
 	if (unlikely(htable_consistent_reads) && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !IsParallelWorker())
 		lock_tables_that_are_read(queryDesc->estate);
 }

@@ -15,6 +15,7 @@
 #include "commands/trigger.h"
 #include "commands/vacuum.h"
 #include "common/jsonapi.h"
+#include "executor/execPartition.h"
 #include "executor/executor.h"
 #include "lib/dshash.h"
 #include "mb/pg_wchar.h"
@@ -851,6 +852,26 @@ compat_window_run_bound(const WindowClause *window, const WindowFunc *function)
 			return equal(linitial(args), function) ? lsecond(args) : linitial(args);
 	}
 	return NULL;
+#endif
+}
+
+/*
+ * From PostgreSQL 18 on, EvalPlanQual shares the pruning states of the original plan, and so prunes by that plan's
+ * parameters.  After reading ahead, those belong to a later row.  The plan's own nodes have their states by now.
+ */
+static inline void
+compat_disable_pruning_in_rechecks(EState *estate)
+{
+#if PG_VERSION_NUM >= 180000
+	ListCell   *lc;
+
+	foreach(lc, estate->es_part_prune_states)
+	{
+		PartitionPruneState *state = MemoryContextAllocZero(estate->es_query_cxt, sizeof(PartitionPruneState));
+
+		state->do_initial_prune = ((PartitionPruneState *) lfirst(lc))->do_initial_prune;
+		lfirst(lc) = state;
+	}
 #endif
 }
 

@@ -168,6 +168,11 @@ for ([ 'a new key takes the current row along', 'UPDATE T SET line = n + 100 WHE
 	is(race(far => 'plain', '', @race), race(near => 'plain', '', @race), $promise);
 }
 
+my @pruned = ('parted', 'SET LOCAL enable_material = off', 'UPDATE T AS t SET n = t.n * 2 FROM source AS s'
+	. ' WHERE s.cart = t.cart AND s.line = 1 AND t.n IN (SELECT n FROM source WHERE line > 1)'
+	. ' AND (t.cart, t.line) IN (SELECT cart, line FROM source WHERE n < 4)', [q{UPDATE T SET note = 'new'}]);
+is(race(far => @pruned), race(near => @pruned), "a recheck does not prune its row's partition");
+
 # ---- conflicts that remain ----
 
 like(race(far => 'plain', $_, $double, [$add]), qr/SQLSTATE 40001/, "the conflict remains after $_")
