@@ -73,7 +73,7 @@ my %reads = (
 
 # Functions that do not change HBase and are not called here.  mirror_copies.pl calls those of mirrors.
 my @local = qw(fdw_handler fdw_validator keep_cells stat_reset commit_rows commit_forget mirror_compare
-	mirror_retry mirror_wait mirror_end);
+	mirror_retry mirror_wait mirror_end refuse_change);
 
 is_deeply([ sort @{ $db->selectcol_arrayref("SELECT DISTINCT substr(proname, 8) FROM pg_proc"
 	. " WHERE starts_with(proname, 'htable_')") } ],
