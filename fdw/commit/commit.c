@@ -642,7 +642,7 @@ htable_commit_choose_redo(HtableCommit *commit)
 	/* A single row is atomic by itself. */
 	if (commit->single_batch && (writes == 0 || (writes == 1 && !htable_xact_changed_local_tables())))
 		return false;
-	commit->uses_redo = htable_redo_begin(htable_pending_total_rows());
+	commit->uses_redo = htable_redo_begin(htable_pending_total_rows(), commit->single_batch);
 	if (commit->uses_redo)
 		htable_commit_forget_row_state();
 	return commit->uses_redo;

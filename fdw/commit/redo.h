@@ -172,7 +172,7 @@ extern bool htable_redo_forget(int64 id);
 /* ---- redo_commit.c ---- */
 
 /* Makes the running COMMIT of so many rows use htable_redo.  Returns false if the database cannot. */
-extern bool htable_redo_begin(int64 rows);
+extern bool htable_redo_begin(int64 rows, bool is_small);
 
 /* Stores looked-up changes of one table, in key order.  Raises the error with which HBase would refuse them. */
 extern void htable_redo_add(HtableApply *apply, const HtableChangeOrigin *writer, const List *rows);

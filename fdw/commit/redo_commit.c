@@ -18,6 +18,9 @@
 /* Bytes at which an item ends within a batch of COMMIT; no call of the multi-row endpoint is larger. */
 #define ITEM_BYTES		RC_MUTATE_ROWS_CALL_MAX_BYTES
 
+/* A COMMIT whose rows are all in memory needs no temporary file up to this size, as with the journal. */
+#define SMALL_COMMIT_BYTES	(64 * 1024 * 1024)
+
 /* Where an item is, and where it goes. */
 typedef struct StoredItem
 {
@@ -51,7 +54,7 @@ static struct
 /* ---- before the commit record ---- */
 
 bool
-htable_redo_begin(int64 rows)
+htable_redo_begin(int64 rows, bool is_small)
 {
 	bool		has_xid = TransactionIdIsValid(GetTopTransactionIdIfAny());
 	MemoryContext caller;
@@ -68,7 +71,7 @@ htable_redo_begin(int64 rows)
 	running.rows_per_range = rows <= HTABLE_REDO_RANGES ? 1 : rows / (HTABLE_REDO_RANGES / 2);
 	caller = MemoryContextSwitchTo(running.context);
 	initStringInfo(&running.piece);
-	running.copy = htable_temp_open(TopTransactionResourceOwner, HTABLE_TEMP_WORK_MEM);
+	running.copy = htable_temp_open(TopTransactionResourceOwner, is_small ? SMALL_COMMIT_BYTES : HTABLE_TEMP_WORK_MEM);
 	MemoryContextSwitchTo(running.row_context);
 	htable_redo_clean_up(running.table);
 	MemoryContextSwitchTo(caller);

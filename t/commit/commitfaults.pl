@@ -17,12 +17,8 @@ use constant ROWS => 5;
 use constant OPERATION_TIMEOUT_MS => 900;
 use constant HANG_MS => 3 * OPERATION_TIMEOUT_MS + 3000;
 
-# How often the server may apply a row's write.  With the table option "exclusive", COMMIT may resend a write, with the
-# same timestamps.
-use constant MAX_WRITES_PER_ROW => $ENV{HTABLE_TEST_EXCLUSIVE} ? 2 : 1;
-# Seconds until the test cancels COMMIT.  With the table option "exclusive", COMMIT first waits a second for HBase's
-# master, which the fake server lacks.
-use constant CANCEL_AFTER_S => $ENV{HTABLE_TEST_EXCLUSIVE} ? 1.5 : 0.5;
+# How often the server may apply a row's write, and the seconds until the test cancels COMMIT.
+use constant { MAX_WRITES_PER_ROW => 1, CANCEL_AFTER_S => 0.5 };
 
 my $t = HTableTest->begin('commitfaults');
 my $db = $t->connect;

@@ -62,9 +62,11 @@ $db->do(q{INSERT INTO third VALUES ('a', 'x'), ('b', 'x')});
 my $calls = 'SELECT sum(rpcs) FROM htable_get_connections()';
 my @rpcs = map { my $before = outcome($db, $calls); $db->do($_); outcome($db, $calls) - $before }
 	map { "UPDATE $_ SET v = v" } qw(first third), 'first SET v = v; UPDATE third';
-cmp_ok($rpcs[2], '<=', $rpcs[0] + $rpcs[1] + 1, 'a session does not probe a table that it has just written');
+cmp_ok($rpcs[2], '<=', $rpcs[0] + $rpcs[1] + 1, 'a session does not probe a table that it has just written')
+	if !$ENV{HTABLE_TEST_EXCLUSIVE};
 
 subtest 'a lasting refusal leaves only one COMMIT partly written' => sub {
+	plan skip_all => 'no COMMIT of exclusive tables is partly written' if $ENV{HTABLE_TEST_EXCLUSIVE};
 	my $third = $table{third};
 	my @sessions = map { $t->connect } 1, 2;
 	my $both = sub { "INSERT INTO first VALUES ('r$_[0]', 'x'); INSERT INTO third VALUES ('r$_[0]', 'x')" };
