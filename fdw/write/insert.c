@@ -312,6 +312,9 @@ add_row(HtableModify *modify, TupleTableSlot *slot)
 		warn_of_open_scan(modify, row);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW && row->timestamp < 0)
 		row->nnulls = 0;		/* nothing is there of a time that has just come */
+	/* A row that only joins a batch must let waiting writers pass, too. */
+	if (!alone && modify->locks_table)
+		htable_route_lock_table(modify);
 	if (insert->upsert && alone && !insert->awaits && insert->spelled == NIL && !htable_route_wants_state(modify, row) &&
 		modify->mapping->options->shape == HTABLE_SHAPE_ROW && !insert->reads_kept)
 	{
