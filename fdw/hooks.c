@@ -15,7 +15,6 @@
 #include "fdw/source/row_marks.h"
 #include "hooks.h"
 
-#include "access/parallel.h"
 #include "catalog/objectaccess.h"
 #include "executor/executor.h"
 #include "miscadmin.h"
@@ -90,26 +89,6 @@ may_recheck_foreign_rows(const PlannedStmt *statement)
 	return false;
 }
 
-/* Tables whose rows the statement changes or locks are left out: it would wait for a holder, and block its COMMIT. */
-static void
-lock_tables_that_are_read(const EState *estate)
-{
-	MemoryContext caller = MemoryContextSwitchTo(estate->es_query_cxt);
-	List	   *names = NIL;
-	ListCell   *lc;
-
-	foreach(lc, estate->es_range_table)
-	{
-		const RangeTblEntry *entry = lfirst(lc);
-
-		if (entry->rtekind == RTE_RELATION && entry->rellockmode == AccessShareLock &&
-			htable_has_relation(entry->relid) && htable_table_options(entry->relid)->can->has_servers)
-			names = lappend(names, pstrdup(htable_table_options(entry->relid)->table_name));
-	}
-	htable_table_lock_for_reads(names);
-	MemoryContextSwitchTo(caller);
-}
-
 static void
 on_executor_start(QueryDesc *queryDesc, int flags)
 {
@@ -120,8 +99,8 @@ on_executor_start(QueryDesc *queryDesc, int flags)
 		htable_register_plan_root(queryDesc->planstate);
 	if (may_recheck_foreign_rows(queryDesc->plannedstmt))
 		compat_disable_pruning_in_rechecks(queryDesc->estate);
-	if (unlikely(htable_consistent_reads) && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0 && !IsParallelWorker())
-		lock_tables_that_are_read(queryDesc->estate);
+	if (unlikely(htable_consistent_reads) && (flags & EXEC_FLAG_EXPLAIN_ONLY) == 0)
+		htable_read_locks_take(queryDesc->estate);
 }
 
 /* Must the query run without parallel workers?  They cannot see the uncommitted changes in this session's memory. */
@@ -152,7 +131,7 @@ run_without_workers(COMPAT_EXECUTOR_RUN_PARAMS)
 }
 
 static void
-on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
+run_executor(COMPAT_EXECUTOR_RUN_PARAMS)
 {
 	if (queryDesc->plannedstmt->parallelModeNeeded && must_run_without_parallel_workers(queryDesc->estate))
 		run_without_workers(COMPAT_EXECUTOR_RUN_ARGS);
@@ -164,6 +143,25 @@ on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
 	 */
 	if (!queryDesc->plannedstmt->hasModifyingCTE)
 		htable_row_marks_release(queryDesc->estate);
+}
+
+static void
+on_executor_run(COMPAT_EXECUTOR_RUN_PARAMS)
+{
+	if (likely(!htable_consistent_reads) || !htable_read_locks_enter(queryDesc->estate))
+	{
+		run_executor(COMPAT_EXECUTOR_RUN_ARGS);
+		return;
+	}
+	PG_TRY();
+	{
+		run_executor(COMPAT_EXECUTOR_RUN_ARGS);
+	}
+	PG_FINALLY();
+	{
+		htable_read_locks_leave(count == 0 || queryDesc->estate->es_processed < count);
+	}
+	PG_END_TRY();
 }
 
 static void

@@ -10,7 +10,7 @@
 CREATE TABLE htable_redo (
   id bigint NOT NULL, committed_at bigint NOT NULL, system_id bigint NOT NULL, database oid NOT NULL, role oid NOT NULL,
   piece integer NOT NULL, unsent integer NOT NULL, max_cells integer NOT NULL, format smallint NOT NULL,
-  has_local_changes boolean NOT NULL, keys bytea NOT NULL, items bytea NOT NULL)
+  has_local_changes boolean NOT NULL, awaits_standby boolean NOT NULL, keys bytea NOT NULL, items bytea NOT NULL)
 USING heap WITH (toast_tuple_target = 8000);
 CREATE INDEX htable_redo_index ON htable_redo (id, piece);
 ALTER TABLE htable_redo ENABLE ROW LEVEL SECURITY, REPLICA IDENTITY NOTHING,

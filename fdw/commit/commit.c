@@ -42,6 +42,7 @@ typedef struct CommitPart
 	List	   *rows;			/* The HtableRowChanges of the current batch, in key order. */
 	List	   *checked;		/* OIDs of the foreign tables already compared with Phoenix's catalog. */
 	List	   *writes;			/* The members of `rows` that write, and are not only locked. */
+	bool		has_upsert;		/* A row has been seen that needs no permission to read. */
 } CommitPart;
 
 typedef struct HtableCommit
@@ -55,6 +56,7 @@ typedef struct HtableCommit
 	bool		single_batch;	/* All rows fit into one batch. */
 	bool		has_local_changes;	/* A crash would lose more than the transaction's writes to HBase. */
 	bool		uses_redo;		/* The rows are sent after the local commit. */
+	bool		cannot_probe;	/* Only the writes will show whether HBase permits them. */
 	int			max_rows;		/* Maximum number of rows in a batch. */
 	HtablePending *pending;		/* Table in which the next batch begins; NULL after the last batch. */
 	rc_bytes	from;			/* Key after which the next batch begins; empty at the start of a table. */
@@ -155,6 +157,12 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 	part->rows = lappend(part->rows, row);
 	if (rc_netrow_has_writes(&row->net))
 		part->writes = lappend(part->writes, row);
+	if (writer->is_exclusive && !part->has_upsert && !rc_netrow_has_conditions(&row->net))
+	{
+		part->has_upsert = true;
+		if (htable_pending_total_rows() > 1 || htable_xact_changed_local_tables())
+			commit->cannot_probe |= !htable_can_probe_upsert(part->apply, row);
+	}
 	commit->nrows++;
 }
 
@@ -642,7 +650,7 @@ htable_commit_choose_redo(HtableCommit *commit)
 	/* A single row is atomic by itself. */
 	if (commit->single_batch && (writes == 0 || (writes == 1 && !htable_xact_changed_local_tables())))
 		return false;
-	commit->uses_redo = htable_redo_begin(htable_pending_total_rows(), commit->single_batch);
+	commit->uses_redo = !commit->cannot_probe && htable_redo_begin(htable_pending_total_rows(), commit->single_batch);
 	if (commit->uses_redo)
 		htable_commit_forget_row_state();
 	return commit->uses_redo;

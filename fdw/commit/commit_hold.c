@@ -9,6 +9,7 @@
  */
 #include "commit_parts.h"
 
+#include "executor/spi.h"
 #include "miscadmin.h"
 #include "storage/latch.h"
 
@@ -71,6 +72,9 @@ htable_commit_resume_interrupts(bool committed)
 		if (statement_left_ms >= 0)
 			enable_timeout_after(STATEMENT_TIMEOUT, (int) Max(statement_left_ms, 1));
 		htable_session_renew_deadlines();
+		/* A cancel has come too late, and its error would deny the commit.  It still ends a procedure. */
+		if (!SPI_inside_nonatomic_context())
+			QueryCancelPending = false;
 		RESUME_INTERRUPTS();
 	}
 	holds_interrupts = false;

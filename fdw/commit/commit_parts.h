@@ -198,4 +198,7 @@ extern List *htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row
 										 MemoryContext context);
 extern void htable_probe_kinds_of_writes(const HtableApply *apply, const List *kinds);
 
+/* Returns false if the HBase user may not read, so that no probe can tell whether they may write this row. */
+extern bool htable_can_probe_upsert(const HtableApply *apply, const HtableRowChange *row);
+
 #endif							/* HTABLE_COMMIT_PARTS_H */

@@ -40,10 +40,17 @@ restore_query_cancel(void *arg)
 	QueryCancelPending = true;
 }
 
+/* The session's own synchronous_standby_names may be outdated, since a running procedure does not reload it. */
 static bool
 waits_for_standby(void)
 {
-	return SyncRepRequested() && SyncRepStandbyNames != NULL && SyncRepStandbyNames[0] != '\0';
+#ifdef SYNC_STANDBY_DEFINED
+	if ((WalSndCtl->sync_standbys_status & SYNC_STANDBY_INIT) == 0)
+		return SyncRepRequested() && SyncRepStandbyNames != NULL && SyncRepStandbyNames[0] != '\0';
+	return SyncRepRequested() && (WalSndCtl->sync_standbys_status & SYNC_STANDBY_DEFINED) != 0;
+#else
+	return SyncRepRequested() && WalSndCtl->sync_standbys_defined;
+#endif
 }
 
 void

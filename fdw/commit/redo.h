@@ -93,6 +93,7 @@ typedef struct HtableRedoHead
 	int32		max_cells;		/* Cells of the largest action. */
 	int16		format;
 	bool		has_local_changes;
+	bool		awaits_standby;	/* The transaction's synchronous_commit asks for a standby's confirmation. */
 } HtableRedoHead;
 
 typedef struct HtableRedoEntry

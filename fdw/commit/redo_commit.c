@@ -65,7 +65,8 @@ htable_redo_begin(int64 rows, bool is_small)
 	running.row_context = AllocSetContextCreate(running.context, "htable_fdw action", ALLOCSET_DEFAULT_SIZES);
 	running.entry.head = (HtableRedoHead) {
 		U64FromFullTransactionId(GetTopFullTransactionId()), htable_instant_now(), GetSystemIdentifier(), MyDatabaseId,
-		GetUserId(),.unsent = -1,.format = HTABLE_REDO_FORMAT,.has_local_changes = has_xid
+		GetUserId(),.unsent = -1,.format = HTABLE_REDO_FORMAT,.has_local_changes = has_xid,
+		.awaits_standby = synchronous_commit > SYNCHRONOUS_COMMIT_LOCAL_FLUSH
 	};
 	/* Each further table needs a range of its own, so a large COMMIT plans with half of them. */
 	running.rows_per_range = rows <= HTABLE_REDO_RANGES ? 1 : rows / (HTABLE_REDO_RANGES / 2);

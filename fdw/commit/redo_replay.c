@@ -17,22 +17,37 @@
 #include "catalog/pg_database.h"
 #include "miscadmin.h"
 #include "storage/procarray.h"
+#include "utils/inval.h"
 #include "utils/syscache.h"
 
 /* How long a standby waits for the primary to send an entry, and how often it looks.  The primary may be gone. */
 #define STANDBY_PATIENCE_MS	10000
 #define STANDBY_POLL_MS		5
 
+/* Age from which a standby also waits for an entry without local changes, since its session may have given up. */
+#define STANDBY_OVERDUE_MS	1000
+
+/* Pause after a search that has missed a database. */
+#define SEARCH_RETRY_MS		1000
+
 PGDLLEXPORT void htable_redo_worker_main(Datum database);
+
+/* The last table that HBase has refused in a replay that goes on. */
+typedef struct ReplayFailure
+{
+	StringInfo	table_name;		/* Empty if there is none. */
+	Oid			server;
+	rc_error	error;
+} ReplayFailure;
 
 /* This session has made sure that all unsent entries have slots. */
 static bool has_searched = false;
 
 /* ---- replay ---- */
 
-/* Returns the role's connection if it leads to the item's cluster, as the writer's HBase user or with `any_user`. */
+/* Returns the role's connection if its options name the item's cluster and HBase user, or if they need not. */
 static HtableConnection *
-connect_for_item(const rc_journal_item *item, Oid role, bool any_user)
+connect_for_item(const rc_journal_item *item, Oid role, bool any_options)
 {
 	HtableConnection *connection;
 
@@ -40,13 +55,14 @@ connect_for_item(const rc_journal_item *item, Oid role, bool any_user)
 		!SearchSysCacheExists1(AUTHOID, ObjectIdGetDatum(role)) || !htable_session_can_connect(item->server, role))
 		return NULL;
 	connection = htable_session_hold(htable_session_acquire(item->server, role));
-	return htable_journal_cluster_checksum(connection) == item->cluster &&
-		(any_user || rc_bytes_equal(htable_text_bytes(htable_session_user(connection)), item->replaced)) ?
+	return any_options || (htable_journal_cluster_checksum(connection) == item->cluster &&
+						   rc_bytes_equal(htable_text_bytes(htable_session_user(connection)), item->replaced)) ?
 		connection : NULL;
 }
 
+/* With as_caller, a table that fails is recorded in *failed, so that the others still get their rows. */
 static void
-replay_piece(const HtableRedoEntry *entry, rc_bytes items, bool as_caller)
+replay_piece(const HtableRedoEntry *entry, rc_bytes items, bool as_caller, ReplayFailure *failed)
 {
 	rc_journal_item item;
 
@@ -67,10 +83,15 @@ replay_piece(const HtableRedoEntry *entry, rc_bytes items, bool as_caller)
 					 errdetail("Its role, user mapping or foreign server is gone, "
 							   "or their options name another cluster or HBase user.")));
 		sender = htable_redo_sender(&entry->head);
-		if (htable_redo_send(sender, connection, table_name, &item))
+		if (strcmp(table_name, failed->table_name->data) == 0 ||
+			htable_redo_send(sender, connection, table_name, &item))
 			continue;
 		CHECK_FOR_INTERRUPTS();
-		htable_raise(connection, table_name, &sender->error);
+		if (!as_caller)
+			htable_raise(connection, table_name, &sender->error);
+		*failed = (ReplayFailure) {failed->table_name, item.server, sender->error};
+		resetStringInfo(failed->table_name);
+		appendStringInfoString(failed->table_name, table_name);
 	} while (items.len > 0);
 }
 
@@ -85,6 +106,17 @@ replay_error_context(void *arg)
 				"or give up the missing rows with htable_commit_forget(%lld).", id, id);
 }
 
+/* The session that committed may have given up waiting for a synchronous standby.  Its setting counts. */
+static void
+wait_for_standby(void)
+{
+	int			level = NewGUCNestLevel();
+
+	set_config_option("synchronous_commit", "on", PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	htable_wal_flush();
+	AtEOXact_GUC(true, level);
+}
+
 /* Sends or gives up the rest of an entry.  Returns false if nothing was left. */
 static bool
 end_entry(int64 id, bool sends, bool as_caller)
@@ -92,6 +124,7 @@ end_entry(int64 id, bool sends, bool as_caller)
 	ErrorContextCallback context = {error_context_stack, replay_error_context, &id};
 	Relation	table = htable_redo_open(AccessShareLock);
 	const HtableRedoEntry *entry;
+	ReplayFailure failed = {makeStringInfo()};
 	MemoryContext caller;
 	int			unsent;
 
@@ -99,19 +132,26 @@ end_entry(int64 id, bool sends, bool as_caller)
 	(void) htable_redo_lock(id, true);
 	entry = htable_redo_find(table, id);
 	unsent = entry != NULL ? entry->head.unsent : 0;
-	/* The session that committed may have given up waiting for a synchronous standby. */
-	if (sends && unsent > 0)
-		htable_wal_flush();
+	if (sends && unsent > 0 && entry->head.awaits_standby)
+		wait_for_standby();
 	caller = MemoryContextSwitchTo(AllocSetContextCreate(CurrentMemoryContext, "htable_fdw replay",
 														 ALLOCSET_DEFAULT_SIZES));
 	for (int left = unsent; left > 0; left--)
 	{
+		rc_bytes	items = htable_redo_read_piece(table, entry, entry->head.piece + 1 - left);
+
+		/* Another process of a parallel query may have finished the entry, which can then be deleted. */
+		if (IsInParallelMode() && !htable_redo_is_unsent(id))
+			break;
 		if (sends)
-			replay_piece(entry, htable_redo_read_piece(table, entry, entry->head.piece + 1 - left), as_caller);
-		htable_redo_mark(htable_redo_prepare_mark(table, entry), left - 1);
+			replay_piece(entry, items, as_caller, &failed);
+		if (failed.table_name->len == 0)
+			htable_redo_mark(htable_redo_prepare_mark(table, entry), left - 1);
 		MemoryContextReset(CurrentMemoryContext);
 	}
 	MemoryContextDelete(MemoryContextSwitchTo(caller));
+	if (failed.table_name->len > 0)
+		htable_host_raise(&failed.error, GetForeignServer(failed.server)->servername, failed.table_name->data);
 	error_context_stack = context.previous;
 	if (htable_redo_shared() != NULL && (entry == NULL || htable_redo_obstacle(&entry->head) == NULL))
 		htable_redo_free_slot(id);
@@ -180,30 +220,53 @@ htable_redo_worker_main(Datum database)
 	CommitTransactionCommand();
 }
 
-/* Other databases may write the same HBase tables.  Returns false if no background worker was free. */
+/* Tries twice, since DROP DATABASE may end the first worker.  Returns false if the search has to be repeated. */
+static bool
+search_database(const FormData_pg_database *database)
+{
+	for (int tries = 0; tries < 2; tries++)
+	{
+		if (!htable_run_finisher("htable_redo_worker_main", database->oid, 0))
+			return false;
+		AcceptInvalidationMessages();
+		if (is_searched(database->oid) || !SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database->oid)))
+			return true;
+	}
+	ereport(WARNING,
+			(errmsg("could not search database \"%s\" for incomplete commits", NameStr(database->datname)),
+			 errdetail("HBase tables that it writes may lack rows. The server log has the error.")));
+	return false;
+}
+
+/* Other databases may write the same HBase tables.  Returns whether all have been searched. */
 static bool
 search_other_databases(void)
 {
 	Relation	databases = table_open(DatabaseRelationId, AccessShareLock);
 	SysScanDesc scan = systable_beginscan(databases, InvalidOid, false, NULL, 0, NULL);
-	bool		has_workers = true;
+	bool		has_all = true;
 	HeapTuple	tuple;
 
-	while (has_workers && (tuple = systable_getnext(scan)) != NULL)
+	while ((tuple = systable_getnext(scan)) != NULL)
 	{
 		Form_pg_database database = (Form_pg_database) GETSTRUCT(tuple);
 
-		if (database->datallowconn && !database->datistemplate && !is_searched(database->oid))
-			has_workers = htable_run_finisher("htable_redo_worker_main", database->oid, 0);
+		if (database->datallowconn && !database->datistemplate && database->datconnlimit >= -1 &&
+			!is_searched(database->oid))
+			has_all &= search_database(database);
 	}
 	systable_endscan(scan);
 	table_close(databases, AccessShareLock);
-	return has_workers;
+	return has_all;
 }
 
 static void
 search_databases(HtableRedoShared *shared)
 {
+	static int64 retries_at = 0;
+
+	if (htable_instant_now() < retries_at)
+		return;
 	if (!is_searched(MyDatabaseId) || !shared->all_searched)
 	{
 		(void) htable_redo_lock(HTABLE_REDO_SEARCH_LOCK, true);
@@ -213,7 +276,8 @@ search_databases(HtableRedoShared *shared)
 		htable_redo_unlock(HTABLE_REDO_SEARCH_LOCK);
 	}
 	pg_read_barrier();
-	has_searched = true;
+	has_searched = shared->all_searched || !IsUnderPostmaster;
+	retries_at = htable_instant_now() + SEARCH_RETRY_MS;
 }
 
 /* ---- before a statement uses rows ---- */
@@ -257,9 +321,9 @@ wait_for_primary(const rc_read *read)
 		int64		until = htable_instant_now() + STANDBY_PATIENCE_MS;
 
 		if (htable_redo_obstacle(head) != NULL || !htable_redo_keys_overlap(&entry->keys, read) ||
-			(!head->has_local_changes && htable_instant_now() < head->time + STANDBY_PATIENCE_MS))
+			(!head->has_local_changes && htable_instant_now() < head->time + STANDBY_OVERDUE_MS))
 			continue;
-		while (head->has_local_changes && head->id > given_up && htable_instant_now() < until &&
+		while (head->id > given_up && htable_instant_now() < until &&
 			   RecoveryInProgress() && htable_redo_is_unsent(head->id))
 			htable_host_sleep(STANDBY_POLL_MS);
 		if (RecoveryInProgress() && htable_redo_is_unsent(head->id))

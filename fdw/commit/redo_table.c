@@ -13,6 +13,7 @@
 #include "access/genam.h"
 #include "access/heapam.h"
 #include "access/xact.h"
+#include "catalog/index.h"
 #include "miscadmin.h"
 #include "storage/bufmgr.h"
 #include "utils/fmgroids.h"
@@ -21,8 +22,8 @@
 /* Attribute numbers.  The columns before COLUMN_KEYS are the fields of HtableRedoHead. */
 #define COLUMN_ID		1
 #define COLUMN_PIECE	6
-#define COLUMN_KEYS		11
-#define COLUMN_ITEMS	12
+#define COLUMN_KEYS		12
+#define COLUMN_ITEMS	13
 
 /* Amount of entries after which a COMMIT deletes the sent ones.  Each piece counts as at least 1 kB. */
 #define CLEANUP_KB		16
@@ -31,12 +32,17 @@
 
 PG_FUNCTION_INFO_V1(htable_refuse_change);
 
-/* Superusers pass, since scripts that empty all tables of a schema must keep working. */
+/* Superusers pass unless rows would be lost, since scripts that empty all tables must keep working. */
 Datum
 htable_refuse_change(PG_FUNCTION_ARGS)
 {
 	if (!superuser())
 		ereport(ERROR, (errcode(ERRCODE_INSUFFICIENT_PRIVILEGE), errmsg("permission denied for table htable_redo")));
+	if (htable_redo_unsent(&(int64) {0}) != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_OBJECT_IN_USE),
+				 errmsg("table htable_redo has committed rows that are not yet written to HBase"),
+				 errhint("See the view htable_incomplete_commits.")));
 	return PointerGetDatum(NULL);
 }
 
@@ -46,10 +52,43 @@ htable_redo_open(LOCKMODE mode)
 	return htable_open_extension_table("htable_redo", COLUMN_ITEMS, mode);
 }
 
+/* During REINDEX CONCURRENTLY the table has a second index, which is not valid. */
 static Relation
-open_index(Relation table, LOCKMODE mode)
+open_valid_index(Relation table)
 {
-	return index_open(linitial_oid(RelationGetIndexList(table)), mode);
+	ListCell   *lc;
+
+	foreach(lc, RelationGetIndexList(table))
+	{
+		Relation	index = index_open(lfirst_oid(lc), AccessShareLock);
+
+		if (index->rd_index->indisvalid && index->rd_index->indnatts == 2 &&
+			index->rd_index->indkey.values[0] == COLUMN_ID && index->rd_index->indkey.values[1] == COLUMN_PIECE)
+			return index;
+		index_close(index, AccessShareLock);
+	}
+	ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE), errmsg("table htable_redo has no valid index")));
+}
+
+static void
+insert_index_entries(Relation table, const Datum *row, ItemPointer tid)
+{
+	ListCell   *lc;
+
+	foreach(lc, RelationGetIndexList(table))
+	{
+		Relation	index = index_open(lfirst_oid(lc), RowExclusiveLock);
+		IndexInfo  *info = BuildIndexInfo(index);
+		Datum		values[INDEX_MAX_KEYS];
+		bool		nulls[INDEX_MAX_KEYS];
+
+		/* Nobody has a reason to index an expression here, so those are not computed. */
+		for (int i = 0; i < info->ii_NumIndexAttrs; i++)
+			values[i] = (nulls[i] = info->ii_IndexAttrNumbers[i] == 0) ? 0 : row[info->ii_IndexAttrNumbers[i] - 1];
+		if (info->ii_ReadyForInserts)
+			index_insert(index, values, nulls, tid, table, UNIQUE_CHECK_NO, false, info);
+		index_close(index, NoLock);
+	}
 }
 
 /* TOAST needs an active snapshot, and COMMIT has none. */
@@ -74,21 +113,18 @@ htable_redo_insert(Relation table, HtableRedoEntry *entry, rc_bytes items)
 		Int64GetDatum(head->id), Int64GetDatum(head->time), UInt64GetDatum(head->system),
 		ObjectIdGetDatum(head->database), ObjectIdGetDatum(head->role), Int32GetDatum(head->piece),
 		Int32GetDatum(head->unsent), Int32GetDatum(head->max_cells), Int16GetDatum(head->format),
-		BoolGetDatum(head->has_local_changes),
+		BoolGetDatum(head->has_local_changes), BoolGetDatum(head->awaits_standby),
 		htable_bytes_datum(htable_bytes_view((char *) &entry->keys, keys_size)), htable_bytes_datum(items)
 	};
 	bool		nulls[COLUMN_ITEMS] = {false};
 	HeapTuple	tuple = heap_form_tuple(RelationGetDescr(table), values, nulls);
-	Relation	index = open_index(table, RowExclusiveLock);
 
-	pfree(DatumGetPointer(values[COLUMN_ITEMS - 1]));
 	push_snapshot();
 	heap_insert(table, tuple, GetCurrentCommandId(true), HEAP_INSERT_NO_LOGICAL, NULL);
 	PopActiveSnapshot();
 	entry->tid = tuple->t_self;
-	index_insert(index, (Datum[]) {values[COLUMN_ID - 1], values[COLUMN_PIECE - 1]}, nulls, &entry->tid, table,
-				 UNIQUE_CHECK_NO, false, NULL);
-	index_close(index, NoLock);
+	insert_index_entries(table, values, &entry->tid);
+	pfree(DatumGetPointer(values[COLUMN_ITEMS - 1]));
 	heap_freetuple(tuple);
 	(void) pg_atomic_add_fetch_u32(stored_kb(), 1 + items.len / 1024);
 }
@@ -99,7 +135,7 @@ htable_redo_insert(Relation table, HtableRedoEntry *entry, rc_bytes items)
 static List *
 read_pieces(Relation table, int64 first, int64 last, bool only_unsent)
 {
-	Relation	index = open_index(table, AccessShareLock);
+	Relation	index = open_valid_index(table);
 	List	   *pieces = NIL;
 	ScanKeyData keys[2];
 	SysScanDesc scan;

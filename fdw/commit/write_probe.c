@@ -22,10 +22,10 @@ typedef struct KindOfWrite
 
 /*
  * Raises HBase's error if it refuses this kind of write.  The probe also needs the permission to read the column, which
- * an upsert does not; so its failure is ignored if a read is denied, too.
+ * an upsert does not; so if a read is denied too, it proves nothing, and returns false unless `must_prove` is set.
  */
-static void
-probe_write_of_cell(const HtableApply *apply, const HtableRowChange *row, const rc_cell *cell)
+static bool
+probe_write_of_cell(const HtableApply *apply, const HtableRowChange *row, const rc_cell *cell, bool must_prove)
 {
 	rc_column	column = {cell->family, cell->qualifier};
 	HtableMultiGet get;
@@ -34,15 +34,15 @@ probe_write_of_cell(const HtableApply *apply, const HtableRowChange *row, const 
 
 	if (!htable_probe_if_write_is_refused(apply->connection, apply->table_name, row->key, column,
 										  cell->type == RC_CELL_PUT, cell->value.len, &why))
-		return;
+		return true;
 	get = htable_make_get_for_changes(apply, list_make1((void *) row));
 	get.columns = &column;
 	get.ncolumns = 1;
 	get.denied = &denied;
 	get.take = htable_ignore_cells;
 	htable_get_rows_by_key(&get, NULL);
-	if (denied)
-		return;
+	if (denied && !must_prove)
+		return false;
 	htable_table_event_record(apply->table_name, HTABLE_EVENT_REFUSAL);
 	htable_raise(apply->connection, apply->table_name, &why);
 }
@@ -88,25 +88,45 @@ htable_note_kinds_of_writes(List *kinds, const HtableRowChange *row, const rc_ac
 	return kinds;
 }
 
+static bool
+probe_unless_just_accepted(const HtableApply *apply, const KindOfWrite *kind, bool must_prove)
+{
+	const rc_cell *cell = &kind->cell;
+	char	   *name = psprintf("%u %s %d %zu %.*s", htable_session_server(apply->connection),
+								htable_session_user(apply->connection), cell->type == RC_CELL_PUT,
+								Max(cell->value.len, SMALL_VALUE_BYTES), (int) cell->family.len, cell->family.data);
+
+	if (htable_acceptance_is_recent(apply->table_name, htable_text_bytes(name)) &&
+		!htable_table_event_is_recent(apply->table_name, HTABLE_EVENT_REFUSAL))
+		return true;
+	if (!probe_write_of_cell(apply, kind->row, cell, must_prove))
+		return false;
+	htable_record_acceptance(apply->table_name, htable_text_bytes(name));
+	return true;
+}
+
 void
 htable_probe_kinds_of_writes(const HtableApply *apply, const List *kinds)
 {
 	const ListCell *lc;
 
 	foreach(lc, kinds)
-	{
-		const KindOfWrite *kind = lfirst(lc);
-		const rc_cell *cell = &kind->cell;
-		char	   *name = psprintf("%u %s %d %zu %.*s", htable_session_server(apply->connection),
-									htable_session_user(apply->connection), cell->type == RC_CELL_PUT,
-									Max(cell->value.len, SMALL_VALUE_BYTES), (int) cell->family.len, cell->family.data);
+		(void) probe_unless_just_accepted(apply, lfirst(lc), true);
+}
 
-		if (htable_acceptance_is_recent(apply->table_name, htable_text_bytes(name)) &&
-			!htable_table_event_is_recent(apply->table_name, HTABLE_EVENT_REFUSAL))
-			continue;
-		probe_write_of_cell(apply, kind->row, cell);
-		htable_record_acceptance(apply->table_name, htable_text_bytes(name));
+bool
+htable_can_probe_upsert(const HtableApply *apply, const HtableRowChange *row)
+{
+	for (size_t i = 0; i < row->net.ncells; i++)
+	{
+		const rc_net_cell *cell = &row->net.cells[i];
+		KindOfWrite kind = {row, {.family = cell->family,.qualifier = cell->qualifier,.type = RC_CELL_PUT}};
+
+		if ((i == 0 || !rc_bytes_equal(cell->family, cell[-1].family)) &&
+			!probe_unless_just_accepted(apply, &kind, false))
+			return false;
 	}
+	return true;
 }
 
 /* Probes up to max_probes kinds of writes, without their values. */
@@ -126,7 +146,7 @@ probe_kinds_of_writes(const HtableApply *apply, const List *rows, int max_probes
 		KindOfWrite *kind = list_nth(kinds, i);
 
 		kind->cell.value.len = 0;
-		probe_write_of_cell(apply, kind->row, &kind->cell);
+		probe_write_of_cell(apply, kind->row, &kind->cell, false);
 	}
 }
 

@@ -108,6 +108,15 @@ htable_has_relation(Oid relid)
 		!htable_is_file_table(relid);
 }
 
+/* ---- read_locks.c ---- */
+
+/* Locks the tables of a starting query for htable_fdw.consistent_reads. */
+extern void htable_read_locks_take(const EState *estate);
+
+/* Bracket a run of a query.  The first returns false, and the second must not follow, unless it is the outermost. */
+extern bool htable_read_locks_enter(const EState *estate);
+extern void htable_read_locks_leave(bool has_all_rows);
+
 /* ---- explain.c ---- */
 
 extern void htableExplainForeignScan(ForeignScanState *node, ExplainState *es);

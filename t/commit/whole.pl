@@ -102,7 +102,7 @@ for ([ 'a crash', \&crash ], [ "the postmaster's death", sub { crash('postmaster
 	[ 'a fast shutdown', sub { $pg->stop('fast'); $pg->start; 'request' } ])
 {
 	my ($name, $fault, $message) = @$_;
-	begin_transfer();
+	begin_transfer('SET log_min_duration_statement = 0');
 	my $said = commit_with($fault);
 	like($said, $message, "$name gives success with a warning") if $message;
 	is_finished_by('BEGIN READ ONLY; SET LOCAL ROLE reader; TABLE debit; ROLLBACK', "any reader finishes after $name");
@@ -119,6 +119,7 @@ is(state_of($pg->db, q{UPDATE seen SET n = 0 WHERE k < '3'; UPDATE debit SET n =
 	'statements on other keys do not wait for it');
 is(state_of($pg->db, 'SET LOCAL ROLE reader; SELECT htable_commit_forget('
 	. $pg->value('SELECT id FROM htable_incomplete_commits') . ')'), '42501', 'an ordinary role cannot forget it');
+is(state_of($pg->db, 'TRUNCATE htable_redo'), '55006', 'a superuser cannot remove it by accident');
 like(messages_of($pg->session, 'SET htable_fdw.read_only = on; TABLE debit'), qr/may lack rows/,
 	'a session with read_only warns instead of finishing it');
 is_finished_by(q{INSERT INTO blind (k, note) VALUES ('#', 'later')}, 'a write without a read finishes it first');
@@ -131,6 +132,16 @@ begin_transfer('', $many);
 like(commit_with(sub { truncate $_, 0 for glob "$pg->{home}/data/base/pgsql_tmp/*"; return }),
 	qr/$delayed.*temporary file/s, 'an unreadable temporary file leaves the rest to the replay');
 is(through_gate('SELECT count(*) FROM large') . $pg->value('SELECT sum(n) FROM large'), 21_000, 'no row is missing');
+
+my ($holder, $indexer) = map { $pg->session } 1, 2;
+$holder->do('BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1');
+waits($indexer, 'REINDEX TABLE CONCURRENTLY htable_redo');
+begin_transfer();
+commit_with(\&cancel);
+$holder->do('COMMIT');
+$indexer->pg_result;
+is_finished_by('TABLE debit', 'an entry survives REINDEX CONCURRENTLY');
+$_->disconnect for $holder, $indexer;
 
 cut('SET ROLE clerk');
 $pg->run('DROP ROLE clerk');
@@ -168,6 +179,11 @@ $other->do('BEGIN; DECLARE open CURSOR FOR TABLE debit');
 ok(waits($committer, q{UPDATE debit SET n = 0 WHERE k = '1'}), 'a COMMIT waits for a consistent read');
 $other->do('CLOSE open');
 is($committer->pg_result, 1, '... until the statement ends');
+$other->do('CREATE FUNCTION total() RETURNS bigint LANGUAGE sql AS $$SELECT sum(n) FROM debit$$');
+my $locks = q{SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'};
+is(outcome($other, "SELECT total() * 0, ($locks)"), '0,1', "a function's lock lasts as long as the statement");
+$other->do('DECLARE ended CURSOR FOR TABLE debit; FETCH ALL FROM ended');
+is($pg->value($locks), 0, '... which ends with its last row');
 $other->do('COMMIT');
 
 # ---- standbys ----
