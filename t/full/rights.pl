@@ -1,5 +1,5 @@
 # rights.pl - pushed-down aggregates tell a role nothing that reading the rows would not, also where HBase checks
-# permissions without Kerberos.
+# permissions without Kerberos.  A COMMIT of exclusive tables without a permission fails before it commits.
 use strict;
 use warnings;
 
@@ -55,6 +55,19 @@ $db->do(q{ALTER FOREIGN TABLE rows OPTIONS (indexes 'by_x')});
 is(counted('NONE', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}), 1,
 	'who may read an index gets the rows that it lists');
 is(counted('tap_rights_alice', 'off', q{SELECT count(*) FROM rows WHERE x = 'x'}), 10, 'who may not scans the table');
+
+my $own = $t->table('own');
+$t->htool("create\t$own\ta");
+$db->do("CREATE FOREIGN TABLE own (k text, v text) SERVER hbase OPTIONS (table_name '$own', key 'k', family 'a',"
+	. " write_mode 'transaction', insert_mode 'upsert', exclusive 'true'); GRANT ALL ON own TO PUBLIC");
+for ([ '', '42501 0' ], [ R => '42501 0' ], [ W => 'a 2' ])
+{
+	my ($permission, $expected) = @$_;
+	my $who = $permission eq 'R' ? 'alice' : 'nobody';
+	$t->htool("grant\t$who\t$own\ta\t-\t$permission") if $permission;
+	is(counted("tap_rights_$who", 'off', q{INSERT INTO own VALUES ('a', 'x'), ('b', 'x') RETURNING k}) . ' '
+		. counted('NONE', 'off', 'SELECT count(*) FROM own'), $expected, "permission '$permission' blocks nobody");
+}
 
 $db->do('DROP OWNED BY tap_rights_alice, tap_rights_nobody');
 $db->disconnect;
