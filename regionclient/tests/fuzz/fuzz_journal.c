@@ -42,8 +42,8 @@ parse_journal_body_items(rc_bytes body)
 static void
 parse_stored_actions(rc_bytes packed)
 {
-	rc_mutation mutations[8];
-	rc_cell		cells[8];
+	rc_mutation mutations[8] = {0};
+	rc_cell		cells[8] = {0};
 	rc_action	action;
 
 	for (size_t left = packed.len; rc_redo_next_action(&packed, &(rc_redo_space) {mutations, cells, 8}, &action);
