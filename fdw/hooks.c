@@ -21,6 +21,7 @@
 #include "optimizer/paths.h"
 #include "optimizer/plancat.h"
 #include "storage/ipc.h"
+#include "tcop/utility.h"
 
 /* The previous hooks, which ours must call: another extension's, else PostgreSQL's standard function, else NULL. */
 static struct
@@ -32,6 +33,7 @@ static struct
 	ExecutorStart_hook_type executor_start;
 	ExecutorRun_hook_type executor_run;
 	ExecutorEnd_hook_type executor_end;
+	ProcessUtility_hook_type utility;
 	object_access_hook_type object_access;
 	shmem_request_hook_type shmem_request;
 	shmem_startup_hook_type shmem_startup;
@@ -171,6 +173,25 @@ on_executor_end(QueryDesc *queryDesc)
 	next.executor_end(queryDesc);
 }
 
+/* ---- utility statements ---- */
+
+static void
+on_utility(PlannedStmt *plan, const char *sql, bool read_only_tree, ProcessUtilityContext context, ParamListInfo params,
+		   QueryEnvironment *environment, DestReceiver *dest, QueryCompletion *completion)
+{
+	HtableIndexCommand *command = htable_index_command_parse(plan->utilityStmt);
+
+	if (command != NULL)
+	{
+		plan = copyObject(plan);
+		plan->utilityStmt = htable_index_command_begin(command, context == PROCESS_UTILITY_TOPLEVEL);
+	}
+	if (plan->utilityStmt != NULL)
+		next.utility(plan, sql, read_only_tree, context, params, environment, dest, completion);
+	if (command != NULL)
+		htable_index_command_end(command, sql);
+}
+
 void
 htable_hooks_install(void)
 {
@@ -192,6 +213,8 @@ htable_hooks_install(void)
 	ExecutorRun_hook = on_executor_run;
 	next.executor_end = ExecutorEnd_hook != NULL ? ExecutorEnd_hook : standard_ExecutorEnd;
 	ExecutorEnd_hook = on_executor_end;
+	next.utility = ProcessUtility_hook != NULL ? ProcessUtility_hook : standard_ProcessUtility;
+	ProcessUtility_hook = on_utility;
 }
 
 /* ---- mirrors ---- */

@@ -46,6 +46,7 @@ write_transaction_to_hbase(void)
 	else if (changes != NULL && htable_commit_choose_redo(changes))
 	{
 		htable_commit_check_conditions(changes);
+		htable_drop_unused_index_tables();
 		htable_commit_leave_to_redo(changes);
 		htable_commit_hold_interrupts();
 		return;
@@ -55,6 +56,7 @@ write_transaction_to_hbase(void)
 	/* 2. Check that the changed rows are as the transaction has read them. */
 	if (changes != NULL)
 		htable_commit_check_conditions(changes);
+	htable_drop_unused_index_tables();
 	if (!has_loads && changes == NULL)
 		return;
 
@@ -98,7 +100,10 @@ before_commit(void)
 	htable_session_before_end();
 	htable_move_mark_tables_complete();
 	if (htable_next_table_with_changes(NULL) == NULL && htable_pending_bulk_loads() == NIL)
+	{
+		htable_drop_unused_index_tables();
 		return;
+	}
 	PG_TRY();
 	{
 		write_transaction_to_hbase();
@@ -118,6 +123,7 @@ static void
 release_at_transaction_end(bool committed)
 {
 	htable_redo_at_xact_end(committed);
+	htable_indexes_at_xact_end(committed);
 	htable_journal_at_xact_end(committed);
 	htable_local_changes_reset();
 	htable_session_at_end();
@@ -145,6 +151,10 @@ before_prepare(void)
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("cannot PREPARE a transaction that has changed HBase tables"),
 				 errdetail("Its changes are in the memory of this session.")));
+	if (htable_take_index_tables_in_doubt() != NIL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot PREPARE a transaction that has dropped an index in HBase")));
 	htable_rowlock_before_prepare();
 	htable_session_before_end();
 }

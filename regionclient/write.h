@@ -241,6 +241,9 @@ extern const rc_result *rc_writer_next(rc_writer *writer);
  */
 extern rc_status rc_writer_flush(rc_writer *writer, rc_error *err);
 
+/* Sends the added actions as far as that needs no wait, so that several writers can work at once. */
+extern void rc_writer_start_flush(rc_writer *writer);
+
 /* Returns whether the table has MultiRowMutationEndpoint, as far as the writer knows. */
 extern rc_endpoint_state rc_writer_endpoint(const rc_writer *writer);
 

@@ -26,3 +26,48 @@ COMMENT ON FUNCTION htable_refuse_change() IS 'keeps statements from changing ht
 
 CREATE TRIGGER htable_refuse_change BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON htable_redo
 EXECUTE FUNCTION htable_refuse_change();
+
+--
+-- CREATE INDEX and UNIQUE on exclusive tables
+--
+
+CREATE FUNCTION htable_check_index_command()
+RETURNS event_trigger
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON FUNCTION htable_check_index_command() IS
+  'keeps commands from skipping the indexes of foreign tables silently; called by an event trigger';
+
+CREATE EVENT TRIGGER htable_check_index_command ON ddl_command_start
+  WHEN TAG IN ('CREATE INDEX', 'DROP INDEX', 'ALTER INDEX', 'ALTER TABLE', 'ALTER FOREIGN TABLE', 'CREATE FOREIGN TABLE')
+  EXECUTE FUNCTION htable_check_index_command();
+ALTER EVENT TRIGGER htable_check_index_command ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_check_index_command IS
+  'commands on indexes in HBase fail with a hint if the library htable_fdw was not loaded';
+
+CREATE FUNCTION htable_defined_indexes(
+  foreign_table regclass,
+  OUT index_name text, OUT state text, OUT is_unique boolean, OUT is_constraint boolean, OUT definition text,
+  OUT table_name text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT STABLE PARALLEL RESTRICTED ROWS 2;
+COMMENT ON FUNCTION htable_defined_indexes(regclass) IS 'the definitions in the view htable_indexes';
+
+CREATE FUNCTION htable_unused_indexes(server oid)
+RETURNS SETOF text
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT STABLE ROWS 2;
+COMMENT ON FUNCTION htable_unused_indexes(oid) IS 'the leftovers in the view htable_indexes';
+
+CREATE VIEW htable_indexes AS
+  SELECT ftrelid::regclass AS foreign_table, index_name, state, is_unique, is_constraint, definition,
+         srvname::text AS server_name, table_name
+    FROM pg_catalog.pg_foreign_table JOIN pg_catalog.pg_foreign_server s ON s.oid = ftserver,
+         htable_defined_indexes(ftrelid::regclass)
+  UNION ALL
+  SELECT NULL, NULL, 'unused', NULL, NULL, NULL, min(srvname::text), table_name
+    FROM pg_catalog.pg_foreign_server s, htable_unused_indexes(s.oid) AS table_name
+   GROUP BY table_name;
+GRANT SELECT ON htable_indexes TO PUBLIC;
+COMMENT ON VIEW htable_indexes IS 'the indexes that CREATE INDEX has made in HBase, and the HBase tables that are left of former ones';

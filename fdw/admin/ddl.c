@@ -152,6 +152,21 @@ refuse_with_index(FunctionCallInfo fcinfo, const char *obstacle)
 	htable_session_release_owned(connection);
 }
 
+/* Refuses to remove cells of a family that a foreign table with own indexes shows. */
+static void
+refuse_with_own_index(FunctionCallInfo fcinfo, rc_bytes family)
+{
+	const char *table_name = htable_mapping_table_name(text_to_cstring(PG_GETARG_TEXT_PP(1)));
+	Oid			relid = htable_indexed_foreign_table(htable_server_for_use(text_to_cstring(PG_GETARG_TEXT_PP(0))), table_name, InvalidOid);
+
+	htable_refuse_if_indexes_in_doubt(table_name);
+	if (!OidIsValid(relid))
+		return;
+	relation_close(htable_open_relation(relid), NoLock);
+	if (htable_mapping_reads_family(htable_mapping_make(relid), family))
+		htable_refuse_bypass_of_indexes(relid, "Rows would lose cells without getting new entries.", "Drop the indexes first.");
+}
+
 /* ---- namespaces ---- */
 
 /* Argument 1 is the namespace's name. */
@@ -434,11 +449,17 @@ htable_alter_family(PG_FUNCTION_ARGS)
 				 errmsg("a column family that is dropped takes no attributes")));
 	refuse_while_waiting(fcinfo, "alter", wanted.change != RC_FAMILY_ADD);
 	if (wanted.change == RC_FAMILY_DROP)
+	{
 		refuse_with_index(fcinfo, "It would keep the values of the dropped family.");
+		refuse_with_own_index(fcinfo, wanted.family->name);
+	}
 	for (size_t i = 0; i < wanted.family->nattributes && wanted.change == RC_FAMILY_ALTER; i++)
 	{
-		if (rc_bytes_equal(wanted.family->attributes[i].name, htable_text_bytes("TTL")))
-			refuse_with_index(fcinfo, "Its entries would expire at another time than their rows.");
+		if (!rc_bytes_equal(wanted.family->attributes[i].name, htable_text_bytes("TTL")))
+			continue;
+		refuse_with_index(fcinfo, "Its entries would expire at another time than their rows.");
+		if (atoi((const char *) wanted.family->attributes[i].value.data) != RC_TTL_FOREVER)
+			refuse_with_own_index(fcinfo, wanted.family->name);
 	}
 	how.removes_rows = wanted.change == RC_FAMILY_DROP;
 	how.family = wanted.family->name;

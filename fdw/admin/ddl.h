@@ -51,6 +51,7 @@ extern void htable_ddl_change_family(HtableConnection *connection, const char *t
 /* ---- split_keys.c ---- */
 
 extern PGDLLEXPORT Datum htable_split_keys(PG_FUNCTION_ARGS);
+extern int	htable_regions_for_new_table(int64 bytes);
 
 /* ---- endpoint_checks.c ---- */
 

@@ -20,6 +20,15 @@
 #include "utils/lsyscache.h"
 #include "utils/memutils.h"
 
+/* Bytes of a small new table per HBase region, so that several servers share the load. */
+#define SMALL_TABLE_TARGET_REGION_BYTES	(INT64CONST(8) * 1024 * 1024)
+
+/* Maximum number of HBase regions created at the rate of one per SMALL_TABLE_TARGET_REGION_BYTES. */
+#define MAX_REGIONS_OF_SMALL_TABLE	16
+
+/* Bytes of a large new table per HBase region.  As cells they stay below the 10 GB at which HBase splits a region. */
+#define LARGE_TABLE_TARGET_REGION_BYTES	(INT64CONST(2) * 1024 * 1024 * 1024)
+
 PG_FUNCTION_INFO_V1(htable_split_keys);
 
 /* Maximum number of regions; the extension is tested with clusters of this size. */
@@ -368,4 +377,11 @@ htable_split_keys(PG_FUNCTION_ARGS)
 	else
 		add_split_keys_from_query(regions, text_to_cstring(PG_GETARG_TEXT_PP(1)), mapping, result);
 	return makeArrayResult(result, CurrentMemoryContext);
+}
+
+int
+htable_regions_for_new_table(int64 bytes)
+{
+	return (int) Max(Min(bytes / SMALL_TABLE_TARGET_REGION_BYTES + 1, MAX_REGIONS_OF_SMALL_TABLE),
+					 bytes / LARGE_TABLE_TARGET_REGION_BYTES + 1);
 }

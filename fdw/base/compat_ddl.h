@@ -127,4 +127,11 @@ compat_lock_is_held(const LOCKTAG *tag, LOCKMODE mode)
 #endif
 }
 
+/* PostgreSQL 18 added UNIQUE (... WITHOUT OVERLAPS). */
+#if PG_VERSION_NUM >= 180000
+#define compat_constraint_has_period(constraint) ((constraint)->without_overlaps)
+#else
+#define compat_constraint_has_period(constraint) false
+#endif
+
 #endif							/* HTABLE_COMPAT_DDL_H */

@@ -14,6 +14,7 @@
 #define HTABLE_APPLY_H
 
 #include "sender.h"
+#include "fdw/index/maintain.h"
 
 /* ---- row_state.c: the lookup of rows before a write ---- */
 
@@ -113,6 +114,7 @@ typedef struct HtableRowChange
 	rc_row		current;		/* Visible cells of the last lookup. */
 	/* `net` with the MOB references that filters see in place of values, or NULL. */
 	const rc_netrow *net_with_mob_references;
+	const rc_row *indexed;		/* The stored cells of own indexes, if the change affects these and the row exists. */
 } HtableRowChange;
 
 typedef struct HtableApplyPolicy
@@ -147,6 +149,7 @@ typedef struct HtableApply
 	rc_durability durability;
 	MemoryContext context;
 	HtableIndexWrites *phoenix;	/* The sender's state for Phoenix's indexes. */
+	HtableIndexSet *indexes;	/* The own indexes that COMMIT maintains, or NULL. */
 	int			references;		/* Number of htable_apply_begin calls that have not been ended. */
 
 	/*

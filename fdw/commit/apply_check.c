@@ -301,6 +301,8 @@ store_current_cells(void *ctx, int index, const rc_row *visible)
 	rc_cell    *cells = htable_cells_copy(visible, &row->net);
 
 	(void) htable_index_writes_check_row(check->apply->phoenix, row->key, &row->net, visible);
+	if (htable_change_affects_indexes(check->apply->indexes, &row->net))
+		row->indexed = htable_indexed_cells(check->apply->indexes, visible);
 	row->current.cells = cells;
 	for (size_t i = 0; i < visible->ncells; i++)
 	{
@@ -424,6 +426,7 @@ look_up_and_check_columns(HtableApply *apply, List *rows)
 	HtableMultiGet get = htable_make_get_for_changes(apply, rows);
 	int64		earliest = PG_INT64_MAX;
 	bool		denied = false;
+	bool		needs_old_entries = false;
 	HtableRowState *states;
 	ListCell   *lc;
 
@@ -438,6 +441,8 @@ look_up_and_check_columns(HtableApply *apply, List *rows)
 		HtableRowChange *row = lfirst(lc);
 
 		row->current.ncells = 0;
+		needs_old_entries |= htable_change_affects_indexes(apply->indexes, &row->net) &&
+			!rc_netrow_has_any_family(&row->net.absent);
 		earliest = Min(earliest, earliest_explicit_timestamp(&row->net));
 		if (change_compares_cell_values(&row->net) || (row->one_cell && row->net.nexists > 0))
 			get.no_values = false;
@@ -454,6 +459,8 @@ look_up_and_check_columns(HtableApply *apply, List *rows)
 	describe_rows_of_lookup(&get, linitial(rows));
 	if (get.nfamilies > 1 && htable_enable_projection && get.nkeys > 1)
 		get.used = families_used_by_changes(&get, rows);
+	if (needs_old_entries)
+		htable_indexes_widen_lookup(apply->indexes, &get);
 	states = htable_look_up_row_states(&get, earliest, &apply->lookups);
 	foreach(lc, rows)
 	{

@@ -56,6 +56,7 @@ typedef struct HtableCommit
 	bool		single_batch;	/* All rows fit into one batch. */
 	bool		has_local_changes;	/* A crash would lose more than the transaction's writes to HBase. */
 	bool		uses_redo;		/* The rows are sent after the local commit. */
+	bool		changes_entries;	/* Some row needs new entries in an own index, or has old ones. */
 	bool		cannot_probe;	/* Only the writes will show whether HBase permits them. */
 	int			max_rows;		/* Maximum number of rows in a batch. */
 	HtablePending *pending;		/* Table in which the next batch begins; NULL after the last batch. */
@@ -111,6 +112,7 @@ find_or_add_commit_part(Commit *commit, HtablePending *pending, const HtableChan
 	part->writer = writer;
 	part->apply = htable_apply_begin(commit->context, htable_pending_server_oid(pending), writer->userid,
 									 htable_pending_table_name(pending), writer->durability, &commit_policy);
+	part->apply->indexes = htable_indexes_begin_commit(part->apply->connection, pending);
 	if (writer->is_exclusive && (commit->parts == NIL || ((CommitPart *) llast(commit->parts))->pending != pending))
 		fall_back_to_conditions_if_unsafe(part);
 	commit->parts = lappend(commit->parts, part);
@@ -151,7 +153,8 @@ add_row_to_batch(Commit *commit, const HtableVisibleChange *seen, HtableRowChang
 		!list_member_oid(part->checked, row->relid))
 		recheck_phoenix_catalog(commit, part, row->relid);
 	htable_refuse_timestamps_if_indexed(part->apply, &row->net);
-	if (htable_extend_delete_to_phoenix_families(part->apply, &row->net))
+	commit->changes_entries |= htable_change_affects_indexes(part->apply->indexes, &row->net);
+	if (htable_extend_delete_to_phoenix_families(part->apply, &row->net) || commit->changes_entries)
 		htable_commit_forget_row_state();
 	Assert(part->rows == NIL || htable_bytes_compare(((HtableRowChange *) llast(part->rows))->key, row->key) < 0);
 	part->rows = lappend(part->rows, row);
@@ -493,6 +496,25 @@ raise_if_partly_written(const Commit *commit)
 
 /* ---- batches ---- */
 
+/* Begins to send the batch's new entries.  Unique values are checked again if a writer has ignored their locks. */
+static void
+send_entries_of_batch(const CommitPart *part)
+{
+	HtableApply *apply = part->apply;
+	int64		now = apply->exclusive_at != 0 ? apply->exclusive_at : htable_instant_now();
+	bool		checks = !htable_pending_epoch_is_current(part->pending);
+	ListCell   *lc;
+
+	foreach(lc, part->writes)
+	{
+		const HtableRowChange *row = lfirst(lc);
+
+		htable_indexes_add_change(apply->indexes, row->key, row->indexed, &row->net, row->state.newest, now, checks);
+	}
+	htable_unique_check(apply->indexes, false);
+	htable_index_set_start_flush(apply->indexes);
+}
+
 /* Looks up and checks the batch's rows.  A large transaction saves their states, since the rows leave memory. */
 static void
 check_conditions_of_batch(Commit *commit)
@@ -507,6 +529,8 @@ check_conditions_of_batch(Commit *commit)
 		if (list_length(part->rows) == 1)
 			htable_redo_before_write(part->apply->table_name, ((HtableRowChange *) linitial(part->rows))->key);
 		htable_apply_check_conditions(part->apply, part->rows);
+		if (part->apply->indexes != NULL)
+			send_entries_of_batch(part);
 		if (commit->uses_redo)
 		{
 			htable_redo_add(part->apply, part->writer, part->writes);
@@ -647,8 +671,9 @@ htable_commit_choose_redo(HtableCommit *commit)
 		if (!htable_commits_unconditionally(((CommitPart *) lfirst(lc))->pending))
 			return false;
 	}
-	/* A single row is atomic by itself. */
-	if (commit->single_batch && (writes == 0 || (writes == 1 && !htable_xact_changed_local_tables())))
+	/* A single row is atomic by itself.  But if it arrived late, other writers would have maintained wrong entries. */
+	if (commit->single_batch && !commit->changes_entries &&
+		(writes == 0 || (writes == 1 && !htable_xact_changed_local_tables())))
 		return false;
 	commit->uses_redo = !commit->cannot_probe && htable_redo_begin(htable_pending_total_rows(), commit->single_batch);
 	if (commit->uses_redo)
@@ -673,6 +698,7 @@ htable_commit_check_conditions(HtableCommit *commit)
 			add_batch_to_journal(commit);
 		CHECK_FOR_INTERRUPTS();
 	} while (!commit->single_batch && read_next_batch_of_changes(commit));
+	htable_indexes_await_new_entries();
 	if (!commit->single_batch)
 		rewind_to_first_batch(commit);
 	MemoryContextSwitchTo(caller);
@@ -701,6 +727,7 @@ htable_commit_write_to_hbase(HtableCommit *commit)
 	send_all_batches(commit);
 	Assert(commit->recorded == NOT_RECORDED || commit->first_item == htable_journal_item_count());
 	Assert(commit->states == NULL || commit->states_read == htable_temp_length(commit->states));
+	htable_indexes_remove_obsolete();
 	htable_rowlock_end_reservation(commit);
 	MemoryContextSwitchTo(caller);
 	end_commit(commit);

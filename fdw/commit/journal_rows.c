@@ -9,6 +9,7 @@
 #include "commit_parts.h"
 
 #include "access/xact.h"
+#include "storage/lmgr.h"
 #include "utils/memutils.h"
 #include "utils/syscache.h"
 
@@ -325,12 +326,29 @@ lock_rows_and_check_conditions(HtableApply *apply, List *rows)
 }
 
 static void
+write_index_entries(const HtableApply *apply, List *missing)
+{
+	HtableIndexSet *indexes = htable_index_set_find(apply->connection, apply->table_name);
+	rc_bytes   *keys = palloc_array(rc_bytes, list_length(missing));
+	rc_netrow **nets = palloc_array(rc_netrow *, list_length(missing));
+
+	for (int i = 0; i < list_length(missing); i++)
+	{
+		keys[i] = ((HtableRowChange *) list_nth(missing, i))->key;
+		nets[i] = &((HtableRowChange *) list_nth(missing, i))->net;
+	}
+	if (indexes != NULL)
+		htable_indexes_before_late_changes(indexes, keys, nets, list_length(missing));
+}
+
+static void
 write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 {
 	List	   *missing = without_superseded_key_updates(select_unwritten_rows(rows), rows);
 	ListCell   *lc;
 
 	warn_if_commit_is_old(apply->table_name, missing);
+	write_index_entries(apply, missing);
 	foreach(lc, missing)
 	{
 		HtableJournalRow *row = lfirst(lc);
@@ -385,6 +403,12 @@ look_up_or_write_table_rows(void *arg)
 		const HtableMapping *mapping = htable_has_relation(item->relation) ? htable_mapping_try(item->relation) : NULL;
 
 		htable_pending_refuse(item->server, table_name, "finish a commit to");
+		/* CREATE INDEX must wait for these rows, or they for it.  It resumes other commits before it reads. */
+		if (mapping != NULL && !visit->kept->entry.finishes_itself)
+		{
+			LockRelationOid(item->relation, RowExclusiveLock);
+			htable_refuse_if_indexes_in_doubt(table_name);
+		}
 		if (visit->kept->entry.finishes_itself)
 		{
 			apply->exclusive_at = visit->kept->entry.time;

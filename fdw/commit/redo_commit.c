@@ -238,14 +238,15 @@ send_entry(void)
 	htable_host_is_after_commit = true;
 	while (failure == NULL && sent < list_length(running.items))
 		sent += (failure = send_item(list_nth(running.items, sent))) == NULL;
-	htable_host_is_after_commit = false;
 	if (failure != NULL)
 		abandon(sent, failure);
 	else
 	{
 		htable_redo_mark(running.mark, 0);
 		htable_redo_free_slot(running.entry.head.id);
+		htable_indexes_remove_obsolete();
 	}
+	htable_host_is_after_commit = false;
 }
 
 void

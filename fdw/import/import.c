@@ -8,6 +8,7 @@
  * them must not keep all others out.
  */
 #include "import.h"
+#include "fdw/source/index.h"
 #include "sample.h"
 
 #include "mb/pg_wchar.h"
@@ -181,8 +182,10 @@ list_namespace(HtableImport *import, const char *schema, List **names)
 	for (size_t i = 0; i < list->n; i++)
 	{
 		/* HBase takes ASCII only, but is not to be trusted */
-		*names = lappend(*names, htable_host_text(pnstrdup((const char *) list->names[i].data,
-														   list->names[i].len)));
+		char	   *name = htable_host_text(pnstrdup((const char *) list->names[i].data, list->names[i].len));
+
+		if (!htable_is_index_table_name(name))
+			*names = lappend(*names, name);
 	}
 	rc_table_list_free(list);
 	list_sort(*names, compare_names);

@@ -98,11 +98,13 @@ adjust_options_to_column_rename(const RenameStmt *stmt, Oid renamed)
 		if (attnum <= 0 || !htable_table_uses_our_wrapper(relid))
 			continue;
 		htable_rename_column_in_key_option(relid, stmt->subname, stmt->newname);
+		htable_rename_column_in_indexes(relid, stmt->subname, stmt->newname);
 
 		/* A virtual column has no cell. */
 		if (get_attgenerated(relid, attnum) != '\0' && get_attgenerated(relid, attnum) != ATTRIBUTE_GENERATED_STORED)
 			continue;
-		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE && !htable_table_was_moved_to_hbase(relid))
+		if (relid == renamed && stmt->relationType == OBJECT_FOREIGN_TABLE &&
+			!htable_table_was_moved_to_hbase(relid) && htable_load_index_definitions(relid) == NIL)
 			warn_of_remapped_column(stmt, relid, attnum);
 		else if (htable_is_file_table(relid))
 			htable_keep_file_field_after_rename(relid, attnum, stmt->subname);
@@ -396,11 +398,13 @@ migrate_altered_table(Oid relid, const AlterTableSummary *summary)
 		lock_new_column_types(migration);
 	find_columns_with_new_options(migration, summary);
 	htable_migrate_record_dropped_columns(migration);
+	htable_drop_indexes_of_dropped_columns(migration);
 
 	/* A new column must not invalidate a valid declaration; htable_mapping_make raises the error if it does. */
 	if (assign_cells_to_added_columns(migration, summary) && migration->redeclared == NULL &&
 		htable_mapping_try_as(relid, migration->before) != NULL)
 		htable_mapping_make(relid);
+	htable_migrate_check_indexes(migration, relid == summary->relid ? summary->stmt : NULL);
 	check_altered_columns(migration, summary);
 	apply_defaults_of_added_columns(migration, summary);
 	htable_drop_missing_option_if_nullable(migration);
@@ -484,7 +488,7 @@ creates_table_or_server(const Node *stmt)
 }
 
 static void
-give_notices_after_create(void)
+check_created_objects(void)
 {
 	ListCell   *lc;
 
@@ -493,11 +497,16 @@ give_notices_after_create(void)
 		const CollectedCommand *command = lfirst(lc);
 		Oid			created = command->type == SCT_Simple ? command->d.simple.address.objectId : InvalidOid;
 
-		if (OidIsValid(created) && IsA(command->parsetree, CreateForeignServerStmt))
+		if (OidIsValid(created) && IsA(command->parsetree, CreateForeignServerStmt) && htable_migrate_notices_enabled())
 			htable_migrate_notice_new_server(created);
 		else if (OidIsValid(created) && IsA(command->parsetree, CreateForeignTableStmt) &&
 				 htable_is_hbase_foreign_table(created))
-			htable_migrate_notice_new_table(created);
+		{
+			if (!htable_dump_is_being_restored())
+				htable_refuse_second_writer(created, htable_load_index_definitions(created) != NIL);
+			if (htable_migrate_notices_enabled())
+				htable_migrate_notice_new_table(created);
+		}
 	}
 }
 
@@ -526,6 +535,7 @@ record_columns_lost_by_drop(CommandId start)
 			continue;
 		migration = htable_migration_begin(lfirst_oid(lc), start);
 		htable_migrate_record_dropped_columns(migration);
+		htable_drop_indexes_of_dropped_columns(migration);
 		htable_migration_end(migration);
 	}
 }
@@ -547,7 +557,7 @@ event_may_affect_tables(const EventTriggerData *event, bool is_drop)
 		return event->tag != CMDTAG_ALTER_TABLE && event->tag != CMDTAG_ALTER_FOREIGN_TABLE &&
 			event->tag != CMDTAG_ALTER_TYPE;
 	if (creates_table_or_server(event->parsetree))
-		return htable_migrate_notices_enabled();
+		return htable_migrate_notices_enabled() || (htable_indexed_tables() != NIL && !htable_dump_is_being_restored());
 	if (!IsA(event->parsetree, AlterTableStmt))
 		return IsA(event->parsetree, RenameStmt) || statement_redefines_a_type(event->parsetree);
 	if (event->tag == CMDTAG_ALTER_INDEX)
@@ -588,7 +598,7 @@ htable_keep_cells(PG_FUNCTION_ARGS)
 	if (is_drop)
 		record_columns_lost_by_drop(start);
 	else if (creates_table_or_server(event->parsetree))
-		give_notices_after_create();
+		check_created_objects();
 	else if (IsA(event->parsetree, RenameStmt))
 		migrate_after_rename((const RenameStmt *) event->parsetree);
 	else if (IsA(event->parsetree, AlterTableStmt))

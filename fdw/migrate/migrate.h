@@ -66,6 +66,10 @@ extern List *htable_hbase_tables_among_inheritors(Oid relid);
 
 /* Is the relation a foreign table of htable_fdw?  Unlike htable_has_relation, tolerates a wrapper without handler. */
 extern bool htable_table_uses_our_wrapper(Oid relid);
+extern bool htable_server_uses_our_wrapper(const ForeignServer *server);
+
+/* Returns the table's owner.  Errors: 42P01, 42501. */
+extern Oid	htable_check_caller_owns_table(Oid relid);
 
 /* Is the relation a foreign table on an HBase table or snapshot? */
 extern bool htable_is_hbase_foreign_table(Oid relid);
@@ -157,6 +161,10 @@ extern void htable_migrate_assign_cell(HtableMigration *migration, AttrNumber at
 /* For a column added without verification: warns, or picks another cell, if its name maps to another column's cell. */
 extern void htable_check_column_cell_is_unique(HtableMigration *migration, AttrNumber attnum);
 
+/* Has HBase rows in the column's family, which the table lacks with only these columns?  Changes `mapping`. */
+extern bool htable_new_family_would_add_rows(const HtableMigration *migration, const HtableColumnType *types_before,
+											 HtableMapping *mapping, HtableColumn *column);
+
 /* Raises 0A000 if an added column would make further HBase rows appear in the foreign table. */
 extern void htable_check_column_adds_no_rows(HtableMigration *migration, AttrNumber attnum);
 
@@ -244,6 +252,36 @@ extern void htable_migrate_verify_partition(Oid parent, Oid attached);
 
 /* Verifies the rows against the options that the statement has changed.  Errors: 23502, 23514, those of decoding. */
 extern void htable_migrate_verify_options(HtableMigration *migration, const AlterTableStmt *stmt);
+
+/* ---- migrate_indexes.c ---- */
+
+/* Read and replace the HtableIndexDefinitions of a foreign table. */
+extern List *htable_load_index_definitions(Oid relid);
+extern void htable_store_index_definitions(Oid relid, const List *definitions);
+
+/* Returns the extension's schema, or InvalidOid before its update to 1.6. */
+extern Oid	htable_schema_if_extension_has_indexes(void);
+
+/* Has the current role EXECUTE on a function of the updated extension, and on htable_move? */
+extern bool htable_may_execute(const char *name, const Oid *argument_types, int n);
+extern bool htable_may_create_index_tables(void);
+
+/* Returns the role as which the HBase tables of indexes are created and dropped: if possible the owner. */
+extern Oid	htable_role_for_index_tables(Oid relid);
+
+/* Has COMMIT drop the HBase table of a removed definition if that is allowed, and otherwise gives the notice. */
+extern void htable_release_index_table(Oid relid, const HtableIndexDefinition *definition);
+extern void htable_notice_index_table_is_left(Oid relid, const HtableIndexDefinition *definition);
+
+extern bool htable_index_uses_column(const HtableIndexDefinition *index, const char *name);
+extern void htable_rename_column_in_indexes(Oid relid, const char *old_name, const char *new_name);
+extern void htable_drop_indexes_of_dropped_columns(const HtableMigration *migration);
+
+/* Raises 0A000 if this foreign table could bypass the indexes of another, or with `is_indexed` the reverse. */
+extern void htable_refuse_second_writer(Oid relid, bool is_indexed);
+
+/* Raises 0A000 if a statement has invalidated entries.  `stmt` is NULL for a descendant of the altered table. */
+extern void htable_migrate_check_indexes(HtableMigration *migration, const AlterTableStmt *stmt);
 
 /* ---- migrate_notices.c ---- */
 

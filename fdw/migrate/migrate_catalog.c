@@ -38,15 +38,31 @@
 
 /* ---- tables and statements ---- */
 
+Oid
+htable_check_caller_owns_table(Oid relid)
+{
+	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
+
+	if (!OidIsValid(owner))
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", relid)));
+	if (!has_privs_of_role(GetUserId(), owner))
+		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(relid)), get_rel_name(relid));
+	return owner;
+}
+
+bool
+htable_server_uses_our_wrapper(const ForeignServer *server)
+{
+	Oid			handler = server != NULL ? GetForeignDataWrapper(server->fdwid)->fdwhandler : InvalidOid;
+
+	return OidIsValid(handler) && htable_is_ours(GetFdwRoutine(handler));
+}
+
 bool
 htable_table_uses_our_wrapper(Oid relid)
 {
-	const ForeignServer *server;
-
-	if (get_rel_relkind(relid) != RELKIND_FOREIGN_TABLE)
-		return false;
-	server = GetForeignServer(GetForeignServerIdByRelId(relid));
-	return OidIsValid(GetForeignDataWrapper(server->fdwid)->fdwhandler) && htable_is_ours(GetFdwRoutineByRelId(relid));
+	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE &&
+		htable_server_uses_our_wrapper(GetForeignServer(GetForeignServerIdByRelId(relid)));
 }
 
 bool

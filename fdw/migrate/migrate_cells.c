@@ -453,11 +453,11 @@ htable_check_column_cell_is_unique(HtableMigration *migration, AttrNumber attnum
 						 "or add the column with ALTER TABLE and without options.")));
 }
 
-/* Is the added column's family new to the foreign table, and does HBase have rows in that family? */
-static bool
-new_family_would_add_rows(const HtableMigration *migration, HtableMapping *mapping, HtableColumn *column)
+bool
+htable_new_family_would_add_rows(const HtableMigration *migration, const HtableColumnType *types_before,
+								 HtableMapping *mapping, HtableColumn *column)
 {
-	const HtableMapping *before = htable_mapping_try_as(mapping->relid, migration->before);
+	const HtableMapping *before = htable_mapping_try_as(mapping->relid, types_before);
 	HtableRowSearch search = {.mapping = mapping};
 
 	if (before == NULL || htable_mapping_reads_family(before, column->family))
@@ -476,7 +476,7 @@ htable_check_column_adds_no_rows(HtableMigration *migration, AttrNumber attnum)
 
 	if (column != NULL && column->kind == HTABLE_COLUMN_CELL &&
 		(of_versions ? htable_migration_any_row_has_cell(migration, attnum) :
-		 new_family_would_add_rows(migration, mapping, column)))
+		 htable_new_family_would_add_rows(migration, migration->before, mapping, column)))
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("column \"%s\" may add rows to foreign table \"%s\"", column->name, mapping->relname),

@@ -8,15 +8,10 @@
  */
 #include "table_move.h"
 
-#include "access/genam.h"
 #include "access/heapam.h"
 #include "access/table.h"
 #include "access/tableam.h"
 #include "access/xact.h"
-#include "catalog/index.h"
-#include "nodes/makefuncs.h"
-#include "parser/parse_utilcmd.h"
-#include "tcop/utility.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/lsyscache.h"
@@ -125,102 +120,6 @@ insert_spooled_rows_locally(const HtableTableMove *move, const SpooledRows *rows
 	CommandCounterIncrement();
 }
 
-/* ---- indexes ---- */
-
-/*
- * Returns a CREATE INDEX statement that copies the parent's index to the table.  It uses the stored expression trees,
- * because parsing their text would run the constraints of domains.
- */
-static IndexStmt *
-clone_parent_index_stmt(const HtableTableMove *move, Oid parent_index)
-{
-	Relation	parent = table_open(IndexGetRelation(parent_index, false), AccessShareLock);
-	Relation	index = index_open(parent_index, AccessShareLock);
-	AttrMap    *map = make_attrmap(RelationGetNumberOfAttributes(parent));
-	IndexStmt  *stmt;
-
-	for (int i = 0; i < map->maplen; i++)
-		map->attnums[i] = get_attnum(move->relid, NameStr(TupleDescAttr(RelationGetDescr(parent), i)->attname));
-	stmt = generateClonedIndexStmt(makeRangeVar(get_namespace_name(get_rel_namespace(move->relid)), move->relname, -1),
-								   index, map, NULL);
-	/* Use the default tablespace, since the caller may lack CREATE on that of the parent's index. */
-	stmt->tableSpace = NULL;
-	index_close(index, NoLock);
-	table_close(parent, NoLock);
-	return stmt;
-}
-
-/*
- * Creates the index as the calling role, since the owner may lack CREATE on the schema.  PostgreSQL itself switches to
- * the owner to evaluate the index expressions.
- */
-static void
-create_index_as_caller(const HtableTableMove *move, IndexStmt *stmt)
-{
-	PlannedStmt *plan = makeNode(PlannedStmt);
-	int			level = htable_move_use_search_path(move);
-
-	plan->commandType = CMD_UTILITY;
-	plan->utilityStmt = (Node *) stmt;
-	plan->stmt_location = -1;
-	htable_move_act_as_caller(move, true);
-	ProcessUtility(plan, "CREATE INDEX", false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
-	htable_move_act_as_caller(move, false);
-	AtEOXact_GUC(false, level);
-	CommandCounterIncrement();
-}
-
-/*
- * Attaches an index to its parent's index.  ALTER INDEX is preferred, since it also validates a parent's index that a
- * restore has left invalid.  But it simplifies the expressions as the current role, and asserts that the ancestor
- * indexes are invalid.  So it is used only if the table's owner may run it and none of these indexes is valid.
- */
-static void
-attach_index_to_parent(const HtableTableMove *move, Oid indexid, Oid parent_index)
-{
-	List	   *statement = htable_move_run_sql(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', "
-												"oid::regclass, %u::regclass) FROM pg_class "
-												"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') "
-												"AND has_schema_privilege(relnamespace, 'USAGE') "
-												"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) "
-												"JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
-												indexid, parent_index);
-	Relation	index;
-
-	if (statement != NIL)
-	{
-		htable_move_run_sql_list(move, statement);
-		return;
-	}
-	index = index_open(indexid, AccessExclusiveLock);
-	IndexSetParentIndex(index, parent_index);
-	index_close(index, NoLock);
-}
-
-/*
- * Creates and attaches the non-unique indexes that a local partition needs for those of its parent.  Each new index is
- * recognized as the table's only index that is neither unique nor attached.
- */
-static void
-create_partition_indexes(const HtableTableMove *move)
-{
-	ListCell   *lc;
-
-	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
-									"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
-									"AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
-	{
-		List	   *created;
-
-		create_index_as_caller(move, clone_parent_index_stmt(move, atooid(lfirst(lc))));
-		created = htable_move_run_sql(move, "SELECT indexrelid FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
-									  "WHERE indrelid = $1 AND NOT relispartition AND NOT indisunique");
-		if (list_length(created) != 1)
-			elog(ERROR, "could not identify the new index of table \"%s\"", move->relname);
-		attach_index_to_parent(move, atooid(linitial(created)), atooid(lfirst(lc)));
-	}
-}
-
 /* For a table not made by htable_move: adds a primary key or unique constraint on the row key, in shape "row" only. */
 static void
 add_row_key_constraint(const HtableTableMove *move, const HtableMapping *mapping, List *key)
@@ -267,6 +166,9 @@ htable_move_back(PG_FUNCTION_ARGS)
 	keep_hbase_table_until_durable(mapping);
 	for (int i = 0; i < mapping->nkeys; i++)
 		key = lappend_int(key, mapping->keys[i].column->attnum);
+	move->indexes = htable_load_index_definitions(move->relid);
+	for (int i = 0; i < list_length(move->indexes); i++)
+		htable_notice_index_table_is_left(move->relid, list_nth(move->indexes, i));
 
 	if (definition != NULL)
 		definition = htable_move_omit_unusable_settings(move, definition);
@@ -285,7 +187,7 @@ htable_move_back(PG_FUNCTION_ARGS)
 		htable_move_restore_key_constraint(move, definition, key);
 	else
 		add_row_key_constraint(move, mapping, key);
-	create_partition_indexes(move);
+	htable_move_restore_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
 	htable_move_end_call(move);
 	PG_RETURN_VOID();

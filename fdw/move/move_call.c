@@ -36,18 +36,6 @@ static const char *const move_settings[][2] = {
 	{"htable_fdw.write_mode", "options"},
 };
 
-static Oid
-check_caller_owns_table(Oid relid)
-{
-	Oid			owner = GetSysCacheOid1(RELOID, Anum_pg_class_relowner, ObjectIdGetDatum(relid));
-
-	if (!OidIsValid(owner))
-		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_TABLE), errmsg("relation with OID %u does not exist", relid)));
-	if (!has_privs_of_role(GetUserId(), owner))
-		aclcheck_error(ACLCHECK_NOT_OWNER, get_relkind_objtype(get_rel_relkind(relid)), get_rel_name(relid));
-	return owner;
-}
-
 HtableTableMove *
 htable_move_lock_and_begin(Oid relid, const char *function)
 {
@@ -61,12 +49,12 @@ htable_move_lock_and_begin(Oid relid, const char *function)
 				 errhint("Upgrade htable_fdw, or copy the rows with INSERT ... SELECT.")));
 	htable_ddl_check_writable(function);
 	/* Check ownership before waiting for the lock, and again afterwards, since the table may change meanwhile. */
-	check_caller_owns_table(relid);
+	htable_check_caller_owns_table(relid);
 	rel = try_relation_open(relid, AccessExclusiveLock);
 	SPI_connect();
 	move = palloc0(sizeof(HtableTableMove));
 	move->relid = relid;
-	move->owner = check_caller_owns_table(relid);
+	move->owner = htable_check_caller_owns_table(relid);
 	CheckTableNotInUse(rel, function);
 	move->relname = pstrdup(RelationGetRelationName(rel));
 	move->qualified = quote_qualified_identifier(get_namespace_name(RelationGetNamespace(rel)), move->relname);

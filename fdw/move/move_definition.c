@@ -61,7 +61,7 @@ htable_move_table_settings_as_json(const HtableTableMove *move)
 										"'replica_identity', "
 										"CASE t.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' "
 										"  WHEN 'i' THEN "
-										"(SELECT 'index' FROM pg_index WHERE indrelid = $1 AND indisreplident) END, "
+										"(SELECT 'index' FROM pg_index WHERE indexrelid = %u AND indisreplident) END, "
 										"'locale', " HTABLE_DATABASE_LOCALE_SUBQUERY ", "
 										"'generated_key', nullif(cardinality(k) = 0, false), "
 										"'nullable', "
@@ -82,7 +82,18 @@ htable_move_table_settings_as_json(const HtableTableMove *move)
 										"  LEFT JOIN pg_constraint c ON conindid = i.oid AND contype IN ('p', 'u') "
 										"WHERE i.oid = %u))) "
 										"FROM pg_class t, (SELECT %s) AS key (k) WHERE t.oid = $1",
-										move->key_index, key_attnums_as_sql_array(move->key)));
+										move->key_index, move->key_index, key_attnums_as_sql_array(move->key)));
+}
+
+bool
+htable_move_may_use_tablespace(const HtableTableMove *move, const char *name)
+{
+	if (htable_move_run_sql(move, "SELECT 1 FROM pg_tablespace WHERE spcname = %s "
+							"AND has_tablespace_privilege(%u, oid, 'CREATE')", quote_literal_cstr(name), move->caller))
+		return true;
+	ereport(NOTICE,
+			(errmsg("tablespace \"%s\" does not exist or may not be used, so the default takes its place", name)));
+	return false;
 }
 
 /* Removes the tablespace at the JSON `path` (an array literal) if it is gone or the caller may not use it. */
@@ -90,16 +101,10 @@ static const char *
 omit_unusable_tablespace(const HtableTableMove *move, const char *definition, const char *path)
 {
 	const char *literal = quote_literal_cstr(definition);
-	List	   *name = htable_move_run_sql(move,
-										   "SELECT name FROM (SELECT %s::jsonb #>> '%s') AS d (name) WHERE NOT EXISTS ("
-										   "SELECT FROM pg_tablespace "
-										   "WHERE spcname = name AND has_tablespace_privilege(%u, oid, 'CREATE'))",
-										   literal, path, move->caller);
+	List	   *name = htable_move_run_sql(move, "SELECT %s::jsonb #>> '%s'", literal, path);
 
-	if (name == NIL)
+	if (name == NIL || htable_move_may_use_tablespace(move, linitial(name)))
 		return definition;
-	ereport(NOTICE, (errmsg("tablespace \"%s\" does not exist or may not be used, so the default takes its place",
-							(char *) linitial(name))));
 	return linitial(htable_move_run_sql(move, "SELECT %s::jsonb #- '%s'", literal, path));
 }
 
@@ -198,6 +203,11 @@ htable_move_add_key_constraint(const HtableTableMove *move, List *key, bool is_p
 static bool
 may_drop_generated_key_column(const HtableTableMove *move, List *key)
 {
+	for (int i = 0; i < list_length(move->indexes) && key != NIL; i++)
+	{
+		if (htable_index_uses_column(list_nth(move->indexes, i), get_attname(move->relid, linitial_int(key), false)))
+			return false;
+	}
 	return list_length(key) == 1 && !htable_move_has_whole_row_refs(move) &&
 		htable_move_run_sql(move,
 							"SELECT 1 FROM pg_attribute a WHERE attrelid = $1 AND attnum = %d "

@@ -219,9 +219,32 @@ suggest_unique_index_as_row_key(HtableTableMove *move)
 	return atooid(linitial(found));
 }
 
+/* Chooses the indexes that the table keeps.  Returns their OIDs and `key_index`, separated by commas. */
+static char *
+keep_indexes(HtableTableMove *move, Oid key_index)
+{
+	char	   *kept = psprintf("%u", key_index);
+	ListCell   *lc;
+
+	if (move->drops_indexes || !OidIsValid(htable_schema_if_extension_has_indexes()))
+		return kept;
+	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u "
+									"AND NOT indisprimary AND NOT indisexclusion ORDER BY 1", key_index))
+	{
+		const char *obstacle = htable_move_keep_index(move, atooid(lfirst(lc)));
+
+		if (obstacle == NULL)
+			kept = psprintf("%s, %s", kept, (char *) lfirst(lc));
+		else
+			add_reason_to_refuse_move(move, psprintf("Index %s cannot be built in HBase: %s",
+													 quote_identifier(get_rel_name(atooid(lfirst(lc)))), obstacle));
+	}
+	return kept;
+}
+
 /*
- * Records the table's indexes as reasons to refuse the move.  The partitions of a unique index are reported with their
- * parent.
+ * Records the indexes that the table cannot keep as reasons to refuse the move.  The partitions of a unique index are
+ * reported with their parent.
  */
 static void
 find_index_obstacles(HtableTableMove *move)
@@ -239,9 +262,9 @@ find_index_obstacles(HtableTableMove *move)
 										  "END, relname), CASE WHEN NOT relispartition "
 										  "AND (indisunique OR indisexclusion OR %s) THEN %s END "
 										  "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 "
-										  "AND indexrelid <> %u AND NOT (relispartition "
+										  "AND indexrelid NOT IN (%s) AND NOT (relispartition "
 										  "AND (indisunique OR indisexclusion))",
-										  keeps, keeps, SQL_DROP_INDEX, key_index));
+										  keeps, keeps, SQL_DROP_INDEX, keep_indexes(move, key_index)));
 
 	/* Suggest dropping the ancestors' unique and exclusion indexes, and recreating them on the other partitions. */
 	collect_obstacles_from_query(move,

@@ -26,15 +26,6 @@
 
 PG_FUNCTION_INFO_V1(htable_move);
 
-/* Bytes of a small local table per HBase region, so that several servers share the load. */
-#define SMALL_TABLE_TARGET_REGION_BYTES	(INT64CONST(8) * 1024 * 1024)
-
-/* Maximum number of HBase regions created at the rate of one per SMALL_TABLE_TARGET_REGION_BYTES of the local table. */
-#define MAX_REGIONS_OF_SMALL_TABLE	16
-
-/* Bytes of a large local table per HBase region.  As cells they stay below the 10 GB at which HBase splits a region. */
-#define LARGE_TABLE_TARGET_REGION_BYTES	(INT64CONST(2) * 1024 * 1024 * 1024)
-
 /* ---- the row key ---- */
 
 /* Returns the numbers of the columns that the argument "key" names. */
@@ -240,8 +231,7 @@ static ArrayType *
 choose_region_split_keys(const HtableTableMove *move, Oid load_table)
 {
 	int64		bytes = strtoi64(linitial(htable_move_run_sql(move, "SELECT pg_table_size($1)")), NULL, 10);
-	int			regions = (int) Max(Min(bytes / SMALL_TABLE_TARGET_REGION_BYTES + 1, MAX_REGIONS_OF_SMALL_TABLE),
-									bytes / LARGE_TABLE_TARGET_REGION_BYTES + 1);
+	int			regions = htable_regions_for_new_table(bytes);
 	char	   *query = psprintf("SELECT %s FROM ONLY %s", htable_move_column_names(move->relid, move->key),
 								 move->qualified);
 	Datum		keys;
@@ -313,35 +303,30 @@ verify_moved_rows(const HtableTableMove *move, const char *expected)
 /* ---- indexes ---- */
 
 static void
-drop_non_key_indexes(const HtableTableMove *move)
+drop_local_indexes(const HtableTableMove *move)
 {
 	ListCell   *lc;
 
-	foreach(lc,
-			htable_move_run_sql(move,
-								"SELECT indexrelid FROM pg_index WHERE indrelid = $1 AND indexrelid <> %u ORDER BY 1",
-								move->key_index))
+	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index WHERE indrelid = $1 ORDER BY 1"))
 	{
 		Oid			indexid = atooid(lfirst(lc));
 		Relation	index = index_open(indexid, AccessExclusiveLock);
 
-		ereport(NOTICE,
-				(errmsg("dropping index \"%s\"", RelationGetRelationName(index)),
-				 errdetail_internal("%s",
-									(char *) linitial(htable_move_run_sql(move, "SELECT pg_get_indexdef(%u)",
-																		  indexid)))));
+		if (move->drops_indexes && indexid != move->key_index)
+			ereport(NOTICE,
+					(errmsg("dropping index \"%s\"", RelationGetRelationName(index)),
+					 errdetail_internal("%s", (char *) linitial(htable_move_run_sql(move, "SELECT pg_get_indexdef(%u)",
+																					indexid)))));
 		/* Detach the index from its parent index first; a partitioned index has no partition for a foreign table. */
 		if (index->rd_rel->relispartition)
 			IndexSetParentIndex(index, InvalidOid);
 		index_close(index, NoLock);
-		htable_move_run_sql_list(move, htable_move_run_sql(move, "SELECT 'DROP INDEX ' || %u::regclass", indexid));
+		if (OidIsValid(get_index_constraint(indexid)))
+			htable_move_run_sql(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s", move->qualified,
+								quote_identifier(get_rel_name(indexid)));
+		else
+			htable_move_run_sql_list(move, htable_move_run_sql(move, "SELECT 'DROP INDEX ' || %u::regclass", indexid));
 	}
-	if (OidIsValid(move->key_index) && !OidIsValid(get_index_constraint(move->key_index)))
-		htable_move_run_sql_list(move,
-								 htable_move_run_sql(move, "SELECT 'DROP INDEX ' || %u::regclass", move->key_index));
-	else if (OidIsValid(move->key_index))
-		htable_move_run_sql(move, "ALTER TABLE ONLY %s DROP CONSTRAINT %s",
-							move->qualified, quote_identifier(get_rel_name(move->key_index)));
 }
 
 /* ---- the function ---- */
@@ -373,9 +358,10 @@ move_table_to_hbase(HtableTableMove *move, HtableConnection *connection, const c
 	performDeletion(&load_table, DROP_RESTRICT, PERFORM_DELETION_INTERNAL);
 
 	expected = count_and_checksum_rows(move);
-	drop_non_key_indexes(move);
+	drop_local_indexes(move);
 	htable_move_make_foreign(move->relid, &declaration);
 	verify_moved_rows(move, expected);
+	htable_move_build_indexes(move);
 	htable_move_run_sql(move, "ANALYZE %s", move->qualified);
 }
 
@@ -396,10 +382,9 @@ static void
 check_server_usage_privilege(const HtableTableMove *move, const char *server_name)
 {
 	ForeignServer *server = GetForeignServerByName(server_name, false);
-	Oid			handler = GetForeignDataWrapper(server->fdwid)->fdwhandler;
 	Oid			roles[] = {move->caller, move->owner};
 
-	if (!OidIsValid(handler) || !htable_is_ours(GetFdwRoutine(handler)))
+	if (!htable_server_uses_our_wrapper(server))
 		ereport(ERROR, (errcode(ERRCODE_WRONG_OBJECT_TYPE),
 						errmsg("\"%s\" is not a foreign server of htable_fdw", server_name)));
 	for (int i = 0; i < lengthof(roles); i++)
@@ -423,7 +408,7 @@ check_server_usage_privilege(const HtableTableMove *move, const char *server_nam
 }
 
 /*
- * SQL function htable_move(local_table, server, table_name, key, drop_non_key_indexes): turns a local table into a
+ * SQL function htable_move(local_table, server, table_name, key, drop_indexes): turns a local table into a
  * foreign table, and moves its rows to HBase.
  */
 Datum

@@ -65,7 +65,7 @@ htable_move_report_behavior_changes(const HtableTableMove *move)
 			 errdetail("A restored copy of this database reads and writes the same HBase table \"%s\".",
 					   htable_host_text(mapping->table_name)),
 			 errhint("Back up the rows with htable_snapshot().")));
-	if (htable_migrate_notices_enabled())
+	if (htable_migrate_notices_enabled() && move->indexes == NIL)
 		ereport(NOTICE,
 				(errmsg("the option \"exclusive\" would make writes to table \"%s\" faster", move->relname),
 				 errhint("If only this PostgreSQL server writes the HBase table, run: "

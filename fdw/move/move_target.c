@@ -59,35 +59,6 @@ database_and_table_identity(const char *hbase_name)
 	return psprintf(UINT64_FORMAT "/%u/%s", GetSystemIdentifier(), MyDatabaseId, hbase_name);
 }
 
-/*
- * Returns the value of the table's move attribute, "" if it has none, or NULL if the HBase table does not exist.  With
- * `single_family`, a table with several column families counts as having no such attribute.
- */
-static char *
-read_move_attribute(HtableConnection *connection, const char *hbase_name, bool single_family)
-{
-	rc_error	err;
-	rc_table_desc *desc = htable_master_try_describe(connection, hbase_name, 0, &err);
-	char	   *mark = "";
-
-	if (desc == NULL && err.status == RC_TABLE_MISSING)
-		return NULL;
-	if (desc == NULL)
-		htable_raise(connection, hbase_name, &err);
-	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !single_family); f++)
-	{
-		for (size_t i = 0; i < desc->families[f].nattributes; i++)
-		{
-			const rc_attribute *attribute = &desc->families[f].attributes[i];
-
-			if (rc_bytes_equal(attribute->name, htable_text_bytes(HTABLE_MOVE_ATTRIBUTE)))
-				mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
-		}
-	}
-	rc_table_desc_free(desc);
-	return mark;
-}
-
 static rc_family_spec *
 family_spec_with_move_state(const char *state, const char *identity)
 {
@@ -141,7 +112,7 @@ htable_move_claim_table_name(HtableConnection *connection, const char *hbase_nam
 
 	SET_LOCKTAG_ADVISORY(tag, MyDatabaseId, (uint32) (hash >> 32), (uint32) hash, TABLE_NAME_ADVISORY_LOCK_CLASS);
 	LockAcquire(&tag, ExclusiveLock, false, false);
-	mark = read_move_attribute(connection, hbase_name, true);
+	mark = htable_family_attribute(connection, hbase_name, HTABLE_MOVE_ATTRIBUTE, true);
 	if (mark == NULL)
 		return false;
 	if (!is_left_by_failed_move(mark, hbase_name))
@@ -221,7 +192,7 @@ relation_still_uses_hbase_table(const MoveAttempt *attempt)
 static void
 mark_hbase_table_complete(HtableConnection *connection, MoveAttempt *attempt)
 {
-	const char *mark = read_move_attribute(connection, attempt->hbase_name, false);
+	const char *mark = htable_family_attribute(connection, attempt->hbase_name, HTABLE_MOVE_ATTRIBUTE, false);
 	MemoryContext caller;
 
 	if (mark == NULL || strcmp(mark, psprintf(MOVE_STATE_LOADING " %s", attempt->identity)) != 0)

@@ -14,8 +14,7 @@
 #ifndef HTABLE_TABLE_MOVE_H
 #define HTABLE_TABLE_MOVE_H
 
-#include "fdw/admin/ddl.h"
-#include "fdw/migrate/migrate.h"
+#include "fdw/index_ddl/index_ddl.h"
 
 #include "executor/spi.h"
 
@@ -33,6 +32,7 @@ typedef struct HtableTableMove
 	List	   *obstacles;		/* Sentences that say why the table cannot be moved. */
 	/* SQL statements that would make the table movable, as String nodes in the order of execution. */
 	List	   *remedies;
+	List	   *indexes;		/* The HtableIndexDefinitions of the indexes that the table keeps. */
 
 	/* Only htable_move uses the following fields. */
 	List	   *key;			/* Numbers of the row key's columns; NIL while a key column has yet to be generated. */
@@ -95,6 +95,15 @@ extern bool htable_move_has_whole_row_refs(const HtableTableMove *move);
 /* If the table cannot be moved, raises 0A000 with all recorded reasons and the statements that would remove them. */
 extern void htable_move_raise_if_obstacles(const HtableTableMove *move, const char *where);
 
+/* ---- move_indexes.c ---- */
+
+/* Adds a local index to move->indexes, or returns why HBase cannot have it. */
+extern const char *htable_move_keep_index(HtableTableMove *move, Oid indexid);
+
+/* Create move->indexes on the foreign table, and on the local one. */
+extern void htable_move_build_indexes(const HtableTableMove *move);
+extern void htable_move_restore_indexes(const HtableTableMove *move);
+
 /* ---- move_report.c ---- */
 
 /* Gives notices and warnings about how the moved table behaves differently from the local one. */
@@ -104,6 +113,9 @@ extern void htable_move_report_behavior_changes(const HtableTableMove *move);
 
 /* Returns the value for the option local_definition.  Must be called before the table is changed. */
 extern char *htable_move_table_settings_as_json(const HtableTableMove *move);
+
+/* Gives a NOTICE and returns false if the tablespace is gone, or if the caller may not use it. */
+extern bool htable_move_may_use_tablespace(const HtableTableMove *move, const char *name);
 
 /* Returns local_definition without unusable tablespaces, and with a free constraint name; gives notice of changes. */
 extern char *htable_move_omit_unusable_settings(const HtableTableMove *move, const char *definition);

@@ -251,6 +251,7 @@ typedef struct HtableTableOptions
 	char	   *row_marker;		/* The marker cell, as "family:qualifier". */
 	int			row_ttl;		/* Lifetime of a row in seconds; 0 means no limit. */
 	char	   *indexes;		/* A list of identifiers, or NULL. */
+	char	   *index_definitions;
 	bool		cache_blocks;
 	Size		scan_window;
 	int			scan_concurrency;
@@ -459,6 +460,46 @@ extern char *htable_option_escape(rc_bytes bytes, const char *text);
 
 /* Appends "family:qualifier" with escapes to a comma-separated list. */
 extern void htable_append_column(StringInfo out, rc_bytes family, rc_bytes qualifier);
+
+/* ---- option_indexes.c: the indexes that CREATE INDEX has made ---- */
+
+/*
+ * Name of the option.  It is also the value of the option "indexes" of such a table: releases before 1.6 find no index
+ * of that name, and so refuse to write.
+ */
+#define HTABLE_INDEX_DEFINITIONS	"index_definitions"
+
+#define HTABLE_INDEX_ID_DIGITS		16
+
+/* The Lists have C strings. */
+typedef struct HtableIndexDefinition
+{
+	char	   *name;
+	char	   *id;				/* Ends the name of the index's HBase table. */
+	List	   *columns;
+	bool		is_unique;
+	bool		is_constraint;
+	bool		is_invalid;		/* Writers maintain the index, but it may lack entries. */
+
+	/* The other fields have no effect in HBase.  htable_move_back restores them. */
+	List	   *modifiers;		/* The SQL after each column's name, such as " DESC"; NIL if there is none. */
+	List	   *included;
+	bool		is_hash;
+	char	   *storage;		/* The SQL inside WITH (...). */
+	char	   *tablespace;
+	char	   *predicate;		/* The SQL after WHERE. */
+	char	   *comment;
+	char	   *constraint_comment;
+	bool		is_clustered;
+	bool		is_replica_identity;
+} HtableIndexDefinition;
+
+/* Convert between the option's value, or NULL, and a List of definitions.  Errors: 22023, 22P02. */
+extern List *htable_index_definitions_read(const char *value);
+extern char *htable_index_definitions_write(const List *definitions);
+
+extern HtableIndexDefinition *htable_index_definition_named(const List *definitions, const char *name);
+extern bool htable_is_index_id(const char *text);
 
 /* ---- option_files.c: tables of files ---- */
 

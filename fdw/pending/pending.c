@@ -72,7 +72,11 @@ htable_pending_find(Oid serverid, const char *table_name)
 HtablePending *
 htable_next_table_with_changes(HtablePending *after)
 {
-	return after == NULL ? xact.tables : after->next;
+	HtablePending *next = after == NULL ? xact.tables : after->next;
+
+	while (next != NULL && next->serverid == HTABLE_UNSENT_SERVER)
+		next = next->next;
+	return next;
 }
 
 Oid
@@ -97,6 +101,30 @@ void
 htable_force_conditional_writes(HtablePending *pending)
 {
 	pending->is_exclusive = false;
+}
+
+void
+htable_lock_whole_table_at_commit(HtablePending *pending)
+{
+	pending->locks_whole_table = true;
+}
+
+bool
+htable_commit_locks_whole_table(const HtablePending *pending)
+{
+	return pending->locks_whole_table;
+}
+
+void
+htable_pending_note_epoch(HtablePending *pending, uint64 epoch)
+{
+	pending->epoch = Min(pending->epoch, epoch);
+}
+
+bool
+htable_pending_epoch_is_current(const HtablePending *pending)
+{
+	return pending->epoch != 0 && pending->epoch == htable_writer_start_counter(pending->table_name);
 }
 
 const char *
@@ -149,6 +177,7 @@ make_pending_table(Oid serverid, const char *table_name)
 
 	pending->serverid = serverid;
 	pending->is_exclusive = true;
+	pending->epoch = PG_UINT64_MAX;
 	pending->table_name = pstrdup(table_name);
 	MemoryContextSwitchTo(caller);
 	init_rows_in_memory(pending);
@@ -188,9 +217,7 @@ void
 htable_pending_sort(HtablePending *pending)
 {
 	int			ntail = pending->nrows - pending->nsorted;
-	int			i = pending->nsorted - 1;
-	int			j = ntail - 1;
-	int			to = pending->nrows - 1;
+	int			end = pending->nsorted;
 	HtablePendingRow **tail;
 
 	if (ntail == 0)
@@ -198,12 +225,13 @@ htable_pending_sort(HtablePending *pending)
 	tail = palloc_extended(sizeof(HtablePendingRow *) * ntail, MCXT_ALLOC_HUGE);
 	memcpy(tail, pending->rows + pending->nsorted, sizeof(HtablePendingRow *) * ntail);
 	qsort(tail, ntail, sizeof(HtablePendingRow *), compare_rows_by_key);
-	while (j >= 0)
+	for (int j = ntail - 1; j >= 0; j--)
 	{
-		if (i >= 0 && compare_rows_by_key(&pending->rows[i], &tail[j]) > 0)
-			pending->rows[to--] = pending->rows[i--];
-		else
-			pending->rows[to--] = tail[j--];
+		int			at = htable_pending_count_rows_below(pending, end, tail[j]->key);
+
+		memmove(&pending->rows[at + j + 1], &pending->rows[at], sizeof(HtablePendingRow *) * (end - at));
+		pending->rows[at + j] = tail[j];
+		end = at;
 	}
 	pfree(tail);
 	pending->nsorted = pending->nrows;
@@ -335,7 +363,7 @@ CommandId
 htable_command_id_for_changes(const EState *estate)
 {
 	xact.newest_begun = GetCurrentCommandId(true);
-	return estate->es_plannedstmt != NULL ? estate->es_output_cid : xact.newest_begun;
+	return estate != NULL && estate->es_plannedstmt != NULL ? estate->es_output_cid : xact.newest_begun;
 }
 
 int64
@@ -451,7 +479,6 @@ add_newest_row_version(HtablePendingRow *row, HtableWriterEntry *writer_entry, C
 	memcpy(version + 1, packed.data, packed.len);
 	xact.last_made = row->newest = version;
 	writer_entry->rows += rows;
-	xact.nchanges++;
 }
 
 static void
@@ -501,6 +528,7 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableChangeOrigi
 	if (row == NULL)
 		row = make_pending_row(pending, key);
 	add_newest_row_version(row, writer_entry, command, rows, packed);
+	xact.nchanges += serverid != HTABLE_UNSENT_SERVER;
 	MemoryContextSwitchTo(caller);
 }
 

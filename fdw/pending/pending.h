@@ -159,9 +159,9 @@ extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *t
 
 /*
  * Locks a row until the (sub)transaction ends.  A transaction that has reached its limit of
- * locks still waits for the row, but does not lock it.  Errors: 40P01, 55P03, 57014.
+ * locks still waits for the row, but returns false instead of locking it.  Errors: 40P01, 55P03, 57014.
  */
-extern void htable_rowlock_acquire(HtableRowId row, int modes);
+extern bool htable_rowlock_acquire(HtableRowId row, int modes);
 
 /* Raises 54000 if the transaction has reached its limit of row locks, and does not hold this row yet. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);
@@ -248,6 +248,9 @@ extern void htable_pending_at_subcommit(int level);
 extern void htable_pending_at_subabort(int level);
 extern void htable_pending_at_end(void);
 
+/* The tables of this server hold keys that roll back and spill as changes do, but that COMMIT ignores. */
+#define HTABLE_UNSENT_SERVER	InvalidOid
+
 /* Returns the buffered changes of an HBase table on a foreign server, or NULL if there are none. */
 extern HtablePending *htable_pending_find(Oid serverid, const char *table_name);
 
@@ -264,6 +267,14 @@ extern const char *htable_pending_table_name(const HtablePending *pending);
 extern bool htable_commits_unconditionally(const HtablePending *pending);
 extern void htable_force_conditional_writes(HtablePending *pending);
 
+/* Set and test that COMMIT keeps all other writers out of the table. */
+extern void htable_lock_whole_table_at_commit(HtablePending *pending);
+extern bool htable_commit_locks_whole_table(const HtablePending *pending);
+
+/* Record the table's epoch at a statement's start, and test whether all recorded ones are still current. */
+extern void htable_pending_note_epoch(HtablePending *pending, uint64 epoch);
+extern bool htable_pending_epoch_is_current(const HtablePending *pending);
+
 /*
  * Raise 55006 if the table has uncommitted changes; only the first function also counts bulk loads.  `action` is
  * the refused operation, for the message.
@@ -271,7 +282,7 @@ extern void htable_force_conditional_writes(HtablePending *pending);
 extern void htable_pending_refuse(Oid serverid, const char *table_name, const char *action);
 extern void htable_pending_refuse_changes(Oid serverid, const char *table_name, const char *action);
 
-/* Returns the command ID for the changes of a query that is about to write. */
+/* Returns the command ID for the changes of a query that is about to write, or with NULL of a utility statement. */
 extern CommandId htable_command_id_for_changes(const EState *estate);
 
 /*

@@ -46,6 +46,8 @@ struct HtablePending
 	bool		of_phoenix;		/* True if of_phoenix is set for any writer. */
 	/* COMMIT may write without conditions: all writers are exclusive, and nothing rules it out. */
 	bool		is_exclusive;
+	bool		locks_whole_table;
+	uint64		epoch;			/* The least argument of htable_pending_note_epoch. */
 	bool		is_sealed;		/* The rows in memory will be neither changed nor spilled any more. */
 	char	   *table_name;
 	List	   *writers;		/* List of HtableWriterEntry. */
@@ -79,6 +81,9 @@ extern bool htable_command_was_rolled_back(CommandId command);
 
 /* Sorts the rows in memory by key. */
 extern void htable_pending_sort(HtablePending *pending);
+
+/* Counts the keys below `key` among the first n rows in memory, which must be sorted. */
+extern int	htable_pending_count_rows_below(const HtablePending *pending, int n, rc_bytes key);
 
 static inline HtablePendingRow *
 htable_pending_find_row_in_memory(const HtablePending *pending, rc_bytes key)

@@ -223,14 +223,13 @@ htable_get_net_change_of_row(const HtablePending *pending, rc_bytes key, Command
 
 /* ---- in the order of keys ---- */
 
-/* Returns the index of the first row in memory whose key is not less than `key`.  The rows must be sorted. */
-static int
-first_row_index_at_or_after(const HtablePending *pending, rc_bytes key)
+int
+htable_pending_count_rows_below(const HtablePending *pending, int n, rc_bytes key)
 {
 	int			low = 0;
-	int			high = pending->nrows;
+	int			high = n;
 
-	Assert(pending->nsorted == pending->nrows);
+	Assert(n <= pending->nsorted);
 	while (low < high)
 	{
 		int			middle = low + (high - low) / 2;
@@ -276,7 +275,7 @@ htable_pending_read_in_key_order(HtablePending *pending, rc_bytes from, bool inc
 	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	index = first_row_index_at_or_after(pending, from);
+	index = htable_pending_count_rows_below(pending, pending->nrows, from);
 	foreach(lc, pending->runs)
 		htable_run_seek(lfirst(lc), from);
 	while (n < max_rows && peek_least_next_key(pending, index, &key))
@@ -311,7 +310,8 @@ htable_pending_total_rows(void)
 {
 	int64		count = 0;
 
-	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL; pending = pending->next)
+	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL;
+		 pending = htable_next_table_with_changes(pending))
 		count += htable_count_changed_rows(pending);
 	return count;
 }
@@ -324,7 +324,7 @@ htable_step_back_in_changed_keys(HtablePending *pending, rc_bytes key)
 	ListCell   *lc;
 
 	htable_pending_sort(pending);
-	index = (key.len == 0 ? pending->nrows : first_row_index_at_or_after(pending, key)) -
+	index = (key.len == 0 ? pending->nrows : htable_pending_count_rows_below(pending, pending->nrows, key)) -
 		CHANGED_ROWS_PER_REVERSE_SCAN_STEP;
 	if (index > 0)
 		bound = pending->rows[index]->key;

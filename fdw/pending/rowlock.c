@@ -218,12 +218,14 @@ lock_row_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 	return result != HTABLE_LOCK_NOT_AVAILABLE;
 }
 
-void
+bool
 htable_rowlock_acquire(HtableRowId row, int modes)
 {
+	bool		is_below_limit = count_rows_locked_by_xact() < max_row_locks_per_transaction();
+
 	attach_and_purge_lock_table();
-	(void) lock_row_for_group(count_rows_locked_by_xact() < max_row_locks_per_transaction() ?
-							  find_or_add_lock_group(NULL) : NULL, row, modes, false);
+	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);
+	return is_below_limit;
 }
 
 void

@@ -3,7 +3,7 @@
  *		Locks on whole HBase tables, for the writers in this server that row locks do not serialize.
  *
  *	Exclusive		A bulk load, which chooses its timestamp long before its files are visible.  Also a COMMIT to an
- *					exclusive table that has too many rows to lock them.
+ *					exclusive table that has too many rows or unique values to lock them.
  *	Share			Any other COMMIT to an exclusive table.  It tests no conditions, and relies on its row locks.
  *	RowExclusive	All other writers, including those of release 1.4, from their lookups to their last response.
  *					Also a reader with the setting consistent_reads.
@@ -196,6 +196,7 @@ htable_table_lock_for_commit(void)
 	for (HtablePending *pending = htable_next_table_with_changes(NULL); pending != NULL;
 		 pending = htable_next_table_with_changes(pending))
 		requests = add_table_lock_request(requests, htable_pending_table_name(pending),
+										  htable_commit_locks_whole_table(pending) ? ExclusiveLock :
 										  htable_commits_unconditionally(pending) ? exclusive_table_mode :
 										  RowExclusiveLock);
 	list_sort(requests, compare_by_table_then_mode);

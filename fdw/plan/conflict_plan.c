@@ -4,11 +4,13 @@
  *
  * PostgreSQL looks for a unique index on the conflict target, and foreign tables have none (42P10).  If the target's
  * columns are a row key that is unique (unique_key.c), the target is removed from the statement, so that PostgreSQL
- * looks for no index.
+ * looks for no index.  So is a target that matches a unique index in HBase, whose name then travels to the executor as
+ * a junk entry of the target list of EXCLUDED: that list reaches routed partitions, too.
  */
 #include "plan.h"
 
 #include "access/table.h"
+#include "nodes/makefuncs.h"
 #include "optimizer/planner.h"
 #include "parser/parsetree.h"
 #include "utils/lsyscache.h"
@@ -32,6 +34,34 @@ conflict_target_column_names(const OnConflictExpr *conflict, Oid relid)
 		names = lappend(names, makeString(get_attname(relid, column->varattno, false)));
 	}
 	return names;
+}
+
+/* Returns the name of a unique index on exactly these columns, or NULL. */
+static char *
+find_unique_index(Oid relid, List *names)
+{
+	ListCell   *lc;
+
+	foreach(lc, get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_make(relid)->own_indexes : NIL)
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+		List	   *columns = NIL;
+
+		for (int i = 0; i < list_length(index->columns); i++)
+			columns = lappend(columns, makeString(list_nth(index->columns, i)));
+		if (index->is_unique && !index->is_invalid && list_difference(columns, names) == NIL &&
+			list_difference(names, columns) == NIL)
+			return pstrdup(index->name);
+	}
+	return NULL;
+}
+
+const char *
+htable_conflict_target_index(const ModifyTable *plan)
+{
+	const TargetEntry *last = plan->exclRelTlist != NIL ? llast(plan->exclRelTlist) : NULL;
+
+	return last != NULL && last->resjunk && IsA(last->expr, Const) ? last->resname : NULL;
 }
 
 /* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
@@ -65,16 +95,19 @@ htable_conflict_refuse_transition_tables(Oid relid)
 }
 
 static void
-accept_row_key_conflict_target(PlannerInfo *root, Oid relid)
+accept_conflict_target(PlannerInfo *root, Oid relid)
 {
 	OnConflictExpr *conflict = root->parse->onConflict;
 	const HtableUniqueKey *key = htable_describe_unique_row_key(relid);
+	List	   *names;
+	char	   *index = "";
 
 	if (key == NULL)
 		return;
-	if (!htable_unique_key_has_columns(key, conflict_target_column_names(conflict, relid)))
+	names = conflict_target_column_names(conflict, relid);
+	if (!htable_unique_key_has_columns(key, names) && (index = find_unique_index(relid, names)) == NULL)
 		raise_unmatched_conflict_target(key);
-	if (key->obstacle != NULL)
+	if (key->obstacle != NULL && index[0] == '\0')
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
 				 errmsg("ON CONFLICT (%s) is not supported for relation \"%s\"",
@@ -89,6 +122,8 @@ accept_row_key_conflict_target(PlannerInfo *root, Oid relid)
 				 errdetail("PostgreSQL takes only the new row from foreign tables.")));
 	if (conflict->action == ONCONFLICT_UPDATE)
 		htable_conflict_refuse_transition_tables(relid);
+	conflict->exclRelTlist = lappend(conflict->exclRelTlist,
+									 makeTargetEntry((Expr *) makeBoolConst(true, false), -1, index, true));
 	conflict->arbiterElems = NIL;
 	/* The target's WHERE only serves to select partial indexes; a key of the whole table satisfies any predicate. */
 	conflict->arbiterWhere = NULL;
@@ -102,5 +137,5 @@ htable_plan_on_conflict_target(PlannerInfo *root)
 
 	if (unlikely(conflict != NULL) && conflict->arbiterElems != NIL &&
 		(conflict->action == ONCONFLICT_UPDATE || conflict->action == ONCONFLICT_NOTHING))
-		accept_row_key_conflict_target(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
+		accept_conflict_target(root, planner_rt_fetch(root->parse->resultRelation, root)->relid);
 }

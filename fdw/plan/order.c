@@ -137,7 +137,7 @@ pathkey_is_part(PathKey *pathkey, RelOptInfo *rel, const HtableKeyPart *part, in
 		return false;
 	/* the null of OrderedBytes is its least value, in either order; Phoenix's has the first bytes */
 	if (part->nullable &&
-		pathkey->pk_nulls_first != (part->end == HTABLE_PART_PHOENIX ? !backward : ascending))
+		pathkey->pk_nulls_first != (part->has_null_flag ? backward : part->end == HTABLE_PART_PHOENIX ? !backward : ascending))
 		return false;
 	if (n > 0 && backward != *reversed)
 		return false;

@@ -521,6 +521,9 @@ extern void htable_merge_compute_deferred_values(ModifyTableState *upsert, Tuple
 /* Accepts the row key as the query's conflict target, if it has one, before PostgreSQL looks for a unique index. */
 extern void htable_plan_on_conflict_target(PlannerInfo *root);
 
+/* Returns the unique index that ON CONFLICT names, "" for the row key, or NULL if it has no target. */
+extern const char *htable_conflict_target_index(const ModifyTable *plan);
+
 /* Raises 0A000 if a trigger on the locked relation wants a transition table of inserted or updated rows. */
 extern void htable_conflict_refuse_transition_tables(Oid relid);
 

@@ -11,6 +11,7 @@
  * scan itself is asked for the whole row.
  */
 #include "plan.h"
+#include "fdw/source/index.h"
 
 #include "access/sysattr.h"
 #include "access/table.h"
@@ -218,6 +219,7 @@ read_besides(Relation rel, const HtableMapping *mapping, Bitmapset *written)
 {
 	Bitmapset  *whole = read_with_others(mapping, written, read_by_constraints(rel, written, NULL));
 
+	whole = bms_join(whole, htable_columns_read_for_indexes(mapping, CMD_UPDATE, written));
 	return has_row_triggers(rel, CMD_UPDATE) ? bms_add_range(whole, 1, Max(mapping->natts, 1)) : whole;
 }
 
@@ -362,6 +364,8 @@ htable_target_plan(PlannerInfo *root, Index rti, const HtableMapping *mapping)
 	}
 	else if (has_row_triggers(rel, CMD_DELETE))
 		whole = bms_add_range(whole, 1, Max(mapping->natts, 1));
+	else
+		whole = bms_join(whole, htable_columns_read_for_indexes(mapping, CMD_DELETE, NULL));
 	table_close(rel, NoLock);
 	return list_make5(makeInteger(query->commandType),
 					  list_of(mapping, bms_union(compared, whole)), list_of(mapping, written),

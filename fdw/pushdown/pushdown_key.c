@@ -134,6 +134,9 @@ null_ranges(const HtableKeyPart *part, bool is_null)
 {
 	HtableBytes null = part->column->codec->null_form;
 
+	if (part->has_null_flag)
+		return is_null ? htable_ranges_point(htable_text_bytes(HTABLE_FLAG_NULL)) :
+			htable_ranges_prefix(htable_text_bytes(HTABLE_FLAG_VALUE));
 	if (part->end == HTABLE_PART_PHOENIX)
 		return htable_phoenix_null(part, is_null);
 	if (is_null)
@@ -179,7 +182,6 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 		case HTABLE_COND_NOT_NULL:
 			return null_ranges(part, tag == HTABLE_COND_NULL);
 		case HTABLE_COND_MONOTONIC:
-			return monotonic_ranges(part, cond, values);
 		case HTABLE_COND_COMPARE:
 		case HTABLE_COND_ANY:
 		case HTABLE_COND_PREFIX:
@@ -188,6 +190,15 @@ eval_part(const HtableKeyPart *part, List *cond, const HtableValues *values)
 		default:
 			elog(ERROR, "a condition of another kind was pushed as a range of keys");
 	}
+	if (part->has_null_flag)
+	{
+		HtableKeyPart bare = *part;
+
+		bare.has_null_flag = false;
+		return htable_ranges_behind(htable_text_bytes(HTABLE_FLAG_VALUE), eval_part(&bare, cond, values), false);
+	}
+	if (tag == HTABLE_COND_MONOTONIC)
+		return monotonic_ranges(part, cond, values);
 	place = intVal(llast(cond));
 	if (values->nulls[place])
 		return htable_ranges_none();

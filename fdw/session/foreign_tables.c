@@ -10,7 +10,9 @@
 #include "access/table.h"
 #include "catalog/pg_foreign_table.h"
 #include "commands/defrem.h"
+#include "utils/inval.h"
 #include "utils/lsyscache.h"
+#include "utils/memutils.h"
 #include "utils/syscache.h"
 
 /* Returns an option's value from a catalog's array of options, or NULL. */
@@ -22,6 +24,18 @@ option_in_catalog(int cache, HeapTuple tuple, AttrNumber column, const char *nam
 	DefElem    *option = isnull ? NULL : htable_option_given(untransformRelOptions(options), name);
 
 	return option != NULL ? defGetString(option) : NULL;
+}
+
+/* Returns the HBase table that a row of pg_foreign_table names, in UTF-8; "" if its relation has just been dropped. */
+static const char *
+named_hbase_table(HeapTuple tuple)
+{
+	const char *given = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "table_name");
+
+	given = given != NULL ? given : get_rel_name(((Form_pg_foreign_table) GETSTRUCT(tuple))->ftrelid);
+	if (given != NULL && strncmp(given, "default:", strlen("default:")) == 0)
+		given += strlen("default:");
+	return given != NULL ? (const char *) htable_mapping_name(given).data : "";
 }
 
 List *
@@ -37,14 +51,8 @@ htable_foreign_tables_naming(Oid serverid, const char *table_name)
 	{
 		Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
 		ForeignServer *server = GetForeignServerExtended(form->ftserver, FSV_MISSING_OK);
-		const char *given = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions, "table_name");
 
-		given = given != NULL ? given : get_rel_name(form->ftrelid);
-		if (server == NULL || server->fdwid != wrapper || given == NULL)
-			continue;
-		if (strncmp(given, "default:", strlen("default:")) == 0)
-			given += strlen("default:");
-		if (strcmp((const char *) htable_mapping_name(given).data, table_name) == 0)
+		if (server != NULL && server->fdwid == wrapper && strcmp(named_hbase_table(tuple), table_name) == 0)
 			found = lappend_oid(found, form->ftrelid);
 	}
 	systable_endscan(scan);
@@ -88,4 +96,106 @@ htable_time_travel_is_declared(Oid serverid, const char *table_name)
 		ReleaseSysCache(tuple);
 	}
 	return declared;
+}
+
+/* ---- indexed tables ---- */
+
+/* Every write asks whether its table is indexed, so the answer is cached. */
+static struct
+{
+	MemoryContext context;
+	List	   *tables;
+	uint64		invalidations;
+	uint64		listed_at;		/* Value of `invalidations` before `tables` was read. */
+}			indexed = {.invalidations = 1};
+
+static void
+invalidate_indexed_tables(Datum arg, int cacheid, uint32 hashvalue)
+{
+	indexed.invalidations++;
+}
+
+static void
+add_if_indexed(HeapTuple tuple)
+{
+	Form_pg_foreign_table form = (Form_pg_foreign_table) GETSTRUCT(tuple);
+	const char *definitions = option_in_catalog(FOREIGNTABLEREL, tuple, Anum_pg_foreign_table_ftoptions,
+												HTABLE_INDEX_DEFINITIONS);
+	MemoryContext caller = MemoryContextSwitchTo(indexed.context);
+
+	if (definitions != NULL)
+	{
+		HtableIndexedTable *table = palloc_object(HtableIndexedTable);
+
+		*table = (HtableIndexedTable) {form->ftrelid, form->ftserver, named_hbase_table(tuple), pstrdup(definitions)};
+		indexed.tables = lappend(indexed.tables, table);
+	}
+	MemoryContextSwitchTo(caller);
+}
+
+const List *
+htable_indexed_tables(void)
+{
+	uint64		before = indexed.invalidations;
+	Relation	catalog;
+	SysScanDesc scan;
+	HeapTuple	tuple;
+
+	if (likely(indexed.listed_at == before))
+		return indexed.tables;
+	if (indexed.context == NULL)
+	{
+		indexed.context = AllocSetContextCreate(TopMemoryContext, "htable_fdw indexed tables", ALLOCSET_SMALL_SIZES);
+		CacheRegisterSyscacheCallback(FOREIGNTABLEREL, invalidate_indexed_tables, (Datum) 0);
+	}
+	MemoryContextReset(indexed.context);
+	indexed.tables = NIL;
+	catalog = table_open(ForeignTableRelationId, AccessShareLock);
+	scan = systable_beginscan(catalog, InvalidOid, false, NULL, 0, NULL);
+	while ((tuple = systable_getnext(scan)) != NULL)
+		add_if_indexed(tuple);
+	systable_endscan(scan);
+	table_close(catalog, AccessShareLock);
+	indexed.listed_at = before;
+	return indexed.tables;
+}
+
+static const char *
+cluster_option(const ForeignServer *server, const char *name, const char *otherwise)
+{
+	DefElem    *option = htable_option_given(server->options, name);
+
+	return option != NULL ? defGetString(option) : otherwise;
+}
+
+static const char *
+cluster_address(Oid serverid)
+{
+	const ForeignServer *server = GetForeignServerExtended(serverid, FSV_MISSING_OK);
+
+	return server == NULL ? "" : psprintf("%s %s %s", cluster_option(server, "quorum", ""),
+										  cluster_option(server, "bootstrap", ""),
+										  cluster_option(server, "znode_parent", "/hbase"));
+}
+
+bool
+htable_servers_name_same_cluster(Oid one, Oid other)
+{
+	return one == other || strcmp(cluster_address(one), cluster_address(other)) == 0;
+}
+
+Oid
+htable_indexed_foreign_table(Oid serverid, const char *table_name, Oid except)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_indexed_tables())
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (table->relid != except && strcmp(table->table_name, table_name) == 0 &&
+			htable_servers_name_same_cluster(table->serverid, serverid))
+			return table->relid;
+	}
+	return InvalidOid;
 }

@@ -506,6 +506,13 @@ extern const HtableFamilies *htable_families_now(HtableConnection *connection,
 /* Returns the column family with this name, or NULL if the table has none. */
 extern const HtableFamily *htable_families_find(const HtableFamilies *families, rc_bytes name);
 
+/*
+ * Asks the master for an attribute of a table's families.  Returns "" if none has it, or NULL if the table does not
+ * exist.  With `single_family`, a table with several column families counts as having no such attribute.
+ */
+extern char *htable_family_attribute(HtableConnection *connection, const char *hbase_name, const char *name,
+									 bool single_family);
+
 /* Invalidates the cached column families of a table. */
 extern void htable_families_forget(HtableConnection *connection, const char *table_name);
 
@@ -555,5 +562,23 @@ extern bool htable_foreign_table_shows(Oid relid, const char *word);
 
 /* Has the server, or a foreign table that names the HBase table, an option or a column of time travel? */
 extern bool htable_time_travel_is_declared(Oid serverid, const char *table_name);
+
+/* A foreign table with indexes that CREATE INDEX has made. */
+typedef struct HtableIndexedTable
+{
+	Oid			relid;
+	Oid			serverid;
+	const char *table_name;
+	const char *definitions;	/* The option index_definitions. */
+} HtableIndexedTable;
+
+/* Returns the HtableIndexedTables of this database.  They are valid until the next call. */
+extern const List *htable_indexed_tables(void);
+
+/* Returns an indexed foreign table on this HBase table, other than `except`; or InvalidOid. */
+extern Oid	htable_indexed_foreign_table(Oid serverid, const char *table_name, Oid except);
+
+/* Do the options of two foreign servers spell the same address? */
+extern bool htable_servers_name_same_cluster(Oid one, Oid other);
 
 #endif							/* HTABLE_SESSION_H */

@@ -116,6 +116,31 @@ htable_families_find(const HtableFamilies *families, rc_bytes name)
 	return NULL;
 }
 
+char *
+htable_family_attribute(HtableConnection *connection, const char *hbase_name, const char *name, bool single_family)
+{
+	rc_error	err;
+	rc_table_desc *desc = htable_master_try_describe(connection, hbase_name, 0, &err);
+	char	   *mark = "";
+
+	if (desc == NULL && err.status == RC_TABLE_MISSING)
+		return NULL;
+	if (desc == NULL)
+		htable_raise(connection, hbase_name, &err);
+	for (size_t f = 0; f < desc->nfamilies && (desc->nfamilies == 1 || !single_family); f++)
+	{
+		for (size_t i = 0; i < desc->families[f].nattributes; i++)
+		{
+			const rc_attribute *attribute = &desc->families[f].attributes[i];
+
+			if (rc_bytes_equal(attribute->name, htable_text_bytes(name)))
+				mark = pnstrdup((const char *) attribute->value.data, attribute->value.len);
+		}
+	}
+	rc_table_desc_free(desc);
+	return mark;
+}
+
 void
 htable_families_forget(HtableConnection *connection, const char *table_name)
 {

@@ -67,8 +67,8 @@ relation_owner(Oid relid)
 	return owner;
 }
 
-static bool
-shows_current_rows_by_key(const HtableMapping *mapping)
+bool
+htable_shows_current_rows_by_key(const HtableMapping *mapping)
 {
 	return mapping->options->can->has_servers && mapping->options->shape == HTABLE_SHAPE_ROW &&
 		mapping->as_of_option < 0 && mapping->nkeys > 0;
@@ -99,7 +99,7 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 	if ((resolved.obstacle = why_relation_cannot_be_index(table, resolved.relid)) != NULL)
 		return resolved;
 	entries = htable_mapping_try(resolved.relid);
-	if (entries == NULL || !shows_current_rows_by_key(entries))
+	if (entries == NULL || !htable_shows_current_rows_by_key(entries))
 	{
 		resolved.obstacle = "It is no valid declaration of current rows with their key.";
 		return resolved;
@@ -117,9 +117,8 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 	return resolved;
 }
 
-/* May writing the `written` columns change `column`?  Another column or a map may be mapped to the same cell. */
-static bool
-write_may_change_column(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
+bool
+htable_write_may_change_column(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
 {
 	for (int i = 0; i < table->natts && column->kind == HTABLE_COLUMN_CELL; i++)
 	{
@@ -134,13 +133,53 @@ write_may_change_column(const HtableMapping *table, const HtableColumn *column, 
 	return bms_is_member(column->attnum, written);
 }
 
+bool
+htable_change_may_move_entry(const List *columns, const rc_netrow *net)
+{
+	ListCell   *lc;
+
+	if (rc_netrow_has_any_family(&net->emptied) || net->nversions > 0 ||
+		(net->ncells > 0 && (net->nexists == 0 || rc_netrow_has_any_family(&net->absent))))
+		return true;
+	foreach(lc, columns)
+	{
+		const HtableColumn *column = lfirst(lc);
+
+		if (rc_net_find_cell(net, column->family, column->qualifier) != NULL)
+			return true;
+	}
+	return false;
+}
+
+Bitmapset *
+htable_columns_read_for_indexes(const HtableMapping *table, CmdType operation, const Bitmapset *written)
+{
+	Bitmapset  *read = NULL;
+
+	for (int i = 0; i < list_length(table->own_indexes); i++)
+	{
+		const HtableIndexDefinition *definition = list_nth(table->own_indexes, i);
+		Bitmapset  *cells = NULL;
+		ListCell   *lc;
+
+		foreach(lc, htable_indexed_columns(table, definition))
+		{
+			if (((HtableColumn *) lfirst(lc))->kind == HTABLE_COLUMN_CELL)
+				cells = bms_add_member(cells, ((HtableColumn *) lfirst(lc))->attnum);
+		}
+		if (operation == CMD_DELETE ? definition->is_unique : bms_overlap(cells, written))
+			read = bms_join(read, cells);
+	}
+	return read;
+}
+
 void
 htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType operation, const Bitmapset *written)
 {
 	const HtablePhoenixDefinition *definition = NULL;
 	ListCell   *lc;
 
-	if (likely(table->options->indexes == NULL) || operation == CMD_DELETE)
+	if (likely(table->options->indexes == NULL) || operation == CMD_DELETE || table->own_indexes != NIL)
 		return;
 	if (htable_may_be_phoenix_table(table))
 	{
@@ -161,7 +200,7 @@ htable_indexes_check_write(const HtableMapping *table, Oid userid, CmdType opera
 		for (int i = 0; resolved.application_index != NULL && i < table->natts && reason == NULL; i++)
 		{
 			if (resolved.application_index->entries->columns[i] != NULL &&
-				write_may_change_column(table, table->columns[i], written))
+				htable_write_may_change_column(table, table->columns[i], written))
 				reason = psprintf("The statement or a trigger may change column \"%s\".", table->columns[i]->name);
 		}
 		if (reason != NULL)
@@ -200,6 +239,35 @@ add_phoenix_index(List *indexes, HtableConnection *connection, const HtableMappi
 																 index->fingerprint, layout));
 }
 
+static void
+warn_of_unused_index(const HtableMapping *table, const char *name, const char *obstacle, const char *hint)
+{
+	ereport(WARNING,
+			(errmsg("index \"%s\" of foreign table \"%s\" is not used", name, table->relname),
+			 errdetail_internal("%s", obstacle),
+			 errhint("%s", hint)));
+}
+
+static List *
+find_own_indexes(HtableConnection *connection, const HtableMapping *table)
+{
+	List	   *indexes = NIL;
+	ListCell   *lc;
+
+	foreach(lc, table->own_indexes)
+	{
+		const HtableIndexDefinition *definition = lfirst(lc);
+		const char *obstacle;
+		HtableIndex *index = htable_make_own_index(table, definition, &obstacle);
+
+		if (index == NULL)
+			warn_of_unused_index(table, definition->name, obstacle, HTABLE_REINDEX_HINT);
+		else if (!definition->is_invalid)
+			indexes = append_index_unless_avoided(indexes, connection, index);
+	}
+	return indexes;
+}
+
 static List *
 find_usable_indexes(HtableConnection *connection, const HtableMapping *table, List **relids)
 {
@@ -224,10 +292,7 @@ find_usable_indexes(HtableConnection *connection, const HtableMapping *table, Li
 			unnamed = list_delete_ptr(unnamed, (void *) resolved.phoenix_catalog_index);
 		}
 		else
-			ereport(WARNING,
-					(errmsg("index \"%s\" of foreign table \"%s\" is not used", name, table->relname),
-					 errdetail_internal("%s", resolved.obstacle),
-					 errhint(INVALID_INDEX_HINT)));
+			warn_of_unused_index(table, name, resolved.obstacle, INVALID_INDEX_HINT);
 	}
 	foreach(lc, unnamed)
 		indexes = add_phoenix_index(indexes, connection, table, definition, lfirst(lc), NULL);
@@ -240,12 +305,14 @@ htable_indexes_find(const HtableMapping *table, Oid userid, List **relids)
 	HtableConnection *connection;
 	List	   *indexes;
 
-	if (!shows_current_rows_by_key(table) || (table->options->indexes == NULL && !htable_may_be_phoenix_table(table)) ||
+	if (!htable_shows_current_rows_by_key(table) ||
+		(table->options->indexes == NULL && !htable_may_be_phoenix_table(table)) ||
 		!htable_session_can_connect(table->serverid, userid))
 		return NIL;
 	connection = htable_session_acquire(table->serverid, userid);
 	htable_session_own(connection);
-	indexes = find_usable_indexes(connection, table, relids);
+	indexes = table->own_indexes != NIL ? find_own_indexes(connection, table) :
+		find_usable_indexes(connection, table, relids);
 	htable_session_release_owned(connection);
 	return indexes;
 }
@@ -258,8 +325,15 @@ htable_index_rebuild_from_plan(const HtableMapping *table, const List *planned)
 	const char *name = strVal(list_nth(planned, HTABLE_INDEX_NAME));
 	const List *identity = list_nth(planned, HTABLE_INDEX_IDENTITY);
 	List	   *layout = list_nth(planned, HTABLE_INDEX_LAYOUT);
+	const HtableIndexDefinition *own = htable_index_definition_named(table->own_indexes, name);
+	const char *obstacle;
 	HtableIndex *index;
 
+	if (layout == NIL)
+	{
+		index = own != NULL && !own->is_invalid ? htable_make_own_index(table, own, &obstacle) : NULL;
+		return index != NULL && (int) index->fingerprint == lthird_int(identity) ? index : NULL;
+	}
 	if (!OidIsValid((Oid) linitial_int(identity)))
 		return htable_make_phoenix_index(table, name, (uint64) (uint32) lsecond_int(identity) << 32 |
 										 (uint32) lthird_int(identity), layout);
@@ -281,7 +355,7 @@ may_read_whole_index(HtableConnection *connection, const HtableMapping *table, c
 	IndexAccessCacheEntry *access = get_index_access_entry(connection, index);
 
 	if (htable_session_options(connection)->auth != HTABLE_AUTH_KERBEROS ||
-		table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW ||
+		(table->options->partial_reads == HTABLE_PARTIAL_READS_ALLOW && index->definition == NULL) ||
 		htable_session_now(connection) < access->permitted_until || !htable_cluster_may_hide_cells(connection, 0))
 		return true;
 	for (int i = 0; i < Max(entries->nfamilies, 1); i++)
@@ -338,7 +412,7 @@ htable_why_index_is_unreadable(HtableConnection *connection, const HtableMapping
 {
 	bool		is_left = OidIsValid(index->relid) && is_dropped_phoenix_index(connection, table, index);
 
-	if (!OidIsValid(index->relid) && !index_is_active_in_phoenix(connection, table, index))
+	if (!OidIsValid(index->relid) && index->definition == NULL && !index_is_active_in_phoenix(connection, table, index))
 		return "Apache Phoenix has dropped or disabled the index.";
 	if (!is_left && may_read_whole_index(connection, table, index))
 		return NULL;

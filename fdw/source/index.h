@@ -22,14 +22,16 @@
 typedef struct HtableIndex
 {
 	const char *name;
-	/* Foreign table of an index that an application maintains; InvalidOid for a Phoenix index. */
+	/* Foreign table of an index that an application maintains; InvalidOid for others. */
 	Oid			relid;
-	uint64		fingerprint;	/* Identifies the definition of a Phoenix index; 0 for an application's index. */
-	List	   *layout;			/* All properties of the index that a plan relies on, as copyable nodes. */
+	uint64		fingerprint;	/* Identifies the definition of the index; 0 for an application's index. */
+	List	   *layout;			/* The properties that a plan relies on, as copyable nodes; NIL for an own index. */
 	/* Mapping of the index's row key; its columns have the attribute numbers of the indexed table. */
 	HtableMapping *entries;
 	int		   *parts;			/* For each part of the table's row key, its position in the index's row key. */
 	bool		is_lost;		/* The index has become unusable, so all further rescans read the table instead. */
+	const HtableIndexDefinition *definition;	/* NULL unless CREATE INDEX has made it (an "own" index). */
+	List	   *columns;		/* The indexed HtableColumns of the table. */
 } HtableIndex;
 
 /* Positions in the List of fdw_private that describes the secondary index of a scan (HTABLE_PRIVATE_INDEX). */
@@ -107,7 +109,69 @@ extern HtableIndex *htable_make_application_index(const HtableMapping *table, Ht
 extern bool htable_row_key_from_index_entry(const HtableIndex *index, const HtableMapping *table, rc_bytes entry,
 											StringInfo key);
 
+/* ---- index_own.c ---- */
+
+/* As in PostgreSQL.  An entry may become a region's start key, which must fit into a row key of hbase:meta. */
+#define HTABLE_MAX_ENTRY_BYTES	8191
+
+#define HTABLE_REINDEX_HINT		"Rebuild the index with REINDEX, or drop it."
+
+/* An entry of an own index.  `key` is `value` followed by `row_key`, or is empty if there is no entry. */
+typedef struct HtableIndexEntry
+{
+	rc_bytes	key;
+	rc_bytes	value;
+	rc_bytes	row_key;
+	bool		has_null;
+} HtableIndexEntry;
+
+extern char *htable_index_table_name(const char *table_name, const HtableIndexDefinition *definition);
+extern bool htable_is_index_table_name(const char *name);
+
+/* Returns the distinct HtableColumns that a definition names, or NIL if one is missing. */
+extern List *htable_indexed_columns(const HtableMapping *table, const HtableIndexDefinition *definition);
+
+/* These return a sentence, or NULL if the index is possible. */
+extern const char *htable_why_type_cannot_be_indexed(const char *column, Oid type, int32 typmod, Oid collation);
+extern const char *htable_why_table_cannot_have_index(const HtableMapping *table,
+													  const HtableIndexDefinition *definition);
+
+/* Returns the ID for an index that the table can have. */
+extern char *htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definition, uint32 random);
+
+/* Returns NULL and sets *obstacle if the definition does not match the table. */
+extern HtableIndex *htable_make_own_index(const HtableMapping *table, const HtableIndexDefinition *definition,
+										  const char **obstacle);
+
+/*
+ * Makes a row's entry in the current memory context.  `cells` has the stored bytes for each of index->columns, with
+ * NULL data for an absent cell.  Returns false and sets *bad if one does not decode, or if the entry is too long.
+ */
+extern bool htable_own_entry_make(const HtableIndex *index, const HtableMapping *table, rc_bytes row_key,
+								  const rc_bytes *cells, HtableIndexEntry *entry, HtableBadValue *bad);
+extern bool htable_own_entry_parse(const HtableIndex *index, rc_bytes key, HtableIndexEntry *entry);
+
+/* Records an entry of a buffered change.  With only a row key, the row may have any values. */
+extern void htable_uncommitted_entry_add(const HtableIndex *index, CommandId command, const HtableIndexEntry *entry);
+
+/* Visits the recorded entries in `ranges`, or with NULL those without values.  Returns false once `visit` does. */
+extern bool htable_uncommitted_entries_visit(const HtableIndex *index, const HtableRangeSet *ranges,
+											 bool (*visit) (void *ctx, rc_bytes row_key), void *ctx);
+
 /* ---- index.c ---- */
+
+extern bool htable_shows_current_rows_by_key(const HtableMapping *mapping);
+
+/* May writing the `written` columns change `column`?  Another column or a map may be mapped to the same cell. */
+extern bool htable_write_may_change_column(const HtableMapping *table, const HtableColumn *column,
+										   const Bitmapset *written);
+
+/* May the change create or delete its row, or write the cell of one of these HtableColumns? */
+extern bool htable_change_may_move_entry(const List *columns, const rc_netrow *net);
+
+/* Returns the cell columns that a statement must read for own indexes: for a DELETE, or an UPDATE of `written`. */
+extern Bitmapset *htable_columns_read_for_indexes(const HtableMapping *table, CmdType operation,
+												  const Bitmapset *written);
 
 /*
  * Returns the HtableIndexes that a plan may use, and appends the OIDs of their foreign tables to *relids.  Warns of

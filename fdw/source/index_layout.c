@@ -87,8 +87,12 @@ make_index_from_mapping(const HtableMapping *table, HtableMapping *entries, List
 	entries->columns = palloc0(sizeof(HtableColumn *) * table->natts);
 	for (int i = 0; i < entries->nkeys; i++)
 	{
-		if (entries->keys[i].column->attnum > 0)
-			entries->columns[entries->keys[i].column->attnum - 1] = entries->keys[i].column;
+		AttrNumber	attnum = entries->keys[i].column->attnum;
+
+		if (attnum == 0)
+			continue;
+		entries->columns[attnum - 1] = entries->keys[i].column;
+		index->columns = lappend(index->columns, table->columns[attnum - 1]);
 	}
 	for (int i = 0; i < table->nkeys; i++)
 	{
@@ -331,12 +335,20 @@ htable_row_key_from_index_entry(const HtableIndex *index, const HtableMapping *t
 	HtableBadValue bad;
 	int			kept;
 
+	resetStringInfo(key);
+	if (index->definition != NULL)
+	{
+		HtableIndexEntry own;
+
+		if (htable_own_entry_parse(index, entry, &own))
+			appendBinaryStringInfo(key, (const char *) own.row_key.data, (int) own.row_key.len);
+		return key->len > 0;
+	}
 	for (int i = 0; i < entries->nkeys; i++)
 	{
 		if (!htable_keypart_take(&entries->keys[i], &rest, &parts[i], &bad))
 			return false;
 	}
-	resetStringInfo(key);
 	appendBinaryStringInfo(key, (const char *) table->key_prefix.data, table->key_prefix.len);
 	if (table->options->salt_buckets > 0)
 		appendStringInfoChar(key, '\0');

@@ -56,6 +56,8 @@ typedef struct IndexSearch
 	HtableIndex *index;			/* NULL if the index has changed since planning. */
 	const HtableIndexBatch *batch;	/* If not NULL, its ranges are read in key order. */
 	int64		limit;			/* Maximum number of entries to read; 0 for all. */
+	const HtableMapping *table;
+	const HtableRangeSet *wanted;	/* The unsalted row keys that the request asks for. */
 
 	MemoryContext context;		/* Memory of the following fields. */
 	rc_range   *keys;
@@ -193,8 +195,12 @@ index_entry_deleted_before(const rc_row *entry, int64 time)
 
 /* Adds a row key that the index lists to search->keys. Returns false if the keys now exceed work_mem. */
 static bool
-add_candidate_row_key(IndexSearch *search, rc_bytes key)
+add_candidate_row_key(void *ctx, rc_bytes key)
 {
+	IndexSearch *search = ctx;
+
+	if (!htable_ranges_contain(search->wanted, htable_salt_skip(search->table, key)))
+		return true;
 	if (search->nkeys == search->capacity)
 	{
 		search->capacity *= 2;
@@ -235,7 +241,7 @@ fall_back_or_raise_index_error(const HtableScanDesc *desc, HtableIndex *index, c
  * useless.
  */
 static const char *
-collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search, const HtableRangeSet *wanted)
+collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search)
 {
 	const HtableScanDesc *desc = stage->source.desc;
 	MemoryContext scratch = AllocSetContextCreate(CurrentMemoryContext, "htable_fdw index entry", ALLOCSET_SMALL_SIZES);
@@ -274,10 +280,23 @@ collect_row_keys_of_entries(IndexStage *stage, IndexSearch *search, const Htable
 		key = (rc_bytes) {(const uint8_t *) buffer.data, buffer.len};
 		if (!is_valid)
 			return "An entry of the index is malformed.";
-		if (htable_ranges_contain(wanted, htable_salt_skip(desc->mapping, key)) && !add_candidate_row_key(search, key))
+		if (!add_candidate_row_key(search, key))
 			return too_many_keys;
 	}
 	return fall_back_or_raise_index_error(desc, search->index, &err);
+}
+
+/* Adds the rows that the transaction may have given an entry in the part of the ranges that has been read. */
+static bool
+add_uncommitted_row_keys(IndexSearch *search, const HtableRangeSet *ranges)
+{
+	if (search->last_entry.len > 0 && search->batch == NULL)
+		return true;
+	if (search->last_entry.len > 0)
+		ranges = htable_ranges_intersect(ranges, htable_ranges_compare(search->batch->reversed ? HTABLE_GE : HTABLE_LE,
+																	   search->last_entry));
+	return htable_uncommitted_entries_visit(search->index, ranges, add_candidate_row_key, search) &&
+		htable_uncommitted_entries_visit(search->index, NULL, add_candidate_row_key, search);
 }
 
 /* Returns the reason why the index is unusable now; NULL if it is usable. */
@@ -312,6 +331,8 @@ search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 	ranges = search->batch != NULL ? search->batch->ranges : request->entries != NULL ? request->entries :
 		key_ranges_of_index(search->planned, search->index, &request->values);
 	ranges = htable_ranges_keys(ranges);
+	search->table = stage->source.desc->mapping;
+	search->wanted = request->ranges;
 	search->capacity = 16;
 	search->keys = palloc_array(rc_range, search->capacity);
 	if (ranges->nranges > 0)
@@ -321,8 +342,10 @@ search_index(IndexStage *stage, const HtableRequest *request, IndexSearch *searc
 			.any_order = search->batch == NULL,.reversed = search->batch != NULL && search->batch->reversed,
 			.limit = search->limit
 		});
-		obstacle = collect_row_keys_of_entries(stage, search, request->ranges);
+		obstacle = collect_row_keys_of_entries(stage, search);
 		htable_fetch_close(&stage->fetch, false);
+		if (obstacle == NULL && search->index->definition != NULL && !add_uncommitted_row_keys(search, ranges))
+			obstacle = too_many_keys;
 		/* Check the index again, since a rebuild may have emptied it while it was being read. */
 		if (obstacle == NULL)
 			obstacle = why_index_is_unusable(stage, search->index);
@@ -505,6 +528,7 @@ restrict_read_to_keys(const HtableScanDesc *desc, HtableRequest *request, const 
 	read->cache_blocks = read->cache_blocks || htable_is_short_read(desc, (double) read->nranges);
 	read->expected = RC_EXPECT_PRESENT;
 	request->nranges = (int) read->nranges;
+	request->listed = (HtableListedRows) {search->index, read->ranges, request->nranges};
 	if (search->batch == NULL)
 		return;
 	request->batch->is_partial = true;

@@ -6,9 +6,10 @@
  * it.  The changed rows are read by their keys, in batches, and merged in key order with their changes applied.
  * HBase has not tested their new values, so the pushed-down quals are rechecked on them.
  *
- * A row that the transaction has inserted, or replaced, is not read at all.
+ * A row that the transaction has inserted, or replaced, is not read at all.  Nor is one that a secondary index rules
+ * out.
  */
-#include "source.h"
+#include "index.h"
 
 #include "utils/memutils.h"
 
@@ -34,7 +35,8 @@ typedef struct UncommittedOverlay
 	bool		inclusive;
 	/* Reversed scans: the search for changed rows continues below this key; empty at the start of a range. */
 	rc_bytes	to;
-	rc_bytes   *keys;			/* If salt buckets are merged: all changed keys in scan order; else NULL. */
+	HtableListedRows listed;
+	rc_bytes   *keys;			/* The keys to look for, in ascending order of the scan; NULL to search `ranges`. */
 	int			nkeys;
 	int			next_key;
 	int			salt_len;		/* Number of leading key bytes that the sort order ignores. */
@@ -118,7 +120,7 @@ set_current_key_range(UncommittedOverlay *overlay, int range)
 	overlay->inclusive = overlay->ranges[range].start_inclusive;
 }
 
-/* For a scan that merges salt buckets: collects in scan order the changed keys whose unsalted part lies in a range. */
+/* For a scan that merges salt buckets: collects in order the changed keys whose unsalted part lies in a range. */
 static void
 collect_changed_salted_keys(UncommittedOverlay *overlay)
 {
@@ -144,13 +146,15 @@ collect_changed_salted_keys(UncommittedOverlay *overlay)
 		from = seen[n - 1].key;
 	}
 	qsort_arg(overlay->keys, overlay->nkeys, sizeof(rc_bytes), compare_keys_ignoring_salt, overlay);
-	for (int i = 0, j = overlay->nkeys - 1; i < j && overlay->reversed; i++, j--)
-	{
-		rc_bytes	key = overlay->keys[i];
+}
 
-		overlay->keys[i] = overlay->keys[j];
-		overlay->keys[j] = key;
-	}
+/* An own index also lists the rows that match only by their uncommitted changes. */
+static void
+collect_listed_keys(UncommittedOverlay *overlay)
+{
+	overlay->keys = palloc_array(rc_bytes, overlay->listed.nkeys);
+	for (; overlay->nkeys < overlay->listed.nkeys; overlay->nkeys++)
+		overlay->keys[overlay->nkeys] = overlay->listed.keys[overlay->nkeys].start;
 }
 
 static bool
@@ -158,6 +162,7 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 {
 	UncommittedOverlay *overlay = (UncommittedOverlay *) source;
 	rc_read    *read = &request->read;
+	bool		merges_buckets = read->salt_buckets > 0;
 	MemoryContext caller;
 
 	overlay->is_bypassed = read->time_to != PG_INT64_MAX || read->raw;
@@ -186,16 +191,20 @@ overlay_stage_open(HtableSource *source, HtableRequest *request)
 	overlay->stored = NULL;
 	overlay->ended = false;
 	set_current_key_range(overlay, read->reversed ? overlay->nranges - 1 : 0);
-	if (read->salt_buckets > 0)
-	{
-		caller = MemoryContextSwitchTo(overlay->context);
-		collect_changed_salted_keys(overlay);
-		MemoryContextSwitchTo(caller);
-	}
 	/* Raise the limit, since the rows that the transaction has changed are dropped from HBase's result here. */
 	if (read->limit > 0)
 		read->limit += (uint64) htable_count_changed_rows(overlay->pending);
-	return htable_source_open(source->input, request);
+	request->listed.index = NULL;
+	if (!htable_source_open(source->input, request))
+		return false;
+	overlay->listed = request->listed;
+	caller = MemoryContextSwitchTo(overlay->context);
+	if (overlay->listed.index != NULL && overlay->listed.index->definition != NULL)
+		collect_listed_keys(overlay);
+	else if (merges_buckets)
+		collect_changed_salted_keys(overlay);
+	MemoryContextSwitchTo(caller);
+	return true;
 }
 
 /* ---- batches of changed rows ---- */
@@ -301,8 +310,9 @@ gather_changes_descending(UncommittedOverlay *overlay, const rc_range *range, Ch
 static void
 gather_next_changed_rows(UncommittedOverlay *overlay, ChangedRowList *gathered)
 {
-	while (overlay->next_key < overlay->nkeys && gathered->n < overlay->batch_limit)
-		gather_change_of_key(overlay, overlay->keys[overlay->next_key++], gathered);
+	for (; overlay->next_key < overlay->nkeys && gathered->n < overlay->batch_limit; overlay->next_key++)
+		gather_change_of_key(overlay, overlay->keys[overlay->reversed ? overlay->nkeys - 1 - overlay->next_key :
+													overlay->next_key], gathered);
 	while (overlay->keys == NULL && gathered->n < overlay->batch_limit && overlay->range >= 0 &&
 		   overlay->range < overlay->nranges)
 	{
@@ -317,6 +327,17 @@ gather_next_changed_rows(UncommittedOverlay *overlay, ChangedRowList *gathered)
 		if (!more)
 			set_current_key_range(overlay, overlay->range + (overlay->reversed ? -1 : 1));
 	}
+}
+
+/* A row that an index does not list can match only if its change affects its entry. */
+static bool
+changed_row_may_match(UncommittedOverlay *overlay, const HtableVisibleChange *seen)
+{
+	const HtableListedRows *listed = &overlay->listed;
+
+	return listed->index == NULL || listed->index->definition != NULL ||
+		htable_change_may_move_entry(listed->index->columns, &seen->net) ||
+		bsearch_arg(&seen->key, listed->keys, listed->nkeys, sizeof(rc_range), compare_keys_ignoring_salt, overlay);
 }
 
 /* Reads the next batch of changed rows.  Returns false if there are no more. */
@@ -334,14 +355,15 @@ read_changed_rows_batch(UncommittedOverlay *overlay)
 	gather_next_changed_rows(overlay, &gathered);
 	keys = palloc(sizeof(rc_bytes) * Max(gathered.n, 1));
 	nets = palloc(sizeof(rc_netrow *) * Max(gathered.n, 1));
+	overlay->nbatch = 0;
 	for (int i = 0; i < gathered.n; i++)
 	{
-		keys[i] = gathered.seen[i].key;
-		nets[i] = &gathered.seen[i].net;
+		keys[overlay->nbatch] = gathered.seen[i].key;
+		nets[overlay->nbatch] = &gathered.seen[i].net;
+		overlay->nbatch += changed_row_may_match(overlay, &gathered.seen[i]);
 	}
 	overlay->batch = htable_read_rows_with_changes(desc->connection, desc->mapping, overlay->used, keys, nets,
-												   gathered.n, overlay->time_from, &desc->counters.stats);
-	overlay->nbatch = gathered.n;
+												   overlay->nbatch, overlay->time_from, &desc->counters.stats);
 	overlay->next = 0;
 	overlay->batch_limit = Min(overlay->batch_limit * 4, MAX_CHANGED_ROWS_PER_BATCH);
 	MemoryContextSwitchTo(caller);

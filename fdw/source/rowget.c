@@ -25,19 +25,24 @@ make_qualifier_filter(const HtableMultiGet *get)
 	return encoded;
 }
 
-/*
- * Builds a filter that strips the values of all other qualifiers.  An OR FilterList transforms a cell only by the
- * filters that accept it.
- */
-static rc_bytes
-make_value_stripping_filter(rc_bytes qualifier)
+/* An OR FilterList transforms a cell only by the filters that accept it. */
+rc_bytes
+htable_value_stripping_filter(const List *qualifiers)
 {
 	const rc_host *host = &htable_arena;
-	rc_filter  *others[] = {rc_filter_qualifier(host, RC_NOT_EQUAL, qualifier), rc_filter_key_only(host)};
-	rc_filter  *arms[] = {rc_filter_qualifier(host, RC_EQUAL, qualifier), rc_filter_list(host, true, others, 2)};
+	int			n = list_length(qualifiers);
+	rc_filter **others = palloc_array(rc_filter *, n + 1);
+	rc_filter **arms = palloc_array(rc_filter *, n + 1);
 	rc_bytes	encoded;
 
-	htable_arena_raise_if_failed(rc_filter_encode(rc_filter_list(host, false, arms, 2), &encoded) == RC_OK);
+	for (int i = 0; i < n; i++)
+	{
+		others[i] = rc_filter_qualifier(host, RC_NOT_EQUAL, *(const rc_bytes *) list_nth(qualifiers, i));
+		arms[i] = rc_filter_qualifier(host, RC_EQUAL, *(const rc_bytes *) list_nth(qualifiers, i));
+	}
+	others[n] = rc_filter_key_only(host);
+	arms[n] = rc_filter_list(host, true, others, n + 1);
+	htable_arena_raise_if_failed(rc_filter_encode(rc_filter_list(host, false, arms, n + 1), &encoded) == RC_OK);
 	return encoded;
 }
 
@@ -67,11 +72,11 @@ fill_read_from_get(const HtableMultiGet *get, rc_read *read)
 	read->scan_concurrency = Max(get->options->scan_concurrency, 1);
 	read->whole = true;
 	read->filter_ranges = htable_enable_range_filter;
-	read->small_rows = get->no_values && get->but_value_of == NULL;
+	read->small_rows = get->no_values && get->but_values_of == NIL;
 	read->ranges = ranges;
 	read->nranges = get->nkeys;
-	if (get->no_values && get->but_value_of != NULL)
-		read->filter = make_value_stripping_filter(*get->but_value_of);
+	if (get->no_values && get->but_values_of != NIL)
+		read->filter = htable_value_stripping_filter(get->but_values_of);
 	else if (get->no_values)
 		read->filter = get->nqualifiers > 0 ? make_qualifier_filter(get) :
 			htable_fetch_no_values_filter(get->connection);

@@ -204,6 +204,14 @@ typedef struct HtableRangeFeed
 	bool		by_time;		/* The leader's HtableRequest.by_time: rows are found by their cells' timestamps. */
 } HtableRangeFeed;
 
+/* The single row keys that a secondary index has listed for a request, in ascending order of the scan. */
+typedef struct HtableListedRows
+{
+	const struct HtableIndex *index;	/* NULL if no index has narrowed the read. */
+	const rc_range *keys;
+	int			nkeys;
+} HtableListedRows;
+
 /*
  * Parameters of one execution ("run") of a scan, from its start or a rescan to the next rescan. The struct lives until
  * `open` returns, and the data that it points to until the run ends. Stages may modify it.
@@ -221,6 +229,7 @@ typedef struct HtableRequest
 	int64		max_rows;		/* If not 0, the caller gives up when HBase has sent this many rows or index entries. */
 	bool		has_too_many;	/* Output: `entries` exceed work_mem or max_rows, so no read was opened. */
 	rc_bytes	last_entry;		/* Output: the index entry that has reached max_rows, without salt; else empty. */
+	HtableListedRows listed;	/* Output. */
 	bool		is_forward;		/* Read forward, even if the plan's scan is reversed. */
 	bool		gave_up;		/* The skip scan that computed `ranges` gave up while it searched the whole table. */
 	bool		takes_all;		/* All rows will be fetched, regardless of the plan's expectation. */
@@ -534,8 +543,8 @@ typedef struct HtableMultiGet
 	int64		time_from;		/* Least timestamp to read, in ms. */
 	int			max_versions;	/* Versions to read of each column; 0 means 1. */
 	bool		no_values;
-	/* With no_values and all columns: the qualifier whose value is still read, or NULL. */
-	const rc_bytes *but_value_of;
+	/* With no_values and all columns: the qualifiers (rc_bytes *) whose values are still read. */
+	List	   *but_values_of;
 	bool		references;		/* MOB cells are read as references; see rc_read.references. */
 	bool		cache_blocks;	/* Use the block cache even for more than HTABLE_SHORT_READ keys. */
 	bool	   *denied;			/* If not NULL, a denial of access sets *denied instead of raising an error. */
@@ -552,6 +561,9 @@ typedef struct HtableMultiGet
 
 /* Reads the rows, and adds the scanner's statistics to *total.  Leaks into the current memory context. */
 extern void htable_get_rows_by_key(const HtableMultiGet *get, rc_scanner_stats *total);
+
+/* Returns a filter that strips the values of all qualifiers but these (rc_bytes *). */
+extern rc_bytes htable_value_stripping_filter(const List *qualifiers);
 
 /* Copies the cells of `row` into `copy`, in the current memory context. */
 extern void htable_row_copy_cells(rc_row *copy, const rc_row *row);

@@ -50,6 +50,11 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 	ListCell   *lc;
 
 	audit->connection = connection;
+	if (table->own_indexes != NIL && !all)
+		return;
+	/* The audit's own mapping tolerates bad values, which an own index does not. */
+	if (table->own_indexes != NIL)
+		table = htable_mapping_make(table->relid);
 	foreach(lc, htable_indexes_find(table, userid, &relids))
 	{
 		HtableIndex *index = lfirst(lc);
@@ -60,6 +65,7 @@ htable_audit_add_indexes(HtableAudit *audit, HtableConnection *connection, Oid u
 		if (!tests_all_rows && marker == NULL)
 			continue;
 		assumption = htable_audit_add_assumption(audit, HTABLE_ASSUME_INDEX, psprintf("index \"%s\"", index->name),
+												 index->definition != NULL ? HTABLE_REINDEX_HINT :
 												 OidIsValid(index->relid) ? APPLICATION_INDEX_HINT :
 												 PHOENIX_INDEX_HINT);
 		assumption->index = index;
@@ -84,7 +90,8 @@ index_key_parts_to_search(const HtableMapping *table, const HtableMapping *entri
 	{
 		const HtableColumn *column = entries->keys[i].column;
 
-		if (slot->tts_isnull[column->attnum - 1] && table->columns[column->attnum - 1]->kind != HTABLE_COLUMN_KEY)
+		if (slot->tts_isnull[column->attnum - 1] && !entries->keys[i].has_null_flag &&
+			table->columns[column->attnum - 1]->kind != HTABLE_COLUMN_KEY)
 			return NULL;
 		narrows = narrows && column->codec->key_order != HTABLE_KEY_OPAQUE &&
 			column->codec->key_order != HTABLE_KEY_BOOL;

@@ -307,6 +307,13 @@ htable_keypart_take(const HtableKeyPart *part, rc_bytes *rest, rc_bytes *value,
 	size_t		len = 0;
 	size_t		end = 0;
 
+	if (unlikely(part->has_null_flag) && rest->len > 0)
+	{
+		*rest = (rc_bytes) {rest->data + 1, rest->len - 1};
+		*value = (rc_bytes) {rest->data, 0};
+		if (rest->data[-1] == HTABLE_FLAG_NULL[0])
+			return true;
+	}
 	if (unlikely(!find_end(part, rest, &len, &end, bad)))
 		return false;
 	value->data = rest->data;

@@ -501,6 +501,7 @@ read_mapping(Oid relid, const HtableColumnType *types)
 	PG_END_TRY();
 	complete_keys(mapping, table);
 	collect_families(mapping, table);
+	mapping->own_indexes = htable_index_definitions_read(table->index_definitions);
 	return mapping;
 }
 

@@ -69,6 +69,10 @@ typedef enum HtablePartEnd
 /* Value that is written to the row_marker cell, the same as in Phoenix's empty column. */
 #define HTABLE_MARKER_VALUE	'x'
 
+/* The first byte of a key part with has_null_flag. */
+#define HTABLE_FLAG_VALUE	"\1"
+#define HTABLE_FLAG_NULL	"\2"
+
 /* A part of the row key: the bytes of one column, and the literal bytes that follow it. */
 typedef struct HtableKeyPart
 {
@@ -78,6 +82,7 @@ typedef struct HtableKeyPart
 	HtableLengthPrefix length_prefix;
 	rc_bytes	terminator;		/* Literal bytes after the value; may be empty. */
 	bool		nullable;		/* The part can hold the null of OrderedBytes, or of Phoenix. */
+	bool		has_null_flag;	/* In an index entry: a leading byte says whether a value follows. */
 	bool		keeps_order;	/* The terminator's bytes sort below all others. */
 	bool		last;
 	bool		may_be_empty;	/* The part may have no bytes, as Phoenix's NULL or an empty rest of the key. */
@@ -114,6 +119,7 @@ typedef struct HtableMapping
 	rc_bytes	marker_qualifier;
 	int64		row_ttl;		/* Lifetime of a row in ms after its marker was written; 0 means unlimited. */
 	int			max_versions;	/* Versions to read: 1 in shape "row", otherwise up to RC_ALL_VERSIONS. */
+	List	   *own_indexes;	/* The HtableIndexDefinitions of CREATE INDEX. */
 	struct HtableCacheEntry *cached;	/* Cache entry of a copy from htable_mapping_make; otherwise NULL. */
 } HtableMapping;
 

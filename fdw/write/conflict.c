@@ -164,9 +164,9 @@ htable_conflict_look(HtableModify *modify, TupleTableSlot **proposed_rows, int n
 	MemoryContextSwitchTo(caller);
 }
 
-/* Decodes the row that has the proposed row's key into conflict->existing.  Returns false if there is no such row. */
-static bool
-decode_conflicting_row(HtableModify *modify, TupleTableSlot *proposed)
+/* Returns the row that has the proposed row's key, or NULL. */
+static const rc_row *
+find_row_with_same_key(HtableModify *modify, TupleTableSlot *proposed)
 {
 	HtableConflict *conflict = modify->insert->conflict;
 	rc_bytes	key = htable_encode_slot_key(modify->mapping, proposed);
@@ -180,10 +180,22 @@ decode_conflicting_row(HtableModify *modify, TupleTableSlot *proposed)
 	 * A row that a data-modifying WITH of this statement has deleted is absent for an upsert, but a MERGE still matches
 	 * it.
 	 */
-	if (row->ncells > 0 || conflict->is_merge)
+	if (row->ncells == 0 && conflict->is_merge)
 		htable_refuse_row_written_twice(modify, key);
-	if (row->ncells == 0)
+	return row->ncells > 0 ? row : NULL;
+}
+
+/* Decodes the row with which the proposed row conflicts into conflict->existing.  Returns false if there is none. */
+static bool
+decode_conflicting_row(HtableModify *modify, TupleTableSlot *proposed)
+{
+	HtableConflict *conflict = modify->insert->conflict;
+	const rc_row *row = modify->insert->arbiter != NULL ? htable_arbiter_find_conflict(modify, proposed) :
+		find_row_with_same_key(modify, proposed);
+
+	if (row == NULL)
 		return false;
+	htable_refuse_row_written_twice(modify, row->key);
 	htable_rowstore_reuse(conflict->decoder->store);
 	if (!htable_decode_row(conflict->decoder, row, conflict->existing))
 		elog(ERROR, "a row key was encoded that does not decode");

@@ -217,6 +217,8 @@ why_update_needs_scan(PlannerInfo *root, ModifyTable *plan, Index rti, const Hta
 	assigned = linitial_node(TargetEntry, root->processed_tlist)->expr;
 	if (column == NULL || column->kind != HTABLE_COLUMN_CELL || column->element > 0)
 		return "The column is not a cell of its own.";
+	if (htable_columns_read_for_indexes(mapping, CMD_UPDATE, bms_make_singleton(column->attnum)) != NULL)
+		return "The column has an index.";
 	if (!returns_only_key_and_column(plan, rti, mapping, column->attnum))
 		return "RETURNING shows other columns.";
 	*expr = htable_increment_amount(root, column, (Node *) assigned, rti, sign);

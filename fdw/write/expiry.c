@@ -90,6 +90,9 @@ htable_expiry_check(HtableModify *modify, const HtableRows *rows)
 			htable_index_writes_forbid(modify->apply->phoenix, HTABLE_INDEX_SETS_TIMES);
 		if (rows->rows[i].timestamp < 0)
 			continue;
+		if (modify->indexes != NULL)
+			htable_refuse_bypass_of_indexes(modify->mapping->relid, "A cell with an explicit timestamp may be hidden.",
+											"Leave the timestamp out, or drop the indexes.");
 		if (clock < 0)
 			clock = htable_instant_now();
 		check_row_not_expired(modify, &rows->rows[i], clock);

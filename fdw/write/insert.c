@@ -142,7 +142,10 @@ htable_insert_begin(HtableModify *modify, const ModifyTableState *state, List *r
 	else if (modify->mode == HTABLE_WRITE_TRANSACTION && mapping->options->shape == HTABLE_SHAPE_ROW)
 		insert->looks_later = applies(insert, "No Deferred Unique Check", deferral_obstacle(modify, on_conflict));
 	if (on_conflict != ONCONFLICT_NONE)
+	{
 		insert->float_keys = htable_float_key_columns(mapping);
+		htable_arbiter_begin(modify, plan);
+	}
 	/* An upsert of DEFAULT VALUES names no column, and the empty set would mean a new row. */
 	insert->encoder = htable_encoder_make(mapping, NULL, insert->upsert ? bms_add_member(bms_copy(named), InvalidAttrNumber) : NULL);
 	modify->listener = htable_insert_listener(modify);
@@ -432,8 +435,8 @@ hold_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 static void
 take_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 {
-	/* ON CONFLICT DO UPDATE has done it before it has looked for the row */
-	for (int i = 0; i < n && modify->insert->conflict == NULL; i++)
+	/* ON CONFLICT may have done it before it has looked for the row */
+	for (int i = 0; i < n && modify->insert->conflict == NULL && modify->insert->arbiter == NULL; i++)
 	{
 		show_family(modify, slots[i]);
 		htable_modify_check_row(modify, slots[i]);
@@ -448,17 +451,23 @@ take_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 	send_batch(modify);
 }
 
-TupleTableSlot *
-htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *slot,
-						TupleTableSlot *plan_slot)
+/* Inserts one row, or handles its conflict.  Returns the written row, or NULL. */
+static inline TupleTableSlot *
+insert_row(HtableModify *modify, TupleTableSlot *slot)
 {
-	HtableModify *modify = relinfo->ri_FdwState;
 	HtableInsert *insert = modify->insert;
 	bool		lost;
 	TupleTableSlot *changed;
 
-	if (insert->float_keys != NIL)
-		htable_float_key_check(modify, slot);
+	if (unlikely(insert->arbiter != NULL) && insert->skips)
+	{
+		htable_modify_check_row(modify, slot);
+		if (htable_arbiter_find_conflict(modify, slot) != NULL)
+		{
+			insert->conflicts++;
+			return NULL;
+		}
+	}
 	if (insert->conflict != NULL && htable_conflict_update(modify, slot, &changed))
 		return changed;
 	if (likely(!insert->awaits && modify->postponed == NULL))
@@ -476,28 +485,44 @@ htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *
 	return lost ? NULL : slot;
 }
 
-/* ON CONFLICT DO UPDATE: each row is there, or is inserted; how many of the slots, the first ones, have a row then. */
+TupleTableSlot *
+htableExecForeignInsert(EState *estate, ResultRelInfo *relinfo, TupleTableSlot *slot,
+						TupleTableSlot *plan_slot)
+{
+	HtableModify *modify = relinfo->ri_FdwState;
+
+	if (modify->insert->float_keys != NIL)
+		htable_float_key_check(modify, slot);
+	if (likely(modify->insert->arbiter == NULL))
+		return insert_row(modify, slot);
+	htable_arbiter_begin_batch(modify, &slot, 1);
+	slot = insert_row(modify, slot);
+	htable_arbiter_end_batch(modify);
+	return slot;
+}
+
+/* Looks up the rows of ON CONFLICT together, and handles them in order.  Moves the written ones first, and counts them. */
 static int
 upsert_rows(HtableModify *modify, TupleTableSlot **slots, int n)
 {
+	bool		has_arbiter = modify->insert->arbiter != NULL;
 	int			kept = 0;
 
-	htable_conflict_look(modify, slots, n);
-	for (int i = 0; i < n; i++)
+	if (!has_arbiter)
+		htable_conflict_look(modify, slots, n);
+	for (int i = 0; i < n;)
 	{
-		TupleTableSlot *slot = slots[i];
-		TupleTableSlot *changed = slot;
-
-		if (!htable_conflict_update(modify, slot, &changed))
+		for (int end = has_arbiter ? i + htable_arbiter_begin_batch(modify, slots + i, n - i) : n; i < end; i++)
 		{
-			changed = slot;
-			take_rows(modify, &slot, 1);
-			forget_batch(modify);
+			TupleTableSlot *slot = slots[i];
+
+			if (insert_row(modify, slot) == NULL)
+				continue;
+			slots[i] = slots[kept];
+			slots[kept++] = slot;
 		}
-		if (changed == NULL)
-			continue;
-		slots[i] = slots[kept];
-		slots[kept++] = slot;
+		if (has_arbiter)
+			htable_arbiter_end_batch(modify);
 	}
 	return kept;
 }
@@ -511,7 +536,7 @@ htableExecForeignBatchInsert(EState *estate, ResultRelInfo *relinfo, TupleTableS
 
 	for (int i = 0; i < *nslots && modify->insert->float_keys != NIL; i++)
 		htable_float_key_check(modify, slots[i]);
-	if (modify->insert->conflict != NULL)
+	if (modify->insert->conflict != NULL || modify->insert->arbiter != NULL)
 	{
 		*nslots = upsert_rows(modify, slots, *nslots);
 		return slots;

@@ -11,6 +11,7 @@
 
 /* State of ON CONFLICT DO UPDATE (conflict.c). */
 typedef struct HtableConflict HtableConflict;
+typedef struct HtableArbiter HtableArbiter;
 
 /* State of an INSERT or COPY on one relation. */
 struct HtableInsert
@@ -20,6 +21,7 @@ struct HtableInsert
 	bool		awaits;			/* Wait for each row's outcome before processing the next row. */
 	bool		stamps;			/* RETURNING shows the timestamp, so the statement must choose it. */
 	HtableConflict *conflict;	/* state of ON CONFLICT DO UPDATE; NULL without it, or if rows are written unread */
+	HtableArbiter *arbiter;		/* NULL unless ON CONFLICT handles conflicts in unique indexes */
 	List	   *spelled;		/* columns whose stored bytes an upsert reads, to keep them if the value is unchanged */
 	bool		once;			/* DO UPDATE writes rows without reading them, so a row key may occur only once. */
 	int			lock_modes;		/* row lock modes of a DO UPDATE that writes rows without reading them */
@@ -146,6 +148,21 @@ extern void htable_conflict_end(HtableConflict *conflict);
  * row, or to NULL if none was updated.  Errors: 21000.
  */
 extern bool htable_conflict_update(HtableModify *modify, TupleTableSlot *proposed, TupleTableSlot **changed);
+
+/* ---- arbiter.c ---- */
+
+/* Sets insert->arbiter if the statement needs one. */
+extern void htable_arbiter_begin(HtableModify *modify, const ModifyTable *plan);
+
+/* Reserves and looks up the values and rows of leading slots, and returns the number of these slots, at least 1. */
+extern int	htable_arbiter_begin_batch(HtableModify *modify, TupleTableSlot **slots, int n);
+extern void htable_arbiter_end_batch(HtableModify *modify);
+
+/*
+ * Returns the row with which a slot of the batch conflicts by now, or NULL.  For DO UPDATE the row is locked and has
+ * its cells.  Raises 23505 for an existing row key, unless ON CONFLICT handles that.
+ */
+extern const rc_row *htable_arbiter_find_conflict(HtableModify *modify, TupleTableSlot *slot);
 
 /* ---- upsert_times.c ---- */
 

@@ -173,6 +173,7 @@ typedef struct HtableModify
 	HtableSentinel sentinel;
 	WCOKind		policy;			/* kind of row security policies that new rows must pass */
 	HtableApply *apply;			/* applies changes and owns the connection; NULL under EXPLAIN */
+	HtableIndexSet *indexes;	/* the indexes that CREATE INDEX has made; NULL without any, and under EXPLAIN */
 	HtableListener listener;	/* callbacks for sent changes that HBase rejects */
 	MemoryContext temp;			/* memory context that is reset for each row or batch */
 	bool		families_asked;

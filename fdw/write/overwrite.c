@@ -278,9 +278,9 @@ look_up_and_update_rows(HtableDirect *direct, HtableDirectKey **rest, const rc_b
 	}
 	get.used = modify->change->used;
 	get.no_values = direct->test == NULL;
-	get.but_value_of = direct->column->codec->canonical &&
+	get.but_values_of = direct->column->codec->canonical &&
 		!(((HtableDirectOverwrite *) direct)->isnull && direct->column->codec->null_form.len > 0) ?
-		NULL : &direct->column->qualifier;
+		NIL : list_make1((void *) &direct->column->qualifier);
 	get.take = save_row_if_it_matches;
 	get.ctx = lookup;
 	states = htable_look_up_row_states(&get, PG_INT64_MAX, &modify->apply->lookups);

@@ -48,6 +48,7 @@ htable_route_begin(HtableModify *modify, bool may_load, bool explain_only)
 									   mapping->table_name, mapping->options->durability, &policy_of_statement);
 	if (htable_may_be_phoenix_table(mapping))
 		htable_index_writes_begin(modify->apply->phoenix, mapping);
+	modify->indexes = htable_indexes_begin_statement(modify->apply->connection, modify->mapping, modify->mode);
 	if (modify->operation != CMD_INSERT)
 		htable_route_lock_table(modify);
 }
@@ -78,6 +79,9 @@ htable_route_lock_table(HtableModify *modify)
 void
 htable_route_end(HtableModify *modify)
 {
+	if (modify->indexes != NULL)
+		htable_indexes_end_statement(modify->indexes, modify->insert != NULL && modify->insert->looks_later &&
+									 !modify->insert->awaits);
 	htable_apply_end(modify->apply);
 	if (modify->locks_table)
 		htable_table_unlock(modify->mapping->table_name);
@@ -365,6 +369,8 @@ htable_route_add(HtableModify *modify, HtableRowChange *change, int added)
 		writer.is_exclusive = modify->is_exclusive;
 		htable_pending_add(mapping->serverid, mapping->table_name, &writer, modify->command, change->key,
 						   &change->net, added);
+		if (modify->indexes != NULL)
+			htable_indexes_note_change(modify->indexes, modify->command, modify->epoch, change->key, &change->net);
 		if (change->state_is_complete && !empties_more)
 			htable_commit_save_row_state(&change->state, modify->epoch);
 		return;

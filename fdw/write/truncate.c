@@ -50,6 +50,22 @@ tables_of(List *rels)
 	return names;
 }
 
+/* Follows the truncation of the table, so that a failure leaves only surplus entries. */
+static void
+truncate_indexes(HtableConnection *connection, Relation rel)
+{
+	const HtableMapping *table = htable_mapping_try(RelationGetRelid(rel));
+	ListCell   *lc;
+
+	foreach(lc, table != NULL ? table->own_indexes : NIL)
+	{
+		const char *name = htable_index_table_name(table->table_name, lfirst(lc));
+
+		if (htable_index_table_creator(connection, name) != NULL)
+			htable_table_change(connection, name, &htable_truncation, NULL);
+	}
+}
+
 void
 htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 {
@@ -74,5 +90,7 @@ htableExecForeignTruncate(List *rels, DropBehavior behavior, bool restart_seqs)
 		if (htable_write_observer != NULL)
 			htable_write_observer->truncated(strVal(lfirst(lc)));
 	}
+	foreach(lc, rels)
+		truncate_indexes(connection, lfirst(lc));
 	htable_session_release_owned(connection);
 }

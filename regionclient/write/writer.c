@@ -387,6 +387,14 @@ rc_writer_next(rc_writer *writer)
 	return result;
 }
 
+void
+rc_writer_start_flush(rc_writer *writer)
+{
+	resume(writer);
+	advance(writer, PUSH_ALL);
+	leave(writer);
+}
+
 rc_status
 rc_writer_flush(rc_writer *writer, rc_error *err)
 {

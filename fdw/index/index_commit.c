@@ -1,0 +1,207 @@
+/*
+ * index_commit.c
+ *		What COMMIT does for indexes.
+ *
+ * The delete marker of an entry is older than any later entry of its row: it is before the current time, and also no
+ * later than the row's cells, or than any time to which the clock may be set back.  So a value that returns to a row
+ * stays indexed, however late the marker arrives.
+ */
+#include "maintain.h"
+
+#include "utils/memutils.h"
+
+/* How far the clock may be set back.  Readers use deleted entries for twice as long (source/index_stage.c). */
+#define MAX_CLOCK_STEP_MS		30000
+
+/* Old entries are left in place if HBase takes longer than this for one round of their removal. */
+#define REMOVAL_TIMEOUT_MS		3000
+#define REMOVALS_PER_ROUND		20000
+
+/* Zero when a transaction begins. */
+static struct
+{
+	MemoryContext context;
+	List	   *sets;
+	List	   *tables_in_doubt;	/* HtableIndexTables, including those of rolled-back subtransactions. */
+}			xact;
+
+static MemoryContext
+switch_to_transaction(void)
+{
+	if (xact.context == NULL)
+		xact.context = AllocSetContextCreate(TopTransactionContext, "htable_fdw indexes", ALLOCSET_DEFAULT_SIZES);
+	return MemoryContextSwitchTo(xact.context);
+}
+
+HtableIndexSet *
+htable_indexes_begin_commit(HtableConnection *connection, HtablePending *pending)
+{
+	MemoryContext caller;
+	HtableIndexSet *set;
+
+	if (likely(htable_indexed_tables() == NIL))
+		return NULL;
+	caller = switch_to_transaction();
+	set = htable_index_set_find(connection, htable_pending_table_name(pending));
+	if (set != NULL)
+		xact.sets = lappend(xact.sets, set);
+	/* Conditions cannot replace locks here, since they cover only the written cells. */
+	if (set != NULL && htable_pending_total_rows() > HTABLE_COMMIT_MAX_ROW_LOCKS)
+		htable_lock_whole_table_at_commit(pending);
+	MemoryContextSwitchTo(caller);
+	return set;
+}
+
+void
+htable_indexes_add_change(HtableIndexSet *set, rc_bytes key, const rc_row *stored, const rc_netrow *net, int64 newest,
+						  int64 now, bool checks)
+{
+	MemoryContext caller = MemoryContextSwitchTo(set->row_context);
+
+	htable_foreach_index(each, set)
+	{
+		HtableIndexEntry old;
+		HtableIndexEntry new;
+
+		if (!htable_change_may_move_entry(each->index->columns, net))
+			continue;
+		old = htable_entry_of_row(set, each->index, key, stored, NULL, false);
+		new = htable_entry_of_row(set, each->index, key, stored, net, true);
+		if (rc_bytes_equal(old.key, new.key))
+			continue;
+		if (old.key.len > 0 && set->late_changes == NULL)
+			htable_entry_enqueue(set, &each->obsolete, old.key, newest);
+		if (new.key.len > 0)
+			htable_entry_put(set, each, new.key, Max(now, Min(newest, now + MAX_CLOCK_STEP_MS) + 1));
+		if (checks)
+			htable_unique_enqueue(set, each, &new);
+	}
+	MemoryContextReset(MemoryContextSwitchTo(caller));
+}
+
+void
+htable_indexes_await_new_entries(void)
+{
+	for (int i = 0; i < list_length(xact.sets); i++)
+		htable_index_set_flush(list_nth(xact.sets, i));
+}
+
+/* Returns false if nothing is left to remove, or if HBase has failed. */
+static bool
+remove_next_entries(HtableIndexSet *set)
+{
+	int64		now = htable_instant_now();
+	int			sent = 0;
+	HtableQueuedEntry entry;
+	rc_error	ignored;
+
+	htable_session_hurry(set->connection, REMOVAL_TIMEOUT_MS);
+	htable_foreach_index(each, set)
+	{
+		for (; sent < REMOVALS_PER_ROUND && htable_entry_dequeue(each->obsolete, &each->removed_bytes, &entry); sent++)
+		{
+			if (!htable_entry_send(set, each, (rc_bytes) {entry.bytes, entry.len}, RC_CELL_DELETE_FAMILY,
+								   Min(Max(entry.timestamp, now - MAX_CLOCK_STEP_MS), now - 1), &ignored))
+				return false;
+		}
+	}
+	htable_index_set_start_flush(set);
+	htable_foreach_index(each, set)
+	{
+		if (!htable_entries_flush(each, &ignored))
+			return false;
+	}
+	return sent == REMOVALS_PER_ROUND;
+}
+
+void
+htable_indexes_remove_obsolete(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, xact.sets)
+	{
+		while (remove_next_entries(lfirst(lc)))
+			continue;
+		htable_session_set_deadline(((HtableIndexSet *) lfirst(lc))->connection);
+	}
+}
+
+/* Other columns of an index may have changed since the COMMIT, and other rows may have taken its unique values. */
+void
+htable_indexes_before_late_changes(HtableIndexSet *set, const rc_bytes *keys, rc_netrow **nets, int n)
+{
+	const rc_row **stored;
+
+	if (set->has_unique)
+		htable_table_lock(set->table->table_name, true);
+	stored = htable_read_indexed_cells(set, keys, n);
+	for (int i = 0; i < n; i++)
+	{
+		(void) htable_keymap_add(&set->late_changes, set->context, keys[i], PointerGetDatum(nets[i]));
+		htable_indexes_add_change(set, keys[i], stored[i], nets[i], -1, htable_instant_now(), true);
+	}
+	htable_index_set_flush(set);
+	htable_unique_check(set, false);
+}
+
+/* ---- created and dropped indexes ---- */
+
+void
+htable_drop_index_table_if_unused(Oid relid, Oid userid, const HtableIndexDefinition *definition)
+{
+	MemoryContext caller = switch_to_transaction();
+	HtableIndexTable *table = palloc_object(HtableIndexTable);
+	const char *indexed = (const char *) htable_mapping_name(htable_table_options(relid)->table_name).data;
+
+	*table = (HtableIndexTable) {
+		GetForeignServerIdByRelId(relid), userid, indexed, htable_index_table_name(indexed, definition)
+	};
+	xact.tables_in_doubt = lappend(xact.tables_in_doubt, table);
+	MemoryContextSwitchTo(caller);
+}
+
+List *
+htable_take_index_tables_in_doubt(void)
+{
+	List	   *tables = xact.tables_in_doubt;
+
+	xact.tables_in_doubt = NIL;
+	return tables;
+}
+
+void
+htable_refuse_if_indexes_in_doubt(const char *table_name)
+{
+	ListCell   *lc;
+
+	foreach(lc, xact.tables_in_doubt)
+	{
+		if (strcmp(((HtableIndexTable *) lfirst(lc))->indexed_table, table_name) == 0)
+			ereport(ERROR,
+					(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+					 errmsg("cannot change HBase table \"%s\" at once after a change of its indexes",
+							htable_host_text(table_name)),
+					 errdetail("ROLLBACK would restore the indexes, but not the table."),
+					 errhint("End the transaction first.")));
+	}
+}
+
+void
+htable_indexes_at_xact_end(bool committed)
+{
+	ListCell   *lc;
+
+	if (likely(xact.context == NULL))
+		return;
+	foreach(lc, committed ? xact.sets : NIL)
+	{
+		htable_foreach_index(each, (HtableIndexSet *) lfirst(lc))
+		{
+			if (each->obsolete != NULL)
+				htable_temp_close(each->obsolete);
+		}
+	}
+	MemoryContextDelete(xact.context);
+	memset(&xact, 0, sizeof(xact));
+}

@@ -1,0 +1,137 @@
+/*
+ * index_statement.c
+ *		What a writing statement does for the indexes of its table.
+ *
+ * It sends no entries.  It only records them, so that a later search reads just the changed rows that may match.
+ */
+#include "maintain.h"
+
+#include "utils/memutils.h"
+
+/* Time limit for the master to describe the table's families.  Writes go on while it is down. */
+#define DESCRIBE_FAMILIES_TIMEOUT_MS	1000
+
+void
+htable_refuse_bypass_of_indexes(Oid relid, const char *reason, const char *hint)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot bypass the indexes of foreign table \"%s\"", get_rel_name(relid)),
+			 errdetail_internal("%s", reason),
+			 errhint("%s", hint)));
+}
+
+const char *
+htable_why_cells_expire(const HtableMapping *table, const HtableFamilies *families)
+{
+	for (int i = 0; families != NULL && i < families->n; i++)
+	{
+		rc_bytes	name = families->families[i].name;
+
+		if (families->families[i].ttl != RC_TTL_FOREVER && htable_mapping_reads_family(table, name))
+			return psprintf("Column family \"%s\" has a TTL, so its cells would expire without their entries.",
+							htable_show_bytes((const char *) name.data, name.len));
+	}
+	return NULL;
+}
+
+static void
+refuse_expiring_cells(HtableConnection *connection, const HtableMapping *table)
+{
+	rc_error	ignored;
+	const char *reason = htable_why_cells_expire(table, htable_families_learn(connection, table->table_name,
+																			  DESCRIBE_FAMILIES_TIMEOUT_MS, &ignored));
+
+	if (reason == NULL)
+		return;
+	htable_families_forget(connection, table->table_name);
+	htable_refuse_bypass_of_indexes(table->relid, reason, "Drop the indexes, or remove the TTL and run REINDEX.");
+}
+
+HtableIndexSet *
+htable_indexes_begin_statement(HtableConnection *connection, HtableMapping *table, HtableWriteMode mode)
+{
+	Oid			other = htable_indexed_foreign_table(table->serverid, table->table_name, table->relid);
+
+	if (OidIsValid(other))
+		htable_refuse_bypass_of_indexes(other, psprintf("Foreign table \"%s\" writes the same HBase table.",
+														table->relname),
+										"Write through the indexed table, or drop its indexes.");
+	if (mode == HTABLE_WRITE_THROUGH)
+		htable_refuse_if_indexes_in_doubt(table->table_name);
+	if (likely(table->own_indexes == NIL))
+		return NULL;
+	if (mode != HTABLE_WRITE_TRANSACTION)
+		htable_refuse_bypass_of_indexes(table->relid, "Only write mode \"transaction\" maintains indexes.",
+										"Use that mode, or load the rows first and create the indexes afterwards.");
+	refuse_expiring_cells(connection, table);
+	htable_check_read_permissions(connection, table, true);
+	return htable_index_set_open(connection, table, table->own_indexes);
+}
+
+/* Does the change give a value to one indexed column, and NULL to none? */
+static bool
+may_complete_value(const HtableIndex *index, const rc_netrow *net)
+{
+	bool		has_value = false;
+	ListCell   *lc;
+
+	foreach(lc, index->columns)
+	{
+		const HtableColumn *column = lfirst(lc);
+		const rc_net_cell *cell = rc_net_find_cell(net, column->family, column->qualifier);
+
+		if (cell != NULL && cell->value.data == NULL)
+			return false;
+		has_value |= cell != NULL;
+	}
+	return has_value;
+}
+
+static void
+note_change_in_index(HtableIndexSet *set, HtableMaintainedIndex *in, CommandId command, rc_bytes key,
+					 const rc_netrow *net)
+{
+	HtableIndexEntry old = {0};
+	HtableIndexEntry new = {.row_key = key};
+	bool		is_known = htable_entry_after_change(set, in->index, key, net, &new);
+	bool		replaces_row = rc_netrow_has_any_family(&net->emptied);
+
+	if (!is_known && in->index->definition->is_unique && may_complete_value(in->index, net))
+		htable_refuse_bypass_of_indexes(set->table->relid,
+										psprintf("The upsert names only some columns of unique index \"%s\".",
+												 in->index->name), "Name all of them, or use ON CONFLICT DO UPDATE.");
+	if (net->nexists > 0 || net->nscopes > 0)
+		old = htable_entry_before_change(set, in->index, key, net);
+	if (is_known && !replaces_row && rc_bytes_equal(old.key, new.key))
+		return;
+	if (!is_known || new.key.len > 0)
+		htable_uncommitted_entry_add(in->index, command, &new);
+	htable_unique_note_change(set, in, &old, &new);
+}
+
+void
+htable_indexes_note_change(HtableIndexSet *set, CommandId command, uint64 epoch, rc_bytes key, const rc_netrow *net)
+{
+	MemoryContext caller = MemoryContextSwitchTo(set->row_context);
+
+	if (set->has_unique)
+		htable_pending_note_epoch(htable_pending_find(set->table->serverid, set->table->table_name), epoch);
+	htable_foreach_index(each, set)
+	{
+		if (htable_change_may_move_entry(each->index->columns, net))
+			note_change_in_index(set, each, command, key, net);
+	}
+	MemoryContextReset(MemoryContextSwitchTo(caller));
+}
+
+void
+htable_indexes_end_statement(HtableIndexSet *set, bool may_defer)
+{
+	const HtablePending *pending = htable_pending_find(set->table->serverid, set->table->table_name);
+
+	if (may_defer && pending != NULL && htable_commit_locks_whole_table(pending))
+		htable_unique_forget_queued(set);
+	else
+		htable_unique_check(set, false);
+}

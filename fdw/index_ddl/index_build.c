@@ -1,0 +1,441 @@
+/*
+ * index_build.c
+ *		Builds and drops the HBase tables of indexes.
+ *
+ * A build sorts the entries of the stored rows, which shows duplicates and even split keys before HBase is changed.
+ * COMMIT then treats the transaction's earlier changes as any others.  CONCURRENTLY commits the definition as invalid,
+ * waits for the writers that may not know it, and scans the table again.
+ */
+#include "index_ddl.h"
+#include "fdw/commit/sender.h"
+#include "fdw/source/unplanned.h"
+
+#include "access/xact.h"
+#include "access/xlog.h"
+#include "commands/progress.h"
+#include "pgstat.h"
+#include "storage/lmgr.h"
+#include "storage/predicate.h"
+#include "utils/memutils.h"
+#include "utils/snapmgr.h"
+#include "utils/typcache.h"
+
+/* Built entries are older than any delete marker, so a concurrent writer's removal prevails. */
+#define BUILT_ENTRY_TIMESTAMP	1
+
+/* Bytes that HBase stores with each entry's key. */
+#define ENTRY_OVERHEAD_BYTES	24
+
+typedef struct IndexBuild
+{
+	Oid			userid;
+	HtableIndexSet *set;		/* Has only the index that is built. */
+	HtablePending *pending;
+	Tuplesortstate *sort;
+	int64		entries;
+	int64		bytes;
+} IndexBuild;
+
+void
+htable_refuse_index(Oid relid, const char *reason, const char *hint)
+{
+	ereport(ERROR,
+			(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+			 errmsg("cannot build this index on foreign table \"%s\"", get_rel_name(relid)),
+			 errdetail_internal("%s", reason),
+			 hint != NULL ? errhint("%s", hint) : 0));
+}
+
+static void
+check_table_can_have_index(HtableConnection *connection, const HtableMapping *table, const HtableIndexDefinition *index)
+{
+	const char *obstacle = htable_why_table_cannot_have_index(table, index);
+	rc_error	err;
+	const HtableFamilies *families;
+
+	if (obstacle != NULL)
+		htable_refuse_index(table->relid, obstacle, "Change the declaration of the foreign table.");
+	if (table->options->write_mode != HTABLE_WRITE_TRANSACTION)
+		htable_refuse_index(table->relid, "Only write mode \"transaction\" maintains indexes.",
+							"Set the option \"write_mode\" to \"transaction\".");
+	if (!table->options->updatable || !htable_session_options(connection)->tables.updatable ||
+		get_rel_persistence(table->relid) == RELPERSISTENCE_TEMP)
+		htable_refuse_index(table->relid, "It is temporary, or it or its server is not updatable.",
+							"Index the foreign table through which the rows are written.");
+	if (table->own_indexes == NIL && table->options->indexes != NULL)
+		htable_refuse_index(table->relid, "An application maintains other indexes of the table.",
+							"Drop the option \"indexes\".");
+	htable_ddl_check_not_system(table->table_name);
+	htable_refuse_second_writer(table->relid, true);
+	if (htable_may_be_phoenix_table(table) && htable_phoenix_definition(connection, table->table_name, NULL) != NULL)
+		htable_refuse_index(table->relid, "Apache Phoenix has the table.", "Create the index in Phoenix.");
+	if ((families = htable_families_now(connection, table->table_name, 0, &err)) == NULL)
+		htable_raise(connection, table->table_name, &err);
+	if ((obstacle = htable_why_cells_expire(table, families)) != NULL)
+		htable_refuse_index(table->relid, obstacle, "Remove the TTL with htable_alter_family().");
+	htable_check_read_permissions(connection, table, true);
+}
+
+/* ---- the steps of a build ---- */
+
+static bool
+is_changed(const IndexBuild *build, rc_bytes row_key)
+{
+	return build->pending != NULL && htable_pending_has(build->pending, row_key, HTABLE_NEWEST);
+}
+
+static void
+sort_entries(IndexBuild *build)
+{
+	HtableIndexSet *set = build->set;
+	HtableDecoder *decoder = htable_decoder_make(set->table, NIL, NIL);
+	HtableMultiGet get = {.families = set->table->families,.nfamilies = set->table->nfamilies,.no_values = true};
+	HtableUnplanned *scan;
+	const rc_row *row;
+
+	decoder->as_of.time_to = PG_INT64_MAX;
+	scan = htable_unplanned_open(decoder, build->userid, "index", 0);
+	htable_indexes_widen_lookup(set, &get);
+	scan->read.filter = get.no_values ? htable_value_stripping_filter(get.but_values_of) : (rc_bytes) {0};
+	scan->read.any_order = scan->read.whole = true;
+	build->sort = tuplesort_begin_datum(BYTEAOID, lookup_type_cache(BYTEAOID, TYPECACHE_LT_OPR)->lt_opr, InvalidOid,
+										false, maintenance_work_mem, NULL, TUPLESORT_RANDOMACCESS);
+	pgstat_progress_update_param(PROGRESS_CREATEIDX_PHASE, PROGRESS_CREATEIDX_PHASE_BUILD);
+	pgstat_progress_update_param(PROGRESS_CREATEIDX_TUPLES_TOTAL, 0);
+	htable_unplanned_open_scanner(scan);
+	while ((row = htable_fetch_next(&scan->fetch)) != NULL)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(set->row_context);
+		rc_bytes	key = htable_entry_of_row(set, set->indexes->index, row->key, row, NULL,
+											  !is_changed(build, row->key)).key;
+
+		CHECK_FOR_INTERRUPTS();
+		if (key.len > 0)
+			tuplesort_putdatum(build->sort, htable_bytes_datum(key), false);
+		build->bytes += (int64) key.len + ENTRY_OVERHEAD_BYTES;
+		pgstat_progress_update_param(PROGRESS_CREATEIDX_TUPLES_DONE, ++build->entries);
+		MemoryContextReset(MemoryContextSwitchTo(caller));
+	}
+	htable_unplanned_close(scan);
+	tuplesort_performsort(build->sort);
+}
+
+/* The entry is valid until the next call. */
+static bool
+next_sorted_entry(const IndexBuild *build, HtableIndexEntry *entry)
+{
+	MemoryContext caller = MemoryContextSwitchTo(build->set->row_context);
+	Datum		value;
+	bool		found;
+
+	CHECK_FOR_INTERRUPTS();
+	MemoryContextReset(CurrentMemoryContext);
+	if ((found = compat_tuplesort_next_datum(build->sort, &value)))
+	{
+		const bytea *key = DatumGetByteaPP(value);
+
+		htable_arena_raise_if_failed(htable_own_entry_parse(build->set->indexes->index,
+															htable_bytes_view(VARDATA_ANY(key), VARSIZE_ANY_EXHDR(key)),
+															entry));
+	}
+	MemoryContextSwitchTo(caller);
+	return found;
+}
+
+/* Raises 23505 for duplicates among the unchanged rows, and returns the split keys. */
+static ArrayType *
+survey_entries(const IndexBuild *build)
+{
+	const HtableIndex *index = build->set->indexes->index;
+	int64		per_region = build->entries / htable_regions_for_new_table(build->bytes) + 1;
+	ArrayBuildState *split_keys = initArrayResult(BYTEAOID, CurrentMemoryContext, false);
+	StringInfo	previous = makeStringInfo();
+	HtableIndexEntry entry;
+
+	for (int64 n = 1; next_sorted_entry(build, &entry); n++)
+	{
+		if (n % per_region == 0)
+			accumArrayResult(split_keys, htable_bytes_datum(entry.key), false, BYTEAOID, CurrentMemoryContext);
+		if (!index->definition->is_unique || entry.has_null || is_changed(build, entry.row_key))
+			continue;
+		if (rc_bytes_equal(entry.value, htable_bytes_view(previous->data, previous->len)))
+			htable_raise_duplicate_value(build->set, index, entry.value, true);
+		resetStringInfo(previous);
+		appendBinaryStringInfo(previous, (const char *) entry.value.data, (int) entry.value.len);
+	}
+	tuplesort_rescan(build->sort);
+	return DatumGetArrayTypeP(makeArrayResult(split_keys, CurrentMemoryContext));
+}
+
+char *
+htable_index_creator_of_database(void)
+{
+	return psprintf(UINT64_FORMAT " %u", GetSystemIdentifier(), MyDatabaseId);
+}
+
+static void
+create_hbase_table(const IndexBuild *build)
+{
+	const HtableIndexSet *set = build->set;
+	const HtableIndex *index = set->indexes->index;
+	ArrayType  *split_keys = survey_entries(build);
+	rc_attribute attributes[] = {
+		{htable_text_bytes(HTABLE_INDEX_ATTRIBUTE), htable_text_bytes(htable_index_creator_of_database())},
+		/* Searches are scans, which use no Bloom filter. */
+		{htable_text_bytes("BLOOMFILTER"), htable_text_bytes("NONE")}
+	};
+	rc_family_spec family = {
+		.name = htable_text_bytes(HTABLE_INDEX_FAMILY),.attributes = attributes,.nattributes = lengthof(attributes)
+	};
+
+	htable_drop_index_table_if_unused(set->table->relid, build->userid, index->definition);
+	htable_ddl_create_table(set->connection, index->entries->table_name, &family, 1, split_keys);
+	if (htable_session_options(set->connection)->auth == HTABLE_AUTH_KERBEROS)
+		ereport(NOTICE,
+				(errmsg("index \"%s\" is in the new HBase table \"%s\"", index->name,
+						htable_host_text(index->entries->table_name)),
+				 errhint("Other HBase users need RW on that table or on its namespace to write the foreign table.")));
+}
+
+static void
+send_sorted_entries(const IndexBuild *build)
+{
+	HtableIndexEntry entry;
+
+	pgstat_progress_update_param(PROGRESS_CREATEIDX_TUPLES_TOTAL, build->entries);
+	for (int64 n = 1; next_sorted_entry(build, &entry); n++)
+	{
+		htable_entry_put(build->set, build->set->indexes, entry.key, BUILT_ENTRY_TIMESTAMP);
+		pgstat_progress_update_param(PROGRESS_CREATEIDX_TUPLES_DONE, n);
+	}
+	htable_index_set_flush(build->set);
+}
+
+static void
+record_uncommitted_entry(const IndexBuild *build, const HtableVisibleChange *change, const rc_row *stored)
+{
+	HtableIndexSet *set = build->set;
+	HtableIndexEntry entry = htable_entry_of_row(set, set->indexes->index, change->key, stored, &change->net, true);
+	bool		has_times = change->net.nversions > 0;
+
+	for (size_t i = 0; i < change->net.ncells; i++)
+		has_times |= change->net.cells[i].timestamp >= 0 || change->net.cells[i].ttl > 0;
+	if (has_times)
+		htable_refuse_index(set->table->relid, "The transaction has written cells with a timestamp or a TTL.",
+							"End the transaction first.");
+	if (entry.key.len > 0)
+		htable_uncommitted_entry_add(set->indexes->index, htable_command_id_for_changes(NULL), &entry);
+	htable_unique_enqueue(set, set->indexes, &entry);
+}
+
+/* Does for the transaction's earlier changes what their statements would have done. */
+static void
+record_uncommitted_entries(const IndexBuild *build)
+{
+	HtableVisibleChange *changes = palloc_array(HtableVisibleChange, HTABLE_LEAST_BATCH);
+	rc_bytes   *keys = palloc_array(rc_bytes, HTABLE_LEAST_BATCH);
+	rc_bytes	from = htable_text_bytes("");
+
+	for (int n = HTABLE_LEAST_BATCH; build->pending != NULL && n == HTABLE_LEAST_BATCH;)
+	{
+		MemoryContext caller = MemoryContextSwitchTo(build->set->row_context);
+		const rc_row **stored;
+
+		n = htable_pending_read_in_key_order(build->pending, from, false, HTABLE_NEWEST, n, changes);
+		for (int i = 0; i < n; i++)
+			keys[i] = from = changes[i].key;
+		stored = htable_read_indexed_cells(build->set, keys, n);
+		for (int i = 0; i < n; i++)
+			record_uncommitted_entry(build, &changes[i], stored[i]);
+		MemoryContextSwitchTo(caller);
+		from = htable_bytes_copy(from);
+		MemoryContextReset(build->set->row_context);
+	}
+	htable_unique_check(build->set, true);
+}
+
+/* Scans the table.  Creates the index's HBase table unless it has an ID, and with `fills` writes the entries. */
+static void
+scan_table(Oid relid, HtableIndexDefinition *index, bool fills)
+{
+	MemoryContext caller = MemoryContextSwitchTo(AllocSetContextCreate(CurTransactionContext, "htable_fdw index build",
+																	   ALLOCSET_DEFAULT_SIZES));
+	IndexBuild	build = {htable_role_for_index_tables(relid)};
+	HtableMapping *table = htable_mapping_make(relid);
+	HtableConnection *connection = htable_session_hold(htable_session_acquire(table->serverid, build.userid));
+	bool		creates = index->id == NULL;
+	uint32		random;
+
+	check_table_can_have_index(connection, table, index);
+	if (!pg_strong_random(&random, sizeof(random)))
+		elog(ERROR, "could not generate a random number");
+	if (creates)
+		index->id = MemoryContextStrdup(caller, htable_index_id(table, index, random));
+	build.set = htable_index_set_open(connection, table, list_make1(index));
+	build.pending = htable_pending_find(table->serverid, table->table_name);
+	htable_before_rows_are_written(table->table_name, (rc_bytes) {0});
+	sort_entries(&build);
+	if (creates)
+		create_hbase_table(&build);
+	if (fills)
+		send_sorted_entries(&build);
+	tuplesort_end(build.sort);
+	record_uncommitted_entries(&build);
+	MemoryContextDelete(MemoryContextSwitchTo(caller));
+}
+
+/* ---- definitions and transactions ---- */
+
+void
+htable_index_store(Oid relid, const char *name, HtableIndexDefinition *index)
+{
+	List	   *definitions = htable_load_index_definitions(relid);
+	HtableIndexDefinition *old = htable_index_definition_named(definitions, name);
+
+	if (index == NULL)
+		definitions = list_delete_ptr(definitions, old);
+	else if (old == NULL)
+		definitions = lappend(definitions, index);
+	else
+		*old = *index;
+	htable_store_index_definitions(relid, definitions);
+}
+
+/* Commits, and waits for the transactions whose locks conflict with `mode`.  The table stays locked against DDL. */
+static void
+commit_and_wait(Oid relid, LOCKMODE mode)
+{
+	MemoryContext caller = CurrentMemoryContext;
+	LockRelId	id = {relid, MyDatabaseId};
+	LOCKTAG		tag;
+
+	SET_LOCKTAG_RELATION(tag, MyDatabaseId, relid);
+	LockRelationIdForSession(&id, ShareUpdateExclusiveLock);
+	PopActiveSnapshot();
+	CommitTransactionCommand();
+	StartTransactionCommand();
+	MemoryContextSwitchTo(caller);
+	LockRelationOid(relid, ShareUpdateExclusiveLock);
+	UnlockRelationIdForSession(&id, ShareUpdateExclusiveLock);
+	pgstat_progress_update_param(PROGRESS_CREATEIDX_PHASE, PROGRESS_CREATEIDX_PHASE_WAIT_1);
+	WaitForLockers(tag, mode, true);
+	PushActiveSnapshot(GetTransactionSnapshot());
+}
+
+void
+htable_index_drop(Oid relid, const char *name, bool concurrently)
+{
+	HtableIndexDefinition *index = htable_index_definition_named(htable_load_index_definitions(relid), name);
+
+	/* First the readers stop using the index, and then the writers. */
+	if (concurrently)
+	{
+		index->is_invalid = true;
+		htable_index_store(relid, name, index);
+		commit_and_wait(relid, AccessExclusiveLock);
+	}
+	htable_index_store(relid, name, NULL);
+	if (concurrently)
+		commit_and_wait(relid, ShareLock);
+	htable_release_index_table(relid, index);
+}
+
+/* An index that is rebuilt stays in use until the new one takes its name. */
+static void
+build_concurrently(Oid relid, HtableIndexDefinition *index, HtableIndexDefinition *old)
+{
+	HtableIndexDefinition unfinished = *index;
+
+	unfinished.is_invalid = true;
+	if (old != NULL)
+		unfinished.name = htable_choose_index_name(relid, index, "ccnew");
+	htable_index_store(relid, unfinished.name, &unfinished);
+	commit_and_wait(relid, ShareLock);
+	scan_table(relid, index, true);
+	if (old != NULL)
+	{
+		old->name = htable_choose_index_name(relid, index, "ccold");
+		htable_index_store(relid, index->name, old);
+	}
+	htable_index_store(relid, unfinished.name, index);
+	if (old != NULL)
+		htable_index_drop(relid, old->name, true);
+}
+
+/* Gives the table an option that it has inherited, so that no rename and no change of the server alters it. */
+static void
+pin_option(Oid relid, const char *name, const char *value)
+{
+	if (htable_migrate_get_option(relid, 0, name) == NULL)
+		htable_migrate_set_option(relid, 0, name, value);
+}
+
+void
+htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently)
+{
+	HtableIndexDefinition *old = htable_index_definition_named(htable_load_index_definitions(relid), index->name);
+
+	if (index->predicate != NULL && !index->is_unique && old == NULL)
+		ereport(NOTICE, (errmsg("index \"%s\" gets entries for all rows, in spite of its WHERE clause", index->name)));
+	pgstat_progress_start_command(PROGRESS_COMMAND_CREATE_INDEX, relid);
+	pgstat_progress_update_param(PROGRESS_CREATEIDX_COMMAND, old != NULL ?
+								 (concurrently ? PROGRESS_CREATEIDX_COMMAND_REINDEX_CONCURRENTLY :
+								  PROGRESS_CREATEIDX_COMMAND_REINDEX) :
+								 concurrently ? PROGRESS_CREATEIDX_COMMAND_CREATE_CONCURRENTLY :
+								 PROGRESS_CREATEIDX_COMMAND_CREATE);
+	index->id = NULL;
+	index->is_invalid = false;
+	scan_table(relid, index, !concurrently);
+	pin_option(relid, "table_name", get_rel_name(relid));
+	pin_option(relid, "exclusive", "true");
+	pin_option(relid, "write_mode", "transaction");
+	if (concurrently)
+		build_concurrently(relid, index, old);
+	else
+		htable_index_store(relid, index->name, index);
+	if (old != NULL && !concurrently)
+		htable_release_index_table(relid, old);
+	pgstat_progress_end_command();
+}
+
+/* ---- unused tables ---- */
+
+bool
+htable_index_table_is_used(const char *name)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_indexed_tables())
+	{
+		if (strstr(((HtableIndexedTable *) lfirst(lc))->definitions, name + strlen(name) - HTABLE_INDEX_ID_DIGITS))
+			return true;
+	}
+	return false;
+}
+
+/*
+ * A table goes before the local commit, so that an older dump can never trust entries that nobody has maintained.  If
+ * the commit then fails, queries scan the indexed table, and writes fail until REINDEX.
+ */
+void
+htable_drop_unused_index_tables(void)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_take_index_tables_in_doubt())
+	{
+		const HtableIndexTable *table = lfirst(lc);
+		HtableConnection *connection;
+
+		if (!OidIsValid(table->userid) || htable_index_table_is_used(table->name) ||
+			GetForeignServerExtended(table->serverid, FSV_MISSING_OK) == NULL ||
+			!htable_session_can_connect(table->serverid, table->userid))
+			continue;
+		PreCommit_CheckForSerializationFailure();
+		connection = htable_session_acquire(table->serverid, table->userid);
+		htable_session_own(connection);
+		if (htable_index_table_creator(connection, table->name) != NULL)
+			htable_ddl_drop_table(connection, table->name, true);
+		htable_session_release_owned(connection);
+	}
+}

@@ -1,0 +1,552 @@
+/*
+ * index_commands.c
+ *		Takes the parts that concern own indexes out of utility statements, and runs them.
+ *
+ * Actions on existing indexes run first, then the rest of the statement, and then the builds, as in ALTER TABLE.
+ */
+#include "index_ddl.h"
+
+#include "access/relation.h"
+#include "access/xact.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_inherits.h"
+#include "commands/defrem.h"
+#include "commands/event_trigger.h"
+#include "commands/tablecmds.h"
+#include "optimizer/optimizer.h"
+#include "parser/parse_utilcmd.h"
+#include "tcop/utility.h"
+#include "utils/builtins.h"
+#include "utils/snapmgr.h"
+
+PG_FUNCTION_INFO_V1(htable_check_index_command);
+
+/* An action on an existing index. */
+typedef struct IndexAction
+{
+	enum
+	{
+		DROP, REBUILD, RENAME, MAKE_CONSTRAINT, COMMENT_ON
+	}			kind;
+	Oid			relid;
+	const char *name;			/* NULL for all indexes of the table. */
+	char	   *argument;		/* The new name, or the comment. */
+	bool		names_constraint;
+	bool		missing_ok;
+} IndexAction;
+
+struct HtableIndexCommand
+{
+	const char *tag;
+	bool		concurrently;
+	List	   *actions;
+	Node	   *rest;
+	List	   *builds;			/* IndexStmts, before parse analysis. */
+};
+
+/* ---- parsing ---- */
+
+static void
+add_action(HtableIndexCommand *command, IndexAction action)
+{
+	if (OidIsValid(action.relid))
+		command->actions = lappend(command->actions, memcpy(palloc_object(IndexAction), &action, sizeof(action)));
+}
+
+/* Returns the table of the own index that the name means, or InvalidOid. */
+static Oid
+table_of_index(const RangeVar *name)
+{
+	Oid			relid = InvalidOid;
+	ListCell   *lc;
+
+	if (htable_indexed_tables() == NIL)
+		return InvalidOid;
+	foreach(lc, name->schemaname != NULL ? list_make1_oid(LookupExplicitNamespace(name->schemaname, true)) :
+			fetch_search_path(true))
+	{
+		if (OidIsValid(get_relname_relid(name->relname, lfirst_oid(lc))) ||
+			OidIsValid(relid = htable_table_of_own_index(lfirst_oid(lc), name->relname)))
+			break;
+	}
+	return relid;
+}
+
+/* Returns the table if it has an own constraint of this name, or with NULL any own index; otherwise InvalidOid. */
+static Oid
+table_with_constraint(const RangeVar *table, const char *name)
+{
+	Oid			relid = htable_indexed_tables() != NIL ? RangeVarGetRelid(table, NoLock, true) : InvalidOid;
+	List	   *all = htable_is_hbase_foreign_table(relid) ? htable_load_index_definitions(relid) : NIL;
+	const HtableIndexDefinition *index = name != NULL ? htable_index_definition_named(all, name) : NULL;
+
+	return (name == NULL ? all != NIL : index != NULL && index->is_constraint) ? relid : InvalidOid;
+}
+
+static bool
+is_hbase_table(const RangeVar *table)
+{
+	return htable_is_hbase_foreign_table(RangeVarGetRelid(table, NoLock, true));
+}
+
+static List *
+index_elements(const List *names)
+{
+	List	   *elements = NIL;
+
+	for (int i = 0; i < list_length(names); i++)
+	{
+		elements = lappend(elements, makeNode(IndexElem));
+		llast_node(IndexElem, elements)->name = strVal(list_nth(names, i));
+	}
+	return elements;
+}
+
+static bool
+is_unique_constraint(const Node *node)
+{
+	return IsA(node, Constraint) && ((const Constraint *) node)->contype == CONSTR_UNIQUE &&
+		!compat_constraint_has_period((const Constraint *) node);
+}
+
+static void
+add_constraint(HtableIndexCommand *command, RangeVar *table, const Constraint *constraint, List *columns)
+{
+	IndexStmt  *stmt = palloc_object(IndexStmt);
+
+	*stmt = (IndexStmt) {
+		T_IndexStmt,.idxname = constraint->conname,.relation = table,.accessMethod = "btree",.unique = true,
+		.tableSpace = constraint->indexspace,.options = constraint->options,.isconstraint = true,
+		.indexParams = index_elements(columns),.indexIncludingParams = index_elements(constraint->including),
+		.nulls_not_distinct = constraint->nulls_not_distinct,.deferrable = constraint->deferrable
+	};
+	command->builds = lappend(command->builds, stmt);
+}
+
+/* Takes UNIQUE out of a column's constraints.  The parser lists DEFERRABLE and its kin as further constraints. */
+static void
+take_column_constraints(HtableIndexCommand *command, RangeVar *table, ColumnDef *column)
+{
+	bool		follows_unique = false;
+	ListCell   *lc;
+
+	foreach(lc, column->constraints)
+	{
+		ConstrType	type = lfirst_node(Constraint, lc)->contype;
+
+		follows_unique = type == CONSTR_UNIQUE ||
+			(follows_unique && type >= CONSTR_ATTR_DEFERRABLE && type <= CONSTR_ATTR_IMMEDIATE);
+		if (!follows_unique)
+			continue;
+		if (type == CONSTR_UNIQUE)
+			add_constraint(command, table, lfirst(lc), list_make1(makeString(column->colname)));
+		else if (type == CONSTR_ATTR_DEFERRABLE || type == CONSTR_ATTR_DEFERRED)
+			llast_node(IndexStmt, command->builds)->deferrable = true;
+		column->constraints = foreach_delete_current(column->constraints, lc);
+	}
+}
+
+static void
+parse_create_table(HtableIndexCommand *command, const CreateForeignTableStmt *original)
+{
+	CreateStmt *stmt = (CreateStmt *) (command->rest = copyObjectImpl(original));
+	Oid			schema;
+	ListCell   *lc;
+
+	foreach(lc, stmt->tableElts)
+	{
+		const Constraint *constraint = lfirst(lc);
+
+		if (IsA(lfirst(lc), ColumnDef))
+			take_column_constraints(command, stmt->relation, lfirst(lc));
+		else if (is_unique_constraint(lfirst(lc)) && constraint->indexname == NULL)
+		{
+			add_constraint(command, stmt->relation, constraint, constraint->keys);
+			stmt->tableElts = foreach_delete_current(stmt->tableElts, lc);
+		}
+	}
+	if (command->builds == NIL)
+		return;
+	schema = RangeVarGetCreationNamespace(stmt->relation);
+	stmt->relation->schemaname = get_namespace_name(schema);
+	if (!htable_server_uses_our_wrapper(GetForeignServerByName(original->servername, true)) ||
+		htable_option_given(original->options, "path") != NULL ||
+		OidIsValid(get_relname_relid(stmt->relation->relname, schema)))
+		command->builds = NIL;
+}
+
+/* Returns true if nothing is left of the subcommand. */
+static bool
+take_subcommand(HtableIndexCommand *command, RangeVar *table, const AlterTableCmd *sub)
+{
+	const Constraint *constraint = (const Constraint *) sub->def;
+	Oid			relid = RangeVarGetRelid(table, NoLock, false);
+
+	if (sub->subtype == AT_AddColumn &&
+		!(sub->missing_ok && get_attnum(relid, castNode(ColumnDef, sub->def)->colname) != InvalidAttrNumber))
+		take_column_constraints(command, table, castNode(ColumnDef, sub->def));
+	if (sub->subtype == AT_DropConstraint && OidIsValid(table_with_constraint(table, sub->name)))
+		add_action(command, (IndexAction) {DROP, relid, sub->name, NULL, true, sub->missing_ok});
+	else if (sub->subtype != AT_AddConstraint || !is_unique_constraint(sub->def))
+		return false;
+	else if (constraint->indexname == NULL)
+		add_constraint(command, table, constraint, constraint->keys);
+	else if (constraint->deferrable || !OidIsValid(table_with_constraint(table, NULL)))
+		return false;
+	else
+		add_action(command, (IndexAction) {MAKE_CONSTRAINT, relid, constraint->indexname, constraint->conname});
+	return true;
+}
+
+static void
+parse_alter_table(HtableIndexCommand *command, AlterTableStmt *stmt)
+{
+	ListCell   *lc;
+
+	foreach(lc, stmt->objtype == OBJECT_TABLE || stmt->objtype == OBJECT_FOREIGN_TABLE ? stmt->cmds : NIL)
+	{
+		if (take_subcommand(command, stmt->relation, lfirst(lc)))
+			stmt->cmds = foreach_delete_current(stmt->cmds, lc);
+	}
+	command->rest = stmt->cmds != NIL ? (Node *) stmt : NULL;
+}
+
+static void
+parse_drop(HtableIndexCommand *command, DropStmt *stmt)
+{
+	ListCell   *lc;
+
+	command->concurrently = stmt->concurrent;
+	/* PostgreSQL refuses these forms of CONCURRENTLY. */
+	if (stmt->concurrent && (list_length(stmt->objects) > 1 || stmt->behavior == DROP_CASCADE))
+		return;
+	foreach(lc, stmt->objects)
+	{
+		const RangeVar *name = makeRangeVarFromNameList(lfirst(lc));
+		Oid			relid = table_of_index(name);
+
+		add_action(command, (IndexAction) {DROP, relid, name->relname,.missing_ok = stmt->missing_ok});
+		if (OidIsValid(relid))
+			stmt->objects = foreach_delete_current(stmt->objects, lc);
+	}
+	command->rest = stmt->objects != NIL ? (Node *) stmt : NULL;
+}
+
+static void
+notice_tables_skipped_by_reindex(const ReindexStmt *stmt)
+{
+	List	   *below = stmt->kind == REINDEX_OBJECT_TABLE ?
+		find_all_inheritors(RangeVarGetRelid(stmt->relation, NoLock, false), NoLock, NULL) : NIL;
+	ListCell   *lc;
+
+	foreach(lc, htable_indexed_tables())
+	{
+		Oid			relid = ((HtableIndexedTable *) lfirst(lc))->relid;
+
+		if (stmt->kind == REINDEX_OBJECT_DATABASE || list_member_oid(below, relid) ||
+			(stmt->kind == REINDEX_OBJECT_SCHEMA && get_rel_namespace(relid) == get_namespace_oid(stmt->name, true)))
+			ereport(NOTICE, (errmsg("skipping the indexes of foreign table \"%s\"", get_rel_name(relid)),
+							 errhint("Name that table in REINDEX TABLE.")));
+	}
+}
+
+static void
+parse_reindex(HtableIndexCommand *command, const ReindexStmt *stmt)
+{
+	ListCell   *lc;
+
+	if (stmt->kind == REINDEX_OBJECT_INDEX)
+		add_action(command, (IndexAction) {REBUILD, table_of_index(stmt->relation), stmt->relation->relname});
+	else if (stmt->kind == REINDEX_OBJECT_TABLE)
+		add_action(command, (IndexAction) {REBUILD, table_with_constraint(stmt->relation, NULL)});
+	if (command->actions == NIL && htable_indexed_tables() != NIL)
+		notice_tables_skipped_by_reindex(stmt);
+	foreach(lc, command->actions != NIL ? stmt->params : NIL)
+	{
+		if (strcmp(lfirst_node(DefElem, lc)->defname, "concurrently") == 0)
+			command->concurrently = defGetBoolean(lfirst(lc));
+		else if (strcmp(lfirst_node(DefElem, lc)->defname, "verbose") != 0)
+			htable_refuse_index(((IndexAction *) linitial(command->actions))->relid,
+								psprintf("REINDEX has the option \"%s\".", lfirst_node(DefElem, lc)->defname), NULL);
+	}
+}
+
+static void
+parse_rename(HtableIndexCommand *command, const RenameStmt *stmt)
+{
+	if (stmt->renameType == OBJECT_INDEX || stmt->renameType == OBJECT_TABLE)
+		add_action(command, (IndexAction) {
+			RENAME, table_of_index(stmt->relation), stmt->relation->relname, stmt->newname, false, stmt->missing_ok
+		});
+	else if (stmt->renameType == OBJECT_TABCONSTRAINT)
+		add_action(command, (IndexAction) {
+			RENAME, table_with_constraint(stmt->relation, stmt->subname), stmt->subname, stmt->newname, true
+		});
+}
+
+static void
+parse_comment(HtableIndexCommand *command, const CommentStmt *stmt)
+{
+	List	   *names = (List *) stmt->object;
+	IndexAction action = {COMMENT_ON,.argument = stmt->comment,.names_constraint = stmt->objtype != OBJECT_INDEX};
+
+	if (stmt->objtype != OBJECT_INDEX && stmt->objtype != OBJECT_TABCONSTRAINT)
+		return;
+	action.name = strVal(llast(names));
+	action.relid = !action.names_constraint ? table_of_index(makeRangeVarFromNameList(names)) :
+		table_with_constraint(makeRangeVarFromNameList(list_delete_last(list_copy(names))), action.name);
+	add_action(command, action);
+}
+
+HtableIndexCommand *
+htable_index_command_parse(const Node *stmt)
+{
+	HtableIndexCommand command = {0};
+
+	if (IsA(stmt, IndexStmt) && is_hbase_table(((const IndexStmt *) stmt)->relation))
+	{
+		command.builds = list_make1(copyObjectImpl(stmt));
+		command.concurrently = ((const IndexStmt *) stmt)->concurrent;
+	}
+	else if (IsA(stmt, AlterTableStmt) && is_hbase_table(((const AlterTableStmt *) stmt)->relation))
+		parse_alter_table(&command, copyObjectImpl(stmt));
+	else if (IsA(stmt, CreateForeignTableStmt))
+		parse_create_table(&command, (const CreateForeignTableStmt *) stmt);
+	else if (IsA(stmt, DropStmt) && ((const DropStmt *) stmt)->removeType == OBJECT_INDEX)
+		parse_drop(&command, copyObjectImpl(stmt));
+	else if (IsA(stmt, ReindexStmt))
+		parse_reindex(&command, (const ReindexStmt *) stmt);
+	else if (IsA(stmt, RenameStmt))
+		parse_rename(&command, (const RenameStmt *) stmt);
+	else if (IsA(stmt, CommentStmt))
+		parse_comment(&command, (const CommentStmt *) stmt);
+	if (command.actions == NIL && command.builds == NIL)
+		return NULL;
+	command.tag = CreateCommandName(unconstify(Node *, stmt));
+	return memcpy(palloc_object(HtableIndexCommand), &command, sizeof(command));
+}
+
+/* ---- checks ---- */
+
+/* Checks ownership before it waits for the lock, and again afterwards. */
+static void
+lock_owned_table(const HtableIndexCommand *command, Oid relid, LOCKMODE mode)
+{
+	Relation	rel;
+
+	htable_check_caller_owns_table(relid);
+	rel = try_relation_open(relid, command->concurrently ? ShareUpdateExclusiveLock : mode);
+	htable_check_caller_owns_table(relid);
+	if (!htable_is_hbase_foreign_table(relid))
+		ereport(ERROR, (errcode(ERRCODE_T_R_SERIALIZATION_FAILURE),
+						errmsg("table \"%s\" was moved concurrently", RelationGetRelationName(rel))));
+	CheckTableNotInUse(rel, command->tag);
+	relation_close(rel, NoLock);
+}
+
+static void
+check_may_build(const HtableIndexCommand *command, Oid relid)
+{
+	htable_refuse_if_read_only(command->tag);
+	(void) htable_server_for_use(GetForeignServer(GetForeignServerIdByRelId(relid))->servername);
+	if (!htable_may_create_index_tables())
+		ereport(ERROR,
+				(errcode(ERRCODE_INSUFFICIENT_PRIVILEGE),
+				 errmsg("permission denied to build an index on foreign table \"%s\"", get_rel_name(relid)),
+				 errdetail("That creates an HBase table, and so needs EXECUTE on the function htable_move.")));
+}
+
+/* Raises an error or, with `if_not_exists`, returns false if the name is taken. */
+static bool
+claim_name(Oid relid, const char *name, bool is_constraint, bool if_not_exists)
+{
+	Oid			schema = get_rel_namespace(relid);
+
+	if (!DatumGetBool(DirectFunctionCall2(has_schema_privilege_id, ObjectIdGetDatum(schema),
+										  CStringGetTextDatum("CREATE"))))
+		aclcheck_error(ACLCHECK_NO_PRIV, OBJECT_SCHEMA, get_namespace_name(schema));
+	if (!htable_index_name_is_taken(relid, name, is_constraint))
+		return true;
+	if (!htable_index_name_is_taken(relid, name, false))
+		ereport(ERROR, (errcode(ERRCODE_DUPLICATE_OBJECT),
+						errmsg("constraint \"%s\" for relation \"%s\" already exists", name, get_rel_name(relid))));
+	ereport(if_not_exists ? NOTICE : ERROR,
+			(errcode(ERRCODE_DUPLICATE_TABLE),
+			 errmsg("relation \"%s\" already exists%s", name, if_not_exists ? ", skipping" : "")));
+	return false;
+}
+
+/* Keeps the SQLSTATEs that PostgreSQL has for any foreign table, on which programs may rely. */
+static void
+require_exclusive_table(Oid relid, const IndexStmt *stmt)
+{
+	bool		is_exclusive = htable_table_options(relid)->exclusive;
+
+	if (is_exclusive && OidIsValid(htable_schema_if_extension_has_indexes()))
+		return;
+	ereport(ERROR,
+			(errcode(stmt->isconstraint ? ERRCODE_FEATURE_NOT_SUPPORTED : ERRCODE_WRONG_OBJECT_TYPE),
+			 errmsg("cannot create %s on relation \"%s\"", stmt->isconstraint ? "unique constraint" : "index",
+					get_rel_name(relid)),
+			 errdetail(is_exclusive ? "The installed version of extension \"htable_fdw\" has no indexes." :
+					   "Other writers of its HBase table would not maintain the index."),
+			 errhint(is_exclusive ? "Run ALTER EXTENSION htable_fdw UPDATE." :
+					 "If only this foreign table writes the HBase table, set its option \"exclusive\".")));
+}
+
+/* ---- execution ---- */
+
+static void
+create_index(const HtableIndexCommand *command, IndexStmt *stmt, const char *sql)
+{
+	Oid			relid = RangeVarGetRelid(stmt->relation, NoLock, false);
+	HtableIndexDefinition *index;
+	const char *obstacle;
+	const char *hint;
+
+	lock_owned_table(command, relid, ShareRowExclusiveLock);
+	require_exclusive_table(relid, stmt);
+	stmt = transformIndexStmt(relid, stmt, sql);
+	if (contain_mutable_functions(stmt->whereClause))
+		ereport(ERROR, (errcode(ERRCODE_INVALID_OBJECT_DEFINITION),
+						errmsg("functions in index predicate must be marked IMMUTABLE")));
+	if ((obstacle = htable_why_index_is_unsupported(relid, stmt, &hint)) != NULL)
+		htable_refuse_index(relid, obstacle, hint);
+	index = htable_index_definition_of(relid, stmt);
+	if (index->name == NULL)
+		index->name = htable_choose_index_name(relid, index, index->is_constraint ? "key" : "idx");
+	if (!claim_name(relid, index->name, index->is_constraint, stmt->if_not_exists))
+		return;
+	check_may_build(command, relid);
+	htable_index_build(relid, index, command->concurrently);
+}
+
+static void
+rebuild_indexes(const HtableIndexCommand *command, Oid relid, List *indexes)
+{
+	ListCell   *lc;
+
+	check_may_build(command, relid);
+	foreach(lc, command->concurrently ? indexes : NIL)
+	{
+		if (((HtableIndexDefinition *) lfirst(lc))->is_unique)
+			htable_refuse_index(relid, "A unique index cannot be built concurrently.", "Leave CONCURRENTLY out.");
+	}
+	foreach(lc, indexes)
+		htable_index_build(relid, lfirst(lc), command->concurrently);
+}
+
+static void
+alter_definition(const IndexAction *action, HtableIndexDefinition *index)
+{
+	if (action->kind == MAKE_CONSTRAINT &&
+		(index->is_constraint || index->is_invalid || !index->is_unique || index->predicate || index->modifiers))
+		ereport(ERROR,
+				(errcode(index->is_constraint || index->is_invalid ? ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE :
+						 ERRCODE_WRONG_OBJECT_TYPE),
+				 errmsg("cannot create a unique constraint using index \"%s\"", index->name),
+				 errdetail("It must be valid and unique, and have no constraint, predicate or sort options.")));
+	index->is_constraint |= action->kind == MAKE_CONSTRAINT;
+	if (action->kind == COMMENT_ON)
+		*(action->names_constraint ? &index->constraint_comment : &index->comment) = action->argument;
+	else if (action->kind == RENAME || (action->argument != NULL && strcmp(action->argument, index->name) != 0))
+		(void) claim_name(action->relid, index->name = action->argument, index->is_constraint, false);
+	htable_index_store(action->relid, action->name, index);
+}
+
+static void
+run_action(const HtableIndexCommand *command, const IndexAction *action)
+{
+	HtableIndexDefinition *index = NULL;
+	List	   *all;
+
+	lock_owned_table(command, action->relid, action->kind == DROP ? AccessExclusiveLock : ShareRowExclusiveLock);
+	all = htable_load_index_definitions(action->relid);
+	if (action->name != NULL && (index = htable_index_definition_named(all, action->name)) == NULL)
+		ereport(action->missing_ok ? NOTICE : ERROR,
+				(errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("index \"%s\" does not exist", action->name)));
+	else if (index == NULL || action->kind == REBUILD)
+		rebuild_indexes(command, action->relid, index != NULL ? list_make1(index) : all);
+	else if (action->kind != DROP)
+		alter_definition(action, index);
+	else if (index->is_constraint && !action->names_constraint)
+		ereport(ERROR,
+				(errcode(ERRCODE_DEPENDENT_OBJECTS_STILL_EXIST),
+				 errmsg("cannot drop index %1$s because constraint %1$s on foreign table %2$s requires it",
+						index->name, get_rel_name(action->relid)),
+				 errhint("You can drop the constraint instead.")));
+	else
+		htable_index_drop(action->relid, index->name, command->concurrently);
+}
+
+Node *
+htable_index_command_begin(HtableIndexCommand *command, bool is_top_level)
+{
+	ListCell   *lc;
+
+	htable_ddl_check_writable(command->tag);
+	PreventCommandIfParallelMode(command->tag);
+	if (command->concurrently)
+		PreventInTransactionBlock(is_top_level, psprintf("%s CONCURRENTLY", command->tag));
+	foreach(lc, command->actions)
+		run_action(command, lfirst(lc));
+	return command->rest;
+}
+
+void
+htable_index_command_end(const HtableIndexCommand *command, const char *sql)
+{
+	ListCell   *lc;
+
+	foreach(lc, command->builds)
+		create_index(command, lfirst(lc), sql);
+	/* The portal has forgotten its snapshot if the command has committed. */
+	if (command->concurrently)
+		PopActiveSnapshot();
+}
+
+/* ---- the event trigger ---- */
+
+static void
+notice_skipped_partitions(const IndexStmt *stmt)
+{
+	Oid			relid = RangeVarGetRelid(stmt->relation, NoLock, true);
+	ListCell   *lc;
+
+	if (get_rel_relkind(relid) != RELKIND_PARTITIONED_TABLE || !stmt->relation->inh || stmt->unique)
+		return;
+	foreach(lc, htable_hbase_tables_among_inheritors(relid))
+		ereport(NOTICE, (errmsg("foreign partition \"%s\" does not get the index", get_rel_name(lfirst_oid(lc))),
+						 errhint("If it has the option \"exclusive\", create an index on the partition itself.")));
+}
+
+/* Function of the event trigger.  It sees a command on own indexes only if this very call has loaded the library. */
+Datum
+htable_check_index_command(PG_FUNCTION_ARGS)
+{
+	const HtableIndexCommand *command;
+	const Node *stmt;
+
+	if (!CALLED_AS_EVENT_TRIGGER(fcinfo))
+		ereport(ERROR,
+				(errcode(ERRCODE_E_R_I_E_EVENT_TRIGGER_PROTOCOL_VIOLATED),
+				 errmsg("%s can only be called by an event trigger", "htable_check_index_command()")));
+	stmt = ((const EventTriggerData *) fcinfo->context)->parsetree;
+	command = htable_index_command_parse(stmt);
+	if (IsA(stmt, IndexStmt) && command == NULL)
+		notice_skipped_partitions((const IndexStmt *) stmt);
+	else if (IsA(stmt, IndexStmt))
+	{
+		Oid			relid = RangeVarGetRelid(((const IndexStmt *) stmt)->relation, NoLock, false);
+
+		htable_check_caller_owns_table(relid);
+		require_exclusive_table(relid, (const IndexStmt *) stmt);
+	}
+	if (command != NULL)
+		ereport(ERROR,
+				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),
+				 errmsg("cannot change the indexes of a foreign table before the library \"htable_fdw\" is loaded"),
+				 errhint("Repeat the statement in this session, or add \"htable_fdw\" to "
+						 "\"session_preload_libraries\".")));
+	PG_RETURN_NULL();
+}

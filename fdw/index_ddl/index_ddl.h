@@ -1,0 +1,73 @@
+/*
+ * index_ddl.h
+ *		CREATE INDEX, DROP INDEX, REINDEX and UNIQUE constraints on exclusive foreign tables.
+ *
+ * An index is no relation.  It is a member of the table's option index_definitions, and an HBase table that each build
+ * creates anew.  So ROLLBACK, pg_dump and changes of the table's name, schema or owner need no code.
+ *
+ * Read index_commands.c first.  fdw/index maintains the entries.
+ */
+#ifndef HTABLE_INDEX_DDL_H
+#define HTABLE_INDEX_DDL_H
+
+#include "fdw/admin/ddl.h"
+#include "fdw/index/maintain.h"
+#include "fdw/migrate/migrate.h"
+
+/* ---- index_sql.c: between statements and definitions ---- */
+
+/* Returns why HBase cannot have this analyzed index of a local or foreign table, or NULL.  May set *hint. */
+extern const char *htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **hint);
+
+/* Returns the definition of a supported index, without an ID. */
+extern HtableIndexDefinition *htable_index_definition_of(Oid relid, const IndexStmt *stmt);
+
+/* Returns the CREATE INDEX statement, without the tablespace.  The table's owner can put any text into it. */
+extern char *htable_index_definition_sql(const char *qualified_table, const HtableIndexDefinition *index);
+
+/* Returns the foreign table of the schema's own index with this name, or InvalidOid. */
+extern Oid	htable_table_of_own_index(Oid schema, const char *name);
+
+/* Has a relation or an own index in the table's schema this name, or with `is_constraint` one of its constraints? */
+extern bool htable_index_name_is_taken(Oid relid, const char *name, bool is_constraint);
+
+/* Returns the free name that PostgreSQL would choose, ending in `label`. */
+extern char *htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const char *label);
+
+/* ---- index_build.c ---- */
+
+/* Raises 0A000.  `hint` may be NULL. */
+extern void htable_refuse_index(Oid relid, const char *reason, const char *hint) pg_attribute_noreturn();
+
+/*
+ * Build an index with a new ID, which replaces one of the same name; and drop one.  The caller has locked the table.
+ * With `concurrently` they commit transactions, which the current memory context must survive.
+ */
+extern void htable_index_build(Oid relid, HtableIndexDefinition *index, bool concurrently);
+extern void htable_index_drop(Oid relid, const char *name, bool concurrently);
+
+/* Replaces the definition with this name, or adds one.  A NULL definition removes it. */
+extern void htable_index_store(Oid relid, const char *name, HtableIndexDefinition *index);
+
+/* Returns the HTABLE_INDEX_ATTRIBUTE of the tables that this database creates. */
+extern char *htable_index_creator_of_database(void);
+
+/* Does a definition in this database name the HBase table? */
+extern bool htable_index_table_is_used(const char *name);
+
+/* Drops the HBase tables that the transaction has left without a definition.  COMMIT calls it after its checks. */
+extern void htable_drop_unused_index_tables(void);
+
+/* ---- index_commands.c ---- */
+
+/* The part of a utility statement that concerns own indexes. */
+typedef struct HtableIndexCommand HtableIndexCommand;
+
+/* Returns NULL if PostgreSQL can run the whole statement.  Changes nothing. */
+extern HtableIndexCommand *htable_index_command_parse(const Node *stmt);
+
+/* Between these two calls PostgreSQL must run the returned statement, unless that is NULL. */
+extern Node *htable_index_command_begin(HtableIndexCommand *command, bool is_top_level);
+extern void htable_index_command_end(const HtableIndexCommand *command, const char *sql);
+
+#endif							/* HTABLE_INDEX_DDL_H */

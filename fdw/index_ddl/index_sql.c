@@ -1,0 +1,272 @@
+/*
+ * index_sql.c
+ *		Converts between CREATE INDEX statements and definitions, and resolves and chooses the names of indexes.
+ *
+ * Clauses without an effect in HBase are validated all the same, since htable_move_back creates a local index with them.
+ */
+#include "index_ddl.h"
+
+#include "access/amapi.h"
+#include "access/reloptions.h"
+#include "access/sysattr.h"
+#include "catalog/namespace.h"
+#include "catalog/pg_am.h"
+#include "catalog/pg_constraint.h"
+#include "commands/defrem.h"
+#include "commands/tablespace.h"
+#include "nodes/makefuncs.h"
+#include "optimizer/optimizer.h"
+#include "utils/builtins.h"
+#include "utils/ruleutils.h"
+
+/* ---- what can be built ---- */
+
+static AttrNumber
+attnum_of_element(Oid relid, const IndexElem *element)
+{
+	AttrNumber	attnum = element->name != NULL ? get_attnum(relid, element->name) : InvalidAttrNumber;
+
+	if (element->name != NULL && attnum == InvalidAttrNumber)
+		ereport(ERROR, (errcode(ERRCODE_UNDEFINED_COLUMN), errmsg("column \"%s\" does not exist", element->name)));
+	return attnum;
+}
+
+/* The built-in operator classes of a type, such as text_pattern_ops, differ only in their order. */
+static bool
+has_default_equality(const IndexStmt *stmt, const IndexElem *element, Oid type)
+{
+	Oid			method = get_index_am_oid(stmt->accessMethod, false);
+	Oid			class = ResolveOpClass(element->opclass, type, stmt->accessMethod, method);
+	Oid			usual = GetDefaultOpClass(type, method);
+
+	return element->opclassopts == NIL &&
+		(class == usual || (class < FirstNormalObjectId && OidIsValid(usual) &&
+							get_opclass_input_type(class) == get_opclass_input_type(usual)));
+}
+
+static const char *
+why_element_is_unsupported(Oid relid, const IndexStmt *stmt, const IndexElem *element)
+{
+	Oid			type;
+	int32		typmod;
+	Oid			collation;
+
+	get_atttypetypmodcoll(relid, attnum_of_element(relid, element), &type, &typmod, &collation);
+	if (element->collation != NIL && !OidIsValid(collation))
+		ereport(ERROR, (errcode(ERRCODE_DATATYPE_MISMATCH),
+						errmsg("collations are not supported by type %s", format_type_be(type))));
+	if (!has_default_equality(stmt, element, type) ||
+		(element->collation != NIL && !get_collation_isdeterministic(get_collation_oid(element->collation, false))))
+		return psprintf("The operator class or collation of column \"%s\" has another equality.", element->name);
+	return htable_why_type_cannot_be_indexed(element->name, type, typmod, collation);
+}
+
+/* Does the predicate only omit rows with a NULL in an indexed column, which never conflict? */
+static bool
+only_omits_nulls(Node *predicate, const Bitmapset *indexed)
+{
+	ListCell   *lc;
+
+	foreach(lc, make_ands_implicit((Expr *) predicate))
+	{
+		const NullTest *test = lfirst(lc);
+
+		if (!IsA(test, NullTest) || test->nulltesttype != IS_NOT_NULL || !IsA(test->arg, Var) ||
+			!bms_is_member(((Var *) test->arg)->varattno, indexed))
+			return false;
+	}
+	return true;
+}
+
+/* Has the hash index a clause that only B-trees can have? */
+static bool
+exceeds_hash_index(const IndexStmt *stmt)
+{
+	const IndexElem *first = linitial(stmt->indexParams);
+
+	return stmt->unique || list_length(stmt->indexParams) > 1 || stmt->indexIncludingParams != NIL ||
+		first->ordering != SORTBY_DEFAULT || first->nulls_ordering != SORTBY_NULLS_DEFAULT;
+}
+
+const char *
+htable_why_index_is_unsupported(Oid relid, const IndexStmt *stmt, const char **hint)
+{
+	Oid			method = get_index_am_oid(stmt->accessMethod, false);
+	Bitmapset  *indexed = NULL;
+	Bitmapset  *tested = NULL;
+	const char *obstacle;
+	ListCell   *lc;
+
+	*hint = "Create a B-tree index, or keep the table local.";
+	if (method != BTREE_AM_OID && (method != HASH_AM_OID || exceeds_hash_index(stmt)))
+		return psprintf("It uses access method \"%s\".", stmt->accessMethod);
+	*hint = "Index a stored generated column instead.";
+	foreach(lc, list_concat_copy(stmt->indexParams, stmt->indexIncludingParams))
+	{
+		if (attnum_of_element(relid, lfirst(lc)) <= 0)
+			return "It has an expression or a system column.";
+	}
+	foreach(lc, stmt->indexParams)
+	{
+		if ((obstacle = why_element_is_unsupported(relid, stmt, lfirst(lc))) != NULL)
+			return obstacle;
+		indexed = bms_add_member(indexed, attnum_of_element(relid, lfirst(lc)));
+	}
+	pull_varattnos(stmt->whereClause, 1, &tested);
+	if (tested != NULL && bms_next_member(tested, -1) + FirstLowInvalidHeapAttributeNumber <= 0)
+		return "Its WHERE clause has a system column or the whole row.";
+	if (stmt->unique && !only_omits_nulls(stmt->whereClause, indexed))
+		return "It is unique, and its WHERE clause tests more than that its columns are not null.";
+	*hint = "Leave that clause out.";
+	if (stmt->unique && (stmt->deferrable || stmt->nulls_not_distinct || stmt->concurrent))
+		return psprintf("It is unique, and has %s.",
+						stmt->deferrable ? "DEFERRABLE" : stmt->concurrent ? "CONCURRENTLY" : "NULLS NOT DISTINCT");
+	return NULL;
+}
+
+/* ---- definitions ---- */
+
+static char *
+modifiers_of_element(const IndexElem *element)
+{
+	return psprintf("%s%s%s%s%s%s", element->collation != NIL ? " COLLATE " : "",
+					element->collation != NIL ? NameListToQuotedString(element->collation) : "",
+					element->opclass != NIL ? " " : "",
+					element->opclass != NIL ? NameListToQuotedString(element->opclass) : "",
+					element->ordering == SORTBY_DESC ? " DESC" : "",
+					element->nulls_ordering == SORTBY_NULLS_FIRST ? " NULLS FIRST" :
+					element->nulls_ordering == SORTBY_NULLS_LAST ? " NULLS LAST" : "");
+}
+
+static char *
+storage_parameters(const IndexStmt *stmt)
+{
+	const IndexAmRoutine *method = GetIndexAmRoutineByAmId(get_index_am_oid(stmt->accessMethod, false), false);
+	char	   *list = NULL;
+	ListCell   *lc;
+
+	(void) index_reloptions(method->amoptions, transformRelOptions(0, stmt->options, NULL, NULL, false, false), true);
+	foreach(lc, stmt->options)
+	{
+		DefElem    *option = lfirst(lc);
+
+		list = psprintf("%s%s%s=%s", list != NULL ? list : "", list != NULL ? ", " : "", option->defname,
+						quote_literal_cstr(option->arg != NULL ? defGetString(option) : "true"));
+	}
+	return list;
+}
+
+/* Returns SQL that means the same in any session. */
+static char *
+deparse_predicate(Oid relid, Node *predicate)
+{
+	static const char *const settings[][2] = {
+		{"search_path", "pg_catalog"}, {"datestyle", "ISO"}, {"intervalstyle", "postgres"}, {"extra_float_digits", "3"}
+	};
+	int			level = NewGUCNestLevel();
+	char	   *text;
+
+	for (int i = 0; i < lengthof(settings); i++)
+		set_config_option(settings[i][0], settings[i][1], PGC_USERSET, PGC_S_SESSION, GUC_ACTION_SAVE, true, 0, false);
+	text = deparse_expression(predicate, deparse_context_for(get_rel_name(relid), relid), false, false);
+	AtEOXact_GUC(false, level);
+	return text;
+}
+
+HtableIndexDefinition *
+htable_index_definition_of(Oid relid, const IndexStmt *stmt)
+{
+	HtableIndexDefinition *index = palloc_object(HtableIndexDefinition);
+	bool		has_modifiers = false;
+	ListCell   *lc;
+
+	if (list_length(stmt->indexParams) + list_length(stmt->indexIncludingParams) > INDEX_MAX_KEYS)
+		ereport(ERROR, (errcode(ERRCODE_TOO_MANY_COLUMNS),
+						errmsg("cannot use more than %d columns in an index", INDEX_MAX_KEYS)));
+	if (stmt->tableSpace != NULL)
+		(void) get_tablespace_oid(stmt->tableSpace, false);
+	*index = (HtableIndexDefinition) {
+		stmt->idxname,.is_unique = stmt->unique,.is_constraint = stmt->isconstraint,.tablespace = stmt->tableSpace,
+		.is_hash = strcmp(stmt->accessMethod, "hash") == 0,.storage = storage_parameters(stmt),
+		.predicate = stmt->whereClause != NULL ? deparse_predicate(relid, stmt->whereClause) : NULL
+	};
+	foreach(lc, stmt->indexParams)
+	{
+		index->columns = lappend(index->columns, lfirst_node(IndexElem, lc)->name);
+		index->modifiers = lappend(index->modifiers, modifiers_of_element(lfirst(lc)));
+		has_modifiers |= *(char *) llast(index->modifiers) != '\0';
+	}
+	if (!has_modifiers)
+		index->modifiers = NIL;
+	foreach(lc, stmt->indexIncludingParams)
+		index->included = lappend(index->included, lfirst_node(IndexElem, lc)->name);
+	return index;
+}
+
+static void
+append_columns(StringInfo sql, const char *keyword, const List *names, const List *modifiers)
+{
+	for (int i = 0; i < list_length(names); i++)
+		appendStringInfo(sql, "%s%s%s%s", i == 0 ? keyword : ", ", quote_identifier(list_nth(names, i)),
+						 modifiers != NIL ? (char *) list_nth(modifiers, i) : "", i + 1 == list_length(names) ? ")" : "");
+}
+
+char *
+htable_index_definition_sql(const char *qualified_table, const HtableIndexDefinition *index)
+{
+	StringInfo	sql = makeStringInfo();
+
+	appendStringInfo(sql, "CREATE %sINDEX %s ON %s USING %s", index->is_unique ? "UNIQUE " : "",
+					 quote_identifier(index->name), qualified_table, index->is_hash ? "hash" : "btree");
+	append_columns(sql, " (", index->columns, index->modifiers);
+	append_columns(sql, " INCLUDE (", index->included, NIL);
+	if (index->storage != NULL)
+		appendStringInfo(sql, " WITH (%s)", index->storage);
+	if (index->predicate != NULL)
+		appendStringInfo(sql, " WHERE %s", index->predicate);
+	return sql->data;
+}
+
+/* ---- names ---- */
+
+Oid
+htable_table_of_own_index(Oid schema, const char *name)
+{
+	ListCell   *lc;
+
+	foreach(lc, htable_indexed_tables())
+	{
+		const HtableIndexedTable *table = lfirst(lc);
+
+		if (get_rel_namespace(table->relid) == schema && htable_is_hbase_foreign_table(table->relid) &&
+			htable_index_definition_named(htable_index_definitions_read(table->definitions), name) != NULL)
+			return table->relid;
+	}
+	return InvalidOid;
+}
+
+bool
+htable_index_name_is_taken(Oid relid, const char *name, bool is_constraint)
+{
+	Oid			schema = get_rel_namespace(relid);
+
+	return OidIsValid(get_relname_relid(name, schema)) || OidIsValid(htable_table_of_own_index(schema, name)) ||
+		(is_constraint && ConstraintNameIsUsed(CONSTRAINT_RELATION, relid, name));
+}
+
+char *
+htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const char *label)
+{
+	StringInfo	columns = makeStringInfo();
+	ListCell   *lc;
+
+	foreach(lc, list_concat_copy(index->columns, index->included))
+		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", (char *) lfirst(lc));
+	for (int i = 0;; i++)
+	{
+		char	   *name = makeObjectName(get_rel_name(relid), columns->data, i == 0 ? label : psprintf("%s%d", label, i));
+
+		if (!htable_index_name_is_taken(relid, name, index->is_constraint))
+			return name;
+	}
+}

@@ -1,0 +1,89 @@
+/*
+ * index_view.c
+ *		The functions behind the view htable_indexes.
+ */
+#include "index_ddl.h"
+
+#include "funcapi.h"
+#include "utils/builtins.h"
+
+PG_FUNCTION_INFO_V1(htable_defined_indexes);
+PG_FUNCTION_INFO_V1(htable_unused_indexes);
+
+static void
+put_row(FunctionCallInfo fcinfo, const char **texts)
+{
+	const ReturnSetInfo *result = (const ReturnSetInfo *) fcinfo->resultinfo;
+
+	tuplestore_puttuple(result->setResult,
+						BuildTupleFromCStrings(TupleDescGetAttInMetadata(result->setDesc), (char **) texts));
+}
+
+/* Returns (index_name, state, is_unique, is_constraint, definition, table_name) for the indexes of a foreign table. */
+Datum
+htable_defined_indexes(PG_FUNCTION_ARGS)
+{
+	Oid			relid = PG_GETARG_OID(0);
+	ListCell   *lc;
+
+	InitMaterializedSRF(fcinfo, 0);
+	foreach(lc, htable_is_hbase_foreign_table(relid) ? htable_load_index_definitions(relid) : NIL)
+	{
+		const HtableIndexDefinition *index = lfirst(lc);
+		const char *table = quote_qualified_identifier(get_namespace_name(get_rel_namespace(relid)),
+													   get_rel_name(relid));
+
+		put_row(fcinfo, (const char *[]) {
+			index->name, index->is_invalid ? "invalid" : "valid", index->is_unique ? "t" : "f",
+			index->is_constraint ? "t" : "f", htable_index_definition_sql(table, index),
+			htable_index_table_name(htable_table_options(relid)->table_name, index)
+		});
+	}
+	return (Datum) 0;
+}
+
+static bool
+list_unused_tables(void *arg)
+{
+	FunctionCallInfo fcinfo = arg;
+	HtableConnection *connection = htable_session_acquire(PG_GETARG_OID(0), GetUserId());
+	const rc_table_list *tables;
+
+	htable_session_own(connection);
+	tables = htable_master_tables(connection, NULL, false);
+	for (size_t i = 0; i < tables->n; i++)
+	{
+		const char *name = pnstrdup((const char *) tables->names[i].data, tables->names[i].len);
+		const char *creator = htable_is_index_table_name(name) && !htable_index_table_is_used(name) ?
+			htable_index_table_creator(connection, name) : NULL;
+
+		if (creator != NULL && strcmp(creator, htable_index_creator_of_database()) == 0)
+			put_row(fcinfo, (const char *[]) {htable_host_text(name)});
+	}
+	htable_session_release_owned(connection);
+	return true;
+}
+
+/*
+ * Returns the HBase tables on a foreign server that this database has created for indexes, and that none of its
+ * definitions names.  The role must be able to list the server's tables.  An unreachable server gives a WARNING.
+ */
+Datum
+htable_unused_indexes(PG_FUNCTION_ARGS)
+{
+	static const Oid types[] = {TEXTOID, TEXTOID};
+	const ForeignServer *server = GetForeignServerExtended(PG_GETARG_OID(0), FSV_MISSING_OK);
+	ErrorData  *error;
+
+	InitMaterializedSRF(fcinfo, MAT_SRF_USE_EXPECTED_DESC);
+	if (!htable_server_uses_our_wrapper(server) || !htable_may_execute("htable_list_tables", types, lengthof(types)) ||
+		compat_foreign_server_aclcheck(server->serverid, GetUserId(), ACL_USAGE) != ACLCHECK_OK ||
+		!htable_session_can_connect(server->serverid, GetUserId()))
+		return (Datum) 0;
+	if ((error = htable_attempt(list_unused_tables, fcinfo, true)) != NULL)
+	{
+		error->elevel = error->sqlerrcode == ERRCODE_QUERY_CANCELED ? ERROR : WARNING;
+		ThrowErrorData(error);
+	}
+	return (Datum) 0;
+}

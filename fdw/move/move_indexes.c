@@ -1,0 +1,229 @@
+/*
+ * move_indexes.c
+ *		Turns the indexes of a local table into indexes in HBase, and back.
+ */
+#include "table_move.h"
+
+#include "access/genam.h"
+#include "access/table.h"
+#include "access/xact.h"
+#include "catalog/dependency.h"
+#include "catalog/index.h"
+#include "catalog/pg_constraint.h"
+#include "commands/comment.h"
+#include "commands/defrem.h"
+#include "nodes/makefuncs.h"
+#include "parser/parse_utilcmd.h"
+#include "parser/parser.h"
+#include "tcop/utility.h"
+#include "utils/builtins.h"
+
+/* Maps the column numbers of the table or its parent to those of the table. */
+static AttrMap *
+map_columns_to_table(const HtableTableMove *move, Oid from)
+{
+	Relation	rel = table_open(from, AccessShareLock);
+	AttrMap    *map = make_attrmap(RelationGetNumberOfAttributes(rel));
+
+	for (int i = 0; i < map->maplen; i++)
+		map->attnums[i] = get_attnum(move->relid, NameStr(TupleDescAttr(RelationGetDescr(rel), i)->attname));
+	table_close(rel, NoLock);
+	return map;
+}
+
+static RangeVar *
+name_of_table(const HtableTableMove *move)
+{
+	return makeRangeVar(get_namespace_name(get_rel_namespace(move->relid)), move->relname, -1);
+}
+
+/*
+ * Returns a CREATE INDEX statement that copies an index of the table or its parent.  It uses the stored expression
+ * trees, because parsing their text would run the constraints of domains.
+ */
+static IndexStmt *
+clone_index_stmt(const HtableTableMove *move, Oid indexid)
+{
+	AttrMap    *map = map_columns_to_table(move, IndexGetRelation(indexid, false));
+	Relation	index = index_open(indexid, AccessShareLock);
+	IndexStmt  *stmt = generateClonedIndexStmt(name_of_table(move), index, map, NULL);
+
+	index_close(index, NoLock);
+	return stmt;
+}
+
+/* ---- to HBase ---- */
+
+const char *
+htable_move_keep_index(HtableTableMove *move, Oid indexid)
+{
+	Oid			constraint = get_index_constraint(indexid);
+	HtableIndexDefinition *index;
+	const char *obstacle;
+	const char *hint;
+	IndexStmt  *stmt;
+
+	if (!get_index_isvalid(indexid))
+		return "It is invalid.";
+	stmt = clone_index_stmt(move, indexid);
+	if ((obstacle = htable_why_index_is_unsupported(move->relid, stmt, &hint)) != NULL)
+		return obstacle;
+	index = htable_index_definition_of(move->relid, stmt);
+	index->name = get_rel_name(indexid);
+	index->comment = GetComment(indexid, RelationRelationId, 0);
+	index->constraint_comment = GetComment(constraint, ConstraintRelationId, 0);
+	index->is_clustered = get_index_isclustered(indexid);
+	index->is_replica_identity = get_index_isreplident(indexid);
+	move->indexes = lappend(move->indexes, index);
+	return NULL;
+}
+
+void
+htable_move_build_indexes(const HtableTableMove *move)
+{
+	ListCell   *lc;
+
+	if (move->indexes == NIL)
+		return;
+	ereport(NOTICE,
+			(errmsg("table \"%s\" keeps its indexes, and so gets the option \"exclusive\"", move->relname),
+			 errdetail("Only this foreign table may write its HBase table.")));
+	htable_migrate_set_option(move->relid, 0, "exclusive", "true");
+	foreach(lc, move->indexes)
+		htable_index_build(move->relid, lfirst(lc), false);
+}
+
+/* ---- back from HBase ---- */
+
+/*
+ * Creates the index as the calling role, since the owner may lack CREATE on the schema.  PostgreSQL itself switches to
+ * the owner to evaluate the index expressions.
+ */
+static void
+create_index_as_caller(const HtableTableMove *move, IndexStmt *stmt)
+{
+	PlannedStmt *plan = makeNode(PlannedStmt);
+	int			level = htable_move_use_search_path(move);
+
+	plan->commandType = CMD_UTILITY;
+	plan->utilityStmt = (Node *) stmt;
+	plan->stmt_location = -1;
+	htable_move_act_as_caller(move, true);
+	ProcessUtility(plan, "CREATE INDEX", false, PROCESS_UTILITY_QUERY, NULL, NULL, None_Receiver, NULL);
+	htable_move_act_as_caller(move, false);
+	AtEOXact_GUC(false, level);
+	CommandCounterIncrement();
+}
+
+/*
+ * Attaches an index to its parent's index.  ALTER INDEX is preferred, since it also validates a parent's index that a
+ * restore has left invalid.  But it simplifies the expressions as the current role, and asserts that the ancestor
+ * indexes are invalid.  So it is used only if the table's owner may run it and none of these indexes is valid.
+ */
+static void
+attach_index_to_parent(const HtableTableMove *move, Oid indexid, Oid parent_index)
+{
+	List	   *statement = htable_move_run_sql(move, "SELECT format('ALTER INDEX %%s ATTACH PARTITION %%s', "
+												"oid::regclass, %u::regclass) FROM pg_class "
+												"WHERE oid = %u AND pg_has_role(relowner, 'USAGE') "
+												"AND has_schema_privilege(relnamespace, 'USAGE') "
+												"AND NOT EXISTS (SELECT FROM pg_partition_ancestors(oid) "
+												"JOIN pg_index ON indexrelid = relid WHERE indisvalid)",
+												indexid, parent_index);
+	Relation	index;
+
+	if (statement != NIL)
+	{
+		htable_move_run_sql_list(move, statement);
+		return;
+	}
+	index = index_open(indexid, AccessExclusiveLock);
+	IndexSetParentIndex(index, parent_index);
+	index_close(index, NoLock);
+}
+
+/* The owner can edit a definition, so its text is analyzed as the owner, and can only be one index of this table. */
+static IndexStmt *
+analyze_definition(const HtableTableMove *move, const HtableIndexDefinition *index)
+{
+	const char *sql = htable_index_definition_sql(move->qualified, index);
+	int			level = htable_move_use_search_path(move);
+	const RawStmt *first = linitial(raw_parser(sql, RAW_PARSE_DEFAULT));
+	IndexStmt  *stmt = transformIndexStmt(move->relid, castNode(IndexStmt, first->stmt), sql);
+
+	AtEOXact_GUC(false, level);
+	stmt->isconstraint = index->is_constraint && index->is_unique && stmt->whereClause == NULL;
+	stmt->idxcomment = index->comment;
+	stmt->tableSpace = index->tablespace != NULL && htable_move_may_use_tablespace(move, index->tablespace) ?
+		index->tablespace : NULL;
+	return stmt;
+}
+
+static void
+restore_index(const HtableTableMove *move, HtableIndexDefinition *index)
+{
+	const char *name = index->name;
+
+	if (htable_index_name_is_taken(move->relid, name, index->is_constraint))
+	{
+		index->name = htable_choose_index_name(move->relid, index, index->is_constraint ? "key" : "idx");
+		ereport(NOTICE, (errmsg("the name \"%s\" is taken, so the index is named \"%s\"", name, index->name)));
+	}
+	name = quote_identifier(index->name);
+	create_index_as_caller(move, analyze_definition(move, index));
+	if (index->constraint_comment != NULL)
+		htable_move_run_sql(move, "COMMENT ON CONSTRAINT %s ON %s IS %s", name, move->qualified,
+							quote_literal_cstr(index->constraint_comment));
+	if (index->is_clustered)
+		htable_move_run_sql(move, "ALTER TABLE ONLY %s CLUSTER ON %s", move->qualified, name);
+	if (index->is_replica_identity)
+		htable_move_run_sql(move, "ALTER TABLE ONLY %s REPLICA IDENTITY USING INDEX %s", move->qualified, name);
+}
+
+/* Returns an unattached index of the table that equals the parent's, or InvalidOid. */
+static Oid
+find_partition_index(const HtableTableMove *move, Oid parent_index)
+{
+	IndexStmt  *wanted = clone_index_stmt(move, parent_index);
+	ListCell   *lc;
+
+	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
+									"WHERE indrelid = $1 AND NOT relispartition AND NOT indisunique ORDER BY 1"))
+	{
+		IndexStmt  *found = clone_index_stmt(move, atooid(lfirst(lc)));
+		List	   *elements = list_concat_copy(list_concat_copy(found->indexParams, found->indexIncludingParams),
+												list_concat_copy(wanted->indexParams, wanted->indexIncludingParams));
+
+		/* An index keeps the former names of renamed columns. */
+		for (int i = 0; i < list_length(elements); i++)
+			list_nth_node(IndexElem, elements, i)->indexcolname = NULL;
+		found->options = wanted->options;
+		found->tableSpace = wanted->tableSpace;
+		if (equal(found, wanted))
+			return atooid(lfirst(lc));
+	}
+	return InvalidOid;
+}
+
+/* Creates the indexes that the table had in HBase, and the non-unique ones that it needs for those of its parent. */
+void
+htable_move_restore_indexes(const HtableTableMove *move)
+{
+	ListCell   *lc;
+
+	foreach(lc, move->indexes)
+		restore_index(move, lfirst(lc));
+	foreach(lc, htable_move_run_sql(move, "SELECT indexrelid FROM pg_inherits JOIN pg_index ON indrelid = inhparent "
+									"JOIN pg_class c ON c.oid = indexrelid WHERE inhrelid = $1 AND relkind = 'I' "
+									"AND NOT indisunique AND NOT indisexclusion ORDER BY 1"))
+	{
+		Oid			parent_index = atooid(lfirst(lc));
+		IndexStmt  *stmt = clone_index_stmt(move, parent_index);
+
+		/* Use the default tablespace, since the caller may lack CREATE on that of the parent's index. */
+		stmt->tableSpace = NULL;
+		if (!OidIsValid(find_partition_index(move, parent_index)))
+			create_index_as_caller(move, stmt);
+		attach_index_to_parent(move, find_partition_index(move, parent_index), parent_index);
+	}
+}

@@ -1,0 +1,321 @@
+/*
+ * index_own.c
+ *		The layout and the entries of the indexes that CREATE INDEX has made ("own" indexes).
+ *
+ * In format 1, an entry has the byte 01 and the value in encoding "postgres" for each indexed column, or the byte 02
+ * for NULL.  The table's row key follows unchanged.  So every row has one entry, and NULL sorts last.
+ *
+ * The index's HBase table is named after the indexed one and an ID.  Half of the ID is random, and half is a checksum
+ * of what the entries depend on.  So an edited declaration cannot use the entries of another.
+ */
+#include "index.h"
+
+#include "access/transam.h"
+#include "port/pg_crc32c.h"
+#include "utils/builtins.h"
+#include "utils/lsyscache.h"
+
+#define INDEX_TABLE_INFIX	".index_"
+
+static const HtableColumnOptions part_options = {.column = ":key",.encoding = HTABLE_ENCODING_POSTGRES};
+
+/* ---- names ---- */
+
+char *
+htable_index_table_name(const char *table_name, const HtableIndexDefinition *definition)
+{
+	return psprintf("%s" INDEX_TABLE_INFIX "%s", table_name, definition->id);
+}
+
+bool
+htable_is_index_table_name(const char *name)
+{
+	const char *suffix = strrchr(name, '.');
+
+	return suffix != NULL && strncmp(suffix, INDEX_TABLE_INFIX, strlen(INDEX_TABLE_INFIX)) == 0 &&
+		htable_is_index_id(suffix + strlen(INDEX_TABLE_INFIX));
+}
+
+List *
+htable_indexed_columns(const HtableMapping *table, const HtableIndexDefinition *definition)
+{
+	List	   *columns = NIL;
+	ListCell   *lc;
+
+	foreach(lc, definition->columns)
+	{
+		int			i = 0;
+
+		while (i < table->natts && (table->columns[i] == NULL || strcmp(table->columns[i]->name, lfirst(lc)) != 0))
+			i++;
+		if (i == table->natts)
+			return NIL;
+		columns = list_append_unique_ptr(columns, table->columns[i]);
+	}
+	return columns;
+}
+
+static void
+append_with_length(StringInfo out, rc_bytes bytes)
+{
+	appendStringInfo(out, " %zu:", bytes.len);
+	if (bytes.len > 0)
+		appendBinaryStringInfo(out, (const char *) bytes.data, (int) bytes.len);
+}
+
+/* The checksum omits what a rename, a restore or a longer maximum length changes. */
+char *
+htable_index_id(const HtableMapping *table, const HtableIndexDefinition *definition, uint32 random)
+{
+	StringInfo	text = makeStringInfo();
+	pg_crc32c	crc;
+	ListCell   *lc;
+
+	appendStringInfo(text, "%s %u %d %d", table->table_name, random, definition->is_unique,
+					 table->options->salt_buckets);
+	append_with_length(text, table->key_prefix);
+	foreach(lc, htable_indexed_columns(table, definition))
+	{
+		const HtableColumn *column = lfirst(lc);
+		int32		typmod = column->typmod;
+		Oid			type = getBaseTypeAndTypmod(column->typid, &typmod);
+
+		if (type == NUMERICOID && typmod >= 0)
+			typmod = htable_numeric_scale(typmod);
+		appendStringInfo(text, " %u %d %s %d", type == VARCHAROID ? TEXTOID : type < FirstGenbkiObjectId ? type : 0,
+						 type == VARCHAROID ? -1 : typmod, htable_encoding_name(column->codec->encoding), column->part);
+		append_with_length(text, column->family);
+		append_with_length(text, column->qualifier);
+		append_with_length(text, column->codec->null_form);
+	}
+	INIT_CRC32C(crc);
+	COMP_CRC32C(crc, text->data, text->len);
+	FIN_CRC32C(crc);
+	return psprintf("%08x%08x", random, crc);
+}
+
+/* ---- what can be indexed ---- */
+
+const char *
+htable_why_type_cannot_be_indexed(const char *column, Oid type, int32 typmod, Oid collation)
+{
+	type = getBaseTypeAndTypmod(type, &typmod);
+	if (OidIsValid(collation) && !get_collation_isdeterministic(collation))
+		return psprintf("Column \"%s\" has a nondeterministic collation.", column);
+	if (!htable_type_gives_unique_keys(type, typmod, collation, HTABLE_ENCODING_POSTGRES) ||
+		htable_codec_make(&part_options, type, typmod, column)->key_order == HTABLE_KEY_OPAQUE)
+		return psprintf("Column \"%s\" is of type %s, whose values cannot be found by their bytes.",
+						column, format_type_be(type));
+	return NULL;
+}
+
+static const char *
+why_column_cannot_be_indexed(const HtableMapping *table, const HtableColumn *column)
+{
+	Bitmapset  *others = bms_del_member(bms_add_range(NULL, 1, table->natts), column->attnum);
+
+	if ((column->kind != HTABLE_COLUMN_KEY && column->kind != HTABLE_COLUMN_CELL) || column->element > 0 ||
+		htable_write_may_change_column(table, column, others))
+		return psprintf("Column \"%s\" is neither a part of the row key nor the only column of a cell.", column->name);
+	if (column->kind == HTABLE_COLUMN_CELL && column->on_bad != HTABLE_ON_BAD_ERROR)
+		return psprintf("Column \"%s\" has the option \"on_bad_value\".", column->name);
+	return htable_why_type_cannot_be_indexed(column->name, column->typid, column->typmod, column->collation);
+}
+
+const char *
+htable_why_table_cannot_have_index(const HtableMapping *table, const HtableIndexDefinition *definition)
+{
+	List	   *columns = htable_indexed_columns(table, definition);
+	const char *obstacle = columns == NIL ? "A column of the index is not stored in HBase." : NULL;
+
+	if (!table->options->exclusive)
+		return "The option \"exclusive\" is off.";
+	if (!htable_shows_current_rows_by_key(table) || table->options->on_bad_key != HTABLE_ON_BAD_ERROR)
+		return "The foreign table does not show all current rows with their keys, in shape \"row\".";
+	if (table->ttl != NULL || table->row_ttl > 0)
+		return "Cells with a TTL would expire without their entries.";
+	for (int i = 0; i < list_length(columns) && obstacle == NULL; i++)
+		obstacle = why_column_cannot_be_indexed(table, list_nth(columns, i));
+	return obstacle;
+}
+
+/* ---- the layout ---- */
+
+static HtableKeyPart *
+add_part(HtableMapping *entries, const HtableColumn *of_table, HtableKeyPart part)
+{
+	part.column = entries->columns[of_table->attnum - 1] = palloc_object(HtableColumn);
+	*part.column = (HtableColumn) {
+		of_table->attnum, pstrdup(quote_identifier(of_table->name)), HTABLE_COLUMN_KEY, of_table->typid,
+		of_table->typmod, of_table->collation,.codec = of_table->codec,.part = entries->nkeys
+	};
+	entries->keys[entries->nkeys] = part;
+	return &entries->keys[entries->nkeys++];
+}
+
+static void
+add_indexed_part(HtableMapping *entries, const HtableMapping *table, const HtableColumn *of_table)
+{
+	HtableKeyPart *part = add_part(entries, of_table, (HtableKeyPart) {.has_null_flag = true});
+	HtableColumn *column = part->column;
+
+	column->typid = getBaseTypeAndTypmod(column->typid, &column->typmod);
+	column->codec = htable_codec_make(&part_options, column->typid, column->typmod, of_table->name);
+	htable_keypart_init(part, entries, &part_options, false);
+	part->nullable = of_table->kind == HTABLE_COLUMN_KEY ? table->keys[of_table->part].nullable : !of_table->not_null;
+}
+
+/* Lets quals and ORDER BY also use the leading parts of the row key, if they are like those of the index. */
+static void
+add_row_key_parts(HtableMapping *entries, const HtableMapping *table)
+{
+	for (int i = 0; i < table->nkeys && table->options->salt_buckets == 0 && table->key_prefix.len == 0; i++)
+	{
+		const HtableColumn *column = table->keys[i].column;
+
+		if (column->codec->encoding != HTABLE_ENCODING_POSTGRES || entries->columns[column->attnum - 1] != NULL)
+			return;
+		add_part(entries, column, table->keys[i]);
+	}
+}
+
+HtableIndex *
+htable_make_own_index(const HtableMapping *table, const HtableIndexDefinition *definition, const char **obstacle)
+{
+	HtableIndex *index = palloc0_object(HtableIndex);
+	HtableMapping *entries = index->entries = palloc0_object(HtableMapping);
+	ListCell   *lc;
+
+	index->name = entries->relname = definition->name;
+	index->definition = definition;
+	index->fingerprint = strtou64(definition->id, NULL, 16);
+	*obstacle = htable_why_table_cannot_have_index(table, definition);
+	if (*obstacle == NULL && strcmp(definition->id, htable_index_id(table, definition, index->fingerprint >> 32)) != 0)
+		*obstacle = "The index was built for another HBase table, or for other cells, types or encodings.";
+	if (*obstacle != NULL)
+		return NULL;
+	index->columns = htable_indexed_columns(table, definition);
+	entries->table_name = htable_index_table_name(table->table_name, definition);
+	entries->options = memcpy(palloc_object(HtableTableOptions), table->options, sizeof(HtableTableOptions));
+	entries->options->salt_buckets = 0;
+	entries->key_prefix = htable_text_bytes("");
+	entries->natts = table->natts;
+	entries->columns = palloc0_array(HtableColumn *, table->natts);
+	entries->keys = palloc_array(HtableKeyPart, table->natts);
+	foreach(lc, index->columns)
+		add_indexed_part(entries, table, lfirst(lc));
+	add_row_key_parts(entries, table);
+	return index;
+}
+
+/* ---- entries ---- */
+
+/* Equal values get equal bytes: a range bound has no trailing zeros or spaces, and adding 0 turns -0 into 0. */
+static void
+append_value(const HtableKeyPart *part, Datum value, StringInfo out)
+{
+	HtableCodec *codec = part->column->codec;
+	int			begin = out->len;
+	int			kept;
+
+	if (codec->key_order == HTABLE_KEY_ORDERED_FLOAT)
+		value = codec->width == sizeof(float4) ? Float4GetDatum(DatumGetFloat4(value) + 0.0F) :
+			Float8GetDatum(DatumGetFloat8(value) + 0.0);
+	codec->encode_bound(codec, value, out);
+	htable_keypart_end(part, out, begin, &kept);
+}
+
+bool
+htable_own_entry_make(const HtableIndex *index, const HtableMapping *table, rc_bytes row_key, const rc_bytes *cells,
+					  HtableIndexEntry *entry, HtableBadValue *bad)
+{
+	StringInfoData out;
+
+	initStringInfo(&out);
+	*entry = (HtableIndexEntry) {0};
+	for (int i = 0; i < list_length(index->columns); i++)
+	{
+		const HtableColumn *column = list_nth(index->columns, i);
+		rc_bytes	bytes = column->kind == HTABLE_COLUMN_KEY ? htable_key_parts(table, row_key)[column->part] :
+			cells[i].data != NULL ? cells[i] : column->missing;
+		bool		is_null = bytes.data == NULL || htable_codec_is_null(column->codec, bytes);
+		Datum		value;
+
+		appendStringInfoString(&out, is_null ? HTABLE_FLAG_NULL : HTABLE_FLAG_VALUE);
+		entry->has_null |= is_null;
+		if (is_null)
+			continue;
+		if (!column->codec->decode(column->codec, (const char *) bytes.data, bytes.len, &value, bad))
+			return htable_bad_value(bad, bad->sqlerrcode, "a value of column \"%s\" does not decode for index \"%s\"",
+									column->name, index->name);
+		append_value(&index->entries->keys[i], value, &out);
+	}
+	appendBinaryStringInfo(&out, (const char *) row_key.data, (int) row_key.len);
+	if (out.len > HTABLE_MAX_ENTRY_BYTES)
+		return htable_bad_value(bad, ERRCODE_PROGRAM_LIMIT_EXCEEDED,
+								"index row size %d exceeds maximum %d for index \"%s\"",
+								out.len, HTABLE_MAX_ENTRY_BYTES, index->name);
+	entry->key = htable_bytes_view(out.data, out.len);
+	entry->value = htable_bytes_view(out.data, out.len - row_key.len);
+	entry->row_key = row_key;
+	return true;
+}
+
+bool
+htable_own_entry_parse(const HtableIndex *index, rc_bytes key, HtableIndexEntry *entry)
+{
+	HtableBadValue bad;
+	rc_bytes	ignored;
+
+	*entry = (HtableIndexEntry) {.key = key,.row_key = key};
+	for (int i = 0; i < list_length(index->columns); i++)
+	{
+		entry->has_null |= entry->row_key.len > 0 && entry->row_key.data[0] == HTABLE_FLAG_NULL[0];
+		if (!htable_keypart_take(&index->entries->keys[i], &entry->row_key, &ignored, &bad))
+			return false;
+	}
+	entry->value = (rc_bytes) {key.data, key.len - entry->row_key.len};
+	return entry->row_key.len > 0;
+}
+
+/* ---- uncommitted entries ---- */
+
+/* Stands in for the values of a row that an upsert has not read.  No stored entry begins with it. */
+static const rc_bytes any_value = {(const uint8_t *) "", 1};
+
+void
+htable_uncommitted_entry_add(const HtableIndex *index, CommandId command, const HtableIndexEntry *entry)
+{
+	htable_pending_add(HTABLE_UNSENT_SERVER, index->entries->table_name, &(HtableChangeOrigin) {0}, command,
+					   entry->key.len > 0 ? entry->key : htable_bytes_join(any_value, entry->row_key),
+					   &(rc_netrow) {0}, 0);
+}
+
+bool
+htable_uncommitted_entries_visit(const HtableIndex *index, const HtableRangeSet *ranges,
+								 bool (*visit) (void *ctx, rc_bytes row_key), void *ctx)
+{
+	HtablePending *pending = htable_pending_find(HTABLE_UNSENT_SERVER, index->entries->table_name);
+
+	ranges = ranges != NULL ? ranges : htable_ranges_prefix(any_value);
+	for (int i = 0; i < ranges->nranges && pending != NULL; i++)
+	{
+		HtableVisibleChange seen = {ranges->ranges[i].lower};
+		bool		inclusive = ranges->ranges[i].lower_inclusive;
+		HtableIndexEntry entry;
+
+		while (htable_pending_read_in_key_order(pending, seen.key, inclusive, HTABLE_NEWEST, 1, &seen) > 0 &&
+			   htable_ranges_contain(&(HtableRangeSet) {1, &ranges->ranges[i]}, seen.key))
+		{
+			CHECK_FOR_INTERRUPTS();
+			inclusive = false;
+			if (seen.key.data[0] == any_value.data[0])
+				entry.row_key = (rc_bytes) {seen.key.data + any_value.len, seen.key.len - any_value.len};
+			else
+				htable_arena_raise_if_failed(htable_own_entry_parse(index, seen.key, &entry));
+			if (!visit(ctx, entry.row_key))
+				return false;
+		}
+	}
+	return true;
+}
