@@ -513,7 +513,8 @@ COMMENT ON FUNCTION htable_check_index_command() IS
   'keeps commands from skipping the indexes of foreign tables silently; called by an event trigger';
 
 CREATE EVENT TRIGGER htable_check_index_command ON ddl_command_start
-  WHEN TAG IN ('CREATE INDEX', 'DROP INDEX', 'ALTER INDEX', 'ALTER TABLE', 'ALTER FOREIGN TABLE', 'CREATE FOREIGN TABLE')
+  WHEN TAG IN ('CREATE INDEX', 'DROP INDEX', 'ALTER INDEX', 'ALTER TABLE', 'ALTER FOREIGN TABLE',
+               'CREATE FOREIGN TABLE')
   EXECUTE FUNCTION htable_check_index_command();
 ALTER EVENT TRIGGER htable_check_index_command ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_check_index_command IS
@@ -526,13 +527,13 @@ CREATE FUNCTION htable_defined_indexes(
 RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT STABLE PARALLEL RESTRICTED ROWS 2;
-COMMENT ON FUNCTION htable_defined_indexes(regclass) IS 'the definitions in the view htable_indexes';
+COMMENT ON FUNCTION htable_defined_indexes(regclass) IS 'lists the indexes of a table; called by the view htable_indexes';
 
 CREATE FUNCTION htable_unused_indexes(server oid)
 RETURNS SETOF text
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT STABLE ROWS 2;
-COMMENT ON FUNCTION htable_unused_indexes(oid) IS 'the leftovers in the view htable_indexes';
+COMMENT ON FUNCTION htable_unused_indexes(oid) IS 'lists leftover index tables; called by the view htable_indexes';
 
 CREATE VIEW htable_indexes AS
   SELECT ftrelid::regclass AS foreign_table, index_name, state, is_unique, is_constraint, definition,
@@ -544,4 +545,5 @@ CREATE VIEW htable_indexes AS
     FROM pg_catalog.pg_foreign_server s, htable_unused_indexes(s.oid) AS table_name
    GROUP BY table_name;
 GRANT SELECT ON htable_indexes TO PUBLIC;
-COMMENT ON VIEW htable_indexes IS 'the indexes that CREATE INDEX has made in HBase, and the HBase tables that are left of former ones';
+COMMENT ON VIEW htable_indexes IS
+  'the indexes that CREATE INDEX has made in HBase, and the HBase tables that are left of former ones';

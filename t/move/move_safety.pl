@@ -109,7 +109,7 @@ SQL
 # ---- unique indexes ----
 
 $db->do(q{CREATE TYPE kind AS ENUM ('a'); CREATE TABLE indexed (a int NOT NULL, b kind NOT NULL)});
-is(trial("CREATE UNIQUE INDEX ON indexed $_; " . move('indexed', q{'{a,b}'})), '0A000',
+is(trial("CREATE UNIQUE INDEX ON indexed $_; " . move('indexed', q{'{a,b}', drop_indexes => true})), '0A000',
 	"the row key does not replace an index $_")
 	for '(a, a)', '(a, b) WHERE a > 0', '(abs(a), b)', '(a) INCLUDE (b)';
 $db->do('CREATE UNIQUE INDEX once ON indexed (b DESC, a NULLS FIRST) NULLS NOT DISTINCT WITH (fillfactor = 70);'
@@ -179,7 +179,7 @@ for my $name (sort keys %schemas)
 	is(value($db, q{SELECT indisreplident, indisclustered FROM pg_index WHERE indexrelid = 'own'::regclass}),
 		'1 1', '... and keeps its replica identity')
 		if $name eq 'a partition';
-	is(value($db, q{SELECT indisprimary FROM pg_index WHERE indrelid = '"A b"'::regclass}), 1,
+	is(value($db, q{SELECT count(*) FROM pg_index WHERE indisprimary AND indrelid = '"A b"'::regclass}), 1,
 		'... the statements of the hint leave a primary key');
 	is(state_of($db, $call), '42P07', '... and no obstacle') or diag $db->errstr;
 	$db->do('ROLLBACK');

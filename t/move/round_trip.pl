@@ -178,9 +178,10 @@ is(state_of($db, "SELECT htable_move('types', 'hbase', '$types')"), '42P07',
 
 $db->do(<<'SQL');
 CREATE TABLE other (id int PRIMARY KEY);
-CREATE TABLE hard (id int PRIMARY KEY, u int UNIQUE, o int REFERENCES other, z text COMPRESSION pglz, r int4range,
+CREATE TABLE hard (id int PRIMARY KEY, u int UNIQUE DEFERRABLE, o int REFERENCES other,
+  z text COMPRESSION pglz, r int4range,
   tree pg_node_tree, EXCLUDE USING gist (r WITH &&));
-CREATE INDEX plain ON hard (o);
+CREATE INDEX plain ON hard (abs(o));
 CREATE TABLE referring (id int REFERENCES hard);
 ALTER TABLE hard ENABLE ROW LEVEL SECURITY;
 CREATE POLICY mine ON hard USING (true);
@@ -227,6 +228,8 @@ Publication news includes it.
 Its system column ctid is used by view public.physical.
 Its constraint hard_pkey is needed by view public.grouped.
 Its index public.plain is needed by view public.sized.
+Index hard_u_key cannot be built in HBase: It is unique, and has DEFERRABLE.
+Index plain cannot be built in HBase: It has an expression or a system column.
 It has the exclusion constraint hard_r_excl.
 It has the index plain, which "drop_indexes" would drop.
 It has the unique constraint or index hard_u_key.

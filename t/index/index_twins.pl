@@ -1,0 +1,131 @@
+# index_twins.pl - random transactions with indexes, savepoints and DDL give the rows and SQLSTATEs of a local table.
+#
+# No statement's outcome depends on the order of its rows, since HBase's indexes are checked when a statement ends.
+use strict;
+use warnings;
+
+use FindBin;
+use lib "$FindBin::RealBin/../lib";
+
+use HTableTest qw(how_many);
+use HTableUtils qw(chance outcome pick plan_of);
+use List::Util qw(shuffle);
+use Test::More;
+
+my $transactions = how_many('HTABLE_TEST_TRANSACTIONS', 150, 5000);
+note 'HTABLE_TEST_SEED=', srand($ENV{HTABLE_TEST_SEED} // 1);
+my $t = HTableTest->begin('index_twins');
+my ($local, $foreign) = map { $t->connect } 1, 2;
+my %values = (
+	id => [ -5 .. 40 ], a => [ -3 .. 8 ], u => [ map {"'$_'"} '', 'a b', 'A', map { ($_, "a$_") } 'a' .. 'm' ],
+	d => [ qw(0 1.5 1.50 -2 100 1e2 0.01), q{'NaN'::numeric} ], f => [ map {"'$_'::float8"} qw(0 -0 1 -1 NaN inf) ],
+	s => [ map {"'$_'"} '', 'x', 'x ', 'xy', 'y' ], n => [ 0 .. 3 ]);
+my @columns = qw(id a u d f s n);
+my $definition = 'id int NOT NULL, a int, u text COLLATE "C", d numeric, f float8, s char(2), n int';
+my (%seen, @log);
+
+sub value_of { my ($column) = @_; return $column ne 'id' && chance(0.15) ? 'NULL' : pick(@{ $values{$column} }) }
+sub row { my %given = @_; return '(' . join(', ', map { $given{$_} // value_of($_) } @columns) . ')' }
+sub rows { return join ', ', map { row() } 0 .. rand 4 }
+sub assignment { my ($column) = @_; return "$column = " . value_of($column) }
+
+sub predicate
+{
+	my $c = pick(qw(a a u u d f s));
+	my ($x, $y) = map { pick(@{ $values{$c} }) } 1, 2;
+	return pick("$c = $x", "$c = $x", "$c IN ($x, $y)", "$c BETWEEN $x AND $y", "$c > $x AND $c < $y", "$c IS NULL",
+		"($c = $x OR $c IS NULL)", "$c = $x AND id > 10", "a = 1 AND $c <= $x", "a IS NULL AND $c = $x", "u LIKE 'a%'");
+}
+
+sub query
+{
+	my $order = pick(qw(a u d f s)) . pick(', id', ' DESC, id DESC', ' NULLS FIRST, id');
+	return pick(('SELECT * FROM t WHERE ' . predicate()) x 4, "SELECT * FROM t ORDER BY $order LIMIT 3",
+		'SELECT * FROM t WHERE ' . predicate() . " ORDER BY $order LIMIT 2", 'SELECT min(a), max(u) FROM t',
+		'SELECT t.* FROM t JOIN (VALUES (1), (2), (NULL)) v (x) ON a = x');
+}
+
+sub write_statement
+{
+	my $target = pick('id', 'u', 'u', 'd, a');
+	my $one = pick(map { assignment($_) } qw(id u));
+	my $distinct = join ', ', map { row(u => $_) } (shuffle @{ $values{u} })[ 0 .. 3 ];
+	return pick('INSERT INTO t VALUES ' . row(), 'INSERT INTO t VALUES ' . rows(),
+		'INSERT INTO t VALUES ' . rows() . ' ON CONFLICT DO NOTHING' . pick('', ' RETURNING *'),
+		'INSERT INTO t VALUES ' . rows() . " ON CONFLICT ($target) DO NOTHING",
+		"INSERT INTO t VALUES $distinct ON CONFLICT (u) DO UPDATE SET n = t.n + 1",
+		'INSERT INTO t VALUES ' . row() . " ON CONFLICT ($target) DO UPDATE SET "
+		. pick(map {"$_ = excluded.$_"} @columns) . pick('', ' WHERE t.a > 0', ' RETURNING *'),
+		$foreign->{pg_server_version} < 170_000 ? () :
+		'MERGE INTO t USING (VALUES (' . value_of('id') . ')) v (k) ON id = k WHEN MATCHED THEN UPDATE SET '
+		. assignment('u') . ' WHEN NOT MATCHED THEN INSERT (id, a) VALUES (k, 1)',
+		'UPDATE t SET ' . assignment(pick(@columns)) . ' WHERE ' . assignment('id'),
+		'UPDATE t SET ' . assignment(pick(@columns[ 1 .. 6 ])) . ' WHERE ' . pick($one, predicate()),
+		'DELETE FROM t WHERE ' . pick($one, $one, predicate()));
+}
+
+sub ddl
+{
+	my ($name, $other) = map { 'i' . int rand 4 } 1, 2;
+	my $list = join ', ', map { $_ . pick('', '', ' DESC') } (shuffle @columns)[ 0 .. rand 2 ];
+	return pick(("CREATE INDEX $name ON t ($list)") x 3, "CREATE UNIQUE INDEX IF NOT EXISTS $name ON t (a, d)",
+		"DROP INDEX $name", "REINDEX INDEX $name", "ALTER INDEX $name RENAME TO $other",
+		'ALTER TABLE t DROP CONSTRAINT by_u, ADD CONSTRAINT by_u UNIQUE (u)',
+		'ALTER TABLE t RENAME a TO z; ALTER TABLE t RENAME z TO a', 'ALTER TABLE t DROP n, ADD n int');
+}
+
+# Runs a statement on both tables, and returns whether it has succeeded.
+sub both
+{
+	my ($sql) = @_;
+	my ($expected, $found) = map { outcome($_, $sql) } $local, $foreign;
+	push @log, $sql;
+	die join("\n", @log, "local: $expected", "foreign: $found", $foreign->errstr // ''), "\n" if $found ne $expected;
+	$seen{$found}++ if $found =~ /^SQLSTATE/;
+	$seen{index}++ if $sql =~ /^SELECT/ && chance(0.2) && plan_of($foreign, $sql, 'COSTS OFF') =~ /found by index/;
+	return $found !~ /^SQLSTATE/;
+}
+
+sub statement { return chance(0.012) ? ddl() : chance(0.4) ? query() : write_statement() }
+
+sub transaction
+{
+	@log = ();
+	return both(statement()) if chance(0.3);
+	both($_) for 'BEGIN', 'SAVEPOINT s';
+	$foreign->do(q{SET LOCAL htable_fdw.pending_memory = '16kB'}) if chance(0.2);
+	for (0 .. rand 7)
+	{
+		both(both(statement()) && chance(0.9) ? pick('SAVEPOINT s', 'RELEASE s; SAVEPOINT s', query()) : 'ROLLBACK TO s');
+	}
+	return both(chance(0.85) ? 'COMMIT' : 'ROLLBACK');
+}
+
+$_->do('SET client_min_messages = warning') for $local, $foreign;
+$local->do('CREATE SCHEMA twin; SET search_path = twin');
+for my $layout ('plain', 'salted')
+{
+	my $name = $t->table($layout);
+	my ($salt, $family) = $layout eq 'salted' ? (q{, salt_buckets '3'}, 'e') : ('', 'c');
+	$t->htool("drop\t$name");
+	$local->do("CREATE TABLE t ($definition, PRIMARY KEY (id))");
+	$foreign->do(qq{SELECT htable_create_table('hbase', '$name', '["c", "e"]')});
+	$foreign->do("CREATE FOREIGN TABLE t ($definition) SERVER hbase OPTIONS (table_name '$name', family 'c', key 'id',"
+		. " row_marker 'c:_', encoding 'postgres', exclusive 'on', write_mode 'transaction'$salt)");
+	$foreign->do("ALTER TABLE t ALTER d OPTIONS (column '$family:d')");
+	# Rows that few predicates match make the indexes worth using.
+	both($_) for q{INSERT INTO t SELECT i, i, 'z' || i, -i, -i, 'z', 0 FROM generate_series(1000, 2500) i},
+		'ALTER TABLE t ADD CONSTRAINT by_u UNIQUE (u)', 'CREATE UNIQUE INDEX i0 ON t (a, d)',
+		'CREATE INDEX i1 ON t (' . ($salt ? 'f, s)' : 's, f)'), 'ANALYZE t';
+	is(eval { transaction() for 1 .. $transactions / 2; both('TABLE t'); '' } // $@, '', "$layout keys: equal outcomes");
+	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
+	is(outcome($foreign, q{SELECT reason FROM htable_check_table('t') WHERE bad > 0}), '', 'no entry is missing');
+	$foreign->do('DROP FOREIGN TABLE t');
+	$local->do('DROP TABLE t');
+}
+cmp_ok($seen{index}, '>', $transactions / 20, 'queries have used the indexes');
+cmp_ok($seen{'SQLSTATE 23505'}, '>', $transactions / 20, 'writes have met duplicates');
+note explain \%seen;
+$foreign->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
+$_->disconnect for $local, $foreign;
+done_testing();
