@@ -227,7 +227,7 @@ on_subtransaction(SubXactEvent event, SubTransactionId id, SubTransactionId pare
 			htable_move_at_subabort(id);
 			htable_rowlock_release_from(level);
 			htable_loads_at_subend(level, false);
-			htable_pending_at_subabort(level);
+			htable_pending_at_subabort(level, id);
 			break;
 	}
 }

@@ -23,14 +23,14 @@
 static int	pending_memory = 64 * 1024;
 
 /*
- * The range of command IDs of a rolled-back subtransaction.  Spilled versions cannot be removed one by one, so
- * readers skip those whose command is in such a range.
+ * The IDs of a rolled-back subtransaction and its descendants.  Spilled versions cannot be removed one by one, so
+ * readers skip those that were made in such a range.
  */
-typedef struct AbortedCommands
+typedef struct AbortedRange
 {
-	CommandId	after;			/* Exclusive lower bound of the rolled-back command IDs. */
-	CommandId	last;			/* Inclusive upper bound of the rolled-back command IDs. */
-} AbortedCommands;
+	SubTransactionId first;
+	SubTransactionId last;
+} AbortedRange;
 
 /* The transaction's buffered changes.  All fields are zero when a transaction begins. */
 typedef struct TransactionChanges
@@ -43,17 +43,14 @@ typedef struct TransactionChanges
 	HtableVersion *last_made;	/* Head of the list of all versions in memory. */
 	int64		nchanges;
 
-	CommandId	newest_begun;	/* ID of the last writing command that has started. */
-	CommandId	newest_spilled;	/* Value of newest_begun at the last spill. */
+	SubTransactionId newest_spilled;	/* The highest ID of any spilled version. */
 	int			naborted;		/* Number of used entries of `aborted`. */
 } TransactionChanges;
 
 static TransactionChanges xact;
 
-/* Arrays in TopMemoryContext, which later transactions reuse. */
-static CommandId *begun_before = NULL;	/* For each nesting level, newest_begun at its start. */
-static int	max_levels = 0;
-static AbortedCommands *aborted = NULL;
+/* An array in TopMemoryContext, which later transactions reuse. */
+static AbortedRange *aborted = NULL;
 static int	max_aborted = 0;
 
 /* ---- tables ---- */
@@ -245,8 +242,9 @@ spill_row(HtableRun *run, const HtablePendingRow *row, StringInfo data)
 	resetStringInfo(data);
 	for (const HtableVersion *version = row->newest; version != NULL; version = version->older)
 	{
-		HtableSpilledVersion head = {version->command, version->writer_entry->index, version->len};
+		HtableSpilledVersion head = {version->command, version->made_in, version->writer_entry->index, version->len};
 
+		xact.newest_spilled = Max(xact.newest_spilled, version->made_in);
 		appendBinaryStringInfo(data, (const char *) &head, sizeof(head));
 		appendBinaryStringInfo(data, (const char *) (version + 1), (int) version->len);
 	}
@@ -323,7 +321,6 @@ spill_changes_to_disk(void)
 			pending->runs = lappend(pending->runs, run);
 		pending->nspilled += htable_run_record_count(run);
 	}
-	xact.newest_spilled = xact.newest_begun;
 	xact.last_made = NULL;
 	MemoryContextReset(xact.rows_context);
 	for (HtablePending *pending = xact.tables; pending != NULL; pending = pending->next)
@@ -343,11 +340,11 @@ htable_pending_make_read_only(Size headroom)
 }
 
 bool
-htable_command_was_rolled_back(CommandId command)
+htable_subxact_was_rolled_back(SubTransactionId id)
 {
 	for (int i = 0; i < xact.naborted; i++)
 	{
-		if (command > aborted[i].after && command <= aborted[i].last)
+		if (id >= aborted[i].first && id <= aborted[i].last)
 			return true;
 	}
 	return false;
@@ -362,8 +359,9 @@ htable_command_was_rolled_back(CommandId command)
 CommandId
 htable_command_id_for_changes(const EState *estate)
 {
-	xact.newest_begun = GetCurrentCommandId(true);
-	return estate != NULL && estate->es_plannedstmt != NULL ? estate->es_output_cid : xact.newest_begun;
+	CommandId	current = GetCurrentCommandId(true);
+
+	return estate != NULL && estate->es_plannedstmt != NULL ? estate->es_output_cid : current;
 }
 
 int64
@@ -474,6 +472,7 @@ add_newest_row_version(HtablePendingRow *row, HtableWriterEntry *writer_entry, C
 	version->writer_entry = writer_entry;
 	version->rows = rows;
 	version->command = command;
+	version->made_in = GetCurrentSubTransactionId();
 	version->level = GetCurrentTransactionNestLevel();
 	version->len = (uint32) packed.len;
 	memcpy(version + 1, packed.data, packed.len);
@@ -538,31 +537,19 @@ htable_pending_add(Oid serverid, const char *table_name, const HtableChangeOrigi
 void
 htable_pending_at_substart(int level)
 {
-	if (level >= max_levels)
-	{
-		int			more = Max(2 * level, 64);
-
-		begun_before = begun_before == NULL ? MemoryContextAlloc(TopMemoryContext, sizeof(CommandId) * more) :
-			repalloc(begun_before, sizeof(CommandId) * more);
-		max_levels = more;
-	}
-	begun_before[level] = xact.newest_begun;
 	if (xact.naborted + level >= max_aborted)
 	{
 		int			more = Max(2 * (xact.naborted + level), 64);
 
-		aborted = aborted == NULL ? MemoryContextAlloc(TopMemoryContext, sizeof(AbortedCommands) * more) :
-			repalloc(aborted, sizeof(AbortedCommands) * more);
+		aborted = aborted == NULL ? MemoryContextAlloc(TopMemoryContext, sizeof(AbortedRange) * more) :
+			repalloc(aborted, sizeof(AbortedRange) * more);
 		max_aborted = more;
 	}
 }
 
 void
-htable_pending_at_subabort(int level)
+htable_pending_at_subabort(int level, SubTransactionId id)
 {
-	/* The start of the subtransaction may have failed for lack of memory. */
-	CommandId	after = level < max_levels ? begun_before[level] : xact.newest_begun;
-
 	while (xact.last_made != NULL && xact.last_made->level >= level)
 	{
 		HtableVersion *version = xact.last_made;
@@ -572,13 +559,13 @@ htable_pending_at_subabort(int level)
 		version->writer_entry->rows -= version->rows;
 		pfree(version);
 	}
-	if (xact.newest_spilled <= after)
+	if (xact.newest_spilled < id)
 		return;
 	/* The new range includes the ranges of nested subtransactions. */
-	while (xact.naborted > 0 && aborted[xact.naborted - 1].after >= after)
+	while (xact.naborted > 0 && aborted[xact.naborted - 1].first >= id)
 		xact.naborted--;
 	Assert(xact.naborted < max_aborted);
-	aborted[xact.naborted++] = (AbortedCommands) {after, xact.newest_begun};
+	aborted[xact.naborted++] = (AbortedRange) {id, xact.newest_spilled};
 }
 
 void
@@ -609,6 +596,5 @@ htable_pending_init(void)
 							"The memory for uncommitted changes, beyond which they spill to temporary files.", NULL,
 							&pending_memory, 64 * 1024, 16, MAX_KILOBYTES, PGC_USERSET, GUC_UNIT_KB, NULL, NULL, NULL);
 	/* The library may be loaded inside subtransactions, for example by its first use in an EXCEPTION block. */
-	for (int level = 2; level <= GetCurrentTransactionNestLevel(); level++)
-		htable_pending_at_substart(level);
+	htable_pending_at_substart(GetCurrentTransactionNestLevel());
 }

@@ -245,7 +245,7 @@ extern void htable_discard_pending_changes(void);
  */
 extern void htable_pending_at_substart(int level);
 extern void htable_pending_at_subcommit(int level);
-extern void htable_pending_at_subabort(int level);
+extern void htable_pending_at_subabort(int level, SubTransactionId id);
 extern void htable_pending_at_end(void);
 
 /* The tables of this server hold keys that roll back and spill as changes do, but that COMMIT ignores. */

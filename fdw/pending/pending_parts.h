@@ -17,6 +17,7 @@ typedef struct HtableVersion
 	struct HtableVersion *made_before;	/* Version that the transaction made before this one, of any row. */
 	struct HtablePendingRow *row;
 	CommandId	command;
+	SubTransactionId made_in;
 	int			level;			/* Nesting level of the subtransaction that owns the version. */
 	struct HtableWriterEntry *writer_entry;
 	int			rows;			/* Difference that the change makes to the foreign table's row count. */
@@ -66,6 +67,7 @@ struct HtablePending
 typedef struct HtableSpilledVersion
 {
 	CommandId	command;
+	SubTransactionId made_in;
 	int			writer_index;	/* Index in HtablePending.writers. */
 	uint32		len;			/* Length in bytes of the packed net change that follows the struct. */
 } HtableSpilledVersion;
@@ -76,8 +78,8 @@ typedef struct HtableSpilledVersion
  */
 extern void htable_check_earlier_writer_acl(HtablePending *pending, rc_bytes key, Oid userid);
 
-/* Was the command's subtransaction rolled back?  Its spilled versions stay on disk, and readers must skip them. */
-extern bool htable_command_was_rolled_back(CommandId command);
+/* Was the subtransaction rolled back?  Its spilled versions stay on disk, and readers must skip them. */
+extern bool htable_subxact_was_rolled_back(SubTransactionId id);
 
 /* Sorts the rows in memory by key. */
 extern void htable_pending_sort(HtablePending *pending);

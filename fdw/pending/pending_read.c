@@ -58,7 +58,7 @@ visible_spilled_version(rc_bytes data, CommandId before, HtableSpilledVersion *h
 		memcpy(head, data.data + at, sizeof(*head));
 		Assert(at + sizeof(*head) + head->len <= data.len);
 		*bytes = data.data + at + sizeof(*head);
-		if (head->command < before && !htable_command_was_rolled_back(head->command))
+		if (head->command < before && !htable_subxact_was_rolled_back(head->made_in))
 			return true;
 	}
 	return false;
@@ -171,7 +171,7 @@ find_recent_changes(const HtablePending *pending, rc_bytes key, CommandId comman
 		for (Size at = 0; at < record.data.len; at += sizeof(head) + head.len)
 		{
 			memcpy(&head, record.data.data + at, sizeof(head));
-			if (!htable_command_was_rolled_back(head.command) &&
+			if (!htable_subxact_was_rolled_back(head.made_in) &&
 				!record_recent_change(&recent, head.command, writer_at(pending, head.writer_index)))
 				break;
 		}

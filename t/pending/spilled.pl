@@ -38,6 +38,8 @@ for ([ '256kB', 10_000 ], [ '4MB', 30_000 ])
 		. " write_mode 'transaction', use_remote_estimate 'off')");
 	change("INSERT INTO T SELECT i, 'old' FROM generate_series(0, $rows, 50) AS i");
 	$db->do("BEGIN; SET LOCAL htable_fdw.pending_memory = '$memory'");
+	$db->do("SAVEPOINT s; INSERT INTO far SELECT -i, md5(i::text) FROM generate_series(1, $rows) AS i; ROLLBACK TO s");
+	is(outcome($db, 'SELECT count(*) FROM far WHERE k < 0'), 0, "$memory: ROLLBACK TO undoes the first command");
 	change("INSERT INTO T SELECT i, md5(i::text) FROM generate_series(1, $rows) AS i WHERE i % 50 > 0 ORDER BY 2");
 	change(q{UPDATE T SET v = v || '+' WHERE k % 7 = 0; DELETE FROM T WHERE k % 11 = 0});
 	cmp_ok(outcome($db, 'SELECT sum(size) FROM pg_ls_tmpdir() WHERE name ~ pg_backend_pid()::text'), '>', 500_000,
