@@ -9,10 +9,10 @@ use Bench::Jvm;
 
 sub start
 {
-	my ($class, $timeout_ms) = @_;
+	my ($class, $timeout_ms, @properties) = @_;
 	my $self = bless {}, $class;
 	$self->{pid} = open2($self->{out}, $self->{in}, Bench::Jvm::java('-Duser.timezone=UTC'), 'phoenix',
-		"phoenix.query.timeoutMs=$timeout_ms");
+		"phoenix.query.timeoutMs=$timeout_ms", @properties);
 	return $self;
 }
 
