@@ -37,6 +37,7 @@ duckdb           servers              t/full/duckdb.pl on Parquet files that Duc
 spark            servers              t/full/spark.pl on partitioned tables that Apache Spark writes
 scale_out        servers              examples/scale-out on three PostgreSQL servers, by postgres_fdw and Spark
 move_programs    servers              pgbench and sysbench on tables that htable_move has moved
+orm_indexes      servers              index migrations of Django and Active Record on a moved table
 mixed_releases   servers              sessions of earlier releases beside this one, and the upgrade
 recovery         servers              the recipes of docs/operate/recovery.md
 postgres_files   servers              PostgreSQL's regression files
@@ -60,7 +61,7 @@ PARTS
 
 # Each script of t/full is a part on the cluster, unless it needs other servers.
 full_cluster_parts() {
-    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
+    (cd "$ROOT/t/full" && printf '%s\n' *.pl | sed -E 's/\.pl$//; /^(phoenix|phoenix_(catalog|reads|writes|concurrent|cluster|kerberos)|rights|kerberos|ledger|mirror_chaos|storage|fastavro|records|duckdb|spark|scale_out|move_programs|orm_indexes|mixed_releases|recovery|bulk_cluster|bulk_kerberos)$/d')
 }
 
 # full_needs WHAT: succeeds if a part that has yet to pass needs it.
@@ -141,6 +142,7 @@ suites_open_full() {
     suite_part spark suite_spark
     suite_part scale_out suite_scale_out
     suite_part move_programs suite_move_programs
+    suite_part orm_indexes suite_orm_indexes
     suite_part mixed_releases suite_mixed_releases
     suite_part recovery suite_recovery
     suite_part postgres_files suite_postgres_files
@@ -177,7 +179,7 @@ suites_full_named() {
     local name cluster=() phoenix=()
     for name in "$@"; do
         case $name in
-            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
+            full/phoenix_cluster|full/phoenix_kerberos|full/rights|full/kerberos|full/mirror_chaos|full/postgres_files|full/isolation|full/storage|full/fastavro|full/records|full/duckdb|full/spark|full/scale_out|full/move_programs|full/orm_indexes|full/mixed_releases|full/recovery|full/bulk_cluster|full/bulk_kerberos) "suite_${name#full/}" ;;
             full/phoenix|full/phoenix_catalog|full/phoenix_reads|full/phoenix_writes|full/phoenix_concurrent) phoenix+=("${name#full/}") ;;
             *) cluster+=("$name") ;;
         esac
@@ -298,6 +300,16 @@ suite_move_programs() {
 }
 
 sysbench_packages_missing() { command -v sysbench >/dev/null || echo sysbench; }
+
+suite_orm_indexes() {
+    PACKAGES_ALSO=active_record_packages_missing packages_ensure
+    suite_python full/orm_indexes
+}
+
+active_record_packages_missing() {
+    /usr/bin/ruby -e 'require "active_record"' 2>/dev/null || echo ruby-activerecord
+    /usr/bin/ruby -e 'require "pg"' 2>/dev/null || echo ruby-pg
+}
 
 # PostgreSQL's own regression files, of the server's major version, on the open sandbox.
 suite_postgres_files() {
