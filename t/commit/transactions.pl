@@ -365,6 +365,10 @@ sub calls
 # Before HBase 2.3 COMMIT always looks up a row that it changes, and before 2.4 each condition takes a call.
 my $lookup = release_is_before('2.3') ? 1 : 0;
 my $per_row = release_is_before('2.4') ? 1 : 0;
+
+# What a DELETE knows of the column families expires each minute.  Altering one has the next DELETE fetch it anew.
+$db->do(qq{SELECT htable_alter_family('hbase', '$table', 'alter', 'cf', '{"VERSIONS": 5}')});
+begin_anew("DELETE FROM acc WHERE id = 'b'");
 begin_anew();
 my %single = (INSERT => [ 2, "INSERT INTO acc VALUES ('d', 'x', 1)" ],
 	UPDATE => [ 2 + $lookup, "UPDATE acc SET t = 'y' WHERE id = 'a'" ],
