@@ -46,6 +46,16 @@ ALTER EVENT TRIGGER htable_check_index_command ENABLE ALWAYS;
 COMMENT ON EVENT TRIGGER htable_check_index_command IS
   'commands on indexes in HBase fail with a hint if the library htable_fdw was not loaded';
 
+-- If an administrator has disabled the other event triggers, this one is disabled, too.
+DO $update$
+BEGIN
+  IF EXISTS (SELECT FROM pg_catalog.pg_event_trigger
+    WHERE evtname OPERATOR(pg_catalog.=) 'htable_keep_cells' AND evtenabled OPERATOR(pg_catalog.=) 'D') THEN
+    ALTER EVENT TRIGGER htable_check_index_command DISABLE;
+  END IF;
+END
+$update$;
+
 CREATE FUNCTION htable_defined_indexes(
   foreign_table regclass,
   OUT index_name text, OUT state text, OUT is_unique boolean, OUT is_constraint boolean, OUT definition text,
@@ -53,7 +63,8 @@ CREATE FUNCTION htable_defined_indexes(
 RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT STABLE PARALLEL RESTRICTED ROWS 2;
-COMMENT ON FUNCTION htable_defined_indexes(regclass) IS 'lists the indexes of a table; called by the view htable_indexes';
+COMMENT ON FUNCTION htable_defined_indexes(regclass) IS
+  'lists the indexes of a table; called by the view htable_indexes';
 
 CREATE FUNCTION htable_unused_indexes(server oid)
 RETURNS SETOF text

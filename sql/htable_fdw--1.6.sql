@@ -527,7 +527,8 @@ CREATE FUNCTION htable_defined_indexes(
 RETURNS SETOF record
 AS 'MODULE_PATHNAME'
 LANGUAGE C STRICT STABLE PARALLEL RESTRICTED ROWS 2;
-COMMENT ON FUNCTION htable_defined_indexes(regclass) IS 'lists the indexes of a table; called by the view htable_indexes';
+COMMENT ON FUNCTION htable_defined_indexes(regclass) IS
+  'lists the indexes of a table; called by the view htable_indexes';
 
 CREATE FUNCTION htable_unused_indexes(server oid)
 RETURNS SETOF text

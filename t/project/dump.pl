@@ -142,6 +142,8 @@ ALTER TABLE parted ATTACH PARTITION unreachable FOR VALUES FROM ('z') TO (MAXVAL
 ALTER TABLE unreachable DROP CONSTRAINT last;
 CREATE FOREIGN TABLE migrated (id text OPTIONS (column ':key'), name text) SERVER $HTableTest::SERVER OPTIONS (table_name '$table', family 'cf');
 ALTER TABLE migrated DROP name;
+CREATE FOREIGN TABLE indexed (id text, name text) SERVER gone OPTIONS (family 'cf', key 'id', indexes 'index_definitions',
+	index_definitions '{"format": 1, "indexes": [{"name": "by_name", "id": "0000002a84004e86", "columns": ["name"]}]}');
 SQL
 
 # Each option of the reference is in the dump, so none can be forgotten here.
