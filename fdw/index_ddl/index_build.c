@@ -426,6 +426,7 @@ htable_drop_unused_index_tables(void)
 	{
 		const HtableIndexTable *table = lfirst(lc);
 		HtableConnection *connection;
+		const char *creator;
 
 		if (!OidIsValid(table->userid) || htable_index_table_is_used(table->name) ||
 			GetForeignServerExtended(table->serverid, FSV_MISSING_OK) == NULL ||
@@ -434,8 +435,15 @@ htable_drop_unused_index_tables(void)
 		PreCommit_CheckForSerializationFailure();
 		connection = htable_session_acquire(table->serverid, table->userid);
 		htable_session_own(connection);
-		if (htable_index_table_creator(connection, table->name) != NULL)
+		creator = htable_index_table_creator(connection, table->name);
+		if (creator != NULL && strcmp(creator, htable_index_creator_of_database()) == 0)
 			htable_ddl_drop_table(connection, table->name, true);
+		else if (creator != NULL)
+			ereport(NOTICE,
+					(errmsg("the HBase table of an index is left in place, since another database has created it"),
+					 errhint("Drop it unless that database still uses it: %s",
+							 htable_drop_table_statement(GetForeignServer(table->serverid)->servername,
+														 htable_host_text(table->name)))));
 		htable_session_release_owned(connection);
 	}
 }

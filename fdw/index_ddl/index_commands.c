@@ -175,6 +175,24 @@ parse_create_table(HtableIndexCommand *command, const CreateForeignTableStmt *or
 		command->builds = NIL;
 }
 
+static void
+warn_of_uncopied_indexes(const CreateStmt *stmt)
+{
+	ListCell   *lc;
+
+	foreach(lc, stmt->tableElts)
+	{
+		const TableLikeClause *like = lfirst(lc);
+
+		if (IsA(like, TableLikeClause) && (like->options & CREATE_TABLE_LIKE_INDEXES) &&
+			OidIsValid(table_with_constraint(like->relation, NULL)))
+			ereport(WARNING,
+					(errmsg("the indexes and unique constraints of foreign table \"%s\" are not copied",
+							like->relation->relname),
+					 errhint("The view htable_indexes has their definitions.")));
+	}
+}
+
 /* Returns true if nothing is left of the subcommand. */
 static bool
 take_subcommand(HtableIndexCommand *command, RangeVar *table, const AlterTableCmd *sub)
@@ -312,6 +330,8 @@ htable_index_command_parse(const Node *stmt)
 		parse_alter_table(&command, copyObjectImpl(stmt));
 	else if (IsA(stmt, CreateForeignTableStmt))
 		parse_create_table(&command, (const CreateForeignTableStmt *) stmt);
+	else if (IsA(stmt, CreateStmt))
+		warn_of_uncopied_indexes((const CreateStmt *) stmt);
 	else if (IsA(stmt, DropStmt) && ((const DropStmt *) stmt)->removeType == OBJECT_INDEX)
 		parse_drop(&command, copyObjectImpl(stmt));
 	else if (IsA(stmt, ReindexStmt))

@@ -2,7 +2,7 @@
  * index_sql.c
  *		Converts between CREATE INDEX statements and definitions, and resolves and chooses the names of indexes.
  *
- * Clauses without an effect in HBase are validated all the same, since htable_move_back creates a local index with them.
+ * Clauses without an effect in HBase are validated, too, since htable_move_back creates a local index with them.
  */
 #include "index_ddl.h"
 
@@ -208,7 +208,8 @@ append_columns(StringInfo sql, const char *keyword, const List *names, const Lis
 {
 	for (int i = 0; i < list_length(names); i++)
 		appendStringInfo(sql, "%s%s%s%s", i == 0 ? keyword : ", ", quote_identifier(list_nth(names, i)),
-						 modifiers != NIL ? (char *) list_nth(modifiers, i) : "", i + 1 == list_length(names) ? ")" : "");
+						 modifiers != NIL ? (char *) list_nth(modifiers, i) : "",
+						 i + 1 == list_length(names) ? ")" : "");
 }
 
 char *
@@ -264,7 +265,8 @@ htable_choose_index_name(Oid relid, const HtableIndexDefinition *index, const ch
 		appendStringInfo(columns, "%s%s", columns->len > 0 ? "_" : "", (char *) lfirst(lc));
 	for (int i = 0;; i++)
 	{
-		char	   *name = makeObjectName(get_rel_name(relid), columns->data, i == 0 ? label : psprintf("%s%d", label, i));
+		char	   *name = makeObjectName(get_rel_name(relid), columns->data,
+										  i == 0 ? label : psprintf("%s%d", label, i));
 
 		if (!htable_index_name_is_taken(relid, name, index->is_constraint))
 			return name;

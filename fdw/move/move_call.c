@@ -190,3 +190,14 @@ htable_move_set_full_scan_options(Oid relid, bool whole)
 	if (htable_table_options(relid)->can->has_servers)
 		htable_migrate_set_option(relid, 0, "partial_reads", whole ? "error" : NULL);
 }
+
+bool
+htable_move_may_use_tablespace(const HtableTableMove *move, const char *name)
+{
+	if (htable_move_run_sql(move, "SELECT 1 FROM pg_tablespace WHERE spcname = %s "
+							"AND has_tablespace_privilege(%u, oid, 'CREATE')", quote_literal_cstr(name), move->caller))
+		return true;
+	ereport(NOTICE,
+			(errmsg("tablespace \"%s\" does not exist or may not be used, so the default takes its place", name)));
+	return false;
+}

@@ -85,17 +85,6 @@ htable_move_table_settings_as_json(const HtableTableMove *move)
 										move->key_index, move->key_index, key_attnums_as_sql_array(move->key)));
 }
 
-bool
-htable_move_may_use_tablespace(const HtableTableMove *move, const char *name)
-{
-	if (htable_move_run_sql(move, "SELECT 1 FROM pg_tablespace WHERE spcname = %s "
-							"AND has_tablespace_privilege(%u, oid, 'CREATE')", quote_literal_cstr(name), move->caller))
-		return true;
-	ereport(NOTICE,
-			(errmsg("tablespace \"%s\" does not exist or may not be used, so the default takes its place", name)));
-	return false;
-}
-
 /* Removes the tablespace at the JSON `path` (an array literal) if it is gone or the caller may not use it. */
 static const char *
 omit_unusable_tablespace(const HtableTableMove *move, const char *definition, const char *path)

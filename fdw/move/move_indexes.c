@@ -159,10 +159,18 @@ analyze_definition(const HtableTableMove *move, const HtableIndexDefinition *ind
 	return stmt;
 }
 
+/* A stored WHERE clause may name a function or an enum label that has since been renamed or dropped. */
+static void
+name_restored_index(void *name)
+{
+	errcontext("restoring index \"%s\" (drop it to move the table back without it)", (char *) name);
+}
+
 static void
 restore_index(const HtableTableMove *move, HtableIndexDefinition *index)
 {
 	const char *name = index->name;
+	ErrorContextCallback context = {error_context_stack, name_restored_index, index->name};
 
 	if (htable_index_name_is_taken(move->relid, name, index->is_constraint))
 	{
@@ -170,7 +178,9 @@ restore_index(const HtableTableMove *move, HtableIndexDefinition *index)
 		ereport(NOTICE, (errmsg("the name \"%s\" is taken, so the index is named \"%s\"", name, index->name)));
 	}
 	name = quote_identifier(index->name);
+	error_context_stack = &context;
 	create_index_as_caller(move, analyze_definition(move, index));
+	error_context_stack = context.previous;
 	if (index->constraint_comment != NULL)
 		htable_move_run_sql(move, "COMMENT ON CONSTRAINT %s ON %s IS %s", name, move->qualified,
 							quote_literal_cstr(index->constraint_comment));

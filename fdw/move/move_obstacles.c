@@ -251,6 +251,7 @@ find_index_obstacles(HtableTableMove *move)
 {
 	const char *keeps = move->drops_indexes ? "false" : "true";
 	Oid			key_index = move->key == NIL ? suggest_unique_index_as_row_key(move) : move->key_index;
+	const char *kept = keep_indexes(move, key_index);
 
 	collect_obstacles_from_query(move,
 								 psprintf("SELECT format(CASE "
@@ -264,9 +265,9 @@ find_index_obstacles(HtableTableMove *move)
 										  "FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = $1 "
 										  "AND indexrelid NOT IN (%s) AND NOT (relispartition "
 										  "AND (indisunique OR indisexclusion))",
-										  keeps, keeps, SQL_DROP_INDEX, keep_indexes(move, key_index)));
+										  keeps, keeps, SQL_DROP_INDEX, kept));
 
-	/* Suggest dropping the ancestors' unique and exclusion indexes, and recreating them on the other partitions. */
+	/* Suggest dropping the ancestors' unique and exclusion indexes, and recreating them on the partitions. */
 	collect_obstacles_from_query(move,
 								 SQL_WITH_ANCESTORS "SELECT NULL, " SQL_DROP_INDEX
 								 " FROM pg_index JOIN pg_class c ON c.oid = indexrelid "
@@ -289,7 +290,7 @@ find_index_obstacles(HtableTableMove *move)
 												"JOIN pg_index leaf "
 												"ON leaf.indexrelid = relid WHERE parent.indrelid IN (TABLE up) "
 									"AND (parent.indisunique OR parent.indisexclusion) AND isleaf AND level > 0 "
-												"AND (leaf.indrelid <> $1 OR relid::oid = %u)", key_index));
+												"AND (leaf.indrelid <> $1 OR relid::oid IN (%s))", kept));
 
 	/* Suggest adding a primary key on the row key's columns, or the next htable_move would generate a key column. */
 	if (!OidIsValid(move->key_index) &&

@@ -80,6 +80,9 @@ extern List *htable_move_stored_columns(Oid relid);
 /* Overrides the server's options to allow full scans and forbid partial reads; `whole` = false removes the override. */
 extern void htable_move_set_full_scan_options(Oid relid, bool whole);
 
+/* Gives a NOTICE and returns false if the tablespace is gone, or if the caller may not use it. */
+extern bool htable_move_may_use_tablespace(const HtableTableMove *move, const char *name);
+
 /* ---- move_obstacles.c ---- */
 
 /* These add to move->obstacles the reasons why the table cannot be moved to HBase, or back from it. */
@@ -113,9 +116,6 @@ extern void htable_move_report_behavior_changes(const HtableTableMove *move);
 
 /* Returns the value for the option local_definition.  Must be called before the table is changed. */
 extern char *htable_move_table_settings_as_json(const HtableTableMove *move);
-
-/* Gives a NOTICE and returns false if the tablespace is gone, or if the caller may not use it. */
-extern bool htable_move_may_use_tablespace(const HtableTableMove *move, const char *name);
 
 /* Returns local_definition without unusable tablespaces, and with a free constraint name; gives notice of changes. */
 extern char *htable_move_omit_unusable_settings(const HtableTableMove *move, const char *definition);

@@ -118,12 +118,6 @@ htable_pending_note_epoch(HtablePending *pending, uint64 epoch)
 	pending->epoch = Min(pending->epoch, epoch);
 }
 
-bool
-htable_pending_epoch_is_current(const HtablePending *pending)
-{
-	return pending->epoch != 0 && pending->epoch == htable_writer_start_counter(pending->table_name);
-}
-
 const char *
 htable_pending_table_name(const HtablePending *pending)
 {

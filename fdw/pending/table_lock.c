@@ -11,7 +11,7 @@
  * The lock is on the name alone, since several databases and foreign servers may lead to one cluster.  A COMMIT
  * that holds a table lock waits for no row, and all COMMITs lock tables in the order of their names.
  */
-#include "pending.h"
+#include "pending_parts.h"
 
 #include "access/xlog.h"
 #include "common/hashfn.h"
@@ -238,4 +238,10 @@ htable_table_lock_for_reads(const List *table_names)
 		(void) LockAcquire(&wanted, RowExclusiveLock, true, false);
 		*tag = wanted;
 	}
+}
+
+bool
+htable_pending_epoch_is_current(const HtablePending *pending)
+{
+	return pending->epoch != 0 && pending->epoch == htable_writer_start_counter(pending->table_name);
 }

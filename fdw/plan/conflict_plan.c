@@ -36,13 +36,19 @@ conflict_target_column_names(const OnConflictExpr *conflict, Oid relid)
 	return names;
 }
 
+static const List *
+own_indexes_of(Oid relid)
+{
+	return get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_make(relid)->own_indexes : NIL;
+}
+
 /* Returns the name of a unique index on exactly these columns, or NULL. */
 static char *
 find_unique_index(Oid relid, List *names)
 {
 	ListCell   *lc;
 
-	foreach(lc, get_rel_relkind(relid) == RELKIND_FOREIGN_TABLE ? htable_mapping_make(relid)->own_indexes : NIL)
+	foreach(lc, own_indexes_of(relid))
 	{
 		const HtableIndexDefinition *index = lfirst(lc);
 		List	   *columns = NIL;
@@ -66,12 +72,14 @@ htable_conflict_target_index(const ModifyTable *plan)
 
 /* Raises PostgreSQL's own error for an unmatched conflict target, with a hint that names the row key. */
 static void
-raise_unmatched_conflict_target(const HtableUniqueKey *key)
+raise_unmatched_conflict_target(Oid relid, const HtableUniqueKey *key)
 {
 	ereport(ERROR,
 			(errcode(ERRCODE_INVALID_COLUMN_REFERENCE),
 			 errmsg("there is no unique or exclusion constraint matching the ON CONFLICT specification"),
-			 errhint("In HBase only the row key is unique: ON CONFLICT (%s).", htable_unique_key_column_list(key))));
+			 errhint(own_indexes_of(relid) == NIL ? "In HBase only the row key is unique: ON CONFLICT (%s)." :
+					 "Name the columns of a unique index, or those of the row key: ON CONFLICT (%s).",
+					 htable_unique_key_column_list(key))));
 }
 
 /*
@@ -106,7 +114,7 @@ accept_conflict_target(PlannerInfo *root, Oid relid)
 		return;
 	names = conflict_target_column_names(conflict, relid);
 	if (!htable_unique_key_has_columns(key, names) && (index = find_unique_index(relid, names)) == NULL)
-		raise_unmatched_conflict_target(key);
+		raise_unmatched_conflict_target(relid, key);
 	if (key->obstacle != NULL && index[0] == '\0')
 		ereport(ERROR,
 				(errcode(ERRCODE_FEATURE_NOT_SUPPORTED),

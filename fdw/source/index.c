@@ -67,13 +67,6 @@ relation_owner(Oid relid)
 	return owner;
 }
 
-bool
-htable_shows_current_rows_by_key(const HtableMapping *mapping)
-{
-	return mapping->options->can->has_servers && mapping->options->shape == HTABLE_SHAPE_ROW &&
-		mapping->as_of_option < 0 && mapping->nkeys > 0;
-}
-
 static const char *
 why_relation_cannot_be_index(const HtableMapping *table, Oid relid)
 {
@@ -115,22 +108,6 @@ resolve_index_name(const HtableMapping *table, const char *name, const HtablePho
 	if (resolved.phoenix_catalog_index == NULL)
 		resolved.application_index = htable_make_application_index(table, entries, &resolved.obstacle);
 	return resolved;
-}
-
-bool
-htable_write_may_change_column(const HtableMapping *table, const HtableColumn *column, const Bitmapset *written)
-{
-	for (int i = 0; i < table->natts && column->kind == HTABLE_COLUMN_CELL; i++)
-	{
-		const HtableColumn *other = bms_is_member(i + 1, written) ? table->columns[i] : NULL;
-
-		if (other != NULL && rc_bytes_equal(other->family, column->family) &&
-			(other->kind == HTABLE_COLUMN_MAP ? htable_map_has(other, column->qualifier) :
-			 rc_bytes_equal(other->qualifier, column->qualifier) &&
-			 (other->element == column->element || other->element * column->element == 0)))
-			return true;
-	}
-	return bms_is_member(column->attnum, written);
 }
 
 bool

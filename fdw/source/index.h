@@ -158,13 +158,18 @@ extern void htable_uncommitted_entry_add(const HtableIndex *index, CommandId com
 extern bool htable_uncommitted_entries_visit(const HtableIndex *index, const HtableRangeSet *ranges,
 											 bool (*visit) (void *ctx, rc_bytes row_key), void *ctx);
 
-/* ---- index.c ---- */
-
-extern bool htable_shows_current_rows_by_key(const HtableMapping *mapping);
-
 /* May writing the `written` columns change `column`?  Another column or a map may be mapped to the same cell. */
 extern bool htable_write_may_change_column(const HtableMapping *table, const HtableColumn *column,
 										   const Bitmapset *written);
+
+/* ---- index.c ---- */
+
+static inline bool
+htable_shows_current_rows_by_key(const HtableMapping *mapping)
+{
+	return mapping->options->can->has_servers && mapping->options->shape == HTABLE_SHAPE_ROW &&
+		mapping->as_of_option < 0 && mapping->nkeys > 0;
+}
 
 /* May the change create or delete its row, or write the cell of one of these HtableColumns? */
 extern bool htable_change_may_move_entry(const List *columns, const rc_netrow *net);

@@ -39,18 +39,6 @@ struct HtableConflict
 	int			nrows;
 };
 
-/* As in ExecUpdateLockMode, a key column in SET takes the stronger lock, whatever value it is set to. */
-int
-htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *assigned_attnos)
-{
-	for (int i = 0; i < mapping->nkeys; i++)
-	{
-		if (bms_is_member(mapping->keys[i].column->attnum, assigned_attnos))
-			return HTABLE_LOCKS_OF_DELETE;
-	}
-	return HTABLE_LOCKS_OF_UPDATE;
-}
-
 /* Returns the columns that the statement reads and writes in existing rows, as htable_target_list describes them. */
 static List *
 list_columns_used_by_update(const HtableModify *modify, const ModifyTable *plan)

@@ -64,6 +64,9 @@ extern bool htable_conflict_is_merge(const ModifyTableState *state);
 /* Returns the attribute numbers of the relation's columns that SET names. */
 extern Bitmapset *htable_conflict_set_columns(const HtableModify *modify, const ModifyTable *plan);
 
+/* Returns the lock modes of a DO UPDATE that sets these columns. */
+extern int	htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *assigned_attnos);
+
 /*
  * Raises 0A000 if an upsert could need the value of a column that it does not write.
  * Builds HtableInsert.column_groups.
@@ -131,9 +134,6 @@ extern List *htable_blind_upsert_spelled_columns(const HtableMapping *mapping, c
 extern void htable_upsert_keep_stored_bytes(HtableModify *modify, const int *row_indexes, int n);
 
 /* ---- conflict.c: ON CONFLICT DO UPDATE ---- */
-
-/* Returns the lock modes of a DO UPDATE that sets these columns. */
-extern int	htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *assigned_attnos);
 
 /* May the executor pass rows in batches? */
 extern bool htable_conflict_batches(const HtableConflict *on_conflict_state);

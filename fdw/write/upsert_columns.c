@@ -294,3 +294,15 @@ htable_upsert_check_stored_nulls(const HtableModify *modify, HtableRow *row, con
 	qsort(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
 	assumed->ncompared = qunique(compared, assumed->ncompared, sizeof(HtableCompared), htable_compared_compare);
 }
+
+/* As in ExecUpdateLockMode, a key column in SET takes the stronger lock, whatever value it is set to. */
+int
+htable_conflict_lock_modes(const HtableMapping *mapping, const Bitmapset *assigned_attnos)
+{
+	for (int i = 0; i < mapping->nkeys; i++)
+	{
+		if (bms_is_member(mapping->keys[i].column->attnum, assigned_attnos))
+			return HTABLE_LOCKS_OF_DELETE;
+	}
+	return HTABLE_LOCKS_OF_UPDATE;
+}

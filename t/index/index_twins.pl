@@ -96,7 +96,8 @@ sub transaction
 	$foreign->do(q{SET LOCAL htable_fdw.pending_memory = '16kB'}) if chance(0.2);
 	for (0 .. rand 7)
 	{
-		both(both(statement()) && chance(0.9) ? pick('SAVEPOINT s', 'RELEASE s; SAVEPOINT s', query()) : 'ROLLBACK TO s');
+		both(both(statement()) && chance(0.9)
+			? pick('SAVEPOINT s', 'RELEASE s; SAVEPOINT s', query()) : 'ROLLBACK TO s');
 	}
 	return both(chance(0.85) ? 'COMMIT' : 'ROLLBACK');
 }
@@ -117,7 +118,8 @@ for my $layout ('plain', 'salted')
 	both($_) for q{INSERT INTO t SELECT i, i, 'z' || i, -i, -i, 'z', 0 FROM generate_series(1000, 2500) i},
 		'ALTER TABLE t ADD CONSTRAINT by_u UNIQUE (u)', 'CREATE UNIQUE INDEX i0 ON t (a, d)',
 		'CREATE INDEX i1 ON t (' . ($salt ? 'f, s)' : 's, f)'), 'ANALYZE t';
-	is(eval { transaction() for 1 .. $transactions / 2; both('TABLE t'); '' } // $@, '', "$layout keys: equal outcomes");
+	is(eval { transaction() for 1 .. $transactions / 2; both('TABLE t'); '' } // $@, '',
+		"$layout keys: equal outcomes");
 	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
 	is(outcome($foreign, q{SELECT reason FROM htable_check_table('t') WHERE bad > 0}), '', 'no entry is missing');
 	$foreign->do('DROP FOREIGN TABLE t');

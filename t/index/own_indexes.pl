@@ -17,7 +17,7 @@ my ($name, $small) = map { $t->table($_) } qw(t small);
 $t->htool("drop\t$name", "create\t$small\tc");
 $_->do(q{SET client_min_messages = warning; LOAD 'htable_fdw'}) for $db, $other;
 
-sub table_of { my ($index) = @_; return value($db, "SELECT table_name FROM htable_indexes WHERE index_name = '$index'") }
+sub table_of { return value($db, "SELECT table_name FROM htable_indexes WHERE index_name = '$_[0]'") }
 sub entries { my ($index) = @_; return join ' ', map { (split /\t/)[0] } $t->htool("dump\t" . table_of($index)) }
 sub leftovers { return value($db, q{SELECT count(*) FROM htable_indexes WHERE state = 'unused'}) }
 sub violations { return value($db, q{SELECT sum(bad) FROM htable_check_table('small')}) }
@@ -49,7 +49,8 @@ my $options = "SERVER hbase OPTIONS (table_name '$small', family 'c', key 'k', r
 my $columns = q{(k text, a int, b text, at bigint OPTIONS (column ':timestamp'))};
 my $pinned = "$small.index_0000002a84004e86";
 $db->do("CREATE FOREIGN TABLE small $columns $options, indexes 'index_definitions', index_definitions"
-	. sprintf q< '{"format": 1, "indexes": [{"name": "ab", "id": "%s", "columns": ["a", "b"]}]}')>, substr $pinned, -16);
+	. sprintf q< '{"format": 1, "indexes": [{"name": "ab", "id": "%s", "columns": ["a", "b"]}]}')>,
+	substr $pinned, -16);
 is(state_of($db, q{INSERT INTO small VALUES ('x')}), '55000', 'no row is written while its index is missing');
 $t->htool("create\t$pinned\ti");
 $db->do(q{INSERT INTO small VALUES ('r1', 1, 'x'), ('r2', -1, NULL), ('r3', NULL, '')});
@@ -111,6 +112,21 @@ my $before = dump_of($t, '--schema-only');
 $db->do("SELECT htable_move('t', 'hbase', '$name')");
 my $dump = join '', @{ dump_of($t, '--table=t') };
 $other->do("DROP FOREIGN TABLE t; $dump; RESET ALL");
+$t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_own_indexes_copy', 'CREATE DATABASE tap_own_indexes_copy';
+my $copy = $t->connect(database => 'tap_own_indexes_copy');
+$copy->do('CREATE EXTENSION htable_fdw');
+$t->make_server($copy, 'hbase');
+$copy->do("$dump; DROP INDEX public.by_a");
+$copy->disconnect;
+$t->{guard}->do('DROP DATABASE tap_own_indexes_copy WITH (FORCE)');
+is(state_of($db, 'UPDATE t SET a = -1 WHERE id = 1'), '', 'DROP INDEX in a copy of the database spares the original');
+{
+	my $said = '';
+	local $SIG{__WARN__} = sub { $said .= shift };
+	local $db->{PrintWarn} = 1;
+	$db->do('CREATE TEMP TABLE alike (LIKE t INCLUDING ALL)');
+	like($said, qr/WARNING.*are not copied/, 'LIKE warns that it omits the indexes');
+}
 like(plan_of($db, 'SELECT * FROM t WHERE a = 7'), qr/found by index by_a(?!.*Not Used)/s, 'a restored index is used');
 cmp_ok(cost('rows_read', 'SELECT * FROM t WHERE a = 8'), '<=', 50, 'a search for ten rows examines at most 50');
 cmp_ok(cost('rows_read', q{DO $$ BEGIN FOR i IN 1 .. 100 LOOP UPDATE t SET u = 'v' || i WHERE u = 'u' || i;
@@ -169,6 +185,25 @@ unlike(plan_of($db, 'SELECT * FROM t WHERE n = 77'), qr/found by index/, 'an inv
 $db->do('DROP INDEX by_n; ALTER TABLE t RENAME n TO "N n"');
 $db->do(q{SELECT htable_move_back('t'); ALTER TABLE t RENAME "N n" TO n});
 is_deeply(dump_of($t, '--schema-only'), $before, 'htable_move_back restores the definitions');
+
+# ---- partitions ----
+
+$db->do(<<'SQL');
+CREATE TYPE mood AS ENUM ('good', 'bad');
+CREATE TABLE p (id int, k int, e text, m mood, PRIMARY KEY (id, k), UNIQUE (e, k)) PARTITION BY LIST (k);
+CREATE TABLE p1 PARTITION OF p FOR VALUES IN (1);
+CREATE INDEX by_mood ON p1 (m) WHERE m = 'bad'
+SQL
+$t->htool("drop\t$small");
+my $move = "SELECT htable_move('p1', 'hbase', '$small')";
+is(state_of($db, $move), '0A000', 'the unique constraints of a parent prevent a move');
+$db->do($_) for $db->pg_error_field('hint') =~ /(ALTER .*)/s, $move;
+is(state_of($db, q{COPY p FROM PROGRAM 'echo 1,1,a,bad; echo 2,1,a,bad' CSV}), '23505',
+	'the hint keeps them on the partition, and COPY obeys them');
+$db->do(q{ALTER TYPE mood RENAME VALUE 'bad' TO 'poor'});
+like(state_of($db, q{SELECT htable_move_back('p1')}) . $db->errstr, qr/^22P02.*restoring index "by_mood"/s,
+	'an outdated WHERE clause names its index');
+$db->do('DROP TABLE p');
 
 $db->do('SELECT htable_drop_table(server_name, table_name, disable => true) FROM htable_indexes');
 $_->disconnect for $db, $other, $writer;
