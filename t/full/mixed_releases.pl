@@ -109,14 +109,82 @@ sub in_worker
 	return state_of($db, "SET LOCAL $setting = on; TABLE account");
 }
 
-subtest 'entries of the journal of 1.4 are listed and finished' => sub {
-	begin_with('1.4');
+# Returns a proxy through which the new foreign table "gated" reaches the rows of "account".
+sub declare_gated_table
+{
 	my ($host, $port) = split /:/, $ENV{HTABLE_RS_ADDRESS};
 	my $gate = HTableGate->new($host, [$port], map { /:(\d+)$/ } @ENV{qw(HTABLE_MASTER_ADDRESS HTABLE_QUORUM)});
 	$gate->watch('Multi');
 	$t->make_server($pg->db, 'gated', write_mode => 'transaction', hosts => $gate->hosts);
 	$pg->run(qq{CREATE FOREIGN TABLE gated (k text OPTIONS (column ':key') COLLATE "C", n int)}
 		. qq{ SERVER gated OPTIONS (table_name '$table', family 'cf', row_marker 'cf:_')});
+	return $gate;
+}
+
+# Leaves a database of 1.5 with a moved, exclusive table and a mirror.  Two COMMITs have written only that table: the
+# first must be finished by hand, and the second finishes itself.
+sub leave_database_of_1_5
+{
+	my $moved = $t->table('moved');
+	begin_with('1.5', 'htable_fdw');
+	$t->htool("drop\t$moved");
+	$pg->run('CREATE TABLE moved (k int PRIMARY KEY, n int)', 'INSERT INTO moved VALUES (1, 1)',
+		"SELECT htable_move('moved', 'hbase', '$moved')", q{ALTER FOREIGN TABLE moved OPTIONS (exclusive 'true')},
+		"SELECT htable_mirror('account', 'account_here')");
+	$pg->follows('account', 'account_here') or die "the mirror of 1.5 does not follow\n";
+	my $gate = declare_gated_table();
+	for my $key (2, 3)
+	{
+		$pg->run(q{ALTER FOREIGN TABLE gated OPTIONS (exclusive 'true')}) if $key == 3;
+		my ($db, $crashed) = $pg->session;
+		$gate->run($db, "INSERT INTO moved VALUES ($key, $key); INSERT INTO gated VALUES ('b$key', 4711)", sub {
+			return if $_[3] !~ /4711/;
+			$pg->crash($db->{pg_pid}) if !$crashed++;
+			return 'request';
+		});
+	}
+	$pg->stop;
+	return $gate;
+}
+
+for my $when (qw(before after))
+{
+	subtest "a database of 1.5 works $when the update" => sub {
+		my $gate = leave_database_of_1_5();
+		install($current);
+		$pg->start;
+		updates_extension('first') if $when eq 'after';
+		my $rows = q{SELECT string_agg(k, ' ' ORDER BY k) FROM account WHERE n = 4711};
+		$gate->run($pg->db, 'TABLE gated', sub { });
+		is($pg->value($rows), 'b3', 'the exclusive COMMIT finishes itself');
+		$gate->run($pg->db, 'SELECT htable_commit_finish(id) FROM htable_incomplete_commits', sub { });
+		is($pg->value($rows) . $pg->value('SELECT count(*) FROM htable_incomplete_commits'), 'b2 b30',
+			'the other one can be finished');
+		$pg->run('UPDATE moved SET n = n * 10', 'UPDATE account SET n = n + 1');
+		is($pg->value('SELECT sum(n) FROM moved'), 60, 'the moved table is read and written');
+		ok($pg->follows('account', 'account_here'), 'the mirror follows');
+		is(state_of($pg->db, 'CREATE UNIQUE INDEX ON moved (n); INSERT INTO moved VALUES (4, 10)'),
+			$when eq 'after' ? '23505' : '42809', 'indexes need the update');
+		updates_extension('last') if $when eq 'before';
+		$pg->run(q{SELECT htable_move_back('moved')}, 'DROP SERVER gated CASCADE',
+			'SELECT htable_drop_table(server_name, table_name, true) FROM htable_indexes');
+		is($pg->value('SELECT sum(n) FROM moved'), 60, 'the table moves back');
+	};
+}
+
+subtest 'a session of 1.5 does not bypass an index' => sub {
+	begin_with('1.5');
+	my ($old, $new) = map { session_of($_) } '1.5', $current;
+	updates_extension('beside an old session');
+	$new->do(q{ALTER FOREIGN TABLE account OPTIONS (exclusive 'true'); CREATE INDEX by_n ON account (n)});
+	isnt(state_of($old, $_), '', "refused: $_") for "INSERT INTO account VALUES ('b', 1)", 'UPDATE account SET n = 1';
+	is($new->selectrow_array('SELECT array_agg(n)::text FROM account'), '{0,0}', 'nothing is written');
+	$new->do('DROP INDEX by_n');
+};
+
+subtest 'entries of the journal of 1.4 are listed and finished' => sub {
+	begin_with('1.4');
+	my $gate = declare_gated_table();
 
 	# Crash two COMMITs.  The old release recovers the commit journal's entry of the first; that of the second stays in
 	# its slot file until the new release starts.
