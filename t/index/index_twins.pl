@@ -57,7 +57,7 @@ sub write_statement
 		'INSERT INTO t VALUES ' . row() . " ON CONFLICT ($target) DO UPDATE SET "
 		. pick(map {"$_ = excluded.$_"} @columns) . pick('', ' WHERE t.a > 0', ' RETURNING *'),
 		$foreign->{pg_server_version} < 170_000 ? () :
-		'MERGE INTO t USING (VALUES (' . value_of('id') . ')) v (k) ON id = k WHEN MATCHED THEN UPDATE SET '
+		'MERGE INTO shown USING (VALUES (' . value_of('id') . ')) v (k) ON id = k WHEN MATCHED THEN UPDATE SET '
 		. assignment('u') . ' WHEN NOT MATCHED THEN INSERT (id, a) VALUES (k, 1)',
 		'UPDATE t SET ' . assignment(pick(@columns)) . ' WHERE ' . assignment('id'),
 		'UPDATE t SET ' . assignment(pick(@columns[ 1 .. 6 ])) . ' WHERE ' . pick($one, predicate()),
@@ -117,13 +117,14 @@ for my $layout ('plain', 'salted')
 	# Rows that few predicates match make the indexes worth using.
 	both($_) for q{INSERT INTO t SELECT i, i, 'z' || i, -i, -i, 'z', 0 FROM generate_series(1000, 2500) i},
 		'ALTER TABLE t ADD CONSTRAINT by_u UNIQUE (u)', 'CREATE UNIQUE INDEX i0 ON t (a, d)',
-		'CREATE INDEX i1 ON t (' . ($salt ? 'f, s)' : 's, f)'), 'ANALYZE t';
+		'CREATE INDEX i1 ON t (' . ($salt ? 'f, s)' : 's, f)'), 'ANALYZE t',
+		'CREATE VIEW shown AS SELECT id, a, u FROM t';
 	is(eval { transaction() for 1 .. $transactions / 2; both('TABLE t'); '' } // $@, '',
 		"$layout keys: equal outcomes");
 	$_->do('ROLLBACK') for grep { $_->ping > 1 } $local, $foreign;
 	is(outcome($foreign, q{SELECT reason FROM htable_check_table('t') WHERE bad > 0}), '', 'no entry is missing');
-	$foreign->do('DROP FOREIGN TABLE t');
-	$local->do('DROP TABLE t');
+	$foreign->do('DROP FOREIGN TABLE t CASCADE');
+	$local->do('DROP TABLE t CASCADE');
 }
 cmp_ok($seen{index}, '>', $transactions / 20, 'queries have used the indexes');
 cmp_ok($seen{'SQLSTATE 23505'}, '>', $transactions / 20, 'writes have met duplicates');
