@@ -20,7 +20,7 @@ use HTableCluster;
 use HTableEvents qw(one_line);
 use HTableNode qw(eventually);
 use HTableTest;
-use POSIX ();
+use HTableWorkers;
 use Test::More;
 use Time::HiRes qw(sleep);
 
@@ -50,28 +50,7 @@ $pg->run('INSERT INTO large SELECT reverse(i::text), 0 FROM generate_series(1, '
 
 # ---- the sessions ----
 
-sub direct_sessions_to { my ($node) = @_; unlink "$dir/primary"; return symlink $node->{home}, "$dir/primary" }
-direct_sessions_to($pg);
-
-sub in_background
-{
-	my ($name, $step) = @_;
-	my $seed = int rand 2**31;
-	my $pid = fork // die "fork: $!\n";
-	return $pid if $pid;
-	my $stop = 0;
-	local $SIG{TERM} = sub { $stop = 1 };
-	srand $seed;
-	delete $pg->{db};
-	$pg->{home} = "$dir/primary";
-	my $good = eval {
-		open my $log, '>', "$dir/$name" or die "$name: $!\n";
-		$log->autoflush(1);
-		print {$log} map { "$_\n" } $step->() until $stop;
-		close $log;
-	};
-	return POSIX::_exit($good ? 0 : 1);
-}
+my $workers = HTableWorkers->new($pg);
 
 # Runs one transfer, and returns the key of its booking, or its error.  Rows are locked in one order.
 sub transfer
@@ -113,12 +92,7 @@ sub start_large_update
 	return $db;
 }
 
-sub logged
-{
-	my ($kind) = @_;
-	local @ARGV = glob "$dir/writer*";
-	return map { /^$kind (.*)\n/ } <<>>;
-}
+sub logged { my ($kind) = @_; return $workers->logged($kind) }
 
 # Returns the sum of all balances, and how many accounts differ from their bookings.  It is retried after a crash.
 sub audit
@@ -144,8 +118,8 @@ sub resumes
 
 sub finished { return scalar(() = $pg->logged =~ /was finished automatically/g) }
 
-my @writers = map { in_background("writer$_", \&transfer) } 1 .. SESSIONS;
-push @writers, in_background('writer_reader', \&look_for_bookings), in_background('writer_foe', \&interrupt_a_session);
+my @writers = map { $workers->start("writer$_", \&transfer) } 1 .. SESSIONS;
+push @writers, $workers->start('reader', \&look_for_bookings), $workers->start('foe', \&interrupt_a_session);
 
 # ---- crashes ----
 
@@ -179,7 +153,7 @@ for my $round (1 .. $ENV{HTABLE_TEST_FAILOVERS} // 10)
 	$pg->finish;
 	$pg = $standby;
 	$pg->run('SELECT pg_promote()');
-	direct_sessions_to($pg);
+	$workers->direct_to($pg);
 	is(resumes() . ' ' . audit(), '1 0 0', 'after a failover the writers resume, and no transfer is half') or last;
 }
 
@@ -191,21 +165,20 @@ for my $with_crashes (0, 1)
 	my $trouble = HTableEvents->new(cluster => $cluster, count => $ENV{TRANSFERS_EVENTS} // 4,
 		mixture => [qw(server split crowd split)], least_regions => 3);
 	my @crasher = $with_crashes
-		? in_background('crasher', sub { sleep 1 + rand 3; eval { kill KILL => $pg->session->{pg_pid} }; return }) : ();
+		? $workers->start('crasher', sub { sleep 1 + rand 3; eval { kill KILL => $pg->session->{pg_pid} }; return })
+		: ();
 	for my $kind ($trouble->planned)
 	{
 		$trouble->happen($kind, key_of(1 + int rand ACCOUNTS));
 		is(resumes() . ' ' . audit(), '1 0 0',
 			"after the event $kind" . ($with_crashes ? ' and crashes' : '') . ' no transfer is half');
 	}
-	kill TERM => @crasher;
-	waitpid $_, 0 for @crasher;
+	$workers->stop(@crasher);
 	$trouble->settle;
 	is($trouble->failures, '', 'every event was made');
 }
 
-kill TERM => @writers;
-is(scalar(grep { waitpid($_, 0); $? } @writers), 0, 'the writers have lived');
+is($workers->stop(@writers), 0, 'the writers have lived');
 is($pg->value('SELECT count(*) FROM large WHERE balance = (SELECT count(*) FROM raise)'), LARGE,
 	'no large UPDATE is half');
 is($pg->value('SELECT count(*) FROM receipt AS r FULL JOIN booking AS b USING (k) WHERE r IS NULL OR b IS NULL'), 0,
