@@ -325,20 +325,53 @@ lock_rows_and_check_conditions(HtableApply *apply, List *rows)
 	htable_apply_check_conditions(apply, rows);
 }
 
-static void
-write_index_entries(const HtableApply *apply, List *missing)
+typedef struct IndexRepair
 {
-	HtableIndexSet *indexes = htable_index_set_find(apply->connection, apply->table_name);
-	rc_bytes   *keys = palloc_array(rc_bytes, list_length(missing));
-	rc_netrow **nets = palloc_array(rc_netrow *, list_length(missing));
+	const HtableApply *apply;
+	List	   *rows;
+} IndexRepair;
 
-	for (int i = 0; i < list_length(missing); i++)
+/* A row that is not missing may have arrived after other writers had looked it or its unique values up. */
+static bool
+write_index_entries(void *arg)
+{
+	const IndexRepair *repair = arg;
+	HtableIndexSet *indexes = htable_index_set_find(repair->apply->connection, repair->apply->table_name);
+	List	   *missing = without_superseded_key_updates(select_unwritten_rows(repair->rows), repair->rows);
+	int			n = list_length(repair->rows);
+	rc_bytes   *keys = palloc_array(rc_bytes, n);
+	rc_netrow **nets = palloc0_array(rc_netrow *, n);
+
+	for (int i = 0, j = 0; i < n; i++)
 	{
-		keys[i] = ((HtableRowChange *) list_nth(missing, i))->key;
-		nets[i] = &((HtableRowChange *) list_nth(missing, i))->net;
+		keys[i] = ((HtableRowChange *) list_nth(repair->rows, i))->key;
+		if (j < list_length(missing) && list_nth(missing, j) == list_nth(repair->rows, i))
+			nets[i] = &((HtableRowChange *) list_nth(missing, j++))->net;
 	}
 	if (indexes != NULL)
-		htable_indexes_before_late_changes(indexes, keys, nets, list_length(missing));
+		htable_indexes_before_late_changes(indexes, keys, nets, n);
+	return true;
+}
+
+/* A duplicate in a unique index gives a WARNING, and the table's missing rows count as superseded while it exists. */
+static void
+prepare_indexes_for_rows(const HtableApply *apply, List *rows)
+{
+	ErrorData  *error;
+	ListCell   *lc;
+
+	if (!OidIsValid(htable_indexed_foreign_table(htable_session_server(apply->connection), apply->table_name,
+												 InvalidOid)) ||
+		(error = htable_attempt(write_index_entries, &(IndexRepair) {apply, rows}, true)) == NULL)
+		return;
+	if (error->sqlerrcode == ERRCODE_UNIQUE_VIOLATION)
+	{
+		error->elevel = WARNING;
+		error->hint = "A later transaction has taken the value. Change its row, and finish the commit if it remains.";
+	}
+	ThrowErrorData(error);
+	foreach(lc, select_unwritten_rows(rows))
+		((HtableJournalRow *) lfirst(lc))->outcome = RC_JOURNAL_SUPERSEDED;
 }
 
 static void
@@ -348,7 +381,6 @@ write_missing_rows(HtableIncompleteCommit *kept, HtableApply *apply, List *rows)
 	ListCell   *lc;
 
 	warn_if_commit_is_old(apply->table_name, missing);
-	write_index_entries(apply, missing);
 	foreach(lc, missing)
 	{
 		HtableJournalRow *row = lfirst(lc);
@@ -419,6 +451,7 @@ look_up_or_write_table_rows(void *arg)
 		for (int i = 0; i < list_length(rows) && mapping != NULL; i++)
 			((HtableRowChange *) list_nth(rows, i))->delete_timestamp = mapping->options->delete_timestamp;
 		lock_rows_and_check_conditions(apply, rows);
+		prepare_indexes_for_rows(apply, rows);
 		if (visit->writes)
 			write_missing_rows(visit->kept, apply, rows);
 		htable_apply_end(apply);

@@ -69,7 +69,7 @@ htable_indexes_add_change(HtableIndexSet *set, rc_bytes key, const rc_row *store
 		new = htable_entry_of_row(set, each->index, key, stored, net, true);
 		if (rc_bytes_equal(old.key, new.key))
 			continue;
-		if (old.key.len > 0 && set->late_changes == NULL)
+		if (old.key.len > 0)
 			htable_entry_enqueue(set, &each->obsolete, old.key, newest);
 		if (new.key.len > 0)
 			htable_entry_put(set, each, new.key, Max(now, Min(newest, now + MAX_CLOCK_STEP_MS) + 1));
@@ -139,7 +139,14 @@ htable_indexes_before_late_changes(HtableIndexSet *set, const rc_bytes *keys, rc
 	for (int i = 0; i < n; i++)
 	{
 		(void) htable_keymap_add(&set->late_changes, set->context, keys[i], PointerGetDatum(nets[i]));
-		htable_indexes_add_change(set, keys[i], stored[i], nets[i], -1, htable_instant_now(), true);
+		htable_foreach_index(each, set)
+		{
+			HtableIndexEntry entry = htable_entry_of_row(set, each->index, keys[i], stored[i], nets[i], true);
+
+			if (entry.key.len > 0)
+				htable_entry_put(set, each, entry.key, htable_instant_now());
+			htable_unique_enqueue(set, each, &entry);
+		}
 	}
 	htable_index_set_flush(set);
 	htable_unique_check(set, false);

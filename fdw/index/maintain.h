@@ -175,7 +175,7 @@ extern void htable_indexes_await_new_entries(void);
 /* Removes the old entries while the written rows are still locked, as far as HBase responds.  Raises no error. */
 extern void htable_indexes_remove_obsolete(void);
 
-/* Writes and checks the entries for changes of an incomplete commit, before these are sent. */
+/* Writes and checks the entries of an incomplete commit's rows.  `nets` has the unsent changes, or NULLs. */
 extern void htable_indexes_before_late_changes(HtableIndexSet *set, const rc_bytes *keys, rc_netrow **nets, int n);
 
 /* The HBase table of an index that the transaction has created or dropped. */
