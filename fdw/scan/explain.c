@@ -63,8 +63,10 @@ listed_families(rc_net_families families)
 static void
 explain_columns(const HtableScan *scan, ExplainState *es)
 {
-	HtableMarkerRule rule = intVal(htable_plan_item(&scan->desc, HTABLE_PRIVATE_MARKER));
-	AttrNumber	marker_attno = intVal(htable_plan_item(&scan->desc, HTABLE_PRIVATE_MARKER_ATTNO));
+	bool		is_time_travel = htable_plan_item(&scan->desc, HTABLE_PRIVATE_AS_OF_CONDS) != NULL ||
+		htable_asof_with_setting(scan->desc.mapping, scan->desc.as_of_setting).time_to != PG_INT64_MAX;
+	AttrNumber	marker_attno;
+	HtableMarkerRule rule = htable_marker_rule_of_scan(&scan->desc, is_time_travel, &marker_attno);
 	const char *rows = "whole families";
 	const char *chosen = "";
 	bool		listed = false;

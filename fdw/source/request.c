@@ -235,12 +235,25 @@ htable_request_row_keys(const HtableScanDesc *desc, const HtableRequest *request
 		htable_salt_ranges(desc->mapping, request->ranges);
 }
 
+HtableMarkerRule
+htable_marker_rule_of_scan(const HtableScanDesc *desc, bool is_time_travel, AttrNumber *marker_attno)
+{
+	HtableMarkerRule rule = intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
+
+	*marker_attno = intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER_ATTNO));
+	if (rule != HTABLE_MARKER_COLUMN || *marker_attno == 0 || !is_time_travel)
+		return rule;
+	*marker_attno = 0;
+	return desc->mapping->options->can->filters ? HTABLE_MARKER_FILTER : HTABLE_MARKER_FAMILIES;
+}
+
 static void
 choose_columns_to_read(const HtableScanDesc *desc, HtableRequest *request)
 {
 	const HtableMapping *mapping = desc->mapping;
 	HtableHost *host = htable_session_host(desc->connection);
-	HtableMarkerRule rule = intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER));
+	AttrNumber	marker_attno;
+	HtableMarkerRule rule = htable_marker_rule_of_scan(desc, request->as_of.time_to != PG_INT64_MAX, &marker_attno);
 	bool		by_cells = mapping->options->shape == HTABLE_SHAPE_CELLS;
 
 	/* Beside uncommitted changes, maps are decoded whole, whichever of their members the plan reads. */
@@ -251,8 +264,7 @@ choose_columns_to_read(const HtableScanDesc *desc, HtableRequest *request)
 		request->names_families = htable_columnset_fill_cells(&request->read, mapping, desc->decoder->attnos,
 															  request->sent, true, host);
 	else
-		htable_columnset_fill(&request->read, mapping, rule, desc->decoder->attnos,
-							  intVal(htable_plan_item(desc, HTABLE_PRIVATE_MARKER_ATTNO)), request->sent, host);
+		htable_columnset_fill(&request->read, mapping, rule, desc->decoder->attnos, marker_attno, request->sent, host);
 	/* In shape cells, a row whose cells are all left out must not count for the limit. */
 	if (by_cells ? request->limit > 0 : list_length(request->sent_conds) < list_length(request->conds))
 		htable_columnset_accept(&request->read, mapping, request->test);

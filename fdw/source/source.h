@@ -283,6 +283,10 @@ extern HtableRangeSet *htable_request_row_keys(const HtableScanDesc *desc, const
  */
 extern void htable_request_fill_read(const HtableScanDesc *desc, HtableRequest *request, bool checks_mob);
 
+/* Returns the plan's marker rule.  Time travel relies on no NOT NULL column, which may have been filled in later. */
+extern HtableMarkerRule htable_marker_rule_of_scan(const HtableScanDesc *desc, bool is_time_travel,
+												   AttrNumber *marker_attno);
+
 /* ---- skip.c: the key ranges of a skip scan ---- */
 
 /*

@@ -207,6 +207,15 @@ $t->connect->do("SELECT htable_alter_family('hbase', '$table{rows}', 'alter', 'p
 	. " '{\"KEEP_DELETED_CELLS\": true}')");
 is(families_with_late_markers(), 'cf plain', "an open session follows another session's change of a family");
 
+$t->htool("create\t" . $t->table('filled') . "\tcf,$keeps;m,$keeps",
+	map { put($t->table('filled'), @$_, 1) } [qw(a cf x)], [qw(b cf y)], [qw(c m z)]);
+declare('filled', $t->table('filled'), q{x int, y int, z int OPTIONS (column 'm:z')}, q{write_mode 'transaction'});
+my $unfilled = clock();
+sleep EXACT_S;
+$db->do('UPDATE filled SET y = 0; ALTER FOREIGN TABLE filled ALTER y SET NOT NULL');
+is(join(' | ', map { as_of($unfilled, "SELECT $_ FROM filled") } 'count(*)', 'k, y'), '3 | a,NULL; b,1; c,NULL',
+	'a later NOT NULL hides no row of the past');
+
 my $new = $t->connect;
 my $links = 'SELECT sum(links) FROM htable_get_connections()';
 $key = old_row_after('SELECT FROM t');
