@@ -5,9 +5,13 @@
  */
 #include "clause_common.h"
 
+#include "access/sysattr.h"
 #include "nodes/makefuncs.h"
+#include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
+#include "utils/fmgroids.h"
+#include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 
 /* Number of groups of a DISTINCT scan whose seeks are costed as rows, without a network's delay. */
@@ -141,6 +145,42 @@ estimate_count(PlannerInfo *root, Node *count, double if_absent)
 	return value->constisnull ? if_absent : Min(Max(DatumGetInt64(value->constvalue), if_absent), PG_INT32_MAX / 2);
 }
 
+/* Does the clause test a cell for a range, or by an expression?  Times and serial numbers then match adjacent rows. */
+static bool
+may_match_adjacent_rows(const RelOptInfo *rel, const OpExpr *clause)
+{
+	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
+	Bitmapset  *offsets = NULL;
+
+	if (!is_opclause(clause) ||
+		(get_oprrest(clause->opno) == F_EQSEL && (IsA(htable_strip_relabels(linitial(clause->args)), Var) ||
+												  IsA(htable_strip_relabels(llast(clause->args)), Var))))
+		return false;
+	pull_varattnos((Node *) clause, rel->relid, &offsets);
+	for (int i = 0; i < mapping->nkeys; i++)
+		offsets = bms_del_member(offsets, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
+	return !bms_is_empty(offsets);
+}
+
+/*
+ * Estimates over which share of the rows that fail a filter the seeks step backward, given the needed share of the
+ * matches.  Adjacent matches are halfway on average.  Queries for one row of each group are judged by statistics alone.
+ */
+static double
+share_of_rejected_rows_passed(PlannerInfo *root, const RelOptInfo *rel, const HtableFirstRows *rows, double needed)
+{
+	ListCell   *lc;
+
+	if (!rows->both_ends && (root->parse->groupClause != NIL || root->parse->hasDistinctOn))
+		return ((const HtableRelInfo *) rel->fdw_private)->analyzed ? Min(needed, 1) : 0;
+	foreach(lc, rel->baserestrictinfo)
+	{
+		if (may_match_adjacent_rows(rel, (const OpExpr *) lfirst_node(RestrictInfo, lc)->clause))
+			needed = Max(needed, 0.5);
+	}
+	return Min(needed, 1);
+}
+
 void
 htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, const HtableFirstRows *rows)
 {
@@ -169,9 +209,9 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	path->path.total_cost = startup + cost_of_seeking_all_groups(&path->path, groups, reads * passes) +
 		all_rows * Min(groups * count * passes / path->path.rows, 1) +
 		steps_back * (is_guess ? Min(groups, TRIAL_SEEKS) : groups);
-	/* A plain scan serves these queries too, without stepping backward over the rows that fail a filter. */
-	if (rows->within.reversed && (rows->both_ends || (root->parse->groupClause == NIL && !root->parse->hasDistinctOn)))
-		path->path.total_cost += Min(groups * count / path->path.rows, 1) * HTABLE_REVERSE_STEP_ROWS * info->row.read *
+	if (rows->within.reversed)
+		path->path.total_cost += share_of_rejected_rows_passed(root, rel, rows, groups * count / path->path.rows) *
+			HTABLE_REVERSE_STEP_ROWS * info->row.read *
 			Max(htable_cost_rows_read(root, rel, &info->restrictions) - path->path.rows, 0);
 	path->path.rows = Min(path->path.rows, clamp_row_est(groups * count * passes));
 }

@@ -129,6 +129,12 @@ foreach my $columns (q{d text [terminator '#'], at timestamptz []},
 needs(10, 'key_order', "SELECT * FROM {T} $_ LIMIT 10")
 	for 'ORDER BY d, at', 'ORDER BY d DESC, at DESC', q{WHERE (d, at) > (-1, '2024-04-02') ORDER BY d, at};
 
+declare(q{d text [length '1'], at int [encoding 'postgres']}, 'SELECT g % 4, g FROM generate_series(1, 8000) g');
+my $newest = 'SELECT * FROM {T} WHERE %s ORDER BY at DESC LIMIT 5';
+needs(20, 'skip_scan', sprintf $newest, 'n > 0');
+unlike(far_plan(sprintf $newest, 'n < 4000'), qr/HBase Distinct/,
+	'no seek steps backward to a range of values that only old rows may have');
+
 declare('k text []', q{SELECT 'k_' || generate_series(1000, 2999)});
 needs(10, 'key_range', "SELECT * FROM {T} WHERE $_ ORDER BY k")
 	for q{k ~ '^k_123'}, q{k ~ '^k_123\d$'}, q{regexp_like(k, '^k_123')}, q{k SIMILAR TO 'k\_123%'};
