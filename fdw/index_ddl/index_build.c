@@ -18,6 +18,7 @@
 #include "storage/predicate.h"
 #include "utils/memutils.h"
 #include "utils/snapmgr.h"
+#include "utils/syscache.h"
 #include "utils/typcache.h"
 
 /* Built entries are older than any delete marker, so a concurrent writer's removal prevails. */
@@ -168,9 +169,19 @@ survey_entries(const IndexBuild *build)
 }
 
 char *
-htable_index_creator_of_database(void)
+htable_index_creator_of_database(Oid database)
 {
-	return psprintf(UINT64_FORMAT " %u", GetSystemIdentifier(), MyDatabaseId);
+	return psprintf(UINT64_FORMAT " %u", GetSystemIdentifier(), database);
+}
+
+/* A database that was restored in place of a dropped one inherits its tables. */
+static bool
+is_own_or_inherited(const char *creator)
+{
+	Oid			database = atooid(creator + strcspn(creator, " "));
+
+	return strcmp(creator, htable_index_creator_of_database(database)) == 0 &&
+		(database == MyDatabaseId || !SearchSysCacheExists1(DATABASEOID, ObjectIdGetDatum(database)));
 }
 
 static void
@@ -180,7 +191,7 @@ create_hbase_table(const IndexBuild *build)
 	const HtableIndex *index = set->indexes->index;
 	ArrayType  *split_keys = survey_entries(build);
 	rc_attribute attributes[] = {
-		{htable_text_bytes(HTABLE_INDEX_ATTRIBUTE), htable_text_bytes(htable_index_creator_of_database())},
+		{htable_text_bytes(HTABLE_INDEX_ATTRIBUTE), htable_text_bytes(htable_index_creator_of_database(MyDatabaseId))},
 		/* Searches are scans, which use no Bloom filter. */
 		{htable_text_bytes("BLOOMFILTER"), htable_text_bytes("NONE")}
 	};
@@ -436,11 +447,12 @@ htable_drop_unused_index_tables(void)
 		connection = htable_session_acquire(table->serverid, table->userid);
 		htable_session_own(connection);
 		creator = htable_index_table_creator(connection, table->name);
-		if (creator != NULL && strcmp(creator, htable_index_creator_of_database()) == 0)
+		if (creator != NULL && is_own_or_inherited(creator))
 			htable_ddl_drop_table(connection, table->name, true);
 		else if (creator != NULL)
-			ereport(NOTICE,
+			ereport(WARNING,
 					(errmsg("the HBase table of an index is left in place, since another database has created it"),
+					 errdetail("It will lack the rows that this database writes, but a restored dump would trust it."),
 					 errhint("Drop it unless that database still uses it: %s",
 							 htable_drop_table_statement(GetForeignServer(table->serverid)->servername,
 														 htable_host_text(table->name)))));

@@ -49,8 +49,8 @@ extern void htable_index_drop(Oid relid, const char *name, bool concurrently);
 /* Replaces the definition with this name, or adds one.  A NULL definition removes it. */
 extern void htable_index_store(Oid relid, const char *name, HtableIndexDefinition *index);
 
-/* Returns the HTABLE_INDEX_ATTRIBUTE of the tables that this database creates. */
-extern char *htable_index_creator_of_database(void);
+/* Returns the HTABLE_INDEX_ATTRIBUTE of the tables that a database of this server creates. */
+extern char *htable_index_creator_of_database(Oid database);
 
 /* Does a definition in this database name the HBase table? */
 extern bool htable_index_table_is_used(const char *name);

@@ -57,7 +57,7 @@ list_unused_tables(void *arg)
 		const char *creator = htable_is_index_table_name(name) && !htable_index_table_is_used(name) ?
 			htable_index_table_creator(connection, name) : NULL;
 
-		if (creator != NULL && strcmp(creator, htable_index_creator_of_database()) == 0)
+		if (creator != NULL && strcmp(creator, htable_index_creator_of_database(MyDatabaseId)) == 0)
 			put_row(fcinfo, (const char *[]) {htable_host_text(name)});
 	}
 	htable_session_release_owned(connection);

@@ -7,7 +7,7 @@ use FindBin;
 use lib "$FindBin::RealBin/../lib";
 
 use HTableMove qw(dump_of value);
-use HTableTest qw(put wait_for);
+use HTableTest qw(messages_of put wait_for);
 use HTableUtils qw(outcome plan_of state_of);
 use Test::More;
 
@@ -116,17 +116,11 @@ $t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_own_indexes_copy', 'CREATE 
 my $copy = $t->connect(database => 'tap_own_indexes_copy');
 $copy->do('CREATE EXTENSION htable_fdw');
 $t->make_server($copy, 'hbase');
-$copy->do("$dump; DROP INDEX public.by_a");
+like(messages_of($copy, "$dump; DROP INDEX public.by_a"), qr/WARNING.*left in place/, 'a copy warns of an old table');
 $copy->disconnect;
 $t->{guard}->do('DROP DATABASE tap_own_indexes_copy WITH (FORCE)');
 is(state_of($db, 'UPDATE t SET a = -1 WHERE id = 1'), '', 'DROP INDEX in a copy of the database spares the original');
-{
-	my $said = '';
-	local $SIG{__WARN__} = sub { $said .= shift };
-	local $db->{PrintWarn} = 1;
-	$db->do('CREATE TEMP TABLE alike (LIKE t INCLUDING ALL)');
-	like($said, qr/WARNING.*are not copied/, 'LIKE warns that it omits the indexes');
-}
+like(messages_of($db, 'CREATE TEMP TABLE alike (LIKE t INCLUDING ALL)'), qr/not copied/, 'LIKE warns of the indexes');
 like(plan_of($db, 'SELECT * FROM t WHERE a = 7'), qr/found by index by_a(?!.*Not Used)/s, 'a restored index is used');
 cmp_ok(cost('rows_read', 'SELECT * FROM t WHERE a = 8'), '<=', 50, 'a search for ten rows examines at most 50');
 cmp_ok(cost('rows_read', q{DO $$ BEGIN FOR i IN 1 .. 100 LOOP UPDATE t SET u = 'v' || i WHERE u = 'u' || i;
