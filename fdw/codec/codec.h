@@ -119,7 +119,7 @@ static inline bool
 htable_codec_is_null(const HtableCodec *codec, rc_bytes in)
 {
 	return unlikely(codec->null_form.data != NULL) && in.len == codec->null_form.len &&
-		memcmp(in.data, codec->null_form.data, in.len) == 0;
+		(in.len == 0 || memcmp(in.data, codec->null_form.data, in.len) == 0);
 }
 
 /* Does the codec read an empty cell as NULL? */
