@@ -112,7 +112,8 @@ my $before = dump_of($t, '--schema-only');
 $db->do("SELECT htable_move('t', 'hbase', '$name')");
 my $dump = join '', @{ dump_of($t, '--table=t') };
 $other->do("DROP FOREIGN TABLE t; $dump; RESET ALL");
-$t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_own_indexes_copy', 'CREATE DATABASE tap_own_indexes_copy';
+$t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_own_indexes_copy',
+	'CREATE DATABASE tap_own_indexes_copy TEMPLATE template0';
 my $copy = $t->connect(database => 'tap_own_indexes_copy');
 $copy->do('CREATE EXTENSION htable_fdw');
 $t->make_server($copy, 'hbase');
