@@ -160,7 +160,9 @@ sub random_condition
 		return $value // random_value($type);
 	};
 	$name = lc $name;
-	return ("$name IS NULL", "$theirs IS NULL") if $type =~ /ARRAY/ || rand() < 0.05;
+	# Phoenix's key ranges for IS NULL can miss a key that ends in several NULLs, so it gets an expression.
+	return ("$name IS NULL", $i < @{ $table->{keys} } ? "(CASE WHEN $theirs IS NULL THEN 1 ELSE 0 END) = 1" : "$theirs IS NULL")
+		if $type =~ /ARRAY/ || rand() < 0.05;
 	return ("$name IS NOT NULL", "$theirs IS NOT NULL") if rand() < 0.05;
 	if (rand() < 0.2)
 	{
