@@ -7,7 +7,7 @@ use lib "$FindBin::RealBin/../lib";
 
 use HTableBulk;
 use HTableGate;
-use HTableTest qw(messages_of put);
+use HTableTest qw(messages_of put release_is_before);
 use HTableUtils qw(outcome pick state_of);
 use Test::More;
 use Time::HiRes qw(sleep);
@@ -191,7 +191,11 @@ sub families_with_late_markers
 	my $row = 'r' . ++$rows;
 	$t->htool(put($table{rows}, $row, 'cf', 'a', 1, 1000), put($table{rows}, $row, 'plain', 'p', 1, 1000));
 	$db->do("DELETE FROM wide WHERE k = '$row'");
-	return outcome($db, "SELECT string_agg(f, ' ' ORDER BY f) FROM raw WHERE k = '$row' AND at > 1000");
+
+	# Before HBase 2.3, each marker is repeated at the region server's time.
+	my $markers = release_is_before('2.3') ? 2 : 1;
+	return outcome($db, "SELECT string_agg(f, ' ' ORDER BY f) FROM (SELECT f, row_number() OVER (PARTITION BY f) n"
+		. " FROM raw WHERE k = '$row' AND at > 1000) s WHERE n >= $markers");
 }
 
 for my $case ([ 'cell', 'NULL' ], [ 'now', 'cf plain' ], [ 'auto', 'cf' ])
