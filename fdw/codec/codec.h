@@ -118,8 +118,7 @@ extern bool htable_codec_keep(HtableCodec *codec, rc_bytes stored, Datum value, 
 static inline bool
 htable_codec_is_null(const HtableCodec *codec, rc_bytes in)
 {
-	return unlikely(codec->null_form.data != NULL) && in.len == codec->null_form.len &&
-		(in.len == 0 || memcmp(in.data, codec->null_form.data, in.len) == 0);
+	return unlikely(codec->null_form.data != NULL) && rc_bytes_equal(in, codec->null_form);
 }
 
 /* Does the codec read an empty cell as NULL? */
