@@ -271,9 +271,8 @@ extern void htable_force_conditional_writes(HtablePending *pending);
 extern void htable_lock_whole_table_at_commit(HtablePending *pending);
 extern bool htable_commit_locks_whole_table(const HtablePending *pending);
 
-/* Record the table's epoch at a statement's start, and test whether all recorded ones are still current. */
+/* Records the table's epoch at a statement's start. */
 extern void htable_pending_note_epoch(HtablePending *pending, uint64 epoch);
-extern bool htable_pending_epoch_is_current(const HtablePending *pending);
 
 /*
  * Raise 55006 if the table has uncommitted changes; only the first function also counts bulk loads.  `action` is
@@ -380,6 +379,9 @@ extern bool htable_table_has_waiters(const char *table_name);
  * exclusive table.  0 means unknown.
  */
 extern uint64 htable_writer_start_counter(const char *table_name);
+
+/* Are all epochs that htable_pending_note_epoch has recorded still current? */
+extern bool htable_pending_epoch_is_current(const HtablePending *pending);
 
 /*
  * Waits until no bulk load or large COMMIT has locked the whole table.  Returns htable_writer_start_counter if
