@@ -7,7 +7,7 @@ use warnings;
 use HTableNode;
 
 # Starts a PostgreSQL server (an HTableNode) with the database "app" and the foreign server "hbase", and returns it.
-# With $release, it uses the library that the sandbox has built for that release.
+# With $release, it uses the library that the sandbox has built for that release, and that version's SQL objects.
 sub server
 {
 	my ($release) = @_;
@@ -20,7 +20,8 @@ sub server
 		system("cp -r '$built/lib' '$pg->{home}/lib' && chmod -R a+rX '$pg->{home}/lib'") == 0
 			or die "release $release is not built\n";
 		$library = "$pg->{home}/lib/htable_fdw";
-		$pg->run("UPDATE pg_proc SET probin = '$library' WHERE probin ~ 'htable_fdw'");
+		$pg->run('DROP EXTENSION htable_fdw', "CREATE EXTENSION htable_fdw VERSION '$release'",
+			"UPDATE pg_proc SET probin = '$library' WHERE probin ~ 'htable_fdw'");
 	}
 	$pg->run("ALTER DATABASE app SET session_preload_libraries = '$library'");
 	$pg->db->disconnect;
