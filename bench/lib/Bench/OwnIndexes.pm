@@ -206,7 +206,7 @@ sub cell
 
 sub row { my (@cells) = @_; return '| ' . join(' | ', @cells) . ' |' }
 
-# Measures, and writes own-indexes.md.  The options are rows, rounds, seconds and results.
+# Measures, and writes own-indexes.md.  The options are command, rows, rounds, seconds and results.
 sub run
 {
 	my %option = (rows => ROWS, rounds => ROUNDS, seconds => SECONDS, @_);
@@ -224,7 +224,7 @@ sub run
 	$db->disconnect;
 	$t->finish;
 	return Bench::Report::write_page("$option{results}/own-indexes.md",
-		"Measured $machine->{date} by `./sandbox bench --indexes --only own` with $version{release}.", q{},
+		"Measured $machine->{date} by `$option{command}` with $version{release}.", q{},
 		"Each table has $rows rows, of which a search finds @{[MATCHES]}. Figures are ms per statement, and in"
 		. ' parentheses multiples of the same system without an index.'
 		. " They are medians of @{[scalar @rounds]} alternating rounds, after one that warms the servers."
