@@ -14,6 +14,7 @@ use Test::More;
 my $t = HTableTest->begin('own_indexes');
 my ($db, $other) = map { $t->connect } 1, 2;
 my ($name, $small) = map { $t->table($_) } qw(t small);
+my $copy_name = 'tap_own_indexes_copy';
 $t->htool("drop\t$name", "create\t$small\tc");
 $_->do(q{SET client_min_messages = warning; LOAD 'htable_fdw'}) for $db, $other;
 
@@ -30,6 +31,19 @@ sub cost
 	my $before = value($db, $sum);
 	$db->do($sql);
 	return value($db, $sum) - $before;
+}
+
+# Restores the dump of a foreign table into a new database, which replaces any earlier copy.  Returns a session there.
+sub restore_copy
+{
+	my ($dump) = @_;
+	$t->{guard}->do("DROP DATABASE IF EXISTS $copy_name WITH (FORCE)");
+	$t->{guard}->do("CREATE DATABASE $copy_name TEMPLATE template0");
+	my $copy = $t->connect(database => $copy_name);
+	$copy->do('CREATE EXTENSION htable_fdw');
+	$t->make_server($copy, 'hbase');
+	$copy->do("$dump; RESET search_path");
+	return $copy;
 }
 
 # Begins a statement in the other session, and returns once that waits for a lock.
@@ -112,14 +126,18 @@ my $before = dump_of($t, '--schema-only');
 $db->do("SELECT htable_move('t', 'hbase', '$name')");
 my $dump = join '', @{ dump_of($t, '--table=t') };
 $other->do("DROP FOREIGN TABLE t; $dump; RESET ALL");
-$t->{guard}->do($_) for 'DROP DATABASE IF EXISTS tap_own_indexes_copy',
-	'CREATE DATABASE tap_own_indexes_copy TEMPLATE template0';
-my $copy = $t->connect(database => 'tap_own_indexes_copy');
-$copy->do('CREATE EXTENSION htable_fdw');
-$t->make_server($copy, 'hbase');
-like(messages_of($copy, "$dump; DROP INDEX public.by_a"), qr/WARNING.*left in place/, 'a copy warns of an old table');
+my $copy = restore_copy($dump);
+like(messages_of($copy, 'DROP INDEX by_a'), qr/WARNING.*left in place/, 'a copy warns of an old table');
+$copy->do('CREATE INDEX by_n ON t (n)');
+my $is_listed = q{SELECT count(*) FROM htable_list_tables('hbase') WHERE table_name = }
+	. value($copy, q{SELECT quote_literal(table_name) FROM htable_indexes WHERE index_name = 'by_n'});
 $copy->disconnect;
-$t->{guard}->do('DROP DATABASE tap_own_indexes_copy WITH (FORCE)');
+$copy = restore_copy(join '', @{ dump_of({ database => $copy_name }, '--table=t') });
+is(value($copy, $is_listed), 1, 'an index table outlives its database');
+$copy->do('DROP INDEX by_n');
+is(value($copy, $is_listed), 0, 'a restored database drops the index table of a dropped one');
+$copy->disconnect;
+$t->{guard}->do("DROP DATABASE $copy_name WITH (FORCE)");
 is(state_of($db, 'UPDATE t SET a = -1 WHERE id = 1'), '', 'DROP INDEX in a copy of the database spares the original');
 like(messages_of($db, 'CREATE TEMP TABLE alike (LIKE t INCLUDING ALL)'), qr/not copied/, 'LIKE warns of the indexes');
 like(plan_of($db, 'SELECT * FROM t WHERE a = 7'), qr/found by index by_a(?!.*Not Used)/s, 'a restored index is used');
