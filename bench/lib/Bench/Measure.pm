@@ -11,7 +11,7 @@ use List::Util qw(max min);
 use POSIX qw(sysconf strftime _SC_CLK_TCK);
 use Time::HiRes qw(clock_gettime CLOCK_MONOTONIC);
 
-our @EXPORT_OK = qw(now median spread process_cpu reaped_cpu parent_of peak_kb peak_reset shared_kb machine);
+our @EXPORT_OK = qw(now median spread process_cpu reaped_cpu parent_of peak_kb peak_reset machine);
 
 my $TICKS = sysconf(_SC_CLK_TCK);
 
@@ -51,27 +51,14 @@ sub reaped_cpu
 
 sub parent_of { return (stat_of(@_))[1] }
 
-sub status_kb
-{
-	my ($pid, $field) = @_;
-	open(my $f, '<', "/proc/$pid/status") or die "no process $pid\n";
-	while (my $line = <$f>) { return $1 if $line =~ /^$field:\s+(\d+) kB/ }
-	die "no $field of $pid\n";
-}
-
 # Peak resident memory since the last reset (or since the start, where the kernel
 # does not let us).
 sub peak_kb
 {
 	my ($pid) = @_;
-	return status_kb($pid, 'VmHWM');
-}
-
-# Shared memory that the process has touched, which is part of its resident memory.
-sub shared_kb
-{
-	my ($pid) = @_;
-	return status_kb($pid, 'RssShmem');
+	open(my $f, '<', "/proc/$pid/status") or die "no process $pid\n";
+	while (my $line = <$f>) { return $1 if $line =~ /^VmHWM:\s+(\d+) kB/ }
+	die "no VmHWM of $pid\n";
 }
 
 sub peak_reset
