@@ -10,7 +10,8 @@ RELEASES='1.1:cdb66755f57ba1a6681ec169402089a54d49cc1a
     1.2:e9a22fe0216b25858579cf56d12c553c8bd65d2d
     1.3:06ada1ce3f191200695c2236f123d3946cf58398
     1.4:8431b67f0cf8ccc7f4a2edd2f8348e68cc9f7452
-    1.5:1545132dca22fce0eb3242bb93f39de7d7bcd86f'
+    1.5:1545132dca22fce0eb3242bb93f39de7d7bcd86f
+    1.6:34d62b8edfb46f42e43ea158c34149f6c3b2390e'
 
 release_last() {
     local last=${RELEASES##*[[:space:]]}

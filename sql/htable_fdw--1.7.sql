@@ -1,0 +1,550 @@
+/* htable_fdw 1.7: a foreign-data wrapper for Apache HBase */
+
+-- complain if script is sourced in psql, rather than via CREATE EXTENSION
+\echo Use "CREATE EXTENSION htable_fdw" to load this file. \quit
+
+--
+-- The wrapper
+--
+
+CREATE FUNCTION htable_fdw_handler()
+RETURNS fdw_handler
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT;
+COMMENT ON FUNCTION htable_fdw_handler() IS
+  'returns the callbacks of the foreign-data wrapper; called by PostgreSQL';
+
+CREATE FUNCTION htable_fdw_validator(text[], oid)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT;
+COMMENT ON FUNCTION htable_fdw_validator(text[], oid) IS
+  'validates the options in CREATE and ALTER commands; called by PostgreSQL';
+
+CREATE FOREIGN DATA WRAPPER htable_fdw
+  HANDLER htable_fdw_handler
+  VALIDATOR htable_fdw_validator;
+
+CREATE FUNCTION htable_fdw_version()
+RETURNS text
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
+COMMENT ON FUNCTION htable_fdw_version() IS
+  'returns the version of the loaded htable_fdw library';
+
+CREATE FUNCTION htable_fdw_options(
+  OUT context text, OUT option text, OUT type text, OUT unit text,
+  OUT default_value text, OUT superuser_only boolean, OUT description text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT IMMUTABLE PARALLEL SAFE;
+COMMENT ON FUNCTION htable_fdw_options() IS
+  'lists all options of htable_fdw with their types, defaults and descriptions';
+
+--
+-- Connections and monitoring
+--
+
+CREATE FUNCTION htable_get_connections(
+  OUT server_name text, OUT user_name text, OUT hbase_user text, OUT valid boolean,
+  OUT in_use boolean, OUT links integer, OUT rpcs bigint, OUT bytes_received bigint,
+  OUT cluster_id text, OUT registry_reads bigint)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION htable_get_connections() IS
+  'lists this session''s connections to HBase, with their counters';
+
+CREATE FUNCTION htable_disconnect(server_name text)
+RETURNS boolean
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION htable_disconnect(text) IS
+  'closes this session''s idle connections to a foreign server, and returns true if it closed any';
+
+CREATE FUNCTION htable_disconnect_all()
+RETURNS boolean
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION htable_disconnect_all() IS
+  'closes all of this session''s idle connections, and returns true if it closed any';
+
+CREATE FUNCTION htable_last_commit(
+  OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION htable_last_commit() IS
+  'lists the rows of this session''s last COMMIT that changed HBase tables, and whether each was written';
+
+CREATE FUNCTION htable_incomplete_commits(
+  OUT id bigint, OUT "time" timestamptz, OUT role text, OUT tables text[], OUT local_rolled_back boolean, OUT obstacle text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_incomplete_commits() IS
+  'lists the transactions that may be only partly written to HBase';
+
+CREATE VIEW htable_incomplete_commits AS SELECT * FROM htable_incomplete_commits();
+GRANT SELECT ON htable_incomplete_commits TO PUBLIC;
+COMMENT ON VIEW htable_incomplete_commits IS
+  'lists the transactions that may be only partly written to HBase';
+
+CREATE FUNCTION htable_commit_rows(id bigint,
+  OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text, OUT last_row_key bytea,
+  OUT acknowledged boolean, OUT operation text, OUT cell_names text[], OUT cell_values bytea[])
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_commit_rows(bigint) IS
+  'lists the rows of an incomplete commit, and looks up in HBase whether each was written';
+
+CREATE FUNCTION htable_commit_finish(id bigint,
+  OUT server_name text, OUT table_name text, OUT row_key bytea, OUT outcome text, OUT last_row_key bytea,
+  OUT acknowledged boolean, OUT operation text, OUT cell_names text[], OUT cell_values bytea[])
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_commit_finish(bigint) IS
+  'writes the missing rows of an incomplete commit, and returns those that it could not write';
+
+CREATE FUNCTION htable_commit_forget(id bigint)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_commit_forget(bigint) IS 'removes an incomplete commit from the journal';
+
+CREATE FUNCTION htable_stat_servers(
+  OUT server_name text, OUT host text, OUT port integer, OUT connections bigint, OUT connects bigint,
+  OUT calls bigint, OUT retries bigint, OUT errors bigint, OUT rows_read bigint, OUT rows_written bigint,
+  OUT bytes_sent bigint, OUT bytes_received bigint, OUT connect_ms bigint, OUT scan_ms bigint,
+  OUT get_ms bigint, OUT write_ms bigint, OUT other_ms bigint, OUT last_error text, OUT last_error_at timestamptz)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+COMMENT ON FUNCTION htable_stat_servers() IS
+  'shows statistics about this database''s RPCs to each region server';
+
+CREATE VIEW htable_stat_servers AS SELECT * FROM htable_stat_servers();
+GRANT SELECT ON htable_stat_servers TO PUBLIC;
+COMMENT ON VIEW htable_stat_servers IS
+  'shows statistics about this database''s RPCs to each region server';
+
+CREATE FUNCTION htable_stat_reset()
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+REVOKE ALL ON FUNCTION htable_stat_reset() FROM PUBLIC;
+COMMENT ON FUNCTION htable_stat_reset() IS
+  'resets the statistics in htable_stat_servers for the current database';
+
+--
+-- Inspection of HBase.  These functions show more than foreign tables do, so they need a GRANT.
+--
+
+CREATE FUNCTION htable_describe(
+  server_name text, table_name text, sample_rows integer DEFAULT 100,
+  OUT part text, OUT family text, OUT qualifier text, OUT declaration text, OUT evidence text,
+  OUT attributes jsonb)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+REVOKE ALL ON FUNCTION htable_describe(text, text, integer) FROM PUBLIC;
+COMMENT ON FUNCTION htable_describe(text, text, integer) IS
+  'describes an HBase table, its column families, and the columns found in a sample of its rows';
+
+CREATE FUNCTION htable_check_table(
+  foreign_table regclass, sample_rows integer DEFAULT 10000,
+  OUT column_name text, OUT good bigint, OUT absent bigint, OUT bad bigint, OUT reason text, OUT row_key bytea)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE PARALLEL RESTRICTED;
+REVOKE ALL ON FUNCTION htable_check_table(regclass, integer) FROM PUBLIC;
+COMMENT ON FUNCTION htable_check_table(regclass, integer) IS
+  'counts the valid, absent and undecodable values in each column of a foreign table';
+
+CREATE FUNCTION htable_key_ranges(foreign_table regclass, n integer)
+RETURNS SETOF text
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 10;
+COMMENT ON FUNCTION htable_key_ranges(regclass, integer) IS
+  'returns up to n predicates on the row key that divide a foreign table into parts of similar size';
+
+CREATE FUNCTION htable_list_tables(
+  server_name text, namespace text DEFAULT NULL,
+  OUT table_name text, OUT enabled boolean)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE PARALLEL RESTRICTED;
+REVOKE ALL ON FUNCTION htable_list_tables(text, text) FROM PUBLIC;
+COMMENT ON FUNCTION htable_list_tables(text, text) IS
+  'lists the HBase tables of one namespace, or all except the system tables';
+
+CREATE FUNCTION htable_servers(
+  server_name text,
+  OUT role text, OUT host text, OUT port integer, OUT started timestamptz, OUT regions bigint,
+  OUT requests bigint, OUT requests_per_second bigint, OUT used_heap_mb bigint, OUT max_heap_mb bigint,
+  OUT version text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+REVOKE ALL ON FUNCTION htable_servers(text) FROM PUBLIC;
+COMMENT ON FUNCTION htable_servers(text) IS
+  'lists the masters and region servers of a cluster, with their load';
+
+CREATE FUNCTION htable_regions(
+  server_name text, table_name text,
+  OUT start_key bytea, OUT end_key bytea, OUT region text, OUT state text, OUT host text, OUT port integer,
+  OUT files bigint, OUT files_mb bigint, OUT memory_mb bigint, OUT reads bigint, OUT writes bigint)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE PARALLEL RESTRICTED;
+REVOKE ALL ON FUNCTION htable_regions(text, text) FROM PUBLIC;
+COMMENT ON FUNCTION htable_regions(text, text) IS
+  'lists the regions of an HBase table, with their key ranges, servers, sizes and load';
+
+--
+-- Administration of HBase.  Functions that change it need a GRANT.
+--
+
+CREATE FUNCTION htable_create_namespace(server_name text, namespace text)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_create_namespace(text, text) FROM PUBLIC;
+COMMENT ON FUNCTION htable_create_namespace(text, text) IS
+  'creates an HBase namespace; cannot be rolled back';
+
+CREATE FUNCTION htable_drop_namespace(server_name text, namespace text)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_drop_namespace(text, text) FROM PUBLIC;
+COMMENT ON FUNCTION htable_drop_namespace(text, text) IS
+  'drops an empty HBase namespace; cannot be rolled back';
+
+CREATE FUNCTION htable_split_keys(regions integer, query text DEFAULT NULL, foreign_table regclass DEFAULT NULL)
+RETURNS bytea[]
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE;
+COMMENT ON FUNCTION htable_split_keys(integer, text, regclass) IS
+  'returns split keys for htable_create_table that divide the key space, or the rows of a query, evenly';
+
+CREATE FUNCTION htable_create_table(
+  server_name text, table_name text, families jsonb, split_keys bytea[] DEFAULT '{}')
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_create_table(text, text, jsonb, bytea[]) FROM PUBLIC;
+COMMENT ON FUNCTION htable_create_table(text, text, jsonb, bytea[]) IS
+  'creates an HBase table; cannot be rolled back';
+
+CREATE FUNCTION htable_drop_table(server_name text, table_name text, disable boolean DEFAULT false)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_drop_table(text, text, boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_drop_table(text, text, boolean) IS
+  'drops an HBase table with all its rows; cannot be rolled back';
+
+CREATE FUNCTION htable_set_endpoint(server_name text, table_name text, endpoint text, enabled boolean DEFAULT true)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_set_endpoint(text, text, text, boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_set_endpoint(text, text, text, boolean) IS
+  'adds a coprocessor endpoint to an HBase table, or removes it; cannot be rolled back';
+
+CREATE FUNCTION htable_alter_family(
+  server_name text, table_name text, action text, family text, attributes jsonb DEFAULT '{}')
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_alter_family(text, text, text, text, jsonb) FROM PUBLIC;
+COMMENT ON FUNCTION htable_alter_family(text, text, text, text, jsonb) IS
+  'adds, alters or drops a column family of an HBase table; cannot be rolled back';
+
+CREATE FUNCTION htable_split(server_name text, table_name text, split_key bytea)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_split(text, text, bytea) FROM PUBLIC;
+COMMENT ON FUNCTION htable_split(text, text, bytea) IS
+  'splits a region of an HBase table at the given row key';
+
+CREATE FUNCTION htable_flush(server_name text, table_name text)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_flush(text, text) FROM PUBLIC;
+COMMENT ON FUNCTION htable_flush(text, text) IS
+  'flushes the memstores of an HBase table to files';
+
+CREATE FUNCTION htable_compact(
+  server_name text, table_name text, major boolean DEFAULT false, wait boolean DEFAULT true)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_compact(text, text, boolean, boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_compact(text, text, boolean, boolean) IS
+  'compacts the files of an HBase table';
+
+--
+-- Snapshots
+--
+
+CREATE FUNCTION htable_snapshot(foreign_table regclass, name text, ttl interval DEFAULT NULL)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE;
+REVOKE ALL ON FUNCTION htable_snapshot(regclass, text, interval) FROM PUBLIC;
+COMMENT ON FUNCTION htable_snapshot(regclass, text, interval) IS
+  'takes a snapshot of the HBase table behind a foreign table; cannot be rolled back';
+
+CREATE FUNCTION htable_drop_snapshot(server_name text, name text)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_drop_snapshot(text, text) FROM PUBLIC;
+COMMENT ON FUNCTION htable_drop_snapshot(text, text) IS
+  'deletes an HBase snapshot; cannot be rolled back';
+
+--
+-- Moving tables
+--
+
+CREATE FUNCTION htable_move(
+  local_table regclass, server text, table_name text DEFAULT NULL, key text[] DEFAULT NULL, drop_indexes boolean DEFAULT false)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C VOLATILE;
+REVOKE ALL ON FUNCTION htable_move(regclass, text, text, text[], boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_move(regclass, text, text, text[], boolean) IS
+  'converts a local table into a foreign table, and moves its rows into a new HBase table';
+
+CREATE FUNCTION htable_move_back(foreign_table regclass)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_move_back(regclass) IS
+  'converts a foreign table into a local table with the same rows, and keeps the HBase table';
+
+--
+-- State of mirrors.  Only the library reads and writes these tables: row security without a policy
+-- keeps out roles that are granted ALL TABLES IN SCHEMA.  They are not configuration tables, so
+-- pg_dump omits their rows, and a restored copy does not take the changes away from its original.
+--
+
+CREATE TABLE htable_mirror_list (
+  local_table regclass PRIMARY KEY, foreign_table regclass NOT NULL, creator regrole NOT NULL, forced boolean NOT NULL,
+  peer text NOT NULL, table_name bytea NOT NULL, followed smallint[] NOT NULL, applied pg_lsn NOT NULL,
+  source bigint NOT NULL, basis bigint NOT NULL, comparing boolean NOT NULL,
+  changed_at timestamptz NOT NULL, compared_at timestamptz NOT NULL, healed bigint NOT NULL, warning text, error text,
+  search_path text, spellings_of bigint)
+USING heap;
+ALTER TABLE htable_mirror_list ENABLE ROW LEVEL SECURITY;
+COMMENT ON TABLE htable_mirror_list IS 'internal to htable_fdw; see the view htable_mirrors';
+
+CREATE TABLE htable_mirror_queue (
+  table_name bytea, id pg_lsn, region bytea NOT NULL, sequence bigint NOT NULL,
+  written_at timestamptz NOT NULL, received_at timestamptz NOT NULL, rows integer NOT NULL, keys bytea NOT NULL,
+  PRIMARY KEY (table_name, id))
+USING heap WITH (vacuum_truncate = off);
+ALTER TABLE htable_mirror_queue ENABLE ROW LEVEL SECURITY, ALTER keys SET STORAGE EXTERNAL;
+COMMENT ON TABLE htable_mirror_queue IS 'internal to htable_fdw: keys of rows that have changed in HBase';
+
+CREATE TABLE htable_mirror_failures (
+  local_table regclass, key_hash bigint, row_key bytea NOT NULL, error text NOT NULL, failed_at timestamptz NOT NULL,
+  retry "char" NOT NULL,
+  PRIMARY KEY (local_table, key_hash))
+USING heap WITH (vacuum_truncate = off);
+ALTER TABLE htable_mirror_failures ENABLE ROW LEVEL SECURITY;
+COMMENT ON TABLE htable_mirror_failures IS 'internal to htable_fdw; see the view htable_mirror_errors';
+
+CREATE TABLE htable_mirror_spellings (
+  local_table regclass, value_hash bigint, key_hash bigint, row_key bytea NOT NULL,
+  PRIMARY KEY (local_table, value_hash, key_hash))
+USING heap WITH (vacuum_truncate = off);
+ALTER TABLE htable_mirror_spellings ENABLE ROW LEVEL SECURITY;
+COMMENT ON TABLE htable_mirror_spellings IS 'internal to htable_fdw: row keys of mirrors that are not the encoding of their value';
+
+CREATE TABLE htable_mirror_outbox (
+  table_name bytea NOT NULL, written_at bigint NOT NULL, acknowledged_at bigint NOT NULL, rows integer NOT NULL, keys bytea NOT NULL)
+USING heap WITH (vacuum_truncate = off);
+ALTER TABLE htable_mirror_outbox ENABLE ROW LEVEL SECURITY, ALTER keys SET STORAGE EXTERNAL;
+COMMENT ON TABLE htable_mirror_outbox IS 'internal to htable_fdw: keys of rows that this database has written to mirrored HBase tables';
+
+--
+-- Mirrors
+--
+
+CREATE FUNCTION htable_mirror(foreign_table regclass, local_table text, force boolean DEFAULT false)
+RETURNS bigint
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_mirror(regclass, text, boolean) FROM PUBLIC;
+COMMENT ON FUNCTION htable_mirror(regclass, text, boolean) IS
+  'copies a foreign table into a local table that is then kept in sync, and returns the number of rows written';
+
+CREATE FUNCTION htable_mirror_compare(local_table regclass)
+RETURNS bigint
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_mirror_compare(regclass) FROM PUBLIC;
+COMMENT ON FUNCTION htable_mirror_compare(regclass) IS
+  'compares all rows of a mirror with HBase, repairs those that differ, and returns their number';
+
+CREATE FUNCTION htable_mirror_retry(local_table regclass)
+RETURNS bigint
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_mirror_retry(regclass) IS
+  'retries the failed rows of a mirror, and returns the number of those that still fail';
+
+CREATE FUNCTION htable_mirror_wait(local_table regclass, timeout interval DEFAULT '1 minute')
+RETURNS boolean
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+COMMENT ON FUNCTION htable_mirror_wait(regclass, interval) IS
+  'waits until a mirror contains all changes that this database has committed to its HBase table';
+
+CREATE FUNCTION htable_mirror_end(local_table regclass)
+RETURNS void
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE;
+REVOKE ALL ON FUNCTION htable_mirror_end(regclass) FROM PUBLIC;
+COMMENT ON FUNCTION htable_mirror_end(regclass) IS
+  'stops the replication into a mirror, and keeps the local table with its rows';
+
+CREATE FUNCTION htable_mirrors(
+  OUT local_table regclass, OUT foreign_table regclass, OUT state text, OUT rows_waiting bigint, OUT delay interval,
+  OUT last_change timestamptz, OUT last_comparison timestamptz, OUT rows_healed bigint, OUT peer text,
+  OUT warning text, OUT last_error text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_mirrors() IS
+  'lists the mirrors, with their state and replication lag';
+
+CREATE VIEW htable_mirrors AS SELECT * FROM htable_mirrors();
+GRANT SELECT ON htable_mirrors TO PUBLIC;
+COMMENT ON VIEW htable_mirrors IS
+  'lists the mirrors, with their state and replication lag';
+
+CREATE FUNCTION htable_mirror_errors(
+  OUT local_table regclass, OUT row_key bytea, OUT sqlstate text, OUT error text, OUT failed_at timestamptz, OUT retries boolean)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT VOLATILE ROWS 10;
+COMMENT ON FUNCTION htable_mirror_errors() IS
+  'lists the HBase rows that could not be applied to a mirror, with their errors';
+
+CREATE VIEW htable_mirror_errors AS SELECT * FROM htable_mirror_errors();
+GRANT SELECT ON htable_mirror_errors TO PUBLIC;
+COMMENT ON VIEW htable_mirror_errors IS
+  'lists the HBase rows that could not be applied to a mirror, with their errors';
+
+--
+-- Schema migrations.  They must keep the data under session_replication_role = replica, too, and
+-- whichever command alters a foreign table.
+--
+
+CREATE FUNCTION htable_keep_cells()
+RETURNS event_trigger
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON FUNCTION htable_keep_cells() IS
+  'keeps the data of foreign tables valid when DDL changes their columns; called by event triggers';
+
+CREATE EVENT TRIGGER htable_keep_cells ON ddl_command_end
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE', 'ALTER TYPE', 'ALTER VIEW', 'ALTER MATERIALIZED VIEW', 'ALTER INDEX',
+               'ALTER DOMAIN', 'CREATE VIEW', 'CREATE FOREIGN TABLE', 'CREATE SERVER')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_keep_cells ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_keep_cells IS
+  'ALTER TABLE keeps and verifies the data of foreign tables of htable_fdw';
+
+CREATE EVENT TRIGGER htable_keep_dropped_cells ON sql_drop
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_keep_dropped_cells ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_keep_dropped_cells IS
+  'foreign tables of htable_fdw remember the cells of columns that CASCADE drops';
+
+CREATE EVENT TRIGGER htable_accept_using ON ddl_command_start
+  WHEN TAG IN ('ALTER TABLE', 'ALTER FOREIGN TABLE')
+  EXECUTE FUNCTION htable_keep_cells();
+ALTER EVENT TRIGGER htable_accept_using ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_accept_using IS
+  'foreign tables of htable_fdw accept ALTER COLUMN TYPE with a plain cast in USING';
+
+--
+-- The mutations of COMMITs to exclusive tables.  Only the library reads and writes them, and pg_dump omits them.
+--
+
+CREATE TABLE htable_redo (
+  id bigint NOT NULL, committed_at bigint NOT NULL, system_id bigint NOT NULL, database oid NOT NULL, role oid NOT NULL,
+  piece integer NOT NULL, unsent integer NOT NULL, max_cells integer NOT NULL, format smallint NOT NULL,
+  has_local_changes boolean NOT NULL, awaits_standby boolean NOT NULL, keys bytea NOT NULL, items bytea NOT NULL)
+USING heap WITH (toast_tuple_target = 8000);
+CREATE INDEX htable_redo_index ON htable_redo (id, piece);
+ALTER TABLE htable_redo ENABLE ROW LEVEL SECURITY, REPLICA IDENTITY NOTHING,
+  ALTER keys SET STORAGE PLAIN, ALTER items SET STORAGE EXTERNAL;
+COMMENT ON TABLE htable_redo IS 'internal to htable_fdw; see the view htable_incomplete_commits';
+
+-- Row security stops neither TRUNCATE, which default privileges may grant, nor roles with BYPASSRLS.
+CREATE FUNCTION htable_refuse_change()
+RETURNS trigger
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON FUNCTION htable_refuse_change() IS 'keeps statements from changing htable_redo; called by a trigger';
+
+CREATE TRIGGER htable_refuse_change BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON htable_redo
+EXECUTE FUNCTION htable_refuse_change();
+
+--
+-- CREATE INDEX and UNIQUE on exclusive tables
+--
+
+CREATE FUNCTION htable_check_index_command()
+RETURNS event_trigger
+AS 'MODULE_PATHNAME'
+LANGUAGE C;
+COMMENT ON FUNCTION htable_check_index_command() IS
+  'keeps commands from skipping the indexes of foreign tables silently; called by an event trigger';
+
+CREATE EVENT TRIGGER htable_check_index_command ON ddl_command_start
+  WHEN TAG IN ('CREATE INDEX', 'DROP INDEX', 'ALTER INDEX', 'ALTER TABLE', 'ALTER FOREIGN TABLE',
+               'CREATE FOREIGN TABLE')
+  EXECUTE FUNCTION htable_check_index_command();
+ALTER EVENT TRIGGER htable_check_index_command ENABLE ALWAYS;
+COMMENT ON EVENT TRIGGER htable_check_index_command IS
+  'commands on indexes in HBase fail with a hint if the library htable_fdw was not loaded';
+
+CREATE FUNCTION htable_defined_indexes(
+  foreign_table regclass,
+  OUT index_name text, OUT state text, OUT is_unique boolean, OUT is_constraint boolean, OUT definition text,
+  OUT table_name text)
+RETURNS SETOF record
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT STABLE PARALLEL RESTRICTED ROWS 2;
+COMMENT ON FUNCTION htable_defined_indexes(regclass) IS
+  'lists the indexes of a table; called by the view htable_indexes';
+
+CREATE FUNCTION htable_unused_indexes(server oid)
+RETURNS SETOF text
+AS 'MODULE_PATHNAME'
+LANGUAGE C STRICT STABLE ROWS 2;
+COMMENT ON FUNCTION htable_unused_indexes(oid) IS 'lists leftover index tables; called by the view htable_indexes';
+
+CREATE VIEW htable_indexes AS
+  SELECT ftrelid::regclass AS foreign_table, index_name, state, is_unique, is_constraint, definition,
+         srvname::text AS server_name, table_name
+    FROM pg_catalog.pg_foreign_table JOIN pg_catalog.pg_foreign_server s ON s.oid = ftserver,
+         htable_defined_indexes(ftrelid::regclass)
+  UNION ALL
+  SELECT NULL, NULL, 'unused', NULL, NULL, NULL, min(srvname::text), table_name
+    FROM pg_catalog.pg_foreign_server s, htable_unused_indexes(s.oid) AS table_name
+   GROUP BY table_name;
+GRANT SELECT ON htable_indexes TO PUBLIC;
+COMMENT ON VIEW htable_indexes IS
+  'the indexes that CREATE INDEX has made in HBase, and the HBase tables that are left of former ones';
