@@ -26,6 +26,8 @@ typedef struct LineShape
 	int			fields;
 	int			filled;			/* Number of fields that are not blank. */
 	int			values;			/* Number of fields that are numbers or dates. */
+	int			unnamed;		/* Number of blank fields before the first filled one. */
+	bool		has_missing_number; /* Whether a field is NA, NaN or Inf, as R and pandas write them. */
 	int			names;			/* Number of fields that are names of columns, counted up to Examination.enough. */
 	bool		begins_with_value;	/* Whether the first filled field is a number or a date. */
 	rc_bytes	last_field;
@@ -128,6 +130,19 @@ is_within_examined_text(const HtableFileTextBuffer *text, const char *at)
 	return at < text->end && at < text->at + HTABLE_CSV_EXAMINED_BYTES;
 }
 
+static bool
+is_missing_number(rc_bytes field)
+{
+	static const char *const words[] = {"NA", "NaN", "Inf", "-Inf"};
+
+	for (int i = 0; i < lengthof(words); i++)
+	{
+		if (htable_equal_ignoring_case(field, htable_text_bytes(words[i])))
+			return true;
+	}
+	return false;
+}
+
 /* Describes the next line from *at on that has a filled field, and advances *at.  Returns false if there is none. */
 static bool
 peek_line(const Examination *exam, char delimiter, const char **at, LineShape *line)
@@ -149,6 +164,8 @@ peek_line(const Examination *exam, char delimiter, const char **at, LineShape *l
 			line->has_stray_quote |= begin[strspn(begin, " ")] != quote && memchr(begin, quote, end - begin) != NULL;
 			line->fields++;
 			line->filled += field.len > 0;
+			line->unnamed += line->filled == 0;
+			line->has_missing_number |= is_missing_number(field);
 			line->values += field.len > 0 && !(htable_notation_of_text(field) & HTABLE_NOTATIONS_IMPORTED_AS_TEXT);
 			line->begins_with_value |= line->filled == 1 && line->values == 1;
 			for (int i = 0; i < exam->table->nfields && line->names < exam->enough; i++)
@@ -342,6 +359,7 @@ find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
 	int			fullest = -1;
 	int			regular = 0;
 	bool		is_proven;
+	bool		has_row_labels;
 	HeaderCandidate found;
 
 	while (n < MAX_EXAMINED_LINES && peek_line(exam, delimiter, &at, &lines[n]))
@@ -359,10 +377,15 @@ find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
 	}
 	if (header < 0 || 2 * regular <= n - header)
 		return (HeaderCandidate) {0};
-	/* A single first field without a name is the index that pandas writes, and no sign of a title. */
+	/*
+	 * Leading fields without names are the row labels of R and pandas.  Such a line is a title only if the next one
+	 * looks like a header too, and even then it is no proven one.
+	 */
 	is_proven = fullest + 1 < n && lines[fullest + 1].values > 0;
+	has_row_labels = lines[header].unnamed > 0 && lines[header].unnamed + lines[header].filled == width;
 	if (fullest > header && lines[fullest].values == 0 && is_title(&lines[header], &lines[fullest]) &&
-		(is_proven || lines[header].filled == 1) && (width > 2 || lines[header].begin[0] != delimiter))
+		(has_row_labels ? width > 2 && is_proven && !lines[fullest].has_missing_number :
+		 is_proven || lines[header].filled == 1))
 		header = fullest;
 	if (header + 1 < n && lines[header + 1].fields != width)
 		return (HeaderCandidate) {0};
@@ -378,7 +401,7 @@ find_header_by_shape(const Examination *exam, char delimiter, LineShape *lines)
 										 !lines[header].follows_empty_line))
 			return (HeaderCandidate) {0};
 		/* Under the table's own delimiter, a line of one field and wider ones are no file of one column. */
-		found.is_unproven |= !is_proven;
+		found.is_unproven |= !is_proven || (has_row_labels && lines[i].fields == width);
 		found.is_doubtful |= !is_title(&lines[i], &lines[header]) ||
 			(!is_proven && (lines[i].filled > 1 ||
 							(delimiter != exam->form->options.delimiter[0] && lines[i].fields != width)));

@@ -734,7 +734,11 @@ append_column_definitions(StringInfo sql, const FileImport *import)
 
 		if (len == 0)
 		{
-			ereport(NOTICE, (errmsg("a field without a name gets no column")));
+			ereport(NOTICE,
+					(errmsg("a field without a name gets no column"),
+					 import->table.options->format != HTABLE_FORMAT_CSV ? 0 :
+					 errhint("To read it, import with the options header 'off' and skip_lines '%d', "
+							 "and rename the columns.", import->table.options->skip_lines + 1)));
 			continue;
 		}
 		text = pnstrdup(text, len);
