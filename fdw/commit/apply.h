@@ -232,6 +232,13 @@ extern bool htable_change_is_hidden(HtableApply *apply, rc_bytes key, const rc_n
 /* Do this family's delete markers get the time of the deletion?  The first call may ask the master. */
 extern bool htable_markers_have_delete_time(HtableApply *apply, HtableDeleteTimestamp option, rc_bytes family);
 
+/*
+ * Returns the hint for a write into the family that is hidden by something with the timestamp `by`: one of the
+ * `visible` cells, which may be NULL, or else a delete marker.
+ */
+extern const char *htable_hint_for_backdated_write(HtableApply *apply, HtableDeleteTimestamp option, rc_bytes family,
+												   const rc_row *visible, int64 by);
+
 /* ---- apply_phoenix.c ---- */
 
 /* In a Phoenix table, extends a change that empties some families to all families.  Returns true if it added any. */

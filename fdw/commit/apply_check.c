@@ -390,6 +390,7 @@ static void
 store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const HtableRowState *state)
 {
 	int64		by;
+	const char *hint;
 
 	if (row->refusals > 0)
 	{
@@ -407,13 +408,15 @@ store_state_and_raise_if_hidden(HtableApply *apply, HtableRowChange *row, const 
 		return;
 	if (!apply->policy->applies_to_current_row)
 		htable_apply_raise_conflict(apply, row);
+	hint = htable_hint_for_backdated_write(apply, row->delete_timestamp, row->net.cells->family, &row->current, by);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-			 errmsg("row of HBase table \"%s\" was written or deleted at a later time than it is changed at",
+			 errmsg("cannot backdate a row of HBase table \"%s\" that was written or deleted at a later time",
 					apply->table_name),
 			 errdetail("The row with key %s has a cell or delete marker at " INT64_FORMAT
-					   " ms, which hides what is written before.",
-					   format_key_for_message(row), by)));
+					   " ms, which would hide the new values.",
+					   format_key_for_message(row), by),
+			 errhint("%s", hint)));
 }
 
 /*

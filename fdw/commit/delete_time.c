@@ -22,6 +22,22 @@ htable_markers_have_delete_time(HtableApply *apply, HtableDeleteTimestamp option
 	return htable_kept_families_contain(&apply->kept_families, family);
 }
 
+const char *
+htable_hint_for_backdated_write(HtableApply *apply, HtableDeleteTimestamp option, rc_bytes family,
+								const rc_row *visible, int64 by)
+{
+	for (size_t i = 0; visible != NULL && i < visible->ncells; i++)
+	{
+		if ((int64) visible->cells[i].timestamp == by)
+			return "Give a later timestamp, or none.";
+	}
+	if (htable_markers_have_delete_time(apply, option, family))
+		return "Give a later timestamp, such as clock_timestamp() in place of now(). For future deletions, the option "
+			"delete_timestamp 'cell' allows backdated writes, but hides the deleted cells from time travel.";
+	return "Give a later timestamp, or none. To keep this one, first remove the marker by htable_flush and a major "
+		"compaction, which is possible only without KEEP_DELETED_CELLS.";
+}
+
 /* Does the change delete this stored cell, or a marker's cells, without a timestamp that the user has given? */
 static bool
 is_deleted_without_timestamp(const rc_netrow *net, const rc_cell *cell)

@@ -46,6 +46,7 @@ void
 htable_update_check_visible(const HtableModify *modify, const rc_netrow *change, const rc_row *stored, int64 marker)
 {
 	int64		last;
+	const char *hint;
 
 	if (!htable_change_is_hidden(modify->apply, stored->key, change, stored, marker, &last))
 		return;
@@ -53,12 +54,15 @@ htable_update_check_visible(const HtableModify *modify, const rc_netrow *change,
 		ereport(ERROR,
 				(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 				 errmsg("a cell has the last timestamp there is, and cannot be overwritten")));
+	hint = htable_hint_for_backdated_write(modify->apply, modify->mapping->options->delete_timestamp,
+										   change->cells->family, stored, last);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("row of foreign table \"%s\" was written at a later time than it is updated at",
 					modify->mapping->relname),
 			 errdetail("Key %s has a cell or delete marker at " INT64_FORMAT " ms, which hides what is written before.",
-					   htable_key_show(modify->mapping, stored->key), last)));
+					   htable_key_show(modify->mapping, stored->key), last),
+			 errhint("%s", hint)));
 }
 
 int64

@@ -27,21 +27,18 @@ void
 htable_refuse_row_hidden_by_marker(const HtableModify *modify, int row_index, int64 marker)
 {
 	const HtableRow *row = &modify->insert->rows.rows[row_index];
-	bool		has_delete_time;
+	const char *hint;
 
 	htable_sender_halt(modify->apply->sender);
-	has_delete_time = row->ncells > 0 &&
-		htable_markers_have_delete_time(modify->apply, modify->mapping->options->delete_timestamp, row->cells->family);
+	hint = htable_hint_for_backdated_write(modify->apply, modify->mapping->options->delete_timestamp,
+										   row->ncells > 0 ? row->cells->family : htable_text_bytes(""), NULL, marker);
 	ereport(ERROR,
 			(errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
 			 errmsg("row of foreign table \"%s\" was deleted at a later time than it is inserted at",
 					modify->mapping->relname),
 			 errdetail("Key %s has a delete marker at " INT64_FORMAT " ms, which hides cells of that time and before.",
 					   htable_key_show(modify->mapping, row->key), marker),
-			 !has_delete_time ? 0 :
-			 errhint("Give a later timestamp, such as clock_timestamp() in place of now(). For future deletions, "
-					 "the option delete_timestamp 'cell' allows backdated writes, but hides the deleted cells from "
-					 "time travel.")));
+			 errhint("%s", hint)));
 }
 
 bool

@@ -132,6 +132,8 @@ for my $mode (qw(through transaction bulk))
 	is(state_of($db, $_), '55000', "$mode: a marker would hide $_")
 		for (map { "INSERT INTO $_ VALUES ($deleted, 2, 2, 2000)" } qw(t upserted versions)),
 		"INSERT INTO upserted VALUES ($nulled, 2, 2, 2000)", "UPDATE t SET a = 2, at = 2000 WHERE k = $nulled";
+	like(messages_of($db, "INSERT INTO t VALUES ($deleted, 2, 2, 2000)"), qr/HINT: .*delete_timestamp 'cell'/,
+		"$mode: the error of INSERT names the remedy");
 	is(state_of($db, "INSERT INTO upserted VALUES ($deleted, 1, 1, 1000)")
 			. outcome($db, "SELECT a FROM t WHERE k = $deleted"),
 		'', "$mode: a repeated upsert of a deleted row has no effect");
@@ -149,6 +151,15 @@ is(messages_of($db, "INSERT INTO few VALUES ('k', 2, 2, 2000)"), '', 'a late ups
 $db->do("INSERT INTO few (k, b, at) SELECT 'k', i, i * 1000 FROM generate_series(8, 30) i");
 like(messages_of($db, "INSERT INTO few VALUES ('k', 2, 2, 2001)"), qr/^WARNING.*later NULL/,
 	'... with a warning if the NULL may be that of an UPDATE');
+
+my $events = $t->table('events');
+$t->htool("create\t$events\tcf");
+declare('events', $events, "a int, $at", "write_mode 'through'");
+my $replay = "INSERT INTO events VALUES ('e', 1, 1000)";
+$db->do($_) for $replay, 'DELETE FROM events';
+like(messages_of($db, $replay), qr/HINT: .*htable_flush and a major compaction/, 'a deleted event cannot be replayed');
+$db->do($_) for "SELECT htable_flush('hbase', '$events')", "SELECT htable_compact('hbase', '$events', major => true)";
+is(outcome($db, "$replay; TABLE events"), 'e,1,1000', '... until a major compaction has removed its marker');
 
 my $bytes = 'SELECT sum(bytes_received) FROM htable_get_connections()';
 $db->do("INSERT INTO versions SELECT 'long', i, i, i FROM generate_series(10, 3000) i");
@@ -173,6 +184,8 @@ for my $mode (qw(through transaction))
 	is(state_of($db, "UPDATE two SET c = 2, at = 2000 WHERE k = $key")
 		. outcome($db, "SELECT c FROM two WHERE k = $key"),
 		2, "$mode: a NULL does not prevent a backdated UPDATE of another column");
+	like(messages_of($db, "UPDATE two SET b = 2, at = 2000 WHERE k = $key"), qr/HINT: .*delete_timestamp 'cell'/,
+		'... and the error for its own column names the remedy');
 }
 
 $db->do("INSERT INTO upserted SELECT 'many' || i, i, NULL, 1000 FROM generate_series(1, 10100) i");
