@@ -533,13 +533,37 @@ version_is_unchanged_and_writable(const HtableApply *apply, const HtableHistory 
 	return !there || rc_bytes_equal(htable_find_version(raw, version)->value, version->seen);
 }
 
+/*
+ * Drops a DELETE's conditions that a version is absent where HBase has it beneath a newer one.  A scan omits such a
+ * version if it exceeds the family's VERSIONS or the option max_versions, so it proves no concurrent write.
+ */
+static void
+ignore_versions_that_scans_omit(rc_netrow *net, const rc_row *raw)
+{
+	rc_net_version *kept = palloc_extended(sizeof(rc_net_version) * net->nversions, MCXT_ALLOC_HUGE);
+	size_t		n = 0;
+
+	for (const rc_net_version *version = net->versions; version < net->versions + net->nversions; version++)
+	{
+		const rc_cell *cell = version->compared && version->seen.data == NULL && version->value.data == NULL ?
+			htable_find_version(raw, version) : NULL;
+
+		if (cell == NULL || cell == raw->cells ||
+			htable_name_compare(cell[-1].family, cell[-1].qualifier, cell->family, cell->qualifier) != 0)
+			kept[n++] = *version;
+	}
+	net->versions = kept;
+	net->nversions = n;
+}
+
 static void
 check_versions_against_raw_row(void *ctx, int index, const rc_row *raw)
 {
 	VersionLookupContext *check = ctx;
-	const HtableRowChange *row = list_nth(check->rows, index);
+	HtableRowChange *row = list_nth(check->rows, index);
 
 	check->checked[index] = true;
+	ignore_versions_that_scans_omit(&row->net, raw);
 	if (!rc_bytes_equal(check->key, row->key))
 	{
 		check->key = row->key;
