@@ -162,6 +162,7 @@ extern HtableRowId htable_rowlock_id(HtableConnection *connection, const char *t
  * locks still waits for the row, but returns false instead of locking it.  Errors: 40P01, 55P03, 57014.
  */
 extern bool htable_rowlock_acquire(HtableRowId row, int modes);
+extern bool htable_rowlock_limit_is_reached(void);
 
 /* Raises 54000 if the transaction has reached its limit of row locks, and does not hold this row yet. */
 extern void htable_rowlock_check_limit(HtableRowId row, int modes);

@@ -200,6 +200,12 @@ count_rows_locked_by_xact(void)
 	return n;
 }
 
+bool
+htable_rowlock_limit_is_reached(void)
+{
+	return count_rows_locked_by_xact() >= max_row_locks_per_transaction();
+}
+
 /* Locks a row for a group.  With a NULL group the request waits as usual, but leaves no lock. */
 static bool
 lock_row_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
@@ -221,7 +227,7 @@ lock_row_for_group(LockGroup *group, HtableRowId row, int modes, bool no_wait)
 bool
 htable_rowlock_acquire(HtableRowId row, int modes)
 {
-	bool		is_below_limit = count_rows_locked_by_xact() < max_row_locks_per_transaction();
+	bool		is_below_limit = !htable_rowlock_limit_is_reached();
 
 	attach_and_purge_lock_table();
 	(void) lock_row_for_group(is_below_limit ? find_or_add_lock_group(NULL) : NULL, row, modes, false);
@@ -232,7 +238,7 @@ void
 htable_rowlock_check_limit(HtableRowId row, int modes)
 {
 	attach_and_purge_lock_table();
-	if (count_rows_locked_by_xact() >= max_row_locks_per_transaction() && !htable_locktable_holds(row, modes))
+	if (htable_rowlock_limit_is_reached() && !htable_locktable_holds(row, modes))
 		ereport(ERROR,
 				(errcode(ERRCODE_PROGRAM_LIMIT_EXCEEDED),
 				 errmsg("cannot lock more than " INT64_FORMAT " rows of HBase tables without waiting",

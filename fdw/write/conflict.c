@@ -128,11 +128,13 @@ htable_conflict_begin(HtableModify *modify, ModifyTableState *state, List *retur
 static rc_row *
 lock_and_read_rows(HtableModify *modify, rc_bytes *keys, int *n)
 {
+	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
+	htable_route_reserve_batch(modify, keys, *n, modify->insert->conflict->lock_modes);
 	qsort(keys, *n, sizeof(rc_bytes), htable_bytes_order);
 	*n = (int) qunique(keys, *n, sizeof(rc_bytes), htable_bytes_order);
-	htable_check_read_permissions(modify->apply->connection, modify->mapping, true);
 	for (int i = 0; i < *n; i++)
 		htable_route_lock(modify, keys[i], modify->insert->conflict->lock_modes);
+	htable_rowlock_end_reservation(modify->insert);
 	return htable_modify_read_families(modify, &modify->insert->conflict->update.change->used, keys, *n);
 }
 

@@ -219,6 +219,23 @@ close_batch(HtableModify *modify)
 	return order;
 }
 
+/* Reserves the row locks of a batch in shape "row", unless it needs none, or ON CONFLICT has taken them. */
+static void
+reserve_row_locks(HtableModify *modify)
+{
+	const HtableInsert *insert = modify->insert;
+	rc_bytes   *keys;
+
+	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW || (insert->upsert && !insert->once) ||
+		insert->conflict != NULL || insert->arbiter != NULL)
+		return;
+	keys = palloc_array(rc_bytes, insert->rows.nrows);
+	for (int i = 0; i < insert->rows.nrows; i++)
+		keys[i] = insert->rows.rows[i].key;
+	htable_route_reserve_batch(modify, keys, insert->rows.nrows,
+							   insert->once ? insert->lock_modes : HTABLE_LOCKS_OF_INSERT);
+}
+
 /* Sends the rows that have been gathered. */
 static void
 send_batch(HtableModify *modify)
@@ -233,12 +250,14 @@ send_batch(HtableModify *modify)
 	caller = MemoryContextSwitchTo(modify->temp);
 	htable_route_lock_table(modify);
 	order = close_batch(modify);
+	reserve_row_locks(modify);
 	if (modify->mapping->options->shape != HTABLE_SHAPE_ROW)
 		htable_insert_versions(modify, order, n);
 	else if (insert->upsert)
 		htable_upsert_batch(modify, order, n);
 	else
 		htable_insert_batch(modify, order, n);
+	htable_rowlock_end_reservation(insert);
 	if (insert->awaits)
 		htable_apply_flush(modify->apply);
 	MemoryContextSwitchTo(caller);

@@ -247,6 +247,12 @@ extern void htable_route_lock(const HtableModify *modify, rc_bytes row_key, int 
 extern bool htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row_key,
 								 int lock_modes, bool no_wait);
 
+/*
+ * Prepares an INSERT to lock a batch of rows, which are given in the statement's order.  It may reserve them for
+ * modify->insert, so the caller must end that reservation once it has locked them.
+ */
+extern void htable_route_reserve_batch(const HtableModify *modify, const rc_bytes *row_keys, int n, int lock_modes);
+
 /* Returns the buffered changes of the table, or NULL. */
 extern const HtablePending *htable_route_pending(const HtableModify *modify);
 

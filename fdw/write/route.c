@@ -10,6 +10,9 @@
 /* Minimum interval between a statement's checks for sessions that wait for its table lock. */
 #define TABLE_LOCK_YIELD_INTERVAL_MS	10
 
+/* Number of times that a batch waits for one of its rows without holding any other.  More would risk starvation. */
+#define MAX_WAITS_WITHOUT_ROW_LOCKS		100
+
 static const HtableApplyPolicy policy_of_statement = {.resolves_lost_responses = false,.applies_to_current_row = false};
 
 /* ---- begin and end ---- */
@@ -141,6 +144,34 @@ htable_route_reserve(const HtableModify *modify, const void *owner, rc_bytes row
 {
 	return modify->mode != HTABLE_WRITE_TRANSACTION ||
 		htable_lock_row_provisionally(owner, make_row_lock_id(modify, row_key), lock_modes, no_wait);
+}
+
+/*
+ * A batch locks its rows in key order, so that two statements do not deadlock.  But while it waits, it must not hold a
+ * row that a local table would lock only later.  So unless the two orders agree, it first waits until all are free.
+ */
+void
+htable_route_reserve_batch(const HtableModify *modify, const rc_bytes *row_keys, int n, int lock_modes)
+{
+	bool		is_sorted = true;
+
+	if (modify->mode != HTABLE_WRITE_TRANSACTION || htable_rowlock_limit_is_reached())
+		return;
+	for (int i = 1; i < n && is_sorted; i++)
+		is_sorted = htable_bytes_compare(row_keys[i - 1], row_keys[i]) <= 0;
+	for (int waits = 0; !is_sorted; waits++)
+	{
+		int			i = 0;
+
+		while (i < n && htable_route_reserve(modify, modify->insert, row_keys[i], lock_modes, true))
+			i++;
+		if (i == n)
+			return;
+		htable_rowlock_end_reservation(modify->insert);
+		if (waits == MAX_WAITS_WITHOUT_ROW_LOCKS)
+			return;
+		(void) htable_route_reserve(modify, modify->insert, row_keys[i], lock_modes, false);
+	}
 }
 
 /* ---- earlier changes ---- */
