@@ -15,6 +15,7 @@
 
 #include "access/xact.h"
 #include "executor/executor.h"
+#include "miscadmin.h"
 #include "utils/memutils.h"
 
 typedef struct RowLockStage
@@ -321,19 +322,17 @@ collect_compared_columns(const RowLockStage *marks, const rc_row *row, int64 sin
 	qsort(columns, n, sizeof(rc_net_compared), htable_compared_compare);
 	for (size_t i = 0; i < n; i++)
 	{
+		const rc_cell *cell = rc_net_find_stored(row, columns[i].family, columns[i].qualifier);
+
+		CHECK_FOR_INTERRUPTS();
 		if (kept > 0 && htable_compared_compare(&columns[kept - 1], &columns[i]) == 0)
 			continue;
 		columns[kept] = columns[i];
 		columns[kept].since = since;
-		for (size_t j = 0; j < row->ncells; j++)
+		if (cell != NULL)
 		{
-			if (rc_bytes_equal(row->cells[j].qualifier, columns[i].qualifier) &&
-				rc_bytes_equal(row->cells[j].family, columns[i].family))
-			{
-				columns[kept].value = row->cells[j].value.len > 0 ? row->cells[j].value :
-					htable_bytes_copy(row->cells[j].value);
-				columns[kept].timestamp = row->cells[j].timestamp;
-			}
+			columns[kept].value = cell->value.len > 0 ? cell->value : htable_bytes_copy(cell->value);
+			columns[kept].timestamp = cell->timestamp;
 		}
 		kept++;
 	}
