@@ -326,7 +326,7 @@ cost_of_each(PlannerInfo *root, RelOptInfo *rel, ParamPathInfo *param_info, doub
 	Cost		there;
 	Cost		here;
 	QualCost	quals;
-	double		factor = htable_bucket_join_factor(root, rel, param_info);
+	double		factor = htable_bucket_join_factor(root, rel, param_info, classified);
 
 	narrowed.part *= factor;
 	*rows = param_info != NULL ? param_info->ppi_rows * factor : rel->rows;

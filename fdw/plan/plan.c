@@ -225,9 +225,9 @@ add_index_path_for_join(PlannerInfo *root, RelOptInfo *rel, Relids outer)
 
 	if (use != NULL)
 	{
-		double		rows = clamp_row_est(use->entries * htable_bucket_join_factor(root, rel, param_info));
+		double		rows = use->entries * htable_bucket_join_factor(root, rel, param_info, use->classified);
 
-		add_path(rel, (Path *) make_index_path(root, rel, use, rows, param_info));
+		add_path(rel, (Path *) make_index_path(root, rel, use, clamp_row_est(rows), param_info));
 	}
 }
 

@@ -204,8 +204,12 @@ extern double htable_selectivity(PlannerInfo *root, RelOptInfo *rel, List *rinfo
 /* Returns the selectivity of the clauses by PostgreSQL's estimates alone, without knowledge of the row keys. */
 extern double htable_selectivity_of_core(PlannerInfo *root, RelOptInfo *rel, List *rinfos);
 
-/* Returns the factor by which to lower the rows of a lookup by an equality such as at::date = day; otherwise 1. */
-extern double htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info);
+/*
+ * Returns the factor by which to correct the rows of a lookup if an equality such as at::date = day gives a key range
+ * of the table or index for which the clauses are classified; otherwise 1.
+ */
+extern double htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info,
+										const HtableClauses *classified);
 
 /* ---- cost.c: sizes of relations, rows and costs of their scans ---- */
 

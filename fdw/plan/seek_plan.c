@@ -5,13 +5,10 @@
  */
 #include "clause_common.h"
 
-#include "access/sysattr.h"
 #include "nodes/makefuncs.h"
 #include "nodes/nodeFuncs.h"
 #include "optimizer/clauses.h"
 #include "optimizer/optimizer.h"
-#include "utils/fmgroids.h"
-#include "utils/lsyscache.h"
 #include "utils/selfuncs.h"
 
 /* Number of groups of a DISTINCT scan whose seeks are costed as rows, without a network's delay. */
@@ -35,13 +32,16 @@
 /* Number of rows that is assumed for a LIMIT, OFFSET or rank whose value is unknown at plan time. */
 #define DEFAULT_ROWS_PER_GROUP		10
 
-/* Estimates the number of distinct values of the first `nparts` key parts among the rows that the scan reads. */
+/*
+ * Estimates the number of distinct values of the first `nparts` key parts among the rows that the scan reads.  With
+ * `are_dependent`, the part with the most values is assumed to determine the others, as a device does its tenant.
+ */
 static double
-estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts)
+estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts, bool are_dependent)
 {
 	const HtableRelInfo *info = rel->fdw_private;
 	List	   *vars = NIL;
-	double		groups;
+	double		groups = 1;
 
 	for (int i = 0; i < nparts; i++)
 	{
@@ -53,8 +53,11 @@ estimate_distinct_key_prefixes(PlannerInfo *root, RelOptInfo *rel, int nparts)
 	}
 	if (vars == NIL)
 		return 1;
+	for (int i = 0; i < (are_dependent ? list_length(vars) : 1); i++)
+		groups = Max(groups, estimate_num_groups(root, are_dependent ? list_make1(list_nth(vars, i)) : vars,
+												 rel->tuples, NULL, NULL));
 	/* PostgreSQL lets many groups grow with the table.  If they have not, a seek gains much; if so, it has a budget. */
-	groups = Min(estimate_num_groups(root, vars, rel->tuples, NULL, NULL), Max(info->analyzed_rows, 1));
+	groups = Min(groups, Max(info->analyzed_rows, 1));
 	/* Key ranges select whole groups, so their share of the rows is their share of the groups. */
 	return clamp_row_est(groups *
 						 (info->restrictions.skip != NULL || info->restrictions.single[0] ? 1 :
@@ -130,7 +133,7 @@ htable_seek_for_order(PlannerInfo *root, ForeignPath *path, List *signed_parts)
 	if (root->parse->limitCount == NULL)
 		path->path.total_cost += rpc_cost_of_one_seek(&path->path);
 	/* With several key prefixes, probing for them may read each row a second time. */
-	if (estimate_distinct_key_prefixes(root, path->path.parent, llast_int(signed_parts)) > 1)
+	if (estimate_distinct_key_prefixes(root, path->path.parent, llast_int(signed_parts), false) > 1)
 		path->path.total_cost += path->path.total_cost - path->path.startup_cost;
 	store_seek_params_in_path(path, signed_parts, &(HtableFirstRows) {0}, 0, -1, 0);
 }
@@ -145,40 +148,17 @@ estimate_count(PlannerInfo *root, Node *count, double if_absent)
 	return value->constisnull ? if_absent : Min(Max(DatumGetInt64(value->constvalue), if_absent), PG_INT32_MAX / 2);
 }
 
-/* Does the clause test a cell for a range, or by an expression?  Times and serial numbers then match adjacent rows. */
-static bool
-may_match_adjacent_rows(const RelOptInfo *rel, const OpExpr *clause)
-{
-	const HtableMapping *mapping = ((const HtableRelInfo *) rel->fdw_private)->mapping;
-	Bitmapset  *offsets = NULL;
-
-	if (!is_opclause(clause) ||
-		(get_oprrest(clause->opno) == F_EQSEL && (IsA(htable_strip_relabels(linitial(clause->args)), Var) ||
-												  IsA(htable_strip_relabels(llast(clause->args)), Var))))
-		return false;
-	pull_varattnos((Node *) clause, rel->relid, &offsets);
-	for (int i = 0; i < mapping->nkeys; i++)
-		offsets = bms_del_member(offsets, mapping->keys[i].column->attnum - FirstLowInvalidHeapAttributeNumber);
-	return !bms_is_empty(offsets);
-}
-
 /*
  * Estimates over which share of the rows that fail a filter the seeks step backward, given the needed share of the
- * matches.  Adjacent matches are halfway on average.  Queries for one row of each group are judged by statistics alone.
+ * matches.  Those of any filter may be adjacent, and are then halfway on average.  Queries for one row of each group
+ * are judged by statistics alone.
  */
 static double
 share_of_rejected_rows_passed(PlannerInfo *root, const RelOptInfo *rel, const HtableFirstRows *rows, double needed)
 {
-	ListCell   *lc;
-
 	if (!rows->both_ends && (root->parse->groupClause != NIL || root->parse->hasDistinctOn))
 		return ((const HtableRelInfo *) rel->fdw_private)->analyzed ? Min(needed, 1) : 0;
-	foreach(lc, rel->baserestrictinfo)
-	{
-		if (may_match_adjacent_rows(rel, (const OpExpr *) lfirst_node(RestrictInfo, lc)->clause))
-			needed = Max(needed, 0.5);
-	}
-	return Min(needed, 1);
+	return Min(Max(needed, 0.5), 1);
 }
 
 void
@@ -186,7 +166,8 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 {
 	RelOptInfo *rel = path->path.parent;
 	const HtableRelInfo *info = rel->fdw_private;
-	double		groups = estimate_distinct_key_prefixes(root, rel, rows->nparts);
+	double		groups = estimate_distinct_key_prefixes(root, rel, rows->nparts, false);
+	double		fewest_groups = estimate_distinct_key_prefixes(root, rel, rows->nparts, true);
 	double		count = estimate_count(root, rows->count, 1) + estimate_count(root, rows->offset, 0);
 	int			passes = 1 + rows->both_ends;
 	int			reads = 1 + 2 * list_length(rows->within.signed_parts) + rows->with_ties;
@@ -196,10 +177,19 @@ htable_seek_for_groups(PlannerInfo *root, ForeignPath *path, List *promised, con
 	Cost		steps_back = rows->within.reversed ? (count - 1) * HTABLE_REVERSE_STEP_ROWS * info->row.read : 0;
 	double		affordable = SEEK_BUDGET_SHARE_OF_FULL_SCAN * all_rows / passes /
 		(rpc_cost_of_one_seek(&path->path) + steps_back);
-	double		trial = Max(affordable, TRIAL_SEEKS / reads / passes / Max(info->mapping->options->salt_buckets, 1));
+	double		short_trial = TRIAL_SEEKS / reads / passes / Max(info->mapping->options->salt_buckets, 1);
 	bool		is_guess = groups_are_guessed(rel) && info->mapping->options->can->has_servers;
+	double		trial = is_guess ? Max(affordable, short_trial) : -1;
 
-	store_seek_params_in_path(path, promised, rows, count, is_guess ? trial : -1,
+	/* If seeking pays only where key parts depend on each other, a short trial finds out whether they do. */
+	if (fewest_groups < groups && info->mapping->options->can->has_servers &&
+		cost_of_seeking_all_groups(&path->path, groups, reads * passes) + steps_back * groups >=
+		all_rows * (1 - groups * count * passes / path->path.rows))
+	{
+		groups = fewest_groups;
+		trial = Max(trial, short_trial);
+	}
+	store_seek_params_in_path(path, promised, rows, count, trial,
 							  Max(MAX_ACTUAL_TO_ESTIMATED_READS * groups * reads + EXTRA_READS_ALLOWED_FOR_DISTINCT,
 								  affordable));
 	/* If the groups are guessed, so is their share of needed rows, and the scan's trial limits the loss. */

@@ -338,14 +338,16 @@ share_of_one_bucket(PlannerInfo *root, RelOptInfo *rel, const HtableColumn *colu
  * their real size counts.
  */
 double
-htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info)
+htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInfo *param_info,
+						  const HtableClauses *classified)
 {
 	HtableClauseContext cx = {root, rel, ((HtableRelInfo *) rel->fdw_private)->mapping};
 	ListCell   *lc;
 
-	foreach(lc, param_info != NULL ? param_info->ppi_clauses : NIL)
+	foreach(lc, param_info != NULL ? classified->rinfos : NIL)
 	{
 		RestrictInfo *rinfo = lfirst(lc);
+		const HtableClause *clause = &classified->clauses[foreach_current_index(lc)];
 		bool		is_left = bms_equal(rinfo->left_relids, rel->relids);
 		RelOptInfo *outer;
 		const HtableColumn *column;
@@ -353,12 +355,13 @@ htable_bucket_join_factor(PlannerInfo *root, RelOptInfo *rel, const ParamPathInf
 		int			relid;
 		double		assumed;
 
-		if (rinfo->mergeopfamilies == NIL && rinfo->parent_ec == NULL)
+		if (clause->state == HTABLE_CLAUSE_LOCAL || clause->target != HTABLE_TARGET_KEY ||
+			!list_member_ptr(param_info->ppi_clauses, rinfo) ||
+			(rinfo->mergeopfamilies == NIL && rinfo->parent_ec == NULL))
 			continue;
 		sides = castNode(OpExpr, rinfo->clause)->args;
 		column = htable_monotonic_column(&cx, list_nth(sides, !is_left));
 		if (column == NULL || htable_operand_match(&cx, list_nth(sides, !is_left)).column != NULL ||
-			(column->kind != HTABLE_COLUMN_KEY && ((HtableRelInfo *) rel->fdw_private)->indexes == NIL) ||
 			!bms_get_singleton_member(is_left ? rinfo->right_relids : rinfo->left_relids, &relid))
 			continue;
 		outer = find_base_rel(root, relid);

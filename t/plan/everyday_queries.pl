@@ -134,6 +134,22 @@ my $newest = 'SELECT * FROM {T} WHERE %s ORDER BY at DESC LIMIT 5';
 needs(20, 'skip_scan', sprintf $newest, 'n > 0');
 unlike(far_plan(sprintf $newest, 'n < 4000'), qr/HBase Distinct/,
 	'no seek steps backward to a range of values that only old rows may have');
+unlike(far_plan(sprintf $newest, $_), qr/HBase Distinct/, "... nor to the rows with $_")
+	for 'n = 7', 'n IN (7, 8)', 'n IS NULL';
+
+# Each of 60 devices belongs to one of 30 tenants.
+my $of_devices = q{tenant int [encoding 'postgres'], device int [encoding 'postgres'], at timestamptz []};
+my $hours = q{timestamptz '2026-01-01' + g * interval '1 h' FROM generate_series(1, 60) d, generate_series(1, 400) g};
+my $newest_of_each = 'SELECT DISTINCT ON (tenant, device) * FROM {T} ORDER BY tenant, device, at DESC';
+declare($of_devices, "SELECT d % 30, d, $hours");
+needs(200, 'skip_scan', $_) for $newest_of_each, 'SELECT device, max(at) FROM {T} GROUP BY device ORDER BY device';
+$db->do(q{CREATE TABLE wanted AS SELECT i AS tenant, date '2026-01-02' AS day FROM generate_series(5, 7) i});
+$db->do('ANALYZE wanted');
+needs(3 * 2 * 400, 'key_range',
+	'SELECT count(*) FROM wanted w JOIN {T} r ON r.tenant = w.tenant AND r.at::date = w.day');
+declare($of_devices, "SELECT g % 100, d, $hours");
+cmp_ok(sent('RPCs', 'SELECT DISTINCT tenant, device FROM {T}'), '<', 60,
+	'a short trial finds groups of independent parts small');
 
 declare('k text []', q{SELECT 'k_' || generate_series(1000, 2999)});
 needs(10, 'key_range', "SELECT * FROM {T} WHERE $_ ORDER BY k")
